@@ -150,6 +150,12 @@ type NodeStatus struct {
 	Foreign bool `json:",omitempty"`
 	// Learner reports that the node replicates the log but does not vote.
 	Learner bool `json:",omitempty"`
+	// Voters and Learners are the members in the node's newest configuration. Both are
+	// empty on a spare node that has not joined, and where the server does not report them.
+	Voters, Learners []int `json:",omitempty"`
+	// SnapshotsInstalled counts the snapshots that the node's process has received from a
+	// leader and installed.
+	SnapshotsInstalled uint64 `json:",omitempty"`
 	// Err is why the node did not answer.
 	Err error
 }

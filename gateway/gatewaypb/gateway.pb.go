@@ -80,6 +80,62 @@ func (Read) EnumDescriptor() ([]byte, []int) {
 	return file_gateway_proto_rawDescGZIP(), []int{0}
 }
 
+// Change is one step of a membership change: loadgen.Change. Repeating a step succeeds.
+type Change int32
+
+const (
+	Change_CHANGE_UNSPECIFIED Change = 0
+	// Adds a learner, which may not be running yet. A library without learners does nothing.
+	Change_CHANGE_JOIN Change = 1
+	// Makes a running node a voter.
+	Change_CHANGE_PROMOTE Change = 2
+	// Removes a voter or a learner, which may be the leader.
+	Change_CHANGE_REMOVE Change = 3
+)
+
+// Enum value maps for Change.
+var (
+	Change_name = map[int32]string{
+		0: "CHANGE_UNSPECIFIED",
+		1: "CHANGE_JOIN",
+		2: "CHANGE_PROMOTE",
+		3: "CHANGE_REMOVE",
+	}
+	Change_value = map[string]int32{
+		"CHANGE_UNSPECIFIED": 0,
+		"CHANGE_JOIN":        1,
+		"CHANGE_PROMOTE":     2,
+		"CHANGE_REMOVE":      3,
+	}
+)
+
+func (x Change) Enum() *Change {
+	p := new(Change)
+	*p = x
+	return p
+}
+
+func (x Change) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Change) Descriptor() protoreflect.EnumDescriptor {
+	return file_gateway_proto_enumTypes[1].Descriptor()
+}
+
+func (Change) Type() protoreflect.EnumType {
+	return &file_gateway_proto_enumTypes[1]
+}
+
+func (x Change) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Change.Descriptor instead.
+func (Change) EnumDescriptor() ([]byte, []int) {
+	return file_gateway_proto_rawDescGZIP(), []int{1}
+}
+
 type ProposeRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Proposals     []*Proposal            `protobuf:"bytes,1,rep,name=proposals,proto3" json:"proposals,omitempty"`
@@ -127,7 +183,8 @@ func (x *ProposeRequest) GetProposals() []*Proposal {
 type Proposal struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Id    uint32                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
-	// Of a read the key alone.
+	// An 8-byte little-endian key and the value, whose first 8 bytes are the write's number.
+	// A read has the key alone. Each write becomes one log entry.
 	Command []byte `protobuf:"bytes,2,opt,name=command,proto3" json:"command,omitempty"`
 	Read    Read   `protobuf:"varint,3,opt,name=read,proto3,enum=raftrig.gateway.v1.Read" json:"read,omitempty"`
 	// Asks that a write, if it is applied, ends in ProposeResponse.timed. A server that
@@ -200,7 +257,8 @@ type ProposeResponse struct {
 	// Applied by the leader's state machine, after a quorum stored them.
 	Applied []uint32 `protobuf:"varint,1,rep,packed,name=applied,proto3" json:"applied,omitempty"`
 	// Certainly not applied. Where leadership tells another leader, the client
-	// may send them there.
+	// may send them there. A node that rejects because it does not lead must by then have
+	// reported that it does not: a leader's rejection is final.
 	Rejected []uint32 `protobuf:"varint,2,rep,packed,name=rejected,proto3" json:"rejected,omitempty"`
 	// Perhaps applied: leadership was lost with the proposal on its way.
 	Unknown []uint32 `protobuf:"varint,3,rep,packed,name=unknown,proto3" json:"unknown,omitempty"`
@@ -501,8 +559,16 @@ type StatusResponse struct {
 	// What an acknowledged write survives: memory, written or synced.
 	Durable string `protobuf:"bytes,12,opt,name=durable,proto3" json:"durable,omitempty"`
 	// The last entry of the newest snapshot, and the first that the log still has.
-	Snapshot      uint64 `protobuf:"varint,13,opt,name=snapshot,proto3" json:"snapshot,omitempty"`
-	First         uint64 `protobuf:"varint,14,opt,name=first,proto3" json:"first,omitempty"`
+	Snapshot uint64 `protobuf:"varint,13,opt,name=snapshot,proto3" json:"snapshot,omitempty"`
+	First    uint64 `protobuf:"varint,14,opt,name=first,proto3" json:"first,omitempty"`
+	// The members in this node's newest configuration. Both are empty on a spare node that has
+	// not joined, and on a server that cannot change its members.
+	Voters   []uint32 `protobuf:"varint,15,rep,packed,name=voters,proto3" json:"voters,omitempty"`
+	Learners []uint32 `protobuf:"varint,16,rep,packed,name=learners,proto3" json:"learners,omitempty"`
+	// Snapshots that this process has received from a leader and installed.
+	SnapshotsInstalled uint64 `protobuf:"varint,17,opt,name=snapshots_installed,json=snapshotsInstalled,proto3" json:"snapshots_installed,omitempty"`
+	// The read levels that the server supports.
+	Reads         []Read `protobuf:"varint,18,rep,packed,name=reads,proto3,enum=raftrig.gateway.v1.Read" json:"reads,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -628,6 +694,176 @@ func (x *StatusResponse) GetFirst() uint64 {
 	return 0
 }
 
+func (x *StatusResponse) GetVoters() []uint32 {
+	if x != nil {
+		return x.Voters
+	}
+	return nil
+}
+
+func (x *StatusResponse) GetLearners() []uint32 {
+	if x != nil {
+		return x.Learners
+	}
+	return nil
+}
+
+func (x *StatusResponse) GetSnapshotsInstalled() uint64 {
+	if x != nil {
+		return x.SnapshotsInstalled
+	}
+	return 0
+}
+
+func (x *StatusResponse) GetReads() []Read {
+	if x != nil {
+		return x.Reads
+	}
+	return nil
+}
+
+type ChangeMembersRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Change        Change                 `protobuf:"varint,1,opt,name=change,proto3,enum=raftrig.gateway.v1.Change" json:"change,omitempty"`
+	Node          uint32                 `protobuf:"varint,2,opt,name=node,proto3" json:"node,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ChangeMembersRequest) Reset() {
+	*x = ChangeMembersRequest{}
+	mi := &file_gateway_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ChangeMembersRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ChangeMembersRequest) ProtoMessage() {}
+
+func (x *ChangeMembersRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_gateway_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ChangeMembersRequest.ProtoReflect.Descriptor instead.
+func (*ChangeMembersRequest) Descriptor() ([]byte, []int) {
+	return file_gateway_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *ChangeMembersRequest) GetChange() Change {
+	if x != nil {
+		return x.Change
+	}
+	return Change_CHANGE_UNSPECIFIED
+}
+
+func (x *ChangeMembersRequest) GetNode() uint32 {
+	if x != nil {
+		return x.Node
+	}
+	return 0
+}
+
+type ChangeMembersResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ChangeMembersResponse) Reset() {
+	*x = ChangeMembersResponse{}
+	mi := &file_gateway_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ChangeMembersResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ChangeMembersResponse) ProtoMessage() {}
+
+func (x *ChangeMembersResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_gateway_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ChangeMembersResponse.ProtoReflect.Descriptor instead.
+func (*ChangeMembersResponse) Descriptor() ([]byte, []int) {
+	return file_gateway_proto_rawDescGZIP(), []int{8}
+}
+
+// Error answers a call that failed, in the common front end's framing.
+type Error struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Message string                 `protobuf:"bytes,1,opt,name=message,proto3" json:"message,omitempty"`
+	// The library has no such operation.
+	Unsupported   bool `protobuf:"varint,2,opt,name=unsupported,proto3" json:"unsupported,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Error) Reset() {
+	*x = Error{}
+	mi := &file_gateway_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Error) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Error) ProtoMessage() {}
+
+func (x *Error) ProtoReflect() protoreflect.Message {
+	mi := &file_gateway_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Error.ProtoReflect.Descriptor instead.
+func (*Error) Descriptor() ([]byte, []int) {
+	return file_gateway_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *Error) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
+func (x *Error) GetUnsupported() bool {
+	if x != nil {
+		return x.Unsupported
+	}
+	return false
+}
+
 type TransferLeaderRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	To            uint32                 `protobuf:"varint,1,opt,name=to,proto3" json:"to,omitempty"`
@@ -637,7 +873,7 @@ type TransferLeaderRequest struct {
 
 func (x *TransferLeaderRequest) Reset() {
 	*x = TransferLeaderRequest{}
-	mi := &file_gateway_proto_msgTypes[7]
+	mi := &file_gateway_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -649,7 +885,7 @@ func (x *TransferLeaderRequest) String() string {
 func (*TransferLeaderRequest) ProtoMessage() {}
 
 func (x *TransferLeaderRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_gateway_proto_msgTypes[7]
+	mi := &file_gateway_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -662,7 +898,7 @@ func (x *TransferLeaderRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeaderRequest.ProtoReflect.Descriptor instead.
 func (*TransferLeaderRequest) Descriptor() ([]byte, []int) {
-	return file_gateway_proto_rawDescGZIP(), []int{7}
+	return file_gateway_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *TransferLeaderRequest) GetTo() uint32 {
@@ -680,7 +916,7 @@ type TransferLeaderResponse struct {
 
 func (x *TransferLeaderResponse) Reset() {
 	*x = TransferLeaderResponse{}
-	mi := &file_gateway_proto_msgTypes[8]
+	mi := &file_gateway_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -692,7 +928,7 @@ func (x *TransferLeaderResponse) String() string {
 func (*TransferLeaderResponse) ProtoMessage() {}
 
 func (x *TransferLeaderResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_gateway_proto_msgTypes[8]
+	mi := &file_gateway_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -705,7 +941,7 @@ func (x *TransferLeaderResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeaderResponse.ProtoReflect.Descriptor instead.
 func (*TransferLeaderResponse) Descriptor() ([]byte, []int) {
-	return file_gateway_proto_rawDescGZIP(), []int{8}
+	return file_gateway_proto_rawDescGZIP(), []int{11}
 }
 
 type ValuesRequest struct {
@@ -717,7 +953,7 @@ type ValuesRequest struct {
 
 func (x *ValuesRequest) Reset() {
 	*x = ValuesRequest{}
-	mi := &file_gateway_proto_msgTypes[9]
+	mi := &file_gateway_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -729,7 +965,7 @@ func (x *ValuesRequest) String() string {
 func (*ValuesRequest) ProtoMessage() {}
 
 func (x *ValuesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_gateway_proto_msgTypes[9]
+	mi := &file_gateway_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -742,7 +978,7 @@ func (x *ValuesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ValuesRequest.ProtoReflect.Descriptor instead.
 func (*ValuesRequest) Descriptor() ([]byte, []int) {
-	return file_gateway_proto_rawDescGZIP(), []int{9}
+	return file_gateway_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ValuesRequest) GetKeys() []uint64 {
@@ -763,7 +999,7 @@ type ValuesResponse struct {
 
 func (x *ValuesResponse) Reset() {
 	*x = ValuesResponse{}
-	mi := &file_gateway_proto_msgTypes[10]
+	mi := &file_gateway_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -775,7 +1011,7 @@ func (x *ValuesResponse) String() string {
 func (*ValuesResponse) ProtoMessage() {}
 
 func (x *ValuesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_gateway_proto_msgTypes[10]
+	mi := &file_gateway_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -788,7 +1024,7 @@ func (x *ValuesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ValuesResponse.ProtoReflect.Descriptor instead.
 func (*ValuesResponse) Descriptor() ([]byte, []int) {
-	return file_gateway_proto_rawDescGZIP(), []int{10}
+	return file_gateway_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ValuesResponse) GetValues() [][]byte {
@@ -815,7 +1051,7 @@ type WritesRequest struct {
 
 func (x *WritesRequest) Reset() {
 	*x = WritesRequest{}
-	mi := &file_gateway_proto_msgTypes[11]
+	mi := &file_gateway_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -827,7 +1063,7 @@ func (x *WritesRequest) String() string {
 func (*WritesRequest) ProtoMessage() {}
 
 func (x *WritesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_gateway_proto_msgTypes[11]
+	mi := &file_gateway_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -840,7 +1076,7 @@ func (x *WritesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WritesRequest.ProtoReflect.Descriptor instead.
 func (*WritesRequest) Descriptor() ([]byte, []int) {
-	return file_gateway_proto_rawDescGZIP(), []int{11}
+	return file_gateway_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *WritesRequest) GetFirst() uint64 {
@@ -873,7 +1109,7 @@ type WritesResponse struct {
 
 func (x *WritesResponse) Reset() {
 	*x = WritesResponse{}
-	mi := &file_gateway_proto_msgTypes[12]
+	mi := &file_gateway_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -885,7 +1121,7 @@ func (x *WritesResponse) String() string {
 func (*WritesResponse) ProtoMessage() {}
 
 func (x *WritesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_gateway_proto_msgTypes[12]
+	mi := &file_gateway_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -898,7 +1134,7 @@ func (x *WritesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WritesResponse.ProtoReflect.Descriptor instead.
 func (*WritesResponse) Descriptor() ([]byte, []int) {
-	return file_gateway_proto_rawDescGZIP(), []int{12}
+	return file_gateway_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *WritesResponse) GetWrites() []byte {
@@ -963,7 +1199,7 @@ const file_gateway_proto_rawDesc = "" +
 	"\x06leader\x18\x01 \x01(\rR\x06leader\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x12\n" +
 	"\x04self\x18\x03 \x01(\rR\x04self\"\x0f\n" +
-	"\rStatusRequest\"\xa0\x04\n" +
+	"\rStatusRequest\"\xb5\x05\n" +
 	"\x0eStatusResponse\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\rR\x04node\x12\x16\n" +
 	"\x06leader\x18\x03 \x01(\rR\x06leader\x12\x12\n" +
@@ -978,14 +1214,25 @@ const file_gateway_proto_rawDesc = "" +
 	"\x05build\x18\v \x03(\v2-.raftrig.gateway.v1.StatusResponse.BuildEntryR\x05build\x12\x18\n" +
 	"\adurable\x18\f \x01(\tR\adurable\x12\x1a\n" +
 	"\bsnapshot\x18\r \x01(\x04R\bsnapshot\x12\x14\n" +
-	"\x05first\x18\x0e \x01(\x04R\x05first\x1a;\n" +
+	"\x05first\x18\x0e \x01(\x04R\x05first\x12\x16\n" +
+	"\x06voters\x18\x0f \x03(\rR\x06voters\x12\x1a\n" +
+	"\blearners\x18\x10 \x03(\rR\blearners\x12/\n" +
+	"\x13snapshots_installed\x18\x11 \x01(\x04R\x12snapshotsInstalled\x12.\n" +
+	"\x05reads\x18\x12 \x03(\x0e2\x18.raftrig.gateway.v1.ReadR\x05reads\x1a;\n" +
 	"\rSettingsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a8\n" +
 	"\n" +
 	"BuildEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01J\x04\b\x02\x10\x03\"'\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01J\x04\b\x02\x10\x03\"^\n" +
+	"\x14ChangeMembersRequest\x122\n" +
+	"\x06change\x18\x01 \x01(\x0e2\x1a.raftrig.gateway.v1.ChangeR\x06change\x12\x12\n" +
+	"\x04node\x18\x02 \x01(\rR\x04node\"\x17\n" +
+	"\x15ChangeMembersResponse\"C\n" +
+	"\x05Error\x12\x18\n" +
+	"\amessage\x18\x01 \x01(\tR\amessage\x12 \n" +
+	"\vunsupported\x18\x02 \x01(\bR\vunsupported\"'\n" +
 	"\x15TransferLeaderRequest\x12\x0e\n" +
 	"\x02to\x18\x01 \x01(\rR\x02to\"\x18\n" +
 	"\x16TransferLeaderResponse\"#\n" +
@@ -1009,13 +1256,20 @@ const file_gateway_proto_rawDesc = "" +
 	"READ_LEASE\x10\x02\x12\x0e\n" +
 	"\n" +
 	"READ_LOCAL\x10\x03\x12\x16\n" +
-	"\x12READ_VERIFY_LEADER\x10\x042\xbd\x03\n" +
+	"\x12READ_VERIFY_LEADER\x10\x04*X\n" +
+	"\x06Change\x12\x16\n" +
+	"\x12CHANGE_UNSPECIFIED\x10\x00\x12\x0f\n" +
+	"\vCHANGE_JOIN\x10\x01\x12\x12\n" +
+	"\x0eCHANGE_PROMOTE\x10\x02\x12\x11\n" +
+	"\rCHANGE_REMOVE\x10\x032\xbd\x03\n" +
 	"\aGateway\x12V\n" +
 	"\aPropose\x12\".raftrig.gateway.v1.ProposeRequest\x1a#.raftrig.gateway.v1.ProposeResponse(\x010\x01\x12O\n" +
 	"\x06Status\x12!.raftrig.gateway.v1.StatusRequest\x1a\".raftrig.gateway.v1.StatusResponse\x12g\n" +
 	"\x0eTransferLeader\x12).raftrig.gateway.v1.TransferLeaderRequest\x1a*.raftrig.gateway.v1.TransferLeaderResponse\x12O\n" +
 	"\x06Values\x12!.raftrig.gateway.v1.ValuesRequest\x1a\".raftrig.gateway.v1.ValuesResponse\x12O\n" +
-	"\x06Writes\x12!.raftrig.gateway.v1.WritesRequest\x1a\".raftrig.gateway.v1.WritesResponseB\x1bZ\x19raftrig/gateway/gatewaypbb\x06proto3"
+	"\x06Writes\x12!.raftrig.gateway.v1.WritesRequest\x1a\".raftrig.gateway.v1.WritesResponse2o\n" +
+	"\aMembers\x12d\n" +
+	"\rChangeMembers\x12(.raftrig.gateway.v1.ChangeMembersRequest\x1a).raftrig.gateway.v1.ChangeMembersResponseB\x1bZ\x19raftrig/gateway/gatewaypbb\x06proto3"
 
 var (
 	file_gateway_proto_rawDescOnce sync.Once
@@ -1029,48 +1283,56 @@ func file_gateway_proto_rawDescGZIP() []byte {
 	return file_gateway_proto_rawDescData
 }
 
-var file_gateway_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_gateway_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
+var file_gateway_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
+var file_gateway_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
 var file_gateway_proto_goTypes = []any{
 	(Read)(0),                      // 0: raftrig.gateway.v1.Read
-	(*ProposeRequest)(nil),         // 1: raftrig.gateway.v1.ProposeRequest
-	(*Proposal)(nil),               // 2: raftrig.gateway.v1.Proposal
-	(*ProposeResponse)(nil),        // 3: raftrig.gateway.v1.ProposeResponse
-	(*Timed)(nil),                  // 4: raftrig.gateway.v1.Timed
-	(*Leadership)(nil),             // 5: raftrig.gateway.v1.Leadership
-	(*StatusRequest)(nil),          // 6: raftrig.gateway.v1.StatusRequest
-	(*StatusResponse)(nil),         // 7: raftrig.gateway.v1.StatusResponse
-	(*TransferLeaderRequest)(nil),  // 8: raftrig.gateway.v1.TransferLeaderRequest
-	(*TransferLeaderResponse)(nil), // 9: raftrig.gateway.v1.TransferLeaderResponse
-	(*ValuesRequest)(nil),          // 10: raftrig.gateway.v1.ValuesRequest
-	(*ValuesResponse)(nil),         // 11: raftrig.gateway.v1.ValuesResponse
-	(*WritesRequest)(nil),          // 12: raftrig.gateway.v1.WritesRequest
-	(*WritesResponse)(nil),         // 13: raftrig.gateway.v1.WritesResponse
-	nil,                            // 14: raftrig.gateway.v1.StatusResponse.SettingsEntry
-	nil,                            // 15: raftrig.gateway.v1.StatusResponse.BuildEntry
+	(Change)(0),                    // 1: raftrig.gateway.v1.Change
+	(*ProposeRequest)(nil),         // 2: raftrig.gateway.v1.ProposeRequest
+	(*Proposal)(nil),               // 3: raftrig.gateway.v1.Proposal
+	(*ProposeResponse)(nil),        // 4: raftrig.gateway.v1.ProposeResponse
+	(*Timed)(nil),                  // 5: raftrig.gateway.v1.Timed
+	(*Leadership)(nil),             // 6: raftrig.gateway.v1.Leadership
+	(*StatusRequest)(nil),          // 7: raftrig.gateway.v1.StatusRequest
+	(*StatusResponse)(nil),         // 8: raftrig.gateway.v1.StatusResponse
+	(*ChangeMembersRequest)(nil),   // 9: raftrig.gateway.v1.ChangeMembersRequest
+	(*ChangeMembersResponse)(nil),  // 10: raftrig.gateway.v1.ChangeMembersResponse
+	(*Error)(nil),                  // 11: raftrig.gateway.v1.Error
+	(*TransferLeaderRequest)(nil),  // 12: raftrig.gateway.v1.TransferLeaderRequest
+	(*TransferLeaderResponse)(nil), // 13: raftrig.gateway.v1.TransferLeaderResponse
+	(*ValuesRequest)(nil),          // 14: raftrig.gateway.v1.ValuesRequest
+	(*ValuesResponse)(nil),         // 15: raftrig.gateway.v1.ValuesResponse
+	(*WritesRequest)(nil),          // 16: raftrig.gateway.v1.WritesRequest
+	(*WritesResponse)(nil),         // 17: raftrig.gateway.v1.WritesResponse
+	nil,                            // 18: raftrig.gateway.v1.StatusResponse.SettingsEntry
+	nil,                            // 19: raftrig.gateway.v1.StatusResponse.BuildEntry
 }
 var file_gateway_proto_depIdxs = []int32{
-	2,  // 0: raftrig.gateway.v1.ProposeRequest.proposals:type_name -> raftrig.gateway.v1.Proposal
+	3,  // 0: raftrig.gateway.v1.ProposeRequest.proposals:type_name -> raftrig.gateway.v1.Proposal
 	0,  // 1: raftrig.gateway.v1.Proposal.read:type_name -> raftrig.gateway.v1.Read
-	5,  // 2: raftrig.gateway.v1.ProposeResponse.leadership:type_name -> raftrig.gateway.v1.Leadership
-	4,  // 3: raftrig.gateway.v1.ProposeResponse.timed:type_name -> raftrig.gateway.v1.Timed
-	14, // 4: raftrig.gateway.v1.StatusResponse.settings:type_name -> raftrig.gateway.v1.StatusResponse.SettingsEntry
-	15, // 5: raftrig.gateway.v1.StatusResponse.build:type_name -> raftrig.gateway.v1.StatusResponse.BuildEntry
-	1,  // 6: raftrig.gateway.v1.Gateway.Propose:input_type -> raftrig.gateway.v1.ProposeRequest
-	6,  // 7: raftrig.gateway.v1.Gateway.Status:input_type -> raftrig.gateway.v1.StatusRequest
-	8,  // 8: raftrig.gateway.v1.Gateway.TransferLeader:input_type -> raftrig.gateway.v1.TransferLeaderRequest
-	10, // 9: raftrig.gateway.v1.Gateway.Values:input_type -> raftrig.gateway.v1.ValuesRequest
-	12, // 10: raftrig.gateway.v1.Gateway.Writes:input_type -> raftrig.gateway.v1.WritesRequest
-	3,  // 11: raftrig.gateway.v1.Gateway.Propose:output_type -> raftrig.gateway.v1.ProposeResponse
-	7,  // 12: raftrig.gateway.v1.Gateway.Status:output_type -> raftrig.gateway.v1.StatusResponse
-	9,  // 13: raftrig.gateway.v1.Gateway.TransferLeader:output_type -> raftrig.gateway.v1.TransferLeaderResponse
-	11, // 14: raftrig.gateway.v1.Gateway.Values:output_type -> raftrig.gateway.v1.ValuesResponse
-	13, // 15: raftrig.gateway.v1.Gateway.Writes:output_type -> raftrig.gateway.v1.WritesResponse
-	11, // [11:16] is the sub-list for method output_type
-	6,  // [6:11] is the sub-list for method input_type
-	6,  // [6:6] is the sub-list for extension type_name
-	6,  // [6:6] is the sub-list for extension extendee
-	0,  // [0:6] is the sub-list for field type_name
+	6,  // 2: raftrig.gateway.v1.ProposeResponse.leadership:type_name -> raftrig.gateway.v1.Leadership
+	5,  // 3: raftrig.gateway.v1.ProposeResponse.timed:type_name -> raftrig.gateway.v1.Timed
+	18, // 4: raftrig.gateway.v1.StatusResponse.settings:type_name -> raftrig.gateway.v1.StatusResponse.SettingsEntry
+	19, // 5: raftrig.gateway.v1.StatusResponse.build:type_name -> raftrig.gateway.v1.StatusResponse.BuildEntry
+	0,  // 6: raftrig.gateway.v1.StatusResponse.reads:type_name -> raftrig.gateway.v1.Read
+	1,  // 7: raftrig.gateway.v1.ChangeMembersRequest.change:type_name -> raftrig.gateway.v1.Change
+	2,  // 8: raftrig.gateway.v1.Gateway.Propose:input_type -> raftrig.gateway.v1.ProposeRequest
+	7,  // 9: raftrig.gateway.v1.Gateway.Status:input_type -> raftrig.gateway.v1.StatusRequest
+	12, // 10: raftrig.gateway.v1.Gateway.TransferLeader:input_type -> raftrig.gateway.v1.TransferLeaderRequest
+	14, // 11: raftrig.gateway.v1.Gateway.Values:input_type -> raftrig.gateway.v1.ValuesRequest
+	16, // 12: raftrig.gateway.v1.Gateway.Writes:input_type -> raftrig.gateway.v1.WritesRequest
+	9,  // 13: raftrig.gateway.v1.Members.ChangeMembers:input_type -> raftrig.gateway.v1.ChangeMembersRequest
+	4,  // 14: raftrig.gateway.v1.Gateway.Propose:output_type -> raftrig.gateway.v1.ProposeResponse
+	8,  // 15: raftrig.gateway.v1.Gateway.Status:output_type -> raftrig.gateway.v1.StatusResponse
+	13, // 16: raftrig.gateway.v1.Gateway.TransferLeader:output_type -> raftrig.gateway.v1.TransferLeaderResponse
+	15, // 17: raftrig.gateway.v1.Gateway.Values:output_type -> raftrig.gateway.v1.ValuesResponse
+	17, // 18: raftrig.gateway.v1.Gateway.Writes:output_type -> raftrig.gateway.v1.WritesResponse
+	10, // 19: raftrig.gateway.v1.Members.ChangeMembers:output_type -> raftrig.gateway.v1.ChangeMembersResponse
+	14, // [14:20] is the sub-list for method output_type
+	8,  // [8:14] is the sub-list for method input_type
+	8,  // [8:8] is the sub-list for extension type_name
+	8,  // [8:8] is the sub-list for extension extendee
+	0,  // [0:8] is the sub-list for field type_name
 }
 
 func init() { file_gateway_proto_init() }
@@ -1083,10 +1345,10 @@ func file_gateway_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_gateway_proto_rawDesc), len(file_gateway_proto_rawDesc)),
-			NumEnums:      1,
-			NumMessages:   15,
+			NumEnums:      2,
+			NumMessages:   18,
 			NumExtensions: 0,
-			NumServices:   1,
+			NumServices:   2,
 		},
 		GoTypes:           file_gateway_proto_goTypes,
 		DependencyIndexes: file_gateway_proto_depIdxs,
