@@ -9,6 +9,11 @@ import (
 	"raftrig/loadgen"
 )
 
+// Reads implements gateway.Reader.
+func (n *node) Reads() []loadgen.Consistency {
+	return []loadgen.Consistency{loadgen.Linearizable, loadgen.Local}
+}
+
 // Confirm implements gateway.Replica. When the library's read index has come, the state
 // machine has applied all that is older.
 func (n *node) Confirm(ctx context.Context, level loadgen.Consistency) error {

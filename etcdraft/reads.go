@@ -17,10 +17,21 @@ type reading struct {
 	ended chan<- error
 }
 
+// Reads implements gateway.Reader.
+func (n *node) Reads() []loadgen.Consistency { return []loadgen.Consistency{n.level(), loadgen.Local} }
+
+// level is the one level that the library confirms.
+func (n *node) level() loadgen.Consistency {
+	if n.lease {
+		return loadgen.Lease
+	}
+	return loadgen.Linearizable
+}
+
 // Confirm implements gateway.Replica. The library has one level, by a setting of the
 // node.
 func (n *node) Confirm(ctx context.Context, level loadgen.Consistency) error {
-	if want := map[bool]loadgen.Consistency{false: loadgen.Linearizable, true: loadgen.Lease}[n.lease]; level != want {
+	if level != n.level() {
 		return errors.ErrUnsupported
 	}
 	ended := make(chan error, 1)

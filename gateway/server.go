@@ -121,6 +121,7 @@ func NewServer(node Replica, opts ServerOptions) *Server {
 		grpc.WaitForHandlers(true),
 	)
 	gatewaypb.RegisterGatewayServer(s.grpc, s)
+	gatewaypb.RegisterMembersServer(s.grpc, membersService{server: s})
 	s.running.Go(s.pollLeadership)
 	return s
 }
@@ -220,7 +221,7 @@ func (s *Server) Propose(rpc grpc.BidiStreamingServer[gatewaypb.ProposeRequest, 
 func (s *Server) Status(context.Context, *gatewaypb.StatusRequest) (*gatewaypb.StatusResponse, error) {
 	leadership, state := s.node.Leadership(), s.opts.State.Status()
 	snapshot, first := s.node.Log()
-	return &gatewaypb.StatusResponse{
+	return s.describe(&gatewaypb.StatusResponse{
 		Node:     uint32(s.opts.Self),
 		Leader:   uint32(leadership.Leader),
 		Term:     leadership.Term,
@@ -234,7 +235,7 @@ func (s *Server) Status(context.Context, *gatewaypb.StatusRequest) (*gatewaypb.S
 		Build:    s.opts.Build,
 		Snapshot: snapshot,
 		First:    first,
-	}, nil
+	}), nil
 }
 
 // TransferLeader implements the rpc of that name.
@@ -243,13 +244,7 @@ func (s *Server) TransferLeader(ctx context.Context, req *gatewaypb.TransferLead
 		return nil, status.Errorf(codes.InvalidArgument, "transfer to node %d: nodes count from 1", req.To)
 	}
 	if err := s.node.TransferLeader(ctx, int(req.To)); err != nil {
-		code := status.FromContextError(err).Code()
-		if errors.Is(err, errors.ErrUnsupported) {
-			code = codes.Unimplemented
-		} else if code == codes.Unknown {
-			code = codes.FailedPrecondition
-		}
-		return nil, status.Errorf(code, "transfer to node %d: %v", req.To, err)
+		return nil, status.Errorf(codeOf(err), "transfer to node %d: %v", req.To, err)
 	}
 	return &gatewaypb.TransferLeaderResponse{}, nil
 }

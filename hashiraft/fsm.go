@@ -2,6 +2,7 @@ package hashiraft
 
 import (
 	"io"
+	"sync/atomic"
 
 	"github.com/hashicorp/raft"
 
@@ -17,6 +18,8 @@ type fsm struct {
 	queue   *queue
 	limit   *serve.LogLimit
 	stamps  *gateway.Stamps
+
+	restored atomic.Uint64 // snapshots
 
 	indexes   []uint64
 	cmds      [][]byte
@@ -60,7 +63,11 @@ func (f *fsm) Snapshot() (raft.FSMSnapshot, error) {
 // Restore implements raft.FSM.
 func (f *fsm) Restore(r io.ReadCloser) error {
 	defer r.Close()
-	return f.machine.Restore(r)
+	if err := f.machine.Restore(r); err != nil {
+		return err
+	}
+	f.restored.Add(1)
+	return nil
 }
 
 type fsmSnapshot struct {

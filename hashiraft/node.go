@@ -3,9 +3,7 @@ package hashiraft
 import (
 	"context"
 	"errors"
-	"maps"
 	"math"
-	"slices"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -40,6 +38,7 @@ type node struct {
 	*serve.Leader
 	settings
 	raft      *raft.Raft
+	fsm       *fsm
 	transport *transport
 	queue     *queue
 	log       raft.LogStore
@@ -56,8 +55,8 @@ type node struct {
 	compacting sync.WaitGroup
 }
 
-// start runs a node until Close. A node without a state begins with the
-// configuration that Peers gives, which is the same on all of them.
+// start runs a node until Close. A founder without state bootstraps the first
+// configuration, which is the same on all of them. A spare waits for the leader.
 func start(o serve.Options, s settings) (_ *node, err error) {
 	n := &node{settings: s, queue: newQueue(), limit: o.LogLimit(), stop: make(chan struct{}), sweeping: make(chan struct{})}
 	logger := hclog.New(&hclog.LoggerOptions{Name: "raft", Level: hclog.Error, Output: o.LogOutput})
@@ -98,15 +97,17 @@ func start(o serve.Options, s settings) (_ *node, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if !known {
-		if err := raft.BootstrapCluster(conf, n.log, stable, snapshots, n.transport, configuration(o.Peers)); err != nil {
+	if !known && !o.IsSpare() {
+		if err := raft.BootstrapCluster(conf, n.log, stable, snapshots, n.transport, configuration(o.Founders())); err != nil {
 			return nil, err
 		}
 	}
-	n.raft, err = raft.NewRaft(conf, &fsm{machine: o.State, queue: n.queue, limit: n.limit, stamps: o.Stamps}, n.log, stable, snapshots, n.transport)
+	n.fsm = &fsm{machine: o.State, queue: n.queue, limit: n.limit, stamps: o.Stamps}
+	n.raft, err = raft.NewRaft(conf, n.fsm, n.log, stable, snapshots, n.transport)
 	if err != nil {
 		return nil, err
 	}
+	n.fsm.restored.Store(0) // a snapshot from the node's own disk does not count
 	n.Leader = o.Leader(n.leadership)
 	// The filter hears of everything right where it happens, so there is nothing
 	// to pass on.
@@ -144,15 +145,6 @@ func config(o serve.Options, s settings, logger hclog.Logger) *raft.Config {
 	if stock := raft.DefaultConfig(); o.IsStock() {
 		conf.CommitTimeout, conf.BatchApplyCh = stock.CommitTimeout, stock.BatchApplyCh
 		conf.LeaderLeaseTimeout = o.ElectionTimeout / (stock.HeartbeatTimeout / stock.LeaderLeaseTimeout)
-	}
-	return conf
-}
-
-func serverID(id int) raft.ServerID { return raft.ServerID(strconv.Itoa(id)) }
-
-func configuration(peers map[int]string) (conf raft.Configuration) {
-	for _, id := range slices.Sorted(maps.Keys(peers)) {
-		conf.Servers = append(conf.Servers, raft.Server{ID: serverID(id), Address: raft.ServerAddress(peers[id])})
 	}
 	return conf
 }
@@ -238,8 +230,7 @@ func (n *node) leadership() gateway.Leadership {
 		term := n.raft.CurrentTerm()
 		_, id := n.raft.LeaderWithID()
 		if n.raft.CurrentTerm() == term {
-			leader, _ := strconv.Atoi(string(id)) // 0 when none is known
-			return gateway.Leadership{Leader: leader, Term: term}
+			return gateway.Leadership{Leader: nodeNumber(id), Term: term}
 		}
 	}
 }
@@ -247,16 +238,10 @@ func (n *node) leadership() gateway.Leadership {
 // TransferLeader implements gateway.Replica: this node has to lead.
 func (n *node) TransferLeader(ctx context.Context, to int) error {
 	return n.Transfer(ctx, to, 2*n.transport.peers.ElectionTimeout, func(ctx context.Context) error {
-		// It ends when this node has stepped down, and may not end when it is closed.
-		future := n.raft.LeadershipTransferToServer(serverID(to), raft.ServerAddress(n.transport.peers.Peers[to]))
-		ended := make(chan error, 1)
-		go func() { ended <- future.Error() }()
-		select {
-		case err := <-ended:
-			return err
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		}
+		// The future completes when this node has stepped down.
+		return await(ctx, func() raft.Future {
+			return n.raft.LeadershipTransferToServer(serverID(to), raft.ServerAddress(n.transport.peers.Peers[to]))
+		})
 	})
 }
 

@@ -7,6 +7,11 @@ import (
 	"raftrig/loadgen"
 )
 
+// Reads implements gateway.Reader.
+func (n *node) Reads() []loadgen.Consistency {
+	return []loadgen.Consistency{loadgen.Linearizable, loadgen.VerifyLeader, loadgen.Local}
+}
+
 // Confirm implements gateway.Replica. A barrier goes through the log, and ends when
 // the state machine has come to it. VerifyLeader is quicker, and takes answers of
 // followers to messages that were sent before it for a confirmation: a leader that was

@@ -2,7 +2,6 @@ package hashiraft
 
 import (
 	"bufio"
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -36,7 +35,6 @@ type transport struct {
 	*raft.NetworkTransport
 	peers     *serve.Peers
 	log       hclog.Logger
-	members   []byte // as the library encodes them; they do not change
 	raft      *raft.Raft
 	heartbeat func(raft.RPC)
 	requests  chan raft.RPC
@@ -51,7 +49,6 @@ func newTransport(peers *serve.Peers, inFlight int, logger hclog.Logger) *transp
 	t := &transport{
 		peers:    peers,
 		log:      logger,
-		members:  raft.EncodeConfiguration(configuration(peers.Peers)),
 		requests: make(chan raft.RPC),
 		closed:   make(chan struct{}),
 	}
@@ -276,20 +273,26 @@ func (t *transport) check(command any) error {
 			switch {
 			case e == nil || e.Index != due || due > maxCounter:
 				return fmt.Errorf("not entry %d where that is due", due)
-			case e.Type == raft.LogConfiguration && bytes.Equal(e.Data, t.members):
+			case e.Type == raft.LogConfiguration:
+				if err := checkConfiguration(e.Data); err != nil {
+					return err
+				}
 			case e.Type != raft.LogCommand && e.Type != raft.LogNoop && e.Type != raft.LogBarrier:
-				return fmt.Errorf("an entry of type %v: the members do not change", e.Type)
+				return fmt.Errorf("an entry of type %v", e.Type)
 			}
 		}
 	case *raft.InstallSnapshotRequest:
 		term = c.Term
 		switch {
-		case c.SnapshotVersion != 1 || !bytes.Equal(c.Configuration, t.members):
-			return errors.New("of other members: they do not change")
+		case c.SnapshotVersion != 1:
+			return fmt.Errorf("of version %d", c.SnapshotVersion)
 		case c.LastLogIndex < t.raft.AppliedIndex() || c.LastLogIndex > maxCounter:
 			return fmt.Errorf("of entry %d where %d have been applied", c.LastLogIndex, t.raft.AppliedIndex())
 		case c.Size < 0 || c.Size > maxSnapshotBytes:
 			return fmt.Errorf("of %d bytes: at most %d are allowed", c.Size, maxSnapshotBytes)
+		}
+		if err := checkConfiguration(c.Configuration); err != nil {
+			return err
 		}
 	case *raft.RequestVoteRequest:
 		term = c.Term

@@ -91,7 +91,7 @@ func installSnapshot(n *node, set func(*raft.InstallSnapshotRequest)) (*raft.Ins
 	m.Apply(9, kv.Append(nil, 1, nil))
 	m.Snapshot().WriteTo(&state)
 	r := &raft.InstallSnapshotRequest{RPCHeader: header, SnapshotVersion: 1, Term: 2, LastLogIndex: 9, LastLogTerm: 2,
-		Configuration: n.transport.members, ConfigurationIndex: 1, Size: int64(state.Len())}
+		Configuration: raft.EncodeConfiguration(configuration(n.transport.peers.Peers)), ConfigurationIndex: 1, Size: int64(state.Len())}
 	if set != nil {
 		set(r)
 	}

@@ -51,7 +51,7 @@ func (o Options) OpenDataDir() (_ *DataDir, err error) {
 	} else if err != nil {
 		return nil, err
 	}
-	if err := (identity{o.ID, o.Peers}).claim(d.Path); err != nil {
+	if err := (identity{o.ID, o.Founders()}).claim(d.Path); err != nil {
 		return nil, err
 	}
 	if o.Durable == record.Synced {
@@ -76,7 +76,7 @@ func (d *DataDir) Close() error {
 // identity ties a directory to one node of one cluster.
 type identity struct {
 	Node  int            `json:"node"`
-	Peers map[int]string `json:"peers"`
+	Peers map[int]string `json:"peers"` // the founders
 }
 
 func (i identity) String() string {

@@ -39,6 +39,7 @@ func parse(p Program, args []string, stdout io.Writer) (*command, error) {
 	fs.IntVar(&c.port, "port", p.Port, "port of the gateway, for clients")
 	raftPort := fs.Int("raft-port", p.RaftPort, "port of Raft, for the other nodes")
 	peers := fs.String("peers", "", "all `nodes` in the order of their numbers, as host,host,host or with the port of Raft host:port,...; 1=host,3=host,... numbers them")
+	fs.IntVar(&c.Voters, "voters", 0, "nodes 1 to `N` form the cluster; the other -peers are spares, which wait to be added (default all)")
 	fs.StringVar(&c.Durable, "durable", record.Memory, "what an acknowledged `write` survives: memory, the end of few nodes; written, of all processes; synced, a loss of power")
 	fs.StringVar(&c.DataDir, "data", "", "`directory` for the log, with -durable written and synced")
 	Ranged(fs, &c.ElectionTimeout, record.ElectionTimeout, 2*time.Second, 100*time.Millisecond, time.Minute, time.ParseDuration, "`silence` of the leader before which no node stands for election")
@@ -91,6 +92,9 @@ func parse(p Program, args []string, stdout io.Writer) (*command, error) {
 		return nil, usage("-id %d: not one of -peers %s", c.ID, *peers)
 	} else if host != c.host {
 		return nil, usage("-addr %s: -peers has node %d on %s", c.host, c.ID, host)
+	}
+	if c.Voters != 0 && c.Peers[c.Voters] == "" {
+		return nil, usage("-voters %d: not one of -peers %s", c.Voters, *peers)
 	}
 	if err := c.applyProfile(p); err != nil {
 		return nil, err

@@ -22,11 +22,12 @@ type Leader struct {
 	library   func() gateway.Leadership
 	transfers atomic.Int32
 	changed   chan struct{}
+	changing  chan struct{} // holds a token during a membership change
 }
 
 // Leader asks the library who leads.
 func (o Options) Leader(library func() gateway.Leadership) *Leader {
-	return &Leader{options: o, library: library, changed: make(chan struct{}, 1)}
+	return &Leader{options: o, library: library, changed: make(chan struct{}, 1), changing: make(chan struct{}, 1)}
 }
 
 // Leadership implements gateway.Replica. A node that transfers the leadership rejects
@@ -63,12 +64,8 @@ func (l *Leader) Transfer(ctx context.Context, to int, limit time.Duration, requ
 	if _, ok := l.options.Peers[to]; !ok {
 		return fmt.Errorf("there is no node %d", to)
 	}
-	switch leader := l.library().Leader; leader {
-	case l.options.ID:
-	case 0:
-		return errors.New("no leader is known")
-	default:
-		return fmt.Errorf("node %d does not lead: ask node %d", l.options.ID, leader)
+	if err := l.mustLead(); err != nil {
+		return err
 	}
 	if to == l.options.ID {
 		return nil
@@ -85,6 +82,18 @@ func (l *Leader) Transfer(ctx context.Context, to int, limit time.Duration, requ
 		return err
 	}
 	return Until(ctx, func() bool { return l.library().Leader == to })
+}
+
+// mustLead returns an error that names the leader, unless that is this node.
+func (l *Leader) mustLead() error {
+	switch leader := l.library().Leader; leader {
+	case l.options.ID:
+		return nil
+	case 0:
+		return errors.New("no leader is known")
+	default:
+		return fmt.Errorf("node %d does not lead: ask node %d", l.options.ID, leader)
+	}
 }
 
 // Until waits for ok.

@@ -71,6 +71,14 @@ func (o Options) List() string {
 	return strings.Join(list, ",")
 }
 
+// layout is what all nodes must agree on before they talk: the peers and which are spares.
+func (o Options) layout() string {
+	if len(o.Founders()) == len(o.Peers) {
+		return o.List()
+	}
+	return fmt.Sprintf("%s with -voters %d", o.List(), o.Voters)
+}
+
 // Dial connects to the node at addr, and returns what it had to note. It dials from
 // this node's own address too: nodes that share a host are told apart by it, for
 // delays between them.
@@ -101,7 +109,7 @@ func (p *Peers) Dial(ctx context.Context, addr string, note uint64) (_ net.Conn,
 			to = id
 		}
 	}
-	if err := p.greet(conn, to, note, p.List()); err != nil {
+	if err := p.greet(conn, to, note, p.layout()); err != nil {
 		return nil, 0, err
 	}
 	g, refusal, err := readGreeting(conn)
@@ -124,8 +132,8 @@ func (p *Peers) Welcome(conn net.Conn, note uint64) (from int, theirs uint64, er
 	}
 	from, refusal := int(g.From), ""
 	switch {
-	case list != p.List():
-		refusal = fmt.Sprintf("its -peers are %s, those of node %d are %s: start all nodes with the same", p.List(), from, list)
+	case list != p.layout():
+		refusal = fmt.Sprintf("its -peers are %s, those of node %d are %s: start all nodes with the same", p.layout(), from, list)
 	case int(g.To) != p.ID:
 		refusal = fmt.Sprintf("it is node %d", p.ID)
 	case p.Peers[from] == "" || from == p.ID:

@@ -55,8 +55,11 @@ type Options struct {
 	// ID is this node's number, from 1; Peers has it too.
 	ID int
 	// Peers are all nodes, by number, with the host:port of their Raft
-	// transport. It is the same on every node and does not change.
+	// transport. It includes the spares, is the same on every node and does not change.
 	Peers map[int]string
+	// Voters is the highest number in the first configuration; the nodes above it are
+	// spares. 0 means that there are none.
+	Voters int
 	// Durable is what an acknowledged write survives, as record.Cluster has it.
 	Durable string
 	// Profile is record.Stock or record.Tuned.
@@ -127,6 +130,9 @@ func run(p Program, args []string, stdout, stderr io.Writer, fail func(error)) e
 	node, err := p.Start(c.Options)
 	if err != nil {
 		return err
+	}
+	if err := c.checkMembers(node); err != nil {
+		return errors.Join(err, node.Close())
 	}
 	server := gateway.NewServer(node, gateway.ServerOptions{
 		Self: c.ID, Check: kv.Check, State: c.State, Stamps: c.Stamps,
