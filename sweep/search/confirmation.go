@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 
+	"raftrig/record"
 	"raftrig/sweep/ladder"
 )
 
@@ -13,13 +14,21 @@ const (
 	maxRepeats = 6 // runs that were neither a pass nor a miss
 )
 
-// A rate at which runs use most of their error budget often misses on a rerun, even after
-// three passes. The confirmation therefore leaves it for one with more headroom. It does so
-// at most twice, because some systems use the same share of the budget at any rate.
+// Runs at a rate that uses most of the error budget often miss on a rerun, even after three
+// passes, and a rate that uses little of it understates the system. The confirmation leaves
+// either for a better one, at most twice in each direction, because some systems use the
+// same share of the budget at any rate.
 const (
-	marginal     = 0.6 // mean share of the error budget from which a rate is marginal
-	maxMarginals = 2
+	marginal = 0.75 // mean share of the error budget above which the rate is lowered
+	easy     = 0.3  // and below which it is raised, after two passes
+	maxMoves = 2
 )
+
+// passes counts the runs at one rate that did not fail.
+type passes struct {
+	met, limited int
+	late         float64 // summed over the passes
+}
 
 // Confirmation repeats full-length runs at a candidate rate until enough have passed, and
 // steps down after a miss. Pass its trials to [Confirm] for the result.
@@ -29,21 +38,26 @@ type Confirmation struct {
 	rate  int64
 	// spare is the number of runs for which there is still time.
 	spare float64
+	// climbs allows rates above the candidate.
+	climbs bool
 
-	// Of the current rate:
-	met, limited int
-	late         float64
+	passes                   // of the current rate
+	left    map[int64]passes // of the rates that were left without a failure
+	ceiling int64            // the lowest rate that failed
 
-	rates, repeats, marginals int
-	done                      bool
-	why                       string
+	rates, failures, repeats, lowered, raised int
+	done                                      bool
+	why                                       string
 }
 
 // NewConfirmation starts at the given rate, rounded down, and requires the given number of
 // passing runs, at least MinRuns. Set sharp if the candidate lies just below a hard
 // capacity limit; the first step down is then small.
 func NewConfirmation(rate float64, runs int, sharp bool) *Confirmation {
-	return &Confirmation{rate: RoundDown(rate), runs: max(runs, MinRuns), sharp: sharp, spare: math.Inf(1), rates: 1}
+	return &Confirmation{
+		rate: RoundDown(rate), runs: max(runs, MinRuns), sharp: sharp, spare: math.Inf(1),
+		left: map[int64]passes{}, ceiling: math.MaxInt64, rates: 1,
+	}
 }
 
 // Next returns the rate of the next run, or false when the confirmation has ended.
@@ -55,7 +69,7 @@ func (c *Confirmation) Why() string { return c.why }
 // Add takes the result of the run that Next asked for.
 func (c *Confirmation) Add(t Trial) {
 	if t.Rate != c.rate { // a replay under another time limit may have stepped differently
-		c.rate, c.met, c.limited, c.late = t.Rate, 0, 0, 0
+		c.move(t.Rate)
 	}
 	switch {
 	case t.Outcome == Violated:
@@ -67,17 +81,57 @@ func (c *Confirmation) Add(t Trial) {
 	default:
 		c.repeat(t)
 	}
+	// A step up must not cost the result: without time to finish it, finish the rate below.
+	if back := c.below(c.rate); back > 0 && !c.done && c.met < MinRuns && c.spare < float64(2*MinRuns-c.met-min(c.left[back].met, MinRuns)) {
+		c.move(back)
+	}
 }
 
 func (c *Confirmation) pass(t Trial) {
 	c.met++
 	c.late += t.Late
 	c.done = c.met >= c.runs
-	if c.met < MinRuns && !c.sharp && c.late/float64(c.met) > marginal && c.marginals < maxMarginals &&
-		c.spare >= MinRuns+2 && c.rate > 1 && c.rates < maxRates {
-		c.marginals++
-		c.stepDown(t, 0.85)
+	if c.sharp || c.rates >= maxRates {
+		return
 	}
+	used := c.late / float64(c.met)
+	switch higher := RoundDown(min(1.15*float64(c.rate), 0.9*float64(c.ceiling), record.MaxRate)); {
+	case used > marginal && c.met < MinRuns && c.lowered < maxMoves && c.spare >= MinRuns+2 && c.rate > 1:
+		c.lowered++
+		c.descend(c.rate, 0.9)
+	case used < easy && c.met >= 2 && c.climbs && c.raised < maxMoves && c.lowered == 0 && float64(higher) >= 1.08*float64(c.rate) &&
+		c.spare >= float64(1+MinRuns+max(0, MinRuns-c.met)):
+		c.raised++
+		c.rates++
+		c.move(higher)
+	}
+}
+
+// move continues at another rate, with the passes that it has had.
+func (c *Confirmation) move(rate int64) {
+	c.left[c.rate] = c.passes
+	c.rate, c.passes = rate, c.left[rate]
+	c.done = c.met >= c.runs
+}
+
+// below returns the highest rate under the given one that has passed, or 0.
+func (c *Confirmation) below(rate int64) (highest int64) {
+	for other, p := range c.left {
+		if other < rate && p.met > 0 {
+			highest = max(highest, other)
+		}
+	}
+	return highest
+}
+
+// descend returns to the highest lower rate that has passed, or else lowers the rate by a factor.
+func (c *Confirmation) descend(from int64, factor float64) {
+	back := c.below(from)
+	if back == 0 {
+		c.rates++
+		back = RoundDown(factor * float64(from))
+	}
+	c.move(back)
 }
 
 func (c *Confirmation) repeat(t Trial) {
@@ -98,7 +152,7 @@ func (c *Confirmation) step() float64 {
 	if c.sharp && c.rates == 1 {
 		return 0.93
 	}
-	factor := []float64{0.85, 0.85, 0.8, 0.7, 0.6, 0.5}[min(c.rates-c.marginals-1, 5)]
+	factor := []float64{0.85, 0.85, 0.8, 0.7, 0.6, 0.5}[min(c.failures, 5)]
 	switch {
 	case c.spare < MinRuns+1.5: // there is no time for another miss
 		return min(factor, 0.65)
@@ -108,15 +162,13 @@ func (c *Confirmation) step() float64 {
 	return factor
 }
 
-// stepDown continues below the rate of t.
+// stepDown continues below the rate of t, which has failed.
 func (c *Confirmation) stepDown(t Trial, factor float64) {
-	c.met, c.limited, c.late, c.done = 0, 0, 0, false
-	if c.rates >= maxRates || t.Rate <= 1 {
+	c.passes, c.ceiling = passes{}, min(c.ceiling, t.Rate)
+	c.failures++
+	if c.descend(t.Rate, factor); c.rates > maxRates || t.Rate <= 1 {
 		c.stop(fmt.Sprintf("no rate held, down to %s req/s (last run: %s)", ladder.FormatRate(t.Rate), t.describe()))
-		return
 	}
-	c.rates++
-	c.rate = RoundDown(factor * float64(t.Rate))
 }
 
 func (c *Confirmation) stop(why string) {

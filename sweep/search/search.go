@@ -188,6 +188,7 @@ func (s *Search) search(t Trial) {
 			margin = quickMargin
 		}
 		s.confirmation = NewConfirmation(margin*rate, s.cfg.Runs, false)
+		s.confirmation.climbs = true
 	}
 }
 

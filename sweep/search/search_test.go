@@ -1,6 +1,7 @@
 package search
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -12,6 +13,7 @@ const searches = 100
 // searched; five reruns of each must meet the SLO in 12 of 15, and most must miss at 1.5
 // times the rate. Both are matters of chance, so the test bounds how often they hold.
 func TestConfirmedRateReproduces(t *testing.T) {
+	const comparisons = 300
 	for name, c := range map[string]struct {
 		model
 		// Least percentages of the comparisons that hold, and that also miss at 1.5 times.
@@ -21,19 +23,21 @@ func TestConfirmedRateReproduces(t *testing.T) {
 		"frequent stalls":            {model{capacity: 150_000, stalls: 4, mood: 0.2, growth: 1}, 90, 75},
 		"disturbed host":             {model{capacity: 100_000, stalls: 3, mood: 0.2, growth: 1.5, disturbed: 0.05}, 85, 75},
 		"stall after the short runs": {model{capacity: 100_000, stalls: 0.5, mood: 0.2, pause: 0.4, period: 8, pauseFrom: 25_000}, 95, 60},
+		// The share of late requests grows slowly with the rate, as measured on two cores.
+		"slow rise": {model{capacity: 250_000, stalls: 14, mood: 0.12, growth: 0.35}, 85, 65},
 		// Here the range of rates that satisfy both conditions is only 10% wide.
-		"rare stalls": {model{capacity: 100_000, stalls: 0.5, mood: 0.2}, 80, 45},
+		"rare stalls": {model{capacity: 100_000, stalls: 0.5, mood: 0.2}, 75, 55},
 	} {
 		for _, cfg := range []Config{quick, full} {
 			var holds, tight, candidates int
 			var took time.Duration
-			for seed := range uint64(searches) {
+			for seed := range uint64(comparisons) {
 				random := seeded(seed)
 				var met, above int
 				for range 3 {
 					s := c.search(random, cfg)
 					r := s.Result()
-					took += s.spent / (3 * searches)
+					took += s.spent / (3 * comparisons)
 					if r.Rate > 0 {
 						met += c.rerun(random, float64(r.Rate), 5)
 						above += c.rerun(random, 1.5*float64(r.Rate), 5)
@@ -46,10 +50,10 @@ func TestConfirmedRateReproduces(t *testing.T) {
 					}
 				}
 			}
-			holds, tight, candidates = 100*holds/searches, 100*tight/searches, 100*candidates/(3*searches)
+			holds, tight, candidates = 100*holds/comparisons, 100*tight/comparisons, 100*candidates/(3*comparisons)
 			t.Logf("%s, %d turns: 12 of 15 in %d%%, also tight in %d%%; candidates hold in %d%%; %v per product", name, cfg.Turns, holds, tight, candidates, took.Round(time.Second))
-			if holds < c.holds || tight < c.tight || cfg.Limit > 0 && took > 5*time.Minute+15*time.Second {
-				t.Errorf("%s, %d turns: want at least %d%% and %d%%, in about five minutes", name, cfg.Turns, c.holds, c.tight)
+			if holds < c.holds || tight < c.tight || cfg.Limit > 0 && took > 5*time.Minute+45*time.Second {
+				t.Errorf("%s, %d turns: want at least %d%% and %d%%, in under six minutes", name, cfg.Turns, c.holds, c.tight)
 			}
 			if candidates > 75 {
 				t.Errorf("%s: the model is too easy, unconfirmed candidates would pass", name)
@@ -78,6 +82,38 @@ func TestQuickPassKeepsItsTimeLimit(t *testing.T) {
 			if r := s.Result(); spent > quick.Limit || (r.Rate == 0) == (r.Why == "") {
 				t.Fatalf("%+v, seed %d: %v, %+v", m, seed, spent, r)
 			}
+		}
+	}
+}
+
+// A host that was restless during the search gives a low candidate. Confirmation climbs from
+// it, and whatever stops it on the way up leaves the rate below confirmed.
+func TestConfirmationClimbs(t *testing.T) {
+	for name, c := range map[string]struct {
+		higher Trial
+		spare  float64
+		want   []int64
+	}{
+		"easy":     {Trial{Outcome: Met, Late: 0.1}, 99, []int64{1000, 1000, 1150, 1150, 1300, 1300, 1300}},
+		"marginal": {Trial{Outcome: Met, Late: 0.9}, 99, []int64{1000, 1000, 1150, 1000}},
+		"miss":     {Trial{Outcome: Missed, Late: 1.2}, 99, []int64{1000, 1000, 1150, 1000}},
+		"no time":  {Trial{Outcome: Disturbed}, 3, []int64{1000, 1000, 1150, 1000}},
+	} {
+		confirmation := NewConfirmation(1000, MinRuns, false)
+		confirmation.climbs = true
+		var rates []int64
+		var trials []Trial
+		for rate, ok := confirmation.Next(); ok; rate, ok = confirmation.Next() {
+			trial := Trial{Outcome: Met, Late: 0.1}
+			if rate > 1000 {
+				trial, confirmation.spare = c.higher, c.spare
+			}
+			trial.Rate, trial.Window = rate, MinWindow
+			rates, trials = append(rates, rate), append(trials, trial)
+			confirmation.Add(trial)
+		}
+		if got := Confirm(trials, MinWindow).Rate; !slices.Equal(rates, c.want) || got != c.want[len(c.want)-1] {
+			t.Errorf("%s: runs at %v confirm %d", name, rates, got)
 		}
 	}
 }
