@@ -390,7 +390,7 @@ func TestClientSilentLeaderReplaced(t *testing.T) {
 	r.Clock.Leap(follow.Grace)
 	r.Idle()
 	r.WantEnds(0, 0, 10)
-	r.WantEvent("node 1 was cut off: ", "left 10 requests unanswered for 1 s after another node had come to lead")
+	r.WantEvent("node 1 was abandoned by the client: ", "left 10 requests unanswered for 1 s after another node had come to lead")
 	r.Submit(0, 10)
 	r.Idle()
 	r.WantEnds(10, 0, 10)

@@ -94,7 +94,7 @@ func TestStatus(t *testing.T) {
 	if !reflect.DeepEqual(nodes[0], want) {
 		t.Errorf("%+v", nodes[0])
 	}
-	if err := nodes[1].Err; err == nil || !strings.Contains(err.Error(), "it says it is node 3") {
+	if err := nodes[1].Err; err == nil || !strings.Contains(err.Error(), "it reports that it is node 3") {
 		t.Error(err)
 	}
 	if err := nodes[2].Err; err == nil || !strings.Contains(err.Error(), "connection refused") {

@@ -166,13 +166,13 @@ func DefaultMaxInflight(rate int64, burst, size, limit int) int {
 func (c Config) Validate() error {
 	bound := func(flag string, v, lo, hi int64) error {
 		if v < lo || v > hi {
-			return Usagef("-%s %d: want %d to %d", flag, v, lo, hi)
+			return Usagef("-%s %d: expected %d to %d", flag, v, lo, hi)
 		}
 		return nil
 	}
 	window := func(flag string, d, lo time.Duration) error {
 		if d < lo || d > MaxDuration {
-			return Usagef("-%s %v: want %v to %v", flag, d, lo, MaxDuration)
+			return Usagef("-%s %v: expected %v to %v", flag, d, lo, MaxDuration)
 		}
 		return nil
 	}
@@ -187,7 +187,7 @@ func (c Config) Validate() error {
 	case Closed:
 		errs = append(errs, bound("threads", int64(c.Threads), 1, MaxSlots))
 		if c.Threads >= 1 && c.Lanes > c.Threads {
-			errs = append(errs, Usagef("-lanes %d: want at most -threads %d, a lane without a chain has nothing to do", c.Lanes, c.Threads))
+			errs = append(errs, Usagef("-lanes %d: expected at most -threads %d, because each lane requires an outstanding request", c.Lanes, c.Threads))
 		}
 	case Open:
 		errs = append(errs,
@@ -196,15 +196,15 @@ func (c Config) Validate() error {
 			bound("burst", int64(c.Burst), 1, MaxSlots),
 			bound("max-inflight", int64(c.MaxInflight), 1, MaxSlots))
 		if c.Lanes >= 1 && c.Burst > c.MaxInflight/c.Lanes {
-			errs = append(errs, Usagef("-burst %d: want at most -max-inflight / -lanes = %d, a burst above the cap is always dropped", c.Burst, c.MaxInflight/c.Lanes))
+			errs = append(errs, Usagef("-burst %d: expected at most -max-inflight / -lanes = %d, because a larger burst is always dropped", c.Burst, c.MaxInflight/c.Lanes))
 		}
 	}
 	if c.Conns != 0 && (c.Conns < c.Lanes || c.Conns > c.Outstanding()) {
-		errs = append(errs, Usagef("-conns %d: want one a lane at least and one for each of %d outstanding requests at most", c.Conns, c.Outstanding()))
+		errs = append(errs, Usagef("-conns %d: expected at least one per lane and at most %d, one per outstanding request", c.Conns, c.Outstanding()))
 	}
 	if c.Keys > 0 && c.Size >= 0 && c.Size <= MaxSize {
 		if most := mostKeys(c.Size, 1<<30); c.Keys > most {
-			errs = append(errs, Usagef("-keys %d: every node holds all values in memory, 1 GiB at most, which is %d of %d bytes (KEYS=%d)", c.Keys, most, c.Size, most))
+			errs = append(errs, Usagef("-keys %d: the values must fit in 1 GiB of memory per node, which allows %d keys of %d bytes (KEYS=%d)", c.Keys, most, c.Size, most))
 		}
 	}
 	if c.keepsEndings() && cmp.Or(errs...) == nil {

@@ -94,12 +94,12 @@ func (c Config) validateEndings() error {
 	length, n := c.Warmup+c.Measure, c.offers()
 	switch to := c.change().RampTo; {
 	case to > 0 && (length > longestEndings || n > maxEndings):
-		return Usagef("-rate %d..%d: a ramp keeps every request, at most %d in %v, and this one has %d in %v: shorten -measure or -warmup",
+		return Usagef("-rate %d..%d: a ramp records every request and is limited to %d in %v, and this one has %d in %v: shorten -measure or -warmup",
 			c.Rate, to, maxEndings, longestEndings, n, length)
 	case length > longestEndings:
 		return Usagef("the run may take %v with this script, but the limit is %v: split the script", length, longestEndings)
 	case n > maxEndings:
-		return Usagef("-rate %d: the run may take %v with this script and keeps each of %d requests; the limit is %d, so -rate %d",
+		return Usagef("-rate %d: the run may take %v with this script and record %d requests, but the limit is %d: use -rate %d",
 			c.Rate, length, n, maxEndings, c.Rate*maxEndings/n)
 	}
 	return nil
@@ -151,7 +151,7 @@ func ReadEndings(r io.Reader) (all []Ending, err error) {
 			return nil, err
 		}
 		if len(all) == 2*maxEndings { // chance may have a Poisson run exceed it
-			return nil, errors.New("more requests than a run may have")
+			return nil, errors.New("too many requests for one run")
 		}
 		all = append(all, Ending{binary.LittleEndian.Uint32(b), binary.LittleEndian.Uint32(b[4:])})
 	}

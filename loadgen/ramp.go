@@ -109,7 +109,7 @@ func doubtRamp(r *record.Run) []string {
 		}
 	}
 	if m := r.Measured; r.Knobs.RampTo != 0 && !r.Rig.Interrupted && (offered != m.Offered || ok != m.OK) {
-		return []string{fmt.Sprintf("its ramp has %d requests offered and %d answered, the counters say %d and %d", offered, ok, m.Offered, m.OK)}
+		return []string{fmt.Sprintf("its ramp has %d requests offered and %d answered, but the counters have %d and %d", offered, ok, m.Offered, m.OK)}
 	}
 	return nil
 }

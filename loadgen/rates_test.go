@@ -109,11 +109,11 @@ func TestValidateChange(t *testing.T) {
 	const s = time.Second
 	for want, change := range map[string]RateChange{
 		"overlaps the previous one; start it at 3s": {Spikes: []Spike{{s, 2 * s, 5}, {2 * s, s, 5}}},
-		"has a rate of 0":            {Spikes: []Spike{{s, s, 0}}},
-		"a positive duration":        {Spikes: []Spike{{s, 0, 5}}},
-		"a ramp cannot have spikes":  {RampTo: 5, Spikes: []Spike{{s, s, 5}}},
-		"expected rates from 1":      {RampTo: -1},
-		"a ramp keeps every request": {RampTo: MaxRate},
+		"has a rate of 0":              {Spikes: []Spike{{s, s, 0}}},
+		"a positive duration":          {Spikes: []Spike{{s, 0, 5}}},
+		"a ramp cannot have spikes":    {RampTo: 5, Spikes: []Spike{{s, s, 5}}},
+		"expected rates from 1":        {RampTo: -1},
+		"a ramp records every request": {RampTo: MaxRate},
 	} {
 		c := Config{Mode: Open, Rate: 100, Burst: 1, Lanes: 1, MaxInflight: 10, Measure: 10 * s, DrainTimeout: s, Change: &change}
 		if err := c.Validate(); err == nil || !strings.Contains(err.Error(), want) {

@@ -22,8 +22,8 @@ func Rejudge(run *record.Run) (v record.Verdict, doubts []string) {
 	r := *run
 	k, m := r.Knobs, r.Measured
 	open := k.Mode == Open.String()
-	doubt(r.Schema < record.Schema, "schema %d is from before requests without an answer were in the percentiles: run it again", r.Schema)
-	doubt(!open && k.Mode != Closed.String() || open && k.Rate <= 0 || !open && k.Threads <= 0, "mode %q with rate %d and %d threads is no load", k.Mode, k.Rate, k.Threads)
+	doubt(r.Schema < record.Schema, "schema %d leaves unanswered requests out of the percentiles: run it again", r.Schema)
+	doubt(!open && k.Mode != Closed.String() || open && k.Rate <= 0 || !open && k.Threads <= 0, "mode %q with rate %d and %d threads is not a possible load", k.Mode, k.Rate, k.Threads)
 	doubt(!(r.MeasuredS > 0) || r.Script == "" && r.MeasuredS > k.MeasureS+1, "measured for %v s of %v s", r.MeasuredS, k.MeasureS)
 	for _, w := range []struct {
 		name string
@@ -38,25 +38,25 @@ func Rejudge(run *record.Run) (v record.Verdict, doubts []string) {
 		if k.Arrival == Poisson.String() {
 			slack += 6 * math.Sqrt(due*float64(max(1, k.Burst)))
 		}
-		doubt(math.Abs(float64(m.Offered)-due) > slack, "offered %d in %v s, where %d/s are %.0f", m.Offered, r.MeasuredS, k.Rate, due)
+		doubt(math.Abs(float64(m.Offered)-due) > slack, "offered %d in %v s, but %d/s schedules %.0f", m.Offered, r.MeasuredS, k.Rate, due)
 	}
 
 	again := func(name string, d *record.Distribution, count, beyond int64) {
-		doubt(d.Count != count || d.Beyond != beyond, "%s has %d values and %d requests beyond, the counters say %d and %d", name, d.Count, d.Beyond, count, beyond)
+		doubt(d.Count != count || d.Beyond != beyond, "%s has %d values and %d unacknowledged requests, but the counters have %d and %d", name, d.Count, d.Beyond, count, beyond)
 		new, err := recomputed(*d, r.Rig.OutOfRange)
 		if err != nil {
 			doubt(true, "%s: %v", name, err)
 			return
 		}
 		differs := func(a, b float64) bool { return math.Abs(a-b) > 1e-6*math.Abs(b)+1e-3 }
-		doubt(differs(d.MeanUS, new.MeanUS), "%s: a mean of %s, its histogram says %s", name, human(d.MeanUS), human(new.MeanUS))
-		doubt(len(d.Percentiles) != len(new.Percentiles), "%s has %d percentiles, its histogram %d", name, len(d.Percentiles), len(new.Percentiles))
+		doubt(differs(d.MeanUS, new.MeanUS), "%s: the mean is %s, but its histogram gives %s", name, human(d.MeanUS), human(new.MeanUS))
+		doubt(len(d.Percentiles) != len(new.Percentiles), "%s has %d percentiles, but its histogram gives %d", name, len(d.Percentiles), len(new.Percentiles))
 		for i, p := range new.Percentiles {
 			if i >= len(d.Percentiles) {
 				break
 			}
 			q := d.Percentiles[i]
-			doubt(q.Rank != p.Rank || q.AtLeast != p.AtLeast || differs(q.US, p.US), "%s: p%v is %s%s, its histogram says p%v %s%s",
+			doubt(q.Rank != p.Rank || q.AtLeast != p.AtLeast || differs(q.US, p.US), "%s: p%v is %s%s, but its histogram gives p%v %s%s",
 				name, q.Rank, q.Bound(), human(q.US), p.Rank, p.Bound(), human(p.US))
 			new.Percentiles[i].AtMost = q.AtMost
 		}
@@ -74,25 +74,25 @@ func Rejudge(run *record.Run) (v record.Verdict, doubts []string) {
 		again("service time of "+name, &kind.Service, kind.OK, kind.Unserved+kind.Dropped)
 		r.Kinds[name] = kind
 	}
-	doubt(len(r.Kinds) > 0 && kinds != m.OK, "%d requests of all kinds were answered, the counters say %d", kinds, m.OK)
+	doubt(len(r.Kinds) > 0 && kinds != m.OK, "%d requests of all kinds were answered, but the counters have %d", kinds, m.OK)
 	// Older records leave dropped requests out of the kinds.
-	doubt(dropped != 0 && dropped != m.Dropped(), "%d requests of all kinds were dropped, the counters say %d", dropped, m.Dropped())
+	doubt(dropped != 0 && dropped != m.Dropped(), "%d requests of all kinds were dropped, but the counters have %d", dropped, m.Dropped())
 	if open && r.Lag.Count == m.OK && m.OK > 0 {
 		sum := r.Service.MeanUS + r.Lag.MeanUS
-		doubt(math.Abs(r.Latency.MeanUS-sum) > 0.01*sum+1, "a mean latency of %s, where service time and lag make %s", human(r.Latency.MeanUS), human(sum))
+		doubt(math.Abs(r.Latency.MeanUS-sum) > 0.01*sum+1, "the mean latency is %s, but service time and lag add up to %s", human(r.Latency.MeanUS), human(sum))
 	}
 	if !open && r.MeasuredS > 0 && k.Threads > 0 {
 		// What was outstanding without an answer is in Little's ratio, and not in the histogram.
 		little := r.Latency.MeanUS / 1e6 * float64(m.OK) / r.MeasuredS / float64(k.Threads)
-		doubt(r.Little < little-0.01 || m.OK == m.Offered && r.Little > little+0.01, "Little's ratio is %.3f, its figures make %.3f", r.Little, little)
+		doubt(r.Little < little-0.01 || m.OK == m.Offered && r.Little > little+0.01, "Little's ratio is %.3f, but its figures give %.3f", r.Little, little)
 	}
 	// It would excuse errors, drops, queues and new leaders.
-	doubt(r.Script != "" && (len(r.Tenths) == 0 || len(r.Faults)+len(r.Spikes) == 0), "it has a script of faults, and nothing of what that did")
+	doubt(r.Script != "" && (len(r.Tenths) == 0 || len(r.Faults)+len(r.Spikes) == 0), "it has a fault script but no fault results")
 	doubts = append(doubts, doubtRamp(&r)...)
 	doubts = append(doubts, doubtSeries(&r)...)
 	doubts = append(doubts, doubtHosts(&r)...)
 	doubts = append(doubts, doubtClients(&r)...)
-	doubt(r.Rig.AwayS < 0 || r.Rig.AwayLongestS > r.Rig.AwayS || r.Rig.AwayS > r.MeasuredS+1, "the client was away for %v s of %v s, %v s at a time", r.Rig.AwayS, r.MeasuredS, r.Rig.AwayLongestS)
+	doubt(r.Rig.AwayS < 0 || r.Rig.AwayLongestS > r.Rig.AwayS || r.Rig.AwayS > r.MeasuredS+1, "the client's stalls are impossible: %v s of %v s, the longest %v s", r.Rig.AwayS, r.MeasuredS, r.Rig.AwayLongestS)
 	if len(doubts) > 0 {
 		return record.Verdict{}, doubts
 	}
@@ -108,10 +108,10 @@ func recomputed(d record.Distribution, outOfRange int64) (record.Distribution, e
 	ns := func(us float64) int64 { return int64(math.Round(min(us, 1e15) * 1e3)) }
 	top := ns(d.MaxUS)
 	if d.Count > 0 && !h.ValuesAreEquivalent(top, h.Max()) && (outOfRange == 0 || top < h.Max()) {
-		return d, fmt.Errorf("a maximum of %s, its histogram says %s", human(d.MaxUS), human(float64(h.Max())/1e3))
+		return d, fmt.Errorf("the maximum is %s, but its histogram gives %s", human(d.MaxUS), human(float64(h.Max())/1e3))
 	}
 	if d.Beyond < 0 {
-		return d, fmt.Errorf("%d requests beyond it", d.Beyond)
+		return d, fmt.Errorf("a negative number of unacknowledged requests, %d", d.Beyond)
 	}
 	return record.NewDistribution(h, top, d.Beyond, ns(d.BeyondUS)), nil
 }
@@ -123,7 +123,7 @@ func doubtSeries(r *record.Run) (doubts []string) {
 	from, to := r.Knobs.WarmupS, r.Knobs.WarmupS+r.MeasuredS
 	for i, s := range r.Series {
 		if s.Second != i || min(s.Offered, s.OK, s.Failed, s.Lost, s.Dropped, s.InFlight) < 0 {
-			return []string{fmt.Sprintf("second %d of its series is out of order, or counts below 0", i)}
+			return []string{fmt.Sprintf("second %d of its series is out of order or has a negative count", i)}
 		}
 		offered, ok = offered+s.Offered, ok+s.OK
 		switch begin, end := float64(i), float64(i+1); {
@@ -134,13 +134,13 @@ func doubtSeries(r *record.Run) (doubts []string) {
 		}
 	}
 	if all := r.Warmup.Offered + r.Measured.Offered; offered != all {
-		doubts = append(doubts, fmt.Sprintf("its seconds offered %d requests, the counters say %d", offered, all))
+		doubts = append(doubts, fmt.Sprintf("its series has %d offered requests, but the counters have %d", offered, all))
 	}
 	if all := r.Warmup.OK + r.Measured.OK; ok != all {
-		doubts = append(doubts, fmt.Sprintf("its seconds answered %d requests, the counters say %d", ok, all))
+		doubts = append(doubts, fmt.Sprintf("its series has %d answered requests, but the counters have %d", ok, all))
 	}
 	if n := r.Measured.OK - r.CarriedOver; float64(n) < 0.99*float64(within)-1 || float64(n) > 1.01*float64(within+edges)+1 {
-		doubts = append(doubts, fmt.Sprintf("its seconds answered %d to %d requests while the window was open, the counters say %d", within, within+edges, n))
+		doubts = append(doubts, fmt.Sprintf("its series has %d to %d requests answered within the window, but the counters have %d", within, within+edges, n))
 	}
 	return doubts
 }
@@ -150,7 +150,7 @@ func doubtSeries(r *record.Run) (doubts []string) {
 // largest of theirs, or below the least.
 func doubtClients(r *record.Run) (doubts []string) {
 	if max(1, len(r.Clients)) != max(1, r.Knobs.Clients) {
-		return []string{fmt.Sprintf("it has figures of %d clients that shared it, and was made for %d", len(r.Clients), r.Knobs.Clients)}
+		return []string{fmt.Sprintf("it has results from %d clients, but was run with %d", len(r.Clients), r.Knobs.Clients)}
 	}
 	if len(r.Clients) == 0 {
 		return nil
@@ -160,7 +160,7 @@ func doubtClients(r *record.Run) (doubts []string) {
 		sum = sum.Plus(c.Measured)
 	}
 	if sum != r.Measured {
-		doubts = append(doubts, fmt.Sprintf("its clients offered %d requests and had %d answered, the counters say %d and %d", sum.Offered, sum.OK, r.Measured.Offered, r.Measured.OK))
+		doubts = append(doubts, fmt.Sprintf("its clients offered %d requests and had %d answered, but the counters have %d and %d", sum.Offered, sum.OK, r.Measured.Offered, r.Measured.OK))
 	}
 	for _, rank := range []float64{50, 99} {
 		lag, ok1 := r.Lag.At(rank)
@@ -175,7 +175,7 @@ func doubtClients(r *record.Run) (doubts []string) {
 			}
 		}
 		if ok1 && most < 0.99*lag.US-1 || ok2 && !latency.AtLeast && least > 1.01*latency.US+1 {
-			doubts = append(doubts, fmt.Sprintf("p%v of its clients' lag or latency cannot make that of all of them", rank))
+			doubts = append(doubts, fmt.Sprintf("p%v of lag or latency per client contradicts the combined figure", rank))
 		}
 	}
 	return doubts
@@ -193,17 +193,17 @@ func doubtHosts(r *record.Run) (doubts []string) {
 		}
 		switch {
 		case len(h.Members) == 0:
-			return []string{"a host has no part in the run"}
+			return []string{"a host has neither a node nor a client"}
 		case h.Cores <= 0:
-			doubts = append(doubts, fmt.Sprintf("nothing tells whose the CPU time of %s was", h.Title()))
+			doubts = append(doubts, fmt.Sprintf("there is no CPU accounting for %s", h.Title()))
 		case slices.Min(shares) < 0 || math.Abs(sum-1) > 0.05:
 			doubts = append(doubts, fmt.Sprintf("the CPU time of %s adds up to %.0f %%", h.Title(), 100*sum))
 		case h.SpanS < 0.9*r.MeasuredS-1:
-			doubts = append(doubts, fmt.Sprintf("the CPU time of %s is of %.1f s, the window had %.1f s", h.Title(), h.SpanS, r.MeasuredS))
+			doubts = append(doubts, fmt.Sprintf("the CPU accounting of %s covers %.1f s of a window of %.1f s", h.Title(), h.SpanS, r.MeasuredS))
 		}
 	}
 	if !slices.Contains(members, 0) {
-		doubts = append(doubts, "nothing tells whose the CPU time of the client's host was")
+		doubts = append(doubts, "there is no CPU accounting for the client's host")
 	}
 	return doubts
 }

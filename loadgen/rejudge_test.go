@@ -65,25 +65,25 @@ func TestRejudge(t *testing.T) {
 	}{
 		{"open", loadgen.Open, func(*record.Run) {}, ""},
 		{"closed", loadgen.Closed, func(*record.Run) {}, ""},
-		{"a lower p99", loadgen.Open, func(r *record.Run) { r.Latency.Percentiles[4].US = 100 }, "latency: p99 is 100.0 us, its histogram says p99 "},
-		{"all lower", loadgen.Open, func(r *record.Run) { lower(&r.Latency) }, "its histogram says"},
+		{"a lower p99", loadgen.Open, func(r *record.Run) { r.Latency.Percentiles[4].US = 100 }, "latency: p99 is 100.0 us, but its histogram gives p99 "},
+		{"all lower", loadgen.Open, func(r *record.Run) { lower(&r.Latency) }, "its histogram gives"},
 		{"a percentile left out", loadgen.Open, func(r *record.Run) { r.Latency.Percentiles = r.Latency.Percentiles[:3] }, "has 3 percentiles"},
-		{"another histogram", loadgen.Open, func(r *record.Run) { r.Latency = other(100, r.Measured.OK) }, "a mean latency of 100.0 us, where service time and lag make"},
+		{"another histogram", loadgen.Open, func(r *record.Run) { r.Latency = other(100, r.Measured.OK) }, "the mean latency is 100.0 us, but service time and lag add up to"},
 		{"two other histograms", loadgen.Closed, func(r *record.Run) { r.Latency, r.Service = other(100, r.Measured.OK), other(100, r.Measured.OK) }, "Little's ratio is"},
 		{"more answers", loadgen.Open, func(r *record.Run) { r.Measured.OK += 500; r.Measured.Offered += 500 }, "offered 3500 in 3 s"},
-		{"a higher rate", loadgen.Open, func(r *record.Run) { r.Knobs.Rate *= 2 }, "where 2000/s are 6000"},
-		{"answers of the drain", loadgen.Open, func(r *record.Run) { r.CarriedOver = -1000 }, "while the window was open"},
+		{"a higher rate", loadgen.Open, func(r *record.Run) { r.Knobs.Rate *= 2 }, "but 2000/s schedules 6000"},
+		{"answers of the drain", loadgen.Open, func(r *record.Run) { r.CarriedOver = -1000 }, "within the window"},
 		{"losses left out", loadgen.Open, func(r *record.Run) { r.Measured.OK -= 10; r.Measured.Lost = 10 }, "do not add up"},
-		{"drops as answers", loadgen.Open, func(r *record.Run) { r.Measured.OK -= 10; r.Measured.DroppedCap = 10 }, "the counters say 2990 and 10"},
+		{"drops as answers", loadgen.Open, func(r *record.Run) { r.Measured.OK -= 10; r.Measured.DroppedCap = 10 }, "the counters have 2990 and 10"},
 		{"a shorter window", loadgen.Closed, func(r *record.Run) { r.MeasuredS = 1.5 }, "Little's ratio is"},
-		{"a series cut off", loadgen.Open, func(r *record.Run) { r.Series = r.Series[:2] }, "its seconds offered"},
+		{"a series cut off", loadgen.Open, func(r *record.Run) { r.Series = r.Series[:2] }, "offered requests, but the counters"},
 		{"no hosts", loadgen.Open, func(r *record.Run) { r.Hosts = nil }, "the client's host"},
-		{"a host of nobody", loadgen.Open, func(r *record.Run) { r.Hosts[0].Members = nil }, "a host has no part"},
+		{"a host of nobody", loadgen.Open, func(r *record.Run) { r.Hosts[0].Members = nil }, "a host has neither"},
 		{"a calmer host", loadgen.Open, func(r *record.Run) { r.Hosts[0].Run = 0 }, "adds up to 80 %"},
 		{"no histogram", loadgen.Open, func(r *record.Run) { r.Lag.Histogram = "" }, "lag: histogram"},
 		{"an old record", loadgen.Open, func(r *record.Run) { r.Schema = 1 }, "run it again"},
 		{"two clients", loadgen.Open, shared, ""},
-		{"a client left out", loadgen.Open, func(r *record.Run) { shared(r); r.Clients = nil }, "figures of 0 clients that shared it, and was made for 2"},
+		{"a client left out", loadgen.Open, func(r *record.Run) { shared(r); r.Clients = nil }, "results from 0 clients, but was run with 2"},
 		{"a client's losses left out", loadgen.Open, func(r *record.Run) { shared(r); r.Clients[1].Measured.OK-- }, "its clients offered 3000 requests and had 2999 answered"},
 		{"clients that were never late", loadgen.Open, func(r *record.Run) {
 			r.Lag = other(500, r.Lag.Count)
@@ -91,11 +91,11 @@ func TestRejudge(t *testing.T) {
 			for i := range r.Clients {
 				r.Clients[i].Lag = other(1, 10)
 			}
-		}, "clients' lag"},
+		}, "per client contradicts"},
 		{"lenient limits", loadgen.Open, func(r *record.Run) {
 			r.Hosts[0].Others, r.Hosts[0].Idle = 0.7, 0.1
 		}, "others: other processes used 70 %"},
-		{"an excuse", loadgen.Open, func(r *record.Run) { r.Script = "1s kill leader"; r.Cluster.TermAfter++ }, "a script of faults, and nothing"},
+		{"an excuse", loadgen.Open, func(r *record.Run) { r.Script = "1s kill leader"; r.Cluster.TermAfter++ }, "a fault script but no fault results"},
 		{"a changed verdict", loadgen.Open, func(r *record.Run) { r.Cluster.TermAfter++ }, "leader: the leader changed"},
 	} {
 		cfg := loadgen.Config{Mode: c.mode, Rate: 1000, MaxInflight: 1000}

@@ -273,10 +273,10 @@ func TestValidate(t *testing.T) {
 		change func(*Config)
 		want   string
 	}{
-		{func(c *Config) { c.Rate = 0 }, "-rate 0: want 1 to 100000000"},
+		{func(c *Config) { c.Rate = 0 }, "-rate 0: expected 1 to 100000000"},
 		{func(c *Config) { c.Burst = 0 }, "-burst 0"},
-		{func(c *Config) { c.Burst = 1001 }, "-burst 1001: want at most -max-inflight / -lanes = 1000"},
-		{func(c *Config) { c.Lanes, c.Burst = 4, 251 }, "-burst 251: want at most -max-inflight / -lanes = 250"},
+		{func(c *Config) { c.Burst = 1001 }, "-burst 1001: expected at most -max-inflight / -lanes = 1000"},
+		{func(c *Config) { c.Lanes, c.Burst = 4, 251 }, "-burst 251: expected at most -max-inflight / -lanes = 250"},
 		{func(c *Config) { c.MaxInflight = 0 }, "-max-inflight 0"},
 		{func(c *Config) { c.Lanes = 0 }, "-lanes 0"},
 		{func(c *Config) { c.Lanes = 65 }, "-lanes 65"},
@@ -285,7 +285,7 @@ func TestValidate(t *testing.T) {
 		{func(c *Config) { c.Measure = 0 }, "-measure 0s"},
 		{func(c *Config) { c.DrainTimeout = 0 }, "-drain-timeout 0s"},
 		{func(c *Config) { c.Mode, c.Threads = Closed, 0 }, "-threads 0"},
-		{func(c *Config) { c.Mode, c.Lanes = Closed, 9 }, "-lanes 9: want at most -threads 8"},
+		{func(c *Config) { c.Mode, c.Lanes = Closed, 9 }, "-lanes 9: expected at most -threads 8"},
 	} {
 		c := good
 		x.change(&c)
@@ -418,7 +418,7 @@ func TestKeysThatFit(t *testing.T) {
 	if err := c.Validate(); err != nil {
 		t.Error(err)
 	}
-	const want = "-keys 1024: every node holds all values in memory, 1 GiB at most, which is 1023 of 1048576 bytes (KEYS=1023)"
+	const want = "-keys 1024: the values must fit in 1 GiB of memory per node, which allows 1023 keys of 1048576 bytes (KEYS=1023)"
 	if c.Keys++; c.Validate() == nil || c.Validate().Error() != want {
 		t.Errorf("%v, want %s", c.Validate(), want)
 	}

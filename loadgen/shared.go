@@ -95,7 +95,7 @@ func appendHistogram(b []byte, h *Histogram) []byte {
 	return b
 }
 
-var errPart = errors.New("not what a client of this run hands over")
+var errPart = errors.New("malformed results from a client of this run")
 
 // mostCounted bounds each number of a part, so that sums of them do not overflow.
 const mostCounted = math.MaxInt64 >> 8
@@ -296,7 +296,7 @@ func (r *Rig) lost() {
 		case end.Run.Rig.Fault != "":
 			r.halt.fail(r.clock.Now(), errors.New(end.Run.Rig.Fault))
 		case end.Run.Rig.Interrupted && r.halt.stop.Load() == never:
-			o.err = fmt.Errorf("was ended after %.1f s", end.Run.Rig.InterruptedAtS)
+			o.err = fmt.Errorf("was aborted after %.1f s", end.Run.Rig.InterruptedAtS)
 		}
 	}
 }

@@ -169,7 +169,7 @@ func AskNodes(addrs []netip.AddrPort, ask func(addr netip.AddrPort) (NodeStatus,
 		wg.Go(func() {
 			n, err := ask(addr)
 			if err == nil && n.Node != i+1 {
-				err = fmt.Errorf("it says it is node %d: name the hosts in the order of their nodes, and the port of this cluster", n.Node)
+				err = fmt.Errorf("it reports that it is node %d: list the hosts in node order, and check the port", n.Node)
 			}
 			if err != nil {
 				n = NodeStatus{Err: fmt.Errorf("node %d at %s: %w", i+1, addr, err)}

@@ -54,7 +54,7 @@ func TestJudge(t *testing.T) {
 		{"a host that is gone", Open, func(r *record.Run) { r.Measured.OK -= 5000; r.Measured.Unanswered, r.Measured.Lost = 5000, 5000 },
 			[]string{"achieved", "(limit 1 %): 0 dropped at the in-flight cap, 0 without a leader, 0 failed, 5000 unanswered", "errors", ""}},
 		{"an answer too many", Open, func(r *record.Run) { r.Events = []record.Event{{Kind: record.Stray, Node: 2, Text: "proposal 7"}} },
-			[]string{"stray", "node 2 answers twice, or nobody's request: proposal 7: "}},
+			[]string{"stray", "node 2 sent a duplicate or unsolicited reply: proposal 7: "}},
 		{"a node that is gone", Closed, func(r *record.Run) {
 			r.Cluster.Nodes = []record.Node{{ID: 1}, {ID: 2, Absent: "node 2 at h:1: no answer"}}
 		},

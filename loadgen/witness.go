@@ -64,7 +64,7 @@ func (w *witness) note(s *slot, c Completion, sent int64) {
 	case c.Outcome == OK:
 		w.acked.Add(s.number)
 		if c.Order != 0 && c.Order <= s.after && w.disorder == "" {
-			w.disorder = fmt.Sprintf("a write has place %d in the system's order, and was sent when place %d had been acknowledged", c.Order, s.after)
+			w.disorder = fmt.Sprintf("a write was committed at position %d, but was sent after position %d had been acknowledged", c.Order, s.after)
 		}
 		w.order = max(w.order, c.Order)
 	default:

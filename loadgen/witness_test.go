@@ -56,8 +56,8 @@ func TestHistoryTellsAFaultySystem(t *testing.T) {
 		want         string
 	}{
 		{"correct", 0, 0, ", linearizable"},
-		{"loses writes", 1000, 0, "there again after"},
-		{"stale reads", 0, 1000, "there again after"},
+		{"loses writes", 1000, 0, "reappeared after"},
+		{"stale reads", 0, 1000, "reappeared after"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			cfg := short(Closed, 2)
@@ -102,7 +102,7 @@ func (c *disorderly) Submit(id uint32, op Operation) bool {
 }
 
 func TestHistoryTellsDisorder(t *testing.T) {
-	for wrong, want := range map[uint64]string{0: "", 100: "a write has place 50 in the system's order, and was sent when place 99 had been acknowledged"} {
+	for wrong, want := range map[uint64]string{0: "", 100: "a write was committed at position 50, but was sent after position 99 had been acknowledged"} {
 		cfg := short(Closed, 1)
 		rig, err := New(cfg, func(w Wiring) (Client, error) { return &disorderly{null: null{w: w}, wrong: wrong}, nil }, Options{})
 		if err != nil {

@@ -54,8 +54,8 @@ func (e Event) String() string {
 	}
 	what := map[EventKind]string{
 		Leads: "leads", Lost: "no longer leads", Down: "is down", Up: "is up again", Silent: "does not answer",
-		Cut: "was cut off", Refused: "refuses", Stray: "answers twice, or nobody's request",
-		Snapshot: "has a new snapshot", LogCut: "has cut its log",
+		Cut: "was abandoned by the client", Refused: "refuses", Stray: "sent a duplicate or unsolicited reply",
+		Snapshot: "has a new snapshot", LogCut: "compacted its log",
 	}[e.Kind]
 	if what == "" { // of a record from before there were kinds
 		return e.Text

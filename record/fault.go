@@ -62,7 +62,7 @@ func (f Fault) Died() string {
 	for _, x := range []struct {
 		nodes []int
 		what  string
-	}{{f.Ended, "ended by itself later and was started again"}, {f.Restarted, "was of no use until it was restarted"}} {
+	}{{f.Ended, "exited later and was restarted"}, {f.Restarted, "did not recover until it was restarted"}} {
 		var ids []string
 		for _, id := range x.nodes {
 			ids = append(ids, strconv.Itoa(id))

@@ -149,7 +149,7 @@ func (d Distribution) Figure(rank float64) (Percentile, bool) {
 // that does not hold Count values is refused.
 func (d Distribution) Decode() (*hdrhistogram.Histogram, error) {
 	if len(d.Histogram) > maxEncodedBytes {
-		return nil, fmt.Errorf("histogram: %d bytes, at most %d are read", len(d.Histogram), maxEncodedBytes)
+		return nil, fmt.Errorf("histogram: %d bytes exceed the limit of %d", len(d.Histogram), maxEncodedBytes)
 	}
 	if err := checkGeometry(d.Histogram); err != nil {
 		return nil, fmt.Errorf("histogram: %w", err)
@@ -172,7 +172,7 @@ func checkGeometry(encoded string) error {
 		return fmt.Errorf("not base64: %w", err)
 	}
 	if len(raw) < 8 {
-		return errors.New("cut off")
+		return errors.New("truncated")
 	}
 	// Cookie and length come first; Decode checks them.
 	z, err := zlib.NewReader(bytes.NewReader(raw[8:]))
@@ -187,13 +187,13 @@ func checkGeometry(encoded string) error {
 	}
 	if err := binary.Read(z, binary.BigEndian, &header); err != nil {
 		if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-			return errors.New("header cut off")
+			return errors.New("truncated header")
 		}
 		return fmt.Errorf("header: %w", err)
 	}
 	if header.Digits < 0 || header.Digits > maxDigits || header.Lowest < 0 || header.Lowest > maxLowestNS ||
 		header.Highest < 1 || header.Highest > maxHighestNS {
-		return fmt.Errorf("range %d to %d ns at %d digits, at most %d to %d ns at %d digits are read",
+		return fmt.Errorf("range %d to %d ns at %d digits exceeds the limit of %d to %d ns at %d digits",
 			header.Lowest, header.Highest, header.Digits, maxLowestNS, int64(maxHighestNS), maxDigits)
 	}
 	return nil

@@ -179,12 +179,12 @@ func TestDecodeRefuses(t *testing.T) {
 		d    Distribution
 		want string
 	}{
-		{"nothing", Distribution{}, "cut off"},
+		{"nothing", Distribution{}, "truncated"},
 		{"not base64", Distribution{Histogram: "!"}, "not base64"},
-		{"cut off", Distribution{Count: 3, Histogram: good.Histogram[:40]}, "cut off"},
+		{"cut off", Distribution{Count: 3, Histogram: good.Histogram[:40]}, "truncated"},
 		{"not compressed", Distribution{Histogram: base64.StdEncoding.EncodeToString(make([]byte, 40))}, "not compressed"},
 		{"other count", Distribution{Count: 4, Histogram: good.Histogram}, "holds 3 values, count says 4"},
-		{"too large", Distribution{Histogram: strings.Repeat("A", maxEncodedBytes+1)}, "at most"},
+		{"too large", Distribution{Histogram: strings.Repeat("A", maxEncodedBytes+1)}, "exceed the limit"},
 		{"too fine", Distribution{Histogram: encodeHeader(5, 1, minuteNS)}, "digits"},
 		{"too wide", Distribution{Histogram: encodeHeader(3, 1, math.MaxInt64)}, "range"},
 		{"too coarse", Distribution{Histogram: encodeHeader(3, 1<<40, 1<<50)}, "range"},

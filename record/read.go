@@ -103,7 +103,7 @@ func explain(err error, data []byte) error {
 	text := "not a run record: " + err.Error()
 	switch before := bytes.TrimSpace(data[:max(0, at-1)]); {
 	case strings.HasPrefix(err.Error(), "unexpected end"):
-		text = fmt.Sprintf("cut off after %d bytes", len(data))
+		text = fmt.Sprintf("truncated after %d bytes", len(data))
 	case at == 0:
 	case data[at-1] == '/' || data[at-1] == '#':
 		text = "not a run record: JSON does not allow comments"

@@ -184,8 +184,8 @@ func TestReadRefuses(t *testing.T) {
 	}
 	dir := t.TempDir()
 	for _, c := range []struct{ name, text, want string }{
-		{"empty", "", "cut off after 0 bytes"},
-		{"cut", string(whole[:len(whole)/2]), "cut off after"},
+		{"empty", "", "truncated after 0 bytes"},
+		{"cut", string(whole[:len(whole)/2]), "truncated after"},
 		{"text", "verdict: VALID\n", "not a run record"},
 		{"list", "[1, 2]", "not a run record"},
 		{"null", "null", "not a run record: it has no schema"},

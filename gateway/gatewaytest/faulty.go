@@ -170,6 +170,6 @@ func Faults(t *testing.T, p Product) {
 		{Server: "loses", Finds: `node 2 lacks \d+ of \d+ acknowledged writes`},
 		{Server: "swaps", Finds: `node 2 lacks \d+ of \d+ acknowledged writes`},
 		{Server: "zeroes", Node: 3, Finds: `read a damaged value`},
-		{Server: "lags", Finds: `there again after`},
+		{Server: "lags", Finds: `reappeared after`},
 	})
 }

@@ -31,7 +31,7 @@ func poll(device string) (release func(), err error) {
 		}
 	}
 	if err != nil {
-		return nil, fmt.Errorf("keep idle CPUs awake: %w: it takes root, and a kernel with cpuidle", err)
+		return nil, fmt.Errorf("keep idle CPUs awake: %w: this requires root and a kernel with cpuidle", err)
 	}
 	return func() { f.Close() }, nil
 }

@@ -144,7 +144,7 @@ type writer struct{ Output }
 func (w writer) Write(b []byte) (int, error) {
 	if !w.Output.Write(b) {
 		// Only a peer that provokes more control frames than it reads gets here.
-		return 0, violated(http2.ErrCodeEnhanceYourCalm, "the node asks for more acknowledgements than it reads")
+		return 0, violated(http2.ErrCodeEnhanceYourCalm, "the node requests acknowledgements faster than it reads them")
 	}
 	return len(b), nil
 }
@@ -359,7 +359,7 @@ func (c *Conn) onGoAway(p []byte) error {
 	last, code := binary.BigEndian.Uint32(p)&(1<<31-1), http2.ErrCode(binary.BigEndian.Uint32(p[4:]))
 	if code != http2.ErrCodeNo {
 		text := p[8:]
-		return fmt.Errorf("the node closes the connection: %v %q", code, text[:min(len(text), 200)])
+		return fmt.Errorf("the node is closing the connection: %v %q", code, text[:min(len(text), 200)])
 	}
 	c.Draining = true
 	for _, s := range c.streams {

@@ -334,7 +334,7 @@ func TestPing(t *testing.T) {
 	}
 	p.out.capacity = 1000
 	_, err := p.Receive(bytes.Repeat(serve(func(w *http2.Framer) { w.WritePing(false, data) }), 100))
-	if err == nil || !strings.Contains(err.Error(), "more acknowledgements than it reads") {
+	if err == nil || !strings.Contains(err.Error(), "acknowledgements faster than it reads") {
 		t.Errorf("a flood of PINGs: %v", err)
 	}
 }

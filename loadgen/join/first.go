@@ -52,7 +52,7 @@ type Run struct {
 func Listen(addr string, clients int, program string, clock loadgen.Clock) (*Run, error) {
 	l, err := net.Listen("tcp", net.JoinHostPort(addr, "0"))
 	if err != nil {
-		return nil, fmt.Errorf("for the other clients: %w: CLIENT_PRIVATE is the address at which they reach this host", err)
+		return nil, fmt.Errorf("listen for the other clients: %w: set CLIENT_PRIVATE to the address at which they reach this host", err)
 	}
 	return &Run{clock: clock, program: program, nonce: rand.Text(), clients: clients, l: l, silence: silence}, nil
 }
@@ -104,9 +104,9 @@ func (r *Run) Gather(ctx context.Context, started <-chan error) error {
 			r.others = append(r.others, o)
 			switch twice := slices.IndexFunc(r.others, func(x *other) bool { return x.Number == o.Number }); {
 			case o.Number < 2 || o.Number > r.clients || twice < len(r.others)-1:
-				return fmt.Errorf("client %d: there is no such one in this run, or it came twice", o.Number)
+				return fmt.Errorf("client %d: it is not part of this run, or connected twice", o.Number)
 			case o.Program != r.program:
-				return fmt.Errorf("%s is of another build than this one: make push brings it there", o.name())
+				return fmt.Errorf("%s runs a different build: update it with make push", o.name())
 			case o.Err != "":
 				return fmt.Errorf("%s: %s", o.name(), o.Err)
 			}
@@ -116,7 +116,7 @@ func (r *Run) Gather(ctx context.Context, started <-chan error) error {
 			}
 			return err
 		case <-ctx.Done():
-			return fmt.Errorf("%d of %d clients came within %v: see whether their hosts reach %s", len(r.others)+1, r.clients, joinTimeout, r.l.Addr())
+			return fmt.Errorf("%d of %d clients connected within %v: check that their hosts can reach %s", len(r.others)+1, r.clients, joinTimeout, r.l.Addr())
 		}
 	}
 	slices.SortFunc(r.others, func(a, b *other) int { return a.Number - b.Number })
@@ -242,7 +242,7 @@ func (o *other) follow() {
 	var late net.Error
 	switch {
 	case errors.As(err, &late) && late.Timeout():
-		o.err = fmt.Errorf("fell silent after %.1f s", max(0, after-o.conn.silence.Seconds()))
+		o.err = fmt.Errorf("stopped responding after %.1f s", max(0, after-o.conn.silence.Seconds()))
 	case errors.Is(err, io.EOF) || errors.Is(err, net.ErrClosed):
 		o.err = fmt.Errorf("ended after %.1f s", after)
 	default:

@@ -119,7 +119,7 @@ type Joined struct {
 func Join(ctx context.Context, invitation, program, boot string, clock loadgen.Clock, cannot error) (*Joined, error) {
 	words := strings.Fields(invitation)
 	if len(words) != 3 {
-		return nil, fmt.Errorf("%s: not what the first client of a run writes", Env)
+		return nil, fmt.Errorf("%s: malformed message from the first client", Env)
 	}
 	number, err := strconv.Atoi(words[2])
 	if err != nil {
@@ -146,7 +146,7 @@ func Join(ctx context.Context, invitation, program, boot string, clock loadgen.C
 	}
 	if err != nil {
 		c.Close()
-		return nil, fmt.Errorf("no part in the run: %w", err)
+		return nil, fmt.Errorf("could not join the run: %w", err)
 	}
 	go j.serve()
 	return j, nil
@@ -226,7 +226,7 @@ func (j *Joined) End(e Ending, res *loadgen.Result) error {
 		err = errors.Join(loadgen.WriteEndings(data, res.Endings), data.end())
 	}
 	if err != nil {
-		err = fmt.Errorf("the first client did not take what was measured here: %w", err)
+		err = fmt.Errorf("the results could not be sent to the first client: %w", err)
 	}
 	j.leave()
 	return err

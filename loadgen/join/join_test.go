@@ -147,7 +147,7 @@ func TestLost(t *testing.T) {
 		return take(t.Context(), invitation, n == 2)
 	})
 	// It is alone, so that nobody else can be too slow for that.
-	lost("client 2 of 2 fell silent after ", 2, 2*time.Second, func(invitation string, _ int) error {
+	lost("client 2 of 2 stopped responding after ", 2, 2*time.Second, func(invitation string, _ int) error {
 		j, err := Join(t.Context(), invitation, "this", "host", loadgen.NewSystemClock(), nil)
 		if err != nil {
 			return err
@@ -162,7 +162,7 @@ func TestLost(t *testing.T) {
 func TestRefused(t *testing.T) {
 	clock := loadgen.NewSystemClock()
 	for want, other := range map[string]func(invitation string) error{
-		"client 2 of 2 is of another build than this one": func(i string) error {
+		"client 2 of 2 runs a different build": func(i string) error {
 			_, err := Join(t.Context(), i, "that", "host", clock, nil)
 			return err
 		},
@@ -177,7 +177,7 @@ func TestRefused(t *testing.T) {
 			}
 			return err
 		},
-		"client 7: there is no such one": func(i string) error {
+		"client 7: it is not part of this run": func(i string) error {
 			_, err := Join(t.Context(), strings.TrimSuffix(i, "2")+"7", "this", "host", clock, nil)
 			return err
 		},

@@ -110,7 +110,7 @@ func (c *conn) hear(k kind, what any, within time.Duration) error {
 	return json.Unmarshal(text, what)
 }
 
-var errFrame = errors.New("it says what no client says")
+var errFrame = errors.New("malformed message")
 
 func readFrame(r io.Reader, most int) (kind, []byte, error) {
 	var head [5]byte
@@ -155,7 +155,7 @@ func (d *dataReader) Read(b []byte) (int, error) {
 			err = errFrame
 		}
 		if err != nil {
-			return 0, fmt.Errorf("cut off: %w", err)
+			return 0, fmt.Errorf("truncated: %w", err)
 		}
 		d.rest, d.over = text, len(text) == 0
 	}

@@ -64,7 +64,7 @@ func Listen(addr netip.Addr, port int, product, mode string) (*Server, error) {
 	at := netip.AddrPortFrom(addr, uint16(port))
 	l, err := net.Listen("tcp", at.String())
 	if errors.Is(err, unix.EADDRINUSE) {
-		return nil, fmt.Errorf("METRICS=%d: %v is in use: choose another port, or end what listens there", port, at)
+		return nil, fmt.Errorf("METRICS=%d: %v is in use: choose another port, or stop the process that listens on it", port, at)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("METRICS=%d: %w", port, err)
@@ -73,17 +73,17 @@ func Listen(addr netip.Addr, port int, product, mode string) (*Server, error) {
 	s := &Server{registry: prometheus.NewRegistry(), served: make(chan struct{}), taken: make(chan struct{})}
 	registerer := prometheus.WrapRegistererWith(labels, s.registry)
 	s.make = promauto.With(registerer)
-	s.offered = s.make.NewCounter(prometheus.CounterOpts{Name: "raftrig_offered_requests_total", Help: "Requests that fell due, warm-up included."})
+	s.offered = s.make.NewCounter(prometheus.CounterOpts{Name: "raftrig_offered_requests_total", Help: "Requests scheduled, including the warm-up."})
 	s.ended = s.make.NewCounterVec(prometheus.CounterOpts{Name: "raftrig_requests_total",
-		Help: "Requests that have ended, by outcome: ok, failed (certainly not applied), unanswered (perhaps applied), dropped (never sent)."}, []string{"outcome"})
+		Help: "Completed requests, by outcome: ok, failed (certainly not applied), unanswered (perhaps applied), dropped (never sent)."}, []string{"outcome"})
 	for _, outcome := range []string{"ok", "failed", "unanswered", "dropped"} {
 		s.ended.WithLabelValues(outcome)
 	}
-	s.inFlight = s.gauge("raftrig_in_flight_requests", "Requests outstanding as the last second ended.")
-	s.leader = s.gauge("raftrig_leader_node", "Number of the node that leads, from 1; 0 while none is known.")
-	s.term = s.gauge("raftrig_leader_term", "Term in which it leads.")
-	s.latency = newHistogram("raftrig_latency_seconds", "Latency of the measured window: from the scheduled instant in open mode, from the send in closed mode. What was not acknowledged counts as longer than all that was.")
-	s.lag = newHistogram("raftrig_lag_seconds", "How late requests of the measured window were sent: after the scheduled instant, in closed mode after the reply before.")
+	s.inFlight = s.gauge("raftrig_in_flight_requests", "Requests outstanding at the end of the last second.")
+	s.leader = s.gauge("raftrig_leader_node", "The leader's node number, from 1; 0 while none is known.")
+	s.term = s.gauge("raftrig_leader_term", "The leader's term.")
+	s.latency = newHistogram("raftrig_latency_seconds", "Latency in the measured window: from the scheduled time in open loop, from the send in closed loop. Unacknowledged requests rank as slowest.")
+	s.lag = newHistogram("raftrig_lag_seconds", "Schedule lag in the measured window: from the scheduled time (closed loop: the previous reply) to the send.")
 	registerer.MustRegister(s.latency, s.lag)
 
 	turn := time.NewTicker(every) // never stopped: Close has those answered who wait for it
@@ -152,7 +152,7 @@ func (s *Server) Run(run *record.Run) {
 	for _, column := range record.Columns {
 		labels[column] = id.Column(column)
 	}
-	s.make.NewGauge(prometheus.GaugeOpts{Name: "raftrig_run_info", Help: "What is run, and on what: the target and the run's identity.", ConstLabels: labels}).Set(1)
+	s.make.NewGauge(prometheus.GaugeOpts{Name: "raftrig_run_info", Help: "The run's target load and identity.", ConstLabels: labels}).Set(1)
 	s.Leader(run.Cluster.LeaderBefore, run.Cluster.TermBefore)
 }
 
@@ -209,7 +209,7 @@ func (s *Server) Finish(run *record.Run) {
 	s.inFlight.Set(0)
 	s.latency.beyondAll(run.Measured.Offered - run.Measured.OK)
 	s.Leader(run.Cluster.LeaderAfter, run.Cluster.TermAfter)
-	valid := s.gauge("raftrig_run_valid", "1 when the run's verdict is VALID, 0 when it is INVALID; there when the run is over.")
+	valid := s.gauge("raftrig_run_valid", "1 when the run's verdict is VALID, 0 when it is INVALID; present once the run has ended.")
 	if run.Verdict.Valid {
 		valid.Set(1)
 	}

@@ -171,7 +171,7 @@ func TestCloseAnswers(t *testing.T) {
 func TestPortInUse(t *testing.T) {
 	_, port := listen(t)
 	_, err := Listen(home, port, "hashiraft", "open")
-	if want := fmt.Sprintf("METRICS=%d: 127.0.0.1:%d is in use: choose another port, or end what listens there", port, port); err == nil || err.Error() != want {
+	if want := fmt.Sprintf("METRICS=%d: 127.0.0.1:%d is in use: choose another port, or stop the process that listens on it", port, port); err == nil || err.Error() != want {
 		t.Errorf("%v, want %s", err, want)
 	}
 }

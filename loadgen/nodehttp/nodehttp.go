@@ -78,7 +78,7 @@ func do(ctx context.Context, method string, addr netip.AddrPort, path string, bo
 		return plain(err)
 	}
 	if len(b) > maxBody {
-		return fmt.Errorf("an answer of more than %d bytes", maxBody)
+		return fmt.Errorf("a response of more than %d bytes", maxBody)
 	}
 	if resp.StatusCode != http.StatusOK {
 		line, _, _ := strings.Cut(string(b), "\n")
@@ -92,7 +92,7 @@ func do(ctx context.Context, method string, addr netip.AddrPort, path string, bo
 		return nil
 	}
 	if err := json.Unmarshal(b, v); err != nil {
-		return fmt.Errorf("its answer is not what a node of this product says: %w", err)
+		return fmt.Errorf("its response is not that of a node of this product: %w", err)
 	}
 	return nil
 }

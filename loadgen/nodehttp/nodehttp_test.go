@@ -69,11 +69,11 @@ func TestStatus(t *testing.T) {
 		t.Errorf("node 1: %+v, want %+v", got[0], want)
 	}
 	for i, want := range map[int]string{
-		2: "it says it is node 7",
-		3: "its answer is not what a node of this product says",
+		2: "it reports that it is node 7",
+		3: "its response is not that of a node of this product",
 		4: "HTTP status 503 not ready",
 		5: "connection refused",
-		6: "an answer of more than 2097152 bytes",
+		6: "a response of more than 2097152 bytes",
 		7: "no answer in time",
 	} {
 		err := got[i-1].Err

@@ -125,9 +125,9 @@ func TestHostLine(t *testing.T) {
 		h    record.HostShare
 		want string
 	}{
-		{h, "host of client, node 2: 2 cores: this run 67 %, others 1 %, kernel 0 %, stolen 2 %, idle 30 %"},
-		{blind, "host of client, node 2: 2 cores: client 67 %, servers and others 1 %, kernel 0 %, stolen 2 %, idle 30 %"},
-		{held, "host of client, node 2: 2 cores: this run 67 %, others 1 %, kernel 0 %, stolen 2 %, idle 30 %; a CPU quota withheld 23 %"},
+		{h, "host of client, node 2: 2 cores: this run 67 %, other processes 1 %, kernel 0 %, steal 2 %, idle 30 %"},
+		{blind, "host of client, node 2: 2 cores: client 67 %, servers and other processes 1 %, kernel 0 %, steal 2 %, idle 30 %"},
+		{held, "host of client, node 2: 2 cores: this run 67 %, other processes 1 %, kernel 0 %, steal 2 %, idle 30 %; a CPU quota withheld 23 %"},
 		{record.HostShare{Members: []int{3}}, "host of node 3: no CPU accounting available"},
 		{record.HostShare{Members: []int{3}, SpanS: 0.5}, "host of node 3: the window was too short for CPU accounting"},
 	} {

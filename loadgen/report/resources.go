@@ -98,11 +98,11 @@ func hostLine(h record.HostShare, several bool) string {
 	case h.Cores == 0:
 		return name + ": no CPU accounting available"
 	}
-	run := fmt.Sprintf("this run %.0f %%, others %.0f %%", 100*h.Run, 100*h.Others)
+	run := fmt.Sprintf("this run %.0f %%, other processes %.0f %%", 100*h.Run, 100*h.Others)
 	if h.Blind { // the servers' processes are not known
-		run = fmt.Sprintf("client %.0f %%, servers and others %.0f %%", 100*h.Run, 100*h.Others)
+		run = fmt.Sprintf("client %.0f %%, servers and other processes %.0f %%", 100*h.Run, 100*h.Others)
 	}
-	line := fmt.Sprintf("%s: %s: %s, kernel %.0f %%, stolen %.0f %%, idle %.0f %%", name, Plural(h.Cores, "core"), run, 100*h.Kernel, 100*h.Stolen, 100*h.Idle)
+	line := fmt.Sprintf("%s: %s: %s, kernel %.0f %%, steal %.0f %%, idle %.0f %%", name, Plural(h.Cores, "core"), run, 100*h.Kernel, 100*h.Stolen, 100*h.Idle)
 	if h.Accounting == record.ByIdleTime {
 		line += " (sampled)"
 	}

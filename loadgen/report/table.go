@@ -52,7 +52,7 @@ func Table(out io.Writer, runs []*record.Run) error {
 // servers' upkeep of their logs did to the requests.
 func Costs(out io.Writer, runs []*record.Run) error {
 	w := bufio.NewWriter(out)
-	fmt.Fprintln(w, "| product | durable | answered/s | p50, p99, max us | snapshots | p99 ms of a second with one, without | us of CPU a request, leader and another node | B a request to disks, between nodes | MB a node, in the window | verdict |")
+	fmt.Fprintln(w, "| product | durable | answered/s | p50, p99, max us | snapshots | p99 ms during snapshots, otherwise | CPU us per request: leader, follower | B per request: disk, replication | MB per node, growth | verdict |")
 	fmt.Fprintln(w, "|---|---|--:|--:|--:|--:|--:|--:|--:|---|")
 	for _, r := range runs {
 		snapshots, cpu, bytes, memory := "-", "-", "-", "-"

@@ -99,7 +99,7 @@ func (h *Header) checkKey(ops []Op) *Violation {
 		case op.Value == 0 && op.Kind == Read && h.Preloaded && int64(op.Key) < h.Keys:
 			return &Violation{Why: fmt.Sprintf("%s, although the key was preloaded", op.describe(h.First)), Ops: []Op{*op}}
 		case s == nil && h.among(op.Value):
-			return &Violation{Why: fmt.Sprintf("%s, which nobody had written there", op.describe(h.First)), Ops: []Op{*op}}
+			return &Violation{Why: fmt.Sprintf("%s, which was never written to that key", op.describe(h.First)), Ops: []Op{*op}}
 		case s == nil:
 			s = &span{value: op.Value, end: Never, begin: math.MinInt64}
 			if op.Value == 0 { // it was so before the run
@@ -146,7 +146,7 @@ func (h *Header) checkKey(ops []Op) *Violation {
 
 // contradiction tells of a, which was there before and after b.
 func contradiction(a, b *span, first uint64) *Violation {
-	v := &Violation{Why: fmt.Sprintf("%s was there again after %s had taken its place", name(a.value, first), name(b.value, first))}
+	v := &Violation{Why: fmt.Sprintf("%s reappeared after %s had replaced it", name(a.value, first), name(b.value, first))}
 	if read := a.began; read != nil && read.Kind == Read && read.Node > 0 {
 		v.Why += fmt.Sprintf(", in a read on node %d", read.Node)
 	}

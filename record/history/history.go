@@ -219,7 +219,7 @@ func Decode(r io.Reader) (*History, error) {
 	h := &History{}
 	head, err := in.ReadSlice('\n')
 	if err != nil || json.Unmarshal(head, &h.Header) != nil || h.Format != format || h.AckedBytes < 0 || h.UnknownBytes < 0 {
-		return nil, fmt.Errorf("not a history that this program reads: it begins otherwise than with %q", format)
+		return nil, fmt.Errorf("not a supported history: it does not begin with %q", format)
 	}
 	for _, set := range []struct {
 		*requests.Set
@@ -234,7 +234,7 @@ func Decode(r io.Reader) (*History, error) {
 			return nil, err
 		}
 		if err != nil || len(b) < set.size {
-			return nil, fmt.Errorf("history ends within its head: %w", cmp.Or(err, io.ErrUnexpectedEOF))
+			return nil, fmt.Errorf("history is truncated in its header: %w", cmp.Or(err, io.ErrUnexpectedEOF))
 		}
 		if err := set.UnmarshalBinary(b); err != nil {
 			return nil, fmt.Errorf("history: %w", err)
@@ -250,7 +250,7 @@ func Decode(r io.Reader) (*History, error) {
 		} else if len(h.Ops) == maxOps {
 			return nil, fmt.Errorf("history: more than the limit of %d operations", maxOps)
 		} else if err != nil {
-			return nil, fmt.Errorf("history ends within operation %d: %w", len(h.Ops)+1, err)
+			return nil, fmt.Errorf("history is truncated in operation %d: %w", len(h.Ops)+1, err)
 		}
 		op := Op{
 			Call:   int64(binary.LittleEndian.Uint64(b[0:])),
@@ -261,7 +261,7 @@ func Decode(r io.Reader) (*History, error) {
 			Node:   b[29],
 		}
 		if op.Kind >= kinds || op.Call > op.Return {
-			return nil, fmt.Errorf("operation %d of the history cannot be: %+v", len(h.Ops)+1, op)
+			return nil, fmt.Errorf("operation %d of the history is malformed: %+v", len(h.Ops)+1, op)
 		}
 		h.Ops = append(h.Ops, op)
 	}

@@ -46,19 +46,19 @@ func TestCheck(t *testing.T) {
 		{"w5 1-2, r3 3-4, r3 5-6", ""},          // an earlier run's, applied late
 		{"w5 1-2, r10 3-4, w6 5-6, r6 7-8", ""}, // of a run that began later
 		{"w5 1-2, r1 3-4, w6 5-6, r1 7-8", ""},  // of runs without numbers
-		{"w5 1-2, r10 3-4, r5 5-6", "there again"},
-		{"w5 1-2, r18446744073709551615 3-4", "a damaged value, which nobody had written"},
-		{"w5 1-2, w6 3-4, r5 5-6", "write 1 was there again after the value of write 2"},
-		{"w5 1-2, r0 3-4", "nothing was there again after the value of write 1"},
-		{"r3 1-2, w5 3-4, r3 5-6", "earlier run was there again"},
-		{"w5 1-2, r9 3-4", "write 5, which nobody had written"},
-		{"w5 1-2, s9 3-4", "nobody had written"},
+		{"w5 1-2, r10 3-4, r5 5-6", "reappeared"},
+		{"w5 1-2, r18446744073709551615 3-4", "a damaged value, which was never written"},
+		{"w5 1-2, w6 3-4, r5 5-6", "write 1 reappeared after the value of write 2"},
+		{"w5 1-2, r0 3-4", "nothing reappeared after the value of write 1"},
+		{"r3 1-2, w5 3-4, r3 5-6", "earlier run reappeared"},
+		{"w5 1-2, r9 3-4", "write 5, which was never written"},
+		{"w5 1-2, s9 3-4", "was never written"},
 		{"r5 1-2, w5 3-4", "before it was written"},
 		{"s5 1-2, w5 3-4", "before it was written"},
-		{"w5 1-2, w6 3-, r6 4-5, r5 6-7", "there again"},
-		{"w5 1-9, r5 2-3, r0 4-5", "there again"},
-		{"w5 1-9, w6 1-9, r5 2-3, r6 4-5, r5 6-7", "there again"},
-		{"w5 1-2, w6 10-20, w7 3-4, r5 15-16", "there again"},
+		{"w5 1-2, w6 3-, r6 4-5, r5 6-7", "reappeared"},
+		{"w5 1-9, r5 2-3, r0 4-5", "reappeared"},
+		{"w5 1-9, w6 1-9, r5 2-3, r6 4-5, r5 6-7", "reappeared"},
+		{"w5 1-2, w6 10-20, w7 3-4, r5 15-16", "reappeared"},
 	} {
 		h := &History{Header: Header{First: 4, Last: 9}, Ops: parse(t, c.ops)}
 		keys, v := h.Check()

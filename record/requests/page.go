@@ -20,7 +20,7 @@ func Gather(first uint64, ask func(from uint64) (Page, error)) (all *Set, twice 
 	for from := first; ; {
 		p, err := ask(from)
 		if err == nil && p.Floor > first {
-			err = errors.New("it has forgotten writes of this run, for too many others are incomplete")
+			err = errors.New("it no longer lists all writes of this run, because too many other runs left gaps")
 		}
 		if err == nil {
 			err = all.Take(p.Writes)

@@ -302,7 +302,7 @@ func TestNotes(t *testing.T) {
 	}
 	r := build(t, dir)
 	slices.Sort(r.Notes)
-	if len(r.Notes) != 2 || !strings.Contains(r.Notes[0], "bad.csv:1: no column") || !strings.Contains(r.Notes[1], "cut.json:1: cut off") || len(r.Runs) != 2 {
+	if len(r.Notes) != 2 || !strings.Contains(r.Notes[0], "bad.csv:1: no column") || !strings.Contains(r.Notes[1], "cut.json:1: truncated") || len(r.Runs) != 2 {
 		t.Errorf("%d runs, notes %q", len(r.Runs), r.Notes)
 	}
 	if why := r.Apart(); len(why) != 1 || why[0].Apart != "safety not checked: the record is missing" {

@@ -90,7 +90,7 @@ func TestHistory(t *testing.T) {
 		want string
 	}{
 		{good, nil, "2 operations on 1 of 9 keys, linearizable\n"},
-		{bad, errViolated, "not linearizable: key 5: nothing was there again after the value of write 1"},
+		{bad, errViolated, "not linearizable: key 5: nothing reappeared after the value of write 1"},
 		{"-key 5 " + good, nil, "  write 1\n"},
 		{"-jepsen -key 5 " + good, nil, ":type :ok, :f :read, :value 11, :time 4}\n"},
 		{"-draw " + page + " " + bad, errViolated, "not linearizable"},

@@ -53,7 +53,7 @@ func TestSubmit(t *testing.T) {
 		{"led by a stranger", func(r *record.Run) { r.Cluster.LeaderBefore, r.Cluster.LeaderAfter = 9, 9 }, nil, "contradiction: the leader before the run is node 9, but the cluster has 3 nodes"},
 		{"answered by a stranger", nil, []history.Op{{Call: 1, Return: 2, Value: 11, Key: 5, Node: 4}, read}, "a node outside the cluster of 3"},
 		{"with the history of another run", func(r *record.Run) { r.Knobs.Reads, r.AckedTotal = 0.5, 1500 }, []history.Op{{Call: 1, Return: 2, Value: 11, Key: 5}, read}, "1500 writes were acknowledged, its history has 3000"},
-		{"made nicer", func(r *record.Run) { r.Latency.MeanUS = 5 }, nil, "contradiction: latency: a mean of 5.0 us"},
+		{"made nicer", func(r *record.Run) { r.Latency.MeanUS = 5 }, nil, "contradiction: latency: the mean is 5.0 us"},
 	} {
 		path := filepath.Join(t.TempDir(), "r.json")
 		r := good()
@@ -88,7 +88,7 @@ func TestSubmit(t *testing.T) {
 		t.Fatal(err)
 	}
 	var out bytes.Buffer
-	if err := run([]string{"submit", damaged}, &out); !errors.Is(err, errRefused) || !strings.Contains(out.String(), "cut off after 19 bytes") {
+	if err := run([]string{"submit", damaged}, &out); !errors.Is(err, errRefused) || !strings.Contains(out.String(), "truncated after 19 bytes") {
 		t.Errorf("%v, %s", err, &out)
 	}
 	if err := run([]string{"submit", damaged + "x"}, &out); err == nil || errors.Is(err, errRefused) {
