@@ -1,4 +1,4 @@
-package sweepcmd
+package modecheck
 
 import (
 	"cmp"
@@ -71,7 +71,7 @@ func TestStall(t *testing.T) {
 		{"the schedule stops too", open, blocked, 0.5, []string{"open mode sent 100 in a second of the stall, 1000 is usual"}},
 		{"the cap is reached", capped, standing, 0.5, []string{"open mode sent 599 in a second"}},
 	} {
-		_, faults, err := stalled(play(t, window(c.cfg), c.script), 5, c.stallS)
+		_, faults, err := Stalled(play(t, window(c.cfg), c.script), 5, c.stallS)
 		if err != nil {
 			t.Errorf("%s: %v", c.name, err)
 			continue
@@ -86,7 +86,7 @@ func TestStall(t *testing.T) {
 			}
 		}
 	}
-	if _, _, err := stalled(play(t, window(open), standing), 10, 0.5); err == nil {
+	if _, _, err := Stalled(play(t, window(open), standing), 10, 0.5); err == nil {
 		t.Error("the window ended before the stall's seconds")
 	}
 }
@@ -111,14 +111,14 @@ func TestAgree(t *testing.T) {
 		{849, 1, false, "requests that follow a reply come in clumps"},
 		{5800, 600, false, "The difference says nothing about the system"},
 	} {
-		delta, meaning, err := agree(run("closed", 1000, 3), run("open", c.open, c.lag), 0.15)
+		delta, meaning, err := Agree(run("closed", 1000, 3), run("open", c.open, c.lag), 0.15)
 		if err != nil || math.Abs(delta) <= 0.15 != c.within || !strings.Contains(meaning, c.meaning) {
 			t.Errorf("%+v: %v, %q, %v", c, delta, meaning, err)
 		}
 	}
 	none := run("open", 0, 0)
 	none.Latency.Percentiles = []record.Percentile{{Rank: 50, US: 5e6, AtLeast: true}}
-	if _, _, err := agree(run("closed", 1000, 3), none, 0.15); err == nil || !strings.Contains(err.Error(), "the open run has no median") {
+	if _, _, err := Agree(run("closed", 1000, 3), none, 0.15); err == nil || !strings.Contains(err.Error(), "the open run has no median") {
 		t.Error(err)
 	}
 }

@@ -1,0 +1,44 @@
+// Package modecheck checks open and closed loop against each other: their medians agree at
+// a low rate, and only open loop charges a paused leader to every request.
+package modecheck
+
+import (
+	"fmt"
+	"math"
+
+	"raftrig/record"
+)
+
+// lateFrom is the share of the open median from which lag explains the
+// difference better than the system does; the rig's own limit.
+const lateFrom = 0.10
+
+// Agree holds an open run against a closed one at the rate that this reached, far
+// below the knee, where both should see the same latency: how far the open median
+// lies from the closed one, as a share, and what that means. An error means that
+// one of them has no median.
+func Agree(closed, open *record.Run, limit float64) (delta float64, meaning string, err error) {
+	var medians [2]float64
+	for i, run := range []*record.Run{closed, open} {
+		p, _ := run.Latency.At(50)
+		if medians[i] = p.US; p.AtLeast || p.US <= 0 {
+			return 0, "", fmt.Errorf("the %s run has no median: %d of %d requests were answered", run.Knobs.Mode, run.Measured.OK, run.Measured.Offered)
+		}
+	}
+	delta = medians[1]/medians[0] - 1
+	lag, _ := open.Lag.At(50)
+	late := lag.US > lateFrom*medians[1]
+	switch within := math.Abs(delta) <= limit; {
+	case within && late:
+		meaning = "The modes agree, but the open run's lag is a large part of its latency: give the client a spare core before you rely on it."
+	case within:
+		meaning = "The modes agree: at this rate the latency does not depend on what triggers the next request, and the rig adds little to it."
+	case late:
+		meaning = "The difference says nothing about the system: the rig sent late, and open mode charges that to the latency; give the client a spare core and run it again."
+	case delta > 0:
+		meaning = "The rig sent in time, so the difference is the system's or a bug of the client: evenly spaced requests cost more here than those that follow a reply (less to batch, threads that park between them), or this rate is too near the knee; try BURST=10 or fewer THREADS."
+	default:
+		meaning = "The rig sent in time, so the difference is the system's or a bug of the client: requests that follow a reply come in clumps and wait for each other, evenly spaced ones do not; try fewer THREADS."
+	}
+	return delta, meaning, nil
+}
