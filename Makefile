@@ -55,6 +55,8 @@ bin/record: FORCE | go
 	@$(call program,$(stamp) ./loadgen/cmd/record)
 bin/detect: FORCE | go
 	@$(call program,$(stamp) ./gateway/cmd/detect)
+bin/common-client: FORCE | go
+	@$(call program,$(stamp) ./gateway/cmd/common-client)
 bin/aeron-model: FORCE | go
 	@$(call program,$(stamp) ./aeron/cmd/aeron-model)
 # Without the commit: the same code makes the same server, which says so.

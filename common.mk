@@ -4,6 +4,8 @@
 #   PRODUCT      its name: run/PRODUCT, results/PRODUCT
 #   SERVER_CMD   what starts a node, with the placeholders of bin/fleet; has $(NODE_FLAGS)
 #   CLIENT_FLAGS flags of the product's own client
+#   LIBRARY_READS the read levels of a library whose server has the common front end
+#                (docs/frontend.md); the first is the default. Set it before the include
 #   server       a rule that builds the server
 #   MISSING      what this host lacks to build the server, in one line
 #   PROGRAMS     Go programs of the product beside bin/PRODUCT-client
@@ -59,10 +61,21 @@ $(eval $(subst $(shell printf '\037'),$(rig-newline),$(shell [ -x $(RAFTRIG) ] |
 $(if $(rig-env-error),$(error $(rig-env-error)))
 endif
 
+# rig-choice,VARIABLE,WORDS ignores other words from the environment, where the name may
+# have another meaning.
+rig-choice = $(if $(filter environment,$(origin $(1))),$(filter $(2),$($(1))),$($(1)))
+# rig-profile is stock, tuned or empty. rig-frontend is common or native.
+rig-profile = $(call rig-choice,PROFILE,stock tuned)
+rig-common = $(and $(LIBRARY_READS),$(filter common,$(FRONTEND)))
+rig-frontend = $(if $(rig-common),common,native)
+rig-client = bin/$(if $(rig-common),common,$(PRODUCT))-client
+rig-client-flags = $(if $(rig-common),-product $(PRODUCT) -levels $(call quote,$(strip $(LIBRARY_READS))) -port $(call quote,$(PORT)),$(CLIENT_FLAGS))
+rig-form = $(if $(rig-common),,$(FORM))
+
 FLEET := $(BIN)/fleet
 FLEET_FLAGS = -product $(PRODUCT) $(call flag,nodes,NODES)
 SWEEP := $(BIN)/sweep
-CLIENT_BIN := $(BIN)/$(PRODUCT)-client
+CLIENT_BIN := $(ROOT)/$(rig-client)
 SERVER_BIN := $(BIN)/$(PRODUCT)-server
 SERVER_FILES ?= $(SERVER_BIN)
 CLIENT_FILES ?= $(CLIENT_BIN)
@@ -75,10 +88,10 @@ data = $(if $(DATA_DIR),$(if $(filter /% {home}%,$(firstword $(DATA_DIR))),,{roo
 # A stock server keeps its own election timeout unless one is given.
 rig-election = $(if $(filter stock,$(rig-profile)),$(call flag,election-timeout,ELECTION_TIMEOUT),--election-timeout $(call quote,$(or $(ELECTION_TIMEOUT),2s)))
 NODE_FLAGS = --durable $(call quote,$(or $(DURABLE),memory)) $(rig-election) \
-	$(if $(filter-out memory,$(DURABLE)),--data $(call quote,$(data)))
+	$(if $(filter-out memory,$(DURABLE)),--data $(call quote,$(data))) $(if $(rig-common),--frontend common)
 
 # What the client is told of the cluster; fleet fills in the braces.
-CLUSTER_FLAGS = -hosts {peers} -topology {topology} -zones {zones} -rtt {rtt} $(CLIENT_FLAGS)
+CLUSTER_FLAGS = -hosts {peers} -topology {topology} -zones {zones} -rtt {rtt} $(rig-client-flags)
 
 # For a product's own recipes. CLIENT runs the client on its host, and knobs,NAMES gives
 # NAME=value for those that are set.
@@ -105,8 +118,8 @@ rig-describe:
 	@printf '\0'; $(call rig-line,product,$(PRODUCT)) $(call rig-line,rig,$(RIG)) $(call rig-line,missing,$(MISSING)) $(call rig-line,cold,$(rig-cold-time)) \
 	  $(call rig-field,server,$(SERVER_CMD)) $(call rig-field,server-files,$(SERVER_FILES)) $(call rig-line,data,$(data)) \
 	  $(call rig-field,client,$(CLIENT_BIN)) $(call rig-field,client-files,$(CLIENT_FILES)) \
-	  $(call rig-field,client-flags,$(CLIENT_FLAGS)) $(call rig-field,cluster-flags,$(CLUSTER_FLAGS)) \
-	  $(call rig-field,form,$(FORM)) $(call rig-field,left,$(LEFT)) $(call rig-field,after-stop,$(AFTER_STOP)) \
+	  $(call rig-field,client-flags,$(rig-client-flags)) $(call rig-field,cluster-flags,$(CLUSTER_FLAGS)) \
+	  $(call rig-field,frontend,$(rig-frontend)) $(call rig-field,form,$(rig-form)) $(call rig-field,left,$(LEFT)) $(call rig-field,after-stop,$(AFTER_STOP)) \
 	  $(call rig-field,start-flags,$(START_FLAGS)) $(call rig-line,start-note,$(START_NOTE)) \
 	  $(call rig-field,beside,$(BESIDE)) $(call rig-field,beside-cmd,$(BESIDE_CMD)) $(call rig-field,beside-left,$(BESIDE_LEFT)) \
 	  $(call rig-field,value,$(rig-set-here))
@@ -126,10 +139,10 @@ measurer: rig-notice programs known $(if $(MISSING)$(ENDPOINTS),,server)
 rig-notice:
 	@$(if $(MISSING),$(if $(ENDPOINTS)$(call on,FOREIGN),,echo $(call quote,no $(PRODUCT) server: $(MISSING)) >&2))
 programs:
-	@$(call go-programs,bin/raftrig bin/fleet bin/$(PRODUCT)-client $(PROGRAMS))
+	@$(call go-programs,bin/raftrig bin/fleet $(rig-client) $(PROGRAMS))
 # A command that measures nothing builds only what is absent.
 asker: rig-tools
-	@[ -x $(CLIENT_BIN) ] || $(call go-programs,bin/$(PRODUCT)-client $(PROGRAMS))
+	@[ -x $(CLIENT_BIN) ] || $(call go-programs,$(rig-client) $(PROGRAMS))
 rig-tools:
 	@[ -x $(RAFTRIG) ] && [ -x $(FLEET) ] || $(call go-programs,bin/raftrig bin/fleet)
 $(FLEET):
@@ -171,7 +184,7 @@ STEPS := help known push start up stop clean clean-memory status leader transfer
 known: programs
 push stall faults: build
 start: push
-up: $(if $(FORM),push,start)
+up: $(if $(rig-form),push,start)
 restart: again = RAFTRIG_AGAIN=1
 restart: stop start
 help stop clean clean-memory signal logs pull timeline: rig-tools

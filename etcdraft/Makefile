@@ -3,6 +3,7 @@
 
 PRODUCT := etcdraft
 LIBRARY := go.etcd.io/raft/v3
+LIBRARY_READS := linearizable lease local
 PORT ?= 8410
 RAFT_PORT ?= 8411
 

@@ -31,10 +31,15 @@ type protocol struct {
 type clientStream struct {
 	*h2.Conn
 	h2.Stream
+	responses
+	msg  []byte // being built or, while there is a rest of it, on its way
+	rest []byte // has not been sent for want of room
+}
+
+// responses completes the requests of one connection, whatever its transport.
+type responses struct {
 	protocol *protocol
 	link     *follow.Link
-	msg      []byte                // being built or, while there is a rest of it, on its way
-	rest     []byte                // has not been sent for want of room
 	says     *gatewaypb.Leadership // the last
 }
 
@@ -49,7 +54,7 @@ func newProtocol(w loadgen.Wiring) *protocol {
 
 // Open implements follow.Protocol.
 func (p *protocol) Open(l *follow.Link) error {
-	s := &clientStream{protocol: p, link: l}
+	s := &clientStream{responses: responses{protocol: p, link: l}}
 	if last, again := l.Own.(*clientStream); again {
 		s.msg = last.msg[:0]
 	} else {
@@ -81,14 +86,18 @@ func (p *protocol) Send(l *follow.Link, id uint32, op loadgen.Operation) bool {
 		}
 		s.msg = s.msg[:h2.PrefixLen]
 	}
+	s.msg = p.encode(s.msg, id, op)
+	return true
+}
+
+// encode appends a request to a ProposeRequest.
+func (p *protocol) encode(msg []byte, id uint32, op loadgen.Operation) []byte {
 	binary.LittleEndian.PutUint64(p.command, op.Key)
 	if op.Kind == loadgen.Read {
-		s.msg = appendProposal(s.msg, id, p.command[:kv.KeySize], p.read, false)
-		return true
+		return appendProposal(msg, id, p.command[:kv.KeySize], p.read, false)
 	}
 	loadgen.SetNumber(p.command[kv.KeySize:], op.Number)
-	s.msg = appendProposal(s.msg, id, p.command, 0, op.Timed)
-	return true
+	return appendProposal(msg, id, p.command, 0, op.Timed)
 }
 
 // Flush implements follow.Protocol: the requests of an instant are one message.
@@ -125,8 +134,11 @@ func (p *protocol) Read(l *follow.Link, in []byte) (used int, err error) {
 // End implements h2.Handler.
 func (s *clientStream) End(_ *h2.Stream, how h2.Status) error { return how }
 
-// Message implements h2.Handler: it takes one ProposeResponse.
-func (s *clientStream) Message(_ *h2.Stream, b []byte) error {
+// Message implements h2.Handler.
+func (s *clientStream) Message(_ *h2.Stream, b []byte) error { return s.take(b) }
+
+// take handles one ProposeResponse.
+func (s *responses) take(b []byte) error {
 	a, l := &s.protocol.answers, s.link
 	if err := a.decode(b); err != nil {
 		return err

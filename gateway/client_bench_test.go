@@ -75,7 +75,7 @@ func instant(tb testing.TB) netip.AddrPort { return clienttest.Child(tb, childVa
 func newClosedLoop(tb testing.TB, addr netip.AddrPort, outstanding int) *clienttest.ClosedLoop {
 	tb.Helper()
 	return clienttest.NewClosedLoop(tb, outstanding, 64, func(w loadgen.Wiring) (loadgen.Client, error) {
-		return system{addr}.Dial(w)
+		return system([]netip.AddrPort{addr}).Dial(w)
 	})
 }
 

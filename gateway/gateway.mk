@@ -2,8 +2,6 @@
 # PORT (clients, gRPC) and RAFT_PORT (nodes among themselves), and what is its
 # own in SERVER_FLAGS_OWN, before it includes this.
 
-# Environments have a PROFILE of their own.
-rig-profile = $(if $(filter environment,$(origin PROFILE)),$(filter stock tuned,$(PROFILE)),$(PROFILE))
 CLIENT_FLAGS = -port $(call quote,$(PORT))
 LOG_FLAGS = $(call flag,snapshot-threshold,SNAPSHOT_EVERY) $(call flag,snapshot-trailing,SNAPSHOT_EVERY)
 SERVER_CMD = $(SERVER_BIN) -id {id} -addr {addr} -port $(call quote,$(PORT)) -raft-port $(call quote,$(RAFT_PORT)) \

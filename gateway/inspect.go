@@ -3,47 +3,48 @@ package gateway
 import (
 	"context"
 	"fmt"
-	"slices"
-
-	"google.golang.org/grpc"
 
 	"raftrig/gateway/gatewaypb"
-	"raftrig/gateway/kv"
+	"raftrig/gateway/internal/frame"
 	"raftrig/loadgen"
 	"raftrig/record/requests"
 )
 
-// valuesAtOnce bounds a Values request. Its response must fit whatever the keys hold,
-// because an earlier run may have left values of any size there.
+// valuesAtOnce bounds a Values request. A gRPC response must fit whatever the keys hold,
+// because an earlier run may have left values of any size there. The common front end
+// answers as many keys as fit into a frame.
 const valuesAtOnce = 256
 
 // Values implements loadgen.Inspector.
-func (s system) Values(ctx context.Context, node int, keys []uint64) (numbers []uint64, applied uint64, err error) {
-	numbers, err = call(ctx, s[node-1], func(g gatewaypb.GatewayClient) (numbers []uint64, err error) {
-		for part := range slices.Chunk(keys, valuesAtOnce) {
-			r, err := g.Values(ctx, &gatewaypb.ValuesRequest{Keys: part}, grpc.MaxCallRecvMsgSize((valuesAtOnce+1)*kv.MaxCommand))
-			if err != nil {
-				return nil, err
+func (c *remote) Values(ctx context.Context, node int, keys []uint64) (numbers []uint64, applied uint64, err error) {
+	err = c.connect(ctx, c.addrs[node-1], func(call caller) error {
+		for len(keys) > 0 {
+			part := keys[:min(len(keys), valuesAtOnce)]
+			var r gatewaypb.ValuesResponse
+			if err := call(frame.Values, &gatewaypb.ValuesRequest{Keys: part}, &r); err != nil {
+				return err
 			}
-			if len(r.Values) != len(part) {
-				return nil, fmt.Errorf("%d values for %d keys", len(r.Values), len(part))
+			if len(r.Values) == 0 || len(r.Values) > len(part) {
+				return fmt.Errorf("%d values for %d keys", len(r.Values), len(part))
 			}
 			for _, v := range r.Values {
 				numbers = append(numbers, loadgen.ReadNumber(v))
 			}
-			applied = r.Applied
+			keys, applied = keys[len(r.Values):], r.Applied
 		}
-		return numbers, nil
+		return nil
 	})
+	if err != nil {
+		numbers = nil
+	}
 	return numbers, applied, err
 }
 
 // Writes implements loadgen.Inspector.
-func (s system) Writes(ctx context.Context, node int, first, last uint64) (*requests.Set, uint64, error) {
+func (c *remote) Writes(ctx context.Context, node int, first, last uint64) (*requests.Set, uint64, error) {
 	return requests.Gather(first, func(from uint64) (requests.Page, error) {
-		r, err := call(ctx, s[node-1], func(g gatewaypb.GatewayClient) (*gatewaypb.WritesResponse, error) {
-			return g.Writes(ctx, &gatewaypb.WritesRequest{First: from, Last: last})
-		})
-		return requests.Page{Writes: r.GetWrites(), Next: r.GetNext(), Floor: r.GetFloor(), Twice: r.GetTwice()}, err
+		var r gatewaypb.WritesResponse
+		err := c.call(ctx, c.addrs[node-1], frame.Writes, &gatewaypb.WritesRequest{First: from, Last: last}, &r)
+		return requests.Page{Writes: r.Writes, Next: r.Next, Floor: r.Floor, Twice: r.Twice}, err
 	})
 }

@@ -2,16 +2,17 @@ package gateway
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"net/netip"
+	"time"
 
-	"google.golang.org/grpc"
+	"google.golang.org/protobuf/proto"
 
 	"raftrig/gateway/gatewaypb"
+	"raftrig/gateway/internal/frame"
 	"raftrig/loadgen"
-	"raftrig/loadgen/follow"
-	"raftrig/loadgen/nodegrpc"
 	"raftrig/loadgen/sock"
 )
 
@@ -19,6 +20,15 @@ import (
 // host unless a flag says otherwise, and whose adapter confirms reads of these levels.
 // It registers -port.
 func Product(name string, port int, reads ...loadgen.Consistency) loadgen.Product {
+	return product(name, port, reads, system)
+}
+
+// CommonProduct is Product for servers, in any language, that run the common front end.
+func CommonProduct(name string, port int, reads ...loadgen.Consistency) loadgen.Product {
+	return product(name, port, reads, commonSystem)
+}
+
+func product(name string, port int, reads []loadgen.Consistency, open func([]netip.AddrPort) *remote) loadgen.Product {
 	return loadgen.Product{
 		Name:  name,
 		Reads: reads,
@@ -34,57 +44,79 @@ func Product(name string, port int, reads ...loadgen.Consistency) loadgen.Produc
 		},
 		Open: func(ctx context.Context, hosts []string) (loadgen.System, error) {
 			addrs, err := sock.Resolve(ctx, hosts, port)
-			return system(addrs), err
+			return open(addrs), err
 		},
 	}
 }
 
-// system is a cluster behind gateways: their addresses.
-type system []netip.AddrPort
-
-// Dial implements loadgen.System.
-func (s system) Dial(w loadgen.Wiring) (loadgen.Client, error) {
-	p := newProtocol(w)
-	return follow.New(w, s, p, follow.Options{Request: p.most})
+// remote is the loadgen.System of both front ends.
+type remote struct {
+	addrs []netip.AddrPort
+	transport
 }
 
-// Close implements loadgen.System.
-func (s system) Close() error { return nil }
+// Dial implements loadgen.System.
+func (c *remote) Dial(w loadgen.Wiring) (loadgen.Client, error) { return c.dial(w, c) }
 
-// call makes one unary call to a node.
-func call[T any](ctx context.Context, addr netip.AddrPort, f func(gatewaypb.GatewayClient) (T, error)) (answer T, err error) {
-	err = nodegrpc.Call(ctx, addr, nil, func(conn *grpc.ClientConn) (err error) {
-		answer, err = f(gatewaypb.NewGatewayClient(conn))
-		return err
-	})
-	return answer, err
+// Close implements loadgen.System.
+func (c *remote) Close() error { return nil }
+
+// call makes one call on a connection of its own.
+func (c *remote) call(ctx context.Context, addr netip.AddrPort, kind frame.Kind, request, response proto.Message) error {
+	return c.connect(ctx, addr, func(call caller) error { return call(kind, request, response) })
 }
 
 // Status implements loadgen.System.
-func (s system) Status(ctx context.Context) []loadgen.NodeStatus {
-	return loadgen.AskNodes(s, func(addr netip.AddrPort) (loadgen.NodeStatus, error) {
-		r, err := call(ctx, addr, func(g gatewaypb.GatewayClient) (*gatewaypb.StatusResponse, error) {
-			return g.Status(ctx, &gatewaypb.StatusRequest{})
-		})
-		return loadgen.NodeStatus{
-			Node: int(r.GetNode()), Leads: r.GetLeader() == r.GetNode(), Leader: int(r.GetLeader()), Term: r.GetTerm(),
-			Applied: r.GetApplied(), Count: r.GetCount(), Digest: r.GetDigest(),
-			Version: r.GetVersion(), Log: r.GetLog(), Durable: r.GetDurable(), Snapshot: r.GetSnapshot(), First: r.GetFirst(), Settings: r.GetSettings(), Build: r.GetBuild(),
-		}, err
+func (c *remote) Status(ctx context.Context) []loadgen.NodeStatus {
+	return loadgen.AskNodes(c.addrs, func(addr netip.AddrPort) (loadgen.NodeStatus, error) {
+		var r gatewaypb.StatusResponse
+		err := c.call(ctx, addr, frame.Status, &gatewaypb.StatusRequest{}, &r)
+		n := loadgen.NodeStatus{
+			Node: int(r.Node), Leads: r.Leader == r.Node, Leader: int(r.Leader), Term: r.Term,
+			Applied: r.Applied, Count: r.Count, Digest: r.Digest,
+			Version: r.Version, Log: r.Log, Durable: r.Durable, Snapshot: r.Snapshot, First: r.First, Settings: r.Settings, Build: r.Build,
+			SnapshotsInstalled: r.SnapshotsInstalled,
+		}
+		for _, id := range r.Voters {
+			n.Voters = append(n.Voters, int(id))
+		}
+		for _, id := range r.Learners {
+			n.Learners = append(n.Learners, int(id))
+			n.Learner = n.Learner || id == r.Node
+		}
+		return n, err
 	})
 }
 
 // TransferLeader implements loadgen.System: it asks the leader. It does
 // nothing when node leads already.
-func (s system) TransferLeader(ctx context.Context, node int) error {
-	leader, err := loadgen.HandsOver(s.Status(ctx), node)
+func (c *remote) TransferLeader(ctx context.Context, node int) error {
+	leader, err := loadgen.HandsOver(c.Status(ctx), node)
 	if leader == 0 {
 		return err
 	}
-	if _, err = call(ctx, s[leader-1], func(g gatewaypb.GatewayClient) (*gatewaypb.TransferLeaderResponse, error) {
-		return g.TransferLeader(ctx, &gatewaypb.TransferLeaderRequest{To: uint32(node)})
-	}); err != nil {
+	request := &gatewaypb.TransferLeaderRequest{To: uint32(node)}
+	if err := c.call(ctx, c.addrs[leader-1], frame.TransferLeader, request, new(gatewaypb.TransferLeaderResponse)); err != nil {
 		return fmt.Errorf("transfer from node %d to node %d: %w", leader, node, err)
+	}
+	return nil
+}
+
+// leaderTimeout bounds the search for the leader, so that a paused or partitioned node
+// does not use up the time of a membership change.
+const leaderTimeout = time.Second
+
+// ChangeMembers implements loadgen.Reconfigurer: it asks the leader.
+func (c *remote) ChangeMembers(ctx context.Context, change loadgen.Change, node int) error {
+	search, cancel := context.WithTimeout(ctx, leaderTimeout)
+	defer cancel()
+	leader := loadgen.Leading(c.Status(search))
+	if leader == nil {
+		return errors.New("no leader")
+	}
+	request := &gatewaypb.ChangeMembersRequest{Change: gatewaypb.Change(change), Node: uint32(node)}
+	if err := c.call(ctx, c.addrs[leader.Node-1], frame.ChangeMembers, request, new(gatewaypb.ChangeMembersResponse)); err != nil {
+		return fmt.Errorf("leader %d: %w", leader.Node, err)
 	}
 	return nil
 }

@@ -3,6 +3,7 @@
 
 PRODUCT := hashiraft
 LIBRARY := github.com/hashicorp/raft
+LIBRARY_READS := linearizable verify-leader local
 PORT ?= 8400
 RAFT_PORT ?= 8401
 

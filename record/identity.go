@@ -97,9 +97,7 @@ func (r *Run) Identity() Identity {
 	slices.Sort(disks)
 	id["host.data"] = cmp.Or(strings.Join(slices.Compact(disks), ", "), id["host.data"])
 	id.add("server", together(server))
-	if id[profileName] == Tuned {
-		delete(id, profileName)
-	}
+	id.normalize()
 	parts := together(build)
 	id["program"] = parts["program"]
 	delete(parts, "program")
@@ -176,6 +174,7 @@ func (id Identity) SetColumn(column, value string) {
 			id[column+"."+name] = value
 		}
 	}
+	id.normalize()
 }
 
 // Difference is a name for which two runs have not the same value, or not both a
@@ -189,10 +188,7 @@ func (d Difference) Column() string {
 }
 
 func (d Difference) String() string {
-	absent := unknown
-	if d.Name == profileName {
-		absent = Tuned
-	}
+	absent := cmp.Or(implied[d.Name], unknown)
 	return fmt.Sprintf("%s is %s, not %s", d.Name, cmp.Or(d.B, absent), cmp.Or(d.A, absent))
 }
 

@@ -16,7 +16,7 @@ mkdir -p "$lib" "$stage/$name/bin"
 
 run_make() { MAKEFLAGS='' make --no-print-directory -s "$@"; }
 read -ra products <<<"$(run_make products)"
-programs=(bin/{raftrig,fleet,sweep,record,deploy,power,aeron-model} bin/{hashiraft,etcdraft,dragonboat}-server)
+programs=(bin/{raftrig,fleet,sweep,record,deploy,power,aeron-model,common-client} bin/{hashiraft,etcdraft,dragonboat}-server)
 for product in "${products[@]}"; do programs+=("bin/$product-client"); done
 run_make INTO="$lib/" "${programs[@]}"
 for product in etcd nats; do
@@ -27,7 +27,7 @@ for product in etcd nats; do
 done
 rm -r "${lib:?}/bin/nats-conf" # each working directory gets its own copy
 
-tar -c --exclude target Makefile ./*.mk gateway/gateway.mk "${products[@]/%//Makefile}" "${products[@]/%//README.md}" \
+tar -c --exclude target Makefile ./*.mk gateway/gateway.mk gateway/gatewaypb/gateway.proto "${products[@]/%//Makefile}" "${products[@]/%//README.md}" \
   {nats,braft,openraft,aeron}/server aeron/bench sweep/published figures docs README.md LICENSE .env.example | tar -x -C "$lib"
 echo "$version" >"$lib/VERSION"
 ln -s ../lib/raftrig/bin/raftrig "$stage/$name/bin/raftrig"

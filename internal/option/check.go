@@ -20,6 +20,11 @@ func InTable(product string) bool {
 	return slices.ContainsFunc(Products.Options, func(o Option) bool { return slices.Contains(o.Products, product) })
 }
 
+// IsLibrary reports whether the product has the common front end.
+func (p Product) IsLibrary() bool {
+	return slices.Contains(libraries, p.Name) || slices.Contains(p.Uses, "LIBRARY_READS")
+}
+
 // Selection is what a command line asks for.
 type Selection struct {
 	// Commands are the selected commands. Nil, or one that the table does not know,
@@ -82,7 +87,7 @@ func (s Selection) hasCommand(o *Option) bool {
 }
 
 func (s Selection) hasProduct(o *Option) bool {
-	return s.Products == nil || slices.ContainsFunc(s.Products, func(p Product) bool { return o.Of(p.Name) })
+	return s.Products == nil || slices.ContainsFunc(s.Products, func(p Product) bool { return o.Of(p.Name) || o.Name == "FRONTEND" && p.IsLibrary() })
 }
 
 // listed are the option's commands that help lists, or all if it lists none of them.

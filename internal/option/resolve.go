@@ -28,6 +28,9 @@ func Resolve(p Product, given []Var) ([]Var, error) {
 		}
 		vars = append(slices.DeleteFunc(vars, func(x Var) bool { return x.Name == v.Name }), v)
 	}
+	if slices.Contains(vars, Var{"FRONTEND", "common"}) && !p.IsLibrary() && !slices.Contains(p.Uses, "FRONTEND") {
+		return nil, fmt.Errorf("FRONTEND=common: %s has only its own protocol: omit FRONTEND, or select a library (%s)", p.Name, strings.Join(libraries, ", "))
+	}
 	for _, v := range translate(p.Name, old) {
 		v.Value, _ = Lookup(v.Name).Parse(v.Value)
 		if !slices.ContainsFunc(vars, func(x Var) bool { return x.Name == v.Name }) { // the current name wins

@@ -7,6 +7,12 @@ import (
 
 func on(names ...string) []string { return names }
 
+// libraries have the common front end; systems have only their own protocols.
+var (
+	libraries = on("hashiraft", "etcdraft", "dragonboat", "openraft", "braft")
+	systems   = on("aeron", "etcd", "nats")
+)
+
 // knobCommands are the commands of the knobs that not every run reads.
 var knobCommands = map[string][]string{
 	"MODE":    {"client", "ab", "power", "calibrate"},
@@ -33,8 +39,10 @@ var Server = &Group{Title: "Servers", Options: []Option{
 		Help: "keep logs on disk in DATA_DIR/nodeN/PRODUCT, until clean"},
 	{Name: "ELECTION_TIMEOUT", Type: Timeout, Default: "2s", Commands: starting,
 		Help: "minimum time without a heartbeat before a node starts an election"},
-	{Name: "PROFILE", Type: choice("stock", "tuned"), Default: "tuned", Commands: starting, Products: on("hashiraft", "etcdraft", "dragonboat"),
-		Help: "stock runs the library with its own defaults, including its election timeout; the product's README lists what tuned changes"},
+	{Name: "FRONTEND", Type: choice("native", "common"), Default: "native", Commands: with(clustered, "conformance"), Products: slices.Concat(libraries, systems),
+		Help: "common serves a library by the protocol, client and state machine that all libraries share; give it to every command on that cluster"},
+	{Name: "PROFILE", Type: choice("stock", "tuned"), Default: "tuned", Commands: starting, Products: slices.Concat(libraries, systems),
+		Help: "stock runs the product with its own defaults, including its election timeout; the product's README lists what tuned changes"},
 	{Name: "SNAPSHOT_EVERY", Type: Number, Commands: starting, Products: on("hashiraft", "etcdraft", "dragonboat", "openraft", "etcd"),
 		Help: "log entries between snapshots, and kept after compaction"},
 	{Name: "SERVER_FLAGS", Type: Text, Commands: starting, Help: "further server flags; split at spaces"},
@@ -184,7 +192,7 @@ var Aliases = &Group{Title: "Aliases", Options: []Option{
 var Makefile = &Group{Title: "Makefile variables", Hidden: true, Options: variables(`
 	PRODUCT SERVER_CMD CLIENT_FLAGS MISSING PROGRAMS SERVER_FILES CLIENT_FILES FORM LEFT COLD START_FLAGS START_NOTE
 	BESIDE BESIDE_CMD BESIDE_LEFT AFTER_STOP NODE_FLAGS CLUSTER_FLAGS FLEET_FLAGS SERVER_FLAGS_OWN LOG_FLAGS KNOB_FLAGS
-	RIG ROOT BIN FLEET SWEEP CLIENT_BIN SERVER_BIN SERVER SERVER_JAR LIBRARY MEMORY DRIVER_DIR JVM MVN TUNED CONFIG
+	RIG ROOT BIN FLEET SWEEP CLIENT_BIN SERVER_BIN SERVER SERVER_JAR LIBRARY LIBRARY_READS MEMORY DRIVER_DIR JVM MVN TUNED CONFIG
 	CARGO_FLAGS CARGO_HOME CMAKE_DIR CMAKE_FLAGS TOOLCHAIN VARIANT OF AS KINDS SYSCTL PROVISION
 	GATEWAY NATIVE COMMIT VERSION PREFIX DESTDIR TESTRUN GOARCH GO_BUILD FROM INTO STATICCHECK GOTESTSUM BENCHSTAT COUNT
 	PATH HOME SHELL MAKE MAKEFLAGS RAFTRIG_ROOT RAFTRIG_FRESH RAFTRIG_AGAIN`)}

@@ -1,0 +1,76 @@
+// Package commoncmd is the client of the common front end.
+package commoncmd
+
+import (
+	"fmt"
+	"io"
+	"regexp"
+	"slices"
+	"strings"
+
+	"raftrig/gateway"
+	"raftrig/loadgen"
+	"raftrig/loadgen/cli"
+)
+
+const defaultPort = 8400
+
+const help = `Every command also takes:
+  -product name
+    	the library's name, for the record and its folder (default common)
+  -levels list
+    	the read levels that the library supports, the default first (default all)
+`
+
+var levels = []loadgen.Consistency{loadgen.Linearizable, loadgen.Lease, loadgen.VerifyLeader, loadgen.Local}
+
+var nameRE = regexp.MustCompile(`^[a-z0-9][a-z0-9_-]*$`)
+
+// Main runs the client and returns its exit status.
+func Main(args []string, stdout, stderr io.Writer) int {
+	p, args, err := product(args)
+	if err != nil {
+		fmt.Fprintf(stderr, "common-client: %v\n", err)
+		return 2
+	}
+	status := cli.Main(p, args, stdout, stderr)
+	if len(args) == 1 && slices.Contains([]string{"h", "help"}, strings.TrimLeft(args[0], "-")) && status == 0 {
+		fmt.Fprint(stdout, "\n"+help)
+	}
+	return status
+}
+
+// product takes -product and -levels out of args. They determine which other flags
+// exist, so they are read first.
+func product(args []string) (p loadgen.Product, rest []string, err error) {
+	values := map[string]string{"product": "common"}
+	for i := 0; i < len(args); i++ {
+		name, value, inline := strings.Cut(strings.TrimLeft(args[i], "-"), "=")
+		if !strings.HasPrefix(args[i], "-") || name != "product" && name != "levels" {
+			rest = append(rest, args[i])
+			continue
+		}
+		if !inline {
+			if i++; i == len(args) {
+				return p, nil, fmt.Errorf("-%s requires a value", name)
+			}
+			value = args[i]
+		}
+		values[name] = value
+	}
+	if !nameRE.MatchString(values["product"]) {
+		return p, nil, fmt.Errorf("-product %q: use lower-case letters, digits, - and _", values["product"])
+	}
+	reads := levels
+	if list, ok := values["levels"]; ok {
+		reads = nil
+		for _, word := range strings.Fields(strings.ReplaceAll(list, ",", " ")) {
+			i := slices.IndexFunc(levels, func(c loadgen.Consistency) bool { return c.String() == word })
+			if i < 0 {
+				return p, nil, fmt.Errorf("-levels (LIBRARY_READS): unknown read level %q: use some of %v", word, levels)
+			}
+			reads = append(reads, levels[i])
+		}
+	}
+	return gateway.CommonProduct(values["product"], defaultPort, reads...), rest, nil
+}
