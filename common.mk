@@ -16,6 +16,7 @@
 #   LEFT         what a killed node leaves on its host outside its run directory
 #   AFTER_STOP   a command to run on each node's host after the node has stopped
 #   COLD         how long servers are slow after their start, as with a JIT; by default 1s
+#   FIXED_MEMBERS 1 if the cluster cannot add or remove members
 #   START_FLAGS  further flags of fleet start
 #   START_NOTE   a line to print at each start
 #   BESIDE       the name of a process that runs on the client's host while the nodes do
@@ -85,9 +86,10 @@ OUT ?= results/$(PRODUCT)
 # Every server gets its durability, data folder and election timeout in the same words. A
 # relative DATA_DIR counts from the root, and several products can share one.
 data = $(if $(DATA_DIR),$(if $(filter /% {home}%,$(firstword $(DATA_DIR))),,{root}/)$(DATA_DIR)/node{id}/$(PRODUCT),{dir}/data)
-# A stock server keeps its own election timeout unless one is given.
+# A stock server keeps its own election timeout unless one is given. fleet drops --voters
+# unless the cluster has spares.
 rig-election = $(if $(filter stock,$(rig-profile)),$(call flag,election-timeout,ELECTION_TIMEOUT),--election-timeout $(call quote,$(or $(ELECTION_TIMEOUT),2s)))
-NODE_FLAGS = --durable $(call quote,$(or $(DURABLE),memory)) $(rig-election) \
+NODE_FLAGS = --durable $(call quote,$(or $(DURABLE),memory)) $(rig-election) --voters {voters} \
 	$(if $(filter-out memory,$(DURABLE)),--data $(call quote,$(data))) $(if $(rig-common),--frontend common)
 
 # What the client is told of the cluster; fleet fills in the braces.
@@ -120,7 +122,7 @@ rig-describe:
 	  $(call rig-field,client,$(CLIENT_BIN)) $(call rig-field,client-files,$(CLIENT_FILES)) \
 	  $(call rig-field,client-flags,$(rig-client-flags)) $(call rig-field,cluster-flags,$(CLUSTER_FLAGS)) \
 	  $(call rig-field,frontend,$(rig-frontend)) $(call rig-field,form,$(rig-form)) $(call rig-field,left,$(LEFT)) $(call rig-field,after-stop,$(AFTER_STOP)) \
-	  $(call rig-field,start-flags,$(START_FLAGS)) $(call rig-line,start-note,$(START_NOTE)) \
+	  $(call rig-line,fixed-members,$(FIXED_MEMBERS)) $(call rig-field,start-flags,$(START_FLAGS)) $(call rig-line,start-note,$(START_NOTE)) \
 	  $(call rig-field,beside,$(BESIDE)) $(call rig-field,beside-cmd,$(BESIDE_CMD)) $(call rig-field,beside-left,$(BESIDE_LEFT)) \
 	  $(call rig-field,value,$(rig-set-here))
 cold:

@@ -3,6 +3,7 @@
 # ../common.mk.
 
 PRODUCT := aeron
+FIXED_MEMBERS := 1
 # Node i has the 100 ports from BASE_PORT + 100 x (i-1) on its own address.
 BASE_PORT ?= 9000
 # 0: threads without work sleep 50 us. 1: every thread spins, on a core of its own.

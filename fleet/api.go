@@ -80,6 +80,9 @@ func SetEnv(path, key, value string) error { return inventory.SetEnv(path, key, 
 // ParseSize parses a cluster size: 1, 3, 5 or 7.
 func ParseSize(s string) (int, error) { return inventory.ParseSize(s) }
 
+// ParseSpares parses a number of spare nodes.
+func ParseSpares(s string) (int, error) { return inventory.ParseSpares(s) }
+
 // ParseClients parses a number of clients, 1 to MaxClients.
 func ParseClients(s string) (int, error) { return inventory.ParseClients(s) }
 

@@ -39,7 +39,7 @@ func (e *NodeError) Unwrap() error { return e.Err }
 // all nodes at once. It returns what each node gave, in the order of Nodes,
 // and an error that joins a *NodeError for each node that failed.
 type Fleet struct {
-	// Nodes are the nodes that the verbs act on.
+	// Nodes are the nodes that the verbs act on: by default the current members.
 	Nodes []Node
 
 	inv  Inventory
@@ -51,7 +51,7 @@ type Fleet struct {
 // dir the run directory of one product, below the root of each host where it is
 // relative; start creates it.
 func Open(inv Inventory, root, dir string) (*Fleet, error) {
-	f := &Fleet{Nodes: inv.Nodes, inv: inv}
+	f := &Fleet{Nodes: inv.MemberNodes(), inv: inv}
 	var err error
 	if inv.Transport == TransportSSH {
 		f.ssh, err = ssh.New(inv, root, dir)

@@ -37,7 +37,7 @@ func Vacant(ctx context.Context, inv Inventory, root string) error {
 		if err != nil {
 			return err
 		}
-		statuses, _ := f.Status(ctx) // a fresh host has no agent, and runs nothing
+		statuses, _ := f.WithSpares().Status(ctx) // a fresh host has no agent, and runs nothing
 		if i := slices.IndexFunc(statuses, Status.Alive); i >= 0 {
 			return fmt.Errorf("%s of %s is running: stop it first (make %[2]s.stop)", Title(statuses[i].Node), d.Name())
 		}

@@ -10,7 +10,7 @@ import (
 // judgeLagging invalidates a run after which a node did not catch up or respond. No fault
 // script excuses that, because all faults have been undone by then.
 func judgeLagging(run *record.Run, fail func(code string, value, limit float64, format string, args ...any)) {
-	for _, n := range run.Cluster.Nodes {
+	for _, n := range run.Cluster.All() {
 		if n.Behind != "" {
 			fail("node", float64(n.ID), 0, "%s: see the node's log", n.Behind)
 		}

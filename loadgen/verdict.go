@@ -155,9 +155,10 @@ func Judge(run *record.Run, l Limits) record.Verdict {
 		}
 	}
 	judgeLagging(run, fail)
+	memberNotes := judgeMembers(run, fail)
 	hitNotes := judgeHits(run, fail)
 	judgeHosts(run, l, fail)
-	v.Notes = slices.Concat(notes(run, open), stallNotes(run), hitNotes, crowded(run), hostNotes(run, v.Reasons), clocks(run, l), limitedBy(run, v.Reasons))
+	v.Notes = slices.Concat(notes(run, open), stallNotes(run), memberNotes, hitNotes, crowded(run), hostNotes(run, v.Reasons), clocks(run, l), limitedBy(run, v.Reasons))
 	v.Valid = len(v.Reasons) == 0
 	return v
 }

@@ -10,8 +10,16 @@ type Cluster struct {
 	Emulated bool   `json:"emulated,omitempty"`
 	// Foreign says that nodes are none of raftrig's servers, and do not tell what
 	// they are.
-	Foreign bool   `json:"foreign,omitempty"`
-	Nodes   []Node `json:"nodes"`
+	Foreign bool `json:"foreign,omitempty"`
+	// Nodes are the members when the run began, and Joined those that its script added.
+	Nodes  []Node `json:"nodes"`
+	Joined []Node `json:"joined,omitempty"`
+	// Addresses counts the members, spares and removed nodes, if there are more than Nodes.
+	Addresses int `json:"addresses,omitempty"`
+	// Unscripted are the membership changes that no step of the script made.
+	Unscripted []MemberChange `json:"unscripted_changes,omitempty"`
+	// StateBytes is KEYS x SIZE after a preload, and otherwise 0.
+	StateBytes int64 `json:"state_bytes,omitempty"`
 	// RTT is what make node-rtt last measured between the nodes; nil when it
 	// did not.
 	RTT *RTT `json:"rtt,omitempty"`
@@ -79,6 +87,8 @@ type Node struct {
 	Build    map[string]string `json:"build,omitempty"`
 	// Cost of the node in the measured window; nil where its process is not known.
 	Cost *Cost `json:"cost,omitempty"`
+	// PeakMemoryBytes is the largest resident size of its processes since they started.
+	PeakMemoryBytes int64 `json:"peak_memory_bytes,omitempty"`
 	// Device is the block device under the node's log, such as nvme1n1, and DeviceModel
 	// its model. They are empty for a log in memory, and where they are unknown.
 	Device      string `json:"device,omitempty"`
@@ -108,7 +118,7 @@ type Cost struct {
 // False where the leader's is not known or nothing was answered.
 func (r *Run) Cost() (leaderUS, otherUS, written, sent float64, ok bool) {
 	done, others := float64(r.Measured.OK), 0.0
-	for _, n := range r.Cluster.Nodes {
+	for _, n := range r.Cluster.All() {
 		if n.Cost == nil || done == 0 {
 			continue
 		}

@@ -27,15 +27,16 @@ func (c *contradictions) add(wrong bool, format string, args ...any) {
 
 // cluster checks every reference to a node, a client or a lane.
 func (c *contradictions) cluster(r *Run) {
-	n := len(r.Cluster.Nodes)
-	c.add(n == 0, "the cluster has no nodes")
+	n := max(len(r.Cluster.Nodes), r.Cluster.Addresses)
+	c.add(len(r.Cluster.Nodes) == 0, "the cluster has no nodes")
 	node := func(what string, id int) { // 0 is unknown
 		c.add(id < 0 || id > n, "%s is node %d, but the cluster has %d nodes", what, id, n)
 	}
 	node("the leader before the run", r.Cluster.LeaderBefore)
 	node("the leader after the run", r.Cluster.LeaderAfter)
 	for i, x := range r.Cluster.Nodes {
-		c.add(x.ID != i+1, "node %d is listed in position %d", x.ID, i+1)
+		ascends := x.ID > i && x.ID <= n && (i == 0 || x.ID > r.Cluster.Nodes[i-1].ID)
+		c.add(!ascends, "node %d is listed in position %d", x.ID, i+1)
 		c.add(x.Cost != nil && min(x.Cost.CPUS, float64(x.Cost.MemoryBytes)) < 0, "node %d has a negative CPU time or memory size", x.ID)
 	}
 	for _, e := range r.Events {

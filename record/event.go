@@ -45,12 +45,17 @@ const (
 	// beginning of its log. Nodes are asked once a second.
 	Snapshot EventKind = "snapshot"
 	LogCut   EventKind = "log-cut"
+	// Member: a step of the script has changed its membership, as Text describes.
+	Member EventKind = "member"
 )
 
 // String is the event in a line, without its time.
 func (e Event) String() string {
 	if e.Kind == Error {
 		return "a request ended with an error: " + e.Text
+	}
+	if e.Kind == Member {
+		return fmt.Sprintf("node %d %s", e.Node, e.Text)
 	}
 	what := map[EventKind]string{
 		Leads: "leads", Lost: "no longer leads", Down: "is down", Up: "is up again", Silent: "does not answer",

@@ -46,6 +46,17 @@ type Fault struct {
 	Restarted []int `json:"restarted,omitempty"`
 	// Unrecovered are the nodes that never returned to service. The run is then a failure.
 	Unrecovered []NodeFailure `json:"unrecovered,omitempty"`
+	// Membership is the result of an add, remove or replace step.
+	Membership *Membership `json:"membership,omitempty"`
+	// SnapshotsInstalled counts the snapshots that nodes received from a leader and
+	// installed, from this step until the next.
+	SnapshotsInstalled int           `json:"snapshots_installed,omitempty"`
+	SnapshotLoop       *SnapshotLoop `json:"snapshot_loop,omitempty"`
+	// P99BeforeUS is the clients' p99 in the 5 s before the first fault, and P99DuringUS
+	// from this step until its nodes had caught up, but for at least 1 s. They cover
+	// acknowledged requests, and are 0 with fewer than 100 of them.
+	P99BeforeUS float64 `json:"p99_before_us,omitempty"`
+	P99DuringUS float64 `json:"p99_during_us,omitempty"`
 	// Err is why it was not made, or had no effect; the figures then say nothing.
 	Err string `json:"err,omitempty"`
 }

@@ -39,11 +39,13 @@ func (r *Run) Public() (*Run, error) {
 	for i := range p.Clients {
 		hide(&p.Clients[i].Addr, p.Clients[i].Host, "a client")
 	}
-	for i := range p.Cluster.Nodes {
-		n := &p.Cluster.Nodes[i]
-		hide(&n.Addr, n.Host, "a node")
-		if n.Disk != nil {
-			names[n.Disk.Dir], n.Disk.Dir = "a folder", ""
+	for _, nodes := range [][]Node{p.Cluster.Nodes, p.Cluster.Joined} {
+		for i := range nodes {
+			n := &nodes[i]
+			hide(&n.Addr, n.Host, "a node")
+			if n.Disk != nil {
+				names[n.Disk.Dir], n.Disk.Dir = "a folder", ""
+			}
 		}
 	}
 	names[p.Environment.Hostname], p.Environment.Hostname = "the client's host", ""

@@ -16,6 +16,9 @@ type NodeFailure struct {
 
 // Describe the failure after fault f in one line.
 func (n NodeFailure) Describe(f Fault) string {
+	if m := f.Membership; m != nil && m.Failure != "" {
+		return fmt.Sprintf("%q did not complete: %s", f.Name(), n.Reason)
+	}
 	return fmt.Sprintf("node %d did not return to service after %q: %s", n.Node, f.Name(), n.Reason)
 }
 

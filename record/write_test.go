@@ -54,6 +54,8 @@ func sampleRun(t testing.TB) *Run {
 				{ID: 2, Addr: "127.0.0.12:7000", Zone: "b", Err: "connection refused", Absent: "no answer", Behind: "node 2 stopped at index 7",
 					Stalls: []Stall{{Kind: Unresponsive, AtS: 2, MinS: 2.4, MaxS: 3.4, Open: true}}, Host: &Environment{CPU: "AMD EPYC", Cores: 8, CoresAllowed: 8}},
 			},
+			Joined: []Node{{ID: 3, Addr: "127.0.0.13:7000", PeakMemoryBytes: 40e6}}, Addresses: 4, StateBytes: 640_000,
+			Unscripted: []MemberChange{{AtS: 1.5, Node: 2, From: Voter, To: NonMember}},
 			RTT: &RTT{
 				At: time.Date(2026, 1, 1, 11, 0, 0, 0, time.UTC), IntervalMS: 10,
 				Pairs: []RTTPair{{From: 1, To: 2, FromZone: "a", ToZone: "b", MinUS: 380, AvgUS: 391.5, P50US: 390, P99US: 420, N: 99, Lost: 1}},
@@ -96,6 +98,9 @@ func sampleRun(t testing.TB) *Run {
 		Faults: []Fault{{
 			Line: "500ms kill leader for 1s", Nodes: []int{1}, BegunAtS: [2]float64{0.5, 0.51}, UndoneAtS: &[2]float64{1.51, 1.6}, CalmAtS: new(3.75),
 			OutageS: 0.5, OutageOpen: true, LostS: 0.25, ElectedS: new(0.375), RecoveredS: new(0.5), BackS: new(0.125), CaughtUpS: new(0.25), Err: "no effect",
+			SnapshotsInstalled: 3, SnapshotLoop: &SnapshotLoop{Node: 3, Snapshots: 3, SpanS: 1.5}, P99BeforeUS: 900, P99DuringUS: 2500,
+			Membership: &Membership{Added: 3, Removed: 1, CaughtUpS: new(0.5), PromotedS: new(0.625), RemovedS: new(0.75), RedundantS: new(1.0),
+				LimitS: 60, ReceivedBytes: 700_000, ReceivedBy: ByInterface},
 		}},
 		Spikes: []Spike{{AtS: 1.5, ForS: 0.5, Rate: 3000, BaselineP99US: 900, P99: &Percentile{Rank: 99, US: 2500}, Unserved: 1, RecoveredS: new(0.25), ObservedS: 3}},
 		Ramp:   []RampBand{{AtS: 1, ForS: 2, Offered: 2010, OK: 1999, Answered: 1998, P50: &Percentile{Rank: 50, US: 290}, P99: &Percentile{Rank: 99, US: 900}, LagMaxUS: 31, Saturated: true}},

@@ -51,6 +51,11 @@ func (c *call) startThen(s Streams, ready ...string) error {
 			return usagef("%s does not take %s: add $(NODE_FLAGS) to SERVER_CMD in its Makefile", c.Name, name)
 		}
 	}
+	if spares, _ := c.explicit("SPARES"); spares != "" && spares != "0" {
+		if err := c.changesMembers(); err != nil {
+			return err
+		}
+	}
 	if why := c.word("missing"); why != "" {
 		return fmt.Errorf("no %s server: %s", c.Name, why)
 	}
@@ -68,11 +73,32 @@ func (c *call) startThen(s Streams, ready ...string) error {
 	if name := c.word("beside"); name != "" {
 		args = slices.Concat(args, []string{"-beside", name})
 	}
+	if data := c.dataOf(server); data != "" {
+		args = slices.Concat(args, []string{"-data", data})
+	}
 	args = slices.Concat(args, []string{"--"}, server)
 	if len(ready) > 0 {
 		args = slices.Concat(args, []string{"--", c.word("client")}, ready)
 	}
 	return c.nodes(s, "start", args...)
+}
+
+// dataOf returns the data folder in a server's command, or "" if its log is in memory.
+func (c *call) dataOf(server []string) string {
+	suffix, _ := c.explicit(fresh)
+	data := c.word("data") + suffix
+	if slices.ContainsFunc(server, func(word string) bool { return word == data || strings.HasSuffix(word, "="+data) }) {
+		return data
+	}
+	return ""
+}
+
+// changesMembers returns an error if the product's members are known to be static.
+func (c *call) changesMembers() error {
+	if c.word("fixed-members") != "" {
+		return usagef("%s cannot change its members: remove SPARES and the add, remove and replace steps", c.Name)
+	}
+	return nil
 }
 
 func (c *call) stop() error {

@@ -31,6 +31,8 @@ type Options struct {
 	Skip bool
 	// Inspect allows downloading the data of an existing cluster.
 	Inspect bool
+	// Members are the nodes to check; nil is all hosts.
+	Members []int
 }
 
 // Result of a Check.
@@ -47,7 +49,7 @@ func Check(ctx context.Context, sys loadgen.System, h *history.History, run *rec
 		p := notChecked("HISTORY=0")
 		return Result{Proof: combine(p, p, p, false)}
 	}
-	c := &checker{sys: sys, h: h, run: run, inspect: o.Inspect}
+	c := &checker{sys: sys, h: h, run: run, inspect: o.Inspect, members: o.Members}
 	if h != nil {
 		c.over = h.End()
 	}
@@ -96,6 +98,7 @@ type checker struct {
 	h       *history.History
 	run     *record.Run
 	inspect bool
+	members []int
 	over    int64 // when the run's last operation ended
 }
 

@@ -91,18 +91,18 @@ func (c *checker) examine(ctx context.Context) (f findings, err error) {
 	return f, err
 }
 
-func status(ctx context.Context, sys loadgen.System) []loadgen.NodeStatus {
+func (c *checker) status(ctx context.Context) []loadgen.NodeStatus {
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
-	return sys.Status(ctx)
+	return loadgen.Among(c.sys.Status(ctx), c.members)
 }
 
 // expected reports whether nothing explains why a node did not respond. It was up before
 // the run, does not refuse connections, and the run does not report it already.
 func (c *checker) expected(n loadgen.NodeStatus) bool {
-	nodes := c.run.Cluster.Nodes
+	was := c.run.Cluster.Node(n.Node)
 	// Not every client library wraps the errno.
-	if n.Node > len(nodes) || c.run.Rig.Interrupted || strings.Contains(n.Err.Error(), syscall.ECONNREFUSED.Error()) {
+	if was == nil || c.run.Rig.Interrupted || strings.Contains(n.Err.Error(), syscall.ECONNREFUSED.Error()) {
 		return false
 	}
 	for _, f := range c.run.Faults {
@@ -110,7 +110,6 @@ func (c *checker) expected(n loadgen.NodeStatus) bool {
 			return false
 		}
 	}
-	was := nodes[n.Node-1]
 	return was.Err == "" && (was.Absent == "" || c.run.Script != "")
 }
 
@@ -123,7 +122,7 @@ func (c *checker) settle(ctx context.Context) (members, error) {
 	began := time.Now()
 	heard := map[int]time.Duration{} // when each node last responded, since began
 	for deadline := began.Add(settleTimeout); ; {
-		m := members{all: status(ctx, c.sys)}
+		m := members{all: c.status(ctx)}
 		awaited := false
 		for _, n := range m.all {
 			switch now := time.Since(began); {
@@ -186,9 +185,9 @@ func (c *checker) compareDigests(ctx context.Context, m members) record.Property
 	nodes := m.all
 	if len(Divergence(nodes)) > 0 && sleep(ctx, recheckAfter) {
 		// The node that differs must not escape by missing one poll.
-		dropped := func(n loadgen.NodeStatus) bool { return n.Err != nil && m.all[n.Node-1].Err == nil }
+		dropped := func(n loadgen.NodeStatus) bool { return n.Err != nil && loadgen.StatusOf(m.all, n.Node).Err == nil }
 		for began := time.Now(); ; {
-			nodes = status(ctx, c.sys)
+			nodes = c.status(ctx)
 			if differ := Divergence(nodes); len(differ) > 0 {
 				return failed(differ...)
 			}
@@ -202,7 +201,7 @@ func (c *checker) compareDigests(ctx context.Context, m members) record.Property
 	}
 	var compared int
 	var others []string
-	at := nodes[m.leader.Node-1]
+	at := loadgen.StatusOf(nodes, m.leader.Node)
 	for _, n := range nodes {
 		switch {
 		case n.Err != nil:

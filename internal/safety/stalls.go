@@ -54,8 +54,9 @@ func (m *Monitor) Note(began, ended time.Time, nodes []loadgen.NodeStatus) {
 		return // the client itself was probably stalled
 	}
 	var ahead uint64
-	for i, n := range nodes {
+	for i := range m.nodes {
 		x := &m.nodes[i]
+		n := loadgen.StatusOf(nodes, x.last.Node)
 		var open *stall
 		if k := len(x.stalls); k > 0 && x.stalls[k-1].latest.IsZero() {
 			open = &x.stalls[k-1]
@@ -86,7 +87,8 @@ func (m *Monitor) Note(began, ended time.Time, nodes []loadgen.NodeStatus) {
 
 // Stalls of a node, with times relative to origin. An open stall is bounded by now.
 func (m *Monitor) Stalls(node int, origin, now time.Time) (stalls []record.Stall) {
-	for _, s := range m.nodes[node-1].stalls {
+	i := slices.IndexFunc(m.nodes, func(x monitored) bool { return x.last.Node == node })
+	for _, s := range m.nodes[i].stalls {
 		open := s.latest.IsZero()
 		if open {
 			s.latest = now

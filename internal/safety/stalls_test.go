@@ -35,6 +35,7 @@ func TestMonitor(t *testing.T) {
 				if applied == down {
 					n = loadgen.NodeStatus{Err: errors.New("down")}
 				}
+				n.Node = len(nodes) + 1
 				nodes = append(nodes, n)
 			}
 			if i == 0 {

@@ -19,6 +19,7 @@ import (
 
 	"raftrig/internal/typed/typedflag"
 	"raftrig/loadgen"
+	"raftrig/loadgen/faults"
 	"raftrig/record"
 )
 
@@ -43,6 +44,8 @@ type command struct {
 	hosts          string
 	endpoints      string
 	members        []string // as discovered from endpoints
+	voters, spares string   // the flags -members and -spares
+	roster         *faults.Roster
 	topology       string
 	zones          string
 	rtt, machines  string
@@ -100,6 +103,8 @@ func Main(p loadgen.Product, args []string, stdout, stderr io.Writer) int {
 	c.flags = flag.NewFlagSet(name, flag.ContinueOnError)
 	c.flags.SetOutput(stderr)
 	c.flags.StringVar(&c.hosts, "hosts", "127.0.0.11,127.0.0.12,127.0.0.13", "the nodes' `hosts`, in the order of their numbers")
+	c.flags.StringVar(&c.voters, "members", os.Getenv("RAFTRIG_MEMBERS"), "`numbers` of the hosts that are members, with commas; fleet sets it if not all are")
+	c.flags.StringVar(&c.spares, "spares", os.Getenv("RAFTRIG_SPARES"), "`numbers` of the hosts that add and replace steps may start; fleet sets it")
 	c.flags.StringVar(&c.topology, "topology", "local", "the fleet's topology, for the record")
 	c.flags.StringVar(&c.zones, "zones", "", "the nodes' availability `zones` in the order of -hosts, for the record")
 	c.flags.StringVar(&c.rtt, "rtt", "", "round trips between the nodes, the `JSON` of fleet rtt, for the record")
@@ -248,7 +253,7 @@ func (c *command) hostList() ([]string, error) {
 			return nil, loadgen.Usagef("-hosts %q: want one host a node, with commas between", c.hosts)
 		}
 	}
-	return hosts, nil
+	return hosts, c.readRoster(len(hosts))
 }
 
 // open the cluster.
@@ -257,5 +262,9 @@ func (c *command) open(ctx context.Context) (loadgen.System, error) {
 	if err != nil {
 		return nil, err
 	}
-	return c.product.Open(ctx, hosts)
+	sys, err := c.product.Open(ctx, hosts)
+	if setter, ok := sys.(loadgen.MemberSetter); ok && err == nil && c.roster.Members() != nil {
+		setter.SetMembers(c.roster.Members())
+	}
+	return sys, err
 }

@@ -116,7 +116,7 @@ func (c *command) takePart(ctx context.Context, j *join.Joined, clock loadgen.Cl
 	if err != nil {
 		return err
 	}
-	sys, err := c.product.Open(ctx, hosts)
+	sys, err := c.open(ctx)
 	if err != nil {
 		return err
 	}
@@ -165,6 +165,13 @@ func (c *command) takePart(ctx context.Context, j *join.Joined, clock loadgen.Cl
 
 // serversHere is how many of the nodes run on this host.
 func (c *command) serversHere(hosts []string) int {
+	if members := c.roster.Members(); members != nil {
+		all := hosts
+		hosts = nil
+		for _, id := range members {
+			hosts = append(hosts, all[id-1])
+		}
+	}
 	if c.topology == "netns" {
 		return len(hosts) // their addresses are in other namespaces of this host
 	}

@@ -28,11 +28,11 @@ const poll = 50 * time.Millisecond
 // unknown is what somebody else's server does not tell.
 const unknown = "unknown"
 
-// ask all nodes.
-func ask(ctx context.Context, sys loadgen.System) []loadgen.NodeStatus {
+// ask the current members.
+func (c *command) ask(ctx context.Context, sys loadgen.System) []loadgen.NodeStatus {
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
-	return sys.Status(ctx)
+	return loadgen.Among(sys.Status(ctx), c.roster.Members())
 }
 
 // down is the first node that did not answer.
@@ -46,10 +46,10 @@ func down(nodes []loadgen.NodeStatus) error {
 }
 
 // await asks until ok takes the answer, or the time is up.
-func await(ctx context.Context, sys loadgen.System, limit time.Duration, ok func([]loadgen.NodeStatus) bool) ([]loadgen.NodeStatus, bool) {
+func (c *command) await(ctx context.Context, sys loadgen.System, limit time.Duration, ok func([]loadgen.NodeStatus) bool) ([]loadgen.NodeStatus, bool) {
 	end := time.Now().Add(limit)
 	for {
-		nodes := ask(ctx, sys)
+		nodes := c.ask(ctx, sys)
 		if ok(nodes) {
 			return nodes, true
 		}
@@ -73,7 +73,7 @@ func (c *command) status(ctx context.Context, args []string) error {
 		return err
 	}
 	defer sys.Close()
-	nodes := ask(ctx, sys)
+	nodes := c.ask(ctx, sys)
 	if *asJSON {
 		type node struct {
 			loadgen.NodeStatus
@@ -158,7 +158,7 @@ func (c *command) leader(ctx context.Context, args []string) error {
 			return *among != "" && !slices.Contains(strings.Split(*among, ","), strconv.Itoa(n.Node))
 		}))
 	}
-	nodes, ok := await(ctx, sys, wait, func(nodes []loadgen.NodeStatus) bool {
+	nodes, ok := c.await(ctx, sys, wait, func(nodes []loadgen.NodeStatus) bool {
 		l := loadgen.Leading(nodes)
 		if l == nil {
 			return false
@@ -191,14 +191,17 @@ func (c *command) transfer(ctx context.Context, args []string) error {
 		return err
 	}
 	if *to < 1 || *to > len(hosts) {
-		return loadgen.Usagef("-to %d: want a node from 1 to %d", *to, len(hosts))
+		return loadgen.Usagef("-to %d: expected a node from 1 to %d", *to, len(hosts))
+	}
+	if !c.roster.Has(*to) {
+		return loadgen.Usagef("-to %d: that node is not a member: choose one of %v", *to, c.roster.Members())
 	}
 	sys, err := c.open(ctx)
 	if err != nil {
 		return err
 	}
 	defer sys.Close()
-	l, err := lead(ctx, sys, *to)
+	l, err := c.lead(ctx, sys, *to)
 	if err != nil {
 		return err
 	}
@@ -211,13 +214,13 @@ const transferTimeout = 10 * time.Second
 
 // lead makes a node the leader, and waits until every node that answers says
 // so.
-func lead(ctx context.Context, sys loadgen.System, node int) (*loadgen.NodeStatus, error) {
+func (c *command) lead(ctx context.Context, sys loadgen.System, node int) (*loadgen.NodeStatus, error) {
 	bounded, cancel := context.WithTimeout(ctx, transferTimeout)
 	defer cancel()
 	if err := sys.TransferLeader(bounded, node); err != nil {
 		return nil, err
 	}
-	nodes, ok := await(ctx, sys, transferTimeout, func(nodes []loadgen.NodeStatus) bool {
+	nodes, ok := c.await(ctx, sys, transferTimeout, func(nodes []loadgen.NodeStatus) bool {
 		l := loadgen.Leading(nodes)
 		if l == nil || l.Node != node {
 			return false
@@ -309,14 +312,14 @@ func (c *command) verify(ctx context.Context, args []string) error {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	if n := loadgen.Foreign(ask(ctx, sys)); n != nil && !*inspect {
+	if n := loadgen.Foreign(c.ask(ctx, sys)); n != nil && !*inspect {
 		return fmt.Errorf("cannot verify: node %d at %s is somebody else's server, which reports neither a count of applied requests nor a digest; INSPECT=1 (-inspect) downloads its data instead", n.Node, n.Addr)
 	} else if n != nil {
 		run.Cluster.Foreign = true
 		return c.verifyExisting(*path, safety.Check(ctx, sys, h, run, safety.Options{Inspect: true}).Proof)
 	}
 	// Followers learn of the last commit by the next heartbeat.
-	nodes, settled := await(ctx, sys, wait, func(nodes []loadgen.NodeStatus) bool {
+	nodes, settled := c.await(ctx, sys, wait, func(nodes []loadgen.NodeStatus) bool {
 		for _, n := range nodes {
 			if n.Err != nil || n.Applied != nodes[0].Applied {
 				return false
@@ -331,7 +334,7 @@ func (c *command) verify(ctx context.Context, args []string) error {
 	// Which requests are there says more than how many, where the run has kept it.
 	which := ""
 	if h != nil {
-		p := safety.Check(ctx, sys, h, run, safety.Options{})
+		p := safety.Check(ctx, sys, h, run, safety.Options{Members: c.roster.Members()})
 		if p.State == record.Violated {
 			faults = append([]string{p.Text}, slices.DeleteFunc(faults, func(f string) bool { return strings.Contains(p.Text, f) })...)
 		}

@@ -91,7 +91,7 @@ func (c *command) cleanup(ctx context.Context, args []string) error {
 		return err
 	}
 	defer sys.Close()
-	if !*foreign && (c.endpoints != "" || loadgen.Foreign(ask(ctx, sys)) != nil) {
+	if !*foreign && (c.endpoints != "" || loadgen.Foreign(c.ask(ctx, sys)) != nil) {
 		return loadgen.Usagef("this is an existing cluster: FOREIGN=1 (-foreign) removes what raftrig has written there")
 	}
 	ctx, cancel := context.WithTimeout(ctx, adminTimeout)

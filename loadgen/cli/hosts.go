@@ -72,10 +72,10 @@ func (w *hostWindow) stop() *record.Bursts {
 // here, whatever their addresses are. fleet is nil where there are no other hosts.
 func newWatch(product string, nodes []loadgen.NodeStatus, hosts []string, emulated bool, fleet *fault.Fleet) *watch {
 	w := &watch{product: product, members: []int{0}, here: map[int]bool{0: true}, others: map[int][2]host.Counters{}, fleet: fleet}
-	for i, n := range nodes {
+	for _, n := range nodes {
 		if n.Err == nil {
 			w.members = append(w.members, n.Node)
-			w.here[n.Node] = fleet == nil && (emulated || isLocal(hosts[i]))
+			w.here[n.Node] = fleet == nil && (emulated || isLocal(hosts[n.Node-1]))
 		}
 	}
 	return w

@@ -67,7 +67,7 @@ func (c *command) load(ctx context.Context, args []string) error {
 		return err
 	}
 	defer unlock()
-	sys, err := c.product.Open(ctx, hosts)
+	sys, err := c.open(ctx)
 	if err != nil {
 		return err
 	}
@@ -101,7 +101,13 @@ func (c *command) load(ctx context.Context, args []string) error {
 
 	base := record.Run{Schema: record.Schema, Product: c.product.Name, Started: time.Now(), Script: script.String()}
 	base.Cluster = clusterOf(c.product.Name, c.topology, nodes)
-	if err := c.describe(&base.Cluster); err != nil {
+	if len(hosts) > len(nodes) {
+		base.Cluster.Addresses = len(hosts)
+	}
+	if k.preload {
+		base.Cluster.StateBytes = k.Keys * int64(k.Size)
+	}
+	if err := c.describe(base.Cluster.Nodes, &base.Cluster, len(hosts)); err != nil {
 		return err
 	}
 	if is := base.Cluster.Durable; is != "" && k.durable != "" && k.durable != is {
@@ -188,7 +194,7 @@ func (c *command) load(ctx context.Context, args []string) error {
 	var rig *loadgen.Rig
 	var probe *safety.Probe
 	if k.probes(c.product) {
-		if probe, err = safety.NewProbe(sys, len(nodes), k.Config); err != nil {
+		if probe, err = safety.NewProbe(sys, len(hosts), k.Config); err != nil {
 			return err
 		}
 		defer probe.Close()
@@ -230,7 +236,7 @@ func (c *command) load(ctx context.Context, args []string) error {
 		CheckpointEvery: checkpointEvery,
 		Setup:           spot.setup,
 		BeforeMeasure: func() {
-			nodes = ask(context.Background(), sys)
+			nodes = c.ask(context.Background(), sys)
 			watch.look(0)
 			mu.Lock()
 			defer mu.Unlock()
@@ -239,7 +245,7 @@ func (c *command) load(ctx context.Context, args []string) error {
 		},
 		AfterMeasure: func() {
 			watch.look(1)
-			after := ask(context.Background(), sys)
+			after := c.ask(context.Background(), sys)
 			mu.Lock()
 			defer mu.Unlock()
 			base.Cluster.LeaderAfter, base.Cluster.TermAfter = leader(after)
@@ -247,7 +253,7 @@ func (c *command) load(ctx context.Context, args []string) error {
 		},
 	}
 	all.share(&options)
-	rig, err = loadgen.New(k.Config, leadersTold(figures, sys.Dial), options)
+	rig, err = loadgen.New(k.Config, leadersTold(figures, c.membersOnly(sys.Dial)), options)
 	if err != nil {
 		return err
 	}
@@ -271,7 +277,7 @@ func (c *command) load(ctx context.Context, args []string) error {
 	script.finish(k.Config, res, run)
 	run.Cluster.Nodes = slices.Clone(run.Cluster.Nodes)
 	logs.addStalls(run)
-	k.checkSafety(ctx, sys, res.History, run)
+	k.checkSafety(ctx, sys, c.roster.Members(), res.History, run)
 	run.Hosts = watch.shares(run.Cluster.Nodes)
 	run.SLO = k.judge(run, res.Latency)
 	run.Verdict = loadgen.Judge(run, k.limits)
@@ -324,16 +330,16 @@ func firstWrite(now time.Time) uint64 {
 // prepare sees that the cluster answers and that the asked-for node leads.
 func (c *command) prepare(ctx context.Context, sys loadgen.System, k *knobs) ([]loadgen.NodeStatus, error) {
 	began := time.Now()
-	nodes := ask(ctx, sys)
+	nodes := c.ask(ctx, sys)
 	if down(nodes) != nil && !k.degraded && time.Since(began) >= statusTimeout { // silent, and perhaps only slow
-		nodes, _ = await(ctx, sys, transferTimeout, func(n []loadgen.NodeStatus) bool { return down(n) == nil })
+		nodes, _ = c.await(ctx, sys, transferTimeout, func(n []loadgen.NodeStatus) bool { return down(n) == nil })
 	}
 	if err := down(nodes); err != nil && !k.degraded {
 		return nil, c.adviseDown(err)
 	}
 	if loadgen.Leading(nodes) == nil {
 		var ok bool
-		if nodes, ok = await(ctx, sys, transferTimeout, func(n []loadgen.NodeStatus) bool { return loadgen.Leading(n) != nil }); !ok {
+		if nodes, ok = c.await(ctx, sys, transferTimeout, func(n []loadgen.NodeStatus) bool { return loadgen.Leading(n) != nil }); !ok {
 			return nil, fmt.Errorf("no node leads after %v: a majority has to run; see the servers' logs", transferTimeout)
 		}
 	}
@@ -344,20 +350,20 @@ func (c *command) prepare(ctx context.Context, sys loadgen.System, k *knobs) ([]
 		}
 		return nil, loadgen.Usagef("node %d at %s is somebody else's server: FOREIGN=1 (-foreign) writes there, to %s", n.Node, n.Addr, writes)
 	}
-	if k.leader > len(nodes) {
-		return nil, loadgen.Usagef("-leader %d: the cluster has nodes 1 to %d", k.leader, len(nodes))
+	if highest := nodes[len(nodes)-1].Node; k.leader > highest {
+		return nil, loadgen.Usagef("-leader %d: the cluster has nodes 1 to %d", k.leader, highest)
 	}
-	if k.leader == 0 || loadgen.Leading(nodes).Node == k.leader || nodes[k.leader-1].Err != nil {
+	if k.leader == 0 || loadgen.Leading(nodes).Node == k.leader || loadgen.StatusOf(nodes, k.leader).Err != nil {
 		return nodes, nil
 	}
-	if _, err := lead(ctx, sys, k.leader); err != nil {
+	if _, err := c.lead(ctx, sys, k.leader); err != nil {
 		if errors.Is(err, errors.ErrUnsupported) {
 			fmt.Fprintf(c.stderr, "%s-client: node %d leads and cannot be moved: %v\n", c.product.Name, loadgen.Leading(nodes).Node, err)
 			return nodes, nil
 		}
 		return nil, fmt.Errorf("%w (-leader 0 takes whichever leads)", err)
 	}
-	return ask(ctx, sys), nil
+	return c.ask(ctx, sys), nil
 }
 
 // leader and its term; node 0 when none leads.
@@ -378,9 +384,9 @@ func missed(c *record.Cluster, nodes []loadgen.NodeStatus, opened *loadgen.NodeS
 	for _, n := range nodes {
 		most = max(most, n.Applied)
 	}
-	for i, n := range nodes {
-		switch was := &c.Nodes[i]; {
-		case was.Err != "" || was.Absent != "":
+	for _, n := range nodes {
+		switch was := c.Node(n.Node); {
+		case was == nil || was.Err != "" || was.Absent != "":
 		case n.Err != nil:
 			was.Absent = n.Err.Error()
 		case opened != nil && !n.Foreign && (n.Applied < opened.Applied || 2*(n.Applied+late) < opened.Applied+most):
@@ -417,14 +423,14 @@ func clusterOf(product, topology string, nodes []loadgen.NodeStatus) record.Clus
 }
 
 // describe adds what the fleet knows of the nodes.
-func (c *command) describe(cluster *record.Cluster) error {
+func (c *command) describe(nodes []record.Node, cluster *record.Cluster, addresses int) error {
 	if c.zones != "" {
 		zones := strings.Split(c.zones, ",")
-		if len(zones) != len(cluster.Nodes) {
+		if len(zones) != addresses {
 			return loadgen.Usagef("-zones %q: want one zone a node, with commas between", c.zones)
 		}
-		for i := range cluster.Nodes {
-			cluster.Nodes[i].Zone = zones[i]
+		for i, n := range nodes {
+			nodes[i].Zone = zones[n.ID-1]
 		}
 	}
 	if c.rtt != "" {
@@ -435,11 +441,11 @@ func (c *command) describe(cluster *record.Cluster) error {
 	}
 	if c.machines != "" {
 		var hosts []*record.Environment
-		if err := json.Unmarshal([]byte(c.machines), &hosts); err != nil || len(hosts) != len(cluster.Nodes) {
+		if err := json.Unmarshal([]byte(c.machines), &hosts); err != nil || len(hosts) != addresses {
 			return loadgen.Usagef("-machines: want an array of what fleet host prints, one a node")
 		}
-		for i, h := range hosts {
-			cluster.Nodes[i].Host = cmp.Or(h, new(record.Environment))
+		for i, n := range nodes {
+			nodes[i].Host = cmp.Or(hosts[n.ID-1], new(record.Environment))
 		}
 	}
 	return nil

@@ -23,7 +23,7 @@ type logs struct {
 	ended sync.WaitGroup
 
 	mu    sync.Mutex
-	nodes []loadgen.NodeStatus
+	nodes map[int]loadgen.NodeStatus
 	times []time.Time
 	seen  []record.Event
 
@@ -33,7 +33,10 @@ type logs struct {
 // followLogs polls once a second, and at most 600 times, because no garbage is collected
 // during a run. nodes is their status before it.
 func followLogs(sys loadgen.System, nodes []loadgen.NodeStatus, run time.Duration, stalls bool) *logs {
-	l := &logs{nodes: slices.Clone(nodes)}
+	l := &logs{nodes: map[int]loadgen.NodeStatus{}}
+	for _, n := range nodes {
+		l.nodes[n.Node] = n
+	}
 	ctx, stop := context.WithCancel(context.Background())
 	l.stop = stop
 	if stalls {
@@ -76,8 +79,8 @@ func (l *logs) addStalls(run *record.Run) {
 	if l.monitor == nil {
 		return
 	}
-	for i := range run.Cluster.Nodes {
-		run.Cluster.Nodes[i].Stalls = l.monitor.Stalls(i+1, run.Started, time.Now())
+	for i, n := range run.Cluster.Nodes {
+		run.Cluster.Nodes[i].Stalls = l.monitor.Stalls(n.ID, run.Started, time.Now())
 	}
 }
 
@@ -85,12 +88,12 @@ func (l *logs) addStalls(run *record.Run) {
 func (l *logs) note(now time.Time, nodes []loadgen.NodeStatus) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for i, n := range nodes {
+	for _, n := range nodes {
 		if n.Err != nil {
 			continue
 		}
-		was := l.nodes[i]
-		l.nodes[i] = n
+		was := l.nodes[n.Node]
+		l.nodes[n.Node] = n
 		for _, x := range []struct {
 			kind     record.EventKind
 			was, now uint64

@@ -27,7 +27,7 @@ func (c *command) preload(ctx context.Context, sys loadgen.System, k *knobs) ([]
 	report(k.Keys)
 	time.Sleep(time.Millisecond) // firstWrite must move past the preload's numbers
 	var index uint64
-	await(ctx, sys, catchUpTimeout, func(nodes []loadgen.NodeStatus) bool {
+	c.await(ctx, sys, catchUpTimeout, func(nodes []loadgen.NodeStatus) bool {
 		if l := loadgen.Leading(nodes); l != nil && index == 0 {
 			index = l.Applied
 		}

@@ -21,17 +21,19 @@ func (k *knobs) probes(p loadgen.Product) bool {
 
 // checkSafety runs the safety check and stores its result in run. An interrupted run is
 // checked too; a further interrupt ends the check.
-func (k *knobs) checkSafety(ctx context.Context, sys loadgen.System, h *history.History, run *record.Run) {
+func (k *knobs) checkSafety(ctx context.Context, sys loadgen.System, members []int, h *history.History, run *record.Run) {
 	ctx, stop := signal.NotifyContext(context.WithoutCancel(ctx), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	if h != nil {
 		h.Preloaded = k.preload
 	}
 	// k.History is also NoHistory when none can be kept; counts and digests are checked then.
-	result := safety.Check(ctx, sys, h, run, safety.Options{Skip: k.history == loadgen.NoHistory.String(), Inspect: k.inspect})
+	result := safety.Check(ctx, sys, h, run, safety.Options{Skip: k.history == loadgen.NoHistory.String(), Inspect: k.inspect, Members: members})
 	run.Proof = result.Proof
 	for node, text := range result.Behind {
-		run.Cluster.Nodes[node-1].Behind = text
+		if n := run.Cluster.Node(node); n != nil {
+			n.Behind = text
+		}
 	}
 	if from, ok := forgotten(run); ok && run.Proof.State == record.Violated {
 		safety.Excuse(&run.Proof, h, from, "a majority lost its in-memory logs (DURABLE=written survives that)")

@@ -23,7 +23,7 @@ type Expander struct {
 	Cores int
 }
 
-var placeholderRE = regexp.MustCompile(`\{([a-z]+)(?::([0-9]+))?\}|\{each:([^{}]*)\}`)
+var placeholderRE = regexp.MustCompile(`\{([a-z]+)(?::([0-9]+))?\}|\{(each|members):([^{}]*)\}`)
 
 // MemoryDir is where a node has what shall not outlive it. A node's dir is its own on
 // the host, and so is this.
@@ -45,7 +45,10 @@ func (x Expander) Expand(argv []string) ([]string, error) {
 		}
 	} else {
 		values["id"], values["shared"] = strconv.Itoa(x.Node.ID), strconv.FormatBool(x.Inv.shared(x.Node))
-		values["memory"] = MemoryDir(x.Dir)
+		values["memory"], values["voters"], values["state"] = MemoryDir(x.Dir), strconv.Itoa(x.Inv.Size()), "new"
+		if x.Node.ID > x.Inv.Size() {
+			values["state"] = "existing"
+		}
 	}
 	value := func(name, port string) (string, error) {
 		if name == "home" && x.Home == "" {
@@ -68,6 +71,9 @@ func (x Expander) Expand(argv []string) ([]string, error) {
 		}
 		return strings.Join(with, ","), nil
 	}
+	if i := slices.Index(argv, "{voters}"); i > 0 && argv[i-1] == "--voters" && x.Inv.Spares == 0 {
+		argv = slices.Concat(argv[:i-1], argv[i+1:])
+	}
 	out := make([]string, len(argv))
 	var err error
 	for i, arg := range argv {
@@ -76,8 +82,8 @@ func (x Expander) Expand(argv []string) ([]string, error) {
 		}
 		out[i] = placeholderRE.ReplaceAllStringFunc(arg, func(s string) string {
 			m := placeholderRE.FindStringSubmatch(s)
-			if m[1] == "" {
-				return x.each(m[3])
+			if m[3] != "" {
+				return x.each(m[4], m[3] == "members")
 			}
 			v, e := value(m[1], m[2])
 			if e != nil && err == nil {
@@ -89,9 +95,12 @@ func (x Expander) Expand(argv []string) ([]string, error) {
 	return out, err
 }
 
-func (x Expander) each(text string) string {
+func (x Expander) each(text string, members bool) string {
 	var all []string
 	for i, addr := range x.Inv.PrivateHosts() {
+		if members && !slices.Contains(x.Inv.peersAtJoin(x.Node.ID), i+1) {
+			continue
+		}
 		if strings.Contains(addr, ":") && !HasPort(addr) {
 			addr = "[" + addr + "]"
 		}
@@ -103,7 +112,7 @@ func (x Expander) each(text string) string {
 // share divides the host's cores among the nodes and clients that run on it.
 func (x Expander) share() int {
 	sharers := 0
-	for _, n := range slices.Concat(x.Inv.Nodes, x.Inv.Clients) {
+	for _, n := range slices.Concat(x.Inv.Nodes[:x.Inv.Size()], x.Inv.Clients) {
 		if x.Inv.Transport == TransportLocal || n.Addr == x.Node.Addr {
 			sharers++
 		}

@@ -78,8 +78,15 @@ func (n Node) Name() string {
 
 // Inventory is what .env says: where things run.
 type Inventory struct {
-	// Nodes are the cluster's members in order of their numbers: the first of all.
+	// Nodes are the cluster's initial members and then its spares, in order of their
+	// numbers: the first of all.
 	Nodes []Node
+	// Spares is how many of Nodes are not initial members.
+	Spares int `json:",omitempty"`
+	// Changes lists, in order, the nodes that have joined and, negated, those removed.
+	Changes []int `json:",omitempty"`
+	// kept is the run directory that SizedAs has read.
+	kept string
 	// all are the nodes that a cluster could have.
 	all []Node
 	// Client is the host of the load generator.

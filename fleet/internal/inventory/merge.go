@@ -35,6 +35,7 @@ func ownLines(text string) string {
 	generated, own, marked := strings.Cut(rest, endMark+"\n")
 	if marked {
 		generated = strings.Replace("\n"+generated, "\nDATA_DIR=/data\n", "\n", 1)[1:]
+		generated = envfile.Without(generated, func(key string) bool { return key == "CLUSTER" }) // written beside spare hosts
 	}
 	return envfile.Without(generated, generatedKeyRE.MatchString) + own
 }

@@ -171,6 +171,10 @@ func parse(path, text string, getenv func(string) string) (Inventory, error) {
 		_, err := ParseSize(s)
 		return err
 	}))
+	spares, _ := strconv.Atoi(take("SPARES", "0", func(s string) error {
+		_, err := ParseSpares(s)
+		return err
+	}))
 	if err != nil {
 		return Inventory{}, err
 	}
@@ -189,6 +193,9 @@ func parse(path, text string, getenv func(string) string) (Inventory, error) {
 			}
 			seen[a] = n.ID
 		}
+	}
+	if inv.Spares = spares; spares > 0 && given == 0 {
+		given = max(1, min(size, named-spares))
 	}
 	if given > 0 {
 		if inv, err = inv.Sized(given); err != nil {

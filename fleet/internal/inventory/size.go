@@ -47,7 +47,8 @@ func (inv Inventory) WithClients(n int) (Inventory, error) {
 	return inv, nil
 }
 
-// Sized gives an inventory whose cluster has n nodes, the first that it names.
+// Sized gives an inventory whose cluster has n nodes, the first that it names, and as many
+// spares as before.
 func (inv Inventory) Sized(n int) (Inventory, error) {
 	if _, err := ParseSize(strconv.Itoa(n)); err != nil {
 		return inv, fmt.Errorf("a cluster of %d nodes: %w: CLUSTER=%d takes the first of them", n, err, max(1, n-1))
@@ -55,8 +56,7 @@ func (inv Inventory) Sized(n int) (Inventory, error) {
 	if n > len(inv.all) {
 		return inv, fmt.Errorf("a cluster of %d nodes: the inventory names %d: add NODE%d=HOST, or take fewer (CLUSTER)", n, len(inv.all), len(inv.all)+1)
 	}
-	inv.Nodes = inv.all[:n]
-	return inv, nil
+	return inv.withSpares(n, inv.Spares)
 }
 
 // begun is what the start of a cluster leaves in its run directory on the
@@ -66,9 +66,26 @@ type begun struct {
 	// On is the host of node 1: on another one it is another cluster.
 	On      string `json:"on"`
 	Stopped bool   `json:"stopped,omitempty"` // all of it, by stop
+	Spares  int    `json:"spares,omitempty"`
+	Changes []int  `json:"changes,omitempty"` // as in Inventory
+	Launch
+	// ChangesByData are the Changes that the logs in each data folder contain.
+	ChangesByData map[string][]int `json:"changes_by_data,omitempty"`
 }
 
 func begunFile(dir string) string { return filepath.Join(dir, "cluster") }
+
+// readBegun returns the zero value if no cluster was started.
+func readBegun(dir string) (b begun, err error) {
+	text, err := os.ReadFile(begunFile(dir))
+	if errors.Is(err, fs.ErrNotExist) {
+		return b, nil
+	}
+	if err == nil && (json.Unmarshal(text, &b) != nil || b.Nodes < 0 || b.Spares < 0) {
+		err = fmt.Errorf("%s: not what start wrote: remove it", begunFile(dir))
+	}
+	return b, err
+}
 
 // SizedAs gives an inventory whose cluster has as many nodes as the one that was
 // started with that run directory on this host, so that what is done to it is
@@ -78,25 +95,35 @@ func begunFile(dir string) string { return filepath.Join(dir, "cluster") }
 // the inventory says. What only looks at it, or cleans up, is not anew: it then
 // still goes to the nodes that were stopped, as far as the inventory has them.
 func (inv Inventory) SizedAs(dir string, given int, anew bool) (Inventory, error) {
-	n := cmp.Or(given, len(inv.Nodes))
-	var b begun
-	text, err := os.ReadFile(begunFile(dir))
-	if err == nil && json.Unmarshal(text, &b) != nil {
-		return inv, fmt.Errorf("%s: not what start wrote: remove it", begunFile(dir))
-	}
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	return inv.SizedWithSpares(dir, given, -1, anew)
+}
+
+// SizedWithSpares is SizedAs with a given number of spares, or -1 for none given. The
+// spares and the members of a started cluster hold like its size.
+func (inv Inventory) SizedWithSpares(dir string, given, spares int, anew bool) (Inventory, error) {
+	n := cmp.Or(given, inv.Size())
+	b, err := readBegun(dir)
+	if err != nil {
 		return inv, err
 	}
+	inv.kept = dir
 	switch {
-	case b.Nodes == 0 || b.On != inv.all[0].Addr || b.Stopped && (anew || given > 0):
+	case b.Nodes == 0 || b.On != inv.all[0].Addr || b.Stopped && (anew || given > 0 || spares > b.Spares):
+		if spares >= 0 {
+			inv.Spares = spares
+		}
+		if given == 0 && n%2 == 0 && inv.Spares > 0 { // an even number of hosts includes a spare
+			n--
+		}
 	case given > 0 && given != b.Nodes:
 		return inv, fmt.Errorf("the cluster was started with %d nodes, not %d: leave CLUSTER out, or make stop first", b.Nodes, given)
-	case anew && b.Nodes > len(inv.all):
-		return inv, fmt.Errorf("the cluster was started with %d nodes, and the inventory names %d now: make stop first", b.Nodes, len(inv.all))
-	case anew:
-		n = b.Nodes
+	case anew && spares >= 0 && spares != b.Spares:
+		return inv, fmt.Errorf("the cluster was started with SPARES=%d, not %d: leave SPARES out, or make stop first", b.Spares, spares)
+	case anew && b.Nodes+b.Spares > len(inv.all):
+		return inv, fmt.Errorf("the cluster was started with %d nodes, and the inventory names %d now: make stop first", b.Nodes+b.Spares, len(inv.all))
 	default:
 		n = min(b.Nodes, len(inv.all))
+		inv.Spares, inv.Changes = min(b.Spares, len(inv.all)-n), b.Changes
 	}
 	return inv.Sized(n)
 }
@@ -123,10 +150,17 @@ func Forget(root string) error {
 }
 
 func (inv Inventory) keep(dir string, stopped bool) error {
+	b, err := readBegun(dir)
+	if err != nil {
+		return err
+	}
+	return inv.write(dir, b, stopped)
+}
+
+func (inv Inventory) write(dir string, b begun, stopped bool) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
-	return files.Replace(begunFile(dir), 0o644, func(w io.Writer) error {
-		return json.NewEncoder(w).Encode(begun{len(inv.Nodes), inv.Nodes[0].Addr, stopped})
-	})
+	b.Nodes, b.Spares, b.Changes, b.On, b.Stopped = inv.Size(), inv.Spares, inv.Changes, inv.Nodes[0].Addr, stopped
+	return files.Replace(begunFile(dir), 0o644, func(w io.Writer) error { return json.NewEncoder(w).Encode(b) })
 }

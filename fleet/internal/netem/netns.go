@@ -47,6 +47,8 @@ type Netns struct {
 	Prefix string
 	// Nodes is how many nodes there are, and Clients how many clients; 0 are 1.
 	Nodes, Clients int
+	// Spares is how many of Nodes are for spare nodes.
+	Spares int
 	// RTT is added to each round trip between zones; 0 adds nothing.
 	RTT time.Duration
 	// Dir holds the delay router's pid file and log.
@@ -392,6 +394,9 @@ func (n *Netns) Env(delay string) string {
 	var b strings.Builder
 	fmt.Fprintln(&b, inventory.NetnsMark)
 	fmt.Fprintf(&b, "TRANSPORT=local\nTOPOLOGY=%s\nNETNS=%s\nRTT=%s\nDELAY=%s\n", inventory.TopologyNetns, n.Prefix, DurationText(n.RTT), delay)
+	if n.Spares > 0 {
+		fmt.Fprintf(&b, "CLUSTER=%d\n", n.Nodes-n.Spares)
+	}
 	for _, h := range Hosts(n.Nodes, n.Clients) {
 		key := strings.ToUpper(h.Name())
 		fmt.Fprintf(&b, "%s=%s\n%s_ZONE=%s\n", key, h.Addr, key, h.Zone)

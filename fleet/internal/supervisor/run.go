@@ -8,6 +8,8 @@ import (
 	"os"
 	"os/exec"
 	"runtime"
+	"slices"
+	"strings"
 	"syscall"
 	"time"
 
@@ -37,7 +39,16 @@ func (l *Host) Become(req wire.Request) error {
 	if err := proc.EnterNetns(inventory.Namespace(l.Namespaces, req.Node)); err != nil {
 		return err
 	}
-	return fmt.Errorf("exec %s: %w", path, unix.Exec(path, argv, os.Environ()))
+	return fmt.Errorf("exec %s: %w", path, unix.Exec(path, argv, environ(req)))
+}
+
+// environ is this process's environment, with the members of the request's cluster.
+func environ(req wire.Request) []string {
+	inherited := slices.DeleteFunc(os.Environ(), func(v string) bool {
+		key, _, _ := strings.Cut(v, "=")
+		return key == inventory.MembersEnv || key == inventory.SparesEnv
+	})
+	return append(inherited, req.Inv.ClientEnv()...)
 }
 
 // Run runs a command in the root and waits for it. An error means that it did
@@ -52,7 +63,7 @@ func (l *Host) Run(ctx context.Context, req wire.Request, r *wire.Reply) error {
 	}
 	cmd := exec.Command(argv[0], argv[1:]...)
 	cmd.Dir = l.Root
-	cmd.Env = append(os.Environ(), req.Command.Env...)
+	cmd.Env = append(environ(req), req.Command.Env...)
 	cmd.Stdout, cmd.Stderr = req.Stdout, req.Stderr
 	// A child that keeps its output open does not hold up its parent's end.
 	cmd.WaitDelay = 5 * time.Second

@@ -22,8 +22,8 @@ func alone(ctx context.Context, c *call) error {
 		if err != nil {
 			return err
 		}
-		if c.size > 0 {
-			n.Nodes = c.size
+		if err := c.resize(n); err != nil {
+			return err
 		}
 		a := fleet.Alone{Root: c.root, Netns: *n, Argv: c.args, Inside: []string{n.Router[0], "inside"}}
 		var exit int

@@ -73,6 +73,10 @@ here becomes the one below the root there. In the commands these are replaced:
                   node runs on its host
   {memory}        the same: a folder of the node's in memory, which stop removes
   {each:TEXT}     TEXT for every node, with commas: % is its number, @ its address
+  {members:TEXT}  the same for the initial members; for a spare, for those at its join
+  {voters}        the number of initial members; "--voters {voters}" is dropped
+                  without spares
+  {state}         "new" for an initial member, "existing" for a spare
   {topology} {zones} {rtt}  client and READY: what .env says
   {clients}       the same: the private addresses of all clients, with commas
   {client}        the same: "client", or "client2" on the host of that one
@@ -92,6 +96,7 @@ flags of start, stop, restart, status, signal, logs, client, exec, push and host
 flags of single verbs:
   start   -e KEY=VALUE  add to the environment (repeatable)
           -settle 300ms watch that long for an early end
+          -data DIR     the nodes' data folder, if their membership outlives a stop
           -beside NAME  what of that name the client's host runs for the nodes:
                         it goes too when a start fails and no node is left
   stop    -timeout 10s  time between SIGTERM and SIGKILL
@@ -116,6 +121,9 @@ flags of single verbs:
 CLUSTER=5 in the environment has start begin a cluster of 5 nodes (1, 3, 5 or 7),
 and netns up and alone make as many; without it they are those that the inventory names.
 Until stop, the other verbs act on as many nodes of a product as were started.
+
+SPARES=1 adds spare nodes after them, which only a fault script starts. {peers}, {hosts}
+and {each:TEXT} include them. start, status, signal and logs act on the current members.
 
 CLIENTS=2 has so many clients share a run; without it all that the inventory names.
 At home they are processes, and netns up and alone give each a namespace.
@@ -188,7 +196,7 @@ func describe(err error) []string {
 // options are the values of all verbs' flags.
 type options struct {
 	env, product, dir, nodes             string
-	name, beside                         string
+	name, beside, data                   string
 	environ, pull                        []string
 	settle, timeout, rtt                 time.Duration
 	json, follow, private, save, current bool
@@ -205,6 +213,7 @@ type call struct {
 	fleet   *fleet.Fleet // those that the verb is for
 	size    int          // CLUSTER; 0 when not given
 	clients int          // CLIENTS, the same
+	spares  int          // SPARES; -1 when not given
 	kept    string       // where this host keeps the size of the product's cluster
 	ids     []int        // the nodes asked for; 0 is the client
 	args    []string
@@ -236,7 +245,7 @@ var verbs map[string]verb
 
 func init() {
 	verbs = map[string]verb{
-		"start":   {do: start, flags: "product dir e settle beside", needs: true, command: true, anew: true},
+		"start":   {do: start, flags: "product dir e settle beside data", needs: true, command: true, anew: true},
 		"stop":    {do: stop, flags: "product dir timeout again", needs: true, limit: opTimeout},
 		"restart": {do: restart, flags: "product dir", needs: true, limit: 2 * opTimeout},
 		"status":  {do: status, flags: "product dir json current", needs: true, limit: opTimeout},
@@ -269,6 +278,7 @@ func (o *options) values(verb string) *flag.FlagSet {
 	fs.StringVar(&o.product, "product", "", "")
 	fs.StringVar(&o.dir, "dir", "", "")
 	fs.StringVar(&o.beside, "beside", "", "")
+	fs.StringVar(&o.data, "data", "", "")
 	fs.StringVar(&o.name, "name", "", "")
 	fs.BoolVar(&o.again, "again", false, "")
 	fs.BoolVar(&o.json, "json", false, "")
@@ -379,6 +389,12 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 			return usageError{fmt.Errorf("CLUSTER=%s: %w", text, err)}
 		}
 	}
+	c.spares = -1
+	if text := os.Getenv("SPARES"); text != "" {
+		if c.spares, err = fleet.ParseSpares(text); err != nil {
+			return usageError{fmt.Errorf("SPARES=%s: %w", text, err)}
+		}
+	}
 	if text := os.Getenv("CLIENTS"); text != "" {
 		if c.clients, err = fleet.ParseClients(text); err != nil {
 			return usageError{fmt.Errorf("CLIENTS=%s: %w", text, err)}
@@ -393,7 +409,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 		if c.kept = o.dir; !filepath.IsAbs(c.kept) || c.inv.Transport == fleet.TransportSSH {
 			c.kept = filepath.Join(c.root, c.kept)
 		}
-		if c.inv, err = c.inv.SizedAs(c.kept, c.size, v.anew); err != nil {
+		if c.inv, err = c.inv.SizedWithSpares(c.kept, c.size, c.spares, v.anew); err != nil {
 			return usageError{err}
 		}
 	}

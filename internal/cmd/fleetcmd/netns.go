@@ -18,7 +18,7 @@ import (
 
 // namespaces are those that the inventory or the flags name.
 func (c *call) namespaces() (*fleet.Netns, error) {
-	n := &fleet.Netns{Prefix: c.inv.Netns, Nodes: len(c.inv.Nodes), Clients: cmp.Or(c.clients, len(c.inv.Clients)), RTT: c.inv.RTT}
+	n := &fleet.Netns{Prefix: c.inv.Netns, Nodes: len(c.inv.Nodes), Spares: c.inv.Spares, Clients: cmp.Or(c.clients, len(c.inv.Clients)), RTT: c.inv.RTT}
 	if c.name != "" {
 		n.Prefix = c.name
 	}
@@ -31,6 +31,26 @@ func (c *call) namespaces() (*fleet.Netns, error) {
 	return n, err
 }
 
+// resize applies CLUSTER and SPARES to namespaces that are to be created.
+func (c *call) resize(n *fleet.Netns) error {
+	if c.spares >= 0 {
+		n.Spares = c.spares
+	}
+	size := cmp.Or(c.size, c.inv.Size())
+	if n.Nodes = size + n.Spares; n.Nodes > fleet.MaxNodes {
+		return usageError{fmt.Errorf("CLUSTER=%d with SPARES=%d: a cluster has at most %d nodes, including its spares", size, n.Spares, fleet.MaxNodes)}
+	}
+	return nil
+}
+
+// hostsInNetns counts the nodes of an inventory of namespaces, including spare hosts.
+func (c *call) hostsInNetns() int {
+	if !c.isNetns() {
+		return 0
+	}
+	return len(slices.DeleteFunc(c.inv.Every(), fleet.Node.IsClient))
+}
+
 func (c *call) isNetns() bool {
 	return c.inv.Topology == fleet.TopologyNetns && c.inv.Transport == fleet.TransportLocal
 }
@@ -40,8 +60,12 @@ func netns(ctx context.Context, c *call) error {
 	if err != nil {
 		return err
 	}
-	if c.size > 0 && c.args[0] == "up" {
-		n.Nodes = c.size
+	if c.args[0] == "up" {
+		if err := c.resize(n); err != nil {
+			return err
+		}
+	} else {
+		n.Nodes = max(n.Nodes, c.hostsInNetns())
 	}
 	switch c.args[0] {
 	case "up":
@@ -69,7 +93,7 @@ func netnsUp(ctx context.Context, c *call, n *fleet.Netns) error {
 	if fleet.NamesHosts(old) && !c.isNetns() {
 		return fmt.Errorf("%s describes another fleet (TRANSPORT=%s TOPOLOGY=%s): make destroy, or move it away", c.env, c.inv.Transport, c.inv.Topology)
 	}
-	if c.isNetns() && c.inv.RTT == n.RTT && c.inv.Netns == n.Prefix && len(c.inv.Nodes) == n.Nodes && len(c.inv.Clients) == n.Clients && whole(ctx, n) {
+	if c.isNetns() && c.inv.RTT == n.RTT && c.inv.Netns == n.Prefix && c.hostsInNetns() == n.Nodes && c.inv.Size() == n.Nodes-n.Spares && len(c.inv.Clients) == n.Clients && whole(ctx, n) {
 		fmt.Fprintf(c.stdout, "%s-* are up already, RTT=%s\n", n.Prefix, fleet.DurationText(n.RTT))
 		return nil
 	}

@@ -23,7 +23,7 @@ func start(ctx context.Context, c *call) error {
 		argv, ready = argv[:i], argv[i+1:]
 	}
 	if len(c.ids) == 0 || slices.Max(c.ids) > 0 { // what runs beside the client is no cluster
-		if err := c.inv.Begin(c.kept); err != nil {
+		if err := c.begin(ctx, argv); err != nil {
 			return err
 		}
 	}
@@ -61,6 +61,28 @@ func start(ctx context.Context, c *call) error {
 		return fmt.Errorf("%w; what was started could not be stopped again: %v", err, e)
 	}
 	return err
+}
+
+// begin records how the cluster is started, and selects the members that it has then.
+func (c *call) begin(ctx context.Context, argv []string) (err error) {
+	running, _ := c.running(ctx)
+	if c.inv, err = c.inv.BeginWith(c.kept, fleet.Launch{Argv: argv, Env: c.environ, Data: c.data}, running == 0); err != nil {
+		return usageError{err}
+	}
+	if c.whole, err = fleet.Open(c.inv, c.root, c.dir); err != nil {
+		return err
+	}
+	if c.nodes == "" || c.nodes == "all" {
+		c.fleet = c.whole
+		return nil
+	}
+	for _, id := range c.ids {
+		if err := c.inv.MayStart(id); err != nil {
+			return usageError{err}
+		}
+	}
+	c.fleet = c.whole.Only(c.ids...)
+	return nil
 }
 
 // undo stops the nodes, and what runs beside the client when no node is left that
@@ -119,6 +141,9 @@ func (c *call) await(ctx context.Context, command []string) error {
 }
 
 func stop(ctx context.Context, c *call) error {
+	if len(c.ids) == 0 {
+		c.fleet = c.fleet.WithSpares()
+	}
 	results, err := c.fleet.Stop(ctx, c.timeout)
 	for i, r := range results {
 		id := c.fleet.Nodes[i].ID
@@ -128,7 +153,7 @@ func stop(ctx context.Context, c *call) error {
 			fmt.Fprintf(c.stdout, "%s stopped by SIGKILL: it had not ended after %v\n", fleet.Title(id), c.timeout)
 		case r.WasRunning:
 			fmt.Fprintf(c.stdout, "%s stopped\n", fleet.Title(id))
-		default:
+		case c.inv.MayStart(id) == nil:
 			fmt.Fprintf(c.stdout, "%s not running\n", fleet.Title(id))
 		}
 	}
