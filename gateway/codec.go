@@ -91,6 +91,7 @@ func (c serverCodec) Unmarshal(data mem.BufferSlice, v any) error {
 type request struct {
 	maxProposals int
 	proposals    []Proposal // reused by the next message
+	reads        []Proposal // those of them that read
 	received     int64      // when, if some of them are to be timed; else 0
 	bytes        int        // length of the message, which the commands keep alive
 }
@@ -232,4 +233,13 @@ func appendIDs(ids []uint32, list []byte) ([]uint32, error) {
 		ids, list = append(ids, uint32(id)), list[n:]
 	}
 	return ids, nil
+}
+
+// appendResponse encodes a ProposeResponse.
+func appendResponse(b []byte, m *gatewaypb.ProposeResponse) []byte {
+	b, err := proto.MarshalOptions{}.MarshalAppend(b, m)
+	if err != nil {
+		panic(err) // only invalid UTF-8 fails, and Done removes it
+	}
+	return b
 }

@@ -130,10 +130,13 @@ func (l *Listener) take(c *boundedConn) bool {
 func (c *boundedConn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
 	if n > 0 {
-		c.heard.Store(c.listener.clock.Add(1) | spoke)
+		c.hear()
 	}
 	return n, err
 }
+
+// hear notes that the peer has sent something.
+func (c *boundedConn) hear() { c.heard.Store(c.listener.clock.Add(1) | spoke) }
 
 // Close implements net.Conn.
 func (c *boundedConn) Close() error {

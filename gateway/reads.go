@@ -107,32 +107,9 @@ func (s *Server) answer(asked []question) {
 			next.Values = append(next.Values, values[:n]...)
 		}
 		b.stream.mu.Unlock()
-		Notify(b.stream.wake)
+		b.stream.wake()
 		asked, values = asked[n:], values[n:]
 	}
-}
-
-// partBytes is how many bytes of values a message has: one value, or so many.
-const partBytes = 512 << 10
-
-// sendPart sends a response, in several messages where its values are many bytes.
-func (st *stream) sendPart(out *gatewaypb.ProposeResponse) error {
-	from, size := 0, 0
-	for i, v := range out.Values {
-		if size += len(v); size > partBytes && i > from {
-			if err := st.rpc.Send(&gatewaypb.ProposeResponse{Read: out.Read[from:i], Values: out.Values[from:i]}); err != nil {
-				return err
-			}
-			from, size = i, len(v)
-		}
-	}
-	if from == 0 {
-		return st.rpc.Send(out)
-	}
-	return st.rpc.Send(&gatewaypb.ProposeResponse{
-		Applied: out.Applied, Rejected: out.Rejected, Unknown: out.Unknown, Timed: out.Timed, Leadership: out.Leadership, Reason: out.Reason,
-		Read: out.Read[from:], Values: out.Values[from:],
-	})
 }
 
 // Values implements the rpc of that name.

@@ -4,10 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"io"
 	"net"
-	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -15,7 +12,6 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/keepalive"
-	grpcpeer "google.golang.org/grpc/peer"
 	"google.golang.org/grpc/status"
 
 	"raftrig/gateway/gatewaypb"
@@ -41,10 +37,11 @@ type ServerOptions struct {
 	Settings, Build map[string]string
 	// MaxMessageBytes bounds one ProposeRequest; a longer one ends its stream
 	// with ResourceExhausted. Default 2 MiB, which the largest command fits in.
+	// The common front end has the fixed limit of its frames instead.
 	MaxMessageBytes int
 	// MaxOutstanding bounds the proposals of one stream that have no end yet or
 	// whose end is not yet sent. At the bound the server stops reading and
-	// HTTP/2 flow control holds the client back; a single message with more ends
+	// flow control holds the client back; a single message with more ends
 	// its stream. Default 131072.
 	MaxOutstanding int
 	// MaxOutstandingBytes bounds the messages that the proposals of all streams
@@ -95,6 +92,8 @@ type Server struct {
 	grpc    *grpc.Server
 	serving context.Context // until Stop; then streams come to their end
 	stop    context.CancelFunc
+	open    context.Context // until Stop's deadline; then connections are closed
+	abort   context.CancelFunc
 	running sync.WaitGroup                  // goroutines that gRPC does not know of
 	reads   [loadgen.VerifyLeader + 1]reads // by what they need confirmed
 	bytes   atomic.Int64                    // of the messages that hold proposals without an end
@@ -103,11 +102,12 @@ type Server struct {
 	streams map[*stream]struct{}
 }
 
-// NewServer makes a server for node; Serve starts it. Stop has to be called in
+// NewServer makes a server for node; Serve or ServeCommon starts it. Stop has to be called in
 // either case.
 func NewServer(node Replica, opts ServerOptions) *Server {
 	s := &Server{node: node, opts: opts.withDefaults(), streams: make(map[*stream]struct{})}
 	s.serving, s.stop = context.WithCancel(context.Background())
+	s.open, s.abort = context.WithCancel(context.Background())
 	s.grpc = grpc.NewServer(
 		grpc.ForceServerCodecV2(newServerCodec()),
 		grpc.MaxRecvMsgSize(s.opts.MaxMessageBytes),
@@ -126,7 +126,7 @@ func NewServer(node Replica, opts ServerOptions) *Server {
 	return s
 }
 
-// Serve accepts clients on lis until Stop, which makes it return nil, or until
+// Serve accepts gRPC clients on lis until Stop, which makes it return nil, or until
 // lis fails. It closes lis.
 func (s *Server) Serve(lis net.Listener) error {
 	err := s.grpc.Serve(Bound(lis, s.opts.MaxConns, s.busy))
@@ -143,8 +143,8 @@ func (s *Server) busy() map[string]bool {
 	defer s.mu.Unlock()
 	for st := range s.streams {
 		st.mu.Lock()
-		if p, ok := grpcpeer.FromContext(st.rpc.Context()); ok && st.outstanding > 0 {
-			busy[p.Addr.String()] = true
+		if st.outstanding > 0 {
+			busy[st.addr] = true
 		}
 		st.mu.Unlock()
 	}
@@ -157,7 +157,8 @@ func (s *Server) busy() map[string]bool {
 func (s *Server) Stop(ctx context.Context) {
 	s.stop()
 	s.wakeAll()
-	defer context.AfterFunc(ctx, s.grpc.Stop)()
+	defer s.abort()
+	defer context.AfterFunc(ctx, func() { s.abort(); s.grpc.Stop() })()
 	s.grpc.GracefulStop()
 	s.running.Wait()
 }
@@ -181,40 +182,11 @@ func (s *Server) wakeAll() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for st := range s.streams {
-		Notify(st.wake)
+		st.wake()
 		st.mu.Lock()
 		st.room.Broadcast()
 		st.mu.Unlock()
 	}
-}
-
-// Propose serves one stream. The handler's goroutine sends; a second one
-// receives and hands batches to the node.
-func (s *Server) Propose(rpc grpc.BidiStreamingServer[gatewaypb.ProposeRequest, gatewaypb.ProposeResponse]) error {
-	st := &stream{server: s, rpc: rpc, wake: make(chan struct{}, 1), next: new(gatewaypb.ProposeResponse)}
-	st.room.L = &st.mu
-	s.mu.Lock()
-	s.streams[st] = struct{}{}
-	s.mu.Unlock()
-	defer func() {
-		s.mu.Lock()
-		delete(s.streams, st)
-		s.mu.Unlock()
-		st.mu.Lock()
-		st.next = nil
-		st.room.Broadcast()
-		st.mu.Unlock()
-	}()
-	// Leaving the handler ends the receiver: it makes RecvMsg return, and wakes it
-	// where it waits for room.
-	s.running.Go(func() {
-		err := st.receive()
-		st.mu.Lock()
-		st.received = err
-		st.mu.Unlock()
-		Notify(st.wake)
-	})
-	return st.send()
 }
 
 // Status implements the rpc of that name.
@@ -247,187 +219,4 @@ func (s *Server) TransferLeader(ctx context.Context, req *gatewaypb.TransferLead
 		return nil, status.Errorf(codeOf(err), "transfer to node %d: %v", req.To, err)
 	}
 	return &gatewaypb.TransferLeaderResponse{}, nil
-}
-
-// stream is the state that the receiver, the sender and the node's goroutines
-// share.
-type stream struct {
-	server *Server
-	rpc    grpc.BidiStreamingServer[gatewaypb.ProposeRequest, gatewaypb.ProposeResponse]
-	wake   chan struct{} // a token: the sender has something to look at
-
-	mu          sync.Mutex
-	room        sync.Cond                  // outstanding or bytes went down, or the stream is over
-	next        *gatewaypb.ProposeResponse // nil when the stream is over
-	outstanding int                        // proposals without a sent end
-	bytes       int64                      // this stream's part of Server.bytes
-	received    error                      // why nothing more will be; io.EOF when the client has just finished
-}
-
-// endsIn is how many proposals a response ends.
-func endsIn(r *gatewaypb.ProposeResponse) int {
-	return len(r.Applied) + len(r.Rejected) + len(r.Unknown) + len(r.Read) + len(r.Timed)
-}
-
-// maxReason bounds the text of a response in bytes.
-const maxReason = 512
-
-// batch is the Sink of one message: it keeps the account of the message's
-// buffer, which lives as long as any of its commands.
-type batch struct {
-	stream *stream
-	left   atomic.Int64
-	bytes  int64
-	timed  bool // some of it are to be
-}
-
-// Done implements Sink. It takes a lock and appends an id; the sender does the
-// rest.
-func (b *batch) Done(id uint32, end End, err error) {
-	st := b.stream
-	st.mu.Lock()
-	defer st.mu.Unlock()
-	if !b.ended(1) {
-		return
-	}
-	switch end {
-	case Applied:
-		st.next.Applied = append(st.next.Applied, id)
-	case Rejected:
-		st.next.Rejected = append(st.next.Rejected, id)
-	default:
-		st.next.Unknown = append(st.next.Unknown, id)
-	}
-	if err != nil {
-		text := err.Error()
-		st.next.Reason = strings.ToValidUTF8(text[:min(len(text), maxReason)], "")
-	}
-	Notify(st.wake)
-}
-
-// ended keeps account of n ends, with the stream's lock held. It is false when there
-// is nobody left to tell.
-func (b *batch) ended(n int) bool {
-	st := b.stream
-	if b.left.Add(-int64(n)) == 0 {
-		st.bytes -= b.bytes
-		st.server.bytes.Add(-b.bytes)
-		st.room.Signal()
-		if b.timed {
-			st.server.opts.Stamps.wanted.Add(-1)
-		}
-	}
-	return st.next != nil
-}
-
-// receive reads messages until the stream ends, and hands their proposals to the
-// node.
-func (st *stream) receive() error {
-	opts := &st.server.opts
-	in := request{maxProposals: opts.MaxOutstanding}
-	var asked []Proposal
-	for {
-		if err := st.rpc.RecvMsg(&in); err != nil {
-			return err
-		}
-		n := len(in.proposals)
-		if n == 0 {
-			continue
-		}
-		if !st.reserve(n, int64(in.bytes)) {
-			return status.Error(codes.Unavailable, "node is stopping")
-		}
-		b := &batch{stream: st, bytes: int64(in.bytes)}
-		b.left.Store(int64(n))
-		if in.received > 0 {
-			b.time(in.proposals, in.received)
-		}
-		asked = asked[:0]
-		proposals := slices.DeleteFunc(in.proposals, func(p Proposal) bool {
-			if p.read != 0 {
-				asked = append(asked, p)
-				return true
-			}
-			if opts.Check == nil {
-				return false
-			}
-			err := opts.Check(p.Command)
-			if err != nil {
-				b.Done(p.ID, Rejected, err)
-			}
-			return err != nil
-		})
-		st.server.read(b, asked)
-		if len(proposals) > 0 {
-			st.server.node.Propose(proposals, b)
-		}
-		clear(in.proposals) // do not keep the commands alive
-	}
-}
-
-// reserve waits until n proposals more fit and takes the room. It returns
-// false when the stream or the server has come to its end.
-func (st *stream) reserve(n int, bytes int64) bool {
-	server := st.server
-	st.mu.Lock()
-	defer st.mu.Unlock()
-	for st.next != nil && server.serving.Err() == nil {
-		if st.outstanding+n <= server.opts.MaxOutstanding && (st.bytes == 0 || server.bytes.Load()+bytes <= server.opts.MaxOutstandingBytes) {
-			st.outstanding += n
-			st.bytes += bytes
-			server.bytes.Add(bytes)
-			return true
-		}
-		st.room.Wait()
-	}
-	return false
-}
-
-// send sends what has gathered until the stream ends.
-func (st *stream) send() error {
-	out := new(gatewaypb.ProposeResponse)
-	told := Leadership{Leader: -1} // the client knows nothing yet
-	for {
-		st.mu.Lock()
-		out, st.next = st.next, out
-		end := st.received
-		if st.outstanding > 0 && end == io.EOF {
-			end = nil
-		} else if st.outstanding == 0 && end == nil && st.server.serving.Err() != nil {
-			end = status.Error(codes.Unavailable, "node is stopping")
-		}
-		st.mu.Unlock()
-		// Asked after the ends were taken: a node rejects as soon as it has stepped
-		// down, and the client shall not read the two in that order.
-		if now := st.server.node.Leadership(); now != told {
-			told = now
-			out.Leadership = &gatewaypb.Leadership{Leader: uint32(now.Leader), Term: now.Term, Self: uint32(st.server.opts.Self)}
-			st.server.wakeAll() // to tell the other clients too
-		}
-		if ended := endsIn(out); ended > 0 || out.Leadership != nil {
-			leaves(out.Timed)
-			if err := st.sendPart(out); err != nil {
-				return err
-			}
-			clear(out.Values) // do not keep them alive
-			out.Applied, out.Rejected, out.Unknown, out.Read, out.Values = out.Applied[:0], out.Rejected[:0], out.Unknown[:0], out.Read[:0], out.Values[:0]
-			out.Timed = out.Timed[:0]
-			out.Leadership, out.Reason = nil, ""
-			st.mu.Lock()
-			st.outstanding -= ended
-			st.room.Signal()
-			st.mu.Unlock()
-			continue
-		}
-		if end == io.EOF {
-			return nil
-		} else if end != nil {
-			return end
-		}
-		select {
-		case <-st.wake:
-		case <-st.rpc.Context().Done():
-			return status.FromContextError(st.rpc.Context().Err()).Err()
-		}
-	}
 }

@@ -114,7 +114,7 @@ func (t *Timed) Applied(entry uint64) {
 		Followers: uint64(at[Committed] - at[Written]),
 		Apply:     uint64(at[Committed]), // since when; see leaves
 	})
-	Notify(st.wake)
+	st.wake()
 }
 
 // leaves makes of since when writes are being applied for how long they were, as their

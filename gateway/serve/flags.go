@@ -23,10 +23,11 @@ func usage(format string, args ...any) error { return usageError{fmt.Errorf(form
 // command is what a command line says.
 type command struct {
 	Options
-	host   string
-	port   int
-	shared bool
-	flags  *flag.FlagSet
+	host     string
+	port     int
+	shared   bool
+	frontend string
+	flags    *flag.FlagSet
 }
 
 // parse returns nil and no error when a flag has been answered already.
@@ -44,6 +45,7 @@ func parse(p Program, args []string, stdout io.Writer) (*command, error) {
 	fs.StringVar(&c.DataDir, "data", "", "`directory` for the log, with -durable written and synced")
 	Ranged(fs, &c.ElectionTimeout, record.ElectionTimeout, 2*time.Second, 100*time.Millisecond, time.Minute, time.ParseDuration, "`silence` of the leader before which no node stands for election")
 	fs.StringVar(&c.Profile, record.Profile, record.Tuned, "`settings`: stock (the library's defaults) or tuned (see the product's README); explicit flags take precedence")
+	fs.StringVar(&c.frontend, record.Frontend, record.Native, "`protocol` on -port: native (gRPC) or common (docs/frontend.md)")
 	c.LogFlags(fs)
 	fs.BoolVar(&c.shared, "shared", false, "other nodes run on this host: take half of its cores at most (GOMAXPROCS, where that is not set), and sleep in coarser steps")
 	version := fs.Bool("version", false, "print the version of the library and the hash of this program's code, and exit")
@@ -73,6 +75,8 @@ func parse(p Program, args []string, stdout io.Writer) (*command, error) {
 		return nil, usage("-port %d: a port is 1 to %d", c.port, mostPort)
 	case *raftPort < 1 || *raftPort > mostPort:
 		return nil, usage("-raft-port %d: a port is 1 to %d", *raftPort, mostPort)
+	case c.frontend != record.Native && c.frontend != record.Common:
+		return nil, usage("-frontend %q: expected %s or %s", c.frontend, record.Native, record.Common)
 	case !slices.Contains([]string{record.Memory, record.Written, record.Synced}, c.Durable):
 		return nil, usage("-durable %q: it is memory, written or synced", c.Durable)
 	case c.Durable != record.Memory && p.DiskLog == "":

@@ -139,7 +139,11 @@ func run(p Program, args []string, stdout, stderr io.Writer, fail func(error)) e
 		Version: p.Version(), Log: log, Durable: c.Durable, Settings: settings(c.flags), Build: build(),
 	})
 	served := make(chan error, 1)
-	go func() { served <- server.Serve(front) }()
+	serve := server.Serve
+	if c.frontend == record.Common {
+		serve = server.ServeCommon
+	}
+	go func() { served <- serve(front) }()
 	fmt.Fprintf(stdout, "%s-server: node %d of %d ready on %v, raft on %s, %s, log %s\n",
 		p.Name, c.ID, len(c.Peers), front.Addr(), c.Peers[c.ID], p.Version(), log)
 
