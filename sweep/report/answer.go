@@ -249,6 +249,24 @@ func (g *group) Strips(at int) (all []strip) {
 	return all
 }
 
+// estimates are the strips of one class.
+type estimates struct {
+	class
+	Strips []strip
+}
+
+// Estimates splits the group's Strips by class.
+func (g *group) Estimates(at int) (all []estimates) {
+	for _, strips := range byClass(g.Strips(at)) {
+		e := estimates{strips[0].class(), strips}
+		if !e.Ranked() {
+			slices.SortFunc(strips, func(a, b strip) int { return cmp.Compare(a.Label, b.Label) })
+		}
+		all = append(all, e)
+	}
+	return all
+}
+
 func (g *group) rateTicks() (all []tick) {
 	last := -100.0
 	for _, v := range g.rates.ticks(3) {

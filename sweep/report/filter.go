@@ -7,6 +7,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"raftrig/record"
 )
 
 // filter is a selector on the page.
@@ -16,6 +18,7 @@ type filter struct {
 	// Selected is the option at which the page opens; -1 for all.
 	Selected int
 	// values returns the options under which a run is shown. The first is its own.
+	// A run without any is shown under all.
 	values func(*run) []string
 }
 
@@ -25,7 +28,14 @@ const (
 	byShape   = "shape"
 	byDurable = "durable"
 	byProfile = "profile"
+	byFront   = "front"
 	bySetup   = "setup"
+)
+
+// The names in a run's identity of the settings that have a selector.
+const (
+	profileSetting  = "server." + record.Profile
+	frontEndSetting = "server.frontend"
 )
 
 func (r *run) slo() string {
@@ -46,7 +56,15 @@ func (r *run) shapes() []string {
 }
 
 func (r *run) profile() string {
-	return cmp.Or(r.Settings["profile"], r.Settings["server.profile"], "tuned")
+	return cmp.Or(r.Settings[profileSetting], record.Tuned)
+}
+
+// frontEnds returns nothing for a whole system, which has no choice and is always shown.
+func (r *run) frontEnds() []string {
+	if r.division() == wholeSystem {
+		return nil
+	}
+	return []string{r.frontEnd()}
 }
 
 // newFilters lists the options that the runs have, and selects those of the main result:
@@ -60,6 +78,7 @@ func (r *Report) newFilters() {
 		{ID: byShape, Label: "Client shape", values: (*run).shapes},
 		{ID: byDurable, Label: "Durability", values: one(func(r *run) string { return cmp.Or(r.Settings["durable"], "unknown") })},
 		{ID: byProfile, Label: "Profile", values: one((*run).profile)},
+		{ID: byFront, Label: "Front end", values: (*run).frontEnds},
 		{ID: bySetup, Label: "Setup", values: one(func(r *run) string { return r.Group.setup })},
 	}
 	own := r.Own()
@@ -78,14 +97,14 @@ func (r *Report) newFilters() {
 	left := own
 	for _, f := range slices.Backward(r.Filters) {
 		for _, x := range own {
-			if value := f.values(x)[0]; value != "" && !slices.Contains(f.Options, value) && (f.ID != bySLO || r.hasRates(value)) {
+			if value := f.own(x); value != "" && !slices.Contains(f.Options, value) && (f.ID != bySLO || r.hasRates(value)) {
 				f.Options = append(f.Options, value)
 			}
 		}
 		slices.Sort(f.Options)
 		score := make([]float64, len(f.Options))
 		for _, x := range left {
-			if i := slices.Index(f.Options, f.values(x)[0]); i >= 0 {
+			if i := slices.Index(f.Options, f.own(x)); i >= 0 {
 				score[i] += weight[x]
 			}
 		}
@@ -94,8 +113,20 @@ func (r *Report) newFilters() {
 			continue
 		}
 		f.Selected = slices.Index(score, slices.Max(score))
-		left = slices.DeleteFunc(slices.Clone(left), func(x *run) bool { return f.values(x)[0] != f.Options[f.Selected] })
+		left = slices.DeleteFunc(slices.Clone(left), func(x *run) bool { return f.values(x) != nil && f.own(x) != f.Options[f.Selected] })
 	}
+}
+
+func (f *filter) own(x *run) string {
+	if values := f.values(x); values != nil {
+		return values[0]
+	}
+	return ""
+}
+
+// Filter returns the selector with the given ID.
+func (r *Report) Filter(id string) *filter {
+	return r.Filters[slices.IndexFunc(r.Filters, func(f *filter) bool { return f.ID == id })]
 }
 
 func (r *Report) hasRates(slo string) bool {
@@ -133,7 +164,7 @@ func (r *Report) tags(x *run, ids ...string) template.HTMLAttr {
 	var conditions []string
 	hidden := ""
 	for _, f := range r.Filters {
-		if !slices.Contains(ids, f.ID) || !f.Shown() {
+		if !slices.Contains(ids, f.ID) || !f.Shown() || f.values(x) == nil {
 			continue
 		}
 		condition, match := f.ID, f.Selected < 0
@@ -152,10 +183,10 @@ func (r *Report) tags(x *run, ids ...string) template.HTMLAttr {
 // applyFilters tags every run for the filters that are about how it was made.
 func (r *Report) applyFilters() {
 	for _, x := range r.Runs {
-		x.Tags = r.tags(x, byShape, byDurable, byProfile, bySetup)
+		x.Tags = r.tags(x, byShape, byDurable, byProfile, byFront, bySetup)
 	}
 	for _, row := range r.Rates {
-		row.Tags = r.tags(row.run, bySLO, byShape, byDurable, byProfile, bySetup)
+		row.Tags = r.tags(row.run, bySLO, byShape, byDurable, byProfile, byFront, bySetup)
 	}
 }
 

@@ -15,7 +15,7 @@
       if (select) e.textContent = select.selectedOptions[0].textContent;
     });
     const mixed = document.getElementById("mixed");
-    if (mixed) mixed.hidden = new Set([...document.querySelectorAll("#rates tbody tr:not([hidden])")].map(r => r.dataset.client)).size < 2;
+    if (mixed) mixed.hidden = new Set([...document.querySelectorAll(".rates tbody tr:not([hidden])")].map(r => r.dataset.client)).size < 2;
   };
   form.addEventListener("change", show);
   form.hidden = false;
@@ -23,7 +23,8 @@
 })();
 
 // Sorting. Rows without a value come last in either direction.
-document.querySelectorAll("#rates thead th").forEach((th, column, all) => th.querySelector("button").addEventListener("click", () => {
+document.querySelectorAll(".rates thead th").forEach(th => th.querySelector("button").addEventListener("click", () => {
+  const column = th.cellIndex, all = [...th.parentElement.cells];
   const before = th.getAttribute("aria-sort");
   const ascending = before ? before === "descending" : column !== 1 && column !== 2;
   all.forEach(other => other.removeAttribute("aria-sort"));
@@ -71,7 +72,7 @@ document.querySelectorAll("#rates thead th").forEach((th, column, all) => th.que
         row.querySelectorAll("circle").forEach(dot => dot.setAttribute("class", state(dot.dataset.f.split(",")[rank], limits[at])));
         return {row, at: answer.at};
       });
-      list.append(...rows.sort((a, b) => b.at - a.at).map(r => r.row));
+      if (!list.closest(".unranked")) list.append(...rows.sort((a, b) => b.at - a.at).map(r => r.row));
     });
   };
 

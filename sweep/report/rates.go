@@ -23,8 +23,42 @@ type rateRow struct {
 	Note string
 	// P50 and P99 are medians of the runs at the confirmed rate, in microseconds, or 0.
 	P50, P99 float64
-	Bar      float64 // percent of the highest rate
-	Tags     template.HTMLAttr
+	// LeaderCPU and FollowerCPU are the same for CPU time per request.
+	LeaderCPU, FollowerCPU float64
+	Bar                    float64 // percent of the highest rate in its table
+	Tags                   template.HTMLAttr
+}
+
+// ranking is a table of the confirmed rates of one group, SLO and class.
+type ranking struct {
+	class
+	Rows []*rateRow
+}
+
+// rankings splits rows, highest rate first, into tables.
+func rankings(rows []*rateRow) (all []ranking) {
+	for _, rest := range byClass(rows) {
+		for len(rest) > 0 {
+			first, t := rest[0], ranking{class: rest[0].class()}
+			rest = slices.DeleteFunc(rest, func(row *rateRow) bool {
+				same := row.Group == first.Group && row.slo() == first.slo()
+				if same {
+					t.Rows = append(t.Rows, row)
+				}
+				return same
+			})
+			for _, row := range t.Rows {
+				if row.Rate > 0 && t.Ranked() {
+					row.Bar = math.Round(1000*float64(row.Rate)/float64(first.Rate)) / 10
+				}
+			}
+			if !t.Ranked() {
+				slices.SortStableFunc(t.Rows, func(a, b *rateRow) int { return cmp.Compare(a.Name, b.Name) })
+			}
+			all = append(all, t)
+		}
+	}
+	return all
 }
 
 // cohorts splits runs, newest first, into sets of one build and one set of settings. A run
@@ -83,11 +117,6 @@ func (r *Report) confirmedRates() (rows []*rateRow) {
 	slices.SortFunc(rows, func(a, b *rateRow) int {
 		return cmp.Or(cmp.Compare(b.Rate, a.Rate), cmp.Compare(a.Label, b.Label), cmp.Compare(a.Number, b.Number))
 	})
-	for _, row := range rows {
-		if row.Rate > 0 {
-			row.Bar = math.Round(1000*float64(row.Rate)/float64(rows[0].Rate)) / 10
-		}
-	}
 	return rows
 }
 
@@ -99,13 +128,21 @@ func newestRate(builds [][]*run, violated map[string]bool) *rateRow {
 	}
 	unconfirmed := &rateRow{run: newest}
 	for i, runs := range builds {
+		runs = slices.Clone(runs)
+		slices.SortStableFunc(runs, func(a, b *run) int { return a.Rec.Started.Compare(b.Rec.Started) })
 		var trials []search.Trial
 		for _, x := range runs {
 			trials = append(trials, search.Classify(x.Rec))
 		}
-		row := &rateRow{run: runs[0], Confirmed: search.Confirm(trials, search.MinWindow)}
+		row := &rateRow{run: builds[i][0], Confirmed: search.Confirm(trials, search.MinWindow)}
 		if i == 0 {
 			unconfirmed.LowestFailed, unconfirmed.Note = row.LowestFailed, candidate(trials)
+		}
+		if row.Rate > 0 && search.Disputed(trials, row.Rate, search.MinWindow) {
+			if i == 0 {
+				unconfirmed.Note = "a run at half the candidate rate, " + ladder.FormatRate(row.Rate/2) + ", missed the SLO"
+			}
+			continue
 		}
 		if row.Rate == 0 || violated[row.build()] {
 			continue
@@ -119,6 +156,11 @@ func newestRate(builds [][]*run, violated map[string]bool) *rateRow {
 		// The median of no values is NaN, which compares as false.
 		if p50, p99 := median(at, func(r *run) float64 { return r.P50US }), median(at, func(r *run) float64 { return r.P99US }); p50 > 0 && p99 > 0 {
 			row.P50, row.P99 = p50, p99
+		}
+		if leader, follower := median(at, func(r *run) float64 { return r.LeaderCPUUS }), median(at, func(r *run) float64 { return r.OtherCPUUS }); leader > 0 {
+			if row.LeaderCPU = leader; follower > 0 {
+				row.FollowerCPU = follower
+			}
 		}
 		notes := []string{row.Evidence()}
 		if row.AtLeast != "" {
@@ -160,13 +202,7 @@ func (row *rateRow) Day() string {
 }
 
 // Client describes the load. Rows that differ in it are not like for like.
-func (row *rateRow) Client() string {
-	text := cmp.Or(connections(row.run), "connections unknown")
-	if size := row.Settings["size"]; size != "" {
-		text += ", " + size + "\u00a0B"
-	}
-	return text
-}
+func (row *rateRow) Client() string { return row.class().load() }
 
 // Mixed reports whether the rows at which the page opens differ in their load.
 func (r *Report) Mixed() bool {
@@ -188,7 +224,7 @@ func (r *Report) Failovers() *table {
 		byLabel := map[string][]*run{}
 		for _, x := range g.runs {
 			if x.Rec != nil && x.Rec.Verdict.Valid && len(leaderCrashes(x)) > 0 && !violated[x.build()] {
-				k := x.Product + "\n" + x.profile()
+				k := x.Product + "\n" + x.profile() + "\n" + x.frontEnd()
 				byLabel[k] = append(byLabel[k], x)
 			}
 		}
@@ -198,7 +234,7 @@ func (r *Report) Failovers() *table {
 			})
 			t.Rows = append(t.Rows, tableRow{
 				Label: fmt.Sprintf("%s, log %s", best[0].Product, cmp.Or(best[0].Settings["durable"], "unknown")), Colour: best[0].Colour,
-				Tags: r.tags(best[0], byProfile, bySetup), Cells: failoverCells(leaderCrashes(best...)),
+				Tags: r.tags(best[0], byProfile, byFront, bySetup), Cells: failoverCells(leaderCrashes(best...)),
 			})
 		}
 	}

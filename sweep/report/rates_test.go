@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"testing"
@@ -36,6 +37,16 @@ func program(name string) func(*record.Run) {
 	}
 }
 
+func setting(name, value string) func(*record.Run) {
+	return func(r *record.Run) {
+		for _, n := range r.Cluster.Nodes {
+			n.Settings[name] = value
+		}
+	}
+}
+
+var native = setting("frontend", "native")
+
 func shortRun(r *record.Run) { r.Knobs.MeasureS = 5 }
 
 func TestConfirmedRates(t *testing.T) {
@@ -44,13 +55,18 @@ func TestConfirmedRates(t *testing.T) {
 		runs [][]*record.Run
 		want string
 	}{
-		"three runs":         {[][]*record.Run{three, trials("a", 1200, false, 4, 1, shortRun)}, "1000 1200 met in 3 of 3 runs of 30 s"},
-		"short runs":         {[][]*record.Run{trials("a", 1000, true, 1, 5, shortRun)}, "0 0 candidate: a run met the SLO at 1k"},
-		"published copies":   {[][]*record.Run{two, two}, "0 0 candidate"},
-		"a ramp":             {[][]*record.Run{three, trials("a", 500, false, 4, 1, func(r *record.Run) { r.Knobs.RampTo = 9000 })}, "1000 0 met in 3"},
-		"two builds":         {[][]*record.Run{two, trials("a", 1000, true, 3, 2, program("b"))}, "0 0 candidate"},
-		"a newer build":      {[][]*record.Run{three, trials("a", 500, false, 4, 1, program("b"))}, "1000 0 met in 3 of 3 runs of 30 s; no higher rate failed; not the newest build"},
-		"a later miss below": {[][]*record.Run{three, trials("a", 500, false, 4, 1)}, "0 500 candidate"},
+		"three runs":            {[][]*record.Run{three, trials("a", 1200, false, 4, 1, shortRun)}, "1000 1200 met in 3 of 3 runs of 30 s"},
+		"short runs":            {[][]*record.Run{trials("a", 1000, true, 1, 5, shortRun)}, "0 0 candidate: a run met the SLO at 1k"},
+		"published copies":      {[][]*record.Run{two, two}, "0 0 candidate"},
+		"a ramp":                {[][]*record.Run{three, trials("a", 500, false, 4, 1, func(r *record.Run) { r.Knobs.RampTo = 9000 })}, "1000 0 met in 3"},
+		"two builds":            {[][]*record.Run{two, trials("a", 1000, true, 3, 2, program("b"))}, "0 0 candidate"},
+		"a newer build":         {[][]*record.Run{three, trials("a", 500, false, 4, 1, program("b"))}, "1000 0 met in 3 of 3 runs of 30 s; no higher rate failed; not the newest build"},
+		"a later miss below":    {[][]*record.Run{three, trials("a", 500, false, 4, 1)}, "0 500 candidate"},
+		"a short miss at half":  {[][]*record.Run{three, trials("a", 500, false, 4, 1, shortRun)}, "0 500 a run at half the candidate rate, 500, missed"},
+		"a short repeat":        {[][]*record.Run{three, trials("a", 500, false, 4, 1, shortRun), trials("a", 500, true, 5, 1, shortRun)}, "0 500 a run at half"},
+		"a full repeat":         {[][]*record.Run{three, trials("a", 500, false, 4, 1, shortRun), trials("a", 500, true, 5, 1)}, "1000 500 met in 3"},
+		"a repeat that missed":  {[][]*record.Run{three, trials("a", 500, false, 4, 1, shortRun), trials("a", 500, false, 5, 1)}, "0 500 candidate"},
+		"a search miss at half": {[][]*record.Run{three, trials("a", 500, false, 0, 1, shortRun)}, "1000 500 met in 3"},
 		"a violation in another group": {[][]*record.Run{three, trials("a", 500, true, 4, 1, func(r *record.Run) {
 			r.SLO, r.Cluster.Durable, r.Proof.State = nil, record.Synced, record.Violated
 		})}, "0 0 safety violation"},
@@ -59,6 +75,58 @@ func TestConfirmedRates(t *testing.T) {
 		if got := fmt.Sprint(rows[0].Rate, rows[0].LowestFailed, " ", rows[0].Note); len(rows) != 1 || !strings.HasPrefix(got, c.want) {
 			t.Errorf("%s: %d rows, %s", name, len(rows), got)
 		}
+	}
+}
+
+// No table, bar scale or ordered list spans front ends, client shapes, payloads or profiles.
+func TestOnlyLikeRowsAreRanked(t *testing.T) {
+	cpu := func(r *record.Run) {
+		for i := range r.Cluster.Nodes {
+			r.Cluster.Nodes[i].Cost = &record.Cost{CPUS: []float64{8, 2, 2}[i] * float64(r.Measured.OK) / 1e6}
+		}
+	}
+	var runs [][]*record.Run
+	add := func(product string, rate int64, changes ...func(*record.Run)) {
+		runs = append(runs, trials(product, rate, true, uint64(3*len(runs)), 3, append(changes, cpu)...))
+	}
+	add("braft", 1000)
+	add("hashiraft", 2000)
+	add("hashiraft", 3000, func(r *record.Run) { r.Knobs.Conns = 100 })
+	add("hashiraft", 4000, func(r *record.Run) { r.Knobs.Size = 8 })
+	add("hashiraft", 5000, setting("profile", "stock"), setting("max-append", "64"))
+	add("hashiraft", 6000, native)
+	add("etcd", 7000, native)
+	add("nats", 8000, native)
+	add("braft", 9000, native)
+	add("openraft", 9500, native)
+	r := reportOf(t, runs...)
+	var got []string
+	for _, table := range r.Rankings {
+		line := strings.ReplaceAll(table.Heading(), "\u00a0", " ")
+		for _, row := range table.Rows {
+			if line += fmt.Sprint("; ", row.Name, " ", row.Rate, " ", row.Bar); math.Round(row.LeaderCPU) != 8 || math.Round(row.FollowerCPU) != 2 {
+				t.Errorf("%s: CPU %v and %v", line, row.LeaderCPU, row.FollowerCPU)
+			}
+		}
+		got = append(got, line)
+	}
+	want := []string{
+		"Libraries on the common front end: 1 connection, 64 B; hashiraft 5000 100",
+		"Libraries on the common front end: 1 connection, 64 B; hashiraft 2000 100; braft 1000 50",
+		"Libraries on the common front end: 1 connection, 8 B; hashiraft 4000 100",
+		"Libraries on the common front end: 100 connections, 64 B; hashiraft 3000 100",
+		"Whole systems: 1 connection, 64 B; nats 8000 100; etcd 7000 87.5",
+		"Libraries on the gRPC gateway: 1 connection, 64 B; hashiraft 6000 100",
+		"Own front ends, not ranked: 1 connection, 64 B; braft 9000 0; openraft 9500 0",
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("got\n%s", strings.Join(got, "\n"))
+	}
+	if estimates, costs := r.Groups[0].Estimates(firstLimit), r.Costs(); len(estimates) != len(want) || len(costs) != len(want) {
+		t.Errorf("%d lists of estimates and %d tables of costs, want %d", len(estimates), len(costs), len(want))
+	}
+	if start, client := commands(runs[4][0]); !strings.Contains(start, "up FRONTEND=common PROFILE=stock") || !strings.Contains(client, "FRONTEND=common") {
+		t.Errorf("the commands do not repeat the run: %s; %s", start, client)
 	}
 }
 
@@ -95,20 +163,17 @@ func TestBrowserFilters(t *testing.T) {
 		trials("a", 3000, true, 11, 3, func(r *record.Run) { r.Knobs.Conns = 100 }),
 		trials("a", 2000, true, 21, 3, func(r *record.Run) { r.Cluster.Durable = record.Synced }),
 		trials("b", 4000, true, 31, 3, func(r *record.Run) { r.SLO.SLO = "p99<5ms" }),
-		trials("d", 1000, true, 41, 3, func(r *record.Run) {
-			for i := range r.Cluster.Nodes {
-				r.Cluster.Nodes[i].Settings = map[string]string{"profile": "stock"}
-			}
-		}))))
+		trials("d", 1000, true, 41, 3, setting("profile", "stock")),
+		trials("e", 7000, true, 51, 3, native, setting("profile", "stock")), trials("etcd", 8000, true, 61, 3, native, setting("profile", "stock")))))
 	const helpers = `window.pick = (id, text) => {
 		const s = document.getElementById("filters").elements[id];
 		s.value = [...s.options].find(o => o.text === text).value;
 		s.dispatchEvent(new Event("change", {bubbles: true}));
 	};
-	window.sortBy = i => document.querySelectorAll("#rates button")[i].click();
+	window.sortBy = i => document.querySelectorAll(".rates").forEach(t => t.querySelectorAll("button")[i].click());
 	window.state = () => {
 		const visible = s => [...document.querySelectorAll(s)].filter(e => e.checkVisibility());
-		return [document.querySelector("h2").textContent.split(" at ")[1], ...visible("#rates tbody tr").map(r => r.cells[0].dataset.sort + r.cells[1].dataset.sort),
+		return [document.querySelector("h2").textContent.split(" at ")[1], ...visible(".rates tbody tr").map(r => r.cells[0].dataset.sort + r.cells[1].dataset.sort),
 			visible(".knees figure").length + " charts", ...visible("#mixed").map(() => "mixed"), ...visible(".empty").map(() => "empty")].join(" ");
 	}; 0`
 	evaluate[int](t, ctx, helpers)
@@ -116,12 +181,13 @@ func TestBrowserFilters(t *testing.T) {
 		{`0`, "p99<20ms b20000 a9000 c 3 charts"},
 		{`sortBy(1)`, "p99<20ms a9000 b20000 c 3 charts"},
 		{`sortBy(0), sortBy(0)`, "p99<20ms c b20000 a9000 3 charts"},
-		{`sortBy(1), pick("shape", "all")`, "p99<20ms b20000 a9000 a3000 c 4 charts mixed"},
+		{`sortBy(1), pick("shape", "all")`, "p99<20ms b20000 a9000 c a3000 4 charts mixed"},
 		{`pick("shape", "100 connections")`, "p99<20ms a3000 1 charts"},
 		{`pick("durable", "synced")`, "p99<20ms 0 charts empty"},
 		{`pick("shape", "1 connection")`, "p99<20ms a2000 1 charts"},
-		{`pick("durable", "memory"), pick("profile", "stock")`, "p99<20ms d1000 1 charts"},
-		{`pick("profile", "tuned"), pick("slo", "p99<5ms")`, "p99<5ms b4000 3 charts"},
+		{`pick("durable", "memory"), pick("profile", "stock")`, "p99<20ms d1000 etcd8000 2 charts"},
+		{`pick("front", "native")`, "p99<20ms etcd8000 e7000 2 charts"},
+		{`pick("front", "common"), pick("profile", "tuned"), pick("slo", "p99<5ms")`, "p99<5ms b4000 3 charts"},
 	} {
 		if got := evaluate[string](t, ctx, step[0]+", state()"); got != step[1] {
 			t.Errorf("%s: %s, want %s", step[0], got, step[1])

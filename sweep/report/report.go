@@ -31,6 +31,8 @@ type Report struct {
 	// Rates are the confirmed rates, and Filters the selectors that choose among them.
 	Rates   []*rateRow
 	Filters []*filter
+	// Rankings has the same rates, in tables of rows that may be compared.
+	Rankings []ranking
 	// Notes name the files that could not be read.
 	Notes []string
 	// Site says that each run has a page.
@@ -113,6 +115,7 @@ func Open(ctx context.Context, paths []string, o Options) (*Report, error) {
 	r.Rates = r.confirmedRates()
 	r.newFilters()
 	r.applyFilters()
+	r.Rankings = rankings(r.Rates)
 	return r, ctx.Err()
 }
 
@@ -188,7 +191,7 @@ func (r *Report) Ranks() []float64 { return ranks }
 // First describes the slider. It starts at the measured SLO if it has a position for that.
 func (r *Report) First() map[string]any {
 	at := startAt(r.Groups)
-	if f := r.Filters[0]; f.Selected >= 0 {
+	if f := r.Filter(bySLO); f.Selected >= 0 {
 		slo, _ := record.ParseSLO(f.Options[f.Selected])
 		for _, b := range slo {
 			if i := slices.Index(limits, float64(b.Under.Microseconds())); i >= 0 && b.Rank == ranks[firstRank] {

@@ -56,6 +56,9 @@ func syntheticRun(product string, rate int64, capacity float64, seed uint64) *re
 		Proof:    record.Proof{State: record.Held, Text: "3 of 3 nodes have each write once"},
 		Verdict:  record.Verdict{Valid: true, Limits: map[string]string{"min-achieved": "0.99"}},
 	}
+	for i := range run.Cluster.Nodes {
+		run.Cluster.Nodes[i].Settings = map[string]string{"frontend": "common"}
+	}
 	for s := range 40 {
 		run.Series = append(run.Series, record.Second{Second: s, Phase: "measure", Offered: rate, Sent: rate, OK: rate, MeanUS: 412.5, MaxUS: 1200.25, LagMaxUS: 33.5, InFlight: 120})
 	}
@@ -188,7 +191,7 @@ func TestGroups(t *testing.T) {
 		with(plain(), func(r *record.Run) { r.Knobs.Conns, r.Knobs.MaxInflight = 1000, 1000 }),
 		with(plain(), func(r *record.Run) {
 			r.Knobs.Conns = 1
-			r.Cluster.Nodes[0].Settings = map[string]string{"batch": "64"}
+			r.Cluster.Nodes[0].Settings["batch"] = "64"
 		}),
 	)
 	r := build(t, dir)
@@ -275,7 +278,7 @@ func TestTables(t *testing.T) {
 		cells = append(cells, fmt.Sprint(strings.ReplaceAll(c.Text, "\u00a0", " "), " ", c.Bar))
 	}
 	// The followers' are 4 and 2.67 us.
-	if want := []string{"8.00 µs 80", "3.33 µs 33.3", "0 B 0", "300 B 100", "50 MB 100"}; !slices.Equal(cells, want) {
+	if want := []string{"8.00 µs 80", "3.33 µs 33.3", "0 B 0", "300 B 100", "50 MB 100", "50000 100"}; !slices.Equal(cells, want) {
 		t.Errorf("%q, want %q", cells, want)
 	}
 }

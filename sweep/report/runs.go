@@ -29,7 +29,7 @@ type run struct {
 	ID     string
 	// Label is the product, and what tells the run from others of it in its group.
 	Label string
-	// Name is the label without the client shape and the payload.
+	// Name is the label without what the run's class says.
 	Name   string
 	Colour string
 	marker int
@@ -184,7 +184,7 @@ var placed = []string{"host", "topology", "nodes", "durable", "reads", "consiste
 
 // varies are names that differ from run to run and tell little, or are told otherwise. A
 // program is another one with each change of what it was built from; Builds counts them.
-var varies = []string{"warmup_s", "max_inflight", "history", "conns", "client.faults", "program"}
+var varies = []string{"warmup_s", "max_inflight", "history", "conns", "client.faults", "program", profileSetting, frontEndSetting}
 
 func column(name string) string {
 	name, _, _ = strings.Cut(name, ".")
@@ -341,12 +341,14 @@ func (g *group) label() {
 		return slices.ContainsFunc(runs, func(r *run) bool { return of(r) != of(runs[0]) })
 	}
 	conns, sizes := different(g.runs, connections), different(g.runs, func(r *run) string { return r.Settings["size"] })
+	profiles := different(g.runs, (*run).profile)
+	fronts := different(slices.DeleteFunc(slices.Clone(g.runs), func(r *run) bool { return r.frontEnds() == nil }), (*run).frontEnd)
 	if size := g.runs[0].Settings["size"]; !sizes && size != "" {
 		g.place["size"] = size
 	}
 	kinds := map[string][]*run{}
 	for _, r := range g.runs {
-		k := r.Product + " " + r.Mode
+		k := strings.Join([]string{r.Product, r.Mode, r.frontEnd(), r.profile()}, " ")
 		kinds[k] = append(kinds[k], r)
 	}
 	for _, k := range slices.Sorted(maps.Keys(kinds)) {
@@ -369,6 +371,12 @@ func (g *group) label() {
 			}
 			if sizes {
 				load = append(load, cmp.Or(r.Settings["size"], "?")+"\u00a0B")
+			}
+			if fronts && r.frontEnds() != nil {
+				load = append(load, r.frontEnd())
+			}
+			if profiles {
+				load = append(load, r.profile())
 			}
 			for _, name := range differ {
 				settings = append(settings, settingText(name, r.Settings[name]))

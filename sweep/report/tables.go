@@ -6,16 +6,15 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"strings"
 
 	"raftrig/record"
 )
 
 // table of figures, of which each may have a bar of its share of the column's largest.
 type table struct {
-	Title, Host string
-	Head        []string
-	Rows        []tableRow
+	Title, Host, Class string
+	Head               []string
+	Rows               []tableRow
 }
 
 type tableRow struct {
@@ -47,6 +46,13 @@ func (t *table) bars(group func(column int) int) {
 	}
 }
 
+// classify names the class of the table's rows, and draws bars if they may be ranked.
+func (t *table) classify(c class, group func(column int) int) {
+	if t.Class = c.Heading(); c.Ranked() {
+		t.bars(group)
+	}
+}
+
 var durables = []string{record.Memory, record.Written, record.Synced}
 
 // Durability puts runs side by side that differ in what an acknowledged write survives.
@@ -65,30 +71,31 @@ func (r *Report) Durability() (all []table) {
 	}
 	for _, k := range order {
 		for _, mode := range []string{"closed", "open"} {
-			runs := common(slices.DeleteFunc(slices.Clone(families[k]), func(r *run) bool { return r.Mode != mode }))
-			if t, ok := r.durability(runs); ok {
-				_, t.Host = placeText(runs[0].Group.place)
-				all = append(all, t)
+			for _, runs := range byClass(slices.DeleteFunc(slices.Clone(families[k]), func(r *run) bool { return r.Mode != mode })) {
+				if t, ok := r.durability(common(runs)); ok {
+					_, t.Host = placeText(runs[0].Group.place)
+					all = append(all, t)
+				}
 			}
 		}
 	}
 	return all
 }
 
-// durability has a row per product, client shape, payload and profile. If the runs of a
+// durability has a row per product, for runs of one class. If the runs of a
 // cell differ in other settings, the newest kind counts.
 func (r *Report) durability(runs []*run) (t table, ok bool) {
 	first := map[string]*run{}
 	cells := map[string]map[string][]*run{}
 	used := map[string]bool{}
 	for _, r := range runs {
-		k := strings.Join([]string{r.Product, connections(r), r.Settings["size"], r.profile()}, "\n")
+		k := r.Product
 		if cells[k] == nil {
 			cells[k], first[k] = map[string][]*run{}, r
 		}
 		d := r.Settings["durable"]
 		used[d] = true
-		if all := cells[k][d]; len(all) == 0 || all[0].Label == r.Label {
+		if all := cells[k][d]; len(all) == 0 || all[0].Name == r.Name {
 			cells[k][d] = append(all, r)
 		}
 	}
@@ -102,7 +109,7 @@ func (r *Report) durability(runs []*run) (t table, ok bool) {
 		t.Title = runs[0].LoadText() + ": requests/s"
 	}
 	for _, k := range slices.Sorted(maps.Keys(cells)) {
-		row := tableRow{Label: first[k].Label, Colour: first[k].Colour, Tags: r.tags(first[k], byShape, byProfile, bySetup)}
+		row := tableRow{Label: first[k].Name, Colour: first[k].Colour, Tags: r.tags(first[k], byShape, byProfile, byFront, bySetup)}
 		for _, d := range t.Head {
 			runs := cells[k][d]
 			if len(runs) == 0 {
@@ -122,7 +129,7 @@ func (r *Report) durability(runs []*run) (t table, ok bool) {
 		}
 		t.Rows = append(t.Rows, row)
 	}
-	t.bars(func(int) int { return 0 })
+	t.classify(runs[0].class(), func(int) int { return 0 })
 	return t, true
 }
 
@@ -133,44 +140,52 @@ func (r *run) disk() *record.Disk {
 	return r.Rec.Cluster.Disk()
 }
 
-// Costs are what a request took of the servers, of the load that most runs of a group have
-// in common.
+// Costs tabulates the servers' resource usage per request for each group and class, at the
+// load that most of its runs have in common.
 func (r *Report) Costs() (all []table) {
 	for _, g := range r.Groups {
-		byLabel := map[string][]*run{}
-		for _, one := range common(slices.DeleteFunc(slices.Clone(g.runs), func(r *run) bool { return math.IsNaN(r.LeaderCPUUS) })) {
-			byLabel[one.Label] = append(byLabel[one.Label], one)
-		}
-		if len(byLabel) == 0 {
-			continue
-		}
-		t := table{Head: []string{"leader CPU", "follower CPU", "written to disk", "sent between nodes", "memory per node"}}
-		for _, label := range slices.Sorted(maps.Keys(byLabel)) {
-			runs := byLabel[label]
-			t.Title, t.Host = g.Title+", "+runs[0].LoadText(), g.Host
-			row := tableRow{Label: label, Colour: runs[0].Colour, Tags: runs[0].Tags}
-			for _, c := range []struct {
-				of   func(*run) float64
-				text func(float64) string
-			}{
-				{func(r *run) float64 { return r.LeaderCPUUS }, formatUS},
-				{func(r *run) float64 { return r.OtherCPUUS }, formatUS},
-				{func(r *run) float64 { return r.DiskB }, func(v float64) string { return digits(v, 0) + " B" }},
-				{func(r *run) float64 { return r.NodesB }, func(v float64) string { return digits(v, 0) + " B" }},
-				{func(r *run) float64 { return r.MemoryMB }, func(v float64) string { return digits(v, 0) + " MB" }},
-			} {
-				if v := median(runs, c.of); math.IsNaN(v) {
-					row.Cells = append(row.Cells, cell{Text: "-"})
-				} else {
-					row.Cells = append(row.Cells, cell{Text: c.text(v), value: v})
-				}
+		for _, runs := range byClass(slices.DeleteFunc(slices.Clone(g.runs), func(r *run) bool { return math.IsNaN(r.LeaderCPUUS) })) {
+			if runs = common(runs); len(runs) > 0 {
+				all = append(all, costs(runs))
 			}
-			t.Rows = append(t.Rows, row)
 		}
-		t.bars(func(column int) int { return max(1, column) }) // one scale for both kinds of CPU time
-		all = append(all, t)
 	}
 	return all
+}
+
+func costs(runs []*run) table {
+	g, byName := runs[0].Group, map[string][]*run{}
+	for _, one := range runs {
+		byName[one.Name] = append(byName[one.Name], one)
+	}
+	t := table{
+		Title: g.Title + ", " + runs[0].LoadText(), Host: g.Host,
+		Head: []string{"leader CPU", "follower CPU", "written to disk", "sent between nodes", "memory per node", "requests/s"},
+	}
+	for _, name := range slices.Sorted(maps.Keys(byName)) {
+		runs := byName[name]
+		row := tableRow{Label: name, Colour: runs[0].Colour, Tags: runs[0].Tags}
+		for _, c := range []struct {
+			of   func(*run) float64
+			text func(float64) string
+		}{
+			{func(r *run) float64 { return r.LeaderCPUUS }, formatUS},
+			{func(r *run) float64 { return r.OtherCPUUS }, formatUS},
+			{func(r *run) float64 { return r.DiskB }, func(v float64) string { return digits(v, 0) + "\u00a0B" }},
+			{func(r *run) float64 { return r.NodesB }, func(v float64) string { return digits(v, 0) + "\u00a0B" }},
+			{func(r *run) float64 { return r.MemoryMB }, func(v float64) string { return digits(v, 0) + "\u00a0MB" }},
+			{func(r *run) float64 { return r.Achieved }, func(v float64) string { return digits(v, 0) }},
+		} {
+			if v := median(runs, c.of); math.IsNaN(v) {
+				row.Cells = append(row.Cells, cell{Text: "-"})
+			} else {
+				row.Cells = append(row.Cells, cell{Text: c.text(v), value: v})
+			}
+		}
+		t.Rows = append(t.Rows, row)
+	}
+	t.classify(runs[0].class(), func(column int) int { return max(1, column) }) // one scale for both kinds of CPU time
+	return t
 }
 
 // breakdown is where the time of a run's writes went.
