@@ -12,6 +12,7 @@ import (
 	"slices"
 	"syscall"
 
+	"raftrig/internal/interrupt"
 	"raftrig/internal/option"
 	"raftrig/record"
 	"raftrig/rig"
@@ -28,20 +29,8 @@ const (
 
 // Main runs raftrig with the process's arguments, and exits.
 func Main() {
-	signals := make(chan os.Signal, 2)
-	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
-	if !signal.Ignored(syscall.SIGHUP) { // as by nohup
-		signal.Notify(signals, syscall.SIGHUP)
-	}
+	ctx, again := interrupt.Watch()
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) // a closed pipe must not prevent the clean-up
-	ctx, cancel := context.WithCancel(context.Background())
-	again := make(chan struct{})
-	go func() {
-		<-signals
-		cancel()
-		<-signals
-		close(again)
-	}()
 	s := &session{ctx: ctx, Streams: rig.Streams{Stdout: os.Stdout, Stderr: os.Stderr, Again: again, Last: true}}
 	os.Exit(s.status(s.run(os.Args[1:])))
 }

@@ -9,11 +9,10 @@ import (
 	"io"
 	"maps"
 	"os"
-	"os/signal"
 	"slices"
-	"syscall"
 	"time"
 
+	"raftrig/internal/interrupt"
 	"raftrig/internal/typed"
 	"raftrig/internal/typed/typedflag"
 	"raftrig/record"
@@ -131,19 +130,7 @@ func usagef(format string, args ...any) error { return usageError{fmt.Errorf(for
 
 // Main runs the command with the process's arguments, and exits on failure.
 func Main() {
-	signals := make(chan os.Signal, 2)
-	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
-	if !signal.Ignored(syscall.SIGHUP) { // as by nohup
-		signal.Notify(signals, syscall.SIGHUP)
-	}
-	ctx, cancel := context.WithCancel(context.Background())
-	again := make(chan struct{})
-	go func() {
-		<-signals
-		cancel()
-		<-signals
-		close(again)
-	}()
+	ctx, again := interrupt.Watch()
 	os.Exit(run(env{ctx, again, os.Stdout, os.Stderr}, os.Args[1:]))
 }
 
