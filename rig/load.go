@@ -25,7 +25,11 @@ func (c *call) client() error {
 	}
 	_ = c.current() // it only warns: a single run may well be of the old build
 	if c.value("REPEATS") != "" {
-		return c.plan("repeat", c.flags("repeats", "REPEATS"), "OUT")
+		flags := c.flags("repeats", "REPEATS")
+		if asJSON {
+			flags = append(flags, "-json")
+		}
+		return c.plan("repeat", flags, "OUT")
 	}
 	args := slices.Concat(c.fields["cluster-flags"], []string{"-machines", "{machines}", "-clients", "{clients}"})
 	if asJSON {

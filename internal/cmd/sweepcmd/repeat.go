@@ -3,8 +3,10 @@ package sweepcmd
 import (
 	"flag"
 	"fmt"
+	"io"
 	"slices"
 
+	"raftrig/record"
 	"raftrig/sweep/engine"
 	"raftrig/sweep/stats"
 	"raftrig/sweep/zone"
@@ -13,6 +15,7 @@ import (
 // repeatVerb runs one load several times: how far runs differ, one cannot say.
 func repeatVerb(e env, f *flag.FlagSet, args []string) error {
 	repeats := f.Int("repeats", 5, "number of runs")
+	asJSON := f.Bool("json", false, "print each run's record as a JSON document, and the table on standard error")
 	eng, err := e.engine(f, args, true)
 	if err != nil {
 		return err
@@ -20,11 +23,18 @@ func repeatVerb(e env, f *flag.FlagSet, args []string) error {
 	if *repeats < 1 || *repeats > maxRuns {
 		return usagef("-repeats %d: expected 1 to %d", *repeats, maxRuns)
 	}
+	records := io.Discard
+	if *asJSON {
+		records, e.stdout = e.stdout, record.Printable(e.stderr)
+	}
 	var valid, all zone.Point
 	done, err := eng.Run(e.ctx, func(done []engine.Result) (*engine.Point, error) {
 		if n := len(done); n > 0 {
 			row := done[n-1].Row
 			fmt.Fprintf(e.stdout, "%2d  %s\n    %s\n", n, result(row), row.Record)
+			if err := record.Print(records, done[n-1].Run); err != nil {
+				return nil, err
+			}
 			all.Rows = append(all.Rows, row)
 			if row.Invalid() == nil {
 				valid.Rows = append(valid.Rows, row)
