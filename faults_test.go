@@ -130,8 +130,8 @@ func TestPower(t *testing.T) {
 	if why, skipped := strings.CutPrefix(out, "SKIP "); skipped {
 		t.Skip(why)
 	}
-	want := regexp.MustCompile(`(?m)^hashiraft +synced +1 cut  each of [1-9][\d,]* acknowledged writes is there
-hashiraft +written +\d cuts?  [1-9][\d,]* of [\d,]+ acknowledged writes are lost$`)
+	want := regexp.MustCompile(`(?m)^hashiraft +synced +1 power failure  all [1-9][\d,]* acknowledged writes survived
+hashiraft +written +\d power failures?  [1-9][\d,]* of [\d,]+ acknowledged writes are lost$`)
 	if !want.MatchString(out) {
 		t.Error(out)
 	}

@@ -45,7 +45,7 @@ func TestPages(t *testing.T) {
 	}
 	// A busy machine may have made it INVALID; its figures fit each other all the same.
 	cmd, out := r.command("submit", "RECORD="+records[0])
-	if err := cmd.Run(); (err == nil) != strings.HasPrefix(out.String(), "taken: ") || strings.Contains(out.String(), "contradiction") {
+	if err := cmd.Run(); (err == nil) != strings.HasPrefix(out.String(), "accepted: ") || strings.Contains(out.String(), "contradiction") {
 		t.Errorf("%v: %s", err, out)
 	}
 	run.Latency.Percentiles[4].US /= 2

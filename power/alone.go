@@ -35,12 +35,12 @@ func Alone() (status int, done bool, err error) {
 func Lacks() string {
 	f, err := os.OpenFile("/dev/fuse", os.O_RDWR, 0)
 	if err != nil {
-		return "it takes /dev/fuse: " + err.Error()
+		return "it requires /dev/fuse: " + err.Error()
 	}
 	f.Close()
 	cmd := exec.Command("ip", "link", "set", "lo", "up")
 	if exit, err := fleet.InNamespaces(cmd); err != nil || exit != 0 {
-		return fmt.Sprintf("it takes root, or user namespaces, and ip(8): exit status %d, %v", exit, err)
+		return fmt.Sprintf("it requires ip(8), and root or user namespaces: exit status %d, %v", exit, err)
 	}
 	return ""
 }

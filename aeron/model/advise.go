@@ -66,17 +66,17 @@ func Advise(p Path, l Load, limits Limits, jumbo Jumbo) (Advice, error) {
 	switch {
 	case jumbo == JumboYes:
 		a.MTU = LargeMTU
-		say("jumbo frames pass on every hop: %d costs nothing at low load, for the driver sends what is there and does not wait for a full datagram", LargeMTU)
+		say("jumbo frames pass on every hop: %d costs nothing at low load, because the driver does not wait for a full datagram", LargeMTU)
 	case jumbo == JumboNo:
 		say("jumbo frames do not pass: %d would be fragmented or dropped", LargeMTU)
 	case jumbo != JumboUncertain:
-		return Advice{}, fmt.Errorf("jumbo %q: want yes, uncertain or no", jumbo)
+		return Advice{}, fmt.Errorf("jumbo %q: expected yes, uncertain or no", jumbo)
 	case a.Small.Rho >= kneeRho:
 		a.MTU = LargeMTU
-		say("%d is at or beyond its knee: %d is the way down", SmallMTU, LargeMTU)
-		say("see that frames of 9001 bytes pass on every hop first (%s): a hop of 1500 fragments or drops them without a word", ping)
+		say("%d is at or beyond its knee: %d lowers utilization", SmallMTU, LargeMTU)
+		say("first check that 9001-byte frames pass on every hop (%s): a 1500-byte hop silently fragments or drops them", ping)
 	case a.Small.Rho < lowRho:
-		say("utilisation is low and jumbo frames are uncertain: the gain is small, a hop of 1500 would fragment or drop without a word")
+		say("utilization is low and jumbo frames are uncertain: the gain is small, and a 1500-byte hop would silently fragment or drop them")
 	default:
 		say("the published rule has no answer between %.1f and %.1f with uncertain jumbo frames: find out whether they pass (%s), then %d", lowRho, kneeRho, ping, LargeMTU)
 	}
@@ -87,20 +87,20 @@ func Advise(p Path, l Load, limits Limits, jumbo Jumbo) (Advice, error) {
 	}
 	a.Alone = now.at(l.Rate)
 	if a.Alone.Regime == Safe {
-		say("%d is safe at this load; what binds next is the %s, at %.0f/s (rho %.2f)", a.MTU, a.Alone.Bound, a.Alone.Peak, a.Alone.Rho)
+		say("%d is safe at this load; the next bottleneck is the %s, at %.0f/s (rho %.2f)", a.MTU, a.Alone.Bound, a.Alone.Peak, a.Alone.Rho)
 		return a, nil
 	}
-	say("%d alone is not safe at this load: the %s binds at %.0f/s (rho %.2f)", a.MTU, a.Alone.Bound, a.Alone.Peak, a.Alone.Rho)
+	say("%d alone is not safe at this load: the %s saturates at %.0f/s (rho %.2f)", a.MTU, a.Alone.Bound, a.Alone.Peak, a.Alone.Rho)
 	a.Changes = now.changes(l.Rate)
 	a.Options = now.options(l.Rate, a.Changes)
 	first := slices.IndexFunc(a.Options, func(o Option) bool { return o.Regime == Safe })
 	if first >= 0 {
-		say("the least change that makes it safe: %s", a.Options[first].Changes)
+		say("the smallest change that makes it safe: %s", a.Options[first].Changes)
 	}
 	slices.SortStableFunc(a.Options, func(x, y Option) int { return cmp.Compare(y.Peak, x.Peak) })
 	if best := a.Options[0]; first < 0 {
 		safe := kneeRho * best.Peak
-		say("no change makes it safe: with %s the %s binds at %.0f/s, which is safe to %.0f/s; divide the load over %.0f such clusters",
+		say("no change makes it safe: with %s the %s saturates at %.0f/s, which is safe to %.0f/s; divide the load over %.0f such clusters",
 			best.Changes, best.Bound, best.Peak, safe, math.Ceil(l.Rate/safe))
 	}
 	return a, nil

@@ -21,7 +21,7 @@ const outgoing = 4
 // counts what a filter lets by, and nothing is read.
 func ControlRate(from netip.Addr, ports []int, runs int, each time.Duration) (Rates, error) {
 	if !from.Is4() || len(ports) == 0 || len(ports) > 100 || runs < 1 || each <= 0 {
-		return Rates{}, fmt.Errorf("%v, %d ports, %d runs of %v: want an IPv4 address, 1 to 100 ports, 1 run or more, of more than 0", from, len(ports), runs, each)
+		return Rates{}, fmt.Errorf("%v, %d ports, %d runs of %v: expected an IPv4 address, 1 to 100 ports, 1 run or more, of more than 0", from, len(ports), runs, each)
 	}
 	skip := uint8(len(ports)) // from the last check to the refusal
 	address := from.As4()

@@ -58,7 +58,7 @@ const sustained = 0.99
 // its rate bounds it by what it achieved.
 func Fit(points []Point, batch int) (Fitted, error) {
 	if batch < 1 {
-		return Fitted{}, fmt.Errorf("batch %d: want 1 or more messages a datagram", batch)
+		return Fitted{}, fmt.Errorf("batch %d: expected 1 or more messages per datagram", batch)
 	}
 	points = slices.SortedFunc(slices.Values(points), func(a, b Point) int { return cmp.Compare(a.Offered, b.Offered) })
 	f := Fitted{}
@@ -66,7 +66,7 @@ func Fit(points []Point, batch int) (Fitted, error) {
 	var lowest, highest float64 // bounds of the capacity
 	for _, p := range points {
 		if !(p.Offered > 0) || !(p.P50US > 0) || !(p.Achieved >= 0) || math.IsInf(p.Offered+p.P50US+p.Achieved, 0) {
-			return Fitted{}, fmt.Errorf("offered %g, achieved %g, p50 %g us: want figures above 0", p.Offered, p.Achieved, p.P50US)
+			return Fitted{}, fmt.Errorf("offered %g, achieved %g, p50 %g us: expected figures above 0", p.Offered, p.Achieved, p.P50US)
 		}
 		if p.carried() {
 			used = append(used, p)
@@ -77,7 +77,7 @@ func Fit(points []Point, batch int) (Fitted, error) {
 		highest = max(highest, p.Achieved)
 	}
 	if len(used) < 3 {
-		return Fitted{}, fmt.Errorf("%d runs carried their rate: want 3 or more for a fit, so sweep lower rates", len(used))
+		return Fitted{}, fmt.Errorf("%d runs sustained their rate: expected 3 or more for a fit, so sweep lower rates", len(used))
 	}
 	if !f.Bounded {
 		highest = 20 * lowest

@@ -95,19 +95,19 @@ func Roles(leader Path) (client, follower Path) {
 func (p Path) Validate() error {
 	switch {
 	case !(p.S >= 1 && p.S <= maxRate):
-		return fmt.Errorf("send rate S %g: want calls a second, from 1 to %g", p.S, maxRate)
+		return fmt.Errorf("send rate S %g: expected calls per second, from 1 to %g", p.S, maxRate)
 	case !(p.C >= 0) || p.C >= p.S:
-		return fmt.Errorf("control rate C %g: want 0 to below S, %g calls a second", p.C, p.S)
+		return fmt.Errorf("control rate C %g: expected 0 to below S, %g calls per second", p.C, p.S)
 	case p.D < 1 || p.D > 1000:
-		return fmt.Errorf("destinations D %d: want 1 to 1000", p.D)
+		return fmt.Errorf("destinations D %d: expected 1 to 1000", p.D)
 	case p.Payload < 0 || p.Payload > MaxMTU:
-		return fmt.Errorf("payload %d: want 0 to %d bytes", p.Payload, MaxMTU)
+		return fmt.Errorf("payload %d: expected 0 to %d bytes", p.Payload, MaxMTU)
 	case p.HeaderBytes < 0 || p.HeaderBytes > 1024:
-		return fmt.Errorf("header %d: want 0 to 1024 bytes", p.HeaderBytes)
+		return fmt.Errorf("header %d: expected 0 to 1024 bytes", p.HeaderBytes)
 	case p.MTU < MinMTU || p.MTU > MaxMTU || p.MTU%frameAlignment != 0:
-		return fmt.Errorf("MTU %d: want a multiple of %d from %d to %d bytes", p.MTU, frameAlignment, MinMTU, MaxMTU)
+		return fmt.Errorf("MTU %d: expected a multiple of %d from %d to %d bytes", p.MTU, frameAlignment, MinMTU, MaxMTU)
 	case p.OverheadBytes < 0 || p.OverheadBytes >= p.MTU:
-		return fmt.Errorf("overhead %d: want 0 to below the MTU, %d bytes", p.OverheadBytes, p.MTU)
+		return fmt.Errorf("overhead %d: expected 0 to below the MTU, %d bytes", p.OverheadBytes, p.MTU)
 	}
 	return nil
 }
@@ -197,11 +197,11 @@ type Load struct {
 func (l Load) Validate() error {
 	switch {
 	case !(l.Rate > 0 && l.Rate <= maxRate):
-		return fmt.Errorf("load %g: want messages a second, more than 0, at most %g", l.Rate, maxRate)
+		return fmt.Errorf("load %g: expected messages per second, more than 0, at most %g", l.Rate, maxRate)
 	case l.Transit < 0:
-		return fmt.Errorf("transit %v: want 0 or more", l.Transit)
+		return fmt.Errorf("transit %v: expected 0 or more", l.Transit)
 	case l.TermLength < 64<<10 || l.TermLength > 1<<30 || l.TermLength&(l.TermLength-1) != 0:
-		return fmt.Errorf("term length %d: want a power of 2 from 64 KiB to 1 GiB", l.TermLength)
+		return fmt.Errorf("term length %d: expected a power of 2 from 64 KiB to 1 GiB", l.TermLength)
 	}
 	return nil
 }

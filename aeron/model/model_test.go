@@ -14,11 +14,11 @@ func TestValidate(t *testing.T) {
 		change func(*Path)
 		want   string
 	}{
-		{func(p *Path) { p.MTU = 1400 }, "MTU 1400: want a multiple of 32 from 32 to 65504 bytes"},
+		{func(p *Path) { p.MTU = 1400 }, "MTU 1400: expected a multiple of 32 from 32 to 65504 bytes"},
 		{func(p *Path) { p.MTU = 65536 }, "MTU 65536: "},
 		{func(p *Path) { p.S = 0 }, "send rate S 0: "},
 		{func(p *Path) { p.S = math.NaN() }, "send rate S NaN: "},
-		{func(p *Path) { p.C = p.S }, "control rate C 400000: want 0 to below S"},
+		{func(p *Path) { p.C = p.S }, "control rate C 400000: expected 0 to below S"},
 		{func(p *Path) { p.C = -1 }, "control rate C -1: "},
 		{func(p *Path) { p.D = 0 }, "destinations D 0: "},
 		{func(p *Path) { p.Payload = -1 }, "payload -1: "},
@@ -79,14 +79,14 @@ func TestAdvise(t *testing.T) {
 	}{
 		{100e3, JumboYes, LargeMTU, "costs nothing at low load"},
 		{800e3, JumboYes, LargeMTU, "a lost datagram loses 50 messages instead of 8"},
-		{100e3, JumboUncertain, SmallMTU, "utilisation is low"},
+		{100e3, JumboUncertain, SmallMTU, "utilization is low"},
 		{560e3, JumboUncertain, SmallMTU, "no answer between 0.5 and 0.7"},
 		{800e3, JumboUncertain, LargeMTU, "ping -M do"},
 		{800e3, JumboNo, SmallMTU, "do not pass"},
-		{800e3, JumboNo, SmallMTU, "the least change that makes it safe: sleep when idle"},
-		{800e3, JumboYes, LargeMTU, "8192 is safe at this load; what binds next is the append thread, at 2000000/s (rho 0.40)"},
-		{9e6, JumboYes, LargeMTU, "8192 alone is not safe at this load: the append thread binds"},
-		{1e9, JumboYes, LargeMTU, "no change makes it safe: with 63 requests a message + network of 100 Gbit/s + kernel-bypass driver the network binds at"},
+		{800e3, JumboNo, SmallMTU, "the smallest change that makes it safe: sleep when idle"},
+		{800e3, JumboYes, LargeMTU, "8192 is safe at this load; the next bottleneck is the append thread, at 2000000/s (rho 0.40)"},
+		{9e6, JumboYes, LargeMTU, "8192 alone is not safe at this load: the append thread saturates"},
+		{1e9, JumboYes, LargeMTU, "no change makes it safe: with 63 requests per message + network of 100 Gbit/s + kernel-bypass driver the network saturates at"},
 	} {
 		a, err := Advise(Leader(128, 1, Reference), load(c.rate), DefaultLimits, c.jumbo)
 		if err != nil {

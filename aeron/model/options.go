@@ -28,9 +28,9 @@ var DefaultLimits = Limits{Append: 2e6, Network: 10}
 func (l Limits) Validate() error {
 	switch {
 	case !(l.Append >= 1 && l.Append <= maxRate):
-		return fmt.Errorf("append thread %g: want messages a second, from 1 to %g", l.Append, maxRate)
+		return fmt.Errorf("append thread %g: expected messages per second, from 1 to %g", l.Append, maxRate)
 	case !(l.Network >= 1e-3 && l.Network <= 1e6):
-		return fmt.Errorf("network %g: want Gbit/s, from 0.001 to 1e6", l.Network)
+		return fmt.Errorf("network %g: expected Gbit/s, from 0.001 to 1e6", l.Network)
 	}
 	return nil
 }
@@ -116,8 +116,8 @@ func (r rig) changes(rate float64) (all []Change) {
 	// As many requests as fit a datagram under one header.
 	room := (r.MTU-r.OverheadBytes)/frameAlignment*frameAlignment - r.HeaderBytes
 	if n := room / max(r.Payload, 1); n > 1 && r.Payload > 0 {
-		add(fmt.Sprintf("%d requests a message", n),
-			fmt.Sprintf("the application packs them; here SIZE=%d and 1/%d of the RATE stand for it (BURST does not help: at the peak datagrams are full without it)", n*r.Payload, n),
+		add(fmt.Sprintf("%d requests per message", n),
+			fmt.Sprintf("the application packs them; here SIZE=%d and 1/%d of the RATE approximate that (BURST does not help: at the peak datagrams are full without it)", n*r.Payload, n),
 			func(r *rig) { r.Payload, r.requests = n*r.Payload, n })
 	}
 	if need := min(math.Floor(r.at(rate).Gbit/kneeRho)+1, maxNetwork); need > r.Network {
@@ -126,7 +126,7 @@ func (r rig) changes(rate float64) (all []Change) {
 			func(r *rig) { r.Network = need })
 	}
 	add("kernel-bypass driver",
-		fmt.Sprintf("not part of this rig: a media driver product of its own and a network card for it, on every host; S rises to %.0f, %d times, the low end of what is published", bypassS*r.S, bypassS),
+		fmt.Sprintf("not part of this rig: it requires a separate media driver and network card on every host; S rises to %.0f, %d times, the low end of what is published", bypassS*r.S, bypassS),
 		func(r *rig) { r.S *= bypassS })
 	return all
 }

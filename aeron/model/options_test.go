@@ -26,16 +26,16 @@ func TestOptions(t *testing.T) {
 		{"128 B at 1408, published framing: 8 a datagram, 10 under one header", Leader(128, 0, Reference), 800e3, JumboNo, []option{
 			{"kernel-bypass driver", "append thread", 2e6, Safe},
 			{"sleep when idle", "sender thread", 325_000 / 2 * 8, Safe},
-			{"10 requests a message", "sender thread", 240_000 / 2 * 10, Safe},
+			{"10 requests per message", "sender thread", 240_000 / 2 * 10, Safe},
 		}},
 		// A message is 1408 B and a fifth of 66 to two followers and back to the
 		// client: 34,109 bits; 6 under one header are 8128 B and 66: 196,656 bits.
 		{"1344 B at 8192: 5 a datagram", Leader(1344, 0, Driver), 500e3, JumboYes, []option{
 			{"sleep when idle + network of 25 Gbit/s", "network", 732_948, Safe},
 			{"network of 25 Gbit/s + kernel-bypass driver", "network", 732_948, Safe},
-			{"6 requests a message + network of 25 Gbit/s", "sender thread", 240_000 / 2 * 6, Safe},
+			{"6 requests per message + network of 25 Gbit/s", "sender thread", 240_000 / 2 * 6, Safe},
 			{"network of 25 Gbit/s", "sender thread", 240_000 / 2 * 5, Knee},
-			{"6 requests a message", "network", 305_101, Saturated},
+			{"6 requests per message", "network", 305_101, Saturated},
 			{"sleep when idle", "network", 293_179, Saturated},
 			{"kernel-bypass driver", "network", 293_179, Saturated},
 		}},

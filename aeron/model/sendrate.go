@@ -44,10 +44,10 @@ const clockEvery = 64
 func SendRate(to netip.AddrPort, size, runs int, each time.Duration) (Rates, error) {
 	r := Rates{SizeBytes: size}
 	if size < 1 || size > MaxMTU {
-		return r, fmt.Errorf("size %d: want 1 to %d bytes", size, MaxMTU)
+		return r, fmt.Errorf("size %d: expected 1 to %d bytes", size, MaxMTU)
 	}
 	if runs < 1 || each <= 0 {
-		return r, fmt.Errorf("%d runs of %v: want 1 or more, of more than 0", runs, each)
+		return r, fmt.Errorf("%d runs of %v: expected 1 or more, of more than 0", runs, each)
 	}
 	if !to.IsValid() {
 		// It fills up and then drops.

@@ -10,7 +10,7 @@ import (
 func Set(text, key, value string) (string, error) {
 	assignment := key + "=" + value + "\n"
 	if k, _, v, err := parseLine(assignment); err != nil || k != key || v != value {
-		return "", fmt.Errorf("%q is no value that the file could hold", shorten(value))
+		return "", fmt.Errorf("%q cannot be written to the file", shorten(value))
 	}
 	text = rewrite(text, func(k, line string) string {
 		if k == key {

@@ -82,11 +82,11 @@ var ErrInterrupted = errors.New("interrupted")
 
 // Flags that decide where and how points are run.
 func (e *Engine) Flags(f *flag.FlagSet) {
-	f.StringVar(&e.root, "root", ".", "`folder` of raftrig")
+	f.StringVar(&e.root, "root", ".", "raftrig's root `folder`")
 	f.StringVar(&e.Product, "product", "", "`name` of the product")
 	f.StringVar(&e.folder, "folder", "", "`folder` of its Makefile (default PRODUCT in -root)")
 	f.StringVar(&e.Out, "out", "", "`folder` of the records (default results/PRODUCT)")
-	f.DurationVar(&e.settle, "settle", 30*time.Second, "`time` for the cluster to be fit to be measured, before each run")
+	f.DurationVar(&e.settle, "settle", 30*time.Second, "`time` allowed before each run for the cluster to become healthy")
 	f.DurationVar(&e.pause, "pause", 2*time.Second, "`time` between two runs")
 }
 
@@ -98,9 +98,9 @@ func (e *Engine) Open(knobs []string) error {
 	case e.Product == "":
 		return errors.New("-product is missing")
 	case !nameRE.MatchString(e.Product):
-		return fmt.Errorf("-product %q: want the name of a product's folder", e.Product)
+		return fmt.Errorf("-product %q: expected the name of a product's folder", e.Product)
 	case e.settle < 0 || e.pause < 0:
-		return errors.New("-settle and -pause: want times from 0")
+		return errors.New("-settle and -pause: expected durations of 0 or more")
 	}
 	var err error
 	if e.folder != "" {
@@ -109,7 +109,7 @@ func (e *Engine) Open(knobs []string) error {
 		}
 	}
 	if e.product, err = e.open(cmp.Or(e.folder, e.Product)); err != nil {
-		return fmt.Errorf("-product %s: no Makefile in %s: run it in the root of raftrig, or say where that is by -root", e.Product, cmp.Or(e.folder, filepath.Join(e.root, e.Product)))
+		return fmt.Errorf("-product %s: no Makefile in %s: run it in raftrig's root, or set -root", e.Product, cmp.Or(e.folder, filepath.Join(e.root, e.Product)))
 	}
 	if e.Out == "" {
 		e.Out = filepath.Join("results", e.Product)
@@ -149,7 +149,7 @@ func (e *Engine) Run(ctx context.Context, next func(done []Result) (*Point, erro
 		if err != nil || p == nil {
 			return done, err
 		}
-		e.show(p.Progress + "waiting for a settled cluster")
+		e.show(p.Progress + "waiting for a healthy cluster")
 		if len(done) > 0 {
 			sleep(ctx, e.pause)
 		}

@@ -25,12 +25,12 @@ func TestUnsettled(t *testing.T) {
 	}{
 		{[]Node{node(1, 1, 9), node(2, 1, 9), node(3, 1, 9)}, false, ""},
 		{[]Node{node(1, 1, 9), node(2, 1, 8), node(3, 1, 9)}, false, "node 1 has applied up to 9, node 2 up to 8"},
-		{[]Node{node(1, 0, 9), node(2, 0, 9)}, false, "no node leads"},
-		{[]Node{node(1, 1, 9), node(2, 0, 9)}, false, "node 2 does not follow node 1, which leads"},
-		{[]Node{node(1, 1, 9), old}, false, "node 2 does not follow node 1, which leads"},
+		{[]Node{node(1, 0, 9), node(2, 0, 9)}, false, "there is no leader"},
+		{[]Node{node(1, 1, 9), node(2, 0, 9)}, false, "node 2 does not follow the leader, node 1"},
+		{[]Node{node(1, 1, 9), old}, false, "node 2 does not follow the leader, node 1"},
 		{[]Node{node(1, 1, 9), node(2, 1, 9), down}, false, "node 3 does not answer"},
 		{[]Node{node(1, 1, 9), node(2, 1, 9), down}, true, ""},
-		{[]Node{down}, true, "no node leads"},
+		{[]Node{down}, true, "there is no leader"},
 	} {
 		if got := unsettled(c.nodes, c.degraded); got != c.want {
 			t.Errorf("%+v: %q, want %q", c.nodes, got, c.want)

@@ -34,13 +34,13 @@ func checkKnobs(knobs, reserved []string) error {
 		name, value, _ := strings.Cut(k, "=")
 		switch {
 		case !knobRE.MatchString(k):
-			return fmt.Errorf("%q: want a knob of the client, NAME=value", k)
+			return fmt.Errorf("%q: expected a client knob, NAME=value", k)
 		case slices.Contains(reserved, name):
-			return fmt.Errorf("%s: the sweep sets it itself", name)
+			return fmt.Errorf("%s: this command sets it itself", name)
 		case seen[name]:
-			return fmt.Errorf("%s is there twice", name)
+			return fmt.Errorf("%s is given twice", name)
 		case strings.ContainsAny(value, "\n\r\x00"):
-			return fmt.Errorf("%s holds a line break", name)
+			return fmt.Errorf("%s contains a line break", name)
 		}
 		seen[name] = true
 	}
@@ -205,9 +205,9 @@ func unsettled(nodes []Node, degraded bool) string {
 		case n.Err != "":
 			return n.Err
 		case leader == 0:
-			return "no node leads"
+			return "there is no leader"
 		case n.Leader != leader:
-			return fmt.Sprintf("node %d does not follow node %d, which leads", n.Node, leader)
+			return fmt.Sprintf("node %d does not follow the leader, node %d", n.Node, leader)
 		}
 		if first == nil {
 			first = n
@@ -217,7 +217,7 @@ func unsettled(nodes []Node, degraded bool) string {
 		}
 	}
 	if leader == 0 {
-		return "no node leads"
+		return "there is no leader"
 	}
 	return ""
 }
@@ -237,7 +237,7 @@ func (e *Engine) settled(ctx context.Context) ([]Node, error) {
 			return nodes, nil
 		}
 		if time.Now().After(end) {
-			return nil, fmt.Errorf("the %s cluster is not fit to be measured after %v: %s: see make -C %s status and logs", e.Product, e.settle, why, e.Product)
+			return nil, fmt.Errorf("the %s cluster is not healthy after %v: %s: see make -C %s status and logs", e.Product, e.settle, why, e.Product)
 		}
 	}
 }

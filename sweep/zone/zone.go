@@ -82,7 +82,7 @@ type Point struct {
 var notCarried = map[string]string{
 	"slo":           "the SLO is missed",
 	"overload":      "the queue grows",
-	"back-pressure": "the servers do not take all in time",
+	"back-pressure": "the servers apply back-pressure",
 	"errors":        "requests fail or stay unanswered",
 }
 
@@ -253,7 +253,7 @@ type Knee struct {
 func Of(lad ladder.Ladder, l Limits) (Zone, error) {
 	for _, r := range lad.Rows {
 		if r.Mode != "open" {
-			return Zone{}, &ladder.InputError{File: r.File, Line: r.Line, Text: "a closed run has no offered rate: a zone needs MODE=open"}
+			return Zone{}, &ladder.InputError{File: r.File, Line: r.Line, Text: "a closed-loop run has no offered rate: a zone needs MODE=open"}
 		}
 	}
 	rungs := lad.Rungs()

@@ -238,7 +238,7 @@ func TestWhatIsNoLadder(t *testing.T) {
 	closed := ladder.Ladder{Rows: []ladder.Row{row(10, ""), {Mode: "closed", Threads: 3, File: "a.csv", Line: 3}}}
 	for want, l := range map[string]ladder.Ladder{
 		"a.csv:2: a sweep with one rate, 10: a zone needs at least two":     one,
-		"a.csv:3: a closed run has no offered rate: a zone needs MODE=open": closed,
+		"a.csv:3: a closed-loop run has no offered rate: a zone needs MODE=open": closed,
 	} {
 		_, err := zone.Of(l, zone.DefaultLimits())
 		if input := new(ladder.InputError); !errors.As(err, &input) || err.Error() != want {

@@ -24,7 +24,7 @@ prints the detection table in Markdown.
 usage: detect [flags]
 
 exit status: 0; 1 a bug was detected in fewer than 9 of 10 runs, a correct cluster was
-accused, or the measurement failed; 2 usage
+flagged, or the measurement failed; 2 usage
 
 `
 
@@ -80,15 +80,15 @@ func (o options) trials(args []string) ([]string, error) {
 	case len(args) > 0:
 		return nil, fmt.Errorf("unexpected argument %q (see -help)", args[0])
 	case o.rounds < 1 || o.rounds > maxRounds:
-		return nil, fmt.Errorf("-rounds %d: want 1 to %d", o.rounds, maxRounds)
+		return nil, fmt.Errorf("-rounds %d: expected 1 to %d", o.rounds, maxRounds)
 	case o.jobs < 1 || o.jobs > maxJobs:
-		return nil, fmt.Errorf("-jobs %d: want 1 to %d", o.jobs, maxJobs)
+		return nil, fmt.Errorf("-jobs %d: expected 1 to %d", o.jobs, maxJobs)
 	}
 	round := detect.Round()
 	only := strings.Fields(strings.ReplaceAll(o.only, ",", " "))
 	for _, name := range only {
 		if !slices.Contains(round, name) {
-			return nil, fmt.Errorf("-only %q: want some of %s", name, strings.Join(slices.Compact(round), ", "))
+			return nil, fmt.Errorf("-only %q: expected any of %s", name, strings.Join(slices.Compact(round), ", "))
 		}
 	}
 	if len(only) > 0 {

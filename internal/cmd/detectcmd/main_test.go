@@ -8,9 +8,9 @@ import (
 
 func TestUsage(t *testing.T) {
 	for args, want := range map[string]string{
-		"-rounds 0":    "-rounds 0: want 1 to",
-		"-jobs 1000":   "-jobs 1000: want 1 to",
-		"-only nobody": `-only "nobody": want some of stale-leader, `,
+		"-rounds 0":    "-rounds 0: expected 1 to",
+		"-jobs 1000":   "-jobs 1000: expected 1 to",
+		"-only nobody": `-only "nobody": expected any of stale-leader, `,
 		"extra":        `unexpected argument "extra"`,
 	} {
 		var stdout, stderr strings.Builder

@@ -78,10 +78,10 @@ func (c *command) take() error {
 		return loadgen.Usagef("-measured: %v", err)
 	default:
 		if err := json.Unmarshal(text, &m); err != nil || len(m.S) == 0 || m.C.Median < 0 || m.S[m.slowest()-1].Median <= m.C.Median {
-			return loadgen.Usagef("-measured %s: not what calibrate writes: make -C aeron calibrate writes it anew", c.measured)
+			return loadgen.Usagef("-measured %s: malformed: run make -C aeron calibrate again", c.measured)
 		}
 	}
-	s, control := "published, of an Intel m7i", "published, with threads that spin"
+	s, control := "published, for an Intel m7i", "published, with spinning threads"
 	if len(m.S) > 0 {
 		node := m.slowest()
 		s = fmt.Sprintf("measured on node %d, the slowest", node)
@@ -121,7 +121,7 @@ type members struct {
 }
 
 func (m *members) register(f *flag.FlagSet) {
-	f.IntVar(&m.basePort, "base-port", 9000, "`port` from which each node has a hundred")
+	f.IntVar(&m.basePort, "base-port", 9000, "base `port`; each node uses 100 ports")
 	f.StringVar(&m.peers, "peers", "", "the nodes' private `addresses`, with commas")
 	f.IntVar(&m.id, "id", 0, "`number` of the node on this host")
 }
@@ -138,7 +138,7 @@ func (m *members) port(id, offset int) int { return m.basePort + 100*(id-1) + of
 func (c *command) controlrate() (any, error) {
 	addrs := strings.Split(c.peers, ",")
 	if c.id < 1 || c.id > len(addrs) {
-		return nil, loadgen.Usagef("-id %d -peers %q: want the number of one of them", c.id, c.peers)
+		return nil, loadgen.Usagef("-id %d -peers %q: expected the number of one of those nodes", c.id, c.peers)
 	}
 	own, err := netip.ParseAddr(addrs[c.id-1])
 	if err != nil {
@@ -159,7 +159,7 @@ func (c *command) controlrate() (any, error) {
 		}
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%w: C takes root on the leader's host, or sudo without a password", err)
+		return nil, fmt.Errorf("%w: measuring C requires root on the leader's host, or sudo without a password", err)
 	}
 	fmt.Fprintf(c.w, "C median/s\tmin\tmax\tspread\n%d\t%d\t%d\t%.0f %%\n", r.Median, r.Min, r.Max, 100*r.Spread())
 	return r, nil
@@ -200,7 +200,7 @@ func (c *command) on(ctx context.Context, node int, to any, verb string, args ..
 // cluster under load.
 func (c *command) calibrate() (any, error) {
 	if c.runs < 1 || c.each <= 0 {
-		return nil, loadgen.Usagef("-runs %d -each %v: want 1 or more, of more than 0", c.runs, c.each)
+		return nil, loadgen.Usagef("-runs %d -each %v: expected 1 or more, of more than 0", c.runs, c.each)
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
@@ -238,7 +238,7 @@ func (c *command) calibrate() (any, error) {
 		m.S = append(m.S, r...)
 		line(fmt.Sprintf("S of node %d", i+1), r[0])
 		if r[0].Away > busy {
-			m.Busy = append(m.Busy, fmt.Sprintf("node %d's sender had no core for %.0f %% of the time", i+1, 100*r[0].Away))
+			m.Busy = append(m.Busy, fmt.Sprintf("node %d's sender was off CPU for %.0f %% of the time", i+1, 100*r[0].Away))
 		}
 	}
 
@@ -267,7 +267,7 @@ func (c *command) calibrate() (any, error) {
 		return nil, fmt.Errorf("measuring C: %w", err)
 	}
 	if m.C.Median == 0 || run.Cluster.LeaderBefore != m.Leader || run.Cluster.LeaderAfter != m.Leader {
-		return nil, fmt.Errorf("measuring C: node %d sent %d datagrams a second to the others' consensus, and node %d led in the end: try again", m.Leader, m.C.Median, run.Cluster.LeaderAfter)
+		return nil, fmt.Errorf("measuring C: node %d sent %d datagrams per second to the other nodes' consensus ports, and node %d was the leader afterwards: try again", m.Leader, m.C.Median, run.Cluster.LeaderAfter)
 	}
 	m.Load = run.Row.Achieved
 	line(fmt.Sprintf("C of node %d", m.Leader), m.C)
@@ -290,6 +290,6 @@ func (c *command) calibrate() (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	fmt.Fprintf(c.w, "C is that of %.0f requests/s; bin/aeron-model takes both from %s\n", m.Load, calibration)
+	fmt.Fprintf(c.w, "C was measured at %.0f requests/s; bin/aeron-model reads S and C from %s\n", m.Load, calibration)
 	return m, nil
 }

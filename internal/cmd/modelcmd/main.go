@@ -40,12 +40,12 @@ type verb struct {
 }
 
 var verbs = []verb{
-	{"peak", "what the send path carries, for client, leader and follower", (*command).peak},
-	{"predict", "utilisation, regime and latency at a LOAD (-load)", (*command).predict},
+	{"peak", "peak throughput of the send path for client, leader and follower", (*command).peak},
+	{"predict", "utilization, regime and latency at a LOAD (-load)", (*command).predict},
 	{"table", "the worked table, by the published parameters and by the driver's framing", (*command).table},
 	{"advise", "the MTU for a LOAD (-load), and what else to change where that is not enough", (*command).advise},
-	{"sendrate", "measure S on this machine: sendmsg calls a second of one thread", (*command).sendrate},
-	{"controlrate", "measure C on this machine: datagrams a second from a node to the others' consensus (root)", (*command).controlrate},
+	{"sendrate", "measure S on this machine: sendmsg calls per second of one thread", (*command).sendrate},
+	{"controlrate", "measure C on this machine: datagrams per second from a node to the other nodes' consensus ports (root)", (*command).controlrate},
 	{"calibrate", "measure S and C on the fleet's hosts, for peak, predict and advise: make -C aeron calibrate", (*command).calibrate},
 	{"fit", "transit and capacity from a sweep's CSV file, measured beside predicted (FILE)", (*command).fit},
 }
@@ -90,7 +90,7 @@ func run(args []string, stdout, stderr io.Writer) int {
 }
 
 func help(w io.Writer) {
-	fmt.Fprintln(w, "aeron-model VERB [flags]; aeron-model VERB -help lists the flags")
+	fmt.Fprintln(w, "aeron-model COMMAND [flags]; aeron-model COMMAND -help lists the flags")
 	for _, v := range verbs {
 		fmt.Fprintf(w, "  %-9s %s\n", v.name, v.summary)
 	}
@@ -103,7 +103,7 @@ func runVerb(name string, args []string, stdout io.Writer) error {
 	}
 	i := slices.IndexFunc(verbs, func(v verb) bool { return v.name == name })
 	if i < 0 {
-		return loadgen.Usagef("unknown verb %q: want peak, predict, table, advise, sendrate, controlrate, calibrate or fit", name)
+		return loadgen.Usagef("unknown command %q: expected peak, predict, table, advise, sendrate, controlrate, calibrate or fit", name)
 	}
 	c := newCommand(name, args)
 	switch err := c.flags.Parse(args); {
@@ -119,10 +119,10 @@ func runVerb(name string, args []string, stdout io.Writer) error {
 	case c.framing == "reference":
 		c.frame(model.Reference)
 	case c.framing != "driver":
-		return loadgen.Usagef("-framing %q: want driver or reference", c.framing)
+		return loadgen.Usagef("-framing %q: expected driver or reference", c.framing)
 	}
 	if c.flags.Lookup("load") != nil && c.load.Rate == 0 {
-		return loadgen.Usagef("-load is missing: messages a second, as in -load 800k")
+		return loadgen.Usagef("-load is missing: messages per second, as in -load 800k")
 	}
 	if err := c.take(); err != nil {
 		return err
@@ -152,11 +152,11 @@ func newCommand(name string, args []string) *command {
 	c.path = model.Leader(64, model.SmallMTU, model.Driver)
 	f.BoolVar(&c.json, "json", false, "print JSON")
 	if name == "sendrate" || name == "controlrate" || name == "calibrate" {
-		f.IntVar(&c.runs, "runs", 5, "how often it is measured")
-		f.DurationVar(&c.each, "each", time.Second, "time of each")
+		f.IntVar(&c.runs, "runs", 5, "number of measurements")
+		f.DurationVar(&c.each, "each", time.Second, "duration of each measurement")
 		switch name {
 		case "sendrate":
-			f.StringVar(&c.to, "to", "", "UDP `address`, host IP:port; by default a socket on loopback that nobody reads")
+			f.StringVar(&c.to, "to", "", "UDP `address`, host IP:port; by default a socket on loopback that is not read")
 			f.StringVar(&c.sizes, "sizes", "64,1408,8192", "datagram `bytes`, with commas")
 		case "calibrate":
 			f.IntVar(&c.path.MTU, "mtu", c.path.MTU, "MTU in bytes")
@@ -169,14 +169,14 @@ func newCommand(name string, args []string) *command {
 		return c
 	}
 	if name == "peak" || name == "predict" || name == "advise" {
-		f.StringVar(&c.measured, "measured", calibration, "`file` with S and C as make -C aeron calibrate has measured them; where there is none they are the published ones")
+		f.StringVar(&c.measured, "measured", calibration, "`file` with S and C from make -C aeron calibrate; without it, the published values apply")
 	}
-	f.Float64Var(&c.path.S, "S", c.path.S, "sendmsg calls a second of one thread (measure it: sendrate)")
-	f.Float64Var(&c.path.C, "C", c.path.C, "of them for consensus control: about 160000 with SPIN_IDLE=1, 75000 with 0")
+	f.Float64Var(&c.path.S, "S", c.path.S, "sendmsg calls per second of one thread (measure it: sendrate)")
+	f.Float64Var(&c.path.C, "C", c.path.C, "calls per second used for consensus control: about 160000 with SPIN_IDLE=1, 75000 with 0")
 	f.IntVar(&c.path.D, "D", c.path.D, "destinations of the log: followers")
 	f.StringVar(&c.framing, "framing", c.framing, "header and overhead: driver (64 and 0 bytes) or reference (32 and 40)")
-	f.IntVar(&c.path.HeaderBytes, "header", c.path.HeaderBytes, "bytes before each payload, over -framing")
-	f.IntVar(&c.path.OverheadBytes, "overhead", c.path.OverheadBytes, "bytes of the MTU that hold no message, over -framing")
+	f.IntVar(&c.path.HeaderBytes, "header", c.path.HeaderBytes, "bytes before each payload; overrides -framing")
+	f.IntVar(&c.path.OverheadBytes, "overhead", c.path.OverheadBytes, "bytes of the MTU that hold no message; overrides -framing")
 	if name != "table" {
 		f.IntVar(&c.path.Payload, "payload", c.path.Payload, "bytes of a message")
 	}
@@ -187,21 +187,21 @@ func newCommand(name string, args []string) *command {
 		f.Func(name, usage, func(s string) error {
 			n, err := record.ParseRate(s)
 			if err != nil {
-				return fmt.Errorf("want messages a second from 1 to %d, as in 5000, 800k or 2M", record.MaxRate)
+				return fmt.Errorf("expected messages per second from 1 to %d, as in 5000, 800k or 2M", record.MaxRate)
 			}
 			*to = float64(n)
 			return nil
 		})
 	}
 	if name == "predict" || name == "advise" {
-		rates("load", "messages a second, as in 800k", &c.load.Rate)
+		rates("load", "messages per second, as in 800k", &c.load.Rate)
 		f.DurationVar(&c.load.Transit, "transit", 150*time.Microsecond, "time through the pipeline when nothing queues")
 		f.IntVar(&c.load.TermLength, "term-length", 64<<20, "bytes of a log term")
 	}
 	if name == "advise" {
 		f.StringVar(&c.jumbo, "jumbo", "uncertain", "do frames of 9001 bytes pass on every hop: yes, uncertain or no")
 		c.limits = model.DefaultLimits
-		rates("append", "messages a second that the leader can append to its log (default 2M, a published guess)", &c.limits.Append)
+		rates("append", "messages per second that the leader can append to its log (default 2M, a published guess)", &c.limits.Append)
 		f.Float64Var(&c.limits.Network, "network", c.limits.Network, "Gbit/s that the leader's network interface sends")
 	}
 	return c
@@ -235,7 +235,7 @@ type role struct {
 func (c *command) peak() (any, error) {
 	client, follower := model.Roles(c.path)
 	roles := []role{
-		{Role: "leader", Path: c.path, Carries: true, Note: "the log to each follower: this one binds"},
+		{Role: "leader", Path: c.path, Carries: true, Note: "the log to each follower: the bottleneck"},
 		{Role: "client", Path: client, Carries: true, Note: "ingress to the leader alone, no consensus"},
 		{Role: "follower", Path: follower, Note: "control frames to the leader only; its receiver is its limit"},
 	}
@@ -280,12 +280,12 @@ func (c *command) predict() (any, error) {
 	}
 	c.parameters(c.path)
 	fmt.Fprintf(c.w, "load %.0f/s, transit %v, term length %d\n\n", c.load.Rate, c.load.Transit, c.load.TermLength)
-	fmt.Fprintf(c.w, "framed\t%d B, %s a datagram\n", c.path.Framed(), cellOf(c.path))
+	fmt.Fprintf(c.w, "framed\t%d B, %s per datagram\n", c.path.Framed(), cellOf(c.path))
 	fmt.Fprintf(c.w, "peak\t%.0f/s\tsafe to %.0f/s\n", c.path.Peak(), c.path.Safe())
 	fmt.Fprintf(c.w, "rho\t%.3f\n", p.Rho)
 	fmt.Fprintf(c.w, "regime\t%s", p.Regime)
 	if p.Regime != model.Safe {
-		fmt.Fprint(c.w, "\taeron-model advise says what raises the peak")
+		fmt.Fprint(c.w, "\taeron-model advise lists what raises the peak")
 	}
 	fmt.Fprintln(c.w)
 	fmt.Fprintf(c.w, "queueing\t%s\tservice %s x rho / (1 - rho), at most %s\n", round(p.Queueing), round(p.Service), round(p.Cap))
@@ -355,7 +355,7 @@ func (c *command) advise() (any, error) {
 		fmt.Fprintf(c.w, "- %s\n", r)
 	}
 	if len(a.Options) > 0 {
-		fmt.Fprintln(c.w, "\nchange\tpeak/s\trho\tregime\tthen binds\tpackets/s\tGbit/s\tlog MB/s")
+		fmt.Fprintln(c.w, "\nchange\tpeak/s\trho\tregime\tbottleneck\tpackets/s\tGbit/s\tlog MB/s")
 		for _, o := range a.Options {
 			fmt.Fprintf(c.w, "%s\t%.0f\t%.2f\t%s\t%s\t%.0f\t%.1f\t%.0f\n", o.Changes, o.Peak, o.Rho, o.Regime, o.Bound, o.Packets, o.Gbit, o.Recorded/1e6)
 		}
@@ -363,7 +363,7 @@ func (c *command) advise() (any, error) {
 		for _, change := range a.Changes {
 			fmt.Fprintf(c.w, "- %s: %s\n", change.Name, change.How)
 		}
-		fmt.Fprintln(c.w, "- not in the model: what packets/s the leader's network takes, what log MB/s an archive, and whether the receivers' windows (128 KiB, with SPIN_IDLE=1 2 MiB) hold the log of a round trip")
+		fmt.Fprintln(c.w, "- not in the model: the packet rate limit of the leader's network, the archive's write bandwidth, and whether the receive windows (128 KiB; 2 MiB with SPIN_IDLE=1) cover a round trip")
 	}
 	return struct {
 		Path   model.Path   `json:"parameters"`
@@ -378,7 +378,7 @@ func (c *command) sendrate() (any, error) {
 	if c.to != "" {
 		var err error
 		if to, err = netip.ParseAddrPort(c.to); err != nil {
-			return nil, loadgen.Usagef("-to %q: want an IP address and a port, as in 10.0.1.12:9999", c.to)
+			return nil, loadgen.Usagef("-to %q: expected an IP address and a port, as in 10.0.1.12:9999", c.to)
 		}
 	}
 	var all []model.Rates
@@ -386,7 +386,7 @@ func (c *command) sendrate() (any, error) {
 	for _, s := range strings.Split(c.sizes, ",") {
 		size, err := strconv.Atoi(strings.TrimSpace(s))
 		if err != nil || size < 1 || size > model.MaxMTU || c.runs < 1 || c.each <= 0 {
-			return nil, loadgen.Usagef("-sizes %q -runs %d -each %v: want sizes of 1 to %d bytes, 1 run or more, a time above 0", c.sizes, c.runs, c.each, model.MaxMTU)
+			return nil, loadgen.Usagef("-sizes %q -runs %d -each %v: expected sizes of 1 to %d bytes, 1 run or more, a time above 0", c.sizes, c.runs, c.each, model.MaxMTU)
 		}
 		r, err := model.SendRate(to, size, c.runs, c.each)
 		if err != nil {
@@ -401,7 +401,7 @@ func (c *command) sendrate() (any, error) {
 
 func (c *command) fit() (any, error) {
 	if c.flags.NArg() != 1 {
-		return nil, loadgen.Usagef("fit: %d files: want one CSV file of a sweep", c.flags.NArg())
+		return nil, loadgen.Usagef("fit: %d files: expected one CSV file of a sweep", c.flags.NArg())
 	}
 	ladders, err := ladder.Read(c.flags.Args())
 	if err != nil {
@@ -418,11 +418,11 @@ func (c *command) fit() (any, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", c.flags.Arg(0), err)
 	}
-	bound := "bounded by a run that did not carry its rate"
+	bound := "bounded by a run that did not sustain its rate"
 	if !f.Bounded {
-		bound = "an extrapolation, for every run carried its rate: sweep higher ones"
+		bound = "an extrapolation, because every run sustained its rate: sweep higher ones"
 	}
-	fmt.Fprintf(c.w, "transit %.1f us, capacity %.0f/s (%s), %d messages a datagram, error %.1f %% rms\n\n", f.TransitUS, f.Capacity, bound, batch, f.RMSPercent)
+	fmt.Fprintf(c.w, "transit %.1f us, capacity %.0f/s (%s), %d messages per datagram, error %.1f %% rms\n\n", f.TransitUS, f.Capacity, bound, batch, f.RMSPercent)
 	fmt.Fprintln(c.w, "offered/s\tachieved/s\tp50 us\tpredicted us\terror\trho\tregime")
 	for _, p := range f.Points {
 		predicted, off := "-", "-"

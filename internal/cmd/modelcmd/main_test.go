@@ -30,11 +30,11 @@ func TestVerbs(t *testing.T) {
 		{"peak -payload 128 -framing reference", []string{"S 400000/s, C 160000/s, D 2, MTU 1408, payload 128, header 32, overhead 40", "leader", "960000", "client", "3200000", "follower"}},
 		{"peak -payload 4000", []string{"1/3 (fragmented)", "40000"}},
 		{"peak -framing reference -overhead 0 -payload 512 -mtu 8192", []string{"header 32, overhead 0", "1800000"}},
-		{"predict -load 800k -payload 128 -framing reference", []string{"rho       0.833", "regime    knee", "latency   191.7", "term length 67108864", "safe to 672000/s", "aeron-model advise says"}},
+		{"predict -load 800k -payload 128 -framing reference", []string{"rho       0.833", "regime    knee", "latency   191.7", "term length 67108864", "safe to 672000/s", "aeron-model advise lists"}},
 		{"table", []string{"header 32, overhead 40", "15240000", "the driver's framing", "header 64, overhead 0", "10200000"}},
 		{"advise -load 800k -payload 128 -jumbo yes", []string{"MTU 8192\n- ", "8192 is safe at this load"}},
 		{"sendrate -runs 2 -each 1ms -sizes 64,1408", []string{"S median/s", "\n64 ", "\n1408 "}},
-		{"fit " + file, []string{"transit ", "bounded by a run", "11 messages a datagram", "saturated"}},
+		{"fit " + file, []string{"transit ", "bounded by a run", "11 messages per datagram", "saturated"}},
 	} {
 		args := strings.Fields(c.args)
 		var out, errs bytes.Buffer
@@ -60,30 +60,30 @@ func TestVerbs(t *testing.T) {
 // All that advise says of a load that no MTU makes safe.
 func TestAdvice(t *testing.T) {
 	const want = `S 400000/s, C 160000/s, D 2, MTU 8192, payload 1344, header 64, overhead 0
-S published, of an Intel m7i; C published, with threads that spin; make -C aeron calibrate measures yours
+S published, for an Intel m7i; C published, with spinning threads; make -C aeron calibrate measures yours
 load 500000/s, append thread 2000000/s, network 10 Gbit/s (the defaults are a published guess and an assumption)
 
 MTU 8192
 - rho of the sender thread is 4.17 at 1408 (saturated) and 0.83 at 8192 (knee)
-- jumbo frames pass on every hop: 8192 costs nothing at low load, for the driver sends what is there and does not wait for a full datagram
+- jumbo frames pass on every hop: 8192 costs nothing at low load, because the driver does not wait for a full datagram
 - a lost datagram loses 5 messages instead of 1
-- 8192 alone is not safe at this load: the network binds at 293179/s (rho 1.71)
-- the least change that makes it safe: sleep when idle + network of 25 Gbit/s
+- 8192 alone is not safe at this load: the network saturates at 293179/s (rho 1.71)
+- the smallest change that makes it safe: sleep when idle + network of 25 Gbit/s
 
-change                                       peak/s  rho   regime     then binds     packets/s  Gbit/s  log MB/s
-sleep when idle + network of 25 Gbit/s       732949  0.68  safe       network        300000     17.1    704
-network of 25 Gbit/s + kernel-bypass driver  732949  0.68  safe       network        300000     17.1    704
-6 requests a message + network of 25 Gbit/s  720000  0.69  safe       sender thread  250000     16.4    677
-network of 25 Gbit/s                         600000  0.83  knee       sender thread  300000     17.1    704
-6 requests a message                         305101  1.64  saturated  network        250000     16.4    677
-sleep when idle                              293179  1.71  saturated  network        300000     17.1    704
-kernel-bypass driver                         293179  1.71  saturated  network        300000     17.1    704
+change                                         peak/s  rho   regime     bottleneck     packets/s  Gbit/s  log MB/s
+sleep when idle + network of 25 Gbit/s         732949  0.68  safe       network        300000     17.1    704
+network of 25 Gbit/s + kernel-bypass driver    732949  0.68  safe       network        300000     17.1    704
+6 requests per message + network of 25 Gbit/s  720000  0.69  safe       sender thread  250000     16.4    677
+network of 25 Gbit/s                           600000  0.83  knee       sender thread  300000     17.1    704
+6 requests per message                         305101  1.64  saturated  network        250000     16.4    677
+sleep when idle                                293179  1.71  saturated  network        300000     17.1    704
+kernel-bypass driver                           293179  1.71  saturated  network        300000     17.1    704
 
 - sleep when idle: SPIN_IDLE=0 THREADING=dedicated DRIVER_PROFILE=low-latency; C falls to 75000, as published, and a hop may wait for a sleep of 50 us
-- 6 requests a message: the application packs them; here SIZE=8064 and 1/6 of the RATE stand for it (BURST does not help: at the peak datagrams are full without it)
+- 6 requests per message: the application packs them; here SIZE=8064 and 1/6 of the RATE approximate that (BURST does not help: at the peak datagrams are full without it)
 - network of 25 Gbit/s: another NODE_TYPE for make deploy, or another network card
-- kernel-bypass driver: not part of this rig: a media driver product of its own and a network card for it, on every host; S rises to 4000000, 10 times, the low end of what is published
-- not in the model: what packets/s the leader's network takes, what log MB/s an archive, and whether the receivers' windows (128 KiB, with SPIN_IDLE=1 2 MiB) hold the log of a round trip
+- kernel-bypass driver: not part of this rig: it requires a separate media driver and network card on every host; S rises to 4000000, 10 times, the low end of what is published
+- not in the model: the packet rate limit of the leader's network, the archive's write bandwidth, and whether the receive windows (128 KiB; 2 MiB with SPIN_IDLE=1) cover a round trip
 `
 	var out, errs bytes.Buffer
 	if status := run(strings.Fields("advise -load 500k -payload 1344 -jumbo yes"), &out, &errs); status != exitOK || out.String() != want {
@@ -116,7 +116,7 @@ func TestMeasured(t *testing.T) {
 	for _, text := range []string{"", "{}", `{"s": [{"median_per_s": 5}], "c": {"median_per_s": 5}}`} {
 		write(text)
 		var out, errs bytes.Buffer
-		if status := run([]string{"peak", "-measured", file}, &out, &errs); status != exitUsage || !strings.Contains(errs.String(), "make -C aeron calibrate writes it anew") {
+		if status := run([]string{"peak", "-measured", file}, &out, &errs); status != exitUsage || !strings.Contains(errs.String(), "run make -C aeron calibrate again") {
 			t.Errorf("%q: exit status %d, %s", text, status, &errs)
 		}
 	}
@@ -124,26 +124,26 @@ func TestMeasured(t *testing.T) {
 
 func TestRefused(t *testing.T) {
 	for args, want := range map[string]string{
-		"dance":                          `unknown verb "dance"`,
+		"dance":                          `unknown command "dance"`,
 		"peak -no":                       "peak: flag provided but not defined: -no",
 		"peak 5":                         `peak: unexpected argument "5"`,
-		"peak -mtu 1400":                 "MTU 1400: want a multiple of 32",
-		"peak -framing mine":             `-framing "mine": want driver or reference`,
+		"peak -mtu 1400":                 "MTU 1400: expected a multiple of 32",
+		"peak -framing mine":             `-framing "mine": expected driver or reference`,
 		"predict":                        "-load is missing",
-		"predict -load fast":             "want messages a second",
+		"predict -load fast":             "expected messages per second",
 		"predict -load 5 -transit -1s":   "transit -1s",
-		"predict -load 5 -term-length 1": "term length 1: want a power of 2",
-		"advise -load 5 -jumbo maybe":    `jumbo "maybe": want yes, uncertain or no`,
-		"advise -load Inf":               "want messages a second",
-		"advise -load 5 -append 0":       "want messages a second",
-		"advise -load 5 -network NaN":    "network NaN: want Gbit/s",
+		"predict -load 5 -term-length 1": "term length 1: expected a power of 2",
+		"advise -load 5 -jumbo maybe":    `jumbo "maybe": expected yes, uncertain or no`,
+		"advise -load Inf":               "expected messages per second",
+		"advise -load 5 -append 0":       "expected messages per second",
+		"advise -load 5 -network NaN":    "network NaN: expected Gbit/s",
 		"advise -load 5 -S Inf":          "send rate S +Inf: ",
 		"advise -load 5 -mtu 1408":       "flag provided but not defined: -mtu",
 		"table -S 0":                     "send rate S 0: ",
-		"controlrate":                    `-id 0 -peers "": want the number of one of them`,
-		"calibrate -runs 0":              "want 1 or more",
+		"controlrate":                    `-id 0 -peers "": expected the number of one of those nodes`,
+		"calibrate -runs 0":              "expected 1 or more",
 		"peak -measured no-such":         "no-such",
-		"sendrate -to here":              `-to "here": want an IP address and a port`,
+		"sendrate -to here":              `-to "here": expected an IP address and a port`,
 		"sendrate -sizes 0":              `-sizes "0"`,
 		"fit":                            "fit: 0 files",
 		"fit no-such.csv":                "no-such.csv",

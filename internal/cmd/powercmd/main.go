@@ -28,16 +28,16 @@ import (
 	"raftrig/sweep/engine"
 )
 
-const usage = `power cuts the power of all nodes of a product at once, under load, and gives it back.
+const usage = `power simulates a power failure of all nodes of a product under load.
 
 usage: power -product NAME [flags] -- KNOB=VALUE...
 
-Each node has a disk of its own, in memory, which forgets what was not synced. With
-DURABLE=synced every acknowledged write has to be there afterwards, by its number; with
-DURABLE=written some have to be lost, or the test could not have found any.
-KNOB is a variable of make client: SIZE=1k.
+Each node has an in-memory disk that loses whatever was not synced. With DURABLE=synced,
+every acknowledged write must survive. With DURABLE=written, some must be lost, which
+shows that the test can detect a loss.
+KNOB is a variable of make client, such as SIZE=1k.
 
-exit status: 0, also where a line says SKIP; 1 failure, 2 usage
+exit status: 0 success or SKIP, 1 failure, 2 usage error
 
 `
 
@@ -65,8 +65,8 @@ func run(args []string, stdout, stderr io.Writer) int {
 	f.SetOutput(io.Discard)
 	t.eng.Flags(f)
 	_ = f.Set("pause", "0s") // nothing is measured
-	f.IntVar(&t.rounds, "rounds", 5, "how `many` times the power is cut with DURABLE=synced")
-	f.Uint64Var(&t.seed, "seed", 0, "`number` that decides which unsynced pages are left, and how fast the disks are; drawn when 0")
+	f.IntVar(&t.rounds, "rounds", 5, "`number` of power failures with DURABLE=synced")
+	f.Uint64Var(&t.seed, "seed", 0, "random `seed` for which unsynced pages survive and for disk speed; 0 picks one")
 	err := f.Parse(args)
 	if errors.Is(err, flag.ErrHelp) {
 		fmt.Fprint(stdout, usage)
@@ -81,7 +81,7 @@ func run(args []string, stdout, stderr io.Writer) int {
 		t.runDir, err = filepath.Abs(filepath.Join(f.Lookup("root").Value.String(), "run"))
 	}
 	if err == nil && t.rounds < 1 {
-		err = fmt.Errorf("-rounds %d: want 1 or more", t.rounds)
+		err = fmt.Errorf("-rounds %d: expected 1 or more", t.rounds)
 	}
 	if err != nil {
 		fmt.Fprintln(stderr, "power:", err)
@@ -173,7 +173,7 @@ func (t *trial) cuts(ctx context.Context, durable, dir string) error {
 		round := len(done)
 		if round > 0 {
 			if over == nil {
-				return nil, errors.New("the run ended before the power was cut: raise MEASURE")
+				return nil, errors.New("the run ended before the power failure: raise MEASURE")
 			}
 			r, err := done[round-1], <-over
 			if durable == "written" && errors.Is(err, errStart) {
@@ -182,7 +182,7 @@ func (t *trial) cuts(ctx context.Context, durable, dir string) error {
 				return nil, nil
 			}
 			if err != nil {
-				return nil, fmt.Errorf("the nodes do not come back: %w", err)
+				return nil, fmt.Errorf("the nodes did not restart: %w", err)
 			}
 			if err := t.judge(ctx, durable, r); err != nil {
 				return nil, err
@@ -195,7 +195,7 @@ func (t *trial) cuts(ctx context.Context, durable, dir string) error {
 		over = nil
 		measured := 0
 		return &engine.Point{
-			Progress: fmt.Sprintf("%s, %s, cut %d of %d, %s  ", t.eng.Product, durable, round+1, t.rounds, t.eng.Ends(t.rounds-round)),
+			Progress: fmt.Sprintf("%s, %s, power failure %d of %d, %s  ", t.eng.Product, durable, round+1, t.rounds, t.eng.Ends(t.rounds-round)),
 			Ready: func(nodes []engine.Node) error {
 				for i, d := range t.disks {
 					d.SetSyncTime(time.Duration(t.random.Int64N(int64(syncTime))))
@@ -225,11 +225,11 @@ func (t *trial) cuts(ctx context.Context, durable, dir string) error {
 		}, nil
 	})
 	if cuts > 0 {
-		say := fmt.Sprintf("each of %s acknowledged writes is there", number(acked))
+		say := fmt.Sprintf("all %s acknowledged writes survived", number(acked))
 		if lost > 0 {
 			say = fmt.Sprintf("%s of %s acknowledged writes are lost", number(lost), number(acked))
 		}
-		fmt.Fprintf(t.stdout, "%-11s %-8s %7s  %s\n", t.eng.Product, durable, report.Plural(cuts, "cut"), say)
+		fmt.Fprintf(t.stdout, "%-11s %-8s %16s  %s\n", t.eng.Product, durable, report.Plural(cuts, "power failure"), say)
 	}
 	if errors.Is(err, engine.ErrInterrupted) {
 		return err
@@ -237,16 +237,16 @@ func (t *trial) cuts(ctx context.Context, durable, dir string) error {
 	if err != nil {
 		logs := filepath.Join(t.eng.Out, time.Now().Format("20060102-150405")+"-nodes")
 		err = errors.Join(err, os.CopyFS(logs, os.DirFS(filepath.Join(t.runDir, t.eng.Product))))
-		return fmt.Errorf("DURABLE=%s, cut %d (-seed %d): %w; the nodes' logs: %s", durable, cuts+1, t.seed, err, logs)
+		return fmt.Errorf("DURABLE=%s, power failure %d (-seed %d): %w; the nodes' logs: %s", durable, cuts+1, t.seed, err, logs)
 	}
 	if durable == "written" && lost == 0 {
-		return errors.New("nothing was lost with DURABLE=written: this test finds no loss, and proves nothing about synced")
+		return errors.New("nothing was lost with DURABLE=written: the test cannot detect a loss here, so the result for synced is inconclusive")
 	}
 	return t.eng.Make(ctx, "clean")
 }
 
 // errStart: nodes that have power again do not start.
-var errStart = errors.New("they do not start")
+var errStart = errors.New("the nodes did not start")
 
 // outage of all nodes. Those that go on for a moment without their disks must not
 // acknowledge anything.
@@ -259,7 +259,7 @@ func (t *trial) outage(ctx context.Context, share float64) error {
 	nodes, err := t.eng.Nodes(ctx)
 	for _, n := range nodes {
 		if n.Err == "" {
-			return fmt.Errorf("node %d has survived", n.Node)
+			return fmt.Errorf("node %d is still running", n.Node)
 		}
 	}
 	if err == nil {

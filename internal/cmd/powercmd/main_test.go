@@ -15,8 +15,8 @@ func TestUsage(t *testing.T) {
 	}{
 		{"-help", 0, "usage: power -product NAME"},
 		{"", 2, "power: -product is missing\n"},
-		{"-root ../../.. -product hashiraft -rounds 0", 2, "power: -rounds 0: want 1 or more\n"},
-		{"-root ../../.. -product hashiraft NODES=1", 2, "power: NODES: the sweep sets it itself\n"},
+		{"-root ../../.. -product hashiraft -rounds 0", 2, "power: -rounds 0: expected 1 or more\n"},
+		{"-root ../../.. -product hashiraft NODES=1", 2, "power: NODES: this command sets it itself\n"},
 		{"-no", 2, "power: flag provided but not defined: -no\n"},
 	} {
 		var out strings.Builder

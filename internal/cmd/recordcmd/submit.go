@@ -46,7 +46,7 @@ func submit(path string, out io.Writer) error {
 		fmt.Fprintf(out, "refused: %s\n  %s\n", path, strings.Join(reasons, "\n  "))
 		return errRefused
 	}
-	_, err = fmt.Fprintf(out, "taken: %s\n  VALID, recomputed from its histograms, counters and host statistics\n  %s\n", path, proof)
+	_, err = fmt.Fprintf(out, "accepted: %s\n  VALID, recomputed from its histograms, counters and host statistics\n  %s\n", path, proof)
 	return err
 }
 

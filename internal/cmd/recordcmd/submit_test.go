@@ -43,7 +43,7 @@ func TestSubmit(t *testing.T) {
 		ops    []history.Op
 		want   string
 	}{
-		{"as it was", nil, nil, "taken: "},
+		{"as it was", nil, nil, "accepted: "},
 		{"with its history", nil, []history.Op{{Call: 1, Return: 2, Value: 11, Key: 5}, read}, "2 operations on 1 of 9 keys, linearizable"},
 		{"with another history", nil, []history.Op{{Call: 1, Return: 2, Value: 11, Key: 5}}, "contradiction: 2 operations were checked, its history has 1"},
 		{"with a history that is none", nil, []history.Op{{Call: 1, Return: 2, Value: 11, Key: 5}, {Call: 3, Return: 4, Key: 5, Kind: history.Read}}, "not linearizable"},
@@ -78,7 +78,7 @@ func TestSubmit(t *testing.T) {
 		}
 		var out bytes.Buffer
 		err := run([]string{"submit", path}, &out)
-		if taken := strings.HasPrefix(out.String(), "taken: "); !strings.Contains(out.String(), c.want) || taken == errors.Is(err, errRefused) {
+		if taken := strings.HasPrefix(out.String(), "accepted: "); !strings.Contains(out.String(), c.want) || taken == errors.Is(err, errRefused) {
 			t.Errorf("%s: %v, %s", c.name, err, &out)
 		}
 	}

@@ -62,7 +62,7 @@ func compareVerb(e env, f *flag.FlagSet, args []string) error {
 		rows = append(rows, []string{d.Name, cmp.Or(d.A, "unknown"), cmp.Or(d.B, "unknown")})
 	}
 	if len(differences) == 0 {
-		rows = append(rows, []string{"nothing that the runs record"})
+		rows = append(rows, []string{"nothing recorded"})
 	}
 	fmt.Fprintf(e.stdout, "A  %s\nB  %s\n\n", paths[0], paths[1])
 	if err := table(e.stdout, "text", rows); err != nil {

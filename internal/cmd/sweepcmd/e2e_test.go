@@ -190,7 +190,7 @@ func TestRealCluster(t *testing.T) {
 		t.Fatalf("%v: %s", err, out)
 	}
 	out, err = c.make(append([]string{"sweep", "RATES=200,400", "NAME=down", "SETTLE=0s"}, windows...)...)
-	if err == nil || !strings.Contains(out, "the hashiraft cluster is not fit to be measured") {
+	if err == nil || !strings.Contains(out, "the hashiraft cluster is not healthy") {
 		t.Errorf("%v: %s", err, out)
 	}
 }

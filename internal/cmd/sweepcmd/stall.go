@@ -50,12 +50,12 @@ func stallVerb(e env, f *flag.FlagSet, args []string) error {
 				return nil, err
 			}
 			faults = append(faults, found...)
-			fmt.Fprintf(e.stdout, "node %d, the leader, stood still for %v from second %d on; largest latency %.0f ms, %d answered\n", leader, stall, second, modecheck.LargestUS(run.Run)/1e3, run.Measured.OK)
+			fmt.Fprintf(e.stdout, "node %d, the leader, was paused for %v from second %d; maximum latency %.0f ms, %d answered\n", leader, stall, second, modecheck.LargestUS(run.Run)/1e3, run.Measured.OK)
 			fmt.Fprintln(e.stdout, "  second   sent/s  answered/s   max us")
 			for _, x := range around {
 				mark := ""
 				if x.Second == second {
-					mark = "  <- stopped"
+					mark = "  <- paused"
 				}
 				fmt.Fprintf(e.stdout, "  %6d %8d %11d %8.0f%s\n", x.Second, x.Sent, x.OK, x.MaxUS, mark)
 			}
@@ -76,6 +76,6 @@ func stallVerb(e env, f *flag.FlagSet, args []string) error {
 	if len(faults) > 0 {
 		return errors.New(strings.Join(faults, "; "))
 	}
-	fmt.Fprintln(e.stdout, "passes: open mode went on sending and charged the stall, closed mode asked nothing")
+	fmt.Fprintln(e.stdout, "passes: the open loop kept sending and measured the pause; the closed loop stopped sending")
 	return nil
 }

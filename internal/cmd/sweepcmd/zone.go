@@ -143,7 +143,7 @@ func zoneText(w io.Writer, z zone.Zone) {
 		line("p50 floor", "%s us at %s", us(p.P50US), ladder.FormatRate(p.Rate))
 	}
 	if k := z.Knee; k.Rate != nil {
-		line("knee", "%s: p50 climbs from %s, the tail from %s, throughput falls behind from %s", rate(k.Rate), rate(k.P50), rate(k.Tail), rate(k.Throughput))
+		line("knee", "%s: p50 rises from %s, p99 from %s, throughput falls behind from %s", rate(k.Rate), rate(k.P50), rate(k.Tail), rate(k.Throughput))
 	} else {
 		line("knee", "not reached in this sweep")
 	}
