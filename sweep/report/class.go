@@ -3,6 +3,8 @@ package report
 import (
 	"cmp"
 	"slices"
+
+	"raftrig/record"
 )
 
 // A division is the kind of front end through which a run reached its product.
@@ -20,11 +22,11 @@ var (
 	gatewayLibraries = []string{"dragonboat", "etcdraft", "hashiraft"}
 )
 
-func (r *run) frontEnd() string { return cmp.Or(r.Settings[frontEndSetting], "native") }
+func (r *run) frontEnd() string { return r.Settings.Frontend() }
 
 func (r *run) division() division {
 	switch {
-	case r.frontEnd() == "common":
+	case r.frontEnd() == record.Common:
 		return commonFront
 	case slices.Contains(wholeSystems, r.Product):
 		return wholeSystem

@@ -35,7 +35,7 @@ const (
 // The names in a run's identity of the settings that have a selector.
 const (
 	profileSetting  = "server." + record.Profile
-	frontEndSetting = "server.frontend"
+	frontEndSetting = "server." + record.Frontend
 )
 
 func (r *run) slo() string {
@@ -55,9 +55,7 @@ func (r *run) shapes() []string {
 	return shapes
 }
 
-func (r *run) profile() string {
-	return cmp.Or(r.Settings[profileSetting], record.Tuned)
-}
+func (r *run) profile() string { return r.Settings.Profile() }
 
 // frontEnds returns nothing for a whole system, which has no choice and is always shown.
 func (r *run) frontEnds() []string {
