@@ -30,15 +30,15 @@ func Agree(closed, open *record.Run, limit float64) (delta float64, meaning stri
 	late := lag.US > lateFrom*medians[1]
 	switch within := math.Abs(delta) <= limit; {
 	case within && late:
-		meaning = "The modes agree, but the open run's lag is a large part of its latency: give the client a spare core before you rely on it."
+		meaning = "The modes agree, but schedule lag is a large part of the open-loop latency: give the client a spare core."
 	case within:
 		meaning = "The modes agree: at this rate the latency does not depend on what triggers the next request, and the rig adds little to it."
 	case late:
-		meaning = "The difference says nothing about the system: the rig sent late, and open mode charges that to the latency; give the client a spare core and run it again."
+		meaning = "The difference is caused by schedule lag, not by the system: give the client a spare core and run it again."
 	case delta > 0:
-		meaning = "The rig sent in time, so the difference is the system's or a bug of the client: evenly spaced requests cost more here than those that follow a reply (less to batch, threads that park between them), or this rate is too near the knee; try BURST=10 or fewer THREADS."
+		meaning = "The rig kept to its schedule, so the cause is the system or a client bug.\nEvenly spaced requests batch less and let threads sleep, or this rate is too near the knee:\ntry BURST=10 or fewer THREADS."
 	default:
-		meaning = "The rig sent in time, so the difference is the system's or a bug of the client: requests that follow a reply come in clumps and wait for each other, evenly spaced ones do not; try fewer THREADS."
+		meaning = "The rig kept to its schedule, so the cause is the system or a client bug.\nClosed-loop requests arrive in bursts and queue behind each other: try fewer THREADS."
 	}
 	return delta, meaning, nil
 }

@@ -66,10 +66,10 @@ func TestStall(t *testing.T) {
 		{"closed, over two seconds", closed, across, 0.5, nil},
 		{"open, three seconds", open, long, 3, nil},
 		{"closed, three seconds", closed, long, 3, nil},
-		{"open without a stall", open, steady, 0.5, []string{"the largest latency of open mode is 1 ms, less than the stall of 500 ms"}},
-		{"closed without a stall", closed, steady, 0.5, []string{"closed mode sent 1000 in the lowest second", "the largest latency of closed mode"}},
-		{"the schedule stops too", open, blocked, 0.5, []string{"open mode sent 100 in a second of the stall, 1000 is usual"}},
-		{"the cap is reached", capped, standing, 0.5, []string{"open mode sent 599 in a second"}},
+		{"open without a stall", open, steady, 0.5, []string{"the maximum open-loop latency is 1 ms, less than the pause of 500 ms"}},
+		{"closed without a stall", closed, steady, 0.5, []string{"the closed loop sent at least 1000 per second", "the maximum closed-loop latency"}},
+		{"the schedule stops too", open, blocked, 0.5, []string{"the open loop sent 100 in a second of the pause instead of 1000"}},
+		{"the cap is reached", capped, standing, 0.5, []string{"the open loop sent 599 in a second"}},
 	} {
 		_, faults, err := Stalled(play(t, window(c.cfg), c.script), 5, c.stallS)
 		if err != nil {
@@ -106,10 +106,10 @@ func TestAgree(t *testing.T) {
 	}{
 		{1150, 1, true, "The modes agree: at this rate"},
 		{851, 1, true, "The modes agree: at this rate"},
-		{1100, 120, true, "The modes agree, but the open run's lag"},
-		{1151, 1, false, "evenly spaced requests cost more"},
-		{849, 1, false, "requests that follow a reply come in clumps"},
-		{5800, 600, false, "The difference says nothing about the system"},
+		{1100, 120, true, "The modes agree, but schedule lag"},
+		{1151, 1, false, "Evenly spaced requests batch less"},
+		{849, 1, false, "Closed-loop requests arrive in bursts"},
+		{5800, 600, false, "The difference is caused by schedule lag"},
 	} {
 		delta, meaning, err := Agree(run("closed", 1000, 3), run("open", c.open, c.lag), 0.15)
 		if err != nil || math.Abs(delta) <= 0.15 != c.within || !strings.Contains(meaning, c.meaning) {

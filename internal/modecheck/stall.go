@@ -40,7 +40,7 @@ func Stalled(run *record.Run, second int, stallS float64) (around []record.Secon
 		}
 	}
 	if len(during) <= behind-second {
-		return around, nil, fmt.Errorf("the measured window ends too early: second %d to %d are the stall's; raise MEASURE", second, behind)
+		return around, nil, fmt.Errorf("the measured window ends too early: the pause and its recovery cover seconds %d to %d; raise MEASURE", second, behind)
 	}
 	slices.Sort(sent)
 	usual, lowest := float64(sent[len(sent)/2]), float64(slices.Min(during))
@@ -49,13 +49,13 @@ func Stalled(run *record.Run, second int, stallS float64) (around []record.Secon
 	}
 	if run.Knobs.Mode == "open" {
 		if lowest < flat*usual {
-			faults = append(faults, fmt.Sprintf("open mode sent %.0f in a second of the stall, %.0f is usual: the schedule moved with the system, or the in-flight cap was reached", lowest, usual))
+			faults = append(faults, fmt.Sprintf("the open loop sent %.0f in a second of the pause instead of %.0f: the schedule depends on replies, or the in-flight cap was reached", lowest, usual))
 		}
 	} else if highest := (1 - min(1, stallS)/2) * usual; lowest > highest {
-		faults = append(faults, fmt.Sprintf("closed mode sent %.0f in the lowest second of the stall, %.0f is usual and %.0f the most it should be: the leader did not stand still, or the chains do not wait for replies", lowest, usual, highest))
+		faults = append(faults, fmt.Sprintf("the closed loop sent at least %.0f per second during the pause (usually %.0f, limit %.0f): the leader was not paused, or the client does not wait for replies", lowest, usual, highest))
 	}
 	if largest := LargestUS(run); largest < stallS*1e6 {
-		faults = append(faults, fmt.Sprintf("the largest latency of %s mode is %.0f ms, less than the stall of %.0f ms: part of it was not charged", run.Knobs.Mode, largest/1e3, stallS*1e3))
+		faults = append(faults, fmt.Sprintf("the maximum %s-loop latency is %.0f ms, less than the pause of %.0f ms: coordinated omission", run.Knobs.Mode, largest/1e3, stallS*1e3))
 	}
 	return around, faults, nil
 }
@@ -109,7 +109,7 @@ func (p *Pause) Check(run *record.Run) error {
 	case p.err != nil:
 		return p.err
 	case run.Cluster.LeaderBefore != p.Leader:
-		return fmt.Errorf("node %d was stopped, but node %d led: see make -C %s leader", p.Leader, run.Cluster.LeaderBefore, run.Product)
+		return fmt.Errorf("node %d was paused, but node %d was the leader: see make -C %s leader", p.Leader, run.Cluster.LeaderBefore, run.Product)
 	}
 	return nil
 }

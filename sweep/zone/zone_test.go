@@ -237,7 +237,7 @@ func TestWhatIsNoLadder(t *testing.T) {
 	one.Rows[0].File, one.Rows[0].Line = "a.csv", 2
 	closed := ladder.Ladder{Rows: []ladder.Row{row(10, ""), {Mode: "closed", Threads: 3, File: "a.csv", Line: 3}}}
 	for want, l := range map[string]ladder.Ladder{
-		"a.csv:2: a sweep with one rate, 10: a zone needs at least two":     one,
+		"a.csv:2: a sweep with one rate, 10: a zone needs at least two":          one,
 		"a.csv:3: a closed-loop run has no offered rate: a zone needs MODE=open": closed,
 	} {
 		_, err := zone.Of(l, zone.DefaultLimits())
