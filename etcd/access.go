@@ -3,7 +3,6 @@ package etcd
 import (
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"net/netip"
@@ -11,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"raftrig/internal/tlsfiles"
 	"raftrig/loadgen"
 )
 
@@ -30,31 +30,6 @@ func (a *access) config(node int) *tls.Config {
 	c := a.secure.Clone()
 	c.ServerName, c.NextProtos = a.hosts[node-1], []string{"h2"}
 	return c
-}
-
-// readTLS is nil without files.
-func readTLS(ca, cert, key string) (*tls.Config, error) {
-	if ca == "" && cert == "" && key == "" {
-		return nil, nil
-	}
-	c := &tls.Config{}
-	if ca != "" {
-		text, err := os.ReadFile(ca)
-		if err != nil {
-			return nil, fmt.Errorf("CACERT: %w", err)
-		}
-		if c.RootCAs = x509.NewCertPool(); !c.RootCAs.AppendCertsFromPEM(text) {
-			return nil, loadgen.Usagef("CACERT=%s: the file holds no PEM certificate", ca)
-		}
-	}
-	if cert != "" || key != "" {
-		pair, err := tls.LoadX509KeyPair(cert, key)
-		if err != nil {
-			return nil, fmt.Errorf("CERT and KEY: %w", err)
-		}
-		c.Certificates = []tls.Certificate{pair}
-	}
-	return c, nil
 }
 
 func (l *login) read(file string) error {
@@ -109,17 +84,14 @@ func (a *access) diagnoseTLS(ctx context.Context, node int) (advice string) {
 	if err == nil {
 		conn.Close()
 	}
-	var untrusted *tls.CertificateVerificationError
-	switch errors.As(err, &untrusted); {
-	case a.secure == nil && (err == nil || untrusted != nil || wantsCert):
-		return "it requires TLS: set CACERT to the certificate of its CA"
+	switch untrusted := tlsfiles.Untrusted(err); {
+	case a.secure == nil && (err == nil || untrusted != "" || wantsCert):
+		return tlsfiles.NeedsTLS
 	case a.secure == nil:
-	case errors.As(err, new(x509.HostnameError)):
-		return fmt.Sprintf("%v: use a name from its certificate", untrusted.Err)
-	case untrusted != nil:
-		return fmt.Sprintf("%v: set CACERT to the certificate of its CA", untrusted.Err)
+	case untrusted != "":
+		return untrusted
 	case wantsCert:
-		return "it requires a client certificate that it trusts: set CERT and KEY"
+		return tlsfiles.NeedsCert
 	case errors.As(err, new(tls.RecordHeaderError)):
 		return "it does not use TLS: leave out CACERT, CERT, KEY and https://"
 	}

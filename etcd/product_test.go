@@ -1,13 +1,6 @@
 package etcd_test
 
 import (
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
-	"crypto/x509"
-	"encoding/pem"
-	"math/big"
-	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -17,6 +10,7 @@ import (
 
 	"raftrig/etcd"
 	"raftrig/etcd/etcdtest"
+	"raftrig/internal/tlsfiles/tlstest"
 	"raftrig/loadgen"
 	"raftrig/loadgen/clienttest"
 	"raftrig/loadgen/clustertest"
@@ -84,29 +78,21 @@ func TestCompaction(t *testing.T) {
 // A cluster that is somebody else's, with TLS and a login, is measured as it is.
 func TestTLSAndLogin(t *testing.T) {
 	p := product(t)
-	dir := t.TempDir()
-	ca, cert, key, login := filepath.Join(dir, "ca.pem"), filepath.Join(dir, "cert.pem"), filepath.Join(dir, "key.pem"), filepath.Join(dir, "login")
+	files, other, login := tlstest.New(t), tlstest.New(t), filepath.Join(t.TempDir(), "login")
 	for i, arg := range p.Argv {
 		if strings.Contains(arg, ":2379") {
 			p.Argv[i] = strings.Replace(arg, "http:", "https:", 1)
 		}
 	}
-	p.Argv = append(p.Argv, "--cert-file", cert, "--key-file", key)
-	p.Flags = []string{"-cacert", ca}
-	signs := newAuthority(t, ca)
+	p.Argv = append(p.Argv, "--cert-file", files.Cert, "--key-file", files.Key)
+	p.Flags = []string{"-cacert", files.CA}
 	c := clustertest.New(t, p)
-	names := &x509.Certificate{KeyUsage: x509.KeyUsageDigitalSignature}
-	for _, host := range c.Hosts {
-		names.IPAddresses = append(names.IPAddresses, net.ParseIP(host))
-	}
-	writeCertificate(t, cert, key, signs, names)
+	files.Issue(c.Hosts...)
 	if err := c.Local.StartAll(); err != nil {
 		t.Fatal(err)
 	}
 	c.Leader()
-	other := filepath.Join(dir, "other.pem")
-	newAuthority(t, other)
-	for _, args := range [][]string{{"-cacert="}, {"-cacert=", "-endpoints", c.Hosts[0]}, {"-cacert=", "-endpoints", "https://" + c.Hosts[0]}, {"-cacert", other}} {
+	for _, args := range [][]string{{"-cacert="}, {"-cacert=", "-endpoints", c.Hosts[0]}, {"-cacert=", "-endpoints", "https://" + c.Hosts[0]}, {"-cacert", other.CA}} {
 		status, _, stderr := c.Client("", append(args, "-foreign", "-out", t.TempDir())...)
 		if status != 1 || !strings.HasSuffix(stderr, "set CACERT to the certificate of its CA\n") || strings.Count(stderr, "\n") != 1 {
 			t.Errorf("%q: exit status %d: %s", args, status, stderr)
@@ -134,56 +120,4 @@ func TestTLSAndLogin(t *testing.T) {
 	if status, said := run("root:wrong", "-foreign"); status != 1 || !strings.Contains(said, "invalid user ID or password") {
 		t.Errorf("exit status %d: %s", status, said)
 	}
-}
-
-// authority signs certificates; its own is in a file.
-type authority struct {
-	cert *x509.Certificate
-	key  *ecdsa.PrivateKey
-}
-
-func newAuthority(t *testing.T, file string) authority {
-	t.Helper()
-	var a authority
-	a.key = writeCertificate(t, file, "", a, &x509.Certificate{IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign})
-	text, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	block, _ := pem.Decode(text)
-	if a.cert, err = x509.ParseCertificate(block.Bytes); err != nil {
-		t.Fatal(err)
-	}
-	return a
-}
-
-// writeCertificate as the template says, signed by a or, when it has no certificate
-// yet, by itself.
-func writeCertificate(t *testing.T, certFile, keyFile string, a authority, template *x509.Certificate) *ecdsa.PrivateKey {
-	t.Helper()
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		t.Fatal(err)
-	}
-	template.SerialNumber, template.NotAfter = big.NewInt(1), time.Now().Add(time.Hour)
-	if a.cert == nil {
-		a = authority{template, key}
-	}
-	der, err := x509.CreateCertificate(rand.Reader, template, a.cert, &key.PublicKey, a.key)
-	if err != nil {
-		t.Fatal(err)
-	}
-	pkcs, err := x509.MarshalPKCS8PrivateKey(key)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for file, block := range map[string]*pem.Block{certFile: {Type: "CERTIFICATE", Bytes: der}, keyFile: {Type: "PRIVATE KEY", Bytes: pkcs}} {
-		if file == "" {
-			continue
-		}
-		if err := os.WriteFile(file, pem.EncodeToMemory(block), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	return key
 }

@@ -3,7 +3,6 @@ package etcd
 import (
 	"bytes"
 	"context"
-	"crypto/tls"
 	"errors"
 	"flag"
 	"fmt"
@@ -17,6 +16,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/protobuf/encoding/protowire"
 
+	"raftrig/internal/tlsfiles"
 	"raftrig/loadgen"
 	"raftrig/loadgen/follow"
 	"raftrig/loadgen/nodehttp"
@@ -27,7 +27,8 @@ import (
 // Product is etcd. It registers -port and the flags for TLS and a login.
 func Product() loadgen.Product {
 	port, https := 2379, false
-	var ca, cert, key, login string
+	var files tlsfiles.Files
+	var login string
 	var known *token // from discovery
 	open := func(ctx context.Context, hosts []string) (s *system, err error) {
 		s = &system{snapshots: make([]snapshots, len(hosts))}
@@ -38,10 +39,7 @@ func Product() loadgen.Product {
 			name, _, _ := sock.SplitPort(host, port) // Resolve has done it
 			s.hosts = append(s.hosts, name)
 		}
-		if s.secure, err = readTLS(ca, cert, key); s.secure == nil && https {
-			s.secure = new(tls.Config) // the system's CAs
-		}
-		if err == nil && login != "" {
+		if s.secure, err = files.Config(https); err == nil && login != "" {
 			err = s.login.read(login)
 			s.token.Store(known)
 		}
@@ -52,9 +50,7 @@ func Product() loadgen.Product {
 		Reads: []loadgen.Consistency{loadgen.Linearizable, loadgen.Local},
 		Flags: func(f *flag.FlagSet) {
 			f.IntVar(&port, "port", port, "client `port` of every node")
-			f.StringVar(&ca, "cacert", "", "PEM `file` with the CA of the nodes' certificates; enables TLS")
-			f.StringVar(&cert, "cert", "", "PEM `file` with the client's certificate")
-			f.StringVar(&key, "key", "", "PEM `file` with the key of -cert")
+			files.Register(f)
 			f.StringVar(&login, "login", "", "`file` that holds name:password")
 		},
 		Open: func(ctx context.Context, hosts []string) (loadgen.System, error) {

@@ -36,7 +36,7 @@ func instant(tb testing.TB) netip.AddrPort { return clienttest.Child(tb, childVa
 
 func newClosedLoop(tb testing.TB, addr netip.AddrPort) *clienttest.ClosedLoop {
 	return clienttest.NewClosedLoop(tb, 100, benchSize, func(w loadgen.Wiring) (loadgen.Client, error) {
-		return (&system{addrs: []netip.AddrPort{addr}}).Dial(w)
+		return newSystem(new(access), []netip.AddrPort{addr}).Dial(w)
 	})
 }
 

@@ -3,6 +3,7 @@ package nats
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -19,6 +20,8 @@ const (
 	// stream that runs write to, and the subject of its messages.
 	stream  = "RAFTRIG"
 	subject = "raftrig"
+	// advisory announces each new leader of the stream.
+	advisory = "$JS.EVENT.ADVISORY.STREAM.LEADER_ELECTED." + stream
 
 	// Subscriptions of a connection: the acknowledgements, the answers to who leads, and
 	// the news that somebody does.
@@ -42,6 +45,7 @@ const (
 type protocol struct {
 	follow.Basic
 	w       loadgen.Wiring
+	access  *access
 	servers []string // their names, by node
 	used    []uint16 // how often each slot was, modulo uses
 	size    []byte   // behind the reply's subject
@@ -53,14 +57,20 @@ type protocol struct {
 
 // session is what belongs to one connection.
 type session struct {
+	prefix  int    // length of a reply's subject before the slot's number
 	publish []byte // how a publish begins, up to the slot's number
 	ask     []byte // who leads
+	hello   []byte // the subscriptions, until they have been written behind CONNECT
 	// Who leads, and since when, in ns of its own clock: the last that was heard.
 	leader int
 	since  uint64
 	// staleAt is when answers began to name only an earlier leader; 0 if they do not.
 	staleAt int64
+	undated bool // the server is too old to report since when a node leads
 }
+
+// datedLevel is the JetStream API level of NATS 2.12, which added leader_since.
+const datedLevel = 2
 
 // hear takes an answer to who leads. After a partition heals, a deposed leader answers
 // too, so an earlier leader is ignored. It is accepted once no other has answered for
@@ -77,9 +87,9 @@ func (s *session) hear(leader int, since uint64, now int64) {
 	s.leader, s.since, s.staleAt = leader, since, 0
 }
 
-func newProtocol(w loadgen.Wiring, nodes int) *protocol {
+func newProtocol(w loadgen.Wiring, a *access, nodes int) *protocol {
 	p := &protocol{
-		w: w, servers: make([]string, nodes), used: make([]uint16, w.Slots),
+		w: w, access: a, servers: make([]string, nodes), used: make([]uint16, w.Slots),
 		size: fmt.Appendf(nil, " %d\r\n", w.Size), value: make([]byte, w.Size+2), head: make([]byte, 0, maxPublish),
 	}
 	loadgen.FillValue(p.value[:w.Size])
@@ -87,36 +97,54 @@ func newProtocol(w loadgen.Wiring, nodes int) *protocol {
 	return p
 }
 
-// connect is what a client says first.
-const connect = `CONNECT {"verbose":false,"pedantic":false,"headers":true,"no_responders":true,"name":"raftrig"}` + "\r\n"
-
-// inbox is a subject that nobody else has.
-func inbox() string { return strconv.FormatUint(1<<35+rand.Uint64N(1<<35), 36) }
+// unique returns a random word for a subject or a name.
+func unique() string { return strconv.FormatUint(1<<35+rand.Uint64N(1<<35), 36) }
 
 // Open implements follow.Protocol.
 func (p *protocol) Open(l *follow.Link) error {
-	in := inbox()
+	in := p.access.inbox()
 	l.Own = &session{
+		prefix:  len(in) + 1,
 		publish: fmt.Appendf(nil, "PUB %s %s.", subject, in),
 		// Nobody answers when there is no leader, but the server does.
-		ask: fmt.Appendf(nil, "PUB $JS.API.STREAM.INFO.%s %s 0\r\n\r\nPING\r\n", stream, in),
+		ask:   fmt.Appendf(nil, "PUB $JS.API.STREAM.INFO.%s %s 0\r\n\r\nPING\r\n", stream, in),
+		hello: fmt.Appendf(nil, "SUB %s.*.* %c\r\nSUB %s %c\r\nSUB %s %c\r\n", in, subAcks, in, subLeader, advisory, subNews),
 	}
-	l.Write(fmt.Appendf(nil, "%sSUB %s.*.* %c\r\nSUB %s %c\r\nSUB $JS.EVENT.ADVISORY.STREAM.LEADER_ELECTED.%s %c\r\n",
-		connect, in, subAcks, in, subLeader, stream, subNews))
+	if config := p.access.config(l.Addr); config != nil && p.access.tlsFirst.Load() {
+		l.Secure(config)
+	} else if config != nil {
+		l.SecureAfterGreeting(config)
+	}
+	if p.access.login.key == nil { // a key must wait for the greeting's nonce
+		p.connect(l, "")
+	}
 	return nil
 }
 
+func (p *protocol) connect(l *follow.Link, nonce string) {
+	s := l.Own.(*session)
+	l.Write(append(p.access.login.connect(nonce), s.hello...))
+	s.hello = nil
+}
+
 // Ask implements follow.Protocol.
-func (p *protocol) Ask(l *follow.Link) bool { return l.Write(l.Own.(*session).ask) }
+func (p *protocol) Ask(l *follow.Link) bool {
+	s := l.Own.(*session)
+	if s.hello != nil {
+		s.hello = append(s.hello, s.ask...)
+		return true
+	}
+	return l.Write(s.ask)
+}
 
 // Send implements follow.Protocol.
 func (p *protocol) Send(l *follow.Link, id uint32, op loadgen.Operation) bool {
-	use := (p.used[id] + 1) % uses
-	b := append(p.head[:0], l.Own.(*session).publish...)
+	s, use := l.Own.(*session), (p.used[id]+1)%uses
+	b := append(p.head[:0], s.publish...)
 	b = strconv.AppendUint(b, uint64(id), 10)
 	b = strconv.AppendUint(append(b, '.'), uint64(use), 10)
 	b = append(b, p.size...)
-	if l.Room() < len(b)+len(p.value) {
+	if l.Room() < len(b)+len(p.value) || s.hello != nil {
 		return false
 	}
 	loadgen.SetNumber(p.value[:p.w.Size], op.Number)
@@ -151,9 +179,16 @@ func (p *protocol) take(l *follow.Link, f *frame) error {
 		if err := json.Unmarshal(f.payload, &says); err != nil || says.Error != nil {
 			return nil // it may not know the stream yet
 		}
-		if i := slices.Index(p.servers, says.Cluster.Leader); i >= 0 && says.Cluster.Leader != "" && !says.Cluster.Since.IsZero() {
+		switch i := slices.Index(p.servers, says.Cluster.Leader); {
+		case says.Cluster.Leader == "" && len(p.servers) == 1 && says.Config.Replicas == 1: // no cluster
+			s.leader, s.since = 1, 1
+		case i < 0 || says.Cluster.Leader == "":
+			s.leader, s.since = 0, 0
+		case !says.Cluster.Since.IsZero():
 			s.hear(i+1, uint64(says.Cluster.Since.UnixNano()), p.w.Clock.Now())
-		} else {
+		case says.Config.Replicas == 1 || s.undated:
+			s.leader, s.since = i+1, 1
+		default: // elected, but not serving yet
 			s.leader, s.since = 0, 0
 		}
 		return l.LeadsSince(s.leader, s.since)
@@ -167,19 +202,26 @@ func (p *protocol) take(l *follow.Link, f *frame) error {
 	case "PONG":
 		return l.LeadsSince(s.leader, s.since)
 	case "INFO":
-		var says struct {
-			Name      string `json:"server_name"`
-			JetStream bool   `json:"jetstream"`
-			Leaves    bool   `json:"ldm"`
-		}
+		var says greeting
 		if err := json.Unmarshal(f.args, &says); err != nil || !says.JetStream {
 			return fmt.Errorf("it is no server with JetStream: INFO %.60q", f.args)
+		}
+		s.undated = says.Level < datedLevel
+		if s.hello != nil {
+			p.connect(l, says.Nonce)
 		}
 		if p.servers[l.Node-1] = says.Name; says.Leaves {
 			l.Leaves()
 		}
 	case "-ERR":
-		return fmt.Errorf("it says %.200s", f.args)
+		if bytes.Contains(f.args, []byte(advisory)) {
+			return nil // a user who may not subscribe to it learns of a new leader by asking
+		}
+		err := serverError(f.args)
+		if errors.As(err, new(*loadgen.AccessError)) {
+			p.w.Fail(err)
+		}
+		return err
 	case "+OK":
 	default:
 		return fmt.Errorf("it does not speak the protocol of NATS, but says %.20q", f.verb)
@@ -189,7 +231,10 @@ func (p *protocol) take(l *follow.Link, f *frame) error {
 
 // streamInfo is what the leader says of the stream.
 type streamInfo struct {
-	Error   *apiError `json:"error"`
+	Error  *apiError `json:"error"`
+	Config struct {
+		Replicas int `json:"num_replicas"`
+	} `json:"config"`
 	Cluster struct {
 		Leader string    `json:"leader"`
 		Since  time.Time `json:"leader_since"`
@@ -220,7 +265,7 @@ var (
 
 // acknowledged acts on the answer to a publish.
 func (p *protocol) acknowledged(l *follow.Link, f *frame) error {
-	rest := f.subject[bytes.IndexByte(f.subject, '.')+1:]
+	rest := f.subject[min(l.Own.(*session).prefix, len(f.subject)):]
 	dot := max(bytes.IndexByte(rest, '.'), 0)
 	slot, ok := digits(rest[:dot])
 	use, whole := digits(rest[min(dot+1, len(rest)):])

@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"strings"
 	"testing"
+	"time"
 
 	"raftrig/loadgen"
 	"raftrig/loadgen/clienttest"
@@ -14,7 +15,7 @@ import (
 func newRig(tb testing.TB, addrs []netip.AddrPort, slots int) *clienttest.Rig {
 	tb.Helper()
 	return clienttest.NewRig(tb, loadgen.Wiring{Slots: slots, Size: 64}, func(w loadgen.Wiring) (*follow.Client, error) {
-		c, err := (&system{addrs: addrs}).Dial(w)
+		c, err := newSystem(new(access), addrs).Dial(w)
 		return c.(*follow.Client), err
 	})
 }
@@ -204,4 +205,29 @@ func FuzzDecode(f *testing.F) {
 			t.Errorf("%d of %d bytes, %v", n, len(b), err)
 		}
 	})
+}
+
+// Only servers from 2.12 on say since when a node leads. Where they leave it out, the
+// elected leader does not serve yet.
+func TestLeaderWithoutSince(t *testing.T) {
+	for _, c := range []struct {
+		level int
+		ready bool
+	}{{0, true}, {datedLevel, false}} {
+		d, addrs := newDouble(t, 2)
+		d.do(func() { d.level, d.since = c.level, time.Time{} })
+		r := newRig(t, addrs, 1)
+		if c.ready {
+			r.Led(2)
+			continue
+		}
+		r.Until("repeated questions", func() (asked bool) {
+			r.Clock.Leap(follow.AskEvery)
+			d.do(func() { asked = d.asked > 12 })
+			return asked
+		})
+		if r.Client.Ready() {
+			t.Errorf("level %d: it follows a leader that does not serve", c.level)
+		}
+	}
 }

@@ -21,6 +21,8 @@ type double struct {
 	leader int // 0: the stream has none
 	since  time.Time
 	seq    int
+	level  int // of the JetStream API
+	asked  int // who leads
 	// answer to a publish; nil acknowledges it, and "" is none.
 	answer func(seq int) string
 	greet  string // in place of INFO
@@ -43,7 +45,7 @@ type peer struct {
 
 func newDouble(tb testing.TB, leader int) (d *double, addrs []netip.AddrPort) {
 	tb.Helper()
-	d = &double{leader: leader, since: time.Now()}
+	d = &double{leader: leader, since: time.Now(), level: datedLevel}
 	for id := 1; id <= 3; id++ {
 		l, err := net.Listen("tcp", "127.0.0.1:0")
 		if err != nil {
@@ -142,7 +144,7 @@ func (n *scripted) greeting() string {
 	if n.greet != "" {
 		return n.greet
 	}
-	return fmt.Sprintf(`INFO {"server_id":"N%d","server_name":"n%[1]d","version":"2.15.3","proto":1,"headers":true,"max_payload":1048576,"jetstream":true}`, n.id)
+	return fmt.Sprintf(`INFO {"server_id":"N%d","server_name":"n%[1]d","version":"2.15.3","proto":1,"headers":true,"max_payload":1048576,"jetstream":true,"api_lvl":%[2]d}`, n.id, n.level)
 }
 
 func (n *scripted) published(p *peer, to, reply string) {
@@ -159,6 +161,7 @@ func (n *scripted) published(p *peer, to, reply string) {
 			p.tell(reply, "", text)
 		}
 	case n.leader != 0: // who leads
+		n.asked++
 		p.tell(reply, "", fmt.Sprintf(`{"cluster":{"leader":"n%d","leader_since":"%s"}}`, n.leader, n.since.Format(time.RFC3339Nano)))
 	}
 }

@@ -1,18 +1,16 @@
 package nats
 
 import (
-	"bufio"
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"net"
 	"net/netip"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"raftrig/loadgen"
@@ -25,53 +23,40 @@ import (
 // endpointTimeout bounds the wait for one server.
 const endpointTimeout = 5 * time.Second
 
-// greeting is the INFO line with which a server opens a connection.
-type greeting struct {
-	Name      string   `json:"server_name"`
-	Cluster   string   `json:"cluster"`
-	URLs      []string `json:"connect_urls"`
-	JetStream bool     `json:"jetstream"`
-	TLS       bool     `json:"tls_required"`
-	Auth      bool     `json:"auth_required"`
-}
-
-func greet(ctx context.Context, addr netip.AddrPort) (g greeting, err error) {
+func (a *access) greet(ctx context.Context, addr netip.AddrPort) (greeting, error) {
 	ctx, cancel := context.WithTimeout(ctx, endpointTimeout)
 	defer cancel()
-	conn, err := new(net.Dialer).DialContext(ctx, "tcp", addr.String())
-	if op := (*net.OpError)(nil); errors.As(err, &op) {
-		return g, op.Err // the caller names the address
-	} else if err != nil {
-		return g, err
+	t, err := a.dial(ctx, addr)
+	if err != nil {
+		return greeting{}, err
 	}
-	defer conn.Close()
-	defer context.AfterFunc(ctx, func() { conn.Close() })()
-	line, _ := bufio.NewReader(io.LimitReader(conn, maxLine)).ReadString('\n')
-	text, ok := strings.CutPrefix(line, "INFO ")
-	switch {
-	case !ok || json.Unmarshal([]byte(text), &g) != nil:
-		return g, errors.New("it sends no NATS greeting: name the client port, usually 4222")
-	case g.TLS || g.Auth:
-		return g, &loadgen.AccessError{Text: "it requires TLS or a login, which the NATS client does not support"}
-	}
-	return g, nil
+	t.close()
+	return t.greeting, nil
 }
 
 // discover returns the address of each JetStream server, by name. An endpoint takes
 // precedence over the addresses that its server advertises.
-func discover(ctx context.Context, endpoints []string, port int, note func(string)) ([]string, error) {
+func (a *access) discover(ctx context.Context, endpoints []string, port int, note func(string)) ([]string, error) {
 	var queue []string
 	for _, endpoint := range endpoints {
-		queue = append(queue, strings.TrimSuffix(strings.TrimPrefix(endpoint, "nats://"), "/"))
+		queue = append(queue, strings.TrimSuffix(strings.TrimPrefix(strings.TrimPrefix(endpoint, "nats://"), "tls://"), "/"))
 	}
+	firstName := "" // of the endpoint that advertised the others
 	byName := map[string]string{}
 	var first *greeting
 	var failures []error
 	for i := 0; i < len(queue); i++ {
 		addrs, err := sock.Resolve(ctx, queue[i:i+1], port)
+		name, _, _ := sock.SplitPort(queue[i], port)
+		// Servers advertise IP addresses, which certificates rarely hold. NATS's own
+		// clients verify the name of the endpoint instead.
+		if i >= len(endpoints) && net.ParseIP(name) != nil && net.ParseIP(firstName) == nil {
+			name = firstName
+		}
 		var g greeting
 		if err == nil {
-			g, err = greet(ctx, addrs[0])
+			a.names[addrs[0]] = cmp.Or(a.names[addrs[0]], name)
+			g, err = a.greet(ctx, addrs[0])
 		}
 		if err == nil && first != nil && g.Cluster != first.Cluster {
 			return nil, loadgen.Usagef("ENDPOINTS: %s belongs to another cluster than the endpoints before it", queue[i])
@@ -81,7 +66,7 @@ func discover(ctx context.Context, endpoints []string, port int, note func(strin
 			continue
 		}
 		if first == nil {
-			first = &g
+			first, firstName = &g, name
 			queue = append(queue, slices.DeleteFunc(g.URLs, func(url string) bool { return slices.Contains(queue, url) })...)
 		}
 		if g.JetStream && byName[g.Name] == "" {
@@ -108,25 +93,52 @@ func discover(ctx context.Context, endpoints []string, port int, note func(strin
 // Error codes of the JetStream API.
 const noStream = 10059
 
+// keptTalk stays open between status queries, because each login can cost the server a
+// bcrypt hash.
+type keptTalk struct{ idle atomic.Pointer[talk] }
+
+func (k *keptTalk) close() {
+	if t := k.idle.Swap(nil); t != nil {
+		t.close()
+	}
+}
+
+// askKept is ask over the connection that is kept to a node.
+func (s *system) askKept(ctx context.Context, node int, subject string, v any) (g greeting, err error) {
+	idle := &s.kept[node-1].idle
+	t := idle.Swap(nil)
+	reused := t != nil
+	if reused {
+		t.endWith(ctx)
+	} else if t, err = s.dial(ctx, s.addrs[node-1]); err != nil {
+		return g, err
+	}
+	g, err = t.greeting, t.ask(subject, nil, v)
+	answered := err == nil || err == errNobody || errors.As(err, new(*apiError))
+	if !answered || !t.stop() || !idle.CompareAndSwap(nil, t) {
+		t.close()
+	}
+	if !answered && reused && ctx.Err() == nil { // the server may have closed it meanwhile
+		return s.askKept(ctx, node, subject, v)
+	}
+	return g, err
+}
+
 // streamAt asks a server for the stream. A stream of that name with other subjects is not ours.
-func streamAt(ctx context.Context, addr netip.AddrPort) (r replica, err error) {
-	err = ask(ctx, addr, "$JS.API.STREAM.INFO."+stream, nil, &r)
+func (s *system) streamAt(ctx context.Context, node int) (r replica, g greeting, err error) {
+	g, err = s.askKept(ctx, node, "$JS.API.STREAM.INFO."+stream, &r)
 	if refused := (*apiError)(nil); errors.As(err, &refused) && refused.ErrCode == noStream {
-		return r, errNoStream
+		return r, g, errNoStream
 	}
 	if err == nil && !slices.Equal(r.Config.Subjects, []string{subject}) {
 		err = fmt.Errorf("a stream %s exists, but has the subjects %.100q: raftrig did not create it and leaves it alone", stream, r.Config.Subjects)
 	}
-	return r, err
+	return r, g, err
 }
 
 // lookByAPI is lookAt for a server of an existing cluster.
-func lookByAPI(ctx context.Context, addr netip.AddrPort, x *server) (n loadgen.NodeStatus, err error) {
-	g, err := greet(ctx, addr)
-	if err != nil {
-		return n, err
-	}
-	r, err := streamAt(ctx, addr)
+func (s *system) lookByAPI(ctx context.Context, addr netip.AddrPort, x *server) (n loadgen.NodeStatus, err error) {
+	r, g, err := s.streamAt(ctx, slices.Index(s.addrs, addr)+1)
 	if err != nil {
 		return n, err
 	}
@@ -140,7 +152,7 @@ func lookByAPI(ctx context.Context, addr netip.AddrPort, x *server) (n loadgen.N
 
 // adopt creates the stream on an existing cluster, unless it is there, and waits for its leader.
 func (s *system) adopt(ctx context.Context, did func(string)) (string, error) {
-	r, err := streamAt(ctx, s.addrs[0])
+	r, _, err := s.streamAt(ctx, 1)
 	if errors.Is(err, errNoStream) {
 		err = s.create(ctx, did)
 	} else if err == nil && r.Config.MaxBytes <= 0 {
@@ -170,7 +182,7 @@ func (s *system) create(ctx context.Context, did func(string)) error {
 	c := config(nil, replicas)
 	api := func(verb string, limit int64) error {
 		c["max_bytes"] = limit
-		return ask(ctx, s.addrs[0], "$JS.API.STREAM."+verb+"."+stream, c, new(struct{}))
+		return s.ask(ctx, s.addrs[0], "$JS.API.STREAM."+verb+"."+stream, c, new(struct{}))
 	}
 	limit := int64(2 * keep)
 	err := api("CREATE", limit)
@@ -195,12 +207,12 @@ func noRoom(err error) bool {
 
 // cleanup deletes the stream.
 func (s *system) cleanup(ctx context.Context) (string, error) {
-	r, err := streamAt(ctx, s.addrs[0])
+	r, _, err := s.streamAt(ctx, 1)
 	if errors.Is(err, errNoStream) {
 		return "there is no stream " + stream, nil
 	}
 	if err == nil {
-		err = ask(ctx, s.addrs[0], "$JS.API.STREAM.DELETE."+stream, nil, new(struct{}))
+		err = s.ask(ctx, s.addrs[0], "$JS.API.STREAM.DELETE."+stream, nil, new(struct{}))
 	}
 	return fmt.Sprintf("deleted stream %s with %d messages", stream, r.State.Messages), err
 }

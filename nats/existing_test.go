@@ -32,7 +32,7 @@ func TestExistingCluster(t *testing.T) {
 	api := func(request string, body any) error {
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 		defer cancel()
-		return ask(ctx, addr, "$JS.API.STREAM."+request, body, new(struct{}))
+		return new(access).ask(ctx, addr, "$JS.API.STREAM."+request, body, new(struct{}))
 	}
 	c.Until("the cluster's own stream", func() string {
 		if err := api("CREATE.ORDERS", map[string]any{"name": "ORDERS", "num_replicas": 3}); err != nil {

@@ -43,7 +43,7 @@ func (s *system) Writes(ctx context.Context, node int, first, last uint64) (*req
 	if err := nodes[node-1].Err; err != nil {
 		return nil, 0, err
 	}
-	t, err := dial(ctx, s.addrs[node-1])
+	t, err := s.dial(ctx, s.addrs[node-1])
 	if err != nil {
 		return nil, 0, err
 	}
@@ -146,12 +146,12 @@ func (t *talk) consume(from uint64, server string) (name string, pending int, er
 				Leader string `json:"leader"`
 			} `json:"cluster"`
 		}
-		name = inbox()
+		name = unique()
 		err := t.ask("$JS.API.CONSUMER.CREATE."+stream+"."+name, map[string]any{"stream_name": stream, "config": map[string]any{
 			"name": name, "deliver_policy": "by_start_sequence", "opt_start_seq": from, "ack_policy": "none",
 			"num_replicas": 1, "mem_storage": true, "inactive_threshold": 10 * time.Second,
 		}}, &says)
-		if err != nil || says.Cluster.Leader == server {
+		if err != nil || says.Cluster.Leader == server || says.Cluster.Leader == "" && t.greeting.Cluster == "" {
 			return name, says.Pending, err
 		}
 		if err := t.ask("$JS.API.CONSUMER.DELETE."+stream+"."+name, nil, new(struct{})); err != nil {

@@ -83,7 +83,7 @@ func TestOutcomes(t *testing.T) {
 	}
 	out := load()
 	last := c.Agreed().Count
-	talk, err := dial(t.Context(), c.Sys.(*system).addrs[0])
+	talk, err := new(access).dial(t.Context(), c.Sys.(*system).addrs[0])
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -124,7 +124,7 @@ func TestOutcomes(t *testing.T) {
 	// A full stream lets its oldest messages go, and they still count.
 	full := config(nil, clustertest.Nodes)
 	full["max_bytes"] = 1000
-	if err := ask(t.Context(), c.Sys.(*system).addrs[0], "$JS.API.STREAM.UPDATE."+stream, full, &says); err != nil {
+	if err := new(access).ask(t.Context(), c.Sys.(*system).addrs[0], "$JS.API.STREAM.UPDATE."+stream, full, &says); err != nil {
 		t.Fatal(err)
 	}
 	status, stdout, stderr = c.Client("verify", "-out", load())
@@ -143,7 +143,7 @@ func TestLateNode(t *testing.T) {
 	api := func(request string, body any) error {
 		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 		defer cancel()
-		return ask(ctx, s.addrs[0], "$JS.API.STREAM."+request+"."+stream, body, new(struct{}))
+		return s.ask(ctx, s.addrs[0], "$JS.API.STREAM."+request+"."+stream, body, new(struct{}))
 	}
 	for id := range clustertest.Nodes {
 		c.StartNode(id + 1)

@@ -11,8 +11,10 @@ import (
 	"net/netip"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
+	"raftrig/internal/tlsfiles"
 	"raftrig/loadgen"
 	"raftrig/loadgen/follow"
 	"raftrig/loadgen/nodehttp"
@@ -34,25 +36,47 @@ const (
 	tagStock = "stock"
 )
 
-// Product is NATS JetStream. It registers -port and -monitor.
+// Product is NATS JetStream. It registers -port, -monitor and the flags for TLS and a login.
 func Product() loadgen.Product {
-	port, monitor, existing := defaultPort, defaultMonitor, false
+	port, monitor := defaultPort, defaultMonitor
+	var files tlsfiles.Files
+	var loginFile string
+	var known *access // from discovery
+	read := func(needsTLS bool) (a *access, err error) {
+		a = &access{names: map[netip.AddrPort]string{}}
+		if a.secure, err = files.Config(needsTLS); err == nil {
+			a.login, err = readLogin(loginFile)
+		}
+		return a, err
+	}
 	return loadgen.Product{
 		Name:    "nats",
 		Keyless: true,
 		Writes:  "stream " + stream,
 		Flags: func(f *flag.FlagSet) {
-			f.IntVar(&port, "port", port, "the `port` for clients on every node")
-			f.IntVar(&monitor, "monitor", monitor, "the `port` of every node's pages on its state")
+			f.IntVar(&port, "port", port, "client `port` of every node")
+			f.IntVar(&monitor, "monitor", monitor, "monitoring `port` of every node")
+			files.Register(f)
+			f.StringVar(&loginFile, "login", "", "`file` that holds name:password, a token, an NKey seed or user credentials")
 		},
 		Open: func(ctx context.Context, hosts []string) (loadgen.System, error) {
 			addrs, err := sock.Resolve(ctx, hosts, port)
 			if err != nil {
 				return nil, err
 			}
-			s := &system{addrs: addrs, hashes: make([]replicaHash, len(addrs))}
+			if known != nil {
+				return newSystem(known, addrs), nil
+			}
+			a, err := read(false)
+			if err != nil {
+				return nil, err
+			}
+			for i, addr := range addrs {
+				a.names[addr], _, _ = sock.SplitPort(hosts[i], port)
+			}
+			s := newSystem(a, addrs)
 			// Servers with ports of their own were not started by raftrig.
-			if existing || slices.ContainsFunc(addrs, func(a netip.AddrPort) bool { return int(a.Port()) != port }) {
+			if slices.ContainsFunc(addrs, func(a netip.AddrPort) bool { return int(a.Port()) != port }) {
 				return s, nil
 			}
 			for _, addr := range addrs {
@@ -63,9 +87,11 @@ func Product() loadgen.Product {
 			}
 			return s, nil
 		},
-		Discover: func(ctx context.Context, endpoints []string, note func(string)) ([]string, error) {
-			existing = true
-			return discover(ctx, endpoints, port, note)
+		Discover: func(ctx context.Context, endpoints []string, note func(string)) (hosts []string, err error) {
+			if known, err = read(slices.ContainsFunc(endpoints, func(e string) bool { return strings.HasPrefix(e, "tls://") })); err != nil {
+				return nil, err
+			}
+			return known.discover(ctx, endpoints, port, note)
 		},
 		Cleanup: func(ctx context.Context, s loadgen.System) (string, error) { return s.(*system).cleanup(ctx) },
 		Form: func(ctx context.Context, s loadgen.System, did func(string)) (string, error) {
@@ -76,18 +102,29 @@ func Product() loadgen.Product {
 
 // system is a cluster of servers. Node i is at i-1.
 type system struct {
+	*access
 	addrs  []netip.AddrPort
 	pages  []netip.AddrPort // the monitoring ports; nil for an existing cluster
+	kept   []keptTalk       // for the status of an existing cluster
 	hashes []replicaHash
+}
+
+func newSystem(a *access, addrs []netip.AddrPort) *system {
+	return &system{access: a, addrs: addrs, kept: make([]keptTalk, len(addrs)), hashes: make([]replicaHash, len(addrs))}
 }
 
 // Dial implements loadgen.System.
 func (s *system) Dial(w loadgen.Wiring) (loadgen.Client, error) {
-	return follow.New(w, s.addrs, newProtocol(w, len(s.addrs)), follow.Options{Request: maxPublish + w.Size, Forgetful: true})
+	return follow.New(w, s.addrs, newProtocol(w, s.access, len(s.addrs)), follow.Options{Request: maxPublish + w.Size, Forgetful: true})
 }
 
 // Close implements loadgen.System.
-func (s *system) Close() error { return nil }
+func (s *system) Close() error {
+	for i := range s.kept {
+		s.kept[i].close()
+	}
+	return nil
+}
 
 // server is what a node's pages say.
 type server struct {
@@ -135,7 +172,7 @@ func (s *system) Status(ctx context.Context) []loadgen.NodeStatus {
 func (s *system) look(ctx context.Context) ([]loadgen.NodeStatus, []server) {
 	addrs, look := s.pages, lookAt
 	if s.pages == nil {
-		addrs, look = s.addrs, lookByAPI
+		addrs, look = s.addrs, s.lookByAPI
 	}
 	servers := make([]server, len(addrs))
 	nodes := loadgen.AskNodes(addrs, func(addr netip.AddrPort) (loadgen.NodeStatus, error) {
@@ -253,7 +290,7 @@ func (s *system) TransferLeader(ctx context.Context, node int) error {
 		Preferred string `json:"preferred"`
 	}
 	to := map[string]placement{"placement": {servers[node-1].Name}}
-	if err := ask(ctx, s.addrs[leader-1], "$JS.API.STREAM.LEADER.STEPDOWN."+stream, to, new(struct{})); err != nil {
+	if err := s.ask(ctx, s.addrs[leader-1], "$JS.API.STREAM.LEADER.STEPDOWN."+stream, to, new(struct{})); err != nil {
 		return fmt.Errorf("transfer from node %d to node %d: %w", leader, node, err)
 	}
 	return nil
@@ -282,7 +319,7 @@ func (s *system) form(ctx context.Context, did func(string)) (string, error) {
 		// Without an answer the servers have no leader among themselves yet.
 		if !made && errors.Is(err, errNoStream) {
 			attempt, cancel := context.WithTimeout(ctx, time.Second)
-			e := ask(attempt, s.addrs[bad], "$JS.API.STREAM.CREATE."+stream, config(servers[bad].Tags, len(nodes)), new(struct{}))
+			e := s.ask(attempt, s.addrs[bad], "$JS.API.STREAM.CREATE."+stream, config(servers[bad].Tags, len(nodes)), new(struct{}))
 			cancel()
 			if refused := (*apiError)(nil); errors.As(e, &refused) && refused.Code < 500 {
 				err = fmt.Errorf("stream %s: %w", stream, refused)

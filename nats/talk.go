@@ -3,11 +3,13 @@ package nats
 import (
 	"bytes"
 	"context"
+	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"net"
 	"net/netip"
+	"os"
 	"time"
 )
 
@@ -15,26 +17,43 @@ import (
 // base64, and its headers.
 const maxMessage = 2 << 20
 
-// talk is a connection for questions beside a run, whose answers are waited for.
+// talk is a blocking connection for requests outside the load.
 type talk struct {
-	conn  net.Conn
-	inbox string
-	in    []byte // in[read:] has come and was not used
-	read  int
-	frame frame
-	stop  func() bool
+	conn     net.Conn
+	greeting greeting
+	inbox    string
+	requests int
+	in       []byte // in[read:] has come and was not used
+	read     int
+	frame    frame
+	stop     func() bool
 }
 
-// dial a server. The talk ends with ctx.
-func dial(ctx context.Context, addr netip.AddrPort) (*talk, error) {
-	var d net.Dialer
-	conn, err := d.DialContext(ctx, "tcp", addr.String())
-	if err != nil {
+// dial connects and logs in to a server. The talk ends with ctx.
+func (a *access) dial(ctx context.Context, addr netip.AddrPort) (*talk, error) {
+	return a.dialAs(ctx, addr, a.login)
+}
+
+func (a *access) dialAs(ctx context.Context, addr netip.AddrPort, as login) (*talk, error) {
+	conn, err := new(net.Dialer).DialContext(ctx, "tcp", addr.String())
+	if op := (*net.OpError)(nil); errors.As(err, &op) {
+		return nil, op.Err // the caller names the address
+	} else if err != nil {
 		return nil, err
 	}
-	t := &talk{conn: conn, inbox: inbox(), in: make([]byte, 0, 64<<10)}
-	t.stop = context.AfterFunc(ctx, func() { conn.SetDeadline(time.Unix(1, 0)) })
-	return t, t.say("%sSUB %s 1\r\n", connect, t.inbox)
+	t := &talk{conn: conn, inbox: a.inbox(), in: make([]byte, 0, 64<<10)}
+	t.endWith(ctx)
+	if err := a.logIn(t, addr, as); err != nil {
+		t.close()
+		return nil, err
+	}
+	return t, nil
+}
+
+// endWith closes the connection when ctx ends, unless t.stop is called before.
+func (t *talk) endWith(ctx context.Context) {
+	conn := t.conn
+	t.stop = context.AfterFunc(ctx, func() { conn.Close() })
 }
 
 func (t *talk) close() {
@@ -42,12 +61,28 @@ func (t *talk) close() {
 	t.conn.Close()
 }
 
+func (t *talk) startTLS(config *tls.Config) error {
+	conn := tls.Client(t.conn, config)
+	t.conn = conn
+	return conn.Handshake()
+}
+
+// silentFor reports whether the server sends nothing for d.
+func (t *talk) silentFor(d time.Duration) bool {
+	_ = t.conn.SetReadDeadline(time.Now().Add(d))
+	defer t.conn.SetReadDeadline(time.Time{})
+	return errors.Is(t.fill(), os.ErrDeadlineExceeded)
+}
+
 func (t *talk) say(format string, args ...any) error {
 	_, err := fmt.Fprintf(t.conn, format, args...)
 	return err
 }
 
-// request publishes to a subject, with the inbox as the place for answers.
+// replyTo is the reply subject of the last request.
+func (t *talk) replyTo() string { return fmt.Sprintf("%s.%d", t.inbox, t.requests) }
+
+// request publishes to a subject, with a new reply subject.
 func (t *talk) request(subject string, body any) error {
 	var b []byte
 	if body != nil { // some requests may not have one
@@ -56,40 +91,60 @@ func (t *talk) request(subject string, body any) error {
 			return err
 		}
 	}
-	return t.say("PUB %s %s %d\r\n%s\r\n", subject, t.inbox, len(b), b)
+	t.requests++
+	return t.say("PUB %s %s %d\r\n%s\r\n", subject, t.replyTo(), len(b), b)
 }
 
-// next is the next message, valid until the one after it.
-func (t *talk) next() (*frame, error) {
+var errTimeout = errors.New("no answer in time")
+
+func (t *talk) fill() error {
+	if t.read > 0 {
+		t.in, t.read = t.in[:copy(t.in, t.in[t.read:])], 0
+	}
+	if len(t.in) == cap(t.in) {
+		t.in = append(t.in, 0)[:len(t.in)]
+	}
+	n, err := t.conn.Read(t.in[len(t.in):cap(t.in)])
+	if t.in = t.in[:len(t.in)+n]; errors.Is(err, net.ErrClosed) {
+		return errTimeout
+	} else if n > 0 {
+		return nil // the error comes again
+	}
+	return err
+}
+
+// decode reads the next frame into t.frame.
+func (t *talk) decode() error {
 	for {
 		n, err := t.frame.decode(t.in[t.read:], maxMessage)
-		if err != nil {
-			return nil, err
+		if t.read += n; err != nil || n > 0 {
+			return err
 		}
-		if n == 0 {
-			if t.read > 0 {
-				t.in, t.read = t.in[:copy(t.in, t.in[t.read:])], 0
-			}
-			if len(t.in) == cap(t.in) {
-				t.in = append(t.in, 0)[:len(t.in)]
-			}
-			n, err := t.conn.Read(t.in[len(t.in):cap(t.in)])
-			if t.in = t.in[:len(t.in)+n]; err != nil {
-				return nil, err
-			}
-			continue
+		if err := t.fill(); err != nil {
+			return err
 		}
-		t.read += n
-		switch verb := string(t.frame.verb); {
-		case t.frame.sub != 0:
-			return &t.frame, nil
-		case verb == "PING":
-			err = t.say("PONG\r\n")
-		case verb == "-ERR":
-			err = fmt.Errorf("it says %.200s", t.frame.args)
-		}
-		if err != nil {
-			return nil, err
+	}
+}
+
+// step is decode, and also handles PING and -ERR.
+func (t *talk) step() error {
+	if err := t.decode(); err != nil {
+		return err
+	}
+	switch string(t.frame.verb) {
+	case "PING":
+		return t.say("PONG\r\n")
+	case "-ERR":
+		return serverError(t.frame.args)
+	}
+	return nil
+}
+
+// next returns the next message, which is valid until the one after it.
+func (t *talk) next() (*frame, error) {
+	for {
+		if err := t.step(); err != nil || t.frame.sub != 0 {
+			return &t.frame, err
 		}
 	}
 }
@@ -97,9 +152,9 @@ func (t *talk) next() (*frame, error) {
 // errNobody answers, as before the cluster has a leader.
 var errNobody = errors.New("JetStream has no leader yet")
 
-// ask the server at addr, and decode the answer into v.
-func ask(ctx context.Context, addr netip.AddrPort, subject string, body, v any) error {
-	t, err := dial(ctx, addr)
+// ask sends one request to the server at addr, and decodes the answer into v.
+func (a *access) ask(ctx context.Context, addr netip.AddrPort, subject string, body, v any) error {
+	t, err := a.dial(ctx, addr)
 	if err != nil {
 		return err
 	}
@@ -112,6 +167,9 @@ func (t *talk) ask(subject string, body, v any) error {
 		return err
 	}
 	f, err := t.next()
+	for err == nil && string(f.subject) != t.replyTo() { // several servers may answer one request
+		f, err = t.next()
+	}
 	if err != nil {
 		return err
 	}

@@ -3,6 +3,7 @@
 package sock
 
 import (
+	"bytes"
 	"crypto/tls"
 	"io"
 	"iter"
@@ -20,6 +21,8 @@ type secure struct {
 	c        *Conn
 	config   *tls.Config
 	tls      *tls.Conn
+	greets   bool   // the server sends a line in plain text before the handshake
+	greeting []byte // that line, until fill has returned it
 	sealed   []byte // what the socket has not taken
 	had      bool   // something was read since fill began
 	wait     func(struct{}) bool
@@ -32,13 +35,37 @@ type secure struct {
 // is over. Dial begins without.
 func (c *Conn) Secure(config *tls.Config) { c.secure = &secure{c: c, config: config} }
 
+// SecureAfterGreeting is Secure for a server that sends one line in plain text before the
+// handshake. The line is the first thing that Fill reads.
+func (c *Conn) SecureAfterGreeting(config *tls.Config) {
+	c.secure = &secure{c: c, config: config, greets: true}
+}
+
+func (s *secure) readGreeting() error {
+	for b := make([]byte, 4<<10); !bytes.HasSuffix(s.greeting, []byte("\n")); {
+		n, err := s.Read(b)
+		if err != nil {
+			return err
+		}
+		if s.greeting = append(s.greeting, b[:n]...); len(s.greeting) > len(s.c.in) {
+			return ErrFull
+		}
+	}
+	return nil
+}
+
 // shake hands as far as that goes now.
 func (s *secure) shake() (done bool, err error) {
 	if s.next == nil { // not before: a coroutine belongs to the thread that began it
 		s.next, s.stop = iter.Pull(func(yield func(struct{}) bool) {
 			s.wait = yield
 			s.tls = tls.Client(s, s.config)
-			s.err = s.tls.Handshake()
+			if s.greets {
+				s.err = s.readGreeting()
+			}
+			if s.err == nil {
+				s.err = s.tls.Handshake()
+			}
 			s.wait = nil
 		})
 	}
@@ -47,6 +74,7 @@ func (s *secure) shake() (done bool, err error) {
 }
 
 func (s *secure) fill(b []byte) (n int, err error) {
+	n, s.greeting = copy(b, s.greeting), nil
 	// What crypto/tls has read of the socket is not seen by epoll: all of it is taken
 	// here, and the socket read once.
 	for s.had = false; n < len(b) && err == nil; {
