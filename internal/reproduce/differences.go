@@ -1,0 +1,105 @@
+package reproduce
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"raftrig/record"
+	"raftrig/sweep/zone"
+)
+
+// difference is a setting whose value here is not the reference's.
+type difference struct{ name, here, reference string }
+
+// differences lists how the fleet and the settings differ from the reference's. It reads
+// the records, so it also finds what .env or the environment has changed.
+func (s *Study) differences() Table {
+	t := Table{Title: "Differences from the reference", Rows: [][]string{{"setting", "here", "reference", "products"}}}
+	var order []difference
+	products, measured := map[difference][]string{}, 0
+	for _, p := range s.products {
+		if p.first != nil {
+			measured++
+		}
+		for _, x := range p.steps {
+			for _, d := range s.differencesOf(p, x) {
+				if products[d] == nil {
+					order = append(order, d)
+				}
+				if !slices.Contains(products[d], p.name) {
+					products[d] = append(products[d], p.name)
+				}
+			}
+		}
+	}
+	for _, d := range order {
+		which := strings.Join(products[d], " ")
+		if len(products[d]) == measured {
+			which = "all"
+		}
+		t.Rows = append(t.Rows, []string{d.name, d.here, d.reference, which})
+	}
+	t.Notes = []string{"The servers and clients are raftrig's own, built on the same libraries."}
+	return t
+}
+
+func (s *Study) differencesOf(p *product, x step) (all []difference) {
+	run := p.results[x].Run
+	if run == nil {
+		return nil
+	}
+	add := func(name string, here, reference any) {
+		if d := (difference{name, cmp.Or(fmt.Sprint(here), "unknown"), fmt.Sprint(reference)}); d.here != d.reference {
+			all = append(all, d)
+		}
+	}
+	id, full := run.Identity(), Full()
+	add("topology", id["topology"], referenceTopology)
+	add("nodes", id["nodes"], referenceNodes)
+	if !onReferenceMachines(run) {
+		add("hosts", fmt.Sprintf("%s, vCPUs: %s", cmp.Or(id["host.machine"], id["host.cpu"], "unknown"), cmp.Or(id["host.cores"], "unknown")), "EC2 "+referenceMachine+", vCPUs: 8")
+	}
+	add("clients", max(1, len(run.Clients)), 1)
+	add("lanes", run.Knobs.Lanes, 1)
+	add("round trip between nodes", roundTrip(run.Cluster.RTT), fmt.Sprintf("%d us", referenceRTTUS))
+	if x.Part != partStall && run.Cluster.RemoteLeader() != nil {
+		add("leader", "outside the client's zone in some runs", "in the client's zone")
+	}
+	add("durability", id["durable"], record.Memory)
+	add("pacing", run.Knobs.Pace, "spin")
+	if p.name != "braft" { // whose protocol fixes it
+		add("request size", run.Knobs.Size, referenceSize)
+	}
+	add("share of reads", run.Knobs.Reads, 0)
+	if p.name == "aeron" {
+		add("SPIN_IDLE", id["server.spin"], 1)
+	}
+	add("warm-up", s.Warmup, full.Warmup)
+	add("window", s.Measure, full.Measure)
+	add("rate scale", s.Scale, full.Scale)
+	if x.Part == partSweep && s.Points > 0 {
+		add("rates per sweep", fmt.Sprintf("at most %d", s.Points), "11 to 16")
+	}
+	add("options", cmp.Or(strings.Join(s.Given, " "), "none"), "none")
+	return all
+}
+
+func onReferenceMachines(run *record.Run) bool {
+	return strings.HasSuffix(run.Environment.Virtualization, referenceMachine) && !slices.ContainsFunc(run.Cluster.Nodes, func(n record.Node) bool {
+		return n.Host == nil || !strings.HasSuffix(n.Host.Virtualization, referenceMachine)
+	})
+}
+
+// roundTrip is the median over all pairs of nodes.
+func roundTrip(rtt *record.RTT) string {
+	if rtt == nil || len(rtt.Pairs) == 0 {
+		return "unknown: run node-rtt first"
+	}
+	var medians []float64
+	for _, pair := range rtt.Pairs {
+		medians = append(medians, pair.P50US)
+	}
+	return fmt.Sprintf("%.0f us", zone.Median(medians))
+}
