@@ -84,7 +84,10 @@ func (p *Product) options() []string {
 func (c *call) env() []string { return append(bequeath(c.options()), builtEnv+"="+c.Folder) }
 
 func (c *call) fleet(s Streams, args ...string) error {
-	return s.run(c.ctx, command{argv: append([]string{c.Bin("fleet")}, args...), dir: c.Root, env: c.env(), cleansUp: args[0] != "client"})
+	// A leased cluster ends with this process, so its client is interrupted and writes its record.
+	leased := c.held != nil
+	s.outlives = s.outlives && !leased
+	return s.run(c.ctx, command{argv: append([]string{c.Bin("fleet")}, args...), dir: c.Root, env: c.env(), cleansUp: leased || args[0] != "client"})
 }
 
 // nodes runs a verb of fleet on the selected nodes.

@@ -14,7 +14,8 @@ import (
 const fresh = "RAFTRIG_FRESH"
 
 // Fresh starts a cluster on empty data of its own, calls use with it, and then stops it
-// and removes that data, whatever happens. Data of other starts is not touched.
+// and removes that data, whatever happens: also if this process is killed or loses its
+// connection to the hosts. Data of other starts is not touched.
 func (p *Product) Fresh(ctx context.Context, s Streams, use func(*Product) error) (err error) {
 	s = s.aside()
 	d, err := p.describe(ctx)
@@ -25,8 +26,15 @@ func (p *Product) Fresh(ctx context.Context, s Streams, use func(*Product) error
 		if p, err = p.With(fresh + "=.fresh-" + strings.ToLower(rand.Text()[:10])); err != nil {
 			return err
 		}
+		if p.held, err = p.leaseFresh(ctx, s); err != nil {
+			return err
+		}
+		defer p.held.end()
 	}
 	defer func() {
+		if lost := p.held.lost(); lost != nil && err != lost {
+			err = errors.Join(lost, err)
+		}
 		var said Capture
 		stopping := said.Streams(nil)
 		stopping.Stdout = s.Stdout
@@ -38,6 +46,19 @@ func (p *Product) Fresh(ctx context.Context, s Streams, use func(*Product) error
 		return err
 	}
 	return use(p)
+}
+
+// leaseFresh pushes the programs, which the hosts need for it, and takes the lease.
+func (p *Product) leaseFresh(ctx context.Context, s Streams) (*lease, error) {
+	if err := p.Do(ctx, s, "push"); err != nil {
+		return nil, err
+	}
+	c, err := p.call(ctx, s)
+	if err != nil {
+		return nil, err
+	}
+	_, folders := c.freshCommand()
+	return c.lease(folders)
 }
 
 // LeftError means that a cluster could not be stopped, or its data not removed.

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"raftrig/internal/option"
+	"raftrig/internal/parent"
 )
 
 // Streams connect a command to its user. Output without a writer is discarded.
@@ -85,7 +86,7 @@ func (s Streams) run(ctx context.Context, c command) error {
 		if err := os.Chdir(c.dir); err != nil {
 			return err
 		}
-		return syscall.Exec(path, c.argv, cmd.Environ())
+		return parent.Exec(path, c.argv, cmd.Environ())
 	}
 	cmd.Stdout, cmd.Stderr = s.Stdout, s.Stderr
 	// In its own process group it gets each Ctrl-C once, from here.

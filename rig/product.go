@@ -25,6 +25,7 @@ type Product struct {
 	vars  []option.Var // resolved
 	uses  []string
 	cache *cache
+	held  *lease // on the cluster that Fresh has started
 }
 
 // cache is shared by the Products that With derives from each other.

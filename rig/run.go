@@ -101,6 +101,9 @@ func (p *Product) Measure(ctx context.Context, again <-chan struct{}, progress f
 		}
 	}}
 	err = p.Do(ctx, said.Streams(again), "client")
+	if lost := p.held.lost(); lost != nil { // the product is not to blame for nodes that were stopped
+		return nil, "", lost
+	}
 	switch {
 	case path != "":
 	case said.Message != "" && (err == nil || errors.As(err, new(ExitError))):

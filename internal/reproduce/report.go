@@ -68,7 +68,7 @@ func (p *product) both(ours, published string) string {
 
 // latency formats a percentile. One among unanswered requests is a lower bound.
 func latency(run *record.Run, rank float64) string {
-	switch p, ok := run.Latency.At(rank); {
+	switch p, ok := run.Latency.Figure(rank); {
 	case !ok:
 		return "-"
 	case p.AtLeast:

@@ -183,7 +183,7 @@ func TestReport(t *testing.T) {
 	}
 	expect(t, got.progress, `\A20 runs to make, 0 done: about \d min`)
 	expect(t, got.report, `^openraft|700 (85k)|\d+ (1387)|\d+ (4014)|1.4k (110k)|1200 (127701)|
-		^1.4k (140k)|1200 (127701)|\d+ (2713)|\d+ (6299)|[\d.]+ % (4.32 %)|INVALID
+		^1.4k (140k)|1200 (127701)|\d+ (2713)|>\d+ (6299)|[\d.]+ % (4.32 %)|INVALID
 		^openraft|1200 (69360)|\d+ (1350)|\d+ (2932)|- (4427)|\d+ (5115)|VALID$
 		^openraft|1k (100k)|10|\d+ (1358)|\d+|VALID$
 		^openraft|54\d (27949)|\d+ (986)|\d+ (1005)|.\d.\d% (\+1.9%)|\d+|yes (yes)|VALID$

@@ -43,6 +43,8 @@ func (l *Host) Do(ctx context.Context, req wire.Request) (r wire.Reply, err erro
 		err = l.Run(ctx, req, &r)
 	case "hold":
 		r.Met, err = l.Hold(ctx, req)
+	case "lease":
+		err = l.Lease(ctx, req)
 	case "lacks":
 		r.Lacks = l.Lacks(ctx, req.Node, req.Part.Kind)
 	case "list":

@@ -19,6 +19,7 @@ import (
 	"raftrig/fleet/internal/inventory"
 	"raftrig/fleet/internal/proc"
 	"raftrig/fleet/internal/wire"
+	"raftrig/internal/parent"
 )
 
 // Become makes this process the command.
@@ -39,7 +40,7 @@ func (l *Host) Become(req wire.Request) error {
 	if err := proc.EnterNetns(inventory.Namespace(l.Namespaces, req.Node)); err != nil {
 		return err
 	}
-	return fmt.Errorf("exec %s: %w", path, unix.Exec(path, argv, environ(req)))
+	return fmt.Errorf("exec %s: %w", path, parent.Exec(path, argv, environ(req)))
 }
 
 // environ is this process's environment, with the members of the request's cluster.

@@ -8,9 +8,8 @@ import (
 	"os"
 	"os/exec"
 
-	"golang.org/x/sys/unix"
-
 	"raftrig/fleet"
+	"raftrig/internal/parent"
 )
 
 // alone runs a command in a private fleet. Where there can be none, it runs the
@@ -46,5 +45,5 @@ func alone(ctx context.Context, c *call) error {
 	if err != nil {
 		return err
 	}
-	return fmt.Errorf("exec %s: %w", path, unix.Exec(path, c.args, os.Environ()))
+	return fmt.Errorf("exec %s: %w", path, parent.Exec(path, c.args, os.Environ()))
 }

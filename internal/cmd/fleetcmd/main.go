@@ -37,6 +37,10 @@ usage: fleet VERB [flags] [arguments]
                                  fail, what was started is stopped again
   stop                           end what start started, and its children
   restart                        stop the nodes and start the same commands again
+  lease -- [PATH...] -- [COMMAND...]
+                                 when the standard input ends or ssh loses its
+                                 connection, each host stops its node, runs COMMAND
+                                 and removes the PATHs
   status                         say what each node does; exit 0 if all run
   signal NAME                    send STOP, CONT, TERM, KILL, INT, QUIT or HUP
   logs                           print the end of each node's log
@@ -247,6 +251,7 @@ func init() {
 	verbs = map[string]verb{
 		"start":   {do: start, flags: "product dir e settle beside data", needs: true, command: true, anew: true},
 		"stop":    {do: stop, flags: "product dir timeout again", needs: true, limit: opTimeout},
+		"lease":   {do: lease, flags: "product dir beside", needs: true, command: true, anew: true},
 		"restart": {do: restart, flags: "product dir", needs: true, limit: 2 * opTimeout},
 		"status":  {do: status, flags: "product dir json current", needs: true, limit: opTimeout},
 		"signal": {do: sendSignal, flags: "product dir", needs: true, limit: opTimeout, args: 1,

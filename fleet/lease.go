@@ -1,0 +1,35 @@
+package fleet
+
+import (
+	"context"
+	"errors"
+	"sync"
+
+	"raftrig/fleet/internal/output"
+	"raftrig/fleet/internal/wire"
+)
+
+// Lease ties the nodes to the context: each host stops its node when the context ends, or
+// when it loses its connection to this process. It then removes the paths in cleanup, and
+// runs the command that may follow them after "--".
+//
+// held is called for each host that has accepted the lease. Lease returns when all hosts
+// have cleaned up. The loss of one host ends the lease on all, and is an error.
+func (f *Fleet) Lease(ctx context.Context, cleanup []string, held func()) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	_, err := each(f.Nodes, func(n Node) (wire.Reply, error) {
+		defer cancel()
+		accepted := sync.OnceFunc(held)
+		stdout := output.WriterFunc(func(b []byte) (int, error) {
+			accepted()
+			return len(b), nil
+		})
+		r, err := f.do(ctx, n, wire.Request{Verb: "lease", Command: Command{Argv: cleanup}, Grace: DefaultGrace, Stdout: stdout})
+		if err == nil && ctx.Err() == nil {
+			err = errors.New("the host received no heartbeat")
+		}
+		return r, err
+	})
+	return err
+}

@@ -1,0 +1,82 @@
+package rig
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"os/exec"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+
+	"raftrig/internal/option"
+)
+
+// lease is a running "fleet lease". It stops a cluster when this process closes its pipe
+// or is killed, and each host does the same when it loses its ssh connection.
+type lease struct {
+	pipe  io.Closer
+	ended chan struct{}
+	err   error // why it ended; valid once ended is closed
+}
+
+// lease returns when all hosts have accepted it. They remove the folders at its end.
+func (c *call) lease(folders []string) (*lease, error) {
+	args := []string{"lease", "-product", c.Name}
+	if name := c.word("beside"); name != "" {
+		args = append(args, "-beside", name)
+	}
+	cmd := exec.Command(c.Bin("fleet"), slices.Concat(args, []string{"--"}, folders, []string{"--"}, c.fields["after-stop"])...)
+	cmd.Dir, cmd.Env = c.Root, slices.Concat(option.Environ(), c.env(), []string{"PWD=" + c.Root})
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // it must outlive this process group
+	cmd.WaitDelay = time.Second
+	held, complaint := make(chan struct{}), ""
+	accepted := sync.OnceFunc(func() { close(held) })
+	cmd.Stdout = &Lines{Line: func(string) { accepted() }}
+	cmd.Stderr = &Lines{Line: func(line string) { complaint = cmp.Or(complaint, strings.TrimPrefix(line, "fleet: ")) }}
+	pipe, err := cmd.StdinPipe()
+	if err == nil {
+		err = cmd.Start()
+	}
+	if err != nil {
+		return nil, err
+	}
+	l := &lease{pipe: pipe, ended: make(chan struct{})}
+	go func() {
+		_ = cmd.Wait() // its complaint has the cause
+		complaint = cmp.Or(complaint, "fleet lease exited unexpectedly")
+		l.err = fmt.Errorf("lost control of the %s cluster, so its hosts stop it: %s", c.Name, complaint)
+		close(l.ended)
+	}()
+	select {
+	case <-held:
+		return l, nil
+	case <-l.ended:
+		return nil, fmt.Errorf("the %s cluster was not started: %s", c.Name, complaint)
+	case <-c.ctx.Done():
+		l.end()
+		return nil, c.ctx.Err()
+	}
+}
+
+// lost returns an error if the lease has ended. A nil lease never does.
+func (l *lease) lost() error {
+	if l == nil {
+		return nil
+	}
+	select {
+	case <-l.ended:
+		return l.err
+	default:
+		return nil
+	}
+}
+
+func (l *lease) end() {
+	if l != nil {
+		l.pipe.Close()
+		<-l.ended
+	}
+}
