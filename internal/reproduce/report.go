@@ -144,13 +144,17 @@ func (s *Study) zones() Table {
 			t.Notes = append(t.Notes, fmt.Sprintf("%s: %v", p.name, err))
 			continue
 		}
-		for _, x := range done { // overload above the first failing rate is expected
-			if r := p.results[x]; z.FirstFailing == nil || r.Knobs.Rate <= z.FirstFailing.Rate {
+		row, cells, published := []string{p.name}, zoneCells(z), zoneCells(was)
+		for _, x := range done {
+			r := p.results[x]
+			if z.FirstFailing == nil || r.Knobs.Rate <= z.FirstFailing.Rate { // overload above that is expected
 				relevant = append(relevant, r)
 			}
+			if _, enough := r.Latency.Figure(99); !enough && z.Edge != nil && r.Knobs.Rate == *z.Edge {
+				cells[2] = "-"
+			}
 		}
-		row, published := []string{p.name}, zoneCells(was)
-		for i, text := range zoneCells(z) {
+		for i, text := range cells {
 			row = append(row, p.both(text, published[i]))
 		}
 		t.Rows = append(t.Rows, append(row, remarks(relevant...)))

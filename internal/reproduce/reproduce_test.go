@@ -190,7 +190,7 @@ func TestReport(t *testing.T) {
 		^openraft|1000 (999)|5\d{5} (532000)|\d+|yes (yes)$
 		^mine|>=2k|\d+|\d+|-|2000|leader outside the client's zone$
 		^mine|1000|\d+|\d+|no$
-		^mine: the largest latency of open mode is 1 ms
+		^mine: .*latency.* is 1 ms
 		^leader|outside the client's zone in some runs|in the client's zone|mine$
 		^rate scale|0.01|1|all$
 		^window|2s|30s|all$

@@ -10,12 +10,16 @@ import (
 	"strings"
 
 	"raftrig/internal/option"
+	"raftrig/internal/parent"
 	"raftrig/rig"
 )
 
 // goalsEnv has the goals of the root's make in the make of a product. The value "none"
 // means that raftrig has called make, and has already checked the options.
 const goalsEnv = "RAFTRIG_GOALS"
+
+// ownCluster are the root commands that start and stop their own clusters.
+var ownCluster = []string{"choose", "reproduce", "figures", "faults", "power", "demo", "calm"}
 
 // fromMake is the call in a recipe:
 //
@@ -67,6 +71,9 @@ func (s *session) fromMake(args []string) error {
 	if outer == "none" {
 		return this.product.Step(s.ctx, s.Streams, command)
 	}
+	if slices.Contains(ownCluster, command) || command == "ab" {
+		parent.Follow() // a killed make passes no signal on
+	}
 	goals := s.makeGoals(outer, this)
 	if err := s.check(goals, s.makePolicy(goals, this, direct)); err != nil {
 		return err
@@ -105,7 +112,7 @@ func (s *session) makePolicy(goals []goal, this goal, direct bool) policy {
 		case option.Deploys(this.command):
 			return s.value("TOPOLOGY") != netns
 		}
-		return x.Unknown && slices.Contains([]string{"choose", "figures", "faults", "power", "demo", "calm"}, this.command)
+		return x.Unknown && slices.Contains(ownCluster, this.command)
 	}
 	return p
 }

@@ -20,6 +20,7 @@ func init() {
 		"demo":      (*session).demo,
 		"calm":      (*session).calm,
 		"choose":    (*session).choose,
+		"reproduce": (*session).reproduce,
 		"figures":   (*session).figures,
 		"faults":    (*session).faults,
 		"power":     func(s *session) error { return s.each("power") },
