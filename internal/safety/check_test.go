@@ -298,7 +298,8 @@ func TestSilentNode(t *testing.T) {
 				}
 			}}
 			run := newRun()
-			run.Cluster.Nodes = []record.Node{{}, {}, tc.was}
+			tc.was.ID = 3
+			run.Cluster.Nodes = []record.Node{{ID: 1}, {ID: 2}, tc.was}
 			r := Check(t.Context(), c, writes(), run, Options{})
 			for _, p := range []record.Property{r.Writes, r.Replicas} {
 				if p.Result != tc.result || strings.Contains(p.Text, "node 3 did not respond") != (name != "slow") || (r.Behind[3] != "") != tc.invalid {
