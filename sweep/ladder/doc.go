@@ -5,7 +5,22 @@
 // requests per second. Times are in microseconds if the name ends in _us and in seconds
 // if it ends in _s. The fraction of drops is dropped / (offered * measure_s).
 //
-// Files are accepted as spreadsheets save them; docs/sweeps.md lists the forms and the
-// size limits. One file is one sweep: one product with one set of settings. A problem
-// with a file is an InputError, which names the file and the line.
+// Files are accepted as spreadsheets save them, up to 64 MiB, 500,000 rows and 16,384
+// columns:
+//
+//   - Encoding: UTF-8, UTF-16 or Windows-1252 (also for records), with any line ending.
+//   - Delimiter: comma, semicolon or tab.
+//   - Header: any case and punctuation, such as "P50 (µs)", within the first 100 lines.
+//   - Skipped: titles, # comments, blank rows, rules, totals and repeated headers.
+//   - Numbers: 9997.5, 9997,5, 9,997.5, 9.997,5 or 9 997; 150k for a rate; 0.62 ms for a time.
+//   - Unknown values in an optional column: empty, -, n/a or NaN.
+//
+// 10,000 and 10.000 are ambiguous. The file's other numbers decide; if they do not, the
+// file is refused. In a comma-separated file without decimal commas, 10.000 is 10.
+//
+// On output, text that a spreadsheet would evaluate as a formula gets a leading
+// apostrophe, which is removed on input.
+//
+// One file is one sweep: one product with one set of settings. A problem with a file is
+// an InputError, which names the file and the line.
 package ladder
