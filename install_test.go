@@ -1,7 +1,6 @@
 package raftrig
 
 import (
-	"bytes"
 	"debug/elf"
 	"os"
 	"os/exec"
@@ -12,8 +11,9 @@ import (
 	"testing"
 )
 
-// Both ways to install: make install from a clone of a local git URL, and the tarball. With
-// the clone deleted, an ordinary user without Go runs raftrig in an empty directory.
+// The README's quick start, with both ways to install: make install from a clone of a local
+// git URL, and the tarball. With the clone deleted, an ordinary user without Go runs raftrig
+// in an empty directory.
 func TestInstall(t *testing.T) {
 	if testing.Short() {
 		t.Skip("a real cluster is not for a short test")
@@ -31,14 +31,25 @@ func TestInstall(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { os.RemoveAll(top) })
-	build := exec.Command("sh", "-ec", `chmod 755 .; git clone -q "file://$0" clone
-		make -s -C clone install dist PREFIX="$PWD/prefix"
-		mkdir unpacked; tar -C unpacked --strip-components 1 -xf clone/dist/raftrig-*-linux-*.tar.gz
-		rm -rf clone; mkdir -m 777 a b`, here)
-	build.Dir, build.Env = top, append(os.Environ(), "MAKEFLAGS=", "MAKELEVEL=")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
+	sh := func(script string, args ...string) {
+		t.Helper()
+		cmd := exec.Command("sh", append([]string{"-ec", script}, args...)...)
+		cmd.Dir, cmd.Env = top, append(os.Environ(), "MAKEFLAGS=", "MAKELEVEL=")
+		if out, err := cmd.CombinedOutput(); err != nil {
+			t.Fatalf("%v: %s", err, out)
+		}
 	}
+	sh(`chmod 755 .; git clone -q "file://$0" clone; mkdir prefix; mkdir -m 777 a b
+		go env GOCACHE GOMODCACHE GOENV >go-env`, here)
+	inClone := newUser(t, top+"/clone", append(os.Environ(), "MAKEFLAGS=", "MAKELEVEL=", "HOME="+top+"/prefix"))
+	goEnv, _ := os.ReadFile(top + "/go-env") // these would move with HOME
+	for i, value := range strings.Split(strings.TrimSpace(string(goEnv)), "\n") {
+		inClone.env = append(inClone.env, []string{"GOCACHE=", "GOMODCACHE=", "GOENV="}[i]+value)
+	}
+	inClone.quickStart("make ")
+	sh(`make -s -C clone dist
+		mkdir unpacked; tar -C unpacked --strip-components 1 -xf clone/dist/raftrig-*-linux-*.tar.gz
+		rm -rf clone`)
 	programs, _ := filepath.Glob(top + "/unpacked/lib/raftrig/bin/*")
 	for _, file := range slices.DeleteFunc(programs, func(f string) bool { return strings.HasSuffix(f, ".version") }) {
 		f, err := elf.Open(file)
@@ -51,37 +62,26 @@ func TestInstall(t *testing.T) {
 		f.Close()
 	}
 	// A PATH without Go, also where that is in /usr/bin.
-	hide := exec.Command("sh", "-ec", `mkdir path; ln -s /usr/bin/* path; ln -s /bin/* path 2>/dev/null || :; rm -f path/go`)
-	hide.Dir = top
-	if out, err := hide.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
+	sh(`mkdir path; ln -s /usr/bin/* path; ln -s /bin/* path 2>/dev/null || :; rm -f path/go path/raftrig`)
 
-	in := func(prefix, dir string) func(status int, want string, args ...string) {
-		inventory, _ := onThisHost(3) // so as not to collide with other tests
-		run := func(status int, want string, args ...string) {
-			t.Helper()
-			cmd, out := exec.Command(filepath.Join(top, prefix, "bin/raftrig"), args...), new(bytes.Buffer)
-			cmd.Dir, cmd.Stdout, cmd.Stderr = filepath.Join(top, dir), out, out
-			cmd.Env = append(strings.Fields(inventory), "PATH="+top+"/path", "HOME="+cmd.Dir, "TMPDIR="+cmd.Dir)
-			if os.Geteuid() == 0 {
-				cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: 65534, Gid: 65534}}
-			}
-			expect(t, cmd, out.String, status, want)
+	in := func(prefix, dir string) *user {
+		home := filepath.Join(top, dir)
+		u := newUser(t, home, []string{"PATH=" + filepath.Join(top, prefix, "bin") + ":" + top + "/path", "HOME=" + home, "TMPDIR=" + home})
+		if os.Geteuid() == 0 {
+			u.as = &syscall.Credential{Uid: 65534, Gid: 65534}
 		}
-		t.Cleanup(func() { run(0, "", "clean", "PRODUCTS=hashiraft dragonboat nats") })
-		return run
+		t.Cleanup(func() { u.run("raftrig clean PRODUCTS='hashiraft dragonboat etcd nats'", 0, "") })
+		return u
 	}
-	raftrig := in("prefix", "a")
-	raftrig(0, `^raftrig \S*[0-9a-f]{12} go`, "version")
-	raftrig(0, "^  etcd +ok$\n^  nats +ok$", "doctor")
-	raftrig(0, "^demo: closed loop (IN)?VALID, open loop (IN)?VALID, verified\n^open the report: "+top+"/a/results/report.html$", "demo", "WARMUP=0", "MEASURE=1s")
-	raftrig(0, "^node 3 stopped$", "nats", "up", "leader", "stop")
-	raftrig(2, "requires a checkout", "test")
+	u := in("prefix/.local", "a")
+	u.run("raftrig version", 0, `^raftrig \S*[0-9a-f]{12} go`)
+	u.quickStart("raftrig ")
 
-	raftrig = in("unpacked", "b")
-	raftrig(0, "^dragonboat\\b", "choose", "PRODUCTS=dragonboat", "SLO=p99<1s", "ONLY=crashes", "ELECTION_TIMEOUT=1s", "FLAGS="+lenient)
-	for _, pattern := range []string{"a/results/hashiraft/*-closed-100.json", "a/results/report.html", "b/results/dragonboat/*.json"} {
+	u = in("unpacked", "b")
+	u.run("raftrig demo WARMUP=0 MEASURE=0.5s", 0, "^demo: closed loop (IN)?VALID, open loop (IN)?VALID, verified\n^open the report: "+top+"/b/results/report.html$")
+	u.run("raftrig nats up leader stop", 0, "^node 3 stopped$")
+	u.run("raftrig test", 2, "requires a checkout")
+	for _, pattern := range []string{"b/results/hashiraft/*-closed-100.json", "b/results/report.html", "a/results/dragonboat/*.json"} {
 		if got, _ := filepath.Glob(filepath.Join(top, pattern)); len(got) == 0 {
 			t.Errorf("there is no %s", pattern)
 		}

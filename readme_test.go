@@ -1,0 +1,113 @@
+package raftrig
+
+import (
+	"bytes"
+	"os"
+	"os/exec"
+	"regexp"
+	"strings"
+	"syscall"
+	"testing"
+)
+
+// quickStart returns the commands on the README's first screen, without their comments.
+func quickStart(t *testing.T) (commands []string) {
+	t.Helper()
+	text, err := os.ReadFile("README.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	screen, _, _ := strings.Cut(string(text), "\n## ")
+	for _, block := range fenceRE.FindAllString(screen, -1) {
+		lines := strings.Split(block, "\n")
+		for _, line := range lines[1 : len(lines)-1] {
+			if command, _, _ := strings.Cut(line, "#"); strings.TrimSpace(command) != "" {
+				commands = append(commands, strings.TrimSpace(command))
+			}
+		}
+	}
+	return commands
+}
+
+// quickStep is how TestInstall runs the quick-start command that begins with prefix.
+type quickStep struct {
+	prefix string
+	// script has %s for the command as written, and appends what scales it down.
+	script string
+	status int
+	want   string
+}
+
+// evenIfInvalid accepts the exit status of a run on a busy host.
+const evenIfInvalid = " || [ $? = 3 ]"
+
+var quickSteps = []quickStep{
+	{"make demo", "%s WARMUP=0 MEASURE=0.5s", 0, "^open the report: /.*/clone/results/report.html$"},
+	// The suite that contains this test has done the full build and lint.
+	{"make test", "%s -o build -o lint TESTRUN='go run -trimpath ./internal/testrun -packages ./internal/cell'", 0, `^DONE [1-9]\d* tests`},
+	{"make install", "%s", 0, "^installed /.*/prefix/.local/bin/raftrig$"},
+	{"raftrig choose", "%s PRODUCTS=dragonboat ONLY=crashes ELECTION_TIMEOUT=1s FLAGS='" + lenient + "'", 0, `^dragonboat\b`},
+	{"raftrig faults", "%s PRODUCTS=etcd REPEATS=1 RATE=100 WARMUP=1s MEASURE=1s FAULTS='calm pause follower for 100ms'" + evenIfInvalid, 0, "^pause follower for 100ms "},
+	{"raftrig hashiraft up", "%s RATE=200 WARMUP=0 MEASURE=0.5s" + evenIfInvalid, 0, "^hashiraft  open  200/s\n^node 3 stopped$"},
+	// As the README says. TestPullRequest in sweepcmd runs ab with a folder from a checkout.
+	{"raftrig hashiraft ab", "%s", 1, "requires a checkout"},
+	{"raftrig etcd client", "raftrig etcd up; trap 'raftrig etcd stop' EXIT; %s THREADS=2 WARMUP=0 MEASURE=0.5s" + evenIfInvalid, 0, "^etcd  closed\n^verdict: "},
+	{"raftrig doctor", "%s", 0, "^  etcd +ok$\n^  nats +ok$"},
+}
+
+// user types commands into a shell, with an inventory that no other test has.
+type user struct {
+	t   *testing.T
+	dir string
+	env []string
+	as  *syscall.Credential
+}
+
+func newUser(t *testing.T, dir string, env []string) *user {
+	inventory, _ := onThisHost(3)
+	return &user{t: t, dir: dir, env: append(env, strings.Fields(inventory)...)}
+}
+
+func (u *user) run(script string, status int, want string) {
+	u.t.Helper()
+	cmd, out := exec.Command("bash", "-ec", script), new(bytes.Buffer)
+	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr = u.dir, u.env, out, out
+	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: u.as}
+	expect(u.t, cmd, out.String, status, want)
+}
+
+var endpointsRE = regexp.MustCompile(`ENDPOINTS=\S+`)
+
+// quickStart runs the README's commands that begin with program.
+func (u *user) quickStart(program string) {
+	u.t.Helper()
+	for _, command := range quickStart(u.t) {
+		if step := stepFor(u.t, command); strings.HasPrefix(command, program) {
+			// The user's own cluster takes the place of the README's example host.
+			command = endpointsRE.ReplaceAllLiteralString(command, "ENDPOINTS=$NODE1:2379")
+			u.run(strings.Replace(step.script, "%s", command, 1), step.status, step.want)
+		}
+	}
+}
+
+// stepFor fails the test if the README has a command that no step covers.
+func stepFor(t *testing.T, command string) quickStep {
+	t.Helper()
+	for _, step := range quickSteps {
+		if strings.HasPrefix(command, step.prefix) {
+			return step
+		}
+	}
+	t.Fatalf("the README's %q is not tested: add it to quickSteps", command)
+	return quickStep{}
+}
+
+func TestQuickStartIsCovered(t *testing.T) {
+	used := map[string]bool{}
+	for _, command := range quickStart(t) {
+		used[stepFor(t, command).prefix] = true
+	}
+	if len(used) != len(quickSteps) {
+		t.Errorf("the README has only these of quickSteps: %v", used)
+	}
+}
