@@ -91,7 +91,7 @@ func TestStartIsUndone(t *testing.T) {
 		^node \d leads`, "hashiraft.start")
 	r.make(false, `^node1 \| .* ready on
 		^fleet: hashiraft-client: flag provided but not defined: -no `, "hashiraft.start", "CLIENT_FLAGS=-no")
-	r.make(false, `^fleet: node 1, 2, 3: runs already, but without "3s": make restart`, "hashiraft.start", "ELECTION_TIMEOUT=3s")
+	r.make(false, `^fleet: node 1, 2, 3: is already running, but without "3s": make restart`, "hashiraft.start", "ELECTION_TIMEOUT=3s")
 	r.nodes("running", "running", "running")
 
 	// The last run counts for verify, also where it was killed.

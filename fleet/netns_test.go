@@ -99,7 +99,7 @@ func TestNetnsDelay(t *testing.T) {
 	if err := n.RouterHost().Signal(t.Context(), netem.RouterNode, unix.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := n.Status(t.Context()); err == nil || !strings.Contains(err.Error(), "the delay router has ended") {
+	if _, err := n.Status(t.Context()); err == nil || !strings.Contains(err.Error(), "the delay router has exited") {
 		t.Fatal(err)
 	}
 	if up := mustUp(t, n); len(up.Removed) != 5 {

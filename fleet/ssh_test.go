@@ -254,7 +254,7 @@ func TestSSHNothingPushed(t *testing.T) {
 	t.Parallel()
 	f := openSSH(t, nil)
 	_, err := f.Status(t.Context())
-	if list := NodeErrors(err); len(list) != 3 || list[0].Err.Error() != "there is no "+f.RemoteDir+"/bin/fleet on it: make push (fleet push)" {
+	if list := NodeErrors(err); len(list) != 3 || list[0].Err.Error() != f.RemoteDir+"/bin/fleet is missing there: make push (fleet push)" {
 		t.Fatal(err)
 	}
 	// Something else of that name.
@@ -280,7 +280,7 @@ func TestSSHRefusedLogin(t *testing.T) {
 		inv.SSHKey = other
 	})
 	_, err := f.Status(t.Context())
-	if list := NodeErrors(err); len(list) != 3 || !strings.Contains(list[0].Error(), "it refuses the login: see SSH_USER="+f.User+" and SSH_KEY="+other) {
+	if list := NodeErrors(err); len(list) != 3 || !strings.Contains(list[0].Error(), "it refused the login: check SSH_USER="+f.User+" and SSH_KEY="+other) {
 		t.Fatal(err)
 	}
 }
@@ -298,7 +298,7 @@ func TestSSHChangedHostKey(t *testing.T) {
 	f.NewHostKey(t)
 	known := filepath.Join(f.root, "run/ssh_known_hosts")
 	_, err := one.Status(t.Context())
-	if err == nil || !strings.HasPrefix(err.Error(), "node 1: its host key has changed: if the host was made anew, remove line ") || !strings.Contains(err.Error(), " of "+known+"; if not, ") {
+	if err == nil || !strings.HasPrefix(err.Error(), "node 1: its host key has changed: if the host was recreated, remove line ") || !strings.Contains(err.Error(), " of "+known+"; otherwise ") {
 		t.Fatal(err)
 	}
 	// Doing what it says helps.

@@ -26,7 +26,7 @@ func Agent(stdin io.Reader, stdout io.Writer, root string) error {
 	lines := bufio.NewScanner(stdin)
 	lines.Buffer(make([]byte, 0, 64<<10), wire.MaxFrameBytes)
 	if !lines.Scan() {
-		return errors.New("agent: no request: fleet runs it on the other hosts, it is not for use by hand")
+		return errors.New("agent: no request: this is an internal command that fleet runs on other hosts")
 	}
 	req, err := wire.ParseRequest(lines.Bytes())
 	if err != nil {

@@ -51,7 +51,7 @@ func TestAgentRefuses(t *testing.T) {
 	for _, c := range []struct{ text, want string }{
 		{"", "agent: no request"},
 		{"x\n", "agent: not a request"},
-		{"{\"protocol\":0}\n", "agent: request of version 0, want 4"},
+		{"{\"protocol\":0}\n", "agent: request of version 0, expected 4"},
 	} {
 		if err := Agent(strings.NewReader(c.text), io.Discard, t.TempDir()); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%q: %v", c.text, err)
@@ -61,7 +61,7 @@ func TestAgentRefuses(t *testing.T) {
 	if err := Agent(strings.NewReader("{\"protocol\":4,\"verb\":\"no\"}\n"), &b, t.TempDir()); err != nil {
 		t.Fatal(err)
 	}
-	if rep, err := wire.ReadFrames(&b, wire.Request{}); err != nil || rep.Err != `agent: no verb "no"` {
+	if rep, err := wire.ReadFrames(&b, wire.Request{}); err != nil || rep.Err != `agent: unknown command "no"` {
 		t.Fatal(rep, err)
 	}
 }

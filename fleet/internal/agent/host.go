@@ -52,7 +52,7 @@ func (l *Host) Do(ctx context.Context, req wire.Request) (r wire.Reply, err erro
 	case "home":
 		err = markHome(l.Root, req.Sums)
 	default:
-		err = fmt.Errorf("agent: no verb %q", req.Verb)
+		err = fmt.Errorf("agent: unknown command %q", req.Verb)
 	}
 	return r, err
 }

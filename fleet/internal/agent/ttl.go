@@ -56,7 +56,7 @@ func used(root string) {
 		})
 	}
 	if err != nil { // a full disk ends no call
-		fmt.Fprintf(os.Stderr, "fleet: this host may end itself while it is used: %v\n", err)
+		fmt.Fprintf(os.Stderr, "fleet: this host may terminate while in use: %v\n", err)
 	}
 }
 

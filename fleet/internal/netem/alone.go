@@ -160,7 +160,7 @@ func (a *Alone) furnish() error {
 		return nil
 	}
 	if err := unix.Mount("", "/", "", unix.MS_REC|unix.MS_PRIVATE, ""); err != nil {
-		return fmt.Errorf("mounts of its own: %w", err)
+		return fmt.Errorf("private mounts: %w", err)
 	}
 	// Where there is no folder for namespaces, a user cannot make one.
 	names := proc.NetnsDir

@@ -147,11 +147,11 @@ func (n *Netns) check() error {
 	case inventory.CheckNetns(n.Prefix) != nil:
 		return fmt.Errorf("netns: name %q: %w", n.Prefix, inventory.CheckNetns(n.Prefix))
 	case n.Nodes < 2:
-		return errors.New("netns: one node needs no network: take TOPOLOGY=local")
+		return errors.New("netns: one node needs no network: use TOPOLOGY=local")
 	case n.RTT != 0 && (n.RTT < minRTT || n.RTT > maxRTT):
 		return fmt.Errorf("netns: RTT=%s: want %s to %s", DurationText(n.RTT), DurationText(minRTT), DurationText(maxRTT))
 	case os.Geteuid() != 0:
-		return errors.New("TOPOLOGY=netns needs root: run it as root, or take TOPOLOGY=local")
+		return errors.New("TOPOLOGY=netns requires root: run it as root, or use TOPOLOGY=local")
 	}
 	return nil
 }
@@ -179,7 +179,7 @@ func (n *Netns) Up(ctx context.Context) (up NetnsUp, err error) {
 	}
 	defer proc.CloseAll(pids)
 	if len(pids) > 0 {
-		return up, fmt.Errorf("processes run in the namespaces %s-* (pid %d): stop the clusters first (make PRODUCT.stop)", n.Prefix, pids[0].PID)
+		return up, fmt.Errorf("processes are running in the namespaces %s-* (pid %d): stop the clusters first (make PRODUCT.stop)", n.Prefix, pids[0].PID)
 	}
 	if up.Removed, err = n.Down(ctx); err != nil {
 		return up, err
@@ -222,7 +222,7 @@ func (n *Netns) Up(ctx context.Context) (up NetnsUp, err error) {
 	}
 	us, err := n.RoundTrips(1, 2, int(max(5, min(200, time.Second/max(1, n.RTT)))))
 	if err != nil {
-		return up, fmt.Errorf("netns: node 1 does not reach node 2: %w", err)
+		return up, fmt.Errorf("netns: node 1 cannot reach node 2: %w", err)
 	}
 	slices.Sort(us)
 	up.RTTUS = us[len(us)/2]
@@ -384,7 +384,7 @@ func (n *Netns) Status(ctx context.Context) (hosts []NetnsHost, err error) {
 	}
 	l := n.RouterHost()
 	if st, err := l.Status(RouterNode); err != nil || st.State == wire.Dead {
-		return hosts, errors.Join(errors.New("the delay router has ended: make env TOPOLOGY=netns (fleet netns up)"), err, l.ExitError(RouterNode, "it said"))
+		return hosts, errors.Join(errors.New("the delay router has exited: make env TOPOLOGY=netns (fleet netns up)"), err, l.ExitError(RouterNode, "its output"))
 	}
 	return hosts, nil
 }

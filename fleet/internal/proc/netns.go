@@ -28,7 +28,7 @@ func EnterNetns(netns string) error {
 	}
 	defer f.Close()
 	if err := unix.Setns(int(f.Fd()), unix.CLONE_NEWNET); err != nil {
-		return fmt.Errorf("enter network namespace %s: %w: TOPOLOGY=netns needs root", netns, err)
+		return fmt.Errorf("enter network namespace %s: %w: TOPOLOGY=netns requires root", netns, err)
 	}
 	return nil
 }

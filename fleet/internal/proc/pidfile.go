@@ -51,7 +51,7 @@ type PIDFile struct {
 // pids that mean something else to kill(2).
 func parsePIDFile(b []byte) (f PIDFile, err error) {
 	if json.Unmarshal(b, &f) != nil || f.PID <= 1 || f.PID > 1<<22 || f.StartTicks == 0 || f.Boot == "" || len(f.Argv) == 0 {
-		return PIDFile{}, errors.New("not what start wrote")
+		return PIDFile{}, errors.New("malformed")
 	}
 	return f, nil
 }
@@ -63,7 +63,7 @@ func ReadPIDFile(path string) (PIDFile, error) {
 	}
 	f, err := parsePIDFile(b)
 	if err != nil {
-		return PIDFile{}, fmt.Errorf("%s: %w: see that the node is not running and remove the file", path, err)
+		return PIDFile{}, fmt.Errorf("%s: %w: check that the node is not running, and remove the file", path, err)
 	}
 	return f, nil
 }

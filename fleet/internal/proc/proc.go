@@ -165,7 +165,7 @@ func (p *Process) Killed(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, KillWait)
 	defer cancel()
 	if err := p.Wait(ctx); err != nil {
-		return fmt.Errorf("pid %d does not end after SIGKILL (see /proc/%d/stack): %w", p.PID, p.PID, err)
+		return fmt.Errorf("pid %d did not exit after SIGKILL (see /proc/%d/stack): %w", p.PID, p.PID, err)
 	}
 	return nil
 }

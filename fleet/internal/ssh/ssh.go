@@ -66,7 +66,7 @@ func New(inv inventory.Inventory, root, dir string) (*Transport, error) {
 	}
 	r.knownHosts = filepath.Join(r.root, "run", "ssh_known_hosts")
 	if strings.ContainsAny(r.knownHosts, " \t\"%") {
-		return nil, fmt.Errorf("%s: ssh takes no such path for its known hosts: move raftrig to a folder without blanks, '%%' and quotes", r.root)
+		return nil, fmt.Errorf("%s: ssh does not accept this path for known hosts: move raftrig to a folder without spaces, '%%' and quotes", r.root)
 	}
 	if err := os.MkdirAll(filepath.Dir(r.knownHosts), 0o755); err != nil {
 		return nil, err
@@ -101,11 +101,11 @@ func checkKey(name string) (string, error) {
 	wrong := ""
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		wrong = "no such file: name the private key that the hosts know"
+		wrong = "no such file: name the private key that the hosts accept"
 	case err != nil:
 		wrong = err.Error()
 	case !info.Mode().IsRegular():
-		wrong = "not a file: name the private key that the hosts know"
+		wrong = "not a file: name the private key that the hosts accept"
 	case info.Mode().Perm()&0o077 != 0:
 		wrong = fmt.Sprintf("its mode %04o lets others read it, and ssh then refuses it: chmod 600 %s", info.Mode().Perm(), ShellWords(file))
 	default:
@@ -113,7 +113,7 @@ func checkKey(name string) (string, error) {
 		if err != nil {
 			wrong = err.Error()
 		} else if !bytes.HasPrefix(text, []byte("-----BEGIN ")) {
-			wrong = "not a private key: name the file that has no .pub"
+			wrong = "not a private key: name the file without .pub"
 		}
 	}
 	if wrong != "" {
@@ -145,11 +145,11 @@ func private(dir string) error {
 		info, err = os.Lstat(dir)
 	}
 	if err != nil {
-		return fmt.Errorf("folder of the connections: %w", err)
+		return fmt.Errorf("folder for ssh control sockets: %w", err)
 	}
 	st, ok := info.Sys().(*syscall.Stat_t)
 	if !ok || !info.IsDir() || info.Mode().Perm() != 0o700 || int(st.Uid) != os.Geteuid() {
-		return fmt.Errorf("%s is not a folder of this user alone: remove it", dir)
+		return fmt.Errorf("%s is not a private folder of this user: remove it", dir)
 	}
 	return nil
 }
@@ -235,7 +235,7 @@ var offendingRE = regexp.MustCompile(`Offending \S+ key in (\S+):([0-9]+)`)
 
 // explain makes one line of ssh's complaint, with what to do.
 func (r *Transport) explain(exit int, complaint string) error {
-	last := "ssh ended without a word"
+	last := "ssh exited unexpectedly"
 	if lines := output.LastLines([]byte(complaint), 1); len(lines) > 0 {
 		last = lines[0]
 	}
@@ -246,15 +246,15 @@ func (r *Transport) explain(exit int, complaint string) error {
 		if m := offendingRE.FindStringSubmatch(complaint); m != nil {
 			where = fmt.Sprintf("line %s of %s", m[2], m[1])
 		}
-		return fmt.Errorf("its host key has changed: if the host was made anew, remove %s; if not, somebody else answers there", where)
+		return fmt.Errorf("its host key has changed: if the host was recreated, remove %s; otherwise another host is using its address", where)
 	case strings.Contains(complaint, "Host key verification failed"):
 		return fmt.Errorf("its host key was not accepted: %s", last)
 	case strings.Contains(complaint, "Permission denied ("):
-		return fmt.Errorf("it refuses the login: see SSH_USER=%s and SSH_KEY=%s (%s)", r.inv.SSHUser, cmp.Or(r.inv.SSHKey, "(not set)"), last)
+		return fmt.Errorf("it refused the login: check SSH_USER=%s and SSH_KEY=%s (%s)", r.inv.SSHUser, cmp.Or(r.inv.SSHKey, "(not set)"), last)
 	case exit == 127:
-		return fmt.Errorf("there is no %s on it: make push (fleet push)", agent)
+		return fmt.Errorf("%s is missing there: make push (fleet push)", agent)
 	case exit == 126:
-		return fmt.Errorf("%s does not run on it (%s): make push (fleet push)", agent, last)
+		return fmt.Errorf("%s cannot run there (%s): make push (fleet push)", agent, last)
 	case exit == 255:
 		return fmt.Errorf("ssh: %s", strings.TrimPrefix(last, "ssh: "))
 	}
@@ -273,7 +273,7 @@ func (r *Transport) Close(ctx context.Context, n inventory.Node) error {
 		return errors.Is(err, fs.ErrNotExist)
 	})
 	if err != nil {
-		return fmt.Errorf("%s: the shared connection does not end: %w", r.socket(n), err)
+		return fmt.Errorf("%s: the shared connection did not close: %w", r.socket(n), err)
 	}
 	_ = os.Remove(r.sockets)
 	return nil

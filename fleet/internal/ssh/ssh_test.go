@@ -49,13 +49,13 @@ func TestExplain(t *testing.T) {
 		want      string
 	}{
 		{255, "ssh: connect to host 10.0.0.1 port 22: Connection timed out\r\n", "ssh: connect to host 10.0.0.1 port 22: Connection timed out"},
-		{255, "ubuntu@h: Permission denied (publickey).\r\n", "it refuses the login: see SSH_USER=ubuntu and SSH_KEY=(not set) (ubuntu@h: Permission denied (publickey).)"},
-		{255, "@@@\n@    WARNING: REMOTE HOST IDENTIFICATION HAS CHANGED!     @\nOffending ECDSA key in /k:3\nHost key verification failed.\n", "its host key has changed: if the host was made anew, remove line 3 of /k; if not, somebody else answers there"},
+		{255, "ubuntu@h: Permission denied (publickey).\r\n", "it refused the login: check SSH_USER=ubuntu and SSH_KEY=(not set) (ubuntu@h: Permission denied (publickey).)"},
+		{255, "@@@\n@    WARNING: REMOTE HOST IDENTIFICATION HAS CHANGED!     @\nOffending ECDSA key in /k:3\nHost key verification failed.\n", "its host key has changed: if the host was recreated, remove line 3 of /k; otherwise another host is using its address"},
 		{255, "No ED25519 host key is known for h and you have requested strict checking.\nHost key verification failed.\n", "its host key was not accepted: Host key verification failed."},
-		{127, "bash: line 1: raftrig/bin/fleet: No such file or directory\n", "there is no raftrig/bin/fleet on it: make push (fleet push)"},
-		{126, "bash: line 1: raftrig/bin/fleet: cannot execute: required file not found\n", "raftrig/bin/fleet does not run on it (bash: line 1: raftrig/bin/fleet: cannot execute: required file not found): make push (fleet push)"},
+		{127, "bash: line 1: raftrig/bin/fleet: No such file or directory\n", "raftrig/bin/fleet is missing there: make push (fleet push)"},
+		{126, "bash: line 1: raftrig/bin/fleet: cannot execute: required file not found\n", "raftrig/bin/fleet cannot run there (bash: line 1: raftrig/bin/fleet: cannot execute: required file not found): make push (fleet push)"},
 		{1, "mkdir: cannot create directory\n", "mkdir: cannot create directory"},
-		{255, "", "ssh: ssh ended without a word"},
+		{255, "", "ssh: ssh exited unexpectedly"},
 	} {
 		if got := r.explain(c.exit, c.complaint).Error(); got != c.want {
 			t.Errorf("%q:\ngot  %s\nwant %s", c.complaint, got, c.want)
@@ -220,7 +220,7 @@ func TestSSHKeyFile(t *testing.T) {
 	const private = "-----BEGIN OPENSSH PRIVATE KEY-----\n"
 	for _, c := range []struct{ file, want string }{
 		{write("open", private, 0o644), "its mode 0644 lets others read it, and ssh then refuses it: chmod 600 '" + dir + "/open'"},
-		{write("key.pub", "ssh-ed25519 AAAA", 0o600), "not a private key: name the file that has no .pub"},
+		{write("key.pub", "ssh-ed25519 AAAA", 0o600), "not a private key: name the file without .pub"},
 		{dir, "not a file: name the private key"},
 		{filepath.Join(dir, "none"), "no such file: name the private key"},
 	} {

@@ -54,7 +54,7 @@ func (r *Transport) Pull(ctx context.Context, n inventory.Node, paths []string, 
 	for _, f := range rep.Files {
 		sums = append(sums, f.Sum)
 		if !asked(paths, f.Path) {
-			return got, fmt.Errorf("it offers %q, which was not asked for", output.Shorten(f.Path))
+			return got, fmt.Errorf("it sent %q, which was not requested", output.Shorten(f.Path))
 		}
 		file := files.Within(r.root, f.Path)
 		if sum, err := files.Sum(file); err == nil && sum == f.Sum {
@@ -79,7 +79,7 @@ func (r *Transport) get(ctx context.Context, n inventory.Node, f files.Info, fil
 		h := sha256.New()
 		_, err := r.Call(ctx, wire.Request{Verb: "run", Node: n, Command: wire.Command{Argv: []string{"cat", "--", f.Path}}, Stdout: io.MultiWriter(w, h)})
 		if err == nil && hex.EncodeToString(h.Sum(nil)) != f.Sum {
-			err = errors.New("it was written to meanwhile: pull again (fleet pull)")
+			err = errors.New("it changed during the transfer: pull again (fleet pull)")
 		}
 		return err
 	})
@@ -91,7 +91,7 @@ func (r *Transport) pushFiles(names []string) (rels []string, err error) {
 	for _, name := range append([]string{AgentFile}, names...) {
 		top, err := filepath.Rel(r.root, files.Within(r.root, name))
 		if err != nil || !filepath.IsLocal(top) || top == "." {
-			return nil, fmt.Errorf("push %s: not below %s: only what lies there has its place on the other hosts", name, r.root)
+			return nil, fmt.Errorf("push %s: not below %s: only files in that folder can be copied to the hosts", name, r.root)
 		}
 		if top == AgentFile && len(rels) > 0 {
 			continue

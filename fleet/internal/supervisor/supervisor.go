@@ -64,7 +64,7 @@ func (l *Host) Lock(ctx context.Context, n inventory.Node) (unlock func(), err e
 	})
 	switch {
 	case busy != nil:
-		err = fmt.Errorf("another start or stop of it is under way: %w", busy)
+		err = fmt.Errorf("another start or stop is in progress: %w", busy)
 	case err != nil:
 		err = fmt.Errorf("%s: flock: %w", f.Name(), err)
 	default:
@@ -150,12 +150,12 @@ func (l *Host) Start(ctx context.Context, req wire.Request) (wire.Status, error)
 		if err == nil {
 			err = os.Remove(l.File(n, ".pid"))
 		}
-		return wire.Status{}, errors.Join(fmt.Errorf("given up in start-up: %w", ctx.Err()), err)
+		return wire.Status{}, errors.Join(fmt.Errorf("startup was canceled: %w", ctx.Err()), err)
 	}
 	st, err := l.Status(n)
 	if st.State == wire.Dead {
 		<-ended
-		return wire.Status{}, l.ExitError(n, "ended within start-up: "+cmd.ProcessState.String())
+		return wire.Status{}, l.ExitError(n, "exited during startup: "+cmd.ProcessState.String())
 	}
 	return st, err
 }
@@ -182,7 +182,7 @@ func (l *Host) mayStart(n inventory.Node, argv []string) error {
 		return err
 	}
 	defer proc.CloseAll(left)
-	return fmt.Errorf("it is dead but a process that it started runs (pid %d): stop it first", left[0].PID)
+	return fmt.Errorf("it has exited, but its child process is still running (pid %d): stop it first", left[0].PID)
 }
 
 func (l *Host) Stop(ctx context.Context, n inventory.Node, grace time.Duration) (proc.StopResult, error) {
@@ -290,7 +290,7 @@ func (l *Host) Signal(ctx context.Context, n inventory.Node, sig unix.Signal) er
 			s, err := proc.ReadStat(p.PID)
 			return err != nil || p.Exited() || s.Stopped()
 		}); err != nil {
-			return fmt.Errorf("pid %d does not stop after SIGSTOP: %w", p.PID, err)
+			return fmt.Errorf("pid %d did not stop after SIGSTOP: %w", p.PID, err)
 		}
 	}
 	return nil

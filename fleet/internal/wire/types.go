@@ -74,7 +74,7 @@ type RunningError struct {
 
 func (e *RunningError) Error() string {
 	if e.Differs != "" {
-		return fmt.Sprintf("runs already, but %s: make restart, or make stop first", e.Differs)
+		return fmt.Sprintf("is already running, but %s: make restart, or make stop first", e.Differs)
 	}
 	return fmt.Sprintf("already running (pid %d): stop it first", e.PID)
 }

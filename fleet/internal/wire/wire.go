@@ -26,7 +26,7 @@ func ParseRequest(line []byte) (Request, error) {
 		return req, fmt.Errorf("not a request: %w", err)
 	}
 	if req.Protocol != Protocol {
-		return req, fmt.Errorf("request of version %d, want %d: make push (fleet push)", req.Protocol, Protocol)
+		return req, fmt.Errorf("request of version %d, expected %d: make push (fleet push)", req.Protocol, Protocol)
 	}
 	return req, nil
 }
@@ -43,7 +43,7 @@ func ParseControl(line []byte) (Control, error) {
 			return c, nil
 		}
 	}
-	return c, fmt.Errorf("signal %d: not one to pass on", c.Signal)
+	return c, fmt.Errorf("signal %d: cannot be forwarded", c.Signal)
 }
 
 // Protocol is the version of what an agent and its caller say to each other.
@@ -183,18 +183,18 @@ func ReadFrames(r io.Reader, req Request) (*Reply, error) {
 		if !met {
 			if err != nil || f.Agent == 0 {
 				if noise += len(line) + 1; noise > maxNoiseBytes {
-					return nil, errors.New("its login prints without end, and no answer")
+					return nil, errors.New("its login shell prints endless output")
 				}
 				continue
 			}
 			if f.Agent != Protocol {
-				return nil, errors.New("its bin/fleet is of another version: make push (fleet push)")
+				return nil, errors.New("its bin/fleet is a different version: make push (fleet push)")
 			}
 			met = true
 			continue
 		}
 		if err != nil {
-			return nil, fmt.Errorf("not what bin/fleet says: %q", output.Shorten(string(bytes.ToValidUTF8(line, nil))))
+			return nil, fmt.Errorf("unexpected output from bin/fleet: %q", output.Shorten(string(bytes.ToValidUTF8(line, nil))))
 		}
 		for _, out := range []struct {
 			w    io.Writer

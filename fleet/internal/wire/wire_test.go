@@ -30,9 +30,9 @@ func TestReadFrames(t *testing.T) {
 	for _, c := range []struct{ text, want string }{
 		{"", "connection lost"},
 		{hello + "{\"stdout\":\"YQ==\"}\n", "connection lost"},
-		{"{\"agent\":1}\n", "its bin/fleet is of another version: make push (fleet push)"},
-		{hello + "Segmentation fault\n", `not what bin/fleet says: "Segmentation fault"`},
-		{strings.Repeat("x\n", maxNoiseBytes), "its login prints without end, and no answer"},
+		{"{\"agent\":1}\n", "its bin/fleet is a different version: make push (fleet push)"},
+		{hello + "Segmentation fault\n", `unexpected output from bin/fleet: "Segmentation fault"`},
+		{strings.Repeat("x\n", maxNoiseBytes), "its login shell prints endless output"},
 		{hello + strings.Repeat("x", MaxFrameBytes+1), "token too long"},
 	} {
 		if rep, err := ReadFrames(strings.NewReader(c.text), Request{Stdout: io.Discard}); err == nil || !strings.Contains(err.Error(), c.want) {
