@@ -91,13 +91,13 @@ test-slow: build ## the remaining tests: faults, fleets, deploy, and the servers
 lint: | go ## gofmt, vet, staticcheck, shellcheck, terraform validate
 	@scripts/lint.sh $(call quote,$(STATICCHECK))
 
-bench: build ## what the rig's own parts cost, beside other clients and the least possible
+bench: build ## benchmark the rig's own parts against other clients and bare sockets
 	@scripts/bench.sh $(call quote,$(BENCHSTAT))
 
 table: bin/sweep bin/record ## write the tables of README.md and docs/results.md from figures/
 	@scripts/table.sh
 
-proto: ## generate gateway/gatewaypb again (needs protoc: Debian's protobuf-compiler)
+proto: ## regenerate gateway/gatewaypb (requires protoc: Debian's protobuf-compiler)
 	@command -v protoc >/dev/null || { echo "make: protoc is not on the PATH: install protobuf-compiler" >&2; exit 1; }
 	@mkdir -p bin/protoc
 	@GOBIN=$(CURDIR)/bin/protoc go install google.golang.org/protobuf/cmd/protoc-gen-go@v1.36.12

@@ -116,8 +116,8 @@ func TestFolderWithBlanks(t *testing.T) {
 			t.Fatal(err)
 		}
 		r.dir = moved
-		r.make(false, name+": make and its shell take no blanks", "help")
-		r.make(false, name+"/hashiraft: make and its shell take no blanks", "-C", "hashiraft", "help")
+		r.make(false, name+": make does not support spaces", "help")
+		r.make(false, name+"/hashiraft: make does not support spaces", "-C", "hashiraft", "help")
 	}
 }
 

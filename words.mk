@@ -22,5 +22,5 @@ OPTIONS_GIVEN = $(foreach v,$(GIVEN),$(call quote,$(v)=$($(v))))
 
 # Paths below this folder go into recipes as they are.
 ifneq ($(words $(subst ',' ',$(CURDIR))),1)
-$(error $(CURDIR): make and its shell take no blanks and no quotes in a path: move raftrig elsewhere)
+$(error $(CURDIR): make does not support spaces or quotes in a path: move raftrig elsewhere)
 endif
