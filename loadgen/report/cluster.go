@@ -51,8 +51,15 @@ func servers(c record.Cluster) string {
 		}
 		parts = append(parts, fmt.Sprintf("fsync p50 %.0f us%s", d.P50US, p99))
 	}
-	if t := (&record.Run{Cluster: c}).Identity()["server."+record.ElectionTimeout]; t != "" {
+	id := (&record.Run{Cluster: c}).Identity()
+	if t := id["server."+record.ElectionTimeout]; t != "" {
 		parts = append(parts, "election timeout "+t)
+	}
+	if f := id.Frontend(); f != record.Native {
+		parts = append(parts, f+" front end")
+	}
+	if p := id.Profile(); p != record.Tuned {
+		parts = append(parts, p+" profile")
 	}
 	return strings.Join(parts, ", ")
 }

@@ -40,6 +40,10 @@ func TestCluster(t *testing.T) {
 	if got := cluster(c); got != "leader node 2 term 7, in memory, emulated network" {
 		t.Error(got)
 	}
+	c = record.Cluster{Nodes: []record.Node{{Settings: map[string]string{record.Frontend: record.Common, record.Profile: record.Stock}}}}
+	if got := servers(c); got != "common front end, stock profile" {
+		t.Error(got)
+	}
 	if got := cluster(record.Cluster{}); got != "" {
 		t.Error(got)
 	}
