@@ -37,6 +37,7 @@ func init() {
 		"logs":            {build: "rig-tools", run: (*call).logs},
 		"client":          {build: "measurer", run: (*call).client},
 		"verify":          {build: "asker", run: (*call).verify},
+		"conformance":     {build: "programs", run: (*call).conformance},
 		"cleanup":         {build: "asker", run: (*call).cleanup},
 		"pull":            {build: "rig-tools", run: func(c *call) error { return c.fleet(c.Streams, "pull", c.out()) }},
 		"lacks":           {build: "asker", run: (*call).lacks},

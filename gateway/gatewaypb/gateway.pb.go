@@ -990,7 +990,7 @@ func (x *ValuesRequest) GetKeys() []uint64 {
 
 type ValuesResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// One for each key, empty where there is no such key, all at the index applied.
+	// One for each key, or for as many as fit into a frame; empty for a missing key.
 	Values        [][]byte `protobuf:"bytes,1,rep,name=values,proto3" json:"values,omitempty"`
 	Applied       uint64   `protobuf:"varint,2,opt,name=applied,proto3" json:"applied,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1099,7 +1099,7 @@ type WritesResponse struct {
 	Writes []byte `protobuf:"bytes,1,opt,name=writes,proto3" json:"writes,omitempty"`
 	// Where to go on; 0 when these were all.
 	Next uint64 `protobuf:"varint,2,opt,name=next,proto3" json:"next,omitempty"`
-	// How many were applied a second time since the cluster began.
+	// How many numbers from first to last were applied more than once.
 	Twice uint64 `protobuf:"varint,3,opt,name=twice,proto3" json:"twice,omitempty"`
 	// Lower numbers have been forgotten.
 	Floor         uint64 `protobuf:"varint,4,opt,name=floor,proto3" json:"floor,omitempty"`

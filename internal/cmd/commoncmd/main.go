@@ -2,6 +2,7 @@
 package commoncmd
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"regexp"
@@ -11,6 +12,7 @@ import (
 	"raftrig/gateway"
 	"raftrig/loadgen"
 	"raftrig/loadgen/cli"
+	"raftrig/record"
 )
 
 const defaultPort = 8400
@@ -33,9 +35,19 @@ func Main(args []string, stdout, stderr io.Writer) int {
 		fmt.Fprintf(stderr, "common-client: %v\n", err)
 		return 2
 	}
+	if len(args) > 0 && args[0] == "conformance" {
+		if err = conformance(args[1:], stdout); err == nil {
+			return 0
+		}
+		fmt.Fprintf(record.Printable(stderr), "common-client: %v\n", err)
+		if errors.As(err, new(*loadgen.UsageError)) {
+			return 2
+		}
+		return 1
+	}
 	status := cli.Main(p, args, stdout, stderr)
 	if len(args) == 1 && slices.Contains([]string{"h", "help"}, strings.TrimLeft(args[0], "-")) && status == 0 {
-		fmt.Fprint(stdout, "\n"+help)
+		fmt.Fprint(stdout, "\n"+conformanceUsage+"\n"+help)
 	}
 	return status
 }

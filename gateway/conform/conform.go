@@ -1,0 +1,120 @@
+// Package conform tests a running server or cluster, in any language, against the rules of
+// the common front end (docs/frontend.md). It writes to the cluster, and moves the leader.
+package conform
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/netip"
+	"slices"
+	"time"
+)
+
+// Options of Run.
+type Options struct {
+	// Timeout bounds each rule; the default is a minute.
+	Timeout time.Duration
+	// Only names the rules to test; nil is all.
+	Only []string
+	// Quick omits the rules that add megabytes to the state.
+	Quick bool
+}
+
+type rule struct {
+	name, text string
+	check      func(*session) error
+	heavy      bool
+}
+
+// The rules run in this order; the one that moves the leader comes last.
+var rules = []rule{
+	{name: "status", text: "each node reports its number, leader, state and settings", check: (*session).checkStatus},
+	{name: "hello", text: "a proposal connection first reports the leadership", check: (*session).checkHello},
+	{name: "framing", text: "frames may be split or joined, and unknown fields are ignored", check: (*session).checkFraming},
+	{name: "bad-frames", text: "a malformed or oversized frame closes the connection", check: (*session).checkBadFrames},
+	{name: "errors", text: "an unknown or failed call is answered with Error", check: (*session).checkErrors},
+	{name: "ids", text: "each id is answered exactly once, on its own connection", check: (*session).checkIDs},
+	{name: "entries", text: "each write is one log entry", check: (*session).checkEntries},
+	{name: "acknowledged", text: "the leader has applied an acknowledged write", check: (*session).checkAcknowledged},
+	{name: "sizes", text: "values of 0 B to 1 MiB are accepted, other commands rejected", check: (*session).checkSizes},
+	{name: "reads", text: "supported read levels return the value, others are rejected", check: (*session).checkReads},
+	{name: "large", text: "responses with large values stay within 4 MiB", check: (*session).checkLarge},
+	{name: "writes", text: "Writes lists the applied write numbers and counts duplicates", check: (*session).checkWrites},
+	{name: "pages", text: "Writes encodes full chunks and pages long answers", check: (*session).checkPages, heavy: true},
+	{name: "replicas", text: "the digest follows the state, and all nodes agree", check: (*session).checkReplicas},
+	{name: "follower", text: "a follower rejects writes and does not claim to lead", check: (*session).checkFollower},
+	{name: "members", text: "repeating a membership change succeeds", check: (*session).checkMembers},
+	{name: "transfer", text: "a change of leader is pushed to every connection", check: (*session).checkTransfer},
+}
+
+// Names lists the rules.
+func Names() (names []string) {
+	for _, r := range rules {
+		names = append(names, r.name)
+	}
+	return names
+}
+
+// notApplicable is why a rule cannot be tested on this cluster.
+type notApplicable string
+
+func (n notApplicable) Error() string { return string(n) }
+
+// Run tests the nodes at addrs, node i at addrs[i-1], and prints one line per rule. Spares
+// may be down. The error reports how many rules failed, or that no leader was found.
+func Run(ctx context.Context, addrs []netip.AddrPort, o Options, out io.Writer) error {
+	var failed []string
+	w := newWrites()
+	for _, r := range rules {
+		if o.Only != nil && !slices.Contains(o.Only, r.name) || o.Quick && r.heavy {
+			continue
+		}
+		err := r.run(ctx, addrs, w, cmp.Or(o.Timeout, time.Minute))
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		switch {
+		case err == nil:
+			fmt.Fprintf(out, "ok    %-12s  %s\n", r.name, r.text)
+		case errors.As(err, new(notApplicable)):
+			fmt.Fprintf(out, "n/a   %-12s  %s: %v\n", r.name, r.text, err)
+		case errors.Is(err, errNoLeader):
+			return err
+		default:
+			fmt.Fprintf(out, "FAIL  %-12s  %s: %v\n", r.name, r.text, err)
+			failed = append(failed, r.name)
+		}
+	}
+	if failed != nil {
+		return fmt.Errorf("failed rules: %v: see docs/frontend.md", failed)
+	}
+	return nil
+}
+
+// attempts bounds how often a rule is tested while elections disturb it.
+const attempts = 3
+
+func (r rule) run(ctx context.Context, addrs []netip.AddrPort, w *writes, timeout time.Duration) error {
+	for attempt := 1; ; attempt++ {
+		s, err := open(ctx, addrs, w, timeout)
+		if err != nil {
+			return err
+		}
+		err = r.check(s)
+		s.cancel()
+		if err == nil || errors.As(err, new(notApplicable)) || attempt == attempts {
+			return err
+		}
+		after, gone := open(ctx, addrs, w, timeout)
+		if gone != nil {
+			return err
+		}
+		after.cancel()
+		if after.term == s.term && after.leader == s.leader {
+			return err
+		}
+	}
+}

@@ -1,0 +1,60 @@
+package commoncmd
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"os"
+	"os/signal"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"raftrig/gateway/conform"
+	"raftrig/internal/typed/typedflag"
+	"raftrig/loadgen"
+	"raftrig/loadgen/sock"
+	"raftrig/record"
+)
+
+const conformanceUsage = "common-client conformance [flags]: test a running server or cluster against docs/frontend.md\n"
+
+// conformance returns an error if a rule fails.
+func conformance(args []string, stdout io.Writer) error {
+	f := flag.NewFlagSet("conformance", flag.ContinueOnError)
+	hosts := f.String("hosts", "127.0.0.11,127.0.0.12,127.0.0.13", "the nodes' `hosts`, in the order of their numbers")
+	port := f.Int("port", defaultPort, "the front end's `port` on every node")
+	only := f.String("rules", "", "`names` of the rules to test, with commas (default all)")
+	var o conform.Options
+	f.DurationVar(&o.Timeout, "timeout", time.Minute, "time allowed for each rule")
+	if err := typedflag.Parse(f, args); errors.Is(err, flag.ErrHelp) {
+		fmt.Fprint(stdout, conformanceUsage+"It writes to the cluster and moves the leader; restart the cluster before measuring.\n\n")
+		f.SetOutput(stdout)
+		f.PrintDefaults()
+		return nil
+	} else if err != nil {
+		return loadgen.Usagef("%v (see -help)", err)
+	}
+	if f.NArg() > 0 {
+		return loadgen.Usagef("unexpected argument %q: flags only (see -help)", f.Arg(0))
+	}
+	if o.Timeout <= 0 {
+		return loadgen.Usagef("-timeout %v: expected a positive duration", o.Timeout)
+	}
+	for name := range strings.FieldsSeq(strings.ReplaceAll(*only, ",", " ")) {
+		if !slices.Contains(conform.Names(), name) {
+			return loadgen.Usagef("-rules: unknown rule %q: use some of %s", name, strings.Join(conform.Names(), ", "))
+		}
+		o.Only = append(o.Only, name)
+	}
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	addrs, err := sock.Resolve(ctx, strings.Split(*hosts, ","), *port)
+	if err != nil {
+		return err
+	}
+	return conform.Run(ctx, addrs, o, record.Printable(stdout))
+}
