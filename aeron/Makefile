@@ -11,20 +11,21 @@ BASE_PORT ?= 9000
 SPIN_IDLE ?=
 # The only node that may lead, from 1. It removes failover.
 APPOINTED_LEADER ?=
-# Bytes: the largest datagram, and a term of the log.
+# Bytes: the largest datagram, and a term of the log (by default 16m; stock 64m).
 MTU ?= 1408
-TERM_LENGTH ?= 16m
+TERM_LENGTH ?=
 # shared, shared-network or dedicated; by default what suits SPIN_IDLE.
 THREADING ?=
 # Room for the recorded log that a node wants free at start.
 LOG_SPACE ?= 512m
-# laptop, shared-spin or low-latency: the media driver beside the client.
-DRIVER_PROFILE ?= $(if $(SPIN_IDLE),$(if $(call on,SPIN_IDLE),low-latency,laptop))
+stock = $(filter stock,$(rig-profile))
+# stock, laptop, shared-spin or low-latency: the media driver beside the client.
+DRIVER_PROFILE ?= $(if $(SPIN_IDLE),$(if $(call on,SPIN_IDLE),low-latency,laptop),$(stock))
 
 JAVA ?= java
 # A JVM compiles its code while it runs.
 COLD := 10s
-JAVA_OPTS ?= -Xms64m -Xmx256m -XX:+UseSerialGC -XX:-UsePerfData
+JAVA_OPTS ?= $(if $(stock),,-Xms64m -Xmx256m -XX:+UseSerialGC) -XX:-UsePerfData
 MEMORY := /dev/shm/raftrig-aeron
 LEFT := $(MEMORY)/node{id}
 DRIVER_DIR := $(MEMORY)/{client}
@@ -42,7 +43,7 @@ JVM = $(call quote,$(JAVA)) $(call split,$(JAVA_OPTS))
 SERVER_CMD = $(JVM) -jar $(SERVER_JAR) --id {id} --addr {addr} --peers {peers} \
 	--dir $(LEFT) $(call node,base-port,BASE_PORT) --cores {cores} $(if $(SPIN_IDLE),--spin $(if $(call on,SPIN_IDLE),1,0)) \
 	$(call node,appointed-leader,APPOINTED_LEADER) $(call node,mtu,MTU) $(call node,term-length,TERM_LENGTH) \
-	$(call node,threading,THREADING) $(call node,log-space,LOG_SPACE) $(NODE_FLAGS) $(call split,$(SERVER_FLAGS))
+	$(call node,threading,THREADING) $(call node,log-space,LOG_SPACE) $(call node,profile,stock) $(NODE_FLAGS) $(call split,$(SERVER_FLAGS))
 CLIENT_FLAGS = -base-port $(call quote,$(BASE_PORT)) -aeron-dir $(DRIVER_DIR) -mtu $(call quote,$(MTU))
 START_NOTE = $(if $(APPOINTED_LEADER),APPOINTED_LEADER=$(APPOINTED_LEADER): no other node takes over when it fails)
 

@@ -18,6 +18,8 @@ final class Driver {
 
     /** How the driver runs. */
     enum Profile {
+        /** Aeron's defaults: three threads that back off. */
+        STOCK,
         /** One thread that sleeps when it finds no work. */
         LAPTOP,
         /** One thread that spins; otherwise as LOW_LATENCY. */
@@ -31,8 +33,8 @@ final class Driver {
     static Flags flags() {
         return new Flags()
             .flag("dir", NodeSettings.SHM + "/client", "the driver's directory, in memory; clients name it")
-            .flag("profile", "", "laptop (one thread, sleeps), shared-spin (one thread, spins) or low-latency (three"
-                + " threads that spin); by default chosen from --cores")
+            .flag("profile", "", "stock (Aeron's defaults), laptop (one thread, sleeps), shared-spin (one thread, spins)"
+                + " or low-latency (three threads that spin); by default chosen from --cores")
             .flag("cores", "1", "physical cores of the driver and its client")
             .flag("mtu", "1408", "largest datagram in bytes: a multiple of 32; above 8192 on channels that set mtu=")
             .flag("idle-ns", "50000", "laptop: sleep when there is no work, in ns");
@@ -50,7 +52,7 @@ final class Driver {
             : Cores.profile(f.number("cores", 1, 1 << 16), SocketBuffers.large());
         int mtu = Mtu.of(f, TERM_LENGTH);
         long idleNs = f.number("idle-ns", 1, 100_000_000);
-        if (profile != Profile.LAPTOP) {
+        if (profile == Profile.SHARED_SPIN || profile == Profile.LOW_LATENCY) {
             SocketBuffers.check(SocketBuffers.LOW_LATENCY);
         }
         try (Home home = Home.hold(dir)) {
@@ -85,6 +87,7 @@ final class Driver {
             .ipcTermBufferLength(TERM_LENGTH)
             .mtuLength(Math.min(mtu, Mtu.DRIVER_MAX));
         return switch (profile) {
+            case STOCK -> context;
             case LAPTOP -> context
                 .threadingMode(ThreadingMode.SHARED)
                 .sharedIdleStrategy(new SleepingIdleStrategy(idleNs))

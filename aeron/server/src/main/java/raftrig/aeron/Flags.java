@@ -35,6 +35,12 @@ final class Flags {
         return this;
     }
 
+    /** Replaces a flag's standard value. */
+    Flags standard(String name, String standard) {
+        known.compute(name, (key, flag) -> new Known(standard, flag.isSwitch, flag.help));
+        return this;
+    }
+
     /** Reads the command line. */
     Flags parse(List<String> args) {
         for (int i = 0; i < args.size(); i++) {

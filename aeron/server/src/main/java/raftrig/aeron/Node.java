@@ -208,11 +208,6 @@ final class Node implements AutoCloseable {
         MediaDriver.Context driver = new MediaDriver.Context()
             .aeronDirectoryName(driverDir)
             .threadingMode(s.threading())
-            .conductorIdleStrategy(idle.get())
-            .senderIdleStrategy(idle.get())
-            .receiverIdleStrategy(idle.get())
-            .sharedIdleStrategy(idle.get())
-            .sharedNetworkIdleStrategy(idle.get())
             .publicationTermBufferLength(SESSION_TERM)
             .ipcTermBufferLength(SESSION_TERM)
             .mtuLength(Math.min(s.mtu(), Mtu.DRIVER_MAX))
@@ -220,6 +215,13 @@ final class Node implements AutoCloseable {
             .termBufferSparseFile(!s.spin())
             .errorHandler(say)
             .terminationHook(() -> stop.fail("the media driver ended by itself"));
+        if (idle != null) {
+            driver.conductorIdleStrategy(idle.get())
+                .senderIdleStrategy(idle.get())
+                .receiverIdleStrategy(idle.get())
+                .sharedIdleStrategy(idle.get())
+                .sharedNetworkIdleStrategy(idle.get());
+        }
         if (s.spin()) {
             driver.socketSndbufLength(SocketBuffers.LOW_LATENCY)
                 .socketRcvbufLength(SocketBuffers.LOW_LATENCY)
@@ -230,7 +232,8 @@ final class Node implements AutoCloseable {
 
     private static Archive.Context archive(NodeSettings s, Say say, String driverDir, Supplier<IdleStrategy> idle) {
         String anyPort = "aeron:udp?endpoint=" + Ports.endpoint(s.host(), 0);
-        int segment = Math.max(SEGMENT_LENGTH, s.termLength());
+        int segment = Math.max(s.termLength(),
+            s.profile() == NodeSettings.Profile.STOCK ? Archive.Configuration.segmentFileLength() : SEGMENT_LENGTH);
         return new Archive.Context()
             .aeronDirectoryName(driverDir)
             .archiveDir(s.data().resolve("archive").toFile())
@@ -251,7 +254,7 @@ final class Node implements AutoCloseable {
 
     private static ConsensusModule.Context consensus(NodeSettings s, Say say, Stop stop, String driverDir,
         File clusterDir, Supplier<IdleStrategy> idle, AeronArchive.Context toArchive) {
-        return new ConsensusModule.Context()
+        return timers(new ConsensusModule.Context(), s)
             .aeronDirectoryName(driverDir)
             .clusterDir(clusterDir)
             .markFileDir(marks(s))
@@ -262,18 +265,27 @@ final class Node implements AutoCloseable {
             .logChannel("aeron:udp?term-length=" + s.termLength() + "|mtu=" + s.mtu())
             .replicationChannel("aeron:udp?endpoint=" + Ports.endpoint(s.host(), 0))
             .fileSyncLevel(syncLevel(s))
-            .leaderHeartbeatTimeoutNs(s.electionTimeoutNs())
-            .leaderHeartbeatIntervalNs(s.electionTimeoutNs() / 20)
-            // What Aeron calls so bounds a step of an election that has begun.
-            .electionTimeoutNs(s.electionTimeoutNs() / 4)
-            // How long the first election waits for a node that is not there.
-            .startupCanvassTimeoutNs(2 * s.electionTimeoutNs())
             .sessionTimeoutNs(s.sessionTimeoutNs())
             .maxConcurrentSessions(s.maxSessions())
             .idleStrategySupplier(idle)
             .archiveContext(toArchive.clone())
             .errorHandler(say)
             .terminationHook(() -> stop.fail("the consensus module ended by itself"));
+    }
+
+    static ConsensusModule.Context timers(ConsensusModule.Context consensus, NodeSettings s) {
+        long timeout = s.electionTimeoutNs();
+        consensus.leaderHeartbeatTimeoutNs(timeout);
+        if (s.profile() == NodeSettings.Profile.STOCK) {
+            // These limits apply only to an explicit timeout that Aeron's other timers would not fit.
+            return consensus.leaderHeartbeatIntervalNs(Math.min(consensus.leaderHeartbeatIntervalNs(), timeout / 5))
+                .startupCanvassTimeoutNs(Math.max(consensus.startupCanvassTimeoutNs(), 2 * timeout));
+        }
+        return consensus.leaderHeartbeatIntervalNs(timeout / 20)
+            // What Aeron calls so bounds a step of an election that has begun.
+            .electionTimeoutNs(timeout / 4)
+            // How long the first election waits for a node that is not there.
+            .startupCanvassTimeoutNs(2 * timeout);
     }
 
     private String answer(String path) {

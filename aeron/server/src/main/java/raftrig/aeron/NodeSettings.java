@@ -18,8 +18,9 @@ import java.util.stream.Collectors;
  * @param dir             the node's directory, in memory
  * @param durable         what acknowledged requests survive
  * @param data            directory of the recorded log, terms and votes; dir when they are in memory
+ * @param profile         whether settings that no flag names are Aeron's defaults
  * @param spin            whether every thread spins
- * @param idleNs          sleep of a thread that finds no work, in nanoseconds
+ * @param idleNs          sleep of a thread that finds no work, in nanoseconds; Idle.BACKOFF for Aeron's default
  * @param appointedLeader the only node that may lead; 0 for an election
  * @param mtu             bytes, of log and ingress
  * @param termLength      bytes, of the log
@@ -27,12 +28,15 @@ import java.util.stream.Collectors;
  * @param threading       threads of the media driver, and of the archive
  * @param electionTimeoutNs silence of the leader after which a follower stands for election at the earliest
  */
-record NodeSettings(int node, List<String> hosts, int basePort, Path dir, Durable durable, Path data, boolean spin,
-    long idleNs, int appointedLeader, int mtu, int termLength, long logSpace, ThreadingMode threading,
-    long electionTimeoutNs, long sessionTimeoutNs, int maxSessions) {
+record NodeSettings(int node, List<String> hosts, int basePort, Path dir, Durable durable, Path data,
+    Profile profile, boolean spin, long idleNs, int appointedLeader, int mtu, int termLength, long logSpace,
+    ThreadingMode threading, long electionTimeoutNs, long sessionTimeoutNs, int maxSessions) {
 
     /** What acknowledged requests survive: nothing, the end of all processes, a loss of power. */
     enum Durable { MEMORY, WRITTEN, SYNCED }
+
+    /** Aeron's defaults, or the departures that the README lists. */
+    enum Profile { STOCK, TUNED }
 
     static final String SHM = "/dev/shm/raftrig-aeron";
     private static final int TERM_MIN = 64 << 10;
@@ -50,6 +54,8 @@ record NodeSettings(int node, List<String> hosts, int basePort, Path dir, Durabl
             .flag("durable", "memory", "what acknowledged requests survive: memory (nothing), written (the end of all"
                 + " processes), synced (a loss of power)")
             .flag("data", "", "directory of the recorded log, terms and votes, with --durable written and synced")
+            .flag("profile", "tuned", "stock (Aeron's timers, threading, idle strategies and term length) or tuned;"
+                + " explicit flags take precedence")
             .toggle("spin", "1 has every thread spin, and wants a core for each")
             .flag("cores", "1", "physical cores of this node; without --spin, 4 or more spin and 8 or more also get"
                 + " dedicated threads")
@@ -92,13 +98,19 @@ record NodeSettings(int node, List<String> hosts, int basePort, Path dir, Durabl
             }
         }
 
+        Profile profile = f.oneOf("profile", Profile.class);
+        boolean stock = profile == Profile.STOCK;
+        if (stock) {
+            f.standard("term-length", "64m").standard("election-timeout", "10s");
+        }
         long term = f.bytes("term-length", TERM_MIN, TERM_MAX);
         if (Long.bitCount(term) != 1) {
             throw new UsageException("--term-length %s: want a power of two", f.text("term-length"));
         }
         long cores = f.number("cores", 1, 1 << 16);
-        boolean spin = f.isSet("spin") ? f.toggled("spin") : Cores.spin(cores, SocketBuffers.large());
-        ThreadingMode threading = spin ? ThreadingMode.DEDICATED : ThreadingMode.SHARED;
+        boolean spin = f.isSet("spin") ? f.toggled("spin") : !stock && Cores.spin(cores, SocketBuffers.large());
+        ThreadingMode threading = spin || stock && !f.isSet("spin")
+            ? ThreadingMode.DEDICATED : ThreadingMode.SHARED;
         if (spin && !f.isSet("spin")) {
             threading = Cores.threading(cores);
         }
@@ -108,8 +120,9 @@ record NodeSettings(int node, List<String> hosts, int basePort, Path dir, Durabl
                 throw new UsageException("--threading invoker: want shared, shared-network or dedicated");
             }
         }
-        return new NodeSettings(node, hosts, basePort, dir, durable, data, spin,
-            f.number("idle-ns", 1, 100_000_000), (int) f.number("appointed-leader", 0, hosts.size()), Mtu.of(f, term),
+        long idleNs = stock && !f.isSet("spin") && !f.isSet("idle-ns") ? Idle.BACKOFF : f.number("idle-ns", 1, 100_000_000);
+        return new NodeSettings(node, hosts, basePort, dir, durable, data, profile, spin,
+            idleNs, (int) f.number("appointed-leader", 0, hosts.size()), Mtu.of(f, term),
             (int) term, f.bytes("log-space", 0, 1L << 50), threading,
             f.time("election-timeout", 100, 60_000),
             ms(f, "session-timeout-ms", 100, 3_600_000), (int) f.number("max-sessions", 1, 1000));
@@ -123,7 +136,8 @@ record NodeSettings(int node, List<String> hosts, int basePort, Path dir, Durabl
     Map<String, String> inForce() {
         Map<String, Object> values = Map.ofEntries(
             Map.entry("spin", spin ? 1 : 0),
-            Map.entry("idle-ns", idleNs),
+            Map.entry("profile", profile.name().toLowerCase(Locale.ROOT)),
+            Map.entry("idle-ns", idleNs == Idle.BACKOFF ? "backoff" : idleNs),
             Map.entry("threading", threading.name().toLowerCase(Locale.ROOT).replace('_', '-')),
             Map.entry("mtu", mtu),
             Map.entry("term-length", Flags.size(termLength)),

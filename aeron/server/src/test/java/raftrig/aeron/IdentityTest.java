@@ -2,8 +2,11 @@ package raftrig.aeron;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.aeron.cluster.ConsensusModule;
+import io.aeron.driver.Configuration;
 import io.aeron.driver.MediaDriver;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -42,6 +45,32 @@ class IdentityTest {
     void whatSeveralWordsMeanIsSaidInOne() {
         assertEquals(parse().inForce(), parse("--mtu", "1408", "--term-length", "16384k", "--threading", "SHARED").inForce());
         assertEquals("dedicated", parse("--spin").inForce().get("threading"));
+    }
+
+    /** The expected values are Aeron's own, so that a release that changes one fails here. */
+    @Test
+    void stockIsAeronsDefaults() {
+        NodeSettings stock = parse("--profile", "stock", "--cores", "64");
+        ConsensusModule.Context shipped = new ConsensusModule.Context();
+        ConsensusModule.Context ours = Node.timers(new ConsensusModule.Context(), stock);
+        assertEquals(shipped.leaderHeartbeatTimeoutNs(), ours.leaderHeartbeatTimeoutNs());
+        assertEquals(shipped.leaderHeartbeatIntervalNs(), ours.leaderHeartbeatIntervalNs());
+        assertEquals(shipped.electionTimeoutNs(), ours.electionTimeoutNs());
+        assertEquals(shipped.startupCanvassTimeoutNs(), ours.startupCanvassTimeoutNs());
+        assertEquals(shipped.logChannel(), "aeron:udp?term-length=" + stock.inForce().get("term-length"));
+        assertEquals(Configuration.threadingMode(), stock.threading());
+        assertNull(Idle.of(stock.spin(), stock.idleNs()));
+        assertEquals("stock", stock.inForce().get("profile"));
+        assertEquals("tuned", parse().inForce().get("profile"));
+    }
+
+    @Test
+    void explicitFlagsOverrideStock() {
+        Map<String, String> settings = parse("--election-timeout", "2s", "--profile", "stock", "--spin", "0",
+            "--term-length", "16m").inForce();
+        Map<String, String> tuned = new TreeMap<>(parse().inForce());
+        tuned.put("profile", "stock");
+        assertEquals(tuned, settings);
     }
 
     @Test
