@@ -7,26 +7,27 @@ PEER_PORT ?= 2380
 
 # The release, or a program that was built elsewhere; a relative path counts from the
 # root.
-ETCD_VERSION ?= v3.7.4
+ETCD_VERSION ?= v3.7.5
 SERVER = $(if $(ETCD_SERVER),$(if $(filter /%,$(ETCD_SERVER)),,$(ROOT)/)$(ETCD_SERVER),$(SERVER_BIN))
 SERVER_FILES = $(call quote,$(SERVER))
 
-# STOCK=1: as etcd is without flags, but for its addresses.
-TUNED = --quota-backend-bytes 8589934592 --log-level error --snapshot-count $(call quote,$(or $(SNAPSHOT_EVERY),100000)) \
-	$(if $(SNAPSHOT_EVERY),--snapshot-catchup-entries $(call quote,$(SNAPSHOT_EVERY)))
+# STOCK=1 is PROFILE=stock, and also fixes DURABLE and ELECTION_TIMEOUT at etcd's defaults.
+stock = $(call on,STOCK)$(filter stock,$(rig-profile))
+TUNED = --quota-backend-bytes 8589934592 --log-level error $(if $(SNAPSHOT_EVERY),,--snapshot-count 100000)
+snapshots = $(if $(SNAPSHOT_EVERY),--snapshot-count $(call quote,$(SNAPSHOT_EVERY)) --snapshot-catchup-entries $(call quote,$(SNAPSHOT_EVERY)))
 # etcd takes ms, and wants five heartbeats or more in that time: it has ten.
 ms = $(or $(patsubst %ms,%,$(filter %ms,$(1))),$(patsubst %s,%000,$(1)))
-election = $(call ms,$(or $(ELECTION_TIMEOUT),2s))
+election = $(call ms,$(or $(ELECTION_TIMEOUT),$(if $(stock),1s,2s)))
 heartbeat = $(strip $(foreach digit,0 1 2 3 4 5 6 7 8 9,$(patsubst %$(digit),%,$(filter %$(digit),$(election)))))
 
 url = http://{addr:$(1)}
-SERVER_CMD = $(call quote,$(SERVER)) --name n{id} --initial-cluster $(call quote,{each:n%=http://@:$(PEER_PORT)}) \
+SERVER_CMD = $(call quote,$(SERVER)) --name n{id} --initial-cluster $(call quote,{members:n%=http://@:$(PEER_PORT)}) \
 	--listen-client-urls $(call quote,$(call url,$(PORT))) --advertise-client-urls $(call quote,$(call url,$(PORT))) \
 	--listen-peer-urls $(call quote,$(call url,$(PEER_PORT))) --initial-advertise-peer-urls $(call quote,$(call url,$(PEER_PORT))) \
-	--initial-cluster-token $(call quote,$(token)) \
+	--initial-cluster-state {state} --initial-cluster-token $(call quote,$(token)$(if $(stock),-stock)) \
 	--data-dir $(if $(filter-out memory,$(DURABLE)),$(call quote,$(data)),{memory}) $(if $(filter synced,$(DURABLE)),,--unsafe-no-fsync) \
 	--election-timeout $(call quote,$(election)) --heartbeat-interval $(call quote,$(heartbeat)) \
-	$(if $(call on,STOCK),,$(TUNED)) $(call split,$(SERVER_FLAGS))
+	$(if $(stock),,$(TUNED)) $(if $(call on,STOCK),,$(snapshots)) $(call split,$(SERVER_FLAGS))
 # What the nodes were built from, which etcd does not tell: the version of Go and a hash.
 token = raftrig-$(shell [ ! -x $(RAFTRIG) ] || $(TO_RAFTRIG) program-id $(call quote,$(SERVER)))
 

@@ -21,6 +21,7 @@ const endpointTimeout = 5 * time.Second
 type listed struct {
 	id      uint64
 	name    string
+	peer    string   // URL
 	urls    []string // for clients
 	learner bool
 }
@@ -38,6 +39,8 @@ func decodeMembers(answer []byte) (all []listed, err error) {
 				m.id = n
 			case 2:
 				m.name = string(b)
+			case 3:
+				m.peer = string(b)
 			case 4:
 				m.urls = append(m.urls, string(b))
 			case 5:
@@ -66,10 +69,7 @@ func (s *system) discover(ctx context.Context, endpoints []string, note func(str
 		bounded, cancel := context.WithTimeout(ctx, endpointTimeout)
 		m, err := s.member(bounded, i+1)
 		if err == nil && list == nil && !m.learner {
-			var answer []byte
-			if answer, err = s.ask(bounded, i+1, membersMethod, nil); err == nil {
-				list, err = decodeMembers(answer)
-			}
+			list, err = s.list(bounded, i+1)
 		}
 		cancel()
 		if err != nil {

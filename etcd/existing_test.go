@@ -2,6 +2,7 @@ package etcd_test
 
 import (
 	"bytes"
+	"errors"
 	"io"
 	"net/http"
 	"os"
@@ -14,6 +15,7 @@ import (
 	"time"
 
 	"raftrig/etcd"
+	"raftrig/loadgen"
 	"raftrig/loadgen/clustertest"
 	"raftrig/record"
 )
@@ -139,6 +141,9 @@ func TestDiscoversLearner(t *testing.T) {
 		t.Errorf("%+v %+v", run.Cluster, run.Measured)
 	}
 	client(c, "2", "add a voting member", "status", "-endpoints", host)
+	if err := c.Sys.(loadgen.Reconfigurer).ChangeMembers(t.Context(), loadgen.Remove, 3); !errors.Is(err, errors.ErrUnsupported) {
+		t.Errorf("removing a member of an existing cluster: %v", err)
+	}
 }
 
 // logins counts the Authenticate calls that the members have served.

@@ -9,8 +9,6 @@ import (
 	"math"
 	"net/http"
 	"slices"
-	"strconv"
-	"strings"
 	"sync/atomic"
 
 	"google.golang.org/protobuf/encoding/protowire"
@@ -53,6 +51,16 @@ func writeCost(size int) float64 {
 	entry := float64(size + overhead)
 	entries := max(2, math.Floor(0.9*page/entry))
 	return branches * math.Ceil(entries*entry/page) * page / entries
+}
+
+// LogBytes implements loadgen.LogGrower: the database keeps every revision, and the WAL
+// keeps up to snapshot-count entries, which is not counted for small values.
+func (s *system) LogBytes(size int) int {
+	const walFrom = 1 << 10
+	if size < walFrom {
+		return int(writeCost(size))
+	}
+	return int(writeCost(size)) + size
 }
 
 // fits returns how many more writes keep m below a share of its quota.
@@ -147,10 +155,7 @@ func (s *system) quotaMetric(ctx context.Context, node int) float64 {
 	}
 	defer response.Body.Close()
 	page, _ := io.ReadAll(io.LimitReader(response.Body, 8<<20))
-	_, rest, _ := strings.Cut(string(page), "\netcd_server_quota_backend_bytes ")
-	number, _, _ := strings.Cut(rest, "\n")
-	quota, _ := strconv.ParseFloat(number, 64)
-	return quota
+	return metric(string(page), "etcd_server_quota_backend_bytes")
 }
 
 // cleanup deletes the keys of runs: the prefix, followed by a digit. It never compacts or

@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
 	"google.golang.org/grpc"
@@ -26,12 +25,12 @@ import (
 
 // Product is etcd. It registers -port and the flags for TLS and a login.
 func Product() loadgen.Product {
-	port, https := 2379, false
+	port, https, discovered := 2379, false, false
 	var files tlsfiles.Files
 	var login string
 	var known *token // from discovery
 	open := func(ctx context.Context, hosts []string) (s *system, err error) {
-		s = &system{snapshots: make([]snapshots, len(hosts))}
+		s = &system{snapshots: make([]snapshots, len(hosts)), discovered: discovered}
 		if s.addrs, err = sock.Resolve(ctx, hosts, port); err != nil {
 			return nil, err
 		}
@@ -62,6 +61,7 @@ func Product() loadgen.Product {
 		},
 		Discover: func(ctx context.Context, endpoints []string, note func(string)) ([]string, error) {
 			var hosts []string
+			discovered = true
 			for _, endpoint := range endpoints {
 				https = https || strings.HasPrefix(endpoint, "https://")
 				hosts = append(hosts, withoutScheme(endpoint))
@@ -81,45 +81,10 @@ func Product() loadgen.Product {
 // system is a cluster of etcd's own servers.
 type system struct {
 	access
-	contents  map[int]*content // by node, as Writes has read them
-	snapshots []snapshots      // by node
-	budget    *budget          // nil before Reserve
-}
-
-// snapshots of a node, which tells only how many it has made since its start.
-type snapshots struct {
-	mu    sync.Mutex
-	asked time.Time
-	made  uint64
-	last  uint64
-}
-
-const (
-	snapshotsMade = "\netcd_debugging_snap_save_total_duration_seconds_count "
-	// snapshotsEvery: the page with their number has 100 kB.
-	snapshotsEvery = time.Second
-)
-
-// newest is the last entry that the newest snapshot has: about the one that is applied
-// when there is one more.
-func (x *snapshots) newest(ctx context.Context, addr netip.AddrPort, applied uint64) uint64 {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	if time.Since(x.asked) < snapshotsEvery {
-		return x.last
-	}
-	var page string
-	if err := nodehttp.Get(ctx, addr, "/metrics", &page); err != nil {
-		return x.last
-	}
-	_, rest, _ := strings.Cut(page, snapshotsMade)
-	number, _, _ := strings.Cut(rest, "\n")
-	made, _ := strconv.ParseUint(number, 10, 64)
-	if made > x.made {
-		x.last = applied
-	}
-	x.asked, x.made = time.Now(), made
-	return x.last
+	contents   map[int]*content // by node, as Writes has read them
+	snapshots  []snapshots      // by node
+	budget     *budget          // nil before Reserve
+	discovered bool             // from ENDPOINTS
 }
 
 // Dial implements loadgen.System.
@@ -152,8 +117,10 @@ func (s *system) ask(ctx context.Context, node int, method string, request []byt
 
 const (
 	// ownToken begins the token of clusters that raftrig's Makefile starts. Behind it
-	// stand the version of Go and a hash of the program, which only its host knows.
-	ownToken = "raftrig-"
+	// stand the version of Go and a hash of the program, which only its host knows,
+	// and then stockToken with the stock profile.
+	ownToken   = "raftrig-"
+	stockToken = "-" + record.Stock
 	// stillFor is how long nothing must be written before a node is asked for its hash,
 	// which takes it 1 to 2 us for each revision.
 	stillFor = 20 * time.Millisecond
@@ -214,7 +181,14 @@ func (s *system) members(ctx context.Context) ([]member, []loadgen.NodeStatus) {
 				return n, err
 			}
 			describe(&n, m, vars.Cmdline)
-			n.Snapshot = s.snapshots[node-1].newest(ctx, addr, m.applied)
+			n.Snapshot, n.SnapshotsInstalled = s.snapshots[node-1].read(ctx, addr, m.applied)
+		}
+		if !n.Foreign && !n.Learner { // a learner does not list the members
+			list, err := s.list(ctx, node)
+			if err != nil {
+				return n, err
+			}
+			s.roles(&n, list)
 		}
 		return n, nil
 	})
@@ -223,9 +197,13 @@ func (s *system) members(ctx context.Context) ([]member, []loadgen.NodeStatus) {
 // digests asks the nodes for the hash of their history, where all are at one revision
 // and nothing is written: a run is not disturbed.
 func (s *system) digests(ctx context.Context, members []member, nodes []loadgen.NodeStatus) {
-	at := members[0]
-	for i, m := range members {
-		if nodes[i].Err != nil || nodes[i].Foreign || m.revision != at.revision || m.applied != at.applied || m.revision > hashMax {
+	leader := loadgen.Leading(nodes)
+	if leader == nil || leader.Foreign {
+		return
+	}
+	at, current := members[leader.Node-1], slices.Concat(leader.Voters, leader.Learners)
+	for _, n := range loadgen.Among(nodes, current) {
+		if m := members[n.Node-1]; n.Err != nil || n.Foreign || m.revision != at.revision || m.applied != at.applied || m.revision > hashMax {
 			return
 		}
 	}
@@ -234,11 +212,13 @@ func (s *system) digests(ctx context.Context, members []member, nodes []loadgen.
 		return
 	case <-time.After(stillFor):
 	}
-	if answer, err := s.ask(ctx, 1, statusMethod, nil); err != nil || at.decode(answer) != nil || at.revision != members[0].revision {
+	if now, err := s.member(ctx, leader.Node); err != nil || now.revision != at.revision {
 		return
 	}
 	hashes := loadgen.AskNodes(s.addrs, func(addr netip.AddrPort) (n loadgen.NodeStatus, err error) {
-		n.Node = slices.Index(s.addrs, addr) + 1
+		if n.Node = slices.Index(s.addrs, addr) + 1; !slices.Contains(current, n.Node) {
+			return n, nil
+		}
 		answer, err := s.ask(ctx, n.Node, hashMethod, protowire.AppendVarint([]byte{1 << 3}, at.revision))
 		if err == nil {
 			err = fields(answer, func(field protowire.Number, hash uint64, _ []byte) {
@@ -286,6 +266,11 @@ func describe(n *loadgen.NodeStatus, m *member, cmdline []string) {
 	n.Foreign, n.Count = false, m.revision-1 // an empty store has revision 1
 	n.Node, _ = strconv.Atoi(strings.TrimPrefix(flags["name"], "n"))
 	n.Version = "etcd v" + m.version
+	flags[record.Profile] = record.Tuned
+	token, stock := strings.CutSuffix(token, stockToken)
+	if stock {
+		flags[record.Profile] = record.Stock
+	}
 	compiler, hash, _ := strings.Cut(token, "-")
 	n.Build = map[string]string{"etcd": m.version, "go": compiler, "program": hash}
 	switch synced := flags["unsafe-no-fsync"] == "false"; {
@@ -319,7 +304,7 @@ func (s *system) TransferLeader(ctx context.Context, node int) error {
 	if err := nodes[node-1].Err; err != nil {
 		return fmt.Errorf("transfer to %w", err)
 	}
-	if _, err = s.ask(ctx, leader, moveMethod, protowire.AppendVarint([]byte{1 << 3}, members[node-1].member)); err != nil {
+	if _, err = s.ask(ctx, leader, moveMethod, memberID(members[node-1].member)); err != nil {
 		return fmt.Errorf("transfer from node %d to node %d: %w", leader, node, err)
 	}
 	return nil

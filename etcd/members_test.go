@@ -1,0 +1,17 @@
+package etcd_test
+
+import (
+	"testing"
+
+	"raftrig/internal/replacetest"
+	"raftrig/loadgen/clustertest"
+)
+
+func TestReplaceLeader(t *testing.T) {
+	p := product(t)
+	c := clustertest.Start(t, p, p.Snapshots...)
+	replacetest.Leader(t, c, p.Client(), 1500, "--initial-cluster-state", "existing")
+	c.Until("the spare's snapshot to be counted", func() string {
+		return map[bool]string{true: "none"}[c.Status()[replacetest.Spare-1].SnapshotsInstalled == 0]
+	})
+}
