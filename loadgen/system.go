@@ -55,6 +55,9 @@ type Product struct {
 	// Cleanup removes what runs have written and nothing else, and reports what it did.
 	// It may be nil.
 	Cleanup func(ctx context.Context, s System) (string, error)
+	// Purge discards the writes that a Keyless product retains as its state. If it is set,
+	// a preload replaces them with as many writes as there would be keys.
+	Purge func(ctx context.Context, s System) error
 }
 
 // System is a running cluster.

@@ -12,14 +12,14 @@ FORM := init-cluster
 NATS_VERSION ?= v2.15.3
 SERVER = $(if $(NATS_SERVER),$(if $(filter /%,$(NATS_SERVER)),,$(ROOT)/)$(NATS_SERVER),$(SERVER_BIN))
 
-# What a server does with DURABLE is in a file. STOCK=1: as a default installation, which
-# keeps its messages on disk. DATA_DIR is in $(data).
+# A file holds the settings for each DURABLE and PROFILE. STOCK=1 is a default installation,
+# which keeps its messages on disk. DATA_DIR is in $(data).
 # The files are copied below the root, from where they can be pushed.
 CONF = $(BIN)/nats-conf
-CONFIG = $(if $(call on,STOCK),stock,$(or $(DURABLE),memory))
+CONFIG = $(if $(call on,STOCK),stock,$(patsubst stock-written,stock,$(if $(filter stock,$(rig-profile)),stock-)$(or $(DURABLE),memory)))
 SERVER_CMD = $(call quote,$(SERVER)) -c $(call quote,$(CONF)/$(CONFIG).conf) -n n{id} -a {addr} \
 	-p $(call quote,$(PORT)) -m $(call quote,$(MONITOR_PORT)) --store_dir $(if $(filter-out memory,$(DURABLE)),$(call quote,$(data)),{memory}) \
-	--cluster_name raftrig --cluster $(call quote,nats://{addr:$(PEER_PORT)}) --routes $(call quote,{each:nats://@:$(PEER_PORT)}) \
+	--cluster_name raftrig --cluster $(call quote,nats://{addr:$(PEER_PORT)}) --routes $(call quote,{members:nats://@:$(PEER_PORT)}) \
 	$(call split,$(SERVER_FLAGS))
 SERVER_FILES = $(call quote,$(SERVER)) $(patsubst server/%,$(CONF)/%,$(wildcard server/*.conf))
 # An existing cluster may require TLS and a login.

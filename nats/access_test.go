@@ -2,6 +2,7 @@ package nats
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/netip"
 	"os"
@@ -15,6 +16,7 @@ import (
 	"github.com/nats-io/nkeys"
 
 	"raftrig/internal/tlsfiles/tlstest"
+	"raftrig/loadgen"
 	"raftrig/loadgen/clustertest"
 	"raftrig/loadgen/nodehttp"
 )
@@ -127,6 +129,9 @@ func TestTLSAndLogin(t *testing.T) {
 			}
 			if c.args != nil {
 				return
+			}
+			if err := cluster.Sys.(*system).ChangeMembers(t.Context(), loadgen.Remove, 1); !errors.Is(err, errors.ErrUnsupported) {
+				t.Errorf("removing a server of an existing cluster: %v", err)
 			}
 			// Status queries share one connection, and so one login.
 			s := newSystem(new(access), cluster.Sys.(*system).addrs[:1])

@@ -131,7 +131,7 @@ func (t *talk) span(first uint64) (from, to uint64, size int, err error) {
 		return true
 	})
 	if i == 0 && state.First > 1 && err == nil {
-		err = fmt.Errorf("the stream reached its max_bytes and discarded the run's first messages (%w)", errors.ErrUnsupported)
+		err = fmt.Errorf("the stream discarded the run's first messages, at its max_bytes or for a later preload (%w)", errors.ErrUnsupported)
 	}
 	return state.First + uint64(i), state.Last, size, err
 }

@@ -8,10 +8,12 @@ import (
 	"flag"
 	"fmt"
 	"hash/fnv"
+	"maps"
 	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"raftrig/internal/tlsfiles"
@@ -30,10 +32,9 @@ const (
 	maxReplicas = 5
 	// keep bounds what a stream holds, in bytes; then it forgets its oldest messages.
 	keep = 1 << 30
-	// tag that servers have which are started by raftrig, and that of those with
-	// nothing but the defaults.
+	// tag marks the servers that raftrig starts, and tagStock those with the stock profile.
 	tag      = "raftrig"
-	tagStock = "stock"
+	tagStock = record.Stock
 )
 
 // Product is NATS JetStream. It registers -port, -monitor and the flags for TLS and a login.
@@ -94,6 +95,7 @@ func Product() loadgen.Product {
 			return known.discover(ctx, endpoints, port, note)
 		},
 		Cleanup: func(ctx context.Context, s loadgen.System) (string, error) { return s.(*system).cleanup(ctx) },
+		Purge:   func(ctx context.Context, s loadgen.System) error { return s.(*system).purge(ctx) },
 		Form: func(ctx context.Context, s loadgen.System, did func(string)) (string, error) {
 			return s.(*system).form(ctx, did)
 		},
@@ -103,14 +105,16 @@ func Product() loadgen.Product {
 // system is a cluster of servers. Node i is at i-1.
 type system struct {
 	*access
-	addrs  []netip.AddrPort
-	pages  []netip.AddrPort // the monitoring ports; nil for an existing cluster
-	kept   []keptTalk       // for the status of an existing cluster
-	hashes []replicaHash
+	addrs    []netip.AddrPort
+	pages    []netip.AddrPort // the monitoring ports; nil for an existing cluster
+	kept     []keptTalk       // for the status of an existing cluster
+	hashes   []replicaHash
+	catchUps []catchUps
+	members  atomic.Pointer[[]int] // nil if all nodes are
 }
 
 func newSystem(a *access, addrs []netip.AddrPort) *system {
-	return &system{access: a, addrs: addrs, kept: make([]keptTalk, len(addrs)), hashes: make([]replicaHash, len(addrs))}
+	return &system{access: a, addrs: addrs, kept: make([]keptTalk, len(addrs)), hashes: make([]replicaHash, len(addrs)), catchUps: make([]catchUps, len(addrs))}
 }
 
 // Dial implements loadgen.System.
@@ -128,14 +132,31 @@ func (s *system) Close() error {
 
 // server is what a node's pages say.
 type server struct {
-	Name    string   `json:"server_name"`
-	Version string   `json:"version"`
-	Commit  string   `json:"git_commit"`
-	Go      string   `json:"go"`
-	Procs   int      `json:"gomaxprocs"`
-	Tags    []string `json:"tags"`
-	leader  string   // of the stream
-	first   string   // leader of the servers themselves, who answers for consumers
+	Name     string   `json:"server_name"`
+	Version  string   `json:"version"`
+	Commit   string   `json:"git_commit"`
+	Go       string   `json:"go"`
+	Procs    int      `json:"gomaxprocs"`
+	Tags     []string `json:"tags"`
+	leader   string   // of the stream
+	first    string   // leader of the servers themselves, who answers for consumers
+	peers    []string // Raft IDs of the other servers, as that leader reports them
+	stream   replica
+	fetching bool // it has received a snapshot, and is fetching the messages
+}
+
+// catchUps counts how often a node was seen to begin fetching the messages of a snapshot.
+// NATS has no such counter, so one that ends between two status queries is missed.
+type catchUps struct {
+	fetching atomic.Bool
+	count    atomic.Uint64
+}
+
+func (c *catchUps) observe(fetching bool) uint64 {
+	if was := c.fetching.Swap(fetching); fetching && !was {
+		c.count.Add(1)
+	}
+	return c.count.Load()
 }
 
 // replica of a stream, as a node has it.
@@ -143,7 +164,10 @@ type replica struct {
 	Name    string `json:"name"`
 	Group   string `json:"stream_raft_group"`
 	Cluster struct {
-		Leader string `json:"leader"`
+		Leader  string    `json:"leader"`
+		Desired *struct { // during a migration
+			Status struct{ Description string }
+		}
 	} `json:"cluster"`
 	Config struct {
 		Subjects []string `json:"subjects"`
@@ -170,7 +194,7 @@ func (s *system) Status(ctx context.Context) []loadgen.NodeStatus {
 
 // look at all nodes.
 func (s *system) look(ctx context.Context) ([]loadgen.NodeStatus, []server) {
-	addrs, look := s.pages, lookAt
+	addrs, look := s.pages, s.lookAt
 	if s.pages == nil {
 		addrs, look = s.addrs, s.lookByAPI
 	}
@@ -189,13 +213,14 @@ func (s *system) look(ctx context.Context) ([]loadgen.NodeStatus, []server) {
 	return nodes, servers
 }
 
-func lookAt(ctx context.Context, addr netip.AddrPort, x *server) (n loadgen.NodeStatus, err error) {
+func (s *system) lookAt(ctx context.Context, addr netip.AddrPort, x *server) (n loadgen.NodeStatus, err error) {
 	if err := nodehttp.Get(ctx, addr, "/varz", x); err != nil {
 		return n, err
 	}
 	var js struct {
 		Meta struct {
-			Leader string `json:"leader"`
+			Leader   string `json:"leader"`
+			Replicas []struct{ Peer string }
 		} `json:"meta_cluster"`
 		Config struct {
 			Interval time.Duration `json:"sync_interval"`
@@ -208,6 +233,10 @@ func lookAt(ctx context.Context, addr netip.AddrPort, x *server) (n loadgen.Node
 	if err := nodehttp.Get(ctx, addr, "/jsz?streams=1&config=1&raft=1", &js); err != nil {
 		return n, err
 	}
+	x.first = js.Meta.Leader
+	for _, r := range js.Meta.Replicas {
+		x.peers = append(x.peers, r.Peer)
+	}
 	var r *replica
 	for _, a := range js.Accounts {
 		if i := slices.IndexFunc(a.Streams, func(r replica) bool { return r.Name == stream }); i >= 0 {
@@ -218,9 +247,12 @@ func lookAt(ctx context.Context, addr netip.AddrPort, x *server) (n loadgen.Node
 		return n, errNoStream
 	}
 	var groups map[string]map[string]struct {
-		State string `json:"state"`
-		Term  uint64 `json:"term"`
-		WAL   struct {
+		ID     string              `json:"id"`
+		Peers  map[string]struct{} `json:"peers"`
+		Paused bool                `json:"paused"`
+		State  string              `json:"state"`
+		Term   uint64              `json:"term"`
+		WAL    struct {
 			First uint64 `json:"first_seq"`
 		} `json:"wal"`
 	}
@@ -231,8 +263,11 @@ func lookAt(ctx context.Context, addr netip.AddrPort, x *server) (n loadgen.Node
 		group := account[r.Group]
 		n.Term, n.Leads, n.First = group.Term, group.State == "LEADER", group.WAL.First
 		n.Snapshot = max(1, n.First) - 1 // what a snapshot has is cut off at once
+		n.Voters = nodesOf(append(slices.Collect(maps.Keys(group.Peers)), group.ID), len(s.addrs))
+		x.fetching = group.Paused
 	}
-	x.leader, x.first = r.Cluster.Leader, js.Meta.Leader
+	x.leader, x.stream = r.Cluster.Leader, *r
+	n.SnapshotsInstalled = s.catchUps[slices.Index(s.pages, addr)].observe(x.fetching)
 	n.Version = "nats-server v" + x.Version
 	// The place of the last message counts also those that the stream has let go.
 	n.Applied, n.Count = r.State.Last, r.State.Last
@@ -253,7 +288,10 @@ func lookAt(ctx context.Context, addr netip.AddrPort, x *server) (n loadgen.Node
 	n.Settings = map[string]string{
 		"GOMAXPROCS": strconv.Itoa(x.Procs), "storage": r.Config.Storage, "sync_interval": sync,
 		"max_bytes": strconv.FormatInt(r.Config.MaxBytes, 10), "num_replicas": strconv.Itoa(r.Config.Replicas),
-		record.ElectionTimeout: electionTimeout,
+		record.ElectionTimeout: electionTimeout, record.Profile: record.Tuned,
+	}
+	if slices.Contains(x.Tags, tagStock) {
+		n.Settings[record.Profile] = record.Stock
 	}
 	n.Build = map[string]string{"nats-server": "v" + x.Version, "go": x.Go, "program": program(x)}
 	return n, nil
@@ -296,17 +334,26 @@ func (s *system) TransferLeader(ctx context.Context, node int) error {
 	return nil
 }
 
+// purge deletes the messages of earlier runs.
+func (s *system) purge(ctx context.Context) error {
+	leader := loadgen.Leading(s.Status(ctx))
+	if leader == nil {
+		return errors.New("no node leads")
+	}
+	return s.ask(ctx, s.addrs[leader.Node-1], "$JS.API.STREAM.PURGE."+stream, map[string]string{"filter": subject}, new(struct{}))
+}
+
 // form makes the stream, with a replica on each node, and waits until all have it.
 func (s *system) form(ctx context.Context, did func(string)) (string, error) {
 	if s.pages == nil {
 		return s.adopt(ctx, did)
 	}
-	if len(s.addrs) > maxReplicas {
-		return "", fmt.Errorf("a stream has %d replicas at most, and there are %d nodes: CLUSTER=%d", maxReplicas, len(s.addrs), maxReplicas)
-	}
 	made := false
 	for {
 		nodes, servers := s.look(ctx)
+		if nodes = s.current(nodes); len(nodes) > maxReplicas {
+			return "", fmt.Errorf("a stream has %d replicas at most, and there are %d nodes: CLUSTER=%d", maxReplicas, len(nodes), maxReplicas)
+		}
 		bad := slices.IndexFunc(nodes, func(n loadgen.NodeStatus) bool { return n.Err != nil })
 		leader := loadgen.Leading(nodes)
 		if bad < 0 && leader != nil {
@@ -319,7 +366,8 @@ func (s *system) form(ctx context.Context, did func(string)) (string, error) {
 		// Without an answer the servers have no leader among themselves yet.
 		if !made && errors.Is(err, errNoStream) {
 			attempt, cancel := context.WithTimeout(ctx, time.Second)
-			e := s.ask(attempt, s.addrs[bad], "$JS.API.STREAM.CREATE."+stream, config(servers[bad].Tags, len(nodes)), new(struct{}))
+			at := nodes[bad].Node - 1
+			e := s.ask(attempt, s.addrs[at], "$JS.API.STREAM.CREATE."+stream, config(servers[at].Tags, len(nodes)), new(struct{}))
 			cancel()
 			if refused := (*apiError)(nil); errors.As(e, &refused) && refused.Code < 500 {
 				err = fmt.Errorf("stream %s: %w", stream, refused)
@@ -342,10 +390,9 @@ func (s *system) form(ctx context.Context, did func(string)) (string, error) {
 // config of a stream on servers with such tags.
 func config(tags []string, replicas int) map[string]any {
 	c := map[string]any{"name": stream, "subjects": []string{subject}, "num_replicas": replicas, "storage": "file"}
-	if slices.Contains(tags, tagStock) {
-		return c
+	if !slices.Contains(tags, tagStock) {
+		c["max_bytes"] = keep
 	}
-	c["max_bytes"] = keep
 	if slices.Contains(tags, "memory") {
 		c["storage"] = "memory"
 	}

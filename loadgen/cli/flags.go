@@ -51,6 +51,9 @@ func (c *command) register(k *knobs) {
 		f.Int64Var(&k.Keys, "keys", loadgen.DefaultKeys, "number of distinct `keys`; the default is reduced if their values would exceed 64 MiB")
 		f.StringVar(&k.keyDist, "key-dist", loadgen.UniformKeys.String(), "key distribution: uniform or zipf (the hottest of 10,000 keys gets 10% of the requests)")
 		f.BoolVar(&k.preload, "preload", false, "write every key once before the warm-up, so that reads find values and the state has its full size")
+	} else if p.Purge != nil {
+		f.Int64Var(&k.Keys, "keys", loadgen.DefaultKeys, "number of `keys` that -preload stands in for, with one message each")
+		f.BoolVar(&k.preload, "preload", false, "replace the stored messages with -keys new ones before the warm-up")
 	}
 	if len(p.Reads) > 0 {
 		f.Var((*share)(&k.Reads), "reads", "`fraction` of requests that are reads, such as 0.9 or 90%")
@@ -161,10 +164,12 @@ func (k *knobs) resolve(f *flag.FlagSet, p loadgen.Product) error {
 		// Every lane has to hold a burst.
 		k.MaxInflight = max(k.MaxInflight, min(k.Burst*max(k.Lanes, 1), loadgen.MaxSlots))
 	}
-	if !p.Keyless && !set["keys"] {
+	switch {
+	case p.Keyless && !k.preload:
+		k.Keys = 0
+	case !set["keys"]:
 		k.Keys = loadgen.FitKeys(k.Size)
-	}
-	if k.Keys < 1 && !p.Keyless {
+	case k.Keys < 1:
 		return loadgen.Usagef("-keys %d: expected 1 or more", k.Keys)
 	}
 	if k.Foreign && !set["leader"] {

@@ -273,6 +273,9 @@ func (c *command) load(ctx context.Context, args []string) error {
 		return err
 	}
 	probe.Finish(res.History)
+	if c.product.Keyless && res.History != nil {
+		res.History.Keys = 0 // -keys only sized the preload
+	}
 	run := finish(res)
 	script.finish(k.Config, res, run)
 	run.Cluster.Nodes = slices.Clone(run.Cluster.Nodes)

@@ -15,6 +15,13 @@ const catchUpTimeout = time.Minute
 
 // preload writes every key, waits for the followers, and returns the nodes' new status.
 func (c *command) preload(ctx context.Context, sys loadgen.System, k *knobs) ([]loadgen.NodeStatus, error) {
+	if purge := c.product.Purge; purge != nil {
+		bounded, cancel := context.WithTimeout(ctx, adminTimeout)
+		defer cancel()
+		if err := purge(bounded, sys); err != nil {
+			return nil, fmt.Errorf("preload: %w", err)
+		}
+	}
 	began, config := time.Now(), k.Config
 	config.First = firstWrite(began)
 	report := func(written int64) {
