@@ -95,6 +95,19 @@ func Open(dir, durable string) (*Log, error) {
 	return l, nil
 }
 
+// GetLog implements raft.LogStore. raft-wal keeps returning compacted entries from the file
+// that it appends to, which would make the retention depend on the size of its files.
+func (l *Log) GetLog(index uint64, log *raft.Log) error {
+	first, err := l.FirstIndex()
+	if err != nil {
+		return err
+	}
+	if index < first {
+		return raft.ErrLogNotFound
+	}
+	return l.WAL.GetLog(index, log)
+}
+
 // StoreLog implements raft.LogStore.
 func (l *Log) StoreLog(log *raft.Log) error { return l.StoreLogs([]*raft.Log{log}) }
 

@@ -19,5 +19,7 @@
 // faults, not against an adversary.
 //
 // The map keeps the bytes of a command, it does not copy them: nobody may
-// write to a command once it was applied.
+// write to a command once it was applied. The log and the snapshots in memory share
+// these bytes. Each command should have its own allocation, because a value that
+// is part of a larger buffer keeps all of that buffer alive.
 package kv

@@ -24,6 +24,7 @@ type Map struct {
 	mu        sync.Mutex
 	shards    [shards]shard
 	status    Status
+	bytes     int64  // of the commands in shards
 	lastShare uint64 // number of the last snapshot
 	writes    requests.Set
 	twice     requests.Set // those of writes that came again
@@ -88,10 +89,12 @@ func (m *Map) apply(index uint64, cmd []byte) {
 	}
 	if old, ok := s.cmds[key]; ok {
 		m.status.Sum -= xxhash.Sum64(old)
+		m.bytes -= int64(len(old))
 	} else {
 		m.status.Keys++
 	}
 	s.cmds[key] = cmd
+	m.bytes += int64(len(cmd))
 	m.status.Sum += hash
 	m.status.Chain = link(m.status.Chain, index, hash)
 	m.status.Count++
@@ -118,6 +121,16 @@ func (m *Map) Status() Status {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.status
+}
+
+// keyOverhead approximates the bytes that the map needs per key, beside the command.
+const keyOverhead = 56
+
+// Size returns the number of keys and the approximate memory that the state needs.
+func (m *Map) Size() (keys uint64, bytes int64) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.status.Keys, m.bytes + int64(m.status.Keys)*keyOverhead
 }
 
 // Values sets values[i] to what keys[i] holds, nil where there is no such key, all at
@@ -152,7 +165,7 @@ func (m *Map) Snapshot() *Snapshot {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.lastShare++
-	s := &Snapshot{status: m.status}
+	s := &Snapshot{status: m.status, bytes: m.bytes}
 	for i, set := range []*requests.Set{&m.writes, &m.twice} {
 		s.writes[i], _ = set.AppendBinary(nil) // a few bytes, unless many writes are missing between others
 	}

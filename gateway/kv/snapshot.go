@@ -31,19 +31,14 @@ const (
 // concurrent use.
 type Snapshot struct {
 	status Status
+	bytes  int64     // of the commands
 	writes [2][]byte // all, and those that came twice
 	shards [shards]map[uint64][]byte
 }
 
 // Size is how many bytes WriteTo writes.
 func (s *Snapshot) Size() int {
-	n := headerSize + 8 + len(s.writes[0]) + 8 + len(s.writes[1]) + 8
-	for _, cmds := range s.shards {
-		for _, cmd := range cmds {
-			n += 4 + len(cmd)
-		}
-	}
-	return n
+	return headerSize + 4*int(s.status.Keys) + int(s.bytes) + 8 + len(s.writes[0]) + 8 + len(s.writes[1]) + 8
 }
 
 // WriteTo writes the snapshot to w.
@@ -82,7 +77,13 @@ func (s *Snapshot) WriteTo(w io.Writer) (int64, error) {
 // it returns an error the state is what it was. Memory grows with what was
 // read, not with what the header promises.
 func (m *Map) Restore(r io.Reader) error {
-	fresh, err := read(r)
+	var fresh *Map
+	var err error
+	if unread, ok := r.(*snapshotReader); ok && unread.pipe == nil {
+		fresh, err = unread.snapshot.share()
+	} else {
+		fresh, err = read(r)
+	}
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 		err = errors.New("truncated")
 	}
@@ -91,11 +92,18 @@ func (m *Map) Restore(r io.Reader) error {
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.status, m.writes, m.twice = fresh.status, fresh.writes, fresh.twice
-	for i := range m.shards {
-		m.shards[i] = shard{cmds: fresh.shards[i].cmds, owned: m.lastShare + 1}
-	}
+	m.status, m.bytes, m.writes, m.twice = fresh.status, fresh.bytes, fresh.writes, fresh.twice
+	m.shards, m.lastShare = fresh.shards, fresh.lastShare
 	return nil
+}
+
+// share returns the snapshot's state as a map that copies each shard before it writes to it.
+func (s *Snapshot) share() (*Map, error) {
+	m := &Map{status: s.status, bytes: s.bytes}
+	for i, cmds := range s.shards {
+		m.shards[i].cmds = cmds
+	}
+	return m, errors.Join(m.writes.UnmarshalBinary(s.writes[0]), m.twice.UnmarshalBinary(s.writes[1]))
 }
 
 func read(r io.Reader) (*Map, error) {
@@ -130,12 +138,13 @@ func read(r io.Reader) (*Map, error) {
 		}
 		s := &m.shards[shardOf(Key(cmd))]
 		if s.cmds == nil {
-			s.cmds = make(map[uint64][]byte)
+			*s = shard{cmds: make(map[uint64][]byte), owned: 1}
 		}
 		if _, twice := s.cmds[Key(cmd)]; twice {
 			return nil, fmt.Errorf("key %d is there twice", Key(cmd))
 		}
 		s.cmds[Key(cmd)] = cmd
+		m.bytes += int64(n)
 		sum += xxhash.Sum64(cmd)
 	}
 	for _, set := range []*requests.Set{&m.writes, &m.twice} {

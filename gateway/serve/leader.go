@@ -1,6 +1,7 @@
 package serve
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -108,6 +109,15 @@ func Until(ctx context.Context, ok func() bool) error {
 		}
 	}
 	return nil
+}
+
+// Detach gives each command its own allocation, for a library that does not copy them.
+// The commands of a request share one buffer, which any of them would keep alive in the
+// state machine: with random keys, several times the state.
+func Detach(batch []gateway.Proposal) {
+	for i := range batch {
+		batch[i].Command = bytes.Clone(batch[i].Command)
+	}
 }
 
 // Reject ends proposals that the library has not got.

@@ -4,25 +4,37 @@ import (
 	"flag"
 	"strconv"
 	"sync"
+	"sync/atomic"
+	"time"
 
 	"raftrig/gateway"
 )
 
-// LogLimit is the one rule for how long a log grows. A snapshot is due after as
-// many entries or bytes as the flags say, or as many bytes as the last one took,
-// if that is more. As many entries and bytes are kept behind it, whichever are
-// fewer, for followers that are a little late: one that missed more is sent the
-// snapshot. The libraries' own rules count entries alone.
+// LogLimit is the one rule for how long a log grows. A snapshot is due after the
+// entries or bytes that the flags give. Both triggers grow with the state, so that the
+// cost of snapshots per write stays bounded. The trailing log serves followers that are
+// a little late; one that missed more is sent the snapshot, and the log is held until it
+// has caught up (see Sending). The libraries' own rules count entries alone.
 type LogLimit struct {
 	due               chan struct{}
 	entries, trailing uint64
 	budget            int64
-	last              logEnd // the last mark, and the bytes since; Applied's alone
+	holdFor           time.Duration
+	state             sized // nil if the state machine does not report its size
+	now               func() time.Time
+	last              logEnd      // the last mark, and the bytes since; Applied's alone
+	holding           atomic.Bool // holds is not empty
 
 	mu    sync.Mutex
 	next  logEnd // either is where a snapshot is due
+	size  int64  // of the last snapshot
 	marks []logEnd
+	holds map[int]*hold // by peer
 }
+
+// keysPerThreshold is the number of keys above which the entry trigger grows in
+// proportion. The default trigger is then one entry per two keys.
+const keysPerThreshold = 1 << 18
 
 // logEnd is how much had been applied with the entry at an index.
 type logEnd struct {
@@ -34,14 +46,17 @@ type logEnd struct {
 func (o *Options) LogFlags(fs *flag.FlagSet) {
 	const most = 1 << 40
 	Ranged(fs, &o.logMiB, "log-mib", 128, 1, 1<<16, strconv.Atoi, "`MiB` of entries that come before a snapshot, and that are kept behind it")
-	Ranged(fs, &o.snapshotEntries, "snapshot-threshold", 1<<17, 1, most, strconv.Atoi, "`entries` that come before a snapshot, if they are not too large")
+	Ranged(fs, &o.snapshotEntries, "snapshot-threshold", 1<<17, 1, most, strconv.Atoi, "`entries` between snapshots, if they are not too large; grows in proportion above 262144 keys")
 	Ranged(fs, &o.trailingEntries, "snapshot-trailing", 1<<17, 1, most, strconv.Atoi, "`entries` kept behind a snapshot for late followers, if they are not too large")
+	Ranged(fs, &o.snapshotHold, "snapshot-hold", 10*time.Minute, 0, 24*time.Hour, time.ParseDuration, "longest `time` for which the log is kept for a follower that catches up from a snapshot; 0 allows snapshot loops")
 }
 
 // LogLimit is for an empty log.
 func (o Options) LogLimit() *LogLimit {
 	l := &LogLimit{due: make(chan struct{}, 1), entries: uint64(o.snapshotEntries), trailing: uint64(o.trailingEntries),
-		budget: int64(o.logMiB) << 20, marks: make([]logEnd, 1)}
+		budget: int64(o.logMiB) << 20, marks: make([]logEnd, 1),
+		holdFor: o.snapshotHold, holds: make(map[int]*hold), now: time.Now}
+	l.state, _ = o.State.(sized)
 	l.Saved(0)
 	return l
 }
@@ -85,21 +100,40 @@ func (l *LogLimit) Due() <-chan struct{} { return l.due }
 
 // Saved tells that a snapshot of so many bytes was made.
 func (l *LogLimit) Saved(bytes int64) {
+	growth := 1.0
+	if l.state != nil {
+		keys, _ := l.state.Size()
+		growth = max(1, float64(keys)/keysPerThreshold)
+	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.next = logEnd{l.end().index + l.entries, l.end().bytes + max(bytes, l.budget)}
+	l.size = bytes
+	l.next = logEnd{l.end().index + uint64(growth*float64(l.entries)), l.end().bytes + max(bytes, l.budget)}
 	select {
 	case <-l.due:
 	default:
 	}
 }
 
-// Excess is the last entry that the limits have no room for, 0 when there is none.
+// Restored reports that the state was replaced by the snapshot at index, so that the next
+// snapshot is not due at once. It must not run concurrently with Applied.
+func (l *LogLimit) Restored(index uint64) {
+	l.mu.Lock()
+	l.last, l.marks = logEnd{index: index}, []logEnd{{index: index}}
+	l.mu.Unlock()
+	var bytes int64
+	if l.state != nil {
+		_, bytes = l.state.Size()
+	}
+	l.Saved(bytes)
+}
+
+// Excess is the last entry that the limits have no room for and that is not held, 0 when there is none.
 func (l *LogLimit) Excess() uint64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if !l.excess(l.marks[0]) {
 		return 0
 	}
-	return l.marks[0].index
+	return min(l.marks[0].index, l.heldAfter())
 }

@@ -40,6 +40,15 @@ func (o Options) checkMembers(node gateway.Replica) error {
 	return nil
 }
 
+// CheckVoter returns an error unless node is a voter, as the target of a leadership
+// transfer must be.
+func CheckVoter(members gateway.Members, node int) error {
+	if !slices.Contains(members.Voters, node) {
+		return fmt.Errorf("node %d is not a voter", node)
+	}
+	return nil
+}
+
 // changeTimeouts bounds one attempt at a membership change, in election timeouts. A
 // library may drop the request without notice, and the caller then retries.
 const changeTimeouts = 3

@@ -81,6 +81,7 @@ type Options struct {
 	Fail func(error)
 
 	logMiB, snapshotEntries, trailingEntries int // for LogLimit
+	snapshotHold                             time.Duration
 }
 
 // Main is the program of a product's server: it runs a node and its gateway as
@@ -134,6 +135,7 @@ func run(p Program, args []string, stdout, stderr io.Writer, fail func(error)) e
 	if err := c.checkMembers(node); err != nil {
 		return errors.Join(err, node.Close())
 	}
+	go limitHeap(ctx, c.State)
 	server := gateway.NewServer(node, gateway.ServerOptions{
 		Self: c.ID, Check: kv.Check, State: c.State, Stamps: c.Stamps,
 		Version: p.Version(), Log: log, Durable: c.Durable, Settings: settings(c.flags), Build: build(),
