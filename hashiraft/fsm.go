@@ -63,9 +63,13 @@ func (f *fsm) Snapshot() (raft.FSMSnapshot, error) {
 // Restore implements raft.FSM.
 func (f *fsm) Restore(r io.ReadCloser) error {
 	defer r.Close()
+	if counted, ok := r.(raft.ReadCloserWrapper); ok {
+		r = counted.WrappedReadCloser() // the state machine recognizes a snapshot in memory
+	}
 	if err := f.machine.Restore(r); err != nil {
 		return err
 	}
+	f.limit.Restored(f.machine.Status().Applied)
 	f.restored.Add(1)
 	return nil
 }
@@ -77,12 +81,13 @@ type fsmSnapshot struct {
 
 // Persist implements raft.FSMSnapshot.
 func (s fsmSnapshot) Persist(sink raft.SnapshotSink) error {
-	n, err := s.snap.WriteTo(sink)
-	if err != nil {
+	if memory, ok := sink.(*memorySink); ok {
+		memory.state = s.snap
+	} else if _, err := s.snap.WriteTo(sink); err != nil {
 		sink.Cancel()
 		return err
 	}
-	s.limit.Saved(n)
+	s.limit.Saved(int64(s.snap.Size()))
 	return sink.Close()
 }
 

@@ -1,47 +1,25 @@
 package hashiraft
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"io"
-	"net"
-	"slices"
 	"sync"
 
 	"github.com/hashicorp/raft"
+
+	"raftrig/gateway/kv"
 )
 
 // memorySnapshots is a raft.SnapshotStore that holds the last complete
 // snapshot. The library's InmemSnapshotStore shows a snapshot while it is still
 // being written, so a follower that needs one at that moment is sent a part.
+// The snapshot shares its values with the state machine and is encoded only when it is sent.
 type memorySnapshots struct {
-	mu   sync.Mutex
-	meta *raft.SnapshotMeta // nil: none yet
-	data parts
-}
-
-// parts are bytes in pieces. One buffer that grows would copy hundreds of MiB at a
-// time, during which nothing else runs on its processor, not even heartbeats.
-type parts [][]byte
-
-const partBytes = 1 << 20
-
-func (p *parts) write(b []byte) {
-	for len(b) > 0 {
-		last := len(*p) - 1
-		if last < 0 || len((*p)[last]) == cap((*p)[last]) {
-			*p = append(*p, make([]byte, 0, partBytes))
-			last++
-		}
-		part := (*p)[last]
-		n := min(len(b), cap(part)-len(part))
-		(*p)[last] = append(part, b[:n]...)
-		b = b[n:]
-	}
-}
-
-func (p parts) reader() io.Reader {
-	b := net.Buffers(slices.Clone(p)) // which it consumes
-	return &b
+	mu    sync.Mutex
+	meta  *raft.SnapshotMeta // nil: none yet
+	state *kv.Snapshot
 }
 
 // Create implements raft.SnapshotStore.
@@ -79,37 +57,52 @@ func (s *memorySnapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, er
 		return nil, nil, fmt.Errorf("memory snapshots: %s has been replaced by a newer one", id)
 	}
 	meta := *s.meta
-	return &meta, io.NopCloser(s.data.reader()), nil
+	return &meta, s.state.Reader(), nil
 }
 
+// memorySink takes the state of a local snapshot as it is, and decodes one from the leader.
 type memorySink struct {
-	store *memorySnapshots
-	meta  raft.SnapshotMeta
-	data  parts
-	over  bool
+	store   *memorySnapshots
+	meta    raft.SnapshotMeta
+	state   *kv.Snapshot
+	decoder *kv.Decoder // nil until the first Write
+	over    bool
 }
 
 func (k *memorySink) ID() string { return k.meta.ID }
 
 func (k *memorySink) Write(p []byte) (int, error) {
-	k.data.write(p)
-	k.meta.Size += int64(len(p))
-	return len(p), nil
+	if k.decoder == nil {
+		k.decoder = kv.NewDecoder()
+	}
+	return k.decoder.Write(p)
 }
 
-// Close makes the snapshot the store's last one.
-func (k *memorySink) Close() error {
+// Close makes the snapshot the store's last one, unless that is newer.
+func (k *memorySink) Close() (err error) {
 	if k.over {
 		return nil
 	}
 	k.over = true
+	if k.decoder != nil {
+		k.state, err = k.decoder.Finish()
+	}
+	if k.state == nil {
+		return cmp.Or(err, errors.New("memory snapshots: the snapshot is empty"))
+	}
+	k.meta.Size = int64(k.state.Size())
 	k.store.mu.Lock()
 	defer k.store.mu.Unlock()
-	k.store.meta, k.store.data = &k.meta, k.data
+	if k.store.meta == nil || k.store.meta.Index <= k.meta.Index {
+		k.store.meta, k.store.state = &k.meta, k.state
+	}
 	return nil
 }
 
 func (k *memorySink) Cancel() error {
 	k.over = true
+	if k.decoder != nil {
+		k.decoder.Finish() // the result is discarded
+	}
 	return nil
 }

@@ -1,28 +1,38 @@
 package hashiraft
 
 import (
+	"bytes"
 	"io"
-	"strings"
 	"testing"
 
 	"github.com/hashicorp/raft"
+
+	"raftrig/gateway/kv"
 )
 
 func TestMemorySnapshotsShowWhatIsComplete(t *testing.T) {
 	s := &memorySnapshots{}
-	create := func(index uint64, text string) raft.SnapshotSink {
+	encoded := func(value string) []byte {
+		m := kv.New()
+		m.Apply(1, kv.Append(nil, 1, []byte(value)))
+		var b bytes.Buffer
+		m.Snapshot().WriteTo(&b)
+		return b.Bytes()
+	}
+	create := func(index uint64, data []byte) raft.SnapshotSink {
 		t.Helper()
 		sink, err := s.Create(1, index, 3, raft.Configuration{Servers: []raft.Server{{ID: "1"}}}, 1, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
-		io.WriteString(sink, text)
+		sink.Write(data)
 		return sink
 	}
-	want := func(index uint64, text string) {
+	want := func(index uint64, value string) {
 		t.Helper()
+		data := encoded(value)
 		list, err := s.List()
-		if err != nil || len(list) != 1 || list[0].Index != index || list[0].Size != int64(len(text)) {
+		if err != nil || len(list) != 1 || list[0].Index != index || list[0].Size != int64(len(data)) {
 			t.Fatalf("list %v, %v", list, err)
 		}
 		meta, r, err := s.Open(list[0].ID)
@@ -31,35 +41,35 @@ func TestMemorySnapshotsShowWhatIsComplete(t *testing.T) {
 		}
 		defer r.Close()
 		got, _ := io.ReadAll(r)
-		if string(got) != text || meta.Size != int64(len(text)) || meta.Term != 3 || len(meta.Configuration.Servers) != 1 {
-			t.Fatalf("%q, %+v, want %q", got, meta, text)
+		if !bytes.Equal(got, data) || meta.Size != int64(len(data)) || meta.Term != 3 || len(meta.Configuration.Servers) != 1 {
+			t.Fatalf("%q, %+v, want %q", got, meta, data)
 		}
 	}
-	first := create(10, "first")
+	first := create(10, encoded("first"))
 	if list, err := s.List(); err != nil || len(list) != 0 {
 		t.Fatalf("shows one that is still written: %v, %v", list, err)
 	}
 	first.Close()
 	want(10, "first")
-	create(20, "given up").Cancel()
-	broken := create(21, "given up")
+	broken := create(21, encoded("given up"))
 	broken.Cancel()
 	broken.Close()
-	create(22, "not finished")
+	defer create(22, encoded("not finished")).Cancel()
+	if err := create(23, encoded("truncated")[:70]).Close(); err == nil {
+		t.Error("stored a truncated snapshot")
+	}
 	want(10, "first")
 	_, open, err := s.Open(first.ID())
 	if err != nil {
 		t.Fatal(err)
 	}
-	second := create(30, "the second one")
-	second.Close()
+	create(30, encoded("the second one")).Close()
 	want(30, "the second one")
-	if got, _ := io.ReadAll(open); string(got) != "first" {
+	if got, _ := io.ReadAll(open); !bytes.Equal(got, encoded("first")) {
 		t.Errorf("an open snapshot became %q", got)
 	}
-	long := strings.Repeat("0123456789", partBytes/4)
-	create(40, long).Close()
-	want(40, long)
+	create(25, encoded("finished late")).Close()
+	want(30, "the second one")
 	if _, _, err := s.Open(first.ID()); err == nil {
 		t.Error("opened one that was replaced")
 	}

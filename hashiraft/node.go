@@ -64,7 +64,7 @@ func start(o serve.Options, s settings) (_ *node, err error) {
 	if err != nil {
 		return nil, err
 	}
-	n.transport = newTransport(peers, s.inFlight, logger)
+	n.transport = newTransport(peers, s.inFlight, n.limit, logger)
 	defer func() {
 		if err != nil {
 			n.transport.Close()
@@ -79,18 +79,18 @@ func start(o serve.Options, s settings) (_ *node, err error) {
 		if o.IsStock() {
 			log = raft.NewInmemStore()
 		}
-		n.log, stable, snapshots = stamped{log, o.Stamps}, raft.NewInmemStore(), &memorySnapshots{}
+		n.log, stable, snapshots = heldLog{stamped{log, o.Stamps}, n.limit}, raft.NewInmemStore(), &memorySnapshots{}
 	} else {
 		data, err := openData(o)
 		if err != nil {
 			return nil, err
 		}
-		n.data, stable, snapshots = data.Log, data, data.Snapshots
+		n.data, stable, snapshots = data.Log, data, &heldSnapshots{SnapshotStore: data.Snapshots, limit: n.limit}
 		cache, err := raft.NewLogCache(cachedEntries, data)
 		if err != nil {
 			return nil, err
 		}
-		n.log = stamped{cache, o.Stamps}
+		n.log = heldLog{stamped{cache, o.Stamps}, n.limit}
 	}
 	conf := config(o, s, logger)
 	known, err := raft.HasExistingState(n.log, stable, snapshots)
@@ -164,6 +164,7 @@ func (n *node) Propose(batch []gateway.Proposal, sink gateway.Sink) {
 		serve.Reject(batch, sink, err)
 		return
 	}
+	serve.Detach(batch)
 	first := n.queue.push(batch, sink)
 	n.futures = n.futures[:0]
 	for _, p := range batch {
@@ -238,6 +239,9 @@ func (n *node) leadership() gateway.Leadership {
 // TransferLeader implements gateway.Replica: this node has to lead.
 func (n *node) TransferLeader(ctx context.Context, to int) error {
 	return n.Transfer(ctx, to, 2*n.transport.peers.ElectionTimeout, func(ctx context.Context) error {
+		if err := serve.CheckVoter(n.Members(), to); err != nil {
+			return err
+		}
 		// The future completes when this node has stepped down.
 		return await(ctx, func() raft.Future {
 			return n.raft.LeadershipTransferToServer(serverID(to), raft.ServerAddress(n.transport.peers.Peers[to]))

@@ -13,15 +13,14 @@ import (
 	"github.com/hashicorp/go-msgpack/v2/codec"
 	"github.com/hashicorp/raft"
 
+	"raftrig/gateway/kv"
 	"raftrig/gateway/serve"
 )
 
 const (
 	// maxRequestBytes bounds a request: the largest has a whole log in it.
 	maxRequestBytes = 1 << 30
-	// maxSnapshotBytes bounds what a peer can make a node keep in memory.
-	maxSnapshotBytes = 2 << 30
-	receiveBytes     = 256 << 10
+	receiveBytes    = 256 << 10
 	// The library adds small numbers to terms and indexes; none may wrap.
 	maxCounter = 1 << 62
 )
@@ -35,6 +34,7 @@ type transport struct {
 	*raft.NetworkTransport
 	peers     *serve.Peers
 	log       hclog.Logger
+	limit     *serve.LogLimit
 	raft      *raft.Raft
 	heartbeat func(raft.RPC)
 	requests  chan raft.RPC
@@ -45,10 +45,11 @@ type transport struct {
 	stop     func()
 }
 
-func newTransport(peers *serve.Peers, inFlight int, logger hclog.Logger) *transport {
+func newTransport(peers *serve.Peers, inFlight int, limit *serve.LogLimit, logger hclog.Logger) *transport {
 	t := &transport{
 		peers:    peers,
 		log:      logger,
+		limit:    limit,
 		requests: make(chan raft.RPC),
 		closed:   make(chan struct{}),
 	}
@@ -69,7 +70,9 @@ func newTransport(peers *serve.Peers, inFlight int, logger hclog.Logger) *transp
 // pipeline of a peer.
 type pipeline struct {
 	raft.AppendPipeline
-	done func() bool
+	done  func() bool
+	peer  int
+	limit *serve.LogLimit
 }
 
 // AppendEntriesPipeline implements raft.Transport. A leader that steps down takes no
@@ -80,7 +83,7 @@ func (t *transport) AppendEntriesPipeline(id raft.ServerID, target raft.ServerAd
 	if err != nil {
 		return nil, err
 	}
-	return pipeline{p, context.AfterFunc(t.stopping, func() { p.Close() })}, nil
+	return pipeline{p, context.AfterFunc(t.stopping, func() { p.Close() }), nodeNumber(id), t.limit}, nil
 }
 
 // Close implements raft.AppendPipeline.
@@ -288,8 +291,8 @@ func (t *transport) check(command any) error {
 			return fmt.Errorf("of version %d", c.SnapshotVersion)
 		case c.LastLogIndex < t.raft.AppliedIndex() || c.LastLogIndex > maxCounter:
 			return fmt.Errorf("of entry %d where %d have been applied", c.LastLogIndex, t.raft.AppliedIndex())
-		case c.Size < 0 || c.Size > maxSnapshotBytes:
-			return fmt.Errorf("of %d bytes: at most %d are allowed", c.Size, maxSnapshotBytes)
+		case c.Size < 0 || c.Size > kv.MaxSnapshot:
+			return fmt.Errorf("of %d bytes: at most %d are allowed", c.Size, int64(kv.MaxSnapshot))
 		}
 		if err := checkConfiguration(c.Configuration); err != nil {
 			return err
