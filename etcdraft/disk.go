@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"slices"
+	"strconv"
 	"sync"
 
 	hraft "github.com/hashicorp/raft"
@@ -21,14 +23,15 @@ import (
 //	snapshots/  the last snapshots, as hashicorp/raft stores them
 //
 // Nothing is read from it after the start: the library works on the copy in
-// memory. The commit index is not kept; the leader tells it.
+// memory. The commit index is kept only as far as membership changes need it.
 //
 // What a kill leaves behind, at any moment, is one of these: the log and the
 // snapshot that it continues; a snapshot that was sent by a leader with the log
 // that it replaces, which load drops; and half a snapshot, which disklog removes.
 type disk struct {
-	dir string
-	wal *disklog.Log
+	dir      string
+	wal      *disklog.Log
+	founders *pb.ConfState
 
 	saving sync.Mutex
 	saved  uint64 // index of the snapshot
@@ -36,7 +39,7 @@ type disk struct {
 
 func openDisk(o serve.Options) (*disk, error) {
 	wal, err := disklog.OpenData(o)
-	return &disk{dir: o.DataDir, wal: wal}, err
+	return &disk{dir: o.DataDir, wal: wal, founders: founders(o)}, err
 }
 
 // error says where err has happened.
@@ -55,13 +58,13 @@ func (d *disk) close() error {
 }
 
 // load returns the state at the last sync: term and vote, the last snapshot (of
-// index 0 when there is none), and the entries behind it.
-func (d *disk) load() (hard *pb.HardState, snap *pb.Snapshot, entries []*pb.Entry, err error) {
+// index 0 when there is none), and the entries behind it. restore is given the snapshot's data.
+func (d *disk) load(restore func(io.Reader) error) (hard *pb.HardState, snap *pb.Snapshot, entries []*pb.Entry, err error) {
 	defer func() { err = d.error(err) }()
 	if hard, err = d.loadHardState(); err != nil {
 		return nil, nil, nil, err
 	}
-	if snap, err = d.loadSnapshot(); err != nil {
+	if snap, err = d.loadSnapshot(restore); err != nil {
 		return nil, nil, nil, err
 	}
 	index, term := snap.GetMetadata().GetIndex(), snap.GetMetadata().GetTerm()
@@ -76,11 +79,42 @@ func (d *disk) load() (hard *pb.HardState, snap *pb.Snapshot, entries []*pb.Entr
 	case first > index+1:
 		return nil, nil, nil, fmt.Errorf("the log begins with entry %d, the snapshot ends at %d: what is between them is lost", first, index)
 	case first == index+1:
-		return hard, snap, entries, nil
 	case last < index || entries[index-first].GetTerm() != term:
 		return hard, snap, nil, d.dropLog()
 	}
-	return hard, snap, entries[index-first+1:], nil
+	entries = entries[index+1-first:]
+	committed, err := d.committedChange(entries)
+	hard.Commit = new(max(index, committed))
+	return hard, snap, entries, err
+}
+
+// commitKey names the index of the last membership change that was applied.
+var commitKey = []byte("commit")
+
+// setCommit records that the membership change at index is committed.
+func (d *disk) setCommit(index uint64) error {
+	if stored, err := d.wal.GetUint64(commitKey); err != nil || stored >= index {
+		return d.error(err)
+	}
+	return d.error(d.wal.SetUint64(commitKey, index))
+}
+
+// committedChange returns the last membership change among entries that is known to be
+// committed, or 0. A node that forgot two changes could win an election with a majority
+// that does not overlap the current one. All changes but the last are committed, even if
+// the node was killed before setCommit, because a leader proposes one at a time.
+func (d *disk) committedChange(entries []*pb.Entry) (committed uint64, err error) {
+	var last uint64
+	for _, e := range entries {
+		if e.GetType() == pb.EntryConfChange {
+			committed, last = last, e.GetIndex()
+		}
+	}
+	stored, err := d.wal.GetUint64(commitKey)
+	if stored >= last {
+		committed = last
+	}
+	return committed, err
 }
 
 // replay reads the log.
@@ -99,6 +133,9 @@ func (d *disk) replay() (entries []*pb.Entry, err error) {
 			return nil, errors.New("the log is of an earlier version: choose another directory or remove this one")
 		}
 		e := &pb.Entry{Type: pb.EntryNormal.Enum(), Term: new(log.Term), Index: new(i)}
+		if log.Type == hraft.LogConfiguration {
+			e.Type = pb.EntryConfChange.Enum()
+		}
 		if len(log.Data) > 0 {
 			e.Data = log.Data
 		}
@@ -143,6 +180,9 @@ func (d *disk) append(entries []*pb.Entry) error {
 	refs := make([]*hraft.Log, len(entries))
 	for i, e := range entries {
 		logs[i] = hraft.Log{Index: e.GetIndex(), Term: e.GetTerm(), Data: e.GetData()}
+		if e.GetType() == pb.EntryConfChange {
+			logs[i].Type = hraft.LogConfiguration
+		}
 		refs[i] = &logs[i]
 	}
 	return d.error(d.wal.StoreLogs(refs))
@@ -156,15 +196,17 @@ func (d *disk) dropLog() error { return d.compact(math.MaxInt64) }
 
 // saveSnapshot stores a snapshot, unless there is a newer one. It may be called
 // from any goroutine.
-func (d *disk) saveSnapshot(index, term uint64, data []byte) error {
+func (d *disk) saveSnapshot(snap *pb.Snapshot, state io.WriterTo) error {
+	meta := snap.GetMetadata()
+	index := meta.GetIndex()
 	d.saving.Lock()
 	defer d.saving.Unlock()
 	if index <= d.saved {
 		return nil
 	}
-	sink, err := d.wal.Snapshots.Create(1, index, term, hraft.Configuration{}, 0, nil)
+	sink, err := d.wal.Snapshots.Create(1, index, meta.GetTerm(), configurationOf(meta.GetConfState()), 0, noAddresses{})
 	if err == nil {
-		if _, err = sink.Write(data); err != nil {
+		if _, err = state.WriteTo(sink); err != nil {
 			sink.Cancel()
 		} else {
 			err = sink.Close()
@@ -177,28 +219,57 @@ func (d *disk) saveSnapshot(index, term uint64, data []byte) error {
 	return nil
 }
 
-// loadSnapshot returns the last one, or one of index 0 when there is none.
-func (d *disk) loadSnapshot() (*pb.Snapshot, error) {
+// loadSnapshot restores the state from the last snapshot and returns its metadata, which
+// has index 0 when there is none.
+func (d *disk) loadSnapshot(restore func(io.Reader) error) (*pb.Snapshot, error) {
 	list, err := d.wal.Snapshots.List()
 	if err != nil || len(list) == 0 {
-		return newSnapshot(0, 0, nil, nil), err
+		return newSnapshot(0, 0, d.founders), err
 	}
 	meta, r, err := d.wal.Snapshots.Open(list[0].ID)
 	if err != nil {
 		return nil, fmt.Errorf("snapshot %s: %w", list[0].ID, err)
 	}
 	defer r.Close()
-	data, err := io.ReadAll(r)
-	return newSnapshot(meta.Index, meta.Term, nil, data), err
+	conf, err := confOf(meta.Configuration)
+	if err != nil {
+		return nil, fmt.Errorf("snapshot %s: %w", list[0].ID, err)
+	}
+	if len(conf.Voters) == 0 { // written before members could change
+		conf = d.founders
+	}
+	return newSnapshot(meta.Index, meta.Term, conf), restore(r)
 }
 
-func newSnapshot(index, term uint64, voters []uint64, data []byte) *pb.Snapshot {
-	return &pb.Snapshot{
-		Data: data,
-		Metadata: &pb.SnapshotMetadata{
-			Index:     new(index),
-			Term:      new(term),
-			ConfState: &pb.ConfState{Voters: voters, AutoLeave: new(false)},
-		},
+// configurationOf converts a configuration for the snapshot store's metadata.
+func configurationOf(conf *pb.ConfState) (c hraft.Configuration) {
+	for i, id := range slices.Concat(conf.GetVoters(), conf.GetLearners()) {
+		server := hraft.Server{ID: hraft.ServerID(strconv.FormatUint(id, 10)), Suffrage: hraft.Voter}
+		if i >= len(conf.GetVoters()) {
+			server.Suffrage = hraft.Nonvoter
+		}
+		c.Servers = append(c.Servers, server)
 	}
+	return c
 }
+
+// confOf is the inverse of configurationOf.
+func confOf(c hraft.Configuration) (*pb.ConfState, error) {
+	conf := &pb.ConfState{AutoLeave: new(false)}
+	for _, server := range c.Servers {
+		switch id, _ := strconv.ParseUint(string(server.ID), 10, 64); {
+		case !validID(id):
+			return nil, fmt.Errorf("member %q is not a node number", server.ID)
+		case server.Suffrage == hraft.Voter:
+			conf.Voters = append(conf.Voters, id)
+		default:
+			conf.Learners = append(conf.Learners, id)
+		}
+	}
+	return conf, nil
+}
+
+// noAddresses is all that the snapshot store needs of a transport.
+type noAddresses struct{ hraft.Transport }
+
+func (noAddresses) EncodePeer(hraft.ServerID, hraft.ServerAddress) []byte { return nil }

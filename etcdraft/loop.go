@@ -1,9 +1,6 @@
 package etcdraft
 
 import (
-	"bytes"
-	"errors"
-	"maps"
 	"slices"
 	"time"
 
@@ -12,6 +9,7 @@ import (
 	"go.etcd.io/raft/v3/tracker"
 
 	"raftrig/gateway"
+	"raftrig/gateway/kv"
 	"raftrig/gateway/serve"
 )
 
@@ -20,8 +18,8 @@ import (
 type loop struct {
 	raft    *raft.RawNode
 	storage *raft.MemoryStorage
-	voters  []uint64
-	stored  term // on disk
+	conf    *pb.ConfState // at applied
+	stored  term          // on disk
 	// waiters are the proposals that this node has appended as leader, in the
 	// order of the log.
 	waiters serve.Ring[proposal]
@@ -40,9 +38,14 @@ type loop struct {
 	reading  map[uint64]*reading
 	lastRead uint64 // its number
 
-	applied      uint64 // index of the last entry that was applied
+	applied      uint64    // index of the last entry that was applied
+	changing     *changing // nil if no caller waits for a membership change
 	snapshotting bool
-	limit        *serve.LogLimit
+	// outbound has the states of the snapshots that the library is about to send, by index,
+	// and inbound that of the one that it is being given.
+	outbound map[uint64]*kv.Snapshot
+	inbound  *kv.Snapshot
+	limit    *serve.LogLimit
 
 	// Used again and again.
 	events    []event
@@ -56,16 +59,14 @@ type loop struct {
 // newLoop is a loop without its raft.
 func newLoop(o serve.Options) loop {
 	l := loop{
-		storage: raft.NewMemoryStorage(),
-		known:   make(map[int]uint64),
-		held:    make(map[int]*pb.Message),
-		probed:  make(map[uint64]uint64),
-		reading: make(map[uint64]*reading),
-		release: time.NewTimer(0),
-		limit:   o.LogLimit(),
-	}
-	for _, id := range slices.Sorted(maps.Keys(o.Peers)) {
-		l.voters = append(l.voters, uint64(id))
+		storage:  raft.NewMemoryStorage(),
+		known:    make(map[int]uint64),
+		held:     make(map[int]*pb.Message),
+		probed:   make(map[uint64]uint64),
+		reading:  make(map[uint64]*reading),
+		release:  time.NewTimer(0),
+		limit:    o.LogLimit(),
+		outbound: make(map[uint64]*kv.Snapshot),
 	}
 	l.release.Stop()
 	return l
@@ -144,6 +145,10 @@ func (n *node) turn() error {
 		}
 	}
 	clear(n.proposals)
+	if err := n.process(); err != nil || n.changing == nil {
+		return err
+	}
+	n.advanceChange()
 	return n.process()
 }
 
@@ -164,9 +169,17 @@ func (n *node) receive(e event) error {
 	if m := e.msg; m.GetType() == pb.MsgHeartbeatResp && n.floods(m.GetFrom()) {
 		return nil
 	}
+	if m := e.msg; m.GetType() == pb.MsgAppResp && !m.GetReject() {
+		n.limit.Replicated(e.peer, m.GetIndex())
+	}
 	// What the library refuses it can do without.
 	_ = n.raft.Step(e.msg)
-	return nil
+	if e.state == nil {
+		return nil
+	}
+	n.inbound = e.state
+	defer func() { n.inbound = nil }()
+	return n.process()
 }
 
 // floods says whether a peer that lacks entries has answered a heartbeat since the last
@@ -223,7 +236,7 @@ func (n *node) admissible(m *pb.Message) (bool, error) {
 // nothing but claims to a log that has become shorter. So a leader forgets what it
 // knows about a peer when that has become another process, and begins to probe its
 // log. There is no call for that, but there is one to change the members, which is
-// local to a node: it removes the peer and adds it again. No entry goes into the
+// local to a node: it removes the peer and adds it in the same role. No entry goes into the
 // log, because the members are the same as before.
 //
 // Removing a member lowers the quorum where the number of members is even. A
@@ -244,16 +257,18 @@ func (n *node) relink(peer int, incarnation uint64) error {
 	if known == 0 || n.raft.BasicStatus().RaftState != raft.StateLeader {
 		return nil // nothing is known yet, or all is forgotten by a new leader
 	}
-	for _, c := range []struct {
-		change pb.ConfChangeType
-		id     uint64
-	}{
-		{pb.ConfChangeAddNode, standIn},
-		{pb.ConfChangeRemoveNode, uint64(peer)},
-		{pb.ConfChangeAddNode, uint64(peer)},
-		{pb.ConfChangeRemoveNode, standIn},
-	} {
-		n.raft.ApplyConfChange(&pb.ConfChange{Type: c.change.Enum(), NodeId: new(c.id)})
+	change := func(kind pb.ConfChangeType, id uint64) {
+		n.raft.ApplyConfChange(&pb.ConfChange{Type: kind.Enum(), NodeId: new(id)})
+	}
+	switch id := uint64(peer); {
+	case slices.Contains(n.conf.GetVoters(), id):
+		change(pb.ConfChangeAddNode, standIn)
+		change(pb.ConfChangeRemoveNode, id)
+		change(pb.ConfChangeAddNode, id)
+		change(pb.ConfChangeRemoveNode, standIn)
+	case slices.Contains(n.conf.GetLearners(), id):
+		change(pb.ConfChangeRemoveNode, id)
+		change(pb.ConfChangeAddLearnerNode, id)
 	}
 	return nil
 }
@@ -332,6 +347,7 @@ func (n *node) process() error {
 			for _, m := range rd.Messages {
 				n.send(m)
 			}
+			clear(n.outbound)
 		}
 		if leads {
 			send()
@@ -342,7 +358,9 @@ func (n *node) process() error {
 		if !leads {
 			send()
 		}
-		n.apply(rd.CommittedEntries)
+		if err := n.apply(rd.CommittedEntries); err != nil {
+			return err
+		}
 		n.raft.Advance(rd)
 		n.publish()
 		n.endIfSteppedDown()
@@ -370,14 +388,18 @@ func (n *node) send(m *pb.Message) {
 		}
 		delete(n.held, peer)
 	}
-	n.transport.send(m, n.known[peer])
+	out := outgoing{msg: m, incarnation: n.known[peer]}
+	if m.GetType() == pb.MsgSnap {
+		out.state = n.outbound[m.GetSnapshot().GetMetadata().GetIndex()]
+	}
+	n.transport.send(out)
 }
 
 // sendHeld sends what no entries have followed.
 func (n *node) sendHeld() {
 	n.releasing = false
 	for peer, m := range n.held {
-		n.transport.send(m, n.known[peer])
+		n.transport.send(outgoing{msg: m, incarnation: n.known[peer]})
 	}
 	clear(n.held)
 }
@@ -392,7 +414,7 @@ func (n *node) store(rd *raft.Ready) error {
 		}
 	}
 	if !raft.IsEmptySnap(rd.Snapshot) {
-		if err := n.install(rd.Snapshot); err != nil {
+		if err := n.install(rd.Snapshot, n.inbound); err != nil {
 			return err
 		}
 	}
@@ -411,32 +433,32 @@ func (n *node) store(rd *raft.Ready) error {
 	return err
 }
 
-// install replaces log and state by a snapshot that the leader has sent. The
-// decoder has found it undamaged.
-func (n *node) install(snap *pb.Snapshot) error {
-	index := snap.GetMetadata().GetIndex()
-	if n.disk != nil {
-		if err := n.disk.saveSnapshot(index, snap.GetMetadata().GetTerm(), snap.GetData()); err != nil {
+// apply applies committed entries: commands in batches, membership changes between them.
+func (n *node) apply(entries []*pb.Entry) error {
+	if len(entries) == 0 {
+		return nil
+	}
+	n.options.Stamps.Reached(gateway.Committed, entries[len(entries)-1].GetIndex())
+	start := 0
+	for i, e := range entries {
+		if e.GetType() == pb.EntryNormal {
+			continue
+		}
+		n.applyCommands(entries[start:i])
+		if err := n.applyChange(e); err != nil {
 			return err
 		}
-		if err := n.disk.dropLog(); err != nil {
-			return err
-		}
+		start = i + 1
 	}
-	if err := n.options.State.Restore(bytes.NewReader(snap.GetData())); err != nil {
-		return err
-	}
-	n.applied = index
-	n.snapshotIndex.Store(index)
-	return n.storage.ApplySnapshot(snap)
+	n.applyCommands(entries[start:])
+	return nil
 }
 
-// apply feeds the state machine and ends the proposals of what it has applied.
-func (n *node) apply(entries []*pb.Entry) {
+// applyCommands feeds the state machine and ends the proposals of what it has applied.
+func (n *node) applyCommands(entries []*pb.Entry) {
 	if len(entries) == 0 {
 		return
 	}
-	n.options.Stamps.Reached(gateway.Committed, entries[len(entries)-1].GetIndex())
 	n.indexes, n.commands = n.indexes[:0], n.commands[:0]
 	for _, e := range entries {
 		if len(e.GetData()) == 0 {
@@ -495,53 +517,4 @@ func (n *node) publish() {
 		n.view.Store(&now)
 		n.Changed()
 	}
-}
-
-// makeSnapshot has a snapshot made in the background, one at a time.
-func (n *node) makeSnapshot() {
-	if n.snapshotting {
-		return
-	}
-	index := n.applied
-	term, err := n.storage.Term(index)
-	if err != nil {
-		return // cannot be: it was applied, and nothing has cut the log since
-	}
-	n.snapshotting = true
-	state := n.options.State.Snapshot()
-	n.background.Go(func() {
-		// A buffer that grows would copy much at a time, and hold up the loop.
-		data := bytes.NewBuffer(make([]byte, 0, state.Size()))
-		_, err := state.WriteTo(data)
-		if err == nil && n.disk != nil {
-			err = n.disk.saveSnapshot(index, term, data.Bytes())
-		}
-		n.in.call(func() error { return n.snapshotMade(index, data.Bytes(), err) })
-	})
-}
-
-// snapshotMade lets the library send the snapshot, and cuts the log behind it.
-func (n *node) snapshotMade(index uint64, data []byte, err error) error {
-	n.snapshotting = false
-	if err != nil {
-		return err
-	}
-	_, err = n.storage.CreateSnapshot(index, nil, data)
-	if errors.Is(err, raft.ErrSnapOutOfDate) {
-		return nil // the leader has sent a newer one in the meantime
-	} else if err != nil {
-		return err
-	}
-	n.snapshotIndex.Store(index)
-	n.limit.Saved(int64(len(data)))
-	cut := min(n.limit.Excess(), index)
-	if first, err := n.storage.FirstIndex(); err != nil || cut < first {
-		return err
-	}
-	if n.disk != nil {
-		if err := n.disk.compact(cut); err != nil {
-			return err
-		}
-	}
-	return n.storage.Compact(cut)
 }

@@ -6,6 +6,7 @@ import (
 	pb "go.etcd.io/raft/v3/raftpb"
 
 	"raftrig/gateway"
+	"raftrig/gateway/kv"
 )
 
 const (
@@ -40,6 +41,7 @@ type mailbox struct {
 // event is a message from a peer, or something else to do on the loop.
 type event struct {
 	msg         *pb.Message
+	state       *kv.Snapshot // of a MsgSnap
 	peer        int
 	incarnation uint64 // of the peer
 

@@ -1,7 +1,6 @@
 package etcdraft
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"sync"
@@ -35,10 +34,10 @@ type node struct {
 	log       *logger
 	disk      *disk // nil in memory
 	// view is what the loop lets others see.
-	view atomic.Pointer[view]
-	// snapshotIndex is the index of the snapshot in storage. MemoryStorage.Snapshot would
-	// copy the whole snapshot to report it, under the lock that the loop needs.
-	snapshotIndex atomic.Uint64
+	view    atomic.Pointer[view]
+	members atomic.Pointer[gateway.Members]
+	// snapshotIndex is the index of the last snapshot, and installed counts those from a leader.
+	snapshotIndex, installed atomic.Uint64
 
 	stop       chan struct{}
 	stopped    chan struct{}  // closed when the loop has ended
@@ -68,6 +67,7 @@ func newNode(o serve.Options, s settings, peers *serve.Peers) *node {
 	n.Leader = o.Leader(func() gateway.Leadership { return n.view.Load().Leadership })
 	n.transport = newTransport(n, peers)
 	n.loop = newLoop(o)
+	n.setConf(founders(o))
 	return n
 }
 
@@ -87,27 +87,20 @@ func start(o serve.Options, s settings) (_ *node, err error) {
 		}
 	}()
 	var hard *pb.HardState
-	snap := newSnapshot(0, 0, n.voters, nil)
+	snap := newSnapshot(0, 0, n.conf)
 	var entries []*pb.Entry
 	if o.DataDir != "" {
 		if n.disk, err = openDisk(o); err != nil {
 			return nil, err
 		}
-		if hard, snap, entries, err = n.disk.load(); err != nil {
+		if hard, snap, entries, err = n.disk.load(o.State.Restore); err != nil {
 			return nil, err
 		}
-		snap.Metadata.ConfState.Voters = n.voters
 		n.stored = term{hard.GetTerm(), hard.GetVote()}
 		n.storage.SetHardState(hard)
 	}
-	if err := n.storage.ApplySnapshot(snap); err != nil {
+	if err := n.continueFrom(snap); err != nil {
 		return nil, err
-	}
-	if n.applied = snap.GetMetadata().GetIndex(); n.applied > 0 {
-		n.snapshotIndex.Store(n.applied)
-		if err := o.State.Restore(bytes.NewReader(snap.GetData())); err != nil {
-			return nil, n.disk.error(err)
-		}
 	}
 	if err := n.storage.Append(entries); err != nil {
 		return nil, err
@@ -116,6 +109,9 @@ func start(o serve.Options, s settings) (_ *node, err error) {
 		return nil, err
 	}
 	n.publish()
+	if err := n.process(); err != nil { // applies the membership changes since the snapshot
+		return nil, err
+	}
 	n.transport.start()
 	go n.run()
 	return n, nil
@@ -142,13 +138,14 @@ func (n *node) raftConfig() *raft.Config {
 		ID:                        uint64(n.options.ID),
 		ElectionTick:              n.electionTicks(),
 		HeartbeatTick:             1,
-		Storage:                   n.storage,
+		Storage:                   currentSnapshots{n.storage, n},
 		Applied:                   n.applied,
 		MaxSizePerMsg:             maxMessageBytes,
 		MaxInflightMsgs:           n.maxInflight,
 		CheckQuorum:               true,
 		PreVote:                   true,
 		DisableProposalForwarding: true,
+		StepDownOnRemoval:         true,
 		Logger:                    n.log,
 	}
 }
@@ -163,6 +160,7 @@ func (n *node) Log() (snapshot, first uint64) {
 // returns. A command must have passed kv.Check.
 func (n *node) Propose(batch []gateway.Proposal, sink gateway.Sink) {
 	_, err := n.Leads()
+	serve.Detach(batch)
 	if err == nil && !n.in.propose(batch, sink) {
 		err = errStopped
 	}
@@ -175,6 +173,9 @@ func (n *node) Propose(batch []gateway.Proposal, sink gateway.Sink) {
 // gives a transfer up after an election timeout, and tells nobody.
 func (n *node) TransferLeader(ctx context.Context, to int) error {
 	return n.Transfer(ctx, to, 2*n.options.ElectionTimeout, func(context.Context) error {
+		if err := serve.CheckVoter(n.Members(), to); err != nil {
+			return err
+		}
 		if !n.in.call(func() error { n.raft.TransferLeader(uint64(to)); return nil }) {
 			return errStopped
 		}

@@ -2,6 +2,7 @@ package etcdraft
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"math/rand/v2"
@@ -66,7 +67,7 @@ func idleNode(t *testing.T, peers map[int]string, flags ...string) *node {
 // timeout all the same, and most do soon after.
 func TestNobodyStandsEarly(t *testing.T) {
 	n := idleNode(t, peers(3), "-election-timeout", "1s")
-	if err := n.storage.ApplySnapshot(newSnapshot(0, 0, n.voters, nil)); err != nil {
+	if err := n.storage.ApplySnapshot(newSnapshot(0, 0, n.conf)); err != nil {
 		t.Fatal(err)
 	}
 	least := time.Hour
@@ -87,17 +88,37 @@ func TestNobodyStandsEarly(t *testing.T) {
 	}
 }
 
-func TestLogDoesNotCopyTheSnapshot(t *testing.T) {
-	n := idleNode(t, peers(3))
-	if err := n.storage.Append([]*pb.Entry{{Index: new(uint64(1)), Term: new(uint64(1))}}); err != nil {
-		t.Fatal(err)
-	}
-	if err := n.snapshotMade(1, make([]byte, 1<<20), nil); err != nil {
+// The library copies a snapshot's data at every step, so it gets none.
+func TestStateStaysOutsideTheLibrary(t *testing.T) {
+	n, turn := leading(t, 3)
+	n.in.propose([]gateway.Proposal{{Command: kv.Append(nil, 1, make([]byte, 1<<19))}}, make(endSink, 1))
+	turn()
+	turn(ack(2, 2))
+	if err := n.snapshotMade(2, 1<<19, nil); err != nil {
 		t.Fatal(err)
 	}
 	var snapshot uint64
-	if allocs := testing.AllocsPerRun(100, func() { snapshot, _ = n.Log() }); allocs != 0 || snapshot != 1 {
-		t.Errorf("snapshot at index %d, %v allocations; want index 1 and none", snapshot, allocs)
+	if allocs := testing.AllocsPerRun(100, func() { snapshot, _ = n.Log() }); allocs != 0 || snapshot != 2 {
+		t.Errorf("snapshot at index %d, %v allocations; want index 2 and none", snapshot, allocs)
+	}
+	snap, err := n.raftConfig().Storage.Snapshot()
+	if err != nil || snap.GetMetadata().GetIndex() != 2 || len(snap.GetData()) > 0 || n.outbound[2].Size() < 1<<19 {
+		t.Errorf("snapshot %v with %d bytes, %v", snap.GetMetadata(), len(snap.GetData()), err)
+	}
+}
+
+// A restarted learner must not become a voter, nor a restarted spare a member, in the
+// leader's view alone.
+func TestForgettingAPeerKeepsItsRole(t *testing.T) {
+	n, turn := leading(t, 3)
+	change := func(kind pb.ConfChangeType, id uint64) {
+		n.setConf(n.raft.ApplyConfChange(&pb.ConfChange{Type: kind.Enum(), NodeId: new(id)}))
+	}
+	change(pb.ConfChangeRemoveNode, 2)
+	change(pb.ConfChangeAddLearnerNode, 3)
+	turn(event{call: func() error { return errors.Join(n.relink(2, 998), n.relink(3, 999)) }})
+	if got := n.raft.Status().Config.String(); got != "voters=(1) learners=(3)" {
+		t.Errorf("configuration %s", got)
 	}
 }
 
@@ -178,7 +199,7 @@ func ack(peer int, index uint64) event {
 // a turn of its loop.
 func leading(t *testing.T, nodes int) (n *node, turn func(...event)) {
 	n = idleNode(t, peers(nodes))
-	n.storage.ApplySnapshot(newSnapshot(0, 0, n.voters, nil))
+	n.storage.ApplySnapshot(newSnapshot(0, 0, n.conf))
 	var err error
 	if n.raft, err = raft.NewRawNode(n.raftConfig()); err != nil {
 		t.Fatal(err)

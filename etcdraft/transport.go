@@ -17,6 +17,7 @@ import (
 	pb "go.etcd.io/raft/v3/raftpb"
 
 	"raftrig/gateway"
+	"raftrig/gateway/kv"
 	"raftrig/gateway/serve"
 )
 
@@ -118,16 +119,17 @@ func (t *transport) receive(conn net.Conn) {
 // have arrived.
 func (t *transport) deliver(conn net.Conn, from int, incarnation uint64) error {
 	r := bufio.NewReaderSize(conn, readBufferBytes)
-	d := decoder{r: r, from: uint64(from), to: uint64(t.n.options.ID), voters: t.n.voters}
+	d := decoder{r: r, from: uint64(from), to: uint64(t.n.options.ID)}
+	defer d.close()
 	var batch []event
 	bytes := 0
 	for {
-		m, n, err := d.next()
+		m, state, n, err := d.next()
 		if err != nil {
 			t.n.in.deliver(batch, bytes)
 			return err
 		}
-		batch = append(batch, event{msg: m, peer: from, incarnation: incarnation})
+		batch = append(batch, event{msg: m, state: state, peer: from, incarnation: incarnation})
 		bytes += n
 		if r.Buffered() >= frameHeader && len(batch) < deliveredAtOnce {
 			continue
@@ -160,23 +162,24 @@ type link struct {
 
 type outgoing struct {
 	msg         *pb.Message
-	incarnation uint64
+	state       *kv.Snapshot // of a MsgSnap
+	incarnation uint64       // the process of the peer; 0 is whichever comes first
 }
 
-// send queues a message for a process of a peer; 0 is whichever comes first.
-func (t *transport) send(m *pb.Message, incarnation uint64) {
-	l := t.links[int(m.GetTo())]
+// send queues a message for a peer.
+func (t *transport) send(o outgoing) {
+	l := t.links[int(o.msg.GetTo())]
 	if l == nil {
 		return
 	}
 	l.mu.Lock()
 	full := len(l.queue) >= maxQueued
 	if !full {
-		l.queue = append(l.queue, outgoing{m, incarnation})
+		l.queue = append(l.queue, o)
 	}
 	l.mu.Unlock()
 	if full {
-		l.lost([]outgoing{{m, incarnation}})
+		l.lost([]outgoing{o})
 	}
 	gateway.Notify(l.wake)
 }
@@ -281,12 +284,13 @@ func (l *link) sendQueued() (err error) {
 		if err != nil {
 			l.lost(batch)
 		}
+		clear(batch) // a snapshot's state must not stay alive
 	}()
 	for _, o := range batch {
 		switch {
 		case l.stale(o):
 		case o.msg.GetType() == pb.MsgSnap:
-			err = l.writeSnapshot(o.msg)
+			err = l.writeSnapshot(o)
 		default:
 			err = l.write(o.msg)
 		}
@@ -314,29 +318,15 @@ func (l *link) write(m *pb.Message) error {
 	return l.flush()
 }
 
-// writeSnapshot sends the data in pieces, and what else comes up in between: a
-// peer that hears nothing for long would call for an election.
-func (l *link) writeSnapshot(m *pb.Message) error {
-	snap := m.GetSnapshot()
-	for data := range slices.Chunk(snap.GetData(), chunkBytes) {
-		l.buf = appendChunk(l.buf, data)
-		if err := l.flush(); err != nil {
-			return err
-		}
-		for _, o := range l.take(nil) {
-			switch {
-			case l.stale(o):
-			case o.msg.GetType() == pb.MsgSnap: // one at a time
-				l.lost([]outgoing{o})
-			default:
-				if err := l.write(o.msg); err != nil {
-					return err
-				}
-			}
-		}
+// writeSnapshot sends a snapshot's state in chunks, and then its message. The log is held
+// for the peer from here until it has caught up.
+func (l *link) writeSnapshot(o outgoing) (err error) {
+	l.t.n.limit.Sending(l.peer, o.msg.GetSnapshot().GetMetadata().GetIndex())
+	defer func() { l.t.n.limit.Sent(l.peer, err == nil) }()
+	if _, err := o.state.WriteTo(chunkWriter{l}); err != nil {
+		return err
 	}
-	bare := &pb.Message{Type: m.Type, To: m.To, From: m.From, Term: m.Term, Snapshot: &pb.Snapshot{Metadata: snap.GetMetadata()}}
-	if err := l.write(bare); err != nil {
+	if err := l.write(o.msg); err != nil {
 		return err
 	}
 	if err := l.flush(); err != nil {
@@ -344,6 +334,33 @@ func (l *link) writeSnapshot(m *pb.Message) error {
 	}
 	l.report(func(r *raft.RawNode, peer uint64) { r.ReportSnapshot(peer, raft.SnapshotFinish) })
 	return nil
+}
+
+// chunkWriter sends a snapshot's data, and the messages that are queued meanwhile: a peer
+// that hears nothing for long would start an election.
+type chunkWriter struct{ l *link }
+
+// Write implements io.Writer.
+func (w chunkWriter) Write(p []byte) (int, error) {
+	l := w.l
+	for data := range slices.Chunk(p, chunkBytes) {
+		l.buf = appendChunk(l.buf, data)
+		if err := l.flush(); err != nil {
+			return 0, err
+		}
+		for _, o := range l.take(nil) {
+			switch {
+			case l.stale(o):
+			case o.state != nil: // one at a time
+				l.lost([]outgoing{o})
+			default:
+				if err := l.write(o.msg); err != nil {
+					return 0, err
+				}
+			}
+		}
+	}
+	return len(p), nil
 }
 
 func (l *link) flush() error {

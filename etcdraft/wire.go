@@ -1,7 +1,6 @@
 package etcdraft
 
 import (
-	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -32,8 +31,6 @@ const (
 	maxFrame        = 2 << 20
 	maxMessageBytes = 1 << 20
 	chunkBytes      = 256 << 10
-	// maxSnapshotBytes bounds what a peer can make a node keep in memory.
-	maxSnapshotBytes = 1 << 30
 
 	// The library adds small numbers to terms and indexes; none may wrap.
 	maxCounter = 1 << 62
@@ -68,55 +65,71 @@ func appendChunk(b, data []byte) []byte {
 type decoder struct {
 	r        io.Reader
 	from, to uint64
-	voters   []uint64 // in order
 	body     []byte
-	snapshot []byte // chunks so far
+	snapshot *kv.Decoder // of the chunks so far; nil if there are none
 }
 
-// next reads frames up to the end of a message. bytes is the length of what it
-// came in, for the account of what waits.
-func (d *decoder) next() (m *pb.Message, bytes int, err error) {
+// next reads frames up to the end of a message. state is set for a MsgSnap. bytes is the
+// length of what it came in, for the account of what waits.
+func (d *decoder) next() (m *pb.Message, state *kv.Snapshot, bytes int, err error) {
 	for {
-		var head [frameHeader]byte
-		if _, err := io.ReadFull(d.r, head[:]); err != nil {
-			return nil, 0, err
+		kind, err := d.frame()
+		if err != nil {
+			return nil, nil, 0, err
 		}
-		size := int(binary.LittleEndian.Uint32(head[:]))
-		if size > maxFrame {
-			return nil, 0, fmt.Errorf("frame of %d bytes: at most %d are allowed", size, maxFrame)
+		if kind == frameMessage {
+			break
 		}
-		switch kind := head[4]; kind {
-		case frameMessage:
-			d.body = slices.Grow(d.body[:0], size)[:size]
-			if _, err := io.ReadFull(d.r, d.body); err != nil {
-				return nil, 0, noEOF(err)
-			}
-			bytes += size
-			m = new(pb.Message)
-			// Fields that it does not know the library would compare with others.
-			if err := (proto.UnmarshalOptions{DiscardUnknown: true}).Unmarshal(d.body, m); err != nil {
-				return nil, 0, fmt.Errorf("not a message: %w", err)
-			}
-			if m.GetType() == pb.MsgSnap && m.GetSnapshot() != nil {
-				m.Snapshot.Data, d.snapshot = d.snapshot, nil
-				bytes += len(m.Snapshot.Data)
-			}
-			if err := d.check(m); err != nil {
-				return nil, 0, fmt.Errorf("%v: %w", m.GetType(), err)
-			}
-			return m, bytes, nil
-		case frameChunk:
-			have := len(d.snapshot)
-			if have+size > maxSnapshotBytes {
-				return nil, 0, fmt.Errorf("snapshot of more than %d bytes", maxSnapshotBytes)
-			}
-			d.snapshot = slices.Grow(d.snapshot, size)[:have+size]
-			if _, err := io.ReadFull(d.r, d.snapshot[have:]); err != nil {
-				return nil, 0, noEOF(err)
-			}
-		default:
-			return nil, 0, fmt.Errorf("frame of kind %d", kind)
+		if d.snapshot == nil {
+			d.snapshot = kv.NewDecoder()
 		}
+		if _, err := d.snapshot.Write(d.body); err != nil {
+			return nil, nil, 0, err
+		}
+	}
+	m = new(pb.Message)
+	// Fields that it does not know the library would compare with others.
+	if err := (proto.UnmarshalOptions{DiscardUnknown: true}).Unmarshal(d.body, m); err != nil {
+		return nil, nil, 0, fmt.Errorf("not a message: %w", err)
+	}
+	if err := d.check(m); err != nil {
+		return nil, nil, 0, fmt.Errorf("%v: %w", m.GetType(), err)
+	}
+	if m.GetType() != pb.MsgSnap {
+		return m, nil, len(d.body), nil
+	}
+	if d.snapshot == nil {
+		return nil, nil, 0, errors.New("a snapshot without data")
+	}
+	state, err = d.snapshot.Finish()
+	if d.snapshot = nil; err != nil {
+		return nil, nil, 0, err
+	}
+	return m, state, len(d.body) + state.Size(), nil
+}
+
+// frame reads a frame into d.body.
+func (d *decoder) frame() (kind byte, err error) {
+	var head [frameHeader]byte
+	if _, err := io.ReadFull(d.r, head[:]); err != nil {
+		return 0, err
+	}
+	size, kind := int(binary.LittleEndian.Uint32(head[:])), head[4]
+	if size > maxFrame {
+		return 0, fmt.Errorf("frame of %d bytes: at most %d are allowed", size, maxFrame)
+	}
+	if kind != frameMessage && kind != frameChunk {
+		return 0, fmt.Errorf("frame of kind %d", kind)
+	}
+	d.body = slices.Grow(d.body[:0], size)[:size]
+	_, err = io.ReadFull(d.r, d.body)
+	return kind, noEOF(err)
+}
+
+// close abandons a snapshot that is incomplete.
+func (d *decoder) close() {
+	if d.snapshot != nil {
+		d.snapshot.Finish()
 	}
 }
 
@@ -153,9 +166,14 @@ func (d *decoder) check(m *pb.Message) error {
 	if m.GetType() == pb.MsgApp {
 		term := m.GetLogTerm()
 		for i, e := range m.GetEntries() {
+			if e.GetType() == pb.EntryConfChange {
+				if _, err := decodeChange(e); err != nil {
+					return err
+				}
+			}
 			switch {
-			case e.GetType() != pb.EntryNormal:
-				return fmt.Errorf("entry of type %v: the members do not change", e.GetType())
+			case e.GetType() != pb.EntryNormal && e.GetType() != pb.EntryConfChange:
+				return fmt.Errorf("entry of type %v", e.GetType())
 			case e.GetIndex() != m.GetIndex()+1+uint64(i):
 				return fmt.Errorf("entry %d where entry %d is due", e.GetIndex(), m.GetIndex()+1+uint64(i))
 			case e.GetTerm() < max(term, 1) || e.GetTerm() > m.GetTerm():
@@ -183,10 +201,10 @@ func (d *decoder) checkSnapshot(s *pb.Snapshot, term uint64) error {
 		return fmt.Errorf("of term %d in term %d", t, term)
 	}
 	cs := meta.GetConfState()
-	if voters := slices.Sorted(slices.Values(cs.GetVoters())); !slices.Equal(voters, d.voters) ||
-		len(cs.GetLearners())+len(cs.GetVotersOutgoing())+len(cs.GetLearnersNext()) > 0 || cs.GetAutoLeave() {
-		return fmt.Errorf("of other members: %v", cs)
+	ids := slices.Sorted(slices.Values(slices.Concat(cs.GetVoters(), cs.GetLearners())))
+	if len(cs.GetVoters()) == 0 || !validID(ids[0]) || !validID(ids[len(ids)-1]) || len(slices.Compact(ids)) < len(ids) ||
+		len(cs.GetVotersOutgoing())+len(cs.GetLearnersNext()) > 0 || cs.GetAutoLeave() {
+		return fmt.Errorf("with an invalid configuration: %v", cs)
 	}
-	// The library would have it installed before anybody could find it damaged.
-	return kv.New().Restore(bytes.NewReader(s.GetData()))
+	return nil
 }

@@ -56,7 +56,8 @@ func state(t testing.TB) []byte {
 
 func snapshotMessage(t testing.TB, set func(*pb.Message)) *pb.Message {
 	return message(pb.MsgSnap, func(m *pb.Message) {
-		m.Snapshot = newSnapshot(20, 2, []uint64{1, 2, 3}, state(t))
+		m.Snapshot = newSnapshot(20, 2, &pb.ConfState{Voters: []uint64{1, 2, 3}})
+		m.Snapshot.Data = state(t)
 		if set != nil {
 			set(m)
 		}
@@ -83,7 +84,7 @@ func frames(t testing.TB, messages ...*pb.Message) (b []byte) {
 }
 
 func newDecoder(b []byte) *decoder {
-	return &decoder{r: bytes.NewReader(b), from: 2, to: 1, voters: []uint64{1, 2, 3}}
+	return &decoder{r: bytes.NewReader(b), from: 2, to: 1}
 }
 
 func TestFrames(t *testing.T) {
@@ -98,13 +99,16 @@ func TestFrames(t *testing.T) {
 	d := newDecoder(b)
 	total := 0
 	for _, w := range want {
-		m, n, err := d.next()
+		m, state, n, err := d.next()
+		if state != nil {
+			m.Snapshot.Data, _ = io.ReadAll(state.Reader())
+		}
 		if err != nil || !proto.Equal(m, w) {
 			t.Fatalf("%v, %v, want %v", m, err, w)
 		}
 		total += n
 	}
-	if _, _, err := d.next(); err != io.EOF {
+	if _, _, _, err := d.next(); err != io.EOF {
 		t.Error(err)
 	}
 	if total < len(b)/2 || total > len(b) {
@@ -114,8 +118,9 @@ func TestFrames(t *testing.T) {
 		d := newDecoder(b[:cut])
 		var err error
 		for err == nil {
-			_, _, err = d.next()
+			_, _, _, err = d.next()
 		}
+		d.close()
 		if !isDisconnect(err) {
 			t.Errorf("cut at %d: %v", cut, err)
 		}
@@ -150,14 +155,15 @@ func TestHostileFrames(t *testing.T) {
 		"gap":              {frames(t, appendRequest(func(m *pb.Message) { m.Entries[1].Index = new(uint64(10)) })), "entry 10 where entry 9 is due"},
 		"term falls":       {frames(t, appendRequest(func(m *pb.Message) { m.Entries[0].Term = new(uint64(1)) })), "term 1"},
 		"future term":      {frames(t, appendRequest(func(m *pb.Message) { m.Entries[1].Term = new(uint64(4)) })), "term 4"},
-		"members change":   {frames(t, appendRequest(func(m *pb.Message) { m.Entries[0].Type = pb.EntryConfChange.Enum() })), "members do not change"},
+		"members change":   {frames(t, appendRequest(func(m *pb.Message) { m.Entries[0].Type = pb.EntryConfChange.Enum() })), "membership change"},
+		"joint change":     {frames(t, appendRequest(func(m *pb.Message) { m.Entries[0].Type = pb.EntryConfChangeV2.Enum() })), "entry of type"},
 		"no snapshot":      {frames(t, message(pb.MsgSnap, nil)), "of index 0"},
-		"other members":    {frames(t, snapshotMessage(t, func(m *pb.Message) { m.Snapshot.Metadata.ConfState.Voters = []uint64{2, 3} })), "other members"},
-		"learners":         {frames(t, snapshotMessage(t, func(m *pb.Message) { m.Snapshot.Metadata.ConfState.Learners = []uint64{3} })), "other members"},
+		"no voters":        {frames(t, snapshotMessage(t, func(m *pb.Message) { m.Snapshot.Metadata.ConfState.Voters = nil })), "invalid configuration"},
+		"learners":         {frames(t, snapshotMessage(t, func(m *pb.Message) { m.Snapshot.Metadata.ConfState.Learners = []uint64{3} })), "invalid configuration"},
 		"damaged":          {frames(t, snapshotMessage(t, func(m *pb.Message) { m.Snapshot.Data[20] ^= 1 })), "key-value map"},
 		"snapshot's term":  {frames(t, snapshotMessage(t, func(m *pb.Message) { m.Snapshot.Metadata.Term = new(uint64(4)) })), "term 4"},
 	} {
-		m, _, err := newDecoder(tc.bytes).next()
+		m, _, _, err := newDecoder(tc.bytes).next()
 		if err == nil || m != nil || !strings.Contains(err.Error(), tc.want) || isDisconnect(err) {
 			t.Errorf("%s: %v, %v, want %q", name, m, err, tc.want)
 		}
@@ -179,12 +185,13 @@ func FuzzFrames(f *testing.F) {
 	f.Fuzz(func(t *testing.T, state uint8, b []byte) {
 		n := bareNode(t, state)
 		d := newDecoder(b)
+		defer d.close()
 		for {
-			m, _, err := d.next()
+			m, state, _, err := d.next()
 			if err != nil {
 				return
 			}
-			n.in.deliver([]event{{msg: m, peer: 2, incarnation: 7}}, 1)
+			n.in.deliver([]event{{msg: m, state: state, peer: 2, incarnation: 7}}, 1)
 			if err := n.turn(); err != nil {
 				t.Fatal(err)
 			}
@@ -201,7 +208,7 @@ func bareNode(t *testing.T, state uint8) *node {
 	t.Helper()
 	n := idleNode(t, map[int]string{1: "a:1", 2: "b:1", 3: "c:1"})
 	n.known[2], n.known[3] = 7, 8
-	n.storage.ApplySnapshot(newSnapshot(0, 0, n.voters, nil))
+	n.storage.ApplySnapshot(newSnapshot(0, 0, n.conf))
 	var entries []*pb.Entry
 	for i := range uint64(9) {
 		entries = append(entries, entry(1+i, 1+i/6, string(kv.Append(nil, i, nil))))
