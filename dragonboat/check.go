@@ -3,7 +3,6 @@ package dragonboat
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"path/filepath"
 
 	"github.com/lni/dragonboat/v4/raftpb"
@@ -40,7 +39,7 @@ func (t *transport) checkMessage(m *raftpb.Message) error {
 			return fmt.Errorf("of term %d, to node %d", m.Term, m.Hint)
 		}
 		for _, e := range m.Entries {
-			if err := checkEntry(e); err != nil {
+			if err := t.checkEntry(e); err != nil {
 				return err
 			}
 		}
@@ -60,18 +59,18 @@ func (t *transport) checkMessage(m *raftpb.Message) error {
 			return fmt.Errorf("entry %d of term %d where entry %d is due, of term %d to %d", e.Index, e.Term, index, term, m.Term)
 		}
 		term = e.Term
-		if e.Type == raftpb.ConfigChangeEntry && index <= uint64(len(t.members)) {
-			continue // with which each log begins: nobody applies it again
-		}
-		if err := checkEntry(e); err != nil {
+		if err := t.checkEntry(e); err != nil {
 			return fmt.Errorf("entry %d: %w", index, err)
 		}
 	}
 	return nil
 }
 
-// checkEntry takes commands, and the empty entry of a new leader.
-func checkEntry(e raftpb.Entry) error {
+// checkEntry takes commands, membership changes, and the empty entry of a new leader.
+func (t *transport) checkEntry(e raftpb.Entry) error {
+	if e.Type == raftpb.ConfigChangeEntry {
+		return t.checkChange(e.Cmd)
+	}
 	empty := e.Type == raftpb.ApplicationEntry && len(e.Cmd) == 0
 	// The first byte says how the command is encoded: as it is.
 	command := e.Type == raftpb.EncodedEntry && e.ClientID != 0 && len(e.Cmd) > 0 && e.Cmd[0] == 0
@@ -81,12 +80,36 @@ func checkEntry(e raftpb.Entry) error {
 	return nil
 }
 
+func (t *transport) checkChange(encoded []byte) error {
+	var c raftpb.ConfigChange
+	if err := c.Unmarshal(encoded); err != nil {
+		return fmt.Errorf("malformed membership change: %w", err)
+	}
+	adds := c.Type == raftpb.AddNode || c.Type == raftpb.AddNonVoting
+	if c.Type == raftpb.RemoveNode || adds && t.located(map[uint64]string{c.ReplicaID: c.Address}) {
+		return nil
+	}
+	return fmt.Errorf("membership change %v of node %d at %q", c.Type, c.ReplicaID, c.Address)
+}
+
+// located reports whether the nodes have the addresses that -peers gives. A former spare
+// that is no longer listed there may have any valid address.
+func (t *transport) located(nodes map[uint64]string) bool {
+	for id, addr := range nodes {
+		if known, ok := t.members[id]; id == 0 || ok && addr != known || !t.Validate(addr) {
+			return false
+		}
+	}
+	return true
+}
+
 // checkChunk is check for a piece of a snapshot, which is one file.
 func (t *transport) checkChunk(from uint64, c *raftpb.Chunk) error {
 	m := c.Membership
 	if c.ShardID != shardID || c.From != from || c.ReplicaID != uint64(t.peers.ID) ||
 		c.Index == 0 || c.Term == 0 || max(c.Index, c.Term) > maxCounter ||
-		!maps.Equal(m.Addresses, t.members) || len(m.NonVotings)+len(m.Witnesses)+len(m.Removed) > 0 ||
+		len(m.Addresses) == 0 || !t.located(m.Addresses) || !t.located(m.NonVotings) || len(m.Witnesses) > 0 ||
+		m.NonVotings[c.ReplicaID] != "" && !t.peers.IsSpare() ||
 		c.ChunkId >= c.ChunkCount || c.FileChunkId != c.ChunkId || c.FileChunkCount != c.ChunkCount ||
 		c.HasFileInfo || c.Witness || c.OnDiskIndex != 0 || filepath.Base(c.Filepath) != fmt.Sprintf("snapshot-%016X.gbsnap", c.Index) {
 		c.Data = nil

@@ -2,6 +2,7 @@ package dragonboat
 
 import (
 	"io"
+	"sync/atomic"
 
 	"github.com/lni/dragonboat/v4/statemachine"
 
@@ -17,6 +18,9 @@ type machine struct {
 	kv     kv.Machine
 	limit  *serve.LogLimit
 	stamps *gateway.Stamps
+
+	restored  atomic.Uint64 // snapshots
+	compactTo atomic.Uint64 // the compaction that the library makes after the next snapshot
 
 	indexes []uint64
 	cmds    [][]byte
@@ -54,10 +58,16 @@ func (m *machine) PrepareSnapshot() (any, error) { return m.kv.Snapshot(), nil }
 // SaveSnapshot implements statemachine.IConcurrentStateMachine.
 func (m *machine) SaveSnapshot(prepared any, w io.Writer, _ statemachine.ISnapshotFileCollection, stopped <-chan struct{}) error {
 	n, err := prepared.(*kv.Snapshot).WriteTo(stoppable{w, stopped})
-	if err == nil {
-		m.limit.Saved(n)
+	if err != nil {
+		return err
 	}
-	return err
+	// The compaction was fixed when the snapshot was requested. If a transfer has begun
+	// since and needs those entries, the snapshot is requested again.
+	if index := m.compactTo.Load(); m.limit.Compactable(index) < index {
+		return statemachine.ErrSnapshotAborted
+	}
+	m.limit.Saved(n)
+	return nil
 }
 
 // stoppable is a writer that gives up when the library wants to stop.
@@ -77,7 +87,12 @@ func (s stoppable) Write(p []byte) (int, error) {
 
 // RecoverFromSnapshot implements statemachine.IConcurrentStateMachine.
 func (m *machine) RecoverFromSnapshot(r io.Reader, _ []statemachine.SnapshotFile, _ <-chan struct{}) error {
-	return m.kv.Restore(r)
+	if err := m.kv.Restore(r); err != nil {
+		return err
+	}
+	m.limit.Restored(m.kv.Status().Applied)
+	m.restored.Add(1)
+	return nil
 }
 
 // Close implements statemachine.IConcurrentStateMachine.

@@ -71,16 +71,21 @@ type node struct {
 	closing   atomic.Bool
 	closed    bool // with proposing
 
-	heard  atomic.Pointer[raftio.LeaderInfo]
-	limit  *serve.LogLimit
-	stop   chan struct{}  // closed: Close has begun
-	asking sync.WaitGroup // goroutines that ask the library for something
+	heard   atomic.Pointer[raftio.LeaderInfo]
+	limit   *serve.LogLimit
+	machine *machine
+	log     atomic.Value // a dragonboat.ReadonlyLogReader, once the replica has started
+	// membership is the last one that was read through the library; see Members.
+	membership   atomic.Pointer[dragonboat.Membership]
+	reconfigured chan struct{}  // a token: the membership has changed
+	stop         chan struct{}  // closed: Close has begun
+	asking       sync.WaitGroup // goroutines that ask the library for something
 }
 
-// start runs a node until Close. A node without a state begins with the
-// members that Peers gives, which are the same on all of them.
+// start runs a node until Close. A founder without state bootstraps the first
+// configuration, which is the same on all of them. A spare waits for the leader.
 func start(o serve.Options, s settings) (_ *node, err error) {
-	n := &node{options: o, settings: s, stop: make(chan struct{}), limit: o.LogLimit()}
+	n := &node{options: o, settings: s, stop: make(chan struct{}), reconfigured: make(chan struct{}, 1)}
 	n.Leader = o.Leader(n.leader)
 	n.queue = newQueue(n.heardLeading, n.again, o.ElectionTimeout)
 	// The address is this node's alone from here on, and with it the directory
@@ -90,6 +95,8 @@ func start(o serve.Options, s settings) (_ *node, err error) {
 		return nil, err
 	}
 	n.transport = newTransport(peers)
+	n.limit = n.transport.limit
+	n.machine = &machine{kv: o.State, limit: n.limit, stamps: o.Stamps}
 	if o.IsStock() {
 		n.transport.Close() // the library's transport listens on the same address
 	}
@@ -121,8 +128,8 @@ func start(o serve.Options, s settings) (_ *node, err error) {
 		return nil, err
 	}
 	n.transport.host.Store(n.host)
-	err = n.host.StartConcurrentReplica(n.transport.members, false, func(uint64, uint64) statemachine.IConcurrentStateMachine {
-		return &machine{kv: o.State, limit: n.limit, stamps: o.Stamps}
+	err = n.host.StartConcurrentReplica(n.founders(), o.IsSpare(), func(uint64, uint64) statemachine.IConcurrentStateMachine {
+		return n.machine
 	}, config.Config{
 		ReplicaID:    uint64(o.ID),
 		ShardID:      shardID,
@@ -131,17 +138,28 @@ func start(o serve.Options, s settings) (_ *node, err error) {
 		ElectionRTT:  ticks(o.ElectionTimeout) + 1, // the first may come at once
 		HeartbeatRTT: ticks(s.heartbeat),
 		WaitReady:    true,
+		// Also after its promotion: the library replays the log, in which it was a learner first.
+		IsNonVoting: o.IsSpare(),
 	})
 	if err != nil {
 		return nil, err
 	}
+	n.machine.restored.Store(0) // a snapshot from the node's own disk does not count
 	if n.user, err = n.host.GetNodeUser(shardID); err != nil {
 		return nil, err
 	}
+	log, err := n.host.GetLogReader(shardID)
+	if err != nil {
+		return nil, err
+	}
+	n.log.Store(log)
 	n.session = n.host.GetNoOPSession(shardID)
 	go n.queue.run()
 	n.asking.Go(n.askForEntries)
 	n.asking.Go(n.compact)
+	if len(o.Founders()) < len(o.Peers) { // only spares can be learners
+		n.asking.Go(n.watchMembers)
+	}
 	return n, nil
 }
 
@@ -149,11 +167,12 @@ func start(o serve.Options, s settings) (_ *node, err error) {
 func (n *node) hostConfig() config.NodeHostConfig {
 	o := n.options
 	c := config.NodeHostConfig{
-		DeploymentID:      deployment(o),
-		NodeHostDir:       n.dir.library(),
-		RTTMillisecond:    uint64(tick.Milliseconds()),
-		RaftAddress:       n.transport.members[uint64(o.ID)],
-		RaftEventListener: leaderListener{n},
+		DeploymentID:        deployment(o),
+		NodeHostDir:         n.dir.library(),
+		RTTMillisecond:      uint64(tick.Milliseconds()),
+		RaftAddress:         n.transport.members[uint64(o.ID)],
+		RaftEventListener:   leaderListener{n},
+		SystemEventListener: systemListener{n: n, open: make(map[uint64]int), failed: make(map[uint64]bool)},
 	}
 	if o.IsStock() {
 		return c
@@ -200,9 +219,9 @@ func (n *node) askForEntries() {
 
 // Log implements gateway.Replica.
 func (n *node) Log() (snapshot, first uint64) {
-	log, err := n.host.GetLogReader(shardID)
-	if err != nil {
-		return 0, 0 // it has just begun, or ends
+	log, ok := n.log.Load().(dragonboat.ReadonlyLogReader)
+	if !ok || n.closing.Load() {
+		return 0, 0
 	}
 	last := log.Snapshot()
 	if last.Index > 0 {
@@ -212,37 +231,13 @@ func (n *node) Log() (snapshot, first uint64) {
 	return last.Index, first
 }
 
-// compact has snapshots made, and the log cut behind them.
-func (n *node) compact() {
-	for {
-		select {
-		case <-n.limit.Due():
-		case <-n.stop:
-			return
-		}
-		// Where it fails the next one is due soon.
-		r, err := n.host.RequestSnapshot(shardID, dragonboat.SnapshotOption{
-			OverrideCompactionOverhead: true, CompactionIndex: max(1, n.limit.Excess()),
-		}, proposalTimeout)
-		if err != nil {
-			continue
-		}
-		select {
-		case <-r.ResultC():
-			r.Release()
-		case <-n.stop:
-			return
-		}
-	}
-}
-
 func ticks(d time.Duration) uint64 { return uint64((d + tick - 1) / tick) }
 
 // deployment is a number that the nodes of this cluster share and those with
-// other peers do not.
+// other founders do not.
 func deployment(o serve.Options) uint64 {
 	h := fnv.New64a()
-	io.WriteString(h, o.List()+",")
+	io.WriteString(h, o.ClusterName()+",")
 	return h.Sum64() | 1<<63 // neither 0 nor 1, which mean "none"
 }
 
@@ -347,6 +342,9 @@ func (n *node) Propose(batch []gateway.Proposal, sink gateway.Sink) {
 // waits longer.
 func (n *node) TransferLeader(ctx context.Context, to int) error {
 	return n.Transfer(ctx, to, 3*n.options.ElectionTimeout, func(ctx context.Context) error {
+		if err := serve.CheckVoter(n.Members(), to); err != nil {
+			return err
+		}
 		// A follower that has not applied all it knows to be committed ignores the
 		// library's call to stand for election, and the transfer is lost. So the
 		// proposals on their way come to their end first, while new ones are

@@ -7,6 +7,8 @@ import (
 	"os"
 	"testing"
 
+	"github.com/lni/dragonboat/v4/raftpb"
+
 	"raftrig/gateway"
 	"raftrig/gateway/gatewaytest"
 	"raftrig/gateway/serve"
@@ -36,6 +38,11 @@ func product(tb testing.TB) gatewaytest.Product {
 			defer cancel()
 			_, err := n.host.SyncPropose(ctx, n.session, command)
 			return err
+		},
+		StallTransfer: func(r gateway.Replica, wait func()) {
+			t := r.(*node).transport
+			take := t.chunks
+			t.chunks = func(c raftpb.Chunk) bool { wait(); return take(c) }
 		},
 	}
 }

@@ -57,6 +57,7 @@ type transport struct {
 	peers    *serve.Peers
 	members  map[uint64]string // and their addresses, as the library knows them
 	inMemory bool
+	limit    *serve.LogLimit                     // told of followers' progress
 	host     atomic.Pointer[dragonboat.NodeHost] // set when it can be asked
 	behind   chan struct{}                       // a token: a heartbeat was clamped
 
@@ -65,7 +66,7 @@ type transport struct {
 }
 
 func newTransport(peers *serve.Peers) *transport {
-	t := &transport{peers: peers, members: make(map[uint64]string), inMemory: peers.DataDir == "", behind: make(chan struct{}, 1)}
+	t := &transport{peers: peers, members: make(map[uint64]string), inMemory: peers.DataDir == "", behind: make(chan struct{}, 1), limit: peers.LogLimit()}
 	for id, addr := range peers.Peers {
 		t.members[uint64(id)] = strings.ToLower(addr)
 	}
@@ -156,6 +157,11 @@ func (t *transport) take(from, kind uint64, body []byte) (err error) {
 	}
 	if err := t.check(from, &batch); err != nil {
 		return err
+	}
+	for i := range batch.Requests {
+		if m := &batch.Requests[i]; m.Type == raftpb.ReplicateResp && !m.Reject {
+			t.limit.Replicated(int(from), m.LogIndex)
+		}
 	}
 	ready, err := t.clamp(batch.Requests)
 	if ready {

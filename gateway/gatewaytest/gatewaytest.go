@@ -17,6 +17,7 @@ import (
 	"testing"
 
 	"raftrig/gateway"
+	"raftrig/gateway/commontest"
 	"raftrig/gateway/kv"
 	"raftrig/gateway/serve"
 	"raftrig/loadgen"
@@ -43,6 +44,10 @@ type Product struct {
 	// Apply has a node of Server's Start apply a command in the library's own
 	// way, without the gateway, and waits for it.
 	Apply func(node gateway.Replica, command []byte) error
+	// StallTransfer makes a node of the tuned profile call wait before it takes a part of a
+	// snapshot. It is for a library that accepts entries while it restores; if it is nil,
+	// the restore is stalled instead.
+	StallTransfer func(node gateway.Replica, wait func())
 }
 
 // Servers is the product as package clustertest takes it.
@@ -114,6 +119,10 @@ func Run(t *testing.T, p Product) {
 		{"TransferUnderLoad", testTransferUnderLoad},
 		{"Stages", testStages},
 		{"StockProfile", testStockProfile},
+		{"Members", testMembers},
+		{"CommonFrontEnd", func(t *testing.T, p Product) {
+			commontest.Run(t, commontest.Product(p.Servers(), p.Server().Port, p.Reads...))
+		}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			if why := p.Cannot[test.name]; why != "" {
