@@ -3,6 +3,10 @@
 
 PRODUCT := braft
 PORT ?= 8300
+RAFT_PORT ?= 8301
+LIBRARY_READS := linearizable lease local
+# Natively, brpc serves clients and peers on one port.
+peer-port = $(if $(filter common,$(rig-frontend)),$(RAFT_PORT),$(PORT))
 
 LEFT := /dev/shm/raftrig-braft-node{id}
 KNOB_FLAGS = $(call flag,pipeline,PIPELINE) $(call flag,max_entries_size,MAX_ENTRIES_SIZE) \
@@ -12,8 +16,11 @@ KNOB_FLAGS = $(call flag,pipeline,PIPELINE) $(call flag,max_entries_size,MAX_ENT
 # BRAFT_SERVER is a server that was built elsewhere; a relative path counts from
 # the root.
 SERVER = $(if $(BRAFT_SERVER),$(if $(filter /%,$(BRAFT_SERVER)),,$(ROOT)/)$(BRAFT_SERVER),$(SERVER_BIN))
-SERVER_CMD = $(call quote,$(SERVER)) -id {id} -addr {addr} -port $(call quote,$(PORT)) -peers $(call quote,{peers:$(PORT)}) \
-	-memory $(LEFT) $(NODE_FLAGS) $(KNOB_FLAGS) $(call split,$(SERVER_FLAGS))
+# A BRAFT_SERVER may be older than these flags, so it gets only those that are asked for.
+own-flags = $(if $(filter common,$(rig-frontend)),-raft_port $(call quote,$(RAFT_PORT)) -shared={shared}) \
+	$(if $(filter stock,$(rig-profile)),-profile stock)
+SERVER_CMD = $(call quote,$(SERVER)) -id {id} -addr {addr} -port $(call quote,$(PORT)) -peers $(call quote,{peers:$(peer-port)}) \
+	-memory $(LEFT) $(own-flags) $(NODE_FLAGS) $(KNOB_FLAGS) $(call split,$(SERVER_FLAGS))
 SERVER_FILES = $(call quote,$(SERVER))
 CLIENT_FLAGS = -port $(call quote,$(PORT)) $(call flag,workload,WORKLOAD)
 
@@ -36,7 +43,7 @@ CMAKE_DIR := $(BIN)/braft-build
 CMAKE_FLAGS = -DCMAKE_PREFIX_PATH=$(call quote,$(BRAFT_PREFIX)) $(WITH_TOOLCHAIN) -DBRAFT_VERSION=$(call quote,$(BRAFT_VERSION)) \
 	-DCMAKE_RUNTIME_OUTPUT_DIRECTORY=$(call quote,$(BIN)) -DCMAKE_RULE_MESSAGES=OFF -DCMAKE_TARGET_MESSAGES=OFF
 
-.PHONY: stats knobs
+.PHONY: null check-front stats knobs
 
 server: ## build the server alone
 # What cmake has found with other flags would stay in its cache.
@@ -51,8 +58,26 @@ endif
 check: server ## the server's own tests
 	@$(if $(BRAFT_SERVER),,$(MAKE) --no-print-directory -s -C $(CMAKE_DIR) server_test faulty-server && $(CMAKE_DIR)/server_test)
 
+# The common front end needs only a C++ compiler.
+front-dir := $(BIN)/braft-front
+front-objects := $(patsubst %,$(front-dir)/%.o,calls connection listener protocol requests server store table)
+front-cxx = $(CXX) -std=c++17 -pthread -Wall -Wextra -Werror
+vpath %.cc server/front server
+$(front-dir)/%.o: %.cc $(wildcard server/front/*.h server/requests.h server/expect.h)
+	@mkdir -p $(@D) && $(front-cxx) $(if $(filter front_test,$*),-O0,-O2) $(CXXFLAGS) -c -o $@ $<
+$(BIN)/braft-null: $(front-dir)/null_main.o $(front-objects)
+	@$(front-cxx) $(CXXFLAGS) -o $@ $^
+$(front-dir)/front_test: $(front-dir)/front_test.o $(front-objects)
+	@$(front-cxx) $(CXXFLAGS) -o $@ $^
+
+null: $(BIN)/braft-null ## build bin/braft-null, the common front end without Raft
+	@:
+
+check-front: $(front-dir)/front_test ## test the common front end
+	@$<
+
 stats: $(FLEET) ## brpc's page on Raft, of each node
-	@for node in $$($(FLEET) hosts $(FLEET_FLAGS) -port $(call quote,$(PORT)) | tr , ' '); do \
+	@for node in $$($(FLEET) hosts $(FLEET_FLAGS) -port $(call quote,$(peer-port)) | tr , ' '); do \
 	  echo "http://$$node/raft_stat"; \
 	  if command -v curl >/dev/null; then curl -sS --max-time 5 "http://$$node/raft_stat"; fi; done
 

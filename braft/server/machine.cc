@@ -2,45 +2,13 @@
 
 #include <cerrno>
 #include <cstring>
-#include <fstream>
-#include <iterator>
 #include <memory>
 #include <utility>
 
-#include <braft/util.h>
-#include <brpc/closure_guard.h>
 #include <bthread/bthread.h>
-
-#include "files.h"
 
 namespace raftrig {
 namespace {
-
-// kSnapshotFile is the one file of a snapshot.
-constexpr char kSnapshotFile[] = "counters";
-
-struct SaveTask {
-  State::Copy copy;
-  bool sync;
-  braft::SnapshotWriter* writer;
-  braft::Closure* done;
-  int64_t applied;
-  std::atomic<int64_t>* saved;
-};
-
-void* Save(void* arg) {
-  std::unique_ptr<SaveTask> task(static_cast<SaveTask*>(arg));
-  brpc::ClosureGuard done_guard(task->done);
-  const std::string path = task->writer->get_path() + "/" + kSnapshotFile;
-  if (!WriteFile(path, Encode(task->copy), task->sync)) {
-    task->done->status().set_error(errno, "write %s: %s", path.c_str(), strerror(errno));
-  } else if (task->writer->add_file(kSnapshotFile) != 0) {
-    task->done->status().set_error(EIO, "%s was not taken into the snapshot", path.c_str());
-  } else {
-    task->saved->store(task->applied);
-  }
-  return nullptr;
-}
 
 void* Answer(void* arg) {
   std::unique_ptr<std::vector<Pending*>> answers(static_cast<std::vector<Pending*>*>(arg));
@@ -66,11 +34,9 @@ bool NeverAppended(const butil::Status& status) {
   return false;
 }
 
-Machine::Machine(bool sync, std::function<void(const std::string&)> fatal)
-    : sync_(sync), fatal_(std::move(fatal)) {}
-
 void Machine::on_apply(braft::Iterator& iter) {
   for (; iter.valid(); iter.next()) {
+    Count(iter);
     // This node's own commands need no decoding.
     Pending* pending = static_cast<Pending*>(iter.done());
     Command command;
@@ -106,41 +72,33 @@ void Machine::on_apply(braft::Iterator& iter) {
   if (bthread_start_background(&tid, nullptr, Answer, answers) != 0) Answer(answers);
 }
 
-void Machine::on_snapshot_save(braft::SnapshotWriter* writer, braft::Closure* done) {
-  auto* task = new SaveTask{state_.Snapshot(), sync_, writer, done, applied_, &snapshot_};
-  bthread_t tid;
-  if (bthread_start_background(&tid, nullptr, Save, task) != 0) Save(task);
-}
-
-int Machine::on_snapshot_load(braft::SnapshotReader* reader) {
-  braft::SnapshotMeta meta;
-  if (reader->load_meta(&meta) != 0) return EIO;
-  std::ifstream file(reader->get_path() + "/" + kSnapshotFile, std::ios::binary);
-  const std::string bytes(std::istreambuf_iterator<char>(file), {});
-  if (!file.good() && !file.eof()) return EIO;
+uint64_t Machine::StateBytes() const {
   std::lock_guard<std::mutex> lock(mutex_);
-  if (!state_.Restore(bytes)) {
-    LOG(ERROR) << reader->get_path() << " is damaged, or another version of this server has made "
-               << "it: remove the node's data";
-    return EINVAL;
-  }
-  applied_ = meta.last_included_index();
-  snapshot_.store(applied_);
-  return 0;
+  return state_.Counters() * 2 * sizeof(int64_t);
 }
 
-void Machine::on_leader_start(int64_t term) { leader_term_.store(term, std::memory_order_release); }
-
-void Machine::on_leader_stop(const butil::Status&) {
-  leader_term_.store(-1, std::memory_order_release);
+std::function<bool(FILE*)> Machine::Capture() {
+  return [copy = state_.Snapshot()](FILE* file) {
+    const std::string bytes = Encode(copy);
+    return fwrite(bytes.data(), 1, bytes.size(), file) == bytes.size();
+  };
 }
 
-void Machine::on_error(const braft::Error& error) {
-  leader_term_.store(-1, std::memory_order_release);
-  fatal_(std::string(braft::errortype2str(error.type())) + ": " + error.status().error_str());
+bool Machine::Restore(FILE* file, int64_t index) {
+  std::string bytes;
+  char buffer[4096];
+  while (const size_t n = fread(buffer, 1, sizeof(buffer), file)) bytes.append(buffer, n);
+  // Not under the lock, so that the node answers for its status meanwhile.
+  State state;
+  if (!state.Restore(bytes)) return false;
+  std::lock_guard<std::mutex> lock(mutex_);
+  std::swap(state_, state);
+  applied_ = index;
+  return true;
 }
 
-void Machine::on_configuration_committed(const braft::Configuration&, int64_t index) {
+void Machine::on_configuration_committed(const braft::Configuration& conf, int64_t index) {
+  Member::on_configuration_committed(conf, index);
   std::lock_guard<std::mutex> lock(mutex_);
   applied_ = index;
 }

@@ -1,14 +1,16 @@
-// Command braft-server is one node of a group of atomic counters replicated by
-// braft. README.md says how it behaves.
+// Command braft-server is one braft node, with the native front end (atomic counters) or the
+// common one (keys and values). README.md describes both.
 
 #include <cerrno>
 #include <csignal>
-#include <cstring>
+#include <functional>
 #include <iostream>
 #include <mutex>
+#include <optional>
 #include <semaphore.h>
 #include <stdexcept>
 #include <string>
+#include <sys/prctl.h>
 #include <sys/socket.h>
 
 #include <braft/raft.h>
@@ -18,8 +20,13 @@
 #include <gflags/gflags.h>
 
 #include "build.h"
+#include "compactor.h"
 #include "connections.h"
 #include "datadir.h"
+#include "describe.h"
+#include "front/server.h"
+#include "kv_machine.h"
+#include "kv_replica.h"
 #include "machine.h"
 #include "messages.h"
 #include "options.h"
@@ -73,86 +80,120 @@ class StopEvent {
 
 // CheckListen throws when nobody can listen on the address. brpc, which
 // listens by itself, would say so in several lines.
-void CheckListen(const butil::EndPoint& address) {
-  butil::fd_guard fd(butil::tcp_listen(address));
+void CheckListen(const Options& o) {
+  butil::fd_guard fd(butil::tcp_listen(o.address));
   if (fd >= 0) return;
-  std::string why = strerror(errno);
-  switch (errno) {
-    case EADDRINUSE:
-      why = "address already in use: stop what uses it, or choose another -port";
-      break;
-    case EADDRNOTAVAIL:
-      why = "not an address of this host: -addr is where this node runs";
-      break;
-    case EACCES:
-      why = "permission denied: choose a -port above 1023";
-      break;
-  }
-  throw std::runtime_error(std::string("listen ") + butil::endpoint2str(address).c_str() + ": " +
-                           why);
+  throw std::runtime_error(front::ListenError(butil::endpoint2str(o.address).c_str(),
+                                              o.common ? "-raft_port" : "-port"));
 }
 
-braft::NodeOptions NodeOptions(const Options& o, Machine* machine) {
+braft::NodeOptions NodeOptions(const Options& o, Member* machine) {
   braft::NodeOptions n;
-  for (const butil::EndPoint& peer : o.peers) n.initial_conf.add_peer(braft::PeerId(peer));
+  // A spare has no configuration, so it starts no election until a leader has added it.
+  for (int i = 0; i < o.voters && o.id <= o.voters; ++i) {
+    n.initial_conf.add_peer(braft::PeerId(o.peers[i]));
+  }
   // A follower stands for election after the sum of both. The second is how much faster
   // its clock may run than that of a leader with a lease.
-  n.max_clock_drift_ms = o.election_timeout_ms / 10;
+  n.max_clock_drift_ms = o.clock_drift_ms;
   n.election_timeout_ms = o.election_timeout_ms - n.max_clock_drift_ms;
-  n.snapshot_interval_s = o.snapshot_interval_s;
+  n.snapshot_interval_s = o.stock ? o.snapshot_interval_s : 0;  // see Compactor
   n.fsm = machine;
   n.node_owns_fsm = false;
-  n.log_uri = "local://" + o.data + "/log";
+  n.log_uri = (o.memory_log ? "memory://" : "local://") + o.data + "/log";
   n.raft_meta_uri = "local://" + o.data + "/raft_meta";
   n.snapshot_uri = "local://" + o.data + "/snapshot";
   return n;
 }
 
-// Serve runs the node until a signal ends it. It throws std::runtime_error.
-void Serve(const Options& o) {
-  StopEvent stop;
-  CheckListen(o.address);
-  LimitConnections(o.address.port);
-  const std::string address = butil::endpoint2str(o.address).c_str();
-  const std::string owner =
-      "node " + std::to_string(o.id) + " of " + o.PeersText() + ", group " + o.group;
-  DataDir dir(o.data, owner, o.Kept(), o.durable == "synced");
+constexpr char kSeeAbove[] = "; the preceding lines have the reason";
 
-  Machine machine(o.Kept(), [&stop](const std::string& why) {
-    stop.Fail("the node has failed: " + why);
-  });
+// Run runs the node until it is stopped, and returns why it has failed, if it has. It calls
+// started once the node can take requests.
+std::string Run(const Options& o, const std::string& log, braft::Node* node, Member* machine,
+                brpc::Server* server, StopEvent* stop, const std::function<void()>& started) {
+  if (braft::add_service(server, o.address) != 0) {
+    return std::string("brpc rejected braft's services") + kSeeAbove;
+  }
+  // The node comes first, for a request must not meet it before init has made
+  // its parts. What peers send in between is refused, and they try again.
+  const std::string address = butil::endpoint2str(o.address).c_str();
+  std::string failure;
+  try {
+    if (node->init(NodeOptions(o, machine)) != 0) {
+      throw std::runtime_error("braft failed to start in " + o.data + kSeeAbove);
+    }
+    machine->Started();
+    brpc::ServerOptions server_options;
+    server_options.rpc_pb_message_factory = new MessageFactory;  // the server deletes it
+    if (server->Start(o.address, &server_options) != 0) {
+      throw std::runtime_error("brpc failed to start on " + address + kSeeAbove);
+    }
+    started();
+    std::optional<Compactor> compactor;
+    if (!o.stock && o.snapshot_interval_s > 0) compactor.emplace(o, node, machine);
+    std::cout << "braft node " << o.id << " ready on " << butil::ip2str(o.address.ip).c_str() << ":"
+              << o.client_port << ", " << Version() << ", log " << log << std::endl;
+    failure = stop->Wait();
+  } catch (const std::runtime_error& e) {
+    failure = e.what();
+  }
+  node->shutdown(nullptr);
+  node->join();
+  server->Stop(0);
+  server->Join();
+  return failure;
+}
+
+std::string RunNative(const Options& o, const std::string& log, Member::Hooks hooks,
+                      StopEvent* stop) {
+  Machine machine(o.sync_snapshots, hooks);
   braft::Node node(o.group, braft::PeerId(o.address));
+  const Describer describer(o, log, &node, &machine);
   AtomicServiceImpl atomic(&node, &machine);
-  StatusServiceImpl status(o, dir.Kind(o.durable), &node, &machine);
+  StatusServiceImpl status(&describer, &machine);
   brpc::Server server;
   if (server.AddService(&atomic, brpc::SERVER_DOESNT_OWN_SERVICE) != 0 ||
-      server.AddService(&status, brpc::SERVER_DOESNT_OWN_SERVICE, kStatusPaths) != 0 ||
-      braft::add_service(&server, o.address) != 0) {
-    throw std::runtime_error("brpc does not take the services; the lines before this one say why");
+      server.AddService(&status, brpc::SERVER_DOESNT_OWN_SERVICE, kStatusPaths) != 0) {
+    return std::string("brpc rejected the services") + kSeeAbove;
   }
   for (const char* method : {"get", "exchange", "compare_exchange", "lease_get", "local_get"}) {
     server.MaxConcurrencyOf(&atomic, method) = kMaxPending;
   }
+  return Run(o, log, &node, &machine, &server, stop, [] {});
+}
 
-  // The node comes first, for a request must not meet it before init has made
-  // its parts. What peers send in between is refused, and they try again.
-  brpc::ServerOptions server_options;
-  server_options.rpc_pb_message_factory = new MessageFactory;  // the server deletes it
-  std::string failure;
-  const std::string see = "; the lines before this one say why";
-  if (node.init(NodeOptions(o, &machine)) != 0) {
-    failure = "braft does not start in " + o.data + see;
-  } else if (server.Start(o.address, &server_options) != 0) {
-    failure = "brpc does not start on " + address + see;
-  } else {
-    std::cout << "braft node " << o.id << " ready on " << address << ", " << Version() << ", log "
-              << dir.Kind(o.durable) << std::endl;
-    failure = stop.Wait();
-  }
-  node.shutdown(nullptr);
-  node.join();
-  server.Stop(0);
-  server.Join();
+std::string RunCommon(const Options& o, const std::string& log, Member::Hooks hooks,
+                      StopEvent* stop) {
+  front::Store store;
+  front::Server clients(butil::ip2str(o.address.ip).c_str(), o.client_port, &store);
+  hooks.leadership_changed = [&clients] { clients.LeadershipChanged(); };
+  KvMachine machine(o.sync_snapshots, hooks, &store, &clients);
+  braft::Node node(o.group, braft::PeerId(o.address));
+  const Describer describer(o, log, &node, &machine);
+  KvReplica replica(o, &node, &machine, &describer);
+  brpc::Server peers;
+  const std::string failure =
+      Run(o, log, &node, &machine, &peers, stop, [&] { clients.Start(&replica); });
+  clients.Stop();  // after the node, whose shutdown ends the pending requests
+  return failure;
+}
+
+// Serve runs the node until a signal ends it. It throws std::runtime_error.
+void Serve(const Options& o) {
+  StopEvent stop;
+  // The same timer slack as the Go servers (gateway/serve/shared.go). New threads inherit it.
+  if (o.shared) prctl(PR_SET_TIMERSLACK, 1000 * 1000);
+  CheckListen(o);
+  LimitConnections(o.address.port);
+  // The two front ends have different log entries and snapshots.
+  const std::string owner = "node " + std::to_string(o.id) + " of " + o.PeersText() + ", group " +
+                            o.group + (o.common ? ", FRONTEND=common" : "");
+  DataDir dir(o.data, owner, o.Kept(), o.durable == "synced");
+  const std::string log = o.memory_log ? "in memory" : dir.Kind(o.durable);
+  const Member::Hooks hooks = {
+      [&stop](const std::string& why) { stop.Fail("the node has failed: " + why); }};
+  const std::string failure = (o.common ? RunCommon : RunNative)(o, log, hooks, &stop);
   if (!failure.empty()) throw std::runtime_error(failure);
   if (!o.Kept()) dir.Remove();
 }
@@ -162,10 +203,6 @@ int Main(int argc, char** argv) {
     // At level warning braft writes a line for every append request that comes
     // out of order, some thousands a second.
     logging::SetMinLogLevel(logging::BLOG_ERROR);
-    // A node that was away is found again within a second, not three.
-    gflags::SetCommandLineOption("health_check_interval", "1");
-    // The largest frames are append requests, of 0.5 MiB.
-    gflags::SetCommandLineOption("max_body_size", "8388608");
     Options options;
     if (ParseOptions(argc, argv, std::cout, &options)) Serve(options);
     return 0;

@@ -16,7 +16,15 @@
 
 DEFINE_int32(id, 0, "this node's number, from 1");
 DEFINE_string(addr, "", "this node's own IPv4 address; nothing else is listened on");
-DEFINE_int32(port, 8300, "port for clients, for the other nodes and for brpc's pages");
+DEFINE_int32(port, 8300, "port for clients; with -frontend native, also the Raft port");
+DEFINE_int32(raft_port, 8301, "with -frontend common, port for the other nodes and brpc's pages");
+DEFINE_string(frontend, "native", "client protocol and state machine: native or common");
+DEFINE_string(profile, "tuned", "tuned, or stock: flags that are not given have braft's defaults");
+DEFINE_int32(voters, 0, "nodes 1 to N form the cluster, and the others wait to be added; 0 is all");
+DEFINE_bool(shared, false, "the nodes share a host: use coarser timers and half of the cores");
+DEFINE_bool(memory_log, false,
+            "keep the log in braft's memory:// store instead of files; the default with "
+            "-durable memory, -frontend common and -profile tuned");
 DEFINE_string(peers, "", "all nodes in the order of their numbers, as ip:port,ip:port,...");
 DEFINE_string(durable, "memory",
               "what acknowledged writes survive: memory (nothing), written (the end of all "
@@ -45,12 +53,12 @@ namespace {
 constexpr const char* kOwnFlags[] = {
     "id",   "addr",  "port",    "peers", "durable", "data", "memory", "group", "election_timeout",
     "snapshot_interval", "pipeline", "max_entries_size", "apply_batch", "append_entries_cache",
-    "lease", "threads",
+    "lease", "threads", "raft_port", "frontend", "profile", "voters", "shared", "memory_log",
 };
 
 // Who and where the node is, and what its status has by itself.
-constexpr const char* kPlaceFlags[] = {"id",   "addr",   "port",  "peers",
-                                       "data", "memory", "group", "durable"};
+constexpr const char* kPlaceFlags[] = {"id",     "addr",  "port",    "peers",     "data",
+                                       "memory", "group", "durable", "raft_port", "voters"};
 
 // Own flags and those of brpc and braft that they stand for. Either may be
 // given; the latter has the value in force, for brpc's page of flags may change it.
@@ -75,6 +83,8 @@ struct Range {
 std::string Value(const char* flag) {
   return gflags::GetCommandLineFlagInfoOrDie(flag).current_value;
 }
+
+bool Given(const char* flag) { return !gflags::GetCommandLineFlagInfoOrDie(flag).is_default; }
 
 void SetUpstream(const char* flag, const std::string& value) {
   if (gflags::SetCommandLineOption(flag, value.c_str()).empty()) {
@@ -127,7 +137,7 @@ bool SetFlags(int argc, char** argv, std::ostream& out) {
       } else if (++i < argc) {
         value = argv[i];
       } else {
-        Usage("-" + name + " wants a value");
+        Usage("-" + name + " requires a value");
       }
     }
     if (gflags::SetCommandLineOption(name.c_str(), value.c_str()).empty()) {
@@ -141,7 +151,7 @@ butil::EndPoint ParseEndPoint(const std::string& text) {
   butil::EndPoint point;
   if (butil::str2endpoint(text.c_str(), &point) != 0 || point.ip == butil::IP_ANY ||
       point.port < 1 || butil::endpoint2str(point).c_str() != text) {
-    Usage("-peers \"" + text + "\": wants an IPv4 address and a port, as 10.0.0.1:8300");
+    Usage("-peers \"" + text + "\": expected an IPv4 address and a port, as 10.0.0.1:8300");
   }
   return point;
 }
@@ -172,7 +182,7 @@ int ParseTime(const char* flag, const std::string& text) {
   in >> number >> unit;
   const double ms = number * (unit == "ms" ? 1 : unit == "s" ? 1000 : unit == "m" ? 60000 : 0);
   if (!(ms >= 100 && ms <= 60000) || HasSpace(text)) {
-    Usage("-" + std::string(flag) + " \"" + text + "\": wants 100ms to 1m, as 2s or 500ms");
+    Usage("-" + std::string(flag) + " \"" + text + "\": expected 100ms to 1m, as 2s or 500ms");
   }
   return static_cast<int>(ms);
 }
@@ -187,7 +197,36 @@ std::string TimeText(int ms) {
   return out.str();
 }
 
+// ApplyProfile sets the flags that the command line has not.
+void ApplyProfile(Options* o) {
+  const auto fill = [](const char* flag, const std::string& value) {
+    if (!Given(flag)) SetUpstream(flag, value);
+  };
+  o->clock_drift_ms = o->election_timeout_ms / 10;
+  if (o->stock) {
+    const braft::NodeOptions stock;
+    if (!Given("election_timeout")) {
+      o->election_timeout_ms = stock.election_timeout_ms + stock.max_clock_drift_ms;
+      o->clock_drift_ms = stock.max_clock_drift_ms;
+    }
+    fill("snapshot_interval", std::to_string(stock.snapshot_interval_s));
+    for (const auto& [own, upstream] : kUpstreamFlags) {
+      fill(own, gflags::GetCommandLineFlagInfoOrDie(upstream).default_value);
+    }
+    return;
+  }
+  fill("health_check_interval", "1");  // finds a restarted node sooner
+  fill("max_body_size", "8388608");    // appends have at most 0.5 MiB and one entry
+  if (o->common && !o->Kept()) fill("memory_log", "true");
+  if (o->Kept()) fill("raft_sync_meta", "true");  // votes are rare
+}
+
 }  // namespace
+
+uint32_t Options::Number(const butil::EndPoint& peer) const {
+  const auto it = std::find(peers.begin(), peers.end(), peer);
+  return it == peers.end() ? 0 : static_cast<uint32_t>(it - peers.begin()) + 1;
+}
 
 std::string Options::PeersText() const {
   std::string text;
@@ -210,6 +249,9 @@ std::map<std::string, std::string> Settings() {
   for (const char* flag : kPlaceFlags) settings.erase(flag);
   settings["election-timeout"] = settings["election_timeout"];  // as all products call it
   settings.erase("election_timeout");
+  // Records from before these flags existed do not have them.
+  if (FLAGS_frontend == "native") settings.erase("frontend");
+  if (!FLAGS_memory_log) settings.erase("memory_log");
   for (const auto& [own, upstream] : kUpstreamFlags) {
     // brpc starts more workers when it lacks some, and counts them in its flag: two nodes
     // that were started alike would differ.
@@ -232,38 +274,53 @@ bool ParseOptions(int argc, char** argv, std::ostream& out, Options* options) {
   constexpr int kMillion = 1000 * 1000;
   for (const Range& r : {
            Range{"port", FLAGS_port, 1, 65535},
+           Range{"raft_port", FLAGS_raft_port, 1, 65535},
            Range{"snapshot_interval", FLAGS_snapshot_interval, 0, kMillion},
            Range{"pipeline", FLAGS_pipeline, 1, 1024},
            Range{"max_entries_size", FLAGS_max_entries_size, 1, kMillion},
            Range{"apply_batch", FLAGS_apply_batch, 1, kMillion},
        }) {
     if (r.value < r.low || r.value > r.high) {
-      Usage("-" + std::string(r.flag) + " " + std::to_string(r.value) + ": wants " +
+      Usage("-" + std::string(r.flag) + " " + std::to_string(r.value) + ": expected " +
             std::to_string(r.low) + " to " + std::to_string(r.high));
     }
   }
   if (FLAGS_threads != 0 && (FLAGS_threads < BTHREAD_MIN_CONCURRENCY ||
                              FLAGS_threads > BTHREAD_MAX_CONCURRENCY)) {
-    Usage("-threads " + std::to_string(FLAGS_threads) + ": wants 0, or " +
+    Usage("-threads " + std::to_string(FLAGS_threads) + ": expected 0, or " +
           std::to_string(BTHREAD_MIN_CONCURRENCY) + " to " +
           std::to_string(BTHREAD_MAX_CONCURRENCY));
   }
   if (FLAGS_addr.empty()) Usage("-addr is missing: this node's own IPv4 address");
   Options& o = *options;
+  o.common = FLAGS_frontend == "common";
+  if (!o.common && FLAGS_frontend != "native") {
+    Usage("-frontend \"" + FLAGS_frontend + "\": expected native or common");
+  }
+  o.stock = FLAGS_profile == "stock";
+  if (!o.stock && FLAGS_profile != "tuned") {
+    Usage("-profile \"" + FLAGS_profile + "\": expected stock or tuned");
+  }
+  if (o.common && FLAGS_raft_port == FLAGS_port) {
+    Usage("-port and -raft_port are both " + std::to_string(FLAGS_port) + ": choose two ports");
+  }
+  o.client_port = FLAGS_port;
+  o.shared = FLAGS_shared;
   o.durable = FLAGS_durable;
   if (o.durable != "memory" && o.durable != "written" && o.durable != "synced") {
-    Usage("-durable \"" + o.durable + "\": wants memory, written or synced");
+    Usage("-durable \"" + o.durable + "\": expected memory, written or synced");
   }
   if (o.Kept() == FLAGS_data.empty()) {
     Usage("-data \"" + FLAGS_data + "\": a directory with -durable written and synced, none with memory");
   }
+  if (o.Kept() && FLAGS_memory_log) Usage("-memory_log requires -durable memory");
   if (FLAGS_memory.empty()) FLAGS_memory = "/dev/shm/raftrig-braft-node" + std::to_string(FLAGS_id);
   o.data = o.Kept() ? FLAGS_data : FLAGS_memory;
-  if (o.data[0] != '/') Usage(o.data + ": wants an absolute path");
+  if (o.data[0] != '/') Usage(o.data + ": expected an absolute path");
   // The library drops the spaces of a path.
   if (HasSpace(o.data)) Usage("\"" + o.data + "\": the path may hold no spaces");
   if (FLAGS_group.empty() || HasSpace(FLAGS_group)) {
-    Usage("-group \"" + FLAGS_group + "\": wants a name without spaces");
+    Usage("-group \"" + FLAGS_group + "\": expected a name without spaces");
   }
 
   o.peers = ParsePeers(FLAGS_peers);
@@ -273,13 +330,21 @@ bool ParseOptions(int argc, char** argv, std::ostream& out, Options* options) {
           std::to_string(o.peers.size()));
   }
   o.address = o.peers[o.id - 1];
-  const std::string own = FLAGS_addr + ":" + std::to_string(FLAGS_port);
-  if (own != butil::endpoint2str(o.address).c_str()) {
-    Usage("-addr " + FLAGS_addr + " -port " + std::to_string(FLAGS_port) + ": -peers has node " +
+  const std::string port = std::to_string(o.common ? FLAGS_raft_port : FLAGS_port);
+  if (FLAGS_addr + ":" + port != butil::endpoint2str(o.address).c_str()) {
+    Usage("-addr " + FLAGS_addr + (o.common ? " -raft_port " : " -port ") + port +
+          ": -peers has node " +
           std::to_string(o.id) + " on " + butil::endpoint2str(o.address).c_str());
+  }
+  const int nodes = static_cast<int>(o.peers.size());
+  o.voters = FLAGS_voters == 0 ? nodes : FLAGS_voters;
+  if (o.voters < 1 || o.voters > nodes) {
+    Usage("-voters " + std::to_string(o.voters) + ": -peers has " + std::to_string(nodes) + " nodes");
   }
   o.group = FLAGS_group;
   o.election_timeout_ms = ParseTime("election_timeout", FLAGS_election_timeout);
+  ApplyProfile(&o);
+  o.memory_log = FLAGS_memory_log;
   FLAGS_election_timeout = TimeText(o.election_timeout_ms);
   o.snapshot_interval_s = FLAGS_snapshot_interval;
 
@@ -289,7 +354,7 @@ bool ParseOptions(int argc, char** argv, std::ostream& out, Options* options) {
   // with 4 workers. Upstream's number has room.
   constexpr int kLeastWorkers = 9;
   const int cores = static_cast<int>(std::thread::hardware_concurrency());
-  if (FLAGS_threads == 0) FLAGS_threads = std::max(cores, kLeastWorkers);
+  if (FLAGS_threads == 0) FLAGS_threads = std::max(o.shared ? cores / 2 : cores, kLeastWorkers);
   for (const auto& [own, upstream] : kUpstreamFlags) SetUpstream(upstream, Value(own));
   const char* const synced = o.durable == "synced" ? "true" : "false";
   SetUpstream("raft_sync", synced);
@@ -300,7 +365,8 @@ bool ParseOptions(int argc, char** argv, std::ostream& out, Options* options) {
   // not: braft took the zeros there for damage, and did not start.
   SetUpstream("raft_recover_log_from_corrupt", synced);
   SetUpstream("raft_sync_policy", "0");  // 1 acknowledges before the sync
-  SetUpstream("raft_sync_meta", o.Kept() ? "true" : "false");  // votes are rare
+  if (o.durable == "synced") SetUpstream("raft_sync_meta", "true");
+  o.sync_snapshots = Value("raft_sync_meta") == "true";
   return true;
 }
 

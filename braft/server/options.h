@@ -1,6 +1,7 @@
 #ifndef RAFTRIG_BRAFT_OPTIONS_H_
 #define RAFTRIG_BRAFT_OPTIONS_H_
 
+#include <cstdint>
 #include <iosfwd>
 #include <map>
 #include <stdexcept>
@@ -19,16 +20,27 @@ struct UsageError : std::runtime_error {
 // Options is what the command line says, checked.
 struct Options {
   int id = 0;
-  butil::EndPoint address;             // this node's own
+  butil::EndPoint address;             // this node's own, for its peers
   std::vector<butil::EndPoint> peers;  // all nodes, in the order of their numbers
   std::string durable;                 // memory, written or synced
   std::string data;                    // directory
   std::string group;
+  int voters = 0;       // nodes 1 to voters form the cluster; the others are spares
+  int client_port = 0;
+  bool common = false;  // the common front end, not brpc, serves clients
+  bool stock = false;
+  bool shared = false;      // the nodes share a host
+  bool memory_log = false;  // braft's memory:// log store, not files
+  bool sync_snapshots = false;
+  int clock_drift_ms = 0;   // part of election_timeout_ms
   int election_timeout_ms = 0;  // of silence, before which no follower stands for election
   int snapshot_interval_s = 0;
 
   // Kept says whether the directory outlives the process.
   bool Kept() const { return durable != "memory"; }
+
+  // Number returns the number of a node, or 0 if it is not among the peers.
+  uint32_t Number(const butil::EndPoint& peer) const;
 
   // PeersText is all nodes as ip:port,...
   std::string PeersText() const;

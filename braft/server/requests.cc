@@ -32,6 +32,23 @@ bool Requests::Add(uint64_t number) {
   return true;
 }
 
+uint64_t Requests::Count(uint64_t first, uint64_t last) const {
+  uint64_t count = 0;
+  for (auto it = chunks_.lower_bound(first / kChunkBits);
+       it != chunks_.end() && it->first <= last / kChunkBits; ++it) {
+    const uint64_t base = it->first * kChunkBits;
+    const Chunk& chunk = it->second;
+    if (first <= base && last - base >= kChunkBits - 1) {
+      count += chunk.size;
+      continue;
+    }
+    for (uint64_t i = first > base ? first - base : 0; i < kChunkBits && i <= last - base; ++i) {
+      count += chunk.bits.empty() || (chunk.bits[i / 8] >> i % 8 & 1) != 0;
+    }
+  }
+  return count;
+}
+
 uint64_t Requests::Append(uint64_t first, uint64_t last, size_t most, std::string* out) const {
   for (auto it = chunks_.lower_bound(first / kChunkBits);
        it != chunks_.end() && it->first <= last / kChunkBits; ++it) {

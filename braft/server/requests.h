@@ -25,6 +25,9 @@ class Requests {
   // Floor is where the set begins to know: it has forgotten lower numbers.
   uint64_t Floor() const { return floor_; }
 
+  // Count returns how many numbers from first to last the set has.
+  uint64_t Count(uint64_t first, uint64_t last) const;
+
   // Append writes the chunks that have numbers from first to last. It stops when
   // out has most bytes: then it returns where to go on, else 0.
   uint64_t Append(uint64_t first, uint64_t last, size_t most, std::string* out) const;

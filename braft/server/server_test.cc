@@ -14,6 +14,8 @@
 #include <gflags/gflags.h>
 
 #include "build.h"
+#include "compactor.h"
+#include "expect.h"
 #include "machine.h"
 #include "messages.h"
 #include "options.h"
@@ -23,16 +25,6 @@
 
 namespace raftrig {
 namespace {
-
-int failures = 0;
-
-#define EXPECT(condition)                                               \
-  do {                                                                  \
-    if (!(condition)) {                                                 \
-      std::fprintf(stderr, "%s:%d: %s\n", __FILE__, __LINE__, #condition); \
-      ++failures;                                                       \
-    }                                                                   \
-  } while (false)
 
 Command Get(int64_t id) { return {Command::kGet, id, 0, 0}; }
 Command Exchange(int64_t id, int64_t value) { return {Command::kExchange, id, 0, value}; }
@@ -218,6 +210,52 @@ void TestMessages() {
   factory.Return(b);
 }
 
+// Parse returns the options and settings of a command line, and restores the flags.
+std::pair<Options, std::map<std::string, std::string>> Parse(std::vector<const char*> argv) {
+  gflags::FlagSaver saver;
+  argv.insert(argv.begin(), {"", "-id=1", "-addr=10.0.0.1", "-peers=10.0.0.1:8300"});
+  std::ostringstream out;
+  Options options;
+  ParseOptions(static_cast<int>(argv.size()), const_cast<char**>(argv.data()), out, &options);
+  return {options, Settings()};
+}
+
+void TestProfiles() {
+  auto [o, settings] = Parse({"-profile=stock"});
+  const std::map<std::string, std::string> stock = {
+      {"profile", "stock"},         {"election-timeout", "2s"},
+      {"pipeline", "1"},            {"append_entries_cache", "false"},
+      {"max_entries_size", "1024"}, {"apply_batch", "32"},
+      {"threads", "9"},             {"snapshot_interval", "3600"},
+      {"lease", "false"},           {"shared", "false"},
+      {"raft_sync", "false"}};
+  EXPECT(settings == stock && o.election_timeout_ms == 2000 && o.clock_drift_ms == 1000);
+
+  // A flag wins, even with the value that is its tuned default.
+  std::tie(o, settings) = Parse({"-profile=stock", "-election-timeout=2s", "-pipeline=4"});
+  EXPECT(o.clock_drift_ms == 200 && settings["pipeline"] == "4");
+
+  std::tie(o, settings) = Parse({"-profile=stock", "-durable=synced", "-data=/none"});
+  EXPECT(o.sync_snapshots && settings["raft_sync_segments"] == "true" && !settings.count("raft_sync"));
+
+  std::tie(o, settings) = Parse({"-frontend=common", "-port=1", "-raft-port=8300"});
+  EXPECT(o.memory_log && settings["frontend"] == "common" && settings["profile"] == "tuned");
+  EXPECT(!Parse({}).first.memory_log);
+  EXPECT(!Parse({"-frontend=common", "-port=1", "-raft-port=8300", "-profile=stock"}).first.memory_log);
+}
+
+void TestSnapshotDue() {
+  constexpr uint64_t kMiB = 1 << 20;
+  EXPECT(SnapshotDue({1000, 1000, true}));
+  EXPECT(!SnapshotDue({100 * kMiB, 1000, false, false}));
+  EXPECT(SnapshotDue({100 * kMiB, 1000, false, true}));
+  // A large state is not rewritten for a few entries.
+  EXPECT(!SnapshotDue({100 * kMiB, 1024 * kMiB, true, true}));
+  // A follower holds the log, but not without limit.
+  EXPECT(!SnapshotDue({900 * kMiB, 256 * kMiB, true, true, true}));
+  EXPECT(SnapshotDue({1024 * kMiB, 256 * kMiB, true, true, true}));
+}
+
 void TestSettings() {
   const char* argv[] = {"",
                         "-id=1",
@@ -256,6 +294,12 @@ void TestUsage() {
   for (const auto& [args, what] : std::map<std::vector<std::string>, std::string>{
            {{"-durable=disk"}, "memory, written or synced"},
            {{"-durable=synced"}, "-data"},
+           {{"-frontend=grpc"}, "native or common"},
+           {{"-profile=fast"}, "stock or tuned"},
+           {{"-voters=2"}, "-peers has 1 nodes"},
+           {{"-frontend=common"}, "-raft_port 8301: -peers has node 1 on"},
+           {{"-frontend=common", "-raft_port=8300"}, "choose two ports"},
+           {{"-durable=written", "-data=/none", "-memory_log"}, "requires -durable memory"},
            {{"-durable=memory", "-data=/none"}, "-data"},
            {{"-election_timeout=2"}, "as 2s or 500ms"},
            {{"-election_timeout=99ms"}, "as 2s or 500ms"},
@@ -319,6 +363,8 @@ int main() {
   raftrig::TestCommandCodec();
   raftrig::TestNeverAppended();
   raftrig::TestMessages();
+  raftrig::TestProfiles();  // before TestSettings, which leaves flags set
+  raftrig::TestSnapshotDue();
   raftrig::TestSettings();
   raftrig::TestUsage();
   raftrig::TestCode();

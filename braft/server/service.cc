@@ -1,6 +1,5 @@
 #include "service.h"
 
-#include <algorithm>
 #include <cinttypes>
 #include <memory>
 #include <utility>
@@ -185,29 +184,22 @@ void StatusServiceImpl::status(google::protobuf::RpcController*, const StatusReq
     reply->set_count(state.Count());
     reply->set_digest(butil::string_printf("%016" PRIx64, state.Digest()));
   });
-  const bool leads = machine_->LeaderTerm() >= 0;
-  braft::NodeStatus status;
-  node_->get_status(&status);
-
-  int leader = 0;
-  if (leads) {
-    leader = options_.id;
-  } else if (status.leader_id != node_->node_id().peer_id) {
-    const auto& peers = options_.peers;
-    const auto it = std::find(peers.begin(), peers.end(), status.leader_id.addr);
-    if (it != peers.end()) leader = static_cast<int>(it - peers.begin()) + 1;
-  }
-  reply->set_node(options_.id);
-  reply->set_leads(leads);
-  reply->set_leader(leader);
-  reply->set_term(status.term);
-  reply->set_snapshot(machine_->Snapshot());
-  reply->set_first(status.first_index);
-  reply->set_version(Version());
-  reply->set_durable(options_.durable);
-  reply->set_log(log_);
-  for (const auto& [name, value] : Settings()) (*reply->mutable_settings())[name] = value;
-  for (const auto& [name, value] : build_) (*reply->mutable_build())[name] = value;
+  const front::Leadership leadership = describer_->Leader();
+  reply->set_node(leadership.self);
+  reply->set_leads(leadership.leader == leadership.self);
+  reply->set_leader(leadership.leader);
+  reply->set_term(leadership.term);
+  front::Status status;
+  describer_->Describe(&status);
+  reply->set_snapshot(status.snapshot);
+  reply->set_first(status.first);
+  reply->set_version(status.version);
+  reply->set_durable(status.durable);
+  reply->set_log(status.log);
+  reply->mutable_settings()->insert(status.settings.begin(), status.settings.end());
+  reply->mutable_build()->insert(status.build.begin(), status.build.end());
+  for (const uint32_t voter : status.voters) reply->add_voters(voter);
+  reply->set_snapshotsinstalled(status.snapshots_installed);
 }
 
 void StatusServiceImpl::values(google::protobuf::RpcController*, const ValuesRequest* request,

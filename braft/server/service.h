@@ -1,7 +1,6 @@
 #ifndef RAFTRIG_BRAFT_SERVICE_H_
 #define RAFTRIG_BRAFT_SERVICE_H_
 
-#include <map>
 #include <mutex>
 #include <string>
 #include <vector>
@@ -9,9 +8,8 @@
 #include <braft/raft.h>
 
 #include "atomic.pb.h"
-#include "build.h"
+#include "describe.h"
 #include "machine.h"
-#include "options.h"
 #include "status.pb.h"
 
 namespace raftrig {
@@ -70,10 +68,8 @@ class AtomicServiceImpl : public example::AtomicService {
 // StatusServiceImpl says what this node is doing.
 class StatusServiceImpl : public StatusService {
  public:
-  // log is where the log is kept.
-  StatusServiceImpl(const Options& options, const std::string& log, braft::Node* node,
-                    const Machine* machine)
-      : options_(options), log_(log), node_(node), machine_(machine) {}
+  StatusServiceImpl(const Describer* describer, const Machine* machine)
+      : describer_(describer), machine_(machine) {}
 
   void status(google::protobuf::RpcController* controller, const StatusRequest* request,
               StatusReply* reply, google::protobuf::Closure* done) override;
@@ -83,10 +79,7 @@ class StatusServiceImpl : public StatusService {
               WritesReply* reply, google::protobuf::Closure* done) override;
 
  private:
-  const Options options_;
-  const std::string log_;
-  const std::map<std::string, std::string> build_ = Build();
-  braft::Node* const node_;
+  const Describer* const describer_;
   const Machine* const machine_;
 };
 

@@ -48,6 +48,8 @@ class State {
   // Value of a counter.
   int64_t Value(int64_t id) const;
 
+  size_t Counters() const { return counters_.size(); }
+
   // Count is how many exchanges were applied since the cluster began, also those
   // that found another value than they expected.
   uint64_t Count() const { return count_; }

@@ -1,0 +1,53 @@
+package braft
+
+import (
+	"os/exec"
+	"slices"
+	"strings"
+	"testing"
+
+	"raftrig/gateway/commontest"
+	"raftrig/gateway/conform"
+	"raftrig/loadgen/clustertest"
+)
+
+func commonGroup(server string) clustertest.Product {
+	p := realGroup(server)
+	p.Argv[slices.Index(p.Argv, "{peers:8300}")] = "{peers:8301}"
+	p.Argv = append(p.Argv, "-shared")
+	p.PeerPort = 8301
+	return commontest.Product(p, defaultPort, Product().Reads...)
+}
+
+func TestCommonProduct(t *testing.T) { clustertest.Run(t, commonGroup(realServer(t, ""))) }
+
+func TestCommonFrontEnd(t *testing.T) { commontest.Run(t, commonGroup(realServer(t, ""))) }
+
+func TestCommonStock(t *testing.T) {
+	c := clustertest.Start(t, commonGroup(realServer(t, "")), "-profile", "stock", "-lease=false")
+	commontest.Conform(t, c.Hosts, defaultPort, conform.Options{})
+	if s := c.Agreed().Settings; s["profile"] != "stock" || s["pipeline"] != "1" || s["memory_log"] != "" {
+		t.Errorf("settings %v", s)
+	}
+}
+
+// The front ends have different log entries, so neither opens the other's data.
+func TestDataOfOtherFrontEnd(t *testing.T) {
+	server, data := realServer(t, ""), t.TempDir()
+	c := clustertest.New(t, realGroup(server))
+	c.StartNode(1, "--durable", "written", "--data", data)
+	c.Until("node 1 to answer", func() string {
+		if err := c.Status()[0].Err; err != nil {
+			return err.Error()
+		}
+		return ""
+	})
+	if err := c.Local.StopAll(); err != nil {
+		t.Fatal(err)
+	}
+	out, err := exec.CommandContext(t.Context(), server, "-id", "1", "-addr", c.Hosts[0], "-frontend", "common", "-port", "8301", "-raft-port", "8300",
+		"-peers", strings.Join(c.Hosts, ":8300,")+":8300", "-durable", "written", "-data", data).CombinedOutput()
+	if err == nil || !strings.Contains(string(out), "FRONTEND=common: choose another directory") || strings.Count(string(out), "\n") != 1 {
+		t.Errorf("%v: %s", err, out)
+	}
+}

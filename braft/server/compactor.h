@@ -1,0 +1,50 @@
+#ifndef RAFTRIG_BRAFT_COMPACTOR_H_
+#define RAFTRIG_BRAFT_COMPACTOR_H_
+
+#include <condition_variable>
+#include <cstdint>
+#include <mutex>
+#include <thread>
+
+#include <braft/raft.h>
+
+#include "member.h"
+#include "options.h"
+
+namespace raftrig {
+
+// LogState is what decides whether to take a snapshot.
+struct LogState {
+  uint64_t log_bytes = 0;    // since the newest snapshot
+  uint64_t state_bytes = 0;
+  bool interval_over = false;
+  bool by_size = false;      // a long log does not wait for the interval
+  bool needed = false;       // a responsive follower needs entries that a snapshot would compact
+};
+
+bool SnapshotDue(const LogState& log);
+
+// Compactor takes the place of braft's snapshot timer in the tuned profile. With a short
+// interval, that timer would compact the log during a long snapshot transfer, and the follower
+// would need one snapshot after another.
+class Compactor {
+ public:
+  Compactor(const Options& options, braft::Node* node, const Member* member);
+  ~Compactor();
+
+ private:
+  void Run();
+  bool Needed() const;
+
+  const Options& options_;
+  braft::Node* const node_;
+  const Member* const member_;
+  std::mutex mutex_;
+  std::condition_variable stopped_;
+  bool stop_ = false;
+  std::thread thread_;
+};
+
+}  // namespace raftrig
+
+#endif  // RAFTRIG_BRAFT_COMPACTOR_H_

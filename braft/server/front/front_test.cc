@@ -1,0 +1,283 @@
+// Tests of the front end that need neither brpc nor a cluster. Prints what fails, and exits 1.
+
+#include <arpa/inet.h>
+#include <condition_variable>
+#include <map>
+#include <random>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "../expect.h"
+#include "hash.h"
+#include "null.h"
+#include "wire.h"
+
+namespace raftrig::front {
+namespace {
+
+using Random = std::mt19937_64;
+
+std::string Command(uint64_t key, uint64_t number, size_t size) {
+  std::string command(kKeySize + std::max(size, sizeof(number)), static_cast<char>(number));
+  memcpy(command.data(), &key, kKeySize);
+  memcpy(command.data() + kKeySize, &number, sizeof(number));
+  command.resize(kKeySize + size);
+  return command;
+}
+
+void PutProposal(std::string* out, uint32_t id, std::string_view command, uint32_t read = kWrite) {
+  std::string proposal;
+  wire::PutNumber(&proposal, 1, id);
+  wire::PutBytes(&proposal, 2, command);
+  wire::PutNumber(&proposal, 3, read);
+  wire::PutBytes(out, 1, proposal);
+}
+
+// Random proposals survive a round trip. Damaged ones never yield bytes outside the message.
+void TestParser() {
+  Random random(1);
+  size_t refused = 0;
+  for (int round = 0; round < 20000; ++round) {
+    std::string message;
+    std::vector<std::string> commands(random() % 4);
+    const auto id = static_cast<uint32_t>(random() >> random() % 64);
+    for (std::string& command : commands) {
+      command = Command(random(), random(), random() % 200);
+      PutProposal(&message, id, command, id % 5);
+      if (random() % 4 == 0) wire::PutNumber(&message, 9, random());  // an unknown field
+    }
+    std::vector<Proposal> got;
+    EXPECT(ParseProposals(message, &got) && got.size() == commands.size());
+    for (size_t i = 0; i < got.size(); ++i) {
+      EXPECT(got[i].id == id && got[i].read == id % 5 && got[i].command == commands[i]);
+    }
+    if (message.empty()) continue;
+    EXPECT(!ParseProposals(std::string_view(message).substr(0, message.size() - 1), &got));
+    for (int n = 0; n < 3; ++n) {
+      message[random() % std::min<size_t>(message.size(), 16)] = static_cast<char>(random());
+    }
+    refused += !ParseProposals(message, &got);
+    for (const Proposal& p : got) {
+      EXPECT(p.command.empty() || (p.command.data() >= message.data() &&
+                                   &p.command.back() <= &message.back()));
+    }
+    std::vector<uint64_t> keys;
+    ParseKeys(message, &keys);
+    EXPECT(keys.size() <= message.size());
+  }
+  EXPECT(refused > 1000);
+
+  std::vector<Proposal> got;
+  std::string many;
+  for (size_t i = 0; i <= kMaxProposals; ++i) wire::PutBytes(&many, 1, "");
+  EXPECT(!ParseProposals(many, &got));
+  // A length of 2^64 - 1, a varint of 65 bits, and a group.
+  for (const char* bad : {"\x0a\xff\xff\xff\xff\xff\xff\xff\xff\xff\x01",
+                          "\x10\xff\xff\xff\xff\xff\xff\xff\xff\xff\x02", "\x0b"}) {
+    EXPECT(!ParseProposals(bad, &got));
+  }
+  std::vector<uint64_t> keys;  // packed, then not packed
+  EXPECT(ParseKeys("\x0a\x03\x01\x81\x01\x08\x07", &keys));
+  EXPECT((keys == std::vector<uint64_t>{1, 129, 7}));
+}
+
+using Model = std::map<uint64_t, std::string>;
+
+bool Holds(const Store& store, const Model& model) {
+  bool same = store.Summarize().keys == model.size();
+  return store.Look([&](const Store::State& state, uint64_t) {
+    for (const auto& [key, command] : model) same &= state.table.Find(key) == command;
+  }) && same;
+}
+
+std::string Save(Store::Snapshot* snapshot) {
+  char* data;
+  size_t size;
+  FILE* file = open_memstream(&data, &size);
+  EXPECT(snapshot->Write(file));
+  fclose(file);
+  const std::string bytes(data, size);
+  free(data);
+  return bytes;
+}
+
+bool Restore(Store* store, std::string bytes) {
+  FILE* file = fmemopen(bytes.data(), bytes.size(), "r");
+  const bool ok = store->Restore(file);
+  fclose(file);
+  return ok;
+}
+
+// A snapshot has the state of its construction, whatever is applied before and during Write.
+void TestSnapshots() {
+  Random random(2);
+  Store store, copy;
+  Model model;
+  uint64_t index = 0;
+  const auto apply = [&] {
+    for (int i = 0; i < 30000; ++i) {
+      const uint64_t key = random() % 40000;
+      ++index;
+      store.Apply(index, model[key] = Command(key, index / 2, 8 * (random() % 3)));
+    }
+  };
+  for (int round = 0; round < 3; ++round) {
+    apply();
+    { Store::Snapshot abandoned(&store); }
+    const Model before = model;
+    const Store::Summary summary = store.Summarize();
+    uint64_t twice = 0;
+    store.Look([&](const Store::State& s, uint64_t) { twice = s.twice.Count(0, UINT64_MAX); });
+    Store::Snapshot snapshot(&store);
+    apply();
+    std::thread applying(apply);
+    const std::string bytes = Save(&snapshot);
+    applying.join();
+    EXPECT(Restore(&copy, bytes) && Holds(copy, before) && Holds(store, model));
+    EXPECT(copy.Summarize().Digest() == summary.Digest());
+    EXPECT(copy.Summarize().applied == summary.applied);
+    copy.Look([&](const Store::State& s, uint64_t) {
+      EXPECT(twice > 0 && s.twice.Count(0, 999) + s.twice.Count(1000, UINT64_MAX) == twice);
+    });
+  }
+}
+
+void TestDamagedSnapshots() {
+  Store store;
+  for (uint64_t i = 1; i <= 3; ++i) store.Apply(i, Command(i, i, 4));
+  Store::Snapshot snapshot(&store);
+  const std::string bytes = Save(&snapshot);
+  Store copy;
+  for (size_t i = 1; i < bytes.size(); ++i) {
+    std::string damaged = bytes;
+    damaged[i] ^= 1;
+    EXPECT(!Restore(&copy, damaged) && !Restore(&copy, bytes.substr(0, i)));
+  }
+  EXPECT(!Restore(&copy, bytes + "x") && !copy.Look([](const Store::State&, uint64_t) {}));
+  EXPECT(Restore(&copy, bytes));
+}
+
+// Scripted is a Replica whose results the test decides. It never calls LeadershipChanged.
+class Scripted : public Null {
+ public:
+  using Null::Null;
+
+  void Propose(const std::vector<Write>& writes) override {
+    std::lock_guard<std::mutex> lock(mutex_);
+    for (const Write& write : writes) tickets_.push_back(write.ticket);
+    changed_.notify_all();
+  }
+  void Confirm() override { ++confirmations; }
+  Leadership Leader() override { return {leader, 1, 1}; }
+
+  std::vector<Ticket> Take(size_t least) {
+    std::unique_lock<std::mutex> lock(mutex_);
+    changed_.wait(lock, [&] { return tickets_.size() >= least; });
+    return std::exchange(tickets_, {});
+  }
+
+  std::atomic<uint32_t> leader{1}, confirmations{0};
+
+ private:
+  std::mutex mutex_;
+  std::condition_variable changed_;
+  std::vector<Ticket> tickets_;
+};
+
+class Client {
+ public:
+  explicit Client(int port) : socket_(socket(AF_INET, SOCK_STREAM, 0), "socket") {
+    sockaddr_in to = {AF_INET, htons(static_cast<uint16_t>(port)), {htonl(INADDR_LOOPBACK)}, {}};
+    EXPECT(connect(socket_, reinterpret_cast<sockaddr*>(&to), sizeof(to)) == 0);
+    Send("");
+    EXPECT(Receive().count(4) == 1);
+  }
+
+  void Propose(uint32_t id, std::string_view command, uint32_t read = kWrite) {
+    std::string message;
+    PutProposal(&message, id, command, read);
+    Send(message);
+  }
+
+  // Receive returns the last occurrence of each field of the next response.
+  std::map<uint64_t, std::string> Receive() {
+    char header[kHeaderSize] = {};
+    EXPECT(recv(socket_, header, kHeaderSize, MSG_WAITALL) == kHeaderSize);
+    std::string message(MessageSize(header), 0);
+    EXPECT(recv(socket_, message.data(), message.size(), MSG_WAITALL) > 0);
+    std::map<uint64_t, std::string> fields;
+    EXPECT(wire::Fields(message, [&](uint64_t tag, uint64_t, std::string_view bytes) {
+      fields[tag >> 3] = bytes;
+      return true;
+    }));
+    return fields;
+  }
+
+ private:
+  void Send(const std::string& message) {
+    std::string frame;
+    BeginFrame(&frame, Kind::kPropose);
+    EndFrame(&(frame += message), 0);
+    EXPECT(write(socket_, frame.data(), frame.size()) == static_cast<ssize_t>(frame.size()));
+  }
+
+  const File socket_;
+};
+
+void TestServer() {
+  Store store;
+  Server server("127.0.0.1", 0, &store);
+  Scripted replica(&server, &store);
+  server.Start(&replica);
+  const std::string key = Command(7, 0, 0), write = Command(7, 1, 8);
+  Client client(server.Port());
+
+  // A read that arrives during a confirmation waits for the next one. The writes show that
+  // the server has handled the reads before them.
+  client.Propose(1, key, kLinearizable);
+  while (replica.confirmations == 0) usleep(1000);
+  client.Propose(2, key, kLinearizable);
+  client.Propose(3, write);
+  std::vector<Ticket> tickets = replica.Take(1);
+  server.Confirmed(true);
+  EXPECT(client.Receive()[6] == "\1" && replica.confirmations == 2);
+  server.Confirmed(false);
+  EXPECT(client.Receive()[kRejected] == "\2");
+
+  // A rejection does not overtake the loss of leadership.
+  replica.leader = 2;
+  server.Complete(tickets.data(), 1, kRejected, nullptr);
+  EXPECT(client.Receive().count(4) == 1);
+
+  // A write may end after its client has gone.
+  Client(server.Port()).Propose(4, write);
+  tickets = replica.Take(1);
+  Client reader(server.Port());
+  server.Complete(tickets.data(), 1, kApplied, nullptr);
+
+  // A client that does not take its 100 GiB of values blocks nobody else.
+  store.Apply(1, Command(7, 1, 1 << 20));
+  for (uint32_t id = 0; id < 100000; ++id) reader.Propose(id, key, kLocal);
+
+  // Stop waits for a pending write, and still answers it.
+  Client last(server.Port());
+  last.Propose(5, write);
+  tickets = replica.Take(1);
+  std::thread stopping([&] { server.Stop(); });
+  server.Complete(tickets.data(), 1, kUnknown, nullptr);
+  EXPECT(last.Receive()[kUnknown] == "\5");
+  stopping.join();
+}
+
+}  // namespace
+}  // namespace raftrig::front
+
+int main() {
+  alarm(300);  // a hang fails
+  raftrig::front::TestParser();
+  raftrig::front::TestSnapshots();
+  raftrig::front::TestDamagedSnapshots();
+  raftrig::front::TestServer();
+  if (raftrig::failures == 0) puts("ok: braft/server/front");
+  return raftrig::failures == 0 ? 0 : 1;
+}

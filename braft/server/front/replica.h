@@ -1,0 +1,62 @@
+#ifndef RAFTRIG_BRAFT_FRONT_REPLICA_H_
+#define RAFTRIG_BRAFT_FRONT_REPLICA_H_
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "protocol.h"
+
+namespace raftrig::front {
+
+class Connection;
+
+// Ticket identifies a write to the Server.
+struct Ticket {
+  Connection* connection;
+  uint32_t id;
+  uint32_t size;  // of the command
+};
+
+struct Write {
+  Ticket ticket;
+  std::string_view command;  // valid during Propose
+};
+
+// Outcome has the values of ProposeResponse's field numbers.
+enum Outcome { kApplied = 1, kRejected, kUnknown };
+
+// Replica is the Raft node behind a Server. The Server calls it on one thread, so no method
+// may wait for other nodes. Results may be reported from any thread, also during the call.
+class Replica {
+ public:
+  // Done ends a call; error is empty on success.
+  using Done = std::function<void(std::string error)>;
+
+  virtual ~Replica() = default;
+
+  // Propose makes each write one log entry, and passes its ticket to Server::Complete once.
+  virtual void Propose(const std::vector<Write>& writes) = 0;
+
+  // Refusal is why reads of a level, other than a write, cannot be served now; null if they can.
+  virtual const char* Refusal(uint32_t level) = 0;
+
+  // Confirm calls Server::Confirmed, with true if reading the Store is linearizable from then
+  // on for reads that arrived before the call.
+  virtual void Confirm() = 0;
+
+  // Leader must not name this node while that rejects writes for lack of leadership.
+  virtual Leadership Leader() = 0;
+
+  // Describe fills in what does not come from Leader or the Store.
+  virtual void Describe(Status* status) = 0;
+
+  virtual void TransferLeader(uint32_t to, Done done) = 0;
+  virtual void ChangeMembers(Change change, uint32_t node, Done done) = 0;
+};
+
+}  // namespace raftrig::front
+
+#endif  // RAFTRIG_BRAFT_FRONT_REPLICA_H_

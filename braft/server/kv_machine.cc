@@ -1,0 +1,108 @@
+#include "kv_machine.h"
+
+#include <cerrno>
+#include <memory>
+
+#include <butil/iobuf.h>
+#include <butil/object_pool.h>
+
+#include "machine.h"
+
+namespace raftrig {
+namespace {
+
+// kBarrier is shorter than any command.
+constexpr std::string_view kBarrier = "b";
+
+// kAnswersAtOnce bounds how long an answer waits for the rest of a long batch.
+constexpr size_t kAnswersAtOnce = 1024;
+
+// WriteDone runs only for a write that has failed; on_apply ends the others in batches.
+struct WriteDone : braft::Closure {
+  front::Server* server;
+  front::Ticket ticket;
+
+  void Run() override {
+    if (NeverAppended(status())) {
+      server->Complete(&ticket, 1, front::kRejected, "this node is not the leader");
+    } else {
+      server->Complete(&ticket, 1, front::kUnknown, "the leader stepped down or failed");
+    }
+    status().reset();
+    butil::return_object(this);
+  }
+};
+
+struct BarrierDone : braft::Closure {
+  explicit BarrierDone(front::Server* s) : server(s) {}
+  front::Server* const server;
+
+  void Run() override {
+    server->Confirmed(status().ok());
+    delete this;
+  }
+};
+
+}  // namespace
+
+void KvMachine::Append(braft::Node* node, std::string_view entry, braft::Closure* done) const {
+  braft::Task task;
+  task.expected_term = LeaderTerm();
+  if (task.expected_term < 0) {
+    done->status().set_error(EPERM, "is not leader");  // braft's own text
+    return done->Run();
+  }
+  butil::IOBuf data;
+  data.append(entry.data(), entry.size());
+  task.data = &data;
+  task.done = done;
+  node->apply(task);
+}
+
+void KvMachine::Propose(braft::Node* node, const front::Write& write) {
+  WriteDone* done = butil::get_object<WriteDone>();
+  done->server = server_;
+  done->ticket = write.ticket;
+  Append(node, write.command, done);
+}
+
+void KvMachine::Barrier(braft::Node* node) { Append(node, kBarrier, new BarrierDone(server_)); }
+
+void KvMachine::on_apply(braft::Iterator& iter) {
+  for (; iter.valid(); iter.next()) {
+    Count(iter);
+    const size_t size = iter.data().size();
+    if (size == kBarrier.size()) {
+      if (iter.done() != nullptr) iter.done()->Run();
+      continue;
+    }
+    if (!front::IsCommand(size)) {
+      const butil::Status status(EINVAL, "a log entry is damaged, or from another program");
+      iter.set_error_and_rollback(1, &status);
+      break;
+    }
+    // fetch copies only an entry that spans blocks.
+    const auto* command = static_cast<const char*>(iter.data().fetch(scratch_.data(), size));
+    store_->Apply(static_cast<uint64_t>(iter.index()), {command, size});
+    if (auto* done = static_cast<WriteDone*>(iter.done())) {
+      applied_.push_back(done->ticket);
+      butil::return_object(done);
+      if (applied_.size() == kAnswersAtOnce) Acknowledge();
+    }
+  }
+  Acknowledge();
+}
+
+void KvMachine::Acknowledge() {
+  if (applied_.empty()) return;
+  server_->Complete(applied_.data(), applied_.size(), front::kApplied, nullptr);
+  applied_.clear();
+}
+
+std::function<bool(FILE*)> KvMachine::Capture() {
+  return [snapshot = std::make_shared<front::Store::Snapshot>(store_)](FILE* file) {
+    return snapshot->Write(file);
+  };
+}
+
+}  // namespace raftrig

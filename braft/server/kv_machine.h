@@ -1,0 +1,45 @@
+#ifndef RAFTRIG_BRAFT_KV_MACHINE_H_
+#define RAFTRIG_BRAFT_KV_MACHINE_H_
+
+#include <utility>
+#include <vector>
+
+#include <braft/raft.h>
+
+#include "front/server.h"
+#include "front/store.h"
+#include "member.h"
+
+namespace raftrig {
+
+// KvMachine applies braft's log to the common front end's Store, and answers the writes.
+class KvMachine : public Member {
+ public:
+  KvMachine(bool sync, Hooks hooks, front::Store* store, front::Server* server)
+      : Member("kv", sync, std::move(hooks)), store_(store), server_(server) {}
+
+  // Propose appends a write to the log.
+  void Propose(braft::Node* node, const front::Write& write);
+
+  // Barrier appends an entry that changes nothing, and calls Server::Confirmed when that is
+  // applied or has failed. braft has no ReadIndex.
+  void Barrier(braft::Node* node);
+
+  uint64_t StateBytes() const override { return store_->Summarize().bytes; }
+  void on_apply(braft::Iterator& iter) override;
+
+ private:
+  std::function<bool(FILE*)> Capture() override;
+  bool Restore(FILE* file, int64_t) override { return store_->Restore(file); }
+  void Append(braft::Node* node, std::string_view entry, braft::Closure* done) const;
+  void Acknowledge();
+
+  front::Store* const store_;
+  front::Server* const server_;
+  std::vector<front::Ticket> applied_;
+  std::vector<char> scratch_ = std::vector<char>(front::kMaxCommand);
+};
+
+}  // namespace raftrig
+
+#endif  // RAFTRIG_BRAFT_KV_MACHINE_H_

@@ -1,0 +1,119 @@
+#include "member.h"
+
+#include <cerrno>
+#include <cstring>
+#include <fcntl.h>
+#include <unistd.h>
+#include <utility>
+
+#include <braft/util.h>
+#include <brpc/closure_guard.h>
+#include <bthread/bthread.h>
+
+namespace raftrig {
+namespace {
+
+constexpr size_t kFileBuffer = 256 << 10;
+
+// WithFile opens a file for f, and closes it. On false, errno has the reason.
+bool WithFile(const std::string& path, bool write, const std::function<bool(FILE*)>& f) {
+  const int flags = write ? O_WRONLY | O_CREAT | O_TRUNC : O_RDONLY;
+  const int fd = open(path.c_str(), flags | O_CLOEXEC, 0600);
+  FILE* const file = fd < 0 ? nullptr : fdopen(fd, write ? "w" : "r");
+  if (file == nullptr) return false;
+  std::vector<char> buffer(kFileBuffer);
+  setvbuf(file, buffer.data(), _IOFBF, buffer.size());
+  const bool ok = f(file);
+  const int why = errno;
+  if (fclose(file) != 0 && ok) return false;
+  errno = why;
+  return ok;
+}
+
+}  // namespace
+
+struct Member::SaveTask {
+  Member* member;
+  std::function<bool(FILE*)> write;
+  int64_t index;
+  braft::SnapshotWriter* writer;
+  braft::Closure* done;
+};
+
+Member::Member(const char* file, bool sync, Hooks hooks)
+    : file_(file), sync_(sync), hooks_(std::move(hooks)) {}
+
+std::vector<braft::PeerId> Member::Voters() const {
+  std::lock_guard<std::mutex> lock(mutex_);
+  return voters_;
+}
+
+void* Member::Save(void* arg) {
+  // The captured state is released before done runs, which allows the next snapshot.
+  brpc::ClosureGuard done_guard(static_cast<SaveTask*>(arg)->done);
+  const std::unique_ptr<SaveTask> task(static_cast<SaveTask*>(arg));
+  Member& m = *task->member;
+  const std::string path = task->writer->get_path() + "/" + m.file_;
+  const auto write = [&](FILE* file) {
+    return task->write(file) && fflush(file) == 0 && (!m.sync_ || fsync(fileno(file)) == 0);
+  };
+  if (!WithFile(path, true, write)) {
+    task->done->status().set_error(errno, "write %s: %s", path.c_str(), strerror(errno));
+    LOG(ERROR) << task->done->status();
+  } else if (task->writer->add_file(m.file_) != 0) {
+    task->done->status().set_error(EIO, "%s was not taken into the snapshot", path.c_str());
+  } else {
+    m.snapshot_.store(task->index);
+  }
+  return nullptr;
+}
+
+void Member::on_snapshot_save(braft::SnapshotWriter* writer, braft::Closure* done) {
+  log_bytes_ = 0;
+  auto* task = new SaveTask{this, Capture(), index_, writer, done};
+  bthread_t tid;
+  if (bthread_start_background(&tid, nullptr, Save, task) != 0) Save(task);
+}
+
+int Member::on_snapshot_load(braft::SnapshotReader* reader) {
+  braft::SnapshotMeta meta;
+  if (reader->load_meta(&meta) != 0) return EIO;
+  index_ = meta.last_included_index();
+  const auto read = [&](FILE* file) { return Restore(file, index_); };
+  if (!WithFile(reader->get_path() + "/" + file_, false, read)) {
+    LOG(ERROR) << reader->get_path() << " is damaged, or is from another version or front end of "
+               << "this server: remove the node's data";
+    return EINVAL;
+  }
+  snapshot_ = index_;
+  log_bytes_ = 0;
+  if (started_) ++installed_;
+  return 0;
+}
+
+void Member::on_leader_start(int64_t term) {
+  leader_term_.store(term, std::memory_order_release);
+  hooks_.leadership_changed();
+}
+
+void Member::on_leader_stop(const butil::Status&) {
+  leader_term_.store(-1, std::memory_order_release);
+  hooks_.leadership_changed();
+}
+
+void Member::on_start_following(const braft::LeaderChangeContext&) { hooks_.leadership_changed(); }
+
+void Member::on_stop_following(const braft::LeaderChangeContext&) { hooks_.leadership_changed(); }
+
+void Member::on_error(const braft::Error& error) {
+  leader_term_.store(-1, std::memory_order_release);
+  hooks_.fatal(std::string(braft::errortype2str(error.type())) + ": " + error.status().error_str());
+}
+
+void Member::on_configuration_committed(const braft::Configuration& conf, int64_t index) {
+  index_ = index;
+  std::lock_guard<std::mutex> lock(mutex_);
+  conf.list_peers(&voters_);
+}
+
+}  // namespace raftrig
