@@ -11,6 +11,8 @@ import (
 	"strings"
 	"time"
 
+	"raftrig/internal/option"
+	"raftrig/record"
 	"raftrig/rig"
 )
 
@@ -26,6 +28,20 @@ func (e *Engine) Of(product string, knobs []string) (*Engine, error) {
 		other.Product, other.folder = p.Name, p.Folder
 	}
 	return &other, other.Open(knobs)
+}
+
+// Compared is like Of, for a comparison of products: a library runs on the common front
+// end unless the knobs select another, and a whole system keeps its own protocol.
+func (e *Engine) Compared(product string, knobs []string) (*Engine, error) {
+	others := slices.DeleteFunc(slices.Clone(knobs), func(k string) bool { return strings.HasPrefix(k, "FRONTEND=") })
+	one, err := e.Of(product, others)
+	if err != nil || !one.Library() {
+		return one, err
+	}
+	if len(others) == len(knobs) {
+		return e.Of(product, append(others, "FRONTEND="+record.Common))
+	}
+	return e.Of(product, slices.Clone(knobs))
 }
 
 // Root is raftrig's folder.
@@ -150,4 +166,14 @@ func (e *Engine) Alone(ctx context.Context, p *Point, vars ...string) (r Result,
 		return err
 	}, vars...)
 	return r, err
+}
+
+// Library reports whether the product has the common front end.
+func (e *Engine) Library() bool {
+	return option.Product{Name: e.product.Name, Uses: e.product.Uses()}.IsLibrary()
+}
+
+// Profiles reports whether the product has a stock and a tuned profile.
+func (e *Engine) Profiles() bool {
+	return option.Lookup("PROFILE").Of(e.product.Name) || slices.Contains(e.product.Uses(), "PROFILE")
 }

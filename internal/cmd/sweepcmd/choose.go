@@ -15,14 +15,6 @@ import (
 	"raftrig/sweep/search"
 )
 
-// The parts that choose measures. Each succeeds or fails, and is kept, on its own.
-const (
-	partThroughput = "throughput"
-	partCrashes    = "crashes"
-	partRate       = "rate"
-	partLong       = "long"
-)
-
 const (
 	// quickTurns is what QUICK=1 selects, and quickLimit its time limit per product.
 	quickTurns = 8
@@ -50,11 +42,11 @@ func chooseVerb(e env, f *flag.FlagSet, args []string) error {
 	f.IntVar(&c.Runs, "confirm", 0, "runs that must confirm the rate (default 5, or 3 in a quick pass)")
 	f.DurationVar(&c.Window, "window", search.MinWindow, "measurement window of a confirmation run; a rate confirmed with less than 30s is not published")
 	f.DurationVar(&c.Limit, "limit", 0, "time limit per product (default 7m in a quick pass, otherwise none)")
-	only := f.String("only", "", "measure only these `parts`, separated by commas: rate, crashes, throughput (requires -figures)")
+	only := f.String("only", "", "measure only these `parts`, separated by commas: rate, crashes, stock-crashes; with -figures also throughput, stock-throughput, curve")
 	name := f.String("name", "choose", "`name` of the journal from which the same command resumes")
 	format := f.String("format", "text", "text, md or json")
 	crashes := f.Bool("crashes", true, "kill each product's leader 3 times, or 9 times with -figures")
-	f.StringVar(&c.figures, "figures", "", "`folder` in which to keep results and records for publication; adds closed-loop runs, in memory and synced")
+	f.StringVar(&c.figures, "figures", "", "`folder` in which to keep results and records for publication; adds throughput tables and a latency curve")
 	long := f.Bool("long", false, "with -figures: measure only ten minutes of steady load per product")
 	eng := &engine.Engine{Screen: e.stderr, Again: e.again}
 	eng.Flags(f)
@@ -76,10 +68,11 @@ func chooseVerb(e env, f *flag.FlagSet, args []string) error {
 	if *only != "" || c.Runs != 0 || c.Window != search.MinWindow {
 		settings = fmt.Sprintf(" only=%s confirm=%d window=%v", *only, c.Runs, c.Window)
 	}
-	if err := cmp.Or(c.selectParts(*only, *crashes, *long), c.configure()); err != nil {
+	if err := cmp.Or(c.selectParts(*only, *crashes, *long, knobs), c.configure()); err != nil {
 		return err
 	}
-	if err := c.enter(eng, strings.Fields(*products), append(knobs, "SLO="+c.SLO.String())); err != nil {
+	knobs = append(knobs, "SLO="+c.SLO.String())
+	if err := c.enter(eng, strings.Fields(*products), knobs); err != nil {
 		return err
 	}
 	first := c.all[0].eng
@@ -87,7 +80,7 @@ func chooseVerb(e env, f *flag.FlagSet, args []string) error {
 	for _, p := range c.all {
 		asked += " " + p.Product
 	}
-	asked += " " + strings.Join(first.Knobs, " ") + settings
+	asked += " " + strings.Join(knobs, " ") + settings
 	steps, journal, err := engine.OpenJournal[step](filepath.Join(eng.Root(), "results/choose", *name+".journal"), asked)
 	if err != nil {
 		return usageError{err}
@@ -104,10 +97,10 @@ func chooseVerb(e env, f *flag.FlagSet, args []string) error {
 }
 
 // selectParts decides what is measured.
-func (c *choice) selectParts(only string, crashes, long bool) error {
-	c.parts = []string{partRate, partCrashes}
+func (c *choice) selectParts(only string, crashes, long bool, knobs []string) error {
+	c.parts = []string{partRate, partCrashes, partStockCrashes}
 	if c.figures != "" {
-		c.parts = append(c.parts, partThroughput)
+		c.parts = append(c.parts, partThroughput, partStockThroughput, partCurve)
 	}
 	switch {
 	case long && c.figures == "":
@@ -119,12 +112,18 @@ func (c *choice) selectParts(only string, crashes, long bool) error {
 	case only != "":
 		parts := strings.Fields(strings.ReplaceAll(only, ",", " "))
 		if len(parts) == 0 || slices.ContainsFunc(parts, func(p string) bool { return !c.measures(p) }) {
-			return usagef("-only %q: use rate, crashes or, with -figures, throughput, separated by commas", only)
+			return usagef("-only %q: use rate, crashes, stock-crashes or, with -figures, throughput, stock-throughput, curve, separated by commas", only)
 		}
 		c.parts = parts
+	case c.figures == "" && c.Turns <= quickTurns:
+		c.parts = []string{partRate, partCrashes} // stock timers would not fit the time limit
 	}
-	if c.parts = slices.DeleteFunc(c.parts, func(p string) bool { return p == partCrashes && !crashes }); len(c.parts) == 0 {
-		return usagef("-only crashes and -crashes=false exclude each other")
+	profile := slices.ContainsFunc(knobs, func(k string) bool { return strings.HasPrefix(k, "PROFILE=") || strings.HasPrefix(k, "STOCK=") })
+	c.parts = slices.DeleteFunc(c.parts, func(p string) bool {
+		return !crashes && (p == partCrashes || p == partStockCrashes) || profile && (p == partStockCrashes || p == partStockThroughput)
+	})
+	if len(c.parts) == 0 {
+		return usagef("-only %s: nothing is left to measure with -crashes=false or a given PROFILE", only)
 	}
 	return nil
 }
@@ -156,7 +155,7 @@ func (c *choice) configure() error {
 // enter adds the products that can run on this host with these knobs.
 func (c *choice) enter(eng *engine.Engine, products, knobs []string) error {
 	for _, product := range products {
-		one, err := eng.Of(product, knobs)
+		one, err := eng.Compared(product, knobs)
 		if err != nil {
 			return usageError{err}
 		}
@@ -168,7 +167,7 @@ func (c *choice) enter(eng *engine.Engine, products, knobs []string) error {
 			continue
 		}
 		p := newContender(one.Product)
-		p.eng = one
+		p.eng, p.library, p.profiles = one, one.Library(), one.Profiles()
 		if p.cold, err = one.Cold(c.ctx); err != nil {
 			p.fail(err, c.parts...)
 		}

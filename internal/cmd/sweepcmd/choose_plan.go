@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"raftrig/record"
@@ -23,36 +24,8 @@ type step struct {
 	TookS float64 `json:"took_s,omitempty"`
 }
 
-// Kinds of runs. They are also the names of the records in a folder of figures.
 const (
-	stepLong    = "long"
-	stepMemory  = record.Memory // closed loop
-	stepSynced  = record.Synced
-	stepClosed  = "closed" // gives the search its first rate
-	stepCrash   = "crash"
-	stepSearch  = string(search.Searching)
-	stepConfirm = string(search.Confirming)
-	stepHalf    = string(search.Half)
-	stepRecheck = string(search.Recheck)
-)
-
-// kinds gives each kind of run its part and its stage. All products finish a stage, with
-// their runs interleaved, before the next begins. The crashes precede the search so that
-// it knows how much of the time limit is left.
-var kinds = map[string]struct {
-	part  string
-	stage int
-}{
-	stepLong:   {partLong, 0},
-	stepMemory: {partThroughput, 1}, stepSynced: {partThroughput, 1},
-	stepClosed: {partRate, 2},
-	stepCrash:  {partCrashes, 3},
-	stepSearch: {partRate, 4}, stepConfirm: {partRate, 5},
-	stepHalf: {partRate, 6}, stepRecheck: {partRate, 6},
-}
-
-const (
-	// closedRuns is the number of closed-loop runs per durability level.
+	// closedRuns is the number of closed-loop runs per cell of a throughput table.
 	closedRuns = 3
 	// Every product sustains these rates. Failover time does not depend on the rate.
 	crashRate = 500
@@ -61,6 +34,8 @@ const (
 	crashScript      = "calm kill leader for 5s; calm kill leader for 5s; calm kill leader for 5s"
 	crashesPerRun    = 3
 	publishedCrashes = search.MinCrashes
+	// figureWindow is the window of throughput and curve runs.
+	figureWindow = 10 * time.Second
 )
 
 // job is a run to make. It is closed-loop if it has no rate.
@@ -70,29 +45,51 @@ type job struct {
 	window time.Duration
 }
 
+// open reports whether runs of a kind are wanted of a product, and possible.
+func (c *choice) open(p *contender, name string) bool {
+	k := kinds[name]
+	return c.measures(k.part) && p.failed[k.part] == nil && p.Broken == "" && !p.unsupported[name] && (p.profiles || !k.stock)
+}
+
 // next returns a product's next run, or false if it has none left.
 func (c *choice) next(p *contender) (job, bool) {
-	open := func(part string) bool { return c.measures(part) && p.failed[part] == nil && p.Broken == "" }
+	if c.open(p, stepLong) && p.count(stepLong) == 0 {
+		return job{stepLong, longRate, 10 * time.Minute}, true
+	}
+	for round := range closedRuns {
+		for _, name := range throughputKinds {
+			if c.open(p, name) && p.count(name) <= round {
+				return job{name, 0, figureWindow}, true
+			}
+		}
+	}
+	for _, name := range []string{stepClosed, stepClosed100} {
+		if c.open(p, name) && p.count(name) == 0 {
+			return job{name, 0, max(time.Second, min(c.Window, search.MinWindow)/10)}, true
+		}
+	}
 	crashes, crashRuns := 1, 1
 	if c.figures != "" { // INVALID runs do not count, so allow as many again
 		crashes, crashRuns = publishedCrashes, 2*publishedCrashes/crashesPerRun
 	}
-	switch {
-	case open(partLong) && p.count(stepLong) == 0:
-		return job{stepLong, longRate, 10 * time.Minute}, true
-	case open(partThroughput) && p.count(stepMemory) < closedRuns && p.count(stepMemory) <= p.count(stepSynced):
-		return job{stepMemory, 0, 10 * time.Second}, true
-	case open(partThroughput) && p.count(stepSynced) < closedRuns:
-		return job{stepSynced, 0, 10 * time.Second}, true
-	case open(partRate) && p.search == nil:
-		return job{stepClosed, 0, max(time.Second, min(c.Window, search.MinWindow)/10)}, true
-	case open(partCrashes) && len(p.crashes[true]) < crashes && p.count(stepCrash) < crashRuns:
-		return job{stepCrash, crashRate, 5 * time.Second}, true
-	case open(partRate):
-		s, ok := p.search.Next()
-		return job{string(s.Phase), s.Rate, s.Window}, ok
+	for _, name := range []string{stepCrash, stepStockCrash} {
+		if c.open(p, name) && len(p.crashes[crashKey{name, true}]) < crashes && p.count(name) < crashRuns {
+			return job{name, crashRate, 5 * time.Second}, true
+		}
 	}
-	return job{}, false
+	if c.open(p, stepSearch) {
+		if s, ok := p.search.Next(); ok {
+			return job{string(s.Phase), s.Rate, s.Window}, true
+		}
+	}
+	if !c.open(p, stepCurve) {
+		return job{}, false
+	}
+	if p.count(stepPeak) == 0 {
+		return job{stepPeak, 0, figureWindow / 2}, true
+	}
+	rate, ok := search.NextCurveRate(p.peak, p.curve)
+	return job{stepCurve, rate, figureWindow}, ok
 }
 
 // pick returns the product whose turn it is: of those in the earliest stage, the one with
@@ -105,9 +102,7 @@ func (c *choice) pick() (first *contender, its job) {
 			continue
 		}
 		order := []int{kinds[j.kind].stage, p.count(j.kind)}
-		if j.kind == stepMemory || j.kind == stepSynced {
-			order[1] = p.count(stepMemory) + p.count(stepSynced)
-		}
+		order = append(order, slices.Index(throughputKinds, j.kind))
 		if first == nil || slices.Compare(order, least) < 0 {
 			first, its, least = p, j, order
 		}
@@ -128,6 +123,10 @@ func (c *choice) replay(steps []step) error {
 		}
 		if err := p.admit(run); err != nil && run.Proof.State != record.Violated {
 			return usagef("%s: %s: %v", c.journal.Name(), p.Product, err)
+		}
+		// An older version compared libraries on their native front ends.
+		if i := slices.Index(p.eng.Knobs, "FRONTEND="+record.Common); i >= 0 && run.Frontend() == record.Native {
+			p.eng.Knobs[i] = "FRONTEND=" + record.Native
 		}
 		c.take(p, s, run)
 	}
@@ -178,6 +177,10 @@ func (c *choice) run() error {
 		if errors.Is(err, engine.ErrInterrupted) {
 			return fmt.Errorf("%w after %d runs: the same command resumes", engine.ErrInterrupted, c.runs())
 		}
+		if why, ok := unsupported(err); ok && p.skip(j.kind, why) {
+			fmt.Fprintf(c.stderr, "%s %s: n/a: %s\n", p.Product, j.kind, why)
+			continue
+		}
 		if r.Run != nil && r.Proof.State == record.Violated {
 			err = nil // nothing may hide it
 		} else if err != nil {
@@ -198,6 +201,16 @@ func (c *choice) run() error {
 		fmt.Fprintf(c.stderr, "%s %s: %s\n", p.Product, j.kind, describeRun(r.Row))
 	}
 	return nil
+}
+
+// unsupported returns the reason if a product refused a combination of settings as n/a.
+func unsupported(err error) (why string, ok bool) {
+	if err == nil {
+		return "", false
+	}
+	_, why, ok = strings.Cut(err.Error(), "n/a: ")
+	why, _, _ = strings.Cut(why, "\n")
+	return why, ok
 }
 
 func describeRun(row ladder.Row) string {
@@ -226,13 +239,17 @@ func (c *choice) left() (total time.Duration) {
 			continue
 		}
 		add := func(kind string, runs int, window time.Duration) {
-			if part := kinds[kind].part; c.measures(part) && p.failed[part] == nil {
+			if c.open(p, kind) {
 				total += time.Duration(max(0, runs-p.count(kind))) * (window + p.cold + 4*time.Second)
 			}
 		}
 		add(stepLong, 1, 10*time.Minute)
-		add(stepMemory, closedRuns, 10*time.Second)
-		add(stepSynced, closedRuns, 10*time.Second)
+		for _, name := range throughputKinds {
+			add(name, closedRuns, figureWindow)
+		}
+		add(stepClosed100, 1, 3*time.Second)
+		add(stepCurve, max(search.CurveRuns+3, p.count(stepCurve)+1), figureWindow)
+		add(stepStockCrash, crashRuns, 35*time.Second)
 		add(stepCrash, crashRuns, 35*time.Second)
 		add(stepSearch, c.Turns+1, 4*time.Second)
 		add(stepConfirm, max(search.MinRuns+1, c.Runs+1, p.count(stepConfirm)+1), c.Window)

@@ -13,7 +13,7 @@ import (
 	"raftrig/sweep/zone"
 )
 
-// print writes a paragraph per product, and a table.
+// print writes a paragraph per product, and a table per class.
 func (c *choice) print(format string) error {
 	indent := "  "
 	if format == "md" {
@@ -32,17 +32,24 @@ func (c *choice) print(format string) error {
 	if !c.measures(partRate) {
 		return nil
 	}
-	if format != "md" {
-		fmt.Fprintln(c.stdout)
+	for _, all := range c.tables() {
+		rows := [][]string{{"product", "req/s at " + c.SLO.String(), "failed at", "faster than", "p50 at half", "p99 at half", "cores", "memory", "failover", "durability"}}
+		for _, p := range all {
+			rows = append(rows, p.row())
+		}
+		title := all[0].Class.title() + ":\n"
+		if all[0].Runs == 0 {
+			title = "Not measured:\n"
+		}
+		if format == "md" {
+			title += "\n"
+		}
+		fmt.Fprint(c.stdout, "\n"+title)
+		if err := table(c.stdout, format, rows); err != nil {
+			return err
+		}
 	}
-	rows := [][]string{{"product", "req/s at " + c.SLO.String(), "failed at", "faster than", "p50 at half", "p99 at half", "cores", "memory", "failover", "durability"}}
-	for _, p := range c.all {
-		rows = append(rows, p.row())
-	}
-	if err := table(c.stdout, format, rows); err != nil {
-		return err
-	}
-	fmt.Fprintln(c.stdout, "\n\"Faster than\" lists only statistically significant differences. Cores (leader, each follower)\nand memory are measured at half the rate.")
+	fmt.Fprintln(c.stdout, "\n\"Faster than\" lists only statistically significant differences within a table. Cores (leader,\neach follower) and memory are measured at half the rate.")
 	if c.measures(partCrashes) && c.all[0].eng.Knob("DURABLE") == "" {
 		fmt.Fprintln(c.stdout, "Failover is measured with the log on disk (DURABLE=written).")
 	}
@@ -84,13 +91,17 @@ func (p *contender) summary(slo record.SLO) []string {
 	if p.Forgotten > 0 {
 		add("runs disturbed by the host or a missing node: %d", p.Forgotten)
 	}
-	if len(p.Memory.Rates)+len(p.Memory.Invalid) > 0 {
-		add("closed loop: %v in memory, %v synced", p.Memory, p.Synced)
+	for _, name := range append([]string{stepClosed, stepClosed100}, throughputKinds...) {
+		if runs := p.closed(name); runs.runs() > 0 || runs.Unsupported != "" {
+			add("closed loop%s: %s", kinds[name].label(), runs.describe())
+		}
 	}
-	if n := len(p.Outages); n > 0 {
-		add("unavailable for %s after a leader crash; crashes: %d", p.failover(), n)
-	} else if p.Crash != "" {
-		add("no failover time: %s", p.Crash)
+	for _, name := range []string{stepCrash, stepStockCrash} {
+		if r := p.crashed(name); len(r.Outages) > 0 {
+			add("unavailable for %s after a leader crash%s; crashes: %d", r.failover(), kinds[name].label(), len(r.Outages))
+		} else if r.Crash != "" {
+			add("no failover time%s: %s", kinds[name].label(), r.Crash)
+		}
 	}
 	if p.Error != "" {
 		add("error: %s", p.Error)
@@ -117,7 +128,9 @@ func (r crashResult) failover() string {
 func (p *contender) row() []string {
 	rate, failed, p50, p99, cores, memory, outage := "-", "-", "-", "-", "-", "-", "-"
 	if r := p.Confirmed; r != nil {
-		rate = edge(&r.Rate, r.AtLeast != "")
+		if rate = edge(&r.Rate, r.AtLeast != ""); p.RemoteLeader {
+			rate += remoteLeader
+		}
 		if r.LowestFailed > 0 {
 			failed = ladder.FormatRate(r.LowestFailed)
 		}

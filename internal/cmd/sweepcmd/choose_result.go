@@ -17,10 +17,14 @@ import (
 // chosen is one product's results, as choose prints them in JSON.
 type chosen struct {
 	Product string `json:"product"`
+	Class   class  `json:"class,omitzero"`
 	rateResult
 	crashResult
 	throughputResult
-	Version string `json:"version"`
+	// StockCrashes and StockThroughput were measured with PROFILE=stock.
+	StockCrashes    crashResult      `json:"stock_crashes,omitzero"`
+	StockThroughput throughputResult `json:"stock_throughput,omitzero"`
+	Version         string           `json:"version"`
 	// Runs is the number of runs of all kinds.
 	Runs int `json:"runs"`
 	// Broken describes a safety violation, which voids every other result.
@@ -48,6 +52,9 @@ type rateResult struct {
 	Above []string `json:"carries_more_than"`
 	// RemoteLeader is set if a confirmation run had its leader outside the client's zone.
 	RemoteLeader bool `json:"remote_leader,omitempty"`
+	// Closed and Closed100 are single short closed-loop runs in both client shapes.
+	Closed    answered `json:"closed,omitzero"`
+	Closed100 answered `json:"closed_100_conns,omitzero"`
 	halfResult
 	Durable string `json:"durable"`
 	Log     string `json:"log"`
@@ -78,10 +85,10 @@ type crashResult struct {
 	Crash string `json:"crash,omitempty"`
 }
 
-// throughputResult holds closed-loop runs with the log in memory and with fsync.
-type throughputResult struct {
-	Memory answered `json:"memory,omitzero"`
-	Synced answered `json:"synced,omitzero"`
+// crashKey selects the crashes of a kind of run, by whether the run was VALID.
+type crashKey struct {
+	kind  string
+	valid bool
 }
 
 // contender is a product that is being measured.
@@ -90,13 +97,18 @@ type contender struct {
 	eng  *engine.Engine
 	cold time.Duration // how long its servers are slow after starting
 	pace string
+	// library is set if it has the common front end, and profiles if it has a stock profile.
+	library, profiles bool
 
-	done       []step
-	identities map[string]record.Identity
-	search     *search.Search
-	half       *record.Run
-	crashes    map[bool][]record.Fault // by whether their run was VALID
-	failed     map[string]error        // by part
+	done        []step
+	identities  map[string]record.Identity
+	search      *search.Search
+	half        *record.Run
+	peak        float64 // closed-loop throughput, for the curve
+	curve       []search.Trial
+	crashes     map[crashKey][]record.Fault
+	failed      map[string]error // by part
+	unsupported map[string]bool  // by kind
 	// Either of these means that the same command may get further.
 	retry, outOfTime bool
 }
@@ -104,7 +116,7 @@ type contender struct {
 func newContender(product string) *contender {
 	return &contender{
 		chosen: chosen{Product: product}, identities: map[string]record.Identity{},
-		crashes: map[bool][]record.Fault{}, failed: map[string]error{},
+		crashes: map[crashKey][]record.Fault{}, failed: map[string]error{}, unsupported: map[string]bool{},
 	}
 }
 
@@ -114,6 +126,44 @@ func (p *contender) fail(err error, parts ...string) {
 	}
 	// Engine errors can be joined, a line each.
 	p.Error = cmp.Or(p.Error, strings.ReplaceAll(err.Error(), "\n", "; "))
+}
+
+// closed returns the results of a kind of closed-loop run, or nil for another kind.
+func (p *contender) closed(name string) *answered {
+	switch k := kinds[name]; {
+	case name == stepClosed:
+		return &p.Closed
+	case name == stepClosed100:
+		return &p.Closed100
+	case k.durable == "":
+		return nil
+	case k.stock:
+		return p.StockThroughput.of(k)
+	default:
+		return p.throughputResult.of(k)
+	}
+}
+
+// crashed returns the results of a kind of run with crashes.
+func (p *contender) crashed(name string) *crashResult {
+	if name == stepStockCrash {
+		return &p.StockCrashes
+	}
+	return &p.crashResult
+}
+
+// skip marks a kind of run as n/a, and reports whether its part can do without it.
+func (p *contender) skip(name, why string) bool {
+	switch {
+	case name == stepStockCrash:
+		p.StockCrashes.Crash = "n/a: " + why
+	case name != stepClosed && p.closed(name) != nil:
+		p.closed(name).Unsupported = why
+	default:
+		return false
+	}
+	p.unsupported[name] = true
+	return true
 }
 
 func (p *contender) count(kind string) (n int) {
@@ -139,27 +189,37 @@ func (c *choice) take(p *contender, s step, run *record.Run) {
 		}
 	}
 	took := time.Duration(s.TookS * float64(time.Second))
+	if runs := p.closed(s.Kind); runs != nil {
+		runs.add(run)
+	}
+	p.Class.Frontend, p.Class.Library, p.Class.Size = run.Frontend(), p.library, run.Knobs.Size
+	if (run.Knobs.Mode == "closed" || p.Class.Conns == 0) && !kinds[s.Kind].spread {
+		p.Class.Conns = run.Knobs.Conns
+	}
 	switch s.Kind {
-	case stepMemory:
-		p.Memory.add(run)
-	case stepSynced:
-		p.Synced.add(run)
+	case stepPeak:
+		p.peak = run.Throughput()
+	case stepCurve:
+		p.curve = append(p.curve, search.Classify(run))
+	case stepClosed100:
+		p.search.Spend(took)
 	case stepClosed:
 		p.Durable, p.Log = run.Cluster.Durable, run.Cluster.Log
 		p.search = search.New(c.Config, run.Throughput())
 		p.search.Spend(min(took, p.cold+15*time.Second)) // more than that went into the build
-	case stepCrash:
+	case stepCrash, stepStockCrash:
+		key := crashKey{s.Kind, run.Verdict.Valid}
 		for _, f := range run.Faults {
 			if f.Err != "" {
-				p.Crash = f.Err
+				p.crashed(s.Kind).Crash = f.Err
 			} else if strings.Contains(f.Line, "kill") {
-				p.crashes[run.Verdict.Valid] = append(p.crashes[run.Verdict.Valid], f)
+				p.crashes[key] = append(p.crashes[key], f)
 			}
 		}
 		if err := run.Unrecovered(); err != nil {
-			p.fail(fmt.Errorf("%w (%s)", err, s.Record), partCrashes)
+			p.fail(fmt.Errorf("%w (%s)", err, s.Record), kinds[s.Kind].part)
 		}
-		if p.search != nil {
+		if p.search != nil && s.Kind == stepCrash {
 			p.search.Spend(took)
 		}
 	case stepSearch, stepConfirm, stepHalf, stepRecheck:
@@ -173,25 +233,36 @@ func (c *choice) take(p *contender, s step, run *record.Run) {
 	}
 }
 
-// conclude fills in the results and sorts the products by confirmed rate.
+// conclude fills in the results, and sorts the products by class and confirmed rate.
 func (c *choice) conclude() {
-	searches := make([]*search.Search, len(c.all))
-	for i, p := range c.all {
-		p.concludeCrashes()
+	for _, p := range c.all {
+		p.concludeCrashes(stepCrash)
+		p.concludeCrashes(stepStockCrash)
 		if c.measures(partRate) {
 			p.concludeRate()
 		}
-		if p.Confirmed != nil {
-			searches[i] = p.search
-		}
-	}
-	for i, slower := range search.Faster(searches) {
-		c.all[i].Above = []string{}
-		for _, j := range slower {
-			c.all[i].Above = append(c.all[i].Above, c.all[j].Product)
-		}
 	}
 	slices.SortStableFunc(c.all, func(p, q *contender) int { return cmp.Compare(q.Rate, p.Rate) })
+	tables := c.tables()
+	for _, all := range tables {
+		searches := make([]*search.Search, len(all))
+		for i, p := range all {
+			if p.Confirmed != nil {
+				searches[i] = p.search
+			}
+		}
+		for i, slower := range search.Faster(searches) {
+			all[i].Above = []string{}
+			for _, j := range slower {
+				all[i].Above = append(all[i].Above, all[j].Product)
+			}
+		}
+	}
+	c.all = slices.Concat(tables...)
+}
+
+func (c *choice) tables() [][]*contender {
+	return byClass(c.all, func(p *contender) class { return p.Class })
 }
 
 func (p *contender) concludeRate() {
@@ -228,18 +299,18 @@ func known(v float64) float64 {
 	return 0
 }
 
-func (p *contender) concludeCrashes() {
-	crashes := p.crashes[true]
+func (p *contender) concludeCrashes(name string) {
+	r, crashes := p.crashed(name), p.crashes[crashKey{name, true}]
 	if len(crashes) == 0 {
-		crashes = p.crashes[false]
-		p.OutagesInvalid = len(crashes) > 0
+		crashes = p.crashes[crashKey{name, false}]
+		r.OutagesInvalid = len(crashes) > 0
 	}
 	for _, f := range crashes {
-		p.Outages, p.OutageOpen = append(p.Outages, f.OutageS), p.OutageOpen || f.OutageOpen
+		r.Outages, r.OutageOpen = append(r.Outages, f.OutageS), r.OutageOpen || f.OutageOpen
 		if f.ElectedS != nil {
-			p.Elected = append(p.Elected, *f.ElectedS)
+			r.Elected = append(r.Elected, *f.ElectedS)
 		}
 	}
-	slices.Sort(p.Outages)
-	slices.Sort(p.Elected)
+	slices.Sort(r.Outages)
+	slices.Sort(r.Elected)
 }

@@ -32,21 +32,29 @@ func (p *contender) measure(ctx context.Context, j job, progress string) (engine
 		add("PACE=" + p.pace) // also after a resume
 	}
 	var vars []string
+	k := kinds[j.kind]
+	if k.durable != "" {
+		vars = append(vars, "DURABLE="+k.durable)
+	}
+	if k.stock {
+		vars = append(vars, "PROFILE="+record.Stock)
+	}
+	if k.spread {
+		add("CONNS=100")
+	}
 	switch j.kind {
-	case stepMemory, stepSynced:
-		vars = []string{"DURABLE=" + j.kind}
-	case stepCrash, stepLong:
+	case stepCrash, stepStockCrash, stepLong:
 		// A node that loses its memory also loses its vote, which Raft does not allow.
 		if p.eng.Knob("DURABLE") == "" {
-			vars = []string{"DURABLE=" + record.Written}
+			vars = append(vars, "DURABLE="+record.Written)
 		}
-		if j.kind == stepCrash {
+		if j.kind != stepLong {
 			add("FAULTS=" + crashScript)
 		}
 	case stepSearch, stepConfirm, stepRecheck:
 		add(strings.TrimSpace("FLAGS=" + p.eng.Knob("FLAGS") + " -end-missed"))
 	}
-	if j.rate > 0 && kinds[j.kind].part == partRate && p.cold > warmup {
+	if j.rate > 0 && (k.part == partRate || k.part == partCurve) && p.cold > warmup {
 		add("WARMUP=" + warmup.String())
 		point.Ready = func([]engine.Node) error { return p.warm(ctx, progress) }
 	} else {
@@ -83,7 +91,7 @@ func (p *contender) warm(ctx context.Context, progress string) error {
 }
 
 // admit refuses a run whose build or settings differ from those of the product's earlier
-// runs. Settings are compared among runs with the same mode and durability.
+// runs. Settings are compared among runs with the same mode, durability and profile.
 func (p *contender) admit(run *record.Run) error {
 	id := run.Identity()
 	for _, name := range []string{"max_inflight", "conns", "warmup_s"} { // these follow the rate or the phase
@@ -94,7 +102,7 @@ func (p *contender) admit(run *record.Run) error {
 	groups := []struct {
 		key string
 		id  record.Identity
-	}{{"build", build}, {fmt.Sprint(run.Knobs.Mode, id["durable"], run.Script), id}}
+	}{{"build", build}, {fmt.Sprint(run.Knobs.Mode, id["durable"], run.Profile(), run.Script), id}}
 	for _, g := range groups {
 		if first, ok := p.identities[g.key]; !ok {
 			p.identities[g.key] = g.id

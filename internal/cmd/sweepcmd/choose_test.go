@@ -1,6 +1,8 @@
 package sweepcmd
 
 import (
+	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -16,15 +18,15 @@ func simulate(c *choice, change func(job, *record.Run), products ...string) (ord
 	c.Turns, c.Window = quickTurns, search.MinWindow
 	for _, name := range products {
 		p := newContender(name)
-		p.eng = new(engine.Engine)
+		p.eng, p.profiles = new(engine.Engine), true
 		c.all = append(c.all, p)
 	}
 	for p, j := c.pick(); p != nil; p, j = c.pick() {
-		knobs := map[string]string{"MODE": "open", "RATE": rate(&j.rate), "LIMIT": "900", "SLO": "p99<5ms", "MEASURE": j.window.String()}
+		knobs := map[string]string{"MODE": "open", "RATE": fmt.Sprint(j.rate), "LIMIT": "900", "SLO": "p99<5ms", "MEASURE": j.window.String()}
 		if j.rate == 0 {
 			knobs["MODE"], knobs["RATE"] = "closed", "900"
 		}
-		if j.kind == stepCrash {
+		if j.kind == stepCrash || j.kind == stepStockCrash {
 			knobs["FAULTS"] = crashScript
 		}
 		run := fakeRun(knobs)
@@ -44,7 +46,8 @@ func TestChooseInterleaves(t *testing.T) {
 			t.Fatalf("run %d of %q", i, order)
 		}
 	}
-	if p := c.all[0]; p.count(stepConfirm) < 3 || len(p.Outages) != publishedCrashes || len(p.Synced.Rates) != closedRuns {
+	if p := c.all[0]; p.count(stepConfirm) < 3 || len(p.Outages) != publishedCrashes || len(p.StockCrashes.Outages) != publishedCrashes ||
+		len(p.Synced.Rates) != closedRuns || len(p.StockThroughput.Memory100.Rates) != closedRuns || p.count(stepCurve) < search.CurveRuns {
 		t.Errorf("%q", order)
 	}
 }
@@ -108,5 +111,31 @@ func TestChooseFailsUnrecoveredNode(t *testing.T) {
 	}, "a")
 	if p := c.all[0]; !strings.Contains(p.Error, "node 1 did not return") || p.count(stepCrash) != 1 || p.Rate == 0 {
 		t.Errorf("%+v", p.chosen)
+	}
+}
+
+// A faster product is ranked only against those with its front end, connections and payload.
+func TestChooseRanksWithinAClass(t *testing.T) {
+	for name, differ := range map[string]func(*record.Run){
+		"nothing":     func(*record.Run) {},
+		"front end":   func(run *record.Run) { run.Cluster.Nodes[0].Settings[record.Frontend] = record.Common },
+		"connections": func(run *record.Run) { run.Knobs.Conns = 100 },
+		"payload":     func(run *record.Run) { run.Knobs.Size = 8 },
+	} {
+		var out strings.Builder
+		c := &choice{env: env{stdout: &out}, parts: []string{partRate}}
+		simulate(c, func(j job, run *record.Run) {
+			if p, _ := c.pick(); p.Product == "fast" {
+				*run = *fakeRun(map[string]string{"MODE": run.Knobs.Mode, "RATE": fmt.Sprint(cmp.Or(j.rate, 9000)), "LIMIT": "9000", "SLO": "p99<5ms", "MEASURE": j.window.String()})
+				differ(run)
+			}
+		}, "slow", "fast")
+		if err := c.print("text"); err != nil {
+			t.Fatal(err)
+		}
+		tables, ranked := strings.Count(out.String(), "\nproduct "), slices.Contains(c.find("fast").Above, "slow")
+		if same := name == "nothing"; ranked != same || (tables == 1) != same {
+			t.Errorf("%s differs:\n%s", name, &out)
+		}
 	}
 }

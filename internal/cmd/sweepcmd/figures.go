@@ -13,44 +13,10 @@ import (
 	"time"
 
 	"raftrig/record"
-	"raftrig/sweep/zone"
 )
 
-// answered holds the throughput of closed-loop runs with 100 outstanding requests, in
-// requests per second. INVALID runs count only if there is no other.
-type answered struct {
-	Rates   []float64 `json:"rates"`
-	Invalid []float64 `json:"invalid,omitempty"`
-}
-
-func (c *answered) add(run *record.Run) {
-	to := &c.Rates
-	if !run.Verdict.Valid {
-		to = &c.Invalid
-	}
-	*to = append(*to, run.Throughput())
-}
-
-// String formats the median and the range.
-func (c answered) String() string {
-	rates, note := c.Rates, ""
-	if len(rates) == 0 {
-		rates, note = c.Invalid, ", INVALID"
-	}
-	if len(rates) == 0 {
-		return "-"
-	}
-	text := short(zone.Median(rates)) + "/s"
-	if len(rates) > 1 {
-		text += fmt.Sprintf(" (%s..%s%s)", short(slices.Min(rates)), short(slices.Max(rates)), note)
-	} else {
-		text += note
-	}
-	return text
-}
-
 // tableParts are the parts that a product's file holds.
-var tableParts = []string{partThroughput, partRate, partCrashes}
+var tableParts = []string{partThroughput, partRate, partCrashes, partStockThroughput, partStockCrashes, partCurve}
 
 // kept is one product's file in a folder of figures. Its records are in a folder of the
 // product's name next to it.
@@ -70,6 +36,9 @@ type origin struct {
 	CPU      string    `json:"cpu"`
 	Cores    int       `json:"cores"`
 	Version  string    `json:"version"`
+	// Commit is raftrig's. Frontend is empty in older files, whose parts are all native.
+	Commit   string `json:"commit,omitempty"`
+	Frontend string `json:"frontend,omitempty"`
 	// Broken describes a safety violation. It stands until the part is measured again.
 	Broken string `json:"broken,omitempty"`
 }
@@ -89,14 +58,35 @@ func readKept(path string) (*kept, error) {
 	}
 	if k.Parts == nil {
 		k.Parts = map[string]origin{}
-		for _, part := range tableParts {
-			k.Parts[part] = origin{k.Measured, k.CPU, k.Cores, k.Version, k.Broken}
+		for _, part := range []string{partThroughput, partRate, partCrashes} {
+			k.Parts[part] = origin{Measured: k.Measured, CPU: k.CPU, Cores: k.Cores, Version: k.Version, Broken: k.Broken}
+		}
+	}
+	if k.Memory.runs() > 0 && k.Memory.Conns == 0 { // an older file has this only in its records
+		if run, err := record.Read(filepath.Join(filepath.Dir(path), k.Product, stepMemory+"-1.json")); err == nil {
+			k.Memory.Conns, k.Synced.Conns = run.Knobs.Conns, run.Knobs.Conns
 		}
 	}
 	if k.Confirmed == nil && k.Rate > 0 {
 		k.Candidate, k.Rate, k.Above, k.Unconfirmed = k.Rate, 0, []string{}, "measured before rates were confirmed"
 	}
 	return k, nil
+}
+
+// setPart replaces the figures of one part.
+func (k *kept) setPart(part string, from *chosen, slo string) {
+	switch part {
+	case partRate:
+		k.rateResult, k.SLO = from.rateResult, slo
+	case partCrashes:
+		k.crashResult = from.crashResult
+	case partThroughput:
+		k.throughputResult = from.throughputResult
+	case partStockCrashes:
+		k.StockCrashes = from.StockCrashes
+	case partStockThroughput:
+		k.StockThroughput = from.StockThroughput
+	}
 }
 
 // keep stores the parts that were measured, with their records. Other products, other
@@ -120,23 +110,17 @@ func (c *choice) keepProduct(dir string, p *contender) error {
 	changed := false
 	for _, part := range c.parts {
 		// A violation ends the product's measurement, and leaves other parts unfinished.
-		if len(p.done) == 0 || p.failed[part] != nil || p.Broken != "" && part != kinds[p.done[len(p.done)-1].Kind].part {
+		if !slices.ContainsFunc(p.done, func(s step) bool { return kinds[s.Kind].part == part }) || p.failed[part] != nil || p.Broken != "" && part != kinds[p.done[len(p.done)-1].Kind].part {
 			continue
 		}
 		o, err := p.keepRecords(dir, part)
 		if err != nil {
 			return err
 		}
-		switch part {
-		case partLong:
+		if part == partLong {
 			continue
-		case partRate:
-			k.rateResult, k.SLO = p.rateResult, c.SLO.String()
-		case partCrashes:
-			k.crashResult = p.crashResult
-		case partThroughput:
-			k.throughputResult = p.throughputResult
 		}
+		k.setPart(part, &p.chosen, c.SLO.String())
 		if k.Parts[part], changed = o, true; o.Measured.After(k.Measured) {
 			k.Measured, k.CPU, k.Cores, k.Version = o.Measured, o.CPU, o.Cores, o.Version
 		}
@@ -144,7 +128,7 @@ func (c *choice) keepProduct(dir string, p *contender) error {
 	if !changed {
 		return nil
 	}
-	k.Runs, k.Broken = p.Runs, ""
+	k.Runs, k.Broken, k.Class = p.Runs, "", p.Class
 	for _, part := range tableParts {
 		k.Broken = cmp.Or(k.Broken, k.Parts[part].Broken)
 	}
@@ -163,7 +147,7 @@ func (p *contender) keepRecords(dir, part string) (o origin, err error) {
 		}
 		var files []string
 		for _, s := range p.done {
-			if s.Kind == kind && (kind != stepClosed || p.Broken != "") {
+			if s.Kind == kind && (kind != stepClosed && kind != stepClosed100 && kind != stepPeak || p.Broken != "") {
 				files = append(files, s.Record)
 			}
 		}
@@ -176,6 +160,7 @@ func (p *contender) keepRecords(dir, part string) (o origin, err error) {
 		}
 		if at := last.Started.UTC().Truncate(time.Second); at.After(o.Measured) {
 			o.Measured, o.CPU, o.Cores = at, last.Environment.CPU, last.Environment.CoresAllowed
+			o.Commit, o.Frontend = last.Environment.Commit, last.Frontend()
 		}
 		if last.Proof.State == record.Violated {
 			public, err := last.Public()

@@ -6,6 +6,7 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"maps"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -13,11 +14,14 @@ import (
 	"time"
 
 	"raftrig/internal/cell"
+	"raftrig/record"
+	"raftrig/sweep/zone"
 )
 
-// tableVerb prints a folder of figures as a Markdown table. The rows are sorted by name,
+// tableVerb prints a folder of figures as Markdown tables, one per class. The rows are sorted by name,
 // because only interleaved runs can rank products.
 func tableVerb(e env, f *flag.FlagSet, args []string) error {
+	detail := f.Bool("detail", false, "print every figure, for docs/results.md, instead of the headlines")
 	args, err := parse(f, args)
 	if err != nil {
 		return err
@@ -37,39 +41,137 @@ func tableVerb(e env, f *flag.FlagSet, args []string) error {
 		}
 		all = append(all, k)
 	}
+	if *detail {
+		return writeDetail(e.stdout, all)
+	}
 	return writeKept(e.stdout, all)
 }
 
 // untagged matches the commit time in a Go pseudo-version.
 var untagged = regexp.MustCompile(`-\d{14}-`)
 
+// writeKept writes the headlines.
 func writeKept(w io.Writer, all []*kept) error {
-	hosts, slos := map[string]bool{}, map[string]bool{}
-	var slo string
+	slo, several := commonSLO(all)
+	header := []string{"product", "1 connection", "100 connections", "1 connection, synced", "confirmed rate at " + slo, "failover"}
+	return writeClasses(w, all, "", header, func(k *kept) [][]string {
+		return [][]string{{k.Memory.headline() + k.Memory.shape(), k.Memory100.headline(), k.Synced.headline() + k.Synced.shape(), k.rateCell(several), k.failoverCell()}}
+	})
+}
+
+// writeDetail writes all figures, with the origin of each.
+func writeDetail(w io.Writer, all []*kept) error {
+	hosts := map[string]bool{}
 	for _, k := range all {
 		for _, o := range k.Parts {
 			hosts[o.host()] = true
 		}
-		if k.SLO != "" {
-			slos[k.SLO], slo = true, k.SLO
+	}
+	header := []string{"product", "profile", "log", "1 connection", "CPU", "100 connections", "CPU"}
+	fmt.Fprint(w, "### Throughput\n\n")
+	if err := writeClasses(w, all, "../", header, (*kept).throughputRows); err != nil {
+		return err
+	}
+	slo, several := commonSLO(all)
+	header = []string{"product", "confirmed rate at " + slo, "failover, tuned", "failover, stock", "measured"}
+	fmt.Fprint(w, "\n### Confirmed rate and failover\n\n")
+	return writeClasses(w, all, "../", header, func(k *kept) [][]string {
+		return [][]string{{k.rateCell(several), k.failoverCell(), k.StockCrashes.failoverCell(), k.measuredCell(len(hosts) > 1)}}
+	})
+}
+
+// writeClasses writes a table per class. Links to the products' READMEs begin with root.
+func writeClasses(w io.Writer, all []*kept, root string, header []string, rowsOf func(*kept) [][]string) error {
+	for i, class := range byClass(all, func(k *kept) class { return k.Class }) {
+		rows := [][]string{header}
+		for _, k := range class {
+			name := cell.Link(cmp.Or(untagged.ReplaceAllString(k.Version, "-"), k.Product), root+k.Product+"/README.md")
+			cells := rowsOf(k.comparable())
+			if k.Broken != "" {
+				cells = [][]string{append(slices.Repeat([]string{"-"}, len(header)-2), "safety violation: "+k.Broken)}
+			}
+			for _, texts := range cells {
+				row := []string{name}
+				for _, text := range texts {
+					row = append(row, cell.Markdown(text))
+				}
+				rows, name = append(rows, row), ""
+			}
+		}
+		if i > 0 {
+			fmt.Fprintln(w)
+		}
+		fmt.Fprintf(w, "%s:\n\n", class[0].Class.title())
+		if err := markdownTable(w, rows); err != nil {
+			return err
 		}
 	}
-	if len(slos) != 1 {
+	return nil
+}
+
+// commonSLO returns the objective of all rates for a header, or reports that there are several.
+func commonSLO(all []*kept) (slo string, several bool) {
+	for _, k := range all {
+		several = several || slo != "" && k.SLO != "" && k.SLO != slo
+		slo = cmp.Or(slo, k.SLO)
+	}
+	if slo == "" || several {
 		slo = "an SLO"
 	}
-	rows := [][]string{{"product", "100 outstanding, log in memory", "the same, synced", "confirmed rate at " + cell.Markdown(slo), "failover after a leader crash", "measured"}}
-	for _, k := range all {
-		cells := []string{k.Memory.String(), k.Synced.String(), k.rateCell(len(slos) > 1), k.failoverCell()}
-		if k.Broken != "" {
-			cells = []string{"-", "-", "-", "safety violation: " + k.Broken}
+	return cell.Markdown(slo), several
+}
+
+// comparable returns the figures without the parts that were measured on another front end
+// than the most recent one, and so belong in another table.
+func (k *kept) comparable() *kept {
+	same := *k
+	same.Parts = maps.Clone(k.Parts)
+	for part, o := range k.Parts {
+		if cmp.Or(o.Frontend, record.Native) != cmp.Or(k.Class.Frontend, record.Native) {
+			same.setPart(part, &chosen{}, "")
+			delete(same.Parts, part)
 		}
-		row := []string{cell.Link(cmp.Or(untagged.ReplaceAllString(k.Version, "-"), k.Product), k.Product+"/README.md")}
-		for _, text := range append(cells, k.measuredCell(len(hosts) > 1)) {
-			row = append(row, cell.Markdown(text))
-		}
-		rows = append(rows, row)
 	}
-	return markdownTable(w, rows)
+	return &same
+}
+
+func (k *kept) throughputRows() (rows [][]string) {
+	for _, name := range throughputKinds {
+		kind, profile, results := kinds[name], record.Tuned, &k.throughputResult
+		if kind.stock {
+			profile, results = record.Stock, &k.StockThroughput
+		}
+		if kind.spread {
+			continue
+		}
+		one := *results.of(kind)
+		kind.spread = true
+		hundred := results.of(kind)
+		if one.runs()+hundred.runs() == 0 && one.Unsupported == "" {
+			continue
+		}
+		rows = append(rows, []string{profile, kind.durable, one.String() + one.shape(), one.cpu(), hundred.String(), hundred.cpu()})
+	}
+	return rows
+}
+
+// shape corrects a column's header for a client that does not use one connection.
+func (a answered) shape() string {
+	if a.Conns > 1 {
+		return " on " + connections(a.Conns)
+	}
+	return ""
+}
+
+// headline formats the median of the VALID runs.
+func (a answered) headline() string {
+	if len(a.Rates) == 0 && len(a.Invalid) > 0 {
+		return "no VALID run"
+	}
+	if len(a.Rates) > 0 {
+		a.Rates = []float64{zone.Median(a.Rates)}
+	}
+	return a.String()
 }
 
 func (k *kept) rateCell(withSLO bool) string {
@@ -80,6 +182,9 @@ func (k *kept) rateCell(withSLO bool) string {
 	}
 	if r != nil && r.Publishable() {
 		text = fmt.Sprintf("%s/s (met in %d of %d runs)", edge(&r.Rate, r.AtLeast != ""), r.Runs, r.Runs)
+		if k.RemoteLeader {
+			text += remoteLeader
+		}
 	}
 	if withSLO {
 		text += " at " + k.SLO
@@ -87,19 +192,21 @@ func (k *kept) rateCell(withSLO bool) string {
 	return text
 }
 
-func (k *kept) failoverCell() string {
-	switch n := len(k.Outages); {
+func (r crashResult) failoverCell() string {
+	switch n := len(r.Outages); {
+	case n == 0 && strings.HasPrefix(r.Crash, "n/a"):
+		return "n/a"
 	case n == 0:
 		return "-"
-	case k.OutagesInvalid:
+	case r.OutagesInvalid:
 		return "no VALID run"
 	case n < publishedCrashes:
 		return fmt.Sprintf("too few crashes (%d of %d)", n, publishedCrashes)
 	}
-	return k.failover()
+	return r.failover()
 }
 
-// measuredCell gives the date, with the host and the version where those vary. Parts that
+// measuredCell gives the date and the commit, with the host and the version where those vary. Parts that
 // differ in any of these are listed separately.
 func (k *kept) measuredCell(withHost bool) string {
 	var texts, labeled []string
@@ -109,6 +216,12 @@ func (k *kept) measuredCell(withHost bool) string {
 			continue
 		}
 		text := o.Measured.Format(time.DateOnly)
+		if o.Commit != "" {
+			text += ", " + o.Commit[:min(7, len(o.Commit))]
+			if strings.HasSuffix(o.Commit, "-dirty") {
+				text += "-dirty"
+			}
+		}
 		if withHost {
 			text += ", " + o.host()
 		}

@@ -1,6 +1,7 @@
 package sweepcmd
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
@@ -23,7 +24,19 @@ func TestTableTellsApart(t *testing.T) {
 		return k
 	}
 	for want, change := range map[string]func(*kept){
-		"| 50k/s (40k..60k) | - | 20.5k/s (met in 3 of 3 runs) | 2.0 s (1.0..3.0; election 1.9 s) | 0001-01-01 |": func(*kept) {},
+		"| 20.5k/s (met in 3 of 3 runs) | 2.0 s (1.0..3.0; election 1.9 s) | - | 0001-01-01 |": func(*kept) {},
+		"| tuned | memory | 50k/s (40k..60k) | - | - | - |\n":                                  func(*kept) {},
+		"| 50k/s | - | - | 20.5k/s (met":                                                       func(*kept) {},
+		"| - | 9k/s | 7.0, 2.0 us |\n|  | stock | synced | n/a |": func(k *kept) {
+			k.Memory100 = answered{Rates: []float64{9000}, LeaderUS: []float64{7}, FollowerUS: []float64{2}}
+			k.StockThroughput.Synced.Unsupported = "no"
+		},
+		"| - | no VALID run | 20.5k/s":  func(k *kept) { k.Synced.Invalid = []float64{7000} },
+		"runs), leader in another zone": func(k *kept) { k.RemoteLeader = true },
+		// Figures from the native front end stay out of the common one's table.
+		"| - | - | - | - | 2.0 s (1.0..3.0; election 1.9 s) |\n\nEach with its own": func(k *kept) {
+			k.Class.Frontend, k.Parts[partCrashes] = record.Common, origin{CPU: "X", Cores: 2, Frontend: record.Common}
+		},
 		"= 20.5k/s ":                   func(k *kept) { k.Confirmed.AtLeast = "lag" },
 		"| not confirmed |":            func(k *kept) { k.Confirmed.WindowS = 29 },
 		"runs) at p50":                 func(k *kept) { k.SLO = "p50<1ms" },
@@ -31,16 +44,16 @@ func TestTableTellsApart(t *testing.T) {
 		"| 7k/s, INVALID |":            func(k *kept) { k.Synced.Invalid = []float64{7000} },
 		"| - | - | - | safety violation: node 2 lacks 1 |": func(k *kept) { k.Broken = "node 2 lacks 1" },
 		"; rate 0001-01-01, 8 cores of Y; ":                func(k *kept) { k.Parts[partRate] = origin{CPU: "Y", Cores: 8} },
-		"; crashes 0001-01-01, v1 |":                       func(k *kept) { k.Parts[partCrashes] = origin{CPU: "X", Cores: 2, Version: "v1"} },
+		"; crashes 0001-01-01, v1; ":                       func(k *kept) { k.Parts[partCrashes] = origin{CPU: "X", Cores: 2, Version: "v1"} },
 	} {
 		k := good()
 		change(k)
 		var b strings.Builder
-		if err := writeKept(&b, []*kept{k, good()}); err != nil {
+		if err := errors.Join(writeKept(&b, []*kept{k, good()}), writeDetail(&b, []*kept{k, good()})); err != nil {
 			t.Fatal(err)
 		}
-		if row := strings.Split(b.String(), "\n")[2]; !strings.Contains(row, want) {
-			t.Errorf("no %q in %s", want, row)
+		if !strings.Contains(b.String(), want) {
+			t.Errorf("no %q in %s", want, &b)
 		}
 	}
 }

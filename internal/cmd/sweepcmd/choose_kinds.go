@@ -1,0 +1,84 @@
+package sweepcmd
+
+import (
+	"raftrig/record"
+	"raftrig/sweep/search"
+)
+
+// The parts that choose measures. Each succeeds or fails, and is kept, on its own.
+const (
+	partThroughput      = "throughput"
+	partCrashes         = "crashes"
+	partRate            = "rate"
+	partCurve           = "curve"
+	partLong            = "long"
+	partStockThroughput = "stock-throughput"
+	partStockCrashes    = "stock-crashes"
+)
+
+// Kinds of runs. They are also the names of the records in a folder of figures.
+const (
+	stepLong       = "long"
+	stepMemory     = record.Memory
+	stepSynced     = record.Synced
+	stepClosed     = "closed" // gives the search its first rate
+	stepClosed100  = "closed100"
+	stepCrash      = "crash"
+	stepStockCrash = "stockcrash"
+	stepSearch     = string(search.Searching)
+	stepConfirm    = string(search.Confirming)
+	stepHalf       = string(search.Half)
+	stepRecheck    = string(search.Recheck)
+	stepPeak       = "peak" // gives the curve its rates
+	stepCurve      = "curve"
+)
+
+// kind says where a run belongs and how it differs from the others.
+type kind struct {
+	part string
+	// All products finish a stage, with their runs interleaved, before the next begins.
+	stage int
+	// durable is set for the closed-loop runs of a throughput table.
+	durable string
+	// spread selects one connection per outstanding request, and stock the stock profile.
+	spread, stock bool
+}
+
+// The crashes precede the search so that it knows how much of the time limit is left.
+var kinds = map[string]kind{
+	stepLong:         {part: partLong},
+	stepMemory:       {part: partThroughput, stage: 1, durable: record.Memory},
+	stepSynced:       {part: partThroughput, stage: 1, durable: record.Synced},
+	"memory100":      {part: partThroughput, stage: 1, durable: record.Memory, spread: true},
+	"synced100":      {part: partThroughput, stage: 1, durable: record.Synced, spread: true},
+	"stockmemory":    {part: partStockThroughput, stage: 1, durable: record.Memory, stock: true},
+	"stocksynced":    {part: partStockThroughput, stage: 1, durable: record.Synced, stock: true},
+	"stockmemory100": {part: partStockThroughput, stage: 1, durable: record.Memory, spread: true, stock: true},
+	"stocksynced100": {part: partStockThroughput, stage: 1, durable: record.Synced, spread: true, stock: true},
+	stepClosed:       {part: partRate, stage: 2},
+	stepClosed100:    {part: partRate, stage: 3, spread: true},
+	stepCrash:        {part: partCrashes, stage: 4},
+	stepStockCrash:   {part: partStockCrashes, stage: 5, stock: true},
+	stepSearch:       {part: partRate, stage: 6},
+	stepConfirm:      {part: partRate, stage: 7},
+	stepHalf:         {part: partRate, stage: 8},
+	stepRecheck:      {part: partRate, stage: 8},
+	stepPeak:         {part: partCurve, stage: 9},
+	stepCurve:        {part: partCurve, stage: 10},
+}
+
+// throughputKinds is the order of a round of closed-loop runs.
+var throughputKinds = []string{
+	stepMemory, stepSynced, "memory100", "synced100", "stockmemory", "stocksynced", "stockmemory100", "stocksynced100",
+}
+
+// label names the settings by which a kind differs, each after a comma.
+func (k kind) label() (text string) {
+	if k.durable != "" {
+		text += ", " + k.durable
+	}
+	if k.stock {
+		text += ", stock"
+	}
+	return text
+}
