@@ -28,11 +28,7 @@ func WriteOptions(w io.Writer, keep func(*Option) bool) {
 			if g.Hidden || !keep(o) {
 				continue
 			}
-			head := o.Name
-			if o.Default != "" {
-				head += "=" + o.Default
-			}
-			fmt.Fprint(w, title, wrap("  "+head, o.text()))
+			fmt.Fprint(w, title, wrap("  "+o.head(), o.text()))
 			title = ""
 		}
 	}
@@ -41,9 +37,26 @@ func WriteOptions(w io.Writer, keep func(*Option) bool) {
 // text is the help with the products that have the option.
 func (o *Option) text() string {
 	if o.Products == nil {
-		return o.Help
+		return o.helpWithChoices()
 	}
-	return strings.Join(o.Products, ", ") + ": " + o.Help
+	return strings.Join(o.Products, ", ") + ": " + o.helpWithChoices()
+}
+
+// helpWithChoices adds the values of a choice, unless the help names them all.
+func (o *Option) helpWithChoices() string {
+	values := strings.Split(o.Type.Name, ", ")
+	if len(values) > 1 && slices.ContainsFunc(values, func(v string) bool { return !strings.Contains(o.Help, v) }) {
+		return o.Help + " (" + o.Type.Name + ")"
+	}
+	return o.Help
+}
+
+// head is the option's name with its default.
+func (o *Option) head() string {
+	if o.Default == "" {
+		return o.Name
+	}
+	return o.Name + "=" + o.Default
 }
 
 // wrap sets text in a column beside head.
@@ -59,53 +72,37 @@ func wrap(head, text string) string {
 	return done + line + "\n"
 }
 
-// sets are the names under which the reference abbreviates lists of commands.
-var sets = []struct {
-	name     string
-	commands []string
-}{
-	{"all cluster commands", clustered},
-	{"load commands", loading},
-	{"start commands", starting},
-	{"EC2 commands", deploying},
-}
-
-// WriteReference writes the table in Markdown.
+// WriteReference writes the commands and options in Markdown. It describes the options of
+// every run, and only names the others, which help describes.
 func WriteReference(w io.Writer) {
-	cell := strings.NewReplacer("|", `\|`, "<", `\<`).Replace
+	escape := strings.NewReplacer("<", `\<`).Replace
 	for _, part := range []struct {
 		title    string
 		commands []Command
 	}{{"raftrig COMMAND", RootCommands}, {"raftrig PRODUCT COMMAND", ProductCommands}} {
-		fmt.Fprintf(w, "| `%s` | |\n|---|---|\n", part.title)
+		fmt.Fprintf(w, "## %s\n\n", part.title)
 		for _, c := range part.commands {
-			fmt.Fprintf(w, "| %s | %s |\n", c.Name, cell(c.Help))
+			fmt.Fprintf(w, "- `%s`: %s\n", c.Name, escape(c.Help))
 		}
 		fmt.Fprintln(w)
 	}
-	for _, s := range sets[1:] {
-		fmt.Fprintf(w, "- *%s*: %s\n", s.name, strings.Join((&Option{Commands: s.commands}).listed(), ", "))
-	}
+	var others strings.Builder
 	for _, g := range Groups() {
-		if g.Hidden {
-			continue
-		}
-		fmt.Fprintf(w, "\n## %s\n\n| option | type | default | commands | |\n|---|---|---|---|---|\n", g.Title)
-		for _, o := range g.Options {
-			fmt.Fprintf(w, "| %s | %s | %s | %s | %s |\n", o.Name, o.Type.Name, cell(o.Default), o.abbreviated(), cell(o.text()))
-		}
-	}
-}
-
-func (o *Option) abbreviated() string {
-	var words []string
-	rest := o.listed()
-	for _, s := range sets {
-		whole := !slices.ContainsFunc(s.commands, func(c string) bool { return !o.AppliesTo(c) })
-		left := slices.DeleteFunc(slices.Clone(rest), func(c string) bool { return slices.Contains(s.commands, c) })
-		if whole && len(left) < len(rest) {
-			words, rest = append(words, s.name), left
+		switch {
+		case g.Hidden:
+		case g == Load || g == Server || g == Aliases:
+			fmt.Fprintf(w, "## %s\n\n", g.Title)
+			for _, o := range g.Options {
+				fmt.Fprintf(w, "- `%s`: %s\n", o.head(), escape(o.helpWithChoices()))
+			}
+			fmt.Fprintln(w)
+		default:
+			var names []string
+			for _, o := range g.Options {
+				names = append(names, o.Name)
+			}
+			fmt.Fprintf(&others, "- **%s**: %s\n", g.Title, strings.Join(names, ", "))
 		}
 	}
-	return strings.Join(append(words, rest...), ", ")
+	fmt.Fprintf(w, "## Other options\n\n`raftrig help options` describes these.\n\n%s", &others)
 }
