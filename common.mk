@@ -89,7 +89,7 @@ data = $(if $(DATA_DIR),$(if $(filter /% {home}%,$(firstword $(DATA_DIR))),,{roo
 # A stock server keeps its own election timeout unless one is given. fleet drops --voters
 # unless the cluster has spares.
 rig-election = $(if $(filter stock,$(rig-profile)),$(call flag,election-timeout,ELECTION_TIMEOUT),--election-timeout $(call quote,$(or $(ELECTION_TIMEOUT),2s)))
-NODE_FLAGS = --durable $(call quote,$(or $(DURABLE),memory)) $(rig-election) --voters {voters} \
+NODE_FLAGS = --voters {voters} --durable $(call quote,$(or $(DURABLE),memory)) $(rig-election) \
 	$(if $(filter-out memory,$(DURABLE)),--data $(call quote,$(data))) $(if $(rig-common),--frontend common)
 
 # What the client is told of the cluster; fleet fills in the braces.

@@ -183,6 +183,8 @@ type service struct {
 	ctx   context.Context
 	stop  context.CancelFunc
 
+	meters sync.Map // of the spares that were started, by node
+
 	mu   sync.Mutex
 	last int
 	held map[int]func(context.Context) error

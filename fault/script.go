@@ -60,7 +60,7 @@ var forms = []form{
 	{kind: Delay, amount: "time", network: true, ends: true},
 	{kind: Slow, amount: "share", ends: true},
 	{kind: SlowDisk, amount: "time", ends: true}, {kind: StallDisk, ends: true}, {kind: FillDisk, ends: true},
-	{kind: Transfer}, {kind: Heal}, {kind: Spike},
+	{kind: Transfer}, {kind: Heal}, {kind: Spike}, {kind: Add}, {kind: Remove}, {kind: Replace},
 }
 
 const wantTime = "expected a duration with a unit, such as 10s or 500ms"
@@ -79,6 +79,7 @@ var decimalComma = regexp.MustCompile(`\d+,\d+(%|[mµμu]?s|m|h)`)
 //	      | "slow-disk" TIME who            a sync
 //	      | ( "cut" | "lose" N"%" | "delay" TIME [ "+-" TIME ] ) who [ "in" | "out" ] [ "from" who ]
 //	      | "transfer" [ "to" who ] | "heal"
+//	      | "add" | ( "remove" | "replace" ) one
 //	      | "rate" ( N"x" | RATE )          the offered rate; needs a TIME and "for"
 //	who   = one { "," one }
 //	one   = NUMBER | "leader" | "follower" | "nodes", which are all (others); behind from also "client"
@@ -202,6 +203,9 @@ func parseStep(text string, nodes int) (s Step, err error) {
 	if form.kind == Spike {
 		return parseSpike(s, w)
 	}
+	if form.kind.ChangesMembers() {
+		return parseChange(s, w, nodes)
+	}
 	switch amount := ""; form.amount {
 	case "share":
 		amount = w.next()
@@ -287,16 +291,27 @@ func parseWho(text string, nodes int, client bool) ([]string, error) {
 // On gives the fault with its nodes, in a cluster of so many which leader leads; 0 is
 // nobody.
 func (s Step) On(nodes, leader int) (Fault, error) {
+	members := make([]int, nodes)
+	for i := range members {
+		members[i] = i + 1
+	}
+	return s.Among(members, leader)
+}
+
+var errNoMember = errors.New("not a member")
+
+// Among is On for a cluster with these members, in ascending order.
+func (s Step) Among(members []int, leader int) (Fault, error) {
 	f := s.Fault
 	var err error
-	if f.Nodes, err = resolve(s.who, nodes, leader, nil); err == nil {
-		f.Others, err = resolve(s.from, nodes, leader, f.Nodes)
+	if f.Nodes, err = resolve(s.who, members, leader, nil); err == nil {
+		f.Others, err = resolve(s.from, members, leader, f.Nodes)
 	}
 	return f, err
 }
 
 // resolve names to numbers, in order, without those that are taken.
-func resolve(names []string, nodes, leader int, taken []int) (found []int, err error) {
+func resolve(names []string, members []int, leader int, taken []int) (found []int, err error) {
 	add := func(n int) bool {
 		if slices.Contains(taken, n) || slices.Contains(found, n) {
 			return false
@@ -307,21 +322,23 @@ func resolve(names []string, nodes, leader int, taken []int) (found []int, err e
 	for _, name := range names {
 		n, isNumber := strconv.Atoi(name)
 		switch {
+		case isNumber == nil && !slices.Contains(members, n):
+			return nil, fmt.Errorf("node %d is %w by then: the members are %v", n, errNoMember, members)
 		case isNumber == nil:
 			add(n)
 		case name == "client":
 			add(0)
 		case name == "nodes":
-			for i := range nodes {
-				add(i + 1)
+			for _, id := range members {
+				add(id)
 			}
-		case leader == 0:
+		case !slices.Contains(members, leader):
 			return nil, errors.New("there is no leader")
 		case name == "leader":
 			add(leader)
 		default: // the next behind the leader that is not taken yet
-			i := 1
-			for i < nodes && !add((leader-1+i)%nodes+1) {
+			i, nodes := 1, len(members)
+			for i < nodes && !add(members[(slices.Index(members, leader)+i)%nodes]) {
 				i++
 			}
 			if i == nodes {
@@ -338,7 +355,7 @@ func resolve(names []string, nodes, leader int, taken []int) (found []int, err e
 
 // Longest is what a script takes from the opening of the window on, at most, when to
 // begin and to undo a fault takes as long as making, and each wait for calm, of which
-// there is one at the end, as long as calm.
+// there is one at the end, and each membership change as long as calm.
 func (s Script) Longest(making, calm time.Duration) time.Duration {
 	var over, last time.Duration // of the step before, of all
 	for _, x := range s {
@@ -349,7 +366,9 @@ func (s Script) Longest(making, calm time.Duration) time.Duration {
 		case Calm:
 			begins = last + calm
 		}
-		over = begins + x.For + making
+		if over = begins + x.For + making; x.Fault.Kind.ChangesMembers() {
+			over = max(over, last) + calm
+		}
 		last = max(last, over)
 	}
 	return last + calm

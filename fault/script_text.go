@@ -18,10 +18,11 @@ import (
 const maxScriptBytes = 1 << 20
 
 // Read parses text as a script or, if it is @FILE, the contents of that file.
+// A script that changes the members may name nodes beyond the cluster's, which Check decides.
 func Read(text string, nodes int) (Script, error) {
 	name, isFile := strings.CutPrefix(strings.TrimSpace(text), "@")
 	if !isFile {
-		s, err := Parse(text, nodes)
+		s, err := parseGrowing(text, nodes)
 		if err != nil {
 			if info, statErr := os.Stat(text); statErr == nil && info.Mode().IsRegular() {
 				err = fmt.Errorf("%q is a file: write @%s to read the script from it", text, text)
@@ -42,12 +43,19 @@ func Read(text string, nodes int) (Script, error) {
 	var s Script
 	data, err := textfile.ReadFrom(f, maxScriptBytes)
 	if err == nil {
-		s, err = Parse(string(data), nodes)
+		s, err = parseGrowing(string(data), nodes)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
 	return s, nil
+}
+
+func parseGrowing(text string, nodes int) (Script, error) {
+	if s, err := Parse(text, AnyNode); err == nil && s.ChangesMembers() {
+		return s, nil
+	}
+	return Parse(text, nodes)
 }
 
 // respellings turn the usual variants of a step into its grammar.

@@ -50,7 +50,17 @@ func (m maker) clients(ids []int) []int {
 
 // Lacks asks all hosts that would have a part in the fault.
 func (m maker) Lacks(ctx context.Context, kind fault.Kind) string {
-	hosts := m.inv.Nodes
+	inv, launch, err := m.inv.Reload()
+	if err != nil {
+		return err.Error()
+	}
+	if kind.ChangesMembers() && launch.Argv == nil {
+		return "a cluster that this version of raftrig has started: run make restart"
+	}
+	hosts := inv.MemberNodes()
+	if kind.Adds() { // a spare's host has to respond, and its agent then starts without delay
+		hosts = m.inv.Nodes[m.inv.Size():]
+	}
 	if inject.OnNetwork(kind) {
 		if m.oneNetwork() {
 			return noNetwork

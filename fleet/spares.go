@@ -1,6 +1,21 @@
 package fleet
 
-import "raftrig/fleet/internal/inventory"
+import (
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"sync"
+	"time"
+
+	"raftrig/fault"
+	"raftrig/fleet/internal/inject"
+	"raftrig/fleet/internal/inventory"
+	"raftrig/fleet/internal/wire"
+)
+
+// spareSettle is short because it is part of the time that a replacement takes.
+const spareSettle = 50 * time.Millisecond
 
 // Launch is how the nodes of a cluster are started. It is kept for starting spares.
 type Launch = inventory.Launch
@@ -10,4 +25,66 @@ func (f *Fleet) WithSpares() *Fleet {
 	g := *f
 	g.Nodes = f.inv.Nodes
 	return &g
+}
+
+// current returns the fleet with the cluster's members as they are now.
+func (m maker) current(node int) (*Fleet, Launch, error) {
+	if node < 1 || node > len(m.inv.Nodes) {
+		return nil, Launch{}, fmt.Errorf("the cluster has no node %d", node)
+	}
+	f := m.Only(node)
+	inv, launch, err := m.inv.Reload()
+	f.inv = inv
+	return f, launch, err
+}
+
+// StartSpare implements fault.Provisioner.
+func (m maker) StartSpare(ctx context.Context, node int) (func(context.Context) (fault.Traffic, error), error) {
+	f, launch, err := m.current(node)
+	if err == nil && !slices.Contains(f.inv.Unused(), node) {
+		err = fmt.Errorf("node %d is not an unused spare", node)
+	}
+	if err == nil {
+		f.inv, err = f.inv.Change(node)
+	}
+	if err == nil {
+		_, err = f.Stop(ctx, 0) // an earlier cluster's node must not be wiped while it runs
+	}
+	if err != nil {
+		return nil, err
+	}
+	wipe := []string{"rm", "-rf", "{memory}"}
+	if launch.Data != "" {
+		wipe = append(wipe, launch.Data)
+	}
+	if err := f.Exec(ctx, wipe, io.Discard, io.Discard); err != nil {
+		return nil, err
+	}
+	n := f.Nodes[0]
+	end, err := m.hold(ctx, n, wire.Part{Fault: fault.Fault{Kind: inject.Meter}})
+	if err != nil {
+		return nil, err
+	}
+	end = sync.OnceValues(end)
+	context.AfterFunc(ctx, func() { _, _ = end() })
+	if _, err := f.Start(ctx, Command{Argv: launch.Argv, Env: launch.Env, Settle: spareSettle}); err != nil {
+		_, _ = end()
+		return nil, err
+	}
+	return func(context.Context) (fault.Traffic, error) {
+		bytes, err := end()
+		return fault.Traffic{Bytes: int64(bytes), Sampled: inject.SharesInterface(f.inv, n)}, err
+	}, nil
+}
+
+// Retire implements fault.Provisioner.
+func (m maker) Retire(ctx context.Context, node int) error {
+	f, _, err := m.current(node)
+	if err == nil {
+		_, err = f.inv.Change(-node)
+	}
+	if err == nil {
+		_, err = f.Stop(ctx, 0)
+	}
+	return err
 }

@@ -93,14 +93,6 @@ func (c *call) dataOf(server []string) string {
 	return ""
 }
 
-// changesMembers returns an error if the product's members are known to be static.
-func (c *call) changesMembers() error {
-	if c.word("fixed-members") != "" {
-		return usagef("%s cannot change its members: remove SPARES and the add, remove and replace steps", c.Name)
-	}
-	return nil
-}
-
 func (c *call) stop() error {
 	var args []string
 	if c.value(again) != "" {

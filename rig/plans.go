@@ -114,6 +114,9 @@ func (c *call) faults() error {
 	if err := c.tool("sweep"); err != nil {
 		return err
 	}
+	if c, err = c.withSpares(); err != nil {
+		return err
+	}
 	options := c.options()
 	if c.value("SNAPSHOT_EVERY") == "" {
 		options = append(options, fmt.Sprintf("SNAPSHOT_EVERY=%d", faultLogSeconds*rate))

@@ -46,6 +46,7 @@ type command struct {
 	members        []string // as discovered from endpoints
 	voters, spares string   // the flags -members and -spares
 	roster         *faults.Roster
+	changes        *faults.MemberWatch // nil outside a run
 	topology       string
 	zones          string
 	rtt, machines  string

@@ -32,7 +32,10 @@ const unknown = "unknown"
 func (c *command) ask(ctx context.Context, sys loadgen.System) []loadgen.NodeStatus {
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
-	return loadgen.Among(sys.Status(ctx), c.roster.Members())
+	began := time.Now()
+	nodes := loadgen.Among(sys.Status(ctx), c.roster.Members())
+	c.changes.Note(began, nodes)
+	return nodes
 }
 
 // down is the first node that did not answer.

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -23,6 +24,7 @@ type script struct {
 	run   *faults.Run
 	ctx   context.Context // ends when the user interrupts
 	begun bool
+	state int64 // the most that the run's keys can hold, in bytes
 }
 
 // openScript reads the script of a run, and sees that this place can make its faults. The
@@ -45,8 +47,8 @@ func (k *knobs) openScript(ctx context.Context, nodes int, byFleet func() (*faul
 			s.least = max(s.least, step.At+step.For+faults.AfterSpike)
 		}
 	}
-	k.Measure, k.Endings = max(k.Measure, steps.Longest(faults.Making, faults.Calm)), true
-	if err := k.Validate(); err != nil {
+	s.state = k.Keys * int64(k.Size)
+	if err := k.fitWindow(steps, faults.Limit(s.state)); err != nil {
 		return nil, err
 	}
 	for i, step := range steps {
@@ -67,6 +69,48 @@ func (k *knobs) openScript(ctx context.Context, nodes int, byFleet func() (*faul
 	return s, nil
 }
 
+// fitWindow makes the window as long as the script can take if every wait reaches its limit.
+// Where that many requests cannot be recorded, it settles for shorter waits.
+func (k *knobs) fitWindow(steps fault.Script, limit time.Duration) (err error) {
+	const shortestWait = 20 * time.Second
+	least := k.Measure
+	for k.Endings = true; ; limit = max(shortestWait, limit*9/10) {
+		k.Measure = max(least, steps.Longest(min(faults.Making, limit/2), limit))
+		if err = k.Validate(); err == nil || limit == shortestWait {
+			return err
+		}
+	}
+}
+
+// check refuses a script that this cluster cannot carry out. nodes are its members.
+func (s *script) check(product string, sys loadgen.System, nodes []loadgen.NodeStatus, roster *faults.Roster) error {
+	if s == nil {
+		return nil
+	}
+	leader := loadgen.Leading(nodes)
+	if _, can := sys.(loadgen.Reconfigurer); s.steps.ChangesMembers() && (!can || len(leader.Voters) == 0) {
+		return loadgen.Usagef("-faults: %s cannot change its members: remove the add, remove and replace steps", product)
+	}
+	c := fault.Cluster{Spares: roster.Spares(), Leader: leader.Node}
+	for _, n := range nodes {
+		if c.Members = append(c.Members, n.Node); n.Err != nil {
+			c.Down = append(c.Down, n.Node)
+		}
+	}
+	if err := s.steps.Check(c); err != nil {
+		return loadgen.Usagef("-faults: %v", err)
+	}
+	return nil
+}
+
+// all returns the steps; none without a script.
+func (s *script) all() fault.Script {
+	if s == nil {
+		return nil
+	}
+	return s.steps
+}
+
 func (s *script) close() {
 	if s != nil && s.maker != nil {
 		_ = s.maker.Close()
@@ -81,12 +125,11 @@ func (s *script) String() string {
 	return s.steps.String()
 }
 
-// prepare the run of the script, on these nodes.
-func (s *script) prepare(p loadgen.Product, sys loadgen.System, nodes []loadgen.NodeStatus, rate int64, before func()) {
-	o := faults.Options{
-		Script: s.steps, Maker: s.maker, System: sys, Nodes: len(nodes), Rate: rate, Least: s.least,
-		Phase: electionTimeout, Before: before,
-	}
+// prepare completes o and makes the run of the script, on these members.
+func (s *script) prepare(p loadgen.Product, nodes []loadgen.NodeStatus, o faults.Options) {
+	sys, leader := o.System, loadgen.Leading(nodes)
+	o.Script, o.Maker, o.Least, o.Phase, o.StateBytes = s.steps, s.maker, s.least, electionTimeout, s.state
+	o.Durable = leader != nil && (leader.Durable == record.Written || leader.Durable == record.Synced)
 	for _, n := range nodes {
 		if n.Err != nil {
 			o.Down = append(o.Down, n.Node)
@@ -121,7 +164,7 @@ func forgotten(run *record.Run) (from time.Duration, ok bool) {
 		}
 		empty = slices.Concat(empty, f.Ended, f.Restarted)
 		made := !strings.HasPrefix(f.Err, "not made")
-		if step, err := fault.Parse(f.Line, len(run.Cluster.Nodes)); err == nil && made && slices.Contains([]fault.Kind{fault.Kill, fault.Restart}, step[0].Fault.Kind) {
+		if step, err := fault.Parse(f.Line, fault.AnyNode); err == nil && made && slices.Contains([]fault.Kind{fault.Kill, fault.Restart}, step[0].Fault.Kind) {
 			empty = append(empty, f.Nodes...)
 		}
 		slices.Sort(empty)
@@ -145,4 +188,6 @@ func (s *script) finish(c loadgen.Config, res *loadgen.Result, run *record.Run) 
 	end := time.Duration((run.Knobs.WarmupS + run.MeasuredS) * 1e9)
 	run.Tenths = faults.Cost(run.Faults, res, c, end)
 	faults.Spikes(run, res.Endings)
+	run.Events = append(run.Events, s.run.Events()...)
+	slices.SortStableFunc(run.Events, func(a, b record.Event) int { return cmp.Compare(a.AtS, b.AtS) })
 }

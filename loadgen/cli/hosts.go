@@ -46,6 +46,7 @@ type watch struct {
 	fleet   *fault.Fleet  // reads the others' hosts
 	told    [2]chan map[int]host.Counters
 	window  hostWindow
+	peaks   map[int]int64 // by node
 }
 
 // hostWindow reads this host's counters as the measured window opens (0) and closes (1), and
@@ -71,14 +72,26 @@ func (w *hostWindow) stop() *record.Bursts {
 // newWatch of the client's host and of those nodes; emulated says that they are all
 // here, whatever their addresses are. fleet is nil where there are no other hosts.
 func newWatch(product string, nodes []loadgen.NodeStatus, hosts []string, emulated bool, fleet *fault.Fleet) *watch {
-	w := &watch{product: product, members: []int{0}, here: map[int]bool{0: true}, others: map[int][2]host.Counters{}, fleet: fleet}
+	w := &watch{product: product, members: []int{0}, here: map[int]bool{0: true}, others: map[int][2]host.Counters{}, fleet: fleet, peaks: map[int]int64{}}
 	for _, n := range nodes {
 		if n.Err == nil {
-			w.members = append(w.members, n.Node)
-			w.here[n.Node] = fleet == nil && (emulated || isLocal(hosts[n.Node-1]))
+			w.add(n.Node, emulated || isLocal(hosts[n.Node-1]))
 		}
 	}
 	return w
+}
+
+// add a node; local means that its address is one of this host's.
+func (w *watch) add(node int, local bool) {
+	w.members = append(w.members, node)
+	w.here[node] = w.fleet == nil && local
+}
+
+// notePeaks keeps the servers' peak memory, which a restart resets.
+func (w *watch) notePeaks(c host.Counters) {
+	for id, s := range c.Servers {
+		w.peaks[id] = max(w.peaks[id], s.PeakMemoryBytes)
+	}
 }
 
 // look takes the first reading or the second.
@@ -96,6 +109,7 @@ func (w *watch) note() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.gone = host.Read(w.product, os.Getpid()).With(w.gone)
+	w.notePeaks(w.gone)
 	w.gone.ThrottledS, w.gone.Restrictions = 0, nil // that was the script's
 }
 
@@ -147,7 +161,7 @@ func answers[T any](said map[int]string) map[int]T {
 }
 
 // shares of all hosts in the time between, and what each node cost.
-func (w *watch) shares(nodes []record.Node) []record.HostShare {
+func (w *watch) shares(cluster *record.Cluster) []record.HostShare {
 	var read [2][]host.Counters
 	var of [2]map[int]host.Counters
 	for which := range read {
@@ -165,9 +179,15 @@ func (w *watch) shares(nodes []record.Node) []record.HostShare {
 				of[which] = map[int]host.Counters{}
 			}
 			of[which][m] = c
+			w.notePeaks(c)
 		}
 	}
+	nodes := cluster.All()
 	host.Costs(nodes, of[0], of[1])
+	for _, n := range nodes {
+		n.PeakMemoryBytes = w.peaks[n.ID]
+		*cluster.Node(n.ID) = n
+	}
 	members := slices.Clone(w.members)
 	for _, m := range slices.Backward(slices.Sorted(maps.Keys(w.others))) {
 		members = append(members, m)

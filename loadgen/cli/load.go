@@ -22,6 +22,7 @@ import (
 	"raftrig/fault"
 	"raftrig/internal/safety"
 	"raftrig/loadgen"
+	"raftrig/loadgen/faults"
 	"raftrig/loadgen/join"
 	"raftrig/loadgen/report"
 	"raftrig/record"
@@ -77,6 +78,12 @@ func (c *command) load(ctx context.Context, args []string) error {
 	}
 	nodes, err := c.prepare(ctx, sys, &k)
 	if err == nil {
+		err = script.check(c.product.Name, sys, nodes, c.roster)
+	}
+	if err == nil {
+		err = c.checkRoom(ctx, &k, script.all(), byFleet)
+	}
+	if err == nil {
 		err = reserve(ctx, sys, k.Config, c.note)
 	}
 	if err == nil && k.preload {
@@ -99,6 +106,10 @@ func (c *command) load(ctx context.Context, args []string) error {
 		return err
 	}
 
+	if c.roster == nil && script.all().ChangesMembers() {
+		c.roster = faults.NewRoster(numbers(nodes), nil)
+	}
+	c.changes = faults.NewMemberWatch(nodes, len(hosts))
 	base := record.Run{Schema: record.Schema, Product: c.product.Name, Started: time.Now(), Script: script.String()}
 	base.Cluster = clusterOf(c.product.Name, c.topology, nodes)
 	if len(hosts) > len(nodes) {
@@ -164,7 +175,7 @@ func (c *command) load(ctx context.Context, args []string) error {
 		return err
 	}
 	defer lastScrape(ctx, figures, live)
-	logs := followLogs(sys, nodes, k.Warmup+k.Measure, script == nil)
+	logs := followLogs(sys, nodes, k.Warmup+k.Measure, script == nil, c.changes)
 	defer logs.close()
 	var mu sync.Mutex // of base.Cluster: checkpoints read it beside the window's boundaries
 	// finish puts together what the rig measured and what it cannot know.
@@ -201,7 +212,7 @@ func (c *command) load(ctx context.Context, args []string) error {
 	}
 	if script != nil {
 		live.knobs.MeasureS = 0 // the script's end is not known
-		script.prepare(c.product, sys, nodes, k.Rate, watch.note)
+		script.prepare(c.product, nodes, faults.Options{System: sys, Nodes: len(hosts), Roster: c.roster, Watch: c.changes, Rate: k.Rate, Before: watch.note})
 		second = func(s record.Second) {
 			live.second(s)
 			figures.Second(s)
@@ -280,8 +291,9 @@ func (c *command) load(ctx context.Context, args []string) error {
 	script.finish(k.Config, res, run)
 	run.Cluster.Nodes = slices.Clone(run.Cluster.Nodes)
 	logs.addStalls(run)
+	c.addMembers(ctx, sys, run, watch, hosts)
 	k.checkSafety(ctx, sys, c.roster.Members(), res.History, run)
-	run.Hosts = watch.shares(run.Cluster.Nodes)
+	run.Hosts = watch.shares(&run.Cluster)
 	run.SLO = k.judge(run, res.Latency)
 	run.Verdict = loadgen.Judge(run, k.limits)
 	figures.Finish(run)

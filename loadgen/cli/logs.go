@@ -10,6 +10,7 @@ import (
 
 	"raftrig/internal/safety"
 	"raftrig/loadgen"
+	"raftrig/loadgen/faults"
 	"raftrig/record"
 )
 
@@ -32,7 +33,7 @@ type logs struct {
 
 // followLogs polls once a second, and at most 600 times, because no garbage is collected
 // during a run. nodes is their status before it.
-func followLogs(sys loadgen.System, nodes []loadgen.NodeStatus, run time.Duration, stalls bool) *logs {
+func followLogs(sys loadgen.System, nodes []loadgen.NodeStatus, run time.Duration, stalls bool, changes *faults.MemberWatch) *logs {
 	l := &logs{nodes: map[int]loadgen.NodeStatus{}}
 	for _, n := range nodes {
 		l.nodes[n.Node] = n
@@ -63,6 +64,7 @@ func followLogs(sys loadgen.System, nodes []loadgen.NodeStatus, run time.Duratio
 			if cancel(); ctx.Err() != nil {
 				return
 			}
+			changes.Note(began, nodes)
 			if run >= longRun {
 				l.note(began, nodes)
 			}

@@ -49,7 +49,7 @@ func TestFrozenFollower(t *testing.T) {
 		run := &record.Run{Started: time.Now(), Measured: record.Counters{Offered: 1, OK: 1}}
 		run.Cluster.Nodes = []record.Node{{ID: 1}, {ID: 2}, {ID: 3}}
 		c := freezing{from: run.Started.Add(1500 * time.Millisecond), until: run.Started.Add(4500 * time.Millisecond)}
-		l := followLogs(c, c.Status(t.Context()), 6*time.Second, true)
+		l := followLogs(c, c.Status(t.Context()), 6*time.Second, true, nil)
 		time.Sleep(6*time.Second + time.Millisecond)
 		l.close()
 		l.addStalls(run)
@@ -80,7 +80,7 @@ func TestLogsOfNodes(t *testing.T) {
 		}}
 		before := c.Status(t.Context())
 		started := time.Now()
-		l := followLogs(c, before, 2*time.Minute, true)
+		l := followLogs(c, before, 2*time.Minute, true, nil)
 		time.Sleep(20*time.Second + time.Millisecond)
 		l.close()
 		run := &record.Run{Started: started, Events: []record.Event{{AtS: 8, Kind: record.Leads, Node: 1}}}
@@ -101,7 +101,7 @@ func TestLogsOfNodes(t *testing.T) {
 		if asked := c.asked; asked != 21 {
 			t.Errorf("asked %d times in 20 s", asked-1)
 		}
-		short := followLogs(c, before, 40*time.Second, false)
+		short := followLogs(c, before, 40*time.Second, false, nil)
 		time.Sleep(10 * time.Second)
 		short.close()
 		if c.asked != 21 {

@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"cmp"
+	"context"
 	"slices"
 	"strconv"
 	"strings"
@@ -50,4 +52,30 @@ func (c *command) membersOnly(dial func(loadgen.Wiring) (loadgen.Client, error))
 		}
 		return dial(w)
 	}
+}
+
+func numbers(nodes []loadgen.NodeStatus) (ids []int) {
+	for _, n := range nodes {
+		ids = append(ids, n.Node)
+	}
+	return ids
+}
+
+// addMembers records the nodes that the script has added, and the membership changes that
+// it has not made.
+func (c *command) addMembers(ctx context.Context, sys loadgen.System, run *record.Run, w *watch, hosts []string) {
+	for _, f := range run.Faults {
+		m := f.Membership
+		if m == nil || m.Added == 0 {
+			continue
+		}
+		n := loadgen.StatusOf(c.ask(context.WithoutCancel(ctx), sys), m.Added)
+		joined := record.Node{ID: m.Added, Addr: cmp.Or(n.Addr, hosts[m.Added-1]), Version: n.Version, Settings: n.Settings, Build: n.Build}
+		run.Cluster.Joined = append(run.Cluster.Joined, joined)
+		if n.Err == nil {
+			w.add(m.Added, c.topology == "netns" || isLocal(hosts[m.Added-1]))
+		}
+	}
+	_ = c.describe(run.Cluster.Joined, new(record.Cluster), len(hosts)) // it has succeeded before the run
+	run.Cluster.Unscripted = c.changes.Unscripted(run, c.product.Form != nil)
 }

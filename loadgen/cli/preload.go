@@ -8,10 +8,8 @@ import (
 
 	"raftrig/internal/preload"
 	"raftrig/loadgen"
+	"raftrig/loadgen/faults"
 )
-
-// catchUpTimeout bounds the wait for followers after a preload.
-const catchUpTimeout = time.Minute
 
 // preload writes every key, waits for the followers, and returns the nodes' new status.
 func (c *command) preload(ctx context.Context, sys loadgen.System, k *knobs) ([]loadgen.NodeStatus, error) {
@@ -34,7 +32,7 @@ func (c *command) preload(ctx context.Context, sys loadgen.System, k *knobs) ([]
 	report(k.Keys)
 	time.Sleep(time.Millisecond) // firstWrite must move past the preload's numbers
 	var index uint64
-	c.await(ctx, sys, catchUpTimeout, func(nodes []loadgen.NodeStatus) bool {
+	c.await(ctx, sys, faults.Limit(k.Keys*int64(k.Size)), func(nodes []loadgen.NodeStatus) bool {
 		if l := loadgen.Leading(nodes); l != nil && index == 0 {
 			index = l.Applied
 		}

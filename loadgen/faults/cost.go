@@ -51,6 +51,11 @@ func Cost(faults []record.Fault, res *loadgen.Result, c loadgen.Config, end time
 		if f.CalmAtS != nil {
 			to = min(to, seconds(*f.CalmAtS))
 		}
+		if f.Membership != nil { // a later fault may have begun during the change
+			to = max(to, min(end, seconds(f.BegunAtS[1])))
+		}
+		f.P99BeforeUS = float64(slow/2) / 1e3
+		f.P99DuringUS = float64(p99(between(due, from, max(from+time.Second, caughtUpAt(f, to))))) / 1e3
 		at, longest, _ := silence(answers, from, to)
 		f.OutageS, f.OutageOpen = longest.Seconds(), f.CalmAtS == nil
 		if f.UndoneAtS != nil {
@@ -102,6 +107,17 @@ func Cost(faults []record.Fault, res *loadgen.Result, c loadgen.Config, end time
 		f.LostS = float64(lost[i]) / float64(c.Rate)
 	}
 	return tenths(res.Endings)
+}
+
+// caughtUpAt is when the nodes of a fault had caught up, or else otherwise.
+func caughtUpAt(f *record.Fault, otherwise time.Duration) time.Duration {
+	switch {
+	case f.Membership != nil:
+		return seconds(f.BegunAtS[1])
+	case f.UndoneAtS != nil && f.CaughtUpS != nil:
+		return seconds(f.UndoneAtS[0] + *f.CaughtUpS)
+	}
+	return otherwise
 }
 
 // available returns the instants up to end at which the system was seen to be available,

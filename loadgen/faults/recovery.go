@@ -1,6 +1,7 @@
 package faults
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -29,7 +30,7 @@ func (r *Run) observe(at time.Duration, nodes []loadgen.NodeStatus) {
 		target = m.target
 	}
 	for i, why := range outOfService(nodes, target, r.slack()) {
-		s := &r.service[i]
+		s := &r.service[nodes[i].Node-1]
 		s.revived = s.revived && nodes[i].Err != nil
 		if why != "" {
 			s.outAt, s.why = at, why
@@ -41,21 +42,28 @@ func (r *Run) observe(at time.Duration, nodes []loadgen.NodeStatus) {
 
 // unstable lists the nodes that have not been stable in service since a time.
 func (r *Run) unstable(since time.Duration) (nodes []int) {
-	for i, s := range r.service {
-		if s.stable < since && !slices.Contains(r.Down, i+1) {
-			nodes = append(nodes, i+1)
+	for _, id := range r.Roster.Members() {
+		if r.service[id-1].stable < since && !slices.Contains(r.Down, id) {
+			nodes = append(nodes, id)
 		}
 	}
 	return nodes
 }
 
 // Check waits for the script to end and for every node to be back in service, and
-// returns what Faults does. A node that is not back within Calm of the last fault is
-// listed in [record.Fault.Unrecovered]. If ctx ends first, no node is blamed.
+// returns what Faults does. A node that is not back within Limit of the last fault, or
+// that a step could not add or remove, is listed in [record.Fault.Unrecovered]. If ctx ends first, no node is blamed.
 func (r *Run) Check(ctx context.Context) []record.Fault {
 	<-r.ended
 	var last *made
 	for _, m := range r.made {
+		if c := m.Membership; c != nil && c.Failure != "" {
+			id := cmp.Or(c.Added, c.Removed)
+			if c.PromotedS != nil && c.RemovedS == nil {
+				id = cmp.Or(c.Removed, id)
+			}
+			m.Unrecovered = []record.NodeFailure{{Node: id, Reason: c.Failure, Log: r.logTail(ctx, id)}}
+		}
 		if m.isFault() && m.UndoneAtS != nil && (last == nil || m.since > last.since) {
 			last = m
 		}
@@ -65,10 +73,10 @@ func (r *Run) Check(ctx context.Context) []record.Fault {
 	}
 	// A node that failed for that long under load may look healthy now that it is idle.
 	var failed []int
-	if from := r.asked - Calm + settled; from >= last.since {
+	if from := r.asked - r.limit() + settled; from >= last.since {
 		failed = r.unstable(from)
 	}
-	if failed == nil || len(failed)+len(r.Down) == r.Nodes { // then the host may just have been slow
+	if failed == nil || len(failed)+len(r.Down) >= len(r.Roster.Members()) { // then the host may just have been slow
 		failed = r.await(ctx, last)
 	}
 	r.blame(ctx, failed, last)
@@ -78,13 +86,13 @@ func (r *Run) Check(ctx context.Context) []record.Fault {
 // await polls the nodes after the load has ended, and returns those that do not recover.
 func (r *Run) await(ctx context.Context, last *made) (failed []int) {
 	began := r.now()
-	deadline := max(last.since+Calm, began+leastCheck)
+	deadline := max(last.since+r.limit(), began+leastCheck)
 	for i := range r.service {
 		r.service[i].outAt = began
 	}
 	for ; ; time.Sleep(askForCalm) {
 		short, cancel := context.WithTimeout(ctx, longTimeout)
-		nodes := r.System.Status(short)
+		nodes := r.status(short)
 		cancel()
 		if ctx.Err() != nil {
 			return nil
@@ -94,7 +102,7 @@ func (r *Run) await(ctx context.Context, last *made) (failed []int) {
 			return failed
 		}
 		for _, id := range failed { // as act does while the script runs
-			if s := &r.service[id-1]; nodes[id-1].Err != nil && !s.revived && r.now()-last.since >= patience {
+			if s := &r.service[id-1]; loadgen.StatusOf(nodes, id).Err != nil && !s.revived && r.now()-last.since >= r.patience() {
 				if s.revived = true; r.restart(id) == nil {
 					last.Restarted = append(last.Restarted, id)
 				}
@@ -139,11 +147,21 @@ func (r *Run) blame(ctx context.Context, failed []int, last *made) {
 				cause = m
 			}
 		}
-		if logs, ok := r.Maker.(fault.LogReader); ok {
-			failure.Log = logs.LogTail(ctx, id)
+		for _, m := range r.made {
+			if loop := m.SnapshotLoop; loop != nil && loop.Node == id && m.since >= cause.since {
+				failure.Reason = loop.String() + "; " + r.service[id-1].why
+			}
 		}
+		failure.Log = r.logTail(ctx, id)
 		cause.Unrecovered = append(cause.Unrecovered, failure)
 		// A restart did not bring it back after all.
 		last.Restarted = slices.DeleteFunc(last.Restarted, func(n int) bool { return n == id })
 	}
+}
+
+func (r *Run) logTail(ctx context.Context, node int) []string {
+	if logs, ok := r.Maker.(fault.LogReader); ok {
+		return logs.LogTail(ctx, node)
+	}
+	return nil
 }

@@ -25,10 +25,10 @@ const (
 	// settled is for how long all has to be well to be calm, and requests to be answered
 	// as before to be served again.
 	settled = 2 * time.Second
-	// Calm is how long a script waits for that.
+	// Calm is how long a script waits for that if the state is small: see Limit.
 	Calm = time.Minute
-	// patience with a node that does not come back by itself after a fault.
-	patience = Calm / 2
+	// slowestTransfer is the rate, in bytes per second, at which a node must load the state.
+	slowestTransfer = 2 << 20
 	// Making is how long it may take to make a fault, or to undo it.
 	Making = 30 * time.Second
 
@@ -48,7 +48,15 @@ type Options struct {
 	Script fault.Script
 	Maker  fault.Maker
 	System loadgen.System
+	// Nodes is the number of hosts, and Roster which of them are members; nil is all.
 	Nodes  int
+	Roster *Roster
+	// Watch is given every poll; it may be nil.
+	Watch *MemberWatch
+	// StateBytes is how large the state may be. The time limits grow with it.
+	StateBytes int64
+	// Durable means that the nodes keep their logs when all of them restart.
+	Durable bool
 	// Down are the nodes that were down before the run. They need not recover.
 	Down []int
 	// Rate that is offered, in requests a second.
@@ -76,7 +84,13 @@ type Run struct {
 	busy    int           // so many calls are under way
 	wake    time.Duration // when there is something to do
 
-	unguard func(context.Context) error // the nodes, which are started again if they end
+	unguard []func(context.Context) error // the nodes, which are started again if they end
+
+	changing *made              // the membership change that is under way
+	abort    context.CancelFunc // ends it
+	installs installs
+	events   []record.Event
+	highest  uint64 // what the leader had applied when it last responded
 
 	made    []*made
 	next    int // step
@@ -112,6 +126,7 @@ type made struct {
 	back   []int                       // nodes that have answered since it was undone
 	term   uint64                      // before
 	target uint64                      // who has applied that has caught up
+	floor  uint64                      // what was applied before, and has to be again
 	forms  bool                        // the cluster has to be formed again
 }
 
@@ -124,7 +139,40 @@ const never = time.Duration(1<<63 - 1)
 
 // New run.
 func New(o Options) *Run {
-	return &Run{Options: o, news: make(chan func(), 1000), ended: make(chan struct{}), well: make([]time.Duration, o.Nodes), service: make([]service, o.Nodes)}
+	if o.Roster == nil {
+		var all []int
+		for id := range o.Nodes {
+			all = append(all, id+1)
+		}
+		o.Roster = NewRoster(all, nil)
+	}
+	return &Run{Options: o, installs: installs{}, news: make(chan func(), 1000), ended: make(chan struct{}), well: make([]time.Duration, o.Nodes), service: make([]service, o.Nodes)}
+}
+
+// Limit is how long a script waits for steady state, for a node to return to service, or
+// for a membership change, with a state of that size.
+func Limit(stateBytes int64) time.Duration {
+	return Calm + time.Duration(stateBytes/slowestTransfer)*time.Second
+}
+
+func (r *Run) limit() time.Duration { return Limit(r.StateBytes) }
+
+// patience with a node that does not respond after a fault.
+func (r *Run) patience() time.Duration { return r.limit() / 2 }
+
+// status polls the current members.
+func (r *Run) status(ctx context.Context) []loadgen.NodeStatus {
+	began := time.Now()
+	nodes := r.System.Status(ctx)
+	nodes = loadgen.Among(nodes, r.Roster.Members())
+	r.Watch.Note(began, nodes)
+	return nodes
+}
+
+func (r *Run) before() {
+	if r.Before != nil {
+		r.Before()
+	}
 }
 
 // Start carries the script out, of a load that has its first instant at started. over is
@@ -155,15 +203,16 @@ func (r *Run) guard() {
 	if !slices.ContainsFunc(r.Script, func(s fault.Step) bool { return !slices.Contains(ours, s.Fault.Kind) }) {
 		return
 	}
-	all := fault.Fault{Kind: fault.Guard}
-	for id := range r.Nodes {
-		all.Nodes = append(all.Nodes, id+1)
-	}
+	all := fault.Fault{Kind: fault.Guard, Nodes: r.Roster.Members()}
 	r.beside(func() func() {
 		ctx, cancel := context.WithTimeout(context.Background(), Making)
 		defer cancel()
 		undo, _ := r.Maker.Begin(ctx, all) // whatever it lacks, the first fault tells
-		return func() { r.unguard = undo }
+		return func() {
+			if undo != nil {
+				r.unguard = append(r.unguard, undo)
+			}
+		}
 	})
 }
 
@@ -176,6 +225,12 @@ func (r *Run) Faults() (all []record.Fault) {
 		}
 	}
 	return all
+}
+
+// Events waits like Faults, and returns the membership changes and installed snapshots.
+func (r *Run) Events() []record.Event {
+	<-r.ended
+	return r.events
 }
 
 func (r *Run) now() time.Duration { return time.Since(r.started) }
@@ -216,16 +271,18 @@ func (r *Run) act() (done bool) {
 		if unguard := r.unguard; unguard != nil && r.busy == 0 {
 			r.unguard = nil
 			r.beside(func() func() {
-				_ = unguard(context.Background())
+				for _, undo := range unguard {
+					_ = undo(context.Background())
+				}
 				return func() {}
 			})
 		}
 		return r.busy == 0
 	}
 	if m := r.last(); quiet && !held && m != nil && r.unguard != nil {
-		for i, well := range r.well {
-			if !r.reviving && r.asked-max(m.since, well) >= patience {
-				r.revive(m, i+1)
+		for _, id := range r.Roster.Members() {
+			if !r.reviving && r.asked-max(m.since, r.well[id-1]) >= r.patience() {
+				r.revive(m, id)
 			}
 		}
 	}
@@ -233,7 +290,7 @@ func (r *Run) act() (done bool) {
 		if at := r.beginning(); r.due(at) && r.next < len(r.Script) {
 			r.begin(r.Script[r.next])
 		}
-	} else if quiet && !r.reviving && r.due(r.opens+r.Least) && (r.calm() || held && r.served(r.since()) || r.due(r.since()+Calm)) {
+	} else if quiet && !r.reviving && r.due(r.opens+r.Least) && (r.calm() || held && r.served(r.since()) || r.due(r.since()+r.limit())) {
 		r.endedCalm = r.calm() && !held
 		r.stop("")
 		return false
@@ -271,6 +328,9 @@ func (r *Run) stop(why string) {
 	for _, m := range r.made {
 		m.ends = 0
 	}
+	if r.changing != nil {
+		r.abort()
+	}
 	r.over()
 }
 
@@ -298,8 +358,11 @@ func (r *Run) since() time.Duration {
 // beginning of the next step.
 func (r *Run) beginning() time.Duration {
 	step, since := r.Script[r.next], r.since()
-	if n := len(r.made); r.reviving || n > 0 && r.made[n-1].BegunAtS[1] == 0 {
+	if n := len(r.made); r.reviving || n > 0 && r.made[n-1].BegunAtS[1] == 0 && r.made[n-1] != r.changing {
 		return never // one at a time
+	}
+	if c := r.changing; c != nil && (c.Membership == nil || step.Begins == fault.Calm || step.Fault.Kind.ChangesMembers()) {
+		return never // only a fault with a time of its own can hit a change
 	}
 	switch {
 	case step.Begins == fault.Opened:
@@ -315,8 +378,8 @@ func (r *Run) beginning() time.Duration {
 			r.begins = r.now() + rand.N(r.Phase+1)
 		}
 		return r.begins
-	case r.due(max(since, r.opens+before) + Calm):
-		r.stop(fmt.Sprintf("no steady state within %v: %s", Calm, r.why))
+	case r.due(max(since, r.opens+before) + r.limit()):
+		r.stop(fmt.Sprintf("no steady state within %v: %s", r.limit(), r.why))
 	}
 	r.begins = 0
 	return never
@@ -349,18 +412,23 @@ func (r *Run) begin(step fault.Step) {
 		}
 		return
 	}
+	if step.Fault.Kind.ChangesMembers() {
+		r.beginChange(m)
+		return
+	}
+	if r.Durable {
+		m.floor = r.highest
+	}
 	r.beside(func() func() {
-		if r.Before != nil {
-			r.Before()
-		}
+		r.before()
 		ctx, cancel := context.WithTimeout(context.Background(), Making)
 		defer cancel()
 		asked := r.now()
 		leader := r.leader(calmTimeout)
-		f, err := step.On(r.Nodes, leader.Node)
+		f, err := step.Among(r.Roster.Members(), leader.Node)
 		if err != nil && r.now()-asked >= calmTimeout { // the leader may only be slow to answer
 			leader = r.leader(longTimeout)
-			f, err = step.On(r.Nodes, leader.Node)
+			f, err = step.Among(r.Roster.Members(), leader.Node)
 		}
 		from := r.now()
 		r.news <- func() {
@@ -407,7 +475,7 @@ func (r *Run) begin(step fault.Step) {
 func (r *Run) leader(timeout time.Duration) loadgen.NodeStatus {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
-	if l := loadgen.Leading(r.System.Status(ctx)); l != nil {
+	if l := loadgen.Leading(r.status(ctx)); l != nil {
 		return *l
 	}
 	return loadgen.NodeStatus{}
@@ -417,6 +485,11 @@ func (r *Run) leader(timeout time.Duration) loadgen.NodeStatus {
 func (r *Run) end(m *made) {
 	undo := m.undo
 	m.undo = nil
+	if kind := m.step.Fault.Kind; kind == fault.Kill || kind == fault.Restart {
+		for _, id := range m.Nodes {
+			r.installs.restarted(id)
+		}
+	}
 	r.beside(func() func() {
 		ctx, cancel := context.WithTimeout(context.Background(), Making)
 		defer cancel()
@@ -487,7 +560,7 @@ func (r *Run) ask(timeout time.Duration) {
 	r.cancel, r.polled = cancel, r.now()
 	r.beside(func() func() {
 		at := r.now()
-		nodes := r.System.Status(ctx)
+		nodes := r.status(ctx)
 		return func() {
 			if !errors.Is(ctx.Err(), context.Canceled) {
 				r.answered(at, nodes)
@@ -507,7 +580,7 @@ func (r *Run) askAhead(m *made) {
 	r.beside(func() func() {
 		ctx, cancel := context.WithTimeout(context.Background(), timeout)
 		defer cancel()
-		leader := loadgen.Leading(r.System.Status(ctx))
+		leader := loadgen.Leading(r.status(ctx))
 		return func() { m.elected(at, leader) }
 	})
 }
@@ -538,17 +611,24 @@ func (r *Run) answered(at time.Duration, nodes []loadgen.NodeStatus) {
 	leader, m, slack := loadgen.Leading(nodes), r.last(), r.slack()
 	r.leaderless = leader == nil
 	r.why = unrest(nodes, leader, slack)
+	if r.changing != nil {
+		r.why = cmp.Or(r.why, "a membership change is under way")
+	}
 	away := at-r.asked > time.Second // the client was
 	if r.why != "" || away {
 		r.restless = at
 	}
-	for i, n := range nodes {
+	for _, n := range nodes {
 		if n.Err == nil || away {
-			r.well[i] = at
+			r.well[n.Node-1] = at
 		}
 	}
 	r.asked = at
 	r.observe(at, nodes)
+	r.countSnapshots(at, nodes, leader)
+	if leader != nil {
+		r.highest = has(*leader)
+	}
 	if m == nil {
 		return
 	}
@@ -568,9 +648,10 @@ func (r *Run) answered(at time.Duration, nodes []loadgen.NodeStatus) {
 		if m.target == 0 {
 			m.target = has(*leader)
 		}
-		behind := slices.ContainsFunc(m.Nodes, func(n int) bool {
-			n--
-			return nodes[n].Err != nil || has(nodes[n]) < m.target || has(nodes[n])+slack < has(*leader)
+		behind := slices.ContainsFunc(m.Nodes, func(id int) bool {
+			// After a cold start the leader is still replaying its own log.
+			n := loadgen.StatusOf(nodes, id)
+			return r.Roster.Has(id) && (n.Err != nil || has(n) < max(m.target, m.floor) || has(n)+slack < has(*leader))
 		})
 		if behind {
 			m.CaughtUpS = nil

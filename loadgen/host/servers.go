@@ -20,6 +20,8 @@ type Server struct {
 	Leads       int     `json:"leads"` // the process that leads its session: another one is another start
 	CPUS        float64 `json:"cpu_s"`
 	MemoryBytes int64   `json:"memory_bytes"` // resident
+	// PeakMemoryBytes is the sum of the processes' largest resident sizes.
+	PeakMemoryBytes int64 `json:"peak_memory_bytes,omitempty"`
 	// Device that its log is on, and what that has written; 0 for none.
 	Device       uint64 `json:"device"`
 	WrittenBytes int64  `json:"written_bytes"`
@@ -37,6 +39,17 @@ type Server struct {
 type conn struct {
 	from, to string // addresses with ports
 	bytes    int64
+	received uint64
+}
+
+// ReceivedBytes returns the payload that a process has received on each of its open TCP
+// connections.
+func ReceivedBytes(pid int) map[string]uint64 {
+	all := map[string]uint64{}
+	for _, c := range conns(pid) {
+		all[c.from+" "+c.to] = c.received
+	}
+	return all
 }
 
 // add a process of the node.
@@ -44,6 +57,7 @@ func (s *Server) add(pid int, cpuS float64) {
 	s.CPUS += cpuS
 	dir := "/proc/" + strconv.Itoa(pid)
 	s.MemoryBytes += field(dir+"/status", "VmRSS") << 10
+	s.PeakMemoryBytes += field(dir+"/status", "VmHWM") << 10
 	s.conns = append(s.conns, conns(pid)...)
 }
 
@@ -110,7 +124,7 @@ func conns(pid int) (all []conn) {
 		for _, s := range sockets {
 			if s.TCPInfo != nil && own["socket:["+strconv.FormatUint(uint64(s.InetDiagMsg.INode), 10)+"]"] {
 				id := s.InetDiagMsg.ID
-				all = append(all, conn{end(id.Source, id.SourcePort), end(id.Destination, id.DestinationPort), int64(s.TCPInfo.Bytes_sent)})
+				all = append(all, conn{end(id.Source, id.SourcePort), end(id.Destination, id.DestinationPort), int64(s.TCPInfo.Bytes_sent), s.TCPInfo.Bytes_received})
 			}
 		}
 	}

@@ -23,7 +23,9 @@ func faults(out io.Writer, all []record.Fault) {
 	}
 	for _, f := range all {
 		what := f.Line
-		if len(f.Nodes) > 0 {
+		if f.Membership != nil {
+			what += " (" + f.Membership.Describe() + ")"
+		} else if len(f.Nodes) > 0 {
 			what += fmt.Sprintf(" (node %s)", strings.Trim(strings.ReplaceAll(fmt.Sprint(f.Nodes), " ", ", "), "[]"))
 		}
 		if died := f.Died(); died != "" {

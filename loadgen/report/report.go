@@ -30,6 +30,7 @@ func Summary(out io.Writer, r *record.Run) error {
 	resources(w, r)
 	events(w, r)
 	faults(w, r.Faults)
+	catchUps(w, r)
 	objective(w, r.SLO)
 	safety(w, r)
 	fmt.Fprintln(w)

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	runreport "raftrig/loadgen/report"
 	"raftrig/record"
 )
 
@@ -89,13 +90,22 @@ func faultText(f record.Fault) string {
 	if len(f.Nodes) > 0 {
 		text += " (node " + strings.Trim(strings.Join(strings.Fields(fmt.Sprint(f.Nodes)), ", "), "[]") + ")"
 	}
+	if catchUp := runreport.CatchUp(f); f.Membership != nil {
+		text = f.Name() + ": " + catchUp
+	} else if catchUp != "" {
+		text += ": " + catchUp
+	}
 	if f.Err != "" {
 		text += ": " + f.Err
 	} else if f.ElectedS != nil {
 		text += fmt.Sprintf(": outage %.2f s, elected after %.2f s", f.OutageS, *f.ElectedS)
 	}
 	for _, n := range f.Unrecovered {
-		text += fmt.Sprintf("; FAILED: node %d did not return to service", n.Node)
+		if f.Membership != nil {
+			text += "; FAILED: " + n.Reason
+		} else {
+			text += fmt.Sprintf("; FAILED: node %d did not return to service", n.Node)
+		}
 	}
 	return text
 }
@@ -157,6 +167,7 @@ var nodeEvents = []struct {
 	{record.Down, "down", "bad", 4, 0},
 	{record.Up, "up again", "ink", 3, 0},
 	{record.Snapshot, "snapshot", "muted", 2, 0.22},
+	{record.Member, "membership", "ink", 2, 0},
 	{record.LogCut, "log compacted", "muted", 5, -0.22},
 }
 
@@ -246,7 +257,10 @@ func timelineChart(run *record.Run, fine bool) chart {
 
 // nodePanel has a row for each node, with a mark for what happened to it.
 func nodePanel(run *record.Run) panel {
-	n := len(run.Cluster.Nodes)
+	n := 0
+	for _, node := range run.Cluster.All() {
+		n = max(n+1, node.ID)
+	}
 	p := panel{title: "nodes", height: 26 * float64(n), y: scale{min: 0.5, max: float64(n) + 0.5}, format: func(v float64) string { return fmt.Sprintf("node %.0f", v) }}
 	for i := range n {
 		p.marks = append(p.marks, float64(i+1))

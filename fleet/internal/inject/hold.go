@@ -47,6 +47,8 @@ func (l *Host) Hold(ctx context.Context, req wire.Request) (met uint64, err erro
 	switch p.Kind {
 	case fault.Guard:
 		until, err = l.guard(req)
+	case Meter:
+		until, err = l.meter(req.Inv, n, &met)
 	case fault.Cut, fault.Lose:
 		undo, err = l.dropped(n, p, &met)
 	case fault.Delay:

@@ -344,6 +344,11 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 			return json.NewEncoder(stdout).Encode(host.Disks(args[1], size))
 		}
 		return json.NewEncoder(stdout).Encode(host.Read(args[1]))
+	case "room": // the same
+		if len(args) != 2 || !productRE.MatchString(args[1]) {
+			return usagef("room: only fleet client runs this command")
+		}
+		return json.NewEncoder(stdout).Encode(host.ReadRoom(args[1]))
 	case "delay":
 		return delay(args[1:], stdout)
 	case "inside": // the first process of alone

@@ -59,6 +59,7 @@ type cost struct {
 	NotMade []string `json:"not_made,omitempty"`
 	// Ended are which nodes ended by themselves after it, each time that some did.
 	Ended []string `json:"ended,omitempty"`
+	catchUp
 }
 
 // faultsVerb prints what faults cost, product by product and side by side.
@@ -188,6 +189,7 @@ func (c *cost) add(f record.Fault) {
 			*to = slices.Insert(*to, i, *v)
 		}
 	}
+	c.note(f)
 	put(&c.OutageS, &f.OutageS)
 	put(&c.ElectedS, f.ElectedS)
 	put(&c.LostS, &f.LostS)

@@ -153,12 +153,24 @@ func damageText(w io.Writer, format string, all []*damage) error {
 		if format == "md" {
 			printf("") // ends the table
 		}
+		if rows := d.catchUpRows(); rows != nil {
+			if format != "md" {
+				printf("")
+			}
+			if err := table(w, format, rows); err != nil {
+				return err
+			}
+			printf("")
+		}
 		if slices.ContainsFunc(d.Faults, func(c cost) bool { return len(c.OutageS) > 0 && len(c.OutageS) < publishableSamples }) {
 			printf("Medians of n samples. Use REPEATS=%d or more for figures that you publish.", publishableSamples)
 		}
 		for _, c := range d.Faults {
 			if n := len(c.NotMade); n > 0 {
 				printf("%s: %d of %d without figures: %s", c.Fault, n, n+len(c.OutageS), c.NotMade[0])
+			}
+			if n := len(c.Loops); n > 0 {
+				printf("%s: %d of %d times a %s", c.Fault, n, len(c.OutageS), c.Loops[0])
 			}
 			if n := len(c.Ended); n > 0 {
 				printf("%s: %d of %d times %s", c.Fault, n, len(c.OutageS), c.Ended[0])
@@ -229,6 +241,7 @@ func sideBySide(all []*damage) [][]string {
 func damageCSV(all []*damage) [][]string {
 	rows := [][]string{{"product", "rate", "nodes", "durable", "election_timeout_s", "runs", "violated", "invalid", "fault", "made",
 		"outage_s", "outage_worst_s", "lost_s", "recovered_s", "back_s", "caught_up_s", "outages_s", "elected_s", "elections", "unrecovered"}}
+	rows[0] = append(rows[0], catchUpCSV...)
 	for _, d := range all {
 		for _, c := range d.Faults {
 			row := []string{d.Product, fmt.Sprint(d.Rate), fmt.Sprint(d.Nodes), d.Durable, fmt.Sprint(d.TimeS), fmt.Sprint(d.Runs),
@@ -236,7 +249,11 @@ func damageCSV(all []*damage) [][]string {
 			for _, v := range [][]float64{c.OutageS, c.OutageS[max(0, len(c.OutageS)-1):], c.LostS, c.RecoveredS, c.BackS, c.CaughtUpS} {
 				row = append(row, strings.TrimPrefix(middle(v), "-"))
 			}
-			rows = append(rows, append(row, c.outages(), strings.TrimPrefix(middle(c.ElectedS), "-"), fmt.Sprint(len(c.ElectedS)), fmt.Sprint(len(d.Unrecovered))))
+			row = append(row, c.outages(), strings.TrimPrefix(middle(c.ElectedS), "-"), fmt.Sprint(len(c.ElectedS)), fmt.Sprint(len(d.Unrecovered)))
+			for _, v := range c.columns() {
+				row = append(row, strings.TrimPrefix(middle(v), "-"))
+			}
+			rows = append(rows, row)
 		}
 	}
 	return rows

@@ -55,26 +55,33 @@ func injectVerb(e env, f *flag.FlagSet, args []string) error {
 	if err != nil {
 		return err
 	}
-	if slices.ContainsFunc(nodes, func(n engine.Node) bool { return n.Err == "" }) {
-		return inject(e, eng, *name, wanted)
+	var steps fault.Script
+	if text := eng.Knob("FAULTS"); text != "" {
+		if steps, err = fault.Read(text, nodes[len(nodes)-1].Node); err != nil {
+			return usagef("FAULTS: %v", err)
+		}
 	}
-	return eng.Fresh(e.ctx, func() error { return inject(e, eng, *name, wanted) })
+	running := slices.ContainsFunc(nodes, func(n engine.Node) bool { return n.Err == "" })
+	switch {
+	case running && steps.ChangesMembers() && *repeats > 1:
+		return usagef("FAULTS: the script changes the members, so each run needs a new cluster: stop this one, or use REPEATS=1")
+	case running:
+		return inject(e, eng, *name, wanted, steps, onSameCluster)
+	case steps.ChangesMembers():
+		return inject(e, eng, *name, wanted, steps, func(run func() error) error { return eng.Fresh(e.ctx, run) })
+	}
+	return eng.Fresh(e.ctx, func() error { return inject(e, eng, *name, wanted, steps, onSameCluster) })
 }
 
-// inject carries out the plan on the running cluster.
-func inject(e env, eng *engine.Engine, name string, wanted plan) error {
-	nodes, err := eng.Nodes(e.ctx)
-	if err != nil {
-		return err
-	}
-	var steps fault.Script
-	if text := eng.Knob("FAULTS"); text == "" {
-		steps, err = possible(e, eng, len(nodes))
-	} else if steps, err = fault.Read(text, len(nodes)); err != nil {
-		err = usagef("FAULTS: %v", err)
-	}
-	if err != nil {
-		return err
+func onSameCluster(run func() error) error { return run() }
+
+// inject carries out the plan with these steps, or with all that are possible if there are
+// none. onCluster provides the cluster: once, or for each run if the steps change its members.
+func inject(e env, eng *engine.Engine, name string, wanted plan, steps fault.Script, onCluster func(run func() error) error) (err error) {
+	if steps == nil {
+		if steps, err = possible(e, eng); err != nil {
+			return err
+		}
 	}
 	knobs := slices.DeleteFunc(slices.Clone(eng.Knobs), func(k string) bool { return strings.HasPrefix(k, "FAULTS=") })
 	wanted.Knobs = append(knobs, "FAULTS="+steps.String())
@@ -91,22 +98,32 @@ func inject(e env, eng *engine.Engine, name string, wanted plan) error {
 	}
 	fmt.Fprintf(e.stdout, "%s: %d runs of about %v, %d done, seed %d%s\n", s.csv(), wanted.Repeats, eng.Each.Round(10*time.Second), len(s.done), s.Seed, ends)
 	pictures, failed := "", false
-	var cancel context.CancelFunc
-	e.ctx, cancel = context.WithCancel(e.ctx)
-	defer cancel()
-	err = s.carryOut(e, eng, func(r engine.Result) string {
-		if failed = r.Run.Unrecovered() != nil; failed {
-			cancel() // further runs would wait for that node in vain
+	runs := func() error {
+		e, ended := e, false
+		var cancel context.CancelFunc
+		e.ctx, cancel = context.WithCancel(e.ctx)
+		defer cancel()
+		err := s.carryOut(e, eng, func(r engine.Result) string {
+			failed = r.Run.Unrecovered() != nil // further runs would wait for that node in vain
+			if ended = failed || steps.ChangesMembers(); ended {
+				cancel()
+			}
+			path := strings.TrimSuffix(r.Row.Record, ".json") + ".svg"
+			if err := record.WriteFile(path, report.TimelineSVG(r.Run)); err != nil {
+				return err.Error()
+			}
+			pictures += "\n  " + path
+			return worstOf(r.Run)
+		})
+		if ended {
+			return nil
 		}
-		path := strings.TrimSuffix(r.Row.Record, ".json") + ".svg"
-		if err := record.WriteFile(path, report.TimelineSVG(r.Run)); err != nil {
-			return err.Error()
-		}
-		pictures += "\n  " + path
-		return worstOf(r.Run)
-	})
-	if err != nil && !failed {
 		return err
+	}
+	for first := true; first || !failed && len(s.left()) > 0; first = false {
+		if err := onCluster(runs); err != nil {
+			return err
+		}
 	}
 	if pictures != "" {
 		fmt.Fprintf(e.stdout, "timelines:%s\n", pictures)
@@ -120,8 +137,8 @@ func inject(e env, eng *engine.Engine, name string, wanted plan) error {
 }
 
 // possible are the faults that can be made here; the others are named.
-func possible(e env, eng *engine.Engine, nodes int) (fault.Script, error) {
-	steps, err := fault.Parse(allFaults, nodes)
+func possible(e env, eng *engine.Engine) (fault.Script, error) {
+	steps, err := fault.Parse(allFaults, fault.AnyNode)
 	if err != nil {
 		return nil, err
 	}
@@ -165,6 +182,11 @@ func worstOf(run *record.Run) string {
 	text += fmt.Sprintf(", worst %s s", seconds(worst.OutageS))
 	if worst.ElectedS != nil {
 		text += fmt.Sprintf(", elected %s s", seconds(*worst.ElectedS))
+	}
+	for _, f := range run.Faults {
+		if m := f.Membership; m != nil && m.RedundantS != nil {
+			text += fmt.Sprintf(", redundant after %s s", seconds(*m.RedundantS))
+		}
 	}
 	return text
 }

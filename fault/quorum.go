@@ -1,0 +1,127 @@
+package fault
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+)
+
+// Cluster is the state in which a script starts.
+type Cluster struct {
+	// Members and Spares are node numbers in ascending order. Down are the members that do
+	// not respond.
+	Members, Spares, Down []int
+	Leader                int
+}
+
+// Check rehearses the script, and returns an error for the first step that names a node
+// which is no member by then, lacks a spare, or would lose the quorum by mistake. Taking
+// down more than half of the members is deliberate. A membership change without a quorum
+// is not, nor is taking down exactly half after one.
+//
+// The rehearsal assumes that a leader that goes down is followed by the next member.
+func (s Script) Check(c Cluster) error {
+	r := rehearsal{Cluster: c, spares: len(c.Spares), needed: s.Spares()}
+	r.Members = slices.Clone(c.Members)
+	for _, step := range s {
+		if err := r.take(step); err != nil {
+			return fmt.Errorf("%q: %w", step.Text, err)
+		}
+	}
+	return nil
+}
+
+// rehearsal is a Cluster part of the way through a script, whose steps take no time.
+type rehearsal struct {
+	Cluster
+	spares, needed int
+	changed        bool
+	outages        []outage
+	over, last     time.Duration // when the previous step ends, and when all have
+}
+
+// outage is a fault that takes nodes out of the quorum.
+type outage struct {
+	nodes []int
+	until time.Duration
+	held  bool
+}
+
+func (r *rehearsal) take(step Step) error {
+	at := map[Begin]time.Duration{Opened: step.At, After: r.over + step.At, Calm: r.last}[step.Begins]
+	r.over = at + step.For
+	r.last = max(r.last, r.over)
+	kind := step.Fault.Kind
+	r.outages = slices.DeleteFunc(r.outages, func(o outage) bool { return o.held && kind == Heal || !o.held && o.until <= at })
+	if kind == Heal || kind == Spike {
+		return nil
+	}
+	down := slices.Clone(r.Down)
+	for _, o := range r.outages {
+		down = append(down, o.nodes...)
+	}
+	if up := without(r.Members, down); len(up) > 0 && !slices.Contains(up, r.Leader) {
+		i, _ := slices.BinarySearch(up, r.Leader)
+		r.Leader = up[i%len(up)]
+	}
+	f, err := step.Among(r.Members, r.Leader)
+	switch {
+	case err != nil && (kind.ChangesMembers() || errors.Is(err, errNoMember)):
+		return err
+	case err != nil: // the run reports it as not made
+	case kind.ChangesMembers():
+		return r.change(kind, f.Nodes, down)
+	case kind == Transfer:
+		r.Leader = f.Nodes[0]
+	case slices.Contains([]Kind{Kill, Restart, Pause, Cut, StallDisk, FillDisk}, kind) && !slices.Equal(f.Others, []int{0}):
+		if len(f.Others) > 0 && len(without(without(r.Members, f.Nodes), f.Others)) > 0 {
+			break // a partial partition, which other nodes bridge
+		}
+		r.outages = append(r.outages, outage{f.Nodes, r.over, step.Held})
+		if up := without(r.Members, slices.Concat(down, f.Nodes)); r.changed && 2*len(up) == len(r.Members) {
+			return fmt.Errorf("it would lose the quorum: the cluster has %d voters by then, and %d would be up: add a node first", len(r.Members), len(up))
+		}
+	}
+	return nil
+}
+
+func (r *rehearsal) change(kind Kind, removed, down []int) error {
+	added := 0
+	if kind.Adds() {
+		if len(r.Spares) == 0 {
+			return fmt.Errorf("missing spare: the script uses %d, and the cluster has %d unused: stop it, and start it with SPARES=%[1]d (after make clean if its data has used them)", r.needed, r.spares)
+		}
+		added, r.Spares = r.Spares[0], r.Spares[1:]
+	}
+	if err := KeepsQuorum(r.Members, down, added, removed); err != nil {
+		return err
+	}
+	if added > 0 {
+		r.Members = append(r.Members, added)
+	}
+	r.Members, r.changed = without(r.Members, removed), true
+	return nil
+}
+
+// KeepsQuorum returns an error unless a majority of the voters is up before and after a
+// change that adds a node, if added is not 0, and then removes some.
+func KeepsQuorum(voters, down []int, added int, removed []int) error {
+	after := without(voters, removed)
+	if added > 0 {
+		after = append(after, added)
+	}
+	if len(after) == 0 {
+		return errors.New("it would remove the last member: add a node first")
+	}
+	for _, set := range [][]int{voters, after} {
+		if up := without(set, down); 2*len(up) <= len(set) {
+			return fmt.Errorf("it would lose the quorum: only %d of %d voters would be up: end the other fault first, or remove the node that is down", len(up), len(set))
+		}
+	}
+	return nil
+}
+
+func without(nodes, these []int) []int {
+	return slices.DeleteFunc(slices.Clone(nodes), func(n int) bool { return slices.Contains(these, n) })
+}

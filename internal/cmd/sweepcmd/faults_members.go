@@ -1,0 +1,66 @@
+package sweepcmd
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+
+	"raftrig/record"
+	"raftrig/sweep/zone"
+)
+
+// catchUp is the part of a cost that concerns membership changes and snapshots.
+type catchUp struct {
+	RedundantS  []float64 `json:"redundant_s,omitempty"`
+	ReceivedMiB []float64 `json:"received_mib,omitempty"`
+	Snapshots   []float64 `json:"snapshots_installed,omitempty"`
+	P99BeforeMS []float64 `json:"p99_before_ms,omitempty"`
+	P99DuringMS []float64 `json:"p99_during_ms,omitempty"`
+	// Loops describes each snapshot loop.
+	Loops []string `json:"snapshot_loops,omitempty"`
+}
+
+func (c *catchUp) note(f record.Fault) {
+	if m := f.Membership; m != nil && m.RedundantS != nil {
+		c.RedundantS = append(c.RedundantS, *m.RedundantS)
+		if m.ReceivedBy != "" {
+			c.ReceivedMiB = append(c.ReceivedMiB, float64(m.ReceivedBytes)/(1<<20))
+		}
+	}
+	if f.P99BeforeUS > 0 && f.P99DuringUS > 0 {
+		c.P99BeforeMS, c.P99DuringMS = append(c.P99BeforeMS, f.P99BeforeUS/1e3), append(c.P99DuringMS, f.P99DuringUS/1e3)
+	}
+	// Older records have neither, and did not count snapshots.
+	if f.Membership != nil || f.P99BeforeUS > 0 || f.SnapshotsInstalled > 0 {
+		c.Snapshots = append(c.Snapshots, float64(f.SnapshotsInstalled))
+	}
+	if f.SnapshotLoop != nil {
+		c.Loops = append(c.Loops, f.SnapshotLoop.String())
+	}
+	for _, values := range c.columns() {
+		slices.Sort(values)
+	}
+}
+
+// catchUpCSV names the columns.
+var catchUpCSV = []string{"redundant_s", "received_mib", "snapshots_installed", "p99_before_ms", "p99_during_ms"}
+
+func (c catchUp) columns() [][]float64 {
+	return [][]float64{c.RedundantS, c.ReceivedMiB, c.Snapshots, c.P99BeforeMS, c.P99DuringMS}
+}
+
+// catchUpRows is the table of the steps that changed members or caused snapshots; nil
+// without any.
+func (d *damage) catchUpRows() (rows [][]string) {
+	for _, c := range d.Faults {
+		if len(c.Snapshots) == 0 || len(c.RedundantS) == 0 && slices.Max(c.Snapshots) == 0 {
+			continue
+		}
+		rows = append(rows, []string{c.Fault, strconv.Itoa(len(c.Snapshots)), middle(c.RedundantS), middle(c.ReceivedMiB),
+			fmt.Sprint(zone.Median(c.Snapshots)), middle(c.P99BeforeMS), middle(c.P99DuringMS)})
+	}
+	if rows == nil {
+		return nil
+	}
+	return slices.Insert(rows, 0, []string{"step", "n", "full redundancy", "received MiB", "snapshots", "p99 before ms", "p99 during ms"})
+}

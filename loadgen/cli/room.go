@@ -1,0 +1,82 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"raftrig/fault"
+	"raftrig/loadgen"
+	"raftrig/loadgen/host"
+)
+
+// stateCopies is how many times a node holds the state at least: in memory while it
+// installs or takes a snapshot, and on disk while one snapshot replaces another.
+const stateCopies = 2
+
+// checkRoom refuses a preload whose state does not fit the nodes' hosts.
+func (c *command) checkRoom(ctx context.Context, k *knobs, steps fault.Script, byFleet func() (*fault.Fleet, error)) error {
+	if !k.preload || c.endpoints != "" {
+		return nil
+	}
+	spares := c.roster.Spares()[:steps.Spares()]
+	rooms := map[int]host.Room{}
+	if c.machines == "" {
+		here := host.ReadRoom(c.product.Name)
+		for _, id := range slices.Concat(slices.Collect(maps.Keys(here.Nodes)), spares) {
+			rooms[id] = here
+		}
+	} else if fleet, err := byFleet(); err == nil {
+		rooms = answers[host.Room](fleet.Ask(ctx, "room", c.product.Name))
+	}
+	return stateFits(rooms, spares, steps.Growth(), k.Keys*int64(k.Size))
+}
+
+// stateFits checks each host, given by the numbers of its nodes. At most growth of the spares
+// run in addition to the members. A spare is assumed to store its data as they do.
+func stateFits(rooms map[int]host.Room, spares []int, growth int, state int64) error {
+	const mib = 1 << 20
+	each := stateCopies * state
+	for _, id := range slices.Sorted(maps.Keys(rooms)) {
+		room := rooms[id]
+		var sparesHere int64
+		for _, spare := range spares {
+			if rooms[spare].Boot == room.Boot {
+				sparesHere++
+			}
+		}
+		nodes := int64(len(room.Nodes)) + min(sparesHere, int64(growth))
+		memory := min(sparesHere, int64(growth)) * each
+		disks, users := map[uint64]int64{}, map[uint64]int{}
+		for _, n := range room.Nodes {
+			memory += max(0, each-n.ResidentBytes)
+			disks[n.Device] += max(0, each-n.UsedBytes)
+			users[n.Device]++
+		}
+		tmpfs := false
+		for _, node := range slices.Sorted(maps.Keys(room.Nodes)) {
+			n := room.Nodes[node]
+			need := disks[n.Device]
+			if users[n.Device] == len(room.Nodes) {
+				need += sparesHere * each
+			}
+			if n.Dir != "" && need > n.FreeBytes {
+				return loadgen.Usagef("not enough disk space for node %d: a state of %d MiB with its snapshots requires %d MiB more on the file system of %s, and %d MiB are free: lower KEYS or SIZE, or use DURABLE=written with a larger DATA_DIR",
+					node, state/mib, need/mib, n.Dir, n.FreeBytes/mib)
+			}
+			if n.Tmpfs {
+				memory, tmpfs = memory+max(0, each-n.UsedBytes), true
+			}
+		}
+		what := fmt.Sprintf("%d nodes", nodes)
+		if tmpfs {
+			memory, what = memory+sparesHere*each, what+" and their files in memory"
+		}
+		if room.MemoryBytes > 0 && memory > room.MemoryBytes {
+			return loadgen.Usagef("not enough memory on the host of node %d: a state of %d MiB requires %d MiB more for %s, and %d MiB are available: lower KEYS or SIZE",
+				id, state/mib, memory/mib, what, room.MemoryBytes/mib)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,326 @@
+package faults
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"raftrig/fault"
+	"raftrig/loadgen"
+	"raftrig/record"
+)
+
+// attemptTimeout bounds one request to join or remove a node, and the undoing of a step
+// that has failed.
+const attemptTimeout = 10 * time.Second
+
+// change is one add, remove or replace step. It runs on a goroutine of its own, and trusts
+// only the leader's configuration, not that a request has succeeded.
+type change struct {
+	*Run
+	record.Membership
+	began time.Duration
+	down  []int // the members that did not respond at the start
+	// waitsFor is why the step is not complete yet.
+	waitsFor string
+	guard    func(context.Context) error // of the new member
+}
+
+// beginChange starts a step that changes the members.
+func (r *Run) beginChange(m *made) {
+	ctx, cancel := context.WithTimeout(context.Background(), r.limit())
+	r.changing, r.abort = m, cancel
+	r.beside(func() func() {
+		defer cancel()
+		r.before()
+		c := &change{Run: r, began: r.now(), Membership: record.Membership{LimitS: r.limit().Seconds()}}
+		err := c.plan(ctx, m.step)
+		if err == nil {
+			c.began = r.now()
+			planned := c.Membership
+			r.news <- func() {
+				m.Nodes = slices.DeleteFunc([]int{planned.Removed, planned.Added}, func(id int) bool { return id == 0 })
+				m.BegunAtS[0], m.Membership = c.began.Seconds(), &planned
+				r.installs.restarted(planned.Added)
+				r.stir()
+			}
+			c.carryOut(ctx)
+		}
+		to := r.now()
+		return func() {
+			r.changing, m.since = nil, to
+			m.BegunAtS = [2]float64{c.began.Seconds(), to.Seconds()}
+			if r.stir(); c.guard != nil {
+				r.unguard = append(r.unguard, c.guard)
+			}
+			if err != nil {
+				m.Err = "not made: " + err.Error()
+				return
+			}
+			if m.Membership = &c.Membership; c.Failure != "" {
+				if m.SnapshotLoop != nil {
+					c.Failure = m.SnapshotLoop.String() + "; " + c.Failure
+				}
+				r.stop(fmt.Sprintf("%q did not complete", m.Name()))
+			}
+		}
+	})
+}
+
+// plan resolves the step's nodes, and refuses it if the cluster would have no quorum.
+func (c *change) plan(ctx context.Context, step fault.Step) error {
+	_, reconfigures := c.System.(loadgen.Reconfigurer)
+	if _, provisions := c.Maker.(fault.Provisioner); !reconfigures || !provisions {
+		return errors.New("the cluster's members cannot be changed")
+	}
+	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
+	defer cancel()
+	var leads int
+	if c.await(ctx, func(nodes []loadgen.NodeStatus, leader loadgen.NodeStatus) string {
+		leads = leader.Node
+		for _, n := range nodes {
+			if n.Err != nil {
+				c.down = append(c.down, n.Node)
+			}
+		}
+		return ""
+	}) != nil {
+		return errors.New(noLeader)
+	}
+	f, err := step.Among(c.Roster.Members(), leads)
+	if err != nil {
+		return err
+	}
+	if f.Kind.Removes() {
+		c.Removed = f.Nodes[0]
+	}
+	if spares := c.Roster.Spares(); f.Kind.Adds() && len(spares) == 0 {
+		return errors.New("no spare is left")
+	} else if f.Kind.Adds() {
+		c.Added = spares[0]
+	}
+	return fault.KeepsQuorum(c.Roster.Members(), c.down, c.Added, f.Nodes)
+}
+
+// carryOut makes the change, and takes a new member that has not become a voter out again.
+func (c *change) carryOut(ctx context.Context) {
+	var received func(context.Context) (fault.Traffic, error)
+	var err error
+	if c.Added > 0 {
+		if received, err = c.join(ctx); err == nil {
+			err = c.promote(ctx)
+		}
+	}
+	if err == nil && c.Removed > 0 {
+		err = c.remove(ctx)
+	}
+	if err == nil {
+		err = c.await(ctx, c.redundant)
+	}
+	switch {
+	case err == nil:
+		c.RedundantS = c.reached(cmp.Or(c.Added, c.Removed), "")
+	case errors.Is(ctx.Err(), context.DeadlineExceeded):
+		c.Failure = fmt.Sprintf("after the limit of %.0f s, %s", c.LimitS, c.waitsFor)
+	case ctx.Err() != nil:
+		c.Failure = fmt.Sprintf("when the run ended after %.0f s, %s", (c.now() - c.began).Seconds(), c.waitsFor)
+	default:
+		c.Failure = err.Error()
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), attemptTimeout)
+	defer cancel()
+	if received != nil {
+		if t, err := received(ctx); err == nil {
+			c.ReceivedBytes, c.ReceivedBy = t.Bytes, map[bool]string{true: record.BySockets, false: record.ByInterface}[t.Sampled]
+		}
+	}
+	if c.Added > 0 && c.PromotedS == nil && c.request(ctx, loadgen.Remove, c.Added) == nil {
+		_ = c.retire(c.Added) // Failure is the error to report
+	}
+}
+
+// join adds the spare to the configuration, as a learner where there are any, and starts it.
+func (c *change) join(ctx context.Context) (received func(context.Context) (fault.Traffic, error), err error) {
+	if err := c.request(ctx, loadgen.Join, c.Added); err != nil {
+		return nil, err
+	}
+	c.setMember(c.Added, true)
+	ctx, cancel := context.WithTimeout(context.Background(), Making)
+	defer cancel()
+	if received, err = c.Maker.(fault.Provisioner).StartSpare(ctx, c.Added); err != nil {
+		c.waitsFor = fmt.Sprintf("node %d could not be started: %v", c.Added, err)
+		return nil, errors.New(c.waitsFor)
+	}
+	c.reached(c.Added, "was started with an empty disk")
+	c.guard, _ = c.Maker.Begin(ctx, fault.Fault{Kind: fault.Guard, Nodes: []int{c.Added}})
+	return received, nil
+}
+
+// promote waits for a learner to catch up, and makes the new member a voter.
+func (c *change) promote(ctx context.Context) error {
+	var target uint64 // what the leader had when the node was new
+	caughtUp := func(nodes []loadgen.NodeStatus, leader loadgen.NodeStatus) string {
+		switch n := loadgen.StatusOf(nodes, c.Added); {
+		case c.CaughtUpS != nil:
+		case n.Err != nil:
+			return fmt.Sprintf("node %d had not caught up: %v", c.Added, n.Err)
+		case has(n) < target || has(n)+c.slack() < has(leader):
+			return fmt.Sprintf("node %d had not caught up: it had applied %d of the leader's %d", c.Added, has(n), has(leader))
+		default:
+			c.CaughtUpS = c.reached(c.Added, "has caught up")
+		}
+		return ""
+	}
+	err := c.await(ctx, func(nodes []loadgen.NodeStatus, leader loadgen.NodeStatus) string {
+		if target = cmp.Or(target, has(leader)); !slices.Contains(leader.Learners, c.Added) {
+			return "" // Promote does the waiting
+		}
+		return caughtUp(nodes, leader)
+	})
+	if err == nil {
+		err = c.request(ctx, loadgen.Promote, c.Added)
+	}
+	if err != nil {
+		return err
+	}
+	return c.await(ctx, func(nodes []loadgen.NodeStatus, leader loadgen.NodeStatus) string {
+		why := caughtUp(nodes, leader)
+		if !slices.Contains(leader.Voters, c.Added) {
+			return fmt.Sprintf("node %d had not been promoted: the leader's voters were %v", c.Added, leader.Voters)
+		}
+		if c.PromotedS == nil {
+			c.PromotedS = c.reached(c.Added, "became a voter")
+		}
+		return why
+	})
+}
+
+// remove takes the old member out of the configuration, and stops it.
+func (c *change) remove(ctx context.Context) error {
+	c.handOver(ctx)
+	if err := c.request(ctx, loadgen.Remove, c.Removed); err != nil {
+		return err
+	}
+	c.RemovedS = c.reached(c.Removed, "was removed")
+	if err := c.retire(c.Removed); err != nil {
+		return fmt.Errorf("node %d could not be stopped: %w", c.Removed, err)
+	}
+	err := c.await(ctx, func(_ []loadgen.NodeStatus, leader loadgen.NodeStatus) string {
+		if slices.Contains(slices.Concat(leader.Voters, leader.Learners), c.Removed) {
+			return fmt.Sprintf("node %d was still in the leader's configuration", c.Removed)
+		}
+		return ""
+	})
+	if err != nil {
+		c.RemovedS = nil
+	}
+	return err
+}
+
+// handOver transfers the leadership away from the node that is to be removed, as an operator
+// would. If that fails, the removal causes an election.
+func (c *change) handOver(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
+	defer cancel()
+	asked := false
+	_ = c.await(ctx, func(nodes []loadgen.NodeStatus, leader loadgen.NodeStatus) string {
+		i := slices.IndexFunc(nodes, func(n loadgen.NodeStatus) bool { return n.Err == nil && n.Node != c.Removed })
+		if leader.Node != c.Removed || i < 0 || !asked && c.System.TransferLeader(ctx, nodes[i].Node) != nil {
+			return ""
+		}
+		asked = true
+		return fmt.Sprintf("node %d was still the leader", c.Removed)
+	})
+}
+
+func (c *change) retire(node int) error {
+	c.before()
+	c.setMember(node, false)
+	ctx, cancel := context.WithTimeout(context.Background(), Making)
+	defer cancel()
+	return c.Maker.(fault.Provisioner).Retire(ctx, node)
+}
+
+// redundant returns what is lacking for full redundancy.
+func (c *change) redundant(nodes []loadgen.NodeStatus, leader loadgen.NodeStatus) string {
+	if voters, want := slices.Sorted(slices.Values(leader.Voters)), c.Roster.Members(); !slices.Equal(voters, want) {
+		return fmt.Sprintf("the leader's voters were %v instead of %v", voters, want)
+	}
+	nodes = slices.DeleteFunc(nodes, func(n loadgen.NodeStatus) bool { return n.Err != nil && slices.Contains(c.down, n.Node) })
+	return unrest(nodes, &leader, c.slack())
+}
+
+func (c *change) setMember(node int, member bool) {
+	c.Roster.set(node, member)
+	if s, ok := c.System.(loadgen.MemberSetter); ok {
+		s.SetMembers(c.Roster.Members())
+	}
+}
+
+// request repeats a change until it succeeds.
+func (c *change) request(ctx context.Context, what loadgen.Change, node int) error {
+	timeout := attemptTimeout
+	if what == loadgen.Promote { // it may include the catch-up
+		timeout = c.limit()
+	}
+	lacks := fmt.Sprintf("node %d had not been %s", node, map[loadgen.Change]string{loadgen.Join: "added", loadgen.Promote: "promoted", loadgen.Remove: "removed"}[what])
+	if what == loadgen.Promote && c.CaughtUpS == nil {
+		lacks = fmt.Sprintf("node %d had not caught up and been promoted", node)
+	}
+	for c.waitsFor = lacks; ; {
+		attempt, cancel := context.WithTimeout(ctx, timeout)
+		err := c.System.(loadgen.Reconfigurer).ChangeMembers(attempt, what, node)
+		cancel()
+		if err == nil || errors.Is(err, errors.ErrUnsupported) {
+			return err
+		}
+		if ctx.Err() == nil {
+			c.waitsFor = fmt.Sprintf("%s: %v", lacks, err)
+		}
+		if !pause(ctx) {
+			return ctx.Err()
+		}
+	}
+}
+
+// await polls the members until there is a leader and lacks returns nothing.
+func (c *change) await(ctx context.Context, lacks func(nodes []loadgen.NodeStatus, leader loadgen.NodeStatus) string) error {
+	for {
+		short, cancel := context.WithTimeout(ctx, longTimeout)
+		nodes := c.status(short)
+		if cancel(); ctx.Err() != nil {
+			return ctx.Err()
+		}
+		if c.waitsFor = noLeader; loadgen.Leading(nodes) != nil {
+			c.waitsFor = lacks(nodes, *loadgen.Leading(nodes))
+		}
+		if c.waitsFor == "" {
+			return nil
+		}
+		pause(ctx)
+	}
+}
+
+// reached returns the time since the start of the step, and notes an event if there is a text.
+func (c *change) reached(node int, text string) *float64 {
+	now := c.now()
+	if text != "" {
+		c.news <- func() {
+			c.events = append(c.events, record.Event{AtS: now.Seconds(), Kind: record.Member, Node: node, Text: text})
+		}
+	}
+	return new((now - c.began).Seconds())
+}
+
+// pause returns false if ctx ends first.
+func pause(ctx context.Context) bool {
+	select {
+	case <-ctx.Done():
+		return false
+	case <-time.After(askForCalm):
+		return true
+	}
+}

@@ -1,0 +1,38 @@
+package rig
+
+import (
+	"fmt"
+	"path/filepath"
+	"strings"
+
+	"raftrig/fault"
+)
+
+// changesMembers returns an error if the product's members are known to be static.
+func (c *call) changesMembers() error {
+	if c.word("fixed-members") != "" {
+		return usagef("%s cannot change its members: remove SPARES and the add, remove and replace steps", c.Name)
+	}
+	return nil
+}
+
+// withSpares returns the call with as many spares as its FAULTS use, unless SPARES is set.
+// The client reports a script that is malformed.
+func (c *call) withSpares() (*call, error) {
+	text := c.value("FAULTS")
+	if file, ok := strings.CutPrefix(text, "@"); ok && !filepath.IsAbs(file) && !strings.HasPrefix(file, "~/") {
+		text = "@" + filepath.Join(c.Root, file)
+	}
+	script, _ := fault.Read(text, fault.AnyNode)
+	if !script.ChangesMembers() {
+		return c, nil
+	}
+	if err := c.changesMembers(); err != nil || c.value("SPARES") != "" {
+		return c, err
+	}
+	p, err := c.With(fmt.Sprint("SPARES=", script.Spares()))
+	if err != nil {
+		return nil, err
+	}
+	return p.call(c.ctx, c.Streams)
+}
