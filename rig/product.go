@@ -128,6 +128,12 @@ func (p *Product) Cold(ctx context.Context) (time.Duration, error) {
 	return typed.Duration(text)
 }
 
+// FixedMembers reports whether the Makefile declares that the cluster cannot change its members.
+func (p *Product) FixedMembers(ctx context.Context) bool {
+	d, err := p.describe(ctx)
+	return err == nil && d.word("fixed-members") != ""
+}
+
 // ask returns what a target prints.
 func (p *Product) ask(ctx context.Context, target string) (string, error) {
 	out, err := output(ctx, command{argv: makeArgs(p.Folder, append(assignments(p.vars), target)...), dir: p.Root})

@@ -11,6 +11,7 @@ var RootCommands = []Command{
 	{"choose", "find and confirm each product's maximum rate within an SLO"},
 	{"faults", "measure what failures cost each product"},
 	{"power", "check that acknowledged writes survive a power failure of all nodes"},
+	{"operations", "compare node replacement, restarts and a load spike with a large state"},
 	{"reproduce", "repeat the reference harness's study and compare with its published results"},
 	{"report", "write the report page of all runs to results/report.html"},
 	{"submit", "check a record from elsewhere; nothing is sent"},
@@ -61,11 +62,11 @@ var ProductCommands = []Command{
 // Sets of commands, for the table.
 var (
 	// loading commands run the client.
-	loading = []string{"client", "sweep", "edge", "ab", "agree", "stall", "faults", "inject", "power", "choose", "reproduce", "figures", "demo", "calm", "calibrate"}
+	loading = []string{"client", "sweep", "edge", "ab", "agree", "stall", "faults", "inject", "power", "choose", "operations", "reproduce", "figures", "demo", "calm", "calibrate"}
 	// starting commands start servers.
-	starting = []string{"start", "up", "restart", "ab", "faults", "inject", "power", "choose", "reproduce", "figures", "demo", "calm", "calibrate", "driver"}
+	starting = []string{"start", "up", "restart", "ab", "faults", "inject", "power", "choose", "operations", "reproduce", "figures", "demo", "calm", "calibrate", "driver"}
 	// planning commands make several runs.
-	planning = []string{"client", "sweep", "edge", "ab", "agree", "stall", "faults", "inject", "power", "choose", "reproduce", "figures", "calibrate"}
+	planning = []string{"client", "sweep", "edge", "ab", "agree", "stall", "faults", "inject", "power", "choose", "operations", "reproduce", "figures", "calibrate"}
 	// deploying commands run terraform.
 	deploying = []string{"plan", "deploy", "extend", "env", "destroy"}
 	// clustered commands need a product's cluster or its build.

@@ -177,3 +177,6 @@ func (e *Engine) Library() bool {
 func (e *Engine) Profiles() bool {
 	return option.Lookup("PROFILE").Of(e.product.Name) || slices.Contains(e.product.Uses(), "PROFILE")
 }
+
+// FixedMembers reports whether the product's cluster cannot add or remove members.
+func (e *Engine) FixedMembers(ctx context.Context) bool { return e.product.FixedMembers(ctx) }

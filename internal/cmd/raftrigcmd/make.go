@@ -19,7 +19,7 @@ import (
 const goalsEnv = "RAFTRIG_GOALS"
 
 // ownCluster are the root commands that start and stop their own clusters.
-var ownCluster = []string{"choose", "reproduce", "figures", "faults", "power", "demo", "calm"}
+var ownCluster = []string{"choose", "operations", "reproduce", "figures", "faults", "power", "demo", "calm"}
 
 // fromMake is the call in a recipe:
 //

@@ -40,6 +40,7 @@ Run a product:
   inject -- KNOB=VALUE...  repeat a fault script and report the cost of each fault
   ab -- KNOB=VALUE...      test whether build B is faster than build A
   choose -- KNOB=VALUE...  find each product's maximum throughput within -slo 'p99<5ms'
+  operations               compare node replacement, restarts and a load spike
   reproduce                repeat the reference harness's study
   edge -- KNOB=VALUE...    search for the edge of the comfort zone
   agree -- KNOB=VALUE...   check that closed and open loop measure the same median
@@ -83,6 +84,7 @@ var verbs = map[string]verbFunc{
 	"repeat":      repeatVerb,
 	"ab":          abVerb,
 	"choose":      chooseVerb,
+	"operations":  operationsVerb,
 	"reproduce":   reproduceVerb,
 	"edge":        edgeVerb,
 	"agree":       agreeVerb,

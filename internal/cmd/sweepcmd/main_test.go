@@ -117,6 +117,9 @@ func fakeFaults(run *record.Run, script string, knobs map[string]string) {
 		} else {
 			f.OutageOpen = true
 		}
+		if strings.Contains(line, "replace") {
+			f.Membership = &record.Membership{RedundantS: new(4.0)}
+		}
 		if i == 0 {
 			f.ElectedS = new(outage - 0.05)
 		}

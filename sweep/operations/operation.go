@@ -1,0 +1,60 @@
+// Package operations compares products on what causes production incidents: replacing a
+// node that holds a large state, a rolling restart, a cold start, and a load spike.
+//
+// A [Plan] makes the runs and resumes after an interruption. [Summarize] reduces the record
+// of one run to a [Result], and [Rows] lays results out as a table.
+package operations
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// Operation is one thing that is done to a loaded cluster.
+type Operation string
+
+// The operations.
+const (
+	ReplaceFollower Operation = "replace-follower"
+	ReplaceLeader   Operation = "replace-leader"
+	RollingRestart  Operation = "rolling-restart"
+	ColdStart       Operation = "cold-start"
+	Spike           Operation = "spike"
+)
+
+// All lists the operations in the order in which they are run.
+var All = []Operation{ReplaceFollower, ReplaceLeader, RollingRestart, ColdStart, Spike}
+
+// Parse reads names that are separated by commas or spaces. No name means all.
+func Parse(names string) ([]Operation, error) {
+	words := strings.Fields(strings.ReplaceAll(names, ",", " "))
+	for _, word := range words {
+		if !slices.Contains(All, Operation(word)) {
+			return nil, fmt.Errorf("unknown operation %q: use some of %s", word, strings.Trim(fmt.Sprint(All), "[]"))
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(All), func(o Operation) bool { return len(words) > 0 && !slices.Contains(words, string(o)) }), nil
+}
+
+// replaces reports whether the operation needs a spare node.
+func (o Operation) replaces() bool { return o == ReplaceFollower || o == ReplaceLeader }
+
+// script returns the operation's fault script for a cluster of that many nodes.
+func (o Operation) script(nodes int) string {
+	switch o {
+	case ReplaceFollower:
+		return "calm replace follower"
+	case ReplaceLeader:
+		return "calm replace leader"
+	case ColdStart:
+		return "calm restart nodes"
+	case Spike:
+		return "6s rate 3x for 5s"
+	}
+	var steps []string
+	for id := 1; id <= nodes; id++ {
+		steps = append(steps, fmt.Sprintf("calm restart %d", id))
+	}
+	return strings.Join(steps, "; ")
+}

@@ -1,0 +1,186 @@
+package operations
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"raftrig/record"
+	"raftrig/sweep/ladder"
+)
+
+// Result is what one operation cost one product. Times are in seconds.
+type Result struct {
+	Operation Operation `json:"operation"`
+	Product   string    `json:"product"`
+	// Rate is the offered load in requests per second, and StateBytes what was preloaded.
+	Rate       int64 `json:"rate"`
+	StateBytes int64 `json:"state_bytes"`
+	// DoneS is the time until full redundancy after a replacement, the sum of the nodes'
+	// downtime and catch-up in a restart, or the time from the end of a spike until latency
+	// was normal. It is nil if that was never reached.
+	DoneS *float64 `json:"done_s"`
+	// OutageS is the longest time without an acknowledgement. It is nil for a spike.
+	OutageS *float64 `json:"outage_s,omitempty"`
+	// The p99 before and during the operation, in microseconds; 0 is unknown. During a spike
+	// it counts every request, and may be a lower bound; otherwise the acknowledged ones.
+	P99BeforeUS      float64 `json:"p99_before_us"`
+	P99DuringUS      float64 `json:"p99_during_us"`
+	P99DuringAtLeast bool    `json:"p99_during_at_least,omitempty"`
+	Snapshots        int     `json:"snapshots_installed"`
+	// ReceivedBytes went to the new member.
+	ReceivedBytes   int64 `json:"received_bytes,omitempty"`
+	PeakMemoryBytes int64 `json:"peak_memory_bytes"`
+	// Verdict is VALID, INVALID or VIOLATED, and empty without a run.
+	Verdict string `json:"verdict,omitempty"`
+	// Unsupported says why the product cannot do this, and Error why the run or the
+	// operation failed. Notes qualify the figures.
+	Unsupported string   `json:"unsupported,omitempty"`
+	Error       string   `json:"error,omitempty"`
+	Notes       []string `json:"notes,omitempty"`
+	Record      string   `json:"record,omitempty"`
+	Timeline    string   `json:"timeline,omitempty"`
+}
+
+// Summarize reduces the record of an operation.
+func Summarize(o Operation, run *record.Run) Result {
+	r := Result{Operation: o, Product: run.Product, Rate: run.Knobs.Rate, PeakMemoryBytes: run.PeakMemory(), Verdict: "VALID"}
+	if run.Knobs.Preload {
+		r.StateBytes = run.Cluster.StateBytes
+	} else {
+		r.Notes = append(r.Notes, "no state was preloaded")
+	}
+	if o == Spike {
+		r.spike(run)
+	} else {
+		r.faults(run)
+	}
+	if err := run.Unrecovered(); err != nil {
+		r.DoneS, r.Error = nil, cmp.Or(r.Error, err.Error())
+	}
+	if run.Cluster.RemoteLeader() != nil {
+		r.Notes = append(r.Notes, "the leader was outside the client's zone")
+	}
+	if run.Proof.State == record.Violated {
+		r.Verdict, r.Error = "VIOLATED", "safety violation: "+run.Proof.Text
+	} else if !run.Verdict.Valid {
+		r.Verdict = "INVALID"
+		for _, reason := range run.Verdict.Reasons {
+			r.Notes = append(r.Notes, "INVALID: "+cmp.Or(reason.Text, reason.Code))
+		}
+	}
+	return r
+}
+
+func (r *Result) spike(run *record.Run) {
+	if len(run.Spikes) == 0 {
+		r.Error = "the run ended before the spike"
+		return
+	}
+	s := run.Spikes[0]
+	r.DoneS, r.P99BeforeUS = s.RecoveredS, s.BaselineP99US
+	if s.P99 != nil {
+		r.P99DuringUS, r.P99DuringAtLeast = s.P99.US, s.P99.AtLeast
+	}
+	if s.RecoveredS == nil {
+		r.Notes = append(r.Notes, fmt.Sprintf("latency had not returned to normal %.0f s after the spike", s.ObservedS))
+	}
+}
+
+// faults sums up the steps. The operation is done only if every step of its script is.
+func (r *Result) faults(run *record.Run) {
+	var done, outage float64
+	complete := len(run.Faults) == strings.Count(run.Script, ";")+1
+	if !complete {
+		r.Error = "the run ended before the script"
+	}
+	for _, f := range run.Faults {
+		outage, r.Snapshots = max(outage, f.OutageS), r.Snapshots+f.SnapshotsInstalled
+		r.P99BeforeUS, r.P99DuringUS = cmp.Or(r.P99BeforeUS, f.P99BeforeUS), max(r.P99DuringUS, f.P99DuringUS)
+		if f.OutageOpen {
+			r.Notes = append(r.Notes, "the outage had not ended")
+		}
+		if f.SnapshotLoop != nil {
+			r.Notes = append(r.Notes, f.SnapshotLoop.String())
+		}
+		switch m := f.Membership; {
+		case f.Err != "":
+			complete, r.Error = false, f.Err
+		case m != nil && m.RedundantS == nil:
+			complete, r.Error, r.ReceivedBytes = false, m.Failure, m.ReceivedBytes
+		case m != nil:
+			done, r.ReceivedBytes = *m.RedundantS, m.ReceivedBytes
+		case f.UndoneAtS == nil || f.CaughtUpS == nil:
+			complete = false
+			r.Notes = append(r.Notes, fmt.Sprintf("the nodes had not caught up after %q", f.Name()))
+		default:
+			done += f.UndoneAtS[0] - f.BegunAtS[0] + *f.CaughtUpS
+		}
+	}
+	if complete {
+		r.DoneS = &done
+	}
+	if len(run.Faults) > 0 {
+		r.OutageS = &outage
+	}
+}
+
+// Rows returns a table with its header, and the notes that belong under it.
+func Rows(results []Result) (rows [][]string, notes []string) {
+	rows = [][]string{{"operation", "product", "req/s", "done in", "outage", "p99 before", "during", "snapshots", "received", "memory"}}
+	for _, r := range results {
+		row := []string{string(r.Operation), r.Product, "-", "-", "-", "-", "-", "-", "-", "-"}
+		switch {
+		case r.Unsupported != "":
+			row[3] = "n/a"
+		case r.Verdict == "":
+			row[3] = "failed"
+		case r.Verdict == "VIOLATED":
+			row[3] = r.Verdict
+		default:
+			copy(row[2:], r.figures())
+		}
+		rows = append(rows, row)
+		for _, note := range slices.Concat([]string{r.Unsupported, r.Error}, r.Notes) {
+			if note != "" {
+				notes = append(notes, fmt.Sprintf("%s %s: %s", r.Product, r.Operation, note))
+			}
+		}
+	}
+	return rows, notes
+}
+
+func (r Result) figures() []string {
+	done, outage, during := "never", "-", latency(r.P99DuringUS)
+	if r.DoneS != nil {
+		done = fmt.Sprintf("%.1f s", *r.DoneS)
+	}
+	if r.Verdict != "VALID" {
+		done += " " + r.Verdict
+	}
+	if r.OutageS != nil {
+		outage = fmt.Sprintf("%.2f s", *r.OutageS)
+	}
+	if r.P99DuringAtLeast {
+		during = ">= " + during
+	}
+	return []string{ladder.FormatRate(r.Rate), done, outage, latency(r.P99BeforeUS), during, fmt.Sprint(r.Snapshots), mib(r.ReceivedBytes), mib(r.PeakMemoryBytes)}
+}
+
+func latency(us float64) string {
+	switch {
+	case us == 0:
+		return "-"
+	case us < 100e3:
+		return fmt.Sprintf("%.1f ms", us/1e3)
+	}
+	return fmt.Sprintf("%.0f ms", us/1e3)
+}
+
+func mib(bytes int64) string {
+	if bytes == 0 {
+		return "-"
+	}
+	return fmt.Sprintf("%.0f MiB", max(1, float64(bytes)/(1<<20)))
+}
