@@ -1,29 +1,40 @@
 package raftrig
 
 import (
+	"net"
 	"os"
 	"os/exec"
 	"testing"
+	"time"
 
 	"raftrig/etcd/etcdtest"
+	"raftrig/fleet"
 	"raftrig/loadgen/clustertest"
 )
 
-// An existing cluster is measured from one endpoint, with no .env and no server program.
-func TestEndpoints(t *testing.T) {
+// newBareRoot has no .env, and fails any attempt to build the product's server.
+func newBareRoot(t *testing.T, product string) *root {
+	t.Helper()
 	if testing.Short() {
 		t.Skip("a real cluster: make test-slow runs it")
 	}
-	if out, err := exec.Command("make", "-s", "etcd.build").CombinedOutput(); err != nil {
+	if out, err := exec.Command("make", "-s", product+".build", "bin/sweep").CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
-	c := clustertest.Start(t, etcdtest.Product(clustertest.Bin(t, "etcd-server")), "--initial-cluster-token", "production")
 	r := newRoot(t, "")
 	r.link("bin")
 	if err := os.Remove(r.path(".env")); err != nil {
 		t.Fatal(err)
 	}
-	r.env = append(r.env, "ETCD_SERVER=none") // building the server would fail
+	r.env = append(r.env, "ETCD_SERVER=none", "NATS_SERVER=none")
+	return r
+}
+
+// An existing cluster is measured from one endpoint, with no .env and no server program.
+func TestEndpoints(t *testing.T) {
+	r := newBareRoot(t, "etcd")
+	c := clustertest.Start(t, etcdtest.Product(clustertest.Bin(t, "etcd-server")), "--initial-cluster-token", "production")
+	c.Local.Grace = time.Millisecond
 	endpoint := "ENDPOINTS=" + c.Hosts[1] + ":2379"
 	r.make(true, "^3 +"+c.Hosts[2]+":2379 +(leader|follower)", "etcd.status", endpoint)
 	r.make(false, "FOREIGN=1", "etcd.client", endpoint)
@@ -31,4 +42,32 @@ func TestEndpoints(t *testing.T) {
 	_ = cmd.Run() // on a busy host it is INVALID
 	t.Log(out)
 	r.make(true, `^deleted [1-9]\d* keys`, "etcd.cleanup", endpoint, "FOREIGN=1")
+}
+
+// A sweep can be the first command, although NATS has no leader before the stream exists.
+func TestEndpointsSweep(t *testing.T) {
+	r := newBareRoot(t, "nats")
+	_, hosts := onThisHost(1)
+	server := fleet.Local{Dir: t.TempDir(), Hosts: hosts, Argv: []string{clustertest.Bin(t, "nats-server"), "-js", "-a", "{addr}", "--store_dir", "{dir}", "--auth", "abc"}}
+	t.Cleanup(func() { server.StopAll() })
+	if err := server.StartAll(); err != nil {
+		t.Fatal(err)
+	}
+	for deadline := time.Now().Add(clustertest.Patience); ; time.Sleep(20 * time.Millisecond) {
+		conn, err := net.Dial("tcp", hosts[0]+":4222")
+		if err == nil {
+			conn.Close()
+			break
+		}
+		if time.Now().After(deadline) {
+			t.Fatal(err)
+		}
+	}
+	r.write("token", "abc\n", 0o600)
+	endpoint := "ENDPOINTS=" + hosts[0]
+	sweep := []string{"nats.sweep", endpoint, "LOGIN=token", "RATES=100", "REPEATS=1", "WARMUP=0", "MEASURE=0.5s", "PAUSE=0s", "FLAGS=" + lenient}
+	r.make(false, "FOREIGN=1", sweep...)
+	r.make(true, "there is no stream", "nats.cleanup", endpoint, "LOGIN=token", "FOREIGN=1")
+	r.make(true, "created stream RAFTRIG\n^1 done .* achieved", append(sweep, "FOREIGN=1")...)
+	r.make(true, `^deleted stream RAFTRIG with [1-9]`, "nats.cleanup", endpoint, "LOGIN=token", "FOREIGN=1")
 }

@@ -45,7 +45,7 @@ server: | lacking ## build bin/nats-server, NATS_VERSION of it
 variant: programs | lacking
 	@$(call variant-of,github.com/nats-io/nats-server/v2,NATS_SERVER)
 
-init-cluster: build ## make the stream, with a replica on each node
+init-cluster: measurer ## create the stream, with a replica on each node
 	@$(CLIENT) init-cluster -hosts {peers} $(CLIENT_FLAGS)
 
 cleanup: asker

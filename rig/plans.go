@@ -65,6 +65,9 @@ func (c *call) planHere(verb string, pairs ...string) error {
 	if err := c.current(); err != nil {
 		return err
 	}
+	if err := c.adopt(); err != nil {
+		return err
+	}
 	return c.plan(verb, c.flags(pairs...), ofPoint...)
 }
 

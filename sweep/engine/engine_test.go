@@ -25,6 +25,7 @@ func TestUnsettled(t *testing.T) {
 	}{
 		{[]Node{node(1, 1, 9), node(2, 1, 9), node(3, 1, 9)}, false, ""},
 		{[]Node{node(1, 1, 9), node(2, 1, 8), node(3, 1, 9)}, false, "node 1 has applied up to 9, node 2 up to 8"},
+		{[]Node{node(1, 1, 9), {Node: 2, Leader: 1, Applied: 8, Foreign: true}}, false, ""},
 		{[]Node{node(1, 0, 9), node(2, 0, 9)}, false, "there is no leader"},
 		{[]Node{node(1, 1, 9), node(2, 0, 9)}, false, "node 2 does not follow the leader, node 1"},
 		{[]Node{node(1, 1, 9), old}, false, "node 2 does not follow the leader, node 1"},

@@ -113,6 +113,7 @@ type Node struct {
 	Applied uint64
 	Err     string
 	Durable string
+	Foreign bool
 
 	Settings, Build map[string]string
 }
@@ -212,7 +213,7 @@ func unsettled(nodes []Node, degraded bool) string {
 		if first == nil {
 			first = n
 		}
-		if n.Applied != first.Applied {
+		if n.Applied != first.Applied && !n.Foreign { // other clients keep writing to an existing cluster
 			return fmt.Sprintf("node %d has applied up to %d, node %d up to %d", first.Node, first.Applied, n.Node, n.Applied)
 		}
 	}
