@@ -259,7 +259,8 @@ func (e *apiError) final() bool {
 
 // How the answers begin that are the rule.
 var (
-	ackHead      = []byte(`{"stream":"` + stream + `","seq":`)
+	ackHead      = []byte(`{"stream":"` + stream + `",`)
+	ackSeq       = []byte(`"seq":`) // follows the JetStream domain, if any, or a space in 2.10
 	noResponders = []byte("NATS/1.0 503")
 )
 
@@ -280,7 +281,8 @@ func (p *protocol) acknowledged(l *follow.Link, f *frame) error {
 		l.Again(id)
 		return err
 	}
-	if place, ok := bytes.CutPrefix(f.payload, ackHead); ok {
+	if rest, ok := bytes.CutPrefix(f.payload, ackHead); ok {
+		_, place, _ := bytes.Cut(rest, ackSeq)
 		if seq, ok := digits(bytes.TrimSuffix(place, []byte("}"))); ok && seq > 0 {
 			l.Done(id, loadgen.Completion{Order: seq})
 			return nil

@@ -231,3 +231,15 @@ func TestLeaderWithoutSince(t *testing.T) {
 		}
 	}
 }
+
+func TestAcknowledgementFormats(t *testing.T) {
+	d, addrs := newDouble(t, 1)
+	r := newRig(t, addrs, 3)
+	r.Ready()
+	d.answers(func(seq int) string {
+		return fmt.Sprintf(`{"stream":"RAFTRIG",%s"seq":%d}`, []string{"", " ", `"domain":"hub",`}[seq%3], seq)
+	})
+	r.All()
+	r.Idle()
+	r.WantEnds(3, 0, 0)
+}
