@@ -113,7 +113,7 @@ func (t Tool) run(b *testing.B, program string, requests int64) result {
 func runClient(b *testing.B, c *clustertest.Cluster, product string, args []string) (result, int64) {
 	dir := b.TempDir()
 	cmd := exec.Command(clustertest.Bin(b, product+"-client"), append([]string{"-hosts", strings.Join(c.Hosts, ","), "-out", dir,
-		"-leader", "0", "-warmup", "0", "-measure", "5s", "-history", "0", "-pace", "park", "-idle", "kernel"}, args...)...)
+		"-leader", "0", "-warmup", "0", "-measure", "4s", "-history", "0", "-pace", "park", "-idle", "kernel"}, args...)...)
 	out, err := cmd.CombinedOutput() // an INVALID run counts too: the tools have no verdict
 	files, _ := filepath.Glob(filepath.Join(dir, "*.json"))
 	if len(files) != 1 {
