@@ -17,6 +17,9 @@ bench() {
   shift
   go test -run '^$' -count "$count" "$@" | tee -a "$raw" | grep --line-buffered -E '^(Benchmark|FAIL|panic|---)' || true
 }
+echo
+echo "== the common front ends with no Raft, beside a bare socket echo"
+scripts/bench-frontend.sh
 bench "a lane with a client that costs nothing, beside the least it could do" -bench 'Lane|Floor' -benchmem ./loadgen
 bench "how late a lane sends, and what waiting costs it" -bench Pace -benchtime 3x ./loadgen
 bench "the gateway's client, beside a bare socket and grpc-go's client, against one server" -bench 'Client/' -benchtime 200000x ./gateway
