@@ -32,6 +32,9 @@ func init() {
 		srv := grpc.NewServer(grpc.InitialWindowSize(4<<20), grpc.InitialConnWindowSize(4<<20))
 		gatewaypb.RegisterGatewayServer(srv, instantServer{})
 		clienttest.Serve(srv.Serve)
+	case "common":
+		node := &serverScript{leadership: Leadership{Leader: 1, Term: 1}, propose: serverEndAll(Applied, nil)}
+		clienttest.Serve(NewServer(node, ServerOptions{Self: 1}).ServeCommon)
 	case "echo":
 		clienttest.Serve(func(l net.Listener) error {
 			c, err := l.Accept()

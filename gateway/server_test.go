@@ -26,6 +26,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"raftrig/gateway/gatewaypb"
+	"raftrig/gateway/internal/frame"
 	"raftrig/gateway/kv"
 	"raftrig/loadgen"
 )
@@ -82,9 +83,6 @@ type serverFixture struct {
 // newServerFixture also checks that the test leaves no goroutine behind.
 func newServerFixture(t *testing.T, node Replica, opts ServerOptions) *serverFixture {
 	t.Helper()
-	if opts.State == nil {
-		opts.State = kv.New()
-	}
 	before := runtime.NumGoroutine()
 	t.Cleanup(func() {
 		deadline := time.Now().Add(serverPatience)
@@ -97,18 +95,34 @@ func newServerFixture(t *testing.T, node Replica, opts ServerOptions) *serverFix
 			time.Sleep(time.Millisecond)
 		}
 	})
+	return startServerFixture(t, node, opts)
+}
+
+// startServerFixture is for further servers of a test.
+func startServerFixture(t *testing.T, node Replica, opts ServerOptions) *serverFixture {
+	t.Helper()
+	if opts.State == nil {
+		opts.State = kv.New()
+	}
 	lis, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	f := &serverFixture{server: NewServer(node, opts), addr: lis.Addr().String()}
 	served := make(chan error, 1)
-	go func() { served <- f.server.Serve(lis) }()
+	serve := f.server.Serve
+	if overFrames(t) {
+		serve = f.server.ServeCommon
+	}
+	go func() { served <- serve(lis) }()
 	f.conn, err = grpc.NewClient("passthrough:///"+f.addr, grpc.WithTransportCredentials(insecure.NewCredentials()))
 	if err != nil {
 		t.Fatal(err)
 	}
 	f.client = gatewaypb.NewGatewayClient(f.conn)
+	if overFrames(t) {
+		f.client = frameClient{addr: lis.Addr().(*net.TCPAddr).AddrPort()}
+	}
 	t.Cleanup(func() {
 		f.conn.Close()
 		ctx, cancel := context.WithTimeout(context.Background(), serverPatience)
@@ -669,7 +683,8 @@ func TestServerStopSendsEndsThatComeInTime(t *testing.T) {
 	if !slices.Equal(applied, []uint32{0, 1, 2}) {
 		t.Errorf("got %v", applied)
 	}
-	if _, err := stream.Recv(); status.Code(err) != codes.Unavailable || !strings.Contains(err.Error(), "stopping") {
+	if _, err := stream.Recv(); overFrames(t) && err != frame.ErrClosed ||
+		!overFrames(t) && (status.Code(err) != codes.Unavailable || !strings.Contains(err.Error(), "stopping")) {
 		t.Errorf("the stream ended with %v", err)
 	}
 	<-stopped

@@ -106,13 +106,15 @@ func (c *remote) TransferLeader(ctx context.Context, node int) error {
 // does not use up the time of a membership change.
 const leaderTimeout = time.Second
 
+var errNoLeader = errors.New("no leader")
+
 // ChangeMembers implements loadgen.Reconfigurer: it asks the leader.
 func (c *remote) ChangeMembers(ctx context.Context, change loadgen.Change, node int) error {
 	search, cancel := context.WithTimeout(ctx, leaderTimeout)
 	defer cancel()
 	leader := loadgen.Leading(c.Status(search))
 	if leader == nil {
-		return errors.New("no leader")
+		return errNoLeader
 	}
 	request := &gatewaypb.ChangeMembersRequest{Change: gatewaypb.Change(change), Node: uint32(node)}
 	if err := c.call(ctx, c.addrs[leader.Node-1], frame.ChangeMembers, request, new(gatewaypb.ChangeMembersResponse)); err != nil {

@@ -62,9 +62,6 @@ type Splitter struct{ partial []byte }
 // Reset discards an incomplete frame.
 func (s *Splitter) Reset() { s.partial = s.partial[:0] }
 
-// Partial reports whether a frame is incomplete.
-func (s *Splitter) Partial() bool { return len(s.partial) > 0 }
-
 // Next consumes *in up to the end of the next frame. If that is not complete, it consumes
 // everything and ok is false. The message is valid until the next call.
 func (s *Splitter) Next(in *[]byte) (kind Kind, msg []byte, ok bool, err error) {

@@ -1,0 +1,13 @@
+# A library behind the common front end, with no Go of its own.
+
+PRODUCT := pystore
+FRONTEND = common
+LIBRARY_READS := local
+PORT ?= 8700
+SERVER_FILES = $(BIN)/pystore.py
+SERVER_CMD = python3 $(SERVER_FILES) --id {id} --addr {addr} --port $(call quote,$(PORT)) --peers {peers} $(NODE_FLAGS)
+
+include ../../common.mk
+
+server:
+	@$(call rig-replace,server.py,$(SERVER_FILES))
