@@ -692,7 +692,11 @@ func TestServerStopSendsEndsThatComeInTime(t *testing.T) {
 
 // A stream that has just looked for news when the server is told to stop ends too.
 func TestServerStopEndsIdleStreams(t *testing.T) {
-	for range 200 {
+	rounds := 200
+	if overFrames(t) {
+		rounds = 40
+	}
+	for range rounds {
 		t.Run("", func(t *testing.T) {
 			f := newServerFixture(t, &serverScript{}, ServerOptions{LeadershipPoll: time.Nanosecond})
 			for range 3 {

@@ -1,8 +1,6 @@
 package rig
 
 import (
-	"errors"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -23,25 +21,23 @@ func (c *call) conformance() error {
 // connecting commands use the running cluster's client port.
 var connecting = []string{"status", "leader", "transfer-leader", "client", "verify", "sweep", "edge", "agree", "stall"}
 
-// withFrontend runs a command, and remembers from start to stop that the cluster has the
-// common front end. A native client could only report that its connections are closed.
-func (c *call) withFrontend(command string, run func(*call) error) error {
+// trackFrontend remembers from start to stop that the cluster has the common front end,
+// and refuses commands that omit it: a native client would only see closed connections.
+// It precedes the command, which may replace this process.
+func (c *call) trackFrontend(command string) error {
 	marker := filepath.Join(c.Root, "run", c.Name, "common-frontend")
 	starts, whole := command == "start" || command == "up", c.value("NODES") == ""
-	if !c.common() && (slices.Contains(connecting, command) || starts && !whole) && exists(marker) {
+	switch {
+	case starts && c.common():
+		if err := os.MkdirAll(filepath.Dir(marker), 0o755); err != nil {
+			return err
+		}
+		return os.WriteFile(marker, nil, 0o644)
+	case !exists(marker):
+	case whole && (starts || command == "stop"):
+		return os.Remove(marker)
+	case !c.common() && (starts || slices.Contains(connecting, command)):
 		return usagef("the %s cluster runs with FRONTEND=common: give that option to %s too, or stop the cluster", c.Name, command)
 	}
-	err := run(c)
-	switch {
-	case err != nil:
-	case starts && c.common():
-		if err = os.MkdirAll(filepath.Dir(marker), 0o755); err == nil {
-			err = os.WriteFile(marker, nil, 0o644)
-		}
-	case whole && (starts || command == "stop"):
-		if err = os.Remove(marker); errors.Is(err, fs.ErrNotExist) {
-			err = nil
-		}
-	}
-	return err
+	return nil
 }

@@ -88,6 +88,13 @@ func Unexpected(kind, want Kind, msg []byte) error {
 	if kind == Error && proto.Unmarshal(msg, &e) == nil {
 		return CallError{e.Message, e.Unsupported}
 	}
+	return foreign(kind, want)
+}
+
+// maxError is less than the length that the start of an HTTP/2 connection would announce.
+const maxError = 256 << 10
+
+func foreign(kind, want Kind) error {
 	return fmt.Errorf("a frame of kind %d instead of %d: check that the server runs with FRONTEND=common", kind, want)
 }
 
@@ -100,6 +107,9 @@ func (c *Conn) Receive(want Kind, m proto.Message) error {
 	kind, n, err := Header(header[:])
 	if err != nil {
 		return err
+	}
+	if kind != want && (kind != Error || n > maxError) {
+		return foreign(kind, want)
 	}
 	msg := make([]byte, n)
 	if _, err := io.ReadFull(c.in, msg); err != nil {
