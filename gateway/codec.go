@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"unicode/utf8"
@@ -30,6 +31,17 @@ var errMalformed = errors.New("malformed message")
 // cut takes the first field off b. Like the generated code, who reads them skips
 // those that it does not know, by number or type, and keeps the last of a scalar.
 func cut(b []byte) (f field, rest []byte, err error) {
+	// Most fields have a tag of one byte, and a value or length of one byte.
+	if len(b) >= 2 && b[0] >= 1<<3 && b[0]|b[1] < 0x80 {
+		switch num, end := protowire.Number(b[0]>>3), 2+int(b[1]); protowire.Type(b[0] & 7) {
+		case protowire.VarintType:
+			return field{num, protowire.VarintType, b[1:2]}, b[2:], nil
+		case protowire.BytesType:
+			if end <= len(b) {
+				return field{num, protowire.BytesType, b[2:end]}, b[end:], nil
+			}
+		}
+	}
 	num, typ, tag := protowire.ConsumeTag(b)
 	if tag < 0 || num > protowire.MaxValidNumber {
 		return f, nil, errMalformed
@@ -235,8 +247,19 @@ func appendIDs(ids []uint32, list []byte) ([]uint32, error) {
 	return ids, nil
 }
 
-// appendResponse encodes a ProposeResponse.
+// appendResponse encodes a ProposeResponse, by hand if it only acknowledges writes.
 func appendResponse(b []byte, m *gatewaypb.ProposeResponse) []byte {
+	if len(m.Applied) > 0 && len(m.Applied) == endsIn(m) && m.Leadership == nil && m.Reason == "" {
+		size := 0
+		for _, id := range m.Applied {
+			size += protowire.SizeVarint(uint64(id))
+		}
+		b = binary.AppendUvarint(append(b, 1<<3|byte(protowire.BytesType)), uint64(size))
+		for _, id := range m.Applied {
+			b = binary.AppendUvarint(b, uint64(id))
+		}
+		return b
+	}
 	b, err := proto.MarshalOptions{}.MarshalAppend(b, m)
 	if err != nil {
 		panic(err) // only invalid UTF-8 fails, and Done removes it

@@ -110,3 +110,19 @@ func FuzzAnswersDecode(f *testing.F) {
 		sameAsGenerated(t, &a, b)
 	})
 }
+
+func TestAppendResponse(t *testing.T) {
+	many := make([]uint32, 200)
+	for i := range many {
+		many[i] = 1<<(i%33) - 1
+	}
+	for _, m := range []*gatewaypb.ProposeResponse{
+		{Applied: []uint32{0}}, {Applied: many}, {Applied: many, Unknown: []uint32{1}},
+		{Applied: many, Leadership: &gatewaypb.Leadership{}}, {Applied: many, Reason: "why"},
+	} {
+		got := new(gatewaypb.ProposeResponse)
+		if err := proto.Unmarshal(appendResponse(nil, m), got); err != nil || !proto.Equal(got, m) {
+			t.Errorf("%v became %v: %v", m, got, err)
+		}
+	}
+}

@@ -49,9 +49,7 @@ func (f *frameServer) serveProposals(bounded *boundedConn, first []byte) {
 	}
 	c := &frameConn{front: f, bounded: bounded, hangUp: accepted.close, backlog: make(chan []byte, 1), out: newOutbox(), fd: fd, paused: true}
 	c.stream = f.newStream(accepted.RemoteAddr().String(), c.schedule)
-	f.mu.Lock()
-	f.conns[fd] = c
-	f.mu.Unlock()
+	f.register(fd, c)
 	defer c.close()
 	if f.sockets.Control(unix.EPOLL_CTL_ADD, fd, 0) != nil {
 		return
@@ -80,9 +78,7 @@ func (f *frameServer) serveProposals(bounded *boundedConn, first []byte) {
 func (c *frameConn) close() {
 	c.io.Lock()
 	defer c.io.Unlock()
-	c.front.mu.Lock()
-	delete(c.front.conns, c.fd)
-	c.front.mu.Unlock()
+	c.front.register(c.fd, nil)
 	_ = c.front.sockets.Control(unix.EPOLL_CTL_DEL, c.fd, 0)
 	unix.Close(c.fd)
 	c.fd = -1

@@ -5,6 +5,7 @@ import (
 	"io"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"raftrig/gateway/internal/epoll"
@@ -19,10 +20,11 @@ type frameServer struct {
 	*Server
 	sockets *epoll.Set
 	woken   chan struct{} // the writer has work
+	closed  atomic.Bool
 
 	mu    sync.Mutex
-	conns map[int]*frameConn // those with proposals, by descriptor
-	dirty []*frameConn       // for the writer
+	conns []*frameConn // those with proposals, by descriptor
+	dirty []*frameConn // for the writer
 }
 
 // ServeCommon is Serve for the common front end (docs/frontend.md). lis must accept TCP
@@ -43,11 +45,10 @@ func (s *Server) ServeCommon(lis net.Listener) error {
 	if err != nil {
 		return err
 	}
-	f := &frameServer{Server: s, sockets: sockets, woken: make(chan struct{}, 1), conns: map[int]*frameConn{}}
-	done := make(chan struct{})
+	f := &frameServer{Server: s, sockets: sockets, woken: make(chan struct{}, 1)}
 	var loops sync.WaitGroup
 	loops.Go(f.readAll)
-	loops.Go(func() { f.writeAll(done) })
+	loops.Go(f.writeAll)
 
 	l := Bound(frameListener{lis}, s.opts.MaxConns, s.busy)
 	l.Start(func(c net.Conn) { f.serve(c.(*boundedConn)) }, func(error) {})
@@ -55,7 +56,8 @@ func (s *Server) ServeCommon(lis net.Listener) error {
 	defer context.AfterFunc(s.open, l.Stop)()
 	l.serving.Wait()
 
-	close(done)
+	f.closed.Store(true)
+	Notify(f.woken)
 	sockets.Close()
 	loops.Wait()
 	if s.serving.Err() == nil {
@@ -119,6 +121,14 @@ func (f *frameServer) readAll() {
 
 func (f *frameServer) newRequest() *request { return &request{maxProposals: f.opts.MaxOutstanding} }
 
+// register sets the connection of a descriptor.
+func (f *frameServer) register(fd int, c *frameConn) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.conns = append(f.conns, make([]*frameConn, max(0, fd+1-len(f.conns)))...)
+	f.conns[fd] = c
+}
+
 // schedule has the writer look at c.
 func (f *frameServer) schedule(c *frameConn) {
 	f.mu.Lock()
@@ -130,15 +140,10 @@ func (f *frameServer) schedule(c *frameConn) {
 	}
 }
 
-func (f *frameServer) writeAll(done <-chan struct{}) {
+func (f *frameServer) writeAll() {
 	var conns []*frameConn
 	var known Leadership
-	for {
-		select {
-		case <-f.woken:
-		case <-done:
-			return
-		}
+	for <-f.woken; !f.closed.Load(); <-f.woken {
 		f.mu.Lock()
 		conns, f.dirty = f.dirty, conns[:0]
 		f.mu.Unlock()

@@ -10,4 +10,4 @@ SERVER_CMD = python3 $(SERVER_FILES) --id {id} --addr {addr} --port $(call quote
 include ../../common.mk
 
 server:
-	@$(call rig-replace,server.py,$(SERVER_FILES))
+	@cmp -s server.py $(SERVER_FILES) || cp server.py $(SERVER_FILES)
