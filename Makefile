@@ -20,7 +20,7 @@ TESTRUN := CGO_ENABLED=0 go run -trimpath ./internal/testrun
 COMMANDS := help build demo calm choose operations reproduce faults power figures report submit doctor version clean \
 	plan deploy extend env destroy node-rtt partition heal
 .DEFAULT_GOAL := help
-.PHONY: $(COMMANDS) products go dist install soak detect test test-slow lint bench table proto FORCE
+.PHONY: $(COMMANDS) products go dist install soak detect test test-slow lint bench bench-frontend table proto FORCE
 
 $(COMMANDS): bin/raftrig
 	@[ -x bin/raftrig ] || $(MAKE) --no-print-directory -s bin/raftrig # after clean
@@ -93,6 +93,9 @@ lint: | go ## gofmt, vet, staticcheck, shellcheck, terraform validate
 
 bench: build ## benchmark the rig's own parts against other clients and bare sockets
 	@scripts/bench.sh $(call quote,$(BENCHSTAT))
+
+bench-frontend: | go ## server CPU per request of the common front ends with no Raft, beside a socket echo; COUNT=9 rounds
+	@scripts/bench-frontend.sh
 
 table: bin/sweep bin/record ## write the tables of README.md and docs/results.md from figures/
 	@scripts/table.sh

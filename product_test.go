@@ -23,7 +23,7 @@ func TestProductPage(t *testing.T) {
 		}
 	}
 	scripts := regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(string(page), -1)
-	if len(quotes) != 3 || len(scripts) != 2 {
+	if len(quotes) != 2 || len(scripts) != 2 {
 		t.Fatalf("%d quotes and %d scripts", len(quotes), len(scripts))
 	}
 	if testing.Short() {

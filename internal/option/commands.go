@@ -42,6 +42,7 @@ var ProductCommands = []Command{
 	{"leader", "print the leader"},
 	{"client", "run the load"},
 	{"verify", "check the latest run's acknowledged writes against each node"},
+	{"conformance", "libraries: test a running cluster against the rules of the common front end"},
 	{"cleanup", "etcd, nats: remove the keys or the stream that runs have written"},
 	{"sweep", "run a rate sweep; resumable"},
 	{"edge", "find and confirm the edge of the comfort zone"},
@@ -71,7 +72,7 @@ var (
 	deploying = []string{"plan", "deploy", "extend", "env", "destroy"}
 	// clustered commands need a product's cluster or its build.
 	clustered = slices.Concat(starting, loading, []string{"build", "stop", "status", "leader", "verify", "transfer-leader", "signal", "logs", "push", "pull",
-		"clean", "clean-memory", "doctor", "server", "check", "init-cluster", "stats", "java-client", "provision", "cleanup"})
+		"clean", "clean-memory", "doctor", "server", "check", "init-cluster", "stats", "java-client", "provision", "cleanup", "conformance"})
 	// onFleet commands read the inventory.
 	onFleet = slices.Concat(clustered, []string{"node-rtt", "partition", "heal"})
 )

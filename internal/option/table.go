@@ -39,7 +39,7 @@ var Server = &Group{Title: "Servers", Options: []Option{
 		Help: "keep logs on disk in DATA_DIR/nodeN/PRODUCT, until clean"},
 	{Name: "ELECTION_TIMEOUT", Type: Timeout, Default: "2s", Commands: starting,
 		Help: "minimum time without a heartbeat before a node starts an election"},
-	{Name: "FRONTEND", Type: choice("native", "common"), Default: "native; common with choose, figures, operations", Commands: with(clustered, "conformance"), Products: slices.Concat(libraries, systems),
+	{Name: "FRONTEND", Type: choice("native", "common"), Default: "native; common with choose, figures, operations", Commands: clustered, Products: slices.Concat(libraries, systems),
 		Help: "common serves a library by the protocol, client and state machine that all libraries share; give it to every command on that cluster"},
 	{Name: "PROFILE", Type: choice("stock", "tuned"), Default: "tuned", Commands: starting, Products: slices.Concat(libraries, systems),
 		Help: "stock runs the product with its own defaults, including its election timeout; the product's README lists what tuned changes"},

@@ -26,7 +26,7 @@ type line struct {
 }
 
 // developing are the targets of the root Makefile that raftrig leaves to make.
-var developing = []string{"test", "test-slow", "lint", "bench", "soak", "detect", "table", "proto", "dist", "install"}
+var developing = []string{"test", "test-slow", "lint", "bench", "bench-frontend", "soak", "detect", "table", "proto", "dist", "install"}
 
 // here returns the working directory if it is a product's folder.
 func (s *session) here() string {
