@@ -120,6 +120,8 @@ func TestLongest(t *testing.T) {
 func FuzzParse(f *testing.F) {
 	f.Add("10s kill leader for 10s; calm cut leader out from nodes,client for 8s # x\n+1s lose 5% 1,2 in", 3)
 	f.Add("0s delay 1ms+-1ms follower; +0s heal; calm transfer to 1; calm slow 1e-9% nodes", 5)
+	f.Add("1s kill 2; +0s replace 2; 5s add; calm remove leader; +1s rate 2x for 1s", 2)
+	f.Add("1s add node; 2s rate 2x for 1s; calm replace follower; calm transfer; calm remove 1", 2)
 	f.Fuzz(func(t *testing.T, text string, nodes int) {
 		nodes = 1 + (nodes&0xff)%7
 		s, err := Parse(text, nodes)
@@ -132,12 +134,16 @@ func FuzzParse(f *testing.F) {
 		if s.Longest(0, 0) < 0 {
 			t.Fatalf("%q takes %v", text, s.Longest(0, 0))
 		}
+		all := []int{1, 2, 3, 4, 5, 6, 7}
+		if err := s.Check(Cluster{Members: all[:nodes], Spares: all[nodes:], Leader: 1}); err != nil && (!s.ChangesMembers() || strings.Contains(err.Error(), "\n")) {
+			t.Fatalf("%q: %q", text, err)
+		}
 		var lines []string
 		for _, x := range s {
 			lines = append(lines, x.Text)
 			for leader := range nodes + 1 {
 				fault, err := x.On(nodes, leader)
-				if err == nil && len(fault.Nodes) == 0 && fault.Kind != Heal {
+				if err == nil && len(fault.Nodes) == 0 && fault.Kind != Heal && fault.Kind != Add && fault.Kind != Spike {
 					t.Fatalf("%q is done to nobody", x.Text)
 				}
 			}

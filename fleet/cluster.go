@@ -29,6 +29,8 @@ type Local struct {
 	// Hosts are the nodes' addresses; nil means 127.0.0.11 to 127.0.0.13. As
 	// many nodes as hosts.
 	Hosts []string
+	// Spares is how many of Hosts are spare nodes, which only Faults starts.
+	Spares int
 	// Argv is the command of each node, with the placeholders of Command.
 	Argv []string
 	// Env are KEY=VALUE pairs added to the environment.
@@ -48,6 +50,12 @@ func (l *Local) open(nodes ...int) (*Fleet, error) {
 	for i, h := range l.Hosts {
 		inv.Nodes = append(inv.Nodes, Node{ID: i + 1, Host: Host{Addr: h, Private: h}})
 	}
+	if inv.Spares = l.Spares; l.Spares > 0 {
+		var err error
+		if inv, _, err = inv.KeptIn(l.Dir).Reload(); err != nil {
+			return nil, err
+		}
+	}
 	f, err := Open(inv, ".", l.Dir)
 	if err != nil || len(nodes) == 0 {
 		return f, err
@@ -63,6 +71,9 @@ func (l *Local) Start(i int) error { return l.start(i) }
 
 func (l *Local) start(nodes ...int) error {
 	f, err := l.open(nodes...)
+	if err == nil && l.Spares > 0 {
+		_, err = f.inv.BeginWith(l.Dir, Launch{Argv: l.Argv, Env: l.Env}, false)
+	}
 	if err == nil {
 		_, err = f.start(context.Background(), Command{Argv: l.Argv, Env: l.Env, Settle: l.Settle}, true)
 	}

@@ -29,7 +29,7 @@ func product(tb testing.TB) clustertest.Product {
 	return clustertest.Product{
 		Client: Product,
 		Argv: []string{clustertest.Bin(tb, "nats-server"), "-c", configs + "/memory.conf", "-n", "n{id}", "-a", "{addr}", "-p", "4222", "-m", "8222",
-			"--store_dir", "{memory}", "--cluster_name", "raftrig", "--cluster", "nats://{addr:6222}", "--routes", "{each:nats://@:6222}"},
+			"--store_dir", "{memory}", "--cluster_name", "raftrig", "--cluster", "nats://{addr:6222}", "--routes", "{members:nats://@:6222}"},
 		PeerPort: 6222,
 		Keeps: func(word, dir string) []string {
 			if word == record.Memory {

@@ -12,7 +12,7 @@ func Product(server string) clustertest.Product {
 	return clustertest.Product{
 		Client: etcd.Product,
 		Argv: []string{server, "--name", "n{id}", "--data-dir", "{memory}", "--unsafe-no-fsync", "--log-level", "error",
-			"--initial-cluster", "{each:n%=http://@:2380}", "--initial-cluster-token", "raftrig-go1-0123456789abcdef",
+			"--initial-cluster", "{members:n%=http://@:2380}", "--initial-cluster-state", "{state}", "--initial-cluster-token", "raftrig-go1-0123456789abcdef",
 			"--listen-client-urls", "http://{addr:2379}", "--advertise-client-urls", "http://{addr:2379}",
 			"--listen-peer-urls", "http://{addr:2380}", "--initial-advertise-peer-urls", "http://{addr:2380}",
 			"--heartbeat-interval", "200", "--election-timeout", "2000"},

@@ -134,6 +134,24 @@ func TestCheck(t *testing.T) {
 	}
 }
 
+// After node 3 has replaced node 2, it is checked, and node 2 is not missed.
+func TestCheckAfterReplacement(t *testing.T) {
+	for want, has := range map[string]uint64{"^2 of 2 nodes have each of 9 acknowledged writes once; 2 of 2 nodes have the same digest at index 10; 1": 110, "^node 3 lacks 4 of 9": 105} {
+		synctest.Test(t, func(t *testing.T) {
+			c := &cluster{
+				status: func(_ int, n []loadgen.NodeStatus) { n[1].Err = context.DeadlineExceeded },
+				last:   func(node, _ int) (uint64, error) { return map[int]uint64{1: 110, 3: has}[node], nil },
+			}
+			run := newRun()
+			run.Cluster.Nodes, run.Cluster.Joined = []record.Node{{ID: 1}, {ID: 2}}, []record.Node{{ID: 3}}
+			r := Check(t.Context(), c, writes(), run, Options{Members: []int{1, 3}})
+			if !strings.Contains("^"+r.Text, want) || len(r.Behind) > 0 || (r.State == record.Held) != (has == 110) {
+				t.Errorf("%+v", r)
+			}
+		})
+	}
+}
+
 // writes is a history of the writes 101 to 110 on key 0. The last had no answer.
 func writes() *history.History {
 	h := &history.History{Header: history.Header{First: 100, Last: 110, Keys: 1}}

@@ -162,17 +162,27 @@ type Cluster struct {
 func Start(tb testing.TB, p Product, args ...string) *Cluster {
 	tb.Helper()
 	c := New(tb, p, args...)
+	c.start()
+	return c
+}
+
+func (c *Cluster) start() {
+	c.TB.Helper()
 	if err := c.Local.StartAll(); err != nil {
-		tb.Fatal(err)
+		c.TB.Fatal(err)
 	}
 	c.product.Form(c)
 	c.Leader()
-	return c
 }
 
 // New is Start without the start: no node runs. With -short it skips every test except
 // RunAndVerify, the one real cluster of each product in make test.
 func New(tb testing.TB, p Product, args ...string) *Cluster {
+	tb.Helper()
+	return newCluster(tb, p, 0, args)
+}
+
+func newCluster(tb testing.TB, p Product, spares int, args []string) *Cluster {
 	tb.Helper()
 	if _, isTest := tb.(*testing.T); isTest && testing.Short() && !strings.HasSuffix(tb.Name(), "/RunAndVerify") {
 		tb.Skip("a real cluster: make test-slow runs it")
@@ -182,17 +192,17 @@ func New(tb testing.TB, p Product, args ...string) *Cluster {
 	}
 	c := &Cluster{TB: tb, product: p, argv: slices.Concat(p.Argv, args)}
 	prefix := fmt.Sprintf("127.%d.%d", 1+rand.IntN(250), rand.IntN(256))
-	for id := 1; id <= Nodes; id++ {
+	for id := 1; id <= Nodes+spares; id++ {
 		c.Hosts = append(c.Hosts, fmt.Sprintf("%s.%d", prefix, 10+id))
 	}
 	tb.Setenv("TMPDIR", tb.TempDir()) // where a run takes its lock
-	c.Local = fleet.Local{Dir: tb.TempDir(), Hosts: c.Hosts, Argv: c.argv}
+	c.Local = fleet.Local{Dir: tb.TempDir(), Hosts: c.Hosts, Spares: spares, Argv: c.argv}
 	tb.Cleanup(func() {
 		if err := c.Local.StopAll(); err != nil {
 			tb.Error(err)
 		}
 		if tb.Failed() {
-			for id := 1; id <= Nodes; id++ {
+			for id := 1; id <= Nodes+spares; id++ {
 				if text, err := c.Local.Log(id, 50); err == nil {
 					tb.Logf("node %d said:\n%s", id, text)
 				}

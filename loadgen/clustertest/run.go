@@ -44,6 +44,7 @@ func Run(t *testing.T, p Product) {
 		{"Transfers", testTransfers},
 		{"FollowerComesBack", testFollowerComesBack},
 		{"KilledWithData", testKilledWithData},
+		{"ReplaceLeader", testReplaceLeader},
 		{"NodeDown", testNodeDown},
 		{"NobodyAnswers", testNobodyAnswers},
 		{"Identity", testIdentity},

@@ -294,6 +294,8 @@ func (c *change) await(ctx context.Context, lacks func(nodes []loadgen.NodeStatu
 		if cancel(); ctx.Err() != nil {
 			return ctx.Err()
 		}
+		at, seen := c.now(), slices.Clone(nodes) // this may be the step's last poll
+		c.news <- func() { c.countSnapshots(at, seen, loadgen.Leading(seen)) }
 		if c.waitsFor = noLeader; loadgen.Leading(nodes) != nil {
 			c.waitsFor = lacks(nodes, *loadgen.Leading(nodes))
 		}

@@ -16,6 +16,7 @@ type installs map[int]*installed
 
 type installed struct {
 	count    uint64        // as the node last reported it
+	silent   bool          // it did not respond to the last poll
 	streak   int           // since it last kept up with the leader
 	first    time.Duration // when the streak began
 	behindAt time.Duration // when it was last behind, or installed one
@@ -35,14 +36,14 @@ func (r *Run) countSnapshots(at time.Duration, nodes []loadgen.NodeStatus, leade
 			continue
 		}
 		if n.Err != nil {
-			s.behindAt = at
+			s.behindAt, s.silent = at, true
 			continue
 		}
-		fresh := int(n.SnapshotsInstalled)
-		if n.SnapshotsInstalled >= s.count { // otherwise it has restarted
-			fresh -= int(s.count)
+		if n.SnapshotsInstalled < s.count && s.silent { // it has restarted; otherwise polls have overlapped
+			s.count = 0
 		}
-		s.count = n.SnapshotsInstalled
+		fresh := int(max(n.SnapshotsInstalled, s.count) - s.count)
+		s.count, s.silent = s.count+uint64(fresh), false
 		if fresh > 0 || leader == nil || has(n)+r.slack() < has(*leader) {
 			s.behindAt = at
 		} else if at-s.behindAt >= settled {

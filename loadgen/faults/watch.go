@@ -70,7 +70,7 @@ func (w *MemberWatch) Note(began time.Time, nodes []loadgen.NodeStatus) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	// A deposed leader, or a poll that overlapped the last change, may have an older view.
-	if leader.Term < w.term || began.Before(w.known) {
+	if leader.Term < w.term || !began.After(w.known) {
 		return
 	}
 	if w.term = leader.Term; maps.Equal(roles, w.roles) {

@@ -122,6 +122,12 @@ func (inv Inventory) BeginWith(dir string, l Launch, anew bool) (Inventory, erro
 	return inv, inv.write(dir, b, false)
 }
 
+// KeptIn returns the inventory with the run directory that Reload and Change use.
+func (inv Inventory) KeptIn(dir string) Inventory {
+	inv.kept = dir
+	return inv
+}
+
 // Reload returns the inventory with the cluster's current members, and how it was started.
 func (inv Inventory) Reload() (Inventory, Launch, error) {
 	if inv.kept == "" {

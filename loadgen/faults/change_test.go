@@ -1,0 +1,257 @@
+package faults
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"raftrig/fault"
+	"raftrig/loadgen"
+	"raftrig/record"
+)
+
+// elastic is a cluster of three and two spares, in virtual time. It applies 1000 entries
+// per second.
+type elastic struct {
+	loadgen.System
+	mu               sync.Mutex
+	began            time.Time
+	leader           int
+	term             uint64
+	voters, learners []int
+	started          map[int]time.Time // of the running nodes; zero for the first ones
+	did              []string
+
+	transfer   time.Duration // how long a snapshot takes
+	loops      bool          // a node needs another one as soon as it has installed one
+	noLearners bool
+	ignores    loadgen.Change // succeeds without any effect
+	replays    bool           // a restarted leader has not applied its log either
+}
+
+func (c *elastic) Status(context.Context) (all []loadgen.NodeStatus) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for id := 1; id <= 5; id++ {
+		at, runs := c.started[id]
+		n := loadgen.NodeStatus{Node: id, Leader: c.leader, Leads: id == c.leader, Term: c.term,
+			Applied: 5000 + uint64(time.Since(c.began).Milliseconds()), Voters: slices.Clone(c.voters), Learners: slices.Clone(c.learners)}
+		if !at.IsZero() {
+			n.SnapshotsInstalled = uint64(time.Since(at) / c.transfer)
+			if c.loops || n.SnapshotsInstalled == 0 {
+				n.Applied = 1 + n.SnapshotsInstalled
+			} else {
+				n.SnapshotsInstalled = map[bool]uint64{false: 1}[c.replays]
+			}
+		}
+		if !runs {
+			n = loadgen.NodeStatus{Node: id, Err: errors.New("down")}
+		}
+		all = append(all, n)
+	}
+	return all
+}
+
+func (c *elastic) do(text string, node int, f func()) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.did = append(c.did, fmt.Sprint(text, " ", node))
+	f()
+	return nil
+}
+
+func (c *elastic) ChangeMembers(_ context.Context, what loadgen.Change, node int) error {
+	if what == loadgen.Promote && c.noLearners {
+		time.Sleep(c.transfer)
+	}
+	return c.do([]string{"", "join", "promote", "remove"}[what], node, func() {
+		if what == c.ignores || what == loadgen.Join && c.noLearners {
+			return
+		}
+		is := func(id int) bool { return id == node }
+		c.voters, c.learners = slices.DeleteFunc(c.voters, is), slices.DeleteFunc(c.learners, is)
+		if what == loadgen.Join {
+			c.learners = append(c.learners, node)
+		} else if what == loadgen.Promote {
+			c.voters = append(c.voters, node)
+		}
+	})
+}
+
+func (c *elastic) TransferLeader(_ context.Context, node int) error {
+	return c.do("transfer", node, func() { c.leader, c.term = node, c.term+1 })
+}
+
+func (c *elastic) StartSpare(_ context.Context, node int) (func(context.Context) (fault.Traffic, error), error) {
+	return func(context.Context) (fault.Traffic, error) { return fault.Traffic{Bytes: 42}, nil },
+		c.do("start", node, func() { c.started[node] = time.Now() })
+}
+
+func (c *elastic) Retire(_ context.Context, node int) error {
+	return c.do("stop", node, func() { delete(c.started, node) })
+}
+
+func (c *elastic) Lacks(context.Context, fault.Kind) string { return "" }
+
+func (c *elastic) Begin(_ context.Context, f fault.Fault) (func(context.Context) error, error) {
+	if f.Kind == fault.Guard {
+		return func(context.Context) error { return nil }, nil
+	}
+	for _, id := range f.Nodes {
+		_ = c.do(string(f.Kind), id, func() { delete(c.started, id) })
+	}
+	return func(context.Context) error {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		for _, id := range f.Nodes {
+			if slices.Contains(c.voters, id) {
+				c.started[id] = time.Now()
+			}
+		}
+		return nil
+	}, nil
+}
+
+// reshape runs a script to its end, and returns the faults and the unscripted changes.
+func reshape(t *testing.T, c *elastic, text string, change func(o *Options, stop func())) (run *record.Run) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		script, err := fault.Parse(text, 5)
+		if err != nil {
+			t.Fatal(err)
+		}
+		c.began, c.leader, c.term, c.voters, c.started = time.Now(), 1, 1, []int{1, 2, 3}, map[int]time.Time{1: {}, 2: {}, 3: {}}
+		ctx, stop := context.WithCancel(t.Context())
+		defer stop()
+		o := Options{Script: script, Maker: c, System: c, Nodes: 5, Roster: NewRoster([]int{1, 2, 3}, []int{4, 5}), Rate: 1000}
+		o.Watch = NewMemberWatch(c.Status(ctx)[:3], 5)
+		if change != nil {
+			change(&o, stop)
+		}
+		r := New(o)
+		r.Start(ctx, c.began, 0, func() {})
+		run = &record.Run{Started: c.began, Faults: r.Check(t.Context())}
+		run.Cluster.Unscripted = o.Watch.Unscripted(run, false)
+		if !slices.Equal(o.Roster.Members(), slices.Sorted(slices.Values(slices.Concat(c.voters, c.learners)))) && c.ignores != loadgen.Remove {
+			t.Errorf("the roster has %v, the cluster %v and %v", o.Roster.Members(), c.voters, c.learners)
+		}
+	})
+	return run
+}
+
+func TestChangeMembers(t *testing.T) {
+	for name, tc := range map[string]struct {
+		c            *elastic
+		script       string
+		state        int64
+		did, failure string
+	}{
+		"follower": {&elastic{}, "1s replace follower", 0, "join 4, start 4, promote 4, remove 2, stop 2", ""},
+		"leader, then the next follower": {&elastic{}, "calm replace leader; calm replace follower", 0,
+			"join 4, start 4, promote 4, transfer 2, remove 1, stop 1, join 5, start 5, promote 5, remove 3, stop 3", ""},
+		"no learners":    {&elastic{noLearners: true}, "1s add; 2s remove 3", 0, "join 4, start 4, promote 4, remove 3, stop 3", ""},
+		"a dead node":    {&elastic{}, "1s kill 3; +1s replace 3", 0, "kill 3, join 4, start 4, promote 4, remove 3, stop 3", ""},
+		"a fault within": {&elastic{}, "1s replace 2; 2s kill 3 for 1s", 0, "join 4, start 4, kill 3, promote 4, remove 2, stop 2", ""},
+		"a large state":  {&elastic{transfer: 100 * time.Second}, "1s add", 256 << 20, "join 4, start 4, promote 4", ""},
+
+		"too slow": {&elastic{transfer: 100 * time.Second}, "1s replace 2; calm add", 0, "join 4, start 4, remove 4, stop 4",
+			`"replace 2" did not complete: after the limit of 60 s, node 4 had not caught up: it had applied 1 of`},
+		"never promoted": {&elastic{ignores: loadgen.Promote}, "1s replace 2", 0, "join 4, start 4, promote 4, remove 4, stop 4",
+			"node 4 had not been promoted: the leader's voters were [1 2 3]"},
+		"never removed": {&elastic{ignores: loadgen.Remove}, "1s replace 2", 0, "join 4, start 4, promote 4, remove 2, stop 2",
+			"node 2 was still in the leader's configuration"},
+		"snapshot loop": {&elastic{loops: true}, "1s replace 2", 0, "join 4, start 4, remove 4, stop 4", "snapshot loop: node 4 installed 8 snapshots in 49.0 s"},
+		"voter in a loop": {&elastic{loops: true, noLearners: true}, "1s replace 2", 0, "join 4, start 4, promote 4",
+			"snapshot loop: node 4"},
+		"restarted follower in a loop": {&elastic{loops: true}, "1s restart 2", 0, "restart 2", `node 2 did not return to service after "restart 2": snapshot loop: node 2`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if tc.c.transfer == 0 {
+				tc.c.transfer = 7 * time.Second
+			}
+			run := reshape(t, tc.c, tc.script, func(o *Options, _ func()) { o.StateBytes = tc.state })
+			if got := strings.Join(tc.c.did, ", "); got != tc.did || run.Cluster.Unscripted != nil {
+				t.Errorf("did %s\nnot %s; unscripted: %v", got, tc.did, run.Cluster.Unscripted)
+			}
+			err := run.Unrecovered()
+			if (err == nil) != (tc.failure == "") || !strings.Contains(fmt.Sprint(err), tc.failure) {
+				t.Errorf("got %v, expected %q", err, tc.failure)
+			}
+			for _, f := range run.Faults {
+				m := f.Membership
+				if m != nil && (m.RedundantS == nil) != (err != nil) {
+					t.Errorf("%s: %+v", f.Line, m)
+				}
+				if m != nil && m.Added > 0 && err == nil &&
+					(*m.CaughtUpS < tc.c.transfer.Seconds() || *m.RedundantS < *m.PromotedS || m.ReceivedBytes != 42 || f.SnapshotsInstalled != 1 || f.SnapshotLoop != nil) {
+					t.Errorf("%+v: %+v", f, m)
+				}
+			}
+		})
+	}
+}
+
+func TestInterruptedChangeIsUndone(t *testing.T) {
+	c := &elastic{transfer: time.Minute}
+	run := reshape(t, c, "1s replace 2", func(_ *Options, stop func()) { time.AfterFunc(5*time.Second, stop) })
+	if got := strings.Join(c.did, ", "); got != "join 4, start 4, remove 4, stop 4" || !strings.HasPrefix(run.Faults[0].Membership.Failure, "when the run ended after 4 s") {
+		t.Errorf("did %s: %+v", got, run.Faults[0].Membership)
+	}
+}
+
+func TestChangeWithoutQuorumIsNotMade(t *testing.T) {
+	c := &elastic{transfer: time.Second}
+	run := reshape(t, c, "1s kill 2 for 9s; 3s remove 3", nil)
+	if got := strings.Join(c.did, ", "); got != "kill 2" || !strings.Contains(run.Faults[1].Err, "not made: it would lose the quorum") {
+		t.Errorf("did %s: %+v", got, run.Faults[1])
+	}
+}
+
+// While all nodes replay their logs, they are equal and have not caught up.
+func TestColdStartCatchesUpWithTheOldState(t *testing.T) {
+	c := &elastic{transfer: 1500 * time.Millisecond, replays: true}
+	f := reshape(t, c, "calm restart nodes", func(o *Options, _ func()) { o.Durable = true }).Faults[0]
+	if f.CaughtUpS == nil || *f.CaughtUpS < c.transfer.Seconds() {
+		t.Errorf("%+v", f)
+	}
+}
+
+func TestUnscriptedChange(t *testing.T) {
+	c := &elastic{transfer: 7 * time.Second}
+	run := reshape(t, c, "1s add", func(*Options, func()) {
+		for i, what := range []loadgen.Change{loadgen.Join, loadgen.Remove} { // gone again before the end
+			time.AfterFunc(time.Duration(2+i)*time.Second, func() { _ = c.ChangeMembers(context.Background(), what, 9) })
+		}
+	})
+	got := run.Cluster.Unscripted
+	if len(got) != 2 || got[0].Node != 9 || got[0].To != record.Learner || got[1].To != record.NonMember {
+		t.Errorf("%v", got)
+	}
+	if v := loadgen.Judge(run, loadgen.DefaultLimits()); v.Valid {
+		t.Errorf("%+v", v)
+	}
+}
+
+func TestMemberWatch(t *testing.T) {
+	leader := func(term uint64, voters ...int) []loadgen.NodeStatus {
+		return []loadgen.NodeStatus{{Node: 1, Leads: true, Term: term, Voters: voters}, {Node: 2}, {Node: 3}}
+	}
+	w := NewMemberWatch(leader(2, 1, 2, 3), 4)
+	early, late := time.Now(), time.Now().Add(time.Hour)
+	w.Note(late, leader(1, 1, 2)) // deposed
+	w.Note(late, leader(2))       // a poll without members
+	w.Note(late, leader(2, 1, 2, 3, 4))
+	w.Note(early, leader(2, 1, 2, 3))
+	if got := w.Unscripted(&record.Run{Started: early}, false); len(got) != 1 || got[0].Node != 4 {
+		t.Errorf("%v", got)
+	}
+	if got := fmt.Sprint(NewMemberWatch(leader(2, 1, 2), 3).Unscripted(new(record.Run), false)); got != "[node 3 changed from voter to non-member before the run]" {
+		t.Error(got)
+	}
+}
