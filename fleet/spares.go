@@ -84,7 +84,7 @@ func (m maker) Retire(ctx context.Context, node int) error {
 		_, err = f.inv.Change(-node)
 	}
 	if err == nil {
-		_, err = f.Stop(ctx, 0)
+		_, err = f.Stop(ctx, time.Second) // it has nothing left to hand over or to save
 	}
 	return err
 }

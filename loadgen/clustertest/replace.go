@@ -7,11 +7,13 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"golang.org/x/sys/unix"
 
 	"raftrig/fault"
 	"raftrig/loadgen"
+	"raftrig/loadgen/report"
 	"raftrig/record"
 )
 
@@ -28,12 +30,14 @@ func testReplaceLeader(t *testing.T, p Product) {
 	}
 	t.Setenv("RAFTRIG_MEMBERS", "1,2,3")
 	t.Setenv("RAFTRIG_SPARES", "4")
+	c.Local.Grace = time.Millisecond // a leader would try to hand over for seconds
 	c.start()
 	c.serveFaults(t)
 
 	// With no second before the step, steady state does not depend on the host's latency.
 	r, path, stdout := begin(t, c, "-mode", "open", "-rate", "200", "-measure", "1s", "-faults", "300ms replace leader")()
 	m := r.Faults[0].Membership
+	t.Logf("%s; measured %.1f s", report.CatchUp(r.Faults[0]), r.MeasuredS)
 	if m == nil || m.RedundantS == nil || m.Added != 4 || m.ReceivedBytes == 0 || r.Proof.State == record.Violated || r.Cluster.Unscripted != nil {
 		t.Fatalf("%+v: %s", m, stdout)
 	}

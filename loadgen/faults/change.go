@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"raftrig/fault"
@@ -27,6 +28,8 @@ type change struct {
 	// waitsFor is why the step is not complete yet.
 	waitsFor string
 	guard    func(context.Context) error // of the new member
+	stopping sync.WaitGroup
+	stopErr  error
 }
 
 // beginChange starts a step that changes the members.
@@ -138,7 +141,10 @@ func (c *change) carryOut(ctx context.Context) {
 		}
 	}
 	if c.Added > 0 && c.PromotedS == nil && c.request(ctx, loadgen.Remove, c.Added) == nil {
-		_ = c.retire(c.Added) // Failure is the error to report
+		c.retire(c.Added)
+	}
+	if c.stopping.Wait(); c.stopErr != nil && c.Failure == "" {
+		c.Failure, c.RedundantS = c.stopErr.Error(), nil
 	}
 }
 
@@ -205,9 +211,7 @@ func (c *change) remove(ctx context.Context) error {
 		return err
 	}
 	c.RemovedS = c.reached(c.Removed, "was removed")
-	if err := c.retire(c.Removed); err != nil {
-		return fmt.Errorf("node %d could not be stopped: %w", c.Removed, err)
-	}
+	c.retire(c.Removed)
 	err := c.await(ctx, func(_ []loadgen.NodeStatus, leader loadgen.NodeStatus) string {
 		if slices.Contains(slices.Concat(leader.Voters, leader.Learners), c.Removed) {
 			return fmt.Sprintf("node %d was still in the leader's configuration", c.Removed)
@@ -236,12 +240,17 @@ func (c *change) handOver(ctx context.Context) {
 	})
 }
 
-func (c *change) retire(node int) error {
-	c.before()
+// retire stops a node in the background, because redundancy does not wait for its shutdown.
+func (c *change) retire(node int) {
 	c.setMember(node, false)
-	ctx, cancel := context.WithTimeout(context.Background(), Making)
-	defer cancel()
-	return c.Maker.(fault.Provisioner).Retire(ctx, node)
+	c.stopping.Go(func() {
+		c.before()
+		ctx, cancel := context.WithTimeout(context.Background(), Making)
+		defer cancel()
+		if err := c.Maker.(fault.Provisioner).Retire(ctx, node); err != nil {
+			c.stopErr = fmt.Errorf("node %d could not be stopped: %w", node, err)
+		}
+	})
 }
 
 // redundant returns what is lacking for full redundancy.

@@ -112,6 +112,8 @@ func Cost(faults []record.Fault, res *loadgen.Result, c loadgen.Config, end time
 // caughtUpAt is when the nodes of a fault had caught up, or else otherwise.
 func caughtUpAt(f *record.Fault, otherwise time.Duration) time.Duration {
 	switch {
+	case f.Membership != nil && f.Membership.RedundantS != nil:
+		return seconds(f.BegunAtS[0] + *f.Membership.RedundantS)
 	case f.Membership != nil:
 		return seconds(f.BegunAtS[1])
 	case f.UndoneAtS != nil && f.CaughtUpS != nil:
