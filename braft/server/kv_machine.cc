@@ -3,9 +3,9 @@
 #include <cerrno>
 #include <memory>
 
-#include <butil/iobuf.h>
 #include <butil/object_pool.h>
 
+#include "batch.h"
 #include "machine.h"
 
 namespace raftrig {
@@ -16,6 +16,9 @@ constexpr std::string_view kBarrier = "b";
 
 // kAnswersAtOnce bounds how long an answer waits for the rest of a long batch.
 constexpr size_t kAnswersAtOnce = 1024;
+
+// Fewer entries than kLeastBatch do not repay the extra task of Batched.
+constexpr size_t kLeastBatch = 4;
 
 // WriteDone runs only for a write that has failed; on_apply ends the others in batches.
 struct WriteDone : braft::Closure {
@@ -45,28 +48,42 @@ struct BarrierDone : braft::Closure {
 
 }  // namespace
 
-void KvMachine::Append(braft::Node* node, std::string_view entry, braft::Closure* done) const {
-  braft::Task task;
-  task.expected_term = LeaderTerm();
-  if (task.expected_term < 0) {
-    done->status().set_error(EPERM, "is not leader");  // braft's own text
-    return done->Run();
-  }
-  butil::IOBuf data;
-  data.append(entry.data(), entry.size());
-  task.data = &data;
-  task.done = done;
-  node->apply(task);
+void KvMachine::Stage(std::string_view entry, braft::Closure* done) {
+  staged_.emplace_back(butil::IOBuf(), done).first.append(entry.data(), entry.size());
 }
 
-void KvMachine::Propose(braft::Node* node, const front::Write& write) {
+void KvMachine::Propose(const front::Write& write) {
   WriteDone* done = butil::get_object<WriteDone>();
   done->server = server_;
   done->ticket = write.ticket;
-  Append(node, write.command, done);
+  Stage(write.command, done);
 }
 
-void KvMachine::Barrier(braft::Node* node) { Append(node, kBarrier, new BarrierDone(server_)); }
+void KvMachine::Barrier() { Stage(kBarrier, new BarrierDone(server_)); }
+
+void KvMachine::Submit(braft::Node* node) {
+  const int64_t term = LeaderTerm();
+  const auto submit = [&] {
+    for (auto& [data, done] : staged_) {
+      braft::Task task;
+      task.data = &data;
+      task.done = done;
+      task.expected_term = term;
+      node->apply(task);
+    }
+  };
+  if (term < 0) {
+    for (auto& [data, done] : staged_) {
+      done->status().set_error(EPERM, "is not leader");  // braft's own text
+      done->Run();
+    }
+  } else if (staged_.size() < kLeastBatch) {
+    submit();
+  } else {
+    Batched(node, submit);
+  }
+  staged_.clear();
+}
 
 void KvMachine::on_apply(braft::Iterator& iter) {
   for (; iter.valid(); iter.next()) {

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include <braft/raft.h>
+#include <butil/iobuf.h>
 
 #include "front/server.h"
 #include "front/store.h"
@@ -18,12 +19,15 @@ class KvMachine : public Member {
   KvMachine(bool sync, Hooks hooks, front::Store* store, front::Server* server)
       : Member("kv", sync, std::move(hooks)), store_(store), server_(server) {}
 
-  // Propose appends a write to the log.
-  void Propose(braft::Node* node, const front::Write& write);
+  // Propose stages a write. One thread calls Propose, Barrier and Submit.
+  void Propose(const front::Write& write);
 
-  // Barrier appends an entry that changes nothing, and calls Server::Confirmed when that is
+  // Barrier stages an entry that changes nothing, and calls Server::Confirmed when that is
   // applied or has failed. braft has no ReadIndex.
-  void Barrier(braft::Node* node);
+  void Barrier();
+
+  // Submit appends the staged entries to the log.
+  void Submit(braft::Node* node);
 
   uint64_t StateBytes() const override { return store_->Summarize().bytes; }
   void on_apply(braft::Iterator& iter) override;
@@ -31,11 +35,12 @@ class KvMachine : public Member {
  private:
   std::function<bool(FILE*)> Capture() override;
   bool Restore(FILE* file, int64_t) override { return store_->Restore(file); }
-  void Append(braft::Node* node, std::string_view entry, braft::Closure* done) const;
+  void Stage(std::string_view entry, braft::Closure* done);
   void Acknowledge();
 
   front::Store* const store_;
   front::Server* const server_;
+  std::vector<std::pair<butil::IOBuf, braft::Closure*>> staged_;
   std::vector<front::Ticket> applied_;
   std::vector<char> scratch_ = std::vector<char>(front::kMaxCommand);
 };

@@ -42,7 +42,7 @@ std::string TransferError(int code) {
 }  // namespace
 
 void KvReplica::Propose(const std::vector<front::Write>& writes) {
-  for (const front::Write& write : writes) machine_->Propose(node_, write);
+  for (const front::Write& write : writes) machine_->Propose(write);
 }
 
 braft::LeaseState KvReplica::Lease() const {

@@ -40,6 +40,9 @@ class Replica {
   // Propose makes each write one log entry, and passes its ticket to Server::Complete once.
   virtual void Propose(const std::vector<Write>& writes) = 0;
 
+  // Submit follows the calls of Propose and Confirm in one round over the ready sockets.
+  virtual void Submit() {}
+
   // Refusal is why reads of a level, other than a write, cannot be served now; null if they can.
   virtual const char* Refusal(uint32_t level) = 0;
 

@@ -109,6 +109,7 @@ void Server::Run() {
       confirming_.swap(waiting_);
       replica_->Confirm();
     }
+    replica_->Submit();
     // After TakeInbox, so that a client never sees a rejection before the step-down behind it.
     if (stale_.load() && stale_.exchange(false)) RefreshLeadership();
     for (Connection* c : dirty_) Flush(c);
