@@ -97,7 +97,7 @@ var Control = &Group{Title: "Nodes, records and reports", PerCall: true, Options
 // Products has the options of single products.
 var Products = &Group{Title: "Single products", Options: []Option{
 	{Name: "PORT", Type: Number, Commands: clustered, Products: on("hashiraft", "etcdraft", "dragonboat", "openraft", "braft", "etcd", "nats"), Help: "client port"},
-	{Name: "RAFT_PORT", Type: Number, Commands: clustered, Products: on("hashiraft", "etcdraft", "dragonboat", "openraft"), Help: "port between nodes"},
+	{Name: "RAFT_PORT", Type: Number, Commands: clustered, Products: libraries, Help: "port between nodes"},
 	{Name: "PEER_PORT", Type: Number, Commands: clustered, Products: on("etcd", "nats"), Help: "port between nodes"},
 	{Name: "MONITOR_PORT", Type: Number, Default: "8222", Commands: clustered, Products: on("nats"), Help: "monitoring port"},
 	{Name: "STOCK", Type: Boolean, Commands: slices.Concat(starting, loading), Products: on("etcd", "nats"), Help: "use the server's default settings"},
