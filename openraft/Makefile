@@ -2,13 +2,14 @@
 # that makes a cluster of nodes; ../common.mk has the verbs.
 
 PRODUCT := openraft
-# HTTP and Raft. The distance between the two is the same on all nodes.
+# Clients and Raft. The distance between the two is the same on all nodes.
 PORT ?= 21001
 RAFT_PORT ?= 22001
 FORM := init-cluster
+LIBRARY_READS := linearizable local
 
 SERVER_CMD = $(SERVER_BIN) --id {id} --addr {addr} --port $(call quote,$(PORT)) \
-	--raft-port $(call quote,$(RAFT_PORT)) --peers $(call quote,{peers:$(RAFT_PORT)}) $(NODE_FLAGS) \
+	--raft-port $(call quote,$(RAFT_PORT)) --peers $(call quote,{peers:$(RAFT_PORT)}) --shared {shared} $(NODE_FLAGS) $(call flag,profile,rig-profile) \
 	$(if $(SNAPSHOT_EVERY),--snapshot-every $(call quote,$(SNAPSHOT_EVERY)) --keep $(call quote,$(SNAPSHOT_EVERY))) \
 	$(if $(HEARTBEAT),--heartbeat $(call quote,$(HEARTBEAT)ms)) --workers $(call quote,$(or $(WORKERS),{cores})) $(call split,$(SERVER_FLAGS))
 CLIENT_FLAGS = -port $(call quote,$(PORT))
@@ -18,7 +19,7 @@ MISSING = $(if $(shell command -v $(call quote,$(CARGO)) 2>/dev/null),,$(CARGO) 
 
 include ../common.mk
 
-.PHONY: init-cluster knobs debug-server
+.PHONY: init-cluster knobs debug-server null
 
 # Without the home of whoever builds in it the same code makes the same program.
 CARGO_FLAGS = --quiet --locked --manifest-path server/Cargo.toml --target-dir $(BIN)/openraft-build \
@@ -29,6 +30,9 @@ server: | lacking ## build bin/openraft-server alone
 	@$(call quote,$(CARGO)) build --release $(CARGO_FLAGS)
 	@$(call rig-replace,$(BIN)/openraft-build/release/openraft-server,$(BIN)/openraft-server)
 
+null: server ## build bin/openraft-null, the common front end without Raft
+	@$(call rig-replace,$(BIN)/openraft-server,$(BIN)/openraft-null)
+
 # The server that the tests of both languages run: it has faults on demand.
 debug-server: | lacking
 	@$(call quote,$(CARGO)) test --no-run $(CARGO_FLAGS)
@@ -37,7 +41,7 @@ check: | lacking ## the server's own tests
 	@$(call quote,$(CARGO)) test $(CARGO_FLAGS)
 
 init-cluster: build ## make a cluster of the nodes, or take in again those that lost their log
-	@$(CLIENT) init-cluster -hosts {peers} $(CLIENT_FLAGS)
+	@$(if $(rig-common),echo "with FRONTEND=common the nodes form the cluster themselves",$(CLIENT) init-cluster -hosts {peers} $(CLIENT_FLAGS))
 
 knobs: help
 

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"raftrig/loadgen"
 	"raftrig/loadgen/nodehttp"
 )
 
@@ -21,7 +22,7 @@ const (
 	stepGap = 50 * time.Millisecond
 )
 
-// initCluster makes a cluster of the nodes at addrs, node i at addrs[i-1], and
+// initCluster makes a cluster of the members, node i at addrs[i-1], and
 // returns when all of them are voting members and follow one leader; the text
 // says which. did is told of each step.
 //
@@ -32,8 +33,8 @@ const (
 // last all nodes become voters.
 //
 // An error says what was missing when ctx ended, or what cannot be mended.
-func initCluster(ctx context.Context, addrs []netip.AddrPort, did func(string)) (string, error) {
-	f := forming{addrs, did}
+func initCluster(ctx context.Context, addrs []netip.AddrPort, members []int, did func(string)) (string, error) {
+	f := forming{addrs, members, did}
 	var missing error
 	for {
 		text, err := f.step(ctx)
@@ -56,8 +57,9 @@ func initCluster(ctx context.Context, addrs []netip.AddrPort, did func(string)) 
 type hopeless struct{ error }
 
 type forming struct {
-	addrs []netip.AddrPort
-	did   func(string)
+	addrs   []netip.AddrPort
+	members []int // in order
+	did     func(string)
 }
 
 // step looks at the cluster and does the next thing. The text is not empty when
@@ -68,16 +70,18 @@ func (f *forming) step(ctx context.Context) (string, error) {
 		return "", err
 	}
 	leader, known := 0, 0
-	for i, m := range nodes {
+	for _, n := range f.members {
+		m := nodes[n-1]
 		if m.State == "Leader" && (leader == 0 || m.CurrentTerm > nodes[leader-1].CurrentTerm) {
-			leader = i + 1
+			leader = n
 		}
 		if !m.empty() && (known == 0 || m.CurrentTerm > nodes[known-1].CurrentTerm) {
-			known = i + 1
+			known = n
 		}
 	}
 	if known == 0 {
-		return "", f.do(ctx, 1, "/init", [][2]any{{1, f.addrs[0].String()}}, "initialised node 1")
+		n := f.members[0]
+		return "", f.do(ctx, n, "/init", [][2]any{{n, f.addrs[n-1].String()}}, fmt.Sprintf("initialised node %d", n))
 	}
 	if leader != 0 {
 		known = leader
@@ -87,11 +91,10 @@ func (f *forming) step(ctx context.Context) (string, error) {
 		return "", errors.New("a change of the membership is under way")
 	}
 	voters := membership.voters()
-	var all, lost []int
-	for i, m := range nodes {
-		all = append(all, i+1)
-		if m.empty() && slices.Contains(voters, i+1) {
-			lost = append(lost, i+1)
+	var lost []int
+	for _, n := range f.members {
+		if nodes[n-1].empty() && slices.Contains(voters, n) {
+			lost = append(lost, n)
 		}
 	}
 	switch {
@@ -100,24 +103,25 @@ func (f *forming) step(ctx context.Context) (string, error) {
 	case leader == 0:
 		return "", errors.New("no node leads: see the servers' logs")
 	}
-	for i, m := range nodes {
-		n := i + 1
-		if _, member := membership.Nodes[n]; !member || m.empty() {
+	for _, n := range f.members {
+		if _, member := membership.Nodes[n]; !member || nodes[n-1].empty() {
 			did := fmt.Sprintf("added node %d as a learner", n)
 			if member {
 				did = fmt.Sprintf("took out node %d, which has lost its log, and added it as a learner", n)
 			}
-			return "", f.do(ctx, leader, "/add-learner", []any{n, f.addrs[i].String()}, did)
+			return "", f.do(ctx, leader, "/add-learner", []any{n, f.addrs[n-1].String()}, did)
 		}
 	}
-	if !slices.Equal(voters, all) {
-		return "", f.do(ctx, leader, "/change-membership", all, "made nodes "+list(all)+" the voters")
+	if !slices.Equal(voters, f.members) {
+		return "", f.do(ctx, leader, "/change-membership", f.members, "made nodes "+list(f.members)+" the voters")
 	}
-	for i, n := range nodehttp.Status(ctx, f.addrs, "/status", nil) {
+	ctx, cancel := context.WithTimeout(ctx, askTimeout) // a spare may not answer
+	defer cancel()
+	for _, n := range loadgen.Among(nodehttp.Status(ctx, f.addrs, "/status", nil), f.members) {
 		if n.Err != nil {
 			return "", n.Err
 		}
-		if n.Leader != leader || !slices.Equal(nodes[i].MembershipConfig.Membership.voters(), voters) {
+		if n.Leader != leader || !slices.Equal(nodes[n.Node-1].MembershipConfig.Membership.voters(), voters) {
 			return "", fmt.Errorf("node %d at %s does not yet follow node %d", n.Node, n.Addr, leader)
 		}
 	}
@@ -127,19 +131,20 @@ func (f *forming) step(ctx context.Context) (string, error) {
 // empty says whether the node knows of no cluster.
 func (m *metrics) empty() bool { return len(m.MembershipConfig.Membership.Configs) == 0 }
 
-// look asks all nodes for their metrics. Each has to answer.
+// look asks all members for their metrics. Each has to answer.
 func (f *forming) look(ctx context.Context) ([]*metrics, error) {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	nodes := make([]*metrics, len(f.addrs))
-	for i, addr := range f.addrs {
+	for _, n := range f.members {
+		addr := f.addrs[n-1]
 		var says json.RawMessage
 		err := nodehttp.Get(ctx, addr, "/metrics", &says)
 		if err == nil {
-			nodes[i], err = readMetrics(http.StatusOK, says, i+1)
+			nodes[n-1], err = readMetrics(http.StatusOK, says, n)
 		}
 		if err != nil {
-			return nil, fmt.Errorf("node %d at %s: %w", i+1, addr, err)
+			return nil, fmt.Errorf("node %d at %s: %w", n, addr, err)
 		}
 	}
 	return nodes, nil

@@ -107,7 +107,7 @@ func (m *makings) run(t *testing.T) (text string, did []string, err error) {
 	m.mu.Lock()
 	m.said, m.giveUp = nil, cancel
 	m.mu.Unlock()
-	text, err = initCluster(ctx, m.addrs, func(what string) { did = append(did, what) })
+	text, err = initCluster(ctx, m.addrs, []int{1, 2, 3}, func(what string) { did = append(did, what) })
 	return text, did, err
 }
 

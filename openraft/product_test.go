@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"raftrig/gateway/commontest"
+	"raftrig/gateway/conform"
 	"raftrig/loadgen/clustertest"
 )
 
@@ -41,6 +43,22 @@ func form(c *clustertest.Cluster) string {
 }
 
 func TestProduct(t *testing.T) { clustertest.Run(t, product(t)) }
+
+func common(p clustertest.Product) clustertest.Product {
+	return commontest.Product(p, defaultPort, Product().Reads...)
+}
+
+func TestCommonFrontend(t *testing.T) { commontest.Run(t, common(product(t))) }
+
+func TestNull(t *testing.T) {
+	clustertest.BuildTarget(t, "openraft", "null")
+	p := common(product(t))
+	p.Argv = []string{clustertest.Bin(t, "openraft-null"), "--addr", "{addr}", "--apply"}
+	c := clustertest.New(t, p)
+	c.StartNode(1)
+	c.Reaches(1, 0)
+	commontest.Conform(t, c.Hosts[:1], defaultPort, conform.Options{})
+}
 
 // Of servers that have been started, node 1 leads; init-cluster may be run
 // again; a node that lost its log with its process joins anew.

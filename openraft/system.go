@@ -6,6 +6,7 @@ import (
 	"flag"
 	"fmt"
 	"net/netip"
+	"sync/atomic"
 
 	"raftrig/loadgen"
 	"raftrig/loadgen/nodehttp"
@@ -42,17 +43,18 @@ func Product() loadgen.Product {
 			if err != nil {
 				return nil, err
 			}
-			return &system{addrs}, nil
+			return &system{addrs: addrs}, nil
 		},
 		Form: func(ctx context.Context, s loadgen.System, did func(string)) (string, error) {
-			return initCluster(ctx, s.(*system).addrs, did)
+			return initCluster(ctx, s.(*system).addrs, s.(*system).memberIDs(), did)
 		},
 	}
 }
 
 // system is a cluster of openraft servers.
 type system struct {
-	addrs []netip.AddrPort // node i's API at i-1
+	addrs   []netip.AddrPort      // node i's API at i-1
+	members atomic.Pointer[[]int] // nil if all nodes are members
 }
 
 // Dial implements loadgen.System.

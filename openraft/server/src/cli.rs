@@ -13,10 +13,13 @@ openraft-server: one node of a replicated key-value store on openraft
 
   --id N                  the node's number, from 1
   --addr HOST             the node's own address; both ports are bound to it alone
-  --port N                HTTP API (21001)
+  --frontend WORD         native (the HTTP API) or common (docs/frontend.md) (native)
+  --profile WORD          tuned, or stock for the library's defaults; the defaults below
+                          are those of tuned (tuned)
+  --port N                the front end (21001)
   --raft-port N           Raft (22001); the same distance from --port on every node
-  --peers A,B,C           Raft addresses of all nodes, for /init to ask whether a
-                          cluster exists already
+  --peers A,B,C           Raft addresses of all nodes, including spares
+  --voters N              nodes 1 to N form the cluster; the others are spares (all)
   --durable WORD          what acknowledged writes survive: memory (nothing), written
                           (the end of all processes), synced (a loss of power) (memory)
   --data DIR              folder of log and snapshots, with written and synced
@@ -28,12 +31,17 @@ openraft-server: one node of a replicated key-value store on openraft
   --snapshot-every N      entries between snapshots (20000 in memory, 500000 on disk)
   --keep N                entries kept behind a snapshot for followers that lag (100000)
   --log-mib N             memory for entries, in MiB; beyond it fewer are kept (256)
+  --group-commit BOOL     report appends as flushed early, so that they share a sync (true)
   --write-timeout-ms N    a write without a quorum is answered with an error (2000)
   --max-connections N     connections to the API (4096, or what the file limit allows)
   --workers N             threads (1)
-  --answer-only           the HTTP side alone: answers every write at once
+  --shared BOOL           other nodes run on this host: allow timers to be 1 ms late (false)
+  --answer-only           the front end without Raft: acknowledges every write at once
+  --apply                 with --answer-only and --frontend common, also apply the writes
   --allow-debug           start although this is a debug build, for tests
   --version, --help
+
+Under the name openraft-null, it implies --id 1 --frontend common --answer-only.
 ";
 
 /// What acknowledged writes survive.
@@ -53,13 +61,82 @@ impl Durable {
     }
 }
 
+/// The client protocol, which also selects the state machine.
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
+pub enum Frontend {
+    #[default]
+    Native,
+    Common,
+}
+
+impl Frontend {
+    pub const ALL: [Self; 2] = [Self::Native, Self::Common];
+
+    pub fn word(self) -> &'static str {
+        ["native", "common"][self as usize]
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub enum Profile {
+    Tuned,
+    Stock,
+}
+
+impl Profile {
+    const ALL: [Self; 2] = [Self::Tuned, Self::Stock];
+
+    pub fn word(self) -> &'static str {
+        ["tuned", "stock"][self as usize]
+    }
+}
+
+/// The settings whose defaults depend on the profile, as the flags gave them.
+#[derive(Default)]
+struct Given {
+    election_timeout: Option<Duration>,
+    heartbeat: Option<Duration>,
+    max_payload: Option<u64>,
+    snapshot_every: Option<u64>,
+    keep: Option<u64>,
+    group_commit: Option<bool>,
+}
+
+impl Given {
+    fn complete(self, options: &mut Options) {
+        let library = openraft::Config::default();
+        let stock = options.profile == Profile::Stock;
+        let by_profile = |of_stock: u64, of_tuned: u64| if stock { of_stock } else { of_tuned };
+        let election_ms = by_profile(library.election_timeout_min + library.election_timeout_max, 2000);
+        options.election_timeout = self.election_timeout.unwrap_or(Duration::from_millis(election_ms));
+        options.heartbeat = self.heartbeat.unwrap_or(match stock {
+            true => Duration::from_millis(library.heartbeat_interval).min(options.election_timeout / 6),
+            false => options.election_timeout / 10,
+        });
+        options.max_payload = self.max_payload.unwrap_or(by_profile(library.max_payload_entries, 1000));
+        let entries = match library.snapshot_policy {
+            openraft::SnapshotPolicy::LogsSinceLast(entries) => entries,
+            openraft::SnapshotPolicy::Never => MANY,
+        };
+        let tuned = if options.durable == Durable::Memory { 20_000 } else { 500_000 };
+        options.snapshot_every = self.snapshot_every.unwrap_or(by_profile(entries, tuned));
+        options.keep = self.keep.unwrap_or(by_profile(library.max_in_snapshot_log_to_keep, 100_000));
+        options.group_commit = self.group_commit.unwrap_or(!stock);
+    }
+}
+
+const MANY: u64 = 1 << 40;
+
 #[derive(Debug, PartialEq)]
 pub struct Options {
+    pub frontend: Frontend,
+    pub profile: Profile,
     pub id: u64,
     pub addr: String,
     pub port: u16,
     pub raft_port: u16,
     pub peers: Vec<String>,
+    pub voters: usize,
     pub durable: Durable,
     pub data: PathBuf,
     pub election_timeout: Duration,
@@ -68,10 +145,13 @@ pub struct Options {
     pub snapshot_every: u64,
     pub keep: u64,
     pub log_bytes: usize,
+    pub group_commit: bool,
     pub write_timeout: Duration,
     pub max_connections: usize,
     pub workers: usize,
+    pub shared: bool,
     pub answer_only: bool,
+    pub apply: bool,
     pub allow_debug: bool,
 }
 
@@ -85,9 +165,14 @@ impl Options {
             port: _,
             raft_port: _,
             peers: _,
+            voters: _,
             durable: _, // the status has it
             data: _,
             allow_debug: _,
+            frontend,
+            profile,
+            group_commit,
+            apply,
             election_timeout,
             heartbeat,
             max_payload,
@@ -97,9 +182,13 @@ impl Options {
             write_timeout,
             max_connections,
             workers,
+            shared,
             answer_only,
         } = self;
-        BTreeMap::from([
+        let mut settings = BTreeMap::from([
+            ("frontend", frontend.word().to_owned()),
+            ("profile", profile.word().to_owned()),
+            ("group-commit", group_commit.to_string()),
             ("election-timeout", format!("{election_timeout:?}")),
             ("heartbeat", format!("{heartbeat:?}")),
             ("max-payload", max_payload.to_string()),
@@ -109,8 +198,11 @@ impl Options {
             ("write-timeout-ms", write_timeout.as_millis().to_string()),
             ("max-connections", max_connections.to_string()),
             ("workers", workers.to_string()),
+            ("shared", shared.to_string()),
             ("answer-only", answer_only.to_string()),
-        ])
+        ]);
+        settings.extend(answer_only.then(|| ("apply", apply.to_string())));
+        settings
     }
 }
 
@@ -127,25 +219,31 @@ pub fn parse(args: impl IntoIterator<Item = std::ffi::OsString>) -> Result<Reque
 }
 
 fn read(mut parser: Parser) -> Result<Request, lexopt::Error> {
-    let (mut id, mut addr, mut heartbeat, mut snapshot_every) = (None, None, None, None);
+    let (mut id, mut addr, mut voters, mut given) = (None, None, None, Given::default());
     let mut options = Options {
+        frontend: Frontend::Native,
+        profile: Profile::Tuned,
         id: 0,
         addr: String::new(),
         port: 21001,
         raft_port: 22001,
         peers: Vec::new(),
+        voters: 0,
         durable: Durable::Memory,
         data: PathBuf::new(),
-        election_timeout: Duration::from_secs(2),
+        election_timeout: Duration::ZERO,
         heartbeat: Duration::ZERO,
-        max_payload: 1000,
+        max_payload: 0,
         snapshot_every: 0,
-        keep: 100_000,
+        keep: 0,
+        group_commit: false,
         log_bytes: 256 << 20,
         write_timeout: Duration::from_secs(2),
         max_connections: 4096,
         workers: 1,
+        shared: false,
         answer_only: false,
+        apply: false,
         allow_debug: false,
     };
     while let Some(arg) = parser.next()? {
@@ -160,31 +258,32 @@ fn read(mut parser: Parser) -> Result<Request, lexopt::Error> {
                 .ok_or_else(|| format!("--{name} {value:?}: want a number from {min} to {max}").into())
         };
         const HOUR_MS: u64 = 3_600_000;
-        const MANY: u64 = 1 << 40;
         match name.as_str() {
             "id" => id = Some(number(1, 1 << 32)?),
             "port" => options.port = number(1, 65535)? as u16,
             "raft-port" => options.raft_port = number(1, 65535)? as u16,
-            "max-payload" => options.max_payload = number(1, 1 << 20)?,
-            "snapshot-every" => snapshot_every = Some(number(1, MANY)?),
-            "keep" => options.keep = number(0, MANY)?,
+            "max-payload" => given.max_payload = Some(number(1, 1 << 20)?),
+            "snapshot-every" => given.snapshot_every = Some(number(1, MANY)?),
+            "keep" => given.keep = Some(number(0, MANY)?),
+            "voters" => voters = Some(number(1, 1 << 32)? as usize),
             "log-mib" => options.log_bytes = (number(1, 1 << 20)? as usize) << 20,
             "write-timeout-ms" => options.write_timeout = Duration::from_millis(number(1, HOUR_MS)?),
             "max-connections" => options.max_connections = number(1, 1 << 20)? as usize,
             "workers" => options.workers = number(1, 1024)? as usize,
             "addr" => addr = Some(parser.value()?.string()?),
             "peers" => options.peers = parser.value()?.string()?.split(',').map(str::to_owned).collect(),
-            "durable" => {
-                let word = parser.value()?.string()?;
-                options.durable = Durable::ALL
-                    .into_iter()
-                    .find(|durable| durable.word() == word)
-                    .ok_or_else(|| format!("--durable {word:?}: want memory, written or synced"))?;
-            }
+            "durable" => options.durable = choice(&mut parser, &name, &Durable::ALL, Durable::word)?,
+            "frontend" => options.frontend = choice(&mut parser, &name, &Frontend::ALL, Frontend::word)?,
+            "profile" => options.profile = choice(&mut parser, &name, &Profile::ALL, Profile::word)?,
+            "group-commit" => given.group_commit = Some(boolean(&mut parser, &name)?),
+            "shared" => options.shared = boolean(&mut parser, &name)?,
             "data" => options.data = parser.value()?.into(),
-            "election-timeout" => options.election_timeout = time(&name, &parser.value()?.string()?, 100)?,
-            "heartbeat" => heartbeat = Some(time(&name, &parser.value()?.string()?, 10)?),
+            "election-timeout" => {
+                given.election_timeout = Some(time(&name, &parser.value()?.string()?, 100)?)
+            }
+            "heartbeat" => given.heartbeat = Some(time(&name, &parser.value()?.string()?, 10)?),
             "answer-only" => options.answer_only = true,
+            "apply" => options.apply = true,
             "allow-debug" => options.allow_debug = true,
             "help" => return Ok(Request::Help),
             "version" => return Ok(Request::Version),
@@ -194,9 +293,19 @@ fn read(mut parser: Parser) -> Result<Request, lexopt::Error> {
     options.id = id.ok_or("--id is missing: the node's number, from 1")?;
     options.addr = addr.filter(|addr| !addr.is_empty()).ok_or("--addr is missing: the node's own address")?;
     let on_disk = options.durable != Durable::Memory;
-    options.snapshot_every = snapshot_every.unwrap_or(if on_disk { 500_000 } else { 20_000 });
-    options.heartbeat = heartbeat.unwrap_or(options.election_timeout / 10);
-    if options.port == options.raft_port {
+    given.complete(&mut options);
+    let (common, peers) = (options.frontend == Frontend::Common, options.peers.len());
+    options.voters = voters.unwrap_or(peers);
+    if options.voters > peers {
+        return Err(format!("--voters {}: --peers lists only {peers} nodes", options.voters).into());
+    }
+    if common && !options.answer_only && options.id > peers as u64 {
+        return Err(format!("--frontend common requires --peers to list node {}", options.id).into());
+    }
+    if options.apply && !(common && options.answer_only) {
+        return Err("--apply requires --answer-only and --frontend common".into());
+    }
+    if options.port == options.raft_port && !options.answer_only {
         return Err("--port and --raft-port are the same".into());
     }
     if options.election_timeout < 6 * options.heartbeat {
@@ -209,6 +318,25 @@ fn read(mut parser: Parser) -> Result<Request, lexopt::Error> {
         return Err("--data: a folder with --durable written and synced, and none with memory".into());
     }
     Ok(Request::Run(Box::new(options)))
+}
+
+/// Reads the value of flag `name`, which is the word of one of `all`.
+fn choice<T: Copy>(
+    parser: &mut Parser,
+    name: &str,
+    all: &[T],
+    word: fn(T) -> &'static str,
+) -> Result<T, lexopt::Error> {
+    let value = parser.value()?.string()?;
+    all.iter().copied().find(|&one| word(one) == value).ok_or_else(|| {
+        let mut words: Vec<_> = all.iter().copied().map(word).collect();
+        let last = words.pop().unwrap_or_default();
+        format!("--{name} {value:?}: want {} or {last}", words.join(", ")).into()
+    })
+}
+
+fn boolean(parser: &mut Parser, name: &str) -> Result<bool, lexopt::Error> {
+    choice(parser, name, &[true, false], |on| if on { "true" } else { "false" })
 }
 
 /// Reads a time as Go writes it, with one unit: least_ms to a minute.
@@ -272,6 +400,11 @@ mod tests {
             ("--id 1 --addr h --durable synced", "--data"),
             ("--id 1 --addr h --data d", "--data"),
             ("--id 1 --addr h --answer-only --durable synced --data d", "--durable"),
+            ("--id 1 --addr h --frontend grpc", "native or common"),
+            ("--id 1 --addr h --profile fast", "tuned or stock"),
+            ("--id 2 --addr h --frontend common --peers a:1", "to list node 2"),
+            ("--id 1 --addr h --voters 2 --peers a:1", "only 1"),
+            ("--id 1 --addr h --apply", "--answer-only"),
             ("--id 1 --addr h --nonsense", "nonsense"),
             ("--id 1 --addr h more", "more"),
             ("--id", "--id"),

@@ -5,14 +5,12 @@
 //! for byte, and answers every input with a value or `Malformed`.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
 use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse, VoteRequest, VoteResponse};
 use openraft::{CommittedLeaderId, EntryPayload, LeaderId, LogIdOptionExt};
 
-use crate::types::{
-    Entry, LogId, Member, Membership, SnapshotMeta, StoredMembership, Types, Vote, Write, MAX_TEXT,
-};
+use crate::types::{Entry, LogId, Member, Membership, SnapshotMeta, StoredMembership, Types, Vote};
+use crate::write::{split_command, Write, MAX_TEXT};
 
 /// What is wrong with the input.
 #[derive(Debug, PartialEq, Eq)]
@@ -42,8 +40,12 @@ pub fn put_number(out: &mut Vec<u8>, mut n: u64) {
 }
 
 pub fn put_text(out: &mut Vec<u8>, text: &str) {
-    put_number(out, text.len() as u64);
-    out.extend_from_slice(text.as_bytes());
+    put_bytes(out, text.as_bytes());
+}
+
+pub fn put_bytes(out: &mut Vec<u8>, bytes: &[u8]) {
+    put_number(out, bytes.len() as u64);
+    out.extend_from_slice(bytes);
 }
 
 /// What is left of an input.
@@ -93,11 +95,15 @@ impl<'a> Input<'a> {
         }
     }
 
-    pub fn text(&mut self) -> Result<&'a str> {
+    pub fn bytes(&mut self) -> Result<&'a [u8]> {
         let n = self.count()?;
-        let (text, rest) = self.0.split_at(n);
+        let (bytes, rest) = self.0.split_at(n);
         self.0 = rest;
-        std::str::from_utf8(text).map_err(|_| Malformed("a text is not UTF-8"))
+        Ok(bytes)
+    }
+
+    pub fn text(&mut self) -> Result<&'a str> {
+        std::str::from_utf8(self.bytes()?).map_err(|_| Malformed("a text is not UTF-8"))
     }
 
     pub fn is_empty(&self) -> bool {
@@ -153,8 +159,16 @@ pub fn vote(input: &mut Input) -> Result<Vote> {
 }
 
 pub fn put_write(out: &mut Vec<u8>, write: &Write) {
-    put_number(out, write.key().len() as u64);
-    put_text(out, write.text());
+    if !write.is_command() {
+        put_number(out, write.key().len() as u64);
+    }
+    put_bytes(out, write.bytes());
+}
+
+pub fn command(input: &mut Input) -> Result<Write> {
+    let command = input.bytes()?;
+    split_command(command).ok_or(Malformed("a command has an invalid size"))?;
+    Ok(Write::from_command(command))
 }
 
 pub fn write(input: &mut Input) -> Result<Write> {
@@ -222,13 +236,14 @@ pub fn snapshot_id(last: &Option<LogId>) -> String {
 const BLANK: u8 = 0;
 const NORMAL: u8 = 1;
 const MEMBERSHIP: u8 = 2;
+const COMMAND: u8 = 3;
 
 pub fn put_entry(out: &mut Vec<u8>, entry: &Entry) {
     put_log_id(out, &entry.log_id);
     match &entry.payload {
         EntryPayload::Blank => out.push(BLANK),
         EntryPayload::Normal(write) => {
-            out.push(NORMAL);
+            out.push(if write.is_command() { COMMAND } else { NORMAL });
             put_write(out, write);
         }
         EntryPayload::Membership(m) => {
@@ -242,7 +257,8 @@ pub fn entry(input: &mut Input) -> Result<Entry> {
     let log_id = log_id(input)?;
     let payload = match input.byte()? {
         BLANK => EntryPayload::Blank,
-        NORMAL => EntryPayload::Normal(Arc::new(write(input)?)),
+        NORMAL => EntryPayload::Normal(write(input)?),
+        COMMAND => EntryPayload::Normal(command(input)?),
         MEMBERSHIP => EntryPayload::Membership(membership(input)?),
         _ => return Err(Malformed("an entry of unknown kind")),
     };
@@ -332,8 +348,9 @@ pub fn vote_answer(input: &mut Input) -> Result<VoteResponse<u64>> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::cli::Frontend;
     use crate::state::{Incoming, State};
-    use crate::testing::{log_id as id, write_entry, Random};
+    use crate::testing::{command_entry, log_id as id, write_entry, Random};
 
     fn members() -> Membership {
         let nodes = (1..=3).map(|n| {
@@ -352,6 +369,7 @@ mod tests {
                 Entry { log_id: id(7, (1 << 40) + 2), payload: EntryPayload::Blank },
                 Entry { log_id: id(7, (1 << 40) + 3), payload: EntryPayload::Membership(members()) },
                 write_entry(7, (1 << 40) + 4, "", ""),
+                command_entry(7, (1 << 40) + 5, 9, b"\xff"),
             ],
         }
     }
@@ -364,7 +382,7 @@ mod tests {
         put_append_answer(&mut all[2], &AppendEntriesResponse::HigherVote(Vote::new(9, 2)));
         put_vote_request(&mut all[3], &VoteRequest::new(Vote::new(2, 1), Some(id(1, 300))));
         put_vote_answer(&mut all[4], &VoteResponse::new(Vote::new(2, 1), None, true));
-        let mut state = State::default();
+        let mut state = State::new(Frontend::Native);
         state.apply(Entry { log_id: id(1, 0), payload: EntryPayload::Membership(members()) });
         state.put_head(&mut all[5]);
         all
@@ -378,8 +396,10 @@ mod tests {
         let _ = vote_answer(&mut Input(bytes));
         let _ = entry(&mut Input(bytes));
         let _ = meta(&mut Input(bytes));
-        if let Ok(mut incoming) = Incoming::new(&mut Input(bytes)) {
-            let _ = incoming.chunk(&mut Input(bytes));
+        for frontend in [Frontend::Native, Frontend::Common] {
+            if let Ok(mut incoming) = Incoming::new(&mut Input(bytes), frontend) {
+                let _ = incoming.chunk(&mut Input(bytes));
+            }
         }
     }
 

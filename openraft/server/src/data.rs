@@ -4,12 +4,19 @@ use std::fs::{self, File, OpenOptions};
 use std::io::{ErrorKind, Write};
 use std::path::Path;
 
+use crate::cli::Frontend;
 use crate::log::LogStore;
 use crate::machine::Machine;
 use crate::snapshot::SnapshotFile;
 use crate::wal::{make_dir, sync_dir, Wal};
 
-const FIRST_LINE: &str = "raftrig openraft data 2";
+/// The first line of the file "node". The front ends have different state machines.
+fn first_line(frontend: Frontend) -> &'static str {
+    match frontend {
+        Frontend::Native => "raftrig openraft data 2",
+        Frontend::Common => "raftrig openraft common data 1",
+    }
+}
 
 /// What a node keeps its log and state with, and who it is thereby.
 pub struct Storage {
@@ -23,10 +30,10 @@ pub struct Storage {
 
 impl Storage {
     /// A log in memory with room for some entries, and a new life.
-    pub fn in_memory(room: usize) -> Self {
+    pub fn in_memory(room: usize, frontend: Frontend) -> Self {
         Self {
             log: LogStore::in_memory(room),
-            machine: Machine::in_memory(),
+            machine: Machine::in_memory(frontend),
             incarnation: random(),
             _lock: None,
         }
@@ -34,12 +41,12 @@ impl Storage {
 
     /// Opens the folder of node `id`, or makes one of an empty or absent folder. With
     /// `sync` entries are synced before they count, else only written.
-    pub fn open(dir: &Path, id: u64, sync: bool) -> Result<Self, String> {
+    pub fn open(dir: &Path, id: u64, sync: bool, frontend: Frontend) -> Result<Self, String> {
         let named = |e: std::io::Error| format!("{}: {e}", dir.display());
         make_dir(dir).map_err(named)?;
         let lock = lock(dir)?;
-        let incarnation = identify(dir, id)?;
-        let (state, file) = SnapshotFile::open(dir, incarnation)?;
+        let incarnation = identify(dir, id, frontend)?;
+        let (state, file) = SnapshotFile::open(dir, incarnation, frontend)?;
         let saved = state.as_ref().and_then(|state| state.applied);
         let (mut found, wal) = Wal::open(&dir.join("log"), incarnation, saved, sync)?;
         // A leader would go on in its old term. Where its log has lost entries that
@@ -49,7 +56,7 @@ impl Storage {
         }
         Ok(Self {
             log: LogStore::on_disk(found, wal.clone()),
-            machine: Machine::on_disk(state, file, wal),
+            machine: Machine::on_disk(frontend, state, file, wal),
             incarnation,
             _lock: Some(lock),
         })
@@ -73,16 +80,22 @@ fn lock(dir: &Path) -> Result<File, String> {
 
 /// Reads or writes the file that says whose folder this is, and returns the
 /// node's incarnation.
-fn identify(dir: &Path, id: u64) -> Result<u64, String> {
+fn identify(dir: &Path, id: u64, frontend: Frontend) -> Result<u64, String> {
     let path = dir.join("node");
     let named = |e: std::io::Error| format!("{}: {e}", path.display());
     match fs::read_to_string(&path) {
         Ok(text) => {
-            let (owner, incarnation) = parse(&text).ok_or_else(|| {
+            let (written_by, owner, incarnation) = parse(&text).ok_or_else(|| {
                 format!("{}: not a node of this program, or of another version", path.display())
             })?;
             if owner != id {
                 return Err(format!("{} belongs to node {owner}, this is node {id}", dir.display()));
+            }
+            if written_by != frontend {
+                let (dir, word) = (dir.display(), written_by.word());
+                return Err(format!(
+                    "{dir} holds data of the {word} front end: use FRONTEND={word}, or run make clean"
+                ));
             }
             Ok(incarnation)
         }
@@ -99,7 +112,8 @@ fn identify(dir: &Path, id: u64) -> Result<u64, String> {
             let incarnation = random();
             let temporary = dir.join("node.new");
             let mut file = File::create(&temporary).map_err(named)?;
-            write!(file, "{FIRST_LINE}\nnode {id}\nincarnation {incarnation}\n").map_err(named)?;
+            write!(file, "{}\nnode {id}\nincarnation {incarnation}\n", first_line(frontend))
+                .map_err(named)?;
             file.sync_all().map_err(named)?;
             fs::rename(&temporary, &path).map_err(named)?;
             sync_dir(dir).map_err(named)?;
@@ -109,14 +123,13 @@ fn identify(dir: &Path, id: u64) -> Result<u64, String> {
     }
 }
 
-fn parse(text: &str) -> Option<(u64, u64)> {
+fn parse(text: &str) -> Option<(Frontend, u64, u64)> {
     let mut lines = text.lines();
-    if lines.next()? != FIRST_LINE {
-        return None;
-    }
+    let first = lines.next()?;
+    let frontend = Frontend::ALL.into_iter().find(|&frontend| first_line(frontend) == first)?;
     let id = lines.next()?.strip_prefix("node ")?.parse().ok()?;
     let incarnation = lines.next()?.strip_prefix("incarnation ")?.parse().ok()?;
-    lines.next().is_none().then_some((id, incarnation))
+    lines.next().is_none().then_some((frontend, id, incarnation))
 }
 
 /// A random number, not 0.
@@ -139,6 +152,7 @@ mod tests {
     use openraft::{RaftLogReader, RaftSnapshotBuilder};
 
     use super::*;
+    use crate::cli::Frontend::{Common, Native};
     use crate::testing::{log_id, write_entry, TempDir};
     use crate::types::{StorageError, Types, Vote};
 
@@ -146,7 +160,7 @@ mod tests {
 
     impl StoreBuilder<Types, LogStore, Machine> for InMemory {
         async fn build(&self) -> Result<((), LogStore, Machine), StorageError> {
-            let storage = Storage::in_memory(16);
+            let storage = Storage::in_memory(16, Native);
             Ok(((), storage.log, storage.machine))
         }
     }
@@ -156,7 +170,7 @@ mod tests {
     impl StoreBuilder<Types, LogStore, Machine, TempDir> for OnDisk {
         async fn build(&self) -> Result<(TempDir, LogStore, Machine), StorageError> {
             let dir = TempDir::new();
-            let storage = Storage::open(dir.path(), 1, true).unwrap();
+            let storage = Storage::open(dir.path(), 1, true, Native).unwrap();
             Ok((dir, storage.log, storage.machine))
         }
     }
@@ -174,33 +188,35 @@ mod tests {
     #[test]
     fn a_folder_is_one_nodes_and_one_processes() {
         let dir = TempDir::new();
-        let storage = Storage::open(dir.path(), 1, true).unwrap();
-        assert!(Storage::open(dir.path(), 1, true).err().unwrap().contains("in use"));
+        let storage = Storage::open(dir.path(), 1, true, Native).unwrap();
+        assert!(Storage::open(dir.path(), 1, true, Native).err().unwrap().contains("in use"));
         let incarnation = storage.incarnation;
         drop(storage);
-        assert!(Storage::open(dir.path(), 2, true).err().unwrap().contains("belongs to node 1"));
-        assert_eq!(Storage::open(dir.path(), 1, true).unwrap().incarnation, incarnation);
+        assert!(Storage::open(dir.path(), 2, true, Native).err().unwrap().contains("belongs to node 1"));
+        assert_eq!(Storage::open(dir.path(), 1, true, Native).unwrap().incarnation, incarnation);
+        let other = Storage::open(dir.path(), 1, true, Common).err().unwrap();
+        assert!(other.contains("use FRONTEND=native"), "{other}");
 
         let foreign = TempDir::new();
         fs::write(foreign.path().join("letter"), "dear").unwrap();
-        assert!(Storage::open(foreign.path(), 1, true).err().unwrap().contains("name an empty one"));
+        assert!(Storage::open(foreign.path(), 1, true, Native).err().unwrap().contains("name an empty one"));
     }
 
     #[test]
     fn a_segment_of_another_node_is_refused() {
         let (one, other) = (TempDir::new(), TempDir::new());
-        drop(Storage::open(one.path(), 1, true).unwrap());
-        drop(Storage::open(other.path(), 1, true).unwrap());
+        drop(Storage::open(one.path(), 1, true, Native).unwrap());
+        drop(Storage::open(other.path(), 1, true, Native).unwrap());
         let segment = "log/00000000000000000001.log";
         fs::copy(other.path().join(segment), one.path().join(segment)).unwrap();
-        assert!(Storage::open(one.path(), 1, true).err().unwrap().contains("another node's log"));
+        assert!(Storage::open(one.path(), 1, true, Native).err().unwrap().contains("another node's log"));
     }
 
     #[tokio::test]
     async fn a_log_is_found_again() {
         let dir = TempDir::new();
         {
-            let mut storage = Storage::open(dir.path(), 1, true).unwrap();
+            let mut storage = Storage::open(dir.path(), 1, true, Native).unwrap();
             let entries: Vec<_> = (0..10).map(|n| write_entry(1, n, "key", &n.to_string())).collect();
             storage.log.blocking_append(entries).await.unwrap();
             storage.log.truncate(log_id(1, 8)).await.unwrap();
@@ -213,7 +229,7 @@ mod tests {
             // A vote is synced, and all that came before it.
             storage.log.save_vote(&Vote::new(3, 1)).await.unwrap();
         }
-        let mut storage = Storage::open(dir.path(), 1, true).unwrap();
+        let mut storage = Storage::open(dir.path(), 1, true, Native).unwrap();
         let state = storage.log.get_log_state().await.unwrap();
         assert_eq!(state.last_purged_log_id, Some(log_id(1, 3)));
         assert_eq!(state.last_log_id, Some(log_id(2, 8)));
@@ -228,24 +244,39 @@ mod tests {
     async fn only_who_led_forgets_that_a_term_has_a_leader() {
         for (leader, after) in [(1, Vote::new(7, 1)), (2, Vote::new_committed(7, 2))] {
             let dir = TempDir::new();
-            let mut storage = Storage::open(dir.path(), 1, false).unwrap();
+            let mut storage = Storage::open(dir.path(), 1, false, Native).unwrap();
             storage.log.save_vote(&Vote::new_committed(7, leader)).await.unwrap();
             drop(storage);
-            let mut storage = Storage::open(dir.path(), 1, false).unwrap();
+            let mut storage = Storage::open(dir.path(), 1, false, Native).unwrap();
             assert_eq!(storage.log.read_vote().await.unwrap(), Some(after));
         }
+    }
+
+    #[tokio::test]
+    async fn without_group_commit_an_append_waits_for_its_sync() {
+        let dir = TempDir::new();
+        let log = Storage::open(dir.path(), 1, true, Native).unwrap().log;
+        let stalled = dir.path().join("stalled");
+        fs::write(&stalled, "").unwrap();
+        log.clone().blocking_append([write_entry(1, 0, "k", "v")]).await.unwrap();
+        let mut log = log.group_commit(false);
+        let append = tokio::spawn(async move { log.blocking_append([write_entry(1, 1, "k", "v")]).await });
+        tokio::time::sleep(std::time::Duration::from_millis(50)).await;
+        assert!(!append.is_finished());
+        fs::remove_file(stalled).unwrap();
+        append.await.unwrap().unwrap();
     }
 
     #[tokio::test]
     async fn a_purge_waits_for_its_snapshot() {
         let dir = TempDir::new();
         {
-            let mut storage = Storage::open(dir.path(), 1, true).unwrap();
+            let mut storage = Storage::open(dir.path(), 1, true, Native).unwrap();
             storage.log.blocking_append((0..4).map(|n| write_entry(1, n, "k", "v"))).await.unwrap();
             storage.log.purge(log_id(1, 3)).await.unwrap();
             storage.log.save_vote(&Vote::new(3, 1)).await.unwrap();
         }
-        let mut storage = Storage::open(dir.path(), 1, true).unwrap();
+        let mut storage = Storage::open(dir.path(), 1, true, Native).unwrap();
         let state = storage.log.get_log_state().await.unwrap();
         assert_eq!((state.last_purged_log_id, state.last_log_id), (None, Some(log_id(1, 3))));
     }
@@ -255,14 +286,14 @@ mod tests {
         let dir = TempDir::new();
         let segment = dir.path().join("log/00000000000000000001.log");
         {
-            let mut storage = Storage::open(dir.path(), 1, true).unwrap();
+            let mut storage = Storage::open(dir.path(), 1, true, Native).unwrap();
             storage.log.blocking_append((0..3).map(|n| write_entry(1, n, "k", "v"))).await.unwrap();
             storage.log.kept(Some(log_id(1, 2))).await;
         }
         let whole = fs::read(&segment).unwrap();
         fs::write(&segment, &whole[..whole.len() - 1]).unwrap();
         {
-            let mut storage = Storage::open(dir.path(), 1, true).unwrap();
+            let mut storage = Storage::open(dir.path(), 1, true, Native).unwrap();
             assert_eq!(storage.log.get_log_state().await.unwrap().last_log_id, Some(log_id(1, 1)));
             storage.log.blocking_append([write_entry(1, 2, "k", "w")]).await.unwrap();
             storage.log.kept(Some(log_id(1, 2))).await;
@@ -271,14 +302,14 @@ mod tests {
         let mut bytes = fs::read(&segment).unwrap();
         *bytes.last_mut().unwrap() ^= 1;
         fs::write(&segment, bytes).unwrap();
-        assert!(Storage::open(dir.path(), 1, true).err().unwrap().contains("damaged at byte"));
+        assert!(Storage::open(dir.path(), 1, true, Native).err().unwrap().contains("damaged at byte"));
     }
 
     #[tokio::test]
     async fn a_damaged_snapshot_is_refused() {
         let dir = TempDir::new();
         {
-            let mut storage = Storage::open(dir.path(), 1, true).unwrap();
+            let mut storage = Storage::open(dir.path(), 1, true, Native).unwrap();
             storage.machine.apply([write_entry(1, 0, "key", "value")]).await.unwrap();
             storage.machine.get_snapshot_builder().await.build_snapshot().await.unwrap();
         }
@@ -288,15 +319,18 @@ mod tests {
             let mut bytes = whole.clone();
             bytes[at] ^= 1;
             fs::write(&path, bytes).unwrap();
-            assert!(Storage::open(dir.path(), 1, true).is_err(), "byte {at} of {}", whole.len());
+            assert!(Storage::open(dir.path(), 1, true, Native).is_err(), "byte {at} of {}", whole.len());
         }
         fs::write(&path, whole).unwrap();
-        assert_eq!(Storage::open(dir.path(), 1, true).unwrap().machine.state().get("key"), Some("value"));
+        assert_eq!(
+            Storage::open(dir.path(), 1, true, Native).unwrap().machine.state().get("key"),
+            Some("value")
+        );
     }
 
     #[tokio::test]
     async fn what_is_purged_from_memory_is_gone_and_the_rest_is_there() {
-        let mut storage = Storage::in_memory(4);
+        let mut storage = Storage::in_memory(4, Native);
         storage.log.blocking_append((0..10).map(|n| write_entry(1, n, "k", "v"))).await.unwrap();
         let (before, middle) = storage.log.size();
         assert_eq!(middle, 5);

@@ -2,15 +2,15 @@
 //! it, and with the disk. Debug builds alone have it.
 
 use std::path::Path;
-use std::sync::{Arc, LazyLock};
+use std::sync::LazyLock;
 use std::time::Duration;
 
 use crate::state::State;
-use crate::types::Write;
+use crate::write::Write;
 
 /// Does to every tenth write what OPENRAFT_SERVER_FAULT names, on all nodes alike, so
 /// that neither counts nor digests tell. Returns what is left to apply.
-pub fn spoil(state: &mut State, write: Arc<Write>) -> Option<Arc<Write>> {
+pub fn spoil(state: &mut State, write: Write) -> Option<Write> {
     static FAULT: LazyLock<String> =
         LazyLock::new(|| std::env::var("OPENRAFT_SERVER_FAULT").unwrap_or_default());
     if FAULT.is_empty() || state.count % 10 != 9 {
@@ -25,7 +25,7 @@ pub fn spoil(state: &mut State, write: Arc<Write>) -> Option<Arc<Write>> {
         }
         "damaged" => {
             let (start, _) = write.value().split_at(write.value().len() - 1);
-            return Some(Arc::new(Write::new(write.key(), &format!("{start}!"))));
+            return Some(Write::new(write.key(), &format!("{start}!")));
         }
         fault => panic!("there is no fault {fault:?}"),
     }

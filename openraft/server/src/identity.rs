@@ -10,8 +10,8 @@ use crate::types::digest;
 /// Part of what `/status` answers.
 #[derive(Serialize)]
 pub struct Identity {
-    settings: BTreeMap<String, String>,
-    build: BTreeMap<&'static str, String>,
+    pub settings: BTreeMap<String, String>,
+    pub build: BTreeMap<&'static str, String>,
 }
 
 impl Identity {

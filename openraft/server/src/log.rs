@@ -21,6 +21,8 @@ const FREED_AT_ONCE: usize = 100;
 pub struct LogStore {
     ring: Arc<Mutex<Ring>>,
     wal: Option<Wal>,
+    /// Reports an append as flushed before it is; see `wal`.
+    group_commit: bool,
 }
 
 /// What is known of the log without asking the disk: all of it.
@@ -56,7 +58,20 @@ impl LogStore {
             bytes: entries.iter().map(entry_bytes).sum(),
             entries,
         };
-        Self { ring: Arc::new(Mutex::new(ring)), wal }
+        Self { ring: Arc::new(Mutex::new(ring)), wal, group_commit: true }
+    }
+
+    /// Without group commit, an append is reported as flushed only when it is, as the
+    /// library's storage contract requires.
+    pub fn group_commit(self, group_commit: bool) -> Self {
+        Self { group_commit, ..self }
+    }
+
+    /// Starts writing the records that nobody has waited for yet.
+    pub fn write_out(&self) {
+        if let Some(wal) = &self.wal {
+            wal.write_out();
+        }
     }
 
     /// Memory that the entries take, about, in bytes, and the index below which
@@ -207,8 +222,9 @@ impl RaftLogStorage<Types> for LogStore {
         I: IntoIterator<Item = Entry> + OptionalSend,
         I::IntoIter: OptionalSend,
     {
-        let mut records = self.wal.as_ref().map(|wal| wal.records());
+        let mut last = None;
         {
+            let mut records = self.wal.as_ref().map(Wal::records);
             let mut ring = self.lock();
             for entry in entries {
                 if let EntryPayload::Normal(write) = &entry.payload {
@@ -217,13 +233,14 @@ impl RaftLogStorage<Types> for LogStore {
                 if let Some(records) = &mut records {
                     records.push(&entry);
                 }
+                last = Some(entry.log_id);
                 ring.push(entry);
             }
         }
-        if let (Some(wal), Some(records)) = (&self.wal, records) {
-            wal.append(records);
+        // With group commit, whoever counts on them waits for `kept`.
+        if !self.group_commit {
+            self.kept(last).await;
         }
-        // Whoever counts on them waits for `kept`.
         flushed.log_io_completed(Ok(()));
         Ok(())
     }

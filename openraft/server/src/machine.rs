@@ -4,11 +4,13 @@
 //! itself, copied at the moment when somebody asks for it. With a log on disk a
 //! snapshot is a file, because the log before it is removed.
 
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use openraft::storage::RaftStateMachine;
 use openraft::{OptionalSend, RaftSnapshotBuilder, StorageIOError};
 
+use crate::cli::Frontend;
 use crate::snapshot::SnapshotFile;
 use crate::state::State;
 use crate::types::{Entry, LogId, Snapshot, SnapshotMeta, StorageError, StoredMembership, Types};
@@ -18,6 +20,7 @@ use crate::wal::Wal;
 #[derive(Clone)]
 pub struct Machine {
     state: Arc<Mutex<State>>,
+    installed: Arc<AtomicU64>,
     disk: Option<Disk>,
 }
 
@@ -25,20 +28,26 @@ pub struct Machine {
 struct Disk {
     /// The state in the file, kept for followers that lag.
     saved: Arc<Mutex<Option<State>>>,
-    file: Arc<SnapshotFile>,
+    /// Locked for as long as a snapshot is written, so only blocking threads use it.
+    file: Arc<Mutex<SnapshotFile>>,
     wal: Wal,
 }
 
 impl Machine {
-    pub fn in_memory() -> Self {
-        Self { state: Arc::default(), disk: None }
+    pub fn in_memory(frontend: Frontend) -> Self {
+        Self { state: Arc::new(Mutex::new(State::new(frontend))), installed: Arc::default(), disk: None }
     }
 
     /// Continues from the state that was found in the file.
-    pub fn on_disk(found: Option<State>, file: SnapshotFile, wal: Wal) -> Self {
-        let state = found.clone().unwrap_or_default();
-        let disk = Disk { saved: Arc::new(Mutex::new(found)), file: Arc::new(file), wal };
-        Self { state: Arc::new(Mutex::new(state)), disk: Some(disk) }
+    pub fn on_disk(frontend: Frontend, found: Option<State>, file: SnapshotFile, wal: Wal) -> Self {
+        let state = found.clone().unwrap_or_else(|| State::new(frontend));
+        let disk = Disk { saved: Arc::new(Mutex::new(found)), file: Arc::new(Mutex::new(file)), wal };
+        Self { state: Arc::new(Mutex::new(state)), installed: Arc::default(), disk: Some(disk) }
+    }
+
+    /// Counts the snapshots that this process has received and installed.
+    pub fn snapshots_installed(&self) -> u64 {
+        self.installed.load(Ordering::Relaxed)
     }
 
     /// The state; applying waits while it is held.
@@ -57,20 +66,25 @@ fn free(state: State) {
 }
 
 impl Disk {
+    fn saved(&self) -> MutexGuard<'_, Option<State>> {
+        self.saved.lock().expect("the snapshot's lock is held by one that panicked")
+    }
+
     /// Writes a state to the file, unless a newer one is there.
     async fn save(&self, state: State) -> Result<(), StorageError> {
         let disk = self.clone();
         let meta = state.meta();
         let saving = tokio::task::spawn_blocking(move || {
-            let mut saved = disk.saved.lock().expect("the snapshot's lock is held by one that panicked");
-            if saved.as_ref().is_some_and(|old| old.applied >= state.applied) {
+            let file = disk.file.lock().expect("the snapshot's lock is held by one that panicked");
+            if disk.saved().as_ref().is_some_and(|old| old.applied >= state.applied) {
                 return Ok(());
             }
-            disk.file.save(&state)?;
+            file.save(&state)?;
             if let Some(id) = state.applied {
                 disk.wal.saved(id);
             }
-            *saved = Some(state);
+            let old = disk.saved().replace(state);
+            drop(old); // without the lock
             Ok(())
         });
         let result: std::io::Result<()> = saving.await.unwrap_or_else(|e| Err(std::io::Error::other(e)));
@@ -118,7 +132,7 @@ impl RaftStateMachine<Types> for Machine {
     }
 
     async fn begin_receiving_snapshot(&mut self) -> Result<Box<State>, StorageError> {
-        Ok(Box::default())
+        Ok(Box::new(State::new(self.state().frontend())))
     }
 
     async fn install_snapshot(&mut self, _: &SnapshotMeta, snapshot: Box<State>) -> Result<(), StorageError> {
@@ -127,15 +141,14 @@ impl RaftStateMachine<Types> for Machine {
         }
         let old = std::mem::replace(&mut *self.state(), *snapshot);
         free(old);
+        self.installed.fetch_add(1, Ordering::Relaxed);
         Ok(())
     }
 
     async fn get_current_snapshot(&mut self) -> Result<Option<Snapshot>, StorageError> {
         let state = match &self.disk {
             None => Some(self.state().clone()).filter(|state| state.applied.is_some()),
-            Some(disk) => {
-                disk.saved.lock().expect("the snapshot's lock is held by one that panicked").clone()
-            }
+            Some(disk) => disk.saved().clone(),
         };
         Ok(state.map(snapshot_of))
     }

@@ -6,47 +6,59 @@ mod codec;
 mod data;
 #[cfg(debug_assertions)]
 mod faults;
+mod front;
 mod http;
 mod identity;
+mod kv;
 mod log;
 mod machine;
+mod members;
+mod node;
 mod peer;
 mod places;
 mod reads;
 mod requests;
+mod retention;
 mod snapshot;
 mod state;
 #[cfg(test)]
 mod testing;
+mod textmap;
 mod types;
 mod wal;
+mod write;
 
 use std::io::Write;
 use std::net::SocketAddr;
+use std::path::Path;
 use std::process::ExitCode;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::Arc;
 
-use openraft::{Config, SnapshotPolicy};
 use tokio::net::{TcpListener, TcpSocket};
 use tokio::signal::unix::{signal, SignalKind};
 
-use crate::api::{AnswerOnly, Api};
-use crate::cli::{Durable, Options, Request};
+use crate::api::AnswerOnly;
+use crate::cli::{Durable, Frontend, Options, Request};
 use crate::data::Storage;
+use crate::front::Null;
 use crate::identity::Identity;
-use crate::peer::{Local, Network, Peers};
-use crate::reads::Confirmations;
-use crate::types::Raft;
+use crate::node::Node;
+use crate::peer::Peers;
 
 const OK: u8 = 0;
 const FAILURE: u8 = 1;
 const USAGE: u8 = 2;
 /// Files that are no connections to the API: those to peers, the log, refusals.
 const RESERVED_FILES: usize = 128;
+/// The timer slack on a shared host, the same as that of the other libraries' servers.
+const SHARED_SLACK_NS: libc::c_ulong = 1_000_000;
 
 fn main() -> ExitCode {
-    let args = std::env::args_os().skip(1);
+    let mut args = std::env::args_os();
+    // openraft-null is a copy of this program, so that it runs the same code.
+    let null = args.next().is_some_and(|program| Path::new(&program).ends_with("openraft-null"));
+    let implied = ["--id", "1", "--frontend", "common", "--answer-only"].into_iter().filter(|_| null);
+    let args = implied.map(Into::into).chain(args);
     ExitCode::from(run(args, &mut std::io::stdout(), &mut std::io::stderr()))
 }
 
@@ -59,7 +71,7 @@ fn run(
     let options = match cli::parse(args) {
         Ok(Request::Run(options)) => options,
         Ok(Request::Help) => return print(stdout, cli::HELP),
-        Ok(Request::Version) => return print(stdout, &format!("{}\n", api::VERSION)),
+        Ok(Request::Version) => return print(stdout, &format!("{}\n", node::VERSION)),
         Err(why) => {
             let _ = writeln!(stderr, "openraft-server: {why}; --help lists the flags");
             return USAGE;
@@ -69,6 +81,10 @@ fn run(
         let _ =
             writeln!(stderr, "openraft-server: a debug build is not worth measuring: build with --release");
         return FAILURE;
+    }
+    if options.shared {
+        // SAFETY: this only sets an attribute of the thread, which later threads inherit.
+        unsafe { libc::prctl(libc::PR_SET_TIMERSLACK, SHARED_SLACK_NS) };
     }
     let runtime = match options.workers {
         1 => tokio::runtime::Builder::new_current_thread().enable_all().build(),
@@ -101,131 +117,62 @@ async fn serve(mut options: Options, stdout: &mut impl Write) -> Result<(), Stri
     let mut terminate = signal(SignalKind::terminate()).map_err(|e| e.to_string())?;
     let mut interrupt = signal(SignalKind::interrupt()).map_err(|e| e.to_string())?;
     options.max_connections = options.max_connections.min(file_limit().saturating_sub(RESERVED_FILES)).max(1);
-    let api_listener = listen(&options.addr, options.port).await?;
-    let addr = format!("{}:{}", options.addr, options.port);
-    let ready = format!("openraft node {} ready on {addr}", options.id);
+    let listener = listen(&options.addr, options.port).await?;
+    let connections = options.max_connections;
 
-    let (mut api, mut peers, mut watch) = (None, None, None);
-    let mut answers = None;
+    // The storage holds the lock of the data directory.
+    let mut raft = None;
     if options.answer_only {
-        let handler = Arc::new(AnswerOnly::new(options.id, Identity::new(options.settings())));
-        answers = Some(tokio::spawn(http::serve(api_listener, options.max_connections, handler)));
+        let identity = Identity::new(options.settings());
+        match options.frontend {
+            Frontend::Native => tokio::spawn(http::serve(
+                listener,
+                connections,
+                Arc::new(AnswerOnly::new(options.id, identity)),
+            )),
+            Frontend::Common => {
+                let null = Null::new(options.id, options.apply, identity);
+                tokio::spawn(front::serve(listener, connections, Arc::new(null)))
+            }
+        };
     } else {
         let raft_listener = listen(&options.addr, options.raft_port).await?;
-        let (handler, storage, at_raft_port) = start(&options, addr).await?;
-        peers = Some(tokio::spawn(at_raft_port.serve(raft_listener)));
-        let watched = handler.clone();
-        let log = storage.log.clone();
-        watch = Some(tokio::spawn(async move { watched.watch(log, options.log_bytes).await }));
-        tokio::spawn(http::serve(api_listener, options.max_connections, handler.clone()));
-        api = Some((handler, storage));
+        let storage = open_storage(&options)?;
+        let node = Node::start(&options, &storage).await?;
+        let peers = Peers::new(node.local.clone(), node.raft.clone(), node.log.clone());
+        tokio::spawn(Arc::new(peers).serve(raft_listener));
+        tokio::spawn(node.clone().supervise());
+        match options.frontend {
+            Frontend::Native => tokio::spawn(http::serve(listener, connections, node.clone())),
+            Frontend::Common => {
+                tokio::spawn(node.clone().maintain_members());
+                tokio::spawn(front::serve(listener, connections, node.clone()))
+            }
+        };
+        raft = Some((node, storage));
     }
-    writeln!(stdout, "{ready}").and_then(|()| stdout.flush()).map_err(|e| format!("stdout: {e}"))?;
+    writeln!(stdout, "openraft node {} ready on {}:{}", options.id, options.addr, options.port)
+        .and_then(|()| stdout.flush())
+        .map_err(|e| format!("stdout: {e}"))?;
 
-    let _kept = (peers, watch, answers);
+    let stopped = async {
+        match &raft {
+            Some((node, _)) => node.follow_leader().await,
+            None => std::future::pending().await,
+        }
+    };
     tokio::select! {
         _ = terminate.recv() => Ok(()),
         _ = interrupt.recv() => Ok(()),
-        why = ended(api.as_ref().map(|(api, _)| &**api)) => Err(why),
+        why = stopped => Err(why),
     }
 }
 
-/// Starts Raft on what the node has kept.
-async fn start(options: &Options, addr: String) -> Result<(Arc<Api>, Storage, Arc<Peers>), String> {
+fn open_storage(options: &Options) -> Result<Storage, String> {
     let room = (options.keep + options.snapshot_every).min(1 << 18) as usize;
-    let (storage, log) = match options.durable {
-        Durable::Memory => (Storage::in_memory(room), "in memory"),
-        Durable::Written => (Storage::open(&options.data, options.id, false)?, "on disk, written"),
-        Durable::Synced => (Storage::open(&options.data, options.id, true)?, "on disk, synced"),
-    };
-    let local = Arc::new(Local {
-        id: options.id,
-        incarnation: storage.incarnation,
-        cluster: AtomicU64::new(0),
-        addr,
-        raft_offset: i32::from(options.raft_port) - i32::from(options.port),
-    });
-    let config = config(options)?;
-    let mut settings = options.settings();
-    settings.extend([
-        ("replication_lag_threshold", config.replication_lag_threshold.to_string()),
-        ("purge_batch_size", config.purge_batch_size.to_string()),
-        ("install_snapshot_timeout", config.install_snapshot_timeout.to_string()),
-    ]);
-    let raft = Raft::new(
-        options.id,
-        Arc::new(config),
-        Network::new(local.clone(), storage.log.clone()),
-        storage.log.clone(),
-        storage.machine.clone(),
-    )
-    .await
-    .map_err(|e| e.to_string())?;
-    let metrics = raft.server_metrics();
-    let cluster = metrics.borrow().membership_config.nodes().map(|(_, member)| member.cluster).max();
-    local.cluster.store(cluster.unwrap_or(0), Ordering::Release);
-    let peers = Arc::new(Peers::new(local.clone(), raft.clone(), storage.log.clone()));
-    let api = Arc::new(Api {
-        raft,
-        machine: storage.machine.clone(),
-        local,
-        metrics,
-        peers: options.peers.clone(),
-        write_timeout: options.write_timeout,
-        durable: options.durable.word(),
-        log,
-        identity: Identity::new(settings),
-        cut_off: AtomicBool::new(false),
-        confirmations: Confirmations::default(),
-    });
-    Ok((api, storage, peers))
-}
-
-fn config(options: &Options) -> Result<Config, String> {
-    // A follower stands for election when it has heard nothing for the leader's lease,
-    // which is the longest election time-out, and one of these time-outs more.
-    let election_ms = (options.election_timeout.as_millis() as u64).div_ceil(3);
-    let config = Config {
-        cluster_name: "raftrig".into(),
-        heartbeat_interval: options.heartbeat.as_millis() as u64,
-        election_timeout_min: election_ms,
-        election_timeout_max: 2 * election_ms,
-        max_payload_entries: options.max_payload,
-        snapshot_policy: SnapshotPolicy::LogsSinceLast(options.snapshot_every),
-        max_in_snapshot_log_to_keep: options.keep,
-        // Only tells when a learner counts as caught up.
-        replication_lag_threshold: 1_000_000,
-        purge_batch_size: 1024,
-        // Snapshots are sent by `peer`, which bounds each of their frames.
-        install_snapshot_timeout: 600_000,
-        ..Config::default()
-    };
-    config.validate().map_err(|e| e.to_string())
-}
-
-/// Logs who leads, and returns why Raft has ended when it has. Never without
-/// Raft.
-async fn ended(api: Option<&Api>) -> String {
-    let Some(api) = api else { return std::future::pending().await };
-    let mut metrics = api.metrics.clone();
-    let mut last = (None, 0);
-    while metrics.changed().await.is_ok() {
-        let (leader, term) = {
-            let now = metrics.borrow_and_update();
-            (now.current_leader, now.vote.leader_id.term)
-        };
-        if last != (leader, term) {
-            last = (leader, term);
-            match leader {
-                Some(id) if id == api.local.id => eprintln!("term {term}: this node leads"),
-                Some(id) => eprintln!("term {term}: node {id} leads"),
-                None => eprintln!("term {term}: no leader"),
-            }
-        }
-    }
-    match &api.raft.metrics().borrow().running_state {
-        Err(e) => format!("the node stops: {e}"),
-        Ok(()) => "the node stops: Raft has ended".into(),
+    match options.durable {
+        Durable::Memory => Ok(Storage::in_memory(room, options.frontend)),
+        durable => Storage::open(&options.data, options.id, durable == Durable::Synced, options.frontend),
     }
 }
 

@@ -11,13 +11,13 @@
 //! time. A snapshot is a frame with its head, frames with chunks, and one that
 //! ends it; only the last is answered.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::future::Future;
 use std::io;
 use std::ops::Range;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
-use std::time::Duration;
+use std::sync::{Arc, Mutex, MutexGuard};
+use std::time::{Duration, Instant};
 
 use openraft::error::{Fatal, RPCError, RaftError, ReplicationClosed, StreamingError, Unreachable};
 use openraft::network::{Backoff, RPCOption, RaftNetwork, RaftNetworkFactory};
@@ -27,16 +27,20 @@ use openraft::raft::{
 use openraft::OptionalSend;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
+use tokio::sync::Notify;
 use tokio::time::timeout;
 
+use crate::cli::Frontend;
 use crate::codec::{self, Input, Malformed};
 use crate::log::LogStore;
 use crate::places::{Place, Places};
+use crate::retention::Retention;
 use crate::state::Incoming;
-use crate::types::{LogId, Member, Raft, Snapshot, Types, Vote, MAX_TEXT};
+use crate::types::{LogId, Member, Raft, Snapshot, Types, Vote};
+use crate::write::MAX_TEXT;
 
-/// Hello's first body byte; another one is another protocol.
-const PROTOCOL: u8 = 2;
+/// Hello's first body byte, by front end; another one is another protocol.
+const PROTOCOLS: [u8; 2] = [2, 3];
 /// Larger than any frame can be: an append of 4 MiB and one more write.
 const MAX_FRAME: usize = (4 << 20) + 2 * MAX_TEXT;
 /// Connections on the Raft port that have not said Hello. One more closes the
@@ -46,6 +50,10 @@ const HELLO_TIMEOUT: Duration = Duration::from_secs(3);
 /// How long a peer may take to read or write one frame of a snapshot, and to
 /// install it in the end.
 const SNAPSHOT_STALL: Duration = Duration::from_secs(30);
+/// Installing may take longer by the time to write the snapshot at this rate, in bytes per second.
+const SLOW_DISK: usize = 4 << 20;
+/// How often the receiver of a snapshot renews the sender's lease.
+const LEASE_RENEWAL: Duration = Duration::from_millis(20);
 /// Idle connections kept for a peer.
 const POOL: usize = 8;
 
@@ -61,6 +69,7 @@ mod kind {
 }
 
 /// Who this process is.
+#[derive(Default)]
 pub struct Local {
     pub id: u64,
     pub incarnation: u64,
@@ -70,19 +79,65 @@ pub struct Local {
     pub addr: String,
     /// A node's Raft port is its API's port plus this.
     pub raft_offset: i32,
+    pub frontend: Frontend,
+    pub contacts: Contacts,
+}
+
+/// What the transport has learned about other nodes.
+#[derive(Default)]
+pub struct Contacts {
+    /// The first incarnation seen of each learner that joined without one. The library cannot
+    /// handle a log that shrinks, so a restarted learner must be refused like any member.
+    first_seen: Mutex<HashMap<u64, u64>>,
+    /// The members that have refused a connection.
+    refusing: Mutex<BTreeSet<u64>>,
+    refused: Notify,
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().expect("the lock is not poisoned")
+}
+
+/// Adds `offset` to the port of `addr`.
+fn shift_port(addr: &str, offset: i32) -> Option<String> {
+    let (host, port) = addr.rsplit_once(':').filter(|(host, _)| !host.is_empty())?;
+    let port = u16::try_from(i32::from(port.parse::<u16>().ok()?) + offset).ok().filter(|&port| port != 0)?;
+    Some(format!("{host}:{port}"))
 }
 
 impl Local {
     /// Where the node with this API address listens for Raft.
     pub fn raft_addr(&self, addr: &str) -> Result<String, String> {
-        let port = |port: &str| {
-            let port = i32::from(port.parse::<u16>().ok()?) + self.raft_offset;
-            u16::try_from(port).ok().filter(|&port| port != 0)
-        };
-        addr.rsplit_once(':')
-            .filter(|(host, _)| !host.is_empty())
-            .and_then(|(host, api)| Some(format!("{host}:{}", port(api)?)))
+        shift_port(addr, self.raft_offset)
             .ok_or_else(|| format!("{addr:?} is not an address of an API, HOST:PORT"))
+    }
+
+    /// The inverse of `raft_addr`.
+    pub fn member_addr(&self, raft_addr: &str) -> Result<String, String> {
+        shift_port(raft_addr, -self.raft_offset)
+            .ok_or_else(|| format!("--peers: {raft_addr:?} is not HOST:PORT"))
+    }
+
+    /// The incarnation that member `id` must have; 0 if any will do.
+    pub fn expected_incarnation(&self, id: u64, member: &Member) -> u64 {
+        match member.incarnation {
+            0 => lock(&self.contacts.first_seen).get(&id).copied().unwrap_or(0),
+            known => known,
+        }
+    }
+
+    pub fn forget_incarnation(&self, id: u64) {
+        lock(&self.contacts.first_seen).remove(&id);
+    }
+
+    /// Waits until a member refuses a connection, and returns its id.
+    pub async fn next_refusing(&self) -> u64 {
+        loop {
+            if let Some(id) = lock(&self.contacts.refusing).pop_first() {
+                return id;
+            }
+            self.contacts.refused.notified().await;
+        }
     }
 
     /// Joins a cluster, unless the node is in one. False: it is in another one.
@@ -119,9 +174,6 @@ impl Frames {
             }
             self.buffer.drain(..self.start);
             self.start = 0;
-            if self.buffer.is_empty() && self.buffer.capacity() > 1 << 20 {
-                self.buffer.shrink_to(64 << 10);
-            }
             self.buffer.reserve(64 << 10);
             if stream.read_buf(&mut self.buffer).await? == 0 {
                 return match self.buffer.is_empty() {
@@ -144,7 +196,7 @@ fn put_frame(out: &mut Vec<u8>, kind: u8, body: impl FnOnce(&mut Vec<u8>)) {
 }
 
 /// Whom a caller means. A caller that wants to know who is there leaves
-/// incarnation and cluster 0.
+/// incarnation and cluster 0. Incarnation 0 alone means a learner that joined before it ran.
 struct Hello {
     caller: u64,
     target: u64,
@@ -153,16 +205,16 @@ struct Hello {
 }
 
 impl Hello {
-    fn put(&self, out: &mut Vec<u8>) {
-        out.push(PROTOCOL);
+    fn put(&self, out: &mut Vec<u8>, frontend: Frontend) {
+        out.push(PROTOCOLS[frontend as usize]);
         for n in [self.caller, self.target, self.incarnation, self.cluster] {
             codec::put_number(out, n);
         }
     }
 
-    fn parse(input: &mut Input) -> Result<Self, Malformed> {
-        if input.byte()? != PROTOCOL {
-            return Err(Malformed("the caller speaks another protocol"));
+    fn parse(input: &mut Input, frontend: Frontend) -> Result<Self, Malformed> {
+        if input.byte()? != PROTOCOLS[frontend as usize] {
+            return Err(Malformed("the caller speaks another protocol, or has another front end"));
         }
         let hello = Self {
             caller: input.number()?,
@@ -185,7 +237,7 @@ impl Hello {
             None
         } else if self.target != *id {
             Some(format!("this is node {id} at {addr}, not node {}", self.target))
-        } else if self.incarnation != local.incarnation {
+        } else if self.incarnation != local.incarnation && self.incarnation != 0 {
             Some(format!("node {id} at {addr} has lost the log that its cluster knows it with: add it anew"))
         } else if !local.join(self.cluster) {
             Some(format!("node {id} at {addr} belongs to another cluster"))
@@ -209,12 +261,12 @@ struct Connection {
 
 impl Connection {
     /// Connects and is welcomed.
-    async fn open(addr: &str, hello: &Hello) -> io::Result<(Self, Welcome)> {
+    async fn open(addr: &str, hello: &Hello, frontend: Frontend) -> io::Result<(Self, Welcome)> {
         let stream = TcpStream::connect(addr).await?;
         stream.set_nodelay(true)?;
         let mut connection = Self { stream, frames: Frames::default() };
         let mut out = Vec::new();
-        put_frame(&mut out, kind::HELLO, |out| hello.put(out));
+        put_frame(&mut out, kind::HELLO, |out| hello.put(out, frontend));
         let mut body = Input(connection.call(&out).await?);
         let welcome = Welcome { id: body.number()?, incarnation: body.number()?, cluster: body.number()? };
         Ok((connection, welcome))
@@ -244,7 +296,7 @@ pub async fn ask(local: &Local, addr: &str, limit: Duration) -> Result<Welcome, 
 /// Asks the node at this Raft address who it is. The error is for people.
 pub async fn ask_raft(local: &Local, addr: &str, limit: Duration) -> Result<Welcome, String> {
     let hello = Hello { caller: local.id, target: 0, incarnation: 0, cluster: 0 };
-    match timeout(limit, Connection::open(addr, &hello)).await {
+    match timeout(limit, Connection::open(addr, &hello, local.frontend)).await {
         Ok(Ok((_, welcome))) => Ok(welcome),
         Ok(Err(e)) => Err(format!("no node answers on Raft port {addr}: {e}")),
         Err(_) => Err(format!("no node answers on Raft port {addr} within {} s", limit.as_secs_f64())),
@@ -257,6 +309,9 @@ pub async fn ask_raft(local: &Local, addr: &str, limit: Duration) -> Result<Welc
 pub struct Network {
     local: Arc<Local>,
     log: LogStore,
+    retention: Arc<Retention>,
+    /// The pause after a peer was unreachable.
+    backoff: Duration,
     /// By node: incarnation, idle connections.
     pools: Arc<Mutex<HashMap<u64, Pool>>>,
 }
@@ -268,8 +323,8 @@ struct Pool {
 }
 
 impl Network {
-    pub fn new(local: Arc<Local>, log: LogStore) -> Self {
-        Self { local, log, pools: Arc::default() }
+    pub fn new(local: Arc<Local>, log: LogStore, retention: Arc<Retention>, backoff: Duration) -> Self {
+        Self { local, log, retention, backoff, pools: Arc::default() }
     }
 
     fn take(&self, target: u64, incarnation: u64) -> Option<Connection> {
@@ -327,10 +382,21 @@ impl Client {
         let hello = Hello {
             caller: local.id,
             target: self.target,
-            incarnation: self.member.incarnation,
+            incarnation: local.expected_incarnation(self.target, &self.member),
             cluster: self.member.cluster,
         };
-        timeout(HELLO_TIMEOUT, Connection::open(&addr, &hello)).await?.map(|(connection, _)| connection)
+        let opened = timeout(HELLO_TIMEOUT, Connection::open(&addr, &hello, local.frontend)).await?;
+        let (connection, welcome) = opened.inspect_err(|e| {
+            // Only a refusal has this kind.
+            if e.kind() == io::ErrorKind::Other {
+                lock(&local.contacts.refusing).insert(self.target);
+                local.contacts.refused.notify_one();
+            }
+        })?;
+        if hello.incarnation == 0 {
+            lock(&local.contacts.first_seen).insert(self.target, welcome.incarnation);
+        }
+        Ok(connection)
     }
 
     /// Sends a request and decodes its answer.
@@ -366,6 +432,7 @@ impl Client {
 
     async fn send_snapshot(&self, vote: Vote, snapshot: Snapshot) -> io::Result<SnapshotResponse<u64>> {
         let connection = self.connect().await?;
+        self.network.retention.hold(self.target, snapshot.meta.last_log_id.map_or(0, |id| id.index));
         let (id, target) = (snapshot.meta.snapshot_id.clone(), self.target);
         eprintln!("sending the snapshot {id} to node {target}");
         let result = stream_snapshot(connection, vote, snapshot).await;
@@ -392,9 +459,11 @@ async fn stream_snapshot(
         put_frame(&mut out, kind::SNAPSHOT_CHUNK, |out| more = chunks.next_chunk(out));
         timeout(SNAPSHOT_STALL, connection.stream.write_all(&out)).await??;
         out.clear();
+        tokio::task::yield_now().await; // requests share this thread
     }
+    let install = SNAPSHOT_STALL + Duration::from_secs((snapshot.snapshot.size().bytes / SLOW_DISK) as u64);
     put_frame(&mut out, kind::SNAPSHOT_END, |_| ());
-    let mut answer = Input(timeout(SNAPSHOT_STALL, connection.call(&out)).await??);
+    let mut answer = Input(timeout(install, connection.call(&out)).await??);
     let vote = codec::vote(&mut answer)?;
     drop(chunks);
     tokio::task::spawn_blocking(move || drop(snapshot));
@@ -440,7 +509,7 @@ impl RaftNetwork<Types> for Client {
     }
 
     fn backoff(&self) -> Backoff {
-        Backoff::new(std::iter::repeat(Duration::from_millis(200)))
+        Backoff::new(std::iter::repeat(self.network.backoff))
     }
 }
 
@@ -486,6 +555,7 @@ impl Peers {
         }
         let raft = &self.raft;
         let mut incoming: Option<(Vote, Incoming)> = None;
+        let mut renewed = Instant::now();
         while let Some(frame) = frames.next(&mut stream).await? {
             let frame = &frames.buffer[frame];
             let mut body = Input(&frame[1..]);
@@ -503,18 +573,33 @@ impl Peers {
                     put_answer(&mut out, answer, |out, answer| codec::put_vote_answer(out, &answer));
                 }
                 kind::SNAPSHOT_HEAD => {
-                    incoming = Some((codec::vote(&mut body)?, Incoming::new(&mut body)?));
+                    incoming =
+                        Some((codec::vote(&mut body)?, Incoming::new(&mut body, self.local.frontend)?));
                 }
                 kind::SNAPSHOT_CHUNK => {
-                    let (_, incoming) = incoming.as_mut().ok_or(Malformed("a chunk without a snapshot"))?;
+                    let (vote, incoming) =
+                        incoming.as_mut().ok_or(Malformed("a chunk without a snapshot"))?;
                     incoming.chunk(&mut body)?;
+                    if renewed.elapsed() >= LEASE_RENEWAL {
+                        self.renew_lease(*vote).await;
+                        renewed = Instant::now();
+                    }
                 }
                 kind::SNAPSHOT_END => {
                     let (vote, incoming) = incoming.take().ok_or(Malformed("the end of no snapshot"))?;
                     let state = incoming.finish()?;
                     eprintln!("received the snapshot {}", codec::snapshot_id(&state.applied));
                     let snapshot = Snapshot { meta: state.meta(), snapshot: Box::new(state) };
-                    let answer = raft.install_full_snapshot(vote, snapshot).await;
+                    let renewals = async {
+                        loop {
+                            tokio::time::sleep(LEASE_RENEWAL).await;
+                            self.renew_lease(vote).await;
+                        }
+                    };
+                    let answer = tokio::select! {
+                        answer = raft.install_full_snapshot(vote, snapshot) => answer,
+                        never = renewals => never,
+                    };
                     put_answer(&mut out, answer, |out, answer| codec::put_vote(out, &answer.vote));
                 }
                 _ => return Err(Malformed("a request of unknown kind").into()),
@@ -522,6 +607,15 @@ impl Peers {
             stream.write_all(&out).await?;
         }
         Ok(())
+    }
+
+    /// Treats a snapshot's progress as a heartbeat. An idle leader sends none during a transfer,
+    /// so the receiver would start an election, and then reject the snapshot for its old term.
+    async fn renew_lease(&self, vote: Vote) {
+        let heartbeat =
+            AppendEntriesRequest { vote, prev_log_id: None, entries: Vec::new(), leader_commit: None };
+        // The library renews the lease at once, but responds only after an installation.
+        let _ = timeout(LEASE_RENEWAL, self.raft.append_entries(heartbeat)).await;
     }
 
     /// Answers Hello; true when requests may follow.
@@ -536,7 +630,7 @@ impl Peers {
         if frame[0] != kind::HELLO {
             return Err(Malformed("a connection does not begin with Hello").into());
         }
-        let hello = Hello::parse(&mut Input(&frame[1..]))?;
+        let hello = Hello::parse(&mut Input(&frame[1..]), self.local.frontend)?;
         let refusal = hello.refusal(&self.local);
         match &refusal {
             Some(why) => {
@@ -580,7 +674,7 @@ mod tests {
     use super::*;
 
     fn local() -> Local {
-        Local { id: 2, incarnation: 77, cluster: 0.into(), addr: "h:21001".into(), raft_offset: 1000 }
+        Local { id: 2, incarnation: 77, addr: "h:21001".into(), raft_offset: 1000, ..Local::default() }
     }
 
     #[test]
@@ -605,14 +699,13 @@ mod tests {
     #[test]
     fn hello_is_read_as_it_was_put() {
         let mut bytes = Vec::new();
-        Hello { caller: 1, target: 2, incarnation: u64::MAX, cluster: 300 }.put(&mut bytes);
-        let hello = Hello::parse(&mut Input(&bytes)).unwrap();
+        Hello { caller: 1, target: 2, incarnation: u64::MAX, cluster: 300 }.put(&mut bytes, Frontend::Native);
+        let hello = Hello::parse(&mut Input(&bytes), Frontend::Native).unwrap();
         assert_eq!((hello.caller, hello.target, hello.incarnation, hello.cluster), (1, 2, u64::MAX, 300));
         for n in 0..bytes.len() {
-            assert!(Hello::parse(&mut Input(&bytes[..n])).is_err());
+            assert!(Hello::parse(&mut Input(&bytes[..n]), Frontend::Native).is_err());
         }
-        bytes[0] = PROTOCOL + 1;
-        assert!(Hello::parse(&mut Input(&bytes)).is_err());
+        assert!(Hello::parse(&mut Input(&bytes), Frontend::Common).is_err());
     }
 
     #[test]

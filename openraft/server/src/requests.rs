@@ -48,13 +48,14 @@ impl Requests {
         Self { twice, floor, ..Self::default() }
     }
 
-    pub fn add(&mut self, number: u64) {
+    /// Returns false if the set already had the number.
+    pub fn add(&mut self, number: u64) -> bool {
         let (i, word, bit) = (number / PART_BITS, (number % PART_BITS / 64) as usize, 1 << (number % 64));
         if number >= self.floor && self.partial == MAX_PARTS && !self.parts.contains_key(&i) {
             self.forget();
         }
         if number < self.floor {
-            return;
+            return true;
         }
         let place = self.parts.entry(i).or_insert_with(|| {
             self.partial += 1;
@@ -68,9 +69,31 @@ impl Requests {
                     *place = None;
                     self.partial -= 1;
                 }
+                true
             }
-            _ => self.twice += 1,
+            _ => {
+                self.twice += 1;
+                false
+            }
         }
+    }
+
+    /// Counts the numbers from `first` to `last`.
+    pub fn count(&self, first: u64, last: u64) -> u64 {
+        let parts = self.parts.range(first / PART_BITS..).take_while(|(&i, _)| i <= last / PART_BITS);
+        let counts = parts.map(|(&i, part)| {
+            let (start, end) = (i * PART_BITS, i * PART_BITS + (PART_BITS - 1));
+            match part {
+                Some(part) if first <= start && end <= last => part.size,
+                _ => {
+                    let has = |n: &u64| {
+                        part.as_ref().is_none_or(|p| p.words[(n - start) as usize / 64] >> (n % 64) & 1 == 1)
+                    };
+                    (first.max(start)..=last.min(end)).filter(has).count() as u64
+                }
+            }
+        });
+        counts.sum()
     }
 
     fn forget(&mut self) {
@@ -176,9 +199,13 @@ mod tests {
     fn a_number_counts_once() {
         let mut set = Requests::default();
         let far = 1 << 50;
-        (0..PART_BITS).chain([far, far]).for_each(|n| set.add(n));
+        (0..PART_BITS).chain([far, far]).for_each(|n| _ = set.add(n));
         assert_eq!((set.len(), set.twice, set.partial), (PART_BITS + 1, 1, 1));
         set.add(7); // of a full part
+        assert_eq!(
+            (set.count(0, u64::MAX), set.count(3, 9), set.count(far + 1, far + 9)),
+            (PART_BITS + 1, 7, 0)
+        );
         let before = set.clone();
         set.add(far + 1);
         assert_eq!((before.len(), set.len(), set.twice), (PART_BITS + 1, PART_BITS + 2, 2));
@@ -195,7 +222,7 @@ mod tests {
     fn the_lowest_numbers_are_forgotten() {
         let mut set = Requests::default();
         let parts = 3 * MAX_PARTS as u64;
-        (0..parts).for_each(|i| set.add(i * PART_BITS));
+        (0..parts).for_each(|i| _ = set.add(i * PART_BITS));
         assert!(set.partial <= MAX_PARTS && set.floor > 0);
         let size = set.len();
         set.add(set.floor - 1);
@@ -211,7 +238,7 @@ mod tests {
         assert_eq!((copy.floor, bytes(&copy)), (set.floor, bytes(&set)));
         // A number below all others is none to make room for.
         set = Requests::default();
-        (1..=MAX_PARTS as u64).for_each(|i| set.add(i * PART_BITS));
+        (1..=MAX_PARTS as u64).for_each(|i| _ = set.add(i * PART_BITS));
         set.add(1);
         assert!(set.floor > 1 && set.twice == 0);
     }
@@ -219,7 +246,7 @@ mod tests {
     #[test]
     fn any_bytes_are_read_or_malformed() {
         let mut set = Requests::default();
-        (0..PART_BITS).chain([PART_BITS + 3, 1 << 40]).for_each(|n| set.add(n));
+        (0..PART_BITS).chain([PART_BITS + 3, 1 << 40]).for_each(|n| _ = set.add(n));
         let whole = bytes(&set);
         let mut random = Random(1);
         for _ in 0..5_000 {

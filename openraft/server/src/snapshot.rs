@@ -7,10 +7,11 @@ use std::fs::{self, File};
 use std::io::{self, BufReader, Read, Write};
 use std::path::{Path, PathBuf};
 
+use crate::cli::Frontend;
 use crate::codec::{Input, Malformed};
 use crate::state::{Incoming, State};
-use crate::types::MAX_TEXT;
 use crate::wal::sync_dir;
+use crate::write::MAX_TEXT;
 
 const MAGIC: &[u8; 8] = b"rrigsnp2";
 /// Larger than any part can be.
@@ -20,13 +21,14 @@ const MAX_PART: usize = MAX_TEXT + (1 << 20);
 pub struct SnapshotFile {
     dir: PathBuf,
     owner: u64,
+    frontend: Frontend,
 }
 
 impl SnapshotFile {
     /// Reads the snapshot in a folder, if one is there. `owner` marks it; one
     /// with another mark is refused.
-    pub fn open(dir: &Path, owner: u64) -> Result<(Option<State>, Self), String> {
-        let snapshot = Self { dir: dir.to_owned(), owner };
+    pub fn open(dir: &Path, owner: u64, frontend: Frontend) -> Result<(Option<State>, Self), String> {
+        let snapshot = Self { dir: dir.to_owned(), owner, frontend };
         let path = snapshot.path();
         let state = match File::open(&path) {
             Ok(file) => {
@@ -80,7 +82,7 @@ impl SnapshotFile {
         }
         let mut part = Vec::new();
         read_part(&mut file, &mut part)?;
-        let mut incoming = Incoming::new(&mut Input(&part))?;
+        let mut incoming = Incoming::new(&mut Input(&part), self.frontend)?;
         loop {
             read_part(&mut file, &mut part)?;
             if part.is_empty() {

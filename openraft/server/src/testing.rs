@@ -2,11 +2,12 @@
 
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::Arc;
 
 use openraft::{CommittedLeaderId, EntryPayload};
 
-use crate::types::{Entry, LogId, Write};
+use crate::cli::{self, Options, Request};
+use crate::types::{Entry, LogId};
+use crate::write::Write;
 
 /// A folder that goes with its guard.
 pub struct TempDir(PathBuf);
@@ -52,5 +53,18 @@ pub fn log_id(term: u64, index: u64) -> LogId {
 }
 
 pub fn write_entry(term: u64, index: u64, key: &str, value: &str) -> Entry {
-    Entry { log_id: log_id(term, index), payload: EntryPayload::Normal(Arc::new(Write::new(key, value))) }
+    Entry { log_id: log_id(term, index), payload: EntryPayload::Normal(Write::new(key, value)) }
+}
+
+pub fn command_entry(term: u64, index: u64, key: u64, value: &[u8]) -> Entry {
+    let command = Write::from_command(&[&key.to_le_bytes(), value].concat());
+    Entry { log_id: log_id(term, index), payload: EntryPayload::Normal(command) }
+}
+
+/// The options of node 1 with these flags.
+pub fn options(flags: &str) -> Options {
+    match cli::parse(format!("--id 1 --addr h {flags}").split_whitespace().map(Into::into)) {
+        Ok(Request::Run(options)) => *options,
+        other => panic!("{flags}: {other:?}"),
+    }
 }

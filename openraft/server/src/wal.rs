@@ -26,7 +26,7 @@ use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::{Receiver, Sender};
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, MutexGuard};
 
 use openraft::LogIdOptionExt;
 use tokio::sync::oneshot;
@@ -52,7 +52,6 @@ enum Job {
     Append(Records),
     Flush(oneshot::Sender<()>),
     Vote(Vote),
-    Committed(LogId),
     Truncate(u64),
     Purge(LogId),
     Saved(LogId),
@@ -62,6 +61,9 @@ enum Job {
 #[derive(Clone)]
 pub struct Wal {
     jobs: Sender<Job>,
+    /// Collected until somebody waits: waking the thread for each entry costs more than
+    /// the rest of the append.
+    records: Arc<Mutex<Records>>,
     first_not_kept: Arc<AtomicU64>,
 }
 
@@ -78,13 +80,14 @@ pub struct Recovered {
 #[derive(Default)]
 pub struct Records {
     bytes: Vec<u8>,
-    last_index: u64,
+    last_index: Option<u64>,
+    committed: Option<LogId>,
 }
 
 impl Records {
     pub fn push(&mut self, entry: &Entry) {
         put_record(&mut self.bytes, ENTRY, |out| codec::put_entry(out, entry));
-        self.last_index = entry.log_id.index;
+        self.last_index = Some(entry.log_id.index);
     }
 }
 
@@ -145,16 +148,21 @@ impl Wal {
             .name("wal".into())
             .spawn(move || writer.run(queue))
             .map_err(|e| format!("cannot start the thread of the log: {e}"))?;
-        Ok((found, Self { jobs, first_not_kept }))
+        Ok((found, Self { jobs, records: Arc::default(), first_not_kept }))
     }
 
-    pub fn records(&self) -> Records {
-        Records::default()
+    /// The records to be written next. `kept` waits for them.
+    pub fn records(&self) -> MutexGuard<'_, Records> {
+        self.records.lock().expect("the lock is not poisoned")
     }
 
-    /// Writes them some time: `kept` waits for it.
-    pub fn append(&self, records: Records) {
-        self.send(Job::Append(records));
+    /// Passes the collected records to the thread.
+    pub fn write_out(&self) {
+        // Sending under the lock keeps the records in order.
+        let mut records = self.records();
+        if records.last_index.is_some() || records.committed.is_some() {
+            let _ = self.jobs.send(Job::Append(std::mem::take(&mut records)));
+        }
     }
 
     /// Returns when the entries up to an index are synced, or written where that is
@@ -183,7 +191,7 @@ impl Wal {
 
     /// Notes it without a sync: a node that forgets it is told again.
     pub fn committed(&self, id: LogId) {
-        self.send(Job::Committed(id));
+        self.records().committed = Some(id);
     }
 
     /// Returns when the entries from there on are no longer taken for kept: others
@@ -204,6 +212,7 @@ impl Wal {
 
     fn send(&self, job: Job) {
         // The thread ends after the last handle; until then it takes all jobs.
+        self.write_out();
         let _ = self.jobs.send(job);
     }
 }
@@ -398,20 +407,26 @@ impl Writer {
 
     fn encode(&mut self, job: Job, out: &mut Vec<u8>) -> Option<oneshot::Sender<()>> {
         match job {
-            Job::Append(records) => {
-                out.extend_from_slice(&records.bytes);
-                self.end = records.last_index + 1;
-                self.last_index = self.last_index.max(records.last_index);
+            Job::Append(Records { bytes, last_index, committed }) => {
+                if out.is_empty() {
+                    *out = bytes;
+                } else {
+                    out.extend_from_slice(&bytes);
+                }
+                if let Some(index) = last_index {
+                    self.end = index + 1;
+                    self.last_index = self.last_index.max(index);
+                }
+                if let Some(id) = committed {
+                    self.committed = committed;
+                    put_record(out, COMMITTED, |out| codec::put_log_id(out, &id));
+                }
             }
             Job::Flush(done) => return Some(done),
             Job::Vote(vote) => {
                 self.vote = Some(vote);
                 self.dirty = true;
                 put_record(out, VOTE, |out| codec::put_vote(out, &vote));
-            }
-            Job::Committed(id) => {
-                self.committed = Some(id);
-                put_record(out, COMMITTED, |out| codec::put_log_id(out, &id));
             }
             Job::Truncate(since) => {
                 self.end = self.end.min(since);
@@ -498,9 +513,7 @@ mod tests {
     use crate::testing::{write_entry, TempDir};
 
     fn append(wal: &Wal, term: u64, index: u64) {
-        let mut records = wal.records();
-        records.push(&write_entry(term, index, "k", "v"));
-        wal.append(records);
+        wal.records().push(&write_entry(term, index, "k", "v"));
     }
 
     #[tokio::test]

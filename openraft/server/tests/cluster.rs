@@ -377,6 +377,8 @@ fn a_node_that_lags_behind_the_log_gets_a_snapshot() {
     cluster.signal(3, "-CONT");
     cluster.all_agree();
     assert_eq!(cluster.status(3)["count"], 2000);
+    eventually("node 3 counts the snapshot", || cluster.status(3)["SnapshotsInstalled"].as_u64() > Some(0));
+    assert_eq!(cluster.status(1)["SnapshotsInstalled"], 0);
     let writes = |id| cluster.call(id, "POST", "/writes", "[0,2000]");
     assert!(writes(3) == writes(1) && writes(3).contains(&"f".repeat(2000 / 4)));
 }

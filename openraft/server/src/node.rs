@@ -1,0 +1,346 @@
+//! A running Raft node, as both front ends use it.
+
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use openraft::metrics::RaftServerMetrics;
+use openraft::{Config, LogIdOptionExt, ServerState, SnapshotPolicy};
+use serde::Serialize;
+use tokio::sync::watch;
+
+use crate::cli::{Durable, Frontend, Options, Profile};
+use crate::data::Storage;
+use crate::identity::Identity;
+use crate::log::LogStore;
+use crate::machine::Machine;
+use crate::peer::{Local, Network};
+use crate::reads::Confirmations;
+use crate::retention::{self, Holds, Retention};
+use crate::types::{Member, Raft};
+
+pub const VERSION: &str = concat!("openraft ", env!("OPENRAFT"));
+const TUNED_PURGE_BATCH: u64 = 1024;
+
+pub struct Node {
+    pub raft: Raft,
+    pub log: LogStore,
+    pub machine: Machine,
+    pub local: Arc<Local>,
+    pub metrics: watch::Receiver<RaftServerMetrics<u64, Member>>,
+    pub leadership: watch::Sender<Leadership>,
+    /// The Raft addresses of all nodes, including spares.
+    pub peers: Vec<String>,
+    /// Nodes 1 to this number form the cluster.
+    pub initial_voters: usize,
+    pub write_timeout: Duration,
+    /// Set while this node leads but hears from no majority.
+    pub cut_off: AtomicBool,
+    pub confirmations: Confirmations,
+    durable: Durable,
+    identity: Identity,
+    retention: Arc<Retention>,
+}
+
+/// The leader as node `node` knows it; 0 if it knows none.
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
+pub struct Leadership {
+    pub leader: u64,
+    pub term: u64,
+    pub node: u64,
+}
+
+impl Leadership {
+    pub fn leads(&self) -> bool {
+        self.leader == self.node
+    }
+}
+
+/// A node's status. The JSON keys are those of `loadgen.NodeStatus`.
+#[derive(Default, Serialize)]
+pub struct Status<'a> {
+    pub node: u64,
+    pub leads: bool,
+    pub leader: u64,
+    pub term: u64,
+    pub applied: u64,
+    pub count: u64,
+    pub digest: String,
+    pub snapshot: u64,
+    pub first: u64,
+    pub version: &'static str,
+    pub durable: &'static str,
+    pub log: &'static str,
+    pub learner: bool,
+    pub voters: Vec<u64>,
+    pub learners: Vec<u64>,
+    #[serde(rename = "SnapshotsInstalled")]
+    pub snapshots_installed: u64,
+    #[serde(flatten)]
+    pub identity: Option<&'a Identity>,
+}
+
+impl<'a> Status<'a> {
+    /// The status of a front end without Raft that has acknowledged `count` writes.
+    pub fn without_raft(node: u64, count: u64, identity: &'a Identity) -> Self {
+        Self {
+            node,
+            leads: true,
+            leader: node,
+            term: 1,
+            applied: count,
+            count,
+            digest: format!("{:016x}", 0),
+            version: VERSION,
+            durable: Durable::Memory.word(),
+            log: "none, answers only",
+            identity: Some(identity),
+            ..Self::default()
+        }
+    }
+}
+
+impl Node {
+    /// Starts Raft on `storage`.
+    pub async fn start(options: &Options, storage: &Storage) -> Result<Arc<Self>, String> {
+        // A member's address is that of its HTTP API, or else its Raft address.
+        let port = match options.frontend {
+            Frontend::Native => options.port,
+            Frontend::Common => options.raft_port,
+        };
+        let stock = options.profile == Profile::Stock;
+        let local = Arc::new(Local {
+            id: options.id,
+            incarnation: storage.incarnation,
+            cluster: AtomicU64::new(0),
+            addr: format!("{}:{port}", options.addr),
+            raft_offset: i32::from(options.raft_port) - i32::from(port),
+            frontend: options.frontend,
+            ..Local::default()
+        });
+        let config = config(options)?;
+        let mut settings = options.settings();
+        settings.extend([
+            ("replication_lag_threshold", config.replication_lag_threshold.to_string()),
+            ("purge_batch_size", config.purge_batch_size.to_string()),
+            ("install_snapshot_timeout", config.install_snapshot_timeout.to_string()),
+        ]);
+        let retention = Arc::new(Retention {
+            keep: (!stock).then_some(options.keep),
+            batch: config.purge_batch_size,
+            log_bytes: options.log_bytes,
+            on_disk: options.durable != Durable::Memory,
+            holds: Holds::default(),
+        });
+        let (log, machine) =
+            (storage.log.clone().group_commit(options.group_commit), storage.machine.clone());
+        // 500 ms is the default of `RaftNetwork::backoff`.
+        let backoff = Duration::from_millis(if stock { 500 } else { 200 });
+        let network = Network::new(local.clone(), log.clone(), retention.clone(), backoff);
+        let raft = Raft::new(options.id, Arc::new(config), network, log.clone(), machine.clone())
+            .await
+            .map_err(|e| e.to_string())?;
+        let metrics = raft.server_metrics();
+        // The metrics are empty until the library's task has run.
+        let cluster = raft
+            .with_raft_state(|state| {
+                state
+                    .membership_state
+                    .effective()
+                    .membership()
+                    .nodes()
+                    .map(|(_, member)| member.cluster)
+                    .max()
+            })
+            .await
+            .map_err(|e| e.to_string())?;
+        local.cluster.store(cluster.unwrap_or(0), Ordering::Release);
+        Ok(Arc::new(Self {
+            raft,
+            log,
+            machine,
+            local,
+            metrics,
+            leadership: watch::Sender::new(Leadership { node: options.id, ..Leadership::default() }),
+            peers: options.peers.clone(),
+            initial_voters: options.voters,
+            write_timeout: options.write_timeout,
+            cut_off: AtomicBool::new(false),
+            confirmations: Confirmations::default(),
+            durable: options.durable,
+            identity: Identity::new(settings),
+            retention,
+        }))
+    }
+
+    /// Updates `leadership` and returns it.
+    pub fn publish_leadership(&self) -> Leadership {
+        let mut now = Leadership::default();
+        self.leadership.send_if_modified(|published| {
+            let (metrics, node) = (self.metrics.borrow(), self.local.id);
+            // The library goes on naming a removed leader, and one without a quorum.
+            let leads = metrics.state == ServerState::Leader && !self.cut_off.load(Ordering::Relaxed);
+            let leader = metrics.current_leader.filter(|&leader| leader != node || leads).unwrap_or(0);
+            now = Leadership { leader, term: metrics.vote.leader_id.term, node };
+            std::mem::replace(published, now) != now
+        });
+        now
+    }
+
+    pub fn status(&self) -> Status<'_> {
+        let leadership = self.publish_leadership();
+        let membership = self.metrics.borrow().membership_config.clone();
+        let learners: Vec<u64> = membership.membership().learner_ids().collect();
+        let (snapshot, purged) = {
+            let data = self.raft.data_metrics();
+            let data = data.borrow();
+            (data.snapshot.index(), data.purged.index())
+        };
+        let state = self.machine.state();
+        Status {
+            node: leadership.node,
+            leads: leadership.leads(),
+            leader: leadership.leader,
+            term: leadership.term,
+            applied: state.applied_index(),
+            count: state.count,
+            digest: state.digest_text(),
+            snapshot: snapshot.unwrap_or(0),
+            first: purged.unwrap_or(0) + 1,
+            version: VERSION,
+            durable: self.durable.word(),
+            log: ["in memory", "on disk, written", "on disk, synced"][self.durable as usize],
+            learner: learners.contains(&leadership.node),
+            voters: membership.voter_ids().collect(),
+            learners,
+            snapshots_installed: self.machine.snapshots_installed(),
+            identity: Some(&self.identity),
+        }
+    }
+
+    /// Publishes and logs leader changes. Returns the reason when Raft has stopped.
+    pub async fn follow_leader(&self) -> String {
+        let mut metrics = self.metrics.clone();
+        let mut last = (0, 0);
+        while metrics.changed().await.is_ok() {
+            let Leadership { leader, term, node } = self.publish_leadership();
+            if std::mem::replace(&mut last, (leader, term)) != (leader, term) {
+                match leader {
+                    0 => eprintln!("term {term}: no leader"),
+                    _ if leader == node => eprintln!("term {term}: this node leads"),
+                    _ => eprintln!("term {term}: node {leader} leads"),
+                }
+            }
+        }
+        match &self.raft.metrics().borrow().running_state {
+            Err(e) => format!("the node stops: {e}"),
+            Ok(()) => "the node stops: Raft has ended".into(),
+        }
+    }
+
+    /// Does what the library does not: it detects a lost quorum, and bounds the log in bytes.
+    pub async fn supervise(self: Arc<Self>) {
+        let mut leads_since = None;
+        let mut log = retention::Log::default();
+        loop {
+            // Large values can add the rest of the limit within 100 ms.
+            let pause = if log.bytes > self.retention.log_bytes / 2 { 10 } else { 100 };
+            tokio::time::sleep(Duration::from_millis(pause)).await;
+            self.check_quorum(&mut leads_since);
+            self.log.write_out();
+            log = self.describe_log(log.last);
+            let plan = self.retention.plan(&log);
+            // `follow_leader` reports that Raft has stopped.
+            if plan.snapshot {
+                let _ = self.raft.trigger().snapshot().await;
+            }
+            if let Some(upto) = plan.purge {
+                let _ = self.raft.trigger().purge_log(upto).await;
+            }
+        }
+    }
+
+    fn check_quorum(&self, leads_since: &mut Option<Instant>) {
+        let leads = self.metrics.borrow().state == ServerState::Leader;
+        *leads_since = leads.then(|| leads_since.unwrap_or_else(Instant::now));
+        let silent = leads_since.map(|since| {
+            let acknowledged = self.raft.data_metrics().borrow().millis_since_quorum_ack;
+            acknowledged.map_or_else(|| since.elapsed(), Duration::from_millis)
+        });
+        let cut_off = silent.is_some_and(|silent| silent > self.write_timeout);
+        if self.cut_off.swap(cut_off, Ordering::Relaxed) != cut_off {
+            self.publish_leadership();
+            match cut_off {
+                true => eprintln!("no majority answers: writes are refused"),
+                false => eprintln!("a majority answers again, or another node leads"),
+            }
+        }
+    }
+
+    fn describe_log(&self, last_before: u64) -> retention::Log {
+        let (bytes, middle) = self.log.size();
+        let state_bytes = self.machine.state().size().bytes;
+        let data = self.raft.data_metrics().borrow().clone();
+        let matched: BTreeMap<_, _> =
+            data.replication.iter().flatten().map(|(&node, id)| (node, id.index())).collect();
+        retention::Log {
+            first: data.purged.next_index(),
+            middle,
+            last: data.last_log.index().unwrap_or(0),
+            last_before,
+            bytes,
+            snapshot: data.snapshot.index(),
+            state_bytes,
+            matched,
+        }
+    }
+}
+
+fn config(options: &Options) -> Result<Config, String> {
+    // A follower campaigns after the leader's lease, which is the maximum election timeout,
+    // plus one election timeout.
+    let election_ms = (options.election_timeout.as_millis() as u64).div_ceil(3);
+    let stock = Config {
+        cluster_name: "raftrig".into(),
+        heartbeat_interval: options.heartbeat.as_millis() as u64,
+        election_timeout_min: election_ms,
+        election_timeout_max: 2 * election_ms,
+        max_payload_entries: options.max_payload,
+        snapshot_policy: SnapshotPolicy::LogsSinceLast(options.snapshot_every),
+        max_in_snapshot_log_to_keep: options.keep,
+        // The transport applies its own timeout to each frame of a snapshot instead.
+        install_snapshot_timeout: 600_000,
+        ..Config::default()
+    };
+    let config = match options.profile {
+        Profile::Stock => stock,
+        Profile::Tuned => Config {
+            // `retention` purges instead.
+            max_in_snapshot_log_to_keep: u64::MAX,
+            purge_batch_size: TUNED_PURGE_BATCH,
+            // This only decides when a learner counts as caught up.
+            replication_lag_threshold: 1_000_000,
+            ..stock
+        },
+    };
+    config.validate().map_err(|e| e.to_string())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::testing::options;
+
+    #[test]
+    fn the_stock_profile_is_the_librarys_default() {
+        let stock = config(&options("--profile stock")).unwrap();
+        let default =
+            Config { cluster_name: "raftrig".into(), install_snapshot_timeout: 600_000, ..Config::default() };
+        assert_eq!(format!("{stock:?}"), format!("{default:?}"));
+
+        let slow = config(&options("--profile stock --election-timeout 3s")).unwrap();
+        assert_eq!((slow.election_timeout_min, slow.heartbeat_interval), (1000, default.heartbeat_interval));
+        assert!(config(&options("--profile stock --election-timeout 100ms")).is_ok());
+    }
+}
