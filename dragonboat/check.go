@@ -29,7 +29,7 @@ func (t *transport) check(from uint64, batch *raftpb.MessageBatch) error {
 
 func (t *transport) checkMessage(m *raftpb.Message) error {
 	if max(m.Term, m.LogTerm, m.LogIndex, m.Commit) > maxCounter {
-		return errors.New("a term or an index that no log reaches")
+		return errors.New("term or index out of range")
 	}
 	switch m.Type {
 	case raftpb.SnapshotReceived:
@@ -56,7 +56,7 @@ func (t *transport) checkMessage(m *raftpb.Message) error {
 	for _, e := range m.Entries {
 		index++
 		if e.Index != index || e.Term < term || e.Term > m.Term {
-			return fmt.Errorf("entry %d of term %d where entry %d is due, of term %d to %d", e.Index, e.Term, index, term, m.Term)
+			return fmt.Errorf("entry %d of term %d but expected entry %d of term %d to %d", e.Index, e.Term, index, term, m.Term)
 		}
 		term = e.Term
 		if err := t.checkEntry(e); err != nil {
@@ -113,7 +113,7 @@ func (t *transport) checkChunk(from uint64, c *raftpb.Chunk) error {
 		c.ChunkId >= c.ChunkCount || c.FileChunkId != c.ChunkId || c.FileChunkCount != c.ChunkCount ||
 		c.HasFileInfo || c.Witness || c.OnDiskIndex != 0 || filepath.Base(c.Filepath) != fmt.Sprintf("snapshot-%016X.gbsnap", c.Index) {
 		c.Data = nil
-		return fmt.Errorf("a piece of a snapshot from node %d refused: %+v", from, *c)
+		return fmt.Errorf("snapshot chunk from node %d refused: %+v", from, *c)
 	}
 	return nil
 }

@@ -39,7 +39,7 @@ func (s *settings) program() serve.Program {
 		}},
 		Flags: func(fs *flag.FlagSet) {
 			fs.StringVar(&s.shm, "shm", "/dev/shm", "`directory` on a tmpfs for the log in memory")
-			serve.Ranged(fs, &s.heartbeat, "heartbeat", 0, tick, time.Minute, time.ParseDuration, "how often an idle leader is heard of; at most a fifth of -election-timeout (default a tenth)")
+			serve.Ranged(fs, &s.heartbeat, "heartbeat", 0, tick, time.Minute, time.ParseDuration, "heartbeat `interval`; at most a fifth of -election-timeout (default a tenth)")
 			fs.Var(fs.Lookup("snapshot-threshold").Value, "snapshot-entries", "the library's name of -snapshot-threshold")
 		},
 		Check: func(o serve.Options) error {

@@ -72,10 +72,10 @@ func checkMemoryDir(path string) error {
 		return err
 	}
 	if fs.Type != unix.TMPFS_MAGIC && fs.Type != unix.RAMFS_MAGIC {
-		return errors.New("not on a tmpfs, so the log would be synced to disk: name one that is, or say so with -data DIR")
+		return errors.New("not on a tmpfs, so the log would be synced to disk: name one that is, or keep the log on disk with -data DIR")
 	}
 	if free := int64(fs.Bavail) * fs.Bsize; fs.Type == unix.TMPFS_MAGIC && free < memoryMinBytes {
-		return fmt.Errorf("%d MiB are free, a node in memory takes %d at least: enlarge the tmpfs, name another directory, or keep the log on disk with -data DIR",
+		return fmt.Errorf("%d MiB are free, a node in memory requires %d: enlarge the tmpfs, name another directory, or keep the log on disk with -data DIR",
 			free>>20, memoryMinBytes>>20)
 	}
 	return nil

@@ -50,7 +50,7 @@ func TestMemoryDirRefused(t *testing.T) {
 	}
 	small := gatewaytest.SmallDisk(t, 200<<20)
 	o := serve.Options{ID: 1, Peers: map[int]string{1: "h:1"}}
-	if _, err := openDir(o, small); err == nil || !strings.Contains(err.Error(), "200 MiB are free, a node in memory takes 256 at least") {
+	if _, err := openDir(o, small); err == nil || !strings.Contains(err.Error(), "200 MiB are free, a node in memory requires 256") {
 		t.Errorf("a small one: %v", err)
 	}
 }

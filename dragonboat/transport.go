@@ -198,7 +198,7 @@ func (t *transport) clamp(messages []raftpb.Message) (ready bool, err error) {
 			m.Commit = last
 			gateway.Notify(t.behind)
 		default:
-			return false, fmt.Errorf("heartbeat from node %d refused: it speaks of entry %d, the log ends at %d", m.From, m.Commit, last)
+			return false, fmt.Errorf("heartbeat from node %d refused: it commits entry %d, the log ends at %d", m.From, m.Commit, last)
 		}
 	}
 	return true, nil

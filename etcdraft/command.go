@@ -48,10 +48,10 @@ func (s *settings) program() serve.Program {
 			record.ElectionTimeout: "1s", "max-inflight": "512", "commit-delay": "0s", "max-batch": "1",
 		}},
 		Flags: func(fs *flag.FlagSet) {
-			serve.Ranged(fs, &s.heartbeat, "heartbeat", 0, time.Millisecond, time.Minute, time.ParseDuration, "how often the leader sends heartbeats, and the library's tick; at most half of -election-timeout (default a tenth)")
-			serve.Ranged(fs, &s.maxInflight, "max-inflight", 4, 1, 1024, strconv.Atoi, "append requests on their way to a follower")
-			serve.Ranged(fs, &s.commitDelay, "commit-delay", 10*time.Millisecond, 0, time.Second, time.ParseDuration, "how long a risen commit index waits for entries to go out with; 0 sends it at once")
-			serve.Ranged(fs, &s.maxBatch, "max-batch", 4096, 1, 1<<16, strconv.Atoi, "proposals appended at once")
+			serve.Ranged(fs, &s.heartbeat, "heartbeat", 0, time.Millisecond, time.Minute, time.ParseDuration, "heartbeat `interval`, which is also the library's tick; at most half of -election-timeout (default a tenth)")
+			serve.Ranged(fs, &s.maxInflight, "max-inflight", 4, 1, 1024, strconv.Atoi, "maximum append requests in flight per follower")
+			serve.Ranged(fs, &s.commitDelay, "commit-delay", 10*time.Millisecond, 0, time.Second, time.ParseDuration, "`time` for which a new commit index waits to be sent with entries; 0 sends it at once")
+			serve.Ranged(fs, &s.maxBatch, "max-batch", 4096, 1, 1<<16, strconv.Atoi, "maximum proposals per append")
 			fs.BoolVar(&s.lease, "lease", false, "reads by lease, CONSISTENCY=lease, instead of linearizable ones")
 		},
 		Check: func(o serve.Options) error {

@@ -224,7 +224,7 @@ func (n *node) admissible(m *pb.Message) (bool, error) {
 	}
 	last, err := n.storage.LastIndex()
 	if claim > last {
-		n.transport.complain("%v from node %d speaks of entry %d, the log ends at %d: dropped", m.GetType(), m.GetFrom(), claim, last)
+		n.transport.complain("%v from node %d refers to entry %d, the log ends at %d: dropped", m.GetType(), m.GetFrom(), claim, last)
 	}
 	return claim <= last, err
 }

@@ -350,7 +350,7 @@ func TestHostileConnection(t *testing.T) {
 	}
 	await(t, "complaints", func() bool {
 		s := out.String()
-		return strings.Contains(s, "another program") && strings.Contains(s, "speaks of entry 1000") && strings.Contains(s, "connection from node 2: ")
+		return strings.Contains(s, "another program") && strings.Contains(s, "refers to entry 1000") && strings.Contains(s, "connection from node 2: ")
 	})
 }
 

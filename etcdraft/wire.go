@@ -175,7 +175,7 @@ func (d *decoder) check(m *pb.Message) error {
 			case e.GetType() != pb.EntryNormal && e.GetType() != pb.EntryConfChange:
 				return fmt.Errorf("entry of type %v", e.GetType())
 			case e.GetIndex() != m.GetIndex()+1+uint64(i):
-				return fmt.Errorf("entry %d where entry %d is due", e.GetIndex(), m.GetIndex()+1+uint64(i))
+				return fmt.Errorf("entry %d, expected entry %d", e.GetIndex(), m.GetIndex()+1+uint64(i))
 			case e.GetTerm() < max(term, 1) || e.GetTerm() > m.GetTerm():
 				return fmt.Errorf("entry of term %d between terms %d and %d", e.GetTerm(), term, m.GetTerm())
 			}

@@ -152,7 +152,7 @@ func TestHostileFrames(t *testing.T) {
 		"last index":       {frames(t, message(pb.MsgAppResp, func(m *pb.Message) { m.Index = new(uint64(math.MaxUint64)) })), "counter"},
 		"responses":        {frames(t, message(pb.MsgVote, func(m *pb.Message) { m.Responses = []*pb.Message{message(pb.MsgHup, nil)} })), "messages in it"},
 		"entries":          {frames(t, message(pb.MsgVote, func(m *pb.Message) { m.Entries = []*pb.Entry{entry(1, 1, "")} })), "with entries"},
-		"gap":              {frames(t, appendRequest(func(m *pb.Message) { m.Entries[1].Index = new(uint64(10)) })), "entry 10 where entry 9 is due"},
+		"gap":              {frames(t, appendRequest(func(m *pb.Message) { m.Entries[1].Index = new(uint64(10)) })), "entry 10, expected entry 9"},
 		"term falls":       {frames(t, appendRequest(func(m *pb.Message) { m.Entries[0].Term = new(uint64(1)) })), "term 1"},
 		"future term":      {frames(t, appendRequest(func(m *pb.Message) { m.Entries[1].Term = new(uint64(4)) })), "term 4"},
 		"members change":   {frames(t, appendRequest(func(m *pb.Message) { m.Entries[0].Type = pb.EntryConfChange.Enum() })), "membership change"},

@@ -74,7 +74,7 @@ func (m membersService) ChangeMembers(ctx context.Context, req *gatewaypb.Change
 // Unimplemented if the library cannot change its members.
 func (s *Server) ChangeMembers(ctx context.Context, req *gatewaypb.ChangeMembersRequest) (*gatewaypb.ChangeMembersResponse, error) {
 	if req.Change < gatewaypb.Change_CHANGE_JOIN || req.Change > gatewaypb.Change_CHANGE_REMOVE {
-		return nil, status.Errorf(codes.InvalidArgument, "membership change %d: want join, promote or remove", req.Change)
+		return nil, status.Errorf(codes.InvalidArgument, "membership change %d: expected join, promote or remove", req.Change)
 	}
 	verb := [...]string{"add", "promote", "remove"}[req.Change-gatewaypb.Change_CHANGE_JOIN]
 	if req.Node == 0 || req.Node > 1<<16 {

@@ -41,9 +41,9 @@ func (s *settings) program() serve.Program {
 			"max-append":           strconv.Itoa(raft.DefaultConfig().MaxAppendEntries),
 		}},
 		Flags: func(fs *flag.FlagSet) {
-			serve.Ranged(fs, &s.maxAppend, "max-append", 512, 1, 1024, strconv.Atoi, "entries in one batch")
-			serve.Ranged(fs, &s.inFlight, "max-rpcs-in-flight", 2, 1, 1024, strconv.Atoi, "append requests that a follower may have at a time")
-			serve.Ranged(fs, &s.snapshotInterval, "snapshot-interval", 0, 0, time.Minute, time.ParseDuration, "least time between two snapshots")
+			serve.Ranged(fs, &s.maxAppend, "max-append", 512, 1, 1024, strconv.Atoi, "maximum entries per batch")
+			serve.Ranged(fs, &s.inFlight, "max-rpcs-in-flight", 2, 1, 1024, strconv.Atoi, "maximum append requests in flight per follower")
+			serve.Ranged(fs, &s.snapshotInterval, "snapshot-interval", 0, 0, time.Minute, time.ParseDuration, "minimum `time` between snapshots")
 		},
 		Start: func(o serve.Options) (gateway.Replica, error) { return start(o, *s) },
 	}

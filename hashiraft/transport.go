@@ -275,7 +275,7 @@ func (t *transport) check(command any) error {
 			due := c.PrevLogEntry + 1 + uint64(i)
 			switch {
 			case e == nil || e.Index != due || due > maxCounter:
-				return fmt.Errorf("not entry %d where that is due", due)
+				return fmt.Errorf("expected entry %d", due)
 			case e.Type == raft.LogConfiguration:
 				if err := checkConfiguration(e.Data); err != nil {
 					return err

@@ -23,11 +23,12 @@ func usage(format string, args ...any) error { return usageError{fmt.Errorf(form
 // command is what a command line says.
 type command struct {
 	Options
-	host     string
-	port     int
-	shared   bool
-	frontend string
-	flags    *flag.FlagSet
+	host       string
+	port       int
+	cpuProfile string
+	shared     bool
+	frontend   string
+	flags      *flag.FlagSet
 }
 
 // parse returns nil and no error when a flag has been answered already.
@@ -36,18 +37,19 @@ func parse(p Program, args []string, stdout io.Writer) (*command, error) {
 	fs.SetOutput(io.Discard)
 	c := &command{flags: fs}
 	fs.IntVar(&c.ID, "id", 0, "this node's `number`, from 1")
-	fs.StringVar(&c.host, "addr", "", "this node's own `host` or address; nothing else is listened on")
+	fs.StringVar(&c.host, "addr", "", "this node's `host` or address, the only one that it listens on")
 	fs.IntVar(&c.port, "port", p.Port, "port of the gateway, for clients")
 	raftPort := fs.Int("raft-port", p.RaftPort, "port of Raft, for the other nodes")
-	peers := fs.String("peers", "", "all `nodes` in the order of their numbers, as host,host,host or with the port of Raft host:port,...; 1=host,3=host,... numbers them")
+	peers := fs.String("peers", "", "all `nodes` in order, as host,... or host:raft-port,...; 1=host,3=host,... numbers them explicitly")
 	fs.IntVar(&c.Voters, "voters", 0, "nodes 1 to `N` form the cluster; the other -peers are spares, which wait to be added (default all)")
-	fs.StringVar(&c.Durable, "durable", record.Memory, "what an acknowledged `write` survives: memory, the end of few nodes; written, of all processes; synced, a loss of power")
+	fs.StringVar(&c.Durable, "durable", record.Memory, "`durability`: memory; written (no fsync, survives a process crash); synced (fsync)")
 	fs.StringVar(&c.DataDir, "data", "", "`directory` for the log, with -durable written and synced")
-	Ranged(fs, &c.ElectionTimeout, record.ElectionTimeout, 2*time.Second, 100*time.Millisecond, time.Minute, time.ParseDuration, "`silence` of the leader before which no node stands for election")
+	Ranged(fs, &c.ElectionTimeout, record.ElectionTimeout, 2*time.Second, 100*time.Millisecond, time.Minute, time.ParseDuration, "minimum `time` without a heartbeat before a node starts an election")
 	fs.StringVar(&c.Profile, record.Profile, record.Tuned, "`settings`: stock (the library's defaults) or tuned (see the product's README); explicit flags take precedence")
 	fs.StringVar(&c.frontend, record.Frontend, record.Native, "`protocol` on -port: native (gRPC) or common (docs/frontend.md)")
 	c.LogFlags(fs)
-	fs.BoolVar(&c.shared, "shared", false, "other nodes run on this host: take half of its cores at most (GOMAXPROCS, where that is not set), and sleep in coarser steps")
+	fs.BoolVar(&c.shared, "shared", false, "other nodes run on this host: use at most half of its cores (unless GOMAXPROCS is set) and a timer slack of 1 ms")
+	fs.StringVar(&c.cpuProfile, "cpuprofile", "", "write a CPU profile for go tool pprof to `file` when the node stops")
 	version := fs.Bool("version", false, "print the version of the library and the hash of this program's code, and exit")
 	if p.Flags != nil {
 		p.Flags(fs)

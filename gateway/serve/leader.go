@@ -77,7 +77,7 @@ func (l *Leader) Transfer(ctx context.Context, to int, limit time.Duration, requ
 		l.transfers.Add(-1)
 		l.Changed()
 	}()
-	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("node %d did not come to lead", to))
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("node %d did not become leader", to))
 	defer cancel()
 	if err := request(ctx); err != nil {
 		return err

@@ -45,9 +45,9 @@ type logEnd struct {
 // LogFlags registers the flags that LogLimit goes by.
 func (o *Options) LogFlags(fs *flag.FlagSet) {
 	const most = 1 << 40
-	Ranged(fs, &o.logMiB, "log-mib", 128, 1, 1<<16, strconv.Atoi, "`MiB` of entries that come before a snapshot, and that are kept behind it")
-	Ranged(fs, &o.snapshotEntries, "snapshot-threshold", 1<<17, 1, most, strconv.Atoi, "`entries` between snapshots, if they are not too large; grows in proportion above 262144 keys")
-	Ranged(fs, &o.trailingEntries, "snapshot-trailing", 1<<17, 1, most, strconv.Atoi, "`entries` kept behind a snapshot for late followers, if they are not too large")
+	Ranged(fs, &o.logMiB, "log-mib", 128, 1, 1<<16, strconv.Atoi, "`MiB` of entries between snapshots (or the size of the state, if larger), and kept after compaction")
+	Ranged(fs, &o.snapshotEntries, "snapshot-threshold", 1<<17, 1, most, strconv.Atoi, "`entries` between snapshots, unless -log-mib comes first; grows in proportion above 262144 keys")
+	Ranged(fs, &o.trailingEntries, "snapshot-trailing", 1<<17, 1, most, strconv.Atoi, "`entries` kept after compaction for lagging followers, at most -log-mib")
 	Ranged(fs, &o.snapshotHold, "snapshot-hold", 10*time.Minute, 0, 24*time.Hour, time.ParseDuration, "longest `time` for which the log is kept for a follower that catches up from a snapshot; 0 allows snapshot loops")
 }
 

@@ -26,7 +26,7 @@ func (c *command) applyProfile(p Program) error {
 	case c.Profile == record.Tuned:
 		return nil
 	case c.Profile != record.Stock:
-		return usage("-profile %q: want %s or %s", c.Profile, record.Stock, record.Tuned)
+		return usage("-profile %q: expected %s or %s", c.Profile, record.Stock, record.Tuned)
 	case p.Stock == nil:
 		return usage("-profile stock: n/a: %s has no stock profile", p.Name)
 	case p.Stock.Unsupported[c.Durable] != "":

@@ -21,7 +21,7 @@ func TestProfile(t *testing.T) {
 		{stock, "-profile stock", "stock 7 1s"},
 		{stock, "-limit 1 -profile stock -election-timeout 2s", "stock 1 2s"},
 		{stock, "-profile stock -durable written -data d", "-profile stock with -durable written: n/a: it always syncs"},
-		{stock, "-profile fast", `-profile "fast": want stock or tuned`},
+		{stock, "-profile fast", `-profile "fast": expected stock or tuned`},
 		{nil, "-profile stock", "-profile stock: n/a: example has no stock profile"},
 	} {
 		p, _ := product()

@@ -99,7 +99,7 @@ func Main(p Program, args []string, stdout, stderr io.Writer) int {
 	return 1
 }
 
-func run(p Program, args []string, stdout, stderr io.Writer, fail func(error)) error {
+func run(p Program, args []string, stdout, stderr io.Writer, fail func(error)) (err error) {
 	c, err := parse(p, args, stdout)
 	if err != nil || c == nil {
 		return err
@@ -109,6 +109,11 @@ func run(p Program, args []string, stdout, stderr io.Writer, fail func(error)) e
 			return err
 		}
 	}
+	stopProfile, err := profileCPU(c.cpuProfile)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, stopProfile()) }()
 	c.LogOutput, c.Fail, c.State, c.Stamps = stderr, fail, kv.New(), new(gateway.Stamps)
 	if p.State != nil {
 		c.State = p.State()

@@ -50,5 +50,5 @@ func coarseTimers(args []string) error {
 	if now, err := slack(); err != nil || now < int(sharedSlack) {
 		return err // threads of real-time priority have none
 	}
-	return fmt.Errorf("begin again: %w", unix.Exec("/proc/self/exe", os.Args, os.Environ()))
+	return fmt.Errorf("re-execute with timer slack: %w", unix.Exec("/proc/self/exe", os.Args, os.Environ()))
 }
