@@ -53,10 +53,12 @@ type Fault struct {
 	SnapshotsInstalled int           `json:"snapshots_installed,omitempty"`
 	SnapshotLoop       *SnapshotLoop `json:"snapshot_loop,omitempty"`
 	// P99BeforeUS is the clients' p99 in the 5 s before the first fault, and P99DuringUS
-	// from this step until its nodes had caught up, but for at least 1 s. They cover
-	// acknowledged requests, and are 0 with fewer than 100 of them.
-	P99BeforeUS float64 `json:"p99_before_us,omitempty"`
-	P99DuringUS float64 `json:"p99_during_us,omitempty"`
+	// from this step until its nodes had caught up, but for at least 1 s. Requests that
+	// were not acknowledged rank last; P99DuringAtLeast means that the p99 is among them.
+	// Both are 0 with fewer than 100 requests.
+	P99BeforeUS      float64 `json:"p99_before_us,omitempty"`
+	P99DuringUS      float64 `json:"p99_during_us,omitempty"`
+	P99DuringAtLeast bool    `json:"p99_during_at_least,omitempty"`
 	// Err is why it was not made, or had no effect; the figures then say nothing.
 	Err string `json:"err,omitempty"`
 }

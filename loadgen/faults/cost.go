@@ -36,6 +36,7 @@ func Cost(faults []record.Fault, res *loadgen.Result, c loadgen.Config, end time
 			made = append(made, &faults[i])
 		}
 	}
+	var baseline record.Percentile
 	var slow, quiet time.Duration // from here on an answer, or a time without one, is not as usual
 	for i, f := range made {
 		from, next := seconds(f.BegunAtS[0]), end
@@ -44,6 +45,9 @@ func Cost(faults []record.Fault, res *loadgen.Result, c loadgen.Config, end time
 		}
 		if i == 0 {
 			slow = 2 * p99(between(due, from-before, from))
+			if p, _ := p99OfAll(between(due, from-before, from), 0); slow > 0 {
+				baseline = *p // unknown if it is among the unacknowledged
+			}
 			_, quiet, _ = silence(answers, from-before, from)
 			quiet = max(2*quiet, awayMost)
 		}
@@ -54,8 +58,11 @@ func Cost(faults []record.Fault, res *loadgen.Result, c loadgen.Config, end time
 		if f.Membership != nil { // a later fault may have begun during the change
 			to = max(to, min(end, seconds(f.BegunAtS[1])))
 		}
-		f.P99BeforeUS = float64(slow/2) / 1e3
-		f.P99DuringUS = float64(p99(between(due, from, max(from+time.Second, caughtUpAt(f, to))))) / 1e3
+		f.P99BeforeUS = baseline.US
+		if during := between(due, from, max(from+time.Second, caughtUpAt(f, to))); len(during) >= fewest {
+			p, _ := p99OfAll(during, res.Run.Latency.BeyondUS)
+			f.P99DuringUS, f.P99DuringAtLeast = p.US, p.AtLeast
+		}
 		at, longest, _ := silence(answers, from, to)
 		f.OutageS, f.OutageOpen = longest.Seconds(), f.CalmAtS == nil
 		if f.UndoneAtS != nil {

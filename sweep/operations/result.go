@@ -23,8 +23,8 @@ type Result struct {
 	DoneS *float64 `json:"done_s"`
 	// OutageS is the longest time without an acknowledgement. It is nil for a spike.
 	OutageS *float64 `json:"outage_s,omitempty"`
-	// The p99 before and during the operation, in microseconds; 0 is unknown. During a spike
-	// it counts every request, and may be a lower bound; otherwise the acknowledged ones.
+	// The p99 before and during the operation, in microseconds; 0 is unknown. It counts every
+	// request, and is a lower bound if it falls among the unacknowledged ones.
 	P99BeforeUS      float64 `json:"p99_before_us"`
 	P99DuringUS      float64 `json:"p99_during_us"`
 	P99DuringAtLeast bool    `json:"p99_during_at_least,omitempty"`
@@ -98,6 +98,7 @@ func (r *Result) faults(run *record.Run) {
 	for _, f := range run.Faults {
 		outage, r.Snapshots = max(outage, f.OutageS), r.Snapshots+f.SnapshotsInstalled
 		r.P99BeforeUS, r.P99DuringUS = cmp.Or(r.P99BeforeUS, f.P99BeforeUS), max(r.P99DuringUS, f.P99DuringUS)
+		r.P99DuringAtLeast = r.P99DuringAtLeast || f.P99DuringAtLeast
 		if f.OutageOpen {
 			r.Notes = append(r.Notes, "the outage had not ended")
 		}

@@ -16,6 +16,8 @@ type catchUp struct {
 	Snapshots   []float64 `json:"snapshots_installed,omitempty"`
 	P99BeforeMS []float64 `json:"p99_before_ms,omitempty"`
 	P99DuringMS []float64 `json:"p99_during_ms,omitempty"`
+	// P99AtLeast means that some of P99DuringMS are lower bounds.
+	P99AtLeast bool `json:"p99_during_at_least,omitempty"`
 	// Loops describes each snapshot loop.
 	Loops []string `json:"snapshot_loops,omitempty"`
 }
@@ -29,6 +31,7 @@ func (c *catchUp) note(f record.Fault) {
 	}
 	if f.P99BeforeUS > 0 && f.P99DuringUS > 0 {
 		c.P99BeforeMS, c.P99DuringMS = append(c.P99BeforeMS, f.P99BeforeUS/1e3), append(c.P99DuringMS, f.P99DuringUS/1e3)
+		c.P99AtLeast = c.P99AtLeast || f.P99DuringAtLeast
 	}
 	// Older records have neither, and did not count snapshots.
 	if f.Membership != nil || f.P99BeforeUS > 0 || f.SnapshotsInstalled > 0 {
@@ -43,7 +46,7 @@ func (c *catchUp) note(f record.Fault) {
 }
 
 // catchUpCSV names the columns.
-var catchUpCSV = []string{"redundant_s", "received_mib", "snapshots_installed", "p99_before_ms", "p99_during_ms"}
+var catchUpCSV = []string{"redundant_s", "received_mib", "snapshots_installed", "p99_before_ms", "p99_during_ms", "p99_during_at_least"}
 
 func (c catchUp) columns() [][]float64 {
 	return [][]float64{c.RedundantS, c.ReceivedMiB, c.Snapshots, c.P99BeforeMS, c.P99DuringMS}
@@ -57,7 +60,7 @@ func (d *damage) catchUpRows() (rows [][]string) {
 			continue
 		}
 		rows = append(rows, []string{c.Fault, strconv.Itoa(len(c.Snapshots)), middle(c.RedundantS), middle(c.ReceivedMiB),
-			fmt.Sprint(zone.Median(c.Snapshots)), middle(c.P99BeforeMS), middle(c.P99DuringMS)})
+			fmt.Sprint(zone.Median(c.Snapshots)), middle(c.P99BeforeMS), record.Percentile{AtLeast: c.P99AtLeast}.Bound() + middle(c.P99DuringMS)})
 	}
 	if rows == nil {
 		return nil

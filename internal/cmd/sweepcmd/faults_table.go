@@ -253,7 +253,7 @@ func damageCSV(all []*damage) [][]string {
 			for _, v := range c.columns() {
 				row = append(row, strings.TrimPrefix(middle(v), "-"))
 			}
-			rows = append(rows, row)
+			rows = append(rows, append(row, map[bool]string{true: "true"}[c.P99AtLeast]))
 		}
 	}
 	return rows
