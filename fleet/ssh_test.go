@@ -253,9 +253,9 @@ func TestSSHHostHangs(t *testing.T) {
 func TestSSHNothingPushed(t *testing.T) {
 	t.Parallel()
 	f := openSSH(t, nil)
-	_, err := f.Status(t.Context())
-	if list := NodeErrors(err); len(list) != 3 || list[0].Err.Error() != f.RemoteDir+"/bin/fleet is missing there: make push (fleet push)" {
-		t.Fatal(err)
+	statuses, err := f.Status(t.Context())
+	if err != nil || statuses[0].State != Down {
+		t.Fatalf("an empty host does not get its agent: %+v, %v", statuses, err)
 	}
 	// Something else of that name.
 	if err := os.MkdirAll(filepath.Join(f.RemoteDir, "bin"), 0o755); err != nil {

@@ -32,13 +32,15 @@ func (p *Product) Fresh(ctx context.Context, s Streams, use func(*Product) error
 		defer p.held.end()
 	}
 	defer func() {
-		if lost := p.held.lost(); lost != nil && err != lost {
-			err = errors.Join(lost, err)
-		}
 		var said Capture
 		stopping := said.Streams(nil)
 		stopping.Stdout = s.Stdout
-		if left := p.discard(context.WithoutCancel(ctx), stopping); left != nil {
+		switch left := p.discard(context.WithoutCancel(ctx), stopping); {
+		case p.held.lost() != nil: // the hosts clean up, and other errors follow from that
+			if !p.held.reported.Load() {
+				err = p.held.lost()
+			}
+		case left != nil:
 			err = errors.Join(err, LeftError{p.Name, said.Explain(left)})
 		}
 	}()

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -20,6 +21,8 @@ type lease struct {
 	pipe  io.Closer
 	ended chan struct{}
 	err   error // why it ended; valid once ended is closed
+	// reported is set once a run has failed with err.
+	reported atomic.Bool
 }
 
 // lease returns when all hosts have accepted it. They remove the folders at its end.

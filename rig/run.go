@@ -102,6 +102,7 @@ func (p *Product) Measure(ctx context.Context, again <-chan struct{}, progress f
 	}}
 	err = p.Do(ctx, said.Streams(again), "client")
 	if lost := p.held.lost(); lost != nil { // the product is not to blame for nodes that were stopped
+		p.held.reported.Store(true)
 		return nil, "", lost
 	}
 	switch {

@@ -82,9 +82,11 @@ PasswordAuthentication no
 KbdInteractiveAuthentication no
 PermitRootLogin prohibit-password
 LogLevel VERBOSE
-ForceCommand set -- $SSH_CONNECTION; mkdir -p %[1]s/home/$3 && cd %[1]s/home/$3 && TMPDIR=$PWD exec /bin/sh -c "$SSH_ORIGINAL_COMMAND"
+# A nested bash skips ~/.bashrc, which may take longer than the command.
+SetEnv SHLVL=2
+ForceCommand set -- $SSH_CONNECTION; mkdir -p %[1]s/home/$3 && cd %[1]s/home/$3 && . %[1]s/login && TMPDIR=$PWD exec $as /bin/sh -c "$SSH_ORIGINAL_COMMAND"
 `, dir, s.User)
-	if err := os.WriteFile(filepath.Join(dir, "config"), []byte(config.String()), 0o600); err != nil {
+	if err := errors.Join(os.WriteFile(filepath.Join(dir, "config"), []byte(config.String()), 0o600), os.WriteFile(filepath.Join(dir, "login"), []byte("as=\n"), 0o600)); err != nil {
 		t.Fatal(err)
 	}
 	s.start(t)
@@ -146,6 +148,28 @@ func (s *SSHD) NewHostKey(t testing.TB) {
 	s.stop()
 	writeKey(t, filepath.Join(s.dir, "host_key"))
 	s.start(t)
+}
+
+// Outage drops all connections and refuses new ones until restore is called.
+func (s *SSHD) Outage(t testing.TB) (restore func()) {
+	s.stop()
+	return func() { s.start(t) }
+}
+
+// Unprivileged runs the hosts' commands as a user other than root. It requires a relative
+// RemoteDir.
+func (s *SSHD) Unprivileged(t testing.TB) {
+	t.Helper()
+	if os.Geteuid() != 0 {
+		return
+	}
+	if _, err := exec.LookPath("setpriv"); err != nil {
+		t.Skip("no setpriv on this machine: install util-linux")
+	}
+	const login = "chown 65534:65534 .; export HOME=$PWD; as='setpriv --reuid=65534 --regid=65534 --clear-groups'\n"
+	if err := errors.Join(os.Chmod(filepath.Dir(s.dir), 0o711), os.Chmod(s.dir, 0o711), os.WriteFile(filepath.Join(s.dir, "login"), []byte(login), 0o600)); err != nil {
+		t.Fatal(err)
+	}
 }
 
 // Home is the folder of this host in which it runs the commands that a host is

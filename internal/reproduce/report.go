@@ -222,7 +222,7 @@ func (s *Study) agreeTable() Table {
 		if err == nil && math.Abs(d) <= agreeLimit {
 			within = "yes"
 		} else {
-			t.Notes = append(t.Notes, p.name+": "+meaning)
+			t.Notes = append(t.Notes, p.name+": "+strings.ReplaceAll(meaning, "\n", " "))
 		}
 		lag, _ := open.Lag.At(50)
 		a, b := p.ref.agreeClosed, p.ref.agreeOpen

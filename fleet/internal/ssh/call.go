@@ -90,8 +90,19 @@ func (r *Transport) Dismiss() {
 }
 
 // Call has the agent of a host do one thing. When the context ends, the agent
-// is told so, and has grace to end what it does.
+// is told so, and has grace to end what it does. A host without an agent gets one first.
 func (r *Transport) Call(ctx context.Context, req wire.Request) (wire.Reply, error) {
+	rep, err := r.call(ctx, req)
+	if !errors.As(err, new(noAgentError)) {
+		return rep, err
+	}
+	if _, err := r.Push(ctx, req.Node, nil); err != nil {
+		return rep, err
+	}
+	return r.call(ctx, req)
+}
+
+func (r *Transport) call(ctx context.Context, req wire.Request) (wire.Reply, error) {
 	req.Protocol, req.Dir = wire.Protocol, r.dir
 	// The agent has no use for the rest.
 	req.Inv = inventory.Inventory{Nodes: r.inv.Nodes, Spares: req.Inv.Spares, Changes: req.Inv.Changes, Client: r.inv.Client, Clients: r.inv.Clients, Topology: r.inv.Topology, NodeRTT: r.inv.NodeRTT}

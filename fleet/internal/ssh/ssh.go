@@ -252,13 +252,20 @@ func (r *Transport) explain(exit int, complaint string) error {
 	case strings.Contains(complaint, "Permission denied ("):
 		return fmt.Errorf("it refused the login: check SSH_USER=%s and SSH_KEY=%s (%s)", r.inv.SSHUser, cmp.Or(r.inv.SSHKey, "(not set)"), last)
 	case exit == 127:
-		return fmt.Errorf("%s is missing there: make push (fleet push)", agent)
+		return noAgentError(agent)
 	case exit == 126:
 		return fmt.Errorf("%s cannot run there (%s): make push (fleet push)", agent, last)
 	case exit == 255:
 		return fmt.Errorf("ssh: %s", strings.TrimPrefix(last, "ssh: "))
 	}
 	return errors.New(last)
+}
+
+// noAgentError has the path at which a host lacks the agent.
+type noAgentError string
+
+func (e noAgentError) Error() string {
+	return fmt.Sprintf("%s is missing there: make push (fleet push)", string(e))
 }
 
 // Close ends the shared connection. Where there is none, nothing is to be done.

@@ -25,6 +25,9 @@ import (
 // ErrOther says that a node was stopped or started since, and is not the one to start again.
 var ErrOther = errors.New("another process")
 
+// remedies are for programs that a product needs on its hosts.
+var remedies = map[string]string{"java": " (make aeron.provision does)"}
+
 // logTailLines is how much of a log goes into an error.
 const logTailLines = 5
 
@@ -83,6 +86,9 @@ func (l *Host) Start(ctx context.Context, req wire.Request) (wire.Status, error)
 	// The process works in its own directory, so its program is looked up
 	// before it goes there.
 	path, err := exec.LookPath(argv[0])
+	if errors.Is(err, exec.ErrNotFound) {
+		return wire.Status{}, fmt.Errorf("%s is not on this host's PATH: install it there%s", argv[0], remedies[argv[0]])
+	}
 	if err == nil {
 		path, err = filepath.Abs(path)
 	}

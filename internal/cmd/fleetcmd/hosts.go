@@ -103,6 +103,7 @@ func rtt(ctx context.Context, c *call) error {
 	if c.save && len(c.ids) > 0 {
 		return usagef("rtt: -save keeps the measurement of all nodes: leave -nodes out")
 	}
+	_, _ = c.fleet.Push(ctx, nil) // outside the pings' time limit, which report a failure
 	m, err := c.fleet.MeasureRTT(ctx, c.count, c.stderr)
 	if m == nil || len(m.Pairs) == 0 {
 		return err
