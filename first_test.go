@@ -44,6 +44,7 @@ type firstCommand struct {
 const (
 	brief   = ",ELECTION_TIMEOUT=500ms,WARMUP=0,MEASURE=1s,FLAGS=" + lenient
 	endless = ",ELECTION_TIMEOUT=500ms,WARMUP=0,MEASURE=1h,DURABLE=written"
+	server  = "hashiraft-server\x00-id"
 	// down is the complaint of a command that needs a running cluster.
 	down = `node 1\b.*(does not answer|refused)|no node (leads|answers)`
 )
@@ -53,17 +54,18 @@ const (
 func TestFirstCommand(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]firstCommand{
-		"demo":      {args: "demo" + brief, want: "^demo: .* verified"},
-		"choose":    {args: "choose,PRODUCTS=hashiraft,SLO=p99<1s,ELECTION_TIMEOUT=500ms,DURABLE=written", ending: ctrlC, want: "interrupted"},
-		"figures":   {args: "figures,PRODUCTS=hashiraft,ONLY=throughput,ELECTION_TIMEOUT=500ms", ending: makeKilled},
-		"reproduce": {args: "reproduce,PRODUCTS=hashiraft,ONLY=sweep,SCALE=0.01" + endless, ending: disconnected, want: "^hashiraft failed: "},
-		"faults":    {args: "faults,PRODUCTS=hashiraft,REPEATS=1,RATE=100,FAULTS=0s kill follower for 100ms" + brief, nodes: 3, want: "^kill follower for 100ms"},
-		"calm":      {args: "calm" + endless, ending: ctrlC, idle: true},
-		"power":     {args: "power,PRODUCTS=hashiraft", ending: killed, idle: true},
-		"node-rtt":  {args: "node-rtt", nodes: 3, want: "^ping from node 3 to node 2"},
-		"clean":     {args: "hashiraft.clean", want: "^node 1 not running"},
+		"demo":       {args: "demo" + brief, want: "^demo: .* verified"},
+		"choose":     {args: "choose,PRODUCTS=hashiraft,SLO=p99<1s,ELECTION_TIMEOUT=500ms,DURABLE=written", ending: ctrlC, want: "interrupted"},
+		"figures":    {args: "figures,PRODUCTS=hashiraft,ONLY=throughput,ELECTION_TIMEOUT=500ms", ending: makeKilled},
+		"reproduce":  {args: "reproduce,PRODUCTS=hashiraft,ONLY=sweep,SCALE=0.01" + endless, ending: disconnected, want: "^hashiraft failed: "},
+		"operations": {args: "operations,PRODUCTS=hashiraft,ONLY=spike,STATE=1M,RATE=100,ELECTION_TIMEOUT=500ms", nodes: 3, ending: ctrlC, want: "interrupted"},
+		"faults":     {args: "faults,PRODUCTS=hashiraft,REPEATS=1,RATE=100,FAULTS=0s kill follower for 100ms" + brief, nodes: 3, want: "^kill follower for 100ms"},
+		"calm":       {args: "calm" + endless, ending: ctrlC, idle: true},
+		"power":      {args: "power,PRODUCTS=hashiraft", ending: killed, idle: true},
+		"node-rtt":   {args: "node-rtt", nodes: 3, want: "^ping from node 3 to node 2"},
+		"clean":      {args: "hashiraft.clean", want: "^node 1 not running"},
 
-		"ab":              {args: "hashiraft.ab,B=-max-append 64,THREADS=1" + endless, ending: killed},
+		"ab":              {args: "hashiraft.ab,B=-max-append 64,MODE=open,RATE=100" + endless, ending: killed},
 		"restart":         {args: "hashiraft.restart,hashiraft.stop,ELECTION_TIMEOUT=500ms", want: "^node 1 leads"},
 		"status":          {args: "hashiraft.status", ending: fails, want: "^1 .* down"},
 		"client":          {args: "hashiraft.client", ending: fails, want: down},
@@ -243,7 +245,7 @@ func (f *emptyFleet) data() []string {
 }
 
 func eventually(condition func() bool) bool {
-	for deadline := time.Now().Add(2 * time.Minute); time.Now().Before(deadline); time.Sleep(50 * time.Millisecond) {
+	for deadline := time.Now().Add(90 * time.Second); time.Now().Before(deadline); time.Sleep(50 * time.Millisecond) {
 		if condition() {
 			return true
 		}
@@ -277,12 +279,12 @@ func (f *emptyFleet) try(c firstCommand) {
 			if f.sshd != nil {
 				partial, _ = filepath.Glob(f.sshd.Home("*") + "/raftrig/results/hashiraft/*.partial.json")
 			}
-			return len(ended) > 0 || (c.idle || partial != nil) && f.processes("hashiraft-server\x00-id") > 0
+			return len(ended) > 0 || (c.idle || partial != nil) && f.processes(server) > 0
 		})
 		switch {
 		case strings.HasPrefix(said(), "SKIP power"):
 			t.Skip(said())
-		case f.processes("hashiraft-server\x00-id") == 0:
+		case f.processes(server) == 0:
 			t.Errorf("no cluster came to run:\n%s", said())
 		case !c.idle && strings.Contains(c.args, "DURABLE=written") && f.data() == nil:
 			t.Error("the cluster has no data whose removal could be checked")
@@ -301,12 +303,10 @@ func (f *emptyFleet) try(c firstCommand) {
 	if err := <-ended; (err == nil) != (c.ending == succeeds) {
 		t.Errorf("make %s: %v\n%s", c.args, err, said())
 	}
-	clean := func() bool { return f.processes("") == 0 && f.data() == nil }
-	if c.ending > ctrlC { // the command could not wait for the clean-up
-		eventually(clean)
-	}
-	if n := f.processes("hashiraft-server\x00-id"); n > 0 || !eventually(clean) {
-		t.Errorf("%d nodes, %d processes and the data %v outlive the command:\n%s", n, f.processes(""), f.data(), said())
+	// Only a command that is killed or disconnected cannot wait for its nodes to stop.
+	late := c.ending <= ctrlC && f.processes(server) > 0
+	if late || !eventually(func() bool { return f.processes("") == 0 && f.data() == nil }) {
+		t.Errorf("%d processes and the data %v outlive the command:\n%.4000s", f.processes(""), f.data(), said())
 	}
 	matches(t, said(), c.want)
 	if hidden := regexp.MustCompile(`fork/exec|make push|[Pp]ermission denied`).FindString(said()); hidden != "" {

@@ -105,7 +105,7 @@ func (r *root) make(succeeds bool, want string, args ...string) string {
 
 // programs are built once.
 var programs = sync.OnceValue(func() error {
-	out, err := exec.Command("make", "-s", "bin/raftrig", "bin/fleet", "bin/record", "bin/sweep", "bin/power", "bin/hashiraft-server", "bin/hashiraft-client").CombinedOutput()
+	out, err := exec.Command("make", "-s", "bin/raftrig", "bin/fleet", "bin/record", "bin/sweep", "bin/power", "bin/common-client", "bin/hashiraft-server", "bin/hashiraft-client").CombinedOutput()
 	if err != nil {
 		return fmt.Errorf("%w: %s", err, out)
 	}

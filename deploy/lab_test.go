@@ -253,7 +253,7 @@ mkdir -p $RAFTRIG_STATE && cd %[1]s/home-$1 && exec /bin/sh -c "$2"
 		enter = `pid=$(cat ` + h.dir + `/login-$1) && kill -0 $pid && exec nsenter --net=/proc/$pid/ns/net --mount=/proc/$pid/ns/mnt --pid=/proc/$pid/ns/pid_for_children \
   `
 	}
-	h.write(t, "proxy", fmt.Sprintf("#!/bin/sh\ntest ! -e %[1]s/down-$1 || exit\n%[2]s/usr/sbin/sshd -i -f %[1]s/sshd -o SetEnv=HOST=$1\n", h.dir, enter), 0o755)
+	h.write(t, "proxy", fmt.Sprintf("#!/bin/sh\ntest ! -e %[1]s/down-$1 || exit\n%[2]s/usr/sbin/sshd -i -f %[1]s/sshd -o \"SetEnv=HOST=$1 SHLVL=2\"\n", h.dir, enter), 0o755)
 	h.write(t, "ssh", fmt.Sprintf("Host *\n  ProxyCommand %s/proxy %%h\n", h.dir), 0o600)
 	h.write(t, "bin/cloud-init", fmt.Sprintf("#!/bin/sh\necho \"$*\" >>%[1]s/asked\nexit $(cat %[1]s/cloud-init-status 2>/dev/null || echo 0)\n", h.dir), 0o755)
 	h.write(t, "bin/mountpoint", fmt.Sprintf("#!/bin/sh\ntest ! -e %s/unmounted\n", h.dir), 0o755)

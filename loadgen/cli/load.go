@@ -275,6 +275,7 @@ func (c *command) load(ctx context.Context, args []string) error {
 	spot.apply()
 	limitMemory()
 	stopped := interruptible(rig, live)
+	defer context.AfterFunc(ctx, rig.Stop)() // for a signal that came just before
 	res, err := rig.Run()
 	stopped()
 	live.end()

@@ -69,11 +69,18 @@ func client(ctx context.Context, c *call) error {
 			return usageError{fmt.Errorf("client: %s: over ssh a run's files lie below results/: try results/%s", to, path.Base(to))}
 		}
 	}
+	got := make(chan os.Signal, 4)
+	if c.inv.Transport == fleet.TransportSSH {
+		signal.Notify(got, os.Interrupt, syscall.SIGTERM)
+		defer signal.Stop(got)
+	} else { // this process becomes the client, which would not learn of a signal caught here
+		signal.Reset(os.Interrupt, syscall.SIGTERM)
+	}
+	if ctx.Err() != nil {
+		return errors.New("interrupted")
+	}
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
-	got := make(chan os.Signal, 4)
-	signal.Notify(got, os.Interrupt, syscall.SIGTERM)
-	defer signal.Stop(got)
 	pass := make(chan unix.Signal, 2)
 	go func() {
 		for n := 1; ; n++ {
