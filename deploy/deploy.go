@@ -38,8 +38,14 @@ func (r *Rig) begin(create bool) (*hosts, error) {
 	r.Topology = cmp.Or(r.Topology, h.wanted, MultiAZ)
 	r.Nodes = cmp.Or(r.Nodes, h.nodes, fleet.DefaultNodes)
 	r.Clients = cmp.Or(r.Clients, h.clients)
-	if names := hostNames(r.Nodes, r.Clients); r.Replace != "" && !slices.Contains(names, r.Replace) {
-		return nil, usagef("REPLACE=%s: want %s", r.Replace, strings.Join(names, ", "))
+	if !r.SparesSet {
+		r.Spares = h.spares
+	}
+	if r.Spares < 0 || r.Nodes+r.Spares > fleet.MaxNodes {
+		return nil, usagef("CLUSTER=%d with SPARES=%d: a fleet has at most %d nodes, including its spares", r.Nodes, r.Spares, fleet.MaxNodes)
+	}
+	if names := hostNames(r.Nodes+r.Spares, r.Clients); r.Replace != "" && !slices.Contains(names, r.Replace) {
+		return nil, usagef("REPLACE=%s: expected %s", r.Replace, strings.Join(names, ", "))
 	}
 	return h, nil
 }
@@ -51,8 +57,8 @@ func (r *Rig) login(h *hosts) (key, public string, err error) {
 	if key, public, err = r.keyPair(h.key); err != nil {
 		return "", "", err
 	}
-	nowhere := &hosts{}
-	for i, name := range hostNames(r.Nodes, r.Clients) {
+	nowhere := &hosts{nodes: r.Nodes, spares: r.Spares}
+	for i, name := range hostNames(r.Nodes+r.Spares, r.Clients) {
 		addr := fmt.Sprintf("192.0.2.%d", i+1)
 		nowhere.list = append(nowhere.list, host{name: name, public: addr, private: addr, zone: "none"})
 	}
@@ -126,7 +132,7 @@ func (r *Rig) Deploy(ctx context.Context) error {
 		return err
 	}
 	if r.Wait == 0 && r.TTLSet {
-		return usagef("TTL=%s with WAIT=0: the hosts can be told when they are up: make extend TTL=%s then does it", r.TTL, r.TTL)
+		return usagef("TTL=%s with WAIT=0: the TTL can only be set on running hosts: run make extend TTL=%s when they are up", r.TTL, r.TTL)
 	}
 	key, public, err := r.login(h)
 	if err != nil {
@@ -139,7 +145,7 @@ func (r *Rig) Deploy(ctx context.Context) error {
 	defer os.Remove(file)
 	fmt.Fprintln(r.Stdout, p.summary())
 	if len(p.losses()) > 0 {
-		if err := r.agree(ctx, "what runs on these hosts ends, and what they hold is lost. Go on?"); err != nil {
+		if err := r.agree(ctx, "these hosts' processes and data will be lost. Continue?"); err != nil {
 			return fmt.Errorf("nothing was changed: %w", err)
 		}
 	}
@@ -166,12 +172,12 @@ func (r *Rig) Deploy(ctx context.Context) error {
 	h = st.hosts()
 	r.forget(slices.DeleteFunc(slices.Clone(h.list), func(x host) bool { return slices.Contains(before, x) }))
 	if applyErr != nil {
-		return errors.Join(applyErr, errors.New("the fleet is not complete: make deploy goes on, make destroy removes what is there"))
+		return errors.Join(applyErr, errors.New("the fleet is incomplete: make deploy resumes, make destroy removes it"))
 	}
 	if err := h.complete(); err != nil {
 		return err
 	}
-	fmt.Fprintf(r.Stdout, "it costs %s, until make destroy or its own end\n", h.cost)
+	fmt.Fprintf(r.Stdout, "it costs %s, until make destroy or its TTL\n", h.cost)
 	r.tellTraffic()
 	if r.Wait > 0 {
 		if err := r.settle(ctx, h, key); err != nil {
@@ -192,12 +198,15 @@ func (r *Rig) known() (h *hosts, key string, err error) {
 	if r.Nodes != h.nodes {
 		return nil, "", usagef("the fleet has %d nodes, not %d: make deploy CLUSTER=%d changes it", h.nodes, r.Nodes, r.Nodes)
 	}
+	if r.Spares != h.spares {
+		return nil, "", usagef("the fleet has %d spares, not %d: make deploy SPARES=%d changes it", h.spares, r.Spares, r.Spares)
+	}
 	if r.Clients != h.clients {
 		return nil, "", usagef("the fleet has %d clients, not %d: make deploy CLIENTS=%d changes it", h.clients, r.Clients, r.Clients)
 	}
 	key, public, err := r.login(h)
 	if err == nil && public != h.key {
-		err = usagef("SSH_KEY=%s: not the key that the hosts know: name that one", r.Key)
+		err = usagef("SSH_KEY=%s: not the hosts' key: give the one that deploy used", r.Key)
 	}
 	return h, key, err
 }
@@ -225,7 +234,7 @@ func (r *Rig) Extend(ctx context.Context) error {
 		ctx, cancel := context.WithTimeout(ctx, askTime)
 		defer cancel()
 		if err := f.Exec(ctx, []string{"raftrig-ttl", r.ttl()}, io.Discard, io.Discard); err != nil {
-			return fmt.Errorf("%s (%s) is as it was: %w; if it has ended, make deploy makes it anew", x.name, x.public, fleet.NodeErrors(err)[0].Err)
+			return fmt.Errorf("%s (%s) was not extended: %w; if it has terminated, make deploy recreates it", x.name, x.public, fleet.NodeErrors(err)[0].Err)
 		}
 		return nil
 	})
@@ -267,7 +276,7 @@ func (r *Rig) Destroy(ctx context.Context) error {
 	}
 	r.forget(st.hosts().list)
 	if err != nil {
-		return errors.Join(err, errors.New("not all is destroyed, and the rest may cost money: make destroy goes on"))
+		return errors.Join(err, errors.New("some resources remain and may cost money: run make destroy again"))
 	}
 	fmt.Fprintln(r.Stdout, "destroyed")
 	return nil
@@ -289,7 +298,7 @@ func (r *Rig) agree(ctx context.Context, question string) error {
 		return errors.New("interrupted")
 	case answer := <-answered:
 		if answer != "yes" {
-			return errors.New("the answer was not yes (YES=1 does not ask)")
+			return errors.New("the answer was not yes (YES=1 skips the question)")
 		}
 		return nil
 	}
@@ -316,9 +325,9 @@ func (r *Rig) leave(ctx context.Context, lost bool) error {
 		return errors.New("interrupted")
 	}
 	if err != nil {
-		fmt.Fprintf(r.Stderr, "deploy: records that only the client's host may have are not brought home: %v\n", err)
+		fmt.Fprintf(r.Stderr, "deploy: records on the client's host could not be fetched: %v\n", err)
 		if lost {
-			if err := r.agree(ctx, "go on without them?"); err != nil {
+			if err := r.agree(ctx, "continue without them?"); err != nil {
 				return err
 			}
 		}
@@ -326,10 +335,10 @@ func (r *Rig) leave(ctx context.Context, lost bool) error {
 	}
 	got, err := f.Pull(ctx, []string{"results"})
 	for _, file := range got {
-		fmt.Fprintln(r.Stdout, "brought home:", file)
+		fmt.Fprintln(r.Stdout, "fetched:", file)
 	}
 	if err != nil {
-		return fmt.Errorf("nothing was changed, for records on the client's host would be lost: %w; without .env they are", err)
+		return fmt.Errorf("nothing was changed, because records on the client's host would be lost: %w; remove .env to discard them", err)
 	}
 	return r.removeEnv()
 }
@@ -338,6 +347,9 @@ func (r *Rig) leave(ctx context.Context, lost bool) error {
 func (r *Rig) arguments(public string) []string {
 	args := []string{"-var-file=" + r.Topology + ".tfvars", fmt.Sprintf("-var=nodes=%d", r.Nodes), fmt.Sprintf("-var=clients=%d", r.Clients),
 		"-var=ssh_public_key=" + public}
+	if r.Spares > 0 { // terraform files of an earlier release lack the variable
+		args = append(args, fmt.Sprintf("-var=spares=%d", r.Spares))
+	}
 	for name, value := range map[string]string{
 		"ssh_ingress_cidr": r.CIDR, "node_instance_type": r.NodeType, "client_instance_type": r.ClientType,
 	} {
@@ -377,7 +389,7 @@ func (r *Rig) tellLeft(ctx context.Context, h *hosts, key string) error {
 	if text := f.Everywhere().Stays(ctx); text != "" {
 		fmt.Fprintln(r.Stdout, text)
 	} else {
-		fmt.Fprintln(r.Stderr, "deploy: no host says how long it stays: if they have ended themselves, make deploy makes them anew")
+		fmt.Fprintln(r.Stderr, "deploy: no host reports its TTL: if they have terminated, make deploy recreates them")
 	}
 	return f.Disconnect(context.WithoutCancel(ctx))
 }

@@ -41,6 +41,9 @@ func (s *Settings) inventory(h *hosts, key string) string {
 		set(name+"_PRIVATE", x.private)
 		set(name+"_ZONE", x.zone)
 	}
+	if h.spares > 0 { // a command uses them if it is given SPARES
+		set("CLUSTER", fmt.Sprint(h.nodes))
+	}
 	set("SSH_USER", s.SSHUser)
 	set("SSH_KEY", key)
 	set("SSH_OPTS", s.SSHOpts)
@@ -90,7 +93,7 @@ func (r *Rig) writeEnv(ctx context.Context, h *hosts, key string, before fleet.I
 	if err := fleet.WriteEnv(r.env(), text); err != nil {
 		return err
 	}
-	fmt.Fprintf(r.Stdout, "%s: %d nodes and %d for the load, %s\n", r.env(), h.nodes, h.clients, h.topology)
+	fmt.Fprintf(r.Stdout, "%s: %d nodes, %d spare and %d client hosts, %s\n", r.env(), h.nodes, h.spares, h.clients, h.topology)
 	entries, _ := envfile.Parse(r.env(), text) // WriteEnv has validated it
 	for _, e := range entries {
 		if e.Key == "DATA_DIR" && instanceStoreRE.MatchString(h.nodeType) && !strings.HasPrefix(e.Value+"/", dataDir+"/") {

@@ -52,6 +52,15 @@ func TestEnv(t *testing.T) {
 	if text := write("10.77.2.2", "10.77.2.9"); strings.Contains(text, "NODE_RTT") {
 		t.Errorf("round trips of a replaced node:\n%s", text)
 	}
+	spare := []string{`"outputs": {`, `"outputs": {"spares": {"value": 1}, `, `{"index_key": "node3"`,
+		`{"index_key": "node4", "attributes": {"availability_zone": "us-east-1a", "public_ip": "198.51.100.6", "private_ip": "10.77.1.6"}}, {"index_key": "node3"`}
+	write(spare...)
+	if inv, err := fleet.Load(env); err != nil || len(inv.Nodes) != 3 || len(inv.Every()) != 6 {
+		t.Errorf("a spare host must be named, but be no member: %+v, %v", inv, err)
+	}
+	if text := write(); strings.Contains(text, "CLUSTER") {
+		t.Errorf("after the spare is gone:\n%s", text)
+	}
 	if isFile(env + ".own") {
 		t.Error("a .env without hosts was set aside")
 	}

@@ -65,7 +65,7 @@ func TestFleet(t *testing.T) {
 		// The token expires while the hosts are made.
 		e.fail(t, fault{Action: "RunInstances", Match: map[string]string{"Placement.AvailabilityZone": "us-east-1b"},
 			Code: "ExpiredToken", Message: "The security token included in the request is expired"})
-		l.fails(deploy("CLIENTS=2", "YES=1"), "ExpiredToken: The security token included in the request is expired", "make deploy goes on", ".env was not written by make deploy")
+		l.fails(deploy("CLIENTS=2", "YES=1"), "ExpiredToken: The security token included in the request is expired", "make deploy resumes", ".env was not written by make deploy")
 		l.noEnv()
 		e.fail(t)
 	})
@@ -74,7 +74,7 @@ func TestFleet(t *testing.T) {
 		says(r, "plan: 1 to add, 0 to change, 0 to destroy\n")
 		says(r, "it costs about 1.74 $ an hour")
 		says(r, "cross-zone traffic costs an extra")
-		says(r, "the fleet ends itself in ")
+		says(r, "the fleet terminates in ")
 		l.inventory(MultiAZ, 3, 2)
 		// The state keeps the digest of user data.
 		text, err := os.ReadFile(l.path("deploy/terraform.tfstate"))
@@ -91,7 +91,7 @@ func TestFleet(t *testing.T) {
 		says(l.succeeds(l.make("plan", login...)), "\nplan: 0 to add, 0 to change, 0 to destroy\n")
 	})
 	step("what would change", func(t *testing.T) {
-		if changes := l.changes(append(login, "CLIENTS=4", "CLUSTER=5")...); len(changes) != 4 || slices.ContainsFunc(slices.Collect(maps.Values(changes)),
+		if changes := l.changes(append(login, "CLIENTS=4", "CLUSTER=5", "SPARES=1")...); len(changes) != 5 || slices.ContainsFunc(slices.Collect(maps.Values(changes)),
 			func(actions []string) bool { return !slices.Equal(actions, []string{"create"}) }) {
 			t.Errorf("more hosts do %v", changes)
 		}
@@ -100,7 +100,7 @@ func TestFleet(t *testing.T) {
 			"TOPOLOGY=" + SingleAZ: "plan: 2 to add, 0 to change, 2 to destroy; it replaces node2, node3\n",
 		} {
 			r := deploy(variable)
-			l.fails(r, "nothing was changed: the answer was not yes (YES=1 does not ask)")
+			l.fails(r, "nothing was changed: the answer was not yes (YES=1 skips the question)")
 			says(r, plan)
 		}
 		l.inventory(MultiAZ, 3, 2)
@@ -136,7 +136,7 @@ func TestFleet(t *testing.T) {
 		down := "down-" + before["node1"].public
 		h.write(t, down, "", 0o644)
 		r = l.make("deploy", append([]string{"CLUSTER=5", "WAIT=40s"}, login[:3]...)...)
-		l.fails(r, "node1 ("+before["node1"].public+") does not come up: ", "make deploy REPLACE=node1 makes it anew")
+		l.fails(r, "node1 ("+before["node1"].public+") does not come up: ", "make deploy REPLACE=node1 recreates it")
 		if strings.Count(r.stderr, "deploy: ") != 1 {
 			t.Error("it says that of others too")
 		}
@@ -159,7 +159,7 @@ func TestFleet(t *testing.T) {
 		l.succeeds(l.make("hashiraft.up", "CLUSTER=3"))
 		load("MEASURE=1s")
 		says(l.succeeds(l.make("hashiraft.verify")), "verify: OK: ")
-		says(l.succeeds(l.make("hashiraft.status")), "the fleet ends itself in ")
+		says(l.succeeds(l.make("hashiraft.status")), "the fleet terminates in ")
 		files, _ := filepath.Glob(l.path("results/hashiraft/2*-closed-4.json"))
 		if len(files) != 1 {
 			t.Fatalf("records %v", files)
@@ -180,7 +180,7 @@ func TestFleet(t *testing.T) {
 	step("it ends itself", func(t *testing.T) {
 		hosts := l.state().hosts().list
 		client := hosts[slices.IndexFunc(hosts, func(x host) bool { return x.name == "client" })]
-		says(l.succeeds(l.make("extend", append([]string{"TTL=1s"}, login...)...)), "the fleet ends itself in ")
+		says(l.succeeds(l.make("extend", append([]string{"TTL=1s"}, login...)...)), "the fleet terminates in ")
 		// Client 2 and two nodes take no part, and stay all the same.
 		load("MEASURE="+fmt.Sprint(unused+5, "s"), "CLIENTS=1")
 		// As if this host had been gone when a run was over.
@@ -199,14 +199,14 @@ func TestFleet(t *testing.T) {
 			}
 		}
 		until(client.public)
-		says(l.succeeds(l.make("env", login...)), "it has records that were not brought home: make PRODUCT.pull")
+		says(l.succeeds(l.make("env", login...)), "it has unfetched records: make PRODUCT.pull")
 		l.succeeds(l.make("hashiraft.pull"))
 		if _, err := os.Stat(l.path("results/hashiraft/left.json")); err != nil {
 			t.Error(err)
 		}
 		until()
 		r := l.succeeds(l.make("env", login...))
-		if !strings.Contains(r.stderr, "if they have ended themselves, make deploy makes them anew") {
+		if !strings.Contains(r.stderr, "if they have terminated, make deploy recreates them") {
 			t.Error("nothing tells that they have")
 		}
 	})
@@ -218,18 +218,21 @@ func TestFleet(t *testing.T) {
 	})
 	step("another first zone", func(t *testing.T) {
 		l.write("deploy/terraform.tfvars", own+`node_azs = ["us-east-1c", "us-east-1a", "us-east-1b"]`)
-		says(l.succeeds(deploy("YES=1")), "it replaces client, node1, node2, node3\n")
-		l.inventory(SingleAZ, 3, 1)
+		says(l.succeeds(deploy("YES=1", "SPARES=1")), "it replaces client, node1, node2, node3\n")
+		says(l.succeeds(l.make("env", login...)), "3 nodes, 1 spare")
+		if hosts := l.inventory(SingleAZ, 3, 1).Every(); len(hosts) != 5 {
+			t.Errorf("the spare is not in .env: %+v", hosts)
+		}
 	})
 	step("destroy", func(t *testing.T) {
 		hosts := l.state().hosts().list
 		client := hosts[slices.IndexFunc(hosts, func(x host) bool { return x.name == "client" })]
 		h.write(t, filepath.Join("home-"+client.public, "raftrig/results/hashiraft/last.json"), "{}", 0o644)
-		l.fails(l.make("destroy"), "the answer was not yes (YES=1 does not ask)")
+		l.fails(l.make("destroy"), "the answer was not yes (YES=1 skips the question)")
 		l.inventory(SingleAZ, 3, 1)
 		e.fail(t, fault{Action: "*", Code: "ExpiredToken", Message: "The security token included in the request is expired"})
 		r := l.make("destroy", "YES=1")
-		says(r, "brought home: results/hashiraft/last.json\n")
+		says(r, "fetched: results/hashiraft/last.json\n")
 		if _, err := os.Stat(l.path("results/hashiraft/last.json")); err != nil {
 			t.Error(err)
 		}

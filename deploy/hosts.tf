@@ -5,7 +5,7 @@ locals {
   # are beside node 1, and nobody moves for another number of hosts.
   zone = merge(
     { for i in range(var.clients) : i == 0 ? "client" : "client${i + 1}" => local.first_zone },
-    { for i in range(var.nodes) : "node${i + 1}" => var.topology == "multi_az" ? var.node_azs[i % 3] : local.first_zone },
+    { for i in range(var.nodes + var.spares) : "node${i + 1}" => var.topology == "multi_az" ? var.node_azs[i % 3] : local.first_zone },
   )
 }
 

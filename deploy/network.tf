@@ -37,7 +37,7 @@ resource "aws_subnet" "zone" {
   lifecycle {
     precondition {
       condition     = contains(data.aws_availability_zones.available.names, each.key)
-      error_message = "${each.key} is no zone of ${var.region} that this account can use now: choose others in node_azs (${join(", ", data.aws_availability_zones.available.names)})."
+      error_message = "${each.key} is not a zone of ${var.region} that this account can use: choose others in node_azs (${join(", ", data.aws_availability_zones.available.names)})."
     }
   }
 }

@@ -8,6 +8,10 @@ output "nodes" {
   value = var.nodes
 }
 
+output "spares" {
+  value = var.spares
+}
+
 output "clients" {
   value = var.clients
 }
@@ -19,7 +23,7 @@ locals {
   # A disk of 20 GB and an address.
   beside = 0.0072
 
-  types = concat([for i in range(var.nodes) : var.node_instance_type], [for i in range(var.clients) : local.client_type])
+  types = concat([for i in range(var.nodes + var.spares) : var.node_instance_type], [for i in range(var.clients) : local.client_type])
   costs = [for type in local.types : try(
     local.beside + local.price[split(".", type)[0]] * (
       endswith(type, ".large") ? 1 : 2 * tonumber(coalesce(trimsuffix(split(".", type)[1], "xlarge"), "1"))

@@ -31,7 +31,7 @@ func testRefused(t *testing.T, prepared *lab, login []string) {
 			`max_retries = 2`, `ssh_ingress_cidr = "0.0.0.0/0"`, `raft_port = 80`, `name = "It's"`,
 			`node_azs = ["us-east-1a", "us-east-1a", "us-east-1b"]`, ``}, "\n"))
 		l.fails(l.make("deploy", login...), "ssh_ingress_cidr is wider than /16: give your own address, as 203.0.113.7/32.",
-			"node_azs wants three different zones", "raft_port is 1024 to 65535.", "name is up to 31 small letters")
+			"node_azs requires three different zones", "raft_port is 1024 to 65535.", "name is up to 31 small letters")
 		l.write("deploy/terraform.tfvars", "max_retries = 2\n")
 		l.fails(l.make("plan", login...), "give your own address (SSH_CIDR=ADDRESS/32)")
 		l.write("deploy/terraform.tfvars", "max_retries = 2\nssh_ingress_cidr = \"192.0.2.7/32\"\n")
@@ -124,22 +124,23 @@ func TestRefusedAtOnce(t *testing.T) {
 		change func(*Settings)
 		want   string
 	}{
-		{"topology", func(s *Settings) { s.Topology = "three_az" }, "TOPOLOGY=three_az: want multi_az or single_az"},
-		{"topology is no path", func(s *Settings) { s.Topology = "../multi_az" }, "TOPOLOGY=../multi_az: want"},
+		{"topology", func(s *Settings) { s.Topology = "three_az" }, "TOPOLOGY=three_az: expected multi_az or single_az"},
+		{"topology is no path", func(s *Settings) { s.Topology = "../multi_az" }, "TOPOLOGY=../multi_az: expected"},
 		{"folder", func(s *Settings) { s.Dir = dir }, dir + ": not the folder of the terraform files"},
-		{"nodes", func(s *Settings) { s.Nodes = 4 }, "CLUSTER=4: want 3, 5 or 7 nodes"},
-		{"replace", func(s *Settings) { s.Replace = "node4" }, "REPLACE=node4: want node1, node2, node3, client"},
-		{"replace one of five", func(s *Settings) { s.Nodes, s.Replace = 5, "node6" }, "REPLACE=node6: want node1, node2, node3, node4, node5, client"},
-		{"clients", func(s *Settings) { s.Clients = 9 }, "CLIENTS=9: want 1 to 8"},
-		{"replace one of two clients", func(s *Settings) { s.Clients, s.Replace = 2, "client3" }, "REPLACE=client3: want node1, node2, node3, client, client2"},
-		{"ttl", func(s *Settings) { s.TTL, s.TTLSet = time.Millisecond, true }, "TTL=1ms: want a time, as 8h, up to a year; 0 is for ever"},
+		{"nodes", func(s *Settings) { s.Nodes = 4 }, "CLUSTER=4: expected 3, 5 or 7 nodes"},
+		{"spares", func(s *Settings) { s.Nodes, s.Spares, s.SparesSet = 7, 1, true }, "CLUSTER=7 with SPARES=1: a fleet has at most 7 nodes"},
+		{"replace", func(s *Settings) { s.Replace = "node4" }, "REPLACE=node4: expected node1, node2, node3, client"},
+		{"replace one of five", func(s *Settings) { s.Nodes, s.Replace = 5, "node6" }, "REPLACE=node6: expected node1, node2, node3, node4, node5, client"},
+		{"clients", func(s *Settings) { s.Clients = 9 }, "CLIENTS=9: expected 1 to 8"},
+		{"replace one of two clients", func(s *Settings) { s.Clients, s.Replace = 2, "client3" }, "REPLACE=client3: expected node1, node2, node3, client, client2"},
+		{"ttl", func(s *Settings) { s.TTL, s.TTLSet = time.Millisecond, true }, "TTL=1ms: expected a duration such as 8h, up to a year, or 0 for never"},
 		{"ttl of hosts that are not waited for", func(s *Settings) { s.TTL, s.TTLSet = time.Hour, true }, "TTL=1h0m0s with WAIT=0: "},
-		{"wait", func(s *Settings) { s.Wait = -1 }, "WAIT=-1ns: want a time"},
+		{"wait", func(s *Settings) { s.Wait = -1 }, "WAIT=-1ns: expected a duration"},
 		{"open key", func(s *Settings) { s.Key = open }, "SSH_KEY=" + open + ": its mode 0644 lets others read it, and ssh then refuses it: chmod 600 '" + open + "'"},
 		{"absent key", func(s *Settings) { s.Key = dir + "/no" }, "no: no such file: ssh-keygen -t ed25519 -f "},
 		{"ecdsa key", func(s *Settings) { s.Key = ecdsa }, "EC2 accepts only ED25519 and RSA keys"},
 		{"lone key", func(s *Settings) { s.Key = lone }, "lone.pub is missing: ssh-keygen -y -f "},
-		{"public key", func(s *Settings) { s.Key = good + ".pub" }, "good.pub: its public half "},
+		{"public key", func(s *Settings) { s.Key = good + ".pub" }, "good.pub: its public key "},
 		{"no key", func(s *Settings) { s.Key = "" }, "no ssh key in ~/.ssh: SSH_KEY=FILE names one, ssh-keygen -t ed25519 makes one"},
 		{"ssh options", func(s *Settings) { s.SSHOpts = "-o ProxyCommand=$(id)" }, "SSH_OPTS: '$' is not expanded"},
 		{"user", func(s *Settings) { s.SSHUser = "a b" }, "SSH_USER=a b: want letters"},

@@ -28,6 +28,9 @@ type Settings struct {
 	Topology string // MultiAZ or SingleAZ; "" is that of the fleet, and MultiAZ for a new one
 	Nodes    int    // 3, 5 or 7; 0 is as many as there are, and 3 for a new fleet
 	Clients  int    // hosts for the load, 1 to 8; 0 is as many as there are, and 1 for a new fleet
+	// Spares are further node hosts. Without SparesSet a fleet keeps those that it has.
+	Spares    int
+	SparesSet bool
 	// Key is the file of the private ssh key; its public half is Key.pub. Empty
 	// is the key in ~/.ssh that the hosts know.
 	Key        string
@@ -91,19 +94,19 @@ func (s *Settings) check(create bool) error {
 	}
 	s.Dir = dir
 	if s.Topology != "" && s.Topology != MultiAZ && s.Topology != SingleAZ {
-		return usagef("TOPOLOGY=%s: want %s or %s", s.Topology, MultiAZ, SingleAZ)
+		return usagef("TOPOLOGY=%s: expected %s or %s", s.Topology, MultiAZ, SingleAZ)
 	}
 	if s.Wait < 0 {
-		return usagef("WAIT=%s: want a time, or 0 not to wait", s.Wait)
+		return usagef("WAIT=%s: expected a duration, or 0 not to wait", s.Wait)
 	}
 	if s.Nodes != 0 && (s.Nodes < 3 || s.Nodes > fleet.MaxNodes || s.Nodes%2 == 0) {
-		return usagef("CLUSTER=%d: want 3, 5 or 7 nodes", s.Nodes)
+		return usagef("CLUSTER=%d: expected 3, 5 or 7 nodes", s.Nodes)
 	}
 	if s.Clients < 0 || s.Clients > maxClients {
-		return usagef("CLIENTS=%d: want 1 to %d", s.Clients, maxClients)
+		return usagef("CLIENTS=%d: expected 1 to %d", s.Clients, maxClients)
 	}
 	if s.TTL < 0 || s.TTL > 0 && s.TTL < time.Second || s.TTL > maxTTL {
-		return usagef("TTL=%s: want a time, as 8h, up to a year; 0 is for ever", s.TTL)
+		return usagef("TTL=%s: expected a duration such as 8h, up to a year, or 0 for never", s.TTL)
 	}
 	if err := s.unpack(create); err != nil {
 		return err
@@ -148,7 +151,7 @@ func (s *Settings) keyPair(known string) (file, public string, err error) {
 		}
 	}
 	if known != "" {
-		return "", "", usagef("no key in ~/.ssh is the one that the hosts know: name its file, SSH_KEY=FILE")
+		return "", "", usagef("the hosts' key is not in ~/.ssh: set SSH_KEY=FILE")
 	}
 	return "", "", usagef("no ssh key in ~/.ssh: SSH_KEY=FILE names one, ssh-keygen -t ed25519 makes one")
 }
@@ -160,7 +163,7 @@ func publicHalf(file string) (string, error) {
 	}
 	text, err := os.ReadFile(file + ".pub")
 	if errors.Is(err, fs.ErrNotExist) {
-		return "", usagef("SSH_KEY=%s: its public half %s.pub is missing: ssh-keygen -y -f %s >%s.pub", file, file, file, file)
+		return "", usagef("SSH_KEY=%s: its public key %s.pub is missing: ssh-keygen -y -f %s >%s.pub", file, file, file, file)
 	}
 	if err != nil {
 		return "", err
@@ -186,7 +189,7 @@ func (s *Settings) open(h *hosts, key string) (*fleet.Fleet, error) {
 	}
 	inv, err := fleet.Parse(s.env(), fleet.MergeEnv(s.inventory(h, key), old))
 	if err == nil { // whatever the user's CLUSTER and CLIENTS select, all hosts count here
-		inv, err = fleet.Parse(s.env(), s.inventory(h, key))
+		inv, err = fleet.Parse(s.env(), fmt.Sprintf("%sSPARES=%d\n", s.inventory(h, key), h.spares))
 	}
 	if err != nil {
 		return nil, err

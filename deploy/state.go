@@ -15,6 +15,7 @@ type state struct {
 	Version int `json:"version"`
 	Outputs struct {
 		Nodes    output[int]            `json:"nodes"`
+		Spares   output[int]            `json:"spares"`
 		Clients  output[int]            `json:"clients"`
 		Topology output[string]         `json:"topology"`
 		Cost     output[string]         `json:"cost"`
@@ -73,6 +74,7 @@ type host struct {
 // hosts are those of a state that can be used.
 type hosts struct {
 	nodes    int    // how many the last apply was to make; 0 without a fleet
+	spares   int    // the same
 	clients  int    // the same
 	list     []host // in the order of hostNames
 	missing  []string
@@ -108,7 +110,8 @@ func (st *state) hosts() *hosts {
 		h.nodes = cmp.Or(h.nodes, fleet.DefaultNodes) // older ones did not say
 	}
 	h.clients = min(cmp.Or(st.Outputs.Clients.Value, 1), maxClients)
-	for _, name := range hostNames(min(cmp.Or(h.nodes, fleet.DefaultNodes), fleet.MaxNodes), h.clients) {
+	h.spares = max(0, st.Outputs.Spares.Value)
+	for _, name := range hostNames(min(cmp.Or(h.nodes, fleet.DefaultNodes)+h.spares, fleet.MaxNodes), h.clients) {
 		x, ok := found[name]
 		if !ok {
 			h.missing = append(h.missing, name)

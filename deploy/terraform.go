@@ -30,7 +30,7 @@ func (r *Rig) terraform(ctx context.Context, out io.Writer, args ...string) erro
 	cmd.Cancel = func() error {
 		// A second Ctrl-C ends nothing: without this process terraform would die at its next
 		// word, and with it what it knows of hosts that cost money.
-		fmt.Fprintln(r.Stderr, "deploy: terraform ends what it has begun, and saves its state")
+		fmt.Fprintln(r.Stderr, "deploy: terraform is finishing its pending operations and saving its state")
 		return cmd.Process.Signal(os.Interrupt)
 	}
 	var complaint bytes.Buffer
@@ -42,7 +42,7 @@ func (r *Rig) terraform(ctx context.Context, out io.Writer, args ...string) erro
 	case errors.Is(err, exec.ErrNotFound):
 		return errors.New("terraform is not on the PATH: install terraform 1.5 or newer")
 	case ctx.Err() != nil:
-		return errors.New("interrupted: what terraform had begun is in its state, and the same command goes on from there")
+		return errors.New("interrupted: terraform has saved its state, and the same command resumes")
 	case errors.As(err, new(*exec.ExitError)):
 		return complained(complaint.String())
 	}
@@ -95,7 +95,7 @@ func (r *Rig) state() (*state, error) {
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}
 	if st.Version != stateVersion {
-		return nil, fmt.Errorf("%s has version %d, and version %d is known here: take the terraform that made it", file, st.Version, stateVersion)
+		return nil, fmt.Errorf("%s has version %d, but only version %d is supported: use the terraform that wrote it", file, st.Version, stateVersion)
 	}
 	return st, nil
 }

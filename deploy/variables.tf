@@ -18,6 +18,17 @@ variable "nodes" {
   }
 }
 
+variable "spares" {
+  description = "Number of further node hosts, for replacing a node. make deploy SPARES=1 sets it."
+  type        = number
+  default     = 0
+
+  validation {
+    condition     = contains([0, 1, 2, 3, 4], var.spares)
+    error_message = "SPARES is 0 to 4."
+  }
+}
+
 variable "clients" {
   description = "How many hosts there are for the load. make deploy CLIENTS=2 sets it."
   type        = number
@@ -35,12 +46,12 @@ variable "node_azs" {
 
   validation {
     condition     = length(var.node_azs) == 3 && length(distinct(var.node_azs)) == 3
-    error_message = "node_azs wants three different zones, as in [\"us-east-1a\", \"us-east-1b\", \"us-east-1d\"]."
+    error_message = "node_azs requires three different zones, as in [\"us-east-1a\", \"us-east-1b\", \"us-east-1d\"]."
   }
 
   validation {
     condition     = alltrue([for zone in var.node_azs : can(regex("^[a-z]+(-[a-z]+)+-[0-9]+[a-z]$", zone))])
-    error_message = "node_azs wants availability zones, as us-east-1a: local zones have no placement groups."
+    error_message = "node_azs requires availability zones, as us-east-1a: local zones have no placement groups."
   }
 }
 

@@ -50,13 +50,13 @@ func staysText(seconds int64, records int) string {
 	case seconds == math.MaxInt64:
 		return ""
 	case records > 0:
-		return "the fleet's time is over, but it has records that were not brought home: make PRODUCT.pull"
+		return "the fleet's TTL has expired, but it has unfetched records: make PRODUCT.pull"
 	case seconds > 10*366*24*3600:
-		return "the fleet stays until make destroy"
+		return "the fleet runs until make destroy"
 	}
 	left := time.Duration(seconds) * time.Second
 	if left > time.Minute {
 		left = left.Round(time.Minute)
 	}
-	return fmt.Sprintf("the fleet ends itself in %s, unless it is used: make extend", strings.Replace(left.String(), "m0s", "m", 1))
+	return fmt.Sprintf("the fleet terminates in %s, unless it is used: make extend", strings.Replace(left.String(), "m0s", "m", 1))
 }

@@ -11,10 +11,10 @@ func TestStaysText(t *testing.T) {
 		records int
 		want    string
 	}{
-		{8*3600 - 1, 0, "the fleet ends itself in 8h0m, unless it is used: make extend"},
-		{10, 0, "the fleet ends itself in 10s, unless it is used: make extend"},
-		{3600, 1, "the fleet's time is over, but it has records that were not brought home: make PRODUCT.pull"},
-		{3_153_599_000, 0, "the fleet stays until make destroy"},
+		{8*3600 - 1, 0, "the fleet terminates in 8h0m, unless it is used: make extend"},
+		{10, 0, "the fleet terminates in 10s, unless it is used: make extend"},
+		{3600, 1, "the fleet's TTL has expired, but it has unfetched records: make PRODUCT.pull"},
+		{3_153_599_000, 0, "the fleet runs until make destroy"},
 		{math.MaxInt64, 0, ""},
 	} {
 		if got := staysText(c.seconds, c.records); got != c.want {

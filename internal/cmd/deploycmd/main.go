@@ -14,42 +14,42 @@ import (
 	"time"
 
 	"raftrig/deploy"
+	"raftrig/fleet"
 )
 
-const usage = `deploy makes a fleet on EC2, by terraform, and removes it.
+const usage = `deploy creates and removes a fleet on EC2 with terraform.
 
 usage: deploy VERB [flags]
 
-  plan      say what deploy would do, and what the fleet costs
-  deploy    make the fleet, wait for its hosts, write .env
-  extend    have the hosts end themselves later
-  env       write .env again, from terraform's state
-  destroy   remove the fleet and .env
+  plan      show what deploy would do, and the fleet's cost
+  deploy    create the fleet, wait for its hosts, write .env
+  extend    postpone the hosts' automatic termination
+  env       write .env again from terraform's state
+  destroy   remove the fleet and its entries in .env
 
-flags, and the variables of make for them:
-  -topology multi_az     TOPOLOGY     or single_az; without it that of the fleet
-  -nodes 5               CLUSTER      3, 5 or 7; without it as many as there are,
-                                      and 3 for a new fleet
-  -clients 2             CLIENTS      hosts for the load, 1 to 8; without it as
-                                      many as there are, and 1 for a new fleet
-  -ttl 8h                TTL          the hosts end themselves then, if nobody uses
-                                      them; 0 is never
-  -replace HOST          REPLACE      make node1 and so on, client or client2 anew
+flags, with their make variables. The first four default to the existing fleet's:
+  -topology multi_az     TOPOLOGY     or single_az
+  -nodes 3               CLUSTER      3, 5 or 7
+  -spares 0              SPARES       further node hosts, for replacing a node
+  -clients 1             CLIENTS      client hosts, 1 to 8
+  -ttl 8h                TTL          time after which unused hosts terminate;
+                                      0 is never
+  -replace HOST          REPLACE      recreate a host, such as node1 or client2
   -key FILE              SSH_KEY      private ssh key, with FILE.pub beside it;
                                       by default one in ~/.ssh
-  -cidr ADDRESS/32       SSH_CIDR     from where the hosts can be reached
+  -cidr ADDRESS/32       SSH_CIDR     addresses that may reach the hosts
   -node-type TYPE        NODE_TYPE    instance type of the nodes
-  -client-type TYPE      CLIENT_TYPE  and of the clients' hosts
-  -wait 10m              WAIT         for the hosts to come up; 0 does not wait
-  -yes                   YES=1        do it without a question
-  -json                  JSON=1       plan as terraform's JSON document
+  -client-type TYPE      CLIENT_TYPE  instance type of the clients
+  -wait 10m              WAIT         time limit for the hosts to boot; 0 does not wait
+  -yes                   YES=1        skip confirmations
+  -json                  JSON=1       print the plan as terraform's JSON document
   -user ubuntu           SSH_USER     the login on the hosts
-  -ssh-opts OPTIONS      SSH_OPTS     further options of ssh
+  -ssh-opts OPTIONS      SSH_OPTS     further ssh options
   -remote-dir DIR        REMOTE_DIR   raftrig's folder on the hosts
   -dir deploy            DEPLOY_DIR   the terraform files and their state; a new
                                       directory gets the built-in files
 
-What stays the same belongs into deploy/terraform.tfvars; see
+Permanent settings belong in deploy/terraform.tfvars; see
 deploy/variables.tf. TF_MIRROR=FOLDER takes the AWS provider from a folder.
 
 exit status: 0, 1 failure, 2 usage
@@ -76,6 +76,11 @@ func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 	fs.StringVar(&r.Dir, "dir", "deploy", "")
 	fs.StringVar(&r.Topology, "topology", "", "")
 	fs.IntVar(&r.Nodes, "nodes", 0, "")
+	fs.Func("spares", "", func(s string) (err error) {
+		r.SparesSet = true
+		r.Spares, err = fleet.ParseSpares(s)
+		return err
+	})
 	fs.IntVar(&r.Clients, "clients", 0, "")
 	fs.Func("ttl", "", func(s string) (err error) {
 		r.TTLSet = true

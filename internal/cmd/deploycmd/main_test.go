@@ -92,7 +92,7 @@ func TestUsage(t *testing.T) {
 		{"plan -no", "", "deploy: flag provided but not defined: -no", 2},
 		{"deploy -wait soon", "", `deploy: invalid value "soon" for flag -wait`, 2},
 		{"env now", "", `deploy: argument "now" is one too many`, 2},
-		{"plan -dir ../../../deploy -topology mars", "", "deploy: TOPOLOGY=mars: want multi_az or single_az", 2},
+		{"plan -dir ../../../deploy -topology mars", "", "deploy: TOPOLOGY=mars: expected multi_az or single_az", 2},
 		{"destroy -dir ../../no-such", "", "no-such: not the folder of the terraform files", 2},
 	} {
 		var out, err strings.Builder

@@ -23,7 +23,7 @@ func (s *session) deploy(command string) error {
 	}
 	// For the shape of the fleet, the terraform state is authoritative and .env is not.
 	s.file = slices.DeleteFunc(slices.Clone(s.file), func(v option.Var) bool {
-		return v.Name == "TOPOLOGY" || v.Name == "CLUSTER" || v.Name == "CLIENTS"
+		return v.Name == "TOPOLOGY" || v.Name == "CLUSTER" || v.Name == "SPARES" || v.Name == "CLIENTS"
 	})
 	switches, err := s.switches("yes", "YES", "json", "JSON")
 	if err != nil {
@@ -39,7 +39,7 @@ func (s *session) deploy(command string) error {
 		return err
 	}
 	return s.tool("deploy", slices.Concat([]string{command}, switches, s.flags(
-		"topology", "TOPOLOGY", "nodes", "CLUSTER", "clients", "CLIENTS", "ttl", "TTL", "replace", "REPLACE",
+		"topology", "TOPOLOGY", "nodes", "CLUSTER", "spares", "SPARES", "clients", "CLIENTS", "ttl", "TTL", "replace", "REPLACE",
 		"key", "SSH_KEY", "cidr", "SSH_CIDR", "node-type", "NODE_TYPE", "client-type", "CLIENT_TYPE", "wait", "WAIT",
 		"user", "SSH_USER", "ssh-opts", "SSH_OPTS", "remote-dir", "REMOTE_DIR", "dir", "DEPLOY_DIR"))...)
 }
