@@ -33,35 +33,34 @@ usage: fleet VERB [flags] [arguments]
   start [flags] -- COMMAND... [-- READY...]
                                  start COMMAND on each node that does not run it,
                                  and run READY on the client's host, which
-                                 returns when the cluster is ready; should that
-                                 fail, what was started is stopped again
-  stop                           end what start started, and its children
+                                 returns when the cluster is ready; on failure,
+                                 stop the started nodes again
+  stop                           stop the nodes and their child processes
   restart                        stop the nodes and start the same commands again
   lease -- [PATH...] -- [COMMAND...]
                                  when the standard input ends or ssh loses its
                                  connection, each host stops its node, runs COMMAND
                                  and removes the PATHs
-  status                         say what each node does; exit 0 if all run
+  status                         show each node's state; exit 0 if all run
   signal NAME                    send STOP, CONT, TERM, KILL, INT, QUIT or HUP
   logs                           print the end of each node's log
   wait [flags] -- READY...       run READY as start does, for nodes that are running
-  client [flags] -- COMMAND...   run COMMAND on the client's host, pass signals
-                                 on and its exit status back, and bring its
-                                 files here
+  client [flags] -- COMMAND...   run COMMAND on the client's host, forward signals
+                                 and its exit status, and fetch its files
   exec [flags] -- COMMAND...     run COMMAND on all hosts, and wait for it
-  push FILE...                   bring bin/fleet and files below the root to
-                                 the hosts, as far as they have others
-  pull PATH...                   bring files from the client's host here: those
+  push FILE...                   copy bin/fleet and files below the root to
+                                 the hosts whose copies differ
+  pull PATH...                   fetch files from the client's host: those
                                  below a folder, or whose names begin with PATH
   rtt                            measure the round trips between the nodes
   netns up|down|status           a fleet of network namespaces here (root)
-  partition, heal                take nodes off that network, and back
+  partition, heal                disconnect and reconnect nodes on that network
   alone [flags] -- COMMAND...    run COMMAND with a fleet of network namespaces and
                                  a run directory to itself, which vanish with it;
                                  no root. Where that is impossible, as over ssh,
                                  COMMAND runs only if no cluster is running
   hosts                          print the nodes' addresses, with commas
-  host                           describe this host, as records of runs do
+  host                           describe this host as a record does
   disconnect                     end the connections that ssh keeps open
 
 All but hosts, netns, partition and heal work on this host and over ssh
@@ -86,7 +85,7 @@ here becomes the one below the root there. In the commands these are replaced:
   {client}        the same: "client", or "client2" on the host of that one
   {machines}      client: what host prints on each node
   {uptime}        client: seconds since the start of the node that has run longest
-{addr:PORT} {peers:PORT} {hosts:PORT} put the port behind each.
+{addr:PORT} {peers:PORT} {hosts:PORT} append the port to each.
 
 flags of all verbs:
   -env FILE       inventory (default .env at the repository's root, or what alone
@@ -99,40 +98,40 @@ flags of start, stop, restart, status, signal, logs, client, exec, push and host
   -dir DIR        run directory (default run/NAME at the root)
 flags of single verbs:
   start   -e KEY=VALUE  add to the environment (repeatable)
-          -settle 300ms watch that long for an early end
+          -settle 300ms time to watch for an early exit
           -data DIR     the nodes' data folder, if their membership outlives a stop
-          -beside NAME  what of that name the client's host runs for the nodes:
-                        it goes too when a start fails and no node is left
+          -beside NAME  a helper process on the client's host, which is also
+                        stopped if a failed start leaves no node (also for lease)
   stop    -timeout 10s  time between SIGTERM and SIGKILL
-          -again        a start follows, of as many nodes
+          -again        keep the cluster size for the next start
   status  -json
-          -current      print nothing, and fail if a node that runs does so from
-                        before its program was replaced
-  logs    -n 20         lines a node, -1 for all
-          -f            go on with what is added
-  client  -pull PATH    what to bring here afterwards, as pull does (repeatable)
-  wait    -timeout 20s  give up after that long
-  exec    -timeout 1m   end it after that long
-  rtt     -n 200        replies a pair
+          -current      print nothing, and fail if a node runs a program that
+                        has since been replaced
+  logs    -n 20         lines per node, -1 for all
+          -f            follow the logs
+  client  -pull PATH    files to fetch afterwards, as with pull (repeatable)
+  wait    -timeout 20s  time limit
+  exec    -timeout 1m   time limit
+  rtt     -n 200        replies per pair
           -json
           -save         keep the result in the inventory, for records
   netns, alone
-          -rtt 390us    add that to round trips between zones
-  netns   -name NAME    begin the namespaces' names so (default raftrig)
+          -rtt 390us    delay added to round trips between zones
+  netns   -name NAME    prefix of the namespace names (default raftrig)
   hosts   -private      addresses that the nodes use among themselves
-          -port PORT    put the port behind each
+          -port PORT    append the port to each
 
-CLUSTER=5 in the environment has start begin a cluster of 5 nodes (1, 3, 5 or 7),
-and netns up and alone make as many; without it they are those that the inventory names.
+CLUSTER=5 in the environment sets the number of nodes (1, 3, 5 or 7) for start,
+netns up and alone; by default they use all that the inventory names.
 Until stop, the other verbs act on as many nodes of a product as were started.
 
 SPARES=1 adds spare nodes after them, which only a fault script starts. {peers}, {hosts}
 and {each:TEXT} include them. start, status, signal and logs act on the current members.
 
-CLIENTS=2 has so many clients share a run; without it all that the inventory names.
-At home they are processes, and netns up and alone give each a namespace.
+CLIENTS=2 sets the number of clients that share a run; by default all that the inventory names.
+Locally they are processes, and netns up and alone give each a namespace.
 
-exit status: 0, 1 failure, 2 usage; of client that of its command
+exit status: 0, 1 failure, 2 usage; client exits with its command's status
 `
 
 // opTimeout bounds a verb that has no time-out of its own.
