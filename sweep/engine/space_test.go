@@ -1,0 +1,33 @@
+package engine
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"raftrig/loadgen"
+)
+
+// A run for which /dev/shm has no room is made on a restarted cluster, and only tried once more.
+func TestRestartForSpace(t *testing.T) {
+	for restart, frees := range map[string]bool{"touch p/restarted": true, ":": false} {
+		e := makefile(t, "status:\n\t@echo '[{\"Node\":1,\"Leads\":true,\"Leader\":1}]'\n"+
+			"client:\n\t@[ -e restarted ] || { echo '"+loadgen.NoSpace+"' >&2; exit 1; }\n"+
+			"\t@cp "+absolute(t, "../../record/testdata/run.json")+" ../run.json; echo '{\"record\":\"run.json\"}' >&2\n")
+		e.Out = e.root
+		if err := os.Mkdir(filepath.Join(e.root, "bin"), 0o755); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(filepath.Join(e.root, "bin/fleet"), []byte("#!/bin/sh\necho \"$*\" >>calls; "+restart+"\n"), 0o755); err != nil {
+			t.Fatal(err)
+		}
+		r, err := e.oneWithSpace(t.Context(), &Point{})
+		if frees && (err != nil || r.Run == nil) || !frees && (err == nil || !strings.Contains(err.Error(), loadgen.NoSpace)) {
+			t.Errorf("restart frees space: %v: %v", frees, err)
+		}
+		if calls, _ := os.ReadFile(filepath.Join(e.root, "calls")); string(calls) != "restart -product p\n" {
+			t.Errorf("calls of fleet: %q", calls)
+		}
+	}
+}
