@@ -113,7 +113,7 @@ func TestClusterEndsWithItsCommand(t *testing.T) {
 		"local-failure":     failure,
 		"local-success":     {args: "demo" + brief + ",DURABLE=written", want: "^demo: .* verified"},
 		"local-ctrl-c":      {args: "demo" + endless, ending: ctrlC},
-		"local-killed":      {args: "demo" + endless, ending: killed, nodes: 3},
+		"local-killed":      {args: "demo,FRONTEND=common" + endless, ending: killed, nodes: 3},
 		"local-make-killed": {args: "demo" + endless, ending: makeKilled},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -234,14 +234,15 @@ func (f *emptyFleet) processes(text string) (n int) {
 	return n
 }
 
-// data lists the folders of clusters that a command has started.
+// data lists the folders of clusters that a command has started, and their front-end marker.
 func (f *emptyFleet) data() []string {
 	root := f.dir
 	if f.sshd != nil {
 		root = f.sshd.Home("*") + "/raftrig"
 	}
 	found, _ := filepath.Glob(root + "/run/hashiraft/node?/data.fresh-*")
-	return found
+	marker, _ := filepath.Glob(f.path("run/hashiraft/common-frontend"))
+	return append(found, marker...)
 }
 
 func eventually(condition func() bool) bool {

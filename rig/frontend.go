@@ -21,11 +21,15 @@ func (c *call) conformance() error {
 // connecting commands use the running cluster's client port.
 var connecting = []string{"status", "leader", "transfer-leader", "client", "verify", "sweep", "edge", "agree", "stall"}
 
+func (c *call) frontendMarker() string {
+	return filepath.Join(c.Root, "run", c.Name, "common-frontend")
+}
+
 // trackFrontend remembers from start to stop that the cluster has the common front end,
 // and refuses commands that omit it: a native client would only see closed connections.
 // It precedes the command, which may replace this process.
 func (c *call) trackFrontend(command string) error {
-	marker := filepath.Join(c.Root, "run", c.Name, "common-frontend")
+	marker := c.frontendMarker()
 	starts, whole := command == "start" || command == "up", c.value("NODES") == ""
 	switch {
 	case starts && c.common():

@@ -27,7 +27,7 @@ type lease struct {
 
 // lease returns when all hosts have accepted it. They remove the folders at its end.
 func (c *call) lease(folders []string) (*lease, error) {
-	args := []string{"lease", "-product", c.Name}
+	args := []string{"lease", "-product", c.Name, "-marker", c.frontendMarker()}
 	if name := c.word("beside"); name != "" {
 		args = append(args, "-beside", name)
 	}

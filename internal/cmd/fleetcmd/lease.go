@@ -57,5 +57,6 @@ func lease(ctx context.Context, c *call) error {
 	if running, _ := c.running(ctx); running > 0 {
 		return nil // they belong to a newer lease
 	}
+	_ = os.Remove(c.marker) // there may be none
 	return c.inv.End(c.kept)
 }

@@ -102,6 +102,7 @@ flags of single verbs:
           -data DIR     the nodes' data folder, if their membership outlives a stop
           -beside NAME  a helper process on the client's host, which is also
                         stopped if a failed start leaves no node (also for lease)
+  lease   -marker FILE  a file on this host to remove when the nodes have stopped
   stop    -timeout 10s  time between SIGTERM and SIGKILL
           -again        keep the cluster size for the next start
   status  -json
@@ -199,7 +200,7 @@ func describe(err error) []string {
 // options are the values of all verbs' flags.
 type options struct {
 	env, product, dir, nodes             string
-	name, beside, data                   string
+	name, beside, data, marker           string
 	environ, pull                        []string
 	settle, timeout, rtt                 time.Duration
 	json, follow, private, save, current bool
@@ -250,7 +251,7 @@ func init() {
 	verbs = map[string]verb{
 		"start":   {do: start, flags: "product dir e settle beside data", needs: true, command: true, anew: true},
 		"stop":    {do: stop, flags: "product dir timeout again", needs: true, limit: opTimeout},
-		"lease":   {do: lease, flags: "product dir beside", needs: true, command: true, anew: true},
+		"lease":   {do: lease, flags: "product dir beside marker", needs: true, command: true, anew: true},
 		"restart": {do: restart, flags: "product dir", needs: true, limit: 2 * opTimeout},
 		"status":  {do: status, flags: "product dir json current", needs: true, limit: opTimeout},
 		"signal": {do: sendSignal, flags: "product dir", needs: true, limit: opTimeout, args: 1,
@@ -282,6 +283,7 @@ func (o *options) values(verb string) *flag.FlagSet {
 	fs.StringVar(&o.product, "product", "", "")
 	fs.StringVar(&o.dir, "dir", "", "")
 	fs.StringVar(&o.beside, "beside", "", "")
+	fs.StringVar(&o.marker, "marker", "", "")
 	fs.StringVar(&o.data, "data", "", "")
 	fs.StringVar(&o.name, "name", "", "")
 	fs.BoolVar(&o.again, "again", false, "")
