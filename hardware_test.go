@@ -11,8 +11,8 @@ func TestServersGetTheirCores(t *testing.T) {
 	t.Parallel()
 	r := newDryRoot(t, "")
 	r.dry(true, "[--workers] [{cores}]", "-C openraft start")
-	if out := r.dry(true, "[--cores] [{cores}]", "-C aeron start"); strings.Count(out, "[--cores] [{cores}]") != 2 || strings.Contains(out, "[--spin]") || strings.Contains(out, "[--profile]") {
-		t.Errorf("the node and the client's driver must choose their idle strategy by their cores:\n%s", out)
+	if out := r.make(true, "", "-C", "aeron", "rig-describe"); strings.Count(out, "\x00{cores}\x00") != 2 || strings.Contains(out, "\x00--spin\x00") || strings.Contains(out, "\x00--profile\x00") {
+		t.Errorf("the node and the client's driver must choose their idle strategy by their cores:\n%q", out)
 	}
 }
 
