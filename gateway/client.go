@@ -145,7 +145,7 @@ func (s *responses) take(b []byte) error {
 	}
 	if says := a.leadership; says != nil {
 		if int(says.Self) != l.Node {
-			return fmt.Errorf("it says it is node %d: name the hosts in the order of their nodes, and the port of this cluster", says.Self)
+			return fmt.Errorf("it reports that it is node %d: list the hosts in node order, and check the port", says.Self)
 		}
 		s.says = says
 		if err := l.Leads(int(says.Leader), says.Term); err != nil {
@@ -153,21 +153,21 @@ func (s *responses) take(b []byte) error {
 		}
 	}
 	if s.says == nil {
-		return errors.New("the first response does not say who leads")
+		return errors.New("the first response does not report the leader")
 	}
 	if len(a.read) != len(a.values) {
 		return fmt.Errorf("%d values for %d reads", len(a.values), len(a.read))
 	}
 	for i, id := range a.read {
 		if !l.Holds(id) {
-			return l.Stray(fmt.Errorf("an answer to read %d, which it does not hold", id))
+			return l.Stray(fmt.Errorf("an answer to read %d, which is not outstanding", id))
 		}
 		l.Done(id, loadgen.Completion{Outcome: loadgen.OK, Value: loadgen.ReadNumber(a.values[i])})
 	}
 	for i := range a.timed {
 		t := &a.timed[i]
 		if !l.Holds(t.id) {
-			return l.Stray(fmt.Errorf("an answer to proposal %d, which it does not hold", t.id))
+			return l.Stray(fmt.Errorf("an answer to proposal %d, which is not outstanding", t.id))
 		}
 		l.Done(t.id, loadgen.Completion{Outcome: loadgen.OK, Stages: &t.stages})
 	}
@@ -175,7 +175,7 @@ func (s *responses) take(b []byte) error {
 		for _, id := range ids {
 			switch {
 			case !l.Holds(id):
-				return l.Stray(fmt.Errorf("an answer to proposal %d, which it does not hold", id))
+				return l.Stray(fmt.Errorf("an answer to proposal %d, which is not outstanding", id))
 			case End(end) == Applied:
 				l.Done(id, loadgen.Completion{Outcome: loadgen.OK})
 			case End(end) == Uncertain:

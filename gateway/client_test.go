@@ -481,7 +481,7 @@ func TestClientServerStops(t *testing.T) {
 func TestClientMistakenHosts(t *testing.T) {
 	n := newGatewayDouble(t, 2)
 	r := newClientRig(t, 1, 64, n)
-	r.WantEvent("node 1", "it says it is node 2", "order")
+	r.WantEvent("node 1", "it reports that it is node 2", "order")
 	n1 := newGatewayDouble(t, 1)
 	n1.follow(3, 1)
 	r = newClientRig(t, 1, 64, n1)
@@ -554,7 +554,7 @@ func TestClientBogusAnswers(t *testing.T) {
 		}
 		n.mu.Unlock()
 		r.Idle()
-		r.WantEvent("which it does not hold")
+		r.WantEvent("which is not outstanding")
 		r.Ready()
 		r.Close()
 	}
@@ -797,7 +797,7 @@ func TestSystem(t *testing.T) {
 
 // What does not fit into the leader's memory is refused before anything is sent.
 func TestProductKnowsWhatFits(t *testing.T) {
-	const want = "-threads 200: the leader takes 128 MiB of requests at a time, which is 128 of 1048576 bytes (THREADS=128)"
+	const want = "-threads 200: the leader accepts 128 MiB of outstanding requests, which is 128 of 1048576 bytes (THREADS=128)"
 	check := Product("any", 1).Check
 	if err := check(loadgen.Config{Threads: 200, Size: 1 << 20}); err == nil || err.Error() != want {
 		t.Errorf("%v, want %s", err, want)

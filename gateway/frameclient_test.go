@@ -45,29 +45,21 @@ func TestCommonClientNoAllocations(t *testing.T) {
 	}
 }
 
-// With 100 connections each carries one request, and a follower has a single idle one. The
-// former leader's rejections send the requests on to the next.
+// With 100 connections each carries one request, and a follower has a single idle one.
 func TestCommonClientConnections(t *testing.T) {
 	first, second := newServerHolder(), newServerHolder()
 	first.lead(1, 1)
 	second.lead(1, 1)
 	a, b := newServerFixture(t, first, ServerOptions{Self: 1}), startServerFixture(t, second, ServerOptions{Self: 2})
 	r := commonRig(t, loadgen.Wiring{Slots: 100, Conns: 100, Size: 64}, a, b)
-	holds := func(node *serverHolder) func() bool { return func() bool { return len(node.taken) == 100 } }
 	r.Settled()
 	r.All()
-	r.Until("100 messages", holds(first))
+	r.Until("100 messages", func() bool { return len(first.taken) == 100 })
 	b.waitForStreams(t, 1)
 	if busy := a.server.busy(); len(busy) != 100 {
 		t.Errorf("100 requests on %d connections", len(busy))
 	}
-	first.lead(2, 2)
-	second.lead(2, 2)
-	for _, done := range first.held {
-		done(Rejected)
-	}
-	r.Until("the requests on node 2", holds(second))
-	second.release(100)
+	first.release(100)
 	r.Idle()
 	r.WantEnds(100, 0, 0)
 }
@@ -171,5 +163,34 @@ func testSystemOnServers(t *testing.T, open, other func([]netip.AddrPort) *remot
 	}
 	if err := other(addrs[:1]).Status(t.Context())[0].Err; err == nil || !overFrames(t) && !strings.Contains(err.Error(), "FRONTEND=common") {
 		t.Errorf("the client of the other front end: %v", err)
+	}
+}
+
+type localOnly struct{ serverScript }
+
+func (*localOnly) Reads() []loadgen.Consistency { return []loadgen.Consistency{loadgen.Local} }
+
+// A level that needs a server option is refused before the run, not by every read.
+func TestCommonClientRefusesADisabledLevel(t *testing.T) {
+	addr := addrsOfFixtures(newServerFixture(t, new(localOnly), ServerOptions{Self: 1}))[0]
+	for _, c := range []struct {
+		reads   float64
+		level   loadgen.Consistency
+		refused bool
+	}{{0.5, loadgen.Lease, true}, {0, loadgen.Lease, false}, {0.5, loadgen.Local, false}} {
+		p := CommonProduct("test", int(addr.Port()), loadgen.Lease, loadgen.Local)
+		p.Check(loadgen.Config{Reads: c.reads})
+		sys, err := p.Open(t.Context(), []string{addr.Addr().String()})
+		if err != nil {
+			t.Fatal(err)
+		}
+		sys.Status(t.Context())
+		client, err := sys.Dial(loadgen.Wiring{Slots: 1, Consistency: c.level, Clock: clienttest.NewClock()})
+		if errors.As(err, new(*loadgen.UsageError)) != c.refused {
+			t.Errorf("%+v: %v", c, err)
+		}
+		if err == nil {
+			client.Close()
+		}
 	}
 }

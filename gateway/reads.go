@@ -36,7 +36,7 @@ func (s *Server) read(b *batch, asked []Proposal) {
 	var local []question
 	for _, p := range asked {
 		if len(p.Command) != kv.KeySize || p.read < gatewaypb.Read_READ_LINEARIZABLE || p.read > gatewaypb.Read_READ_VERIFY_LEADER {
-			b.Done(p.ID, Rejected, fmt.Errorf("a read of level %d and %d bytes: it has a key of %d", p.read, len(p.Command), kv.KeySize))
+			b.Done(p.ID, Rejected, fmt.Errorf("a read of level %d and %d bytes: expected a known level and a key of %d bytes", p.read, len(p.Command), kv.KeySize))
 			continue
 		}
 		q := question{b, p.ID, kv.Key(p.Command)}

@@ -6,6 +6,7 @@ import (
 	"flag"
 	"fmt"
 	"net/netip"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -29,6 +30,7 @@ func CommonProduct(name string, port int, reads ...loadgen.Consistency) loadgen.
 }
 
 func product(name string, port int, reads []loadgen.Consistency, open func([]netip.AddrPort) *remote) loadgen.Product {
+	var reading bool
 	return loadgen.Product{
 		Name:  name,
 		Reads: reads,
@@ -36,15 +38,18 @@ func product(name string, port int, reads []loadgen.Consistency, open func([]net
 			f.IntVar(&port, "port", port, "the gateway's `port` on every node")
 		},
 		Check: func(c loadgen.Config) error {
+			reading = c.Reads > 0
 			if c.Mode == loadgen.Closed && c.Threads*c.Size > maxOutstandingBytes {
 				most := maxOutstandingBytes / c.Size
-				return loadgen.Usagef("-threads %d: the leader takes 128 MiB of requests at a time, which is %d of %d bytes (THREADS=%d)", c.Threads, most, c.Size, most)
+				return loadgen.Usagef("-threads %d: the leader accepts 128 MiB of outstanding requests, which is %d of %d bytes (THREADS=%d)", c.Threads, most, c.Size, most)
 			}
 			return nil
 		},
 		Open: func(ctx context.Context, hosts []string) (loadgen.System, error) {
 			addrs, err := sock.Resolve(ctx, hosts, port)
-			return open(addrs), err
+			c := open(addrs)
+			c.reading = reading
+			return c, err
 		},
 	}
 }
@@ -53,6 +58,8 @@ func product(name string, port int, reads []loadgen.Consistency, open func([]net
 type remote struct {
 	addrs []netip.AddrPort
 	transport
+	reading bool                             // the run has reads
+	levels  atomic.Pointer[[]gatewaypb.Read] // that the servers last reported
 }
 
 // Dial implements loadgen.System.
@@ -71,6 +78,9 @@ func (c *remote) Status(ctx context.Context) []loadgen.NodeStatus {
 	return loadgen.AskNodes(c.addrs, func(addr netip.AddrPort) (loadgen.NodeStatus, error) {
 		var r gatewaypb.StatusResponse
 		err := c.call(ctx, addr, frame.Status, &gatewaypb.StatusRequest{}, &r)
+		if len(r.Reads) > 0 {
+			c.levels.Store(&r.Reads)
+		}
 		n := loadgen.NodeStatus{
 			Node: int(r.Node), Leads: r.Leader == r.Node, Leader: int(r.Leader), Term: r.Term,
 			Applied: r.Applied, Count: r.Count, Digest: r.Digest,
