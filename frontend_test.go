@@ -14,9 +14,6 @@ func TestLibraryWithoutGo(t *testing.T) {
 	}
 	inventory, _ := onThisHost(1)
 	r := newCluster(t, inventory+"CLUSTER=1\n")
-	if out, err := exec.Command("make", "-s", "bin/common-client").CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
 	for _, file := range []string{"gateway/example/Makefile", "gateway/example/server.py"} {
 		text, err := os.ReadFile(file)
 		if err != nil {
