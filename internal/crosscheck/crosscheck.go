@@ -29,22 +29,36 @@ type Tool struct {
 }
 
 // result of one run. CPU time is that of the whole client process.
-type result struct{ rate, medianUS, cpuUS float64 }
+type result struct {
+	rate, medianUS, cpuUS float64
+	requests              int64
+}
+
+// perRequest turns the CPU time into that per request, without what a minimal run costs.
+func (r result) perRequest(minimal result) result {
+	r.cpuUS = (r.cpuUS - minimal.cpuUS) / float64(r.requests-minimal.requests)
+	return r
+}
+
+// minimalRequests gives each outstanding request of a tool at least one.
+const minimalRequests = 100
 
 // Run makes one pair of runs per iteration. It reports the medians of each client, and of
 // the pairs' ratios. args are the load for raftrig's client.
 func Run(b *testing.B, c *clustertest.Cluster, product string, tool Tool, args ...string) {
 	program := tool.build(b, product)
-	ours := func() (result, int64) { return runClient(b, c, product, args) }
-	_, requests := ours() // warms the servers up, and sizes the tool's runs
+	ours := func(measure string) result {
+		return runClient(b, c, product, append([]string{"-measure", measure}, args...))
+	}
+	requests := max(ours("4s").requests, 10*minimalRequests) // warms the servers up, and sizes the tool's runs
+	ownMinimal, otherMinimal := ours("10ms"), tool.run(b, program, minimalRequests)
 	var own, other []result
 	for b.Loop() {
 		for _, isOurs := range []bool{len(own)%2 == 0, len(own)%2 != 0} {
 			if isOurs {
-				r, _ := ours()
-				own = append(own, r)
+				own = append(own, ours("4s").perRequest(ownMinimal))
 			} else {
-				other = append(other, tool.run(b, program, requests))
+				other = append(other, tool.run(b, program, requests).perRequest(otherMinimal))
 			}
 		}
 	}
@@ -106,14 +120,14 @@ func (t Tool) run(b *testing.B, program string, requests int64) result {
 		}
 		return n
 	}
-	return result{number(t.Rate), number(t.Median) * t.MedianUS, cpuUS(cmd) / float64(requests)}
+	return result{number(t.Rate), number(t.Median) * t.MedianUS, cpuUS(cmd), requests}
 }
 
 // runClient records no history and leaves idle CPUs alone, as the tools do.
-func runClient(b *testing.B, c *clustertest.Cluster, product string, args []string) (result, int64) {
+func runClient(b *testing.B, c *clustertest.Cluster, product string, args []string) result {
 	dir := b.TempDir()
 	cmd := exec.Command(clustertest.Bin(b, product+"-client"), append([]string{"-hosts", strings.Join(c.Hosts, ","), "-out", dir,
-		"-leader", "0", "-warmup", "0", "-measure", "4s", "-history", "0", "-pace", "park", "-idle", "kernel"}, args...)...)
+		"-leader", "0", "-warmup", "0", "-history", "0", "-pace", "park", "-idle", "kernel"}, args...)...)
 	out, err := cmd.CombinedOutput() // an INVALID run counts too: the tools have no verdict
 	files, _ := filepath.Glob(filepath.Join(dir, "*.json"))
 	if len(files) != 1 {
@@ -124,5 +138,5 @@ func runClient(b *testing.B, c *clustertest.Cluster, product string, args []stri
 		b.Fatalf("%s: %v\n%s", cmd, err, out)
 	}
 	p50, _ := run.Latency.At(50)
-	return result{run.Throughput(), p50.US, cpuUS(cmd) / float64(run.Measured.OK)}, run.Measured.OK
+	return result{run.Throughput(), p50.US, cpuUS(cmd), run.Measured.OK}
 }
