@@ -188,5 +188,5 @@ func serverError(args []byte) error {
 	if bytes.Contains(args, []byte("Permissions Violation")) {
 		return &loadgen.AccessError{Text: fmt.Sprintf("%.200s: the user must be allowed to publish to %s and $JS.API.>, and to subscribe to _INBOX.>", args, subject)}
 	}
-	return fmt.Errorf("it says %.200s", args)
+	return fmt.Errorf("server error %.200s", args)
 }

@@ -224,7 +224,7 @@ func (p *protocol) take(l *follow.Link, f *frame) error {
 		return err
 	case "+OK":
 	default:
-		return fmt.Errorf("it does not speak the protocol of NATS, but says %.20q", f.verb)
+		return fmt.Errorf("it does not speak the protocol of NATS, but sent %.20q", f.verb)
 	}
 	return nil
 }

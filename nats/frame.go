@@ -32,7 +32,7 @@ func (f *frame) decode(b []byte, most int) (int, error) {
 	end := bytes.IndexByte(b, '\n')
 	if end < 0 {
 		if len(b) > maxLine {
-			return 0, fmt.Errorf("it does not speak the protocol of NATS, but says %.20q", b)
+			return 0, fmt.Errorf("it does not speak the protocol of NATS, but sent %.20q", b)
 		}
 		return 0, nil
 	}

@@ -122,10 +122,11 @@ func TestOutcomes(t *testing.T) {
 	}
 
 	// A preload leaves exactly its own messages, whatever was there.
+	last = c.Agreed().Count
 	status, stdout, stderr = c.Client("", "-out", t.TempDir(), "-pace", "park", "-mode", "open", "-rate", "100", "-warmup", "0", "-measure", "100ms", "-leader", "0", "-preload", "-keys", "300", "-size", "1k")
 	c.Agreed()
 	if _, servers := c.Sys.(*system).look(t.Context()); status != 0 && status != 3 || !strings.Contains(stdout, "3 of 3 nodes have each of ") ||
-		servers[0].stream.State.Messages < 300 || servers[0].stream.State.Messages > 310 {
+		servers[0].stream.State.Messages < 300 || servers[0].stream.State.First != last+1 {
 		t.Errorf("exit status %d, %+v: %s%s", status, servers[0].stream.State, stdout, stderr)
 	}
 
