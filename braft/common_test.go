@@ -1,6 +1,8 @@
 package braft
 
 import (
+	"fmt"
+	"net/netip"
 	"os/exec"
 	"slices"
 	"strings"
@@ -9,6 +11,7 @@ import (
 	"raftrig/gateway/commontest"
 	"raftrig/gateway/conform"
 	"raftrig/loadgen/clustertest"
+	"raftrig/loadgen/nodehttp"
 )
 
 func commonGroup(server string) clustertest.Product {
@@ -29,6 +32,21 @@ func TestCommonStock(t *testing.T) {
 	if s := c.Agreed().Settings; s["profile"] != "stock" || s["pipeline"] != "1" || s["memory_log"] != "" {
 		t.Errorf("settings %v", s)
 	}
+}
+
+// One submitting thread makes braft append entries one by one, unless server/batch.h works.
+func TestCommonAppendsInBatches(t *testing.T) {
+	c := clustertest.Start(t, commonGroup(realServer(t, "")))
+	c.Load(100, 64)
+	c.Until("a batch", func() string {
+		var text string
+		addr := netip.AddrPortFrom(netip.MustParseAddr(c.Hosts[c.Leader()-1]), 8301)
+		err := nodehttp.Get(t.Context(), addr, "/vars/raft_apply_tasks_batch_max_counter?console=1", &text)
+		if !strings.HasSuffix(strings.TrimSpace(text), " 32") {
+			return fmt.Sprint(text, err)
+		}
+		return ""
+	})
 }
 
 // The front ends have different log entries, so neither opens the other's data.
