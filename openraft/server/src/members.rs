@@ -127,7 +127,7 @@ impl Node {
         let member = Member { addr, incarnation, cluster };
         let known = self.membership();
         match known.membership().get_node(&id) {
-            Some(old) if *old == member => return Ok(unchanged(&known)),
+            Some(old) if *old == member => return Ok(Ok(unchanged(&known))),
             Some(old) if [0, incarnation].contains(&self.local.expected_incarnation(id, old)) => {
                 return self.propose(ChangeMembers::SetNodes(BTreeMap::from([(id, member)]))).await;
             }
@@ -152,7 +152,7 @@ impl Node {
         }
         let known = self.membership();
         if *known.membership().get_joint_config() == [voters.clone()] {
-            return Ok(unchanged(&known));
+            return Ok(Ok(unchanged(&known)));
         }
         for (&id, member) in
             known.nodes().filter(|(id, member)| voters.contains(id) && member.incarnation == 0)
@@ -277,9 +277,9 @@ impl Node {
     }
 }
 
-fn unchanged(known: &StoredMembership) -> RaftResult {
+fn unchanged(known: &StoredMembership) -> ClientWriteResponse<Types> {
     let log_id = known.log_id().unwrap_or_default();
-    Ok(ClientWriteResponse { log_id, data: (), membership: Some(known.membership().clone()) })
+    ClientWriteResponse { log_id, data: (), membership: Some(known.membership().clone()) }
 }
 
 fn committed(result: RaftResult) -> Result<(), Refusal> {

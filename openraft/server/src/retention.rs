@@ -69,7 +69,8 @@ impl Retention {
 
     /// Releases the holds that have ended, and returns the lowest remaining one.
     fn floor(&self, log: &Log) -> Option<u64> {
-        let limit = self.log_bytes.max(log.state_bytes) / 2 * 3;
+        // More would not help: a follower catches up only if it receives faster than the log grows.
+        let limit = self.log_bytes.max(log.state_bytes) / 4 * 5;
         let entry_bytes = log.bytes / (log.last.saturating_sub(log.first) + 1) as usize;
         let mut holds = self.holds();
         holds.retain(|node, index| {
@@ -133,8 +134,8 @@ mod tests {
     fn a_hold_is_bounded_in_bytes_and_ends_with_the_membership() {
         let rules = rules();
         rules.hold(4, 1000);
-        assert_eq!(rules.plan(&log(1001, 15_000, None)), Plan::default(), "above log_bytes, but held");
-        assert_eq!(rules.plan(&Log { state_bytes: 200_000, ..log(1001, 30_000, None) }).purge, None);
+        assert_eq!(rules.plan(&log(1001, 13_000, None)), Plan::default(), "above log_bytes, but held");
+        assert_eq!(rules.plan(&Log { state_bytes: 240_000, ..log(1001, 30_000, None) }).purge, None);
         // A follower that advances more slowly than the log is no exception.
         assert_eq!(rules.plan(&log(1001, 30_000, Some(2000))).purge, Some(29_900));
         rules.hold(5, 1000);
