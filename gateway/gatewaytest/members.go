@@ -215,14 +215,14 @@ const transferTimeout = 8 * time.Second
 // joinSlowly adds node 4 as a learner and stalls its first snapshot while the leader makes
 // two more. It reports whether the number of snapshots can be judged: a new leader or a
 // transfer that timed out, as on an overloaded host, starts over.
-func (c *elastic) joinSlowly(stock bool) (steady bool) {
+func (c *elastic) joinSlowly() (steady bool) {
 	c.t.Helper()
 	stalled, resume := make(chan struct{}), make(chan struct{})
 	release := sync.OnceFunc(func() { close(resume) })
 	defer release()
 	gate := sync.OnceFunc(func() { close(stalled); <-resume })
 	c.compact()
-	if c.product.StallTransfer == nil || stock {
+	if c.product.StallTransfer == nil || c.dir != "" { // the large state is too costly for every case
 		c.start(4, gate)
 	} else {
 		c.start(4, nil)
@@ -267,18 +267,18 @@ func testMembers(t *testing.T, p Product) {
 	// The control for the check of the hold in replaceNodes.
 	run("SnapshotLoopWithoutHold", func(t *testing.T) {
 		c := newElastic(t, p, record.Memory, "-snapshot-hold", "0")
-		if steady := c.joinSlowly(false); steady && c.nodes[4].SnapshotsInstalled() < 2 {
+		if steady := c.joinSlowly(); steady && c.nodes[4].SnapshotsInstalled() < 2 {
 			t.Error("a stalled transfer needed no second snapshot")
 		}
 	})
 	for _, tc := range [][2]string{{record.Tuned, record.Memory}, {record.Tuned, record.Written}, {record.Stock, record.Synced}} {
 		run(tc[0]+"-"+tc[1], func(t *testing.T) {
-			replaceNodes(newElastic(t, p, tc[1], "-profile", tc[0]), tc[0] == record.Stock)
+			replaceNodes(newElastic(t, p, tc[1], "-profile", tc[0]))
 		})
 	}
 }
 
-func replaceNodes(c *elastic, stock bool) {
+func replaceNodes(c *elastic) {
 	c.atLeader("refusals", func(ctx context.Context, n reconfigurable) error {
 		for want, err := range map[string]error{
 			"add it first":       n.ChangeMembers(ctx, loadgen.Promote, 4),
@@ -291,7 +291,7 @@ func replaceNodes(c *elastic, stock bool) {
 		}
 		return nil
 	})
-	steady := c.joinSlowly(stock)
+	steady := c.joinSlowly()
 	if n := c.nodes[4].SnapshotsInstalled(); n == 0 || steady && n > 1 {
 		c.t.Errorf("the learner installed %d snapshots, want 1: the log must be held for it", n)
 	}

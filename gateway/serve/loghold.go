@@ -21,6 +21,7 @@ const (
 type hold struct {
 	index    uint64    // the follower needs the entries after this one
 	deadline time.Time // -snapshot-hold after the start of the transfer
+	sent     time.Time // the end of the transfer; zero before
 	active   time.Time // the last progress; zero during the transfer
 }
 
@@ -38,7 +39,7 @@ func (l *LogLimit) Sent(peer int, ok bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if h := l.holds[peer]; h != nil && ok {
-		h.active = l.now()
+		h.sent, h.active = l.now(), l.now()
 	} else {
 		l.release(peer)
 	}
@@ -57,6 +58,11 @@ func (l *LogLimit) Replicated(peer int, index uint64) {
 		return
 	}
 	h.index, h.active = index, l.now()
+	// dragonboat acknowledges entries while it still restores the snapshot, and may fall
+	// behind again. So the hold follows the peer for a while even if it has caught up.
+	if h.sent.IsZero() || h.active.Sub(h.sent) < holdIdle {
+		return
+	}
 	if entries, bytes := l.lag(index); entries <= l.trailing/2 && bytes <= l.budget/2 {
 		l.release(peer) // the trailing log is enough from here on
 	}
