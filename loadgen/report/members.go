@@ -47,7 +47,7 @@ func CatchUp(f record.Fault) string {
 		text += "; "
 	}
 	if m != nil && m.ReceivedBy != "" {
-		text += "received " + MiB(m.ReceivedBytes) + "; "
+		text += "received " + record.Percentile{AtLeast: m.ReceivedBy == record.BySockets}.Bound() + MiB(m.ReceivedBytes) + "; "
 	}
 	text += Plural(f.SnapshotsInstalled, "snapshot") + " installed"
 	if f.P99BeforeUS > 0 && f.P99DuringUS > 0 {
