@@ -63,15 +63,16 @@ func TestForeignCluster(t *testing.T) {
 	r.make(true, `^node \d leads, term \d+$`, "-C", "braft", "leader")
 	r.make(true, `^3 .* (leader|follower) .* unknown +unknown +unknown +unknown$
 		^program: unknown: `, "-C", "braft", "status")
-	r.make(false, "^braft-client: node 1 at .* is somebody else's server: FOREIGN=1 .* writes there, to 10000 counters from 7238744000000000000 on$", "-C", "braft", "client", "THREADS=20")
+	r.make(false, "^braft-client: node 1 at .* belongs to an existing cluster: FOREIGN=1 .* writes there, to 10000 counters from 7238744000000000000 on$", "-C", "braft", "client", "THREADS=20")
 	r.make(false, "has a port, so it is a server that runs already", "-C", "braft", "start", "BRAFT_SERVER="+example)
 	r.make(true, "^node 2 leads", "-C", "braft", "transfer-leader", "TO=2")
 	// The second run finds the counters as the first has left them.
 	for range 2 {
 		r.make(true, `leader node 2 term \d+, existing cluster: version, log and settings unknown$
-			: what the nodes hold is not known: .*somebody else's server.*; \d+ operations on \d+ of \d+ keys, linearizable$
+			safety check: 1 passed, 2 not checked$
+			history linearizable: passed: \d+ operations on \d+ of \d+ keys, linearizable$
 			^verdict: VALID$`, "-C", "braft", "client", "FOREIGN=1", "READS=0.5", "THREADS=20", "WARMUP=0", "MEASURE=0.5s",
 			"FLAGS="+lenient)
 	}
-	r.make(false, "^braft-client: cannot verify: node 1 at .* is somebody else's server", "-C", "braft", "verify")
+	r.make(false, "^braft-client: cannot verify: node 1 at .* belongs to an existing cluster", "-C", "braft", "verify")
 }

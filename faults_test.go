@@ -20,7 +20,7 @@ import (
 // costs is how a table begins that says what a fault has cost; on a busy host the client or the
 // cluster may have been away before it, and that is said.
 func costs(fault string) string {
-	return "^" + fault + `( +\d|: 1 of 1 without figures: (the client itself was away|the system had already been unavailable))`
+	return "^" + fault + `( +\d|: 1 of 1 without figures: (the client itself stalled|the system had already been unavailable))`
 }
 
 // What failures cost, on a cluster that is there for that alone.

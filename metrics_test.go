@@ -45,7 +45,7 @@ func TestMetrics(t *testing.T) {
 	cmd, out := r.command("hashiraft.client", "MODE=open", "RATE=500", "WARMUP=1s", "MEASURE=3s", fmt.Sprintf("METRICS=%d", ports[0]))
 	_ = cmd.Run() // on a busy machine it may be INVALID
 	answered := regexp.MustCompile(`(?m)^  answered +(\d+)`).FindStringSubmatch(out.String())
-	if answered == nil || !strings.Contains(out.String(), "\nhashiraft-client: waiting for Prometheus to take the last figures") {
+	if answered == nil || !strings.Contains(out.String(), "\nhashiraft-client: waiting for a final Prometheus scrape") {
 		t.Fatalf("not measured, or not waited for Prometheus:\n%s", out)
 	}
 	<-seen

@@ -87,7 +87,7 @@ func TestOverSSH(t *testing.T) {
 	r.make(true, `^node 3 stopped$
 		^node 3 started
 		^node \d leads`, "-j4", "hashiraft.restart")
-	r.make(false, "^hashiraft-client: the newest record, .*-open-200.json, is of a run before the nodes were started", "hashiraft.verify")
+	r.make(false, "^hashiraft-client: the newest record, .*-open-200.json, is from before the nodes were started", "hashiraft.verify")
 	r.make(true, "^node 3 stopped$", "hashiraft.stop")
 	r.make(true, "^node 3 not running$", "hashiraft.clean")
 	for i, host := range hosts {

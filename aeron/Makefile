@@ -70,7 +70,7 @@ $(SERVER_JAR): server/pom.xml $(shell find server/src/main -type f) | lacking
 check: | lacking ## the server's own tests
 	@$(call MVN,check) test
 
-java-client: server ## run the Java client that the Go client is held against; THREADS=100 SIZE=64, BENCH_FLAGS
+java-client: server ## run the Java reference client; THREADS=100 SIZE=64, BENCH_FLAGS
 	@$(JVM) --add-opens java.base/jdk.internal.misc=ALL-UNNAMED \
 	  --add-opens java.base/java.util.zip=ALL-UNNAMED -cp $(SERVER_JAR) bench/ClosedLoop.java \
 	  --hosts "$$($(FLEET) hosts -product $(PRODUCT) -private)" --base-port $(call quote,$(BASE_PORT)) \

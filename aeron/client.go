@@ -182,19 +182,19 @@ func (c *client) reply(payload []byte) (at int64, err error) {
 	// The read is what the fragment's length said; now is right after it.
 	at = c.w.Clock.Now()
 	if len(payload) != len(c.payload) {
-		return 0, fmt.Errorf("a reply of %d bytes to requests of %d: the service does not send back what it gets", len(payload), len(c.payload))
+		return 0, fmt.Errorf("a reply of %d bytes to requests of %d: the service does not echo requests", len(payload), len(c.payload))
 	}
 	word := binary.LittleEndian.Uint64(payload)
 	id, use := uint32(word), uint32(word>>32)
 	if int(id) >= len(c.slots) {
-		return 0, fmt.Errorf("a reply to request %d of %d: the service does not send back what it gets", id, len(c.slots))
+		return 0, fmt.Errorf("a reply to request %d of %d: the service does not echo requests", id, len(c.slots))
 	}
 	s := &c.slots[id]
 	if !s.outstanding || s.use != use {
 		return 0, nil // it has ended as unknown
 	}
 	if value := payload[correlationLen:]; len(value) >= loadgen.NumberLen && loadgen.ReadNumber(value) != s.number {
-		return 0, fmt.Errorf("a reply to request %d that has other bytes: the service does not send back what it gets", id)
+		return 0, fmt.Errorf("a reply to request %d that has other bytes: the service does not echo requests", id)
 	}
 	c.complete(id, loadgen.OK, at)
 	return at, nil

@@ -63,7 +63,7 @@ func openCnc(dir string) (*cnc, error) {
 		return nil, err
 	}
 	if info.Size() < cncHeaderLen || info.Size() > 1<<31 {
-		return nil, fmt.Errorf("%s has %d bytes: it is no media driver's", path, info.Size())
+		return nil, fmt.Errorf("%s has %d bytes: it is not a media driver's file", path, info.Size())
 	}
 	b, err := unix.Mmap(int(f.Fd()), 0, int(info.Size()), unix.PROT_READ, unix.MAP_SHARED)
 	if err != nil {
@@ -89,7 +89,7 @@ func (c *cnc) parse() error {
 	}
 	ring := int64(int32(binary.NativeEndian.Uint32(c.file[cncRingLenAt:])))
 	if ring < ringTrailerLen || ring%8 != 0 || cncHeaderLen+ring > int64(len(c.file)) {
-		return fmt.Errorf("%s is no media driver's: a command buffer of %d bytes", path, ring)
+		return fmt.Errorf("%s is not a media driver's file: a command buffer of %d bytes", path, ring)
 	}
 	c.pid = int(binary.NativeEndian.Uint64(c.file[cncPIDAt:]))
 	c.beat = (*int64)(unsafe.Pointer(&c.file[cncHeaderLen+ring-ringTrailerLen+ringBeatAt]))

@@ -64,7 +64,7 @@ const (
 )
 
 var (
-	errShort  = errors.New("message is cut short")
+	errShort  = errors.New("truncated message")
 	errSchema = errors.New("not a message of a cluster session")
 )
 

@@ -408,7 +408,7 @@ func (s *session) fragment(b []byte, whole bool) {
 		switch m := h.message(); {
 		case m.session != s.id || s.state != stateOpen:
 		case !whole:
-			s.fail(errors.New("a reply came in parts: the leader's driver sends smaller datagrams than -mtu says"))
+			s.fail(errors.New("a reply was fragmented: the leader's driver sends smaller datagrams than -mtu says"))
 		default:
 			at, err := s.client.reply(m.payload)
 			if err != nil {

@@ -679,7 +679,7 @@ func TestFailures(t *testing.T) {
 			r.open()
 			r.link.parts = true
 			r.comes(messageFrame(4, 70, "part"))
-		}, "came in parts"},
+		}, "was fragmented"},
 		"reply of another length": {func(r *rig) {
 			r.open()
 			r.comes(messageFrame(4, 70, "12345678"))

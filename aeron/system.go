@@ -67,12 +67,12 @@ func Product() loadgen.Product {
 		// Behind what tells the client which request it is.
 		NumberLen: correlationLen + loadgen.NumberLen,
 		Flags: func(f *flag.FlagSet) {
-			f.IntVar(&set.basePort, "base-port", defaultBasePort, "the first `port` of node 1; node i has the hundred from 100*(i-1) further")
+			f.IntVar(&set.basePort, "base-port", defaultBasePort, "the first `port` of node 1; node i uses 100 ports from this + 100*(i-1)")
 			f.StringVar(&set.dir, "aeron-dir", defaultDir, "the `folder` of the media driver beside the client")
 			f.StringVar(&set.address, "client-addr", "", "the `address` that replies are sent to; by default the one this host reaches node 1 from")
 			f.IntVar(&set.mtu, "mtu", defaultMTU, "the largest datagram in `bytes`, of requests and replies; a request has 64 bytes fewer")
 			f.DurationVar(&set.connect, "connect-timeout", defaultConnect, "the `time` that the first session may take")
-			f.Var(&set.term, "term-length", "`bytes` of a term of the requests' log; half of it may be on its way (64k to 512m)")
+			f.Var(&set.term, "term-length", "`bytes` of a term of the requests' log; half of it may be in flight (64k to 512m)")
 		},
 		Open: func(ctx context.Context, hosts []string) (loadgen.System, error) {
 			return set.open(ctx, hosts)
@@ -85,9 +85,9 @@ func (s system) open(ctx context.Context, hosts []string) (*system, error) {
 	last := portsPerNode*(len(hosts)-1) + statusOffset
 	switch {
 	case len(hosts) == 0 || len(hosts) > maxNodes:
-		return nil, loadgen.Usagef("%d hosts: 1 to %d are possible", len(hosts), maxNodes)
+		return nil, loadgen.Usagef("%d hosts: expected 1 to %d", len(hosts), maxNodes)
 	case s.basePort < 1 || s.basePort+last > 65535:
-		return nil, loadgen.Usagef("-base-port %d: 1 to %d are possible with %d nodes", s.basePort, 65535-last, len(hosts))
+		return nil, loadgen.Usagef("-base-port %d: expected 1 to %d with %d nodes", s.basePort, 65535-last, len(hosts))
 	case s.term < minTerm || s.term > maxTerm || s.term&(s.term-1) != 0:
 		return nil, loadgen.Usagef("-term-length %v: want a power of two from 64k to 512m", &s.term)
 	case s.mtu < 2*frameHeaderLen+messageHeaderLen || s.mtu > min(maxMTU, int(s.term)/8) || s.mtu%32 != 0:
@@ -133,7 +133,7 @@ func ownAddress(ctx context.Context, given string, node netip.AddrPort) (netip.A
 // -connect-timeout at most, so that the reason for none is told in full.
 func (s *system) Dial(w loadgen.Wiring) (loadgen.Client, error) {
 	if most := s.mtu - frameHeaderLen - messageHeaderLen; w.Size < correlationLen || w.Size > most {
-		return nil, fmt.Errorf("SIZE %d: %d to %d bytes are possible with -mtu %d", w.Size, correlationLen, most, s.mtu)
+		return nil, fmt.Errorf("SIZE %d: expected %d to %d bytes with -mtu %d", w.Size, correlationLen, most, s.mtu)
 	}
 	n := max(w.Conns, 1)
 	// Both directions have the MTU, or a reply might come in parts.

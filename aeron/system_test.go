@@ -59,7 +59,7 @@ func TestOpenRefuses(t *testing.T) {
 	}{
 		{nil, "", "0 hosts"},
 		{make([]string, 101), "", "101 hosts"},
-		{one, "-base-port 0", "-base-port 0: 1 to 65526"},
+		{one, "-base-port 0", "-base-port 0: expected 1 to 65526"},
 		{one, "-base-port 65530", "-base-port 65530"},
 		{one, "-mtu 1400", "-mtu 1400: want a multiple of 32 from 96 to 65504"},
 		{one, "-mtu 64", "-mtu 64"},
@@ -86,9 +86,9 @@ func TestDialRefuses(t *testing.T) {
 		args string
 		text string
 	}{
-		{7, "", "SIZE 7: 8 to 1344 bytes"},
-		{1345, "", "SIZE 1345: 8 to 1344 bytes"},
-		{8129, "-mtu 8192", "SIZE 8129: 8 to 8128 bytes"},
+		{7, "", "SIZE 7: expected 8 to 1344 bytes"},
+		{1345, "", "SIZE 1345: expected 8 to 1344 bytes"},
+		{8129, "-mtu 8192", "SIZE 8129: expected 8 to 8128 bytes"},
 		{1344, "", "no media driver in "},
 	} {
 		sys, err := opened([]string{"127.0.0.21"}, append(strings.Fields(test.args), "-aeron-dir", t.TempDir())...)

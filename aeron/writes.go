@@ -11,7 +11,7 @@ import (
 
 // Values implements loadgen.Inspector.
 func (s *system) Values(context.Context, int, []uint64) ([]uint64, uint64, error) {
-	return nil, 0, fmt.Errorf("the service sends back what it gets and keeps no values: %w", errors.ErrUnsupported)
+	return nil, 0, fmt.Errorf("the service echoes requests and keeps no values: %w", errors.ErrUnsupported)
 }
 
 // Writes implements loadgen.Inspector.

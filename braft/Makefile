@@ -76,7 +76,7 @@ null: $(BIN)/braft-null ## build bin/braft-null, the common front end without Ra
 check-front: $(front-dir)/front_test ## test the common front end
 	@$<
 
-stats: $(FLEET) ## brpc's page on Raft, of each node
+stats: $(FLEET) ## print each node's brpc Raft status page
 	@for node in $$($(FLEET) hosts $(FLEET_FLAGS) -port $(call quote,$(peer-port)) | tr , ' '); do \
 	  echo "http://$$node/raft_stat"; \
 	  if command -v curl >/dev/null; then curl -sS --max-time 5 "http://$$node/raft_stat"; fi; done

@@ -200,7 +200,7 @@ func (p *protocol) told(l *follow.Link) error {
 	case codeNoGroup:
 		return noGroup(p.group)
 	case codeNoService, codeNoMethod:
-		return fmt.Errorf("it is no braft node: %s", p.errorText())
+		return fmt.Errorf("it is not a braft node: %s", p.errorText())
 	default:
 		return errors.New(p.errorText())
 	}
@@ -215,5 +215,5 @@ func (p *protocol) told(l *follow.Link) error {
 	case err == nil && slices.Contains(p.addrs, addr):
 		return l.Leads(0, 0) // there are no terms, so only a leader's own word counts
 	}
-	return fmt.Errorf("it says that %.60q leads, which is none of the hosts: name all hosts, by the addresses that the servers have", id)
+	return fmt.Errorf("it reports %.60q as the leader, which is not among the hosts: list all hosts by the servers' own addresses", id)
 }

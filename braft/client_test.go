@@ -390,7 +390,7 @@ func TestClientSilentLeaderReplaced(t *testing.T) {
 	r.Clock.Leap(follow.Grace)
 	r.Idle()
 	r.WantEnds(0, 0, 10)
-	r.WantEvent("node 1 was abandoned by the client: ", "left 10 requests unanswered for 1 s after another node had come to lead")
+	r.WantEvent("node 1 was abandoned by the client: ", "left 10 requests unanswered for 1 s after another node became the leader")
 	r.Submit(0, 10)
 	r.Idle()
 	r.WantEnds(10, 0, 10)
@@ -507,19 +507,19 @@ func TestClientBadPeers(t *testing.T) {
 		serve func(net.Conn)
 		want  string
 	}{
-		"http":     {func(c net.Conn) { c.Write([]byte("HTTP/1.1 400 Bad Request\r\n\r\n")) }, "does not speak baidu_std, but says \"HTTP/1.1 400 Bad Req\""},
+		"http":     {func(c net.Conn) { c.Write([]byte("HTTP/1.1 400 Bad Request\r\n\r\n")) }, "does not speak baidu_std, but sent \"HTTP/1.1 400 Bad Req\""},
 		"garbage":  {func(c net.Conn) { c.Write(bytes.Repeat([]byte{0xff, 0, '\n'}, 30_000)) }, "does not speak baidu_std"},
 		"closes":   {func(c net.Conn) { c.Close() }, ""},
 		"length":   {func(c net.Conn) { c.Write(header(1<<31, 8)) }, "a reply of 2147483648 bytes"},
 		"meta":     {func(c net.Conn) { c.Write(header(100, 1<<30)) }, "with a meta of 1073741824"},
 		"unasked":  {func(c net.Conn) { c.Write(frame([]byte{0x12, 0, 0x20, 5}, nil)) }, "a reply with correlation id 0x5, which is not outstanding"},
-		"question": {func(c net.Conn) { c.Write(readRecordedRequest(t)) }, "a frame that is no reply"},
+		"question": {func(c net.Conn) { c.Write(readRecordedRequest(t)) }, "a frame that is not a reply"},
 		"no braft": {func(c net.Conn) {
 			if q, err := readCall(c); err == nil {
 				q.conn = c
 				q.fail(codeNoService, "Fail to find service")
 			}
-		}, "it is no braft node: error 1001"},
+		}, "it is not a braft node: error 1001"},
 		"empty leader": {func(c net.Conn) {
 			if q, err := readCall(c); err == nil {
 				q.conn = c
@@ -531,7 +531,7 @@ func TestClientBadPeers(t *testing.T) {
 				q.conn = c
 				q.names("10.9.8.7:1:0:0")
 			}
-		}, "says that \"10.9.8.7:1:0:0\" leads, which is none of the hosts"},
+		}, "reports \"10.9.8.7:1:0:0\" as the leader, which is not among the hosts"},
 		"denied": {func(c net.Conn) {
 			if q, err := readCall(c); err == nil {
 				q.conn = c
@@ -553,7 +553,7 @@ func TestClientBadPeers(t *testing.T) {
 		<-accepted
 		r.Turn(1e9)
 		r.Clock.Leap(follow.Timeout)
-		r.WantEvent("connected, and did not say who leads within 2 s")
+		r.WantEvent("connected, but did not report a leader within 2 s")
 	})
 	t.Run("refused", func(t *testing.T) {
 		l, err := net.Listen("tcp", "127.0.0.1:0")

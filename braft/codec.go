@@ -105,7 +105,7 @@ type reply struct {
 // of it has come.
 func (r *reply) decode(b []byte) (int, error) {
 	if n := min(4, len(b)); string(b[:n]) != "PRPC"[:n] {
-		return 0, fmt.Errorf("it does not speak baidu_std, but says %.20q", b)
+		return 0, fmt.Errorf("it does not speak baidu_std, but sent %.20q", b)
 	}
 	if len(b) < headerLen {
 		return 0, nil
@@ -192,7 +192,7 @@ func (r *reply) decodeMeta(b []byte) error {
 	case !ok:
 		return errMeta
 	case !answers || !correlated:
-		return errors.New("a frame that is no reply")
+		return errors.New("a frame that is not a reply")
 	case uint32(compressed) != 0 || uint32(attached) != 0:
 		return errors.New("a reply that is compressed or has an attachment")
 	}
@@ -259,7 +259,7 @@ func parsePeerID(s string) (netip.AddrPort, error) {
 	parts := strings.SplitN(s[port:], ":", 3)
 	addr, err := netip.ParseAddrPort(s[:port] + strings.Join(parts[:min(2, len(parts))], ":"))
 	if err != nil || addr.Port() == 0 {
-		return netip.AddrPort{}, fmt.Errorf("%.60q is no peer id with an IP address and a port", s)
+		return netip.AddrPort{}, fmt.Errorf("%.60q is not a peer id with an IP address and a port", s)
 	}
 	return netip.AddrPortFrom(addr.Addr().Unmap(), addr.Port()), nil
 }

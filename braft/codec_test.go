@@ -162,9 +162,9 @@ func TestDecodeHostileReplies(t *testing.T) {
 		{header(math.MaxUint32, math.MaxUint32), "a reply of 4294967295 bytes"},
 		{header(10, 11), "a reply of 10 bytes with a meta of 11"},
 		{header(10, math.MaxUint32), "with a meta of 4294967295"},
-		{frame(nil, nil), "no reply"},
-		{frame([]byte{0x12, 0}, nil), "no reply"},              // without a correlation id
-		{frame([]byte{0x20, 1}, nil), "no reply"},              // without an answer
+		{frame(nil, nil), "not a reply"},
+		{frame([]byte{0x12, 0}, nil), "not a reply"},           // without a correlation id
+		{frame([]byte{0x20, 1}, nil), "not a reply"},           // without an answer
 		{frame([]byte{0x12, 5, 0x20, 1}, nil), "malformed"},    // a length beyond the meta
 		{frame([]byte{0x12, 0, 0x20}, nil), "malformed"},       // cut off
 		{frame([]byte{0x12, 1, 8, 0x20, 1}, nil), "malformed"}, // the answer cut off

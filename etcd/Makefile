@@ -48,13 +48,13 @@ endif
 
 .PHONY: cleanup knobs variant
 
-server: | lacking ## build bin/etcd-server, ETCD_VERSION of it
+server: | lacking ## build bin/etcd-server at ETCD_VERSION
 	@$(if $(ETCD_SERVER),,$(call release,go.etcd.io/etcd/server/v3,$(ETCD_VERSION)))
 
 variant: programs | lacking
 	@$(call variant-of,go.etcd.io/etcd/server/v3,ETCD_SERVER)
 
-check: ## the benchmark, a module of its own, has to build
+check: ## check that the benchmark module builds
 	@cd bench && go vet ./...
 
 cleanup: asker

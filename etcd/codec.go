@@ -28,7 +28,7 @@ const (
 	snapshotMethod = "/etcdserverpb.Maintenance/Snapshot"
 )
 
-var errMessage = errors.New("its answer is no message of etcd's")
+var errMessage = errors.New("its response is not an etcd message")
 
 // fields tells f of each field of a message: a number, or bytes.
 func fields(b []byte, f func(field protowire.Number, n uint64, bytes []byte)) error {

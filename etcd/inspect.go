@@ -127,7 +127,7 @@ func readContent(path string, first, last uint64) (*content, error) {
 	return c, db.View(func(tx *bbolt.Tx) error {
 		meta, keys := tx.Bucket(metaBucket), tx.Bucket(keyBucket)
 		if meta == nil || keys == nil || len(meta.Get(consistentIndex)) != 8 {
-			return errors.New("not a database of etcd's")
+			return errors.New("not an etcd database")
 		}
 		var compacted uint64
 		for _, name := range compactions {

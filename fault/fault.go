@@ -65,4 +65,4 @@ type Maker interface {
 }
 
 // ErrUnmet says that a fault was made and undone, and that nothing met it.
-var ErrUnmet = errors.New("nothing met the fault: no packet, or no write that needed room")
+var ErrUnmet = errors.New("the fault had no effect: it hit no packet, or no write that needed space")

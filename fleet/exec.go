@@ -42,7 +42,7 @@ func (f *Fleet) Exec(ctx context.Context, argv []string, stdout, stderr io.Write
 		r, err := f.do(ctx, n, wire.Request{Verb: "run", Command: Command{Argv: argv}, Signal: unix.SIGTERM, Grace: execGrace, Stdout: out, Stderr: complaint})
 		switch {
 		case errors.Is(err, context.DeadlineExceeded) && !r.Started.IsZero():
-			err = fmt.Errorf("%s did not end in time, and was ended", output.Shorten(argv[0]))
+			err = fmt.Errorf("%s timed out and was killed", output.Shorten(argv[0]))
 		case err == nil && r.ExitStatus != 0:
 			err = fmt.Errorf("%s: exit status %d", output.Shorten(argv[0]), r.ExitStatus)
 		}
@@ -136,7 +136,7 @@ func (f *Fleet) RunClient(ctx context.Context, c ClientRun) (exit int, err error
 	defer cancel()
 	_, pullErr := f.ssh.Pull(pctx, f.Client(), c.Pull, r.Started)
 	if pullErr != nil {
-		pullErr = fmt.Errorf("its files did not come back: %w", pullErr)
+		pullErr = fmt.Errorf("its files could not be fetched: %w", pullErr)
 	}
 	if err = errors.Join(err, pullErr); err != nil {
 		err = &NodeError{0, err}

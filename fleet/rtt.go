@@ -49,7 +49,7 @@ func (f *Fleet) MeasureRTT(ctx context.Context, pings int, progress io.Writer) (
 	m, err := f.measureRTT(ctx, pings, pingInterval, progress)
 	if errors.Is(err, errInterval) {
 		// All pairs by the same interval, or they do not compare.
-		fmt.Fprintf(progress, "pings every %v are for root there: beginning again with %v\n", pingInterval, slowInterval)
+		fmt.Fprintf(progress, "pings every %v require root there: retrying with %v\n", pingInterval, slowInterval)
 		m, err = f.measureRTT(ctx, pings, slowInterval, progress)
 	}
 	return m, err
@@ -96,7 +96,7 @@ func (f *Fleet) ping(ctx context.Context, from, to Node, pings int, interval tim
 	said := strings.Join(output.LastLines(complaint.Bytes(), 1), "")
 	switch {
 	case err != nil && strings.Contains(err.Error(), exec.ErrNotFound.Error()):
-		return nil, 0, errors.New("ping is not there: install iputils-ping")
+		return nil, 0, errors.New("ping is missing: install iputils-ping")
 	case err != nil:
 		return nil, 0, fmt.Errorf("ping to node %d: %w", to.ID, err)
 	case strings.Contains(said, "minimal interval"):

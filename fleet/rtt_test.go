@@ -171,7 +171,7 @@ echo "3 packets transmitted"`)
 
 func TestRTTFailures(t *testing.T) {
 	for _, c := range []struct{ name, script, want string }{
-		{"missing", "", "ping is not there: install iputils-ping"},
+		{"missing", "", "ping is missing: install iputils-ping"},
 		{"no reply", "echo '3 packets transmitted, 0 received'; exit 1", "none of 3 answered"},
 		{"refused", "echo 'ping: socket: Operation not permitted' >&2; exit 2", "exit status 2: ping: socket: Operation not permitted"},
 	} {

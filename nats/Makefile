@@ -38,7 +38,7 @@ endif
 
 .PHONY: cleanup init-cluster knobs variant
 
-server: | lacking ## build bin/nats-server, NATS_VERSION of it
+server: | lacking ## build bin/nats-server at NATS_VERSION
 	@mkdir -p $(CONF) && $(foreach f,$(wildcard server/*.conf),$(call rig-replace,$(f),$(CONF)/$(notdir $(f))) &&) :
 	@$(if $(NATS_SERVER),,$(call release,github.com/nats-io/nats-server/v2,$(NATS_VERSION)))
 

@@ -40,7 +40,7 @@ debug-server: | lacking
 check: | lacking ## the server's own tests
 	@$(call quote,$(CARGO)) test $(CARGO_FLAGS)
 
-init-cluster: build ## make a cluster of the nodes, or take in again those that lost their log
+init-cluster: build ## form the cluster, or re-add nodes that lost their log
 	@$(if $(rig-common),echo "with FRONTEND=common the nodes form the cluster themselves",$(CLIENT) init-cluster -hosts {peers} $(CLIENT_FLAGS))
 
 knobs: help

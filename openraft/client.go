@@ -211,7 +211,7 @@ func readMetrics(status int, body []byte, node int) (*metrics, error) {
 		return nil, fmt.Errorf("its /metrics are not those of an openraft node: %.100q", body)
 	}
 	if m.Ok.ID != node {
-		return nil, fmt.Errorf("it says it is node %d: name the hosts in the order of their nodes, and the port of this cluster", m.Ok.ID)
+		return nil, fmt.Errorf("it reports that it is node %d: list the hosts in node order, and check the port", m.Ok.ID)
 	}
 	return m.Ok, nil
 }

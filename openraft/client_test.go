@@ -606,7 +606,7 @@ func TestClientWrongNodes(t *testing.T) {
 	if r.Client.Ready() {
 		t.Error("ready")
 	}
-	r.WantEvent("node 1 is down: "+nodes[1].addr.String(), "it says it is node 2: name the hosts in the order")
+	r.WantEvent("node 1 is down: "+nodes[1].addr.String(), "it reports that it is node 2: list the hosts in node order")
 	if len(r.Events) != 2 {
 		t.Errorf("%q", r.Events)
 	}

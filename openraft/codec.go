@@ -123,7 +123,7 @@ func parseHead(b []byte) (h head, used int, err error) {
 			}
 			h.length = n
 		case is(name, "transfer-encoding"):
-			return h, 0, errors.New("its answer is chunked: an answer has to have a Content-Length")
+			return h, 0, errors.New("its answer is chunked: a Content-Length is required")
 		case is(name, "connection"):
 			h.close = h.close || is(value, "close")
 		}

@@ -88,7 +88,7 @@ func (f *forming) step(ctx context.Context) (string, error) {
 	}
 	membership := nodes[known-1].MembershipConfig.Membership
 	if len(membership.Configs) != 1 {
-		return "", errors.New("a change of the membership is under way")
+		return "", errors.New("a membership change is in progress")
 	}
 	voters := membership.voters()
 	var lost []int
@@ -99,7 +99,7 @@ func (f *forming) step(ctx context.Context) (string, error) {
 	}
 	switch {
 	case 2*len(lost) >= len(voters):
-		return "", hopeless{fmt.Errorf("nodes %s have lost their log, so that no majority remembers what was acknowledged: start anew (make restart)", list(lost))}
+		return "", hopeless{fmt.Errorf("nodes %s have lost their log, so no majority has the acknowledged writes: start over (make restart)", list(lost))}
 	case leader == 0:
 		return "", errors.New("no node leads: see the servers' logs")
 	}

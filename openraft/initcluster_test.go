@@ -166,7 +166,7 @@ func TestInitClusterErrors(t *testing.T) {
 		want []string
 	}{
 		{"two have lost their logs", func(m *makings) { formed(m); m.nodes[2], m.nodes[3] = false, false },
-			[]string{"nodes 2,3 have lost their log", "start anew"}},
+			[]string{"nodes 2,3 have lost their log", "start over"}},
 		{"they and the leader", func(m *makings) { formed(m); m.nodes[1], m.nodes[3], m.leader = false, false, 0 },
 			[]string{"nodes 1,3 have lost their log"}},
 		{"no leader", func(m *makings) { formed(m); m.leader, m.looks = 0, 2 }, []string{"no node leads"}},
@@ -198,7 +198,7 @@ func TestInitVerb(t *testing.T) {
 		status int
 		want   string
 	}{
-		{[]string{"-help"}, 0, "make a cluster of the nodes"},
+		{[]string{"-help"}, 0, "form a cluster from the started nodes"},
 		{[]string{"-what"}, 2, "-what"},
 		{[]string{"now"}, 2, `unexpected argument "now"`},
 		{[]string{"-wait", "-1s"}, 2, "-wait -1s"},

@@ -156,7 +156,7 @@ func (s *system) Writes(ctx context.Context, node int, first, last uint64) (*req
 			return p, err
 		}
 		if says.Ok == nil {
-			return p, errors.New("it does not say which writes it has applied")
+			return p, errors.New("it does not report which writes it has applied")
 		}
 		p = requests.Page{Next: says.Ok.Next, Floor: says.Ok.Floor, Twice: says.Ok.Twice}
 		p.Writes, err = hex.DecodeString(says.Ok.Writes)

@@ -59,15 +59,15 @@ var verbs = map[string]struct {
 	summary string
 	run     func(*command, context.Context, []string) error
 }{
-	form:       {"make a cluster of the nodes that have been started", (*command).form},
-	cleanup:    {"remove what runs have written, and nothing else", (*command).cleanup},
-	"status":   {"what every node says of itself", (*command).status},
-	"leader":   {"wait until a leader answers, and name it", (*command).leader},
+	form:       {"form a cluster from the started nodes", (*command).form},
+	cleanup:    {"remove only what runs have written", (*command).cleanup},
+	"status":   {"print each node's status", (*command).status},
+	"leader":   {"wait for a leader and print it", (*command).leader},
 	"transfer": {"make a node the leader", (*command).transfer},
-	"knobs":    {"the knobs of a run, as variables of make; arguments have to be some of them", (*command).knobs},
-	"lacks":    {"which of these kinds of faults this place cannot make, and what it lacks", (*command).lacks},
-	"quiet":    {"wait until this host has done nothing else for a while", (*command).quiet},
-	"verify":   {"hold a run's record against what the nodes have applied", (*command).verify},
+	"knobs":    {"list the knobs as make variables, and check that the arguments are among them", (*command).knobs},
+	"lacks":    {"list the given kinds of faults that cannot be injected here, and what they require", (*command).lacks},
+	"quiet":    {"wait until this host is idle", (*command).quiet},
+	"verify":   {"check a run's acknowledged writes against each node", (*command).verify},
 }
 
 // form is the verb of products that have Product.Form.
@@ -96,14 +96,14 @@ func Main(p loadgen.Product, args []string, stdout, stderr io.Writer) int {
 		verb, ok := verbs[name]
 		ok = ok && (name != form || p.Form != nil) && (name != cleanup || p.Cleanup != nil)
 		if !ok {
-			fmt.Fprintf(stderr, "%s-client: unknown command %q: want flags for a run, or status, leader, transfer, verify, quiet; see -help\n", p.Name, name)
+			fmt.Fprintf(stderr, "%s-client: unknown command %q: expected flags for a run, or status, leader, transfer, verify, quiet; see -help\n", p.Name, name)
 			return exitUsage
 		}
 		run, args = verb.run, args[1:]
 	}
 	c.flags = flag.NewFlagSet(name, flag.ContinueOnError)
 	c.flags.SetOutput(stderr)
-	c.flags.StringVar(&c.hosts, "hosts", "127.0.0.11,127.0.0.12,127.0.0.13", "the nodes' `hosts`, in the order of their numbers")
+	c.flags.StringVar(&c.hosts, "hosts", "127.0.0.11,127.0.0.12,127.0.0.13", "the nodes' `hosts`, in node order")
 	c.flags.StringVar(&c.voters, "members", os.Getenv("RAFTRIG_MEMBERS"), "`numbers` of the hosts that are members, with commas; fleet sets it if not all are")
 	c.flags.StringVar(&c.spares, "spares", os.Getenv("RAFTRIG_SPARES"), "`numbers` of the hosts that add and replace steps may start; fleet sets it")
 	c.flags.StringVar(&c.topology, "topology", "local", "the fleet's topology, for the record")
@@ -223,7 +223,7 @@ func (c *command) knobs(_ context.Context, args []string) error {
 
 func (c *command) help(verb string) {
 	if verb == "" {
-		fmt.Fprintf(c.stdout, "%s-client [flags]: load the cluster and say what came of it\n", c.product.Name)
+		fmt.Fprintf(c.stdout, "%s-client [flags]: run the load and print a summary\n", c.product.Name)
 		for _, name := range []string{"status", "leader", "transfer", "verify", "quiet"} {
 			fmt.Fprintf(c.stdout, "%s-client %s [flags]: %s\n", c.product.Name, name, verbs[name].summary)
 		}
@@ -251,7 +251,7 @@ func (c *command) hostList() ([]string, error) {
 	for i, h := range hosts {
 		hosts[i] = strings.TrimSpace(h)
 		if hosts[i] == "" {
-			return nil, loadgen.Usagef("-hosts %q: want one host a node, with commas between", c.hosts)
+			return nil, loadgen.Usagef("-hosts %q: expected one host per node, separated by commas", c.hosts)
 		}
 	}
 	return hosts, c.readRoster(len(hosts))

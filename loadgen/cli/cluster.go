@@ -125,7 +125,7 @@ func (c *command) status(ctx context.Context, args []string) error {
 		for _, x := range [][2]string{{"program", "program"}, {"settings", "server"}} {
 			value := id.Column(x[1])
 			if value == "" && loadgen.Foreign(nodes) != nil {
-				value = unknown + ": somebody else's servers"
+				value = unknown + ": an existing cluster"
 			}
 			if value != "" && err == nil {
 				_, err = fmt.Fprintf(c.stdout, "%s: %s\n", x[0], value)
@@ -147,7 +147,7 @@ func (c *command) status(ctx context.Context, args []string) error {
 func (c *command) leader(ctx context.Context, args []string) error {
 	var wait time.Duration
 	c.flags.Var(seconds(&wait, 0), "wait", "`time` to wait for a leader that all others follow")
-	among := c.flags.String("nodes", "", "the `numbers` of the nodes that have to be up for that, with commas; all when not given")
+	among := c.flags.String("nodes", "", "comma-separated `numbers` of the nodes that must be up (default all)")
 	if err := c.parse(args); err != nil {
 		return err
 	}
@@ -185,7 +185,7 @@ func (c *command) leader(ctx context.Context, args []string) error {
 }
 
 func (c *command) transfer(ctx context.Context, args []string) error {
-	to := c.flags.Int("to", 0, "`node` that shall lead")
+	to := c.flags.Int("to", 0, "`node` that becomes the leader")
 	if err := c.parse(args); err != nil {
 		return err
 	}
@@ -243,12 +243,12 @@ func (c *command) lead(ctx context.Context, sys loadgen.System, node int) (*load
 
 // form makes a cluster of nodes that have been started.
 func (c *command) form(ctx context.Context, args []string) error {
-	wait := c.flags.Duration("wait", 30*time.Second, "`time` until every node has to be a member")
+	wait := c.flags.Duration("wait", 30*time.Second, "`time` allowed for every node to become a member")
 	if err := c.parse(args); err != nil {
 		return err
 	}
 	if *wait <= 0 {
-		return loadgen.Usagef("-wait %v: want more than 0", *wait)
+		return loadgen.Usagef("-wait %v: expected more than 0", *wait)
 	}
 	sys, err := c.open(ctx)
 	if err != nil {
@@ -271,9 +271,9 @@ func (c *command) form(ctx context.Context, args []string) error {
 
 // verify holds a record against the cluster.
 func (c *command) verify(ctx context.Context, args []string) error {
-	path := c.flags.String("record", "", "`file` of the run; the newest in -out when not given")
+	path := c.flags.String("record", "", "the run's record `file` (default the newest in -out)")
 	out := c.flags.String("out", "results/"+c.product.Name, "`folder` of the records")
-	uptime := c.flags.Float64("uptime", 0, "`seconds` since the start of the nodes: the newest run must not be over by then; 0 when not known")
+	uptime := c.flags.Float64("uptime", 0, "`seconds` since the start of the nodes: an older run is refused; 0 if unknown")
 	inspect := c.flags.Bool("inspect", false, inspectUsage)
 	var wait time.Duration
 	c.flags.Var(seconds(&wait, 10*time.Second), "wait", "`time` for the nodes to reach one index")
@@ -293,7 +293,7 @@ func (c *command) verify(ctx context.Context, args []string) error {
 		return err
 	}
 	if run.Product != c.product.Name {
-		return fmt.Errorf("%s is of a run of %s: -record (RECORD=FILE) names another", *path, run.Product)
+		return fmt.Errorf("%s is a record of %s: -record (RECORD=FILE) names another", *path, run.Product)
 	}
 	least, lacks := "", ""
 	if strings.HasSuffix(*path, partialSuffix) {
@@ -304,7 +304,7 @@ func (c *command) verify(ctx context.Context, args []string) error {
 	}
 	over := run.Started.Add(time.Duration((run.Knobs.WarmupS + run.MeasuredS + run.DrainedS) * 1e9))
 	if !named && *uptime > 0 && time.Since(over).Seconds() > *uptime {
-		return fmt.Errorf("the newest record, %s, is of a run before the nodes were started: run the client first, or name it by RECORD=FILE (-record) if their log is on disk", *path)
+		return fmt.Errorf("the newest record, %s, is from before the nodes were started: run the client first, or name it by RECORD=FILE (-record) if their log is on disk", *path)
 	}
 	sys, err := c.open(ctx)
 	if err != nil {
@@ -316,7 +316,7 @@ func (c *command) verify(ctx context.Context, args []string) error {
 		return err
 	}
 	if n := loadgen.Foreign(c.ask(ctx, sys)); n != nil && !*inspect {
-		return fmt.Errorf("cannot verify: node %d at %s is somebody else's server, which reports neither a count of applied requests nor a digest; INSPECT=1 (-inspect) downloads its data instead", n.Node, n.Addr)
+		return fmt.Errorf("cannot verify: node %d at %s belongs to an existing cluster, and reports neither a count of applied requests nor a digest; INSPECT=1 (-inspect) downloads its data instead", n.Node, n.Addr)
 	} else if n != nil {
 		run.Cluster.Foreign = true
 		return c.verifyExisting(*path, safety.Check(ctx, sys, h, run, safety.Options{Inspect: true}).Proof)
@@ -353,7 +353,7 @@ func (c *command) verify(ctx context.Context, args []string) error {
 	}
 	agree := "agree on digest " + nodes[0].Digest
 	if nodes[0].Digest == "" {
-		agree = "tell no digest of their state"
+		agree = "report no digest of their state"
 	}
 	fmt.Fprintf(c.stdout, "verify: OK: %s%s%d acknowledged%s, %d applied since; %s at index %d %s\n",
 		which, least, run.AckedTotal, lacks, nodes[0].Count-run.AppliedBefore, report.Plural(len(nodes), "node"), nodes[0].Applied, agree)
@@ -383,7 +383,7 @@ func Check(run *record.Run, nodes []loadgen.NodeStatus, settled bool) (faults []
 		for _, n := range nodes {
 			indexes = append(indexes, fmt.Sprintf("node %d %d", n.Node, n.Applied))
 		}
-		faults = append(faults, "the nodes do not come to one index: "+strings.Join(indexes, ", ")+": is something writing, or a follower behind?")
+		faults = append(faults, "the nodes did not reach the same index: "+strings.Join(indexes, ", ")+": is something writing, or a follower behind?")
 	}
 	return faults
 }

@@ -131,7 +131,7 @@ func (w *watch) measureDisks(nodes []record.Node, size int, least time.Duration)
 		}
 		nodes[i].Disk = &d
 		if d.P50US < float64(least.Nanoseconds())/1e3 {
-			return fmt.Errorf("node %d is not synced: %s takes %.1f us for it (limit %v), which no disk does: start with DATA_DIR=DIR on a disk, or with DURABLE=written (FLAGS='-min-sync 0' if it is one)",
+			return fmt.Errorf("node %d is not synced: %s takes %.1f us for it (limit %v), which is too fast for a disk: start with DATA_DIR=DIR on a disk, or with DURABLE=written (FLAGS='-min-sync 0' if it is one)",
 				n.ID, d.Dir, d.P50US, least)
 		}
 	}

@@ -309,7 +309,7 @@ func (c *command) load(ctx context.Context, args []string) error {
 		_, err = fmt.Fprintf(c.stdout, "single run; use REPEATS=5 to measure run-to-run variation\nrecord:  %s\n", where)
 	}
 	if out.page != "" && err == nil {
-		_, err = fmt.Fprintf(c.stdout, "drawing of what cannot be: %s\n", out.page)
+		_, err = fmt.Fprintf(c.stdout, "linearizability violation diagram: %s\n", out.page)
 	}
 	if outErr != nil {
 		if where == "" {
@@ -356,7 +356,7 @@ func (c *command) prepare(ctx context.Context, sys loadgen.System, k *knobs) ([]
 	if loadgen.Leading(nodes) == nil {
 		var ok bool
 		if nodes, ok = c.await(ctx, sys, transferTimeout, func(n []loadgen.NodeStatus) bool { return loadgen.Leading(n) != nil }); !ok {
-			return nil, fmt.Errorf("no node leads after %v: a majority has to run; see the servers' logs", transferTimeout)
+			return nil, fmt.Errorf("no node leads after %v: a majority must be running; see the servers' logs", transferTimeout)
 		}
 	}
 	if n := loadgen.Foreign(nodes); n != nil && !k.Foreign {
@@ -364,7 +364,7 @@ func (c *command) prepare(ctx context.Context, sys loadgen.System, k *knobs) ([]
 		if k.probes(c.product) {
 			writes += fmt.Sprintf(", and to %d more for the fault run's probe", safety.ProbeKeys)
 		}
-		return nil, loadgen.Usagef("node %d at %s is somebody else's server: FOREIGN=1 (-foreign) writes there, to %s", n.Node, n.Addr, writes)
+		return nil, loadgen.Usagef("node %d at %s belongs to an existing cluster: FOREIGN=1 (-foreign) writes there, to %s", n.Node, n.Addr, writes)
 	}
 	if highest := nodes[len(nodes)-1].Node; k.leader > highest {
 		return nil, loadgen.Usagef("-leader %d: the cluster has nodes 1 to %d", k.leader, highest)
@@ -377,7 +377,7 @@ func (c *command) prepare(ctx context.Context, sys loadgen.System, k *knobs) ([]
 			fmt.Fprintf(c.stderr, "%s-client: node %d leads and cannot be moved: %v\n", c.product.Name, loadgen.Leading(nodes).Node, err)
 			return nodes, nil
 		}
-		return nil, fmt.Errorf("%w (-leader 0 takes whichever leads)", err)
+		return nil, fmt.Errorf("%w (-leader 0 accepts any leader)", err)
 	}
 	return c.ask(ctx, sys), nil
 }
@@ -443,7 +443,7 @@ func (c *command) describe(nodes []record.Node, cluster *record.Cluster, address
 	if c.zones != "" {
 		zones := strings.Split(c.zones, ",")
 		if len(zones) != addresses {
-			return loadgen.Usagef("-zones %q: want one zone a node, with commas between", c.zones)
+			return loadgen.Usagef("-zones %q: expected one zone per node, separated by commas", c.zones)
 		}
 		for i, n := range nodes {
 			nodes[i].Zone = zones[n.ID-1]
@@ -458,7 +458,7 @@ func (c *command) describe(nodes []record.Node, cluster *record.Cluster, address
 	if c.machines != "" {
 		var hosts []*record.Environment
 		if err := json.Unmarshal([]byte(c.machines), &hosts); err != nil || len(hosts) != addresses {
-			return loadgen.Usagef("-machines: want an array of what fleet host prints, one a node")
+			return loadgen.Usagef("-machines: expected an array with the output of fleet host for each node")
 		}
 		for i, n := range nodes {
 			nodes[i].Host = cmp.Or(hosts[n.ID-1], new(record.Environment))
@@ -469,7 +469,7 @@ func (c *command) describe(nodes []record.Node, cluster *record.Cluster, address
 
 // loadFlags are those of a run that are no knobs.
 func (c *command) loadFlags() (asJSON *bool, clients *string) {
-	return c.flags.Bool("json", false, "tell of each second and of the record on stderr as JSON, for programs"),
+	return c.flags.Bool("json", false, "report each second and the record's path on stderr as JSON"),
 		c.flags.String("clients", "", "private `addresses` of all clients that share the run, this one's first; fleet client starts the others")
 }
 
@@ -495,7 +495,7 @@ func lock(how int) (unlock func(), err error) {
 		var pid [20]byte
 		n, _ := f.Read(pid[:])
 		f.Close()
-		return nil, fmt.Errorf("another run is under way on this host (pid %s): two at once measure each other; wait for it", pid[:n])
+		return nil, fmt.Errorf("another run is in progress on this host (pid %s): concurrent runs distort each other; wait for it", pid[:n])
 	}
 	_ = f.Truncate(0)
 	_, _ = f.WriteString(strconv.Itoa(os.Getpid()))
@@ -524,7 +524,7 @@ func interruptible(rig *loadgen.Rig, live *live) func() {
 			case <-signals:
 			}
 			if first {
-				live.note("stopping: waiting for the last replies; once more to leave at once")
+				live.note("stopping: waiting for the last replies; press Ctrl-C again to exit now")
 				rig.Stop()
 			} else {
 				rig.Abort()

@@ -41,7 +41,7 @@ func leadersTold(figures *metrics.Server, dial func(loadgen.Wiring) (loadgen.Cli
 // lastScrape ends the server when Prometheus has what came of the run.
 func lastScrape(ctx context.Context, figures *metrics.Server, live *live) {
 	if figures.Waits() && !live.json {
-		live.note("waiting for Prometheus to take the last figures; Ctrl-C leaves at once")
+		live.note("waiting for a final Prometheus scrape; Ctrl-C exits now")
 	}
 	figures.Close(ctx)
 }

@@ -43,7 +43,7 @@ func openOutput(k *knobs, base record.Run) (*output, error) {
 	base.Verdict.Reasons = []record.Reason{{Code: "interrupted", Text: "the client exited before anything was recorded"}}
 	o.partial = filepath.Join(k.out, record.FileName(&base)+partialSuffix)
 	if err := record.Write(o.partial, &base); err != nil {
-		return nil, fmt.Errorf("-out: %w: free some room or choose another folder", err)
+		return nil, fmt.Errorf("-out: %w: free some space or choose another folder", err)
 	}
 	if o.prefix == "" {
 		return o, nil
@@ -56,11 +56,11 @@ func openOutput(k *knobs, base record.Run) (*output, error) {
 		o.hlog, err = os.Create(o.prefix + ".hlog")
 	}
 	if err == nil {
-		o.log, err = record.NewHLog(o.hlog, time.Now(), "latency from the scheduled instant or the send; service from the send; lag from scheduled to sent; what was not acknowledged is in the last interval")
+		o.log, err = record.NewHLog(o.hlog, time.Now(), "latency from the scheduled time or the send; service from the send; lag from scheduled to sent; unacknowledged requests are in the last interval")
 	}
 	if err != nil {
 		o.close()
-		return nil, fmt.Errorf("-hdr-out: %w: free some room or choose another prefix", err)
+		return nil, fmt.Errorf("-hdr-out: %w: free some space or choose another prefix", err)
 	}
 	return o, nil
 }

@@ -25,7 +25,7 @@ type objective struct {
 }
 
 func (o *objective) register(f *flag.FlagSet) {
-	f.Func("slo", "what latencies have to keep, as in `p99<5ms` or p50<1ms,p99.9<20ms; a run that misses it ends with status 4", func(s string) (err error) {
+	f.Func("slo", "latency objective, such as `p99<5ms` or p50<1ms,p99.9<20ms; a run that misses it exits with status 4", func(s string) (err error) {
 		o.text = s
 		o.slo, err = record.ParseSLO(s)
 		return err

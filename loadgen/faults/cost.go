@@ -171,7 +171,7 @@ func doubt(f *record.Fault, answers []time.Duration, aways []loadgen.Away, gap, 
 		away = max(away, min(a.To, to)-max(a.From, from))
 	}
 	if away > max(awayMost, outage/awayMostShare) {
-		f.Err = fmt.Sprintf("the client itself was away for %.1f s of it: it was stopped, or had no core", away.Seconds())
+		f.Err = fmt.Sprintf("the client itself stalled for %.1f s of it: it was suspended or starved of CPU", away.Seconds())
 	}
 }
 

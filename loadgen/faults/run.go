@@ -446,7 +446,7 @@ func (r *Run) begin(step fault.Step) {
 		case step.Fault.Kind != fault.Transfer:
 			undo, err = r.Maker.Begin(ctx, f)
 		case f.Nodes[0] == leader.Node:
-			err = fmt.Errorf("node %d led already", leader.Node)
+			err = fmt.Errorf("node %d was already the leader", leader.Node)
 		default:
 			err = r.System.TransferLeader(ctx, f.Nodes[0])
 		}

@@ -124,7 +124,7 @@ type line struct{ first, last uint32 }
 // wait for them.
 func New(w loadgen.Wiring, addrs []netip.AddrPort, p Protocol, o Options) (*Client, error) {
 	if len(addrs) == 0 || len(addrs) > MaxNodes {
-		return nil, fmt.Errorf("%d nodes: 1 to %d are possible", len(addrs), MaxNodes)
+		return nil, fmt.Errorf("%d nodes: expected 1 to %d", len(addrs), MaxNodes)
 	}
 	c := &Client{w: w, protocol: p, options: o, conns: w.Conns, slots: make([]slot, w.Slots)}
 	if c.conns == 0 && o.OneRequest {

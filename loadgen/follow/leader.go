@@ -250,7 +250,7 @@ func (c *Client) end(l *Link) {
 		}
 	case !c.opened && c.target == n:
 		c.w.Event(record.Event{Kind: record.Refused, Node: n.id,
-			Text: fmt.Sprintf("connection %d of %d: %v: use fewer (-conns) if it takes no more", l.conn+1, c.conns, err)})
+			Text: fmt.Sprintf("connection %d of %d: %v: use fewer (-conns) if the node limits them", l.conn+1, c.conns, err)})
 	case refused:
 		n.barred = c.at + BarTime
 	}
@@ -286,9 +286,9 @@ func (c *Client) tick() {
 		case l.state == dialing:
 			c.fail(l, errNoConnection)
 		case !l.said:
-			c.fail(l, errors.New("connected, and did not say who leads within 2 s"))
+			c.fail(l, errors.New("connected, but did not report a leader within 2 s"))
 		case l.node.held == 0:
-			c.fail(l, errors.New("did not say who leads within 2 s"))
+			c.fail(l, errors.New("did not report a leader within 2 s"))
 		default:
 			l.deadline = c.at + Timeout // it holds requests: wait on
 		}
@@ -304,7 +304,7 @@ func (c *Client) tick() {
 		case c.at < n.cutAt:
 			c.wake(n.cutAt)
 		default:
-			c.cut(n, fmt.Sprintf("it left %d requests unanswered for 1 s after another node had come to lead", n.held))
+			c.cut(n, fmt.Sprintf("it left %d requests unanswered for 1 s after another node became the leader", n.held))
 		}
 	}
 	if c.target != nil {

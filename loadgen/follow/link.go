@@ -186,7 +186,7 @@ func (l *Link) LeadsSince(leader int, since uint64) error { return l.leads(leade
 func (l *Link) leads(leader int, term, rank uint64) error {
 	c, n := l.client, l.node
 	if leader > len(c.nodes) {
-		return fmt.Errorf("it says that node %d leads, of %d nodes: name all hosts of the cluster", leader, len(c.nodes))
+		return fmt.Errorf("it reports that node %d leads, of %d nodes: list all hosts of the cluster", leader, len(c.nodes))
 	}
 	c.usable(l)
 	if l != n.teller {

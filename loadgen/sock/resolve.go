@@ -13,7 +13,7 @@ import (
 // error names it.
 func Resolve(ctx context.Context, hosts []string, port int) ([]netip.AddrPort, error) {
 	if port < 1 || port > 65535 {
-		return nil, fmt.Errorf("-port %d: 1 to 65535 are possible", port)
+		return nil, fmt.Errorf("-port %d: expected 1 to 65535", port)
 	}
 	addrs := make([]netip.AddrPort, len(hosts))
 	for i, host := range hosts {

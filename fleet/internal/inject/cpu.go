@@ -53,7 +53,7 @@ func cpuGroups() (dir string, v2 bool, err error) {
 			return fields[4], true, nil
 		}
 	}
-	return "", false, cmp.Or(err, errors.New("there are no control groups of the processor"))
+	return "", false, cmp.Or(err, errors.New("there is no CPU cgroup controller"))
 }
 
 // newGroup makes a control group that has a share of one core, and says in which

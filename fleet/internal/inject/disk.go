@@ -263,7 +263,7 @@ func (l *Host) trace(ctx context.Context, n inventory.Node, pid int, p wire.Part
 		return nil, fmt.Errorf("strace: %s", strings.Join(output.LastLines(said.Bytes(), 1), ""))
 	}
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("strace does not get hold of the node: %w", err), undo(context.WithoutCancel(ctx)))
+		return nil, errors.Join(fmt.Errorf("strace cannot attach to the node: %w", err), undo(context.WithoutCancel(ctx)))
 	}
 	return undo, nil
 }

@@ -40,7 +40,7 @@ func (inv Inventory) WithClients(n int) (Inventory, error) {
 	inv.Clients = slices.Clone(inv.named[:min(n, len(inv.named))])
 	for id := len(inv.Clients) + 1; id <= n; id++ {
 		if inv.Transport != TransportLocal || inv.Topology == TopologyNetns {
-			return inv, fmt.Errorf("%d clients: the inventory names %d: add CLIENT%d=HOST, or take fewer (CLIENTS)", n, len(inv.named), id)
+			return inv, fmt.Errorf("%d clients: the inventory names %d: add CLIENT%d=HOST, or use fewer (CLIENTS)", n, len(inv.named), id)
 		}
 		inv.Clients = append(inv.Clients, Node{-id, inv.Client})
 	}
@@ -51,10 +51,10 @@ func (inv Inventory) WithClients(n int) (Inventory, error) {
 // spares as before.
 func (inv Inventory) Sized(n int) (Inventory, error) {
 	if _, err := ParseSize(strconv.Itoa(n)); err != nil {
-		return inv, fmt.Errorf("a cluster of %d nodes: %w: CLUSTER=%d takes the first of them", n, err, max(1, n-1))
+		return inv, fmt.Errorf("a cluster of %d nodes: %w: CLUSTER=%d uses the first of them", n, err, max(1, n-1))
 	}
 	if n > len(inv.all) {
-		return inv, fmt.Errorf("a cluster of %d nodes: the inventory names %d: add NODE%d=HOST, or take fewer (CLUSTER)", n, len(inv.all), len(inv.all)+1)
+		return inv, fmt.Errorf("a cluster of %d nodes: the inventory names %d: add NODE%d=HOST, or use fewer (CLUSTER)", n, len(inv.all), len(inv.all)+1)
 	}
 	return inv.withSpares(n, inv.Spares)
 }
@@ -82,7 +82,7 @@ func readBegun(dir string) (b begun, err error) {
 		return b, nil
 	}
 	if err == nil && (json.Unmarshal(text, &b) != nil || b.Nodes < 0 || b.Spares < 0) {
-		err = fmt.Errorf("%s: not what start wrote: remove it", begunFile(dir))
+		err = fmt.Errorf("%s: malformed: remove it", begunFile(dir))
 	}
 	return b, err
 }

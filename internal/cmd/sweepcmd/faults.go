@@ -13,7 +13,7 @@ import (
 )
 
 // errBroken says that a system broke its promise.
-var errBroken = errors.New("what a system answered cannot be right")
+var errBroken = errors.New("safety violation")
 
 // damage is what faults cost one product: that of its VALID runs or, where there are
 // none, of all.
@@ -86,7 +86,7 @@ func faultsVerb(e env, f *flag.FlagSet, args []string) error {
 // damages that are in records, or in the records that CSV files name.
 func damages(files []string) ([]*damage, error) {
 	if len(files) == 0 {
-		return nil, usagef("which files? want run records, or the CSV files beside them")
+		return nil, usagef("no input: expected run records, or the CSV files beside them")
 	}
 	var all []*damage
 	first := map[string]*record.Run{}
@@ -116,11 +116,11 @@ func damages(files []string) ([]*damage, error) {
 				all, first[run.Product] = append(all, newDamage(run)), run
 			}
 			if run.Knobs.Rate != all[i].Rate {
-				return nil, usagef("%s: rate %d, not %d as in the first run of %s: print them apart", path, run.Knobs.Rate, all[i].Rate, run.Product)
+				return nil, usagef("%s: rate %d, not %d as in the first run of %s: print them separately", path, run.Knobs.Rate, all[i].Rate, run.Product)
 			}
 			for _, d := range first[run.Product].Identity().Differences(run.Identity()) {
 				if d.Name != "client.faults" { // it was calm before each
-					return nil, usagef("%s: %s as in the first run of %s: print them apart", path, d, run.Product)
+					return nil, usagef("%s: %s as in the first run of %s: print them separately", path, d, run.Product)
 				}
 			}
 			all[i].add(path, run)
