@@ -71,7 +71,7 @@ DataDir::DataDir(const std::string& path, const std::string& owner, bool keep, b
     if (free < kLeastFree) {
       throw Failure(path_, std::to_string(free >> 20) + " MiB free, a log needs " +
                                std::to_string(kLeastFree >> 20) +
-                               ": make room, or choose another -data");
+                               ": free some space, or choose another -data");
     }
   } catch (const fs::filesystem_error& e) {
     close(lock_);

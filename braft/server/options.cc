@@ -27,24 +27,24 @@ DEFINE_bool(memory_log, false,
             "-durable memory, -frontend common and -profile tuned");
 DEFINE_string(peers, "", "all nodes in the order of their numbers, as ip:port,ip:port,...");
 DEFINE_string(durable, "memory",
-              "what acknowledged writes survive: memory (nothing), written (the end of all "
-              "processes), synced (a loss of power)");
+              "durability: memory, written (no fsync, survives a crash of all "
+              "processes), synced (fsync, survives a power failure)");
 DEFINE_string(data, "", "directory of log, votes and snapshots, with -durable written and synced");
 DEFINE_string(memory, "",
               "directory of the same with -durable memory, on a tmpfs: emptied at the start and "
               "removed at the end; by default /dev/shm/raftrig-braft-nodeN");
 DEFINE_string(group, "Atomic", "name of the Raft group");
 DEFINE_string(election_timeout, "2s",
-              "silence after which a follower stands for election at the earliest, as 2s or 500ms");
-DEFINE_int32(snapshot_interval, 10, "seconds between snapshots, which cut the log; 0 for none");
-DEFINE_int32(pipeline, 4, "append requests on their way to one follower at a time");
-DEFINE_int32(max_entries_size, 1024, "entries in one append request, at most");
-DEFINE_int32(apply_batch, 32, "requests that are put into the log in one go, at most");
+              "minimum time without a heartbeat before an election, such as 2s or 500ms");
+DEFINE_int32(snapshot_interval, 10, "seconds between snapshots, which compact the log; 0 for none");
+DEFINE_int32(pipeline, 4, "append requests in flight per follower");
+DEFINE_int32(max_entries_size, 1024, "maximum entries per append request");
+DEFINE_int32(apply_batch, 32, "maximum requests appended to the log at once");
 DEFINE_bool(append_entries_cache, true,
-            "a follower keeps an append request that came before its turn");
+            "followers cache append requests that arrive out of order");
 DEFINE_bool(lease, false,
             "the leader has a lease, for lease_get; on all nodes or on none");
-DEFINE_int32(threads, 0, "worker threads of brpc; 0 is one a core, and 9 at least");
+DEFINE_int32(threads, 0, "worker threads of brpc; 0 is one per core, at least 9");
 
 namespace raftrig {
 namespace {
@@ -88,7 +88,7 @@ bool Given(const char* flag) { return !gflags::GetCommandLineFlagInfoOrDie(flag)
 
 void SetUpstream(const char* flag, const std::string& value) {
   if (gflags::SetCommandLineOption(flag, value.c_str()).empty()) {
-    throw std::runtime_error(std::string("this brpc or braft takes no -") + flag + "=" + value +
+    throw std::runtime_error(std::string("this brpc or braft has no flag -") + flag + "=" + value +
                              ": use a version that the README names");
   }
 }
@@ -102,7 +102,7 @@ void Help(std::ostream& out) {
     out << ")\n        " << info.description << "\n";
   }
   out << "  -version\n        print the version of the libraries and exit\n"
-         "Flags of brpc and braft are taken as well, as -raft_leader_batch=512.\n";
+         "Flags of brpc and braft are also accepted, such as -raft_leader_batch=512.\n";
 }
 
 // SetFlags walks over -name value, -name=value and, for a bool, -name. It

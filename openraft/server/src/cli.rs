@@ -249,14 +249,13 @@ fn read(mut parser: Parser) -> Result<Request, lexopt::Error> {
     while let Some(arg) = parser.next()? {
         let Arg::Long(name) = arg else { return Err(arg.unexpected()) };
         let name = name.to_owned();
-        let mut number = |min: u64, max: u64| -> Result<u64, lexopt::Error> {
-            let value = parser.value()?.string()?;
-            value
-                .parse()
-                .ok()
-                .filter(|n| (min..=max).contains(n))
-                .ok_or_else(|| format!("--{name} {value:?}: want a number from {min} to {max}").into())
-        };
+        let mut number =
+            |min: u64, max: u64| -> Result<u64, lexopt::Error> {
+                let value = parser.value()?.string()?;
+                value.parse().ok().filter(|n| (min..=max).contains(n)).ok_or_else(|| {
+                    format!("--{name} {value:?}: expected a number from {min} to {max}").into()
+                })
+            };
         const HOUR_MS: u64 = 3_600_000;
         match name.as_str() {
             "id" => id = Some(number(1, 1 << 32)?),
@@ -331,7 +330,7 @@ fn choice<T: Copy>(
     all.iter().copied().find(|&one| word(one) == value).ok_or_else(|| {
         let mut words: Vec<_> = all.iter().copied().map(word).collect();
         let last = words.pop().unwrap_or_default();
-        format!("--{name} {value:?}: want {} or {last}", words.join(", ")).into()
+        format!("--{name} {value:?}: expected {} or {last}", words.join(", ")).into()
     })
 }
 
@@ -348,7 +347,7 @@ fn time(name: &str, text: &str, least_ms: u64) -> Result<Duration, String> {
         .find(|(name, _)| *name == unit)
         .and_then(|(_, seconds)| Duration::try_from_secs_f64(number.parse::<f64>().ok()? * seconds).ok())
         .filter(|time| (Duration::from_millis(least_ms)..=Duration::from_secs(60)).contains(time))
-        .ok_or_else(|| format!("--{name} {text:?}: want a time from {least_ms}ms to 1m, as 2s or 500ms"))
+        .ok_or_else(|| format!("--{name} {text:?}: expected a time from {least_ms}ms to 1m, as 2s or 500ms"))
 }
 
 #[cfg(test)]

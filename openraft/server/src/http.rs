@@ -97,7 +97,7 @@ pub async fn serve(listener: TcpListener, max_connections: usize, handler: Arc<i
             Err(e) => {
                 // As when no file is left. Connections that close make room.
                 if !failing {
-                    eprintln!("cannot take a connection, and will try again: {e}");
+                    eprintln!("cannot accept a connection, retrying: {e}");
                 }
                 failing = true;
                 tokio::time::sleep(Duration::from_millis(50)).await;

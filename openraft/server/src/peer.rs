@@ -238,7 +238,7 @@ impl Hello {
         } else if self.target != *id {
             Some(format!("this is node {id} at {addr}, not node {}", self.target))
         } else if self.incarnation != local.incarnation && self.incarnation != 0 {
-            Some(format!("node {id} at {addr} has lost the log that its cluster knows it with: add it anew"))
+            Some(format!("node {id} at {addr} has lost its log: add it again"))
         } else if !local.join(self.cluster) {
             Some(format!("node {id} at {addr} belongs to another cluster"))
         } else {
@@ -685,7 +685,7 @@ mod tests {
         };
         assert_eq!(refusal(0, 0, 0), "", "anyone may ask who is there");
         assert!(refusal(3, 77, 5).contains("not node 3"));
-        assert!(refusal(2, 76, 5).contains("has lost the log"));
+        assert!(refusal(2, 76, 5).contains("has lost its log"));
         assert_eq!(
             local.cluster.load(Ordering::Acquire),
             0,

@@ -142,7 +142,7 @@ impl Requests {
                     }
                     self.partial += 1;
                     if part.size == 0 || part.size == PART_BITS || self.partial > MAX_PARTS {
-                        return Err(Malformed("the numbers of writes are not as a node keeps them"));
+                        return Err(Malformed("the set of write numbers is malformed"));
                     }
                     Some(Arc::new(part))
                 }

@@ -64,7 +64,7 @@ final class Driver {
                     .aeronDirectoryName(dir.toString())
                     .warnIfDirectoryExists(false)
                     .errorHandler(say)
-                    .terminationHook(() -> stop.fail("a client ended the driver"));
+                    .terminationHook(() -> stop.fail("a client terminated the driver"));
                 try (MediaDriver driver = MediaDriver.launch(context)) {
                     say.info("aeron driver ready in %s (%s, mtu %d)", driver.aeronDirectoryName(),
                         profile.name().toLowerCase(Locale.ROOT).replace('_', '-'), context.mtuLength());

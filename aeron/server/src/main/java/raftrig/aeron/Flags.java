@@ -52,7 +52,7 @@ final class Flags {
             }
             boolean valueFollows = i + 1 < args.size() && !args.get(i + 1).startsWith("--");
             if (!valueFollows && !flag.isSwitch) {
-                throw new UsageException("--%s wants a value", name);
+                throw new UsageException("--%s requires a value", name);
             }
             if (values.put(name, valueFollows ? args.get(++i) : "1") != null) {
                 throw new UsageException("--%s is given twice", name);
@@ -96,7 +96,7 @@ final class Flags {
         } catch (NumberFormatException e) {
             // Reported below, as a number out of range is.
         }
-        throw new UsageException("--%s %s: want a whole number from %d to %d", name, value, min, max);
+        throw new UsageException("--%s %s: expected a whole number from %d to %d", name, value, min, max);
     }
 
     boolean toggled(String name) {
@@ -114,7 +114,7 @@ final class Flags {
                 return n << shift;
             }
         }
-        throw new UsageException("--%s %s: want bytes from %s to %s, as in 64k or 16m",
+        throw new UsageException("--%s %s: expected bytes from %s to %s, such as 64k or 16m",
             name, value, size(min), size(max));
     }
 
@@ -127,7 +127,7 @@ final class Flags {
                 return Math.round(ms * 1e6);
             }
         }
-        throw new UsageException("--%s %s: want a time from %s to %s, as in 2s or 500ms",
+        throw new UsageException("--%s %s: expected a time from %s to %s, such as 2s or 500ms",
             name, text(name), time(minMs * 1_000_000), time(maxMs * 1_000_000));
     }
 
@@ -149,7 +149,7 @@ final class Flags {
             }
             all.append(all.isEmpty() ? "" : ", ").append(word);
         }
-        throw new UsageException("--%s %s: want one of %s", name, value, all);
+        throw new UsageException("--%s %s: expected one of %s", name, value, all);
     }
 
     /** A number of bytes as people write it: whole k, m or g where it is that. */

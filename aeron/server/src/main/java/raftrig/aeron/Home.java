@@ -43,7 +43,7 @@ final class Home implements AutoCloseable {
         try {
             Files.createDirectories(dir);
             if (!Files.exists(lockFile) && !list(dir).isEmpty()) {
-                throw new StartException("%s holds files of somebody else: name another directory", dir);
+                throw new StartException("%s contains unrelated files: name another directory", dir);
             }
             FileChannel channel = FileChannel.open(lockFile, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
             FileLock lock = tryLock(channel);

@@ -21,7 +21,7 @@ final class Mtu {
         long min = DataHeaderFlyweight.HEADER_LENGTH + FrameDescriptor.FRAME_ALIGNMENT;
         long mtu = flags.number("mtu", min, max);
         if (mtu % FrameDescriptor.FRAME_ALIGNMENT != 0) {
-            throw new UsageException("--mtu %d: want a multiple of %d (%d or %d)", mtu, FrameDescriptor.FRAME_ALIGNMENT,
+            throw new UsageException("--mtu %d: expected a multiple of %d (%d or %d)", mtu, FrameDescriptor.FRAME_ALIGNMENT,
                 mtu / FrameDescriptor.FRAME_ALIGNMENT * FrameDescriptor.FRAME_ALIGNMENT,
                 (mtu / FrameDescriptor.FRAME_ALIGNMENT + 1) * FrameDescriptor.FRAME_ALIGNMENT);
         }

@@ -78,7 +78,7 @@ final class Node implements AutoCloseable {
                         s.port(Ports.ARCHIVE), s.port(Ports.CATCHUP), node.log,
                         Ports.endpoint(s.host(), s.port(Ports.STATUS)));
                     if (s.appointedLeader() != 0) {
-                        say.info("warning: only node %d may lead: when it ends, nobody does", s.appointedLeader());
+                        say.info("warning: only node %d may lead: if it fails, there is no leader", s.appointedLeader());
                     }
                     while (!stop.await(WATCH_MS)) {
                         watchSpace(home.dir(), stop);
@@ -101,7 +101,7 @@ final class Node implements AutoCloseable {
         long left = Space.left(dir);
         if (left < SPACE_RESERVE) {
             stop.fail(String.format("%s has %d MiB left: the recorded log, 128 bytes for a request of 64, has filled it;"
-                + " start anew, or keep the log on a disk (--durable written)", dir, left >> 20));
+                + " start over, or keep the log on a disk (--durable written)", dir, left >> 20));
         }
     }
 
@@ -181,7 +181,7 @@ final class Node implements AutoCloseable {
                 .clusteredService(service)
                 .idleStrategySupplier(idle)
                 .errorHandler(say)
-                .terminationHook(() -> stop.fail("the service ended by itself")));
+                .terminationHook(() -> stop.fail("the service exited unexpectedly")));
         } catch (RuntimeException e) {
             CloseHelper.quietCloseAll(status, launched);
             throw e;
@@ -214,7 +214,7 @@ final class Node implements AutoCloseable {
             // A spinning node touches its memory before it is used; another takes it only where it writes.
             .termBufferSparseFile(!s.spin())
             .errorHandler(say)
-            .terminationHook(() -> stop.fail("the media driver ended by itself"));
+            .terminationHook(() -> stop.fail("the media driver exited unexpectedly"));
         if (idle != null) {
             driver.conductorIdleStrategy(idle.get())
                 .senderIdleStrategy(idle.get())
@@ -270,7 +270,7 @@ final class Node implements AutoCloseable {
             .idleStrategySupplier(idle)
             .archiveContext(toArchive.clone())
             .errorHandler(say)
-            .terminationHook(() -> stop.fail("the consensus module ended by itself"));
+            .terminationHook(() -> stop.fail("the consensus module exited unexpectedly"));
     }
 
     static ConsensusModule.Context timers(ConsensusModule.Context consensus, NodeSettings s) {

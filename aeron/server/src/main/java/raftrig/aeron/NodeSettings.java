@@ -51,12 +51,12 @@ record NodeSettings(int node, List<String> hosts, int basePort, Path dir, Durabl
             .flag("addr", "", "this node's address, when it is not the one in --peers")
             .flag("base-port", "9000", "first port of node 1's block of 100; node 2 has the next block")
             .flag("dir", "", "the node's directory, in memory; by default " + SHM + "/nodeN")
-            .flag("durable", "memory", "what acknowledged requests survive: memory (nothing), written (the end of all"
-                + " processes), synced (a loss of power)")
+            .flag("durable", "memory", "durability: memory, written (no fsync, survives a crash of all"
+                + " processes), synced (fsync, survives a power failure)")
             .flag("data", "", "directory of the recorded log, terms and votes, with --durable written and synced")
             .flag("profile", "tuned", "stock (Aeron's timers, threading, idle strategies and term length) or tuned;"
                 + " explicit flags take precedence")
-            .toggle("spin", "1 has every thread spin, and wants a core for each")
+            .toggle("spin", "1 makes every thread spin, which requires a core for each")
             .flag("cores", "1", "physical cores of this node; without --spin, 4 or more spin and 8 or more also get"
                 + " dedicated threads")
             .flag("idle-ns", "50000", "sleep of a thread that finds no work, in ns")
@@ -64,11 +64,11 @@ record NodeSettings(int node, List<String> hosts, int basePort, Path dir, Durabl
                 + " shared, with --spin 1 dedicated")
             .flag("mtu", "1408", "largest datagram of log and ingress, in bytes: a multiple of 32")
             .flag("term-length", "16m", "term of the log, a power of two from 64k to 512m")
-            .flag("log-space", "512m", "room for the recorded log that has to be free at start")
+            .flag("log-space", "512m", "free space required for the recorded log at start")
             .flag("appointed-leader", "0", "the only node that may lead; removes failover")
-            .flag("election-timeout", "2s", "silence after which a follower stands for election at the earliest")
-            .flag("session-timeout-ms", "10000", "a session that is silent for that long is closed")
-            .flag("max-sessions", "1000", "sessions at the same time");
+            .flag("election-timeout", "2s", "minimum time without a heartbeat before a follower starts an election")
+            .flag("session-timeout-ms", "10000", "idle time after which a session is closed")
+            .flag("max-sessions", "1000", "maximum number of concurrent sessions");
     }
 
     static NodeSettings parse(List<String> args) {
@@ -76,7 +76,7 @@ record NodeSettings(int node, List<String> hosts, int basePort, Path dir, Durabl
         List<String> hosts = List.of(f.text("peers").split(",", -1));
         for (String host : hosts) {
             if (host.isBlank() || host.contains("|") || new HashSet<>(hosts).size() != hosts.size()) {
-                throw new UsageException("--peers %s: want the address of each node once, with commas", f.text("peers"));
+                throw new UsageException("--peers %s: expected the address of each node once, with commas", f.text("peers"));
             }
         }
         int node = (int) f.number("id", 1, hosts.size());
@@ -94,7 +94,7 @@ record NodeSettings(int node, List<String> hosts, int basePort, Path dir, Durabl
         if (durable != Durable.MEMORY) {
             data = Path.of(f.text("data")).toAbsolutePath().normalize();
             if (data.startsWith(dir) || dir.startsWith(data)) {
-                throw new UsageException("--data %s: want one beside --dir %s", data, dir);
+                throw new UsageException("--data %s: expected one beside --dir %s", data, dir);
             }
         }
 
@@ -105,7 +105,7 @@ record NodeSettings(int node, List<String> hosts, int basePort, Path dir, Durabl
         }
         long term = f.bytes("term-length", TERM_MIN, TERM_MAX);
         if (Long.bitCount(term) != 1) {
-            throw new UsageException("--term-length %s: want a power of two", f.text("term-length"));
+            throw new UsageException("--term-length %s: expected a power of two", f.text("term-length"));
         }
         long cores = f.number("cores", 1, 1 << 16);
         boolean spin = f.isSet("spin") ? f.toggled("spin") : !stock && Cores.spin(cores, SocketBuffers.large());
@@ -117,7 +117,7 @@ record NodeSettings(int node, List<String> hosts, int basePort, Path dir, Durabl
         if (f.isSet("threading")) {
             threading = f.oneOf("threading", ThreadingMode.class);
             if (threading == ThreadingMode.INVOKER) {
-                throw new UsageException("--threading invoker: want shared, shared-network or dedicated");
+                throw new UsageException("--threading invoker: expected shared, shared-network or dedicated");
             }
         }
         long idleNs = stock && !f.isSet("spin") && !f.isSet("idle-ns") ? Idle.BACKOFF : f.number("idle-ns", 1, 100_000_000);

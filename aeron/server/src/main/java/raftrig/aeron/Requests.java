@@ -152,11 +152,11 @@ final class Requests {
                     partial++;
                 }
                 if (next < 0 || part.size == 0 || partial > MAX_PARTS || parts.put(index, part) != null) {
-                    throw new IllegalStateException("the snapshot's requests are not as a node keeps them");
+                    throw new IllegalStateException("the snapshot's request set is malformed");
                 }
             }
         } catch (BufferUnderflowException e) {
-            throw new IllegalStateException("the snapshot's requests end within a part", e);
+            throw new IllegalStateException("the snapshot's request set is truncated", e);
         }
     }
 

@@ -33,7 +33,7 @@ final class Space {
 
     static void check(Path dir, long left, long need, String what) {
         if (left < need) {
-            throw new StartException("%s has %d MiB left and %d MiB are needed (%s): make room, or mount it larger",
+            throw new StartException("%s has %d MiB left and %d MiB are needed (%s): free some space, or mount it larger",
                 dir, left >> 20, (need + (1 << 20) - 1) >> 20, what);
         }
     }

@@ -84,7 +84,7 @@ final class StatusServer implements AutoCloseable {
 
     private String answer(String request) {
         if (!request.startsWith("GET ")) {
-            return response("405 Method Not Allowed", "text/plain", "want GET\n");
+            return response("405 Method Not Allowed", "text/plain", "expected GET\n");
         }
         // Once this is closed, what the JSON is made of may be gone.
         synchronized (this) {

@@ -54,7 +54,7 @@ class HomeTest {
         Path dir = Files.createDirectory(parent.resolve("photos"));
         Files.writeString(dir.resolve("one.jpg"), "x");
         StartException e = assertThrows(StartException.class, () -> Home.hold(dir));
-        assertTrue(e.getMessage().contains("somebody else"), e.getMessage());
+        assertTrue(e.getMessage().contains("unrelated files"), e.getMessage());
         assertTrue(Files.exists(dir.resolve("one.jpg")));
         assertFalse(Files.exists(parent.resolve("photos.lock")));
     }

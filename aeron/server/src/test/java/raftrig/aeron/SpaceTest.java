@@ -17,7 +17,7 @@ class SpaceTest {
     void saysWhatIsNeeded() {
         StartException e = assertThrows(StartException.class,
             () -> Space.check(dir, 64 << 20, (100 << 20) + 1, "two logs"));
-        assertEquals(dir + " has 64 MiB left and 101 MiB are needed (two logs): make room, or mount it larger",
+        assertEquals(dir + " has 64 MiB left and 101 MiB are needed (two logs): free some space, or mount it larger",
             e.getMessage());
         assertDoesNotThrow(() -> Space.check(dir, 64 << 20, 64 << 20, "just enough"));
         assertThrows(StartException.class, () -> Space.check(dir, (64 << 20) - 1, 64 << 20, "a byte too little"));

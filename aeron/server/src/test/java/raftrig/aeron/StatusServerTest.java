@@ -42,7 +42,7 @@ class StatusServerTest {
         "GET /status, 200 OK, {\"log\":\"on \u00e4 disk\"}",
         "GET /, 404 Not Found, there are /status and /writes?first=N&last=N",
         "GET /statuses, 404 Not Found, there are /status and /writes?first=N&last=N",
-        "POST /status, 405 Method Not Allowed, want GET",
+        "POST /status, 405 Method Not Allowed, expected GET",
     })
     void answers(String request, String status, String body) throws IOException {
         String answer = ask(request + " HTTP/1.1\r\nHost: h\r\n\r\n");
