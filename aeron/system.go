@@ -89,12 +89,12 @@ func (s system) open(ctx context.Context, hosts []string) (*system, error) {
 	case s.basePort < 1 || s.basePort+last > 65535:
 		return nil, loadgen.Usagef("-base-port %d: expected 1 to %d with %d nodes", s.basePort, 65535-last, len(hosts))
 	case s.term < minTerm || s.term > maxTerm || s.term&(s.term-1) != 0:
-		return nil, loadgen.Usagef("-term-length %v: want a power of two from 64k to 512m", &s.term)
+		return nil, loadgen.Usagef("-term-length %v: expected a power of two from 64k to 512m", &s.term)
 	case s.mtu < 2*frameHeaderLen+messageHeaderLen || s.mtu > min(maxMTU, int(s.term)/8) || s.mtu%32 != 0:
-		return nil, loadgen.Usagef("-mtu %d: want a multiple of 32 from %d to %d (at most an eighth of -term-length)",
+		return nil, loadgen.Usagef("-mtu %d: expected a multiple of 32 from %d to %d (at most an eighth of -term-length)",
 			s.mtu, 2*frameHeaderLen+messageHeaderLen, min(maxMTU, int(s.term)/8))
 	case s.connect <= 0:
-		return nil, loadgen.Usagef("-connect-timeout %v: want more than 0", s.connect)
+		return nil, loadgen.Usagef("-connect-timeout %v: expected more than 0", s.connect)
 	}
 	addrs, err := sock.Resolve(ctx, hosts, s.basePort)
 	if err != nil {
@@ -203,7 +203,7 @@ func (s *size) Set(text string) error {
 	}
 	n, err := strconv.ParseUint(number, 10, 31)
 	if err != nil || n > (1<<31-1)>>shift {
-		return errors.New("want a number of bytes, as in 65536, 64k or 4m")
+		return errors.New("expected a number of bytes, as in 65536, 64k or 4m")
 	}
 	*s = size(n << shift)
 	return nil

@@ -23,7 +23,7 @@ func (w *workload) Set(s string) error {
 	case string(compareExchange):
 		*w = compareExchange
 	default:
-		return errors.New("want exchange or compare-exchange")
+		return errors.New("expected exchange or compare-exchange")
 	}
 	return nil
 }

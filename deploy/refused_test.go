@@ -143,7 +143,7 @@ func TestRefusedAtOnce(t *testing.T) {
 		{"public key", func(s *Settings) { s.Key = good + ".pub" }, "good.pub: its public key "},
 		{"no key", func(s *Settings) { s.Key = "" }, "no ssh key in ~/.ssh: SSH_KEY=FILE names one, ssh-keygen -t ed25519 makes one"},
 		{"ssh options", func(s *Settings) { s.SSHOpts = "-o ProxyCommand=$(id)" }, "SSH_OPTS: '$' is not expanded"},
-		{"user", func(s *Settings) { s.SSHUser = "a b" }, "SSH_USER=a b: want letters"},
+		{"user", func(s *Settings) { s.SSHUser = "a b" }, "SSH_USER=a b: expected letters"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			r := Rig{Settings: Settings{Dir: filepath.Join(dir, "deploy"), Topology: MultiAZ, Key: good, SSHUser: "ubuntu"}, Stderr: t.Output()}

@@ -221,7 +221,7 @@ func (f *Fleet) Signal(ctx context.Context, sig unix.Signal) error {
 func ParseSignal(name string) (unix.Signal, error) {
 	sig, ok := wire.Signals[strings.TrimPrefix(strings.ToUpper(name), "SIG")]
 	if !ok {
-		return 0, fmt.Errorf("signal %q: want STOP, CONT, TERM, KILL, INT, QUIT or HUP", name)
+		return 0, fmt.Errorf("signal %q: expected STOP, CONT, TERM, KILL, INT, QUIT or HUP", name)
 	}
 	return sig, nil
 }

@@ -290,8 +290,8 @@ func TestNetnsRefuses(t *testing.T) {
 		want string
 	}{
 		{Netns{Prefix: "A"}, `name "A"`},
-		{Netns{Prefix: "a", Nodes: 3, RTT: time.Minute}, "RTT=1m0s: want 1us to 10s"},
-		{Netns{Prefix: "a", Nodes: 3, RTT: -1}, "want 1us to 10s"},
+		{Netns{Prefix: "a", Nodes: 3, RTT: time.Minute}, "RTT=1m0s: expected 1us to 10s"},
+		{Netns{Prefix: "a", Nodes: 3, RTT: -1}, "expected 1us to 10s"},
 	} {
 		if _, err := c.n.Up(t.Context()); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%+v: %v", c.n, err)

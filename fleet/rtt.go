@@ -44,7 +44,7 @@ var errInterval = errors.New("ping allows no such interval")
 // named in the error, and the others are kept.
 func (f *Fleet) MeasureRTT(ctx context.Context, pings int, progress io.Writer) (*RTT, error) {
 	if pings < 1 || pings > maxPings {
-		return nil, fmt.Errorf("rtt: %d pings: want 1 to %d", pings, maxPings)
+		return nil, fmt.Errorf("rtt: %d pings: expected 1 to %d", pings, maxPings)
 	}
 	m, err := f.measureRTT(ctx, pings, pingInterval, progress)
 	if errors.Is(err, errInterval) {

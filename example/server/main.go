@@ -34,7 +34,7 @@ func main() {
 	}
 	addrs := strings.Split(*peers, ",")
 	if *id < 1 || *id > len(addrs) || *lose < 0 {
-		fmt.Fprintf(os.Stderr, "example-server: -id %d -peers %s -lose %d: want the number of one of the peers, and none below 0\n", *id, *peers, *lose)
+		fmt.Fprintf(os.Stderr, "example-server: -id %d -peers %s -lose %d: expected the number of one of the peers, and none below 0\n", *id, *peers, *lose)
 		os.Exit(2)
 	}
 	fmt.Fprintln(os.Stderr, "example-server:", store.ServeOn(disk, *id, addrs, *lose, t))

@@ -118,7 +118,7 @@ func judge(bug planted.Bug, o outcome) (r Result) {
 	case len(o.Triggered) == 0:
 		r.Status, r.Why = Missed, "the bug was not triggered"
 	default:
-		r.Status, r.Why = Missed, fmt.Sprintf("want %s; exit status %d, safety check: %s", bug.Symptom, o.Exit, o.Run.Proof.Text)
+		r.Status, r.Why = Missed, fmt.Sprintf("expected %s; exit status %d, safety check: %s", bug.Symptom, o.Exit, o.Run.Proof.Text)
 	}
 	return r
 }

@@ -110,7 +110,7 @@ func parseLine(line string) (key, op, value string, err error) {
 		if err := checkText(line); err != nil {
 			return "", "", "", err
 		}
-		return "", "", "", fmt.Errorf("want KEY=VALUE, got %q", shorten(line))
+		return "", "", "", fmt.Errorf("expected KEY=VALUE, got %q", shorten(line))
 	}
 	if value, err = parseValue(trim(m[3])); err == nil {
 		err = checkText(value)

@@ -61,7 +61,7 @@ func TestEncodings(t *testing.T) {
 func TestErrors(t *testing.T) {
 	for text, want := range map[string]string{
 		"A=1\nA=2":                      ".env:2: A is already set in line 1",
-		"\nA: 1":                        `.env:2: want KEY=VALUE, got "A: 1"`,
+		"\nA: 1":                        `.env:2: expected KEY=VALUE, got "A: 1"`,
 		"A=$HOME/x":                     ".env:1: A: '$' is not expanded",
 		`A="$(HOME)"`:                   ".env:1: A: '$' is not expanded",
 		"A=b \\\n c":                    `.env:1: A: '\\' is not expanded`,

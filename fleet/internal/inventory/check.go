@@ -18,7 +18,7 @@ import (
 func like(re *regexp.Regexp, want string) func(string) error {
 	return func(s string) error {
 		if !re.MatchString(s) {
-			return errors.New("want " + want)
+			return errors.New("expected " + want)
 		}
 		return nil
 	}
@@ -34,7 +34,7 @@ var (
 
 func checkTime(s string) error {
 	if _, err := time.ParseDuration(s); err != nil {
-		return errors.New("want a time, as 390us")
+		return errors.New("expected a time, as 390us")
 	}
 	return nil
 }
@@ -58,7 +58,7 @@ func checkShell(s string) error {
 func checkHost(s string) error {
 	if ip, err := netip.ParseAddr(s); err == nil {
 		if ip.Zone() != "" || ip.IsUnspecified() || ip.IsMulticast() {
-			return errors.New("want the address of one host, without zone")
+			return errors.New("expected the address of one host, without zone")
 		}
 		return nil
 	}
@@ -68,7 +68,7 @@ func checkHost(s string) error {
 		ok = ok && labelRE.MatchString(l)
 	}
 	if !ok {
-		return errors.New("want an IP address or a host name")
+		return errors.New("expected an IP address or a host name")
 	}
 	return nil
 }

@@ -59,7 +59,7 @@ func (x Expander) Expand(argv []string) ([]string, error) {
 		}
 		list, ok := addrs[name]
 		if !ok {
-			return "", errors.New("want " + want)
+			return "", errors.New("expected " + want)
 		}
 		n, err := strconv.ParseUint(port, 10, 16)
 		if port != "" && (err != nil || n == 0) {

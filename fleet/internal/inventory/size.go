@@ -20,7 +20,7 @@ import (
 func ParseSize(s string) (int, error) {
 	n, err := strconv.Atoi(s)
 	if err != nil || n < 1 || n > MaxNodes || n%2 == 0 {
-		return 0, errors.New("want 1, 3, 5 or 7 nodes")
+		return 0, errors.New("expected 1, 3, 5 or 7 nodes")
 	}
 	return n, nil
 }
@@ -29,7 +29,7 @@ func ParseSize(s string) (int, error) {
 func ParseClients(s string) (int, error) {
 	n, err := strconv.Atoi(s)
 	if err != nil || n < 1 || n > MaxClients {
-		return 0, fmt.Errorf("want 1 to %d clients", MaxClients)
+		return 0, fmt.Errorf("expected 1 to %d clients", MaxClients)
 	}
 	return n, nil
 }

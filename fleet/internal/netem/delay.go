@@ -40,7 +40,7 @@ const (
 // the router wakes up and polls.
 func DelayRouter(netns string, oneWay time.Duration, stdout io.Writer) error {
 	if oneWay <= 0 || oneWay > maxRTT {
-		return fmt.Errorf("delay router: %v: want up to %v", oneWay, maxRTT)
+		return fmt.Errorf("delay router: %v: expected up to %v", oneWay, maxRTT)
 	}
 	runtime.LockOSThread()
 	if err := proc.EnterNetns(netns); err != nil {

@@ -149,7 +149,7 @@ func (n *Netns) check() error {
 	case n.Nodes < 2:
 		return errors.New("netns: one node needs no network: use TOPOLOGY=local")
 	case n.RTT != 0 && (n.RTT < minRTT || n.RTT > maxRTT):
-		return fmt.Errorf("netns: RTT=%s: want %s to %s", DurationText(n.RTT), DurationText(minRTT), DurationText(maxRTT))
+		return fmt.Errorf("netns: RTT=%s: expected %s to %s", DurationText(n.RTT), DurationText(minRTT), DurationText(maxRTT))
 	case os.Geteuid() != 0:
 		return errors.New("TOPOLOGY=netns requires root: run it as root, or use TOPOLOGY=local")
 	}
@@ -344,7 +344,7 @@ func (n *Netns) Link(ctx context.Context, joined bool, nodes ...int) error {
 	state := map[bool]string{true: "up", false: "down"}[joined]
 	for _, node := range nodes {
 		if !slices.ContainsFunc(Hosts(n.Nodes, n.Clients), func(h inventory.Node) bool { return h.ID == node }) {
-			return fmt.Errorf("there is no %s: want nodes 1 to %d", inventory.Title(node), n.Nodes)
+			return fmt.Errorf("there is no %s: expected nodes 1 to %d", inventory.Title(node), n.Nodes)
 		}
 		if err := RunScript(ctx, fmt.Sprintf("ip -n %s link set %s %s", n.Net(), portOf(node), state)); err != nil {
 			return err

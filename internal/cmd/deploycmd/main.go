@@ -19,7 +19,7 @@ import (
 
 const usage = `deploy creates and removes a fleet on EC2 with terraform.
 
-usage: deploy VERB [flags]
+usage: deploy COMMAND [flags]
 
   plan      show what deploy would do, and the fleet's cost
   deploy    create the fleet, wait for its hosts, write .env
@@ -108,9 +108,9 @@ func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 		fmt.Fprint(stdout, usage)
 		return 0
 	case !known:
-		err = fmt.Errorf("no verb %q: want plan, deploy, extend, env or destroy (deploy help says more)", name)
+		err = fmt.Errorf("unknown command %q: expected plan, deploy, extend, env or destroy (see deploy help)", name)
 	case err == nil && fs.NArg() > 0:
-		err = fmt.Errorf("argument %q is one too many", fs.Arg(0))
+		err = fmt.Errorf("unexpected argument %q", fs.Arg(0))
 	}
 	if err != nil {
 		fmt.Fprintf(stderr, "deploy: %v\n", err)

@@ -84,14 +84,14 @@ func TestUsage(t *testing.T) {
 		args, out, err string
 		status         int
 	}{
-		{"help", "usage: deploy VERB [flags]", "", 0},
-		{"--help", "usage: deploy VERB [flags]", "", 0},
-		{"plan -h", "usage: deploy VERB [flags]", "", 0},
-		{"", "", `deploy: no verb "": want plan, deploy, extend, env or destroy (deploy help says more)`, 2},
-		{"apply", "", `deploy: no verb "apply": want`, 2},
+		{"help", "usage: deploy COMMAND [flags]", "", 0},
+		{"--help", "usage: deploy COMMAND [flags]", "", 0},
+		{"plan -h", "usage: deploy COMMAND [flags]", "", 0},
+		{"", "", `deploy: unknown command "": expected plan, deploy, extend, env or destroy (see deploy help)`, 2},
+		{"apply", "", `deploy: unknown command "apply": expected`, 2},
 		{"plan -no", "", "deploy: flag provided but not defined: -no", 2},
 		{"deploy -wait soon", "", `deploy: invalid value "soon" for flag -wait`, 2},
-		{"env now", "", `deploy: argument "now" is one too many`, 2},
+		{"env now", "", `deploy: unexpected argument "now"`, 2},
 		{"plan -dir ../../../deploy -topology mars", "", "deploy: TOPOLOGY=mars: expected multi_az or single_az", 2},
 		{"destroy -dir ../../no-such", "", "no-such: not the folder of the terraform files", 2},
 	} {

@@ -28,7 +28,7 @@ import (
 
 const usage = `fleet controls the nodes of a cluster, on the hosts that .env names.
 
-usage: fleet VERB [flags] [arguments]
+usage: fleet SUBCOMMAND [flags] [arguments]
 
   start [flags] -- COMMAND... [-- READY...]
                                  start COMMAND on each node that does not run it,
@@ -65,8 +65,8 @@ usage: fleet VERB [flags] [arguments]
 
 All but hosts, netns, partition and heal work on this host and over ssh
 (TRANSPORT in .env). exec, client and READY work in the root, COMMAND of start in
-{dir}. No shell is involved. Over ssh an argument that is a path below the root
-here becomes the one below the root there. In the commands these are replaced:
+{dir}. No shell is involved. Over ssh, an argument that is a path below the root
+is translated to the remote root. Commands may contain these placeholders:
   {root}          the folder of raftrig on the host
   {home}          the user's home directory on the host, as is a leading ~/
   {cores}         the host's physical cores, divided among its nodes and clients
@@ -80,23 +80,23 @@ here becomes the one below the root there. In the commands these are replaced:
   {voters}        the number of initial members; "--voters {voters}" is dropped
                   without spares
   {state}         "new" for an initial member, "existing" for a spare
-  {topology} {zones} {rtt}  client and READY: what .env says
+  {topology} {zones} {rtt}  client and READY: the values in .env
   {clients}       the same: the private addresses of all clients, with commas
   {client}        the same: "client", or "client2" on the host of that one
   {machines}      client: what host prints on each node
   {uptime}        client: seconds since the start of the node that has run longest
 {addr:PORT} {peers:PORT} {hosts:PORT} append the port to each.
 
-flags of all verbs:
+flags of all subcommands:
   -env FILE       inventory (default .env at the repository's root, or what alone
                   has made; without a file three nodes on 127.0.0.11 and up of
                   this host)
   -nodes 1,3      act on these nodes only; "client" is the client's host, or the
                   hosts of all clients, "all" are the nodes without it
 flags of start, stop, restart, status, signal, logs, client, exec, push and hosts:
-  -product NAME   whose nodes
+  -product NAME   the product that the nodes run
   -dir DIR        run directory (default run/NAME at the root)
-flags of single verbs:
+flags of single subcommands:
   start   -e KEY=VALUE  add to the environment (repeatable)
           -settle 300ms time to watch for an early exit
           -data DIR     the nodes' data folder, if their membership outlives a stop
@@ -124,7 +124,7 @@ flags of single verbs:
 
 CLUSTER=5 in the environment sets the number of nodes (1, 3, 5 or 7) for start,
 netns up and alone; by default they use all that the inventory names.
-Until stop, the other verbs act on as many nodes of a product as were started.
+Until stop, the other subcommands act on as many nodes of a product as were started.
 
 SPARES=1 adds spare nodes after them, which only a fault script starts. {peers}, {hosts}
 and {each:TEXT} include them. start, status, signal and logs act on the current members.
@@ -141,7 +141,7 @@ const opTimeout = time.Minute
 type usageError struct{ error }
 
 func usagef(format string, args ...any) error {
-	return usageError{fmt.Errorf(format+" (fleet help says more)", args...)}
+	return usageError{fmt.Errorf(format+" (see fleet help)", args...)}
 }
 
 // exitStatus ends fleet with the status of the command that it ran.
@@ -255,7 +255,7 @@ func init() {
 		"restart": {do: restart, flags: "product dir", needs: true, limit: 2 * opTimeout},
 		"status":  {do: status, flags: "product dir json current", needs: true, limit: opTimeout},
 		"signal": {do: sendSignal, flags: "product dir", needs: true, limit: opTimeout, args: 1,
-			missing: "no signal: want STOP, CONT, TERM, KILL, INT, QUIT or HUP"},
+			missing: "no signal: expected STOP, CONT, TERM, KILL, INT, QUIT or HUP"},
 		"logs": {do: logs, flags: "product dir n f", needs: true},
 		"wait": {do: func(ctx context.Context, c *call) error { return c.await(ctx, c.args) },
 			flags: "product dir timeout", needs: true, command: true},
@@ -265,7 +265,7 @@ func init() {
 		"push":       {do: push, flags: "product dir", args: -1, missing: "no file", anew: true, all: true, limit: pushTimeout},
 		"pull":       {do: pull, args: -1, missing: "no path", limit: pushTimeout},
 		"rtt":        {do: rtt, flags: "n json save", cluster: true},
-		"netns":      {do: netns, flags: "name rtt", args: 1, missing: "want up, down or status", here: true, limit: 2 * opTimeout},
+		"netns":      {do: netns, flags: "name rtt", args: 1, missing: "expected up, down or status", here: true, limit: 2 * opTimeout},
 		"partition":  {do: partition, here: true, limit: opTimeout},
 		"heal":       {do: heal, here: true, limit: opTimeout},
 		"hosts":      {do: hosts, flags: "product dir private port", cluster: true, here: true},
@@ -303,14 +303,14 @@ func (o *options) values(verb string) *flag.FlagSet {
 	})
 	fs.Func("e", "", func(s string) error {
 		if key, _, ok := strings.Cut(s, "="); !ok || key == "" {
-			return errors.New("want KEY=VALUE")
+			return errors.New("expected KEY=VALUE")
 		}
 		o.environ = append(o.environ, s)
 		return nil
 	})
 	fs.Func("pull", "", func(s string) error {
 		if s == "" {
-			return errors.New("want a path")
+			return errors.New("expected a path")
 		}
 		o.pull = append(o.pull, s)
 		return nil
@@ -322,7 +322,7 @@ const verbList = "start, stop, status, signal, logs, client, exec, push, pull, r
 
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	if len(args) == 0 {
-		return usagef("which verb? %s", verbList)
+		return usagef("missing command: expected %s", verbList)
 	}
 	name := args[0]
 	switch name {
@@ -340,7 +340,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 		}
 		switch {
 		case size < 0 || size > 1<<20:
-			return usagef("counters: fleet client runs it, it is not for use by hand")
+			return usagef("counters: this is an internal command of fleet client")
 		case size > 0:
 			return json.NewEncoder(stdout).Encode(host.Disks(args[1], size))
 		}
@@ -357,7 +357,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	}
 	v, ok := verbs[name]
 	if !ok {
-		return usagef("no verb %q: want %s", name, verbList)
+		return usagef("unknown command %q: expected %s", name, verbList)
 	}
 	o, rest, err := parse(name, v, args[1:])
 	if errors.Is(err, flag.ErrHelp) {
@@ -483,17 +483,17 @@ func parse(name string, v verb, args []string) (*options, []string, error) {
 	case v.command && len(rest) == 0:
 		return nil, nil, usagef("%s: no command: fleet %s [flags] -- COMMAND", name, name)
 	case !v.command && v.args >= 0 && len(rest) > v.args:
-		return nil, nil, usagef("%s: argument %q is one too many", name, rest[v.args])
+		return nil, nil, usagef("%s: unexpected argument %q", name, rest[v.args])
 	case !v.command && v.args != 0 && len(rest) < max(1, v.args):
 		return nil, nil, usagef("%s: %s", name, v.missing)
 	case o.settle < 0 || o.timeout < 0 || timed && o.timeout == 0:
 		return nil, nil, usagef("%s: a time must be more than 0", name)
 	case o.port < 0 || o.port > 65535:
-		return nil, nil, usagef("%s: -port %d: want 1 to 65535", name, o.port)
+		return nil, nil, usagef("%s: -port %d: expected 1 to 65535", name, o.port)
 	case v.needs && o.product == "" && o.dir == "":
-		return nil, nil, usagef("%s: whose nodes? -product NAME", name)
+		return nil, nil, usagef("%s: -product NAME is missing", name)
 	case o.product != "" && !productRE.MatchString(o.product):
-		return nil, nil, usagef("%s: -product %q: want a-z, 0-9, '_' and '-'", name, o.product)
+		return nil, nil, usagef("%s: -product %q: expected a-z, 0-9, '_' and '-'", name, o.product)
 	}
 	return o, rest, nil
 }
@@ -522,7 +522,7 @@ func parseNodes(s string, nodes int, client bool) (ids []int, err error) {
 	for part := range strings.SplitSeq(s, ",") {
 		id, ok := known[part]
 		if !ok || slices.Contains(ids, id) {
-			return nil, usagef("-nodes %q: want %s with commas, each once", s, want)
+			return nil, usagef("-nodes %q: expected %s with commas, each once", s, want)
 		}
 		ids = append(ids, id)
 	}

@@ -82,7 +82,7 @@ func netns(ctx context.Context, c *call) error {
 	case "status":
 		return netnsStatus(ctx, c, n)
 	}
-	return usagef("netns: %q: want up, down or status", c.args[0])
+	return usagef("netns: %q: expected up, down or status", c.args[0])
 }
 
 func netnsUp(ctx context.Context, c *call, n *fleet.Netns) error {
@@ -148,7 +148,7 @@ func netnsStatus(ctx context.Context, c *call, n *fleet.Netns) error {
 
 func partition(ctx context.Context, c *call) error {
 	if len(c.ids) == 0 {
-		return usagef("partition: which nodes? -nodes 2")
+		return usagef("partition: -nodes is missing, as in -nodes 2")
 	}
 	return c.link(ctx, false, c.ids)
 }
@@ -165,7 +165,7 @@ func heal(ctx context.Context, c *call) error {
 
 func (c *call) link(ctx context.Context, joined bool, ids []int) error {
 	if !c.isNetns() {
-		return fmt.Errorf("only network namespaces can be cut off, and the fleet has TRANSPORT=%s TOPOLOGY=%s: make env TOPOLOGY=netns (fleet netns up)", c.inv.Transport, c.inv.Topology)
+		return fmt.Errorf("only network namespaces can be partitioned, and the fleet has TRANSPORT=%s TOPOLOGY=%s: make env TOPOLOGY=netns (fleet netns up)", c.inv.Transport, c.inv.Topology)
 	}
 	n, err := c.namespaces()
 	if err != nil {
@@ -177,7 +177,7 @@ func (c *call) link(ctx context.Context, joined bool, ids []int) error {
 // delay is the router that netns up starts: NAMESPACE ONE-WAY-DELAY.
 func delay(args []string, stdout io.Writer) error {
 	if len(args) != 2 {
-		return usagef("delay: fleet netns up runs it, it is not for use by hand")
+		return usagef("delay: this is an internal command of fleet netns up")
 	}
 	oneWay, err := time.ParseDuration(args[1])
 	if err != nil {

@@ -170,7 +170,7 @@ func status(ctx context.Context, c *call) error {
 		var errs []error
 		for _, st := range known {
 			if st.Outdated != "" {
-				errs = append(errs, &fleet.NodeError{Node: st.Node, Err: fmt.Errorf("it runs %s: make restart takes the new one", st.Outdated)})
+				errs = append(errs, &fleet.NodeError{Node: st.Node, Err: fmt.Errorf("it runs %s: make restart starts the new one", st.Outdated)})
 			}
 		}
 		return errors.Join(errs...)
