@@ -247,7 +247,7 @@ func (c *conn) End(s *h2.Stream, how h2.Status) error {
 	}
 	id := s.Call
 	if !l.Holds(id) {
-		return l.Stray(fmt.Errorf("an answer to request %d, which it does not hold", id))
+		return l.Stray(fmt.Errorf("an answer to request %d, which is not outstanding", id))
 	}
 	p.Lost(id) // it is no longer outstanding
 	done := &p.slots[id].done

@@ -513,7 +513,7 @@ func TestClientNotAGateway(t *testing.T) {
 		leap               int64
 	}{
 		{"http", "HTTP/1.1 400 Bad Request\r\n\r\n", "not HTTP/2", 0},
-		{"silent", "", "did not say who leads within 2 s", follow.Timeout},
+		{"silent", "", "did not report a leader within 2 s", follow.Timeout},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			r := newClientRigAt(t, loadgen.Wiring{Slots: 1, Size: 64}, []netip.AddrPort{answer(t, c.answer)})

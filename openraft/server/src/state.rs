@@ -296,7 +296,7 @@ impl Incoming {
             _ => return Err(Malformed("a chunk of unknown kind")),
         }
         if self.state.size().keys > self.keys {
-            return Err(Malformed("a snapshot has more keys than its header lists"));
+            return Err(Malformed("a snapshot holds more keys than it says"));
         }
         Ok(())
     }
@@ -305,7 +305,7 @@ impl Incoming {
     pub fn finish(self) -> Result<State, Malformed> {
         let state = self.state;
         if (state.size().keys, state.digest(), state.numbers()) != (self.keys, self.digest, self.numbers) {
-            return Err(Malformed("a snapshot does not match its header: keys, numbers or digest differ"));
+            return Err(Malformed("a snapshot is not what its head says: keys, numbers or digest differ"));
         }
         Ok(state)
     }
