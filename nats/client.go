@@ -204,7 +204,7 @@ func (p *protocol) take(l *follow.Link, f *frame) error {
 	case "INFO":
 		var says greeting
 		if err := json.Unmarshal(f.args, &says); err != nil || !says.JetStream {
-			return fmt.Errorf("it is no server with JetStream: INFO %.60q", f.args)
+			return fmt.Errorf("it is not a JetStream server: INFO %.60q", f.args)
 		}
 		s.undated = says.Level < datedLevel
 		if s.hello != nil {

@@ -155,7 +155,7 @@ func TestAnsweredTwice(t *testing.T) {
 func TestOthersThanNATS(t *testing.T) {
 	for greet, want := range map[string]string{
 		"HTTP/1.1 400 Bad Request":                  `it does not speak the protocol of NATS, but sent "HTTP/1.1"`,
-		`INFO {"server_name":"n1"}`:                 "it is no server with JetStream",
+		`INFO {"server_name":"n1"}`:                 "it is not a JetStream server",
 		"-ERR 'Authorization Violation'":            "server error 'Authorization Violation'",
 		"MSG a 1":                                   "a malformed message",
 		"MSG a 1 99999999":                          "a message of 99999999 bytes",
