@@ -98,5 +98,8 @@ func TestOverSSH(t *testing.T) {
 			t.Errorf("the server on %s: %v", host, err)
 		}
 	}
-	r.env = append(r.env, "CLUSTER=3") // for the clean-up: the other hosts have nothing
+	r.env = append(r.env, "CLUSTER=3") // also for the clean-up: the other hosts have nothing
+	// The fourth host is the spare.
+	r.make(true, `, redundant after [\d.]+ s$`, "hashiraft.faults", "REPEATS=1", "RATE=100", "WARMUP=0s", "MEASURE=1s", "ELECTION_TIMEOUT=1s",
+		"DURABLE=written", "PRELOAD=1", "KEYS=100", "FAULTS=300ms replace follower")
 }

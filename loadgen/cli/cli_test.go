@@ -64,6 +64,7 @@ func product() loadgen.Product {
 			fs.BoolVar(&f.dozes, "dozes", false, "node 3 is too slow for the first question")
 			fs.BoolVar(&f.leaderless, "leaderless", false, "no node leads")
 			fs.IntVar(&f.stuck, "stuck", 0, "node that leads and cannot be moved")
+			fs.BoolVar(&f.grows, "grows", false, "a learner joins when the run begins")
 			fs.BoolVar(&f.flips, "flips", false, "the term grows with each question")
 			fs.BoolVar(&f.forgets, "forgets", false, "node 2 has applied one request less")
 			fs.StringVar(&f.digest, "digest", "d1", "the others' digest")
@@ -94,6 +95,7 @@ type faulty struct {
 	digest, durable            string
 	mute, breaks, others       bool
 	freezes, lags, began       bool
+	grows                      bool
 	hosts                      []string
 	term                       uint64
 	acked                      atomic.Uint64 // by this process
@@ -122,6 +124,9 @@ func (f *faulty) Status(ctx context.Context) []loadgen.NodeStatus {
 		}
 		if f.others {
 			*n = loadgen.NodeStatus{Node: n.Node, Addr: n.Addr, Leads: n.Leads, Leader: n.Leader, Term: n.Term, Foreign: true}
+		}
+		if f.grows {
+			n.Voters, n.Learners = []int{1, 2, 3}, map[bool][]int{true: {4}}[f.began]
 		}
 		switch {
 		case f.began && f.lags && i == 2:
