@@ -117,7 +117,7 @@ func (p *Plan) Run(ctx context.Context) error {
 	fmt.Fprintf(p.Progress, "products: %d; runs left: %d, about %v\n", len(p.products), p.pending(), p.left())
 	for _, o := range p.runs() {
 		for _, x := range p.products {
-			if _, done := x.results[o]; done {
+			if !slices.Contains(p.todo(x), o) {
 				continue
 			}
 			r, err := x.Alone(ctx, p.point(x, o), p.options(x, o)...)
@@ -185,7 +185,11 @@ func (p *Plan) prepare(ctx context.Context) error {
 	return nil
 }
 
+// todo returns a product's remaining runs. A safety violation before the operations ends it.
 func (p *Plan) todo(x *product) []Operation {
+	if x.results[throughput].Verdict == "VIOLATED" {
+		return nil
+	}
 	return slices.DeleteFunc(slices.Clone(p.runs()), func(o Operation) bool { _, done := x.results[o]; return done })
 }
 
@@ -247,9 +251,6 @@ func (x *product) take(s step, run *record.Run) error {
 	r := Summarize(s.Operation, run)
 	r.Product, r.Record = x.Product, s.Record
 	if s.Operation == throughput {
-		if run.Proof.State == record.Violated {
-			return fmt.Errorf("%s (%s)", r.Error, s.Record)
-		}
 		x.rate = search.RoundDown(run.Throughput() / 2)
 	} else {
 		r.Timeline = strings.TrimSuffix(s.Record, ".json") + ".svg"
@@ -288,7 +289,14 @@ func (p *Plan) Results() []Result {
 	results := []Result{}
 	for _, o := range p.Operations {
 		for _, x := range p.products {
-			if r, ok := x.results[o]; ok {
+			r, ok := x.results[o]
+			switch first := x.results[throughput]; {
+			case first.Verdict == "VIOLATED":
+				r, ok = Result{Operation: o, Product: x.Product, Verdict: first.Verdict, Error: first.Error, Record: first.Record}, true
+			case first.Verdict == "INVALID" && r.Record != "":
+				r.Notes = append(slices.Clone(r.Notes), "the rate comes from an INVALID run and may be too low; set RATE")
+			}
+			if ok {
 				results = append(results, r)
 			}
 		}

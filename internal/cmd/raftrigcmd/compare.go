@@ -42,11 +42,23 @@ func (s *session) chooseWith(defaults []string, except ...string) error {
 	if s.long() {
 		args = append(args, "-long")
 	}
-	knobs := s.options(slices.Concat(chooseFlags, []string{"PRODUCTS", "QUICK", "LONG"}, except)...)
+	knobs := s.compared(slices.Concat(chooseFlags, []string{"PRODUCTS", "QUICK", "LONG"}, except))
 	if err := s.Build(s.ctx, s.Streams, "sweep"); err != nil {
 		return err
 	}
 	return s.Exec(s.ctx, s.Streams, nil, "sweep", slices.Concat(args, s.flags(chooseFlags...), []string{"--"}, knobs)...)
+}
+
+// compared returns the options of a comparison. They include a FRONTEND from .env, which the
+// comparison's own default would otherwise override.
+func (s *session) compared(except []string) []string {
+	options := s.options(except...)
+	if _, given := last(s.given, "FRONTEND"); !given {
+		if frontend, _ := last(s.file, "FRONTEND"); frontend != "" {
+			options = append(options, "FRONTEND="+frontend)
+		}
+	}
+	return options
 }
 
 // figures measures what figures/ holds and rewrites the tables.

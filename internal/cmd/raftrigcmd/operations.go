@@ -25,5 +25,5 @@ func (s *session) operations() error {
 	if err := s.Build(s.ctx, s.Streams, "sweep"); err != nil {
 		return err
 	}
-	return s.Exec(s.ctx, s.Streams, nil, "sweep", slices.Concat(args, []string{"--"}, s.options(append([]string{"PRODUCTS", "JSON"}, operationsFlags...)...))...)
+	return s.Exec(s.ctx, s.Streams, nil, "sweep", slices.Concat(args, []string{"--"}, s.compared(append([]string{"PRODUCTS", "JSON"}, operationsFlags...)))...)
 }

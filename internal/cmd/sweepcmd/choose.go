@@ -119,6 +119,9 @@ func (c *choice) selectParts(only string, crashes, long bool, knobs []string) er
 		c.parts = []string{partRate, partCrashes} // stock timers would not fit the time limit
 	}
 	profile := slices.ContainsFunc(knobs, func(k string) bool { return strings.HasPrefix(k, "PROFILE=") || strings.HasPrefix(k, "STOCK=") })
+	if profile && c.figures != "" {
+		return usagef("-figures measures both profiles: omit PROFILE and STOCK, and select parts with ONLY=stock-throughput,stock-crashes")
+	}
 	c.parts = slices.DeleteFunc(c.parts, func(p string) bool {
 		return !crashes && (p == partCrashes || p == partStockCrashes) || profile && (p == partStockCrashes || p == partStockThroughput)
 	})

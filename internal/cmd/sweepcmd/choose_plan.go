@@ -183,6 +183,9 @@ func (c *choice) run() error {
 		}
 		if r.Run != nil && r.Proof.State == record.Violated {
 			err = nil // nothing may hide it
+		} else if err != nil && j.kind == stepClosed100 { // the search does not need it
+			p.unsupported[j.kind] = true
+			p.fail(err)
 		} else if err != nil {
 			p.retry = true
 			p.fail(err, kinds[j.kind].part)

@@ -119,6 +119,9 @@ func (r crashResult) failover() string {
 	if len(r.Elected) > 0 {
 		text += fmt.Sprintf("; election %.1f s", zone.Median(r.Elected))
 	}
+	if r.CrashSynced {
+		text += "; synced"
+	}
 	if r.OutagesInvalid {
 		text += "; INVALID"
 	}

@@ -81,6 +81,8 @@ type crashResult struct {
 	OutagesInvalid bool      `json:"outages_invalid,omitempty"`
 	// OutageOpen is set if service had not resumed when the observation of a crash ended.
 	OutageOpen bool `json:"outage_open,omitempty"`
+	// CrashSynced is set if the log was synced although written was asked for first.
+	CrashSynced bool `json:"crash_synced,omitempty"`
 	// Crash says why a crash has no figures.
 	Crash string `json:"crash,omitempty"`
 }
@@ -99,6 +101,8 @@ type contender struct {
 	pace string
 	// library is set if it has the common front end, and profiles if it has a stock profile.
 	library, profiles bool
+	// stockSyncs is set once the stock profile has refused DURABLE=written.
+	stockSyncs bool
 
 	done        []step
 	identities  map[string]record.Identity
@@ -155,6 +159,9 @@ func (p *contender) crashed(name string) *crashResult {
 // skip marks a kind of run as n/a, and reports whether its part can do without it.
 func (p *contender) skip(name, why string) bool {
 	switch {
+	case name == stepStockCrash && !p.stockSyncs && p.eng.Knob("DURABLE") == "":
+		p.stockSyncs = true
+		return true
 	case name == stepStockCrash:
 		p.StockCrashes.Crash = "n/a: " + why
 	case name != stepClosed && p.closed(name) != nil:
@@ -183,6 +190,9 @@ func (c *choice) take(p *contender, s step, run *record.Run) {
 	if run.Proof.State == record.Violated {
 		p.Broken = cmp.Or(run.Proof.Text, "no details")
 	}
+	if c.figures != "" && run.Profile() == record.Stock && !kinds[s.Kind].stock {
+		p.fail(errors.New("the servers run with the stock profile: remove PROFILE and STOCK from .env"), c.parts...)
+	}
 	for _, r := range run.Verdict.Reasons {
 		if r.Code == "misses" { // the workload is at fault, and a repeat would not help
 			p.fail(errors.New(r.Text), kinds[s.Kind].part)
@@ -209,6 +219,7 @@ func (c *choice) take(p *contender, s step, run *record.Run) {
 		p.search.Spend(min(took, p.cold+15*time.Second)) // more than that went into the build
 	case stepCrash, stepStockCrash:
 		key := crashKey{s.Kind, run.Verdict.Valid}
+		p.crashed(s.Kind).CrashSynced = run.Cluster.Durable == record.Synced && p.eng.Knob("DURABLE") == ""
 		for _, f := range run.Faults {
 			if f.Err != "" {
 				p.crashed(s.Kind).Crash = f.Err

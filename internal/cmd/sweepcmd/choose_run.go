@@ -46,7 +46,11 @@ func (p *contender) measure(ctx context.Context, j job, progress string) (engine
 	case stepCrash, stepStockCrash, stepLong:
 		// A node that loses its memory also loses its vote, which Raft does not allow.
 		if p.eng.Knob("DURABLE") == "" {
-			vars = append(vars, "DURABLE="+record.Written)
+			durable := record.Written
+			if k.stock && p.stockSyncs {
+				durable = record.Synced
+			}
+			vars = append(vars, "DURABLE="+durable)
 		}
 		if j.kind != stepLong {
 			add("FAULTS=" + crashScript)

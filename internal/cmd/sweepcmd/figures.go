@@ -36,9 +36,9 @@ type origin struct {
 	CPU      string    `json:"cpu"`
 	Cores    int       `json:"cores"`
 	Version  string    `json:"version"`
-	// Commit is raftrig's. Frontend is empty in older files, whose parts are all native.
-	Commit   string `json:"commit,omitempty"`
-	Frontend string `json:"frontend,omitempty"`
+	// Commit is raftrig's. Both are empty in older files.
+	Commit string `json:"commit,omitempty"`
+	Class  class  `json:"class,omitzero"`
 	// Broken describes a safety violation. It stands until the part is measured again.
 	Broken string `json:"broken,omitempty"`
 }
@@ -128,7 +128,7 @@ func (c *choice) keepProduct(dir string, p *contender) error {
 	if !changed {
 		return nil
 	}
-	k.Runs, k.Broken, k.Class = p.Runs, "", p.Class
+	k.Runs, k.Broken = p.Runs, ""
 	for _, part := range tableParts {
 		k.Broken = cmp.Or(k.Broken, k.Parts[part].Broken)
 	}
@@ -160,7 +160,7 @@ func (p *contender) keepRecords(dir, part string) (o origin, err error) {
 		}
 		if at := last.Started.UTC().Truncate(time.Second); at.After(o.Measured) {
 			o.Measured, o.CPU, o.Cores = at, last.Environment.CPU, last.Environment.CoresAllowed
-			o.Commit, o.Frontend = last.Environment.Commit, last.Frontend()
+			o.Commit = last.Environment.Commit
 		}
 		if last.Proof.State == record.Violated {
 			public, err := last.Public()
@@ -170,7 +170,7 @@ func (p *contender) keepRecords(dir, part string) (o origin, err error) {
 			o.Broken = cmp.Or(public.Proof.Text, p.Broken)
 		}
 	}
-	o.Version = p.Version
+	o.Version, o.Class = p.Version, p.Class
 	return o, nil
 }
 

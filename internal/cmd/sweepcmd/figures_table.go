@@ -6,7 +6,6 @@ import (
 	"flag"
 	"fmt"
 	"io"
-	"maps"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -82,11 +81,16 @@ func writeDetail(w io.Writer, all []*kept) error {
 
 // writeClasses writes a table per class. Links to the products' READMEs begin with root.
 func writeClasses(w io.Writer, all []*kept, root string, header []string, rowsOf func(*kept) [][]string) error {
-	for i, class := range byClass(all, func(k *kept) class { return k.Class }) {
+	var split []*kept
+	for _, k := range all {
+		split = append(split, k.split()...)
+	}
+	gap := ""
+	for _, class := range byClass(split, func(k *kept) class { return k.Class }) {
 		rows := [][]string{header}
 		for _, k := range class {
 			name := cell.Link(cmp.Or(untagged.ReplaceAllString(k.Version, "-"), k.Product), root+k.Product+"/README.md")
-			cells := rowsOf(k.comparable())
+			cells := rowsOf(k)
 			if k.Broken != "" {
 				cells = [][]string{append(slices.Repeat([]string{"-"}, len(header)-2), "safety violation: "+k.Broken)}
 			}
@@ -98,10 +102,11 @@ func writeClasses(w io.Writer, all []*kept, root string, header []string, rowsOf
 				rows, name = append(rows, row), ""
 			}
 		}
-		if i > 0 {
-			fmt.Fprintln(w)
+		if len(rows) == 1 {
+			continue
 		}
-		fmt.Fprintf(w, "%s:\n\n", class[0].Class.title())
+		fmt.Fprintf(w, "%s%s:\n\n", gap, class[0].Class.title())
+		gap = "\n"
 		if err := markdownTable(w, rows); err != nil {
 			return err
 		}
@@ -121,18 +126,23 @@ func commonSLO(all []*kept) (slo string, several bool) {
 	return cell.Markdown(slo), several
 }
 
-// comparable returns the figures without the parts that were measured on another front end
-// than the most recent one, and so belong in another table.
-func (k *kept) comparable() *kept {
-	same := *k
-	same.Parts = maps.Clone(k.Parts)
-	for part, o := range k.Parts {
-		if cmp.Or(o.Frontend, record.Native) != cmp.Or(k.Class.Frontend, record.Native) {
-			same.setPart(part, &chosen{}, "")
-			delete(same.Parts, part)
+// split returns a row for each class in which the product has figures, because its parts may
+// have been measured with different front ends, connections or payloads.
+func (k *kept) split() (rows []*kept) {
+	for _, part := range tableParts {
+		o, ok := k.Parts[part]
+		if !ok || part == partCurve && k.Broken == "" { // a curve is in no table
+			continue
 		}
+		i := slices.IndexFunc(rows, func(row *kept) bool { return row.Class.title() == o.Class.title() })
+		if i < 0 {
+			row := &kept{chosen: chosen{Product: k.Product, Class: o.Class, Version: o.Version, Broken: k.Broken}, Parts: map[string]origin{}}
+			i, rows = len(rows), append(rows, row)
+		}
+		rows[i].setPart(part, &k.chosen, k.SLO)
+		rows[i].Parts[part] = o
 	}
-	return &same
+	return rows
 }
 
 func (k *kept) throughputRows() (rows [][]string) {

@@ -35,7 +35,10 @@ func TestTableTellsApart(t *testing.T) {
 		"runs), leader in another zone": func(k *kept) { k.RemoteLeader = true },
 		// Figures from the native front end stay out of the common one's table.
 		"| - | - | - | - | 2.0 s (1.0..3.0; election 1.9 s) |\n\nEach with its own": func(k *kept) {
-			k.Class.Frontend, k.Parts[partCrashes] = record.Common, origin{CPU: "X", Cores: 2, Frontend: record.Common}
+			k.Parts[partCrashes] = origin{CPU: "X", Cores: 2, Class: class{Frontend: record.Common}}
+		},
+		"| 50k/s | - | - | 20.5k/s (met in 3 of 3 runs) | - |": func(k *kept) {
+			k.Parts[partCrashes] = origin{CPU: "X", Cores: 2, Class: class{Frontend: record.Native, Size: 1024}}
 		},
 		"= 20.5k/s ":                   func(k *kept) { k.Confirmed.AtLeast = "lag" },
 		"| not confirmed |":            func(k *kept) { k.Confirmed.WindowS = 29 },
