@@ -29,7 +29,7 @@ func TestSummarize(t *testing.T) {
 	}
 	replace := func(run *record.Run) {
 		run.Script = ReplaceLeader.script(3)
-		run.Faults = []record.Fault{{Membership: &record.Membership{RedundantS: new(7.0), ReceivedBytes: 300 << 20}, SnapshotsInstalled: 1, OutageS: 2}}
+		run.Faults = []record.Fault{{Membership: &record.Membership{RedundantS: new(7.0), ReceivedBytes: 300 << 20, ReceivedBy: record.BySockets}, SnapshotsInstalled: 1, OutageS: 2}}
 	}
 	for want, c := range map[string]struct {
 		Operation
@@ -38,7 +38,7 @@ func TestSummarize(t *testing.T) {
 		"5k|6.0 s|0.20 s|1.0 ms|20.0 ms|0|-": {RollingRestart, rolling},
 		"never|0.20 s.*ended before":         {RollingRestart, func(r *record.Run) { rolling(r); r.Faults = r.Faults[:1] }},
 		"never.*had not caught up":           {RollingRestart, func(r *record.Run) { rolling(r); r.Faults[1].CaughtUpS = nil }},
-		"7.0 s|2.00 s|-|-|1|300 MiB":         {ReplaceLeader, replace},
+		"7.0 s|2.00 s|-|-|1|>= 300 MiB":      {ReplaceLeader, replace},
 		"7.0 s INVALID.*INVALID: others": {ReplaceLeader, func(r *record.Run) {
 			replace(r)
 			r.Verdict = record.Verdict{Reasons: []record.Reason{{Code: "others"}}}

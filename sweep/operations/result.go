@@ -29,8 +29,9 @@ type Result struct {
 	P99DuringUS      float64 `json:"p99_during_us"`
 	P99DuringAtLeast bool    `json:"p99_during_at_least,omitempty"`
 	Snapshots        int     `json:"snapshots_installed"`
-	// ReceivedBytes went to the new member.
+	// ReceivedBytes went to the new member. On a shared interface they are a lower bound.
 	ReceivedBytes   int64 `json:"received_bytes,omitempty"`
+	ReceivedAtLeast bool  `json:"received_at_least,omitempty"`
 	PeakMemoryBytes int64 `json:"peak_memory_bytes"`
 	// Verdict is VALID, INVALID or VIOLATED, and empty without a run.
 	Verdict string `json:"verdict,omitempty"`
@@ -105,13 +106,16 @@ func (r *Result) faults(run *record.Run) {
 		if f.SnapshotLoop != nil {
 			r.Notes = append(r.Notes, f.SnapshotLoop.String())
 		}
+		if m := f.Membership; m != nil {
+			r.ReceivedBytes, r.ReceivedAtLeast = m.ReceivedBytes, m.ReceivedBy == record.BySockets
+		}
 		switch m := f.Membership; {
 		case f.Err != "":
 			complete, r.Error = false, f.Err
 		case m != nil && m.RedundantS == nil:
-			complete, r.Error, r.ReceivedBytes = false, m.Failure, m.ReceivedBytes
+			complete, r.Error = false, m.Failure
 		case m != nil:
-			done, r.ReceivedBytes = *m.RedundantS, m.ReceivedBytes
+			done = *m.RedundantS
 		case f.UndoneAtS == nil || f.CaughtUpS == nil:
 			complete = false
 			r.Notes = append(r.Notes, fmt.Sprintf("the nodes had not caught up after %q", f.Name()))
@@ -163,10 +167,14 @@ func (r Result) figures() []string {
 	if r.OutageS != nil {
 		outage = fmt.Sprintf("%.2f s", *r.OutageS)
 	}
+	received := mib(r.ReceivedBytes)
+	if r.ReceivedAtLeast && r.ReceivedBytes > 0 {
+		received = ">= " + received
+	}
 	if r.P99DuringAtLeast {
 		during = ">= " + during
 	}
-	return []string{ladder.FormatRate(r.Rate), done, outage, latency(r.P99BeforeUS), during, fmt.Sprint(r.Snapshots), mib(r.ReceivedBytes), mib(r.PeakMemoryBytes)}
+	return []string{ladder.FormatRate(r.Rate), done, outage, latency(r.P99BeforeUS), during, fmt.Sprint(r.Snapshots), received, mib(r.PeakMemoryBytes)}
 }
 
 func latency(us float64) string {
