@@ -94,7 +94,7 @@ func TestOutcomes(t *testing.T) {
 	if err := talk.ask("$JS.API.STREAM.MSG.GET."+stream, map[string]uint64{"seq": last - 1}, &says); err != nil {
 		t.Fatal(err)
 	}
-	if err := talk.say("PUB %s %s %d\r\n%s\r\n", subject, talk.inbox, len(says.Message.Data), says.Message.Data); err != nil {
+	if err := talk.say("PUB %s %s %d\r\n%s\r\n", subject, talk.replyTo(), len(says.Message.Data), says.Message.Data); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := talk.next(); err != nil {
