@@ -97,7 +97,7 @@ func Open(dir, durable string) (*Log, error) {
 
 // GetLog implements raft.LogStore. raft-wal keeps returning compacted entries from the file
 // that it appends to, which would make the retention depend on the size of its files.
-func (l *Log) GetLog(index uint64, log *raft.Log) error {
+func (l Log) GetLog(index uint64, log *raft.Log) error {
 	first, err := l.FirstIndex()
 	if err != nil {
 		return err
