@@ -66,7 +66,7 @@ exit 1
 	}
 	until("begun")
 	cmd.Process.Signal(os.Interrupt)
-	until("saves its state")
+	until("saving its state")
 	cmd.Process.Signal(os.Interrupt)
 	if err := os.WriteFile(filepath.Join(dir, "go"), []byte("\n"), 0); err != nil {
 		t.Fatal(err)
