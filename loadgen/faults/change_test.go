@@ -2,7 +2,6 @@ package faults
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -33,6 +32,8 @@ type elastic struct {
 	noLearners bool
 	ignores    loadgen.Change // succeeds without any effect
 	replays    bool           // a restarted leader has not applied its log either
+	// alter changes a node's status at a time.
+	alter func(at time.Duration, n *loadgen.NodeStatus)
 }
 
 func (c *elastic) Status(context.Context) (all []loadgen.NodeStatus) {
@@ -51,7 +52,10 @@ func (c *elastic) Status(context.Context) (all []loadgen.NodeStatus) {
 			}
 		}
 		if !runs {
-			n = loadgen.NodeStatus{Node: id, Err: errors.New("down")}
+			refuse(&n)
+		}
+		if c.alter != nil {
+			c.alter(time.Since(c.began), &n)
 		}
 		all = append(all, n)
 	}
@@ -253,5 +257,23 @@ func TestMemberWatch(t *testing.T) {
 	}
 	if got := fmt.Sprint(NewMemberWatch(leader(2, 1, 2), 3).Unscripted(new(record.Run), false)); got != "[node 3 changed from voter to non-member before the run]" {
 		t.Error(got)
+	}
+}
+
+// refuses makes a node refuse connections between two times, in seconds.
+func refuses(node int, from, to float64) func(time.Duration, *loadgen.NodeStatus) {
+	return func(at time.Duration, n *loadgen.NodeStatus) {
+		if n.Node == node && at.Seconds() >= from && at.Seconds() < to {
+			refuse(n)
+		}
+	}
+}
+
+func TestNodeStaysDownAfterChange(t *testing.T) {
+	for _, script := range []string{"1s replace 2", "1s add; +1s remove 2"} {
+		run := reshape(t, &elastic{transfer: 7 * time.Second, alter: refuses(4, 9.5, 1000)}, script, nil)
+		if got := run.Faults[0].Unrecovered; len(got) != 1 || got[0].Node != 4 || run.Faults[0].Membership.RedundantS == nil {
+			t.Errorf("%s: %+v", script, run.Faults)
+		}
 	}
 }

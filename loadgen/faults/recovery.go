@@ -64,7 +64,7 @@ func (r *Run) Check(ctx context.Context) []record.Fault {
 			}
 			m.Unrecovered = []record.NodeFailure{{Node: id, Reason: c.Failure, Log: r.logTail(ctx, id)}}
 		}
-		if m.isFault() && m.UndoneAtS != nil && (last == nil || m.since > last.since) {
+		if m.isFault() && m.finished() && (last == nil || m.since > last.since) {
 			last = m
 		}
 	}
@@ -81,6 +81,11 @@ func (r *Run) Check(ctx context.Context) []record.Fault {
 	}
 	r.blame(ctx, failed, last)
 	return r.Faults()
+}
+
+// finished reports whether a fault has been undone, or a membership change has completed.
+func (m *made) finished() bool {
+	return m.UndoneAtS != nil || m.Membership != nil && m.Membership.RedundantS != nil
 }
 
 // await polls the nodes after the load has ended, and returns those that do not recover.
@@ -143,7 +148,7 @@ func (r *Run) blame(ctx context.Context, failed []int, last *made) {
 	for _, id := range failed {
 		cause, failure := last, record.NodeFailure{Node: id, Reason: r.service[id-1].why}
 		for _, m := range r.made {
-			if m.UndoneAtS != nil && slices.Contains(m.Nodes, id) {
+			if m.finished() && slices.Contains(m.Nodes, id) {
 				cause = m
 			}
 		}
