@@ -48,6 +48,9 @@ func (r *Run) beginChange(m *made) {
 				m.Nodes = slices.DeleteFunc([]int{planned.Removed, planned.Added}, func(id int) bool { return id == 0 })
 				m.BegunAtS[0], m.Membership = c.began.Seconds(), &planned
 				r.installs.restarted(planned.Added)
+				if planned.Added > 0 {
+					r.service[planned.Added-1].joining = true
+				}
 				r.stir()
 			}
 			c.carryOut(ctx)
@@ -278,6 +281,9 @@ func (c *change) request(ctx context.Context, what loadgen.Change, node int) err
 	lacks := fmt.Sprintf("node %d had not been %s", node, map[loadgen.Change]string{loadgen.Join: "added", loadgen.Promote: "promoted", loadgen.Remove: "removed"}[what])
 	if what == loadgen.Promote && c.CaughtUpS == nil {
 		lacks = fmt.Sprintf("node %d had not caught up and been promoted", node)
+	}
+	if what == loadgen.Remove {
+		c.news <- func() { c.service[node-1].leaving = true }
 	}
 	for c.waitsFor = lacks; ; {
 		attempt, cancel := context.WithTimeout(ctx, timeout)

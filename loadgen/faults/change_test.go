@@ -32,6 +32,7 @@ type elastic struct {
 	noLearners bool
 	ignores    loadgen.Change // succeeds without any effect
 	replays    bool           // a restarted leader has not applied its log either
+	lingers    time.Duration  // from the commit of a removal until its reply
 	// alter changes a node's status at a time.
 	alter func(at time.Duration, n *loadgen.NodeStatus)
 }
@@ -70,7 +71,16 @@ func (c *elastic) do(text string, node int, f func()) error {
 	return nil
 }
 
-func (c *elastic) ChangeMembers(_ context.Context, what loadgen.Change, node int) error {
+func (c *elastic) ChangeMembers(ctx context.Context, what loadgen.Change, node int) (err error) {
+	if what == loadgen.Remove && c.lingers > 0 {
+		defer func() {
+			select {
+			case <-ctx.Done():
+				err = ctx.Err()
+			case <-time.After(c.lingers):
+			}
+		}()
+	}
 	if what == loadgen.Promote && c.noLearners {
 		time.Sleep(c.transfer)
 	}
@@ -274,6 +284,31 @@ func TestNodeStaysDownAfterChange(t *testing.T) {
 		run := reshape(t, &elastic{transfer: 7 * time.Second, alter: refuses(4, 9.5, 1000)}, script, nil)
 		if got := run.Faults[0].Unrecovered; len(got) != 1 || got[0].Node != 4 || run.Faults[0].Membership.RedundantS == nil {
 			t.Errorf("%s: %+v", script, run.Faults)
+		}
+	}
+}
+
+// A node that exits is reported, unless it is starting, being removed, or killed by the script.
+func TestNodeExitsAroundChange(t *testing.T) {
+	for name, tc := range map[string]struct {
+		script string
+		alter  func(time.Duration, *loadgen.NodeStatus)
+		want   []int
+	}{
+		"during":                {"1s replace 2", refuses(3, 3, 4), []int{3}},
+		"after":                 {"1s replace 2", refuses(4, 9, 10), []int{4}},
+		"before its removal":    {"1s replace 2", refuses(2, 3, 4), []int{2}},
+		"starting":              {"1s replace 2", refuses(4, 0, 5), nil},
+		"starting, other fault": {"1s replace 2; 2s pause 3 for 1s", refuses(4, 0, 5), nil},
+		"being removed":         {"1s replace 2", refuses(2, 8.5, 1000), nil},
+		"killed":                {"1s kill 3 for 3s; 2s replace 2", nil, nil},
+	} {
+		var got []int
+		for _, f := range reshape(t, &elastic{transfer: 7 * time.Second, lingers: 2 * time.Second, alter: tc.alter}, tc.script, nil).Faults {
+			got = append(got, f.Ended...)
+		}
+		if !slices.Equal(got, tc.want) {
+			t.Errorf("%s: nodes %v exited, expected %v", name, got, tc.want)
 		}
 	}
 }

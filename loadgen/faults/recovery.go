@@ -21,6 +21,8 @@ type service struct {
 	why     string        // the reason then
 	stable  time.Duration // when it had last been in service for settled
 	revived bool          // it was restarted and has not answered since
+	joining bool          // it is a new member that has not responded yet
+	leaving bool          // its removal has been requested, after which it may exit
 }
 
 // observe updates each node's service with the answers given at a time.
@@ -32,6 +34,7 @@ func (r *Run) observe(at time.Duration, nodes []loadgen.NodeStatus) {
 	for i, why := range outOfService(nodes, target, r.slack()) {
 		s := &r.service[nodes[i].Node-1]
 		s.revived = s.revived && nodes[i].Err != nil
+		s.joining = s.joining && nodes[i].Err != nil
 		if why != "" {
 			s.outAt, s.why = at, why
 		} else if at-s.outAt >= settled {

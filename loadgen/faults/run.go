@@ -123,7 +123,7 @@ type made struct {
 	leader bool                        // it hits the leader
 	elects bool                        // an election is expected
 	prompt time.Duration               // how long nodes take to answer, with a margin
-	back   []int                       // nodes that have answered since it was undone
+	back   []int                       // nodes that have answered since it was undone, or since a change began
 	term   uint64                      // before
 	target uint64                      // who has applied that has caught up
 	floor  uint64                      // what was applied before, and has to be again
@@ -633,7 +633,7 @@ func (r *Run) answered(at time.Duration, nodes []loadgen.NodeStatus) {
 		return
 	}
 	m.adapt(nodes)
-	if m.UndoneAtS != nil {
+	if m.UndoneAtS != nil || m.step.Fault.Kind.ChangesMembers() {
 		r.notice(m, nodes)
 	}
 	if leader == nil {
@@ -670,8 +670,9 @@ func (r *Run) notice(m *made, nodes []loadgen.NodeStatus) {
 	for _, n := range nodes {
 		ended := slices.Contains(m.Ended, n.Node)
 		switch {
-		case (kind == fault.Kill || kind == fault.Restart) && !slices.Contains(m.back, n.Node):
-			if n.Err == nil { // until then it is starting
+		case r.service[n.Node-1].joining || r.service[n.Node-1].leaving:
+		case (kind == fault.Kill || kind == fault.Restart || kind.ChangesMembers()) && !slices.Contains(m.back, n.Node):
+			if n.Err == nil { // until then it is starting, or an earlier fault keeps it down
 				m.back = append(m.back, n.Node)
 			}
 		case errors.Is(n.Err, syscall.ECONNREFUSED) && !ended:

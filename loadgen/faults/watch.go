@@ -111,8 +111,10 @@ func explains(f record.Fault, c record.MemberChange, forms bool) bool {
 	switch m := f.Membership; {
 	case c.AtS == 0 || c.AtS < f.BegunAtS[0]:
 		return false
+	case forms && slices.Contains(slices.Concat(f.Ended, f.Restarted), c.Node):
+		return true
 	case m == nil:
-		return forms && slices.Contains(slices.Concat(f.Nodes, f.Ended, f.Restarted), c.Node)
+		return forms && slices.Contains(f.Nodes, c.Node)
 	case c.Node == m.Added:
 		return m.Failure != "" || c.From != record.Voter && c.To != record.NonMember
 	default:
