@@ -27,6 +27,7 @@ type change struct {
 	down  []int // the members that did not respond at the start
 	// waitsFor is why the step is not complete yet.
 	waitsFor string
+	removing bool                        // the removal was requested, and its outcome is unknown
 	guard    func(context.Context) error // of the new member
 	stopping sync.WaitGroup
 	stopErr  error
@@ -146,6 +147,9 @@ func (c *change) carryOut(ctx context.Context) {
 	if c.Added > 0 && c.PromotedS == nil && c.request(ctx, loadgen.Remove, c.Added) == nil {
 		c.retire(c.Added)
 	}
+	if c.removing && c.requestRemoval(ctx) == nil { // it may have been committed already
+		c.Failure += "; the removal was confirmed afterwards"
+	}
 	if c.stopping.Wait(); c.stopErr != nil && c.Failure == "" {
 		c.Failure, c.RedundantS = c.stopErr.Error(), nil
 	}
@@ -209,12 +213,13 @@ func (c *change) promote(ctx context.Context) error {
 
 // remove takes the old member out of the configuration, and stops it.
 func (c *change) remove(ctx context.Context) error {
-	c.handOver(ctx)
-	if err := c.request(ctx, loadgen.Remove, c.Removed); err != nil {
+	if c.handOver(ctx); ctx.Err() != nil {
+		c.waitsFor = fmt.Sprintf("node %d had not been removed", c.Removed)
+		return ctx.Err()
+	}
+	if err := c.requestRemoval(ctx); err != nil {
 		return err
 	}
-	c.RemovedS = c.reached(c.Removed, "was removed")
-	c.retire(c.Removed)
 	err := c.await(ctx, func(_ []loadgen.NodeStatus, leader loadgen.NodeStatus) string {
 		if slices.Contains(slices.Concat(leader.Voters, leader.Learners), c.Removed) {
 			return fmt.Sprintf("node %d was still in the leader's configuration", c.Removed)
@@ -223,6 +228,16 @@ func (c *change) remove(ctx context.Context) error {
 	})
 	if err != nil {
 		c.RemovedS = nil
+	}
+	return err
+}
+
+// requestRemoval removes the old member, and retires it on success.
+func (c *change) requestRemoval(ctx context.Context) error {
+	err := c.request(ctx, loadgen.Remove, c.Removed)
+	if c.removing = err != nil; err == nil {
+		c.RemovedS = c.reached(c.Removed, "was removed")
+		c.retire(c.Removed)
 	}
 	return err
 }

@@ -312,3 +312,11 @@ func TestNodeExitsAroundChange(t *testing.T) {
 		}
 	}
 }
+
+func TestInterruptedRemovalIsCompleted(t *testing.T) {
+	c := &elastic{lingers: 5 * time.Second}
+	run := reshape(t, c, "1s remove 2", func(_ *Options, stop func()) { time.AfterFunc(3*time.Second, stop) })
+	if got, m := strings.Join(c.did, ", "), run.Faults[0].Membership; got != "remove 2, remove 2, stop 2" || m.RemovedS == nil || m.RedundantS != nil {
+		t.Errorf("did %s: %+v", got, m)
+	}
+}
