@@ -27,6 +27,7 @@ type change struct {
 	down  []int // the members that did not respond at the start
 	// waitsFor is why the step is not complete yet.
 	waitsFor string
+	culprit  int                         // the node to blame if the step fails; 0 is the new member
 	removing bool                        // the removal was requested, and its outcome is unknown
 	guard    func(context.Context) error // of the new member
 	stopping sync.WaitGroup
@@ -58,7 +59,7 @@ func (r *Run) beginChange(m *made) {
 		}
 		to := r.now()
 		return func() {
-			r.changing, m.since = nil, to
+			r.changing, m.since, m.culprit = nil, to, c.culprit
 			m.BegunAtS = [2]float64{c.began.Seconds(), to.Seconds()}
 			if r.stir(); c.guard != nil {
 				r.unguard = append(r.unguard, c.guard)
@@ -151,7 +152,7 @@ func (c *change) carryOut(ctx context.Context) {
 		c.Failure += "; the removal was confirmed afterwards"
 	}
 	if c.stopping.Wait(); c.stopErr != nil && c.Failure == "" {
-		c.Failure, c.RedundantS = c.stopErr.Error(), nil
+		c.Failure, c.RedundantS, c.culprit = c.stopErr.Error(), nil, c.Removed
 	}
 }
 
@@ -213,6 +214,7 @@ func (c *change) promote(ctx context.Context) error {
 
 // remove takes the old member out of the configuration, and stops it.
 func (c *change) remove(ctx context.Context) error {
+	c.culprit = c.Removed
 	if c.handOver(ctx); ctx.Err() != nil {
 		c.waitsFor = fmt.Sprintf("node %d had not been removed", c.Removed)
 		return ctx.Err()
@@ -249,7 +251,9 @@ func (c *change) handOver(ctx context.Context) {
 	defer cancel()
 	asked := false
 	_ = c.await(ctx, func(nodes []loadgen.NodeStatus, leader loadgen.NodeStatus) string {
-		i := slices.IndexFunc(nodes, func(n loadgen.NodeStatus) bool { return n.Err == nil && n.Node != c.Removed })
+		i := slices.IndexFunc(nodes, func(n loadgen.NodeStatus) bool {
+			return n.Err == nil && n.Node != c.Removed && !c.held(n.Node, leader.Node)
+		})
 		if leader.Node != c.Removed || i < 0 || !asked && c.System.TransferLeader(ctx, nodes[i].Node) != nil {
 			return ""
 		}
@@ -276,8 +280,23 @@ func (c *change) redundant(nodes []loadgen.NodeStatus, leader loadgen.NodeStatus
 	if voters, want := slices.Sorted(slices.Values(leader.Voters)), c.Roster.Members(); !slices.Equal(voters, want) {
 		return fmt.Sprintf("the leader's voters were %v instead of %v", voters, want)
 	}
-	nodes = slices.DeleteFunc(nodes, func(n loadgen.NodeStatus) bool { return n.Err != nil && slices.Contains(c.down, n.Node) })
-	return unrest(nodes, &leader, c.slack())
+	for _, n := range nodes {
+		switch why := unrest([]loadgen.NodeStatus{n}, &leader, c.slack()); {
+		case why == "":
+		case n.Err != nil && slices.Contains(c.down, n.Node) || c.held(n.Node, leader.Node):
+		default:
+			c.culprit = n.Node
+			return why
+		}
+	}
+	return ""
+}
+
+// held reports whether a fault that is in force hits a node, or its link to the leader.
+func (c *change) held(node, leader int) bool {
+	return slices.ContainsFunc(*c.inForce.Load(), func(f fault.Fault) bool {
+		return slices.Contains(f.Nodes, node) || slices.Contains(f.Nodes, leader) && slices.Contains(f.Others, node)
+	})
 }
 
 func (c *change) setMember(node int, member bool) {

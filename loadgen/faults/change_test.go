@@ -26,6 +26,7 @@ type elastic struct {
 	voters, learners []int
 	started          map[int]time.Time // of the running nodes; zero for the first ones
 	did              []string
+	cut              int // the node that is partitioned
 
 	transfer   time.Duration // how long a snapshot takes
 	loops      bool          // a node needs another one as soon as it has installed one
@@ -51,6 +52,9 @@ func (c *elastic) Status(context.Context) (all []loadgen.NodeStatus) {
 			} else {
 				n.SnapshotsInstalled = map[bool]uint64{false: 1}[c.replays]
 			}
+		}
+		if id == c.cut {
+			n.Leader, n.Applied = 0, 5000
 		}
 		if !runs {
 			refuse(&n)
@@ -116,6 +120,11 @@ func (c *elastic) Lacks(context.Context, fault.Kind) string { return "" }
 func (c *elastic) Begin(_ context.Context, f fault.Fault) (func(context.Context) error, error) {
 	if f.Kind == fault.Guard {
 		return func(context.Context) error { return nil }, nil
+	}
+	if f.Kind == fault.Cut { // from the leader
+		node := slices.DeleteFunc(slices.Concat(f.Nodes, f.Others), func(id int) bool { return id == c.leader })[0]
+		heal := func(context.Context) error { return c.do("heal", node, func() { c.cut = 0 }) }
+		return heal, c.do("cut", node, func() { c.cut = node })
 	}
 	for _, id := range f.Nodes {
 		_ = c.do(string(f.Kind), id, func() { delete(c.started, id) })
@@ -318,5 +327,25 @@ func TestInterruptedRemovalIsCompleted(t *testing.T) {
 	run := reshape(t, c, "1s remove 2", func(_ *Options, stop func()) { time.AfterFunc(3*time.Second, stop) })
 	if got, m := strings.Join(c.did, ", "), run.Faults[0].Membership; got != "remove 2, remove 2, stop 2" || m.RemovedS == nil || m.RedundantS != nil {
 		t.Errorf("did %s: %+v", got, m)
+	}
+}
+
+// A change does not wait for a node that a fault keeps out of service.
+func TestChangeBesideHeldFault(t *testing.T) {
+	for _, script := range []string{"1s replace 2; 2s kill 3", "1s cut 3 from nodes; +2s replace 2", "1s cut 1 from 3; +2s replace 2", "1s kill 3 for 90s; 2s replace 2"} {
+		run := reshape(t, &elastic{transfer: 7 * time.Second}, script, nil)
+		m := run.Faults[slices.IndexFunc(run.Faults, func(f record.Fault) bool { return f.Membership != nil })].Membership
+		if err := run.Unrecovered(); err != nil || m.RedundantS == nil {
+			t.Errorf("%s: %v: %+v", script, err, m)
+		}
+	}
+}
+
+func TestChangeBlamesTheNodeThatIsDown(t *testing.T) {
+	for _, from := range []float64{3} {
+		f := reshape(t, &elastic{transfer: 7 * time.Second, alter: refuses(3, from, 1000)}, "1s replace 2", nil).Faults[0]
+		if len(f.Unrecovered) != 1 || f.Unrecovered[0].Node != 3 || f.Membership.RedundantS != nil {
+			t.Errorf("down from %v s: %+v: %+v", from, f.Unrecovered, f.Membership)
+		}
 	}
 }

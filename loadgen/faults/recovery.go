@@ -61,10 +61,7 @@ func (r *Run) Check(ctx context.Context) []record.Fault {
 	var last *made
 	for _, m := range r.made {
 		if c := m.Membership; c != nil && c.Failure != "" {
-			id := cmp.Or(c.Added, c.Removed)
-			if c.PromotedS != nil && c.RemovedS == nil {
-				id = cmp.Or(c.Removed, id)
-			}
+			id := cmp.Or(m.culprit, c.Added, c.Removed)
 			m.Unrecovered = []record.NodeFailure{{Node: id, Reason: c.Failure, Log: r.logTail(ctx, id)}}
 		}
 		if m.isFault() && m.finished() && (last == nil || m.since > last.since) {

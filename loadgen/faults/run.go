@@ -13,6 +13,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -86,8 +87,9 @@ type Run struct {
 
 	unguard []func(context.Context) error // the nodes, which are started again if they end
 
-	changing *made              // the membership change that is under way
-	abort    context.CancelFunc // ends it
+	changing *made                         // the membership change that is under way
+	abort    context.CancelFunc            // ends it
+	inForce  atomic.Pointer[[]fault.Fault] // the faults that have not been undone, for a change to read
 	installs installs
 	events   []record.Event
 	highest  uint64 // what the leader had applied when it last responded
@@ -116,18 +118,20 @@ type Run struct {
 // made is what came of a step.
 type made struct {
 	record.Fault
-	step   fault.Step
-	undo   func(context.Context) error // while the fault is there
-	ends   time.Duration               // it is to be undone then
-	since  time.Duration               // a step with + counts from here; 0: it is not over
-	leader bool                        // it hits the leader
-	elects bool                        // an election is expected
-	prompt time.Duration               // how long nodes take to answer, with a margin
-	back   []int                       // nodes that have answered since it was undone, or since a change began
-	term   uint64                      // before
-	target uint64                      // who has applied that has caught up
-	floor  uint64                      // what was applied before, and has to be again
-	forms  bool                        // the cluster has to be formed again
+	step    fault.Step
+	others  []int                       // the other side of a network fault
+	culprit int                         // the node that kept a change from completing, if it is known
+	undo    func(context.Context) error // while the fault is there
+	ends    time.Duration               // it is to be undone then
+	since   time.Duration               // a step with + counts from here; 0: it is not over
+	leader  bool                        // it hits the leader
+	elects  bool                        // an election is expected
+	prompt  time.Duration               // how long nodes take to answer, with a margin
+	back    []int                       // nodes that have answered since it was undone, or since a change began
+	term    uint64                      // before
+	target  uint64                      // who has applied that has caught up
+	floor   uint64                      // what was applied before, and has to be again
+	forms   bool                        // the cluster has to be formed again
 }
 
 func (m *made) isFault() bool {
@@ -260,13 +264,18 @@ func (r *Run) beside(f func() func()) {
 func (r *Run) act() (done bool) {
 	r.wake = never
 	quiet, held := true, false
+	var inForce []fault.Fault
 	for _, m := range r.made {
 		if m.undo != nil && r.due(m.ends) {
 			r.end(m)
 		}
 		held = held || m.undo != nil && m.ends == never
 		quiet = quiet && m.since > 0
+		if m.undo != nil {
+			inForce = append(inForce, fault.Fault{Nodes: m.Nodes, Others: m.others})
+		}
 	}
+	r.inForce.Store(&inForce)
 	if r.stopped {
 		if unguard := r.unguard; unguard != nil && r.busy == 0 {
 			r.unguard = nil
@@ -432,7 +441,7 @@ func (r *Run) begin(step fault.Step) {
 		}
 		from := r.now()
 		r.news <- func() {
-			m.Nodes, m.term = f.Nodes, leader.Term
+			m.Nodes, m.others, m.term = f.Nodes, f.Others, leader.Term
 			m.BegunAtS[0] = from.Seconds()
 			gone := []fault.Kind{fault.Transfer, fault.Kill, fault.Restart, fault.Pause, fault.Cut, fault.StallDisk, fault.FillDisk}
 			m.leader = f.Kind == fault.Transfer || leader.Node > 0 && slices.Contains(slices.Concat(f.Nodes, f.Others), leader.Node)
