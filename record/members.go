@@ -18,8 +18,11 @@ type Membership struct {
 	PromotedS *float64 `json:"promoted_s,omitempty"`
 	RemovedS  *float64 `json:"removed_s,omitempty"`
 	// RedundantS is the time until full redundancy: the leader listed the intended voters,
-	// and each of them that no fault held down had caught up. It is nil if the step failed.
+	// and each of them but Exempt had caught up. It is nil if the step failed.
 	RedundantS *float64 `json:"redundant_s,omitempty"`
+	// Exempt are the voters that had not caught up then, because a fault was in force on
+	// them or they were down before the run.
+	Exempt []int `json:"exempt,omitempty"`
 	// LimitS is how long the step was allowed to take.
 	LimitS float64 `json:"limit_s"`
 	// ReceivedBytes is all that the new member received during the step: snapshots, log

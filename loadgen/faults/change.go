@@ -24,7 +24,6 @@ type change struct {
 	*Run
 	record.Membership
 	began time.Duration
-	down  []int // the members that did not respond at the start
 	// waitsFor is why the step is not complete yet.
 	waitsFor string
 	culprit  int                         // the node to blame if the step fails; 0 is the new member
@@ -87,11 +86,12 @@ func (c *change) plan(ctx context.Context, step fault.Step) error {
 	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
 	defer cancel()
 	var leads int
+	var down []int
 	if c.await(ctx, func(nodes []loadgen.NodeStatus, leader loadgen.NodeStatus) string {
 		leads = leader.Node
 		for _, n := range nodes {
 			if n.Err != nil {
-				c.down = append(c.down, n.Node)
+				down = append(down, n.Node)
 			}
 		}
 		return ""
@@ -110,7 +110,7 @@ func (c *change) plan(ctx context.Context, step fault.Step) error {
 	} else if f.Kind.Adds() {
 		c.Added = spares[0]
 	}
-	return fault.KeepsQuorum(c.Roster.Members(), c.down, c.Added, f.Nodes)
+	return fault.KeepsQuorum(c.Roster.Members(), down, c.Added, f.Nodes)
 }
 
 // carryOut makes the change, and takes a new member that has not become a voter out again.
@@ -280,15 +280,18 @@ func (c *change) redundant(nodes []loadgen.NodeStatus, leader loadgen.NodeStatus
 	if voters, want := slices.Sorted(slices.Values(leader.Voters)), c.Roster.Members(); !slices.Equal(voters, want) {
 		return fmt.Sprintf("the leader's voters were %v instead of %v", voters, want)
 	}
+	var exempt []int
 	for _, n := range nodes {
 		switch why := unrest([]loadgen.NodeStatus{n}, &leader, c.slack()); {
 		case why == "":
-		case n.Err != nil && slices.Contains(c.down, n.Node) || c.held(n.Node, leader.Node):
+		case slices.Contains(c.Down, n.Node) || c.held(n.Node, leader.Node):
+			exempt = append(exempt, n.Node)
 		default:
 			c.culprit = n.Node
 			return why
 		}
 	}
+	c.Exempt = exempt
 	return ""
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"raftrig/fault"
 	"raftrig/loadgen"
+	"raftrig/loadgen/report"
 	"raftrig/record"
 )
 
@@ -335,17 +336,24 @@ func TestChangeBesideHeldFault(t *testing.T) {
 	for _, script := range []string{"1s replace 2; 2s kill 3", "1s cut 3 from nodes; +2s replace 2", "1s cut 1 from 3; +2s replace 2", "1s kill 3 for 90s; 2s replace 2"} {
 		run := reshape(t, &elastic{transfer: 7 * time.Second}, script, nil)
 		m := run.Faults[slices.IndexFunc(run.Faults, func(f record.Fault) bool { return f.Membership != nil })].Membership
-		if err := run.Unrecovered(); err != nil || m.RedundantS == nil {
+		if err := run.Unrecovered(); err != nil || m.RedundantS == nil || !slices.Equal(m.Exempt, []int{3}) {
 			t.Errorf("%s: %v: %+v", script, err, m)
 		}
 	}
 }
 
 func TestChangeBlamesTheNodeThatIsDown(t *testing.T) {
-	for _, from := range []float64{3} {
+	for _, from := range []float64{0.5, 3} { // before and after the step is planned
 		f := reshape(t, &elastic{transfer: 7 * time.Second, alter: refuses(3, from, 1000)}, "1s replace 2", nil).Faults[0]
 		if len(f.Unrecovered) != 1 || f.Unrecovered[0].Node != 3 || f.Membership.RedundantS != nil {
 			t.Errorf("down from %v s: %+v: %+v", from, f.Unrecovered, f.Membership)
 		}
+	}
+}
+
+func TestChangeNamesExemptNode(t *testing.T) {
+	run := reshape(t, &elastic{transfer: 7 * time.Second, alter: refuses(3, 0, 1000)}, "1s replace 2", func(o *Options, _ func()) { o.Down = []int{3} })
+	if text := report.CatchUp(run.Faults[0]); run.Unrecovered() != nil || !strings.Contains(text, "except node 3") {
+		t.Errorf("%s: %v", text, run.Unrecovered())
 	}
 }

@@ -44,6 +44,9 @@ func CatchUp(f record.Fault) string {
 		if m.CaughtUpS != nil && m.PromotedS != nil {
 			text += fmt.Sprintf(" (caught up %.2f s, voter %.2f s)", *m.CaughtUpS, *m.PromotedS)
 		}
+		for _, id := range m.Exempt {
+			text += fmt.Sprintf(", except node %d (held by a fault, or down before the run)", id)
+		}
 		text += "; "
 	}
 	if m != nil && m.ReceivedBy != "" {
