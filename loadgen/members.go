@@ -33,6 +33,11 @@ type Reconfigurer interface {
 	ChangeMembers(ctx context.Context, change Change, node int) error
 }
 
+// VoterLimiter is a Reconfigurer that supports only so many voters, even during a change.
+type VoterLimiter interface {
+	MaxVoters() int
+}
+
 // MemberSetter is a System that needs to know which of its hosts are members, for example
 // to form a cluster without the spares.
 type MemberSetter interface {

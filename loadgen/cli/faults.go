@@ -91,6 +91,10 @@ func (s *script) check(product string, sys loadgen.System, nodes []loadgen.NodeS
 	if _, can := sys.(loadgen.Reconfigurer); s.steps.ChangesMembers() && (!can || len(leader.Voters) == 0) {
 		return loadgen.Usagef("-faults: %s cannot change its members: remove the add, remove and replace steps", product)
 	}
+	if l, ok := sys.(loadgen.VoterLimiter); ok && s.steps.Growth() > 0 && len(nodes)+s.steps.Growth() > l.MaxVoters() {
+		return loadgen.Usagef("-faults: %s supports at most %d voters, and the script requires %d: remove a node before adding one, or lower CLUSTER",
+			product, l.MaxVoters(), len(nodes)+s.steps.Growth())
+	}
 	c := fault.Cluster{Spares: roster.Spares(), Leader: leader.Node}
 	for _, n := range nodes {
 		if c.Members = append(c.Members, n.Node); n.Err != nil {
