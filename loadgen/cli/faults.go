@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -88,6 +89,9 @@ func (s *script) check(product string, sys loadgen.System, nodes []loadgen.NodeS
 		return nil
 	}
 	leader := loadgen.Leading(nodes)
+	if leader == nil {
+		return errors.New("no node leads, so the script cannot be checked: see the servers' logs")
+	}
 	if _, can := sys.(loadgen.Reconfigurer); s.steps.ChangesMembers() && (!can || len(leader.Voters) == 0) {
 		return loadgen.Usagef("-faults: %s cannot change its members: remove the add, remove and replace steps", product)
 	}

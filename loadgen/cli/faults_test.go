@@ -25,6 +25,7 @@ func TestScriptIsRefusedBeforeTheRun(t *testing.T) {
 		leader  loadgen.NodeStatus
 		want    string
 	}{
+		"no leader":           {"1s kill 2 for 1s", 3, loadgen.NodeStatus{}, "no node leads"},
 		"five voters":         {"1s replace 2; +1s add", 4, loadgen.NodeStatus{Leads: true}, ""},
 		"remove first":        {"1s remove 2; +1s add", 5, loadgen.NodeStatus{Leads: true}, ""},
 		"add a sixth":         {"1s add", 5, loadgen.NodeStatus{Leads: true}, "at most 5 voters"},

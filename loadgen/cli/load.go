@@ -379,7 +379,11 @@ func (c *command) prepare(ctx context.Context, sys loadgen.System, k *knobs) ([]
 		}
 		return nil, fmt.Errorf("%w (-leader 0 accepts any leader)", err)
 	}
-	return c.ask(ctx, sys), nil
+	nodes, ok := c.await(ctx, sys, transferTimeout, func(n []loadgen.NodeStatus) bool { return loadgen.Leading(n) != nil })
+	if !ok {
+		return nil, fmt.Errorf("no node leads %v after the transfer: see the servers' logs", transferTimeout)
+	}
+	return nodes, nil
 }
 
 // leader and its term; node 0 when none leads.
