@@ -175,12 +175,36 @@ func forgotten(run *record.Run) (from time.Duration, ok bool) {
 		if step, err := fault.Parse(f.Line, fault.AnyNode); err == nil && made && slices.Contains([]fault.Kind{fault.Kill, fault.Restart}, step[0].Fault.Kind) {
 			empty = append(empty, f.Nodes...)
 		}
+		voters, outside := votersAt(run, i)
+		empty = slices.DeleteFunc(empty, func(id int) bool { return slices.Contains(outside, id) })
 		slices.Sort(empty)
-		if empty = slices.Compact(empty); 2*len(empty) > len(run.Cluster.Nodes) {
+		if empty = slices.Compact(empty); 2*len(empty) > voters {
 			return from, true
 		}
 	}
 	return 0, false
+}
+
+// votersAt returns the number of voters when fault i began, or after it if it is a membership
+// change, and the nodes that had been removed or not yet promoted then.
+func votersAt(run *record.Run, i int) (voters int, outside []int) {
+	voters = len(run.Cluster.Nodes)
+	for j, f := range run.Faults[:i+1] {
+		m := f.Membership
+		if m == nil {
+			continue
+		}
+		reached := func(s *float64) bool { return s != nil && (j == i || f.BegunAtS[0]+*s <= run.Faults[i].BegunAtS[0]) }
+		if reached(m.PromotedS) {
+			voters++
+		} else if m.Added > 0 {
+			outside = append(outside, m.Added)
+		}
+		if reached(m.RemovedS) {
+			voters, outside = voters-1, append(outside, m.Removed)
+		}
+	}
+	return voters, outside
 }
 
 // finish the script of a run that is over: all is undone when it returns.

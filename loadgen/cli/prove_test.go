@@ -40,6 +40,17 @@ func TestForgotten(t *testing.T) {
 	fault := func(line string, nodes ...int) record.Fault { return record.Fault{Line: line, Nodes: nodes} }
 	died := func(f record.Fault, nodes ...int) record.Fault { f.Ended = nodes; return f }
 	healed := func(f record.Fault) record.Fault { f.CalmAtS = &calm; return f }
+	at := func(s float64, f record.Fault) record.Fault { f.BegunAtS[0] = s; return f }
+	changed := func(line string, added, removed int) record.Fault { // 5 s after it began
+		m := &record.Membership{Added: added, Removed: removed}
+		if added > 0 {
+			m.PromotedS = new(5.0)
+		}
+		if removed > 0 {
+			m.RemovedS = new(5.0)
+		}
+		return record.Fault{Line: line, Membership: m}
+	}
 	for name, c := range map[string]struct {
 		durable string
 		faults  []record.Fault
@@ -54,6 +65,11 @@ func TestForgotten(t *testing.T) {
 		"one twice":             {record.Memory, []record.Fault{fault("10s kill 1 for 5s", 1), fault("17s kill 1 for 5s", 1)}, false},
 		"two with calm between": {record.Memory, []record.Fault{healed(fault("10s kill 1 for 5s", 1)), fault("calm kill 2 for 5s", 2)}, false},
 		"two ended by pauses":   {record.Memory, []record.Fault{died(fault("10s pause 1,2 for 10s", 1, 2), 1, 2)}, true},
+
+		"two of five":         {record.Memory, []record.Fault{changed("0s add", 4, 0), at(6, changed("6s add", 5, 0)), at(20, fault("20s kill 1,2 for 5s", 1, 2))}, false},
+		"the only voter":      {record.Memory, []record.Fault{changed("0s remove 3", 0, 3), at(6, changed("6s remove 2", 0, 2)), at(20, fault("20s kill 1 for 5s", 1))}, true},
+		"one was replaced":    {record.Memory, []record.Fault{fault("0s kill 3", 3), at(1, changed("1s replace 3", 4, 3)), at(20, fault("20s kill 1 for 5s", 1))}, false},
+		"two during a change": {record.Memory, []record.Fault{changed("0s replace 2", 4, 2), at(1, fault("1s kill 1,2 for 5s", 1, 2))}, true},
 	} {
 		run := &record.Run{Faults: c.faults}
 		run.Cluster.Durable, run.Cluster.Nodes = c.durable, make([]record.Node, 3)
