@@ -11,9 +11,13 @@ import (
 	"raftrig/loadgen/host"
 )
 
-// stateCopies is how many times a node holds the state at least: in memory while it
-// installs or takes a snapshot, and on disk while one snapshot replaces another.
-const stateCopies = 2
+// What a node requires, in multiples of the state.
+const (
+	// memoryCopies covers the measured peaks of resident memory, which are 2.0 to 2.9.
+	memoryCopies = 3
+	// fileCopies are on disk, or in tmpfs, while one snapshot replaces another.
+	fileCopies = 2
+)
 
 // checkRoom refuses a preload whose state does not fit the nodes' hosts.
 func (c *command) checkRoom(ctx context.Context, k *knobs, steps fault.Script, byFleet func() (*fault.Fleet, error)) error {
@@ -37,7 +41,7 @@ func (c *command) checkRoom(ctx context.Context, k *knobs, steps fault.Script, b
 // run in addition to the members. A spare is assumed to store its data as they do.
 func stateFits(rooms map[int]host.Room, spares []int, growth int, state int64) error {
 	const mib = 1 << 20
-	each := stateCopies * state
+	resident, files := memoryCopies*state, fileCopies*state
 	for _, id := range slices.Sorted(maps.Keys(rooms)) {
 		room := rooms[id]
 		var sparesHere int64
@@ -47,11 +51,11 @@ func stateFits(rooms map[int]host.Room, spares []int, growth int, state int64) e
 			}
 		}
 		nodes := int64(len(room.Nodes)) + min(sparesHere, int64(growth))
-		memory := min(sparesHere, int64(growth)) * each
+		memory := min(sparesHere, int64(growth)) * resident
 		disks, users := map[uint64]int64{}, map[uint64]int{}
 		for _, n := range room.Nodes {
-			memory += max(0, each-n.ResidentBytes)
-			disks[n.Device] += max(0, each-n.UsedBytes)
+			memory += max(0, resident-n.ResidentBytes)
+			disks[n.Device] += max(0, files-n.UsedBytes)
 			users[n.Device]++
 		}
 		tmpfs := false
@@ -59,19 +63,19 @@ func stateFits(rooms map[int]host.Room, spares []int, growth int, state int64) e
 			n := room.Nodes[node]
 			need := disks[n.Device]
 			if users[n.Device] == len(room.Nodes) {
-				need += sparesHere * each
+				need += sparesHere * files
 			}
 			if n.Dir != "" && need > n.FreeBytes {
 				return loadgen.Usagef("not enough disk space for node %d: a state of %d MiB with its snapshots requires %d MiB more on the file system of %s, and %d MiB are free: lower KEYS or SIZE, or use DURABLE=written with a larger DATA_DIR",
 					node, state/mib, need/mib, n.Dir, n.FreeBytes/mib)
 			}
 			if n.Tmpfs {
-				memory, tmpfs = memory+max(0, each-n.UsedBytes), true
+				memory, tmpfs = memory+max(0, files-n.UsedBytes), true
 			}
 		}
 		what := fmt.Sprintf("%d nodes", nodes)
 		if tmpfs {
-			memory, what = memory+sparesHere*each, what+" and their files in memory"
+			memory, what = memory+sparesHere*files, what+" and their files in memory"
 		}
 		if room.MemoryBytes > 0 && memory > room.MemoryBytes {
 			return loadgen.Usagef("not enough memory on the host of node %d: a state of %d MiB requires %d MiB more for %s, and %d MiB are available: lower KEYS or SIZE",

@@ -18,13 +18,13 @@ func TestStateFits(t *testing.T) {
 		spares []int
 		want   string
 	}{
-		"fits":               {memory: 600},
-		"all nodes together": {memory: 599, want: "not enough memory on the host of node 1: a state of 100 MiB requires 600 MiB more for 3 nodes"},
+		"fits":               {memory: 900},
+		"all nodes together": {memory: 899, want: "not enough memory on the host of node 1: a state of 100 MiB requires 900 MiB more for 3 nodes"},
 		"already loaded":     {memory: 1, n: host.NodeRoom{ResidentBytes: 300 * mib, Dir: "d", UsedBytes: 200 * mib}},
-		"one spare at once":  {memory: 799, spares: []int{4, 5}, want: "800 MiB more for 4 nodes"},
+		"one spare at once":  {memory: 1199, spares: []int{4, 5}, want: "1200 MiB more for 4 nodes"},
 		"shared disk":        {memory: 9999, n: host.NodeRoom{Dir: "d", FreeBytes: 999 * mib}, spares: []int{4, 5}, want: "not enough disk space for node 1: a state of 100 MiB with its snapshots requires 1000 MiB"},
 		"own disks":          {memory: 9999, n: host.NodeRoom{Dir: "d", FreeBytes: 200 * mib}, own: true, spares: []int{4}},
-		"tmpfs is memory":    {memory: 1199, n: host.NodeRoom{Dir: "/dev/shm/d", FreeBytes: 9999 * mib, Tmpfs: true}, want: "1200 MiB more for 3 nodes and their files"},
+		"tmpfs is memory":    {memory: 1499, n: host.NodeRoom{Dir: "/dev/shm/d", FreeBytes: 9999 * mib, Tmpfs: true}, want: "1500 MiB more for 3 nodes and their files"},
 	} {
 		room, rooms := host.Room{MemoryBytes: tc.memory * mib, Nodes: map[int]host.NodeRoom{}}, map[int]host.Room{}
 		for id := 1; id <= 3; id++ {
