@@ -3,6 +3,7 @@ package etcd_test
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"os"
@@ -17,6 +18,7 @@ import (
 	"raftrig/etcd"
 	"raftrig/loadgen"
 	"raftrig/loadgen/clustertest"
+	"raftrig/loadgen/faults"
 	"raftrig/record"
 )
 
@@ -116,9 +118,25 @@ func TestNoSpaceIsNamed(t *testing.T) {
 func TestDiscoversLearner(t *testing.T) {
 	c := existing(t)
 	host := strings.TrimSuffix(c.Hosts[0], "11") + "14"
+	var watch *faults.MemberWatch
+	c.Until("the leader to list the voters", func() string {
+		nodes := c.Sys.Status(t.Context())
+		if l := loadgen.Leading(nodes); l == nil || !l.Foreign || !slices.Equal(l.Voters, []int{1, 2, 3}) {
+			return fmt.Sprintf("%+v", l)
+		}
+		watch = faults.NewMemberWatch(nodes, len(nodes))
+		return ""
+	})
 	c.Until("a healthy cluster to take a learner", func() string {
 		if _, err := etcd.Ask(t.Context(), c.Sys, 1, "Cluster/MemberAdd", append(etcd.Field(1, "http://"+host+":2380"), 2<<3, 1)); err != nil {
 			return err.Error()
+		}
+		return ""
+	})
+	c.Until("the change to be detected", func() string {
+		watch.Note(time.Now(), c.Sys.Status(t.Context()))
+		if got := watch.Unscripted(new(record.Run), false); len(got) != 1 || got[0].Node != 4 || got[0].To != record.Learner {
+			return fmt.Sprint("changes: ", got)
 		}
 		return ""
 	})
@@ -137,7 +155,7 @@ func TestDiscoversLearner(t *testing.T) {
 		_, stdout, stderr := c.Client("status", "-endpoints", c.Hosts[1])
 		return map[bool]string{false: "not in: " + stdout + stderr}[regexp.MustCompile(`(?m)^4 +`+host+`:2379 +learner`).MatchString(stdout)]
 	})
-	if run := load(c, "03", `4 "n4" \(learner\)`, "-mode", "open", "-rate", "200", "-measure", "1s"); len(run.Cluster.Nodes) != 4 || run.Measured.OK == 0 || run.Measured.Failed > 0 {
+	if run := load(c, "03", `4 "n4" \(learner\)`, "-mode", "open", "-rate", "200", "-measure", "1s"); len(run.Cluster.Nodes) != 4 || run.Cluster.Unscripted != nil || run.Measured.OK == 0 || run.Measured.Failed > 0 {
 		t.Errorf("%+v %+v", run.Cluster, run.Measured)
 	}
 	client(c, "2", "add a voting member", "status", "-endpoints", host)

@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/url"
 	"slices"
+	"sync"
 	"time"
 
 	"google.golang.org/protobuf/encoding/protowire"
@@ -45,6 +46,42 @@ func (s *system) roles(n *loadgen.NodeStatus, list []listed) {
 		if node < 1 || node > len(s.hosts) {
 			strangers++
 			node = strangers
+		}
+		if m.learner {
+			n.Learners = append(n.Learners, node)
+		} else {
+			n.Voters = append(n.Voters, node)
+		}
+	}
+	slices.Sort(n.Voters)
+	slices.Sort(n.Learners)
+}
+
+// numbering identifies an existing cluster's members by ID, because their peer addresses
+// need not be those that the client knows. A member keeps its first number, so neither an
+// outage nor another member's removal looks like a change of its role.
+type numbering struct {
+	mu        sync.Mutex
+	byID      map[uint64]int
+	taken     map[int]bool
+	strangers int // members that are not among the hosts
+}
+
+// roles fills in a status's Voters and Learners. hosts are the results of the same poll.
+func (x *numbering) roles(n *loadgen.NodeStatus, list []listed, hosts []member) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if x.byID == nil {
+		x.byID, x.taken = map[uint64]int{}, map[int]bool{}
+	}
+	for _, m := range list {
+		node := x.byID[m.id]
+		if node == 0 {
+			if node = 1 + slices.IndexFunc(hosts, func(h member) bool { return h.member == m.id }); node == 0 || x.taken[node] {
+				x.strangers++
+				node = len(hosts) + x.strangers
+			}
+			x.byID[m.id], x.taken[node] = node, true
 		}
 		if m.learner {
 			n.Learners = append(n.Learners, node)

@@ -85,6 +85,7 @@ type system struct {
 	snapshots  []snapshots      // by node
 	budget     *budget          // nil before Reserve
 	discovered bool             // from ENDPOINTS
+	numbers    numbering        // of an existing cluster's members
 }
 
 // Dial implements loadgen.System.
@@ -166,7 +167,8 @@ func (s *system) member(ctx context.Context, node int) (m member, err error) {
 
 func (s *system) members(ctx context.Context) ([]member, []loadgen.NodeStatus) {
 	members := make([]member, len(s.addrs))
-	return members, loadgen.AskNodes(s.addrs, func(addr netip.AddrPort) (n loadgen.NodeStatus, err error) {
+	lists := make([][]listed, len(s.addrs)) // as an existing cluster's leader has them
+	nodes := loadgen.AskNodes(s.addrs, func(addr netip.AddrPort) (n loadgen.NodeStatus, err error) {
 		node := slices.Index(s.addrs, addr) + 1
 		m := &members[node-1]
 		if *m, err = s.member(ctx, node); err != nil {
@@ -175,13 +177,17 @@ func (s *system) members(ctx context.Context) ([]member, []loadgen.NodeStatus) {
 		n = loadgen.NodeStatus{Node: node, Leads: m.leader == m.member, Term: m.term, Applied: m.applied, Foreign: true, Learner: m.learner}
 		if s.secure == nil {
 			var vars struct{ Cmdline []string }
-			if err := nodehttp.Get(ctx, addr, "/debug/vars", &vars); errors.As(err, new(*nodehttp.StatusError)) {
-				return n, nil // an existing cluster need not serve it
-			} else if err != nil {
+			if err := nodehttp.Get(ctx, addr, "/debug/vars", &vars); err == nil {
+				describe(&n, m, vars.Cmdline)
+				n.Snapshot, n.SnapshotsInstalled = s.snapshots[node-1].read(ctx, addr, m.applied)
+			} else if !errors.As(err, new(*nodehttp.StatusError)) { // an existing cluster need not serve it
 				return n, err
 			}
-			describe(&n, m, vars.Cmdline)
-			n.Snapshot, n.SnapshotsInstalled = s.snapshots[node-1].read(ctx, addr, m.applied)
+		}
+		if n.Foreign && n.Leads {
+			if list, err := s.list(ctx, node); err == nil { // it may be refused
+				lists[node-1] = list
+			}
 		}
 		if !n.Foreign && !n.Learner { // a learner does not list the members
 			list, err := s.list(ctx, node)
@@ -192,6 +198,10 @@ func (s *system) members(ctx context.Context) ([]member, []loadgen.NodeStatus) {
 		}
 		return n, nil
 	})
+	for i, list := range lists {
+		s.numbers.roles(&nodes[i], list, members)
+	}
+	return members, nodes
 }
 
 // digests asks the nodes for the hash of their history, where all are at one revision

@@ -92,6 +92,9 @@ func (s *script) check(product string, sys loadgen.System, nodes []loadgen.NodeS
 	if leader == nil {
 		return errors.New("no node leads, so the script cannot be checked: see the servers' logs")
 	}
+	if s.steps.ChangesMembers() && loadgen.Foreign(nodes) != nil {
+		return loadgen.Usagef("-faults: raftrig never changes the members of an existing cluster: remove the add, remove and replace steps")
+	}
 	if _, can := sys.(loadgen.Reconfigurer); s.steps.ChangesMembers() && (!can || len(leader.Voters) == 0) {
 		return loadgen.Usagef("-faults: %s cannot change its members: remove the add, remove and replace steps", product)
 	}

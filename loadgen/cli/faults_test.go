@@ -26,6 +26,7 @@ func TestScriptIsRefusedBeforeTheRun(t *testing.T) {
 		want    string
 	}{
 		"no leader":           {"1s kill 2 for 1s", 3, loadgen.NodeStatus{}, "no node leads"},
+		"existing cluster":    {"1s remove 2", 3, loadgen.NodeStatus{Leads: true, Foreign: true}, "existing cluster"},
 		"five voters":         {"1s replace 2; +1s add", 4, loadgen.NodeStatus{Leads: true}, ""},
 		"remove first":        {"1s remove 2; +1s add", 5, loadgen.NodeStatus{Leads: true}, ""},
 		"add a sixth":         {"1s add", 5, loadgen.NodeStatus{Leads: true}, "at most 5 voters"},
