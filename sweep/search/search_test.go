@@ -223,6 +223,7 @@ func TestViolationEndsTheSearch(t *testing.T) {
 
 // Equal products are rarely ranked, and one that is twice as fast is, given enough turns.
 func TestFaster(t *testing.T) {
+	const searches = 500 // a share of 5% is not measurable with 100
 	for _, m := range []model{{capacity: 50_000}, {capacity: 50_000, stalls: 1.5, mood: 0.2, growth: 1, disturbed: 0.05}} {
 		for _, cfg := range []Config{quick, full} {
 			var wrong, found int
