@@ -23,6 +23,8 @@ func TestPages(t *testing.T) {
 	for _, verb := range []string{"choose", "figures"} {
 		r.make(false, "^sweep choose: node 1 of hashiraft is running, and this command starts a cluster of its own", verb, "SLO=p99<5ms", "TURNS=8", "QUICK=1", "PRODUCTS=hashiraft")
 	}
+	// A command that cannot see the cluster through its own client must not stop it either.
+	r.make(false, "node 1 of hashiraft is running", "operations", "PRODUCTS=hashiraft", "PORT=8555")
 	r.make(false, "^raftrig: TRUNS: unknown option: did you mean TURNS", "choose", "SLO=p99<5ms", "TRUNS=8", "PRODUCTS=hashiraft")
 	r.make(true, "stopped", "hashiraft.stop")
 	r.make(true, "^wrote results/report.html$", "report")

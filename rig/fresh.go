@@ -56,6 +56,9 @@ func (p *Product) leaseFresh(ctx context.Context, s Streams) (*lease, error) {
 		return nil, err
 	}
 	c, err := p.call(ctx, s)
+	if err == nil {
+		err = c.vacant() // the cluster would be taken over, and then stopped
+	}
 	if err != nil {
 		return nil, err
 	}

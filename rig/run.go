@@ -69,6 +69,11 @@ func (p *Product) Free(ctx context.Context) error {
 	}
 	var said Capture
 	err = q.Do(ctx, said.Streams(nil), "status")
+	if c, err := q.call(ctx, Streams{}); err == nil {
+		if err := c.vacant(); err != nil {
+			return err
+		}
+	}
 	var nodes []struct {
 		Node int
 		Err  string
@@ -80,6 +85,27 @@ func (p *Product) Free(ctx context.Context) error {
 	for _, n := range nodes {
 		if n.Err == "" {
 			return RunningError{p.Name, n.Node}
+		}
+	}
+	return nil
+}
+
+// vacant fails if a node has a process. The client alone would overlook one that is paused,
+// or that was started with another front end or port.
+func (c *call) vacant() error {
+	if c.fields == nil || c.existing() {
+		return nil
+	}
+	var said Capture
+	_ = c.fleet(said.Streams(nil), "status", "-product", c.Name, "-json") // it fails if a node is down
+	var nodes []struct {
+		Node  int
+		State string
+	}
+	_ = json.Unmarshal(said.Stdout.Bytes(), &nodes) // a new host cannot answer, and runs nothing
+	for _, n := range nodes {
+		if n.Node > 0 && (n.State == "running" || n.State == "stopped") {
+			return RunningError{c.Name, n.Node}
 		}
 	}
 	return nil
