@@ -38,7 +38,7 @@ func (s *system) nodeOf(m listed) int {
 // roles fills in a status's Voters and Learners.
 func (s *system) roles(n *loadgen.NodeStatus, list []listed) {
 	strangers := len(s.hosts)
-	for _, m := range list {
+	assignRoles(n, list, func(m listed) int {
 		node := s.nodeOf(m)
 		if node == 0 { // the client may know a host by another address
 			_, _ = fmt.Sscanf(m.name, "n%d", &node)
@@ -47,10 +47,17 @@ func (s *system) roles(n *loadgen.NodeStatus, list []listed) {
 			strangers++
 			node = strangers
 		}
+		return node
+	})
+}
+
+// assignRoles sorts the listed members into a status's Voters and Learners, by their numbers.
+func assignRoles(n *loadgen.NodeStatus, list []listed, number func(listed) int) {
+	for _, m := range list {
 		if m.learner {
-			n.Learners = append(n.Learners, node)
+			n.Learners = append(n.Learners, number(m))
 		} else {
-			n.Voters = append(n.Voters, node)
+			n.Voters = append(n.Voters, number(m))
 		}
 	}
 	slices.Sort(n.Voters)
@@ -74,7 +81,7 @@ func (x *numbering) roles(n *loadgen.NodeStatus, list []listed, hosts []member) 
 	if x.byID == nil {
 		x.byID, x.taken = map[uint64]int{}, map[int]bool{}
 	}
-	for _, m := range list {
+	assignRoles(n, list, func(m listed) int {
 		node := x.byID[m.id]
 		if node == 0 {
 			if node = 1 + slices.IndexFunc(hosts, func(h member) bool { return h.member == m.id }); node == 0 || x.taken[node] {
@@ -83,14 +90,8 @@ func (x *numbering) roles(n *loadgen.NodeStatus, list []listed, hosts []member) 
 			}
 			x.byID[m.id], x.taken[node] = node, true
 		}
-		if m.learner {
-			n.Learners = append(n.Learners, node)
-		} else {
-			n.Voters = append(n.Voters, node)
-		}
-	}
-	slices.Sort(n.Voters)
-	slices.Sort(n.Learners)
+		return node
+	})
 }
 
 // ChangeMembers implements loadgen.Reconfigurer. etcd refuses a change until its members
