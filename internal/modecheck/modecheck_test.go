@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"raftrig/internal/simtest"
 	"raftrig/loadgen"
 	"raftrig/loadgen/sim"
 	"raftrig/record"
@@ -25,22 +26,6 @@ var (
 	open   = loadgen.Config{Mode: loadgen.Open, Rate: 1000}
 	closed = loadgen.Config{Mode: loadgen.Closed, Threads: 1}
 )
-
-// play one run of a simulated system in virtual time.
-func play(t *testing.T, cfg loadgen.Config, script sim.Script) *record.Run {
-	t.Helper()
-	system := sim.New(script)
-	rig, err := loadgen.New(cfg, system.Dial, loadgen.Options{Virtual: system.Clock, Started: time.Unix(0, 0)})
-	if err != nil {
-		t.Fatal(err)
-	}
-	res, err := rig.Run()
-	if err != nil {
-		t.Fatal(err)
-	}
-	res.Run.Verdict = loadgen.Judge(&res.Run, loadgen.DefaultLimits())
-	return &res.Run
-}
 
 func millisecond(int, int64) int64 { return ms }
 
@@ -71,7 +56,7 @@ func TestStall(t *testing.T) {
 		{"the schedule stops too", open, blocked, 0.5, []string{"the open loop sent 100 in a second of the pause instead of 1000"}},
 		{"the cap is reached", capped, standing, 0.5, []string{"the open loop sent 599 in a second"}},
 	} {
-		_, faults, err := Stalled(play(t, window(c.cfg), c.script), 5, c.stallS)
+		_, faults, err := Stalled(simtest.Play(t, window(c.cfg), c.script), 5, c.stallS)
 		if err != nil {
 			t.Errorf("%s: %v", c.name, err)
 			continue
@@ -86,7 +71,7 @@ func TestStall(t *testing.T) {
 			}
 		}
 	}
-	if _, _, err := Stalled(play(t, window(open), standing), 10, 0.5); err == nil {
+	if _, _, err := Stalled(simtest.Play(t, window(open), standing), 10, 0.5); err == nil {
 		t.Error("the window ended before the stall's seconds")
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"raftrig/internal/simtest"
 	"raftrig/loadgen"
 	"raftrig/loadgen/sim"
 	"raftrig/record"
@@ -27,22 +28,6 @@ func (s Edge) to(run func(rate int64) zone.Point) (*EdgeState, []zone.Point) {
 		}
 		points = append(points, run(now.Next))
 	}
-}
-
-// play one run of a simulated system in virtual time.
-func play(t *testing.T, cfg loadgen.Config, script sim.Script) *record.Run {
-	t.Helper()
-	system := sim.New(script)
-	rig, err := loadgen.New(cfg, system.Dial, loadgen.Options{Virtual: system.Clock, Started: time.Unix(0, 0)})
-	if err != nil {
-		t.Fatal(err)
-	}
-	res, err := rig.Run()
-	if err != nil {
-		t.Fatal(err)
-	}
-	res.Run.Verdict = loadgen.Judge(&res.Run, loadgen.DefaultLimits())
-	return &res.Run
 }
 
 // A system of known capacity: a service time, jitter from a seed, and one run
@@ -79,7 +64,7 @@ func TestKnownCapacity(t *testing.T) {
 				}
 				c, n := base, 0
 				if seed%2 == 0 {
-					c.Start, c.Runs = int64(ladder.FromRun(play(t, cfg, script(0))).Achieved), c.Runs-1
+					c.Start, c.Runs = int64(ladder.FromRun(simtest.Play(t, cfg, script(0))).Achieved), c.Runs-1
 				} else {
 					c.Start = int64(float64(capacity) * math.Exp2(4*random.Float64()-2))
 				}
@@ -87,7 +72,7 @@ func TestKnownCapacity(t *testing.T) {
 				res, runs := c.to(func(rate int64) zone.Point {
 					n++
 					cfg.Rate, cfg.MaxInflight = rate, loadgen.DefaultMaxInflight(rate, cfg.Burst, 64, 0)
-					row := ladder.FromRun(play(t, cfg, script(n)))
+					row := ladder.FromRun(simtest.Play(t, cfg, script(n)))
 					return zone.Judge(rate, []ladder.Row{row}, zone.DefaultLimits())
 				})
 				off := float64(res.Passing)/float64(capacity) - 1
