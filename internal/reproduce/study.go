@@ -133,13 +133,8 @@ func (s *Study) Open(path, place string) error {
 // Close ends the journal. It stays if the results were not reported, or if the same command
 // could add to them.
 func (s *Study) Close(reported bool) error {
-	switch {
-	case !reported:
-		return s.journal.Close()
-	case slices.ContainsFunc(s.products, func(p *product) bool { return p.violation == "" && len(p.results) < len(p.steps) }):
-		return errors.Join(s.journal.Release(), s.journal.Close())
-	}
-	return s.journal.End()
+	incomplete := slices.ContainsFunc(s.products, func(p *product) bool { return p.violation == "" && len(p.results) < len(p.steps) })
+	return s.journal.Finish(reported, incomplete)
 }
 
 // What a cluster's start and a run take in addition to the run's windows, for the estimate.

@@ -99,6 +99,9 @@ func Duration(s string) (time.Duration, error) {
 	return d, nil
 }
 
+// List splits words that are separated by commas or spaces.
+func List(s string) []string { return strings.Fields(strings.ReplaceAll(s, ",", " ")) }
+
 // Choice returns the word of among that equals s, ignoring case.
 func Choice(s string, among ...string) (string, error) {
 	s = strings.TrimSpace(s)

@@ -90,6 +90,18 @@ func (j *Journal) Release() error {
 // over, because the systems that it compares may have changed.
 func (j *Journal) End() error { return errors.Join(os.Remove(j.Name()), j.Close()) }
 
+// Finish closes the journal of a command. It stays as it is if the results were not
+// reported, is released if the same command could add to them, and is removed otherwise.
+func (j *Journal) Finish(reported, incomplete bool) error {
+	switch {
+	case !reported:
+		return j.Close()
+	case incomplete:
+		return errors.Join(j.Release(), j.Close())
+	}
+	return j.End()
+}
+
 // Add appends a finished step and syncs it to disk.
 func (j *Journal) Add(step any) error {
 	line, err := json.Marshal(step)

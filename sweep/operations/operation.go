@@ -9,6 +9,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"raftrig/internal/typed"
 )
 
 // Operation is one thing that is done to a loaded cluster.
@@ -28,7 +30,7 @@ var All = []Operation{ReplaceFollower, ReplaceLeader, RollingRestart, ColdStart,
 
 // Parse reads names that are separated by commas or spaces. No name means all.
 func Parse(names string) ([]Operation, error) {
-	words := strings.Fields(strings.ReplaceAll(names, ",", " "))
+	words := typed.List(names)
 	for _, word := range words {
 		if !slices.Contains(All, Operation(word)) {
 			return nil, fmt.Errorf("unknown operation %q: use some of %s", word, strings.Trim(fmt.Sprint(All), "[]"))

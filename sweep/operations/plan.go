@@ -98,15 +98,7 @@ func (p *Plan) Open(path string) error {
 }
 
 // Close keeps the journal if the same command could add results, and otherwise removes it.
-func (p *Plan) Close(finished bool) error {
-	switch {
-	case !finished:
-		return p.journal.Close()
-	case p.retry:
-		return errors.Join(p.journal.Release(), p.journal.Close())
-	}
-	return p.journal.End()
-}
+func (p *Plan) Close(reported bool) error { return p.journal.Finish(reported, p.retry) }
 
 // Run makes the remaining runs, one operation on all products after another. A run that
 // fails becomes a Result with an Error, and does not stop the others.

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"raftrig/gateway/conform"
+	"raftrig/internal/typed"
 	"raftrig/internal/typed/typedflag"
 	"raftrig/loadgen"
 	"raftrig/loadgen/sock"
@@ -44,7 +45,7 @@ func conformance(args []string, stdout io.Writer) error {
 	if o.Timeout <= 0 {
 		return loadgen.Usagef("-timeout %v: expected a positive duration", o.Timeout)
 	}
-	for name := range strings.FieldsSeq(strings.ReplaceAll(*only, ",", " ")) {
+	for _, name := range typed.List(*only) {
 		if !slices.Contains(conform.Names(), name) {
 			return loadgen.Usagef("-rules: unknown rule %q: use some of %s", name, strings.Join(conform.Names(), ", "))
 		}

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"raftrig/gateway"
+	"raftrig/internal/typed"
 	"raftrig/loadgen"
 	"raftrig/loadgen/cli"
 	"raftrig/record"
@@ -76,7 +77,7 @@ func product(args []string) (p loadgen.Product, rest []string, err error) {
 	reads := levels
 	if list, ok := values["levels"]; ok {
 		reads = nil
-		for _, word := range strings.Fields(strings.ReplaceAll(list, ",", " ")) {
+		for _, word := range typed.List(list) {
 			i := slices.IndexFunc(levels, func(c loadgen.Consistency) bool { return c.String() == word })
 			if i < 0 {
 				return p, nil, fmt.Errorf("-levels (LIBRARY_READS): unknown read level %q: use some of %v", word, levels)

@@ -15,6 +15,7 @@ import (
 	"syscall"
 
 	"raftrig/internal/detect"
+	"raftrig/internal/typed"
 	"raftrig/internal/typed/typedflag"
 )
 
@@ -85,7 +86,7 @@ func (o options) trials(args []string) ([]string, error) {
 		return nil, fmt.Errorf("-jobs %d: expected 1 to %d", o.jobs, maxJobs)
 	}
 	round := detect.Round()
-	only := strings.Fields(strings.ReplaceAll(o.only, ",", " "))
+	only := typed.List(o.only)
 	for _, name := range only {
 		if !slices.Contains(round, name) {
 			return nil, fmt.Errorf("-only %q: expected any of %s", name, strings.Join(slices.Compact(round), ", "))

@@ -3,7 +3,6 @@ package raftrigcmd
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"raftrig/internal/option"
 	"raftrig/internal/typed"
@@ -64,7 +63,7 @@ func (s *session) switches(pairs ...string) ([]string, error) {
 // productNames returns PRODUCTS. The environment is not consulted: the name is too common.
 func (s *session) productNames() ([]string, error) {
 	names, _ := last(slices.Concat(s.file, s.given), "PRODUCTS")
-	if all := strings.Fields(strings.ReplaceAll(names, ",", " ")); len(all) > 0 {
+	if all := typed.List(names); len(all) > 0 {
 		return all, nil
 	}
 	return s.Products(s.ctx)

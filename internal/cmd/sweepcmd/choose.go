@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"raftrig/internal/typed"
 	"raftrig/record"
 	"raftrig/sweep/engine"
 	"raftrig/sweep/search"
@@ -110,7 +111,7 @@ func (c *choice) selectParts(only string, crashes, long bool, knobs []string) er
 	case long:
 		c.parts = []string{partLong}
 	case only != "":
-		parts := strings.Fields(strings.ReplaceAll(only, ",", " "))
+		parts := typed.List(only)
 		if len(parts) == 0 || slices.ContainsFunc(parts, func(p string) bool { return !c.measures(p) }) {
 			return usagef("-only %q: use rate, crashes, stock-crashes or, with -figures, throughput, stock-throughput, curve, separated by commas", only)
 		}
@@ -224,8 +225,5 @@ func (c *choice) finish(format string) error {
 	if len(problems) > 0 {
 		errs = append(errs, errors.New(strings.Join(problems, "; ")))
 	}
-	if incomplete {
-		return cmp.Or(append(errs, c.journal.Release())...)
-	}
-	return cmp.Or(append(errs, c.journal.End())...)
+	return cmp.Or(append(errs, c.journal.Finish(true, incomplete))...)
 }

@@ -48,7 +48,7 @@ func reproduceVerb(e env, f *flag.FlagSet, args []string) error {
 		s.Settings = reproduce.Quick()
 	}
 	if s.Points = cmp.Or(*points, s.Points); *only != "" {
-		s.Parts = strings.Fields(strings.ReplaceAll(*only, ",", " "))
+		s.Parts = typed.List(*only)
 	}
 	if *scale != "" {
 		if s.Scale, err = typed.Share(*scale); err != nil {
