@@ -70,6 +70,7 @@ func product() loadgen.Product {
 			fs.StringVar(&f.digest, "digest", "d1", "the others' digest")
 			fs.BoolVar(&f.differs, "differs", false, "node 3 has another digest")
 			fs.IntVar(&f.applied, "applied", 0, "applied requests")
+			fs.IntVar(&f.replays, "replays", 0, "questions for which a new leader and its followers have applied nothing")
 			fs.BoolVar(&f.mute, "mute", false, "no request is answered")
 			fs.BoolVar(&f.others, "others", false, "the cluster is somebody else's")
 			fs.BoolVar(&f.freezes, "freezes", false, "node 3 no longer answers once the run has begun")
@@ -96,6 +97,7 @@ type faulty struct {
 	mute, breaks, others       bool
 	freezes, lags, began       bool
 	grows                      bool
+	replays                    int
 	hosts                      []string
 	term                       uint64
 	acked                      atomic.Uint64 // by this process
@@ -124,6 +126,10 @@ func (f *faulty) Status(ctx context.Context) []loadgen.NodeStatus {
 		}
 		if f.others {
 			*n = loadgen.NodeStatus{Node: n.Node, Addr: n.Addr, Leads: n.Leads, Leader: n.Leader, Term: n.Term, Foreign: true}
+		}
+		if f.replays > 0 {
+			n.Term, n.Applied, n.Count = n.Term+1, 0, 0
+			f.replays -= i / 2
 		}
 		if f.grows {
 			n.Voters, n.Learners = []int{1, 2, 3}, map[bool][]int{true: {4}}[f.began]

@@ -322,13 +322,10 @@ func (c *command) verify(ctx context.Context, args []string) error {
 		return c.verifyExisting(*path, safety.Check(ctx, sys, h, run, safety.Options{Inspect: true}).Proof)
 	}
 	// Followers learn of the last commit by the next heartbeat.
-	nodes, settled := c.await(ctx, sys, wait, func(nodes []loadgen.NodeStatus) bool {
-		for _, n := range nodes {
-			if n.Err != nil || n.Applied != nodes[0].Applied {
-				return false
-			}
-		}
-		return true
+	var settled bool
+	nodes, _ := c.await(ctx, sys, wait, func(nodes []loadgen.NodeStatus) bool {
+		settled = !slices.ContainsFunc(nodes, func(n loadgen.NodeStatus) bool { return n.Err != nil || n.Applied != nodes[0].Applied })
+		return settled && !mayBeReplaying(run, nodes)
 	})
 	if err := down(nodes); err != nil {
 		return fmt.Errorf("cannot verify: %w", err)
@@ -358,6 +355,13 @@ func (c *command) verify(ctx context.Context, args []string) error {
 	fmt.Fprintf(c.stdout, "verify: OK: %s%s%d acknowledged%s, %d applied since; %s at index %d %s\n",
 		which, least, run.AckedTotal, lacks, nodes[0].Count-run.AppliedBefore, report.Plural(len(nodes), "node"), nodes[0].Applied, agree)
 	return nil
+}
+
+// mayBeReplaying reports whether the nodes lack requests that they may still apply. After a
+// restart they agree on an old index until a new leader has committed its first entry.
+func mayBeReplaying(run *record.Run, nodes []loadgen.NodeStatus) bool {
+	leader := loadgen.Leading(nodes)
+	return len(safety.Shortfall(run, nodes)) > 0 && (leader == nil || leader.Term != cmp.Or(run.Cluster.TermAfter, run.Cluster.TermBefore))
 }
 
 // verifyExisting reports the safety check of an existing cluster, which has no counts to
