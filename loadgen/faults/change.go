@@ -340,6 +340,7 @@ func (c *change) request(ctx context.Context, what loadgen.Change, node int) err
 
 // await polls the members until there is a leader and lacks returns nothing.
 func (c *change) await(ctx context.Context, lacks func(nodes []loadgen.NodeStatus, leader loadgen.NodeStatus) string) error {
+	c.waitsFor = cmp.Or(c.waitsFor, "the members had not reported their status")
 	for {
 		short, cancel := context.WithTimeout(ctx, longTimeout)
 		nodes := c.status(short)
