@@ -38,6 +38,9 @@ const (
 	// meanwhile: 2 to 5 s with 5000 to 8000 entries. The rest the library asks for with the
 	// next write.
 	entriesAtOnce = 256
+	// bytesAtOnce bounds a call with large entries. The library would read 64 MiB, during
+	// which the leader serves neither requests nor its status.
+	bytesAtOnce = 4 << 20
 	// Where there is none it asks with the next heartbeat, and the follower would need
 	// minutes. So when nothing was written for idle, it is given what can be read in readFor:
 	// less than a heartbeat, which waits for it.
@@ -95,13 +98,14 @@ func (l *logDB) IterateEntries(entries []raftpb.Entry, size, shard, replica, low
 		until = began.Add(readFor)
 	}
 	for {
-		some, had := min(high, low+entriesAtOnce), len(entries)
+		some, room, had := min(high, low+entriesAtOnce), min(maxSize, size+bytesAtOnce), len(entries)
 		var err error
-		entries, size, err = l.ILogDB.IterateEntries(entries, size, shard, replica, low, some, maxSize)
-		if err != nil || some == high || uint64(len(entries)-had) < some-low || size > maxSize {
+		entries, size, err = l.ILogDB.IterateEntries(entries, size, shard, replica, low, some, room)
+		low += uint64(len(entries) - had)
+		if err != nil || low == high || low < some && size <= room || size > maxSize {
 			return entries, size, err
 		}
-		if low = some; !time.Now().Before(until) {
+		if !time.Now().Before(until) {
 			return entries, maxSize + 1, nil // which tells the library that there are more
 		}
 	}

@@ -55,13 +55,14 @@ func TestLogIsWrittenOneCallAtATime(t *testing.T) {
 // kept is a log of entries with one byte each.
 type kept struct {
 	raftio.ILogDB
-	slow time.Duration
+	slow  time.Duration
+	extra uint64 // an entry has 1+extra bytes
 }
 
 func (k *kept) IterateEntries(entries []raftpb.Entry, size, _, _, low, high, maxSize uint64) ([]raftpb.Entry, uint64, error) {
 	time.Sleep(k.slow)
 	for i := low; i < high && size <= maxSize; i++ {
-		entries, size = append(entries, raftpb.Entry{Index: i}), size+1
+		entries, size = append(entries, raftpb.Entry{Index: i}), size+1+k.extra
 	}
 	return entries, size, nil
 }
@@ -95,5 +96,13 @@ func TestEntriesInParts(t *testing.T) {
 		if err != nil || len(entries) != c.read || (size > c.maxSize) != c.more {
 			t.Errorf("%+v: %d entries of size %d, %v", c, len(entries), size, err)
 		}
+	}
+	below.extra = bytesAtOnce / 4
+	if got, size, _ := db.IterateEntries(nil, 0, 1, 1, 10, 10+200, 64<<20); len(got) != 4 || size <= 64<<20 {
+		t.Errorf("%d large entries of size %d", len(got), size)
+	}
+	db.wrote.Store(0)
+	if got, _, _ := db.IterateEntries(nil, 0, 1, 1, 10, 10+30, 64<<20); len(got) < 4 || got[len(got)-1].Index != uint64(9+len(got)) {
+		t.Errorf("large entries where nothing is written: %+v", got)
 	}
 }
