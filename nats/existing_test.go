@@ -60,7 +60,7 @@ func TestExistingCluster(t *testing.T) {
 	client("0", "deleted stream RAFTRIG", "cleanup", "-foreign")
 	c.Until("the stream to be gone", func() string {
 		if _, stdout, stderr := c.Client("cleanup", "-endpoints", addr.String(), "-foreign"); !strings.Contains(stdout, "there is no stream") {
-			return stdout + stderr
+			return "cleanup printed: " + stdout + stderr
 		}
 		return ""
 	})

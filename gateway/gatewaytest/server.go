@@ -162,7 +162,7 @@ func testDataOfAnother(t *testing.T, p Product) {
 	c.StartNode(1, data...)
 	c.Until("the node to be ready", func() string {
 		if text := strings.Join(said(c, 1), "\n"); !strings.Contains(text, " ready on ") {
-			return text
+			return fmt.Sprintf("it said %q", text)
 		}
 		return ""
 	})
