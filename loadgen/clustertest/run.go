@@ -101,6 +101,25 @@ func beginUntil(t *testing.T, c *Cluster, args ...string) (end func() (r *record
 	}, done
 }
 
+// underWay waits until a run has added 100 requests to the count before it. It returns
+// false if the run ends first, which happens on a host that stalls for seconds.
+func (c *Cluster) underWay(before uint64, over <-chan struct{}) (ok bool) {
+	c.TB.Helper()
+	c.Until("the run's first requests", func() string {
+		nodes := c.Status()
+		select {
+		case <-over:
+			return ""
+		default:
+		}
+		if ok = slices.ContainsFunc(nodes, func(n loadgen.NodeStatus) bool { return n.Count >= before+100 }); !ok {
+			return fmt.Sprintf("%+v", nodes)
+		}
+		return ""
+	})
+	return ok
+}
+
 // verified ends a run: what was acknowledged is there.
 func verified(c *Cluster, end func() (*record.Run, string, string)) (*record.Run, string) {
 	c.TB.Helper()
@@ -341,10 +360,17 @@ func testKilledWithData(t *testing.T, p Product) {
 	for _, word := range []string{record.Written, record.Synced} {
 		t.Run(word, func(t *testing.T) {
 			c := Start(t, p, slices.Concat(p.Durable(t, word, "{dir}/data"), p.QuickElections)...)
-			for round := range rounds(t, 2) {
+			for round, late := 0, 0; round < rounds(t, 2); {
+				if late == 3 {
+					t.Fatalf("round %d: %d runs ended before the nodes were killed", round, late)
+				}
 				leader, before := c.Leader(), c.Agreed().Count
-				end := begin(t, c, "-threads", "100", "-measure", "3s")
-				c.Reaches(leader, before+100)
+				end, over := beginUntil(t, c, "-threads", "100", "-measure", fmt.Sprint(3<<late, "s"))
+				if !c.underWay(before, over) {
+					verified(c, end)
+					late++
+					continue
+				}
 				order := []int{leader, leader%Nodes + 1, (leader+1)%Nodes + 1}
 				last := 0 // the leader, where it dies last
 				if round%2 == 0 {
@@ -371,7 +397,9 @@ func testKilledWithData(t *testing.T, p Product) {
 				r, _ := verified(c, end)
 				t.Logf("%d acknowledged, %d unanswered: %s", r.AckedTotal, r.Measured.Unanswered, r.Proof.Text)
 				if r.Measured.Unanswered == 0 {
-					t.Errorf("round %d: nothing was on its way: %+v", round, r.Measured)
+					late++
+				} else {
+					round, late = round+1, 0
 				}
 			}
 		})

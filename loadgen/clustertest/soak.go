@@ -79,7 +79,10 @@ func testSoak(t *testing.T, p Product) {
 		before := c.Agreed().Count // the last fault is over
 		end, over := beginUntil(t, c, "-mode", "open", "-rate", "2k", "-lanes", "2", "-keys", "50",
 			"-reads", "0.5", "-consistency", "linearizable", "-measure", fmt.Sprint(min(30, 9+3*(rounds-done)), "s"))
-		c.Reaches(c.Leader(), before+100)
+		if !c.underWay(before, over) {
+			_, _, stdout := end()
+			t.Fatalf("the run ended before its 100th write: %s", stdout)
+		}
 		var did []string
 		for {
 			kind, id := kinds[(done+len(did))%len(kinds)], 1+rand.IntN(Nodes)
