@@ -119,17 +119,26 @@ func (c *choice) selectParts(only string, crashes, long bool, knobs []string) er
 	case c.figures == "" && c.Turns <= quickTurns:
 		c.parts = []string{partRate, partCrashes} // stock timers would not fit the time limit
 	}
-	profile := slices.ContainsFunc(knobs, func(k string) bool { return strings.HasPrefix(k, "PROFILE=") || strings.HasPrefix(k, "STOCK=") })
-	if profile && c.figures != "" {
-		return usagef("-figures measures both profiles: omit PROFILE and STOCK, and select parts with ONLY=stock-throughput,stock-crashes")
-	}
+	// A given profile is measured alone. Figures keep the stock profile in parts of its own.
+	profile := givenProfile(knobs)
+	stockFigures := profile == record.Stock && c.figures != ""
 	c.parts = slices.DeleteFunc(c.parts, func(p string) bool {
-		return !crashes && (p == partCrashes || p == partStockCrashes) || profile && (p == partStockCrashes || p == partStockThroughput)
+		stock := p == partStockCrashes || p == partStockThroughput
+		return !crashes && (p == partCrashes || p == partStockCrashes) || profile != "" && stock != stockFigures
 	})
 	if len(c.parts) == 0 {
-		return usagef("-only %s: nothing is left to measure with -crashes=false or a given PROFILE", only)
+		return usagef("nothing is left to measure: select other parts, or omit PROFILE, STOCK and -crashes=false")
 	}
 	return nil
+}
+
+// givenProfile returns the profile that the knobs select, or "" if they select none.
+func givenProfile(knobs []string) string {
+	given := engine.Engine{Knobs: knobs}
+	if stock, _ := typed.Bool(given.Knob("STOCK")); stock {
+		return record.Stock
+	}
+	return given.Knob("PROFILE")
 }
 
 func (c *choice) measures(part string) bool { return slices.Contains(c.parts, part) }
