@@ -14,7 +14,10 @@ import (
 // 64 bytes to 10,000 keys, over one connection to the leader.
 func BenchmarkCrossCheck(b *testing.B) {
 	clustertest.Build(b, "etcd")
-	c := clustertest.Start(b, etcdtest.Product(clustertest.Bin(b, "etcd-server")))
+	crosscheck.Each(b, etcdtest.Product(clustertest.Bin(b, "etcd-server")), crossCheck)
+}
+
+func crossCheck(b *testing.B, c crosscheck.Setup) {
 	crosscheck.Run(b, c, "etcd", crosscheck.Tool{
 		Module: "go.etcd.io/etcd/v3", Version: "v3.7.3", Package: "tools/benchmark",
 		Args: func(requests int64) []string {

@@ -6,14 +6,14 @@ import (
 	"testing"
 
 	"raftrig/internal/crosscheck"
-	"raftrig/loadgen/clustertest"
 )
 
 // BenchmarkCrossCheck compares the client with nats bench: 32 outstanding publishes of 64
 // bytes to the leader. The tool has a connection for each; raftrig runs the same way, and
 // with its default of one connection.
-func BenchmarkCrossCheck(b *testing.B) {
-	c := clustertest.Start(b, product(b))
+func BenchmarkCrossCheck(b *testing.B) { crosscheck.Each(b, product(b), crossCheck) }
+
+func crossCheck(b *testing.B, c crosscheck.Setup) {
 	tool := crosscheck.Tool{
 		Module: "github.com/nats-io/natscli", Version: "v0.5.1", Package: "nats",
 		Args: func(requests int64) []string {

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"testing"
 
+	"raftrig/internal/cores"
 	"raftrig/loadgen/clustertest"
 	"raftrig/record"
 )
@@ -43,22 +44,50 @@ func (r result) perRequest(minimal result) result {
 // minimalRequests gives each outstanding request of a tool at least one.
 const minimalRequests = 100
 
+// Setup is a cluster and the place of its clients.
+type Setup struct {
+	*clustertest.Cluster
+	pin []string // the prefix of a client's command
+}
+
+// Each runs f on a cluster that shares all CPUs with the client, and on one that leaves
+// the client a CPU. Only there is a client's cost not taken from the servers.
+func Each(b *testing.B, p clustertest.Product, f func(*testing.B, Setup)) {
+	b.Run("cpus=shared", func(b *testing.B) { f(b, Setup{Cluster: clustertest.Start(b, p)}) })
+	b.Run("cpus=separate", func(b *testing.B) {
+		var cpus []string
+		for _, core := range cores.Allowed() {
+			cpus = append(cpus, strconv.Itoa(core[0]))
+		}
+		if _, err := exec.LookPath("taskset"); err != nil || len(cpus) < 2 {
+			b.Skip("requires taskset and two cores")
+		}
+		p.Argv = slices.Concat([]string{"taskset", "-c", strings.Join(cpus[1:], ",")}, p.Argv)
+		f(b, Setup{clustertest.Start(b, p), []string{"taskset", "-c", cpus[0]}})
+	})
+}
+
+func (s Setup) command(program string, args ...string) *exec.Cmd {
+	argv := slices.Concat(s.pin, []string{program}, args)
+	return exec.Command(argv[0], argv[1:]...)
+}
+
 // Run makes one pair of runs per iteration. It reports the medians of each client, and of
 // the pairs' ratios. args are the load for raftrig's client.
-func Run(b *testing.B, c *clustertest.Cluster, product string, tool Tool, args ...string) {
+func Run(b *testing.B, c Setup, product string, tool Tool, args ...string) {
 	program := tool.build(b, product)
 	ours := func(measure string) result {
 		return runClient(b, c, product, append([]string{"-measure", measure}, args...))
 	}
 	requests := max(ours("4s").requests, 10*minimalRequests) // warms the servers up, and sizes the tool's runs
-	ownMinimal, otherMinimal := ours("10ms"), tool.run(b, program, minimalRequests)
+	ownMinimal, otherMinimal := ours("10ms"), tool.run(b, c, program, minimalRequests)
 	var own, other []result
 	for b.Loop() {
 		for _, isOurs := range []bool{len(own)%2 == 0, len(own)%2 != 0} {
 			if isOurs {
 				own = append(own, ours("4s").perRequest(ownMinimal))
 			} else {
-				other = append(other, tool.run(b, program, requests).perRequest(otherMinimal))
+				other = append(other, tool.run(b, c, program, requests).perRequest(otherMinimal))
 			}
 		}
 	}
@@ -105,8 +134,8 @@ func cpuUS(cmd *exec.Cmd) float64 {
 	return float64((cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()).Microseconds())
 }
 
-func (t Tool) run(b *testing.B, program string, requests int64) result {
-	cmd := exec.Command(program, t.Args(requests)...)
+func (t Tool) run(b *testing.B, c Setup, program string, requests int64) result {
+	cmd := c.command(program, t.Args(requests)...)
 	cmd.Env = []string{"HOME=" + b.TempDir()} // the user's settings could name another cluster
 	out, err := cmd.CombinedOutput()
 	number := func(re *regexp.Regexp) float64 {
@@ -124,9 +153,9 @@ func (t Tool) run(b *testing.B, program string, requests int64) result {
 }
 
 // runClient records no history and leaves idle CPUs alone, as the tools do.
-func runClient(b *testing.B, c *clustertest.Cluster, product string, args []string) result {
+func runClient(b *testing.B, c Setup, product string, args []string) result {
 	dir := b.TempDir()
-	cmd := exec.Command(clustertest.Bin(b, product+"-client"), append([]string{"-hosts", strings.Join(c.Hosts, ","), "-out", dir,
+	cmd := c.command(clustertest.Bin(b, product+"-client"), append([]string{"-hosts", strings.Join(c.Hosts, ","), "-out", dir,
 		"-leader", "0", "-warmup", "0", "-history", "0", "-pace", "park", "-idle", "kernel"}, args...)...)
 	out, err := cmd.CombinedOutput() // an INVALID run counts too: the tools have no verdict
 	files, _ := filepath.Glob(filepath.Join(dir, "*.json"))
