@@ -63,6 +63,17 @@ type Fault struct {
 	Err string `json:"err,omitempty"`
 }
 
+// The beginnings of Fault.Err for a step that was made, but whose outage is not its own.
+const (
+	AlreadyUnavailable = "the system had already been unavailable"
+	ClientStalled      = "the client itself stalled"
+)
+
+// Doubtful reports whether the step was made, and Err only disqualifies its outage.
+func (f Fault) Doubtful() bool {
+	return strings.HasPrefix(f.Err, AlreadyUnavailable) || strings.HasPrefix(f.Err, ClientStalled)
+}
+
 // Name is the line without when it begins: "kill leader for 10s".
 func (f Fault) Name() string {
 	_, name, _ := strings.Cut(f.Line, " ")

@@ -274,7 +274,7 @@ func testLeaderKilledInMidRun(t *testing.T, p Product) {
 		t.Errorf("%+v", r.Proof)
 	}
 	f := r.Faults[0]
-	busy := strings.HasPrefix(f.Err, "the client itself stalled") // this host, and not what is tested
+	busy := strings.HasPrefix(f.Err, record.ClientStalled) // this host, and not what is tested
 	if f.Err != "" && !busy || !slices.Equal(f.Nodes, []int{leader}) || f.UndoneAtS == nil || f.ElectedS == nil || f.CaughtUpS == nil || f.BackS == nil {
 		t.Fatalf("%+v: %s", f, stdout)
 	}

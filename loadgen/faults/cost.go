@@ -163,7 +163,7 @@ func available(endings []loadgen.Ending, end time.Duration) (answers []time.Dura
 // doubt says of a fault why its figures are none.
 func doubt(f *record.Fault, answers []time.Duration, aways []loadgen.Away, gap, from, to, outage time.Duration) {
 	if i, _ := slices.BinarySearch(answers, from); i > 0 && from-answers[i-1] > max(2*awayMost, 10*gap) {
-		f.Err = fmt.Sprintf("the system had already been unavailable for %.1f s when it began", (from - answers[i-1]).Seconds())
+		f.Err = fmt.Sprintf(record.AlreadyUnavailable+" for %.1f s when it began", (from - answers[i-1]).Seconds())
 		return
 	}
 	var away time.Duration
@@ -171,7 +171,7 @@ func doubt(f *record.Fault, answers []time.Duration, aways []loadgen.Away, gap, 
 		away = max(away, min(a.To, to)-max(a.From, from))
 	}
 	if away > max(awayMost, outage/awayMostShare) {
-		f.Err = fmt.Sprintf("the client itself stalled for %.1f s of it: it was suspended or starved of CPU", away.Seconds())
+		f.Err = fmt.Sprintf(record.ClientStalled+" for %.1f s of it: it was suspended or starved of CPU", away.Seconds())
 	}
 }
 

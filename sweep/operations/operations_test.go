@@ -39,6 +39,10 @@ func TestSummarize(t *testing.T) {
 		"never|0.20 s.*ended before":         {RollingRestart, func(r *record.Run) { rolling(r); r.Faults = r.Faults[:1] }},
 		"never.*had not caught up":           {RollingRestart, func(r *record.Run) { rolling(r); r.Faults[1].CaughtUpS = nil }},
 		"7.0 s|2.00 s|-|-|1|>= 300 MiB":      {ReplaceLeader, replace},
+		"7.0 s|-|-|-|1.*does not count: the client": {ReplaceLeader, func(r *record.Run) {
+			replace(r)
+			r.Faults[0].Err = record.ClientStalled + " for 0.1 s of it"
+		}},
 		"7.0 s INVALID.*INVALID: others": {ReplaceLeader, func(r *record.Run) {
 			replace(r)
 			r.Verdict = record.Verdict{Reasons: []record.Reason{{Code: "others"}}}

@@ -21,7 +21,8 @@ type Result struct {
 	// downtime and catch-up in a restart, or the time from the end of a spike until latency
 	// was normal. It is nil if that was never reached.
 	DoneS *float64 `json:"done_s"`
-	// OutageS is the longest time without an acknowledgement. It is nil for a spike.
+	// OutageS is the longest time without an acknowledgement. It is nil for a spike, and if
+	// a step's outage cannot be attributed to it.
 	OutageS *float64 `json:"outage_s,omitempty"`
 	// The p99 before and during the operation, in microseconds; 0 is unknown. It counts every
 	// request, and is a lower bound if it falls among the unacknowledged ones.
@@ -92,6 +93,7 @@ func (r *Result) spike(run *record.Run) {
 // faults sums up the steps. The operation is done only if every step of its script is.
 func (r *Result) faults(run *record.Run) {
 	var done, outage float64
+	known := len(run.Faults) > 0
 	complete := len(run.Faults) == strings.Count(run.Script, ";")+1
 	if !complete {
 		r.Error = "the run ended before the script"
@@ -109,8 +111,11 @@ func (r *Result) faults(run *record.Run) {
 		if m := f.Membership; m != nil {
 			r.ReceivedBytes, r.ReceivedAtLeast = m.ReceivedBytes, m.ReceivedBy == record.BySockets
 		}
+		if f.Doubtful() {
+			known, r.Notes = false, append(r.Notes, fmt.Sprintf("the outage of %q does not count: %s", f.Name(), f.Err))
+		}
 		switch m := f.Membership; {
-		case f.Err != "":
+		case f.Err != "" && !f.Doubtful():
 			complete, r.Error = false, f.Err
 		case m != nil && m.RedundantS == nil:
 			complete, r.Error = false, m.Failure
@@ -126,7 +131,7 @@ func (r *Result) faults(run *record.Run) {
 	if complete {
 		r.DoneS = &done
 	}
-	if len(run.Faults) > 0 {
+	if known {
 		r.OutageS = &outage
 	}
 }
