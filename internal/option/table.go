@@ -68,7 +68,7 @@ var Plans = &Group{Title: "Sweeps and comparisons", PerCall: true, Options: []Op
 	{Name: "TIME_LIMIT", Type: Duration, Default: "7m with QUICK", Commands: on("choose", "figures"), Help: "time limit per product"},
 	{Name: "ONLY", Type: Text, Commands: on("choose", "figures", "reproduce", "operations"), Help: "parts to measure, with commas; the command's page lists them"},
 	{Name: "LONG", Type: Boolean, Commands: on("choose", "figures"), Help: "measure ten minutes of steady state per product; figures adds the fault matrix"},
-	{Name: "FIGURES", Type: Path, Commands: on("faults"), Help: "folder in which to keep the records for publication"},
+	{Name: "FIGURES", Type: Path, Commands: on("faults", "operations"), Help: "folder in which to keep the records for publication"},
 	{Name: "START", Type: Rate, Commands: on("edge"), Help: "first rate; by default what a closed-loop run reaches"},
 	{Name: "MAX_RATE", Type: Rate, Commands: on("edge"), Help: "highest rate to try"},
 	{Name: "RESOLUTION", Type: Fraction, Default: "0.05", Commands: on("edge"), Help: "relative width at which the bisection ends"},

@@ -7,7 +7,7 @@ import (
 
 // operationsFlags are pairs of a flag of sweep operations and its option. All other options
 // of the command line go on to the servers and the runs.
-var operationsFlags = []string{"state", "STATE", "size", "SIZE", "rate", "RATE", "only", "ONLY", "name", "NAME", "format", "FORMAT", "pause", "PAUSE", "settle", "SETTLE"}
+var operationsFlags = []string{"state", "STATE", "size", "SIZE", "rate", "RATE", "only", "ONLY", "name", "NAME", "format", "FORMAT", "pause", "PAUSE", "settle", "SETTLE", "figures", "FIGURES"}
 
 func (s *session) operations() error {
 	names, err := s.productNames()

@@ -21,12 +21,16 @@ import (
 // because only interleaved runs can rank products.
 func tableVerb(e env, f *flag.FlagSet, args []string) error {
 	detail := f.Bool("detail", false, "print every figure, for docs/results.md, instead of the headlines")
+	operations := f.Bool("operations", false, "print the table of operations instead")
 	args, err := parse(f, args)
 	if err != nil {
 		return err
 	}
 	if len(args) != 1 {
 		return usagef("give one folder, written by choose -figures")
+	}
+	if *operations {
+		return writeKeptOperations(e.stdout, args[0])
 	}
 	files, err := filepath.Glob(filepath.Join(args[0], "*.json"))
 	if err != nil || len(files) == 0 {

@@ -26,6 +26,7 @@ func operationsVerb(e env, f *flag.FlagSet, args []string) error {
 	rateFlag(f, &p.Rate, "rate", "offered `rate` (default half of each product's closed-loop throughput)")
 	name := f.String("name", "operations", "`name` of the journal from which the same command resumes")
 	format := f.String("format", "text", "text, md, csv or json")
+	figures := f.String("figures", "", "`folder` of figures that keeps the records")
 	eng := &engine.Engine{Screen: e.stderr, Again: e.again}
 	eng.Flags(f)
 	knobs, err := parse(f, args)
@@ -77,7 +78,43 @@ func operationsVerb(e env, f *flag.FlagSet, args []string) error {
 		return errors.Join(err, p.Close(false))
 	}
 	err = writeOperations(e.stdout, *format, p.Results())
+	if *figures != "" {
+		err = errors.Join(err, keepOperations(*figures, p.Results()))
+	}
 	return cmp.Or(err, p.Close(err == nil), failedOperations(p.Results()))
+}
+
+// keepOperations stores the records in a folder of figures. An operation that has none
+// keeps its earlier record.
+func keepOperations(dir string, results []operations.Result) error {
+	for _, r := range results {
+		if r.Record == "" {
+			continue
+		}
+		if _, err := keepRuns(dir, r.Product, string(r.Operation), []string{r.Record}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// writeKeptOperations prints the table of the operations in a folder of figures.
+func writeKeptOperations(w io.Writer, dir string) error {
+	var results []operations.Result
+	for _, o := range operations.All {
+		files, _ := filepath.Glob(filepath.Join(dir, "*", string(o)+"-1.json"))
+		for _, file := range files {
+			run, err := record.Read(file)
+			if err != nil {
+				return usageError{err}
+			}
+			results = append(results, operations.Summarize(o, run))
+		}
+	}
+	if results == nil {
+		return usagef("%s has no operations: run make operations FIGURES=%[1]s", dir)
+	}
+	return writeOperations(w, "md", results)
 }
 
 func bytesFlag(f *flag.FlagSet, to *int64, name, usage string) {
