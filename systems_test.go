@@ -12,6 +12,9 @@ func TestStockSystems(t *testing.T) {
 		{"nats start", "/stock-memory.conf] [-n]"},
 		{"nats start DURABLE=written", "/stock.conf] [-n]"},
 		{"nats start DURABLE=synced", "/stock-synced.conf] [-n]"},
+		// The Rust and Java servers reject long flags with one dash.
+		{"openraft start ELECTION_TIMEOUT=3s", "[--election-timeout] [3s] [--profile] [stock]"},
+		{"aeron start ELECTION_TIMEOUT=3s", "[--durable] [memory] [--election-timeout] [3s]"},
 		{"aeron start", "[--profile] [stock] [--voters] [{voters}] [--durable] [memory] [--]"},
 	} {
 		r.dry(true, c.want, "-C "+c.command, "PROFILE=stock")
