@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"os"
 	"os/exec"
@@ -19,6 +20,13 @@ import (
 
 // TestMain runs the tests where their mounts end with them.
 func TestMain(m *testing.M) {
+	if path := os.Getenv(mappedEnv); path != "" {
+		if err := writeMapped(path); err != nil {
+			fmt.Println(err)
+			os.Exit(1)
+		}
+		return
+	}
 	if why := Lacks(); why != "" {
 		fmt.Println("SKIP package power:", why)
 		return
@@ -155,17 +163,46 @@ func TestRename(t *testing.T) {
 	d.has("f ", "other/y new")
 }
 
+// mappedEnv makes the test binary call writeMapped. A page fault in the process that
+// serves the file system can deadlock.
+const mappedEnv = "RAFTRIG_TEST_MAPPED"
+
+// writeMapped syncs two writes to a mapping and not a third. It then closes stdout, and
+// keeps the mapping until stdin ends.
+func writeMapped(path string) error {
+	f, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o644)
+	if err != nil {
+		return err
+	}
+	if err := errors.Join(f.Truncate(2*pageSize), f.Sync()); err != nil {
+		return err
+	}
+	m, err := unix.Mmap(int(f.Fd()), 0, 2*pageSize, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED)
+	if err != nil {
+		return err
+	}
+	m[0], m[pageSize] = 'a', 'b'
+	if err := unix.Msync(m, unix.MS_SYNC); err != nil {
+		return err
+	}
+	m[0] = 'c'
+	os.Stdout.Close()
+	_, err = io.ReadAll(os.Stdin)
+	return errors.Join(err, unix.Munmap(m))
+}
+
 func TestSharedMapping(t *testing.T) {
 	d := mount(t)
-	f := d.open("f", 0)
-	d.do(f.Truncate(2*pageSize), f.Sync())
-	m, err := unix.Mmap(int(f.Fd()), 0, 2*pageSize, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED)
-	d.do(err)
-	m[0], m[pageSize] = 'a', 'b'
-	d.do(unix.Msync(m, unix.MS_SYNC))
-	m[0] = 'c'
+	cmd := exec.Command("/proc/self/exe")
+	cmd.Env = append(os.Environ(), mappedEnv+"="+d.path("f"))
+	stdin, noStdin := cmd.StdinPipe()
+	stdout, noStdout := cmd.StdoutPipe()
+	d.do(noStdin, noStdout, cmd.Start())
+	if said, err := io.ReadAll(stdout); err != nil || len(said) > 0 {
+		t.Errorf("%s, %v", said, err)
+	}
 	d.lose(0)
-	d.do(unix.Munmap(m))
+	d.do(stdin.Close(), cmd.Wait())
 	if got, err := os.ReadFile(d.path("f")); err != nil || len(got) != 2*pageSize || got[0] != 'a' || got[pageSize] != 'b' {
 		t.Errorf("%d bytes, %q, %v", len(got), bytes.Trim(got, "\x00"), err)
 	}
