@@ -88,7 +88,7 @@ OUT ?= results/$(PRODUCT)
 data = $(if $(DATA_DIR),$(if $(filter /% {home}%,$(firstword $(DATA_DIR))),,{root}/)$(DATA_DIR)/node{id}/$(PRODUCT),{dir}/data)
 # A stock server keeps its own election timeout unless one is given. fleet drops --voters
 # unless the cluster has spares.
-rig-election = $(if $(filter stock,$(rig-profile)),$(if $(ELECTION_TIMEOUT),--election-timeout $(call quote,$(ELECTION_TIMEOUT))),--election-timeout $(call quote,$(or $(ELECTION_TIMEOUT),2s)))
+rig-election = $(if $(filter stock,$(rig-profile)),$(call long-flag,election-timeout,ELECTION_TIMEOUT),--election-timeout $(call quote,$(or $(ELECTION_TIMEOUT),2s)))
 NODE_FLAGS = --voters {voters} --durable $(call quote,$(or $(DURABLE),memory)) $(rig-election) \
 	$(if $(filter-out memory,$(DURABLE)),--data $(call quote,$(data))) $(if $(rig-common),--frontend common)
 

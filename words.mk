@@ -8,6 +8,8 @@ quote = '$(subst ','\'',$(1))'
 split = $(foreach w,$(1),$(call quote,$(w)))
 # flag,NAME,VARIABLE is -NAME and the variable's value, when it has one.
 flag = $(if $($(2)),-$(1) $(call quote,$($(2))))
+# long-flag is flag with two dashes, which the Rust and Java servers require.
+long-flag = $(call flag,-$(1),$(2))
 
 # boolean,VARIABLE is 1 or 0, or empty when the variable is not set. Any other word is an error.
 boolean = $(if $($(1)),$(or $(call one-of,$($(1)),1 yes Yes YES true True TRUE on On ON,1),$(call one-of,$($(1)),0 no No NO false False FALSE off Off OFF,0),$(error \

@@ -37,19 +37,17 @@ PROGRAMS := bin/aeron-model
 no-command = $(if $(shell command -v $(call quote,$(1)) 2>/dev/null),,$(1) is not on the PATH: install Debian's $(2))
 MISSING = $(or $(call no-command,$(JAVA),openjdk-17-jdk-headless),$(call no-command,mvn,maven))
 
-# node,NAME,VARIABLE is --NAME and the variable's value, when it has one.
-node = $(if $($(2)),--$(1) $(call quote,$($(2))))
 JVM = $(call quote,$(JAVA)) $(call split,$(JAVA_OPTS))
 SERVER_CMD = $(JVM) -jar $(SERVER_JAR) --id {id} --addr {addr} --peers {peers} \
-	--dir $(LEFT) $(call node,base-port,BASE_PORT) --cores {cores} $(if $(SPIN_IDLE),--spin $(if $(call on,SPIN_IDLE),1,0)) \
-	$(call node,appointed-leader,APPOINTED_LEADER) $(call node,mtu,MTU) $(call node,term-length,TERM_LENGTH) \
-	$(call node,threading,THREADING) $(call node,log-space,LOG_SPACE) $(call node,profile,stock) $(NODE_FLAGS) $(call split,$(SERVER_FLAGS))
+	--dir $(LEFT) $(call long-flag,base-port,BASE_PORT) --cores {cores} $(if $(SPIN_IDLE),--spin $(if $(call on,SPIN_IDLE),1,0)) \
+	$(call long-flag,appointed-leader,APPOINTED_LEADER) $(call long-flag,mtu,MTU) $(call long-flag,term-length,TERM_LENGTH) \
+	$(call long-flag,threading,THREADING) $(call long-flag,log-space,LOG_SPACE) $(call long-flag,profile,stock) $(NODE_FLAGS) $(call split,$(SERVER_FLAGS))
 CLIENT_FLAGS = -base-port $(call quote,$(BASE_PORT)) -aeron-dir $(DRIVER_DIR) -mtu $(call quote,$(MTU))
 START_NOTE = $(if $(APPOINTED_LEADER),APPOINTED_LEADER=$(APPOINTED_LEADER): no other node takes over when it fails)
 
 # The client's media driver is started, found and stopped as a node is.
 BESIDE := aeron-driver
-BESIDE_CMD = $(JVM) -jar $(SERVER_JAR) driver --dir $(DRIVER_DIR) --cores {cores} $(call node,profile,DRIVER_PROFILE) --mtu $(call quote,$(MTU)) \
+BESIDE_CMD = $(JVM) -jar $(SERVER_JAR) driver --dir $(DRIVER_DIR) --cores {cores} $(call long-flag,profile,DRIVER_PROFILE) --mtu $(call quote,$(MTU)) \
 	-- timeout 20 sh -c 'until grep -q "aeron driver ready" "$$0"; do sleep 0.1; done' {dir}.log
 BESIDE_LEFT = {root}/run/$(BESIDE) $(DRIVER_DIR)
 
@@ -74,7 +72,7 @@ java-client: server ## run the Java reference client; THREADS=100 SIZE=64, BENCH
 	@$(JVM) --add-opens java.base/jdk.internal.misc=ALL-UNNAMED \
 	  --add-opens java.base/java.util.zip=ALL-UNNAMED -cp $(SERVER_JAR) bench/ClosedLoop.java \
 	  --hosts "$$($(FLEET) hosts -product $(PRODUCT) -private)" --base-port $(call quote,$(BASE_PORT)) \
-	  $(call node,outstanding,THREADS) $(call node,size,SIZE) $(call split,$(BENCH_FLAGS))
+	  $(call long-flag,outstanding,THREADS) $(call long-flag,size,SIZE) $(call split,$(BENCH_FLAGS))
 
 # It starts a cluster of its own, for S wants hosts on which none runs.
 calibrate: push ## measure S and C of the capacity model on the nodes' hosts, for bin/aeron-model; REPEATS=5, and knobs of start and client

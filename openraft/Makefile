@@ -9,7 +9,7 @@ FORM := init-cluster
 LIBRARY_READS := linearizable local
 
 SERVER_CMD = $(SERVER_BIN) --id {id} --addr {addr} --port $(call quote,$(PORT)) \
-	--raft-port $(call quote,$(RAFT_PORT)) --peers $(call quote,{peers:$(RAFT_PORT)}) $(shared-flag) $(NODE_FLAGS) $(if $(rig-profile),--profile $(call quote,$(rig-profile))) \
+	--raft-port $(call quote,$(RAFT_PORT)) --peers $(call quote,{peers:$(RAFT_PORT)}) $(shared-flag) $(NODE_FLAGS) $(call long-flag,profile,rig-profile) \
 	$(if $(SNAPSHOT_EVERY),--snapshot-every $(call quote,$(SNAPSHOT_EVERY)) --keep $(call quote,$(SNAPSHOT_EVERY))) \
 	$(if $(HEARTBEAT),--heartbeat $(call quote,$(HEARTBEAT)ms)) --workers $(call quote,$(or $(WORKERS),{cores})) $(call split,$(SERVER_FLAGS))
 # A given SERVER_BIN may be from a release without --shared.
