@@ -103,16 +103,24 @@ func beginUntil(t *testing.T, c *Cluster, args ...string) (end func() (r *record
 
 // underWay waits until a run has added 100 requests to the count before it. It returns
 // false if the run ends first, which happens on a host that stalls for seconds.
-func (c *Cluster) underWay(before uint64, over <-chan struct{}) (ok bool) {
+func (c *Cluster) underWay(before uint64, over <-chan struct{}) bool {
 	c.TB.Helper()
-	c.Until("the run's first requests", func() string {
-		nodes := c.Status()
+	return c.during(over, "the run's first requests", func(nodes []loadgen.NodeStatus) bool {
+		return slices.ContainsFunc(nodes, func(n loadgen.NodeStatus) bool { return n.Count >= before+100 })
+	})
+}
+
+// during waits until f accepts the nodes' status. It returns false if the run is over first.
+func (c *Cluster) during(over <-chan struct{}, what string, f func([]loadgen.NodeStatus) bool) (ok bool) {
+	c.TB.Helper()
+	c.Until(what, func() string {
 		select {
 		case <-over:
 			return ""
 		default:
 		}
-		if ok = slices.ContainsFunc(nodes, func(n loadgen.NodeStatus) bool { return n.Count >= before+100 }); !ok {
+		nodes := c.Status()
+		if ok = f(nodes); !ok {
 			return fmt.Sprintf("%+v", nodes)
 		}
 		return ""

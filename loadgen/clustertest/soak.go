@@ -138,20 +138,8 @@ func soakAlone(t *testing.T) bool {
 // up. False: the run was over before.
 func (c *Cluster) hurt(faults fault.Maker, kind fault.Kind, id int, over <-chan struct{}) bool {
 	c.TB.Helper()
-	until := func(what string, f func(nodes []loadgen.NodeStatus) bool) (ok bool) {
-		c.Until(what, func() string {
-			select {
-			case <-over:
-				return ""
-			default:
-			}
-			nodes := c.Status()
-			if ok = f(nodes); !ok {
-				return fmt.Sprintf("%s %d: %+v", kind, id, nodes)
-			}
-			return ""
-		})
-		return ok
+	until := func(what string, f func(nodes []loadgen.NodeStatus) bool) bool {
+		return c.during(over, fmt.Sprintf("%s (%s %d)", what, kind, id), f)
 	}
 	// Clients reach all nodes.
 	f := fault.Fault{Kind: kind, Nodes: []int{id}}
