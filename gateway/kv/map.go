@@ -3,7 +3,6 @@ package kv
 import (
 	"encoding/binary"
 	"fmt"
-	"maps"
 	"math/bits"
 	"sync"
 
@@ -31,7 +30,7 @@ type Map struct {
 }
 
 type shard struct {
-	cmds map[uint64][]byte // key to the command that set it
+	cmds table // the last command for each key
 	// owned says that no snapshot before this number, counted from 1, holds
 	// cmds: the map is ours to write to while it is above lastShare.
 	owned uint64
@@ -78,22 +77,18 @@ func (m *Map) apply(index uint64, cmd []byte) {
 		m.status.Malformed++
 		return
 	}
-	key, hash := Key(cmd), xxhash.Sum64(cmd)
-	s := &m.shards[shardOf(key)]
-	if s.cmds == nil {
-		s.cmds = make(map[uint64][]byte)
-		s.owned = m.lastShare + 1
-	} else if s.owned <= m.lastShare {
-		s.cmds = maps.Clone(s.cmds)
+	hash := xxhash.Sum64(cmd)
+	s := &m.shards[shardOf(Key(cmd))]
+	if s.owned <= m.lastShare {
+		s.cmds = s.cmds.clone()
 		s.owned = m.lastShare + 1
 	}
-	if old, ok := s.cmds[key]; ok {
+	if old := s.cmds.put(cmd); old != nil {
 		m.status.Sum -= xxhash.Sum64(old)
 		m.bytes -= int64(len(old))
 	} else {
 		m.status.Keys++
 	}
-	s.cmds[key] = cmd
 	m.bytes += int64(len(cmd))
 	m.status.Sum += hash
 	m.status.Chain = link(m.status.Chain, index, hash)
@@ -114,8 +109,6 @@ func link(chain, index, hash uint64) uint64 {
 	return c ^ c>>29
 }
 
-func shardOf(key uint64) uint64 { return key * 0x9E3779B97F4A7C15 >> (64 - shardBits) }
-
 // Status returns the state of one moment.
 func (m *Map) Status() Status {
 	m.mu.Lock()
@@ -124,13 +117,20 @@ func (m *Map) Status() Status {
 }
 
 // keyOverhead approximates the bytes that the map needs per key, beside the command.
-const keyOverhead = 56
+const keyOverhead = 24
 
 // Size returns the number of keys and the approximate memory that the state needs.
 func (m *Map) Size() (keys uint64, bytes int64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.status.Keys, m.bytes + int64(m.status.Keys)*keyOverhead
+}
+
+// Bytes returns the size of the keys and values.
+func (m *Map) Bytes() int64 {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.bytes
 }
 
 // Values sets values[i] to what keys[i] holds, nil where there is no such key, all at
@@ -140,7 +140,7 @@ func (m *Map) Values(keys []uint64, values [][]byte) (applied uint64) {
 	defer m.mu.Unlock()
 	for i, key := range keys {
 		values[i] = nil
-		if cmd := m.shards[shardOf(key)].cmds[key]; cmd != nil {
+		if cmd := m.shards[shardOf(key)].cmds.get(key); cmd != nil {
 			values[i] = Value(cmd)
 		}
 	}

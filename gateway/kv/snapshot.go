@@ -33,7 +33,7 @@ type Snapshot struct {
 	status Status
 	bytes  int64     // of the commands
 	writes [2][]byte // all, and those that came twice
-	shards [shards]map[uint64][]byte
+	shards [shards]table
 }
 
 // Size is how many bytes WriteTo writes.
@@ -54,7 +54,7 @@ func (s *Snapshot) WriteTo(w io.Writer) (int64, error) {
 	write(head)
 	var length [4]byte
 	for _, cmds := range s.shards {
-		for _, cmd := range cmds {
+		for cmd := range cmds.commands() {
 			binary.LittleEndian.PutUint32(length[:], uint32(len(cmd)))
 			write(length[:])
 			if err := write(cmd); err != nil {
@@ -137,13 +137,10 @@ func read(r io.Reader) (*Map, error) {
 			return nil, err
 		}
 		s := &m.shards[shardOf(Key(cmd))]
-		if s.cmds == nil {
-			*s = shard{cmds: make(map[uint64][]byte), owned: 1}
-		}
-		if _, twice := s.cmds[Key(cmd)]; twice {
+		s.owned = 1
+		if s.cmds.put(cmd) != nil {
 			return nil, fmt.Errorf("key %d is there twice", Key(cmd))
 		}
-		s.cmds[Key(cmd)] = cmd
 		m.bytes += int64(n)
 		sum += xxhash.Sum64(cmd)
 	}

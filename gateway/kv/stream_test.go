@@ -25,11 +25,11 @@ func TestRestoreSharesADecodedSnapshot(t *testing.T) {
 		t.Fatalf("%+v, %v", m.Status(), err)
 	}
 	for i, cmds := range snap.shards {
-		for key, cmd := range cmds {
-			if &m.shards[i].cmds[key][0] != &cmd[0] {
+		for cmd := range cmds.commands() {
+			if &m.shards[i].cmds.get(Key(cmd))[0] != &cmd[0] {
 				t.Fatal("a value was copied")
 			}
-			m.Apply(1000, Append(nil, key, []byte("new")))
+			m.Apply(1000, Append(nil, Key(cmd), []byte("new")))
 		}
 	}
 	var b bytes.Buffer

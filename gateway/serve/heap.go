@@ -14,44 +14,43 @@ const (
 	// largeState is the size from which the garbage collector's headroom is limited. It is
 	// above the largest default state, so ordinary runs use Go's default of 100%.
 	largeState = 128 << 20
-	// heapPerState is the heap goal as a multiple of the state. It leaves room for
+	// heapPerState is the heap goal as a multiple of the keys and values. It leaves room for
 	// fragmentation and the runtime within three times the state.
-	heapPerState = 2.5
+	heapPerState = 2.2
 	// minHeadroom, in percent, bounds the collector's CPU when the live heap is near the goal.
 	minHeadroom, defaultHeadroom = 10, 100
 
 	heapInterval = 200 * time.Millisecond
 )
 
-// sized is a state machine that knows its size, as *kv.Map does.
-type sized interface {
-	Size() (keys uint64, bytes int64)
-}
-
 // limitHeap adjusts GOGC to the size of the state until ctx ends, unless the environment
 // configures the collector. By default the heap grows to twice the live data, which is
 // the state, the last snapshot and the log.
 func limitHeap(ctx context.Context, machine kv.Machine) {
-	state, ok := machine.(sized)
+	state, ok := machine.(interface{ Bytes() int64 })
 	if !ok || os.Getenv("GOGC") != "" || os.Getenv("GOMEMLIMIT") != "" {
 		return
 	}
 	tick := time.NewTicker(heapInterval)
 	defer tick.Stop()
-	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
 	for current := defaultHeadroom; ; {
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
 			return
 		}
-		_, bytes := state.Size()
-		metrics.Read(live)
-		if next := headroom(bytes, live[0].Value.Uint64()); next != current {
+		if next := headroom(state.Bytes(), liveHeap()); next != current {
 			debug.SetGCPercent(next)
 			current = next
 		}
 	}
+}
+
+// liveHeap returns the bytes that the last garbage collection found in use.
+func liveHeap() uint64 {
+	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
+	metrics.Read(live)
+	return live[0].Value.Uint64()
 }
 
 // headroom returns GOGC for a state and a live heap of the given bytes.

@@ -32,6 +32,11 @@ type LogLimit struct {
 	holds map[int]*hold // by peer
 }
 
+// sized is a state machine that knows its size, as *kv.Map does.
+type sized interface {
+	Size() (keys uint64, bytes int64)
+}
+
 // keysPerThreshold is the number of keys above which the entry trigger grows in
 // proportion. The default trigger is then one entry per two keys.
 const keysPerThreshold = 1 << 18

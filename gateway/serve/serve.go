@@ -133,6 +133,10 @@ func run(p Program, args []string, stdout, stderr io.Writer, fail func(error)) (
 		return err
 	}
 	defer front.Close()
+	if err := profileHeap(ctx, c.memProfile); err != nil {
+		return err
+	}
+	go limitHeap(ctx, c.State) // before the start, which may restore a snapshot
 	node, err := p.Start(c.Options)
 	if err != nil {
 		return err
@@ -140,7 +144,6 @@ func run(p Program, args []string, stdout, stderr io.Writer, fail func(error)) (
 	if err := c.checkMembers(node); err != nil {
 		return errors.Join(err, node.Close())
 	}
-	go limitHeap(ctx, c.State)
 	server := gateway.NewServer(node, gateway.ServerOptions{
 		Self: c.ID, Check: kv.Check, State: c.State, Stamps: c.Stamps,
 		Version: p.Version(), Log: log, Durable: c.Durable, Settings: settings(c.flags), Build: build(),
