@@ -33,7 +33,7 @@ func (f logFactory) Create(c config.NodeHostConfig, cb config.LogDBCallback, dir
 }
 
 const (
-	// entriesAtOnce are read by one call at most. tan opens a file for each batch of them,
+	// entriesAtOnce are read by one call, and twice the last write on top. tan opens a file for each batch of them,
 	// and a leader that has 10 s of entries to send to a follower that is back serves nobody
 	// meanwhile: 2 to 5 s with 5000 to 8000 entries. The rest the library asks for with the
 	// next write.
@@ -41,7 +41,10 @@ const (
 	// bytesAtOnce bounds a call with large entries. The library would read 64 MiB, during
 	// which the leader serves neither requests nor its status.
 	bytesAtOnce = 4 << 20
-	// Where there is none it asks with the next heartbeat, and the follower would need
+	// gain is how many times the last write a call may read beyond those bounds. A follower
+	// that is sent less per write than the leader appends never catches up.
+	gain = 2
+	// Where there is no write it asks with the next heartbeat, and the follower would need
 	// minutes. So when nothing was written for idle, it is given what can be read in readFor:
 	// less than a heartbeat, which waits for it.
 	idle    = 100 * time.Millisecond
@@ -53,6 +56,8 @@ type logDB struct {
 	stamps *gateway.Stamps
 	mu     sync.Mutex
 	wrote  atomic.Int64 // when an entry was written last, by the clock of day
+	// batch and batchBytes are the size of that write.
+	batch, batchBytes atomic.Uint64
 }
 
 // SaveRaftState implements raftio.ILogDB.
@@ -61,6 +66,8 @@ func (l *logDB) SaveRaftState(updates []raftpb.Update, worker uint64) error {
 	for _, u := range updates { // of the only group
 		if n := len(u.EntriesToSave); n > 0 {
 			last = u.EntriesToSave[n-1].Index
+			l.batch.Store(uint64(n))
+			l.batchBytes.Store(raftpb.GetEntrySliceSize(u.EntriesToSave))
 		}
 	}
 	if last > 0 {
@@ -97,8 +104,9 @@ func (l *logDB) IterateEntries(entries []raftpb.Entry, size, shard, replica, low
 	if began.UnixNano()-l.wrote.Load() > int64(idle) {
 		until = began.Add(readFor)
 	}
+	most, mostBytes := entriesAtOnce+gain*l.batch.Load(), bytesAtOnce+gain*l.batchBytes.Load()
 	for {
-		some, room, had := min(high, low+entriesAtOnce), min(maxSize, size+bytesAtOnce), len(entries)
+		some, room, had := min(high, low+most), min(maxSize, size+mostBytes), len(entries)
 		var err error
 		entries, size, err = l.ILogDB.IterateEntries(entries, size, shard, replica, low, some, room)
 		low += uint64(len(entries) - had)

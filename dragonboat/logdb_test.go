@@ -3,6 +3,7 @@ package dragonboat
 import (
 	"math"
 	"runtime"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -10,6 +11,8 @@ import (
 
 	"github.com/lni/dragonboat/v4/raftio"
 	"github.com/lni/dragonboat/v4/raftpb"
+
+	"raftrig/gateway"
 )
 
 // alone is a log that counts the calls that are made while another is.
@@ -104,5 +107,19 @@ func TestEntriesInParts(t *testing.T) {
 	db.wrote.Store(0)
 	if got, _, _ := db.IterateEntries(nil, 0, 1, 1, 10, 10+30, 64<<20); len(got) < 4 || got[len(got)-1].Index != uint64(9+len(got)) {
 		t.Errorf("large entries where nothing is written: %+v", got)
+	}
+}
+
+func (*kept) SaveRaftState([]raftpb.Update, uint64) error { return nil }
+
+func TestLateFollowerGainsOnTheLeader(t *testing.T) {
+	for _, c := range []struct{ entries, size int }{{10 * entriesAtOnce, 8}, {8, 1 << 20}} {
+		db := &logDB{ILogDB: &kept{extra: uint64(c.size)}, stamps: new(gateway.Stamps)}
+		batch := slices.Repeat([]raftpb.Entry{{Index: 1, Cmd: make([]byte, c.size)}}, c.entries)
+		db.SaveRaftState([]raftpb.Update{{EntriesToSave: batch}}, 1)
+		db.wrote.Store(time.Now().Add(time.Hour).UnixNano())
+		if got, _, _ := db.IterateEntries(nil, 0, 1, 1, 10, 1<<20, 64<<20); len(got) < 2*c.entries || len(got) > 3*c.entries {
+			t.Errorf("%d entries read per write of %d entries of %d bytes", len(got), c.entries, c.size)
+		}
 	}
 }
