@@ -7,7 +7,9 @@ GATEWAY := hashiraft etcdraft dragonboat
 NATIVE := braft openraft aeron etcd nats
 PRODUCTS := $(GATEWAY) $(NATIVE)
 include words.mk
-COMMIT = $(shell git describe --always --dirty --abbrev=12 2>/dev/null || echo unknown)
+# New figures and their tables change no program, so a measurement in parts keeps a clean commit.
+COMMIT = $(shell c=$$(git describe --always --abbrev=12 2>/dev/null) || { echo unknown; exit; }; \
+	git diff --quiet HEAD -- . ':!figures' ':!*.md' || c=$$c-dirty; echo "$$c")
 # A product may have a module or a repository of its own: its folder, and the one
 # whose bin/ gets the programs.
 FROM = $*
