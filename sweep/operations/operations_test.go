@@ -74,3 +74,18 @@ func TestSummarize(t *testing.T) {
 		}
 	}
 }
+
+func TestSustainedRateIncludesSnapshots(t *testing.T) {
+	for want, seconds := range map[float64][]int64{
+		900: {900, 900, 900, 900}, 300: {900, 900, 300, 200, 400, 900}, 60: {1500, 0, 0, 0, 1500}, 700: {600, 800},
+	} {
+		run := &record.Run{MeasuredS: float64(len(seconds)), Series: []record.Second{{Phase: "warmup"}}}
+		for _, ok := range seconds {
+			run.Series, run.Measured.OK = append(run.Series, record.Second{Phase: "measure", OK: ok}), run.Measured.OK+ok
+		}
+		run.Series = append(run.Series, record.Second{Phase: "drain", OK: 1})
+		if got := sustained(run); got != want {
+			t.Errorf("%v: %v, want %v", seconds, got, want)
+		}
+	}
+}

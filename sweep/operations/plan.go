@@ -32,7 +32,7 @@ type Plan struct {
 	// State is preloaded as values of Size, both in bytes.
 	State, Size int64
 	// Rate is the offered load in requests per second. If it is 0, each product gets half of
-	// its closed-loop throughput with that state.
+	// its sustained rate with that state.
 	Rate int64
 	// Progress receives the estimate and a line per run.
 	Progress io.Writer
@@ -211,11 +211,11 @@ func (p *Plan) options(x *product, o Operation) (options []string) {
 
 func (p *Plan) point(x *product, o Operation) *engine.Point {
 	point := &engine.Point{Progress: fmt.Sprintf("%s %s ", x.Product, o)}
-	knobs := []string{"MODE=closed", "THREADS=100"}
+	knobs := []string{"MODE=closed", "THREADS=100", "MEASURE=10s"}
 	if o != throughput {
-		knobs = []string{"MODE=open", fmt.Sprint("RATE=", x.rate)}
+		knobs = []string{"MODE=open", fmt.Sprint("RATE=", x.rate), "MEASURE=5s"}
 	}
-	knobs = append(knobs, "WARMUP="+max(2*time.Second, x.cold).String(), "MEASURE=5s", fmt.Sprint("SIZE=", p.Size))
+	knobs = append(knobs, "WARMUP="+max(2*time.Second, x.cold).String(), fmt.Sprint("SIZE=", p.Size))
 	if x.preload {
 		knobs = append(knobs, "PRELOAD=1", fmt.Sprint("KEYS=", max(1, p.State/p.Size)))
 	}
@@ -243,7 +243,7 @@ func (x *product) take(s step, run *record.Run) error {
 	r := Summarize(s.Operation, run)
 	r.Product, r.Record = x.Product, s.Record
 	if s.Operation == throughput {
-		x.rate = search.RoundDown(run.Throughput() / 2)
+		x.rate = search.RoundDown(sustained(run) / 2)
 	} else {
 		r.Timeline = strings.TrimSuffix(s.Record, ".json") + ".svg"
 		if err := record.WriteFile(r.Timeline, report.TimelineSVG(run)); err != nil {
@@ -252,6 +252,22 @@ func (x *product) take(s step, run *record.Run) error {
 	}
 	x.results[s.Operation] = r
 	return nil
+}
+
+// sustained returns the throughput of the slowest three seconds of a closed-loop run. The mean
+// overstates what an open loop can be offered, because a snapshot of a large state takes seconds.
+func sustained(run *record.Run) float64 {
+	const span = 3
+	seconds := slices.DeleteFunc(slices.Clone(run.Series), func(s record.Second) bool { return s.Phase != "measure" })
+	rate := run.Throughput()
+	for i := span; i <= min(len(seconds), int(run.MeasuredS)); i++ {
+		var acknowledged int64
+		for _, s := range seconds[i-span : i] {
+			acknowledged += s.OK
+		}
+		rate = min(rate, float64(acknowledged)/span)
+	}
+	return max(rate, run.Throughput()/10) // after a full stall, too
 }
 
 func (p *Plan) pending() (runs int) {
@@ -268,7 +284,7 @@ func (p *Plan) left() (total time.Duration) {
 	for _, x := range p.products {
 		for _, o := range p.todo(x) {
 			total += x.cold + filling + map[Operation]time.Duration{
-				throughput: 15 * time.Second, ReplaceFollower: 25*time.Second + filling, ReplaceLeader: 25*time.Second + filling,
+				throughput: 20 * time.Second, ReplaceFollower: 25*time.Second + filling, ReplaceLeader: 25*time.Second + filling,
 				RollingRestart: 45*time.Second + filling, ColdStart: 25*time.Second + filling/2, Spike: 40 * time.Second,
 			}[o]
 		}

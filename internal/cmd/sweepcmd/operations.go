@@ -23,7 +23,7 @@ func operationsVerb(e env, f *flag.FlagSet, args []string) error {
 	only := f.String("only", "", "run only these `operations`, separated by commas: replace-follower, replace-leader, rolling-restart, cold-start, spike")
 	bytesFlag(f, &p.State, "state", "`size` of the preloaded state (default 256M)")
 	bytesFlag(f, &p.Size, "size", "`size` of a value (default 1k)")
-	rateFlag(f, &p.Rate, "rate", "offered `rate` (default half of each product's closed-loop throughput)")
+	rateFlag(f, &p.Rate, "rate", "offered `rate` (default half of each product's sustained rate)")
 	name := f.String("name", "operations", "`name` of the journal from which the same command resumes")
 	format := f.String("format", "text", "text, md, csv or json")
 	figures := f.String("figures", "", "`folder` of figures that keeps the records")
