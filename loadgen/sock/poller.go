@@ -23,6 +23,9 @@ type Poller struct {
 	conns  []*Conn // by their descriptors
 	// ppoll is set where the kernel lacks epoll_pwait2 (before Linux 5.11).
 	ppoll bool
+	// realTime is whether the waiting thread had that priority when it was last checked.
+	realTime bool
+	waits    uint8
 }
 
 // NewPoller makes an epoll instance; Close frees it.
@@ -57,10 +60,7 @@ func (p *Poller) wait(timeoutNS int64) int {
 	if timeoutNS > 0 {
 		ts := unix.NsecToTimespec(timeoutNS)
 		if !p.ppoll {
-			// Syscall, not RawSyscall: a parked lane gives its P to others.
-			n, _, errno := syscall.Syscall6(unix.SYS_EPOLL_PWAIT2, uintptr(p.fd), uintptr(unsafe.Pointer(&p.events)), batch,
-				uintptr(unsafe.Pointer(&ts)), 0, 0)
-			if errno != syscall.ENOSYS {
+			if n, errno := p.sleep(&ts); errno != syscall.ENOSYS {
 				return count(n, errno)
 			}
 			p.ppoll = true
@@ -74,6 +74,24 @@ func (p *Poller) wait(timeoutNS int64) int {
 	// This call cannot block, so the scheduler need not know of it.
 	n, _, errno := syscall.RawSyscall6(unix.SYS_EPOLL_PWAIT, uintptr(p.fd), uintptr(unsafe.Pointer(&p.events)), batch, 0, 0, 0)
 	return count(n, errno)
+}
+
+// sleep waits in epoll_pwait2. An ordinary thread gives its P to other goroutines meanwhile.
+//
+// A real-time thread keeps it. On return from an announced system call, a goroutine spins while
+// the runtime's monitor thread inspects it. A real-time one thereby keeps that thread off its
+// core, and both stall until the kernel rebalances: over 100 ms on a busy host.
+func (p *Poller) sleep(ts *unix.Timespec) (n uintptr, errno syscall.Errno) {
+	if p.waits++; p.waits == 1 { // the first of 256 waits
+		policy, _, _ := syscall.RawSyscall(unix.SYS_SCHED_GETSCHEDULER, 0, 0, 0)
+		p.realTime = policy&^unix.SCHED_RESET_ON_FORK == unix.SCHED_FIFO
+	}
+	if p.realTime {
+		n, _, errno = syscall.RawSyscall6(unix.SYS_EPOLL_PWAIT2, uintptr(p.fd), uintptr(unsafe.Pointer(&p.events)), batch, uintptr(unsafe.Pointer(ts)), 0, 0)
+	} else {
+		n, _, errno = syscall.Syscall6(unix.SYS_EPOLL_PWAIT2, uintptr(p.fd), uintptr(unsafe.Pointer(&p.events)), batch, uintptr(unsafe.Pointer(ts)), 0, 0)
+	}
+	return n, errno
 }
 
 func count(n uintptr, errno syscall.Errno) int {
