@@ -51,7 +51,7 @@ func parse(p Program, args []string, stdout io.Writer) (*command, error) {
 	c.LogFlags(fs)
 	fs.BoolVar(&c.shared, "shared", false, "other nodes run on this host: use at most half of its cores (unless GOMAXPROCS is set) and a timer slack of 1 ms")
 	fs.StringVar(&c.cpuProfile, "cpuprofile", "", "write a CPU profile for go tool pprof to `file` when the node stops")
-	fs.StringVar(&c.memProfile, "memprofile", "", "keep a heap profile of the largest live heap in `file`")
+	fs.StringVar(&c.memProfile, "memprofile", "", "keep a heap profile of the largest live heap since the start in `file`")
 	version := fs.Bool("version", false, "print the version of the library and the hash of this program's code, and exit")
 	if p.Flags != nil {
 		p.Flags(fs)

@@ -2,12 +2,14 @@ package serve
 
 import (
 	"bytes"
-	"context"
 	"errors"
 	"fmt"
 	"os"
 	"runtime/pprof"
+	"sync"
 	"time"
+
+	"raftrig/record"
 )
 
 // profileCPU writes a CPU profile to path until stop is called. An empty path does nothing.
@@ -28,25 +30,33 @@ func profileCPU(path string) (stop func() error, err error) {
 	}, nil
 }
 
-// profileHeap keeps in path the heap profile of the largest live heap, to within 5%, until
-// ctx ends. An empty path does nothing.
-func profileHeap(ctx context.Context, path string) error {
+// profileHeap keeps in path the heap profile of the largest live heap of this process, to
+// within 5%, until stop is called. An empty path does nothing.
+func profileHeap(path string) (stop func(), err error) {
 	if path == "" {
-		return nil
+		return func() {}, nil
 	}
 	write := func() error {
 		var profile bytes.Buffer
-		return errors.Join(pprof.WriteHeapProfile(&profile), os.WriteFile(path, profile.Bytes(), 0o644))
+		return errors.Join(pprof.WriteHeapProfile(&profile), record.WriteFile(path, profile.Bytes()))
 	}
+	peak := liveHeap()
 	if err := write(); err != nil {
-		return fmt.Errorf("-memprofile: %w", err)
+		return nil, fmt.Errorf("-memprofile: %w", err)
 	}
-	go func() {
-		for peak := uint64(0); ctx.Err() == nil; time.Sleep(heapInterval) {
+	stopped := make(chan struct{})
+	var watching sync.WaitGroup
+	watching.Go(func() {
+		for {
+			select {
+			case <-stopped:
+				return
+			case <-time.After(heapInterval):
+			}
 			if live := liveHeap(); live > peak+peak/20 && write() == nil {
 				peak = live
 			}
 		}
-	}()
-	return nil
+	})
+	return func() { close(stopped); watching.Wait() }, nil
 }

@@ -11,16 +11,19 @@ import (
 
 func TestHeapProfileFollowsThePeak(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "heap.pprof")
-	if err := profileHeap(t.Context(), filepath.Join(path, "no folder")); err == nil || !strings.Contains(err.Error(), "-memprofile") {
+	if _, err := profileHeap(filepath.Join(os.DevNull, "heap.pprof")); err == nil || !strings.Contains(err.Error(), "-memprofile") {
 		t.Errorf("a path that cannot be written: %v", err)
 	}
-	if err := profileHeap(t.Context(), path); err != nil {
+	runtime.GC()
+	stop, err := profileHeap(path)
+	if err != nil {
 		t.Fatal(err)
 	}
+	defer stop()
 	if err := os.Remove(path); err != nil {
 		t.Fatal(err)
 	}
-	large := make([]byte, 64<<20)
+	large := make([]byte, 64<<20+liveHeap()/10)
 	for deadline := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {
 		runtime.GC()
 		if info, err := os.Stat(path); err == nil && info.Size() > 0 {

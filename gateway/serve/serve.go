@@ -133,9 +133,11 @@ func run(p Program, args []string, stdout, stderr io.Writer, fail func(error)) (
 		return err
 	}
 	defer front.Close()
-	if err := profileHeap(ctx, c.memProfile); err != nil {
+	stopHeapProfile, err := profileHeap(c.memProfile)
+	if err != nil {
 		return err
 	}
+	defer stopHeapProfile()
 	go limitHeap(ctx, c.State) // before the start, which may restore a snapshot
 	node, err := p.Start(c.Options)
 	if err != nil {
