@@ -13,7 +13,8 @@ import (
 
 // What a node requires, in multiples of the state.
 const (
-	// memoryCopies covers the measured peaks of resident memory, which are 2.0 to 2.9.
+	// memoryCopies covers the peaks of resident memory, except for what a library keeps per
+	// log entry, which matters with small values.
 	memoryCopies = 3
 	// fileCopies are on disk, or in tmpfs, while one snapshot replaces another.
 	fileCopies = 2
@@ -66,7 +67,7 @@ func stateFits(rooms map[int]host.Room, spares []int, growth int, state int64) e
 				need += sparesHere * files
 			}
 			if n.Dir != "" && need > n.FreeBytes {
-				return loadgen.Usagef("not enough disk space for node %d: a state of %d MiB with its snapshots requires %d MiB more on the file system of %s, and %d MiB are free: lower KEYS or SIZE, or use DURABLE=written with a larger DATA_DIR",
+				return loadgen.Usagef("not enough disk space for node %d: a state of %d MiB with its snapshots requires %d MiB more on the file system of %s, and %d MiB are free: lower KEYS or SIZE (STATE with operations), or use DURABLE=written with a larger DATA_DIR",
 					node, state/mib, need/mib, n.Dir, n.FreeBytes/mib)
 			}
 			if n.Tmpfs {
@@ -78,7 +79,7 @@ func stateFits(rooms map[int]host.Room, spares []int, growth int, state int64) e
 			memory, what = memory+sparesHere*files, what+" and their files in memory"
 		}
 		if room.MemoryBytes > 0 && memory > room.MemoryBytes {
-			return loadgen.Usagef("not enough memory on the host of node %d: a state of %d MiB requires %d MiB more for %s, and %d MiB are available: lower KEYS or SIZE",
+			return loadgen.Usagef("not enough memory on the host of node %d: a state of %d MiB requires %d MiB more for %s, and %d MiB are available: lower KEYS or SIZE (STATE with operations)",
 				id, state/mib, memory/mib, what, room.MemoryBytes/mib)
 		}
 	}
