@@ -45,6 +45,33 @@ func TestFaults(t *testing.T) {
 	r.make(true, costs("kill follower for 1s"), "nats.faults", "REPEATS=1", "WARMUP=1s", "MEASURE=1s", "FAULTS=calm kill follower for 1s")
 }
 
+// make faults provides the spare, in a network namespace of its own where it can.
+func TestAddAndRemove(t *testing.T) {
+	t.Parallel()
+	inventory, _ := onThisHost(3)
+	r := newCluster(t, inventory)
+	r.make(false, "aeron cannot change its members", "aeron.faults", "FAULTS=calm replace leader")
+	r.make(true, "", "hashiraft.faults", "REPEATS=1", "RATE=100", "WARMUP=1s", "MEASURE=1s", "PRELOAD=1", "KEYS=2000", "SIZE=4k",
+		"FAULTS=0s add; +0s remove leader")
+	records, _ := filepath.Glob(r.path("results/hashiraft/*-open-100.json"))
+	if len(records) != 1 {
+		t.Fatalf("records: %v", records)
+	}
+	run, err := record.Read(records[0])
+	if err != nil || len(run.Faults) != 2 {
+		t.Fatalf("%+v, %v", run, err)
+	}
+	added, removed := run.Faults[0].Membership, run.Faults[1].Membership
+	if added.Added != 4 || added.RedundantS == nil || removed.Removed == 0 || removed.RedundantS == nil || run.Proof.State == record.Violated {
+		t.Errorf("%+v, %+v, %+v", added, removed, run.Proof)
+	}
+	state := run.Cluster.StateBytes
+	if state != 2000<<12 || run.PeakMemory() < state || added.ReceivedBy == record.ByInterface && added.ReceivedBytes < state {
+		t.Errorf("state of %d B, peak memory of %d B, %+v", state, run.PeakMemory(), added)
+	}
+	t.Logf("received %d B by %s", added.ReceivedBytes, added.ReceivedBy)
+}
+
 // Where the way from the leader to the others is long, it is them that a write waits for.
 func TestSlowNetwork(t *testing.T) {
 	t.Parallel()

@@ -186,3 +186,21 @@ func TestBraftLibraries(t *testing.T) {
 	r.make(false, "^make: no braft server: CMAKE_TOOLCHAIN_FILE=no.cmake: there is no such file$", "-C", "braft", "server", "CMAKE_TOOLCHAIN_FILE=no.cmake")
 	r.make(true, " -DCMAKE_TOOLCHAIN_FILE="+r.path("rules.cmake")+" ", "-C", "braft", "server", "CMAKE_TOOLCHAIN_FILE=rules.cmake")
 }
+
+// A measurement in parts rewrites figures and tables, and must still name a clean commit.
+func TestCommitStamp(t *testing.T) {
+	t.Parallel()
+	r := newRoot(t, "")
+	r.write("figures/a.json", "{}", 0o644)
+	for _, args := range []string{"init -q", "add .", "-c user.name=test -c user.email=test@example.com -c commit.gpgsign=false commit -qm test"} {
+		if out, err := exec.Command("git", append([]string{"-C", r.dir}, strings.Fields(args)...)...).CombinedOutput(); err != nil {
+			t.Fatalf("git %s: %v\n%s", args, err, out)
+		}
+	}
+	stamp := []string{"--eval", "print-commit: ; @echo $(COMMIT)", "print-commit"}
+	r.write("figures/a.json", "[]", 0o644)
+	r.write("docs/results.md", "new", 0o755)
+	r.make(true, "^[0-9a-f]{12}$", stamp...)
+	r.write("scripts/table.sh", "new", 0o755)
+	r.make(true, "^[0-9a-f]{12}-dirty$", stamp...)
+}

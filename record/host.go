@@ -105,6 +105,6 @@ type Environment struct {
 	LoadAverage    float64           `json:"load_average"`
 	GoVersion      string            `json:"go_version"`
 	GOMAXPROCS     int               `json:"gomaxprocs"`
-	// Commit of raftrig, with "-dirty" when the tree had changes.
+	// Commit of raftrig, with "-dirty" when the tree had changes outside figures/ and Markdown files.
 	Commit string `json:"commit"`
 }
