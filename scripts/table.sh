@@ -16,5 +16,6 @@ into() {
 bin/sweep table figures | into README.md table
 bin/sweep table -detail figures | into docs/results.md table
 bin/sweep faults -format md figures/*/faults-*.json | sed '1,/^Median outage/d; /^$/d' | into docs/results.md faults
+bin/sweep table -operations figures | into docs/results.md operations
 for run in figures/*/{faults,long}-1.json; do bin/sweep timeline -o "${run%-1.json}.svg" "$run" >/dev/null; done
 bin/record costs figures/*/long-*.json | into docs/results.md long
