@@ -50,7 +50,6 @@ func TestAddAndRemove(t *testing.T) {
 	t.Parallel()
 	inventory, _ := onThisHost(3)
 	r := newCluster(t, inventory)
-	r.make(false, "aeron cannot change its members", "aeron.faults", "FAULTS=calm replace leader")
 	r.make(true, "", "hashiraft.faults", "REPEATS=1", "RATE=100", "WARMUP=1s", "MEASURE=1s", "PRELOAD=1", "KEYS=2000", "SIZE=4k",
 		"FAULTS=0s add; +0s remove leader")
 	records, _ := filepath.Glob(r.path("results/hashiraft/*-open-100.json"))
@@ -70,6 +69,20 @@ func TestAddAndRemove(t *testing.T) {
 		t.Errorf("state of %d B, peak memory of %d B, %+v", state, run.PeakMemory(), added)
 	}
 	t.Logf("received %d B by %s", added.ReceivedBytes, added.ReceivedBy)
+}
+
+func TestFixedMembersAreRefused(t *testing.T) {
+	t.Parallel()
+	inventory, _ := onThisHost(4)
+	r := newCluster(t, inventory+"CLUSTER=3\n")
+	r.env = append(r.env, "RAFTRIG_BUILT="+r.path("aeron")) // the refusal needs no server
+	for _, args := range [][]string{{"faults", "FAULTS=calm replace leader"}, {"up", "SPARES=1"}} {
+		cmd := exec.Command(r.path("bin/raftrig"), append([]string{"aeron"}, args...)...)
+		cmd.Dir, cmd.Env = r.dir, append(os.Environ(), r.env...)
+		if out, _ := cmd.CombinedOutput(); cmd.ProcessState.ExitCode() != 2 || !bytes.Contains(out, []byte("aeron cannot change its members")) {
+			t.Errorf("%v: %v\n%s", args, cmd.ProcessState, out)
+		}
+	}
 }
 
 // Where the way from the leader to the others is long, it is them that a write waits for.
