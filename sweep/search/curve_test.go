@@ -22,3 +22,22 @@ func TestCurvePassesTheKnee(t *testing.T) {
 		}
 	}
 }
+
+// One stall of the client must neither leave a gap in the curve nor end it before the knee.
+func TestCurveRepeatsARunThatTheClientSpoiled(t *testing.T) {
+	const throughput = 100_000
+	var done []Trial
+	for range CurveRuns {
+		rate, _ := NextCurveRate(throughput, done)
+		done = append(done, Trial{Rate: rate, Outcome: Limited, Late: 2})
+		if again, ok := NextCurveRate(throughput, done); !ok || again != rate {
+			t.Fatalf("after a spoiled run at %d: %d, %t", rate, again, ok)
+		}
+		done[len(done)-1] = Trial{Rate: rate, Outcome: Met}
+	}
+	limit, _ := NextCurveRate(throughput, done)
+	spoiled := Trial{Rate: limit, Outcome: Limited, Late: 2}
+	if rate, ok := NextCurveRate(throughput, append(done, spoiled, spoiled)); ok {
+		t.Errorf("the client failed twice at %d, and the curve goes on to %d", limit, rate)
+	}
+}
