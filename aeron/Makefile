@@ -23,8 +23,8 @@ stock = $(filter stock,$(rig-profile))
 DRIVER_PROFILE ?= $(if $(SPIN_IDLE),$(if $(call on,SPIN_IDLE),low-latency,laptop),$(stock))
 
 JAVA ?= java
-# A JVM compiles its code while it runs.
-COLD := 10s
+# A JVM compiles its code while it runs. Four of them on two cores need up to 20 s.
+COLD := 30s
 JAVA_OPTS ?= $(if $(stock),,-Xms64m -Xmx256m -XX:+UseSerialGC) -XX:-UsePerfData
 MEMORY := /dev/shm/raftrig-aeron
 LEFT := $(MEMORY)/node{id}
