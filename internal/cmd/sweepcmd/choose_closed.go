@@ -46,6 +46,8 @@ func (a answered) String() string {
 	rates, note := a.Rates, ""
 	if len(rates) == 0 {
 		rates, note = a.Invalid, ", INVALID"
+	} else if len(rates) < closedRuns && len(a.Invalid) > 0 {
+		note = fmt.Sprintf(", %d of %d runs VALID", len(rates), a.runs())
 	}
 	if a.RemoteLeader {
 		note += remoteLeader

@@ -25,7 +25,7 @@ type step struct {
 }
 
 const (
-	// closedRuns is the number of closed-loop runs per cell of a throughput table.
+	// closedRuns is the number of VALID closed-loop runs per cell of a throughput table.
 	closedRuns = 3
 	// Every product sustains these rates. Failover time does not depend on the rate.
 	crashRate = 500
@@ -56,9 +56,9 @@ func (c *choice) next(p *contender) (job, bool) {
 	if c.open(p, stepLong) && p.count(stepLong) == 0 {
 		return job{stepLong, longRate, 10 * time.Minute}, true
 	}
-	for round := range closedRuns {
+	for round := range 2 * closedRuns { // INVALID runs do not count, so allow as many again
 		for _, name := range throughputKinds {
-			if c.open(p, name) && p.count(name) <= round {
+			if c.open(p, name) && p.count(name) <= round && len(p.closed(name).Rates) < closedRuns {
 				return job{name, 0, figureWindow}, true
 			}
 		}

@@ -52,6 +52,27 @@ func TestChooseInterleaves(t *testing.T) {
 	}
 }
 
+// So that a noisy minute does not leave a median of one run, INVALID runs are repeated.
+func TestChooseRepeatsInvalidThroughput(t *testing.T) {
+	for invalid, want := range map[int]struct {
+		runs int
+		note string
+	}{0: {3, ""}, 2: {5, ""}, 5: {6, "1 of 6 runs VALID"}, 99: {6, "INVALID"}} {
+		c, n := &choice{parts: []string{partThroughput}, figures: "kept"}, 0
+		simulate(c, func(j job, run *record.Run) {
+			if j.kind == stepSynced {
+				n++
+				run.Verdict.Valid = n > invalid
+			}
+		}, "a")
+		p := c.all[0]
+		_, note, _ := strings.Cut(strings.TrimSuffix(p.Synced.String(), ")"), ", ")
+		if p.Synced.runs() != want.runs || note != want.note || p.Memory.runs() != closedRuns {
+			t.Errorf("%d INVALID runs: synced %s of %d runs, and %d in memory", invalid, p.Synced, p.Synced.runs(), p.Memory.runs())
+		}
+	}
+}
+
 // INVALID crash runs are repeated for publication, a bounded number of times.
 func TestChooseRepeatsInvalidCrashes(t *testing.T) {
 	for invalid, want := range map[int]string{2: "2.0 s (1.0..3.0; election ", 4: "too few crashes (6 of 9)", 99: "no VALID run"} {

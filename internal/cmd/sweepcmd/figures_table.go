@@ -183,7 +183,7 @@ func (a answered) headline() string {
 		return "no VALID run"
 	}
 	if len(a.Rates) > 0 {
-		a.Rates = []float64{zone.Median(a.Rates)}
+		a.Rates, a.Invalid = []float64{zone.Median(a.Rates)}, nil
 	}
 	return a.String()
 }
