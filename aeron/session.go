@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"raftrig/loadgen"
 	"raftrig/record"
@@ -15,6 +16,9 @@ const (
 	// attemptTimeout is how long a node may take to answer a request for a
 	// session, before another is asked.
 	attemptTimeout = 1_000_000_000
+	// joinTimeout is how long a lane's further sessions may take. The first has shown that the
+	// cluster is up, and a cold JVM with many sessions takes seconds to reply.
+	joinTimeout = 30_000_000_000
 	// attemptGap keeps nodes that send us to and fro from being flooded.
 	attemptGap = 50_000_000
 	// lostAfter is how long the leader may stay out of reach before the session
@@ -120,6 +124,7 @@ type session struct {
 	client *client
 	number int // among the client's
 	nodes  []node
+	limit  time.Duration // for opening it the first time
 
 	state   state
 	ready   bool    // open, and the leader receives
@@ -154,11 +159,11 @@ type session struct {
 // join asks for one more session, over l.
 func (c *client) join(l link) {
 	now := c.w.Clock.Now()
-	s := &session{link: l, client: c, number: len(c.sessions), id: -1,
-		deadline: now + int64(c.limit), checked: now, now: now, next: now}
+	s := &session{link: l, client: c, number: len(c.sessions), id: -1, limit: c.limit, checked: now, now: now, next: now}
 	if s.number > 0 {
-		s.turn = c.sessions[0].leader
+		s.turn, s.limit = c.sessions[0].leader, max(c.limit, joinTimeout)
 	}
+	s.deadline = now + int64(s.limit)
 	for _, e := range c.endpoints {
 		s.nodes = append(s.nodes, node{endpoint: e})
 	}
@@ -260,7 +265,7 @@ func (s *session) ask(now int64) {
 		if s.channel, err = s.link.responseChannel(); err != nil {
 			s.fail(fmt.Errorf("the replies' channel: %w", err))
 		} else if s.channel == "" && now >= s.deadline {
-			s.fail(fmt.Errorf("the media driver has not opened the replies' channel within %v", s.client.limit))
+			s.fail(fmt.Errorf("the media driver has not opened the replies' channel within %v", s.limit))
 		}
 		return
 	}
@@ -270,7 +275,7 @@ func (s *session) ask(now int64) {
 		}
 	}
 	if s.deadline != 0 && now >= s.deadline {
-		s.fail(fmt.Errorf("no session within %v: %s", s.client.limit, s.why()))
+		s.fail(fmt.Errorf("no session within %v: %s", s.limit, s.why()))
 		return
 	}
 	if now < s.wait {

@@ -2,6 +2,7 @@ package aeron
 
 import (
 	"encoding/binary"
+	"strings"
 	"testing"
 
 	"raftrig/loadgen"
@@ -62,6 +63,21 @@ func TestSeveralSessions(t *testing.T) {
 				t.Errorf("%d sessions: id %d ended %d times", n, id, times)
 			}
 		}
+	}
+}
+
+// A cluster that gave the first session is up, so a slow second one does not end the run.
+func TestFurtherSessionsMayBeSlow(t *testing.T) {
+	r := newRig(t)
+	r.open()
+	r.client.join(&fakeLink{channel: testChannel})
+	r.pass(2 * defaultConnect)
+	if len(r.failed) > 0 {
+		t.Fatal(r.failed)
+	}
+	r.pass(joinTimeout)
+	if len(r.failed) != 1 || !strings.HasPrefix(r.failed[0].Error(), "no session within 30s") {
+		t.Error(r.failed)
 	}
 }
 
