@@ -13,14 +13,11 @@ into() {
   mv "$1.new" "$1"
 }
 
-# chart NAME draws the latency curves of the products whose files are listed on stdin. It fails
-# if their runs differ in a setting that the report page would not put into one chart.
+# chart NAME RECORD... draws latency curves, if there are any. It fails if the runs differ in a
+# setting that the report page would not put into one chart.
 chart() {
-  local file runs=()
-  while read -r file; do
-    [ ! -e "${file%.json}/curve-1.json" ] || runs+=("${file%.json}"/curve-*.json)
-  done
-  bin/sweep report -charts "$scratch/$1" -o "$scratch/$1.html" "${runs[@]}" >/dev/null
+  [ $# -gt 1 ] || return 0
+  bin/sweep report -charts "$scratch/$1" -o "$scratch/$1.html" "${@:2}" >/dev/null
   mv "$scratch/$1"/*.svg "figures/$1.svg"
 }
 
@@ -33,5 +30,11 @@ bin/sweep faults -format md figures/*/faults-*.json | sed '1,/^Median outage/d; 
 bin/sweep table -operations figures | into docs/results.md operations
 for run in figures/*/{faults,long}-1.json; do bin/sweep timeline -o "${run%-1.json}.svg" "$run" >/dev/null; done
 bin/record costs figures/*/long-*.json | into docs/results.md long
-grep -l '"library": true' figures/*.json | chart libraries
-grep -L '"library": true' figures/*.json | chart systems
+
+libraries=() systems=()
+for run in figures/*/curve-*.json; do
+  [ -e "$run" ] || continue
+  if grep -q '"library": true' "${run%/*}.json"; then libraries+=("$run"); else systems+=("$run"); fi
+done
+chart libraries "${libraries[@]}"
+chart systems "${systems[@]}"
