@@ -81,6 +81,25 @@ func TestTable(t *testing.T) {
 	}
 }
 
+// Figures from an older release have no curves and no operations, and a user's may have no faults.
+func TestTableOfSomeParts(t *testing.T) {
+	t.Parallel()
+	r := newCluster(t, "")
+	summary, err := os.ReadFile("figures/etcd.json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	const empty, others = "<!-- table -->\n<!-- table end -->\n", "<!-- operations -->\n| old |\n<!-- operations end -->\n"
+	r.write("figures/etcd.json", string(summary), 0o644)
+	r.write("README.md", empty, 0o644)
+	r.write("docs/results.md", empty+others, 0o644)
+	r.make(true, "", "table")
+	text, err := os.ReadFile(r.path("docs/results.md"))
+	if err != nil || !strings.Contains(string(text), "(../etcd/README.md)") || !strings.HasSuffix(string(text), others) {
+		t.Errorf("%s (%v)", text, err)
+	}
+}
+
 // A table that cannot be made leaves the old one.
 func TestTableStays(t *testing.T) {
 	t.Parallel()

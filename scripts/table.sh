@@ -26,14 +26,18 @@ trap 'rm -rf "$scratch"' EXIT
 
 bin/sweep table figures | into README.md table
 bin/sweep table -detail figures | into docs/results.md table
-bin/sweep faults -format md figures/*/faults-*.json | sed '1,/^Median outage/d; /^$/d' | into docs/results.md faults
-bin/sweep table -operations figures | into docs/results.md operations
+
+# Each of the other parts is optional, and one without records keeps its text.
+shopt -s nullglob
+faults=(figures/*/faults-*.json) long=(figures/*/long-*.json)
+operations=(figures/*/{replace-follower,replace-leader,rolling-restart,cold-start,spike}-1.json)
+[ ${#faults[@]} = 0 ] || bin/sweep faults -format md "${faults[@]}" | sed '1,/^Median outage/d; /^$/d' | into docs/results.md faults
+[ ${#operations[@]} = 0 ] || bin/sweep table -operations figures | into docs/results.md operations
+[ ${#long[@]} = 0 ] || bin/record costs "${long[@]}" | into docs/results.md long
 for run in figures/*/{faults,long}-1.json; do bin/sweep timeline -o "${run%-1.json}.svg" "$run" >/dev/null; done
-bin/record costs figures/*/long-*.json | into docs/results.md long
 
 libraries=() systems=()
 for run in figures/*/curve-*.json; do
-  [ -e "$run" ] || continue
   if grep -q '"library": true' "${run%/*}.json"; then libraries+=("$run"); else systems+=("$run"); fi
 done
 chart libraries "${libraries[@]}"
