@@ -103,6 +103,9 @@ func (p *contender) summary(slo record.SLO) []string {
 			add("no failover time%s: %s", kinds[name].label(), r.Crash)
 		}
 	}
+	if n := len(p.curve); n > 0 {
+		add("latency curve from %s to %s req/s; runs: %d", ladder.FormatRate(p.curve[0].Rate), ladder.FormatRate(p.curve[n-1].Rate), n)
+	}
 	if p.Error != "" {
 		add("error: %s", p.Error)
 	}

@@ -52,6 +52,15 @@ func TestChooseInterleaves(t *testing.T) {
 	}
 }
 
+func TestChooseSummarizesACurve(t *testing.T) {
+	c := &choice{parts: []string{partCurve}, figures: "kept"}
+	order := simulate(c, func(job, *record.Run) {}, "a")
+	lines := c.all[0].summary(c.SLO)
+	if len(lines) != 2 || !strings.HasPrefix(lines[1], "latency curve from ") || !strings.HasSuffix(lines[1], fmt.Sprint("; runs: ", len(order)-1)) {
+		t.Errorf("%q after %q", lines, order)
+	}
+}
+
 // So that a noisy minute does not leave a median of one run, INVALID runs are repeated.
 func TestChooseRepeatsInvalidThroughput(t *testing.T) {
 	for invalid, want := range map[int]struct {
