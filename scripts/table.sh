@@ -13,11 +13,14 @@ into() {
   mv "$1.new" "$1"
 }
 
-# chart NAME RECORD... draws latency curves, if there are any. It fails if the runs differ in a
-# setting that the report page would not put into one chart.
+# chart NAME GROUP draws the latency curves of a group of records, if it has any. It fails if the
+# runs differ in a setting that the report page would not put into one chart.
 chart() {
-  [ $# -gt 1 ] || return 0
-  bin/sweep report -charts "$scratch/$1" -o "$scratch/$1.html" "${@:2}" >/dev/null
+  local runs
+  bin/sweep table -records "$2" figures >"$scratch/runs"
+  mapfile -t runs <"$scratch/runs"
+  [ ${#runs[@]} -gt 0 ] || return 0
+  bin/sweep report -charts "$scratch/$1" -o "$scratch/$1.html" "${runs[@]}" >/dev/null
   mv "$scratch/$1"/*.svg "figures/$1.svg"
 }
 
@@ -30,15 +33,11 @@ bin/sweep table -detail figures | into docs/results.md table
 # Each of the other parts is optional, and one without records keeps its text.
 shopt -s nullglob
 faults=(figures/*/faults-*.json) long=(figures/*/long-*.json)
-operations=(figures/*/{replace-follower,replace-leader,rolling-restart,cold-start,spike}-1.json)
+operations=$(bin/sweep table -records operations figures)
 [ ${#faults[@]} = 0 ] || bin/sweep faults -format md "${faults[@]}" | sed '1,/^Median outage/d; /^$/d' | into docs/results.md faults
-[ ${#operations[@]} = 0 ] || bin/sweep table -operations figures | into docs/results.md operations
+[ -z "$operations" ] || bin/sweep table -operations figures | into docs/results.md operations
 [ ${#long[@]} = 0 ] || bin/record costs "${long[@]}" | into docs/results.md long
 for run in figures/*/{faults,long}-1.json; do bin/sweep timeline -o "${run%-1.json}.svg" "$run" >/dev/null; done
 
-libraries=() systems=()
-for run in figures/*/curve-*.json; do
-  if grep -q '"library": true' "${run%/*}.json"; then libraries+=("$run"); else systems+=("$run"); fi
-done
-chart libraries "${libraries[@]}"
-chart systems "${systems[@]}"
+chart libraries library-curves
+chart systems system-curves

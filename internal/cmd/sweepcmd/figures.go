@@ -73,6 +73,22 @@ func readKept(path string) (*kept, error) {
 	return k, nil
 }
 
+// readAllKept reads the file of each product in a folder of figures.
+func readAllKept(dir string) (all []*kept, err error) {
+	files, err := filepath.Glob(filepath.Join(dir, "*.json"))
+	if err != nil || len(files) == 0 {
+		return nil, usageError{errors.Join(err, fmt.Errorf("%s: there are no figures", dir))}
+	}
+	for _, file := range files {
+		k, err := readKept(file)
+		if err != nil {
+			return nil, usageError{err}
+		}
+		all = append(all, k)
+	}
+	return all, nil
+}
+
 // setPart replaces the figures of one part.
 func (k *kept) setPart(part string, from *chosen, slo string) {
 	switch part {

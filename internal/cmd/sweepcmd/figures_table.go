@@ -2,11 +2,9 @@ package sweepcmd
 
 import (
 	"cmp"
-	"errors"
 	"flag"
 	"fmt"
 	"io"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -22,6 +20,7 @@ import (
 func tableVerb(e env, f *flag.FlagSet, args []string) error {
 	detail := f.Bool("detail", false, "print every figure, for docs/results.md, instead of the headlines")
 	operations := f.Bool("operations", false, "print the table of operations instead")
+	records := f.String("records", "", "list the records of this `group` instead: "+groupOperations+", "+groupLibraries+" or "+groupSystems)
 	args, err := parse(f, args)
 	if err != nil {
 		return err
@@ -32,17 +31,12 @@ func tableVerb(e env, f *flag.FlagSet, args []string) error {
 	if *operations {
 		return writeKeptOperations(e.stdout, args[0])
 	}
-	files, err := filepath.Glob(filepath.Join(args[0], "*.json"))
-	if err != nil || len(files) == 0 {
-		return usageError{errors.Join(err, fmt.Errorf("%s: there are no figures", args[0]))}
+	if *records != "" {
+		return listRecords(e.stdout, args[0], *records)
 	}
-	var all []*kept
-	for _, file := range files {
-		k, err := readKept(file)
-		if err != nil {
-			return usageError{err}
-		}
-		all = append(all, k)
+	all, err := readAllKept(args[0])
+	if err != nil {
+		return err
 	}
 	if *detail {
 		return writeDetail(e.stdout, all)

@@ -102,8 +102,7 @@ func keepOperations(dir string, results []operations.Result) error {
 func writeKeptOperations(w io.Writer, dir string) error {
 	var results []operations.Result
 	for _, o := range operations.All {
-		files, _ := filepath.Glob(filepath.Join(dir, "*", string(o)+"-1.json"))
-		for _, file := range files {
+		for _, file := range operationRecords(dir, o) {
 			run, err := record.Read(file)
 			if err != nil {
 				return usageError{err}
