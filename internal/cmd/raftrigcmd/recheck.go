@@ -26,18 +26,8 @@ func (s *session) recheck() error {
 			return usagef(".env sets %s, and the published figures have the defaults on one host: run recheck without that file", v.Name)
 		}
 	}
-	filter := recheck.Filter{Kinds: typed.List(s.value("ONLY"))}
-	for _, kind := range filter.Kinds {
-		if !slices.Contains(recheck.Kinds, kind) {
-			return usagef("ONLY=%s: recheck has the parts %s", s.value("ONLY"), strings.Join(recheck.Kinds, ", "))
-		}
-	}
-	filter.Presets = conditions.PresetNames()
-	if preset, _ := last(s.given, "CONDITIONS"); preset != "" {
-		filter.Presets, filter.NoLoopback = []string{preset}, true
-	}
-	var err error
-	if filter.Products, err = s.productNames(); err != nil {
+	filter, err := s.recheckFilter()
+	if err != nil {
 		return err
 	}
 	figures, err := recheck.Published(filepath.Join(s.Home, "figures"), filter)
@@ -67,4 +57,21 @@ func (s *session) recheck() error {
 		return fmt.Errorf("recheck: %w", err)
 	}
 	return nil
+}
+
+// recheckFilter selects the figures by ONLY, CONDITIONS and PRODUCTS.
+func (s *session) recheckFilter() (recheck.Filter, error) {
+	filter := recheck.Filter{Kinds: typed.List(s.value("ONLY"))}
+	for _, kind := range filter.Kinds {
+		if !slices.Contains(recheck.Kinds, kind) {
+			return filter, usagef("ONLY=%s: recheck has the parts %s", s.value("ONLY"), strings.Join(recheck.Kinds, ", "))
+		}
+	}
+	filter.Presets = conditions.PresetNames()
+	if preset, _ := last(s.given, "CONDITIONS"); preset != "" {
+		filter.Presets, filter.NoLoopback = []string{preset}, true
+	}
+	var err error
+	filter.Products, err = s.productNames()
+	return filter, err
 }

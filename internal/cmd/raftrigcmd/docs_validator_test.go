@@ -1,0 +1,182 @@
+package raftrigcmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"raftrig/deploy"
+	"raftrig/fault"
+	"raftrig/fleet"
+	"raftrig/internal/cmd/commoncmd"
+	"raftrig/internal/conditions"
+	"raftrig/internal/doctest"
+	"raftrig/internal/option"
+	"raftrig/rig"
+)
+
+// validator takes a documented command through raftrig's checks, and does not carry it out.
+type validator struct {
+	ctx       context.Context
+	root      string
+	databases map[string]string // make's, by folder
+}
+
+// otherEnv are the variables that may precede a command although they are not its options.
+var otherEnv = []string{"NO_COLOR", "GOFLAGS", "TF_MIRROR", "TF_REQUIRED"}
+
+// session enters the command's folder. Its environment is validated like its options.
+func (v *validator) session(c doctest.Command) (*session, error) {
+	s := &session{ctx: v.ctx, Workspace: rig.Workspace{Root: v.root, Home: v.root}, Streams: rig.Streams{Stdout: io.Discard, Stderr: io.Discard}}
+	for _, word := range c.Env {
+		x, _ := option.ParseVar(word)
+		if slices.Contains(conditions.Names, x.Name) || slices.Contains([]string{"PRODUCTS", "LONG", "FORMAT"}, x.Name) {
+			return nil, fmt.Errorf("%s takes effect only on the command line", x.Name)
+		}
+		if !slices.Contains(otherEnv, x.Name) {
+			s.given = append(s.given, x)
+		}
+	}
+	return s, os.Chdir(filepath.Join(v.root, c.Dir))
+}
+
+func (v *validator) raftrig(c doctest.Command) error {
+	s, err := v.session(c)
+	switch {
+	case err != nil:
+		return err
+	case c.Inline && slices.Equal(c.Args, []string{"completion"}):
+		return nil
+	case len(c.Args) > 0 && (c.Args[0] == "completion" || c.Args[0] == "home"): // they only print
+		return s.run(c.Args)
+	}
+	if c.Args, s.dashed, err = option.Undash(c.Args); err != nil {
+		return err
+	}
+	l, err := s.parse(c.Args)
+	if err != nil {
+		return err
+	}
+	return v.goals(s, l.goals, c.Inline || l.help)
+}
+
+// goals validates a parsed line. With mayName, a command without options is only named, and need
+// not have those that it requires.
+func (v *validator) goals(s *session, goals []goal, mayName bool) error {
+	if len(goals) > 0 && !slices.ContainsFunc(goals, func(g goal) bool { return g.product != nil || option.IsCommand(g.command) }) {
+		return v.makeVariables(s, goals)
+	}
+	if err := s.check(goals, strict); err != nil {
+		return err
+	}
+	for _, g := range goals {
+		if g.product == nil {
+			continue
+		}
+		// The prechecks accept everything from a Makefile that fails to describe its product.
+		if g.product.PrecheckCommand(s.ctx, "no-such-target") == nil {
+			return fmt.Errorf("make rig-describe fails for %s with these options", g.product.Name)
+		}
+		if err := g.product.PrecheckCommand(s.ctx, g.command); err != nil {
+			return err
+		}
+	}
+	if mayName && len(goals) <= 1 && s.given == nil {
+		return nil
+	}
+	if slices.Contains(goals, goal{command: "compare"}) && s.value("CONDITIONS")+s.value("RTT") == "" {
+		s.given = append(s.given, option.Var{Name: "CONDITIONS", Value: comparePreset}) // instead of probing this host
+	}
+	if _, err := s.conditions(goals); err != nil {
+		return err
+	}
+	if err := checkInventory(s, goals); err != nil {
+		return err
+	}
+	for _, g := range goals {
+		if err := v.goal(s, g); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (v *validator) goal(s *session, g goal) error {
+	// precheck leaves a first goal to validate itself, and builds no client for an emulated line.
+	err := cmp.Or(s.precheck([]goal{{command: "version"}, g}, true), rig.PrecheckLoad(g.command, s.value))
+	switch {
+	case err != nil:
+	case g.command == "predict":
+		_, err = s.point()
+	case g.command == "recheck":
+		_, err = s.recheckFilter()
+	case g == goal{command: "faults"}, g == goal{command: "power"}:
+		var products []*rig.Product
+		products, err = s.products(s.options("PRODUCTS", "FIGURES")...)
+		for _, p := range products {
+			err = cmp.Or(err, v.goal(s, goal{p, g.command}))
+		}
+	default:
+		err = v.client(s, g)
+	}
+	return err
+}
+
+// checkInventory validates the options that raftrig passes to fleet and deploy as text.
+func checkInventory(s *session, goals []goal) error {
+	for name, parse := range map[string]func(string) (int, error){
+		"CLUSTER": fleet.ParseSize, "CLIENTS": fleet.ParseClients, "SPARES": fleet.ParseSpares, "NON_VOTERS": fleet.ParseNonVoters,
+	} {
+		if _, err := parse(s.value(name)); err != nil && s.value(name) != "" {
+			return fmt.Errorf("%s: %w", name, err)
+		}
+	}
+	if topology := s.value("TOPOLOGY"); !slices.Contains([]string{"", netns, deploy.SingleAZ, deploy.MultiAZ}, topology) {
+		return fmt.Errorf("TOPOLOGY=%s: no command creates such a fleet", topology)
+	}
+	if rtt := s.value("RTT"); rtt != "" && slices.ContainsFunc(goals, writesEnv) {
+		_, err := time.ParseDuration(rtt)
+		return err
+	}
+	return nil
+}
+
+var libraryReadsRE = regexp.MustCompile(`(?m)^LIBRARY_READS :?= (.+)`)
+
+// client validates what PrecheckClient would build the product's client for. The common client
+// stands in for it, with a library's read levels.
+func (v *validator) client(s *session, g goal) error {
+	flags := append(strings.Fields(s.value("FLAGS")), s.flags("reads", "READS", "consistency", "CONSISTENCY", "faults", "FAULTS", "leader", "LEADER", "to", "TO")...)
+	if len(flags) == 0 {
+		return nil
+	}
+	if g.product != nil {
+		database, err := v.database(g.product.Folder)
+		if err != nil {
+			return err
+		}
+		if m := libraryReadsRE.FindStringSubmatch(database); m != nil {
+			flags = append(flags, "-levels", m[1])
+		}
+	}
+	count := func(name string) int { n, _ := strconv.Atoi(s.value(name)); return n }
+	script, _ := fault.Read(s.value("FAULTS"), fault.AnyNode) // the client reports an error
+	var hosts []string
+	for i := range cmp.Or(count("CLUSTER"), 3) + count("NON_VOTERS") + cmp.Or(count("SPARES"), script.Spares()) {
+		hosts = append(hosts, fmt.Sprint("127.0.0.", i+1))
+	}
+	var stderr strings.Builder
+	if commoncmd.Main(append([]string{"check", "-hosts", strings.Join(hosts, ","), "-mode", "open", "-rate", "500"}, flags...), io.Discard, &stderr) != 0 {
+		return errors.New(strings.TrimSpace(stderr.String()))
+	}
+	return nil
+}
