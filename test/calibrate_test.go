@@ -30,7 +30,7 @@ func TestCalibrate(t *testing.T) {
 	calibrate := func(t *testing.T, inventory string) {
 		r := newRoot(t, inventory)
 		r.link("bin", "aeron/server")
-		t.Cleanup(func() { r.make(true, "", "aeron.clean") })
+		r.cleanAtEnd("aeron.clean")
 		r.make(true, `^S of node 1 +\d+ +\d+ +\d+ +\d+ %$
 			^S of node 3 +\d+ +\d+ +\d+ +\d+ %$
 			^C of node \d +[1-9]\d* +\d+ +\d+ +\d+ %$

@@ -8,6 +8,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"raftrig/internal/keep"
 )
 
 // newInstallation lays out the programs of bin/ as make install does. It returns a working
@@ -61,6 +63,7 @@ func TestInstalledInSpecialDirectory(t *testing.T) {
 	raftrig(0, `\Araftrig test go`, "version")
 	raftrig(2, "another application's", "node-rtt")
 	t.Cleanup(func() { raftrig(0, "", append(hashiraft, "clean")...) })
+	t.Cleanup(keep.Files(t))
 	raftrig(0, "ignoring PORT and TRANSPORT", append(hashiraft, "up", "DURABLE=written", "DATA_DIR=logs")...)
 	raftrig(-1, "", append(hashiraft, "client", "THREADS=2", "WARMUP=0", "MEASURE=0.5s")...)
 	records, _ := filepath.Glob(filepath.Join(dir, "results/hashiraft/*-closed-2.json"))

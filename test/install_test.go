@@ -34,7 +34,13 @@ func TestInstall(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { os.RemoveAll(top) })
+	t.Cleanup(func() {
+		if t.Failed() {
+			t.Log("logs and data are kept in", top)
+		} else {
+			os.RemoveAll(top)
+		}
+	})
 	sh := func(script string, args ...string) {
 		t.Helper()
 		cmd := exec.Command("sh", append([]string{"-ec", script}, args...)...)
@@ -84,7 +90,12 @@ func TestInstall(t *testing.T) {
 		if os.Geteuid() == 0 {
 			u.as = &syscall.Credential{Uid: 65534, Gid: 65534}
 		}
-		t.Cleanup(func() { u.run("raftrig clean PRODUCTS='hashiraft dragonboat etcd nats'", 0, "") })
+		t.Cleanup(func() {
+			if t.Failed() {
+				u.run("cp -al run run-kept || :", 0, "")
+			}
+			u.run("raftrig clean PRODUCTS='hashiraft dragonboat etcd nats'", 0, "")
+		})
 		return u
 	}
 	// The two users mostly wait, so they overlap, without waiting for a turn as parallel tests would.

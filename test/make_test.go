@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"raftrig/internal/keep"
 	"raftrig/loadgen/report"
 	"raftrig/record"
 )
@@ -35,6 +36,7 @@ func newRoot(t *testing.T, inventory string) *root {
 		t.Skip("make is not on the PATH")
 	}
 	r := &root{t: t, dir: t.TempDir()}
+	t.Cleanup(keep.Files(t))
 	for _, pattern := range []string{"Makefile", "*.mk", "scripts/*.sh", "docs/results.md", "*/Makefile", "*/*.mk", "gateway/java/*.mk"} {
 		files, err := filepath.Glob(pattern)
 		if err != nil || len(files) == 0 {
@@ -206,8 +208,14 @@ func newCluster(t *testing.T, inventory string) *root {
 		t.Fatal(err)
 	}
 	r.link("bin")
-	t.Cleanup(func() { r.make(true, "", "hashiraft.clean") })
+	r.cleanAtEnd("hashiraft.clean")
 	return r
+}
+
+// cleanAtEnd runs make with these arguments when the test ends. A failed test keeps its files first.
+func (r *root) cleanAtEnd(args ...string) {
+	r.t.Cleanup(func() { r.make(true, "", args...) })
+	r.t.Cleanup(keep.Files(r.t))
 }
 
 // lenient limits are those that a busy machine does not break in closed loop.

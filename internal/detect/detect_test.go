@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"raftrig/internal/keep"
 	"raftrig/internal/planted"
 	"raftrig/record"
 )
@@ -29,6 +30,7 @@ func TestRound(t *testing.T) {
 	}
 	const attempts, jobs = 4, 6
 	names, dir := Round(), t.TempDir()
+	t.Cleanup(keep.Files(t))
 	for attempt := 1; len(names) > 0; attempt++ {
 		results, err := Measure(t.Context(), names, jobs, dir, func(r Result) { t.Logf("%s: %s %s", r.Name, r.Status, r.Why) })
 		if err != nil || len(results) != len(names) {

@@ -30,6 +30,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"raftrig/fleet"
+	"raftrig/internal/keep"
 	"raftrig/loadgen"
 	"raftrig/loadgen/cli"
 	"raftrig/loadgen/clienttest"
@@ -229,6 +230,7 @@ func newCluster(tb testing.TB, p Product, spares int, args []string) *Cluster {
 		c.Hosts = append(c.Hosts, fmt.Sprintf("%s.%d", prefix, 10+id))
 	}
 	c.Local = fleet.Local{Dir: tb.TempDir(), Hosts: c.Hosts, Spares: spares, Argv: c.argv}
+	tb.Cleanup(keep.Files(tb)) // after the nodes have stopped
 	tb.Cleanup(func() {
 		c.Local.Grace = cmp.Or(c.Local.Grace, time.Second) // a leader may try to hand over for longer
 		if err := c.Local.StopAll(); err != nil {

@@ -16,6 +16,7 @@ import (
 	"raftrig/gateway/commontest"
 	"raftrig/gateway/conform"
 	"raftrig/internal/catalog"
+	"raftrig/internal/keep"
 	"raftrig/record"
 )
 
@@ -48,6 +49,7 @@ func open(t *testing.T, name string) library {
 		t.Skip(why)
 	}
 	t.Cleanup(func() { l.must("clean") })
+	t.Cleanup(keep.Files(t))
 	return l
 }
 

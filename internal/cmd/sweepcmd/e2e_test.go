@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"testing"
 
+	"raftrig/internal/keep"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
 )
@@ -35,6 +36,7 @@ func startCluster(t *testing.T) *cluster {
 		}
 	}
 	c := &cluster{t, t.TempDir()}
+	t.Cleanup(keep.Files(t))
 	for _, name := range []string{"common.mk", "words.mk", "gateway/gateway.mk", "hashiraft/Makefile"} {
 		data, err := os.ReadFile(filepath.Join("../../..", name))
 		if err != nil {
