@@ -4,7 +4,8 @@
 .PHONY: lint variant
 
 # Without the home of whoever builds in it, the program does not depend on who built it.
-cargo-flags = --quiet --locked --target-dir $(BIN)/$(PRODUCT)-build \
+# Cargo builds again when the path of its folder changes, so a link to BIN is resolved.
+cargo-flags = --quiet --locked --target-dir $(call quote,$(or $(realpath $(BIN)),$(BIN)))/$(PRODUCT)-build \
 	--config $(call quote,build.rustflags=["--remap-path-prefix=$(or $(CARGO_HOME),$(HOME)/.cargo)=cargo"])
 CARGO_FLAGS = $(cargo-flags) --manifest-path server/Cargo.toml
 cargo-built = $(BIN)/$(PRODUCT)-build/release/$(PRODUCT)-server
