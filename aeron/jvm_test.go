@@ -7,10 +7,13 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"raftrig/internal/short"
 )
 
 // The launcher runs on hosts that doubles of getconf and cat describe. Its JVM is echo.
 func TestJVMOptions(t *testing.T) {
+	short.Input(t, "server/jvm.sh")
 	const quick, benchmark = "-XX:TieredStopAtLevel=1", "-XX:+TrustFinalNonStaticFields"
 	for _, x := range []struct {
 		name           string

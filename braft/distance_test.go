@@ -5,10 +5,13 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+
+	"raftrig/internal/short"
 )
 
 // The tuned pipeline follows the longest round trip, unless one is given.
 func TestSettingsAtADistance(t *testing.T) {
+	short.Skip(t, "runs make")
 	const continental = `EMULATION={"rtt_us":[60000],"sync_us":[2000],"measured_rtt_us":[999000]} `
 	const far = "-pipeline '64' the round trip exceeds raft_rpc_channel_connect_timeout_ms, 200 ms; raise it in SERVER_FLAGS"
 	for _, c := range [][2]string{

@@ -8,6 +8,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"raftrig/internal/short"
 )
 
 var (
@@ -60,6 +62,7 @@ func TestRealServerStartsOnUbuntu(t *testing.T) {
 
 // The check above finds a shared library and a symbol that is too new.
 func TestProgramWantsMoreThanGlibc(t *testing.T) {
+	short.Skip(t, "compiles C++")
 	program := filepath.Join(t.TempDir(), "program")
 	build := exec.Command("c++", "-x", "c++", "-", "-o", program)
 	build.Stdin = strings.NewReader("#include <iostream>\nint main() { std::cout << 1; }\n")

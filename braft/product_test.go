@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"raftrig/internal/short"
 	"raftrig/loadgen/clustertest"
 	"raftrig/record"
 )
@@ -15,6 +16,7 @@ import (
 // its build. It takes brpc and braft to build.
 func realServer(t *testing.T, program string) string {
 	t.Helper()
+	short.Skip(t, "a real server")
 	server := os.Getenv("BRAFT_SERVER")
 	if server == "" {
 		clustertest.Build(t, "braft")

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"raftrig/internal/capability"
+	"raftrig/internal/short"
 )
 
 // userData is the user data as hosts.tf puts it together.
@@ -29,6 +30,7 @@ func userData(t *testing.T) string {
 // before others.
 func shell(t *testing.T, script, bin, lines string, environ ...string) (string, error) {
 	t.Helper()
+	short.Input(t, ".") // the scripts
 	cmd := exec.Command("bash", "-c", `. "$1"`+"\n"+lines, "bash", script)
 	cmd.Env = append(os.Environ(), environ...)
 	if bin != "" {

@@ -4,12 +4,14 @@ import (
 	"errors"
 	"testing"
 
+	"raftrig/internal/short"
 	"raftrig/record"
 	"raftrig/rig"
 )
 
 // The Makefile declares what the server would refuse, and nothing else.
 func TestUnsupportedIsDeclared(t *testing.T) {
+	short.Skip(t, "runs make")
 	w, err := rig.At("..")
 	if err != nil {
 		t.Fatal(err)

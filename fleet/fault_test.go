@@ -28,6 +28,7 @@ import (
 	"raftrig/fleet/internal/ssh"
 	"raftrig/fleet/internal/wire"
 	"raftrig/internal/capability"
+	"raftrig/internal/short"
 )
 
 // begin makes a fault, which is undone by the test's end at the latest.
@@ -438,6 +439,7 @@ func TestFaultsOverSSH(t *testing.T) {
 
 // A caller that vanishes without a word, with its connection open, is given up.
 func TestFaultOfVanishedCaller(t *testing.T) {
+	short.Skip(t, "waits for 15 s")
 	t.Parallel()
 	l := cluster(t, "hang")
 	if err := l.StartAll(); err != nil {

@@ -7,11 +7,14 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"raftrig/internal/short"
 )
 
 // What a server says it was built from changes with its code, and with that
 // alone; a library that stands in for a release does not pass for it.
 func TestServerTellsItsBuild(t *testing.T) {
+	short.Skip(t, "builds servers")
 	dir := t.TempDir()
 	run := func(name string, args ...string) string {
 		t.Helper()

@@ -5,10 +5,13 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+
+	"raftrig/internal/short"
 )
 
 // A profile is n/a where the round trip and a sync take as long as the append timeout.
 func TestUnsupportedAtADistance(t *testing.T) {
+	short.Skip(t, "runs make")
 	const continental = `EMULATION={"preset":"continental","rtt_us":[60000],"sync_us":[2000],"measured_rtt_us":[999000]} DURABLE=synced `
 	for options, want := range map[string]string{
 		continental + "PROFILE=stock":                                                                          "takes 62 ms and times out after heartbeat_interval, 50 ms",

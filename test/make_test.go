@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"raftrig/internal/keep"
+	"raftrig/internal/short"
 	"raftrig/loadgen/report"
 	"raftrig/record"
 )
@@ -32,6 +33,7 @@ type root struct {
 
 func newRoot(t *testing.T, inventory string) *root {
 	t.Helper()
+	short.Skip(t, "runs make")
 	if _, err := exec.LookPath("make"); err != nil {
 		t.Skip("make is not on the PATH")
 	}

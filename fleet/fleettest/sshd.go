@@ -17,6 +17,7 @@ import (
 	"testing"
 
 	"raftrig/internal/capability"
+	"raftrig/internal/short"
 )
 
 // Hosts are the addresses that SSHD listens on when it is given none: three
@@ -46,6 +47,7 @@ const program = "/usr/sbin/sshd"
 // where there is none. fleet.FreePorts gives a port.
 func StartSSHD(t testing.TB, port int, hosts ...string) *SSHD {
 	t.Helper()
+	short.Skip(t, "a real sshd")
 	if _, err := os.Stat(program); err != nil {
 		t.Skip("no sshd on this machine: install openssh-server")
 	}

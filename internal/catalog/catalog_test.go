@@ -16,6 +16,7 @@ import (
 
 	"raftrig/internal/catalog"
 	"raftrig/internal/option"
+	"raftrig/internal/short"
 	"raftrig/rig"
 )
 
@@ -34,6 +35,7 @@ func TestMain(m *testing.M) {
 // checkout has the repository's shared Makefiles, and the products of testdata.
 func checkout(t *testing.T) rig.Workspace {
 	t.Helper()
+	short.Skip(t, "runs make")
 	if _, err := exec.LookPath("make"); err != nil {
 		t.Skip("make is not on the PATH")
 	}

@@ -10,6 +10,7 @@ import (
 
 	"raftrig/internal/keep"
 	"raftrig/internal/planted"
+	"raftrig/internal/short"
 	"raftrig/record"
 )
 
@@ -51,6 +52,7 @@ func TestRound(t *testing.T) {
 }
 
 func TestMeasuredServersContainNoPlantedBug(t *testing.T) {
+	short.Skip(t, "runs go list")
 	out, err := exec.Command("go", "list", "-deps", "raftrig/hashiraft/server", "raftrig/etcdraft/server", "raftrig/dragonboat/server").Output()
 	if err != nil {
 		t.Fatal(err)

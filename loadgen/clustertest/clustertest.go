@@ -31,6 +31,7 @@ import (
 
 	"raftrig/fleet"
 	"raftrig/internal/keep"
+	"raftrig/internal/short"
 	"raftrig/loadgen"
 	"raftrig/loadgen/cli"
 	"raftrig/loadgen/clienttest"
@@ -100,7 +101,7 @@ type Product struct {
 // Bulk returns the product with its BulkServer, if it has one.
 func (p Product) Bulk(tb testing.TB) Product {
 	tb.Helper()
-	if p.BulkServer != "" && !testing.Short() {
+	if p.BulkServer != "" {
 		Build(tb, p.Client().Name)
 		p.Argv = slices.Concat([]string{Bin(tb, p.BulkServer)}, p.Argv[1:])
 	}
@@ -125,12 +126,13 @@ func (p Product) Durable(tb testing.TB, word, dir string) []string {
 
 // Build makes the product's server as make does, or skips the test when the
 // product's Makefile says what this host lacks for it. The test is in the
-// product's folder, or below it.
+// product's folder, or below it. With -short it skips the test, and builds nothing.
 func Build(tb testing.TB, product string) { tb.Helper(); BuildTarget(tb, product, "server") }
 
 // BuildTarget is Build for another target than the server.
 func BuildTarget(tb testing.TB, product, what string) {
 	tb.Helper()
+	short.Skip(tb, "builds a server")
 	folder := filepath.Dir(above(tb, "Makefile"))
 	build, _ := builds.LoadOrStore([2]string{folder, what}, sync.OnceValues(func() (missing string, err error) {
 		for _, target := range []string{"missing", what} {
@@ -209,8 +211,7 @@ func (c *Cluster) start() {
 	c.Leader()
 }
 
-// New is Start without the start: no node runs. With -short it skips every test except
-// RunAndVerify, the one real cluster of each product in make test.
+// New is Start without the start: no node runs. With -short it skips the test.
 func New(tb testing.TB, p Product, args ...string) *Cluster {
 	tb.Helper()
 	return newCluster(tb, p, 0, args)
@@ -218,9 +219,7 @@ func New(tb testing.TB, p Product, args ...string) *Cluster {
 
 func newCluster(tb testing.TB, p Product, spares int, args []string) *Cluster {
 	tb.Helper()
-	if _, isTest := tb.(*testing.T); isTest && testing.Short() && !strings.HasSuffix(tb.Name(), "/RunAndVerify") {
-		tb.Skip("a real cluster: make test-slow runs it")
-	}
+	short.Skip(tb, "a real cluster")
 	if p.Form == nil {
 		p.Form = func(*Cluster) {}
 	}

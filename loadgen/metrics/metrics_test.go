@@ -18,6 +18,7 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 
 	"raftrig/fleet"
+	"raftrig/internal/short"
 	"raftrig/record"
 )
 
@@ -178,6 +179,7 @@ func TestPortInUse(t *testing.T) {
 
 // A real Prometheus takes what docs/load.md tells it to, and answers the question there.
 func TestPrometheus(t *testing.T) {
+	short.Skip(t, "a real Prometheus")
 	program, err := exec.LookPath("prometheus")
 	if err != nil {
 		t.Skip("prometheus is not on the PATH (Debian: prometheus)")

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"raftrig/internal/short"
 	"raftrig/record"
 	"time"
 )
@@ -79,6 +80,7 @@ func TestSeconds(t *testing.T) {
 // makefile makes a product of one recipe.
 func makefile(t *testing.T, text string) *Engine {
 	t.Helper()
+	short.Skip(t, "runs make")
 	root := t.TempDir()
 	if err := os.Mkdir(filepath.Join(root, "p"), 0o755); err != nil {
 		t.Fatal(err)

@@ -19,6 +19,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"raftrig/internal/conditions"
+	"raftrig/internal/short"
 	"raftrig/record"
 )
 
@@ -32,6 +33,7 @@ for (const name of ["error", "warn"]) console[name] = (...args) => faults.push(n
 // browse opens a page from a file in headless Chromium.
 func browse(t *testing.T, html string) context.Context {
 	t.Helper()
+	short.Skip(t, "a real browser")
 	var program string
 	for _, name := range []string{"chromium", "chromium-browser", "google-chrome"} {
 		if path, err := exec.LookPath(name); err == nil {

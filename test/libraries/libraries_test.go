@@ -17,6 +17,7 @@ import (
 	"raftrig/gateway/conform"
 	"raftrig/internal/catalog"
 	"raftrig/internal/keep"
+	"raftrig/internal/short"
 	"raftrig/record"
 )
 
@@ -39,6 +40,7 @@ func each(t *testing.T, test func(t *testing.T, name string)) {
 
 func open(t *testing.T, name string) library {
 	t.Helper()
+	short.Skip(t, "a real cluster")
 	checkout, err := filepath.Abs("../..")
 	l := library{t, name, filepath.Join(checkout, name), t.TempDir()}
 	bin := filepath.Join(checkout, "bin")

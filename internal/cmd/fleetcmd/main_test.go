@@ -9,7 +9,6 @@ import (
 	"os/signal"
 	"path/filepath"
 	"strconv"
-	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -92,34 +91,14 @@ func TestScripts(t *testing.T) {
 			"hashiraft": func(ts *testscript.TestScript, neg bool, args []string) {
 				ts.Check(os.MkdirAll(ts.MkAbs("bin"), 0o755))
 				for _, part := range []string{"server", "client"} {
-					built, err := product(t, part)
+					if out, err := exec.Command("make", "-s", "-C", "../../..", "bin/hashiraft-"+part).CombinedOutput(); err != nil {
+						ts.Fatalf("%v: %s", err, out)
+					}
+					built, err := filepath.Abs("../../../bin/hashiraft-" + part)
 					ts.Check(err)
 					ts.Check(os.Symlink(built, ts.MkAbs("bin/hashiraft-"+part)))
 				}
 			},
 		},
 	})
-}
-
-var (
-	builtMu  sync.Mutex
-	builtDir string
-)
-
-// product builds a part of hashiraft, once for all scripts.
-func product(t *testing.T, part string) (string, error) {
-	builtMu.Lock()
-	defer builtMu.Unlock()
-	if builtDir == "" {
-		builtDir = t.TempDir()
-	}
-	file := filepath.Join(builtDir, part)
-	if there(file) {
-		return file, nil
-	}
-	cmd := exec.Command("env", "CGO_ENABLED=0", "go", "build", "-trimpath", "-o", file, "raftrig/hashiraft/"+part)
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("%v: %s", err, out)
-	}
-	return file, nil
 }

@@ -48,14 +48,10 @@ func startCluster(t *testing.T) *cluster {
 	c.write("Makefile", "%: ;\n")
 	net := fmt.Sprintf("127.%d.%d", 100+rand.IntN(100), rand.IntN(256))
 	c.write(".env", fmt.Sprintf("NODE1=%s.1\nNODE2=%s.2\nNODE3=%s.3\nCLIENT=%s.4\n", net, net, net, net))
-	for program, pkg := range map[string]string{
-		"raftrig": "cmd/raftrig", "fleet": "fleet/cmd/fleet", "sweep": "sweep/cmd/sweep", "hashiraft-server": "hashiraft/server", "hashiraft-client": "hashiraft/client",
-	} {
-		cmd := exec.Command("go", "build", "-trimpath", "-o", filepath.Join(c.root, "bin", program), "./"+pkg)
-		cmd.Dir, cmd.Env = "../../..", append(os.Environ(), "CGO_ENABLED=0") // as make builds, for its cache
-		if out, err := cmd.CombinedOutput(); err != nil {
-			t.Fatalf("%v: %s", err, out)
-		}
+	programs := []string{"bin/raftrig", "bin/fleet", "bin/sweep", "bin/hashiraft-server", "bin/hashiraft-client"}
+	const script = `cd ../../.. && make -s "$@" && mkdir "$0/bin" && cp "$@" "$0/bin"`
+	if out, err := exec.Command("sh", append([]string{"-c", script, c.root}, programs...)...).CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
 	}
 	// The lock of a run lies in the temporary folder.
 	t.Setenv("TMPDIR", c.root)
