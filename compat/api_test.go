@@ -1,26 +1,87 @@
 package compat
 
 import (
-	"os/exec"
-	"strings"
+	"bytes"
+	"compress/gzip"
+	"errors"
+	"flag"
+	"go/types"
+	"io"
+	"os"
+	"path/filepath"
+	"sync"
 	"testing"
+
+	"raftrig/compat/internal/api"
 )
 
-// The listing is compiled rather than imported, which would link every product into this test.
-func TestGoAPI(t *testing.T) {
-	if out, err := exec.Command("env", "CGO_ENABLED=0", "go", "build", "-trimpath", "./internal/api").CombinedOutput(); err != nil {
-		t.Errorf("the released Go API has changed: %v\n%s", err, out)
+var releases = []string{"5c05397", "3391215", "d9af7b7"}
+
+var pin = flag.String("pin", "", "first store the API of this checkout, whose folder has the name of its release")
+
+func snapshotPath(release string) string { return filepath.Join("testdata", release, "api.txt.gz") }
+
+func storeSnapshot(dir string) error {
+	m, err := api.Load(dir)
+	if err != nil {
+		return err
+	}
+	var packed bytes.Buffer
+	w := gzip.NewWriter(&packed)
+	_, err = io.WriteString(w, m.Snapshot())
+	return errors.Join(err, w.Close(), os.WriteFile(snapshotPath(filepath.Base(dir)), packed.Bytes(), 0o644))
+}
+
+var loadOnce = sync.OnceValues(func() (*api.Module, error) {
+	if *pin != "" {
+		if err := storeSnapshot(*pin); err != nil {
+			return nil, err
+		}
+	}
+	return api.Load(repository)
+})
+
+func compareAPIs(t *testing.T, compare func(t *testing.T, released, current *types.Package)) {
+	if testing.Short() {
+		t.Skip("it compiles every public package: make test-slow runs it")
+	}
+	m, err := loadOnce()
+	if err != nil {
+		t.Fatal(err)
+	}
+	current, err := m.Parse(m.Snapshot())
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, release := range releases {
+		t.Run(release, func(t *testing.T) {
+			released, err := m.Parse(string(contents(snapshotPath(release))))
+			if err != nil {
+				t.Fatal(err)
+			}
+			compare(t, released, current)
+		})
 	}
 }
 
+func TestGoAPI(t *testing.T) {
+	compareAPIs(t, func(t *testing.T, released, current *types.Package) {
+		for _, message := range api.Breaks(released, current) {
+			t.Error(message)
+		}
+	})
+}
+
 func TestJSONKeys(t *testing.T) {
-	for typ, keys := range jsonKeys {
-		for pair := range strings.FieldsSeq(keys) {
-			name, want, _ := strings.Cut(pair, ":")
-			field, _ := typ.FieldByName(name)
-			if got, _, _ := strings.Cut(field.Tag.Get("json"), ","); got != want {
-				t.Errorf("%v.%s has the JSON key %q, released as %q", typ, name, got, want)
+	compareAPIs(t, func(t *testing.T, released, current *types.Package) {
+		was, now := api.JSONKeys(released), api.JSONKeys(current)
+		if len(was) == 0 {
+			t.Error("the release has no JSON keys")
+		}
+		for field, key := range was {
+			if now[field] != key {
+				t.Errorf("%s has the JSON key %q, released as %q", field, now[field], key)
 			}
 		}
-	}
+	})
 }

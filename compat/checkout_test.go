@@ -1,7 +1,10 @@
 package compat
 
 import (
+	"bytes"
+	"compress/gzip"
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"os"
 	"os/exec"
@@ -22,6 +25,15 @@ func must[T any](v T, err error) T {
 var repository = must(filepath.Abs(".."))
 
 func bin(name string) string { return filepath.Join(repository, "bin", name) }
+
+// contents reads a file, and decompresses it if its name ends in .gz.
+func contents(file string) []byte {
+	data := must(os.ReadFile(file))
+	if strings.HasSuffix(file, ".gz") {
+		return must(io.ReadAll(must(gzip.NewReader(bytes.NewReader(data)))))
+	}
+	return data
+}
 
 // listing returns the words of each line of every release's file of that name.
 func listing(name string) (lines [][]string) {
