@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"path/filepath"
 	"strconv"
 	"time"
 
@@ -24,7 +25,8 @@ import (
 //	t.Cleanup(func() { c.StopAll() })
 //	if err := c.StartAll(); err != nil { t.Fatal(err) }
 type Local struct {
-	// Dir is the run directory.
+	// Dir is the run directory. If it has a file netns.env with the Env of a Netns, the
+	// nodes run in those namespaces, and Hosts must be nil or their addresses.
 	Dir string
 	// Hosts are the nodes' addresses; nil means 127.0.0.11 to 127.0.0.13. As
 	// many nodes as hosts.
@@ -43,7 +45,10 @@ type Local struct {
 }
 
 func (l *Local) open(nodes ...int) (*Fleet, error) {
-	inv := Default()
+	inv, err := Load(filepath.Join(l.Dir, "netns.env"))
+	if err != nil {
+		return nil, err
+	}
 	if l.Hosts != nil {
 		inv.Nodes = nil
 	}
@@ -51,7 +56,6 @@ func (l *Local) open(nodes ...int) (*Fleet, error) {
 		inv.Nodes = append(inv.Nodes, Node{ID: i + 1, Host: Host{Addr: h, Private: h}})
 	}
 	if inv.Spares = l.Spares; l.Spares > 0 {
-		var err error
 		if inv, _, err = inv.KeptIn(l.Dir).Reload(); err != nil {
 			return nil, err
 		}
@@ -118,7 +122,7 @@ func (l *Local) Status(i int) (Status, error) {
 }
 
 // Faults makes faults on the nodes. Those of the network need root, and only part
-// nodes that send from their own addresses.
+// nodes that send from their own addresses or run in namespaces (see Dir).
 func (l *Local) Faults() (fault.Maker, error) {
 	f, err := l.open()
 	return maker{f, true, nil, new(exits)}, err
