@@ -430,6 +430,11 @@ func testFollowerComesBack(t *testing.T, p Product) {
 				errorf(t, c.Term() != term, "%v", said)
 			}
 			count = c.Holds(count, said)
+			if why := p.Cannot[reportSnapshots]; name == "snapshot" && why != "" {
+				t.Run(reportSnapshots, func(t *testing.T) { t.Skip(why) })
+			} else if name == "snapshot" {
+				c.awaitSnapshot("the follower to install a snapshot", func(n loadgen.NodeStatus) bool { return n.Node == gone && n.SnapshotsInstalled > 0 })
+			}
 
 			if why := p.Cannot["FollowerComesBackToIdleCluster"]; why != "" {
 				t.Skip(why)
