@@ -2,6 +2,7 @@ package conformance
 
 import (
 	"errors"
+	"fmt"
 	"math/rand/v2"
 	"runtime"
 	"sync"
@@ -247,13 +248,17 @@ func hurting(tb testing.TB, target *Target, size int, said *Tally, script func(*
 	}()
 	mend := func() {}
 	defer func() { mend() }()
-	if l.warmed() {
+	injected := l.warmed()
+	if injected {
 		mend = sync.OnceFunc(fault(l))
 	}
 	l.stage.Store(healed)
 	err = l.join(said)
 	joined = true
 	mend()
+	if err == nil && !injected {
+		return fmt.Errorf("the fault was not injected: the warm-up took over %s (%w)", 2*target.limit, errNoise)
+	}
 	return err
 }
 
@@ -275,13 +280,33 @@ func (l *lane) press() {
 	l.wait(l.clock.Now() + int64(time.Millisecond))
 }
 
+// pressThroughStall presses until the system has resumed, and reports a stall that never held up
+// the acknowledgements. It counts turns, because time also passes while the lane has no CPU.
+func (l *lane) pressThroughStall() {
+	const stalledTurns = 20
+	idle, served := 0, 0
+	for !l.stop() && l.stage.Load() < healed {
+		l.mark = l.calmFrom.Load()
+		before := l.okMarked
+		l.press()
+		switch {
+		case l.mark == 0 || l.calmTo.Load() != 0 || idle == stalledTurns:
+		case l.okMarked == before:
+			idle++
+		default:
+			idle, served = 0, l.okMarked
+		}
+	}
+	if served > 0 && idle < stalledTurns {
+		l.noise("Target.Stall had no effect: %d requests were sent and acknowledged during it, without a pause", served)
+	}
+}
+
 func stall(tb testing.TB, target *Target, said *Tally) error {
 	return patiently(tb, func() error {
 		return hurting(tb, target, target.StallSize, said, func(l *lane) {
 			l.warmUp(2 * target.slots)
-			for !l.stop() && l.stage.Load() < healed {
-				l.press()
-			}
+			l.pressThroughStall()
 			l.drain(whenResumed)
 			l.awaitReady(whenResumed)
 			goal := l.accepted + target.slots

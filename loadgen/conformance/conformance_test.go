@@ -423,6 +423,33 @@ func TestAllocationsOverBudgetFail(t *testing.T) {
 	runtime.KeepAlive(sink)
 }
 
+func TestStallWithoutEffectFails(t *testing.T) {
+	sys := &system{}
+	var l *lane
+	target := sys.target(sys.dial(bugs{flush: func(*client) {
+		if l.accepted > 1000 {
+			l.stage.Store(healed)
+		}
+	}}))
+	err := run(target.withDefaults(), new(Tally), func(own *lane) {
+		l = own
+		l.calmFrom.Store(l.clock.Now())
+		l.pressThroughStall()
+	})
+	if err == nil || !strings.Contains(err.Error(), "had no effect") {
+		t.Errorf("a system that served throughout its stall: %v", err)
+	}
+}
+
+func TestFaultThatIsNotInjectedFails(t *testing.T) {
+	sys := &system{}
+	neverWarm := func(*lane) {}
+	err := hurting(t, sys.target(sys.dial(bugs{})).withDefaults(), size, new(Tally), neverWarm, nil)
+	if err == nil || !strings.Contains(err.Error(), "not injected") {
+		t.Errorf("a check without its fault: %v", err)
+	}
+}
+
 func TestDialErrorFails(t *testing.T) {
 	sys := &system{}
 	target := sys.target(func(loadgen.Wiring) (loadgen.Client, error) { return nil, errors.New("no route") })
