@@ -18,6 +18,7 @@ import (
 	"raftrig/gateway"
 	"raftrig/gateway/kv"
 	"raftrig/gateway/serve"
+	"raftrig/internal/noise"
 	"raftrig/loadgen"
 	"raftrig/loadgen/clustertest"
 	"raftrig/record"
@@ -267,8 +268,12 @@ func testMembers(t *testing.T, p Product) {
 	// The control for the check of the hold in replaceNodes.
 	run("SnapshotLoopWithoutHold", func(t *testing.T) {
 		c := newElastic(t, p, record.Memory, "-snapshot-hold", "0")
-		if steady := c.joinSlowly(); steady && c.nodes[4].SnapshotsInstalled() < 2 {
+		switch steady := c.joinSlowly(); {
+		case c.nodes[4].SnapshotsInstalled() >= 2:
+		case steady:
 			t.Error("a stalled transfer needed no second snapshot")
+		default:
+			noise.Errorf(t, "an election or a timeout restarted the stalled transfer")
 		}
 	})
 	for _, tc := range [][2]string{{record.Tuned, record.Memory}, {record.Tuned, record.Written}, {record.Stock, record.Synced}} {

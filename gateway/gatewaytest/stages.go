@@ -49,7 +49,11 @@ func testStages(t *testing.T, p Product) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				defer undo(t.Context())
+				defer func() {
+					if err := undo(t.Context()); err != nil {
+						t.Error(err)
+					}
+				}()
 			}
 			// Each write comes when nothing is left to do for the one before: dragonboat syncs
 			// how far it has committed, too.
