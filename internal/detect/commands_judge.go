@@ -58,10 +58,10 @@ func (o commandOutcome) judge(mutant string) (r Result) {
 	return r
 }
 
-// notMade describes a step that was not injected, or returns "". A transfer has nothing to undo.
+// notMade describes a step that injected nothing, or returns "". A transfer has nothing to undo.
 func notMade(run *record.Run) string {
 	for _, f := range run.Faults {
-		if f.UndoneAtS == nil && f.Err != "" && !f.Doubtful() {
+		if f.Unmade() || f.Skipped && f.UndoneAtS == nil {
 			return f.Name() + ": " + f.Err
 		}
 	}

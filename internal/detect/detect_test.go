@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"raftrig/fault"
 	"raftrig/internal/keep"
 	"raftrig/internal/planted"
 	"raftrig/internal/short"
@@ -112,6 +113,8 @@ func TestJudge(t *testing.T) {
 		{Correct, crashed(1), FalseAlarm},
 		{Correct, func(o *outcome) { o.Run.Proof.History.Result = record.NotChecked }, Inconclusive},
 		{Correct, func(o *outcome) { o.Run.Faults[0].UndoneAtS = nil }, Incomplete},
+		{Correct, func(o *outcome) { o.Run.Faults[0].Err = fault.ErrUnmet.Error() }, Incomplete},
+		{Correct, func(o *outcome) { o.Run.Faults = nil }, Incomplete},
 		{"early-ack", func(o *outcome) { o.Run.Faults[0].UndoneAtS = nil }, Incomplete},
 		{Correct, func(o *outcome) { violated(o); o.Run.Faults[0].UndoneAtS = nil }, FalseAlarm},
 	} {

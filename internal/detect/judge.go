@@ -67,11 +67,11 @@ func (o outcome) accusation() string {
 	return ""
 }
 
-// skipped describes a step of the script that was not injected, or returns "". On a busy
+// skipped describes a step of the script that injected nothing, or returns "". On a busy
 // host, the client may find no leader when a step is due.
 func (o outcome) skipped() string {
 	for _, f := range o.Run.Faults {
-		if f.UndoneAtS == nil {
+		if f.UndoneAtS == nil || f.Unmade() {
 			return fmt.Sprintf("%s: %s", f.Name(), f.Err)
 		}
 	}
@@ -117,6 +117,8 @@ func judge(bug planted.Bug, o outcome) (r Result) {
 		r.Status = Detected
 	case o.skipped() != "":
 		r.Status, r.Why = Incomplete, o.skipped()
+	case bug.Symptom != planted.Stall && len(o.Run.Faults) == 0:
+		r.Status, r.Why = Incomplete, "the record has no fault"
 	case bug.Name == "" && o.unchecked() != "":
 		r.Status, r.Why = Inconclusive, o.unchecked()
 	case bug.Name == "":
