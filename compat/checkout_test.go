@@ -52,7 +52,9 @@ func listing(name string) (lines [][]string) {
 }
 
 // inGo reports whether make can build a program with Go alone.
-func inGo(program string) bool { return program != "openraft-server" && program != "aeron-server.jar" }
+func inGo(program string) bool {
+	return program != "openraft-server" && program != "raftrs-server" && !strings.HasSuffix(program, ".jar")
+}
 
 var buildOnce = sync.OnceValue(func() error {
 	args := []string{"-s", "-C", repository, "bin/raftrig", "bin/record"}
@@ -75,16 +77,19 @@ type checkout struct {
 
 func newCheckout(t *testing.T) *checkout {
 	t.Helper()
+	if testing.Short() {
+		t.Skip("it calls make and the programs in bin/: make test-slow runs it")
+	}
 	if err := buildOnce(); err != nil {
 		t.Fatal(err)
 	}
 	c := &checkout{t: t, dir: t.TempDir()}
-	for _, pattern := range []string{"Makefile", "*.mk", "*/Makefile", "*/*.mk", "deploy/*.tf", "sweep/published/*.csv"} {
+	for _, pattern := range []string{"Makefile", "*.mk", "*/Makefile", "*/*.mk", "gateway/java/*.mk", "deploy/*.tf", "sweep/published/*.csv"} {
 		for _, file := range must(filepath.Glob(filepath.Join(repository, pattern))) {
 			c.write(strings.TrimPrefix(file, repository), string(must(os.ReadFile(file))))
 		}
 	}
-	for _, name := range []string{"bin", "aeron/server"} {
+	for _, name := range []string{"bin", "aeron/server", "ratis/server", "jraft/server", "gateway/java/src"} {
 		if err := os.Symlink(filepath.Join(repository, name), c.path(name)); err != nil {
 			t.Fatal(err)
 		}
@@ -117,10 +122,22 @@ func (c *checkout) copy(name, from string) {
 	}
 }
 
-// unpack extracts an archive of testdata.
+// unpack extracts an archive of testdata. It opens the file itself, so that go test's cache sees it.
 func (c *checkout) unpack(archive string) {
 	c.t.Helper()
-	c.run("tar", "--no-same-owner", "-xzf", must(filepath.Abs(filepath.Join("testdata", archive))))
+	cmd := c.command("tar", "--no-same-owner", "-xzf", "-")
+	cmd.Stdin = bytes.NewReader(must(os.ReadFile(filepath.Join("testdata", archive))))
+	if out, err := cmd.CombinedOutput(); err != nil {
+		c.t.Fatalf("%s: %v: %s", archive, err, out)
+	}
+}
+
+// launch returns the command line that starts a program or a jar in bin/.
+func (c *checkout) launch(program string) []string {
+	if strings.HasSuffix(program, ".jar") {
+		return []string{"java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData", "-Djava.io.tmpdir=" + c.dir, "-jar", bin(program)}
+	}
+	return []string{bin(program)}
 }
 
 func (c *checkout) command(argv ...string) *exec.Cmd {

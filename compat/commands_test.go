@@ -14,16 +14,13 @@ func TestCommands(t *testing.T) {
 	t.Parallel()
 	c := newCheckout(t)
 	for _, words := range listing("commands.txt") {
-		argv, flags := []string{bin(words[0])}, words[1:]
+		argv, flags := c.launch(words[0]), words[1:]
 		if len(flags) > 0 && !strings.HasPrefix(flags[0], "-") {
 			argv, flags = append(argv, flags[0]), flags[1:]
 		}
-		if _, err := os.Stat(argv[0]); err != nil && !inGo(words[0]) {
+		if _, err := os.Stat(bin(words[0])); err != nil && !inGo(words[0]) {
 			t.Run(words[0], func(t *testing.T) { t.Skip("it is not built") })
 			continue
-		}
-		if strings.HasSuffix(argv[0], ".jar") {
-			argv = append([]string{"java", "-jar"}, argv...)
 		}
 		out, err := c.command(append(argv, "--help")...).CombinedOutput()
 		if err != nil && !strings.Contains(string(out), "help requested") {
@@ -38,7 +35,7 @@ func TestCommands(t *testing.T) {
 		}
 		probes := len(flags) > 0 && inGo(words[0]) && refuses("-no-such-flag")
 		for _, flag := range flags {
-			listed := !shared && regexp.MustCompile(`(?m)^ +`+flag+`[\s,]`).Match(out)
+			listed := !shared && regexp.MustCompile(`(?m)^ +(--\S+ [A-Z]+, )?`+flag+`[\s,]`).Match(out)
 			if !listed && (!probes || refuses(flag)) {
 				t.Errorf("%s does not accept %s", argv, flag)
 			}

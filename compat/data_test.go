@@ -13,20 +13,29 @@ import (
 func TestNodeData(t *testing.T) {
 	t.Parallel()
 	// The data belongs to these addresses and ports.
-	for release, r := range map[string]struct{ host, frontend string }{"5c05397": {"127.0.30.1", "native"}, "3391215": {"127.0.30.2", "common"}} {
-		for product, ports := range map[string][2]string{"hashiraft": {"8400", "8401"}, "etcdraft": {"8410", "8411"}, "dragonboat": {"8420", "8421"}, "openraft": {"8300", "8301"}} {
-			if product == "openraft" && r.frontend == "native" {
-				continue // there is no fixture
+	portsOf := map[string][2]string{
+		"hashiraft": {"8400", "8401"}, "etcdraft": {"8410", "8411"}, "dragonboat": {"8420", "8421"}, "openraft": {"8300", "8301"},
+		"raftrs": {"8430", "8431"}, "ratis": {"8900", "8901"}, "jraft": {"8800", "8801"},
+	}
+	for release, r := range map[string]struct{ host, frontend, products string }{
+		"5c05397": {"127.0.30.1", "native", "hashiraft etcdraft dragonboat"},
+		"3391215": {"127.0.30.2", "common", "hashiraft etcdraft dragonboat openraft"},
+		"d9af7b7": {"127.0.30.3", "common", "hashiraft etcdraft dragonboat openraft raftrs ratis jraft"},
+	} {
+		for product := range strings.FieldsSeq(r.products) {
+			server, ports := product+"-server", portsOf[product]
+			if product == "ratis" || product == "jraft" {
+				server += ".jar"
 			}
 			t.Run(release+"/"+product, func(t *testing.T) {
 				t.Parallel()
 				c := newCheckout(t)
-				if _, err := os.Stat(bin(product + "-server")); err != nil && !inGo(product+"-server") {
+				if _, err := os.Stat(bin(server)); err != nil && !inGo(server) {
 					t.Skipf("the %s server is not built", product)
 				}
 				c.unpack(release + "/data/" + product + ".tar.gz")
-				argv := []string{bin(product + "-server"), "--id", "1", "--addr", r.host, "--port", ports[0], "--raft-port", ports[1], "--peers", r.host + ":" + ports[1],
-					"--durable", "written", "--data", c.path("data"), "--election-timeout", "500ms"}
+				argv := append(c.launch(server), "--id", "1", "--addr", r.host, "--port", ports[0], "--raft-port", ports[1], "--peers", r.host+":"+ports[1],
+					"--durable", "written", "--data", c.path("data"), "--election-timeout", "500ms")
 				client, flags := bin(product+"-client"), []string{"-hosts", r.host}
 				if r.frontend == "common" {
 					argv = append(argv, "--frontend", "common")
@@ -43,10 +52,15 @@ func TestNodeData(t *testing.T) {
 				ask := func(args ...string) string { return c.run(slices.Concat([]string{client}, args, flags)...) }
 				ask("leader", "-wait", "60s")
 				contains(t, ask("verify", "-record", "run.json", "-wait", "60s"), "verify: OK", " 260 ")
+				if release == "d9af7b7" && product == "etcdraft" {
+					hasKeys(t, "d9af7b7/json/leader.json", ask("leader", "-json-result", "-wait", "60s"))
+					hasKeys(t, "d9af7b7/json/verify.json", ask("verify", "-json-result", "-record", "run.json", "-wait", "60s"))
+					hasKeys(t, "d9af7b7/json/status.json", ask("status", "-json-result"))
+				}
 				if r.frontend == "common" {
-					speaksReleasedFrames(t, r.host+":"+ports[0])
+					speaksReleasedFrames(t, r.host+":"+ports[0], !strings.HasSuffix(server, ".jar"))
 				} else if product == "hashiraft" {
-					hasKeys(t, "status.json", ask("status", "-json"))
+					hasKeys(t, "5c05397/json/status.json", ask("status", "-json"))
 				}
 			})
 		}

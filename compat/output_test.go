@@ -7,9 +7,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"raftrig/internal/capability"
 )
 
-// transcript is a command of release 3391215 and what it printed to a pipe. The command reads
+// transcript is a command of a release and what it printed to a pipe. The command reads
 // that release's results and figures. Its journals list every run, so nothing is measured.
 type transcript struct {
 	Argv   []string
@@ -17,8 +19,8 @@ type transcript struct {
 	stdout string
 }
 
-func readTranscript(name string) transcript {
-	head, stdout, _ := strings.Cut(string(must(os.ReadFile("testdata/3391215/output/"+name+".txt"))), "\n")
+func readTranscript(release, name string) transcript {
+	head, stdout, _ := strings.Cut(string(must(os.ReadFile("testdata/"+release+"/output/"+name+".txt"))), "\n")
 	t := transcript{stdout: stdout}
 	if err := json.Unmarshal([]byte(head), &t); err != nil {
 		panic(err)
@@ -27,11 +29,18 @@ func readTranscript(name string) transcript {
 	return t
 }
 
-// releasedResults returns a checkout with the results of release 3391215, which had no .env.
-func releasedResults(t *testing.T) *checkout {
+// require skips a test if the command emulates conditions and this host cannot.
+func (tr transcript) require(t *testing.T) {
+	if tr.Argv[0] == bin("raftrig") && tr.Argv[1] == "compare" {
+		capability.Require(t, capability.Network)
+	}
+}
+
+// releasedResults returns a checkout with the results of a release, which had no .env.
+func releasedResults(t *testing.T, release string) *checkout {
 	c := newCheckout(t)
 	c.write(".env", "")
-	c.unpack("3391215/results.tar.gz")
+	c.unpack(release + "/results.tar.gz")
 	for _, file := range must(filepath.Glob(c.path("results/*/*.journal"))) {
 		name := strings.TrimPrefix(file, c.dir)
 		c.write(name, strings.ReplaceAll(c.read(name), "$ROOT", c.dir))
@@ -42,9 +51,9 @@ func releasedResults(t *testing.T) *checkout {
 // corrections replace text that the release printed wrongly, by transcript. Each has its reason.
 var corrections = map[string][]string{
 	// Runs of 200 requests have no p99, and those of 2,000 no p99.9; their summaries withhold them.
-	"ab":      {"| p99 us | +9.1 % | -22.2..+44.3 | not significant (minimum detectable effect 63.9% at 80% power) |\n", ""},
-	"ab-text": {"p99 us       +9.1 %  -22.2..+44.3         not significant (minimum detectable effect 63.9% at 80% power)\n", ""},
-	"ab-json": {`,
+	"3391215/ab":      {"| p99 us | +9.1 % | -22.2..+44.3 | not significant (minimum detectable effect 63.9% at 80% power) |\n", ""},
+	"3391215/ab-text": {"p99 us       +9.1 %  -22.2..+44.3         not significant (minimum detectable effect 63.9% at 80% power)\n", ""},
+	"3391215/ab-json": {`,
     {
       "figure": "p99 us",
       "percent": 9.142631055410492,
@@ -53,28 +62,29 @@ var corrections = map[string][]string{
       "differs": false,
       "visible": 63.930294743893654
     }`, ""},
-	"compare": {"2k    p99.9 us     12632     12632..12632  7389      7389..7389  -41.5 %\n", ""},
+	"3391215/compare": {"2k    p99.9 us     12632     12632..12632  7389      7389..7389  -41.5 %\n", ""},
 	// The zone ended at a rate whose run had too few requests for a p99.
-	"reproduce":    {"hashiraft  100   634        -   ", "hashiraft  >=2k  620        3539"},
-	"reproduce-md": {"| hashiraft | 100 | 634 | - |", "| hashiraft | >=2k | 620 | 3539 |"},
+	"3391215/reproduce":    {"hashiraft  100   634        -   ", "hashiraft  >=2k  620        3539"},
+	"3391215/reproduce-md": {"| hashiraft | 100 | 634 | - |", "| hashiraft | >=2k | 620 | 3539 |"},
 }
 
 // Every released line is still printed, in order, and every JSON value is under its key.
 // Lines and keys may be added.
 func TestPipedOutput(t *testing.T) {
 	t.Parallel()
-	for _, file := range fixtures(t, "3391215/output/*.txt") {
-		name := strings.TrimSuffix(filepath.Base(file), ".txt")
-		t.Run(name, func(t *testing.T) {
-			was, c := readTranscript(name), releasedResults(t)
-			c.unpack("3391215/figures.tar.gz")
+	for _, file := range fixtures(t, "3391215/output/*.txt", "d9af7b7/output/*.txt") {
+		release, name := strings.Split(file, "/")[1], strings.TrimSuffix(filepath.Base(file), ".txt")
+		t.Run(release+"/"+name, func(t *testing.T) {
+			was, c := readTranscript(release, name), releasedResults(t, release)
+			was.require(t)
+			c.unpack(release + "/figures.tar.gz")
 			cmd, stderr := c.command(was.Argv...), new(strings.Builder)
 			cmd.Stderr = stderr
 			out, _ := cmd.Output()
 			if exit := cmd.ProcessState.ExitCode(); exit != was.Exit {
 				t.Errorf("exit status %d, released as %d: %s", exit, was.Exit, stderr)
 			}
-			got, want := strings.ReplaceAll(string(out), c.dir, "$ROOT"), strings.NewReplacer(corrections[name]...).Replace(was.stdout)
+			got, want := strings.ReplaceAll(string(out), c.dir, "$ROOT"), strings.NewReplacer(corrections[release+"/"+name]...).Replace(was.stdout)
 			if json.Valid([]byte(want)) && json.Valid([]byte(got)) {
 				values := flatten([]byte(got))
 				for path, value := range flatten([]byte(want)) {
@@ -93,5 +103,16 @@ func TestPipedOutput(t *testing.T) {
 				lines = lines[i+1:]
 			}
 		})
+	}
+}
+
+// These commands describe the installation, so they have no transcript.
+func TestInstallationOutput(t *testing.T) {
+	t.Parallel()
+	c := newCheckout(t)
+	hasKeys(t, "d9af7b7/json/version.json", c.run(bin("raftrig"), "version", "FORMAT=json"))
+	contains(t, c.run(bin("raftrig"), "home"), c.dir+"\n")
+	for _, shell := range []string{"bash", "zsh", "fish"} {
+		contains(t, c.run(bin("raftrig"), "completion", shell), "raftrig")
 	}
 }

@@ -27,9 +27,6 @@ func TestFinishedPlans(t *testing.T) {
 
 // An interrupted plan continues after the runs that it has.
 func TestPlansResume(t *testing.T) {
-	if testing.Short() {
-		t.Skip("a real cluster: make test-slow runs it")
-	}
 	t.Parallel()
 	c := newCheckout(t)
 	c.copy("results/hashiraft", "5c05397/hashiraft")
@@ -54,19 +51,26 @@ func TestPlansResume(t *testing.T) {
 	}
 }
 
-// Each plan of release 3391215 continues from the run after which it was interrupted.
+// Each plan of a release continues from the run after which it was interrupted.
 func TestInterruptedPlansResume(t *testing.T) {
-	if testing.Short() {
-		t.Skip("a real cluster: make test-slow runs it")
-	}
 	t.Parallel()
-	for name, journal := range map[string]string{
+	journals := map[string]string{
 		"ab": "results/hashiraft/ab.journal", "choose": "results/choose/choose.journal",
 		"operations": "results/operations/operations.journal", "reproduce": "results/reproduce/reproduce.journal",
 		"sweep": "results/hashiraft/interrupted.csv",
-	} {
-		t.Run(name, func(t *testing.T) {
-			c, argv := releasedResults(t), readTranscript(name).Argv
+	}
+	resumePlans(t, "3391215", journals)
+	journals["survey"] = "results/compare/compare.journal"
+	resumePlans(t, "d9af7b7", journals)
+}
+
+// resumePlans takes the path of each journal by the name of its command's transcript.
+func resumePlans(t *testing.T, release string, journals map[string]string) {
+	for name, journal := range journals {
+		t.Run(release+"/"+name, func(t *testing.T) {
+			c, was := releasedResults(t, release), readTranscript(release, name)
+			was.require(t)
+			argv := was.Argv
 			// The plans name the default addresses, which a network namespace leaves free.
 			private := []string{"unshare", "--map-root-user", "--net", "sh", "-c", `ip link set lo up && exec "$@"`, "sh"}
 			if out, err := c.command(append(private, "true")...).CombinedOutput(); err != nil {

@@ -32,16 +32,21 @@ func TestProtocolMessages(t *testing.T) {
 }
 
 // speaksReleasedFrames writes a value and reads it back with literal frames, so that a change
-// which raftrig's own client and server make together is noticed.
-func speaksReleasedFrames(t *testing.T, addr string) {
+// which raftrig's own client and server make together is noticed. The Java front end does not
+// pack the ids of reads.
+func speaksReleasedFrames(t *testing.T, addr string, packed bool) {
 	const key, value = "KEY45678", "new"
+	read := "\x30\x09"
+	if packed {
+		read = "\x32\x01\x09"
+	}
 	conn := must(net.Dial("tcp", addr))
 	defer conn.Close()
 	_ = conn.SetDeadline(time.Now().Add(time.Minute))
 	for _, step := range []struct{ frame, want string }{
-		{"\x01\x00\x00\x00\x00", "\x22"},                                                                    // hello: leadership
-		{"\x01\x00\x00\x00\x11\x0a\x0f\x08\x07\x12\x0b" + key + value, "\x0a\x01\x07"},                      // write 7: applied
-		{"\x01\x00\x00\x00\x10\x0a\x0e\x08\x09\x12\x08" + key + "\x18\x01", "\x32\x01\x09\x3a\x03" + value}, // read 9: its value
+		{"\x01\x00\x00\x00\x00", "\x22"},                                                               // hello: leadership
+		{"\x01\x00\x00\x00\x11\x0a\x0f\x08\x07\x12\x0b" + key + value, "\x0a\x01\x07"},                 // write 7: applied
+		{"\x01\x00\x00\x00\x10\x0a\x0e\x08\x09\x12\x08" + key + "\x18\x01", read + "\x3a\x03" + value}, // read 9: its value
 	} {
 		must(io.WriteString(conn, step.frame))
 		for message := []byte(nil); !bytes.Contains(message, []byte(step.want)); {

@@ -13,6 +13,8 @@ import (
 	"strings"
 	"testing"
 
+	"raftrig/internal/archive"
+	"raftrig/internal/predict"
 	"raftrig/record"
 	"raftrig/record/history"
 	"raftrig/sweep/ladder"
@@ -44,10 +46,15 @@ func flatten(document []byte) map[string]any {
 	return all
 }
 
-func fixtures(t *testing.T, patterns ...string) (all []string) {
+func fixtures(t *testing.T, patterns ...string) []string {
+	t.Helper()
+	return matching(t, "testdata", patterns...)
+}
+
+func matching(t *testing.T, dir string, patterns ...string) (all []string) {
 	t.Helper()
 	for _, pattern := range patterns {
-		files := must(filepath.Glob(filepath.Join("testdata", pattern)))
+		files := must(filepath.Glob(filepath.Join(dir, pattern)))
 		if len(files) == 0 {
 			t.Fatalf("no fixture matches %s", pattern)
 		}
@@ -56,31 +63,72 @@ func fixtures(t *testing.T, patterns ...string) (all []string) {
 	return all
 }
 
-// A record that is read and written again keeps every value under its key.
-func TestRecordsOpenWhole(t *testing.T) {
+// unpacked returns the files of an archive of testdata that match the patterns.
+func unpacked(t *testing.T, archive string, patterns ...string) []string {
+	t.Helper()
 	c := &checkout{t: t, dir: t.TempDir()}
-	c.unpack("3391215/results.tar.gz")
-	c.unpack("3391215/figures.tar.gz")
-	for _, file := range append(fixtures(t, "88d88e6/*.json", "5c05397/hashiraft/*.json"), must(filepath.Glob(c.path("*/*/*.json")))...) {
+	c.unpack(archive)
+	return matching(t, c.dir, patterns...)
+}
+
+// keepsValues fails unless what was read from a document, written again, has every value under its key.
+func keepsValues(t *testing.T, name string, document []byte, read any) {
+	t.Helper()
+	got := flatten(must(json.Marshal(read)))
+	for path, want := range flatten(document) {
+		zero := want == nil || want == "" || want == 0.0 || want == false
+		if value, ok := got[path]; ok && value != want || !ok && !zero {
+			t.Errorf("%s: %s is %v, was %v", name, path, value, want)
+		}
+	}
+}
+
+func TestRecordsOpenWhole(t *testing.T) {
+	for _, file := range slices.Concat(fixtures(t, "88d88e6/*.json", "5c05397/hashiraft/*.json"),
+		unpacked(t, "3391215/results.tar.gz", "*/*/*.json"), unpacked(t, "3391215/figures.tar.gz", "*/*/*.json"),
+		unpacked(t, "d9af7b7/results.tar.gz", "*/*/*.json"), unpacked(t, "d9af7b7/figures.tar.gz", "*/*/*.json.gz")) {
 		run, err := record.Read(file)
 		if err != nil {
 			t.Error(err)
 			continue
 		}
-		got := flatten(must(json.Marshal(run)))
-		for path, want := range flatten(must(os.ReadFile(file))) {
-			zero := want == nil || want == "" || want == 0.0 || want == false
-			if value, ok := got[path]; ok && value != want || !ok && !zero {
-				t.Errorf("%s: %s is %v, was %v", file, path, value, want)
-			}
+		keepsValues(t, file, contents(file), run)
+	}
+}
+
+func TestArchivesOpenWhole(t *testing.T) {
+	file := unpacked(t, "d9af7b7/figures.tar.gz", "figures/conditions/fit.tar.gz")[0]
+	c := &checkout{t: t, dir: t.TempDir()}
+	c.run("tar", "--no-same-owner", "-xzf", file)
+	var visited []string
+	err := archive.Records(file, func(name string, run *record.Run, err error) error {
+		if err == nil {
+			visited = append(visited, c.path(name))
+			keepsValues(t, name, contents(c.path(name)), run)
 		}
+		return err
+	})
+	if want := matching(t, c.dir, "*/*/*.json"); err != nil || !slices.Equal(visited, want) {
+		t.Errorf("read %q, want %q: %v", visited, want, err)
+	}
+}
+
+func TestFitsOpenWhole(t *testing.T) {
+	file := unpacked(t, "d9af7b7/figures.tar.gz", "figures/"+predict.File)[0]
+	lines := slices.Collect(bytes.Lines(contents(file)))
+	fits, err := predict.Load(file)
+	if err != nil || len(fits) != len(lines) {
+		t.Fatalf("%d fits, want %d: %v", len(fits), len(lines), err)
+	}
+	for i, fit := range fits {
+		keepsValues(t, fit.Product, lines[i], fit)
 	}
 }
 
 func TestCSVOpensWhole(t *testing.T) {
-	c := &checkout{t: t, dir: t.TempDir()}
-	c.unpack("3391215/results.tar.gz")
-	for _, file := range append(fixtures(t, "88d88e6/*.csv", "5c05397/hashiraft/*.csv"), c.path("results/hashiraft/sweep.csv"), c.path("results/hashiraft/faults.csv")) {
+	sheets := []string{"results/hashiraft/sweep.csv", "results/hashiraft/faults.csv"}
+	for _, file := range slices.Concat(fixtures(t, "88d88e6/*.csv", "5c05397/hashiraft/*.csv"),
+		unpacked(t, "3391215/results.tar.gz", sheets...), unpacked(t, "d9af7b7/results.tar.gz", sheets...)) {
 		cells := must(csv.NewReader(bytes.NewReader(must(os.ReadFile(file)))).ReadAll())
 		l, err := ladder.ReadCSV(file)
 		if err != nil || len(l.Rows) != len(cells)-1 {
@@ -114,7 +162,7 @@ func TestCSVOpensWhole(t *testing.T) {
 }
 
 func TestHistoriesOpenWhole(t *testing.T) {
-	for _, file := range fixtures(t, "5c05397/hashiraft/*.history.gz") {
+	for _, file := range append(fixtures(t, "5c05397/hashiraft/*.history.gz"), unpacked(t, "d9af7b7/results.tar.gz", "results/one/*.history.gz")...) {
 		run := must(record.Read(strings.TrimSuffix(file, ".history.gz") + ".json"))
 		h, err := history.Open(file)
 		if err != nil {
@@ -133,7 +181,7 @@ func TestHistoriesOpenWhole(t *testing.T) {
 func hasKeys(t *testing.T, fixture, document string) {
 	t.Helper()
 	got := flatten([]byte(document))
-	for path := range flatten(must(os.ReadFile(filepath.Join("testdata/5c05397/json", fixture)))) {
+	for path := range flatten(must(os.ReadFile(filepath.Join("testdata", fixture)))) {
 		// Keys below Build are module names.
 		if _, ok := got[path]; !ok && !strings.Contains(path, ".Build.") {
 			t.Errorf("%s: the key %s is gone", fixture, path)
@@ -163,8 +211,8 @@ func TestCommandsReadStoredResults(t *testing.T) {
 	// The release found a zone on runs of 200 and 400 requests, which have no p99. Longer ones do.
 	contains(t, c.run(bin("sweep"), "zone", "hashiraft/results/sweep.csv"), "not decided")
 	c.write("hashiraft/results/long.csv", regexp.MustCompile(`(?m)^((?:[^,]*,){8})1,`).ReplaceAllString(c.read("hashiraft/results/sweep.csv"), "${1}60,"))
-	hasKeys(t, "zone.json", c.run(bin("sweep"), "zone", "-format", "json", "hashiraft/results/long.csv"))
-	hasKeys(t, "faults.json", c.run(bin("sweep"), "faults", "-format", "json", "hashiraft/results/faults.csv"))
+	hasKeys(t, "5c05397/json/zone.json", c.run(bin("sweep"), "zone", "-format", "json", "hashiraft/results/long.csv"))
+	hasKeys(t, "5c05397/json/faults.json", c.run(bin("sweep"), "faults", "-format", "json", "hashiraft/results/faults.csv"))
 	c.run(bin("sweep"), "report", "-o", "report.html", "old", "hashiraft/results")
 	contains(t, c.read("report.html"), "kill leader for 1s")
 }
