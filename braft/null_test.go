@@ -18,15 +18,14 @@ import (
 	"raftrig/gateway/conform"
 	"raftrig/gateway/gatewaypb"
 	"raftrig/gateway/kv"
+	"raftrig/internal/short"
 	"raftrig/loadgen"
 	"raftrig/loadgen/clustertest"
 )
 
 // The C++ front end needs no brpc, so these tests run wherever there is a compiler.
 func TestNull(t *testing.T) {
-	if testing.Short() {
-		t.Skip("compiles C++: make test-slow runs it")
-	}
+	short.Skip(t, "compiles C++")
 	if _, err := exec.LookPath("c++"); err != nil {
 		t.Skip("no c++ on the PATH")
 	}

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"raftrig/compat/internal/api"
+	"raftrig/internal/short"
 )
 
 var releases = []string{"5c05397", "3391215", "d9af7b7"}
@@ -42,9 +43,7 @@ var loadOnce = sync.OnceValues(func() (*api.Module, error) {
 })
 
 func compareAPIs(t *testing.T, compare func(t *testing.T, released, current *types.Package)) {
-	if testing.Short() {
-		t.Skip("it compiles every public package: make test-slow runs it")
-	}
+	short.Skip(t, "it compiles every public package")
 	m, err := loadOnce()
 	if err != nil {
 		t.Fatal(err)

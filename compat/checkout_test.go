@@ -13,6 +13,9 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"raftrig/internal/keep"
+	"raftrig/internal/short"
 )
 
 func must[T any](v T, err error) T {
@@ -77,13 +80,12 @@ type checkout struct {
 
 func newCheckout(t *testing.T) *checkout {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("it calls make and the programs in bin/: make test-slow runs it")
-	}
+	short.Skip(t, "it calls make and the programs in bin/")
 	if err := buildOnce(); err != nil {
 		t.Fatal(err)
 	}
 	c := &checkout{t: t, dir: t.TempDir()}
+	t.Cleanup(keep.Files(t))
 	for _, pattern := range []string{"Makefile", "*.mk", "*/Makefile", "*/*.mk", "gateway/java/*.mk", "deploy/*.tf", "sweep/published/*.csv"} {
 		for _, file := range must(filepath.Glob(filepath.Join(repository, pattern))) {
 			c.write(strings.TrimPrefix(file, repository), string(must(os.ReadFile(file))))

@@ -10,6 +10,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"raftrig/internal/keep"
 )
 
 // A finished plan is recognised by the command that wrote it, which then runs nothing.
@@ -32,6 +34,7 @@ func TestPlansResume(t *testing.T) {
 	c.copy("results/hashiraft", "5c05397/hashiraft")
 	c.copy("results/choose", "5c05397/choose")
 	t.Cleanup(func() { c.run("make", "-s", "hashiraft.clean") })
+	t.Cleanup(keep.Files(t))
 
 	// This plan is read, and then refused because the server is another build.
 	said, _ := c.command("make", "-s", "hashiraft.faults", "REPEATS=1", "RATE=100", "WARMUP=0s", "MEASURE=1s", "ELECTION_TIMEOUT=500ms", "KEYS=10",
@@ -77,6 +80,7 @@ func resumePlans(t *testing.T, release string, journals map[string]string) {
 				t.Skipf("cannot create a network namespace: %v: %s", err, out)
 			}
 			t.Cleanup(func() { c.run(bin("raftrig"), "hashiraft", "clean") })
+			t.Cleanup(keep.Files(t))
 			if name == "sweep" {
 				argv = slices.Concat(argv[:2], []string{"up"}, argv[2:], []string{"NAME=interrupted", "RATES=2000,3000,4000", "ELECTION_TIMEOUT=500ms"})
 			} else {

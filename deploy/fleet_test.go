@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"raftrig/internal/capability"
+	"raftrig/internal/short"
 	"raftrig/record"
 )
 
@@ -21,9 +22,7 @@ import (
 // terraform, the real provider, and a product on hosts of this machine. Its steps
 // build on one another.
 func TestFleet(t *testing.T) {
-	if testing.Short() {
-		t.Skip("a fleet's life takes minutes")
-	}
+	short.Skip(t, "a fleet's life takes minutes")
 	for _, tool := range []string{"terraform", "python3", "make"} {
 		if _, err := exec.LookPath(tool); err != nil {
 			lack(t, "%s is not on the PATH", tool)

@@ -8,13 +8,13 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"raftrig/internal/short"
 )
 
 // TestSettle waits for hosts that are reached by a real ssh.
 func TestSettle(t *testing.T) {
-	if testing.Short() {
-		t.Skip("waits half a minute for a host that is down")
-	}
+	short.Skip(t, "waits half a minute for a host that is down")
 	h := startHosts(t, false)
 	root := t.TempDir()
 	if err := errors.Join(programs(), os.Symlink(filepath.Join(repository(t), "bin"), filepath.Join(root, "bin"))); err != nil {

@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"github.com/HdrHistogram/hdrhistogram-go"
+
+	"raftrig/internal/short"
 )
 
 // row is one line of a percentile distribution.
@@ -210,9 +212,7 @@ func TestHLogIsReadableByItsOwnLibrary(t *testing.T) {
 // Maven; the test is skipped where that cannot be done.
 func javaTools(t *testing.T) string {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("the Java tools take seconds: skipped by -short")
-	}
+	short.Skip(t, "the Java tools take seconds")
 	for _, tool := range []string{"java", "mvn"} {
 		if _, err := exec.LookPath(tool); err != nil {
 			t.Skipf("%s is not on PATH", tool)

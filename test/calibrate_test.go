@@ -8,14 +8,13 @@ import (
 
 	"raftrig/fleet"
 	"raftrig/fleet/fleettest"
+	"raftrig/internal/short"
 )
 
 // S and C of Aeron's capacity model are measured where the nodes run, here and over ssh,
 // and the model has them from then on.
 func TestCalibrate(t *testing.T) {
-	if testing.Short() {
-		t.Skip("a real cluster is not for a short test")
-	}
+	short.Skip(t, "a real cluster")
 	if os.Geteuid() != 0 {
 		t.Skip("C takes root: it counts packets")
 	}

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"raftrig/internal/keep"
+	"raftrig/internal/short"
 )
 
 // newInstallation lays out the programs of bin/ as make install does. It returns a working
@@ -49,9 +50,7 @@ func newInstallation(t *testing.T, name string) (string, func(status int, want s
 
 // An installed raftrig works in any user's directory, also beside another application's .env.
 func TestInstalledInSpecialDirectory(t *testing.T) {
-	if testing.Short() {
-		t.Skip("a real cluster is not for a short test")
-	}
+	short.Skip(t, "a real cluster")
 	t.Parallel()
 	dir, raftrig := newInstallation(t, `my runs (1) & it's "$x"; 50%: #2`)
 	const app = "PORT=3000\nTRANSPORT=smtp\nDATABASE_URL=postgres://localhost/$DB\n"

@@ -9,15 +9,14 @@ import (
 
 	"raftrig/etcd/etcdtest"
 	"raftrig/fleet"
+	"raftrig/internal/short"
 	"raftrig/loadgen/clustertest"
 )
 
 // newBareRoot has no .env, and fails any attempt to build the product's server.
 func newBareRoot(t *testing.T, product string) *root {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("a real cluster: make test-slow runs it")
-	}
+	short.Skip(t, "a real cluster")
 	if out, err := exec.Command("make", "-s", product+".build", "bin/sweep").CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}

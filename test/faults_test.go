@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"raftrig/internal/capability"
+	"raftrig/internal/short"
 	"raftrig/record"
 )
 
@@ -161,9 +162,7 @@ func TestAlone(t *testing.T) {
 // One cut of the power: what was synced is there, some of what was only written is not,
 // and nothing stays behind. make power has the other products.
 func TestPower(t *testing.T) {
-	if testing.Short() {
-		t.Skip("real clusters are not for a short test")
-	}
+	short.Skip(t, "real clusters")
 	t.Parallel()
 	r := &root{t: t, dir: "hashiraft"}
 	out := r.make(true, "", "power", "ROUNDS=1", "ELECTION_TIMEOUT=1s", "OUT="+t.TempDir())

@@ -16,6 +16,7 @@ import (
 	"raftrig/fleet"
 	"raftrig/fleet/fleettest"
 	"raftrig/internal/capability"
+	"raftrig/internal/short"
 )
 
 // ending is how a command ends.
@@ -183,9 +184,7 @@ type emptyFleet struct {
 }
 
 func newEmptyFleet(t *testing.T, nodes int, overSSH bool) *emptyFleet {
-	if testing.Short() {
-		t.Skip("a real cluster is not for a short test")
-	}
+	short.Skip(t, "a real cluster")
 	if err := programs(); err != nil {
 		t.Fatal(err)
 	}

@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"testing"
 
+	"raftrig/internal/short"
 	"raftrig/rig"
 )
 
@@ -19,9 +20,7 @@ import (
 // git URL, and the tarball. With the clone deleted, an ordinary user without Go runs raftrig
 // in an empty directory.
 func TestInstall(t *testing.T) {
-	if testing.Short() {
-		t.Skip("a real cluster is not for a short test")
-	}
+	short.Skip(t, "a real cluster")
 	t.Parallel()
 	here, err := os.Getwd()
 	if err != nil {
@@ -171,7 +170,7 @@ func checkPrograms(t *testing.T, bin string) {
 func (u *user) addProductWithoutGo() {
 	u.t.Helper()
 	if _, err := os.Stat("/usr/bin/python3"); err != nil {
-		u.t.Log("not adding a product: ", err)
+		u.t.Run("product without Go", func(t *testing.T) { t.Skip(err) })
 		return
 	}
 	page, _ := os.ReadFile("docs/adding-a-product.md")

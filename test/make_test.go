@@ -202,9 +202,7 @@ func (r *root) link(folders ...string) {
 // nodes do not outlive the test.
 func newCluster(t *testing.T, inventory string) *root {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("a real cluster is not for a short test")
-	}
+	short.Skip(t, "a real cluster")
 	r := newRoot(t, inventory)
 	if err := programs(); err != nil {
 		t.Fatal(err)

@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"raftrig/internal/short"
 )
 
 // docs/adding-a-product.md is true: the files have what it quotes, and what it says to type works,
@@ -26,9 +28,7 @@ func TestProductPage(t *testing.T) {
 	if len(quotes) != 2 || len(scripts) != 2 {
 		t.Fatalf("%d quotes and %d scripts", len(quotes), len(scripts))
 	}
-	if testing.Short() {
-		t.Skip("a real cluster is not for a short test")
-	}
+	short.Skip(t, "a real cluster")
 
 	here, err := os.Getwd()
 	if err != nil {

@@ -18,7 +18,7 @@ const capacity = 500
 // whether a run well below the capacity missed.
 func searchStore(t *testing.T, limit time.Duration, flags ...string) (r search.Result, missedBelow bool) {
 	if testing.Short() {
-		t.Skip("a search on real clusters takes half a minute")
+		t.Skip("-short: a search on real clusters takes half a minute")
 	}
 	p := tested(t)
 	t.Parallel() // the servers are throttled, so the runs mostly wait

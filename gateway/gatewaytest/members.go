@@ -18,7 +18,9 @@ import (
 	"raftrig/gateway"
 	"raftrig/gateway/kv"
 	"raftrig/gateway/serve"
+	"raftrig/internal/keep"
 	"raftrig/internal/noise"
+	"raftrig/internal/short"
 	"raftrig/loadgen"
 	"raftrig/loadgen/clustertest"
 	"raftrig/record"
@@ -61,6 +63,7 @@ func newElastic(t *testing.T, p Product, durable string, flags ...string) *elast
 	c := &elastic{t: t, until: (&clustertest.Cluster{TB: t}).Until, product: p, nodes: map[int]reconfigurable{}, states: map[int]*gatedState{}}
 	if durable != record.Memory {
 		c.dir = t.TempDir()
+		t.Cleanup(keep.Files(t))
 	}
 	prefix := fmt.Sprintf("127.%d.%d.", 1+rand.IntN(250), rand.IntN(256))
 	for id := range 5 {
@@ -258,9 +261,7 @@ func (c *elastic) joinSlowly() (steady bool) {
 
 // testMembers replaces nodes, with snapshots and restarts before and after each change.
 func testMembers(t *testing.T, p Product) {
-	if testing.Short() {
-		t.Skip("a real cluster: make test-slow runs it")
-	}
+	short.Skip(t, "a real cluster")
 	// The clusters mostly wait, so all run at once, whatever -parallel is.
 	var all sync.WaitGroup
 	defer all.Wait()

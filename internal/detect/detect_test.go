@@ -24,9 +24,7 @@ func TestMain(m *testing.M) {
 // bug: at 90% detection, four misses in a row have a probability of 0.01%. A false alarm
 // is never repeated.
 func TestRound(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs a cluster per bug")
-	}
+	short.Skip(t, "runs a cluster per bug")
 	if lacks := Lacks(t.Context()); lacks != "" {
 		t.Skip(lacks)
 	}

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"raftrig/internal/short"
 )
 
 // Command is one call of raftrig or make.
@@ -55,9 +57,7 @@ func Files(t *testing.T, root string, patterns ...string) (names []string) {
 // Cases test validate itself: they map a command line to a part of its error, or to "" if it is valid.
 func Run(t *testing.T, root, program string, validate func(Command) error, cases map[string]string) {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("reads every folder, so any change would invalidate the package's cached result")
-	}
+	short.Skip(t, "reads every folder, so any change would invalidate the package's cached result")
 	total := 0
 	for _, name := range Files(t, root, "*.md") {
 		text, err := os.ReadFile(path.Join(root, name))

@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"raftrig/internal/short"
 )
 
 // A change to the adapter must not silently leave a mutant without its bug.
@@ -21,9 +23,7 @@ func TestMutantsApply(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if testing.Short() {
-				t.Skip("compiles the adapter")
-			}
+			short.Skip(t, "compiles the adapter")
 			// With the flags of make build, only the adapter is compiled, and nothing is linked.
 			cmd := exec.Command("go", "build", "-trimpath", "-overlay", overlay, "raftrig/etcdraft")
 			cmd.Env = append(os.Environ(), "CGO_ENABLED=0")

@@ -17,6 +17,7 @@ import (
 	"raftrig/fault"
 	"raftrig/internal/capability"
 	"raftrig/internal/safety"
+	"raftrig/internal/short"
 	"raftrig/loadgen"
 	"raftrig/record"
 	"raftrig/record/history"
@@ -56,9 +57,7 @@ func testSoak(t *testing.T, p Product) {
 	if !p.readsLinearizably() && !full {
 		t.Skip("the product has no linearizable reads: make soak runs it with writes only")
 	}
-	if testing.Short() {
-		t.Skip("a real cluster: make test-slow runs it")
-	}
+	short.Skip(t, "a real cluster")
 	skip := func(part, why string) { t.Run(part, func(t *testing.T) { t.Skip(why) }) }
 	missing := capability.Self.Missing(capability.Filter)
 	if missing != nil {

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"raftrig/internal/short"
 	"raftrig/loadgen"
 	"raftrig/loadgen/faults"
 	"raftrig/loadgen/report"
@@ -435,9 +436,7 @@ func TestFault(t *testing.T) {
 
 // A spinning lane is late by at most a reading of the clock.
 func TestSpin(t *testing.T) {
-	if testing.Short() {
-		t.Skip("80 million readings of the clock")
-	}
+	short.Skip(t, "80 million readings of the clock")
 	cfg := base(loadgen.Open)
 	cfg.Pace = loadgen.Spin
 	cfg.Warmup, cfg.Measure = 0, 2*time.Second

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"raftrig/internal/short"
 	"raftrig/loadgen"
 	"raftrig/loadgen/sim"
 	"raftrig/record"
@@ -54,9 +55,7 @@ func TestQueue(t *testing.T) {
 
 // Chance makes queues too: below capacity they are not called, beyond it they are.
 func TestQueueOfPoissonArrivals(t *testing.T) {
-	if testing.Short() {
-		t.Skip("80 simulated runs")
-	}
+	short.Skip(t, "80 simulated runs")
 	const runs = 40
 	for rate, most := range map[int64]int{180: 1, 230: runs} {
 		called := 0

@@ -7,15 +7,14 @@ import (
 	"testing"
 
 	"raftrig/internal/figures"
+	"raftrig/internal/short"
 	"raftrig/internal/survey"
 	"raftrig/record"
 )
 
 // Whatever is published, the page has the figures that make table writes.
 func TestPageAgreesWithTables(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it reads every published record")
-	}
+	short.Skip(t, "it reads every published record")
 	const dir = "../../figures"
 	r, err := Open(t.Context(), nil, Options{Published: dir, Private: true}) // which saves time
 	if err != nil || r.Notes != nil {

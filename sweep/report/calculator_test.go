@@ -12,6 +12,7 @@ import (
 
 	"raftrig/internal/conditions"
 	"raftrig/internal/predict"
+	"raftrig/internal/short"
 	"raftrig/record"
 )
 
@@ -68,9 +69,7 @@ const ask = `points => points.map(point => {
 
 // The calculator prints what raftrig predict prints, and the selectors above it work.
 func TestBrowserCalculator(t *testing.T) {
-	if testing.Short() {
-		t.Skip("a browser takes seconds to start")
-	}
+	short.Skip(t, "a browser takes seconds to start")
 	fits, err := predict.Load(filepath.Join("../../figures", predict.File))
 	if err != nil {
 		t.Fatal(err)

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"raftrig/internal/short"
 	"raftrig/record"
 )
 
@@ -168,9 +169,7 @@ func TestFailoverNeedsNineCrashes(t *testing.T) {
 
 // The selectors and column headers of the confirmed rates work.
 func TestBrowserFilters(t *testing.T) {
-	if testing.Short() {
-		t.Skip("a browser takes seconds to start")
-	}
+	short.Skip(t, "a browser takes seconds to start")
 	ctx := browse(t, html(t, reportOf(t,
 		trials("a", 9000, true, 1, 3), trials("b", 20_000, true, 1, 3), trials("c", 900, true, 1, 1),
 		trials("a", 3000, true, 11, 3, func(r *record.Run) { r.Knobs.Conns = 100 }),

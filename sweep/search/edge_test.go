@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"raftrig/internal/short"
 	"raftrig/internal/simtest"
 	"raftrig/loadgen"
 	"raftrig/loadgen/sim"
@@ -39,8 +40,8 @@ func TestKnownCapacity(t *testing.T) {
 	for _, capacity := range []int64{100, 1_000, 3_300, 12_345, 50_000} {
 		for seed := range uint64(4) {
 			t.Run(fmt.Sprintf("%d-%d", capacity, seed), func(t *testing.T) {
-				if testing.Short() && seed > 0 {
-					t.Skip("one seed is enough for a short test")
+				if seed > 0 {
+					short.Skip(t, "one seed is enough")
 				}
 				t.Parallel()
 				random := rand.New(rand.NewPCG(seed, 7))

@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -80,10 +81,16 @@ func (l library) survives(options ...string) {
 	if len(paths) == 0 || err != nil && !strings.Contains(out, "] Error 3") {
 		l.t.Fatalf("%d records, %v\n%s", len(paths), err, out)
 	}
+	for _, m := range regexp.MustCompile(`(?m)^skipped: (.*)`).FindAllStringSubmatch(out, -1) {
+		l.t.Run("step", func(t *testing.T) { t.Skip(m[1]) })
+	}
 	for _, path := range paths {
 		run, err := record.Read(path)
 		if err != nil {
 			l.t.Fatal(err)
+		}
+		if !slices.ContainsFunc(run.Faults, func(f record.Fault) bool { return !f.Skipped }) {
+			l.t.Errorf("%s has no fault\n%s", path, out)
 		}
 		if run.Proof.State != record.Held || run.Measured.OK == 0 {
 			l.t.Errorf("%d requests served; %s: %s\n%s", run.Measured.OK, run.Proof.State, run.Proof.Text, out)
@@ -107,9 +114,7 @@ func TestConformance(t *testing.T) {
 
 // The leader crashes, and then all nodes recover from their own snapshots and logs.
 func TestFaults(t *testing.T) {
-	if testing.Short() {
-		t.Skip("make test-slow runs it")
-	}
+	short.Skip(t, "a real cluster")
 	each(t, func(t *testing.T, name string) {
 		open(t, name).survives("REPEATS=1", "RATE=200", "WARMUP=2s", "MEASURE=1s", "SNAPSHOT_EVERY=300",
 			"FAULTS=0s kill leader until served; +1s kill nodes for 1s")

@@ -9,6 +9,7 @@ import (
 
 	"raftrig/internal/doctest"
 	"raftrig/internal/option"
+	"raftrig/internal/short"
 )
 
 // The folders that the pages have their reader create, from the root of the checkout.
@@ -18,9 +19,7 @@ var (
 )
 
 func TestDocumentedCommands(t *testing.T) {
-	if testing.Short() {
-		t.Skip("calls make")
-	}
+	short.Skip(t, "calls make")
 	if !slices.Equal(tools, doctest.Tools) {
 		t.Errorf("raftrig has the tools %q, and doctest %q", tools, doctest.Tools)
 	}

@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"raftrig/internal/keep"
+	"raftrig/internal/short"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
 )
@@ -27,9 +28,7 @@ type cluster struct {
 }
 
 func startCluster(t *testing.T) *cluster {
-	if testing.Short() {
-		t.Skip("a real cluster is not for a short test")
-	}
+	short.Skip(t, "a real cluster")
 	for _, tool := range []string{"make", "go", "awk"} {
 		if _, err := exec.LookPath(tool); err != nil {
 			t.Skipf("%s is missing", tool)
@@ -233,9 +232,7 @@ func (c *cluster) interrupt(args []string) {
 // The workflow of the documentation, step by step, on a library that is compared with
 // itself.
 func TestPullRequest(t *testing.T) {
-	if testing.Short() {
-		t.Skip("a real cluster is not for a short test")
-	}
+	short.Skip(t, "a real cluster")
 	yml, err := os.ReadFile("../../../sweep/pull-request.yml")
 	if err != nil {
 		t.Fatal(err)
