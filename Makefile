@@ -16,8 +16,7 @@ COMMIT = $(shell c=$$(git describe --always --abbrev=12 2>/dev/null) || { echo u
 # whose bin/ gets the programs.
 FROM = $*
 INTO := $(CURDIR)/
-# Tools of the checks, by exact version; go fetches and keeps them.
-STATICCHECK := honnef.co/go/tools/cmd/staticcheck@v0.8.2
+# By exact version; go fetches and keeps it.
 BENCHSTAT := golang.org/x/perf/cmd/benchstat@v0.0.0-20260908200009-22c9c6c9d4da
 TESTRUN := CGO_ENABLED=0 go run -trimpath ./internal/testrun
 
@@ -86,14 +85,14 @@ soak: | go ## run safety checks while nodes are killed, paused and partitioned; 
 detect: bin/detect ## measure which planted bugs the safety check finds; ROUNDS=10 runs of each
 	@exec bin/detect $(call flag,rounds,ROUNDS)
 
-test: build lint ## lint, unit tests with -race, and a real cluster of each product
+test: | go ## Go lint, unit tests and a real cluster, in a few minutes; needs only Go
 	@$(TESTRUN) short
 
-test-slow: build ## the remaining tests: faults, fleets, deploy, and the servers' own tests
-	@$(TESTRUN) slow $(NATIVE)
+test-slow: | go ## every test, with the race detector; PRODUCTS=etcd selects one product's
+	@$(TESTRUN) slow $(if $(filter file,$(origin PRODUCTS)),,$(call split,$(PRODUCTS)))
 
 lint: | go ## gofmt, vet, staticcheck, shellcheck, clippy, terraform validate
-	@scripts/lint.sh $(call quote,$(STATICCHECK))
+	@scripts/lint.sh
 
 bench: build ## benchmark the rig's own parts against other clients and bare sockets
 	@scripts/bench.sh $(call quote,$(BENCHSTAT))

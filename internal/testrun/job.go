@@ -17,15 +17,21 @@ const (
 	skipped = "skip"
 )
 
-// job is one test process: a package's test binary, or a server's own tests.
+// job is one process: a package's test binary, or a command such as a server's own tests.
 type job struct {
 	pkg    *pkg
+	binary string
 	race   bool
-	allocs bool // it repeats the package's allocation tests without the race detector
+	short  bool // it runs with -short
 	final  bool // host noise is an ordinary failure
 	flags  []string
-	server string    // the product, if pkg is nil
+	want   []string  // the tests to run, each of which must exist; nil for all
+	slots  int       // how many of the runner's parallel jobs it counts as, if more than one
 	live   io.Writer // receives the output as it arrives, if not nil
+	env    []string
+
+	title string // if pkg is nil
+	argv  []string
 
 	tests     []*test
 	output    strings.Builder // outside any test
@@ -44,18 +50,19 @@ type test struct {
 	flaky   bool // it met host noise, and then passed alone
 }
 
-func (j *job) alone() bool { return j.pkg != nil && j.pkg.ImportPath == solitary }
+// subject is the package's folder, or the command's title.
+func (j *job) subject() string {
+	if j.pkg == nil {
+		return j.title
+	}
+	return j.pkg.folder()
+}
 
 func (j *job) name() string {
-	switch {
-	case j.pkg == nil:
-		return j.server + " server"
-	case j.allocs:
-		return j.pkg.ImportPath + " (allocations)"
-	case !j.race:
-		return j.pkg.ImportPath + " (no -race)"
+	if j.race {
+		return j.subject() + " (-race)"
 	}
-	return j.pkg.ImportPath
+	return j.subject()
 }
 
 // Write takes the output of test2json.
@@ -107,11 +114,31 @@ func (j *job) test(name string) *test {
 	return j.tests[len(j.tests)-1]
 }
 
-// skip records that the job as a whole was skipped.
-func (j *job) skip(name, why string) {
-	t := j.test(name)
-	t.outcome = skipped
-	t.output.WriteString(why)
+// readPrintedSkips records the lines that begin with SKIP. Commands and TestMain print them,
+// because they cannot call t.Skip.
+func (j *job) readPrintedSkips() {
+	for line := range strings.Lines(j.output.String()) {
+		if text, ok := strings.CutPrefix(line, "SKIP "); ok {
+			what, why, _ := strings.Cut(text, ": ")
+			t := j.test("(" + strings.TrimSpace(what) + ")")
+			t.outcome = skipped
+			t.output.WriteString(why)
+		}
+	}
+}
+
+// absent returns the wanted tests that neither ran nor were skipped, as after a rename.
+func (j *job) absent() []string {
+	return slices.DeleteFunc(slices.Clone(j.want), func(name string) bool {
+		return slices.ContainsFunc(j.tests, func(t *test) bool {
+			return t.name == name || t.outcome == skipped && (strings.HasPrefix(name, t.name+"/") || t.name[0] == '(')
+		})
+	})
+}
+
+// failed returns the tests that failed or did not end.
+func (j *job) failed() []*test {
+	return slices.DeleteFunc(slices.Clone(j.tests), func(t *test) bool { return t.flaky || t.outcome == passed || t.outcome == skipped })
 }
 
 // within returns the test of that name and its subtests.
@@ -140,12 +167,13 @@ func independent(name string) bool {
 	return !strings.Contains(strings.TrimPrefix(name, "TestProduct/"), "/")
 }
 
-// passedInFull returns the independent tests that -short has not reduced.
+// passedInFull returns the top-level tests that passed, and that nothing has reduced.
 func (j *job) passedInFull() (names []string) {
 	for _, t := range j.tests {
 		top, _, _ := strings.Cut(t.name, "/")
-		if independent(t.name) && !j.pkg.tests[top] && !slices.ContainsFunc(j.within(t.name), func(t *test) bool { return t.outcome != passed }) {
-			names = append(names, t.name)
+		if t.name == top && !(j.short && j.pkg.tests[top]) && (j.want == nil || slices.Contains(j.want, top)) &&
+			!slices.ContainsFunc(j.within(top), func(t *test) bool { return t.outcome != passed }) {
+			names = append(names, top)
 		}
 	}
 	return names

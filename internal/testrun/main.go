@@ -1,14 +1,19 @@
 // Testrun runs the repository's test suites from its root directory.
 //
-//	testrun [flags] short PRODUCT...   tests that run with -short, and the allocation tests
-//	testrun [flags] slow PRODUCT...    all other tests, and the PRODUCTs' server tests
-//	testrun [flags] soak PRODUCT...    the fault soak of each PRODUCT
+//	testrun [flags] short               make test: lint, unit tests and a real cluster
+//	testrun [flags] ci [STAGE...]       the stages of .ci/run that follow make test
+//	testrun [flags] slow [PRODUCT...]   make test-slow: every test, or those of the PRODUCTs
+//	testrun [flags] soak PRODUCT...     make soak
+//
+// Unit tests run under go test and gotestsum. Cluster tests run as jobs of this program, from
+// binaries that it has built before, because go test compiles while its tests run.
 //
 // See docs/testing.md.
 package main
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"os"
@@ -16,6 +21,9 @@ import (
 	"runtime"
 	"syscall"
 )
+
+// usageError ends the program with status 2.
+type usageError struct{ error }
 
 func main() {
 	superviseIfAsked()
@@ -25,18 +33,22 @@ func main() {
 	flag.StringVar(&r.pattern, "packages", "./...", "packages to test, separated by spaces")
 	flag.IntVar(&r.rounds, "rounds", 100, "faults per product, for soak")
 	flag.Parse()
-	suite := map[string]func(context.Context, []string) error{"short": r.short, "slow": r.slow, "soak": r.soak}[flag.Arg(0)]
+	suite := map[string]func(context.Context, []string) error{"short": r.short, "ci": r.ci, "slow": r.slow, "soak": r.soak}[flag.Arg(0)]
 	if suite == nil || r.parallel < 1 || r.rounds < 1 {
-		fmt.Fprintln(os.Stderr, "usage: testrun [-p N] [-packages PATTERNS] [-rounds N] short|slow|soak PRODUCT...")
+		fmt.Fprintln(os.Stderr, "usage: testrun [-p N] [-packages PATTERNS] [-rounds N] short | ci [STAGE...] | slow [PRODUCT...] | soak PRODUCT...")
 		os.Exit(2)
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	err := suite(ctx, flag.Args()[1:])
 	stop()
-	if err != nil {
-		if err != errFailed {
-			fmt.Fprintln(os.Stderr, "testrun:", err)
-		}
-		os.Exit(1)
+	if err == nil {
+		return
 	}
+	if err != errFailed {
+		fmt.Fprintln(os.Stderr, "testrun:", err)
+	}
+	if errors.As(err, new(usageError)) {
+		os.Exit(2)
+	}
+	os.Exit(1)
 }

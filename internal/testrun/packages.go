@@ -13,34 +13,38 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 )
 
-// longest are the packages that take minutes. They start first, in this order. TestProduct
+// longest are the folders whose tests take minutes. They start first, in this order. TestProduct
 // stands for all packages that have that test.
-var longest = strings.Fields(`raftrig/test raftrig/deploy TestProduct raftrig/internal/cmd/sweepcmd raftrig/internal/detect
-	raftrig/compat raftrig/fleet raftrig/power raftrig/loadgen/cli raftrig/gateway raftrig/record`)
+var longest = strings.Fields(`test deploy test/libraries etcdraft etcd nats TestProduct compat fleet loadgen/cli
+	internal/cmd/sweepcmd loadgen/conformance internal/detect loadgen power gateway record`)
 
 // sequential are packages that start no goroutine and whose tests compute for seconds. The race
 // detector would multiply that and could find nothing. A test checks that they stay sequential.
 var sequential = []string{"raftrig/loadgen/sim", "raftrig/sweep/search", "raftrig/sweep/stats"}
 
-// solitary is the package that runs after all others have ended, with the host to itself.
-const solitary = "raftrig/test/libraries"
+// concurrentRE matches source that starts goroutines or synchronizes with them.
+var concurrentRE = regexp.MustCompile(`(?m)(^|[{;:])\s*go [\w(]|"sync(/atomic)?"|errgroup|AfterFunc|\bchan\b`)
 
 // pkg is a package with tests.
 type pkg struct {
-	ImportPath, Dir           string
-	TestGoFiles, XTestGoFiles []string
+	ImportPath, Dir                    string
+	GoFiles, TestGoFiles, XTestGoFiles []string
 
 	// tests has each test function, and whether it calls testing.Short itself.
-	tests map[string]bool
+	tests      map[string]bool
+	concurrent bool // its source or its tests match concurrentRE
 }
+
+func (p *pkg) folder() string { return strings.TrimPrefix(p.ImportPath, "raftrig/") }
 
 // packages lists those that match the patterns and have tests, longest first.
 func (r *runner) packages(ctx context.Context, patterns ...string) (all []*pkg, err error) {
-	out, err := r.goCommand(ctx, false, append([]string{"list", "-json=ImportPath,Dir,TestGoFiles,XTestGoFiles"}, patterns...)...)
+	out, err := r.goCommand(ctx, false, append([]string{"list", "-json=ImportPath,Dir,GoFiles,TestGoFiles,XTestGoFiles"}, patterns...)...)
 	if err != nil {
 		return nil, err
 	}
@@ -62,18 +66,21 @@ func (r *runner) packages(ctx context.Context, patterns ...string) (all []*pkg, 
 
 // rank is the place of p in longest. The -1 of other packages sorts last.
 func (p *pkg) rank() uint {
-	if _, ok := p.tests["TestProduct"]; ok {
+	if _, ok := p.tests["TestProduct"]; ok && !slices.Contains(longest, p.folder()) {
 		return uint(slices.Index(longest, "TestProduct"))
 	}
-	return uint(slices.Index(longest, p.ImportPath))
+	return uint(slices.Index(longest, p.folder()))
 }
 
 func (p *pkg) findTests() error {
 	p.tests = map[string]bool{}
-	for _, name := range slices.Concat(p.TestGoFiles, p.XTestGoFiles) {
+	for _, name := range slices.Concat(p.GoFiles, p.TestGoFiles, p.XTestGoFiles) {
 		text, err := os.ReadFile(filepath.Join(p.Dir, name))
 		if err != nil {
 			return err
+		}
+		if p.concurrent = p.concurrent || concurrentRE.Match(text); !strings.HasSuffix(name, "_test.go") {
+			continue
 		}
 		file, err := parser.ParseFile(token.NewFileSet(), filepath.Join(p.Dir, name), text, parser.SkipObjectResolution)
 		if err != nil {
@@ -84,8 +91,9 @@ func (p *pkg) findTests() error {
 			if !ok || f.Recv != nil || f.Name.Name == "TestMain" {
 				continue
 			}
-			if name := f.Name.Name; strings.HasPrefix(name, "Test") || strings.HasPrefix(name, "Fuzz") || strings.HasPrefix(name, "Example") {
-				p.tests[name] = bytes.Contains(text[f.Pos()-1:f.End()-1], []byte("testing.Short()"))
+			name, body := f.Name.Name, string(text[f.Pos()-1:f.End()-1])
+			if strings.HasPrefix(name, "Test") || strings.HasPrefix(name, "Fuzz") || strings.HasPrefix(name, "Example") && strings.Contains(strings.ToLower(body), "output:") {
+				p.tests[name] = strings.Contains(body, "testing.Short()")
 			}
 		}
 	}

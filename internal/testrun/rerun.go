@@ -67,7 +67,7 @@ func (r *runner) rerun(ctx context.Context, jobs []*job) {
 		flaky := 0
 		for _, name := range j.noisy {
 			fmt.Fprintf(r.out, "rerunning %s %s alone\n", j.name(), name)
-			again := &job{pkg: j.pkg, race: j.race, final: true, flags: append(slices.Clone(j.flags), "-test.run="+exactly(name))}
+			again := &job{pkg: j.pkg, binary: j.binary, race: j.race, final: true, env: j.env, flags: j.flags, want: []string{name}}
 			r.run(ctx, again)
 			if again.err != nil || again.test(name).outcome != passed {
 				j.test(name).outcome = failed

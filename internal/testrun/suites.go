@@ -5,16 +5,16 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	"raftrig/internal/catalog"
 )
 
-// covered is what the short suite has passed in full, which the slow suite need not repeat.
+// covered is what the short suite has passed in full, which CI need not repeat.
 type covered struct {
 	Sources string
 	Tests   map[string][]string // by import path
@@ -22,91 +22,151 @@ type covered struct {
 
 func (r *runner) coveredFile() string { return filepath.Join(r.binaries, "short.json") }
 
+// short is make test.
 func (r *runner) short(ctx context.Context, _ []string) error {
-	r.began = time.Now()
 	done := covered{r.fingerprint(ctx), map[string][]string{}}
+	packages, err := r.packages(ctx, strings.Fields(r.pattern)...)
+	if err = errors.Join(err, os.RemoveAll(r.coveredFile())); err != nil {
+		return err
+	}
+	var units []*job
+	clusters := r.jobsOf(quick, packages, nil)
+	err = r.runStages(ctx, "For the rest, run make test-slow, or make test-slow PRODUCTS=etcd for one product; CI runs .ci/run.",
+		r.jobStage("lint", "gofmt, go mod tidy, vet and staticcheck", shell("lint", "scripts/lint-go.sh "+r.pattern)),
+		stage{"unit", "go test -short", func(ctx context.Context) (_ []*job, err error) {
+			units, err = r.unitTests(ctx, false, packages)
+			return units, err
+		}},
+		r.jobStage(quick, "a verified run of each Go library, the API, the manual's commands", clusters...))
+	if err != nil {
+		return err
+	}
+	for _, j := range slices.Concat(units, clusters) {
+		done.Tests[j.pkg.ImportPath] = append(done.Tests[j.pkg.ImportPath], j.passedInFull()...)
+	}
+	text, err := json.Marshal(done)
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(r.coveredFile(), text, 0o644)
+}
+
+// ci runs the stages that follow make test, or the named ones.
+func (r *runner) ci(ctx context.Context, names []string) error {
+	var done covered
+	text, _ := os.ReadFile(r.coveredFile())
+	if json.Unmarshal(text, &done) != nil || len(names) == 0 && done.Sources != r.fingerprint(ctx) {
+		return errors.New("make test has not passed on these sources: run it first")
+	}
+	packages, err := r.packages(ctx, strings.Fields(r.pattern)...)
+	guard, unguarded := noCompiler()
+	if err = errors.Join(err, unguarded, r.expectSkips(filepath.Join(r.dir, skipsFile))); err != nil {
+		return err
+	}
+	ofProducts, others, compiling := r.jobsOf(perProduct, packages, done.Tests), r.jobsOf(endToEnd, packages, done.Tests), r.jobsOf(compiles, packages, nil)
+	for _, j := range slices.Concat(ofProducts, others) {
+		j.env = guard
+	}
+	concurrent := slices.DeleteFunc(slices.Clone(packages), func(p *pkg) bool { return !p.concurrent || !p.race() })
+	stages := []stage{
+		r.buildStage(allProducts(), slices.Concat(ofProducts, others, compiling)),
+		r.jobStage("servers", "all lint, and the Rust, Java and C++ tests", append([]*job{shell("lint", "make -s lint")}, serverTests(allProducts())...)...),
+		{"race", "go test -short -race of concurrent packages", func(ctx context.Context) ([]*job, error) { return r.unitTests(ctx, true, concurrent) }},
+		r.jobStage(compiles, "installation, and other tests that compile", compiling...),
+		r.jobStage(perProduct, "conformance, verified runs and crash recovery", ofProducts...),
+		r.jobStage(endToEnd, "commands, fleets, the report page and releases", others...),
+	}
+	var known []string
+	for _, s := range stages {
+		known = append(known, s.name)
+	}
+	if err := among("stage", names, known); err != nil {
+		return err
+	}
+	return r.runStages(ctx, "", slices.DeleteFunc(stages, func(s stage) bool { return len(names) > 0 && !slices.Contains(names, s.name) })...)
+}
+
+// slow runs every test with the race detector, or the tests of some products. It overloads the
+// host on purpose, because contention exposes bugs.
+func (r *runner) slow(ctx context.Context, names []string) error {
+	if err := among("PRODUCTS: product", names, allProducts()); err != nil {
+		return err
+	}
 	packages, err := r.packages(ctx, strings.Fields(r.pattern)...)
 	if err != nil {
 		return err
 	}
-	var jobs []*job
-	for _, p := range packages {
-		jobs = append(jobs, &job{pkg: p, race: p.race(), flags: []string{"-test.short", "-test.timeout=10m"}})
+	jobs := r.matrix(packages, names)
+	if len(names) == 0 {
+		names = allProducts()
 	}
-	jobs = append(jobs, allocationJobs(packages)...)
-	if err := r.runAll(ctx, jobs); err != nil {
-		return err
-	}
-	for _, j := range jobs {
-		if !j.allocs {
-			done.Tests[j.pkg.ImportPath] = j.passedInFull()
-		}
-	}
-	text, err := json.Marshal(done)
-	if err == nil {
-		err = os.WriteFile(r.coveredFile(), text, 0o644)
-	}
-	return errors.Join(err, r.report(jobs))
+	return r.runStages(ctx, "", r.buildStage(names, jobs),
+		r.jobStage("servers", "the Rust, Java and C++ tests", serverTests(names)...),
+		r.jobStage("matrix", "every scenario, with the race detector", jobs...))
 }
 
-// allocationJobs repeat the tests named Alloc without the race detector, which distorts their counts.
-func allocationJobs(packages []*pkg) (jobs []*job) {
+// matrix returns jobs for all tests of the named products, or for all tests if none is named.
+func (r *runner) matrix(packages []*pkg, names []string) (jobs []*job) {
+	var last []*job
 	for _, p := range packages {
-		if p.race() && p.countsAllocations() {
-			jobs = append(jobs, &job{pkg: p, allocs: true, flags: []string{"-test.run=Alloc", "-test.timeout=10m"}})
+		j := &job{pkg: p, race: p.race(), slots: r.slots(slowOnly, p), flags: []string{"-test.timeout=45m"}}
+		switch {
+		case p.folder() == libraries:
+			for _, name := range names {
+				if r.withoutGo(name) {
+					for _, test := range slices.Sorted(maps.Keys(p.tests)) {
+						j.want = append(j.want, test+"/"+name)
+					}
+				}
+			}
+			if len(names) == 0 || j.want != nil {
+				last = append(last, j)
+			}
+		case len(names) == 0 || slices.Contains(names, p.product()):
+			jobs = append(jobs, j)
+			if p.race() && p.countsAllocations() { // the race detector distorts their counts
+				jobs = append(jobs, &job{pkg: p, flags: []string{"-test.run=Alloc", "-test.timeout=10m"}})
+			}
+		}
+	}
+	return append(jobs, last...)
+}
+
+func serverTests(products []string) (jobs []*job) {
+	for _, name := range products {
+		if catalog.Find(name).Class != catalog.Gateway {
+			jobs = append(jobs, makeIn(name, "check"))
 		}
 	}
 	return jobs
 }
 
-// slow runs every test except those that the short suite has passed in full on the same
-// sources. It keeps no list of slow tests, so no test can be missing from both suites.
-func (r *runner) slow(ctx context.Context, products []string) error {
-	r.began = time.Now()
-	var done covered
-	text, _ := os.ReadFile(r.coveredFile())
-	if json.Unmarshal(text, &done) != nil || done.Sources == "" || done.Sources != r.fingerprint(ctx) {
-		fmt.Fprintln(r.out, "make test has not run on these sources, so its tests are included")
-		done = covered{}
-	}
-	packages, err := r.packages(ctx, strings.Fields(r.pattern)...)
-	if err != nil {
-		return err
-	}
-	var jobs []*job
-	for _, p := range packages {
-		passed, left := done.Tests[p.ImportPath], false
-		for name := range p.tests {
-			left = left || !slices.Contains(passed, name)
-		}
-		if left {
-			jobs = append(jobs, &job{pkg: p, race: p.race(), flags: []string{"-test.timeout=45m", "-test.skip=" + exactly(passed...)}})
+func allProducts() []string { return catalog.Names(func(catalog.Product) bool { return true }) }
+
+// withoutGo reports whether a product is a library that has no Go package.
+func (r *runner) withoutGo(product string) bool {
+	sources, _ := filepath.Glob(filepath.Join(r.dir, product, "*.go"))
+	return sources == nil && catalog.Find(product).IsLibrary()
+}
+
+func among(what string, names, known []string) error {
+	for _, name := range names {
+		if !slices.Contains(known, name) {
+			return usageError{fmt.Errorf("%s %q is unknown: use %s", what, name, strings.Join(known, ", "))}
 		}
 	}
-	if done.Tests == nil {
-		jobs = append(jobs, allocationJobs(packages)...)
-	}
-	// Server tests mostly compile. They start once the first packages are under way.
-	var servers []*job
-	for _, product := range products {
-		servers = append(servers, &job{server: product, final: true})
-	}
-	jobs = slices.Insert(jobs, min(len(jobs), r.parallel-1), servers...)
-	if err := r.runAll(ctx, jobs); err != nil {
-		return err
-	}
-	return r.report(jobs)
+	return nil
 }
 
 // soak runs one product at a time and never reruns a failure.
 func (r *runner) soak(ctx context.Context, products []string) error {
-	r.began, r.parallel = time.Now(), 1
+	r.parallel = 1
 	r.env = append(r.env, fmt.Sprint("RAFTRIG_SOAK_ROUNDS=", r.rounds))
 	var jobs []*job
 	for _, product := range products {
 		folder, tests := product, "^TestProduct$/^(Soak|KilledWithData)$"
-		if sources, _ := filepath.Glob(filepath.Join(r.dir, product, "*.go")); sources == nil && catalog.Find(product).IsLibrary() {
-			folder, tests = "test/libraries", "^TestSoak$/^"+product+"$"
+		if r.withoutGo(product) {
+			folder, tests = libraries, "^TestSoak$/^"+product+"$"
 		}
 		packages, err := r.packages(ctx, "./"+folder)
 		if err != nil {
@@ -117,10 +177,7 @@ func (r *runner) soak(ctx context.Context, products []string) error {
 		}
 		jobs = append(jobs, &job{pkg: packages[0], live: r.out, final: true, flags: []string{"-test.timeout=0", "-test.run=" + tests}})
 	}
-	if err := r.runAll(ctx, jobs); err != nil {
-		return err
-	}
-	if err := r.report(jobs); err != nil {
+	if err := r.runStages(ctx, "", r.jobStage("soak", "safety checks under faults", jobs...)); err != nil {
 		return err
 	}
 	ran := false

@@ -2,12 +2,13 @@ package main
 
 import (
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
 	"time"
+
+	"raftrig/internal/short"
 )
 
 // sample is a package whose tests log each run in the file ran, and fail as SAMPLE says.
@@ -20,7 +21,7 @@ func ran(t *testing.T) (first bool) {
 	os.WriteFile("ran", append(before, t.Name()+" "...), 0o644)
 	return !strings.Contains(string(before), t.Name()+" ")
 }
-func slow(t *testing.T) { if testing.Short() { t.Skip("too slow") }; ran(t) }
+func slow(t *testing.T) { if testing.Short() { t.Skip("-short: too slow") }; ran(t) }
 func race() { n, done := 0, make(chan int); go func() { n++; close(done) }(); n++; <-done }
 
 func TestUnit(t *testing.T) { ran(t) }
@@ -58,9 +59,7 @@ func TestMain(m *testing.M) {
 }
 
 func TestSuites(t *testing.T) {
-	if testing.Short() {
-		t.Skip("builds a module")
-	}
+	short.Skip(t, "builds a module")
 	dir := t.TempDir()
 	write := func(name, text string) {
 		t.Helper()
@@ -73,21 +72,28 @@ func TestSuites(t *testing.T) {
 		t.Fatal(err)
 	}
 	write("p_test.go", sample)
-	write(".gitignore", "ran\nbin\n")
-	if err := exec.Command("git", "init", "-q", dir).Run(); err != nil {
-		t.Skip("git init: ", err)
-	}
+	done := map[string][]string{}
 	check := func(suite, how string, passes bool, wantRan, wantOut string) {
 		t.Helper()
 		write("ran", "")
 		var out strings.Builder
 		r := &runner{dir: dir, binaries: filepath.Join(dir, "bin"), out: &out, pattern: ".", parallel: 2, rounds: 1, env: []string{"SAMPLE=" + how}}
-		var err error
+		packages, err := r.packages(t.Context(), ".")
+		if err != nil {
+			t.Fatal(err)
+		}
+		run := func(jobs ...*job) error { return r.runStages(t.Context(), "", r.jobStage("sample", "", jobs...)) }
 		switch suite {
 		case "short":
-			err = r.short(t.Context(), nil)
+			j := &job{pkg: packages[0], race: true, short: true, flags: []string{"-test.short"}}
+			err = run(j)
+			done["p"] = j.passedInFull()
+		case "ci":
+			err = run(r.jobsOf(endToEnd, packages, done)...)
+		case "renamed":
+			err = run(&job{pkg: packages[0], want: []string{"TestUnit", "TestProduct/Gone"}})
 		case "slow":
-			err = r.slow(t.Context(), nil)
+			err = run(r.matrix(packages, nil)...)
 		case "soak":
 			err = r.soak(t.Context(), []string{"."})
 		}
@@ -99,39 +105,37 @@ func TestSuites(t *testing.T) {
 	const once, twice = "TestUnit TestProduct/Smoke", "TestUnit TestProduct/Smoke TestProduct/Smoke"
 	const all = "TestUnit TestSlow TestScaled TestProduct/Smoke TestProduct/Long"
 
-	// The two suites run each test once. Alone, or after an edit, the slow one runs all.
-	check("short", "", true, once, `SKIP: p TestSlow TestProduct/Long: too slow\n.*\nDONE 11 tests, 2 skipped in [\d.]+s\n$`)
-	check("slow", "", true, "TestSlow TestScaled TestProduct/Long", "")
-	write("notes", "")
-	check("slow", "", true, all, "make test has not run")
+	// CI runs what -short has skipped or reduced, and the slow suite runs all.
+	check("short", "", true, once, `skipped 2 tests that need .*\nDONE 11 tests, 2 skipped in [\d.]+s\n$`)
+	check("ci", "", true, "TestSlow TestScaled TestProduct/Smoke TestProduct/Long", "")
+	check("slow", "", true, all, "")
+	check("renamed", "", false, "TestUnit", "there is no test TestProduct/Gone")
 
 	// Only host noise is rerun.
-	check("short", "noise", true, twice, `FLAKY: p TestProduct/Smoke passed alone.*host noise: late\n.*1 flaky.*DONE 11 tests, 2 skipped in`)
-	check("short", "fatal error", true, twice, `FLAKY: p TestProduct/Smoke passed alone`)
-	check("short", "nested", true, twice, `FLAKY: p TestProduct/Smoke/Step passed alone`)
+	check("short", "noise", true, twice, `FLAKY: p \(-race\) TestProduct/Smoke passed alone.*host noise: late\n.*1 flaky.*DONE 11 tests, 2 skipped in`)
+	check("short", "fatal error", true, twice, `FLAKY: p \(-race\) TestProduct/Smoke passed alone`)
+	check("short", "nested", true, twice, `FLAKY: p \(-race\) TestProduct/Smoke/Step passed alone`)
 	check("short", "always", false, twice, `always late.*did not pass either.*DONE .* 1 failure in`)
 	check("short", "noise skip", false, twice, "did not pass either")
 	for _, how := range []string{"error", "imitation", "noise error", "noise silent", "error fatal", "cleanup fatal", "nested error", "race fatal", "noise panic", "noise exit"} {
-		check("short", how, false, once, "=== FAIL: p TestProduct/Smoke")
+		check("short", how, false, once, `=== FAIL: p \(-race\) TestProduct/Smoke`)
 	}
-	check("short", "many", false, "", `\A[^=]*\n\n=== Time.*DONE .* 5 failures in`)
+	check("short", "many", false, "", `\A=== sample: \nnoise[^\n]*\n=== FAIL.*DONE .* 5 failures in`)
 
 	check("soak", "", false, "", "") // TestProduct has no subtest Soak
 
-	// Alone, the slow suite also repeats the allocation tests without the race detector.
+	// The slow suite also repeats the allocation tests without the race detector.
 	write("p_test.go", sample+"func TestAllocs(t *testing.T) {}\n")
-	check("slow", "", true, all, `ok  \tp \(allocations\)`)
+	check("slow", "", true, all, `ok  \tp\t`)
 
-	write("p_test.go", sample+`func TestMain(*testing.M) { os.Stdout.WriteString("SKIP no device\n") }`)
-	check("short", "", true, "", "SKIP: p TestMain: no device")
+	write("p_test.go", sample+`func TestMain(*testing.M) { os.Stdout.WriteString("SKIP package: no device\n") }`)
+	check("short", "", true, "", `skipped p \(package\): no device`)
 }
 
 // The real harness finds diverged replicas and a duplicate completion, once. A second attempt
 // would pass, so marking either as host noise, or rerunning it, fails this test.
 func TestWrongResultsAreNotRerun(t *testing.T) {
-	if testing.Short() {
-		t.Skip("builds the cluster harness")
-	}
+	short.Skip(t, "builds the cluster harness")
 	var out strings.Builder
 	r := &runner{dir: ".", binaries: t.TempDir(), out: &out, parallel: 1, env: []string{"FIRST=" + t.TempDir()}}
 	packages, err := r.packages(t.Context(), "./testdata/wrong")
@@ -140,11 +144,7 @@ func TestWrongResultsAreNotRerun(t *testing.T) {
 	}
 	for name, want := range map[string]string{"TestDiverged": "agreement", "TestDuplicate/Closed": "it completed twice"} {
 		out.Reset()
-		jobs := []*job{{pkg: packages[0], flags: []string{"-test.run=" + exactly(name)}}}
-		if err := r.runAll(t.Context(), jobs); err != nil {
-			t.Fatal(err)
-		}
-		if err := r.report(jobs); err != errFailed || !strings.Contains(out.String(), want) || strings.Contains(out.String(), "rerunning") {
+		if err := r.runStages(t.Context(), "", r.jobStage("sample", "", &job{pkg: packages[0], want: []string{name}})); err != errFailed || !strings.Contains(out.String(), want) || strings.Contains(out.String(), "rerunning") {
 			t.Errorf("%s: %v\n%s", name, err, &out)
 		}
 	}
@@ -165,14 +165,13 @@ func TestOrphansAreCounted(t *testing.T) {
 }
 
 func TestSequentialPackagesStartNoGoroutine(t *testing.T) {
-	concurrent := regexp.MustCompile(`(?m)^\s*go \w|"sync(/atomic)?"|errgroup|AfterFunc`)
 	for _, path := range sequential {
 		files, _ := filepath.Glob(filepath.Join("../..", strings.TrimPrefix(path, "raftrig/"), "*.go"))
 		if len(files) == 0 {
 			t.Errorf("there is no package %s", path)
 		}
 		for _, file := range files {
-			if text, err := os.ReadFile(file); err != nil || !strings.HasSuffix(file, "_test.go") && concurrent.Match(text) {
+			if text, err := os.ReadFile(file); err != nil || !strings.HasSuffix(file, "_test.go") && concurrentRE.Match(text) {
 				t.Errorf("%s is concurrent: remove its package from sequential (%v)", file, err)
 			}
 		}

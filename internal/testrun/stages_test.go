@@ -1,0 +1,172 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"raftrig/internal/short"
+)
+
+// inModule returns a runner in a new module with these files.
+func inModule(t *testing.T, files map[string]string) (*runner, *strings.Builder) {
+	t.Helper()
+	out := new(strings.Builder)
+	r := &runner{dir: t.TempDir(), binaries: t.TempDir(), out: out, parallel: 2}
+	files["go.mod"] = "module p\n\ngo 1.26\n"
+	for name, text := range files {
+		put(t, filepath.Join(r.dir, name), text)
+	}
+	return r, out
+}
+
+// put backdates the file, because Go caches no result that depends on a very recent one.
+func put(t *testing.T, path, text string) {
+	t.Helper()
+	old := time.Now().Add(-time.Minute)
+	if err := errors.Join(os.WriteFile(path, []byte(text), 0o644), os.Chtimes(path, old, old)); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestStagesStopAtTheFirstFailure(t *testing.T) {
+	r, out := inModule(t, map[string]string{})
+	err := r.runStages(t.Context(), "", r.jobStage("one", "", shell("a", "true")), r.jobStage("two", "", shell("b", "echo broken; false")),
+		stage{"three", "", func(context.Context) ([]*job, error) { t.Error("it ran"); return nil, nil }})
+	if err != errFailed || !regexp.MustCompile(`(?s)broken\n.*one +passed.*two +FAILED.*three +not run\nDONE .* 1 failure`).MatchString(out.String()) {
+		t.Errorf("%v\n%s", err, out)
+	}
+}
+
+func TestUnexpectedSkipFails(t *testing.T) {
+	r, out := inModule(t, map[string]string{"skips": "\ufeff# comment\r\n\r\nlint \\(clippy\\): no cargo \r\n", "empty": "", "wrong": "\nlint\n"})
+	for _, c := range []struct {
+		file, line string
+		passes     bool
+	}{
+		{"skips", "clippy: no cargo here", true},
+		{"skips", "clippy: another reason", false},
+		{"skips", "shellcheck: no cargo", false},
+		{"skips", "clippy: " + short.Prefix + "but without that flag", false},
+		{"empty", "clippy: no cargo", false},
+	} {
+		out.Reset()
+		err := errors.Join(r.expectSkips(filepath.Join(r.dir, c.file)), r.runStages(t.Context(), "", r.jobStage("one", "", shell("lint", "echo SKIP "+c.line))))
+		if (err == nil) != c.passes || strings.Contains(out.String(), "unexpected skip: lint") == c.passes {
+			t.Errorf("%v: %v\n%s", c, err, out)
+		}
+	}
+	if err := r.expectSkips(filepath.Join(r.dir, "wrong")); err == nil || !strings.Contains(err.Error(), "wrong:2: ") {
+		t.Error(err)
+	}
+	if err := r.expectSkips("../../" + skipsFile); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestNothingCompilesBesideClusters(t *testing.T) {
+	short.Skip(t, "builds a module")
+	r, out := inModule(t, map[string]string{"main.go": "package main\nfunc main() {}\n"})
+	guard, err := noCompiler()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i, env := range [][]string{guard, nil, guard} { // to be built, building, and current
+		j := shell("build", "go build -buildvcs=false -o p .")
+		j.env = env
+		if err := r.runStages(t.Context(), "", r.jobStage("one", "", j)); (err != nil) != (i == 0) || !strings.Contains(out.String(), "nothing may compile") {
+			t.Fatalf("step %d: %v\n%s", i, err, out)
+		}
+	}
+}
+
+// A result is reused, but not after a change to a script that only a child process reads.
+func TestUnitResultsAreCached(t *testing.T) {
+	short.Skip(t, "builds a module")
+	helper, err := os.ReadFile("../short/short.go")
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, out := inModule(t, map[string]string{"short.go": string(helper), "script": "true", "p_test.go": `package short
+import ("os/exec"; "testing")
+func TestScript(t *testing.T) {
+	Input(t, "script")
+	if out, err := exec.Command("sh", "script").CombinedOutput(); err != nil { t.Fatalf("%s", out) }
+}`})
+	packages, err := r.packages(t.Context(), ".")
+	if err != nil {
+		t.Fatal(err)
+	}
+	check := func(passes bool, want string) {
+		t.Helper()
+		out.Reset()
+		err := r.runStages(t.Context(), "", stage{"unit", "", func(ctx context.Context) ([]*job, error) { return r.unitTests(ctx, false, packages) }})
+		if (err == nil) != passes || !strings.Contains(out.String(), want) {
+			t.Errorf("%v; want %q in\n%s", err, want, out)
+		}
+	}
+	check(true, ": 1 tests\n")
+	check(true, "1 of 1 packages cached")
+	put(t, filepath.Join(r.dir, "script"), "make --version")
+	check(false, "make: a test that runs this must call short.Skip")
+	put(t, filepath.Join(r.dir, "short.go"), "package short\n")
+	check(false, "undefined: Input")
+}
+
+func TestPlacements(t *testing.T) {
+	short.Skip(t, "runs go list")
+	r := &runner{dir: "../..", parallel: 4}
+	packages, err := r.packages(t.Context(), "./...")
+	if err != nil {
+		t.Fatal(err)
+	}
+	exists := map[string]bool{}
+	for _, p := range packages {
+		for name := range p.tests {
+			exists[p.folder()+" "+name] = true
+		}
+	}
+	for _, at := range placements {
+		for folder := range strings.FieldsSeq(at.folders) {
+			for name := range strings.FieldsSeq(at.tests) {
+				if top, _, _ := strings.Cut(name, "/"); !exists[folder+" "+top] {
+					t.Errorf("%s has no %s", folder, top)
+				}
+			}
+		}
+	}
+
+	inCI := map[string][]string{}
+	for _, j := range r.jobsOf(perProduct, packages, nil) {
+		inCI[j.subject()] = append(inCI[j.subject()], j.want...)
+	}
+	for _, product := range allProducts() {
+		folder, needs := product, essential
+		if r.withoutGo(product) {
+			folder, needs = libraries, "TestConformance TestFaults"
+		} else if product == "nats" {
+			needs = "TestProduct/Conformance TestProduct/RunAndVerify TestOutcomes"
+		}
+		for name := range strings.FieldsSeq(needs) {
+			if !slices.ContainsFunc(inCI[folder], func(w string) bool { return strings.HasPrefix(name+"/", w+"/") }) {
+				t.Errorf("CI does not run %s for %s", name, product)
+			}
+		}
+		selected := r.matrix(packages, []string{product})
+		if len(selected) == 0 || slices.ContainsFunc(selected, func(j *job) bool { return !strings.HasPrefix(j.subject()+"/", folder+"/") }) {
+			t.Errorf("make test-slow PRODUCTS=%s selects %d jobs, and must select only those of %s", product, len(selected), folder)
+		}
+	}
+	all := r.matrix(packages, nil)
+	for _, p := range packages {
+		if !slices.ContainsFunc(all, func(j *job) bool { return j.pkg == p && j.want == nil && j.race == p.race() }) {
+			t.Errorf("make test-slow leaves out tests of %s", p.folder())
+		}
+	}
+}
