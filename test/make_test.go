@@ -141,17 +141,17 @@ func (r *root) verdicts() map[string]record.Verdict {
 	return verdicts
 }
 
-// defects returns the reasons that a busy host does not explain.
+// defects returns the reasons that a busy host does not explain, and steps that injected nothing.
 func defects(v record.Verdict) []record.Reason {
-	codes := []string{"stray", "violated", "accounting"}
+	codes := []string{"stray", "violated", "accounting", "unmade"}
 	if !slices.ContainsFunc(v.Reasons, func(r record.Reason) bool { return r.Code == "away" || r.Code == "others" || r.Code == "stolen" }) {
-		codes = append(codes, "unmade", "node")
+		codes = append(codes, "node")
 	}
 	return slices.DeleteFunc(slices.Clone(v.Reasons), func(r record.Reason) bool { return !slices.Contains(codes, r.Code) })
 }
 
 func TestDefects(t *testing.T) {
-	for codes, want := range map[string]int{"lag gc": 0, "lag unmade node": 2, "others unmade node": 0, "away stray violated accounting node": 3} {
+	for codes, want := range map[string]int{"lag gc": 0, "lag unmade node": 2, "others unmade node": 1, "away stray violated accounting node": 3} {
 		var v record.Verdict
 		for code := range strings.FieldsSeq(codes) {
 			v.Reasons = append(v.Reasons, record.Reason{Code: code})

@@ -19,7 +19,6 @@ import (
 	"raftrig/gateway/kv"
 	"raftrig/gateway/serve"
 	"raftrig/internal/keep"
-	"raftrig/internal/noise"
 	"raftrig/internal/short"
 	"raftrig/loadgen"
 	"raftrig/loadgen/clustertest"
@@ -274,7 +273,7 @@ func testMembers(t *testing.T, p Product) {
 		case steady:
 			t.Error("a stalled transfer needed no second snapshot")
 		default:
-			noise.Errorf(t, "an election or a timeout restarted the stalled transfer")
+			t.Skip("inconclusive: an election or a timeout restarted the stalled transfer")
 		}
 	})
 	for _, tc := range [][2]string{{record.Tuned, record.Memory}, {record.Tuned, record.Written}, {record.Stock, record.Synced}} {

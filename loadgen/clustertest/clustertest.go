@@ -81,7 +81,8 @@ type Product struct {
 	// nil.
 	Form func(*Cluster)
 	// Cannot has what the product cannot do, by the name of the test that it would
-	// fail, the word that it refuses for -durable, or that flag, and why.
+	// fail, the word that it refuses for -durable, or that flag, and why. The key
+	// ReportSnapshots is for a product that sets Snapshots, and whose status omits them.
 	Cannot map[string]string
 	// FollowerReads are the levels beside Local that followers serve.
 	FollowerReads []loadgen.Consistency
