@@ -94,11 +94,19 @@ func TestLanesShareAChangingSchedule(t *testing.T) {
 
 func TestChangingScheduleDoesNotAllocate(t *testing.T) {
 	for _, arrival := range []Arrival{Uniform, Poisson} {
-		s := newSchedule(Config{Mode: Open, Arrival: arrival, Rate: 100, Burst: 1, Lanes: 2, Measure: 100 * time.Second, Change: &RateChange{RampTo: 5000}}, 1)
-		if n := testing.AllocsPerRun(1, func() {
-			for range 50_000 {
-				s.next()
+		// The count includes other goroutines, and is rounded down. Each run has an equal schedule,
+		// so one allocation of the schedule counts in full, and a stray one does not.
+		const runs = 20
+		var fresh []func()
+		for range runs + 1 {
+			s := newSchedule(Config{Mode: Open, Arrival: arrival, Rate: 100, Burst: 1, Lanes: 2, Measure: 100 * time.Second, Change: &RateChange{RampTo: 5000}}, 1)
+			fresh = append(fresh, func() { s.next() })
+		}
+		if n := testing.AllocsPerRun(runs, func() {
+			for range 100_000 {
+				fresh[0]()
 			}
+			fresh = fresh[1:]
 		}); n > 0 {
 			t.Errorf("%v: %v allocations", arrival, n)
 		}
