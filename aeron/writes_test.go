@@ -14,11 +14,13 @@ import (
 )
 
 // tool runs a program of the JDK.
-func tool(tb testing.TB, name string, args ...string) {
+func tool(tb testing.TB, name string, args ...string) string {
 	tb.Helper()
-	if out, err := exec.Command(name, args...).CombinedOutput(); err != nil {
+	out, err := exec.Command(name, args...).CombinedOutput()
+	if err != nil {
 		tb.Fatalf("%s %v: %v: %s", name, args, err, out)
 	}
+	return string(out)
 }
 
 // proven runs the client and returns the exit status, what it printed, and the record.
@@ -95,8 +97,18 @@ func TestSnapshotHasTheWrites(t *testing.T) {
 	prove()
 	count := c.Agreed().Count
 	home := filepath.Join(c.Local.Dir, fmt.Sprint("node", c.Leader()), "data")
-	tool(t, "java", "--add-opens", "java.base/jdk.internal.misc=ALL-UNNAMED", "-cp", p.Argv[slices.Index(p.Argv, "-jar")+1],
-		"io.aeron.cluster.ClusterTool", filepath.Join(home, "cluster"), "snapshot")
+	clusterTool := func(command string) string {
+		return tool(t, "java", "--add-opens", "java.base/jdk.internal.misc=ALL-UNNAMED", "-cp", p.Argv[slices.Index(p.Argv, "-jar")+1],
+			"io.aeron.cluster.ClusterTool", filepath.Join(home, "cluster"), command)
+	}
+	clusterTool("snapshot")
+	c.Until("the snapshot", func() string {
+		log := clusterTool("recording-log")
+		if strings.Contains(log, "type=SNAPSHOT") {
+			return ""
+		}
+		return "the recording log has none: " + log
+	})
 	prove("-lanes", "2", "-mode", "open", "-rate", "2k")
 	for id := range c.Hosts {
 		c.Kill(id + 1)

@@ -18,6 +18,7 @@ import (
 	"raftrig/gateway/conform"
 	"raftrig/internal/catalog"
 	"raftrig/internal/keep"
+	"raftrig/internal/safety"
 	"raftrig/internal/short"
 	"raftrig/record"
 )
@@ -80,6 +81,9 @@ func (l library) survives(options ...string) {
 	paths, _ := filepath.Glob(filepath.Join(l.root, "results", l.name, "2*.json"))
 	if len(paths) == 0 || err != nil && !strings.Contains(out, "] Error 3") {
 		l.t.Fatalf("%d records, %v\n%s", len(paths), err, out)
+	}
+	if strings.Contains(out, safety.NoSnapshot) {
+		l.t.Errorf("no node restarted from a snapshot\n%s", out)
 	}
 	for _, m := range regexp.MustCompile(`(?m)^skipped: (.*)`).FindAllStringSubmatch(out, -1) {
 		l.t.Run("step", func(t *testing.T) { t.Skip(m[1]) })
