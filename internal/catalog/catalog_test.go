@@ -132,6 +132,7 @@ func TestUnsupported(t *testing.T) {
 
 // Make and Go list the same products, and each declaration agrees with its Makefile.
 func TestDeclarations(t *testing.T) {
+	short.Skip(t, "runs make")
 	w, err := rig.At(repository)
 	if err != nil {
 		t.Fatal(err)

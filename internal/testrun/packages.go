@@ -20,7 +20,7 @@ import (
 
 // longest are the folders whose tests take minutes. They start first, in this order. TestProduct
 // stands for all packages that have that test.
-var longest = strings.Fields(`test deploy test/libraries etcdraft etcd nats TestProduct compat fleet loadgen/cli
+var longest = strings.Fields(`test deploy test/libraries etcdraft TestProduct compat fleet loadgen/cli
 	internal/cmd/sweepcmd loadgen/conformance internal/detect loadgen power gateway record`)
 
 // sequential are packages that start no goroutine and whose tests compute for seconds. The race

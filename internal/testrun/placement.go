@@ -1,7 +1,10 @@
 package main
 
 import (
+	_ "embed"
 	"maps"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -14,46 +17,35 @@ const (
 	perProduct = "products"  // the default for a product's tests
 	endToEnd   = "e2e"       // the default for all others
 	compiles   = "toolchain" // tests that compile, and therefore run beside no other cluster
-	slowOnly   = ""          // only in make test-slow
+	slowOnly   = "slow"      // only in make test-slow
 )
 
 // essential are the scenarios that every product keeps in CI.
 const essential = "TestProduct/Conformance TestProduct/RunAndVerify TestProduct/KilledWithData/written"
 
-// placement puts tests into another stage than their default. Naming a subtest leaves the
-// others of its test to make test-slow, except in the stage of make test.
+// placement is a line of placements.txt, for one of its folders.
 type placement struct {
-	stage, folders, tests string
-	race                  bool
+	stage string
+	race  bool
+	tests []string
 }
 
-var placements = []placement{
-	{stage: quick, folders: "etcdraft hashiraft dragonboat", tests: "TestProduct/RunAndVerify"},
-	{stage: quick, folders: "compat", tests: "TestGoAPI TestJSONKeys"},
-	{stage: quick, folders: "internal/testrun", tests: "TestPlacements"},
-	{stage: quick, folders: "internal/cmd/raftrigcmd internal/cmd/fleetcmd internal/cmd/sweepcmd internal/cmd/recordcmd internal/cmd/modelcmd", tests: "TestDocumentedCommands"},
+//go:embed placements.txt
+var placementsText string
 
-	// etcdraft runs every scenario, which tests the harness and the gateway.
-	{stage: perProduct, folders: "etcdraft", tests: "TestProduct"},
-	{stage: perProduct, folders: "hashiraft dragonboat", tests: essential + " TestProduct/CommonFrontEnd"},
-	{stage: perProduct, folders: "aeron braft etcd openraft", tests: essential},
-	{stage: perProduct, folders: "nats example/client", tests: "TestProduct/Conformance TestProduct/RunAndVerify"},
-	{stage: perProduct, folders: "nats", tests: "TestOutcomes"}, // its crash recovery
-	{stage: perProduct, folders: "etcd", tests: "TestProduct/Soak"},
-	{stage: perProduct, folders: "etcdraft hashiraft dragonboat", tests: "TestProduct/LeaderKilledInMidRun", race: true},
-
-	{stage: compiles, folders: "test", tests: "TestInstall"},
-	{stage: compiles, folders: "braft", tests: "TestProgramWantsMoreThanGlibc"},
-	{stage: compiles, folders: "hashiraft", tests: "TestServerTellsItsBuild"},
-	{stage: compiles, folders: "internal/planted", tests: "TestMutantsApply"},
-	{stage: compiles, folders: "internal/testrun", tests: "TestSuites TestWrongResultsAreNotRerun TestNothingCompilesBesideClusters TestUnitResultsAreCached"},
-
-	{stage: slowOnly, folders: "aeron", tests: "TestDriverKilledInMidRun TestFaultsAreFound TestSessionLimit TestSnapshotHasTheWrites"},
-	{stage: slowOnly, folders: "example/client", tests: "TestSearchFindsKnownCapacity TestSearchRejectsPeriodicStall"},
-	{stage: slowOnly, folders: "internal/cmd/sweepcmd", tests: "TestPullRequest"},
-	{stage: slowOnly, folders: "internal/detect", tests: "TestRound"},
-	{stage: slowOnly, folders: "test", tests: "TestCalibrate TestProductPage"},
-}
+// placements are by folder. TestPlacements checks their stages and names.
+var placements = func() map[string][]placement {
+	all := map[string][]placement{}
+	for line := range strings.Lines(placementsText) {
+		if words := strings.Fields(line); len(words) > 1 && words[0] != "#" {
+			stage, race := strings.CutSuffix(words[0], "+race")
+			for folder := range strings.SplitSeq(words[1], ",") {
+				all[folder] = append(all[folder], placement{stage, race, words[2:]})
+			}
+		}
+	}
+	return all
+}()
 
 // libraries is the package that tests the products which have no Go package.
 const libraries = "test/libraries"
@@ -72,17 +64,18 @@ func (r *runner) jobsOf(stage string, packages []*pkg, done map[string][]string)
 		for _, name := range done[p.ImportPath] {
 			delete(left, name)
 		}
-		for _, at := range placements {
-			if !slices.Contains(strings.Fields(at.folders), p.folder()) {
-				continue
+		for _, at := range placements[p.folder()] {
+			if at.stage == stage {
+				want[at.race] = append(want[at.race], at.tests...)
 			}
-			for name := range strings.FieldsSeq(at.tests) {
-				if top, _, _ := strings.Cut(name, "/"); at.stage != quick {
-					delete(left, top)
-				}
-				if at.stage == stage {
-					want[at.race] = append(want[at.race], name)
-				}
+			if at.stage != quick && !at.race {
+				maps.DeleteFunc(left, func(name string, _ bool) bool { return slices.Contains(at.tests, name) })
+			}
+		}
+		if _, ok := left["TestProduct"]; ok && p.product() != "" {
+			delete(left, "TestProduct")
+			for name := range strings.FieldsSeq(essential) {
+				left[name] = false
 			}
 		}
 		if isProduct := p.product() != "" || p.folder() == libraries; stage == perProduct && isProduct || stage == endToEnd && !isProduct {
@@ -100,10 +93,11 @@ func (r *runner) jobsOf(stage string, packages []*pkg, done map[string][]string)
 
 // slots returns the share of the host that a package's tests take in a stage.
 func (r *runner) slots(stage string, p *pkg) int {
+	_, noJVM := os.Stat(filepath.Join(p.Dir, "server/pom.xml"))
 	switch name := p.folder(); {
 	case name == "test" && stage == compiles, name == libraries && stage == slowOnly:
 		return r.parallel
-	case name == libraries, name == "aeron": // JVMs that share a core elect no leader in time
+	case name == libraries, noJVM == nil: // JVMs that share a core elect no leader in time
 		return r.parallel/2 + 1
 	}
 	return 1

@@ -132,9 +132,12 @@ func TestPlacements(t *testing.T) {
 			exists[p.folder()+" "+name] = true
 		}
 	}
-	for _, at := range placements {
-		for folder := range strings.FieldsSeq(at.folders) {
-			for name := range strings.FieldsSeq(at.tests) {
+	for folder, all := range placements {
+		for _, at := range all {
+			if !slices.Contains([]string{quick, perProduct, endToEnd, compiles, slowOnly}, at.stage) || len(at.tests) == 0 {
+				t.Errorf("%s: unknown stage, or no test: %v", folder, at)
+			}
+			for _, name := range at.tests {
 				if top, _, _ := strings.Cut(name, "/"); !exists[folder+" "+top] {
 					t.Errorf("%s has no %s", folder, top)
 				}

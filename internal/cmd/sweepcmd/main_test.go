@@ -33,11 +33,11 @@ func TestMain(m *testing.M) {
 }
 
 func TestScripts(t *testing.T) {
+	short.Skip(t, "runs make")
 	published, err := filepath.Abs("../../../sweep/published")
 	if err != nil {
 		t.Fatal(err)
 	}
-	short.Input(t, published)
 	testscript.Run(t, testscript.Params{
 		Dir: "testdata/script",
 		Setup: func(e *testscript.Env) error {
