@@ -1,5 +1,5 @@
 // Package libraries tests the built-in libraries that have no Go package of their own, through
-// their Makefiles. The suites run it alone, because JVMs that share a core start too slowly.
+// their Makefiles. It gets most of the host, because JVMs that share a core start too slowly.
 package libraries
 
 import (
@@ -73,17 +73,14 @@ func (l library) must(args ...string) string {
 	return out
 }
 
-// survives makes fault runs, each of which must inject every step and pass the safety check.
-// The host may make a run INVALID.
+// survives makes fault runs, each of which must inject every step, restart a node from a snapshot
+// and pass the safety check. The host may make a run INVALID.
 func (l library) survives(options ...string) {
 	l.t.Helper()
 	out, err := l.make(append([]string{"faults"}, options...)...)
 	paths, _ := filepath.Glob(filepath.Join(l.root, "results", l.name, "2*.json"))
 	if len(paths) == 0 || err != nil && !strings.Contains(out, "] Error 3") {
 		l.t.Fatalf("%d records, %v\n%s", len(paths), err, out)
-	}
-	if strings.Contains(out, safety.NoSnapshot) {
-		l.t.Errorf("no node restarted from a snapshot\n%s", out)
 	}
 	for _, m := range regexp.MustCompile(`(?m)^skipped: (.*)`).FindAllStringSubmatch(out, -1) {
 		l.t.Run("step", func(t *testing.T) { t.Skip(m[1]) })
@@ -95,6 +92,9 @@ func (l library) survives(options ...string) {
 		}
 		if !slices.ContainsFunc(run.Faults, func(f record.Fault) bool { return !f.Skipped }) {
 			l.t.Errorf("%s has no fault\n%s", path, out)
+		}
+		if note := safety.Unreached(run); note != "" {
+			l.t.Errorf("%s: %s\n%s", path, note, out)
 		}
 		if run.Proof.State != record.Held || run.Measured.OK == 0 {
 			l.t.Errorf("%d requests served; %s: %s\n%s", run.Measured.OK, run.Proof.State, run.Proof.Text, out)
