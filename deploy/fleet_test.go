@@ -203,7 +203,9 @@ func TestFleet(t *testing.T) {
 			t.Error("nothing tells that they have")
 		}
 	})
+	topology, clients := MultiAZ, 2 // CI goes from "a product on it" to "destroy"
 	step("anew, in one zone", func(t *testing.T) {
+		topology, clients = SingleAZ, 1
 		r := l.succeeds(deploy("TOPOLOGY="+SingleAZ, "CLUSTER=3", "CLIENTS=1"))
 		says(r, "plan: 4 to add, ")
 		l.inventory(SingleAZ, 3, 1)
@@ -222,7 +224,7 @@ func TestFleet(t *testing.T) {
 		client := hosts[slices.IndexFunc(hosts, func(x host) bool { return x.name == "client" })]
 		h.write(t, filepath.Join("home-"+client.public, "raftrig/results/hashiraft/last.json"), "{}", 0o644)
 		l.fails(l.make("destroy"), "the answer was not yes (YES=1 skips the question)")
-		l.inventory(SingleAZ, 3, 1)
+		l.inventory(topology, 3, clients)
 		e.fail(t, fault{Action: "*", Code: "ExpiredToken", Message: "The security token included in the request is expired"})
 		r := l.make("destroy", "YES=1")
 		says(r, "fetched: results/hashiraft/last.json\n")

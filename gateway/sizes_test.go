@@ -17,7 +17,7 @@ func TestEncodesAMixOfSizes(t *testing.T) {
 	msg := make([]byte, 0, p.most)
 	for number := range uint64(50) {
 		op := loadgen.Operation{Key: 7, Number: number + 1, Timed: true}
-		if n := testing.AllocsPerRun(1, func() { msg = p.encode(msg[:0], 1<<32-1, op) }); n != 0 {
+		if n := testing.AllocsPerRun(10, func() { msg = p.encode(msg[:0], 1<<32-1, op) }); n != 0 {
 			t.Fatalf("%v allocations", n)
 		}
 		var request gatewaypb.ProposeRequest

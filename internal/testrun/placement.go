@@ -11,12 +11,13 @@ import (
 	"raftrig/internal/catalog"
 )
 
-// The stages that run the tests which -short skips.
+// The stages that placements.txt can name.
 const (
 	quick      = "cluster"   // in make test
 	perProduct = "products"  // the default for a product's tests
 	endToEnd   = "e2e"       // the default for all others
 	compiles   = "toolchain" // tests that compile, and therefore run beside no other cluster
+	racing     = "race"      // in place of all the unit tests of a package
 	slowOnly   = "slow"      // only in make test-slow
 )
 
@@ -40,7 +41,7 @@ var placements = func() map[string][]placement {
 		if words := strings.Fields(line); len(words) > 1 && words[0] != "#" {
 			stage, race := strings.CutSuffix(words[0], "+race")
 			for folder := range strings.SplitSeq(words[1], ",") {
-				all[folder] = append(all[folder], placement{stage, race, words[2:]})
+				all[folder] = append(all[folder], placement{stage, race || stage == racing, words[2:]})
 			}
 		}
 	}
@@ -68,8 +69,10 @@ func (r *runner) jobsOf(stage string, packages []*pkg, done map[string][]string)
 			if at.stage == stage {
 				want[at.race] = append(want[at.race], at.tests...)
 			}
-			if at.stage != quick && !at.race {
-				maps.DeleteFunc(left, func(name string, _ bool) bool { return slices.Contains(at.tests, name) })
+			for _, name := range at.tests {
+				if top, _, _ := strings.Cut(name, "/"); at.stage != quick && !at.race && !strings.HasPrefix(name, "TestProduct/") {
+					delete(left, top)
+				}
 			}
 		}
 		if _, ok := left["TestProduct"]; ok && p.product() != "" {

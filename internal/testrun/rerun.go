@@ -59,10 +59,11 @@ func unit(name string) string {
 func (r *runner) rerun(ctx context.Context, jobs []*job) {
 	count := 0
 	for _, j := range jobs {
-		if count += len(j.noisy); j.err != nil && j.err != errNoise || count > maxReruns {
+		if count += len(j.noisy); j.err != nil && j.err != errNoise || r.reruns+count > maxReruns {
 			return
 		}
 	}
+	r.reruns += count
 	for _, j := range jobs {
 		flaky := 0
 		for _, name := range j.noisy {

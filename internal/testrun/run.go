@@ -29,6 +29,7 @@ type runner struct {
 	parallel  int
 	rounds    int
 	env       []string
+	reruns    int              // of all stages so far
 	test2json string           // the program
 	expected  []*regexp.Regexp // the skips that are no failure; nil for all
 }

@@ -67,12 +67,11 @@ func (r *runner) ci(ctx context.Context, names []string) error {
 	for _, j := range slices.Concat(ofProducts, others) {
 		j.env = guard
 	}
-	concurrent := slices.DeleteFunc(slices.Clone(packages), func(p *pkg) bool { return !p.concurrent || !p.race() })
 	stages := []stage{
 		r.buildStage(allProducts(), slices.Concat(ofProducts, others, compiling)),
 		r.jobStage("servers", "all lint, and the Rust, Java and C++ tests", append([]*job{shell("lint", "make -s lint")}, serverTests(allProducts())...)...),
-		{"race", "go test -short -race of concurrent packages", func(ctx context.Context) ([]*job, error) { return r.unitTests(ctx, true, concurrent) }},
 		r.jobStage(compiles, "installation, and other tests that compile", compiling...),
+		r.raceStage(packages),
 		r.jobStage(perProduct, "conformance, verified runs and crash recovery", ofProducts...),
 		r.jobStage(endToEnd, "commands, fleets, the report page and releases", others...),
 	}
@@ -83,7 +82,22 @@ func (r *runner) ci(ctx context.Context, names []string) error {
 	if err := among("stage", names, known); err != nil {
 		return err
 	}
-	return r.runStages(ctx, "", slices.DeleteFunc(stages, func(s stage) bool { return len(names) > 0 && !slices.Contains(names, s.name) })...)
+	return r.runStages(ctx, "For the rest, run make test-slow.", slices.DeleteFunc(stages, func(s stage) bool { return len(names) > 0 && !slices.Contains(names, s.name) })...)
+}
+
+// raceStage runs the unit tests of concurrent packages, or those that are placed in this stage.
+func (r *runner) raceStage(packages []*pkg) stage {
+	placed := r.jobsOf(racing, packages, nil)
+	whole := slices.DeleteFunc(slices.Clone(packages), func(p *pkg) bool {
+		return !p.concurrent || !p.race() || slices.ContainsFunc(placed, func(j *job) bool { return j.pkg == p })
+	})
+	return stage{racing, "go test -short -race of concurrent packages", func(ctx context.Context) ([]*job, error) {
+		jobs, err := r.unitTests(ctx, true, whole)
+		if err != nil {
+			return jobs, err
+		}
+		return append(jobs, placed...), r.runAll(ctx, placed)
+	}}
 }
 
 // slow runs every test with the race detector, or the tests of some products. It overloads the
