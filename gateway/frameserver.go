@@ -159,6 +159,8 @@ func (f *frameServer) writeAll() {
 		if now != known {
 			known = now
 			f.wakeAll() // to tell the other clients too
+		} else if !stopping && f.serving.Err() != nil {
+			f.wakeAll() // Stop's own wakeup has missed the connections that were still scheduled
 		}
 	}
 }

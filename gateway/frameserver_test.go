@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"maps"
 	"net/netip"
 	"slices"
 	"strings"
@@ -274,4 +275,40 @@ func FuzzCommonInput(f *testing.F) {
 			t.Fatalf("%x: %d proposals and %d bytes remain", data, c.outstanding, s.bytes.Load())
 		}
 	})
+}
+
+// The server stops while its writer is in the middle of a batch. A connection later in that
+// batch is still scheduled, so the wakeup of the stop does not schedule it again.
+func TestCommonStopDuringABatch(t *testing.T) {
+	f := newServerFixture(t, &serverScript{}, ServerOptions{LeadershipPoll: time.Hour})
+	for range 3 {
+		serverRecv(t, f.open(t))
+	}
+	streams := func() []*stream {
+		f.server.mu.Lock()
+		defer f.server.mu.Unlock()
+		return slices.Collect(maps.Keys(f.server.streams))
+	}
+	// The writer blocks at a locked stream. A pause that is too short cannot fail the test.
+	pause := func() { time.Sleep(20 * time.Millisecond) }
+	pause()
+	all := streams()
+	all[0].mu.Lock()
+	all[0].wake()
+	pause()
+	all[1].mu.Lock()
+	all[1].wake()
+	all[2].wake()
+	all[0].mu.Unlock()
+	pause()
+	f.server.stop()
+	for _, st := range all {
+		st.wake()
+	}
+	all[1].mu.Unlock()
+	for began := time.Now(); len(streams()) > 0; pause() {
+		if time.Since(began) > serverPatience {
+			t.Fatal("a stream did not end")
+		}
+	}
 }
