@@ -11,6 +11,7 @@ import (
 
 	"raftrig/fleet/internal/files"
 	"raftrig/fleet/internal/inventory"
+	"raftrig/internal/capability"
 )
 
 // shellWords is what stands between an argument and a shell: whatever it holds,
@@ -208,6 +209,7 @@ func FuzzSums(f *testing.F) {
 }
 
 func TestSSHKeyFile(t *testing.T) {
+	capability.Require(t, capability.Debian("ssh", "openssh-client"))
 	t.Parallel()
 	dir := t.TempDir()
 	write := func(name, text string, mode os.FileMode) string {
