@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -21,9 +22,8 @@ var logPrefixRE = regexp.MustCompile(`(?m)^\s*\w+\.go:\d+: `)
 // reason returns the first line of the last message of a skipped test.
 func (t *test) reason() string {
 	messages := logPrefixRE.Split(t.output.String(), -1)
-	// testscript logs its transcript after the reason.
-	if i := slices.IndexFunc(messages, func(m string) bool { return strings.HasPrefix(m, short.Prefix) }); i >= 0 {
-		messages = messages[:i+1]
+	if last := len(messages) - 1; last > 0 && strings.HasPrefix(messages[last], "WORK=$WORK") {
+		messages = messages[:last] // testscript logs its transcript after the reason
 	}
 	line, _, _ := strings.Cut(strings.TrimSpace(messages[len(messages)-1]), "\n")
 	return line
@@ -48,11 +48,16 @@ func skipsOf(jobs []*job) (all []skip) {
 	return all
 }
 
-// skips prints one line per reason. All reasons of -short count as one.
+// shownReasons keeps the summary short on a host that lacks much.
+const shownReasons = 5
+
+// skips prints the commonest reasons, and writes all to a file. Those of -short count as one.
 func (r *runner) skips(jobs []*job) {
 	var reasons []string
 	tests, long := map[string][]string{}, 0
+	var list []byte
 	for _, s := range skipsOf(jobs) {
+		list = fmt.Appendf(list, "%s: %s\n", s.test, s.reason)
 		if strings.HasPrefix(s.reason, short.Prefix) {
 			long++
 			continue
@@ -62,7 +67,14 @@ func (r *runner) skips(jobs []*job) {
 		}
 		tests[s.reason] = append(tests[s.reason], s.test)
 	}
-	for _, reason := range reasons {
+	file := filepath.Join(r.binaries, "skipped.txt")
+	written := os.WriteFile(file, list, 0o644) == nil
+	slices.SortStableFunc(reasons, func(a, b string) int { return len(tests[b]) - len(tests[a]) })
+	for i, reason := range reasons {
+		if i == shownReasons && written {
+			fmt.Fprintf(r.out, "skipped tests for %d other reasons: see %s\n", len(reasons)-i, file)
+			break
+		}
 		names := tests[reason][0]
 		if more := len(tests[reason]) - 1; more > 0 {
 			names += fmt.Sprintf(" and %d more", more)

@@ -70,6 +70,15 @@ func TestUnexpectedSkipFails(t *testing.T) {
 	}
 }
 
+func TestSummaryOfSkipsIsShort(t *testing.T) {
+	r, out := inModule(t, map[string]string{})
+	err := r.runStages(t.Context(), "", r.jobStage("one", "", shell("lint", `for i in 1 2 3 4 5 6 7 8; do echo "SKIP tool$i: lacks $i"; done`)))
+	list, _ := os.ReadFile(filepath.Join(r.binaries, "skipped.txt"))
+	if err != nil || strings.Count(out.String(), "lacks") != 5 || !strings.Contains(out.String(), "3 other reasons") || strings.Count(string(list), "lacks") != 8 {
+		t.Errorf("%v\n%s%s", err, out, list)
+	}
+}
+
 func TestNothingCompilesBesideClusters(t *testing.T) {
 	short.Skip(t, "builds a module")
 	r, out := inModule(t, map[string]string{"main.go": "package main\nfunc main() {}\n"})
