@@ -62,6 +62,7 @@ func (o importOrder) allows(from, to string) bool {
 }
 
 func TestImportOrder(t *testing.T) {
+	readsRepository(t)
 	o := readImportOrder(t)
 	for _, pair := range [][2]string{
 		{"record", "loadgen"}, {"loadgen/cli", "etcd"}, {"etcd", "nats"}, {"etcd/client", "sweep/engine"}, {"rig", "sweep/ladder"},

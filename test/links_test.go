@@ -73,6 +73,7 @@ func brokenLinks(t *testing.T, files fs.FS) (broken []string, checked int) {
 }
 
 func TestMarkdownLinks(t *testing.T) {
+	readsRepository(t)
 	if broken, checked := brokenLinks(t, os.DirFS(".")); len(broken) > 0 || checked == 0 {
 		t.Errorf("of %d links these are broken:\n%s", checked, strings.Join(broken, "\n"))
 	}

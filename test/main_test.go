@@ -19,3 +19,12 @@ func TestMain(m *testing.M) {
 	}
 	m.Run()
 }
+
+// readsRepository is for a test that runs with -short. Go's result cache does not see the change of
+// directory in TestMain, and would look for the test's inputs in the wrong folder.
+func readsRepository(t *testing.T) {
+	t.Helper()
+	if err := os.Chdir("."); err != nil {
+		t.Fatal(err)
+	}
+}

@@ -13,6 +13,7 @@ import (
 // docs/adding-a-product.md is true: the files have what it quotes, and what it says to type works,
 // in a repository of one's own and in a module within this one.
 func TestProductPage(t *testing.T) {
+	readsRepository(t)
 	t.Parallel()
 	page, err := os.ReadFile("docs/adding-a-product.md")
 	if err != nil {

@@ -106,6 +106,7 @@ func stepFor(t *testing.T, command string) quickStep {
 }
 
 func TestQuickStartIsCovered(t *testing.T) {
+	readsRepository(t)
 	used := map[string]bool{}
 	for _, command := range quickStart(t) {
 		used[stepFor(t, command).prefix] = true
