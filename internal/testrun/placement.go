@@ -57,8 +57,8 @@ func (p *pkg) product() string {
 	return catalog.Find(top).Name
 }
 
-// jobsOf returns the jobs of a stage. Every test that make test has not passed in full, and that
-// has no placement, is in its default stage, so a new test cannot be forgotten.
+// jobsOf returns the jobs of a stage. Every top-level test that make test has not passed in full,
+// and that has no placement, is in its default stage.
 func (r *runner) jobsOf(stage string, packages []*pkg, done map[string][]string) (jobs []*job) {
 	for _, p := range packages {
 		want, left := map[bool][]string{}, maps.Clone(p.tests)
@@ -82,7 +82,7 @@ func (r *runner) jobsOf(stage string, packages []*pkg, done map[string][]string)
 			}
 		}
 		if isProduct := p.product() != "" || p.folder() == libraries; stage == perProduct && isProduct || stage == endToEnd && !isProduct {
-			race := p.folder() == "fleet" // no unit test reaches its goroutines for ssh
+			race := p.folder() == "fleet" || p.folder() == "deploy" // no unit test reaches their goroutines for ssh
 			want[race] = append(want[race], slices.Sorted(maps.Keys(left))...)
 		}
 		for _, race := range []bool{false, true} {

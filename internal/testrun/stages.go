@@ -35,7 +35,7 @@ func (r *runner) runStages(ctx context.Context, next string, stages ...stage) er
 		r.times(jobs, start)
 		r.failures(jobs)
 		all, failure = append(all, jobs...), err
-		if slices.ContainsFunc(jobs, func(j *job) bool { return j.err != nil }) {
+		if err == nil && slices.ContainsFunc(jobs, func(j *job) bool { return j.err != nil }) {
 			failure = errFailed
 		}
 		word := "passed"

@@ -51,7 +51,7 @@ func (r *runner) short(ctx context.Context, _ []string) error {
 	return os.WriteFile(r.coveredFile(), text, 0o644)
 }
 
-// ci runs the stages that follow make test, or the named ones.
+// ci runs the stages that follow make test, or the build and the named ones.
 func (r *runner) ci(ctx context.Context, names []string) error {
 	var done covered
 	text, _ := os.ReadFile(r.coveredFile())
@@ -82,7 +82,7 @@ func (r *runner) ci(ctx context.Context, names []string) error {
 	if err := among("stage", names, known); err != nil {
 		return err
 	}
-	return r.runStages(ctx, "For the rest, run make test-slow.", slices.DeleteFunc(stages, func(s stage) bool { return len(names) > 0 && !slices.Contains(names, s.name) })...)
+	return r.runStages(ctx, "For the rest, run make test-slow.", slices.DeleteFunc(stages, func(s stage) bool { return len(names) > 0 && s.name != "build" && !slices.Contains(names, s.name) })...)
 }
 
 // raceStage runs the unit tests of concurrent packages, or those that are placed in this stage.

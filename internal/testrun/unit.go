@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -55,7 +54,10 @@ func (r *runner) unitTests(ctx context.Context, race bool, packages []*pkg) (job
 			j.readPrintedSkips()
 		}
 	}
-	return jobs, errors.Join(failure, err)
+	if failure != nil {
+		return jobs, errFailed // gotestsum has printed why
+	}
+	return jobs, err
 }
 
 // install returns the program of MODULE@VERSION, and needs the network only the first time.
