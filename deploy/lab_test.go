@@ -25,6 +25,7 @@ import (
 
 	"raftrig/fleet"
 	"raftrig/internal/capability"
+	"raftrig/internal/keep"
 )
 
 // lack skips a test for what the machine lacks, or fails it with TF_REQUIRED=1.
@@ -219,6 +220,7 @@ func startHosts(t *testing.T, booted bool) *hostsByProxy {
 	}
 	capability.Require(t, capability.Login)
 	h := &hostsByProxy{dir: t.TempDir(), booted: booted}
+	t.Cleanup(keep.Files(t))
 	h.key = filepath.Join(h.dir, "key")
 	if os.Geteuid() == 0 {
 		// sshd wants it, and a package that never started its service has not

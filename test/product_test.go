@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"raftrig/internal/keep"
 	"raftrig/internal/short"
 )
 
@@ -36,6 +37,7 @@ func TestProductPage(t *testing.T) {
 		t.Fatal(err)
 	}
 	parent := t.TempDir()
+	t.Cleanup(keep.Files(t))
 	r := &root{t: t, dir: filepath.Join(parent, "raftrig")}
 	r.env = []string{"TMPDIR=" + parent, "HERE=" + here, "WARMUP=0.2s", "MEASURE=2s", "FLAGS=" + lenient}
 	sh := func(script string) string {

@@ -17,6 +17,7 @@ import (
 
 	"raftrig/fleet"
 	"raftrig/internal/capability"
+	"raftrig/internal/keep"
 )
 
 func TestMain(m *testing.M) {
@@ -40,8 +41,10 @@ func server() {
 
 func TestScripts(t *testing.T) {
 	netns := fmt.Sprintf("fleet%d", os.Getpid())
+	t.Cleanup(keep.Files(t))
 	testscript.Run(t, testscript.Params{
-		Dir: "testdata",
+		WorkdirRoot: t.TempDir(),
+		Dir:         "testdata",
 		Condition: func(cond string) (bool, error) {
 			switch cond {
 			case "netns":
