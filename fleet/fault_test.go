@@ -406,7 +406,9 @@ func TestFaultsOfNetwork(t *testing.T) {
 // Over ssh the same code does it, and ends with the connection.
 func TestFaultsOverSSH(t *testing.T) {
 	t.Parallel()
-	f := pushed(t)
+	// A partition on the loopback device affects every process, so no other test may use these addresses.
+	f := openSSHOn(t, []string{"127.0.32.11", "127.0.32.12", "127.0.32.13", "127.0.32.14"}, nil)
+	f.place(t)
 	env := []string{helperEnv + "=1", "GORACE=atexit_sleep_ms=0"}
 	if _, err := f.Start(t.Context(), Command{Argv: []string{"{root}/bin/fleet", "hang"}, Env: env}); err != nil {
 		t.Fatal(err)

@@ -38,11 +38,16 @@ type sshFleet struct {
 // openSSH gives such a fleet; change may spoil its inventory.
 func openSSH(t *testing.T, change func(*Inventory)) *sshFleet {
 	t.Helper()
-	ports, err := FreePorts(1, fleettest.Hosts...)
+	return openSSHOn(t, fleettest.Hosts, change)
+}
+
+func openSSHOn(t *testing.T, hosts []string, change func(*Inventory)) *sshFleet {
+	t.Helper()
+	ports, err := FreePorts(1, hosts...)
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := fleettest.StartSSHD(t, ports[0])
+	s := fleettest.StartSSHD(t, ports[0], hosts...)
 	inv, err := Parse("env", s.Env())
 	if err != nil {
 		t.Fatal(err)
