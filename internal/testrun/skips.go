@@ -22,7 +22,7 @@ var logPrefixRE = regexp.MustCompile(`(?m)^\s*\w+\.go:\d+: `)
 // reason returns the first line of the last message of a skipped test.
 func (t *test) reason() string {
 	messages := logPrefixRE.Split(t.output.String(), -1)
-	if last := len(messages) - 1; last > 0 && strings.HasPrefix(messages[last], "WORK=$WORK") {
+	if last := len(messages) - 1; last > 0 && strings.HasPrefix(messages[last], "WORK=") {
 		messages = messages[:last] // testscript logs its transcript after the reason
 	}
 	line, _, _ := strings.Cut(strings.TrimSpace(messages[len(messages)-1]), "\n")

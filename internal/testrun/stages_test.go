@@ -182,3 +182,14 @@ func TestPlacements(t *testing.T) {
 		}
 	}
 }
+
+// testscript prints the real path of a work folder that is kept.
+func TestReasonOfASkippedScript(t *testing.T) {
+	for _, work := range []string{"$WORK", "/tmp/script-netns"} {
+		var script test
+		script.output.WriteString("    cmd.go:1: -short: a real cluster\n    testscript.go:2: WORK=" + work + "\n        PATH=/bin\n")
+		if got := script.reason(); got != "-short: a real cluster" {
+			t.Errorf("WORK=%s: the reason is %q", work, got)
+		}
+	}
+}
