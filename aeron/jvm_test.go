@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"raftrig/internal/short"
+	"raftrig/internal/testutil/short"
 )
 
 // The launcher runs on hosts that doubles of getconf and cat describe. Its JVM is echo.

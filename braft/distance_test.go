@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"raftrig/internal/short"
+	"raftrig/internal/testutil/short"
 )
 
 // The tuned pipeline follows the longest round trip, unless one is given.

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"raftrig/internal/short"
+	"raftrig/internal/testutil/short"
 )
 
 var (

@@ -18,7 +18,7 @@ import (
 	"raftrig/gateway/conform"
 	"raftrig/gateway/gatewaypb"
 	"raftrig/gateway/kv"
-	"raftrig/internal/short"
+	"raftrig/internal/testutil/short"
 	"raftrig/loadgen"
 	"raftrig/loadgen/clustertest"
 )

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"raftrig/internal/short"
+	"raftrig/internal/testutil/short"
 	"raftrig/loadgen/clustertest"
 	"raftrig/record"
 )

@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"raftrig/compat/internal/api"
-	"raftrig/internal/short"
+	"raftrig/internal/testutil/short"
 )
 
 var releases = []string{"5c05397", "3391215", "d9af7b7"}

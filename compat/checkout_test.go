@@ -14,8 +14,8 @@ import (
 	"sync"
 	"testing"
 
-	"raftrig/internal/keep"
-	"raftrig/internal/short"
+	"raftrig/internal/testutil/keep"
+	"raftrig/internal/testutil/short"
 )
 
 func must[T any](v T, err error) T {

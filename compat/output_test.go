@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"raftrig/internal/capability"
+	"raftrig/internal/system/capability"
 )
 
 // transcript is a command of a release and what it printed to a pipe. The command reads

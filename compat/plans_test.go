@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"raftrig/internal/keep"
+	"raftrig/internal/testutil/keep"
 )
 
 // A finished plan is recognised by the command that wrote it, which then runs nothing.

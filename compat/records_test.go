@@ -13,8 +13,8 @@ import (
 	"strings"
 	"testing"
 
-	"raftrig/internal/archive"
-	"raftrig/internal/predict"
+	"raftrig/internal/results/archive"
+	"raftrig/internal/results/predict"
 	"raftrig/record"
 	"raftrig/record/history"
 	"raftrig/sweep/ladder"

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"raftrig/internal/capability"
-	"raftrig/internal/short"
+	"raftrig/internal/system/capability"
+	"raftrig/internal/testutil/short"
 )
 
 // userData is the user data as hosts.tf puts it together.

@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"raftrig/fleet"
-	"raftrig/internal/envfile"
+	"raftrig/internal/text/envfile"
 )
 
 // Rig is a fleet on EC2 and the verbs over it.

@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"raftrig/fleet"
-	"raftrig/internal/envfile"
+	"raftrig/internal/text/envfile"
 )
 
 // envMark is the first line of a .env that this package wrote.

@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"raftrig/internal/capability"
-	"raftrig/internal/short"
+	"raftrig/internal/system/capability"
+	"raftrig/internal/testutil/short"
 	"raftrig/record"
 )
 

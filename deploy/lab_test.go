@@ -24,8 +24,8 @@ import (
 	"time"
 
 	"raftrig/fleet"
-	"raftrig/internal/capability"
-	"raftrig/internal/keep"
+	"raftrig/internal/system/capability"
+	"raftrig/internal/testutil/keep"
 )
 
 // lack skips a test for what the machine lacks, or fails it with TF_REQUIRED=1.

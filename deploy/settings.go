@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"raftrig/fleet"
-	"raftrig/internal/envfile"
+	"raftrig/internal/text/envfile"
 )
 
 // Topologies, the values of Settings.Topology.

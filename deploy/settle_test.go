@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"raftrig/internal/short"
+	"raftrig/internal/testutil/short"
 )
 
 // TestSettle waits for hosts that are reached by a real ssh.

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"testing"
 
-	"raftrig/internal/short"
+	"raftrig/internal/testutil/short"
 	"raftrig/record"
 	"raftrig/rig"
 )

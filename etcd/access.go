@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"raftrig/internal/tlsfiles"
+	"raftrig/internal/load/tlsfiles"
 	"raftrig/loadgen"
 )
 

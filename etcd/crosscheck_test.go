@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"raftrig/etcd/etcdtest"
-	"raftrig/internal/crosscheck"
+	"raftrig/internal/testutil/crosscheck"
 	"raftrig/loadgen/clustertest"
 )
 

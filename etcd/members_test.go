@@ -3,7 +3,7 @@ package etcd_test
 import (
 	"testing"
 
-	"raftrig/internal/replacetest"
+	"raftrig/internal/testutil/replacetest"
 	"raftrig/loadgen/clustertest"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"raftrig/etcd"
 	"raftrig/etcd/etcdtest"
-	"raftrig/internal/tlsfiles/tlstest"
+	"raftrig/internal/load/tlsfiles/tlstest"
 	"raftrig/loadgen"
 	"raftrig/loadgen/clienttest"
 	"raftrig/loadgen/clustertest"

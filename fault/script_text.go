@@ -10,8 +10,8 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
-	"raftrig/internal/textfile"
-	"raftrig/internal/typed"
+	"raftrig/internal/text/textfile"
+	"raftrig/internal/text/typed"
 )
 
 // maxScriptBytes bounds a script file.

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"raftrig/internal/typed"
+	"raftrig/internal/text/typed"
 )
 
 // Spike is a Step that changes the offered rate for a while. The load's schedule carries it

@@ -20,7 +20,7 @@ import (
 	"raftrig/fault"
 	"raftrig/fleet/internal/output"
 	"raftrig/fleet/internal/wire"
-	"raftrig/internal/terminal"
+	"raftrig/internal/text/terminal"
 )
 
 const (

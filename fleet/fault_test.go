@@ -27,8 +27,8 @@ import (
 	"raftrig/fleet/internal/proc"
 	"raftrig/fleet/internal/ssh"
 	"raftrig/fleet/internal/wire"
-	"raftrig/internal/capability"
-	"raftrig/internal/short"
+	"raftrig/internal/system/capability"
+	"raftrig/internal/testutil/short"
 )
 
 // begin makes a fault, which is undone by the test's end at the latest.

@@ -18,7 +18,7 @@ import (
 
 	"raftrig/fleet/internal/netem"
 	"raftrig/fleet/internal/proc"
-	"raftrig/internal/capability"
+	"raftrig/internal/system/capability"
 )
 
 // namespaces gives a fleet of namespaces, not up yet, of which nothing stays,

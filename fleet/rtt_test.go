@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"raftrig/internal/capability"
+	"raftrig/internal/system/capability"
 	"raftrig/record"
 )
 

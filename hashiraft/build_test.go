@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"raftrig/internal/short"
+	"raftrig/internal/testutil/short"
 )
 
 // What a server says it was built from changes with its code, and with that

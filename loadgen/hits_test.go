@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"raftrig/internal/noise"
+	"raftrig/internal/testutil/noise"
 	"raftrig/record"
 )
 

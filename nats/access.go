@@ -15,7 +15,7 @@ import (
 
 	"github.com/nats-io/nkeys"
 
-	"raftrig/internal/tlsfiles"
+	"raftrig/internal/load/tlsfiles"
 	"raftrig/loadgen"
 )
 

@@ -15,7 +15,7 @@ import (
 
 	"github.com/nats-io/nkeys"
 
-	"raftrig/internal/tlsfiles/tlstest"
+	"raftrig/internal/load/tlsfiles/tlstest"
 	"raftrig/loadgen"
 	"raftrig/loadgen/clustertest"
 	"raftrig/loadgen/nodehttp"

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"raftrig/internal/replacetest"
+	"raftrig/internal/testutil/replacetest"
 	"raftrig/loadgen/clustertest"
 )
 

@@ -17,7 +17,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"raftrig/internal/tlsfiles"
+	"raftrig/internal/load/tlsfiles"
 	"raftrig/loadgen"
 	"raftrig/loadgen/follow"
 	"raftrig/loadgen/nodehttp"

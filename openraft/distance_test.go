@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"raftrig/internal/short"
+	"raftrig/internal/testutil/short"
 )
 
 // A profile is n/a where the round trip and a sync take as long as the append timeout.

@@ -16,7 +16,7 @@ import (
 
 	"github.com/HdrHistogram/hdrhistogram-go"
 
-	"raftrig/internal/short"
+	"raftrig/internal/testutil/short"
 )
 
 // row is one line of a percentile distribution.

@@ -1,6 +1,6 @@
 package record
 
-import "raftrig/internal/typed"
+import "raftrig/internal/text/typed"
 
 // MaxRate is the highest rate that the rig offers, in requests per second.
 const MaxRate = typed.MaxRate

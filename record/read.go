@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"raftrig/internal/textfile"
+	"raftrig/internal/text/textfile"
 )
 
 // Limits of a record. The longest run has 24 hours each of warm-up, measurement and

@@ -16,7 +16,7 @@ import (
 
 	"github.com/santhosh-tekuri/jsonschema/v6"
 
-	"raftrig/internal/archive"
+	"raftrig/internal/results/archive"
 	"raftrig/record"
 )
 

@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"strings"
 
-	"raftrig/internal/typed"
+	"raftrig/internal/text/typed"
 )
 
 // SizeMix is a weighted mix of payload sizes, such as 64:90,4k:10.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"raftrig/internal/typed"
+	"raftrig/internal/text/typed"
 )
 
 var errSLOSyntax = errors.New("expected comma-separated percentile bounds, such as p99<5ms or p50<1ms,write.p99.9<20ms, or a throughput, such as rate>1000")

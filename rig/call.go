@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"raftrig/internal/option"
-	"raftrig/internal/typed"
+	"raftrig/internal/text/typed"
 )
 
 // call is one command of a product under way.

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"raftrig/internal/cell"
-	"raftrig/internal/typed"
+	"raftrig/internal/text/cell"
+	"raftrig/internal/text/typed"
 )
 
 // ofPoint are the knobs that a plan sets for each of its runs.

@@ -19,8 +19,8 @@ import (
 	"time"
 
 	"raftrig/internal/option"
-	"raftrig/internal/parent"
-	"raftrig/internal/terminal"
+	"raftrig/internal/system/parent"
+	"raftrig/internal/text/terminal"
 )
 
 // Streams connect a command to its user. Output without a writer is discarded.

@@ -13,7 +13,7 @@ import (
 
 	"raftrig/internal/catalog"
 	"raftrig/internal/option"
-	"raftrig/internal/typed"
+	"raftrig/internal/text/typed"
 )
 
 // Product is a product with a set of options. Its methods may be called concurrently.

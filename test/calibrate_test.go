@@ -8,7 +8,7 @@ import (
 
 	"raftrig/fleet"
 	"raftrig/fleet/fleettest"
-	"raftrig/internal/short"
+	"raftrig/internal/testutil/short"
 )
 
 // S and C of Aeron's capacity model are measured where the nodes run, here and over ssh,

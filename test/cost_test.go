@@ -3,7 +3,7 @@ package test
 import (
 	"testing"
 
-	"raftrig/internal/capability"
+	"raftrig/internal/system/capability"
 )
 
 // A real server that stores two entries at a time is found by the emulator's count of its syncs.

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"raftrig/internal/keep"
-	"raftrig/internal/short"
+	"raftrig/internal/testutil/keep"
+	"raftrig/internal/testutil/short"
 )
 
 // newInstallation lays out the programs of bin/ as make install does. It returns a working

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"raftrig/internal/capability"
+	"raftrig/internal/system/capability"
 )
 
 // doctor prints the reason for which a test skips, and root also learns what others lack.

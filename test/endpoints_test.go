@@ -9,7 +9,7 @@ import (
 
 	"raftrig/etcd/etcdtest"
 	"raftrig/fleet"
-	"raftrig/internal/short"
+	"raftrig/internal/testutil/short"
 	"raftrig/loadgen/clustertest"
 )
 

@@ -15,8 +15,8 @@ import (
 
 	"raftrig/fleet"
 	"raftrig/fleet/fleettest"
-	"raftrig/internal/capability"
-	"raftrig/internal/short"
+	"raftrig/internal/system/capability"
+	"raftrig/internal/testutil/short"
 )
 
 // ending is how a command ends.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"raftrig/internal/capability"
+	"raftrig/internal/system/capability"
 	"raftrig/record"
 )
 

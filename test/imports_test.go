@@ -66,7 +66,7 @@ func TestImportOrder(t *testing.T) {
 	o := readImportOrder(t)
 	for _, pair := range [][2]string{
 		{"record", "loadgen"}, {"loadgen/cli", "etcd"}, {"etcd", "nats"}, {"etcd/client", "sweep/engine"}, {"rig", "sweep/ladder"},
-		{"sweep/engine", "internal/study"}, {"internal/study", "internal/choose"}, {"internal/typed", "record"}, {"sweep", "internal/cmd/sweepcmd"},
+		{"sweep/engine", "internal/study"}, {"internal/study", "internal/study/choose"}, {"internal/text/typed", "record"}, {"sweep", "internal/cmd/sweepcmd"},
 	} {
 		if o.allows(pair[0], pair[1]) {
 			t.Errorf("the table lets %s import %s", pair[0], pair[1])

@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"testing"
 
-	"raftrig/internal/short"
+	"raftrig/internal/testutil/short"
 	"raftrig/rig"
 )
 

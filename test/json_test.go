@@ -13,8 +13,8 @@ import (
 
 	"github.com/santhosh-tekuri/jsonschema/v6"
 
-	"raftrig/internal/capability"
 	"raftrig/internal/option"
+	"raftrig/internal/system/capability"
 )
 
 // documents runs a command line with FORMAT=json, and returns its exit status and the documents

@@ -17,8 +17,8 @@ import (
 	"testing"
 	"time"
 
-	"raftrig/internal/keep"
-	"raftrig/internal/short"
+	"raftrig/internal/testutil/keep"
+	"raftrig/internal/testutil/short"
 	"raftrig/loadgen/report"
 	"raftrig/record"
 )

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"raftrig/internal/keep"
-	"raftrig/internal/short"
+	"raftrig/internal/testutil/keep"
+	"raftrig/internal/testutil/short"
 )
 
 // docs/adding-a-product.md is true: the files have what it quotes, and what it says to type works,

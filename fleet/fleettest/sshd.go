@@ -16,8 +16,8 @@ import (
 	"sync"
 	"testing"
 
-	"raftrig/internal/capability"
-	"raftrig/internal/short"
+	"raftrig/internal/system/capability"
+	"raftrig/internal/testutil/short"
 )
 
 // Hosts are the addresses that SSHD listens on when it is given none: three

@@ -20,7 +20,7 @@ import (
 	"raftrig/gateway/commontest"
 	"raftrig/gateway/kv"
 	"raftrig/gateway/serve"
-	"raftrig/internal/scenario"
+	"raftrig/internal/testutil/scenario"
 	"raftrig/loadgen"
 	"raftrig/loadgen/clustertest"
 	"raftrig/record"

@@ -15,7 +15,7 @@ import (
 	"raftrig/gateway"
 	"raftrig/gateway/kv"
 	"raftrig/gateway/serve"
-	"raftrig/internal/noise"
+	"raftrig/internal/testutil/noise"
 	"raftrig/loadgen"
 	"raftrig/loadgen/clustertest"
 )

@@ -16,7 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"raftrig/gateway/serve"
-	"raftrig/internal/noise"
+	"raftrig/internal/testutil/noise"
 	"raftrig/loadgen"
 	"raftrig/loadgen/clienttest"
 	"raftrig/loadgen/clustertest"

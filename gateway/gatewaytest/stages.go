@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"raftrig/fault"
-	"raftrig/internal/noise"
+	"raftrig/internal/testutil/noise"
 	"raftrig/loadgen/clustertest"
 	"raftrig/record"
 )

@@ -16,7 +16,7 @@ import (
 
 	"raftrig/internal/catalog"
 	"raftrig/internal/option"
-	"raftrig/internal/short"
+	"raftrig/internal/testutil/short"
 	"raftrig/rig"
 )
 
@@ -178,8 +178,8 @@ func TestMalformed(t *testing.T) {
 
 // aboutProducts are shared folders that name products for another reason than their capabilities.
 var aboutProducts = []string{
-	"internal/reproduce", // the products of the reference study
-	"internal/planted",   // the sources of published bugs
+	"internal/study/reproduce", // the products of the reference study
+	"internal/detect/planted",  // the sources of published bugs
 }
 
 // Shared code may mention one product, as an example or a default, but it lists none.

@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"time"
 
-	"raftrig/internal/planted"
+	"raftrig/internal/detect/planted"
 	"raftrig/record"
 	"raftrig/rig"
 )

@@ -6,7 +6,7 @@ import (
 	"regexp"
 	"strings"
 
-	"raftrig/internal/safety"
+	"raftrig/internal/load/safety"
 	"raftrig/record"
 )
 

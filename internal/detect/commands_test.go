@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"raftrig/internal/safety"
+	"raftrig/internal/load/safety"
 	"raftrig/record"
 )
 

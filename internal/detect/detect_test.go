@@ -9,9 +9,9 @@ import (
 	"testing"
 
 	"raftrig/fault"
-	"raftrig/internal/keep"
-	"raftrig/internal/planted"
-	"raftrig/internal/short"
+	"raftrig/internal/detect/planted"
+	"raftrig/internal/testutil/keep"
+	"raftrig/internal/testutil/short"
 	"raftrig/record"
 )
 
@@ -60,7 +60,7 @@ func TestMeasuredServersContainNoPlantedBug(t *testing.T) {
 	if !slices.Contains(deps, "raftrig/gateway/serve") {
 		t.Fatalf("go list printed %s", out)
 	}
-	for _, pkg := range []string{"raftrig/internal/planted", "raftrig/gateway/gatewaytest"} {
+	for _, pkg := range []string{"raftrig/internal/detect/planted", "raftrig/gateway/gatewaytest"} {
 		if slices.Contains(deps, pkg) {
 			t.Errorf("a measured server imports %s", pkg)
 		}

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"raftrig/internal/planted"
+	"raftrig/internal/detect/planted"
 	"raftrig/record"
 )
 

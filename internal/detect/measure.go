@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"raftrig/internal/planted"
+	"raftrig/internal/detect/planted"
 )
 
 // CorrectPerRound is how many correct clusters a round includes.

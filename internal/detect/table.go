@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"raftrig/internal/cell"
-	"raftrig/internal/planted"
+	"raftrig/internal/detect/planted"
+	"raftrig/internal/text/cell"
 	"raftrig/record"
 )
 

@@ -27,7 +27,7 @@ import (
 	"raftrig/fleet"
 	"raftrig/gateway"
 	"raftrig/gateway/serve"
-	"raftrig/internal/planted"
+	"raftrig/internal/detect/planted"
 	"raftrig/loadgen"
 	"raftrig/loadgen/cli"
 	"raftrig/power"

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"raftrig/internal/catalog"
-	"raftrig/internal/typed"
+	"raftrig/internal/text/typed"
 )
 
 // Product is a selected product.

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// Comparison registers a strategy of internal/comparison. The commands of raftrig and of
+// Comparison registers a strategy of internal/study/comparison. The commands of raftrig and of
 // bin/sweep, their help, and the options that they accept all follow from it.
 type Comparison struct {
 	// Name and Help are those of raftrig's command. Without Help, it is not listed.

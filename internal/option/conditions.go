@@ -3,7 +3,7 @@ package option
 import (
 	"slices"
 
-	"raftrig/internal/conditions"
+	"raftrig/internal/emulation/conditions"
 )
 
 // emulating commands can run under conditions. power has disks of its own, and figures publishes

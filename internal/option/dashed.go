@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"raftrig/internal/typed"
+	"raftrig/internal/text/typed"
 )
 
 // Dashed returns an option's name as a long flag: --max-inflight for MAX_INFLIGHT.

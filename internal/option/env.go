@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"raftrig/internal/envfile"
+	"raftrig/internal/text/envfile"
 )
 
 // The working directory of an installed raftrig may hold the .env of another application.

@@ -12,7 +12,7 @@ import (
 	"sync"
 
 	"raftrig/internal/catalog"
-	"raftrig/internal/typed/typedflag"
+	"raftrig/internal/text/typed/typedflag"
 	"raftrig/loadgen/cli"
 )
 

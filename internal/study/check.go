@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"raftrig/internal/textfile"
+	"raftrig/internal/text/textfile"
 	"raftrig/sweep/ladder"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"raftrig/internal/modecheck"
+	"raftrig/internal/study/modecheck"
 	"raftrig/record"
 	"raftrig/sweep/engine"
 )

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"raftrig/internal/typed"
+	"raftrig/internal/text/typed"
 	"raftrig/record"
 )
 

@@ -3,7 +3,7 @@ package study
 import (
 	"os"
 
-	"raftrig/internal/terminal"
+	"raftrig/internal/text/terminal"
 	"raftrig/loadgen/report"
 )
 

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"raftrig/internal/terminal"
+	"raftrig/internal/text/terminal"
 	"raftrig/rig"
 	"raftrig/sweep/engine"
 )

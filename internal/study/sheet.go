@@ -15,7 +15,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"raftrig/internal/textfile"
+	"raftrig/internal/text/textfile"
 	"raftrig/record"
 	"raftrig/sweep/engine"
 	"raftrig/sweep/ladder"

@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"raftrig/internal/noise"
+	"raftrig/internal/testutil/noise"
 )
 
 // maxReruns is how many tests may meet host noise. With more, the host or the code is at fault.

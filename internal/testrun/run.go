@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"time"
 
-	"raftrig/internal/noise"
+	"raftrig/internal/testutil/noise"
 )
 
 // By default the race detector sleeps for a second whenever a process exits. It also remaps the

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"raftrig/internal/short"
+	"raftrig/internal/testutil/short"
 )
 
 // skipsFile lists the skips that CI expects.

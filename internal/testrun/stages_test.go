@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"raftrig/internal/short"
+	"raftrig/internal/testutil/short"
 )
 
 // inModule returns a runner in a new module with these files.
@@ -98,7 +98,7 @@ func TestNothingCompilesBesideClusters(t *testing.T) {
 // A result is reused, but not after a change to a script that only a child process reads.
 func TestUnitResultsAreCached(t *testing.T) {
 	short.Skip(t, "builds a module")
-	helper, err := os.ReadFile("../short/short.go")
+	helper, err := os.ReadFile("../testutil/short/short.go")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"raftrig/internal/short"
+	"raftrig/internal/testutil/short"
 )
 
 // sample is a package whose tests log each run in the file ran, and fail as SAMPLE says.
@@ -68,7 +68,7 @@ func TestSuites(t *testing.T) {
 		}
 	}
 	write("go.mod", "module p\n\ngo 1.26\n")
-	if err := os.CopyFS(filepath.Join(dir, "noise"), os.DirFS("../noise")); err != nil {
+	if err := os.CopyFS(filepath.Join(dir, "noise"), os.DirFS("../testutil/noise")); err != nil {
 		t.Fatal(err)
 	}
 	write("p_test.go", sample)

@@ -17,8 +17,8 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"raftrig/internal/terminal"
-	"raftrig/internal/typed/typedflag"
+	"raftrig/internal/text/terminal"
+	"raftrig/internal/text/typed/typedflag"
 	"raftrig/loadgen"
 	"raftrig/loadgen/faults"
 	"raftrig/record"

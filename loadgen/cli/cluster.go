@@ -15,7 +15,7 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"raftrig/internal/safety"
+	"raftrig/internal/load/safety"
 	"raftrig/loadgen"
 	"raftrig/loadgen/report"
 	"raftrig/record"

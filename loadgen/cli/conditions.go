@@ -1,7 +1,7 @@
 package cli
 
 import (
-	"raftrig/internal/emulator"
+	"raftrig/internal/emulation/emulator"
 	"raftrig/record"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"raftrig/internal/typed"
+	"raftrig/internal/text/typed"
 	"raftrig/loadgen"
 	"raftrig/loadgen/report"
 	"raftrig/record"

@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"raftrig/fault"
-	"raftrig/internal/typed/typedflag"
+	"raftrig/internal/text/typed/typedflag"
 	"raftrig/loadgen"
 )
 

@@ -4,7 +4,7 @@ import (
 	"flag"
 	"strings"
 
-	"raftrig/internal/cores"
+	"raftrig/internal/system/cores"
 	"raftrig/loadgen"
 )
 

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"raftrig/internal/terminal"
+	"raftrig/internal/text/terminal"
 	"raftrig/loadgen"
 	"raftrig/loadgen/report"
 	"raftrig/record"

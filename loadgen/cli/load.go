@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"raftrig/fault"
-	"raftrig/internal/safety"
-	"raftrig/internal/terminal"
+	"raftrig/internal/load/safety"
+	"raftrig/internal/text/terminal"
 	"raftrig/loadgen"
 	"raftrig/loadgen/faults"
 	"raftrig/loadgen/join"

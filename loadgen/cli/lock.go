@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"raftrig/internal/terminal"
+	"raftrig/internal/text/terminal"
 	"raftrig/record"
 )
 

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"raftrig/internal/safety"
+	"raftrig/internal/load/safety"
 	"raftrig/loadgen"
 	"raftrig/loadgen/faults"
 	"raftrig/record"

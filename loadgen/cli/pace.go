@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"raftrig/internal/cores"
+	"raftrig/internal/system/cores"
 	"raftrig/loadgen"
 	"raftrig/loadgen/host"
 	"raftrig/loadgen/join"

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"raftrig/internal/cores"
+	"raftrig/internal/system/cores"
 	"raftrig/loadgen"
 )
 

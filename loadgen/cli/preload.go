@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"raftrig/internal/preload"
-	"raftrig/internal/terminal"
+	"raftrig/internal/load/preload"
+	"raftrig/internal/text/terminal"
 	"raftrig/loadgen"
 	"raftrig/loadgen/faults"
 )

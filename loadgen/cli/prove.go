@@ -6,7 +6,7 @@ import (
 	"os/signal"
 	"syscall"
 
-	"raftrig/internal/safety"
+	"raftrig/internal/load/safety"
 	"raftrig/loadgen"
 	"raftrig/record"
 	"raftrig/record/history"

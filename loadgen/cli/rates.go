@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"raftrig/fault"
-	"raftrig/internal/typed"
+	"raftrig/internal/text/typed"
 	"raftrig/loadgen"
 	"raftrig/record"
 )

@@ -1,7 +1,7 @@
 package cli
 
 import (
-	"raftrig/internal/cell"
+	"raftrig/internal/text/cell"
 	"raftrig/loadgen"
 	"raftrig/record"
 )

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"raftrig/internal/typed"
+	"raftrig/internal/text/typed"
 	"raftrig/loadgen"
 	"raftrig/record"
 )

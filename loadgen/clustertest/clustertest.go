@@ -30,8 +30,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"raftrig/fleet"
-	"raftrig/internal/keep"
-	"raftrig/internal/short"
+	"raftrig/internal/testutil/keep"
+	"raftrig/internal/testutil/short"
 	"raftrig/loadgen"
 	"raftrig/loadgen/cli"
 	"raftrig/loadgen/clienttest"

@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"raftrig/internal/scenario"
+	"raftrig/internal/testutil/scenario"
 	"raftrig/record"
 )
 

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"raftrig/internal/noise"
+	"raftrig/internal/testutil/noise"
 	"raftrig/loadgen"
 	"raftrig/record"
 )

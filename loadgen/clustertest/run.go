@@ -20,8 +20,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"raftrig/fault"
-	"raftrig/internal/noise"
-	"raftrig/internal/scenario"
+	"raftrig/internal/testutil/noise"
+	"raftrig/internal/testutil/scenario"
 	"raftrig/loadgen"
 	"raftrig/loadgen/conformance"
 	"raftrig/loadgen/follow"

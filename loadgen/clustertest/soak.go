@@ -15,9 +15,9 @@ import (
 	"time"
 
 	"raftrig/fault"
-	"raftrig/internal/capability"
-	"raftrig/internal/safety"
-	"raftrig/internal/short"
+	"raftrig/internal/load/safety"
+	"raftrig/internal/system/capability"
+	"raftrig/internal/testutil/short"
 	"raftrig/loadgen"
 	"raftrig/record"
 	"raftrig/record/history"

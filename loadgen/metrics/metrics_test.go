@@ -18,7 +18,7 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 
 	"raftrig/fleet"
-	"raftrig/internal/short"
+	"raftrig/internal/testutil/short"
 	"raftrig/record"
 )
 

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"io"
 
-	"raftrig/internal/cell"
+	"raftrig/internal/text/cell"
 	"raftrig/record"
 )
 

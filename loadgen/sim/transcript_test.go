@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"raftrig/internal/short"
+	"raftrig/internal/testutil/short"
 	"raftrig/loadgen"
 	"raftrig/loadgen/faults"
 	"raftrig/loadgen/report"

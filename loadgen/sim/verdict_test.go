@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"raftrig/internal/short"
+	"raftrig/internal/testutil/short"
 	"raftrig/loadgen"
 	"raftrig/loadgen/sim"
 	"raftrig/record"

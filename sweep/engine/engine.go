@@ -19,7 +19,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"raftrig/internal/terminal"
+	"raftrig/internal/text/terminal"
 	"raftrig/loadgen/report"
 	"raftrig/record"
 	"raftrig/rig"

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"raftrig/internal/short"
+	"raftrig/internal/testutil/short"
 	"raftrig/record"
 	"time"
 )

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"raftrig/internal/typed"
+	"raftrig/internal/text/typed"
 	"raftrig/record"
 	"raftrig/rig"
 )

@@ -14,8 +14,8 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
-	"raftrig/internal/cell"
-	"raftrig/internal/textfile"
+	"raftrig/internal/text/cell"
+	"raftrig/internal/text/textfile"
 	"raftrig/record"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"raftrig/internal/typed"
+	"raftrig/internal/text/typed"
 )
 
 // notation tells which decimal marks the numbers of a file are known to use. It decides

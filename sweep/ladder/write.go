@@ -9,8 +9,8 @@ import (
 	"strconv"
 	"strings"
 
-	"raftrig/internal/cell"
-	"raftrig/internal/textfile"
+	"raftrig/internal/text/cell"
+	"raftrig/internal/text/textfile"
 	"raftrig/record"
 )
 

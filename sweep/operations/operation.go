@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"raftrig/internal/typed"
+	"raftrig/internal/text/typed"
 )
 
 // Operation is one thing that is done to a loaded cluster.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"io"
 
-	"raftrig/internal/cell"
+	"raftrig/internal/text/cell"
 )
 
 // Write prints the results with their notes as text, md, csv or json.

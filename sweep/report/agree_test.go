@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"raftrig/internal/figures"
-	"raftrig/internal/short"
-	"raftrig/internal/survey"
+	"raftrig/internal/results/figures"
+	"raftrig/internal/study/survey"
+	"raftrig/internal/testutil/short"
 	"raftrig/record"
 )
 

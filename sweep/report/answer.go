@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"raftrig/internal/rank"
+	"raftrig/internal/results/rank"
 	"raftrig/sweep/ladder"
 )
 

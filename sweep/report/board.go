@@ -9,10 +9,10 @@ import (
 	"strings"
 	"time"
 
-	"raftrig/internal/conditions"
-	"raftrig/internal/figures"
-	"raftrig/internal/rank"
-	"raftrig/internal/survey"
+	"raftrig/internal/emulation/conditions"
+	"raftrig/internal/results/figures"
+	"raftrig/internal/results/rank"
+	"raftrig/internal/study/survey"
 	"raftrig/record"
 )
 

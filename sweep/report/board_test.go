@@ -16,7 +16,7 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 
 	"raftrig/internal/catalog"
-	"raftrig/internal/conditions"
+	"raftrig/internal/emulation/conditions"
 	"raftrig/record"
 )
 

@@ -18,8 +18,8 @@ import (
 	cdpage "github.com/chromedp/cdproto/page"
 	"github.com/chromedp/chromedp"
 
-	"raftrig/internal/conditions"
-	"raftrig/internal/short"
+	"raftrig/internal/emulation/conditions"
+	"raftrig/internal/testutil/short"
 	"raftrig/record"
 )
 

@@ -6,10 +6,10 @@ import (
 	"path/filepath"
 	"slices"
 
-	"raftrig/internal/conditions"
-	"raftrig/internal/figures"
-	"raftrig/internal/predict"
-	"raftrig/internal/survey"
+	"raftrig/internal/emulation/conditions"
+	"raftrig/internal/results/figures"
+	"raftrig/internal/results/predict"
+	"raftrig/internal/study/survey"
 )
 
 // calculator is raftrig predict on the page. predict.js evaluates the fits.

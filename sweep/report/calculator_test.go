@@ -10,9 +10,9 @@ import (
 	"strings"
 	"testing"
 
-	"raftrig/internal/conditions"
-	"raftrig/internal/predict"
-	"raftrig/internal/short"
+	"raftrig/internal/emulation/conditions"
+	"raftrig/internal/results/predict"
+	"raftrig/internal/testutil/short"
 	"raftrig/record"
 )
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"raftrig/internal/catalog"
-	"raftrig/internal/rank"
+	"raftrig/internal/results/rank"
 	"raftrig/record"
 )
 

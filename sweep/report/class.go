@@ -4,7 +4,7 @@ import (
 	"cmp"
 
 	"raftrig/internal/catalog"
-	"raftrig/internal/rank"
+	"raftrig/internal/results/rank"
 )
 
 func (r *run) class() rank.Class {

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"raftrig/internal/figures"
-	"raftrig/internal/survey"
+	"raftrig/internal/results/figures"
+	"raftrig/internal/study/survey"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
 	"raftrig/sweep/search"

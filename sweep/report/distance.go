@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"raftrig/internal/rank"
-	"raftrig/internal/survey"
+	"raftrig/internal/results/rank"
+	"raftrig/internal/study/survey"
 	"raftrig/sweep/ladder"
 )
 

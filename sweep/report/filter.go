@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"raftrig/internal/rank"
+	"raftrig/internal/results/rank"
 	"raftrig/record"
 )
 

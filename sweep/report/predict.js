@@ -1,5 +1,5 @@
 
-// The calculator. It follows internal/predict, and TestBrowserCalculator compares the two.
+// The calculator. It follows internal/results/predict, and TestBrowserCalculator compares the two.
 (() => {
   const form = document.getElementById("point");
   if (!form) return;

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"raftrig/internal/archive"
+	"raftrig/internal/results/archive"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
 )

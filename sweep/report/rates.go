@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"raftrig/internal/rank"
+	"raftrig/internal/results/rank"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
 	"raftrig/sweep/search"

@@ -7,7 +7,7 @@ import (
 	"math"
 	"slices"
 
-	"raftrig/internal/rank"
+	"raftrig/internal/results/rank"
 	"raftrig/record"
 )
 

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"raftrig/internal/short"
-	"raftrig/internal/simtest"
+	"raftrig/internal/testutil/short"
+	"raftrig/internal/testutil/simtest"
 	"raftrig/loadgen"
 	"raftrig/loadgen/sim"
 	"raftrig/record"

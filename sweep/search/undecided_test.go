@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"raftrig/internal/simtest"
+	"raftrig/internal/testutil/simtest"
 	"raftrig/loadgen"
 	"raftrig/loadgen/sim"
 	"raftrig/record"

@@ -17,9 +17,9 @@ import (
 	"raftrig/gateway/commontest"
 	"raftrig/gateway/conform"
 	"raftrig/internal/catalog"
-	"raftrig/internal/keep"
-	"raftrig/internal/safety"
-	"raftrig/internal/short"
+	"raftrig/internal/load/safety"
+	"raftrig/internal/testutil/keep"
+	"raftrig/internal/testutil/short"
 	"raftrig/record"
 )
 

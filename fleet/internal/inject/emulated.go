@@ -6,7 +6,7 @@ import (
 
 	"raftrig/fault"
 	"raftrig/fleet/internal/inventory"
-	"raftrig/internal/emulator"
+	"raftrig/internal/emulation/emulator"
 )
 
 // emulates reports whether the emulator can make the fault. Unlike strace it slows no other

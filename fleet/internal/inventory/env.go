@@ -7,7 +7,7 @@ import (
 	"os"
 
 	"raftrig/fleet/internal/files"
-	"raftrig/internal/envfile"
+	"raftrig/internal/text/envfile"
 )
 
 // WriteEnv replaces an inventory file at once by one of this text, which has to

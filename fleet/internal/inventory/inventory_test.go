@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"raftrig/fleet/internal/output"
-	"raftrig/internal/envfile"
+	"raftrig/internal/text/envfile"
 )
 
 func TestShared(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"regexp"
 	"strings"
 
-	"raftrig/internal/envfile"
+	"raftrig/internal/text/envfile"
 )
 
 // The first line of a generated file tells which command wrote it. The user's own

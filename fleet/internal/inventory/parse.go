@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"raftrig/fleet/internal/output"
-	"raftrig/internal/envfile"
+	"raftrig/internal/text/envfile"
 )
 
 // Default is the inventory without a file: DefaultNodes nodes on 127.0.0.11 and

@@ -17,7 +17,7 @@ import (
 	"raftrig/fleet/internal/inventory"
 	"raftrig/fleet/internal/proc"
 	"raftrig/fleet/internal/wire"
-	"raftrig/internal/emulator"
+	"raftrig/internal/emulation/emulator"
 	"raftrig/record"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"raftrig/fleet/internal/files"
 	"raftrig/fleet/internal/inventory"
-	"raftrig/internal/capability"
+	"raftrig/internal/system/capability"
 )
 
 // shellWords is what stands between an argument and a shell: whatever it holds,

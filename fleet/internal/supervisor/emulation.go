@@ -6,7 +6,7 @@ import (
 
 	"raftrig/fleet/internal/inventory"
 	"raftrig/fleet/internal/wire"
-	"raftrig/internal/emulator"
+	"raftrig/internal/emulation/emulator"
 )
 
 // EmulatorDir is the working directory of the process that serves these namespaces.

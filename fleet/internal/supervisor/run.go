@@ -19,8 +19,8 @@ import (
 	"raftrig/fleet/internal/inventory"
 	"raftrig/fleet/internal/proc"
 	"raftrig/fleet/internal/wire"
-	"raftrig/internal/emulator"
-	"raftrig/internal/parent"
+	"raftrig/internal/emulation/emulator"
+	"raftrig/internal/system/parent"
 )
 
 // Become makes this process the command.

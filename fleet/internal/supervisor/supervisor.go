@@ -19,7 +19,7 @@ import (
 	"raftrig/fleet/internal/output"
 	"raftrig/fleet/internal/proc"
 	"raftrig/fleet/internal/wire"
-	"raftrig/internal/cores"
+	"raftrig/internal/system/cores"
 )
 
 // ErrOther says that a node was stopped or started since, and is not the one to start again.

@@ -16,7 +16,7 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"raftrig/internal/typed/typedflag"
+	"raftrig/internal/text/typed/typedflag"
 )
 
 const (

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"raftrig/gateway"
-	"raftrig/internal/typed"
+	"raftrig/internal/text/typed"
 	"raftrig/loadgen"
 	"raftrig/loadgen/cli"
 	"raftrig/record"

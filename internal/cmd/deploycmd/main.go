@@ -15,7 +15,7 @@ import (
 
 	"raftrig/deploy"
 	"raftrig/fleet"
-	"raftrig/internal/terminal"
+	"raftrig/internal/text/terminal"
 )
 
 const usage = `deploy creates and removes a fleet on EC2 with terraform.

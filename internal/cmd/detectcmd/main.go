@@ -16,8 +16,8 @@ import (
 	"syscall"
 
 	"raftrig/internal/detect"
-	"raftrig/internal/typed"
-	"raftrig/internal/typed/typedflag"
+	"raftrig/internal/text/typed"
+	"raftrig/internal/text/typed/typedflag"
 )
 
 const usage = `detect runs the safety check on clusters with planted bugs and on correct ones, and

@@ -9,7 +9,7 @@ import (
 	"os/exec"
 
 	"raftrig/fleet"
-	"raftrig/internal/parent"
+	"raftrig/internal/system/parent"
 )
 
 // spareHosts is the least number of hosts for spares in a fleet with conditions.

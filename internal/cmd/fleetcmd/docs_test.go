@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"testing"
 
-	"raftrig/internal/doctest"
+	"raftrig/internal/testutil/doctest"
 )
 
 func TestDocumentedCommands(t *testing.T) {

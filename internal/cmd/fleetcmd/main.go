@@ -22,7 +22,7 @@ import (
 
 	"raftrig/fleet"
 	"raftrig/internal/option"
-	"raftrig/internal/terminal"
+	"raftrig/internal/text/terminal"
 	"raftrig/loadgen/host"
 	"raftrig/record"
 )

@@ -16,8 +16,8 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"raftrig/fleet"
-	"raftrig/internal/capability"
-	"raftrig/internal/keep"
+	"raftrig/internal/system/capability"
+	"raftrig/internal/testutil/keep"
 )
 
 func TestMain(m *testing.M) {

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"raftrig/fleet"
-	"raftrig/internal/envfile"
+	"raftrig/internal/text/envfile"
 )
 
 // namespaces are those that the inventory or the flags name.

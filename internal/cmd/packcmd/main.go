@@ -7,8 +7,8 @@ import (
 	"io"
 	"strings"
 
-	"raftrig/internal/elfstrip"
-	"raftrig/internal/multicall"
+	"raftrig/internal/system/elfstrip"
+	"raftrig/internal/system/multicall"
 )
 
 const usage = `usage: pack link FILE LDFLAGS NAME=PACKAGE...  link the programs into one executable

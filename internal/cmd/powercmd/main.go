@@ -23,8 +23,8 @@ import (
 	"golang.org/x/text/language"
 	"golang.org/x/text/message"
 
-	"raftrig/internal/safety"
-	"raftrig/internal/terminal"
+	"raftrig/internal/load/safety"
+	"raftrig/internal/text/terminal"
 	"raftrig/loadgen/report"
 	"raftrig/power"
 	"raftrig/record"

@@ -3,7 +3,7 @@ package powercmd
 import (
 	"io"
 
-	"raftrig/internal/cell"
+	"raftrig/internal/text/cell"
 	"raftrig/record"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"raftrig/internal/option"
-	"raftrig/internal/terminal"
+	"raftrig/internal/text/terminal"
 	"raftrig/record"
 	"raftrig/rig"
 )

@@ -10,9 +10,9 @@ import (
 	"strconv"
 	"strings"
 
-	"raftrig/internal/capability"
-	"raftrig/internal/conditions"
+	"raftrig/internal/emulation/conditions"
 	"raftrig/internal/option"
+	"raftrig/internal/system/capability"
 	"raftrig/record"
 	"raftrig/rig"
 )

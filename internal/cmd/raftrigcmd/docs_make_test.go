@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"raftrig/internal/doctest"
 	"raftrig/internal/option"
+	"raftrig/internal/testutil/doctest"
 )
 
 // make looks for the targets in make's database, and then validates them as raftrig's goals.

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"testing"
 
-	"raftrig/internal/doctest"
 	"raftrig/internal/option"
-	"raftrig/internal/short"
+	"raftrig/internal/testutil/doctest"
+	"raftrig/internal/testutil/short"
 )
 
 // The folders that the pages have their reader create, from the root of the checkout.

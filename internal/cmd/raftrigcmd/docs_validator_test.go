@@ -18,9 +18,9 @@ import (
 	"raftrig/fault"
 	"raftrig/fleet"
 	"raftrig/internal/cmd/commoncmd"
-	"raftrig/internal/conditions"
-	"raftrig/internal/doctest"
+	"raftrig/internal/emulation/conditions"
 	"raftrig/internal/option"
+	"raftrig/internal/testutil/doctest"
 	"raftrig/rig"
 )
 

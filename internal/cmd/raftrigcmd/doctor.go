@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"raftrig/internal/capability"
+	"raftrig/internal/system/capability"
 	"raftrig/rig"
 )
 

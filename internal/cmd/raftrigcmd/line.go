@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"raftrig/internal/option"
-	"raftrig/internal/typed"
+	"raftrig/internal/text/typed"
 	"raftrig/rig"
 )
 

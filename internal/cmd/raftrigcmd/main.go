@@ -12,9 +12,9 @@ import (
 	"slices"
 	"syscall"
 
-	"raftrig/internal/interrupt"
 	"raftrig/internal/option"
-	"raftrig/internal/terminal"
+	"raftrig/internal/system/interrupt"
+	"raftrig/internal/text/terminal"
 	"raftrig/record"
 	"raftrig/rig"
 )

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strings"
 
-	"raftrig/internal/elfstrip"
 	"raftrig/internal/option"
-	"raftrig/internal/parent"
+	"raftrig/internal/system/elfstrip"
+	"raftrig/internal/system/parent"
 	"raftrig/rig"
 )
 

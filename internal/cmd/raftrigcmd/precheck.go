@@ -8,7 +8,7 @@ import (
 	"raftrig/fleet"
 	"raftrig/internal/cmd/sweepcmd"
 	"raftrig/internal/option"
-	"raftrig/internal/terminal"
+	"raftrig/internal/text/terminal"
 	"raftrig/rig"
 )
 

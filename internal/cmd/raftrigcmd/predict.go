@@ -10,9 +10,9 @@ import (
 	"slices"
 	"strings"
 
-	"raftrig/internal/conditions"
-	"raftrig/internal/predict"
-	"raftrig/internal/typed"
+	"raftrig/internal/emulation/conditions"
+	"raftrig/internal/results/predict"
+	"raftrig/internal/text/typed"
 	"raftrig/record"
 	"raftrig/rig"
 )

@@ -9,10 +9,10 @@ import (
 	"slices"
 	"strings"
 
-	"raftrig/internal/conditions"
+	"raftrig/internal/emulation/conditions"
 	"raftrig/internal/option"
-	"raftrig/internal/recheck"
-	"raftrig/internal/typed"
+	"raftrig/internal/study/recheck"
+	"raftrig/internal/text/typed"
 	"raftrig/rig"
 )
 

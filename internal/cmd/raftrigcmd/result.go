@@ -6,7 +6,7 @@ import (
 	"encoding/json"
 	"io"
 
-	"raftrig/internal/cell"
+	"raftrig/internal/text/cell"
 	"raftrig/record"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"raftrig/internal/option"
-	"raftrig/internal/terminal"
+	"raftrig/internal/text/terminal"
 )
 
 // openScreen shows the goals' progress on a terminal, until closeScreen. Commands that may ask

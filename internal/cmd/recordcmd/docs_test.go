@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"raftrig/internal/doctest"
+	"raftrig/internal/testutil/doctest"
 )
 
 func TestDocumentedCommands(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"io"
 
-	"raftrig/internal/typed/typedflag"
+	"raftrig/internal/text/typed/typedflag"
 	"raftrig/record"
 	"raftrig/record/history"
 )

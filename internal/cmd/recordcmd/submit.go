@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"raftrig/internal/cell"
+	"raftrig/internal/text/cell"
 	"raftrig/loadgen"
 	"raftrig/record"
 	"raftrig/record/history"

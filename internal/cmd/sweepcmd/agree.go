@@ -8,9 +8,9 @@ import (
 	"math"
 	"strconv"
 
-	"raftrig/internal/comparison"
-	"raftrig/internal/modecheck"
 	"raftrig/internal/study"
+	"raftrig/internal/study/comparison"
+	"raftrig/internal/study/modecheck"
 	"raftrig/record"
 	"raftrig/sweep/engine"
 	"raftrig/sweep/ladder"

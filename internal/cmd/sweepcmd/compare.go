@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"strings"
 
-	"raftrig/internal/cell"
 	"raftrig/internal/study"
+	"raftrig/internal/text/cell"
 	"raftrig/sweep/compare"
 )
 

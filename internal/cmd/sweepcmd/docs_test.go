@@ -8,7 +8,7 @@ import (
 	"slices"
 	"testing"
 
-	"raftrig/internal/doctest"
+	"raftrig/internal/testutil/doctest"
 )
 
 func TestDocumentedCommands(t *testing.T) {

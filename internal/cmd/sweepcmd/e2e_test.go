@@ -13,8 +13,8 @@ import (
 	"syscall"
 	"testing"
 
-	"raftrig/internal/keep"
-	"raftrig/internal/short"
+	"raftrig/internal/testutil/keep"
+	"raftrig/internal/testutil/short"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
 )

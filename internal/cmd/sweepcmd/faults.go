@@ -4,8 +4,8 @@ import (
 	"flag"
 	"io"
 
-	"raftrig/internal/faultcost"
-	"raftrig/internal/figures"
+	"raftrig/internal/results/faultcost"
+	"raftrig/internal/results/figures"
 	"raftrig/internal/study"
 )
 

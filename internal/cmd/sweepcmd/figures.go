@@ -4,9 +4,9 @@ import (
 	"flag"
 	"fmt"
 
-	"raftrig/internal/figures"
-	"raftrig/internal/figures/publish"
+	"raftrig/internal/results/figures"
 	"raftrig/internal/study"
+	"raftrig/internal/study/publish"
 )
 
 // tableVerb prints a folder of figures as Markdown tables, or publishes it.

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"raftrig/fault"
-	"raftrig/internal/faultcost"
+	"raftrig/internal/results/faultcost"
 )
 
 // What is published has each fault for each product: made, or with the reason.

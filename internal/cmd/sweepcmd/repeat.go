@@ -8,10 +8,10 @@ import (
 	"io"
 	"os"
 
-	"raftrig/internal/cell"
-	"raftrig/internal/comparison"
 	"raftrig/internal/study"
-	"raftrig/internal/terminal"
+	"raftrig/internal/study/comparison"
+	"raftrig/internal/text/cell"
+	"raftrig/internal/text/terminal"
 	"raftrig/record"
 	"raftrig/sweep/compare"
 	"raftrig/sweep/engine"

@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"raftrig/internal/comparison"
 	"raftrig/internal/study"
+	"raftrig/internal/study/comparison"
 	"raftrig/sweep/report"
 )
 

@@ -4,8 +4,8 @@ import (
 	"flag"
 	"io"
 
-	"raftrig/internal/cell"
-	"raftrig/internal/typed"
+	"raftrig/internal/text/cell"
+	"raftrig/internal/text/typed"
 	"raftrig/record"
 )
 

@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"strings"
 
-	"raftrig/internal/cell"
-	"raftrig/internal/comparison"
+	"raftrig/internal/study/comparison"
+	"raftrig/internal/text/cell"
 	"raftrig/sweep/ladder"
 	"raftrig/sweep/zone"
 )

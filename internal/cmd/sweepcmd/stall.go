@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"raftrig/internal/comparison"
-	"raftrig/internal/modecheck"
 	"raftrig/internal/study"
+	"raftrig/internal/study/comparison"
+	"raftrig/internal/study/modecheck"
 	"raftrig/record"
 	"raftrig/sweep/engine"
 )

@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"strings"
 
-	"raftrig/internal/cell"
 	"raftrig/internal/study"
+	"raftrig/internal/text/cell"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
 	"raftrig/sweep/report"

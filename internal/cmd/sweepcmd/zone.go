@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"runtime/debug"
 
-	"raftrig/internal/cell"
-	"raftrig/internal/comparison"
 	"raftrig/internal/study"
-	"raftrig/internal/typed"
+	"raftrig/internal/study/comparison"
+	"raftrig/internal/text/cell"
+	"raftrig/internal/text/typed"
 	"raftrig/sweep/ladder"
 	"raftrig/sweep/zone"
 )

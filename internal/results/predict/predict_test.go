@@ -1,0 +1,313 @@
+package predict
+
+import (
+	"encoding/json"
+	"math"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"raftrig/record"
+	"raftrig/sweep/ladder"
+)
+
+// system makes the records of raftrig compare from known laws.
+type system struct {
+	name string
+	p50  func(Point) float64
+	// own is the product's ceiling, and host the throughput at which the CPU is saturated.
+	own   func(Point) float64
+	host  float64
+	noise float64
+	edit  func(*record.Run)
+}
+
+var (
+	law      = Formula{RTTs: 1, Syncs: 2, BusyRTTs: 0.5, Window: 4, BusySyncs: 1.5, FixedMS: 0.4}
+	windowed = system{name: "windowed", p50: law.at, own: func(p Point) float64 { return 1024e3 / (p.RTTMS + p.SyncMS) }, host: 100e3}
+	fitted   = []Point{{1, 2, 0}, {20, 2, 0}, {60, 2, 0}, {10, 6, 0}, {5, 0.5, 0}}
+	unseen   = Point{35, 1.5, 5000}
+)
+
+func (s system) record(p Point) *record.Run {
+	r := &record.Run{Schema: record.Schema, Product: s.name, MeasuredS: 10, Verdict: record.Verdict{Valid: true},
+		Conditions: &record.Conditions{RTTUS: []float64{1e3 * p.RTTMS}, SyncUS: []float64{1e3 * p.SyncMS}}, Hosts: []record.HostShare{{Cores: 2, Idle: 0.5}}}
+	r.Knobs.Size, r.Cluster.Durable, r.Cluster.Nodes = 64, record.Synced, []record.Node{{ID: 1}, {ID: 2}, {ID: 3}}
+	return r
+}
+
+func invalidate(r *record.Run, code string) {
+	r.Verdict = record.Verdict{Reasons: []record.Reason{{Code: code}}}
+}
+
+func setting(r *record.Run, name, value string) {
+	for i := range r.Cluster.Nodes {
+		r.Cluster.Nodes[i].Settings = map[string]string{name: value}
+	}
+}
+
+// measure adds a light and a moderate run, and closed loops until the CPU is saturated.
+func (s system) measure(rs *Runs, p Point, random *rand.Rand) {
+	noisy := func(v float64) float64 { return v * (1 + s.noise*random.NormFloat64()) }
+	add := func(r *record.Run) {
+		if s.edit != nil {
+			s.edit(r)
+		}
+		rs.add(s.name+".json", r)
+	}
+	for _, rate := range []float64{p.Rate / 10, p.Rate} {
+		r, us := s.record(p), 1e3*noisy(s.p50(Point{p.RTTMS, p.SyncMS, rate}))
+		r.Knobs.Mode, r.Knobs.Arrival, r.Knobs.Rate = "open", "poisson", int64(rate)
+		r.Latency = record.Distribution{Count: int64(4 * rate), Percentiles: []record.Percentile{{Rank: 50, US: us}, {Rank: 99, US: us + 2e3*p.SyncMS}}}
+		if rate > s.own(p) {
+			invalidate(r, "overload")
+		}
+		add(r)
+	}
+	for _, threads := range []int{1024, 4096, 16384} {
+		r, x := s.record(p), min(s.own(p), s.host, 1e3*float64(threads)/(p.RTTMS+p.SyncMS))
+		r.Knobs.Mode, r.Knobs.Threads, r.Measured.OK = "closed", threads, int64(10*noisy(x))
+		if x == s.host {
+			r.Hosts[0].Idle = 0.05
+		}
+		if add(r); x == s.host {
+			break
+		}
+	}
+}
+
+func (s system) study(rs *Runs) *Runs {
+	random := rand.New(rand.NewPCG(1, 2))
+	for _, p := range fitted {
+		for _, p.Rate = range []float64{2000, 2000, 8000} {
+			s.measure(rs, p, random)
+		}
+	}
+	return rs
+}
+
+func (s system) once(p Point) *Runs {
+	rs := new(Runs)
+	s.measure(rs, p, rand.New(rand.NewPCG(3, 4)))
+	return rs
+}
+
+func (s system) fit() *Fit { return s.study(new(Runs)).Fit()[0] }
+
+func near(t *testing.T, what string, got, want, tolerance float64) {
+	t.Helper()
+	if !(math.Abs(got/want-1) <= tolerance) {
+		t.Errorf("%s is %v, expected %v", what, got, want)
+	}
+}
+
+func TestKnownCoefficientsAreRecovered(t *testing.T) {
+	f := windowed.fit()
+	if f.P50.Formula != law || f.P99.Formula != law.plus(2, Formula{Syncs: 1}) || f.Ceiling.Product.rateString() != "1020 / (R + F)" {
+		t.Errorf("p50 %v, p99 %v, ceiling %v", f.P50.Formula, f.P99.Formula, f.Ceiling.Product.rateString())
+	}
+	if got, want := law.String(), "R + 2 F + 0.5 R busy(LR/4) + 1.5 F busy(LF) + 0.4"; got != want {
+		t.Error(got)
+	}
+	// 35 + 3 + 17.5 + 2.25 (1 - 1/e^7.5) + 0.4
+	near(t, "p50", f.Predict(unseen).P50MS, 58.149, 0.001)
+}
+
+// The law is not of the model's form here, and the runs are noisy.
+func TestNoisyRunsOfAnotherLaw(t *testing.T) {
+	s := windowed
+	s.noise, s.p50 = 0.03, func(p Point) float64 {
+		n := p.Rate / 1e3 * (p.RTTMS + p.SyncMS)
+		return (p.RTTMS+2*p.SyncMS)*(1+0.5*n/(n+1)) + 0.3
+	}
+	e := s.fit().Predict(unseen)
+	near(t, "p50", e.P50MS, s.p50(unseen), 0.05)
+	near(t, "ceiling", e.Ceiling, s.own(unseen), 0.1)
+	if e.P99MS < e.P50MS || len(e.Outside) > 0 || e.Load != sustains {
+		t.Errorf("%+v", e)
+	}
+}
+
+func TestCeilings(t *testing.T) {
+	with := func(own func(Point) float64, edit func(*record.Run)) system {
+		return system{name: "a", p50: law.at, own: own, host: 100e3, edit: edit}
+	}
+	unlimited := func(Point) float64 { return 1e9 }
+	for name, c := range map[string]struct {
+		system
+		at          Point
+		rate        float64
+		limit, load string
+	}{
+		"window":       {windowed, Point{40, 2, 5e3}, 24381, byWindow, sustains},
+		"near":         {windowed, Point{40, 2, 20e3}, 24381, byWindow, nearCeiling},
+		"above":        {windowed, Point{40, 2, 30e3}, 24381, byWindow, saturates},
+		"nearby nodes": {windowed, Point{2, 2, 5e3}, 100e3, byHost, sustains},
+		"above bound":  {windowed, Point{2, 2, 200e3}, 100e3, byHost, maySaturate},
+		"no window":    {with(unlimited, nil), Point{40, 2, 5e3}, 100e3, byHost, sustains},
+		"no batching":  {with(func(p Point) float64 { return 1e3 / p.SyncMS }, nil), Point{40, 4, 5e3}, 250, bySyncs, saturates},
+		"one thread":   {with(func(Point) float64 { return 15e3 }, nil), Point{40, 4, 5e3}, 15e3, byProduct, sustains},
+		// One plateau alone looks like a window, which the lower bounds at a distance refute.
+		"refuted": {with(func(p Point) float64 { return map[bool]float64{true: 99e3, false: 1e9}[p.RTTMS == 1] }, nil), Point{40, 2, 5e3}, 99e3, byProduct, sustains},
+		"spoiled plateau": {with(func(Point) float64 { return 15e3 }, func(r *record.Run) {
+			if r.Knobs.Threads > 1024 {
+				invalidate(r, "others")
+			}
+		}), Point{40, 2, 5e3}, 15e3, byUnknown, sustains},
+		"no CPU accounting": {with(func(Point) float64 { return 15e3 }, func(r *record.Run) { r.Hosts = nil }), Point{40, 2, 5e3}, 15e3, byUnknown, sustains},
+		"similar loads":     {with(func(Point) float64 { return 15e3 }, func(r *record.Run) { r.Knobs.Threads = min(r.Knobs.Threads, 1100) }), Point{40, 2, 5e3}, 15e3, byUnknown, sustains},
+	} {
+		e := c.fit().Predict(c.at)
+		near(t, name, e.Ceiling, c.rate, 0.01)
+		if e.LimitedBy != c.limit || e.AtLeast != lowerBound(c.limit) || e.Load != c.load || (e.P50MS == 0) != (c.load == saturates) {
+			t.Errorf("%s: %+v", name, e)
+		}
+	}
+}
+
+// A host that saturates early makes the lower bounds fall steeply with the distance. They must
+// not undercut what was measured further away.
+func TestBoundsRespectMeasurements(t *testing.T) {
+	rs := new(Runs)
+	for rtt, host := range map[float64]float64{10: 30e3, 20: 10e3, 60: 100e3} {
+		s := windowed
+		s.host = host
+		s.measure(rs, Point{rtt, 2, 2000}, rand.New(rand.NewPCG(1, 2)))
+	}
+	f := rs.Fit()[0]
+	for rtt, want := range map[float64]string{40: "at least 16.5k/s", 60: "16.5k/s", 100: "10k/s"} {
+		if e := f.Predict(Point{rtt, 2, 2000}); ceilingText(e.Ceiling, e.AtLeast) != want {
+			t.Errorf("RTT %v ms: %+v", rtt, e)
+		}
+	}
+}
+
+// Unlike runs that are three times as slow change nothing, and are counted.
+func TestUnlikeRunsAreIgnored(t *testing.T) {
+	want := windowed.fit()
+	for _, c := range []struct {
+		reason string
+		edit   func(*record.Run)
+	}{
+		{"INVALID", func(r *record.Run) { invalidate(r, "others") }},
+		{"another durability", func(r *record.Run) { r.Cluster.Durable = record.Memory }},
+		{"another durability, profile", func(r *record.Run) { setting(r, record.Profile, record.Stock) }},
+		{"size", func(r *record.Run) { r.Knobs.Size = 1024 }},
+		{"host", func(r *record.Run) { r.Environment.CoresAllowed = 1 }},
+		{"front end", func(r *record.Run) { setting(r, record.Frontend, record.Common) }},
+		{"version", func(r *record.Run) { r.Cluster.Versions = map[string]string{r.Product: "2"} }},
+		{"client", func(r *record.Run) { r.Knobs.Conns = 100 }},
+		{"server settings", func(r *record.Run) { setting(r, "max-append", "1") }},
+		{"reads", func(r *record.Run) { r.Knobs.Reads = 0.5 }},
+		{"faults", func(r *record.Run) { r.Script = "kill leader" }},
+		{"conditions other than", func(r *record.Run) { r.Conditions.Loss = 0.01 }},
+		{"conditions other than", func(r *record.Run) { r.Conditions.RTTUS = []float64{2e3, 60e3, 60e3} }},
+		{"no emulated", func(r *record.Run) { r.Conditions = nil }},
+	} {
+		other := windowed
+		other.edit, other.p50 = c.edit, func(p Point) float64 { return 3 * law.at(p) }
+		f := windowed.study(other.once(Point{20, 2, 3000})).Fit()[0]
+		if *f.P50 != *want.P50 || f.Used != want.Used || !regexp.MustCompile("^[^;]*"+c.reason+"[^;]*: 5$").MatchString(reasons(f.Ignored)) {
+			t.Errorf("%s: %v from %d runs, ignored %v", c.reason, f.P50.Formula, f.Used, f.Ignored)
+		}
+	}
+	// A tuned profile may derive its settings from the conditions.
+	derived := windowed
+	derived.edit = func(r *record.Run) { setting(r, "timeout", r.Conditions.String()) }
+	if f := derived.fit(); f.Used != want.Used {
+		t.Errorf("ignored %v", f.Ignored)
+	}
+}
+
+func TestHeldOutErrors(t *testing.T) {
+	rs := windowed.study(new(Runs))
+	fits := rs.Fit()
+	before := *fits[0].P50
+	slower := windowed
+	slower.p50 = func(p Point) float64 { return 1.25 * law.at(p) }
+	if err := rs.HoldOut(fits, slower.once(unseen)); err != nil || *fits[0].P50 != before {
+		t.Fatal(err)
+	}
+	if got := fits[0].Predict(unseen).Errors.String(); got != "20% / 19% / 0%" {
+		t.Error(got)
+	}
+	var table strings.Builder
+	if err := WriteHeldOut(&table, fits); err != nil || !strings.Contains(table.String(), "0 of 2 medians are within the target of 10%, and 1 of 1 ceilings") {
+		t.Errorf("%v\n%s", err, &table)
+	}
+
+	// A run that saturates is INVALID, but not left out.
+	slower.own = func(Point) float64 { return 4000 }
+	if err := rs.HoldOut(fits, slower.once(unseen)); err != nil || *errorsOf(fits[0].HeldOut).P50 != 1 {
+		t.Errorf("%v: %+v", err, fits[0].HeldOut)
+	}
+	if err := rs.HoldOut(fits, windowed.once(Point{20, 2, 5000})); err == nil || !strings.Contains(err.Error(), "also among the fitted") {
+		t.Error(err)
+	}
+	slower.edit = func(r *record.Run) { r.Knobs.Size = 1024 }
+	if err := rs.HoldOut(fits, slower.once(unseen)); err == nil || !strings.Contains(err.Error(), "measure both alike") {
+		t.Error(err)
+	}
+}
+
+// A fit can follow a condition that the others do not foretell. Leaving it out shows that.
+func TestLeftOutErrors(t *testing.T) {
+	s := windowed
+	s.p50 = func(p Point) float64 { return law.at(p) * map[bool]float64{true: 2, false: 1}[p.RTTMS == 60] }
+	if lawful, odd := windowed.fit().LeftOut, s.fit().LeftOut; *lawful.P50 > 0.05 || *odd.P50 < 0.45 {
+		t.Errorf("%v and %v", lawful, odd)
+	}
+	if f := windowed.once(unseen).Fit()[0]; f.LeftOut != (Errors{}) || f.Predict(Point{70, 1.5, 5000}).Outside[figureP50] == nil {
+		t.Errorf("one condition: %+v", f)
+	}
+}
+
+func TestAnswer(t *testing.T) {
+	braft, spoiled := windowed, windowed
+	braft.name, spoiled.name, spoiled.edit = "braft", "spoiled", func(r *record.Run) { invalidate(r, "others") }
+	fits := spoiled.study(braft.study(windowed.study(new(Runs)))).Fit()
+	published, err := ladder.Read([]string{"../../../sweep/published/braft.csv"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	CompareEC2(fits, published)
+	text, err := Encode(fits)
+	path := filepath.Join(t.TempDir(), "fits")
+	if err != nil || os.WriteFile(path, text, 0o644) != nil {
+		t.Fatal(err)
+	}
+	if fits, err = Load(path); err != nil {
+		t.Fatal(err)
+	}
+	answer := func(q Question, want ...string) string {
+		t.Helper()
+		var out strings.Builder
+		if err := Answer(&out, fits, q); err != nil {
+			out.WriteString(err.Error())
+		}
+		for _, w := range want {
+			if w, unwanted := strings.CutPrefix(w, "!"); regexp.MustCompile("(?m)"+w).MatchString(out.String()) == unwanted {
+				t.Errorf("%q (unwanted: %v) in:\n%s", w, unwanted, &out)
+			}
+		}
+		return out.String()
+	}
+	answer(Question{Point: unseen, Format: "text"}, `^windowed +native +58.1 ms +61.1 ms +28.1k/s +window +sustains `, `!Outside`,
+		`no fit for spoiled \(INVALID: \d+\)`, `braft 0.911 ms instead of 0.62 ms`,
+		`^  raftrig compare PRODUCTS=braft RTT=35ms SYNC_LATENCY=1.5ms RATE=5000 FRONTEND=native$`, `^  raftrig compare PRODUCTS='spoiled windowed' RTT`)
+	answer(Question{Point: Point{200, 2, 8000}, Format: "md", Products: []Product{{"windowed", "../my store"}}},
+		`^\| windowed \| native \| - \| - \| 5.07k/s \(!\) \| window \| saturates `, `Outside the fitted range of ceiling: RTT 1 ms to 60 ms\.`, `PRODUCTS='\.\./my store'`, `!braft`)
+	// The light runs are too short for a p99.
+	answer(Question{Point: Point{1, 2, 200}, Format: "text"}, ` ms +[\d.]+ ms \(!\) +at least 100k/s +host CPU`, `range of p99: RATE 800/s to 8k/s\.`)
+	answer(Question{Point: Point{1, 0, 200}, Format: "text"}, `SYNC_LATENCY=0ms RATE=200 DURABLE=synced`)
+	answer(Question{Point: unseen, Source: "here", Products: []Product{{"other", "other"}}}, `\Ano fit in here for other \(no runs\): run raftrig compare`)
+	var document struct{ Predictions []Prediction }
+	if err := json.Unmarshal([]byte(answer(Question{Point: unseen, Format: "json"})), &document); err != nil || len(document.Predictions) != 3 {
+		t.Errorf("%v: %+v", err, document)
+	}
+	fits = nil
+	answer(Question{Point: unseen, Source: "here"}, `\Ano fit in here: run`)
+}

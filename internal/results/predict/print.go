@@ -1,0 +1,220 @@
+package predict
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"raftrig/internal/text/cell"
+)
+
+// Question is what raftrig predict was asked.
+type Question struct {
+	Point
+	// Products selects and names the products; nil is all that have a fit.
+	Products []Product
+	// Source says in a few words what was fitted.
+	Source string
+	// Format is text, md or json.
+	Format string
+}
+
+// Product has the name that its records carry, and the name or folder by which PRODUCTS selects it.
+type Product struct{ Name, Given string }
+
+// Answer writes the predictions. It fails if no selected product has a fit.
+func Answer(w io.Writer, fits []*Fit, q Question) error {
+	if q.Products == nil {
+		for _, f := range fits {
+			q.Products = append(q.Products, Product{f.Product, f.Product})
+		}
+	}
+	var all []Prediction
+	var commands, missing []string
+	alike := map[string][]string{} // products by their command without them
+	for _, p := range q.Products {
+		f := &Fit{Product: p.Name}
+		if i := slices.IndexFunc(fits, func(f *Fit) bool { return f.Product == p.Name }); i >= 0 {
+			f = fits[i]
+		}
+		e := f.Predict(q.Point)
+		e.Command = f.command(q.Point, p.Given)
+		all = append(all, e)
+		alike[f.command(q.Point)] = append(alike[f.command(q.Point)], p.Given)
+		if f.Used == 0 {
+			missing = append(missing, fmt.Sprintf("%s (%s)", p.Name, cmp.Or(reasons(f.Ignored), "no runs")))
+		}
+	}
+	if len(missing) == len(all) {
+		return errors.New(strings.TrimSuffix("no fit in "+q.Source+" for "+strings.Join(missing, ", "), " for ") +
+			": run raftrig compare under several conditions, and then predict RECORDS=results")
+	}
+	for _, e := range all {
+		if command := e.Fit.command(q.Point, alike[e.Fit.command(q.Point)]...); !slices.Contains(commands, command) {
+			commands = append(commands, command)
+		}
+	}
+	if q.Format == "json" {
+		return cell.WriteJSON(w, struct {
+			Point
+			Source      string       `json:"source"`
+			Predictions []Prediction `json:"predictions"`
+		}{q.Point, q.Source, all})
+	}
+	all = where(all, func(e Prediction) bool { return e.Fit.Used > 0 })
+	slices.SortStableFunc(all, func(a, b Prediction) int {
+		return cmp.Or(cmp.Compare(a.Fit.Setup.Frontend, b.Fit.Setup.Frontend), cmp.Compare(cmp.Or(a.P50MS, 1e18), cmp.Or(b.P50MS, 1e18)))
+	})
+	var b bytes.Buffer
+	escape, item, indent := func(s string) string { return s }, "", "  "
+	if q.Format == "md" {
+		escape, item, indent = cell.Markdown, "- ", "    "
+	}
+	fmt.Fprintf(&b, "Predicted for %s:\n\n", q.options())
+	if err := cell.WriteTable(&b, q.Format, rows(all)); err != nil {
+		return err
+	}
+	fmt.Fprintln(&b)
+	sentences := notes(all, q.Source)
+	if missing != nil {
+		sentences = append(sentences, "There is no fit for "+strings.Join(missing, ", ")+".")
+	}
+	for _, s := range sentences {
+		fmt.Fprintln(&b, item+escape(s))
+	}
+	fmt.Fprintf(&b, "\nTo measure it:\n\n%s%s\n", indent, strings.Join(commands, "\n"+indent))
+	_, err := b.WriteTo(w)
+	return err
+}
+
+func rows(all []Prediction) [][]string {
+	rows := [][]string{{"product", "front end", "p50", "p99", "ceiling", "limited by", "at this rate", "error"}}
+	for _, e := range all {
+		marked := func(figure, text string) string {
+			if e.Outside[figure] != nil {
+				return text + " (!)"
+			}
+			return text
+		}
+		rows = append(rows, []string{e.Product, e.Fit.Setup.Frontend,
+			marked(figureP50, latencyText(e.P50MS, "-")), marked(figureP99, latencyText(e.P99MS, "-")), marked(figureCeiling, ceilingText(e.Ceiling, e.AtLeast)),
+			cmp.Or(e.LimitedBy, "-"), e.Load, e.Errors.String()})
+	}
+	return rows
+}
+
+// notes say how far the predictions can be trusted.
+func notes(all []Prediction, source string) (sentences []string) {
+	outside, ignored, used := map[string][]string{}, map[string]int{}, 0
+	var ec2, inTurn []string
+	for _, e := range all {
+		figures := map[string][]string{}
+		for _, figure := range []string{figureP50, figureP99, figureCeiling} {
+			for _, r := range e.Outside[figure] {
+				figures[r] = append(figures[r], figure)
+			}
+		}
+		for r, names := range figures {
+			text := strings.Join(names, ", ") + ": " + r
+			outside[text] = append(outside[text], e.Product)
+		}
+		for reason, n := range e.Fit.Ignored {
+			ignored[reason] += n
+		}
+		used += e.Fit.Used
+		for _, c := range where(e.Fit.EC2, func(c Check) bool { return c.Figure == figureP50 }) {
+			ec2 = append(ec2, fmt.Sprintf("%s %s instead of %s", e.Product, latencyText(c.Predicted, saturates), milliseconds(c.Measured)))
+		}
+		if e.Fit.HeldOut == nil {
+			inTurn = append(inTurn, e.Product)
+		}
+	}
+	some := func(products []string) string {
+		if len(products) == len(all) {
+			return ""
+		}
+		return " for " + strings.Join(products, ", ")
+	}
+	for _, r := range slices.Sorted(maps.Keys(outside)) {
+		sentences = append(sentences, fmt.Sprintf("(!) Outside the fitted range of %s%s.", r, some(outside[r])))
+	}
+	if slices.ContainsFunc(all, func(e Prediction) bool { return e.Load == nearCeiling || e.Load == maySaturate }) {
+		sentences = append(sentences, "Near or above a ceiling, expect higher latencies: the formulas have no term for its queue.")
+	}
+	how := "conditions that were held out of the fit"
+	if len(inTurn) == len(all) {
+		how = "each condition when it is left out of the fit"
+	} else if inTurn != nil {
+		how += ", or" + some(inTurn) + " on each condition when it is left out"
+	}
+	sentences = append(sentences, "The error is the largest of p50 / p99 / ceiling on "+how+".",
+		fmt.Sprintf("Fitted to %d runs in %s: %v.", used, source, all[0].Fit.Workload))
+	if len(ignored) > 0 {
+		sentences = append(sentences, "Ignored runs: "+reasons(ignored)+".")
+	}
+	if ec2 != nil {
+		sentences = append(sentences, "The runs were emulated. For the reference harness's EC2 runs, the p50 formulas give: "+strings.Join(ec2, "; ")+".")
+	}
+	return sentences
+}
+
+func (e Errors) String() string {
+	var words []string
+	for _, v := range []*float64{e.P50, e.P99, e.Ceiling} {
+		if v == nil {
+			words = append(words, "-")
+		} else {
+			words = append(words, fmt.Sprintf("%.0f%%", 100**v))
+		}
+	}
+	return strings.Join(words, " / ")
+}
+
+func reasons(counts map[string]int) string {
+	var words []string
+	for _, reason := range slices.Sorted(maps.Keys(counts)) {
+		words = append(words, fmt.Sprintf("%s: %d", reason, counts[reason]))
+	}
+	return strings.Join(words, "; ")
+}
+
+func latencyText(ms float64, none string) string {
+	if ms == 0 {
+		return none
+	}
+	return milliseconds(ms)
+}
+
+func ceilingText(rate float64, atLeast bool) string {
+	switch {
+	case rate == 0:
+		return "-"
+	case atLeast:
+		return "at least " + perSecond(rate)
+	}
+	return perSecond(rate)
+}
+
+func digits(v float64) string { return strconv.FormatFloat(significant(v, 3), 'f', -1, 64) }
+
+func milliseconds(ms float64) string { return digits(ms) + " ms" }
+
+func perSecond(rate float64) string {
+	if rate >= 1e3 {
+		return digits(rate/1e3) + "k/s"
+	}
+	return digits(rate) + "/s"
+}
+
+func span(least, most float64, format func(float64) string) string {
+	if least == most {
+		return "only " + format(least)
+	}
+	return format(least) + " to " + format(most)
+}

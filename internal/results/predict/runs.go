@@ -1,0 +1,258 @@
+package predict
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"raftrig/internal/catalog"
+	"raftrig/internal/results/archive"
+	"raftrig/record"
+	"raftrig/sweep/zone"
+)
+
+// Workload is what all runs of all fitted products have in common.
+type Workload struct {
+	Durable string `json:"durable"`
+	Profile string `json:"profile"`
+	Nodes   int    `json:"nodes"`
+	Size    int    `json:"size"`
+	Host    string `json:"host"`
+}
+
+func (w Workload) String() string {
+	return fmt.Sprintf("%d nodes, PROFILE=%s, DURABLE=%s, %d B writes, on %s", w.Nodes, w.Profile, w.Durable, w.Size, w.Host)
+}
+
+// Setup is what all runs of one product have in common.
+type Setup struct {
+	Version  string `json:"version,omitempty"`
+	Frontend string `json:"frontend"`
+	// Client has the options of the client that differ between products or from their defaults.
+	Client string `json:"client,omitempty"`
+}
+
+// run is what the model needs of a record.
+type run struct {
+	Point
+	product, file string
+	started       time.Time
+	workload      Workload
+	setup         Setup
+	// settings may depend on the conditions, but not differ between runs under the same ones.
+	settings string
+	// threads is 0 in open loop.
+	threads                  int
+	throughput, p50MS, p99MS float64
+	// overloaded means INVALID because of the load alone.
+	valid, overloaded    bool
+	cpuLimited, cpuKnown bool
+}
+
+// Runs are records to fit or to check a fit with.
+type Runs struct {
+	all     []run
+	ignored map[string]map[string]int // by product and reason
+	// Unreadable says what is wrong with each file that is not a record.
+	Unreadable []error
+}
+
+// Read reads the records in files, folders and *.tar.gz archives.
+func Read(paths ...string) (*Runs, error) {
+	rs := new(Runs)
+	for _, path := range paths {
+		err := archive.Records(path, func(name string, r *record.Run, err error) error {
+			if err != nil {
+				rs.Unreadable = append(rs.Unreadable, err)
+			} else {
+				rs.add(name, r)
+			}
+			return nil
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	return rs, nil
+}
+
+func (rs *Runs) ignore(product, reason string) {
+	if rs.ignored == nil {
+		rs.ignored = map[string]map[string]int{}
+	}
+	if rs.ignored[product] == nil {
+		rs.ignored[product] = map[string]int{}
+	}
+	rs.ignored[product][reason]++
+}
+
+// unsuitable returns why the model does not describe a run, or "".
+func unsuitable(r *record.Run) string {
+	c, k := r.Conditions, r.Knobs
+	switch {
+	case c == nil:
+		return "no emulated conditions"
+	case len(c.RTTUS) > 1 || len(c.SyncUS) > 1 || c.Zones > 0 && c.Zones < len(r.Cluster.Nodes) || c.JitterUS > 0 || c.Loss > 0 || c.BitsPerS > 0 || c.ClientAt > 0:
+		return "conditions other than one RTT and SYNC_LATENCY"
+	case r.Script != "" || k.RampTo > 0:
+		return "faults or a ramp"
+	case r.Cluster.NonVoters() != nil:
+		return "non-voters"
+	case k.SizeMix != "":
+		return "a mix of sizes"
+	case k.Reads > 0:
+		return "reads"
+	case k.Mode == "open" && (k.Arrival != "poisson" || k.Burst > 1):
+		return "no Poisson arrivals"
+	}
+	return ""
+}
+
+func (rs *Runs) add(file string, r *record.Run) {
+	if why := unsuitable(r); why != "" {
+		rs.ignore(r.Product, why)
+		return
+	}
+	id := r.Identity()
+	x := run{
+		product: r.Product, file: file, started: r.Started, throughput: r.Throughput(), valid: r.Verdict.Valid,
+		workload: Workload{r.Cluster.Durable, id.Profile(), len(r.Cluster.Nodes), r.Knobs.Size, hostOf(r)},
+		setup:    Setup{id["version"], id.Frontend(), clientOf(r.Knobs)},
+		settings: settingsOf(id),
+	}
+	if x.workload.Nodes > 1 {
+		x.RTTMS = float64(r.Conditions.RTT(1, 2)) / 1e6
+	}
+	if r.Cluster.Durable == record.Synced {
+		x.SyncMS = float64(r.Conditions.Sync(1)) / 1e6
+	}
+	x.overloaded = !x.valid && !slices.ContainsFunc(r.Verdict.Reasons, func(r record.Reason) bool { return !record.ByLoad(r.Code) })
+	x.cpuLimited, x.cpuKnown = r.CPULimited()
+	if r.Knobs.Mode == "open" {
+		x.Rate = float64(r.Knobs.Rate)
+		for rank, to := range map[float64]*float64{50: &x.p50MS, 99: &x.p99MS} {
+			if p, ok := r.Latency.Figure(rank); ok && !p.AtLeast && x.valid {
+				*to = p.US / 1e3
+			}
+		}
+	} else {
+		x.threads = r.Knobs.Threads
+	}
+	rs.all = append(rs.all, x)
+}
+
+func hostOf(r *record.Run) string {
+	e := r.Environment
+	return fmt.Sprintf("%d cores of %s", cmp.Or(e.CoresAllowed, e.Cores), cmp.Or(e.CPU, "an unknown CPU"))
+}
+
+func clientOf(k record.Knobs) string {
+	var options []string
+	if k.Keys > 0 {
+		options = append(options, fmt.Sprintf("KEYS=%d KEY_DIST=%s", k.Keys, k.KeyDist))
+	}
+	// The default is one connection per lane, or per outstanding request.
+	if k.Conns > 0 && !slices.Contains([]int{k.Lanes, k.Threads, k.MaxInflight}, k.Conns) {
+		options = append(options, fmt.Sprint("CONNS=", k.Conns))
+	}
+	if k.Clients > 1 {
+		options = append(options, fmt.Sprint("CLIENTS=", k.Clients))
+	}
+	if k.Preload {
+		options = append(options, "PRELOAD=1")
+	}
+	return strings.Join(options, " ")
+}
+
+// settingsOf leaves out paths, which differ between fresh clusters.
+func settingsOf(id record.Identity) string {
+	id = maps.Clone(id)
+	maps.DeleteFunc(id, func(_, value string) bool { return strings.Contains(value, "/") })
+	return id["program"] + " " + id.Column("server")
+}
+
+// commonest returns the key of the most VALID runs, and among equals that of the newest.
+func commonest[K comparable](runs []run, key func(run) K) K {
+	counts := map[K]int{}
+	for _, r := range runs {
+		if r.valid {
+			counts[key(r)]++
+		}
+	}
+	return key(slices.MaxFunc(runs, func(a, b run) int {
+		return cmp.Or(cmp.Compare(counts[key(a)], counts[key(b)]), a.started.Compare(b.started))
+	}))
+}
+
+// products lists the built-in ones in their order, and then the others.
+func (rs *Runs) products() []string {
+	found := map[string]bool{}
+	for _, r := range rs.all {
+		found[r.product] = true
+	}
+	for name := range rs.ignored {
+		found[name] = true
+	}
+	names := catalog.Names(func(p catalog.Product) bool { return found[p.Name] })
+	for _, name := range slices.Sorted(maps.Keys(found)) {
+		if !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// of returns a product's runs that can be combined, and counts the others by reason. A zero
+// setup selects the commonest.
+func (rs *Runs) of(product string, w Workload, s Setup) (runs []run, ignored map[string]int) {
+	ignored = map[string]int{}
+	maps.Copy(ignored, rs.ignored[product])
+	drop := func(reason string, unlike func(run) bool) {
+		before := len(runs)
+		if runs = slices.DeleteFunc(runs, unlike); len(runs) < before {
+			ignored[reason] += before - len(runs)
+		}
+	}
+	runs = slices.DeleteFunc(slices.Clone(rs.all), func(r run) bool { return r.product != product })
+	drop("another durability, profile, size or host", func(r run) bool { return r.workload != w })
+	if s == (Setup{}) && len(runs) > 0 {
+		s = commonest(runs, func(r run) Setup { return r.setup })
+	}
+	drop("another version, front end or client", func(r run) bool { return r.setup != s })
+	settings := map[Point]string{}
+	for _, same := range groups(runs, run.conditions) {
+		settings[same[0].conditions()] = commonest(same, func(r run) string { return r.settings })
+	}
+	drop("other server settings", func(r run) bool { return r.settings != settings[r.conditions()] })
+	return runs, ignored
+}
+
+// groups divides runs by a point, in the order of the points.
+func groups(runs []run, key func(run) Point) (all [][]run) {
+	by := map[Point][]run{}
+	for _, r := range runs {
+		by[key(r)] = append(by[key(r)], r)
+	}
+	for _, p := range slices.SortedFunc(maps.Keys(by), Point.compare) {
+		all = append(all, by[p])
+	}
+	return all
+}
+
+// median is that of the positive values, and 0 if there are none.
+func median[T any](all []T, value func(T) float64) float64 {
+	var values []float64
+	for _, x := range all {
+		if v := value(x); v > 0 {
+			values = append(values, v)
+		}
+	}
+	return zone.Median(values)
+}
+
+func where[T any](all []T, keep func(T) bool) []T {
+	return slices.DeleteFunc(slices.Clone(all), func(x T) bool { return !keep(x) })
+}

@@ -1,0 +1,110 @@
+package predict
+
+import (
+	"fmt"
+	"io"
+	"math"
+	"strconv"
+	"strings"
+
+	"raftrig/internal/text/cell"
+)
+
+// Targets of the error on held-out conditions.
+const targetP50, targetCeiling = 0.10, 0.20
+
+// WriteFormulas writes the fits as a Markdown table.
+func WriteFormulas(w io.Writer, fits []*Fit) error {
+	rows := [][]string{{"product", "p50", "p99", "ceiling", "runs", "p50 residual", "error when left out"}}
+	ignored := map[string]int{}
+	var fitted []observation
+	for _, f := range fits {
+		row := []string{f.Product, "-", "-", "-", strconv.Itoa(f.Used), "-", f.LeftOut.String()}
+		if f.P50 != nil {
+			row[1], row[5] = f.P50.Formula.String(), fmt.Sprintf("%.0f%%", 100*f.P50.Residual)
+			fitted = append(fitted, observation{Point: f.P50.Range.Min}, observation{Point: f.P50.Range.Max})
+		}
+		if f.P99 != nil {
+			row[2] = strings.TrimSuffix("p50 + "+f.P99.Formula.plus(-1, f.P50.Formula).String(), " + ")
+		}
+		if c := f.Ceiling; c != nil {
+			var parts []string
+			if c.Product != nil {
+				parts = append(parts, c.Product.rateString())
+			}
+			if c.Bound != nil {
+				parts = append(parts, fmt.Sprintf("at least %s (%s)", c.Bound.rateString(), c.BoundBy))
+			}
+			row[3] = strings.Join(append(parts, "highest run "+perSecond(c.highest(Point{}))), "; ")
+		}
+		for reason, n := range f.Ignored {
+			ignored[reason] += n
+		}
+		rows = append(rows, row)
+	}
+	if fitted == nil {
+		return fmt.Errorf("no run has a latency to fit (%s)", reasons(ignored))
+	}
+	r := rangeOf(fitted)
+	text := fmt.Sprintf("The runs have %v. They cover RTT %s, SYNC_LATENCY %s and RATE %s.", fits[0].Workload,
+		span(r.Min.RTTMS, r.Max.RTTMS, milliseconds), span(r.Min.SyncMS, r.Max.SyncMS, milliseconds), span(r.Min.Rate, r.Max.Rate, perSecond))
+	if len(ignored) > 0 {
+		text += " Ignored runs: " + reasons(ignored) + "."
+	}
+	return writeTable(w, rows, text)
+}
+
+func writeTable(w io.Writer, rows [][]string, text string) error {
+	if err := cell.WriteTable(w, "md", rows); err != nil {
+		return err
+	}
+	_, err := fmt.Fprintf(w, "\n%s\n", cell.Markdown(text))
+	return err
+}
+
+// WriteHeldOut writes the checks against held-out runs, and how many meet the targets.
+func WriteHeldOut(w io.Writer, fits []*Fit) error {
+	var all []Check
+	var unchecked []string
+	for _, f := range fits {
+		if all = append(all, f.HeldOut...); f.HeldOut == nil {
+			unchecked = append(unchecked, f.Product)
+		}
+	}
+	if all == nil {
+		_, err := io.WriteString(w, "There are no held-out runs.\n")
+		return err
+	}
+	met := func(figure string, bound bool, target float64) string {
+		checks := where(all, func(c Check) bool { return c.Figure == figure && (c.PredictedAtLeast || c.MeasuredAtLeast) == bound })
+		return fmt.Sprintf("%d of %d", len(where(checks, func(c Check) bool { return math.Abs(c.relative()) <= target })), len(checks))
+	}
+	text := fmt.Sprintf("%s medians are within the target of %.0f%%, and %s ceilings within that of %.0f%%. Where either side is only a lower bound, %s are within that.",
+		met(figureP50, false, targetP50), 100*targetP50, met(figureCeiling, false, targetCeiling), 100*targetCeiling, met(figureCeiling, true, targetCeiling))
+	if unchecked != nil {
+		text += " There is no VALID held-out run of " + strings.Join(unchecked, ", ") + "."
+	}
+	return writeTable(w, checkRows(fits, func(f *Fit) []Check { return f.HeldOut }), text)
+}
+
+// WriteEC2 writes the checks against the reference harness's figures.
+func WriteEC2(w io.Writer, fits []*Fit) error {
+	return cell.WriteTable(w, "md", checkRows(fits, func(f *Fit) []Check { return f.EC2 }))
+}
+
+func checkRows(fits []*Fit, checks func(*Fit) []Check) [][]string {
+	rows := [][]string{{"product", "RTT", "sync", "figure", "predicted", "measured", "error"}}
+	for _, f := range fits {
+		for _, c := range checks(f) {
+			row := []string{f.Product, milliseconds(c.RTTMS), milliseconds(c.SyncMS), c.Figure + " at " + perSecond(c.Rate),
+				latencyText(c.Predicted, saturates), latencyText(c.Measured, saturates), fmt.Sprintf("%+.1f%%", 100*c.relative())}
+			if c.Figure == figureCeiling {
+				row[3], row[4], row[5] = c.Figure, ceilingText(c.Predicted, c.PredictedAtLeast), ceilingText(c.Measured, c.MeasuredAtLeast)
+			} else if (c.Predicted == 0) != (c.Measured == 0) {
+				row[6] = "wrong"
+			}
+			rows = append(rows, row)
+		}
+	}
+	return rows
+}

@@ -1,0 +1,173 @@
+// Package choose is the strategy that finds each product's maximum rate within an SLO, with
+// its throughput and failover time, and that measures the published figures.
+package choose
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"raftrig/internal/results/figures"
+	"raftrig/internal/study"
+	"raftrig/internal/text/cell"
+	"raftrig/internal/text/typed"
+	"raftrig/record"
+	"raftrig/sweep/engine"
+	"raftrig/sweep/search"
+)
+
+const (
+	// quickTurns is what QUICK=1 selects, and quickLimit its time limit per product.
+	quickTurns = 8
+	quickLimit = 7 * time.Minute
+	// onlyCPU is the value of ONLY that sets cpuOnly.
+	onlyCPU = "cpu"
+)
+
+// Strategy is one choose command. Set its fields, and call Configure and then Plan.
+type Strategy struct {
+	search.Config
+	// Floor is required of each product's confirmed rate.
+	Floor study.Floor
+	// Only selects parts, separated by commas. Long selects the long run instead.
+	Only          string
+	Crashes, Long bool
+	// Figures is the folder that keeps the results for publication, or empty.
+	Figures string
+	// Format is that of the report, which goes to Out.
+	Format string
+	Out    io.Writer
+
+	parts []string
+	// cpuOnly limits the part throughput to the runs that give the CPU cost of a write.
+	cpuOnly  bool
+	products []*product
+	// legacy is how older journals end their first line.
+	legacy string
+}
+
+// Configure checks the settings, fills in their defaults, and decides what is measured.
+func (c *Strategy) Configure(knobs []string) error {
+	if c.Only != "" || c.Runs != 0 || c.Window != search.MinWindow {
+		c.legacy = fmt.Sprintf(" only=%s confirm=%d window=%v", c.Only, c.Runs, c.Window)
+	}
+	return cmp.Or(c.selectParts(knobs), c.configureSearch())
+}
+
+// Plan returns the plan for these products, whose knobs include the SLO.
+func (c *Strategy) Plan(ctx context.Context, subjects []*study.Subject, knobs []string, journal string) *study.Plan {
+	legacy := fmt.Sprintf("%d %t %t %s %s %s %s%s", c.Turns, c.Crashes, c.Long, c.Figures, subjects[0].Place(), study.Names(subjects), strings.Join(knobs, " "), c.legacy)
+	for _, s := range subjects {
+		p := newProduct(s)
+		var err error
+		if p.cold, err = s.Cold(ctx); err != nil {
+			s.Unfinished = true
+			s.End(err)
+		}
+		c.products = append(c.products, p)
+	}
+	return &study.Plan{
+		Strategy: c, Subjects: subjects, Cluster: study.PerRun, Log: &study.Journal{Path: journal, Legacy: legacy},
+		Servers: func(name string) string { return kinds[name].servers() }, Auxiliary: auxiliary,
+		Settings: study.Settings("PRODUCTS", study.Names(subjects), "ONLY", strings.Join(slices.Sorted(slices.Values(c.parts)), ","),
+			"TURNS", c.Turns, "CONFIRM", c.Runs, "WINDOW", c.Window, "FIGURES", c.Figures),
+	}
+}
+
+func (c *Strategy) selectParts(knobs []string) error {
+	c.parts = []string{figures.PartRate, figures.PartCrashes, figures.PartStockCrashes}
+	if c.Figures != "" {
+		c.parts = append(c.parts, figures.PartThroughput, figures.PartStockThroughput, figures.PartCurve)
+	}
+	switch {
+	case c.Long && c.Figures == "":
+		return study.Usagef("-long requires -figures: use make figures LONG=1")
+	case c.Long && c.Only != "":
+		return study.Usagef("-long and -only exclude each other")
+	case c.Long:
+		c.parts = []string{figures.PartLong}
+	case c.Only != "":
+		parts := typed.List(c.Only)
+		if i := slices.Index(parts, onlyCPU); i >= 0 {
+			c.cpuOnly, parts[i] = !slices.Contains(parts, figures.PartThroughput), figures.PartThroughput
+		}
+		if len(parts) == 0 || slices.ContainsFunc(parts, func(p string) bool { return !c.measures(p) }) {
+			return study.Usagef("-only %q: use rate, crashes, stock-crashes or, with -figures, cpu, throughput, stock-throughput, curve, separated by commas", c.Only)
+		}
+		c.parts = parts
+	case c.Figures == "" && c.Turns <= quickTurns:
+		c.parts = []string{figures.PartRate, figures.PartCrashes} // stock timers would not fit the time limit
+	}
+	// A given profile is measured alone. Figures keep the stock profile in parts of its own.
+	profile := givenProfile(knobs)
+	stockFigures := profile == record.Stock && c.Figures != ""
+	c.parts = slices.DeleteFunc(c.parts, func(p string) bool {
+		stock := p == figures.PartStockCrashes || p == figures.PartStockThroughput
+		return !c.Crashes && (p == figures.PartCrashes || p == figures.PartStockCrashes) || profile != "" && stock != stockFigures
+	})
+	if len(c.parts) == 0 {
+		return study.Usagef("nothing is left to measure: select other parts, or omit PROFILE, STOCK and -crashes=false")
+	}
+	return nil
+}
+
+// givenProfile returns the profile that the knobs select, or "" if they select none.
+func givenProfile(knobs []string) string {
+	given := engine.Engine{Knobs: knobs}
+	if stock, _ := typed.Bool(given.Knob("STOCK")); stock {
+		return record.Stock
+	}
+	return given.Knob("PROFILE")
+}
+
+func (c *Strategy) measures(part string) bool { return slices.Contains(c.parts, part) }
+
+func (c *Strategy) configureSearch() error {
+	switch {
+	case c.Turns < quickTurns || c.Turns > 1000:
+		return study.Usagef("-turns %d: use %d to 1000", c.Turns, quickTurns)
+	case c.Runs != 0 && (c.Runs < search.MinRuns || c.Runs > 100):
+		return study.Usagef("-confirm %d: use %d to 100", c.Runs, search.MinRuns)
+	case c.Window < time.Second || c.Window > time.Hour:
+		return study.Usagef("-window %v: use 1s to 1h", c.Window)
+	case c.Window < search.MinWindow && c.Figures != "":
+		return study.Usagef("-window %v: published figures require at least %v", c.Window, search.MinWindow)
+	case c.Limit < 0:
+		return study.Usagef("-limit %v: use a positive time", c.Limit)
+	}
+	if c.Turns > quickTurns {
+		c.Runs = cmp.Or(c.Runs, 5)
+	} else if c.Figures == "" && c.Runs <= search.MinRuns && c.Window <= search.MinWindow {
+		c.Limit = cmp.Or(c.Limit, quickLimit)
+	}
+	return nil
+}
+
+func (c *Strategy) find(s *study.Subject) *product {
+	return c.products[slices.IndexFunc(c.products, func(p *product) bool { return p.subject == s })]
+}
+
+// Report implements study.Strategy.
+func (c *Strategy) Report() (err error) {
+	c.conclude()
+	switch {
+	case c.measures(figures.PartLong): // its records are the result
+	case c.Format == "json":
+		err = cell.WriteJSON(c.Out, c.products)
+	default:
+		err = c.print(c.Format)
+	}
+	if c.Figures != "" {
+		err = errors.Join(err, c.keep(c.Figures))
+	}
+	var floors []*record.Objective
+	for _, p := range c.products {
+		floors = append(floors, p.RateSLO)
+	}
+	return cmp.Or(err, study.FloorError(floors...))
+}

@@ -1,0 +1,150 @@
+package choose
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"raftrig/internal/results/figures"
+	"raftrig/internal/text/cell"
+	"raftrig/record"
+	"raftrig/sweep/ladder"
+	"raftrig/sweep/search"
+	"raftrig/sweep/zone"
+)
+
+// print writes a paragraph per product, and a table per class.
+func (c *Strategy) print(format string) error {
+	indent := "  "
+	if format == "md" {
+		indent = "- "
+	}
+	for _, p := range c.products {
+		lines := p.summary(c.SLO)
+		if format == "md" {
+			for i := range lines {
+				lines[i] = cell.Markdown(lines[i])
+			}
+			lines[len(lines)-1] += "\n"
+		}
+		fmt.Fprintln(c.Out, strings.Join(lines, "\n"+indent))
+	}
+	if !c.measures(figures.PartRate) {
+		return nil
+	}
+	for _, all := range c.tables() {
+		rows := [][]string{{"product", "req/s at " + c.SLO.String(), "failed at", "faster than", "p50 at half", "p99 at half", "cores", "memory", "failover", "durability"}}
+		for _, p := range all {
+			rows = append(rows, p.row())
+		}
+		title := all[0].Class.Title() + ":\n"
+		if all[0].Runs == 0 {
+			title = "Not measured:\n"
+		}
+		if format == "md" {
+			title += "\n"
+		}
+		fmt.Fprint(c.Out, "\n"+title)
+		if err := cell.WriteTable(c.Out, format, rows); err != nil {
+			return err
+		}
+	}
+	fmt.Fprintln(c.Out, "\n\"Faster than\" lists only statistically significant differences within a table. Cores (leader,\neach follower) and memory are measured at half the rate.")
+	if c.measures(figures.PartCrashes) && c.products[0].subject.Knob("DURABLE") == "" {
+		fmt.Fprintln(c.Out, "Failover is measured with the log on disk (DURABLE=written).")
+	}
+	return nil
+}
+
+// summary returns a headline and the lines that support it.
+func (p *product) summary(slo record.SLO) []string {
+	if p.Broken != "" {
+		return []string{fmt.Sprintf("%s: safety violation: %s", p.Product, p.Broken)}
+	}
+	lines := []string{p.Product + ":"}
+	add := func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }
+	if r := p.Confirmed; r != nil {
+		bound := ""
+		if r.AtLeast != "" {
+			bound = "at least "
+			add("this is a lower bound: %s", r.AtLeast)
+		}
+		lines[0] = fmt.Sprintf("%s sustains %s%s req/s at %s: %s", p.Product, bound, ladder.FormatRate(r.Rate), slo, r.Evidence())
+		if failed := ladder.FormatRate(r.LowestFailed); r.LowestFailed > r.Rate {
+			add("lowest rate that failed: %s req/s", failed)
+		} else if r.LowestFailed > 0 {
+			add("lowest rate that failed: %s req/s, in a short run; stalls occur at lower rates too", failed)
+		}
+		if p.RemoteLeader {
+			add("the leader was outside the client's zone, which adds a round trip between zones")
+		}
+		if !r.Publishable() {
+			add("not publishable: that requires runs of at least %v", search.MinWindow)
+		}
+	} else if p.Unconfirmed != "" {
+		lines[0] = fmt.Sprintf("%s has no confirmed rate at %s", p.Product, slo)
+		add("%s", p.Unconfirmed)
+		if p.outOfTime {
+			add("run the same command again to continue")
+		}
+	}
+	if o := p.RateSLO; o != nil {
+		add("%s: %s", o.SLO, o.Word())
+	}
+	if p.Forgotten > 0 {
+		add("runs disturbed by the host or a missing node: %d", p.Forgotten)
+	}
+	for _, name := range append([]string{stepClosed, stepClosed100}, throughputKinds...) {
+		if runs := p.closed(name); runs.Runs() > 0 || runs.Unsupported != "" {
+			add("closed loop%s: %s", kinds[name].label(), runs.Describe())
+		}
+	}
+	for _, name := range []string{stepCrash, stepStockCrash} {
+		if r := p.crashed(name); len(r.Outages) > 0 {
+			add("unavailable for %s after a leader crash%s; crashes: %d", r.Failover(), kinds[name].label(), len(r.Outages))
+		} else if r.Crash != "" {
+			add("no failover time%s: %s", kinds[name].label(), r.Crash)
+		}
+	}
+	if n := len(p.curve); n > 0 {
+		add("latency curve from %s to %s req/s; runs: %d", ladder.FormatRate(p.curve[0].Rate), ladder.FormatRate(p.curve[n-1].Rate), n)
+	}
+	if p.Error != "" {
+		add("error: %s", p.Error)
+	}
+	return lines
+}
+
+func (p *product) row() []string {
+	rate, failed, p50, p99, cores, memory, outage := "-", "-", "-", "-", "-", "-", "-"
+	if r := p.Confirmed; r != nil {
+		if rate = zone.FormatEdge(&r.Rate, r.AtLeast != ""); p.RemoteLeader {
+			rate += figures.RemoteLeaderNote
+		}
+		if r.LowestFailed > 0 {
+			failed = ladder.FormatRate(r.LowestFailed)
+		}
+	}
+	if p.HalfP50US > 0 {
+		unit := " us"
+		if p.HalfInvalid {
+			unit += ", INVALID"
+		}
+		if p50 = ladder.FormatUS(p.HalfP50US) + unit; p.HalfP99US > 0 {
+			p99 = ladder.FormatUS(p.HalfP99US) + unit
+		}
+	}
+	if p.LeaderCores > 0 {
+		cores = fmt.Sprintf("%.2f, %.2f", p.LeaderCores, p.OtherCores)
+	}
+	if p.MemoryBytes > 0 {
+		memory = fmt.Sprintf("%d MiB", p.MemoryBytes>>20)
+	}
+	if len(p.Outages) > 0 && p.Broken == "" {
+		outage = fmt.Sprintf("%.1f s", zone.Median(p.Outages))
+		if p.OutagesInvalid {
+			outage += ", INVALID"
+		}
+	}
+	return []string{p.Product, rate, failed, cmp.Or(strings.Join(p.Above, " "), "-"), p50, p99, cores, memory, outage, cmp.Or(p.Durable, p.Log, "-")}
+}

@@ -1,0 +1,153 @@
+package comparison
+
+import (
+	"cmp"
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"raftrig/internal/study"
+	"raftrig/internal/text/cell"
+	"raftrig/record"
+	"raftrig/sweep/compare"
+	"raftrig/sweep/stats"
+)
+
+func init() { definitions["ab"] = defineAB }
+
+func defineAB(f *flag.FlagSet) planner {
+	t := &abTest{bFirst: rand.IntN(2) == 1}
+	a := f.String("a", "", "a version of the library (v1.7.0, or `MODULE@VERSION`), a folder that holds it, server flags ('-max-inflight 64'), a profile (stock or tuned), or empty for the current build")
+	b := f.String("b", "", "like -a")
+	f.IntVar(&t.Pairs, "pairs", 16, "runs per side; a clear difference ends the comparison halfway")
+	return func(c *command) (*study.Plan, error) {
+		product, err := c.subject()
+		switch {
+		case err != nil:
+			return nil, err
+		case *a == *b && c.name == "ab":
+			return nil, study.Usagef("A and B are the same: give a difference, as in B=../my-raft, or a NAME to compare a build with itself")
+		case t.Pairs < stats.MinPairs || t.Pairs > 1000:
+			return nil, study.Usagef("-pairs %d: use %d to 1000", t.Pairs, stats.MinPairs)
+		}
+		t.out, t.format, t.a, t.b = c.Stdout, c.format, *product, *product
+		t.a.Name, t.a.Variant, t.b.Name, t.b.Variant = "A", *a, "B", *b
+		return &study.Plan{
+			Strategy: t, Subjects: []*study.Subject{&t.a, &t.b}, Cluster: study.PerRun, Settings: study.Settings("A", *a, "B", *b, "PAIRS", t.Pairs),
+			Log: &study.Journal{
+				Path:   filepath.Join(c.eng.Out, c.name+".journal"),
+				Legacy: strings.Join(append([]string{product.Product, fmt.Sprint(t.Pairs), *a, *b}, product.Knobs...), " | "),
+			},
+		}, nil
+	}
+}
+
+// abTest runs two sides in pairs. The order within a pair is random, so that no effect of
+// the order can favor a side.
+type abTest struct {
+	stats.Sequential
+	a, b   study.Subject
+	out    io.Writer
+	format string
+
+	runs   []stats.Run
+	bFirst bool // in the current pair
+	done   bool
+}
+
+func (t *abTest) Next(s *study.Subject) (study.Job, bool) {
+	n := len(t.runs)
+	left := s.Left(2*t.Pairs-n, 20*time.Second)
+	job := study.Job{Order: []int{1}, Progress: fmt.Sprintf("pair %d of %d, %v left  ", n/2+1, t.Pairs, left)}
+	if bNext := t.bFirst != (n%2 == 1); bNext == (s == &t.b) {
+		job.Order[0] = 0
+	}
+	if n > 0 && s.Knob("PACE") == "" { // both sides keep the first run's
+		job.Load = []string{"PACE=" + t.runs[0].Settings["pace"]}
+	}
+	return job, !t.done && !t.a.Ended() && !t.b.Ended()
+}
+
+func (t *abTest) Add(r study.Result) bool {
+	if t.done {
+		return false
+	}
+	b := r.Subject == &t.b
+	if n := len(t.runs); n%2 == 1 && t.runs[n-1].B == b { // the other half of that pair is gone
+		t.runs = t.runs[:n-1]
+	}
+	if t.runs, t.bFirst = append(t.runs, stats.Run{Row: r.Row, B: b}), b; len(t.runs)%2 == 0 {
+		t.done, t.bFirst = t.Done(t.runs), rand.IntN(2) == 1
+	}
+	return true
+}
+
+func (t *abTest) RunsLeft() int { return 2*t.Pairs - len(t.runs) }
+
+func (t *abTest) Progress(*study.Result) string { return "" }
+
+// abResult is the result in JSON.
+type abResult struct {
+	A           string              `json:"a"`
+	B           string              `json:"b"`
+	Pairs       int                 `json:"pairs"`
+	Differences []stats.Difference  `json:"differences"`
+	Changed     []record.Difference `json:"changed"`
+	Slower      bool                `json:"slower"`
+	// Invalid counts the INVALID runs, which are included.
+	Invalid int `json:"invalid"`
+	// Failures says which side's requests failed.
+	Failures []string `json:"failures,omitempty"`
+}
+
+func (t *abTest) Report() (err error) {
+	switch {
+	case t.a.Violated() || t.b.Violated(): // that is the result
+		return nil
+	case t.a.Ended() || t.b.Ended():
+		return study.ErrUnreported
+	}
+	r := abResult{A: cmp.Or(t.a.Variant, "current build"), B: cmp.Or(t.b.Variant, "current build"), Failures: compare.Failures(t.runs)}
+	for _, run := range t.runs {
+		if run.Invalid() != nil {
+			r.Invalid++
+		}
+	}
+	r.Differences, r.Pairs, _ = stats.Compare(t.runs, t.Alpha())
+	r.Slower = slices.ContainsFunc(r.Differences, stats.Difference.Worse)
+	if r.Changed, err = compare.Alike([]string{r.A, r.B}, t.runs, nil); err != nil {
+		return study.Usagef("%w", err)
+	}
+	if t.format == "json" {
+		err = cell.WriteJSON(t.out, r)
+	} else {
+		changed := [][]string{{"what changed", "A", "B"}, {"asked for", r.A, r.B}}
+		for _, d := range r.Changed {
+			absent := "unknown"
+			if d.Name == "server."+record.Profile { // an identity omits the default
+				absent = record.Tuned
+			}
+			changed = append(changed, []string{d.Name, cmp.Or(d.A, absent), cmp.Or(d.B, absent)})
+		}
+		for _, rows := range [][][]string{changed, compare.Judgement(t.runs, t.Alpha())} {
+			err = errors.Join(err, cell.WriteTable(t.out, t.format, rows))
+			fmt.Fprintln(t.out)
+		}
+		for _, failure := range r.Failures {
+			fmt.Fprintf(t.out, "%s.\n", failure)
+		}
+		if r.Invalid > 0 {
+			fmt.Fprintf(t.out, "%d of %d runs are INVALID: noise widens the intervals, but the random order favors neither side.\n", r.Invalid, len(t.runs))
+		}
+	}
+	if err == nil && r.Slower {
+		return study.Negative("side B is slower")
+	}
+	return err
+}

@@ -1,0 +1,53 @@
+package comparison
+
+import (
+	"flag"
+
+	"raftrig/internal/study"
+	"raftrig/internal/study/choose"
+	"raftrig/record"
+	"raftrig/sweep/search"
+)
+
+func init() { definitions["choose"] = defineChoose }
+
+func defineChoose(f *flag.FlagSet) planner {
+	s := new(choose.Strategy)
+	var slo record.SLO
+	f.Func("slo", "objective, as in `p99<5ms` or write.p99<10ms,rate>1000; a throughput is required of the confirmed rate", func(text string) (err error) {
+		slo, err = record.ParseSLO(text)
+		s.SLO = slo.Latencies()
+		return err
+	})
+	f.IntVar(&s.Turns, "turns", 24, "short runs per product that search for a candidate rate; 8 is a quick pass")
+	f.IntVar(&s.Runs, "confirm", 0, "runs that must confirm the rate (default 5, or 3 in a quick pass)")
+	f.DurationVar(&s.Window, "window", search.MinWindow, "measurement window of a confirmation run; a rate confirmed with less than 30s is not published")
+	f.DurationVar(&s.Limit, "limit", 0, "time limit per product (default 7m in a quick pass, otherwise none)")
+	f.StringVar(&s.Only, "only", "", "measure only these `parts`, separated by commas: rate, crashes, stock-crashes; with -figures also cpu, throughput, stock-throughput, curve")
+	f.BoolVar(&s.Crashes, "crashes", true, "kill each product's leader 3 times, or 9 times with -figures")
+	f.StringVar(&s.Figures, "figures", "", "`folder` in which to keep results and records for publication; adds throughput tables and a latency curve")
+	f.BoolVar(&s.Long, "long", false, "with -figures: measure only ten minutes of steady load per product")
+	return func(c *command) (*study.Plan, error) {
+		switch s.Out, s.Format = c.Stdout, c.format; {
+		case len(s.SLO) == 0 && len(slo) > 0:
+			return nil, study.Usagef("-slo %s: the search requires a bound of latency too, as in SLO='p99<5ms,%[1]s'", slo)
+		case len(s.SLO) == 0:
+			return nil, study.Usagef("-slo is missing: give a latency objective, as in SLO='p99<5ms'")
+		case c.given(c.refuses...) != "":
+			return nil, study.Usagef("WARMUP and MEASURE: choose sets them itself; WINDOW sets the length of a confirmation run")
+		}
+		if err := s.Configure(c.knobs); err != nil {
+			return nil, err
+		}
+		c.knobs = append(c.knobs, "SLO="+s.SLO.String())
+		_, subjects, err := c.subjects()
+		if err != nil {
+			return nil, err
+		}
+		if s.Floor, err = study.FloorOf(slo, subjects[0]); err != nil {
+			return nil, err
+		}
+		s.Reads = subjects[0].Reads()
+		return s.Plan(c.ctx, subjects, c.knobs, c.results("choose")+".journal"), nil
+	}
+}

@@ -1,0 +1,40 @@
+package comparison
+
+import (
+	"flag"
+	"slices"
+	"strings"
+	"time"
+
+	"raftrig/internal/study"
+	"raftrig/internal/study/survey"
+	"raftrig/internal/text/typed"
+)
+
+func init() { definitions["compare"] = defineCompare }
+
+func defineCompare(f *flag.FlagSet) planner {
+	s := &survey.Strategy{Rate: survey.DefaultRate}
+	RateFlag(f, &s.Rate, "rate", "`rate` of the moderate load; the light load is a tenth of it (default 2k)")
+	f.DurationVar(&s.Window, "window", survey.DefaultWindow, "measurement window of the latency runs; a ceiling run has half of it")
+	only := f.String("only", "", "measure only these `parts`, separated by commas: "+strings.Join(survey.Parts, ", "))
+	return func(c *command) (*study.Plan, error) {
+		s.Out, s.Format = c.Stdout, c.format
+		switch own := c.given(c.refuses...); {
+		case own != "":
+			return nil, study.Usagef("%s: compare sets its own loads; RATE and WINDOW change them", own)
+		case s.Window < time.Second || s.Window > time.Hour:
+			return nil, study.Usagef("WINDOW=%v: use 1s to 1h", s.Window)
+		}
+		for _, part := range typed.List(*only) {
+			if s.Only = append(s.Only, part); !slices.Contains(survey.Parts, part) {
+				return nil, study.Usagef("ONLY=%s: compare has the parts %s", *only, strings.Join(survey.Parts, ", "))
+			}
+		}
+		_, subjects, err := c.subjects()
+		if err != nil {
+			return nil, err
+		}
+		return s.Plan(subjects, c.results("compare")+".journal"), nil
+	}
+}

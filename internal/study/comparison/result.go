@@ -1,0 +1,80 @@
+package comparison
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"raftrig/internal/study"
+	"raftrig/internal/text/cell"
+	"raftrig/record"
+	"raftrig/sweep/search"
+	"raftrig/sweep/zone"
+)
+
+// text is where a comparison without a choice of tables writes for people.
+func (c *command) text() io.Writer {
+	if c.format == "json" {
+		return c.Stderr
+	}
+	return c.Stdout
+}
+
+// writeResult prints v as JSON, if that was asked for.
+func (c *command) writeResult(v any) error {
+	if c.format != "json" {
+		return nil
+	}
+	return cell.WriteJSON(c.Stdout, v)
+}
+
+// slo returns the SLO among the knobs, or nil. The client reports one that is malformed.
+func (c *command) slo() record.SLO {
+	slo, _ := record.ParseSLO(strings.TrimPrefix(c.given("SLO"), "SLO="))
+	return slo
+}
+
+// searched is subject for a search for a rate, whose runs get only the SLO's bounds of latency.
+func (c *command) searched() (*study.Subject, study.Floor, error) {
+	slo := c.slo()
+	if len(slo.Rates()) > 0 {
+		c.knobs[slices.Index(c.knobs, c.given("SLO"))] = "SLO=" + slo.Latencies().String()
+	}
+	subject, err := c.subject()
+	if err != nil {
+		return nil, study.Floor{}, err
+	}
+	floor, err := study.FloorOf(slo, subject)
+	return subject, floor, err
+}
+
+func printFloor(w io.Writer, o *record.Objective) {
+	if o != nil {
+		fmt.Fprintf(w, "SLO %s: %s\n", o.SLO, o.Word())
+	}
+}
+
+// sweepResult is the result of sweep.
+type sweepResult struct {
+	Product string        `json:"product"`
+	CSV     string        `json:"csv"`
+	Seed    uint64        `json:"seed"`
+	Runs    []study.Brief `json:"runs"`
+	// Zone is null with fewer than two rates.
+	Zone    *zone.Zone        `json:"zone"`
+	RateSLO *record.Objective `json:"rate_slo,omitempty"`
+}
+
+// edgeResult is the result of edge. A rate of 0 is none.
+type edgeResult struct {
+	Product   string `json:"product"`
+	Passing   int64  `json:"passing"`
+	Failing   int64  `json:"failing"`
+	Confirmed bool   `json:"confirmed"`
+	// Text says what the edge rests on, or why it is not confirmed.
+	Text     string            `json:"text"`
+	Evidence search.Confirmed  `json:"evidence"`
+	RateSLO  *record.Objective `json:"rate_slo,omitempty"`
+	Runs     []study.Brief     `json:"runs"`
+}

@@ -1,0 +1,155 @@
+package comparison
+
+import (
+	"cmp"
+	"flag"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"raftrig/internal/study"
+	"raftrig/internal/text/typed"
+	"raftrig/sweep/ladder"
+	"raftrig/sweep/zone"
+)
+
+func init() { definitions["sweep"] = defineSweep }
+
+func defineSweep(f *flag.FlagSet) planner {
+	sheet := new(study.Sheet)
+	rates := f.String("rates", "", "comma-separated `rates` to run, such as 10k,25k")
+	f.IntVar(&sheet.Repeats, "repeats", 3, "number of runs per rate")
+	f.Uint64Var(&sheet.Seed, "seed", 0, "random seed for the order of runs; 0 picks one and prints it")
+	return func(c *command) (*study.Plan, error) {
+		subject, floor, err := c.searched()
+		if err != nil {
+			return nil, err
+		}
+		if *rates != "" {
+			if sheet.Rates, err = ladder.ParseRates(*rates); err != nil {
+				return nil, study.Usagef("-rates: %v", err)
+			}
+			for word := range strings.SplitSeq(*rates, ",") {
+				if warning := typed.Ambiguous(word); warning != "" {
+					fmt.Fprintf(c.Stderr, "warning: -rates: %s\n", warning)
+				}
+			}
+		}
+		if sheet.Rates != nil {
+			if err := floor.Reachable("RATES", slices.Max(sheet.Rates)); err != nil {
+				return nil, err
+			}
+		}
+		s := &rateSweep{c.scheduled(sheet, subject), floor}
+		return s.plan(s), nil
+	}
+}
+
+// schedule is the part of a strategy that makes the runs of a sheet in order.
+type schedule struct {
+	*study.Sheet
+	subject *study.Subject
+	out     io.Writer
+	// writeResult prints the result if it is wanted as JSON.
+	writeResult func(any) error
+	// load is added to every run, whose length is 0 if its windows decide it.
+	load   []string
+	length time.Duration
+}
+
+func (c *command) scheduled(sheet *study.Sheet, subject *study.Subject) schedule {
+	sheet.Dir, sheet.Name, sheet.Product, sheet.Knobs = c.eng.Out, c.name, subject.Product, subject.Knobs
+	return schedule{Sheet: sheet, subject: subject, out: c.text(), writeResult: c.writeResult}
+}
+
+func (s *schedule) plan(strategy study.Strategy) *study.Plan {
+	return &study.Plan{Strategy: strategy, Subjects: []*study.Subject{s.subject}, Log: s.Sheet, Progress: s.out}
+}
+
+func (s *schedule) Next(*study.Subject) (study.Job, bool) {
+	if len(s.Left()) == 0 {
+		return study.Job{}, false
+	}
+	slot := s.Left()[0]
+	load := append(study.OpenLoop(slot.Rate), fmt.Sprint("SEED=", slot.Seed))
+	return study.Job{Kind: slot.Kind(), Name: slot.Kind(), Load: append(load, s.load...), Progress: s.status() + "  "}, true
+}
+
+func (s *schedule) Add(study.Result) bool { return true }
+
+func (s *schedule) RunsLeft() int { return len(s.Left()) }
+
+func (s *schedule) status() string {
+	text := fmt.Sprintf("%d done", len(s.subject.Results))
+	if n := len(s.Left()); n > 0 {
+		text += fmt.Sprintf(", %d left, %s", n, s.subject.Ends(n, s.length))
+	}
+	return text
+}
+
+// rateSweep measures each rate several times. Its result is the sheet.
+type rateSweep struct {
+	schedule
+	floor study.Floor
+}
+
+func (s *rateSweep) Progress(last *study.Result) string {
+	if last != nil {
+		return fmt.Sprintf("%s  %s\n", s.status(), Describe(last.Row))
+	}
+	text := fmt.Sprintf("%s: %d runs, %d done, seed %d\n", s.CSV(), s.Repeats*len(s.Rates), len(s.subject.Results), s.Seed)
+	var order []string
+	for _, slot := range s.Left() {
+		order = append(order, ladder.FormatRate(slot.Rate))
+	}
+	if order != nil {
+		text += fmt.Sprintf("order: %s\n", strings.Join(order, " "))
+	}
+	return text
+}
+
+func (s *rateSweep) Report() (err error) {
+	if !s.subject.Ended() {
+		_, err = fmt.Fprintf(s.out, "done: sweep zone %s\n", s.CSV())
+	}
+	r := s.result()
+	printFloor(s.out, r.RateSLO)
+	if len(r.Runs) > 0 && !s.subject.Changed() {
+		err = cmp.Or(err, s.writeResult(r))
+	}
+	if err == nil && s.subject.Problems == nil { // a failure decides the exit status
+		err = cmp.Or(undecidedRate(s.Rates, s.subject.Results), study.FloorError(r.RateSLO))
+	}
+	return err
+}
+
+// result holds the floor against the edge of the comfort zone.
+func (s *rateSweep) result() sweepResult {
+	r := sweepResult{Product: s.Product, CSV: s.CSV(), Seed: s.Seed, Runs: s.subject.Briefs()}
+	all := ladder.Ladder{Name: s.CSV(), Product: s.Product}
+	for _, x := range s.subject.Results {
+		all.Rows = append(all.Rows, x.Row)
+	}
+	if all.Rows == nil {
+		return r
+	}
+	var edge, failing *zone.Point
+	if z, err := zone.Of(all, zone.DefaultLimits()); err == nil {
+		r.Zone, edge, failing = &z, z.AtEdge, z.FirstFailing
+	} else if only := zone.Judge(all.Rows[0].Offered, all.Rows, zone.DefaultLimits()); only.Passes() {
+		edge = &only
+	} else if only.Undecided == "" {
+		failing = &only
+	}
+	sustained, limited := 0.0, failing != nil && failing.Distrust == nil
+	if edge != nil {
+		sustained = min(edge.Achieved, float64(edge.Rate))
+		if sustained > s.floor.Rate && !slices.ContainsFunc(r.Runs, func(b study.Brief) bool { return b.Valid && float64(b.Rate) > s.floor.Rate && b.Rate <= edge.Rate }) {
+			sustained, limited = 0, false // only INVALID runs show it
+		}
+	}
+	r.RateSLO = s.floor.Judge(sustained, limited)
+	return r
+}

@@ -1,0 +1,51 @@
+package publish
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"raftrig/internal/emulation/conditions"
+	"raftrig/internal/study/survey"
+	"raftrig/record"
+	"raftrig/sweep/report"
+	"raftrig/sweep/zone"
+)
+
+// floorPreset is the conditions of the README's chart.
+const floorPreset = "cross-region"
+
+// floorBars returns how far each library's median is above the floor, in microseconds, nearest first.
+func (d distances) floorBars() (bars []report.Bar) {
+	for _, product := range slices.Sorted(maps.Keys(d)) {
+		var above []float64
+		for _, r := range d[product][floorPreset].All {
+			if p50 := r.LoadedP50(); p50 > 0 && r.Frontend == record.Common && r.Moderate.FloorUS > 0 {
+				above = append(above, p50-r.Moderate.FloorUS)
+			}
+		}
+		if above != nil {
+			median := zone.Median(above)
+			text := fmt.Sprintf("%+.1f ms", median/1e3)
+			if d[product][floorPreset].HostLimited() {
+				text = "≤ " + text
+			}
+			bars = append(bars, report.Bar{Label: product, Text: text, Value: median, Low: slices.Min(above), High: slices.Max(above)})
+		}
+	}
+	slices.SortStableFunc(bars, func(a, b report.Bar) int { return cmp.Compare(a.Value, b.Value) })
+	return bars
+}
+
+// floorChart draws the README's chart, if any library has a VALID run for it.
+func (f files) floorChart(path string, d distances) {
+	bars := d.floorBars()
+	if bars == nil {
+		return
+	}
+	p := conditions.Presets[slices.Index(conditions.PresetNames(), floorPreset)]
+	f[path] = report.BarsSVG("What each Raft library adds to a write", fmt.Sprintf(
+		"Median latency at %s writes/s above the floor of %d ms:\none round trip of %d ms and one sync of %d ms.\nThe lines are the ranges of the runs.",
+		survey.Rate(survey.DefaultRate), (p.RTT+p.Sync).Milliseconds(), p.RTT.Milliseconds(), p.Sync.Milliseconds()), bars)
+}

@@ -1,0 +1,37 @@
+package publish
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"raftrig/internal/study/survey"
+	"raftrig/record"
+)
+
+// The chart has the libraries' VALID runs under one preset, and nothing else.
+func TestFloorChart(t *testing.T) {
+	runs := func(frontend string, p50US ...float64) (results []survey.Result) {
+		for _, us := range p50US {
+			results = append(results, survey.Result{Frontend: frontend, Moderate: &survey.Measurement{P50US: us, FloorUS: 22_000}})
+		}
+		return results
+	}
+	spoiled := runs(record.Common, 30_000, 25_000, 26_000, 90_000)
+	spoiled[3].Moderate.Invalid = []string{"others"}
+	d := distances{
+		"a":      {floorPreset: {All: spoiled, OneCore: runs(record.Common, 80_000)}},
+		"b<":     {floorPreset: {All: runs(record.Common, 21_900)}},
+		"c":      {"continental": {All: runs(record.Common, 70_000)}},
+		"system": {floorPreset: {All: runs(record.Native, 23_000)}},
+	}
+	if got, want := fmt.Sprint(d.floorBars()), "[{b< -0.1 ms -100 -100 -100} {a +4.0 ms 4000 3000 8000}]"; got != want {
+		t.Errorf("%s, want %s", got, want)
+	}
+	f := files{}
+	f.floorChart("chart", d)
+	f.floorChart("empty", distances{"c": d["c"]})
+	if svg := string(f["chart"]); len(f) != 1 || !strings.Contains(svg, ">b&lt;</text>") || strings.Contains(svg, `width="-`) {
+		t.Errorf("%d charts: %s", len(f), svg)
+	}
+}

@@ -1,0 +1,59 @@
+package recheck
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"strconv"
+
+	"raftrig/internal/text/cell"
+	"raftrig/record"
+)
+
+// Write prints the figures as text, md or json.
+func Write(w io.Writer, format string, figures []*Figure) error {
+	if format == "json" {
+		return cell.WriteJSON(w, figures)
+	}
+	rows := [][]string{{"product", "figure", "published", "tolerated", "here", "outcome"}}
+	var notes []string
+	for _, f := range figures {
+		name, here := f.name(), "-"
+		if f.Measured > 0 {
+			here = f.number(f.Measured)
+		}
+		rows = append(rows, []string{f.Product, name, f.number(f.Published), f.number(f.Low) + ".." + f.number(f.High), here, f.Outcome})
+		if f.Note != "" {
+			notes = append(notes, fmt.Sprintf("%s, %s: %s", f.Product, name, f.Note))
+		}
+	}
+	w = record.Printable(w)
+	if err := cell.WriteTable(w, format, rows); err != nil {
+		return err
+	}
+	fmt.Fprintln(w)
+	for _, note := range notes {
+		if format == "md" {
+			note = cell.Markdown(note)
+		}
+		fmt.Fprintln(w, "-", note)
+	}
+	agreed, measured := count(figures)
+	_, err := fmt.Fprintf(w, "%d of %d measured figures agree; %d were not measured.\n", agreed, measured, len(figures)-measured)
+	return err
+}
+
+func (f *Figure) name() string {
+	name := map[string]string{latency: "p50 ms", ceiling: "max/s", failover: "failover s"}[f.Kind] + ", " + cmp.Or(f.Conditions, "loopback")
+	if f.Profile != record.Tuned {
+		name += ", " + f.Profile
+	}
+	return name
+}
+
+func (f *Figure) number(v float64) string {
+	if f.Kind == ceiling {
+		return strconv.FormatFloat(v/1e3, 'f', 1, 64) + "k"
+	}
+	return strconv.FormatFloat(v, 'f', 2, 64)
+}

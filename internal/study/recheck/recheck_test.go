@@ -1,0 +1,120 @@
+package recheck
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"raftrig/internal/catalog"
+	"raftrig/internal/emulation/conditions"
+)
+
+func figure(product, kind string) *Figure {
+	return &Figure{Product: product, Kind: kind, Conditions: "cross-region", Profile: "tuned", Version: "1", Published: 20, Low: 19, High: 21}
+}
+
+func p50(product string, ms float64, invalid string) string {
+	if invalid != "" {
+		invalid = `,"invalid":["` + invalid + `"]`
+	}
+	return fmt.Sprintf(`{"product":%q,"version":"1","moderate":{"p50_us":%g%s}}`, product, ms*1e3, invalid)
+}
+
+// A second try for a figure that disagrees would turn noise into agreement.
+func TestOnlyInvalidRunsAreRepeated(t *testing.T) {
+	var all []*Figure
+	for _, name := range strings.Fields("near slow fast noisy noisier absent") {
+		all = append(all, figure(name, latency))
+	}
+	replies := [][]string{
+		{p50("near", 20.9, ""), p50("slow", 21.1, ""), p50("fast", 18, ""), p50("noisy", 20, "others"), p50("noisier", 20, "others")},
+		{p50("noisy", 25, ""), p50("noisier", 20, "lag")},
+	}
+	var asked []string
+	Run(t.Context(), all, func(args []string) ([]byte, error) {
+		asked = append(asked, args[len(args)-1])
+		return []byte("[" + strings.Join(replies[len(asked)-1], ",") + "]"), errors.New("exit status 3")
+	})
+	if want := []string{"PRODUCTS=near,slow,fast,noisy,noisier,absent", "PRODUCTS=noisy,noisier"}; !slices.Equal(asked, want) {
+		t.Errorf("ran %q", asked)
+	}
+	for i, want := range []string{agrees, disagrees, disagrees, disagrees, unmeasured, unmeasured} {
+		if all[i].Outcome != want {
+			t.Errorf("%+v, expected %s", all[i], want)
+		}
+	}
+	var out strings.Builder
+	if err := Write(&out, "text", all); err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []string{"1 of 4 measured figures agree; 2 were not measured.", "noisier, p50 ms, cross-region: INVALID (lag)", "raftrig doctor"} {
+		if !strings.Contains(out.String(), want) {
+			t.Errorf("no %q in\n%s", want, &out)
+		}
+	}
+	if err := Conclude(all); !errors.Is(err, ErrDisagrees) {
+		t.Error(err)
+	}
+}
+
+func TestOutcomes(t *testing.T) {
+	for _, c := range []struct{ kind, reply, outcome, note string }{
+		{ceiling, `"version":"1","ceiling":{"throughput":20},"limited_by":"product"`, agrees, ""},
+		{ceiling, `"version":"1","ceiling":{"throughput":20},"limited_by":"host CPU"`, unmeasured, "host CPU"},
+		{failover, `"version":"2","outages_s":[1,20,90]`, agrees, "measured with 2, published with 1"},
+		{failover, `"version":"1","outages_s":[20,20,20],"outage_open":true`, unmeasured, "did not resume"},
+		{failover, `"version":"1","outages_s":[20,20,20],"outages_invalid":true`, unmeasured, "INVALID"},
+		{latency, `"error":"safety violation"`, unmeasured, "safety violation"},
+	} {
+		f := figure("a", c.kind)
+		Run(t.Context(), []*Figure{f}, func([]string) ([]byte, error) { return []byte(`[{"product":"a",` + c.reply + `}]`), nil })
+		if f.Outcome != c.outcome || !strings.Contains(f.Note, c.note) || c.note == "" && f.Note != "" {
+			t.Errorf("%s: %+v", c.reply, f)
+		}
+	}
+}
+
+func TestInterruptionKeepsResults(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	all := []*Figure{figure("a", latency), figure("b", latency), figure("a", failover)}
+	Run(ctx, all, func([]string) ([]byte, error) {
+		if ctx.Err() != nil {
+			t.Error("a command was started after the interruption")
+		}
+		cancel()
+		return []byte("[" + p50("a", 20, "") + "]"), ctx.Err()
+	})
+	if all[0].Outcome != agrees || all[1].Note != "interrupted" || all[2].Note != "interrupted" {
+		t.Errorf("%+v %+v %+v", all[0], all[1], all[2])
+	}
+	if err := Conclude(all[1:]); !errors.Is(err, ErrUnmeasured) {
+		t.Error(err)
+	}
+}
+
+// What recheck tolerates is what the README states.
+func TestPublishedToleranceIsStated(t *testing.T) {
+	names := catalog.Names(func(catalog.Product) bool { return true })
+	all, err := Published("../../../figures", Filter{Products: names, Presets: conditions.PresetNames()})
+	readme, _ := os.ReadFile("../../../README.md")
+	kinds := map[string]bool{}
+	for _, f := range all {
+		kinds[f.Kind] = true
+		want := map[string]string{
+			latency:  fmt.Sprintf(" ±%.0f%% |", 100*(f.High/f.Published-1)),
+			failover: fmt.Sprintf("(%.1f..%.1f;", f.Low, f.High),
+		}[f.Kind]
+		if !slices.ContainsFunc(strings.Split(string(readme), "\n"), func(line string) bool {
+			return strings.Contains(line, "("+f.Product+"/README.md)") && strings.Contains(line, want)
+		}) {
+			t.Errorf("the README has no %q for %+v", want, f)
+		}
+	}
+	if err != nil || len(kinds) != len(Kinds) {
+		t.Errorf("%v, %v", kinds, err)
+	}
+}

@@ -1,0 +1,317 @@
+package reproduce
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"math"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"raftrig/internal/study"
+	"raftrig/internal/study/modecheck"
+	"raftrig/internal/text/cell"
+	"raftrig/record"
+	"raftrig/sweep/ladder"
+	"raftrig/sweep/zone"
+)
+
+// Legend explains the cells of all tables.
+const Legend = "Values in parentheses were published by " + Credit + ". Rates are in req/s and latencies in us."
+
+// Table is one section of the report. Its first row, if any, is the header.
+type Table struct {
+	Title string     `json:"title"`
+	Rows  [][]string `json:"rows,omitempty"`
+	Notes []string   `json:"notes,omitempty"`
+}
+
+// Write prints the report as text, md or json.
+func (s *Study) Write(w io.Writer, format string) error {
+	if format == "json" {
+		return s.writeJSON(w)
+	}
+	heading, item, escape := "\n%s\n", "  %s\n", func(text string) string { return text }
+	if format == "md" {
+		heading, item, escape = "\n## %s\n\n", "- %s\n", cell.Markdown
+	}
+	var b bytes.Buffer
+	if !s.Began().IsZero() {
+		fmt.Fprintln(&b, Legend)
+	}
+	for _, t := range s.tables() {
+		fmt.Fprintf(&b, heading, t.Title)
+		if err := cell.WriteTable(&b, format, t.Rows); err != nil {
+			return err
+		}
+		if format == "md" && t.Rows != nil && t.Notes != nil {
+			b.WriteByte('\n')
+		}
+		for _, note := range t.Notes {
+			fmt.Fprintf(&b, item, escape(note))
+		}
+	}
+	_, err := b.WriteTo(w)
+	return err
+}
+
+// tables returns the sections that have results.
+func (s *Study) tables() []Table {
+	all := []Table{s.differences(), s.zones()}
+	for _, p := range s.products {
+		all = append(all, p.sweepTable())
+	}
+	all = append(all, s.closedTable(), s.burstTable(), s.agreeTable(), s.stallTable())
+	all = slices.DeleteFunc(all, func(t Table) bool { return len(t.Rows) < 2 })
+	gaps := Table{Title: "Not measured"}
+	for _, p := range s.products {
+		if n := len(p.steps) - len(p.results); n > 0 {
+			gaps.Notes = append(gaps.Notes, strings.TrimSuffix(fmt.Sprintf("%s: %d of %d runs; %s", p.Name, n, len(p.steps), p.Skipped), "; "))
+		}
+		for _, err := range p.Problems {
+			gaps.Notes = append(gaps.Notes, p.Name+": "+study.OneLine(err))
+		}
+	}
+	if gaps.Notes != nil {
+		all = append(all, gaps)
+	}
+	return all
+}
+
+func whole(v float64) string { return fmt.Sprintf("%.0f", v) }
+
+// beside appends a published figure, if there is one.
+func beside(ours string, published float64) string {
+	if published == 0 {
+		return ours
+	}
+	return ours + " (" + whole(published) + ")"
+}
+
+// both is beside for formatted values.
+func (p *product) both(ours, published string) string {
+	if !p.ref.measured {
+		return ours
+	}
+	return ours + " (" + published + ")"
+}
+
+// latency formats a percentile. One among unanswered requests is a lower bound.
+func latency(run *record.Run, rank float64) string {
+	switch p, ok := run.Latency.Figure(rank); {
+	case !ok:
+		return "-"
+	case p.AtLeast:
+		return ">" + whole(p.US)
+	default:
+		return whole(p.US)
+	}
+}
+
+func change(from, to float64) string {
+	if !(from > 0 && to > 0) {
+		return "-"
+	}
+	return fmt.Sprintf("%+.1f%%", 100*(to/from-1))
+}
+
+// remarks lists what limits the comparison of runs with the published ones.
+func remarks(results ...study.Result) string {
+	var reasons, all []string
+	remote := false
+	for _, r := range results {
+		reasons = append(reasons, r.Row.Invalid()...)
+		remote = remote || r.Paused == 0 && r.Cluster.RemoteLeader() != nil
+		if r.Proof.State == record.Violated {
+			return "VIOLATED"
+		}
+	}
+	if slices.Sort(reasons); reasons != nil {
+		all = append(all, "INVALID "+strings.Join(slices.Compact(reasons), " "))
+	}
+	if remote {
+		all = append(all, "leader outside the client's zone")
+	}
+	return cmp.Or(strings.Join(all, "; "), "VALID")
+}
+
+// swept returns the finished steps of the sweep, and whether those are all.
+func (p *product) swept() (done []step, complete bool) {
+	all := slices.DeleteFunc(slices.Clone(p.steps), func(x step) bool { return x.Part != partSweep })
+	done = slices.DeleteFunc(slices.Clone(all), func(x step) bool { return p.results[x].Run == nil })
+	return done, len(done) == len(all)
+}
+
+func (p *product) sweepTable() Table {
+	t := Table{Title: fmt.Sprintf("Rate sweep of %s, BURST=%d", p.Name, p.ref.burst), Rows: [][]string{{"offered", "achieved", "p50", "p99", "dropped", "verdict"}}}
+	done, _ := p.swept()
+	for _, x := range done {
+		r, was := p.results[x], p.ref.swept(x.Rate)
+		t.Rows = append(t.Rows, []string{
+			p.both(ladder.FormatRate(r.Knobs.Rate), ladder.FormatRate(x.Rate)), beside(whole(r.Throughput()), was.Achieved),
+			beside(latency(r.Run, 50), was.P50US), beside(latency(r.Run, 99), was.P99US),
+			p.both(zone.Percent(r.Row.DropShare()), zone.Percent(was.DropShare())), remarks(r),
+		})
+	}
+	return t
+}
+
+func (s *Study) zones() Table {
+	t := Table{Title: "Comfort zones", Rows: [][]string{{"product", "edge", "p50 there", "p99 there", "knee", "max sustained", "verdict"}}}
+	for _, p := range s.products {
+		done, complete := p.swept()
+		if len(done) == 0 || !complete {
+			continue // a gap could hide the edge
+		}
+		ours := ladder.Ladder{Product: p.Name}
+		var relevant []study.Result
+		for _, x := range done {
+			ours.Rows = append(ours.Rows, p.results[x].Row)
+		}
+		z, err := zone.Of(ours, zone.DefaultLimits())
+		was, wasErr := zone.Of(p.ref.sweep, zone.DefaultLimits())
+		if err = cmp.Or(err, wasErr); err != nil {
+			t.Notes = append(t.Notes, fmt.Sprintf("%s: %v", p.Name, err))
+			continue
+		}
+		row, cells, published := []string{p.Name}, zoneCells(z), zoneCells(was)
+		for _, x := range done {
+			r := p.results[x]
+			if z.FirstFailing == nil || r.Knobs.Rate <= z.FirstFailing.Rate { // overload above that is expected
+				relevant = append(relevant, r)
+			}
+		}
+		for i, text := range cells {
+			row = append(row, p.both(text, published[i]))
+		}
+		t.Rows = append(t.Rows, append(row, remarks(relevant...)))
+	}
+	return t
+}
+
+func zoneCells(z zone.Zone) []string {
+	cells := []string{"none", "-", "-", "-", whole(z.MaxSustained.Achieved)}
+	if at := z.AtEdge; at != nil {
+		cells[0], cells[1], cells[2] = ladder.FormatRate(at.Rate), whole(at.P50US), whole(at.P99US)
+	} else if z.Undecided() {
+		cells[0] = record.NotDecided
+	}
+	if z.LowerBound {
+		cells[0] = ">=" + cells[0]
+	}
+	if z.Knee.Rate != nil {
+		cells[3] = ladder.FormatRate(*z.Knee.Rate)
+	}
+	return cells
+}
+
+func (s *Study) closedTable() Table {
+	t := Table{Title: "Closed loop, 100 outstanding", Rows: [][]string{{"product", "throughput", "p50", "p99", "p99.99", "max", "verdict"}}}
+	for _, p := range s.products {
+		if r, ok := p.results[closedStep]; ok {
+			was := p.ref.closed
+			t.Rows = append(t.Rows, []string{p.Name, beside(whole(r.Throughput()), was.rate), beside(latency(r.Run, 50), was.p50), beside(latency(r.Run, 99), was.p99),
+				beside(latency(r.Run, 99.99), was.p9999), beside(whole(modecheck.LargestUS(r.Run)), was.max), remarks(r)})
+		}
+	}
+	return t
+}
+
+func (s *Study) burstTable() Table {
+	t := Table{Title: "Burst comparison", Rows: [][]string{{"product", "offered", "BURST", "p50", "p99", "verdict"}}}
+	for _, p := range s.products {
+		add := func(rate int64, burst int, was figures) {
+			if r, ok := p.results[burstStep(rate, burst)]; ok {
+				t.Rows = append(t.Rows, []string{p.Name, p.both(ladder.FormatRate(r.Knobs.Rate), ladder.FormatRate(rate)), fmt.Sprint(burst),
+					beside(latency(r.Run, 50), was.p50), beside(latency(r.Run, 99), was.p99), remarks(r)})
+			}
+		}
+		for _, pair := range p.ref.bursts {
+			add(pair.rate, 1, pair.single)
+			add(pair.rate, largeBurst, pair.many)
+		}
+	}
+	return t
+}
+
+func (s *Study) agreeTable() Table {
+	t := Table{Title: "Cross-mode agreement", Rows: [][]string{{"product", "rate", "closed p50", "open p50", "delta", "lag p50", "within 15%", "verdict"}}}
+	for _, p := range s.products {
+		closed, open := p.results[agreeClosedStep], p.results[agreeOpenStep]
+		if closed.Run == nil || open.Run == nil {
+			continue
+		}
+		delta, within := "-", "no"
+		d, meaning, err := modecheck.Agree(closed.Run, open.Run, agreeLimit)
+		if err == nil {
+			delta = change(1, 1+d)
+		} else {
+			meaning = err.Error()
+		}
+		if err == nil && math.Abs(d) <= agreeLimit {
+			within = "yes"
+		} else {
+			t.Notes = append(t.Notes, p.Name+": "+strings.ReplaceAll(meaning, "\n", " "))
+		}
+		lag, _ := open.Lag.At(50)
+		a, b := p.ref.agreeClosed, p.ref.agreeOpen
+		t.Rows = append(t.Rows, []string{p.Name, beside(whole(closed.Throughput()), a.rate), beside(latency(closed.Run, 50), a.p50), beside(latency(open.Run, 50), b.p50),
+			p.both(delta, change(a.p50, b.p50)), whole(lag.US), p.both(within, "yes"), remarks(closed, open)})
+	}
+	return t
+}
+
+func (s *Study) stallTable() Table {
+	t := Table{Title: "Stall check: the leader is paused for 500 ms", Rows: [][]string{{"product", "open loop: lowest rate sent", "max latency", "closed loop: lowest rate sent", "passed"}}}
+	for _, p := range s.products {
+		open, closed := p.results[p.ref.stallOpenStep()], p.results[stallClosedStep]
+		if closed.Run == nil || open.Run == nil {
+			continue
+		}
+		passed := "yes"
+		lowest := func(r study.Result) string {
+			around, faults, err := modecheck.Stalled(r.Run, r.Paused, stallLength.Seconds())
+			if err != nil {
+				faults = append(faults, err.Error())
+			}
+			for _, fault := range faults {
+				passed, t.Notes = "no", append(t.Notes, p.Name+": "+fault)
+			}
+			if around = slices.DeleteFunc(around, func(x record.Second) bool { return x.Second < r.Paused }); len(around) == 0 {
+				return "-"
+			}
+			return fmt.Sprint(slices.MinFunc(around, func(a, b record.Second) int { return cmp.Compare(a.Sent, b.Sent) }).Sent)
+		}
+		row := []string{p.Name, beside(lowest(open), p.ref.stall.rate), beside(whole(modecheck.LargestUS(open.Run)), p.ref.stall.max), lowest(closed)}
+		t.Rows = append(t.Rows, append(row, p.both(passed, "yes")))
+	}
+	return t
+}
+
+// WriteSweeps writes each product's sweep to PREFIX-PRODUCT.csv, for sweep zone and sweep compare.
+func (s *Study) WriteSweeps(prefix string) error {
+	for _, p := range s.products {
+		path := prefix + "-" + p.Name + ".csv"
+		if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+		done, _ := p.swept()
+		for _, x := range done {
+			row := p.results[x].Row
+			row.Repeat = x.Repeat
+			var err error
+			if row.Record, err = filepath.Rel(filepath.Dir(path), p.results[x].Row.Record); err == nil {
+				err = ladder.Append(path, row)
+			}
+			if err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
