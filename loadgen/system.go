@@ -171,8 +171,21 @@ type NodeStatus struct {
 	// SnapshotsInstalled counts the snapshots that the node's process has received from a
 	// leader and installed.
 	SnapshotsInstalled uint64 `json:",omitempty"`
+	// JIT is nil unless the server compiles its code while it runs.
+	JIT *JITStatus `json:",omitempty"`
 	// Err is why the node did not answer.
 	Err error
+}
+
+// JITStatus has the counters of a node's JIT compiler since its process started.
+type JITStatus struct {
+	// Optimizing reports that the optimizing compiler is enabled.
+	Optimizing bool
+	// CompileMS is the elapsed time of all finished compilations.
+	CompileMS uint64
+	// RunnableMS is how long the compiler's threads have run or waited for a CPU, which includes
+	// unfinished compilations. It is 0 if the kernel does not report it.
+	RunnableMS uint64
 }
 
 // AskNodes asks all nodes at once: node i is at addrs[i-1]. An error, also that it is

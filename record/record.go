@@ -37,6 +37,8 @@ type Run struct {
 	// its send in closed mode).
 	Warmup   Counters `json:"warmup"`
 	Measured Counters `json:"measured"`
+	// JIT is nil if no server reported a JIT compiler, and in older records. See [Run.Cold].
+	JIT *JIT `json:"jit,omitempty"`
 	// BacklogAtStart is how many requests of the warm-up were outstanding when
 	// the measured window opened.
 	BacklogAtStart int64 `json:"backlog_at_start"`

@@ -568,7 +568,9 @@ type StatusResponse struct {
 	// Snapshots that this process has received from a leader and installed.
 	SnapshotsInstalled uint64 `protobuf:"varint,17,opt,name=snapshots_installed,json=snapshotsInstalled,proto3" json:"snapshots_installed,omitempty"`
 	// The read levels that the server supports.
-	Reads         []Read `protobuf:"varint,18,rep,packed,name=reads,proto3,enum=raftrig.gateway.v1.Read" json:"reads,omitempty"`
+	Reads []Read `protobuf:"varint,18,rep,packed,name=reads,proto3,enum=raftrig.gateway.v1.Read" json:"reads,omitempty"`
+	// Only from a server that compiles its code while it runs.
+	Jit           *Jit `protobuf:"bytes,19,opt,name=jit,proto3" json:"jit,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -722,6 +724,74 @@ func (x *StatusResponse) GetReads() []Read {
 	return nil
 }
 
+func (x *StatusResponse) GetJit() *Jit {
+	if x != nil {
+		return x.Jit
+	}
+	return nil
+}
+
+// Jit has the counters of a JIT compiler since its process started: loadgen.JITStatus.
+type Jit struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Optimizing    bool                   `protobuf:"varint,1,opt,name=optimizing,proto3" json:"optimizing,omitempty"`
+	CompileMs     uint64                 `protobuf:"varint,2,opt,name=compile_ms,json=compileMs,proto3" json:"compile_ms,omitempty"`
+	RunnableMs    uint64                 `protobuf:"varint,3,opt,name=runnable_ms,json=runnableMs,proto3" json:"runnable_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Jit) Reset() {
+	*x = Jit{}
+	mi := &file_gateway_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Jit) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Jit) ProtoMessage() {}
+
+func (x *Jit) ProtoReflect() protoreflect.Message {
+	mi := &file_gateway_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Jit.ProtoReflect.Descriptor instead.
+func (*Jit) Descriptor() ([]byte, []int) {
+	return file_gateway_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *Jit) GetOptimizing() bool {
+	if x != nil {
+		return x.Optimizing
+	}
+	return false
+}
+
+func (x *Jit) GetCompileMs() uint64 {
+	if x != nil {
+		return x.CompileMs
+	}
+	return 0
+}
+
+func (x *Jit) GetRunnableMs() uint64 {
+	if x != nil {
+		return x.RunnableMs
+	}
+	return 0
+}
+
 type ChangeMembersRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Change        Change                 `protobuf:"varint,1,opt,name=change,proto3,enum=raftrig.gateway.v1.Change" json:"change,omitempty"`
@@ -732,7 +802,7 @@ type ChangeMembersRequest struct {
 
 func (x *ChangeMembersRequest) Reset() {
 	*x = ChangeMembersRequest{}
-	mi := &file_gateway_proto_msgTypes[7]
+	mi := &file_gateway_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -744,7 +814,7 @@ func (x *ChangeMembersRequest) String() string {
 func (*ChangeMembersRequest) ProtoMessage() {}
 
 func (x *ChangeMembersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_gateway_proto_msgTypes[7]
+	mi := &file_gateway_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -757,7 +827,7 @@ func (x *ChangeMembersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeMembersRequest.ProtoReflect.Descriptor instead.
 func (*ChangeMembersRequest) Descriptor() ([]byte, []int) {
-	return file_gateway_proto_rawDescGZIP(), []int{7}
+	return file_gateway_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ChangeMembersRequest) GetChange() Change {
@@ -782,7 +852,7 @@ type ChangeMembersResponse struct {
 
 func (x *ChangeMembersResponse) Reset() {
 	*x = ChangeMembersResponse{}
-	mi := &file_gateway_proto_msgTypes[8]
+	mi := &file_gateway_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -794,7 +864,7 @@ func (x *ChangeMembersResponse) String() string {
 func (*ChangeMembersResponse) ProtoMessage() {}
 
 func (x *ChangeMembersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_gateway_proto_msgTypes[8]
+	mi := &file_gateway_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -807,7 +877,7 @@ func (x *ChangeMembersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeMembersResponse.ProtoReflect.Descriptor instead.
 func (*ChangeMembersResponse) Descriptor() ([]byte, []int) {
-	return file_gateway_proto_rawDescGZIP(), []int{8}
+	return file_gateway_proto_rawDescGZIP(), []int{9}
 }
 
 // Error answers a call that failed, in the common front end's framing.
@@ -822,7 +892,7 @@ type Error struct {
 
 func (x *Error) Reset() {
 	*x = Error{}
-	mi := &file_gateway_proto_msgTypes[9]
+	mi := &file_gateway_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -834,7 +904,7 @@ func (x *Error) String() string {
 func (*Error) ProtoMessage() {}
 
 func (x *Error) ProtoReflect() protoreflect.Message {
-	mi := &file_gateway_proto_msgTypes[9]
+	mi := &file_gateway_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -847,7 +917,7 @@ func (x *Error) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Error.ProtoReflect.Descriptor instead.
 func (*Error) Descriptor() ([]byte, []int) {
-	return file_gateway_proto_rawDescGZIP(), []int{9}
+	return file_gateway_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Error) GetMessage() string {
@@ -873,7 +943,7 @@ type TransferLeaderRequest struct {
 
 func (x *TransferLeaderRequest) Reset() {
 	*x = TransferLeaderRequest{}
-	mi := &file_gateway_proto_msgTypes[10]
+	mi := &file_gateway_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -885,7 +955,7 @@ func (x *TransferLeaderRequest) String() string {
 func (*TransferLeaderRequest) ProtoMessage() {}
 
 func (x *TransferLeaderRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_gateway_proto_msgTypes[10]
+	mi := &file_gateway_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -898,7 +968,7 @@ func (x *TransferLeaderRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeaderRequest.ProtoReflect.Descriptor instead.
 func (*TransferLeaderRequest) Descriptor() ([]byte, []int) {
-	return file_gateway_proto_rawDescGZIP(), []int{10}
+	return file_gateway_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *TransferLeaderRequest) GetTo() uint32 {
@@ -916,7 +986,7 @@ type TransferLeaderResponse struct {
 
 func (x *TransferLeaderResponse) Reset() {
 	*x = TransferLeaderResponse{}
-	mi := &file_gateway_proto_msgTypes[11]
+	mi := &file_gateway_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -928,7 +998,7 @@ func (x *TransferLeaderResponse) String() string {
 func (*TransferLeaderResponse) ProtoMessage() {}
 
 func (x *TransferLeaderResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_gateway_proto_msgTypes[11]
+	mi := &file_gateway_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -941,7 +1011,7 @@ func (x *TransferLeaderResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeaderResponse.ProtoReflect.Descriptor instead.
 func (*TransferLeaderResponse) Descriptor() ([]byte, []int) {
-	return file_gateway_proto_rawDescGZIP(), []int{11}
+	return file_gateway_proto_rawDescGZIP(), []int{12}
 }
 
 type ValuesRequest struct {
@@ -953,7 +1023,7 @@ type ValuesRequest struct {
 
 func (x *ValuesRequest) Reset() {
 	*x = ValuesRequest{}
-	mi := &file_gateway_proto_msgTypes[12]
+	mi := &file_gateway_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -965,7 +1035,7 @@ func (x *ValuesRequest) String() string {
 func (*ValuesRequest) ProtoMessage() {}
 
 func (x *ValuesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_gateway_proto_msgTypes[12]
+	mi := &file_gateway_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -978,7 +1048,7 @@ func (x *ValuesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ValuesRequest.ProtoReflect.Descriptor instead.
 func (*ValuesRequest) Descriptor() ([]byte, []int) {
-	return file_gateway_proto_rawDescGZIP(), []int{12}
+	return file_gateway_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ValuesRequest) GetKeys() []uint64 {
@@ -999,7 +1069,7 @@ type ValuesResponse struct {
 
 func (x *ValuesResponse) Reset() {
 	*x = ValuesResponse{}
-	mi := &file_gateway_proto_msgTypes[13]
+	mi := &file_gateway_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1011,7 +1081,7 @@ func (x *ValuesResponse) String() string {
 func (*ValuesResponse) ProtoMessage() {}
 
 func (x *ValuesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_gateway_proto_msgTypes[13]
+	mi := &file_gateway_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1024,7 +1094,7 @@ func (x *ValuesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ValuesResponse.ProtoReflect.Descriptor instead.
 func (*ValuesResponse) Descriptor() ([]byte, []int) {
-	return file_gateway_proto_rawDescGZIP(), []int{13}
+	return file_gateway_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ValuesResponse) GetValues() [][]byte {
@@ -1051,7 +1121,7 @@ type WritesRequest struct {
 
 func (x *WritesRequest) Reset() {
 	*x = WritesRequest{}
-	mi := &file_gateway_proto_msgTypes[14]
+	mi := &file_gateway_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1063,7 +1133,7 @@ func (x *WritesRequest) String() string {
 func (*WritesRequest) ProtoMessage() {}
 
 func (x *WritesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_gateway_proto_msgTypes[14]
+	mi := &file_gateway_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1076,7 +1146,7 @@ func (x *WritesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WritesRequest.ProtoReflect.Descriptor instead.
 func (*WritesRequest) Descriptor() ([]byte, []int) {
-	return file_gateway_proto_rawDescGZIP(), []int{14}
+	return file_gateway_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *WritesRequest) GetFirst() uint64 {
@@ -1109,7 +1179,7 @@ type WritesResponse struct {
 
 func (x *WritesResponse) Reset() {
 	*x = WritesResponse{}
-	mi := &file_gateway_proto_msgTypes[15]
+	mi := &file_gateway_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1121,7 +1191,7 @@ func (x *WritesResponse) String() string {
 func (*WritesResponse) ProtoMessage() {}
 
 func (x *WritesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_gateway_proto_msgTypes[15]
+	mi := &file_gateway_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1134,7 +1204,7 @@ func (x *WritesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WritesResponse.ProtoReflect.Descriptor instead.
 func (*WritesResponse) Descriptor() ([]byte, []int) {
-	return file_gateway_proto_rawDescGZIP(), []int{15}
+	return file_gateway_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *WritesResponse) GetWrites() []byte {
@@ -1199,7 +1269,7 @@ const file_gateway_proto_rawDesc = "" +
 	"\x06leader\x18\x01 \x01(\rR\x06leader\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x12\n" +
 	"\x04self\x18\x03 \x01(\rR\x04self\"\x0f\n" +
-	"\rStatusRequest\"\xb5\x05\n" +
+	"\rStatusRequest\"\xe0\x05\n" +
 	"\x0eStatusResponse\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\rR\x04node\x12\x16\n" +
 	"\x06leader\x18\x03 \x01(\rR\x06leader\x12\x12\n" +
@@ -1218,14 +1288,23 @@ const file_gateway_proto_rawDesc = "" +
 	"\x06voters\x18\x0f \x03(\rR\x06voters\x12\x1a\n" +
 	"\blearners\x18\x10 \x03(\rR\blearners\x12/\n" +
 	"\x13snapshots_installed\x18\x11 \x01(\x04R\x12snapshotsInstalled\x12.\n" +
-	"\x05reads\x18\x12 \x03(\x0e2\x18.raftrig.gateway.v1.ReadR\x05reads\x1a;\n" +
+	"\x05reads\x18\x12 \x03(\x0e2\x18.raftrig.gateway.v1.ReadR\x05reads\x12)\n" +
+	"\x03jit\x18\x13 \x01(\v2\x17.raftrig.gateway.v1.JitR\x03jit\x1a;\n" +
 	"\rSettingsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a8\n" +
 	"\n" +
 	"BuildEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01J\x04\b\x02\x10\x03\"^\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01J\x04\b\x02\x10\x03\"e\n" +
+	"\x03Jit\x12\x1e\n" +
+	"\n" +
+	"optimizing\x18\x01 \x01(\bR\n" +
+	"optimizing\x12\x1d\n" +
+	"\n" +
+	"compile_ms\x18\x02 \x01(\x04R\tcompileMs\x12\x1f\n" +
+	"\vrunnable_ms\x18\x03 \x01(\x04R\n" +
+	"runnableMs\"^\n" +
 	"\x14ChangeMembersRequest\x122\n" +
 	"\x06change\x18\x01 \x01(\x0e2\x1a.raftrig.gateway.v1.ChangeR\x06change\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\rR\x04node\"\x17\n" +
@@ -1284,7 +1363,7 @@ func file_gateway_proto_rawDescGZIP() []byte {
 }
 
 var file_gateway_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_gateway_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
+var file_gateway_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
 var file_gateway_proto_goTypes = []any{
 	(Read)(0),                      // 0: raftrig.gateway.v1.Read
 	(Change)(0),                    // 1: raftrig.gateway.v1.Change
@@ -1295,44 +1374,46 @@ var file_gateway_proto_goTypes = []any{
 	(*Leadership)(nil),             // 6: raftrig.gateway.v1.Leadership
 	(*StatusRequest)(nil),          // 7: raftrig.gateway.v1.StatusRequest
 	(*StatusResponse)(nil),         // 8: raftrig.gateway.v1.StatusResponse
-	(*ChangeMembersRequest)(nil),   // 9: raftrig.gateway.v1.ChangeMembersRequest
-	(*ChangeMembersResponse)(nil),  // 10: raftrig.gateway.v1.ChangeMembersResponse
-	(*Error)(nil),                  // 11: raftrig.gateway.v1.Error
-	(*TransferLeaderRequest)(nil),  // 12: raftrig.gateway.v1.TransferLeaderRequest
-	(*TransferLeaderResponse)(nil), // 13: raftrig.gateway.v1.TransferLeaderResponse
-	(*ValuesRequest)(nil),          // 14: raftrig.gateway.v1.ValuesRequest
-	(*ValuesResponse)(nil),         // 15: raftrig.gateway.v1.ValuesResponse
-	(*WritesRequest)(nil),          // 16: raftrig.gateway.v1.WritesRequest
-	(*WritesResponse)(nil),         // 17: raftrig.gateway.v1.WritesResponse
-	nil,                            // 18: raftrig.gateway.v1.StatusResponse.SettingsEntry
-	nil,                            // 19: raftrig.gateway.v1.StatusResponse.BuildEntry
+	(*Jit)(nil),                    // 9: raftrig.gateway.v1.Jit
+	(*ChangeMembersRequest)(nil),   // 10: raftrig.gateway.v1.ChangeMembersRequest
+	(*ChangeMembersResponse)(nil),  // 11: raftrig.gateway.v1.ChangeMembersResponse
+	(*Error)(nil),                  // 12: raftrig.gateway.v1.Error
+	(*TransferLeaderRequest)(nil),  // 13: raftrig.gateway.v1.TransferLeaderRequest
+	(*TransferLeaderResponse)(nil), // 14: raftrig.gateway.v1.TransferLeaderResponse
+	(*ValuesRequest)(nil),          // 15: raftrig.gateway.v1.ValuesRequest
+	(*ValuesResponse)(nil),         // 16: raftrig.gateway.v1.ValuesResponse
+	(*WritesRequest)(nil),          // 17: raftrig.gateway.v1.WritesRequest
+	(*WritesResponse)(nil),         // 18: raftrig.gateway.v1.WritesResponse
+	nil,                            // 19: raftrig.gateway.v1.StatusResponse.SettingsEntry
+	nil,                            // 20: raftrig.gateway.v1.StatusResponse.BuildEntry
 }
 var file_gateway_proto_depIdxs = []int32{
 	3,  // 0: raftrig.gateway.v1.ProposeRequest.proposals:type_name -> raftrig.gateway.v1.Proposal
 	0,  // 1: raftrig.gateway.v1.Proposal.read:type_name -> raftrig.gateway.v1.Read
 	6,  // 2: raftrig.gateway.v1.ProposeResponse.leadership:type_name -> raftrig.gateway.v1.Leadership
 	5,  // 3: raftrig.gateway.v1.ProposeResponse.timed:type_name -> raftrig.gateway.v1.Timed
-	18, // 4: raftrig.gateway.v1.StatusResponse.settings:type_name -> raftrig.gateway.v1.StatusResponse.SettingsEntry
-	19, // 5: raftrig.gateway.v1.StatusResponse.build:type_name -> raftrig.gateway.v1.StatusResponse.BuildEntry
+	19, // 4: raftrig.gateway.v1.StatusResponse.settings:type_name -> raftrig.gateway.v1.StatusResponse.SettingsEntry
+	20, // 5: raftrig.gateway.v1.StatusResponse.build:type_name -> raftrig.gateway.v1.StatusResponse.BuildEntry
 	0,  // 6: raftrig.gateway.v1.StatusResponse.reads:type_name -> raftrig.gateway.v1.Read
-	1,  // 7: raftrig.gateway.v1.ChangeMembersRequest.change:type_name -> raftrig.gateway.v1.Change
-	2,  // 8: raftrig.gateway.v1.Gateway.Propose:input_type -> raftrig.gateway.v1.ProposeRequest
-	7,  // 9: raftrig.gateway.v1.Gateway.Status:input_type -> raftrig.gateway.v1.StatusRequest
-	12, // 10: raftrig.gateway.v1.Gateway.TransferLeader:input_type -> raftrig.gateway.v1.TransferLeaderRequest
-	14, // 11: raftrig.gateway.v1.Gateway.Values:input_type -> raftrig.gateway.v1.ValuesRequest
-	16, // 12: raftrig.gateway.v1.Gateway.Writes:input_type -> raftrig.gateway.v1.WritesRequest
-	9,  // 13: raftrig.gateway.v1.Members.ChangeMembers:input_type -> raftrig.gateway.v1.ChangeMembersRequest
-	4,  // 14: raftrig.gateway.v1.Gateway.Propose:output_type -> raftrig.gateway.v1.ProposeResponse
-	8,  // 15: raftrig.gateway.v1.Gateway.Status:output_type -> raftrig.gateway.v1.StatusResponse
-	13, // 16: raftrig.gateway.v1.Gateway.TransferLeader:output_type -> raftrig.gateway.v1.TransferLeaderResponse
-	15, // 17: raftrig.gateway.v1.Gateway.Values:output_type -> raftrig.gateway.v1.ValuesResponse
-	17, // 18: raftrig.gateway.v1.Gateway.Writes:output_type -> raftrig.gateway.v1.WritesResponse
-	10, // 19: raftrig.gateway.v1.Members.ChangeMembers:output_type -> raftrig.gateway.v1.ChangeMembersResponse
-	14, // [14:20] is the sub-list for method output_type
-	8,  // [8:14] is the sub-list for method input_type
-	8,  // [8:8] is the sub-list for extension type_name
-	8,  // [8:8] is the sub-list for extension extendee
-	0,  // [0:8] is the sub-list for field type_name
+	9,  // 7: raftrig.gateway.v1.StatusResponse.jit:type_name -> raftrig.gateway.v1.Jit
+	1,  // 8: raftrig.gateway.v1.ChangeMembersRequest.change:type_name -> raftrig.gateway.v1.Change
+	2,  // 9: raftrig.gateway.v1.Gateway.Propose:input_type -> raftrig.gateway.v1.ProposeRequest
+	7,  // 10: raftrig.gateway.v1.Gateway.Status:input_type -> raftrig.gateway.v1.StatusRequest
+	13, // 11: raftrig.gateway.v1.Gateway.TransferLeader:input_type -> raftrig.gateway.v1.TransferLeaderRequest
+	15, // 12: raftrig.gateway.v1.Gateway.Values:input_type -> raftrig.gateway.v1.ValuesRequest
+	17, // 13: raftrig.gateway.v1.Gateway.Writes:input_type -> raftrig.gateway.v1.WritesRequest
+	10, // 14: raftrig.gateway.v1.Members.ChangeMembers:input_type -> raftrig.gateway.v1.ChangeMembersRequest
+	4,  // 15: raftrig.gateway.v1.Gateway.Propose:output_type -> raftrig.gateway.v1.ProposeResponse
+	8,  // 16: raftrig.gateway.v1.Gateway.Status:output_type -> raftrig.gateway.v1.StatusResponse
+	14, // 17: raftrig.gateway.v1.Gateway.TransferLeader:output_type -> raftrig.gateway.v1.TransferLeaderResponse
+	16, // 18: raftrig.gateway.v1.Gateway.Values:output_type -> raftrig.gateway.v1.ValuesResponse
+	18, // 19: raftrig.gateway.v1.Gateway.Writes:output_type -> raftrig.gateway.v1.WritesResponse
+	11, // 20: raftrig.gateway.v1.Members.ChangeMembers:output_type -> raftrig.gateway.v1.ChangeMembersResponse
+	15, // [15:21] is the sub-list for method output_type
+	9,  // [9:15] is the sub-list for method input_type
+	9,  // [9:9] is the sub-list for extension type_name
+	9,  // [9:9] is the sub-list for extension extendee
+	0,  // [0:9] is the sub-list for field type_name
 }
 
 func init() { file_gateway_proto_init() }
@@ -1346,7 +1427,7 @@ func file_gateway_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_gateway_proto_rawDesc), len(file_gateway_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   18,
+			NumMessages:   19,
 			NumExtensions: 0,
 			NumServices:   2,
 		},
