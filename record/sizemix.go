@@ -36,15 +36,16 @@ const (
 // IsSizeMix reports whether a value of SIZE has the form of a mix.
 func IsSizeMix(text string) bool { return strings.Contains(text, ":") }
 
-// ParseSizeMix reads SIZE:WEIGHT pairs separated by commas. Weights are relative, so 64:9,4k:1
+// ParseSizeMix reads SIZE:WEIGHT pairs separated by commas or spaces. Weights are relative, so 64:9,4k:1
 // is the same mix as 4096:10%,64:90%. Percentages must add up to 100.
 func ParseSizeMix(text string) (*SizeMix, error) {
-	if strings.Count(text, ",") >= maxMixParts {
+	pairs := typed.Values(text)
+	if len(pairs) > maxMixParts {
 		return nil, fmt.Errorf("expected at most %d sizes", maxMixParts)
 	}
 	m, percentages := new(SizeMix), 0
 	var divisor uint64
-	for pair := range strings.SplitSeq(text, ",") {
+	for _, pair := range pairs {
 		p, percent, err := parseSizePart(pair)
 		if err == nil && slices.ContainsFunc(m.parts, func(x sizePart) bool { return x.size == p.size }) {
 			err = errors.New("this size appears twice")

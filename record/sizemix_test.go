@@ -19,7 +19,7 @@ func TestParseSizeMix(t *testing.T) {
 		"64:90,4k":                 "SIZE:WEIGHT pairs",
 		"64:90,":                   "SIZE:WEIGHT pairs",
 		"64:0,5,4k:0,5":            "expected a weight",
-		"64:90 4k:10":              "expected a weight",
+		"64:90 4k:10":              "64:90,4096:10",
 		"64:NaN,4k:1":              "expected a weight",
 		"64:-1,4k:1":               "expected a weight",
 		"x:1,4k:1":                 "a size in bytes",

@@ -61,6 +61,9 @@ func parseBound(text string) (b Bound, err error) {
 	var errRank error
 	b.Rank, errRank = strconv.ParseFloat(rank, 64)
 	b.Under, err = time.ParseDuration(strings.ReplaceAll(limit, " ", ""))
+	if limit = typed.Ungroup(limit); err == nil && len(typed.Values(limit)) > 1 {
+		_, err = typed.Duration(limit) // 1s 500ms is one limit, and 5ms 10ms is not
+	}
 	switch {
 	case !isPercentile || errRank != nil || err != nil:
 		return b, errSLOSyntax

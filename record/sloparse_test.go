@@ -147,3 +147,11 @@ func TestContradictionsOfKindsAndRates(t *testing.T) {
 		}
 	}
 }
+
+func TestSLOLimitIsNoList(t *testing.T) {
+	for text, want := range map[string]string{"p99<5ms 10ms": "", "p99<5 10ms": "", "p99<1s 500ms": "p99<1.5s", "p99 < 1 500 us": "p99<1.5ms"} {
+		if slo, err := ParseSLO(text); slo.String() != want || (err != nil) != (want == "") {
+			t.Errorf("%q: %v, %v; want %q", text, slo, err, want)
+		}
+	}
+}

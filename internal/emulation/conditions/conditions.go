@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -40,8 +41,15 @@ func PresetNames() (names []string) {
 
 const (
 	maxDelay = 10 * time.Second
+	maxLoss  = 0.5
 	// Below minBits a single packet takes longer than an election.
 	minBits, maxBits = 100e3, 400e9
+)
+
+var (
+	decimalComma   = regexp.MustCompile(`(?:^|[\s,])(\d+),(\d+ ?\pL+)`)
+	bandwidthParts = regexp.MustCompile(`(?i)^(.+?)([kmg])(bits?|bps|i?b|bytes?|)(?:/s)?$`)
+	prefixes       = map[string]float64{"k": 1e3, "M": 1e6, "G": 1e9}
 )
 
 // Parse returns the conditions for a cluster of so many nodes, or nil if no option is set.
@@ -79,9 +87,7 @@ func Parse(value func(name string) string, nodes int) (*record.Conditions, error
 			return err
 		},
 		"LOSS": func(s string) (err error) {
-			if c.Loss, err = typed.Share(s); err == nil && c.Loss > 0.5 {
-				return errors.New("expected at most 50%, such as 0.1%")
-			}
+			c.Loss, err = loss(s)
 			return err
 		},
 		"BANDWIDTH": func(s string) (err error) {
@@ -128,11 +134,15 @@ func delay(s string) (float64, error) {
 // delays reads one delay or a list of count. Equal ones become one and zeros none, so that
 // equal conditions have one identity.
 func delays(s string, count int, order string) (all []float64, err error) {
-	for word := range strings.SplitSeq(s, ",") {
-		d, wrong := delay(strings.TrimSpace(word))
+	for _, word := range typed.Values(s) {
+		d, wrong := delay(word)
 		all, err = append(all, d), cmp.Or(err, wrong)
 	}
-	switch {
+	// 0,5ms is two values only in a complete list that has no other separator.
+	complete := err == nil && len(all) == count && strings.Count(s, ",") == count-1
+	switch m := decimalComma.FindStringSubmatch(s); {
+	case m != nil && !complete:
+		return nil, fmt.Errorf("a comma separates values: write %s.%s instead of a decimal comma, or list %d values with their units", m[1], m[2], count)
 	case err != nil:
 		return nil, err
 	case len(all) != 1 && len(all) != count:
@@ -145,17 +155,61 @@ func delays(s string, count int, order string) (all []float64, err error) {
 	return all, nil
 }
 
+// loss reads a share of the packets.
+func loss(s string) (float64, error) {
+	share, err := typed.Share(s)
+	if n, bare := strconv.ParseFloat(s, 64); bare == nil && n > maxLoss && n <= 100*maxLoss {
+		return 0, fmt.Errorf("without %% it is a fraction, and means %.6g%% of the packets: write %s%% for a percentage", 100*n, s)
+	}
+	if share > maxLoss || err != nil && !strings.Contains(s, ",") {
+		return 0, errors.New("expected at most 50%, such as 0.1%")
+	} else if err != nil {
+		return 0, errors.New("expected one value with a decimal point, such as 0.1%")
+	}
+	return share, nil
+}
+
 // bandwidth reads bits per second. The unit is required, because 100M could also be bytes.
 func bandwidth(s string) (int64, error) {
-	text := strings.TrimSuffix(strings.ToLower(strings.ReplaceAll(s, " ", "")), "/s")
-	for prefix, scale := range map[string]float64{"k": 1e3, "m": 1e6, "g": 1e9} {
-		for _, unit := range []string{"bit", "bps"} {
-			if number, ok := strings.CutSuffix(text, prefix+unit); ok && !strings.Contains(s, "Bps") {
-				if n, err := strconv.ParseFloat(number, 64); err == nil && n*scale >= minBits && n*scale <= maxBits {
-					return int64(n * scale), nil
-				}
-			}
+	const expected = "expected 100kbit to 400Gbit, such as 100Mbit"
+	n, prefix, unit := splitBandwidth(s)
+	switch bits := n * prefixes[prefix]; {
+	case len(typed.Values(typed.Ungroup(s))) > 1:
+		return 0, errors.New("expected one value for all links, without a comma, such as 2.5Gbit")
+	case !(bits > 0):
+		return 0, errors.New(expected + " (bits per second)")
+	case unit == "Bps" || !strings.EqualFold(unit, "bit") && !strings.EqualFold(unit, "bps"):
+		return 0, fmt.Errorf("the unit must be bits per second: write %g%sbit if you mean bits, or %g%[2]sbit if you mean bytes", n, prefix, 8*n)
+	case bits < minBits || bits > maxBits:
+		return 0, errors.New(expected)
+	default:
+		return int64(bits), nil
+	}
+}
+
+// splitBandwidth returns 0 unless s is a number with one of the prefixes.
+func splitBandwidth(s string) (n float64, prefix, unit string) {
+	m := bandwidthParts.FindStringSubmatch(strings.Join(strings.Fields(s), ""))
+	if m == nil {
+		return 0, "", ""
+	}
+	n, _ = strconv.ParseFloat(m[1], 64)
+	return n, strings.Replace(strings.ToUpper(m[2]), "K", "k", 1), m[3]
+}
+
+// Warning returns a warning if Parse accepts an option's value, but tc and the tools built on
+// it give that value another meaning. Otherwise it returns "".
+func Warning(name, value string) string {
+	switch value = strings.TrimSpace(value); name {
+	case "LOSS":
+		if share, err := strconv.ParseFloat(value, 64); err == nil && share > 0 {
+			return fmt.Sprintf("LOSS=%s is a fraction, and drops %.6g%% of the packets: write %.6[2]g%% for that, or %[1]s%% for a percentage", value, 100*share)
+		}
+	case "BANDWIDTH":
+		// With a capital prefix, as in Mbps, it is the usual symbol for bits.
+		if n, prefix, unit := splitBandwidth(value); strings.EqualFold(unit, "bps") && !strings.Contains(value, strings.ToUpper(prefix)+"bps") {
+			return fmt.Sprintf("BANDWIDTH=%s is read as bits per second, although tc reads it as bytes: write %g%sbit for bits, or %g%[3]sbit for bytes", value, n, prefix, 8*n)
 		}
 	}
-	return 0, errors.New("expected 100kbit to 400Gbit, such as 100Mbit")
+	return ""
 }

@@ -17,6 +17,65 @@ func parse(options ...string) (*record.Conditions, error) {
 	return Parse(func(name string) string { return values[name] }, 3)
 }
 
+const bitsOrBytes = "the unit must be bits per second: write 100Mbit if you mean bits, or 800Mbit if you mean bytes"
+
+func TestTypedValues(t *testing.T) {
+	for option, want := range map[string]string{
+		"RTT=2ms 60ms 60ms":        "RTT=2ms,60ms,60ms",
+		"RTT=2 ms, 60 ms 60 ms":    "RTT=2ms,60ms,60ms",
+		"RTT=1s 60ms 500us":        "RTT=1s,60ms,500us",
+		"RTT=20 ms":                "RTT=20ms",
+		"SYNC_LATENCY=1ms 1ms 5ms": "RTT=0s SYNC_LATENCY=1ms,1ms,5ms",
+		"SYNC_LATENCY=0,5ms,1ms":   "RTT=0s SYNC_LATENCY=0s,5ms,1ms",
+		"LOSS=0.1":                 "RTT=0s LOSS=10%",
+		"BANDWIDTH=100mbps":        "RTT=0s BANDWIDTH=100Mbit",
+		"BANDWIDTH=1 000 MBit/s":   "RTT=0s BANDWIDTH=1000Mbit",
+	} {
+		if c, err := parse(option); err != nil || c.String() != want {
+			t.Errorf("%s: %v, %v; want %s", option, c, err, want)
+		}
+	}
+	for option, want := range map[string]string{
+		"RTT=2ms 60ms":           "expected one value, or 3",
+		"RTT=2 60 60ms":          "2 has no unit",
+		"RTT=0,5ms":              "write 0.5ms instead of a decimal comma",
+		"RTT=1,5ms":              "write 1.5ms instead of a decimal comma",
+		"SYNC_LATENCY=0,5ms 2ms": "write 0.5ms instead of a decimal comma",
+		"JITTER=1ms 2ms 2ms":     "expected one duration, not a list",
+		"JITTER=0,5ms":           "decimal mark",
+		"LOSS=1":                 "means 100% of the packets: write 1% ",
+		"LOSS=5":                 "write 5% ",
+		"LOSS=0,1%":              "decimal point",
+		"LOSS=1% 2%":             "such as 0.1%",
+		"BANDWIDTH=100MB/s":      bitsOrBytes,
+		"BANDWIDTH=100Mb/s":      bitsOrBytes,
+		"BANDWIDTH=100":          "bits per second",
+		"BANDWIDTH=10kbit":       "expected 100kbit to 400Gbit",
+		"BANDWIDTH=NaNMbit":      "expected 100kbit to 400Gbit",
+		"BANDWIDTH=10 20Mbit":    "one value for all links",
+	} {
+		if c, err := parse(option); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v, %v; want an error with %q", option, c, err, want)
+		}
+	}
+}
+
+func TestWarning(t *testing.T) {
+	for option, want := range map[string]string{
+		"LOSS=0.1":          "drops 10% of the packets: write 10% for that, or 0.1% for",
+		"LOSS=0.07":         "drops 7% ",
+		"BANDWIDTH=100mbps": "write 100Mbit for bits, or 800Mbit for bytes",
+		"BANDWIDTH=1GBPS":   "8Gbit for bytes",
+
+		"LOSS=0.1%": "", "LOSS=0": "", "LOSS=": "", "BANDWIDTH=100 Mbps": "", "BANDWIDTH=100mbit": "", "RTT=0.1": "",
+	} {
+		name, value, _ := strings.Cut(option, "=")
+		if got := Warning(name, value); !strings.Contains(got, want) || (got == "") != (want == "") {
+			t.Errorf("%s: %q, want %q", option, got, want)
+		}
+	}
+}
+
 func TestParse(t *testing.T) {
 	for line, want := range map[string]string{
 		"CONDITIONS=Cross-Region":                "cross-region (RTT=20ms SYNC_LATENCY=2ms)",
@@ -34,8 +93,8 @@ func TestParse(t *testing.T) {
 		"RTT=2ms,60ms,60ms JITTER=3ms":           "JITTER=3ms: expected at most the shortest RTT",
 		"JITTER=1ms":                             "JITTER=1ms: expected at most the shortest RTT",
 		"LOSS=60%":                               "LOSS=60%: expected at most 50%, such as 0.1%",
-		"BANDWIDTH=100M":                         "BANDWIDTH=100M: expected 100kbit to 400Gbit, such as 100Mbit",
-		"BANDWIDTH=100MBps":                      "BANDWIDTH=100MBps: expected 100kbit to 400Gbit, such as 100Mbit",
+		"BANDWIDTH=100M":                         "BANDWIDTH=100M: " + bitsOrBytes,
+		"BANDWIDTH=100MBps":                      "BANDWIDTH=100MBps: " + bitsOrBytes,
 		"CLIENT_AT=4":                            "CLIENT_AT=4: expected leader, or a node from 1 to 3",
 		"CONDITIONS=moon":                        "CONDITIONS=moon: expected one of cross-zone, cross-region, continental",
 	} {

@@ -6,6 +6,7 @@
 package typed
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -80,13 +81,15 @@ func Share(s string) (float64, error) {
 }
 
 // Duration parses a duration that is not negative: 1.5s, 500ms, 1m30s, 2 min, or a
-// number of seconds without a unit.
+// number of seconds without a unit. Parts with spaces between them are added up only if
+// their units decrease, as in 1m 30s: 2ms 60ms is a list.
 func Duration(s string) (time.Duration, error) {
+	previous, decreasing := time.Duration(math.MaxInt64), true
 	text := durationUnit.ReplaceAllStringFunc(fold(s), func(unit string) string {
 		unit = strings.TrimSpace(unit)
-		if short, ok := durationUnits[unit]; ok {
-			return short
-		}
+		unit = cmp.Or(durationUnits[unit], unit)
+		size, _ := time.ParseDuration("1" + unit)
+		previous, decreasing = size, decreasing && size < previous
 		return unit
 	})
 	d, err := time.ParseDuration(text)
@@ -96,11 +99,35 @@ func Duration(s string) (time.Duration, error) {
 	if err != nil || d < 0 {
 		return 0, expected(s, "a duration, such as 10s or 500ms")
 	}
+	if !decreasing && len(Values(s)) > 1 {
+		return 0, errors.New("expected one duration, not a list")
+	}
 	return d, nil
 }
 
 // List splits words that are separated by commas or spaces.
 func List(s string) []string { return strings.Fields(strings.ReplaceAll(s, ",", " ")) }
+
+// Values splits numbers that are separated by commas or spaces. A unit stays with its
+// number, as in 2 ms 60 ms, and a missing value between commas is returned as "".
+func Values(s string) (values []string) {
+	for part := range strings.SplitSeq(s, ",") {
+		value := ""
+		for word := range strings.FieldsSeq(part) {
+			if valueEnd.MatchString(value) && valueStart.MatchString(word) {
+				values, value = append(values, value), ""
+			}
+			value = strings.TrimSpace(value + " " + word)
+		}
+		values = append(values, value)
+	}
+	return values
+}
+
+// Ungroup removes the spaces that may separate thousands, as in 10 000.
+func Ungroup(s string) string {
+	return spaceGroup.ReplaceAllStringFunc(s, func(n string) string { return strings.ReplaceAll(n, " ", "") })
+}
 
 // Choice returns the word of among that equals s, ignoring case.
 func Choice(s string, among ...string) (string, error) {
@@ -140,8 +167,11 @@ var (
 	decimal      = regexp.MustCompile(`^([+-]?(?:\d+(?:_\d+)*\.?\d*|\.\d+)(?:e[+-]?\d{1,3})?) ?([a-z]*)$`)
 	perSecond    = regexp.MustCompile(` ?(req)?/s$| ?[rq]ps$`)
 	durationUnit = regexp.MustCompile(` ?[a-zµμ]+ ?`)
+	valueStart   = regexp.MustCompile(`^\.?\d`)
+	valueEnd     = regexp.MustCompile(`[\d\pL%]$`)
 	comma        = regexp.MustCompile(`\d,\d`)
 	pointGroup   = regexp.MustCompile(`^[1-9]\d{0,2}\.\d{3}$`)
+	spaceGroup   = regexp.MustCompile(`\b\d{1,3}( \d{3})+(\b|\pL)`)
 	octal        = regexp.MustCompile(`^0+[1-7][0-7]+$`)
 	siBytes      = regexp.MustCompile(`^[\d._]+ ?[kmg]b$`)
 

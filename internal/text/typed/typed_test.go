@@ -48,7 +48,17 @@ func TestShare(t *testing.T) {
 
 func TestDuration(t *testing.T) {
 	check(t, Duration, map[string]time.Duration{"0": 0, "1.5s": 1500 * time.Millisecond, "1.5": 1500 * time.Millisecond, "1e1": 10 * time.Second,
-		"500 MS": 500 * time.Millisecond, "2 min": 2 * time.Minute, "1m 30s": 90 * time.Second, "390µs": 390 * time.Microsecond}, "-1s", "-1", "1e30", "1 0s", "s", "1d")
+		"500 MS": 500 * time.Millisecond, "2 min": 2 * time.Minute, "1m 30s": 90 * time.Second, "390µs": 390 * time.Microsecond}, "-1s", "-1", "1e30", "1 0s", "s", "1d",
+		"2ms 60ms 60ms", "2 ms 60 ms", "1s\t2 sec", "500ms 1s")
+}
+
+func TestValues(t *testing.T) {
+	for s, want := range map[string]string{"2ms 60ms\u00a0 60ms": "2ms|60ms|60ms", " 2 ms, 60 µs .5 s ": "2 ms|60 µs|.5 s", "0 0 0 5ms": "0|0|0|5ms",
+		"64 : 90 % 4 KiB: 10%": "64 : 90 %|4 KiB: 10%", "1k req/s 2k": "1k req/s|2k", "1,,2,": "1||2|", "": ""} {
+		if got := strings.Join(Values(s), "|"); got != want {
+			t.Errorf("%q: got %q, want %q", s, got, want)
+		}
+	}
 }
 
 func TestChoice(t *testing.T) {
@@ -105,4 +115,12 @@ func FuzzValues(f *testing.F) {
 			t.Errorf("Size = %d", n)
 		}
 	})
+}
+
+func TestUngroup(t *testing.T) {
+	for s, want := range map[string]string{"1 000 000 us": "1000000 us", "1 500us": "1500us", "500 1000 200": "500 1000 200", "1k 200": "1k 200", "5 10ms": "5 10ms"} {
+		if got := Ungroup(s); got != want {
+			t.Errorf("%q: got %q, want %q", s, got, want)
+		}
+	}
 }
