@@ -10,15 +10,16 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"strings"
 
+	"raftrig/internal/text/textfile"
+	"raftrig/record"
 	"raftrig/record/requests"
 )
 
 // Open the history of a run: path is its record's, or the history's own.
 func Open(path string) (*History, error) {
-	if base, ok := strings.CutSuffix(path, ".json"); ok {
-		path = base + Extension
+	if record.IsName(path) {
+		path = textfile.Stem(path) + Extension
 	}
 	f, err := os.Open(path)
 	if err != nil {

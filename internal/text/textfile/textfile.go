@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
+	"strings"
 	"unicode/utf8"
 
 	"golang.org/x/text/encoding/charmap"
@@ -37,6 +39,22 @@ func ReadGzip(path string, limit int64) ([]byte, error) {
 		return nil, errors.New("not compressed with gzip, despite its name")
 	}
 	return read(text, size, limit)
+}
+
+// Stem returns a path without its extension, of which a final .gz is a part.
+func Stem(path string) string {
+	path = strings.TrimSuffix(path, ".gz")
+	return strings.TrimSuffix(path, filepath.Ext(path))
+}
+
+// Locate returns path, or path.gz if the file has been compressed since it was named.
+func Locate(path string) string {
+	if _, err := os.Stat(path); err != nil {
+		if _, err := os.Stat(path + ".gz"); err == nil {
+			return path + ".gz"
+		}
+	}
+	return path
 }
 
 func open(path string, limit int64) (f *os.File, size int64, err error) {
