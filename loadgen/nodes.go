@@ -36,7 +36,26 @@ func stallNotes(run *record.Run) (notes []string) {
 		if len(n.Stalls) > 1 {
 			text += fmt.Sprintf(" (the longest of %d stalls)", len(n.Stalls))
 		}
-		notes = append(notes, text+": the cluster ran without it meanwhile; see the node's log")
+		notes = append(notes, text+": "+stallMeaning(run, s))
 	}
 	return notes
+}
+
+// stallMeaning says that the cluster ran without a node only if it could have. A follower that
+// applies nothing may still store and acknowledge entries.
+func stallMeaning(run *record.Run, s record.Stall) string {
+	if run.BandwidthLimited() {
+		return "a link was full, which delays entries and the news of their commit"
+	}
+	overlaps := func(o record.Stall) bool { return o.AtS <= s.AtS+s.MinS && s.AtS <= o.AtS+o.MinS }
+	voters, stalled := run.Cluster.Voters(), 0
+	for _, id := range voters {
+		if slices.ContainsFunc(run.Cluster.Node(id).Stalls, overlaps) {
+			stalled++
+		}
+	}
+	if stalled > 1 && 2*stalled >= len(voters) {
+		return fmt.Sprintf("%d of %d voters stalled in that time; see the nodes' logs", stalled, len(voters))
+	}
+	return "the cluster ran without it meanwhile; see the node's log"
 }

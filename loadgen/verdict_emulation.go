@@ -65,9 +65,11 @@ func bypassed(run *record.Run) string {
 	for i := range c.SyncUS {
 		c.SyncUS[i] *= 1 - record.SyncJitter
 	}
-	shortest := *run
-	shortest.Conditions = &c
-	least := float64(shortest.Floor())/1e3*0.99 - c.JitterUS
+	if run.Cluster.LeaderBefore != run.Cluster.LeaderAfter {
+		return ""
+	}
+	c.JitterUS = 0 // all of it is subtracted
+	least := float64(c.Floor(run.Cluster.LeaderBefore, run.Cluster.Voters(), run.Cluster.Durable == record.Synced))/1e3*0.99 - run.Conditions.JitterUS
 	if p50, ok := latency.Figure(50); ok && p50.US < least {
 		return fmt.Sprintf("writes took %s at p50, and a round trip with the shortest sync takes %s", human(p50.US), human(least))
 	}

@@ -112,6 +112,8 @@ type Node struct {
 	Build    map[string]string `json:"build,omitempty"`
 	// Cost of the node in the measured window; nil where its process is not known.
 	Cost *Cost `json:"cost,omitempty"`
+	// MinRTTUS has the shortest round trip of its TCP connections to each node, from node 1; 0 without one.
+	MinRTTUS []float64 `json:"min_rtt_us,omitempty"`
 	// PeakMemoryBytes is the largest resident size of its processes since they started.
 	PeakMemoryBytes int64 `json:"peak_memory_bytes,omitempty"`
 	// Device is the block device under the node's log, such as nvme1n1, and DeviceModel
@@ -136,13 +138,17 @@ type Cost struct {
 	WrittenBytes int64 `json:"written_bytes"`
 	// SentBytes went to other nodes over TCP; 0 where it is not known.
 	SentBytes int64 `json:"sent_bytes"`
+	// SentPackets are the TCP segments of those connections, with acknowledgements.
+	SentPackets int64 `json:"sent_packets,omitempty"`
+	// Flushes of the disk's cache are counted like WrittenBytes. A disk without a volatile cache has none.
+	Flushes int64 `json:"flushes,omitempty"`
 }
 
 // Cost of a request: CPU in microseconds of the leader and, on average, of each other
 // node, and the bytes that all nodes together wrote to disks and sent to each other.
 // False where the leader's is not known or nothing was answered.
 func (r *Run) Cost() (leaderUS, otherUS, written, sent float64, ok bool) {
-	done, others := float64(r.Measured.OK), 0.0
+	done, others := r.completed(), 0.0
 	for _, n := range r.Cluster.All() {
 		if n.Cost == nil || done == 0 {
 			continue

@@ -84,24 +84,6 @@ func (c Conditions) Networked() bool {
 	return len(c.RTTUS) > 0 && slices.Max(c.RTTUS) > 0 || c.Loss > 0 || c.BitsPerS > 0
 }
 
-// Floor is the least mean time in which these voters can commit a write: the round trip to the
-// fastest quorum plus one sync if synced, and the client's round trip to the leader.
-func (c Conditions) Floor(leader int, voters []int, synced bool) time.Duration {
-	var stored []time.Duration
-	for _, node := range voters {
-		t := c.RTT(leader, node)
-		if synced {
-			t += c.Sync(node)
-		}
-		stored = append(stored, t)
-	}
-	if stored == nil || leader == 0 {
-		return 0
-	}
-	slices.Sort(stored)
-	return stored[len(stored)/2] + c.RTT(cmp.Or(c.ClientAt, leader), leader)
-}
-
 func durations(us []float64) string {
 	var words []string
 	for _, v := range us {
@@ -164,6 +146,8 @@ type Emulation struct {
 	// Packets and Bytes passed between sites, with headers and acknowledgements.
 	Packets int64 `json:"packets"`
 	Bytes   int64 `json:"bytes"`
+	// LinkUse is the share of the time in which the busiest link with limited bandwidth was sending.
+	LinkUse float64 `json:"link_use,omitempty"`
 	// Lost packets were dropped as Loss asks, Congested ones because a link with limited
 	// bandwidth was full, and Overflowed ones because the emulator could not hold them.
 	Congested  int64 `json:"congested,omitempty"`
@@ -189,16 +173,6 @@ type NodeSyncs struct {
 	MeanUS float64 `json:"mean_us"`
 }
 
-// Floor is Conditions.Floor for the run's leader and voters; 0 without conditions, or if the
-// leader changed.
-func (r *Run) Floor() time.Duration {
-	c := r.Cluster
-	if r.Conditions == nil || c.LeaderBefore != c.LeaderAfter {
-		return 0
-	}
-	return r.Conditions.Floor(c.LeaderBefore, c.Voters(), c.Durable == Synced)
-}
-
 // Writes returns the latency and number of the measured window's acknowledged writes.
 func (r *Run) Writes() (latency Distribution, count int64) {
 	if kind, ok := r.Kinds["writes"]; ok {
@@ -210,20 +184,89 @@ func (r *Run) Writes() (latency Distribution, count int64) {
 	return r.Latency, r.Measured.OK
 }
 
+// completed counts the requests whose work was done in the measured window. Up to 1% are carried
+// over by chance; more are a backlog, which was served after the counters were read.
+func (r *Run) completed() float64 {
+	if 100*max(r.CarriedOver, -r.CarriedOver) > r.Measured.OK {
+		return float64(r.Measured.OK - r.CarriedOver)
+	}
+	return float64(r.Measured.OK)
+}
+
+func (r *Run) completedWrites() float64 {
+	_, writes := r.Writes()
+	return float64(writes) * (r.completed() / float64(max(1, r.Measured.OK)))
+}
+
 // AccountedWrites estimates the acknowledged writes in the time that Emulation covers, by which
 // its counts are divided. It is 0 without an account.
 func (r *Run) AccountedWrites() float64 {
-	_, writes := r.Writes()
 	if e := r.Emulation; e == nil || e.Err != "" {
 		return 0
 	} else if e.Seconds > 0 && r.MeasuredS > 0 {
-		return float64(writes) * e.Seconds / r.MeasuredS
+		return r.completedWrites() * e.Seconds / r.MeasuredS
 	}
-	return float64(writes)
+	return r.completedWrites()
 }
 
-// saturatedIdle is the idle share below which a host's CPU counts as a run's limit. Queueing
-// for a core is already substantial there.
+// WriteCost is what all nodes together did per write. A count of 0 is unknown.
+type WriteCost struct {
+	// LeaderSyncs are the leader's part of Syncs.
+	Syncs, LeaderSyncs float64
+	Packets, Bytes     float64
+}
+
+// PerWrite divides the emulator's counts by the writes. On a fleet without an emulator it uses the
+// hosts' counters: the disks' cache flushes, and the TCP segments and payload between the nodes.
+func (r *Run) PerWrite() (w WriteCost) {
+	addSyncs := func(node int, syncs float64) {
+		if w.Syncs += syncs; node == r.Cluster.LeaderAfter {
+			w.LeaderSyncs = syncs
+		}
+	}
+	if e, n := r.Emulation, r.AccountedWrites(); n > 0 {
+		w.Packets, w.Bytes = float64(e.Packets)/n, float64(e.Bytes)/n
+		for i, s := range e.Syncs {
+			addSyncs(i+1, float64(s.Count)/n)
+		}
+	}
+	nodes, n := r.Cluster.Nodes, r.completedWrites()
+	if r.Emulation != nil || !r.Cluster.distributed() || n <= 0 || slices.ContainsFunc(nodes, func(n Node) bool { return n.Cost == nil }) {
+		return w
+	}
+	flushed := r.Cluster.Durable == Synced && !slices.ContainsFunc(nodes, func(n Node) bool { return n.Cost.Flushes == 0 })
+	for _, node := range nodes {
+		w.Packets += float64(node.Cost.SentPackets) / n
+		w.Bytes += float64(node.Cost.SentBytes) / n
+		if flushed {
+			addSyncs(node.ID, float64(node.Cost.Flushes)/n)
+		}
+	}
+	if w.Bytes < 1 { // the writes were not replicated over TCP
+		w.Packets, w.Bytes = 0, 0
+	}
+	return w
+}
+
+// LinkUse is the share of BANDWIDTH that the busiest link used, or 0 without that limit. For older
+// records it assumes that the leader sent all bytes, in equal parts to the other nodes.
+func (r *Run) LinkUse() float64 {
+	c, e := r.Conditions, r.Emulation
+	switch {
+	case e == nil:
+		return 0
+	case e.LinkUse > 0 || c == nil || c.BitsPerS <= 0 || e.Seconds <= 0:
+		return e.LinkUse
+	}
+	return min(1, 8*float64(e.Bytes)/e.Seconds/float64(c.BitsPerS)/float64(max(1, len(r.Cluster.Nodes)-1)))
+}
+
+// BandwidthLimited reports whether a link was nearly full. Drops do not show that: a burst overflows
+// an idle link's buffer, and a sender with a small window fills a link without a drop.
+func (r *Run) BandwidthLimited() bool { return r.LinkUse() > 1-saturatedIdle }
+
+// saturatedIdle is the idle share below which a host's CPU or a link counts as a run's limit.
+// Queueing is already substantial there.
 const saturatedIdle = 0.2
 
 // fullCore reports whether a CPU time per second is that of one saturated thread.
@@ -238,7 +281,7 @@ func (r *Run) CPULimited() (limited, known bool) {
 		limited = limited || h.Cores > 0 && h.Idle < saturatedIdle
 	}
 	if leaderUS, _, _, _, ok := r.Cost(); ok && r.Knobs.Mode == "closed" && r.MeasuredS > 0 {
-		limited = limited || known && fullCore(leaderUS/1e6*float64(r.Measured.OK)/r.MeasuredS)
+		limited = limited || known && fullCore(leaderUS/1e6*r.completed()/r.MeasuredS)
 	}
 	return limited || known && r.Emulation != nil && fullCore(r.Emulation.Cores), known
 }

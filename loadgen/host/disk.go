@@ -52,13 +52,17 @@ type place struct {
 // written is how many bytes the device has written since it was found, for whomever; 0
 // where there is none, as with a file system in memory. What the kernel counts for a
 // process is whole folios, each time a byte of them changes.
-func (p place) written() int64 {
-	text, _ := os.ReadFile(fmt.Sprintf("/sys/dev/block/%d:%d/stat", unix.Major(p.device), unix.Minor(p.device)))
-	if f := strings.Fields(string(text)); len(f) > 6 {
-		sectors, _ := strconv.ParseInt(f[6], 10, 64)
-		return sectors * 512
+func (p place) written() int64 { return 512 * p.counter("stat", 6) }
+
+// flushes counts the flushes of the device's cache. Those of a partition are counted for its disk.
+func (p place) flushes() int64 { return cmp.Or(p.counter("stat", 15), p.counter("../stat", 15)) }
+
+func (p place) counter(file string, column int) (n int64) {
+	text, _ := os.ReadFile(fmt.Sprintf("/sys/dev/block/%d:%d/%s", unix.Major(p.device), unix.Minor(p.device), file))
+	if f := strings.Fields(string(text)); len(f) > column {
+		n, _ = strconv.ParseInt(f[column], 10, 64)
 	}
-	return 0
+	return n
 }
 
 // logs of the product's nodes here that are in files, by node.

@@ -150,7 +150,7 @@ func Read(product string, pids ...int) Counters {
 	}
 	for id, l := range logs(product) {
 		if s, runs := c.Servers[id]; runs {
-			s.Device, s.WrittenBytes = l.device, l.written()
+			s.Device, s.WrittenBytes, s.Flushes = l.device, l.written(), l.flushes()
 			s.DeviceName, s.DeviceModel = describeDevice("/sys", l.device)
 			c.Servers[id] = s
 		}

@@ -2,6 +2,7 @@ package host
 
 import (
 	"cmp"
+	"math"
 	"net"
 	"os"
 	"path/filepath"
@@ -25,21 +26,26 @@ type Server struct {
 	// Device that its log is on, and what that has written; 0 for none.
 	Device       uint64 `json:"device"`
 	WrittenBytes int64  `json:"written_bytes"`
+	Flushes      int64  `json:"flushes,omitempty"`
 	// DeviceName and DeviceModel describe that device.
 	DeviceName  string `json:"device_name,omitempty"`
 	DeviceModel string `json:"device_model,omitempty"`
 	// SentBytes over the TCP connections that there are now, by the other end's address, or
 	// as to "node2" where that is one of this host's.
 	SentBytes map[string]int64 `json:"sent_bytes,omitempty"`
+	// SentPackets and MinRTTUS have the same keys. The kernel's count of packets wraps around.
+	SentPackets map[string]uint32 `json:"sent_packets,omitempty"`
+	MinRTTUS    map[string]uint32 `json:"min_rtt_us,omitempty"`
 
 	conns []conn
 }
 
 // conn is what a process has sent over a connection.
 type conn struct {
-	from, to string // addresses with ports
-	bytes    int64
-	received uint64
+	from, to          string // addresses with ports
+	bytes             int64
+	received          uint64
+	packets, minRTTUS uint32
 }
 
 // ReceivedBytes returns the payload that a process has received on each of its open TCP
@@ -71,10 +77,15 @@ func (c *Counters) addSent() {
 		}
 	}
 	for id, s := range c.Servers {
-		s.SentBytes = map[string]int64{}
+		s.SentBytes, s.SentPackets, s.MinRTTUS = map[string]int64{}, map[string]uint32{}, map[string]uint32{}
 		for _, x := range s.conns {
 			host, _, _ := net.SplitHostPort(x.to)
-			s.SentBytes[cmp.Or(nodes[x.to], host)] += x.bytes
+			to := cmp.Or(nodes[x.to], host)
+			s.SentBytes[to] += x.bytes
+			s.SentPackets[to] += x.packets
+			if x.minRTTUS > 0 && x.minRTTUS < cmp.Or(s.MinRTTUS[to], math.MaxUint32) { // the largest value means no sample
+				s.MinRTTUS[to] = x.minRTTUS
+			}
 		}
 		c.Servers[id] = s
 	}
@@ -124,7 +135,7 @@ func conns(pid int) (all []conn) {
 		for _, s := range sockets {
 			if s.TCPInfo != nil && own["socket:["+strconv.FormatUint(uint64(s.InetDiagMsg.INode), 10)+"]"] {
 				id := s.InetDiagMsg.ID
-				all = append(all, conn{end(id.Source, id.SourcePort), end(id.Destination, id.DestinationPort), int64(s.TCPInfo.Bytes_sent), s.TCPInfo.Bytes_received})
+				all = append(all, conn{end(id.Source, id.SourcePort), end(id.Destination, id.DestinationPort), int64(s.TCPInfo.Bytes_sent), s.TCPInfo.Bytes_received, s.TCPInfo.Segs_out, s.TCPInfo.Min_rtt})
 			}
 		}
 	}
@@ -158,12 +169,26 @@ func Costs(nodes []record.Node, before, after map[int]Counters) {
 		c := record.Cost{
 			CPUS: a.CPUS - b.CPUS, MemoryBytes: a.MemoryBytes, GrownBytes: a.MemoryBytes - b.MemoryBytes,
 			WrittenBytes: (a.WrittenBytes - b.WrittenBytes) / share[disk{after[n.ID].Boot, a.Device}],
+			Flushes:      (a.Flushes - b.Flushes) / share[disk{after[n.ID].Boot, a.Device}],
 		}
 		for to, bytes := range a.SentBytes {
 			if other[to] || strings.HasPrefix(to, node) && to != node+strconv.Itoa(n.ID) {
 				c.SentBytes += max(0, bytes-b.SentBytes[to])
+				c.SentPackets += int64(max(0, int32(a.SentPackets[to]-b.SentPackets[to])))
 			}
 		}
-		nodes[i].Cost = &c
+		nodes[i].Cost, nodes[i].MinRTTUS = &c, a.roundTrips(n.ID, nodes)
 	}
+}
+
+// roundTrips returns record.Node.MinRTTUS of the node that s serves.
+func (s Server) roundTrips(self int, nodes []record.Node) (all []float64) {
+	for _, n := range nodes {
+		host, _, _ := net.SplitHostPort(n.Addr)
+		if us := cmp.Or(s.MinRTTUS[node+strconv.Itoa(n.ID)], s.MinRTTUS[host]); us > 0 && n.ID != self {
+			all = append(all, make([]float64, max(0, n.ID-len(all)))...)
+			all[n.ID-1] = float64(us)
+		}
+	}
+	return all
 }

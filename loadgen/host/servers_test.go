@@ -50,6 +50,9 @@ func TestSent(t *testing.T) {
 		if alone.Servers[1].SentBytes[addr] != 5000 || two.Servers[1].SentBytes["node2"] != 5000 || two.Servers[2].SentBytes["node1"] != 300 {
 			t.Errorf("%+v, %+v", alone, two)
 		}
+		if s := alone.Servers[1]; s.SentPackets[addr] == 0 || s.MinRTTUS[addr] == 0 {
+			t.Errorf("no packets or round trip: %+v", s)
+		}
 	}
 	if n := field("/proc/self/status", "VmRSS"); n < 1000 {
 		t.Errorf("%d kB are resident", n)
@@ -80,5 +83,20 @@ func TestCosts(t *testing.T) {
 		if !reflect.DeepEqual(n.Cost, want[i]) {
 			t.Errorf("node %d: %+v, want %+v", n.ID, n.Cost, want[i])
 		}
+	}
+}
+
+// The client's connection does not count, and the count of packets may wrap around.
+func TestCostsOfTheNetwork(t *testing.T) {
+	reading := func(packets uint32, flushes int64) map[int]Counters {
+		return map[int]Counters{1: {Servers: map[int]Server{1: {
+			Flushes: flushes, SentBytes: map[string]int64{"10.0.0.3": 1, "10.0.0.9": 1},
+			SentPackets: map[string]uint32{"10.0.0.3": packets, "10.0.0.9": packets}, MinRTTUS: map[string]uint32{"10.0.0.3": 480, "10.0.0.9": 50},
+		}}}}
+	}
+	nodes := []record.Node{{ID: 1, Addr: "10.0.0.1:1"}, {ID: 3, Addr: "10.0.0.3:1"}}
+	Costs(nodes, reading(1<<32-10, 5), reading(20, 12))
+	if n := nodes[0]; *n.Cost != (record.Cost{SentPackets: 30, Flushes: 7}) || !slices.Equal(n.MinRTTUS, []float64{0, 0, 480}) {
+		t.Errorf("%+v, %v", n.Cost, n.MinRTTUS)
 	}
 }

@@ -3,32 +3,34 @@ package report
 import (
 	"fmt"
 	"io"
+	"math"
 	"strings"
 
 	"raftrig/record"
 )
 
-// conditions prints what was emulated, what a write cost, and how accurate the emulator was.
+// conditions prints the emulated or measured network and disks, what a write cost, and how
+// accurate the emulator was.
 func conditions(w io.Writer, r *record.Run) {
 	c, e := r.Conditions, r.Emulation
-	if c == nil || !c.Networked() && len(c.SyncUS) == 0 {
+	switch {
+	case c == nil:
+		fleetConditions(w, r)
+	case !c.Networked() && len(c.SyncUS) == 0:
+		return
+	default:
+		fmt.Fprintf(w, "  conditions: %v%s\n", c, measured(c, e))
+		roundTripNote(w, c)
+	}
+	floor(w, r)
+	if text := perWrite(r); text != "" {
+		fmt.Fprintf(w, "  per write: %s\n", text)
+	}
+	if c == nil || e == nil || e.Err != "" {
 		return
 	}
-	fmt.Fprintf(w, "  conditions: %v%s\n", c, measured(c, e))
-	latency, _ := r.Writes()
-	floor := float64(r.Floor()) / 1e3
-	if p50, ok := latency.Figure(50); ok && floor > 0 {
-		fmt.Fprintf(w, "  floor %s (quorum round trip plus one sync); writes take %.2f times that at p50", duration(floor), p50.US/floor)
-		if p99, ok := latency.Figure(99); ok {
-			fmt.Fprintf(w, ", %.2f at p99", p99.US/floor)
-		}
-		fmt.Fprintln(w)
-	}
-	if e == nil || e.Err != "" {
-		return
-	}
-	if writes := r.AccountedWrites(); writes > 0 {
-		fmt.Fprintf(w, "  per write: %s\n", perWrite(r, writes))
+	if c.BitsPerS > 0 {
+		fmt.Fprintf(w, "  the busiest link used %.0f%% of BANDWIDTH\n", 100*r.LinkUse())
 	}
 	fmt.Fprintf(w, "  emulator: %.2f cores; error of packets p50 %s, p99 %s", e.Cores, duration(e.PacketError.P50US), duration(e.PacketError.P99US))
 	if len(c.SyncUS) > 0 {
@@ -36,6 +38,72 @@ func conditions(w io.Writer, r *record.Run) {
 	}
 	if lost := e.Lost + e.Congested; lost > 0 {
 		fmt.Fprintf(w, "; %s lost", Plural(int(lost), "packet"))
+	}
+	fmt.Fprintln(w)
+}
+
+// fleetConditions prints what a real fleet's floor consists of.
+func fleetConditions(w io.Writer, r *record.Run) {
+	c := r.Cluster
+	leader := c.Node(c.LeaderBefore)
+	if leader == nil || leader.Zone == "" && r.Floor() == 0 {
+		return
+	}
+	var rtts, syncs []string
+	for _, n := range c.Nodes {
+		if us := c.RoundTripUS(leader.ID, n.ID); us > 0 {
+			rtts = append(rtts, duration(us))
+		}
+		if n.Disk != nil {
+			syncs = append(syncs, duration(n.Disk.P50US))
+		}
+	}
+	text := strings.TrimSuffix(fmt.Sprintf("leader node %d in %s", leader.ID, leader.Zone), " in ")
+	if rtts != nil {
+		text += "; its round trips " + strings.Join(rtts, ", ")
+	} else if len(c.Nodes) > 1 {
+		text += "; for the floor, run raftrig node-rtt first"
+	}
+	if syncs != nil {
+		text += "; syncs " + strings.Join(syncs, ", ")
+	}
+	fmt.Fprintf(w, "  fleet: %s\n", text)
+}
+
+// roundTripNote names the first pair whose measured round trip is off by more than a tenth.
+func roundTripNote(w io.Writer, c *record.Conditions) {
+	found := record.Conditions{RTTUS: c.MeasuredRTTUS}
+	for b := 2; b*(b-1)/2 <= len(c.MeasuredRTTUS); b++ {
+		for a := 1; a < b; a++ {
+			if got, want := float64(found.RTT(a, b))/1e3, float64(c.RTT(a, b))/1e3; want > 0 && math.Abs(got-want) > want/10 {
+				fmt.Fprintf(w, "  note: the round trip between nodes %d and %d measured %s instead of %s (%+.0f%%): RTT is added to the host's own delays, which the floor omits\n",
+					a, b, duration(got), duration(want), 100*(got/want-1))
+				return
+			}
+		}
+	}
+}
+
+func floor(w io.Writer, r *record.Run) {
+	latency, _ := r.Writes()
+	us := float64(r.Floor()) / 1e3
+	p50, ok := latency.Figure(50)
+	if !ok || us == 0 {
+		return
+	}
+	c, parts := r.Conditions, "quorum round trip"
+	if c != nil && c.JitterUS > 0 {
+		parts += " under jitter"
+	}
+	if r.Cluster.Durable == record.Synced {
+		parts += " plus one sync"
+	}
+	if c == nil && r.Cluster.RemoteLeader() != nil || c != nil && c.ClientAt > 0 && c.RTT(c.ClientAt, r.Cluster.LeaderBefore) > 0 {
+		parts += " plus the client's round trip"
+	}
+	fmt.Fprintf(w, "  floor %s (%s); writes take %s%.2f times that at p50", duration(us), parts, p50.Bound(), p50.US/us)
+	if p99, ok := latency.Figure(99); ok {
+		fmt.Fprintf(w, ", %s%.2f at p99", p99.Bound(), p99.US/us)
 	}
 	fmt.Fprintln(w)
 }
@@ -62,22 +130,18 @@ func measured(c *record.Conditions, e *record.Emulation) (text string) {
 	return "\n  measured: " + strings.Join(parts, "; ")
 }
 
-func perWrite(r *record.Run, writes float64) string {
+func perWrite(r *record.Run) string {
 	var parts []string
-	e := r.Emulation
-	if len(r.Conditions.SyncUS) > 0 {
-		var leader, followers float64
-		for i, s := range e.Syncs {
-			if i+1 == r.Cluster.LeaderAfter {
-				leader = float64(s.Count)
-			} else {
-				followers += float64(s.Count)
-			}
-		}
-		parts = append(parts, fmt.Sprintf("%.3g syncs on the leader, %.3g per follower", leader/writes, followers/writes/float64(max(1, len(r.Cluster.Nodes)-1))))
+	cost, emulated := r.PerWrite(), r.Conditions != nil && r.AccountedWrites() > 0
+	syncs, between := "syncs", "between sites"
+	if !emulated {
+		syncs, between = "disk flushes", "of TCP payload between nodes"
 	}
-	if r.Conditions.Networked() {
-		parts = append(parts, fmt.Sprintf("%.3g packets and %.0f B between sites", float64(e.Packets)/writes, float64(e.Bytes)/writes))
+	if emulated && len(r.Conditions.SyncUS) > 0 || !emulated && cost.Syncs > 0 {
+		parts = append(parts, fmt.Sprintf("%.3g %s on the leader, %.3g per follower", cost.LeaderSyncs, syncs, (cost.Syncs-cost.LeaderSyncs)/float64(max(1, len(r.Cluster.Nodes)-1))))
+	}
+	if cost.Packets > 0 {
+		parts = append(parts, fmt.Sprintf("%.3g packets and %.0f B %s", cost.Packets, cost.Bytes, between))
 	}
 	return strings.Join(parts, "; ")
 }
@@ -85,11 +149,11 @@ func perWrite(r *record.Run, writes float64) string {
 // limit says whether the result is the product's or a host's.
 func limit(w io.Writer, r *record.Run) {
 	switch limited, known := r.CPULimited(); {
+	case r.BandwidthLimited():
+		fmt.Fprintln(w, "  limited by BANDWIDTH: a link was full")
 	case !known:
 	case limited:
 		fmt.Fprintf(w, "  limited by the host's CPU: the product sustains at least %s req/s\n", perSecond(r.Throughput()))
-	case r.Emulation != nil && r.Emulation.Congested > 0:
-		fmt.Fprintln(w, "  limited by BANDWIDTH: a link was full")
 	case r.Knobs.Mode == "closed":
 		fmt.Fprintln(w, "  limited by the product at this number of outstanding requests: the host had CPU to spare")
 	default:

@@ -37,7 +37,7 @@ func (w Window) Notes(r *record.Run) []string {
 	}
 	size := float64(w.Writes)
 	// Far more than its size per round trip means that the servers have another window.
-	if perUS*latency.MeanUS < size || perTrip < share*size || perTrip > 1.25*size || r.Emulation != nil && r.Emulation.Congested > 0 {
+	if perUS*latency.MeanUS < size || perTrip < share*size || perTrip > 1.25*size || r.BandwidthLimited() {
 		return nil
 	}
 	return []string{fmt.Sprintf("%s%.0f of at most %d writes per round trip; raise %s", windowNote, min(perTrip, size), w.Writes, w.Settings)}
@@ -52,12 +52,12 @@ func replicationUS(r *record.Run) (us float64) {
 		nodes.ClientAt = 0
 		return float64(nodes.Floor(leader, r.Cluster.Voters(), r.Cluster.Durable == record.Synced)) / 1e3
 	}
-	if r.Cluster.RTT == nil {
+	if r.Cluster.RTT == nil && r.Floor() == 0 {
 		return 0
 	}
-	for _, p := range r.Cluster.RTT.Pairs {
-		if p.From != p.To && (p.From == leader && p.To > 0 || p.To == leader && p.From > 0) && (us == 0 || p.P50US < us) {
-			us = p.P50US
+	for _, node := range r.Cluster.Voters() {
+		if rtt := r.Cluster.RoundTripUS(leader, node); rtt > 0 && (us == 0 || rtt < us) {
+			us = rtt
 		}
 	}
 	return us

@@ -18,6 +18,8 @@ type audit struct {
 	bytes, lost, congested, overflowed atomic.Int64
 	packetError, syncError             histogram
 	syncs, slowed, heldNS              [maxNodes]atomic.Int64
+	// sendingNS is how long each link with limited bandwidth took to send what it delivered.
+	sendingNS [maxNodes * maxNodes]atomic.Int64
 }
 
 // A histogram counts microseconds exactly up to 2*subBuckets, and within 1/subBuckets above.
@@ -44,6 +46,7 @@ type Reading struct {
 	Bytes, Lost, Congested, Overflowed int64
 	PacketError, SyncError             [buckets]int64
 	Syncs, Slowed, HeldNS              [maxNodes]int64
+	SendingNS                          [maxNodes * maxNodes]int64
 }
 
 func (e *emulator) read() Reading {
@@ -60,6 +63,9 @@ func (e *emulator) read() Reading {
 	for i := range maxNodes {
 		r.Syncs[i], r.Slowed[i], r.HeldNS[i] = a.syncs[i].Load(), a.slowed[i].Load(), a.heldNS[i].Load()
 	}
+	for i := range r.SendingNS {
+		r.SendingNS[i] = a.sendingNS[i].Load()
+	}
 	return r
 }
 
@@ -74,6 +80,9 @@ func (r Reading) Since(earlier Reading, nodes int) record.Emulation {
 	for i := range min(nodes, maxNodes) {
 		count := r.Syncs[i] - earlier.Syncs[i]
 		e.Syncs = append(e.Syncs, record.NodeSyncs{Count: count, MeanUS: float64((r.HeldNS[i] - earlier.HeldNS[i]) / 1e3 / max(1, count))})
+	}
+	for i, ns := range r.SendingNS {
+		e.LinkUse = max(e.LinkUse, min(1, float64(ns-earlier.SendingNS[i])/float64(max(1, r.AtNS-earlier.AtNS))))
 	}
 	return e
 }

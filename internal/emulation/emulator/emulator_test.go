@@ -163,6 +163,18 @@ func TestFramesAreDelayedByPair(t *testing.T) {
 	}
 }
 
+// The use of the bandwidth is that of the busiest link, not the sum of all.
+func TestLinkUse(t *testing.T) {
+	b := newBench(t, record.Conditions{RTTUS: []float64{2e3}, BitsPerS: 128 * 8 * 1000}) // a frame takes 1 ms
+	b.send(1, 2, 0, 10)
+	b.send(1, 3, 0, 4)
+	b.send(2, 1, 0, 4)
+	b.await("10 ms of sending", func() bool {
+		e := b.account()
+		return e.Bytes == 18*128 && int(1e3*e.LinkUse*e.Seconds+0.5) == 10
+	})
+}
+
 // An emulator that gets no CPU must say so, and not count the wait in its ring as delay that
 // was asked for.
 func TestStalledEmulatorAccusesItself(t *testing.T) {

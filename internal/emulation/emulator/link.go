@@ -16,6 +16,7 @@ type link struct {
 	delay, jitter int64 // in nanoseconds
 	loss          float64
 	bitsPerS      int64
+	index         int // in audit.sendingNS
 
 	offset      int64   // the current jitter
 	offsetUntil instant // when it is drawn again
@@ -34,7 +35,7 @@ type frame struct {
 
 func newLink(c record.Conditions, from, to int) link {
 	delay := int64(c.RTT(from, to) / 2)
-	return link{delay: delay, jitter: min(delay, int64(c.JitterUS*1e3/2)), loss: c.Loss, bitsPerS: c.BitsPerS}
+	return link{delay: delay, jitter: min(delay, int64(c.JitterUS*1e3/2)), loss: c.Loss, bitsPerS: c.BitsPerS, index: (from-1)*maxNodes + to - 1}
 }
 
 // loses decides whether the next frame is lost.

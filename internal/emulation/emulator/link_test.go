@@ -79,3 +79,18 @@ func TestErrorPercentiles(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyProbesGetTheMeanDelay(t *testing.T) {
+	n, l := &network{audit: new(audit)}, newLink(record.Conditions{RTTUS: []float64{20e3}, JitterUS: 10e3}, 1, 2)
+	var exact [2]int
+	for i := range int64(100) {
+		at := i * 30 * millisecond
+		n.hold(&l, []byte{headerBytes + 1: byte(i%2) * probeDSCP << 2}, at)
+		if l.pop().due == at+10*millisecond {
+			exact[i%2]++
+		}
+	}
+	if exact[0] > 5 || exact[1] != 50 {
+		t.Errorf("%d other frames and %d probes of 50 each had no jitter", exact[0], exact[1])
+	}
+}

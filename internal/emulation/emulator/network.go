@@ -113,7 +113,12 @@ func (n *network) hold(l *link, data []byte, arrived instant) {
 		n.audit.lost.Add(1)
 		return
 	}
+	jitter := l.jitter
+	if isProbe(data) {
+		l.jitter, l.offset, l.offsetUntil = 0, 0, 0
+	}
 	due, ok := l.schedule(arrived, len(data))
+	l.jitter = jitter
 	if !ok {
 		n.audit.congested.Add(1)
 		return
@@ -162,6 +167,9 @@ func (n *network) deliver(l *link, p *port, early int64) {
 	}
 	n.audit.overflowed.Add(int64(p.flush()))
 	n.audit.bytes.Add(int64(bytes))
+	if l.bitsPerS > 0 {
+		n.audit.sendingNS[l.index].Add(int64(bytes) * 8e9 / l.bitsPerS)
+	}
 	for _, f := range n.batch {
 		f.next, n.free = n.free, f
 	}
