@@ -19,6 +19,9 @@ type Cluster struct {
 	Joined []Node `json:"joined,omitempty"`
 	// Addresses counts the members, spares and removed nodes, if there are more than Nodes.
 	Addresses int `json:"addresses,omitempty"`
+	// Options are those that the servers were started with, as NAME=value; nil if they are
+	// not known. A value that may be a secret is left out.
+	Options []string `json:"options,omitzero"`
 	// Unscripted are the membership changes that no step of the script made.
 	Unscripted []MemberChange `json:"unscripted_changes,omitempty"`
 	// StateBytes is KEYS x SIZE after a preload, and otherwise 0.

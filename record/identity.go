@@ -4,9 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"reflect"
 	"slices"
-	"strconv"
 	"strings"
 )
 
@@ -22,17 +20,15 @@ const ElectionTimeout = "election-timeout"
 
 // Columns of an Identity, in the order in which they are shown: names without a
 // group, and groups.
-var Columns = append(knobColumns(), "client", "nodes", "topology", "host", "durable", "version", "program", "server", "build")
-
-// knobColumns are the names of Knobs that have one in an Identity.
-func knobColumns() (names []string) {
-	for _, f := range reflect.VisibleFields(reflect.TypeFor[Knobs]()) {
-		if name, ok := f.Tag.Lookup("identity"); ok {
-			names = append(names, name)
+var Columns, scopes = func() (columns []string, scopes map[string]Scope) {
+	scopes = map[string]Scope{}
+	for _, s := range settings {
+		if scopes[s.key] = s.scope; s.key != "" && !strings.Contains(s.key, ".") {
+			columns = append(columns, s.key)
 		}
 	}
-	return names
-}
+	return columns, scopes
+}()
 
 // Groups of Columns.
 var Groups = []string{"client", "host", "server", "build"}
@@ -45,41 +41,12 @@ func Tested(column string) bool {
 
 // Identity of the run.
 func (r *Run) Identity() Identity {
-	k, c := r.Knobs, r.Cluster
-	id := Identity{"topology": c.Topology, "durable": c.Durable, "version": c.Versions[r.Product]}
-	if n := len(c.NonVoters()); n > 0 {
-		id["nodes"] = fmt.Sprintf("%d voting and %d non-voting", len(c.Nodes)-n, n)
-	} else if len(c.Nodes) > 0 {
-		id["nodes"] = strconv.Itoa(len(c.Nodes))
-	}
-	if c.Emulated && r.Conditions != nil {
-		id["topology"] += " (emulated: " + r.Conditions.identity() + ")"
-	} else if c.Emulated {
-		id["topology"] += unknownConditions
-	}
-	for _, f := range reflect.VisibleFields(reflect.TypeFor[Knobs]()) {
-		value := reflect.ValueOf(k).FieldByIndex(f.Index)
-		if name, ok := f.Tag.Lookup("identity"); ok && !(value.IsZero() && strings.Contains(f.Tag.Get("json"), "omitempty")) {
-			id[name] = fmt.Sprint(value)
+	c, id := r.Cluster, Identity{}
+	id.add("client", r.Knobs.Product)
+	for _, s := range settings {
+		if s.key != "" && s.read != nil {
+			id[s.key] = cmp.Or(settingText(s.read(r)), id[s.key])
 		}
-	}
-	id["size"] = k.SizeText()
-	id.add("client", k.Product)
-	if r.Script != "" {
-		id["client.faults"] = r.Script
-	}
-	if k.Preload {
-		id["client.preload"] = "1"
-	}
-	id[readFromName] = k.ReadFrom
-	if k.Leader > 0 && r.Conditions != nil { // the nodes may be at different distances
-		id[leaderName] = strconv.Itoa(k.Leader)
-	}
-	if k.RampTo > 0 {
-		id["client.ramp"] = k.RateText()
-	}
-	if r.Rig.Library {
-		id["client.requests"] = "by a client library"
 	}
 	hosts, server, build := []of{{"client", r.Environment.facts()}}, []of(nil), []of(nil)
 	for _, x := range r.Clients {
@@ -120,6 +87,20 @@ func (r *Run) Identity() Identity {
 		}
 	}
 	return id
+}
+
+func (r *Run) nodesText() any {
+	if n := len(r.Cluster.NonVoters()); n > 0 {
+		return fmt.Sprintf("%d voting and %d non-voting", len(r.Cluster.Nodes)-n, n)
+	}
+	return len(r.Cluster.Nodes)
+}
+
+func (r *Run) topologyText() any {
+	if r.Cluster.Emulated && r.Conditions != nil {
+		return r.Cluster.Topology + " (emulated: " + r.Conditions.identity() + ")"
+	}
+	return fmt.Sprint(r.Cluster.Topology, when(r.Cluster.Emulated, unknownConditions))
 }
 
 func (id Identity) add(group string, values map[string]string) {

@@ -1,45 +1,44 @@
 package record
 
-// Knobs are the settings of the run, by the names of the Make variables. Those
-// that decide whether two runs are alike have a name in the runs' Identity.
+// Knobs are the settings of the run, by the names of the Make variables. Each has a row in settings.go.
 type Knobs struct {
 	Mode    string `json:"mode"`
 	Threads int    `json:"threads,omitempty"`
 	Rate    int64  `json:"rate,omitempty"`
 	// RampTo is the rate at the end of the measured window of a ramp, which begins at Rate.
 	RampTo        int64   `json:"ramp_to,omitempty"`
-	Burst         int     `json:"burst,omitempty" identity:"burst"`
-	Arrival       string  `json:"arrival,omitempty" identity:"arrival"`
-	MaxInflight   int     `json:"max_inflight,omitempty" identity:"max_inflight"`
-	WarmupS       float64 `json:"warmup_s" identity:"warmup_s"`
+	Burst         int     `json:"burst,omitempty"`
+	Arrival       string  `json:"arrival,omitempty"`
+	MaxInflight   int     `json:"max_inflight,omitempty"`
+	WarmupS       float64 `json:"warmup_s"`
 	MeasureS      float64 `json:"measure_s"`
 	DrainTimeoutS float64 `json:"drain_timeout_s"`
-	Pace          string  `json:"pace" identity:"pace"`
+	Pace          string  `json:"pace"`
 	PaceReason    string  `json:"pace_reason"`
 	// Idle is "poll" when idle CPUs of the client's host were kept awake, else
 	// "kernel".
-	Idle string `json:"idle,omitempty" identity:"idle"`
+	Idle string `json:"idle,omitempty"`
 	// Size is the payload in bytes. With a SizeMix, in its canonical form, it is the largest one.
-	Size    int    `json:"size" identity:"size"`
+	Size    int    `json:"size"`
 	SizeMix string `json:"size_mix,omitempty"`
 	// Keys is how many different ones were used; 0 where requests have none.
-	Keys    int64  `json:"keys,omitempty" identity:"keys"`
-	KeyDist string `json:"key_dist,omitempty" identity:"key_dist"`
+	Keys    int64  `json:"keys,omitempty"`
+	KeyDist string `json:"key_dist,omitempty"`
 	// Preload means that every key was written before the warm-up.
 	Preload bool `json:"preload,omitempty"`
 	// Reads is the share of requests that read, and Consistency what they asked for.
-	Reads       float64 `json:"reads,omitempty" identity:"reads"`
-	Consistency string  `json:"consistency,omitempty" identity:"consistency"`
-	History     string  `json:"history,omitempty" identity:"history"`
+	Reads       float64 `json:"reads,omitempty"`
+	Consistency string  `json:"consistency,omitempty"`
+	History     string  `json:"history,omitempty"`
 	// ReadFrom is "nearest" or "all", and empty if reads went to the leader or there were none.
 	ReadFrom string `json:"read_from,omitempty"`
 	// Leader is the node that was asked to lead, unless that was node 1 or any node.
 	Leader int `json:"leader,omitempty"`
 	// Lanes of all Clients, which are 0 where there is one.
-	Lanes   int `json:"lanes" identity:"lanes"`
-	Clients int `json:"clients,omitempty" identity:"clients"`
+	Lanes   int `json:"lanes"`
+	Clients int `json:"clients,omitempty"`
 	// Conns is how many connections to the leader there were.
-	Conns   int               `json:"conns,omitempty" identity:"conns"`
+	Conns   int               `json:"conns,omitempty"`
 	Seed    uint64            `json:"seed"`
 	Product map[string]string `json:"product,omitempty"`
 }

@@ -54,7 +54,7 @@ func sampleRun(t testing.TB) *Run {
 				{ID: 2, Addr: "127.0.0.12:7000", Zone: "b", Err: "connection refused", Absent: "no answer", Behind: "node 2 stopped at index 7",
 					Stalls: []Stall{{Kind: Unresponsive, AtS: 2, MinS: 2.4, MaxS: 3.4, Open: true}}, Host: &Environment{CPU: "AMD EPYC", Cores: 8, CoresAllowed: 8}},
 			},
-			Joined: []Node{{ID: 3, Addr: "127.0.0.13:7000", PeakMemoryBytes: 40e6}}, Addresses: 4, StateBytes: 640_000,
+			Joined: []Node{{ID: 3, Addr: "127.0.0.13:7000", PeakMemoryBytes: 40e6}}, Addresses: 4, Options: []string{"DURABLE=synced"}, StateBytes: 640_000,
 			Unscripted: []MemberChange{{AtS: 1.5, Node: 2, From: Voter, To: NonMember}},
 			RTT: &RTT{
 				At: time.Date(2026, 1, 1, 11, 0, 0, 0, time.UTC), IntervalMS: 10,

@@ -21,14 +21,6 @@ func (e changeError) Error() string {
 	return fmt.Sprintf("the build or its settings changed between runs (%s)", e.Difference)
 }
 
-// Columns of an identity that all runs of a subject share, and those that its runs on equal
-// servers share. Runs of one kind share all others too, except what follows the rate.
-var (
-	buildColumns  = []string{"program", "version", "topology"}
-	serverColumns = []string{"nodes", "durable", "server", "build", "host"}
-	rateColumns   = []string{"max_inflight", "conns", "warmup_s"}
-)
-
 // serverScope names the runs that have the same servers as those of a kind.
 func (p *Plan) serverScope(kind string) string {
 	if p.Servers == nil {
@@ -46,17 +38,15 @@ func (p *Plan) admit(r Result) bool {
 	}
 	for _, scope := range []struct {
 		name   string
-		shares func(column string) bool
+		shares record.Scope
 	}{
-		{"build", func(c string) bool { return slices.Contains(buildColumns, c) }},
-		{p.serverScope(r.Kind), func(c string) bool { return slices.Contains(serverColumns, c) }},
-		{"kind " + r.Kind, func(c string) bool { return !slices.Contains(rateColumns, c) }},
+		{"build", record.OfSubject}, {p.serverScope(r.Kind), record.OfServers}, {"kind " + r.Kind, ^record.FollowsLoad},
 	} {
 		if s.first[scope.name] == nil {
 			s.first[scope.name] = r.Row.Settings
 		}
 		for _, d := range s.first[scope.name].Differences(r.Row.Settings) {
-			if scope.shares(d.Column()) && Violation(r.Result) == nil {
+			if record.ScopeOf(d.Name)&scope.shares != 0 && Violation(r.Result) == nil {
 				p.refuse(s, changeError{d})
 				return false
 			}

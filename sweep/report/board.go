@@ -3,7 +3,6 @@ package report
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -66,21 +65,7 @@ type boardRow struct {
 	Notes                    []string
 }
 
-// hostSettings tell one cluster's hardware from another's. The kernel and the data's file
-// system do not: the first changes between sittings, and the second with the product.
-var hostSettings = []string{sourceSetting, "nodes", "host.cpu", "host.machine", "host.cores", "host.cores_allowed"}
-
-// boardSettings are what the runs of a board have in common, besides their profile.
-var boardSettings = append([]string{"topology", "durable", "reads", "consistency", "clients", "idle"}, hostSettings...)
-
-// placeOf returns those of the run's settings that are named.
-func (r *run) placeOf(names []string) record.Identity {
-	place := maps.Clone(r.Group.place)
-	maps.DeleteFunc(place, func(name, _ string) bool { return !slices.Contains(names, name) })
-	return place
-}
-
-func (r *run) hosts() string { return key(r.placeOf(hostSettings)) }
+func (r *run) hosts() string { return rank.Key(r.placeIn(record.SplitsHosts)) }
 
 const unknownVersion = "version not recorded"
 
@@ -93,21 +78,11 @@ func (r *run) version() string { return shortVersion(r.Settings["version"]) }
 // compare makes the boards. It returns nil if no run has a figure for one.
 func (r *Report) compare() *comparison {
 	var boards []*board
-	byPlace := map[string]*board{}
-	for _, x := range r.Own() {
-		if x.Rec == nil || x.Faults() || x.ramp() {
-			continue
-		}
-		place := x.placeOf(boardSettings)
-		k := key(place) + x.profile() + x.Rec.Knobs.ReadFrom
-		if byPlace[k] == nil {
-			byPlace[k] = &board{place: place}
-			boards = append(boards, byPlace[k])
-		}
-		byPlace[k].runs = append(byPlace[k].runs, x)
-	}
 	crashes, violated := r.crashSets(), r.violated()
-	for _, b := range boards {
+	steady := where(r.Own(), func(x *run) bool { return x.Rec != nil && !x.Faults() && !x.ramp() })
+	for _, runs := range rank.GroupBy(steady, func(x *run) string { return rank.Key(x.placeIn(rank.SameTable)) + x.profile() }) {
+		b := &board{place: runs[0].placeIn(rank.SameTable), runs: runs}
+		boards = append(boards, b)
 		b.addLatencies()
 		b.addCeiling()
 		b.addThroughput()
@@ -150,12 +125,9 @@ func (b *board) figures() (n int) {
 // fill makes the rows, ranks each class on its own, and describes the result.
 func (b *board) fill(violated map[string]bool) {
 	for _, runs := range rank.Split(b.runs, (*run).class) {
-		class, byProduct := boardClass{Class: runs[0].class()}, map[string][]*run{}
-		for _, x := range runs {
-			byProduct[x.Product] = append(byProduct[x.Product], x)
-		}
-		for _, product := range slices.Sorted(maps.Keys(byProduct)) {
-			if row := b.row(byProduct[product], violated); row != nil {
+		class := boardClass{Class: runs[0].class()}
+		for _, runs := range byProduct(runs) {
+			if row := b.row(runs, violated); row != nil {
 				class.Rows = append(class.Rows, row)
 			}
 		}
@@ -286,13 +258,10 @@ func (b *board) conditionsName() string {
 
 // choices groups boards by their source and conditions: presets first, then loopback, then the others.
 func choices(boards []*board) (all []*choice) {
-	for _, b := range boards {
-		source, name := sourceName(b.published()), b.conditionsName()
-		i := slices.IndexFunc(all, func(c *choice) bool { return c.Source == source && c.Name == name })
-		if i < 0 {
-			i, all = len(all), append(all, &choice{Source: source, Name: name})
-		}
-		all[i].Boards = append(all[i].Boards, b)
+	for _, same := range rank.GroupBy(boards, func(b *board) string { return sourceName(b.published()) + b.conditionsName() }) {
+		c := &choice{sourceName(same[0].published()), same[0].conditionsName(), same}
+		c.nameSettings()
+		all = append(all, c)
 	}
 	known := append(conditions.PresetNames(), "loopback")
 	position := func(c *choice) int { return (slices.Index(known, c.Name) + len(known) + 1) % (len(known) + 1) }
@@ -303,9 +272,6 @@ func choices(boards []*board) (all []*choice) {
 		return cmp.Or(cmp.Compare(a.Boards[0].place[sourceSetting], b.Boards[0].place[sourceSetting]),
 			cmp.Compare(position(a), position(b)), cmp.Compare(roundTrip(a), roundTrip(b)), cmp.Compare(a.Name, b.Name))
 	})
-	for _, c := range all {
-		c.nameSettings()
-	}
 	return all
 }
 
@@ -316,11 +282,8 @@ func (c *choice) nameSettings() {
 		words := []string{b.runs[0].profile(), cmp.Or(b.place["durable"], "durability unknown")}
 		for _, d := range c.Boards[0].place.Differences(b.place) {
 			if d.Name != "durable" {
-				words = append(words, settingText(d.Name, cmp.Or(d.B, "not set")))
+				words = append(words, rank.SettingText(d.Name, cmp.Or(d.B, "not set")))
 			}
-		}
-		if from := b.runs[0].Rec.Knobs.ReadFrom; from != "" {
-			words = append(words, "reads from "+from)
 		}
 		b.Settings = strings.Join(words, ", ")
 	}

@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"raftrig/internal/emulation/conditions"
-	"raftrig/internal/results/figures"
 	"raftrig/internal/results/predict"
+	"raftrig/internal/results/rank"
 	"raftrig/internal/study/survey"
 )
 
@@ -29,8 +29,8 @@ type calculatorFit struct {
 	P99     *predict.Latency `json:"p99"`
 	Ceiling *predict.Ceiling `json:"ceiling"`
 
-	Class                   figures.Class `json:"-"`
-	Version, Colour, Errors string        `json:"-"`
+	Class                   rank.Class `json:"-"`
+	Version, Colour, Errors string     `json:"-"`
 }
 
 // newCalculator reads the fits in a folder of figures. It returns nil if there are none.
@@ -55,10 +55,10 @@ func newCalculator(dir string) (*calculator, error) {
 		colour, _ := look(f.Product)
 		c.Runs += f.Used
 		all = append(all, calculatorFit{
-			Product: f.Product, P50: f.P50, P99: f.P99, Ceiling: f.Ceiling, Class: figures.Class{Frontend: f.Setup.Frontend},
+			Product: f.Product, P50: f.P50, P99: f.P99, Ceiling: f.Ceiling, Class: rank.Class{Frontend: f.Setup.Frontend},
 			Version: shortVersion(f.Setup.Version), Colour: colour, Errors: f.Predict(c.Start).Errors.String(),
 		})
 	}
-	c.Classes = figures.ByClass(all, func(f calculatorFit) figures.Class { return f.Class })
+	c.Classes = rank.Tables(all, func(f calculatorFit) rank.Class { return f.Class })
 	return c, nil
 }

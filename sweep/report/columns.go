@@ -119,7 +119,7 @@ func newestAlike(runs []*run, apart func(*run) string) (*entry, []*run) {
 	if len(runs) == 0 {
 		return nil, nil
 	}
-	for i, alike := range cohortsBy(runs, apart) {
+	for i, alike := range repeats(runs, apart) {
 		valid := where(alike, (*run).valid)
 		if len(valid) == 0 {
 			continue

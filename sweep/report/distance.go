@@ -29,32 +29,20 @@ type distanceClass struct {
 // half is the width of two charts side by side.
 const half = 540
 
-// roundTrip returns the board's one emulated round trip in milliseconds, and everything else
-// that it must share with a board at another. ok is false if it has no latency at such a distance.
-func (b *board) roundTrip() (ms float64, others string, ok bool) {
+// family returns all that the board must share with one at another round trip, or "" if it has
+// no latency at a single emulated one.
+func (b *board) family() string {
 	c := b.runs[0].Rec.Conditions
 	if c == nil || len(c.RTTUS) != 1 || b.p50 == nil {
-		return 0, "", false
+		return ""
 	}
-	place := maps.Clone(b.place)
-	delete(place, "topology")
-	return c.RTTUS[0] / 1e3, fmt.Sprint(key(place), b.runs[0].profile(), b.runs[0].Rec.Knobs.ReadFrom, b.rate, c.Options()[1:], c.Zones, c.Congestion), true
+	return fmt.Sprint(rank.Key(b.place, "topology"), b.runs[0].profile(), b.rate, c.Options()[1:], c.Zones, c.Congestion)
 }
 
 // distances charts the boards' own entries, wherever there are at least two round trips.
 func distances(boards []*board) (all []distance) {
-	var families [][]*board
-	index := map[string]int{}
-	for _, b := range boards {
-		if _, others, ok := b.roundTrip(); ok {
-			if _, seen := index[others]; !seen {
-				index[others], families = len(families), append(families, nil)
-			}
-			families[index[others]] = append(families[index[others]], b)
-		}
-	}
-	for _, family := range families {
-		if len(family) < 2 {
+	for _, family := range rank.GroupBy(boards, (*board).family) {
+		if len(family) < 2 || family[0].family() == "" {
 			continue
 		}
 		d := chartFamily(family)
@@ -77,7 +65,7 @@ type distancePoint struct {
 func chartFamily(family []*board) distance {
 	var points []distancePoint
 	for _, b := range family {
-		ms, _, _ := b.roundTrip()
+		ms := b.runs[0].Rec.Conditions.RTTUS[0] / 1e3
 		for _, class := range b.Classes {
 			for _, row := range class.Rows {
 				if e := row.Entries[slices.Index(b.Columns, b.p50)]; e.values != nil && e.floor > 0 {

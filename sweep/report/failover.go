@@ -35,7 +35,7 @@ func (r *Report) crashSets() (all []crashSet) {
 	runs := where(r.Runs, func(x *run) bool {
 		return x.Rec != nil && x.valid() && len(leaderCrashes(x)) > 0 && !violated[x.build()]
 	})
-	for _, alike := range cohortsBy(runs, func(x *run) string { return fmt.Sprint(x.Product, x.Published) }) {
+	for _, alike := range repeats(runs, func(x *run) string { return fmt.Sprint(x.Product, x.Published) }) {
 		s := crashSet{alike[0], leaderCrashes(alike...)}
 		i := slices.IndexFunc(all, func(o crashSet) bool { return o.Group == s.Group && o.isOf(s.run) && o.profile() == s.profile() })
 		if i < 0 {

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"raftrig/internal/results/rank"
-	"raftrig/record"
 )
 
 // filter is a selector on the page.
@@ -33,12 +32,6 @@ const (
 	bySetup   = "setup"
 )
 
-// The names in a run's identity of the settings that have a selector.
-const (
-	profileSetting  = "server." + record.Profile
-	frontEndSetting = "server." + record.Frontend
-)
-
 func (r *run) slo() string {
 	if r.Rec == nil || r.Rec.SLO == nil {
 		return ""
@@ -49,8 +42,8 @@ func (r *run) slo() string {
 // shapes returns the client shape. A closed loop with a connection for each of its 100
 // requests also belongs next to open-loop runs on 100 connections.
 func (r *run) shapes() []string {
-	shapes := []string{cmp.Or(connections(r), "unknown")}
-	if r.Mode == "closed" && shapes[0] == perRequest {
+	shapes := []string{strings.TrimPrefix(connections(r), "connections ")}
+	if r.Mode == "closed" && r.class().Conns == rank.PerRequest {
 		shapes = append(shapes, r.Settings["conns"]+" connections")
 	}
 	return shapes
@@ -140,17 +133,13 @@ func (r *Report) hasRates(slo string) bool {
 // severalShapes reports whether a product has rates for more than one client shape. If none
 // has, the shape is a property of each product's client, and a filter would hide products.
 func severalShapes(runs []*run, rates []*rateRow) bool {
-	shape := map[string]string{}
+	var rated []*run
 	for _, row := range rates {
-		if !slices.Contains(runs, row.run) {
-			continue
+		if slices.Contains(runs, row.run) {
+			rated = append(rated, row.run)
 		}
-		if s := row.shapes()[0]; cmp.Or(shape[row.Product], s) != s {
-			return true
-		}
-		shape[row.Product] = row.shapes()[0]
 	}
-	return false
+	return slices.ContainsFunc(byProduct(rated), func(runs []*run) bool { return len(rank.GroupBy(runs, connections)) > 1 })
 }
 
 // Shown reports whether the page has the selector. The SLO and the setup have one only if
@@ -201,7 +190,7 @@ func nameSetups(groups []*group) {
 		place := maps.Clone(g.place)
 		delete(place, "durable")
 		delete(place, "size")
-		k := key(place)
+		k := rank.Key(place)
 		if names[k] == "" {
 			title, _ := placeText(place)
 			name := title + "; " + strings.Replace(g.Host, ", durability unknown", "", 1)

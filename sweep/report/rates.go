@@ -2,9 +2,7 @@ package report
 
 import (
 	"cmp"
-	"fmt"
 	"html/template"
-	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -41,15 +39,8 @@ func (t ranking) Ranked() bool { return t.Class.Ranked() && !t.Rows[0].sharesHos
 // rankings splits rows, highest rate first, into tables.
 func rankings(rows []*rateRow) (all []ranking) {
 	for _, rest := range rank.Split(rows, (*rateRow).class) {
-		for len(rest) > 0 {
-			first, t := rest[0], ranking{Class: rest[0].class()}
-			rest = slices.DeleteFunc(rest, func(row *rateRow) bool {
-				same := row.Group == first.Group && row.slo() == first.slo()
-				if same {
-					t.Rows = append(t.Rows, row)
-				}
-				return same
-			})
+		for _, rows := range rank.GroupBy(rest, func(row *rateRow) [2]any { return [2]any{row.Group, row.slo()} }) {
+			first, t := rows[0], ranking{rows[0].class(), rows}
 			for _, row := range t.Rows {
 				if row.Rate > 0 && t.Ranked() {
 					row.Bar = math.Round(1000*float64(row.Rate)/float64(first.Rate)) / 10
@@ -60,34 +51,6 @@ func rankings(rows []*rateRow) (all []ranking) {
 			}
 			all = append(all, t)
 		}
-	}
-	return all
-}
-
-// cohorts splits runs, newest first, into sets of one build and one set of settings. A run
-// that was read twice, from results and from its published copy, counts once.
-func cohorts(runs []*run) [][]*run { return cohortsBy(runs, func(x *run) string { return x.Label }) }
-
-// cohortsBy is cohorts for runs that are also told apart by a function.
-func cohortsBy(runs []*run, apart func(*run) string) (all [][]*run) {
-	index, seen := map[string]int{}, map[string]bool{}
-	for _, x := range runs {
-		id := maps.Clone(x.Settings)
-		for _, name := range []string{"warmup_s", "max_inflight", "history", "conns"} {
-			delete(id, name)
-		}
-		// Paths differ between fresh clusters.
-		maps.DeleteFunc(id, func(name, value string) bool { return column(name) == "server" && strings.HasPrefix(value, "/") })
-		k := apart(x) + "\n" + key(id)
-		once := fmt.Sprint(k, x.Rec.Started.UnixNano(), x.Rec.Knobs.Seed, x.Offered)
-		if seen[once] {
-			continue
-		}
-		seen[once] = true
-		if _, ok := index[k]; !ok {
-			index[k], all = len(all), append(all, nil)
-		}
-		all[index[k]] = append(all[index[k]], x)
 	}
 	return all
 }
@@ -111,15 +74,9 @@ func (r *run) build() string {
 func (r *Report) confirmedRates() (rows []*rateRow) {
 	violated := r.violated()
 	for _, g := range r.Groups {
-		runs := map[[2]string][]*run{}
-		for _, x := range g.runs {
-			if x.Mode == "open" && !x.Faults() && !x.ramp() && x.slo() != "" {
-				k := [2]string{x.Label, x.slo()}
-				runs[k] = append(runs[k], x)
-			}
-		}
-		for _, same := range runs {
-			rows = append(rows, newestRate(cohorts(same), violated))
+		runs := where(g.runs, func(x *run) bool { return x.Mode == "open" && !x.Faults() && !x.ramp() && x.slo() != "" })
+		for _, same := range rank.GroupBy(runs, func(x *run) [2]string { return [2]string{x.Label, x.slo()} }) {
+			rows = append(rows, newestRate(repeats(same, (*run).slo), violated))
 		}
 	}
 	slices.SortFunc(rows, func(a, b *rateRow) int {

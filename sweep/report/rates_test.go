@@ -127,8 +127,8 @@ func TestOnlyLikeRowsAreRanked(t *testing.T) {
 	if estimates, costs := r.Groups[0].Estimates(firstLimit), r.Costs(); len(estimates) != len(want) || len(costs) != len(want) {
 		t.Errorf("%d lists of estimates and %d tables of costs, want %d", len(estimates), len(costs), len(want))
 	}
-	if start, client := commands(runs[4][0]); !strings.Contains(start, "up FRONTEND=common PROFILE=stock") || !strings.Contains(client, "FRONTEND=common") {
-		t.Errorf("the commands do not repeat the run: %s; %s", start, client)
+	if line, _ := repeatCommand(runs[4][0]); !strings.Contains(line, " FRONTEND=common PROFILE=stock") {
+		t.Errorf("the command does not repeat the run: %s", line)
 	}
 }
 

@@ -429,11 +429,11 @@ func TestEscaping(t *testing.T) {
 			wellFormed(t, g.Title, strings.NewReader(g.latencyChart().file()))
 		}
 	}
-	if start, client := commands(r); start != "" || client != "" {
-		t.Errorf("commands for a product of that name: %s; %s", start, client)
+	if line, _ := repeatCommand(r); line != "" {
+		t.Errorf("a command for a product of that name: %s", line)
 	}
 	r.Product, r.Knobs.Product = "a", map[string]string{"dir": "a path", "mtu": "1408"}
-	if _, client := commands(r); !strings.HasSuffix(client, " FLAGS=-mtu=1408") || !strings.Contains(client, `'FAULTS=</title></script></style><script>alert(1)</script><img src=x onerror=alert(2)>"'\''&$$(shell touch x)'`) {
+	if client, _ := repeatCommand(r); !strings.HasSuffix(client, " FLAGS=-mtu=1408") || !strings.Contains(client, `FAULTS='</title></script></style><script>alert(1)</script><img src=x onerror=alert(2)>"'\''&$(shell touch x)'`) {
 		t.Errorf("%s", client)
 	}
 }

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"html/template"
 	"io/fs"
-	"maps"
 	"math"
 	"os"
 	"path/filepath"
@@ -15,6 +14,8 @@ import (
 	"strconv"
 	"strings"
 
+	"raftrig/internal/catalog"
+	"raftrig/internal/results/rank"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
 	"raftrig/sweep/zone"
@@ -35,6 +36,7 @@ type run struct {
 	Name   string
 	Colour string
 	marker int
+	ranked rank.Class // see class
 	Group  *group
 	// Apart is why no answer is drawn from it; empty for a run that is VALID and proven,
 	// and for one that nobody has judged.
@@ -192,83 +194,72 @@ type series struct {
 	runs  []*run
 }
 
-// placed are the columns of an identity that decide on a place.
-var placed = []string{"host", "topology", "nodes", "durable", "reads", "consistency", "lanes", "clients", "pace", "idle"}
-
-// varies are names that differ from run to run and tell little, or are told otherwise. A
-// program is another one with each change of what it was built from; Builds counts them.
-var varies = []string{"warmup_s", "max_inflight", "history", "conns", "client.faults", "program", profileSetting, frontEndSetting}
-
-func column(name string) string {
-	name, _, _ = strings.Cut(name, ".")
-	return name
+// placeIn returns the run's settings that have any of the roles, and its source.
+func (r *run) placeIn(scope record.Scope) record.Identity {
+	place := r.Settings.In(scope)
+	if r.Published {
+		place[sourceSetting] = sourceName(true)
+	}
+	return place
 }
 
-func key(id record.Identity) string {
-	var b strings.Builder
-	for _, name := range slices.Sorted(maps.Keys(id)) {
-		fmt.Fprintf(&b, "%s=%s\n", name, id[name])
+func (r *run) class() rank.Class {
+	if r.ranked.Frontend == "" {
+		r.ranked = rank.Of(catalog.Find(r.Product).Class, r.Settings, cmp.Or(r.Settings["max_inflight"], fmt.Sprint(r.Threads)))
+		r.ranked.Cold = r.Rec != nil && r.Rec.Cold() != ""
 	}
-	return b.String()
+	return r.ranked
+}
+
+// repeats splits runs into those that may share a median and are equal by apart. A run that was
+// read twice, from results and from its published copy, counts once.
+func repeats(runs []*run, apart func(*run) string) (all [][]*run) {
+	for i, alike := range rank.GroupBy(runs, func(x *run) string {
+		return fmt.Sprint(rank.Key(x.Settings.In(rank.SameMedian)), x.class().Cold, apart(x))
+	}) {
+		all = append(all, nil)
+		for _, copies := range rank.GroupBy(alike, func(x *run) string { return fmt.Sprint(x.Rec.Started.UnixNano(), x.Rec.Knobs.Seed, x.Offered) }) {
+			all[i] = append(all[i], copies[0])
+		}
+	}
+	return all
 }
 
 // grouped by place: the user's before the published, and those with most runs that count first.
-func grouped(runs []*run) []*group {
-	byPlace := map[string]*group{}
-	var all []*group
-	for _, r := range runs {
-		place := maps.Clone(r.Settings)
-		maps.DeleteFunc(place, func(name, _ string) bool { return !slices.Contains(placed, column(name)) })
-		if place == nil {
-			place = record.Identity{}
+func grouped(runs []*run) (all []*group) {
+	for _, runs := range rank.GroupBy(runs, func(r *run) string { return fmt.Sprint(r.Judged(), rank.Key(r.placeIn(rank.SameChart))) }) {
+		g := &group{place: runs[0].placeIn(rank.SameChart), Elsewhere: !runs[0].Judged(), runs: runs}
+		for _, r := range runs {
+			r.Group = g
 		}
-		if r.Published {
-			place[sourceSetting] = sourceName(true)
-		}
-		k := fmt.Sprint(r.Judged(), key(place))
-		g := byPlace[k]
-		if g == nil {
-			g = &group{place: place, Elsewhere: !r.Judged()}
-			byPlace[k], all = g, append(all, g)
-		}
-		r.Group = g
-		g.runs = append(g.runs, r)
+		g.label()
+		g.Title, g.Host = placeText(g.place)
+		all = append(all, g)
 	}
-	count := func(g *group) (n int) {
-		for _, r := range g.runs {
-			if r.counts() {
-				n++
-			}
-		}
-		return n
-	}
+	count := func(g *group) int { return len(where(g.runs, (*run).counts)) }
 	slices.SortStableFunc(all, func(a, b *group) int {
 		return cmp.Or(cmp.Compare(a.place[sourceSetting], b.place[sourceSetting]), cmp.Compare(count(b), count(a)), cmp.Compare(len(b.runs), len(a.runs)))
 	})
-	titles := map[string][]*group{}
-	for _, g := range all {
-		g.label()
-		g.Title, g.Host = placeText(g.place)
-		k := g.place[sourceSetting] + g.Title + g.Host
-		titles[k] = append(titles[k], g)
-	}
 	// What the words leave out, they say where it is all that differs.
-	for _, same := range titles {
-		differ := map[string]bool{}
-		for _, g := range same {
-			for _, d := range same[0].place.Differences(g.place) {
-				differ[d.Name] = true
-			}
-		}
-		for _, g := range same {
-			for _, name := range slices.Sorted(maps.Keys(differ)) {
-				_, short, _ := strings.Cut("."+name, ".")
-				short = strings.TrimPrefix(short, "host.")
-				g.Host += fmt.Sprintf(", %s %s", strings.ReplaceAll(short, "_", " "), cmp.Or(g.place[name], "unknown"))
+	for _, same := range rank.GroupBy(all, func(g *group) string { return g.place[sourceSetting] + g.Title + g.Host }) {
+		for _, name := range differing(same, func(g *group) record.Identity { return g.place }) {
+			for _, g := range same {
+				g.Host += ", " + rank.SettingText(name, g.place[name])
 			}
 		}
 	}
 	return all
+}
+
+// differing returns the sorted names that do not have the same value in all.
+func differing[T any](all []T, of func(T) record.Identity) (names []string) {
+	for _, x := range all {
+		for _, d := range of(all[0]).Differences(of(x)) {
+			names = append(names, d.Name)
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
 }
 
 // Where names the group's host, and whose runs it has.
@@ -306,6 +297,11 @@ func placeText(p record.Identity) (title, host string) {
 			r = digits(100*share, 2) + " %"
 		}
 		add("%s reads, %s", r, cmp.Or(p["consistency"], "consistency unknown"))
+	}
+	for _, d := range (record.Identity{}).Differences(p) {
+		if d.Column() == "client" || d.Column() == "server" {
+			add("%s", rank.SettingText(d.Name, d.B))
+		}
 	}
 	if c := p["clients"]; c != "" {
 		add("%s clients", c)
@@ -346,55 +342,24 @@ func placeText(p record.Identity) (title, host string) {
 	return strings.ToUpper(title[:1]) + title[1:], strings.Join(words, ", ")
 }
 
-const perRequest = "connection per request"
-
-// connections in words that mean the same in both modes.
-func connections(r *run) string {
-	conns := r.Settings["conns"]
-	switch {
-	case conns == "":
-		return ""
-	case conns == "1":
-		return "1 connection"
-	case r.Mode == "closed" && conns == fmt.Sprint(r.Threads), r.Mode == "open" && conns == r.Settings["max_inflight"]:
-		return perRequest
-	}
-	return conns + " connections"
-}
+func connections(r *run) string { return r.class().Shape() }
 
 // label the runs of a group, and make series of them.
 func (g *group) label() {
-	different := func(runs []*run, of func(*run) string) bool {
-		return slices.ContainsFunc(runs, func(r *run) bool { return of(r) != of(runs[0]) })
-	}
+	different := func(runs []*run, of func(*run) string) bool { return len(rank.GroupBy(runs, of)) > 1 }
 	conns, sizes := different(g.runs, connections), different(g.runs, func(r *run) string { return r.Settings["size"] })
 	profiles := different(g.runs, (*run).profile)
 	fronts := different(slices.DeleteFunc(slices.Clone(g.runs), func(r *run) bool { return r.frontEnds() == nil }), func(r *run) string { return r.Settings.Frontend() })
 	if size := g.runs[0].Settings["size"]; !sizes && size != "" {
 		g.place["size"] = size
 	}
-	kinds := map[string][]*run{}
-	for _, r := range g.runs {
-		k := strings.Join([]string{r.Product, r.Mode, r.Settings.Frontend(), r.profile()}, " ")
-		kinds[k] = append(kinds[k], r)
-	}
-	for _, k := range slices.Sorted(maps.Keys(kinds)) {
-		runs := kinds[k]
-		names := record.Identity{}
-		for _, r := range runs {
-			maps.Copy(names, r.Settings)
-		}
-		var differ []string
-		for _, name := range slices.Sorted(maps.Keys(names)) {
-			skip := slices.Contains(placed, column(name)) || slices.Contains(varies, name) || column(name) == "build" || name == "size"
-			if !skip && different(runs, func(r *run) string { return r.Settings[name] }) {
-				differ = append(differ, name)
-			}
-		}
+	for _, runs := range rank.GroupBy(g.runs, func(r *run) [4]string { return [...]string{r.Product, r.Mode, r.Settings.Frontend(), r.profile()} }) {
+		differ := differing(runs, func(r *run) record.Identity { return r.Settings.In(record.SplitsRanks | record.SplitsRows) })
+		differ = slices.DeleteFunc(differ, func(name string) bool { return slices.Contains(rank.Named, name) })
 		for _, r := range runs {
 			var load, settings []string
 			if conns {
-				load = append(load, cmp.Or(connections(r), "connections unknown"))
+				load = append(load, connections(r))
 			}
 			if sizes {
 				load = append(load, cmp.Or(r.Settings["size"], "?")+"\u00a0B")
@@ -405,37 +370,21 @@ func (g *group) label() {
 			if profiles {
 				load = append(load, r.profile())
 			}
+			if r.class().Cold {
+				load = append(load, "cold")
+			}
 			for _, name := range differ {
-				settings = append(settings, settingText(name, r.Settings[name]))
+				settings = append(settings, rank.SettingText(name, r.Settings[name]))
 			}
 			r.Name = strings.Join(slices.Concat([]string{r.Product}, settings), ", ")
 			r.Label = strings.Join(slices.Concat([]string{r.Product}, load, settings), ", ")
 		}
 	}
-	byLabel := map[string]*series{}
-	for _, r := range g.runs {
-		if r.Mode != "open" || r.Faults() || r.ramp() || !r.counts() {
-			continue
-		}
-		s := byLabel[r.Label]
-		if s == nil {
-			s = &series{run: r}
-			byLabel[r.Label], g.series = s, append(g.series, s)
-		}
-		s.runs = append(s.runs, r)
+	steady := where(g.runs, func(r *run) bool { return r.Mode == "open" && !r.Faults() && !r.ramp() && r.counts() })
+	for _, runs := range rank.GroupBy(steady, func(r *run) string { return r.Label }) {
+		g.series = append(g.series, &series{run: runs[0], runs: runs})
 	}
 	slices.SortFunc(g.series, func(a, b *series) int { return cmp.Compare(a.Label, b.Label) })
-}
-
-func settingText(name, value string) string {
-	value = cmp.Or(value, "unknown")
-	if name == "version" {
-		return value
-	}
-	if _, short, ok := strings.Cut(name, "."); ok {
-		name = short
-	}
-	return strings.ReplaceAll(name, "_", " ") + " " + value
 }
 
 // counts says whether the run tells what a system carries. One that is INVALID for the
@@ -497,21 +446,22 @@ func (g *group) Series() []*series { return g.series }
 
 // Builds says of which products there are runs of several programs.
 func (g *group) Builds() (texts []string) {
-	programs := map[string]map[string]bool{}
+	var runs []*run
 	for _, s := range g.series {
-		for _, r := range s.runs {
-			if programs[r.Product] == nil {
-				programs[r.Product] = map[string]bool{}
-			}
-			programs[r.Product][r.Settings["program"]] = true
-		}
+		runs = append(runs, s.runs...)
 	}
-	for _, product := range slices.Sorted(maps.Keys(programs)) {
-		if n := len(programs[product]); n > 1 {
-			texts = append(texts, fmt.Sprintf("%d builds of %s", n, product))
+	for _, runs := range byProduct(runs) {
+		if n := len(rank.GroupBy(runs, func(r *run) string { return r.Settings["program"] })); n > 1 {
+			texts = append(texts, fmt.Sprintf("%d builds of %s", n, runs[0].Product))
 		}
 	}
 	return texts
+}
+
+// byProduct groups runs in the alphabetical order of their products.
+func byProduct(runs []*run) [][]*run {
+	runs = slices.SortedStableFunc(slices.Values(runs), func(a, b *run) int { return cmp.Compare(a.Product, b.Product) })
+	return rank.GroupBy(runs, func(r *run) string { return r.Product })
 }
 
 // Silent are products of the group of which nothing tells what they carry.

@@ -6,12 +6,10 @@ import (
 	"fmt"
 	"html/template"
 	"io/fs"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	loadreport "raftrig/loadgen/report"
 	"raftrig/record"
@@ -21,7 +19,8 @@ import (
 type runPage struct {
 	*run
 	Summary                string
-	Start, Client          string
+	Command                string
+	Lacks                  []string
 	Timeline, Distribution template.HTML
 	Stages                 []breakdown
 	Identity               []fact
@@ -102,7 +101,7 @@ func pageOf(one *run) runPage {
 	if err := loadreport.Summary(record.Printable(&summary), one.Rec); err == nil {
 		p.Summary = summary.String()
 	}
-	p.Start, p.Client = commands(one.Rec)
+	p.Command, p.Lacks = repeatCommand(one.Rec)
 	var curves []curve
 	for _, d := range []struct {
 		name, look string
@@ -120,48 +119,4 @@ func pageOf(one *run) runPage {
 		}
 	}
 	return p
-}
-
-// commands that repeat a run: one for the servers, one for the load. What a record says is
-// a word of a shell and of make, whatever it holds. A product whose name is no folder's has
-// none.
-func commands(r *record.Run) (start, client string) {
-	if fileName(r.Product) != r.Product {
-		return "", ""
-	}
-	k, id := r.Knobs, r.Identity()
-	line := func(verb string, knobs ...any) string {
-		words := []string{"make", "-C", word(r.Product), verb}
-		for i := 0; i < len(knobs); i += 2 {
-			if value := fmt.Sprint(knobs[i+1]); value != "" && value != "0" && value != "0s" {
-				words = append(words, word(fmt.Sprintf("%s=%s", knobs[i], strings.ReplaceAll(value, "$", "$$"))))
-			}
-		}
-		return strings.Join(words, " ")
-	}
-	seconds := func(s float64) string { return time.Duration(s * 1e9).String() }
-	var flags []string
-	for _, name := range slices.Sorted(maps.Keys(k.Product)) {
-		if value := k.Product[name]; !strings.Contains(value, " ") { // else FLAGS has no place for it, as for "a path"
-			flags = append(flags, "-"+name+"="+value)
-		}
-	}
-	start = line("up", "FRONTEND", id[frontEndSetting], "PROFILE", id[profileSetting], "DURABLE", r.Cluster.Durable, "ELECTION_TIMEOUT", id["server."+record.ElectionTimeout], "CLUSTER", len(r.Cluster.Voters()), "NON_VOTERS", len(r.Cluster.NonVoters()))
-	var rate any = k.Rate
-	if k.RampTo > 0 {
-		rate = k.RateText()
-	}
-	client = line("client", "FRONTEND", id[frontEndSetting], "MODE", k.Mode, "THREADS", k.Threads, "RATE", rate, "BURST", k.Burst, "ARRIVAL", k.Arrival, "MAX_INFLIGHT", k.MaxInflight,
-		"WARMUP", seconds(k.WarmupS), "MEASURE", seconds(k.MeasureS), "DRAIN_TIMEOUT", seconds(k.DrainTimeoutS), "SIZE", k.SizeText(), "KEYS", k.Keys, "KEY_DIST", k.KeyDist,
-		"READS", k.Reads, "CONSISTENCY", k.Consistency, "READ_FROM", k.ReadFrom, "LEADER", k.Leader, "LANES", k.Lanes/max(1, k.Clients), "CLIENTS", k.Clients, "CONNS", k.Conns, "PACE", k.Pace, "IDLE", k.Idle, "SEED", k.Seed,
-		"FAULTS", strings.Join(strings.Fields(strings.ReplaceAll(r.Script, "\n", "; ")), " "), "FLAGS", strings.Join(flags, " "))
-	return start, client
-}
-
-// word of a shell, quoted where it has to be.
-func word(s string) string {
-	if s != "" && strings.Trim(s, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_=.,:/+-") == "" {
-		return s
-	}
-	return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
 }

@@ -59,21 +59,13 @@ var durables = []string{record.Memory, record.Written, record.Synced}
 
 // Durability puts runs side by side that differ in what an acknowledged write survives.
 func (r *Report) Durability() (all []table) {
-	families := map[string][]*run{}
-	var order []string
+	var runs []*run
 	for _, g := range r.Groups {
-		place := maps.Clone(g.place)
-		delete(place, "durable")
-		delete(place, "size")
-		k := key(place)
-		if families[k] == nil {
-			order = append(order, k)
-		}
-		families[k] = append(families[k], g.runs...)
+		runs = append(runs, g.runs...)
 	}
-	for _, k := range order {
+	for _, family := range rank.GroupBy(runs, func(x *run) string { return x.Group.setup }) {
 		for _, mode := range []string{"closed", "open"} {
-			for _, runs := range rank.Split(slices.DeleteFunc(slices.Clone(families[k]), func(r *run) bool { return r.Mode != mode }), (*run).class) {
+			for _, runs := range rank.Split(slices.DeleteFunc(slices.Clone(family), func(r *run) bool { return r.Mode != mode }), (*run).class) {
 				if t, ok := r.durability(common(runs)); ok {
 					_, t.Host = placeText(runs[0].Group.place)
 					all = append(all, t)

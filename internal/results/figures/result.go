@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math"
 
+	"raftrig/internal/results/rank"
 	"raftrig/sweep/ladder"
 	"raftrig/sweep/search"
 	"raftrig/sweep/zone"
@@ -25,8 +26,8 @@ const (
 
 // Result is one product's results, as choose prints them in JSON.
 type Result struct {
-	Product string `json:"product"`
-	Class   Class  `json:"class,omitzero"`
+	Product string     `json:"product"`
+	Class   rank.Class `json:"class,omitzero"`
 	RateResult
 	CrashResult
 	ThroughputResult

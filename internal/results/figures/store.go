@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"raftrig/internal/results/rank"
 	"raftrig/record"
 )
 
@@ -39,8 +40,8 @@ type Origin struct {
 	Cores    int       `json:"cores"`
 	Version  string    `json:"version"`
 	// Commit is raftrig's. Both are empty in older files.
-	Commit string `json:"commit,omitempty"`
-	Class  Class  `json:"class,omitzero"`
+	Commit string     `json:"commit,omitempty"`
+	Class  rank.Class `json:"class,omitzero"`
 	// Broken describes a safety violation. It stands until the part is measured again.
 	Broken string `json:"broken,omitempty"`
 }

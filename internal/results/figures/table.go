@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"raftrig/internal/results/rank"
 	"raftrig/internal/text/cell"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
@@ -83,7 +84,7 @@ func writeClasses(w io.Writer, all []*Product, root string, header []string, row
 		split = append(split, k.split()...)
 	}
 	gap := ""
-	for _, class := range ByClass(split, func(k *Product) Class { return k.Class }) {
+	for _, class := range rank.Tables(split, func(k *Product) rank.Class { return k.Class }) {
 		rows := [][]string{header}
 		for _, k := range class {
 			name := Link(k.Product, k.Version, root)

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"raftrig/internal/results/rank"
 	"raftrig/record"
 	"raftrig/sweep/search"
 )
@@ -32,10 +33,10 @@ func TestTableTellsApart(t *testing.T) {
 		"runs), leader in another zone": func(k *Product) { k.RemoteLeader = true },
 		// Figures from the native front end stay out of the common one's table.
 		"| - | - | - | - | 2.0 s (1.0..3.0; election 1.9 s) |\n\nEach with its own": func(k *Product) {
-			k.Parts[PartCrashes] = Origin{CPU: "X", Cores: 2, Class: Class{Frontend: record.Common}}
+			k.Parts[PartCrashes] = Origin{CPU: "X", Cores: 2, Class: rank.Class{Frontend: record.Common}}
 		},
 		"| 50k/s | - | - | 20.5k/s (met in 3 of 3 runs) | - |": func(k *Product) {
-			k.Parts[PartCrashes] = Origin{CPU: "X", Cores: 2, Class: Class{Frontend: record.Native, Size: 1024}}
+			k.Parts[PartCrashes] = Origin{CPU: "X", Cores: 2, Class: rank.Class{Frontend: record.Native, Size: 1024}}
 		},
 		"= 20.5k/s ":                   func(k *Product) { k.Confirmed.AtLeast = "lag" },
 		"| not confirmed |":            func(k *Product) { k.Confirmed.WindowS = 29 },

@@ -10,11 +10,12 @@ import (
 
 	"raftrig/internal/catalog"
 	"raftrig/internal/results/archive"
+	"raftrig/internal/results/rank"
 	"raftrig/record"
 	"raftrig/sweep/zone"
 )
 
-// Workload is what all runs of all fitted products have in common.
+// Workload describes the runs of all fitted products in a stored fit.
 type Workload struct {
 	Durable string `json:"durable"`
 	Profile string `json:"profile"`
@@ -42,6 +43,8 @@ type run struct {
 	started       time.Time
 	workload      Workload
 	setup         Setup
+	// table is the same for all runs of all products.
+	table string
 	// settings may depend on the conditions, but not differ between runs under the same ones.
 	settings string
 	// threads is 0 in open loop.
@@ -93,6 +96,8 @@ func (rs *Runs) ignore(product, reason string) {
 func unsuitable(r *record.Run) string {
 	c, k := r.Conditions, r.Knobs
 	switch {
+	case c == nil && !slices.Contains([]string{"", "local", "netns"}, r.Cluster.Topology):
+		return "measured on a real fleet, whose one distance cannot determine a formula"
 	case c == nil:
 		return "no emulated conditions"
 	case len(c.RTTUS) > 1 || len(c.SyncUS) > 1 || c.Zones > 0 && c.Zones < len(r.Cluster.Nodes) || c.JitterUS > 0 || c.Loss > 0 || c.BitsPerS > 0 || c.ClientAt > 0:
@@ -121,7 +126,8 @@ func (rs *Runs) add(file string, r *record.Run) {
 		product: r.Product, file: file, started: r.Started, throughput: r.Throughput(), valid: r.Verdict.Valid,
 		workload: Workload{r.Cluster.Durable, id.Profile(), len(r.Cluster.Nodes), r.Knobs.Size, hostOf(r)},
 		setup:    Setup{id["version"], id.Frontend(), clientOf(r.Knobs)},
-		settings: settingsOf(id),
+		table:    rank.Key(id.In(rank.SameTable), "topology"),
+		settings: rank.Key(id.In(rank.SameMedian&^rank.SameChart), "arrival", "burst"), // closed loops have neither
 	}
 	if x.workload.Nodes > 1 {
 		x.RTTMS = float64(r.Conditions.RTT(1, 2)) / 1e6
@@ -167,13 +173,6 @@ func clientOf(k record.Knobs) string {
 	return strings.Join(options, " ")
 }
 
-// settingsOf leaves out paths, which differ between fresh clusters.
-func settingsOf(id record.Identity) string {
-	id = maps.Clone(id)
-	maps.DeleteFunc(id, func(_, value string) bool { return strings.Contains(value, "/") })
-	return id["program"] + " " + id.Column("server")
-}
-
 // commonest returns the key of the most VALID runs, and among equals that of the newest.
 func commonest[K comparable](runs []run, key func(run) K) K {
 	counts := map[K]int{}
@@ -217,7 +216,11 @@ func (rs *Runs) of(product string, w Workload, s Setup) (runs []run, ignored map
 		}
 	}
 	runs = slices.DeleteFunc(slices.Clone(rs.all), func(r run) bool { return r.product != product })
-	drop("another durability, profile, size or host", func(r run) bool { return r.workload != w })
+	table := ""
+	if described := where(rs.all, func(r run) bool { return r.workload == w }); len(described) > 0 {
+		table = commonest(described, func(r run) string { return r.table })
+	}
+	drop("another durability, profile, size or host", func(r run) bool { return r.workload != w || r.table != table })
 	if s == (Setup{}) && len(runs) > 0 {
 		s = commonest(runs, func(r run) Setup { return r.setup })
 	}
@@ -231,15 +234,8 @@ func (rs *Runs) of(product string, w Workload, s Setup) (runs []run, ignored map
 }
 
 // groups divides runs by a point, in the order of the points.
-func groups(runs []run, key func(run) Point) (all [][]run) {
-	by := map[Point][]run{}
-	for _, r := range runs {
-		by[key(r)] = append(by[key(r)], r)
-	}
-	for _, p := range slices.SortedFunc(maps.Keys(by), Point.compare) {
-		all = append(all, by[p])
-	}
-	return all
+func groups(runs []run, key func(run) Point) [][]run {
+	return slices.SortedFunc(slices.Values(rank.GroupBy(runs, key)), func(a, b []run) int { return key(a[0]).compare(key(b[0])) })
 }
 
 // median is that of the positive values, and 0 if there are none.

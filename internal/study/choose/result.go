@@ -132,11 +132,11 @@ func (c *Strategy) Add(s study.Result) bool {
 	if runs := p.closed(s.Kind); runs != nil {
 		runs.Add(run)
 	}
-	p.Class.Frontend, p.Class.Library, p.Class.Size = run.Frontend(), p.subject.Library(), run.Knobs.Size
-	p.Class.SizeMix = run.Knobs.SizeMix
-	if (run.Knobs.Mode == "closed" || p.Class.Conns == 0) && !k.spread {
-		p.Class.Conns = run.Knobs.Conns
+	class := rank.Of(p.declared(), s.Row.Settings, "")
+	if class.Size = run.Knobs.Size; run.Knobs.Mode != "closed" && p.Class.Conns > 0 || k.spread {
+		class.Conns = p.Class.Conns
 	}
+	p.Class = class
 	switch s.Kind {
 	case stepPeak:
 		p.peak = run.Throughput()
@@ -145,7 +145,7 @@ func (c *Strategy) Add(s study.Result) bool {
 	case stepClosed100:
 		p.search.Spend(took)
 	case stepClosed:
-		p.rank = rank.Of(p.declared(), s.Row.Settings, s.Row.Settings["conns"])
+		p.rank = class
 		p.Durable, p.Log = run.Cluster.Durable, run.Cluster.Log
 		p.search = search.New(c.Config, run.Throughput())
 		p.search.Spend(min(took, p.cold+15*time.Second)) // more than that went into the build
@@ -215,7 +215,7 @@ func (p *product) declared() catalog.Class {
 }
 
 func (c *Strategy) tables() [][]*product {
-	return figures.ByClass(c.products, func(p *product) figures.Class { return p.Class })
+	return rank.Tables(c.products, func(p *product) rank.Class { return p.Class })
 }
 
 func (p *product) concludeRate() {

@@ -10,6 +10,7 @@ import (
 
 	"raftrig/internal/emulation/conditions"
 	"raftrig/internal/results/figures"
+	"raftrig/internal/results/rank"
 	"raftrig/internal/study/survey"
 	"raftrig/internal/text/cell"
 )
@@ -44,8 +45,8 @@ func (d distances) described(product string) survey.Result {
 // write writes one table, with the libraries above the whole systems, each sorted by name.
 func (d distances) write(w io.Writer, header []string, row func(product string) []string) error {
 	rows := [][]string{header}
-	classOf := func(product string) figures.Class { return figures.Class{Frontend: d.described(product).Frontend} }
-	for _, class := range figures.ByClass(slices.Sorted(maps.Keys(d)), classOf) {
+	classOf := func(product string) rank.Class { return rank.Class{Frontend: d.described(product).Frontend} }
+	for _, class := range rank.Tables(slices.Sorted(maps.Keys(d)), classOf) {
 		rows = append(rows, append([]string{"*" + classOf(class[0]).Title() + "*"}, make([]string, len(header)-1)...))
 		for _, product := range class {
 			rows = append(rows, row(product))

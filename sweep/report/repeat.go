@@ -1,0 +1,75 @@
+package report
+
+import (
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"raftrig/internal/option"
+	"raftrig/loadgen"
+	"raftrig/record"
+)
+
+var (
+	productRE = regexp.MustCompile(`^[a-z0-9][a-z0-9_-]*$`)
+	bareRE    = regexp.MustCompile(`^[\w=.,:/+%-]+$`)
+	// hiddenRE matches what record.Public leaves in place of a name, an address or a path.
+	hiddenRE = regexp.MustCompile(`\b(a (path|folder|node|client)|an address|the client's host)\b`)
+)
+
+// repeatCommand returns the shell command that repeats a run, and what it needs that the
+// record does not hold. A product whose name is no folder's has no command.
+func repeatCommand(r *record.Run) (line string, lacks []string) {
+	if !productRE.MatchString(r.Product) || option.IsCommand(r.Product) {
+		return "", nil
+	}
+	c, commands := r.Cluster, " up client stop"
+	// What the servers were given is more exact than what they report.
+	options := append(slices.DeleteFunc(r.Options(), func(s string) bool {
+		v, _ := option.ParseVar(s)
+		return option.Lookup(v.Name).Group == option.Server && (c.Options != nil || c.Foreign) || c.Foreign && !option.IsKnob(v.Name)
+	}), c.Options...)
+	if c.Foreign {
+		commands, lacks = " client FOREIGN=1", []string{"ENDPOINTS and the credentials of the existing cluster"}
+	} else if c.Options == nil {
+		lacks = []string{"any further server options, such as SERVER_FLAGS: compare the server settings below"}
+	}
+	if c.Topology != loopback && (r.Conditions == nil || r.Conditions.Zones > 0) && !c.Foreign {
+		lacks = append(lacks, "a fleet with TOPOLOGY="+c.Topology)
+	}
+	if slices.ContainsFunc(c.Nodes, func(n record.Node) bool { return n.Err != "" }) {
+		lacks = append(lacks, "a node that is down, and DEGRADED=1")
+	}
+	var flags []string
+	defaults := loadgen.DefaultLimits().Map()
+	for _, values := range []map[string]string{r.Knobs.Product, r.Verdict.Limits} {
+		for _, name := range slices.Sorted(maps.Keys(values)) {
+			value, o := values[name], option.Lookup(strings.ToUpper(strings.ReplaceAll(name, "-", "_")))
+			switch {
+			case value == defaults[name]:
+			case o != nil && o.Group == option.Products && o.Of(r.Product):
+				options = append(options, o.Name+"="+value)
+			case !strings.Contains(value, " "): // FLAGS is split at spaces, so the Makefile set any other
+				flags = append(flags, "-"+name+"="+value)
+			}
+		}
+	}
+	if flags != nil {
+		options = append(options, "FLAGS="+strings.Join(flags, " "))
+	}
+	line = "raftrig " + r.Product + commands
+	for i, s := range options {
+		v, ok := option.ParseVar(s)
+		switch o := option.Lookup(v.Name); {
+		case !ok || slices.Index(options, s) < i:
+		case v.Value == "" || hiddenRE.MatchString(s) || o != nil && o.Group.Hidden:
+			lacks = append(lacks, "the value of "+v.Name)
+		case bareRE.MatchString(s):
+			line += " " + s
+		default:
+			line += " " + v.Name + "='" + strings.NewReplacer("'", `'\''`, "\n", "; ").Replace(v.Value) + "'"
+		}
+	}
+	return line, lacks
+}
