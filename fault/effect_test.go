@@ -9,7 +9,7 @@ import (
 
 func TestCheckEffect(t *testing.T) {
 	for text, want := range map[string]string{
-		"0s delay 50ms nodes from nodes":            "would inject nothing: a node cannot be partitioned from itself",
+		"0s delay 50ms 2 from 2":                    "would inject nothing: a node cannot be partitioned from itself",
 		"1s kill 2 for 1s; calm cut 1,2 from 2":     `"calm cut 1,2 from 2" would inject nothing`,
 		"1s kill 2; +1s lose 5% leader from leader": "would inject nothing",
 		"0s cut 1 from leader":                      "would inject nothing",
@@ -21,6 +21,7 @@ func TestCheckEffect(t *testing.T) {
 		"0s kill 1 for 1s; 2s rate 500 for 5s":      "already 500",
 
 		"0s delay 50ms nodes":                         "",
+		"0s cut nodes from nodes":                     "",
 		"0s cut nodes from client":                    "",
 		"0s cut leader from nodes; 9s heal":           "",
 		"0s transfer; +1s transfer to 1":              "",

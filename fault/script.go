@@ -87,6 +87,7 @@ var decimalComma = regexp.MustCompile(`\d+,\d+(%|[mµμu]?s|m|h)`)
 //	who   = one { "," one }
 //	one   = NUMBER | "leader" | "follower" | "nodes", which are all (others); behind from also "client"
 //
+// "nodes from nodes" is every link between two nodes.
 // A node that is restarted without "for" is started again at once. Case, spaces before
 // units and the like do not matter. An error quotes the step and the offending word.
 func Parse(text string, nodes int) (Script, error) {
@@ -322,7 +323,11 @@ func (s Step) Resolve(members, nonVoters []int, leader int) (Fault, error) {
 	f, voters := s.Fault, without(members, nonVoters)
 	var err error
 	if f.Nodes, err = resolve(s.who, members, voters, leader, nil); err == nil {
-		f.Others, err = resolve(s.from, members, voters, leader, f.Nodes)
+		taken := f.Nodes
+		if len(members) > 1 && len(f.Nodes) == len(members) && slices.Contains(s.from, "nodes") {
+			taken = nil // each node from all the others
+		}
+		f.Others, err = resolve(s.from, members, voters, leader, taken)
 	}
 	if err == nil && (f.Kind == Transfer || f.Kind.Removes()) && len(f.Nodes) > 0 && slices.Contains(nonVoters, f.Nodes[0]) {
 		err = fmt.Errorf("node %d is %w: name one of %v", f.Nodes[0], errNonVoter, voters)

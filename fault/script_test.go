@@ -1,6 +1,7 @@
 package fault
 
 import (
+	"fmt"
 	"reflect"
 	"strings"
 	"testing"
@@ -152,4 +153,25 @@ func FuzzParse(f *testing.F) {
 			t.Fatalf("%q reads as %+v, %v", lines, again, err)
 		}
 	})
+}
+
+func TestNodesFromNodes(t *testing.T) {
+	for text, want := range map[string]string{
+		"0s cut nodes from nodes":        "[1 2 3] [1 2 3]",
+		"0s delay 5ms 1,2,3 from nodes":  "[1 2 3] [1 2 3]",
+		"0s cut nodes from nodes,client": "[1 2 3] [0 1 2 3]",
+		"0s cut 1,2 from nodes":          "[1 2] [3]",
+	} {
+		s, err := Parse(text, 3)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if f, err := s[0].On(3, 0); err != nil || fmt.Sprint(f.Nodes, f.Others) != want {
+			t.Errorf("%q: %+v, %v; want %s", text, f, err, want)
+		}
+	}
+	s, _ := Parse("0s cut nodes from nodes", 1)
+	if f, err := s[0].On(1, 1); err == nil {
+		t.Errorf("a single node has no link to another: %+v", f)
+	}
 }

@@ -36,9 +36,24 @@ func CheckLoad(args []string) error {
 		return loadgen.Usagef("-faults requires an open loop: use MODE=open RATE=500")
 	}
 	if k.faults != "" {
-		if _, err := fault.Read(script, fault.AnyNode); err != nil {
-			return loadgen.Usagef("-faults: %v", err)
-		}
+		return k.checkScript(fault.AnyNode)
+	}
+	return nil
+}
+
+// checkScript refuses a script that is malformed, or that injects nothing in any cluster of up
+// to so many nodes.
+func (k *knobs) checkScript(nodes int) error {
+	var c fault.Cluster
+	for id := range nodes {
+		c.Members = append(c.Members, id+1)
+	}
+	steps, err := fault.Read(k.faults, nodes)
+	if err == nil {
+		err = steps.CheckEffect(c, k.Rate)
+	}
+	if err != nil {
+		return loadgen.Usagef("-faults: %v", err)
 	}
 	return nil
 }
@@ -62,8 +77,8 @@ func (c *command) checkFlags(_ context.Context, args []string) error {
 	case k.leader > len(hosts):
 		return loadgen.Usagef("-leader %d: the cluster has nodes 1 to %d", k.leader, len(hosts))
 	case k.faults != "":
-		if _, err := fault.Read(k.faults, len(hosts)); err != nil {
-			return loadgen.Usagef("-faults: %v", err)
+		if err := k.checkScript(len(hosts)); err != nil {
+			return err
 		}
 	}
 	return checkTarget(*to, len(hosts))

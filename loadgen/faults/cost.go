@@ -38,10 +38,16 @@ func Cost(faults []record.Fault, res *loadgen.Result, c loadgen.Config, end time
 	}
 	var baseline, baselineP50 record.Percentile
 	var slow, quiet time.Duration // from here on an answer, or a time without one, is not as usual
+	gap := time.Duration(c.Burst) * time.Second / time.Duration(c.Rate)
+	last := make([]int, len(made)) // each fault's figures cover those up to this one
 	for i, f := range made {
-		from, next := seconds(f.BegunAtS[0]), end
-		if i+1 < len(made) {
-			next = min(next, seconds(made[i+1].BegunAtS[0]))
+		last[i] = lastOverlapping(made, i, func(at time.Duration) bool { return unavailableFor(answers, at, gap) > 0 })
+		from, next, calm := seconds(f.BegunAtS[0]), end, made[last[i]].CalmAtS
+		if last[i]+1 < len(made) {
+			next = min(next, seconds(made[last[i]+1].BegunAtS[0]))
+		}
+		if last[i] > i && calm != nil && *calm < f.UndoneAtS[0] {
+			calm = nil
 		}
 		if i == 0 {
 			slow = 2 * p99(between(due, from-before, from))
@@ -54,8 +60,8 @@ func Cost(faults []record.Fault, res *loadgen.Result, c loadgen.Config, end time
 			quiet = max(2*quiet, awayMost)
 		}
 		to := next
-		if f.CalmAtS != nil {
-			to = min(to, seconds(*f.CalmAtS))
+		if calm != nil {
+			to = min(to, seconds(*calm))
 		}
 		if f.Membership != nil { // a later fault may have begun during the change
 			to = max(to, min(end, seconds(f.BegunAtS[1])))
@@ -68,10 +74,10 @@ func Cost(faults []record.Fault, res *loadgen.Result, c loadgen.Config, end time
 			f.P50DuringUS, f.P50DuringAtLeast = p.US, p.AtLeast
 		}
 		at, longest, _ := silence(answers, from, to)
-		f.OutageS, f.OutageOpen = longest.Seconds(), f.CalmAtS == nil
+		f.OutageS, f.OutageOpen = longest.Seconds(), calm == nil
 		if f.UndoneAtS != nil {
 			if undone := seconds(f.UndoneAtS[0]); undone < to {
-				if _, back, open := silence(answers, undone, to); !open || f.CalmAtS != nil {
+				if _, back, open := silence(answers, undone, to); !open || calm != nil {
 					s := back.Seconds()
 					f.BackS = &s
 				}
@@ -90,7 +96,6 @@ func Cost(faults []record.Fault, res *loadgen.Result, c loadgen.Config, end time
 				f.RecoveredS = &s
 			}
 		}
-		gap := time.Duration(c.Burst) * time.Second / time.Duration(c.Rate)
 		doubt(f, answers, res.Aways, gap, from, to, longest)
 	}
 
@@ -115,7 +120,11 @@ func Cost(faults []record.Fault, res *loadgen.Result, c loadgen.Config, end time
 		}
 	}
 	for i, f := range made {
-		f.LostS = float64(lost[i]) / float64(c.Rate)
+		n := 0
+		for _, of := range lost[i : last[i]+1] {
+			n += of
+		}
+		f.LostS = float64(n) / float64(c.Rate)
 	}
 	return tenths(res.Endings)
 }
@@ -164,10 +173,19 @@ func available(endings []loadgen.Ending, end time.Duration) (answers []time.Dura
 	return answers
 }
 
+// unavailableFor returns how long an outage had lasted at a time, or 0 if there was none. gap is
+// the time between requests.
+func unavailableFor(answers []time.Duration, at, gap time.Duration) time.Duration {
+	if i, _ := slices.BinarySearch(answers, at); i > 0 && at-answers[i-1] > max(2*awayMost, 10*gap) {
+		return at - answers[i-1]
+	}
+	return 0
+}
+
 // doubt says of a fault why its figures are none.
 func doubt(f *record.Fault, answers []time.Duration, aways []loadgen.Away, gap, from, to, outage time.Duration) {
-	if i, _ := slices.BinarySearch(answers, from); i > 0 && from-answers[i-1] > max(2*awayMost, 10*gap) {
-		f.Err = fmt.Sprintf(record.AlreadyUnavailable+" for %.1f s when it began", (from - answers[i-1]).Seconds())
+	if already := unavailableFor(answers, from, gap); already > 0 {
+		f.Err = fmt.Sprintf(record.AlreadyUnavailable+" for %.1f s when it began", already.Seconds())
 		return
 	}
 	var away time.Duration

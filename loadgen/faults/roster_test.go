@@ -12,3 +12,6 @@ func TestRosterKeepsNonVoters(t *testing.T) {
 		t.Errorf("members, voters, non-voters and spares are %s, want %s", got, want)
 	}
 }
+
+// Roster is comparable in the released API, or this would not compile.
+var _ map[Roster]bool

@@ -333,7 +333,8 @@ func (r *Run) act() (done bool) {
 		return false
 	}
 	every, timeout, overlaps := askForCalm, calmTimeout, false
-	if m := r.last(); m != nil && m.leader && m.ElectedS == nil && m.CalmAtS == nil {
+	m := r.awaitingLeader()
+	if m != nil {
 		switch {
 		case m.elects && m.UndoneAtS == nil:
 			every, timeout, overlaps = askForLeader, m.prompt, m.prompt > leaderTimeout
@@ -345,8 +346,8 @@ func (r *Run) act() (done bool) {
 		r.ask(timeout)
 	}
 	// Also right after a new question: due sets the next wake-up.
-	if overlaps && r.cancel != nil && r.due(r.polled+r.last().overlap()) {
-		r.askAhead(r.last())
+	if overlaps && r.cancel != nil && r.due(r.polled+m.overlap()) {
+		r.askAhead(m)
 	}
 	return false
 }
@@ -698,7 +699,10 @@ func (r *Run) answered(at time.Duration, nodes []loadgen.NodeStatus) {
 	if m == nil {
 		return
 	}
-	m.adapt(nodes)
+	for m := range r.electing {
+		m.adapt(nodes)
+		m.elected(at, leader)
+	}
 	if m.UndoneAtS != nil || m.step.Fault.Kind.ChangesMembers() {
 		r.notice(m, nodes)
 	}
@@ -709,7 +713,6 @@ func (r *Run) answered(at time.Duration, nodes []loadgen.NodeStatus) {
 		t = at.Seconds() - t
 		return &t
 	}
-	m.elected(at, leader)
 	if m.UndoneAtS != nil && m.CalmAtS == nil && has(*leader) > 0 {
 		if m.target == 0 {
 			m.target = has(*leader)
