@@ -93,8 +93,15 @@ func (l hostLock) take(how int) error {
 		return fmt.Errorf("lock %s: %w", l.f.Name(), err)
 	}
 	_ = l.f.Truncate(0)
-	_, _ = l.f.WriteAt([]byte(strconv.Itoa(os.Getpid())), 0)
+	_, _ = l.f.WriteAt([]byte(hostPID()), 0)
 	return nil
+}
+
+// hostPID returns this process's ID as the host sees it. A private fleet has IDs of its own,
+// and keeps the host's /proc in run/proc.
+func hostPID() string {
+	pid, _ := os.Readlink("run/proc/self")
+	return cmp.Or(pid, strconv.Itoa(os.Getpid()))
 }
 
 // holder returns " (pid N)", or "" if the holder has not written its ID yet.

@@ -93,3 +93,19 @@ func TestLockJoinedClientNeverWaits(t *testing.T) {
 		t.Errorf("got %v, want %q", err, want)
 	}
 }
+
+func TestLockNamesTheHostsPID(t *testing.T) {
+	t.Chdir(t.TempDir())
+	if err := errors.Join(os.MkdirAll("run/proc", 0o755), os.Symlink("4711", "run/proc/self")); err != nil {
+		t.Fatal(err)
+	}
+	c := &command{lockDir: "."}
+	unlock, err := c.lockHost(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer unlock()
+	if _, err := c.shareHost(); err == nil || !strings.Contains(err.Error(), "(pid 4711)") {
+		t.Errorf("got %v, want the ID outside the private fleet", err)
+	}
+}
