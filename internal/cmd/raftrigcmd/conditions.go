@@ -60,6 +60,8 @@ func (s *session) conditions(goals []goal) (*record.Conditions, error) {
 		return nil, usagef("%s: conditions have a fleet of their own: create or measure this one in a separate command", c)
 	case slices.Contains(goals, goal{command: "predict"}):
 		return nil, usagef("%s: predict emulates nothing: run it in a separate command", c)
+	case slices.Contains(goals, goal{command: "clean"}):
+		return nil, usagef("%s: conditions have a fleet of their own, which leaves no data: run raftrig clean in a separate command", c)
 	case s.value("ENDPOINTS") != "" || s.value("FOREIGN") == "1":
 		return nil, usagef("%s: an existing cluster has its own network and disks: remove the conditions", c)
 	case !local && s.value("EMULATE") != "1":
@@ -98,6 +100,12 @@ func selfContained(goals []goal) error {
 // emulate runs a command line again, in a private fleet with the conditions.
 func (s *session) emulate(c *record.Conditions, goals []goal, words []string) error {
 	s.exportWords(goals[0])
+	for _, name := range conditions.Names {
+		value, _ := last(s.given, name)
+		if warning := conditions.Warning(name, value); warning != "" {
+			s.say("warning: %s", warning)
+		}
+	}
 	if err := s.buildFor(goals); err != nil {
 		return err
 	}

@@ -66,6 +66,8 @@ func TestDocumentedCommands(t *testing.T) {
 		"raftrig etcd ab B=stock PAIRS=2":                 "use 7 to",
 		"raftrig etcd sweep RATES=1k,many":                "many",
 		"raftrig predict RTT=1ms,2ms,3ms":                 "takes one value",
+		"raftrig compare clean RTT=5ms":                   "separate command",
+		"raftrig etcd faults FAULTS='1s cut 1 from 1'":    "would inject nothing",
 		"raftrig recheck ONLY=nothing":                    "has the parts",
 		"raftrig env TOPOLOGY=ring":                       "ring",
 		"raftrig env TOPOLOGY=netns RTT=far":              "far",
