@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"raftrig/internal/text/textfile"
 	"raftrig/record"
 	"raftrig/sweep/engine"
 	"raftrig/sweep/ladder"
@@ -100,6 +101,7 @@ func (j *Journal) read(p *Plan, entries []entry) (results []Result, err error) {
 			return nil, Usagef("%s lists a run of %q, which is not in this plan: %s", j.Path, e.Subject, otherName)
 		}
 		s := p.Subjects[i]
+		e.Record = textfile.Locate(e.Record)
 		run, err := record.Read(e.Record)
 		if err != nil && e.Violated {
 			return nil, Usagef("%s lists a safety violation of %s (%v): %s", j.Path, s.Name, err, otherName)

@@ -299,7 +299,7 @@ func (c *command) verify(ctx context.Context, args []string) error {
 		return fmt.Errorf("%s is a record of %s: -record (RECORD=FILE) names another", *path, run.Product)
 	}
 	least, lacks := "", ""
-	if strings.HasSuffix(*path, partialSuffix) {
+	if strings.HasSuffix(strings.TrimSuffix(*path, ".gz"), partialSuffix) {
 		if run.AckedTotal == 0 {
 			return fmt.Errorf("the last run was killed before its record, %s, had any acknowledged request: there is nothing to verify; RECORD=FILE (-record) names another", *path)
 		}
@@ -401,13 +401,13 @@ func Check(run *record.Run, nodes []loadgen.NodeStatus, settled bool) (faults []
 // newestRecord by time of writing, also that of a run which was killed.
 func newestRecord(dir string) (newest string, err error) {
 	var when time.Time
-	names, err := filepath.Glob(filepath.Join(dir, "*.json"))
+	names, err := filepath.Glob(filepath.Join(dir, "*.json*"))
 	if err != nil {
 		return "", err
 	}
 	for _, name := range names {
 		info, err := os.Stat(name)
-		if err != nil {
+		if err != nil || !record.IsName(name) {
 			continue
 		}
 		if newest == "" || info.ModTime().After(when) {

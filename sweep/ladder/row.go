@@ -11,6 +11,8 @@ import (
 	"strconv"
 	"strings"
 
+	"raftrig/internal/text/textfile"
+	"raftrig/internal/text/typed"
 	"raftrig/record"
 )
 
@@ -75,9 +77,9 @@ func (r Row) DropShare() float64 { return float64(r.Dropped) / (float64(r.Offere
 // RecordPath is where the run's record lies.
 func (r Row) RecordPath() string {
 	if filepath.IsAbs(r.Record) {
-		return r.Record
+		return textfile.Locate(r.Record)
 	}
-	return filepath.Join(filepath.Dir(r.File), r.Record)
+	return textfile.Locate(filepath.Join(filepath.Dir(r.File), r.Record))
 }
 
 // Invalid gives the reasons of an INVALID verdict, nil for any other.
@@ -218,11 +220,13 @@ func at(file string, line int) string {
 	return fmt.Sprintf("%s:%d", file, line)
 }
 
-// ParseRates takes a list with commas. A rate that is there twice is an error.
+// ParseRates takes a list with commas or spaces. A rate that is there twice is an error.
 func ParseRates(s string) ([]int64, error) {
 	var rates []int64
-	for word := range strings.SplitSeq(s, ",") {
-		word = strings.TrimSpace(word)
+	if typed.Ungroup(s) != s {
+		return nil, fmt.Errorf("%q: a space may separate thousands: put commas between the rates, and write thousands as 10k or 10000", s)
+	}
+	for _, word := range typed.Values(s) {
 		if len(rates) > 0 && len(word) == 3 && word[0] == '0' && strings.Trim(word, "0123456789") == "" {
 			return nil, fmt.Errorf("rate %q: commas separate the rates: write thousands as 10k or 10000", word)
 		}

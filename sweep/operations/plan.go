@@ -7,10 +7,10 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strings"
 	"time"
 
 	"raftrig/internal/study"
+	"raftrig/internal/text/textfile"
 	"raftrig/record"
 	"raftrig/rig"
 	"raftrig/sweep/engine"
@@ -205,7 +205,7 @@ func (s strategy) Add(run study.Result) bool {
 	if o == throughput {
 		x.rate = search.RoundDown(sustained(run.Run) / 2)
 	} else {
-		r.Timeline = strings.TrimSuffix(r.Record, ".json") + ".svg"
+		r.Timeline = textfile.Stem(r.Record) + ".svg"
 		if err := record.WriteFile(r.Timeline, report.TimelineSVG(run.Run)); err != nil {
 			r.Timeline, r.Notes = "", append(r.Notes, "no timeline: "+err.Error())
 		}

@@ -8,15 +8,14 @@ import (
 
 	"raftrig/internal/study"
 	"raftrig/internal/text/cell"
+	"raftrig/internal/text/typed"
 	"raftrig/sweep/compare"
 )
 
 func compareVerb(e env, f *flag.FlagSet, args []string) error {
 	var allow []string
 	f.Func("allow", "conditions that may differ, separated by commas: "+strings.Join(compare.Conditions(), ","), func(s string) error {
-		for name := range strings.SplitSeq(s, ",") {
-			allow = append(allow, strings.TrimSpace(name))
-		}
+		allow = append(allow, typed.List(s)...)
 		return nil
 	})
 	invalid := f.Bool("invalid", false, "include INVALID runs")

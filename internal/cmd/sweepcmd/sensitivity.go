@@ -10,6 +10,7 @@ import (
 
 	"raftrig/internal/study/comparison"
 	"raftrig/internal/text/cell"
+	"raftrig/internal/text/typed"
 	"raftrig/sweep/ladder"
 	"raftrig/sweep/zone"
 )
@@ -21,8 +22,8 @@ func ratiosFlag(f *flag.FlagSet, bounds *[]float64) {
 			*bounds = zone.Bounds()
 			return nil
 		}
-		for word := range strings.SplitSeq(s, ",") {
-			v, err := strconv.ParseFloat(strings.TrimSuffix(strings.TrimSpace(word), "x"), 64)
+		for _, word := range typed.Values(s) {
+			v, err := strconv.ParseFloat(strings.TrimSuffix(word, "x"), 64)
 			if err != nil || !(v >= 1 && v <= 1e6) {
 				return errors.New("expected numbers of 1 or more, separated by commas, or all")
 			}

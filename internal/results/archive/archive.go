@@ -21,7 +21,7 @@ const maxEntryBytes = 64 << 20
 // Visit receives a record, or the reason why a file is not one. An error ends the walk.
 type Visit func(name string, run *record.Run, err error) error
 
-// Records visits the record at path, or each *.json and *.json.gz below a folder, or each *.json in a *.tar.gz.
+// Records visits the record at path, or each *.json and *.json.gz below a folder or in a *.tar.gz.
 func Records(path string, visit Visit) error {
 	info, err := os.Stat(path)
 	switch {
@@ -29,7 +29,7 @@ func Records(path string, visit Visit) error {
 		return err
 	case info.IsDir():
 		return fs.WalkDir(os.DirFS(path), ".", func(name string, d fs.DirEntry, err error) error {
-			if err != nil || d.IsDir() || !isRecord(strings.TrimSuffix(name, ".gz")) {
+			if err != nil || d.IsDir() || !isRecord(name) {
 				return err
 			}
 			name = filepath.Join(path, name)
@@ -47,10 +47,11 @@ func Records(path string, visit Visit) error {
 }
 
 func isRecord(name string) bool {
+	name = strings.TrimSuffix(name, ".gz")
 	return strings.HasSuffix(name, ".json") && !strings.HasSuffix(name, ".partial.json") && !strings.HasPrefix(filepath.Base(name), ".")
 }
 
-// unpack passes each entry through one temporary file, so that record.Read applies its limits.
+// unpack passes each entry through a temporary file, so that record.Read applies its limits.
 // No entry's name becomes a path.
 func unpack(path string, visit Visit) error {
 	f, err := os.Open(path)
@@ -62,12 +63,11 @@ func unpack(path string, visit Visit) error {
 	if err != nil {
 		return err
 	}
-	scratch, err := os.CreateTemp("", "raftrig-record-")
+	dir, err := os.MkdirTemp("", "raftrig-record-")
 	if err != nil {
 		return err
 	}
-	defer os.Remove(scratch.Name())
-	defer scratch.Close()
+	defer os.RemoveAll(dir)
 	for entries := tar.NewReader(unzipped); ; {
 		h, err := entries.Next()
 		switch {
@@ -81,8 +81,16 @@ func unpack(path string, visit Visit) error {
 		case h.Size > maxEntryBytes:
 			return fmt.Errorf("%s is larger than %d MiB: unpack the archive first", h.Name, maxEntryBytes>>20)
 		}
-		n, err := io.Copy(io.NewOffsetWriter(scratch, 0), entries)
-		if err = errors.Join(err, scratch.Truncate(n)); err != nil {
+		name := "entry.json"
+		if strings.HasSuffix(h.Name, ".gz") {
+			name += ".gz"
+		}
+		scratch, err := os.OpenFile(filepath.Join(dir, name), os.O_WRONLY|os.O_CREATE, 0o600)
+		if err != nil {
+			return err
+		}
+		n, err := io.Copy(scratch, entries)
+		if err = errors.Join(err, scratch.Truncate(n), scratch.Close()); err != nil {
 			return err
 		}
 		run, err := record.Read(scratch.Name())

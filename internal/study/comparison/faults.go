@@ -13,6 +13,7 @@ import (
 	"raftrig/internal/load/safety"
 	"raftrig/internal/results/faultcost"
 	"raftrig/internal/study"
+	"raftrig/internal/text/textfile"
 	"raftrig/record"
 	"raftrig/sweep/engine"
 	"raftrig/sweep/report"
@@ -146,7 +147,7 @@ func (s *faultRuns) Progress(last *study.Result) string {
 		}
 		return fmt.Sprintf("%s: %d runs of about %v, %d done, seed %d%s\n", s.CSV(), s.Repeats, s.length.Round(10*time.Second), len(s.subject.Results), s.Seed, ends)
 	}
-	path := strings.TrimSuffix(last.Row.Record, ".json") + ".svg"
+	path := textfile.Stem(last.Row.Record) + ".svg"
 	if err := record.WriteFile(path, report.TimelineSVG(last.Run)); err != nil {
 		return fmt.Sprintf("%s  %v\n", s.status(), err)
 	}

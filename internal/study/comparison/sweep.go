@@ -31,7 +31,7 @@ func defineSweep(f *flag.FlagSet) planner {
 			if sheet.Rates, err = ladder.ParseRates(*rates); err != nil {
 				return nil, study.Usagef("-rates: %v", err)
 			}
-			for word := range strings.SplitSeq(*rates, ",") {
+			for _, word := range typed.Values(*rates) {
 				if warning := typed.Ambiguous(word); warning != "" {
 					fmt.Fprintf(c.Stderr, "warning: -rates: %s\n", warning)
 				}
