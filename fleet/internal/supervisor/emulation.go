@@ -3,6 +3,7 @@ package supervisor
 import (
 	"encoding/json"
 	"path/filepath"
+	"slices"
 
 	"raftrig/fleet/internal/inventory"
 	"raftrig/fleet/internal/wire"
@@ -29,7 +30,12 @@ func (l *Host) emulationEnv(inv inventory.Inventory) []string {
 }
 
 // delaySyncs subjects what the calling thread starts to the sync latency of the request's node.
+// A node in memory has no disk, although its library may sync files on a tmpfs.
 func (l *Host) delaySyncs(req wire.Request) error {
+	argv := req.Command.Argv
+	if i := slices.Index(argv, "--durable"); i >= 0 && i+1 < len(argv) && argv[i+1] == "memory" {
+		return nil
+	}
 	if c := req.Inv.Emulation; c != nil && len(c.SyncUS) > 0 && req.Node.ID > 0 {
 		return emulator.Attach(l.EmulatorDir(), req.Node.ID)
 	}

@@ -87,6 +87,7 @@ public final class JRaft implements Library {
 
         RaftOptions raft = options.getRaftOptions();
         raft.setSync(node.durable() == Node.Durable.SYNCED);
+        raft.setSyncMeta(node.durable() != Node.Durable.MEMORY);
         raft.setMaxElectionDelayMs(Math.min(raft.getMaxElectionDelayMs(), electionMs));
         raft.setApplyBatch(applyBatch.get());
         raft.setMaxReplicatorInflightMsgs(inflight.get());

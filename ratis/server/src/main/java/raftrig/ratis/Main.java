@@ -15,6 +15,7 @@ import raftrig.gateway.Server;
 /** A node of Apache Ratis behind the common front end. */
 public final class Main implements Library {
     private Flags.Flag<Map<String, String>> overrides;
+    private Flags.Flag<Boolean> metrics;
 
     private Main() {}
 
@@ -40,6 +41,7 @@ public final class Main implements Library {
     @Override
     public void declare(Flags flags) {
         overrides = flags.pairs("set", "KEY=VALUE sets a property of Ratis, over the profile; may be repeated");
+        metrics = flags.bool("metrics", true, false, "collect Ratis's default metrics");
     }
 
     @Override
@@ -50,6 +52,7 @@ public final class Main implements Library {
     @Override
     public Replica start(Node node) throws IOException {
         Logger.getLogger("").setLevel(Level.WARNING); // gRPC does not log through SLF4J
+        Metrics.enable(metrics.get());
         RaftProperties properties = Settings.of(node, overrides.get());
         try {
             return RatisReplica.start(node, properties);

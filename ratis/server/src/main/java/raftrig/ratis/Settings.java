@@ -79,6 +79,8 @@ final class Settings {
         p.put(Log.FORCE_SYNC_NUM_KEY, 4096);
         p.put(Log.Appender.RETRY_POLICY_KEY, "1ms,10, 100ms,1000000000");
         p.put(Write.ELEMENT_LIMIT_KEY, 16384);
+        p.put(Log.QUEUE_ELEMENT_LIMIT_KEY, 16384);
+        p.put(Log.READ_LOCK_ENABLED_KEY, false);
         p.put(RetryCache.EXPIRY_TIME_KEY, "100ms");
         p.put(RaftServerConfigKeys.STAGING_CATCHUP_GAP_KEY, 16384);
         return p;
