@@ -29,10 +29,8 @@ JAVA ?= java
 # The word auto stands for the options that server/jvm.sh chooses on each host.
 JAVA_OPTS ?= $(if $(stock),,auto) -XX:-UsePerfData
 auto = $(filter auto,$(JAVA_OPTS))
-# A JVM compiles its code while it runs. Four of them on two cores need up to 20 s, unless
-# auto limits them to the quick compiler, as it does on any local host with under 16 CPUs.
-small-host = $(if $(filter-out local,$(TRANSPORT)),,$(shell [ "$$(nproc)" -ge 16 ] || echo 1))
-COLD = $(if $(auto),$(if $(findstring TieredStopAtLevel,$(JAVA_OPTS)),30s,$(if $(small-host),6s,10s)),30s)
+# The client waits for the JIT compiler itself. This is the warm-up of the connection that it then measures.
+COLD = 6s
 MEMORY := /dev/shm/raftrig-aeron
 LEFT := $(MEMORY)/node{id}
 DRIVER_DIR := $(MEMORY)/{client}
@@ -69,7 +67,7 @@ MVN = mvn -B -ntp -f server/pom.xml -DoutputFolder=$(BIN)/aeron-$(1)
 server: $(SERVER_JAR) $(LAUNCHER) ## build bin/aeron-server.jar and its launcher alone
 $(LAUNCHER): server/jvm.sh
 	@mkdir -p $(BIN) && cp $< $@.$$$$ && chmod +x $@.$$$$ && mv $@.$$$$ $@
-$(SERVER_JAR): server/pom.xml $(shell find server/src/main -type f) | lacking
+$(SERVER_JAR): server/pom.xml $(wildcard ../gateway/java/src/main/java/raftrig/gateway/Jit.java) $(shell find server/src/main -type f) | lacking
 	@mkdir -p $(BIN)
 	@$(BUILDING)
 	@$(call MVN,build) -q -DskipTests package

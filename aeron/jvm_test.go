@@ -22,7 +22,7 @@ func TestJVMOptions(t *testing.T) {
 		want           []string
 		not            string
 	}{
-		{"laptop", 8, 1, 16, "--cores 1", []string{quick, "-Xmx256m"}, benchmark},
+		{"laptop", 8, 1, 16, "--cores 1", []string{benchmark, "-Xmx256m", "-XX:+UseSerialGC"}, quick},
 		{"c6i.2xlarge", 8, 1, 15, "--cores 4", []string{benchmark, "-Xms4g", "-XX:+AlwaysPreTouch", "bounds.checks=true"}, quick},
 		{"four processes on a workstation", 32, 1, 32, "--cores 4", []string{benchmark, "-Xmx256m"}, quick},
 		{"reference client", 2, 0, 4, "--size 64", []string{"-Xmx256m"}, quick},

@@ -88,6 +88,9 @@ func (c *remote) Status(ctx context.Context) []loadgen.NodeStatus {
 			Version: r.Version, Log: r.Log, Durable: r.Durable, Snapshot: r.Snapshot, First: r.First, Settings: r.Settings, Build: r.Build,
 			SnapshotsInstalled: r.SnapshotsInstalled,
 		}
+		if j := r.Jit; j != nil {
+			n.JIT = &loadgen.JITStatus{Optimizing: j.Optimizing, CompileMS: j.CompileMs, RunnableMS: j.RunnableMs}
+		}
 		for _, id := range r.Voters {
 			n.Voters = append(n.Voters, int(id))
 		}

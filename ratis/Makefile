@@ -25,9 +25,6 @@ UNSUPPORTED = $(if $(and $(stock),$(distant)),$(if $(ELECTION_TIMEOUT)$(findstri
 # The leader sleeps between appends, and timer slack would lengthen every commit.
 java-flags := -Draftrig.exactTimers
 
-# Its request path has much code, and leaves the compiler little CPU time.
-quick-cold := 14s
-
 include ../gateway/java/jvm-common.mk
 
 check: server ## the server's own tests

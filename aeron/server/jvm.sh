@@ -17,22 +17,17 @@ for argument; do
 	previous=$argument
 done
 
-small_heap='-Xms64m -Xmx256m -XX:+UseSerialGC'
-if [ -z "$cores" ]; then
-	options=$small_heap
-elif [ "$cores" -lt 4 ]; then
-	# The optimizing compiler would compete with the polling threads for half a minute, and
-	# again whenever a new session invalidates its code.
-	options="$small_heap -XX:TieredStopAtLevel=1"
+# The options of Aeron's own benchmarks.
+options='-Dagrona.disable.bounds.checks=true -XX:+UnlockExperimentalVMOptions -XX:+TrustFinalNonStaticFields'
+if [ "${cores:-1}" -lt 4 ]; then
+	options="$options -Xms256m -Xmx256m -XX:+UseSerialGC"
 else
-	# The options of Aeron's own benchmarks. Their heap is used only if this process's share
-	# of the memory also has room for the log.
+	# Their heap is used only if this process's share of the memory also has room for the log.
 	memory=$(($(getconf _PHYS_PAGES) * $(getconf PAGE_SIZE) >> 30))
 	threads=$(($(cat /sys/devices/system/cpu/smt/active 2>/dev/null || echo 0) + 1))
 	heap=256m
 	[ $((memory * cores * threads / $(getconf _NPROCESSORS_ONLN))) -lt 12 ] || heap=4g
-	options="-Xms$heap -Xmx$heap -XX:+AlwaysPreTouch -XX:+UseParallelGC -Dagrona.disable.bounds.checks=true
-		-XX:+UnlockExperimentalVMOptions -XX:+TrustFinalNonStaticFields"
+	options="$options -Xms$heap -Xmx$heap -XX:+AlwaysPreTouch -XX:+UseParallelGC"
 fi
 # shellcheck disable=SC2086 # options is a list
 exec "$java" $options "$@"

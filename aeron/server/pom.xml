@@ -61,6 +61,14 @@
           <execution>
             <id>default-compile</id>
             <configuration>
+              <compileSourceRoots>
+                <root>${project.basedir}/src/main/java</root>
+                <root>${project.basedir}/../../gateway/java/src/main/java</root>
+              </compileSourceRoots>
+              <includes>
+                <include>raftrig/aeron/**/*.java</include>
+                <include>raftrig/gateway/Jit.java</include>
+              </includes>
               <!-- No numbers of lines: a comment does not make another program. -->
               <debuglevel>source</debuglevel>
             </configuration>

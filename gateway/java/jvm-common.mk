@@ -9,10 +9,8 @@ JAVA ?= java
 # The word auto stands for the options that jvm.sh chooses on each host.
 JAVA_OPTS ?= auto
 java-auto = $(filter auto,$(JAVA_OPTS))
-# With fewer than four cores per node, auto uses only the quick compiler. That is certain
-# on a local host with under 16 CPUs.
-java-small = $(and $(java-auto),$(if $(filter-out local,$(TRANSPORT)),,$(shell [ "$$(nproc)" -ge 16 ] || echo 1)))
-COLD = $(if $(java-small),$(or $(quick-cold),6s),30s)
+# The client waits for the JIT compiler itself. This is the warm-up of the connection that it then measures.
+COLD = 6s
 
 SERVER_JAR = $(BIN)/$(PRODUCT)-server.jar
 java-launcher = $(BIN)/$(PRODUCT)-jvm

@@ -22,11 +22,11 @@ for argument; do
 	previous=$argument
 done
 
+options=-XX:InitialRAMPercentage=8
 if [ "$cores" -lt 4 ]; then
-	options='-XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=0.2 -XX:+UseSerialGC -Xms256m -Xmn96m
-		-Djava.util.concurrent.ForkJoinPool.common.parallelism=2'
+	options="$options -XX:+UseSerialGC -Djava.util.concurrent.ForkJoinPool.common.parallelism=2"
 else
-	options='-XX:+UseG1GC -XX:InitialRAMPercentage=5'
+	options="$options -XX:+UseG1GC"
 fi
 if [ "$shared" = true ]; then
 	half=$(($(nproc) / 2))

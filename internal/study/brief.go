@@ -18,6 +18,7 @@ type Brief struct {
 	Dropped int64    `json:"dropped"`
 	SLO     string   `json:"slo,omitempty"`
 	Valid   bool     `json:"valid"`
+	Cold    bool     `json:"cold,omitempty"`
 	Reasons []string `json:"reasons,omitempty"`
 	Record  string   `json:"record"`
 }
@@ -32,7 +33,7 @@ func BriefOf(row ladder.Row) Brief {
 	}
 	b := Brief{
 		Mode: row.Mode, Rate: row.Offered, Threads: row.Threads, Achieved: row.Achieved, P50US: known(row.P50US), P99US: known(row.P99US),
-		Dropped: row.Dropped, SLO: row.SLO, Valid: row.Invalid() == nil, Reasons: row.Invalid(), Record: row.Record,
+		Dropped: row.Dropped, SLO: row.SLO, Valid: row.Invalid() == nil, Cold: row.Cold(), Reasons: row.Invalid(), Record: row.Record,
 	}
 	if row.Line > 0 { // a CSV file names it from its own folder
 		b.Record = row.RecordPath()

@@ -152,7 +152,7 @@ func (p *Plan) session(ctx context.Context, s *Subject, job Job) error {
 	p.show(job)
 	err := p.onCluster(ctx, s, job, func() error {
 		for fresh := true; ; fresh = false {
-			job.Load = s.warmed(ctx, job, fresh)
+			job.Load = s.awaitJIT(ctx, s.warmed(ctx, job, fresh))
 			r, err := p.measure(ctx, s, job)
 			if err != nil {
 				return err
@@ -224,6 +224,9 @@ func (p *Plan) take(r Result, began time.Time) (err error) {
 	}
 	p.add(r)
 	p.progress(&r)
+	if r.Run != nil && r.Run.Cold() != "" {
+		fmt.Fprintf(p.Notes, "%s: cold: %s\n", r.Subject.Name, r.Run.Cold())
+	}
 	return nil
 }
 

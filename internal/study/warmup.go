@@ -42,3 +42,24 @@ func (s *Subject) warmed(ctx context.Context, job Job, fresh bool) []string {
 	}
 	return append(load, "WARMUP="+cold.String())
 }
+
+// awaitJIT keeps the client from taking a WARMUP that the plan chose for the user's, which
+// would turn off its wait for the JIT compiler.
+func (s *Subject) awaitJIT(ctx context.Context, load []string) []string {
+	if !slices.ContainsFunc(load, isWarmup) || s.Knob("WARMUP") != "" {
+		return load
+	}
+	if cold, err := s.Cold(ctx); err != nil || cold <= time.Second {
+		return load
+	}
+	given := s.Knob("WARM_JIT")
+	for _, setting := range s.Settings(true) {
+		if value, ok := strings.CutPrefix(setting, "WARM_JIT="); ok && given == "" {
+			given = value
+		}
+	}
+	if given != "" && !strings.EqualFold(given, "auto") {
+		return load
+	}
+	return append(slices.Clone(load), "WARM_JIT=1")
+}

@@ -50,3 +50,21 @@ func TestWarmup(t *testing.T) {
 		}
 	}
 }
+
+func TestPlansAwaitTheJIT(t *testing.T) {
+	for name, x := range map[string]struct {
+		product coldExecutor
+		want    bool
+	}{
+		"the plan's WARMUP": {coldExecutor{cold: time.Minute}, true},
+		"auto":              {coldExecutor{cold: time.Minute, settings: []string{"WARM_JIT=auto"}}, true},
+		"the user's WARMUP": {coldExecutor{cold: time.Minute, knob: "1s"}, false},
+		"turned off":        {coldExecutor{cold: time.Minute, settings: []string{"WARM_JIT=0"}}, false},
+		"no JIT":            {coldExecutor{cold: time.Second}, false},
+	} {
+		s := Subject{Executor: x.product}
+		if got := s.awaitJIT(t.Context(), []string{"WARMUP=1s"}); slices.Contains(got, "WARM_JIT=1") != x.want {
+			t.Errorf("%s: %q", name, got)
+		}
+	}
+}

@@ -24,6 +24,7 @@ type knobs struct {
 	hdrOut, out, faults, durable  string
 	leader, metrics               int
 	degraded, inspect, preload    bool
+	warmJIT                       autoBool
 	objective
 	limits  loadgen.Limits
 	minSync time.Duration
@@ -44,6 +45,7 @@ func (c *command) register(k *knobs) {
 	f.StringVar(&k.arrival, "arrival", "uniform", "open loop: arrival process, uniform or poisson")
 	f.IntVar(&k.MaxInflight, "max-inflight", 0, "open loop: limit on outstanding requests; further requests count as dropped-by-rig (default 2 s of the offered rate, at least 1000)")
 	f.Var(seconds(&k.Warmup, 10*time.Second), "warmup", "`duration` of the warm-up")
+	f.Var(&k.warmJIT, "warm-jit", "load a JVM before the warm-up until its compilation has settled: 1, 0 or auto (unless WARMUP is given)")
 	f.Var(seconds(&k.Measure, 30*time.Second), "measure", "`duration` of the measurement window")
 	f.Var(seconds(&k.DrainTimeout, 5*time.Second), "drain-timeout", "`duration` to wait for the last replies before they count as unanswered")
 	f.StringVar(&k.pace, "pace", "auto", "how a lane waits: spin (requires a dedicated core), park or auto")
@@ -181,6 +183,9 @@ func (k *knobs) resolve(f *flag.FlagSet, p loadgen.Product) error {
 		k.Keys = loadgen.FitKeys(k.MeanSize())
 	case k.Keys < 1:
 		return loadgen.Usagef("-keys %d: expected 1 or more", k.Keys)
+	}
+	if !k.warmJIT.given {
+		k.warmJIT.on = !set["warmup"]
 	}
 	if k.Foreign && !set["leader"] {
 		k.leader = 0

@@ -96,6 +96,19 @@ func (c *command) load(ctx context.Context, args []string) error {
 			err = reserve(ctx, sys, k.Config, c.note)
 		}
 	}
+	durable := clusterOf(c.product.Name, c.topology, nodes).Durable
+	if err == nil && durable != "" && k.durable != "" && k.durable != durable {
+		err = loadgen.Usagef("the nodes run with DURABLE=%s, not %s: make stop up DURABLE=%[2]s", durable, k.durable)
+	}
+	var fleet *fault.Fleet
+	if err == nil && c.machines != "" { // it has the hosts, and this run
+		fleet, err = byFleet()
+	}
+	compilers := newCompilers(nodes)
+	if err == nil && k.warmJIT.on && compilers.undecided() {
+		fits := newWatch(c.product.Name, nodes, hosts, c.topology == "netns", fleet).space(sys, durable, k.Config)
+		nodes, err = c.warm(ctx, sys, &k, compilers, fits, *asJSON)
+	}
 	if ctx.Err() != nil {
 		return errInterrupted
 	}
@@ -126,15 +139,6 @@ func (c *command) load(ctx context.Context, args []string) error {
 		return err
 	}
 	c.estimateTraffic(base.Cluster, k.Config)
-	if is := base.Cluster.Durable; is != "" && k.durable != "" && k.durable != is {
-		return loadgen.Usagef("the nodes run with DURABLE=%s, not %s: make stop up DURABLE=%[2]s", is, k.durable)
-	}
-	var fleet *fault.Fleet
-	if c.machines != "" { // it has the hosts, and this run
-		if fleet, err = byFleet(); err != nil {
-			return err
-		}
-	}
 	watch := newWatch(c.product.Name, nodes, hosts, c.topology == "netns", fleet)
 	if err := watch.checkSpace(sys, base.Cluster.Durable, k.Config); err != nil {
 		return err
@@ -246,7 +250,10 @@ func (c *command) load(ctx context.Context, args []string) error {
 	}
 	options := loadgen.Options{
 		Second: second,
-		Begin:  begin,
+		Begin: func(started time.Time) {
+			begin(started)
+			compilers.observe(scripted, k.Warmup, func() []loadgen.NodeStatus { return c.ask(scripted, sys) })
+		},
 		Interval: func(from, to time.Time, h loadgen.Histograms) {
 			out.interval(from, to, h)
 			figures.Interval(h.Latency, h.Lag)
@@ -280,6 +287,7 @@ func (c *command) load(ctx context.Context, args []string) error {
 			mu.Lock()
 			defer mu.Unlock()
 			base.Cluster.LeaderAfter, base.Cluster.TermAfter = leader(after)
+			compilers.opened, compilers.closed = nodes, after
 			missed(&base.Cluster, after, loadgen.Leading(nodes))
 		},
 	}
@@ -319,6 +327,7 @@ func (c *command) load(ctx context.Context, args []string) error {
 	k.checkSafety(ctx, sys, c.roster.Members(), res.History, run)
 	run.Hosts = watch.shares(&run.Cluster)
 	run.Emulation = emulated.account(len(hosts))
+	run.JIT = compilers.judge(run, k.Warmup)
 	run.SLO = k.judge(run, res.Latency, res.Histograms.Reads())
 	run.Verdict = loadgen.Judge(run, k.limits)
 	run.Verdict.Notes = append(run.Verdict.Notes, k.window.Notes(run)...)

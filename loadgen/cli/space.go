@@ -16,9 +16,17 @@ const shmReserve = 128 << 20
 // checkSpace refuses a run whose requests would fill /dev/shm on a node's host. The
 // rate of a closed loop is not known in advance.
 func (w *watch) checkSpace(sys loadgen.System, durable string, cfg loadgen.Config) error {
-	grower, grows := sys.(loadgen.LogGrower)
-	if !grows || durable != record.Memory || cfg.Mode != loadgen.Open {
+	if cfg.Mode != loadgen.Open {
 		return nil
+	}
+	return w.space(sys, durable, cfg)(cfg.Scheduled(0, cfg.Warmup+cfg.Measure))
+}
+
+// space returns a check of a number of requests against what is free in /dev/shm now.
+func (w *watch) space(sys loadgen.System, durable string, cfg loadgen.Config) func(requests float64) error {
+	grower, grows := sys.(loadgen.LogGrower)
+	if !grows || durable != record.Memory {
+		return func(float64) error { return nil }
 	}
 	hosts := map[int]host.Counters{0: host.Read(w.product)}
 	if w.fleet != nil {
@@ -28,7 +36,7 @@ func (w *watch) checkSpace(sys loadgen.System, durable string, cfg loadgen.Confi
 	if cfg.Sizes != nil {
 		each = cfg.Sizes.MeanOf(grower.LogBytes)
 	}
-	return fits(hosts, float64(each)*cfg.Scheduled(0, cfg.Warmup+cfg.Measure))
+	return func(requests float64) error { return fits(hosts, float64(each)*requests) }
 }
 
 // fits checks that each host has room for perNode bytes for every server on it.

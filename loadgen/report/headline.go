@@ -33,6 +33,9 @@ func headline(w io.Writer, r *record.Run) {
 	default:
 		fmt.Fprintf(w, "   INVALID (%s)", strings.Join(codes, ", "))
 	}
+	if r.Cold() != "" {
+		fmt.Fprint(w, "   cold")
+	}
 	if o := r.Objective(); o != nil {
 		fmt.Fprintf(w, "   SLO %s", o.Word())
 	}

@@ -27,6 +27,7 @@ func Summary(out io.Writer, r *record.Run) error {
 	fmt.Fprintln(w)
 	ramp(w, r.Ramp)
 	warmup(w, r)
+	compilation(w, r)
 	conditions(w, r)
 	resources(w, r)
 	limit(w, r)
@@ -117,6 +118,14 @@ func counts(w io.Writer, r *record.Run) {
 	lost("unanswered", m.Unanswered, "no reply %d, lost with connection or leader %d", m.NoReply, m.Lost)
 	if r.Knobs.Mode == "open" {
 		lost("dropped", m.Dropped(), "cap %d, no leader %d", m.DroppedCap, m.DroppedNoLeader)
+	}
+}
+
+func compilation(w io.Writer, r *record.Run) {
+	if why := r.Cold(); why != "" {
+		fmt.Fprintf(w, "  cold: %s\n", why)
+	} else if j := r.JIT; j != nil {
+		fmt.Fprintf(w, "  JIT: warm after %g s of load; the busiest node compiled for %s of the window\n", j.WarmupS+r.Knobs.WarmupS, percent(j.BusyShare))
 	}
 }
 

@@ -88,7 +88,9 @@ func percentile(r *record.Run, rank float64) string {
 
 // judged is the verdict, with the reasons' codes.
 func judged(r *record.Run) string {
-	if r.Verdict.Valid {
+	if r.Verdict.Valid && r.Cold() != "" {
+		return "VALID cold"
+	} else if r.Verdict.Valid {
 		return "VALID"
 	}
 	text := "INVALID:"

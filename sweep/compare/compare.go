@@ -131,6 +131,9 @@ func readSet(path string, invalid bool) (rows []ladder.Row, notes []string, err 
 	if len(rows) == 0 {
 		return nil, nil, refusef("%s: no run to compare, %d were left out as INVALID (-invalid includes them)", path, left)
 	}
+	if slices.ContainsFunc(rows, ladder.Row.Cold) {
+		notes = append(notes, path+": has cold runs, which were measured before JIT compilation had settled")
+	}
 	if left > 0 {
 		notes = append(notes, fmt.Sprintf("%s: %d runs left out as INVALID", path, left))
 	}

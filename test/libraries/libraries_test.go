@@ -25,6 +25,9 @@ import (
 
 var nodes = []string{"127.0.0.11", "127.0.0.12", "127.0.0.13"}
 
+// fastStart turns off the optimizing compiler, so that no run waits for it.
+const fastStart = "auto -XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=0.2 -Xms256m -Xmn96m"
+
 // library is a product of the checkout, with a root of its own for its nodes and results.
 type library struct {
 	t                  *testing.T
@@ -60,6 +63,7 @@ func open(t *testing.T, name string) library {
 func (l library) make(args ...string) (string, error) {
 	cmd := exec.Command("make", append([]string{"--no-print-directory", "-s", "-C", l.folder}, args...)...)
 	cmd.Env = append(os.Environ(), "MAKEFLAGS=", "MAKELEVEL=", "RAFTRIG_ROOT="+l.root, "TMPDIR="+l.root)
+	cmd.Env = append(cmd.Env, "JAVA_OPTS="+fastStart)
 	out, err := cmd.CombinedOutput()
 	return string(out), err
 }
@@ -92,6 +96,9 @@ func (l library) survives(options ...string) {
 		}
 		if !slices.ContainsFunc(run.Faults, func(f record.Fault) bool { return !f.Skipped }) {
 			l.t.Errorf("%s has no fault\n%s", path, out)
+		}
+		if run.Cluster.Setting("jvm") != "" && !strings.Contains(run.Cold(), "optimizing compiler") {
+			l.t.Errorf("%s is not cold for its JVM options: %q", path, run.Cold())
 		}
 		if note := safety.Unreached(run); note != "" {
 			l.t.Errorf("%s: %s\n%s", path, note, out)

@@ -102,6 +102,8 @@ type abResult struct {
 	Slower      bool                `json:"slower"`
 	// Invalid counts the INVALID runs, which are included.
 	Invalid int `json:"invalid"`
+	// Cold counts the runs that were measured before JIT compilation had settled.
+	Cold int `json:"cold,omitempty"`
 	// Failures says which side's requests failed.
 	Failures []string `json:"failures,omitempty"`
 }
@@ -117,6 +119,9 @@ func (t *abTest) Report() (err error) {
 	for _, run := range t.runs {
 		if run.Invalid() != nil {
 			r.Invalid++
+		}
+		if run.Cold() {
+			r.Cold++
 		}
 	}
 	r.Differences, r.Pairs, _ = stats.Compare(t.runs, t.Alpha())
@@ -141,6 +146,9 @@ func (t *abTest) Report() (err error) {
 		}
 		for _, failure := range r.Failures {
 			fmt.Fprintf(t.out, "%s.\n", failure)
+		}
+		if r.Cold > 0 {
+			fmt.Fprintf(t.out, "%d of %d runs are cold: JIT compilation had not settled.\n", r.Cold, len(t.runs))
 		}
 		if r.Invalid > 0 {
 			fmt.Fprintf(t.out, "%d of %d runs are INVALID: noise widens the intervals, but the random order favors neither side.\n", r.Invalid, len(t.runs))

@@ -25,6 +25,7 @@ import java.util.regex.Pattern;
 import org.agrona.CloseHelper;
 import org.agrona.concurrent.IdleStrategy;
 import org.agrona.concurrent.NoOpLock;
+import raftrig.gateway.Jit;
 
 /** One member of the cluster: media driver, archive, consensus module and echo service in this process. */
 final class Node implements AutoCloseable {
@@ -50,6 +51,7 @@ final class Node implements AutoCloseable {
     private final Requests requests = new Requests();
     private final EchoService service;
     private final String log;
+    private final Jit jit = new Jit();
     /** The end of the status, which stays the same. */
     private final String identity;
     private final ConsensusModule.Context consensus;
@@ -308,10 +310,13 @@ final class Node implements AutoCloseable {
         // The log names a new leader only after the election; until then a node does not know it.
         boolean known = elected && leads == (says.leader() == settings.node());
         Progress.View view = progress.view();
+        Jit.Counters compiler = jit.read();
         return String.format("{\"node\":%d,\"leads\":%b,\"leader\":%d,\"term\":%d,\"applied\":%d,\"count\":%d,"
-            + "\"digest\":\"%s\",\"version\":\"aeron %s\",\"durable\":\"%s\",\"log\":\"%s\",%s}", settings.node(), known && leads,
+            + "\"digest\":\"%s\",\"version\":\"aeron %s\",\"durable\":\"%s\",\"log\":\"%s\",%s,"
+            + "\"jit\":{\"optimizing\":%b,\"compileMs\":%d,\"runnableMs\":%d}}", settings.node(), known && leads,
             known ? says.leader() : 0, says.term(), view.applied(), view.count(), Digest.text(view.digest()),
-            AeronVersion.VERSION, settings.durable().name().toLowerCase(Locale.ROOT), log, identity);
+            AeronVersion.VERSION, settings.durable().name().toLowerCase(Locale.ROOT), log, identity,
+            compiler.optimizing(), compiler.compileMs(), compiler.runnableMs());
     }
 
     @Override

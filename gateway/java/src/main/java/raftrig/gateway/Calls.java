@@ -38,6 +38,7 @@ final class Calls {
     private final String log;
     private final Map<String, String> build;
     private final Executor pool = new ThreadPoolExecutor(1, 64, 1, TimeUnit.MINUTES, new SynchronousQueue<>(), r -> Server.daemon("call", r));
+    private final Jit jit = new Jit();
     private final AtomicInteger transfers = new AtomicInteger();
     private final Semaphore changing = new Semaphore(1);
 
@@ -148,6 +149,8 @@ final class Calls {
         members.voters().forEach(id -> out.number(15, id));
         members.learners().forEach(id -> out.number(16, id));
         replica.reads().forEach(level -> out.number(18, level.number()));
+        Jit.Counters compiler = jit.read();
+        out.message(19, new Encoder().number(1, compiler.optimizing() ? 1 : 0).number(2, compiler.compileMs()).number(3, compiler.runnableMs()));
     }
 
     private int peer(long id) {

@@ -73,14 +73,16 @@ final class NodeTest {
 
     /** Otherwise every JVM would appear to have settled. */
     static void testCompilerThreadsAreFound() {
-        check(new Compilation().compilerMs() > 0, "no CPU time of a compiler thread");
+        Jit.Counters jit = new Jit().read();
+        check(jit.cpuMs() > 0 && jit.runnableMs() >= jit.cpuMs() && jit.compileMs() > 0, "no time of a compiler thread: " + jit);
+        equal(!Build.jvmOptions().contains("TieredStopAtLevel=1"), jit.optimizing());
     }
 
     static void testIdleJvmHasNotSettled() {
         Compilation seen = new Compilation();
         check(seen.second(500, 0).startsWith("JIT busy: 500 ms"), "at the start");
         equal(null, seen.second(501, 0));
-        check(seen.second(502, 100).startsWith("JIT settled: 1 ms"), "under load");
+        check(seen.second(502, 100).startsWith("JIT quiet: 1 ms"), "under load");
         equal(null, seen.second(503, 200));
         check(seen.second(503 + Compilation.BUSY_MS, 300).startsWith("JIT busy"), "on a new path");
     }

@@ -1,0 +1,79 @@
+package jit
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"raftrig/loadgen"
+	"raftrig/record"
+)
+
+// cluster has a quiet leader, a follower with these counters, and a node that is always down.
+func cluster(follower *loadgen.JITStatus) []loadgen.NodeStatus {
+	return []loadgen.NodeStatus{{Node: 1, JIT: counters(1, 1)}, {Node: 2, JIT: follower}, {Node: 3, Err: errors.New("down")}}
+}
+
+func counters(compileS, runnableS int) *loadgen.JITStatus {
+	return &loadgen.JITStatus{Optimizing: true, CompileMS: 1000 * uint64(compileS), RunnableMS: 1000 * uint64(runnableS)}
+}
+
+func TestWarmup(t *testing.T) {
+	type status = *loadgen.JITStatus
+	quiet := func(int) status { return counters(9, 9) }
+	for name, x := range map[string]struct {
+		follower   func(second int) status
+		rate, room int64
+		seconds    float64
+		cold       string
+	}{
+		"already warm":            {quiet, 2000, 0, 20, ""},
+		"no scheduler statistics": {func(s int) status { return counters(min(s, 600), 0) }, 2000, 0, 620, ""},
+		"starved compiler":        {func(s int) status { return counters(0, min(s, 100)) }, 2000, 0, 120, ""},
+		"lull":                    {func(s int) status { return counters(min(s, 10)+min(max(s-25, 0), 10), 0) }, 2000, 0, 55, ""},
+		"below the thresholds":    {quiet, 100, 0, 150, ""},
+		"restart":                 {func(s int) status { return counters(9-min(s/10, 1), 0) }, 2000, 0, 30, ""},
+		"nothing served":          {quiet, 0, 0, 30, "stopped answering"},
+		"follower exits":          {func(s int) status { return map[int]status{0: quiet(0)}[s] }, 2000, 0, 30, "stopped answering"},
+		"never settles":           {func(s int) status { return counters(s/10, 0) }, 2000, 0, 3600, "node 2 compiled for 10%"},
+		"log fills the memory":    {quiet, 2000, 25_000, 10, "full"},
+	} {
+		second, shown := 0, 0
+		got, err := Warmup{
+			Load:     func() (int64, error) { second += 5; return 5 * x.rate, nil },
+			Status:   func() []loadgen.NodeStatus { return cluster(x.follower(second)) },
+			Progress: func(time.Duration, string) { shown += 5 },
+			Room: func(answered, last int64) error {
+				if x.room > 0 && answered+last > x.room {
+					return errors.New("full")
+				}
+				return nil
+			},
+		}.Run(t.Context(), cluster(x.follower(0)))
+		if err != nil || got.WarmupS != x.seconds || shown != second-5 || (got.Cold == "") != (x.cold == "") || !strings.Contains(got.Cold, x.cold) {
+			t.Errorf("%s: %+v, %v, progress for %d s; want %g s and %q", name, got, err, shown, x.seconds, x.cold)
+		}
+	}
+}
+
+func TestInterrupted(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	if _, err := (Warmup{Load: func() (int64, error) { cancel(); return 1, nil }}).Run(ctx, nil); !errors.Is(err, context.Canceled) {
+		t.Error(err)
+	}
+}
+
+func TestCompilationInTheMeasuredWindow(t *testing.T) {
+	for _, x := range []struct {
+		busyS          int
+		scripted, cold bool
+	}{{2, false, false}, {15, false, true}, {15, true, false}} {
+		got := Judge(record.JIT{}, Span{cluster(counters(0, 0)), cluster(counters(0, x.busyS)), 30 * time.Second}, x.scripted)
+		if (got.Cold != "") != x.cold || got.BusyShare != float64(x.busyS)/30 {
+			t.Errorf("%+v: %+v", x, got)
+		}
+	}
+}

@@ -1,0 +1,83 @@
+package jit
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"raftrig/loadgen"
+	"raftrig/record"
+)
+
+const (
+	// Round is the load between two readings of the counters. Each round has new connections, so
+	// that the measured one takes no path that invalidates compiled code.
+	Round = 5 * time.Second
+	// patience is how long the cluster may serve nothing, or a node not answer.
+	patience = 30 * time.Second
+	// limit ends the wait for a compiler that never settles.
+	limit = time.Hour
+	// A lighter open loop would need many minutes for minRequests.
+	minRate, minRateBytes = 500, 1 << 20
+)
+
+// Warmup loads a cluster until compilation has settled.
+type Warmup struct {
+	// Load runs one Round, and returns the number of answered requests.
+	Load   func() (int64, error)
+	Status func() []loadgen.NodeStatus
+	// Room returns an error if another round would leave no room for the run. It gets the
+	// answered requests of all rounds and of the last one.
+	Room     func(answered, last int64) error
+	Progress func(loaded time.Duration, lacks string)
+}
+
+// Run starts from the members' current status. If it gives up, the result is cold and the
+// run can still be made.
+func (w Warmup) Run(ctx context.Context, members []loadgen.NodeStatus) (record.JIT, error) {
+	readings := [][]loadgen.NodeStatus{members}
+	var answered int64
+	var healthyAt time.Duration
+	for loaded := Round; ; loaded += Round {
+		n, err := w.Load()
+		if err != nil && !errors.Is(err, loadgen.ErrNoLeader) {
+			return record.JIT{}, fmt.Errorf("JIT warm-up: %w", err)
+		} else if ctx.Err() != nil {
+			return record.JIT{}, ctx.Err()
+		}
+		now := w.Status()
+		if answered += n; n == 0 { // an idle compiler shows nothing
+			readings = nil
+		} else if _, _, unknown := (Span{From: now, To: now}).busiest(members); unknown == 0 {
+			healthyAt = loaded
+		}
+		readings = append(readings[max(0, len(readings)-int(Window/Round)):], now)
+		lacks := Span{readings[0], now, time.Duration(len(readings)-1) * Round}.Unsettled(members, answered)
+		result := record.JIT{WarmupS: loaded.Seconds()}
+		if lacks == "" {
+			return result, nil
+		}
+		switch full := w.Room(answered, n); {
+		case full != nil:
+			lacks = full.Error()
+		case loaded-healthyAt >= patience:
+			lacks = "the cluster or one of its nodes stopped answering: see the servers' logs"
+		case loaded < limit:
+			w.Progress(loaded, lacks)
+			continue
+		}
+		result.Cold = fmt.Sprintf("JIT compilation had not settled after %.0f s: %s", loaded.Seconds(), lacks)
+		return result, nil
+	}
+}
+
+// RoundOf returns the load of a round: that of the run at its start, from a single client.
+func RoundOf(c loadgen.Config) loadgen.Config {
+	c.Warmup, c.Measure, c.Change, c.Endings = 0, Round, nil, false
+	c.Clients, c.Pace, c.History = 0, loadgen.Park, loadgen.NoHistory
+	if c.Mode == loadgen.Open {
+		c.Rate = max(c.Rate, int64(min(minRate, minRateBytes/(c.MeanSize()+1))))
+	}
+	return c
+}
