@@ -6,6 +6,7 @@ import (
 	"math"
 	"strings"
 
+	"raftrig/internal/results"
 	"raftrig/record"
 )
 
@@ -148,11 +149,13 @@ func perWrite(r *record.Run) string {
 
 // limit says whether the result is the product's or a host's.
 func limit(w io.Writer, r *record.Run) {
-	switch limited, known := r.CPULimited(); {
-	case r.BandwidthLimited():
+	switch limit := results.LimitOf(r); {
+	case limit == results.ByUnknown:
+	case limit == results.ByLink:
 		fmt.Fprintln(w, "  limited by BANDWIDTH: a link was full")
-	case !known:
-	case limited:
+	case limit == results.ByClient:
+		fmt.Fprintf(w, "  limited by the client: the product sustains at least %s req/s\n", perSecond(r.Throughput()))
+	case limit == results.ByHost:
 		fmt.Fprintf(w, "  limited by the host's CPU: the product sustains at least %s req/s\n", perSecond(r.Throughput()))
 	case r.Knobs.Mode == "closed":
 		fmt.Fprintln(w, "  limited by the product at this number of outstanding requests: the host had CPU to spare")

@@ -3,9 +3,9 @@ package report
 import (
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 
+	"raftrig/internal/results"
 	"raftrig/record"
 )
 
@@ -31,24 +31,12 @@ func LiveFigures(s record.Second, errors int64) []string {
 // Failover states how long a run's leader crashes made the system unavailable, or returns ""
 // if it has none.
 func Failover(r *record.Run) string {
-	var outages []float64
-	bound := ""
-	for _, f := range r.Faults {
-		// A step may name the leader by its number, and a crash may end without an election.
-		crash := strings.HasPrefix(f.Name(), "kill ") && (f.ElectedS != nil || strings.HasPrefix(f.Name(), "kill leader"))
-		if crash && f.Err == "" {
-			if outages = append(outages, f.OutageS); f.OutageOpen {
-				bound = ">="
-			}
-		}
-	}
-	n := len(outages)
-	if n == 0 {
+	o := results.Failover(r)
+	if !o.Known() {
 		return ""
 	}
-	slices.Sort(outages)
-	text := fmt.Sprintf("failover %s%.2f s", bound, (outages[(n-1)/2]+outages[n/2])/2)
-	if n > 1 {
+	text := fmt.Sprintf("failover %s%.2f s", map[results.Bound]string{results.AtLeast: ">="}[o.Bound], o.Median())
+	if n := len(o.Samples); n > 1 {
 		text += fmt.Sprintf(" (median of %d)", n)
 	}
 	return text

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"raftrig/internal/results"
 	"raftrig/record"
 )
 
@@ -32,7 +33,7 @@ func (w Window) Notes(r *record.Run) []string {
 	}
 	perUS := r.Throughput() * float64(writes) / float64(r.Measured.OK) / 1e6
 	perTrip, share := perUS*replicationUS(r), windowShare
-	if limited, known := r.CPULimited(); limited || !known {
+	if results.LimitOf(r) != results.ByProduct {
 		share = windowShareOnBusyHost
 	}
 	size := float64(w.Writes)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"raftrig/internal/emulation/conditions"
+	"raftrig/internal/results"
 	"raftrig/internal/results/figures"
 	"raftrig/internal/results/rank"
 	"raftrig/internal/study/survey"
@@ -115,7 +116,7 @@ func (b *board) figures() (n int) {
 	for _, class := range b.Classes {
 		for _, row := range class.Rows {
 			for _, e := range row.Entries {
-				n += min(1, len(e.values))
+				n += min(1, len(e.Samples))
 			}
 		}
 	}
@@ -135,14 +136,14 @@ func (b *board) fill(violated map[string]bool) {
 			continue
 		}
 		for i, c := range b.Columns {
-			var entries []*entry
+			var entries []*results.Score
 			for _, row := range class.Rows {
-				entries = append(entries, row.Entries[i])
+				entries = append(entries, &row.Entries[i].Score)
 			}
 			if class.Ranked() {
-				c.rank(entries)
+				c.Rank(entries)
 			}
-			c.Ranked = c.Ranked || slices.ContainsFunc(entries, func(e *entry) bool { return e.Place > 0 })
+			c.Ranked = c.Ranked || slices.ContainsFunc(entries, func(e *results.Score) bool { return e.Place > 0 })
 		}
 		if i := slices.Index(b.Columns, b.Order); i >= 0 { // rows without a place stay in alphabetical order, at the end
 			slices.SortStableFunc(class.Rows, func(x, y *boardRow) int {
@@ -212,15 +213,16 @@ func (b *board) describe() {
 	title, host := placeText(b.place)
 	b.Caption = fmt.Sprintf("%s, %s profile; %s.", title, b.runs[0].profile(), host)
 	var days []string
-	var floors []float64
+	var timed []*results.Score
+	floor := math.Inf(1)
 	for _, class := range b.Classes {
 		for _, row := range class.Rows {
 			for _, e := range row.Entries {
 				if e.from != nil && e.from.When() != "" {
 					days = append(days, e.from.Started[:10])
 				}
-				if e.floor > 0 && !slices.Contains(floors, e.floor) {
-					floors = append(floors, e.floor)
+				if e.FloorUS > 0 {
+					timed, floor = append(timed, &e.Score), min(floor, e.FloorUS)
 				}
 			}
 		}
@@ -228,9 +230,9 @@ func (b *board) describe() {
 	if days != nil {
 		b.Caption += " Measured " + strings.Join(slices.Compact([]string{slices.Min(days), slices.Max(days)}), " to ") + "."
 	}
-	if len(floors) == 1 {
-		b.Caption += " No write can commit faster than the floor of " + survey.Milliseconds(floors[0]) + "\u00a0ms."
-	} else if floors != nil {
+	if timed != nil && results.SameFloor(timed) {
+		b.Caption += " No write can commit faster than the floor of " + survey.Milliseconds(floor) + "\u00a0ms."
+	} else if timed != nil {
 		b.Caption += " The leaders were at different distances from a quorum, and latencies from different distances are not ranked."
 	}
 	b.Caption += b.failoverText

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"raftrig/internal/results"
 	"raftrig/internal/results/figures"
 	"raftrig/internal/study/survey"
 	"raftrig/record"
@@ -16,15 +17,12 @@ import (
 // boardColumn is one kind of figure in a board.
 type boardColumn struct {
 	Head, Load string
-	scoring
+	results.Scoring
 	// Ranked is set if any of its entries has a place.
 	Ranked bool
 	// entry makes the figure from a row's runs, which are newest first. It is nil if it was not measured.
 	entry func(runs []*run) *entry
 }
-
-// Descending reports whether the highest figure is the best.
-func (c *boardColumn) Descending() bool { return c.higherIsBetter }
 
 // minTailRuns is the number of runs from which a p99 is ranked. Single runs differ far more in
 // their tails than the tolerance allows for.
@@ -45,8 +43,13 @@ func (r *run) load() load {
 	return load{rate: r.Offered, arrivals: r.Settings["arrival"] + " " + r.Settings["burst"]}
 }
 
-func where(runs []*run, keep func(*run) bool) []*run {
-	return slices.DeleteFunc(slices.Clone(runs), func(x *run) bool { return !keep(x) })
+var where = results.Where[*run]
+
+func records(runs []*run) (all []*record.Run) {
+	for _, x := range runs {
+		all = append(all, x.Rec)
+	}
+	return all
 }
 
 func (r *run) valid() bool { return r.Rec.Verdict.Valid }
@@ -100,9 +103,10 @@ func (b *board) addLatencies() {
 	}
 	column := func(l load, rank float64, minRepeats int) *boardColumn {
 		return &boardColumn{
-			Head: fmt.Sprint("p", rank), Load: "at " + ladder.FormatRate(l.rate) + "/s", scoring: scoring{tie: survey.LatencyTie, minRepeats: minRepeats},
+			Head: fmt.Sprint("p", rank), Load: "at " + ladder.FormatRate(l.rate) + "/s", Scoring: results.Scoring{Tie: results.LatencyTie, MinRepeats: minRepeats},
 			entry: func(runs []*run) *entry {
-				return latencyEntry(where(runs, func(x *run) bool { return open(x) && x.load() == l }), rank)
+				e, alike := newestAlike(where(runs, func(x *run) bool { return open(x) && x.load() == l }), noneApart)
+				return e.show(results.Latency(rank, results.Valid(alike)...), survey.Milliseconds, "\u00a0ms", len(alike))
 			},
 		}
 	}
@@ -115,7 +119,7 @@ func (b *board) addLatencies() {
 
 // newestAlike returns the runs of the newest build and settings that have a VALID one, and an
 // entry that says what qualifies them. Without a VALID run, it returns no runs.
-func newestAlike(runs []*run, apart func(*run) string) (*entry, []*run) {
+func newestAlike(runs []*run, apart func(*run) string) (*entry, []*record.Run) {
 	if len(runs) == 0 {
 		return nil, nil
 	}
@@ -128,7 +132,7 @@ func newestAlike(runs []*run, apart func(*run) string) (*entry, []*run) {
 		e.noteIf(i > 0, "newer runs with another build or settings were INVALID")
 		e.noteIf(slices.ContainsFunc(valid, func(x *run) bool { return !x.sound() }), "safety not checked")
 		e.noteIf(slices.ContainsFunc(valid, func(x *run) bool { return x.Rec.Cluster.RemoteLeader() != nil }), "leader in another zone")
-		return e, alike
+		return e, records(alike)
 	}
 	return &entry{Text: "INVALID", from: runs[0]}, nil
 }
@@ -141,101 +145,74 @@ func (e *entry) noteIf(applies bool, note string) {
 	}
 }
 
-// summarize sets the texts from the values, of which made were attempted.
-func (e *entry) summarize(format func(float64) string, unit string, made int) *entry {
-	n := len(e.values)
-	if n == 0 {
-		e.Text = cmp.Or(e.Text, "-")
+// show sets the value and its texts, unless the entry is nil or has a text. made counts the attempts at a sample.
+func (e *entry) show(v results.Value, format func(float64) string, unit string, made int) *entry {
+	if e == nil || e.Text != "" {
 		return e
 	}
-	e.Text, e.Spread = format(e.Median())+unit, plural(n, "run")
-	if e.bound {
-		e.Text = "at least " + e.Text
-	}
-	if made > n {
-		e.Spread = fmt.Sprintf("%d of %d runs", n, made)
-	}
-	if n > 1 {
-		e.Spread = format(slices.Min(e.values)) + " to " + format(slices.Max(e.values)) + ", " + e.Spread
+	e.Value, e.Text = v, v.Format(func(x float64) string { return format(x) + unit })
+	e.noteIf(v.Bound == results.AtMost, "an upper bound, because the host was saturated or the client stalled")
+	if n := len(v.Samples); n > 0 {
+		if e.Spread = plural(n, "run"); made > n {
+			e.Spread = fmt.Sprintf("%d of %d runs", n, made)
+		}
+		if n > 1 {
+			e.Spread = format(v.Low()) + " to " + format(v.High()) + ", " + e.Spread
+		}
 	}
 	return e
 }
 
-func latencyEntry(runs []*run, rank float64) *entry {
-	e, alike := newestAlike(runs, noneApart)
-	if e == nil {
-		return nil
-	}
-	bounds, limited := 0, 0
-	for _, x := range where(alike, (*run).valid) {
-		p, ok := x.Rec.Latency.Figure(rank)
-		if !ok || !(p.US > 0) {
-			continue
+// searching returns the runs with which raftrig compare has looked for a ceiling. A small load is
+// one of them only if the product's search had stepped down to it.
+func (b *board) searching() map[*run]bool {
+	found, searches := map[*run]bool{}, map[string]results.Search{}
+	for _, x := range slices.Backward(b.runs) {
+		if x.Threads == results.Loads[0] {
+			searches[x.Product] = nil
 		}
-		e.values, e.floor = append(e.values, p.US), max(e.floor, float64(x.Rec.Floor())/1e3)
-		if p.AtLeast {
-			bounds++
-		}
-		if saturated, _ := x.Rec.CPULimited(); saturated || p.AtMost {
-			limited++
+		if x.Mode == "closed" && (slices.Contains(results.Loads, x.Threads) || x.Threads == searches[x.Product].Next()) {
+			found[x], searches[x.Product] = true, append(searches[x.Product], results.StepOf(x.Rec))
 		}
 	}
-	// A median is a bound once half of its runs are.
-	e.bound, e.hostLimited = bounds > 0 && 2*bounds >= len(e.values), limited > 0 && 2*limited >= len(e.values)
-	e.noteIf(e.hostLimited, "an upper bound, because the host was saturated or the client stalled")
-	return e.summarize(survey.Milliseconds, "\u00a0ms", len(alike))
+	return found
 }
 
 // addCeiling adds the ceiling as raftrig compare finds it.
 func (b *board) addCeiling() {
-	seeks := func(x *run) bool { return survey.SeeksCeiling(x.Rec) }
-	if !slices.ContainsFunc(b.runs, seeks) {
+	searching := b.searching()
+	if len(searching) == 0 {
 		return
 	}
-	c := &boardColumn{Head: "ceiling", Load: "closed loop", scoring: scoring{tie: survey.CeilingTie, higherIsBetter: true}, entry: func(runs []*run) *entry {
-		e, alike := newestAlike(where(runs, seeks), noneApart)
-		if alike == nil {
-			return e
-		}
-		var records []*record.Run
-		for _, x := range alike {
-			records = append(records, x.Rec)
-		}
-		repeats := survey.Repeats{All: survey.Replay(records)}
-		e.values, e.bound = repeats.Ceilings(), repeats.CeilingIsBound()
-		return e.summarize(survey.Rate, "/s", len(repeats.All))
+	c := &boardColumn{Head: "ceiling", Load: "closed loop", Scoring: results.Scoring{Tie: results.RateTie, HigherIsBetter: true}, entry: func(runs []*run) *entry {
+		e, alike := newestAlike(where(runs, func(x *run) bool { return searching[x] }), noneApart)
+		c := results.CeilingOf(alike, results.StepOf)
+		return e.show(c.Value, survey.Rate, "/s", c.Searches)
 	}}
 	b.Columns, b.Order = append(b.Columns, c), cmp.Or(b.Order, c)
 }
 
 // addThroughput adds the commonest other closed loop, with its CPU time per request.
 func (b *board) addThroughput() {
-	loads := commonLoads(where(b.runs, func(x *run) bool { return x.Mode == "closed" && !survey.SeeksCeiling(x.Rec) }), 0)
+	searching := b.searching()
+	loads := commonLoads(where(b.runs, func(x *run) bool { return x.Mode == "closed" && !searching[x] }), 0)
 	if len(loads) == 0 {
 		return
 	}
-	column := func(head, under string, s scoring, of func(figures.ClosedRuns) []float64, format func(float64) string, unit string) *boardColumn {
-		return &boardColumn{Head: head, Load: under, scoring: s, entry: func(runs []*run) *entry {
+	column := func(head, under string, s results.Scoring, of func(...*record.Run) results.Value, format func(float64) string, unit string) *boardColumn {
+		return &boardColumn{Head: head, Load: under, Scoring: s, entry: func(runs []*run) *entry {
 			e, alike := newestAlike(where(runs, func(x *run) bool { return x.load() == loads[0] }), func(x *run) string { return fmt.Sprint(x.Rec.Knobs.MeasureS) })
-			if e == nil {
-				return nil
-			}
-			var closed figures.ClosedRuns
-			for _, x := range alike {
-				closed.Add(x.Rec)
-			}
-			e.values = of(closed)
-			return e.summarize(format, unit, closed.Runs())
+			return e.show(of(results.Valid(alike)...), format, unit, len(alike))
 		}}
 	}
-	cost, speed := scoring{tie: survey.CeilingTie}, scoring{tie: survey.CeilingTie, higherIsBetter: true}
+	cost, speed := results.Scoring{Tie: results.RateTie}, results.Scoring{Tie: results.RateTie, HigherIsBetter: true}
 	if b.runs[0].sharesHost() {
-		speed = scoring{}
+		speed = results.Scoring{}
 	}
-	throughput := column("throughput", fmt.Sprint(loads[0].threads, " outstanding"), speed, func(c figures.ClosedRuns) []float64 { return c.Rates }, figures.ShortRate, "/s")
-	leader := column("leader CPU", "per request", cost, func(c figures.ClosedRuns) []float64 { return c.LeaderUS }, tenths, "\u00a0µs")
-	follower := column("follower CPU", "per request", cost, func(c figures.ClosedRuns) []float64 { return c.FollowerUS }, tenths, "\u00a0µs")
-	if speed.tie > 0 {
+	throughput := column("throughput", fmt.Sprint(loads[0].threads, " outstanding"), speed, results.Throughput, figures.ShortRate, "/s")
+	leader := column("leader CPU", "per request", cost, results.LeaderCPU, tenths, "\u00a0µs")
+	follower := column("follower CPU", "per request", cost, results.FollowerCPU, tenths, "\u00a0µs")
+	if speed.Tie > 0 {
 		b.Order = cmp.Or(b.Order, throughput)
 	}
 	b.Columns, b.Order = append(b.Columns, throughput, leader, follower), cmp.Or(b.Order, leader)
@@ -271,8 +248,8 @@ func (b *board) addConfirmedRate(rates []*rateRow) {
 				continue
 			}
 			if row := rates[i]; row.Rate > 0 {
-				e = &entry{from: x, values: []float64{float64(row.Rate)}, bound: row.AtLeast != ""}
-				e.summarize(formatRate, "/s", 1).Spread = row.Note
+				e = &entry{from: x}
+				e.show(results.Value{Samples: []float64{float64(row.Rate)}, Bound: results.AtLeast.If(row.AtLeast != ""), Cold: row.P50.Cold}, formatRate, "/s", 1).Spread = row.Note
 				return e
 			}
 			e = cmp.Or(e, &entry{Text: "not confirmed", from: x})
@@ -294,10 +271,10 @@ func (b *board) addFailover(all []crashSet) {
 		}
 		usual := slices.MaxFunc(sets, func(a, b crashSet) int { return cmp.Compare(sameDurability(sets, a), sameDurability(sets, b)) })
 		b.failoverText = fmt.Sprintf(" Failover is from separate runs (%s, %s).", usual.conditionsName(), usual.durability())
-		c := &boardColumn{Head: "failover", Load: "leader crash", scoring: scoring{tie: survey.LatencyTie}, entry: func(runs []*run) *entry {
+		c := &boardColumn{Head: "failover", Load: "leader crash", Scoring: results.Scoring{Tie: results.LatencyTie}, entry: func(runs []*run) *entry {
 			var e *entry
 			for _, s := range sets {
-				if s.isOf(runs[0]) && (e == nil || e.values == nil && s.enough()) {
+				if s.isOf(runs[0]) && (e == nil || !e.Known() && s.enough()) {
 					e = s.entry()
 					e.noteIf(s.durability() != usual.durability(), s.durability())
 				}
@@ -320,13 +297,10 @@ func sameDurability(sets []crashSet, s crashSet) int {
 func (s crashSet) entry() *entry {
 	e := &entry{from: s.run}
 	if !s.enough() {
-		e.Text, e.Spread = "too few crashes", fmt.Sprintf("%d of %d", len(s.crashes), search.MinCrashes)
+		e.Text, e.Spread = "too few crashes", fmt.Sprintf("%d of %d", len(s.outage.Samples), search.MinCrashes)
 		return e
 	}
-	for _, f := range s.crashes {
-		e.values, e.bound = append(e.values, f.OutageS), e.bound || f.OutageOpen
-	}
-	e.summarize(tenths, "\u00a0s", 0)
+	e.show(s.outage.Value, tenths, "\u00a0s", 0)
 	e.Spread, _, _ = strings.Cut(e.Spread, ",")
 	if s.timeout() != "" {
 		e.Spread += ", timeout " + s.timeout()

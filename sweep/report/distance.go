@@ -68,7 +68,7 @@ func chartFamily(family []*board) distance {
 		ms := b.runs[0].Rec.Conditions.RTTUS[0] / 1e3
 		for _, class := range b.Classes {
 			for _, row := range class.Rows {
-				if e := row.Entries[slices.Index(b.Columns, b.p50)]; e.values != nil && e.floor > 0 {
+				if e := row.Entries[slices.Index(b.Columns, b.p50)]; e.FloorUS > 0 {
 					points = append(points, distancePoint{e, row.Product, class.Class, ms})
 				}
 			}
@@ -103,18 +103,18 @@ func distanceChart(title string, points []distancePoint, aboveFloor bool) chart 
 			colour, marker := look(at.product)
 			p.curves = append(p.curves, curve{name: at.product, look: "solid", colour: colour, marker: marker})
 		}
-		floors[at.rttMS] = min(at.floor, cmp.Or(floors[at.rttMS], at.floor))
+		floors[at.rttMS] = min(at.FloorUS, cmp.Or(floors[at.rttMS], at.FloorUS))
 		base := 0.0
 		if aboveFloor {
-			base = at.floor
+			base = at.FloorUS
 		}
 		// A median can be just below the floor, which is a mean. It is drawn at 0.
 		y := max(0, at.Median()-base)
-		least, most = min(least, y), max(most, y, at.floor-base)
+		least, most = min(least, y), max(most, y, at.FloorUS-base)
 		c := &p.curves[len(p.curves)-1]
 		c.points = append(c.points, point{
-			x: at.rttMS, y: y, low: slices.Min(at.values) - base, high: slices.Max(at.values) - base, out: at.bound || at.hostLimited,
-			tip: fmt.Sprintf("%s at a round trip of %s ms: p50 %s (%s), floor %s ms", at.product, digits(at.rttMS, 3), at.Text, at.Spread, survey.Milliseconds(at.floor)),
+			x: at.rttMS, y: y, low: at.Low() - base, high: at.High() - base, out: !at.IsExact(),
+			tip: fmt.Sprintf("%s at a round trip of %s ms: p50 %s (%s), floor %s ms", at.product, digits(at.rttMS, 3), at.Text, at.Spread, survey.Milliseconds(at.FloorUS)),
 		})
 	}
 	marks := slices.Sorted(maps.Keys(floors))

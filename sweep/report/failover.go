@@ -4,20 +4,19 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
+	"raftrig/internal/results"
 	"raftrig/record"
 	"raftrig/sweep/search"
-	"raftrig/sweep/zone"
 )
 
 // crashSet has the leader crashes in VALID runs of one build and one set of settings.
 type crashSet struct {
-	*run    // the newest
-	crashes []record.Fault
+	*run   // the newest
+	outage results.Outage
 }
 
-func (s crashSet) enough() bool { return len(s.crashes) >= search.MinCrashes }
+func (s crashSet) enough() bool { return len(s.outage.Samples) >= search.MinCrashes }
 
 func (s crashSet) timeout() string { return s.Settings["server."+record.ElectionTimeout] }
 
@@ -33,14 +32,14 @@ func (s crashSet) isOf(x *run) bool {
 func (r *Report) crashSets() (all []crashSet) {
 	violated := r.violated()
 	runs := where(r.Runs, func(x *run) bool {
-		return x.Rec != nil && x.valid() && len(leaderCrashes(x)) > 0 && !violated[x.build()]
+		return x.Rec != nil && results.CountsFaults(x.Rec) && results.Failover(x.Rec).Known() && !violated[x.build()]
 	})
 	for _, alike := range repeats(runs, func(x *run) string { return fmt.Sprint(x.Product, x.Published) }) {
-		s := crashSet{alike[0], leaderCrashes(alike...)}
+		s := crashSet{alike[0], results.Failover(records(alike)...)}
 		i := slices.IndexFunc(all, func(o crashSet) bool { return o.Group == s.Group && o.isOf(s.run) && o.profile() == s.profile() })
 		if i < 0 {
 			all = append(all, s)
-		} else if !all[i].enough() && len(s.crashes) > len(all[i].crashes) {
+		} else if !all[i].enough() && len(s.outage.Samples) > len(all[i].outage.Samples) {
 			all[i] = s
 		}
 	}
@@ -65,7 +64,7 @@ func (r *Report) Failovers() *table {
 			continue
 		}
 		t.Rows = append(t.Rows, tableRow{
-			Label: s.Product + ", " + s.profile(), Colour: s.Colour, Tags: r.tags(s.run), Cells: append(failoverCells(s.crashes), cell{Text: cmp.Or(s.timeout(), "-")}),
+			Label: s.Product + ", " + s.profile(), Colour: s.Colour, Tags: r.tags(s.run), Cells: s.cells(),
 			More: fmt.Sprintf("%s: %s, %s front end, %s, %s", sourceName(s.Published), s.version(), s.Settings.Frontend(), s.conditionsName(), s.durability()),
 			Tip:  s.Group.Title + "; " + s.Group.Host,
 		})
@@ -73,37 +72,12 @@ func (r *Report) Failovers() *table {
 	return t
 }
 
-func leaderCrashes(runs ...*run) (crashes []record.Fault) {
-	for _, x := range runs {
-		for _, f := range x.Rec.Faults {
-			if f.Err == "" && strings.HasPrefix(f.Name(), "kill leader") {
-				crashes = append(crashes, f)
-			}
+func (s crashSet) cells() []cell {
+	cells := []cell{{Text: "too few crashes"}, {Text: "-"}, {Text: fmt.Sprint(len(s.outage.Samples))}, {Text: cmp.Or(s.timeout(), "-")}}
+	for i, v := range []results.Value{s.outage.Value, s.outage.Election} {
+		if s.enough() && v.Known() {
+			cells[i] = cell{Text: v.Format(func(s float64) string { return tenths(s) + " s" }), More: fmt.Sprintf("%.1f to %.1f s", v.Low(), v.High())}
 		}
 	}
-	return crashes
-}
-
-func failoverCells(crashes []record.Fault) []cell {
-	cells := []cell{{Text: "too few crashes"}, {Text: "-"}, {Text: fmt.Sprint(len(crashes))}}
-	if len(crashes) < search.MinCrashes {
-		return cells
-	}
-	var outages, elections []float64
-	open := ""
-	for _, f := range crashes {
-		if outages = append(outages, f.OutageS); f.OutageOpen {
-			open = " or more"
-		}
-		if f.ElectedS != nil {
-			elections = append(elections, *f.ElectedS)
-		}
-	}
-	for i, values := range [][]float64{outages, elections} {
-		if m := zone.Median(values); len(values) > 0 {
-			cells[i] = cell{Text: fmt.Sprintf("%.1f s", m), More: fmt.Sprintf("%.1f to %.1f s", slices.Min(values), slices.Max(values))}
-		}
-	}
-	cells[0].More += open
 	return cells
 }

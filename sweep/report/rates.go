@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"raftrig/internal/results"
 	"raftrig/internal/results/rank"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
@@ -19,12 +20,10 @@ type rateRow struct {
 	search.Confirmed
 	// Note qualifies the rate, or says why there is none.
 	Note string
-	// P50 and P99 are medians of the runs at the confirmed rate, in microseconds, or 0.
-	P50, P99 float64
-	// LeaderCPU and FollowerCPU are the same for CPU time per request.
-	LeaderCPU, FollowerCPU float64
-	Bar                    float64 // percent of the highest rate in its table
-	Tags                   template.HTMLAttr
+	// These are of the runs at the confirmed rate.
+	P50, P99, LeaderCPU, FollowerCPU results.Value
+	Bar                              float64 // percent of the highest rate in its table
+	Tags                             template.HTMLAttr
 }
 
 // ranking is a table of the confirmed rates of one group, SLO and class.
@@ -118,15 +117,8 @@ func newestRate(builds [][]*run, violated map[string]bool) *rateRow {
 				at = append(at, runs[j])
 			}
 		}
-		// The median of no values is NaN, which compares as false.
-		if p50, p99 := median(at, func(r *run) float64 { return r.P50US }), median(at, func(r *run) float64 { return r.P99US }); p50 > 0 && p99 > 0 {
-			row.P50, row.P99 = p50, p99
-		}
-		if leader, follower := median(at, func(r *run) float64 { return r.LeaderCPUUS }), median(at, func(r *run) float64 { return r.OtherCPUUS }); leader > 0 {
-			if row.LeaderCPU = leader; follower > 0 {
-				row.FollowerCPU = follower
-			}
-		}
+		met := records(at)
+		row.P50, row.P99, row.LeaderCPU, row.FollowerCPU = results.Latency(50, met...), results.Latency(99, met...), results.LeaderCPU(met...), results.FollowerCPU(met...)
 		notes := []string{row.Evidence()}
 		if row.AtLeast != "" {
 			notes = append(notes, row.AtLeast)
@@ -134,7 +126,7 @@ func newestRate(builds [][]*run, violated map[string]bool) *rateRow {
 		if slices.ContainsFunc(at, func(r *run) bool { return !r.sound() }) {
 			notes = append(notes, "safety not checked")
 		}
-		if slices.ContainsFunc(at, func(r *run) bool { return r.Rec.Cluster.RemoteLeader() != nil }) {
+		if row.P50.Remote {
 			notes = append(notes, "leader outside the client's zone")
 		}
 		if i > 0 {

@@ -19,6 +19,7 @@ import (
 	"strconv"
 	"strings"
 
+	"raftrig/internal/results"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
 )
@@ -256,7 +257,7 @@ var pages = template.Must(template.New("page").Funcs(template.FuncMap{
 	},
 	"plural":  plural,
 	"rate":    ladder.FormatRate,
-	"latency": formatUS,
+	"latency": func(v results.Value) string { return v.Format(formatUS) },
 	// A bar begins where the axis does.
 	"width": func(at float64) float64 { return max(0, at-2) },
 }).Parse(pageHTML + boardHTML + runHTML))

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"html/template"
 	"io/fs"
-	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -424,21 +423,6 @@ func (r *run) LoadText() string {
 		return fmt.Sprintf("%d outstanding", r.Threads)
 	}
 	return ladder.FormatRate(r.Offered) + "/s"
-}
-
-// median of a figure of runs; NaN of none.
-func median(runs []*run, of func(*run) float64) float64 {
-	var values []float64
-	for _, r := range runs {
-		if v := of(r); !math.IsNaN(v) {
-			values = append(values, v)
-		}
-	}
-	if len(values) == 0 {
-		return math.NaN()
-	}
-	slices.Sort(values)
-	return zone.Median(values)
 }
 
 // Series of the group, for its page.

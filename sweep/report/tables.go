@@ -7,8 +7,11 @@ import (
 	"math"
 	"slices"
 
+	"raftrig/internal/results"
 	"raftrig/internal/results/rank"
 	"raftrig/record"
+	"raftrig/sweep/ladder"
+	"raftrig/sweep/zone"
 )
 
 // table of figures, of which each may have a bar of its share of the column's largest.
@@ -110,13 +113,12 @@ func (r *Report) durability(runs []*run) (t table, ok bool) {
 				row.Cells = append(row.Cells, cell{Text: "-"})
 				continue
 			}
-			p50, p99 := median(runs, func(r *run) float64 { return r.P50US }), median(runs, func(r *run) float64 { return r.P99US })
-			c := cell{Text: formatUS(p99), More: "p50 " + formatUS(p50), value: p99}
+			c := cellOf(results.Latency(99, records(runs)...), formatUS)
 			if closed {
-				rate := median(runs, func(r *run) float64 { return r.Achieved })
-				c = cell{Text: digits(rate, 0), More: "p50 " + formatUS(p50), value: rate}
+				c = cellOf(results.Throughput(records(runs)...), whole(""))
 			}
-			if disk := runs[0].disk(); disk != nil {
+			c.More = "p50 " + results.Latency(50, records(runs)...).Format(formatUS)
+			if disk := runs[0].Rec.Cluster.Disk(); disk != nil {
 				c.More += ", idle fsync " + formatUS(disk.P50US)
 			}
 			row.Cells = append(row.Cells, c)
@@ -127,11 +129,12 @@ func (r *Report) durability(runs []*run) (t table, ok bool) {
 	return t, true
 }
 
-func (r *run) disk() *record.Disk {
-	if r.Rec == nil {
-		return nil
-	}
-	return r.Rec.Cluster.Disk()
+func cellOf(v results.Value, format func(float64) string) cell {
+	return cell{Text: v.Format(format), value: v.Median()}
+}
+
+func whole(unit string) func(float64) string {
+	return func(v float64) string { return digits(v, 0) + unit }
 }
 
 // Costs tabulates the servers' resource usage per request for each group and class, at the
@@ -158,25 +161,18 @@ func costs(runs []*run) table {
 	}
 	for _, name := range slices.Sorted(maps.Keys(byName)) {
 		runs := byName[name]
-		row := tableRow{Label: name, Colour: runs[0].Colour, Tags: runs[0].Tags}
-		for _, c := range []struct {
-			of   func(*run) float64
-			text func(float64) string
-		}{
-			{func(r *run) float64 { return r.LeaderCPUUS }, formatUS},
-			{func(r *run) float64 { return r.OtherCPUUS }, formatUS},
-			{func(r *run) float64 { return r.DiskB }, func(v float64) string { return digits(v, 0) + "\u00a0B" }},
-			{func(r *run) float64 { return r.NodesB }, func(v float64) string { return digits(v, 0) + "\u00a0B" }},
-			{func(r *run) float64 { return r.MemoryMB }, func(v float64) string { return digits(v, 0) + "\u00a0MB" }},
-			{func(r *run) float64 { return r.Achieved }, func(v float64) string { return digits(v, 0) }},
-		} {
-			if v := median(runs, c.of); math.IsNaN(v) {
-				row.Cells = append(row.Cells, cell{Text: "-"})
-			} else {
-				row.Cells = append(row.Cells, cell{Text: c.text(v), value: v})
-			}
+		var rows zone.Point
+		for _, x := range runs {
+			rows.Rows = append(rows.Rows, x.Row)
 		}
-		t.Rows = append(t.Rows, row)
+		size := func(unit string, of func(ladder.Row) float64) cell {
+			return cellOf(results.Value{Samples: rows.Values(of)}, whole("\u00a0"+unit))
+		}
+		t.Rows = append(t.Rows, tableRow{Label: name, Colour: runs[0].Colour, Tags: runs[0].Tags, Cells: []cell{
+			cellOf(results.LeaderCPU(records(runs)...), formatUS), cellOf(results.FollowerCPU(records(runs)...), formatUS),
+			size("B", func(r ladder.Row) float64 { return r.DiskB }), size("B", func(r ladder.Row) float64 { return r.NodesB }),
+			size("MB", func(r ladder.Row) float64 { return r.MemoryMB }), cellOf(results.Throughput(records(runs)...), whole("")),
+		}})
 	}
 	t.classify(runs[0].class(), func(column int) int { return max(1, column) }) // one scale for both kinds of CPU time
 	return t

@@ -5,13 +5,15 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"raftrig/internal/results"
 )
 
 func TestRank(t *testing.T) {
-	latency, throughput := scoring{tie: 1.05}, scoring{tie: 1.1, higherIsBetter: true}
-	// An entry is its repeats. ">" marks a lower bound, "<" a limit of the host, and "@" another floor.
+	latency, throughput := results.Scoring{Tie: 1.05}, results.Scoring{Tie: 1.1, HigherIsBetter: true}
+	// An entry is its repeats. ">" marks a lower bound, "<" a limit of the host, "*" a cold run, and "@" another floor.
 	for name, c := range map[string]struct {
-		scoring
+		results.Scoring
 		entries, want string
 	}{
 		"apart":                    {latency, "20 10 15", "2.00 3rd; 1.00 best; 1.50 2nd"},
@@ -25,23 +27,28 @@ func TestRank(t *testing.T) {
 		"a bound above the best":   {throughput, "5 40 >100", "-; -; -"},
 		"a bound below the best":   {throughput, "50 100 >20", "2.00 2nd; 1.00 best; -"},
 		"a saturated host":         {latency, "10 <30 20", "1.00 best; -; 2.00 2nd"},
-		"saturated, yet lowest":    {latency, "<10 20", "1.00 best; 2.00 2nd"},
-		"too few repeats":          {scoring{tie: 1.05, minRepeats: 3}, "10,10,10 20,20,20 30", "1.00 best; 2.00 2nd; -"},
+		"saturated, yet lowest":    {latency, "<10 20", "-; -"},
+		"cold":                     {latency, "*5 10 20", "-; 1.00 best; 2.00 2nd"},
+		"nearly equal floors":      {latency, "100 @200", "1.00 best; 2.00 2nd"},
+		"too few repeats":          {results.Scoring{Tie: 1.05, MinRepeats: 3}, "10,10,10 20,20,20 30", "1.00 best; 2.00 2nd; -"},
 		"different floors":         {latency, "10 @20", "-; -"},
 		"alone":                    {latency, "10 none", "-; -"},
-		"a column without ranking": {scoring{}, "10 20", "-; -"},
+		"a column without ranking": {results.Scoring{}, "10 20", "-; -"},
 	} {
 		var entries []*entry
+		var scores []*results.Score
 		for word := range strings.FieldsSeq(c.entries) {
-			e := &entry{bound: word[0] == '>', hostLimited: word[0] == '<', floor: float64(strings.Count(word, "@"))}
-			for text := range strings.SplitSeq(strings.TrimLeft(word, "<>@"), ",") {
+			e := new(entry)
+			e.Bound, e.Cold = map[byte]results.Bound{'>': results.AtLeast, '<': results.AtMost}[word[0]], word[0] == '*'
+			e.FloorUS = float64(strings.Count(word, "@"))
+			for text := range strings.SplitSeq(strings.TrimLeft(word, "<>@*"), ",") {
 				if v, err := strconv.ParseFloat(text, 64); err == nil {
-					e.values = append(e.values, v)
+					e.Samples = append(e.Samples, v)
 				}
 			}
-			entries = append(entries, e)
+			entries, scores = append(entries, e), append(scores, &e.Score)
 		}
-		c.rank(entries)
+		c.Rank(scores)
 		var got []string
 		for _, e := range entries {
 			if got = append(got, "-"); e.Place > 0 {
@@ -53,7 +60,7 @@ func TestRank(t *testing.T) {
 		}
 	}
 	for place, want := range map[int]string{11: "11th", 12: "12th", 21: "21st"} {
-		if got := (&entry{Place: place}).Standing(); got != want {
+		if got := (&entry{Score: results.Score{Place: place}}).Standing(); got != want {
 			t.Errorf("%s, want %s", got, want)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"raftrig/internal/results"
 	runreport "raftrig/loadgen/report"
 	"raftrig/record"
 )
@@ -27,6 +28,12 @@ type Moment struct {
 	P99US float64 `json:"p99_us"`
 	// Marks are what was done to the cluster, and what it did to itself.
 	Marks []string `json:"marks,omitempty"`
+}
+
+// MarshalJSON writes null for an unknown percentile.
+func (m Moment) MarshalJSON() ([]byte, error) {
+	type plain Moment
+	return results.Marshal(plain(m), map[string]bool{"p50_us": m.P50US == 0, "p99_us": m.P99US == 0})
 }
 
 // tenthsBelow is up to which length in seconds a picture has room for tenths of them.

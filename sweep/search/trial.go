@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"raftrig/internal/results"
 	"raftrig/record"
 )
 
@@ -56,9 +57,6 @@ var (
 	wrongCodes   = []string{"fault", "stray"}
 )
 
-// busyLane is the utilization at which a lane cannot send any faster.
-const busyLane = 0.95
-
 // Classify reduces a run to a trial, by the SLO in its record.
 func Classify(run *record.Run) Trial {
 	var o record.Objective
@@ -106,7 +104,7 @@ func ClassifyBy(run *record.Run, o record.Objective) Trial {
 		t.Outcome, t.Reason = Violated, run.Proof.Text
 	case host:
 		t.Outcome = Disturbed
-	case !wrong && (client && !overload || overload && (clientBusy(run) || slices.Contains(codes, "network"))):
+	case !wrong && (client && !overload || overload && (results.ClientBusy(run) || slices.Contains(codes, "network"))):
 		t.Outcome = Limited
 	case t.Late >= 1:
 		// This includes a lost leader or node: on a quiet host, the load caused it.
@@ -130,20 +128,6 @@ func fellBehind(run *record.Run) bool {
 	backlogS := float64(run.CarriedOver) / float64(max(1, run.Knobs.Rate))
 	median, ok := run.Latency.Figure(50)
 	return ok && backlogS > 0.01*run.MeasuredS && median.US-float64(run.Floor().Microseconds()) >= 0.4e6*backlogS
-}
-
-// clientBusy reports whether a client's lanes, or a host with only clients, had no CPU left.
-func clientBusy(run *record.Run) bool {
-	busy := func(c record.Client) bool {
-		if c.Pace == "spin" {
-			return c.Rig.LaneBusyShare >= busyLane
-		}
-		return c.Rig.LaneCPUShare >= busyLane
-	}
-	full := func(h record.HostShare) bool {
-		return h.Cores > 0 && h.Idle < 1-busyLane && len(h.Members) > 0 && slices.Max(h.Members) <= 0
-	}
-	return busy(record.Client{Pace: run.Knobs.Pace, Rig: run.Rig}) || slices.ContainsFunc(run.Clients, busy) || slices.ContainsFunc(run.Hosts, full)
 }
 
 // saturated reports whether the system fell behind the schedule. A run that ends early is

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"raftrig/internal/results"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
 )
@@ -78,6 +79,12 @@ type Point struct {
 	// Distrust are the reasons of INVALID verdicts among its runs that speak
 	// against the rig rather than the load.
 	Distrust []string `json:"distrust,omitempty"`
+}
+
+// MarshalJSON writes null for an unknown percentile, and for what depends on it.
+func (p Point) MarshalJSON() ([]byte, error) {
+	type plain Point
+	return results.Marshal(plain(p), map[string]bool{"p50_us": p.P50US == 0, "p99_us": p.P99US == 0, "ratio": p.Ratio == 0, "in_zone": p.Undecided != ""})
 }
 
 // notCarried are the reasons of a verdict by which a system does not carry a rate,
@@ -217,12 +224,7 @@ func (p Point) Values(of func(ladder.Row) float64) []float64 {
 
 // Median of values in any order; 0 of none.
 func Median(values []float64) float64 {
-	values = slices.Sorted(slices.Values(values))
-	n := len(values)
-	if n == 0 {
-		return 0
-	}
-	return (values[(n-1)/2] + values[n/2]) / 2
+	return results.Value{Samples: slices.Sorted(slices.Values(values))}.Median()
 }
 
 // Passes says whether all criteria are met.

@@ -57,16 +57,16 @@ func TestCompareRanksOnlyWhatItMeasured(t *testing.T) {
 	l.sweep(line).expect(0, `^The products are not ranked`, `!Floor:|median`)
 }
 
-// A product whose threads poll saturates the CPU, and may have the lowest latency all the same.
-func TestCompareRanksAnUpperBoundOnlyAsLowest(t *testing.T) {
-	for busy, want := range map[string]string{"slow": "the medians of slow and fast are within", "fast": "!median"} {
+// An upper bound may be far above the product's latency, so it neither wins nor ties.
+func TestCompareRanksNoUpperBound(t *testing.T) {
+	for _, busy := range []string{"slow", "fast"} {
 		l := newLab(t)
 		l.edit = func(_ study.Job, run *record.Run) {
 			if run.Product == busy {
 				run.Hosts = []record.HostShare{{Cores: 2, Idle: 0.05}}
 			}
 		}
-		l.sweep("survey -products slow,fast -rate 500 -only moderate --").expect(0, want, "^"+busy+", moderate load: .* an upper bound")
+		l.sweep("survey -products slow,fast -rate 500 -only moderate --").expect(0, "!median", "^"+busy+", moderate load: .* an upper bound")
 	}
 }
 

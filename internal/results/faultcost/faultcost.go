@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"raftrig/internal/results"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
 )
@@ -26,7 +27,7 @@ type Product struct {
 	TimeS   float64 `json:"election_timeout_s,omitempty"` // 0: not known
 	Runs    int     `json:"runs"`
 	// Violated are the runs whose answers cannot be those of a correct system, and
-	// Invalid the other INVALID ones; see counts.
+	// Invalid the other INVALID ones; see results.CountsFaults.
 	Violated []Note `json:"violated,omitempty"`
 	Invalid  []Note `json:"invalid,omitempty"`
 	// Unrecovered are the runs in which a node did not return to service. They are not
@@ -62,8 +63,10 @@ type Cost struct {
 	NotMade []string `json:"not_made,omitempty"`
 	// Ended are which nodes ended by themselves after it, each time that some did.
 	Ended []string `json:"ended,omitempty"`
+	Cold  bool     `json:"cold,omitempty"`
 	catchUp
 	medians
+	outage results.Outage
 }
 
 // Read summarizes records, or the records that CSV files name. Every error is one of the
@@ -138,43 +141,22 @@ func (d *Product) add(path string, run *record.Run) {
 	d.all, d.Files = append(d.all, run), append(d.Files, path)
 }
 
-// counts reports whether a run's figures can be trusted. A step that was not made does not
-// spoil the others, and excluding such runs would hide those in which the cluster did worst.
-func counts(run *record.Run) bool {
-	reasons := run.Verdict.Reasons
-	unmade := len(reasons) > 0 && !slices.ContainsFunc(reasons, func(r record.Reason) bool { return r.Code != "unmade" })
-	return run.Proof.State != record.Violated && run.Unrecovered() == nil && (run.Verdict.Valid || unmade)
-}
-
-// rejected is the number of runs that do not count.
-func (d *Product) rejected() (n int) {
-	for _, run := range d.all {
-		if !counts(run) {
-			n++
-		}
-	}
-	return n
-}
-
 // sum up the runs that count.
 func (d *Product) sum() {
-	none := d.rejected() == d.Runs
-	for _, run := range d.all {
-		if run.Proof.State == record.Violated || run.Unrecovered() != nil || !counts(run) && !none {
-			continue
-		}
+	runs, _ := results.FaultRuns(d.all)
+	for _, run := range runs {
 		for _, f := range run.Faults {
 			i := slices.IndexFunc(d.Faults, func(c Cost) bool { return c.Fault == f.Name() })
 			if i < 0 {
 				i = len(d.Faults)
 				d.Faults = append(d.Faults, Cost{Fault: f.Name()})
 			}
-			d.Faults[i].add(f)
+			d.Faults[i].add(run, f)
 		}
 	}
 }
 
-func (c *Cost) add(f record.Fault) {
+func (c *Cost) add(run *record.Run, f record.Fault) {
 	if f.Err != "" {
 		c.NotMade = append(c.NotMade, f.Err)
 		return
@@ -190,11 +172,10 @@ func (c *Cost) add(f record.Fault) {
 	}
 	c.note(f)
 	c.noteMedians(f)
-	put(&c.OutageS, &f.OutageS)
-	put(&c.ElectedS, f.ElectedS)
+	c.outage.Add(run, f)
+	c.OutageS, c.ElectedS, c.Open, c.Cold = c.outage.Samples, c.outage.Election.Samples, c.outage.Bound == results.AtLeast, c.outage.Cold
 	put(&c.LostS, &f.LostS)
 	put(&c.RecoveredS, f.RecoveredS)
 	put(&c.BackS, f.BackS)
 	put(&c.CaughtUpS, f.CaughtUpS)
-	c.Open = c.Open || f.OutageOpen
 }

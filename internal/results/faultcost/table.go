@@ -8,16 +8,14 @@ import (
 	"strconv"
 	"strings"
 
+	"raftrig/internal/results"
 	"raftrig/internal/text/cell"
 	runreport "raftrig/loadgen/report"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
+	"raftrig/sweep/search"
 	"raftrig/sweep/zone"
 )
-
-// publishableSamples is how often a fault must be repeated before its failover time is
-// quoted: election timeouts are random, and a median of three scatters by 0.5 s or more.
-const publishableSamples = 9
 
 // seconds with as many digits as mean something.
 func seconds(v float64) string {
@@ -134,15 +132,18 @@ func printText(w io.Writer, format string, all []*Product) error {
 			head += fmt.Sprintf(", election timeout T = %gs", d.TimeS)
 		}
 		printf("%s; times in seconds", head)
+		if slices.ContainsFunc(d.Faults, func(c Cost) bool { return c.Cold }) {
+			printf("These figures are cold: the JIT compilers had not settled.")
+		}
 		for _, n := range d.Invalid {
 			printf("INVALID, %s: %s", n.Text, n.Record)
 		}
-		if n := d.rejected(); n == d.Runs && len(d.Invalid) > 0 {
+		if n := d.Runs - len(results.Where(d.all, results.CountsFaults)); n == d.Runs && len(d.Invalid) > 0 {
 			fmt.Fprintln(w, "No run is VALID; these figures come from INVALID runs.")
 		} else if n > 0 {
 			fmt.Fprintln(w, "These figures exclude runs that are not VALID.")
 		}
-		if slices.ContainsFunc(d.all, func(run *record.Run) bool { return counts(run) && !run.Verdict.Valid }) {
+		if slices.ContainsFunc(d.all, func(run *record.Run) bool { return results.CountsFaults(run) && !run.Verdict.Valid }) {
 			fmt.Fprintln(w, "A run that is INVALID only for steps that it did not make counts for its other steps.")
 		}
 		fmt.Fprintln(w)
@@ -173,8 +174,8 @@ func printText(w io.Writer, format string, all []*Product) error {
 			}
 			printf("")
 		}
-		if slices.ContainsFunc(d.Faults, func(c Cost) bool { return len(c.OutageS) > 0 && len(c.OutageS) < publishableSamples }) {
-			printf("Medians of n samples. Use REPEATS=%d or more for figures that you publish.", publishableSamples)
+		if slices.ContainsFunc(d.Faults, func(c Cost) bool { return len(c.OutageS) > 0 && len(c.OutageS) < search.MinCrashes }) {
+			printf("Medians of n samples. Use REPEATS=%d or more for figures that you publish.", search.MinCrashes)
 		}
 		for _, c := range d.Faults {
 			if n := len(c.NotMade); n > 0 {
@@ -206,7 +207,7 @@ func (d *Product) row(c Cost) []string {
 	if len(c.OutageS) == 0 {
 		return []string{c.Fault, "0", "-", "-", "-", "-", "-", "-", "-", "-", "none"}
 	}
-	median, inT := zone.Median(c.OutageS), "-"
+	median, inT := c.outage.Median(), "-"
 	if d.TimeS > 0 {
 		inT = strconv.FormatFloat(median/d.TimeS, 'f', 1, 64)
 	}

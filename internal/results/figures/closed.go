@@ -1,9 +1,11 @@
 package figures
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
+	"raftrig/internal/results"
 	"raftrig/record"
 	"raftrig/sweep/zone"
 )
@@ -15,6 +17,8 @@ type ClosedRuns struct {
 	Rates   []float64 `json:"rates"`
 	Invalid []float64 `json:"invalid,omitempty"`
 	Conns   int       `json:"conns,omitempty"`
+	// Bound is that of Rates.
+	Bound results.Bound `json:"bound,omitempty"`
 	// LeaderUS and FollowerUS are the CPU time per request in each VALID run.
 	LeaderUS   []float64 `json:"leader_cpu_us,omitempty"`
 	FollowerUS []float64 `json:"follower_cpu_us,omitempty"`
@@ -31,10 +35,8 @@ func (a *ClosedRuns) Add(run *record.Run) {
 		a.Invalid = append(a.Invalid, run.Throughput())
 		return
 	}
-	a.Rates = append(a.Rates, run.Throughput())
-	if leader, follower, _, _, ok := run.Cost(); ok {
-		a.LeaderUS, a.FollowerUS = append(a.LeaderUS, leader), append(a.FollowerUS, follower)
-	}
+	a.Rates, a.Bound = append(a.Rates, run.Throughput()), cmp.Or(a.Bound, results.Throughput(run).Bound)
+	a.LeaderUS, a.FollowerUS = append(a.LeaderUS, results.LeaderCPU(run).Samples...), append(a.FollowerUS, results.FollowerCPU(run).Samples...)
 }
 
 // MinClosedRuns is the number of VALID closed-loop runs per cell of a throughput table.
@@ -63,9 +65,9 @@ func (a ClosedRuns) String() string {
 	case len(rates) == 0:
 		return "-"
 	case len(rates) == 1:
-		return ShortRate(rates[0]) + "/s" + note
+		return a.Bound.Mark(ShortRate(rates[0])) + "/s" + note
 	}
-	return fmt.Sprintf("%s/s (%s..%s%s)", ShortRate(zone.Median(rates)), ShortRate(slices.Min(rates)), ShortRate(slices.Max(rates)), note)
+	return fmt.Sprintf("%s/s (%s..%s%s)", a.Bound.Mark(ShortRate(zone.Median(rates))), ShortRate(slices.Min(rates)), ShortRate(slices.Max(rates)), note)
 }
 
 // cpu formats the median CPU time per request of the leader and of a follower.

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math"
 
+	"raftrig/internal/results"
 	"raftrig/internal/results/rank"
 	"raftrig/sweep/ladder"
 	"raftrig/sweep/search"
@@ -37,6 +38,8 @@ type Result struct {
 	Version         string           `json:"version"`
 	// Runs is the number of runs of all kinds.
 	Runs int `json:"runs"`
+	// Cold is set if a run was measured before its JIT compilers had settled.
+	Cold bool `json:"cold,omitempty"`
 	// Broken describes a safety violation, which voids every other result.
 	Broken string `json:"broken,omitempty"`
 	// Error says why a part could not be measured.
@@ -73,14 +76,15 @@ type RateResult struct {
 
 // HalfResult describes the run at half the confirmed rate; 0 means unknown.
 type HalfResult struct {
-	HalfP50US   float64 `json:"half_p50_us"`
-	HalfP99US   float64 `json:"half_p99_us"`
-	HalfInvalid bool    `json:"half_invalid,omitempty"`
+	HalfP50US   results.Optional `json:"half_p50_us"`
+	HalfP99US   results.Optional `json:"half_p99_us"`
+	HalfBound   results.Bound    `json:"half_bound,omitempty"`
+	HalfInvalid bool             `json:"half_invalid,omitempty"`
 	// CPU of the leader and the mean of the followers in cores, and the largest resident
 	// memory of a node.
-	LeaderCores float64 `json:"half_leader_cores"`
-	OtherCores  float64 `json:"half_other_cores"`
-	MemoryBytes int64   `json:"half_memory_bytes"`
+	LeaderCores results.Optional `json:"half_leader_cores"`
+	OtherCores  results.Optional `json:"half_other_cores"`
+	MemoryBytes int64            `json:"half_memory_bytes"`
 }
 
 // CrashResult holds the failover times of one profile.
@@ -101,13 +105,18 @@ type CrashResult struct {
 	CrashUnsupported bool `json:"crash_unsupported,omitempty"`
 }
 
+// Outage returns the stored failover time.
+func (r CrashResult) Outage() results.Value {
+	return results.Value{Samples: r.Outages, Bound: results.AtLeast.If(r.OutageOpen)}
+}
+
 // Failover formats the median and the range of the outages, and the median election time.
 func (r CrashResult) Failover() string {
 	open := ""
 	if r.OutageOpen {
 		open = " or more"
 	}
-	text := fmt.Sprintf("%.1f s (%.1f..%.1f%s", zone.Median(r.Outages), r.Outages[0], r.Outages[len(r.Outages)-1], open)
+	text := fmt.Sprintf("%.1f s (%.1f..%.1f%s", r.Outage().Median(), r.Outage().Low(), r.Outage().High(), open)
 	if len(r.Elected) > 0 {
 		text += fmt.Sprintf("; election %.1f s", zone.Median(r.Elected))
 	}

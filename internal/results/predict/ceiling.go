@@ -2,58 +2,37 @@ package predict
 
 import (
 	"math"
-	"slices"
+
+	"raftrig/internal/results"
 )
 
 // What limits a ceiling. With byHost and byUnknown it is only a lower bound.
 const (
 	byWindow  = "window"
 	bySyncs   = "syncs"
-	byProduct = "product"
-	byHost    = "host CPU"
-	byUnknown = "unknown"
+	byProduct = results.ByProduct
+	byHost    = results.ByHost
+	byUnknown = results.ByUnknown
 )
 
-func lowerBound(limit string) bool { return limit == byHost || limit == byUnknown }
+func lowerBound(limit string) bool {
+	return limit == byHost || limit == byUnknown || limit == results.ByClient
+}
 
 // plateau is the gain below which more load has found the ceiling, as in raftrig compare.
-const plateau = 1.1
+const plateau = results.RateTie
 
-// measuredCeiling returns the highest throughput of runs under one condition, and whether
-// byProduct, byHost or byUnknown has limited it. It is 0 without a VALID closed-loop run.
+// measuredCeiling returns the ceiling under one condition and its limit, or 0 without a VALID
+// closed-loop run. An open loop that sustained more refutes it.
 func measuredCeiling(runs []run) (best float64, limit string) {
-	throughput := func(r run) float64 { return r.throughput }
-	type level struct{ threads, throughput float64 }
-	var levels []level
-	saturated := false
-	closed := where(runs, func(r run) bool { return r.threads > 0 })
-	for _, repeats := range groups(closed, func(r run) Point { return Point{Rate: float64(r.threads)} }) {
-		best = max(best, median(where(repeats, func(r run) bool { return r.valid }), throughput))
-		saturated = saturated || 2*len(where(repeats, func(r run) bool { return r.cpuLimited })) >= len(repeats)
-		// A run that the host has spoiled, or whose CPU time is unknown, shows no plateau.
-		if x := median(where(repeats, func(r run) bool { return r.cpuKnown && (r.valid || r.overloaded) }), throughput); x > 0 {
-			levels = append(levels, level{float64(repeats[0].threads), x})
+	c := results.CeilingOf(where(runs, func(r run) bool { return r.threads > 0 }), func(r run) results.Step { return r.step })
+	best, limit = c.Median(), c.LimitedBy
+	for _, r := range where(runs, func(r run) bool { return r.valid && c.Known() }) {
+		if best = max(best, r.Rate); limit == byProduct && best > plateau*c.Median() {
+			limit = byUnknown
 		}
 	}
-	if best == 0 {
-		return 0, byUnknown
-	}
-	for _, r := range runs {
-		if r.valid && r.threads == 0 {
-			best = max(best, r.Rate)
-		}
-	}
-	if saturated {
-		return best, byHost
-	}
-	// Some load has come within a tenth of the best, and no load of twice that has gained more.
-	if !slices.ContainsFunc(levels, func(l level) bool { return l.throughput > plateau*best }) &&
-		slices.ContainsFunc(levels, func(l level) bool {
-			return plateau*l.throughput >= best && levels[len(levels)-1].threads >= 2*l.threads
-		}) {
-		return best, byProduct
-	}
-	return best, byUnknown
+	return best, limit
 }
 
 // Ceiling predicts the highest throughput from two times per write. Either may be nil.

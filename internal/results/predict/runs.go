@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"raftrig/internal/catalog"
+	"raftrig/internal/results"
 	"raftrig/internal/results/archive"
 	"raftrig/internal/results/rank"
 	"raftrig/record"
@@ -48,11 +49,11 @@ type run struct {
 	// settings may depend on the conditions, but not differ between runs under the same ones.
 	settings string
 	// threads is 0 in open loop.
-	threads                  int
-	throughput, p50MS, p99MS float64
+	threads      int
+	p50MS, p99MS float64
 	// overloaded means INVALID because of the load alone.
-	valid, overloaded    bool
-	cpuLimited, cpuKnown bool
+	valid, overloaded bool
+	step              results.Step
 }
 
 // Runs are records to fit or to check a fit with.
@@ -123,7 +124,7 @@ func (rs *Runs) add(file string, r *record.Run) {
 	}
 	id := r.Identity()
 	x := run{
-		product: r.Product, file: file, started: r.Started, throughput: r.Throughput(), valid: r.Verdict.Valid,
+		product: r.Product, file: file, started: r.Started, valid: r.Verdict.Valid,
 		workload: Workload{r.Cluster.Durable, id.Profile(), len(r.Cluster.Nodes), r.Knobs.Size, hostOf(r)},
 		setup:    Setup{id["version"], id.Frontend(), clientOf(r.Knobs)},
 		table:    rank.Key(id.In(rank.SameTable), "topology"),
@@ -136,16 +137,15 @@ func (rs *Runs) add(file string, r *record.Run) {
 		x.SyncMS = float64(r.Conditions.Sync(1)) / 1e6
 	}
 	x.overloaded = !x.valid && !slices.ContainsFunc(r.Verdict.Reasons, func(r record.Reason) bool { return !record.ByLoad(r.Code) })
-	x.cpuLimited, x.cpuKnown = r.CPULimited()
 	if r.Knobs.Mode == "open" {
 		x.Rate = float64(r.Knobs.Rate)
 		for rank, to := range map[float64]*float64{50: &x.p50MS, 99: &x.p99MS} {
-			if p, ok := r.Latency.Figure(rank); ok && !p.AtLeast && x.valid {
-				*to = p.US / 1e3
+			if v := results.Latency(rank, r); v.Bound != results.AtLeast && x.valid {
+				*to = v.Median() / 1e3
 			}
 		}
 	} else {
-		x.threads = r.Knobs.Threads
+		x.threads, x.step = r.Knobs.Threads, results.StepOf(r)
 	}
 	rs.all = append(rs.all, x)
 }

@@ -64,7 +64,7 @@ func (c *Strategy) next(p *product) (load, bool) {
 		crashes, crashRuns = publishedCrashes, 2*publishedCrashes/crashesPerRun
 	}
 	for _, name := range []string{stepCrash, stepStockCrash} {
-		if c.open(p, name) && len(p.crashes[crashKey{name, true}]) < crashes && p.count(name) < crashRuns {
+		if r := p.crashed(name); c.open(p, name) && (r.OutagesInvalid || len(r.Outages) < crashes) && p.count(name) < crashRuns {
 			return load{name, crashRate, 5 * time.Second}, true
 		}
 	}

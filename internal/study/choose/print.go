@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"raftrig/internal/results"
 	"raftrig/internal/results/figures"
 	"raftrig/internal/text/cell"
 	"raftrig/record"
@@ -91,6 +92,12 @@ func (p *product) summary(slo record.SLO) []string {
 	if o := p.RateSLO; o != nil {
 		add("%s: %s", o.SLO, o.Word())
 	}
+	if p.Cold {
+		add("cold: the JIT compilers had not settled, so it is not ranked")
+	}
+	if p.HalfBound == results.AtMost {
+		add("the latencies at half the rate are upper bounds: the host was saturated or the client stalled")
+	}
 	if p.Forgotten > 0 {
 		add("runs disturbed by the host or a missing node: %d", p.Forgotten)
 	}
@@ -130,8 +137,8 @@ func (p *product) row() []string {
 		if p.HalfInvalid {
 			unit += ", INVALID"
 		}
-		if p50 = ladder.FormatUS(p.HalfP50US) + unit; p.HalfP99US > 0 {
-			p99 = ladder.FormatUS(p.HalfP99US) + unit
+		if p50 = ladder.FormatUS(float64(p.HalfP50US)) + unit; p.HalfP99US > 0 {
+			p99 = ladder.FormatUS(float64(p.HalfP99US)) + unit
 		}
 	}
 	if p.LeaderCores > 0 {
@@ -141,7 +148,7 @@ func (p *product) row() []string {
 		memory = fmt.Sprintf("%d MiB", p.MemoryBytes>>20)
 	}
 	if len(p.Outages) > 0 && p.Broken == "" {
-		outage = fmt.Sprintf("%.1f s", zone.Median(p.Outages))
+		outage = p.Outage().Format(func(s float64) string { return fmt.Sprintf("%.1f s", s) })
 		if p.OutagesInvalid {
 			outage += ", INVALID"
 		}

@@ -4,23 +4,16 @@ import (
 	"cmp"
 	"errors"
 	"slices"
-	"strings"
 	"time"
 
 	"raftrig/internal/catalog"
+	"raftrig/internal/results"
 	"raftrig/internal/results/figures"
 	"raftrig/internal/results/rank"
 	"raftrig/internal/study"
 	"raftrig/record"
-	"raftrig/sweep/ladder"
 	"raftrig/sweep/search"
 )
-
-// crashKey selects the crashes of a kind of run, by whether the run was VALID.
-type crashKey struct {
-	kind  string
-	valid bool
-}
 
 // product is one that is being measured.
 type product struct {
@@ -40,16 +33,16 @@ type product struct {
 	half        *record.Run
 	peak        float64 // closed-loop throughput, for the curve
 	curve       []search.Trial
-	crashes     map[crashKey][]record.Fault
-	failed      map[string]bool // by part
-	unsupported map[string]bool // by kind
+	crashes     map[string][]*record.Run // by kind
+	failed      map[string]bool          // by part
+	unsupported map[string]bool          // by kind
 	outOfTime   bool
 }
 
 func newProduct(s *study.Subject) *product {
 	return &product{
 		Result: figures.Result{Product: s.Name}, subject: s,
-		crashes: map[crashKey][]record.Fault{}, failed: map[string]bool{}, unsupported: map[string]bool{},
+		crashes: map[string][]*record.Run{}, failed: map[string]bool{}, unsupported: map[string]bool{},
 	}
 }
 
@@ -124,6 +117,11 @@ func (c *Strategy) Add(s study.Result) bool {
 	if c.Figures != "" && run.Profile() == record.Stock && !k.stock && p.Broken == "" {
 		p.subject.End(errors.New("the servers run with the stock profile: remove PROFILE and STOCK from .env"))
 	}
+	if why := run.Cold(); why != "" && !slices.Contains(auxiliary, s.Kind) {
+		if p.Cold = true; c.Figures != "" && p.Broken == "" {
+			p.fail(errors.New("a cold run cannot be published: "+why), k.part)
+		}
+	}
 	for _, r := range run.Verdict.Reasons {
 		if r.Code == "misses" { // the workload is at fault, and a repeat would not help
 			p.fail(errors.New(r.Text), k.part)
@@ -150,14 +148,13 @@ func (c *Strategy) Add(s study.Result) bool {
 		p.search = search.New(c.Config, run.Throughput())
 		p.search.Spend(min(took, p.cold+15*time.Second)) // more than that went into the build
 	case stepCrash, stepStockCrash:
-		key := crashKey{s.Kind, run.Verdict.Valid}
-		p.crashed(s.Kind).CrashSynced = run.Cluster.Durable == record.Synced && p.subject.Knob("DURABLE") == ""
+		p.crashes[s.Kind] = append(p.crashes[s.Kind], run)
+		counted, invalid := results.FaultRuns(p.crashes[s.Kind])
+		r, o := p.crashed(s.Kind), results.Failover(counted...)
+		r.Outages, r.Elected, r.OutageOpen, r.OutagesInvalid = o.Samples, o.Election.Samples, o.Bound == results.AtLeast, invalid && o.Known()
+		r.CrashSynced = run.Cluster.Durable == record.Synced && p.subject.Knob("DURABLE") == ""
 		for _, f := range run.Faults {
-			if f.Err != "" {
-				p.crashed(s.Kind).Crash = f.Err
-			} else if strings.Contains(f.Line, "kill") {
-				p.crashes[key] = append(p.crashes[key], f)
-			}
+			r.Crash = cmp.Or(f.Err, r.Crash)
 		}
 		p.failed[k.part] = p.failed[k.part] || run.Unrecovered() != nil
 		if p.search != nil && s.Kind == stepCrash {
@@ -181,8 +178,6 @@ func (c *Strategy) conclude() {
 		if p.Broken == "" && p.subject.Problems != nil {
 			p.Error = study.OneLine(p.subject.Problems[0])
 		}
-		p.concludeCrashes(stepCrash)
-		p.concludeCrashes(stepStockCrash)
 		if c.measures(figures.PartRate) {
 			p.concludeRate()
 			p.RateSLO = c.Floor.Judge(p.Rate, p.limited())
@@ -192,7 +187,7 @@ func (c *Strategy) conclude() {
 	for _, all := range rank.Split(c.products, func(p *product) rank.Class { return p.rank }) {
 		searches := make([]*search.Search, len(all))
 		for i, p := range all {
-			if p.Confirmed != nil && p.rank.Ranked() {
+			if p.Confirmed != nil && !p.Cold && p.rank.Ranked() {
 				searches[i] = p.search
 			}
 		}
@@ -237,11 +232,10 @@ func (p *product) concludeRate() {
 		p.subject.Unfinished = p.subject.Unfinished || r.OutOfTime
 	}
 	if run := p.half; run != nil && p.Confirmed != nil && run.Knobs.Rate == r.Rate/2 {
-		row := ladder.FromRun(run)
-		// A percentile that is not known is NaN, which JSON cannot hold.
-		p.HalfP50US, p.HalfP99US, p.HalfInvalid = known(row.P50US), known(row.P99US), !run.Verdict.Valid
-		leader, other, _, _, _ := run.Cost()
-		p.LeaderCores, p.OtherCores = leader*run.Throughput()/1e6, other*run.Throughput()/1e6
+		p.HalfP50US, p.HalfP99US = results.Optional(results.Latency(50, run).Median()), results.Optional(results.Latency(99, run).Median())
+		cores := func(us results.Value) results.Optional { return results.Optional(us.Median() * run.Throughput() / 1e6) }
+		p.LeaderCores, p.OtherCores, p.HalfInvalid = cores(results.LeaderCPU(run)), cores(results.FollowerCPU(run)), !run.Verdict.Valid
+		p.HalfBound = results.Latency(50, run).Bound
 		p.MemoryBytes, _ = run.Memory()
 	}
 }
@@ -252,29 +246,6 @@ func (p *product) limited() bool {
 		return p.Confirmed.AtLeast == ""
 	}
 	return p.Met == 0 && p.Missed > 0 && !p.outOfTime
-}
-
-func known(v float64) float64 {
-	if v > 0 {
-		return v
-	}
-	return 0
-}
-
-func (p *product) concludeCrashes(name string) {
-	r, crashes := p.crashed(name), p.crashes[crashKey{name, true}]
-	if len(crashes) == 0 {
-		crashes = p.crashes[crashKey{name, false}]
-		r.OutagesInvalid = len(crashes) > 0
-	}
-	for _, f := range crashes {
-		r.Outages, r.OutageOpen = append(r.Outages, f.OutageS), r.OutageOpen || f.OutageOpen
-		if f.ElectedS != nil {
-			r.Elected = append(r.Elected, *f.ElectedS)
-		}
-	}
-	slices.Sort(r.Outages)
-	slices.Sort(r.Elected)
 }
 
 // keep stores the parts that were measured. A part that failed keeps its earlier figures.

@@ -9,10 +9,12 @@ import (
 	"slices"
 
 	"raftrig/internal/emulation/conditions"
+	"raftrig/internal/results"
 	"raftrig/internal/results/figures"
 	"raftrig/internal/results/rank"
 	"raftrig/internal/study/survey"
 	"raftrig/internal/text/cell"
+	"raftrig/record"
 )
 
 // distances writes the tables of the comparisons under the presets.
@@ -32,20 +34,20 @@ func (f files) conditions(dir, readme, results string) error {
 	return err
 }
 
-// described returns a result that has the product's version and front end.
-func (d distances) described(product string) survey.Result {
+// described returns an identity that has the product's version and front end.
+func (d distances) described(product string) record.Identity {
 	for _, preset := range conditions.PresetNames() {
 		if all := d[product][preset].All; len(all) > 0 {
-			return all[0]
+			return all[0].Identity()
 		}
 	}
-	return survey.Result{}
+	return nil
 }
 
 // write writes one table, with the libraries above the whole systems, each sorted by name.
 func (d distances) write(w io.Writer, header []string, row func(product string) []string) error {
 	rows := [][]string{header}
-	classOf := func(product string) rank.Class { return rank.Class{Frontend: d.described(product).Frontend} }
+	classOf := func(product string) rank.Class { return rank.Class{Frontend: d.described(product).Frontend()} }
 	for _, class := range rank.Tables(slices.Sorted(maps.Keys(d)), classOf) {
 		rows = append(rows, append([]string{"*" + classOf(class[0]).Title() + "*"}, make([]string, len(header)-1)...))
 		for _, product := range class {
@@ -61,13 +63,11 @@ func (d distances) writeHeadlines(w io.Writer) error {
 		header = append(header, fmt.Sprintf("%s (floor %d)", p.Name, (p.RTT+p.Sync).Milliseconds()))
 	}
 	return d.write(w, header, func(product string) []string {
-		row := []string{figures.Link(product, d.described(product).Version, "")}
+		row := []string{figures.Link(product, d.described(product)["version"], "")}
 		for _, preset := range conditions.PresetNames() {
 			text := d[product][preset].Latency()
-			if c, ok := d[product][preset].LatencyClaim(); ok {
-				text += fmt.Sprintf(" ±%.0f%%", 100*c.Tolerance)
-			} else if d[product][preset].HostLimited() {
-				text = "at most " + text
+			if tolerance, exact := survey.Tolerance(d[product][preset].P50(), results.LatencyTie); exact {
+				text += fmt.Sprintf(" ±%.0f%%", 100*tolerance)
 			}
 			row = append(row, text)
 		}

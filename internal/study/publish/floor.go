@@ -7,10 +7,10 @@ import (
 	"slices"
 
 	"raftrig/internal/emulation/conditions"
+	"raftrig/internal/results"
 	"raftrig/internal/study/survey"
 	"raftrig/record"
 	"raftrig/sweep/report"
-	"raftrig/sweep/zone"
 )
 
 // floorPreset is the conditions of the README's chart.
@@ -19,19 +19,12 @@ const floorPreset = "cross-region"
 // floorBars returns how far each library's median is above the floor, in microseconds, nearest first.
 func (d distances) floorBars() (bars []report.Bar) {
 	for _, product := range slices.Sorted(maps.Keys(d)) {
-		var above []float64
-		for _, r := range d[product][floorPreset].All {
-			if p50 := r.LoadedP50(); p50 > 0 && r.Frontend == record.Common && r.Moderate.FloorUS > 0 {
-				above = append(above, p50-r.Moderate.FloorUS)
-			}
-		}
-		if above != nil {
-			median := zone.Median(above)
-			text := fmt.Sprintf("%+.1f ms", median/1e3)
-			if d[product][floorPreset].HostLimited() {
+		if v := d[product][floorPreset].P50(); v.FloorUS > 0 && d.described(product).Frontend() == record.Common {
+			text := fmt.Sprintf("%+.1f ms", (v.Median()-v.FloorUS)/1e3)
+			if v.Bound == results.AtMost {
 				text = "≤ " + text
 			}
-			bars = append(bars, report.Bar{Label: product, Text: text, Value: median, Low: slices.Min(above), High: slices.Max(above)})
+			bars = append(bars, report.Bar{Label: product, Text: text, Value: v.Median() - v.FloorUS, Low: v.Low() - v.FloorUS, High: v.High() - v.FloorUS})
 		}
 	}
 	slices.SortStableFunc(bars, func(a, b report.Bar) int { return cmp.Compare(a.Value, b.Value) })

@@ -11,14 +11,19 @@ import (
 
 // The chart has the libraries' VALID runs under one preset, and nothing else.
 func TestFloorChart(t *testing.T) {
-	runs := func(frontend string, p50US ...float64) (results []survey.Result) {
+	runs := func(frontend string, p50US ...float64) (all []*record.Run) {
 		for _, us := range p50US {
-			results = append(results, survey.Result{Frontend: frontend, Moderate: &survey.Measurement{P50US: us, FloorUS: 22_000}})
+			all = append(all, &record.Run{
+				Knobs: record.Knobs{Mode: "open", Rate: survey.DefaultRate}, Verdict: record.Verdict{Valid: true},
+				Conditions: &record.Conditions{SyncUS: []float64{22_000}},
+				Cluster:    record.Cluster{LeaderBefore: 1, LeaderAfter: 1, Durable: record.Synced, Nodes: []record.Node{{ID: 1, Settings: map[string]string{record.Frontend: frontend}}}},
+				Latency:    record.Distribution{Count: 1000, Percentiles: []record.Percentile{{Rank: 50, US: us}}},
+			})
 		}
-		return results
+		return all
 	}
 	spoiled := runs(record.Common, 30_000, 25_000, 26_000, 90_000)
-	spoiled[3].Moderate.Invalid = []string{"others"}
+	spoiled[3].Verdict.Valid = false
 	d := distances{
 		"a":      {floorPreset: {All: spoiled, OneCore: runs(record.Common, 80_000)}},
 		"b<":     {floorPreset: {All: runs(record.Common, 21_900)}},

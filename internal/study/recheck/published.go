@@ -4,11 +4,11 @@ import (
 	"maps"
 	"slices"
 
+	"raftrig/internal/results"
 	"raftrig/internal/results/figures"
 	"raftrig/internal/study/survey"
 	"raftrig/record"
 	"raftrig/sweep/search"
-	"raftrig/sweep/zone"
 )
 
 // Filter selects figures. Without Kinds, it selects all kinds.
@@ -43,16 +43,15 @@ func Published(dir string, filter Filter) ([]*Figure, error) {
 
 func claims(d survey.Distances, kind, preset, profile string) (all []*Figure) {
 	for _, product := range slices.Sorted(maps.Keys(d)) {
-		repeats, unit := d[product][preset], "req/s"
-		c, ok := repeats.CeilingClaim()
+		repeats := d[product][preset]
+		v, tie, unit, scale := repeats.Highest(), results.RateTie, "req/s", 1.0
 		if kind == latency {
-			c, ok = repeats.LatencyClaim()
-			c.Median, unit = c.Median/1e3, "ms"
+			v, tie, unit, scale = repeats.P50(), results.LatencyTie, "ms", 1e3
 		}
-		if ok {
+		if tolerance, exact := survey.Tolerance(v, tie); exact {
 			all = append(all, &Figure{
-				Product: product, Kind: kind, Conditions: preset, Profile: profile, Unit: unit, Version: repeats.All[0].Version,
-				Published: c.Median, Low: c.Median * (1 - c.Tolerance), High: c.Median * (1 + c.Tolerance),
+				Product: product, Kind: kind, Conditions: preset, Profile: profile, Unit: unit, Version: repeats.All[0].Identity()["version"],
+				Published: v.Median() / scale, Low: v.Median() / scale * (1 - tolerance), High: v.Median() / scale * (1 + tolerance),
 			})
 		}
 	}
@@ -63,10 +62,10 @@ func claims(d survey.Distances, kind, preset, profile string) (all []*Figure) {
 // range of nine with a probability of 91%.
 func failovers(products []*figures.Product) (all []*Figure) {
 	for _, p := range products {
-		if n := len(p.Outages); n >= search.MinCrashes && !p.OutagesInvalid && !p.OutageOpen {
+		if v := p.Outage(); len(v.Samples) >= search.MinCrashes && !p.OutagesInvalid && v.IsExact() {
 			all = append(all, &Figure{
 				Product: p.Product, Kind: failover, Profile: record.Tuned, Unit: "s", Version: p.Parts[figures.PartCrashes].Version,
-				Published: zone.Median(p.Outages), Low: p.Outages[0], High: p.Outages[n-1],
+				Published: v.Median(), Low: v.Low(), High: v.High(),
 			})
 		}
 	}

@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"strings"
 
+	"raftrig/internal/results"
 	"raftrig/internal/results/figures"
 	"raftrig/internal/study/survey"
-	"raftrig/sweep/zone"
 )
 
 // result is one product in the JSON of compare or of choose.
@@ -15,25 +15,20 @@ type result struct {
 	figures.CrashResult
 }
 
-// value returns a figure in its unit, or 0 and the reason.
-func (r result) value(kind string) (v float64, why string, invalid bool) {
-	run := r.Moderate
-	switch kind {
-	case latency:
-		v = r.LoadedP50() / 1e3
-	case ceiling:
-		v, run = r.OwnCeiling(), r.Ceiling
-	case failover:
-		if r.OutagesInvalid {
-			return 0, "INVALID", true
-		} else if r.OutageOpen {
-			return 0, "the service did not resume", false
-		}
-		v, run = zone.Median(r.Outages), nil
-	}
-	switch {
-	case v > 0:
-		return v, "", false
+// value returns a figure in its unit and what qualifies it, or 0 and the reason.
+func (r result) value(kind string) (_ float64, why string, invalid bool) {
+	v := map[string]results.Value{latency: r.Moderate.P50(), ceiling: r.Highest(), failover: r.Outage()}[kind]
+	switch run := map[string]*survey.Measurement{latency: r.Moderate, ceiling: r.Ceiling}[kind]; {
+	case kind == failover && r.OutagesInvalid:
+		return 0, "INVALID", true
+	case kind == failover && r.OutageOpen:
+		return 0, "the service did not resume", false
+	case v.Cold:
+		return 0, "cold: the JIT compilers had not settled", false
+	case kind == latency && v.Known():
+		return v.Median() / 1e3, map[results.Bound]string{results.AtMost: "an upper bound on this host"}[v.Bound], false
+	case v.IsExact():
+		return v.Median(), "", false
 	case run != nil && run.Invalid != nil:
 		return 0, "INVALID (" + strings.Join(run.Invalid, ", ") + ")", true
 	case run != nil && kind == ceiling:

@@ -4,29 +4,28 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
 
+	"raftrig/internal/results"
+	"raftrig/internal/results/figures"
 	"raftrig/internal/text/cell"
 	"raftrig/record"
 )
 
-// Single runs that differ by less than these factors are called equal. They are the tolerances
-// within which results are expected to repeat.
-const latencyTie, ceilingTie = 1.05, 1.10
-
 // Report implements study.Strategy.
 func (y *Strategy) Report() error {
-	var results []Result
+	var products []Result
 	for _, s := range y.subjects {
-		results = append(results, resultOf(s))
+		products = append(products, resultOf(s))
 	}
 	if y.Format == "json" {
-		return cell.WriteJSON(y.Out, results)
+		return cell.WriteJSON(y.Out, products)
 	}
-	results = slices.DeleteFunc(results, func(r Result) bool { return cmp.Or(r.Light, r.Moderate, r.Ceiling) == nil })
-	if len(results) == 0 {
+	products = slices.DeleteFunc(products, func(r Result) bool { return cmp.Or(r.Light, r.Moderate, r.Ceiling) == nil })
+	if len(products) == 0 {
 		return nil
 	}
 	var b bytes.Buffer
@@ -36,9 +35,9 @@ func (y *Strategy) Report() error {
 		}
 		fmt.Fprintln(&b, text)
 	}
-	line(setting(results))
+	line(setting(products))
 	for _, class := range []struct{ frontend, title string }{{record.Common, "Libraries on the common front end"}, {record.Native, "Products with their own protocols"}} {
-		members := slices.DeleteFunc(slices.Clone(results), func(r Result) bool { return r.Frontend != class.frontend })
+		members := slices.DeleteFunc(slices.Clone(products), func(r Result) bool { return r.Frontend != class.frontend })
 		if len(members) == 0 {
 			continue
 		}
@@ -59,43 +58,46 @@ func (y *Strategy) Report() error {
 	return err
 }
 
-func sortKey(m *Measurement) float64 {
-	if !m.valid() || m.P50US == 0 {
-		return 1e18
-	}
-	return m.P50US
-}
+func sortKey(m *Measurement) float64 { return cmp.Or(m.P50().Median(), math.Inf(1)) }
 
-// floors returns the distinct floors of the products. A run whose leader changed has none.
-func floors(results []Result) (us []float64) {
-	for _, r := range results {
+// setting describes what all products ran under.
+func setting(products []Result) string {
+	r, floors := products[0], []float64(nil)
+	text := fmt.Sprintf("Conditions: %v, DURABLE=%s.", r.Conditions, cmp.Or(r.Durable, "unknown"))
+	if r.Conditions == nil && r.Topology == "local" {
+		return fmt.Sprintf("No emulated conditions, DURABLE=%s. On loopback, the results show only CPU cost.", cmp.Or(r.Durable, "unknown"))
+	} else if r.Conditions == nil {
+		text = fmt.Sprintf("Topology: %s, DURABLE=%s.", cmp.Or(r.Topology, "unknown"), cmp.Or(r.Durable, "unknown"))
+	}
+	for _, r := range products {
 		for _, m := range []*Measurement{r.Light, r.Moderate, r.Ceiling} {
-			if m != nil && m.FloorUS > 0 && !slices.Contains(us, m.FloorUS) {
-				us = append(us, m.FloorUS)
+			if m != nil && m.FloorUS > 0 { // a run whose leader changed has none
+				floors = append(floors, m.FloorUS)
 			}
 		}
 	}
-	return us
+	switch {
+	case floors == nil && r.Conditions == nil:
+		return text + " The floor is unknown: run raftrig node-rtt first."
+	case floors == nil:
+		return text
+	case Milliseconds(slices.Min(floors)) == Milliseconds(slices.Max(floors)):
+		return text + fmt.Sprintf(" Floor: %s.", milliseconds(floors[0]))
+	}
+	return text + fmt.Sprintf(" Floors: %s to %s.", Milliseconds(slices.Min(floors)), milliseconds(slices.Max(floors)))
 }
 
-// setting describes what all products ran under.
-func setting(results []Result) string {
-	r := results[0]
-	if r.Conditions == nil {
-		return fmt.Sprintf("No emulated conditions, DURABLE=%s. On loopback, the results show only CPU cost.", cmp.Or(r.Durable, "unknown"))
-	}
-	text := fmt.Sprintf("Conditions: %v, DURABLE=%s.", r.Conditions, cmp.Or(r.Durable, "unknown"))
-	if us := floors(results); len(us) == 1 {
-		text += fmt.Sprintf(" Floor: %s.", milliseconds(us[0]))
-	}
-	return text
-}
-
-func (y *Strategy) rows(results []Result) [][]string {
-	rows := [][]string{{"product", "at " + rate(float64(max(1, y.Rate/10))) + "/s", "at " + rate(float64(y.Rate)) + "/s", "ceiling", "limited by", "syncs", "packets", "bytes"}}
-	for _, r := range results {
-		m := cmp.Or(r.Moderate, new(Measurement))
-		rows = append(rows, []string{r.Product, latency(r.Light), latency(r.Moderate), ceilingText(r), cmp.Or(r.LimitedBy, "-"),
+func (y *Strategy) rows(products []Result) [][]string {
+	rows := [][]string{{"product", "at " + Rate(float64(max(1, y.Rate/10))) + "/s", "at " + Rate(float64(y.Rate)) + "/s", "ceiling", "limited by", "syncs", "packets", "bytes"}}
+	for _, r := range products {
+		m, name, highest := cmp.Or(r.Moderate, new(Measurement)), r.Product, r.Highest().Format(PerSecond)
+		if slices.ContainsFunc([]*Measurement{r.Light, m, r.Ceiling}, func(m *Measurement) bool { return m != nil && m.RemoteLeader }) {
+			name += figures.RemoteLeaderNote
+		}
+		if r.Ceiling != nil && !r.Ceiling.valid() {
+			highest = "INVALID"
+		}
+		rows = append(rows, []string{name, latency(r.Light), latency(r.Moderate), highest, cmp.Or(r.LimitedBy, "-"),
 			digits(m.SyncsPerWrite), digits(m.PacketsPerWrite), digits(m.BytesPerWrite)})
 	}
 	return rows
@@ -108,57 +110,44 @@ func latency(m *Measurement) string {
 	case !m.valid():
 		return "INVALID"
 	}
-	text := digits(m.P50US/1e3) + " / " + digits(m.P99US/1e3)
+	// A saturated host has a sentence of its own.
+	text := m.P50Bound.If(!m.CPULimited || m.P50Bound == results.AtLeast).Mark(Milliseconds(m.P50US)) + " / " +
+		m.P99Bound.If(!m.CPULimited || m.P99Bound == results.AtLeast).Mark(Milliseconds(m.P99US))
 	if m.FloorUS > 0 && m.P50US > 0 {
 		text += fmt.Sprintf(" (%.2f)", m.P50US/m.FloorUS)
+	}
+	if m.Cold {
+		text += ", cold"
 	}
 	return text
 }
 
-func ceilingText(r Result) string {
-	switch {
-	case r.Ceiling == nil:
-		return "-"
-	case !r.Ceiling.valid():
-		return "INVALID"
-	case r.LimitedBy != byProduct:
-		return "at least " + rate(r.Ceiling.Throughput) + "/s"
+// findings rank only exact values. The products are in the order of their medians.
+func (y *Strategy) findings(products []Result) (sentences []string) {
+	p50s := map[string]*results.Score{}
+	var scores, positions []*results.Score
+	for _, r := range products {
+		p50s[r.Product] = &results.Score{Value: r.Moderate.P50()}
+		scores, positions = append(scores, p50s[r.Product]), append(positions, &results.Score{Value: cmp.Or(r.Moderate, r.Light, r.Ceiling).P50()})
 	}
-	return rate(r.Ceiling.Throughput) + "/s"
-}
-
-// findings rank only VALID runs, and call no product slower for a figure that the host has limited.
-func (y *Strategy) findings(results []Result) (sentences []string) {
 	// Not every product can move its leader to the node that the others were measured with.
-	if len(floors(results)) > 1 {
+	if !results.SameFloor(positions) {
 		return []string{"The products are not ranked, because their leaders were at different distances from a quorum."}
 	}
-	var timed, limited, open []Result
-	for _, r := range results {
-		// A latency on a saturated host is an upper bound, which can still be the lowest.
-		if m := r.Moderate; m.valid() && m.P50US > 0 && (!m.CPULimited || timed == nil) {
-			timed = append(timed, r)
+	results.Scoring{Tie: results.LatencyTie}.Rank(scores)
+	if timed := results.Where(products, func(r Result) bool { return p50s[r.Product].Place > 0 }); len(timed) > 0 {
+		best, last := results.Where(timed, func(r Result) bool { return p50s[r.Product].Place == 1 }), timed[len(timed)-1].Product
+		text := fmt.Sprintf("the medians of %s are within 5%%", names(timed))
+		if len(best) < len(timed) {
+			text = fmt.Sprintf("the median is lowest with %s (%s); %s takes %.2f times as long", names(best), milliseconds(best[0].Moderate.P50US), last, p50s[last].Ratio)
 		}
-		if r.Ceiling.valid() && r.LimitedBy == byProduct {
-			limited = append(limited, r)
-		} else if r.Ceiling.valid() {
-			open = append(open, r)
-		}
+		sentences = append(sentences, fmt.Sprintf("At %s req/s, %s.", Rate(float64(y.Rate)), text))
 	}
-	if len(timed) > 1 { // they are in the order of their medians
-		first, last := timed[0].Moderate.P50US, timed[len(timed)-1]
-		best := slices.DeleteFunc(slices.Clone(timed), func(r Result) bool { return r.Moderate.P50US > latencyTie*first })
-		at := fmt.Sprintf("At %s req/s, ", rate(float64(y.Rate)))
-		if len(best) == len(timed) {
-			sentences = append(sentences, fmt.Sprintf("%sthe medians of %s are within 5%%.", at, names(timed)))
-		} else {
-			sentences = append(sentences, fmt.Sprintf("%sthe median is lowest with %s (%s); %s takes %.2f times as long.",
-				at, names(best), milliseconds(first), last.Product, last.Moderate.P50US/first))
-		}
-	}
+	limited := results.Where(products, func(r Result) bool { return r.Highest().IsExact() })
+	open := results.Where(products, func(r Result) bool { return r.Highest().Bound == results.AtLeast })
 	for _, r := range limited {
-		text := fmt.Sprintf("%s levels off at %s req/s with CPU to spare", r.Product, rate(r.Ceiling.Throughput))
-		if above := slices.DeleteFunc(slices.Concat(limited, open), func(o Result) bool { return o.Ceiling.Throughput <= ceilingTie*r.Ceiling.Throughput }); len(above) > 0 {
+		text := fmt.Sprintf("%s levels off at %s req/s with CPU to spare", r.Product, Rate(r.Ceiling.Throughput))
+		if above := slices.DeleteFunc(slices.Concat(limited, open), func(o Result) bool { return o.Ceiling.Throughput <= results.RateTie*r.Ceiling.Throughput }); len(above) > 0 {
 			text += ", below " + names(above)
 		}
 		sentences = append(sentences, text+".")
@@ -170,8 +159,8 @@ func (y *Strategy) findings(results []Result) (sentences []string) {
 }
 
 // windows name the settings that have limited a product.
-func windows(results []Result) (sentences []string) {
-	for _, r := range results {
+func windows(products []Result) (sentences []string) {
+	for _, r := range products {
 		if r.Window != "" {
 			sentences = append(sentences, r.Product+": "+r.Window+".")
 		}
@@ -180,8 +169,8 @@ func windows(results []Result) (sentences []string) {
 }
 
 // rejections say why figures are missing from the table, or from the findings.
-func rejections(results []Result) (sentences []string) {
-	for _, r := range results {
+func rejections(products []Result) (sentences []string) {
+	for _, r := range products {
 		for i, m := range []*Measurement{r.Light, r.Moderate, r.Ceiling} {
 			run := []string{"light load", "moderate load", "ceiling"}[i]
 			if m != nil && !m.valid() {
@@ -194,9 +183,9 @@ func rejections(results []Result) (sentences []string) {
 	return sentences
 }
 
-func names(results []Result) string {
+func names(products []Result) string {
 	var all []string
-	for _, r := range results {
+	for _, r := range products {
 		all = append(all, r.Product)
 	}
 	if n := len(all) - 1; n > 0 {
@@ -216,9 +205,13 @@ func digits(v float64) string {
 	return strconv.FormatFloat(v, 'g', 3, 64)
 }
 
-func milliseconds(us float64) string { return digits(us/1e3) + " ms" }
+// Milliseconds formats a latency as the tables do, without its unit.
+func Milliseconds(us float64) string { return digits(us / 1e3) }
+func milliseconds(us float64) string { return Milliseconds(us) + " ms" }
 
-func rate(perS float64) string {
+// PerSecond formats a throughput as the tables do, and Rate omits the unit.
+func PerSecond(perS float64) string { return Rate(perS) + "/s" }
+func Rate(perS float64) string {
 	if perS >= 1000 {
 		return digits(perS/1e3) + "k"
 	}

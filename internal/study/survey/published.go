@@ -31,30 +31,20 @@ func ReadPublished(dir string) (tuned, stock Distances, err error) {
 
 // read adds an archive's runs under presets. Those on one core have that in their path.
 func (d Distances) read(path string) error {
-	type set struct {
-		product, preset string
-		oneCore         bool
-	}
-	runs := map[set][]*record.Run{}
-	err := archive.Records(path, func(name string, run *record.Run, err error) error {
-		if err == nil && run.Conditions != nil && run.Conditions.Preset != "" {
-			key := set{run.Product, run.Conditions.Preset, strings.Contains(filepath.Base(path)+name, "one-core")}
-			runs[key] = append(runs[key], run)
+	return archive.Records(path, func(name string, run *record.Run, err error) error {
+		if err != nil || run.Conditions == nil || run.Conditions.Preset == "" {
+			return err
 		}
-		return err
-	})
-	for key, runs := range runs {
-		product, preset := key.product, key.preset
-		if d[product] == nil {
-			d[product] = map[string]Repeats{}
+		if d[run.Product] == nil {
+			d[run.Product] = map[string]Repeats{}
 		}
-		r := d[product][preset]
-		if key.oneCore {
-			r.OneCore = Replay(runs)
+		r := d[run.Product][run.Conditions.Preset]
+		if strings.Contains(filepath.Base(path)+name, "one-core") {
+			r.OneCore = append(r.OneCore, run)
 		} else {
-			r.All = Replay(runs)
+			r.All = append(r.All, run)
 		}
-		d[product][preset] = r
-	}
-	return err
+		d[run.Product][run.Conditions.Preset] = r
+		return nil
+	})
 }

@@ -6,45 +6,28 @@ import (
 	"math"
 	"slices"
 
-	"raftrig/internal/study"
+	"raftrig/internal/results"
 	"raftrig/record"
-	"raftrig/sweep/engine"
-	"raftrig/sweep/ladder"
-	"raftrig/sweep/zone"
 )
 
-// Repeats are one product's results from several comparisons under equal conditions.
+// Repeats are one product's runs from several comparisons at DefaultRate under equal conditions.
 type Repeats struct {
 	// All had the whole host, and OneCore had everything pinned to one core.
-	All, OneCore []Result
+	All, OneCore []*record.Run
 }
 
-// Replay returns the results of the comparisons at DefaultRate that made these runs of one
-// product. A comparison's runs follow each other in the order of Parts.
-func Replay(runs []*record.Run) (results []Result) {
-	runs = slices.SortedFunc(slices.Values(runs), func(a, b *record.Run) int { return a.Started.Compare(b.Started) })
-	var groups [][]study.Result
-	last := math.MaxInt
-	for _, run := range runs {
-		kind, place := ceiling, 2+run.Knobs.Threads
-		if run.Knobs.Mode == "open" {
-			if place = slices.Index([]int64{DefaultRate / 10, DefaultRate}, run.Knobs.Rate); place < 0 {
-				continue
-			}
-			kind = Parts[place]
-		}
-		if place <= last {
-			groups = append(groups, nil)
-		}
-		group := &groups[len(groups)-1]
-		*group, last = append(*group, study.Result{Result: engine.Result{Run: run, Row: ladder.FromRun(run)}, Kind: kind}), place
-	}
-	for _, group := range groups {
-		r := Result{Product: group[0].Product}
-		r.add(group)
-		results = append(results, r)
-	}
-	return results
+func at(rate int64, runs []*record.Run) []*record.Run {
+	return results.Where(runs, func(r *record.Run) bool { return r.Knobs.Mode == "open" && r.Knobs.Rate == rate })
+}
+
+// P50 is that at the moderate load.
+func (r Repeats) P50() results.Value {
+	return results.Latency(50, results.Valid(at(DefaultRate, r.All))...)
+}
+
+// Highest is the ceiling.
+func (r Repeats) Highest() results.Value {
+	return results.CeilingOf(results.Where(r.All, func(r *record.Run) bool { return r.Knobs.Mode == "closed" }), results.StepOf).Value
 }
 
 // RepeatsHeader names the cells of Repeats.Cells.
@@ -53,92 +36,60 @@ var RepeatsHeader = []string{"p50 at 200/s", "p50 at 2k/s", "p99", "p50 over flo
 // Cells formats the medians of the VALID runs, and how far the others were from them. A
 // distance beyond the tolerance is bold.
 func (r Repeats) Cells() []string {
-	loaded, pinned := figures(r.All, Result.LoadedP50), figures(r.OneCore, Result.LoadedP50)
+	made, p50, pinned := at(DefaultRate, r.All), r.P50(), Repeats{All: r.OneCore}.P50()
+	valid := results.Valid(made)
 	cells := []string{
-		digits(middle(r.All, func(r Result) float64 { return p50(r.Light) }) / 1e3), r.Latency(),
-		digits(r.loaded(func(m *Measurement) float64 { return m.P99US }) / 1e3),
-		digits(r.loaded(func(m *Measurement) float64 { return m.P50US / cmp.Or(m.FloorUS, math.Inf(1)) })),
-		"-", "-", r.Ceiling(),
-		digits(r.loaded(func(m *Measurement) float64 { return m.SyncsPerWrite })),
-		digits(r.loaded(func(m *Measurement) float64 { return m.PacketsPerWrite })),
-		digits(r.loaded(func(m *Measurement) float64 { return m.BytesPerWrite })),
+		results.Latency(50, results.Valid(at(DefaultRate/10, r.All))...).Format(Milliseconds), r.Latency(),
+		results.Latency(99, valid...).Format(Milliseconds), digits(p50.Median() / cmp.Or(p50.FloorUS, math.Inf(1))), "-", "-", r.Ceiling(),
+		results.Of(valid, func(r *record.Run) float64 { return r.PerWrite().Syncs }).Format(digits),
+		results.Of(valid, func(r *record.Run) float64 { return r.PerWrite().Packets }).Format(digits),
+		results.Of(valid, func(r *record.Run) float64 { return r.PerWrite().Bytes }).Format(digits),
 	}
-	if len(loaded) > 1 {
-		cells[4] = distance(loaded, zone.Median(loaded), latencyTie)
+	if len(p50.Samples) > 1 {
+		cells[4] = distance(p50.Samples, p50.Median(), results.LatencyTie)
 	}
-	if made := len(slices.DeleteFunc(slices.Clone(r.All), func(r Result) bool { return r.Moderate == nil })); made > len(loaded) {
-		cells[4] += fmt.Sprintf(", %d of %d VALID", len(loaded), made)
-	} else if made > 1 {
-		cells[4] += fmt.Sprintf(", n=%d", made)
+	if n := len(p50.Samples); len(made) > n {
+		cells[4] += fmt.Sprintf(", %d of %d VALID", n, len(made))
+	} else if n > 1 {
+		cells[4] += fmt.Sprintf(", n=%d", n)
 	}
-	if len(loaded) > 0 && len(pinned) > 0 {
-		cells[5] = distance(pinned, zone.Median(loaded), latencyTie)
-	} else if len(pinned) == 0 && len(r.OneCore) > 0 {
+	if p50.Known() && pinned.Known() {
+		cells[5] = distance(pinned.Samples, p50.Median(), results.LatencyTie)
+	} else if !pinned.Known() && len(r.OneCore) > 0 {
 		cells[5] = "**INVALID**"
 	}
 	return cells
 }
 
-// Latency formats the median p50 at the moderate load, in milliseconds.
+// Latency formats P50 in milliseconds.
 func (r Repeats) Latency() string {
-	if len(r.All) > 0 && len(figures(r.All, Result.LoadedP50)) == 0 {
+	if len(r.All) > 0 && !r.P50().Known() {
 		return "INVALID"
 	}
-	return digits(middle(r.All, Result.LoadedP50) / 1e3)
+	return r.P50().Format(Milliseconds)
 }
 
-// Ceiling formats the median ceiling. It is the product's only if it was in every comparison
-// that had the whole host, and is then followed by how far those and the pinned ones agree.
+// Ceiling formats Highest. An exact one is followed by how far its samples and the pinned ones agree.
 func (r Repeats) Ceiling() string {
-	all, own := r.Ceilings(), figures(r.All, Result.OwnCeiling)
-	switch {
-	case len(all) == 0:
-		return "-"
-	case r.CeilingIsBound():
-		return "at least " + rate(zone.Median(all)) + "/s"
+	c, pinned := r.Highest(), Repeats{All: r.OneCore}.Highest()
+	text, all := c.Format(PerSecond), c.Samples
+	if pinned.IsExact() {
+		all = slices.Concat(all, pinned.Samples)
 	}
-	text := rate(zone.Median(all)) + "/s"
-	if own = append(own, figures(r.OneCore, Result.OwnCeiling)...); len(own) > 1 {
-		text += fmt.Sprintf(" (%s, n=%d)", distance(own, zone.Median(all), ceilingTie), len(own))
+	if c.IsExact() && len(all) > 1 {
+		text += fmt.Sprintf(" (%s, n=%d)", distance(all, c.Median(), results.RateTie), len(all))
 	}
 	return text
 }
 
-// CeilingIsBound reports whether something other than the product set the ceiling in some comparison.
-func (r Repeats) CeilingIsBound() bool {
-	return len(figures(r.All, Result.OwnCeiling)) < len(r.Ceilings())
-}
-
-func p50(m *Measurement) float64 {
-	if !m.valid() {
-		return 0
+// Tolerance is the relative distance within which a rerun agrees with a published value, if that
+// is exact: one and a half times that of the farthest sample, in whole percent, and at least a tie.
+func Tolerance(v results.Value, tie float64) (_ float64, exact bool) {
+	percent := math.Round(100 * (tie - 1))
+	for _, x := range v.Samples {
+		percent = max(percent, math.Ceil(150*math.Abs(x/v.Median()-1)))
 	}
-	return m.P50US
-}
-
-// loaded returns the median of a figure of the VALID runs at the moderate load.
-func (r Repeats) loaded(of func(*Measurement) float64) float64 {
-	return middle(r.All, func(r Result) float64 {
-		if !r.Moderate.valid() {
-			return 0
-		}
-		return of(r.Moderate)
-	})
-}
-
-// figures returns the values that are not 0.
-func figures(results []Result, of func(Result) float64) (values []float64) {
-	for _, r := range results {
-		if v := of(r); v > 0 {
-			values = append(values, v)
-		}
-	}
-	slices.Sort(values) // so that distance breaks a tie in the same way in any order
-	return values
-}
-
-func middle(results []Result, of func(Result) float64) float64 {
-	return zone.Median(figures(results, of))
+	return percent / 100, v.IsExact()
 }
 
 // distance formats the largest relative distance of the values from center.

@@ -1,6 +1,7 @@
 package survey
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"testing"
@@ -20,12 +21,12 @@ type made struct {
 	invalid bool
 }
 
-func replayed(all ...made) []Result {
+func replayed(all ...made) []*record.Run {
 	var runs []*record.Run
 	for i, m := range all {
 		run := &record.Run{
 			Product: "a", Started: time.Unix(int64(i), 0), MeasuredS: 1, Knobs: record.Knobs{Mode: "closed", Threads: m.threads},
-			Measured: record.Counters{OK: int64(m.value)}, Hosts: []record.HostShare{{Cores: 2, Idle: m.idle}}, Verdict: record.Verdict{Valid: !m.invalid},
+			Measured: record.Counters{OK: int64(m.value)}, Hosts: []record.HostShare{{Cores: 2, Idle: cmp.Or(m.idle, 0.5)}}, Verdict: record.Verdict{Valid: !m.invalid},
 		}
 		if m.rate > 0 {
 			h, latency := hdrhistogram.New(1, int64(time.Minute), 4), int64(m.value*1e6)
@@ -35,7 +36,7 @@ func replayed(all ...made) []Result {
 		runs = append(runs, run)
 	}
 	slices.Reverse(runs)
-	return Replay(runs)
+	return runs
 }
 
 func TestRepeats(t *testing.T) {
@@ -50,6 +51,7 @@ func TestRepeats(t *testing.T) {
 			"22|25|25|-|+4.0%, n=3|+2.0%|5k/s (+4.0%, n=4)"},
 		"disagree": {slices.Concat(full(25, 5000, 0.5), full(20, 6000, 0.5), full(25, 5000, 0.5)), full(30, 1000, 0.1),
 			"22|25|25|-|**-20.0%**, n=3|**+20.0%**|5k/s (**+20.0%**, n=3)"},
+		"an upper bound":  {[]made{{rate: 2000, value: 25, idle: 0.1}}, nil, "-|at most 25|at most 25|-|-|-|-"},
 		"once by the CPU": {slices.Concat(full(25, 5000, 0.5), full(25, 5000, 0.1)), nil, "22|25|25|-|+0.0%, n=2|-|at least 5k/s"},
 		"INVALID runs and other rates do not count": {
 			[]made{{rate: 2000, value: 25}, {rate: 2000, value: 90, invalid: true}, {rate: 5000, value: 90}, {rate: 2000, value: 25}},

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"raftrig/internal/results"
 	"raftrig/internal/study"
-	"raftrig/record"
 )
 
 // Kinds of runs. A ceiling run's kind ends in its number of outstanding requests.
@@ -29,16 +29,6 @@ const (
 	DefaultRate   = 2000
 	DefaultWindow = 10 * time.Second
 )
-
-// outstanding are the closed-loop loads that look for the ceiling. At a distance, throughput
-// grows with them until the product's window or the CPU is full.
-var outstanding = []int{256, 1024, 4096, 16384}
-
-// plateau is the gain in throughput below which four times the load has found the ceiling.
-const plateau = 1.1
-
-// queued is the median latency, in floors, from which requests count as queued.
-const queued = 3
 
 // Strategy measures each product on one fresh cluster.
 type Strategy struct {
@@ -85,52 +75,22 @@ func (y *Strategy) next(done []study.Result) (study.Job, bool) {
 		}
 		ceilings = ceilings[1:]
 	}
-	if !y.measures(ceiling) || len(ceilings) == len(outstanding) || limitOf(ceilings) != "" {
+	next := searchOf(ceilings).Next()
+	if !y.measures(ceiling) || next == 0 {
 		return study.Job{}, false
 	}
-	threads := strconv.Itoa(outstanding[len(ceilings)])
+	threads := strconv.Itoa(next)
 	return study.Job{Kind: ceiling + "-" + threads, Load: []string{"MODE=closed", "THREADS=" + threads, "WARMUP=1s", "MEASURE=" + (y.Window / 2).String()}}, true
 }
 
 func (y *Strategy) measures(part string) bool { return y.Only == nil || slices.Contains(y.Only, part) }
 
-// What has limited a ceiling.
-const (
-	byProduct = "product"
-	byCPU     = "host CPU"
-	// byNetwork means that an emulated link was full.
-	byNetwork = "bandwidth"
-	// byUnknown means that throughput still grew with the largest load that gave a VALID run.
-	byUnknown = "unknown"
-)
-
-// limitOf returns what has limited these closed-loop runs, or "" if more load may reach more.
-func limitOf(runs []study.Result) string {
-	if len(runs) == 0 {
-		return ""
+// searchOf returns the steps of a subject's closed-loop runs.
+func searchOf(runs []study.Result) (s results.Search) {
+	for _, r := range runs {
+		s = append(s, results.StepOf(r.Run))
 	}
-	last := runs[len(runs)-1]
-	limited, known := last.CPULimited()
-	grows := len(runs) == 1 || last.Throughput() > plateau*runs[len(runs)-2].Throughput()
-	// Threads that poll fill the CPU at any load, so a busy host ends the search only once
-	// requests queue.
-	queues := measurementOf(last).P50US >= queued*float64(last.Floor().Microseconds())
-	switch {
-	case limited && (!grows || queues):
-		return byCPU
-	case grows:
-		return ""
-	case last.Emulation != nil && last.Emulation.Congested > 0:
-		return byNetwork
-	case !known || !productsDoing(last.Run) || !productsDoing(runs[len(runs)-2].Run):
-		return byUnknown
-	}
-	return byProduct
-}
-
-// productsDoing reports whether nothing but the load speaks against a run.
-func productsDoing(run *record.Run) bool {
-	return !slices.ContainsFunc(run.Verdict.Reasons, func(r record.Reason) bool { return !record.ByLoad(r.Code) })
+	return s
 }
 
 // Add implements study.Strategy.
@@ -142,14 +102,14 @@ func (y *Strategy) Add(r study.Result) bool {
 // RunsLeft implements study.Counter. A ceiling may take fewer runs.
 func (y *Strategy) RunsLeft() (n int) {
 	most := 0
-	for i, runs := range []int{1, 1, len(outstanding)} {
+	for i, runs := range []int{1, 1, len(results.Loads)} {
 		if y.measures(Parts[i]) {
 			most += runs
 		}
 	}
 	for _, s := range y.subjects {
 		if _, pending := y.next(s.Results); pending && !s.Ended() {
-			n += most - len(s.Results)
+			n += max(1, most-len(s.Results))
 		}
 	}
 	return n
@@ -164,5 +124,5 @@ func (y *Strategy) Progress(last *study.Result) string {
 	}
 	m := measurementOf(*last)
 	load := strings.Replace(last.Kind, ceiling+"-", "closed loop of ", 1)
-	return fmt.Sprintf("%s %s: %s req/s, p50 %s, %s\n", last.Subject.Name, load, rate(m.Throughput), milliseconds(m.P50US), last.Row.Verdict)
+	return fmt.Sprintf("%s %s: %s req/s, p50 %s, %s\n", last.Subject.Name, load, Rate(m.Throughput), milliseconds(m.P50US), last.Row.Verdict)
 }

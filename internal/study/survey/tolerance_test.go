@@ -1,22 +1,28 @@
 package survey
 
-import "testing"
+import (
+	"testing"
+
+	"raftrig/internal/results"
+)
 
 func TestLatencyClaim(t *testing.T) {
-	repeats := func(limited int, p50s ...float64) (r Repeats) {
-		for i, us := range p50s {
-			r.All = append(r.All, Result{Moderate: &Measurement{P50US: us, CPULimited: i < limited}})
+	claim := func(limited int, p50s ...float64) (string, float64, bool) {
+		runs := []made{{rate: DefaultRate, value: 900, invalid: true}}
+		for i, ms := range p50s {
+			runs = append(runs, made{rate: DefaultRate, value: ms, idle: map[bool]float64{true: 0.1}[i < limited]})
 		}
-		r.All = append(r.All, Result{Moderate: &Measurement{P50US: 900, Invalid: []string{"others"}}})
-		return r
+		r := Repeats{All: replayed(runs...)}
+		tolerance, ok := Tolerance(r.P50(), results.LatencyTie)
+		return r.Latency(), tolerance, ok
 	}
-	if c, ok := repeats(0, 99, 100, 101).LatencyClaim(); !ok || c != (Claim{100, 0.05}) {
-		t.Errorf("close runs: %+v, %v", c, ok)
+	if ms, tolerance, ok := claim(0, 99, 100, 101); !ok || ms != "100" || tolerance != 0.05 {
+		t.Errorf("close runs: %s, %v, %v", ms, tolerance, ok)
 	}
-	if c, ok := repeats(1, 91, 100, 101).LatencyClaim(); !ok || c != (Claim{100, 0.14}) {
-		t.Errorf("a distant run: %+v, %v", c, ok)
+	if ms, tolerance, ok := claim(1, 91, 100, 101); !ok || ms != "100" || tolerance != 0.14 {
+		t.Errorf("a distant run: %s, %v, %v", ms, tolerance, ok)
 	}
-	if _, ok := repeats(2, 99, 100, 101).LatencyClaim(); ok {
+	if _, _, ok := claim(2, 99, 100, 101); ok {
 		t.Error("the latency of a saturated host is claimed for other hosts")
 	}
 }

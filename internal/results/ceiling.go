@@ -1,0 +1,142 @@
+package results
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"raftrig/record"
+)
+
+// What has limited a throughput. Only with ByProduct is a ceiling more than a lower bound.
+const (
+	ByProduct = "product"
+	ByClient  = "client"
+	ByHost    = "host CPU"
+	ByLink    = "bandwidth"
+	ByUnknown = "unknown"
+)
+
+// LimitOf returns what a run has saturated, or ByProduct if it shows that nothing else was.
+func LimitOf(r *record.Run) string {
+	switch limited, known := r.CPULimited(); {
+	case r.BandwidthLimited():
+		return ByLink
+	case ClientBusy(r):
+		return ByClient
+	case limited:
+		return ByHost
+	case !known:
+		return ByUnknown
+	}
+	return ByProduct
+}
+
+// Loads are the outstanding requests with which a search for the ceiling steps up. At a
+// distance, throughput grows with them until the product's window or the CPU is full.
+var Loads = []int{256, 1024, 4096, 16384}
+
+// Step is what a ceiling requires of a closed-loop run.
+type Step struct {
+	Threads    int
+	throughput float64
+	started    time.Time
+	limit      string
+	// spoiled means INVALID for more than its load, and overwhelmed that the cluster broke down.
+	valid, spoiled, overwhelmed, queued, cold bool
+}
+
+// StepOf reduces a closed-loop run. Its requests count as queued from a median of three floors.
+func StepOf(r *record.Run) Step {
+	p50 := Latency(50, r)
+	s := Step{
+		Threads: r.Knobs.Threads, throughput: r.Throughput(), started: r.Started, limit: LimitOf(r),
+		valid: r.Verdict.Valid, overwhelmed: r.Throughput() <= 0, queued: p50.Median() >= 3*p50.FloorUS, cold: r.Cold() != "",
+	}
+	for _, why := range r.Verdict.Reasons {
+		s.spoiled = s.spoiled || !record.ByLoad(why.Code)
+		s.overwhelmed = s.overwhelmed || record.ByLoad(why.Code) || slices.Contains([]string{"leader", "node", "little"}, why.Code)
+	}
+	return s
+}
+
+func (s Step) beats(o Step) bool { return s.throughput > RateTie*o.throughput }
+func (s Step) saturated() bool   { return s.limit != ByProduct && s.limit != ByUnknown }
+
+// Search has the steps of one search for the ceiling, in order.
+type Search []Step
+
+// Next returns the outstanding requests of the next step, or 0 if the search has ended.
+func (s Search) Next() int {
+	n := len(s)
+	if n == 0 {
+		return Loads[0]
+	}
+	last := s[n-1]
+	gains := n == 1 || last.beats(s[n-2])
+	switch down := s[0].overwhelmed || s[0].limit == ByLink && s[0].queued; {
+	case down && (gains || last.overwhelmed || s[n-2].overwhelmed):
+		return last.Threads / 4
+	// Threads that poll fill the CPU at any load, so saturation ends the search only once requests queue.
+	case down || !gains || last.saturated() && last.queued || n >= len(Loads):
+		return 0
+	}
+	return Loads[n]
+}
+
+// Best returns the index of the fastest VALID step, or of the fastest if none is, and what has
+// limited it. That is the product only if twice the load gained nothing with resources to spare.
+func (s Search) Best() (index int, limit string) {
+	for i, x := range s {
+		if best := s[index]; x.valid && !best.valid || x.valid == best.valid && x.throughput > best.throughput {
+			index = i
+		}
+	}
+	best, level := s[index], false
+	top := Where(s, func(x Step) bool { return !best.beats(x) || x.Threads > best.Threads })
+	// A step that has collapsed is no evidence, because the ceiling may lie before it.
+	evidence := Where(top, func(x Step) bool { return x.limit == ByProduct && !x.spoiled && (x.valid || !best.beats(x)) })
+	for _, low := range evidence {
+		level = level || !best.beats(low) && slices.ContainsFunc(evidence, func(high Step) bool { return high.Threads >= 2*low.Threads })
+	}
+	if level && !slices.ContainsFunc(top, func(x Step) bool { return x.saturated() || x.beats(best) }) {
+		return index, ByProduct
+	}
+	if full := Where(slices.Concat([]Step{best}, top, s), Step.saturated); len(full) > 0 {
+		return index, full[0].limit
+	}
+	return index, ByUnknown
+}
+
+// Ceiling is the highest throughput per second, with a sample for each search that has a VALID step.
+// It is exact only if the product has limited every one of them.
+type Ceiling struct {
+	Value
+	LimitedBy string
+	Searches  int
+}
+
+// CeilingOf divides steps under equal settings into searches. Each step joins the latest search
+// that lacks its load, so that repeats count alike whether they are interleaved or not.
+func CeilingOf[T any](runs []T, step func(T) Step) (c Ceiling) {
+	var searches []Search // latest first
+	for _, r := range slices.SortedStableFunc(slices.Values(runs), func(a, b T) int { return step(a).started.Compare(step(b).started) }) {
+		x := step(r)
+		i := slices.IndexFunc(searches, func(s Search) bool {
+			return !slices.ContainsFunc(s, func(o Step) bool { return o.Threads == x.Threads })
+		})
+		if i < 0 {
+			i, searches = 0, slices.Insert(searches, 0, nil)
+		}
+		searches[i] = append(searches[i], x)
+	}
+	for _, s := range searches {
+		if i, limit := s.Best(); s[i].valid && s[i].throughput > 0 {
+			if c.add(s[i].throughput, s[i].cold); c.Bound == Exact {
+				c.Bound, c.LimitedBy = AtLeast.If(limit != ByProduct), limit
+			}
+		}
+	}
+	c.LimitedBy, c.Searches = cmp.Or(c.LimitedBy, ByUnknown), len(searches)
+	return c
+}

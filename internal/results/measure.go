@@ -1,0 +1,61 @@
+package results
+
+import (
+	"cmp"
+	"slices"
+
+	"raftrig/record"
+)
+
+// Latency is a percentile in microseconds, from the runs with enough requests for it. It is a
+// bound once half of them give one: a lower bound among unacknowledged requests, and an upper
+// bound with a saturated host or a saturated or stalled client.
+func Latency(rank float64, runs ...*record.Run) (v Value) {
+	count := map[Bound]int{}
+	for _, r := range runs {
+		if p, ok := r.Latency.Figure(rank); ok && p.US > 0 {
+			saturated, _ := r.CPULimited()
+			count[cmp.Or(AtLeast.If(p.AtLeast), AtMost.If(p.AtMost || saturated || ClientBusy(r)))]++
+			v.add(p.US, r.Cold() != "")
+			v.FloorUS, v.Remote = max(v.FloorUS, float64(r.Floor())/1e3), v.Remote || r.Cluster.RemoteLeader() != nil
+		}
+	}
+	half := max(1, (len(v.Samples)+1)/2)
+	v.Bound = cmp.Or(AtLeast.If(count[AtLeast] >= half), AtMost.If(count[AtMost] >= half))
+	return v
+}
+
+// Throughput is that at the runs' load, per second. A saturated client makes it a lower bound.
+func Throughput(runs ...*record.Run) Value {
+	v := Of(runs, (*record.Run).Throughput)
+	v.Bound = AtLeast.If(slices.ContainsFunc(runs, ClientBusy))
+	return v
+}
+
+// LeaderCPU is the leader's CPU time per request, in microseconds.
+func LeaderCPU(runs ...*record.Run) Value {
+	return Of(runs, func(r *record.Run) float64 { us, _, _, _, _ := r.Cost(); return us })
+}
+
+// FollowerCPU is the mean of the other nodes, in the runs that tell them from the leader.
+func FollowerCPU(runs ...*record.Run) Value {
+	runs = Where(runs, func(r *record.Run) bool { return LeaderCPU(r).Known() })
+	return Of(runs, func(r *record.Run) float64 { _, us, _, _, _ := r.Cost(); return us })
+}
+
+// busyLane is the utilization at which a lane cannot send any faster.
+const busyLane = 0.95
+
+// ClientBusy reports whether a client's lanes, or a host with only clients, had no CPU left.
+func ClientBusy(run *record.Run) bool {
+	busy := func(c record.Client) bool {
+		if c.Pace == "spin" {
+			return c.Rig.LaneBusyShare >= busyLane
+		}
+		return c.Rig.LaneCPUShare >= busyLane
+	}
+	full := func(h record.HostShare) bool {
+		return h.Cores > 0 && h.Idle < 1-busyLane && len(h.Members) > 0 && slices.Max(h.Members) <= 0
+	}
+	return busy(record.Client{Pace: run.Knobs.Pace, Rig: run.Rig}) || slices.ContainsFunc(run.Clients, busy) || slices.ContainsFunc(run.Hosts, full)
+}

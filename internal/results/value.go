@@ -1,0 +1,117 @@
+// Package results computes latency, throughput, CPU time and failover time from records.
+// Every output presents its values, and derives none of its own. See Results in docs/design.md.
+package results
+
+import (
+	"bytes"
+	"encoding/json"
+	"slices"
+	"strings"
+
+	"raftrig/record"
+)
+
+// Bound says how a figure relates to the product's own.
+type Bound string
+
+const (
+	Exact   Bound = ""
+	AtLeast Bound = "at least"
+	AtMost  Bound = "at most"
+)
+
+// Mark puts the bound before a formatted figure.
+func (b Bound) Mark(text string) string { return strings.TrimSpace(string(b) + " " + text) }
+
+// If returns the bound if it applies, and otherwise Exact.
+func (b Bound) If(applies bool) Bound {
+	if applies {
+		return b
+	}
+	return Exact
+}
+
+// Value is the median of its samples. It is unknown without any.
+type Value struct {
+	Samples []float64 // ascending
+	Bound
+	// FloorUS is the highest floor among a latency's runs, or 0. Remote is set if one of them had
+	// its leader outside the client's zone.
+	FloorUS float64
+	Remote  bool
+	// Cold is set if a run was measured before its JIT compilers had settled.
+	Cold bool
+}
+
+// Of has a sample for each run whose figure is positive.
+func Of(runs []*record.Run, figure func(*record.Run) float64) (v Value) {
+	for _, r := range runs {
+		if x := figure(r); x > 0 {
+			v.add(x, r.Cold() != "")
+		}
+	}
+	return v
+}
+
+func (v *Value) add(sample float64, cold bool) {
+	i, _ := slices.BinarySearch(v.Samples, sample)
+	v.Samples, v.Cold = slices.Insert(v.Samples, i, sample), v.Cold || cold
+}
+
+// Known reports whether there are samples. Low and High, which give their range, require that.
+func (v Value) Known() bool   { return len(v.Samples) > 0 }
+func (v Value) Low() float64  { return v.Samples[0] }
+func (v Value) High() float64 { return v.Samples[len(v.Samples)-1] }
+
+// IsExact reports whether the value is known, and neither a bound nor cold.
+func (v Value) IsExact() bool { return v.Known() && v.Bound == Exact && !v.Cold }
+
+// Median is 0 if the value is unknown.
+func (v Value) Median() float64 {
+	if n := len(v.Samples); n > 0 {
+		return (v.Samples[(n-1)/2] + v.Samples[n/2]) / 2
+	}
+	return 0
+}
+
+// Format returns the median with its bound, or a dash.
+func (v Value) Format(number func(float64) string) string {
+	if !v.Known() {
+		return "-"
+	} else if v.Cold {
+		return v.Mark(number(v.Median())) + ", cold"
+	}
+	return v.Mark(number(v.Median()))
+}
+
+// Optional is a figure that is unknown, and null in JSON, unless it is positive.
+type Optional float64
+
+func (o Optional) MarshalJSON() ([]byte, error) {
+	if o > 0 {
+		return json.Marshal(float64(o))
+	}
+	return []byte("null"), nil
+}
+
+// Marshal serves the released structs, whose fields cannot become Optional. It writes null for
+// the keys that are unknown, which must have numbers or booleans and occur once.
+func Marshal(v any, unknown map[string]bool) ([]byte, error) {
+	data, err := json.Marshal(v)
+	for key, null := range unknown {
+		if before, rest, found := bytes.Cut(data, []byte(`"`+key+`":`)); found && null {
+			data = slices.Concat(before, []byte(`"`+key+`":null`), rest[bytes.IndexAny(rest, ",}"):])
+		}
+	}
+	return data, err
+}
+
+// Where returns the items to keep.
+func Where[T any](all []T, keep func(T) bool) []T {
+	return slices.DeleteFunc(slices.Clone(all), func(x T) bool { return !keep(x) })
+}
+
+// Valid returns the VALID runs.
+func Valid(runs []*record.Run) []*record.Run {
+	return Where(runs, func(r *record.Run) bool { return r.Verdict.Valid })
+}
