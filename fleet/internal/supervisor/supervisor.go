@@ -95,7 +95,7 @@ func (l *Host) Start(ctx context.Context, req wire.Request) (wire.Status, error)
 	if err == nil {
 		err = os.MkdirAll(l.File(n, ""), 0o755)
 	}
-	if err == nil && l.Disk != "" && files.Device(l.File(n, "")) == files.Device(l.Dir) {
+	if err == nil && l.Disk != "" && !n.IsClient() && files.Device(l.File(n, "")) == files.Device(l.Dir) {
 		err = unix.Mount("tmpfs", l.File(n, ""), "tmpfs", 0, "size="+l.Disk)
 	}
 	if err != nil {
