@@ -24,6 +24,7 @@ import (
 	"raftrig/fleet/internal/proc"
 	"raftrig/fleet/internal/supervisor"
 	"raftrig/fleet/internal/wire"
+	"raftrig/internal/emulation/emulator"
 	"raftrig/record"
 )
 
@@ -398,7 +399,9 @@ func (n *Netns) Env(delay string) string {
 // microseconds, after one that is not counted.
 func (n *Netns) RoundTrips(from, to, count int) ([]float64, error) {
 	hosts := Hosts(n.Nodes, n.Clients)
-	l, err := proc.InNetns(n.Of(hosts[to]), func() (net.Listener, error) { return net.Listen("tcp", hosts[to].Addr+":0") })
+	l, err := proc.InNetns(n.Of(hosts[to]), func() (net.Listener, error) {
+		return (&net.ListenConfig{Control: emulator.MarkProbe}).Listen(context.Background(), "tcp", hosts[to].Addr+":0")
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -410,7 +413,9 @@ func (n *Netns) RoundTrips(from, to, count int) ([]float64, error) {
 		}
 	}()
 	wait := 2*maxRTT + time.Duration(count+2)*n.conditions().RTT(from, to)
-	c, err := proc.InNetns(n.Of(hosts[from]), func() (net.Conn, error) { return net.DialTimeout("tcp", l.Addr().String(), wait) })
+	c, err := proc.InNetns(n.Of(hosts[from]), func() (net.Conn, error) {
+		return (&net.Dialer{Timeout: wait, Control: emulator.MarkProbe}).Dial("tcp", l.Addr().String())
+	})
 	if err != nil {
 		return nil, err
 	}
