@@ -31,7 +31,7 @@ var Server = &Group{Title: "Servers", Options: []Option{
 
 // Control options select nodes, records and output.
 var Control = &Group{Title: "Nodes, records and reports", PerCall: true, Options: []Option{
-	{Name: "NODES", Type: Text, Default: "all", Help: "nodes to act on, such as 1,3",
+	{Name: "NODES", Type: List, Default: "all", Help: "nodes to act on, such as 1,3",
 		Commands: on("start", "up", "stop", "restart", "status", "signal", "logs", "push", "stats", "provision")},
 	{Name: "NODE", Type: Text, Commands: on("partition", "heal"), Help: "number of the node to isolate or reconnect"},
 	{Name: "TO", Type: Number, Commands: on("transfer-leader"), Help: "number of the node that becomes the leader"},

@@ -1,6 +1,7 @@
 package option
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -51,6 +52,8 @@ var (
 		}
 		return fmt.Sprintf("%dms", d.Milliseconds()), nil
 	}}
+	// List is words with commas or spaces between them. One without words does not become unset.
+	List = Type{"text", func(s string) (string, error) { return cmp.Or(strings.Join(typed.List(s), ","), s), nil }}
 	// Path is on this host, NodePath on each node.
 	Path     = Type{"path", func(s string) (string, error) { return expandHome(s, os.Getenv("HOME")), nil }}
 	NodePath = Type{"path", func(s string) (string, error) { return expandHome(s, "{home}"), nil }}
