@@ -56,6 +56,8 @@ var quickSteps = []quickStep{
 	{"raftrig hashiraft ab", "%s", 1, "requires a checkout"},
 	{"raftrig etcd client", "raftrig etcd up; trap 'raftrig etcd stop' EXIT; %s THREADS=2 WARMUP=0 MEASURE=0.5s" + evenIfInvalid, 0, "^etcd  closed\n^verdict: "},
 	{"raftrig doctor", "%s", 0, "^  etcd +ok$\n^  nats +ok$"},
+	// These have no script, because TestSequence in deploy runs them against an emulated EC2.
+	{prefix: "make deploy"}, {prefix: "cd braft"}, {prefix: "make node-rtt"}, {prefix: "make destroy"},
 }
 
 // user types commands into a shell, with an inventory that no other test has.
@@ -85,7 +87,7 @@ var endpointsRE = regexp.MustCompile(`ENDPOINTS=\S+`)
 func (u *user) quickStart(program string) {
 	u.t.Helper()
 	for _, command := range quickStart(u.t) {
-		if step := stepFor(u.t, command); strings.HasPrefix(command, program) {
+		if step := stepFor(u.t, command); step.script != "" && strings.HasPrefix(command, program) {
 			// The user's own cluster takes the place of the README's example host.
 			command = endpointsRE.ReplaceAllLiteralString(command, "ENDPOINTS=$NODE1:2379")
 			u.run(strings.Replace(step.script, "%s", command, 1), step.status, step.want)

@@ -76,6 +76,7 @@ func product() loadgen.Product {
 			fs.BoolVar(&f.freezes, "freezes", false, "node 3 no longer answers once the run has begun")
 			fs.BoolVar(&f.lags, "lags", false, "node 3 applies nothing once the run has begun")
 			fs.StringVar(&f.durable, "durable", record.Memory, "what the nodes say of their logs")
+			fs.StringVar(&f.jit, "jit", "", "the nodes' compiler: optimizing or quick")
 			fs.BoolVar(&f.breaks, "breaks", false, "the first reply is wrong")
 		},
 		Open: func(_ context.Context, hosts []string) (loadgen.System, error) {
@@ -93,7 +94,7 @@ type faulty struct {
 	down, stuck, applied, lead int
 	leaderless, flips, dozes   bool
 	forgets, differs           bool
-	digest, durable            string
+	digest, durable, jit       string
 	mute, breaks, others       bool
 	freezes, lags, began       bool
 	grows                      bool
@@ -123,6 +124,9 @@ func (f *faulty) Status(ctx context.Context) []loadgen.NodeStatus {
 			Node: i + 1, Addr: f.hosts[i] + ":1", Leads: f.lead == i+1 && !f.leaderless, Leader: f.lead, Term: 7 + f.term,
 			Applied: uint64(f.applied), Count: uint64(f.applied) + f.acked.Load(), Digest: f.digest, Version: "rig 1.0",
 			Durable: f.durable, Settings: map[string]string{record.ElectionTimeout: "2s"},
+		}
+		if f.jit != "" {
+			n.JIT = &loadgen.JITStatus{Optimizing: f.jit == "optimizing"}
 		}
 		if f.others {
 			*n = loadgen.NodeStatus{Node: n.Node, Addr: n.Addr, Leads: n.Leads, Leader: n.Leader, Term: n.Term, Foreign: true}

@@ -36,6 +36,8 @@ type Result struct {
 	PeakMemoryBytes int64 `json:"peak_memory_bytes"`
 	// Verdict is VALID, INVALID or VIOLATED, and empty without a run.
 	Verdict string `json:"verdict,omitempty"`
+	// Cold means that the servers' JIT compilation had not settled.
+	Cold bool `json:"cold,omitempty"`
 	// Unsupported says why the product cannot do this, and Error why the run or the
 	// operation failed. Notes qualify the figures.
 	Unsupported string   `json:"unsupported,omitempty"`
@@ -47,7 +49,7 @@ type Result struct {
 
 // Summarize reduces the record of an operation.
 func Summarize(o Operation, run *record.Run) Result {
-	r := Result{Operation: o, Product: run.Product, Rate: run.Knobs.Rate, PeakMemoryBytes: run.PeakMemory(), Verdict: "VALID"}
+	r := Result{Operation: o, Product: run.Product, Rate: run.Knobs.Rate, PeakMemoryBytes: run.PeakMemory(), Verdict: "VALID", Cold: run.Cold() != ""}
 	if run.Knobs.Preload {
 		r.StateBytes = run.Cluster.StateBytes
 	} else {
@@ -168,6 +170,9 @@ func (r Result) figures() []string {
 	}
 	if r.Verdict != "VALID" {
 		done += " " + r.Verdict
+	}
+	if r.Cold {
+		done += " cold"
 	}
 	if r.OutageS != nil {
 		outage = fmt.Sprintf("%.2f s", *r.OutageS)

@@ -89,6 +89,9 @@ func refusals(run *record.Run) (reasons []string) {
 	if len(reasons) > 0 && run.Verdict.Valid {
 		reasons = append(reasons, "its stored verdict is VALID because it used other limits")
 	}
+	if why := run.Cold(); why != "" {
+		reasons = append(reasons, "cold: "+why)
+	}
 	if run.Proof.State != record.Held && run.Proof.State != record.Violated { // a violation is a reason above
 		reasons = append(reasons, "safety not checked: "+run.Proof.Text)
 	}

@@ -48,6 +48,7 @@ func TestSubmit(t *testing.T) {
 		{"with another history", nil, []history.Op{{Call: 1, Return: 2, Value: 11, Key: 5}}, "contradiction: 2 operations were checked, its history has 1"},
 		{"with a history that is none", nil, []history.Op{{Call: 1, Return: 2, Value: 11, Key: 5}, {Call: 3, Return: 4, Key: 5, Kind: history.Read}}, "not linearizable"},
 		{"not proven", func(r *record.Run) { r.Proof = record.Proof{State: record.Unchecked, Text: "no node tells"} }, nil, "safety not checked: no node tells"},
+		{"cold", func(r *record.Run) { r.JIT = &record.JIT{Cold: "why"} }, nil, "cold: why"},
 		{"violated", func(r *record.Run) { r.Proof.State = record.Violated }, nil, "INVALID: violated"},
 		{"not VALID", func(r *record.Run) { r.Cluster.TermAfter = 7 }, nil, "its stored verdict is VALID"},
 		{"led by a stranger", func(r *record.Run) { r.Cluster.LeaderBefore, r.Cluster.LeaderAfter = 9, 9 }, nil, "contradiction: the leader before the run is node 9, but the cluster has 3 nodes"},

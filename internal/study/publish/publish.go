@@ -25,7 +25,7 @@ import (
 // A safety violation among the fault runs is published, and then returned as an error.
 func Write(ctx context.Context, dir string) error {
 	all, err := figures.ReadAll(dir)
-	if err != nil {
+	if err = cmp.Or(err, refuseCold(dir)); err != nil {
 		return err
 	}
 	out := files{}

@@ -77,6 +77,7 @@ func TestPagesStay(t *testing.T) {
 		"a.json":                     {"figures/a.json": "{"},
 		"long-2.json":                {"figures/a/long-2.json": "{"},
 		"curve-2.json":               {"figures/a/curve-1.json": curve, "figures/a/curve-2.json": "{"},
+		"is cold (why)":              {"figures/a/memory-1.json": strings.Replace(curve, "{", `{"jit":{"cold":"why"},`, 1)},
 		"2 charts instead of one":    {"figures/a/curve-1.json": curve, "figures/a/curve-2.json": strings.Replace(curve, `"durable":"memory"`, `"durable":"synced"`, 1)},
 		"<!-- table end --> is miss": {"docs/results.md": "<!-- table -->\n| old |\n\nThe rest of the page.\n"},
 	} {

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"raftrig/internal/results/archive"
 	"raftrig/internal/results/figures"
 	"raftrig/record"
 	"raftrig/sweep/operations"
@@ -76,4 +77,19 @@ func read(paths []string) (runs []*record.Run, err error) {
 		runs = append(runs, run)
 	}
 	return runs, nil
+}
+
+// refuseCold returns an error if a record in a folder of figures is cold. The tables report
+// what cannot be read.
+func refuseCold(dir string) (cold error) {
+	archives, _ := filepath.Glob(filepath.Join(dir, "*", "*.tar.gz"))
+	for _, path := range append(records(dir, "*", "*"), archives...) {
+		_ = archive.Records(path, func(name string, run *record.Run, err error) error {
+			if err == nil && cold == nil && run.Cold() != "" {
+				cold = fmt.Errorf("%s is cold (%s): remove it, or measure %s again", name, run.Cold(), run.Product)
+			}
+			return cold
+		})
+	}
+	return cold
 }
