@@ -65,16 +65,17 @@ func (f *Fleet) Push(ctx context.Context, files []string) ([][]string, error) {
 
 // Pull brings the files below the paths, and those whose names begin with one
 // of them, from the client's host to the same places here, and says which were
-// not here.
+// not here. It includes PullStranded.
 func (f *Fleet) Pull(ctx context.Context, paths []string) ([]string, error) {
 	if f.ssh == nil {
 		return nil, nil
 	}
 	got, err := f.ssh.Pull(ctx, f.Client(), paths, time.Time{})
 	if err != nil {
-		err = &NodeError{0, err}
+		return got, &NodeError{0, err}
 	}
-	return got, err
+	more, _ := f.PullStranded(ctx) // what was asked for is here
+	return append(got, more...), nil
 }
 
 // ClientRun is a run of the load generator.
@@ -91,6 +92,9 @@ type ClientRun struct {
 	// Signals are passed on to it. When the context ends it is sent SIGINT, and
 	// has a minute to write what it measured.
 	Signals <-chan unix.Signal
+	// Leased is for a run on a cluster under a Lease. It is interrupted when its host stops
+	// hearing from this process, because the nodes stop then.
+	Leased bool
 }
 
 // RunClient runs a client in the root on the client's host, waits for its end,
@@ -117,6 +121,13 @@ func (f *Fleet) RunClient(ctx context.Context, c ClientRun) (exit int, err error
 		req.Inv, req.Node = f.inv, f.Client()
 		return 0, f.here.Become(req)
 	}
+	var owed *receipt
+	if req.Paths, req.Leased = c.Pull, c.Leased; len(c.Pull) > 0 {
+		if owed, err = f.newReceipt(ctx, c.Pull); err != nil {
+			return 0, &NodeError{0, err}
+		}
+		defer owed.file.Close()
+	}
 	defer f.keep(ctx)()
 	if c.Stdout == os.Stdout && c.Stderr == os.Stderr {
 		req.Command.Env = terminal.Remote()
@@ -132,18 +143,25 @@ func (f *Fleet) RunClient(ctx context.Context, c ClientRun) (exit int, err error
 	said.Close()
 	err = errors.Join(err, <-served)
 	f.ssh.Dismiss()
-	if err != nil && r.Started.IsZero() {
-		return 0, &NodeError{0, err}
+	switch {
+	case owed == nil:
+	case r.Started.IsZero() && r.Err != "": // the host says that it did not run
+		owed.discard()
+	case r.Started.IsZero():
+		err = owed.explain(fmt.Errorf("the connection was lost (%w)", err), f.inv.RemoteDir)
+	default:
+		// What it wrote is worth having however it ended. The context may have
+		// ended with it.
+		pctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), clientGrace)
+		defer cancel()
+		if _, pullErr := f.ssh.Pull(pctx, f.Client(), c.Pull, r.Started); pullErr != nil {
+			err = errors.Join(err, owed.explain(fmt.Errorf("its files could not be fetched: %w", pullErr), f.inv.RemoteDir))
+		} else {
+			owed.discard()
+			_, _ = f.PullStranded(pctx) // of a run for which this one has waited; the next command reports a failure
+		}
 	}
-	// What it wrote is worth having however it ended. The context may have
-	// ended with it.
-	pctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), clientGrace)
-	defer cancel()
-	_, pullErr := f.ssh.Pull(pctx, f.Client(), c.Pull, r.Started)
-	if pullErr != nil {
-		pullErr = fmt.Errorf("its files could not be fetched: %w", pullErr)
-	}
-	if err = errors.Join(err, pullErr); err != nil {
+	if err != nil {
 		err = &NodeError{0, err}
 	}
 	return r.ExitStatus, err

@@ -43,6 +43,7 @@ type Fleet struct {
 	Nodes []Node
 
 	inv  Inventory
+	root string
 	here *agent.Host    // does the work when it is this host's
 	ssh  *ssh.Transport // has other hosts do it; nil with TRANSPORT=local
 }
@@ -51,7 +52,7 @@ type Fleet struct {
 // dir the run directory of one product, below the root of each host where it is
 // relative; start creates it.
 func Open(inv Inventory, root, dir string) (*Fleet, error) {
-	f := &Fleet{Nodes: inv.MemberNodes(), inv: inv}
+	f := &Fleet{Nodes: inv.MemberNodes(), inv: inv, root: root}
 	var err error
 	if inv.Transport == TransportSSH {
 		f.ssh, err = ssh.New(inv, root, dir)

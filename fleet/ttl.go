@@ -28,19 +28,42 @@ func (f *Fleet) Stays(ctx context.Context) string {
 		return ""
 	}
 	least, records := int64(math.MaxInt64), 0
-	all, _ := each(f.Nodes, func(n Node) (string, error) {
-		var out output.Tail
-		_, _ = f.do(ctx, n, wire.Request{Verb: "run", Command: Command{Argv: []string{agent.TtlProgram}}, Stdout: &out})
-		return out.String(), nil
-	})
-	for _, said := range all {
-		var s int64
-		var n int
-		if got, _ := fmt.Sscan(said, &s, &n); got > 0 {
-			least, records = min(least, s), records+n
-		}
+	all, _ := each(f.Nodes, func(n Node) (life, error) { return f.lifeOf(ctx, n) })
+	for _, l := range all {
+		least, records = min(least, l.seconds), records+l.records
 	}
 	return staysText(least, records)
+}
+
+const (
+	// recordGrace is how much longer a host stays for unfetched records: GRACE in deploy/ttl.sh.
+	recordGrace = 24 * time.Hour
+	// foreverSeconds is exceeded by hosts with TTL=0.
+	foreverSeconds = 10 * 366 * 24 * 3600
+)
+
+// life is what a host says of its end.
+type life struct {
+	seconds int64     // until then; math.MaxInt64 if it does not tell
+	records int       // unfetched, once its TTL has expired
+	now     time.Time // by its clock
+}
+
+func (f *Fleet) lifeOf(ctx context.Context, n Node) (life, error) {
+	var out output.Tail
+	// With env, a host without the program is no error.
+	r, err := f.do(ctx, n, wire.Request{Verb: "run", Command: Command{Argv: []string{"env", agent.TtlProgram}}, Stdout: &out})
+	l := life{seconds: math.MaxInt64, now: r.Started}
+	_, _ = fmt.Sscan(out.String(), &l.seconds, &l.records)
+	return l, err
+}
+
+// deadline is until when the host keeps an unfetched record; zero if it has no limit.
+func (l life) deadline(now time.Time) time.Time {
+	if l.seconds > foreverSeconds {
+		return time.Time{}
+	}
+	return now.Add(time.Duration(l.seconds)*time.Second + recordGrace)
 }
 
 // staysText is of hosts that end in so many seconds, and have records that were not
@@ -50,8 +73,8 @@ func staysText(seconds int64, records int) string {
 	case seconds == math.MaxInt64:
 		return ""
 	case records > 0:
-		return "the fleet's TTL has expired, but it has unfetched records: make PRODUCT.pull"
-	case seconds > 10*366*24*3600:
+		return fmt.Sprintf("the fleet's TTL has expired, but it has unfetched records: make PRODUCT.pull within %d hours", (time.Duration(seconds)*time.Second+recordGrace)/time.Hour)
+	case seconds > foreverSeconds:
 		return "the fleet runs until make destroy"
 	}
 	left := time.Duration(seconds) * time.Second

@@ -36,7 +36,7 @@ func Agent(stdin io.Reader, stdout io.Writer, root string) error {
 	defer cancel()
 	heard := func() {}
 	signals, answers := make(chan unix.Signal), make(chan []byte)
-	if req.Verb == "hold" || req.Verb == "lease" { // a fault or a leased node may not outlive a caller that has vanished
+	if req.Verb == "hold" || req.Verb == "lease" || req.Leased { // a fault or a leased node may not outlive a caller that has vanished
 		silence := wire.AliveSeconds * wire.AliveCount * time.Second
 		silent := time.AfterFunc(silence, cancel)
 		defer silent.Stop()

@@ -40,6 +40,10 @@ func (l *Host) Do(ctx context.Context, req wire.Request) (r wire.Reply, err erro
 	case "exited":
 		err = l.Exited(ctx, req.Node)
 	case "run":
+		if len(req.Paths) > 0 {
+			defer markWriting(l.Root)()
+			req.Stdout, req.Stderr = lossy{req.Stdout}, lossy{req.Stderr}
+		}
 		err = l.Run(ctx, req, &r)
 	case "hold":
 		r.Met, err = l.Hold(ctx, req)
@@ -48,6 +52,7 @@ func (l *Host) Do(ctx context.Context, req wire.Request) (r wire.Reply, err erro
 	case "lacks":
 		r.Lacks = l.Lacks(ctx, req.Node, req.Part.Kind)
 	case "list":
+		r.Writing = writing(l.Root)
 		r.Files, err = files.List(l.Root, req.Paths, req.Since)
 	case "home":
 		err = markHome(l.Root, req.Sums)

@@ -73,12 +73,14 @@ type Request struct {
 	Signal unix.Signal `json:"signal,omitempty"`
 	// Grace is how long stop, and run when its context ends, wait before SIGKILL.
 	Grace time.Duration `json:"grace_ns,omitempty"`
-	Paths []string      `json:"paths,omitempty"` // for list
+	Paths []string      `json:"paths,omitempty"` // for list; for run, where it writes
 	Sums  []string      `json:"sums,omitempty"`  // for home
 	Part  Part          `json:"part,omitzero"`   // for hold and lacks
 	// Faults says that what run runs may ask for faults.
 	Faults bool      `json:"faults,omitempty"`
 	Since  time.Time `json:"since,omitzero"`
+	// Leased ends a run as a lease ends: when the caller's heartbeats stop.
+	Leased bool `json:"leased,omitempty"`
 
 	// The remaining fields do not travel to an agent.
 
@@ -115,6 +117,8 @@ type Reply struct {
 	Status Status          `json:"status,omitzero"`
 	Stop   proc.StopResult `json:"stop,omitzero"`
 	Files  []files.Info    `json:"files,omitempty"`
+	// Writing is for list: a run is in progress, so more files may come.
+	Writing bool `json:"writing,omitempty"`
 	// ExitStatus is that of run: 128 and the signal's number when a signal ended
 	// it. Started is when it began, by its host's clock; zero when it did not.
 	ExitStatus int       `json:"exit_status,omitempty"`

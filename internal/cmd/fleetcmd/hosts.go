@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"raftrig/fleet"
+	"raftrig/record"
 )
 
 // pushTimeout bounds a push to one host: some tens of megabytes over a slow
@@ -52,6 +53,15 @@ func push(ctx context.Context, c *call) error {
 }
 
 func pull(ctx context.Context, c *call) error {
+	if c.stranded {
+		got, err := c.fleet.PullStranded(ctx)
+		for _, file := range got {
+			fmt.Fprintf(record.Printable(c.stderr), "fleet: fetched %s of an earlier run\n", file)
+		}
+		if err != nil || len(c.args) == 0 {
+			return err
+		}
+	}
 	got, err := c.fleet.Pull(ctx, c.args)
 	for _, file := range got {
 		fmt.Fprintln(c.stdout, file)
@@ -99,7 +109,7 @@ func client(ctx context.Context, c *call) error {
 	if err := c.offerFaults(); err != nil {
 		return err
 	}
-	exit, err := c.fleet.RunClient(ctx, fleet.ClientRun{Argv: c.args, Pull: c.pull, Stdout: c.stdout, Stderr: c.stderr, Signals: pass})
+	exit, err := c.fleet.RunClient(ctx, fleet.ClientRun{Argv: c.args, Pull: c.pull, Leased: c.leased, Stdout: c.stdout, Stderr: c.stderr, Signals: pass})
 	if err == nil && exit != 0 {
 		err = exitStatus(exit)
 	}

@@ -49,14 +49,14 @@ func lease(ctx context.Context, c *call) error {
 		err = cmp.Or(err, <-ended)
 		cancel()
 	}
-	if err != nil {
-		return err
-	}
-	ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), opTimeout)
-	defer cancel()
-	if running, _ := c.running(ctx); running > 0 {
-		return nil // they belong to a newer lease
+	// After an error the hosts cannot be asked, and stop their nodes by themselves.
+	if err == nil {
+		ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), opTimeout)
+		defer cancel()
+		if running, _ := c.running(ctx); running > 0 {
+			return nil // they belong to a newer lease
+		}
 	}
 	_ = os.Remove(c.marker) // there may be none
-	return c.inv.End(c.kept)
+	return cmp.Or(err, c.inv.End(c.kept))
 }

@@ -112,6 +112,8 @@ flags of single subcommands:
   logs    -n 20         lines per node, -1 for all
           -f            follow the logs
   client  -pull PATH    files to fetch afterwards, as with pull (repeatable)
+          -leased       interrupt COMMAND when a lease would end for lack of ssh
+  pull    -stranded     fetch the files of runs that lost ssh; PATH is optional
   wait    -timeout 20s  time limit
   exec    -timeout 1m   time limit
   rtt     -n 200        replies per pair
@@ -207,7 +209,7 @@ type options struct {
 	environ, pull                        []string
 	settle, timeout, rtt                 time.Duration
 	json, follow, private, save, current bool
-	again, rttSet                        bool
+	again, rttSet, leased, stranded      bool
 	count, port                          int
 	conditions                           *record.Conditions
 }
@@ -265,11 +267,11 @@ func init() {
 		"logs": {do: logs, flags: "product dir n f", needs: true},
 		"wait": {do: func(ctx context.Context, c *call) error { return c.await(ctx, c.args) },
 			flags: "product dir timeout", needs: true, command: true},
-		"client": {do: client, flags: "product dir pull", command: true, anew: true},
+		"client": {do: client, flags: "product dir pull leased", command: true, anew: true},
 		"exec": {do: func(ctx context.Context, c *call) error { return c.fleet.Exec(ctx, c.args, c.stdout, c.stderr) },
 			flags: "product dir timeout", command: true, all: true},
 		"push":       {do: push, flags: "product dir", args: -1, missing: "no file", anew: true, all: true, limit: pushTimeout},
-		"pull":       {do: pull, args: -1, missing: "no path", limit: pushTimeout},
+		"pull":       {do: pull, flags: "stranded", args: -1, missing: "no path", limit: pushTimeout},
 		"rtt":        {do: rtt, flags: "n json save", cluster: true},
 		"netns":      {do: netns, flags: "name rtt", args: 1, missing: "expected up, down or status", here: true, limit: 2 * opTimeout},
 		"partition":  {do: partition, here: true, limit: opTimeout},
@@ -293,6 +295,8 @@ func (o *options) values(verb string) *flag.FlagSet {
 	fs.StringVar(&o.data, "data", "", "")
 	fs.StringVar(&o.name, "name", "", "")
 	fs.BoolVar(&o.again, "again", false, "")
+	fs.BoolVar(&o.leased, "leased", false, "")
+	fs.BoolVar(&o.stranded, "stranded", false, "")
 	fs.BoolVar(&o.json, "json", false, "")
 	fs.BoolVar(&o.current, "current", false, "")
 	fs.BoolVar(&o.follow, "f", false, "")
@@ -498,7 +502,7 @@ func parse(name string, v verb, args []string) (*options, []string, error) {
 		return nil, nil, usagef("%s: no command: fleet %s [flags] -- COMMAND", name, name)
 	case !v.command && v.args >= 0 && len(rest) > v.args:
 		return nil, nil, usagef("%s: unexpected argument %q", name, rest[v.args])
-	case !v.command && v.args != 0 && len(rest) < max(1, v.args):
+	case !v.command && v.args != 0 && len(rest) < max(1, v.args) && !o.stranded:
 		return nil, nil, usagef("%s: %s", name, v.missing)
 	case o.settle < 0 || o.timeout < 0 || timed && o.timeout == 0:
 		return nil, nil, usagef("%s: a time must be more than 0", name)
