@@ -209,3 +209,12 @@ client sweep edge ab agree: measurer
 power: known buildable
 $(STEPS):
 	@$(call rig-step,$@,$(again))
+
+# The fleet's commands work in a product's folder too. .DEFAULT leaves a Makefile its own targets
+# of these names.
+rig-fleet-goals := $(filter plan deploy extend env destroy node-rtt,$(MAKECMDGOALS))
+ifneq ($(rig-fleet-goals),)
+.DEFAULT:
+	@$(if $(filter $(rig-fleet-goals),$@),$(call go-programs,bin/raftrig),echo $(call quote,make: no rule to make target $@) >&2; exit 2)
+	@$(call rig-step,-home $(RIG) $(call quote,$@))
+endif

@@ -66,6 +66,9 @@ func (c *call) startThen(s Streams, ready ...string) error {
 	if why := c.word("missing"); why != "" {
 		return fmt.Errorf("no %s server: %s", c.Name, why)
 	}
+	if c.value(fresh) == "" {
+		_ = os.Truncate(c.turnFile(), 0) // if there is one: these nodes are not temporary
+	}
 	server, err := c.prepareData()
 	if err == nil {
 		err = c.startBeside()

@@ -39,6 +39,9 @@ func (c *call) client() error {
 		args = append(args, "-want-durable", strings.ToLower(durable))
 	}
 	pull := append([]string{"-pull", c.out()}, c.flags("pull", "HDR_OUT")...)
+	if c.value(fresh) != "" {
+		pull = append(pull, "-leased")
+	}
 	return c.onClient(pull, slices.Concat(args, c.IfJSON(resultFlag), strings.Fields(c.value("FLAGS")), knobs))
 }
 

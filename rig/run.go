@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"raftrig/fleet"
 	"raftrig/internal/catalog"
 	"raftrig/internal/option"
 	"raftrig/record"
@@ -105,19 +106,21 @@ func (c *call) vacant() error {
 	if c.fields == nil || c.existing() {
 		return nil
 	}
-	var said Capture
-	_ = c.fleet(said.Streams(nil), "status", "-product", c.Name, "-json") // it fails if a node is down
-	var nodes []struct {
-		Node  int
-		State string
-	}
-	_ = json.Unmarshal(said.Stdout.Bytes(), &nodes) // a new host cannot answer, and runs nothing
+	nodes, _ := c.processes() // a new host cannot answer, and runs nothing
 	for _, n := range nodes {
-		if n.Node > 0 && (n.State == "running" || n.State == "stopped") {
+		if n.Node > 0 && n.Alive() {
 			return RunningError{c.Name, n.Node}
 		}
 	}
 	return nil
+}
+
+// processes returns the state of the nodes whose hosts answer, or false if fleet lists none.
+func (c *call) processes() (nodes []fleet.Status, ok bool) {
+	var said Capture
+	_ = c.fleet(said.Streams(nil), "status", "-product", c.Name, "-json") // it fails if a node is down
+	err := json.Unmarshal(said.Stdout.Bytes(), &nodes)
+	return nodes, err == nil
 }
 
 // Measure runs the client once on the running cluster, and returns the record and its
@@ -148,6 +151,9 @@ func (p *Product) Watch(ctx context.Context, again <-chan struct{}, progress fun
 	err = p.Do(ctx, said.Streams(again), "client")
 	if lost := p.held.lost(); lost != nil { // the product is not to blame for nodes that were stopped
 		p.held.reported.Store(true)
+		if _, where, ok := strings.Cut(said.Message, "; the run's record is"); ok {
+			lost = fmt.Errorf("%w; the run's record is%s", lost, where)
+		}
 		return nil, "", lost
 	}
 	switch {

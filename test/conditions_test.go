@@ -17,7 +17,7 @@ func TestConditionsAreRefusedEarly(t *testing.T) {
 	r := newDryRoot(t, "")
 	for line, want := range map[string]string{
 		"hashiraft up RTT=2ms":                                    "conditions last for one command line",
-		"hashiraft client RTT=2ms":                                "conditions last for one command line",
+		"hashiraft agree RTT=2ms":                                 "conditions last for one command line",
 		"hashiraft sweep RATES=1k CONDITIONS=cross-zone":          "conditions last for one command line",
 		"hashiraft up client RTT=20":                              "RTT=20: 20 has no unit",
 		"choose RTT=1ms,2ms,3ms CLUSTER=5":                        "RTT=1ms,2ms,3ms: expected one value, or 10",

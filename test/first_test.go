@@ -41,6 +41,8 @@ type firstCommand struct {
 	nodes int
 	// idle lets the ending strike before there is load.
 	idle bool
+	// after is output that the ending waits for.
+	after string
 }
 
 const (
@@ -70,7 +72,7 @@ func TestFirstCommand(t *testing.T) {
 		"ab":              {args: "hashiraft.ab,B=-max-append 64,MODE=open,RATE=100" + endless, ending: killed},
 		"restart":         {args: "hashiraft.restart,hashiraft.stop,ELECTION_TIMEOUT=500ms", want: "^node 1 leads"},
 		"status":          {args: "hashiraft.status", ending: fails, want: "^1 .* down"},
-		"client":          {args: "hashiraft.client", ending: fails, want: down},
+		"client":          {args: "hashiraft.client,THREADS=2" + brief, want: startsTemporary + "\n^record: \n" + stopsTemporary},
 		"sweep":           {args: "hashiraft.sweep,RATES=100,SETTLE=0", ending: fails, want: down},
 		"edge":            {args: "hashiraft.edge,SETTLE=0", ending: fails, want: down},
 		"agree":           {args: "hashiraft.agree,SETTLE=0", ending: fails, want: down},
@@ -111,12 +113,14 @@ func TestClusterEndsWithItsCommand(t *testing.T) {
 	t.Parallel()
 	failure := firstCommand{args: "demo" + endless + ",FLAGS=-no", ending: fails, want: "^node 1 started\n flag provided but not defined"}
 	for name, c := range map[string]firstCommand{
-		"ssh-failure":       failure,
-		"local-failure":     failure,
-		"local-success":     {args: "demo" + brief + ",DURABLE=written", want: "^demo: .* verified"},
-		"local-ctrl-c":      {args: "demo" + endless, ending: ctrlC},
-		"local-killed":      {args: "demo,FRONTEND=common" + endless, ending: killed, nodes: 3},
-		"local-make-killed": {args: "demo" + endless, ending: makeKilled},
+		"ssh-failure":              failure,
+		"local-failure":            failure,
+		"local-success":            {args: "demo" + brief + ",DURABLE=written", want: "^demo: .* verified"},
+		"local-ctrl-c":             {args: "demo" + endless, ending: ctrlC},
+		"local-killed":             {args: "demo,FRONTEND=common" + endless, ending: killed, nodes: 3},
+		"local-client-ctrl-c":      {args: "hashiraft.client,THREADS=2" + endless, ending: ctrlC, after: "t=1s", want: "^record: \n" + stopsTemporary},
+		"local-client-make-killed": {args: "-C,hashiraft,client,THREADS=2" + endless, ending: makeKilled},
+		"local-make-killed":        {args: "demo" + endless, ending: makeKilled},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -279,7 +283,7 @@ func (f *emptyFleet) try(c firstCommand) {
 			if f.sshd != nil {
 				partial, _ = filepath.Glob(f.sshd.Home("*") + "/raftrig/results/hashiraft/*.partial.json")
 			}
-			return len(ended) > 0 || (c.idle || partial != nil) && f.processes(server) > 0
+			return len(ended) > 0 || (c.idle || partial != nil) && strings.Contains(said(), c.after) && f.processes(server) > 0
 		})
 		switch {
 		case strings.HasPrefix(said(), "SKIP power"):

@@ -35,7 +35,9 @@ type Problem struct {
 	// Unknown means that no command has the option; Foreign that it belongs to other
 	// products, or to commands that do not act on one product.
 	Unknown, Foreign bool
-	Text             string
+	// ForTemporary means that it does have an effect if client starts a temporary cluster.
+	ForTemporary bool
+	Text         string
 }
 
 func (p Problem) Error() string { return p.Text }
@@ -53,7 +55,11 @@ func (s Selection) Check(given []Var) (problems []Problem, err error) {
 			problems = append(problems, Problem{Var: v, Foreign: o.Group != Server, Text: fmt.Sprintf("%s applies to %s only", v.Name, list(o.Products))})
 		case !own && !s.hasCommand(o):
 			foreign := !slices.ContainsFunc(ProductCommands, func(c Command) bool { return o.AppliesTo(c.Name) }) && o.Products == nil
-			problems = append(problems, Problem{Var: v, Foreign: foreign,
+			temporary := o.StartsCluster() && slices.Contains(s.Commands, "client")
+			if _, err := o.Parse(v.Value); temporary && err != nil {
+				return nil, err
+			}
+			problems = append(problems, Problem{Var: v, Foreign: foreign, ForTemporary: temporary,
 				Text: fmt.Sprintf("%s does not apply to %s: it is an option of %s", v.Name, list(s.Commands), list(o.listed()))})
 		default:
 			value, err := o.Parse(v.Value)
@@ -76,6 +82,9 @@ func (o *Option) Common() bool { return o.Products == nil && o.Group != Aliases 
 func (o *Option) AppliesTo(command string) bool {
 	return o.Commands == nil || slices.Contains(o.Commands, command)
 }
+
+// StartsCluster reports whether the start of a whole cluster reads the option.
+func (o *Option) StartsCluster() bool { return o.AppliesTo("up") && o.Name != "NODES" }
 
 // Of reports whether a built-in product has the option.
 func (o *Option) Of(product string) bool {

@@ -45,7 +45,7 @@ var ProductCommands = slices.Concat([]Command{
 	{"restart", "stop, then start"},
 	{"status", "show the processes and each node's state"},
 	{"leader", "print the leader"},
-	{"client", "run the load"},
+	{"client", "run the load; without a started cluster, on a temporary one"},
 	{"verify", "check the latest run's acknowledged writes against each node"},
 	{"conformance", "libraries: test a running cluster against the rules of the common front end"},
 	{"cleanup", strings.Join(catalog.Taking("ENDPOINTS"), ", ") + ": remove the keys or the stream that runs have written"},

@@ -34,7 +34,7 @@ var Guides = map[string]Guide{
 	"report": guide("SITE PRIVATE", "report", "report --site public"),
 	"up":     guide("CLUSTER DURABLE ELECTION_TIMEOUT", "PRODUCT up", "PRODUCT up --cluster 5 --durable synced"),
 	"client": guide("MODE RATE THREADS MEASURE SIZE SLO",
-		"PRODUCT up client stop --threads 100", "PRODUCT client --mode open --rate 20k --slo 'p99<5ms'"),
+		"PRODUCT client --threads 100", "PRODUCT client --mode open --rate 20k --slo 'p99<5ms'"),
 	"sweep":           guide("RATES REPEATS NAME", "PRODUCT up sweep stop --rates 10k,25k,50k"),
 	"edge":            guide("START MAX_RATE WINDOW", "PRODUCT up edge stop --start 10k"),
 	"ab":              guide("A B PAIRS FORMAT", "PRODUCT ab --b ../my-raft --pairs 16"),

@@ -197,7 +197,7 @@ func (e *Engine) one(ctx context.Context, p *Point) (Result, error) {
 			if e.show(""); e.Screen != nil {
 				fmt.Fprintln(record.Printable(e.Screen), x.Line)
 			}
-			waiting = time.Now()
+			waiting = cmp.Or(waiting, time.Now()) // a wait may have several notices
 			return
 		}
 		if !waiting.IsZero() && p.Waited != nil { // the wait ended before this first second

@@ -88,7 +88,7 @@ func selfContained(goals []goal) error {
 		}
 		name := g.product.Name
 		starts := slices.Contains([]string{"up", "start", "restart"}, g.command)
-		ownCluster := option.Lookup("DATA_DIR").AppliesTo(g.command)
+		ownCluster := g.command == "client" || option.Lookup("DATA_DIR").AppliesTo(g.command)
 		needsCluster := option.Lookup("CONDITIONS").AppliesTo(g.command) && !ownCluster
 		if up[name] = up[name] || starts; needsCluster && !up[name] || starts && i == len(goals)-1 {
 			return usagef("conditions last for one command line: start, load and stop together, as in raftrig %s up client stop RTT=20ms", name)

@@ -55,6 +55,8 @@ type session struct {
 	// dashed are the spellings of the options that were given as --name.
 	dashed map[string]string
 	byMake bool
+	// serverOptions were given, and have an effect only if client starts a cluster.
+	serverOptions []string
 	// outer are the words of the raftrig command that started this one, if any.
 	outer *terminal.Words
 	// closeScreen is nil until openScreen.
@@ -162,8 +164,9 @@ func isResult(err error) bool {
 
 func (s *session) do(g goal) error {
 	s.exportWords(g)
+	s.fetchStranded(g)
 	if g.product != nil {
-		return g.product.Do(s.ctx, s.Streams, g.command)
+		return s.doProduct(g)
 	}
 	if run, ok := rootCommands[g.command]; ok {
 		return run(s)

@@ -1,6 +1,7 @@
 package raftrigcmd
 
 import (
+	"cmp"
 	"debug/buildinfo"
 	"flag"
 	"io"
@@ -23,13 +24,15 @@ var ownCluster = []string{"compare", "choose", "operations", "reproduce", "figur
 
 // fromMake is the call in a recipe:
 //
-//	raftrig make -root DIR [-folder DIR] -goals WORDS COMMAND NAME=value...
+//	raftrig make -root DIR [-folder DIR] [-home DIR] -goals WORDS COMMAND NAME=value...
 //
-// With -folder it is one step of that product, whose prerequisites make has handled.
+// With -folder it is one step of that product, whose prerequisites make has handled, or a
+// command of the fleet. -home is raftrig's folder, for a root that does not know it.
 func (s *session) fromMake(args []string) error {
 	f := flag.NewFlagSet("make", flag.ContinueOnError)
 	f.SetOutput(io.Discard)
 	root, folder, words := f.String("root", ".", ""), f.String("folder", "", ""), f.String("goals", "", "")
+	home := f.String("home", "", "")
 	err := f.Parse(args)
 	if err != nil || f.NArg() == 0 {
 		return usagef("make: this command is for the recipes of raftrig's Makefiles")
@@ -37,7 +40,7 @@ func (s *session) fromMake(args []string) error {
 	if s.Workspace, err = rig.At(*root); err != nil {
 		return err
 	}
-	s.byMake = true
+	s.byMake, s.Home = true, cmp.Or(s.Home, *home)
 	command := f.Arg(0)
 	switch command {
 	case "program-id":
@@ -72,7 +75,7 @@ func (s *session) fromMake(args []string) error {
 	if outer == "" {
 		outer = *words
 	}
-	if outer == "none" {
+	if outer == "none" && !ofFleet(command) {
 		s.separateResults()
 		return this.product.Step(s.ctx, s.Streams, command)
 	}
@@ -80,6 +83,9 @@ func (s *session) fromMake(args []string) error {
 		parent.Follow() // a killed make passes no signal on
 	}
 	goals := s.makeGoals(outer, this)
+	if ofFleet(command) {
+		this.product = nil
+	}
 	if err := s.check(goals, s.makePolicy(goals, this, direct)); err != nil {
 		return err
 	}
@@ -108,12 +114,11 @@ func (s *session) fromMake(args []string) error {
 		parent.Follow()
 		return s.emulate(c, goals, strings.Fields(outer))
 	}
-	if this.product != nil {
-		s.exportWords(this)
-		return this.product.Step(s.ctx, s.Streams, command)
-	}
 	return s.do(this)
 }
+
+// ofFleet reports whether a root command is also a target in a product's folder.
+func ofFleet(command string) bool { return option.Deploys(command) || command == "node-rtt" }
 
 func ofProduct(goals []goal, p *rig.Product) []goal {
 	return slices.DeleteFunc(slices.Clone(goals), func(g goal) bool { return g.product != p })
@@ -128,6 +133,9 @@ func (s *session) makeGoals(words string, this goal) []goal {
 			if g.command = command; this.product == nil || name != this.product.Name {
 				g.product, _ = s.Product(name)
 			}
+		}
+		if ofFleet(g.command) {
+			g.product = nil
 		}
 		goals = append(goals, g)
 	}

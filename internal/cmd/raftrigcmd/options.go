@@ -136,6 +136,10 @@ func (s *session) check(goals []goal, p policy) error {
 		if flag := s.dashed[problem.Name]; flag != "" && problem.Unknown {
 			return rig.UsageError{Err: option.UnknownDashed(flag)}
 		}
+		if problem.ForTemporary {
+			s.serverOptions = append(s.serverOptions, problem.Name)
+			continue
+		}
 		if p.refuses(problem) {
 			return rig.UsageError{Err: problem}
 		}

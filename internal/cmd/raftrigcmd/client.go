@@ -1,0 +1,63 @@
+package raftrigcmd
+
+import (
+	"slices"
+
+	"raftrig/fleet"
+	"raftrig/internal/option"
+	"raftrig/internal/system/parent"
+	"raftrig/rig"
+)
+
+// doProduct carries out a product's goal. Only a client that the user has asked for may start a
+// cluster: the runs of a plan must fail when theirs is gone.
+func (s *session) doProduct(g goal) error {
+	do := (*rig.Product).Do
+	if s.byMake { // make has handled the prerequisites
+		do = (*rig.Product).Step
+	}
+	run := func(p *rig.Product, streams rig.Streams) error { return do(p, s.ctx, streams, g.command) }
+	if g.command != "client" {
+		return run(g.product, s.Streams)
+	}
+	if s.byMake {
+		g.product.AssumeBuilt()
+	}
+	return g.product.OnCluster(s.ctx, s.Streams, func(temporary bool) error { return s.checkClient(g, temporary) }, run)
+}
+
+// checkClient refuses a wrong load before a cluster is started for it, and server options if none is.
+func (s *session) checkClient(g goal, temporary bool) error {
+	if !temporary {
+		for _, name := range s.serverOptions {
+			err := usagef("%s does not apply to client on a cluster that was already started: give it to up, or stop the cluster first", name)
+			if !s.byMake {
+				return err
+			}
+			s.say("warning: %v; it is ignored", err)
+		}
+		return nil
+	}
+	if s.byMake {
+		parent.Follow() // a killed make passes no signal on
+	}
+	err := s.precheckCommand(g)
+	if err == nil {
+		err = g.product.Precheck(s.ctx, g.command)
+	}
+	if err == nil {
+		err = g.product.PrecheckClient(s.ctx, s.aside(), g.command, true)
+	}
+	return s.reworded(g, err)
+}
+
+// fetchStranded fetches the records that a lost connection has left on the client's host, before a
+// command that uses the fleet or the records. deploy and destroy fetch all records themselves.
+func (s *session) fetchStranded(g goal) {
+	uses := option.Lookup("TRANSPORT").AppliesTo(g.command) || slices.Contains([]string{"extend", "report", "timeline"}, g.command)
+	if !uses || slices.Contains([]string{"build", "doctor"}, g.command) || !fleet.HasStranded(s.Root) {
+		return
+	}
+	// fleet reports a failure, which is not this command's.
+	_ = s.Exec(s.ctx, rig.Streams{Stderr: s.Stderr}, s.options(), "fleet", "pull", "-stranded")
+}
