@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"raftrig/internal/results/repeat"
 	"raftrig/internal/testutil/short"
 	"raftrig/record"
 )
@@ -127,7 +128,7 @@ func TestOnlyLikeRowsAreRanked(t *testing.T) {
 	if estimates, costs := r.Groups[0].Estimates(firstLimit), r.Costs(); len(estimates) != len(want) || len(costs) != len(want) {
 		t.Errorf("%d lists of estimates and %d tables of costs, want %d", len(estimates), len(costs), len(want))
 	}
-	if line, _ := repeatCommand(runs[4][0]); !strings.Contains(line, " FRONTEND=common PROFILE=stock") {
+	if line, _ := repeat.Command(runs[4][0]); !strings.Contains(line, " FRONTEND=common PROFILE=stock") {
 		t.Errorf("the command does not repeat the run: %s", line)
 	}
 }

@@ -19,6 +19,7 @@ import (
 
 	"github.com/HdrHistogram/hdrhistogram-go"
 
+	"raftrig/internal/results/repeat"
 	"raftrig/record"
 )
 
@@ -429,11 +430,11 @@ func TestEscaping(t *testing.T) {
 			wellFormed(t, g.Title, strings.NewReader(g.latencyChart().file()))
 		}
 	}
-	if line, _ := repeatCommand(r); line != "" {
+	if line, _ := repeat.Command(r); line != "" {
 		t.Errorf("a command for a product of that name: %s", line)
 	}
-	r.Product, r.Knobs.Product = "a", map[string]string{"dir": "a path", "mtu": "1408"}
-	if client, _ := repeatCommand(r); !strings.HasSuffix(client, " FLAGS=-mtu=1408") || !strings.Contains(client, `FAULTS='</title></script></style><script>alert(1)</script><img src=x onerror=alert(2)>"'\''&$(shell touch x)'`) {
+	r.Product, r.Verdict.Limits, r.Knobs.Product = "a", nil, map[string]string{"dir": "a path", "mtu": "1408"}
+	if client, _ := repeat.Command(r); !strings.HasSuffix(client, " FLAGS=-mtu=1408") || !strings.Contains(client, `FAULTS='</title></script></style><script>alert(1)</script><img src=x onerror=alert(2)>"'\''&$(shell touch x)'`) {
 		t.Errorf("%s", client)
 	}
 }

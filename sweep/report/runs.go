@@ -205,7 +205,7 @@ func (r *run) placeIn(scope record.Scope) record.Identity {
 func (r *run) class() rank.Class {
 	if r.ranked.Frontend == "" {
 		r.ranked = rank.Of(catalog.Find(r.Product).Class, r.Settings, cmp.Or(r.Settings["max_inflight"], fmt.Sprint(r.Threads)))
-		r.ranked.Cold = r.Rec != nil && r.Rec.Cold() != ""
+		r.ranked.Cold = r.Row.Cold() || r.Rec != nil && r.Rec.Cold() != ""
 	}
 	return r.ranked
 }

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"raftrig/internal/results/repeat"
 	loadreport "raftrig/loadgen/report"
 	"raftrig/record"
 )
@@ -101,7 +102,7 @@ func pageOf(one *run) runPage {
 	if err := loadreport.Summary(record.Printable(&summary), one.Rec); err == nil {
 		p.Summary = summary.String()
 	}
-	p.Command, p.Lacks = repeatCommand(one.Rec)
+	p.Command, p.Lacks = repeat.Command(one.Rec)
 	var curves []curve
 	for _, d := range []struct {
 		name, look string

@@ -90,6 +90,8 @@ type Inventory struct {
 	NonVoters int `json:",omitempty"`
 	// Changes lists, in order, the nodes that have joined and, negated, those removed.
 	Changes []int `json:",omitempty"`
+	// Options are those of the running cluster's Launch.
+	Options string `json:",omitempty"`
 	// kept is the run directory that SizedAs has read.
 	kept string
 	// all are the nodes that a cluster could have.

@@ -19,6 +19,9 @@ const (
 // NonVotersEnv lists the permanent non-voters, if there are any.
 const NonVotersEnv = "RAFTRIG_NON_VOTERS"
 
+// OptionsEnv has Launch.Options, if they are known.
+const OptionsEnv = "RAFTRIG_SERVER_OPTIONS"
+
 // ParseNonVoters parses a number of non-voters.
 func ParseNonVoters(s string) (int, error) {
 	n, err := ParseSpares(s)
@@ -132,13 +135,16 @@ func (inv Inventory) peersAtJoin(id int) []int {
 	return inv.membersAfter(inv.Changes[:slices.Index(inv.Changes, id)+1])
 }
 
-// ClientEnv returns MembersEnv, SparesEnv and NonVotersEnv as KEY=VALUE.
-func (inv Inventory) ClientEnv() []string {
+// ClientEnv returns OptionsEnv, MembersEnv, SparesEnv and NonVotersEnv as KEY=VALUE.
+func (inv Inventory) ClientEnv() (env []string) {
+	if inv.Options != "" {
+		env = []string{OptionsEnv + "=" + inv.Options}
+	}
 	list := func(ids []int) string { return strings.Join(strings.Fields(strings.Trim(fmt.Sprint(ids), "[]")), ",") }
 	if inv.Spares == 0 && len(inv.Changes) == 0 {
-		return []string{MembersEnv + "=", SparesEnv + "="}
+		return append(env, MembersEnv+"=", SparesEnv+"=")
 	}
-	env := []string{MembersEnv + "=" + list(inv.Members()), SparesEnv + "=" + list(inv.Unused())}
+	env = append(env, MembersEnv+"="+list(inv.Members()), SparesEnv+"="+list(inv.Unused()))
 	if inv.NonVoters > 0 {
 		env = append(env, NonVotersEnv+"="+list(inv.nonVoters()))
 	}
@@ -151,6 +157,8 @@ type Launch struct {
 	Env  []string `json:"env,omitempty"`
 	// Data is a node's data folder, with placeholders; empty if no data outlives a stop.
 	Data string `json:"data,omitempty"`
+	// Options is record.Cluster.Options as JSON, or empty.
+	Options string `json:"options,omitempty"`
 }
 
 // BeginWith is Begin, and also keeps how spares are to be started. A cluster that starts
@@ -165,6 +173,8 @@ func (inv Inventory) BeginWith(dir string, l Launch, anew bool) (Inventory, erro
 		if i := slices.IndexFunc(inv.Changes, func(id int) bool { return id > len(inv.Nodes) }); i >= 0 {
 			return inv, fmt.Errorf("the nodes' data is of a cluster that node %d has joined: start with the same CLUSTER, NON_VOTERS and SPARES as then, or make clean first", inv.Changes[i])
 		}
+	} else if l.Options != b.Options { // the running nodes have others
+		l.Options = ""
 	}
 	b.Launch = l
 	return inv, inv.write(dir, b, false)

@@ -1,4 +1,5 @@
-package report
+// Package repeat turns a record into the command that repeats its run.
+package repeat
 
 import (
 	"maps"
@@ -18,9 +19,9 @@ var (
 	hiddenRE = regexp.MustCompile(`\b(a (path|folder|node|client)|an address|the client's host)\b`)
 )
 
-// repeatCommand returns the shell command that repeats a run, and what it needs that the
+// Command returns the shell command that repeats a run, and what it needs that the
 // record does not hold. A product whose name is no folder's has no command.
-func repeatCommand(r *record.Run) (line string, lacks []string) {
+func Command(r *record.Run) (line string, lacks []string) {
 	if !productRE.MatchString(r.Product) || option.IsCommand(r.Product) {
 		return "", nil
 	}
@@ -28,14 +29,15 @@ func repeatCommand(r *record.Run) (line string, lacks []string) {
 	// What the servers were given is more exact than what they report.
 	options := append(slices.DeleteFunc(r.Options(), func(s string) bool {
 		v, _ := option.ParseVar(s)
-		return option.Lookup(v.Name).Group == option.Server && (c.Options != nil || c.Foreign) || c.Foreign && !option.IsKnob(v.Name)
+		o := option.Lookup(v.Name)
+		return o == nil || c.Options != nil && o.Group == option.Server || c.Foreign && o.Group != option.Load
 	}), c.Options...)
 	if c.Foreign {
 		commands, lacks = " client FOREIGN=1", []string{"ENDPOINTS and the credentials of the existing cluster"}
 	} else if c.Options == nil {
 		lacks = []string{"any further server options, such as SERVER_FLAGS: compare the server settings below"}
 	}
-	if c.Topology != loopback && (r.Conditions == nil || r.Conditions.Zones > 0) && !c.Foreign {
+	if c.Topology != "local" && (r.Conditions == nil || r.Conditions.Zones > 0) && !c.Foreign {
 		lacks = append(lacks, "a fleet with TOPOLOGY="+c.Topology)
 	}
 	if slices.ContainsFunc(c.Nodes, func(n record.Node) bool { return n.Err != "" }) {

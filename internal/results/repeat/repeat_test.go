@@ -1,0 +1,40 @@
+package repeat
+
+import (
+	"strings"
+	"testing"
+
+	"raftrig/record"
+)
+
+func TestCommand(t *testing.T) {
+	const load = " MODE=closed WARMUP=0s MEASURE=2s DRAIN_TIMEOUT=0s SIZE=64"
+	const up = "raftrig etcdraft up client stop" + load + " CLIENTS=1 CLUSTER=1"
+	for name, c := range map[string]struct {
+		edit        func(*record.Run)
+		line, lacks string
+	}{
+		"defaults": {func(*record.Run) {}, up + " PORT=9000", ""},
+		"older record": {func(r *record.Run) {
+			r.Cluster.Options, r.Cluster.Topology, r.Conditions = nil, "netns", &record.Conditions{RTTUS: []float64{35e3}, SyncUS: []float64{1500}}
+		}, up + " DURABLE=synced FRONTEND=common ELECTION_TIMEOUT=2s RTT=35ms SYNC_LATENCY=1.5ms PORT=9000", "SERVER_FLAGS"},
+		"withheld": {func(r *record.Run) {
+			r.Cluster.Options = []string{"DATA_DIR=/mnt/x", "PORT=9000", "SERVER_FLAGS=", "SHELL=x", "a;b=c"}
+		}, up + " PORT=9000", "the value of DATA_DIR; the value of SERVER_FLAGS; the value of SHELL"},
+		"fleet":     {func(r *record.Run) { r.Cluster.Topology = "multi_az" }, up + " PORT=9000", "TOPOLOGY=multi_az"},
+		"existing":  {func(r *record.Run) { r.Cluster.Foreign = true }, "raftrig etcdraft client FOREIGN=1" + load + " PORT=9000", "ENDPOINTS"},
+		"a command": {func(r *record.Run) { r.Product = "destroy" }, "", ""},
+	} {
+		r := &record.Run{Schema: record.Schema, Product: "etcdraft", Knobs: record.Knobs{Mode: "closed", MeasureS: 2, Size: 64, Product: map[string]string{"port": "9000"}}}
+		r.Cluster = record.Cluster{Topology: "local", Durable: record.Synced, Options: []string{},
+			Nodes: []record.Node{{ID: 1, Settings: map[string]string{record.Frontend: record.Common, record.ElectionTimeout: "2s"}}}}
+		c.edit(r)
+		r, err := r.Public()
+		if err != nil {
+			t.Fatal(err)
+		}
+		if line, lacks := Command(r); line != c.line || !strings.Contains(strings.Join(lacks, "; "), c.lacks) || c.lacks == "" && lacks != nil {
+			t.Errorf("%s:\n got %s, lacking %q\nwant %s, lacking %q", name, line, lacks, c.line, c.lacks)
+		}
+	}
+}

@@ -1,0 +1,31 @@
+package rig
+
+import (
+	"encoding/json"
+	"regexp"
+	"slices"
+
+	"raftrig/internal/option"
+)
+
+var secretRE = regexp.MustCompile(`(?i)pass|secret|token|auth|cred|key\b|://\S*@`)
+
+// serverOptions returns record.Cluster.Options as JSON. The Makefile's defaults are not among them.
+func (c *call) serverOptions() string {
+	file, _, _ := option.Product{Name: c.Name, Uses: c.uses}.ReadEnv(c.EnvFiles()...) // make has reported a bad file
+	options := []string{}
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(slices.Concat(option.Names(), c.uses, []string{"SERVER_BIN", "SERVER_CMD"})))) {
+		o, v := option.Lookup(name), option.Var{Name: name, Value: c.value(name)}
+		_, given := c.explicit(name)
+		set := given || slices.ContainsFunc(file, func(x option.Var) bool { return x.Name == name }) || o != nil && !o.Group.Hidden && option.Getenv(name) == v.Value
+		if v.Value == "" || !set || o != nil && !((!o.Group.PerCall || name == "NODE_DISK") && o.AppliesTo("up") && (o.Of(c.Name) || given || slices.Contains(c.uses, name))) {
+			continue
+		}
+		if secretRE.MatchString(v.String()) || o == nil && !given { // records are published
+			v.Value = ""
+		}
+		options = append(options, v.String())
+	}
+	text, _ := json.Marshal(options)
+	return string(text)
+}

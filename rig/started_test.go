@@ -1,0 +1,38 @@
+package rig
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"raftrig/internal/option"
+)
+
+func TestServerOptions(t *testing.T) {
+	for _, name := range option.Names() {
+		t.Setenv(name, "")
+	}
+	t.Setenv("SNAPSHOT_EVERY", "500")
+	root := t.TempDir()
+	if err := os.WriteFile(filepath.Join(root, ".env"), []byte("# raftrig\nDURABLE=Written\nDSN=user:pw\n"), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	d := &description{values: map[string]string{"DURABLE": "written", "PORT": "8410", "DSN": "user:pw"}}
+	for _, c := range []struct {
+		product     string
+		uses, given []string
+		want        string
+	}{
+		{"etcdraft", nil, []string{"RATE=5", "NODES=2", "SERVER_FLAGS=-max-batch 1"}, `["DURABLE=written","SERVER_FLAGS=-max-batch 1","SNAPSHOT_EVERY=500"]`},
+		{"nats", nil, []string{"SERVER_FLAGS=--pass s3", "SYNC=1"}, `["DURABLE=synced","SERVER_FLAGS="]`},
+		{"mine", []string{"BATCH", "DSN", "HOME"}, []string{"BATCH=4"}, `["BATCH=4","DSN=","DURABLE=written"]`},
+	} {
+		p, err := (&Product{Workspace: Workspace{Root: root}, Name: c.product, uses: c.uses}).With(c.given...)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := (&call{Product: p, description: d}).serverOptions(); got != c.want {
+			t.Errorf("%s: got %s, want %s", c.product, got, c.want)
+		}
+	}
+}
