@@ -57,7 +57,9 @@ type Rig struct {
 	AwayLongestS float64 `json:"away_longest_s,omitempty"`
 	GCPauses     int     `json:"gc_pauses"`
 	GCPauseMaxUS float64 `json:"gc_pause_max_us"`
-	Backpressure int64   `json:"backpressure"`
+	// GCPauseTotalUS is the sum of the pauses. Older records lack it.
+	GCPauseTotalUS float64 `json:"gc_pause_total_us,omitempty"`
+	Backpressure   int64   `json:"backpressure"`
 	// Waited is how many requests of the window had to wait for back-pressure to end.
 	Waited         int64   `json:"waited"`
 	OutOfRange     int64   `json:"out_of_range"`

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/HdrHistogram/hdrhistogram-go"
+
+	"raftrig/internal/hdr"
 )
 
 // ticksPerHalfDistance is how many rows a percentile distribution has for each
@@ -117,13 +119,9 @@ func NewHLog(w io.Writer, started time.Time, comment string) (*HLog, error) {
 
 // Write adds one interval. The tag is a word without a comma.
 func (l *HLog) Write(tag string, start, end time.Time, h *hdrhistogram.Histogram) error {
-	encoded, err := h.Encode(hdrhistogram.V2CompressedEncodingCookieBase)
-	if err != nil {
-		return fmt.Errorf("histogram log: %w", err)
-	}
 	// One write a line: a full disk cuts at most the last.
-	_, err = fmt.Fprintf(l.w, "Tag=%s,%.3f,%.3f,%.3f,%s\n", tag,
-		start.Sub(l.started).Seconds(), end.Sub(start).Seconds(), float64(h.Max())/1e6, encoded)
+	_, err := fmt.Fprintf(l.w, "Tag=%s,%.3f,%.3f,%.3f,%s\n", tag,
+		start.Sub(l.started).Seconds(), end.Sub(start).Seconds(), float64(h.Max())/1e6, hdr.Encode(h))
 	if err != nil {
 		return fmt.Errorf("histogram log: %w", err)
 	}

@@ -12,6 +12,8 @@ import (
 	"math/bits"
 
 	"github.com/HdrHistogram/hdrhistogram-go"
+
+	"raftrig/internal/hdr"
 )
 
 // ranks are the percentiles of every distribution, in thousandths of a
@@ -44,11 +46,7 @@ func NewDistribution(h *hdrhistogram.Histogram, exactMaxNS, beyond, beyondNS int
 	if beyond < 0 {
 		panic(fmt.Sprintf("record: %d requests beyond the recorded", beyond))
 	}
-	encoded, err := h.Encode(hdrhistogram.V2CompressedEncodingCookieBase)
-	if err != nil {
-		panic("record: encoding to memory: " + err.Error())
-	}
-	d := Distribution{Count: h.TotalCount(), Beyond: beyond, Percentiles: []Percentile{}, Histogram: string(encoded)}
+	d := Distribution{Count: h.TotalCount(), Beyond: beyond, Percentiles: []Percentile{}, Histogram: hdr.Encode(h)}
 	maxNS := h.Max()
 	if exactMaxNS > maxNS || h.ValuesAreEquivalent(exactMaxNS, maxNS) {
 		maxNS = exactMaxNS
@@ -102,7 +100,7 @@ func ceilRank(thousandths int64, total uint64) int64 {
 func valuesAtRanks(h *hdrhistogram.Histogram, ascending []int64) []int64 {
 	values := make([]int64, 0, len(ascending))
 	var seen int64
-	for _, bar := range h.Distribution() {
+	for bar := range hdr.Buckets(h) {
 		seen += bar.Count
 		for len(values) < len(ascending) && ascending[len(values)] <= seen {
 			values = append(values, bar.To)

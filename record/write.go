@@ -1,8 +1,6 @@
 package record
 
 import (
-	"bytes"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -69,26 +67,11 @@ func FileName(r *Run) string {
 }
 
 func writeRecord(path string, r *Run, publish func(temp, path string) error) error {
-	data, err := encode(r)
-	if err == nil {
-		err = writeAtomic(path, publish, func(w io.Writer) error {
-			_, err := w.Write(data)
-			return err
-		})
-	}
+	err := writeAtomic(path, publish, func(w io.Writer) error { return Print(w, r) })
 	if err != nil {
 		return fmt.Errorf("write record %s: %w", path, err)
 	}
 	return nil
-}
-
-func encode(r *Run) ([]byte, error) {
-	var b bytes.Buffer
-	e := json.NewEncoder(&b) // ends with a newline
-	e.SetIndent("", "  ")
-	e.SetEscapeHTML(false) // keeps >= readable
-	err := e.Encode(r)
-	return b.Bytes(), err
 }
 
 // WriteFile writes data to path: all of it or, on an error, nothing, an older
@@ -136,13 +119,4 @@ func writeAtomic(path string, publish func(temp, path string) error, write func(
 		d.Close()
 	}
 	return nil
-}
-
-// Print writes the record as it would be written to a file.
-func Print(w io.Writer, r *Run) error {
-	data, err := encode(r)
-	if err == nil {
-		_, err = w.Write(data)
-	}
-	return err
 }

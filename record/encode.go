@@ -1,0 +1,67 @@
+package record
+
+import (
+	"bufio"
+	"bytes"
+	"encoding/json"
+	"io"
+	"sync"
+)
+
+// indenter encodes values as indented JSON into a buffer that it reuses.
+type indenter struct {
+	bytes.Buffer
+	encoder *json.Encoder
+}
+
+func newIndenter(prefix string) *indenter {
+	x := new(indenter)
+	x.encoder = json.NewEncoder(x)
+	x.encoder.SetIndent(prefix, "  ")
+	x.encoder.SetEscapeHTML(false) // keeps >= readable
+	return x
+}
+
+// text ends with a newline, and is valid until the next call.
+func (x *indenter) text(v any) ([]byte, error) {
+	x.Reset()
+	err := x.encoder.Encode(v)
+	return x.Bytes(), err
+}
+
+var recordIndenters = sync.Pool{New: func() any { return newIndenter("") }}
+
+// Print writes the record as it would be written to a file.
+func Print(w io.Writer, r *Run) error {
+	// The series is streamed, so that a checkpoint's memory does not grow with the run.
+	const opening, indent = "\n  \"series\": [", "    "
+	rest := *r
+	rest.Series = r.Series[:0]
+	whole := recordIndenters.Get().(*indenter)
+	defer recordIndenters.Put(whole)
+	text, err := whole.text(&rest)
+	if err != nil {
+		return err
+	}
+	out := bufio.NewWriterSize(w, 32<<10) // Flush returns its errors
+	if len(r.Series) > 0 {
+		at := bytes.Index(text, []byte(opening)) + len(opening)
+		out.Write(text[:at])
+		seconds := newIndenter(indent)
+		for i := range r.Series {
+			second, err := seconds.text(&r.Series[i])
+			if err != nil {
+				return err
+			}
+			if i > 0 {
+				out.WriteByte(',')
+			}
+			out.WriteString("\n" + indent)
+			out.Write(bytes.TrimSpace(second))
+		}
+		out.WriteString("\n  ")
+		text = text[at:]
+	}
+	out.Write(text)
+	return out.Flush()
+}
