@@ -12,6 +12,7 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 	"go.etcd.io/bbolt"
+	"golang.org/x/sys/unix"
 	"google.golang.org/grpc"
 	"google.golang.org/protobuf/encoding/protowire"
 
@@ -134,8 +135,9 @@ func readContent(path string, first, last uint64) (*content, error) {
 			compacted = max(compacted, revisionOf(meta.Get(name)))
 		}
 		c.applied = binary.BigEndian.Uint64(meta.Get(consistentIndex))
-		hash := xxhash.New()
+		hash, release := xxhash.New(), pageReleaser(tx)
 		err := keys.ForEach(func(at, version []byte) error { // in the order of their revisions
+			release(len(at) + len(version))
 			var kv keyValue
 			if err := kv.decode(version); err != nil {
 				return err
@@ -170,6 +172,18 @@ func readContent(path string, first, last uint64) (*content, error) {
 		c.hash = hash.Sum64()
 		return err
 	})
+}
+
+// pageReleaser returns a function that counts the bytes read from a database, and drops its
+// mapped pages after every few megabytes. The client would otherwise grow to the file's size.
+func pageReleaser(tx *bbolt.Tx) func(bytes int) {
+	read := 0
+	return func(bytes int) {
+		if read += bytes; read >= 2<<20 {
+			read = 0
+			_, _, _ = unix.Syscall(unix.SYS_MADVISE, tx.DB().Info().Data, uintptr(tx.Size()), unix.MADV_DONTNEED)
+		}
+	}
 }
 
 // revisionOf decodes the main revision from etcd's encoding; it is 0 for a missing one.

@@ -196,5 +196,5 @@ func (s *system) quotaMetric(ctx context.Context, node int) float64 {
 	}
 	defer response.Body.Close()
 	page, _ := io.ReadAll(io.LimitReader(response.Body, 8<<20))
-	return metric(string(page), "etcd_server_quota_backend_bytes")
+	return metric(page, "etcd_server_quota_backend_bytes")
 }

@@ -1,10 +1,10 @@
 package etcd
 
 import (
+	"bytes"
 	"context"
 	"net/netip"
 	"strconv"
-	"strings"
 	"sync"
 	"time"
 
@@ -43,14 +43,13 @@ func (x *snapshots) read(ctx context.Context, addr netip.AddrPort, applied uint6
 		ctx, cancel = context.WithTimeout(ctx, deadline.Sub(began)/2)
 		defer cancel()
 	}
-	var page string
-	if nodehttp.Get(ctx, addr, "/metrics", &page) == nil {
+	_ = nodehttp.Get(ctx, addr, "/metrics", func(page []byte) {
 		made := uint64(metric(page, snapshotsMade))
 		if made > x.made {
 			x.last = applied
 		}
 		x.made, x.installed = made, uint64(metric(page, snapshotsReceived))
-	}
+	})
 	x.due = time.Now().Add(max(snapshotsEvery, snapshotsPause*time.Since(began)))
 	return x.last, x.installed
 }
@@ -63,10 +62,10 @@ func (x *snapshots) expire() {
 }
 
 // metric sums the series of a metric on a Prometheus page.
-func metric(page, name string) (sum float64) {
-	for line := range strings.Lines(page) {
-		if rest, ok := strings.CutPrefix(line, name); ok && strings.IndexAny(rest, " {") == 0 {
-			value, _ := strconv.ParseFloat(strings.TrimSpace(rest[strings.LastIndexByte(rest, ' ')+1:]), 64)
+func metric(page []byte, name string) (sum float64) {
+	for line := range bytes.Lines(page) {
+		if rest, ok := bytes.CutPrefix(line, []byte(name)); ok && bytes.IndexAny(rest, " {") == 0 {
+			value, _ := strconv.ParseFloat(string(bytes.TrimSpace(rest[bytes.LastIndexByte(rest, ' ')+1:])), 64)
 			sum += value
 		}
 	}

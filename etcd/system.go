@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"google.golang.org/grpc"
@@ -87,6 +88,7 @@ type system struct {
 	budget     *budget          // nil before Reserve
 	discovered bool             // from ENDPOINTS
 	numbers    numbering        // of an existing cluster's members
+	described  sync.Map         // a description by member ID
 }
 
 // Dial implements loadgen.System.
@@ -141,7 +143,9 @@ func (s *system) Status(ctx context.Context) []loadgen.NodeStatus {
 				Err: fmt.Errorf("node %d at %s: it belongs to another cluster than node %d", i+1, nodes[i].Addr, first+1)}
 		}
 	}
-	s.digests(ctx, members, nodes)
+	if !loadgen.IsPolling(ctx) { // a hash costs the nodes more with every revision
+		s.digests(ctx, members, nodes)
+	}
 	return nodes
 }
 
@@ -175,18 +179,13 @@ func (s *system) members(ctx context.Context) ([]member, []loadgen.NodeStatus) {
 		if *m, err = s.member(ctx, node); err != nil {
 			return n, err
 		}
-		n = loadgen.NodeStatus{Node: node, Leads: m.leader == m.member, Term: m.term, Applied: m.applied, Foreign: true, Learner: m.learner}
-		n.Count = max(m.revision, 1) - 1 // an empty store has revision 1
-		serves := false                  // its debug and metrics pages
-		if s.secure == nil {
-			var vars struct{ Cmdline []string }
-			if err := nodehttp.Get(ctx, addr, "/debug/vars", &vars); err == nil {
-				describe(&n, m, vars.Cmdline)
-				serves = true
-			} else if !errors.As(err, new(*nodehttp.StatusError)) { // an existing cluster need not serve it
-				return n, err
-			}
+		d, err := s.description(ctx, node, m)
+		if err != nil {
+			return n, err
 		}
+		n = d.status
+		n.Leads, n.Term, n.Applied, n.Learner = m.leader == m.member, m.term, m.applied, m.learner
+		n.Count = max(m.revision, 1) - 1 // an empty store has revision 1
 		if n.Foreign && n.Leads {
 			if list, err := s.list(ctx, node); err == nil { // it may be refused
 				lists[node-1] = list
@@ -199,7 +198,7 @@ func (s *system) members(ctx context.Context) ([]member, []loadgen.NodeStatus) {
 			}
 			s.roles(&n, list)
 		}
-		if serves { // last, because the status must not fail for the time that this takes
+		if d.servesPages { // last, because the status must not fail for the time that this takes
 			n.Snapshot, n.SnapshotsInstalled = s.snapshots[node-1].read(ctx, addr, m.applied)
 		}
 		return n, nil
@@ -208,6 +207,33 @@ func (s *system) members(ctx context.Context) ([]member, []loadgen.NodeStatus) {
 		s.numbers.roles(&nodes[i], list, members)
 	}
 	return members, nodes
+}
+
+// description is the part of a member's status that does not change during a run.
+type description struct {
+	status      loadgen.NodeStatus
+	servesPages bool // its debug and metrics pages
+}
+
+// description reads a member's command line. A poll reuses the last one that was read.
+func (s *system) description(ctx context.Context, node int, m *member) (description, error) {
+	if d, ok := s.described.Load(m.member); ok && loadgen.IsPolling(ctx) {
+		return d.(description), nil
+	}
+	d := description{status: loadgen.NodeStatus{Node: node, Foreign: true}}
+	if s.secure != nil {
+		return d, nil
+	}
+	var vars struct{ Cmdline []string }
+	err := nodehttp.Get(ctx, s.addrs[node-1], "/debug/vars", &vars)
+	if err == nil {
+		describe(&d.status, m, vars.Cmdline)
+		d.servesPages = true
+		s.described.Store(m.member, d)
+	} else if errors.As(err, new(*nodehttp.StatusError)) { // an existing cluster need not serve it
+		err = nil
+	}
+	return d, err
 }
 
 // digests asks the nodes for the hash of their history, where all are at one revision

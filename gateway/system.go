@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 
 	"raftrig/gateway/gatewaypb"
@@ -74,11 +75,35 @@ func (c *remote) call(ctx context.Context, addr netip.AddrPort, kind frame.Kind,
 	return c.connect(ctx, addr, func(call caller) error { return call(kind, request, response) })
 }
 
+// status asks one node. A poll skips the maps of settings and build, which are most of its garbage.
+func (c *remote) status(ctx context.Context, addr netip.AddrPort, r *gatewaypb.StatusResponse) error {
+	if !loadgen.IsPolling(ctx) {
+		return c.call(ctx, addr, frame.Status, &gatewaypb.StatusRequest{}, r)
+	}
+	var raw gatewaypb.StatusRequest // has no fields, so it keeps those of the response undecoded
+	if err := c.call(ctx, addr, frame.Status, &gatewaypb.StatusRequest{}, &raw); err != nil {
+		return err
+	}
+	fields, rest := r.ProtoReflect().Descriptor().Fields(), raw.ProtoReflect().GetUnknown()
+	kept := rest[:0]
+	for len(rest) > 0 {
+		number, _, n := protowire.ConsumeField(rest)
+		if n < 0 {
+			return protowire.ParseError(n)
+		}
+		if f := fields.ByNumber(number); f != nil && !f.IsMap() {
+			kept = append(kept, rest[:n]...)
+		}
+		rest = rest[n:]
+	}
+	return proto.Unmarshal(kept, r)
+}
+
 // Status implements loadgen.System.
 func (c *remote) Status(ctx context.Context) []loadgen.NodeStatus {
 	return loadgen.AskNodes(c.addrs, func(addr netip.AddrPort) (loadgen.NodeStatus, error) {
 		var r gatewaypb.StatusResponse
-		err := c.call(ctx, addr, frame.Status, &gatewaypb.StatusRequest{}, &r)
+		err := c.status(ctx, addr, &r)
 		if len(r.Reads) > 0 {
 			c.levels.Store(&r.Reads)
 		}

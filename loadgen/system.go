@@ -98,8 +98,9 @@ type Poller interface {
 
 type pollingKey struct{}
 
-// Polling marks ctx as that of a status request which is repeated many times a second.
-// A System may then keep its connections from one request to the next.
+// Polling marks ctx as that of a status request which is repeated throughout a run.
+// A System may then keep its connections from one request to the next, and omit Settings,
+// Build and Digest.
 func Polling(ctx context.Context) context.Context { return context.WithValue(ctx, pollingKey{}, true) }
 
 // IsPolling reports whether ctx comes from [Polling].

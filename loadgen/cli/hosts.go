@@ -108,7 +108,7 @@ func (w *watch) look(which int) {
 func (w *watch) note() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.gone = host.Read(w.product, os.Getpid()).With(w.gone)
+	w.gone = host.ReadWithoutTraffic(w.product, os.Getpid()).With(w.gone)
 	w.notePeaks(w.gone)
 	w.gone.ThrottledS, w.gone.Restrictions = 0, nil // that was the script's
 }

@@ -31,8 +31,8 @@ type logs struct {
 	monitor *safety.Monitor // nil in fault runs, where stalls are intended
 }
 
-// followLogs polls once a second, and at most 600 times, because no garbage is collected
-// during a run. nodes is their status before it.
+// followLogs polls once a second, and at most 600 times, to bound the events and the garbage
+// of a long run. nodes is their status before it.
 func followLogs(sys loadgen.System, nodes []loadgen.NodeStatus, run time.Duration, stalls bool, changes *faults.MemberWatch) *logs {
 	l := &logs{nodes: map[int]loadgen.NodeStatus{}}
 	for _, n := range nodes {
@@ -60,7 +60,7 @@ func followLogs(sys loadgen.System, nodes []loadgen.NodeStatus, run time.Duratio
 			}
 			began := time.Now()
 			bounded, cancel := context.WithTimeout(ctx, safety.PollTimeout)
-			nodes := status(bounded)
+			nodes := status(loadgen.Polling(bounded))
 			if cancel(); ctx.Err() != nil {
 				return
 			}

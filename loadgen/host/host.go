@@ -9,6 +9,7 @@
 package host
 
 import (
+	"bytes"
 	"encoding/json"
 	"maps"
 	"os"
@@ -88,7 +89,13 @@ func Boot() string {
 // Read the counters of this host. The run's processes are those that fleet has
 // started for the product, with their children, and those given. Its pid files are
 // below the working folder.
-func Read(product string, pids ...int) Counters {
+func Read(product string, pids ...int) Counters { return read(product, pids, true) }
+
+// ReadWithoutTraffic is Read for use during a run. It omits Server.SentBytes, for which the
+// kernel lists every socket.
+func ReadWithoutTraffic(product string, pids ...int) Counters { return read(product, pids, false) }
+
+func read(product string, pids []int, traffic bool) Counters {
 	c := Counters{Boot: Boot(), Own: map[string]float64{}, Servers: map[int]Server{}, pids: map[int]string{}}
 	sessions := map[int]string{} // by the process that leads it
 	// What runs beside the client is in a folder of its own, as aeron-driver, and so
@@ -109,11 +116,10 @@ func Read(product string, pids ...int) Counters {
 	space, _ := os.Readlink("/proc/self/ns/pid")
 	var allowed unix.CPUSet
 	groups, allowances := map[string]float64{}, map[int]*allowance{}
-	processes, _ := filepath.Glob("/proc/[0-9]*")
-	for _, dir := range processes {
-		pid, _ := strconv.Atoi(filepath.Base(dir))
+	for _, number := range processesIn("/proc") {
+		pid, _ := strconv.Atoi(number)
 		session, err := unix.Getsid(pid)
-		file, name := sessions[session], space+strconv.Itoa(pid)
+		file := sessions[session]
 		if err != nil || file == "" && !slices.Contains(pids, pid) {
 			continue
 		}
@@ -121,6 +127,7 @@ func Read(product string, pids ...int) Counters {
 		if !alive {
 			continue
 		}
+		dir, name := "/proc/"+number, space+number
 		if pid == session && strings.HasPrefix(filepath.Base(file), node) {
 			name = node + name
 		}
@@ -135,6 +142,9 @@ func Read(product string, pids ...int) Counters {
 			id, _ := strconv.Atoi(number)
 			s := c.Servers[id]
 			s.add(pid, c.Own[name])
+			if traffic {
+				s.conns = append(s.conns, conns(pid)...)
+			}
 			s.Leads = session
 			c.Servers[id] = s
 			if allowances[id] == nil {
@@ -183,17 +193,16 @@ func cpuTime(pid int) (s float64, alive bool) {
 // readAll processes of this host. A run that is alone (fleet.Alone) sees its own in /proc,
 // and all in allProcesses.
 func (c *Counters) readAll() {
-	stats, _ := filepath.Glob(allProcesses + "/[0-9]*/stat")
-	if stats == nil {
-		stats, _ = filepath.Glob("/proc/[0-9]*/stat")
+	root, numbers := allProcesses, processesIn(allProcesses)
+	if len(numbers) == 0 {
+		root, numbers = "/proc", processesIn("/proc")
 	}
-	complete := false
-	for _, file := range stats {
-		text, _ := os.ReadFile(file)
-		used, ofKernel := usedBy(string(text))
+	complete, buf := false, make([]byte, 1024)
+	for _, number := range numbers {
+		used, ofKernel := usedBy(readInto(buf, root+"/"+number+"/stat"))
 		if ofKernel {
 			complete = true
-			c.Own[kernel+filepath.Base(filepath.Dir(file))] = used
+			c.Own[kernel+number] = used
 		} else {
 			c.TasksS += used
 		}
@@ -203,17 +212,44 @@ func (c *Counters) readAll() {
 	}
 }
 
+// processesIn lists the process IDs in a mount of /proc.
+func processesIn(root string) []string {
+	dir, err := os.Open(root)
+	if err != nil {
+		return nil
+	}
+	defer dir.Close()
+	names, _ := dir.Readdirnames(0)
+	return slices.DeleteFunc(names, func(name string) bool { return name[0] < '0' || name[0] > '9' })
+}
+
+// readInto returns the start of a file in buf, or nothing if it cannot be read.
+func readInto(buf []byte, path string) []byte {
+	fd, err := unix.Open(path, unix.O_RDONLY|unix.O_CLOEXEC, 0)
+	if err != nil {
+		return nil
+	}
+	defer unix.Close(fd)
+	n, _ := unix.Read(fd, buf)
+	return buf[:max(0, n)]
+}
+
 // usedBy is the CPU time of a process by its stat file, in seconds, with that of the
 // children that it has waited for.
-func usedBy(stat string) (s float64, ofKernel bool) {
-	f := strings.Fields(stat[strings.LastIndexByte(stat, ')')+1:]) // from the third on
+func usedBy(stat []byte) (s float64, ofKernel bool) {
+	f := make([][]byte, 0, 15)
+	for field := range bytes.FieldsSeq(stat[bytes.LastIndexByte(stat, ')')+1:]) { // from the third on
+		if f = append(f, field); len(f) == cap(f) {
+			break
+		}
+	}
 	if len(f) < 15 {
 		return 0, false
 	}
 	const kernelThread = 0x200000 // PF_KTHREAD
-	flags, _ := strconv.ParseUint(f[6], 10, 64)
+	flags, _ := nextNumber(f[6])
 	for _, ticks := range f[11:15] {
-		n, _ := strconv.ParseUint(ticks, 10, 63)
+		n, _ := nextNumber(ticks)
 		s += float64(n) / userHZ
 	}
 	return s, flags&kernelThread != 0

@@ -64,7 +64,6 @@ func (s *Server) add(pid int, cpuS float64) {
 	dir := "/proc/" + strconv.Itoa(pid)
 	s.MemoryBytes += field(dir+"/status", "VmRSS") << 10
 	s.PeakMemoryBytes += field(dir+"/status", "VmHWM") << 10
-	s.conns = append(s.conns, conns(pid)...)
 }
 
 // addSent sums up what the servers here have sent. A node may come to another from any

@@ -8,11 +8,10 @@ import (
 	"google.golang.org/grpc/connectivity"
 )
 
-// idleFor is how long a connection waits for the next poll.
-const idleFor = time.Second
+// idleFor is how long a connection waits for the next poll, which may come once per second.
+const idleFor = 1500 * time.Millisecond
 
-// idle keeps one connection per node between polls. A new connection leaves 50 kB of garbage,
-// and a run collects none until it reaches its memory limit.
+// idle keeps one connection per node between polls. A new connection leaves 50 kB of garbage.
 var idle = pool{conns: map[peer]*connection{}}
 
 type peer struct {

@@ -24,6 +24,7 @@ import (
 	"net/netip"
 	"strings"
 	"sync"
+	"time"
 
 	"raftrig/loadgen"
 )
@@ -45,12 +46,16 @@ func (e *StatusError) Error() string {
 // answer for a server that has been started anew.
 var client = &http.Client{Transport: &http.Transport{DisableKeepAlives: true, Proxy: nil, ReadBufferSize: 512, WriteBufferSize: 512}}
 
-// bodies are reused, and the client's buffers are small, because a fault run polls up to 200
-// times a second and collects no garbage.
+// pollClient keeps its connections for the next poll, because each new one leaves garbage. A
+// request that times out closes its connection, and one that finds it closed dials again.
+var pollClient = &http.Client{Transport: &http.Transport{IdleConnTimeout: 1500 * time.Millisecond, ReadBufferSize: 512, WriteBufferSize: 512}}
+
+// bodies are reused, and the clients' buffers are small, because a fault run polls up to 200
+// times a second.
 var bodies = sync.Pool{New: func() any { return new(bytes.Buffer) }}
 
 // Get asks for http://addr/path and decodes the answer into v; a *string takes it
-// as it is.
+// as it is, and a func([]byte) borrows it for the call.
 func Get(ctx context.Context, addr netip.AddrPort, path string, v any) error {
 	return do(ctx, http.MethodGet, addr, path, nil, v)
 }
@@ -73,7 +78,11 @@ func do(ctx context.Context, method string, addr netip.AddrPort, path string, bo
 	if body != nil {
 		req.Header.Set("Content-Type", "application/json")
 	}
-	resp, err := client.Do(req)
+	via := client
+	if method == http.MethodGet && loadgen.IsPolling(ctx) {
+		via = pollClient
+	}
+	resp, err := via.Do(req)
 	if err != nil {
 		return plain(err)
 	}
@@ -92,11 +101,14 @@ func do(ctx context.Context, method string, addr netip.AddrPort, path string, bo
 		line, _, _ := strings.Cut(string(b), "\n")
 		return &StatusError{resp.StatusCode, line[:min(len(line), 200)]}
 	}
-	if v == nil {
+	switch v := v.(type) {
+	case nil:
 		return nil
-	}
-	if text, ok := v.(*string); ok {
-		*text = string(b)
+	case *string:
+		*v = string(b)
+		return nil
+	case func([]byte):
+		v(b)
 		return nil
 	}
 	if err := json.Unmarshal(b, v); err != nil {
