@@ -68,10 +68,7 @@ func judgeClient(run *record.Run, c record.Client, l Limits, fail func(code stri
 		fail("spare-core", share, l.SpinShare, "%sno spare core: a spinning lane got %s of its core (limit %s): free a core, or use PACE=park",
 			of, percent(share), percent(l.SpinShare))
 	}
-	if limit := float64(l.GCPause.Nanoseconds()) / 1e3; c.Rig.GCPauseMaxUS > limit {
-		fail("gc", c.Rig.GCPauseMaxUS, limit, "%s's garbage collector paused it for %s (limit %v): it reached its memory limit; lower MAX_INFLIGHT or THREADS, or raise GOMEMLIMIT",
-			name, human(c.Rig.GCPauseMaxUS), l.GCPause)
-	}
+	judgePauses(run, c, l, fail)
 	if share := c.Rig.AwayS / max(run.MeasuredS, 1e-9); share > l.Away {
 		fail("away", share, l.Away, "%s stalled for %s, %s of the window (limit %s), at most %s at a time: it was suspended or starved of CPU",
 			name, human(1e6*c.Rig.AwayS), percent(share), percent(l.Away), human(1e6*c.Rig.AwayLongestS))

@@ -118,12 +118,14 @@ func (l *lane) ended(kind Kind, n, due, at int64, ok bool) {
 
 // endingsOf all lanes, in the order in which requests ended.
 func endingsOf(lanes []*lane) (all []Ending, aways []Away) {
+	var parts [][]Ending
 	for _, l := range lanes {
 		if l.endings != nil {
-			all, aways = append(all, l.endings.all...), append(aways, l.endings.aways...)
+			parts, aways = append(parts, l.endings.all), append(aways, l.endings.aways...)
 			l.endings = nil
 		}
 	}
+	all = slices.Concat(parts...)
 	inOrder(all)
 	return all, aways
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/HdrHistogram/hdrhistogram-go"
 
+	"raftrig/internal/hdr"
 	"raftrig/record"
 )
 
@@ -53,15 +54,6 @@ func (h Histograms) reset() {
 	h.Lag.Reset()
 	h.reads.Reset()
 	h.readService.Reset()
-}
-
-// without are the values of all that are not in some of them.
-func without(all, some *Histogram) *Histogram {
-	a := all.Export()
-	for i, n := range some.Export().Counts {
-		a.Counts[i] -= n
-	}
-	return hdrhistogram.Import(a)
 }
 
 // tally is what a lane counts besides histograms. It is copied whole when an
@@ -193,14 +185,15 @@ func (r *recorder) beyond(h *Histogram, v int64) {
 // collector gathers what the lanes recorded, and the run's other clients. One goroutine
 // uses it.
 type collector struct {
-	cfg     Config
-	lanes   []*recorder
-	clients []*peer // this one first; nil when it is alone
-	total   Histograms
-	scratch Histograms
-	tallies []tally // of the lanes, then of the other clients
-	ends    []int   // rows that each of them has completed
-	rows    []record.Second
+	cfg      Config
+	lanes    []*recorder
+	clients  []*peer // this one first; nil when it is alone
+	total    Histograms
+	scratch  Histograms
+	ofWrites [2]*Histogram // reused by writes
+	tallies  []tally       // of the lanes, then of the other clients
+	ends     []int         // rows that each of them has completed
+	rows     []record.Second
 }
 
 func newCollector(c Config, lanes []*recorder, others []Other) *collector {
@@ -256,6 +249,16 @@ func (c *collector) last() Histograms {
 		c.ends[i] = end
 	}
 	return h
+}
+
+// writes returns the total latency and service time without the reads, valid until the next call.
+func (c *collector) writes(service, readService *Histogram) (_, _ *Histogram) {
+	if c.ofWrites[0] == nil {
+		c.ofWrites = [2]*Histogram{service.Clone(), service.Clone()}
+	}
+	hdr.Subtract(c.ofWrites[0], c.total.Latency, c.total.reads)
+	hdr.Subtract(c.ofWrites[1], service, readService)
+	return c.ofWrites[0], c.ofWrites[1]
 }
 
 // seconds returns the rows that all lanes have completed since the last call, with the

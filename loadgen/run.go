@@ -104,7 +104,8 @@ type Rig struct {
 
 	started     time.Time
 	origin      int64
-	usage       [2]usage // of the process, as the window opens and closes
+	usage       [2]usage         // of the process, as the window opens and closes
+	gc          [2]debug.GCStats // at the same moments
 	threadShare []float64
 	busy        []float64 // share of the window in which a spinning lane had work
 	intervals   intervals
@@ -194,11 +195,8 @@ func (r *Rig) virtual() *Result {
 
 // real runs every lane on a locked thread, and the reporter beside them.
 func (r *Rig) real() (*Result, error) {
-	// A collection stops the lanes. The path of a request allocates nothing,
-	// so there is nothing to collect in a run; the memory limit is the net
-	// below that.
-	defer debug.SetGCPercent(debug.SetGCPercent(-1))
-	runtime.GC()
+	collect, resumeGC := suspendGC(r.cfg.Warmup)
+	defer resumeGC()
 
 	n := len(r.lanes)
 	ready := make(chan error, n)
@@ -281,8 +279,10 @@ func (r *Rig) real() (*Result, error) {
 		}
 		opened.Wait()
 		r.usage[0] = usageOf(unix.RUSAGE_SELF)
+		debug.ReadGCStats(&r.gc[0])
 		closed.Wait()
 		r.usage[1] = usageOf(unix.RUSAGE_SELF)
+		debug.ReadGCStats(&r.gc[1])
 		if r.opt.AfterMeasure != nil {
 			r.opt.AfterMeasure()
 		}
@@ -310,6 +310,7 @@ func (r *Rig) real() (*Result, error) {
 				settle(&res.Run.Measured)
 				r.opt.Checkpoint(res)
 			}
+			collect(time.Since(r.started))
 		}
 	}()
 	done.Wait()
@@ -318,6 +319,8 @@ func (r *Rig) real() (*Result, error) {
 	}
 	close(ended)
 	watchers.Wait()
+	resumeGC()
+	runtime.GC() // the result reuses the memory
 	return r.result(slices.Max(drained), r.coll.last()), nil
 }
 
@@ -401,7 +404,7 @@ func (r *Rig) result(drained int64, rest Histograms) *Result {
 		if done := run.Measured.OK + run.Measured.Failed; done > 0 {
 			run.Rig.CPUUSPerRequest = us(u.cpu-r.usage[0].cpu) / float64(done)
 		}
-		run.Rig.GCPauses, run.Rig.GCPauseMaxUS = pauses(r.usage[0].at, u.at)
+		notePauses(&run.Rig, r.gc[0], r.gc[1])
 	}
 	res.History = historyOf(r.cfg, r.lanes)
 	res.Endings, res.Aways = endingsOf(r.lanes)
@@ -409,6 +412,7 @@ func (r *Rig) result(drained int64, rest Histograms) *Result {
 		res.Samples.Merge(l.samples)
 	}
 	r.join(res)
+	markClient(run, r.coll.sum().away.withPauses(run))
 	run.Stages = res.Samples.stages(run)
 	run.Ramp = rampBands(r.cfg, run, res.Endings)
 	return res
@@ -500,10 +504,10 @@ func (r *Rig) sofar() *Result {
 		unserved := beyond - m.Dropped()
 		unservedReads := t.unservedReads + c.readsAmong(unserved-m.Failed-m.Unanswered)
 		droppedReads := c.readsAmong(m.Dropped())
+		writes, writeService := r.coll.writes(service, readService)
 		run.Kinds = map[string]record.Kind{
-			"reads": kind(all.reads, readService, unservedReads, droppedReads, at),
-			"writes": kind(without(all.Latency, all.reads), without(service, readService),
-				max(0, unserved-unservedReads), m.Dropped()-droppedReads, at),
+			"reads":  kind(all.reads, readService, unservedReads, droppedReads, at),
+			"writes": kind(writes, writeService, max(0, unserved-unservedReads), m.Dropped()-droppedReads, at),
 		}
 	}
 	run.Rig.AwayS, run.Rig.AwayLongestS = float64(t.away.total)/1e9, float64(t.away.longest)/1e9
@@ -524,10 +528,7 @@ func kind(latency, service *Histogram, unserved, dropped, at int64) record.Kind 
 func (c Config) readsAmong(n int64) int64 { return int64(c.Reads*float64(n) + 0.5) }
 
 // usage is CPU time and the moment it was read at, in nanoseconds.
-type usage struct {
-	cpu, wall int64
-	at        time.Time
-}
+type usage struct{ cpu, wall int64 }
 
 func usageOf(who int) usage {
 	var ru unix.Rusage
@@ -535,18 +536,5 @@ func usageOf(who int) usage {
 	if unix.Getrusage(who, &ru) != nil {
 		return usage{}
 	}
-	return usage{ru.Utime.Nano() + ru.Stime.Nano(), now.UnixNano(), now}
-}
-
-// pauses of the garbage collector between two moments.
-func pauses(from, to time.Time) (n int, maxUS float64) {
-	var s debug.GCStats
-	debug.ReadGCStats(&s)
-	for i, end := range s.PauseEnd {
-		if end.After(from) && end.Before(to) {
-			n++
-			maxUS = max(maxUS, float64(s.Pause[i])/1e3)
-		}
-	}
-	return n, maxUS
+	return usage{ru.Utime.Nano() + ru.Stime.Nano(), now.UnixNano()}
 }

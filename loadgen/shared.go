@@ -6,16 +6,16 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"sync"
 
-	"github.com/HdrHistogram/hdrhistogram-go"
-
+	"raftrig/internal/hdr"
 	"raftrig/record"
 )
 
 // Other is another client of a run that several share, as the first one has it.
 type Other interface {
 	// Take gives what it has handed over since the last call, in order. more is false when
-	// nothing will come any more.
+	// nothing will come any more. The rig takes the parts over, and reuses their histograms.
 	Take() (parts []*Part, more bool)
 	// Stop ends its sending, and with abort its drain as well. It may be called at any time.
 	Stop(abort bool)
@@ -27,8 +27,21 @@ type Other interface {
 // Part is what a client of several has recorded since it handed over the one before.
 type Part struct {
 	Histograms
-	tally tally
-	rows  []row // seconds that no longer change
+	tally   tally
+	rows    []row // seconds that no longer change
+	decoded bool  // its histograms are its own
+}
+
+// spareParts have been merged. Each has over a megabyte of histograms, and one arrives from
+// every client every second.
+var spareParts sync.Pool
+
+func (c Config) emptyPart() *Part {
+	if p, ok := spareParts.Get().(*Part); ok && p.Latency.HighestTrackableValue() == c.longest() {
+		p.reset()
+		return &Part{Histograms: p.Histograms, decoded: true}
+	}
+	return &Part{Histograms: newHistograms(c.longest()), decoded: true}
 }
 
 // numbers of a tally that are sums and maxima, for Part's encoding.
@@ -78,22 +91,13 @@ func (p *Part) Append(b []byte) []byte {
 // appendHistogram writes how many buckets are not empty, and for each how many empty ones
 // precede it and its count.
 func appendHistogram(b []byte, h *Histogram) []byte {
-	if h.TotalCount() == 0 {
-		return binary.AppendUvarint(b, 0)
-	}
-	counts := h.Export().Counts
-	used := 0
-	for _, n := range counts {
-		used += int(min(n, 1))
+	var used, next int64
+	for range hdr.Buckets(h) {
+		used++
 	}
 	b = binary.AppendUvarint(b, uint64(used))
-	gap := uint64(0)
-	for _, n := range counts {
-		if n == 0 {
-			gap++
-			continue
-		}
-		b, gap = binary.AppendUvarint(binary.AppendUvarint(b, gap), uint64(n)), 0
+	for x := range hdr.Buckets(h) {
+		b, next = binary.AppendUvarint(binary.AppendUvarint(b, uint64(x.Index-next)), uint64(x.Count)), x.Index+1
 	}
 	return b
 }
@@ -106,7 +110,7 @@ const mostCounted = math.MaxInt64 >> 8
 // Part reads what Part.Append has written in a run of the same Config. It may come from
 // anywhere: no more is made of it than a run of that length can have.
 func (c Config) Part(b []byte) (*Part, error) {
-	p, ok := &Part{Histograms: newHistograms(c.longest())}, true
+	p, ok := c.emptyPart(), true
 	carriedOver := &p.tally.carriedOver // the only one that may be below 0
 	next := func() uint64 {
 		v, n := binary.Uvarint(b)
@@ -136,23 +140,13 @@ func (c Config) Part(b []byte) (*Part, error) {
 	for i := range p.rows {
 		take(p.rows[i].numbers())
 	}
-	for _, h := range []**Histogram{&p.Latency, &p.Service, &p.Lag, &p.reads, &p.readService} {
-		used := next()
-		if used == 0 {
-			continue
-		}
-		s, at, sum := (*h).Export(), uint64(0), uint64(0)
-		for ; used > 0 && ok; used-- {
+	for _, h := range p.all() {
+		layout, at := hdr.LayoutOf(h), uint64(0)
+		for used := next(); used > 0 && ok; used-- {
 			gap, n := next(), next()
-			if ok = ok && gap < uint64(len(s.Counts))-at && n > 0 && n <= mostCounted && sum <= mostCounted; ok {
-				s.Counts[at+gap] = int64(n)
-				at, sum = at+gap+1, sum+n
-			}
+			ok = ok && n > 0 && max(gap, n, uint64(h.TotalCount())) <= mostCounted && h.RecordValues(layout.Lowest(at+gap), int64(n)) == nil
+			at += gap + 1
 		}
-		if !ok {
-			return nil, errPart
-		}
-		*h = hdrhistogram.Import(s)
 	}
 	if !ok || json.Unmarshal(b, &p.tally.events) != nil || len(p.tally.events) > maxEvents*MaxLanes {
 		return nil, errPart
@@ -185,6 +179,9 @@ func (c *collector) gather() {
 			o.total.merge(p.Histograms)
 			o.rows = append(o.rows, p.rows...)
 			c.tallies[len(c.lanes)+i-1], c.ends[len(c.lanes)+i-1] = p.tally, len(o.rows)
+			if p.decoded {
+				spareParts.Put(p)
+			}
 		}
 		if !more {
 			o.over = true
@@ -257,7 +254,7 @@ func (r *Rig) join(res *Result) {
 	own := &run.Clients[0].Rig // has what is counted already
 	own.CPUShare, own.CPUUSPerRequest, own.LaneCPUShare = run.Rig.CPUShare, run.Rig.CPUUSPerRequest, run.Rig.LaneCPUShare
 	own.LaneBusyShare = run.Rig.LaneBusyShare
-	own.GCPauses, own.GCPauseMaxUS = run.Rig.GCPauses, run.Rig.GCPauseMaxUS
+	own.GCPauses, own.GCPauseMaxUS, own.GCPauseTotalUS = run.Rig.GCPauses, run.Rig.GCPauseMaxUS, run.Rig.GCPauseTotalUS
 	for i, o := range r.coll.clients {
 		if o.Other == nil {
 			continue
@@ -274,6 +271,7 @@ func (r *Rig) join(res *Result) {
 		all.LaneCPUShare = min(all.LaneCPUShare, theirs.LaneCPUShare)
 		all.LaneBusyShare = min(all.LaneBusyShare, theirs.LaneBusyShare)
 		all.GCPauses += theirs.GCPauses
+		all.GCPauseTotalUS += theirs.GCPauseTotalUS
 		all.GCPauseMaxUS = max(all.GCPauseMaxUS, theirs.GCPauseMaxUS)
 		res.Aways = append(res.Aways, end.Aways...)
 		res.Endings = append(res.Endings, end.Endings...)

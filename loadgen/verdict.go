@@ -28,7 +28,8 @@ type Limits struct {
 	Little float64
 	// SpinShare: the least share of its core that a spinning lane must get.
 	SpinShare float64
-	// GCPause: the longest pause of the garbage collector in the window.
+	// GCPause: the longest pause of the garbage collector in the window. A window of two
+	// minutes or more may have longer ones if their sum is negligible.
 	GCPause time.Duration
 	// Others, Stolen and Throttled: the largest share of a host's CPU time that
 	// other processes take, the hypervisor, or what a CPU quota keeps the run from.

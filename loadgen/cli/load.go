@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"runtime"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -307,6 +308,7 @@ func (c *command) load(ctx context.Context, args []string) error {
 	live.begin()
 	res, err := rig.Run()
 	stopped()
+	defer collectEagerly()()
 	terminal.Step("safety check")
 	over()
 	logs.close()
@@ -526,11 +528,19 @@ func (c *command) productKnobs() map[string]string {
 	return values
 }
 
-// limitMemory is the net below a run without garbage collection.
+// limitMemory bounds a client that allocates faster than the rig's scheduled collections free.
 func limitMemory() {
 	if os.Getenv("GOMEMLIMIT") == "" {
 		debug.SetMemoryLimit(2 << 30)
 	}
+}
+
+// collectEagerly keeps the analysis of a run from doubling the client's memory. Its data has
+// few pointers, so that collections are cheap.
+func collectEagerly() (restore func()) {
+	percent := debug.SetGCPercent(25)
+	runtime.GC()
+	return func() { debug.SetGCPercent(percent) }
 }
 
 // interruptible makes the first signal stop the load, and the second cut the

@@ -4,6 +4,7 @@ import (
 	"flag"
 	"math"
 
+	"raftrig/internal/hdr"
 	"raftrig/loadgen"
 	"raftrig/record"
 )
@@ -129,9 +130,9 @@ func (c slowCounts) add(slo record.SLO, all, reads *loadgen.Histogram) {
 	slo = slo.Latencies()
 	// count adds the slow requests of h to each bound, with the sign for the bound's kind.
 	count := func(h *loadgen.Histogram, signs map[string]int64) {
-		for _, bar := range h.Distribution() {
+		for bar := range hdr.Buckets(h) {
 			for _, b := range slo {
-				if bar.Count > 0 && bar.To >= b.Under.Nanoseconds() {
+				if bar.To >= b.Under.Nanoseconds() {
 					c[b] += signs[b.Of] * bar.Count
 				}
 			}

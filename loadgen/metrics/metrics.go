@@ -23,6 +23,7 @@ import (
 	"golang.org/x/net/netutil"
 	"golang.org/x/sys/unix"
 
+	"raftrig/internal/hdr"
 	"raftrig/record"
 )
 
@@ -33,7 +34,7 @@ const (
 	// for: a little more than Prometheus's default interval.
 	slow     = 10 * time.Second
 	patience = 65 * time.Second
-	// every is how often figures change. A run collects no garbage, so that nobody is
+	// every is how often figures change. Each scrape leaves garbage, so nobody is
 	// answered more often.
 	every = time.Second
 )
@@ -307,7 +308,7 @@ func (h *histogram) Collect(c chan<- prometheus.Metric) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	buckets, below, i := make(map[float64]uint64, len(bounds)), uint64(0), 0
-	for _, bar := range h.all.Distribution() {
+	for bar := range hdr.Buckets(h.all) {
 		for ; i < len(bounds) && float64(bar.To) > bounds[i]*1e9; i++ {
 			buckets[bounds[i]] = below
 		}
