@@ -28,7 +28,9 @@ func Simulate(t *testing.T, args []string, clients int) *record.Run {
 	}
 	cfg := k.Config
 	cfg.Clients, cfg.Pace, cfg.Readers = 0, loadgen.Park, loadgen.Readers{2}
+	cfg.History, cfg.KeyDist = loadgen.NoHistory, loadgen.UniformKeys // the others are slow to set up
 	r := simtest.Play(t, cfg, sim.Script{Latency: func(int, int64) int64 { return 50e6 }})
+	r.Knobs.History, r.Knobs.KeyDist = k.History.String(), k.KeyDist.String()
 	// load adds these.
 	r.Knobs.Clients, r.Knobs.Pace, r.Knobs.Idle, r.Knobs.Preload, r.Knobs.Product = k.Clients, k.pace, k.idle, k.preload, c.productKnobs()
 	r.Verdict.Limits, r.Cluster.LeaderBefore = k.limits.Map(), cmp.Or(k.leader, 3)

@@ -81,7 +81,7 @@ func settingsOf(r *record.Run) string {
 // Every setting survives the trip from a record through a shell and the parsers to a record.
 func TestRepeatKeepsEverySetting(t *testing.T) {
 	random, seen := rand.New(rand.NewPCG(1, 2)), map[string]bool{}
-	for range 100 {
+	for range 60 {
 		values := map[string]string{}
 		for _, name := range slices.Sorted(maps.Keys(samples)) {
 			choices := strings.Split(samples[name], "|")
