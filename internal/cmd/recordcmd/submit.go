@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"raftrig/internal/text/cell"
+	"raftrig/internal/text/textfile"
 	"raftrig/loadgen"
 	"raftrig/record"
 	"raftrig/record/history"
@@ -32,7 +33,7 @@ func submit(path string, out io.Writer, asJSON bool) error {
 	}
 	proof := "the safety check was not repeated: there is no history file next to the record"
 	if len(reasons) == 0 {
-		if h, err := history.Open(path); err == nil {
+		if h, err := history.Open(textfile.Stem(path) + history.Extension); err == nil {
 			keys, v := h.Check()
 			proof = h.Verdict(keys, v)
 			if v != nil || h.Disorder != "" {
@@ -75,6 +76,7 @@ func mismatch(run *record.Run, h *history.History) string {
 // refusals are what speaks against a record: figures that contradict each other, or else
 // an INVALID run, or one that did not pass the safety check.
 func refusals(run *record.Run) (reasons []string) {
+	markSkipped(run)
 	verdict, doubts := loadgen.Rejudge(run)
 	doubts = append(doubts, run.Contradictions()...)
 	for _, d := range doubts {

@@ -2,7 +2,9 @@ package recordcmd
 
 import (
 	"bytes"
+	"compress/gzip"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -14,6 +16,19 @@ import (
 	"raftrig/record"
 	"raftrig/record/history"
 )
+
+// compress writes path.gz.
+func compress(t *testing.T, path string) {
+	var b bytes.Buffer
+	z := gzip.NewWriter(&b)
+	text, err := os.ReadFile(path)
+	if err == nil {
+		_, err = z.Write(text)
+	}
+	if err = errors.Join(err, z.Close(), os.WriteFile(path+".gz", b.Bytes(), 0o644)); err != nil {
+		t.Fatal(err)
+	}
+}
 
 func TestSubmit(t *testing.T) {
 	system := sim.New(sim.Script{Latency: func(int, int64) int64 { return 2e6 }})
@@ -81,6 +96,15 @@ func TestSubmit(t *testing.T) {
 		err := run([]string{"submit", path}, &out)
 		if taken := strings.HasPrefix(out.String(), "accepted: "); !strings.Contains(out.String(), c.want) || taken == errors.Is(err, errRefused) {
 			t.Errorf("%s: %v, %s", c.name, err, &out)
+		}
+		compress(t, path)
+		for _, command := range []string{"submit", "history", "show"} {
+			var plain, compressed bytes.Buffer
+			fmt.Fprint(&plain, run([]string{command, path}, &plain))
+			fmt.Fprint(&compressed, run([]string{command, path + ".gz"}, &compressed))
+			if got := strings.ReplaceAll(compressed.String(), path+".gz", path); got != plain.String() {
+				t.Errorf("%s: %s of the compressed record prints\n%s\nwant\n%s", c.name, command, got, &plain)
+			}
 		}
 	}
 
