@@ -143,6 +143,9 @@ func (c *call) clean() error {
 	if err := c.cleanMemory(); err != nil {
 		return err
 	}
+	if err := c.removeDisks(); err != nil {
+		return err
+	}
 	folders, err := c.remembered()
 	if err == nil {
 		err = c.everywhere(slices.Concat([]string{"rm", "-rf", "{dir}", "{dir}.lock", "{dir}.fault", "{dir}.log", "{dir}.log.1"}, folders)...)
