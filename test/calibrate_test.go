@@ -33,7 +33,8 @@ func TestCalibrate(t *testing.T) {
 		r.make(true, `^S of node 1 +\d+ +\d+ +\d+ +\d+ %$
 			^S of node 3 +\d+ +\d+ +\d+ +\d+ %$
 			^C of node \d +[1-9]\d* +\d+ +\d+ +\d+ %$
-			^C was measured at \d+ requests/s`, "aeron.calibrate", "REPEATS=2", "THREADS=20", "FLAGS=-connect-timeout 20s")
+			^C was measured at \d+ requests/s`, "aeron.calibrate", "REPEATS=2", "THREADS=20", "FLAGS=-connect-timeout 20s",
+			"JAVA_OPTS=auto -XX:-UsePerfData -XX:TieredStopAtLevel=1")
 		r.make(false, "", "aeron.status") // nothing runs on
 		model := exec.Command("bin/aeron-model", "peak")
 		model.Dir = r.dir
