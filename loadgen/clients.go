@@ -119,8 +119,9 @@ func limitedBy(run *record.Run, reasons []record.Reason) (notes []string) {
 			why = fmt.Sprintf("its host was idle %.0f %% of the time", 100*host.Idle)
 		}
 		todo := fmt.Sprintf("add a client host with CLIENTS=%d", max(1, len(run.Clients))+1)
-		if host.Idle*float64(host.Cores) >= 1 {
-			todo = fmt.Sprintf("use more of its cores with LANES=%d", 2*run.Knobs.Lanes/max(1, len(run.Clients)))
+		lanes := run.Knobs.Lanes / max(1, len(run.Clients))
+		if more := lanesThatFit(host, lanes, c.Pace == Spin.String()); more > lanes {
+			todo = fmt.Sprintf("use more of its cores with LANES=%d", more)
 		} else if others {
 			todo = "run it on a host without servers"
 		}

@@ -23,17 +23,22 @@ const sharedSlack = time.Millisecond
 // holds its processor until the runtime notices, which takes a timer: with one processor
 // and coarse timers, entries went out only after the leader's sync.
 func shareHost(args []string, syncs bool) error {
-	least := 2
 	if !syncs {
-		least = 1
 		if err := coarseTimers(args); err != nil {
 			return err
 		}
 	}
 	if os.Getenv("GOMAXPROCS") == "" {
-		runtime.GOMAXPROCS(max(least, runtime.GOMAXPROCS(0)/2))
+		runtime.GOMAXPROCS(sharedProcessors(runtime.GOMAXPROCS(0), syncs))
 	}
 	return nil
+}
+
+func sharedProcessors(vcpus int, syncs bool) int {
+	if syncs {
+		return max(2, vcpus/2)
+	}
+	return max(1, vcpus/2)
 }
 
 // coarseTimers lets the kernel put sleeps together. The Go runtime has a thread,

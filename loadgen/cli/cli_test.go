@@ -251,13 +251,6 @@ func TestDurationFlag(t *testing.T) {
 }
 
 func TestDecidePace(t *testing.T) {
-	cores := func(n int) []int {
-		c := make([]int, n)
-		for i := range c {
-			c[i] = i
-		}
-		return c
-	}
 	for _, x := range []struct {
 		want           string
 		lanes, cores   int
@@ -278,7 +271,7 @@ func TestDecidePace(t *testing.T) {
 		{"spin", 1, 8, 0, 0, loadgen.Spin, 1, "asked for"},
 		{"park", 1, 64, 0, 0, loadgen.Park, 0, "asked for"},
 	} {
-		p := decide(x.want, x.lanes, cores(x.cores), x.servers, x.busy)
+		p := decide(x.want, x.lanes, withoutSMT(x.cores), x.servers, x.busy)
 		if p.pace != x.pace || len(p.cores) != x.pinned || !strings.Contains(p.reason, x.reasonContains) {
 			t.Errorf("%+v: %+v", x, p)
 		}

@@ -37,7 +37,7 @@ type placing struct {
 
 // place decides between spin and park. A spinning lane takes a core from
 // whatever else runs on this host: it has one to itself only when there is one
-// left beside the servers here, what keeps cores busy now, and one more for
+// left beside the servers here, what keeps cores busy now, and one vCPU for
 // the kernel and the client's other threads.
 // Clients that share this host share its cores.
 func place(want string, mode loadgen.Mode, lanes, servers int, beside join.Beside) *placing {
@@ -48,9 +48,8 @@ func place(want string, mode loadgen.Mode, lanes, servers int, beside join.Besid
 	if want != "park" { // which does not depend on it
 		busy = host.Busy(allowedCores(), 100*time.Millisecond)
 	}
-	p := decide(want, lanes, firstThreads(physical), servers, busy)
-	p.physical = physical
-	p.lanes, p.schedule = lanes, mode == loadgen.Open
+	p := decide(want, lanes, physical, servers, busy)
+	p.schedule = mode == loadgen.Open
 	p.cores = coresOf(p.cores, own, beside)
 	return p
 }
@@ -92,30 +91,43 @@ func localServers(hosts []string) (servers int) {
 	return servers
 }
 
-func decide(want string, lanes int, cores []int, servers int, busy float64) *placing {
-	others := max(servers, int(busy+0.5))
-	spare := len(cores) - 1 - others - lanes
+// decide counts in vCPUs, the unit of busy. A lane and a server take all vCPUs of a core.
+func decide(want string, lanes int, physical []cores.Core, servers int, busy float64) *placing {
+	// Lanes get the last cores: interrupts tend to go to the first.
+	rest := physical[:max(0, len(physical)-lanes)]
+	ofServers, working := vcpus(rest[:min(servers, len(rest))]), int(busy+0.5)
+	spare := max(ofServers, working) < vcpus(rest)
 	beside := fmt.Sprintf("%s here", report.Plural(servers, "server"))
-	if others > servers {
+	switch {
+	case working <= max(servers, ofServers):
+	case vcpus(physical) == len(physical):
 		beside = fmt.Sprintf("%.1f of them busy", busy)
+	default:
+		beside = fmt.Sprintf("%.1f of their %d vCPUs busy", busy, vcpus(physical))
 	}
-	why := fmt.Sprintf("%s for %s, %s", report.Plural(len(cores), "core"), report.Plural(lanes, "lane"), beside)
-	p := new(placing)
+	why := fmt.Sprintf("%s for %s, %s", report.Plural(len(physical), "core"), report.Plural(lanes, "lane"), beside)
+	p := &placing{physical: physical, lanes: lanes}
 	switch {
 	case want == "park":
-		return &placing{pace: loadgen.Park, reason: "asked for"}
+		p.pace, p.reason = loadgen.Park, "asked for"
 	case want == "spin":
 		p.pace, p.reason = loadgen.Spin, "asked for"
-	case spare >= 0:
+	case spare:
 		p.pace, p.reason = loadgen.Spin, why
 	default:
-		return &placing{pace: loadgen.Park, reason: why + ": none to spare"}
+		p.pace, p.reason = loadgen.Park, why+": none to spare"
 	}
-	if spare >= 0 {
-		// The last cores: interrupts tend to go to the first.
-		p.cores = cores[len(cores)-lanes:]
+	if spare && p.pace == loadgen.Spin {
+		p.cores = firstThreads(physical[len(rest):])
 	}
 	return p
+}
+
+func vcpus(physical []cores.Core) int { return len(slices.Concat(physical...)) }
+
+// wantsRealTime reports whether the lanes should have real-time priority; see setup.
+func (p *placing) wantsRealTime() bool {
+	return p.schedule && p.pace == loadgen.Park && p.lanes < vcpus(p.physical)
 }
 
 // apply keeps the process's other threads off the lanes' cores. Lanes go there
@@ -154,7 +166,7 @@ func (p *placing) setup(i int) error {
 	// outstanding, two pairs in turn).
 	// A spinning lane would lock everything else out of its core. One that
 	// parks may be busy too, when it is behind: some core has to stay without.
-	if p.schedule && p.pace == loadgen.Park && p.lanes < runtime.NumCPU() && sock.RealTime() {
+	if p.wantsRealTime() && sock.RealTime() {
 		p.realTime.Store(true)
 	}
 	if i >= len(p.cores) {

@@ -407,13 +407,13 @@ func TestExpandHome(t *testing.T) {
 func TestExpandCores(t *testing.T) {
 	t.Parallel()
 	const far = "TRANSPORT=ssh\nNODE1=a\nNODE2=b\nNODE3=c\nCLIENT="
-	for text, want := range map[string]string{"": "1 1 8 ", far + "d": "1 4 32 ", far + "a": "1 2 16 "} {
+	for text, want := range map[string]string{"": "1 1 8 1 2 16 ", far + "d": "1 4 32 2 8 64 ", far + "a": "1 2 16 1 4 32 "} {
 		inv, err := Parse(".env", text)
 		if err != nil {
 			t.Fatal(err)
 		}
 		got := ""
-		for _, physical := range []int{1, 4, 32} { // 2, 8 and 64 vCPUs
+		for _, physical := range []int{1, 4, 32, 2, 8, 64} { // 2, 8 and 64 vCPUs, with SMT and without
 			argv, err := Expander{Inv: inv, Node: inv.Nodes[0], Cores: physical}.Expand([]string{"{cores} "})
 			if err != nil {
 				t.Fatal(err)
