@@ -80,6 +80,7 @@ func (s *Study) Next(subject *study.Subject) (study.Job, bool) {
 			job.Load = append(study.OpenLoop(l.Rate), fmt.Sprint("BURST=", l.Burst))
 		}
 		job.Load = append(job.Load, "WARMUP="+l.Warmup.String(), "MEASURE="+l.Measure.String())
+		job.Load = append(job.Load, p.clientKnobs()...)
 		if limit := fmt.Sprint("MAX_INFLIGHT=", l.MaxInflight); l.MaxInflight > 0 && !p.overrides(limit) {
 			job.Load = append(job.Load, limit)
 		}
