@@ -15,8 +15,6 @@ import (
 	"time"
 
 	"raftrig/fleet"
-	"raftrig/internal/option"
-	"raftrig/internal/text/typed"
 	"raftrig/record"
 )
 
@@ -59,10 +57,6 @@ func (c *call) onTemporary(turn *os.File, use func(*Product, Streams) error) err
 		return err
 	}
 	c.notef("no %s cluster is running: starting a temporary one on empty data (up starts one that stays)", c.Name)
-	cold, _ := c.Cold(c.ctx) // it is only for advice
-	if warmup, err := typed.Duration(cmp.Or(c.value("WARMUP"), option.Lookup("WARMUP").Default)); err == nil && cold > max(warmup, time.Second) {
-		c.notef("new %s servers are slow for %v: WARMUP=%[2]v keeps that out of the result", c.Name, cold)
-	}
 	var used *Product
 	var result error
 	// The standard output is the run's alone, as on any other cluster.

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"net"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -131,4 +132,34 @@ func TestFleetCommandsInProductFolder(t *testing.T) {
 	if out := r.make(true, "", "-C", "mine", "deploy"); out != "own\n" {
 		t.Errorf("a Makefile's own deploy:\n%s", out)
 	}
+}
+
+// The node's host ends a pause, although the command that asked for it can no longer reach it.
+func TestPauseEndsWithoutSSH(t *testing.T) {
+	t.Parallel()
+	f := newEmptyFleet(t, 1, true)
+	f.raftrig(0, "", "fleet", "start", "-product", "hashiraft", "--", "sleep", "600")
+	defer f.raftrig(0, "", "fleet", "stop", "-product", "hashiraft")
+	fleet := func(verb string, args ...string) *exec.Cmd {
+		cmd, _ := f.command()
+		cmd.Path, cmd.Dir, cmd.Stdout = f.path("bin/fleet"), f.dir, nil
+		cmd.Args = append([]string{"fleet", verb, "-product", "hashiraft"}, args...)
+		return cmd
+	}
+	becomes := func(state string) {
+		if !eventually(func() bool { out, _ := fleet("status").Output(); return strings.Contains(string(out), state) }) {
+			t.Errorf("the node is not %s", state)
+		}
+	}
+	pause := fleet("signal", "-for", "1h", "STOP")
+	if err := pause.Start(); err != nil {
+		t.Fatal(err)
+	}
+	becomes("stopped")
+	restore := f.sshd.Outage(t)
+	if pause.Wait() == nil {
+		t.Error("a pause that was cut short succeeded")
+	}
+	restore()
+	becomes("running")
 }

@@ -76,7 +76,7 @@ func (x fleetExecutor) Measure(ctx context.Context, job Job, ready func([]engine
 	r.Result, err = x.One(ctx, point)
 	if err == nil && job.Pause > 0 {
 		err = pause.Check(r.Run)
-		r.Paused = pause.Second
+		r.Paused, r.PausedS = pause.Second, pause.Lasted.Seconds()
 	}
 	return r, err
 }

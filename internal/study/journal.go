@@ -36,6 +36,7 @@ type entry struct {
 	Record   string  `json:"record,omitempty"`
 	TookS    float64 `json:"took_s,omitempty"`
 	Paused   int     `json:"paused,omitempty"`
+	PausedS  float64 `json:"paused_s,omitempty"`
 	Violated bool    `json:"violated,omitempty"`
 
 	// Older journals have B for the subject of ab, and Operation or Step for the kind.
@@ -116,7 +117,7 @@ func (j *Journal) read(p *Plan, entries []entry) (results []Result, err error) {
 		row.Record = e.Record
 		results = append(results, Result{
 			Result: engine.Result{Run: run, Row: row}, Subject: s, Kind: cmp.Or(e.Kind, e.Operation, string(e.Step)),
-			Took: time.Duration(e.TookS * float64(time.Second)), Paused: e.Paused,
+			Took: time.Duration(e.TookS * float64(time.Second)), Paused: e.Paused, PausedS: e.PausedS,
 		})
 	}
 	return results, nil
@@ -139,7 +140,7 @@ func (p *Plan) noteOlder(path string) {
 
 func (j *Journal) add(r Result) error {
 	return j.file.Add(entry{
-		Subject: r.Subject.Name, Kind: r.Kind, Record: r.Row.Record, TookS: r.Took.Seconds(), Paused: r.Paused, Violated: Violation(r.Result) != nil,
+		Subject: r.Subject.Name, Kind: r.Kind, Record: r.Row.Record, TookS: r.Took.Seconds(), Paused: r.Paused, PausedS: r.PausedS, Violated: Violation(r.Result) != nil,
 	})
 }
 

@@ -72,6 +72,8 @@ type Result struct {
 	Took, Waited time.Duration
 	// Paused is the second in which the leader was stopped.
 	Paused int
+	// PausedS is for how long; 0 if unknown.
+	PausedS float64
 	// Stored is set for a run of an earlier command.
 	Stored bool
 }

@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -261,15 +260,18 @@ func (e *Engine) degraded() bool {
 
 // Halt a node for a while. It always goes on, also when ctx ends.
 func (e *Engine) Halt(ctx context.Context, node int, d time.Duration) error {
-	signal := func(ctx context.Context, name string) error {
-		if err := e.Make(ctx, "signal", "SIG="+name, "NODES="+strconv.Itoa(node)); err != nil {
-			return fmt.Errorf("signal SIG=%s NODES=%d: %w", name, node, err)
-		}
-		return nil
-	}
-	err := signal(ctx, "STOP")
+	_, err := e.Pause(ctx, node, d)
+	return err
+}
+
+// Pause is Halt, and returns how long the node was suspended.
+func (e *Engine) Pause(ctx context.Context, node int, d time.Duration) (time.Duration, error) {
+	p, err := e.with()
 	if err == nil {
-		sleep(ctx, d)
+		d, err = p.Pause(ctx, node, d)
 	}
-	return errors.Join(err, signal(context.WithoutCancel(ctx), "CONT"))
+	if err != nil {
+		return 0, fmt.Errorf("pause of node %d: %w", node, err)
+	}
+	return d, nil
 }

@@ -36,7 +36,11 @@ func (l *Host) Do(ctx context.Context, req wire.Request) (r wire.Reply, err erro
 	case "status":
 		r.Status, err = l.Status(req.Node)
 	case "signal":
-		err = l.Signal(ctx, req.Node, req.Signal)
+		if req.For > 0 {
+			r.Paused, err = l.Pause(ctx, req.Node, req.For)
+		} else {
+			err = l.Signal(ctx, req.Node, req.Signal)
+		}
 	case "exited":
 		err = l.Exited(ctx, req.Node)
 	case "run":

@@ -71,6 +71,8 @@ type Request struct {
 	Command Command `json:"command,omitzero"`
 	// Signal is for signal, and for run when its context ends.
 	Signal unix.Signal `json:"signal,omitempty"`
+	// For makes signal a pause of that length.
+	For time.Duration `json:"for_ns,omitempty"`
 	// Grace is how long stop, and run when its context ends, wait before SIGKILL.
 	Grace time.Duration `json:"grace_ns,omitempty"`
 	Paths []string      `json:"paths,omitempty"` // for list; for run, where it writes
@@ -123,6 +125,8 @@ type Reply struct {
 	// it. Started is when it began, by its host's clock; zero when it did not.
 	ExitStatus int       `json:"exit_status,omitempty"`
 	Started    time.Time `json:"started,omitzero"`
+	// Paused is how long a pause lasted.
+	Paused time.Duration `json:"paused_ns,omitempty"`
 	// Lacks is what the host lacks for a fault; Met how much met one.
 	Lacks string `json:"lacks,omitempty"`
 	Met   uint64 `json:"met,omitempty"`

@@ -109,6 +109,7 @@ flags of single subcommands:
   status  -json
           -current      print nothing, and fail if a node runs a program that
                         has since been replaced
+  signal  -for 500ms    with STOP: the node's host resumes it after that time
   logs    -n 20         lines per node, -1 for all
           -f            follow the logs
   client  -pull PATH    files to fetch afterwards, as with pull (repeatable)
@@ -207,7 +208,7 @@ type options struct {
 	env, product, dir, nodes             string
 	name, beside, data, marker           string
 	environ, pull                        []string
-	settle, timeout, rtt                 time.Duration
+	settle, timeout, rtt, pause          time.Duration
 	json, follow, private, save, current bool
 	again, rttSet, leased, stranded      bool
 	count, port                          int
@@ -262,7 +263,7 @@ func init() {
 		"lease":   {do: lease, flags: "product dir beside marker", needs: true, command: true, anew: true},
 		"restart": {do: restart, flags: "product dir", needs: true, limit: 2 * opTimeout},
 		"status":  {do: status, flags: "product dir json current", needs: true, limit: opTimeout},
-		"signal": {do: sendSignal, flags: "product dir", needs: true, limit: opTimeout, args: 1,
+		"signal": {do: sendSignal, flags: "product dir for", needs: true, limit: opTimeout, args: 1,
 			missing: "no signal: expected STOP, CONT, TERM, KILL, INT, QUIT or HUP"},
 		"logs": {do: logs, flags: "product dir n f", needs: true},
 		"wait": {do: func(ctx context.Context, c *call) error { return c.await(ctx, c.args) },
@@ -304,6 +305,7 @@ func (o *options) values(verb string) *flag.FlagSet {
 	fs.BoolVar(&o.private, "private", false, "")
 	fs.IntVar(&o.port, "port", 0, "")
 	fs.IntVar(&o.count, "n", map[string]int{"logs": 20, "rtt": 200}[verb], "")
+	fs.DurationVar(&o.pause, "for", 0, "")
 	fs.DurationVar(&o.settle, "settle", fleet.DefaultSettle, "")
 	fs.DurationVar(&o.timeout, "timeout", map[string]time.Duration{"stop": fleet.DefaultGrace, "exec": opTimeout, "wait": 20 * time.Second}[verb], "")
 	fs.Func("rtt", "", func(s string) (err error) {
@@ -463,7 +465,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 			c.fleet = c.whole.Only(c.ids...)
 		}
 	}
-	if limit := v.limit + o.timeout; limit > 0 {
+	if limit := v.limit + o.timeout + o.pause; limit > 0 {
 		limited, cancel := context.WithTimeout(ctx, limit)
 		defer cancel()
 		ctx = limited
@@ -504,7 +506,7 @@ func parse(name string, v verb, args []string) (*options, []string, error) {
 		return nil, nil, usagef("%s: unexpected argument %q", name, rest[v.args])
 	case !v.command && v.args != 0 && len(rest) < max(1, v.args) && !o.stranded:
 		return nil, nil, usagef("%s: %s", name, v.missing)
-	case o.settle < 0 || o.timeout < 0 || timed && o.timeout == 0:
+	case o.settle < 0 || o.pause < 0 || o.timeout < 0 || timed && o.timeout == 0:
 		return nil, nil, usagef("%s: a time must be more than 0", name)
 	case o.port < 0 || o.port > 65535:
 		return nil, nil, usagef("%s: -port %d: expected 1 to 65535", name, o.port)

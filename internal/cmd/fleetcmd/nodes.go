@@ -9,7 +9,9 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"syscall"
 	"text/tabwriter"
+	"time"
 
 	"raftrig/fleet"
 )
@@ -220,7 +222,19 @@ func sendSignal(ctx context.Context, c *call) error {
 	if err != nil {
 		return usageError{err}
 	}
-	return c.fleet.Signal(ctx, sig)
+	if c.pause == 0 {
+		return c.fleet.Signal(ctx, sig)
+	}
+	if sig != syscall.SIGSTOP {
+		return usagef("signal: -for applies only to STOP")
+	}
+	lengths, err := c.fleet.Pause(ctx, c.pause)
+	for i, d := range lengths {
+		if d > 0 {
+			fmt.Fprintf(c.stdout, "%s was paused for %v\n", fleet.Title(c.fleet.Nodes[i].ID), d.Round(time.Microsecond))
+		}
+	}
+	return err
 }
 
 func logs(ctx context.Context, c *call) error {

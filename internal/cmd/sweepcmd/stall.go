@@ -21,6 +21,7 @@ type pausedRun struct {
 	study.Brief
 	Leader   int             `json:"leader"`
 	PausedAt int             `json:"paused_at_s"`
+	PausedMS float64         `json:"paused_ms"`
 	MaxUS    float64         `json:"max_us"`
 	Seconds  []record.Second `json:"seconds"`
 }
@@ -68,8 +69,8 @@ func stallVerb(e env, f *flag.FlagSet, args []string) error {
 				return nil, err
 			}
 			faults = append(faults, found...)
-			paused = append(paused, pausedRun{study.BriefOf(run.Row), leader, second, modecheck.LargestUS(run.Run), around})
-			fmt.Fprintf(e.stdout, "node %d, the leader, was paused for %v from second %d; maximum latency %.0f ms, %d answered\n", leader, stall, second, modecheck.LargestUS(run.Run)/1e3, run.Measured.OK)
+			paused = append(paused, pausedRun{study.BriefOf(run.Row), leader, second, 1e3 * pause.Lasted.Seconds(), modecheck.LargestUS(run.Run), around})
+			fmt.Fprintf(e.stdout, "node %d, the leader, was paused for %v from second %d; maximum latency %.0f ms, %d answered\n", leader, pause.Lasted.Round(time.Millisecond), second, modecheck.LargestUS(run.Run)/1e3, run.Measured.OK)
 			fmt.Fprintln(e.stdout, "  second   sent/s  answered/s   max us")
 			for _, x := range around {
 				mark := ""

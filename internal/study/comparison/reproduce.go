@@ -76,7 +76,11 @@ type reproduction struct {
 	prefix string
 }
 
-func (r reproduction) Report() error { return cmp.Or(r.Write(r.c.Stdout, r.c.format), r.Save()) }
+func (r reproduction) Report() error {
+	err := cmp.Or(r.Write(r.c.Stdout, r.c.format), r.Save())
+	fmt.Fprint(r.c.Stderr, r.Incomplete())
+	return err
+}
 
 // Save writes the report and the sweeps. Their names include the time of the first run,
 // so that a resumed study replaces its own files and a new one does not.

@@ -8,6 +8,7 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -70,6 +71,8 @@ const Margin = 8 * time.Second
 type Pause struct {
 	// Leader is the node that was paused, and Second the second of the run in which it was.
 	Leader, Second int
+	// Lasted is the measured length of the pause; valid after Wait.
+	Lasted time.Duration
 
 	halting sync.WaitGroup
 	err     error
@@ -78,6 +81,7 @@ type Pause struct {
 // Point returns the run. It pauses the node that LEADER names, or else the current leader.
 func (p *Pause) Point(ctx context.Context, eng *engine.Engine, length time.Duration, knobs []string) *engine.Point {
 	named, measured := cmp.Or(eng.Knob("LEADER"), "0"), 0
+	length += min(length, untilNextSend(slices.Concat(knobs, eng.Knobs)))
 	return &engine.Point{
 		Knobs: append(slices.Clone(knobs), "LEADER="+named),
 		Ready: func(nodes []engine.Node) (err error) {
@@ -91,11 +95,28 @@ func (p *Pause) Point(ctx context.Context, eng *engine.Engine, length time.Durat
 			if s.Phase == "measure" {
 				if measured++; measured == 2 {
 					p.Second = s.Second + 1
-					p.halting.Go(func() { p.err = eng.Halt(ctx, p.Leader, length) })
+					p.halting.Go(func() { p.Lasted, p.err = eng.Pause(ctx, p.Leader, length) })
 				}
 			}
 		},
 	}
+}
+
+// untilNextSend is how long a paused leader may go without a request. A pause is that much longer,
+// because otherwise no request would wait for all of its length. The first of two knobs counts.
+func untilNextSend(knobs []string) time.Duration {
+	const lag = 2 * time.Millisecond
+	load := engine.Engine{Knobs: knobs}
+	rate, _ := strconv.Atoi(load.Knob("RATE"))
+	if rate <= 0 {
+		return lag
+	}
+	burst, _ := strconv.Atoi(load.Knob("BURST"))
+	gap := time.Duration(max(1, burst)) * time.Second / time.Duration(rate)
+	if strings.EqualFold(load.Knob("ARRIVAL"), "poisson") {
+		gap *= 10 // one gap in 22,000 is longer
+	}
+	return gap + lag
 }
 
 // Wait returns when the node has been resumed.

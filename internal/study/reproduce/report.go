@@ -83,6 +83,16 @@ func (s *Study) tables() []Table {
 	return all
 }
 
+// Incomplete returns a line for each product that was skipped, which the exit status does not show.
+func (s *Study) Incomplete() (text string) {
+	for _, p := range s.products {
+		if p.Skipped != "" && len(p.results) < len(p.steps) {
+			text += fmt.Sprintf("INCOMPLETE: the study lacks %s: %s; the same command adds it once it can be built\n", p.Name, p.Skipped)
+		}
+	}
+	return text
+}
+
 func whole(v float64) string { return fmt.Sprintf("%.0f", v) }
 
 // beside appends a published figure, if there is one.
@@ -133,6 +143,9 @@ func remarks(results ...study.Result) string {
 	}
 	if slices.Sort(reasons); reasons != nil {
 		all = append(all, "INVALID "+strings.Join(slices.Compact(reasons), " "))
+	}
+	if slices.ContainsFunc(results, func(r study.Result) bool { return r.Cold() != "" }) {
+		all = append(all, "cold JVM")
 	}
 	if remote {
 		all = append(all, "leader outside the client's zone")
@@ -289,6 +302,9 @@ func (s *Study) stallTable() Table {
 		}
 		row := []string{p.Name, beside(lowest(open), p.ref.stall.rate), beside(whole(modecheck.LargestUS(open.Run)), p.ref.stall.max), lowest(closed)}
 		t.Rows = append(t.Rows, append(row, p.both(passed, "yes")))
+		if open.PausedS > 0 && closed.PausedS > 0 {
+			t.Notes = append(t.Notes, fmt.Sprintf("%s: the pause lasted %.0f ms in the open loop and %.0f ms in the closed loop", p.Name, 1e3*open.PausedS, 1e3*closed.PausedS))
+		}
 	}
 	return t
 }

@@ -78,7 +78,7 @@ func (b *simulated) play(l Load) (r study.Result) {
 	}
 	script := sim.Script{Latency: func(int, int64) int64 { return 1e6 }, Capacity: b.capacity}
 	if l.Pause > 0 {
-		r.Paused = int(l.Warmup.Seconds()) + 3
+		r.Paused, r.PausedS = int(l.Warmup.Seconds())+3, 0.507
 		if from := int64(r.Paused)*1e9 + 1e8; !b.ignoresPause {
 			script.Stalls = []sim.Span{{From: from, To: from + int64(l.Pause)}}
 		}
