@@ -48,6 +48,8 @@ func (b *simulated) Settings(bool) []string      { return nil }
 func (b *simulated) Free(context.Context) error  { return nil }
 func (b *simulated) Build(context.Context) error { return b.build }
 
+func (b *simulated) Cold(context.Context) (time.Duration, error) { return time.Second, nil }
+
 func (b *simulated) Fresh(_ context.Context, use func() error, _ ...string) error {
 	b.starts++
 	return use()
