@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"raftrig/internal/results"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
 )
@@ -45,6 +46,12 @@ type Result struct {
 	Notes       []string `json:"notes,omitempty"`
 	Record      string   `json:"record,omitempty"`
 	Timeline    string   `json:"timeline,omitempty"`
+}
+
+// MarshalJSON writes null for an unknown percentile.
+func (r Result) MarshalJSON() ([]byte, error) {
+	type plain Result
+	return results.Marshal(plain(r), map[string]bool{"p99_before_us": r.P99BeforeUS == 0, "p99_during_us": r.P99DuringUS == 0})
 }
 
 // Summarize reduces the record of an operation.

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"raftrig/internal/results/rank"
+	loadreport "raftrig/loadgen/report"
 	"raftrig/sweep/ladder"
 )
 
@@ -167,12 +168,7 @@ func tidyRate(rate int64) string {
 	return ladder.FormatRate(int64(math.Round(float64(rate)/unit) * unit))
 }
 
-func plural(n int, what string) string {
-	if n == 1 {
-		return "1 " + what
-	}
-	return fmt.Sprintf("%d %ss", n, what)
-}
+var plural = loadreport.Plural
 
 // answers of a series, for each of ranks, as far as they change from one position of the
 // slider to the next.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/HdrHistogram/hdrhistogram-go"
 
+	"raftrig/internal/results/rank"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
 	"raftrig/sweep/zone"
@@ -216,31 +217,15 @@ func percentiles(h *hdrhistogram.Histogram, d record.Distribution) []point {
 
 // common are the sound runs of the load that most kinds of run in a group have in common,
 // the newest of each first.
-func common(runs []*run) (best []*run) {
-	byLoad := map[string][]*run{}
-	var loads []string
-	for _, r := range runs {
-		if !r.sound() || r.Faults() {
-			continue
-		}
-		load := r.LoadText()
-		if byLoad[load] == nil {
-			loads = append(loads, load)
-		}
-		byLoad[load] = append(byLoad[load], r)
-	}
-	kinds := func(load string) int {
-		seen := map[string]bool{}
-		for _, r := range byLoad[load] {
-			seen[fmt.Sprint(r.Label, r.Settings["durable"])] = true
-		}
-		return len(seen)
-	}
-	slices.SortStableFunc(loads, func(a, b string) int {
-		return cmp.Or(cmp.Compare(kinds(b), kinds(a)), cmp.Compare(len(byLoad[b]), len(byLoad[a])), cmp.Compare(a, b))
-	})
-	if len(loads) == 0 {
+func common(runs []*run) []*run {
+	loads := rank.GroupBy(where(runs, func(r *run) bool { return r.sound() && !r.Faults() }), (*run).LoadText)
+	if loads == nil {
 		return nil
 	}
-	return byLoad[loads[0]]
+	kinds := func(runs []*run) int {
+		return len(rank.GroupBy(runs, func(r *run) string { return r.Label + r.Settings["durable"] }))
+	}
+	return slices.MinFunc(loads, func(a, b []*run) int {
+		return cmp.Or(cmp.Compare(kinds(b), kinds(a)), cmp.Compare(len(b), len(a)), cmp.Compare(a[0].LoadText(), b[0].LoadText()))
+	})
 }

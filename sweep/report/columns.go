@@ -8,6 +8,7 @@ import (
 
 	"raftrig/internal/results"
 	"raftrig/internal/results/figures"
+	"raftrig/internal/results/rank"
 	"raftrig/internal/study/survey"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
@@ -54,31 +55,20 @@ func records(runs []*run) (all []*record.Run) {
 
 func (r *run) valid() bool { return r.Rec.Verdict.Valid }
 
-func countProducts(runs []*run) int {
-	seen := map[string]bool{}
-	for _, x := range runs {
-		seen[x.Product] = true
-	}
-	return len(seen)
+// sortedBy groups runs by a name, in the order of the names.
+func sortedBy(runs []*run, name func(*run) string) [][]*run {
+	return slices.SortedFunc(slices.Values(rank.GroupBy(runs, name)), func(a, b []*run) int { return cmp.Compare(name(a[0]), name(b[0])) })
 }
 
 // commonLoads orders the loads of runs by how many products have them, then by whether any run
 // is VALID, then by age. The rates of a search suit only their product, so a load that was only
 // run with an SLO requires more than half of all products.
 func commonLoads(runs []*run, products int) (loads []load) {
-	by := map[load][]*run{}
-	for _, x := range runs {
-		if by[x.load()] == nil {
-			loads = append(loads, x.load())
-		}
-		by[x.load()] = append(by[x.load()], x)
-	}
-	loads = slices.DeleteFunc(loads, func(l load) bool {
-		return l.rate > 0 && 2*countProducts(by[l]) <= products && !slices.ContainsFunc(by[l], func(x *run) bool { return x.slo() == "" })
-	})
 	score := map[load]int{}
-	for _, l := range loads {
-		score[l] = 2*countProducts(by[l]) + min(1, len(where(by[l], (*run).valid)))
+	for _, same := range rank.GroupBy(runs, (*run).load) {
+		if l, n := same[0].load(), len(byProduct(same)); l.rate == 0 || 2*n > products || slices.ContainsFunc(same, func(x *run) bool { return x.slo() == "" }) {
+			loads, score[l] = append(loads, l), 2*n+min(1, len(where(same, (*run).valid)))
+		}
 	}
 	slices.SortStableFunc(loads, func(a, b load) int { return cmp.Compare(score[b], score[a]) })
 	return loads
@@ -87,7 +77,7 @@ func commonLoads(runs []*run, products int) (loads []load) {
 // addLatencies adds p50 and p99 at the commonest rate, after p50 at a lighter load.
 func (b *board) addLatencies() {
 	open := func(x *run) bool { return x.Mode == "open" && x.onCurve() }
-	loads := commonLoads(where(b.runs, open), countProducts(b.runs))
+	loads := commonLoads(where(b.runs, open), len(byProduct(b.runs)))
 	if len(loads) == 0 {
 		return
 	}
@@ -269,7 +259,7 @@ func (b *board) addFailover(all []crashSet) {
 		if len(sets) == 0 {
 			continue
 		}
-		usual := slices.MaxFunc(sets, func(a, b crashSet) int { return cmp.Compare(sameDurability(sets, a), sameDurability(sets, b)) })
+		usual := slices.MaxFunc(rank.GroupBy(sets, crashSet.durability), func(a, b []crashSet) int { return cmp.Compare(len(a), len(b)) })[0]
 		b.failoverText = fmt.Sprintf(" Failover is from separate runs (%s, %s).", usual.conditionsName(), usual.durability())
 		c := &boardColumn{Head: "failover", Load: "leader crash", Scoring: results.Scoring{Tie: results.LatencyTie}, entry: func(runs []*run) *entry {
 			var e *entry
@@ -287,11 +277,6 @@ func (b *board) addFailover(all []crashSet) {
 		b.Columns, b.failover = append(b.Columns, c), c
 		return
 	}
-}
-
-// sameDurability counts the sets that have the durability of s.
-func sameDurability(sets []crashSet, s crashSet) int {
-	return len(slices.DeleteFunc(slices.Clone(sets), func(o crashSet) bool { return o.durability() != s.durability() }))
 }
 
 func (s crashSet) entry() *entry {

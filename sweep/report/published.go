@@ -72,19 +72,8 @@ type source struct {
 // Sources describes the user's runs and the published ones, as far as there are any.
 func (r *Report) Sources() (all []source) {
 	for _, published := range []bool{false, true} {
-		s := source{Name: sourceName(published)}
-		for _, x := range r.Own() {
-			if x.Published != published {
-				continue
-			}
-			s.Runs, s.Products = s.Runs+1, append(s.Products, x.Product)
-			if x.sound() {
-				s.Sound++
-			}
-		}
-		slices.Sort(s.Products)
-		if s.Products = slices.Compact(s.Products); s.Runs > 0 {
-			all = append(all, s)
+		if of := (Report{Runs: where(r.Own(), func(x *run) bool { return x.Published == published })}); len(of.Runs) > 0 {
+			all = append(all, source{sourceName(published), of.Products(), len(of.Runs), of.Sound()})
 		}
 	}
 	return all

@@ -172,14 +172,7 @@ func (r *Report) Apart() []*run {
 }
 
 // Sound counts the runs that are VALID and proven.
-func (r *Report) Sound() (n int) {
-	for _, one := range r.Runs {
-		if one.sound() {
-			n++
-		}
-	}
-	return n
-}
+func (r *Report) Sound() int { return len(where(r.Runs, (*run).sound)) }
 
 // Own are the runs that have been judged.
 func (r *Report) Own() []*run {

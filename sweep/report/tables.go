@@ -1,9 +1,7 @@
 package report
 
 import (
-	"cmp"
 	"html/template"
-	"maps"
 	"math"
 	"slices"
 
@@ -82,21 +80,10 @@ func (r *Report) Durability() (all []table) {
 // durability has a row per product, for runs of one class. If the runs of a
 // cell differ in other settings, the newest kind counts.
 func (r *Report) durability(runs []*run) (t table, ok bool) {
-	first := map[string]*run{}
-	cells := map[string]map[string][]*run{}
-	used := map[string]bool{}
-	for _, r := range runs {
-		k := r.Product
-		if cells[k] == nil {
-			cells[k], first[k] = map[string][]*run{}, r
-		}
-		d := r.Settings["durable"]
-		used[d] = true
-		if all := cells[k][d]; len(all) == 0 || all[0].Name == r.Name {
-			cells[k][d] = append(all, r)
-		}
+	with := func(runs []*run, d string) []*run {
+		return where(runs, func(r *run) bool { return r.Settings["durable"] == d })
 	}
-	t.Head = slices.DeleteFunc(slices.Clone(durables), func(d string) bool { return !used[d] })
+	t.Head = results.Where(durables, func(d string) bool { return len(with(runs, d)) > 0 })
 	if len(t.Head) < 2 {
 		return t, false
 	}
@@ -105,14 +92,15 @@ func (r *Report) durability(runs []*run) (t table, ok bool) {
 	if closed {
 		t.Title = runs[0].LoadText() + ": requests/s"
 	}
-	for _, k := range slices.Sorted(maps.Keys(cells)) {
-		row := tableRow{Label: first[k].Name, Colour: first[k].Colour, Tags: r.tags(first[k], byShape, byProfile, byFront, bySetup)}
+	for _, own := range byProduct(runs) {
+		row := tableRow{Label: own[0].Name, Colour: own[0].Colour, Tags: r.tags(own[0], byShape, byProfile, byFront, bySetup)}
 		for _, d := range t.Head {
-			runs := cells[k][d]
+			runs := with(own, d)
 			if len(runs) == 0 {
 				row.Cells = append(row.Cells, cell{Text: "-"})
 				continue
 			}
+			runs = where(runs, func(r *run) bool { return r.Name == runs[0].Name })
 			c := cellOf(results.Latency(99, records(runs)...), formatUS)
 			if closed {
 				c = cellOf(results.Throughput(records(runs)...), whole(""))
@@ -151,16 +139,12 @@ func (r *Report) Costs() (all []table) {
 }
 
 func costs(runs []*run) table {
-	g, byName := runs[0].Group, map[string][]*run{}
-	for _, one := range runs {
-		byName[one.Name] = append(byName[one.Name], one)
-	}
+	g := runs[0].Group
 	t := table{
 		Title: g.Title + ", " + runs[0].LoadText(), Host: g.Host,
 		Head: []string{"leader CPU", "follower CPU", "written to disk", "sent between nodes", "memory per node", "requests/s"},
 	}
-	for _, name := range slices.Sorted(maps.Keys(byName)) {
-		runs := byName[name]
+	for _, runs := range sortedBy(runs, func(r *run) string { return r.Name }) {
 		var rows zone.Point
 		for _, x := range runs {
 			rows.Rows = append(rows.Rows, x.Row)
@@ -168,7 +152,7 @@ func costs(runs []*run) table {
 		size := func(unit string, of func(ladder.Row) float64) cell {
 			return cellOf(results.Value{Samples: rows.Values(of)}, whole("\u00a0"+unit))
 		}
-		t.Rows = append(t.Rows, tableRow{Label: name, Colour: runs[0].Colour, Tags: runs[0].Tags, Cells: []cell{
+		t.Rows = append(t.Rows, tableRow{Label: runs[0].Name, Colour: runs[0].Colour, Tags: runs[0].Tags, Cells: []cell{
 			cellOf(results.LeaderCPU(records(runs)...), formatUS), cellOf(results.FollowerCPU(records(runs)...), formatUS),
 			size("B", func(r ladder.Row) float64 { return r.DiskB }), size("B", func(r ladder.Row) float64 { return r.NodesB }),
 			size("MB", func(r ladder.Row) float64 { return r.MemoryMB }), cellOf(results.Throughput(records(runs)...), whole("")),
@@ -205,12 +189,9 @@ type stagesOf struct {
 func (r *Report) Stages() (all []stagesOf) {
 	for _, g := range r.Groups {
 		var newest []*run
-		for _, one := range common(slices.DeleteFunc(slices.Clone(g.runs), func(r *run) bool { return r.Rec == nil || r.Rec.Stages == nil })) {
-			if !slices.ContainsFunc(newest, func(r *run) bool { return r.Label == one.Label }) {
-				newest = append(newest, one)
-			}
+		for _, same := range sortedBy(common(where(g.runs, func(r *run) bool { return r.Rec != nil && r.Rec.Stages != nil })), func(r *run) string { return r.Label }) {
+			newest = append(newest, same[0])
 		}
-		slices.SortFunc(newest, func(a, b *run) int { return cmp.Compare(a.Label, b.Label) })
 		if bars := breakdowns(newest); len(bars) > 0 {
 			all = append(all, stagesOf{g, bars})
 		}

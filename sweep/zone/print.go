@@ -62,6 +62,9 @@ func (z Zone) Print(w io.Writer) {
 	if p := z.FirstFailing; p != nil {
 		line("first failing", "%s: %s", ladder.FormatRate(p.Rate), p.Why())
 	}
+	if z.Cold {
+		line("cold", "the JIT compilers had not settled")
+	}
 	runs := 0
 	for _, p := range z.Points {
 		runs += p.Runs

@@ -272,6 +272,8 @@ type Zone struct {
 	FirstFailing *Point `json:"first_failing"`
 	// Points of the whole ladder by ascending rate.
 	Points []Point `json:"points"`
+	// Cold is set if a run was measured before its JIT compilers had settled.
+	Cold bool `json:"cold,omitempty"`
 	// Settings of all runs.
 	Settings record.Identity `json:"settings"`
 	Limits   Limits          `json:"limits"`
@@ -305,7 +307,17 @@ func Of(lad ladder.Ladder, l Limits) (Zone, error) {
 		z.Points = append(z.Points, Judge(r.Rate, r.Rows, l))
 	}
 	z.judge()
+	if p := z.FirstFailing; p != nil && slices.ContainsFunc(p.Rows, clientBusy) {
+		p.Distrust = append(p.Distrust, "saturated client: the product may sustain more")
+	}
+	z.Cold = slices.ContainsFunc(lad.Rows, ladder.Row.Cold)
 	return z, nil
+}
+
+// clientBusy reports whether an INVALID run's record, if it is there, shows a saturated client.
+func clientBusy(row ladder.Row) bool {
+	run, err := record.Read(row.RecordPath())
+	return err == nil && !run.Verdict.Valid && results.ClientBusy(run)
 }
 
 // Undecided reports whether the zone has no edge only because the rates below the first
