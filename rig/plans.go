@@ -8,7 +8,9 @@ import (
 	"strings"
 
 	"raftrig/internal/text/cell"
+	"raftrig/internal/text/textfile"
 	"raftrig/internal/text/typed"
+	"raftrig/record"
 )
 
 // ofPoint are the knobs that a plan sets for each of its runs.
@@ -130,8 +132,8 @@ func (c *call) timeline() error {
 	file := c.value("RECORD")
 	if file == "" {
 		out := c.fromRoot(c.out())
-		files, _ := filepath.Glob(filepath.Join(out, "2*.json"))
-		files = slices.DeleteFunc(files, func(f string) bool { return strings.HasSuffix(f, ".partial.json") })
+		files, _ := filepath.Glob(filepath.Join(out, "2*.json*"))
+		files = slices.DeleteFunc(files, func(f string) bool { return !record.IsName(f) || strings.HasSuffix(textfile.Stem(f), ".partial") })
 		if len(files) == 0 {
 			return usagef("there is no record in %s: run client first, or name one with RECORD=FILE", out)
 		}
@@ -140,7 +142,7 @@ func (c *call) timeline() error {
 	if err := c.tool("sweep"); err != nil {
 		return err
 	}
-	err := c.Exec(c.ctx, c.Streams, nil, "sweep", "timeline", "-o", strings.TrimSuffix(file, filepath.Ext(file))+".svg", file)
+	err := c.Exec(c.ctx, c.Streams, nil, "sweep", "timeline", "-o", textfile.Stem(file)+".svg", file)
 	if err != nil || c.Result == nil {
 		return err
 	}
