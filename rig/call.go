@@ -212,7 +212,7 @@ func (c *call) knobs(except ...string) ([]string, error) {
 		return nil, err
 	}
 	for _, v := range c.vars {
-		if v.Value != "" && !slices.Contains(names, v.Name) && !slices.Contains(c.uses, v.Name) && option.IsKnob(v.Name) {
+		if v.Value != "" && v.String() != "READS=0" && !slices.Contains(names, v.Name) && !slices.Contains(c.uses, v.Name) && option.IsKnob(v.Name) {
 			return nil, usagef("%s: the client of %s does not support this option", v.Name, c.Name)
 		}
 	}

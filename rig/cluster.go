@@ -86,7 +86,7 @@ func (c *call) startThen(s Streams, ready ...string) error {
 	if data := c.dataOf(server); data != "" {
 		args = slices.Concat(args, []string{"-data", data})
 	}
-	args = slices.Concat(args, []string{"--"}, server)
+	args = slices.Concat(args, []string{"-options", c.serverOptions(), "--"}, server)
 	if len(ready) > 0 {
 		args = slices.Concat(args, []string{"--", c.word("client")}, ready)
 	}

@@ -18,7 +18,7 @@ func (c *call) serverOptions() string {
 		o, v := option.Lookup(name), option.Var{Name: name, Value: c.value(name)}
 		_, given := c.explicit(name)
 		set := given || slices.ContainsFunc(file, func(x option.Var) bool { return x.Name == name }) || o != nil && !o.Group.Hidden && option.Getenv(name) == v.Value
-		if v.Value == "" || !set || o != nil && !((!o.Group.PerCall || name == "NODE_DISK") && o.AppliesTo("up") && (o.Of(c.Name) || given || slices.Contains(c.uses, name))) {
+		if v.Value == "" || !set || o != nil && !(!o.Group.PerCall && o.AppliesTo("up") && (o.Of(c.Name) || given || slices.Contains(c.uses, name))) {
 			continue
 		}
 		if secretRE.MatchString(v.String()) || o == nil && !given { // records are published

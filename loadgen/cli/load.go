@@ -457,6 +457,9 @@ func missed(c *record.Cluster, nodes []loadgen.NodeStatus, opened *loadgen.NodeS
 
 func clusterOf(product, topology string, nodes []loadgen.NodeStatus) record.Cluster {
 	c := record.Cluster{Topology: topology, Emulated: topology == "netns", Foreign: loadgen.Foreign(nodes) != nil}
+	if !c.Foreign {
+		_ = json.Unmarshal([]byte(os.Getenv("RAFTRIG_SERVER_OPTIONS")), &c.Options) // unknown unless fleet sets it
+	}
 	var durable []string
 	for _, n := range nodes {
 		if n.Durable != "" {

@@ -139,6 +139,9 @@ func (inv Inventory) SizedWithNonVoters(dir string, given, spares, nonVoters int
 		n = min(b.Nodes, len(inv.all))
 		inv.Spares, inv.Changes = min(b.Spares, len(inv.all)-n), b.Changes
 		inv.NonVoters = min(b.NonVoters, inv.Spares)
+		if !b.Stopped {
+			inv.Options = b.Options
+		}
 	}
 	return inv.Sized(n)
 }

@@ -101,6 +101,7 @@ flags of single subcommands:
   start   -e KEY=VALUE  add to the environment (repeatable)
           -settle 300ms time to watch for an early exit
           -data DIR     the nodes' data folder, if their membership outlives a stop
+          -options JSON the servers' options, for the records
           -beside NAME  a helper process on the client's host, which is also
                         stopped if a failed start leaves no node (also for lease)
   lease   -marker FILE  a file on this host to remove when the nodes have stopped
@@ -206,7 +207,7 @@ func describe(err error) []string {
 // options are the values of all verbs' flags.
 type options struct {
 	env, product, dir, nodes             string
-	name, beside, data, marker           string
+	name, beside, data, given, marker    string
 	environ, pull                        []string
 	settle, timeout, rtt, pause          time.Duration
 	json, follow, private, save, current bool
@@ -258,7 +259,7 @@ var verbs map[string]verb
 
 func init() {
 	verbs = map[string]verb{
-		"start":   {do: start, flags: "product dir e settle beside data", needs: true, command: true, anew: true},
+		"start":   {do: start, flags: "product dir e settle beside data options", needs: true, command: true, anew: true},
 		"stop":    {do: stop, flags: "product dir timeout again", needs: true, limit: opTimeout},
 		"lease":   {do: lease, flags: "product dir beside marker", needs: true, command: true, anew: true},
 		"restart": {do: restart, flags: "product dir", needs: true, limit: 2 * opTimeout},
@@ -293,6 +294,7 @@ func (o *options) values(verb string) *flag.FlagSet {
 	fs.StringVar(&o.dir, "dir", "", "")
 	fs.StringVar(&o.beside, "beside", "", "")
 	fs.StringVar(&o.marker, "marker", "", "")
+	fs.StringVar(&o.given, "options", "", "")
 	fs.StringVar(&o.data, "data", "", "")
 	fs.StringVar(&o.name, "name", "", "")
 	fs.BoolVar(&o.again, "again", false, "")

@@ -68,7 +68,7 @@ func start(ctx context.Context, c *call) error {
 // begin records how the cluster is started, and selects the members that it has then.
 func (c *call) begin(ctx context.Context, argv []string) (err error) {
 	running, _ := c.running(ctx)
-	if c.inv, err = c.inv.BeginWith(c.kept, fleet.Launch{Argv: argv, Env: c.environ, Data: c.data}, running == 0); err != nil {
+	if c.inv, err = c.inv.BeginWith(c.kept, fleet.Launch{Argv: argv, Env: c.environ, Data: c.data, Options: c.given}, running == 0); err != nil {
 		return usageError{err}
 	}
 	if c.whole, err = fleet.Open(c.inv, c.root, c.dir); err != nil {
