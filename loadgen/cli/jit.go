@@ -94,7 +94,13 @@ func (c *command) warm(ctx context.Context, sys loadgen.System, k *knobs, j *com
 	note(" until compilation settles, which can take minutes; WARM_JIT=0 measures cold")
 	var full error
 	j.result, err = jit.Warmup{
-		Load:   func() (int64, error) { return c.round(ctx, sys, jit.RoundOf(k.Config)) },
+		Load: func() (int64, error) {
+			// After an election, the node that will lead the run must still warm up as the leader.
+			if now, _ := leader(c.ask(ctx, sys)); now != k.leader && loadgen.StatusOf(j.members, k.leader).Leads {
+				_, _ = c.lead(ctx, sys, k.leader) // prepare reports a lasting failure
+			}
+			return c.round(ctx, sys, jit.RoundOf(k.Config))
+		},
 		Status: func() []loadgen.NodeStatus { return c.ask(ctx, sys) },
 		Room: func(answered, last int64) error {
 			ahead := jit.Round + k.Warmup + k.Measure
