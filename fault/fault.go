@@ -51,6 +51,9 @@ type Fault struct {
 	// Delay of a packet, one way, or of a sync; Jitter is how far it strays.
 	Delay  time.Duration `json:"delay_ns,omitempty"`
 	Jitter time.Duration `json:"jitter_ns,omitempty"`
+	// For, if set, lets a node's host end a Pause after that time, so that a slow connection
+	// does not prolong it. It still has to be undone.
+	For time.Duration `json:"for_ns,omitempty"`
 }
 
 // Maker makes faults.

@@ -93,6 +93,9 @@ func TestFaultsOfProcesses(t *testing.T) {
 	f := open(t, l)
 	m, _ := l.Faults()
 	before := nodeIs(t, f, 2, Running)
+	timed := begin(t, m, fault.Fault{Kind: fault.Pause, Nodes: []int{2}, For: time.Millisecond})
+	nodeIs(t, f, 2, Running) // before it is undone
+	timed()
 	undo := begin(t, m, fault.Fault{Kind: fault.Pause, Nodes: []int{2}})
 	nodeIs(t, f, 2, Stopped)
 	if _, err := m.Begin(t.Context(), fault.Fault{Kind: fault.Kill, Nodes: []int{2}}); err == nil || !strings.Contains(err.Error(), "node 2: it has another fault") {

@@ -500,6 +500,7 @@ func (r *Run) begin(step fault.Step) {
 		switch {
 		case err != nil:
 		case step.Fault.Kind != fault.Transfer:
+			f.For = timedByHost(step)
 			undo, err = r.Maker.Begin(ctx, f)
 		case f.Nodes[0] == leader.Node:
 			err = fmt.Errorf("node %d was already the leader", leader.Node)
@@ -528,6 +529,14 @@ func (r *Run) begin(step fault.Step) {
 			r.stir()
 		}
 	})
+}
+
+// timedByHost returns the length of a step that the node's host ends by itself, or 0.
+func timedByHost(step fault.Step) time.Duration {
+	if step.Fault.Kind != fault.Pause || step.Held || step.UntilServed {
+		return 0
+	}
+	return step.For
 }
 
 // mayLackLeader reports whether a step of the default script follows a partition that is
@@ -568,6 +577,9 @@ func (r *Run) end(m *made) {
 		return func() {
 			charge()
 			m.UndoneAtS = &[2]float64{from.Seconds(), to.Seconds()}
+			if d := timedByHost(m.step); d > 0 {
+				m.UndoneAtS[0] = min(m.UndoneAtS[0], m.BegunAtS[0]+d.Seconds())
+			}
 			if m.unmet = errors.Is(err, fault.ErrUnmet); err != nil && !m.unmet && m.Err == "" {
 				m.Err = err.Error()
 			}

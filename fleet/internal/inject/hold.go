@@ -159,7 +159,7 @@ func (l *Host) onNode(ctx context.Context, req wire.Request, met *uint64) (func(
 			_, err = proc.EndSession(ctx, node.Identity, unix.SIGTERM, grace)
 		case fault.Pause:
 			err = l.Signal(ctx, n, unix.SIGSTOP)
-			undo = func(context.Context) error { return l.resume(n) }
+			undo = l.resumeAfter(n, p.For)
 		case fault.Slow:
 			if left.Group == "" {
 				undo = l.dutyCycle(n, p.Share)

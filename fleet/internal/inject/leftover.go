@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"sync"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -94,6 +95,15 @@ func (l *Host) resume(n inventory.Node) error {
 	members, err := pf.Session()
 	defer proc.CloseAll(members)
 	return errors.Join(err, resumeAll(members))
+}
+
+// resumeAfter resumes a node after d, unless that is 0, and at the latest when undo is called.
+func (l *Host) resumeAfter(n inventory.Node, d time.Duration) (undo func(context.Context) error) {
+	resume := sync.OnceValue(func() error { return l.resume(n) })
+	if d > 0 {
+		time.AfterFunc(d, func() { _ = resume() }) // undo returns its error
+	}
+	return func(context.Context) error { return resume() }
 }
 
 // resumeAll sends SIGCONT and verifies that no process is still suspended.
