@@ -359,8 +359,11 @@ bool ParseOptions(int argc, char** argv, std::ostream& out, Options* options) {
   // and the holder none, nothing moves any more: seen at every second transfer
   // with 4 workers. Upstream's number has room.
   constexpr int kLeastWorkers = 9;
+  constexpr auto workers = [](int vcpus, bool shared) { return std::max(shared ? vcpus / 2 : vcpus, int{kLeastWorkers}); };
+  static_assert(workers(2, false) == 9 && workers(8, false) == 9 && workers(64, false) == 64);
+  static_assert(workers(2, true) == 9 && workers(8, true) == 9 && workers(64, true) == 32);
   const int cores = static_cast<int>(std::thread::hardware_concurrency());
-  if (FLAGS_threads == 0) FLAGS_threads = std::max(o.shared ? cores / 2 : cores, kLeastWorkers);
+  if (FLAGS_threads == 0) FLAGS_threads = workers(cores, o.shared);
   for (const auto& [own, upstream] : kUpstreamFlags) SetUpstream(upstream, Value(own));
   const char* const synced = o.durable == "synced" ? "true" : "false";
   SetUpstream("raft_sync", synced);
