@@ -161,6 +161,7 @@ func TestReproduce(t *testing.T) {
 		^Rate sweep of hashiraft, BURST=10$
 		^400 +\d+ 
 		^Cross-mode agreement$
+		^INCOMPLETE: the study lacks braft: 
 		^  braft: 4 of 4 runs; `)
 	if strings.Contains(out.String(), "outside the client's zone") {
 		t.Errorf("the leader was not moved to node 1:\n%s", out)

@@ -114,6 +114,7 @@ func TestInstall(t *testing.T) {
 		u.run("raftrig demo WARMUP=0 MEASURE=0.5s", 0, "^demo: closed loop (IN)?VALID, open loop (IN)?VALID, verified\n^open the report: "+top+"/b/results/report.html$")
 		u.run("ls results/hashiraft/*-closed-100.json results/report.html", 0, "")
 		u.run("raftrig nats up leader stop", 0, "^node 3 stopped$")
+		u.run("raftrig etcd client THREADS=2 WARMUP=0 MEASURE=0.2s ELECTION_TIMEOUT=500ms LEADER=0 FLAGS='-max-little 0'", 3, "^raftrig: stopped the temporary etcd cluster$")
 		u.run("raftrig test", 2, "requires a checkout")
 		u.addProductWithoutGo()
 	})
