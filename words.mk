@@ -1,6 +1,11 @@
 # How values come to a shell. What a user can set goes into a recipe by one of
 # these, so that no shell reads it.
 
+# Elsewhere the Go compiler would report undefined system calls. Older makes have no MAKE_HOST.
+ifeq ($(or $(findstring linux,$(MAKE_HOST)),$(filter Linux,$(shell uname -s))),)
+$(error raftrig runs only on Linux, even to control a fleet on EC2: use an amd64 Linux machine or virtual machine)
+endif
+
 # quote makes one word of a value, whatever it holds.
 quote = '$(subst ','\'',$(1))'
 # split makes words of a value that has several, as FLAGS: blanks part them, and
