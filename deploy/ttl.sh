@@ -7,7 +7,7 @@
 #   raftrig-ttl SECONDS    gives it so many from now on
 #   raftrig-ttl +SECONDS   so many at least
 #   raftrig-ttl watch      ends it when they are over, by a shutdown, which EC2 takes for
-#                          the end of the instance
+#                          the end of the instance; unfetched records postpone that by GRACE
 #
 # bin/fleet writes down when it was used here last, and which records it has brought
 # home. The variables of the environment are for the tests.
@@ -17,6 +17,7 @@ shopt -s inherit_errexit
 STATE=${RAFTRIG_STATE:-/var/lib/raftrig}
 DEFAULT=28800                  # for a host that was told nothing
 UNUSED=${RAFTRIG_UNUSED:-3600} # and so long after its last use
+GRACE=${RAFTRIG_GRACE:-86400}  # and so much longer with unfetched records
 TICK=${RAFTRIG_TICK:-300}      # how late an end may be
 
 # Seconds count from the boot: the clock of day may jump. Each file has them with the
@@ -38,6 +39,7 @@ second() {
 left() {
   local ends used
   ends=$(second ends)
+  if ((ends == 0)); then ends=${unwritten:-0}; fi
   used=$(second used)
   if ((used > 0 && used + UNUSED > ends)); then ends=$((used + UNUSED)); fi
   echo $((ends - $(now)))
@@ -46,10 +48,10 @@ left() {
 # give SECONDS takes effect at once, and again at each boot.
 give() {
   local new
-  new=$(mktemp "$STATE/.ends.XXXXXX")
-  echo "$(($(now) + $1)) $boot $1" >"$new"
-  chmod 0644 "$new"
-  mv -f "$new" "$STATE/ends"
+  new=$(mktemp "$STATE/.ends.XXXXXX") &&
+    echo "$(($(now) + $1)) $boot $1" >"$new" &&
+    chmod 0644 "$new" &&
+    mv -f "$new" "$STATE/ends"
 }
 
 # away prints the sums of the records here that were not brought home.
@@ -67,11 +69,14 @@ watch() {
   if [ "$(second ends)" = 0 ]; then
     if [ -e "$STATE/ends" ]; then read -r _ _ ttl <"$STATE/ends" || true; fi
     if [[ ! $ttl =~ ^[0-9]{1,10}$ ]]; then ttl=$DEFAULT; fi
-    give "$((10#$ttl))"
+    give "$((10#$ttl))" || unwritten=$(($(now) + 10#$ttl)) # the disk may be full
   fi
   while :; do
     n=$(left)
-    if ((n <= 0)); then
+    if ((n <= -GRACE)); then
+      n=$TICK
+      poweroff
+    elif ((n <= 0)); then
       n=$TICK
       if ! records=$(away) || [ -n "$records" ]; then
         echo "its time is over, but there are records that were not brought home: make pull"

@@ -125,6 +125,7 @@ func TestTTL(t *testing.T) {
 // TestTTLKeepsRecords has a host's time be over.
 func TestTTLKeepsRecords(t *testing.T) {
 	boot := thisBoot(t)
+	t.Setenv("RAFTRIG_GRACE", "3153600000") // longer than this machine has run
 	over := func(t *testing.T) *ttlHost {
 		h := newTTLHost(t)
 		put(t, h.path("state/ends"), "1 "+boot+" 1\n")
@@ -156,5 +157,20 @@ func TestTTLKeepsRecords(t *testing.T) {
 	put(t, h.path("bin/sha256sum"), "#!/bin/sh\nexit 1\n")
 	if said := h.watch(); !strings.HasPrefix(said, "its time is over, but ") {
 		t.Errorf("a host whose records cannot be read says %q", said)
+	}
+	// Records postpone the end, but never prevent it.
+	t.Setenv("RAFTRIG_GRACE", "1")
+	home("")
+	if said := h.watch(); said != "off\n" {
+		t.Errorf("a host whose grace period is over says %q", said)
+	}
+}
+
+func TestTTLAfterRebootWithFullDisk(t *testing.T) {
+	h := newTTLHost(t)
+	put(t, h.path("state/ends"), "1 another-boot 1\n")
+	put(t, h.path("bin/mktemp"), "#!/bin/sh\nexit 1\n")
+	if said := h.watch(); said != "off\n" {
+		t.Errorf("it says %q", said)
 	}
 }
