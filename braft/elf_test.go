@@ -53,7 +53,7 @@ func wants(t *testing.T, program string, minor int) (all []string) {
 	return all
 }
 
-// A node's host is a fresh Ubuntu 22.04: it has glibc 2.35, and no library of the server's.
+// A node's host may be a fresh Ubuntu 22.04: it has glibc 2.35, and no library of the server's.
 func TestRealServerStartsOnUbuntu(t *testing.T) {
 	if lacks := wants(t, realServer(t, ""), 35); len(lacks) > 0 {
 		t.Errorf("the server does not start on Ubuntu 22.04, which lacks %s", strings.Join(lacks, ", "))

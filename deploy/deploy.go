@@ -1,18 +1,17 @@
 package deploy
 
 import (
-	"bufio"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
 	"raftrig/fleet"
-	"raftrig/internal/text/envfile"
 )
 
 // Rig is a fleet on EC2 and the verbs over it.
@@ -23,14 +22,31 @@ type Rig struct {
 	Stderr io.Writer
 	// Mirror is a folder with the provider; "" is terraform's registry.
 	Mirror string
+	// DefaultUser is the login if SSHUser is empty and none is remembered.
+	DefaultUser string
+	// Builder may be nil. Then only the programs in bin/ are checked against the hosts.
+	Builder Builder
+
+	earlier *given // nil if fleetsFile does not list the fleet
+}
+
+// load selects the fleet, checks the settings, and reads what is known of it.
+func (r *Rig) load(create bool) (*state, error) {
+	if err := r.locate(); err != nil {
+		return nil, err
+	}
+	if err := r.check(create); err != nil {
+		return nil, err
+	}
+	if err := r.recall(); err != nil {
+		return nil, err
+	}
+	return r.state()
 }
 
 // begin checks the settings and reads the state, by which it fills them in.
 func (r *Rig) begin(create bool) (*hosts, error) {
-	if err := r.check(create); err != nil {
-		return nil, err
-	}
-	st, err := r.state()
+	st, err := r.load(create)
 	if err != nil {
 		return nil, err
 	}
@@ -71,6 +87,9 @@ func (r *Rig) login(h *hosts) (key, public string, err error) {
 // plan has terraform plan what the settings ask for, into a file of its own, which the
 // caller removes: it holds what may be secret.
 func (r *Rig) plan(ctx context.Context, public string) (p *plan, file string, err error) {
+	if err := r.requireCIDR(ctx); err != nil {
+		return nil, "", err
+	}
 	if err := r.init(ctx); err != nil {
 		return nil, "", err
 	}
@@ -94,7 +113,7 @@ func (r *Rig) Plan(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	_, public, err := r.login(h)
+	key, public, err := r.login(h)
 	if err != nil {
 		return err
 	}
@@ -104,10 +123,10 @@ func (r *Rig) Plan(ctx context.Context) error {
 	}
 	defer os.Remove(file)
 	if r.JSON {
-		return r.terraform(ctx, r.Stdout, "show", "-json", "-no-color", file)
+		return r.terraform(ctx, r.Stdout, nil, "show", "-json", "-no-color", file)
 	}
 	if p.changes > 0 { // else it has nothing to show
-		if err := r.terraform(ctx, r.Stdout, "show", "-no-color", file); err != nil {
+		if err := r.terraform(ctx, r.Stdout, nil, "show", "-no-color", file); err != nil {
 			return err
 		}
 	} else {
@@ -116,11 +135,9 @@ func (r *Rig) Plan(ctx context.Context) error {
 	r.tellTraffic()
 	fmt.Fprintln(r.Stdout, p.summary())
 	if p.createsHosts() {
-		unfit, err := r.preflight(ctx, file)
-		r.warn(unfit)
-		return err
+		_, err = r.preflight(ctx, file, h, key)
 	}
-	return nil
+	return err
 }
 
 // Deploy makes the fleet what the settings say, waits until its hosts are up,
@@ -144,29 +161,23 @@ func (r *Rig) Deploy(ctx context.Context) error {
 	}
 	defer os.Remove(file)
 	fmt.Fprintln(r.Stdout, p.summary())
-	if len(p.losses()) > 0 {
-		if err := r.agree(ctx, "these hosts' processes and data will be lost. Continue?"); err != nil {
-			return fmt.Errorf("nothing was changed: %w", err)
-		}
-	}
-	if p.createsHosts() {
-		unfit, err := r.preflight(ctx, file)
-		r.warn(unfit)
-		if err == nil && len(unfit) > 0 && len(h.list) == 0 {
-			err = r.agree(ctx, "deploy without these servers?")
-		}
-		if err != nil {
-			return fmt.Errorf("nothing was changed: %w", err)
-		}
+	if err := r.approve(ctx, p, file, h, key); err != nil {
+		return fmt.Errorf("nothing was changed: %w", err)
 	}
 	previous, _ := fleet.Load(r.env()) // an invalid one has nothing to keep
 	if err := r.leave(ctx, len(p.losses()) > 0); err != nil {
+		return err
+	}
+	if err := r.remember(); err != nil {
 		return err
 	}
 	applyErr := r.apply(ctx, file)
 	st, err := r.state()
 	if err != nil {
 		return errors.Join(applyErr, err)
+	}
+	if applyErr != nil && r.earlier == nil && !isFile(filepath.Join(r.Dir, "terraform.tfstate")) { // terraform never began
+		return errors.Join(applyErr, r.store(nil))
 	}
 	before := h.list
 	h = st.hosts()
@@ -230,6 +241,14 @@ func (r *Rig) Extend(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if r.earlier != nil && r.TTLSet { // a later Deploy must not bring back the former TTL
+		if r.earlier.TTL = nil; r.TTL == 0 {
+			r.earlier.TTL = &r.TTL
+		}
+		if err := r.store(r.earlier); err != nil {
+			return err
+		}
+	}
 	err = r.each(h, key, func(f *fleet.Fleet, x host) error {
 		ctx, cancel := context.WithTimeout(ctx, askTime)
 		defer cancel()
@@ -239,69 +258,6 @@ func (r *Rig) Extend(ctx context.Context) error {
 		return nil
 	})
 	return errors.Join(err, r.tellLeft(ctx, h, key))
-}
-
-// Destroy removes all that Deploy made, and .env, after it has asked.
-func (r *Rig) Destroy(ctx context.Context) error {
-	if err := r.check(false); err != nil {
-		return err
-	}
-	st, err := r.state()
-	if err != nil {
-		return err
-	}
-	n := st.made()
-	if n == 0 {
-		fmt.Fprintln(r.Stdout, "there is no fleet")
-		return r.removeEnv()
-	}
-	if err := r.agree(ctx, fmt.Sprintf("destroy the fleet, %d resources with %d hosts?", n, len(st.hosts().list))); err != nil {
-		return err
-	}
-	env, err := envfile.Text(r.env())
-	if err != nil {
-		return err
-	}
-	if err := r.leave(ctx, true); err != nil {
-		return err
-	}
-	// Terraform wants the variables that have no default; nothing is made of them.
-	err = r.apply(ctx, "-destroy", "-var-file="+MultiAZ+".tfvars", "-var=nodes=3", "-var=clients=1",
-		"-var=ssh_public_key=ssh-ed25519 none", "-var=ssh_ingress_cidr=192.0.2.0/24")
-	if errors.Is(err, errElsewhere) { // the fleet is still usable
-		if env != "" {
-			err = errors.Join(err, fleet.WriteEnv(r.env(), env))
-		}
-		return err
-	}
-	r.forget(st.hosts().list)
-	if err != nil {
-		return errors.Join(err, errors.New("some resources remain and may cost money: run make destroy again"))
-	}
-	fmt.Fprintln(r.Stdout, "destroyed")
-	return nil
-}
-
-// agree asks, and gives an error unless the answer is yes.
-func (r *Rig) agree(ctx context.Context, question string) error {
-	if r.Yes {
-		return nil
-	}
-	fmt.Fprint(r.Stdout, question, " yes or no: ")
-	answered := make(chan string, 1)
-	go func() {
-		answer, _ := bufio.NewReader(io.LimitReader(r.Stdin, 1<<10)).ReadString('\n') // its end is an answer too
-		answered <- strings.TrimSpace(answer)
-	}()
-	select {
-	case <-ctx.Done():
-		return errors.New("interrupted")
-	case answer := <-answered:
-		if answer != "yes" {
-			return errors.New("the answer was not yes (YES=1 skips the question)")
-		}
-		return nil
-	}
 }
 
 // leave the fleet that .env names, for what follows makes it untrue: the records that only
@@ -350,11 +306,9 @@ func (r *Rig) arguments(public string) []string {
 	if r.Spares > 0 { // terraform files of an earlier release lack the variable
 		args = append(args, fmt.Sprintf("-var=spares=%d", r.Spares))
 	}
-	for name, value := range map[string]string{
-		"ssh_ingress_cidr": r.CIDR, "node_instance_type": r.NodeType, "client_instance_type": r.ClientType,
-	} {
-		if value != "" {
-			args = append(args, "-var="+name+"="+value)
+	for name, value := range r.variables() {
+		if *value != "" {
+			args = append(args, "-var="+name+"="+*value)
 		}
 	}
 	if r.Replace != "" {
@@ -368,7 +322,11 @@ func (r *Rig) apply(ctx context.Context, args ...string) error {
 	if err := r.init(ctx); err != nil {
 		return err
 	}
-	return r.run(ctx, func(m *message) {
+	var launching launches
+	shielded, release := launching.shield(ctx, r.Stderr)
+	defer release()
+	return r.run(shielded, func(m *message) {
+		launching.heed(m)
 		switch m.Type {
 		case "apply_start", "apply_complete", "apply_errored":
 			if !strings.HasPrefix(m.Message, "data.") { // those are only read

@@ -1,8 +1,8 @@
 // Package deploy makes a fleet on EC2: nodes and hosts for the load, by the
 // terraform files in this folder, and the inventory (.env) that leads to them.
 //
-// Everything that is known of a fleet is terraform's state; nothing else is
-// remembered. A state may be of a fleet that is half made, and then the next
+// Terraform's state describes a fleet, and .fleets.json has its folder and the options
+// that it was given. A state may be of a fleet that is half made, and then the next
 // Deploy completes it. .env names the hosts only while they are usable: Deploy
 // and Destroy remove them before they change anything, and Deploy writes them when
 // all are up. The user's own lines stay.

@@ -24,6 +24,8 @@ func (d diagnostic) explain() error {
 	case "Invalid value for variable", "Resource precondition failed":
 		// The words are those of variables.tf, hosts.tf and network.tf.
 		return usagef("%s", cmp.Or(firstParagraph(d.Detail), d.Summary))
+	case "No valid credential sources found":
+		return fmt.Errorf("%s: run aws configure or aws sso login, or set AWS_PROFILE; a profile of aws login requires credential_process (docs/ec2.md)", d.Summary)
 	}
 	line := apiErrorRE.ReplaceAllString(d.Summary, "")
 	if first := firstParagraph(d.Detail); first != "" {

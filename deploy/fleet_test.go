@@ -22,31 +22,15 @@ import (
 // terraform, the real provider, and a product on hosts of this machine. Its steps
 // build on one another.
 func TestFleet(t *testing.T) {
-	short.Skip(t, "a fleet's life takes minutes")
-	for _, tool := range []string{"terraform", "python3", "make"} {
-		if _, err := exec.LookPath(tool); err != nil {
-			lack(t, "%s is not on the PATH", tool)
-		}
-	}
-	capability.Require(t, capability.Root, capability.Network, capability.Debian("nsenter", "util-linux"))
-	h := startHosts(t, true)
-	e := startEC2(t, h)
-	l := newLab(t, e)
-	l.initialize()
+	h, l := startLab(t)
+	e := l.ec2
 	login := h.variables(t)
 	deploy := func(variables ...string) result { return l.make("deploy", append(variables, login...)...) }
 
 	// Refusals need folders of their own and no host, and share the rest.
 	t.Run("refused", func(t *testing.T) { testRefused(t, l, login) })
 
-	step := func(name string, f func(t *testing.T)) {
-		if !t.Failed() {
-			t.Run(name, func(t *testing.T) {
-				l.t = t
-				f(t)
-			})
-		}
-	}
+	step := func(name string, f func(t *testing.T)) { l.step(t, name, f) }
 	says := func(r result, want string) {
 		l.t.Helper()
 		if !strings.Contains(r.stdout, want) {
@@ -69,14 +53,7 @@ func TestFleet(t *testing.T) {
 		says(r, "cross-zone traffic costs an extra")
 		says(r, "the fleet terminates in ")
 		l.inventory(MultiAZ, 3, 2)
-		// The state keeps the digest of user data.
-		text, err := os.ReadFile(l.path("deploy/terraform.tfstate"))
-		if err != nil {
-			t.Fatal(err)
-		}
-		if n := strings.Count(string(text), fmt.Sprintf(`"user_data": "%x"`, sha1.Sum([]byte(userData(t))))); n != 5 {
-			t.Errorf("%d hosts have the user data that is tested", n)
-		}
+		l.hasUserData(5)
 		asked, err := os.ReadFile(filepath.Join(h.dir, "asked"))
 		if err != nil || strings.Count(string(asked), "status --wait\n") != 5 {
 			t.Errorf("cloud-init was asked %q, %v", asked, err)
@@ -203,7 +180,7 @@ func TestFleet(t *testing.T) {
 			t.Error("nothing tells that they have")
 		}
 	})
-	topology, clients := MultiAZ, 2 // CI goes from "a product on it" to "destroy"
+	topology, clients := MultiAZ, 2 // if -run leaves out the next step
 	step("anew, in one zone", func(t *testing.T) {
 		topology, clients = SingleAZ, 1
 		r := l.succeeds(deploy("TOPOLOGY="+SingleAZ, "CLUSTER=3", "CLIENTS=1"))
@@ -235,20 +212,66 @@ func TestFleet(t *testing.T) {
 		if strings.Count(r.stderr, "ExpiredToken") != 1 {
 			t.Error("it is said more than once")
 		}
-		l.noEnv()
+		l.inventory(topology, 3, clients)
 		e.fail(t)
 		l.succeeds(l.make("destroy", "YES=1"))
-		if n := l.state().made(); n > 0 {
-			t.Errorf("%d resources are in the state", n)
-		}
-		if on := e.on(t); len(on) > 0 {
-			t.Errorf("instances are left: %v", on)
-		}
-		for action, name := range map[string]string{"DescribePlacementGroups": "raftrig", "DescribeKeyPairs": "raftrig", "DescribeVpcs": "10.77.", "DescribeSecurityGroups": "raftrig"} {
-			if text := e.describe(t, action); strings.Contains(text, name) {
-				t.Errorf("%s: %s", action, text)
-			}
-		}
-		says(l.succeeds(l.make("destroy", "YES=1")), "there is no fleet")
+		l.isDestroyed()
 	})
+}
+
+// startLab starts an EC2 whose instances boot, and a raftrig with the provider.
+func startLab(t *testing.T) (*hostsByProxy, *lab) {
+	short.Skip(t, "a fleet's life takes minutes")
+	for _, tool := range []string{"terraform", "python3", "make"} {
+		if _, err := exec.LookPath(tool); err != nil {
+			lack(t, "%s is not on the PATH", tool)
+		}
+	}
+	capability.Require(t, capability.Root, capability.Network, capability.Debian("nsenter", "util-linux"))
+	h := startHosts(t, true)
+	e := startEC2(t, h)
+	l := newLab(t, e)
+	l.initialize()
+	return h, l
+}
+
+// step runs a subtest unless an earlier one has failed.
+func (l *lab) step(t *testing.T, name string, f func(t *testing.T)) {
+	if !t.Failed() {
+		t.Run(name, func(t *testing.T) {
+			l.t = t
+			f(t)
+		})
+	}
+}
+
+func (l *lab) hasUserData(hosts int) {
+	t := l.t
+	// The state keeps the digest of user data.
+	text, err := os.ReadFile(l.path("deploy/terraform.tfstate"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if n := strings.Count(string(text), fmt.Sprintf(`"user_data": "%x"`, sha1.Sum([]byte(userData(t))))); n != hosts {
+		t.Errorf("%d hosts have the user data that is tested", n)
+	}
+}
+
+// isDestroyed asks both the state and EC2.
+func (l *lab) isDestroyed() {
+	t := l.t
+	if n := l.state().made(); n > 0 {
+		t.Errorf("%d resources are in the state", n)
+	}
+	if on := l.on(t); len(on) > 0 {
+		t.Errorf("instances are left: %v", on)
+	}
+	for action, name := range map[string]string{"DescribePlacementGroups": "raftrig", "DescribeKeyPairs": "raftrig", "DescribeVpcs": "10.77.", "DescribeSecurityGroups": "raftrig"} {
+		if text := l.describe(t, action); strings.Contains(text, name) {
+			t.Errorf("%s: %s", action, text)
+		}
+	}
+	if !strings.Contains(l.succeeds(l.make("destroy", "YES=1")).stdout, "there is no fleet") || isFile(l.path(fleetsFile)) {
+		t.Error("the fleet is still known")
+	}
 }

@@ -27,6 +27,9 @@ locals {
   }[var.ubuntu]
   image = var.ami_id != "" ? var.ami_id : "${local.release.image}-${local.architecture}"
 
+  # For new hosts. A newer build of the same image is no reason to replace a host.
+  ami = var.ami_id != "" ? var.ami_id : data.aws_ami.ubuntu[0].id
+
   # Canonical has an account in each AWS partition.
   canonical = startswith(var.region, "us-gov-") ? "513442679011" : startswith(var.region, "cn-") ? "837727238323" : "099720109477"
 }
@@ -79,7 +82,7 @@ resource "aws_placement_group" "first_zone" {
 resource "aws_instance" "host" {
   for_each = local.zone
 
-  ami                         = var.ami_id != "" ? var.ami_id : data.aws_ami.ubuntu[0].id
+  ami                         = try(var.booted[each.key].image, "") == local.image ? var.booted[each.key].ami : local.ami
   instance_type               = startswith(each.key, "client") ? local.client_type : var.node_instance_type
   availability_zone           = each.value
   subnet_id                   = aws_subnet.zone[each.value].id
@@ -89,9 +92,7 @@ resource "aws_instance" "host" {
   associate_public_ip_address = true
   tags                        = { Name = "${var.name}-${each.key}" }
 
-  # The same on all hosts. A change replaces them: one in place would stop them
-  # and wipe their local disks all the same. It names the chosen image, so that
-  # another choice replaces them too.
+  # The same on all hosts. It runs only at the first boot.
   user_data = replace(replace(replace("${file("${path.module}/user_data.sh")}${var.ami_id == "" ? local.release.setup : ""}",
     "@image@", local.image),
     "@boot.sh@", trimspace(file("${path.module}/boot.sh"))),
@@ -112,8 +113,8 @@ resource "aws_instance" "host" {
   }
 
   lifecycle {
-    # A newer image is no reason to replace a host; ami_id pins one.
-    ignore_changes = [ami]
+    # An upgrade of raftrig is no reason to replace a host.
+    ignore_changes = [user_data]
 
     precondition {
       condition     = can(regex(local.graviton, local.client_type)) == (local.architecture == "arm64")

@@ -139,6 +139,8 @@ type fault struct {
 	Match   map[string]string `json:"match,omitempty"`
 	Code    string            `json:"code"`
 	Message string            `json:"message"`
+	// Hold carries out the call, and withholds its answer until the faults change.
+	Hold bool `json:"hold"`
 }
 
 // fail has calls fail from now on; without faults none does.
@@ -294,14 +296,14 @@ type lab struct {
 }
 
 // knobs are variables of make that this environment may hold.
-var knobs = strings.Fields("TOPOLOGY CLUSTER CLIENTS TTL REPLACE SSH_KEY SSH_CIDR NODE_TYPE CLIENT_TYPE WAIT YES JSON SSH_USER SSH_OPTS REMOTE_DIR")
+var knobs = strings.Fields("TOPOLOGY CLUSTER CLIENTS TTL REPLACE SSH_KEY SSH_CIDR NODE_TYPE CLIENT_TYPE WAIT YES JSON SSH_USER SSH_OPTS REMOTE_DIR DEPLOY_DIR")
 
 // newLab gives one whose commands have the environment of this process, with
 // what leads to the EC2.
 func newLab(t *testing.T, e *ec2) *lab {
 	t.Helper()
 	l := &lab{t: t, root: t.TempDir(), ec2: e}
-	for _, pattern := range []string{"Makefile", "*.mk", "*/*.mk", "hashiraft/Makefile", "deploy/*.tf", "deploy/*_az.tfvars", "deploy/*.sh"} {
+	for _, pattern := range []string{"Makefile", "*.mk", "*/*.mk", "*/Makefile", "gateway/*/*.mk", "deploy/*.tf", "deploy/*_az.tfvars", "deploy/*.sh"} {
 		files, err := filepath.Glob(filepath.Join(repository(t), pattern))
 		if err != nil || len(files) == 0 {
 			t.Fatal(pattern, err)

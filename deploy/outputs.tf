@@ -52,3 +52,12 @@ output "hosts" {
 output "platform" {
   value = { arch = local.architecture, glibc = var.ami_id == "" ? local.release.glibc : "" }
 }
+
+output "node_type" {
+  value = var.node_instance_type
+}
+
+# By AMI, so that an interrupted change of the image continues with the remaining hosts.
+output "images" {
+  value = merge(merge([for host in values(var.booted) : { (host.ami) = host.image }]...), { (local.ami) = local.image })
+}

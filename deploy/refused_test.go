@@ -87,8 +87,12 @@ func testRefused(t *testing.T, prepared *lab, login []string) {
 		l := in(t)
 		unset(t, "AWS_ACCESS_KEY_ID")
 		unset(t, "AWS_SECRET_ACCESS_KEY")
-		l.fails(l.make("deploy", login...), "No valid credential sources found")
+		l.fails(l.make("deploy", login...), "No valid credential sources found", "aws login requires credential_process")
 		l.noEnv()
+		l.write("credentials.json", `{"Version": 1, "AccessKeyId": "test", "SecretAccessKey": "test"}`)
+		l.write("aws-config", "[profile bridge]\ncredential_process = cat "+l.path("credentials.json")+"\n")
+		t.Setenv("AWS_CONFIG_FILE", l.path("aws-config"))
+		l.succeeds(l.make("plan", append([]string{"AWS_PROFILE=bridge"}, login...)...))
 		l.fails(l.make("deploy", append([]string{"AWS_PROFILE=nobody"}, login...)...), "failed to get shared config profile, nobody")
 	})
 	t.Run("region", func(t *testing.T) {

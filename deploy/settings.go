@@ -21,9 +21,9 @@ const (
 )
 
 // Settings are what a fleet is made with, beside deploy/terraform.tfvars. Empty
-// ones leave the choice to that file and to variables.tf.
+// ones keep what Deploy was last given, or leave the choice to that file and to variables.tf.
 type Settings struct {
-	Dir      string // the terraform files and their state; Plan and Deploy create it
+	Dir      string // the terraform files and their state; Plan and Deploy create it; "" is that of Root's fleet
 	Root     string // the directory with bin/, results/ and .env; "" is the parent of Dir
 	Topology string // MultiAZ or SingleAZ; "" is that of the fleet, and MultiAZ for a new one
 	Nodes    int    // 3, 5 or 7; 0 is as many as there are, and 3 for a new fleet

@@ -85,7 +85,7 @@ func (r *Rig) up(ctx context.Context, f *fleet.Fleet, x host) error {
 		}
 		if err == nil {
 			var said strings.Builder
-			err = f.Exec(ctx, []string{"/bin/sh", "-c", settled, r.ttl()}, &said, io.Discard)
+			err = f.Exec(ctx, []string{"/bin/sh", "-c", settled, r.bootTTL()}, &said, io.Discard)
 			if err == nil {
 				fmt.Fprintf(r.Stdout, "%s is up\n", x.name)
 				return nil

@@ -14,12 +14,14 @@ import (
 type state struct {
 	Version int `json:"version"`
 	Outputs struct {
-		Nodes    output[int]            `json:"nodes"`
-		Spares   output[int]            `json:"spares"`
-		Clients  output[int]            `json:"clients"`
-		Topology output[string]         `json:"topology"`
-		Cost     output[string]         `json:"cost"`
-		Platform output[fleet.Platform] `json:"platform"`
+		Nodes    output[int]               `json:"nodes"`
+		Spares   output[int]               `json:"spares"`
+		Clients  output[int]               `json:"clients"`
+		Topology output[string]            `json:"topology"`
+		Cost     output[string]            `json:"cost"`
+		Platform output[fleet.Platform]    `json:"platform"`
+		Images   output[map[string]string] `json:"images"`
+		NodeType output[string]            `json:"node_type"`
 	} `json:"outputs"`
 	Resources []resource `json:"resources"`
 }
@@ -44,6 +46,9 @@ type instance struct {
 	Status     string `json:"status"`    // may be tainted
 	Attributes struct {
 		ARN              string `json:"arn"`
+		Name             string `json:"name"`
+		AMI              string `json:"ami"`
+		CIDR             string `json:"cidr_ipv4"`
 		InstanceType     string `json:"instance_type"`
 		PlacementGroup   string `json:"placement_group"`
 		PublicIP         string `json:"public_ip"`
@@ -62,6 +67,16 @@ func (st *state) made() (n int) {
 		}
 	}
 	return n
+}
+
+// instances lists the resources and data sources of one type.
+func (st *state) instances(kind string) (all []instance) {
+	for _, r := range st.Resources {
+		if r.Type == kind {
+			all = append(all, r.Instances...)
+		}
+	}
+	return all
 }
 
 // host is a machine of the fleet.

@@ -22,10 +22,10 @@ import (
 // began, so that its state stays true. It has a process group of its own, or
 // Ctrl-C at the terminal would reach it twice, which it takes for an order to
 // stop at once.
-func (r *Rig) terraform(ctx context.Context, out io.Writer, args ...string) error {
+func (r *Rig) terraform(ctx context.Context, out io.Writer, env []string, args ...string) error {
 	cmd := exec.CommandContext(ctx, "terraform", args...)
 	cmd.Dir = r.Dir
-	cmd.Env = append(os.Environ(), "TF_IN_AUTOMATION=1")
+	cmd.Env = slices.Concat(os.Environ(), env, []string{"TF_IN_AUTOMATION=1"})
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error {
 		// A second Ctrl-C ends nothing: without this process terraform would die at its next
@@ -77,7 +77,7 @@ func (r *Rig) init(ctx context.Context) error {
 		args = append(args, "-plugin-dir="+mirror)
 	}
 	fmt.Fprintln(r.Stderr, "deploy: terraform init")
-	return r.terraform(ctx, io.Discard, args...)
+	return r.terraform(ctx, io.Discard, nil, args...)
 }
 
 // state reads the state; without one it is empty.
@@ -107,13 +107,8 @@ type message struct {
 	Diagnostic diagnostic `json:"diagnostic"`
 	// Change is what a plan does to one resource, and Changes how many it adds,
 	// changes and removes.
-	Change struct {
-		Resource struct {
-			Type string `json:"resource_type"`
-			Key  any    `json:"resource_key"` // a string with for_each
-		} `json:"resource"`
-		Action string `json:"action"`
-	} `json:"change"`
+	Change  change `json:"change"`
+	Hook    change `json:"hook"` // the same while it is applied
 	Changes struct {
 		Add    int `json:"add"`
 		Change int `json:"change"`
@@ -123,19 +118,30 @@ type message struct {
 	} `json:"changes"`
 }
 
+type change struct {
+	Resource struct {
+		Type string `json:"resource_type"`
+		Key  any    `json:"resource_key"` // a string with for_each
+	} `json:"resource"`
+	Action string `json:"action"`
+}
+
 // run runs plan or apply, hands on what it says, and gives the errors it met.
 func (r *Rig) run(ctx context.Context, heed func(*message), verb string, args ...string) error {
 	st, err := r.state()
 	if err != nil {
 		return err
 	}
+	env := r.terraformEnv(st)
 	if verb == "plan" || slices.Contains(args, "-destroy") { // a saved plan has its variables
 		args = append(args, st.location().arguments()...)
+	} else {
+		env = slices.DeleteFunc(env, func(v string) bool { return strings.HasPrefix(v, "TF_VAR_") })
 	}
 	said, out := io.Pipe()
 	ended := make(chan error, 1)
 	go func() {
-		err := r.terraform(ctx, out, append([]string{verb, "-input=false", "-no-color", "-json"}, args...)...)
+		err := r.terraform(ctx, out, env, append([]string{verb, "-input=false", "-no-color", "-json"}, args...)...)
 		out.Close()
 		ended <- err
 	}()

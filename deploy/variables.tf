@@ -88,9 +88,9 @@ variable "client_instance_type" {
 }
 
 variable "ubuntu" {
-  description = "Ubuntu release of the hosts. Native servers need the release that they were built on, or a later one."
+  description = "Ubuntu release of the hosts; an existing fleet keeps its own by default. Native servers need the release that they were built on, or a later one."
   type        = string
-  default     = "22.04"
+  default     = "24.04"
 
   validation {
     condition     = contains(["22.04", "24.04", "26.04"], var.ubuntu)
@@ -176,4 +176,10 @@ variable "deployed" {
   description = "Account and region of the resources in the state. The deploy command sets it."
   type        = object({ account = string, region = string })
   default     = null
+}
+
+variable "booted" {
+  description = "AMI of each host in the state, and the image that it was chosen for. The deploy command sets it."
+  type        = map(object({ ami = string, image = string }))
+  default     = {}
 }

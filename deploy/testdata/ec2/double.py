@@ -13,7 +13,7 @@ before:
 
 A call whose parameters hold those of match fails, after skip of them and times
 times (without times: always). A GET of /faults tells how often each fault was
-met.
+met. With "hold": true the call is carried out, but not answered before the next PUT.
 """
 
 import io
@@ -24,6 +24,7 @@ import subprocess
 import sys
 import tempfile
 import threading
+import time
 import urllib.parse
 from xml.sax.saxutils import escape
 
@@ -281,6 +282,11 @@ class Faults:
         fault = self.fault(call)
         if fault is None:
             return self.application(environ, start_response)
+        if fault.get("hold"):
+            answer = list(self.application(environ, start_response))
+            while fault in self.faults:
+                time.sleep(0.05)
+            return answer
         error = f"<Error><Code>{escape(fault['code'])}</Code><Message>{escape(fault['message'])}</Message></Error>"
         if call.get("Version") == "2011-06-15":  # STS
             text = f"<ErrorResponse>{error}<RequestId>double</RequestId></ErrorResponse>"

@@ -16,6 +16,7 @@ import (
 	"raftrig/deploy"
 	"raftrig/fleet"
 	"raftrig/internal/text/terminal"
+	"raftrig/rig"
 )
 
 const usage = `deploy creates and removes a fleet on EC2 with terraform.
@@ -28,7 +29,7 @@ usage: deploy COMMAND [flags]
   env       write .env again from terraform's state
   destroy   remove the fleet and its entries in .env
 
-flags, with their make variables. The first four default to the existing fleet's:
+flags, with their make variables. A fleet keeps the settings that it was given:
   -topology multi_az     TOPOLOGY     or single_az
   -nodes 3               CLUSTER      3, 5 or 7
   -spares 0              SPARES       further node hosts, for replacing a node
@@ -58,14 +59,20 @@ exit status: 0, 1 failure, 2 usage
 
 // Main runs the command with the process's arguments, and exits on failure.
 func Main() {
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	// A closed terminal or pipe must not end terraform before it has saved its state.
+	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
+	interrupts := []os.Signal{os.Interrupt, syscall.SIGTERM}
+	if !signal.Ignored(syscall.SIGHUP) {
+		interrupts = append(interrupts, syscall.SIGHUP)
+	}
+	ctx, stop := signal.NotifyContext(context.Background(), interrupts...)
 	status := run(ctx, os.Args[1:], os.Stdin, os.Stdout, os.Stderr)
 	stop()
 	os.Exit(status)
 }
 
 func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.Writer) int {
-	r := &deploy.Rig{Stdin: stdin, Stdout: stdout, Stderr: stderr, Mirror: os.Getenv("TF_MIRROR")}
+	r := &deploy.Rig{Stdin: stdin, Stdout: stdout, Stderr: stderr, DefaultUser: "ubuntu", Mirror: os.Getenv("TF_MIRROR")}
 	verbs := map[string]func(context.Context) error{"plan": r.Plan, "deploy": r.Deploy, "extend": r.Extend, "env": r.Env, "destroy": r.Destroy}
 	name := ""
 	if len(args) > 0 {
@@ -74,7 +81,7 @@ func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 	verb, known := verbs[name]
 	fs := flag.NewFlagSet(name, flag.ContinueOnError)
 	fs.SetOutput(io.Discard)
-	fs.StringVar(&r.Dir, "dir", "deploy", "")
+	fs.StringVar(&r.Dir, "dir", "", "")
 	fs.StringVar(&r.Topology, "topology", "", "")
 	fs.IntVar(&r.Nodes, "nodes", 0, "")
 	fs.Func("spares", "", func(s string) (err error) {
@@ -99,7 +106,7 @@ func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 		fs.BoolVar(&r.Yes, "switch", false, "") // its former name
 	}
 	fs.BoolVar(&r.JSON, "json", false, "")
-	fs.StringVar(&r.SSHUser, "user", "ubuntu", "")
+	fs.StringVar(&r.SSHUser, "user", "", "")
 	fs.StringVar(&r.SSHOpts, "ssh-opts", "", "")
 	fs.StringVar(&r.RemoteDir, "remote-dir", "", "")
 
@@ -117,8 +124,11 @@ func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 		fmt.Fprintf(stderr, "deploy: %v\n", err)
 		return 2
 	}
-	if _, err := os.Stat("bin/fleet"); err == nil { // -dir may be anywhere else
+	if _, err := os.Stat("bin/fleet"); err == nil || r.Dir == "" { // -dir may be anywhere else
 		r.Root, _ = os.Getwd()
+		if w, err := rig.At(r.Root); err == nil && w.Home != "" {
+			r.Builder = builder{w, stderr}
+		}
 	}
 	err = verb(ctx)
 	if err == nil {

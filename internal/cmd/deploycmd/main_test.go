@@ -6,6 +6,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 )
 
@@ -16,7 +17,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// The second Ctrl-C does not end deploy before terraform has saved what it knows.
+// Neither a second Ctrl-C nor a closed terminal ends deploy before terraform has saved what it knows.
 func TestInterruptedTwice(t *testing.T) {
 	dir := t.TempDir()
 	for name, text := range map[string]string{
@@ -68,6 +69,7 @@ exit 1
 	cmd.Process.Signal(os.Interrupt)
 	until("saving its state")
 	cmd.Process.Signal(os.Interrupt)
+	cmd.Process.Signal(syscall.SIGHUP)
 	if err := os.WriteFile(filepath.Join(dir, "go"), []byte("\n"), 0); err != nil {
 		t.Fatal(err)
 	}

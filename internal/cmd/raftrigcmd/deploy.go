@@ -1,8 +1,6 @@
 package raftrigcmd
 
 import (
-	"os"
-	"runtime"
 	"slices"
 
 	"raftrig/internal/option"
@@ -15,9 +13,9 @@ func (s *session) deploy(command string) error {
 	if s.value("TOPOLOGY") == netns {
 		switch command {
 		case "env":
-			return s.tool("fleet", append([]string{"netns", "up"}, s.flags("rtt", "RTT")...)...)
+			return s.tool("fleet", append([]string{"netns", "up"}, s.flags("rtt", "RTT", "name", "NETNS")...)...)
 		case "destroy":
-			return s.tool("fleet", "netns", "down")
+			return s.tool("fleet", append([]string{"netns", "down"}, s.flags("name", "NETNS")...)...)
 		}
 		return usagef("TOPOLOGY=netns has no %s: use env, or TOPOLOGY=multi_az for EC2", command)
 	}
@@ -29,13 +27,7 @@ func (s *session) deploy(command string) error {
 	if err != nil {
 		return err
 	}
-	if command != "destroy" && command != "extend" {
-		// The hosts' architecture is not known yet, and they need bin/fleet.
-		os.Setenv("FLEET_ARCH", map[string]string{"amd64": "arm64", "arm64": "amd64"}[runtime.GOARCH])
-	}
-	err = s.Build(s.ctx, s.Streams, "fleet")
-	os.Unsetenv("FLEET_ARCH")
-	if err != nil {
+	if err := s.Build(s.ctx, s.Streams, "fleet"); err != nil {
 		return err
 	}
 	run := s.tool

@@ -1,0 +1,128 @@
+package deploycmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"strings"
+
+	"raftrig/fleet"
+	"raftrig/internal/option"
+	"raftrig/rig"
+)
+
+// builder is deploy.Builder for a checkout or an installation.
+type builder struct {
+	rig.Workspace
+	stderr io.Writer
+}
+
+func (b builder) CrossCompile(ctx context.Context, arch string) error {
+	if b.Installed() {
+		return nil
+	}
+	fmt.Fprintf(b.stderr, "deploy: building bin/fleet for %s: the first time takes minutes\n", arch)
+	os.Setenv("FLEET_ARCH", arch)
+	defer os.Unsetenv("FLEET_ARCH")
+	return b.Build(ctx, rig.Streams{Stderr: b.stderr}, "fleet")
+}
+
+func (b builder) Check(ctx context.Context, hosts fleet.Platform) (map[string]error, error) {
+	names, err := b.Products(ctx)
+	if err != nil {
+		return nil, err
+	}
+	glibc, _ := exec.CommandContext(ctx, "getconf", "GNU_LIBC_VERSION").Output() // unknown with another C library
+	here := fleet.Platform{Arch: runtime.GOARCH, Glibc: strings.TrimSpace(strings.TrimPrefix(string(glibc), "glibc"))}
+	all := map[string]error{}
+	for _, name := range names {
+		all[name] = b.obstacle(ctx, name, here, hosts)
+	}
+	return all, ctx.Err()
+}
+
+// obstacle returns why a product cannot be built here and run on the hosts.
+func (b builder) obstacle(ctx context.Context, name string, here, hosts fleet.Platform) error {
+	p, err := b.Product(name)
+	if err != nil {
+		return err
+	}
+	missing, err := p.Missing(ctx)
+	if err != nil {
+		return err
+	}
+	if missing != "" {
+		return errors.New(strings.TrimPrefix(missing, "no "+name+" server: "))
+	}
+	if server := b.setting(strings.ToUpper(name) + "_SERVER"); server != "" {
+		root := b.Root
+		if filepath.IsAbs(server) {
+			root = ""
+		}
+		_, err := hosts.Select(root, server)
+		return err
+	}
+	cmake, server := exists(p.Folder, "server/CMakeLists.txt"), "bin/"+name+"-server"
+	switch {
+	case !cmake && !exists(p.Folder, "server/Cargo.toml"): // Go is cross-compiled, and Java is portable
+		return nil
+	case exists(b.Root, server):
+		_, err := hosts.Select(b.Root, server)
+		return err
+	case cmake && b.setting("CMAKE_TOOLCHAIN_FILE") != "":
+		return fmt.Errorf("the target of CMAKE_TOOLCHAIN_FILE is unknown until the server is built: run make %s.build first", name)
+	case here.Arch != hosts.Arch:
+		return fmt.Errorf("its server would be built for %s, but the hosts are %s: choose another NODE_TYPE, or deploy from an %[2]s machine", here.Arch, hosts.Arch)
+	case hosts.Glibc != "" && glibcMinor(here.Glibc) > glibcMinor(hosts.Glibc):
+		return fmt.Errorf("its server would be built with glibc %s and may not start with %s: set a newer ubuntu in terraform.tfvars, or run make %s.build first to find out", here.Glibc, hosts.Glibc, name)
+	case cmake:
+		return findLibraries(ctx, p.Folder, b.setting(strings.ToUpper(name)+"_PREFIX"))
+	}
+	return nil
+}
+
+// findLibraries configures a server's build without compiling it. A Makefile looks only for headers.
+func findLibraries(ctx context.Context, folder, prefix string) error {
+	dir, err := os.MkdirTemp("", "raftrig-cmake-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	cmd := exec.CommandContext(ctx, "cmake", "-S", "server", "-B", dir, "--log-level=ERROR", "-DCMAKE_PREFIX_PATH="+prefix)
+	cmd.Dir = folder
+	_, err = cmd.Output()
+	if exit := (*exec.ExitError)(nil); errors.As(err, &exit) {
+		return fmt.Errorf("%.600s", strings.Join(strings.Fields(string(exit.Stderr)), " "))
+	}
+	return err
+}
+
+// setting returns an option as a product's commands will see it.
+func (b builder) setting(name string) string {
+	if option.Lookup(name) == nil {
+		return ""
+	}
+	value := os.Getenv(name)
+	vars, _, _ := option.ReadEnv(b.EnvFiles()...) // Missing has reported a bad file
+	for _, v := range vars {
+		if v.Name == name {
+			value = v.Value
+		}
+	}
+	return value
+}
+
+func glibcMinor(version string) (minor int) {
+	_, _ = fmt.Sscanf(version, "2.%d", &minor)
+	return minor
+}
+
+func exists(dir, name string) bool {
+	_, err := os.Stat(filepath.Join(dir, name))
+	return err == nil
+}

@@ -1,0 +1,78 @@
+package deploycmd
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"testing"
+
+	"raftrig/fleet"
+	"raftrig/internal/testutil/short"
+	"raftrig/rig"
+)
+
+// newRoot returns an empty root whose path/ leads the PATH, and a function that adds a script to it.
+func newRoot(t *testing.T) (root string, add func(name, script string)) {
+	short.Skip(t, "runs make")
+	root = t.TempDir()
+	t.Setenv("PATH", root+"/path:"+os.Getenv("PATH"))
+	return root, func(name, script string) {
+		file := filepath.Join(root, name)
+		_ = os.MkdirAll(filepath.Dir(file), 0o755) // WriteFile reports it
+		if err := os.WriteFile(file, []byte("#!/bin/sh\n"+script+"\n"), 0o755); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// Users deploy before they build, so the check cannot rely on bin/.
+func TestObstacles(t *testing.T) {
+	root, add := newRoot(t)
+	home, err := filepath.Abs("../../..")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range strings.Fields("path/cargo path/c++ path/protoc path/cmake include/brpc/server.h include/braft/raft.h") {
+		add(name, "")
+	}
+	t.Setenv("BRAFT_PREFIX", root)
+	t.Setenv("BRAFT_SERVER", "")
+	t.Setenv("CMAKE_TOOLCHAIN_FILE", "")
+	here := fleet.Platform{Arch: runtime.GOARCH, Glibc: "2.39"}
+	older, foreign := fleet.Platform{Arch: here.Arch, Glibc: "2.4"}, fleet.Platform{Arch: "riscv64"}
+	expect := func(product string, hosts fleet.Platform, want string) {
+		t.Helper()
+		err := builder{Workspace: rig.Workspace{Root: root, Home: home}}.obstacle(t.Context(), product, here, hosts)
+		if !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("%s on %v: %v, want %s", product, hosts, err, want)
+		}
+	}
+	expect("hashiraft", foreign, "<nil>")
+	for _, product := range []string{"braft", "openraft"} {
+		expect(product, here, "<nil>")
+		expect(product, older, "built with glibc 2.39 and may not start with 2.4")
+		expect(product, foreign, "but the hosts are riscv64")
+	}
+	add("bin/openraft-server", "")
+	expect("openraft", older, "<nil>")
+	add("path/cmake", `printf 'missing:\n  leveldb\n' >&2; exit 1`)
+	expect("braft", here, "missing: leveldb")
+	t.Setenv("BRAFT_SERVER", "absent")
+	expect("braft", here, "no such file")
+	t.Setenv("BRAFT_SERVER", "/bin/sh")
+	expect("braft", foreign, "/bin/sh is built for")
+}
+
+func TestOnlyOnLinux(t *testing.T) {
+	_, add := newRoot(t)
+	add("path/uname", "echo Darwin")
+	for _, folder := range []string{"../../..", "../../../braft"} {
+		out, err := exec.Command("make", "-s", "--no-print-directory", "-C", folder, "help", "MAKE_HOST=").CombinedOutput()
+		if err == nil || strings.Count(string(out), "\n") != 1 || !strings.Contains(string(out), "raftrig runs only on Linux") {
+			t.Errorf("%s: %v: %s", folder, err, out)
+		}
+	}
+}
