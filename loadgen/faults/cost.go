@@ -26,8 +26,9 @@ const (
 // Cost fills in what faults did to the requests of a run, which were sent until end, and
 // gives its tenths of a second.
 func Cost(faults []record.Fault, res *loadgen.Result, c loadgen.Config, end time.Duration) []record.Tenth {
-	answers := available(res.Endings, end)
-	due := slices.Clone(res.Endings)
+	answers, series := available(res.Endings, end), tenths(res.Endings)
+	due := res.Endings // sorted in place and back, because a copy takes up to 128 MiB
+	defer slices.SortFunc(due, func(a, b loadgen.Ending) int { return cmp.Compare(a.At(), b.At()) })
 	slices.SortFunc(due, func(a, b loadgen.Ending) int { return cmp.Compare(a.Due(), b.Due()) })
 
 	var made []*record.Fault
@@ -126,7 +127,7 @@ func Cost(faults []record.Fault, res *loadgen.Result, c loadgen.Config, end time
 		}
 		f.LostS = float64(n) / float64(c.Rate)
 	}
-	return tenths(res.Endings)
+	return series
 }
 
 // caughtUpAt is when the nodes of a fault had caught up, or else otherwise.
@@ -148,23 +149,24 @@ func caughtUpAt(f *record.Fault, otherwise time.Duration) time.Duration {
 // a node that cannot commit may still serve reads, and where writes are rare the gaps
 // between them are no outage.
 func available(endings []loadgen.Ending, end time.Duration) (answers []time.Duration) {
+	answers = make([]time.Duration, 0, len(endings))
 	oldest := never // the first instant of the writes that end later
-	var reads []time.Duration
+	final := 0      // answers[final:] are reads that may not count
 	flush := func() {
-		answers = append(answers, slices.DeleteFunc(reads, func(at time.Duration) bool { return at > oldest })...)
-		reads = reads[:0]
+		final += len(slices.DeleteFunc(answers[final:], func(at time.Duration) bool { return at > oldest }))
+		answers = answers[:final]
 	}
 	for _, e := range slices.Backward(endings) {
 		counts := e.OK() && e.At() <= end
 		if e.Kind() == loadgen.Read {
 			if counts {
-				reads = append(reads, e.At())
+				answers = append(answers, e.At())
 			}
 			continue
 		}
 		if counts {
 			flush()
-			answers = append(answers, e.At())
+			answers, final = append(answers, e.At()), final+1
 		}
 		oldest = min(oldest, e.Due())
 	}
