@@ -216,6 +216,8 @@ func TestEnvFile(t *testing.T) {
 	r.dry(true, "[--data-dir] [{dir}/data] [--election-timeout] [1000]", "-C etcd start")
 	r.write(".env", "TOPOLOGY=netns # on this host\n", 0o644)
 	r.dry(true, "fleet [netns] [down]", "destroy")
+	r.dry(true, "fleet [netns] [up] [-name] [fa]", "env", "NETNS=fa")
+	r.dry(true, "fleet [netns] [down] [-name] [fa]", "destroy", "NETNS=fa")
 	r.write(".env", "\nDURABLE=fsync\n", 0o644)
 	r.dry(false, ".env:2: DURABLE=fsync: ", "-C hashiraft start")
 	r.raftrig(2, `\.env:2: DURABLE=fsync: `, "hashiraft", "start")
