@@ -158,7 +158,7 @@ func comparisonCommands(root bool) (commands []Command) {
 var knobCommands = map[string][]string{
 	"MODE":    readers("MODE", "client", "power", "calibrate"),
 	"RATE":    readers("RATE", "predict", "client", "stall", "faults", "power", "figures", "calibrate"),
-	"THREADS": readers("THREADS", "client", "agree", "stall", "power", "calibrate", "java-client"),
+	"THREADS": readers("THREADS", "predict", "client", "agree", "stall", "power", "calibrate", "java-client"),
 	"SEED":    readers("SEED", "client", "faults", "power", "calibrate"),
 	"HDR_OUT": readers("HDR_OUT", "client", "power", "calibrate"),
 	"OUT":     readers("OUT", "client", "agree", "stall", "faults", "power", "calibrate", "verify", "pull", "timeline"),

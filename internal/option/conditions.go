@@ -22,6 +22,6 @@ var Conditions = &Group{Title: "Conditions", PerCall: true, Options: []Option{
 	{Name: "JITTER", Type: Text, Commands: emulating, Help: "largest random deviation of a round trip, up or down, such as 2ms"},
 	{Name: "LOSS", Type: Text, Commands: emulating, Help: "share of packets that is lost in each direction, such as 0.1%"},
 	{Name: "BANDWIDTH", Type: Text, Commands: emulating, Help: "bandwidth limit in each direction between two nodes, such as 100Mbit"},
-	{Name: "CLIENT_AT", Type: Text, Default: "leader", Commands: emulating, Help: "node at whose site the client is placed; it then has that node's round trips to the others"},
+	{Name: "CLIENT_AT", Type: Text, Default: "leader", Commands: with(emulating, "predict"), Help: "node at whose site the client is placed; it then has that node's round trips to the others"},
 	{Name: "EMULATE", Type: Boolean, Commands: emulating, Help: "emulate the conditions on this host, although .env describes a real fleet"},
 }}

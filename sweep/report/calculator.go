@@ -20,6 +20,7 @@ type calculator struct {
 	// Runs counts those behind the fits, and Workload describes them.
 	Runs     int
 	Workload predict.Workload
+	Notes    []string
 }
 
 // calculatorFit is what the page needs of a predict.Fit.
@@ -28,9 +29,10 @@ type calculatorFit struct {
 	P50     *predict.Latency `json:"p50"`
 	P99     *predict.Latency `json:"p99"`
 	Ceiling *predict.Ceiling `json:"ceiling"`
+	Errors  string           `json:"errors"`
 
-	Class                   rank.Class `json:"-"`
-	Version, Colour, Errors string     `json:"-"`
+	Class           rank.Class `json:"-"`
+	Version, Colour string     `json:"-"`
 }
 
 // newCalculator reads the fits in a folder of figures. It returns nil if there are none.
@@ -48,7 +50,7 @@ func newCalculator(dir string) (*calculator, error) {
 	preset := conditions.Presets[slices.Index(conditions.PresetNames(), openingPreset)]
 	c := &calculator{
 		Start:    predict.Point{RTTMS: float64(preset.RTT) / 1e6, SyncMS: float64(preset.Sync) / 1e6, Rate: survey.DefaultRate},
-		Workload: fits[0].Workload,
+		Workload: fits[0].Workload, Notes: predict.Unpublished(fits),
 	}
 	var all []calculatorFit
 	for _, f := range fits {
@@ -56,7 +58,7 @@ func newCalculator(dir string) (*calculator, error) {
 		c.Runs += f.Used
 		all = append(all, calculatorFit{
 			Product: f.Product, P50: f.P50, P99: f.P99, Ceiling: f.Ceiling, Class: rank.Class{Frontend: f.Setup.Frontend},
-			Version: shortVersion(f.Setup.Version), Colour: colour, Errors: f.Predict(c.Start).Errors.String(),
+			Version: shortVersion(f.Setup.Version), Colour: colour, Errors: f.Errors().String(),
 		})
 	}
 	c.Classes = rank.Tables(all, func(f calculatorFit) rank.Class { return f.Class })

@@ -114,7 +114,7 @@ func TestBrowserCalculator(t *testing.T) {
 			t.Fatalf("%+v: the page has\n%s\npredict has\n%s", p, got, strings.Join(want, "\n"))
 		}
 	}
-	for _, word := range []string{"|window|", "|syncs|", "|product|", "|host CPU|", "|saturates|", "|may saturate|", "|near the ceiling|", "ms (!)", "RTT only 20 ms"} {
+	for _, word := range []string{"|window|", "|syncs|", "|product|", "|host CPU|", "|saturates|", "|may saturate|", "|near the ceiling|", "ms (!)", "|floor ", "|- / - / -", "% / -", "RTT only 20 ms"} {
 		if !strings.Contains(seen, word) {
 			t.Errorf("no point gave %q", word)
 		}

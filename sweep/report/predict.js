@@ -40,22 +40,36 @@
     return v >= least && v <= most ? [] : [option + " " + (least === most ? "only " + format(least) : format(least) + " to " + format(most))];
   });
 
+  const far = ({min, max}, p) => p.rate > 2 * (max.rate || 0) || 2 * (p.rtt_ms + p.sync_ms) < min.rtt_ms + min.sync_ms || p.rtt_ms > 4 * max.rtt_ms || p.sync_ms > 4 * max.sync_ms;
+
+  const assured = (reached, p) => {
+    const excess = (v, limit) => v <= limit ? 1 : v / limit;
+    const implied = at => Math.max(0, ...reached.map(r => r.rate / Math.max(excess(at.rtt_ms, r.rtt_ms), excess(at.sync_ms, r.sync_ms))));
+    return implied(p) / Math.max(1, ...reached.map(r => implied(r) / r.rate));
+  };
+
   const predict = (fit, p) => {
     const e = {fit, ms: Infinity, p50: "-", p99: "-", ceiling: "-", limit: "-", load: "unknown", outside: {}};
-    if (fit.ceiling) {
-      const conditions = {rtt_ms: p.rtt_ms, sync_ms: p.sync_ms}, [rate, limit] = ceilingAt(fit.ceiling, conditions);
-      const atLeast = limit === "host CPU" || limit === "unknown";
+    const supported = (figure, at) => {
+      e.outside[figure] = outside(fit[figure].range, at);
+      e.withheld ||= far(fit[figure].range, at);
+      return !far(fit[figure].range, at);
+    };
+    const conditions = {rtt_ms: p.rtt_ms, sync_ms: p.sync_ms};
+    if (fit.ceiling && supported("ceiling", conditions)) {
+      const [estimate, limit] = ceilingAt(fit.ceiling, conditions), atLeast = limit === "host CPU" || limit === "unknown";
+      const rate = atLeast ? Math.min(estimate, assured(fit.ceiling.reached || [], p)) : estimate;
       e.ceiling = (atLeast ? "at least " : "") + perSecond(significant(rate, 4));
       e.limit = limit;
-      e.outside.ceiling = outside(fit.ceiling.range, conditions);
-      e.load = p.rate > rate ? (atLeast ? "may saturate" : "saturates") : limit !== "unknown" && p.rate > knee * rate ? "near the ceiling" : "sustains";
+      e.load = p.rate > rate ? (atLeast ? "may saturate" : "saturates") : limit !== "unknown" && p.rate > knee * estimate ? "near the ceiling" : "sustains";
     }
     for (const figure of ["p99", "p50"]) {
       if (!fit[figure] || e.load === "saturates") continue;
       const ms = significant(time(fit[figure].formula, p), 4);
-      if (ms) [e.ms, e[figure]] = [ms, milliseconds(ms)];
-      e.outside[figure] = outside(fit[figure].range, p);
+      if (supported(figure, p)) [e.ms, e[figure]] = [ms, milliseconds(ms)];
+      else if (figure === "p50") [e.ms, e.p50] = [Infinity, "floor " + milliseconds(significant(p.rtt_ms + p.sync_ms, 4))];
     }
+    e.errors = ["p50", "p99", "ceiling"].map((figure, i) => e.outside[figure]?.length === 0 && !e[figure].startsWith("at least") ? fit.errors.split(" / ")[i] : "-").join(" / ");
     return e;
   };
 
@@ -75,6 +89,7 @@
       const names = products.get(text);
       return `(!) Outside the fitted range of ${text}${names.length < all.length ? " for " + names.join(", ") : ""}.`;
     });
+    if (all.some(e => e.withheld)) sentences.push("(!) Far outside that range only the floor is known: the round trips and one sync.");
     if (all.some(e => e.load === "near the ceiling" || e.load === "may saturate")) {
       sentences.push("Near or above a ceiling, expect higher latencies: the formulas have no term for its queue.");
     }
@@ -93,10 +108,11 @@
         const all = fits.map(fit => predict(fit, p)).sort((a, b) => a.ms === b.ms ? 0 : a.ms - b.ms);
         for (const e of all) {
           for (const cell of e.fit.row.querySelectorAll("[data-figure]")) {
-            const figure = cell.dataset.figure, extrapolated = e.outside[figure]?.length > 0;
+            const figure = cell.dataset.figure, extrapolated = e.outside[figure]?.length > 0 && e[figure] !== "-";
             cell.textContent = e[figure] + (extrapolated ? " (!)" : "");
             if (figure !== "limit") cell.closest("td").classList.toggle("behind", extrapolated);
           }
+          e.fit.row.querySelector(".aside").textContent = e.errors;
           bodies[i].append(e.fit.row);
         }
         return all;

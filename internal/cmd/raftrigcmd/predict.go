@@ -2,14 +2,19 @@ package raftrigcmd
 
 import (
 	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
+	"math"
+	"net"
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 
+	"raftrig/fleet"
 	"raftrig/internal/emulation/conditions"
 	"raftrig/internal/results/predict"
 	"raftrig/internal/text/typed"
@@ -25,8 +30,8 @@ func (s *session) predict() error {
 	if q.Format == "csv" {
 		return usagef("FORMAT=csv: predict writes text, md or json")
 	}
-	var err error
-	if q.Point, err = s.point(); err != nil {
+	err := cmp.Or(s.predictConditions(&q), s.predictLoad(&q))
+	if err != nil {
 		return err
 	}
 	if names, _ := last(slices.Concat(s.file, s.given), "PRODUCTS"); len(typed.List(names)) > 0 {
@@ -46,6 +51,9 @@ func (s *session) predict() error {
 		if fits, err = predict.Load(filepath.Join(s.Home, "figures", predict.File)); errors.Is(err, fs.ErrNotExist) {
 			err = nil
 		}
+		if q.Products == nil {
+			q.Notes = append(q.Notes, predict.Unpublished(fits)...)
+		}
 	}
 	if err != nil {
 		return err
@@ -53,26 +61,98 @@ func (s *session) predict() error {
 	return predict.Answer(record.Printable(s.ToResult().Stdout), fits, q)
 }
 
-// point reads the conditions as compare does: from the command line only, with the same default.
-func (s *session) point() (predict.Point, error) {
+// predictConditions reads the conditions as compare does: those of the command line, or else the
+// fleet's, or else the default.
+func (s *session) predictConditions(q *predict.Question) error {
 	given := map[string]string{}
-	for _, name := range []string{"CONDITIONS", "RTT", "SYNC_LATENCY"} {
-		if given[name], _ = last(s.given, name); name != "CONDITIONS" && strings.Contains(given[name], ",") {
-			return predict.Point{}, usagef("%s=%s: predict takes one value: give that of the leader's nearest quorum", name, given[name])
-		}
+	for _, name := range []string{"CONDITIONS", "RTT", "SYNC_LATENCY", "CLIENT_AT"} {
+		given[name], _ = last(s.given, name)
 	}
-	if given["CONDITIONS"]+given["RTT"] == "" {
+	implied := given["CONDITIONS"]+given["RTT"] == ""
+	if implied {
 		given["CONDITIONS"] = comparePreset
 	}
 	c, err := conditions.Parse(func(name string) string { return given[name] }, 3)
 	if err != nil {
-		return predict.Point{}, rig.UsageError{Err: err}
+		return rig.UsageError{Err: err}
+	}
+	for _, name := range []string{"RTT", "SYNC_LATENCY"} {
+		if len(typed.Values(given[name])) > 1 {
+			return usagef("%s=%s: predict takes one value: give that of the leader's nearest quorum", name, given[name])
+		}
+	}
+	q.RTTMS, q.SyncMS, q.ClientAt = float64(c.RTT(1, 2))/1e6, float64(c.Sync(1))/1e6, c.ClientAt
+	remote := cmp.Or(strings.ToLower(s.value("TRANSPORT")), "local") != "local"
+	if implied && (remote || s.value("TOPOLOGY") == netns) {
+		err = s.fleetConditions(q, given["SYNC_LATENCY"] != "")
+	}
+	q.Emulate = remote && !q.OnFleet
+	return err
+}
+
+// fleetConditions replaces the default conditions with what has been measured on the fleet.
+func (s *session) fleetConditions(q *predict.Question, keepSync bool) error {
+	c := s.lastCluster()
+	if text := s.value("NODE_RTT"); text != "" && json.Unmarshal([]byte(text), &c.RTT) != nil {
+		return usagef("NODE_RTT: not what node-rtt wrote: run raftrig node-rtt again")
+	}
+	nodes, _ := strconv.Atoi(cmp.Or(s.value("CLUSTER"), "3"))
+	trips := []float64{0}
+	for node := 2; node <= min(nodes, fleet.MaxNodes); node++ {
+		trips = append(trips, c.RoundTripUS(1, node))
+	}
+	if slices.Contains(trips[1:], 0) {
+		q.Notes = append(q.Notes, "RTT is that of "+comparePreset+", not the fleet's: run raftrig node-rtt to predict for the fleet.")
+		return nil
+	}
+	slices.Sort(trips)
+	q.RTTMS, q.OnFleet = math.Round(trips[len(trips)/2])/1e3, !keepSync && q.ClientAt == 0
+	q.Notes = append(q.Notes, "RTT was measured on the fleet, from node 1 to its nearest quorum.")
+	if d := c.Disk(); d != nil && !keepSync {
+		q.SyncMS = math.Round(d.P50US) / 1e3
+		q.Notes = append(q.Notes, "SYNC_LATENCY was measured on the fleet's slowest disk.")
+	} else if !keepSync {
+		q.Notes = append(q.Notes, "SYNC_LATENCY is assumed: a run with DURABLE=synced measures the fleet's disks.")
+	}
+	return nil
+}
+
+// lastCluster describes the fleet as its latest synced run found it, or else its latest run.
+func (s *session) lastCluster() (c record.Cluster) {
+	const searched = 100
+	files, _ := fs.Glob(os.DirFS(s.Root), "results/*/2*.json") // a record's name begins with its time
+	slices.SortFunc(files, func(a, b string) int { return cmp.Compare(filepath.Base(b), filepath.Base(a)) })
+	elsewhere := func(n record.Node) bool {
+		host, _, _ := net.SplitHostPort(n.Addr)
+		key := fmt.Sprint("NODE", n.ID)
+		return host != cmp.Or(s.value(key+"_PRIVATE"), s.value(key))
+	}
+	for _, file := range files[:min(len(files), searched)] {
+		switch r, err := record.Read(filepath.Join(s.Root, file)); {
+		case err != nil || r.Emulation != nil || r.Cluster.Topology != cmp.Or(s.value("TOPOLOGY"), "local") || slices.ContainsFunc(r.Cluster.Nodes, elsewhere):
+		case r.Cluster.Disk() != nil:
+			return r.Cluster
+		case c.Nodes == nil:
+			c = r.Cluster
+		}
+	}
+	return c
+}
+
+// predictLoad reads RATE, or THREADS=1 for one closed-loop client.
+func (s *session) predictLoad(q *predict.Question) error {
+	if threads, _ := last(s.given, "THREADS"); threads != "" {
+		if rate, _ := last(s.given, "RATE"); threads != "1" || rate != "" {
+			return usagef("THREADS=%s: predict takes either THREADS=1, for one closed-loop client, or RATE", threads)
+		}
+		return nil
 	}
 	rate, err := typed.Rate(cmp.Or(s.value("RATE"), predictRate))
 	if err != nil {
-		return predict.Point{}, usagef("RATE=%s: %v", s.value("RATE"), err)
+		return usagef("RATE=%s: %v", s.value("RATE"), err)
 	}
-	return predict.Point{RTTMS: float64(c.RTT(1, 2)) / 1e6, SyncMS: float64(c.Sync(1)) / 1e6, Rate: float64(rate)}, nil
+	q.Rate = float64(rate)
+	return nil
 }
 
 // refit fits the user's records: one path, or a list of paths.

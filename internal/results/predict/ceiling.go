@@ -57,6 +57,23 @@ func (c *Ceiling) highest(p Point) (rate float64) {
 	return rate
 }
 
+// assured is a lower bound from measurements alone. A throughput carries over to shorter delays,
+// and to longer ones in inverse proportion. The margin is the largest factor by which that rule
+// fails between two fitted conditions.
+func (c *Ceiling) assured(p Point) float64 {
+	implied := func(p Point) (rate float64) {
+		for _, r := range c.Reached {
+			rate = max(rate, r.Rate/max(excess(p.RTTMS, r.RTTMS), excess(p.SyncMS, r.SyncMS)))
+		}
+		return rate
+	}
+	margin := 1.0
+	for _, r := range c.Reached {
+		margin = max(margin, implied(r)/r.Rate)
+	}
+	return implied(p) / margin
+}
+
 // fitCeiling returns nil without a VALID closed-loop run.
 func fitCeiling(runs []run) *Ceiling {
 	c := &Ceiling{BoundBy: byUnknown}

@@ -41,6 +41,9 @@ func (c Check) relative() float64 {
 	return c.Predicted/c.Measured - 1
 }
 
+// reached reports whether the prediction was a lower bound that the runs confirmed.
+func (c Check) reached() bool { return c.PredictedAtLeast && c.Measured >= c.Predicted }
+
 // Errors are the largest relative errors of some checks; nil where there was none.
 type Errors struct {
 	P50     *float64 `json:"p50,omitempty"`
@@ -51,7 +54,7 @@ type Errors struct {
 func errorsOf(checks []Check) Errors {
 	worst := func(figure string) (largest *float64) {
 		for _, c := range checks {
-			if e := math.Round(1e3*math.Abs(c.relative())) / 1e3; c.Figure == figure && (largest == nil || e > *largest) {
+			if e := math.Round(1e3*math.Abs(c.relative())) / 1e3; c.Figure == figure && !c.reached() && (largest == nil || e > *largest) {
 				largest = &e
 			}
 		}
@@ -83,7 +86,7 @@ func (f *Fit) check(runs []run) (checks []Check) {
 }
 
 func (f *Fit) checkLatency(p Point, p50MS, p99MS float64) (checks []Check) {
-	e := f.Predict(p)
+	e := f.evaluate(p)
 	if f.P50 != nil {
 		checks = append(checks, Check{Point: p, Figure: figureP50, Predicted: e.P50MS, Measured: significant(p50MS, 4)})
 	}
@@ -97,7 +100,7 @@ func (f *Fit) checkCeiling(p Point, rate float64, atLeast bool) []Check {
 	if f.Ceiling == nil {
 		return nil
 	}
-	e := f.Predict(p)
+	e := f.evaluate(p)
 	return []Check{{p, figureCeiling, e.Ceiling, significant(rate, 4), e.AtLeast, atLeast}}
 }
 

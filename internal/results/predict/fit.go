@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 
+	"raftrig/internal/catalog"
 	"raftrig/internal/text/textfile"
 	"raftrig/record"
 )
@@ -143,6 +145,18 @@ func latency(f Formula, all []observation) *Latency {
 
 // File is where raftrig's own fits are, below the folder of figures.
 const File = "conditions/fits.jsonl"
+
+// Unpublished returns a sentence that names the built-in products without one of the published
+// fits, or nil.
+func Unpublished(fits []*Fit) []string {
+	names := catalog.Names(func(p catalog.Product) bool {
+		return !slices.ContainsFunc(fits, func(f *Fit) bool { return f.Product == p.Name })
+	})
+	if len(names) == 0 {
+		return nil
+	}
+	return []string{"There is no published fit for " + strings.Join(names, ", ") + "."}
+}
 
 // Encode returns the content of File: one fit per line.
 func Encode(fits []*Fit) ([]byte, error) {

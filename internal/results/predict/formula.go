@@ -50,6 +50,20 @@ func (r Range) outside(p Point) (options []string) {
 	return options
 }
 
+// far reports whether the runs say nothing about a point. At higher rates and shorter delays the
+// measuring host's CPU dominates a formula. Longer delays extrapolate further.
+func (r Range) far(p Point) bool {
+	return p.Rate > 2*r.Max.Rate || 2*(p.RTTMS+p.SyncMS) < r.Min.RTTMS+r.Min.SyncMS || p.RTTMS > 4*r.Max.RTTMS || p.SyncMS > 4*r.Max.SyncMS
+}
+
+// excess is the factor by which v exceeds a limit, and at least 1.
+func excess(v, limit float64) float64 {
+	if v <= limit {
+		return 1
+	}
+	return v / limit
+}
+
 // Formula is a time in milliseconds: a latency, or the time per write at the ceiling.
 type Formula struct {
 	// RTTs and Syncs are how many of them every write takes.

@@ -34,7 +34,12 @@ type Prediction struct {
 	Load string `json:"load"`
 	// Outside has, for each figure that is extrapolated, the fitted ranges that the point is not in.
 	Outside map[string][]string `json:"outside,omitempty"`
-	// Errors are those on held-out conditions, or without such, on those left out in turn.
+	// Withheld names the figures that are 0 because the point is far outside their range.
+	Withheld []string `json:"withheld,omitempty"`
+	// Throughput is that of one closed-loop client, if the question was about one.
+	Throughput float64 `json:"throughput,omitempty"`
+	// Errors are those on held-out conditions, or without such, on those left out in turn. An
+	// extrapolated figure and a lower bound have none.
 	Errors  Errors `json:"errors"`
 	Command string `json:"command"`
 	Fit     *Fit   `json:"fit"`
@@ -42,22 +47,55 @@ type Prediction struct {
 	Records []string `json:"records,omitempty"`
 }
 
-// Predict evaluates the fit.
-func (f *Fit) Predict(p Point) Prediction {
-	e := Prediction{Product: f.Product, Load: unknownState, Outside: map[string][]string{}, Errors: f.LeftOut, Fit: f, Records: f.Files}
-	e.Command = f.command(p, f.Product)
+// Errors are those of the figures inside the fitted range.
+func (f *Fit) Errors() Errors {
 	if f.HeldOut != nil {
-		e.Errors = errorsOf(f.HeldOut)
+		return errorsOf(f.HeldOut)
 	}
-	mark := func(figure string, ranges []string) {
-		if ranges != nil {
-			e.Outside[figure] = ranges
+	return f.LeftOut
+}
+
+// Predict evaluates the fit, and withholds what its runs do not support.
+func (f *Fit) Predict(p Point) Prediction {
+	e := f.evaluate(p)
+	e.Errors, e.Outside = f.Errors(), map[string][]string{}
+	qualify := func(figure string, r Range, p Point, value *float64, stated **float64) {
+		if ranges := r.outside(p); ranges != nil {
+			e.Outside[figure], *stated = ranges, nil
+		}
+		if r.far(p) {
+			e.Withheld, *value = append(e.Withheld, figure), 0
 		}
 	}
 	if f.Ceiling != nil {
+		if qualify(figureCeiling, f.Ceiling.Range, p.conditions(), &e.Ceiling, &e.Errors.Ceiling); e.Ceiling == 0 {
+			e.AtLeast, e.LimitedBy, e.Load = false, "", unknownState
+		} else if e.AtLeast {
+			e.Errors.Ceiling = nil
+		}
+	}
+	if e.Load == saturates {
+		e.Errors.P50, e.Errors.P99 = nil, nil
+		return e
+	}
+	if f.P50 != nil {
+		qualify(figureP50, f.P50.Range, p, &e.P50MS, &e.Errors.P50)
+	}
+	if f.P99 != nil {
+		qualify(figureP99, f.P99.Range, p, &e.P99MS, &e.Errors.P99)
+	}
+	return e
+}
+
+// evaluate applies the formulas at any point.
+func (f *Fit) evaluate(p Point) Prediction {
+	e := Prediction{Product: f.Product, Load: unknownState, Fit: f, Records: f.Files}
+	if f.Ceiling != nil {
 		ceiling, limit := f.Ceiling.at(p)
+		if lowerBound(limit) {
+			ceiling = min(ceiling, f.Ceiling.assured(p))
+		}
 		e.Ceiling, e.LimitedBy, e.AtLeast = significant(ceiling, 4), limit, lowerBound(limit)
-		mark(figureCeiling, f.Ceiling.Range.outside(p.conditions()))
 		switch {
 		case p.Rate > ceiling && e.AtLeast:
 			e.Load = maySaturate
@@ -72,46 +110,83 @@ func (f *Fit) Predict(p Point) Prediction {
 	}
 	if f.P50 != nil {
 		e.P50MS = significant(f.P50.Formula.at(p), 4)
-		mark(figureP50, f.P50.Range.outside(p))
 	}
 	if f.P99 != nil {
 		e.P99MS = significant(f.P99.Formula.at(p), 4)
-		mark(figureP99, f.P99.Range.outside(p))
 	}
 	return e
 }
 
+// predict adds the client to a prediction.
+func (q Question) predict(f *Fit) Prediction {
+	e := f.Predict(q.Point)
+	for _, ms := range []*float64{&e.P50MS, &e.P99MS} {
+		if *ms > 0 {
+			*ms = significant(*ms+q.clientMS(), 4)
+		}
+	}
+	if q.Rate == 0 && e.P50MS > 0 {
+		e.Throughput = significant(1e3/e.P50MS, 4)
+	}
+	return e
+}
+
+// clientMS is the client's round trip to the leader, which is node 1.
+func (q Question) clientMS() float64 {
+	if q.ClientAt > 1 {
+		return q.RTTMS
+	}
+	return 0
+}
+
+func (q Question) floorMS() float64 { return significant(q.RTTMS+q.SyncMS+q.clientMS(), 4) }
+
 func (p Point) options() string {
 	exact := func(ms float64) string { return strconv.FormatFloat(ms, 'f', -1, 64) + "ms" }
-	text := "RTT=" + exact(p.RTTMS) + " SYNC_LATENCY=" + exact(p.SyncMS)
-	if p.Rate > 0 {
-		text += " RATE=" + strconv.FormatFloat(p.Rate, 'f', 0, 64)
+	return "RTT=" + exact(p.RTTMS) + " SYNC_LATENCY=" + exact(p.SyncMS)
+}
+
+// load returns the options that describe the client.
+func (q Question) load() string {
+	text := fmt.Sprintf("RATE=%.0f", q.Rate)
+	if q.Rate == 0 {
+		text = "THREADS=1"
+	}
+	if q.ClientAt > 0 {
+		text += fmt.Sprint(" CLIENT_AT=", q.ClientAt)
 	}
 	return text
 }
 
-// command measures products at a point with the fit's workload.
-func (f *Fit) command(p Point, products ...string) string {
-	list := strings.Join(products, " ")
+// command measures products as the question asks, with the fit's workload.
+func (f *Fit) command(q Question, products ...string) string {
+	list, w := strings.Join(products, " "), f.Workload
 	if strings.ContainsFunc(list, func(r rune) bool { return !strings.ContainsRune("abcdefghijklmnopqrstuvwxyz0123456789_-./", r) }) {
 		list = "'" + strings.ReplaceAll(list, "'", `'\''`) + "'"
 	}
-	words, w := []string{"raftrig compare PRODUCTS=" + list, p.options()}, f.Workload
+	words, frontend, durable := []string{"raftrig compare PRODUCTS=" + list}, record.Common, record.Memory
+	if q.Rate == 0 {
+		words[0], frontend = "raftrig "+list+" up client stop MODE=closed", ""
+	}
+	if !q.OnFleet {
+		if words = append(words, q.options()); q.SyncMS > 0 {
+			durable = record.Synced
+		}
+	}
+	if words = append(words, q.load()); q.Emulate {
+		words = append(words, "EMULATE=1")
+	}
 	add := func(name string, value, implied any) {
 		if f.Used > 0 && value != implied {
 			words = append(words, fmt.Sprint(name, "=", value))
 		}
-	}
-	durable := record.Memory
-	if p.SyncMS > 0 {
-		durable = record.Synced
 	}
 	add("DURABLE", cmp.Or(w.Durable, durable), durable)
 	add("PROFILE", w.Profile, record.Tuned)
 	add("CLUSTER", w.Nodes, 3)
 	add("SIZE", w.Size, 64)
 	if catalog.Find(f.Product).IsLibrary() {
-		add("FRONTEND", f.Setup.Frontend, record.Common)
+		add("FRONTEND", f.Setup.Frontend, frontend)
 	}
 	if client := strings.TrimSpace(strings.TrimPrefix(f.Setup.Client, defaultKeys)); client != "" {
 		words = append(words, client)

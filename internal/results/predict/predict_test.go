@@ -145,8 +145,10 @@ func TestCeilings(t *testing.T) {
 		"window":       {windowed, Point{40, 2, 5e3}, 24381, byWindow, sustains},
 		"near":         {windowed, Point{40, 2, 20e3}, 24381, byWindow, nearCeiling},
 		"above":        {windowed, Point{40, 2, 30e3}, 24381, byWindow, saturates},
-		"nearby nodes": {windowed, Point{2, 2, 5e3}, 100e3, byHost, sustains},
-		"above bound":  {windowed, Point{2, 2, 200e3}, 100e3, byHost, maySaturate},
+		"nearby nodes": {windowed, Point{1, 2, 5e3}, 100e3, byHost, sustains},
+		"above bound":  {windowed, Point{1, 2, 200e3}, 100e3, byHost, maySaturate},
+		// The nearest measurement under worse conditions is at 10 ms and 6 ms.
+		"between runs": {windowed, Point{2, 2, 5e3}, 64e3, byHost, sustains},
 		"no window":    {with(unlimited, nil), Point{40, 2, 5e3}, 100e3, byHost, sustains},
 		"no batching":  {with(func(p Point) float64 { return 1e3 / p.SyncMS }, nil), Point{40, 4, 5e3}, 250, bySyncs, saturates},
 		"one thread":   {with(func(Point) float64 { return 15e3 }, nil), Point{40, 4, 5e3}, 15e3, byProduct, sustains},
@@ -162,14 +164,14 @@ func TestCeilings(t *testing.T) {
 	} {
 		e := c.fit().Predict(c.at)
 		near(t, name, e.Ceiling, c.rate, 0.01)
-		if e.LimitedBy != c.limit || e.AtLeast != lowerBound(c.limit) || e.Load != c.load || (e.P50MS == 0) != (c.load == saturates) {
+		if e.LimitedBy != c.limit || e.AtLeast != lowerBound(c.limit) || e.Load != c.load || (e.P50MS == 0) != (c.load == saturates || c.at.Rate > 2*8000) {
 			t.Errorf("%s: %+v", name, e)
 		}
 	}
 }
 
-// A host that saturates early makes the lower bounds fall steeply with the distance. They must
-// not undercut what was measured further away.
+// A host that saturates early makes the lower bounds fall steeply with the distance. They follow
+// what was measured further away, 16.5k/s, less the factor by which the run at 20 ms missed that.
 func TestBoundsRespectMeasurements(t *testing.T) {
 	rs := new(Runs)
 	for rtt, host := range map[float64]float64{10: 30e3, 20: 10e3, 60: 100e3} {
@@ -178,7 +180,7 @@ func TestBoundsRespectMeasurements(t *testing.T) {
 		s.measure(rs, Point{rtt, 2, 2000}, rand.New(rand.NewPCG(1, 2)))
 	}
 	f := rs.Fit()[0]
-	for rtt, want := range map[float64]string{40: "at least 16.5k/s", 60: "16.5k/s", 100: "10k/s"} {
+	for rtt, want := range map[float64]string{40: "at least 10k/s", 60: "16.5k/s", 100: "10k/s"} {
 		if e := f.Predict(Point{rtt, 2, 2000}); ceilingText(e.Ceiling, e.AtLeast) != want {
 			t.Errorf("RTT %v ms: %+v", rtt, e)
 		}
@@ -308,6 +310,13 @@ func TestAnswer(t *testing.T) {
 	if err := json.Unmarshal([]byte(answer(Question{Point: unseen, Format: "json"})), &document); err != nil || len(document.Predictions) != 3 {
 		t.Errorf("%v: %+v", err, document)
 	}
+	for _, format := range []string{"text", "md"} {
+		answer(Question{Point: Point{70, 2, 2000}, Format: format}, `\d ms \(!\).* - / - / -`, `!%`, `!floor`)
+		answer(Question{Point: Point{0.1, 0.1, 1.25e6}, Format: format}, `native[ |]+floor 0.2 ms \(!\)[ |-]+unknown[ |]+- / - / -`, `Far outside`)
+	}
+	// 0.3 + 2 x 0.6 + 0.4, and 0.3 for the client.
+	answer(Question{Point: Point{0.3, 0.6, 0}, ClientAt: 2, Format: "text"}, `^windowed +native +2.2 ms .* 454/s +- / - / -`,
+		`^  raftrig windowed up client stop MODE=closed RTT=0.3ms SYNC_LATENCY=0.6ms THREADS=1 CLIENT_AT=2$`)
 	fits = nil
 	answer(Question{Point: unseen, Source: "here"}, `\Ano fit in here: run`)
 }

@@ -16,7 +16,13 @@ import (
 
 // Question is what raftrig predict was asked.
 type Question struct {
+	// Point has no Rate for one closed-loop client, whose writes never wait for each other.
 	Point
+	ClientAt int
+	// OnFleet means that the point is the fleet's own, and Emulate that it differs from a real fleet's.
+	OnFleet, Emulate bool
+	// Notes say where the point came from, and what is missing.
+	Notes []string
 	// Products selects and names the products; nil is all that have a fit.
 	Products []Product
 	// Source says in a few words what was fitted.
@@ -43,29 +49,42 @@ func Answer(w io.Writer, fits []*Fit, q Question) error {
 		if i := slices.IndexFunc(fits, func(f *Fit) bool { return f.Product == p.Name }); i >= 0 {
 			f = fits[i]
 		}
-		e := f.Predict(q.Point)
-		e.Command = f.command(q.Point, p.Given)
+		e := q.predict(f)
+		e.Command = f.command(q, p.Given)
 		all = append(all, e)
-		alike[f.command(q.Point)] = append(alike[f.command(q.Point)], p.Given)
+		alike[f.command(q)] = append(alike[f.command(q)], p.Given)
 		if f.Used == 0 {
 			missing = append(missing, fmt.Sprintf("%s (%s)", p.Name, cmp.Or(reasons(f.Ignored), "no runs")))
 		}
 	}
 	if len(missing) == len(all) {
 		return errors.New(strings.TrimSuffix("no fit in "+q.Source+" for "+strings.Join(missing, ", "), " for ") +
-			": run raftrig compare under several conditions, and then predict RECORDS=results")
+			": run raftrig compare under several emulated conditions, and then predict RECORDS=results")
 	}
 	for _, e := range all {
-		if command := e.Fit.command(q.Point, alike[e.Fit.command(q.Point)]...); !slices.Contains(commands, command) {
+		command := e.Command
+		if q.Rate > 0 {
+			command = e.Fit.command(q, alike[e.Fit.command(q)]...)
+		}
+		if !slices.Contains(commands, command) {
 			commands = append(commands, command)
 		}
+	}
+	if missing != nil {
+		q.Notes = append(q.Notes, "There is no fit for "+strings.Join(missing, ", ")+".")
+	}
+	if q.Rate == 0 {
+		q.Notes = append(q.Notes, "One client's writes never wait for each other, so these are the formulas at a rate of 0.")
 	}
 	if q.Format == "json" {
 		return cell.WriteJSON(w, struct {
 			Point
 			Source      string       `json:"source"`
 			Predictions []Prediction `json:"predictions"`
-		}{q.Point, q.Source, all})
+			FloorMS     float64      `json:"floor_ms"`
+			ClientAt    int          `json:"client_at,omitempty"`
+			Notes       []string     `json:"notes,omitempty"`
+		}{q.Point, q.Source, all, q.floorMS(), q.ClientAt, q.Notes})
 	}
 	all = where(all, func(e Prediction) bool { return e.Fit.Used > 0 })
 	slices.SortStableFunc(all, func(a, b Prediction) int {
@@ -76,16 +95,12 @@ func Answer(w io.Writer, fits []*Fit, q Question) error {
 	if q.Format == "md" {
 		escape, item, indent = cell.Markdown, "- ", "    "
 	}
-	fmt.Fprintf(&b, "Predicted for %s:\n\n", q.options())
-	if err := cell.WriteTable(&b, q.Format, rows(all)); err != nil {
+	fmt.Fprintf(&b, "Predicted for %s %s:\n\n", q.options(), q.load())
+	if err := cell.WriteTable(&b, q.Format, q.rows(all)); err != nil {
 		return err
 	}
 	fmt.Fprintln(&b)
-	sentences := notes(all, q.Source)
-	if missing != nil {
-		sentences = append(sentences, "There is no fit for "+strings.Join(missing, ", ")+".")
-	}
-	for _, s := range sentences {
+	for _, s := range append(notes(all, q.Source), q.Notes...) {
 		fmt.Fprintln(&b, item+escape(s))
 	}
 	fmt.Fprintf(&b, "\nTo measure it:\n\n%s%s\n", indent, strings.Join(commands, "\n"+indent))
@@ -93,14 +108,20 @@ func Answer(w io.Writer, fits []*Fit, q Question) error {
 	return err
 }
 
-func rows(all []Prediction) [][]string {
+func (q Question) rows(all []Prediction) [][]string {
 	rows := [][]string{{"product", "front end", "p50", "p99", "ceiling", "limited by", "at this rate", "error"}}
 	for _, e := range all {
 		marked := func(figure, text string) string {
-			if e.Outside[figure] != nil {
+			if slices.Contains(e.Withheld, figure) && figure == figureP50 {
+				text = "floor " + milliseconds(q.floorMS())
+			}
+			if e.Outside[figure] != nil && text != "-" {
 				return text + " (!)"
 			}
 			return text
+		}
+		if q.Rate == 0 {
+			rows[0][6], e.Load = "one client", ceilingText(e.Throughput, false)
 		}
 		rows = append(rows, []string{e.Product, e.Fit.Setup.Frontend,
 			marked(figureP50, latencyText(e.P50MS, "-")), marked(figureP99, latencyText(e.P99MS, "-")), marked(figureCeiling, ceilingText(e.Ceiling, e.AtLeast)),
@@ -144,6 +165,9 @@ func notes(all []Prediction, source string) (sentences []string) {
 	for _, r := range slices.Sorted(maps.Keys(outside)) {
 		sentences = append(sentences, fmt.Sprintf("(!) Outside the fitted range of %s%s.", r, some(outside[r])))
 	}
+	if slices.ContainsFunc(all, func(e Prediction) bool { return e.Withheld != nil }) {
+		sentences = append(sentences, "(!) Far outside that range only the floor is known: the round trips and one sync.")
+	}
 	if slices.ContainsFunc(all, func(e Prediction) bool { return e.Load == nearCeiling || e.Load == maySaturate }) {
 		sentences = append(sentences, "Near or above a ceiling, expect higher latencies: the formulas have no term for its queue.")
 	}
@@ -154,6 +178,7 @@ func notes(all []Prediction, source string) (sentences []string) {
 		how += ", or" + some(inTurn) + " on each condition when it is left out"
 	}
 	sentences = append(sentences, "The error is the largest of p50 / p99 / ceiling on "+how+".",
+		"No error is known outside the fitted range, and a lower bound has none.",
 		fmt.Sprintf("Fitted to %d runs in %s: %v.", used, source, all[0].Fit.Workload))
 	if len(ignored) > 0 {
 		sentences = append(sentences, "Ignored runs: "+reasons(ignored)+".")

@@ -97,12 +97,14 @@ func (rs *Runs) ignore(product, reason string) {
 func unsuitable(r *record.Run) string {
 	c, k := r.Conditions, r.Knobs
 	switch {
-	case c == nil && !slices.Contains([]string{"", "local", "netns"}, r.Cluster.Topology):
+	case c == nil && !r.Cluster.Emulated && (r.Floor() > 0 || cmp.Or(r.Cluster.Topology, "local") != "local"):
 		return "measured on a real fleet, whose one distance cannot determine a formula"
 	case c == nil:
 		return "no emulated conditions"
 	case len(c.RTTUS) > 1 || len(c.SyncUS) > 1 || c.Zones > 0 && c.Zones < len(r.Cluster.Nodes) || c.JitterUS > 0 || c.Loss > 0 || c.BitsPerS > 0 || c.ClientAt > 0:
 		return "conditions other than one RTT and SYNC_LATENCY"
+	case r.Cold() != "":
+		return "a cold JVM"
 	case r.Script != "" || k.RampTo > 0:
 		return "faults or a ramp"
 	case r.Cluster.NonVoters() != nil:

@@ -33,7 +33,7 @@ func WriteFormulas(w io.Writer, fits []*Fit) error {
 				parts = append(parts, c.Product.rateString())
 			}
 			if c.Bound != nil {
-				parts = append(parts, fmt.Sprintf("at least %s (%s)", c.Bound.rateString(), c.BoundBy))
+				parts = append(parts, fmt.Sprintf("about %s (%s)", c.Bound.rateString(), c.BoundBy))
 			}
 			row[3] = strings.Join(append(parts, "highest run "+perSecond(c.highest(Point{}))), "; ")
 		}
@@ -75,12 +75,13 @@ func WriteHeldOut(w io.Writer, fits []*Fit) error {
 		_, err := io.WriteString(w, "There are no held-out runs.\n")
 		return err
 	}
-	met := func(figure string, bound bool, target float64) string {
-		checks := where(all, func(c Check) bool { return c.Figure == figure && (c.PredictedAtLeast || c.MeasuredAtLeast) == bound })
+	met := func(figure string, target float64) string {
+		checks := where(all, func(c Check) bool { return c.Figure == figure && !c.PredictedAtLeast })
 		return fmt.Sprintf("%d of %d", len(where(checks, func(c Check) bool { return math.Abs(c.relative()) <= target })), len(checks))
 	}
-	text := fmt.Sprintf("%s medians are within the target of %.0f%%, and %s ceilings within that of %.0f%%. Where either side is only a lower bound, %s are within that.",
-		met(figureP50, false, targetP50), 100*targetP50, met(figureCeiling, false, targetCeiling), 100*targetCeiling, met(figureCeiling, true, targetCeiling))
+	text := fmt.Sprintf("%s medians are within the target of %.0f%%, and %s ceilings within that of %.0f%%. %d of %d lower bounds were reached.",
+		met(figureP50, targetP50), 100*targetP50, met(figureCeiling, targetCeiling), 100*targetCeiling,
+		len(where(all, Check.reached)), len(where(all, func(c Check) bool { return c.PredictedAtLeast })))
 	if unchecked != nil {
 		text += " There is no VALID held-out run of " + strings.Join(unchecked, ", ") + "."
 	}
@@ -102,6 +103,9 @@ func checkRows(fits []*Fit, checks func(*Fit) []Check) [][]string {
 				row[3], row[4], row[5] = c.Figure, ceilingText(c.Predicted, c.PredictedAtLeast), ceilingText(c.Measured, c.MeasuredAtLeast)
 			} else if (c.Predicted == 0) != (c.Measured == 0) {
 				row[6] = "wrong"
+			}
+			if c.reached() {
+				row[6] = "reached"
 			}
 			rows = append(rows, row)
 		}
