@@ -50,6 +50,16 @@ func releasedResults(t *testing.T, release string) *checkout {
 
 // corrections replace text that the release printed wrongly, by transcript. Each has its reason.
 var corrections = map[string][]string{
+	// Held-out runs missed the fitted lower bounds. Neither a bound nor an extrapolated figure has a known error.
+	"d9af7b7/predict":         {"203k/s", "148k/s", "85.6k/s", "72k/s  ", "7.67k/s", "6.61k/s", "2% / 5%", "2% / -", "4% / 14% / 5%", "- / - / -", "4% / 20% / 18%", "- / - / -"},
+	"d9af7b7/predict-md":      {"203k/s", "148k/s", "85.6k/s", "72k/s", "7.67k/s", "6.61k/s", "2% / 5%", "2% / -", "4% / 14% / 5%", "- / - / -", "4% / 20% / 18%", "- / - / -"},
+	"d9af7b7/predict-archive": {"95.7k/s", "81.9k/s", "9% / 22% / 47%", "- / - / -"},
+	"d9af7b7/predict-dashed":  {"limited by", " limited by", "134k/s", "76.6k/s", "12%", "-"},
+	"d9af7b7/predict-json": {`"ceiling": 85590`, `"ceiling": 71970`, `"ceiling": 203000`, `"ceiling": 148200`, `"ceiling": 7670`, `"ceiling": 6606`,
+		"\"p50\": 0.04,\n        \"p99\": 0.139,\n        \"ceiling\": 0.053", "", ",\n        \"ceiling\": 0.051", "",
+		"\"p50\": 0.037,\n        \"p99\": 0.204,\n        \"ceiling\": 0.175", ""},
+	// That p99 is an upper bound.
+	"d9af7b7/record-show": {"3.47 at p99", "<= 3.47 at p99"},
 	// Runs of 200 requests have no p99, and those of 2,000 no p99.9; their summaries withhold them.
 	"3391215/ab":      {"| p99 us | +9.1 % | -22.2..+44.3 | not significant (minimum detectable effect 63.9% at 80% power) |\n", ""},
 	"3391215/ab-text": {"p99 us       +9.1 %  -22.2..+44.3         not significant (minimum detectable effect 63.9% at 80% power)\n", ""},

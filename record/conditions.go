@@ -146,6 +146,9 @@ type Emulation struct {
 	// Packets and Bytes passed between sites, with headers and acknowledgements.
 	Packets int64 `json:"packets"`
 	Bytes   int64 `json:"bytes"`
+	// DrainPackets and DrainBytes passed after the window, until the last reply.
+	DrainPackets int64 `json:"drain_packets,omitempty"`
+	DrainBytes   int64 `json:"drain_bytes,omitempty"`
 	// LinkUse is the share of the time in which the busiest link with limited bandwidth was sending.
 	LinkUse float64 `json:"link_use,omitempty"`
 	// Lost packets were dropped as Loss asks, Congested ones because a link with limited
@@ -226,6 +229,11 @@ func (r *Run) PerWrite() (w WriteCost) {
 	}
 	if e, n := r.Emulation, r.AccountedWrites(); n > 0 {
 		w.Packets, w.Bytes = float64(e.Packets)/n, float64(e.Bytes)/n
+		// Much of a backlog may have been sent when the window closes. Once it has drained, all has.
+		if m := r.Measured; r.completed() < float64(m.OK) && e.DrainBytes > 0 && m.Unanswered+m.Failed == 0 {
+			all := n + float64(r.CarriedOver+r.BacklogAtStart)*r.completedWrites()/r.completed()
+			w.Packets, w.Bytes = float64(e.Packets+e.DrainPackets)/all, float64(e.Bytes+e.DrainBytes)/all
+		}
 		for i, s := range e.Syncs {
 			addSyncs(i+1, float64(s.Count)/n)
 		}
@@ -236,6 +244,12 @@ func (r *Run) PerWrite() (w WriteCost) {
 	}
 	flushed := r.Cluster.Durable == Synced && !slices.ContainsFunc(nodes, func(n Node) bool { return n.Cost.Flushes == 0 })
 	for _, node := range nodes {
+		n := n
+		for _, h := range r.Hosts { // the counters are first read a little before the window
+			if slices.Contains(h.Members, node.ID) && h.SpanS > 0 && r.MeasuredS > 0 {
+				n *= h.SpanS / r.MeasuredS
+			}
+		}
 		w.Packets += float64(node.Cost.SentPackets) / n
 		w.Bytes += float64(node.Cost.SentBytes) / n
 		if flushed {

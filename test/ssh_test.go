@@ -62,6 +62,10 @@ func TestOverSSH(t *testing.T) {
 		if c := run.Clients; len(c) != 2 || c[1].Err != "" || c[1].Host == nil || c[1].Measured.OK == 0 {
 			t.Errorf("the record does not tell of two clients: %+v", c)
 		}
+		// node-rtt has not run, so the floor comes from the nodes' connections.
+		if cost, c := run.PerWrite(), run.Cluster; cost.Packets == 0 || cost.Bytes == 0 || run.Floor() == 0 && c.LeaderBefore == c.LeaderAfter {
+			t.Errorf("the record has the floor %v, and per write %+v", run.Floor(), cost)
+		}
 		// All of these hosts are this one.
 		if h := run.Hosts; len(h) != 1 || len(h[0].Members) != 5 || h[0].Cores == 0 || h[0].Blind || h[0].Run == 0 {
 			t.Errorf("the record does not tell where the hosts' CPU time went: %+v", h)

@@ -21,7 +21,7 @@ func conditions(w io.Writer, r *record.Run) {
 		return
 	default:
 		fmt.Fprintf(w, "  conditions: %v%s\n", c, measured(c, e))
-		roundTripNote(w, c)
+		roundTripNote(w, r)
 	}
 	floor(w, r)
 	if text := perWrite(r); text != "" {
@@ -71,16 +71,22 @@ func fleetConditions(w io.Writer, r *record.Run) {
 	fmt.Fprintf(w, "  fleet: %s\n", text)
 }
 
-// roundTripNote names the first pair whose measured round trip is off by more than a tenth.
-func roundTripNote(w io.Writer, c *record.Conditions) {
-	found := record.Conditions{RTTUS: c.MeasuredRTTUS}
-	for b := 2; b*(b-1)/2 <= len(c.MeasuredRTTUS); b++ {
+// roundTripNote names the first pair whose measured round trip is off by more than a quarter.
+func roundTripNote(w io.Writer, r *record.Run) {
+	found := record.Conditions{RTTUS: r.Conditions.MeasuredRTTUS}
+	for b := 2; b*(b-1)/2 <= len(found.RTTUS); b++ {
 		for a := 1; a < b; a++ {
-			if got, want := float64(found.RTT(a, b))/1e3, float64(c.RTT(a, b))/1e3; want > 0 && math.Abs(got-want) > want/10 {
-				fmt.Fprintf(w, "  note: the round trip between nodes %d and %d measured %s instead of %s (%+.0f%%): RTT is added to the host's own delays, which the floor omits\n",
-					a, b, duration(got), duration(want), 100*(got/want-1))
-				return
+			got, want := float64(found.RTT(a, b))/1e3, float64(r.Conditions.RTT(a, b))/1e3
+			if want == 0 || math.Abs(got-want) <= want/4 {
+				continue
 			}
+			fmt.Fprintf(w, "  note: the round trip between nodes %d and %d measured %s instead of %s (%+.0f%%), including this host's time to wake a process at each end",
+				a, b, duration(got), duration(want), 100*(got/want-1))
+			if us := r.Cluster.RoundTripUS(a, b); us > 0 {
+				fmt.Fprintf(w, "; the shortest between their kernels was %s", duration(us))
+			}
+			fmt.Fprintln(w)
+			return
 		}
 	}
 }

@@ -35,10 +35,15 @@ func TestConditions(t *testing.T) {
 			r.Conditions = &record.Conditions{RTTUS: []float64{300}, MeasuredRTTUS: []float64{310, 320, 400}, ClientAt: 2}
 		}, "nodes 2 and 3 measured 400 us instead of 300 us (+33%)|floor 600 us (quorum round trip plus the client's round trip)"},
 		"full link without drops": {overloaded, "35000 B between sites|used 96% of BANDWIDTH|limited by BANDWIDTH"},
-		"older record":            {func(r *record.Run) { overloaded(r); r.Emulation.LinkUse = 0 }, "used 98%|limited by BANDWIDTH"},
-		"drops on an idle link":   {func(r *record.Run) { overloaded(r); r.Emulation.LinkUse, r.Emulation.Congested = 0.21, 240 }, "used 21%|!limited by BANDWIDTH"},
-		"fleet":                   {fleet, "fleet: leader node 1 in a; its round trips 480 us, 900 us; syncs 1.00 ms|floor 1.48 ms|0.5 disk flushes on the leader, 0.5 per follower; 3 packets and 300 B"},
-		"remote leader":           {func(r *record.Run) { fleet(r); r.Cluster.LeaderBefore, r.Cluster.LeaderAfter = 3, 3 }, "node 3 in c|floor 2.60 ms|client's round trip"},
+		"a batch in flight": {func(r *record.Run) {
+			overloaded(r)
+			r.CarriedOver, r.BacklogAtStart, r.Emulation.DrainBytes = 300, 50, 250*35_000
+		}, "35000 B between sites"},
+		"older record":          {func(r *record.Run) { overloaded(r); r.Emulation.LinkUse = 0 }, "used 98%|limited by BANDWIDTH"},
+		"drops on an idle link": {func(r *record.Run) { overloaded(r); r.Emulation.LinkUse, r.Emulation.Congested = 0.21, 240 }, "used 21%|!limited by BANDWIDTH"},
+		"fleet":                 {fleet, "fleet: leader node 1 in a; its round trips 480 us, 900 us; syncs 1.00 ms|floor 1.48 ms|0.5 disk flushes on the leader, 0.5 per follower; 3 packets and 300 B"},
+		"counters read early":   {func(r *record.Run) { fleet(r); r.Hosts[0].Members, r.Hosts[0].SpanS = []int{1, 2, 3}, 5 }, "2.4 packets and 240 B"},
+		"remote leader":         {func(r *record.Run) { fleet(r); r.Cluster.LeaderBefore, r.Cluster.LeaderAfter = 3, 3 }, "node 3 in c|floor 2.60 ms|client's round trip"},
 		"before node-rtt": {func(r *record.Run) {
 			fleet(r)
 			r.Cluster.RTT, r.Cluster.Nodes[0].MinRTTUS = nil, []float64{0, 800, 400}

@@ -25,9 +25,9 @@ const plateau = results.RateTie
 // measuredCeiling returns the ceiling under one condition and its limit, or 0 without a VALID
 // closed-loop run. An open loop that sustained more refutes it.
 func measuredCeiling(runs []run) (best float64, limit string) {
-	c := results.CeilingOf(where(runs, func(r run) bool { return r.threads > 0 }), func(r run) results.Step { return r.step })
+	c := results.CeilingOf(results.Where(runs, func(r run) bool { return r.threads > 0 }), func(r run) results.Step { return r.step })
 	best, limit = c.Median(), c.LimitedBy
-	for _, r := range where(runs, func(r run) bool { return r.valid && c.Known() }) {
+	for _, r := range results.Where(runs, func(r run) bool { return r.valid && c.Known() }) {
 		if best = max(best, r.Rate); limit == byProduct && best > plateau*c.Median() {
 			limit = byUnknown
 		}

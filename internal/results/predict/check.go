@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"raftrig/internal/results"
 	"raftrig/sweep/ladder"
 )
 
@@ -66,10 +67,10 @@ func errorsOf(checks []Check) Errors {
 // check compares the fit with runs. An overloaded run counts, because leaving it out would hide
 // the worst error that a prediction can have.
 func (f *Fit) check(runs []run) (checks []Check) {
-	open := where(runs, func(r run) bool { return r.threads == 0 && (r.valid || r.overloaded) })
+	open := results.Where(runs, func(r run) bool { return r.threads == 0 && (r.valid || r.overloaded) })
 	for _, repeats := range groups(open, func(r run) Point { return r.Point }) {
 		p50, p99 := median(repeats, func(r run) float64 { return r.p50MS }), median(repeats, func(r run) float64 { return r.p99MS })
-		saturated := 2*len(where(repeats, func(r run) bool { return r.overloaded })) > len(repeats)
+		saturated := 2*len(results.Where(repeats, func(r run) bool { return r.overloaded })) > len(repeats)
 		if saturated {
 			p50, p99 = 0, 0
 		}
@@ -108,7 +109,7 @@ func (f *Fit) checkCeiling(p Point, rate float64, atLeast bool) []Check {
 func leaveOut(runs []run) Errors {
 	var checks []Check
 	for _, same := range groups(runs, run.conditions) {
-		others := where(runs, func(r run) bool { return r.conditions() != same[0].conditions() })
+		others := results.Where(runs, func(r run) bool { return r.conditions() != same[0].conditions() })
 		checks = append(checks, fitRuns(others).check(same)...)
 	}
 	return errorsOf(checks)
@@ -142,7 +143,7 @@ func CompareEC2(fits []*Fit, published []ladder.Ladder) {
 	for _, f := range fits {
 		var rows []ladder.Row
 		for _, l := range published {
-			rows = append(rows, where(l.Rows, func(r ladder.Row) bool { return r.Product == f.Product && r.Offered > 0 && r.P50US > 0 })...)
+			rows = append(rows, results.Where(l.Rows, func(r ladder.Row) bool { return r.Product == f.Product && r.Offered > 0 && r.P50US > 0 })...)
 		}
 		if rows == nil {
 			continue

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"raftrig/internal/catalog"
+	"raftrig/internal/results"
 	"raftrig/internal/text/textfile"
 	"raftrig/record"
 )
@@ -83,7 +84,7 @@ func (f *Fit) pastKnee(p Point) bool {
 
 func fitRuns(runs []run) *Fit {
 	f := &Fit{Ceiling: fitCeiling(runs)}
-	runs = where(runs, func(r run) bool { return !f.pastKnee(r.Point) })
+	runs = results.Where(runs, func(r run) bool { return !f.pastKnee(r.Point) })
 	medians := observe(runs, func(r run) float64 { return r.p50MS })
 	if medians == nil {
 		return f

@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 
+	"raftrig/internal/results"
 	"raftrig/internal/text/cell"
 )
 
@@ -86,7 +87,7 @@ func Answer(w io.Writer, fits []*Fit, q Question) error {
 			Notes       []string     `json:"notes,omitempty"`
 		}{q.Point, q.Source, all, q.floorMS(), q.ClientAt, q.Notes})
 	}
-	all = where(all, func(e Prediction) bool { return e.Fit.Used > 0 })
+	all = results.Where(all, func(e Prediction) bool { return e.Fit.Used > 0 })
 	slices.SortStableFunc(all, func(a, b Prediction) int {
 		return cmp.Or(cmp.Compare(a.Fit.Setup.Frontend, b.Fit.Setup.Frontend), cmp.Compare(cmp.Or(a.P50MS, 1e18), cmp.Or(b.P50MS, 1e18)))
 	})
@@ -149,7 +150,7 @@ func notes(all []Prediction, source string) (sentences []string) {
 			ignored[reason] += n
 		}
 		used += e.Fit.Used
-		for _, c := range where(e.Fit.EC2, func(c Check) bool { return c.Figure == figureP50 }) {
+		for _, c := range results.Where(e.Fit.EC2, func(c Check) bool { return c.Figure == figureP50 }) {
 			ec2 = append(ec2, fmt.Sprintf("%s %s instead of %s", e.Product, latencyText(c.Predicted, saturates), milliseconds(c.Measured)))
 		}
 		if e.Fit.HeldOut == nil {

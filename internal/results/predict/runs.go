@@ -219,7 +219,7 @@ func (rs *Runs) of(product string, w Workload, s Setup) (runs []run, ignored map
 	}
 	runs = slices.DeleteFunc(slices.Clone(rs.all), func(r run) bool { return r.product != product })
 	table := ""
-	if described := where(rs.all, func(r run) bool { return r.workload == w }); len(described) > 0 {
+	if described := results.Where(rs.all, func(r run) bool { return r.workload == w }); len(described) > 0 {
 		table = commonest(described, func(r run) string { return r.table })
 	}
 	drop("another durability, profile, size or host", func(r run) bool { return r.workload != w || r.table != table })
@@ -249,8 +249,4 @@ func median[T any](all []T, value func(T) float64) float64 {
 		}
 	}
 	return zone.Median(values)
-}
-
-func where[T any](all []T, keep func(T) bool) []T {
-	return slices.DeleteFunc(slices.Clone(all), func(x T) bool { return !keep(x) })
 }

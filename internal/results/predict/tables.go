@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"raftrig/internal/results"
 	"raftrig/internal/text/cell"
 )
 
@@ -76,12 +77,12 @@ func WriteHeldOut(w io.Writer, fits []*Fit) error {
 		return err
 	}
 	met := func(figure string, target float64) string {
-		checks := where(all, func(c Check) bool { return c.Figure == figure && !c.PredictedAtLeast })
-		return fmt.Sprintf("%d of %d", len(where(checks, func(c Check) bool { return math.Abs(c.relative()) <= target })), len(checks))
+		checks := results.Where(all, func(c Check) bool { return c.Figure == figure && !c.PredictedAtLeast })
+		return fmt.Sprintf("%d of %d", len(results.Where(checks, func(c Check) bool { return math.Abs(c.relative()) <= target })), len(checks))
 	}
 	text := fmt.Sprintf("%s medians are within the target of %.0f%%, and %s ceilings within that of %.0f%%. %d of %d lower bounds were reached.",
 		met(figureP50, targetP50), 100*targetP50, met(figureCeiling, targetCeiling), 100*targetCeiling,
-		len(where(all, Check.reached)), len(where(all, func(c Check) bool { return c.PredictedAtLeast })))
+		len(results.Where(all, Check.reached)), len(results.Where(all, func(c Check) bool { return c.PredictedAtLeast })))
 	if unchecked != nil {
 		text += " There is no VALID held-out run of " + strings.Join(unchecked, ", ") + "."
 	}
