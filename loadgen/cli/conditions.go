@@ -24,7 +24,7 @@ func openEmulation() (*emulation, error) {
 // delaysSyncs reports whether the emulator stands in for the nodes' disks.
 func (e *emulation) delaysSyncs() bool { return e.conditions != nil && len(e.conditions.SyncUS) > 0 }
 
-// read is called as the measured window opens and closes.
+// read is called as the measured window opens and closes, and after the drain.
 func (e *emulation) read() {
 	if e.dir != "" && e.err == nil {
 		var r emulator.Reading
@@ -38,9 +38,11 @@ func (e *emulation) account(nodes int) *record.Emulation {
 	switch {
 	case e.err != nil:
 		return &record.Emulation{Err: e.err.Error()}
-	case len(e.readings) < 2:
+	case len(e.readings) < 3:
 		return nil
 	}
 	account := e.readings[1].Since(e.readings[0], nodes)
+	drain := e.readings[2].Since(e.readings[1], nodes)
+	account.DrainPackets, account.DrainBytes = drain.Packets, drain.Bytes
 	return &account
 }

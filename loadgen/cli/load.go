@@ -307,6 +307,7 @@ func (c *command) load(ctx context.Context, args []string) error {
 	defer context.AfterFunc(ctx, rig.Stop)() // for a signal that came just before
 	live.begin()
 	res, err := rig.Run()
+	emulated.read()
 	stopped()
 	defer collectEagerly()()
 	terminal.Step("safety check")
