@@ -185,23 +185,17 @@ func (r *Report) applyFilters() {
 
 // nameSetups names what groups have in common across durability levels.
 func nameSetups(groups []*group) {
-	names, taken := map[string]string{}, map[string]int{}
-	for _, g := range groups {
-		place := maps.Clone(g.place)
-		delete(place, "durable")
-		delete(place, "size")
-		k := rank.Key(place)
-		if names[k] == "" {
-			title, _ := placeText(place)
-			name := title + "; " + strings.Replace(g.Host, ", durability unknown", "", 1)
-			if g.Source != "" {
-				name = g.Source + ": " + name
-			}
-			if taken[name]++; taken[name] > 1 {
-				name += fmt.Sprintf(" (%d)", taken[name])
-			}
-			names[k] = name
+	taken := map[string]int{}
+	for _, same := range rank.GroupBy(groups, func(g *group) string { return rank.Key(g.place, "durable", "size") }) {
+		place := maps.Clone(same[0].place)
+		place["durable"], place["size"] = "", ""
+		title, _ := placeText(place)
+		name := strings.TrimPrefix(same[0].Source+": "+title, ": ") + "; " + strings.Replace(same[0].Host, ", durability unknown", "", 1)
+		if taken[name]++; taken[name] > 1 {
+			name += fmt.Sprintf(" (%d)", taken[name])
 		}
-		g.setup = names[k]
+		for _, g := range same {
+			g.setup = name
+		}
 	}
 }

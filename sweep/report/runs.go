@@ -379,12 +379,12 @@ func (g *group) label() {
 			r.Label = strings.Join(slices.Concat([]string{r.Product}, load, settings), ", ")
 		}
 	}
-	steady := where(g.runs, func(r *run) bool { return r.Mode == "open" && !r.Faults() && !r.ramp() && r.counts() })
-	for _, runs := range rank.GroupBy(steady, func(r *run) string { return r.Label }) {
+	for _, runs := range sortedBy(where(g.runs, (*run).inSeries), func(r *run) string { return r.Label }) {
 		g.series = append(g.series, &series{run: runs[0], runs: runs})
 	}
-	slices.SortFunc(g.series, func(a, b *series) int { return cmp.Compare(a.Label, b.Label) })
 }
+
+func (r *run) inSeries() bool { return r.Mode == "open" && !r.Faults() && !r.ramp() && r.counts() }
 
 // counts says whether the run tells what a system carries. One that is INVALID for the
 // load alone does: not that.
@@ -430,11 +430,7 @@ func (g *group) Series() []*series { return g.series }
 
 // Builds says of which products there are runs of several programs.
 func (g *group) Builds() (texts []string) {
-	var runs []*run
-	for _, s := range g.series {
-		runs = append(runs, s.runs...)
-	}
-	for _, runs := range byProduct(runs) {
+	for _, runs := range byProduct(where(g.runs, (*run).inSeries)) {
 		if n := len(rank.GroupBy(runs, func(r *run) string { return r.Settings["program"] })); n > 1 {
 			texts = append(texts, fmt.Sprintf("%d builds of %s", n, runs[0].Product))
 		}
@@ -443,20 +439,16 @@ func (g *group) Builds() (texts []string) {
 }
 
 // byProduct groups runs in the alphabetical order of their products.
-func byProduct(runs []*run) [][]*run {
-	runs = slices.SortedStableFunc(slices.Values(runs), func(a, b *run) int { return cmp.Compare(a.Product, b.Product) })
-	return rank.GroupBy(runs, func(r *run) string { return r.Product })
-}
+func byProduct(runs []*run) [][]*run { return sortedBy(runs, func(r *run) string { return r.Product }) }
 
 // Silent are products of the group of which nothing tells what they carry.
 func (g *group) Silent() (names []string) {
-	for _, r := range g.runs {
-		if !slices.ContainsFunc(g.series, func(s *series) bool { return s.Product == r.Product }) {
-			names = append(names, r.Product)
+	for _, runs := range byProduct(g.runs) {
+		if !slices.ContainsFunc(runs, (*run).inSeries) {
+			names = append(names, runs[0].Product)
 		}
 	}
-	slices.Sort(names)
-	return slices.Compact(names)
+	return names
 }
 
 // Word of its verdict.
