@@ -178,8 +178,7 @@ func (b bench) invocation(ctx context.Context, c command, mutant, dir string) (*
 	return cmd, err
 }
 
-// Trials of soak and power are limited by the CPUs, and those of faults by the memory, because
-// the client collects no garbage during a run.
+// Trials of soak and power are limited by the CPUs, and those of faults by the memory.
 var (
 	cpuSlots    = make(chan struct{}, runtime.NumCPU())
 	memorySlots = make(chan struct{}, max(1, totalMemory()/(2<<30)))
