@@ -289,12 +289,19 @@ func (r *Rig) leave(ctx context.Context, lost bool) error {
 		}
 		return r.removeEnv()
 	}
+	stranded, unfinished := f.PullStranded(ctx) // a run that lost its connection may still be writing
 	got, err := f.Pull(ctx, []string{"results"})
-	for _, file := range got {
+	for _, file := range append(stranded, got...) {
 		fmt.Fprintln(r.Stdout, "fetched:", file)
 	}
 	if err != nil {
 		return fmt.Errorf("nothing was changed, because records on the client's host would be lost: %w; remove .env to discard them", err)
+	}
+	if unfinished != nil && lost {
+		fmt.Fprintf(r.Stderr, "deploy: %v\n", unfinished)
+		if err := r.agree(ctx, "continue without that record?"); err != nil {
+			return err
+		}
 	}
 	return r.removeEnv()
 }

@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"testing"
 
+	"raftrig/fleet"
 	"raftrig/record"
 )
 
@@ -159,6 +160,9 @@ func TestSequence(t *testing.T) {
 		l.isDestroyed()
 		nothingLeft()
 		l.noEnv()
+		if fleet.HasStranded(l.root) {
+			t.Error("later commands would still look for a record")
+		}
 	})
 }
 
