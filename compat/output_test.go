@@ -59,7 +59,7 @@ var corrections = map[string][]string{
 		"\"p50\": 0.04,\n        \"p99\": 0.139,\n        \"ceiling\": 0.053", "", ",\n        \"ceiling\": 0.051", "",
 		"\"p50\": 0.037,\n        \"p99\": 0.204,\n        \"ceiling\": 0.175", ""},
 	// That p99 is an upper bound.
-	"d9af7b7/record-show": {"3.47 at p99", "<= 3.47 at p99"},
+	"d9af7b7/record-show": {"3.47 at p99", "<= 3.47 at\n        p99"},
 	// Runs of 200 requests have no p99, and those of 2,000 no p99.9; their summaries withhold them.
 	"3391215/ab":      {"| p99 us | +9.1 % | -22.2..+44.3 | not significant (minimum detectable effect 63.9% at 80% power) |\n", ""},
 	"3391215/ab-text": {"p99 us       +9.1 %  -22.2..+44.3         not significant (minimum detectable effect 63.9% at 80% power)\n", ""},
