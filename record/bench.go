@@ -48,6 +48,7 @@ func WriteBench(w io.Writer, r *Run) error {
 	line("pkg", "raftrig/"+r.Product)
 	line("cpu", r.Environment.CPU)
 	line("verdict", verdict)
+	line("jit", settingText(when(r.Cold() != "", "cold")))
 	id := r.Identity()
 	for _, column := range Columns {
 		if !slices.Contains(inName, column) {

@@ -160,3 +160,13 @@ func TestBenchBlocksFollowOneAnother(t *testing.T) {
 		}
 	}
 }
+
+// A cold and a warm run can have the same identity, and benchstat must not average them.
+func TestBenchSeparatesColdRuns(t *testing.T) {
+	cold, warm := sampleRun(t), sampleRun(t)
+	cold.JIT, warm.JIT = &JIT{Cold: "why"}, &JIT{}
+	results, _ := parseBench(t, bench(t, cold)+bench(t, warm))
+	if a, b := results[0].GetConfig("jit"), results[1].GetConfig("jit"); a != "cold" || b != "" {
+		t.Errorf("jit is %q and %q", a, b)
+	}
+}
