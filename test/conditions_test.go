@@ -24,6 +24,7 @@ func TestConditionsAreRefusedEarly(t *testing.T) {
 		"etcd client ENDPOINTS=127.0.0.1:1 RTT=2ms":               "RTT=2ms: an existing cluster has its own network",
 		"compare RTT=2ms TRANSPORT=ssh":                           "RTT=2ms: .env describes a real fleet: .* EMULATE=1",
 		"env hashiraft up client SYNC_LATENCY=1ms TOPOLOGY=netns": ".*conditions have a fleet of their own",
+		"clean compare RTT=2ms":                                   "RTT=2ms: .* run raftrig clean in a separate command",
 		"power SYNC_LATENCY=1ms":                                  "SYNC_LATENCY does not apply to power",
 	} {
 		if out := r.raftrig(2, "^raftrig: "+want, strings.Fields(line)...); strings.Count(out, "\n") != 1 {

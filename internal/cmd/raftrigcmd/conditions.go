@@ -60,7 +60,7 @@ func (s *session) conditions(goals []goal) (*record.Conditions, error) {
 		return nil, usagef("%s: conditions have a fleet of their own: create or measure this one in a separate command", c)
 	case slices.Contains(goals, goal{command: "predict"}):
 		return nil, usagef("%s: predict emulates nothing: run it in a separate command", c)
-	case slices.Contains(goals, goal{command: "clean"}):
+	case slices.Contains(goals, goal{command: "clean"}) && s.Root == s.Home && !s.Installed(): // it would remove the mounted run/
 		return nil, usagef("%s: conditions have a fleet of their own, which leaves no data: run raftrig clean in a separate command", c)
 	case s.value("ENDPOINTS") != "" || s.value("FOREIGN") == "1":
 		return nil, usagef("%s: an existing cluster has its own network and disks: remove the conditions", c)
@@ -105,6 +105,9 @@ func (s *session) emulate(c *record.Conditions, goals []goal, words []string) er
 		if warning := conditions.Warning(name, value); warning != "" {
 			s.say("warning: %s", warning)
 		}
+	}
+	if slices.Contains(goals, goal{command: "clean"}) {
+		s.say("warning: under conditions, clean sees only this command's own fleet: run it separately to clean this host")
 	}
 	if err := s.buildFor(goals); err != nil {
 		return err
