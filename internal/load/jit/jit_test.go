@@ -35,8 +35,8 @@ func TestWarmup(t *testing.T) {
 		"lull":                    {func(s int) status { return counters(min(s, 10)+min(max(s-25, 0), 10), 0) }, 2000, 0, 55, ""},
 		"below the thresholds":    {quiet, 100, 0, 150, ""},
 		"restart":                 {func(s int) status { return counters(9-min(s/10, 1), 0) }, 2000, 0, 30, ""},
-		"nothing served":          {quiet, 0, 0, 30, "stopped answering"},
-		"follower exits":          {func(s int) status { return map[int]status{0: quiet(0)}[s] }, 2000, 0, 30, "stopped answering"},
+		"nothing served":          {quiet, 0, 0, 60, "stopped answering"},
+		"follower exits":          {func(s int) status { return map[int]status{0: quiet(0)}[s] }, 2000, 0, 60, "stopped answering"},
 		"never settles":           {func(s int) status { return counters(s/10, 0) }, 2000, 0, 3600, "node 2 compiled for 10%"},
 		"log fills the memory":    {quiet, 2000, 25_000, 10, "full"},
 	} {
@@ -74,6 +74,18 @@ func TestCompilationInTheMeasuredWindow(t *testing.T) {
 		got := Judge(record.JIT{}, Span{cluster(counters(0, 0)), cluster(counters(0, x.busyS)), 30 * time.Second}, x.scripted)
 		if (got.Cold != "") != x.cold || got.BusyShare != float64(x.busyS)/30 {
 			t.Errorf("%+v: %+v", x, got)
+		}
+	}
+}
+
+func TestRoundOf(t *testing.T) {
+	for _, x := range []struct {
+		size       int
+		rate, want int64
+	}{{64, 2000, 2000}, {64, 10, 500}, {1 << 20, 10, 10}} {
+		c := RoundOf(loadgen.Config{Mode: loadgen.Open, Size: x.size, Rate: x.rate, DrainTimeout: time.Second, Clients: 2, Change: &loadgen.RateChange{RampTo: 9000}})
+		if c.PeakRate() != x.want || c.DrainTimeout != drain || c.Clients != 0 {
+			t.Errorf("%+v: %+v", x, c)
 		}
 	}
 }

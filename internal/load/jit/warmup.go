@@ -15,7 +15,10 @@ const (
 	// that the measured one takes no path that invalidates compiled code.
 	Round = 5 * time.Second
 	// patience is how long the cluster may serve nothing, or a node not answer.
-	patience = 30 * time.Second
+	patience = time.Minute
+	// drain lets a cold server answer one round's backlog. Otherwise the next round would queue
+	// behind it, and get no answer either.
+	drain = 30 * time.Second
 	// limit ends the wait for a compiler that never settles.
 	limit = time.Hour
 	// A lighter open loop would need many minutes for minRequests.
@@ -76,6 +79,7 @@ func (w Warmup) Run(ctx context.Context, members []loadgen.NodeStatus) (record.J
 func RoundOf(c loadgen.Config) loadgen.Config {
 	c.Warmup, c.Measure, c.Change, c.Endings = 0, Round, nil, false
 	c.Clients, c.Pace, c.History = 0, loadgen.Park, loadgen.NoHistory
+	c.DrainTimeout = max(c.DrainTimeout, drain)
 	if c.Mode == loadgen.Open {
 		c.Rate = max(c.Rate, int64(min(minRate, minRateBytes/(c.MeanSize()+1))))
 	}
