@@ -20,6 +20,7 @@ import (
 	"raftrig/internal/cmd/commoncmd"
 	"raftrig/internal/emulation/conditions"
 	"raftrig/internal/option"
+	"raftrig/internal/results/predict"
 	"raftrig/internal/testutil/doctest"
 	"raftrig/rig"
 )
@@ -116,7 +117,8 @@ func (v *validator) goal(s *session, g goal) error {
 	switch {
 	case err != nil:
 	case g.command == "predict":
-		_, err = s.point()
+		var q predict.Question
+		err = cmp.Or(s.predictConditions(&q), s.predictLoad(&q))
 	case g.command == "recheck":
 		_, err = s.recheckFilter()
 	case g == goal{command: "faults"}, g == goal{command: "power"}:
