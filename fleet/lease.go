@@ -16,10 +16,9 @@ import (
 // held is called for each host that has accepted the lease. Lease returns when all hosts
 // have cleaned up. The loss of one host ends the lease on all, and is an error.
 func (f *Fleet) Lease(ctx context.Context, cleanup []string, held func()) error {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
 	_, err := each(f.Nodes, func(n Node) (wire.Reply, error) {
-		defer cancel()
 		accepted := sync.OnceFunc(held)
 		stdout := output.WriterFunc(func(b []byte) (int, error) {
 			accepted()
@@ -29,7 +28,13 @@ func (f *Fleet) Lease(ctx context.Context, cleanup []string, held func()) error 
 		if err == nil && ctx.Err() == nil {
 			err = errors.New("the host received no heartbeat")
 		}
+		if err != nil {
+			cancel(&NodeError{n.ID, err})
+		}
 		return r, err
 	})
+	if first, ok := context.Cause(ctx).(*NodeError); ok {
+		return first // the others were canceled because of it
+	}
 	return err
 }

@@ -122,6 +122,9 @@ func rtt(ctx context.Context, c *call) error {
 	}
 	_, _ = c.fleet.Push(ctx, nil) // outside the pings' time limit, which report a failure
 	m, err := c.fleet.MeasureRTT(ctx, c.count, c.stderr)
+	if err != nil && ctx.Err() != nil {
+		err = errors.New("interrupted")
+	}
 	if m == nil || len(m.Pairs) == 0 {
 		return err
 	}
