@@ -24,8 +24,10 @@ func start(ctx context.Context, c *call) error {
 	if i := slices.Index(argv, "--"); i >= 0 {
 		argv, ready = argv[:i], argv[i+1:]
 	}
+	launch, running := fleet.Launch{Argv: argv, Env: c.environ, Data: c.data, Options: c.given}, 0
 	if len(c.ids) == 0 || slices.Max(c.ids) > 0 { // what runs beside the client is no cluster
-		if err := c.begin(ctx, argv); err != nil {
+		running, _ = c.running(ctx)
+		if err := c.begin(launch, running == 0); err != nil {
 			return err
 		}
 	}
@@ -50,6 +52,9 @@ func start(ctx context.Context, c *call) error {
 			err = errors.Join(err, e)
 		}
 	}
+	if err == nil && running > 0 { // only now, or a spare would start with a command that was refused
+		_, err = c.inv.BeginWith(c.kept, launch, false)
+	}
 	if err == nil && len(ready) > 0 {
 		err = c.await(ctx, ready)
 	}
@@ -65,11 +70,12 @@ func start(ctx context.Context, c *call) error {
 	return err
 }
 
-// begin records how the cluster is started, and selects the members that it has then.
-func (c *call) begin(ctx context.Context, argv []string) (err error) {
-	running, _ := c.running(ctx)
-	if c.inv, err = c.inv.BeginWith(c.kept, fleet.Launch{Argv: argv, Env: c.environ, Data: c.data, Options: c.given}, running == 0); err != nil {
-		return usageError{err}
+// begin records how a new cluster is started, and selects the members that it has then.
+func (c *call) begin(launch fleet.Launch, anew bool) (err error) {
+	if anew {
+		if c.inv, err = c.inv.BeginWith(c.kept, launch, true); err != nil {
+			return usageError{err}
+		}
 	}
 	if c.whole, err = fleet.Open(c.inv, c.root, c.dir); err != nil {
 		return err
