@@ -8,7 +8,7 @@ import (
 	"raftrig/internal/option"
 )
 
-var secretRE = regexp.MustCompile(`(?i)pass|secret|token|auth|cred|key\b|://\S*@`)
+var secretRE = regexp.MustCompile(`(?i)pass|pwd?\b|secret|token|auth|cred|login|user\b|bearer|jwt|dsn|key(\b|_?id)|:\S*@`)
 
 // serverOptions returns record.Cluster.Options as JSON. The Makefile's defaults are not among them.
 func (c *call) serverOptions() string {
