@@ -135,7 +135,7 @@ func Differences(earlier record.Identity, nodes []Node) []record.Difference {
 		run.Cluster.Nodes = append(run.Cluster.Nodes, record.Node{ID: n.Node, NonVoter: nonVoter, Err: n.Err, Settings: n.Settings, Build: n.Build})
 	}
 	return slices.DeleteFunc(earlier.Differences(run.Identity()), func(d record.Difference) bool {
-		return !slices.Contains([]string{"nodes", "durable", "program", "server", "build"}, d.Column())
+		return record.ScopeOf(d.Name)&record.OfServers == 0 || d.Column() == "host" // a status describes no host
 	})
 }
 

@@ -107,8 +107,8 @@ func FromRun(run *record.Run) Row {
 	if o := run.Objective(); o != nil {
 		row.SLO = o.Word()
 	}
-	if run.Verdict.Valid && run.Cold() != "" {
-		row.Verdict = validCold
+	if run.Cold() != "" {
+		row.JIT = cold
 	}
 	if !run.Started.IsZero() {
 		row.Started = run.Started.UTC().Format("2006-01-02T15:04:05.000Z")

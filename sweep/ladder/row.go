@@ -57,6 +57,8 @@ type Row struct {
 	// Verdict is empty when nobody judged the run, VALID, or INVALID with the
 	// codes of its reasons behind.
 	Verdict string
+	// JIT is "cold" if the servers' compilation had not settled, and otherwise empty.
+	JIT string
 	// Started is the time of the first request, in UTC and so that texts are in the
 	// order of their times; empty when not known.
 	Started string
