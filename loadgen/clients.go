@@ -1,10 +1,12 @@
 package loadgen
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
 
+	"raftrig/internal/results"
 	"raftrig/record"
 )
 
@@ -90,11 +92,8 @@ func clocks(run *record.Run, l Limits) (notes []string) {
 	return notes
 }
 
-const (
-	// busyLane is the share of the time for which a lane works that has no more to give, and fullHost what is idle on a host that has not.
-	busyLane = 0.95
-	fullHost = 0.05
-)
+// fullHost is the idle share of a host that has no more to give.
+const fullHost = 0.05
 
 // limitedBy says when the client's side was the limit, and what gives it more room.
 func limitedBy(run *record.Run, reasons []record.Reason) (notes []string) {
@@ -103,16 +102,15 @@ func limitedBy(run *record.Run, reasons []record.Reason) (notes []string) {
 	})
 	for _, c := range clientsOf(run) {
 		host, others := hostOf(run, c)
-		work := c.Rig.LaneCPUShare
-		if c.Pace == Spin.String() {
-			work = c.Rig.LaneBusyShare
-		}
-		busy := c.Rig.CPUShare > 0 && work >= busyLane
+		work := results.LaneShare(c)
+		busy := c.Rig.CPUShare > 0 && work >= results.BusyLane
 		full := host.Cores > 0 && !others && host.Idle < fullHost
 		why := ""
 		switch {
 		case !tooMuch || !busy && !full:
 			continue
+		case busy && cmp.Or(c.Rig.LaneBusyShare, c.Rig.LaneCPUShare) < results.BusyLane:
+			why = fmt.Sprintf("its busiest lane was busy %.0f %% of the time", 100*work)
 		case busy:
 			why = fmt.Sprintf("its lanes were busy %.0f %% of the time", 100*work)
 		default:

@@ -400,6 +400,9 @@ func (r *Rig) result(drained int64, rest Histograms) *Result {
 	// What the rig cost, which is known when its lanes have ended.
 	run.Rig.LaneCPUShare, run.Rig.LaneBusyShare = min(1, slices.Min(r.threadShare)), slices.Min(r.busy)
 	if u := r.usage[1]; u.wall > r.usage[0].wall && r.usage[0].wall > 0 {
+		if run.Rig.BusiestLaneShare = min(1, slices.Max(r.threadShare)); r.cfg.Pace == Spin {
+			run.Rig.BusiestLaneShare = slices.Max(r.busy)
+		}
 		run.Rig.CPUShare = float64(u.cpu-r.usage[0].cpu) / float64(u.wall-r.usage[0].wall)
 		if done := run.Measured.OK + run.Measured.Failed; done > 0 {
 			run.Rig.CPUUSPerRequest = us(u.cpu-r.usage[0].cpu) / float64(done)

@@ -253,7 +253,7 @@ func (r *Rig) join(res *Result) {
 	}
 	own := &run.Clients[0].Rig // has what is counted already
 	own.CPUShare, own.CPUUSPerRequest, own.LaneCPUShare = run.Rig.CPUShare, run.Rig.CPUUSPerRequest, run.Rig.LaneCPUShare
-	own.LaneBusyShare = run.Rig.LaneBusyShare
+	own.LaneBusyShare, own.BusiestLaneShare = run.Rig.LaneBusyShare, run.Rig.BusiestLaneShare
 	own.GCPauses, own.GCPauseMaxUS, own.GCPauseTotalUS = run.Rig.GCPauses, run.Rig.GCPauseMaxUS, run.Rig.GCPauseTotalUS
 	for i, o := range r.coll.clients {
 		if o.Other == nil {
@@ -270,6 +270,7 @@ func (r *Rig) join(res *Result) {
 		all.CPUShare += theirs.CPUShare
 		all.LaneCPUShare = min(all.LaneCPUShare, theirs.LaneCPUShare)
 		all.LaneBusyShare = min(all.LaneBusyShare, theirs.LaneBusyShare)
+		all.BusiestLaneShare = max(all.BusiestLaneShare, theirs.BusiestLaneShare)
 		all.GCPauses += theirs.GCPauses
 		all.GCPauseTotalUS += theirs.GCPauseTotalUS
 		all.GCPauseMaxUS = max(all.GCPauseMaxUS, theirs.GCPauseMaxUS)

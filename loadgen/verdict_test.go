@@ -129,6 +129,10 @@ func TestJudgeClients(t *testing.T) {
 			c.Pace, c.Rig.LaneCPUShare, c.Rig.LaneBusyShare = "spin", 1, 0.99
 			r.Hosts = []record.HostShare{{Members: []int{-3}, Cores: 8, Idle: 0.8}}
 		}, "the load generator was the bottleneck: client 3 of 4 was saturated, its lanes were busy 99 % of the time: use more of its cores with LANES=2"},
+		{"one saturated lane among idle ones", Closed, func(r *record.Run, c *record.Client) {
+			c.Pace, c.Rig.LaneCPUShare, c.Rig.LaneBusyShare, c.Rig.BusiestLaneShare = "spin", 1, 0.1, 0.99
+			r.Hosts = []record.HostShare{{Members: []int{-3}, Cores: 8, Idle: 0.8}}
+		}, "the load generator was the bottleneck: client 3 of 4 was saturated, its busiest lane was busy 99 % of the time: use more of its cores with LANES=2"},
 		{"a lane that spins and waits", Closed, func(r *record.Run, c *record.Client) {
 			c.Pace, c.Rig.LaneCPUShare, c.Rig.LaneBusyShare = "spin", 1, 0.4
 		}, ""},

@@ -48,6 +48,8 @@ type Rig struct {
 	// something to send or to read. Near 1 the client is the limit. 0 with parked lanes,
 	// which LaneCPUShare says it of.
 	LaneBusyShare float64 `json:"lane_busy_share,omitempty"`
+	// BusiestLaneShare is the largest share of the time in which a lane had work. It is 0 in older records.
+	BusiestLaneShare float64 `json:"busiest_lane_share,omitempty"`
 	// RealTime says that the lanes' threads ran at real-time priority, which
 	// parked ones do where the user may.
 	RealTime bool `json:"real_time"`

@@ -92,7 +92,7 @@ func sampleRun(t testing.TB) *Run {
 			Writes: Property{Passed, "3 of 3 nodes"}, Replicas: Property{NotChecked, "no digests"}, History: Property{Passed, "2000 operations"}},
 		Little: 1.01,
 		Rig: Rig{
-			CPUUSPerRequest: 4.5, CPUShare: 0.2, Library: true, LaneCPUShare: 0.99, LaneBusyShare: 0.5, RealTime: true, AwayS: 0.05, AwayLongestS: 0.03, GCPauses: 1, GCPauseMaxUS: 20, GCPauseTotalUS: 20, Backpressure: 3, Waited: 2,
+			CPUUSPerRequest: 4.5, CPUShare: 0.2, Library: true, LaneCPUShare: 0.99, LaneBusyShare: 0.5, BusiestLaneShare: 0.6, RealTime: true, AwayS: 0.05, AwayLongestS: 0.03, GCPauses: 1, GCPauseMaxUS: 20, GCPauseTotalUS: 20, Backpressure: 3, Waited: 2,
 			OutOfRange: 1, Violations: 1, Interrupted: true, InterruptedAtS: 2,
 			Fault: "the media driver is gone",
 		},

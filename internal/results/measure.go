@@ -43,19 +43,22 @@ func FollowerCPU(runs ...*record.Run) Value {
 	return Of(runs, func(r *record.Run) float64 { _, us, _, _, _ := r.Cost(); return us })
 }
 
-// busyLane is the utilization at which a lane cannot send any faster.
-const busyLane = 0.95
+// BusyLane is the utilization at which a lane cannot send any faster.
+const BusyLane = 0.95
 
-// ClientBusy reports whether a client's lanes, or a host with only clients, had no CPU left.
-func ClientBusy(run *record.Run) bool {
-	busy := func(c record.Client) bool {
-		if c.Pace == "spin" {
-			return c.Rig.LaneBusyShare >= busyLane
-		}
-		return c.Rig.LaneCPUShare >= busyLane
+// LaneShare is the utilization of a client's busiest lane. Older records have only the least busy one.
+func LaneShare(c record.Client) float64 {
+	if c.Pace == "spin" {
+		return max(c.Rig.BusiestLaneShare, c.Rig.LaneBusyShare)
 	}
+	return max(c.Rig.BusiestLaneShare, c.Rig.LaneCPUShare)
+}
+
+// ClientBusy reports whether any lane, or a host with only clients, had no CPU left.
+func ClientBusy(run *record.Run) bool {
+	busy := func(c record.Client) bool { return LaneShare(c) >= BusyLane }
 	full := func(h record.HostShare) bool {
-		return h.Cores > 0 && h.Idle < 1-busyLane && len(h.Members) > 0 && slices.Max(h.Members) <= 0
+		return h.Cores > 0 && h.Idle < 1-BusyLane && len(h.Members) > 0 && slices.Max(h.Members) <= 0
 	}
 	return busy(record.Client{Pace: run.Knobs.Pace, Rig: run.Rig}) || slices.ContainsFunc(run.Clients, busy) || slices.ContainsFunc(run.Hosts, full)
 }
