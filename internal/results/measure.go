@@ -10,16 +10,34 @@ import (
 // Latency is a percentile in microseconds, from the runs with enough requests for it. It is a
 // bound once half of them give one: a lower bound among unacknowledged requests, and an upper
 // bound with a saturated host or a saturated or stalled client.
-func Latency(rank float64, runs ...*record.Run) (v Value) {
+func Latency(rank float64, runs ...*record.Run) Value {
+	return Pool(runs, func(r *record.Run) Sample {
+		p, ok := r.Latency.Figure(rank)
+		if !ok {
+			return Sample{}
+		}
+		saturated, _ := r.CPULimited()
+		return Sample{p.US, float64(r.Floor()) / 1e3, p.AtLeast, p.AtMost || saturated || ClientBusy(r), r.Cluster.RemoteLeader() != nil, r.Cold() != ""}
+	})
+}
+
+// Sample is a percentile of one run. It is unknown unless US is positive.
+type Sample struct {
+	US, FloorUS                   float64
+	AtLeast, AtMost, Remote, Cold bool
+}
+
+// Pool is Latency for runs in any form.
+func Pool[T any](runs []T, sample func(T) Sample) (v Value) {
 	count := map[Bound]int{}
 	for _, r := range runs {
-		if p, ok := r.Latency.Figure(rank); ok && p.US > 0 {
-			saturated, _ := r.CPULimited()
-			count[cmp.Or(AtLeast.If(p.AtLeast), AtMost.If(p.AtMost || saturated || ClientBusy(r)))]++
-			v.add(p.US, r.Cold() != "")
-			v.FloorUS, v.Remote = max(v.FloorUS, float64(r.Floor())/1e3), v.Remote || r.Cluster.RemoteLeader() != nil
+		if s := sample(r); s.US > 0 {
+			count[cmp.Or(AtLeast.If(s.AtLeast), AtMost.If(s.AtMost))]++
+			v.Samples, v.FloorUS = append(v.Samples, s.US), max(v.FloorUS, s.FloorUS)
+			v.Remote, v.Cold = v.Remote || s.Remote, v.Cold || s.Cold
 		}
 	}
+	slices.Sort(v.Samples)
 	half := max(1, (len(v.Samples)+1)/2)
 	v.Bound = cmp.Or(AtLeast.If(count[AtLeast] >= half), AtMost.If(count[AtMost] >= half))
 	return v

@@ -5,6 +5,7 @@ package results
 import (
 	"bytes"
 	"encoding/json"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -22,6 +23,12 @@ const (
 
 // Mark puts the bound before a formatted figure.
 func (b Bound) Mark(text string) string { return strings.TrimSpace(string(b) + " " + text) }
+
+// Sign is the bound in one character.
+func (b Bound) Sign() string { return map[Bound]string{AtLeast: ">", AtMost: "<"}[b] }
+
+// Label names the bound of a percentile, as in "p99 at least".
+func (b Bound) Label(rank float64) string { return fmt.Sprintf("p%v %s", rank, b) }
 
 // If returns the bound if it applies, and otherwise Exact.
 func (b Bound) If(applies bool) Bound {

@@ -14,6 +14,7 @@ type Brief struct {
 	// A percentile is null if the run had too few requests for it.
 	P50US   results.Optional `json:"p50_us"`
 	P99US   results.Optional `json:"p99_us"`
+	Bounds  string           `json:"bounds,omitempty"`
 	Dropped int64            `json:"dropped"`
 	SLO     string           `json:"slo,omitempty"`
 	Valid   bool             `json:"valid"`
@@ -26,7 +27,7 @@ type Brief struct {
 func BriefOf(row ladder.Row) Brief {
 	b := Brief{
 		Mode: row.Mode, Rate: row.Offered, Threads: row.Threads, Achieved: row.Achieved, P50US: results.Optional(row.P50US), P99US: results.Optional(row.P99US),
-		Dropped: row.Dropped, SLO: row.SLO, Valid: row.Invalid() == nil, Cold: row.Cold(), Reasons: row.Invalid(), Record: row.Record,
+		Bounds: row.Bounds, Dropped: row.Dropped, SLO: row.SLO, Valid: row.Invalid() == nil, Cold: row.Cold(), Reasons: row.Invalid(), Record: row.Record,
 	}
 	if row.Line > 0 { // a CSV file names it from its own folder
 		b.Record = row.RecordPath()

@@ -11,6 +11,7 @@ import (
 	"sort"
 	"strings"
 
+	"raftrig/internal/results/swept"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
 	"raftrig/sweep/stats"
@@ -74,9 +75,9 @@ func Files(a, b string, allow []string, invalid bool) (*Report, error) {
 	if len(sides[0])+len(sides[1]) <= maxTestedRuns {
 		report.Judgement = Judgement(slices.Collect(sides.runs), stats.Alpha)
 	}
-	var only []string
-	report.Medians, only = medians(paths, sides)
-	report.Notes = slices.Concat(report.Notes, only, failures(sides.runs))
+	var notes []string
+	report.Medians, notes = medians(paths, sides)
+	report.Notes = slices.Concat(report.Notes, notes, failures(sides.runs))
 	return report, nil
 }
 
@@ -201,8 +202,8 @@ func alike(paths []string, runs iter.Seq[stats.Run], allow []string) ([]record.D
 }
 
 // medians of both sides at each load, closed ones by threads, then open ones by
-// rate; only are loads of one side. It sorts the sets.
-func medians(paths []string, rest sets) (rows [][]string, only []string) {
+// rate; notes name bounds, and the loads of only one side. It sorts the sets.
+func medians(paths []string, rest sets) (rows [][]string, notes []string) {
 	rows = [][]string{{"load", "figure", "A median", "from..to", "B median", "from..to", "B - A"}}
 	less := func(x, y *ladder.Row) bool {
 		return cmp.Or(cmp.Compare(x.Offered, y.Offered), cmp.Compare(x.Threads, y.Threads)) < 0
@@ -225,8 +226,13 @@ func medians(paths []string, rest sets) (rows [][]string, only []string) {
 			sides[i].Rows, rest[i] = set[:n], set[n:]
 		}
 		if i := slices.IndexFunc(sides[:], func(p zone.Point) bool { return len(p.Rows) == 0 }); i >= 0 {
-			only = append(only, load+" in "+paths[1-i]+" only")
+			notes = append(notes, load+" in "+paths[1-i]+" only")
 			continue
+		}
+		for i, p := range sides {
+			if bounds := swept.Bounds(p.Rows...); bounds != "" {
+				notes = append(notes, load+" in "+paths[i]+": "+bounds)
+			}
 		}
 		for _, f := range stats.Metrics {
 			a, b := sides[0].Values(f.Of), sides[1].Values(f.Of)
@@ -236,7 +242,7 @@ func medians(paths []string, rest sets) (rows [][]string, only []string) {
 			rows = append(rows, slices.Concat([]string{load, f.Name}, Spread(a), Spread(b), []string{fmt.Sprintf("%+.1f %%", 100*(zone.Median(b)/zone.Median(a)-1))}))
 		}
 	}
-	return rows, only
+	return rows, notes
 }
 
 // Spread formats the median and the range of ascending values.

@@ -124,7 +124,7 @@ func (p *rowParser) row(fields []string) (Row, error) {
 	if word, _, _ := strings.Cut(row.Verdict, " "); strings.EqualFold(word, "VALID") || strings.EqualFold(word, "INVALID") {
 		row.Verdict = strings.ToUpper(word) + row.Verdict[len(word):]
 	}
-	row.Settings, row.JIT = p.settings(), p.text("jit")
+	row.Settings, row.JIT, row.Bounds = p.settings(), p.text("jit"), p.text("bounds")
 	if row.Mode == "open" && p.text("offered") == "" {
 		p.err = cmp.Or(p.err, errors.New("offered is empty: expected the request rate of the open-loop run"))
 	}

@@ -11,6 +11,7 @@ import (
 	"sort"
 	"strings"
 
+	"raftrig/internal/results"
 	"raftrig/record"
 )
 
@@ -106,6 +107,11 @@ func FromRun(run *record.Run) Row {
 	}
 	if o := run.Objective(); o != nil {
 		row.SLO = o.Word()
+	}
+	for _, rank := range []float64{50, 99, 99.9} {
+		if v := results.Latency(rank, run); v.Bound != results.Exact {
+			row.Bounds = strings.TrimPrefix(row.Bounds+"; "+v.Label(rank), "; ")
+		}
 	}
 	if run.Cold() != "" {
 		row.JIT = cold

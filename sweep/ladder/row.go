@@ -59,6 +59,8 @@ type Row struct {
 	Verdict string
 	// JIT is "cold" if the servers' compilation had not settled, and otherwise empty.
 	JIT string
+	// Bounds lists the percentiles that are not exact, as in "p50 at most; p99 at least".
+	Bounds string
 	// Started is the time of the first request, in UTC and so that texts are in the
 	// order of their times; empty when not known.
 	Started string

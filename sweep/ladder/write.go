@@ -52,7 +52,7 @@ func (r Row) fields() (names, fields []string) {
 	for _, name := range record.Columns {
 		names, fields = append(names, name), append(fields, r.Settings.Column(name))
 	}
-	return append(names, "jit"), append(fields, r.JIT) // last, so that the older columns keep their positions
+	return append(names, "jit", "bounds"), append(fields, r.JIT, r.Bounds) // last, so that the older columns keep their positions
 }
 
 // Append adds a row to the CSV file of a plan, creating the file if necessary. The row

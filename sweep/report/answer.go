@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"raftrig/internal/results"
 	"raftrig/internal/results/rank"
 	loadreport "raftrig/loadgen/report"
 	"raftrig/sweep/ladder"
@@ -57,32 +58,16 @@ const never = 1e12
 // figure of a run at a rank: a latency in microseconds with a sign in front where it is a
 // bound, or nothing. The page's script reads it too.
 func (r *run) figure(rank float64) string {
-	text := func(sign string, us float64) string {
-		if math.IsNaN(us) {
-			return ""
-		}
-		return sign + strconv.FormatFloat(us, 'f', -1, 64)
-	}
-	if r.fellBehind() {
-		return text("", never)
-	}
-	if r.Rec == nil {
-		us, ok := map[float64]float64{50: r.P50US, 99: r.P99US, 99.9: r.P999US}[rank]
-		if !ok {
-			return ""
-		}
-		return text("", us)
-	}
-	p, ok := r.Rec.Latency.Figure(rank)
+	v := r.latency(rank)
 	switch {
-	case !ok:
+	case r.fellBehind():
+		v = results.Value{Samples: []float64{never}}
+	case !v.Known():
 		return ""
-	case p.AtLeast, r.Rec.SLO != nil && r.Rec.SLO.EndedAtS > 0: // who ends early has seen less
-		return text(">", p.US)
-	case p.AtMost:
-		return text("<", p.US)
+	case r.Rec != nil && r.Rec.SLO != nil && r.Rec.SLO.EndedAtS > 0: // who ends early has seen less
+		v.Bound = results.AtLeast
 	}
-	return text("", p.US)
+	return v.Sign() + strconv.FormatFloat(v.Median(), 'f', -1, 64)
 }
 
 // met says whether a figure is below a limit; known is false where it does not tell.
@@ -120,7 +105,7 @@ func (s *series) carries(rank, limit float64) (rate int64, a answer) {
 		}
 	}
 	if len(all) == 0 {
-		return 0, answer{Text: "unknown", More: "too few requests, or a late load generator"}
+		return 0, answer{Text: "unknown", More: "too few requests, a saturated host or a late load generator"}
 	}
 	slices.SortFunc(all, func(a, b seen) int { return cmp.Compare(a.rate, b.rate) })
 	against := func(rate int64) (n int) {

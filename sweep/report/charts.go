@@ -10,7 +10,9 @@ import (
 
 	"github.com/HdrHistogram/hdrhistogram-go"
 
+	"raftrig/internal/results"
 	"raftrig/internal/results/rank"
+	"raftrig/internal/results/swept"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
 	"raftrig/sweep/zone"
@@ -49,17 +51,17 @@ func (g *group) Latency() template.HTML { return g.latencyChart().HTML() }
 func (s *series) curves(p50Marker, p99Marker int) (p50, p99 curve) {
 	p50, p99 = curve{look: "solid", colour: s.Colour, marker: p50Marker}, curve{look: "dashed", colour: s.Colour, marker: p99Marker}
 	for _, rung := range s.rungs() {
-		at := func(of func(ladder.Row) float64) point {
-			overloaded := slices.ContainsFunc(rung.Failures, func(f zone.Failure) bool { return f.Criterion != "ratio" && f.Criterion != "slo" })
+		median, tail := swept.Latency(50, rung.Rows...), swept.Latency(99, rung.Rows...)
+		overloaded := slices.ContainsFunc(rung.Failures, func(f zone.Failure) bool { return f.Criterion != "ratio" && f.Criterion != "slo" })
+		at := func(v results.Value) point {
 			x := point{x: float64(rung.Rate), out: overloaded,
-				tip: fmt.Sprintf("%s at %s/s: p50 %s, p99 %s, %s", s.Label, ladder.FormatRate(rung.Rate), formatUS(rung.P50US), formatUS(rung.P99US), plural(rung.Runs, "run"))}
-			if values := rung.Values(of); len(values) > 0 {
-				x.y, x.low, x.high = zone.Median(values), values[0], values[len(values)-1]
+				tip: fmt.Sprintf("%s at %s/s: p50 %s, p99 %s, %s", s.Label, ladder.FormatRate(rung.Rate), median.Format(formatUS), tail.Format(formatUS), plural(rung.Runs, "run"))}
+			if v.Known() {
+				x.y, x.low, x.high = v.Median(), v.Low(), v.High()
 			}
 			return x
 		}
-		p50.points = append(p50.points, at(func(r ladder.Row) float64 { return r.P50US }))
-		p99.points = append(p99.points, at(func(r ladder.Row) float64 { return r.P99US }))
+		p50.points, p99.points = append(p50.points, at(median)), append(p99.points, at(tail))
 	}
 	return p50, p99
 }

@@ -153,7 +153,7 @@ func TestCarries(t *testing.T) {
 		{"100:1 20000:<9 30000:9", "100/s missed at 30k/s; 2 runs"}, // the client was late: perhaps the limit was kept
 		{"100:1 20000:>1 30000:9", "100/s missed at 30k/s; 2 runs"}, // the run was ended early: perhaps it was not
 		{"100:<1 12345:>9", "100/s missed at 12.3k/s; 2 runs"},
-		{"100:", "unknown too few requests, or a late load generator"},
+		{"100:", "unknown too few requests, a saturated host or a late load generator"},
 	} {
 		s := &series{}
 		for word := range strings.FieldsSeq(c.runs) {

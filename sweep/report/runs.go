@@ -14,7 +14,9 @@ import (
 	"strings"
 
 	"raftrig/internal/catalog"
+	"raftrig/internal/results"
 	"raftrig/internal/results/rank"
+	"raftrig/internal/results/swept"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
 	"raftrig/sweep/zone"
@@ -405,17 +407,15 @@ func (s *series) rungs() []zone.Point {
 	return points
 }
 
-// Took is the latency at a rank as it is printed.
-func (r *run) Took(rank float64) string {
+func (r *run) latency(rank float64) results.Value {
 	if r.Rec == nil {
-		return formatUS(map[float64]float64{50: r.P50US, 99: r.P99US, 99.9: r.P999US}[rank])
+		return swept.Latency(rank, r.Row)
 	}
-	p, ok := r.Rec.Latency.Figure(rank)
-	if !ok {
-		return "-"
-	}
-	return strings.NewReplacer(">=", "≥", "<=", "≤").Replace(p.Bound()) + formatUS(p.US)
+	return results.Latency(rank, r.Rec)
 }
+
+// Took is the latency at a rank as it is printed.
+func (r *run) Took(rank float64) string { return r.latency(rank).Format(formatUS) }
 
 // LoadText is what was asked for: 5k/s, or 100 outstanding.
 func (r *run) LoadText() string {

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"raftrig/internal/results/swept"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
 )
@@ -71,6 +72,9 @@ func (z Zone) Print(w io.Writer) {
 		if p.Undecided != "" {
 			line(record.NotDecided, "%s: %s", ladder.FormatRate(p.Rate), p.Undecided)
 		}
+		if p.Bounds != "" {
+			line("bounds", "%s: %s", ladder.FormatRate(p.Rate), p.Bounds)
+		}
 		if p.Noise {
 			line("noise", "%s: %s; ignored because it is a single run between two passing rates", ladder.FormatRate(p.Rate), p.Why())
 		}
@@ -97,18 +101,23 @@ func settings(z Zone) string {
 	return text
 }
 
+// marked formats one of the point's percentiles with its bound.
+func (p Point) marked(rank, us float64) string {
+	return swept.Latency(rank, p.Rows...).If(us > 0).Mark(ladder.FormatUS(cmp.Or(us, math.NaN())))
+}
+
 // Table has a row per zone below a header, for people.
 func Table(zones []Zone) [][]string {
 	rows := [][]string{{"product", "comfort zone", "p50 / p99 there", "p50 floor", "knee", "max sustained", "first rate that fails, and why"}}
 	for _, z := range zones {
 		row := []string{z.Product, FormatEdge(z.Edge, z.LowerBound), "-", "-", formatRate(z.Knee.Rate), fmt.Sprintf("%.0f/s", z.MaxSustained.Achieved), "-"}
 		if p := z.AtEdge; p != nil {
-			row[2] = fmt.Sprintf("%s / %s us", ladder.FormatUS(p.P50US), ladder.FormatUS(cmp.Or(p.P99US, math.NaN())))
+			row[2] = fmt.Sprintf("%s / %s us", p.marked(50, p.P50US), p.marked(99, p.P99US))
 		} else if z.Undecided() {
 			row[1] = record.NotDecided
 		}
 		if p := z.Floor; p != nil {
-			row[3] = fmt.Sprintf("%s us @ %s", ladder.FormatUS(p.P50US), ladder.FormatRate(p.Rate))
+			row[3] = fmt.Sprintf("%s us @ %s", p.marked(50, p.P50US), ladder.FormatRate(p.Rate))
 		}
 		if p := z.FirstFailing; p != nil {
 			row[6] = fmt.Sprintf("%s: %s", ladder.FormatRate(p.Rate), p.Why())

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"raftrig/internal/results"
+	"raftrig/internal/results/swept"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
 )
@@ -65,6 +66,8 @@ type Point struct {
 	P50US float64 `json:"p50_us"`
 	P99US float64 `json:"p99_us"`
 	Ratio float64 `json:"ratio"`
+	// Bounds lists the percentiles that are not exact.
+	Bounds string `json:"bounds,omitempty"`
 	// Rows are its runs.
 	Rows []ladder.Row `json:"-"`
 	// Failures are the criteria that the rate does not meet.
@@ -139,8 +142,7 @@ func Judge(rate int64, rows []ladder.Row, l Limits) Point {
 	p := Point{Rate: rate, Runs: len(rows), Rows: rows, Failures: []Failure{}}
 	p.Achieved = Median(p.Values(func(r ladder.Row) float64 { return r.Achieved }))
 	p.DropShare = Median(p.Values(ladder.Row.DropShare))
-	p.P50US = p.percentile(func(r ladder.Row) float64 { return r.P50US })
-	p.P99US = p.percentile(func(r ladder.Row) float64 { return r.P99US })
+	p.P50US, p.P99US, p.Bounds = p.percentile(50), p.percentile(99), swept.Bounds(rows...)
 	p.AchievedShare = p.Achieved / float64(rate)
 	if p.P50US > 0 {
 		p.Ratio = p.P99US / p.P50US
@@ -193,9 +195,9 @@ func Judge(rate int64, rows []ladder.Row, l Limits) Point {
 }
 
 // percentile is the median over the runs, or 0 if most of them withhold it.
-func (p Point) percentile(of func(ladder.Row) float64) float64 {
-	if values := p.Values(of); 2*len(values) >= len(p.Rows) {
-		return Median(values)
+func (p Point) percentile(rank float64) float64 {
+	if v := swept.Latency(rank, p.Rows...); 2*len(v.Samples) >= len(p.Rows) {
+		return v.Median()
 	}
 	return 0
 }

@@ -86,7 +86,7 @@ func (l *lab) sweep(line string) outcome {
 	if i := slices.Index(args, "-products"); i >= 0 {
 		args[i+1] = strings.ReplaceAll(args[i+1], ",", " ")
 	}
-	if args[0] != "table" {
+	if !slices.Contains([]string{"table", "zone", "compare"}, args[0]) {
 		args = slices.Insert(args, 1, "-root", l.root)
 	}
 	var ctx context.Context

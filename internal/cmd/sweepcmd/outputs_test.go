@@ -95,6 +95,53 @@ func TestOutputsAgree(t *testing.T) {
 		})
 	}
 
+	for name, c := range map[string]struct {
+		bound, sign string
+		edit        func(*record.Run)
+	}{
+		"exact":              {"", "", func(*record.Run) {}},
+		"saturated host":     {"at most ", "&lt;", func(r *record.Run) { r.Hosts = []record.HostShare{{Cores: 2, Idle: 0.05}} }},
+		"one saturated lane": {"at most ", "&lt;", func(r *record.Run) { r.Rig.LaneCPUShare, r.Rig.BusiestLaneShare = 0.1, 0.99 }},
+		"unacknowledged": {"at least ", "&gt;", func(r *record.Run) {
+			for i := range r.Latency.Percentiles {
+				r.Latency.Beyond, r.Latency.Percentiles[i].AtLeast = r.Latency.Count+1, true
+			}
+		}},
+	} {
+		t.Run("sweeps, ab and curves: "+name, func(t *testing.T) {
+			want := "p50 " + c.bound + "500 us, p99 " + c.bound + "500 us"
+			if c.bound == "" {
+				want = "!bounds|p50 at"
+			}
+			l := newLab(t)
+			l.edit = func(_ study.Job, run *record.Run) {
+				run.Proof.State = record.Held
+				c.edit(run)
+			}
+			l.sweep("ab -product slow -b stock -pairs 7 -- MODE=open RATE=500").expect(0, want)
+			l.running, l.records = true, nil
+			var sweep struct{ CSV string }
+			if err := json.Unmarshal([]byte(l.sweep("run -product slow -rates 400,500 -repeats 1 -format json").expect(0, want).stdout), &sweep); err != nil {
+				t.Fatal(err)
+			}
+			l.page().expect(0, "slow at 500/s: p50 "+c.bound+"500 µs", "run ., 500/s: p50 "+c.bound+"500 µs")
+			if html, _ := os.ReadFile(l.path("page.html")); !strings.Contains(string(html), `data-f="`+c.sign+"500,") {
+				t.Errorf("the slider lacks %s500", c.sign)
+			}
+			for _, path := range l.records { // the CSV file must suffice
+				if err := os.Remove(path); err != nil {
+					t.Fatal(err)
+				}
+			}
+			l.sweep("zone "+sweep.CSV).expect(0, want)
+			l.sweep("zone -format md "+sweep.CSV).expect(0, `\| `+c.bound+"500 / "+c.bound+"500 us")
+			compared := l.sweep("compare " + sweep.CSV + " " + sweep.CSV).expect(0)
+			l.text(compared.stdout+compared.stderr, nil).expect(0, want)
+			l.records = []string{strings.Replace(sweep.CSV, "ROOT", l.root, 1)}
+			l.page().expect(0, `\d `+c.bound+"500 µs "+c.bound+"500 µs")
+		})
+	}
+
 	t.Run("failover and CPU", func(t *testing.T) {
 		l := newLab(t)
 		l.edit = func(_ study.Job, run *record.Run) {

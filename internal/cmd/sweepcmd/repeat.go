@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 
+	"raftrig/internal/results/swept"
 	"raftrig/internal/study"
 	"raftrig/internal/study/comparison"
 	"raftrig/internal/text/cell"
@@ -111,6 +112,9 @@ func (s *repeats) Report() error {
 	fmt.Fprintln(s.out)
 	if err := cell.WriteTable(s.out, "text", rows); err != nil {
 		return err
+	}
+	if bounds := swept.Bounds(valid.Rows...); bounds != "" {
+		fmt.Fprintln(s.out, "bounds:", bounds)
 	}
 	return comparison.MissedSLO(s.subject.Results)
 }

@@ -12,10 +12,12 @@ import (
 	"strings"
 	"time"
 
+	"raftrig/internal/results/swept"
 	"raftrig/internal/study"
 	"raftrig/internal/text/cell"
 	"raftrig/record"
 	"raftrig/sweep/compare"
+	"raftrig/sweep/ladder"
 	"raftrig/sweep/stats"
 )
 
@@ -104,6 +106,8 @@ type abResult struct {
 	Invalid int `json:"invalid"`
 	// Cold counts the runs that were measured before JIT compilation had settled.
 	Cold int `json:"cold,omitempty"`
+	// Bounds lists each side's percentiles that are not exact.
+	Bounds []string `json:"bounds,omitempty"`
 	// Failures says which side's requests failed.
 	Failures []string `json:"failures,omitempty"`
 }
@@ -116,12 +120,19 @@ func (t *abTest) Report() (err error) {
 		return study.ErrUnreported
 	}
 	r := abResult{A: cmp.Or(t.a.Variant, "current build"), B: cmp.Or(t.b.Variant, "current build"), Failures: compare.Failures(t.runs)}
+	sides := map[bool][]ladder.Row{}
 	for _, run := range t.runs {
+		sides[run.B] = append(sides[run.B], run.Row)
 		if run.Invalid() != nil {
 			r.Invalid++
 		}
 		if run.Cold() {
 			r.Cold++
+		}
+	}
+	for _, side := range []string{"A", "B"} {
+		if bounds := swept.Bounds(sides[side == "B"]...); bounds != "" {
+			r.Bounds = append(r.Bounds, side+"'s latency is only a bound: "+bounds)
 		}
 	}
 	r.Differences, r.Pairs, _ = stats.Compare(t.runs, t.Alpha())
@@ -144,8 +155,8 @@ func (t *abTest) Report() (err error) {
 			err = errors.Join(err, cell.WriteTable(t.out, t.format, rows))
 			fmt.Fprintln(t.out)
 		}
-		for _, failure := range r.Failures {
-			fmt.Fprintf(t.out, "%s.\n", failure)
+		for _, note := range slices.Concat(r.Failures, r.Bounds) {
+			fmt.Fprintf(t.out, "%s.\n", note)
 		}
 		if r.Cold > 0 {
 			fmt.Fprintf(t.out, "%d of %d runs are cold: JIT compilation had not settled.\n", r.Cold, len(t.runs))

@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 
+	"raftrig/internal/results"
 	"raftrig/internal/study"
 	"raftrig/internal/study/modecheck"
 	"raftrig/internal/text/cell"
@@ -111,16 +112,12 @@ func (p *product) both(ours, published string) string {
 	return ours + " (" + published + ")"
 }
 
-// latency formats a percentile. One among unanswered requests is a lower bound.
+// latency formats a percentile, with a sign if it is a bound.
 func latency(run *record.Run, rank float64) string {
-	switch p, ok := run.Latency.Figure(rank); {
-	case !ok:
-		return "-"
-	case p.AtLeast:
-		return ">" + whole(p.US)
-	default:
-		return whole(p.US)
+	if v := results.Latency(rank, run); v.Known() {
+		return v.Sign() + whole(v.Median())
 	}
+	return "-"
 }
 
 func change(from, to float64) string {

@@ -1,0 +1,31 @@
+// Package swept gives the values of package results for the rows of sweeps, which need no records.
+package swept
+
+import (
+	"fmt"
+	"strings"
+
+	"raftrig/internal/results"
+	"raftrig/sweep/ladder"
+)
+
+// Latency is results.Latency for the ranks that rows have: 50, 99 and 99.9.
+func Latency(rank float64, all ...ladder.Row) results.Value {
+	least, most := results.AtLeast.Label(rank), results.AtMost.Label(rank)
+	return results.Pool(all, func(r ladder.Row) results.Sample {
+		s := results.Sample{US: map[float64]float64{50: r.P50US, 99: r.P99US, 99.9: r.P999US}[rank], Cold: r.Cold()}
+		s.AtLeast, s.AtMost = strings.Contains(r.Bounds, least), strings.Contains(r.Bounds, most)
+		return s
+	})
+}
+
+// Bounds lists the percentiles that are only bounds, as in "p50 at most 500 us".
+func Bounds(all ...ladder.Row) string {
+	var texts []string
+	for _, rank := range []float64{50, 99, 99.9} {
+		if v := Latency(rank, all...); v.Bound != results.Exact {
+			texts = append(texts, fmt.Sprintf("%s %s us", v.Label(rank), ladder.FormatUS(v.Median())))
+		}
+	}
+	return strings.Join(texts, ", ")
+}
