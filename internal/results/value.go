@@ -118,6 +118,14 @@ func Where[T any](all []T, keep func(T) bool) []T {
 	return slices.DeleteFunc(slices.Clone(all), func(x T) bool { return !keep(x) })
 }
 
+// Map returns what each item converts to, and nil for none.
+func Map[T, U any](all []T, convert func(T) U) (converted []U) {
+	for _, x := range all {
+		converted = append(converted, convert(x))
+	}
+	return converted
+}
+
 // Valid returns the VALID runs.
 func Valid(runs []*record.Run) []*record.Run {
 	return Where(runs, func(r *record.Run) bool { return r.Verdict.Valid })

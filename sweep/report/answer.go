@@ -9,9 +9,9 @@ import (
 	"strings"
 
 	"raftrig/internal/results"
+	"raftrig/internal/results/figures"
 	"raftrig/internal/results/rank"
 	loadreport "raftrig/loadgen/report"
-	"raftrig/sweep/ladder"
 )
 
 // ranks that an SLO may be of, and limits in microseconds: the positions of the slider.
@@ -148,10 +148,7 @@ func (s *series) carries(rank, limit float64) (rate int64, a answer) {
 }
 
 // tidyRate has three digits of a rate.
-func tidyRate(rate int64) string {
-	unit := math.Pow(10, max(0, math.Floor(math.Log10(float64(rate)))-2))
-	return ladder.FormatRate(int64(math.Round(float64(rate)/unit) * unit))
-}
+func tidyRate(rate int64) string { return figures.RoundedRate(float64(rate), 3) }
 
 var plural = loadreport.Plural
 
@@ -210,10 +207,7 @@ func (g *group) Strips(at int) (all []strip) {
 		}
 		st := strip{series: s, answer: a, Ticks: g.rateTicks()}
 		for _, one := range s.runs {
-			var figures []string
-			for _, rank := range ranks {
-				figures = append(figures, one.figure(rank))
-			}
+			figures := results.Map(ranks, one.figure)
 			class := "unknown"
 			if met, known := met(figures[firstRank], limits[at]); known && met {
 				class = "met"

@@ -5,6 +5,7 @@ import (
 	"html/template"
 	"slices"
 
+	"raftrig/internal/results"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
 )
@@ -44,12 +45,7 @@ func (r *Report) Knees() (all []knee) {
 			if !slices.ContainsFunc(s.runs, func(x *run) bool { return !x.endedEarly() }) {
 				continue
 			}
-			var confirmed []*rateRow
-			for _, row := range r.Rates {
-				if row.Group == g && row.Label == s.Label && row.Rate > 0 {
-					confirmed = append(confirmed, row)
-				}
-			}
+			confirmed := results.Where(r.Rates, func(row *rateRow) bool { return row.Group == g && row.Label == s.Label && row.Rate > 0 })
 			all = append(all, knee{s, template.HTML(s.kneeChart(g.axes, confirmed).svg("knee", narrow, 0, ""))})
 		}
 	}

@@ -94,10 +94,7 @@ func newestRate(builds [][]*run, violated map[string]bool) *rateRow {
 	for i, runs := range builds {
 		runs = slices.Clone(runs)
 		slices.SortStableFunc(runs, func(a, b *run) int { return a.Rec.Started.Compare(b.Rec.Started) })
-		var trials []search.Trial
-		for _, x := range runs {
-			trials = append(trials, search.Classify(x.Rec))
-		}
+		trials := results.Map(records(runs), search.Classify)
 		row := &rateRow{run: builds[i][0], Confirmed: search.Confirm(trials, search.MinWindow)}
 		if i == 0 {
 			unconfirmed.LowestFailed, unconfirmed.Note = row.LowestFailed, candidate(trials)
@@ -163,11 +160,6 @@ func (row *rateRow) Client() string { return row.class().Load() }
 
 // Mixed reports whether the rows at which the page opens differ in their load.
 func (r *Report) Mixed() bool {
-	clients := map[string]bool{}
-	for _, row := range r.Rates {
-		if !strings.HasSuffix(string(row.Tags), " hidden") {
-			clients[row.Client()] = true
-		}
-	}
-	return len(clients) > 1
+	shown := results.Where(r.Rates, func(row *rateRow) bool { return !strings.HasSuffix(string(row.Tags), " hidden") })
+	return len(rank.GroupBy(shown, (*rateRow).Client)) > 1
 }

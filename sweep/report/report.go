@@ -8,7 +8,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/sha256"
-	_ "embed"
+	"embed"
 	"encoding/base64"
 	"fmt"
 	"html/template"
@@ -175,17 +175,11 @@ func (r *Report) Apart() []*run {
 func (r *Report) Sound() int { return len(where(r.Runs, (*run).sound)) }
 
 // Own are the runs that have been judged.
-func (r *Report) Own() []*run {
-	return slices.DeleteFunc(slices.Clone(r.Runs), func(one *run) bool { return !one.Judged() })
-}
+func (r *Report) Own() []*run { return where(r.Runs, (*run).Judged) }
 
 // Products of these, by name.
 func (r *Report) Products() (names []string) {
-	for _, one := range r.Own() {
-		names = append(names, one.Product)
-	}
-	slices.Sort(names)
-	return slices.Compact(names)
+	return results.Map(byProduct(r.Own()), func(runs []*run) string { return runs[0].Product })
 }
 
 // Answers by series, for the page's script.
@@ -216,20 +210,14 @@ func (r *Report) First() map[string]any {
 	return map[string]any{"Rank": firstRank, "Limit": at, "Last": len(limits) - 1, "Text": tickUS(limits[at])}
 }
 
-//go:embed page.html
-var pageHTML string
-
-//go:embed run.html
-var runHTML string
+//go:embed *.html
+var templates embed.FS
 
 //go:embed chart.css
 var chartCSS string
 
 //go:embed page.css
 var pageCSS string
-
-//go:embed board.html
-var boardHTML string
 
 //go:embed board.css
 var boardCSS string
@@ -253,7 +241,7 @@ var pages = template.Must(template.New("page").Funcs(template.FuncMap{
 	"latency": func(v results.Value) string { return v.Format(formatUS) },
 	// A bar begins where the axis does.
 	"width": func(at float64) float64 { return max(0, at-2) },
-}).Parse(pageHTML + boardHTML + runHTML))
+}).ParseFS(templates, "*.html"))
 
 func execute(name string, data any) ([]byte, error) {
 	var b bytes.Buffer

@@ -2,22 +2,38 @@ package report
 
 import (
 	"fmt"
+	"html/template"
 
 	"raftrig/internal/results"
 )
 
-// entry is one figure in a board.
-type entry struct {
-	// Text is the median, or why there is none. Spread describes the repeats.
-	Text, Spread string
+// tableRow is a row of a board or of a table.
+type tableRow struct {
+	Product, Colour string
+	// Version may go on to name the setup, which Tip describes in full.
+	Version, Tip string
+	Cells        []*cell
+	Notes        []string
+	Tags         template.HTMLAttr
+}
+
+func columnOf(rows []*tableRow, i int) []*cell {
+	return results.Map(rows, func(row *tableRow) *cell { return row.Cells[i] })
+}
+
+// cell is one figure in a row.
+type cell struct {
+	// Text is the median, or why there is none. More is a second line, such as the range of the repeats.
+	Text, More string
 	results.Score
+	Bar float64 // percent; 0 for none
 	// from is the newest of its runs, and notes qualify it.
 	from  *run
 	notes []string
 }
 
 // Standing is the place in words: "best", "tied best", "3rd", "tied 4th".
-func (e *entry) Standing() string {
+func (e *cell) Standing() string {
 	word := "best"
 	if e.Place > 1 {
 		suffix := "th"
@@ -33,7 +49,7 @@ func (e *entry) Standing() string {
 }
 
 // Shade is the class that tints the entry by its distance from the best.
-func (e *entry) Shade() string {
+func (e *cell) Shade() string {
 	switch {
 	case e.Place == 0:
 		return ""

@@ -35,10 +35,10 @@ func TestRank(t *testing.T) {
 		"alone":                    {latency, "10 none", "-; -"},
 		"a column without ranking": {results.Scoring{}, "10 20", "-; -"},
 	} {
-		var entries []*entry
+		var entries []*cell
 		var scores []*results.Score
 		for word := range strings.FieldsSeq(c.entries) {
-			e := new(entry)
+			e := new(cell)
 			e.Bound, e.Cold = map[byte]results.Bound{'>': results.AtLeast, '<': results.AtMost}[word[0]], word[0] == '*'
 			e.FloorUS = float64(strings.Count(word, "@"))
 			for text := range strings.SplitSeq(strings.TrimLeft(word, "<>@*"), ",") {
@@ -60,7 +60,7 @@ func TestRank(t *testing.T) {
 		}
 	}
 	for place, want := range map[int]string{11: "11th", 12: "12th", 21: "21st"} {
-		if got := (&entry{Score: results.Score{Place: place}}).Standing(); got != want {
+		if got := (&cell{Score: results.Score{Place: place}}).Standing(); got != want {
 			t.Errorf("%s, want %s", got, want)
 		}
 	}

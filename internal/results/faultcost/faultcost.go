@@ -84,10 +84,7 @@ func Read(files []string) ([]*Product, error) {
 			if err != nil {
 				return nil, err
 			}
-			paths = nil
-			for _, row := range l.Rows {
-				paths = append(paths, row.RecordPath())
-			}
+			paths = results.Map(l.Rows, ladder.Row.RecordPath)
 		}
 		for _, path := range paths {
 			run, err := record.Read(path)

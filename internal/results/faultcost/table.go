@@ -54,20 +54,11 @@ func (c Cost) elected() string {
 }
 
 // outages are all of them.
-func (c Cost) outages() string {
-	var all []string
-	for _, v := range c.OutageS {
-		all = append(all, seconds(v))
-	}
-	return strings.Join(all, " ")
-}
+func (c Cost) outages() string { return strings.Join(results.Map(c.OutageS, seconds), " ") }
 
 // worst outage; a lower bound where the end was not seen.
 func (c Cost) worst() string {
-	if c.Open {
-		return ">= " + seconds(slices.Max(c.OutageS))
-	}
-	return seconds(slices.Max(c.OutageS))
+	return record.Percentile{AtLeast: c.Open}.Bound() + seconds(slices.Max(c.OutageS))
 }
 
 // Print writes the tables as text, md, csv or json. It fails if a run found a safety
@@ -259,19 +250,16 @@ func csvRows(all []*Product) [][]string {
 	rows := [][]string{{"product", "rate", "nodes", "durable", "election_timeout_s", "runs", "violated", "invalid", "fault", "made",
 		"outage_s", "outage_worst_s", "lost_s", "recovered_s", "back_s", "caught_up_s", "outages_s", "elected_s", "elections", "unrecovered"}}
 	rows[0] = slices.Concat(rows[0], catchUpCSV, mediansCSV)
+	middles := func(all ...[]float64) []string {
+		return results.Map(all, func(v []float64) string { return strings.TrimPrefix(middle(v), "-") })
+	}
 	for _, d := range all {
 		for _, c := range d.Faults {
 			row := []string{d.Product, fmt.Sprint(d.Rate), fmt.Sprint(d.Nodes), d.Durable, fmt.Sprint(d.TimeS), fmt.Sprint(d.Runs),
 				fmt.Sprint(len(d.Violated)), fmt.Sprint(len(d.Invalid)), c.Fault, fmt.Sprint(len(c.OutageS))}
-			for _, v := range [][]float64{c.OutageS, c.OutageS[max(0, len(c.OutageS)-1):], c.LostS, c.RecoveredS, c.BackS, c.CaughtUpS} {
-				row = append(row, strings.TrimPrefix(middle(v), "-"))
-			}
-			row = append(row, c.outages(), strings.TrimPrefix(middle(c.ElectedS), "-"), fmt.Sprint(len(c.ElectedS)), fmt.Sprint(len(d.Unrecovered)))
-			for _, v := range c.columns() {
-				row = append(row, strings.TrimPrefix(middle(v), "-"))
-			}
-			rows = append(rows, append(row, flag(c.P99AtLeast),
-				strings.TrimPrefix(middle(c.P50BeforeMS), "-"), strings.TrimPrefix(middle(c.P50DuringMS), "-"), flag(c.P50AtLeast)))
+			rows = append(rows, slices.Concat(row, middles(c.OutageS, c.OutageS[max(0, len(c.OutageS)-1):], c.LostS, c.RecoveredS, c.BackS, c.CaughtUpS),
+				[]string{c.outages()}, middles(c.ElectedS), []string{fmt.Sprint(len(c.ElectedS)), fmt.Sprint(len(d.Unrecovered))},
+				middles(c.columns()...), []string{flag(c.P99AtLeast)}, middles(c.P50BeforeMS, c.P50DuringMS), []string{flag(c.P50AtLeast)}))
 		}
 	}
 	return rows

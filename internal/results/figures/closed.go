@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"raftrig/internal/results"
+	"raftrig/loadgen/report"
 	"raftrig/record"
 	"raftrig/sweep/zone"
 )
@@ -82,7 +83,7 @@ func (a ClosedRuns) cpu() string {
 func (a ClosedRuns) Describe() string {
 	text := a.String()
 	if a.Conns > 0 {
-		text += " on " + connections(a.Conns)
+		text += " on " + report.Plural(a.Conns, "connection")
 	}
 	if len(a.LeaderUS) > 0 {
 		text += "; CPU per request (leader, follower) " + a.cpu()
@@ -91,13 +92,6 @@ func (a ClosedRuns) Describe() string {
 		text += ": " + a.Unsupported
 	}
 	return text
-}
-
-func connections(n int) string {
-	if n == 1 {
-		return "1 connection"
-	}
-	return fmt.Sprintf("%d connections", n)
 }
 
 // ThroughputResult holds one profile's closed-loop runs, with the log in memory and with

@@ -130,7 +130,10 @@ func (r CrashResult) Failover() string {
 }
 
 // ShortRate formats a rate with two significant digits.
-func ShortRate(rate float64) string {
-	unit := math.Pow(10, math.Floor(math.Log10(max(rate, 10)))-1)
+func ShortRate(rate float64) string { return RoundedRate(rate, 2) }
+
+// RoundedRate formats a rate with that many significant digits.
+func RoundedRate(rate, digits float64) string {
+	unit := math.Pow(10, max(0, math.Floor(math.Log10(rate))+1-digits))
 	return ladder.FormatRate(int64(math.Round(rate/unit) * unit))
 }

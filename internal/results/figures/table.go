@@ -11,6 +11,7 @@ import (
 
 	"raftrig/internal/results/rank"
 	"raftrig/internal/text/cell"
+	"raftrig/loadgen/report"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
 	"raftrig/sweep/search"
@@ -162,7 +163,7 @@ func (k *Product) throughputRows() (rows [][]string) {
 // shape corrects a column's header for a client that does not use one connection.
 func (a ClosedRuns) shape() string {
 	if a.Conns > 1 {
-		return " on " + connections(a.Conns)
+		return " on " + report.Plural(a.Conns, "connection")
 	}
 	return ""
 }

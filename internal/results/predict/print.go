@@ -218,13 +218,10 @@ func latencyText(ms float64, none string) string {
 }
 
 func ceilingText(rate float64, atLeast bool) string {
-	switch {
-	case rate == 0:
+	if rate == 0 {
 		return "-"
-	case atLeast:
-		return "at least " + perSecond(rate)
 	}
-	return perSecond(rate)
+	return results.AtLeast.If(atLeast).Mark(perSecond(rate))
 }
 
 func digits(v float64) string { return strconv.FormatFloat(significant(v, 3), 'f', -1, 64) }

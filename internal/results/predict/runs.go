@@ -242,11 +242,5 @@ func groups(runs []run, key func(run) Point) [][]run {
 
 // median is that of the positive values, and 0 if there are none.
 func median[T any](all []T, value func(T) float64) float64 {
-	var values []float64
-	for _, x := range all {
-		if v := value(x); v > 0 {
-			values = append(values, v)
-		}
-	}
-	return zone.Median(values)
+	return zone.Median(results.Where(results.Map(all, value), func(v float64) bool { return v > 0 }))
 }

@@ -23,9 +23,7 @@ func (c *Strategy) print(format string) error {
 	for _, p := range c.products {
 		lines := p.summary(c.SLO)
 		if format == "md" {
-			for i := range lines {
-				lines[i] = cell.Markdown(lines[i])
-			}
+			lines = results.Map(lines, cell.Markdown)
 			lines[len(lines)-1] += "\n"
 		}
 		fmt.Fprintln(c.Out, strings.Join(lines, "\n"+indent))
@@ -65,12 +63,10 @@ func (p *product) summary(slo record.SLO) []string {
 	lines := []string{p.Product + ":"}
 	add := func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }
 	if r := p.Confirmed; r != nil {
-		bound := ""
 		if r.AtLeast != "" {
-			bound = "at least "
 			add("this is a lower bound: %s", r.AtLeast)
 		}
-		lines[0] = fmt.Sprintf("%s sustains %s%s req/s at %s: %s", p.Product, bound, ladder.FormatRate(r.Rate), slo, r.Evidence())
+		lines[0] = fmt.Sprintf("%s sustains %s req/s at %s: %s", p.Product, results.AtLeast.If(r.AtLeast != "").Mark(ladder.FormatRate(r.Rate)), slo, r.Evidence())
 		if failed := ladder.FormatRate(r.LowestFailed); r.LowestFailed > r.Rate {
 			add("lowest rate that failed: %s req/s", failed)
 		} else if r.LowestFailed > 0 {

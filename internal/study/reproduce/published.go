@@ -31,7 +31,13 @@ const (
 var Products = []string{"braft", "openraft", "aeron"}
 
 // figures of one published run.
-type figures struct{ rate, p50, p99, p9999, max float64 }
+type figures struct {
+	Achieved float64 `json:"achieved,omitempty"`
+	P50US    float64 `json:"p50_us,omitempty"`
+	P99US    float64 `json:"p99_us,omitempty"`
+	P9999US  float64 `json:"p99_99_us,omitempty"`
+	MaxUS    float64 `json:"max_us,omitempty"`
+}
 
 // reference is how one product was measured, and with which results.
 type reference struct {
@@ -66,33 +72,33 @@ var references = map[string]reference{
 		burst: largeBurst, inflight: func(int64) int64 { return 2000 },
 		twiceFrom: 100_000, twiceTo: 160_000, stallRate: 1000,
 
-		closed:      figures{rate: 94_560, p50: 1016, p99: 1913, p9999: 2539, max: 3211},
-		agreeClosed: figures{rate: 35_473, p50: 745},
-		agreeOpen:   figures{rate: 35_451, p50: 804},
-		stall:       figures{rate: 1000, max: 614_000},
+		closed:      figures{Achieved: 94_560, P50US: 1016, P99US: 1913, P9999US: 2539, MaxUS: 3211},
+		agreeClosed: figures{Achieved: 35_473, P50US: 745},
+		agreeOpen:   figures{Achieved: 35_451, P50US: 804},
+		stall:       figures{Achieved: 1000, MaxUS: 614_000},
 		bursts: []burstPair{
-			{10_000, figures{p50: 476, p99: 534}, figures{p50: 620, p99: 918}},
-			{100_000, figures{p50: 1613}, figures{p50: 1210}},
+			{10_000, figures{P50US: 476, P99US: 534}, figures{P50US: 620, P99US: 918}},
+			{100_000, figures{P50US: 1613}, figures{P50US: 1210}},
 		},
 	},
 	"openraft": {
 		burst: 1, inflight: func(int64) int64 { return 400 }, stallRate: 1000,
 
-		closed:      figures{rate: 69_360, p50: 1350, p99: 2932, p9999: 4427, max: 5115},
-		agreeClosed: figures{rate: 27_949, p50: 986},
-		agreeOpen:   figures{rate: 27_926, p50: 1005},
-		stall:       figures{rate: 999, max: 532_000},
-		bursts:      []burstPair{{100_000, figures{p50: 1320}, figures{p50: 1358}}},
+		closed:      figures{Achieved: 69_360, P50US: 1350, P99US: 2932, P9999US: 4427, MaxUS: 5115},
+		agreeClosed: figures{Achieved: 27_949, P50US: 986},
+		agreeOpen:   figures{Achieved: 27_926, P50US: 1005},
+		stall:       figures{Achieved: 999, MaxUS: 532_000},
+		bursts:      []burstPair{{100_000, figures{P50US: 1320}, figures{P50US: 1358}}},
 	},
 	"aeron": {
 		options: []string{"APPOINTED_LEADER=1"}, spins: true,
 		burst: largeBurst, inflight: func(rate int64) int64 { return max(1000, rate/10) }, stallRate: 200,
 
-		closed:      figures{rate: 186_755, p50: 534, p99: 659, p9999: 1005, max: 3241},
-		agreeClosed: figures{rate: 56_840, p50: 491},
-		agreeOpen:   figures{rate: 56_839, p50: 559},
-		stall:       figures{rate: 201, max: 521_000},
-		bursts:      []burstPair{{100_000, figures{p50: 2613, p99: 13_901}, figures{p50: 490, p99: 600}}},
+		closed:      figures{Achieved: 186_755, P50US: 534, P99US: 659, P9999US: 1005, MaxUS: 3241},
+		agreeClosed: figures{Achieved: 56_840, P50US: 491},
+		agreeOpen:   figures{Achieved: 56_839, P50US: 559},
+		stall:       figures{Achieved: 201, MaxUS: 521_000},
+		bursts:      []burstPair{{100_000, figures{P50US: 2613, P99US: 13_901}, figures{P50US: 490, P99US: 600}}},
 	},
 }
 

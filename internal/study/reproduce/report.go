@@ -112,10 +112,10 @@ func (p *product) both(ours, published string) string {
 	return ours + " (" + published + ")"
 }
 
-// latency formats a percentile, with a sign if it is a bound.
+// latency formats a percentile. One among unanswered requests is a lower bound.
 func latency(run *record.Run, rank float64) string {
 	if v := results.Latency(rank, run); v.Known() {
-		return v.Sign() + whole(v.Median())
+		return v.If(v.Bound == results.AtLeast).Sign() + whole(v.Median())
 	}
 	return "-"
 }
@@ -225,8 +225,8 @@ func (s *Study) closedTable() Table {
 	for _, p := range s.products {
 		if r, ok := p.results[closedStep]; ok {
 			was := p.ref.closed
-			t.Rows = append(t.Rows, []string{p.Name, beside(whole(r.Throughput()), was.rate), beside(latency(r.Run, 50), was.p50), beside(latency(r.Run, 99), was.p99),
-				beside(latency(r.Run, 99.99), was.p9999), beside(whole(modecheck.LargestUS(r.Run)), was.max), remarks(r)})
+			t.Rows = append(t.Rows, []string{p.Name, beside(whole(r.Throughput()), was.Achieved), beside(latency(r.Run, 50), was.P50US), beside(latency(r.Run, 99), was.P99US),
+				beside(latency(r.Run, 99.99), was.P9999US), beside(whole(modecheck.LargestUS(r.Run)), was.MaxUS), remarks(r)})
 		}
 	}
 	return t
@@ -238,7 +238,7 @@ func (s *Study) burstTable() Table {
 		add := func(rate int64, burst int, was figures) {
 			if r, ok := p.results[burstStep(rate, burst)]; ok {
 				t.Rows = append(t.Rows, []string{p.Name, p.both(ladder.FormatRate(r.Knobs.Rate), ladder.FormatRate(rate)), fmt.Sprint(burst),
-					beside(latency(r.Run, 50), was.p50), beside(latency(r.Run, 99), was.p99), remarks(r)})
+					beside(latency(r.Run, 50), was.P50US), beside(latency(r.Run, 99), was.P99US), remarks(r)})
 			}
 		}
 		for _, pair := range p.ref.bursts {
@@ -270,8 +270,8 @@ func (s *Study) agreeTable() Table {
 		}
 		lag, _ := open.Lag.At(50)
 		a, b := p.ref.agreeClosed, p.ref.agreeOpen
-		t.Rows = append(t.Rows, []string{p.Name, beside(whole(closed.Throughput()), a.rate), beside(latency(closed.Run, 50), a.p50), beside(latency(open.Run, 50), b.p50),
-			p.both(delta, change(a.p50, b.p50)), whole(lag.US), p.both(within, "yes"), remarks(closed, open)})
+		t.Rows = append(t.Rows, []string{p.Name, beside(whole(closed.Throughput()), a.Achieved), beside(latency(closed.Run, 50), a.P50US), beside(latency(open.Run, 50), b.P50US),
+			p.both(delta, change(a.P50US, b.P50US)), whole(lag.US), p.both(within, "yes"), remarks(closed, open)})
 	}
 	return t
 }
@@ -297,7 +297,7 @@ func (s *Study) stallTable() Table {
 			}
 			return fmt.Sprint(slices.MinFunc(around, func(a, b record.Second) int { return cmp.Compare(a.Sent, b.Sent) }).Sent)
 		}
-		row := []string{p.Name, beside(lowest(open), p.ref.stall.rate), beside(whole(modecheck.LargestUS(open.Run)), p.ref.stall.max), lowest(closed)}
+		row := []string{p.Name, beside(lowest(open), p.ref.stall.Achieved), beside(whole(modecheck.LargestUS(open.Run)), p.ref.stall.MaxUS), lowest(closed)}
 		t.Rows = append(t.Rows, append(row, p.both(passed, "yes")))
 		if open.PausedS > 0 && closed.PausedS > 0 {
 			t.Notes = append(t.Notes, fmt.Sprintf("%s: the pause lasted %.0f ms in the open loop and %.0f ms in the closed loop", p.Name, 1e3*open.PausedS, 1e3*closed.PausedS))

@@ -17,10 +17,7 @@ import (
 
 // Report implements study.Strategy.
 func (y *Strategy) Report() error {
-	var products []Result
-	for _, s := range y.subjects {
-		products = append(products, resultOf(s))
-	}
+	products := results.Map(y.subjects, resultOf)
 	if y.Format == "json" {
 		return cell.WriteJSON(y.Out, products)
 	}
@@ -184,10 +181,7 @@ func rejections(products []Result) (sentences []string) {
 }
 
 func names(products []Result) string {
-	var all []string
-	for _, r := range products {
-		all = append(all, r.Product)
-	}
+	all := results.Map(products, func(r Result) string { return r.Product })
 	if n := len(all) - 1; n > 0 {
 		return strings.Join(all[:n], ", ") + " and " + all[n]
 	}
