@@ -215,6 +215,7 @@ func TestBrowserMedia(t *testing.T) {
 			r.Schema, r.Started = record.Schema, time.Unix(int64(i), 0)
 		}), with(syntheticRun("hashiraft-with-a-name-that-is-rather-long", rate, 11000, uint64(10+i)), func(r *record.Run) {
 			r.Cluster.Durable, r.Knobs.Conns = record.Synced, 100+i
+			r.Hosts = []record.HostShare{{Cores: 2}} // "at most" widens its cells
 			for i := range r.Cluster.Nodes {
 				r.Cluster.Nodes[i].Cost = &record.Cost{CPUS: 1, MemoryBytes: 50e6, SentBytes: 1e9}
 			}
@@ -223,7 +224,13 @@ func TestBrowserMedia(t *testing.T) {
 	figures := t.TempDir()
 	for _, preset := range conditions.Presets[1:] {
 		for i := range 11 {
-			writeRuns(t, figures, comparisonOf(fmt.Sprint("a-long-library-", i), preset, 1, 3e3*float64(1+i))...)
+			runs := comparisonOf(fmt.Sprint("a-long-library-", i), preset, 1, 3e3*float64(1+i))
+			for _, r := range runs {
+				if i == 5 {
+					r.Hosts = []record.HostShare{{Cores: 2}}
+				}
+			}
+			writeRuns(t, figures, runs...)
 		}
 	}
 	writeFits(t, figures, testFits())
