@@ -260,52 +260,6 @@ func (r *Rig) Extend(ctx context.Context) error {
 	return errors.Join(err, r.tellLeft(ctx, h, key))
 }
 
-// leave the fleet that .env names, for what follows makes it untrue: the records that only
-// the client's host has come home before. Where that does not answer and will be lost, it
-// asks.
-func (r *Rig) leave(ctx context.Context, lost bool) error {
-	text, err := os.ReadFile(r.env())
-	if err != nil || !strings.HasPrefix(string(text), envMark) {
-		return r.removeEnv() // nobody has used a fleet by it since it was left
-	}
-	inv, err := fleet.Load(r.env())
-	var f *fleet.Fleet
-	if err == nil {
-		f, err = fleet.Open(inv, r.root(), "run/deploy")
-	}
-	if err == nil {
-		defer f.Disconnect(context.WithoutCancel(ctx))
-		_, err = f.Only(0).Push(ctx, nil) // an older bin/fleet there would not understand
-	}
-	if ctx.Err() != nil { // with .env it can be done again
-		return errors.New("interrupted")
-	}
-	if err != nil {
-		fmt.Fprintf(r.Stderr, "deploy: records on the client's host could not be fetched: %v\n", err)
-		if lost {
-			if err := r.agree(ctx, "continue without them?"); err != nil {
-				return err
-			}
-		}
-		return r.removeEnv()
-	}
-	stranded, unfinished := f.PullStranded(ctx) // a run that lost its connection may still be writing
-	got, err := f.Pull(ctx, []string{"results"})
-	for _, file := range append(stranded, got...) {
-		fmt.Fprintln(r.Stdout, "fetched:", file)
-	}
-	if err != nil {
-		return fmt.Errorf("nothing was changed, because records on the client's host would be lost: %w; remove .env to discard them", err)
-	}
-	if unfinished != nil && lost {
-		fmt.Fprintf(r.Stderr, "deploy: %v\n", unfinished)
-		if err := r.agree(ctx, "continue without that record?"); err != nil {
-			return err
-		}
-	}
-	return r.removeEnv()
-}
-
 // arguments are those of terraform plan that the settings ask for.
 func (r *Rig) arguments(public string) []string {
 	args := []string{"-var-file=" + r.Topology + ".tfvars", fmt.Sprintf("-var=nodes=%d", r.Nodes), fmt.Sprintf("-var=clients=%d", r.Clients),

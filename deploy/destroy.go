@@ -70,10 +70,13 @@ func (r *Rig) destroy(ctx context.Context, st *state) error {
 	if err != nil {
 		return err
 	}
-	if !r.envNamesOthers(hosts) {
-		if err := r.leave(ctx, true); err != nil {
-			return err
-		}
+	if r.envNamesOthers(hosts) {
+		err = r.fetchStranded(ctx)
+	} else {
+		err = r.leave(ctx, true)
+	}
+	if err != nil {
+		return err
 	}
 	// Terraform wants the variables that have no default; nothing is made of them.
 	err = r.apply(ctx, "-destroy", "-var-file="+MultiAZ+".tfvars", "-var=nodes=3", "-var=clients=1",

@@ -42,10 +42,11 @@ type findings struct {
 
 // approve does all that precedes spending: the checks, then the questions, then a long build.
 func (r *Rig) approve(ctx context.Context, p *plan, file string, h *hosts, key string) error {
-	if !p.createsHosts() && len(p.losses()) == 0 {
-		return nil
+	found := findings{hosts: fleet.Platform{Arch: h.arch}}
+	var err error
+	if p.createsHosts() || len(p.losses()) > 0 {
+		found, err = r.preflight(ctx, file, h, key)
 	}
-	found, err := r.preflight(ctx, file, h, key)
 	switch {
 	case err != nil:
 	case len(p.losses()) > 0:

@@ -191,6 +191,9 @@ func TestPreflight(t *testing.T) {
 	if fmt.Sprint(d.compiled) != "[riscv64]" {
 		t.Errorf("cross-compiled for %v", d.compiled)
 	}
+	if err := r.approve(t.Context(), &plan{}, "", &hosts{arch: "riscv64"}, d.key); err != nil || len(d.compiled) != 2 {
+		t.Errorf("a resumed deploy must update bin/fleet: %v, %v", d.compiled, err)
+	}
 }
 
 func TestReleasedStateKeepsItsValues(t *testing.T) {

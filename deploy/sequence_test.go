@@ -62,15 +62,11 @@ func TestSequence(t *testing.T) {
 		}
 		return c
 	}
-	cutRun := func() {
+	cutRun := func() (restore func()) {
 		c := longRun()
-		restore := h.cut(l.t, l.on(l.t))
+		restore = h.cut(l.t, l.on(l.t))
 		c.fails(`pull`, `the deadline is \d+-\d+-\d+ \d+:\d+ UTC`)
-		l.until("the hosts stop the run by themselves", func() bool { return len(h.processes(product)) == 0 })
-		if left := stranded(); len(left) != 1 {
-			l.t.Fatalf("the cut stranded %v", left)
-		}
-		restore()
+		return restore
 	}
 
 	l.step(t, "interrupted deploy", func(t *testing.T) {
@@ -110,7 +106,13 @@ func TestSequence(t *testing.T) {
 		c.wait()
 		nothingLeft()
 	})
-	l.step(t, "ssh cut", func(t *testing.T) { cutRun() })
+	l.step(t, "ssh cut", func(t *testing.T) {
+		defer cutRun()()
+		l.until("the hosts stop the run by themselves", func() bool { return len(h.processes(product)) == 0 })
+		if left := stranded(); len(left) != 1 {
+			t.Fatalf("the cut stranded %v", left)
+		}
+	})
 	l.step(t, "client", func(t *testing.T) {
 		runs++
 		l.start(client).wait() // this host cannot sustain the rate, so the run may be INVALID
@@ -144,7 +146,13 @@ func TestSequence(t *testing.T) {
 			t.Error(".env has no NODE_RTT")
 		}
 	})
-	l.step(t, "ssh cut before destroy", func(t *testing.T) { cutRun() })
+	l.step(t, "ssh cut before destroy", func(t *testing.T) {
+		// The record is not written yet, and .env is gone, as after a failed deploy.
+		defer cutRun()()
+		if err := os.Remove(l.path(".env")); err != nil {
+			t.Fatal(err)
+		}
+	})
 	l.step(t, "interrupted destroy", func(t *testing.T) {
 		l.fail(t, fault{Action: "TerminateInstances", Hold: true})
 		c := inFolder("make destroy", answers...)

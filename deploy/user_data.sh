@@ -66,6 +66,7 @@ keep_shm() {
 packages() {
   local try
   export DEBIAN_FRONTEND=noninteractive
+  export NEEDRESTART_SUSPEND=1 # no service restarts while cloud-init runs this
   for try in 1 2 3 4 5; do
     if apt-get update -q &&
       apt-get install -y -q -o DPkg::Lock::Timeout=120 chrony ethtool iputils-ping mdadm rsync \
