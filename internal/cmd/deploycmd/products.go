@@ -1,6 +1,7 @@
 package deploycmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -64,16 +65,14 @@ func (b builder) obstacle(ctx context.Context, name string, here, hosts fleet.Pl
 		if filepath.IsAbs(server) {
 			root = ""
 		}
-		_, err := hosts.Select(root, server)
-		return err
+		return checkServer(hosts, root, server)
 	}
 	cmake, server := exists(p.Folder, "server/CMakeLists.txt"), "bin/"+name+"-server"
 	switch {
 	case !cmake && !exists(p.Folder, "server/Cargo.toml"): // Go is cross-compiled, and Java is portable
 		return nil
 	case exists(b.Root, server):
-		_, err := hosts.Select(b.Root, server)
-		return err
+		return checkServer(hosts, b.Root, server)
 	case cmake && b.setting("CMAKE_TOOLCHAIN_FILE") != "":
 		return fmt.Errorf("the target of CMAKE_TOOLCHAIN_FILE is unknown until the server is built: run make %s.build first", name)
 	case here.Arch != hosts.Arch:
@@ -99,7 +98,7 @@ func findLibraries(ctx context.Context, folder, prefix string) error {
 	if exit := (*exec.ExitError)(nil); errors.As(err, &exit) {
 		return fmt.Errorf("%.600s", strings.Join(strings.Fields(string(exit.Stderr)), " "))
 	}
-	return err
+	return cmp.Or(err, checkConfigured(dir))
 }
 
 // setting returns an option as a product's commands will see it.

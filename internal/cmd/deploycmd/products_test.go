@@ -1,6 +1,7 @@
 package deploycmd
 
 import (
+	"bytes"
 	"fmt"
 	"os"
 	"os/exec"
@@ -60,6 +61,14 @@ func TestObstacles(t *testing.T) {
 	expect("openraft", older, "<nil>")
 	add("path/cmake", `printf 'missing:\n  leveldb\n' >&2; exit 1`)
 	expect("braft", here, "missing: leveldb")
+	add("path/cmake", `printf 'X_LIBRARY:FILEPATH=/lib/%s\n' libbrpc.a libgflags.so libz.so >"$4/CMakeCache.txt"`)
+	expect("braft", here, "needs libgflags.so, which the hosts may lack")
+	if sh, _ := os.ReadFile("/bin/sh"); bytes.Contains(sh, []byte("libc.so.6")) {
+		if err := os.WriteFile(root+"/bin/braft-server", bytes.ReplaceAll(sh, []byte("libc.so.6"), []byte("libx.so.6")), 0o755); err != nil {
+			t.Fatal(err)
+		}
+		expect("braft", fleet.Platform{Arch: here.Arch}, "libx.so.6")
+	}
 	t.Setenv("BRAFT_SERVER", "absent")
 	expect("braft", here, "no such file")
 	t.Setenv("BRAFT_SERVER", "/bin/sh")
