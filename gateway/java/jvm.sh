@@ -24,7 +24,7 @@ done
 
 options=-XX:InitialRAMPercentage=8
 if [ "$cores" -lt 4 ]; then
-	options="$options -XX:+UseSerialGC -Djava.util.concurrent.ForkJoinPool.common.parallelism=2"
+	options="$options -Djava.util.concurrent.ForkJoinPool.common.parallelism=2"
 else
 	options="$options -XX:+UseG1GC"
 fi

@@ -26,7 +26,7 @@ import (
 var nodes = []string{"127.0.0.11", "127.0.0.12", "127.0.0.13"}
 
 // fastStart turns off the optimizing compiler, so that no run waits for it.
-const fastStart = "auto -XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=0.2 -Xms256m -Xmn96m"
+const fastStart = "auto -XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=0.2 -Xms256m -Xmn96m -XX:-UseG1GC -XX:+UseSerialGC"
 
 // library is a product of the checkout, with a root of its own for its nodes and results.
 type library struct {
