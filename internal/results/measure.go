@@ -68,6 +68,8 @@ const BusyLane = 0.95
 func LaneShare(c record.Client) float64 {
 	if c.Pace == "spin" {
 		return max(c.Rig.BusiestLaneShare, c.Rig.LaneBusyShare)
+	} else if c.Rig.CPUShare == 0 && c.Rig.LaneCPUShare == 1 { // not measured, as in a checkpoint
+		return c.Rig.BusiestLaneShare
 	}
 	return max(c.Rig.BusiestLaneShare, c.Rig.LaneCPUShare)
 }
