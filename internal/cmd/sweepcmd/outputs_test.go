@@ -66,7 +66,7 @@ func TestOutputsAgree(t *testing.T) {
 				run.Conditions, run.Hosts = &record.Conditions{RTTUS: []float64{400}}, []record.HostShare{{Cores: c.cores, Idle: 1 - 1.5/float64(c.cores)}}
 				run.Knobs.Arrival, run.Knobs.Pace = "poisson", map[bool]string{true: "park", false: "spin"}[c.pace == "park"]
 				if run.Knobs.Mode == "closed" { // a spinning lane has all of its core at any load
-					run.Rig.LaneCPUShare, run.Rig.LaneBusyShare = 1, map[string]float64{"spin": 0.99, "": 0.3}[c.pace]
+					run.Rig.CPUShare, run.Rig.LaneCPUShare, run.Rig.LaneBusyShare = 1, 1, map[string]float64{"spin": 0.99, "": 0.3}[c.pace]
 				}
 				runs = append(runs, run)
 			}
