@@ -26,7 +26,7 @@ func TestPageAgreesWithTables(t *testing.T) {
 		for _, b := range c.Boards {
 			for _, class := range b.Classes {
 				for _, row := range class.Rows {
-					for i, e := range row.Cells {
+					for i, e := range row.Entries {
 						k := strings.Join([]string{c.Name, b.Settings, row.Product, b.Columns[i].Head + " " + b.Columns[i].Load}, "; ")
 						number, _, _ := strings.Cut(e.Text, "\u00a0")
 						shown[k] = append(shown[k], number)

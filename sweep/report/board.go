@@ -46,8 +46,7 @@ type board struct {
 	Order   *boardColumn
 	Classes []boardClass
 
-	runs  []*run  // newest first
-	cells []*cell // of all rows
+	runs  []*run // newest first
 	place record.Identity
 	// p50 is the column at the main rate, and failover that of the crashes; nil if there is none.
 	p50, failover *boardColumn
@@ -58,7 +57,13 @@ type board struct {
 // boardClass has the rows that may be ranked together.
 type boardClass struct {
 	rank.Class
-	Rows []*tableRow
+	Rows []*boardRow
+}
+
+type boardRow struct {
+	Product, Version, Colour string
+	Entries                  []*entry // by column
+	Notes                    []string
 }
 
 func (r *run) hosts() string { return rank.Key(r.placeIn(record.SplitsHosts)) }
@@ -106,8 +111,17 @@ func (r *Report) compare() *comparison {
 
 func (b *board) published() bool { return b.runs[0].Published }
 
-// figures counts the cells that have a value.
-func (b *board) figures() int { return len(results.Where(b.cells, (*cell).Known)) }
+// figures counts the entries that have a value.
+func (b *board) figures() (n int) {
+	for _, class := range b.Classes {
+		for _, row := range class.Rows {
+			for _, e := range row.Entries {
+				n += min(1, len(e.Samples))
+			}
+		}
+	}
+	return n
+}
 
 // fill makes the rows, ranks each class on its own, and describes the result.
 func (b *board) fill(violated map[string]bool) {
@@ -115,22 +129,22 @@ func (b *board) fill(violated map[string]bool) {
 		class := boardClass{Class: runs[0].class()}
 		for _, runs := range byProduct(runs) {
 			if row := b.row(runs, violated); row != nil {
-				class.Rows, b.cells = append(class.Rows, row), append(b.cells, row.Cells...)
+				class.Rows = append(class.Rows, row)
 			}
 		}
 		if class.Rows == nil {
 			continue
 		}
 		for i, c := range b.Columns {
-			entries := results.Map(columnOf(class.Rows, i), func(e *cell) *results.Score { return &e.Score })
+			entries := results.Map(class.Rows, func(row *boardRow) *entry { return row.Entries[i] })
 			if class.Ranked() {
-				c.Rank(entries)
+				setPlaces(c.Scoring, entries)
 			}
-			c.Ranked = c.Ranked || slices.ContainsFunc(entries, func(e *results.Score) bool { return e.Place > 0 })
+			c.Ranked = c.Ranked || slices.ContainsFunc(entries, func(e *entry) bool { return e.Place > 0 })
 		}
 		if i := slices.Index(b.Columns, b.Order); i >= 0 { // rows without a place stay in alphabetical order, at the end
-			slices.SortStableFunc(class.Rows, func(x, y *tableRow) int {
-				e, f := x.Cells[i], y.Cells[i]
+			slices.SortStableFunc(class.Rows, func(x, y *boardRow) int {
+				e, f := x.Entries[i], y.Entries[i]
 				return cmp.Or(cmp.Compare(cmp.Or(e.Place, math.MaxInt), cmp.Or(f.Place, math.MaxInt)), cmp.Compare(e.Ratio, f.Ratio))
 			})
 		}
@@ -142,12 +156,12 @@ func (b *board) fill(violated map[string]bool) {
 }
 
 // row returns nil if the product has no run at the loads of the columns.
-func (b *board) row(runs []*run, violated map[string]bool) *tableRow {
-	row := &tableRow{Product: runs[0].Product, Colour: runs[0].Colour}
+func (b *board) row(runs []*run, violated map[string]bool) *boardRow {
+	row := &boardRow{Product: runs[0].Product, Colour: runs[0].Colour}
 	if violated[runs[0].build()] {
 		row.Version, row.Notes = runs[0].version(), []string{"safety violation: this build gets no figures"}
 		for range b.Columns {
-			row.Cells = append(row.Cells, &cell{Text: "-", from: runs[0]})
+			row.Entries = append(row.Entries, &entry{Text: "-", from: runs[0]})
 		}
 		return row
 	}
@@ -156,7 +170,7 @@ func (b *board) row(runs []*run, violated map[string]bool) *tableRow {
 	for _, c := range b.Columns {
 		e := c.entry(runs)
 		measured = measured || e != nil && c != b.failover
-		row.Cells = append(row.Cells, cmp.Or(e, &cell{Text: "not measured"}))
+		row.Entries = append(row.Entries, cmp.Or(e, &entry{Text: "not measured"}))
 		if e != nil && (row.Version == "" || row.Version == unknownVersion || c == b.p50) {
 			row.Version = e.from.version()
 		}
@@ -166,7 +180,7 @@ func (b *board) row(runs []*run, violated map[string]bool) *tableRow {
 	}
 	var notes []string
 	heads := map[string][]string{}
-	for i, e := range row.Cells {
+	for i, e := range row.Entries {
 		if e.from != nil {
 			e.noteIf(e.from.version() != row.Version, e.from.version())
 		}
@@ -198,12 +212,16 @@ func (b *board) describe() {
 	var days []string
 	var timed []*results.Score
 	floor := math.Inf(1)
-	for _, e := range b.cells {
-		if e.from != nil && e.from.When() != "" {
-			days = append(days, e.from.Started[:10])
-		}
-		if e.FloorUS > 0 {
-			timed, floor = append(timed, &e.Score), min(floor, e.FloorUS)
+	for _, class := range b.Classes {
+		for _, row := range class.Rows {
+			for _, e := range row.Entries {
+				if e.from != nil && e.from.When() != "" {
+					days = append(days, e.from.Started[:10])
+				}
+				if e.FloorUS > 0 {
+					timed, floor = append(timed, e.score()), min(floor, e.FloorUS)
+				}
+			}
 		}
 	}
 	if days != nil {
@@ -270,10 +288,20 @@ func (c *choice) nameSettings() {
 	}
 }
 
-// Selectors groups the choices by their source.
-func (c *comparison) Selectors() [][]*choice {
-	return rank.GroupBy(c.Choices, func(o *choice) string { return o.Source })
+// selector has the radio buttons of one source.
+type selector struct {
+	Source string
+	// Indexes are those of its choices.
+	Indexes []int
 }
 
-// Index is the value of a choice's radio button.
-func (c *comparison) Index(o *choice) int { return slices.Index(c.Choices, o) }
+// Selectors groups the choices by their source.
+func (c *comparison) Selectors() (all []selector) {
+	for i, o := range c.Choices {
+		if i == 0 || o.Source != c.Choices[i-1].Source {
+			all = append(all, selector{Source: o.Source})
+		}
+		all[len(all)-1].Indexes = append(all[len(all)-1].Indexes, i)
+	}
+	return all
+}

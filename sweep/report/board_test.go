@@ -77,7 +77,7 @@ func describe(b *board, head string) string {
 	for _, class := range b.Classes {
 		var rows []string
 		for _, row := range class.Rows {
-			e := row.Cells[column]
+			e := row.Entries[column]
 			if rows = append(rows, row.Product+" "+e.Text); e.Place > 0 {
 				rows[len(rows)-1] += " " + e.Standing()
 			}
@@ -167,10 +167,10 @@ func TestBoardsPoolNothingUnlike(t *testing.T) {
 	if got := []string{boards[1].Settings, boards[2].Settings}; !slices.Equal(got, []string{"tuned, synced, cores allowed 1", "stock, synced"}) {
 		t.Errorf("settings %q", got)
 	}
-	if row := boards[0].Classes[0].Rows[0]; row.Version != "v1.2.3" || row.Cells[1].More != "24 to 30, 3 of 4 runs" {
-		t.Errorf("version %q, spread %q", row.Version, row.Cells[1].More)
+	if row := boards[0].Classes[0].Rows[0]; row.Version != "v1.2.3" || row.Entries[1].Spread != "24 to 30, 3 of 4 runs" {
+		t.Errorf("version %q, spread %q", row.Version, row.Entries[1].Spread)
 	}
-	if rows := r.Failovers().Rows; len(rows) != 4 || slices.ContainsFunc(rows, func(row *tableRow) bool { return strings.Contains(string(row.Tags), "hidden") }) {
+	if rows := r.Failovers().Rows; len(rows) != 4 || slices.ContainsFunc(rows, func(row tableRow) bool { return strings.Contains(string(row.Tags), "hidden") }) {
 		t.Errorf("a selector hides failover times: %+v", rows)
 	}
 	for _, g := range r.Groups {

@@ -156,7 +156,14 @@ func (r *Report) Distributions() *overlay {
 		curves = append(curves, curve{look: look, colour: p.Colour, points: points[i][:n], pick: p.Number})
 	}
 	o.Chart = distributionChart("Latency by percentile", "latency (log)", curves).HTML()
-	o.Picks = append(results.Where(o.Picks, func(p pick) bool { return p.On }), results.Where(o.Picks, func(p pick) bool { return !p.On })...)
+	slices.SortStableFunc(o.Picks, func(a, b pick) int {
+		if a.On == b.On {
+			return 0
+		} else if a.On {
+			return -1
+		}
+		return 1
+	})
 	return o
 }
 

@@ -22,8 +22,11 @@ type boardColumn struct {
 	// Ranked is set if any of its entries has a place.
 	Ranked bool
 	// entry makes the figure from a row's runs, which are newest first. It is nil if it was not measured.
-	entry func(runs []*run) *cell
+	entry func(runs []*run) *entry
 }
+
+// Descending reports whether the best value is the highest.
+func (c *boardColumn) Descending() bool { return c.HigherIsBetter }
 
 // minTailRuns is the number of runs from which a p99 is ranked. Single runs differ far more in
 // their tails than the tolerance allows for.
@@ -46,8 +49,11 @@ func (r *run) load() load {
 
 var where = results.Where[*run]
 
-func records(runs []*run) []*record.Run {
-	return results.Map(runs, func(x *run) *record.Run { return x.Rec })
+func records(runs []*run) (all []*record.Run) {
+	for _, x := range runs {
+		all = append(all, x.Rec)
+	}
+	return all
 }
 
 func (r *run) valid() bool { return r.Rec.Verdict.Valid }
@@ -91,7 +97,7 @@ func (b *board) addLatencies() {
 	column := func(l load, rank float64, minRepeats int) *boardColumn {
 		return &boardColumn{
 			Head: fmt.Sprint("p", rank), Load: "at " + ladder.FormatRate(l.rate) + "/s", Scoring: results.Scoring{Tie: results.LatencyTie, MinRepeats: minRepeats},
-			entry: func(runs []*run) *cell {
+			entry: func(runs []*run) *entry {
 				e, alike := newestAlike(where(runs, func(x *run) bool { return open(x) && x.load() == l }), noneApart)
 				return e.show(results.Latency(rank, results.Valid(alike)...), survey.Milliseconds, "\u00a0ms", len(alike))
 			},
@@ -106,7 +112,7 @@ func (b *board) addLatencies() {
 
 // newestAlike returns the runs of the newest build and settings that have a VALID one, and an
 // entry that says what qualifies them. Without a VALID run, it returns no runs.
-func newestAlike(runs []*run, apart func(*run) string) (*cell, []*record.Run) {
+func newestAlike(runs []*run, apart func(*run) string) (*entry, []*record.Run) {
 	if len(runs) == 0 {
 		return nil, nil
 	}
@@ -115,36 +121,36 @@ func newestAlike(runs []*run, apart func(*run) string) (*cell, []*record.Run) {
 		if len(valid) == 0 {
 			continue
 		}
-		e := &cell{from: valid[0]}
+		e := &entry{from: valid[0]}
 		e.noteIf(i > 0, "newer runs with another build or settings were INVALID")
 		e.noteIf(slices.ContainsFunc(valid, func(x *run) bool { return !x.sound() }), "safety not checked")
 		e.noteIf(slices.ContainsFunc(valid, func(x *run) bool { return x.Rec.Cluster.RemoteLeader() != nil }), "leader in another zone")
 		return e, records(alike)
 	}
-	return &cell{Text: "INVALID", from: runs[0]}, nil
+	return &entry{Text: "INVALID", from: runs[0]}, nil
 }
 
 func noneApart(*run) string { return "" }
 
-func (e *cell) noteIf(applies bool, note string) {
+func (e *entry) noteIf(applies bool, note string) {
 	if applies {
 		e.notes = append(e.notes, note)
 	}
 }
 
 // show sets the value and its texts, unless the entry is nil or has a text. made counts the attempts at a sample.
-func (e *cell) show(v results.Value, format func(float64) string, unit string, made int) *cell {
+func (e *entry) show(v results.Value, format func(float64) string, unit string, made int) *entry {
 	if e == nil || e.Text != "" {
 		return e
 	}
 	e.Value, e.Text = v, v.Format(func(x float64) string { return format(x) + unit })
 	e.noteIf(v.Bound == results.AtMost, "an upper bound, because the host was saturated or the client stalled")
 	if n := len(v.Samples); n > 0 {
-		if e.More = plural(n, "run"); made > n {
-			e.More = fmt.Sprintf("%d of %d runs", n, made)
+		if e.Spread = plural(n, "run"); made > n {
+			e.Spread = fmt.Sprintf("%d of %d runs", n, made)
 		}
 		if n > 1 {
-			e.More = format(v.Low()) + " to " + format(v.High()) + ", " + e.More
+			e.Spread = format(v.Low()) + " to " + format(v.High()) + ", " + e.Spread
 		}
 	}
 	return e
@@ -171,7 +177,7 @@ func (b *board) addCeiling() {
 	if len(searching) == 0 {
 		return
 	}
-	c := &boardColumn{Head: "ceiling", Load: "closed loop", Scoring: results.Scoring{Tie: results.RateTie, HigherIsBetter: true}, entry: func(runs []*run) *cell {
+	c := &boardColumn{Head: "ceiling", Load: "closed loop", Scoring: results.Scoring{Tie: results.RateTie, HigherIsBetter: true}, entry: func(runs []*run) *entry {
 		e, alike := newestAlike(where(runs, func(x *run) bool { return searching[x] }), noneApart)
 		c := results.CeilingOf(alike, results.StepOf)
 		return e.show(c.Value, survey.Rate, "/s", c.Searches)
@@ -187,7 +193,7 @@ func (b *board) addThroughput() {
 		return
 	}
 	column := func(head, under string, s results.Scoring, of func(...*record.Run) results.Value, format func(float64) string, unit string) *boardColumn {
-		return &boardColumn{Head: head, Load: under, Scoring: s, entry: func(runs []*run) *cell {
+		return &boardColumn{Head: head, Load: under, Scoring: s, entry: func(runs []*run) *entry {
 			e, alike := newestAlike(where(runs, func(x *run) bool { return x.load() == loads[0] }), func(x *run) string { return fmt.Sprint(x.Rec.Knobs.MeasureS) })
 			return e.show(of(results.Valid(alike)...), format, unit, len(alike))
 		}}
@@ -228,18 +234,18 @@ func (b *board) addConfirmedRate(rates []*rateRow) {
 	if slo == "" {
 		return
 	}
-	b.Columns = append(b.Columns, &boardColumn{Head: "confirmed rate", Load: "at " + slo, entry: func(runs []*run) (e *cell) {
+	b.Columns = append(b.Columns, &boardColumn{Head: "confirmed rate", Load: "at " + slo, entry: func(runs []*run) (e *entry) {
 		for _, x := range runs {
 			i := slices.IndexFunc(rates, func(row *rateRow) bool { return row.run == x && row.slo() == slo })
 			if i < 0 {
 				continue
 			}
 			if row := rates[i]; row.Rate > 0 {
-				e = &cell{from: x}
-				e.show(results.Value{Samples: []float64{float64(row.Rate)}, Bound: results.AtLeast.If(row.AtLeast != ""), Cold: row.P50.Cold}, formatRate, "/s", 1).More = row.Note
+				e = &entry{from: x}
+				e.show(results.Value{Samples: []float64{float64(row.Rate)}, Bound: results.AtLeast.If(row.AtLeast != ""), Cold: row.Values().P50.Cold}, formatRate, "/s", 1).Spread = row.Note
 				return e
 			}
-			e = cmp.Or(e, &cell{Text: "not confirmed", from: x})
+			e = cmp.Or(e, &entry{Text: "not confirmed", from: x})
 		}
 		return e
 	}})
@@ -258,8 +264,8 @@ func (b *board) addFailover(all []crashSet) {
 		}
 		usual := slices.MaxFunc(rank.GroupBy(sets, crashSet.durability), func(a, b []crashSet) int { return cmp.Compare(len(a), len(b)) })[0]
 		b.failoverText = fmt.Sprintf(" Failover is from separate runs (%s, %s).", usual.conditionsName(), usual.durability())
-		c := &boardColumn{Head: "failover", Load: "leader crash", Scoring: results.Scoring{Tie: results.LatencyTie}, entry: func(runs []*run) *cell {
-			var e *cell
+		c := &boardColumn{Head: "failover", Load: "leader crash", Scoring: results.Scoring{Tie: results.LatencyTie}, entry: func(runs []*run) *entry {
+			var e *entry
 			for _, s := range sets {
 				if s.isOf(runs[0]) && (e == nil || !e.Known() && s.enough()) {
 					e = s.entry()
@@ -276,16 +282,16 @@ func (b *board) addFailover(all []crashSet) {
 	}
 }
 
-func (s crashSet) entry() *cell {
-	e := &cell{from: s.run}
+func (s crashSet) entry() *entry {
+	e := &entry{from: s.run}
 	if !s.enough() {
-		e.Text, e.More = "too few crashes", fmt.Sprintf("%d of %d", len(s.outage.Samples), search.MinCrashes)
+		e.Text, e.Spread = "too few crashes", fmt.Sprintf("%d of %d", len(s.outage.Samples), search.MinCrashes)
 		return e
 	}
 	e.show(s.outage.Value, tenths, "\u00a0s", 0)
-	e.More, _, _ = strings.Cut(e.More, ",")
+	e.Spread, _, _ = strings.Cut(e.Spread, ",")
 	if s.timeout() != "" {
-		e.More += ", timeout " + s.timeout()
+		e.Spread += ", timeout " + s.timeout()
 	}
 	return e
 }

@@ -56,7 +56,7 @@ func distances(boards []*board) (all []distance) {
 
 // distancePoint is a product's median at one round trip.
 type distancePoint struct {
-	*cell
+	*entry
 	product string
 	class   rank.Class
 	rttMS   float64
@@ -68,7 +68,7 @@ func chartFamily(family []*board) distance {
 		ms := b.runs[0].Rec.Conditions.RTTUS[0] / 1e3
 		for _, class := range b.Classes {
 			for _, row := range class.Rows {
-				if e := row.Cells[slices.Index(b.Columns, b.p50)]; e.FloorUS > 0 {
+				if e := row.Entries[slices.Index(b.Columns, b.p50)]; e.FloorUS > 0 {
 					points = append(points, distancePoint{e, row.Product, class.Class, ms})
 				}
 			}
@@ -114,7 +114,7 @@ func distanceChart(title string, points []distancePoint, aboveFloor bool) chart 
 		c := &p.curves[len(p.curves)-1]
 		c.points = append(c.points, point{
 			x: at.rttMS, y: y, low: at.Low() - base, high: at.High() - base, out: !at.IsExact(),
-			tip: fmt.Sprintf("%s at a round trip of %s ms: p50 %s (%s), floor %s ms", at.product, digits(at.rttMS, 3), at.Text, at.More, survey.Milliseconds(at.FloorUS)),
+			tip: fmt.Sprintf("%s at a round trip of %s ms: p50 %s (%s), floor %s ms", at.product, digits(at.rttMS, 3), at.Text, at.Spread, survey.Milliseconds(at.FloorUS)),
 		})
 	}
 	marks := slices.Sorted(maps.Keys(floors))

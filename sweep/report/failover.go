@@ -63,20 +63,20 @@ func (r *Report) Failovers() *table {
 		}) {
 			continue
 		}
-		t.Rows = append(t.Rows, &tableRow{
-			Product: s.Product + ", " + s.profile(), Colour: s.Colour, Tags: r.tags(s.run), Cells: s.cells(),
-			Version: fmt.Sprintf("%s: %s, %s front end, %s, %s", sourceName(s.Published), s.version(), s.Settings.Frontend(), s.conditionsName(), s.durability()),
-			Tip:     s.Group.Title + "; " + s.Group.Host,
+		t.Rows = append(t.Rows, tableRow{
+			Label: s.Product + ", " + s.profile(), Colour: s.Colour, Tags: r.tags(s.run), Cells: s.cells(),
+			More: fmt.Sprintf("%s: %s, %s front end, %s, %s", sourceName(s.Published), s.version(), s.Settings.Frontend(), s.conditionsName(), s.durability()),
+			Tip:  s.Group.Title + "; " + s.Group.Host,
 		})
 	}
 	return t
 }
 
-func (s crashSet) cells() []*cell {
-	cells := []*cell{{Text: "too few crashes"}, {Text: "-"}, {Text: fmt.Sprint(len(s.outage.Samples))}, {Text: cmp.Or(s.timeout(), "-")}}
+func (s crashSet) cells() []cell {
+	cells := []cell{{Text: "too few crashes"}, {Text: "-"}, {Text: fmt.Sprint(len(s.outage.Samples))}, {Text: cmp.Or(s.timeout(), "-")}}
 	for i, v := range []results.Value{s.outage.Value, s.outage.Election} {
 		if s.enough() && v.Known() {
-			cells[i] = &cell{Text: v.Format(func(s float64) string { return tenths(s) + " s" }), More: fmt.Sprintf("%.1f to %.1f s", v.Low(), v.High())}
+			cells[i] = cell{Text: v.Format(func(s float64) string { return tenths(s) + " s" }), More: fmt.Sprintf("%.1f to %.1f s", v.Low(), v.High())}
 		}
 	}
 	return cells

@@ -133,7 +133,12 @@ func (r *Report) hasRates(slo string) bool {
 // severalShapes reports whether a product has rates for more than one client shape. If none
 // has, the shape is a property of each product's client, and a filter would hide products.
 func severalShapes(runs []*run, rates []*rateRow) bool {
-	rated := where(runs, func(x *run) bool { return slices.ContainsFunc(rates, func(row *rateRow) bool { return row.run == x }) })
+	var rated []*run
+	for _, row := range rates {
+		if slices.Contains(runs, row.run) {
+			rated = append(rated, row.run)
+		}
+	}
 	return slices.ContainsFunc(byProduct(rated), func(runs []*run) bool { return len(rank.GroupBy(runs, connections)) > 1 })
 }
 

@@ -5,7 +5,6 @@ import (
 	"html/template"
 	"slices"
 
-	"raftrig/internal/results"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
 )
@@ -45,7 +44,12 @@ func (r *Report) Knees() (all []knee) {
 			if !slices.ContainsFunc(s.runs, func(x *run) bool { return !x.endedEarly() }) {
 				continue
 			}
-			confirmed := results.Where(r.Rates, func(row *rateRow) bool { return row.Group == g && row.Label == s.Label && row.Rate > 0 })
+			var confirmed []*rateRow
+			for _, row := range r.Rates {
+				if row.Group == g && row.Label == s.Label && row.Rate > 0 {
+					confirmed = append(confirmed, row)
+				}
+			}
 			all = append(all, knee{s, template.HTML(s.kneeChart(g.axes, confirmed).svg("knee", narrow, 0, ""))})
 		}
 	}

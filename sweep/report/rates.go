@@ -20,11 +20,18 @@ type rateRow struct {
 	search.Confirmed
 	// Note qualifies the rate, or says why there is none.
 	Note string
-	// These are of the runs at the confirmed rate.
-	P50, P99, LeaderCPU, FollowerCPU results.Value
+	// These are the medians of Values, in microseconds, or 0.
+	P50, P99, LeaderCPU, FollowerCPU float64
+	values                           *rateValues
 	Bar                              float64 // percent of the highest rate in its table
 	Tags                             template.HTMLAttr
 }
+
+// rateValues are those of the runs at a confirmed rate.
+type rateValues struct{ P50, P99, LeaderCPU, FollowerCPU results.Value }
+
+// Values are unknown if no rate is confirmed.
+func (row *rateRow) Values() rateValues { return *cmp.Or(row.values, new(rateValues)) }
 
 // ranking is a table of the confirmed rates of one group, SLO and class.
 type ranking struct {
@@ -94,7 +101,10 @@ func newestRate(builds [][]*run, violated map[string]bool) *rateRow {
 	for i, runs := range builds {
 		runs = slices.Clone(runs)
 		slices.SortStableFunc(runs, func(a, b *run) int { return a.Rec.Started.Compare(b.Rec.Started) })
-		trials := results.Map(records(runs), search.Classify)
+		var trials []search.Trial
+		for _, x := range runs {
+			trials = append(trials, search.Classify(x.Rec))
+		}
 		row := &rateRow{run: builds[i][0], Confirmed: search.Confirm(trials, search.MinWindow)}
 		if i == 0 {
 			unconfirmed.LowestFailed, unconfirmed.Note = row.LowestFailed, candidate(trials)
@@ -115,7 +125,8 @@ func newestRate(builds [][]*run, violated map[string]bool) *rateRow {
 			}
 		}
 		met := records(at)
-		row.P50, row.P99, row.LeaderCPU, row.FollowerCPU = results.Latency(50, met...), results.Latency(99, met...), results.LeaderCPU(met...), results.FollowerCPU(met...)
+		v := &rateValues{results.Latency(50, met...), results.Latency(99, met...), results.LeaderCPU(met...), results.FollowerCPU(met...)}
+		row.values, row.P50, row.P99, row.LeaderCPU, row.FollowerCPU = v, v.P50.Median(), v.P99.Median(), v.LeaderCPU.Median(), v.FollowerCPU.Median()
 		notes := []string{row.Evidence()}
 		if row.AtLeast != "" {
 			notes = append(notes, row.AtLeast)
@@ -123,7 +134,7 @@ func newestRate(builds [][]*run, violated map[string]bool) *rateRow {
 		if slices.ContainsFunc(at, func(r *run) bool { return !r.sound() }) {
 			notes = append(notes, "safety not checked")
 		}
-		if row.P50.Remote {
+		if v.P50.Remote {
 			notes = append(notes, "leader outside the client's zone")
 		}
 		if i > 0 {
@@ -160,6 +171,11 @@ func (row *rateRow) Client() string { return row.class().Load() }
 
 // Mixed reports whether the rows at which the page opens differ in their load.
 func (r *Report) Mixed() bool {
-	shown := results.Where(r.Rates, func(row *rateRow) bool { return !strings.HasSuffix(string(row.Tags), " hidden") })
-	return len(rank.GroupBy(shown, (*rateRow).Client)) > 1
+	clients := map[string]bool{}
+	for _, row := range r.Rates {
+		if !strings.HasSuffix(string(row.Tags), " hidden") {
+			clients[row.Client()] = true
+		}
+	}
+	return len(clients) > 1
 }

@@ -8,7 +8,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/sha256"
-	"embed"
+	_ "embed"
 	"encoding/base64"
 	"fmt"
 	"html/template"
@@ -175,11 +175,17 @@ func (r *Report) Apart() []*run {
 func (r *Report) Sound() int { return len(where(r.Runs, (*run).sound)) }
 
 // Own are the runs that have been judged.
-func (r *Report) Own() []*run { return where(r.Runs, (*run).Judged) }
+func (r *Report) Own() []*run {
+	return slices.DeleteFunc(slices.Clone(r.Runs), func(one *run) bool { return !one.Judged() })
+}
 
 // Products of these, by name.
 func (r *Report) Products() (names []string) {
-	return results.Map(byProduct(r.Own()), func(runs []*run) string { return runs[0].Product })
+	for _, one := range r.Own() {
+		names = append(names, one.Product)
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
 }
 
 // Answers by series, for the page's script.
@@ -210,14 +216,20 @@ func (r *Report) First() map[string]any {
 	return map[string]any{"Rank": firstRank, "Limit": at, "Last": len(limits) - 1, "Text": tickUS(limits[at])}
 }
 
-//go:embed *.html
-var templates embed.FS
+//go:embed page.html
+var pageHTML string
+
+//go:embed run.html
+var runHTML string
 
 //go:embed chart.css
 var chartCSS string
 
 //go:embed page.css
 var pageCSS string
+
+//go:embed board.html
+var boardHTML string
 
 //go:embed board.css
 var boardCSS string
@@ -241,7 +253,7 @@ var pages = template.Must(template.New("page").Funcs(template.FuncMap{
 	"latency": func(v results.Value) string { return v.Format(formatUS) },
 	// A bar begins where the axis does.
 	"width": func(at float64) float64 { return max(0, at-2) },
-}).ParseFS(templates, "*.html"))
+}).Parse(pageHTML + boardHTML + runHTML))
 
 func execute(name string, data any) ([]byte, error) {
 	var b bytes.Buffer

@@ -394,12 +394,17 @@ func (r *run) counts() bool { return r.Apart == "" || r.overloaded() }
 
 // medians of the runs of a series by rate.
 func (s *series) rungs() []zone.Point {
-	l := ladder.Ladder{Rows: rowsOf(where(s.runs, (*run).onCurve))}
-	return results.Map(l.Rungs(), func(r ladder.Rung) zone.Point { return zone.Judge(r.Rate, r.Rows, s.limits) })
-}
-
-func rowsOf(runs []*run) []ladder.Row {
-	return results.Map(runs, func(x *run) ladder.Row { return x.Row })
+	var rows []ladder.Row
+	for _, r := range s.runs {
+		if r.onCurve() {
+			rows = append(rows, r.Row)
+		}
+	}
+	var points []zone.Point
+	for _, rung := range (ladder.Ladder{Rows: rows}).Rungs() {
+		points = append(points, zone.Judge(rung.Rate, rung.Rows, s.limits))
+	}
+	return points
 }
 
 func (r *run) latency(rank float64) results.Value {

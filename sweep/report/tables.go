@@ -1,7 +1,7 @@
 package report
 
 import (
-	"cmp"
+	"html/template"
 	"math"
 	"slices"
 
@@ -14,26 +14,45 @@ import (
 
 // table of figures, of which each may have a bar of its share of the column's largest.
 type table struct {
-	Title, Class string
-	Head         []string
-	Rows         []*tableRow
+	Title, Host, Class string
+	Head               []string
+	Rows               []tableRow
 }
 
-// classify names the class of the table's rows, and draws bars if they may be ranked. The first
-// columns, as many as shared, have one scale.
-func (t *table) classify(c rank.Class, shared int) {
-	if t.Class = c.Heading(); !c.Ranked() {
-		return
-	}
-	scales := make([][]*cell, len(t.Head))
-	for i := range t.Head {
-		scales[max(i, shared-1)] = append(scales[max(i, shared-1)], columnOf(t.Rows, i)...)
-	}
-	for _, cells := range scales {
-		for _, c := range results.Where(cells, func(c *cell) bool { return c.Median() > 0 }) {
-			most := slices.MaxFunc(cells, func(a, b *cell) int { return cmp.Compare(a.Median(), b.Median()) })
-			c.Bar = math.Round(1000*c.Median()/most.Median()) / 10
+type tableRow struct {
+	Label, Colour string
+	More, Tip     string
+	Cells         []cell
+	Tags          template.HTMLAttr
+}
+
+type cell struct {
+	Text, More string
+	value      float64
+	Bar        float64 // percent; 0 for none
+}
+
+// bars of cells that belong together by what group says of their column.
+func (t *table) bars(group func(column int) int) {
+	most := map[int]float64{}
+	for _, row := range t.Rows {
+		for i, c := range row.Cells {
+			most[group(i)] = max(most[group(i)], c.value)
 		}
+	}
+	for _, row := range t.Rows {
+		for i := range row.Cells {
+			if c := &row.Cells[i]; c.value > 0 {
+				c.Bar = math.Round(1000*c.value/most[group(i)]) / 10
+			}
+		}
+	}
+}
+
+// classify names the class of the table's rows, and draws bars if they may be ranked.
+func (t *table) classify(c rank.Class, group func(column int) int) {
+	if t.Class = c.Heading(); c.Ranked() {
+		t.bars(group)
 	}
 }
 
@@ -41,11 +60,15 @@ var durables = []string{record.Memory, record.Written, record.Synced}
 
 // Durability puts runs side by side that differ in what an acknowledged write survives.
 func (r *Report) Durability() (all []table) {
-	runs := slices.Concat(results.Map(r.Groups, func(g *group) []*run { return g.runs })...)
+	var runs []*run
+	for _, g := range r.Groups {
+		runs = append(runs, g.runs...)
+	}
 	for _, family := range rank.GroupBy(runs, func(x *run) string { return x.Group.setup }) {
 		for _, mode := range []string{"closed", "open"} {
 			for _, runs := range rank.Split(slices.DeleteFunc(slices.Clone(family), func(r *run) bool { return r.Mode != mode }), (*run).class) {
 				if t, ok := r.durability(common(runs)); ok {
+					_, t.Host = placeText(runs[0].Group.place)
 					all = append(all, t)
 				}
 			}
@@ -70,11 +93,11 @@ func (r *Report) durability(runs []*run) (t table, ok bool) {
 		t.Title = runs[0].LoadText() + ": requests/s"
 	}
 	for _, own := range byProduct(runs) {
-		row := &tableRow{Product: own[0].Name, Colour: own[0].Colour, Tags: r.tags(own[0], byShape, byProfile, byFront, bySetup)}
+		row := tableRow{Label: own[0].Name, Colour: own[0].Colour, Tags: r.tags(own[0], byShape, byProfile, byFront, bySetup)}
 		for _, d := range t.Head {
 			runs := with(own, d)
 			if len(runs) == 0 {
-				row.Cells = append(row.Cells, &cell{Text: "-"})
+				row.Cells = append(row.Cells, cell{Text: "-"})
 				continue
 			}
 			runs = where(runs, func(r *run) bool { return r.Name == runs[0].Name })
@@ -90,12 +113,12 @@ func (r *Report) durability(runs []*run) (t table, ok bool) {
 		}
 		t.Rows = append(t.Rows, row)
 	}
-	t.classify(runs[0].class(), len(t.Head))
+	t.classify(runs[0].class(), func(int) int { return 0 })
 	return t, true
 }
 
-func cellOf(v results.Value, format func(float64) string) *cell {
-	return &cell{Text: v.Format(format), Score: results.Score{Value: v}}
+func cellOf(v results.Value, format func(float64) string) cell {
+	return cell{Text: v.Format(format), value: v.Median()}
 }
 
 func whole(unit string) func(float64) string {
@@ -116,22 +139,26 @@ func (r *Report) Costs() (all []table) {
 }
 
 func costs(runs []*run) table {
+	g := runs[0].Group
 	t := table{
-		Title: runs[0].Group.Title + ", " + runs[0].LoadText(),
-		Head:  []string{"leader CPU", "follower CPU", "written to disk", "sent between nodes", "memory per node", "requests/s"},
+		Title: g.Title + ", " + runs[0].LoadText(), Host: g.Host,
+		Head: []string{"leader CPU", "follower CPU", "written to disk", "sent between nodes", "memory per node", "requests/s"},
 	}
 	for _, runs := range sortedBy(runs, func(r *run) string { return r.Name }) {
-		rows := zone.Point{Rows: rowsOf(runs)}
-		size := func(unit string, of func(ladder.Row) float64) *cell {
+		var rows zone.Point
+		for _, x := range runs {
+			rows.Rows = append(rows.Rows, x.Row)
+		}
+		size := func(unit string, of func(ladder.Row) float64) cell {
 			return cellOf(results.Value{Samples: rows.Values(of)}, whole("\u00a0"+unit))
 		}
-		t.Rows = append(t.Rows, &tableRow{Product: runs[0].Name, Colour: runs[0].Colour, Tags: runs[0].Tags, Cells: []*cell{
+		t.Rows = append(t.Rows, tableRow{Label: runs[0].Name, Colour: runs[0].Colour, Tags: runs[0].Tags, Cells: []cell{
 			cellOf(results.LeaderCPU(records(runs)...), formatUS), cellOf(results.FollowerCPU(records(runs)...), formatUS),
 			size("B", func(r ladder.Row) float64 { return r.DiskB }), size("B", func(r ladder.Row) float64 { return r.NodesB }),
 			size("MB", func(r ladder.Row) float64 { return r.MemoryMB }), cellOf(results.Throughput(records(runs)...), whole("")),
 		}})
 	}
-	t.classify(runs[0].class(), 2) // one scale for both kinds of CPU time
+	t.classify(runs[0].class(), func(column int) int { return max(1, column) }) // one scale for both kinds of CPU time
 	return t
 }
 

@@ -2,38 +2,37 @@ package report
 
 import (
 	"fmt"
-	"html/template"
 
 	"raftrig/internal/results"
 )
 
-// tableRow is a row of a board or of a table.
-type tableRow struct {
-	Product, Colour string
-	// Version may go on to name the setup, which Tip describes in full.
-	Version, Tip string
-	Cells        []*cell
-	Notes        []string
-	Tags         template.HTMLAttr
-}
-
-func columnOf(rows []*tableRow, i int) []*cell {
-	return results.Map(rows, func(row *tableRow) *cell { return row.Cells[i] })
-}
-
-// cell is one figure in a row.
-type cell struct {
-	// Text is the median, or why there is none. More is a second line, such as the range of the repeats.
-	Text, More string
-	results.Score
-	Bar float64 // percent; 0 for none
+// entry is one figure in a board.
+type entry struct {
+	// Text is the median, or why there is none. Spread describes the repeats.
+	Text, Spread string
+	results.Value
+	// Ratio, Place and Tied are those of its results.Score.
+	Ratio float64
+	Place int
+	Tied  bool
 	// from is the newest of its runs, and notes qualify it.
 	from  *run
 	notes []string
 }
 
+func (e *entry) score() *results.Score { return &results.Score{Value: e.Value} }
+
+// setPlaces ranks entries that may be compared.
+func setPlaces(s results.Scoring, entries []*entry) {
+	scores := results.Map(entries, (*entry).score)
+	s.Rank(scores)
+	for i, e := range entries {
+		e.Ratio, e.Place, e.Tied = scores[i].Ratio, scores[i].Place, scores[i].Tied
+	}
+}
+
 // Standing is the place in words: "best", "tied best", "3rd", "tied 4th".
-func (e *cell) Standing() string {
+func (e *entry) Standing() string {
 	word := "best"
 	if e.Place > 1 {
 		suffix := "th"
@@ -49,7 +48,7 @@ func (e *cell) Standing() string {
 }
 
 // Shade is the class that tints the entry by its distance from the best.
-func (e *cell) Shade() string {
+func (e *entry) Shade() string {
 	switch {
 	case e.Place == 0:
 		return ""

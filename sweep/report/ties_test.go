@@ -35,10 +35,9 @@ func TestRank(t *testing.T) {
 		"alone":                    {latency, "10 none", "-; -"},
 		"a column without ranking": {results.Scoring{}, "10 20", "-; -"},
 	} {
-		var entries []*cell
-		var scores []*results.Score
+		var entries []*entry
 		for word := range strings.FieldsSeq(c.entries) {
-			e := new(cell)
+			e := new(entry)
 			e.Bound, e.Cold = map[byte]results.Bound{'>': results.AtLeast, '<': results.AtMost}[word[0]], word[0] == '*'
 			e.FloorUS = float64(strings.Count(word, "@"))
 			for text := range strings.SplitSeq(strings.TrimLeft(word, "<>@*"), ",") {
@@ -46,9 +45,9 @@ func TestRank(t *testing.T) {
 					e.Samples = append(e.Samples, v)
 				}
 			}
-			entries, scores = append(entries, e), append(scores, &e.Score)
+			entries = append(entries, e)
 		}
-		c.Rank(scores)
+		setPlaces(c.Scoring, entries)
 		var got []string
 		for _, e := range entries {
 			if got = append(got, "-"); e.Place > 0 {
@@ -60,7 +59,7 @@ func TestRank(t *testing.T) {
 		}
 	}
 	for place, want := range map[int]string{11: "11th", 12: "12th", 21: "21st"} {
-		if got := (&cell{Score: results.Score{Place: place}}).Standing(); got != want {
+		if got := (&entry{Place: place}).Standing(); got != want {
 			t.Errorf("%s, want %s", got, want)
 		}
 	}
