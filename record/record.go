@@ -101,6 +101,9 @@ type Run struct {
 	Hosts []HostShare `json:"hosts,omitempty"`
 	// SLO that the run was to keep; nil without one.
 	SLO *Objective `json:"slo,omitempty"`
+	// Observed and Diagnosis are nil in older records.
+	Observed  *Observed  `json:"observed,omitempty"`
+	Diagnosis *Diagnosis `json:"diagnosis,omitempty"`
 	// Verdict is the rig's own judgement.
 	Verdict Verdict `json:"verdict"`
 }

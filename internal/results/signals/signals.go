@@ -1,0 +1,83 @@
+// Package signals is the vocabulary between the sources that observe a cluster and the rules
+// that diagnose it.
+//
+// A name's suffix gives its kind. "_total" is a counter, which a source reports as the server
+// does, resets included. "_max" is the largest value since the source's previous reading. Any
+// other signal is a gauge. Times are in seconds. A source omits what it cannot measure.
+package signals
+
+import "context"
+
+// Sample is one reading. Node and Peer are as in record.Signal.
+type Sample struct {
+	Name       string
+	Node, Peer int
+	Value      float64
+}
+
+// Source is read about once per second, by one goroutine. A loadgen.System may implement it.
+type Source interface {
+	// Observe returns what it could read before ctx ended, and one line for each thing that it
+	// could not. It changes nothing in the cluster.
+	Observe(ctx context.Context) (samples []Sample, missing []string)
+}
+
+// Raft state, per node.
+const (
+	Up              = "up" // 1 if the node answered, otherwise 0
+	Leads           = "leads"
+	Term            = "term"
+	Committed       = "committed_index"
+	Applied         = "applied_index"
+	Lag             = "lag_entries" // as the leader reports it, where Applied is unknown
+	Pending         = "pending_proposals"
+	ElectionTimeout = "election_timeout_s"
+	LeaderChanges   = "leader_changes_total"
+	LateHeartbeats  = "late_heartbeats_total"
+	Writes          = "writes_total" // with WriteTime, the latency that the server measures
+	WriteTime       = "write_s_total"
+	Applies         = "applies_total"
+	ApplyTime       = "apply_s_total"
+	SlowApplies     = "slow_applies_total"
+	Snapshots       = "snapshots_total"
+	SnapshotTime    = "snapshot_s_total"
+	Compactions     = "compactions_total"
+	CompactionTime  = "compaction_s_total"
+	StateBytes      = "state_bytes"
+)
+
+// Disk, per node. Sync times include queueing, as the server experiences them.
+const (
+	Syncs       = "syncs_total"
+	SyncTime    = "sync_s_total"
+	SyncLongest = "sync_s_max"
+	DiskBytes   = "disk_bytes_total"
+	StateSyncs  = "state_syncs_total" // of the state machine's store, where they are counted apart
+	StateTime   = "state_sync_s_total"
+)
+
+// Process, per node.
+const (
+	CPUTime      = "cpu_s_total"
+	Cores        = "cores" // that the process may use, by affinity, quota and runtime
+	RunQueueTime = "run_queue_s_total"
+	Throttled    = "throttled_s_total"
+	Paused       = "paused_s_total" // stopped, frozen, or in a stop-the-world collection
+	MemoryBytes  = "memory_bytes"
+	StartTime    = "start_time_s"
+	ReplyTime    = "reply_s_max" // of a status request, which needs neither the disk nor a quorum
+)
+
+// Network, from Node to Peer.
+const (
+	MinRTT         = "min_rtt_s"
+	RTT            = "rtt_s" // smoothed, with queueing
+	SentBytes      = "sent_bytes_total"
+	ResentBytes    = "resent_bytes_total"
+	UnsentBytes    = "unsent_bytes"
+	InFlightBytes  = "in_flight_bytes"
+	CwndBytes      = "cwnd_bytes"
+	BusyTime       = "tcp_busy_s_total"
+	ReceiveLimited = "rwnd_limited_s_total"
+	BufferLimited  = "sndbuf_limited_s_total"
+)
