@@ -6,6 +6,10 @@ type Observed struct {
 	Signals []Signal `json:"signals,omitempty"`
 	// Missing says which sources could not be read, why, and how to make them available.
 	Missing []string `json:"missing,omitempty"`
+	// WindowWrites is the most that the servers replicate per round trip, 0 if unknown, and
+	// WindowSettings names what sets it.
+	WindowWrites   int    `json:"window_writes,omitempty"`
+	WindowSettings string `json:"window_settings,omitempty"`
 }
 
 // Signal is the time series of one quantity.

@@ -48,12 +48,13 @@ const (
 
 // Disk, per node. Sync times include queueing, as the server experiences them.
 const (
-	Syncs       = "syncs_total"
-	SyncTime    = "sync_s_total"
-	SyncLongest = "sync_s_max"
-	DiskBytes   = "disk_bytes_total"
-	StateSyncs  = "state_syncs_total" // of the state machine's store, where they are counted apart
-	StateTime   = "state_sync_s_total"
+	Syncs        = "syncs_total"
+	SyncTime     = "sync_s_total"
+	SyncLongest  = "sync_s_max"
+	SyncShortest = "sync_s_min" // since the node started
+	DiskBytes    = "disk_bytes_total"
+	StateSyncs   = "state_syncs_total" // of the state machine's store, where they are counted apart
+	StateTime    = "state_sync_s_total"
 )
 
 // Process, per node.
