@@ -18,6 +18,9 @@ type Proof struct {
 	Writes   Property `json:"writes,omitzero"`
 	Replicas Property `json:"replicas,omitzero"`
 	History  Property `json:"history,omitzero"`
+
+	// Staleness is nil without local reads, and in older records.
+	Staleness *Staleness `json:"staleness,omitempty"`
 }
 
 // Property is the result of one part of the safety check.

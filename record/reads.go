@@ -19,6 +19,16 @@ type Reader struct {
 	// Served counts the reads that it answered, and MeanUS is their mean latency.
 	Served int64   `json:"served"`
 	MeanUS float64 `json:"mean_us,omitempty"`
+	// Latency is of those reads. It is nil if there were none, and in older records.
+	Latency *Distribution `json:"latency,omitempty"`
+}
+
+// Staleness describes the local reads in a run's history, which includes the warm-up.
+type Staleness struct {
+	Reads int `json:"reads"`
+	// Age has a value for each stale read: the time from the acknowledgement of the first write
+	// that replaced its value to the start of the read.
+	Age Distribution `json:"age"`
 }
 
 // Rerouted returns the share of the answered reads that were not served as Knobs.ReadFrom

@@ -60,6 +60,8 @@ type Run struct {
 
 	// Kinds are "reads" and "writes" apart, where a run had both.
 	Kinds map[string]Kind `json:"kinds,omitempty"`
+	// Sizes are the writes by ascending size. It is nil without Knobs.SizeMix, and in older records.
+	Sizes []SizeLatency `json:"sizes,omitempty"`
 
 	// Reads is nil if none was answered in the measured window, and in older records.
 	Reads *Reads `json:"reads,omitempty"`

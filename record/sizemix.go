@@ -130,6 +130,14 @@ func (m *SizeMix) UnmarshalText(text []byte) error {
 	return err
 }
 
+// Sizes returns the sizes in ascending order, or none for nil.
+func (m *SizeMix) Sizes() (sizes []int) {
+	for i := 0; m != nil && i < len(m.parts); i++ {
+		sizes = append(sizes, m.parts[i].size)
+	}
+	return sizes
+}
+
 // Range returns the smallest and the largest size.
 func (m *SizeMix) Range() (smallest, largest int) {
 	return m.parts[0].size, m.parts[len(m.parts)-1].size
@@ -155,6 +163,13 @@ func (m *SizeMix) Pick(draw uint64) int {
 		at -= m.parts[i].weight
 	}
 	return m.parts[i].size
+}
+
+// SizeLatency is the latency of the writes with one size of a mix. A write gets its size when it
+// is sent, so those that were never sent are divided by the weights.
+type SizeLatency struct {
+	Bytes   int          `json:"bytes"`
+	Latency Distribution `json:"latency"`
 }
 
 // SizeText is the run's SIZE: its mix, or else its number of bytes.
