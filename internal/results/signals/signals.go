@@ -22,6 +22,15 @@ type Source interface {
 	Observe(ctx context.Context) (samples []Sample, missing []string)
 }
 
+type passiveKey struct{}
+
+// Passive marks ctx as that of a watch without load. A product with several Raft groups then
+// discovers one that has the cluster's own traffic, instead of the one that runs write to.
+func Passive(ctx context.Context) context.Context { return context.WithValue(ctx, passiveKey{}, true) }
+
+// IsPassive reports whether ctx comes from [Passive].
+func IsPassive(ctx context.Context) bool { return ctx.Value(passiveKey{}) != nil }
+
 // Raft state, per node.
 const (
 	Up              = "up" // 1 if the node answered, otherwise 0
@@ -55,6 +64,7 @@ const (
 	DiskBytes    = "disk_bytes_total"
 	StateSyncs   = "state_syncs_total" // of the state machine's store, where they are counted apart
 	StateTime    = "state_sync_s_total"
+	SyncsWrites  = "syncs_writes" // 1 if the node syncs before it acknowledges, where Syncs is unknown
 )
 
 // Process, per node.
