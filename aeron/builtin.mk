@@ -14,3 +14,14 @@ option.DRIVER_PROFILE := text | @starting | | the client's media driver: stock, 
 option.JAVA := text | @clustered | java | the java command that runs the servers
 option.JAVA_OPTS := text | @starting java-client | | JVM options; the word auto stands for those that suit the host
 option.BENCH_FLAGS := text | java-client | | flags of the Java reference client
+
+advice.buffers := aeron.socket.so_rcvbuf, aeron.socket.so_sndbuf, net.core.rmem_max and net.core.wmem_max
+advice.election := raise aeron.cluster.leader.heartbeat.timeout to {ms}ms | ELECTION_TIMEOUT={ms}ms
+advice.lagging-replica := raise aeron.rcv.initial.window.length if it is distant | JAVA_OPTS
+advice.log := aeron.archive.dir
+advice.pauses := if the pauses are garbage collections, raise -Xmx or use -XX:+UseZGC | JAVA_OPTS
+advice.placement := aeron.cluster.appointed.leader.id selects the leader, but disables failover | APPOINTED_LEADER
+advice.replication-window := raise aeron.rcv.initial.window.length and aeron.socket.so_rcvbuf | PROFILE=tuned, or system properties in JAVA_OPTS
+advice.server-cpu := choose an aeron.threading.mode with no more spinning threads than cores | THREADING and SPIN_IDLE
+advice.slow-apply := profile ClusteredService.onSessionMessage
+advice.snapshots := request fewer with ClusterTool, and shorten ClusteredService.onTakeSnapshot

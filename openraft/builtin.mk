@@ -6,3 +6,12 @@ takes := PROFILE SNAPSHOT_EVERY PORT RAFT_PORT
 option.WORKERS := number | @starting | | threads per server; by default one per physical core
 option.HEARTBEAT := number | @starting | | heartbeat interval in milliseconds; by default a tenth of the election timeout
 build.CARGO := text | @clustered | cargo | the cargo command that builds the server
+
+advice.append-timeout := raise heartbeat_interval, after which an append times out, to {ms} ms | HEARTBEAT={ms}, and ELECTION_TIMEOUT at least 6 times that
+advice.disk-latency := let the entries of RaftLogStorage::append share a sync | --group-commit in SERVER_FLAGS
+advice.election := raise election_timeout_min and election_timeout_max until their sum is {ms} ms | ELECTION_TIMEOUT={ms}ms
+advice.lagging-replica := raise max_payload_entries if it is distant, and max_in_snapshot_log_to_keep so that it needs no snapshot | --max-payload and --keep in SERVER_FLAGS
+advice.replication-window := raise max_payload_entries | --max-payload in SERVER_FLAGS
+advice.server-cpu := raise Tokio's worker_threads to match | WORKERS
+advice.slow-apply := profile RaftStateMachine::apply
+advice.snapshots := raise LogsSinceLast in snapshot_policy | SNAPSHOT_EVERY

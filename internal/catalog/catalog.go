@@ -33,9 +33,14 @@ type Product struct {
 	Options []Option
 	Takes   []string
 	// Data is the durability that the alias DATA selects, unless that is synced.
-	Data  string
-	order string
+	Data string
+	// Advice names the settings that bear on a cause of a diagnosis, or on another topic.
+	Advice map[string]Advice
+	order  string
 }
+
+// Advice is a remedy in the product's own terms, and raftrig's options for it, if any.
+type Advice struct{ Text, Options string }
 
 // Option is an option as written. Build is set if it selects the server's build.
 type Option struct {
@@ -110,7 +115,7 @@ func Read(checkout fs.FS) ([]Product, error) {
 }
 
 // The root Makefile reads the same lines, so they must mean the same to make: no $, # or \.
-var lineRE = regexp.MustCompile(`^(class := (gateway|library|system)|order := \d\d|data := written|takes := [A-Z0-9_ ]+|(option|build)\.[A-Z][A-Z0-9_]* := [^$#\\]+)$`)
+var lineRE = regexp.MustCompile(`^(class := (gateway|library|system)|order := \d\d|data := written|takes := [A-Z0-9_ ]+|((option|build)\.[A-Z][A-Z0-9_]*|advice\.[a-z-]+) := [^$#\\]+)$`)
 
 func (p *Product) set(line string) bool {
 	if !lineRE.MatchString(line) {
@@ -126,6 +131,12 @@ func (p *Product) set(line string) bool {
 		p.Data = value
 	case "takes":
 		p.Takes = append(p.Takes, strings.Fields(value)...)
+	case "advice":
+		if p.Advice == nil {
+			p.Advice = map[string]Advice{}
+		}
+		text, options, _ := strings.Cut(value, " | ")
+		p.Advice[name] = Advice{text, options}
 	default:
 		f := strings.SplitN(value, "|", 4)
 		if len(f) < 4 {
