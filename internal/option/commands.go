@@ -46,6 +46,7 @@ var ProductCommands = slices.Concat([]Command{
 	{"status", "show the processes and each node's state"},
 	{"leader", "print the leader"},
 	{"client", "run the load; without a started cluster, on a temporary one"},
+	{"diagnose", "watch a running cluster and say why it is slow; writes nothing, unless FOREIGN=1 adds a light load"},
 	{"verify", "check the latest run's acknowledged writes against each node"},
 	{"conformance", "libraries: test a running cluster against the rules of the common front end"},
 	{"cleanup", strings.Join(catalog.Taking("ENDPOINTS"), ", ") + ": remove the keys or the stream that runs have written"},
@@ -76,7 +77,7 @@ var (
 	deploying = []string{"plan", "deploy", "extend", "env", "destroy"}
 	// clustered commands need a product's cluster or its build.
 	clustered = slices.Concat(starting, loading, []string{"build", "stop", "status", "leader", "verify", "transfer-leader", "signal", "logs", "push", "pull",
-		"clean", "clean-memory", "doctor", "server", "check", "init-cluster", "stats", "java-client", "provision", "cleanup", "conformance"})
+		"clean", "clean-memory", "doctor", "server", "check", "init-cluster", "stats", "java-client", "provision", "cleanup", "conformance", "diagnose"})
 	// onFleet commands read the inventory.
 	onFleet = slices.Concat(clustered, []string{"node-rtt", "partition", "heal"})
 )

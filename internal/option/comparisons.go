@@ -157,14 +157,15 @@ func comparisonCommands(root bool) (commands []Command) {
 // knobCommands are the commands of the knobs that not every run reads.
 var knobCommands = map[string][]string{
 	"MODE":    readers("MODE", "client", "power", "calibrate"),
-	"RATE":    readers("RATE", "predict", "client", "stall", "faults", "power", "figures", "calibrate"),
+	"RATE":    readers("RATE", "predict", "client", "diagnose", "stall", "faults", "power", "figures", "calibrate"),
 	"THREADS": readers("THREADS", "predict", "client", "agree", "stall", "power", "calibrate", "java-client"),
 	"SEED":    readers("SEED", "client", "faults", "power", "calibrate"),
 	"HDR_OUT": readers("HDR_OUT", "client", "power", "calibrate"),
-	"OUT":     readers("OUT", "client", "agree", "stall", "faults", "power", "calibrate", "verify", "pull", "timeline"),
-	"SIZE":    with(loading, "java-client"),
+	"OUT":     readers("OUT", "client", "diagnose", "agree", "stall", "faults", "power", "calibrate", "verify", "pull", "timeline"),
+	"SIZE":    with(loading, "java-client", "diagnose"),
+	"MEASURE": with(loading, "diagnose"),
 	"INSPECT": with(loading, "verify"),
-	"FOREIGN": with(loading, "status", "cleanup"),
+	"FOREIGN": with(loading, "status", "cleanup", "diagnose"),
 }
 
 // Plans are commands that make several runs.

@@ -35,6 +35,8 @@ var Guides = map[string]Guide{
 	"up":     guide("CLUSTER DURABLE ELECTION_TIMEOUT", "PRODUCT up", "PRODUCT up --cluster 5 --durable synced"),
 	"client": guide("MODE RATE THREADS MEASURE SIZE SLO",
 		"PRODUCT client --threads 100", "PRODUCT client --mode open --rate 20k --slo 'p99<5ms'"),
+	"diagnose": guide("ENDPOINTS MEASURE FOREIGN MONITOR_AT FORMAT",
+		"etcd diagnose --endpoints 10.0.0.1:2379", "PRODUCT diagnose --measure 10s --foreign"),
 	"sweep":           guide("RATES REPEATS NAME", "PRODUCT up sweep stop --rates 10k,25k,50k"),
 	"edge":            guide("START MAX_RATE WINDOW", "PRODUCT up edge stop --start 10k"),
 	"ab":              guide("A B PAIRS FORMAT", "PRODUCT ab --b ../my-raft --pairs 16"),
@@ -75,5 +77,5 @@ var otherDefaults = map[string][]otherDefault{
 	"FRONTEND":   {{"common", comparing(func(c *Comparison) bool { return c.Scope == AllProducts }, "figures")}},
 	"CONDITIONS": {{"cross-region", on("compare", "predict")}},
 	"WINDOW":     {{"10s", on("compare")}, {"", on("edge")}},
-	"RATE":       {{"2k", on("compare", "predict")}, {"500", on("faults")}},
+	"RATE":       {{"2k", on("compare", "predict")}, {"500", on("faults")}, {"50", on("diagnose")}},
 }

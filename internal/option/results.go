@@ -4,7 +4,7 @@ import "slices"
 
 // Results are the commands that have a result, which FORMAT=json prints as one document.
 var Results = comparing(func(*Comparison) bool { return true },
-	"client", "verify", "status", "leader", "transfer-leader", "conformance", "agree", "stall", "faults", "power", "timeline",
+	"client", "diagnose", "verify", "status", "leader", "transfer-leader", "conformance", "agree", "stall", "faults", "power", "timeline",
 	"demo", "calm", "predict", "recheck", "submit", "doctor", "plan", "node-rtt", "version")
 
 // HasResult reports whether a command is one of Results.

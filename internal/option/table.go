@@ -52,11 +52,13 @@ var Products = &Group{Title: "Single products", Options: []Option{
 	{Name: "PEER_PORT", Type: Number, Commands: clustered, Products: some, Help: "port for traffic between the servers; the product's README gives the default"},
 	{Name: "STOCK", Type: Boolean, Commands: slices.Concat(starting, loading), Products: some, Help: "use the server's default settings: PROFILE=stock with its default durability"},
 	{Name: "ENDPOINTS", Type: Text, Products: some, Help: "host:port of one or more members of an existing cluster, with commas",
-		Commands: slices.Concat(on("client", "status", "leader", "verify", "transfer-leader"), OnRunningCluster, on("agree", "cleanup", "init-cluster"))},
+		Commands: slices.Concat(on("client", "diagnose", "status", "leader", "verify", "transfer-leader"), OnRunningCluster, on("agree", "cleanup", "init-cluster"))},
 	{Name: "CACERT", Type: Path, Commands: clustered, Products: some, Help: "file with the CA certificate of an existing cluster; it turns TLS on"},
 	{Name: "CERT", Type: Path, Commands: clustered, Products: some, Help: "file with the client's TLS certificate, for an existing cluster"},
 	{Name: "KEY", Type: Path, Commands: clustered, Products: some, Help: "file with the private key of CERT"},
 	{Name: "LOGIN", Type: Path, Commands: clustered, Products: some, Help: "file containing name:password; for NATS also a token, an NKey seed or user credentials"},
+	{Name: "MONITOR_AT", Type: Text, Commands: clustered, Products: some,
+		Help: "where an existing cluster serves its metrics; one port for all members, such as 2381 or https://:2381, or each member's [https://]host:port, with commas"},
 }}
 
 // Fleet options are the inventory, usually in .env.
