@@ -5,7 +5,7 @@ takes := PROFILE SNAPSHOT_EVERY PORT RAFT_PORT JAVA JAVA_OPTS
 
 advice.disk-latency := raise raft.server.log.force.sync.num, so that more writes share a sync | --set in SERVER_FLAGS
 advice.election := raise raft.server.rpc.timeout.min to {ms} ms, and raft.server.rpc.timeout.max above that | ELECTION_TIMEOUT={ms}ms
-advice.lagging-replica := raise raft.grpc.server.leader.outstanding.appends.max if it is distant, and raft.server.log.purge.preservation.log.num so that it needs no snapshot | --set in SERVER_FLAGS
+advice.lagging-replica := raise raft.grpc.server.leader.outstanding.appends.max if it is distant | --set in SERVER_FLAGS
 advice.log := raft.server.storage.dir
 advice.pauses := if the pauses are garbage collections, raise -Xmx or use -XX:+UseZGC | JAVA_OPTS
 advice.placement := call transferLeadership, or raise that peer's priority
