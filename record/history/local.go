@@ -11,6 +11,13 @@ import (
 // had certainly been overwritten before the read began. The level allows that, so it is no
 // violation. The history must be sorted by key.
 func (h *History) LocalReads() (all, stale int) {
+	all, ages := h.StaleAges()
+	return all, len(ages)
+}
+
+// StaleAges is like LocalReads, but returns for each stale read how long its value had
+// certainly been overwritten when it began, in nanoseconds.
+func (h *History) StaleAges() (all int, ages []int64) {
 	for rest := h.Ops; len(rest) > 0; {
 		ops := rest[:sort.Search(len(rest), func(i int) bool { return rest[i].Key > rest[0].Key })]
 		rest = rest[len(ops):]
@@ -35,11 +42,15 @@ func (h *History) LocalReads() (all, stale int) {
 				continue
 			}
 			all++
-			n := sort.Search(len(writes), func(i int) bool { return writes[i].Return >= op.Call })
-			if at, known := acked[op.Value]; known && n > 0 && writes[n-1].Call > at {
-				stale++
+			at, known := acked[op.Value]
+			if h.Preloaded && op.Value <= h.First && int64(op.Key) < h.Keys {
+				at, known = math.MinInt64, true
+			}
+			first := sort.Search(len(writes), func(i int) bool { return writes[i].Call > at })
+			if known && first < len(writes) && writes[first].Return < op.Call {
+				ages = append(ages, op.Call-writes[first].Return)
 			}
 		}
 	}
-	return all, stale
+	return all, ages
 }
