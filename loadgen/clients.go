@@ -1,12 +1,11 @@
 package loadgen
 
 import (
-	"cmp"
 	"fmt"
 	"math"
 	"slices"
 
-	"raftrig/internal/results"
+	"raftrig/internal/results/diagnosis/limit"
 	"raftrig/record"
 )
 
@@ -92,52 +91,17 @@ func clocks(run *record.Run, l Limits) (notes []string) {
 	return notes
 }
 
-// fullHost is the idle share of a host that has no more to give.
-const fullHost = 0.05
-
 // limitedBy says when the client's side was the limit, and what gives it more room.
 func limitedBy(run *record.Run, reasons []record.Reason) (notes []string) {
 	tooMuch := run.Knobs.Mode == Closed.String() || slices.ContainsFunc(reasons, func(r record.Reason) bool {
 		return slices.Contains([]string{"lag", "achieved", "overload", "dropped", "spare-core"}, r.Code)
 	})
 	for _, c := range clientsOf(run) {
-		host, others := hostOf(run, c)
-		work := results.LaneShare(c)
-		busy := c.Rig.CPUShare > 0 && work >= results.BusyLane
-		full := host.Cores > 0 && !others && host.Idle < fullHost
-		why := ""
-		switch {
-		case !tooMuch || !busy && !full:
+		why, todo := limit.SaturatedClient(run, c)
+		if !tooMuch || why == "" {
 			continue
-		case busy && cmp.Or(c.Rig.LaneBusyShare, c.Rig.LaneCPUShare) < results.BusyLane:
-			why = fmt.Sprintf("its busiest lane was busy %.0f %% of the time", 100*work)
-		case busy:
-			why = fmt.Sprintf("its lanes were busy %.0f %% of the time", 100*work)
-		default:
-			why = fmt.Sprintf("its host was idle %.0f %% of the time", 100*host.Idle)
-		}
-		todo := fmt.Sprintf("add a client host with CLIENTS=%d", max(1, len(run.Clients))+1)
-		lanes := run.Knobs.Lanes / max(1, len(run.Clients))
-		if more := lanesThatFit(host, lanes, c.Pace == Spin.String()); more > lanes {
-			todo = fmt.Sprintf("use more of its cores with LANES=%d", more)
-		} else if others {
-			todo = "run it on a host without servers"
 		}
 		notes = append(notes, fmt.Sprintf("the load generator was the bottleneck: %s was saturated, %s: %s", nameOf(run, c), why, todo))
 	}
 	return notes
-}
-
-// hostOf a client, and whether others than clients are on it.
-func hostOf(run *record.Run, c record.Client) (host record.HostShare, others bool) {
-	member := -c.Number
-	if c.Number <= 1 {
-		member = 0
-	}
-	for _, h := range run.Hosts {
-		if slices.Contains(h.Members, member) {
-			return h, slices.Max(h.Members) > 0
-		}
-	}
-	return host, false
 }

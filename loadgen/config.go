@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"raftrig/internal/results/diagnosis/limit"
 	"raftrig/record"
 )
 
@@ -74,7 +75,7 @@ func (h History) String() string { return [...]string{"auto", "all", "0"}[h] }
 const (
 	MaxRate     = record.MaxRate
 	MaxSlots    = 1 << 20
-	MaxLanes    = 64
+	MaxLanes    = limit.MaxLanes
 	MaxSize     = 1 << 20
 	MaxDuration = 24 * time.Hour
 )

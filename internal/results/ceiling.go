@@ -5,32 +5,21 @@ import (
 	"slices"
 	"time"
 
+	"raftrig/internal/results/diagnosis/limit"
 	"raftrig/record"
 )
 
 // What has limited a throughput. Only with ByProduct is a ceiling more than a lower bound.
 const (
-	ByProduct = "product"
-	ByClient  = "client"
-	ByHost    = "host CPU"
-	ByLink    = "bandwidth"
-	ByUnknown = "unknown"
+	ByProduct = limit.ByProduct
+	ByClient  = limit.ByClient
+	ByHost    = limit.ByHost
+	ByLink    = limit.ByLink
+	ByUnknown = limit.ByUnknown
 )
 
-// LimitOf returns what a run has saturated, or ByProduct if it shows that nothing else was.
-func LimitOf(r *record.Run) string {
-	switch limited, known := r.CPULimited(); {
-	case r.BandwidthLimited():
-		return ByLink
-	case ClientBusy(r):
-		return ByClient
-	case limited:
-		return ByHost
-	case !known:
-		return ByUnknown
-	}
-	return ByProduct
-}
+// LimitOf is [limit.Of].
+func LimitOf(r *record.Run) string { return limit.Of(r) }
 
 // Loads are the outstanding requests with which a search for the ceiling steps up. At a
 // distance, throughput grows with them until the product's window or the CPU is full.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"raftrig/internal/results/diagnosis/limit"
 	"raftrig/record"
 )
 
@@ -61,24 +62,5 @@ func FollowerCPU(runs ...*record.Run) Value {
 	return Of(runs, func(r *record.Run) float64 { _, us, _, _, _ := r.Cost(); return us })
 }
 
-// BusyLane is the utilization at which a lane cannot send any faster.
-const BusyLane = 0.95
-
-// LaneShare is the utilization of a client's busiest lane. Older records have only the least busy one.
-func LaneShare(c record.Client) float64 {
-	if c.Pace == "spin" {
-		return max(c.Rig.BusiestLaneShare, c.Rig.LaneBusyShare)
-	} else if c.Rig.CPUShare == 0 && c.Rig.LaneCPUShare == 1 { // not measured, as in a checkpoint
-		return c.Rig.BusiestLaneShare
-	}
-	return max(c.Rig.BusiestLaneShare, c.Rig.LaneCPUShare)
-}
-
-// ClientBusy reports whether any lane, or a host with only clients, had no CPU left.
-func ClientBusy(run *record.Run) bool {
-	busy := func(c record.Client) bool { return LaneShare(c) >= BusyLane }
-	full := func(h record.HostShare) bool {
-		return h.Cores > 0 && h.Idle < 1-BusyLane && len(h.Members) > 0 && slices.Max(h.Members) <= 0
-	}
-	return busy(record.Client{Pace: run.Knobs.Pace, Rig: run.Rig}) || slices.ContainsFunc(run.Clients, busy) || slices.ContainsFunc(run.Hosts, full)
-}
+// ClientBusy is [limit.ClientBusy].
+func ClientBusy(run *record.Run) bool { return limit.ClientBusy(run) }

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"raftrig/internal/results"
+	limits "raftrig/internal/results/diagnosis/limit"
 	"raftrig/record"
 )
 
@@ -17,12 +17,7 @@ type Window struct {
 	Settings string
 }
 
-const (
-	windowNote = "the replication window was full: "
-	// A window counts as the limit from these shares of its size per round trip. Time in the
-	// product keeps it from being used in full, and a saturated host is a second explanation.
-	windowShare, windowShareOnBusyHost = 0.5, 0.9
-)
+const windowNote = "the replication window was full: "
 
 // Notes returns a note for the verdict if the window has limited the run: more writes were
 // outstanding than it holds, and about as many were committed per round trip.
@@ -32,13 +27,8 @@ func (w Window) Notes(r *record.Run) []string {
 		return nil
 	}
 	perUS := r.Throughput() * float64(writes) / float64(r.Measured.OK) / 1e6
-	perTrip, share := perUS*replicationUS(r), windowShare
-	if results.LimitOf(r) != results.ByProduct {
-		share = windowShareOnBusyHost
-	}
-	size := float64(w.Writes)
-	// Far more than its size per round trip means that the servers have another window.
-	if perUS*latency.MeanUS < size || perTrip < share*size || perTrip > 1.25*size || r.BandwidthLimited() {
+	perTrip, size := perUS*replicationUS(r), float64(w.Writes)
+	if perUS*latency.MeanUS < size || !limits.WindowFull(size, perTrip, limits.Of(r) != limits.ByProduct) || r.BandwidthLimited() {
 		return nil
 	}
 	return []string{fmt.Sprintf("%s%.0f of at most %d writes per round trip; raise %s", windowNote, min(perTrip, size), w.Writes, w.Settings)}

@@ -1,0 +1,40 @@
+// Package limit decides whether a throughput is the product's or the test setup's. Verdicts and
+// stored figures depend on its answers, so it uses only what records of every release hold.
+package limit
+
+import "raftrig/record"
+
+// The results of Of.
+const (
+	ByProduct = "product"
+	ByClient  = "client"
+	ByHost    = "host CPU"
+	ByLink    = "bandwidth"
+	ByUnknown = "unknown"
+)
+
+// Of returns what a run has saturated, or ByProduct if it shows that nothing else was.
+func Of(r *record.Run) string {
+	switch limited, known := r.CPULimited(); {
+	case r.BandwidthLimited():
+		return ByLink
+	case ClientBusy(r):
+		return ByClient
+	case limited:
+		return ByHost
+	case !known:
+		return ByUnknown
+	}
+	return ByProduct
+}
+
+// WindowFull reports whether a replication window of size writes explains that perTrip writes were
+// replicated per round trip. Time in the product keeps a window from being used in full, so half
+// suffices unless something else was saturated. Far more means that the servers have another window.
+func WindowFull(size, perTrip float64, saturated bool) bool {
+	share := 0.5
+	if saturated {
+		share = 0.9
+	}
+	return size > 0 && perTrip >= share*size && perTrip <= 1.25*size
+}
