@@ -28,6 +28,8 @@ type Conditions struct {
 	BitsPerS int64 `json:"bits_per_s,omitempty"`
 	// SyncUS is added to each sync: one value, or one per node. Further nodes get the largest.
 	SyncUS []float64 `json:"sync_us,omitempty"`
+	// Disk is nil if a sync's time depends neither on its size nor on other syncs.
+	Disk *DiskLimits `json:"disk,omitempty"`
 	// ClientAt is the node whose site the clients share. If it is 0, they reach every node
 	// without delay, and so are beside whichever leads.
 	ClientAt int `json:"client_at,omitempty"`
@@ -104,6 +106,9 @@ func (c Conditions) Options() (options []string) {
 	add(c.Loss > 0, "LOSS", strconv.FormatFloat(100*c.Loss, 'g', 6, 64)+"%")
 	add(c.BitsPerS > 0, "BANDWIDTH", strconv.FormatFloat(float64(c.BitsPerS)/1e6, 'f', -1, 64)+"Mbit")
 	add(len(c.SyncUS) > 0, "SYNC_LATENCY", durations(c.SyncUS))
+	if c.Disk != nil {
+		add(true, "DISK", c.Disk.option())
+	}
 	add(c.ClientAt > 0, "CLIENT_AT", strconv.Itoa(c.ClientAt))
 	return options
 }
@@ -174,6 +179,13 @@ type NodeSyncs struct {
 	Count int64 `json:"count"`
 	// MeanUS is how long they were held.
 	MeanUS float64 `json:"mean_us"`
+	// Bytes and IOs are what they wrote. Like the fields below, they are only counted with DISK.
+	Bytes int64 `json:"bytes,omitempty"`
+	IOs   int64 `json:"ios,omitempty"`
+	// Uncounted is the number of syncs whose size is a guess.
+	Uncounted int64 `json:"uncounted,omitempty"`
+	// Use is the share of the time in which the disk was at its limits.
+	Use float64 `json:"use,omitempty"`
 }
 
 // Writes returns the latency and number of the measured window's acknowledged writes.

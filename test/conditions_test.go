@@ -25,6 +25,9 @@ func TestConditionsAreRefusedEarly(t *testing.T) {
 		"compare RTT=2ms TRANSPORT=ssh":                           "RTT=2ms: .env describes a real fleet: .* EMULATE=1",
 		"env hashiraft up client SYNC_LATENCY=1ms TOPOLOGY=netns": ".*conditions have a fleet of their own",
 		"clean compare RTT=2ms":                                   "RTT=2ms: .* run raftrig clean in a separate command",
+		"predict DISK=gp3":                                        "DISK does not apply to predict",
+		"compare DISK=gp3 DURABLE=written":                        "DISK=gp3 limits only what is synced",
+		"choose DISK=500":                                         "DISK=500: 500: expected gp3",
 		"power SYNC_LATENCY=1ms":                                  "SYNC_LATENCY does not apply to power",
 	} {
 		if out := r.raftrig(2, "^raftrig: "+want, strings.Fields(line)...); strings.Count(out, "\n") != 1 {

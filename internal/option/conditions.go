@@ -19,6 +19,8 @@ var Conditions = &Group{Title: "Conditions", PerCall: true, Options: []Option{
 	{Name: "RTT", Type: Text, Commands: with(emulating, "predict", "env"),
 		Help: "emulated round-trip time between nodes; a list such as 2ms,60ms,60ms has one per pair. With env it is the round trip between the zones of TOPOLOGY=netns"},
 	{Name: "SYNC_LATENCY", Type: Text, Commands: with(emulating, "predict"), Help: "emulated time of a sync, or a list with one per node; it implies DURABLE=synced"},
+	{Name: "DISK", Type: Text, Commands: emulating,
+		Help: "emulated disk with a queue: gp3, gp2, nvme, or limits such as 500iops,20MiB/s,1ms,p99=5ms,stall=1s/30s; it implies DURABLE=synced"},
 	{Name: "JITTER", Type: Text, Commands: emulating, Help: "largest random deviation of a round trip, up or down, such as 2ms"},
 	{Name: "LOSS", Type: Text, Commands: emulating, Help: "share of packets that is lost in each direction, such as 0.1%"},
 	{Name: "BANDWIDTH", Type: Text, Commands: emulating, Help: "bandwidth limit in each direction between two nodes, such as 100Mbit"},

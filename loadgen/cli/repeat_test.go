@@ -28,6 +28,7 @@ var samples = map[string]string{
 	"SLO": "|p99<5ms|p50<1.5ms,rate>10", "FAULTS": "|10s kill leader for 10s; calm cut leader from nodes for 8s", "FLAGS": "|-batch 9|-max-lag-p99 20% -max-gc-pause 700us",
 	"CLUSTER": "|5", "NON_VOTERS": "||1", "SPARES": "|1",
 	"CONDITIONS": "|cross-region", "RTT": "|35ms|1234us", "JITTER": "||300us", "LOSS": "||0.1%", "BANDWIDTH": "||1.5Gbit", "SYNC_LATENCY": "|0|1.5ms", "CLIENT_AT": "||2",
+	"DISK":    "||gp3|500iops,20MB/s,p99=9ms,stall=1s/90s",
 	"DURABLE": "|memory|Synced", "FRONTEND": "|common", "PROFILE": "|stock", "ELECTION_TIMEOUT": "|500ms", "SNAPSHOT_EVERY": "|10k", "DATA_DIR": "|/mnt/my disk",
 	"SERVER_FLAGS": "|-max-batch 1|-x='a' \"$HOME\" `b` $(c); \\ * ~ #!",
 }
@@ -91,6 +92,9 @@ func TestRepeatKeepsEverySetting(t *testing.T) {
 			values["RATE"], values["FAULTS"] = "", ""
 		} else if values["FAULTS"] != "" {
 			values["RATE"] = "150"
+		}
+		if values["SYNC_LATENCY"] == "0" {
+			values["DISK"] = ""
 		}
 		if values["RTT"] == "" {
 			values["JITTER"] = ""

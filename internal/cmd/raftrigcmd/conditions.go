@@ -64,6 +64,8 @@ func (s *session) conditions(goals []goal) (*record.Conditions, error) {
 		return nil, usagef("%s: conditions have a fleet of their own, which leaves no data: run raftrig clean in a separate command", c)
 	case s.value("ENDPOINTS") != "" || s.value("FOREIGN") == "1":
 		return nil, usagef("%s: an existing cluster has its own network and disks: remove the conditions", c)
+	case c.Disk != nil && strings.EqualFold(given["DURABLE"], record.Written):
+		return nil, usagef("DISK=%s limits only what is synced: remove DURABLE=written, or use a real disk with DATA_DIR", given["DISK"])
 	case !local && s.value("EMULATE") != "1":
 		return nil, usagef("%s: .env describes a real fleet: remove the conditions, or add EMULATE=1 to run on this host instead", c)
 	}

@@ -16,7 +16,7 @@ import (
 )
 
 // Names are the options that Parse reads.
-var Names = []string{"CONDITIONS", "RTT", "JITTER", "LOSS", "BANDWIDTH", "SYNC_LATENCY", "CLIENT_AT"}
+var Names = []string{"CONDITIONS", "RTT", "JITTER", "LOSS", "BANDWIDTH", "SYNC_LATENCY", "DISK", "CLIENT_AT"}
 
 // Preset is a named deployment. docs/conditions.md has the sources of the values.
 type Preset struct {
@@ -79,6 +79,7 @@ func Parse(value func(name string) string, nodes int) (*record.Conditions, error
 			c.SyncUS, err = delays(s, nodes, "one per node")
 			return err
 		},
+		"DISK": func(s string) error { return setDisk(c, s, strings.TrimSpace(value("SYNC_LATENCY")) != "") },
 		"JITTER": func(s string) error {
 			d, err := delay(s)
 			if c.JitterUS = d; err == nil && d > 0 && (c.RTTUS == nil || d > slices.Min(c.RTTUS)) {
