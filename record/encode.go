@@ -5,6 +5,8 @@ import (
 	"bytes"
 	"encoding/json"
 	"io"
+	"regexp"
+	"slices"
 	"sync"
 )
 
@@ -31,6 +33,9 @@ func (x *indenter) text(v any) ([]byte, error) {
 
 var recordIndenters = sync.Pool{New: func() any { return newIndenter("") }}
 
+// signalList matches the numbers of a Signal, which take a third of the space on one line.
+var signalList = regexp.MustCompile(`"(at_s|values)": \[\n[-+.,e\d\s]*\]`)
+
 // Print writes the record as it would be written to a file.
 func Print(w io.Writer, r *Run) error {
 	// The series is streamed, so that a checkpoint's memory does not grow with the run.
@@ -42,6 +47,12 @@ func Print(w io.Writer, r *Run) error {
 	text, err := whole.text(&rest)
 	if err != nil {
 		return err
+	}
+	if r.Observed != nil {
+		text = signalList.ReplaceAllFunc(text, func(list []byte) []byte {
+			name, numbers, _ := bytes.Cut(list, []byte("\n"))
+			return slices.Concat(name, bytes.Join(bytes.Fields(numbers), nil))
+		})
 	}
 	out := bufio.NewWriterSize(w, 32<<10) // Flush returns its errors
 	if len(r.Series) > 0 {

@@ -22,3 +22,15 @@ func TestStreamedSeriesEqualsPlainJSON(t *testing.T) {
 		}
 	}
 }
+
+func TestSignalsAreWrittenOnOneLine(t *testing.T) {
+	r := sampleRun(t)
+	r.Observed = &Observed{Signals: []Signal{{Name: "\"values\": [\n 1 ]", AtS: []float64{-0.3, 1}, Values: []float64{1e-9, 1e22}}}}
+	text, _ := encode(r)
+	if !bytes.Contains(text, []byte(`"at_s": [-0.3,1],`)) || !bytes.Contains(text, []byte(`"values": [1e-9,1e+22]`)) {
+		t.Errorf("%s", text)
+	}
+	if again, err := decode(text); err != nil || again.Observed.Signals[0].Name != r.Observed.Signals[0].Name {
+		t.Errorf("read again: %v", err)
+	}
+}

@@ -49,6 +49,14 @@ func (r *Run) Public() (*Run, error) {
 		}
 	}
 	names[p.Environment.Hostname], p.Environment.Hostname = "the client's host", ""
+	if p.Observed != nil && (p.Cluster.Foreign || p.Cluster.Topology == "existing") {
+		// Their errors may quote names that the record lacks, such as those in a certificate.
+		for _, line := range p.Observed.Missing {
+			if at := detailRE.FindStringIndex(line); at != nil {
+				names[line] = line[:at[0]] + ": not available"
+			}
+		}
+	}
 	hidden := hider(names)
 	clean(reflect.ValueOf(p).Elem(), hidden)
 	clean(reflect.ValueOf(p.Knobs.Product), hidden) // of flags, and no product's name
@@ -80,12 +88,20 @@ func clean(v reflect.Value, hide func(string) string) {
 		}
 	case reflect.Struct:
 		for i := range v.NumField() {
-			if f := v.Type().Field(i); f.IsExported() && !slices.Contains(tells, f.Name) {
+			if f := v.Type().Field(i); f.IsExported() && !slices.Contains(tells, f.Name) && !isTerm(v.Type(), f.Name) {
 				clean(v.Field(i), hide)
 			}
 		}
 	}
 }
+
+// isTerm reports whether a field holds one of raftrig's own words, even if a host has that name.
+func isTerm(of reflect.Type, field string) bool {
+	return field == "Name" && (of == reflect.TypeFor[Signal]() || of == reflect.TypeFor[Cause]())
+}
+
+// detailRE ends the part of a line of Observed.Missing that says what is missing.
+var detailRE = regexp.MustCompile(`: | \(| at | "`)
 
 var (
 	urlRE  = regexp.MustCompile(`\w+://[^\s"']+`)

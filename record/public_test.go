@@ -59,3 +59,23 @@ func TestPublic(t *testing.T) {
 		}
 	}
 }
+
+// A source's error may quote a name that the record has nowhere else.
+func TestPublicObservations(t *testing.T) {
+	const missing = "metrics of node 2 (x509: certificate is valid for vault.corp.example): set MONITOR_AT"
+	r := sampleRun(t)
+	r.Cluster.Foreign, r.Environment.Hostname, r.Cluster.Nodes[0].Addr = true, "term", "placement:2379"
+	r.Observed = &Observed{Signals: []Signal{{Name: "term"}}, Missing: []string{missing, "10.1.2.3:2381 is slow"}}
+	r.Diagnosis = &Diagnosis{Causes: []Cause{{Name: "placement", Summary: "10.1.2.3 is far", Evidence: []string{"missing: " + missing}}}}
+	p, err := r.Public()
+	if err != nil {
+		t.Fatal(err)
+	}
+	data, _ := encode(p)
+	if text := string(data); strings.Contains(text, "vault") || strings.Contains(text, "10.1.2.3") || strings.Count(text, "metrics of node 2: not available") != 2 {
+		t.Errorf("%+v, %+v", p.Observed, p.Diagnosis)
+	}
+	if p.Observed.Signals[0].Name != "term" || p.Diagnosis.Causes[0].Name != "placement" {
+		t.Errorf("renamed: %+v, %+v", p.Observed, p.Diagnosis)
+	}
+}

@@ -67,6 +67,14 @@ const (
 	SyncsWrites  = "syncs_writes" // 1 if the node syncs before it acknowledges, where Syncs is unknown
 )
 
+// The block device under a node's log, with the work of everything else that uses it.
+const (
+	DeviceWrites    = "device_writes_total"
+	DeviceWriteTime = "device_write_s_total"
+	DeviceBytes     = "device_bytes_total"
+	DeviceBusyTime  = "device_busy_s_total"
+)
+
 // Process, per node.
 const (
 	CPUTime      = "cpu_s_total"
