@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
+	"time"
 
 	"raftrig/record/requests"
 )
@@ -174,6 +175,8 @@ type NodeStatus struct {
 	SnapshotsInstalled uint64 `json:",omitempty"`
 	// JIT is nil unless the server compiles its code while it runs.
 	JIT *JITStatus `json:",omitempty"`
+	// Elapsed is how long the node took to answer a request that is [Polling]; 0 if unknown.
+	Elapsed time.Duration `json:"-"`
 	// Err is why the node did not answer.
 	Err error
 }

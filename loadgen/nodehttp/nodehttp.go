@@ -133,6 +133,9 @@ func plain(err error) error {
 // somebody else's server: foreign finds out what it tells, and may be nil.
 func Status(ctx context.Context, addrs []netip.AddrPort, path string, foreign func(addr netip.AddrPort) (loadgen.NodeStatus, error)) []loadgen.NodeStatus {
 	return loadgen.AskNodes(addrs, func(addr netip.AddrPort) (n loadgen.NodeStatus, err error) {
+		if began := time.Now(); loadgen.IsPolling(ctx) {
+			defer func() { n.Elapsed = time.Since(began) }()
+		}
 		err = Get(ctx, addr, path, &n)
 		if status := (*StatusError)(nil); foreign != nil && errors.As(err, &status) && status.Code == http.StatusNotFound {
 			n, err = foreign(addr)
