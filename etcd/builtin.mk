@@ -5,3 +5,13 @@ takes := PROFILE SNAPSHOT_EVERY PORT PEER_PORT STOCK ENDPOINTS CACERT CERT KEY L
 
 build.ETCD_VERSION := text | @clustered | | release of the server to build and run, such as v3.7.5
 build.ETCD_SERVER := path | @clustered | | a server binary to run instead of building one
+
+advice.election := raise --election-timeout to {ms} on all members, and --heartbeat-interval to a tenth of that | ELECTION_TIMEOUT={ms}ms
+advice.lagging-replica := raise --snapshot-catchup-entries (from 3.6) so that it needs no snapshot | SNAPSHOT_EVERY
+advice.log := --wal-dir or --data-dir
+advice.pauses := raise GOGC or GOMEMLIMIT if the pauses are garbage collections
+advice.placement := run etcdctl move-leader
+advice.replication-window := etcd's window is fixed, so combine writes in a Txn
+advice.server-cpu := raise GOMAXPROCS to match
+advice.slow-apply := find the requests that etcd logs with "took too long", and split large ranges, deletes and transactions
+advice.snapshots := raise --snapshot-count; for compactions, lower --compaction-batch-limit (--experimental-compaction-batch-limit before 3.6), and defragment off-peak | SNAPSHOT_EVERY and SERVER_FLAGS
