@@ -60,7 +60,7 @@ func fitsSchema(t *testing.T, document any) {
 // quickResults are run for real, in this order. Each has a key of its document.
 var quickResults = [][2]string{
 	{"status", "Leads"}, {"leader", "leader"}, {"transfer-leader", "term"}, {"client", "verdict"}, {"verify", "ok"},
-	{"timeline", "at_s"}, {"sweep", "runs"}, {"conformance", "rules"}, {"version", "version"}, {"doctor", "features"},
+	{"timeline", "at_s"}, {"diagnose", "diagnosis"}, {"sweep", "runs"}, {"conformance", "rules"}, {"version", "version"}, {"doctor", "features"},
 }
 
 // One command line has a mix of sizes, reads, a preload, two clients, and an SLO that it misses.
