@@ -4,6 +4,7 @@ order := 70
 takes := PROFILE PORT PEER_PORT STOCK ENDPOINTS CACERT CERT KEY LOGIN MONITOR_AT
 
 option.MONITOR_PORT := number | @clustered | 8222 | port for HTTP monitoring on each server
+option.STREAM := text | diagnose | | stream to watch on an existing cluster; by default the busiest replicated one
 build.NATS_VERSION := text | @clustered | | release of the server to build and run, such as v2.15.3
 build.NATS_SERVER := path | @clustered | | a server binary to run instead of building one
 
