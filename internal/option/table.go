@@ -39,6 +39,7 @@ var Control = &Group{Title: "Nodes, records and reports", PerCall: true, Options
 	{Name: "SIG", Type: Text, Commands: on("signal"), Help: "signal to send: STOP, CONT, TERM, KILL, INT, QUIT or HUP"},
 	{Name: "N", Type: Number, Default: "20", Commands: on("logs"), Help: "number of log lines to print per node; -1 prints all"},
 	{Name: "JSON", Type: Boolean, Commands: readers("JSON", "client", "status", "plan"), Help: "older option for JSON output; with status, plan and operations it is FORMAT=json. With client it reports each second as JSON on the standard error, and with REPEATS it prints the records"},
+	{Name: "DETAILS", Type: Boolean, Commands: on("client", "demo", "calm"), Help: "print a run's full summary on a terminal, as a pipe always gets it"},
 	{Name: "RECORD", Type: Path, Commands: on("verify", "timeline", "submit"), Help: "record file of the run; verify and timeline use the latest by default"},
 	{Name: "RECORDS", Type: Text, Commands: on("predict"), Help: "fit these records, folders or *.tar.gz archives, such as results; by default the published fits are used"},
 	{Name: "SITE", Type: Path, Commands: on("report"), Help: "write a static site with a page per run to this folder"},

@@ -24,6 +24,7 @@ type knobs struct {
 	hdrOut, out, faults, durable  string
 	leader, metrics               int
 	degraded, inspect, preload    bool
+	observe                       bool
 	warmJIT                       autoBool
 	objective
 	limits  loadgen.Limits
@@ -84,7 +85,9 @@ func (c *command) register(k *knobs) {
 		}
 	})
 	f.StringVar(&k.durable, "want-durable", "", "refuse to run unless the cluster has this durability: memory, written or synced")
+	f.Bool(fullSummaryFlag, false, "print the full summary on a terminal too")
 	f.BoolVar(&k.end, "end-missed", false, "open loop: end the run as soon as the SLO can no longer be met")
+	f.BoolVar(&k.observe, "observe", true, "record the signals of servers and hosts for the diagnosis")
 	f.IntVar(&k.window.Writes, "window-writes", 0, "the most `writes` that the servers replicate per round trip; a run that reaches it says so")
 	f.StringVar(&k.window.Settings, "window-settings", "the servers' limit", "the server `settings` behind -window-writes")
 	k.limits = loadgen.DefaultLimits()
@@ -105,6 +108,9 @@ func (c *command) register(k *knobs) {
 	f.Var(seconds(&k.minSync, 20*time.Microsecond), "min-sync", "limit: shortest plausible `duration` of an fsync; a run on synced servers is refused below it")
 	f.Var(seconds(&l.GCPause, l.GCPause), "max-gc-pause", "limit: longest garbage collection `pause` in the client")
 }
+
+// fullSummaryFlag is what DETAILS=1 becomes.
+const fullSummaryFlag = "full-summary"
 
 // Values of -idle.
 const (

@@ -25,7 +25,7 @@ var (
 		`|(\b(?:INVALID|VIOLATED|FAILED|SLO missed|safety violation)\b)` +
 		`|(\b(?:VALID|SLO met|safety check: passed)\b)` +
 		`|(\b(?:SKIP|SLO not decided)\b|\b(?:warning|overloaded):)` +
-		`|(^== .*|^raftrig:|\b(?:failover|sustains(?: at least)?) (?:>=)?\d\S* (?:s|req/s)\b)`)
+		`|(^== .*|^raftrig:|^cause:|\b(?:failover|sustains(?: at least)?) (?:>=)?\d\S* (?:s|req/s)\b)`)
 	keywordStyles = []string{red, red, green, yellow, bold}
 )
 
