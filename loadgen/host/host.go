@@ -10,7 +10,6 @@ package host
 
 import (
 	"bytes"
-	"encoding/json"
 	"maps"
 	"os"
 	"path/filepath"
@@ -97,21 +96,11 @@ func ReadWithoutTraffic(product string, pids ...int) Counters { return read(prod
 
 func read(product string, pids []int, traffic bool) Counters {
 	c := Counters{Boot: Boot(), Own: map[string]float64{}, Servers: map[int]Server{}, pids: map[int]string{}}
-	sessions := map[int]string{} // by the process that leads it
 	// What runs beside the client is in a folder of its own, as aeron-driver, and so
 	// is what delays packets between namespaces.
 	files, _ := filepath.Glob("run/" + product + "*/*.pid")
 	routers, _ := filepath.Glob("run/netns/*/*.pid")
-	for _, file := range append(files, routers...) {
-		var started struct {
-			PID  int    `json:"pid"`
-			Boot string `json:"boot_id"`
-		}
-		text, err := os.ReadFile(file)
-		if err == nil && json.Unmarshal(text, &started) == nil && started.PID > 1 && started.Boot == c.Boot {
-			sessions[started.PID] = file
-		}
-	}
+	sessions := sessionsOf(append(files, routers...), c.Boot)
 	// Containers have numbers of their own.
 	space, _ := os.Readlink("/proc/self/ns/pid")
 	var allowed unix.CPUSet
@@ -138,8 +127,7 @@ func read(product string, pids []int, traffic bool) Counters {
 			stat, _ := os.ReadFile(group + "/cpu.stat")
 			groups[group] = throttledIn(string(stat))
 		}
-		if number, ok := strings.CutPrefix(strings.TrimSuffix(filepath.Base(file), ".pid"), node); ok {
-			id, _ := strconv.Atoi(number)
+		if id, ok := nodeOf(file); ok {
 			s := c.Servers[id]
 			s.add(pid, c.Own[name])
 			if traffic {

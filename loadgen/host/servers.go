@@ -5,14 +5,10 @@ import (
 	"math"
 	"net"
 	"os"
-	"path/filepath"
 	"strconv"
 	"strings"
 
-	"github.com/vishvananda/netlink"
-	"github.com/vishvananda/netns"
-	"golang.org/x/sys/unix"
-
+	"raftrig/internal/system/tcpinfo"
 	"raftrig/record"
 )
 
@@ -82,7 +78,7 @@ func (c *Counters) addSent() {
 			to := cmp.Or(nodes[x.to], host)
 			s.SentBytes[to] += x.bytes
 			s.SentPackets[to] += x.packets
-			if x.minRTTUS > 0 && x.minRTTUS < cmp.Or(s.MinRTTUS[to], math.MaxUint32) { // the largest value means no sample
+			if x.minRTTUS > 0 && x.minRTTUS < cmp.Or(s.MinRTTUS[to], math.MaxUint32) {
 				s.MinRTTUS[to] = x.minRTTUS
 			}
 		}
@@ -104,40 +100,17 @@ func field(file, name string) int64 {
 
 // conns of a process, as the kernel of its network tells; none where that is not to be had.
 func conns(pid int) (all []conn) {
-	links, _ := filepath.Glob("/proc/" + strconv.Itoa(pid) + "/fd/*")
-	own := map[string]bool{}
-	for _, link := range links {
-		if to, err := os.Readlink(link); err == nil {
-			own[to] = true
-		}
-	}
-	ns, err := netns.GetFromPid(pid)
+	table, err := tcpinfo.Open(pid)
 	if err != nil {
 		return nil
 	}
-	defer ns.Close()
-	at := ns
-	if self, err := netns.Get(); err == nil {
-		if self.Equal(ns) {
-			at = netns.None() // entering any namespace requires CAP_SYS_ADMIN
+	defer table.Close()
+	own := tcpinfo.Sockets(pid)
+	_ = table.List(func(c tcpinfo.Conn) {
+		if own[c.Inode] {
+			all = append(all, conn{c.From.String(), c.To.String(), int64(c.SentBytes), c.ReceivedBytes, c.Packets, c.MinRTTUS})
 		}
-		self.Close()
-	}
-	h, err := netlink.NewHandleAt(at, unix.NETLINK_INET_DIAG)
-	if err != nil {
-		return nil
-	}
-	defer h.Close()
-	end := func(ip net.IP, port uint16) string { return net.JoinHostPort(ip.String(), strconv.Itoa(int(port))) }
-	for _, family := range []uint8{unix.AF_INET, unix.AF_INET6} {
-		sockets, _ := h.SocketDiagTCPInfo(family)
-		for _, s := range sockets {
-			if s.TCPInfo != nil && own["socket:["+strconv.FormatUint(uint64(s.InetDiagMsg.INode), 10)+"]"] {
-				id := s.InetDiagMsg.ID
-				all = append(all, conn{end(id.Source, id.SourcePort), end(id.Destination, id.DestinationPort), int64(s.TCPInfo.Bytes_sent), s.TCPInfo.Bytes_received, s.TCPInfo.Segs_out, s.TCPInfo.Min_rtt})
-			}
-		}
-	}
+	})
 	return all
 }
 
