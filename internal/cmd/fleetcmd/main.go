@@ -21,6 +21,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"raftrig/fleet"
+	"raftrig/internal/load/observe"
 	"raftrig/internal/option"
 	"raftrig/internal/text/terminal"
 	"raftrig/loadgen/host"
@@ -359,7 +360,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 		case size > 0:
 			return json.NewEncoder(stdout).Encode(host.Disks(args[1], size))
 		}
-		return json.NewEncoder(stdout).Encode(host.Read(args[1]))
+		return json.NewEncoder(stdout).Encode(observe.ReadEdge(args[1]))
 	case "room": // the same
 		if len(args) != 2 || !productRE.MatchString(args[1]) {
 			return usagef("room: only fleet client runs this command")

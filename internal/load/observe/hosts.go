@@ -1,0 +1,111 @@
+package observe
+
+import (
+	"cmp"
+	"context"
+	"os"
+	"strconv"
+
+	"raftrig/internal/results/signals"
+	"raftrig/loadgen"
+	"raftrig/loadgen/host"
+)
+
+// Cluster identifies the nodes.
+type Cluster struct {
+	// Hosts are as for Product.Open, and Nodes is the members' status.
+	Hosts []string
+	Nodes []loadgen.NodeStatus
+}
+
+// Client reports this process's connections to the nodes, and reads no other process.
+func Client(c Cluster) signals.Source { return &hosts{cluster: c, links: links{}} }
+
+// Local is Client with the processes, disks and connections of the product's nodes that fleet
+// has started on this host.
+func Local(product string, c Cluster) signals.Source {
+	return &hosts{cluster: c, links: links{}, product: product, servers: newServers()}
+}
+
+const (
+	// A search for new processes and connections takes milliseconds. It is made when a change has
+	// lasted for changeReadings, which a status request's connection does not, and otherwise
+	// every searchReadings. Both grow with each searchSockets connections.
+	changeReadings = 2
+	searchReadings = 30
+	searchSockets  = 100
+)
+
+type hosts struct {
+	cluster    Cluster
+	product    string
+	servers    *servers // nil for Client
+	stopPauses func()
+	sockets    sockets
+	links      links
+	// untilSearch and changedFor count readings.
+	untilSearch, changedFor int
+	out                     batch
+	missing                 []string
+}
+
+func (h *hosts) Observe(context.Context) ([]signals.Sample, []string) {
+	h.out = h.out[:0]
+	if h.changedFor++; !h.sockets.changed() {
+		h.changedFor = 0
+	}
+	if h.untilSearch--; h.untilSearch <= 0 || h.changedFor >= changeReadings*h.searchCost() {
+		h.search()
+		defer h.sockets.settle() // after the reading, which opens files
+	} else {
+		h.sockets.update()
+	}
+	if h.servers != nil {
+		h.servers.read(&h.out)
+		h.cluster.limitCores(h.out)
+	}
+	h.links.read(h.sockets.all, &h.out)
+	return h.out, h.missing
+}
+
+func (h *hosts) searchCost() int { return 1 + len(h.sockets.all)/searchSockets }
+
+func (h *hosts) search() {
+	var processes []host.Process
+	if h.servers != nil {
+		processes = host.Processes(h.product)
+		if h.servers.adopt(processes); h.stopPauses == nil && processes != nil {
+			h.stopPauses = h.servers.samplePauses()
+		}
+	}
+	earlier := h.sockets.all
+	h.missing = h.sockets.find(append(processes, host.Process{PID: os.Getpid()}))
+	h.sockets.all = h.cluster.identify(h.sockets.all, earlier)
+	h.untilSearch, h.changedFor = searchReadings*h.searchCost(), 0
+	if h.servers != nil && len(h.servers.nodes) == 0 {
+		h.missing = append(h.missing, "the nodes' processes and connections: none was started from this folder; start them with raftrig")
+	}
+}
+
+// limitCores applies the limits of the nodes' runtimes, which their hosts do not know.
+func (c Cluster) limitCores(samples []signals.Sample) {
+	for _, n := range c.Nodes {
+		text := cmp.Or(n.Settings["GOMAXPROCS"], n.Build["GOMAXPROCS"], "0")
+		limit, _ := strconv.ParseFloat(text, 64)
+		for i, s := range samples {
+			if limit > 0 && s.Node == n.Node && s.Name == signals.Cores {
+				samples[i].Value = min(s.Value, limit)
+			}
+		}
+	}
+}
+
+func (h *hosts) close() {
+	if h.stopPauses != nil {
+		h.stopPauses()
+	}
+	if h.servers != nil {
+		h.servers.close()
+	}
+	h.sockets.close()
+}

@@ -1,0 +1,160 @@
+package observe
+
+import (
+	"bytes"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+
+	"golang.org/x/sys/unix"
+
+	"raftrig/loadgen/host"
+)
+
+// maxThreads bounds the files that are kept open for one process.
+const maxThreads = 512
+
+// Columns of a process's stat file, after its name.
+const (
+	threadsColumn  = 17
+	startColumn    = 19
+	residentColumn = 21
+)
+
+// process reads what one process of a node uses.
+type process struct {
+	host.Process
+	dir          string
+	stat, cgroup file // stat is the main thread's, which is cheaper than the sum of all
+	cpuS         float64
+	threads      map[string]*counter // their time in the run queue
+	threadCount  float64
+
+	// Its limits, which are read again when membership or affinity changes.
+	membership string
+	affinity   unix.CPUSet
+	cores      float64
+	throttles  []counter
+	freezers   []file
+}
+
+// usage is that of a process since its previous reading, or of a node in total.
+type usage struct{ cpuS, queuedS, throttledS float64 }
+
+func openProcess(of host.Process) *process {
+	pid := strconv.Itoa(of.PID)
+	dir := "/proc/" + pid
+	return &process{Process: of, dir: dir, stat: open(dir + "/task/" + pid + "/stat"), cgroup: open(dir + "/cgroup"), threads: map[string]*counter{}}
+}
+
+// read also returns the resident memory, and the start in seconds after the host's boot.
+func (p *process) read(buf []byte) (u usage, memoryBytes, startS float64, alive bool) {
+	const ticksPerS = 100
+	stat := afterName(p.stat.read(buf))
+	cpuS, alive := p.CPU()
+	if !alive || len(stat) == 0 || stat[0] == 'Z' {
+		return u, 0, 0, false
+	}
+	memoryBytes, startS = column(stat, residentColumn)*float64(os.Getpagesize()), column(stat, startColumn)/ticksPerS
+	u.cpuS, u.queuedS = advance(&p.cpuS, cpuS), p.queued(column(stat, threadsColumn), buf)
+	for i := range p.throttles {
+		t := &p.throttles[i]
+		u.throttledS = max(u.throttledS, advance(&t.last, throttledS(t.read(buf))))
+	}
+	var affinity unix.CPUSet
+	_ = unix.SchedGetaffinity(p.PID, &affinity)
+	if membership := p.cgroup.read(buf); string(membership) != p.membership || affinity != p.affinity {
+		p.membership, p.affinity = string(membership), affinity
+		p.openLimits(buf)
+	} else if u.throttledS > 0 {
+		p.cores, _ = p.Limits() // the quota may be new
+	}
+	return u, memoryBytes, startS, true
+}
+
+// queued returns how long the threads have waited for a core since the previous call.
+func (p *process) queued(count float64, buf []byte) (s float64) {
+	if count != p.threadCount {
+		p.threadCount = count
+		for _, id := range namesIn(p.dir + "/task") {
+			if p.threads[id] == nil && len(p.threads) < maxThreads {
+				if f := open(p.dir + "/task/" + id + "/schedstat"); f != noFile {
+					p.threads[id] = &counter{file: f}
+				}
+			}
+		}
+	}
+	for id, t := range p.threads {
+		text := t.read(buf)
+		if s += advance(&t.last, column(text, 1)/1e9); len(text) == 0 {
+			t.close()
+			delete(p.threads, id)
+			p.threadCount = 0 // another thread may have replaced it
+		}
+	}
+	return s
+}
+
+// throttledS reads the cpu.stat file of either cgroup version.
+func throttledS(stat []byte) float64 {
+	_, ns, _ := bytes.Cut(stat, []byte("throttled_time"))
+	_, us, _ := bytes.Cut(stat, []byte("throttled_usec"))
+	return column(ns, 0)/1e9 + column(us, 0)/1e6
+}
+
+func (p *process) openLimits(buf []byte) {
+	p.closeLimits()
+	var cgroups []string
+	p.cores, cgroups = p.Limits()
+	for _, dir := range cgroups {
+		f := open(dir + "/cpu.stat")
+		if text := f.read(buf); bytes.Contains(text, []byte("throttled")) {
+			p.throttles = append(p.throttles, counter{f, throttledS(text)})
+		} else {
+			f.close()
+		}
+	}
+	for _, path := range freezerFiles(p.membership) {
+		p.freezers = append(p.freezers, open("/sys/fs/cgroup"+path))
+	}
+}
+
+// freezerFiles lists the files that may report a process as frozen, given its cgroup file.
+func freezerFiles(membership string) (paths []string) {
+	for line := range strings.Lines(membership) {
+		if dir, ok := strings.CutPrefix(strings.TrimSpace(line), "0::"); ok {
+			paths = append(paths, dir+"/cgroup.events", "/unified"+dir+"/cgroup.events")
+		} else if _, dir, ok := strings.Cut(strings.TrimSpace(line), ":freezer:"); ok {
+			paths = append(paths, "/freezer"+dir+"/freezer.state")
+		}
+	}
+	return paths
+}
+
+// paused reports whether a signal or a cgroup freezer holds the process.
+func (p *process) paused(buf []byte) bool {
+	return bytes.HasPrefix(afterName(p.stat.read(buf)), []byte("T")) || slices.ContainsFunc(p.freezers, func(f file) bool {
+		state := f.read(buf)
+		return bytes.HasPrefix(state, []byte("FR")) || bytes.Contains(state, []byte("frozen 1")) // FREEZING or FROZEN in version 1
+	})
+}
+
+func (p *process) closeLimits() {
+	for _, t := range p.throttles {
+		t.close()
+	}
+	for _, f := range p.freezers {
+		f.close()
+	}
+	p.throttles, p.freezers = nil, nil
+}
+
+func (p *process) close() {
+	p.closeLimits()
+	p.stat.close()
+	p.cgroup.close()
+	for _, t := range p.threads {
+		t.close()
+	}
+}
