@@ -21,7 +21,8 @@ import (
 // entries a file is rarely full.
 type logFactory struct {
 	config.LogDBFactory
-	stamps *gateway.Stamps
+	stamps    *gateway.Stamps
+	committed *atomic.Uint64
 }
 
 // Create implements config.LogDBFactory.
@@ -30,7 +31,7 @@ func (f logFactory) Create(c config.NodeHostConfig, cb config.LogDBCallback, dir
 	if err != nil {
 		return nil, err
 	}
-	return &logDB{ILogDB: db, stamps: f.stamps}, nil
+	return &logDB{ILogDB: db, stamps: f.stamps, committed: f.committed}, nil
 }
 
 const (
@@ -54,10 +55,11 @@ const (
 
 type logDB struct {
 	raftio.ILogDB
-	stamps *gateway.Stamps
-	mu     sync.Mutex
-	state  raftpb.State // the last that was saved; with mu
-	wrote  atomic.Int64 // when an entry was written last, by the clock of day
+	stamps    *gateway.Stamps
+	committed *atomic.Uint64 // may be nil
+	mu        sync.Mutex
+	state     raftpb.State // the last that was saved; with mu
+	wrote     atomic.Int64 // when an entry was written last, by the clock of day
 	// batch and batchBytes are the size of that write.
 	batch, batchBytes atomic.Uint64
 }
@@ -66,6 +68,9 @@ type logDB struct {
 func (l *logDB) SaveRaftState(updates []raftpb.Update, worker uint64) error {
 	last := uint64(0)
 	for _, u := range updates { // of the only group
+		if l.committed != nil && u.Commit > 0 {
+			l.committed.Store(u.Commit)
+		}
 		if n := len(u.EntriesToSave); n > 0 {
 			last = u.EntriesToSave[n-1].Index
 			l.batch.Store(uint64(n))

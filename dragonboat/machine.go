@@ -42,7 +42,7 @@ func (m *machine) Update(entries []statemachine.Entry) ([]statemachine.Entry, er
 		m.indexes = append(m.indexes, e.Index)
 		m.cmds = append(m.cmds, e.Cmd)
 	}
-	m.kv.ApplyBatch(m.indexes, m.cmds)
+	m.stamps.Apply(m.kv, m.indexes, m.cmds)
 	m.limit.Applied(m.indexes, m.cmds)
 	clear(m.cmds)
 	return entries, nil
@@ -53,10 +53,11 @@ func (m *machine) Update(entries []statemachine.Entry) ([]statemachine.Entry, er
 func (m *machine) Lookup(any) (any, error) { return m.kv.Status(), nil }
 
 // PrepareSnapshot implements statemachine.IConcurrentStateMachine.
-func (m *machine) PrepareSnapshot() (any, error) { return m.kv.Snapshot(), nil }
+func (m *machine) PrepareSnapshot() (any, error) { return m.stamps.Snapshot(m.kv), nil }
 
 // SaveSnapshot implements statemachine.IConcurrentStateMachine.
 func (m *machine) SaveSnapshot(prepared any, w io.Writer, _ statemachine.ISnapshotFileCollection, stopped <-chan struct{}) error {
+	defer m.stamps.Saving()()
 	n, err := prepared.(*kv.Snapshot).WriteTo(stoppable{w, stopped})
 	if err != nil {
 		return err

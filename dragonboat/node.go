@@ -65,6 +65,7 @@ type node struct {
 	user      dragonboat.INodeUser
 	session   *client.Session
 	queue     *queue
+	committed atomic.Uint64
 
 	proposing sync.Mutex // keeps the order of queue that of the library's
 	fresh     []pending
@@ -186,7 +187,7 @@ func (n *node) hostConfig() config.NodeHostConfig {
 	c.MaxSendQueueSize, c.MaxReceiveQueueSize = sendQueueBytes, sendQueueBytes
 	c.Expert = config.ExpertConfig{
 		FS:               files,
-		LogDBFactory:     logFactory{tan.Factory, o.Stamps},
+		LogDBFactory:     logFactory{tan.Factory, o.Stamps, &n.committed},
 		TransportFactory: n.transport,
 		// Buffers of 4 MiB instead of 128: tan makes sixteen, and one group
 		// uses one.
@@ -216,6 +217,9 @@ func (n *node) askForEntries() {
 		}
 	}
 }
+
+// CommitIndex is a signal for the diagnosis. It is 0 with the stock log store, which hides it.
+func (n *node) CommitIndex() uint64 { return n.committed.Load() }
 
 // Log implements gateway.Replica.
 func (n *node) Log() (snapshot, first uint64) {

@@ -364,7 +364,11 @@ func (n *node) process() error {
 		handle = n.handleAsync
 	}
 	for n.raft.HasReady() {
-		if err := handle(n.raft.Ready()); err != nil {
+		rd := n.raft.Ready()
+		if commit := rd.GetCommit(); commit > 0 {
+			n.committed.Store(commit)
+		}
+		if err := handle(rd); err != nil {
 			return err
 		}
 		n.publish()
@@ -450,7 +454,7 @@ func (n *node) applyCommands(entries []*pb.Entry) {
 			n.ended = append(n.ended, w)
 		}
 	}
-	n.options.State.ApplyBatch(n.indexes, n.commands)
+	n.options.Stamps.Apply(n.options.State, n.indexes, n.commands)
 	n.limit.Applied(n.indexes, n.commands)
 	clear(n.commands)
 	n.end(gateway.Applied, nil)

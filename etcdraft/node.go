@@ -39,6 +39,7 @@ type node struct {
 	members atomic.Pointer[gateway.Members]
 	// snapshotIndex is the index of the last snapshot, and installed counts those from a leader.
 	snapshotIndex, installed atomic.Uint64
+	committed                atomic.Uint64
 
 	stop       chan struct{}
 	stopped    chan struct{}  // closed when the loop has ended
@@ -159,6 +160,9 @@ func (n *node) raftConfig() *raft.Config {
 		Logger:                    n.log,
 	}
 }
+
+// CommitIndex is a signal for the diagnosis.
+func (n *node) CommitIndex() uint64 { return n.committed.Load() }
 
 // Log implements gateway.Replica.
 func (n *node) Log() (snapshot, first uint64) {

@@ -30,7 +30,7 @@ func (s currentSnapshots) Snapshot() (*pb.Snapshot, error) {
 	if err != nil || n.applied == 0 {
 		return nil, raft.ErrSnapshotTemporarilyUnavailable
 	}
-	n.outbound[n.applied] = n.options.State.Snapshot()
+	n.outbound[n.applied] = n.options.Stamps.Snapshot(n.options.State)
 	return newSnapshot(n.applied, term, n.conf), nil
 }
 
@@ -76,11 +76,13 @@ func (n *node) makeSnapshot() {
 		return // cannot be: it was applied, and nothing has cut the log since
 	}
 	n.snapshotting = true
-	snap, state := newSnapshot(index, term, n.conf), n.options.State.Snapshot()
+	snap, state := newSnapshot(index, term, n.conf), n.options.Stamps.Snapshot(n.options.State)
 	n.background.Go(func() {
 		var err error
 		if n.disk != nil {
+			saved := n.options.Stamps.Saving()
 			err = n.disk.saveSnapshot(snap, state)
+			saved()
 		}
 		bytes := state.Size()
 		n.in.call(func() error { return n.snapshotMade(index, bytes, err) })

@@ -67,6 +67,7 @@ func TestCommonServer(t *testing.T) {
 		"StopIdle":     TestServerStopEndsIdleStreams,
 		"StopAtLimit":  TestServerStopGivesUpAtItsLimit,
 		"Status":       TestServerStatus,
+		"Signals":      TestSignalsDuringASlowApply,
 		"SharedReads":  TestReadConfirmationsOverlap,
 		"RefusedReads": TestReadsThatAreRefused,
 		"LargeReads":   TestReadsOfLargeValues,

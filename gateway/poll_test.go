@@ -28,6 +28,7 @@ func TestPollAllocation(t *testing.T) {
 	var got loadgen.NodeStatus
 	allocation.Budget(t, "a poll", 5<<10, func() { got = c.Status(loadgen.Polling(t.Context()))[0] })
 	want := c.Status(t.Context())[0]
+	want.Elapsed = max(got.Elapsed, 1) // only a poll has it
 	if got.Settings = status.Settings; !reflect.DeepEqual(got, want) {
 		t.Errorf("a poll returns %+v, want %+v", got, want)
 	}

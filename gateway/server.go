@@ -17,6 +17,7 @@ import (
 	"raftrig/gateway/gatewaypb"
 	"raftrig/gateway/kv"
 	"raftrig/loadgen"
+	"raftrig/record"
 )
 
 // ServerOptions bound what clients can make a server do. The zero value of
@@ -106,6 +107,9 @@ type Server struct {
 // either case.
 func NewServer(node Replica, opts ServerOptions) *Server {
 	s := &Server{node: node, opts: opts.withDefaults(), streams: make(map[*stream]struct{})}
+	if opts.Stamps != nil {
+		opts.Stamps.synced.Store(opts.Durable == record.Synced)
+	}
 	s.serving, s.stop = context.WithCancel(context.Background())
 	s.open, s.abort = context.WithCancel(context.Background())
 	s.grpc = grpc.NewServer(
@@ -190,7 +194,10 @@ func (s *Server) wakeAll() {
 }
 
 // Status implements the rpc of that name.
-func (s *Server) Status(context.Context, *gatewaypb.StatusRequest) (*gatewaypb.StatusResponse, error) {
+func (s *Server) Status(_ context.Context, req *gatewaypb.StatusRequest) (*gatewaypb.StatusResponse, error) {
+	if req.GetSignals() {
+		return &gatewaypb.StatusResponse{Node: uint32(s.opts.Self), Signals: s.measure()}, nil
+	}
 	leadership, state := s.node.Leadership(), s.opts.State.Status()
 	snapshot, first := s.node.Log()
 	return s.describe(&gatewaypb.StatusResponse{

@@ -29,6 +29,9 @@ type Stamps struct {
 
 	mu   sync.Mutex
 	came [Committed + 1][]stamp
+
+	synced                           atomic.Bool // the log syncs each write
+	syncs, applies, snapshots, saves stopwatch
 }
 
 // maxStamps of a stage are far more than a leader has under way. Those that a follower
@@ -43,6 +46,9 @@ type stamp struct {
 
 // Reached says that the entries up to last come to a stage now.
 func (s *Stamps) Reached(stage Stage, last uint64) {
+	if s != nil && s.synced.Load() {
+		s.timeSync(stage)
+	}
 	if s == nil || s.wanted.Load() == 0 {
 		return
 	}

@@ -60,8 +60,9 @@ func product(name string, port int, reads []loadgen.Consistency, open func([]net
 type remote struct {
 	addrs []netip.AddrPort
 	transport
-	reading bool                             // the run has reads
-	levels  atomic.Pointer[[]gatewaypb.Read] // that the servers last reported
+	reading  bool                             // the run has reads
+	levels   atomic.Pointer[[]gatewaypb.Read] // that the servers last reported
+	metering []metering                       // by node; only Observe uses it
 }
 
 // Dial implements loadgen.System.
@@ -80,7 +81,7 @@ func (c *remote) status(ctx context.Context, addr netip.AddrPort, r *gatewaypb.S
 	if !loadgen.IsPolling(ctx) {
 		return c.call(ctx, addr, frame.Status, &gatewaypb.StatusRequest{}, r)
 	}
-	var raw gatewaypb.StatusRequest // has no fields, so it keeps those of the response undecoded
+	var raw gatewaypb.TransferLeaderResponse // has no fields, so it keeps those of the response undecoded
 	if err := c.call(ctx, addr, frame.Status, &gatewaypb.StatusRequest{}, &raw); err != nil {
 		return err
 	}
@@ -103,6 +104,7 @@ func (c *remote) status(ctx context.Context, addr netip.AddrPort, r *gatewaypb.S
 func (c *remote) Status(ctx context.Context) []loadgen.NodeStatus {
 	return loadgen.AskNodes(c.addrs, func(addr netip.AddrPort) (loadgen.NodeStatus, error) {
 		var r gatewaypb.StatusResponse
+		began := time.Now()
 		err := c.status(ctx, addr, &r)
 		if len(r.Reads) > 0 {
 			c.levels.Store(&r.Reads)
@@ -112,6 +114,9 @@ func (c *remote) Status(ctx context.Context) []loadgen.NodeStatus {
 			Applied: r.Applied, Count: r.Count, Digest: r.Digest,
 			Version: r.Version, Log: r.Log, Durable: r.Durable, Snapshot: r.Snapshot, First: r.First, Settings: r.Settings, Build: r.Build,
 			SnapshotsInstalled: r.SnapshotsInstalled,
+		}
+		if loadgen.IsPolling(ctx) {
+			n.Elapsed = time.Since(began)
 		}
 		if j := r.Jit; j != nil {
 			n.JIT = &loadgen.JITStatus{Optimizing: j.Optimizing, CompileMS: j.CompileMs, RunnableMS: j.RunnableMs}

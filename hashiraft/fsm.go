@@ -40,7 +40,7 @@ func (f *fsm) ApplyBatch(logs []*raft.Log) []any {
 			f.cmds = append(f.cmds, log.Data)
 		}
 	}
-	f.machine.ApplyBatch(f.indexes, f.cmds)
+	f.stamps.Apply(f.machine, f.indexes, f.cmds)
 	f.limit.Applied(f.indexes, f.cmds)
 	clear(f.cmds)
 	f.applied.Store(logs[len(logs)-1].Index)
@@ -59,7 +59,7 @@ func (f *fsm) Apply(log *raft.Log) any {
 
 // Snapshot implements raft.FSM.
 func (f *fsm) Snapshot() (raft.FSMSnapshot, error) {
-	return fsmSnapshot{f.machine.Snapshot(), f.limit}, nil
+	return fsmSnapshot{f.stamps.Snapshot(f.machine), f.limit, f.stamps}, nil
 }
 
 // Restore implements raft.FSM.
@@ -77,12 +77,14 @@ func (f *fsm) Restore(r io.ReadCloser) error {
 }
 
 type fsmSnapshot struct {
-	snap  *kv.Snapshot
-	limit *serve.LogLimit
+	snap   *kv.Snapshot
+	limit  *serve.LogLimit
+	stamps *gateway.Stamps
 }
 
 // Persist implements raft.FSMSnapshot.
 func (s fsmSnapshot) Persist(sink raft.SnapshotSink) error {
+	defer s.stamps.Saving()()
 	if memory, ok := sink.(*memorySink); ok {
 		memory.state = s.snap
 	} else if _, err := s.snap.WriteTo(sink); err != nil {

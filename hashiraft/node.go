@@ -214,6 +214,9 @@ func (n *node) compact() {
 	}
 }
 
+// CommitIndex is a signal for the diagnosis.
+func (n *node) CommitIndex() uint64 { return n.raft.CommitIndex() }
+
 // Log implements gateway.Replica.
 func (n *node) Log() (snapshot, first uint64) {
 	snapshot, _ = strconv.ParseUint(n.raft.Stats()["last_snapshot_index"], 10, 64)

@@ -504,7 +504,9 @@ func (x *Leadership) GetSelf() uint32 {
 }
 
 type StatusRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Asks for node and signals alone. A server may ignore it and send its whole status.
+	Signals       bool `protobuf:"varint,1,opt,name=signals,proto3" json:"signals,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -539,6 +541,13 @@ func (*StatusRequest) Descriptor() ([]byte, []int) {
 	return file_gateway_proto_rawDescGZIP(), []int{5}
 }
 
+func (x *StatusRequest) GetSignals() bool {
+	if x != nil {
+		return x.Signals
+	}
+	return false
+}
+
 type StatusResponse struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Node   uint32                 `protobuf:"varint,1,opt,name=node,proto3" json:"node,omitempty"`
@@ -570,7 +579,9 @@ type StatusResponse struct {
 	// The read levels that the server supports.
 	Reads []Read `protobuf:"varint,18,rep,packed,name=reads,proto3,enum=raftrig.gateway.v1.Read" json:"reads,omitempty"`
 	// Only from a server that compiles its code while it runs.
-	Jit           *Jit `protobuf:"bytes,19,opt,name=jit,proto3" json:"jit,omitempty"`
+	Jit *Jit `protobuf:"bytes,19,opt,name=jit,proto3" json:"jit,omitempty"`
+	// Measurements for the diagnosis, by the names in docs/frontend.md.
+	Signals       map[string]float64 `protobuf:"bytes,20,rep,name=signals,proto3" json:"signals,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"fixed64,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -727,6 +738,13 @@ func (x *StatusResponse) GetReads() []Read {
 func (x *StatusResponse) GetJit() *Jit {
 	if x != nil {
 		return x.Jit
+	}
+	return nil
+}
+
+func (x *StatusResponse) GetSignals() map[string]float64 {
+	if x != nil {
+		return x.Signals
 	}
 	return nil
 }
@@ -1268,8 +1286,9 @@ const file_gateway_proto_rawDesc = "" +
 	"Leadership\x12\x16\n" +
 	"\x06leader\x18\x01 \x01(\rR\x06leader\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x12\n" +
-	"\x04self\x18\x03 \x01(\rR\x04self\"\x0f\n" +
-	"\rStatusRequest\"\xe0\x05\n" +
+	"\x04self\x18\x03 \x01(\rR\x04self\")\n" +
+	"\rStatusRequest\x12\x18\n" +
+	"\asignals\x18\x01 \x01(\bR\asignals\"\xe7\x06\n" +
 	"\x0eStatusResponse\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\rR\x04node\x12\x16\n" +
 	"\x06leader\x18\x03 \x01(\rR\x06leader\x12\x12\n" +
@@ -1289,14 +1308,18 @@ const file_gateway_proto_rawDesc = "" +
 	"\blearners\x18\x10 \x03(\rR\blearners\x12/\n" +
 	"\x13snapshots_installed\x18\x11 \x01(\x04R\x12snapshotsInstalled\x12.\n" +
 	"\x05reads\x18\x12 \x03(\x0e2\x18.raftrig.gateway.v1.ReadR\x05reads\x12)\n" +
-	"\x03jit\x18\x13 \x01(\v2\x17.raftrig.gateway.v1.JitR\x03jit\x1a;\n" +
+	"\x03jit\x18\x13 \x01(\v2\x17.raftrig.gateway.v1.JitR\x03jit\x12I\n" +
+	"\asignals\x18\x14 \x03(\v2/.raftrig.gateway.v1.StatusResponse.SignalsEntryR\asignals\x1a;\n" +
 	"\rSettingsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a8\n" +
 	"\n" +
 	"BuildEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01J\x04\b\x02\x10\x03\"e\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a:\n" +
+	"\fSignalsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x01R\x05value:\x028\x01J\x04\b\x02\x10\x03\"e\n" +
 	"\x03Jit\x12\x1e\n" +
 	"\n" +
 	"optimizing\x18\x01 \x01(\bR\n" +
@@ -1363,7 +1386,7 @@ func file_gateway_proto_rawDescGZIP() []byte {
 }
 
 var file_gateway_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_gateway_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
+var file_gateway_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
 var file_gateway_proto_goTypes = []any{
 	(Read)(0),                      // 0: raftrig.gateway.v1.Read
 	(Change)(0),                    // 1: raftrig.gateway.v1.Change
@@ -1386,6 +1409,7 @@ var file_gateway_proto_goTypes = []any{
 	(*WritesResponse)(nil),         // 18: raftrig.gateway.v1.WritesResponse
 	nil,                            // 19: raftrig.gateway.v1.StatusResponse.SettingsEntry
 	nil,                            // 20: raftrig.gateway.v1.StatusResponse.BuildEntry
+	nil,                            // 21: raftrig.gateway.v1.StatusResponse.SignalsEntry
 }
 var file_gateway_proto_depIdxs = []int32{
 	3,  // 0: raftrig.gateway.v1.ProposeRequest.proposals:type_name -> raftrig.gateway.v1.Proposal
@@ -1396,24 +1420,25 @@ var file_gateway_proto_depIdxs = []int32{
 	20, // 5: raftrig.gateway.v1.StatusResponse.build:type_name -> raftrig.gateway.v1.StatusResponse.BuildEntry
 	0,  // 6: raftrig.gateway.v1.StatusResponse.reads:type_name -> raftrig.gateway.v1.Read
 	9,  // 7: raftrig.gateway.v1.StatusResponse.jit:type_name -> raftrig.gateway.v1.Jit
-	1,  // 8: raftrig.gateway.v1.ChangeMembersRequest.change:type_name -> raftrig.gateway.v1.Change
-	2,  // 9: raftrig.gateway.v1.Gateway.Propose:input_type -> raftrig.gateway.v1.ProposeRequest
-	7,  // 10: raftrig.gateway.v1.Gateway.Status:input_type -> raftrig.gateway.v1.StatusRequest
-	13, // 11: raftrig.gateway.v1.Gateway.TransferLeader:input_type -> raftrig.gateway.v1.TransferLeaderRequest
-	15, // 12: raftrig.gateway.v1.Gateway.Values:input_type -> raftrig.gateway.v1.ValuesRequest
-	17, // 13: raftrig.gateway.v1.Gateway.Writes:input_type -> raftrig.gateway.v1.WritesRequest
-	10, // 14: raftrig.gateway.v1.Members.ChangeMembers:input_type -> raftrig.gateway.v1.ChangeMembersRequest
-	4,  // 15: raftrig.gateway.v1.Gateway.Propose:output_type -> raftrig.gateway.v1.ProposeResponse
-	8,  // 16: raftrig.gateway.v1.Gateway.Status:output_type -> raftrig.gateway.v1.StatusResponse
-	14, // 17: raftrig.gateway.v1.Gateway.TransferLeader:output_type -> raftrig.gateway.v1.TransferLeaderResponse
-	16, // 18: raftrig.gateway.v1.Gateway.Values:output_type -> raftrig.gateway.v1.ValuesResponse
-	18, // 19: raftrig.gateway.v1.Gateway.Writes:output_type -> raftrig.gateway.v1.WritesResponse
-	11, // 20: raftrig.gateway.v1.Members.ChangeMembers:output_type -> raftrig.gateway.v1.ChangeMembersResponse
-	15, // [15:21] is the sub-list for method output_type
-	9,  // [9:15] is the sub-list for method input_type
-	9,  // [9:9] is the sub-list for extension type_name
-	9,  // [9:9] is the sub-list for extension extendee
-	0,  // [0:9] is the sub-list for field type_name
+	21, // 8: raftrig.gateway.v1.StatusResponse.signals:type_name -> raftrig.gateway.v1.StatusResponse.SignalsEntry
+	1,  // 9: raftrig.gateway.v1.ChangeMembersRequest.change:type_name -> raftrig.gateway.v1.Change
+	2,  // 10: raftrig.gateway.v1.Gateway.Propose:input_type -> raftrig.gateway.v1.ProposeRequest
+	7,  // 11: raftrig.gateway.v1.Gateway.Status:input_type -> raftrig.gateway.v1.StatusRequest
+	13, // 12: raftrig.gateway.v1.Gateway.TransferLeader:input_type -> raftrig.gateway.v1.TransferLeaderRequest
+	15, // 13: raftrig.gateway.v1.Gateway.Values:input_type -> raftrig.gateway.v1.ValuesRequest
+	17, // 14: raftrig.gateway.v1.Gateway.Writes:input_type -> raftrig.gateway.v1.WritesRequest
+	10, // 15: raftrig.gateway.v1.Members.ChangeMembers:input_type -> raftrig.gateway.v1.ChangeMembersRequest
+	4,  // 16: raftrig.gateway.v1.Gateway.Propose:output_type -> raftrig.gateway.v1.ProposeResponse
+	8,  // 17: raftrig.gateway.v1.Gateway.Status:output_type -> raftrig.gateway.v1.StatusResponse
+	14, // 18: raftrig.gateway.v1.Gateway.TransferLeader:output_type -> raftrig.gateway.v1.TransferLeaderResponse
+	16, // 19: raftrig.gateway.v1.Gateway.Values:output_type -> raftrig.gateway.v1.ValuesResponse
+	18, // 20: raftrig.gateway.v1.Gateway.Writes:output_type -> raftrig.gateway.v1.WritesResponse
+	11, // 21: raftrig.gateway.v1.Members.ChangeMembers:output_type -> raftrig.gateway.v1.ChangeMembersResponse
+	16, // [16:22] is the sub-list for method output_type
+	10, // [10:16] is the sub-list for method input_type
+	10, // [10:10] is the sub-list for extension type_name
+	10, // [10:10] is the sub-list for extension extendee
+	0,  // [0:10] is the sub-list for field type_name
 }
 
 func init() { file_gateway_proto_init() }
@@ -1427,7 +1452,7 @@ func file_gateway_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_gateway_proto_rawDesc), len(file_gateway_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   19,
+			NumMessages:   20,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

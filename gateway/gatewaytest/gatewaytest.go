@@ -126,6 +126,7 @@ func Run(t *testing.T, p Product) {
 	add("FollowerReads", scenario.Busy, func(t *testing.T, p Product) {
 		clustertest.FollowerReads(t, commontest.Product(p.Servers(), p.Server().Port, p.Reads...))
 	})
+	add("Signals", scenario.Busy, testSignals)
 	add("Stages", scenario.Waiting, testStages)
 	add("OnlyTheLeaderServes", scenario.Waiting, testOnlyTheLeaderServes)
 	add("LogBoundedByBytes", scenario.Waiting, testLogBoundedByBytes)

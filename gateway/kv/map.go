@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/bits"
 	"sync"
+	"sync/atomic"
 
 	"github.com/cespare/xxhash/v2"
 
@@ -27,6 +28,9 @@ type Map struct {
 	lastShare uint64 // number of the last snapshot
 	writes    requests.Set
 	twice     requests.Set // those of writes that came again
+	// lastBytes and lastApplied are as of the last batch or restore, for readers that must not wait.
+	lastBytes   atomic.Int64
+	lastApplied atomic.Uint64
 }
 
 type shard struct {
@@ -68,7 +72,13 @@ func (m *Map) ApplyBatch(indexes []uint64, cmds [][]byte) {
 	for i, cmd := range cmds {
 		m.apply(indexes[i], cmd)
 	}
+	m.publish()
 	m.mu.Unlock()
+}
+
+func (m *Map) publish() {
+	m.lastBytes.Store(m.bytes)
+	m.lastApplied.Store(m.status.Applied)
 }
 
 func (m *Map) apply(index uint64, cmd []byte) {
@@ -126,12 +136,11 @@ func (m *Map) Size() (keys uint64, bytes int64) {
 	return m.status.Keys, m.bytes + int64(m.status.Keys)*keyOverhead
 }
 
-// Bytes returns the size of the keys and values.
-func (m *Map) Bytes() int64 {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return m.bytes
-}
+// Bytes returns the size of the keys and values. It does not wait for a batch in progress.
+func (m *Map) Bytes() int64 { return m.lastBytes.Load() }
+
+// AppliedIndex returns Status().Applied without waiting for a batch in progress.
+func (m *Map) AppliedIndex() uint64 { return m.lastApplied.Load() }
 
 // Values sets values[i] to what keys[i] holds, nil where there is no such key, all at
 // the index applied. Nobody may write to them.

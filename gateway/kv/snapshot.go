@@ -94,6 +94,7 @@ func (m *Map) Restore(r io.Reader) error {
 	defer m.mu.Unlock()
 	m.status, m.bytes, m.writes, m.twice = fresh.status, fresh.bytes, fresh.writes, fresh.twice
 	m.shards, m.lastShare = fresh.shards, fresh.lastShare
+	m.publish()
 	return nil
 }
 

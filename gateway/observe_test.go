@@ -1,0 +1,128 @@
+package gateway
+
+import (
+	"context"
+	"math"
+	"net/netip"
+	"sync"
+	"testing"
+
+	"google.golang.org/protobuf/proto"
+
+	"raftrig/gateway/gatewaypb"
+	"raftrig/gateway/internal/frame"
+	"raftrig/gateway/kv"
+	"raftrig/internal/results/signals"
+	"raftrig/record"
+)
+
+// stuckMachine applies, and reports its status, only once it is released.
+type stuckMachine struct {
+	*kv.Map
+	entered, released chan struct{}
+}
+
+func (m stuckMachine) ApplyBatch(indexes []uint64, cmds [][]byte) {
+	close(m.entered)
+	<-m.released
+	m.Map.ApplyBatch(indexes, cmds)
+}
+
+func (m stuckMachine) Status() kv.Status {
+	<-m.released
+	return m.Map.Status()
+}
+
+func observed(t *testing.T, c *remote) (values map[string]float64, missing []string) {
+	ctx, cancel := context.WithTimeout(t.Context(), serverPatience)
+	defer cancel()
+	samples, missing := c.Observe(ctx)
+	values = map[string]float64{}
+	for _, s := range samples {
+		values[s.Name] = s.Value
+	}
+	return values, missing
+}
+
+// A slow state machine must not look like a paused process, nor an unsynced log like a fast disk.
+func TestSignalsDuringASlowApply(t *testing.T) {
+	m, stamps := stuckMachine{kv.New(), make(chan struct{}), make(chan struct{})}, new(Stamps)
+	f := startServerFixture(t, new(serverScript), ServerOptions{
+		Self: 1, State: m, Stamps: stamps, Durable: record.Written, Settings: map[string]string{record.ElectionTimeout: "1.5s"},
+	})
+	c := system([]netip.AddrPort{netip.MustParseAddrPort(f.addr)})
+	if overFrames(t) {
+		c = commonSystem(c.addrs)
+	}
+	stamps.Reached(Writing, 8)
+	stamps.Reached(Written, 8)
+	var applying sync.WaitGroup
+	applying.Go(func() { stamps.Apply(m, []uint64{7, 8}, [][]byte{make([]byte, 20), make([]byte, 30)}) })
+	<-m.entered
+	during, _ := observed(t, c)
+	close(m.released)
+	applying.Wait()
+	if during[signals.Up] != 1 || during[signals.ApplyTime] == 0 || during[signals.Applies] != 0 {
+		t.Errorf("during the batch: %v", during)
+	}
+	stamps.Snapshot(m)
+	after, _ := observed(t, c)
+	for name, want := range map[string]float64{
+		signals.Applies: 2, signals.Applied: 8, signals.StateBytes: 30, signals.Snapshots: 1, signals.ElectionTimeout: 1.5, signals.Syncs: 0,
+	} {
+		if got, ok := after[name]; got != want || ok != (want > 0) {
+			t.Errorf("%s is %v (reported: %v), want %v", name, got, ok, want)
+		}
+	}
+}
+
+func TestSignalsOfOtherServers(t *testing.T) {
+	calls, status := 0, &gatewaypb.StatusResponse{Node: 1, Signals: map[string]float64{
+		signals.Pending: 3, signals.Leads: 1, "other": 1, signals.ApplyTime: math.NaN(), signals.Syncs: math.Inf(1), signals.Cores: -1,
+	}}
+	c := &remote{addrs: make([]netip.AddrPort, 1)}
+	c.connect = func(_ context.Context, _ netip.AddrPort, use func(caller) error) error {
+		calls++
+		return use(func(_ frame.Kind, _, response proto.Message) error {
+			proto.Merge(response, status)
+			return nil
+		})
+	}
+	if values, _ := observed(t, c); len(values) != 3 || values[signals.Pending] != 3 {
+		t.Errorf("want only up, reply time and pending: %v", values)
+	}
+	status.Signals = nil
+	for range 3 {
+		if values, missing := observed(t, c); len(values) > 0 || len(missing) != 1 || calls != 2 {
+			t.Errorf("a server without signals: %v, missing %q, after %d calls", values, missing, calls)
+		}
+	}
+}
+
+func TestStopwatch(t *testing.T) {
+	var w stopwatch
+	want := func(at int64, values [3]float64) {
+		t.Helper()
+		if count, total, longest := w.read(at); [3]float64{count, total, longest} != values {
+			t.Errorf("at %d: %v %v %v, want %v", at, count, total, longest, values)
+		}
+	}
+	w.stop(1e9, 0) // without a start
+	w.start(2e9)
+	want(5e9, [3]float64{0, 3, 3})
+	w.stop(4e9, 1) // it had read the clock before that reading
+	want(6e9, [3]float64{1, 3, 2})
+	want(7e9, [3]float64{1, 3, 0})
+}
+
+func BenchmarkApply(b *testing.B) {
+	for name, stamps := range map[string]*Stamps{"plain": nil, "timed": new(Stamps)} {
+		b.Run(name, func(b *testing.B) {
+			m, indexes, cmds := kv.New(), []uint64{1}, [][]byte{make([]byte, 72)}
+			b.ReportAllocs()
+			for b.Loop() {
+				stamps.Apply(m, indexes, cmds)
+			}
+		})
+	}
+}
