@@ -93,22 +93,32 @@ func (s *system) Close() error { return nil }
 // on Raft in its place.
 func (s *system) Status(ctx context.Context) []loadgen.NodeStatus {
 	return nodehttp.Status(ctx, s.addrs, statusPath, func(addr netip.AddrPort) (n loadgen.NodeStatus, err error) {
-		var page string
-		if err := nodehttp.Get(ctx, addr, statPath+url.PathEscape(s.group)+"?console=1", &page); err != nil {
+		page, err := s.stat(ctx, addr)
+		if err != nil {
 			return n, err
 		}
 		return s.parseStat(addr, page)
 	})
 }
 
-// parseStat reads the page of the node at addr.
-func (s *system) parseStat(addr netip.AddrPort, page string) (loadgen.NodeStatus, error) {
-	n := loadgen.NodeStatus{Node: slices.Index(s.addrs, addr) + 1}
+func (s *system) stat(ctx context.Context, addr netip.AddrPort) (page string, err error) {
+	err = nodehttp.Get(ctx, addr, statPath+url.PathEscape(s.group)+"?console=1", &page)
+	return page, err
+}
+
+func statFacts(page string) map[string]string {
 	facts := map[string]string{}
 	for line := range strings.Lines(page) {
 		name, value, _ := strings.Cut(strings.TrimSpace(line), ": ")
 		facts[name] = value
 	}
+	return facts
+}
+
+// parseStat reads the page of the node at addr.
+func (s *system) parseStat(addr netip.AddrPort, page string) (loadgen.NodeStatus, error) {
+	n := loadgen.NodeStatus{Node: slices.Index(s.addrs, addr) + 1}
+	facts := statFacts(page)
 	if facts["state"] == "" {
 		return n, noGroup(s.group)
 	}

@@ -1,0 +1,18 @@
+package braft
+
+import (
+	"fmt"
+	"testing"
+)
+
+func TestStatSamples(t *testing.T) {
+	for page, want := range map[string]string{
+		"state: LEADER\r\nknown_applied_index: 7\r\nlast_committed_index: 9\r\n": "[{committed_index 2 0 9} {applied_index 2 0 7} {pending_proposals 2 0 0}]",
+		"state: LEADER\r\npending_queue_size: 4\r\n":                             "[{pending_proposals 2 0 4}]",
+		"": "[]",
+	} {
+		if got := fmt.Sprint(statSamples(2, page)); got != want {
+			t.Errorf("%q: %s, want %s", page, got, want)
+		}
+	}
+}
