@@ -25,7 +25,8 @@ SERVER_CMD = $(call quote,$(SERVER)) -c $(call quote,$(CONF)/$(CONFIG).conf) -n 
 SERVER_FILES = $(call quote,$(SERVER)) $(patsubst server/%,$(CONF)/%,$(wildcard server/*.conf))
 # An existing cluster may require TLS and a login.
 CLIENT_FLAGS = -port $(call quote,$(PORT)) -monitor $(call quote,$(MONITOR_PORT)) $(call flag,endpoints,ENDPOINTS) \
-	$(call flag,cacert,CACERT) $(call flag,cert,CERT) $(call flag,key,KEY) $(call flag,login,LOGIN)
+	$(call flag,cacert,CACERT) $(call flag,cert,CERT) $(call flag,key,KEY) $(call flag,login,LOGIN) \
+	$(call flag,monitor-at,MONITOR_AT) $(call flag,stream,STREAM)
 CLIENT_FILES = $(CLIENT_BIN) $(call split,$(CACERT) $(CERT) $(KEY) $(LOGIN))
 
 MISSING = $(if $(NATS_SERVER),$(if $(wildcard $(SERVER)),,NATS_SERVER=$(NATS_SERVER): there is no such file),$(if $(INSTALLED)$(shell command -v go),,go is not on the PATH: install Go 1.26 or newer))

@@ -114,7 +114,9 @@ func (l login) connect(nonce string) []byte {
 
 // greeting is the INFO line with which a server opens a connection.
 type greeting struct {
+	ID         string   `json:"server_id"`
 	Name       string   `json:"server_name"`
+	Version    string   `json:"version"`
 	Cluster    string   `json:"cluster"`
 	URLs       []string `json:"connect_urls"`
 	JetStream  bool     `json:"jetstream"`

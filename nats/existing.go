@@ -40,14 +40,32 @@ func (a *access) greet(ctx context.Context, addr netip.AddrPort) (greeting, erro
 // of each that has a replica. An endpoint takes precedence over the addresses that its
 // server advertises.
 func (a *access) discover(ctx context.Context, endpoints []string, port int, note func(string)) ([]string, error) {
+	byName, firstAddr, err := a.servers(ctx, endpoints, port, func(err error) { note(fmt.Sprintf("%v: it is left out", err)) })
+	if err != nil {
+		return nil, err
+	}
+	without := ""
+	if others := a.withoutReplica(ctx, firstAddr, slices.Sorted(maps.Keys(byName))); len(others) > 0 {
+		maps.DeleteFunc(byName, func(name, _ string) bool { return slices.Contains(others, name) })
+		without = fmt.Sprintf("; %.40q hold no replica of stream %s and are left out", others, stream)
+	}
+	var hosts, names []string
+	for i, name := range slices.Sorted(maps.Keys(byName)) {
+		hosts, names = append(hosts, byName[name]), append(names, fmt.Sprintf("%d %.40q", i+1, name))
+	}
+	note("servers: " + strings.Join(names, ", ") + without)
+	return hosts, nil
+}
+
+// servers returns the host of each JetStream server that answers, and the first endpoint that does.
+func (a *access) servers(ctx context.Context, endpoints []string, port int, failed func(error)) (byName map[string]string, firstAddr netip.AddrPort, _ error) {
 	var queue []string
 	for _, endpoint := range endpoints {
 		queue = append(queue, strings.TrimSuffix(strings.TrimPrefix(strings.TrimPrefix(endpoint, "nats://"), "tls://"), "/"))
 	}
 	firstName := "" // of the endpoint that advertised the others
-	byName := map[string]string{}
+	byName = map[string]string{}
 	var first *greeting
-	var firstAddr netip.AddrPort
 	var failures []error
 	for i := 0; i < len(queue); i++ {
 		addrs, err := sock.Resolve(ctx, queue[i:i+1], port)
@@ -63,7 +81,7 @@ func (a *access) discover(ctx context.Context, endpoints []string, port int, not
 			g, err = a.greet(ctx, addrs[0])
 		}
 		if err == nil && first != nil && g.Cluster != first.Cluster {
-			return nil, loadgen.Usagef("ENDPOINTS: %s belongs to another cluster than the endpoints before it", queue[i])
+			return nil, firstAddr, loadgen.Usagef("ENDPOINTS: %s belongs to another cluster than the endpoints before it", queue[i])
 		}
 		if err != nil {
 			failures = append(failures, fmt.Errorf("endpoint %s: %w", queue[i], err))
@@ -78,25 +96,15 @@ func (a *access) discover(ctx context.Context, endpoints []string, port int, not
 		}
 	}
 	if first == nil {
-		return nil, failures[0]
+		return nil, firstAddr, failures[0]
 	}
 	if len(byName) == 0 {
-		return nil, errors.New("no server of this cluster has JetStream enabled")
+		return nil, firstAddr, errors.New("no server of this cluster has JetStream enabled")
 	}
 	for _, err := range failures {
-		note(fmt.Sprintf("%v: it is left out", err))
+		failed(err)
 	}
-	without := ""
-	if others := a.withoutReplica(ctx, firstAddr, slices.Sorted(maps.Keys(byName))); len(others) > 0 {
-		maps.DeleteFunc(byName, func(name, _ string) bool { return slices.Contains(others, name) })
-		without = fmt.Sprintf("; %.40q hold no replica of stream %s and are left out", others, stream)
-	}
-	var hosts, names []string
-	for i, name := range slices.Sorted(maps.Keys(byName)) {
-		hosts, names = append(hosts, byName[name]), append(names, fmt.Sprintf("%d %.40q", i+1, name))
-	}
-	note("servers: " + strings.Join(names, ", ") + without)
-	return hosts, nil
+	return byName, firstAddr, nil
 }
 
 // withoutReplica returns the servers that are no peers of the stream. It returns none if
@@ -147,30 +155,30 @@ func (k *keptTalk) close() {
 	}
 }
 
-// askKept is ask over the connection that is kept to a node.
-func (s *system) askKept(ctx context.Context, node int, subject string, v any) (g greeting, err error) {
-	idle := &s.kept[node-1].idle
+// use calls ask with the kept connection, or with a new one to addr.
+func (k *keptTalk) use(ctx context.Context, a *access, addr netip.AddrPort, ask func(*talk) error) (g greeting, err error) {
+	idle := &k.idle
 	t := idle.Swap(nil)
 	reused := t != nil
 	if reused {
 		t.endWith(ctx)
-	} else if t, err = s.dial(ctx, s.addrs[node-1]); err != nil {
+	} else if t, err = a.dial(ctx, addr); err != nil {
 		return g, err
 	}
-	g, err = t.greeting, t.ask(subject, nil, v)
+	g, err = t.greeting, ask(t)
 	answered := err == nil || err == errNobody || errors.As(err, new(*apiError))
 	if !answered || !t.stop() || !idle.CompareAndSwap(nil, t) {
 		t.close()
 	}
 	if !answered && reused && ctx.Err() == nil { // the server may have closed it meanwhile
-		return s.askKept(ctx, node, subject, v)
+		return k.use(ctx, a, addr, ask)
 	}
 	return g, err
 }
 
 // streamAt asks a server for the stream. A stream of that name with other subjects is not ours.
 func (s *system) streamAt(ctx context.Context, node int) (r replica, g greeting, err error) {
-	g, err = s.askKept(ctx, node, "$JS.API.STREAM.INFO."+stream, &r)
+	g, err = s.kept[node-1].use(ctx, s.access, s.addrs[node-1], func(t *talk) error { return t.ask("$JS.API.STREAM.INFO."+stream, nil, &r) })
 	if refusedWith(err, noStream) {
 		return r, g, errNoStream
 	}
@@ -191,7 +199,7 @@ func (s *system) lookByAPI(ctx context.Context, addr netip.AddrPort, x *server) 
 		x.leader = g.Name
 	}
 	x.first, x.stream = x.leader, r
-	return loadgen.NodeStatus{Leads: x.leader == g.Name, Applied: r.State.Last, Count: r.State.Last, Settings: r.settings(), Foreign: true}, nil
+	return loadgen.NodeStatus{Leads: x.leader == g.Name, Applied: r.State.Last, Count: r.State.Last, Version: version(g.Version), Settings: r.settings(), Foreign: true}, nil
 }
 
 // adopt creates the stream on an existing cluster, unless it is there, and waits for its leader.

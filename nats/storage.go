@@ -34,6 +34,7 @@ const (
 const (
 	accountFull  = 10002
 	noPeers      = 10005
+	noMetaLeader = 10008
 	serverFull   = 10023
 	noStream     = 10059
 	notClustered = 10074
@@ -90,7 +91,7 @@ func (t *talk) space(storage string, replicas int) (space, error) {
 		return sp, nil
 	}
 	var own, listed, promised float64 // of all replicas
-	complete, err := t.streams(func(r replica) {
+	complete, err := t.streams(math.MaxInt, func(r replica) {
 		if r.Config.Storage != storage || tiered && r.Config.Replicas != replicas {
 			return
 		}
@@ -118,8 +119,9 @@ func (t *talk) space(storage string, replicas int) (space, error) {
 	return sp, err
 }
 
-// streams calls f for each stream of the account, and reports whether none was offline.
-func (t *talk) streams(f func(replica)) (complete bool, err error) {
+// streams calls f for each stream of the account, and stops at the page that reaches limit.
+// It reports whether it saw all: offline streams are not listed.
+func (t *talk) streams(limit int, f func(replica)) (complete bool, err error) {
 	for offset, seen := 0, 0; ; {
 		var page struct {
 			Total, Limit int
@@ -132,7 +134,7 @@ func (t *talk) streams(f func(replica)) (complete bool, err error) {
 			f(r)
 			seen++
 		}
-		if offset += page.Limit; offset >= page.Total || page.Limit <= 0 {
+		if offset += page.Limit; offset >= min(page.Total, limit) || page.Limit <= 0 {
 			return seen >= page.Total, nil
 		}
 	}

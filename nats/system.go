@@ -17,7 +17,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"raftrig/internal/load/monitor"
 	"raftrig/internal/load/tlsfiles"
+	"raftrig/internal/results/signals"
 	"raftrig/loadgen"
 	"raftrig/loadgen/follow"
 	"raftrig/loadgen/nodehttp"
@@ -38,11 +40,13 @@ const (
 	tagStock = record.Stock
 )
 
-// Product is NATS JetStream. It registers -port, -monitor and the flags for TLS and a login.
+// Product is NATS JetStream. It registers -port, -stream and the flags for monitoring, TLS and a login.
 func Product() loadgen.Product {
-	port, monitor := defaultPort, defaultMonitor
+	port, httpPort := defaultPort, defaultMonitor
 	var files tlsfiles.Files
-	var loginFile string
+	var monitorAt monitor.Addresses
+	var loginFile, streamName string
+	var watch *target // from a passive discovery
 	var known *access // from discovery
 	read := func(needsTLS bool) (a *access, err error) {
 		a = &access{names: map[netip.AddrPort]string{}}
@@ -58,7 +62,9 @@ func Product() loadgen.Product {
 		Writes:     "stream " + stream,
 		Flags: func(f *flag.FlagSet) {
 			f.IntVar(&port, "port", port, "client `port` of every node")
-			f.IntVar(&monitor, "monitor", monitor, "monitoring `port` of every node")
+			f.IntVar(&httpPort, "monitor", httpPort, "monitoring `port` of every node")
+			monitorAt.Register(f)
+			f.StringVar(&streamName, "stream", "", "`name` of the stream that diagnose watches on an existing cluster (default the busiest replicated one)")
 			files.Register(f)
 			f.StringVar(&loginFile, "login", "", "`file` that holds name:password, a token, an NKey seed or user credentials")
 		},
@@ -67,8 +73,19 @@ func Product() loadgen.Product {
 			if err != nil {
 				return nil, err
 			}
+			at := monitorAt
+			if at.String() == "" && at.Set(strconv.Itoa(httpPort)) != nil {
+				return nil, loadgen.Usagef("-monitor %d: expected a port from 1 to 65535", httpPort)
+			}
+			if watch != nil {
+				w := newWatched(known, watch, addrs)
+				w.monitorAt(&at, addrs)
+				return w, nil
+			}
 			if known != nil {
-				return newSystem(known, addrs), nil
+				s := newSystem(known, addrs)
+				s.observer.monitorAt(&at, addrs)
+				return s, nil
 			}
 			a, err := read(false)
 			if err != nil {
@@ -78,16 +95,14 @@ func Product() loadgen.Product {
 				a.names[addr], _, _ = sock.SplitPort(hosts[i], port)
 			}
 			s := newSystem(a, addrs)
+			s.observer.monitorAt(&at, addrs)
 			// Servers with ports of their own were not started by raftrig.
 			if slices.ContainsFunc(addrs, func(a netip.AddrPort) bool { return int(a.Port()) != port }) {
 				a.existing.Store(true)
 				return s, nil
 			}
 			for _, addr := range addrs {
-				s.pages = append(s.pages, netip.AddrPortFrom(addr.Addr(), uint16(monitor)))
-			}
-			if monitor < 1 || monitor > 65535 {
-				return nil, loadgen.Usagef("-monitor %d: expected a port from 1 to 65535", monitor)
+				s.pages = append(s.pages, netip.AddrPortFrom(addr.Addr(), uint16(httpPort)))
 			}
 			return s, nil
 		},
@@ -96,6 +111,13 @@ func Product() loadgen.Product {
 				return nil, err
 			}
 			known.existing.Store(true)
+			if watch = nil; signals.IsPassive(ctx) {
+				watch, hosts, err = known.discoverTarget(ctx, endpoints, port, streamName, note)
+				return hosts, err
+			}
+			if streamName != "" {
+				note("STREAM applies only to diagnose without FOREIGN: this command uses stream " + stream)
+			}
 			return known.discover(ctx, endpoints, port, note)
 		},
 		Cleanup: func(ctx context.Context, s loadgen.System) (string, error) { return s.(*system).cleanup(ctx) },
@@ -116,10 +138,12 @@ type system struct {
 	catchUps []catchUps
 	members  atomic.Pointer[[]int] // nil if all nodes are
 	relief   relief
+	observer *observer
 }
 
 func newSystem(a *access, addrs []netip.AddrPort) *system {
-	return &system{access: a, addrs: addrs, kept: make([]keptTalk, len(addrs)), hashes: make([]replicaHash, len(addrs)), catchUps: make([]catchUps, len(addrs))}
+	return &system{access: a, addrs: addrs, kept: make([]keptTalk, len(addrs)), hashes: make([]replicaHash, len(addrs)), catchUps: make([]catchUps, len(addrs)),
+		observer: newObserver(a, stream, addrs)}
 }
 
 // Dial implements loadgen.System.
@@ -132,6 +156,7 @@ func (s *system) Dial(w loadgen.Wiring) (loadgen.Client, error) {
 // Close implements loadgen.System.
 func (s *system) Close() error {
 	s.finishRelief()
+	s.observer.close()
 	for i := range s.kept {
 		s.kept[i].close()
 	}
@@ -169,11 +194,15 @@ func (c *catchUps) observe(fetching bool) uint64 {
 
 // replica of a stream, as a node has it.
 type replica struct {
-	Name    string `json:"name"`
-	Group   string `json:"stream_raft_group"`
+	Name    string    `json:"name"`
+	Group   string    `json:"stream_raft_group"`
+	Created time.Time `json:"created"`
 	Cluster struct {
-		Leader   string `json:"leader"`
-		Replicas []struct{ Name string }
+		Name     string    `json:"name"`
+		Group    string    `json:"raft_group"`
+		Leader   string    `json:"leader"`
+		Since    time.Time `json:"leader_since"`
+		Replicas []follower
 		Desired  *struct { // during a migration
 			Status struct{ Description string }
 		}
@@ -195,6 +224,14 @@ type replica struct {
 		Last     uint64    `json:"last_seq"`
 		LastTime time.Time `json:"last_ts"`
 	} `json:"state"`
+}
+
+// follower is a replica as the stream's leader sees it.
+type follower struct {
+	Name             string
+	Current, Offline bool
+	Active           time.Duration // since it was last heard
+	Lag              uint64
 }
 
 var errNoStream = errors.New("it has no stream " + stream + " yet: init-cluster creates it, and so does a run with ENDPOINTS")
@@ -284,7 +321,7 @@ func (s *system) lookAt(ctx context.Context, addr netip.AddrPort, x *server) (n 
 	}
 	x.leader, x.stream = r.Cluster.Leader, *r
 	n.SnapshotsInstalled = s.catchUps[slices.Index(s.pages, addr)].observe(x.fetching)
-	n.Version = "nats-server v" + x.Version
+	n.Version = version(x.Version)
 	// The place of the last message counts also those that the stream has let go.
 	n.Applied, n.Count = r.State.Last, r.State.Last
 	n.Digest = digest(r)
@@ -313,6 +350,13 @@ func (s *system) lookAt(ctx context.Context, addr netip.AddrPort, x *server) (n 
 	}
 	n.Build = map[string]string{"nats-server": "v" + x.Version, "go": x.Go, "program": program(x)}
 	return n, nil
+}
+
+func version(number string) string {
+	if number == "" {
+		return ""
+	}
+	return fmt.Sprintf("nats-server v%.40s", number)
 }
 
 // electionTimeout is a constant of the servers.

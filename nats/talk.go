@@ -140,6 +140,17 @@ func (t *talk) step() error {
 	return nil
 }
 
+// ping waits for the server's PONG.
+func (t *talk) ping() error {
+	err := t.say("PING\r\n")
+	for err == nil {
+		if err = t.step(); string(t.frame.verb) == "PONG" {
+			break
+		}
+	}
+	return err
+}
+
 // next returns the next message, which is valid until the one after it.
 func (t *talk) next() (*frame, error) {
 	for {

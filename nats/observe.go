@@ -1,0 +1,266 @@
+package nats
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net/netip"
+	"net/url"
+	"slices"
+	"sync"
+	"time"
+
+	"raftrig/internal/load/monitor"
+)
+
+const (
+	// pingTimeout is also the longest pause whose length a ping can show.
+	pingTimeout = 15 * time.Second
+	// infoTimeout is short because a stream without a leader may never answer.
+	infoTimeout = 3 * time.Second
+)
+
+// observer reads the state of one stream and of the servers that hold it. It pings each server,
+// asks one for the stream's information, and reads the monitoring pages where it can.
+type observer struct {
+	mu         sync.Mutex
+	access     *access
+	name       string    // of the stream
+	members    []*member // node i is at i-1
+	ports      []*monitorPort
+	entries    []*entry // the servers through which the stream is asked
+	asked, via int      // the entries of the last request and of the next
+	info       query[*replica]
+
+	primed  bool
+	cluster string
+	last    replica // the newest information that named a leader
+}
+
+type entry struct {
+	keptTalk
+	addr netip.AddrPort
+}
+
+// member is a server with a replica. Its addr is invalid if discovery did not reach it.
+type member struct {
+	entry
+	identity
+	ping  query[pong]
+	probe entry // for Ping, which runs beside the readings
+	totals
+
+	// Of the latest reading:
+	pong    pong
+	pingErr error
+	pages   *monitored
+}
+
+// identity tells a server from one of the same name in another cluster. A restart changes id.
+type identity struct{ id, name, version string }
+
+type pong struct {
+	greeting greeting
+	took     time.Duration
+}
+
+func newObserver(a *access, name string, addrs []netip.AddrPort) *observer {
+	o := &observer{access: a, name: name}
+	for _, addr := range addrs {
+		o.members, o.entries = append(o.members, &member{entry: entry{addr: addr}, probe: entry{addr: addr}}), append(o.entries, &entry{addr: addr})
+	}
+	return o
+}
+
+// monitorAt sets the monitoring addresses. A certificate is verified as on that host's client port.
+func (o *observer) monitorAt(at *monitor.Addresses, addrs []netip.AddrPort) {
+	var hosts []string
+	for _, addr := range addrs {
+		hosts = append(hosts, addr.Addr().String())
+	}
+	for _, address := range at.URLs(hosts) {
+		secure := o.access.secure.Clone()
+		if u, err := url.Parse(address); err == nil && slices.Contains(hosts, u.Hostname()) {
+			secure = cmp.Or(secure, new(tls.Config))
+			secure.ServerName = o.access.names[addrs[slices.Index(hosts, u.Hostname())]]
+		}
+		o.ports = append(o.ports, newMonitorPort(address, secure))
+	}
+}
+
+func (o *observer) close() {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.info.stop()
+	for _, e := range o.entries {
+		e.close()
+	}
+	for _, m := range o.members {
+		m.ping.stop()
+		m.close()
+		m.probe.close()
+	}
+	for _, p := range o.ports {
+		p.close()
+	}
+}
+
+// reading has the results that belong to no member.
+type reading struct {
+	info                *replica // nil unless it names a leader
+	infoErr, monitorErr error
+}
+
+// read asks everything at once, so that a server which hangs delays no other.
+func (o *observer) read(ctx context.Context) reading {
+	if !o.primed { // the pages are matched with what the client ports have said
+		o.primed = true
+		wait := infoTimeout
+		if end, ok := ctx.Deadline(); ok {
+			wait = time.Until(end) / 2
+		}
+		first, cancel := context.WithTimeout(ctx, wait)
+		o.readFrom(first, nil)
+		cancel()
+	}
+	return o.readFrom(ctx, o.ports)
+}
+
+func (o *observer) readFrom(ctx context.Context, ports []*monitorPort) (r reading) {
+	var wg sync.WaitGroup
+	indexOf, last := o.matcher(), o.last
+	pages, errs := make([]*monitored, len(ports)), make([]error, len(ports))
+	for i, p := range ports {
+		wg.Go(func() {
+			pages[i], errs[i] = p.poll(ctx, endpointTimeout, func(ctx context.Context) (*monitored, error) {
+				return p.read(ctx, last, func(v *varz) bool { return indexOf(v) >= 0 })
+			})
+		})
+	}
+	for _, m := range o.members {
+		if m.pages = nil; m.addr.IsValid() {
+			wg.Go(func() { m.pong, m.pingErr = m.ping.poll(ctx, pingTimeout, m.pinger(o.access)) })
+		}
+	}
+	r.info, r.infoErr = o.askStream(ctx)
+	wg.Wait()
+	for i, page := range pages {
+		if page != nil {
+			m := o.members[indexOf(&page.varz)]
+			m.pages = page
+			m.follow(&page.varz)
+		} else if r.monitorErr == nil {
+			r.monitorErr = fmt.Errorf("%s: %w", ports[i].url, errs[i])
+		}
+	}
+	o.learn(r.info)
+	return r
+}
+
+// matcher returns a function that finds a page's member, or -1. It stays valid after the reading.
+func (o *observer) matcher() func(*varz) int {
+	known, cluster := make([]identity, len(o.members)), o.cluster
+	for i, m := range o.members {
+		known[i] = m.identity
+	}
+	return func(v *varz) int {
+		return slices.IndexFunc(known, func(k identity) bool {
+			return v.Name != "" && k.name == v.Name && (k.id == v.ID || k.id == "" && cluster == v.Cluster.Name)
+		})
+	}
+}
+
+// Ping implements observe.Pinger.
+func (o *observer) Ping(ctx context.Context, node int) time.Duration {
+	probe := &o.members[node-1].probe
+	if !probe.addr.IsValid() {
+		return 0
+	}
+	p, err := probe.pinger(o.access)(ctx)
+	if err != nil {
+		sleep(ctx, time.Second) // the next call logs in again
+	}
+	return p.took
+}
+
+func (e *entry) pinger(a *access) func(context.Context) (pong, error) {
+	return func(ctx context.Context) (p pong, err error) {
+		p.greeting, err = e.use(ctx, a, e.addr, func(t *talk) error {
+			began := time.Now()
+			err := t.ping()
+			p.took = time.Since(began)
+			return err
+		})
+		return p, err
+	}
+}
+
+var errLeaderless = errors.New("it has no leader")
+
+func (o *observer) askStream(ctx context.Context) (*replica, error) {
+	e, began := o.entries[o.via], o.info.began
+	r, err := o.info.poll(ctx, infoTimeout, func(ctx context.Context) (*replica, error) {
+		r := new(replica)
+		g, err := e.use(ctx, o.access, e.addr, func(t *talk) error { return t.ask("$JS.API.STREAM.INFO."+o.name, nil, r) })
+		if g.Cluster == "" {
+			r.Cluster.Leader = g.Name
+		}
+		return r, err
+	})
+	if o.info.began.After(began) {
+		o.asked = o.via
+	}
+	if err != nil || r.Cluster.Leader == "" {
+		return nil, cmp.Or(withoutAddress(err), errLeaderless)
+	}
+	return r, nil
+}
+
+// learn keeps what later readings need.
+func (o *observer) learn(info *replica) {
+	for _, m := range o.members {
+		if g := m.pong.greeting; g.Name != "" {
+			m.identity, o.cluster = identity{g.ID, g.Name, g.Version}, g.Cluster
+		}
+	}
+	if info != nil {
+		o.count(&o.last, info)
+		o.last = *info
+	}
+	// A request to the leader does not queue in a route. A server that is cut off from the others
+	// still answers pings, so after a failure the next one is tried.
+	if leader := o.node(o.last.Cluster.Leader); info != nil && leader > 0 && o.members[leader-1].answered() {
+		o.via = leader - 1
+	} else if info == nil {
+		for step := range o.entries {
+			if o.via = (o.asked + 1 + step) % len(o.entries); o.members[o.via].answered() {
+				break
+			}
+		}
+	}
+}
+
+// count adds what has happened to the stream between two readings.
+func (o *observer) count(was, is *replica) {
+	if was.Cluster.Leader == "" {
+		return
+	}
+	elected := was.Cluster.Leader != is.Cluster.Leader || !was.Cluster.Since.IsZero() && is.Cluster.Since.After(was.Cluster.Since)
+	for _, m := range o.members {
+		if elected {
+			m.leaderChanges++
+		}
+		if m.name == is.Cluster.Leader && is.State.Last > was.State.Last {
+			m.writes += float64(is.State.Last - was.State.Last)
+		}
+	}
+}
+
+func (m *member) answered() bool { return m.addr.IsValid() && m.pingErr == nil }
+
+// node returns 0 for a server that is no member.
+func (o *observer) node(name string) int {
+	return 1 + slices.IndexFunc(o.members, func(m *member) bool { return name != "" && m.name == name })
+}

@@ -1,0 +1,246 @@
+package nats
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+
+	"raftrig/internal/results/signals"
+	"raftrig/loadgen"
+	"raftrig/record"
+)
+
+// A watch without load follows one of the cluster's own streams, and only reads.
+
+const (
+	// maxStreams bounds the search for the busiest stream, at four pages of the API.
+	maxStreams = 1024
+	// trafficWindow is the time between the two listings that show the traffic.
+	trafficWindow = time.Second
+	// listTimeout covers the 4 s for which a listing waits for offline streams.
+	listTimeout = 5 * time.Second
+	// electionWait covers an election that is in progress.
+	electionWait = 15 * time.Second
+)
+
+// target is the stream of a watch.
+type target struct {
+	stream replica
+	// The first reached of the names are those of the hosts that discovery has returned.
+	names   []string
+	reached int
+}
+
+// discoverTarget returns the servers that hold a stream: the one named, or else the busiest. If
+// it reaches none of them, it returns another through which the stream can be asked.
+func (a *access) discoverTarget(ctx context.Context, endpoints []string, port int, name string, note func(string)) (*target, []string, error) {
+	if name != "" && !isStreamName(name) {
+		return nil, nil, loadgen.Usagef("STREAM=%.60q: expected the name of one stream, without spaces, dots or wildcards", name)
+	}
+	byName, first, err := a.servers(ctx, endpoints, port, func(err error) { note(err.Error()) })
+	if err != nil {
+		return nil, nil, err
+	}
+	servers, why := slices.Sorted(maps.Keys(byName)), ""
+	t := new(target)
+	if name == "" {
+		t.stream, why, err = a.busiest(ctx, first)
+	} else {
+		err = a.whenAvailable(ctx, first, func(c *talk) error { return c.ask("$JS.API.STREAM.INFO."+name, nil, &t.stream) })
+	}
+	switch {
+	case refusedWith(err, noStream):
+		return nil, nil, loadgen.Usagef("STREAM=%.60q: the account has no such stream; leave STREAM out to watch the busiest", name)
+	case unavailable(err):
+		return nil, nil, fmt.Errorf("JetStream is unavailable (%w), and these servers answer: %.40q; check that a majority is up, and that the account has JetStream", err, servers)
+	case err != nil:
+		return nil, nil, err
+	}
+	peers := t.stream.peers()
+	if len(peers) == 0 { // the server is not clustered
+		peers = servers[:1]
+	}
+	var hosts, unreached, numbered []string
+	for _, peer := range slices.Sorted(slices.Values(peers)) {
+		if host := byName[peer]; host != "" {
+			t.names, hosts = append(t.names, peer), append(hosts, host)
+		} else {
+			unreached = append(unreached, peer)
+		}
+	}
+	t.names, t.reached = append(t.names, unreached...), len(hosts)
+	for i, peer := range t.names {
+		if numbered = append(numbered, fmt.Sprintf("%d %.40q", i+1, peer)); i >= t.reached {
+			numbered[i] += " (not reached)"
+		}
+	}
+	note(fmt.Sprintf("stream %.60q%s; servers: %s", t.stream.Config.Name, why, strings.Join(numbered, ", ")))
+	if len(hosts) == 0 {
+		hosts = []string{byName[servers[0]]}
+	}
+	return t, hosts, nil
+}
+
+func isStreamName(name string) bool {
+	return name != "" && len(name) <= 255 && !strings.ContainsAny(name, " .*>") && !strings.ContainsFunc(name, unicode.IsControl)
+}
+
+func unavailable(err error) bool {
+	return errors.Is(err, errTimeout) || errors.Is(err, errNobody) || refusedWith(err, noMetaLeader)
+}
+
+// whenAvailable repeats ask while an election may be the reason that it fails.
+func (a *access) whenAvailable(ctx context.Context, addr netip.AddrPort, ask func(*talk) error) error {
+	var kept keptTalk
+	defer kept.close()
+	for end := time.Now().Add(electionWait); ; {
+		attempt, cancel := context.WithTimeout(ctx, listTimeout)
+		_, err := kept.use(attempt, a, addr, ask)
+		if cancel(); !unavailable(err) || time.Now().After(end) || !sleep(ctx, time.Second) {
+			return err
+		}
+	}
+}
+
+func sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-ctx.Done():
+		return false
+	case <-time.After(d):
+		return true
+	}
+}
+
+// busiest lists the account's streams, twice if there is a choice, and says why it chose one.
+func (a *access) busiest(ctx context.Context, addr netip.AddrPort) (_ replica, why string, err error) {
+	complete := false
+	list := func() (all []replica, err error) {
+		err = a.whenAvailable(ctx, addr, func(t *talk) (err error) {
+			all = nil
+			complete, err = t.streams(maxStreams, func(r replica) {
+				if isStreamName(r.Config.Name) {
+					all = append(all, r)
+				}
+			})
+			if len(all) > 0 && unavailable(err) {
+				return nil // the first pages will do
+			} else if len(all) == 0 && err == nil && !complete {
+				return errNobody
+			}
+			return err
+		})
+		return all, err
+	}
+	before, err := list()
+	after := before
+	if err == nil && len(before) > 1 && sleep(ctx, trafficWindow) {
+		after, err = list()
+	}
+	if err != nil || len(after) == 0 {
+		return replica{}, "", cmp.Or(err, errors.New("the account has no stream to watch: set LOGIN to a user of the application's account, or add a light load with FOREIGN=1"))
+	}
+	best, why := choose(before, after)
+	if !complete {
+		why += fmt.Sprintf(" (others are offline or beyond the first %d)", maxStreams)
+	}
+	return best, why, nil
+}
+
+// choose prefers a replicated stream, then the most new messages, then any to one that a run has
+// left behind, and then the latest message.
+func choose(before, after []replica) (best replica, why string) {
+	was := map[string]uint64{}
+	for _, r := range before {
+		was[r.Config.Name] = r.State.Last
+	}
+	gained := func(r replica) uint64 {
+		if last, ok := was[r.Config.Name]; ok && last < r.State.Last {
+			return r.State.Last - last
+		}
+		return 0
+	}
+	leftover := map[string]int{stream: 1}
+	best = slices.MaxFunc(after, func(a, b replica) int {
+		return cmp.Or(cmp.Compare(min(a.Config.Replicas, 2), min(b.Config.Replicas, 2)), cmp.Compare(gained(a), gained(b)),
+			leftover[b.Config.Name]-leftover[a.Config.Name], a.State.LastTime.Compare(b.State.LastTime))
+	})
+	switch {
+	case best.Config.Replicas < 2:
+		return best, ", which has one replica, as no stream has more"
+	case len(after) == 1:
+		return best, ""
+	case gained(best) == 0:
+		return best, ", as all replicated streams are idle (STREAM selects another)"
+	}
+	return best, ", the busiest replicated one (STREAM selects another)"
+}
+
+// watched is the loadgen.System of a watch. It has no means to change the cluster.
+type watched struct{ *observer }
+
+func newWatched(a *access, t *target, addrs []netip.AddrPort) watched {
+	o := newObserver(a, t.stream.Config.Name, addrs)
+	o.last, o.cluster, o.members = t.stream, t.stream.Cluster.Name, o.members[:t.reached]
+	for i, name := range t.names {
+		if i >= t.reached {
+			o.members = append(o.members, new(member))
+		}
+		o.members[i].name = name
+	}
+	return watched{o}
+}
+
+var errWatching = fmt.Errorf("a watch only reads: %w", errors.ErrUnsupported)
+
+// Dial implements loadgen.System.
+func (watched) Dial(loadgen.Wiring) (loadgen.Client, error) { return nil, errWatching }
+
+// TransferLeader implements loadgen.System.
+func (watched) TransferLeader(context.Context, int) error { return errWatching }
+
+// Close implements loadgen.System.
+func (w watched) Close() error {
+	w.close()
+	return nil
+}
+
+// Observe implements signals.Source.
+func (w watched) Observe(ctx context.Context) ([]signals.Sample, []string) { return w.observe(ctx) }
+
+// ObservesStatus is as for system.
+func (watched) ObservesStatus() {}
+
+// Status implements loadgen.System.
+func (w watched) Status(ctx context.Context) []loadgen.NodeStatus {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	r := w.read(ctx)
+	nodes := make([]loadgen.NodeStatus, len(w.members))
+	for i, m := range w.members {
+		n := &nodes[i]
+		if n.Node, n.Foreign = i+1, true; m.addr.IsValid() {
+			n.Addr = m.addr.String()
+		}
+		if err := m.down(r); err != nil {
+			n.Err = fmt.Errorf("node %d, server %.40q: %w", n.Node, m.name, err)
+			continue
+		}
+		n.Leads, _ = m.leads(r)
+		n.Version, n.Settings = version(m.version), w.last.settings()
+		n.Settings["stream"], n.Settings[record.ElectionTimeout] = w.name, electionTimeout
+		if r.info != nil {
+			n.Leader, n.Applied, n.Count = w.node(r.info.Cluster.Leader), r.info.State.Last, r.info.State.Last
+		}
+		if g := m.raft(); g != nil {
+			n.Term = uint64(g.Term)
+		}
+	}
+	return nodes
+}
