@@ -1,0 +1,46 @@
+package diagnosis
+
+import "raftrig/internal/results/signals"
+
+// unapplied is how many committed entries usually wait for a node's state machine.
+func (v *view) unapplied(node int) float64 {
+	committed, applied := v.of(signals.Committed, node), v.whole(signals.Applied, node)
+	if !applied.known() {
+		return 0
+	}
+	return quantile(each(committed.at, func(at float64) float64 { return committed.value(at) - applied.value(at) }), 0.5)
+}
+
+func slowApply(v *view) []finding {
+	n := v.leader
+	// Applying waits for the CPU too, and in some products for the log's or the store's sync.
+	if !v.pressed() || v.throttled(n) || v.diskFull(n) {
+		return nil
+	}
+	least := max(slowStep, 3*v.sync(n))
+	_, crowded := v.fullHost()
+	busy := v.of(signals.ApplyTime, n).usualRate()
+	per := ratio(busy, v.of(signals.Applies, n).usualRate())
+	wait := ratio(v.unapplied(n), v.of(signals.Applied, n).rate())
+	f := found(SlowApply, direct*v.queue(), []int{n}, "the state machine of node %d is slow to apply committed writes", n)
+	if v.of(signals.ApplyTime, n).known() && busy < 0.25 && per < slowStep { // entries wait for something else
+		return nil
+	}
+	if crowded {
+		f.cost = circumstantial * v.queue()
+	}
+	if busy >= 0.7 && (v.sync(n) < slowStep || !v.of(signals.StateSyncs, n).known()) || per >= max(least, v.p50/4) {
+		f.cost = direct * v.queue()
+		f = f.because("an apply takes %s, which fills %s of the time", duration(per), percent(busy))
+	}
+	if v.unapplied(n) >= 10 && wait >= max(least, v.p50/2) {
+		f = f.because("%.0f committed entries wait %s to be applied", v.unapplied(n), duration(wait))
+	}
+	if stage := v.stages["apply"]; stage >= max(least, v.p50/3) {
+		f = f.because("the median write spends %s being applied", duration(stage))
+	}
+	if f.Evidence == nil {
+		return nil
+	}
+	return []finding{f}
+}

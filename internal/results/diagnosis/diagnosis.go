@@ -1,0 +1,135 @@
+// Package diagnosis explains a run's latency, throughput and elections from what was observed.
+//
+// Each rule recognizes one mechanism and estimates how much latency it explains, which ranks the
+// findings. Rules see only a view, which lacks the requested conditions and the fault script.
+// Times are in seconds. docs/diagnosis.md lists the thresholds.
+package diagnosis
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"raftrig/record"
+)
+
+// The values of record.Cause.Name.
+const (
+	None              = "none"
+	Unknown           = "unknown"
+	DiskLatency       = "disk-latency"
+	DiskThroughput    = "disk-throughput"
+	DiskStalls        = "disk-stalls"
+	RoundTrip         = "round-trip"
+	Placement         = "placement"
+	TCPWindow         = "tcp-window"
+	Bandwidth         = "bandwidth"
+	ReplicationWindow = "replication-window"
+	Concurrency       = "concurrency"
+	ServerCPU         = "server-cpu"
+	Pauses            = "pauses"
+	Snapshots         = "snapshots"
+	SlowApply         = "slow-apply"
+	LaggingReplica    = "lagging-replica"
+	LoadGenerator     = "load-generator"
+	NodeDown          = "node-down"
+)
+
+const (
+	// slowStep is where a sync, a round trip or an apply becomes a cause. It is above what zones of
+	// one region and their network disks take, and half of the p99 that etcd asks of a sync.
+	slowStep = 0.005
+	// stall is the shortest interruption that counts: etcd's heartbeat and its limit for an apply.
+	stall = 0.1
+	// saturated is the utilization from which a resource explains a queue.
+	saturated = 0.8
+	// tailWeight converts a delay of few requests into a cost.
+	tailWeight = 0.1
+	// minor is the share of the first cause's cost below which another is omitted.
+	minor = 0.1
+)
+
+// A queue fills everything upstream of its bottleneck, so several rules may claim it. These are
+// the shares that they get, by the strength of their evidence.
+const (
+	direct         = 1.0
+	likely         = 0.7
+	circumstantial = 0.4
+)
+
+type finding struct {
+	record.Cause
+	// cost is the latency that it explains.
+	cost float64
+	// floor means that it accounts for normal latency only, and aside for none of the clients'.
+	floor, aside bool
+}
+
+func found(name string, cost float64, nodes []int, format string, args ...any) finding {
+	return finding{Cause: record.Cause{Name: name, Nodes: nodes, Summary: fmt.Sprintf(format, args...)}, cost: cost}
+}
+
+func (f finding) because(format string, args ...any) finding {
+	f.Evidence = append(slices.Clip(f.Evidence), fmt.Sprintf(format, args...))
+	return f
+}
+
+func (f finding) fix(format string, args ...any) finding {
+	f.Advice = fmt.Sprintf(format, args...)
+	return f
+}
+
+type rule func(*view) []finding
+
+var rules = []rule{
+	loadGenerator, serverCPU, diskThroughput, diskLatency, fullLinks, packetLoss, appendTimeout,
+	distance, declaredWindow, slowApply, interruptions, laggingReplicas, downNodes,
+}
+
+// fallbacks rest on elimination. Each is tried only while nothing explains the clients' symptom.
+var fallbacks = []rule{longerPath, busyHost, inferredWindow, concurrency, unexplained}
+
+func (v *view) diagnose() *record.Diagnosis {
+	d := &record.Diagnosis{FloorUS: 1e6 * v.floor, Latency: v.latencyText(), Grew: v.grew(), Replicas: v.replicas()}
+	var all []finding
+	d.Elections, all = v.elections()
+	for _, r := range rules {
+		all = append(all, r(v)...)
+	}
+	for _, r := range fallbacks {
+		if !v.explained(all) {
+			all = append(all, r(v)...)
+		}
+	}
+	if len(all) == 0 {
+		all = append(all, v.healthy())
+	}
+	slices.SortStableFunc(all, func(a, b finding) int { return cmp.Compare(b.cost, a.cost) })
+	for _, f := range all {
+		repeated := slices.ContainsFunc(d.Causes, func(c record.Cause) bool { return c.Name == f.Name })
+		if !repeated && (f.floor || f.aside || f.cost >= minor*all[0].cost) {
+			d.Causes = append(d.Causes, v.advised(f))
+		}
+	}
+	return d
+}
+
+// explained reports whether the findings account for a quarter of the latency above normal.
+func (v *view) explained(all []finding) bool {
+	sum := 0.0
+	for _, f := range all {
+		if !f.floor && !f.aside {
+			sum += f.cost
+		}
+	}
+	return sum > 0 && sum >= (v.mean-v.normal)/4
+}
+
+func (v *view) advice(cause string) string { return advise(v.product, cause, v.existing, v.setting) }
+
+func (v *view) advised(f finding) record.Cause {
+	if f.Advice == "" && f.Name != None && f.Name != Unknown {
+		f.Advice = v.advice(f.Name)
+	}
+	return f.Cause
+}

@@ -1,0 +1,199 @@
+package diagnosis
+
+import (
+	"encoding/json"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"reflect"
+	"regexp"
+	"strings"
+	"testing"
+
+	"raftrig/internal/results/signals"
+	"raftrig/record"
+)
+
+// scenarios have the causes in order, and a pattern that the text must match.
+var scenarios = []struct {
+	name, causes, text string
+	edit               func(fixture)
+}{
+	{"group commit keeps a healthy disk busy", "none", "6 ms is normal for the observed floor of 3 ms", func(fixture) {}},
+	{"a busy host that delays nothing", "none", "", func(f fixture) { f.Hosts[0].Idle = 0.01 }},
+	{"threads that poll", "none", "", func(f fixture) { f.set(signals.CPUTime, rising(4), everyNode...) }},
+	{"a slow minority", "none", "50 ms on node 3, which does not delay", func(f fixture) { f.disks(50*ms, 3) }},
+	{"a slow minority beside another symptom", "unknown", "", func(f fixture) { f.disks(50*ms, 3); f.serve(1000, 60*ms) }},
+	{"a distant minority", "none", "", func(f fixture) { f.trips(ms, 80*ms, 80*ms) }},
+	{"a leader that commits without its disk", "none", "", func(f fixture) { f.disks(50*ms, 1) }},
+	{"a paused follower", "none", "", func(f fixture) { f.set(signals.Paused, spent(3, 0.6), 3) }},
+	{"harmless snapshots", "none", "", func(f fixture) { f.set(signals.Snapshots, rising(1), 1) }},
+	{"an isolated candidate", "none", "", func(f fixture) { f.set(signals.Term, rising(1), 3) }},
+
+	{"slow syncs", "disk-latency", "syncs take 18 ms", func(f fixture) { f.disks(18*ms, everyNode...); f.serve(200, 51*ms); f.existing() }},
+	{"slow syncs on both followers", "disk-latency", "nodes 2, 3", func(f fixture) { f.disks(18*ms, 2, 3); f.serve(200, 30*ms) }},
+	{"a slow disk fills the window", "disk-latency", "", func(f fixture) { f.disks(40*ms, everyNode...); f.serve(3000, 1); f.Observed.WindowWrites = 128 }},
+	{"a slow disk gets large batches", "disk-latency", "", func(f fixture) { f.disks(40*ms, everyNode...); f.serve(1000, 90*ms); f.Knobs.Size = 16e3 }},
+	{"a sync per write", "disk-latency", "not batched", func(f fixture) { f.serve(500, 1) }},
+	{"a full disk", "disk-throughput", "16 MB/s", func(f fixture) {
+		f.disks(200*ms, everyNode...)
+		f.set(signals.SyncShortest, level(ms), everyNode...)
+		f.serve(1000, 1)
+		f.Knobs.Size = 16e3
+	}},
+	{"a stalled sync", "disk-stalls", "600 ms on node 1", func(f fixture) { f.longSync(1, 4, 0.6); f.hiccup(3, 0.6) }},
+	{"a pause during a sync", "pauses", "", func(f fixture) { f.longSync(1, 4, 0.6); f.hiccup(3, 0.6); f.set(signals.Paused, spent(3, 0.6), 1) }},
+	{"a snapshot stalls the disk", "snapshots", "", func(f fixture) { f.longSync(1, 4, 0.6); f.hiccup(3, 0.6); f.set(signals.Snapshots, spent(3, 1), 1) }},
+	{"a stall among constant snapshots", "disk-stalls", "", func(f fixture) { f.longSync(1, 4, 0.6); f.hiccup(3, 0.6); f.set(signals.Snapshots, rising(1), 1) }},
+	{"a blocking snapshot", "snapshots", "", func(f fixture) { f.hiccup(3, 0.6); f.set(signals.SnapshotTime, spent(3, 0.6), 1) }},
+	{"a stall at another time", "unknown", "", func(f fixture) { f.hiccup(8, 0.6); f.longSync(1, 2, 0.6) }},
+	{"a quota looks like pauses", "server-cpu", "quota", func(f fixture) {
+		f.serve(1000, 80*ms)
+		f.set(signals.Throttled, rising(0.8), 1)
+		f.set(signals.ReplyTime, during(3, 6, 0.2, ms), 1)
+	}},
+	{"no core left", "server-cpu", "", func(f fixture) { f.serve(1000, 1); f.set(signals.CPUTime, rising(3.9), 1) }},
+	{"other processes", "server-cpu", "stop the host's other", func(f fixture) {
+		f.serve(1000, 80*ms)
+		f.set(signals.RunQueueTime, rising(0.9), 1)
+		f.Hosts[0].Idle, f.Hosts[0].Others = 0, 0.9
+	}},
+	{"slow apply", "slow-apply", "", func(f fixture) {
+		f.serve(1000, 1)
+		f.set(signals.ApplyTime, rising(0.99), 1)
+		f.set(signals.Applies, rising(1000), 1)
+	}},
+
+	{"distance", "round-trip", "is normal", fixture.far},
+	{"distance does not explain this", "unknown round-trip", "is high.*62 ms", func(f fixture) { f.far(); f.serve(1000, 1); f.existing() }},
+	{"two causes", "round-trip disk-latency", "", func(f fixture) { f.far(); f.disks(10*ms, everyNode...); f.serve(1000, 80*ms) }},
+	{"a remote leader", "placement", "make node 2 the leader", func(f fixture) { f.far(); f.trips(60*ms, 60*ms, ms) }},
+	{"a remote client", "placement", "client is 60 ms", func(f fixture) { f.serve(1000, 65*ms); f.signal(signals.MinRTT, 0, 1, level(60*ms)) }},
+	{"loss, on a busy host", "tcp-window round-trip", "1 MB/s", func(f fixture) { f.backlogged(); f.Hosts[0].Idle = 0 }},
+	{"a full link retransmits too", "bandwidth round-trip", "8 Mbit/s", func(f fixture) { f.backlogged(); f.links(signals.RTT, level(110*ms)) }},
+	{"peers that do not read", "unknown", "", func(f fixture) { f.backlogged(); f.trips(ms, ms, ms); f.links(signals.ReceiveLimited, rising(1)) }},
+	{"a declared window", "replication-window round-trip", "raise Appends", func(f fixture) {
+		f.far()
+		f.serve(2000, 0.5)
+		f.Observed.WindowWrites, f.Observed.WindowSettings = 128, "Appends"
+	}},
+	{"an undeclared window", "replication-window round-trip", "probably", func(f fixture) { f.far(); f.serve(2000, 0.5); f.closed(1000) }},
+	{"few outstanding", "concurrency round-trip", "THREADS to 260", func(f fixture) { f.far(); f.closed(65) }},
+	{"one client", "round-trip concurrency", "", func(f fixture) { f.far(); f.serve(15, 65*ms); f.closed(1) }},
+	{"a saturated client", "load-generator", "LANES=2", func(f fixture) { f.closed(64); f.Rig.CPUShare, f.Rig.BusiestLaneShare = 1, 1 }},
+	{"a stalled client", "load-generator", "", func(f fixture) { f.hiccup(3, 0.6); f.Rig.AwayS, f.Rig.AwayLongestS = 0.6, 0.6 }},
+
+	{"a replica falls behind", "lagging-replica", `3600 entries behind \(3.6 s\), growing by 360/s`, func(f fixture) { f.set(signals.Applied, rising(640), 3) }},
+	{"its window is too small", "replication-window lagging-replica", "of 1000 to node 3", func(f fixture) {
+		f.trips(ms, 200*ms, 200*ms)
+		f.set(signals.Applied, rising(630), 3)
+		f.Observed.WindowWrites = 128
+	}},
+	{"a member is down", "node-down", "node 3", func(f fixture) { f.set(signals.Up, level(0), 3) }},
+	{"a disk slows down", "disk-latency", "grew: latency from 6 ms to 50 ms, sync time from 2 ms to 20 ms\n", func(f fixture) {
+		f.existing()
+		f.set(signals.Syncs, func(at float64) float64 { return 50*at + 450*min(at, 6) }, everyNode...)
+		for s := 6; s < 10; s++ {
+			f.Series[s].P50US, f.Series[s].MeanUS = 50e3, 50e3
+		}
+	}},
+
+	{"an election by a pause", "pauses", "node 1 to 2: pauses.*timeout of 5 s.*5000", func(f fixture) { f.elect(); f.hiccup(5, 1.5); f.set(signals.Paused, spent(3.25, 2.5), 1) }},
+	{"an election by a sync", "disk-stalls", "node 1 to 2: disk-stalls.*timeout of 4 s", func(f fixture) { f.elect(); f.hiccup(5, 1.5); f.longSync(1, 6, 2) }},
+	{"no timeout avoids a crash", "node-down", "node 1 to 2: node-down[^;]*\n", func(f fixture) { f.elect(); f.hiccup(5, 1.5); f.set(signals.Up, during(0, 3, 1, 0), 1) }},
+	{"a transfer", "none", "handed over", fixture.elect},
+	{"an election without a trace", "unknown", "node 1 to 2: unknown", func(f fixture) { f.elect(); f.watch() }},
+
+	{"a healthy watch", "none", "latency: not measured", fixture.watch},
+	{"a watch of slow syncs", "disk-latency", "", func(f fixture) { f.disks(18*ms, everyNode...); f.watch() }},
+	{"a watch of a pause", "pauses", "", func(f fixture) { f.set(signals.ReplyTime, during(4, 4, 0.5, ms), 1); f.watch() }},
+	{"the watcher stalls", "none", "", func(f fixture) { f.set(signals.ReplyTime, during(4, 4, 0.5, ms), everyNode...); f.watch() }},
+	{"an idle watch", "unknown", "idle", func(f fixture) { f.set(signals.Syncs, level(0), everyNode...); f.watch() }},
+	{"no sync latency", "unknown", "not observed: sync latency", func(f fixture) { f.serve(200, 51*ms); f.existing(); f.without(signals.Syncs, signals.SyncTime) }},
+}
+
+func causeNames(d *record.Diagnosis) string {
+	var names []string
+	for _, c := range d.Causes {
+		names = append(names, c.Name)
+	}
+	return strings.Join(names, " ")
+}
+
+func fullText(d *record.Diagnosis) string { return strings.Join(Lines(d, false), "\n") + "\n" }
+
+func TestScenarios(t *testing.T) {
+	for _, s := range scenarios {
+		f := newFixture()
+		s.edit(f)
+		d := Of(f.Run)
+		if causeNames(d) != s.causes || !regexp.MustCompile(s.text).MatchString(fullText(d)) {
+			t.Errorf("%s: want %s and %q, got\n%s", s.name, s.causes, s.text, fullText(d))
+		}
+		if want := int(f.Cluster.TermAfter - f.Cluster.TermBefore); len(d.Elections) != want {
+			t.Errorf("%s: %d elections, want %d", s.name, len(d.Elections), want)
+		}
+		for _, c := range d.Causes {
+			if (c.Advice == "") != (c.Name == None) {
+				t.Errorf("%s: %s has the advice %q", s.name, c.Name, c.Advice)
+			}
+		}
+		if brief := Lines(d, true); len(brief) > 6 || !strings.HasPrefix(brief[0], "cause: ") {
+			t.Errorf("%s: brief form %q", s.name, brief)
+		}
+		checkBlind(t, s.name, f.Run)
+	}
+}
+
+// checkBlind removes what a run has requested, and then falsifies it.
+func checkBlind(t *testing.T, name string, r *record.Run) {
+	t.Helper()
+	bare, forged := *r, *r
+	bare.Conditions, bare.Script, bare.Faults, bare.Cluster.Options, bare.Verdict = nil, "", nil, nil, record.Verdict{}
+	forged.Conditions = &record.Conditions{RTTUS: []float64{90e3}, SyncUS: []float64{70e3}, Loss: 0.1, BitsPerS: 1, ClientAt: 3}
+	forged.Script, forged.Faults = "1s pause leader for 5s", []record.Fault{{Nodes: []int{1}}}
+	forged.Cluster.Options, forged.Cluster.Topology = []string{"SYNC_LATENCY=70ms"}, "multi_az"
+	if d := Of(r); !reflect.DeepEqual(d, Of(&bare)) || !reflect.DeepEqual(d, Of(&forged)) {
+		t.Errorf("%s: the diagnosis depends on what was requested", name)
+	}
+}
+
+func TestOnlyTheViewReadsTheRecord(t *testing.T) {
+	files, _ := filepath.Glob("*.go")
+	for _, file := range files {
+		source, err := os.ReadFile(file)
+		forbidden := `record\.Run\b`
+		if file == "view.go" {
+			forbidden = `\.(Conditions|Script|Faults|Options|Verdict|Floor)\b|(LinkUse|DiskUse|BandwidthLimited)\(|(?m)^\t\S* *\*?record\.Run$`
+		}
+		if use := regexp.MustCompile(forbidden).Find(source); err != nil || use != nil && !strings.HasSuffix(file, "_test.go") {
+			t.Errorf("%s uses %s (%v)", file, use, err)
+		}
+	}
+}
+
+// A diagnosis that panics, or that JSON cannot hold, would lose the run's record.
+func TestDamagedObservations(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+	runs := []*record.Run{{}}
+	for i := range 1000 {
+		f := newFixture()
+		scenarios[i%len(scenarios)].edit(f)
+		f.Cluster.Nodes = f.Cluster.Nodes[:min(3, random.IntN(10))]
+		for range 30 {
+			s := &f.Observed.Signals[random.IntN(len(f.Observed.Signals))]
+			if n := random.IntN(12); n < len(s.AtS) && i%2 == 0 {
+				s.AtS, s.Values = s.AtS[:n], s.Values[:n]
+			} else if n < len(s.AtS) {
+				s.AtS[n], s.Values[n] = s.AtS[max(0, n-1)], []float64{0, -1, 1e30}[n%3]
+			}
+		}
+		runs = append(runs, f.Run)
+	}
+	for i, r := range runs {
+		d := Of(r)
+		if text, err := json.Marshal(d); err != nil || len(d.Causes) == 0 || regexp.MustCompile(`NaN|Inf\b|%!`).Match(text) {
+			t.Fatalf("run %d: %v\n%s", i, err, fullText(d))
+		}
+	}
+}

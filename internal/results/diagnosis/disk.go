@@ -1,0 +1,121 @@
+package diagnosis
+
+import (
+	"cmp"
+
+	"raftrig/internal/results/signals"
+)
+
+// sync is a node's usual sync time within the focus, or 0 if unknown.
+func (v *view) sync(node int) float64 { return v.syncs[node] }
+
+func (v *view) measureSyncs() {
+	v.syncs = map[int]float64{}
+	for _, n := range v.nodes {
+		v.syncs[n] = v.usualSync(n)
+	}
+}
+
+// usualSync is the median of each reading's mean, without stalls.
+func (v *view) usualSync(node int) float64 {
+	if !v.synced {
+		return 0
+	}
+	var means []float64
+	for p, count := range v.of(signals.Syncs, node).steps {
+		time := v.whole(signals.SyncTime, node).gain(p)
+		if longest := v.whole(signals.SyncLongest, node).value(p.to); count >= 3 && longest >= stall && longest < time {
+			time, count = time-longest, count-1
+		}
+		if count > 0 {
+			means = append(means, time/count)
+		}
+	}
+	return cmp.Or(quantile(means, 0.5), v.idleSync[node])
+}
+
+// baseSync is the sync time without the queueing at a disk's throughput limit, or 0 if unknown.
+func (v *view) baseSync(node int) float64 {
+	if v.diskFull(node) {
+		return v.of(signals.SyncShortest, node).last()
+	}
+	return v.sync(node)
+}
+
+func (v *view) diskBusy(node int) float64 { return v.of(signals.SyncTime, node).rate() }
+
+func (v *view) bytesPerSync(node int) float64 {
+	return ratio(cmp.Or(v.of(signals.DiskBytes, node).rate(), v.rate*v.writeShare*v.size), v.of(signals.Syncs, node).rate())
+}
+
+// diskFull reports whether syncs are slow because of their volume. Being busy does not show that:
+// group commit keeps any disk busy, and gives a slow one large batches.
+func (v *view) diskFull(node int) bool {
+	const largeIO = 256 << 10
+	sync, shortest := v.sync(node), v.of(signals.SyncShortest, node).last()
+	switch {
+	case sync < slowStep || v.diskBusy(node) < 0.6:
+		return false
+	case shortest > 0:
+		// A limit on IOPS paces syncs evenly, unlike a long tail.
+		paced := v.of(signals.SyncLongest, node).median() < 5*sync
+		return sync > 3*shortest && (paced || v.bytesPerSync(node) >= largeIO/8)
+	}
+	return v.bytesPerSync(node) >= largeIO
+}
+
+func diskThroughput(v *view) []finding {
+	nodes := where(v.voters, v.diskFull)
+	if len(nodes) == 0 {
+		return nil
+	}
+	n := v.culprit(nodes)
+	cost := v.reaches(nodes, direct*max(v.queue(), v.sync(n)))
+	if cost == 0 || v.p50 > 0 && v.p50 < v.sync(n)/2 {
+		return nil
+	}
+	syncs := v.of(signals.Syncs, n).rate()
+	f := found(DiskThroughput, cost, nodes, "the disk is saturated at %.0f syncs/s and %s/s on %s", syncs, size(syncs*v.bytesPerSync(n)), named(nodes)).
+		because("node %d: a sync of %s takes %s", n, size(v.bytesPerSync(n)), duration(v.sync(n)))
+	if shortest := v.baseSync(n); shortest > 0 {
+		f = f.because("its fastest sync took %s", duration(shortest))
+	}
+	return []finding{f}
+}
+
+func diskLatency(v *view) []finding {
+	if v.readOnly {
+		return nil
+	}
+	// Without group commit, even a fast disk limits the rate to one write per sync.
+	unbatched := func(n int) bool {
+		return v.slow() && v.diskBusy(n) >= 0.7 && v.rate*v.writeShare < 1.5*v.of(signals.Syncs, n).rate()
+	}
+	nodes := where(v.voters, func(n int) bool { return v.baseSync(n) >= slowStep || !v.diskFull(n) && unbatched(n) })
+	if len(nodes) == 0 {
+		return nil
+	}
+	n, trip := v.culprit(nodes), v.quorumTrip(v.leader)
+	sync := v.baseSync(n)
+	if n != v.leader {
+		sync = v.quorum(v.ack) - trip
+	}
+	// Some leaders commit without their own disk.
+	if v.reaches(nodes, sync) == 0 || v.p50 > 0 && v.p50 < 0.7*sync {
+		return nil
+	}
+	f := found(DiskLatency, 2*sync, nodes, "syncs take %s on %s", duration(v.baseSync(n)), named(nodes)).
+		because("sync times: %s", byNode(v.nodes, v.sync))
+	switch {
+	case unbatched(n):
+		f.cost = likely * v.queue()
+		f = f.because("writes are not batched: %.0f syncs/s for %.0f writes/s", v.of(signals.Syncs, n).rate(), v.rate*v.writeShare)
+	case v.slow() && v.diskBusy(n) >= saturated && sync > trip:
+		f.cost = max(f.cost, circumstantial*v.queue())
+	case v.p50 > 0:
+		f.cost, f.floor = min(normalSyncs*sync, max(sync, v.p50-trip-v.clientTrip())), true
+	default:
+		f.floor = true
+	}
+	return []finding{f}
+}

@@ -1,0 +1,163 @@
+package diagnosis
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"time"
+
+	"raftrig/internal/results/signals"
+	"raftrig/record"
+)
+
+// reign is a leadership, from when it was first seen. Its term is 0 if unknown.
+type reign struct {
+	at     float64
+	leader int
+	term   float64
+}
+
+// findReigns merges what the nodes and the client saw. A deposed leader may still claim its old
+// term, and an isolated candidate raises its own, so only a leader of a higher term counts.
+func (v *view) findReigns() (all []reign) {
+	seen := []reign{v.after}
+	for _, n := range v.nodes {
+		leads := v.whole(signals.Leads, n)
+		for i, at := range leads.at {
+			if leads.values[i] > 0 {
+				seen = append(seen, reign{at, n, math.Round(v.whole(signals.Term, n).value(at))})
+			}
+		}
+	}
+	for _, e := range v.events {
+		if e.Kind == record.Leads && e.Term > 0 {
+			seen = append(seen, reign{e.AtS, e.Node, float64(e.Term)})
+		}
+	}
+	slices.SortStableFunc(seen, func(a, b reign) int { return cmp.Compare(a.at, b.at) })
+	var last reign
+	for _, r := range slices.Insert(seen, 0, v.before) {
+		if r.term == 0 || last.term == 0 {
+			if r.leader == last.leader {
+				last.term = max(last.term, r.term)
+				continue
+			}
+		} else if r.term <= last.term {
+			continue
+		}
+		if r.leader != 0 {
+			all, last = append(all, r), r
+		}
+	}
+	// Without terms, only a counter shows that the same node was elected again.
+	for p, changes := range v.whole(signals.LeaderChanges, last.leader).steps {
+		if changes > 0 && last.term == 0 && p.from > last.at+1 {
+			all = append(all, reign{p.to, last.leader, 0})
+		}
+	}
+	return all
+}
+
+func (v *view) leaderAt(at float64) (leader int) {
+	for i, r := range v.reigns {
+		if i == 0 || r.at <= at {
+			leader = r.leader
+		}
+	}
+	return leader
+}
+
+// electionTimeout is 0 if unknown.
+func (v *view) electionTimeout() float64 {
+	set, _ := time.ParseDuration(v.setting(record.ElectionTimeout))
+	return cmp.Or(v.whole(signals.ElectionTimeout, v.leader).last(), set.Seconds())
+}
+
+// timeoutAbove returns twice a gap, in milliseconds rounded up to a hundred.
+func timeoutAbove(gap float64) float64 { return 100 * math.Ceil(20*gap) }
+
+func (v *view) restarted(node int, p period) bool {
+	return v.whole(signals.StartTime, node).within(p).increase() > 1
+}
+
+func (v *view) elections() (all []record.Election, causes []finding) {
+	for i := 1; i < len(v.reigns); i++ {
+		old, next := v.reigns[i-1], v.reigns[i]
+		f, gap := v.electionCause(old, next)
+		e := record.Election{AtS: max(0, next.at), From: old.leader, To: next.leader, Cause: v.advised(f)}
+		if gap > 0 {
+			// The gap was at least the timeout, whatever part of it was seen.
+			e.TimeoutMS = timeoutAbove(max(gap, v.electionTimeout()))
+			e.Cause.Advice = adviseTimeout(v.product, v.existing, e.TimeoutMS)
+		}
+		all = append(all, e)
+		switch f.cost = max(tailWeight*max(gap, v.silence, stall), v.mean-v.normal); f.Name {
+		case None:
+			continue
+		case Unknown:
+			f.cost, f.aside = 0, true
+		}
+		causes = append(causes, f.because("node %d was elected at %.0f s", e.To, e.AtS))
+	}
+	return all, causes
+}
+
+// electionCause also returns for how long heartbeats stopped, or 0 if no timeout would have helped.
+func (v *view) electionCause(old, next reign) (f finding, gap float64) {
+	timeout, n, nodes := cmp.Or(v.electionTimeout(), 1), old.leader, []int{old.leader}
+	before := period{max(old.at, next.at-2*timeout-2, 0), next.at + 1}
+	if v.restarted(n, period{before.from - 1, v.window}) && v.whole(signals.Paused, n).gain(before) < stall {
+		return found(NodeDown, 0, nodes, "the leader, node %d, ended and was restarted", n).fix(checkNode), 0
+	}
+	// A follower that wakes from a stall may campaign too.
+	for _, node := range slices.Concat(nodes, v.voters) {
+		var longest interruption
+		for _, s := range v.stalls {
+			if s.node == node && s.overlaps(before) && s.lasted > longest.lasted {
+				longest = s
+			}
+		}
+		if longest.lasted >= timeout/2 && !(longest.inferred && v.gone(node)) {
+			return found(longest.cause, 0, []int{node}, "%s for %s on node %d", longest.text(), duration(longest.lasted), node), longest.lasted
+		}
+	}
+	if v.whole(signals.Throttled, n).gain(before) >= timeout/2 {
+		return found(ServerCPU, 0, nodes, "a CPU quota throttled the leader, node %d", n), max(timeout, v.whole(signals.ReplyTime, n).within(before).peak())
+	}
+	if timedOut := appendTimeout(v); timedOut != nil {
+		return timedOut[0], 0
+	}
+	then := *v
+	then.leader, then.focus = n, period{before.from, next.at - 0.5}
+	then.measureSyncs()
+	if f, ok := then.overwhelmed(timeout); ok {
+		return f, max(timeout, v.slowest(before))
+	}
+	up := v.whole(signals.Up, n).within(before)
+	lost := slices.ContainsFunc(v.events, func(e record.Event) bool {
+		return e.Kind == record.Down && e.Node == n && e.AtS >= before.from && e.AtS <= before.to
+	})
+	switch {
+	case lost || up.known() && up.least() == 0:
+		return found(NodeDown, 0, nodes, "the leader, node %d, was down or unreachable", n).fix(checkNode), 0
+	case v.loaded && v.electionTimeout() > 0 && next.at > 1 && v.silence < timeout/3 && next.leader != n:
+		return found(None, 0, nodes, "leadership was handed over before any timeout"), 0
+	}
+	return v.unknown(0, "nothing observed explains why node %d lost its term; a partition or a transfer would look like this", n), 0
+}
+
+// overwhelmed finds a lasting condition that holds up the leader's heartbeats.
+func (v *view) overwhelmed(timeout float64) (finding, bool) {
+	for _, peer := range v.followers() {
+		// A partition leaves a backlog too, but nothing gets through.
+		flows := v.link(signals.SentBytes, v.leader, peer).usualRate() > 0 && v.loss(v.leader, peer) < 0.2 && v.slow()
+		if f, ok := v.linkLimit(v.leader, peer); ok && flows && v.backlog(v.leader, peer) >= timeout/4 {
+			return f, true
+		}
+	}
+	if trip := v.quorumTrip(v.leader); trip >= timeout/2 {
+		return found(RoundTrip, 0, nil, "the round trip of %s is too long for the election timeout", duration(trip)), true
+	}
+	f, ok := v.handicap(v.leader)
+	return f, ok && (v.sync(v.leader) >= timeout/4 || f.Name == ServerCPU && v.slow())
+}

@@ -1,0 +1,183 @@
+package diagnosis
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"raftrig/internal/results/signals"
+)
+
+const (
+	// A write may wait for the previous append, and for a sync in progress at each of several steps.
+	// The products take up to 1.6 round trips and 6 syncs on a healthy cluster.
+	normalTrips, normalSyncs = 2, 6
+	// assumedStep stands in for a round trip or sync that was not observed.
+	assumedStep = 0.002
+	// perByte and perRequest allow for large values and for bursts.
+	perByte, perRequest = 30e-9, 20e-6
+)
+
+// derive computes what several rules need.
+func (v *view) derive() {
+	v.focusOnSlowPart()
+	v.reigns = v.findReigns()
+	v.leader = cmp.Or(v.leaderAt((v.focus.from+v.focus.to)/2), v.after.leader)
+	if syncs := v.whole(signals.SyncsWrites, v.leader); syncs.known() {
+		v.synced = syncs.last() > 0
+	}
+	v.measureSyncs()
+	if !v.loaded {
+		v.rate = max(v.of(signals.Writes, v.leader).rate(), v.of(signals.Applied, v.leader).rate(), v.of(signals.Committed, v.leader).rate())
+		v.mean = v.timePer(signals.WriteTime, signals.Writes, v.leader)
+		v.p50 = v.mean
+	}
+	trip, sync := v.quorumTrip(v.leader), max(v.baseSync(v.leader), v.quorum(v.baseSync))
+	if commit := v.quorum(v.ack); commit > 0 {
+		v.floor = v.clientTrip() + commit
+	}
+	if v.synced {
+		sync = cmp.Or(sync, assumedStep)
+	}
+	v.normal = v.clientTrip() + normalTrips*cmp.Or(trip, assumedStep) + normalSyncs*sync + slowStep + perByte*v.size + perRequest*float64(v.burst)
+	v.stalls = v.findInterruptions()
+}
+
+// focusOnSlowPart narrows the focus to the longest stretch of slow seconds, if it lasts three or
+// more and the rest of the window would hide it.
+func (v *view) focusOnSlowPart() {
+	v.focus = period{0, v.window}
+	p50 := func(s second) float64 { return s.p50 }
+	slow := 3*quantile(each(where(v.seconds, func(s second) bool { return s.ok > 0 }), p50), 0.2) + slowStep
+	var part []second
+	from := 0
+	for i, s := range v.seconds {
+		if s.p50 < slow {
+			from = i + 1
+		} else if i+1-from > len(part) {
+			part = v.seconds[from : i+1]
+		}
+	}
+	if len(part) < 3 {
+		return
+	}
+	if v.p50 < slow {
+		v.stages = nil // they are of the window's median
+	}
+	v.focus = period{part[0].at, part[len(part)-1].at + 1}
+	v.p50 = quantile(each(part, p50), 0.5)
+	v.mean = quantile(each(part, func(s second) float64 { return s.mean }), 0.5)
+	v.rate = quantile(each(part, func(s second) float64 { return s.ok }), 0.5)
+}
+
+func (v *view) timePer(time, count string, node int) float64 {
+	return ratio(v.of(time, node).increase(), v.of(count, node).increase())
+}
+
+// trip is the round trip between two nodes without queueing, or 0 if unknown.
+func (v *view) trip(a, b int) float64 {
+	if a == b {
+		return 0
+	}
+	there, back := v.signals[key{signals.MinRTT, a, b}].median(), v.signals[key{signals.MinRTT, b, a}].median()
+	return min(cmp.Or(there, back), cmp.Or(back, there))
+}
+
+// clientTrip is 0 in a watch, which need not run where the cluster's clients do.
+func (v *view) clientTrip() float64 {
+	if !v.loaded {
+		return 0
+	}
+	return v.trip(0, v.leader)
+}
+
+// quorum returns the time within which a majority is done, leaving out voters that are down.
+func (v *view) quorum(time func(node int) float64) float64 {
+	times := each(where(v.voters, func(n int) bool { return !v.down(n) }), time)
+	if len(times) == 0 {
+		return 0
+	}
+	slices.Sort(times)
+	return times[min(len(v.voters)/2, len(times)-1)]
+}
+
+func (v *view) down(node int) bool {
+	up := v.of(signals.Up, node)
+	return up.known() && up.peak() == 0
+}
+
+func (v *view) quorumTrip(leader int) float64 {
+	return v.quorum(func(n int) float64 { return v.trip(leader, n) })
+}
+
+// ack is the least time until the leader knows that a node has stored a write.
+func (v *view) ack(node int) float64 { return v.trip(v.leader, node) + v.baseSync(node) }
+
+// reaches returns how much of a delay on these nodes reaches the clients: all of it on the leader,
+// and otherwise as much as the best quorum loses.
+func (v *view) reaches(nodes []int, delay float64) float64 {
+	if slices.Contains(nodes, v.leader) {
+		return delay
+	}
+	loss := v.quorum(func(n int) float64 {
+		if slices.Contains(nodes, n) {
+			return v.ack(n) + delay
+		}
+		return v.ack(n)
+	}) - v.quorum(v.ack)
+	if loss < min(delay/2, slowStep) {
+		return 0
+	}
+	return loss
+}
+
+// culprit picks the node whose figures are shown.
+func (v *view) culprit(nodes []int) int {
+	if slices.Contains(nodes, v.leader) {
+		return v.leader
+	}
+	return nodes[0]
+}
+
+// slow reports whether the usual request takes longer than the floor justifies.
+func (v *view) slow() bool { return v.p50 > v.normal }
+
+// pressed reports whether a saturated resource would matter. A closed loop always has a limit,
+// and a watch cannot rule out that clients wait.
+func (v *view) pressed() bool { return v.slow() || v.closed && v.threads > 1 || v.p50 == 0 }
+
+// queue is the latency above the floor. Without a latency, Little's law estimates it.
+func (v *view) queue() float64 {
+	if v.p50 == 0 {
+		return max(slowStep, v.floor, ratio(v.of(signals.Pending, v.leader).median(), v.rate))
+	}
+	return max(v.mean-v.floor, v.p50-v.floor, v.p50/10)
+}
+
+func (v *view) latencyText() string {
+	if v.floor == 0 || v.readOnly {
+		return ""
+	}
+	floor := "the observed floor of " + duration(v.floor)
+	switch {
+	case v.synced && v.sync(v.leader) == 0:
+		floor += " (syncs not observed)"
+	case len(v.voters) > 1 && v.quorumTrip(v.leader) == 0:
+		floor += " (round trips not observed)"
+	}
+	what := "p50 " + duration(v.p50)
+	switch {
+	case v.p50 == 0 || v.unserved >= 1:
+		return "not measured; no write can beat " + floor
+	case !v.loaded:
+		what = "the servers' mean of " + duration(v.mean)
+	case v.focus != period{0, v.window}:
+		what += fmt.Sprintf(" from %.0f s to %.0f s", v.focus.from, v.focus.to)
+	case v.unserved > 0.25:
+		what = "the served requests' mean of " + duration(v.mean)
+	}
+	if v.slow() {
+		return what + " is high for " + floor
+	}
+	return what + " is normal for " + floor
+}

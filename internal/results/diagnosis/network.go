@@ -1,0 +1,150 @@
+package diagnosis
+
+import (
+	"slices"
+	"time"
+
+	"raftrig/internal/results/signals"
+)
+
+// distance splits the round trips into what a better placement would save, and the rest.
+func distance(v *view) (all []finding) {
+	trip, client := v.quorumTrip(v.leader), v.clientTrip()
+	if v.p50 > 0 && v.p50 < 0.7*(trip+client) { // local reads, or a server's overestimate
+		return nil
+	}
+	best, least := v.leader, trip
+	for _, n := range v.voters {
+		known := !slices.ContainsFunc(v.voters, func(peer int) bool { return peer != n && !v.down(peer) && v.trip(n, peer) == 0 })
+		if t := v.quorumTrip(n); known && !v.down(n) && t < least && t < min(trip-slowStep, 0.7*trip) {
+			best, least = n, t
+		}
+	}
+	// Of two equal delays, the avoidable one comes first.
+	avoidable := 1.25 * (client + trip - least)
+	switch {
+	case best != v.leader:
+		all = append(all, found(Placement, avoidable, []int{v.leader}, "the leader, node %d, is %s from its quorum; node %d would be %s", v.leader, duration(trip), best, duration(least)).
+			fix("make node %d the leader: %s", best, v.advice(Placement)))
+	case client >= slowStep:
+		all = append(all, found(Placement, avoidable, []int{v.leader}, "the client is %s from the leader, node %d", duration(client), v.leader).
+			because("round trips from the client: %s", byNode(v.nodes, func(n int) float64 { return v.trip(0, n) })))
+	}
+	if least >= slowStep {
+		all = append(all, found(RoundTrip, least, nil, "the round trip to a quorum takes %s", duration(trip)))
+	}
+	for i := range all {
+		if all[i].floor = true; trip > 0 {
+			all[i] = all[i].because("round trips from the leader: %s", byNode(v.nodes, func(n int) float64 { return v.trip(v.leader, n) }))
+		}
+	}
+	return all
+}
+
+// longerPath finds a delay that began after the connections had measured their minimum.
+func longerPath(v *view) []finding {
+	const delayedACK = 0.045 // by which a slow receiver can inflate TCP's estimate
+	now, was := v.quorum(func(n int) float64 { return v.link(signals.RTT, v.leader, n).median() }), v.quorumTrip(v.leader)
+	if !v.slow() || now < 2*was+delayedACK || now < v.p50/4 {
+		return nil
+	}
+	return []finding{found(RoundTrip, now, nil, "the round trip to a quorum rose from %s to %s", duration(was), duration(now))}
+}
+
+func (v *view) loss(from, to int) float64 {
+	return ratio(v.link(signals.ResentBytes, from, to).increase(), v.link(signals.SentBytes, from, to).increase())
+}
+
+// backlog is how long data usually waits in the sender's socket.
+func (v *view) backlog(from, to int) float64 {
+	return ratio(v.link(signals.UnsentBytes, from, to).median(), v.link(signals.SentBytes, from, to).rate())
+}
+
+// linkLimit says why a connection cannot send what it is given. A full link and random loss both
+// cause retransmissions, but only the former has a queue, which lengthens the round trip.
+func (v *view) linkLimit(from, to int) (f finding, ok bool) {
+	of := func(name string) series { return v.link(name, from, to) }
+	base, rtt, rate := v.trip(from, to), of(signals.RTT).median(), of(signals.SentBytes).rate()
+	inFlight, receiver := of(signals.InFlightBytes).median(), of(signals.ReceiveLimited).rate()
+	waits := v.backlog(from, to) >= slowStep || of(signals.BufferLimited).rate() > 0.5
+	switch {
+	case !waits || rtt == 0 || inFlight == 0:
+		return f, false
+	case receiver > 0.3 && rate*base < of(signals.InFlightBytes).peak()/2: // the peer is not reading
+		return f, false
+	case rtt > 1.3*base+slowStep/2 || v.linkUse > saturated:
+		f = found(Bandwidth, 0, nil, "the link from %s to node %d is full at %.3g Mbit/s", named([]int{from}), to, 8*rate/1e6).
+			because("queueing raises its round trip from %s to %s", duration(base), duration(rtt))
+	case receiver > 0.3 || of(signals.BufferLimited).rate() > 0.5 && v.loss(from, to) == 0:
+		f = found(TCPWindow, 0, nil, "socket buffers limit the connection to node %d to %s/s", to, size(rate)).
+			because("%s in flight per round trip of %s", size(inFlight), duration(rtt)).
+			fix("raise net.ipv4.tcp_rmem and net.ipv4.tcp_wmem, and any socket buffer size that the server sets")
+	default:
+		f = found(TCPWindow, 0, nil, "TCP's congestion window limits the connection to node %d to %s/s", to, size(rate)).
+			because("the window is %s per round trip of %s", size(of(signals.CwndBytes).median()), duration(rtt))
+	}
+	return f.because("%s wait in the socket, and %.2f%% of the bytes were retransmitted", size(of(signals.UnsentBytes).median()), 100*v.loss(from, to)), true
+}
+
+func (v *view) followers() []int { return where(v.voters, func(n int) bool { return n != v.leader }) }
+
+func fullLinks(v *view) (all []finding) {
+	if !v.pressed() {
+		return nil
+	}
+	if f, ok := v.linkLimit(0, v.leader); ok && v.clientTrip() >= slowStep/10 {
+		f.cost = likely * v.queue()
+		all = append(all, f)
+	}
+	nodes := where(v.followers(), func(n int) bool { _, ok := v.linkLimit(v.leader, n); return ok })
+	if cost := v.reaches(nodes, direct*v.queue()); cost > 0 {
+		f, _ := v.linkLimit(v.leader, nodes[0])
+		f.cost, f.Nodes = cost, nodes
+		all = append(all, f)
+	} else if v.linkUse > saturated {
+		all = append(all, found(Bandwidth, direct*v.queue(), nil, "the busiest link is sending %s of the time", percent(v.linkUse)))
+	}
+	return all
+}
+
+// packetLoss finds retransmissions that delay requests without a lasting backlog.
+func packetLoss(v *view) []finding {
+	const retransmission = 0.2 // Linux's least timeout
+	nodes := where(v.followers(), func(n int) bool {
+		f, _ := v.linkLimit(v.leader, n)
+		// A late acknowledgement from a busy peer on the same network causes spurious ones.
+		least := 0.005
+		if v.trip(v.leader, n) >= slowStep {
+			least = 0.0005
+		}
+		return f.Name != Bandwidth && v.loss(v.leader, n) >= least
+	})
+	if v.linkUse > saturated || v.p99 <= v.normal || v.reaches(nodes, v.queue()) == 0 {
+		return nil
+	}
+	n := nodes[0]
+	rate := v.link(signals.SentBytes, v.leader, n).rate()
+	waited := ratio(v.link(signals.UnsentBytes, v.leader, n).peak(), rate)
+	cost := min(likely*v.queue()+tailWeight*(v.p99-v.p50), waited+20*v.loss(v.leader, n)*(retransmission+v.floor))
+	return []finding{found(TCPWindow, cost, nodes, "packets are lost: %.2f%% of the bytes to node %d were retransmitted", 100*v.loss(v.leader, n), n).
+		because("p99 is %s; the connection sends %s/s with a congestion window of %s", duration(v.p99), size(rate), size(v.link(signals.CwndBytes, v.leader, n).median()))}
+}
+
+// appendTimeout finds appends that cannot finish within the heartbeat, in a product that then abandons them.
+func appendTimeout(v *view) []finding {
+	heartbeat, _ := time.ParseDuration(v.setting("heartbeat"))
+	transfer, commit := ratio(v.largest, v.linkRate), v.quorum(v.ack)
+	advice := adviseAppendTimeout(v.product, timeoutAbove(2*(transfer+commit)))
+	if advice == "" || heartbeat <= 0 || v.unserved < 0.1 || transfer+commit < heartbeat.Seconds() {
+		return nil
+	}
+	name := RoundTrip
+	if transfer > commit {
+		name = Bandwidth
+	} else if commit > 2*v.quorumTrip(v.leader) {
+		name = DiskLatency
+	}
+	// Nothing else helps until appends get through, so this precedes every other finding.
+	return []finding{found(name, 2*(v.window+v.worst), nil, "an append of %s takes %s, but times out after the heartbeat interval of %s", size(v.largest), duration(transfer+commit), duration(heartbeat.Seconds())).
+		because("%s of the requests were not served", percent(v.unserved)).fix("%s", advice)}
+}

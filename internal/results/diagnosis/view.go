@@ -1,0 +1,190 @@
+package diagnosis
+
+import (
+	"cmp"
+	"slices"
+
+	"raftrig/internal/results/diagnosis/limit"
+	"raftrig/internal/results/signals"
+	"raftrig/record"
+)
+
+// Of diagnoses a run, or a watch without load. It accepts records of every release.
+func Of(r *record.Run) *record.Diagnosis { return viewOf(r).diagnose() }
+
+// view is all that the rules know. This file alone reads the record.
+type view struct {
+	product          string
+	existing, synced bool
+	settings         map[string]string
+	nodes, voters    []int
+	leader           int
+	before, after    reign
+	window           float64
+	signals          map[key]series
+	missing          []string
+	windowWrites     float64
+	windowSettings   string
+	// idleSync is what each node's syncs took before the run, or by an older record's total.
+	idleSync map[int]float64
+	hosts    []record.HostShare
+	// linkUse and linkRate, in bytes per second, are from the counters of the busiest link, if it has any.
+	linkUse, linkRate float64
+	cold              string
+	events            []record.Event
+	load
+
+	// focus is the period that lasting causes are sought in: the window, or its slow part.
+	focus period
+	// floor is the least latency of a write, and normal the highest median that it justifies.
+	floor, normal float64
+	syncs         map[int]float64
+	reigns        []reign
+	stalls        []interruption
+}
+
+// load is what the client did and saw. In a watch, only rate and perhaps p50 and mean are known.
+type load struct {
+	loaded, closed, readOnly  bool
+	threads, burst            int
+	size, largest             float64
+	offered, rate, writeShare float64
+	// unserved and capped are shares of the offered requests; the latter were dropped at MAX_INFLIGHT.
+	unserved, capped      float64
+	p50, mean, p99, worst float64
+	silence               float64
+	silenceAt             float64
+	seconds               []second
+	stages                map[string]float64
+	// lag is the mean time by which requests were sent late, unless the servers held them back.
+	lag, away, longestAway   float64
+	clientBusy, clientAdvice string
+}
+
+// second is one of the window, from at.
+type second struct{ at, ok, p50, mean, worst float64 }
+
+type key struct {
+	name       string
+	node, peer int
+}
+
+func viewOf(r *record.Run) *view {
+	c := r.Cluster
+	v := &view{
+		product: r.Product, existing: c.Foreign, voters: c.Voters(), window: max(r.MeasuredS, 1e-3), hosts: r.Hosts, cold: r.Cold(),
+		synced: c.Durable != record.Memory && c.Durable != record.Written,
+		before: reign{0, c.LeaderBefore, float64(c.TermBefore)}, after: reign{r.MeasuredS, c.LeaderAfter, float64(c.TermAfter)},
+		settings: map[string]string{}, signals: map[key]series{}, idleSync: map[int]float64{}, load: loadOf(r),
+	}
+	if o := r.Observed; o != nil {
+		v.missing, v.windowWrites, v.windowSettings = o.Missing, float64(o.WindowWrites), o.WindowSettings
+		for _, s := range o.Signals {
+			if len(s.AtS) == len(s.Values) && slices.IsSorted(s.AtS) {
+				v.signals[key{s.Name, s.Node, s.Peer}] = series{s.AtS, s.Values}
+			}
+		}
+	}
+	for _, n := range c.All() {
+		v.addNode(c, n)
+	}
+	if e := r.Emulation; e != nil {
+		if v.linkUse = e.LinkUse; e.LinkUse > 0 && e.Seconds > 0 {
+			v.linkRate = float64(e.Bytes) / e.Seconds / e.LinkUse / float64(max(1, len(v.nodes)-1))
+		}
+		for i, s := range e.Syncs {
+			if s.Count > 0 {
+				v.idleSync[i+1] = s.MeanUS / 1e6
+			}
+		}
+	}
+	for _, e := range r.Events {
+		// The text of a membership event comes from the script.
+		if e.AtS -= r.Knobs.WarmupS; e.AtS >= 0 && e.Kind != record.Member {
+			v.events = append(v.events, e)
+		}
+	}
+	v.derive()
+	return v
+}
+
+// addNode uses the record's totals where a node has no signal.
+func (v *view) addNode(c record.Cluster, n record.Node) {
+	v.nodes = append(v.nodes, n.ID)
+	fill := func(k key, first, last float64) {
+		if !v.signals[k].known() {
+			v.signals[k] = series{[]float64{0, v.window}, []float64{first, last}}
+		}
+	}
+	for name, value := range n.Settings {
+		v.settings[name] = cmp.Or(v.settings[name], value)
+	}
+	if n.Err != "" {
+		fill(key{signals.Up, n.ID, 0}, 0, 0)
+	}
+	if n.Cost != nil {
+		fill(key{signals.CPUTime, n.ID, 0}, 0, n.Cost.CPUS)
+	}
+	if n.Disk != nil {
+		v.idleSync[n.ID] = n.Disk.P50US / 1e6
+	}
+	for _, peer := range c.Nodes {
+		if s := c.RoundTripUS(n.ID, peer.ID) / 1e6; s > 0 {
+			fill(key{signals.MinRTT, n.ID, peer.ID}, s, s)
+		}
+	}
+}
+
+func loadOf(r *record.Run) load {
+	k, m := r.Knobs, r.Measured
+	if m.Offered <= 0 && r.BacklogAtStart <= 0 || r.MeasuredS <= 0 {
+		return load{writeShare: 1}
+	}
+	latency, writes := r.Writes()
+	if writes == 0 {
+		latency = r.Latency
+	}
+	at := func(rank float64) float64 { p, _ := latency.At(rank); return p.US / 1e6 }
+	offered := float64(max(1, m.Offered))
+	l := load{
+		loaded: true, closed: k.Mode == "closed", readOnly: k.Reads >= 1, threads: k.Threads, burst: k.Burst,
+		size: float64(k.MeanSize()), largest: float64(k.Size), offered: offered / r.MeasuredS, rate: r.Throughput(), writeShare: 1 - k.Reads,
+		unserved: 1 - float64(m.OK)/offered, capped: float64(m.DroppedCap) / offered,
+		p50: at(50), mean: latency.MeanUS / 1e6, p99: at(99), worst: latency.MaxUS / 1e6, silence: r.Silence.S, silenceAt: r.Silence.AtS - k.WarmupS,
+		away: r.Rig.AwayS, longestAway: r.Rig.AwayLongestS, stages: map[string]float64{},
+	}
+	// A percentile among the unserved requests says nothing about the served ones.
+	if m.OK <= 0 {
+		l.p50, l.mean, l.p99, l.worst = r.MeasuredS, r.MeasuredS, r.MeasuredS, r.MeasuredS
+	} else if l.p99 = min(l.p99, l.worst); l.unserved > 0.25 {
+		l.p50 = l.mean
+	}
+	if 100*r.Rig.Waited <= m.Offered {
+		l.lag = r.Lag.MeanUS / 1e6
+	}
+	for _, s := range r.Series {
+		if s.Phase == "measure" {
+			l.seconds = append(l.seconds, second{max(0, float64(s.Second)-k.WarmupS), float64(s.OK), s.P50US / 1e6, s.MeanUS / 1e6, s.MaxUS / 1e6})
+		}
+	}
+	if r.Stages != nil {
+		for _, s := range r.Stages.P50 {
+			l.stages[s.Name] = s.US / 1e6
+		}
+	}
+	for _, c := range append([]record.Client{{Rig: r.Rig, Pace: k.Pace}}, r.Clients...) {
+		if why, todo := limit.SaturatedClient(r, c); why != "" {
+			l.clientBusy, l.clientAdvice = why, todo
+		}
+	}
+	return l
+}
+
+func (v *view) setting(name string) string { return v.settings[name] }
+
+// whole returns a node's signal over the window; of and link return one within the focus.
+func (v *view) whole(name string, node int) series { return v.signals[key{name, node, 0}] }
+func (v *view) of(name string, node int) series    { return v.link(name, node, 0) }
+func (v *view) link(name string, node, peer int) series {
+	return v.signals[key{name, node, peer}].within(v.focus)
+}
