@@ -1,0 +1,67 @@
+// Package explain selects the diagnosis that an output shows for a run, for repeats of a run and
+// for a limit that a search has found. The rules and their text are in package diagnosis.
+package explain
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"raftrig/internal/results/diagnosis"
+	"raftrig/internal/text/cell"
+	"raftrig/record"
+)
+
+// Run returns the diagnosis that a run printed, or makes one for a record that has none.
+func Run(r *record.Run) *record.Diagnosis {
+	if d := r.Diagnosis; d != nil && len(d.Causes) > 0 {
+		return d
+	}
+	return diagnosis.Of(r)
+}
+
+// Cause returns a run's most important cause.
+func Cause(r *record.Run) record.Cause { return Run(r).Causes[0] }
+
+// Found reports whether a cause names anything.
+func Found(c record.Cause) bool { return c.Name != "none" && c.Name != "unknown" }
+
+// Repeats describes each first cause among the runs that count, the commonest first, with the
+// measurements of its latest run. If no run counts, all do.
+func Repeats(runs []*record.Run, counts func(*record.Run) bool, brief bool) (lines []string) {
+	type tally struct {
+		name         string
+		runs, latest int
+	}
+	var tallies []tally
+	all, total := !slices.ContainsFunc(runs, counts), 0
+	for i, r := range runs {
+		if !all && !counts(r) {
+			continue
+		}
+		name := Cause(r).Name
+		at := slices.IndexFunc(tallies, func(t tally) bool { return t.name == name })
+		if at < 0 {
+			at, tallies = len(tallies), append(tallies, tally{})
+		}
+		tallies[at] = tally{name, tallies[at].runs + 1, i}
+		total++
+	}
+	slices.SortStableFunc(tallies, func(a, b tally) int { return cmp.Compare(b.runs, a.runs) })
+	for i, t := range tallies {
+		lines = append(lines, diagnosis.Lines(Run(runs[t.latest]), brief || i > 0)...)
+		if len(runs) > 1 {
+			lines = append(lines, fmt.Sprintf("This was the cause in %d of %d counted runs; the measurements are from run %d.", t.runs, total, t.latest+1))
+		}
+	}
+	return lines
+}
+
+// Bullet returns a line as an item of a Markdown list, nested if the line is indented.
+func Bullet(line string) string {
+	if strings.HasPrefix(line, " ") {
+		return "  - " + cell.Markdown(strings.TrimSpace(line))
+	}
+	return "- " + cell.Markdown(line)
+}
