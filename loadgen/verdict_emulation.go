@@ -36,6 +36,8 @@ func judgeEmulation(run *record.Run, l Limits, fail func(code string, value, lim
 	}
 	if why := bypassed(run); why != "" {
 		fail("bypassed", 1, 0, "%s: the product acknowledges without waiting for a quorum's fsync, or uses O_SYNC or io_uring, which SYNC_LATENCY cannot delay", why)
+	} else if why := run.DiskUncounted(); why != "" && run.Conditions.Disk.IOPS+run.Conditions.Disk.BytesPerS > 0 {
+		fail("bypassed", 1, 0, "%s: DISK cannot count this product's writes, so its limits did not apply: use SYNC_LATENCY, or a real disk with DATA_DIR", why)
 	}
 }
 

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"raftrig/internal/emulation/emulator"
+	"raftrig/internal/results/signals"
 	"raftrig/record"
 )
 
@@ -23,6 +24,14 @@ func openEmulation() (*emulation, error) {
 
 // delaysSyncs reports whether the emulator stands in for the nodes' disks.
 func (e *emulation) delaysSyncs() bool { return e.conditions != nil && len(e.conditions.SyncUS) > 0 }
+
+// sources returns the monitor of the emulated disks, if there are any.
+func (e *emulation) sources() []signals.Source {
+	if e.dir == "" || !e.delaysSyncs() {
+		return nil
+	}
+	return []signals.Source{emulator.Monitor{Dir: e.dir}}
+}
 
 // read is called as the measured window opens and closes, and after the drain.
 func (e *emulation) read() {

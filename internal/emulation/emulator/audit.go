@@ -18,8 +18,30 @@ type audit struct {
 	bytes, lost, congested, overflowed atomic.Int64
 	packetError, syncError             histogram
 	syncs, slowed, heldNS              [maxNodes]atomic.Int64
+	attached                           [maxNodes]atomic.Bool
+	diskBytes, diskIOs, uncounted      [maxNodes]atomic.Int64
+	// oldest is when the oldest sync in progress began, or 0. A Monitor resets longestNS.
+	oldest, longestNS, shortestNS [maxNodes]atomic.Int64
 	// sendingNS is how long each link with limited bandwidth took to send what it delivered.
 	sendingNS [maxNodes * maxNodes]atomic.Int64
+}
+
+func (a *audit) addSync(h heldSync, released instant) {
+	i, held := h.node-1, released-h.began
+	a.syncError.add(released - h.due)
+	a.diskBytes[i].Add(h.write.Bytes)
+	a.diskIOs[i].Add(max(1, h.write.IOs))
+	if h.write.Guessed {
+		a.uncounted[i].Add(1)
+	}
+	if held > a.longestNS[i].Load() {
+		a.longestNS[i].Store(held)
+	}
+	if shortest := a.shortestNS[i].Load(); shortest == 0 || held < shortest {
+		a.shortestNS[i].Store(held)
+	}
+	a.heldNS[i].Add(held)
+	a.syncs[i].Add(1)
 }
 
 // A histogram counts microseconds exactly up to 2*subBuckets, and within 1/subBuckets above.
@@ -47,6 +69,13 @@ type Reading struct {
 	PacketError, SyncError             [buckets]int64
 	Syncs, Slowed, HeldNS              [maxNodes]int64
 	SendingNS                          [maxNodes * maxNodes]int64
+
+	// DiskModeled means DISK. Without it, DiskBytes is an estimate that misses overwrites.
+	DiskModeled                           bool
+	Attached                              [maxNodes]bool
+	DiskBytes, DiskIOs, Uncounted, BusyNS [maxNodes]int64
+	// LongestNS is only reported to a Monitor.
+	LongestNS, ShortestNS [maxNodes]int64
 }
 
 func (e *emulator) read() Reading {
@@ -62,7 +91,10 @@ func (e *emulator) read() Reading {
 	}
 	for i := range maxNodes {
 		r.Syncs[i], r.Slowed[i], r.HeldNS[i] = a.syncs[i].Load(), a.slowed[i].Load(), a.heldNS[i].Load()
+		r.ShortestNS[i] = a.shortestNS[i].Load()
+		r.Attached[i], r.DiskBytes[i], r.DiskIOs[i], r.Uncounted[i] = a.attached[i].Load(), a.diskBytes[i].Load(), a.diskIOs[i].Load(), a.uncounted[i].Load()
 	}
+	r.DiskModeled, r.BusyNS = e.disks.modeled, e.disks.busy()
 	for i := range r.SendingNS {
 		r.SendingNS[i] = a.sendingNS[i].Load()
 	}
@@ -80,6 +112,10 @@ func (r Reading) Since(earlier Reading, nodes int) record.Emulation {
 	for i := range min(nodes, maxNodes) {
 		count := r.Syncs[i] - earlier.Syncs[i]
 		e.Syncs = append(e.Syncs, record.NodeSyncs{Count: count, MeanUS: float64((r.HeldNS[i] - earlier.HeldNS[i]) / 1e3 / max(1, count))})
+		if s := &e.Syncs[i]; r.DiskModeled {
+			s.Bytes, s.IOs, s.Uncounted = r.DiskBytes[i]-earlier.DiskBytes[i], r.DiskIOs[i]-earlier.DiskIOs[i], r.Uncounted[i]-earlier.Uncounted[i]
+			s.Use = min(1, float64(r.BusyNS[i]-earlier.BusyNS[i])/float64(max(1, r.AtNS-earlier.AtNS)))
+		}
 	}
 	for i, ns := range r.SendingNS {
 		e.LinkUse = max(e.LinkUse, min(1, float64(ns-earlier.SendingNS[i])/float64(max(1, r.AtNS-earlier.AtNS))))

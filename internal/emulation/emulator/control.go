@@ -1,6 +1,7 @@
 package emulator
 
 import (
+	"context"
 	"encoding/binary"
 	"encoding/json"
 	"errors"
@@ -13,6 +14,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"raftrig/internal/emulation/disk"
 	"raftrig/record"
 )
 
@@ -20,6 +22,9 @@ import (
 // it delays that node's syncs. With eight more bytes it adds that many nanoseconds to them, for as
 // long as the connection lasts. Each request is answered with a Reading.
 const controlTimeout = 30 * time.Second
+
+// monitorRequest in place of a node's number also asks for Reading.LongestNS.
+const monitorRequest = 0xff
 
 // Environment variables that describe the emulation to a client.
 const (
@@ -96,19 +101,25 @@ func (e *emulator) answer(conn *net.UnixConn) {
 		extra.Add(delay)
 		defer extra.Add(-delay)
 	}
-	if err := json.NewEncoder(conn).Encode(e.read()); err == nil && extra != nil {
+	r := e.read()
+	if request[0] == monitorRequest {
+		r.LongestNS = e.audit.takeLongest()
+	}
+	if err := json.NewEncoder(conn).Encode(r); err == nil && extra != nil {
 		_ = conn.SetDeadline(time.Time{})
 		_, _ = conn.Read(request)
 	}
 }
 
 // ask sends a request and returns the answer. The caller closes the connection.
-func ask(dir string, request, rights []byte) (conn *net.UnixConn, r Reading, err error) {
+func ask(ctx context.Context, dir string, request, rights []byte) (conn *net.UnixConn, r Reading, err error) {
 	err = withSocket(dir, func(addr *net.UnixAddr) (err error) {
 		if conn, err = net.DialUnix("unix", nil, addr); err != nil {
 			return errors.Unwrap(err) // without the address, which means nothing to a user
 		}
 		_ = conn.SetDeadline(time.Now().Add(controlTimeout))
+		waiting := conn
+		defer context.AfterFunc(ctx, func() { _ = waiting.SetDeadline(time.Now()) })()
 		if _, _, err = conn.WriteMsgUnix(request, rights, nil); err == nil {
 			err = json.NewDecoder(io.LimitReader(conn, 1<<20)).Decode(&r)
 		}
@@ -130,7 +141,7 @@ func Listens(dir string) bool {
 
 // Read returns the counters of the emulator in dir.
 func Read(dir string) (Reading, error) {
-	conn, r, err := ask(dir, []byte{0}, nil)
+	conn, r, err := ask(context.Background(), dir, []byte{0}, nil)
 	if err == nil {
 		conn.Close()
 	}
@@ -146,7 +157,7 @@ func HoldsSyncs(dir string, node int) bool {
 // Slow adds a delay to each sync of a node until undo is called or this process ends. undo
 // returns the number of syncs that got it.
 func Slow(dir string, node int, delay time.Duration) (undo func() (syncs int64, err error), err error) {
-	conn, before, err := ask(dir, binary.BigEndian.AppendUint64([]byte{byte(node)}, uint64(delay)), nil)
+	conn, before, err := ask(context.Background(), dir, binary.BigEndian.AppendUint64([]byte{byte(node)}, uint64(delay)), nil)
 	if err != nil {
 		return nil, err
 	}
@@ -165,12 +176,20 @@ func Slow(dir string, node int, delay time.Duration) (undo func() (syncs int64, 
 // that it starts, as those of a node. The thread must be locked and never be used for
 // anything else.
 func Attach(dir string, node int) error {
-	fd, err := trapSyncs()
+	r, err := Read(dir)
 	if err != nil {
-		return fmt.Errorf("SYNC_LATENCY requires seccomp notifications (Linux 5.5): %w", err)
+		return err
+	}
+	var writes []uint32
+	if r.DiskModeled {
+		writes = disk.PositionalWrites
+	}
+	fd, err := trapSyncs(writes...)
+	if err != nil {
+		return fmt.Errorf("SYNC_LATENCY and DISK require seccomp notifications (Linux 5.5): %w", err)
 	}
 	defer unix.Close(fd)
-	conn, _, err := ask(dir, []byte{byte(node)}, unix.UnixRights(fd))
+	conn, _, err := ask(context.Background(), dir, []byte{byte(node)}, unix.UnixRights(fd))
 	if err == nil {
 		conn.Close()
 	}

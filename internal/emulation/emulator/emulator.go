@@ -3,7 +3,7 @@
 //
 // It needs no device, kernel module or privilege outside a user namespace: packet sockets
 // carry the frames, and seccomp notifications hold the syncs. One thread serves both and never
-// spins, because it shares its cores with the cluster.
+// spins, because it shares its cores with the cluster. Other threads measure the size of syncs.
 package emulator
 
 import (
@@ -61,6 +61,11 @@ type emulator struct {
 // Serve emulates until a port is gone. The calling thread must be locked and in the namespace
 // of the ports. It prints a line that starts with "ready" when frames pass.
 func Serve(c Config, stdout io.Writer) error {
+	processors := 2 // the loop keeps one for itself
+	if c.Conditions.Disk != nil {
+		processors += maxNodes // and so does each node's counter while it polls
+	}
+	runtime.GOMAXPROCS(processors)
 	realTime := raisePriority()
 	e, err := newEmulator(c)
 	if err != nil {
@@ -135,7 +140,6 @@ func (e *emulator) sleep(polled []unix.PollFd, until instant) error {
 // priority where that is permitted, and otherwise with a short time slice.
 func raisePriority() (realTime bool) {
 	_ = unix.Prctl(unix.PR_SET_TIMERSLACK, 1, 0, 0, 0)
-	runtime.GOMAXPROCS(2) // the loop keeps one for itself
 	threads, _ := os.ReadDir("/proc/self/task")
 	for _, thread := range threads {
 		tid, _ := strconv.Atoi(thread.Name())
