@@ -33,7 +33,8 @@ SERVER_CMD = $(call quote,$(SERVER)) --name n{id} --initial-cluster $(call quote
 token = raftrig-$(shell [ ! -x $(RAFTRIG) ] || $(TO_RAFTRIG) program-id $(call quote,$(SERVER)))
 
 # An existing cluster may require TLS and a login.
-CLIENT_FLAGS = -port $(call quote,$(PORT)) $(call flag,endpoints,ENDPOINTS) $(call flag,cacert,CACERT) $(call flag,cert,CERT) $(call flag,key,KEY) $(call flag,login,LOGIN)
+CLIENT_FLAGS = -port $(call quote,$(PORT)) $(call flag,endpoints,ENDPOINTS) $(call flag,cacert,CACERT) $(call flag,cert,CERT) $(call flag,key,KEY) $(call flag,login,LOGIN) \
+	$(call flag,monitor-at,MONITOR_AT)
 CLIENT_FILES = $(CLIENT_BIN) $(call split,$(CACERT) $(CERT) $(KEY) $(LOGIN))
 
 MISSING = $(strip $(if $(ETCD_SERVER),$(if $(wildcard $(SERVER)),,ETCD_SERVER=$(ETCD_SERVER): there is no such file),\

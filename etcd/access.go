@@ -5,13 +5,16 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"net"
 	"net/netip"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
 	"raftrig/internal/load/tlsfiles"
 	"raftrig/loadgen"
+	"raftrig/loadgen/sock"
 )
 
 // access says where the nodes are and how to connect to them.
@@ -20,6 +23,38 @@ type access struct {
 	hosts  []string // as certificates name them
 	secure *tls.Config
 	login
+	unresolved map[int]error // by node
+}
+
+// resolve looks up the hosts. In an existing cluster, a member whose name is unknown counts as
+// down: Kubernetes, for one, removes the name of a pod that is not ready.
+func (a *access) resolve(ctx context.Context, hosts []string, port int, existing bool) (err error) {
+	a.addrs, err = sock.Resolve(ctx, hosts, port)
+	if existing && errors.As(err, new(*net.DNSError)) {
+		a.unresolved, err = map[int]error{}, nil
+		for i := range hosts {
+			one, err := sock.Resolve(ctx, hosts[i:i+1], port)
+			if err != nil {
+				// The placeholder is distinct, and cannot be dialed.
+				one, a.unresolved[i+1] = []netip.AddrPort{netip.AddrPortFrom(netip.Addr{}, uint16(i))}, errors.Unwrap(err)
+			}
+			a.addrs = append(a.addrs, one...)
+		}
+	}
+	for _, host := range hosts {
+		name, _, _ := sock.SplitPort(host, port) // Resolve has done it
+		a.hosts = append(a.hosts, name)
+	}
+	return err
+}
+
+// askNodes is loadgen.AskNodes by node number.
+func (a *access) askNodes(ask func(node int) (loadgen.NodeStatus, error)) []loadgen.NodeStatus {
+	nodes := loadgen.AskNodes(a.addrs, func(addr netip.AddrPort) (loadgen.NodeStatus, error) { return ask(slices.Index(a.addrs, addr) + 1) })
+	for node, err := range a.unresolved {
+		nodes[node-1].Addr, nodes[node-1].Err = a.hosts[node-1], fmt.Errorf("node %d: %w", node, err)
+	}
+	return nodes
 }
 
 // config for a connection to a node; nil without TLS.

@@ -110,6 +110,7 @@ func decodeAnswer(b []byte) (h header, value uint64, err error) {
 type member struct {
 	header
 	leader, applied uint64
+	committed       uint64
 	version         string
 	size, quota     uint64 // of its database; quota is 0 before etcd 3.6
 	inUse           uint64 // of size; the rest is free after a compaction
@@ -129,6 +130,8 @@ func (m *member) decode(b []byte) error {
 			}
 		case 4:
 			m.leader = n
+		case 5:
+			m.committed = n
 		case 6:
 			m.term = n
 		case 7:

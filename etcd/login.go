@@ -121,6 +121,9 @@ func forLearner(err error) bool { return strings.Contains(err.Error(), "not supp
 
 // call runs f on a connection to a node, with a token if there is a login.
 func (s *system) call(ctx context.Context, node int, f func(context.Context, *grpc.ClientConn) error) error {
+	if err := s.unresolved[node]; err != nil {
+		return err
+	}
 	for again := true; ; again = false {
 		t, err := s.renew(ctx, node)
 		if err != nil {

@@ -125,7 +125,7 @@ func (s *system) ChangeMembers(ctx context.Context, change loadgen.Change, node 
 		return fmt.Errorf("node %d has not joined", node)
 	case change == loadgen.Promote && list[i].learner:
 		_, err = s.ask(ctx, leader.Node, promoteMethod, memberID(list[i].id))
-		s.snapshots[node-1].expire()
+		s.snapshots[node-1].expired.Store(true)
 	case change == loadgen.Remove && i >= 0:
 		at := leader.Node
 		if at == node { // otherwise the cluster would wait for an election

@@ -5,9 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"math"
-	"net/http"
 	"slices"
 	"sync/atomic"
 
@@ -180,21 +178,15 @@ func (s *system) unreportedQuota(ctx context.Context, members []member, leader i
 func mebibytes(n float64) string { return fmt.Sprintf("%.1f MiB", n/(1<<20)) }
 
 // quotaMetric reads the quota of etcd 3.5 and older, whose Status lacks it. It returns 0
-// if the metrics are not served on the client port.
+// if the metrics cannot be read.
 func (s *system) quotaMetric(ctx context.Context, node int) float64 {
-	scheme, config := "http://", s.config(node)
-	if config != nil {
-		scheme, config.NextProtos = "https://", nil
-	}
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, scheme+s.addrs[node-1].String()+"/metrics", nil)
+	m, err := s.member(ctx, node)
 	if err != nil {
 		return 0
 	}
-	response, err := (&http.Transport{TLSClientConfig: config, DisableKeepAlives: true}).RoundTrip(request)
+	p, err := s.metrics(ctx, node, m.member, reuse{})
 	if err != nil {
 		return 0
 	}
-	defer response.Body.Close()
-	page, _ := io.ReadAll(io.LimitReader(response.Body, 8<<20))
-	return metric(page, "etcd_server_quota_backend_bytes")
+	return p.quota
 }

@@ -3,10 +3,14 @@ package etcd
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"flag"
 	"fmt"
+	"io"
+	"maps"
 	"net/netip"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,30 +18,30 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/connectivity"
+	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/encoding/protowire"
 
+	"raftrig/internal/load/monitor"
 	"raftrig/internal/load/tlsfiles"
 	"raftrig/loadgen"
 	"raftrig/loadgen/follow"
 	"raftrig/loadgen/nodehttp"
-	"raftrig/loadgen/sock"
 	"raftrig/record"
 )
 
-// Product is etcd. It registers -port and the flags for TLS and a login.
+// Product is etcd. It registers -port and the flags for TLS, a login and the metrics.
 func Product() loadgen.Product {
 	port, https, discovered := 2379, false, false
 	var files tlsfiles.Files
 	var login string
+	var metrics monitor.Addresses
 	var known *token // from discovery
 	open := func(ctx context.Context, hosts []string) (s *system, err error) {
-		s = &system{snapshots: make([]snapshots, len(hosts)), discovered: discovered}
-		if s.addrs, err = sock.Resolve(ctx, hosts, port); err != nil {
+		s = &system{snapshots: make([]snapshots, len(hosts)), observed: make([]observation, len(hosts)), discovered: discovered}
+		if err := s.resolve(ctx, hosts, port, discovered); err != nil {
 			return nil, err
-		}
-		for _, host := range hosts {
-			name, _, _ := sock.SplitPort(host, port) // Resolve has done it
-			s.hosts = append(s.hosts, name)
 		}
 		if s.secure, err = files.Config(https); err == nil && login != "" {
 			err = s.login.read(login)
@@ -52,6 +56,7 @@ func Product() loadgen.Product {
 		Flags: func(f *flag.FlagSet) {
 			f.IntVar(&port, "port", port, "client `port` of every node")
 			files.Register(f)
+			metrics.Register(f)
 			f.StringVar(&login, "login", "", "`file` that holds name:password")
 		},
 		Open: func(ctx context.Context, hosts []string) (loadgen.System, error) {
@@ -59,6 +64,7 @@ func Product() loadgen.Product {
 			if err != nil {
 				return nil, err
 			}
+			s.scrapeAt(metrics.URLs(s.hosts))
 			return s, nil
 		},
 		Discover: func(ctx context.Context, endpoints []string, note func(string)) ([]string, error) {
@@ -89,15 +95,30 @@ type system struct {
 	discovered bool             // from ENDPOINTS
 	numbers    numbering        // of an existing cluster's members
 	described  sync.Map         // a description by member ID
+	scrapers   []*scraper       // by node, unless they are elsewhere
+	elsewhere  bool             // MONITOR_AT names the metrics pages
+	observed   []observation    // by node
+	pings      pings
 }
 
 // Dial implements loadgen.System.
 func (s *system) Dial(w loadgen.Wiring) (loadgen.Client, error) {
+	for i := range s.addrs {
+		if err := s.unresolved[i+1]; err != nil {
+			return nil, fmt.Errorf("node %d: %w: a load requires its address: add it to ENDPOINTS", i+1, err)
+		}
+	}
 	return follow.New(w, s.addrs, newProtocol(w, &s.access, s.budget), follow.Options{Request: requestMax + w.Size, FollowerReads: true})
 }
 
 // Close implements loadgen.System.
-func (s *system) Close() error { return nil }
+func (s *system) Close() error {
+	s.pings.close()
+	for _, x := range s.scrapers {
+		x.close()
+	}
+	return nil
+}
 
 // codec hands messages on as they are.
 type codec struct{}
@@ -137,22 +158,28 @@ func (s *system) Status(ctx context.Context) []loadgen.NodeStatus {
 	for i := range nodes {
 		leads := func(m member) bool { return m.member != 0 && m.member == members[i].leader }
 		nodes[i].Leader = slices.IndexFunc(members, leads) + 1
-		// An advertised address, such as localhost, may lead to another cluster from here.
-		if first := slices.IndexFunc(members, func(m member) bool { return m.member != 0 }); nodes[i].Err == nil && members[i].cluster != members[first].cluster {
-			nodes[i] = loadgen.NodeStatus{Node: i + 1, Addr: nodes[i].Addr,
-				Err: fmt.Errorf("node %d at %s: it belongs to another cluster than node %d", i+1, nodes[i].Addr, first+1)}
-		}
 	}
+	rejectStrangers(members, nodes)
 	if !loadgen.IsPolling(ctx) { // a hash costs the nodes more with every revision
 		s.digests(ctx, members, nodes)
 	}
 	return nodes
 }
 
+// rejectStrangers fails the nodes of another cluster, to which an advertised address such as
+// localhost may lead from here.
+func rejectStrangers(members []member, nodes []loadgen.NodeStatus) {
+	for i := range nodes {
+		if first := slices.IndexFunc(members, func(m member) bool { return m.member != 0 }); nodes[i].Err == nil && members[i].cluster != members[first].cluster {
+			nodes[i] = loadgen.NodeStatus{Node: i + 1, Addr: nodes[i].Addr,
+				Err: fmt.Errorf("node %d at %s: it belongs to another cluster than node %d", i+1, nodes[i].Addr, first+1)}
+		}
+	}
+}
+
 // Poll implements loadgen.Poller. It skips the hash and the metrics page.
 func (s *system) Poll(ctx context.Context) []loadgen.NodeStatus {
-	return loadgen.AskNodes(s.addrs, func(addr netip.AddrPort) (loadgen.NodeStatus, error) {
-		node := slices.Index(s.addrs, addr) + 1
+	return s.askNodes(func(node int) (loadgen.NodeStatus, error) {
 		m, err := s.member(ctx, node)
 		return loadgen.NodeStatus{Node: node, Leads: m.leader == m.member, Term: m.term, Applied: m.applied}, err
 	})
@@ -160,21 +187,37 @@ func (s *system) Poll(ctx context.Context) []loadgen.NodeStatus {
 
 // member asks a node for its status.
 func (s *system) member(ctx context.Context, node int) (m member, err error) {
-	answer, err := s.ask(ctx, node, statusMethod, nil)
+	m, _, err = s.timedMember(ctx, node)
+	return m, err
+}
+
+// timedMember also returns how long the node took, without a login. It is 0 if a handshake was part of it.
+func (s *system) timedMember(ctx context.Context, node int) (m member, took time.Duration, err error) {
+	var answer []byte
+	err = s.call(ctx, node, func(ctx context.Context, conn *grpc.ClientConn) error {
+		began, connected := time.Now(), conn.GetState() == connectivity.Ready
+		err := conn.Invoke(ctx, statusMethod, []byte(nil), &answer, grpc.ForceCodec(codec{}))
+		if connected || status.Code(err) == codes.DeadlineExceeded {
+			took = time.Since(began)
+		}
+		return err
+	})
 	if err == nil {
 		err = m.decode(answer)
 	}
 	if err == nil {
 		s.budget.observe(m)
 	}
-	return m, needsRoot(err, "etcd 3.6.0 to at least 3.6.8 report their status only to root, unlike 3.6.12 and later")
+	return m, took, needsRoot(err, "etcd 3.6.0 to at least 3.6.8 report their status only to root, unlike 3.6.12 and later")
 }
+
+// versionRE is as much of a server's version as goes into records and tables.
+var versionRE = regexp.MustCompile(`^[\w.+-]{0,40}`)
 
 func (s *system) members(ctx context.Context) ([]member, []loadgen.NodeStatus) {
 	members := make([]member, len(s.addrs))
 	lists := make([][]listed, len(s.addrs)) // as an existing cluster's leader has them
-	nodes := loadgen.AskNodes(s.addrs, func(addr netip.AddrPort) (n loadgen.NodeStatus, err error) {
-		node := slices.Index(s.addrs, addr) + 1
+	nodes := s.askNodes(func(node int) (n loadgen.NodeStatus, err error) {
 		m := &members[node-1]
 		if *m, err = s.member(ctx, node); err != nil {
 			return n, err
@@ -184,6 +227,7 @@ func (s *system) members(ctx context.Context) ([]member, []loadgen.NodeStatus) {
 			return n, err
 		}
 		n = d.status
+		n.Version = "etcd v" + versionRE.FindString(m.version)
 		n.Leads, n.Term, n.Applied, n.Learner = m.leader == m.member, m.term, m.applied, m.learner
 		n.Count = max(m.revision, 1) - 1 // an empty store has revision 1
 		if n.Foreign && n.Leads {
@@ -199,7 +243,7 @@ func (s *system) members(ctx context.Context) ([]member, []loadgen.NodeStatus) {
 			s.roles(&n, list)
 		}
 		if d.servesPages { // last, because the status must not fail for the time that this takes
-			n.Snapshot, n.SnapshotsInstalled = s.snapshots[node-1].read(ctx, addr, m.applied)
+			n.Snapshot, n.SnapshotsInstalled = s.readSnapshots(ctx, node, m)
 		}
 		return n, nil
 	})
@@ -213,6 +257,15 @@ func (s *system) members(ctx context.Context) ([]member, []loadgen.NodeStatus) {
 type description struct {
 	status      loadgen.NodeStatus
 	servesPages bool // its debug and metrics pages
+	// electionTimeout is 0 unless the command line sets it: a file or the environment may do so too.
+	electionTimeout time.Duration
+}
+
+// knownAs returns a member's last description, if there is one.
+func (s *system) knownAs(member uint64) description {
+	stored, _ := s.described.Load(member)
+	d, _ := stored.(description)
+	return d
 }
 
 // description reads a member's command line. A poll reuses the last one that was read.
@@ -221,19 +274,33 @@ func (s *system) description(ctx context.Context, node int, m *member) (descript
 		return d.(description), nil
 	}
 	d := description{status: loadgen.NodeStatus{Node: node, Foreign: true}}
-	if s.secure != nil {
-		return d, nil
+	// An existing cluster need not serve HTTP on its client port.
+	optional := s.discovered || s.secure != nil
+	if optional {
+		var cancel context.CancelFunc
+		ctx, cancel = halfOf(ctx)
+		defer cancel()
 	}
 	var vars struct{ Cmdline []string }
-	err := nodehttp.Get(ctx, s.addrs[node-1], "/debug/vars", &vars)
-	if err == nil {
-		describe(&d.status, m, vars.Cmdline)
-		d.servesPages = true
+	site := s.clientSite(node)
+	site.transport.DisableKeepAlives = true
+	switch err := site.get(ctx, "/debug/vars", func(r io.Reader) error { return json.NewDecoder(r).Decode(&vars) }); {
+	case err == nil:
+		flags := parseFlags(vars.Cmdline)
+		if d.servesPages = true; flags["config-file"] == "" { // which overrides all flags
+			d.electionTimeout, _ = time.ParseDuration(flags[record.ElectionTimeout] + "ms")
+		}
+		if s.secure == nil {
+			describe(&d.status, m, flags)
+		}
 		s.described.Store(m.member, d)
-	} else if errors.As(err, new(*nodehttp.StatusError)) { // an existing cluster need not serve it
-		err = nil
+	case optional || errors.As(err, new(*nodehttp.StatusError)):
+		last, _ := s.described.LoadOrStore(m.member, d)
+		d = last.(description)
+	default:
+		return d, err
 	}
-	return d, err
+	return d, nil
 }
 
 // digests asks the nodes for the hash of their history, where all are at one revision
@@ -285,12 +352,9 @@ var defaults = map[string]string{
 	"unsafe-no-fsync": "false", "log-level": "info",
 }
 
-// describe a node that raftrig's Makefile has started, by its command line.
-func describe(n *loadgen.NodeStatus, m *member, cmdline []string) {
+// parseFlags returns the flags of a command line by name.
+func parseFlags(cmdline []string) map[string]string {
 	flags := map[string]string{}
-	for name, value := range defaults {
-		flags[name] = value
-	}
 	for i := 1; i < len(cmdline); i++ {
 		name, value, has := strings.Cut(strings.TrimLeft(cmdline[i], "-"), "=")
 		if !has {
@@ -301,13 +365,19 @@ func describe(n *loadgen.NodeStatus, m *member, cmdline []string) {
 		}
 		flags[name] = value
 	}
+	return flags
+}
+
+// describe a node that raftrig's Makefile has started, by the flags that it was given.
+func describe(n *loadgen.NodeStatus, m *member, given map[string]string) {
+	flags := maps.Clone(defaults)
+	maps.Copy(flags, given)
 	token, own := strings.CutPrefix(flags["initial-cluster-token"], ownToken)
 	if !own {
 		return
 	}
 	n.Foreign = false
 	n.Node, _ = strconv.Atoi(strings.TrimPrefix(flags["name"], "n"))
-	n.Version = "etcd v" + m.version
 	flags[record.Profile] = record.Tuned
 	token, stock := strings.CutSuffix(token, stockToken)
 	if stock {

@@ -1,0 +1,153 @@
+package etcd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"strconv"
+	"strings"
+	"time"
+
+	"raftrig/internal/results/signals"
+	"raftrig/loadgen"
+	"raftrig/record"
+)
+
+const (
+	// pageWait is how long a reading waits for a metrics page. The next one takes a slower page.
+	pageWait = 300 * time.Millisecond
+	// A page costs its server milliseconds, which would show in the p99 of a cluster that never
+	// syncs. raftrig's own are then scraped only this often, and when the term changes.
+	unsyncedEvery = 10 * time.Second
+)
+
+// observation is what Observe knows of a node.
+type observation struct {
+	member         member // as it last answered
+	reply          time.Duration
+	page, previous *page
+	scraped        time.Time
+	fresh          bool  // page is from the current reading
+	err            error // of the page, in the current reading
+}
+
+// ObservesStatus tells package observe that it need not poll the status too.
+func (s *system) ObservesStatus() {}
+
+// Observe implements signals.Source.
+func (s *system) Observe(ctx context.Context) (samples []signals.Sample, missing []string) {
+	members := make([]member, len(s.addrs))
+	nodes := s.askNodes(func(node int) (n loadgen.NodeStatus, err error) {
+		o, m := &s.observed[node-1], &members[node-1]
+		o.fresh, o.err = false, nil
+		if *m, o.reply, err = s.timedMember(loadgen.Polling(ctx), node); err == nil {
+			s.observePage(ctx, node, *m)
+			o.member = *m
+		}
+		return loadgen.NodeStatus{Node: node}, err
+	})
+	rejectStrangers(members, nodes)
+	samples = make([]signals.Sample, 0, len(nodes)*(32+2*len(nodes)))
+	var unread []string
+	var why error
+	for i, n := range nodes {
+		samples = s.appendStatus(samples, n)
+		switch o := &s.observed[i]; {
+		case n.Err != nil:
+			missing = append(missing, fmt.Sprintf("node %d (%s): it did not answer", n.Node, n.Addr))
+		case o.fresh:
+			samples = s.appendPage(samples, n.Node)
+		case o.err != nil:
+			unread, why = append(unread, strconv.Itoa(n.Node)), cmp.Or(why, o.err)
+		}
+	}
+	if why != nil {
+		missing = append(missing, fmt.Sprintf("disk, CPU and peer metrics of node %s (%.200s): set MONITOR_AT to the port or addresses of --listen-metrics-urls",
+			strings.Join(unread, ", "), why))
+	}
+	return samples, missing
+}
+
+// observePage reads a node's metrics if they are due. m is its current status.
+func (s *system) observePage(ctx context.Context, node int, m member) {
+	o, r := &s.observed[node-1], reuse{age: 100 * time.Millisecond, times: 2}
+	closing, durable := signals.IsClosing(ctx), s.knownAs(m.member).status.Durable
+	bounded, cancel := context.WithTimeout(ctx, pageWait)
+	defer cancel()
+	switch {
+	case closing:
+		r = reuse{}
+		bounded, cancel = halfOf(ctx)
+		defer cancel()
+	case durable != "" && durable != record.Synced && m.term == o.member.term && time.Since(o.scraped) < unsyncedEvery:
+		return
+	}
+	switch p, err := s.metrics(bounded, node, m.member, r); {
+	case err == nil && p != o.page:
+		o.page, o.previous, o.scraped, o.fresh = p, o.page, time.Now(), true
+	case !errors.Is(err, errPending) || closing && o.previous == nil:
+		o.err = err
+	}
+}
+
+func (s *system) appendStatus(samples []signals.Sample, n loadgen.NodeStatus) []signals.Sample {
+	add := func(name string, value float64) {
+		samples = append(samples, signals.Sample{Name: name, Node: n.Node, Value: value})
+	}
+	o := &s.observed[n.Node-1]
+	if o.reply > 0 {
+		add(signals.ReplyTime, o.reply.Seconds())
+	}
+	if n.Err != nil {
+		add(signals.Up, 0)
+		return samples
+	}
+	m, leads := o.member, 0.0
+	if m.leader == m.member {
+		leads = 1
+	}
+	add(signals.Up, 1)
+	add(signals.Leads, leads)
+	add(signals.Term, float64(m.term))
+	add(signals.Committed, float64(m.committed))
+	add(signals.Applied, float64(m.applied))
+	add(signals.StateBytes, float64(m.size))
+	if timeout := s.knownAs(m.member).electionTimeout; timeout > 0 {
+		add(signals.ElectionTimeout, timeout.Seconds())
+	}
+	return samples
+}
+
+func (s *system) appendPage(samples []signals.Sample, node int) []signals.Sample {
+	add := func(name string, peer int, value float64) {
+		samples = append(samples, signals.Sample{Name: name, Node: node, Peer: peer, Value: value})
+	}
+	o := &s.observed[node-1]
+	for name, value := range o.page.values {
+		add(name, 0, value)
+	}
+	if writes := cmp.Or(o.page.writes, o.page.calls); writes.count > 0 {
+		add(signals.Writes, 0, writes.count)
+		add(signals.WriteTime, 0, writes.seconds)
+	}
+	if o.previous != nil && o.page.syncs != nil {
+		add(signals.SyncLongest, 0, o.page.syncs.longestSince(o.previous.syncs))
+	}
+	for i, other := range s.observed {
+		to := o.page.peers[other.member.member]
+		if to == nil {
+			continue
+		}
+		add(signals.SentBytes, i+1, to.sent)
+		trip := to.roundTrip()
+		if other.page != nil { // a busy member overestimates its own
+			trip = min(trip, other.page.peers[o.member.member].roundTrip())
+		}
+		if !math.IsInf(trip, 1) {
+			add(signals.MinRTT, i+1, trip)
+		}
+	}
+	return samples
+}
