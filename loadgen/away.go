@@ -73,6 +73,14 @@ func markClient(run *record.Run, a absence) {
 		mark(k.Service, a.held, record.Distribution{})
 		mark(k.Latency, late, lag)
 	}
+	for _, x := range run.Sizes {
+		mark(x.Latency, late, lag)
+	}
+	for _, x := range run.Readers {
+		if x.Latency != nil {
+			mark(*x.Latency, late, lag)
+		}
+	}
 	mark(run.Service, a.held, record.Distribution{})
 	mark(run.Latency, late, lag)
 }

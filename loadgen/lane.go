@@ -124,6 +124,7 @@ type lane struct {
 	rates   []segment
 	endings *endings // nil where they are not kept
 	samples Samples
+	sizes   []int // of the mix, if any
 
 	slots []slot
 	free  fifo // ids
@@ -155,6 +156,7 @@ func newLane(cfg Config, number int, clock Clock, h *halt) *lane {
 		rates:   cfg.segments(),
 		endings: newEndings(cfg),
 		samples: newSamples(cfg),
+		sizes:   cfg.Sizes.Sizes(),
 	}
 	for id := n - 1; id >= 0; id-- {
 		l.free.push(uint32(id))
@@ -559,7 +561,12 @@ func (l *lane) completed(id uint32, c Completion) {
 				if i := c.Node - 1; i < MaxReader { // 0 wraps around
 					l.rec.served[i].reads++
 					l.rec.served[i].latencyUS += max(0, latency+500) / 1000
+					if b := cur.breakdown; b != nil && b.byNode[i] != nil {
+						of = b.byNode[i]
+					}
 				}
+			} else if l.sizes != nil {
+				of = cur.breakdown.bySize[l.sizeIndex(s.number)]
 			}
 			l.rec.record(of, latency, &l.rec.latencyMax)
 			if l.cfg.Mode == Open { // in closed mode it is the latency
@@ -607,6 +614,8 @@ func (l *lane) unserved(s *slot, c Completion) {
 		l.rec.unserved += max(0, min(c.At, l.end())-s.sent)
 		if s.kind == Read {
 			l.rec.unservedReads++
+		} else if l.sizes != nil {
+			l.rec.unservedSizes[l.sizeIndex(s.number)]++
 		}
 	}
 }

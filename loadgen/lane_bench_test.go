@@ -52,6 +52,7 @@ func BenchmarkLane(b *testing.B) {
 		{"open/burst=1/history", Open, 1, 0, SomeHistory},
 		{"open/burst=1/history,reads", Open, 1, 0.5, SomeHistory},
 		{"open/burst=1/ramp", Open, 1, 0, NoHistory},
+		{"open/burst=1/sizes", Open, 1, 0, NoHistory},
 		{"open/burst=10", Open, 10, 0, NoHistory},
 		{"closed/threads=1", Closed, 1, 0, NoHistory},
 		{"closed/threads=100", Closed, 100, 0, NoHistory},
@@ -66,6 +67,9 @@ func BenchmarkLane(b *testing.B) {
 			}
 			if x.name == "closed/threads=1" {
 				cfg.Threads = 1
+			}
+			if x.name == "open/burst=1/sizes" {
+				cfg.Sizes = mixOf(b, "64:90,4k:10")
 			}
 			clock := NewSystemClock()
 			l := newLane(cfg, 0, clock, newHalt(nil))

@@ -23,6 +23,8 @@ type Histograms struct {
 	// reads are those of Latency and Service that are of reads. A lane has them here
 	// alone, for speed: see add.
 	reads, readService *Histogram
+	// breakdown is nil where none is kept.
+	breakdown *breakdown
 }
 
 // Reads returns the part of Latency that is of reads.
@@ -30,7 +32,7 @@ func (h Histograms) Reads() *Histogram { return h.reads }
 
 func newHistograms(highest int64) Histograms {
 	h := func() *hdrhistogram.Histogram { return hdrhistogram.New(1, highest, 3) }
-	return Histograms{h(), h(), h(), h(), h()}
+	return Histograms{h(), h(), h(), h(), h(), nil}
 }
 
 func (h Histograms) merge(from Histograms) {
@@ -39,6 +41,9 @@ func (h Histograms) merge(from Histograms) {
 	h.Lag.Merge(from.Lag)
 	h.reads.Merge(from.reads)
 	h.readService.Merge(from.readService)
+	for i, part := range h.breakdown.histograms() {
+		part.Merge(from.breakdown.all[i])
+	}
 }
 
 // add what a lane has recorded.
@@ -46,6 +51,7 @@ func (h Histograms) add(lane Histograms) {
 	h.merge(lane)
 	h.Latency.Merge(lane.reads)
 	h.Service.Merge(lane.readService)
+	lane.breakdown.addTo(h)
 }
 
 func (h Histograms) reset() {
@@ -54,6 +60,9 @@ func (h Histograms) reset() {
 	h.Lag.Reset()
 	h.reads.Reset()
 	h.readService.Reset()
+	for _, part := range h.breakdown.histograms() {
+		part.Reset()
+	}
 }
 
 // tally is what a lane counts besides histograms. It is copied whole when an
@@ -67,6 +76,8 @@ type tally struct {
 	backlog       int64
 
 	served [MaxReader]served // by node, from 1
+	// unservedSizes counts the window's writes that were sent and not acknowledged, by size.
+	unservedSizes [maxSizes]int64
 
 	carriedOver int64 // see record.Run
 	// unserved is for how long the window's requests that were not acknowledged
@@ -125,11 +136,11 @@ type recorder struct {
 
 func newRecorder(c Config) *recorder {
 	r := &recorder{
-		cur:  &interval{Histograms: newHistograms(c.longest())},
+		cur:  &interval{Histograms: c.histograms()},
 		rows: make([]row, c.seconds()),
 	}
 	r.row = &r.rows[0]
-	r.spare.Store(&interval{Histograms: newHistograms(c.longest())})
+	r.spare.Store(&interval{Histograms: c.histograms()})
 	return r
 }
 
@@ -200,7 +211,7 @@ func newCollector(c Config, lanes []*recorder, others []Other) *collector {
 	sources := len(lanes) + len(others)
 	all := &collector{
 		cfg: c, lanes: lanes,
-		total: newHistograms(c.longest()), scratch: newHistograms(c.longest()),
+		total: c.histograms(), scratch: c.histograms(),
 		tallies: make([]tally, sources), ends: make([]int, sources),
 	}
 	if len(others) > 0 {
@@ -341,6 +352,9 @@ func sum(tallies []tally) (t tally) {
 		for n, s := range x.served {
 			t.served[n].reads += s.reads
 			t.served[n].latencyUS += s.latencyUS
+		}
+		for n, count := range x.unservedSizes {
+			t.unservedSizes[n] += count
 		}
 		t.backlog += x.backlog
 		t.carriedOver += x.carriedOver

@@ -65,6 +65,15 @@ func Rejudge(run *record.Run) (v record.Verdict, doubts []string) {
 	again("latency", &r.Latency, m.OK, m.Offered-m.OK)
 	again("service time", &r.Service, m.OK, m.Offered-m.OK)
 	again("lag", &r.Lag, r.Lag.Count, 0)
+	for _, x := range r.Sizes {
+		again(fmt.Sprintf("latency of %d-byte writes", x.Bytes), &x.Latency, x.Latency.Count, x.Latency.Beyond)
+	}
+	for _, x := range r.Readers {
+		if x.Latency != nil {
+			d := *x.Latency
+			again(fmt.Sprint("latency of reads on node ", x.Node), &d, x.Served, 0)
+		}
+	}
 	r.Kinds = maps.Clone(r.Kinds)
 	var kinds, dropped int64
 	for _, name := range slices.Sorted(maps.Keys(r.Kinds)) {

@@ -513,6 +513,7 @@ func (r *Rig) sofar() *Result {
 			"writes": kind(writes, writeService, max(0, unserved-unservedReads), m.Dropped()-droppedReads, at),
 		}
 	}
+	r.coll.total.breakdown.describe(run, c, &t, at)
 	run.Rig.AwayS, run.Rig.AwayLongestS = float64(t.away.total)/1e9, float64(t.away.longest)/1e9
 	markClient(run, t.away)
 	return res

@@ -37,11 +37,11 @@ type Part struct {
 var spareParts sync.Pool
 
 func (c Config) emptyPart() *Part {
-	if p, ok := spareParts.Get().(*Part); ok && p.Latency.HighestTrackableValue() == c.longest() {
+	if p, ok := spareParts.Get().(*Part); ok && p.Latency.HighestTrackableValue() == c.longest() && p.breakdown.fits(c) {
 		p.reset()
 		return &Part{Histograms: p.Histograms, decoded: true}
 	}
-	return &Part{Histograms: newHistograms(c.longest()), decoded: true}
+	return &Part{Histograms: c.histograms(), decoded: true}
 }
 
 // numbers of a tally that are sums and maxima, for Part's encoding.
@@ -59,6 +59,9 @@ func (t *tally) numbers() []*int64 {
 	for i := range t.served {
 		all = append(all, &t.served[i].reads, &t.served[i].latencyUS)
 	}
+	for i := range t.unservedSizes {
+		all = append(all, &t.unservedSizes[i])
+	}
 	return all
 }
 
@@ -67,7 +70,7 @@ func (r *row) numbers() []*int64 {
 }
 
 func (h Histograms) all() []*Histogram {
-	return []*Histogram{h.Latency, h.Service, h.Lag, h.reads, h.readService}
+	return append([]*Histogram{h.Latency, h.Service, h.Lag, h.reads, h.readService}, h.breakdown.histograms()...)
 }
 
 // Append the part to b, as Config.Part reads it.

@@ -9,8 +9,10 @@ func (w *Wiring) SizeOf(number uint64) int {
 	if w.Sizes == nil {
 		return w.Size
 	}
-	return w.Sizes.Pick(ValueMask(^number))
+	return pickSize(w.Sizes, number)
 }
+
+func pickSize(mix *record.SizeMix, number uint64) int { return mix.Pick(ValueMask(^number)) }
 
 // Value returns what the write with that number writes. It is a prefix of buffer, which has Size
 // bytes and was initialized by FillValue. Value does not allocate.

@@ -33,6 +33,9 @@ func FollowerReads(t *testing.T, p Product) {
 		t.Fatalf("%+v: %s", r.Readers, stdout)
 	}
 	for _, x := range r.Readers {
+		if x.Served > 0 && (x.Latency == nil || x.Latency.Count != x.Served) {
+			t.Errorf("node %d served %d reads, with the latencies %+v", x.Node, x.Served, x.Latency)
+		}
 		if r.Rerouted() > 0.5 || x.Served == 0 && r.Measured.OK > 100 || !strings.Contains(stdout, fmt.Sprintf("served %d read", x.Served)) {
 			noise.Errorf(t, "%+v: %s", x, stdout) // a node may have stalled for all of the window
 		}

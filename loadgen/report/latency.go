@@ -42,8 +42,12 @@ func latencies(w io.Writer, r *record.Run) {
 	if n := r.Measured.Offered - counted; len(r.Kinds) > 0 && n > 0 {
 		fmt.Fprintf(w, "  in this older record, the rows by kind omit %d dropped requests\n", n)
 	}
+	tails(w, r)
 	hitRate(w, r)
 	readers(w, r)
+	if text := staleness(r); text != "" {
+		fmt.Fprintln(w, " ", text)
+	}
 	all := slices.Concat(r.Latency.Percentiles, r.Service.Percentiles)
 	if slices.ContainsFunc(all, func(p record.Percentile) bool { return p.AtLeast }) {
 		fmt.Fprintln(w, "  >= lower bound: falls among the failed, unanswered and dropped requests")

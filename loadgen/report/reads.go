@@ -42,3 +42,34 @@ func readers(w io.Writer, r *record.Run) {
 		fmt.Fprintln(w)
 	}
 }
+
+// tails prints the percentile table's rows for each size of a mix and each node that served reads.
+func tails(w io.Writer, r *record.Run) {
+	for _, x := range r.Sizes {
+		n, units := x.Bytes, []string{"B", "KiB", "MiB"}
+		for n%1024 == 0 && len(units) > 1 {
+			n, units = n/1024, units[1:]
+		}
+		table(w, fmt.Sprint(n, units[0]), x.Latency, "of "+Plural(int(x.Latency.Count+x.Latency.Beyond), "write"))
+	}
+	for _, x := range r.Readers {
+		if x.Latency != nil {
+			table(w, fmt.Sprint("node ", x.Node), *x.Latency, "of "+Plural(int(x.Served), "answered read"))
+		}
+	}
+}
+
+// staleness says how many local reads were stale, and by how long. It is empty without local reads.
+func staleness(r *record.Run) string {
+	s := r.Proof.Staleness
+	if s == nil {
+		return ""
+	}
+	text, separator := fmt.Sprintf("stale reads: %d of %d checked", s.Age.Count, s.Reads), "; age"
+	for i, rank := range []float64{50, 99, 100} {
+		if p, ok := s.Age.Figure(rank); ok {
+			text, separator = fmt.Sprintf("%s%s %s %s", text, separator, []string{"p50", "p99", "max"}[i], duration(p.US)), ","
+		}
+	}
+	return text
+}

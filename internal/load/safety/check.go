@@ -148,7 +148,7 @@ func (c *checker) conclude(f findings) Result {
 	r := Result{Proof: combine(f.writes, f.replicas, linearizable, held), Behind: f.behind}
 	r.Keys, r.Lost = keys, f.lost
 	if c.h != nil {
-		r.Operations = len(c.h.Ops)
+		r.Operations, r.Staleness = len(c.h.Ops), staleness(c.h)
 	}
 	return r
 }
