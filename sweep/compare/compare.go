@@ -5,12 +5,12 @@ import (
 	"cmp"
 	"fmt"
 	"iter"
-	"math"
 	"path/filepath"
 	"slices"
 	"sort"
 	"strings"
 
+	"raftrig/internal/results/effect"
 	"raftrig/internal/results/swept"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
@@ -32,7 +32,10 @@ func refusef(format string, args ...any) error { return Refusal{fmt.Errorf(forma
 // Report is a comparison. The first row of each table is its header.
 type Report struct {
 	Differences, Medians, Judgement [][]string
-	Notes                           []string
+	// Costs are the medians of CPU time, syncs and bytes. Effects has the values of every tested
+	// figure, and whether B is better or worse. Either is nil if it would be empty.
+	Costs, Effects [][]string
+	Notes          []string
 }
 
 // Files compares two sides, each a CSV file, a record or a pattern of such files. The
@@ -73,10 +76,13 @@ func Files(a, b string, allow []string, invalid bool) (*Report, error) {
 	}
 	report.Judgement = [][]string{{fmt.Sprintf("no verdict: a significance test takes at most %d runs", maxTestedRuns)}}
 	if len(sides[0])+len(sides[1]) <= maxTestedRuns {
-		report.Judgement = Judgement(slices.Collect(sides.runs), stats.Alpha)
+		runs := slices.Collect(sides.runs)
+		figures := effect.Of(runs, stats.Alpha)
+		report.Judgement, report.Effects = Judgement(runs, stats.Alpha), figures.Table()
+		report.Notes = append(figures.Conclusion(), report.Notes...)
 	}
 	var notes []string
-	report.Medians, notes = medians(paths, sides)
+	report.Medians, report.Costs, notes = medians(paths, sides)
 	report.Notes = slices.Concat(report.Notes, notes, failures(sides.runs))
 	return report, nil
 }
@@ -203,7 +209,7 @@ func alike(paths []string, runs iter.Seq[stats.Run], allow []string) ([]record.D
 
 // medians of both sides at each load, closed ones by threads, then open ones by
 // rate; notes name bounds, and the loads of only one side. It sorts the sets.
-func medians(paths []string, rest sets) (rows [][]string, notes []string) {
+func medians(paths []string, rest sets) (rows, costs [][]string, notes []string) {
 	rows = [][]string{{"load", "figure", "A median", "from..to", "B median", "from..to", "B - A"}}
 	less := func(x, y *ladder.Row) bool {
 		return cmp.Or(cmp.Compare(x.Offered, y.Offered), cmp.Compare(x.Threads, y.Threads)) < 0
@@ -234,20 +240,35 @@ func medians(paths []string, rest sets) (rows [][]string, notes []string) {
 				notes = append(notes, load+" in "+paths[i]+": "+bounds)
 			}
 		}
-		for _, f := range stats.Metrics {
-			a, b := sides[0].Values(f.Of), sides[1].Values(f.Of)
-			if len(a) == 0 || len(b) == 0 {
-				continue
-			}
-			rows = append(rows, slices.Concat([]string{load, f.Name}, Spread(a), Spread(b), []string{fmt.Sprintf("%+.1f %%", 100*(zone.Median(b)/zone.Median(a)-1))}))
+		rows = append(rows, medianRows(load, sides, stats.Metrics, ladder.FormatUS)...)
+		used := slices.DeleteFunc(slices.Clone(effect.Costs), func(m stats.Metric) bool {
+			uses := func(r ladder.Row) bool { return m.Of(r) > 0 }
+			return !slices.ContainsFunc(sides[0].Rows, uses) && !slices.ContainsFunc(sides[1].Rows, uses)
+		})
+		costs = append(costs, medianRows(load, sides, used, effect.Number)...)
+	}
+	if costs != nil {
+		costs = slices.Concat(rows[:1], costs)
+	}
+	return rows, costs, notes
+}
+
+// medianRows has a row for each metric that both sides have.
+func medianRows(load string, sides [2]zone.Point, metrics []stats.Metric, format func(float64) string) (rows [][]string) {
+	for _, m := range metrics {
+		if a, b := sides[0].Values(m.Of), sides[1].Values(m.Of); len(a) > 0 && len(b) > 0 {
+			change := fmt.Sprintf("%+.1f %%", 100*(zone.Median(b)/zone.Median(a)-1))
+			rows = append(rows, slices.Concat([]string{load, m.Name}, spread(a, format), spread(b, format), []string{change}))
 		}
 	}
-	return rows, notes
+	return rows
 }
 
 // Spread formats the median and the range of ascending values.
-func Spread(v []float64) []string {
-	return []string{ladder.FormatUS(zone.Median(v)), ladder.FormatUS(v[0]) + ".." + ladder.FormatUS(v[len(v)-1])}
+func Spread(v []float64) []string { return spread(v, ladder.FormatUS) }
+
+func spread(v []float64, format func(float64) string) []string {
+	return []string{format(zone.Median(v)), format(v[0]) + ".." + format(v[len(v)-1])}
 }
 
 // side is the index of A or B.
@@ -270,7 +291,7 @@ func Judgement(runs []stats.Run, alpha float64) [][]string {
 		if !d.Differs {
 			word = fmt.Sprintf("not significant (minimum detectable effect %.1f%% at 80%% power)", d.Visible)
 		}
-		rows = append(rows, []string{d.Figure, percent(d.Percent) + " %", percent(d.From) + ".." + percent(d.To), word})
+		rows = append(rows, []string{d.Figure, effect.Percent(d.Percent) + " %", effect.Percent(d.From) + ".." + effect.Percent(d.To), word})
 	}
 	for _, m := range stats.Tested() {
 		if !slices.ContainsFunc(found, func(d stats.Difference) bool { return d.Figure == m.Name }) {
@@ -287,14 +308,6 @@ func Judgement(runs []stats.Run, alpha float64) [][]string {
 		rows = append(rows, []string{"one side ran first in every pair, so the difference includes any order effect; use the order A B B A"})
 	}
 	return rows
-}
-
-// percent formats a change. One from nothing is infinite.
-func percent(change float64) string {
-	if change > 1e9 {
-		change = math.Inf(1)
-	}
-	return fmt.Sprintf("%+.1f", change)
 }
 
 // Failures names each side that left 1% or more of its requests unacknowledged, because its

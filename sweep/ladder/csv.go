@@ -47,7 +47,7 @@ func parseCSV(path string, text []byte) ([]Row, error) {
 	if err != nil {
 		return nil, err
 	}
-	numeric := slices.Concat(wholeSettings, realSettings)
+	numeric := slices.Concat(wholeSettings, realSettings, []string{"syncs_per_write", "client_cpu_us"})
 	for _, c := range new(Row).columns() {
 		if _, text := c.value.(*string); !text {
 			numeric = append(numeric, c.name)
@@ -125,6 +125,7 @@ func (p *rowParser) row(fields []string) (Row, error) {
 		row.Verdict = strings.ToUpper(word) + row.Verdict[len(word):]
 	}
 	row.Settings, row.JIT, row.Bounds = p.settings(), p.text("jit"), p.text("bounds")
+	row.SyncsPerWrite, row.ClientCPUUS = p.real("syncs_per_write"), p.real("client_cpu_us")
 	if row.Mode == "open" && p.text("offered") == "" {
 		p.err = cmp.Or(p.err, errors.New("offered is empty: expected the request rate of the open-loop run"))
 	}

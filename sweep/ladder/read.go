@@ -105,6 +105,11 @@ func FromRun(run *record.Run) Row {
 			row.NodesB = short(sent)
 		}
 	}
+	row.SyncsPerWrite, row.ClientCPUUS = math.Round(syncsPerWrite(run)*1e8)/1e8, math.NaN()
+	spins := slices.ContainsFunc(run.Clients, func(c record.Client) bool { return c.Pace != "park" })
+	if us := run.Rig.CPUUSPerRequest; us > 0 && k.Pace == "park" && !spins {
+		row.ClientCPUUS = math.Round(us*1e3) / 1e3
+	}
 	if o := run.Objective(); o != nil {
 		row.SLO = o.Word()
 	}
@@ -125,6 +130,24 @@ func FromRun(run *record.Run) Row {
 		row.Offered = k.Rate
 	}
 	return row
+}
+
+// syncsPerWrite is NaN if none were counted. For nodes that share a disk, only the sum of their
+// cache flushes is known.
+func syncsPerWrite(run *record.Run) float64 {
+	if syncs := run.PerWrite().Syncs; syncs > 0 {
+		return syncs
+	}
+	var flushes int64
+	for _, n := range run.Cluster.Nodes {
+		if n.Cost != nil {
+			flushes += n.Cost.Flushes
+		}
+	}
+	if _, writes := run.Writes(); run.Cluster.Durable == record.Synced && flushes > 0 && writes > 0 {
+		return float64(flushes) / float64(writes)
+	}
+	return math.NaN()
 }
 
 // verdict with the code of each reason, each once.

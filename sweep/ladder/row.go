@@ -52,6 +52,8 @@ type Row struct {
 	// What a request cost the servers, as record.Run.Cost has it, and the most memory of a
 	// node.
 	LeaderCPUUS, OtherCPUUS, DiskB, NodesB, MemoryMB float64
+	// SyncsPerWrite are those of all nodes. ClientCPUUS is per request, and unknown if lanes spin.
+	SyncsPerWrite, ClientCPUUS float64
 	// SLO is met or missed; empty when there was none.
 	SLO string
 	// Verdict is empty when nobody judged the run, VALID, or INVALID with the

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -52,7 +53,12 @@ func (r Row) fields() (names, fields []string) {
 	for _, name := range record.Columns {
 		names, fields = append(names, name), append(fields, r.Settings.Column(name))
 	}
-	return append(names, "jit", "bounds"), append(fields, r.JIT, r.Bounds) // last, so that the older columns keep their positions
+	syncs := ""
+	if !math.IsNaN(r.SyncsPerWrite) { // large batches need more than three decimals
+		syncs = strconv.FormatFloat(r.SyncsPerWrite, 'f', -1, 64)
+	}
+	// These are last, so that the older columns keep their positions.
+	return append(names, "jit", "bounds", "syncs_per_write", "client_cpu_us"), append(fields, r.JIT, r.Bounds, syncs, number(r.ClientCPUUS))
 }
 
 // Append adds a row to the CSV file of a plan, creating the file if necessary. The row

@@ -19,6 +19,9 @@ import (
 const (
 	// Alpha is the false-positive rate of a whole comparison.
 	Alpha = 0.05
+	// CostShare is the part of it that Compare leaves for tests of CPU time, syncs and bytes.
+	// With more, 7 pairs, or 8 at an interim analysis, could show no difference in speed.
+	CostShare = 0.06
 	// MinPairs is the smallest number of pairs that can show a significant difference.
 	MinPairs = 7
 	// MaxPairs bounds the exact test, whose memory grows with the square of the pairs.
@@ -153,7 +156,7 @@ func Compare(runs []Run, alpha float64) (found []Difference, pairs int, err erro
 		if len(d) < MinPairs {
 			continue
 		}
-		low, center, high := Interval(d, alpha/tested)
+		low, center, high := Interval(d, alpha*(1-CostShare)/tested)
 		if len(d) < len(p) && math.IsInf(low, 0) {
 			continue
 		}

@@ -34,7 +34,10 @@ func compareVerb(e env, f *flag.FlagSet, args []string) error {
 		return err
 	}
 	fmt.Fprintf(e.stdout, "A  %s\nB  %s\n", paths[0], paths[1])
-	for _, rows := range [][][]string{report.Differences, report.Medians, report.Judgement} {
+	for _, rows := range [][][]string{report.Differences, report.Medians, report.Costs, report.Judgement, report.Effects} {
+		if rows == nil {
+			continue
+		}
 		fmt.Fprintln(e.stdout)
 		if err := cell.WriteTable(e.stdout, "text", rows); err != nil {
 			return err

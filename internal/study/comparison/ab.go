@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"raftrig/internal/results/effect"
 	"raftrig/internal/results/swept"
 	"raftrig/internal/study"
 	"raftrig/internal/text/cell"
@@ -27,7 +28,7 @@ func defineAB(f *flag.FlagSet) planner {
 	t := &abTest{bFirst: rand.IntN(2) == 1}
 	a := f.String("a", "", "a version of the library (v1.7.0, or `MODULE@VERSION`), a folder that holds it, server flags ('-max-inflight 64'), a profile (stock or tuned), or empty for the current build")
 	b := f.String("b", "", "like -a")
-	f.IntVar(&t.Pairs, "pairs", 16, "runs per side; a clear difference ends the comparison halfway")
+	f.IntVar(&t.Pairs, "pairs", 16, "runs per side; a clear difference in speed ends the comparison halfway")
 	return func(c *command) (*study.Plan, error) {
 		product, err := c.subject()
 		switch {
@@ -102,6 +103,9 @@ type abResult struct {
 	Differences []stats.Difference  `json:"differences"`
 	Changed     []record.Difference `json:"changed"`
 	Slower      bool                `json:"slower"`
+	// Figures has the Differences and the costs, with their values.
+	Figures  effect.Figures `json:"figures"`
+	Costlier bool           `json:"costlier"`
 	// Invalid counts the INVALID runs, which are included.
 	Invalid int `json:"invalid"`
 	// Cold counts the runs that were measured before JIT compilation had settled.
@@ -137,6 +141,8 @@ func (t *abTest) Report() (err error) {
 	}
 	r.Differences, r.Pairs, _ = stats.Compare(t.runs, t.Alpha())
 	r.Slower = slices.ContainsFunc(r.Differences, stats.Difference.Worse)
+	r.Figures = effect.Of(t.runs, t.Alpha())
+	r.Costlier = r.Figures.Costlier()
 	if r.Changed, err = compare.Alike([]string{r.A, r.B}, t.runs, nil); err != nil {
 		return study.Usagef("%w", err)
 	}
@@ -151,11 +157,14 @@ func (t *abTest) Report() (err error) {
 			}
 			changed = append(changed, []string{d.Name, cmp.Or(d.A, absent), cmp.Or(d.B, absent)})
 		}
-		for _, rows := range [][][]string{changed, compare.Judgement(t.runs, t.Alpha())} {
+		for _, rows := range [][][]string{changed, compare.Judgement(t.runs, t.Alpha()), r.Figures.Table()} {
+			if rows == nil {
+				continue
+			}
 			err = errors.Join(err, cell.WriteTable(t.out, t.format, rows))
 			fmt.Fprintln(t.out)
 		}
-		for _, note := range slices.Concat(r.Failures, r.Bounds) {
+		for _, note := range slices.Concat(r.Figures.Conclusion(), r.Failures, r.Bounds) {
 			fmt.Fprintf(t.out, "%s.\n", note)
 		}
 		if r.Cold > 0 {
