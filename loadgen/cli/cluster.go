@@ -112,7 +112,7 @@ func (c *command) status(ctx context.Context, args []string) error {
 			}
 			applied, count := strconv.FormatUint(n.Applied, 10), strconv.FormatUint(n.Count, 10)
 			if n.Foreign {
-				count, n.Digest, n.Version = unknown, unknown, unknown
+				count, n.Digest, n.Version = unknown, unknown, cmp.Or(n.Version, unknown)
 				if n.Applied == 0 {
 					applied = unknown
 				}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"raftrig/fault"
+	"raftrig/internal/load/observe"
 	"raftrig/loadgen"
 	"raftrig/loadgen/cpuidle"
 	"raftrig/loadgen/host"
@@ -42,9 +43,10 @@ type watch struct {
 	own     [2]host.Counters
 	others  map[int][2]host.Counters // of further clients, by the members' numbers
 	mu      sync.Mutex
-	gone    host.Counters // what servers had used that have ended since
-	fleet   *fault.Fleet  // reads the others' hosts
-	told    [2]chan map[int]host.Counters
+	gone    host.Counters                  // what servers had used that have ended since
+	fleet   *fault.Fleet                   // reads the others' hosts
+	told    [2]func() map[int]observe.Edge // each waits for its answer
+	asked   time.Time                      // for the first of them
 	window  hostWindow
 	peaks   map[int]int64 // by node
 }
@@ -97,7 +99,10 @@ func (w *watch) notePeaks(c host.Counters) {
 // look takes the first reading or the second.
 func (w *watch) look(which int) {
 	if w.fleet != nil {
-		w.told[which] = question[host.Counters](w, 0)
+		answer := question[observe.Edge](w, 0)
+		if w.told[which] = sync.OnceValue(func() map[int]observe.Edge { return <-answer }); which == 0 {
+			w.asked = time.Now()
+		}
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -160,17 +165,23 @@ func answers[T any](said map[int]string) map[int]T {
 	return all
 }
 
+// edges returns both readings of a fleet's hosts, by node.
+func (w *watch) edges() (both [2]map[int]observe.Edge) {
+	for which, answer := range w.told {
+		if answer != nil {
+			both[which] = answer()
+		}
+	}
+	return both
+}
+
 // shares of all hosts in the time between, and what each node cost.
 func (w *watch) shares(cluster *record.Cluster) []record.HostShare {
 	var read [2][]host.Counters
 	var of [2]map[int]host.Counters
-	for which := range read {
-		var told map[int]host.Counters
-		if w.told[which] != nil {
-			told = <-w.told[which]
-		}
+	for which, told := range w.edges() {
 		for _, m := range w.members {
-			c := told[m]
+			c := told[m].Counters
 			if w.here[m] {
 				c = w.own[which]
 			}

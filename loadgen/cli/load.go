@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"raftrig/fault"
+	"raftrig/internal/load/observe"
 	"raftrig/internal/load/safety"
 	"raftrig/internal/text/terminal"
 	"raftrig/loadgen"
@@ -193,6 +194,13 @@ func (c *command) load(ctx context.Context, args []string) error {
 	defer lastScrape(ctx, figures, live)
 	logs := followLogs(sys, nodes, k.Warmup+k.Measure, script == nil, c.changes)
 	defer logs.close()
+	observed := observation{cluster: observe.Cluster{Hosts: hosts, Nodes: nodes}}
+	if k.observe {
+		observed.sources = c.sources(sys, observed.cluster, emulated, logs)
+		if fleet != nil && !c.isExisting(nodes) {
+			observed.fleet = watch
+		}
+	}
 	var mu sync.Mutex // of base.Cluster: checkpoints read it beside the window's boundaries
 	// finish puts together what the rig measured and what it cannot know.
 	finish := func(res *loadgen.Result) *record.Run {
@@ -253,6 +261,7 @@ func (c *command) load(ctx context.Context, args []string) error {
 		Second: second,
 		Begin: func(started time.Time) {
 			begin(started)
+			observed.start(started.Add(k.Warmup))
 			compilers.observe(scripted, k.Warmup, func() []loadgen.NodeStatus { return c.ask(scripted, sys) })
 		},
 		Interval: func(from, to time.Time, h loadgen.Histograms) {
@@ -283,6 +292,7 @@ func (c *command) load(ctx context.Context, args []string) error {
 		AfterMeasure: func() {
 			emulated.read()
 			watch.look(1)
+			observed.watch.Close() // after look, so that the nodes' cost excludes the last reading
 			live.drain()
 			after := c.ask(context.Background(), sys)
 			mu.Lock()
@@ -324,6 +334,7 @@ func (c *command) load(ctx context.Context, args []string) error {
 	script.finish(k.Config, res, run)
 	script.addDead(run, byFleet)
 	run.Cluster.Nodes = slices.Clone(run.Cluster.Nodes)
+	observed.finish(run, k.window)
 	logs.addStalls(run)
 	c.addMembers(ctx, sys, run, watch, hosts)
 	c.countOtherWrites(ctx, sys, before, run)
@@ -334,6 +345,7 @@ func (c *command) load(ctx context.Context, args []string) error {
 	run.SLO = k.judge(run, res.Latency, res.Histograms.Reads())
 	run.Verdict = loadgen.Judge(run, k.limits)
 	run.Verdict.Notes = append(run.Verdict.Notes, k.window.Notes(run)...)
+	addDiagnosis(run)
 	figures.Finish(run)
 
 	// The record before the summary: a reader of stdout may be gone.
@@ -344,8 +356,11 @@ func (c *command) load(ctx context.Context, args []string) error {
 		live.progress(record.Progress{Record: where})
 	}
 	err = c.summary(c.stdout, run)
+	if where != "" && err == nil && c.flags.Name() == "" { // not within another command
+		_, err = fmt.Fprintln(c.stdout, "single run; use REPEATS=5 to measure run-to-run variation")
+	}
 	if where != "" && err == nil {
-		_, err = fmt.Fprintf(c.stdout, "single run; use REPEATS=5 to measure run-to-run variation\nrecord:  %s\n", where)
+		_, err = fmt.Fprintf(c.stdout, "record:  %s\n", where)
 	}
 	if out.page != "" && err == nil {
 		_, err = fmt.Fprintf(c.stdout, "linearizability violation diagram: %s\n", out.page)

@@ -3,12 +3,15 @@ package cli
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"sync"
 	"time"
 
+	"raftrig/internal/load/observe"
 	"raftrig/internal/load/safety"
+	"raftrig/internal/results/signals"
 	"raftrig/loadgen"
 	"raftrig/loadgen/faults"
 	"raftrig/record"
@@ -23,18 +26,25 @@ type logs struct {
 	stop  context.CancelFunc
 	ended sync.WaitGroup
 
-	mu    sync.Mutex
-	nodes map[int]loadgen.NodeStatus
-	times []time.Time
-	seen  []record.Event
+	sys     loadgen.System
+	long    bool
+	every   time.Duration
+	changes *faults.MemberWatch
+
+	mu     sync.Mutex
+	polled time.Time // when the last poll that counts began
+	shared time.Time // when a source last polled
+	nodes  map[int]loadgen.NodeStatus
+	times  []time.Time
+	seen   []record.Event
 
 	monitor *safety.Monitor // nil in fault runs, where stalls are intended
 }
 
 // followLogs polls once a second, and at most 600 times, to bound the events and the garbage
-// of a long run. nodes is their status before it.
+// of a long run. nodes is their status before it. It pauses while a source polls in its place.
 func followLogs(sys loadgen.System, nodes []loadgen.NodeStatus, run time.Duration, stalls bool, changes *faults.MemberWatch) *logs {
-	l := &logs{nodes: map[int]loadgen.NodeStatus{}}
+	l := &logs{sys: sys, long: run >= longRun, every: max(time.Second, run/600), changes: changes, nodes: map[int]loadgen.NodeStatus{}}
 	for _, n := range nodes {
 		l.nodes[n.Node] = n
 	}
@@ -45,12 +55,8 @@ func followLogs(sys loadgen.System, nodes []loadgen.NodeStatus, run time.Duratio
 	} else if run < longRun {
 		return l
 	}
-	status := sys.Status
-	if p, ok := sys.(loadgen.Poller); ok && run < longRun {
-		status = p.Poll
-	}
 	l.ended.Go(func() {
-		tick := time.NewTicker(max(time.Second, run/600))
+		tick := time.NewTicker(l.every)
 		defer tick.Stop()
 		for {
 			select {
@@ -58,22 +64,79 @@ func followLogs(sys loadgen.System, nodes []loadgen.NodeStatus, run time.Duratio
 				return
 			case <-tick.C:
 			}
-			began := time.Now()
-			bounded, cancel := context.WithTimeout(ctx, safety.PollTimeout)
-			nodes := status(loadgen.Polling(bounded))
-			if cancel(); ctx.Err() != nil {
-				return
-			}
-			changes.Note(began, nodes)
-			if run >= longRun {
-				l.note(began, nodes)
-			}
-			if stalls {
-				l.monitor.Note(began, time.Now(), nodes)
+			if l.due(false) {
+				l.poll(ctx, true)
 			}
 		}
 	})
 	return l
+}
+
+// due reports whether a poll that begins now counts. Two in quick succession would look like a stall.
+func (l *logs) due(bySource bool) bool {
+	const sourcePause = 1500 * time.Millisecond
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	now := time.Now()
+	if bySource {
+		l.shared = now
+	}
+	if !bySource && now.Sub(l.shared) < sourcePause || now.Sub(l.polled) < l.every-time.Second/4 {
+		return false
+	}
+	l.polled = now
+	return true
+}
+
+func (l *logs) poll(ctx context.Context, counts bool) []loadgen.NodeStatus {
+	status := l.sys.Status
+	if p, ok := l.sys.(loadgen.Poller); ok && !(l.long && counts) {
+		status = p.Poll
+	}
+	began := time.Now()
+	bounded, cancel := context.WithTimeout(ctx, safety.PollTimeout)
+	defer cancel()
+	nodes := status(loadgen.Polling(bounded))
+	if counts && !errors.Is(ctx.Err(), context.Canceled) {
+		l.take(began, nodes)
+	}
+	return nodes
+}
+
+// take the result of a poll that has just returned.
+func (l *logs) take(began time.Time, nodes []loadgen.NodeStatus) {
+	l.changes.Note(began, nodes)
+	if l.long {
+		l.note(began, nodes)
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.monitor != nil {
+		l.monitor.Note(began, time.Now(), nodes)
+	}
+}
+
+// source is observe.Status, with polls that replace those of l, which may be nil.
+func (l *logs) source(sys loadgen.System) signals.Source {
+	if l == nil {
+		return observe.Status(sys)
+	}
+	return observe.SharedStatus(sys, func(ctx context.Context) []loadgen.NodeStatus { return l.poll(ctx, l.due(true)) })
+}
+
+// listenTo lets the system's own source replace the polls, if they would report nothing more.
+func (l *logs) listenTo(own signals.Source) signals.Source {
+	if _, brief := own.(loadgen.Poller); l == nil || l.long || !brief || !observe.ReportsStatus(l.sys) {
+		return own
+	}
+	return observe.Func(func(ctx context.Context) ([]signals.Sample, []string) {
+		began, counts := time.Now(), l.due(true)
+		samples, missing := own.Observe(ctx)
+		if counts && !errors.Is(ctx.Err(), context.Canceled) {
+			l.take(began, observe.AsPoll(samples))
+		}
+		return samples, missing
+	})
 }
 
 // addStalls stores the nodes' stalls in run. It must follow close.
@@ -81,6 +144,8 @@ func (l *logs) addStalls(run *record.Run) {
 	if l.monitor == nil {
 		return
 	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
 	for i, n := range run.Cluster.Nodes {
 		run.Cluster.Nodes[i].Stalls = l.monitor.Stalls(n.ID, run.Started, time.Now())
 	}
