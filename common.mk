@@ -195,9 +195,9 @@ variant: SERVER_BIN := $(BIN)/$(PRODUCT)-server-$(filter A B,$(AS))
 
 # Running. The prerequisites are those of rig/steps.go; a product may add its own.
 STEPS := help known push start up stop clean clean-memory status leader transfer-leader signal logs \
-	client verify conformance pull lacks sweep edge ab agree stall faults inject power timeline
+	client diagnose verify conformance pull lacks sweep edge ab agree stall faults inject power timeline
 .PHONY: $(STEPS) restart
-known conformance: programs
+known conformance diagnose: programs
 push stall faults: build
 start: push
 up: $(if $(rig-form),push,start)

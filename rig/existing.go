@@ -1,5 +1,29 @@
 package rig
 
+import (
+	"slices"
+	"strings"
+)
+
+// diagnose has the client watch the cluster. A RATE or SIZE in .env is meant for benchmarks, and
+// must not turn the light load into a heavy one.
+func (c *call) diagnose() error {
+	foreign, err := c.on("FOREIGN")
+	if err != nil {
+		return err
+	}
+	args := slices.Concat([]string{"diagnose"}, c.fields["cluster-flags"], []string{"-machines", "{machines}"}, c.flags("measure", "MEASURE"), c.IfJSON(resultFlag))
+	for _, name := range []string{"RATE", "SIZE"} {
+		if value, _ := c.explicit(name); value != "" {
+			args = append(args, "-"+strings.ToLower(name), value)
+		}
+	}
+	if !foreign {
+		return c.onClient(nil, args)
+	}
+	return c.onClient([]string{"-pull", c.out()}, append(args, "-foreign", "-out", c.out()))
+}
+
 // cleanup has the client remove what runs have written.
 func (c *call) cleanup() error {
 	foreign, err := c.on("FOREIGN")

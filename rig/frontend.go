@@ -22,7 +22,7 @@ func (c *call) conformance() error {
 }
 
 // connecting commands use the running cluster's client port.
-var connecting = append([]string{"status", "leader", "transfer-leader", "client", "verify", "agree", "stall"}, option.OnRunningCluster...)
+var connecting = append([]string{"status", "leader", "transfer-leader", "client", "diagnose", "verify", "agree", "stall"}, option.OnRunningCluster...)
 
 func (c *call) frontendMarker() string {
 	return filepath.Join(c.Root, "run", c.Name, "common-frontend")

@@ -9,7 +9,8 @@ import (
 func (c *call) client() error {
 	knobs, err := c.knobs()
 	asJSON, err2 := c.on("JSON")
-	if err = cmp.Or(err, err2); err != nil {
+	details, err3 := c.on("DETAILS")
+	if err = cmp.Or(err, err2, err3); err != nil {
 		return err
 	}
 	var files []string
@@ -34,6 +35,9 @@ func (c *call) client() error {
 	args := slices.Concat(c.fields["cluster-flags"], c.fields["window-flags"], []string{"-machines", "{machines}", "-clients", "{clients}"})
 	if asJSON {
 		args = append(args, "-json")
+	}
+	if details {
+		args = append(args, "-full-summary")
 	}
 	if durable := c.value("DURABLE"); durable != "" {
 		args = append(args, "-want-durable", strings.ToLower(durable))

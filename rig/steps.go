@@ -40,6 +40,7 @@ func init() {
 		"signal":          {build: "rig-tools", run: func(c *call) error { return c.nodes(c.Streams, "signal", c.value("SIG")) }},
 		"logs":            {build: "rig-tools", run: (*call).logs},
 		"client":          {build: "measurer", run: (*call).client},
+		"diagnose":        {build: "programs", run: (*call).diagnose},
 		"verify":          {build: "asker", run: (*call).verify},
 		"conformance":     {build: "programs", run: (*call).conformance},
 		"cleanup":         {build: "asker", run: (*call).cleanup},

@@ -17,6 +17,7 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"raftrig/internal/load/monitor"
 	"raftrig/internal/text/terminal"
 	"raftrig/internal/text/typed/typedflag"
 	"raftrig/loadgen"
@@ -67,6 +68,7 @@ var verbs = map[string]struct {
 }{
 	form:       {"form a cluster from the started nodes", (*command).form},
 	cleanup:    {"remove only what runs have written", (*command).cleanup},
+	diagnose:   {"watch the cluster and say why it is slow", (*command).diagnose},
 	"status":   {"print each node's status", (*command).status},
 	"leader":   {"wait for a leader and print it", (*command).leader},
 	"transfer": {"make a node the leader", (*command).transfer},
@@ -99,7 +101,7 @@ func Main(p loadgen.Product, args []string, stdout, stderr io.Writer) int {
 // MainWithLockDir is Main with the host lock in dir instead of the temporary directory. Runs
 // that use different directories do not wait for each other, which lets tests overlap.
 func MainWithLockDir(dir string, p loadgen.Product, args []string, stdout, stderr io.Writer) int {
-	if isRun := len(args) == 0 || verbs[args[0]].run == nil; isRun && stdout == os.Stdout && stderr == os.Stderr {
+	if isRun := len(args) == 0 || args[0] == diagnose || verbs[args[0]].run == nil; isRun && stdout == os.Stdout && stderr == os.Stderr {
 		asJSON := slices.ContainsFunc(args, func(arg string) bool { return strings.HasPrefix(strings.TrimLeft(arg, "-"), resultFlag) })
 		defer terminal.Open("running "+p.Name+"-client", asJSON)()
 		stdout, stderr = os.Stdout, os.Stderr
@@ -142,7 +144,7 @@ func MainWithLockDir(dir string, p loadgen.Product, args []string, stdout, stder
 		p.Flags(c.flags)
 	}
 	c.flags.VisitAll(func(f *flag.Flag) {
-		if !shared[f.Name] {
+		if !shared[f.Name] && f.Name != monitor.Flag { // which changes no figure
 			c.own = append(c.own, f.Name)
 		}
 	})
@@ -248,7 +250,7 @@ func (c *command) knobs(_ context.Context, args []string) error {
 func (c *command) help(verb string) {
 	if verb == "" {
 		fmt.Fprintf(c.stdout, "%s-client [flags]: run the load and print a summary\n", c.product.Name)
-		for _, name := range []string{"status", "leader", "transfer", "verify", "quiet"} {
+		for _, name := range []string{"status", "leader", "transfer", "verify", "quiet", diagnose} {
 			fmt.Fprintf(c.stdout, "%s-client %s [flags]: %s\n", c.product.Name, name, verbs[name].summary)
 		}
 		if c.product.Cleanup != nil {

@@ -1,0 +1,124 @@
+// Package overview prints the answer of diagnose: the cluster's traffic, a row per node, and the diagnosis.
+package overview
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"raftrig/internal/results/diagnosis"
+	"raftrig/internal/results/signals"
+	"raftrig/internal/text/cell"
+	"raftrig/record"
+)
+
+// A diagnosis that would exceed this screen is printed in its brief form.
+const screenRows, screenColumns = 24, 100
+
+// maxMissing sources are named. The JSON has all.
+const maxMissing = 3
+
+// Write prints a diagnosed run, or a watch, which has no Knobs.
+func Write(w io.Writer, r *record.Run) error {
+	var head strings.Builder
+	fmt.Fprintf(&head, "%s\n%s\n\n", oneLine(title(r)), traffic(r))
+	_ = cell.WriteTable(&head, "text", table(r)) // a Builder does not fail
+	text := head.String() + "\n" + findings(r, false)
+	if rows(text) > screenRows {
+		text = head.String() + "\n" + findings(r, true) + "FORMAT=json has all findings\n"
+	}
+	_, err := io.WriteString(record.Printable(w), text)
+	return err
+}
+
+func rows(text string) (n int) {
+	for line := range strings.Lines(text) {
+		n += 1 + len(line)/screenColumns
+	}
+	return n
+}
+
+// oneLine keeps what a server has said from passing for a line of the answer.
+func oneLine(text string) string {
+	return fmt.Sprintf("%.300s", strings.Join(strings.Fields(text), " "))
+}
+
+func title(r *record.Run) string {
+	var versions []string
+	for _, n := range r.Cluster.Nodes {
+		if n.Version != "" && !slices.Contains(versions, n.Version) {
+			versions = append(versions, n.Version)
+		}
+	}
+	text := cmp.Or(strings.Join(versions, " and "), r.Product)
+	if stream := r.Cluster.Setting("stream"); stream != "" {
+		text += ", stream " + stream
+	}
+	if text += fmt.Sprintf(", watched for %.1f s", r.MeasuredS); r.Knobs.Mode == "" {
+		text += "; raftrig wrote nothing"
+	}
+	return text
+}
+
+func traffic(r *record.Run) string {
+	if r.Knobs.Mode != "" {
+		text := fmt.Sprintf("added load: %d of %d writes acknowledged, %.0f/s", r.Measured.OK, r.Measured.Offered, r.Throughput())
+		for _, rank := range []float64{50, 99} {
+			if p, ok := r.Latency.Figure(rank); ok {
+				text += fmt.Sprintf(", p%g %s%s", rank, p.Bound(), milliseconds(p.US/1e6))
+			}
+		}
+		return text
+	}
+	// The log grew from the highest first index to the highest last one: a node that catches up is no traffic.
+	var from, to float64
+	known := false
+	for _, n := range r.Cluster.Nodes {
+		s := find(r, signals.Committed, n.ID, 0)
+		if len(s.Values) < 2 {
+			s = find(r, signals.Applied, n.ID, 0)
+		}
+		if len(s.Values) >= 2 && s.AtS[0] < 0.5 {
+			from, to, known = max(from, s.Values[0]), max(to, slices.Max(s.Values)), true
+		}
+	}
+	switch {
+	case !known:
+		return "traffic: unknown"
+	case to > from:
+		return fmt.Sprintf("traffic: %.1f log entries/s", (to-from)/r.MeasuredS)
+	case r.Cluster.LeaderAfter == 0 || slices.ContainsFunc(r.Cluster.Nodes, func(n record.Node) bool { return find(r, signals.Pending, n.ID, 0).last() > 0 }):
+		return "traffic: nothing was committed"
+	}
+	return "traffic: no writes, the cluster is idle; FOREIGN=1 adds a light load"
+}
+
+func findings(r *record.Run, brief bool) string {
+	text := strings.Join(diagnosis.Lines(r.Diagnosis, brief), "\n") + "\n"
+	var missing []string
+	if r.Observed != nil {
+		missing = slices.Clone(r.Observed.Missing)
+	}
+	for _, n := range r.Cluster.Nodes {
+		if n.Err != "" { // which has the reason
+			missing = append(slices.DeleteFunc(missing, func(line string) bool { return strings.HasPrefix(line, fmt.Sprintf("node %d ", n.ID)) }), n.Err)
+		}
+	}
+	missing = slices.DeleteFunc(missing, func(line string) bool { return strings.Contains(text, oneLine(line)) })
+	for _, line := range missing[:min(len(missing), maxMissing)] {
+		text += "not observed: " + oneLine(line) + "\n"
+	}
+	if r.Proof.State == record.Violated {
+		text += "safety violation: " + oneLine(r.Proof.Text) + "\n"
+	}
+	var codes []string
+	for _, reason := range r.Verdict.Reasons {
+		codes = append(codes, reason.Code)
+	}
+	if codes != nil {
+		text += "as a benchmark, this run is INVALID: " + strings.Join(slices.Compact(codes), ", ") + "\n"
+	}
+	return text
+}
