@@ -36,6 +36,10 @@ func (p *Plan) admit(r Result) bool {
 	if s.first == nil {
 		s.first = map[string]record.Identity{}
 	}
+	// Older releases recorded no version of an existing cluster. Their plans continue without it.
+	if first := s.first["build"]; first != nil && first["version"] == "" && r.Run != nil && r.Cluster.Foreign {
+		delete(r.Row.Settings, "version")
+	}
 	for _, scope := range []struct {
 		name   string
 		shares record.Scope
