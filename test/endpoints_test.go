@@ -36,6 +36,7 @@ func TestEndpoints(t *testing.T) {
 	c.Local.Grace = time.Millisecond
 	endpoint := "ENDPOINTS=" + c.Hosts[1] + ":2379"
 	r.make(true, "^3 +"+c.Hosts[2]+":2379 +(leader|follower)", "etcd.status", endpoint)
+	r.make(true, "^etcd v3.* wrote nothing\n^cause: \n:1/metrics", "etcd.diagnose", endpoint, "MEASURE=1s", "MONITOR_AT=1")
 	r.make(false, "FOREIGN=1", "etcd.client", endpoint)
 	cmd, out := r.command("etcd.client", endpoint, "FOREIGN=1", "MODE=open", "RATE=100", "WARMUP=0", "MEASURE=1s")
 	_ = cmd.Run() // on a busy host it is INVALID
