@@ -82,8 +82,8 @@ install: | go ## install PREFIX/bin/raftrig; PREFIX=/usr/local
 soak: | go ## run safety checks while nodes are killed, paused and partitioned; ROUNDS=100 faults on each of PRODUCTS
 	@$(TESTRUN) $(call flag,rounds,ROUNDS) soak $(call split,$(PRODUCTS))
 
-detect: bin/detect ## measure which planted bugs the safety check finds; ROUNDS=10 runs of each
-	@exec bin/detect $(call flag,rounds,ROUNDS)
+detect: bin/detect ## measure which planted bugs the safety check finds; ROUNDS=10 runs of each; ONLY=causes SEED=1 tests the diagnosis
+	@exec bin/detect $(call flag,rounds,ROUNDS) $(call flag,only,ONLY) $(call flag,seed,SEED)
 
 test: | go ## Go lint, unit tests and a real cluster, in a few minutes; needs only Go
 	@$(TESTRUN) short

@@ -180,6 +180,7 @@ func TestMalformed(t *testing.T) {
 var aboutProducts = []string{
 	"internal/study/reproduce", // the products of the reference study
 	"internal/detect/planted",  // the sources of published bugs
+	"internal/detect/blind",    // the products of the blind trial
 }
 
 // Shared code may mention one product, as an example or a default, but it lists none.

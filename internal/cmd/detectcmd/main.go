@@ -16,18 +16,20 @@ import (
 	"syscall"
 
 	"raftrig/internal/detect"
+	"raftrig/internal/detect/blind"
 	"raftrig/internal/text/typed"
 	"raftrig/internal/text/typed/typedflag"
 )
 
 const usage = `detect runs the safety check on clusters with planted bugs and on correct ones, and
 prints the detection tables in Markdown. In a checkout, it also runs the commands faults,
-soak and power on mutants of the etcdraft adapter.
+soak and power on mutants of the etcdraft adapter. With -only causes, it instead plants
+performance problems and scores the diagnosis.
 
 usage: detect [flags]
 
 exit status: 0; 1 a bug was detected in fewer than 9 of 10 runs, a correct cluster was
-flagged, or the measurement failed; 2 usage
+flagged, the diagnosis missed a target, or the measurement failed; 2 usage
 
 `
 
@@ -39,11 +41,14 @@ const (
 type options struct {
 	rounds, jobs int
 	only, out    string
+	seed         uint64
+	rescore      bool
 }
 
 // Main runs the command with the process's arguments, and exits.
 func Main() {
 	detect.Child()
+	blind.Child()
 	os.Exit(run(os.Args[1:], os.Stdout, os.Stderr))
 }
 
@@ -53,8 +58,10 @@ func run(args []string, stdout, stderr io.Writer) int {
 	f.SetOutput(stderr)
 	f.IntVar(&o.rounds, "rounds", 10, fmt.Sprintf("`number` of rounds; a round has one run per bug, %d on correct clusters, and one of each command on a correct cluster", detect.CorrectPerRound))
 	f.IntVar(&o.jobs, "jobs", min(5*runtime.NumCPU(), 24), "`number` of concurrent clusters")
-	f.StringVar(&o.only, "only", "", "comma-separated `names` of the bugs to run, or "+detect.Correct+"; COMMAND/MUTANT, or COMMAND for all of its runs")
-	f.StringVar(&o.out, "out", "results/detect", "`directory` for the records and logs of runs with an unexpected result")
+	f.StringVar(&o.only, "only", "", "comma-separated `names` of the bugs to run, or "+detect.Correct+"; COMMAND/MUTANT, or COMMAND for all of its runs; or causes for the trial of the diagnosis, and causes/WORD for some of its cases")
+	f.Uint64Var(&o.seed, "seed", 1, "with -only causes: `number` that decides the magnitudes")
+	f.BoolVar(&o.rescore, "rescore", false, "with -only causes: diagnose the saved records with the current rules, and run nothing")
+	f.StringVar(&o.out, "out", "results/detect", "`directory` for the records and logs of runs with an unexpected result, and of all runs of -only causes")
 	err := typedflag.Parse(f, args)
 	if errors.Is(err, flag.ErrHelp) {
 		fmt.Fprint(stdout, usage)
@@ -62,15 +69,24 @@ func run(args []string, stdout, stderr io.Writer) int {
 		f.PrintDefaults()
 		return 0
 	}
-	var names []string
+	var trial *blind.Trial
 	if err == nil {
+		trial, err = o.blindTrial(f)
+	}
+	var names []string
+	if err == nil && trial == nil {
 		names, err = o.trials(f.Args())
 	}
 	if err != nil {
 		fmt.Fprintln(stderr, "detect:", err)
 		return 2
 	}
-	if err := o.measure(names, stdout, stderr); err != nil {
+	if trial != nil {
+		err = o.diagnose(trial, stdout, stderr)
+	} else {
+		err = o.measure(names, stdout, stderr)
+	}
+	if err != nil {
 		fmt.Fprintln(stderr, "detect:", err)
 		return 1
 	}

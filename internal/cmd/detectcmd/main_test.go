@@ -12,6 +12,12 @@ func TestUsage(t *testing.T) {
 		"-jobs 1000":   "-jobs 1000: expected 1 to",
 		"-only nobody": `-only "nobody": expected any of stale-leader, `,
 		"extra":        `unexpected argument "extra"`,
+
+		"-rescore":              "-rescore requires -only causes",
+		"-only causes -jobs 2":  "runs once and alone",
+		"-only causes,bit-flip": "separately",
+		"-only causes/51":       `"51" selects no case`,
+		"-only causes extra":    `unexpected argument "extra"`,
 	} {
 		var stdout, stderr strings.Builder
 		status := run(strings.Fields(args), &stdout, &stderr)

@@ -72,13 +72,22 @@ func (m Mutant) Overlay(checkout, dir string) (string, error) {
 	if n := strings.Count(string(text), m.correct); n != 1 {
 		return "", fmt.Errorf("%s: %s contains %q %d times, not once: update internal/detect/planted/mutants.go", m.Name, m.file, m.correct, n)
 	}
-	// No .go suffix: dir may be inside the module.
-	edited, overlay := filepath.Join(dir, m.Name+".source"), filepath.Join(dir, m.Name+".overlay")
-	if err := os.WriteFile(edited, []byte(strings.Replace(string(text), m.correct, m.buggy, 1)), 0o644); err != nil {
+	return writeOverlay(filepath.Join(dir, m.Name), map[string]string{original: strings.Replace(string(text), m.correct, m.buggy, 1)})
+}
+
+// writeOverlay writes sources, given by the paths that they replace, to files that start with prefix.
+func writeOverlay(prefix string, sources map[string]string) (string, error) {
+	replace := map[string]string{}
+	for original, text := range sources {
+		// No .go suffix: the copy may be inside the module.
+		replace[original] = prefix + "-" + filepath.Base(original) + ".source"
+		if err := os.WriteFile(replace[original], []byte(text), 0o644); err != nil {
+			return "", err
+		}
+	}
+	text, err := json.Marshal(map[string]any{"Replace": replace})
+	if err != nil {
 		return "", err
 	}
-	if text, err = json.Marshal(map[string]any{"Replace": map[string]string{original: edited}}); err != nil {
-		return "", err
-	}
-	return overlay, os.WriteFile(overlay, text, 0o644)
+	return prefix + ".overlay", os.WriteFile(prefix+".overlay", text, 0o644)
 }

@@ -1,0 +1,161 @@
+package blind
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"os/exec"
+	"path/filepath"
+	"reflect"
+	"slices"
+	"time"
+
+	"raftrig/internal/results/diagnosis"
+)
+
+// Parts of a trial, which also select them. The last two are directories below their case's.
+const (
+	casesPart   = "cases"
+	advicePart  = "advice"
+	etcdctlPart = "etcdctl"
+)
+
+// Trial is the selected cases of a seed.
+type Trial struct {
+	seed    uint64
+	dir     string
+	results []result
+}
+
+// result is a case and its outcomes, which are nil until they are known.
+type result struct {
+	Case
+	first, advised, etcdctl *outcome
+}
+
+// New returns a trial whose files are below dir. With words, it has only what they select: parts,
+// or cases by number, product, access or cause.
+func New(seed uint64, dir string, words []string) (*Trial, error) {
+	dir, err := filepath.Abs(filepath.Join(dir, fmt.Sprint("causes-", seed)))
+	if err != nil {
+		return nil, err
+	}
+	t, known := &Trial{seed: seed, dir: dir}, []string{casesPart, advicePart, etcdctlPart}
+	selected := func(word string) bool { return len(words) == 0 || slices.Contains(words, word) }
+	for _, c := range Generate(seed) {
+		known = append(known, c.words()...)
+		c.Advice, c.Etcdctl = c.Advice && selected(advicePart), c.Etcdctl && selected(etcdctlPart)
+		if c.Advice || c.Etcdctl || selected(casesPart) || slices.ContainsFunc(c.words(), selected) {
+			t.results = append(t.results, result{Case: c})
+		}
+	}
+	for _, word := range words {
+		if !slices.Contains(known, word) {
+			return nil, fmt.Errorf("%q selects no case: expected 01 to %d, a product, a cause, none, own, existing, passive, cases, advice or etcdctl", word, len(designs))
+		}
+	}
+	return t, nil
+}
+
+// read loads the saved outcomes of a case.
+func (t *Trial) read(r *result) (err error) {
+	dir := filepath.Join(t.dir, r.name())
+	if r.first, err = saved(dir); err == nil && r.Advice {
+		r.advised, err = saved(filepath.Join(dir, advicePart))
+	}
+	if err == nil && r.Etcdctl {
+		r.etcdctl, err = saved(filepath.Join(dir, etcdctlPart))
+	}
+	return err
+}
+
+// next returns the first job that a case still needs. etcdctl is "" if there is no such program.
+func (t *Trial) next(r result, etcdctl string) (j job, ok bool) {
+	dir := filepath.Join(t.dir, r.name())
+	if r.first == nil {
+		return job{Case: r.Case, Dir: dir}, true
+	}
+	if changed, ok := r.followed(); ok && r.advised == nil {
+		return job{Case: changed, Dir: filepath.Join(dir, advicePart)}, true
+	}
+	return job{Case: r.Case, Dir: filepath.Join(dir, etcdctlPart), Etcdctl: etcdctl}, r.Etcdctl && r.etcdctl == nil && etcdctl != ""
+}
+
+// sameRun ignores which parts were selected.
+func sameRun(a, b Case) bool {
+	a.Advice, a.Etcdctl = b.Advice, b.Etcdctl
+	return reflect.DeepEqual(a, b)
+}
+
+// Run runs the jobs that have no saved outcome, one at a time. It does not repeat a failed one.
+func (t *Trial) Run(ctx context.Context, checkout string, log io.Writer) error {
+	etcdctl, _ := exec.LookPath("etcdctl")
+	var pending []Case
+	for i := range t.results {
+		r := &t.results[i]
+		if err := t.read(r); err != nil {
+			return err
+		}
+		if r.first != nil && !sameRun(r.first.Case, r.Case) {
+			return fmt.Errorf("%s is from another version of the trial: remove it, or use another -out", filepath.Join(t.dir, r.name()))
+		}
+		if _, ok := t.next(*r, etcdctl); ok {
+			pending = append(pending, r.Case)
+		}
+	}
+	fmt.Fprintf(log, "seed %d: %d of %d cases to run, in %s\n", t.seed, len(pending), len(t.results), t.dir)
+	if err := build(ctx, checkout, pending, log); err != nil {
+		return err
+	}
+	for i := range t.results {
+		r := &t.results[i]
+		for j, ok := t.next(*r, etcdctl); ok; j, ok = t.next(*r, etcdctl) {
+			began := time.Now()
+			j.Checkout = checkout
+			if err := j.execute(ctx); err != nil {
+				return err
+			}
+			if err := t.read(r); err != nil {
+				return err
+			}
+			fmt.Fprintf(log, "%d/%d %s (%.0f s)\n", i+1, len(t.results), r.progress(filepath.Base(j.Dir)), time.Since(began).Seconds())
+		}
+	}
+	return nil
+}
+
+func (r result) progress(part string) string {
+	switch part {
+	case advicePart:
+		return "with the advised change: " + r.adviceResult()
+	case etcdctlPart:
+		return "etcdctl: " + r.etcdctlAnswer()
+	}
+	return fmt.Sprintf("%s: %s: %s", r.name(), r.grade(), r.first.answer())
+}
+
+// Rescore diagnoses the saved records with the current rules, from which it withholds the
+// requested conditions. It runs and changes nothing.
+func (t *Trial) Rescore() error {
+	for i := range t.results {
+		r := &t.results[i]
+		if err := t.read(r); err != nil {
+			return err
+		}
+		if o := r.first; o != nil && o.run != nil {
+			o.Case.Advice, o.Case.Etcdctl = r.Advice, r.Etcdctl
+			r.Case = o.Case
+			o.run.Conditions, o.run.Diagnosis = nil, nil
+			o.run.Diagnosis = diagnosis.Of(o.run)
+		}
+	}
+	if !t.Started() {
+		return fmt.Errorf("%s has no records of these cases: run them without -rescore", t.dir)
+	}
+	return nil
+}
+
+// Started reports whether any case has an outcome.
+func (t *Trial) Started() bool {
+	return slices.ContainsFunc(t.results, func(r result) bool { return r.first != nil })
+}

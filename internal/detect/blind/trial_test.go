@@ -1,0 +1,44 @@
+package blind
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"raftrig/internal/results/signals"
+	"raftrig/internal/system/capability"
+	"raftrig/internal/testutil/short"
+	"raftrig/record"
+)
+
+func TestMain(m *testing.M) {
+	Child()
+	os.Exit(m.Run())
+}
+
+// The answers depend on the host's load, so this checks only what each access can observe.
+func TestAccess(t *testing.T) {
+	short.Skip(t, "builds servers and starts clusters")
+	capability.Require(t, capability.Network)
+	checkout, err := filepath.Abs("../../..")
+	if err != nil {
+		t.Fatal(err)
+	}
+	trial, err := New(1, t.TempDir(), []string{"01", "02", "32"})
+	if err == nil {
+		err = trial.Run(t.Context(), checkout, t.Output())
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, r := range trial.results {
+		if r.grade() == failed {
+			t.Fatalf("%s: %s", r.name(), r.first.answer())
+		}
+		seesProcesses := slices.ContainsFunc(r.first.run.Observed.Signals, func(s record.Signal) bool { return s.Node > 0 && s.Name == signals.RunQueueTime })
+		if seesProcesses != (r.Access == own) {
+			t.Errorf("%s: sees the nodes' processes: %v", r.name(), seesProcesses)
+		}
+	}
+}
