@@ -69,10 +69,13 @@ func TestProgressOnTerminal(t *testing.T) {
 
 	run := r.onScreen(80, "bin/raftrig hashiraft up client MODE=open RATE=200"+load, measured, "\x03")
 	r.shows(run.Erased, `^warm-up \[`, liveFigures, "^drain: ", "^safety check ")
-	r.shows(run.Text, `^hashiraft: [\d.]+ req/s `, `^  interrupted: `, `^record:  results/\S+\n\z`)
-	if !run.Colored || strings.Contains(run.Text, "qps=") {
+	r.shows(run.Text, `^hashiraft: [\d.]+ req/s `, `^cause: `, `^safety check: `, `^  interrupted: `, `^full summary: `, `^record:  results/\S+\n\z`)
+	if !run.Colored || strings.Contains(run.Text, "qps=") || strings.Contains(run.Text, "  service ") {
 		t.Errorf("%+v", run)
 	}
+
+	full := r.onScreen(80, "make -s -C hashiraft client DETAILS=1 THREADS=2 WARMUP=0 MEASURE=0.2s")
+	r.shows(full.Text, `^  service `, `^cause: `)
 
 	plan := r.onScreen(70, "NO_COLOR=1 make -s -C hashiraft sweep RATES=200 REPEATS=2"+load, measured, "\x03")
 	r.shows(plan.Erased, `^total +\[>-+\] 0%  0 done, 2 left`, liveFigures)
@@ -85,7 +88,7 @@ func TestProgressOnTerminal(t *testing.T) {
 	piped := r.onScreen(50, "bin/raftrig hashiraft client THREADS=2 WARMUP=0 MEASURE=1s | cat >out; bin/raftrig hashiraft client THREADS=2 WARMUP=0 MEASURE=1s >/dev/null 2>err")
 	out, _ := os.ReadFile(r.path("out"))
 	errors, _ := os.ReadFile(r.path("err"))
-	r.shows(string(out), `^  latency .*   from the send$`)
+	r.shows(string(out), `^  latency .*   from the send$`, `^cause: `)
 	r.shows(string(errors), `\Ahashiraft closed threads=2 at qps=`)
 	if r.shows(piped.Erased, "^safety check "); piped.Text != "" || strings.ContainsAny(string(out)+string(errors), "\x1b\x1e\r") {
 		t.Errorf("screen %q\nout %q\nerr %q", piped.Text, out, errors)

@@ -78,7 +78,7 @@ func TestOverSSH(t *testing.T) {
 	// The remote client's progress reaches a terminal, and Ctrl-C reaches the client.
 	screen := r.onScreen(80, "bin/raftrig hashiraft client THREADS=2 WARMUP=0 MEASURE=100s FLAGS='-min-sync 0'", "s  p99 ", "\x03")
 	r.shows(screen.Erased, `^measure .* req/s  p50 `)
-	r.shows(screen.Text, `^record:  results/`)
+	r.shows(screen.Text, `^cause: `, `^full summary: `, `^record:  results/`)
 	r.make(true, "^verify: OK: ", "hashiraft.verify")
 	r.measure(`results/hashiraft/ladder.csv`, "hashiraft.sweep", "RATES=200", "REPEATS=1", "NAME=ladder", "WARMUP=0.2s", "MEASURE=1s", "PAUSE=0s", "FLAGS=-min-sync 0")
 	if got, _ := filepath.Glob(s.Home(hosts[len(hosts)-1]) + "/raftrig/results/hashiraft/*-open-200.json"); len(got) != 1 {

@@ -101,10 +101,22 @@ func (l *live) note(text string) {
 	fmt.Fprintf(l.out, "%s-client: %s\n", l.product, text)
 }
 
-// summaryFor selects the summary for a person or for a script.
+// summaryFor selects the summary for a person or for a script. It reads the flags only when it prints.
+func (c *command) summaryFor(out io.Writer) func(io.Writer, *record.Run) error {
+	if !terminal.Is(out) {
+		return report.Summary
+	}
+	return func(w io.Writer, r *record.Run) error {
+		if f := c.flags.Lookup(fullSummaryFlag); f != nil && f.Value.String() == "true" {
+			return report.TerminalSummary(w, r)
+		}
+		return report.ShortSummary(w, r)
+	}
+}
+
 func summaryFor(out io.Writer) func(io.Writer, *record.Run) error {
 	if terminal.Is(out) {
-		return report.TerminalSummary
+		return report.ShortSummary
 	}
 	return report.Summary
 }

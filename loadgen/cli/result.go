@@ -13,7 +13,9 @@ const resultFlag = "json-result"
 func (c *command) separateResult() {
 	if c.jsonResult && c.result == nil {
 		c.result, c.stdout = c.stdout, record.Printable(c.stderr)
-		c.summary = summaryFor(c.stderr)
+		if c.flags.Name() == "" { // diagnose has a summary of its own
+			c.summary = c.summaryFor(c.stderr)
+		}
 	}
 }
 

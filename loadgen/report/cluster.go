@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"maps"
 	"net"
 	"net/netip"
 	"slices"
@@ -42,7 +43,9 @@ func cluster(c record.Cluster) string {
 // known is what an existing cluster has reported about its storage.
 func known(c record.Cluster) string {
 	replicas, err := strconv.Atoi(c.Setting(record.Replicas))
-	if err != nil {
+	if err != nil && c.Versions != nil {
+		return versions(c) + ", log and settings unknown"
+	} else if err != nil {
 		return "version, log and settings unknown"
 	}
 	text := fmt.Sprintf("%s, %s storage, %s persist mode", Plural(replicas, "replica"), c.Setting(record.Storage), c.Setting(record.PersistMode))
@@ -50,6 +53,10 @@ func known(c record.Cluster) string {
 		text += ", version and other settings unknown"
 	}
 	return text
+}
+
+func versions(c record.Cluster) string {
+	return strings.Join(slices.Sorted(maps.Values(c.Versions)), ", ")
 }
 
 // servers says in the words that all products share how they were set, and what the

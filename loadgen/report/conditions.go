@@ -4,9 +4,11 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"slices"
 	"strings"
 
 	"raftrig/internal/results"
+	"raftrig/internal/results/explain"
 	"raftrig/record"
 )
 
@@ -33,12 +35,26 @@ func conditions(w io.Writer, r *record.Run) {
 	if c.BitsPerS > 0 {
 		fmt.Fprintf(w, "  the busiest link used %.0f%% of BANDWIDTH\n", 100*r.LinkUse())
 	}
+	diskUse(w, r)
 	fmt.Fprintf(w, "  emulator: %.2f cores; error of packets p50 %s, p99 %s", e.Cores, duration(e.PacketError.P50US), duration(e.PacketError.P99US))
 	if len(c.SyncUS) > 0 {
 		fmt.Fprintf(w, "; of syncs p50 %s, p99 %s", duration(e.SyncError.P50US), duration(e.SyncError.P99US))
 	}
 	if lost := e.Lost + e.Congested; lost > 0 {
 		fmt.Fprintf(w, "; %s lost", Plural(int(lost), "packet"))
+	}
+	fmt.Fprintln(w)
+}
+
+func diskUse(w io.Writer, r *record.Run) {
+	if r.Conditions.Disk == nil || r.Cluster.Durable == record.Memory || r.Emulation == nil || r.Emulation.Err != "" {
+		return
+	}
+	fmt.Fprintf(w, "  the busiest disk used %.0f%% of DISK", 100*r.DiskUse())
+	if why := r.DiskUncounted(); why != "" {
+		fmt.Fprintf(w, "; its bytes could not be counted: %s", why)
+	} else if x := r.WriteAmplification(); x > 0 {
+		fmt.Fprintf(w, "; %.1f disk bytes per byte written", x)
 	}
 	fmt.Fprintln(w)
 }
@@ -163,6 +179,7 @@ func limit(w io.Writer, r *record.Run) {
 		fmt.Fprintf(w, "  limited by the client: the product sustains at least %s req/s\n", perSecond(r.Throughput()))
 	case limit == results.ByHost:
 		fmt.Fprintf(w, "  limited by the host's CPU: the product sustains at least %s req/s\n", perSecond(r.Throughput()))
+	case slices.Contains([]string{"load-generator", "server-cpu"}, explain.Cause(r).Name): // a thread or a quota can be the limit on an idle host
 	case r.Knobs.Mode == "closed":
 		fmt.Fprintln(w, "  limited by the product at this number of outstanding requests: the host had CPU to spare")
 	default:

@@ -23,15 +23,7 @@ func faults(out io.Writer, all []record.Fault) {
 		return strconv.FormatFloat(*s, 'f', 2, 64)
 	}
 	for _, f := range all {
-		what := f.Line
-		if f.Membership != nil {
-			what += " (" + f.Membership.Describe() + ")"
-		} else if len(f.Nodes) > 0 {
-			what += fmt.Sprintf(" (node %s)", strings.Trim(strings.ReplaceAll(fmt.Sprint(f.Nodes), " ", ", "), "[]"))
-		}
-		if died := f.Died(); died != "" {
-			what += "; " + died
-		}
+		what := faultTitle(f)
 		if f.Err != "" {
 			fmt.Fprintf(out, "  %8.1f%50s   %s: DOES NOT COUNT: %s\n", f.BegunAtS[0], "", what, f.Err)
 			continue
@@ -50,6 +42,20 @@ func faults(out io.Writer, all []record.Fault) {
   back: outage after the fault was undone; caught: until the node had caught up
 `)
 	Unrecovered(out, "  ", all)
+}
+
+// faultTitle is a step with the nodes that it affected.
+func faultTitle(f record.Fault) string {
+	what := f.Line
+	if f.Membership != nil {
+		what += " (" + f.Membership.Describe() + ")"
+	} else if len(f.Nodes) > 0 {
+		what += fmt.Sprintf(" (node %s)", strings.Trim(strings.ReplaceAll(fmt.Sprint(f.Nodes), " ", ", "), "[]"))
+	}
+	if died := f.Died(); died != "" {
+		what += "; " + died
+	}
+	return what
 }
 
 // Unrecovered prints each node that did not return to service, with the end of its log.

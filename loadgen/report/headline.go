@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"raftrig/internal/results/explain"
 	"raftrig/record"
 )
 
@@ -62,7 +63,7 @@ func reasonCodes(v record.Verdict) (codes []string) {
 // cannot be inferred from those.
 func overloaded(r *record.Run) bool {
 	codes := reasonCodes(r.Verdict)
-	if r.Knobs.Mode != "open" || !r.Steady() || !slices.ContainsFunc(codes, record.ByLoad) {
+	if r.Knobs.Mode != "open" || !r.Steady() || !slices.ContainsFunc(codes, record.ByLoad) || explain.BelowCapacity(explain.Cause(r)) {
 		return false
 	}
 	seconds, behind := 0, 0

@@ -14,6 +14,7 @@ import (
 
 // Summary of a run, at most 100 columns wide. The result comes first, the verdict's reasons last.
 func Summary(out io.Writer, r *record.Run) error {
+	r = diagnosed(r)
 	w := new(bytes.Buffer)
 	headline(w, r)
 	knee(w, r)
@@ -36,7 +37,9 @@ func Summary(out io.Writer, r *record.Run) error {
 	catchUps(w, r)
 	exits(w, r.Exits)
 	objective(w, r.Objective())
-	safety(w, r)
+	safety(w, r, true)
+	fmt.Fprintln(w)
+	causes(w, r.Diagnosis, false)
 	fmt.Fprintln(w)
 	verdict(w, r.Verdict)
 	_, err := io.WriteString(out, wrap(w.String()))
@@ -64,6 +67,9 @@ func settings(w io.Writer, r *record.Run) {
 	}
 	if c := cluster(r.Cluster); c != "" {
 		p("%s\n", c)
+	}
+	if c := r.Cluster; c.Foreign && !strings.Contains(known(c), versions(c)) {
+		p("%s\n", versions(c))
 	}
 	p("warm-up %g s, measured %s s, drained %.1f s", k.WarmupS, trim(r.MeasuredS), r.DrainedS)
 	if k.Mode == "open" {
@@ -148,13 +154,18 @@ func warmup(w io.Writer, r *record.Run) {
 // sparse times the gap between requests.
 const minSilence, sparse = 0.2, 10
 
+func silence(w io.Writer, r *record.Run) {
+	k := r.Knobs
+	if s := r.Silence; s.S >= minSilence && (k.Rate == 0 || s.S > sparse*float64(k.Burst)/float64(min(k.Rate, cmp.Or(k.RampTo, k.Rate)))) {
+		fmt.Fprintf(w, "  no answer for %s s, starting at second %s\n", trim(s.S), trim(s.AtS))
+	}
+}
+
 // events prints what happened to the cluster during the run.
 func events(w io.Writer, r *record.Run) {
 	p := func(format string, args ...any) { fmt.Fprintf(w, format, args...) }
 	k := r.Knobs
-	if s := r.Silence; s.S >= minSilence && (k.Rate == 0 || s.S > sparse*float64(k.Burst)/float64(min(k.Rate, cmp.Or(k.RampTo, k.Rate)))) {
-		p("  no answer for %s s, starting at second %s\n", trim(s.S), trim(s.AtS))
-	}
+	silence(w, r)
 	for _, e := range r.Events {
 		if e.Kind == record.Snapshot || e.Kind == record.LogCut {
 			continue

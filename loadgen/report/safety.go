@@ -8,7 +8,7 @@ import (
 )
 
 // safety prints the result of the run's safety check, property by property.
-func safety(w io.Writer, r *record.Run) {
+func safety(w io.Writer, r *record.Run, withPassed bool) {
 	p := r.Proof
 	if p.State == "" {
 		return
@@ -36,6 +36,8 @@ func safety(w io.Writer, r *record.Run) {
 	}
 	fmt.Fprintf(w, "  %s\n", head)
 	for _, x := range properties {
-		fmt.Fprintf(w, "    %s: %s: %s\n", x.name, x.Result, x.Text)
+		if withPassed || x.Result != record.Passed {
+			fmt.Fprintf(w, "    %s: %s: %s\n", x.name, x.Result, x.Text)
+		}
 	}
 }

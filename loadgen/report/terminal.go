@@ -49,10 +49,14 @@ func TerminalSummary(out io.Writer, r *record.Run) error {
 	if err := Summary(&summary, r); err != nil {
 		return err
 	}
-	first, rest, _ := strings.Cut(summary.String(), "\n")
+	_, err := io.WriteString(out, leadWithFailover(summary.String(), r))
+	return err
+}
+
+func leadWithFailover(summary string, r *record.Run) string {
+	first, rest, _ := strings.Cut(summary, "\n")
 	if failover := Failover(r); failover != "" {
 		first = strings.Replace(strings.TrimSuffix(first, "   SLO missed"), ": ", ": "+failover+"   ", 1)
 	}
-	_, err := io.WriteString(out, first+"\n"+rest)
-	return err
+	return first + "\n" + rest
 }

@@ -7,6 +7,9 @@ import (
 	"strconv"
 	"strings"
 
+	"raftrig/internal/text/terminal"
+	"raftrig/internal/text/typed"
+	"raftrig/loadgen/report"
 	"raftrig/record"
 	"raftrig/rig"
 )
@@ -53,12 +56,21 @@ func (s *session) demoRun(p *rig.Product, load []string) (*record.Run, string, e
 	if err != nil {
 		return nil, "", err
 	}
-	path := ""
-	err = p.Do(s.ctx, s.tee(&rig.Lines{Line: func(line string) {
+	path, text := "", ""
+	lines := &rig.Lines{Line: func(line string) {
 		if rest, ok := strings.CutPrefix(line, "record:"); ok {
 			path = strings.TrimSpace(rest)
 		}
-	}}), "client")
+		text += line + "\n"
+	}}
+	// The client writes to a pipe here, so the short summary comes from its record.
+	details, _ := typed.Bool(s.value("DETAILS"))
+	streams, short := s.tee(lines), terminal.Is(s.Stdout) && !details
+	if short {
+		streams.Stdout = lines
+		defer func() { s.printf("%s", text) }()
+	}
+	err = p.Do(s.ctx, streams, "client")
 	if isResult(err) {
 		err = nil
 	}
@@ -66,6 +78,10 @@ func (s *session) demoRun(p *rig.Product, load []string) (*record.Run, string, e
 		return nil, "", err
 	}
 	run, err := record.Read(s.path(path))
+	if short && err == nil {
+		err = report.ShortSummary(record.Printable(s.Stdout), run)
+		text = text[strings.LastIndex(text, "\nrecord:")+1:]
+	}
 	return run, path, err
 }
 

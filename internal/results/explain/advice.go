@@ -18,10 +18,18 @@ var loadAdvice = regexp.MustCompile(`: (check for a stalled node, or )?lower RAT
 
 // Reasons returns the reasons of a run's verdict, without advice that its diagnosis contradicts.
 func Reasons(r *record.Run) []record.Reason {
-	if len(r.Verdict.Reasons) > 0 && BelowCapacity(Cause(r)) {
-		return WithoutLoadAdvice(r.Verdict.Reasons)
+	if len(r.Verdict.Reasons) == 0 {
+		return r.Verdict.Reasons
 	}
-	return r.Verdict.Reasons
+	c := Cause(r)
+	reasons := WithoutLoadAdvice(r.Verdict.Reasons)
+	for i, why := range r.Verdict.Reasons {
+		// Drops already advise a higher MAX_INFLIGHT.
+		if !BelowCapacity(c) || c.Name == "concurrency" && why.Code == "dropped" {
+			reasons[i] = why
+		}
+	}
+	return reasons
 }
 
 // WithoutLoadAdvice returns a copy of the reasons that leaves the remedy for an overload to the diagnosis.
