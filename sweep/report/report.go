@@ -248,9 +248,10 @@ var pages = template.Must(template.New("page").Funcs(template.FuncMap{
 		sum := sha256.Sum256([]byte(pageJS + predictJS))
 		return "default-src 'none'; img-src data:; style-src 'unsafe-inline'; script-src 'sha256-" + base64.StdEncoding.EncodeToString(sum[:]) + "'"
 	},
-	"plural":  plural,
-	"rate":    ladder.FormatRate,
-	"latency": func(v results.Value) string { return v.Format(formatUS) },
+	"diagnoses": diagnoses,
+	"plural":    plural,
+	"rate":      ladder.FormatRate,
+	"latency":   func(v results.Value) string { return v.Format(formatUS) },
 	// A bar begins where the axis does.
 	"width": func(at float64) float64 { return max(0, at-2) },
 }).Parse(pageHTML + boardHTML + runHTML))

@@ -19,6 +19,7 @@ import (
 // runPage is the page of one run.
 type runPage struct {
 	*run
+	Diagnosis              diagnosed
 	Summary                string
 	Command                string
 	Lacks                  []string
@@ -97,7 +98,7 @@ func (r *Report) WriteSite(dir string) error {
 const generator = `<meta name="generator" content="raftrig">`
 
 func pageOf(one *run) runPage {
-	p := runPage{run: one, Timeline: timelineHTML(one.Rec), Stages: breakdowns([]*run{one})}
+	p := runPage{run: one, Diagnosis: diagnose(one), Timeline: timelineHTML(one.Rec), Stages: breakdowns([]*run{one})}
 	var summary strings.Builder
 	if err := loadreport.Summary(record.Printable(&summary), one.Rec); err == nil {
 		p.Summary = summary.String()

@@ -142,6 +142,8 @@ func TestOutputsAgree(t *testing.T) {
 		})
 	}
 
+	t.Run("causes", causesAgree)
+
 	t.Run("failover and CPU", func(t *testing.T) {
 		l := newLab(t)
 		l.edit = func(_ study.Job, run *record.Run) {

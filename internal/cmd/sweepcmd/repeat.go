@@ -8,6 +8,8 @@ import (
 	"io"
 	"os"
 
+	"raftrig/internal/results"
+	"raftrig/internal/results/explain"
 	"raftrig/internal/results/swept"
 	"raftrig/internal/study"
 	"raftrig/internal/study/comparison"
@@ -115,6 +117,10 @@ func (s *repeats) Report() error {
 	}
 	if bounds := swept.Bounds(valid.Rows...); bounds != "" {
 		fmt.Fprintln(s.out, "bounds:", bounds)
+	}
+	runs := results.Map(s.subject.Results, func(r study.Result) *record.Run { return r.Run })
+	for _, line := range explain.Repeats(runs, func(r *record.Run) bool { return r.Verdict.Valid }, false) {
+		fmt.Fprintln(s.out, line)
 	}
 	return comparison.MissedSLO(s.subject.Results)
 }

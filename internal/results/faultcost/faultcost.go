@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"raftrig/internal/results"
+	"raftrig/internal/results/explain"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
 )
@@ -34,6 +35,8 @@ type Product struct {
 	// counted either.
 	Unrecovered []Note `json:"unrecovered,omitempty"`
 	Faults      []Cost `json:"faults"`
+	// Diagnoses has that of each run, in order.
+	Diagnoses []*record.Diagnosis `json:"diagnoses"`
 
 	// Files are the records of all runs.
 	Files []string `json:"-"`
@@ -128,6 +131,7 @@ func newProduct(run *record.Run) *Product {
 
 func (d *Product) add(path string, run *record.Run) {
 	d.Runs++
+	d.Diagnoses = append(d.Diagnoses, explain.Run(run))
 	if run.Proof.State == record.Violated {
 		d.Violated = append(d.Violated, Note{path, run.Proof.Text})
 	} else if err := run.Unrecovered(); err != nil {

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"raftrig/internal/results"
+	"raftrig/internal/results/explain"
 	"raftrig/internal/text/cell"
 	runreport "raftrig/loadgen/report"
 	"raftrig/record"
@@ -178,6 +179,12 @@ func printText(w io.Writer, format string, all []*Product) error {
 			if n := len(c.Ended); n > 0 {
 				printf("%s: %d of %d times %s", c.Fault, n, len(c.OutageS), c.Ended[0])
 			}
+		}
+		for _, line := range explain.Repeats(d.all, results.CountsFaults, true) {
+			if format == "md" {
+				line = explain.Bullet(line)
+			}
+			fmt.Fprintln(w, line)
 		}
 		fmt.Fprintln(w)
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"raftrig/internal/results"
+	"raftrig/internal/results/explain"
 	"raftrig/internal/results/figures"
 	"raftrig/internal/text/cell"
 	"raftrig/record"
@@ -18,12 +19,12 @@ import (
 func (c *Strategy) print(format string) error {
 	indent := "  "
 	if format == "md" {
-		indent = "- "
+		indent = ""
 	}
 	for _, p := range c.products {
 		lines := p.summary(c.SLO)
 		if format == "md" {
-			lines = results.Map(lines, cell.Markdown)
+			lines = append([]string{cell.Markdown(lines[0])}, results.Map(lines[1:], explain.Bullet)...)
 			lines[len(lines)-1] += "\n"
 		}
 		fmt.Fprintln(c.Out, strings.Join(lines, "\n"+indent))
@@ -84,6 +85,11 @@ func (p *product) summary(slo record.SLO) []string {
 		if p.outOfTime {
 			add("run the same command again to continue")
 		}
+	}
+	if l := p.Limit; l != nil {
+		text := l.Lines()
+		add("limit at %s req/s: %s", ladder.FormatRate(l.Rate), text[0])
+		lines = append(lines, text[1:]...)
 	}
 	if o := p.RateSLO; o != nil {
 		add("%s: %s", o.SLO, o.Word())

@@ -8,6 +8,7 @@ import (
 
 	"raftrig/internal/catalog"
 	"raftrig/internal/results"
+	"raftrig/internal/results/explain"
 	"raftrig/internal/results/figures"
 	"raftrig/internal/results/rank"
 	"raftrig/internal/study"
@@ -20,6 +21,8 @@ type product struct {
 	figures.Result
 	// RateSLO holds the SLO's bounds of throughput against the confirmed rate.
 	RateSLO *record.Objective `json:"rate_slo,omitempty"`
+	// Limit says why no higher rate was confirmed.
+	Limit *explain.Limit `json:"limit,omitempty"`
 
 	subject *study.Subject
 	cold    time.Duration // how long its servers are slow after starting
@@ -180,7 +183,7 @@ func (c *Strategy) conclude() {
 		}
 		if c.measures(figures.PartRate) {
 			p.concludeRate()
-			p.RateSLO = c.Floor.Judge(p.Rate, p.limited())
+			p.RateSLO, p.Limit = c.Floor.Judge(p.Rate, p.limited()), p.limit()
 		}
 	}
 	slices.SortStableFunc(c.products, func(p, q *product) int { return cmp.Compare(q.Rate, p.Rate) })

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"raftrig/internal/results"
+	"raftrig/internal/results/explain"
 	"raftrig/internal/results/figures"
 	"raftrig/internal/text/cell"
 	"raftrig/record"
@@ -28,7 +29,7 @@ func (y *Strategy) Report() error {
 	var b bytes.Buffer
 	line := func(text string) {
 		if y.Format == "md" {
-			text = "- " + cell.Markdown(text)
+			text = explain.Bullet(text)
 		}
 		fmt.Fprintln(&b, text)
 	}
@@ -44,16 +45,21 @@ func (y *Strategy) Report() error {
 			return err
 		}
 		fmt.Fprintln(&b)
-		for _, text := range slices.Concat(y.findings(members), windows(members), rejections(members)) {
+		for _, text := range slices.Concat(y.findings(members), windows(members), rejections(members), causes(members)) {
 			line(text)
 		}
 	}
 	fmt.Fprintln(&b)
 	line("Latencies are p50 / p99 in ms, and in parentheses p50 over the floor. Each figure is one run.")
 	line("Syncs (of all nodes), packets and bytes are per write at the higher rate.")
+	if products[0].hasDisk() {
+		line("Disk B/B is the bytes that a node wrote to its disk per byte of value, at the highest load.")
+	}
 	_, err := b.WriteTo(y.Out)
 	return err
 }
+
+func (r Result) hasDisk() bool { return r.Conditions != nil && r.Conditions.Disk != nil }
 
 func sortKey(m *Measurement) float64 { return cmp.Or(m.P50().Median(), math.Inf(1)) }
 
@@ -96,6 +102,12 @@ func (y *Strategy) rows(products []Result) [][]string {
 		}
 		rows = append(rows, []string{name, latency(r.Light), latency(r.Moderate), highest, cmp.Or(r.LimitedBy, "-"),
 			digits(m.SyncsPerWrite), digits(m.PacketsPerWrite), digits(m.BytesPerWrite)})
+	}
+	if products[0].hasDisk() {
+		rows[0] = append(rows[0], "disk B/B")
+		for i, r := range products {
+			rows[i+1] = append(rows[i+1], digits(cmp.Or(r.Ceiling, r.Moderate, r.Light).WriteAmplification))
+		}
 	}
 	return rows
 }

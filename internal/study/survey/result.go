@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"raftrig/internal/results"
+	"raftrig/internal/results/explain"
 	"raftrig/internal/study"
 	"raftrig/loadgen/report"
 	"raftrig/record"
@@ -25,6 +26,8 @@ type Result struct {
 	// LimitedBy is "product", "client", "host CPU", "bandwidth" or "unknown". Only with the first is Ceiling more
 	// than a lower bound.
 	LimitedBy string `json:"limited_by,omitempty"`
+	// Limit has the causes of the ceiling.
+	Limit *explain.Limit `json:"limit,omitempty"`
 	// Window is set if a run filled the product's replication window, and names its settings.
 	Window string `json:"window,omitempty"`
 	Error  string `json:"error,omitempty"`
@@ -42,12 +45,15 @@ type Measurement struct {
 	SyncsPerWrite   float64 `json:"syncs_per_write,omitempty"`
 	PacketsPerWrite float64 `json:"packets_per_write,omitempty"`
 	BytesPerWrite   float64 `json:"bytes_per_write,omitempty"`
-	CPULimited      bool    `json:"cpu_limited,omitempty"`
-	RemoteLeader    bool    `json:"remote_leader,omitempty"`
-	Cold            bool    `json:"cold,omitempty"`
+	// WriteAmplification is the disk bytes per node and byte of value written, with DISK.
+	WriteAmplification float64 `json:"write_amplification,omitempty"`
+	CPULimited         bool    `json:"cpu_limited,omitempty"`
+	RemoteLeader       bool    `json:"remote_leader,omitempty"`
+	Cold               bool    `json:"cold,omitempty"`
 	// Invalid has the codes of an INVALID verdict.
-	Invalid []string `json:"invalid,omitempty"`
-	Record  string   `json:"record"`
+	Invalid   []string          `json:"invalid,omitempty"`
+	Record    string            `json:"record"`
+	Diagnosis *record.Diagnosis `json:"diagnosis,omitempty"`
 }
 
 func (m *Measurement) valid() bool { return m != nil && m.Invalid == nil }
@@ -75,6 +81,7 @@ func measurementOf(r study.Result) *Measurement {
 		Throughput: r.Throughput(), P50US: p50.Median(), P99US: p99.Median(), P50Bound: p50.Bound, P99Bound: p99.Bound,
 		FloorUS: float64(r.Floor()) / 1e3, SyncsPerWrite: cost.Syncs, PacketsPerWrite: cost.Packets, BytesPerWrite: cost.Bytes,
 		CPULimited: limited, RemoteLeader: r.Cluster.RemoteLeader() != nil, Cold: r.Run.Cold() != "", Invalid: r.Row.Invalid(), Record: r.Row.Record,
+		WriteAmplification: r.WriteAmplification(), Diagnosis: explain.Run(r.Run),
 	}
 }
 
@@ -99,7 +106,7 @@ func resultOf(s *study.Subject) Result {
 		default:
 			ceilings = append(ceilings, r)
 			best, limit := searchOf(ceilings).Best()
-			result.Ceiling, result.LimitedBy = measurementOf(ceilings[best]), limit
+			result.Ceiling, result.LimitedBy, result.Limit = measurementOf(ceilings[best]), limit, limitOf(ceilings)
 		}
 	}
 	return result

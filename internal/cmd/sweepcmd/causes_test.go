@@ -1,0 +1,92 @@
+package sweepcmd
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"raftrig/internal/results/faultcost"
+	"raftrig/internal/study"
+	runreport "raftrig/loadgen/report"
+	"raftrig/record"
+	"raftrig/sweep/engine"
+)
+
+func blame(run *record.Run, name string) {
+	run.Hosts = []record.HostShare{{Cores: 8, Idle: 0.5}}
+	run.Diagnosis = &record.Diagnosis{Causes: []record.Cause{{Name: name, Summary: "found " + name, Advice: "fix " + name}}}
+}
+
+// causesAgree is the part of TestOutputsAgree for diagnoses.
+func causesAgree(t *testing.T) {
+	want := []string{"found bandwidth", "fix bandwidth"}
+	for _, format := range []string{"text", "md", "json"} {
+		for line, place := range map[string]string{
+			"survey -products slow -only ceiling -format %s --":                 "ceiling: cause: ",
+			"choose -slo p99<9ms -products slow -only rate -turns 8 -format %s": `limit at \S+ req/s: cause: `,
+		} {
+			// The fastest run of a ceiling and the runs that met the SLO do not show the limit.
+			l := newLab(t)
+			l.edit = func(_ study.Job, run *record.Run) {
+				if blame(run, "bandwidth"); run.Knobs.Threads == 256 || run.SLO != nil && run.SLO.Met {
+					blame(run, "pauses")
+				}
+			}
+			if line = fmt.Sprintf(line, format); format == "json" {
+				place = `"limit": \{[^}]*fix bandwidth`
+			}
+			l.sweep(line).expect(0, want...).expect(0, place, "!cause: .*pauses")
+
+			// The second product is interrupted in its last run, so the first one's are replayed.
+			line, l.made = strings.Replace(line, "slow", "slow,fast", 1), nil
+			l.sweep(line).expect(0)
+			total := len(l.made)
+			l.before = func(string, study.Job) error {
+				if len(l.made) < 2*total-1 {
+					return nil
+				}
+				l.interrupt()
+				return engine.ErrInterrupted
+			}
+			l.sweep(line)
+			l.before, l.made = nil, nil
+			if l.sweep(line).expect(0, "(?s)"+place+".*"+place).expect(0, want...); len(l.made) != 1 {
+				t.Errorf("%s resumed with %q", line, l.made)
+			}
+		}
+	}
+
+	l := newLab(t)
+	var last *record.Run
+	l.running, l.edit = true, func(_ study.Job, run *record.Run) { blame(run, "bandwidth"); last = run }
+	l.sweep("inject -product slow -repeats 2").expect(0, want...).expect(0, "^cause: ", "2 of 2 counted runs")
+	costs, err := faultcost.Read(l.records)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var outputs [4]strings.Builder
+	for i, err := range []error{faultcost.Print(&outputs[0], "md", costs), faultcost.Print(&outputs[1], "json", costs),
+		runreport.Summary(&outputs[2], last), runreport.ShortSummary(&outputs[3], last)} {
+		l.text(outputs[i].String(), err).expect(0, want...)
+	}
+	l.page().expect(0, want...)
+}
+
+func TestRepeatsCountTheirCauses(t *testing.T) {
+	l := newLab(t)
+	l.running, l.edit = true, func(_ study.Job, run *record.Run) {
+		if blame(run, []string{"pauses", "bandwidth", "bandwidth", "server-cpu"}[len(l.made)]); len(l.made) == 3 {
+			invalidate(run, "others")
+		}
+	}
+	l.sweep("repeat -product slow -repeats 4 -- MODE=open RATE=500").expect(0, `(?s)fix bandwidth.*2 of 3 .* run 3\..*fix pauses.*1 of 3 .* run 1\.`, "!server-cpu")
+}
+
+// Where four times the load gained nothing, there is a limit, and it is not the load.
+func TestCeilingRefutesItsRunsCause(t *testing.T) {
+	for _, name := range []string{"none", "concurrency"} {
+		l := newLab(t)
+		l.edit = func(_ study.Job, run *record.Run) { blame(run, name) }
+		l.sweep("survey -products slow -only ceiling --").expect(0, "^slow, ceiling: cause: unknown", "!fix ")
+	}
+}
