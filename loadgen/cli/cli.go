@@ -107,7 +107,7 @@ func MainWithLockDir(dir string, p loadgen.Product, args []string, stdout, stder
 		stdout, stderr = os.Stdout, os.Stderr
 	}
 	c := &command{product: p, stdout: record.Printable(stdout), stderr: stderr, lockDir: dir}
-	c.summary = summaryFor(stdout)
+	c.summary = c.summaryFor(stdout)
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	c.ctx = ctx

@@ -113,10 +113,3 @@ func (c *command) summaryFor(out io.Writer) func(io.Writer, *record.Run) error {
 		return report.ShortSummary(w, r)
 	}
 }
-
-func summaryFor(out io.Writer) func(io.Writer, *record.Run) error {
-	if terminal.Is(out) {
-		return report.ShortSummary
-	}
-	return report.Summary
-}
