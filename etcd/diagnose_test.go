@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -16,12 +17,14 @@ import (
 	"raftrig/internal/load/tlsfiles/tlstest"
 	"raftrig/internal/results/signals"
 	"raftrig/internal/testutil/noise"
+	"raftrig/internal/testutil/short"
 	"raftrig/loadgen/clustertest"
 	"raftrig/record"
 )
 
 // anyRelease is an existing cluster that syncs, of the release that ETCD_SERVER names, if it is set.
 func anyRelease(t *testing.T, args ...string) clustertest.Product {
+	short.Skip(t, "starts a cluster")
 	p := etcdtest.Product(os.Getenv("ETCD_SERVER"))
 	if p.Argv[0] == "" {
 		p = product(t)
@@ -35,7 +38,7 @@ func anyRelease(t *testing.T, args ...string) clustertest.Product {
 func diagnose(c *clustertest.Cluster, args ...string) (run record.Run, text string) {
 	c.TB.Helper()
 	status, stdout, text := c.Client("diagnose", append([]string{"-endpoints", c.Hosts[1], "-measure", "1s", "-json-result"}, args...)...)
-	if err := json.Unmarshal([]byte(stdout), &run); err != nil || status != 0 || run.Diagnosis == nil || !strings.Contains(text, "\ncause: ") {
+	if err := json.Unmarshal([]byte(stdout), &run); err != nil || status != 0 || run.Diagnosis == nil || !strings.Contains(text, "\ncause: ") || strings.Count(text, "members:") != 1 {
 		c.TB.Fatalf("%q: exit status %d, %v:\n%s", args, status, err, text)
 	}
 	c.TB.Log(text)
@@ -50,7 +53,8 @@ func values(t *testing.T, o *record.Observed, name string, node int) []float64 {
 			return s.Values
 		}
 	}
-	if why := strings.Join(o.Missing, "; "); strings.Contains(why, "no answer in time") {
+	silent := func(line string) bool { return strings.HasPrefix(line, fmt.Sprintf("node %d (", node)) }
+	if why := strings.Join(o.Missing, "; "); strings.Contains(why, "no answer in time") || slices.ContainsFunc(o.Missing, silent) {
 		noise.Fatalf(t, "node %d was too slow to report %s: %s", node, name, why)
 	}
 	t.Fatalf("node %d lacks %s: %q", node, name, o.Missing)
@@ -121,6 +125,7 @@ func TestDiagnoseWithTLSAndLogin(t *testing.T) {
 	p := anyRelease(t, "--cert-file", files.Cert, "--key-file", files.Key, "--trusted-ca-file", files.CA, "--client-cert-auth", "--bcrypt-cost", "4",
 		"--listen-client-urls", "https://{addr:2379}", "--advertise-client-urls", "https://{addr:2379}", "--listen-metrics-urls", "https://{addr:2381}")
 	p.Flags = []string{"-cacert", files.CA, "-cert", files.Cert, "-key", files.Key}
+	files.Issue() // the client reads its certificate before the hosts are known
 	c := clustertest.New(t, p)
 	files.Issue(c.Hosts...)
 	if err := c.Local.StartAll(); err != nil {

@@ -29,8 +29,8 @@ type observation struct {
 	reply          time.Duration
 	page, previous *page
 	scraped        time.Time
-	fresh          bool  // page is from the current reading
-	err            error // of the page, in the current reading
+	fresh, failed  bool  // the page, in the current reading
+	err            error // its first failure, so that one problem gives one line
 }
 
 // ObservesStatus tells package observe that it need not poll the status too.
@@ -41,7 +41,7 @@ func (s *system) Observe(ctx context.Context) (samples []signals.Sample, missing
 	members := make([]member, len(s.addrs))
 	nodes := s.askNodes(func(node int) (n loadgen.NodeStatus, err error) {
 		o, m := &s.observed[node-1], &members[node-1]
-		o.fresh, o.err = false, nil
+		o.fresh, o.failed = false, false
 		if *m, o.reply, err = s.timedMember(loadgen.Polling(ctx), node); err == nil {
 			s.observePage(ctx, node, *m)
 			o.member = *m
@@ -59,7 +59,7 @@ func (s *system) Observe(ctx context.Context) (samples []signals.Sample, missing
 			missing = append(missing, fmt.Sprintf("node %d (%s): it did not answer", n.Node, n.Addr))
 		case o.fresh:
 			samples = s.appendPage(samples, n.Node)
-		case o.err != nil:
+		case o.failed:
 			unread, why = append(unread, strconv.Itoa(n.Node)), cmp.Or(why, o.err)
 		}
 	}
@@ -88,7 +88,7 @@ func (s *system) observePage(ctx context.Context, node int, m member) {
 	case err == nil && p != o.page:
 		o.page, o.previous, o.scraped, o.fresh = p, o.page, time.Now(), true
 	case !errors.Is(err, errPending) || closing && o.previous == nil:
-		o.err = err
+		o.failed, o.err = true, cmp.Or(o.err, err)
 	}
 }
 

@@ -8,9 +8,11 @@ import (
 	"net"
 	"net/http"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
+	"raftrig/internal/load/tlsfiles"
 	"raftrig/loadgen/nodehttp"
 )
 
@@ -62,6 +64,10 @@ func (x site) get(ctx context.Context, path string, read func(io.Reader) error) 
 		return fmt.Errorf("no answer in time: %w", context.DeadlineExceeded)
 	case errors.As(err, new(*http.MaxBytesError)):
 		return fmt.Errorf("the response exceeds %d MiB", maxPage>>20)
+	case tlsfiles.Untrusted(err) != "":
+		return errors.New(tlsfiles.Untrusted(err))
+	case err != nil && strings.Contains(err.Error(), "malformed HTTP"):
+		return errors.New("it does not serve HTTP/1")
 	case errors.As(err, &op):
 		return op.Err // without the local port, which differs every time
 	}

@@ -51,16 +51,17 @@ func (c *command) adopt(ctx context.Context, k *knobs) error {
 	if c.endpoints == "" {
 		return nil
 	}
-	noted := map[string]bool{}
+	noted, told := map[string]bool{}, c.members != nil // by an earlier discovery
 	once := func(text string) {
-		if !noted[text] {
-			noted[text] = true
+		if !noted[text] && !told {
 			c.note(text)
 		}
+		noted[text] = true
 	}
 	if _, err := c.rediscover(once); err != nil {
 		return err
 	}
+	told = false
 	switch {
 	case k.faults != "":
 		return loadgen.Usagef("FAULTS: faults cannot be injected into an existing cluster")
