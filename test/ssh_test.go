@@ -10,6 +10,7 @@ import (
 
 	"raftrig/fleet"
 	"raftrig/fleet/fleettest"
+	"raftrig/internal/results/signals"
 	"raftrig/record"
 )
 
@@ -65,6 +66,11 @@ func TestOverSSH(t *testing.T) {
 		// node-rtt has not run, so the floor comes from the nodes' connections.
 		if cost, c := run.PerWrite(), run.Cluster; cost.Packets == 0 || cost.Bytes == 0 || run.Floor() == 0 && c.LeaderBefore == c.LeaderAfter {
 			t.Errorf("the record has the floor %v, and per write %+v", run.Floor(), cost)
+		}
+		for _, name := range []string{signals.CPUTime, signals.SentBytes, signals.Applied} {
+			if !slices.ContainsFunc(run.Observed.Signals, func(s record.Signal) bool { return s.Name == name && s.Node == 3 && len(s.Values) > 1 }) {
+				t.Errorf("the record lacks %s of node 3; missing: %q", name, run.Observed.Missing)
+			}
 		}
 		// All of these hosts are this one.
 		if h := run.Hosts; len(h) != 1 || len(h[0].Members) != 5 || h[0].Cores == 0 || h[0].Blind || h[0].Run == 0 {

@@ -35,6 +35,7 @@ type process struct {
 	membership string
 	affinity   unix.CPUSet
 	cores      float64
+	home       []string // its cgroups at the first reading
 	throttles  []counter
 	freezers   []file
 }
@@ -64,11 +65,12 @@ func (p *process) read(buf []byte) (u usage, memoryBytes, startS float64, alive 
 	}
 	var affinity unix.CPUSet
 	_ = unix.SchedGetaffinity(p.PID, &affinity)
-	if membership := p.cgroup.read(buf); string(membership) != p.membership || affinity != p.affinity {
+	if membership := p.cgroup.read(buf); string(membership) != p.membership {
 		p.membership, p.affinity = string(membership), affinity
-		p.openLimits(buf)
-	} else if u.throttledS > 0 {
-		p.cores, _ = p.Limits() // the quota may be new
+		u.throttledS += p.openLimits(buf)
+	} else if p.cores == 0 || affinity != p.affinity || u.throttledS > 0 { // the quota may be new
+		p.affinity = affinity
+		p.cores, _ = p.Limits()
 	}
 	return u, memoryBytes, startS, true
 }
@@ -103,14 +105,22 @@ func throttledS(stat []byte) float64 {
 	return column(ns, 0)/1e9 + column(us, 0)/1e6
 }
 
-func (p *process) openLimits(buf []byte) {
+// openLimits returns the throttled time of a cgroup that the process has just been moved to, unless
+// that is too much to have accrued since the previous reading.
+func (p *process) openLimits(buf []byte) (sinceMoveS float64) {
 	p.closeLimits()
 	var cgroups []string
-	p.cores, cgroups = p.Limits()
+	if p.cores, cgroups = p.Limits(); p.home == nil {
+		p.home = cgroups
+	}
 	for _, dir := range cgroups {
 		f := open(dir + "/cpu.stat")
 		if text := f.read(buf); bytes.Contains(text, []byte("throttled")) {
-			p.throttles = append(p.throttles, counter{f, throttledS(text)})
+			s := throttledS(text)
+			p.throttles = append(p.throttles, counter{f, s})
+			if !slices.Contains(p.home, dir) && s <= period.Seconds()*float64(p.affinity.Count()) {
+				sinceMoveS = max(sinceMoveS, s)
+			}
 		} else {
 			f.close()
 		}
@@ -118,6 +128,7 @@ func (p *process) openLimits(buf []byte) {
 	for _, path := range freezerFiles(p.membership) {
 		p.freezers = append(p.freezers, open("/sys/fs/cgroup"+path))
 	}
+	return sinceMoveS
 }
 
 // freezerFiles lists the files that may report a process as frozen, given its cgroup file.
