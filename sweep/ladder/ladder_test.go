@@ -34,6 +34,11 @@ func TestAppendAndRead(t *testing.T) {
 	}
 	run.Knobs.Mode, run.Knobs.Rate, run.Knobs.Burst, run.Knobs.Arrival = "open", 1000, 10, "uniform"
 	run.Knobs.Product, run.Knobs.RampTo = map[string]string{"port": "1"}, 0
+	// No figure may be unknown, because NaN differs from itself.
+	run.Emulation = &record.Emulation{Syncs: []record.NodeSyncs{{Count: 7}}}
+	for i := range run.Clients {
+		run.Clients[i].Pace = "park"
+	}
 	path := filepath.Join(t.TempDir(), "a.csv")
 	var want []ladder.Row
 	for i := range 3 {

@@ -100,7 +100,7 @@ func (p pairs) test(c cost, alpha float64) Figure {
 		Differs: sign != 0, Visible: percent(1.25 * margin), // by the noncentral t distribution
 	}, c.Of)
 	f.Cost, f.Result = true, [...]string{Better, NotSignificant, Worse}[1+sign]
-	confirms := func(check measure) bool { return p.change(check).sign(stats.Alpha) == sign }
+	confirms := func(check measure) bool { return p.change(check).sign(stats.Alpha/float64(len(c.checks))) == sign }
 	if c.checks != nil && !slices.ContainsFunc(c.checks, confirms) {
 		f.Result = [...]string{Lower, NotSignificant, Higher}[1+sign]
 	}

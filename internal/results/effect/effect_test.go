@@ -2,6 +2,7 @@ package effect
 
 import (
 	"encoding/json"
+	"flag"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -12,6 +13,8 @@ import (
 	"raftrig/sweep/ladder"
 	"raftrig/sweep/stats"
 )
+
+var comparisons = flag.Uint64("comparisons", 1500, "simulated comparisons per false-positive rate")
 
 // host is a model of noise, in standard deviations of logarithms.
 type host struct {
@@ -70,8 +73,8 @@ func is(name string, results ...string) func(Figure) bool {
 // Independent figures are the worst case: they use nearly all of the 5%, so the limit allows
 // for the sampling error.
 func TestFalsePositiveRate(t *testing.T) {
-	const n = 1500
-	limit := 100 * (stats.Alpha + 2*math.Sqrt(stats.Alpha*(1-stats.Alpha)/n))
+	n := *comparisons
+	limit := 100 * (stats.Alpha + 2*math.Sqrt(stats.Alpha*(1-stats.Alpha)/float64(n)))
 	for name, h := range map[string]host{"drifting": drifting, "independent": {own: 0.05}, "order effect": {own: 0.01, second: 0.05}} {
 		for _, pairs := range []int{7, 12, 16} {
 			got := h.rate(n, pairs, func(*ladder.Row) {}, func(f Figure) bool { return f.Differs })
