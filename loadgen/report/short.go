@@ -26,9 +26,7 @@ func ShortSummary(out io.Writer, r *record.Run) error {
 	shortSettings(w, r)
 	shortLatencies(w, r)
 	ramp(w, r.Ramp)
-	if l := results.LimitOf(r); l != results.ByProduct { // the throughput is then a lower bound
-		limit(w, r)
-	}
+	shortLimit(w, r)
 	if len(r.Faults) == 0 {
 		silence(w, r)
 	}
@@ -54,7 +52,11 @@ func shortSettings(w io.Writer, r *record.Run) {
 	if k.Mode == "closed" {
 		load = fmt.Sprintf("closed loop of %d (hides stalls)", k.Threads)
 	}
-	fmt.Fprintf(w, "  %s, %d B, %s s, %s", load, k.MeanSize(), trim(r.MeasuredS), Plural(len(c.Nodes), "node"))
+	size := fmt.Sprint(k.MeanSize(), " B")
+	if k.SizeMix != "" {
+		size = "mean " + size
+	}
+	fmt.Fprintf(w, "  %s, %s, %s s, %s", load, size, trim(r.MeasuredS), Plural(len(c.Nodes), "node"))
 	if c.Foreign {
 		fmt.Fprint(w, ", existing cluster")
 	} else if c.Durable != "" {
@@ -112,6 +114,17 @@ func shortLatencies(w io.Writer, r *record.Run) {
 	}
 	if atMost {
 		fmt.Fprintln(w, "  <= upper bound: includes load-generator stalls")
+	}
+}
+
+// shortLimit says which figure is only a bound. An open loop that kept up was limited by nothing.
+func shortLimit(w io.Writer, r *record.Run) {
+	switch by := results.LimitOf(r); {
+	case by == results.ByProduct:
+	case r.Knobs.Mode == "closed" || slices.ContainsFunc(reasonCodes(r.Verdict), record.ByLoad):
+		limit(w, r)
+	case by == results.ByHost || by == results.ByClient:
+		fmt.Fprintf(w, "  the %s was saturated, so the latencies are upper bounds\n", by)
 	}
 }
 

@@ -48,7 +48,7 @@ func TestShortSummaryHidesNoWarning(t *testing.T) {
 		`cold: still compiling`:                func(r *record.Run) { r.JIT = &record.JIT{Cold: "still compiling"} },
 		`1 failed, 0 unanswered`:               func(r *record.Run) { r.Measured.OK, r.Measured.Failed = 9999, 1 },
 		`no answer for 3 s`:                    func(r *record.Run) { r.Silence.S = 3 },
-		`limited by the host's CPU`:            func(r *record.Run) { r.Hosts = []record.HostShare{{Cores: 2, Idle: 0.01}} },
+		`host CPU was saturated`:               func(r *record.Run) { r.Hosts = []record.HostShare{{Cores: 2, Idle: 0.01}} },
 		`node 2 exited`:                        func(r *record.Run) { r.Exits = []record.Exit{{Node: 2, Log: []string{"panic"}}} },
 		`DOES NOT COUNT: no effect`:            func(r *record.Run) { r.Faults = []record.Fault{{Err: "no effect"}} },
 		`(?s)\Ax: failover >=2.40 s.*unavailable for >= 2.40 s.*1.00 s when undone`: func(r *record.Run) {
