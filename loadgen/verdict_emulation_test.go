@@ -48,3 +48,34 @@ func TestEmulationVerdict(t *testing.T) {
 		}
 	}
 }
+
+// A product whose writes escape DISK gets neither a figure nor a VALID run.
+func TestUncountedDiskWrites(t *testing.T) {
+	for name, c := range map[string]struct {
+		edit          func(*record.Run)
+		amplification float64
+		want          string
+	}{
+		"counted":       {func(*record.Run) {}, 2, ""},
+		"a few guesses": {func(r *record.Run) { r.Emulation.Syncs[1].Uncounted = 5 }, 2, ""},
+		"many guesses":  {func(r *record.Run) { r.Emulation.Syncs[1].Uncounted = 6 }, 0, "the size of 6 of node 2's 100 syncs is unknown"},
+		"unseen bytes":  {func(r *record.Run) { r.Knobs.Size = 30_000 }, 0, "the nodes synced only 10% of"},
+		"only a tail":   {func(r *record.Run) { r.Knobs.Size, r.Conditions.Disk = 30_000, &record.DiskLimits{P99US: 9e3} }, 0, ""},
+		"in memory":     {func(r *record.Run) { r.Knobs.Size, r.Cluster.Durable = 30_000, record.Memory }, 0, ""},
+		"without DISK":  {func(r *record.Run) { r.Knobs.Size, r.Conditions.Disk = 30_000, nil }, 0, ""},
+	} {
+		disk := record.NodeSyncs{Count: 100, Bytes: 2e6}
+		run := &record.Run{
+			Cluster:    record.Cluster{Nodes: []record.Node{{ID: 1}, {ID: 2}, {ID: 3}}, Durable: record.Synced},
+			Conditions: &record.Conditions{SyncUS: []float64{2e3}, Disk: &record.DiskLimits{IOPS: 500}},
+			Emulation:  &record.Emulation{Syncs: []record.NodeSyncs{disk, disk, disk}},
+			Measured:   record.Counters{OK: 1000}, Knobs: record.Knobs{Size: 1000},
+		}
+		c.edit(run)
+		got := ""
+		judgeEmulation(run, DefaultLimits(), func(_ string, _, _ float64, format string, args ...any) { got += fmt.Sprintf(format, args...) })
+		if !strings.HasPrefix(got, c.want) || (got == "") != (c.want == "") || run.WriteAmplification() != c.amplification {
+			t.Errorf("%s: %q, amplification %v", name, got, run.WriteAmplification())
+		}
+	}
+}

@@ -21,6 +21,8 @@ const pageSize = 4096 // bytes
 type Disk struct {
 	dir   string
 	delay atomic.Int64 // ns
+	// syncedBytes is the reference for the emulator's count.
+	syncedBytes atomic.Int64
 
 	syncing sync.Mutex    // one sync at a time, as a disk does it
 	mu      sync.Mutex    // guards what follows, files included
@@ -124,6 +126,11 @@ func (d *Disk) sync(f *file) syscall.Errno {
 	defer d.syncing.Unlock()
 	if !d.lock() {
 		return syscall.EIO
+	}
+	for _, p := range f.dirty {
+		if p != nil {
+			d.syncedBytes.Add(pageSize)
+		}
 	}
 	written := []func(){f.flush()}
 	for folder := range d.renamed {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/hanwen/go-fuse/v2/fs"
 	"github.com/hanwen/go-fuse/v2/fuse"
+	"golang.org/x/sys/unix"
 )
 
 // Mount an empty disk on a folder. It takes root, or a user namespace, and /dev/fuse.
@@ -219,6 +220,24 @@ func (n *node) Allocate(_ context.Context, _ fs.FileHandle, at, size uint64, mod
 		return syscall.EOPNOTSUPP
 	}
 	return 0
+}
+
+// Lseek finds data and holes. As on a tmpfs, allocated space is a hole until it is written.
+func (n *node) Lseek(_ context.Context, _ fs.FileHandle, from uint64, whence uint32) (uint64, syscall.Errno) {
+	if !n.disk.lock() {
+		return 0, syscall.EIO
+	}
+	defer n.disk.mu.Unlock()
+	size, hole := uint64(n.file.seen.size), whence == unix.SEEK_HOLE
+	for at := from; at < size; at += pageSize - at%pageSize {
+		if (n.file.seen.pages[int64(at/pageSize)] == nil) == hole {
+			return at, 0
+		}
+	}
+	if hole && from < size {
+		return size, 0
+	}
+	return 0, syscall.ENXIO
 }
 
 func (n *node) Fsync(context.Context, fs.FileHandle, uint32) syscall.Errno {

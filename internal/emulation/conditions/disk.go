@@ -115,8 +115,8 @@ func (d *diskSpec) set(item string) (what string, err error) {
 
 func positiveDelay(s string) (float64, error) {
 	d, err := delay(s)
-	if err == nil && d < 1 {
-		err = fmt.Errorf("expected 1us to %v", maxDelay)
+	if err == nil && d == 0 {
+		err = fmt.Errorf("expected more than 0, and at most %v", maxDelay)
 	}
 	return d, err
 }

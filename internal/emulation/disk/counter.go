@@ -44,6 +44,8 @@ type fileID struct {
 type file struct {
 	size, dataEnd, position int64
 	modified                unix.StatxTimestamp
+	// positionalEnd is the end of the farthest positional write.
+	positionalEnd int64
 	// inherited means that it predates the Counter, and has not been synced since.
 	inherited bool
 	dirty     extents
@@ -88,8 +90,10 @@ func (c *Counter) file(st *unix.Statx_t) *file {
 func regular(st *unix.Statx_t) bool { return st.Mode&unix.S_IFMT == unix.S_IFREG }
 
 func (c *Counter) write(thread, fd int, offset int64, length uint64) {
-	if st, ok := c.stat(thread, fd); ok && regular(st) {
-		c.file(st).dirty.add(offset, offset+int64(min(length, maxWrite)))
+	if st, ok := c.stat(thread, fd); ok && regular(st) && offset >= 0 {
+		f, end := c.file(st), offset+int64(min(length, maxWrite))
+		f.dirty.add(offset, end)
+		f.positionalEnd = max(f.positionalEnd, end)
 	}
 }
 
@@ -106,17 +110,18 @@ func (c *Counter) sync(thread, fd int) Write {
 	defer unix.Close(own)
 	f, size := c.file(st), int64(st.Size)
 	rewritten := size == f.size && st.Mtime != f.modified
-	positional := len(f.dirty.list) > 0
 	if size < f.size {
 		f.dataEnd, f.position = min(f.dataEnd, size), min(f.position, size)
 	}
 	f.findAppends(own)
-	rewound := f.moveTo(c.position(thread, fd), positional)
+	rewound := f.moveTo(c.position(thread, fd))
 	w := f.dirty.take()
 	if w.Bytes == 0 && size > 0 && (rewritten || rewound || size < f.size) {
 		w = Write{Bytes: PageSize, IOs: 1, Guessed: rewritten}
 	}
 	w.Guessed = (w.Guessed || rewound) && size > PageSize
+	// Otherwise, filling a hole would count the data behind it again.
+	f.dataEnd, f.positionalEnd = max(f.dataEnd, (min(f.positionalEnd, size)+PageSize-1)/PageSize*PageSize), 0
 	f.size, f.modified, f.inherited = size, st.Mtime, false
 	return w
 }
@@ -134,7 +139,7 @@ func (f *file) findAppends(fd int) {
 
 // moveTo marks what the position has passed, which finds writes to zeroed and recycled files.
 // If it has moved back, the writes are assumed to have begun at the start.
-func (f *file) moveTo(position int64, positional bool) (rewound bool) {
+func (f *file) moveTo(position int64) (rewound bool) {
 	if position == 0 { // the descriptor was not used for plain writes
 		return false
 	}
@@ -143,7 +148,7 @@ func (f *file) moveTo(position int64, positional bool) (rewound bool) {
 		from = 0
 	}
 	// A file that only ever had positional writes was read up to there.
-	if !f.inherited && !(positional && f.position == 0) {
+	if !f.inherited && (f.positionalEnd == 0 || f.position > 0) {
 		f.dirty.add(from, position)
 	}
 	f.position = position

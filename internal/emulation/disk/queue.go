@@ -56,8 +56,9 @@ func NewQueue(c record.Conditions, node int, seed uint64) *Queue {
 func (q *Queue) Submit(at int64, w Write) (due int64) {
 	ios := max(1, w.IOs) // a clean file still costs a flush
 	start, transfer := max(q.running(at), q.busyUntil), atRate(w.Bytes, q.limits.BytesPerS)
-	work := max(transfer, atRate(ios, q.limits.IOPS))
-	q.busyUntil, q.work = start+work, q.work+work
+	// A sync that is slightly late keeps its turn, so that jitter does not lower the IOPS.
+	turn, spacing := max(start-int64(q.latency/2), q.busyUntil), atRate(ios, q.limits.IOPS)
+	q.busyUntil, q.work = max(start+transfer, turn+spacing), q.work+max(transfer, spacing)
 	// The IOPS limit spaces operations, and so does not delay the first.
 	return q.elapsed(start + max(q.drawLatency(), transfer, atRate(ios-1, q.limits.IOPS)))
 }

@@ -1,0 +1,79 @@
+package conditions
+
+import (
+	"math/rand/v2"
+	"reflect"
+	"strings"
+	"testing"
+)
+
+func TestDisk(t *testing.T) {
+	for line, want := range map[string]string{
+		"DISK=GP3":                                  "RTT=0s SYNC_LATENCY=700us DISK=3000iops,125MiB/s,p99=1.4ms",
+		"DISK=gp2,100iops":                          "RTT=0s SYNC_LATENCY=1.4ms DISK=100iops,128MiB/s,p99=2.8ms",
+		"DISK=nvme;CONDITIONS=cross-zone":           "RTT=1ms SYNC_LATENCY=50us DISK=90000iops,350MiB/s,p99=100us",
+		"DISK=gp3;SYNC_LATENCY=1ms,1ms,5ms":         "RTT=0s SYNC_LATENCY=1ms,1ms,5ms DISK=3000iops,125MiB/s,p99=10ms",
+		"DISK=500iops,20MiB/s":                      "RTT=0s SYNC_LATENCY=2ms DISK=500iops,20MiB/s",
+		"DISK=20 MB/s, 3k IOPS 1 ms":                "RTT=0s SYNC_LATENCY=1ms DISK=3000iops,19531KiB/s",
+		"DISK=stall=1.5s/1m;CONDITIONS=continental": "RTT=60ms SYNC_LATENCY=2ms DISK=stall=1.5s/1m0s",
+		"DISK=4ms":                                  "RTT=0s SYNC_LATENCY=4ms",
+	} {
+		if c, err := parse(strings.Split(line, ";")...); err != nil || c.String() != want {
+			t.Errorf("%s: %v, %v; want %s", line, c, err, want)
+		}
+	}
+	for value, want := range map[string]string{
+		"gp4": "expected gp3", "/dev/sda": "expected gp3", ",": "expected gp3", "500iops,gp3": "nvme first", "20M": "expected gp3",
+		"3,000iops": "3: expected", "1,5MiB/s": "1: expected", "0iops": "10 to 10M", "100Mbit/s": "bytes per second", "20Mb/s": "bytes per second",
+		"500iops,600iops": "given twice", "0ms": "more than 0", "p99=5": "no unit", "4ms,p99=5ms": "1.5 times the latency of 4ms",
+		"stall=1s": "stall=1s/30s", "stall=2s/3s": "twice that", "gp3;SYNC_LATENCY=0": "requires a latency",
+	} {
+		if c, err := parse(strings.Split("DISK="+value, ";")...); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v, %v; want an error with %q", value, c, err, want)
+		}
+	}
+}
+
+// repeatsDisk checks that accepted options survive the trip through a repeat command.
+func repeatsDisk(t *testing.T, disk, sync string) (accepted bool) {
+	c, _ := parse("DISK="+disk, "SYNC_LATENCY="+sync)
+	if c == nil {
+		return false
+	}
+	if again, err := parse(c.Options()...); err != nil || !reflect.DeepEqual(again, c) {
+		t.Errorf("%q, %q: %v became %v: %v", disk, sync, c, again, err)
+	}
+	if d := c.Disk; d != nil && (c.Sync(0) <= 0 || d.IOPS < 0 || d.BytesPerS < 0 || 2*d.StallUS > d.StallEveryUS) {
+		t.Errorf("%q, %q: no disk can be %v", disk, sync, c)
+	}
+	return true
+}
+
+func TestRandomDisksRepeat(t *testing.T) {
+	random, accepted := rand.New(rand.NewPCG(1, 2)), 0
+	pick := func(choices string) string {
+		all := strings.Split(choices, "|")
+		return all[random.IntN(len(all))]
+	}
+	for range 3000 {
+		value := pick("||gp3|gp2|nvme")
+		for range random.IntN(4) {
+			value += pick(",| |, ") + pick("#iops|#k IOPS|#MiB/s|#kB/s|#GB/s|#ms|#us|p99=#ms|stall=#ms/#s|stall=#s/#m|#")
+		}
+		for strings.Contains(value, "#") {
+			value = strings.Replace(value, "#", pick("1|7|20|125|500|3000|0.5|1.001|33.3333|0|-1|1e30|NaN"), 1)
+		}
+		if repeatsDisk(t, value, pick("|||0|1ns|333us|1ms,0,4ms")) {
+			accepted++
+		}
+	}
+	if accepted < 500 {
+		t.Errorf("only %d values were accepted", accepted)
+	}
+}
+
+func FuzzDisk(f *testing.F) {
+	f.Add("gp3,stall=1s/30s", "")
+	f.Add("500iops 20.5MB/s 1ms p99=9ms", "1ms,0,2ms")
+	f.Fuzz(func(t *testing.T, disk, sync string) { repeatsDisk(t, disk, sync) })
+}
