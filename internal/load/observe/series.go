@@ -40,7 +40,7 @@ func newSeries(k key) *series {
 }
 
 func (s *series) last() point    { return s.points[len(s.points)-1] }
-func (s *series) spanS() float64 { return s.last().atS - s.points[0].atS }
+func (s *series) spanS() float64 { return s.last().atS - max(0, s.points[0].atS) }
 
 // add appends a reading, and thins the series to at most limit points.
 func (s *series) add(atS, value float64, limit int) {

@@ -130,6 +130,8 @@ func TestTwoSourcesOfOneSignal(t *testing.T) {
 	}) {
 		want(t, name, find(o, name, 1, 0).Values, values...)
 	}
+	o = watchFor(t, period, period/2, scripted{signals.CPUTime: {0, 1, 2}}, scripted{signals.CPUTime: {0, math.NaN(), 9}})
+	want(t, "the warm-up is no coverage", find(o, signals.CPUTime, 1, 0).Values, 0, 1)
 }
 
 func TestThinningKeepsTotalsMaximaAndEvents(t *testing.T) {
