@@ -127,7 +127,7 @@ func TestDiagnoseWithTLSAndLogin(t *testing.T) {
 	p.Flags = []string{"-cacert", files.CA, "-cert", files.Cert, "-key", files.Key}
 	files.Issue() // the client reads its certificate before the hosts are known
 	c := clustertest.New(t, p)
-	files.Issue(c.Hosts...)
+	files.Issue(append([]string{"127.0.0.1"}, c.Hosts...)...) // the metrics listener checks the address of its client
 	if err := c.Local.StartAll(); err != nil {
 		t.Fatal(err)
 	}

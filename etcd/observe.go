@@ -56,7 +56,7 @@ func (s *system) Observe(ctx context.Context) (samples []signals.Sample, missing
 		samples = s.appendStatus(samples, n)
 		switch o := &s.observed[i]; {
 		case n.Err != nil:
-			missing = append(missing, fmt.Sprintf("node %d (%s): it did not answer", n.Node, n.Addr))
+			missing = append(missing, fmt.Sprintf("node %d (%s): it did not answer every request", n.Node, n.Addr))
 		case o.fresh:
 			samples = s.appendPage(samples, n.Node)
 		case o.failed:
@@ -141,9 +141,10 @@ func (s *system) appendPage(samples []signals.Sample, node int) []signals.Sample
 			continue
 		}
 		add(signals.SentBytes, i+1, to.sent)
-		trip := to.roundTrip()
+		bound := s.pings.detour(node, i+1)
+		trip := to.roundTrip(bound)
 		if other.page != nil { // a busy member overestimates its own
-			trip = min(trip, other.page.peers[o.member.member].roundTrip())
+			trip = min(trip, other.page.peers[o.member.member].roundTrip(bound))
 		}
 		if !math.IsInf(trip, 1) {
 			add(signals.MinRTT, i+1, trip)

@@ -80,7 +80,11 @@ func toLeader(r *record.Run, node int) string {
 	if r.Cluster.LeaderAfter == 0 { // which would be the client
 		return unknown
 	}
-	return milliseconds(find(r, signals.MinRTT, r.Cluster.LeaderAfter, node).last())
+	text := milliseconds(find(r, signals.MinRTT, r.Cluster.LeaderAfter, node).last())
+	if text != unknown && find(r, signals.RTT, r.Cluster.LeaderAfter, node).Values == nil {
+		return "~" + text // the server's estimate, not the kernel's
+	}
+	return text
 }
 
 // role is as of the window's end.
