@@ -36,7 +36,7 @@ var Guides = map[string]Guide{
 	"client": guide("MODE RATE THREADS MEASURE SIZE SLO",
 		"PRODUCT client --threads 100", "PRODUCT client --mode open --rate 20k --slo 'p99<5ms'"),
 	"diagnose": guide("ENDPOINTS MEASURE FOREIGN MONITOR_AT FORMAT",
-		"etcd diagnose --endpoints 10.0.0.1:2379", "PRODUCT diagnose --measure 10s --foreign"),
+		"etcd diagnose --endpoints 10.0.0.1:2379", "nats diagnose --endpoints 10.0.0.1:4222", "PRODUCT diagnose", "PRODUCT diagnose --measure 10s --foreign"),
 	"sweep":           guide("RATES REPEATS NAME", "PRODUCT up sweep stop --rates 10k,25k,50k"),
 	"edge":            guide("START MAX_RATE WINDOW", "PRODUCT up edge stop --start 10k"),
 	"ab":              guide("A B PAIRS FORMAT", "PRODUCT ab --b ../my-raft --pairs 16"),

@@ -58,7 +58,7 @@ var Products = &Group{Title: "Single products", Options: []Option{
 	{Name: "CERT", Type: Path, Commands: clustered, Products: some, Help: "file with the client's TLS certificate, for an existing cluster"},
 	{Name: "KEY", Type: Path, Commands: clustered, Products: some, Help: "file with the private key of CERT"},
 	{Name: "LOGIN", Type: Path, Commands: clustered, Products: some, Help: "file containing name:password; for NATS also a token, an NKey seed or user credentials"},
-	{Name: "MONITOR_AT", Type: Text, Commands: clustered, Products: some,
+	{Name: "MONITOR_AT", Type: monitorAddresses, Commands: clustered, Products: some,
 		Help: "where an existing cluster serves its metrics; one port for all members, such as 2381 or https://:2381, or each member's [https://]host:port, with commas"},
 }}
 

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"raftrig/internal/load/monitor"
 	"raftrig/internal/text/typed"
 )
 
@@ -77,3 +78,5 @@ func expandHome(path, home string) string {
 	}
 	return path
 }
+
+var monitorAddresses = Type{Text.Name, func(value string) (string, error) { return value, new(monitor.Addresses).Set(value) }}

@@ -98,7 +98,7 @@ func (s *session) guide(command string, p *rig.Product) (main []string) {
 	for _, example := range guide.Examples {
 		if rest, ok := strings.CutPrefix(example, "PRODUCT "); ok {
 			example = product + " " + rest
-		} else if p != nil {
+		} else if p != nil && !strings.HasPrefix(example, product+" ") {
 			continue
 		}
 		s.printf("%s  raftrig %s\n", title, strings.Replace(example, "TWO", strings.Join(builtIn()[:2], ","), 1))
