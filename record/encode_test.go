@@ -14,6 +14,7 @@ func encode(r *Run) ([]byte, error) {
 
 func TestStreamedSeriesEqualsPlainJSON(t *testing.T) {
 	r := sampleRun(t)
+	r.Observed.Signals = nil // they have a layout of their own
 	r.Product, r.Knobs.Product = "\n  \"series\": [", map[string]string{"series": "["}
 	for _, r.Series = range [][]Second{nil, {}, r.Series[:1], slices.Repeat(r.Series, 300)} {
 		want, _ := newIndenter("").text(r)

@@ -89,7 +89,9 @@ func sampleRun(t testing.TB) *Run {
 		Reads:   &Reads{Hits: 900, Misses: 100},
 		Readers: []Reader{{Node: 1, RoundTripUS: 25, Chosen: true, Served: 1000, MeanUS: 100}},
 		Proof: Proof{State: Held, Text: "3 of 3 nodes have each of 1000 acknowledged writes once; 2000 operations on 100 of 10000 keys, linearizable", Operations: 2000, Keys: 100, Lost: 3,
-			Writes: Property{Passed, "3 of 3 nodes"}, Replicas: Property{NotChecked, "no digests"}, History: Property{Passed, "2000 operations"}},
+			Writes: Property{Passed, "3 of 3 nodes"}, Replicas: Property{NotChecked, "no digests"}, History: Property{Passed, "2000 operations"},
+			Staleness: &Staleness{Reads: 3000, Age: distribution(2_000_000, 0)}},
+		Sizes:  []SizeLatency{{Bytes: 64, Latency: distribution(500_000, 2)}},
 		Little: 1.01,
 		Rig: Rig{
 			CPUUSPerRequest: 4.5, CPUShare: 0.2, Library: true, LaneCPUShare: 0.99, LaneBusyShare: 0.5, BusiestLaneShare: 0.6, RealTime: true, AwayS: 0.05, AwayLongestS: 0.03, GCPauses: 1, GCPauseMaxUS: 20, GCPauseTotalUS: 20, Backpressure: 3, Waited: 2,
@@ -117,6 +119,15 @@ func sampleRun(t testing.TB) *Run {
 			{Second: 1, Phase: "measure", Offered: 1000, Sent: 998, OK: 1000, Failed: 1, Lost: 1, Dropped: 2, MeanUS: 300, P50US: 290, P99US: 900, MaxUS: 950, LagMaxUS: 31, InFlight: 6},
 		},
 		Hosts: []HostShare{{Members: []int{0, 1}, Cores: 2, SpanS: 2, Run: 0.5, Kernel: 0.01, Others: 0.125, Stolen: 0.0625, Idle: 0.25, Throttled: 0.03, Blind: true}},
+		Observed: &Observed{
+			Signals: []Signal{{Name: "rtt_s", Node: 1, Peer: 2, AtS: []float64{0, 1, 2}, Values: []float64{0.02, 0.021, 0.02}}},
+			Missing: []string{"sync times: the emulator does not answer"}, WindowWrites: 128, WindowSettings: "MaxAppendEntries",
+		},
+		Diagnosis: &Diagnosis{
+			Causes:  []Cause{{Name: "disk-latency", Nodes: []int{1}, Summary: "syncs take 2 ms", Evidence: []string{"840 syncs"}, Advice: "use a faster disk"}},
+			FloorUS: 22e3, Latency: "normal", Grew: []string{"the state"}, Replicas: []ReplicaLag{{Node: 2, Entries: 500, BehindS: 0.5, GrowthPerS: 250}},
+			Elections: []Election{{AtS: 0.75, From: 1, To: 2, Cause: Cause{Name: "pauses", Summary: "node 1 was paused"}, TimeoutMS: 3000}},
+		},
 		Verdict: Verdict{
 			Reasons: []Reason{{Code: "dropped", Text: "dropped 0.3 % >= 0.1 %: raise MAX_INFLIGHT", Value: 0.3, Limit: 0.1}},
 			Notes:   []string{"not steady: 900/s in the first half of the window and 1100/s in the second"},
