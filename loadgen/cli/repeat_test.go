@@ -82,7 +82,7 @@ func settingsOf(r *record.Run) string {
 // Every setting survives the trip from a record through a shell and the parsers to a record.
 func TestRepeatKeepsEverySetting(t *testing.T) {
 	random, seen := rand.New(rand.NewPCG(1, 2)), map[string]bool{}
-	for range 60 {
+	for i := range 60 {
 		values := map[string]string{}
 		for _, name := range slices.Sorted(maps.Keys(samples)) {
 			choices := strings.Split(samples[name], "|")
@@ -92,6 +92,12 @@ func TestRepeatKeepsEverySetting(t *testing.T) {
 			values["RATE"], values["FAULTS"] = "", ""
 		} else if values["FAULTS"] != "" {
 			values["RATE"] = "150"
+		}
+		if i == 0 { // a preset is repeated by its name only if nothing overrides it
+			for _, name := range conditions.Names {
+				values[name] = ""
+			}
+			values["CONDITIONS"] = "cross-region"
 		}
 		if values["SYNC_LATENCY"] == "0" {
 			values["DISK"] = ""
