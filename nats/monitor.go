@@ -12,6 +12,7 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"os"
 	"sync"
 	"time"
 )
@@ -109,19 +110,25 @@ func (p *monitorPort) read(ctx context.Context, of replica, isMember func(*varz)
 	return m, nil
 }
 
-var errNoGroup = errors.New("/raftz does not show the stream's Raft group")
+var (
+	errNoGroup      = errors.New("/raftz does not show the stream's Raft group")
+	errUnreplicated = errors.New("the stream is not known to be replicated")
+	errNoPage       = errors.New("the server has no such page")
+)
 
 // raftOf needs the stream's account, which a client is not told. Early 2.10 releases do not tell
 // it the group either.
 func (p *monitorPort) raftOf(ctx context.Context, of replica) (raftGroup, error) {
 	if of.Config.Replicas < 2 {
-		return raftGroup{}, errNoGroup
+		return raftGroup{}, errUnreplicated
 	}
 	g, err := p.raftz(ctx, cmp.Or(p.account, globalAccount), cmp.Or(of.Cluster.Group, p.group))
 	if err == errNoGroup && time.Since(p.listed) >= listEvery {
 		p.listed = time.Now()
 		if p.listErr = p.findGroup(ctx, of); p.listErr == nil {
 			return p.raftz(ctx, p.account, p.group)
+		} else if errors.As(p.listErr, new(*os.SyscallError)) { // the server has stopped
+			p.listed = time.Time{}
 		}
 	}
 	if err == errNoGroup {
@@ -135,7 +142,9 @@ func (p *monitorPort) raftz(ctx context.Context, account, group string) (raftGro
 		return raftGroup{}, errNoGroup
 	}
 	var accounts map[string]map[string]raftGroup
-	if err := p.get(ctx, "/raftz?"+url.Values{"acc": {account}, "group": {group}}.Encode(), maxPage, &accounts); err != nil {
+	if err := p.get(ctx, "/raftz?"+url.Values{"acc": {account}, "group": {group}}.Encode(), maxPage, &accounts); err == errNoPage {
+		return raftGroup{}, errors.New("the server has no /raftz: upgrade it to a late 2.10 release or newer")
+	} else if err != nil {
 		return raftGroup{}, fmt.Errorf("/raftz: %w", err)
 	}
 	if g, ok := accounts[account][group]; ok {
@@ -183,6 +192,8 @@ func (p *monitorPort) get(ctx context.Context, path string, limit int64, v any) 
 	defer pageBuffers.Put(page)
 	page.Reset()
 	switch n, err := page.ReadFrom(io.LimitReader(response.Body, limit+1)); {
+	case response.StatusCode == http.StatusNotFound:
+		return errNoPage
 	case response.StatusCode != http.StatusOK:
 		return fmt.Errorf("HTTP status %d", response.StatusCode)
 	case err != nil:

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
-	"errors"
 	"fmt"
 	"net/netip"
 	"net/url"
@@ -23,18 +22,17 @@ const (
 )
 
 // observer reads the state of one stream and of the servers that hold it. It pings each server,
-// asks one for the stream's information, and reads the monitoring pages where it can.
+// asks for the stream's information, and reads the monitoring pages where it can.
 type observer struct {
-	mu         sync.Mutex
-	access     *access
-	name       string    // of the stream
-	members    []*member // node i is at i-1
-	ports      []*monitorPort
-	entries    []*entry // the servers through which the stream is asked
-	asked, via int      // the entries of the last request and of the next
-	info       query[*replica]
+	mu      sync.Mutex
+	access  *access
+	name    string    // of the stream
+	members []*member // node i is at i-1
+	ports   []*monitorPort
+	relays  []*relay // relay i is to node i+1, if that has an address
 
-	primed  bool
+	began   time.Time // the first reading
+	led     bool      // the latest reading named a leader
 	cluster string
 	last    replica // the newest information that named a leader
 }
@@ -69,7 +67,8 @@ type pong struct {
 func newObserver(a *access, name string, addrs []netip.AddrPort) *observer {
 	o := &observer{access: a, name: name}
 	for _, addr := range addrs {
-		o.members, o.entries = append(o.members, &member{entry: entry{addr: addr}, probe: entry{addr: addr}}), append(o.entries, &entry{addr: addr})
+		o.members = append(o.members, &member{entry: entry{addr: addr}, probe: entry{addr: addr}})
+		o.relays = append(o.relays, &relay{entry: entry{addr: addr}})
 	}
 	return o
 }
@@ -93,9 +92,9 @@ func (o *observer) monitorAt(at *monitor.Addresses, addrs []netip.AddrPort) {
 func (o *observer) close() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.info.stop()
-	for _, e := range o.entries {
-		e.close()
+	for _, r := range o.relays {
+		r.info.stop()
+		r.close()
 	}
 	for _, m := range o.members {
 		m.ping.stop()
@@ -115,8 +114,8 @@ type reading struct {
 
 // read asks everything at once, so that a server which hangs delays no other.
 func (o *observer) read(ctx context.Context) reading {
-	if !o.primed { // the pages are matched with what the client ports have said
-		o.primed = true
+	if o.began.IsZero() { // the pages are matched with what the client ports have said
+		o.began = time.Now()
 		wait := infoTimeout
 		if end, ok := ctx.Deadline(); ok {
 			wait = time.Until(end) / 2
@@ -197,49 +196,21 @@ func (e *entry) pinger(a *access) func(context.Context) (pong, error) {
 	}
 }
 
-var errLeaderless = errors.New("it has no leader")
-
-func (o *observer) askStream(ctx context.Context) (*replica, error) {
-	e, began := o.entries[o.via], o.info.began
-	r, err := o.info.poll(ctx, infoTimeout, func(ctx context.Context) (*replica, error) {
-		r := new(replica)
-		g, err := e.use(ctx, o.access, e.addr, func(t *talk) error { return t.ask("$JS.API.STREAM.INFO."+o.name, nil, r) })
-		if g.Cluster == "" {
-			r.Cluster.Leader = g.Name
-		}
-		return r, err
-	})
-	if o.info.began.After(began) {
-		o.asked = o.via
-	}
-	if err != nil || r.Cluster.Leader == "" {
-		return nil, cmp.Or(withoutAddress(err), errLeaderless)
-	}
-	return r, nil
-}
-
 // learn keeps what later readings need.
 func (o *observer) learn(info *replica) {
 	for _, m := range o.members {
 		if g := m.pong.greeting; g.Name != "" {
 			m.identity, o.cluster = identity{g.ID, g.Name, g.Version}, g.Cluster
 		}
+		if m.answered() {
+			m.shortest(0, m.pong.took)
+		}
 	}
 	if info != nil {
 		o.count(&o.last, info)
 		o.last = *info
 	}
-	// A request to the leader does not queue in a route. A server that is cut off from the others
-	// still answers pings, so after a failure the next one is tried.
-	if leader := o.node(o.last.Cluster.Leader); info != nil && leader > 0 && o.members[leader-1].answered() {
-		o.via = leader - 1
-	} else if info == nil {
-		for step := range o.entries {
-			if o.via = (o.asked + 1 + step) % len(o.entries); o.members[o.via].answered() {
-				break
-			}
-		}
-	}
+	o.led = info != nil
 }
 
 // count adds what has happened to the stream between two readings.

@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"net/netip"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -91,7 +92,7 @@ func TestMonitoringPages(t *testing.T) {
 		want  string
 	}{
 		{map[string]string{"/varz": ours, "/jsz": listing, "/raftz": `{"A": {"a": {"term": 1}}, "B": {"b": {"term": 2}}}`}, "term 2, <nil>"},
-		{map[string]string{"/varz": ours, "/jsz": listing}, "term 0, /raftz: HTTP status 404"},
+		{map[string]string{"/varz": ours, "/jsz": listing}, "term 0, the server has no /raftz: upgrade it to a late 2.10 release or newer"},
 		{map[string]string{"/varz": `{"server_name": "n1", "server_id": "of another cluster"}`}, errOtherServer.Error()},
 		{map[string]string{"/varz": "<html>"}, "it is no monitoring page of NATS"},
 		{map[string]string{"/varz": ours + strings.Repeat(" ", maxPage)}, "the page exceeds 1 MiB"},
@@ -118,5 +119,24 @@ func TestMonitoringPages(t *testing.T) {
 		}
 		p.close()
 		server.Close()
+	}
+}
+
+func TestRoundTripOfARoute(t *testing.T) {
+	const ms = time.Millisecond
+	for name, c := range map[string]struct{ routez, direct, relayed, want time.Duration }{
+		"the route's one ping met a busy moment":         {70 * ms, 30 * ms, 31 * ms, ms},
+		"a distant follower":                             {20 * ms, 31 * ms, 51 * ms, 20 * ms},
+		"without monitoring":                             {0, 30*ms + ms/2, 51 * ms, 21 * ms},
+		"a leader that is slow to answer is not distant": {0, 50 * ms, 51 * ms, 0},
+	} {
+		o := newObserver(new(access), stream, make([]netip.AddrPort, 2))
+		for i, took := range []time.Duration{c.direct, c.relayed} {
+			o.members[i].shortest(0, 30*ms) // the client is distant too
+			o.relays[i].quickest = map[int]time.Duration{1: took}
+		}
+		if o.members[0].shortest(2, c.routez); o.roundTrip(1, 2) != c.want || o.roundTrip(2, 1) != c.want {
+			t.Errorf("%s: %v and %v, want %v", name, o.roundTrip(1, 2), o.roundTrip(2, 1), c.want)
+		}
 	}
 }

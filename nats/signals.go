@@ -61,6 +61,7 @@ func (o *observer) observe(ctx context.Context) (samples []signals.Sample, missi
 			o.sampleProcess(s, m)
 			o.sampleRoutes(s, m)
 		}
+		o.sampleRoundTrips(s, m)
 	}
 	return samples, o.missing(r)
 }
@@ -110,7 +111,6 @@ func (o *observer) sampleLiveness(s sampler, m *member, r reading) {
 		s.add(signals.ReplyTime, time.Since(m.ping.began).Seconds())
 	case m.answered():
 		s.add(signals.ReplyTime, max(m.pong.took, m.ping.late.took).Seconds())
-		sampler{s.all, 0}.addTo(s.node, signals.MinRTT, m.shortest(0, m.pong.took))
 	}
 }
 
@@ -179,22 +179,30 @@ func (o *observer) sampleRoutes(s sampler, m *member) {
 	sent := m.routed(m.pages.routes)
 	for i, peer := range o.members {
 		var found bool
-		var unsent, rtt float64
+		var unsent float64
 		for _, r := range m.pages.routes {
 			if peer.name == "" || r.Remote != peer.name {
 				continue
 			}
 			found, unsent = true, unsent+r.Pending
 			if took, err := time.ParseDuration(r.RTT); err == nil && took > 0 {
-				rtt = m.shortest(i+1, took)
+				m.shortest(i+1, took)
 			}
 		}
 		if found {
 			s.addTo(i+1, signals.SentBytes, sent[peer.name])
 			s.addTo(i+1, signals.UnsentBytes, unsent)
 		}
-		if rtt > 0 {
-			s.addTo(i+1, signals.MinRTT, rtt)
+	}
+}
+
+func (o *observer) sampleRoundTrips(s sampler, m *member) {
+	if m.answered() {
+		sampler{s.all, 0}.addTo(s.node, signals.MinRTT, m.rtt[0].Seconds())
+	}
+	for i := range o.members {
+		if rtt := o.roundTrip(s.node, i+1); rtt > 0 && s.node != i+1 {
+			s.addTo(i+1, signals.MinRTT, rtt.Seconds())
 		}
 	}
 }
@@ -211,17 +219,19 @@ func (o *observer) missing(r reading) (lines []string) {
 			}
 			continue
 		}
-		if m.first == 0 && o.last.Config.Replicas > 1 {
+		if m.first == 0 && m.pages.groupErr != errUnreplicated {
 			groupErr = cmp.Or(groupErr, m.pages.groupErr)
 		}
 		routesErr, syncs = cmp.Or(routesErr, m.pages.routesErr), syncs || o.syncs(m)
 	}
-	if len(unmonitored) > 0 {
+	// The first readings have to connect, and to learn the servers' IDs.
+	settling := time.Since(o.began) < silence && (errors.Is(r.monitorErr, errTimeout) || errors.Is(r.monitorErr, errOtherServer))
+	if len(unmonitored) > 0 && !settling {
 		lines = append(lines, fmt.Sprintf("CPU, round trips and Raft state of node %s: %v: enable http_port, and set MONITOR_AT to it",
 			strings.Join(unmonitored, ", "), cmp.Or(r.monitorErr, errors.New("no monitoring address is theirs"))))
 	}
 	if groupErr != nil {
-		lines = append(lines, fmt.Sprintf("terms and Raft indexes: %v: early 2.10 releases have no /raftz", groupErr))
+		lines = append(lines, fmt.Sprintf("terms and Raft indexes: %v", groupErr))
 	}
 	if routesErr != nil {
 		lines = append(lines, fmt.Sprintf("round trips between the servers: /routez: %v", routesErr))

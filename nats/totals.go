@@ -60,11 +60,13 @@ func (t *totals) routed(routes []route) map[string]float64 {
 	return byPeer
 }
 
-// shortest returns the least round trip to a node so far.
-func (t *totals) shortest(node int, took time.Duration) (seconds float64) {
+// shortest keeps the least round trip to a node.
+func (t *totals) shortest(node int, took time.Duration) {
 	if t.rtt == nil {
 		t.rtt = map[int]time.Duration{}
 	}
-	t.rtt[node] = min(cmp.Or(t.rtt[node], took), took)
-	return t.rtt[node].Seconds()
+	t.rtt[node] = least(t.rtt[node], took)
 }
+
+// least is min for durations that are 0 if unknown.
+func least(a, b time.Duration) time.Duration { return min(cmp.Or(a, b), cmp.Or(b, a)) }

@@ -138,10 +138,17 @@ func (a *access) busiest(ctx context.Context, addr netip.AddrPort) (_ replica, w
 		})
 		return all, err
 	}
+	// A stream is not listed while it elects a leader, as after the loss of a server.
+	end := time.Now().Add(electionWait - listTimeout)
 	before, err := list()
+	for err == nil && !complete && len(before) < maxStreams && time.Now().Before(end) && sleep(ctx, trafficWindow) {
+		before, err = list()
+	}
 	after := before
 	if err == nil && len(before) > 1 && sleep(ctx, trafficWindow) {
-		after, err = list()
+		if again, err := list(); err == nil {
+			after = again
+		}
 	}
 	if err != nil || len(after) == 0 {
 		return replica{}, "", cmp.Or(err, errors.New("the account has no stream to watch: set LOGIN to a user of the application's account, or add a light load with FOREIGN=1"))

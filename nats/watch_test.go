@@ -61,7 +61,7 @@ func TestWatch(t *testing.T) {
 	}
 	monitored := watch("-monitor-at", "8333")
 	shows(monitored, `(applied_index . 0 [1-9].*){3}`, `(cpu_s_total.*){3}`, `min_rtt_s 1 2`, `min_rtt_s 0 3`, `sent_bytes_total 2 3 [1-9]`, `leads . 0 1`, `\[\]$`)
-	shows(watch(), `(up . 0 1.*){3}`, `(lag_entries.*){3}`, `leads . 0 1`, `node 1, 2, 3 .*refused.*MONITOR_AT`)
+	shows(watch(), `(up . 0 1.*){3}`, `(lag_entries.*){3}`, `leads . 0 1`, `node 1, 2, 3: .*refused.*MONITOR_AT`)
 	leader := loadgen.Leading(monitored.Status(t.Context()))
 	if leader == nil || !strings.HasPrefix(leader.Version, "nats-server v2.") || leader.Settings["stream"] != "ORDERS" {
 		t.Fatalf("the leader is %+v", leader)
