@@ -11,6 +11,7 @@ import (
 	"hash/fnv"
 	"maps"
 	"net/netip"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -429,6 +430,8 @@ func (s *system) form(ctx context.Context, did func(string)) (string, error) {
 		case made || !errors.Is(err, errNoStream):
 		case s.existing.Load() && len(nodes) > 1 && servers[nodes[bad].Node-1].first == "":
 			err = errNobody
+		case s.existing.Load() && s.ignoresRequests(ctx):
+			err = errNobody
 		case s.existing.Load():
 			e := s.create(ctx, len(nodes), len(nodes), did)
 			if made, err = e == nil, cmp.Or(e, err); noRoom(e) {
@@ -455,6 +458,18 @@ func (s *system) form(ctx context.Context, did func(string)) (string, error) {
 		case <-time.After(50 * time.Millisecond):
 		}
 	}
+}
+
+// ignoresRequests detects a meta leader that is elected but does not serve yet. It drops
+// requests, for which create would wait until ctx ends.
+func (s *system) ignoresRequests(ctx context.Context) bool {
+	t, err := s.dial(ctx, s.addrs[0])
+	if err != nil {
+		return false // create reports it
+	}
+	defer t.close()
+	_ = t.conn.SetReadDeadline(time.Now().Add(time.Second))
+	return errors.Is(t.ask("$JS.API.INFO", nil, new(struct{})), os.ErrDeadlineExceeded)
 }
 
 // config of a stream on servers with such tags.
