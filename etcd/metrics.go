@@ -209,8 +209,7 @@ func (h histogram) longestSince(old histogram) (longest float64) {
 // Two probers each add a smoothed value every 30 s, so a window has too few and the member's
 // lifetime is used. One prober reconnects for every probe, which makes the mean and the upper half
 // too high. The lowest bucket also gets a zero every 5 s until the peer has first answered.
-// The first few values may all be from a busy moment, and count only up to a known bound.
-func (x *peer) roundTrip(bound float64) float64 {
+func (x *peer) roundTrip() float64 {
 	// Both averages start from a probe that includes a handshake, and take a minute to forget it.
 	const settledFrom = 12
 	if x == nil || len(x.probes) == 0 {
@@ -220,11 +219,10 @@ func (x *peer) roundTrip(bound float64) float64 {
 	count := x.probes.last().cumulative - zeros
 	for _, b := range x.probes[1:] {
 		if b.count > 0 && b.cumulative-zeros >= count/4 {
-			if count >= settledFrom {
-				return b.lower
-			} else if bound > 0 {
-				return min(b.lower/2, bound)
+			if count < settledFrom {
+				return b.lower / 2
 			}
+			return b.lower
 		}
 	}
 	return math.Inf(1)

@@ -65,7 +65,7 @@ func FuzzParsePage(f *testing.F) {
 			figures = append(figures, value)
 		}
 		for _, x := range p.peers {
-			figures = append(figures, x.sent, min(x.roundTrip(3), 1))
+			figures = append(figures, x.sent, min(x.roundTrip(), 1))
 		}
 		for _, x := range figures {
 			if !(x >= 0) || math.IsInf(x, 0) {
@@ -87,14 +87,13 @@ func doubling(counts ...float64) (h histogram) {
 }
 
 func TestHistogramEstimates(t *testing.T) {
-	trip := func(counts ...float64) float64 { return (&peer{probes: doubling(counts...)}).roundTrip(3) }
+	trip := func(counts ...float64) float64 { return (&peer{probes: doubling(counts...)}).roundTrip() }
 	for name, x := range map[string][2]float64{
 		"an old stall is not new":    {doubling(9, 5, 0, 1).longestSince(doubling(5, 4, 0, 1)), 1},
 		"a stall after a restart":    {doubling(2, 0, 0, 1).longestSince(doubling(5, 4, 0, 1)), 4},
 		"one prober reconnects":      {trip(0, 0, 40, 0, 0, 0, 0, 60), 2},
 		"the peer started late":      {trip(500, 0, 0, 20, 20), 4},
 		"the first probes are high":  {trip(0, 0, 0, 2), 2},
-		"they were at a busy moment": {trip(0, 0, 0, 0, 0, 0, 2), 3},
 		"the peer has never replied": {trip(9, 0, 0), math.Inf(1)},
 	} {
 		if x[0] != x[1] {

@@ -141,10 +141,9 @@ func (s *system) appendPage(samples []signals.Sample, node int) []signals.Sample
 			continue
 		}
 		add(signals.SentBytes, i+1, to.sent)
-		bound := s.pings.detour(node, i+1)
-		trip := to.roundTrip(bound)
+		trip := to.roundTrip()
 		if other.page != nil { // a busy member overestimates its own
-			trip = min(trip, other.page.peers[o.member.member].roundTrip(bound))
+			trip = min(trip, other.page.peers[o.member.member].roundTrip())
 		}
 		if !math.IsInf(trip, 1) {
 			add(signals.MinRTT, i+1, trip)

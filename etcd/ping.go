@@ -1,7 +1,6 @@
 package etcd
 
 import (
-	"cmp"
 	"context"
 	"sync"
 	"time"
@@ -17,9 +16,8 @@ const healthMethod = "/grpc.health.v1.Health/Check"
 
 // pings has connections of its own, so that they never make a status request dial.
 type pings struct {
-	mu      sync.Mutex
-	conns   map[int]*grpc.ClientConn // by node
-	fastest map[int]time.Duration
+	mu    sync.Mutex
+	conns map[int]*grpc.ClientConn // by node
 }
 
 // Ping implements observe.Pinger.
@@ -33,24 +31,8 @@ func (s *system) Ping(ctx context.Context, node int) time.Duration {
 		return 0
 	}
 	began := time.Now()
-	err = conn.Invoke(ctx, healthMethod, []byte(nil), new([]byte), grpc.ForceCodec(codec{})) // a learner's refusal is a reply too
-	took := time.Since(began)
-	if err == nil {
-		s.pings.mu.Lock()
-		defer s.pings.mu.Unlock()
-		s.pings.fastest[node] = min(took, cmp.Or(s.pings.fastest[node], took))
-	}
-	return took
-}
-
-// detour is the round trip between two nodes by way of the client, in seconds; 0 if it is unknown.
-func (p *pings) detour(a, b int) float64 {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.fastest[a] == 0 || p.fastest[b] == 0 {
-		return 0
-	}
-	return (p.fastest[a] + p.fastest[b]).Seconds()
+	_ = conn.Invoke(ctx, healthMethod, []byte(nil), new([]byte), grpc.ForceCodec(codec{})) // a learner's refusal is a reply too
+	return time.Since(began)
 }
 
 func (p *pings) to(a *access, node int) (*grpc.ClientConn, error) {
@@ -68,7 +50,7 @@ func (p *pings) to(a *access, node int) (*grpc.ClientConn, error) {
 		return nil, err
 	}
 	if p.conns == nil {
-		p.conns, p.fastest = map[int]*grpc.ClientConn{}, map[int]time.Duration{}
+		p.conns = map[int]*grpc.ClientConn{}
 	}
 	p.conns[node] = conn
 	return conn, nil
