@@ -73,9 +73,13 @@ func traffic(r *record.Run) string {
 		return text
 	}
 	// The log grew from the highest first index to the highest last one: a node that catches up is no traffic.
-	var from, to float64
+	var from, to, messages float64
 	known := false
 	for _, n := range r.Cluster.Nodes {
+		// A stream counts its messages, of which a log entry may hold many.
+		if s := find(r, signals.Writes, n.ID, 0); len(s.Values) >= 2 && find(r, signals.WriteTime, n.ID, 0).Values == nil {
+			messages, known = messages+s.last()-s.Values[0], true
+		}
 		s := find(r, signals.Committed, n.ID, 0)
 		if len(s.Values) < 2 {
 			s = find(r, signals.Applied, n.ID, 0)
@@ -87,6 +91,8 @@ func traffic(r *record.Run) string {
 	switch {
 	case !known:
 		return "traffic: unknown"
+	case messages > 0:
+		return fmt.Sprintf("traffic: %.1f messages/s", messages/r.MeasuredS)
 	case to > from:
 		return fmt.Sprintf("traffic: %.1f log entries/s", (to-from)/r.MeasuredS)
 	case r.Cluster.LeaderAfter == 0 || slices.ContainsFunc(r.Cluster.Nodes, func(n record.Node) bool { return find(r, signals.Pending, n.ID, 0).last() > 0 }):

@@ -22,6 +22,7 @@ func TestWrite(t *testing.T) {
 	}{
 		"idle":        {func(*record.Run) {}, `(?s)^etcd v1 and etcd v2, .* wrote nothing\n.* is idle.*role\n.*\ncause: none`},
 		"catching up": {func(r *record.Run) { observe(r, signals.Applied, 2, 5, 100) }, "is idle"},
+		"stream":      {func(r *record.Run) { observe(r, signals.Writes, 1, 0, 70) }, "7.0 messages/s"},
 		"stuck":       {func(r *record.Run) { observe(r, signals.Pending, 1, 9, 9) }, "nothing was committed"},
 		"no leader":   {func(r *record.Run) { r.Cluster.LeaderAfter = 0 }, "nothing was committed"},
 		"no signals":  {func(r *record.Run) { r.Observed = nil }, "traffic: unknown"},
