@@ -127,7 +127,7 @@ func TestRoundTripOfARoute(t *testing.T) {
 	for name, c := range map[string]struct{ routez, direct, relayed, want time.Duration }{
 		"the route's one ping met a busy moment":         {70 * ms, 30 * ms, 31 * ms, ms},
 		"a distant follower":                             {20 * ms, 31 * ms, 51 * ms, 20 * ms},
-		"without monitoring":                             {0, 30*ms + ms/2, 51 * ms, 21 * ms},
+		"a busy follower is not distant":                 {0, 30*ms + ms/2, 51 * ms, 0},
 		"a leader that is slow to answer is not distant": {0, 50 * ms, 51 * ms, 0},
 	} {
 		o := newObserver(new(access), stream, make([]netip.AddrPort, 2))

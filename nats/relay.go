@@ -71,28 +71,19 @@ func (o *observer) askStream(ctx context.Context) (newest *replica, err error) {
 	return newest, err
 }
 
-// promptAnswer is a time for a leader to answer that is negligible in a round trip.
-const promptAnswer = time.Millisecond
-
 // roundTrip between two nodes is 0 if unknown. /routez has one ping per 30 s, which a busy moment
-// inflates, so the relayed requests bound it. They replace it only if the leader answers promptly.
+// inflates, so the relayed requests bound it. They cannot replace it, because they include the
+// time that both servers work and wait for a CPU.
 func (o *observer) roundTrip(a, b int) time.Duration {
 	rtt := least(o.members[a-1].rtt[b], o.members[b-1].rtt[a])
-	for _, pair := range [][2]int{{a, b}, {b, a}} {
-		bound, ok := o.beyond(pair[0], pair[1])
-		if answer, known := o.beyond(pair[1], pair[1]); ok && bound > 0 && (rtt > 0 || known && answer < promptAnswer) {
-			rtt = least(rtt, bound)
-		}
-	}
-	return rtt
+	return min(rtt, least(rtt, least(o.beyond(a, b), o.beyond(b, a))))
 }
 
-// beyond returns how much longer than a ping of a node the quickest request through it took.
-func (o *observer) beyond(node, leader int) (_ time.Duration, known bool) {
+// beyond returns how much longer than a ping of a node the quickest request through it took, or 0.
+func (o *observer) beyond(node, leader int) time.Duration {
 	ping := o.members[node-1].rtt[0]
 	if ping == 0 { // also for a member without an address, which has no relay
-		return 0, false
+		return 0
 	}
-	took := o.relays[node-1].quickest[leader]
-	return took - ping, took > 0
+	return max(0, o.relays[node-1].quickest[leader]-ping)
 }
