@@ -55,7 +55,7 @@ func busyHost(v *view) []finding {
 	switch {
 	case full && (!waits.known() || waits.rate() >= 0.1):
 		nodes := where(v.nodes, func(n int) bool { return slices.Contains(h.Members, n) })
-		f = found(ServerCPU, likely*v.queue(), nodes, "the host of %s is only %s idle", named(nodes), percent(h.Idle)).
+		f = found(ServerCPU, likely*v.queue(), nodes, "the host of %s is %s busy", named(nodes), percent(1-h.Idle)).
 			because("the run uses %s of its %d cores, other processes %s, and CPU steal %s", percent(h.Run+h.Kernel), h.Cores, percent(h.Others), percent(h.Stolen))
 		if !h.Blind && h.Others+h.Stolen > h.Run {
 			f = f.fix("stop the host's other processes, or give the servers dedicated cores")

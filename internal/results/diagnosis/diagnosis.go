@@ -83,11 +83,11 @@ type rule func(*view) []finding
 
 var rules = []rule{
 	loadGenerator, serverCPU, diskThroughput, diskLatency, fullLinks, packetLoss, appendTimeout,
-	distance, declaredWindow, slowApply, interruptions, laggingReplicas, downNodes,
+	distance, declaredWindow, slowApply, interruptions, laggingReplicas, downNodes, slowReads,
 }
 
 // fallbacks rest on elimination. Each is tried only while nothing explains the clients' symptom.
-var fallbacks = []rule{longerPath, busyHost, inferredWindow, concurrency, unexplained}
+var fallbacks = []rule{longerPath, busyDevice, busyHost, inferredWindow, concurrency, unexplained}
 
 func (v *view) diagnose() *record.Diagnosis {
 	d := &record.Diagnosis{FloorUS: 1e6 * v.floor, Latency: v.latencyText(), Grew: v.grew(), Replicas: v.replicas()}

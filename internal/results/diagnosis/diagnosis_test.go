@@ -22,7 +22,7 @@ var scenarios = []struct {
 	{"group commit keeps a healthy disk busy", "none", "6 ms is normal for the observed floor of 3 ms", func(fixture) {}},
 	{"a busy host that delays nothing", "none", "", func(f fixture) { f.Hosts[0].Idle = 0.01 }},
 	{"threads that poll", "none", "", func(f fixture) { f.set(signals.CPUTime, rising(4), everyNode...) }},
-	{"a slow minority", "none", "50 ms on node 3, which does not delay", func(f fixture) { f.disks(50*ms, 3) }},
+	{"a slow minority", "none", "50 ms on node 3, without a visible effect", func(f fixture) { f.disks(50*ms, 3) }},
 	{"a slow minority beside another symptom", "unknown", "", func(f fixture) { f.disks(50*ms, 3); f.serve(1000, 60*ms) }},
 	{"a distant minority", "none", "", func(f fixture) { f.trips(ms, 80*ms, 80*ms) }},
 	{"a leader that commits without its disk", "none", "", func(f fixture) { f.disks(50*ms, 1) }},
@@ -65,6 +65,10 @@ var scenarios = []struct {
 	}},
 
 	{"distance", "round-trip", "is normal", fixture.far},
+	{"distance in an older record", "round-trip", "", func(f fixture) {
+		f.far()
+		f.Observed, f.Conditions = nil, &record.Conditions{MeasuredRTTUS: []float64{60e3, 60e3, 60e3}}
+	}},
 	{"distance does not explain this", "unknown round-trip", "is high.*62 ms", func(f fixture) { f.far(); f.serve(1000, 1); f.existing() }},
 	{"two causes", "round-trip disk-latency", "", func(f fixture) { f.far(); f.disks(10*ms, everyNode...); f.serve(1000, 80*ms) }},
 	{"a remote leader", "placement", "make node 2 the leader", func(f fixture) { f.far(); f.trips(60*ms, 60*ms, ms) }},
@@ -79,8 +83,13 @@ var scenarios = []struct {
 	}},
 	{"an undeclared window", "replication-window round-trip", "probably", func(f fixture) { f.far(); f.serve(2000, 0.5); f.closed(1000) }},
 	{"few outstanding", "concurrency round-trip", "THREADS to 260", func(f fixture) { f.far(); f.closed(65) }},
+	{"few outstanding, or a full window", "round-trip concurrency", "probably", func(f fixture) { f.far(); f.serve(2000, 128*ms); f.closed(256) }},
 	{"one client", "round-trip concurrency", "", func(f fixture) { f.far(); f.serve(15, 65*ms); f.closed(1) }},
 	{"a saturated client", "load-generator", "LANES=2", func(f fixture) { f.closed(64); f.Rig.CPUShare, f.Rig.BusiestLaneShare = 1, 1 }},
+	{"a punctual client on a full host", "unknown", "", func(f fixture) {
+		f.serve(1000, 80*ms)
+		f.Hosts = []record.HostShare{{Members: []int{0}, Cores: 2, Run: 0.05, Others: 0.95}}
+	}},
 	{"a stalled client", "load-generator", "", func(f fixture) { f.hiccup(3, 0.6); f.Rig.AwayS, f.Rig.AwayLongestS = 0.6, 0.6 }},
 
 	{"a replica falls behind", "lagging-replica", `3600 entries behind \(3.6 s\), growing by 360/s`, func(f fixture) { f.set(signals.Applied, rising(640), 3) }},
@@ -104,9 +113,29 @@ var scenarios = []struct {
 	{"a transfer", "none", "handed over", fixture.elect},
 	{"an election without a trace", "unknown", "node 1 to 2: unknown", func(f fixture) { f.elect(); f.watch() }},
 
+	{"a busy device", "disk-throughput", "3000 writes/s", func(f fixture) {
+		f.serve(1000, 1)
+		f.without(signals.Syncs, signals.SyncTime)
+		f.set(signals.DeviceBusyTime, rising(1), 1)
+		f.set(signals.DeviceWrites, rising(3000), 1)
+		f.set(signals.DeviceWriteTime, rising(60), 1)
+	}},
+	{"reads on followers", "round-trip", "reads on a follower add", func(f fixture) { f.far(); f.read(1, 65*ms); f.read(2, 130*ms) }},
+	{"only one node's reads are slow", "server-cpu", "node 3 is at its CPU limit", func(f fixture) { f.read(3, 90*ms); f.set(signals.Throttled, rising(0.8), 3) }},
+	{"only reads are slow", "unknown", "reads are slow", func(f fixture) { f.read(1, 90*ms) }},
+
+	{"servers overestimate their round trips", "none", "", func(f fixture) {
+		f.trips(13*ms, 13*ms, 13*ms)
+		for _, n := range everyNode {
+			f.signal(signals.MinRTT, 0, n, level(ms/2))
+		}
+		f.watch()
+	}},
+	{"a watch loses its leader", "unknown", "no node reports", func(f fixture) { f.watch(); f.Cluster.LeaderAfter = 0; f.set(signals.Leads, during(0, 6, 1, 0), 1) }},
 	{"a healthy watch", "none", "latency: not measured", fixture.watch},
 	{"a watch of slow syncs", "disk-latency", "", func(f fixture) { f.disks(18*ms, everyNode...); f.watch() }},
 	{"a watch of a pause", "pauses", "", func(f fixture) { f.set(signals.ReplyTime, during(4, 4, 0.5, ms), 1); f.watch() }},
+	{"one late reply", "none", "", func(f fixture) { f.set(signals.ReplyTime, during(4, 4, 0.21, ms), 1); f.watch() }},
 	{"the watcher stalls", "none", "", func(f fixture) { f.set(signals.ReplyTime, during(4, 4, 0.5, ms), everyNode...); f.watch() }},
 	{"an idle watch", "unknown", "idle", func(f fixture) { f.set(signals.Syncs, level(0), everyNode...); f.watch() }},
 	{"no sync latency", "unknown", "not observed: sync latency", func(f fixture) { f.serve(200, 51*ms); f.existing(); f.without(signals.Syncs, signals.SyncTime) }},
@@ -153,6 +182,9 @@ func checkBlind(t *testing.T, name string, r *record.Run) {
 	forged.Conditions = &record.Conditions{RTTUS: []float64{90e3}, SyncUS: []float64{70e3}, Loss: 0.1, BitsPerS: 1, ClientAt: 3}
 	forged.Script, forged.Faults = "1s pause leader for 5s", []record.Fault{{Nodes: []int{1}}}
 	forged.Cluster.Options, forged.Cluster.Topology = []string{"SYNC_LATENCY=70ms"}, "multi_az"
+	if c := r.Conditions; c != nil {
+		bare.Conditions, forged.Conditions.MeasuredRTTUS = &record.Conditions{MeasuredRTTUS: c.MeasuredRTTUS}, c.MeasuredRTTUS
+	}
 	if d := Of(r); !reflect.DeepEqual(d, Of(&bare)) || !reflect.DeepEqual(d, Of(&forged)) {
 		t.Errorf("%s: the diagnosis depends on what was requested", name)
 	}
@@ -164,7 +196,7 @@ func TestOnlyTheViewReadsTheRecord(t *testing.T) {
 		source, err := os.ReadFile(file)
 		forbidden := `record\.Run\b`
 		if file == "view.go" {
-			forbidden = `\.(Conditions|Script|Faults|Options|Verdict|Floor)\b|(LinkUse|DiskUse|BandwidthLimited)\(|(?m)^\t\S* *\*?record\.Run$`
+			forbidden = `r\.Conditions(\.[^M]|[^. ])|\.(Script|Faults|Options|Verdict|Floor)\b|(LinkUse|DiskUse|BandwidthLimited)\(|(?m)^\t\S* *\*?record\.Run$`
 		}
 		if use := regexp.MustCompile(forbidden).Find(source); err != nil || use != nil && !strings.HasSuffix(file, "_test.go") {
 			t.Errorf("%s uses %s (%v)", file, use, err)
@@ -180,7 +212,7 @@ func TestDamagedObservations(t *testing.T) {
 		f := newFixture()
 		scenarios[i%len(scenarios)].edit(f)
 		f.Cluster.Nodes = f.Cluster.Nodes[:min(3, random.IntN(10))]
-		for range 30 {
+		for j := 0; j < 30 && f.Observed != nil; j++ {
 			s := &f.Observed.Signals[random.IntN(len(f.Observed.Signals))]
 			if n := random.IntN(12); n < len(s.AtS) && i%2 == 0 {
 				s.AtS, s.Values = s.AtS[:n], s.Values[:n]

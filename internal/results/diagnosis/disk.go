@@ -21,17 +21,19 @@ func (v *view) usualSync(node int) float64 {
 	if !v.synced {
 		return 0
 	}
-	var means []float64
+	var all, steady []float64
 	for p, count := range v.of(signals.Syncs, node).steps {
-		time := v.whole(signals.SyncTime, node).gain(p)
-		if longest := v.whole(signals.SyncLongest, node).value(p.to); count >= 3 && longest >= stall && longest < time {
-			time, count = time-longest, count-1
-		}
-		if count > 0 {
-			means = append(means, time/count)
+		time, longest := v.whole(signals.SyncTime, node).gain(p), v.whole(signals.SyncLongest, node).value(p.to)
+		switch {
+		case count <= 0:
+		case longest < max(stall, 3*time/count):
+			all, steady = append(all, time/count), append(steady, time/count)
+		case longest < time:
+			all = append(all, (time-longest)/(count-1))
 		}
 	}
-	return cmp.Or(quantile(means, 0.5), v.idleSync[node])
+	// A reading with a stall may hold further ones, and one that is all stall looks steady.
+	return cmp.Or(min(cmp.Or(quantile(steady, 0.5), quantile(all, 0.5)), quantile(all, 0.5)), v.idleSync[node])
 }
 
 // baseSync is the sync time without the queueing at a disk's throughput limit, or 0 if unknown.
@@ -118,4 +120,19 @@ func diskLatency(v *view) []finding {
 		f.floor = true
 	}
 	return []finding{f}
+}
+
+// busyDevice uses the kernel's counters where the server times no syncs.
+func busyDevice(v *view) []finding {
+	wait := func(n int) float64 { return v.timePer(signals.DeviceWriteTime, signals.DeviceWrites, n) }
+	nodes := where(v.voters, func(n int) bool {
+		return !v.of(signals.Syncs, n).known() && v.of(signals.DeviceBusyTime, n).rate() >= saturated && wait(n) >= max(slowStep, 3*v.sync(n))
+	})
+	cost := v.reaches(nodes, likely*v.queue())
+	if cost == 0 || !v.slow() {
+		return nil
+	}
+	n := v.culprit(nodes)
+	return []finding{found(DiskThroughput, cost, nodes, "the disk is saturated at %.0f writes/s and %s/s on %s", v.of(signals.DeviceWrites, n).rate(), size(v.of(signals.DeviceBytes, n).rate()), named(nodes)).
+		because("node %d: a write to the device takes %s; other processes' writes are included", n, duration(wait(n)))}
 }

@@ -87,6 +87,11 @@ func (f fixture) serve(rate, latency float64) {
 	f.set(signals.Applied, rising(rate), everyNode...)
 }
 
+func (f fixture) read(node int, latency float64) {
+	d := record.Distribution{Count: 100, Percentiles: []record.Percentile{{Rank: 50, US: 1e6 * latency}}}
+	f.Readers = append(f.Readers, record.Reader{Node: node, Latency: &d})
+}
+
 // hiccup is a stall as the client sees it.
 func (f fixture) hiccup(second int, length float64) {
 	f.Series[second].MaxUS, f.Latency.MaxUS, f.Silence = 1e6*length, 1e6*length, record.Silence{AtS: float64(second), S: length}

@@ -30,7 +30,13 @@ func (v *view) derive() {
 	if !v.loaded {
 		v.rate = max(v.of(signals.Writes, v.leader).rate(), v.of(signals.Applied, v.leader).rate(), v.of(signals.Committed, v.leader).rate())
 		v.mean = v.timePer(signals.WriteTime, signals.Writes, v.leader)
-		v.p50 = v.mean
+		var means []float64
+		for p, count := range v.of(signals.Writes, v.leader).steps {
+			if count > 0 {
+				means = append(means, v.whole(signals.WriteTime, v.leader).gain(p)/count)
+			}
+		}
+		v.p50, v.p99, v.worst = quantile(means, 0.5), quantile(means, 1), quantile(means, 1)
 	}
 	trip, sync := v.quorumTrip(v.leader), max(v.baseSync(v.leader), v.quorum(v.baseSync))
 	if commit := v.quorum(v.ack); commit > 0 {
@@ -80,7 +86,17 @@ func (v *view) trip(a, b int) float64 {
 		return 0
 	}
 	there, back := v.signals[key{signals.MinRTT, a, b}].median(), v.signals[key{signals.MinRTT, b, a}].median()
-	return min(cmp.Or(there, back), cmp.Or(back, there))
+	trip := min(cmp.Or(there, back), cmp.Or(back, there))
+	if !v.existing || a == 0 || b == 0 {
+		return trip
+	}
+	// A server's own probe includes its scheduling delays. The detour through the client bounds
+	// it, unless the client's connections end on its own host, as those to a tunnel do.
+	const loopback = 200e-6
+	if toA, toB := v.trip(0, a), v.trip(0, b); min(toA, toB) > 0 && toA+toB > loopback {
+		return min(trip, 2*(toA+toB))
+	}
+	return trip
 }
 
 // clientTrip is 0 in a watch, which need not run where the cluster's clients do.
@@ -170,7 +186,7 @@ func (v *view) latencyText() string {
 	case v.p50 == 0 || v.unserved >= 1:
 		return "not measured; no write can beat " + floor
 	case !v.loaded:
-		what = "the servers' mean of " + duration(v.mean)
+		what = "the leader's usual " + duration(v.p50)
 	case v.focus != period{0, v.window}:
 		what += fmt.Sprintf(" from %.0f s to %.0f s", v.focus.from, v.focus.to)
 	case v.unserved > 0.25:

@@ -6,11 +6,14 @@ import (
 	"raftrig/internal/results/signals"
 )
 
+// shortestTrend is the window in which each third has two seconds.
+const shortestTrend = 6
+
 // grew compares the window's first and last third, if latency rose by half between them.
 func (v *view) grew() (all []string) {
 	first, last := *v, *v
 	first.focus, last.focus = period{0, v.window / 3}, period{2 * v.window / 3, v.window}
-	if was, now := first.usualLatency(), last.usualLatency(); was == 0 || now < 1.5*was+slowStep/5 {
+	if was, now := first.usualLatency(), last.usualLatency(); was == 0 || v.window < shortestTrend || now < 1.5*was+slowStep/5 {
 		return nil
 	}
 	n := v.leader

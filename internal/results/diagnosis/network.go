@@ -7,6 +7,9 @@ import (
 	"raftrig/internal/results/signals"
 )
 
+// retransmission is Linux's least timeout for a lost packet.
+const retransmission = 0.2
+
 // distance splits the round trips into what a better placement would save, and the rest.
 func distance(v *view) (all []finding) {
 	trip, client := v.quorumTrip(v.leader), v.clientTrip()
@@ -31,7 +34,7 @@ func distance(v *view) (all []finding) {
 			because("round trips from the client: %s", byNode(v.nodes, func(n int) float64 { return v.trip(0, n) })))
 	}
 	if least >= slowStep {
-		all = append(all, found(RoundTrip, least, nil, "the round trip to a quorum takes %s", duration(trip)))
+		all = append(all, v.withFollowerReads(found(RoundTrip, least, nil, "the round trip to a quorum takes %s", duration(trip))))
 	}
 	for i := range all {
 		if all[i].floor = true; trip > 0 {
@@ -109,7 +112,6 @@ func fullLinks(v *view) (all []finding) {
 
 // packetLoss finds retransmissions that delay requests without a lasting backlog.
 func packetLoss(v *view) []finding {
-	const retransmission = 0.2 // Linux's least timeout
 	nodes := where(v.followers(), func(n int) bool {
 		f, _ := v.linkLimit(v.leader, n)
 		// A late acknowledgement from a busy peer on the same network causes spurious ones.
@@ -133,7 +135,13 @@ func packetLoss(v *view) []finding {
 // appendTimeout finds appends that cannot finish within the heartbeat, in a product that then abandons them.
 func appendTimeout(v *view) []finding {
 	heartbeat, _ := time.ParseDuration(v.setting("heartbeat"))
-	transfer, commit := ratio(v.largest, v.linkRate), v.quorum(v.ack)
+	rate := v.linkRate
+	for _, n := range v.followers() {
+		if _, full := v.linkLimit(v.leader, n); full {
+			rate = max(rate, v.link(signals.SentBytes, v.leader, n).usualRate())
+		}
+	}
+	transfer, commit := ratio(v.largest, rate), v.quorum(v.ack)
 	advice := adviseAppendTimeout(v.product, timeoutAbove(2*(transfer+commit)))
 	if advice == "" || heartbeat <= 0 || v.unserved < 0.1 || transfer+commit < heartbeat.Seconds() {
 		return nil

@@ -55,7 +55,7 @@ func laggingReplicas(v *view) (all []finding) {
 			continue
 		}
 		f := found(LaggingReplica, tailWeight*max(1, behind), []int{n}, "%s", lagText(r))
-		if f.aside = true; v.slow() {
+		if f.aside = true; v.slow() && v.queue() > stall { // the clients' own trouble comes first
 			f.cost = min(f.cost, circumstantial*v.queue()/2)
 		}
 		rate := v.of(signals.Applied, n).rate()

@@ -14,7 +14,7 @@ type interruption struct {
 	cause  string
 	node   int
 	lasted float64
-	// inferred means that only a late status reply shows it.
+	// inferred means that the process itself could not be inspected.
 	inferred bool
 }
 
@@ -23,6 +23,10 @@ func (v *view) findInterruptions() (all []interruption) {
 		pauses, syncs, silences := v.pauses(n), v.longSyncs(n), v.silences(n)
 		// A sync that a pause interrupts is timed as a long one.
 		syncs = where(syncs, func(s interruption) bool { return !covered(s, pauses) && !covered(s, silences) })
+		// Status requests catch only some of a series of pauses.
+		if len(syncs) <= len(silences) {
+			syncs = where(syncs, func(s interruption) bool { s.period = period{0, v.window}; return !covered(s, silences) })
+		}
 		silences = where(silences, func(s interruption) bool { return !covered(s, pauses) })
 		others := slices.Concat(syncs, silences)
 		if upkeep := v.upkeep(n); coincide(others, upkeep) {
@@ -43,9 +47,12 @@ func covered(s interruption, by []interruption) bool {
 
 // extend appends an interruption, or joins it with the last if one of them fills its whole period.
 func extend(all []interruption, s interruption) []interruption {
-	if n := len(all) - 1; n >= 0 && all[n].to >= s.from && (s.lasted > 0.85*s.length() || all[n].lasted > max(0.85, all[n].length()-1)) {
+	if n := len(all) - 1; n >= 0 && all[n].to+stall >= s.from && (s.lasted > 0.85*s.length() || all[n].lasted > max(0.85, all[n].length()-1)) {
 		all[n].to = s.to
-		all[n].lasted = min(all[n].lasted+s.lasted, all[n].length())
+		if s.lasted < s.length()+stall { // otherwise it includes the earlier part
+			s.lasted = min(all[n].lasted+s.lasted, all[n].length())
+		}
+		all[n].lasted = max(all[n].lasted, s.lasted)
 		return all
 	}
 	return append(all, s)
@@ -72,7 +79,7 @@ func (v *view) longSyncs(node int) (all []interruption) {
 			lasted = max(lasted, min(2*lasted, time-usual*v.whole(signals.Syncs, node).gain(p)))
 		}
 		if lasted >= max(stall, 5*usual) {
-			all = append(all, interruption{period{p.from - lasted, p.to}, DiskStalls, node, lasted, false})
+			all = append(all, interruption{period{p.from - lasted, p.to}, DiskStalls, node, lasted, v.existing})
 		}
 	}
 	return all
@@ -86,7 +93,8 @@ func (v *view) silences(node int) (all []interruption) {
 		return nil
 	}
 	usual := replies.least()
-	for p := range replies.steps {
+	for _, at := range replies.at {
+		p := period{at - 1, at}
 		lasted := replies.value(p.to) - usual
 		prompt := func(n int) bool {
 			s := v.whole(signals.ReplyTime, n)
@@ -96,7 +104,7 @@ func (v *view) silences(node int) (all []interruption) {
 			all = extend(all, interruption{p, Pauses, node, lasted, true})
 		}
 	}
-	for i := range all { // a reading is dated by its request
+	for i := range all { // a reading may be dated by its request
 		all[i].to += min(1, all[i].lasted)
 	}
 	return all
@@ -184,6 +192,11 @@ func (v *view) slowest(p period) (worst float64) {
 // felt reports whether an interruption delayed clients. In a watch, any node may have some.
 func (v *view) felt(s interruption) bool {
 	if !v.loaded {
+		// One late reply may be one lost packet.
+		alike := where(v.stalls, func(o interruption) bool { return o.node == s.node && o.cause == s.cause })
+		if s.inferred && s.cause == Pauses && len(alike) == 1 {
+			return s.lasted >= retransmission+stall
+		}
 		return s.lasted >= stall
 	}
 	if v.slowest(s.period) < max(stall, s.lasted/3) {
@@ -208,6 +221,9 @@ var interruptionTexts = map[string]string{
 func (s interruption) text() string {
 	if s.inferred && s.cause == Pauses {
 		return "the process paused or was unreachable"
+	}
+	if s.inferred {
+		return "probably " + interruptionTexts[s.cause]
 	}
 	return interruptionTexts[s.cause]
 }

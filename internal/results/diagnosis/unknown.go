@@ -58,8 +58,8 @@ func unexplained(v *view) []finding {
 		f = v.unknown(tailWeight*v.worst, "some requests take up to %s", duration(v.worst))
 	case v.loaded:
 		return nil
-	case v.leader == 0:
-		f = v.unknown(stall, "no leader was seen")
+	case v.leader == 0 || v.leaderless():
+		f = v.unknown(stall, "no node reports that it leads")
 	case pending >= fewEntries && pending > v.rate*v.normal:
 		f = v.unknown(v.queue(), "%.0f proposals are waiting", pending)
 	case late > 0 && v.sync(v.leader) < stall/2:
@@ -87,7 +87,7 @@ func (v *view) healthy() finding {
 	}
 	for _, n := range v.nodes {
 		if why, ok := v.handicap(n); ok {
-			f = f.because("%s, which does not delay commits", why.Summary)
+			f = f.because("%s, without a visible effect on commits", why.Summary)
 		}
 	}
 	return f

@@ -56,6 +56,8 @@ type load struct {
 	silenceAt             float64
 	seconds               []second
 	stages                map[string]float64
+	// reads has their latency by the node that served them, and that of all under 0.
+	reads map[int]readLatency
 	// lag is the mean time by which requests were sent late, unless the servers held them back.
 	lag, away, longestAway   float64
 	clientBusy, clientAdvice string
@@ -85,8 +87,13 @@ func viewOf(r *record.Run) *view {
 			}
 		}
 	}
+	// Older records have no other round trips than those that a probe has measured.
+	var probed record.Conditions
+	if r.Observed == nil && r.Conditions != nil {
+		probed.RTTUS = r.Conditions.MeasuredRTTUS
+	}
 	for _, n := range c.All() {
-		v.addNode(c, n)
+		v.addNode(c, n, probed)
 	}
 	if e := r.Emulation; e != nil {
 		if v.linkUse = e.LinkUse; e.LinkUse > 0 && e.Seconds > 0 {
@@ -109,7 +116,7 @@ func viewOf(r *record.Run) *view {
 }
 
 // addNode uses the record's totals where a node has no signal.
-func (v *view) addNode(c record.Cluster, n record.Node) {
+func (v *view) addNode(c record.Cluster, n record.Node, probed record.Conditions) {
 	v.nodes = append(v.nodes, n.ID)
 	fill := func(k key, first, last float64) {
 		if !v.signals[k].known() {
@@ -129,7 +136,7 @@ func (v *view) addNode(c record.Cluster, n record.Node) {
 		v.idleSync[n.ID] = n.Disk.P50US / 1e6
 	}
 	for _, peer := range c.Nodes {
-		if s := c.RoundTripUS(n.ID, peer.ID) / 1e6; s > 0 {
+		if s := cmp.Or(c.RoundTripUS(n.ID, peer.ID)/1e6, probed.RTT(n.ID, peer.ID).Seconds()); s > 0 {
 			fill(key{signals.MinRTT, n.ID, peer.ID}, s, s)
 		}
 	}
@@ -165,6 +172,12 @@ func loadOf(r *record.Run) load {
 	for _, s := range r.Series {
 		if s.Phase == "measure" {
 			l.seconds = append(l.seconds, second{max(0, float64(s.Second)-k.WarmupS), float64(s.OK), s.P50US / 1e6, s.MeanUS / 1e6, s.MaxUS / 1e6})
+		}
+	}
+	l.reads = map[int]readLatency{0: readLatencyOf(r.Kinds["reads"].Latency)}
+	for _, x := range r.Readers {
+		if x.Latency != nil {
+			l.reads[x.Node] = readLatencyOf(*x.Latency)
 		}
 	}
 	if r.Stages != nil {
