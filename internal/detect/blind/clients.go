@@ -57,33 +57,44 @@ func (c *cluster) watch(ctx context.Context) error {
 		defer traffic.Process.Signal(os.Interrupt)
 		var document bytes.Buffer
 		cmd := c.remote(ctx, append(c.foreignClient("diagnose"), "-measure", window.String(), "-json-result")...)
-		cmd.Stdout, cmd.Stderr = &document, os.Stderr
-		if err := cmd.Start(); err != nil {
-			return err
-		}
-		if err := errors.Join(c.disturb(ctx, window, nil), cmd.Wait()); err != nil {
+		begin, wait := background(func() error { return c.disturb(ctx, window, nil) })
+		cmd.Stdout, cmd.Stderr = &document, io.MultiWriter(os.Stderr, &rig.Lines{Line: func(line string) {
+			if strings.Contains(line, "watching for") {
+				begin()
+			}
+		}})
+		if err := cmp.Or(cmd.Run(), wait()); err != nil {
 			return fmt.Errorf("diagnose: %w", err)
 		}
 		return record.WriteFile(filepath.Join(c.Dir, recordFile), document.Bytes())
 	})
 }
 
+// background runs f from the first call of begin, which marks the opening of a window. wait
+// fails if there was none, because nothing was planted then.
+func background(f func() error) (begin func(), wait func() error) {
+	var running sync.WaitGroup
+	err := errors.New("the client did not report the start of its window")
+	begin = sync.OnceFunc(func() { running.Go(func() { err = f() }) })
+	return begin, func() error {
+		running.Wait()
+		return err
+	}
+}
+
 // load runs a client, calls during when its warm-up has ended, and keeps its record as file.
 func (c *cluster) load(cmd *exec.Cmd, file string, during func() error) error {
-	var (
-		path   string
-		once   sync.Once
-		beside sync.WaitGroup
-		failed error
-	)
+	path := ""
+	begin, wait := background(during)
 	said := rig.Capture{Progress: func(p record.Progress) {
 		if path = cmp.Or(p.Record, path); p.Second != nil { // the warm-up is one second
-			once.Do(func() { beside.Go(func() { failed = during() }) })
+			begin()
 		}
 	}}
 	cmd.Stdout, cmd.Stderr = os.Stdout, io.MultiWriter(os.Stderr, said.Streams(nil).Stderr)
 	exit := cmd.Run() // most plants make a run INVALID
-	if beside.Wait(); path == "" {
+	failed := wait()
+	if path == "" {
 		return fmt.Errorf("the client wrote no record (%v): %s", exit, said.Message)
 	}
 	run, err := record.Read(path)

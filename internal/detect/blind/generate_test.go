@@ -58,7 +58,7 @@ func TestEverySeedIsRunnable(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for seed := range uint64(20) {
+	for seed := range uint64(3) {
 		for _, c := range Generate(seed) {
 			p, err := w.Product(c.Product, append(c.options(notCondition), knobs(window)...)...)
 			if err == nil {

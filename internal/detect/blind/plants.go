@@ -148,14 +148,13 @@ func lossyContinent(d *draft) {
 
 func lossyRegion(d *draft) { d.lossy(d.ms(15, 30), d.between(1, 3), 4<<10) }
 
-// lossy offers more than a TCP connection sustains. That is Mathis's formula, with half as much
-// again for CUBIC, and because the luckier follower forms the quorum.
+// lossy offers more than a TCP connection sustains by Mathis's formula.
 func (d *draft) lossy(rtt time.Duration, percent float64, size int) {
 	const segment = 1448
 	d.cause("tcp-window")
 	d.plant("RTT", rtt)
 	d.plant("LOSS", fmt.Sprint(percent, "%"))
-	d.overloadBytes(1.5*segment/rtt.Seconds()*math.Sqrt(1.5/(percent/100)), size)
+	d.overloadBytes(segment/rtt.Seconds()*math.Sqrt(1.5/(percent/100)), size)
 }
 
 func narrowLinks(d *draft) {
