@@ -1,8 +1,10 @@
 package emulator
 
 import (
+	"runtime"
 	"sync"
 	"time"
+	"unsafe"
 
 	"golang.org/x/sys/unix"
 
@@ -27,7 +29,9 @@ func (d *disks) count(l listener) {
 	_ = unix.IoctlSetInt(l.fd, unix.SECCOMP_IOCTL_NOTIF_SET_FLAGS, unix.SECCOMP_USER_NOTIF_FD_SYNC_WAKE_UP)
 	c, polled := &d.counters[l.node-1], []unix.PollFd{{Fd: int32(l.fd), Events: unix.POLLIN}}
 	for {
-		if _, err := unix.Poll(polled, -1); err != nil {
+		// A raw call, for the reason given in sleep. The runtime interrupts it to preempt.
+		if _, _, errno := unix.RawSyscall6(unix.SYS_PPOLL, uintptr(unsafe.Pointer(&polled[0])), 1, 0, 0, 0, 0); errno != 0 {
+			runtime.Gosched()
 			continue
 		}
 		if polled[0].Revents&unix.POLLHUP != 0 {

@@ -6,6 +6,7 @@ import (
 	"math"
 	"os"
 	"os/exec"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -94,6 +95,29 @@ func TestMonitorSeesASyncInProgress(t *testing.T) {
 		_ = dd.Process.Kill()
 		_ = dd.Wait()
 		observeUntil(t, dir, func(v map[string]float64) bool { return v[signals.SyncLongest] == 0 })
+	}
+}
+
+// The real-time threads must not wait for each other forever when they collect garbage on one core.
+func TestDiskOnOneCore(t *testing.T) {
+	short.Skip(t, "occupies a core at real-time priority")
+	runtime.LockOSThread() // the affinity ends with the test
+	var cores unix.CPUSet
+	err := unix.SchedGetaffinity(0, &cores)
+	for i := 0; cores.Count() > 1; i++ {
+		cores.Clear(i)
+	}
+	if err = errors.Join(err, unix.SchedSetaffinity(0, &cores)); err != nil {
+		t.Fatal(err)
+	}
+	dir := start(t, "DISK=gp3")
+	if err := <-emulatortest.AsNode(dir, 1, func() (err error) {
+		for i := 0; i < 3000 && err == nil; i++ { // each answer leaves garbage
+			_, err = emulator.Read(dir)
+		}
+		return err
+	}); err != nil {
+		t.Error(err)
 	}
 }
 

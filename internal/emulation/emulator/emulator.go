@@ -11,6 +11,7 @@ import (
 	"io"
 	"os"
 	"runtime"
+	"runtime/debug"
 	"strconv"
 	"time"
 	"unsafe"
@@ -61,11 +62,7 @@ type emulator struct {
 // Serve emulates until a port is gone. The calling thread must be locked and in the namespace
 // of the ports. It prints a line that starts with "ready" when frames pass.
 func Serve(c Config, stdout io.Writer) error {
-	processors := 2 // the loop keeps one for itself
-	if c.Conditions.Disk != nil {
-		processors += maxNodes // and so does each node's counter while it polls
-	}
-	runtime.GOMAXPROCS(processors)
+	configureRuntime(c.Conditions)
 	realTime := raisePriority()
 	e, err := newEmulator(c)
 	if err != nil {
@@ -136,6 +133,18 @@ func (e *emulator) sleep(polled []unix.PollFd, until instant) error {
 	return nil
 }
 
+// configureRuntime provides the processors that raw calls hold, and makes garbage collections rare.
+func configureRuntime(c record.Conditions) {
+	processors := 2 // the loop keeps one for itself
+	if c.Disk != nil {
+		processors += maxNodes // and so does each node's counter
+	}
+	runtime.GOMAXPROCS(processors)
+	debug.SetGCPercent(1000)
+	debug.SetMemoryLimit(2 * maxFrames * maxFrame)
+	runtime.GC() // so that none is in progress while the threads' priorities differ
+}
+
 // raisePriority lets all threads of this process preempt the cluster's: with real-time
 // priority where that is permitted, and otherwise with a short time slice.
 func raisePriority() (realTime bool) {
@@ -143,8 +152,9 @@ func raisePriority() (realTime bool) {
 	threads, _ := os.ReadDir("/proc/self/task")
 	for _, thread := range threads {
 		tid, _ := strconv.Atoi(thread.Name())
-		// The client's lanes have priority 1.
-		realTime = unix.SchedSetAttr(tid, &unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: unix.SCHED_FIFO, Priority: 2}, 0) == nil
+		// The client's lanes have priority 1. The runtime's sweeper spins until other threads have
+		// finished, which on one core under SCHED_FIFO they never would.
+		realTime = unix.SchedSetAttr(tid, &unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: unix.SCHED_RR, Priority: 2}, 0) == nil
 		if attr, err := unix.SchedGetAttr(tid, 0); !realTime && err == nil {
 			attr.Runtime = uint64(100 * time.Microsecond)
 			_ = unix.SchedSetAttr(tid, attr, 0) // kernels before 6.12 ignore it
