@@ -10,8 +10,9 @@ import (
 
 const (
 	// pingEvery is prime, like pauseEvery.
-	pingEvery   = 173 * time.Millisecond
-	pingTimeout = 5 * time.Second
+	pingEvery = 173 * time.Millisecond
+	// pingTimeout is the longest pause that is measured. It must exceed any election timeout.
+	pingTimeout = time.Minute
 )
 
 // Pinger is a loadgen.System with a cheap request that needs neither the disk nor a quorum.
