@@ -19,7 +19,7 @@ import (
 	"raftrig/record"
 )
 
-// An existing cluster is reached through its client ports alone: its monitoring port may
+// An existing cluster needs only its client ports: its monitoring port may
 // be closed, so the status comes from the JetStream API.
 
 // endpointTimeout bounds the wait for one server.
