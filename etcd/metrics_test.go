@@ -13,6 +13,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"raftrig/internal/results/signals"
 )
@@ -174,6 +175,30 @@ func TestLatePage(t *testing.T) {
 	close(release)
 	if p, err := s.metrics(t.Context(), 1, 0xa1, reuse{age: scrapeTimeout}); err != nil || p.member != 0xa1 || requests.Load() != 1 {
 		t.Errorf("%+v after %d requests: %v", p, requests.Load(), err)
+	}
+}
+
+func TestBenchmarksAreScrapedRarely(t *testing.T) {
+	for name, x := range map[string]struct {
+		ctx             context.Context
+		term            uint64
+		syncS           float64
+		existing, reads bool
+	}{
+		"steady":    {ctx: t.Context()},
+		"election":  {ctx: t.Context(), term: 1, reads: true},
+		"slow disk": {ctx: t.Context(), syncS: 0.01, reads: true},
+		"existing":  {ctx: t.Context(), existing: true, reads: true},
+		"closing":   {ctx: signals.Closing(t.Context()), reads: true},
+		"watch":     {ctx: signals.Passive(t.Context()), reads: true},
+	} {
+		s := scraping(t, serving(samplePage))
+		s.discovered = x.existing
+		s.observed = []observation{{scraped: time.Now(), page: &page{values: map[string]float64{signals.Syncs: 1, signals.SyncTime: x.syncS}}}}
+		s.observePage(x.ctx, 1, member{header: header{member: 0xa1, term: x.term}})
+		if s.Close(); s.scrapers[0].ended.IsZero() == x.reads {
+			t.Errorf("%s: scraped is %v", name, !x.reads)
+		}
 	}
 }
 

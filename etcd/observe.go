@@ -12,15 +12,15 @@ import (
 
 	"raftrig/internal/results/signals"
 	"raftrig/loadgen"
-	"raftrig/record"
 )
 
 const (
 	// pageWait is how long a reading waits for a metrics page. The next one takes a slower page.
 	pageWait = 300 * time.Millisecond
-	// A page costs its server milliseconds, which would show in the p99 of a cluster that never
-	// syncs. raftrig's own are then scraped only this often, and when the term changes.
-	unsyncedEvery = 10 * time.Second
+	// A page costs its server milliseconds, which would show in a benchmark's p99. Unless its syncs
+	// take slowSync, raftrig's own cluster is scraped only this often, and when the term changes.
+	benchmarkEvery = 10 * time.Second
+	slowSync       = 2 * time.Millisecond
 )
 
 // observation is what Observe knows of a node.
@@ -73,7 +73,8 @@ func (s *system) Observe(ctx context.Context) (samples []signals.Sample, missing
 // observePage reads a node's metrics if they are due. m is its current status.
 func (s *system) observePage(ctx context.Context, node int, m member) {
 	o, r := &s.observed[node-1], reuse{age: 100 * time.Millisecond, times: 2}
-	closing, durable := signals.IsClosing(ctx), s.knownAs(m.member).status.Durable
+	closing := signals.IsClosing(ctx)
+	benchmark := !s.discovered && !signals.IsPassive(ctx) && !s.knownAs(m.member).status.Foreign
 	bounded, cancel := context.WithTimeout(ctx, pageWait)
 	defer cancel()
 	switch {
@@ -81,7 +82,7 @@ func (s *system) observePage(ctx context.Context, node int, m member) {
 		r = reuse{}
 		bounded, cancel = halfOf(ctx)
 		defer cancel()
-	case durable != "" && durable != record.Synced && m.term == o.member.term && time.Since(o.scraped) < unsyncedEvery:
+	case benchmark && m.term == o.member.term && time.Since(o.scraped) < benchmarkEvery && !o.page.syncsSlowly():
 		return
 	}
 	switch p, err := s.metrics(bounded, node, m.member, r); {
@@ -90,6 +91,10 @@ func (s *system) observePage(ctx context.Context, node int, m member) {
 	case !errors.Is(err, errPending) || closing && o.previous == nil:
 		o.failed, o.err = true, cmp.Or(o.err, err)
 	}
+}
+
+func (p *page) syncsSlowly() bool {
+	return p.values[signals.SyncTime] > p.values[signals.Syncs]*slowSync.Seconds()
 }
 
 func (s *system) appendStatus(samples []signals.Sample, n loadgen.NodeStatus) []signals.Sample {

@@ -1,7 +1,9 @@
 package etcd
 
 import (
+	"cmp"
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -27,9 +29,25 @@ type site struct {
 	transport *http.Transport
 }
 
-func (s *system) newSite(url string) site {
+// newSite uses TLS if the URL does. name replaces the URL's host in the check of its certificate.
+func (s *system) newSite(url, name string) site {
+	tcp := &net.Dialer{Timeout: scrapeTimeout}
+	dial := tcp.DialContext
+	if strings.HasPrefix(url, "https:") {
+		config := cmp.Or(s.secure.Clone(), new(tls.Config))
+		config.ServerName = name
+		dial = (&tls.Dialer{NetDialer: tcp, Config: config}).DialContext
+	}
+	connect := func(ctx context.Context, network, addr string) (net.Conn, error) {
+		conn, err := dial(ctx, network, addr)
+		if err != nil {
+			return nil, err
+		}
+		asked := make(chan struct{})
+		return &requestFirst{conn, asked, sync.OnceFunc(func() { close(asked) })}, nil
+	}
 	return site{url, &http.Transport{
-		TLSClientConfig: s.secure.Clone(), TLSHandshakeTimeout: scrapeTimeout, IdleConnTimeout: 3 * time.Second, MaxResponseHeaderBytes: 16 << 10,
+		DialContext: connect, DialTLSContext: connect, IdleConnTimeout: 3 * time.Second, MaxResponseHeaderBytes: 16 << 10,
 		DisableCompression: !s.discovered, // it costs CPU, but an existing cluster may be far away
 	}}
 }
@@ -37,11 +55,32 @@ func (s *system) newSite(url string) site {
 // clientSite is a node's client port.
 func (s *system) clientSite(node int) site {
 	if s.secure == nil {
-		return s.newSite("http://" + s.addrs[node-1].String())
+		return s.newSite("http://"+s.addrs[node-1].String(), "")
 	}
-	x := s.newSite("https://" + s.addrs[node-1].String())
-	x.transport.TLSClientConfig.ServerName = s.hosts[node-1]
-	return x
+	return s.newSite("https://"+s.addrs[node-1].String(), s.hosts[node-1])
+}
+
+// requestFirst reads nothing before its first write. A port that serves only gRPC speaks first,
+// which net/http would log to the standard error.
+type requestFirst struct {
+	net.Conn
+	asked   chan struct{}
+	release func()
+}
+
+func (c *requestFirst) Read(b []byte) (int, error) {
+	<-c.asked
+	return c.Conn.Read(b)
+}
+
+func (c *requestFirst) Write(b []byte) (int, error) {
+	c.release()
+	return c.Conn.Write(b)
+}
+
+func (c *requestFirst) Close() error {
+	c.release()
+	return c.Conn.Close()
 }
 
 // get passes at most maxPage bytes to read. It follows no redirect, and sends no login.
@@ -157,7 +196,7 @@ func (x *scraper) close() {
 func (s *system) scrapeAt(urls []string) {
 	add := func(x site) { s.scrapers = append(s.scrapers, &scraper{site: x, buffer: make([]byte, maxLine)}) }
 	for _, url := range urls {
-		add(s.newSite(url))
+		add(s.newSite(url, ""))
 	}
 	if s.elsewhere = urls != nil; !s.elsewhere {
 		for i := range s.addrs {
