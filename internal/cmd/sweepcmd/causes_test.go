@@ -90,3 +90,21 @@ func TestCeilingRefutesItsRunsCause(t *testing.T) {
 		l.sweep("survey -products slow -only ceiling --").expect(0, "^slow, ceiling: cause: unknown", "!fix ")
 	}
 }
+
+func TestWriteAmplificationIsShown(t *testing.T) {
+	l := newLab(t)
+	const line = "survey -products slow -rate 500 -only moderate -format %s --"
+	l.sweep(fmt.Sprintf(line, "text")).expect(0, "!B/B")
+	var last *record.Run
+	l.edit = func(_ study.Job, run *record.Run) {
+		disk := record.NodeSyncs{Count: 100, Bytes: 7 * 64 * run.Measured.OK}
+		run.Conditions = &record.Conditions{SyncUS: []float64{100}, Disk: &record.DiskLimits{IOPS: 3000}}
+		run.Cluster.Durable, run.Emulation, last = record.Synced, &record.Emulation{Syncs: []record.NodeSyncs{disk, disk}}, run
+	}
+	l.sweep(fmt.Sprintf(line, "text")).expect(0, `disk B/B\nslow .* 7$`)
+	l.sweep(fmt.Sprintf(line, "json")).expect(0, `"write_amplification": 7,`)
+	l.page().expect(0, "disk bytes per byte written 7.0")
+	var summary strings.Builder
+	err := runreport.Summary(&summary, last)
+	l.text(summary.String(), err).expect(0, "7.0 disk bytes per byte written")
+}
