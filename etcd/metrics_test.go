@@ -8,8 +8,10 @@ import (
 	"io"
 	"maps"
 	"math"
+	"net"
 	"net/http"
 	"net/http/httptest"
+	"net/netip"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -214,5 +216,21 @@ func TestUnknownNameIsAMemberDown(t *testing.T) {
 	samples, missing := s.Observe(t.Context())
 	if len(samples) != 2 || samples[1] != (signals.Sample{Name: signals.Up, Node: 2}) || !strings.Contains(missing[1], "no..name") || s.Ping(t.Context(), 1) != 0 {
 		t.Error(samples, missing)
+	}
+}
+
+// The kernel accepts a connection for a paused process.
+func TestPingOfAPausedNode(t *testing.T) {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer listener.Close()
+	s := &system{access: access{addrs: []netip.AddrPort{listener.Addr().(*net.TCPAddr).AddrPort()}}}
+	defer s.Close()
+	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+	defer cancel()
+	if s.Ping(ctx, 1) == 0 {
+		t.Error("the wait was not reported")
 	}
 }

@@ -26,13 +26,22 @@ func (s *system) Ping(ctx context.Context, node int) time.Duration {
 	if err != nil {
 		return 0
 	}
-	if conn.GetState() != connectivity.Ready {
-		conn.Connect()
+	ping := func() time.Duration {
+		began := time.Now()
+		_ = conn.Invoke(ctx, healthMethod, []byte(nil), new([]byte), grpc.ForceCodec(codec{})) // a learner's refusal is a reply too
+		return time.Since(began)
+	}
+	connected := conn.GetState() == connectivity.Ready
+	took := ping()
+	if connected {
+		return took
+	}
+	// A node may be paused already. A second request shows how much of the wait distance explains.
+	const handshakeTrips, late = 5, 300 * time.Millisecond
+	if took -= handshakeTrips * ping(); took < late {
 		return 0
 	}
-	began := time.Now()
-	_ = conn.Invoke(ctx, healthMethod, []byte(nil), new([]byte), grpc.ForceCodec(codec{})) // a learner's refusal is a reply too
-	return time.Since(began)
+	return took
 }
 
 func (p *pings) to(a *access, node int) (*grpc.ClientConn, error) {
