@@ -1,6 +1,10 @@
 package option
 
-import "strings"
+import (
+	"strings"
+
+	"raftrig/internal/catalog"
+)
 
 // Guide is how the help of a command begins.
 type Guide struct {
@@ -11,6 +15,14 @@ type Guide struct {
 }
 
 func guide(main string, examples ...string) Guide { return Guide{examples, strings.Fields(main)} }
+
+// existingExamples has a command line for each product that can be an existing cluster.
+func existingExamples(command string) (examples []string) {
+	for _, product := range catalog.Taking("ENDPOINTS") {
+		examples = append(examples, product+" "+command+" --endpoints 10.0.0.1")
+	}
+	return examples
+}
 
 // Guides are by command; the empty name is that of raftrig's own help.
 var Guides = map[string]Guide{
@@ -36,7 +48,7 @@ var Guides = map[string]Guide{
 	"client": guide("MODE RATE THREADS MEASURE SIZE SLO",
 		"PRODUCT client --threads 100", "PRODUCT client --mode open --rate 20k --slo 'p99<5ms'"),
 	"diagnose": guide("ENDPOINTS MEASURE FOREIGN MONITOR_AT FORMAT",
-		"etcd diagnose --endpoints 10.0.0.1:2379", "nats diagnose --endpoints 10.0.0.1:4222", "PRODUCT diagnose", "PRODUCT diagnose --measure 10s --foreign"),
+		append(existingExamples("diagnose"), "PRODUCT diagnose", "PRODUCT diagnose --measure 10s --foreign")...),
 	"sweep":           guide("RATES REPEATS NAME", "PRODUCT up sweep stop --rates 10k,25k,50k"),
 	"edge":            guide("START MAX_RATE WINDOW", "PRODUCT up edge stop --start 10k"),
 	"ab":              guide("A B PAIRS FORMAT", "PRODUCT ab --b ../my-raft --pairs 16"),

@@ -57,7 +57,7 @@ func title(r *record.Run) string {
 		text += ", stream " + stream
 	}
 	if text += fmt.Sprintf(", watched for %.1f s", r.MeasuredS); r.Knobs.Mode == "" {
-		text += "; raftrig wrote nothing"
+		text += " and wrote nothing"
 	}
 	return text
 }
