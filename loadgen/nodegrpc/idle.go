@@ -2,6 +2,7 @@ package nodegrpc
 
 import (
 	"net/netip"
+	"slices"
 	"sync"
 	"time"
 
@@ -11,8 +12,8 @@ import (
 // idleFor is how long a connection waits for the next poll, which may come once per second.
 const idleFor = 1500 * time.Millisecond
 
-// idle keeps one connection per node between polls. A new connection leaves 50 kB of garbage.
-var idle = pool{conns: map[peer]*connection{}}
+// idle keeps a connection for each of a node's simultaneous polls. A new one leaves 50 kB of garbage.
+var idle = pool{conns: map[peer][]*connection{}}
 
 type peer struct {
 	addr   netip.AddrPort
@@ -21,32 +22,37 @@ type peer struct {
 
 type pool struct {
 	mu    sync.Mutex
-	conns map[peer]*connection
+	conns map[peer][]*connection
 }
 
-// take returns nil if there is no connection, or the node has closed it.
+// take returns the connection that has waited longest, so that all stay in use, or nil. It skips
+// those that the node has closed.
 func (p *pool) take(to peer) *connection {
-	p.mu.Lock()
-	c := p.conns[to]
-	delete(p.conns, to)
-	p.mu.Unlock()
-	if c == nil || !c.expiry.Stop() { // the timer closes it
-		return nil
-	}
-	if c.GetState() != connectivity.Ready {
+	for c := p.next(to); c != nil; c = p.next(to) {
+		if !c.expiry.Stop() { // the timer closes it
+			continue
+		}
+		if c.GetState() == connectivity.Ready {
+			return c
+		}
 		c.close()
-		return nil
+	}
+	return nil
+}
+
+func (p *pool) next(to peer) (c *connection) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if waiting := p.conns[to]; len(waiting) > 0 {
+		c = waiting[0]
+		p.conns[to] = slices.Delete(waiting, 0, 1)
 	}
 	return c
 }
 
-// put replaces the node's connection.
 func (p *pool) put(to peer, c *connection) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if old := p.conns[to]; old != nil {
-		old.expiry.Reset(0)
-	}
 	c.expiry = time.AfterFunc(idleFor, c.close)
-	p.conns[to] = c
+	p.conns[to] = append(p.conns[to], c)
 }

@@ -80,3 +80,23 @@ func TestPollsFollowARestart(t *testing.T) {
 		t.Errorf("a restarted node: %v", err)
 	}
 }
+
+// A run asks for a node's status and for its signals at the same instant.
+func TestSimultaneousPollsKeepTheirConnections(t *testing.T) {
+	addr, _ := serve(t, "127.0.0.1:0")
+	polling, used := loadgen.Polling(t.Context()), map[*grpc.ClientConn]bool{}
+	const rounds = 20
+	for range rounds {
+		if err := Call(polling, addr, nil, func(outer *grpc.ClientConn) error {
+			inner, innerErr := check(polling, addr, "")
+			used[outer], used[inner] = true, true
+			_, err := grpc_health_v1.NewHealthClient(outer).Check(polling, new(grpc_health_v1.HealthCheckRequest))
+			return errors.Join(innerErr, err)
+		}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if len(used) > rounds/2 { // a stalled host may let some expire
+		t.Errorf("%d rounds of two polls used %d connections", rounds, len(used))
+	}
+}
