@@ -6,6 +6,7 @@ package observe
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"sync"
 	"time"
@@ -71,7 +72,7 @@ func (w *Watch) follow(ctx context.Context, source signals.Source, f *feed) {
 		began := time.Now()
 		bounded, cancel := context.WithDeadline(ctx, deadline)
 		defer cancel()
-		samples, missing := source.Observe(bounded)
+		samples, missing := guarded(bounded, source)
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		switch atS := began.Sub(w.opens).Seconds(); {
@@ -98,6 +99,16 @@ func (w *Watch) follow(ctx context.Context, source signals.Source, f *feed) {
 	if deadline := w.closes.Add(edgeTimeout); time.Until(deadline) > period/2 {
 		read(signals.Closing(ctx), deadline)
 	}
+}
+
+// guarded keeps a source that panics from ending the measurement.
+func guarded(ctx context.Context, source signals.Source) (samples []signals.Sample, missing []string) {
+	defer func() {
+		if p := recover(); p != nil {
+			missing = []string{fmt.Sprintf("some signals: their source failed (%v); report this bug in raftrig", p)}
+		}
+	}()
+	return source.Observe(ctx)
 }
 
 // sleep reports whether the window has not closed by a time.

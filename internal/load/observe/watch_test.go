@@ -229,3 +229,12 @@ func TestProbedRoundTripsFillOnlyGaps(t *testing.T) {
 		t.Errorf("%+v", run.Observed.Signals)
 	}
 }
+
+func TestASourceThatPanicsIsReported(t *testing.T) {
+	broken := Func(func(context.Context) ([]signals.Sample, []string) { panic("a bug") })
+	o := watchFor(t, 0, fourReadings, broken, scripted{signals.Term: {1, 1, 2, 2}})
+	want(t, "the other source", find(o, signals.Term, 1, 0).Values, 1, 1, 2, 2)
+	if len(o.Missing) != 1 {
+		t.Errorf("missing: %q", o.Missing)
+	}
+}
