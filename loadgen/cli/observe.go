@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"raftrig/internal/load/observe"
-	"raftrig/internal/results/diagnosis"
 	"raftrig/internal/results/explain"
 	"raftrig/internal/results/signals"
 	"raftrig/loadgen"
@@ -70,8 +69,7 @@ func (o *observation) finish(run *record.Run, window report.Window) {
 
 // addDiagnosis completes a run that has its verdict.
 func addDiagnosis(run *record.Run) {
-	run.Diagnosis = diagnosis.Of(run)
-	run.Verdict.Reasons = explain.Reasons(run)
+	run.Diagnosis = explain.Run(run)
 	run.Verdict.Notes = append(run.Verdict.Notes, lagNotes(run)...)
 }
 

@@ -4,11 +4,9 @@ import (
 	"fmt"
 	"io"
 	"math"
-	"slices"
 	"strings"
 
 	"raftrig/internal/results"
-	"raftrig/internal/results/explain"
 	"raftrig/record"
 )
 
@@ -179,7 +177,6 @@ func limit(w io.Writer, r *record.Run) {
 		fmt.Fprintf(w, "  limited by the client: the product sustains at least %s req/s\n", perSecond(r.Throughput()))
 	case limit == results.ByHost:
 		fmt.Fprintf(w, "  limited by the host's CPU: the product sustains at least %s req/s\n", perSecond(r.Throughput()))
-	case slices.Contains([]string{"load-generator", "server-cpu"}, explain.Cause(r).Name): // a thread or a quota can be the limit on an idle host
 	case r.Knobs.Mode == "closed":
 		fmt.Fprintln(w, "  limited by the product at this number of outstanding requests: the host had CPU to spare")
 	default:

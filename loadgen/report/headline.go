@@ -7,12 +7,11 @@ import (
 	"slices"
 	"strings"
 
-	"raftrig/internal/results/explain"
 	"raftrig/record"
 )
 
-// headline prints the result in one line, and a second one if the system was overloaded. It
-// must not begin with "verdict:", which scripts expect to find once.
+// headline prints the result in one line. It must not begin with "verdict:", which scripts
+// expect to find once.
 func headline(w io.Writer, r *record.Run) {
 	fmt.Fprintf(w, "%s: %s req/s", r.Product, perSecond(r.Throughput()))
 	for _, rank := range []float64{50, 99} {
@@ -41,6 +40,10 @@ func headline(w io.Writer, r *record.Run) {
 		fmt.Fprintf(w, "   SLO %s", o.Word())
 	}
 	fmt.Fprintln(w)
+}
+
+// overload suggests a rate that the system can sustain.
+func overload(w io.Writer, r *record.Run) {
 	if capacity := r.Throughput(); overloaded(r) && capacity >= 2 {
 		// 80% of it, rounded down to two digits, leaves room for the queue to drain.
 		unit := max(1, math.Pow(10, math.Floor(math.Log10(0.8*capacity))-1))
@@ -63,7 +66,7 @@ func reasonCodes(v record.Verdict) (codes []string) {
 // cannot be inferred from those.
 func overloaded(r *record.Run) bool {
 	codes := reasonCodes(r.Verdict)
-	if r.Knobs.Mode != "open" || !r.Steady() || !slices.ContainsFunc(codes, record.ByLoad) || explain.BelowCapacity(explain.Cause(r)) {
+	if r.Knobs.Mode != "open" || !r.Steady() || !slices.ContainsFunc(codes, record.ByLoad) {
 		return false
 	}
 	seconds, behind := 0, 0

@@ -9,14 +9,15 @@ import (
 	"io"
 	"strings"
 
+	"raftrig/internal/results/explain"
 	"raftrig/record"
 )
 
 // Summary of a run, at most 100 columns wide. The result comes first, the verdict's reasons last.
 func Summary(out io.Writer, r *record.Run) error {
-	r = diagnosed(r)
 	w := new(bytes.Buffer)
 	headline(w, r)
+	overload(w, r)
 	knee(w, r)
 	spikes(w, r)
 	fmt.Fprintln(w)
@@ -39,7 +40,7 @@ func Summary(out io.Writer, r *record.Run) error {
 	objective(w, r.Objective())
 	safety(w, r, true)
 	fmt.Fprintln(w)
-	causes(w, r.Diagnosis, false)
+	causes(w, explain.Run(r), false)
 	fmt.Fprintln(w)
 	verdict(w, r.Verdict)
 	_, err := io.WriteString(out, wrap(w.String()))

@@ -15,12 +15,11 @@ import (
 // ShortSummary is what a run ends with on a terminal: its result, cause, safety and verdict. It
 // omits measurements, but nothing that qualifies the result. The screen wraps its lines.
 func ShortSummary(out io.Writer, r *record.Run) error {
-	r = diagnosed(r)
-	if c := explain.Cause(r); explain.Found(c) && c.Advice != "" {
-		r.Verdict.Reasons = explain.WithoutLoadAdvice(r.Verdict.Reasons)
-	}
-	w := new(strings.Builder)
+	w, d := new(strings.Builder), explain.Run(r)
 	headline(w, r)
+	if !belowCapacity(d.Causes[0]) {
+		overload(w, r)
+	}
 	knee(w, r)
 	spikes(w, r)
 	shortSettings(w, r)
@@ -37,9 +36,9 @@ func ShortSummary(out io.Writer, r *record.Run) error {
 		compilation(w, r)
 	}
 	objective(w, r.Objective())
-	causes(w, r.Diagnosis, true)
+	causes(w, d, true)
 	shortSafety(w, r)
-	verdict(w, r.Verdict)
+	verdict(w, withoutLoadAdvice(r.Verdict, d.Causes[0]))
 	fmt.Fprintln(w, "full summary: add DETAILS=1, or give the record to raftrig record show")
 	_, err := io.WriteString(out, leadWithFailover(w.String(), r))
 	return err

@@ -61,18 +61,19 @@ func TestShortSummaryHidesNoWarning(t *testing.T) {
 	}
 }
 
-// A pipe keeps the advice to lower the rate only where the system was at its capacity.
+// Only the short summary omits advice that the cause contradicts. A pipe keeps its lines.
 func TestAdviceFollowsTheCause(t *testing.T) {
-	for name, c := range map[string]struct{ piped, shown string }{"unknown": {"", ""}, "tcp-window": {"", "!"}, "concurrency": {"!", "!"}, "pauses": {"!", "!"}} {
+	for name, c := range map[string]struct{ capacity, advice string }{"unknown": {"", ""}, "tcp-window": {"", "!"}, "concurrency": {"!", "!"}, "pauses": {"!", "!"}} {
 		r := runWithCause(name)
 		r.Series = []record.Second{{Phase: "measure", Offered: 1000, OK: 800}}
 		r.Verdict = record.Verdict{Reasons: []record.Reason{{Code: "overload", Text: "the queue grew: lower RATE"}}}
-		expect(t, ShortSummary, r, "the queue grew", c.shown+"lower RATE", c.piped+"^overloaded: ")
-		expect(t, Summary, r, "the queue grew", c.piped+"lower RATE", c.piped+"^overloaded: ")
+		expect(t, ShortSummary, r, "the queue grew", c.advice+"lower RATE", c.capacity+"^overloaded: ")
+		expect(t, Summary, r, "the queue grew", "lower RATE", "^overloaded: ")
 	}
 	r := runWithCause("server-cpu")
 	r.Knobs.Mode, r.Hosts = "closed", []record.HostShare{{Cores: 8, Idle: 0.8}}
-	expect(t, Summary, r, "!CPU to spare")
+	expect(t, ShortSummary, r, "!CPU to spare")
+	expect(t, Summary, r, "CPU to spare")
 }
 
 func TestDiagnosisAddsNoRow(t *testing.T) {

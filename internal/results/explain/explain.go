@@ -4,6 +4,7 @@ package explain
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -18,14 +19,27 @@ func Run(r *record.Run) *record.Diagnosis {
 	if d := r.Diagnosis; d != nil && len(d.Causes) > 0 {
 		return d
 	}
-	return diagnosis.Of(r)
+	return guarded(diagnosis.Of, r)
+}
+
+// guarded keeps a rule that panics, or a figure that JSON cannot hold, from losing the record.
+func guarded(diagnose func(*record.Run) *record.Diagnosis, r *record.Run) (d *record.Diagnosis) {
+	defer func() {
+		failure := recover()
+		if failure == nil {
+			_, failure = json.Marshal(d)
+		}
+		if failure != nil {
+			d = &record.Diagnosis{Causes: []record.Cause{{
+				Name: diagnosis.Unknown, Summary: fmt.Sprint("the diagnosis failed: ", failure), Advice: "report this bug in raftrig, with the record",
+			}}}
+		}
+	}()
+	return diagnose(r)
 }
 
 // Cause returns a run's most important cause.
 func Cause(r *record.Run) record.Cause { return Run(r).Causes[0] }
-
-// Found reports whether a cause names anything.
-func Found(c record.Cause) bool { return c.Name != "none" && c.Name != "unknown" }
 
 // Repeats describes each first cause among the runs that count, the commonest first, with the
 // measurements of its latest run. If no run counts, all do.
