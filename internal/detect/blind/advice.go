@@ -34,8 +34,8 @@ var remedies = map[string]remedy{
 	"placement": {"LEADER", func(c *Case, _ record.Diagnosis) {
 		c.Leader, _ = strconv.Atoi(c.Options["CLIENT_AT"])
 	}, "p50 over 20 ms", exceeds(50, 20*time.Millisecond)},
-	"replication-window": {"-max-append and -max-rpcs-in-flight", func(c *Case, _ record.Diagnosis) {
-		c.Options["SERVER_FLAGS"] = "-max-append 256 -max-rpcs-in-flight 8"
+	"replication-window": {"-max-append", func(c *Case, _ record.Diagnosis) {
+		c.Options["SERVER_FLAGS"] = "-max-append 256"
 	}, shortfall, fallsShort},
 	"concurrency": {"MAX_INFLIGHT", raise("MAX_INFLIGHT"), shortfall, fallsShort},
 	"snapshots":   {"SNAPSHOT_EVERY", raise("SNAPSHOT_EVERY"), "p99 over 100 ms", exceeds(99, 100*time.Millisecond)},
