@@ -189,6 +189,7 @@ func TestBenchmarksAreScrapedRarely(t *testing.T) {
 	}{
 		"steady":    {ctx: t.Context()},
 		"election":  {ctx: t.Context(), term: 1, reads: true},
+		"preset":    {ctx: t.Context(), syncS: 0.0025},
 		"slow disk": {ctx: t.Context(), syncS: 0.01, reads: true},
 		"existing":  {ctx: t.Context(), existing: true, reads: true},
 		"closing":   {ctx: signals.Closing(t.Context()), reads: true},

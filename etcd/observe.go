@@ -20,7 +20,7 @@ const (
 	// A page costs its server milliseconds, which would show in a benchmark's p99. Unless its syncs
 	// take slowSync, raftrig's own cluster is scraped only this often, and when the term changes.
 	benchmarkEvery = 10 * time.Second
-	slowSync       = 2 * time.Millisecond
+	slowSync       = 5 * time.Millisecond // where they become a cause, and above those of CONDITIONS
 )
 
 // observation is what Observe knows of a node.
@@ -88,7 +88,7 @@ func (s *system) observePage(ctx context.Context, node int, m member) {
 	switch p, err := s.metrics(bounded, node, m.member, r); {
 	case err == nil && p != o.page:
 		o.page, o.previous, o.scraped, o.fresh = p, o.page, time.Now(), true
-	case !errors.Is(err, errPending) || closing && o.previous == nil:
+	case err != nil && (!errors.Is(err, errPending) || closing && o.previous == nil):
 		o.failed, o.err = true, cmp.Or(o.err, err)
 	}
 }
