@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"raftrig/internal/results"
+	"raftrig/internal/results/diagnosis"
 	"raftrig/internal/results/explain"
 	"raftrig/record"
 )
@@ -17,7 +18,7 @@ import (
 func ShortSummary(out io.Writer, r *record.Run) error {
 	w, d := new(strings.Builder), explain.Run(r)
 	headline(w, r)
-	if !belowCapacity(d.Causes[0]) {
+	if !explain.BelowCapacity(d.Causes[0]) {
 		overload(w, r)
 	}
 	knee(w, r)
@@ -38,7 +39,11 @@ func ShortSummary(out io.Writer, r *record.Run) error {
 	objective(w, r.Objective())
 	causes(w, d, true)
 	shortSafety(w, r)
-	verdict(w, withoutLoadAdvice(r.Verdict, d.Causes[0]))
+	v := r.Verdict
+	if c := d.Causes[0]; c.Name != diagnosis.Unknown && c.Advice != "" {
+		v.Reasons = explain.WithoutLoadAdvice(v.Reasons)
+	}
+	verdict(w, v)
 	fmt.Fprintln(w, "full summary: add DETAILS=1, or give the record to raftrig record show")
 	_, err := io.WriteString(out, leadWithFailover(w.String(), r))
 	return err

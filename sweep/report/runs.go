@@ -15,6 +15,7 @@ import (
 
 	"raftrig/internal/catalog"
 	"raftrig/internal/results"
+	"raftrig/internal/results/explain"
 	"raftrig/internal/results/rank"
 	"raftrig/internal/results/swept"
 	"raftrig/record"
@@ -160,7 +161,7 @@ func apart(r *run) string {
 	}
 	if v := r.Rec.Verdict; !v.Valid && len(r.objections()) > 0 {
 		var texts []string
-		for _, reason := range v.Reasons {
+		for _, reason := range explain.Reasons(r.Rec) {
 			texts = append(texts, reason.Text)
 		}
 		return "INVALID: " + cmp.Or(strings.Join(texts, "; "), "no reason is given")

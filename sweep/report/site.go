@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"raftrig/internal/results/explain"
 	"raftrig/internal/results/repeat"
 	loadreport "raftrig/loadgen/report"
 	"raftrig/record"
@@ -100,7 +101,9 @@ const generator = `<meta name="generator" content="raftrig">`
 func pageOf(one *run) runPage {
 	p := runPage{run: one, Diagnosis: diagnose(one), Timeline: timelineHTML(one.Rec), Stages: breakdowns([]*run{one})}
 	var summary strings.Builder
-	if err := loadreport.Summary(record.Printable(&summary), one.Rec); err == nil {
+	shown := *one.Rec
+	shown.Verdict.Reasons = explain.Reasons(one.Rec)
+	if err := loadreport.Summary(record.Printable(&summary), &shown); err == nil {
 		p.Summary = summary.String()
 	}
 	p.Command, p.Lacks = repeat.Command(one.Rec)
