@@ -226,7 +226,10 @@ func (p Point) Values(of func(ladder.Row) float64) []float64 {
 
 // Median of values in any order; 0 of none.
 func Median(values []float64) float64 {
-	return results.Value{Samples: slices.Sorted(slices.Values(values))}.Median()
+	if !slices.IsSorted(values) {
+		values = slices.Sorted(slices.Values(values))
+	}
+	return results.Value{Samples: values}.Median()
 }
 
 // Passes says whether all criteria are met.
