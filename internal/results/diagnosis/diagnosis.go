@@ -87,7 +87,7 @@ var rules = []rule{
 }
 
 // fallbacks rest on elimination. Each is tried only while nothing explains the clients' symptom.
-var fallbacks = []rule{longerPath, busyDevice, busyHost, inferredWindow, concurrency, unexplained}
+var fallbacks = []rule{largeWrites, longerPath, busyDevice, busyHost, inferredWindow, concurrency, unexplained}
 
 func (v *view) diagnose() *record.Diagnosis {
 	d := &record.Diagnosis{FloorUS: 1e6 * v.floor, Latency: v.latencyText(), Grew: v.grew(), Replicas: v.replicas()}

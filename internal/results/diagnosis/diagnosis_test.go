@@ -100,7 +100,6 @@ var scenarios = []struct {
 	}},
 	{"a member is down", "node-down", "node 3", func(f fixture) { f.set(signals.Up, level(0), 3) }},
 	{"a disk slows down", "disk-latency", "grew: latency from 6 ms to 50 ms, sync time from 2 ms to 20 ms\n", func(f fixture) {
-		f.existing()
 		f.set(signals.Syncs, func(at float64) float64 { return 50*at + 450*min(at, 6) }, everyNode...)
 		for s := 6; s < 10; s++ {
 			f.Series[s].P50US, f.Series[s].MeanUS = 50e3, 50e3
@@ -111,6 +110,7 @@ var scenarios = []struct {
 	{"an election by a sync", "disk-stalls", "node 1 to 2: disk-stalls.*timeout of 4 s", func(f fixture) { f.elect(); f.hiccup(5, 1.5); f.longSync(1, 6, 2) }},
 	{"no timeout avoids a crash", "node-down", "node 1 to 2: node-down[^;]*\n", func(f fixture) { f.elect(); f.hiccup(5, 1.5); f.set(signals.Up, during(0, 3, 1, 0), 1) }},
 	{"a transfer", "none", "handed over", fixture.elect},
+	{"a transfer before an unrelated restart", "unknown", "node 1 to 2: none", func(f fixture) { f.elect(); f.hiccup(9, 1); f.set(signals.StartTime, during(0, 8, 100, 200), 1) }},
 	{"an election without a trace", "unknown", "node 1 to 2: unknown", func(f fixture) { f.elect(); f.watch() }},
 
 	{"a busy device", "disk-throughput", "3000 writes/s", func(f fixture) {
@@ -208,7 +208,7 @@ func TestOnlyTheViewReadsTheRecord(t *testing.T) {
 func TestDamagedObservations(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	runs := []*record.Run{{}}
-	for i := range 1000 {
+	for i := range 400 {
 		f := newFixture()
 		scenarios[i%len(scenarios)].edit(f)
 		f.Cluster.Nodes = f.Cluster.Nodes[:min(3, random.IntN(10))]

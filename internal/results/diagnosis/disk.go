@@ -6,6 +6,9 @@ import (
 	"raftrig/internal/results/signals"
 )
 
+// largeIO is the most that a cloud disk counts as one operation. Below smallSync, bytes hardly matter.
+const largeIO, smallSync = 256 << 10, 32 << 10
+
 // sync is a node's usual sync time within the focus, or 0 if unknown.
 func (v *view) sync(node int) float64 { return v.syncs[node] }
 
@@ -53,17 +56,28 @@ func (v *view) bytesPerSync(node int) float64 {
 // diskFull reports whether syncs are slow because of their volume. Being busy does not show that:
 // group commit keeps any disk busy, and gives a slow one large batches.
 func (v *view) diskFull(node int) bool {
-	const largeIO = 256 << 10
 	sync, shortest := v.sync(node), v.of(signals.SyncShortest, node).last()
 	switch {
 	case sync < slowStep || v.diskBusy(node) < 0.6:
 		return false
 	case shortest > 0:
-		// A limit on IOPS paces syncs evenly, unlike a long tail.
-		paced := v.of(signals.SyncLongest, node).median() < 5*sync
-		return sync > 3*shortest && (paced || v.bytesPerSync(node) >= largeIO/8)
+		return sync > 3*shortest && (v.bytesPerSync(node) >= smallSync || v.paced(node))
 	}
 	return v.bytesPerSync(node) >= largeIO
+}
+
+// paced reports whether syncs look limited by IOPS: they are even, and no node ever did many more.
+// Otherwise the disk has become slower.
+func (v *view) paced(node int) bool {
+	rate := v.of(signals.Syncs, node).usualRate()
+	for _, n := range v.voters {
+		for p, count := range v.whole(signals.Syncs, n).steps {
+			if count > 2*rate*p.length()+2 {
+				return false
+			}
+		}
+	}
+	return v.of(signals.SyncLongest, node).median() < 5*v.sync(node)
 }
 
 func diskThroughput(v *view) []finding {
@@ -79,6 +93,9 @@ func diskThroughput(v *view) []finding {
 	syncs := v.of(signals.Syncs, n).rate()
 	f := found(DiskThroughput, cost, nodes, "the disk is saturated at %.0f syncs/s and %s/s on %s", syncs, size(syncs*v.bytesPerSync(n)), named(nodes)).
 		because("node %d: a sync of %s takes %s", n, size(v.bytesPerSync(n)), duration(v.sync(n)))
+	if v.bytesPerSync(n) < smallSync || v.baseSync(n) == 0 {
+		f.Summary = "probably " + f.Summary
+	}
 	if shortest := v.baseSync(n); shortest > 0 {
 		f = f.because("its fastest sync took %s", duration(shortest))
 	}

@@ -112,7 +112,10 @@ func (v *view) elections() (all []record.Election, causes []finding) {
 func (v *view) electionCause(old, next reign) (f finding, gap float64) {
 	timeout, n, nodes := cmp.Or(v.electionTimeout(), 1), old.leader, []int{old.leader}
 	before := period{max(old.at, next.at-2*timeout-2, 0), next.at + 1}
-	if v.restarted(n, period{before.from - 1, v.window}) && v.whole(signals.Paused, n).gain(before) < stall {
+	// The node's first reading after the election shows whether it is still the same process.
+	starts := v.whole(signals.StartTime, n)
+	since := starts.within(period{before.to, v.window})
+	if since.known() && v.restarted(n, period{before.from - 1, since.at[0]}) && v.whole(signals.Paused, n).gain(before) < stall {
 		return found(NodeDown, 0, nodes, "the leader, node %d, ended and was restarted", n).fix(checkNode), 0
 	}
 	// A follower that wakes from a stall may campaign too.
@@ -146,10 +149,24 @@ func (v *view) electionCause(old, next reign) (f finding, gap float64) {
 	switch {
 	case lost || up.known() && up.least() == 0:
 		return found(NodeDown, 0, nodes, "the leader, node %d, was down or unreachable", n).fix(checkNode), 0
-	case v.loaded && v.electionTimeout() > 0 && next.at > 1 && v.silence < timeout/3 && next.leader != n:
+	case v.loaded && v.electionTimeout() > 0 && next.at > 1 && v.outage(before) < timeout/3 && next.leader != n:
 		return found(None, 0, nodes, "leadership was handed over before any timeout"), 0
 	}
 	return v.unknown(0, "nothing observed explains why node %d lost its term; a partition or a transfer would look like this", n), 0
+}
+
+// outage bounds the time for which clients were not served within a period.
+func (v *view) outage(p period) float64 {
+	failed := 0.0
+	for _, s := range v.seconds {
+		if p.overlaps(period{s.at, s.at + 1}) {
+			failed += s.failed
+		}
+	}
+	if v.closed { // it sends nothing while it waits
+		return v.silence
+	}
+	return min(v.silence, v.slowest(p)+ratio(failed, v.offered))
 }
 
 // overwhelmed finds a lasting condition that holds up the leader's heartbeats.

@@ -9,10 +9,13 @@ import (
 // shortestTrend is the window in which each third has two seconds.
 const shortestTrend = 6
 
-// grew compares the window's first and last third, if latency rose by half between them.
+// grew compares the window's first third with its last, or its slow part, if latency rose by half between them.
 func (v *view) grew() (all []string) {
 	first, last := *v, *v
 	first.focus, last.focus = period{0, v.window / 3}, period{2 * v.window / 3, v.window}
+	if v.focus.from >= v.window/3 {
+		last.focus = v.focus
+	}
 	if was, now := first.usualLatency(), last.usualLatency(); was == 0 || v.window < shortestTrend || now < 1.5*was+slowStep/5 {
 		return nil
 	}

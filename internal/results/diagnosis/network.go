@@ -110,6 +110,16 @@ func fullLinks(v *view) (all []finding) {
 	return all
 }
 
+// largeWrites finds a link that has room on average, but that each large write occupies for long.
+func largeWrites(v *view) []finding {
+	transfer := ratio(v.largest, v.linkRate)
+	if v.p99 <= v.normal || transfer < max(slowStep, (v.p99-v.floor)/4) {
+		return nil
+	}
+	return []finding{found(Bandwidth, likely*v.queue()+tailWeight*v.p99, nil, "a write of %s occupies the link for %s, and delays those behind it", size(v.largest), duration(transfer)).
+		because("the link is sending %s of the time, and p99 is %s", percent(v.linkUse), duration(v.p99))}
+}
+
 // packetLoss finds retransmissions that delay requests without a lasting backlog.
 func packetLoss(v *view) []finding {
 	nodes := where(v.followers(), func(n int) bool {

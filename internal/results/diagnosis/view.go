@@ -64,7 +64,7 @@ type load struct {
 }
 
 // second is one of the window, from at.
-type second struct{ at, ok, p50, mean, worst float64 }
+type second struct{ at, ok, failed, p50, mean, worst float64 }
 
 type key struct {
 	name       string
@@ -171,7 +171,7 @@ func loadOf(r *record.Run) load {
 	}
 	for _, s := range r.Series {
 		if s.Phase == "measure" {
-			l.seconds = append(l.seconds, second{max(0, float64(s.Second)-k.WarmupS), float64(s.OK), s.P50US / 1e6, s.MeanUS / 1e6, s.MaxUS / 1e6})
+			l.seconds = append(l.seconds, second{max(0, float64(s.Second)-k.WarmupS), float64(s.OK), float64(s.Failed + s.Lost + s.Dropped), s.P50US / 1e6, s.MeanUS / 1e6, s.MaxUS / 1e6})
 		}
 	}
 	l.reads = map[int]readLatency{0: readLatencyOf(r.Kinds["reads"].Latency)}
