@@ -26,6 +26,10 @@ func slowApply(v *view) []finding {
 	if v.of(signals.ApplyTime, n).known() && busy < 0.25 && per < slowStep { // entries wait for something else
 		return nil
 	}
+	// On a full host, the wall time of quick applies is mostly that of waiting for a core.
+	if crowded && per < slowStep/10 && v.of(signals.RunQueueTime, n).rate() > busy {
+		return nil
+	}
 	if crowded {
 		f.cost = circumstantial * v.queue()
 	}

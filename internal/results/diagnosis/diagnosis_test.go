@@ -58,6 +58,13 @@ var scenarios = []struct {
 		f.set(signals.RunQueueTime, rising(0.9), 1)
 		f.Hosts[0].Idle, f.Hosts[0].Others = 0, 0.9
 	}},
+	{"applies wait for a core", "server-cpu", "", func(f fixture) {
+		f.serve(15000, 0.1)
+		f.set(signals.ApplyTime, rising(0.8), 1)
+		f.set(signals.Applies, rising(15000), 1)
+		f.set(signals.RunQueueTime, rising(1.2), 1)
+		f.Hosts[0].Idle = 0.02
+	}},
 	{"slow apply", "slow-apply", "", func(f fixture) {
 		f.serve(1000, 1)
 		f.set(signals.ApplyTime, rising(0.99), 1)
