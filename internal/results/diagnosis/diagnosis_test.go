@@ -203,7 +203,7 @@ func TestOnlyTheViewReadsTheRecord(t *testing.T) {
 		source, err := os.ReadFile(file)
 		forbidden := `record\.Run\b`
 		if file == "view.go" {
-			forbidden = `r\.Conditions(\.[^M]|[^. ])|\.(Script|Faults|Options|Verdict|Floor)\b|(LinkUse|DiskUse|BandwidthLimited)\(|(?m)^\t\S* *\*?record\.Run$`
+			forbidden = `r\.Conditions(\.[^M]|[^. ])|\.(Script|Faults|Options|Verdict|Floor)\b|(LinkUse|DiskUse|BandwidthLimited)\b|(?m)^\t\S* *\*?record\.Run$`
 		}
 		if use := regexp.MustCompile(forbidden).Find(source); err != nil || use != nil && !strings.HasSuffix(file, "_test.go") {
 			t.Errorf("%s uses %s (%v)", file, use, err)

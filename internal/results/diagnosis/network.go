@@ -75,7 +75,7 @@ func (v *view) linkLimit(from, to int) (f finding, ok bool) {
 		return f, false
 	case receiver > 0.3 && rate*base < of(signals.InFlightBytes).peak()/2: // the peer is not reading
 		return f, false
-	case rtt > 1.3*base+slowStep/2 || v.linkUse > saturated:
+	case rtt > 1.3*base+slowStep/2:
 		f = found(Bandwidth, 0, nil, "the link from %s to node %d is full at %.3g Mbit/s", named([]int{from}), to, 8*rate/1e6).
 			because("queueing raises its round trip from %s to %s", duration(base), duration(rtt))
 	case receiver > 0.3 || of(signals.BufferLimited).rate() > 0.5 && v.loss(from, to) == 0:
@@ -104,20 +104,25 @@ func fullLinks(v *view) (all []finding) {
 		f, _ := v.linkLimit(v.leader, nodes[0])
 		f.cost, f.Nodes = cost, nodes
 		all = append(all, f)
-	} else if v.linkUse > saturated {
-		all = append(all, found(Bandwidth, direct*v.queue(), nil, "the busiest link is sending %s of the time", percent(v.linkUse)))
 	}
 	return all
 }
 
 // largeWrites finds a link that has room on average, but that each large write occupies for long.
+// Without random loss, TCP's window grows until it holds such a write or fills the link.
 func largeWrites(v *view) []finding {
-	transfer := ratio(v.largest, v.linkRate)
-	if v.p99 <= v.normal || transfer < max(slowStep, (v.p99-v.floor)/4) {
+	transfer := v.quorum(func(n int) float64 {
+		of := func(name string) series { return v.link(name, v.leader, n) }
+		if of(signals.UnsentBytes).peak() == 0 {
+			return 0
+		}
+		return ratio(v.largest, of(signals.CwndBytes).median()) * of(signals.RTT).median()
+	})
+	if v.p99 <= v.normal || transfer < max(slowStep, 2*v.quorumTrip(v.leader), (v.p99-v.floor)/4) {
 		return nil
 	}
-	return []finding{found(Bandwidth, likely*v.queue()+tailWeight*v.p99, nil, "a write of %s occupies the link for %s, and delays those behind it", size(v.largest), duration(transfer)).
-		because("the link is sending %s of the time, and p99 is %s", percent(v.linkUse), duration(v.p99))}
+	return []finding{found(Bandwidth, likely*v.queue()+tailWeight*v.p99, nil, "probably bandwidth: a write of %s occupies the link for %s, and delays those behind it", size(v.largest), duration(transfer)).
+		because("TCP sends it at %s/s, and p99 is %s", size(v.largest/transfer), duration(v.p99))}
 }
 
 // packetLoss finds retransmissions that delay requests without a lasting backlog.
@@ -131,7 +136,7 @@ func packetLoss(v *view) []finding {
 		}
 		return f.Name != Bandwidth && v.loss(v.leader, n) >= least
 	})
-	if v.linkUse > saturated || v.p99 <= v.normal || v.reaches(nodes, v.queue()) == 0 {
+	if v.p99 <= v.normal || v.reaches(nodes, v.queue()) == 0 {
 		return nil
 	}
 	n := nodes[0]
@@ -145,7 +150,7 @@ func packetLoss(v *view) []finding {
 // appendTimeout finds appends that cannot finish within the heartbeat, in a product that then abandons them.
 func appendTimeout(v *view) []finding {
 	heartbeat, _ := time.ParseDuration(v.setting("heartbeat"))
-	rate := v.linkRate
+	rate := 0.0
 	for _, n := range v.followers() {
 		if _, full := v.linkLimit(v.leader, n); full {
 			rate = max(rate, v.link(signals.SentBytes, v.leader, n).usualRate())

@@ -31,13 +31,11 @@ func TestRecords(t *testing.T) {
 			t.Errorf("%s: want %q, got\n%s", name, want, got)
 		}
 		checkBlind(t, name, r)
-		// Real networks lack the emulator's link counters, which only large-writes requires.
+		// Real networks lack the emulator's counters.
 		first := Of(r).Causes[0].Name
-		if r.Emulation = nil; name == "large-writes" {
-			first = Unknown
-		}
+		r.Emulation = nil
 		if got := Of(r); got.Causes[0].Name != first {
-			t.Errorf("%s without link counters: want %s, got\n%s", name, first, fullText(got))
+			t.Errorf("%s without the emulator's counters: want %s, got\n%s", name, first, fullText(got))
 		}
 	}
 }

@@ -28,10 +28,8 @@ type view struct {
 	// idleSync is what each node's syncs took before the run, or by an older record's total.
 	idleSync map[int]float64
 	hosts    []record.HostShare
-	// linkUse and linkRate, in bytes per second, are from the counters of the busiest link, if it has any.
-	linkUse, linkRate float64
-	cold              string
-	events            []record.Event
+	cold     string
+	events   []record.Event
 	load
 
 	// focus is the period that lasting causes are sought in: the window, or its slow part.
@@ -96,9 +94,6 @@ func viewOf(r *record.Run) *view {
 		v.addNode(c, n, probed)
 	}
 	if e := r.Emulation; e != nil {
-		if v.linkUse = e.LinkUse; e.LinkUse > 0 && e.Seconds > 0 {
-			v.linkRate = float64(e.Bytes) / e.Seconds / e.LinkUse / float64(max(1, len(v.nodes)-1))
-		}
 		for i, s := range e.Syncs {
 			if s.Count > 0 {
 				v.idleSync[i+1] = s.MeanUS / 1e6

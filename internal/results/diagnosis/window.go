@@ -14,7 +14,7 @@ func (v *view) fullWindow(rate, trip, ack float64) (finding, bool) {
 		f = f.fix("raise %s", v.windowSettings)
 	}
 	_, busy := v.fullHost()
-	return f, ack-trip < max(trip, slowStep) && v.linkUse <= saturated && limit.WindowFull(v.windowWrites, rate*ack, busy && trip < slowStep)
+	return f, ack-trip < max(trip, slowStep) && limit.WindowFull(v.windowWrites, rate*ack, busy && trip < slowStep)
 }
 
 func declaredWindow(v *view) []finding {
