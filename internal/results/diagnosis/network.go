@@ -39,6 +39,9 @@ func distance(v *view) (all []finding) {
 	for i := range all {
 		if all[i].floor = true; trip > 0 {
 			all[i] = all[i].because("round trips from the leader: %s", byNode(v.nodes, func(n int) float64 { return v.trip(v.leader, n) }))
+			if v.existing {
+				all[i] = all[i].because("these are the servers' own estimates, which can be off by a factor of two")
+			}
 		}
 	}
 	return all
