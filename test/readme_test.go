@@ -54,6 +54,7 @@ var quickSteps = []quickStep{
 	{"raftrig hashiraft up", "%s RATE=200 WARMUP=0 MEASURE=0.5s" + evenIfInvalid, 0, "^hashiraft  open  200/s\n^node 3 stopped$"},
 	// As the README says. TestPullRequest in sweepcmd runs ab with a folder from a checkout.
 	{"raftrig hashiraft ab", "%s", 1, "requires a checkout"},
+	{"raftrig etcd diagnose", "raftrig etcd up; trap 'raftrig etcd stop' EXIT; %s MEASURE=1s", 0, "^etcd v.* wrote nothing\n^cause: "},
 	{"raftrig etcd client", "raftrig etcd up; trap 'raftrig etcd stop' EXIT; %s THREADS=2 WARMUP=0 MEASURE=0.5s" + evenIfInvalid, 0, "^etcd  closed\n^verdict: "},
 	{"raftrig doctor", "%s", 0, "^  etcd +ok$\n^  nats +ok$"},
 	// These have no script, because TestSequence in deploy runs them against an emulated EC2.
