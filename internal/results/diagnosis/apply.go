@@ -1,6 +1,9 @@
 package diagnosis
 
-import "raftrig/internal/results/signals"
+import (
+	"raftrig/internal/results"
+	"raftrig/internal/results/signals"
+)
 
 // unapplied is how many committed entries usually wait for a node's state machine.
 func (v *view) unapplied(node int) float64 {
@@ -8,7 +11,7 @@ func (v *view) unapplied(node int) float64 {
 	if !applied.known() {
 		return 0
 	}
-	return quantile(each(committed.at, func(at float64) float64 { return committed.value(at) - applied.value(at) }), 0.5)
+	return quantile(results.Map(committed.at, func(at float64) float64 { return committed.value(at) - applied.value(at) }), 0.5)
 }
 
 func slowApply(v *view) []finding {

@@ -3,6 +3,7 @@ package diagnosis
 import (
 	"slices"
 
+	"raftrig/internal/results"
 	"raftrig/internal/results/signals"
 	"raftrig/record"
 )
@@ -17,7 +18,7 @@ func (v *view) outOfCores(node int) bool {
 
 func serverCPU(v *view) []finding {
 	// A quota stops a process for part of each period, which may reach only the tail.
-	nodes := where(v.voters, v.throttled)
+	nodes := results.Where(v.voters, v.throttled)
 	if cost := v.reaches(nodes, direct*v.queue()+tailWeight*max(0, v.p99-v.p50)); cost > 0 && (v.pressed() || v.p99 > v.normal) {
 		n := v.culprit(nodes)
 		return []finding{found(ServerCPU, cost, nodes, "a CPU quota throttles %s", named(nodes)).
@@ -25,7 +26,7 @@ func serverCPU(v *view) []finding {
 			fix("raise or remove the CPU quota (cpu.max, or the container's CPU limit)")}
 	}
 	// Threads that poll use their cores at any load, so direct evidence of another limit goes first.
-	nodes = where(v.voters, v.outOfCores)
+	nodes = results.Where(v.voters, v.outOfCores)
 	if cost := v.reaches(nodes, likely*v.queue()); cost > 0 && v.pressed() {
 		n := v.culprit(nodes)
 		return []finding{found(ServerCPU, cost, nodes, "the CPU is saturated on %s", named(nodes)).
@@ -54,7 +55,7 @@ func busyHost(v *view) []finding {
 	var f finding
 	switch {
 	case full && (!waits.known() || waits.rate() >= 0.1):
-		nodes := where(v.nodes, func(n int) bool { return slices.Contains(h.Members, n) })
+		nodes := results.Where(v.nodes, func(n int) bool { return slices.Contains(h.Members, n) })
 		f = found(ServerCPU, likely*v.queue(), nodes, "the host of %s is %s busy", named(nodes), percent(1-h.Idle)).
 			because("the run uses %s of its %d cores, other processes %s, and CPU steal %s", percent(h.Run+h.Kernel), h.Cores, percent(h.Others), percent(h.Stolen))
 		if !h.Blind && h.Others+h.Stolen > h.Run {

@@ -3,6 +3,7 @@ package diagnosis
 import (
 	"cmp"
 
+	"raftrig/internal/results"
 	"raftrig/internal/results/signals"
 )
 
@@ -81,7 +82,7 @@ func (v *view) paced(node int) bool {
 }
 
 func diskThroughput(v *view) []finding {
-	nodes := where(v.voters, v.diskFull)
+	nodes := results.Where(v.voters, v.diskFull)
 	if len(nodes) == 0 {
 		return nil
 	}
@@ -110,7 +111,7 @@ func diskLatency(v *view) []finding {
 	unbatched := func(n int) bool {
 		return v.slow() && v.diskBusy(n) >= 0.7 && v.rate*v.writeShare < 1.5*v.of(signals.Syncs, n).rate()
 	}
-	nodes := where(v.voters, func(n int) bool { return v.baseSync(n) >= slowStep || !v.diskFull(n) && unbatched(n) })
+	nodes := results.Where(v.voters, func(n int) bool { return v.baseSync(n) >= slowStep || !v.diskFull(n) && unbatched(n) })
 	if len(nodes) == 0 {
 		return nil
 	}
@@ -142,7 +143,7 @@ func diskLatency(v *view) []finding {
 // busyDevice uses the kernel's counters where the server times no syncs.
 func busyDevice(v *view) []finding {
 	wait := func(n int) float64 { return v.timePer(signals.DeviceWriteTime, signals.DeviceWrites, n) }
-	nodes := where(v.voters, func(n int) bool {
+	nodes := results.Where(v.voters, func(n int) bool {
 		return !v.of(signals.Syncs, n).known() && v.of(signals.DeviceBusyTime, n).rate() >= saturated && wait(n) >= max(slowStep, 3*v.sync(n))
 	})
 	cost := v.reaches(nodes, likely*v.queue())

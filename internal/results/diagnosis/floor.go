@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"raftrig/internal/results"
 	"raftrig/internal/results/signals"
 )
 
@@ -54,7 +55,7 @@ func (v *view) derive() {
 func (v *view) focusOnSlowPart() {
 	v.focus = period{0, v.window}
 	p50 := func(s second) float64 { return s.p50 }
-	slow := 3*quantile(each(where(v.seconds, func(s second) bool { return s.ok > 0 }), p50), 0.2) + slowStep
+	slow := 3*quantile(results.Map(results.Where(v.seconds, func(s second) bool { return s.ok > 0 }), p50), 0.2) + slowStep
 	var part []second
 	from := 0
 	for i, s := range v.seconds {
@@ -71,9 +72,9 @@ func (v *view) focusOnSlowPart() {
 		v.stages = nil // they are of the window's median
 	}
 	v.focus = period{part[0].at, part[len(part)-1].at + 1}
-	v.p50 = quantile(each(part, p50), 0.5)
-	v.mean = quantile(each(part, func(s second) float64 { return s.mean }), 0.5)
-	v.rate = quantile(each(part, func(s second) float64 { return s.ok }), 0.5)
+	v.p50 = quantile(results.Map(part, p50), 0.5)
+	v.mean = quantile(results.Map(part, func(s second) float64 { return s.mean }), 0.5)
+	v.rate = quantile(results.Map(part, func(s second) float64 { return s.ok }), 0.5)
 }
 
 func (v *view) timePer(time, count string, node int) float64 {
@@ -109,7 +110,7 @@ func (v *view) clientTrip() float64 {
 
 // quorum returns the time within which a majority is done, leaving out voters that are down.
 func (v *view) quorum(time func(node int) float64) float64 {
-	times := each(where(v.voters, func(n int) bool { return !v.down(n) }), time)
+	times := results.Map(results.Where(v.voters, func(n int) bool { return !v.down(n) }), time)
 	if len(times) == 0 {
 		return 0
 	}

@@ -3,6 +3,7 @@ package diagnosis
 import (
 	"fmt"
 
+	"raftrig/internal/results"
 	"raftrig/internal/results/signals"
 )
 
@@ -71,6 +72,6 @@ func (v *view) usualLatency() float64 {
 	if !v.loaded {
 		return v.timePer(signals.WriteTime, signals.Writes, v.leader)
 	}
-	seconds := where(v.seconds, func(s second) bool { return s.ok > 0 && v.focus.overlaps(period{s.at, s.at + 1}) })
-	return quantile(each(seconds, func(s second) float64 { return s.p50 }), 0.5)
+	seconds := results.Where(v.seconds, func(s second) bool { return s.ok > 0 && v.focus.overlaps(period{s.at, s.at + 1}) })
+	return quantile(results.Map(seconds, func(s second) float64 { return s.p50 }), 0.5)
 }

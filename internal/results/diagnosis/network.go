@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"raftrig/internal/results"
 	"raftrig/internal/results/signals"
 )
 
@@ -92,7 +93,9 @@ func (v *view) linkLimit(from, to int) (f finding, ok bool) {
 	return f.because("%s wait in the socket, and %.2f%% of the bytes were retransmitted", size(of(signals.UnsentBytes).median()), 100*v.loss(from, to)), true
 }
 
-func (v *view) followers() []int { return where(v.voters, func(n int) bool { return n != v.leader }) }
+func (v *view) followers() []int {
+	return results.Where(v.voters, func(n int) bool { return n != v.leader })
+}
 
 func fullLinks(v *view) (all []finding) {
 	if !v.pressed() {
@@ -102,7 +105,7 @@ func fullLinks(v *view) (all []finding) {
 		f.cost = likely * v.queue()
 		all = append(all, f)
 	}
-	nodes := where(v.followers(), func(n int) bool { _, ok := v.linkLimit(v.leader, n); return ok })
+	nodes := results.Where(v.followers(), func(n int) bool { _, ok := v.linkLimit(v.leader, n); return ok })
 	if cost := v.reaches(nodes, direct*v.queue()); cost > 0 {
 		f, _ := v.linkLimit(v.leader, nodes[0])
 		f.cost, f.Nodes = cost, nodes
@@ -130,7 +133,7 @@ func largeWrites(v *view) []finding {
 
 // packetLoss finds retransmissions that delay requests without a lasting backlog.
 func packetLoss(v *view) []finding {
-	nodes := where(v.followers(), func(n int) bool {
+	nodes := results.Where(v.followers(), func(n int) bool {
 		f, _ := v.linkLimit(v.leader, n)
 		// A late acknowledgement from a busy peer on the same network causes spurious ones.
 		least := 0.005

@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"raftrig/internal/results"
 	"raftrig/internal/results/signals"
 	"raftrig/record"
 )
@@ -16,7 +17,7 @@ func (v *view) lagOf(node, leader int) series {
 	if !own.known() || !ahead.known() {
 		return v.whole(signals.Lag, node)
 	}
-	return series{own.at, each(own.at, func(at float64) float64 { return max(0, ahead.value(at)-own.value(at)) })}
+	return series{own.at, results.Map(own.at, func(at float64) float64 { return max(0, ahead.value(at)-own.value(at)) })}
 }
 
 func (v *view) replicas() (all []record.ReplicaLag) {
@@ -104,12 +105,12 @@ const checkNode = "check the node's log, its host and the network to it"
 
 func downNodes(v *view) []finding {
 	// A node that uses the CPU or fills its connections may only be too busy to answer.
-	nodes := where(v.nodes, func(n int) bool { _, busy := v.handicap(n); return v.gone(n) && (!busy || v.down(n) && v.cpu(n) == 0) })
+	nodes := results.Where(v.nodes, func(n int) bool { _, busy := v.handicap(n); return v.gone(n) && (!busy || v.down(n) && v.cpu(n) == 0) })
 	if len(nodes) == 0 {
 		return nil
 	}
 	f := found(NodeDown, 0, nodes, "%s did not answer", named(nodes)).fix(checkNode)
-	left := where(v.voters, func(n int) bool { return !slices.Contains(nodes, n) })
+	left := results.Where(v.voters, func(n int) bool { return !slices.Contains(nodes, n) })
 	if f.aside = 2*len(left) > len(v.voters) || v.rate > 0 && v.unserved < 0.01; !f.aside {
 		f.cost = v.window
 		f = f.because("the other voters are no quorum")

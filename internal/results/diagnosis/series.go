@@ -96,14 +96,3 @@ func ratio(a, b float64) float64 {
 	}
 	return a / b
 }
-
-func where[T any](all []T, keep func(T) bool) []T {
-	return slices.DeleteFunc(slices.Clone(all), func(x T) bool { return !keep(x) })
-}
-
-func each[T any](all []T, figure func(T) float64) (figures []float64) {
-	for _, x := range all {
-		figures = append(figures, figure(x))
-	}
-	return figures
-}

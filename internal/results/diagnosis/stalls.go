@@ -4,6 +4,7 @@ import (
 	"slices"
 	"sort"
 
+	"raftrig/internal/results"
 	"raftrig/internal/results/signals"
 	"raftrig/record"
 )
@@ -22,12 +23,12 @@ func (v *view) findInterruptions() (all []interruption) {
 	for _, n := range v.nodes {
 		pauses, syncs, silences := v.pauses(n), v.longSyncs(n), v.silences(n)
 		// A sync that a pause interrupts is timed as a long one.
-		syncs = where(syncs, func(s interruption) bool { return !covered(s, pauses) && !covered(s, silences) })
+		syncs = results.Where(syncs, func(s interruption) bool { return !covered(s, pauses) && !covered(s, silences) })
 		// Status requests catch only some of a series of pauses.
 		if len(syncs) <= len(silences) {
-			syncs = where(syncs, func(s interruption) bool { s.period = period{0, v.window}; return !covered(s, silences) })
+			syncs = results.Where(syncs, func(s interruption) bool { s.period = period{0, v.window}; return !covered(s, silences) })
 		}
-		silences = where(silences, func(s interruption) bool { return !covered(s, pauses) })
+		silences = results.Where(silences, func(s interruption) bool { return !covered(s, pauses) })
 		others := slices.Concat(syncs, silences)
 		if upkeep := v.upkeep(n); coincide(others, upkeep) {
 			for i := range others {
@@ -132,8 +133,8 @@ func (v *view) upkeep(node int) (all []period) {
 
 // coincide reports whether most stalls come with upkeep, and most upkeep with a stall.
 func coincide(stalls []interruption, upkeep []period) bool {
-	during := where(stalls, func(s interruption) bool { return slices.ContainsFunc(upkeep, s.overlaps) })
-	stalling := where(upkeep, func(p period) bool {
+	during := results.Where(stalls, func(s interruption) bool { return slices.ContainsFunc(upkeep, s.overlaps) })
+	stalling := results.Where(upkeep, func(p period) bool {
 		return slices.ContainsFunc(stalls, func(s interruption) bool { return s.overlaps(p) })
 	})
 	return len(during) > 0 && 4*len(during) >= 3*len(stalls) && 2*len(stalling) > len(upkeep) && 2*len(during) >= len(upkeep)
@@ -150,7 +151,7 @@ func (v *view) snapshotStalls(known []interruption) (all []interruption) {
 		}
 		return all
 	}
-	usual := quantile(each(v.seconds, func(s second) float64 { return s.p50 }), 0.25)
+	usual := quantile(results.Map(v.seconds, func(s second) float64 { return s.p50 }), 0.25)
 	for _, s := range v.seconds {
 		x := interruption{period{s.at - s.worst, s.at + 1}, Snapshots, v.leader, s.worst - usual, false}
 		if x.lasted >= max(stall, 3*usual, 2*v.longestAway) && !covered(x, known) {
@@ -161,7 +162,7 @@ func (v *view) snapshotStalls(known []interruption) (all []interruption) {
 		return nil
 	}
 	if time := v.whole(signals.SnapshotTime, v.leader); time.known() && !v.whole(signals.Compactions, v.leader).known() {
-		return where(all, func(s interruption) bool { return time.gain(period{s.from - 1, s.to + 1}) >= s.lasted/2 })
+		return results.Where(all, func(s interruption) bool { return time.gain(period{s.from - 1, s.to + 1}) >= s.lasted/2 })
 	}
 	if !coincide(all, v.upkeep(v.leader)) {
 		return nil
@@ -193,7 +194,7 @@ func (v *view) slowest(p period) (worst float64) {
 func (v *view) felt(s interruption) bool {
 	if !v.loaded {
 		// One late reply may be one lost packet.
-		alike := where(v.stalls, func(o interruption) bool { return o.node == s.node && o.cause == s.cause })
+		alike := results.Where(v.stalls, func(o interruption) bool { return o.node == s.node && o.cause == s.cause })
 		if s.inferred && s.cause == Pauses && len(alike) == 1 {
 			return s.lasted >= retransmission+stall
 		}
@@ -248,7 +249,7 @@ func interruptions(v *view) (all []finding) {
 		if v.loaded && (v.worst < 4*longest.lasted || share > 0.25) {
 			cost = max(cost, v.mean-v.normal)
 		}
-		nodes := where(v.nodes, func(n int) bool { return total[n] > 0 })
+		nodes := results.Where(v.nodes, func(n int) bool { return total[n] > 0 })
 		f := found(cause, cost, nodes, "%s for up to %s on %s", longest.text(), duration(longest.lasted), named(nodes)).
 			because("the longest was on node %d, at about %.0f s", longest.node, longest.to)
 		if v.loaded {

@@ -1,6 +1,7 @@
 package diagnosis
 
 import (
+	"raftrig/internal/results"
 	"raftrig/internal/results/diagnosis/limit"
 	"raftrig/internal/results/signals"
 )
@@ -30,7 +31,7 @@ func declaredWindow(v *view) []finding {
 // inferredWindow finds a leader that keeps writes waiting although its connections would take them.
 func inferredWindow(v *view) []finding {
 	trip := v.quorumTrip(v.leader)
-	open := where(v.followers(), func(n int) bool {
+	open := results.Where(v.followers(), func(n int) bool {
 		return v.link(signals.InFlightBytes, v.leader, n).known() && v.backlog(v.leader, n) < slowStep
 	})
 	steady := v.closed || v.rate < 0.95*v.offered
