@@ -26,6 +26,8 @@ const (
 	SlowDisk  Kind = "slow-disk"  // each sync takes longer
 	StallDisk Kind = "stall-disk" // no write ends
 	FillDisk  Kind = "fill-disk"  // no room is left
+	PowerOff  Kind = "power-off"  // Kill, and the node's disk loses unsynced writes
+	Corrupt   Kind = "corrupt"    // Kill, and one of the node's files is damaged
 )
 
 // Way that packets take, as seen from Fault.Nodes.

@@ -14,6 +14,9 @@ import (
 const (
 	Transfer Kind = "transfer" // the leadership is handed over to a node
 	Heal     Kind = "heal"     // all that has no end of its own is undone
+	// Compact and Defragment are the maintenance operations of a product that has them.
+	Compact    Kind = "compact"
+	Defragment Kind = "defragment"
 )
 
 // Script is what is done to a cluster, in the order in which it begins.

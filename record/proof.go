@@ -18,6 +18,16 @@ type Proof struct {
 	Writes   Property `json:"writes,omitzero"`
 	Replicas Property `json:"replicas,omitzero"`
 	History  Property `json:"history,omitzero"`
+	// Watches and Leases are checked only for a workload that uses them.
+	Watches Property `json:"watches,omitzero"`
+	Leases  Property `json:"leases,omitzero"`
+
+	// Serves, KeepsLeader and Recovers are the liveness properties of a fault run: a connected
+	// majority serves requests, a returning follower does not depose a healthy leader, and no
+	// node crashes or fails to return. They do not affect State.
+	Serves      Property `json:"serves,omitzero"`
+	KeepsLeader Property `json:"keeps_leader,omitzero"`
+	Recovers    Property `json:"recovers,omitzero"`
 
 	// Staleness is nil without local reads, and in older records.
 	Staleness *Staleness `json:"staleness,omitempty"`
