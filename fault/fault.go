@@ -30,6 +30,15 @@ const (
 	Corrupt   Kind = "corrupt"    // Kill, and one of the node's files is damaged
 )
 
+// Kills reports whether the fault ends its nodes' processes, which start again when it is undone.
+func (k Kind) Kills() bool { return k == Kill || k == Restart || k == PowerOff || k == Corrupt }
+
+// IsRequest reports whether the step is a request to the product, with nothing to undo.
+func (k Kind) IsRequest() bool { return k == Transfer || k == Compact || k == Defragment }
+
+// NeedsMaker reports whether a Maker takes part in the step.
+func (k Kind) NeedsMaker() bool { return !k.IsRequest() && k != Heal && k != Spike }
+
 // Way that packets take, as seen from Fault.Nodes.
 type Way string
 

@@ -78,7 +78,9 @@ func (r *rehearsal) take(step Step) error {
 		return r.change(kind, f.Nodes, down)
 	case kind == Transfer:
 		r.Leader = f.Nodes[0]
-	case slices.Contains([]Kind{Kill, Restart, Pause, Cut, StallDisk, FillDisk}, kind) && !slices.Equal(f.Others, []int{0}):
+	case kind == Corrupt && CorruptsMinority(r.voters(), f.Nodes) != nil:
+		return CorruptsMinority(r.voters(), f.Nodes)
+	case kind.Kills() || slices.Contains([]Kind{Pause, Cut, StallDisk, FillDisk}, kind) && !slices.Equal(f.Others, []int{0}):
 		if len(f.Others) > 0 && len(without(without(r.voters(), f.Nodes), f.Others)) > 0 {
 			break // a partial partition, which other nodes bridge
 		}
@@ -122,6 +124,14 @@ func KeepsQuorum(voters, down []int, added int, removed []int) error {
 		if up := without(set, down); 2*len(up) <= len(set) {
 			return fmt.Errorf("it would lose the quorum: only %d of %d voters would be up: end the other fault first, or remove the node that is down", len(up), len(set))
 		}
+	}
+	return nil
+}
+
+// CorruptsMinority returns an error unless a majority of the voters is not among the corrupted nodes.
+func CorruptsMinority(voters, corrupted []int) error {
+	if intact := len(without(voters, corrupted)); 2*intact <= len(voters) {
+		return fmt.Errorf("only a minority may be corrupted, and %d of %d voters would be: name fewer nodes, or raise CLUSTER", len(voters)-intact, len(voters))
 	}
 	return nil
 }

@@ -66,6 +66,7 @@ var forms = []form{
 	{kind: Slow, amount: "share", ends: true},
 	{kind: SlowDisk, amount: "time", ends: true}, {kind: StallDisk, ends: true}, {kind: FillDisk, ends: true},
 	{kind: Transfer}, {kind: Heal}, {kind: Spike}, {kind: Add}, {kind: Remove}, {kind: Replace},
+	{kind: PowerOff, ends: true}, {kind: Corrupt, ends: true}, {kind: Compact}, {kind: Defragment},
 }
 
 const wantTime = "expected a duration with a unit, such as 10s or 500ms"
@@ -80,18 +81,19 @@ var decimalComma = regexp.MustCompile(`\d+,\d+(%|[mµμu]?s|m|h)`)
 //	when  = TIME                            since the measured window opened
 //	      | "+" TIME                        since the step before was over
 //	      | "calm"                          when all is as before the first fault
-//	fault = ( "kill" | "restart" | "pause" | "stall-disk" | "fill-disk" ) who
+//	fault = ( "kill" | "restart" | "power-off" | "corrupt" | "pause" | "stall-disk" | "fill-disk" ) who
 //	      | "slow" N"%" who                 of one core
 //	      | "slow-disk" TIME who            a sync
 //	      | ( "cut" | "lose" N"%" | "delay" TIME [ "+-" TIME ] ) who [ "in" | "out" ] [ "from" who ]
 //	      | "transfer" [ "to" who ] | "heal"
+//	      | "compact" | "defragment" who
 //	      | "add" | ( "remove" | "replace" ) one
 //	      | "rate" ( N"x" | RATE )          the offered rate; needs a TIME and "for"
 //	who   = one { "," one }
 //	one   = NUMBER | "leader" | "follower" | "nodes", which are all (others); behind from also "client"
 //
 // "nodes from nodes" is every link between two nodes.
-// A node that is restarted without "for" is started again at once. Case, spaces before
+// A node that is restarted or corrupted without "for" is started again at once. Case, spaces before
 // units and the like do not matter. An error quotes the step and the offending word.
 func Parse(text string, nodes int) (Script, error) {
 	var (
@@ -130,6 +132,11 @@ func (s Script) String() string {
 		steps = append(steps, step.Text)
 	}
 	return strings.Join(steps, "; ")
+}
+
+// Has reports whether any step is of that kind.
+func (s Script) Has(kind Kind) bool {
+	return slices.ContainsFunc(s, func(x Step) bool { return x.Fault.Kind == kind })
 }
 
 // order is what the earlier steps of a script require of the next one.
@@ -235,7 +242,7 @@ func parseStep(text string, nodes int) (s Step, err error) {
 	}
 
 	switch form.kind {
-	case Heal:
+	case Heal, Compact:
 	case Transfer:
 		s.who = []string{"follower"}
 		if w.take("to") != "" {
@@ -265,7 +272,7 @@ func parseStep(text string, nodes int) (s Step, err error) {
 			}
 			s.UntilServed = true
 		}
-		s.Held = s.For == 0 && !s.UntilServed && form.kind != Restart
+		s.Held = s.For == 0 && !s.UntilServed && form.kind != Restart && form.kind != Corrupt
 	}
 	if len(w) > 0 {
 		return s, fmt.Errorf("%q: unexpected word after the end of the step", w[0])

@@ -75,6 +75,8 @@ var respellings = []struct {
 	{regexp.MustCompile(`(\d) ?(m|mins?|minutes?)\b`), "${1}m"},
 	{regexp.MustCompile(`(\d) ?(h|hours?)\b`), "${1}h"},
 	{regexp.MustCompile(`\b(slow|stall|fill)[ _]disk\b`), "$1-disk"},
+	{regexp.MustCompile(`\bpower[ _]?off\b`), "power-off"},
+	{regexp.MustCompile(`\bdefrag\b`), "defragment"},
 }
 
 // canonical returns a step in lower case, with single spaces and without invisible
