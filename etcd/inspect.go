@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"os"
 	"strconv"
 
@@ -23,13 +24,15 @@ import (
 // content is what a node holds of the keys of runs, all that was ever written there
 // included.
 type content struct {
-	applied uint64
-	values  map[uint64]uint64 // by key, the number of its last write
-	writes  requests.Set
-	twice   uint64
-	// hash covers the run's writes with their keys and revisions, up to revision.
-	hash, revision uint64
+	applied
+	values map[uint64]uint64 // by key, the number of its last write
+	// state is a hash of what the keys under our prefix hold now. No compaction changes it.
+	state                      uint64
+	index, revision, compacted uint64
 }
+
+// selection is the writes with numbers from first to last, up to a revision.
+type selection struct{ first, last, revision uint64 }
 
 // Values implements loadgen.Inspector. They are of the moment at which Writes was
 // asked last, if it was: both are in one answer of the node's.
@@ -37,7 +40,7 @@ func (s *system) Values(ctx context.Context, node int, keys []uint64) ([]uint64,
 	c := s.contents[node]
 	if c == nil {
 		var err error
-		if c, err = s.content(ctx, node, 0, 0); err != nil {
+		if c, err = s.content(ctx, node, selection{}); err != nil {
 			return nil, 0, err
 		}
 	}
@@ -45,12 +48,12 @@ func (s *system) Values(ctx context.Context, node int, keys []uint64) ([]uint64,
 	for i, key := range keys {
 		values[i] = c.values[key]
 	}
-	return values, c.applied, nil
+	return values, c.index, nil
 }
 
 // Writes implements loadgen.Inspector.
 func (s *system) Writes(ctx context.Context, node int, first, last uint64) (*requests.Set, uint64, error) {
-	c, err := s.content(ctx, node, first, last)
+	c, err := s.content(ctx, node, selection{first, last, math.MaxUint64})
 	if err != nil {
 		return nil, 0, err
 	}
@@ -64,12 +67,12 @@ func (s *system) Writes(ctx context.Context, node int, first, last uint64) (*req
 // Hash implements loadgen.Hasher. Unlike HashKV it is available at any number of revisions.
 func (s *system) Hash(node int) (hash, position uint64) {
 	c := s.contents[node]
-	return c.hash, c.revision
+	return c.hash + c.state, c.revision
 }
 
 // content reads a node's database, which it gives away as it is (Maintenance.Snapshot):
 // etcd keeps every version of every key there, until its history is compacted.
-func (s *system) content(ctx context.Context, node int, first, last uint64) (*content, error) {
+func (s *system) content(ctx context.Context, node int, sel selection) (*content, error) {
 	file, err := os.CreateTemp("", "raftrig-etcd-*.db")
 	if err != nil {
 		return nil, err
@@ -79,7 +82,7 @@ func (s *system) content(ctx context.Context, node int, first, last uint64) (*co
 	if err := errors.Join(err, file.Close()); err != nil {
 		return nil, fmt.Errorf("its database: %w", needsRoot(err, "only root may download it"))
 	}
-	return readContent(file.Name(), first, last)
+	return readContent(file.Name(), sel, &s.archive)
 }
 
 func snapshot(ctx context.Context, conn *grpc.ClientConn, to io.Writer) error {
@@ -118,7 +121,7 @@ var (
 	compactions           = [][]byte{[]byte("scheduledCompactRev"), []byte("finishedCompactRev")}
 )
 
-func readContent(path string, first, last uint64) (*content, error) {
+func readContent(path string, sel selection, a *archive) (*content, error) {
 	db, err := bbolt.Open(path, 0o600, &bbolt.Options{ReadOnly: true})
 	if err != nil {
 		return nil, err
@@ -130,48 +133,74 @@ func readContent(path string, first, last uint64) (*content, error) {
 		if meta == nil || keys == nil || len(meta.Get(consistentIndex)) != 8 {
 			return errors.New("not an etcd database")
 		}
-		var compacted uint64
 		for _, name := range compactions {
-			compacted = max(compacted, revisionOf(meta.Get(name)))
+			c.compacted = max(c.compacted, revisionOf(meta.Get(name)))
 		}
-		c.applied = binary.BigEndian.Uint64(meta.Get(consistentIndex))
-		hash, release := xxhash.New(), pageReleaser(tx)
-		err := keys.ForEach(func(at, version []byte) error { // in the order of their revisions
-			release(len(at) + len(version))
-			var kv keyValue
-			if err := kv.decode(version); err != nil {
-				return err
-			}
-			c.revision = revisionOf(at)
-			name, ours := bytes.CutPrefix(kv.key, []byte(loadgen.KeyPrefix))
-			key, err := strconv.ParseUint(string(name), 10, 64)
-			if !ours || err != nil {
-				return nil
-			}
+		c.index, c.revision = binary.BigEndian.Uint64(meta.Get(consistentIndex)), c.compacted
+		return c.read(keys, sel, a)
+	})
+}
+
+// tombstoneLen is the length of a deletion's entry name: a revision and a mark.
+const tombstoneLen = 18
+
+// read visits the stored versions in the order of their revisions.
+func (c *content) read(versions *bbolt.Bucket, sel selection, a *archive) error {
+	var archived bool
+	c.applied, archived = a.restore(c.compacted, sel)
+	others := map[string]uint64{} // a hash of the latest version, by key without a number
+	release := pageReleaser(versions.Tx())
+	err := versions.ForEach(func(at, version []byte) error {
+		release(len(at) + len(version))
+		var kv keyValue
+		if err := kv.decode(version); err != nil {
+			return err
+		}
+		revision, deleted := revisionOf(at), len(at) == tombstoneLen
+		c.revision = max(c.revision, revision)
+		name, ours := bytes.CutPrefix(kv.key, []byte(loadgen.KeyPrefix))
+		key, err := strconv.ParseUint(string(name), 10, 64)
+		switch {
+		case !ours:
+		case err != nil && deleted:
+			delete(others, string(name))
+		case err != nil:
+			others[string(name)] = xxhash.Sum64(version)
+		case deleted:
+			delete(c.values, key)
+		default:
 			number := loadgen.ReadNumber(kv.value)
 			c.values[key] = number
-			if last == 0 || number < first || number == loadgen.Damaged {
-				return nil
+			if sel.last == 0 || number < sel.first || number == loadgen.Damaged {
+				break
 			}
 			// A compaction keeps each key's latest version. So if it covered any of the
 			// run's writes, one of them or a later one is left within its range.
-			if c.revision <= compacted {
+			if revision <= c.compacted && !archived {
 				return errCompacted
 			}
-			if number <= last {
-				_, _ = hash.Write(version)
+			if revision > c.compacted && revision <= sel.revision && number <= sel.last {
+				c.hash += xxhash.Sum64(version)
 				if !c.writes.Add(number) {
 					c.twice++
 				}
 			}
-			return nil
-		})
-		if err == nil && last >= first && last > 0 && compacted > 0 && c.writes.Len() == 0 {
-			err = errCompacted // the keys may have been deleted since
 		}
-		c.hash = hash.Sum64()
-		return err
+		return nil
 	})
+	if err == nil && sel.last >= sel.first && sel.last > 0 && c.compacted > 0 && !archived && c.writes.Len() == 0 {
+		err = errCompacted // the keys may have been deleted since
+	}
+	for _, hash := range others {
+		c.state += hash
+	}
+	for key, number := range c.values {
+		var pair [16]byte
+		binary.LittleEndian.PutUint64(pair[:], key)
+		binary.LittleEndian.PutUint64(pair[8:], number)
+		c.state += xxhash.Sum64(pair[:])
+	}
+	return err
 }
 
 // pageReleaser returns a function that counts the bytes read from a database, and drops its

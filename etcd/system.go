@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"net/netip"
 	"regexp"
 	"slices"
 	"strconv"
@@ -21,7 +20,6 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/connectivity"
 	"google.golang.org/grpc/status"
-	"google.golang.org/protobuf/encoding/protowire"
 
 	"raftrig/internal/load/monitor"
 	"raftrig/internal/load/tlsfiles"
@@ -89,6 +87,7 @@ func Product() loadgen.Product {
 // system is a cluster of etcd's own servers.
 type system struct {
 	access
+	archive    archive
 	contents   map[int]*content // by node, as Writes has read them
 	snapshots  []snapshots      // by node
 	budget     *budget          // nil before Reserve
@@ -301,49 +300,6 @@ func (s *system) description(ctx context.Context, node int, m *member) (descript
 		return d, err
 	}
 	return d, nil
-}
-
-// digests asks the nodes for the hash of their history, where all are at one revision
-// and nothing is written: a run is not disturbed.
-func (s *system) digests(ctx context.Context, members []member, nodes []loadgen.NodeStatus) {
-	leader := loadgen.Leading(nodes)
-	if leader == nil || leader.Foreign {
-		return
-	}
-	at, current := members[leader.Node-1], slices.Concat(leader.Voters, leader.Learners)
-	for _, n := range loadgen.Among(nodes, current) {
-		if m := members[n.Node-1]; n.Err != nil || n.Foreign || m.revision != at.revision || m.applied != at.applied || m.revision > hashMax {
-			return
-		}
-	}
-	select {
-	case <-ctx.Done():
-		return
-	case <-time.After(stillFor):
-	}
-	if now, err := s.member(ctx, leader.Node); err != nil || now.revision != at.revision {
-		return
-	}
-	hashes := loadgen.AskNodes(s.addrs, func(addr netip.AddrPort) (n loadgen.NodeStatus, err error) {
-		if n.Node = slices.Index(s.addrs, addr) + 1; !slices.Contains(current, n.Node) {
-			return n, nil
-		}
-		answer, err := s.ask(ctx, n.Node, hashMethod, protowire.AppendVarint([]byte{1 << 3}, at.revision))
-		if err == nil {
-			err = fields(answer, func(field protowire.Number, hash uint64, _ []byte) {
-				if field == 2 {
-					n.Digest = fmt.Sprintf("%08x", hash)
-				}
-			})
-		}
-		return n, err
-	})
-	if slices.ContainsFunc(hashes, func(n loadgen.NodeStatus) bool { return n.Err != nil }) {
-		return
-	}
-	for i := range nodes {
-		nodes[i].Digest = hashes[i].Digest
-	}
 }
 
 // defaults of the settings that raftrig's Makefile changes, in etcd 3.6 and 3.7.

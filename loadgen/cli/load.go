@@ -233,6 +233,7 @@ func (c *command) load(ctx context.Context, args []string) error {
 	defer over()
 	k.begin(k.Config)
 	var rig *loadgen.Rig
+	k.prepareSafety(sys)
 	var probe *safety.Probe
 	if k.probes(c.product) {
 		if probe, err = safety.NewProbe(sys, len(hosts), k.Config); err != nil {

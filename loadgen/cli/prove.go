@@ -19,6 +19,13 @@ func (k *knobs) probes(p loadgen.Product) bool {
 	return k.faults != "" && len(p.Reads) > 0 && !p.Keyless && k.History != loadgen.NoHistory
 }
 
+// prepareSafety tells the system, before the load, what the safety check will ask of it.
+func (k *knobs) prepareSafety(sys loadgen.System) {
+	if a, ok := sys.(safety.Archiver); ok && k.History != loadgen.NoHistory {
+		a.ArchiveWrites(k.First + 1)
+	}
+}
+
 // checkSafety runs the safety check and stores its result in run. An interrupted run is
 // checked too; a further interrupt ends the check.
 func (k *knobs) checkSafety(ctx context.Context, sys loadgen.System, members []int, h *history.History, run *record.Run) {

@@ -24,6 +24,13 @@ const (
 	bytesAtOnce = 1 << 20
 )
 
+// Archiver is a loadgen.Inspector that can discard its history during a run, and then has to
+// remember which writes it held.
+type Archiver interface {
+	// ArchiveWrites announces that Writes will be asked for the numbers from first on.
+	ArchiveWrites(first uint64)
+}
+
 // Shortfall describes the nodes that have applied fewer requests than the run had
 // acknowledged. A node that is behind one which has them all has not lost them.
 func Shortfall(run *record.Run, nodes []loadgen.NodeStatus) (short []string) {
