@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	"raftrig/fault"
+	"raftrig/internal/load/liveness"
 	"raftrig/loadgen"
 	"raftrig/loadgen/faults"
 	"raftrig/record"
@@ -55,7 +57,7 @@ func (k *knobs) openScript(ctx context.Context, nodes int, byFleet func() (*faul
 	}
 	for i, step := range steps {
 		kind := step.Fault.Kind
-		if kind == fault.Transfer || kind == fault.Heal || kind == fault.Spike || slices.ContainsFunc(steps[:i], func(x fault.Step) bool { return x.Fault.Kind == kind }) {
+		if !kind.NeedsMaker() || slices.ContainsFunc(steps[:i], func(x fault.Step) bool { return x.Fault.Kind == kind }) {
 			continue
 		}
 		if s.maker == nil {
@@ -159,10 +161,26 @@ func (s *script) prepare(p loadgen.Product, nodes []loadgen.NodeStatus, o faults
 	s.run = faults.New(o)
 }
 
-// forgotten says that more nodes had lost their logs than these survive, which were in
+// forgotten reports whether nodes lost more than their durability promises to keep, and from when.
+// After a power failure without syncs, even one node may have forgotten its votes.
+func forgotten(run *record.Run) (from time.Duration, ok bool) {
+	from, ok = majorityForgot(run)
+	for _, f := range run.Faults {
+		step, err := fault.Parse(f.Line, fault.AnyNode)
+		if err != nil || step[0].Fault.Kind != fault.PowerOff || run.Cluster.Durable == record.Synced || strings.HasPrefix(f.Err, "not made") {
+			continue
+		}
+		if at := time.Duration(f.BegunAtS[0] * float64(time.Second)); !ok || at < from {
+			from, ok = at, true
+		}
+	}
+	return from, ok
+}
+
+// majorityForgot says that more nodes had lost their logs than these survive, which were in
 // memory, before all was calm again: what is missing then is no broken promise. from is
 // when the first of those faults began.
-func forgotten(run *record.Run) (from time.Duration, ok bool) {
+func majorityForgot(run *record.Run) (from time.Duration, ok bool) {
 	if run.Cluster.Durable != record.Memory {
 		return 0, false
 	}
@@ -176,7 +194,7 @@ func forgotten(run *record.Run) (from time.Duration, ok bool) {
 		}
 		empty = slices.Concat(empty, f.Ended, f.Restarted)
 		made := !strings.HasPrefix(f.Err, "not made")
-		if step, err := fault.Parse(f.Line, fault.AnyNode); err == nil && made && slices.Contains([]fault.Kind{fault.Kill, fault.Restart}, step[0].Fault.Kind) {
+		if step, err := fault.Parse(f.Line, fault.AnyNode); err == nil && made && step[0].Fault.Kind.Kills() {
 			empty = append(empty, f.Nodes...)
 		}
 		voters, outside := votersAt(run, i)
@@ -227,6 +245,36 @@ func (s *script) finish(c loadgen.Config, res *loadgen.Result, run *record.Run) 
 	faults.Spikes(run, res.Endings)
 	run.Events = append(run.Events, s.run.Events()...)
 	slices.SortStableFunc(run.Events, func(a, b record.Event) int { return cmp.Compare(a.AtS, b.AtS) })
+}
+
+// checkLiveness completes the Proof of a run, after its safety check.
+func (s *script) checkLiveness(res *loadgen.Result, run *record.Run) {
+	if s == nil || !s.begun {
+		return
+	}
+	if s.ctx.Err() != nil {
+		liveness.Skip(&run.Proof, "interrupted")
+		return
+	}
+	s.run.CheckLiveness(run, res)
+	if run.Proof.State == record.Unchecked {
+		ctx, cancel := context.WithTimeout(s.ctx, 5*time.Second)
+		defer cancel()
+		reportVanished(run, loadgen.Among(s.run.System.Status(ctx), s.run.Roster.Members()))
+	}
+}
+
+// reportVanished fails the safety check if the cluster did not recover, and every member reports
+// that its data is gone. The check itself requires a leader, which such a cluster lacks.
+func reportVanished(run *record.Run, nodes []loadgen.NodeStatus) {
+	keeps := func(n loadgen.NodeStatus) bool { return !errors.Is(n.Err, liveness.ErrVanished) }
+	if _, excused := forgotten(run); excused || run.AckedTotal == 0 || run.Unrecovered() == nil || len(nodes) == 0 || slices.ContainsFunc(nodes, keeps) {
+		return
+	}
+	p := &run.Proof
+	p.State, p.Lost = record.Violated, uint64(run.AckedTotal)
+	p.Text = fmt.Sprintf("every node has lost all %d acknowledged writes: %v", run.AckedTotal, nodes[0].Err)
+	p.Writes = record.Property{Result: record.Failed, Text: p.Text}
 }
 
 // addDead keeps the logs of nodes that exited in a run in which nothing restarts them.

@@ -66,7 +66,7 @@ func (r *Run) exited(m *made, node int) {
 
 // holds reports whether the step is a fault on that node which has not been undone.
 func (m *made) holds(node int) bool {
-	return slices.Contains(m.Nodes, node) && m.UndoneAtS == nil && m.step.Fault.Kind != fault.Transfer && m.Membership == nil
+	return slices.Contains(m.Nodes, node) && m.UndoneAtS == nil && !m.step.Fault.Kind.IsRequest() && m.Membership == nil
 }
 
 // heldBeside reports whether another step has held a node at any time since m began. That

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"raftrig/fault"
+	"raftrig/internal/load/liveness"
 	"raftrig/loadgen"
 	"raftrig/record"
 )
@@ -24,6 +25,9 @@ type service struct {
 	exited  bool          // it has exited and has not answered since
 	joining bool          // it is a new member that has not responded yet
 	leaving bool          // its removal has been requested, after which it may exit
+
+	polls     liveness.Polls
+	revivedAt time.Duration // when it was first restarted
 }
 
 // observe updates each node's service with the answers given at a time.
@@ -34,6 +38,7 @@ func (r *Run) observe(at time.Duration, nodes []loadgen.NodeStatus) {
 	}
 	for i, why := range outOfService(nodes, target, r.slack()) {
 		s := &r.service[nodes[i].Node-1]
+		s.note(at, r.now(), nodes[i])
 		s.revived = s.revived && nodes[i].Err != nil
 		s.joining = s.joining && nodes[i].Err != nil
 		if why != "" {
@@ -99,12 +104,13 @@ func (r *Run) await(ctx context.Context, last *made) (failed []int) {
 	}
 	for ; ; time.Sleep(askForCalm) {
 		short, cancel := context.WithTimeout(ctx, longTimeout)
+		asked := r.now()
 		nodes := r.status(short)
 		cancel()
 		if ctx.Err() != nil {
 			return nil
 		}
-		r.observe(r.now(), nodes)
+		r.observe(asked, nodes)
 		if failed = r.unstable(began + settled); failed == nil || r.now() >= deadline {
 			return failed
 		}

@@ -1,0 +1,147 @@
+package liveness
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"raftrig/record"
+)
+
+var (
+	// panicRE matches the line with which a runtime or a logging library ends a process.
+	panicRE = regexp.MustCompile(`^panic: |^fatal error: |panicked at |"level":"(panic|fatal)"|\[FTL\]|\bFATAL\b| C \| |^F\d{4} |Check failed|` +
+		`^terminate called|Assertion .* failed|SIGSEGV|^Exception in thread|Terminating with exit status`)
+	// farewellRE matches a program's own last line, as in "etcdraft-server: the log has a gap".
+	farewellRE = regexp.MustCompile(`^[\w-]+-server: `)
+	// hostRE matches a shortage of the host, or a watchdog that ends a process after a long pause.
+	hostRE = regexp.MustCompile(`(?i)no space left|MiB left|out ?of ?memory|cannot allocate memory|too many open files|address already in use|` +
+		`failed to create new OS thread|service interval exceeded|DriverTimeoutException|close-threshold`)
+)
+
+// recovers checks that no node crashed by itself, and that each returned to service.
+func (e *Evidence) recovers() record.Property {
+	result := passed("no node crashed or stayed out of service")
+	for _, x := range e.Exits {
+		result = worse(result, e.exit(x))
+	}
+	for _, a := range e.Absences {
+		result = worse(result, e.absence(a))
+	}
+	return result
+}
+
+// exit judges a process that ended although no step had killed it.
+func (e *Evidence) exit(x record.Exit) record.Property {
+	text, before := fmt.Sprintf("node %d exited", x.Node), Forever
+	if x.Step != "" {
+		text += fmt.Sprintf(" after %q", x.Step)
+	}
+	// The exit preceded the first step that began after its own had ended.
+	for _, own := range e.Steps {
+		if own.Line == x.Step {
+			before = Forever
+			if i := slices.IndexFunc(e.Steps, func(s Step) bool { return s.From > own.To }); i >= 0 {
+				before = e.Steps[i].From
+			}
+		}
+	}
+	line := crashLine(x.Log)
+	if line != "" {
+		text += ": " + line
+	}
+	switch why := cmp.Or(e.damage([]int{x.Node}, before), shortage(x.Log)); {
+	case why != "":
+		return notChecked("%s: %s", why, text)
+	case line == "":
+		return notChecked("%s without logging a reason, so the host may have killed it", text)
+	}
+	return failed("%s", text)
+}
+
+// crashLine returns the line of a log that says why its process ended, or "".
+func crashLine(log []string) string {
+	var line string
+	if i := slices.IndexFunc(log, panicRE.MatchString); i >= 0 {
+		if line = log[i]; strings.HasSuffix(line, ":") && i+1 < len(log) { // Rust's message follows
+			line += " " + log[i+1]
+		}
+	} else if n := len(log); n > 0 && farewellRE.MatchString(log[n-1]) {
+		line = log[n-1]
+	}
+	return fmt.Sprintf("%.400s", line)
+}
+
+// shortage quotes a log's evidence that the host is to blame, or returns "".
+func shortage(log []string) string {
+	if found := hostRE.FindString(strings.Join(log, "\n")); found != "" {
+		return fmt.Sprintf("the node logged %q", found)
+	}
+	return ""
+}
+
+// absence judges a node that was not back in service in time.
+func (e *Evidence) absence(a Absence) record.Property {
+	node, voters := []int{a.Node}, e.votersAt(a.At)
+	if why := cmp.Or(e.damage(node, a.At), shortage(a.Log)); why != "" {
+		return notChecked("%s: %s", why, a.Text)
+	}
+	everyone := slices.Concat(voters, node)
+	span := Span{e.retried(everyone, a.At), a.At}
+	if span.length() < e.bound() || slices.ContainsFunc(e.Steps, func(s Step) bool { return s.overlaps(span) }) {
+		return notChecked("too little time passed without a fault or a membership change: %s", a.Text)
+	}
+	polls := e.Polls[a.Node].within(span)
+	if len(polls) == 0 {
+		return notChecked("the node was not polled: %s", a.Text)
+	}
+	last := polls[len(polls)-1]
+	if !last.Responds && !last.Empty {
+		return e.silence(a, span)
+	}
+	span.From = max(span.From, polls.lastProgress())
+	ahead := func(id int) bool {
+		return slices.ContainsFunc(e.Polls[id].within(span), func(p Poll) bool { return p.Applied > last.Applied })
+	}
+	if !last.Empty && !slices.ContainsFunc(voters, ahead) {
+		span.To = min(span.To, e.End) // it had nothing to apply after that
+	}
+	switch why := cmp.Or(e.damage(voters, a.At), e.overload(a.At)); {
+	case why != "" && !last.Empty:
+		return notChecked("%s: %s", why, a.Text)
+	case span.length() < e.bound():
+		return notChecked("the node was still making progress: %s", a.Text)
+	case !e.hadTime(everyone, span):
+		return notChecked("a node or the client was unresponsive: %s", a.Text)
+	}
+	return failed("%s", a.Text)
+}
+
+// silence judges a node that did not respond at the end of a period without faults.
+func (e *Evidence) silence(a Absence, span Span) record.Property {
+	if line := crashLine(a.Log); line != "" {
+		return failed("%s: %s", a.Text, line)
+	}
+	life := Span{0, a.At}
+	for _, s := range e.Steps {
+		if s.Kind.Kills() && s.hits(a.Node) && s.To <= a.At {
+			life.From = s.Certain.To
+		}
+	}
+	replies := e.Polls[a.Node].within(life).replies()
+	if len(replies) > 0 {
+		span.From = max(span.From, replies[len(replies)-1].To)
+	}
+	peers := slices.DeleteFunc(e.votersAt(a.At), func(id int) bool { return id == a.Node })
+	exited := slices.ContainsFunc(e.Exits, func(x record.Exit) bool { return x.Node == a.Node })
+	// Starting takes far more CPU time than a reply, so the peers' replies say nothing about it.
+	if e.BusyHost && (len(replies) == 0 || exited || len(peers) == 0) || !e.hadTime(peers, span) {
+		return notChecked("the host may have been too busy: %s", a.Text)
+	}
+	if why := e.overload(a.At); why != "" {
+		return notChecked("%s: %s", why, a.Text)
+	}
+	return failed("%s", a.Text)
+}

@@ -1,0 +1,110 @@
+package faults
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"raftrig/fault"
+	"raftrig/internal/load/liveness"
+	"raftrig/loadgen"
+	"raftrig/record"
+)
+
+// minIdle is the share of idle CPU time below which a host counts as busy.
+const minIdle = 0.1
+
+// CheckLiveness stores the liveness properties in the Proof of the record, which must have its
+// Hosts. Call it after Check.
+func (r *Run) CheckLiveness(run *record.Run, res *loadgen.Result) {
+	<-r.ended
+	switch {
+	case run.Rig.Interrupted || run.Rig.Fault != "":
+		liveness.Skip(&run.Proof, "the run ended early")
+	case run.Cluster.Foreign:
+		liveness.Skip(&run.Proof, "an existing cluster may have faults of its own")
+	case r.last() != nil || len(r.exits) > 0:
+		liveness.Check(r.evidence(run, res), &run.Proof)
+	}
+}
+
+// note keeps the result of a poll for the liveness check.
+func (s *service) note(asked, answered time.Duration, n loadgen.NodeStatus) {
+	if s.revived && s.revivedAt == 0 {
+		s.revivedAt = asked
+	}
+	state := liveness.State{Responds: n.Err == nil, Empty: errors.Is(n.Err, liveness.ErrVanished), Leads: n.Leads, Term: n.Term}
+	s.polls.Add(liveness.Poll{Span: liveness.Span{From: asked, To: answered}, State: state, Applied: has(n)})
+}
+
+func (r *Run) evidence(run *record.Run, res *loadgen.Result) *liveness.Evidence {
+	e := &liveness.Evidence{
+		Timeout: r.Phase, Transfer: r.limit() - Calm, Durable: run.Cluster.Durable, Voters: run.Cluster.Voters(),
+		End: seconds(run.Knobs.WarmupS + run.MeasuredS), Exits: r.exits, Polls: map[int]liveness.Polls{},
+		BusyHost: len(run.Hosts) == 0 || slices.ContainsFunc(run.Hosts, func(h record.HostShare) bool { return h.Idle-h.Throttled < minIdle }),
+	}
+	if s, ok := r.System.(interface{ PreVote() bool }); ok {
+		e.NoPreVote = !s.PreVote()
+	}
+	for _, n := range run.Cluster.Nodes {
+		e.NoPreVote = e.NoPreVote || n.Settings[liveness.PreVote] == "false"
+		e.Timeout = max(e.Timeout, liveness.ElectionTimeout(n.Settings[record.ElectionTimeout]))
+		if n.Err != "" { // down before the run
+			always := liveness.Span{To: liveness.Forever}
+			e.Steps = append(e.Steps, liveness.Step{Fault: fault.Fault{Kind: fault.Pause, Nodes: []int{n.ID}}, Span: always, Certain: always})
+		}
+	}
+	e.Writes = func(yield func(liveness.Write) bool) {
+		for _, x := range res.Endings {
+			if x.Kind() == loadgen.Write && !yield(liveness.Write{Span: liveness.Span{From: x.Due(), To: x.At()}, Acknowledged: x.OK()}) {
+				return
+			}
+		}
+	}
+	for _, a := range res.Aways {
+		e.Stalls = append(e.Stalls, liveness.Span{From: a.From, To: a.To})
+	}
+	var lastPoll time.Duration
+	for i, s := range r.service {
+		if e.Polls[i+1] = s.polls; len(s.polls) > 0 {
+			lastPoll = max(lastPoll, s.polls[len(s.polls)-1].To)
+		}
+	}
+	for _, m := range r.made {
+		if s, ok := r.asStep(m); ok {
+			e.Steps = append(e.Steps, s)
+		}
+		for _, id := range m.Restarted {
+			text := fmt.Sprintf("node %d did not respond after %q until it was restarted", id, m.Name())
+			e.Absences = append(e.Absences, liveness.Absence{Node: id, At: r.service[id-1].revivedAt, Text: text})
+		}
+		for _, n := range m.Unrecovered {
+			e.Absences = append(e.Absences, liveness.Absence{Node: n.Node, At: lastPoll, Text: n.Describe(m.Fault), Log: n.Log})
+		}
+	}
+	return e
+}
+
+// asStep describes a step, unless it cannot have had an effect. One that failed may have had some.
+func (r *Run) asStep(m *made) (s liveness.Step, ok bool) {
+	s = liveness.Step{Fault: m.step.Fault, Line: m.Line, Span: liveness.Span{From: seconds(m.BegunAtS[0]), To: seconds(m.BegunAtS[1])}}
+	s.Nodes, s.Others = m.Nodes, m.others
+	switch c := m.Membership; {
+	case s.Kind == fault.Spike:
+		s.From, s.To = r.opens+m.step.At, r.opens+m.step.At+m.step.For
+	case s.Kind == fault.Heal || m.Err != "" && len(m.Nodes) == 0:
+		return s, false
+	case c != nil && c.Failure == "":
+		s.Added, s.Removed = c.Added, c.Removed
+	case s.Kind.IsRequest():
+	case m.UndoneAtS == nil:
+		s.To = liveness.Forever
+	default:
+		s.Certain, s.To = liveness.Span{From: s.To, To: seconds(m.UndoneAtS[0])}, seconds(m.UndoneAtS[1])
+		if m.Err != "" && !s.Kind.Kills() { // it was not undone, whereas a node that does not start is to blame
+			s.To = liveness.Forever
+		}
+	}
+	return s, true
+}
