@@ -166,6 +166,9 @@ func TestLateNode(t *testing.T) {
 	if err := api("DELETE", nil); err != nil {
 		t.Fatal(err)
 	}
+	s = newSystem(s.access, s.addrs) // as init-cluster, it has never seen the stream
+	s.pages = c.Sys.(*system).pages
+	defer s.Close()
 	for id := range clustertest.Nodes {
 		c.Kill(id + 1)
 	}

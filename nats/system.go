@@ -18,6 +18,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"raftrig/internal/load/liveness"
 	"raftrig/internal/load/monitor"
 	"raftrig/internal/load/tlsfiles"
 	"raftrig/internal/results/signals"
@@ -138,13 +139,14 @@ type system struct {
 	hashes   []replicaHash
 	catchUps []catchUps
 	members  atomic.Pointer[[]int] // nil if all nodes are
+	stored   []atomic.Bool         // the node has had the stream on its disk
 	relief   relief
 	observer *observer
 }
 
 func newSystem(a *access, addrs []netip.AddrPort) *system {
 	return &system{access: a, addrs: addrs, kept: make([]keptTalk, len(addrs)), hashes: make([]replicaHash, len(addrs)), catchUps: make([]catchUps, len(addrs)),
-		observer: newObserver(a, stream, addrs)}
+		stored: make([]atomic.Bool, len(addrs)), observer: newObserver(a, stream, addrs)}
 }
 
 // Dial implements loadgen.System.
@@ -237,6 +239,16 @@ type follower struct {
 
 var errNoStream = errors.New("it has no stream " + stream + " yet: init-cluster creates it, and so does a run with ENDPOINTS")
 
+// These replace errNoStream once a node has stored the stream, so that form does not hide a loss
+// by creating it again.
+var (
+	errRecovering = errors.New("it has not recovered stream " + stream + ", and knows no meta leader")
+	errVanished   = fmt.Errorf("stream %s %w", stream, liveness.ErrVanished)
+)
+
+// PreVote exempts NATS from the liveness check of returning followers: its Raft has no pre-vote.
+func (s *system) PreVote() bool { return false }
+
 // Status implements loadgen.System.
 func (s *system) Status(ctx context.Context) []loadgen.NodeStatus {
 	nodes, _ := s.look(ctx)
@@ -297,8 +309,16 @@ func (s *system) lookAt(ctx context.Context, addr netip.AddrPort, x *server) (n 
 			r = &a.Streams[i]
 		}
 	}
-	if r == nil {
+	stored := &s.stored[slices.Index(s.pages, addr)]
+	switch {
+	case r != nil:
+		stored.Store(!n.Foreign && r.Config.Storage != "memory")
+	case !stored.Load():
 		return n, errNoStream
+	case x.first == "" && len(s.addrs) > 1:
+		return n, errRecovering
+	default:
+		return n, errVanished
 	}
 	var groups map[string]map[string]struct {
 		ID     string              `json:"id"`
