@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"raftrig/internal/load/liveness"
 	"raftrig/internal/results"
 	"raftrig/internal/results/explain"
 	"raftrig/record"
@@ -22,6 +23,7 @@ var ErrViolated = errors.New("safety violation")
 // none, of all.
 type Product struct {
 	Product string  `json:"product"`
+	Version string  `json:"version,omitempty"`
 	Rate    int64   `json:"rate"`
 	Nodes   int     `json:"nodes"`
 	Durable string  `json:"durable,omitempty"`
@@ -34,7 +36,9 @@ type Product struct {
 	// Unrecovered are the runs in which a node did not return to service. They are not
 	// counted either.
 	Unrecovered []Note `json:"unrecovered,omitempty"`
-	Faults      []Cost `json:"faults"`
+	// LivenessFailures have no effect on the figures or the exit status.
+	LivenessFailures []Note `json:"liveness_failures,omitempty"`
+	Faults           []Cost `json:"faults"`
 	// Diagnoses has that of each run, in order.
 	Diagnoses []*record.Diagnosis `json:"diagnoses"`
 
@@ -120,7 +124,7 @@ func Read(files []string) ([]*Product, error) {
 }
 
 func newProduct(run *record.Run) *Product {
-	d := &Product{Product: run.Product, Rate: run.Knobs.Rate, Nodes: len(run.Cluster.Nodes), Durable: run.Cluster.Durable}
+	d := &Product{Product: run.Product, Version: run.Cluster.Versions[run.Product], Rate: run.Knobs.Rate, Nodes: len(run.Cluster.Nodes), Durable: run.Cluster.Durable}
 	for _, n := range run.Cluster.Nodes {
 		if t, err := time.ParseDuration(n.Settings["election-timeout"]); err == nil {
 			d.TimeS = t.Seconds()
@@ -138,6 +142,9 @@ func (d *Product) add(path string, run *record.Run) {
 		d.Unrecovered = append(d.Unrecovered, Note{path, err.Error()})
 	} else if !run.Verdict.Valid {
 		d.Invalid = append(d.Invalid, Note{path, strings.Join(ladder.FromRun(run).Invalid(), ", ")})
+	}
+	for _, text := range liveness.Failures(run.Proof) {
+		d.LivenessFailures = append(d.LivenessFailures, Note{path, text})
 	}
 	d.all, d.Files = append(d.all, run), append(d.Files, path)
 }

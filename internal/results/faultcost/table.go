@@ -124,6 +124,9 @@ func printText(w io.Writer, format string, all []*Product) error {
 			head += fmt.Sprintf(", election timeout T = %gs", d.TimeS)
 		}
 		printf("%s; times in seconds", head)
+		for _, line := range d.checks() {
+			printf("%s", line)
+		}
 		if slices.ContainsFunc(d.Faults, func(c Cost) bool { return c.Cold }) {
 			printf("These figures are cold: the JIT compilers had not settled.")
 		}

@@ -1,0 +1,32 @@
+package faultcost
+
+import (
+	"strings"
+	"testing"
+
+	"raftrig/record"
+)
+
+func TestPrintsVersionAndChecks(t *testing.T) {
+	ok := record.Property{Result: record.Passed}
+	first := record.Run{Product: "p", Cluster: record.Cluster{Versions: map[string]string{"p": "p v1.2.3"}},
+		Proof: record.Proof{State: record.Held, Serves: ok, Recovers: ok, KeepsLeader: record.Property{Result: record.NotChecked, Text: "why"}}}
+	second := first
+	second.Proof.Serves = record.Property{Result: record.Failed, Text: "no writes"}
+	d := newProduct(&first)
+	d.add("1.json", &first)
+	d.add("2.json", &second)
+	const want = `
+server: p v1.2.3
+safety check: passed
+liveness, majority serves: 1 failed, 1 passed
+liveness, leader kept: not checked (why)
+liveness, nodes recover: passed
+liveness failure: majority serves: no writes
+  2.json
+`
+	var out strings.Builder
+	if err := Print(&out, "text", []*Product{d}); err != nil || !strings.Contains(out.String(), want) {
+		t.Errorf("error %v, output:\n%s", err, &out)
+	}
+}
