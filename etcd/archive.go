@@ -2,7 +2,6 @@ package etcd
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"math"
@@ -22,33 +21,28 @@ type applied struct {
 // archive keeps what the run's own compactions discard, so that the safety check can still
 // identify every write.
 type archive struct {
-	mu    sync.Mutex
-	first uint64              // the run's first write number, or 0 if it is not checked
-	upTo  map[uint64]*applied // by the revision of a compaction
+	first uint64 // the run's first write number, or 0 if it is not checked
+
+	mu   sync.Mutex
+	upTo map[uint64]*applied // by the revision of a compaction
 }
 
 // ArchiveWrites implements safety.Archiver.
 func (s *system) ArchiveWrites(first uint64) {
-	s.archive.mu.Lock()
-	defer s.archive.mu.Unlock()
 	s.archive.first, s.archive.upTo = first, map[uint64]*applied{}
 }
 
 // archiveUpTo reads the run's writes up to revision from a node that has applied them.
 func (s *system) archiveUpTo(ctx context.Context, node int, revision uint64) error {
 	a := &s.archive
-	a.mu.Lock()
-	first := a.first
-	a.mu.Unlock()
-	if first == 0 {
+	if a.first == 0 {
 		return nil
 	}
-	c, err := s.content(ctx, node, selection{first, math.MaxUint64, revision})
+	c, err := s.content(ctx, node, selection{a.first, math.MaxUint64, revision})
 	switch {
-	case errors.Is(err, errCompacted): // by another client, so that the writes can only be counted
 	case err != nil:
 		return fmt.Errorf("node %d: %w", node, err)
-	case c.compacted < revision:
+	case c.compacted < revision && !c.discarded:
 		a.mu.Lock()
 		defer a.mu.Unlock()
 		maps.DeleteFunc(a.upTo, func(at uint64, _ *applied) bool { return at < c.compacted })

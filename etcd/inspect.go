@@ -17,6 +17,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/protobuf/encoding/protowire"
 
+	"raftrig/internal/load/safety"
 	"raftrig/loadgen"
 	"raftrig/record/requests"
 )
@@ -29,6 +30,8 @@ type content struct {
 	// state is a hash of what the keys under our prefix hold now. No compaction changes it.
 	state                      uint64
 	index, revision, compacted uint64
+	// discarded means that a compaction without an archive has covered some of the run's writes.
+	discarded bool
 }
 
 // selection is the writes with numbers from first to last, up to a revision.
@@ -61,12 +64,21 @@ func (s *system) Writes(ctx context.Context, node int, first, last uint64) (*req
 		s.contents = map[int]*content{}
 	}
 	s.contents[node] = c
-	return &c.writes, c.twice, nil
+	switch {
+	case !c.discarded:
+		return &c.writes, c.twice, nil
+	case s.archive.first == first: // the run has just ended, so its keys are intact
+		return nil, 0, safety.ErrCompacted
+	}
+	return nil, 0, errCompacted
 }
 
 // Hash implements loadgen.Hasher. Unlike HashKV it is available at any number of revisions.
 func (s *system) Hash(node int) (hash, position uint64) {
 	c := s.contents[node]
+	if c.discarded {
+		return c.state, c.revision
+	}
 	return c.hash + c.state, c.revision
 }
 
@@ -176,9 +188,7 @@ func (c *content) read(versions *bbolt.Bucket, sel selection, a *archive) error 
 			}
 			// A compaction keeps each key's latest version. So if it covered any of the
 			// run's writes, one of them or a later one is left within its range.
-			if revision <= c.compacted && !archived {
-				return errCompacted
-			}
+			c.discarded = c.discarded || revision <= c.compacted && !archived
 			if revision > c.compacted && revision <= sel.revision && number <= sel.last {
 				c.hash += xxhash.Sum64(version)
 				if !c.writes.Add(number) {
@@ -188,8 +198,8 @@ func (c *content) read(versions *bbolt.Bucket, sel selection, a *archive) error 
 		}
 		return nil
 	})
-	if err == nil && sel.last >= sel.first && sel.last > 0 && c.compacted > 0 && !archived && c.writes.Len() == 0 {
-		err = errCompacted // the keys may have been deleted since
+	if sel.last >= sel.first && sel.last > 0 && c.compacted > 0 && !archived && c.writes.Len() == 0 {
+		c.discarded = true // the keys may have been deleted since
 	}
 	for _, hash := range others {
 		c.state += hash
@@ -223,4 +233,4 @@ func revisionOf(b []byte) uint64 {
 	return binary.BigEndian.Uint64(b)
 }
 
-var errCompacted = fmt.Errorf("its history was compacted after the run began (%w)", errors.ErrUnsupported)
+var errCompacted = fmt.Errorf("%v (%w)", safety.ErrCompacted, errors.ErrUnsupported)

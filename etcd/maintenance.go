@@ -23,17 +23,35 @@ const (
 // Compact discards the history before a recent revision. It returns when the compaction is
 // committed, while the nodes may still be deleting.
 func (s *system) Compact(ctx context.Context) error {
-	node, revision, err := s.currentNode(ctx)
-	if err == nil {
-		err = s.requireOwn(ctx, node, "compacts")
-	}
-	if err == nil {
-		err = s.archiveUpTo(ctx, node, revision)
-	}
+	node, revision, err := s.compactor(ctx)
 	if err != nil {
 		return err
 	}
-	_, err = s.ask(ctx, node, compactMethod, protowire.AppendVarint([]byte{1 << 3}, revision))
+	if err := s.archiveUpTo(ctx, node, revision); err != nil {
+		return err
+	}
+	return s.compactAt(ctx, node, revision)
+}
+
+// compactTo compacts without archiving, because a download would disturb the measurement.
+func (s *system) compactTo(ctx context.Context, revision int64) error {
+	node, _, err := s.compactor(ctx)
+	if err != nil {
+		return err
+	}
+	return s.compactAt(ctx, node, uint64(revision))
+}
+
+// compactor is currentNode for a cluster that may be compacted.
+func (s *system) compactor(ctx context.Context) (node int, revision uint64, err error) {
+	if node, revision, err = s.currentNode(ctx); err == nil {
+		err = s.requireOwn(ctx, node, "compacts")
+	}
+	return node, revision, err
+}
+
+func (s *system) compactAt(ctx context.Context, node int, revision uint64) error {
+	_, err := s.ask(ctx, node, compactMethod, protowire.AppendVarint([]byte{1 << 3}, revision))
 	if err != nil && !strings.Contains(err.Error(), "has been compacted") {
 		return fmt.Errorf("node %d: %w", node, err)
 	}

@@ -233,7 +233,11 @@ func (c *command) load(ctx context.Context, args []string) error {
 	defer over()
 	k.begin(k.Config)
 	var rig *loadgen.Rig
-	k.prepareSafety(sys)
+	audited, err := k.prepareSafety(sys)
+	if err != nil {
+		return err
+	}
+	defer audited.finish()
 	var probe *safety.Probe
 	if k.probes(c.product) {
 		if probe, err = safety.NewProbe(sys, len(hosts), k.Config); err != nil {
@@ -261,6 +265,7 @@ func (c *command) load(ctx context.Context, args []string) error {
 	options := loadgen.Options{
 		Second: second,
 		Begin: func(started time.Time) {
+			audited.start(started)
 			begin(started)
 			observed.start(started.Add(k.Warmup))
 			compilers.observe(scripted, k.Warmup, func() []loadgen.NodeStatus { return c.ask(scripted, sys) })
@@ -339,7 +344,7 @@ func (c *command) load(ctx context.Context, args []string) error {
 	logs.addStalls(run)
 	c.addMembers(ctx, sys, run, watch, hosts)
 	c.countOtherWrites(ctx, sys, before, run)
-	k.checkSafety(ctx, sys, c.roster.Members(), res.History, run)
+	out.evidence = k.checkSafety(ctx, sys, c.roster.Members(), res.History, audited, run)
 	run.Hosts = watch.shares(&run.Cluster)
 	run.Emulation = emulated.account(len(hosts))
 	run.JIT = compilers.judge(run, k.Warmup)
@@ -365,6 +370,9 @@ func (c *command) load(ctx context.Context, args []string) error {
 	}
 	if out.page != "" && err == nil {
 		_, err = fmt.Fprintf(c.stdout, "linearizability violation diagram: %s\n", out.page)
+	}
+	if out.evidence != "" && where != "" && err == nil {
+		_, err = fmt.Fprintf(c.stdout, "evidence: %s\n", evidencePath(where))
 	}
 	err = cmp.Or(c.writeResult(run), err)
 	if outErr != nil {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/HdrHistogram/hdrhistogram-go"
 
+	"raftrig/internal/load/safety"
 	"raftrig/loadgen"
 	"raftrig/record"
 	"raftrig/record/history"
@@ -31,6 +32,12 @@ type output struct {
 	logged  time.Time // end of the last interval in log
 	err     error     // first failure while the run was under way
 	page    string    // drawn of what was not linearizable, if anything was
+
+	evidence string // of violated watch and lease guarantees
+}
+
+func evidencePath(record string) string {
+	return strings.TrimSuffix(record, ".json") + safety.EvidenceExtension
 }
 
 func openOutput(k *knobs, base record.Run) (*output, error) {
@@ -113,6 +120,9 @@ func (o *output) finish(run *record.Run, res *loadgen.Result) (where string, err
 		first(writeFile(strings.TrimSuffix(where, ".json")+".bench", func(w io.Writer) error {
 			return record.WriteBench(w, run)
 		}))
+		if o.evidence != "" {
+			first(os.WriteFile(evidencePath(where), []byte(o.evidence), 0o644))
+		}
 		if h := res.History; h != nil {
 			base := strings.TrimSuffix(where, ".json")
 			first(writeFile(base+history.Extension, h.Encode))

@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/signal"
 	"syscall"
+	"time"
 
 	"raftrig/internal/load/safety"
 	"raftrig/loadgen"
@@ -19,16 +20,40 @@ func (k *knobs) probes(p loadgen.Product) bool {
 	return k.faults != "" && len(p.Reads) > 0 && !p.Keyless && k.History != loadgen.NoHistory
 }
 
-// prepareSafety tells the system, before the load, what the safety check will ask of it.
-func (k *knobs) prepareSafety(sys loadgen.System) {
-	if a, ok := sys.(safety.Archiver); ok && k.History != loadgen.NoHistory {
-		a.ArchiveWrites(k.First + 1)
+// audit is a system's own part of the safety check, if it has one.
+type audit struct{ safety.Audit }
+
+func (a audit) start(origin time.Time) {
+	if a.Audit != nil {
+		a.Start(origin)
 	}
 }
 
-// checkSafety runs the safety check and stores its result in run. An interrupted run is
-// checked too; a further interrupt ends the check.
-func (k *knobs) checkSafety(ctx context.Context, sys loadgen.System, members []int, h *history.History, run *record.Run) {
+func (a audit) finish() (watches, leases safety.Audited) {
+	if a.Audit != nil {
+		watches, leases = a.Finish()
+	}
+	return watches, leases
+}
+
+// prepareSafety tells the system, before the load, what the safety check will ask of it.
+func (k *knobs) prepareSafety(sys loadgen.System) (a audit, err error) {
+	if k.History == loadgen.NoHistory {
+		return a, nil
+	}
+	if archiver, ok := sys.(safety.Archiver); ok {
+		archiver.ArchiveWrites(k.First + 1)
+	}
+	if auditor, ok := sys.(safety.Auditor); ok {
+		a.Audit, err = auditor.Audit(k.Config, k.faults != "")
+	}
+	return a, err
+}
+
+// checkSafety runs the safety check, stores its result in run, and returns the audit's evidence.
+// An interrupted run is checked too; a further interrupt ends the check.
+func (k *knobs) checkSafety(ctx context.Context, sys loadgen.System, members []int, h *history.History, a audit, run *record.Run) (evidence string) {
+	watches, leases := a.finish()
 	ctx, stop := signal.NotifyContext(context.WithoutCancel(ctx), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	if h != nil {
@@ -42,7 +67,21 @@ func (k *knobs) checkSafety(ctx context.Context, sys loadgen.System, members []i
 			n.Behind = text
 		}
 	}
-	if from, ok := forgotten(run); ok && run.Proof.State == record.Violated {
-		safety.Excuse(&run.Proof, h, from, "a majority lost its in-memory logs (DURABLE=written survives that)")
+	from, why := excuse(run)
+	if why != "" && run.Proof.State == record.Violated {
+		safety.Excuse(&run.Proof, h, from, why)
+	}
+	return safety.AddAudit(&run.Proof, watches, leases, from, why)
+}
+
+// excuse returns why the servers' configuration permits violations from some time on, or "".
+func excuse(run *record.Run) (from time.Duration, why string) {
+	switch from, ok := forgotten(run); {
+	case !ok:
+		return 0, ""
+	case run.Cluster.Durable == record.Memory:
+		return from, "a majority lost its in-memory logs (DURABLE=written survives that)"
+	default:
+		return from, "nodes lost power with unsynced logs (DURABLE=synced survives that)"
 	}
 }

@@ -15,14 +15,20 @@ func safety(w io.Writer, r *record.Run, withPassed bool) {
 	}
 	head := map[string]string{record.Held: "safety check: passed", record.Violated: "VIOLATED", record.Unchecked: "safety check: not checked"}[p.State]
 	// Older records have only the overall result, and HISTORY=0 has one reason for all.
-	if p.Writes == p.Replicas && p.Writes == p.History {
+	if p.Writes == p.Replicas && p.Writes == p.History && p.Watches.Result == "" {
 		fmt.Fprintf(w, "  %s: %s\n", head, p.Text)
 		return
 	}
-	properties := []struct {
+	type named struct {
 		name string
 		record.Property
-	}{{"acknowledged writes present", p.Writes}, {"replicas equal", p.Replicas}, {"history linearizable", p.History}}
+	}
+	properties := []named{{"acknowledged writes present", p.Writes}, {"replicas equal", p.Replicas}, {"history linearizable", p.History}}
+	for _, x := range []named{{"watches and revisions correct", p.Watches}, {"leases last their TTL", p.Leases}} {
+		if x.Result != "" {
+			properties = append(properties, x)
+		}
+	}
 	passed := 0
 	for _, x := range properties {
 		if x.Result == record.Passed {

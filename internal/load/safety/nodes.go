@@ -240,7 +240,11 @@ func compareHashes(hasher loadgen.Hasher, m members, f *findings) {
 	if differ := Divergence(nodes); len(differ) > 0 {
 		f.replicas = failed(differ...)
 	} else if aligned && f.replicas.Result != record.Passed {
-		f.replicas = record.Property{Result: record.Passed, Text: fmt.Sprintf("%d of %d nodes hold the run's writes in the same order%s", len(nodes), len(m.all), m.missing(nil))}
+		what := "the run's writes in the same order"
+		if !f.identified {
+			what = "the same final values"
+		}
+		f.replicas = record.Property{Result: record.Passed, Text: fmt.Sprintf("%d of %d nodes hold %s%s", len(nodes), len(m.all), what, m.missing(nil))}
 	}
 }
 

@@ -2,6 +2,7 @@ package safety
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"iter"
 	"math"
@@ -30,6 +31,9 @@ type Archiver interface {
 	// ArchiveWrites announces that Writes will be asked for the numbers from first on.
 	ArchiveWrites(first uint64)
 }
+
+// ErrCompacted is returned by Writes when a node can still report its final values and its hash.
+var ErrCompacted = errors.New("its history was compacted after the run began")
 
 // Shortfall describes the nodes that have applied fewer requests than the run had
 // acknowledged. A node that is behind one which has them all has not lost them.
@@ -69,11 +73,15 @@ func (c *checker) identifyWrites(ctx context.Context, insp loadgen.Inspector, m 
 	h, acked := c.h, c.h.Acked.Len()
 	keys, began := c.touchedKeys(), time.Now()
 	var wrong []string
+	compacted := 0
 	inspect := func(n loadgen.NodeStatus) error {
 		ctx, cancel := context.WithTimeout(ctx, inspectTimeout+time.Duration(acked)*readTime)
 		defer cancel()
 		applied, twice, err := insp.Writes(ctx, n.Node, h.First+1, h.Last)
-		if err != nil {
+		if errors.Is(err, ErrCompacted) {
+			compacted++
+			return c.readFinalValues(ctx, insp, n.Node, m.leader.Applied, keys, began)
+		} else if err != nil {
 			return err
 		}
 		if lost, first := count(h.Acked.Without(applied, 0, math.MaxUint64), nil); lost > 0 {
@@ -97,6 +105,15 @@ func (c *checker) identifyWrites(ctx context.Context, insp loadgen.Inspector, m 
 			}
 			return fmt.Errorf("node %d: %w", n.Node, err)
 		}
+	}
+	if compacted == len(m.current) {
+		c.countWrites(m, f, "the history was compacted after the run began")
+		return nil
+	} else if compacted > 0 { // the hashes are not comparable
+		if len(wrong) > 0 {
+			f.writes = failed(wrong...)
+		}
+		return errors.New("the history was compacted during the check")
 	}
 	for _, n := range m.behind {
 		ctx, cancel := context.WithTimeout(ctx, statusTimeout) // it may be hung, and this only adds detail
