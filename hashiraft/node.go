@@ -38,6 +38,7 @@ type node struct {
 	*serve.Leader
 	settings
 	raft      *raft.Raft
+	term      func() uint64
 	fsm       *fsm
 	transport *transport
 	queue     submitter
@@ -109,6 +110,7 @@ func start(o serve.Options, s settings) (_ *node, err error) {
 	if err != nil {
 		return nil, err
 	}
+	n.term = termReader(n.raft)
 	n.fsm.restored.Store(0) // a snapshot from the node's own disk does not count
 	n.Leader = o.Leader(n.leadership)
 	// The filter hears of everything right where it happens, so there is nothing
@@ -144,8 +146,8 @@ func config(o serve.Options, s settings, logger hclog.Logger) *raft.Config {
 		SnapshotInterval:   time.Hour,      // and when
 		SnapshotThreshold:  math.MaxUint64, // not the library
 		Logger:             logger,
-		NoLegacyTelemetry:  true,
 	}
+	disableLegacyTelemetry(conf)
 	if stock := raft.DefaultConfig(); o.IsStock() {
 		conf.CommitTimeout, conf.BatchApplyCh = stock.CommitTimeout, stock.BatchApplyCh
 		conf.LeaderLeaseTimeout = o.ElectionTimeout / (stock.HeartbeatTimeout / stock.LeaderLeaseTimeout)
@@ -227,9 +229,9 @@ func (n *node) Log() (snapshot, first uint64) {
 // leadership is leader and term of one moment.
 func (n *node) leadership() gateway.Leadership {
 	for {
-		term := n.raft.CurrentTerm()
+		term := n.term()
 		_, id := n.raft.LeaderWithID()
-		if n.raft.CurrentTerm() == term {
+		if n.term() == term {
 			return gateway.Leadership{Leader: nodeNumber(id), Term: term}
 		}
 	}

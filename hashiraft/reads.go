@@ -19,7 +19,7 @@ func (n *node) Reads() []loadgen.Consistency {
 // committed, so each term begins with a barrier.
 func (n *node) Confirm(ctx context.Context, level loadgen.Consistency) error {
 	ended := make(chan error, 1)
-	switch term := n.raft.CurrentTerm(); level {
+	switch term := n.term(); level {
 	case loadgen.Linearizable:
 		go func() { ended <- n.raft.Barrier(0).Error() }()
 	case loadgen.VerifyLeader:

@@ -242,8 +242,9 @@ func (t *transport) decode(kind byte, dec *codec.Decoder) (command any, err erro
 	case 3:
 		command = new(raft.TimeoutNowRequest)
 	case 4:
-		command = new(raft.RequestPreVoteRequest)
-	default:
+		command = newPreVote()
+	}
+	if command == nil {
 		return nil, fmt.Errorf("a request of kind %d: not a node", kind)
 	}
 	if err := dec.Decode(command); err != nil {
@@ -319,8 +320,8 @@ func (t *transport) check(command any) error {
 		}
 	case *raft.RequestVoteRequest:
 		term = c.Term
-	case *raft.RequestPreVoteRequest:
-		term = c.Term
+	default:
+		term = preVoteTerm(c)
 	}
 	if term > maxCounter {
 		return fmt.Errorf("of term %d", term)
