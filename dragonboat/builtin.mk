@@ -1,6 +1,8 @@
 # Declares dragonboat as a built-in product; see ../docs/adding-a-product.md.
 class := gateway
 order := 20
+versions := 4.0.0-20250723143628-076c7f6497dc or later
+default-version := 4.0.0-20250723143628-076c7f6497dc
 takes := PROFILE SNAPSHOT_EVERY PORT RAFT_PORT
 
 option.SHM := text | @clustered | /dev/shm | tmpfs folder for the log in memory

@@ -6,16 +6,25 @@ PORT ?= 2379
 PEER_PORT ?= 2380
 FOLLOWER_READS := linearizable local
 
-# The release, or a program that was built elsewhere; a relative path counts from the
-# root.
-ETCD_VERSION ?= v3.7.5
+# ETCD_SERVER is a program that was built elsewhere; a relative path counts from the root.
+rig-own-version := ETCD_VERSION
+rig-own-server := ETCD_SERVER
 SERVER = $(if $(ETCD_SERVER),$(if $(filter /%,$(ETCD_SERVER)),,$(ROOT)/)$(ETCD_SERVER),$(SERVER_BIN))
 SERVER_FILES = $(call quote,$(SERVER))
 
+# The flags follow the version that the program reports. It is asked once.
+ask-version = $(shell timeout 30 $(call quote,$(SERVER)) --version </dev/null 2>/dev/null | sed -n 's/^etcd Version: \([0-9.]*\).*/\1/p')
+version = $(eval version := $(if $(ETCD_SERVER)$(rig-version),$(or $(ask-version),$(rig-version))))$(version)
+before-3.6 = $(filter 3.4.% 3.5.%,$(version))
+always-syncs = $(filter $(addprefix 3.4.,0 1 2 3 4 5 6 7 8 9),$(version))
+fixed-catch-up = $(filter 3.4.% $(addprefix 3.5.,0 1 2 3 4 5 6 7 8 9 10 11 12 13),$(version))
+catch-up = $(if $(fixed-catch-up),,--$(if $(before-3.6),experimental-)snapshot-catchup-entries)
+UNSUPPORTED = $(if $(and $(filter written,$(DURABLE)),$(always-syncs)),etcd before 3.4.10 always syncs its log; use synced)
+
 # STOCK=1 is PROFILE=stock, and also fixes DURABLE and ELECTION_TIMEOUT at etcd's defaults.
 stock = $(call on,STOCK)$(filter stock,$(rig-profile))
-TUNED = --quota-backend-bytes 8589934592 --log-level error $(if $(SNAPSHOT_EVERY),,--snapshot-count 100000)
-snapshots = $(if $(SNAPSHOT_EVERY),--snapshot-count $(call quote,$(SNAPSHOT_EVERY)) --snapshot-catchup-entries $(call quote,$(SNAPSHOT_EVERY)))
+TUNED = --quota-backend-bytes 8589934592 --log-level error $(if $(filter 3.4.%,$(version)),--logger zap --pre-vote) $(if $(SNAPSHOT_EVERY),,--snapshot-count 100000)
+snapshots = $(if $(SNAPSHOT_EVERY),--snapshot-count $(call quote,$(SNAPSHOT_EVERY)) $(if $(catch-up),$(catch-up) $(call quote,$(SNAPSHOT_EVERY))))
 # etcd takes ms, and wants five heartbeats or more in that time: it has ten.
 ms = $(or $(patsubst %ms,%,$(filter %ms,$(1))),$(patsubst %s,%000,$(1)))
 election = $(call ms,$(or $(ELECTION_TIMEOUT),$(if $(stock),1s,2s)))
@@ -25,8 +34,8 @@ url = http://{addr:$(1)}
 SERVER_CMD = $(call quote,$(SERVER)) --name n{id} --initial-cluster $(call quote,{members:n%=http://@:$(PEER_PORT)}) \
 	--listen-client-urls $(call quote,$(call url,$(PORT))) --advertise-client-urls $(call quote,$(call url,$(PORT))) \
 	--listen-peer-urls $(call quote,$(call url,$(PEER_PORT))) --initial-advertise-peer-urls $(call quote,$(call url,$(PEER_PORT))) \
-	--initial-cluster-state {state} --max-learners {learners} --initial-cluster-token $(call quote,$(token)$(if $(stock),-stock)) \
-	--data-dir $(if $(filter-out memory,$(DURABLE)),$(call quote,$(data)),{memory}) $(if $(filter synced,$(DURABLE)),,--unsafe-no-fsync) \
+	--initial-cluster-state {state} $(if $(before-3.6),,--max-learners {learners}) --initial-cluster-token $(call quote,$(token)$(if $(stock),-stock)) \
+	--data-dir $(if $(filter-out memory,$(DURABLE)),$(call quote,$(data)),{memory}) $(if $(filter synced,$(DURABLE))$(always-syncs),,--unsafe-no-fsync) \
 	--election-timeout $(call quote,$(election)) --heartbeat-interval $(call quote,$(heartbeat)) \
 	$(if $(stock),,$(TUNED)) $(if $(call on,STOCK),,$(snapshots)) $(call split,$(SERVER_FLAGS))
 # What the nodes were built from, which etcd does not tell: the version of Go and a hash.
@@ -37,8 +46,7 @@ CLIENT_FLAGS = -port $(call quote,$(PORT)) $(call flag,endpoints,ENDPOINTS) $(ca
 	$(call flag,monitor-at,MONITOR_AT)
 CLIENT_FILES = $(CLIENT_BIN) $(call split,$(CACERT) $(CERT) $(KEY) $(LOGIN))
 
-MISSING = $(strip $(if $(ETCD_SERVER),$(if $(wildcard $(SERVER)),,ETCD_SERVER=$(ETCD_SERVER): there is no such file),\
-	$(if $(INSTALLED)$(shell command -v go),,go is not on the PATH: install Go 1.26 or newer)))
+MISSING = $(if $(ETCD_SERVER),$(if $(wildcard $(SERVER)),,ETCD_SERVER=$(ETCD_SERVER): there is no such file),$(rig-lacks-go))
 
 include ../common.mk
 
@@ -48,10 +56,14 @@ DURABLE = synced
 ELECTION_TIMEOUT = 1s
 endif
 
+# module,VERSION and module-version,VERSION are a release as Go knows it.
+module = go.etcd.io/etcd$(if $(filter v3.4.%,$(1)),,/server/v3)
+module-version = $(or $(patsubst $(1)=%,%,$(filter $(1)=%,$(file <releases-3.4.txt))),$(1))
+
 .PHONY: cleanup knobs variant
 
-server: | lacking ## build bin/etcd-server at ETCD_VERSION
-	@$(if $(ETCD_SERVER),,$(call release,go.etcd.io/etcd/server/v3,$(ETCD_VERSION)))
+server: | lacking ## build the server alone
+	@$(if $(ETCD_SERVER),,$(call release,$(call module,$(rig-go-version)),$(call module-version,$(rig-go-version))))
 
 variant: programs | lacking
 	@$(call variant-of,go.etcd.io/etcd/server/v3,ETCD_SERVER)

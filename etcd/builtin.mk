@@ -1,9 +1,11 @@
 # Declares etcd as a built-in product; see ../docs/adding-a-product.md.
 class := system
 order := 65
+versions := 3.4.0 to 3.4.45, 3.5.0 to 3.7
+default-version := 3.7.5
 takes := PROFILE SNAPSHOT_EVERY PORT PEER_PORT STOCK ENDPOINTS CACERT CERT KEY LOGIN MONITOR_AT
 
-build.ETCD_VERSION := text | @clustered | | release of the server to build and run, such as v3.7.5
+build.ETCD_VERSION := text | @clustered | | like SERVER_VERSION, but also accepts an unsupported release or a commit
 build.ETCD_SERVER := path | @clustered | | a server binary to run instead of building one
 
 advice.election := raise --election-timeout to {ms} on all members, and --heartbeat-interval to a tenth of that | ELECTION_TIMEOUT={ms}ms

@@ -1,6 +1,8 @@
 # Declares etcdraft as a built-in product; see ../docs/adding-a-product.md.
 class := gateway
 order := 15
+versions := 3.7.0 to 3.7
+default-version := 3.7.0
 takes := PROFILE SNAPSHOT_EVERY PORT RAFT_PORT
 
 advice.disk-latency := keep AsyncStorageWrites on, so that a sync delays no messages | -async-writes in SERVER_FLAGS

@@ -10,18 +10,24 @@ SERVER_CMD = $(SERVER_BIN) -id {id} -addr {addr} -port $(call quote,$(PORT)) -ra
 
 include $(dir $(lastword $(MAKEFILE_LIST)))../common.mk
 
+# build-with,FILE,COMMAND[,CHECK] builds the server with a copy of go.mod, $mod, which COMMAND writes.
+build-with = dir=$(1).build; mod=$$dir/go.mod; $(call rig-lock,"$$dir") && cd $(RIG) && export GOWORK=off && { $(2); } && \
+	$(call rig-go-install,-modfile $$mod ./$(PRODUCT)/server,$(1),$(3))
+get-module = $(call rig-go-fetch,go get -modfile $$mod $(call quote,$(1)))
+write-module = cat go.mod >$$mod && cat go.sum >$$dir/go.sum $(if $(rig-version),&& $(call get-module,$(LIBRARY)@$(rig-go-version)))
+# go get uses the network, so a release keeps its copy until raftrig's go.mod changes.
+keep-module = cmp -s go.mod $$dir/base.mod || { rm -f $$dir/base.mod && $(write-module) && $(BUILDING) && cat go.mod >$$dir/base.mod; }
+MISSING ?= $(if $(rig-version)$(OF),$(rig-lacks-go))
+
 server:
-	@$(call go-programs,bin/$(PRODUCT)-server)
+	@$(if $(rig-version),$(call build-with,$(BIN)/$(PRODUCT)-server$(rig-suffix),$(keep-module),$(call rig-go-linked,$(LIBRARY),$(rig-go-version))),$(call go-programs,bin/$(PRODUCT)-server))
 
 # variant builds the server with another library, OF=VERSION, MODULE@VERSION or a folder,
 # and says by which variable nodes are started with it. LIBRARY is whose version it is.
-VARIANT = $(call quote,$(BIN)/$(PRODUCT)-server-$(AS))
+change-module = if [ -d $(call quote,$(OF)) ]; then go mod edit -replace "$$(cd $(call quote,$(OF)) && go list -m)"=$(call quote,$(OF)) $$mod; \
+	else $(call get-module,$(if $(findstring @,$(OF)),$(OF),$(LIBRARY)@$(call rig-with-v,$(OF)))); fi
+VARIANT = $(BIN)/$(PRODUCT)-server-$(call quote,$(AS))
 .PHONY: variant
-variant: programs
-	@[ -e $(RIG)/go.mod ] && [ ! -e $(RIG)/VERSION ] || { echo "another version of a Go library requires a checkout of raftrig" >&2; exit 1; }
-	@exec >&2; cd $(RIG) && cp go.mod $(VARIANT).mod && cp go.sum $(VARIANT).sum && \
-	if [ -d $(call quote,$(OF)) ]; then \
-	  go mod edit -replace "$$(cd $(call quote,$(OF)) && go list -m)"=$(call quote,$(OF)) $(VARIANT).mod; \
-	else go get -modfile $(VARIANT).mod $(call quote,$(if $(findstring @,$(OF)),$(OF),$(LIBRARY)@$(OF))); fi && \
-	CGO_ENABLED=0 go build -mod mod -modfile $(VARIANT).mod -trimpath -buildvcs=false -o $(VARIANT) ./$(PRODUCT)/server
+variant: programs | lacking
+	@exec >&2; $(call build-with,$(VARIANT),$(write-module) && $(change-module))
 	@echo SERVER_BIN=$(VARIANT)

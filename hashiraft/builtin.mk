@@ -1,6 +1,8 @@
 # Declares hashiraft as a built-in product; see ../docs/adding-a-product.md.
 class := gateway
 order := 10
+versions := 1.6.0 or later
+default-version := 1.8.0
 takes := PROFILE SNAPSHOT_EVERY PORT RAFT_PORT
 
 advice.disk-latency := set BatchApplyCh and raise MaxAppendEntries, so that more writes share a sync | PROFILE=tuned, or -max-append in SERVER_FLAGS

@@ -8,9 +8,9 @@ PEER_PORT ?= 6222
 FORM := init-cluster
 NO_LEARNERS := 1
 
-# The release, or a program that was built elsewhere; a relative path counts from the
-# root.
-NATS_VERSION ?= v2.15.3
+# NATS_SERVER is a program that was built elsewhere; a relative path counts from the root.
+rig-own-version := NATS_VERSION
+rig-own-server := NATS_SERVER
 SERVER = $(if $(NATS_SERVER),$(if $(filter /%,$(NATS_SERVER)),,$(ROOT)/)$(NATS_SERVER),$(SERVER_BIN))
 
 # A file holds the settings for each DURABLE and PROFILE. STOCK=1 is a default installation,
@@ -29,7 +29,7 @@ CLIENT_FLAGS = -port $(call quote,$(PORT)) -monitor $(call quote,$(MONITOR_PORT)
 	$(call flag,monitor-at,MONITOR_AT) $(call flag,stream,STREAM)
 CLIENT_FILES = $(CLIENT_BIN) $(call split,$(CACERT) $(CERT) $(KEY) $(LOGIN))
 
-MISSING = $(if $(NATS_SERVER),$(if $(wildcard $(SERVER)),,NATS_SERVER=$(NATS_SERVER): there is no such file),$(if $(INSTALLED)$(shell command -v go),,go is not on the PATH: install Go 1.26 or newer))
+MISSING = $(if $(NATS_SERVER),$(if $(wildcard $(SERVER)),,NATS_SERVER=$(NATS_SERVER): there is no such file),$(rig-lacks-go))
 
 include ../common.mk
 
@@ -40,9 +40,9 @@ endif
 
 .PHONY: cleanup init-cluster knobs variant
 
-server: | lacking ## build bin/nats-server at NATS_VERSION
+server: | lacking ## build the server alone
 	@mkdir -p $(CONF) && $(foreach f,$(wildcard server/*.conf),$(call rig-replace,$(f),$(CONF)/$(notdir $(f))) &&) :
-	@$(if $(NATS_SERVER),,$(call release,github.com/nats-io/nats-server/v2,$(NATS_VERSION)))
+	@$(if $(NATS_SERVER),,$(call release,github.com/nats-io/nats-server/v2,$(rig-go-version)))
 
 variant: programs | lacking
 	@$(call variant-of,github.com/nats-io/nats-server/v2,NATS_SERVER)

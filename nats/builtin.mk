@@ -1,11 +1,13 @@
 # Declares nats as a built-in product; see ../docs/adding-a-product.md.
 class := system
 order := 70
+versions := 2.10.0 or later
+default-version := 2.15.3
 takes := PROFILE PORT PEER_PORT STOCK ENDPOINTS CACERT CERT KEY LOGIN MONITOR_AT
 
 option.MONITOR_PORT := number | @clustered | 8222 | port for HTTP monitoring on each server
 option.STREAM := text | diagnose | | stream to watch on an existing cluster; by default the busiest replicated one
-build.NATS_VERSION := text | @clustered | | release of the server to build and run, such as v2.15.3
+build.NATS_VERSION := text | @clustered | | like SERVER_VERSION, but also accepts an unsupported release or a commit
 build.NATS_SERVER := path | @clustered | | a server binary to run instead of building one
 
 advice.bandwidth := set the cluster's compression to s2_fast if the messages compress

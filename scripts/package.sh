@@ -56,9 +56,9 @@ for product in "${products[@]}"; do
     reuse "bin/$product-server"
     run_make INTO="$lib/" "bin/$product-server"
   elif grep -q 'call release,' "$product/Makefile"; then
-    release=$(sed -n "s/^${product^^}_VERSION ?= //p" "$product/Makefile")
+    release=$(sed -n 's/^default-version := /v/p' "$product/builtin.mk")
     reuse "bin/$product-build/$release"
-    run_make -C "$product" server RAFTRIG_ROOT="$lib" "${product^^}_VERSION=$release" "${product^^}_SERVER="
+    run_make -C "$product" server RAFTRIG_ROOT="$lib" SERVER_VERSION= "${product^^}_VERSION=" "${product^^}_SERVER="
     echo "$release" >"$lib/bin/$product-server.version"
     rm -r "${lib:?}/bin/$product-build"
   fi

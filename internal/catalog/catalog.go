@@ -34,6 +34,10 @@ type Product struct {
 	Takes   []string
 	// Data is the durability that the alias DATA selects, unless that is synced.
 	Data string
+	// Versions are what SERVER_VERSION may select, and DefaultVersion is built without it. Both are
+	// empty for a product without a package manager.
+	Versions       Versions
+	DefaultVersion string
 	// Advice names the settings that bear on a cause of a diagnosis, or on another topic.
 	Advice map[string]Advice
 	order  string
@@ -109,13 +113,17 @@ func Read(checkout fs.FS) ([]Product, error) {
 		if p.Class == "" || p.order == "" {
 			return nil, fmt.Errorf("%s: class or order is missing", file)
 		}
+		if (p.Versions != "" || p.DefaultVersion != "") && !p.Versions.Contains(p.DefaultVersion) {
+			return nil, fmt.Errorf("%s: versions must contain default-version", file)
+		}
 	}
 	slices.SortStableFunc(all, func(p, q Product) int { return cmp.Compare(p.order, q.order) })
 	return all, nil
 }
 
 // The root Makefile reads the same lines, so they must mean the same to make: no $, # or \.
-var lineRE = regexp.MustCompile(`^(class := (gateway|library|system)|order := \d\d|data := written|takes := [A-Z0-9_ ]+|((option|build)\.[A-Z][A-Z0-9_]*|advice\.[a-z-]+) := [^$#\\]+)$`)
+var lineRE = regexp.MustCompile(`^(class := (gateway|library|system)|order := \d\d|data := written|versions := ` + span + `(, ` + span + `)*|default-version := ` + release +
+	`|takes := [A-Z0-9_ ]+|((option|build)\.[A-Z][A-Z0-9_]*|advice\.[a-z-]+) := [^$#\\]+)$`)
 
 func (p *Product) set(line string) bool {
 	if !lineRE.MatchString(line) {
@@ -129,6 +137,10 @@ func (p *Product) set(line string) bool {
 		p.order = value
 	case "data":
 		p.Data = value
+	case "versions":
+		p.Versions, p.Takes = Versions(value), append(p.Takes, "SERVER_VERSION")
+	case "default-version":
+		p.DefaultVersion = value
 	case "takes":
 		p.Takes = append(p.Takes, strings.Fields(value)...)
 	case "advice":

@@ -31,6 +31,9 @@ func Resolve(p Product, given []Var) ([]Var, error) {
 	if slices.Contains(vars, Var{"FRONTEND", "common"}) && !p.IsLibrary() && !slices.Contains(p.Uses, "FRONTEND") {
 		return nil, fmt.Errorf("FRONTEND=common: %s has only its own protocol: omit FRONTEND, or select a library (%s)", p.Name, strings.Join(catalog.Names(catalog.Product.IsLibrary), ", "))
 	}
+	if err := resolveRelease(p, vars); err != nil {
+		return nil, err
+	}
 	for _, v := range translate(p.Name, old) {
 		v.Value, _ = Lookup(v.Name).Parse(v.Value)
 		if !slices.ContainsFunc(vars, func(x Var) bool { return x.Name == v.Name }) { // the current name wins

@@ -100,8 +100,10 @@ var EC2 = &Group{Title: "EC2", PerCall: true, Options: []Option{
 	{Name: "TF_MIRROR", Type: Text, Commands: deploying, Help: "folder containing terraform's AWS provider; any TF_ variable is passed on to terraform"},
 }}
 
-// Build options say where servers come from. The products declare them all.
-var Build = &Group{Title: "Builds"}
+// Build options say where servers come from. The products declare further ones.
+var Build = &Group{Title: "Builds", Options: []Option{
+	{Name: ServerVersion, Type: releases, Commands: with(clustered, "soak"), Products: some, Help: releaseHelp()},
+}}
 
 // Aliases are older names; Resolve translates them.
 var Aliases = &Group{Title: "Aliases", Options: []Option{

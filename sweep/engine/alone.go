@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"raftrig/internal/option"
 	"raftrig/record"
 	"raftrig/rig"
 )
@@ -110,7 +111,11 @@ func (e *Engine) Variant(ctx context.Context, side, as string) ([]string, error)
 		}
 		return []string{"PROFILE=" + side}, nil
 	}
-	stdout, err := e.do(ctx, "variant", "OF="+side, "AS="+as)
+	target := option.VariantTarget(e.Product, side)
+	if e.Knob("SERVER_BIN")+e.Knob("SERVER_JAR") != "" { // the side has to override it
+		target = "variant"
+	}
+	stdout, err := e.do(ctx, target, "OF="+side, "AS="+as)
 	if err != nil {
 		return nil, fmt.Errorf("the server was not built: %w", err)
 	}

@@ -16,7 +16,8 @@ import (
 
 // Settings returns the options on which the results of runs depend, as sorted NAME=value,
 // wherever they were set. They are the knobs and the cluster's location, and with servers
-// also all that applies to starting and loading it. Builds are left to the records.
+// also all that applies to starting and loading it. Builds are left to the records, except
+// for SERVER_VERSION.
 func (e *Engine) Settings(servers bool) []string {
 	values := map[string]string{}
 	set := func(name, value string) {
@@ -59,7 +60,7 @@ func (e *Engine) Settings(servers bool) []string {
 	}
 	for _, knob := range e.Knobs {
 		v, _ := option.ParseVar(knob)
-		if o := option.Lookup(v.Name); o == nil || o.Group != option.Build {
+		if o := option.Lookup(v.Name); o == nil || o.Group != option.Build || v.Name == option.ServerVersion {
 			set(v.Name, v.Value)
 		}
 	}
@@ -87,5 +88,5 @@ func (e *Engine) affects(name string, servers bool) bool {
 	case o == nil || !o.Of(e.Product):
 		return slices.Contains(e.product.Uses(), name)
 	}
-	return slices.Contains([]*option.Group{option.Load, option.Server, option.Products, option.Aliases, option.Makefile}, o.Group)
+	return name == option.ServerVersion || slices.Contains([]*option.Group{option.Load, option.Server, option.Products, option.Aliases, option.Makefile}, o.Group)
 }

@@ -188,7 +188,7 @@ func (s *session) buildSides(p *rig.Product, streams rig.Streams) error {
 		}
 		variant, err := s.Product(p.Folder, append(s.options(), "OF="+of, "AS="+side)...)
 		if err == nil {
-			err = variant.Do(s.ctx, streams, "variant")
+			err = variant.Do(s.ctx, streams, option.VariantTarget(p.Name, of))
 		}
 		if err != nil {
 			return err

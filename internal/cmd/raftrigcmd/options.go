@@ -129,6 +129,9 @@ func (s *session) check(goals []goal, p policy) error {
 		}
 	}
 	problems, err := selection.Check(s.given)
+	if err == nil {
+		err = selection.CheckRelease(s.value(option.ServerVersion))
+	}
 	if err != nil {
 		return rig.UsageError{Err: err}
 	}

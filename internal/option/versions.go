@@ -1,0 +1,125 @@
+package option
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"raftrig/internal/catalog"
+	"raftrig/internal/text/typed"
+)
+
+// ServerVersion is the option that selects a release.
+const ServerVersion = "SERVER_VERSION"
+
+// releases is one version, or PRODUCT@VERSION for any number of products. The canonical form has no v.
+var releases = Type{"version", func(value string) (string, error) {
+	entries, seen := typed.List(value), map[string]bool{}
+	if len(entries) == 1 && !strings.Contains(value, "@") {
+		return strings.TrimPrefix(entries[0], "v"), nil // checked once the product is known
+	}
+	for i, entry := range entries {
+		product, version, named := strings.Cut(entry, "@")
+		if !named || seen[product] || catalog.Find(product).Name == "" {
+			return "", errors.New("give one version, or one for each built-in product, as in etcd@3.5.21,nats@2.11.0")
+		}
+		version = strings.TrimPrefix(version, "v")
+		if err := supports(product, version); err != nil {
+			return "", err
+		}
+		entries[i], seen[product] = product+"@"+version, true
+	}
+	return strings.Join(entries, ","), nil
+}}
+
+func supports(product, version string) error {
+	switch p := catalog.Find(product); {
+	case p.Versions == "":
+		return fmt.Errorf("raftrig cannot fetch releases of %s: remove the option, and build that version yourself", product)
+	case !catalog.IsRelease(version):
+		return fmt.Errorf("give a complete version of %s, such as %s; raftrig supports %s", product, p.DefaultVersion, p.Versions)
+	case !p.Versions.Contains(version):
+		return fmt.Errorf("raftrig supports %s %s: choose one of these", product, p.Versions)
+	}
+	return nil
+}
+
+// Release returns the version that a value of SERVER_VERSION selects for a product, or "".
+func Release(product, value string) (string, error) {
+	parsed, err := Lookup(ServerVersion).Parse(value)
+	if err != nil || parsed == "" {
+		return "", err
+	}
+	if !strings.Contains(parsed, "@") {
+		if err := supports(product, parsed); err != nil {
+			return "", fmt.Errorf("%s=%s: %w", ServerVersion, value, err)
+		}
+		return parsed, nil
+	}
+	for entry := range strings.SplitSeq(parsed, ",") {
+		if version, ok := strings.CutPrefix(entry, product+"@"); ok {
+			return version, nil
+		}
+	}
+	return "", nil
+}
+
+// resolveRelease narrows SERVER_VERSION to the product, and refuses an option that contradicts it.
+func resolveRelease(p Product, vars []Var) (err error) {
+	i := slices.IndexFunc(vars, func(v Var) bool { return v.Name == ServerVersion })
+	if i < 0 || slices.Contains(p.Uses, ServerVersion) {
+		return nil
+	}
+	if vars[i].Value, err = Release(p.Name, vars[i].Value); vars[i].Value == "" {
+		return err
+	}
+	own := strings.ToUpper(p.Name)
+	for _, v := range vars {
+		if v.Value != "" && (v.Name == own+"_SERVER" || v.Name == own+"_VERSION" && strings.TrimPrefix(v.Value, "v") != vars[i].Value) {
+			return fmt.Errorf("%s and %s both select the server: remove one", vars[i], v)
+		}
+	}
+	return nil
+}
+
+// CheckRelease validates SERVER_VERSION for the selected products, wherever it was set.
+func (s Selection) CheckRelease(value string) error {
+	var names []string
+	for _, p := range s.Products {
+		if !slices.Contains(p.Uses, ServerVersion) && !slices.Contains(names, p.Name) {
+			names = append(names, p.Name)
+		}
+	}
+	if value == "" || names == nil || !s.hasCommand(Lookup(ServerVersion)) {
+		return nil
+	}
+	if len(names) == 1 || strings.Contains(value, "@") {
+		_, err := Release(names[0], value)
+		return err
+	}
+	example := "PRODUCT"
+	if i := slices.IndexFunc(names, func(name string) bool { return supports(name, value) == nil }); i >= 0 {
+		example = names[i]
+	}
+	return fmt.Errorf("%s=%s: several products are selected: name the one that it is for, as in %[1]s=%[3]s@%[2]s", ServerVersion, value, example)
+}
+
+// VariantTarget returns the make target that builds a side of ab. A supported release is the
+// same build that SERVER_VERSION selects.
+func VariantTarget(product, side string) string {
+	if supports(product, strings.TrimPrefix(side, "v")) == nil {
+		return "rig-release"
+	}
+	return "variant"
+}
+
+func releaseHelp() string {
+	var ranges []string
+	for _, p := range catalog.Products {
+		if p.Versions != "" {
+			ranges = append(ranges, p.Name+" "+string(p.Versions))
+		}
+	}
+	return "release of the server or library to build and run; with several products, write etcd@3.5.21,nats@2.11.0. Supported: " + strings.Join(ranges, "; ")
+}
