@@ -98,6 +98,8 @@ type system struct {
 	elsewhere  bool             // MONITOR_AT names the metrics pages
 	observed   []observation    // by node
 	pings      pings
+	// tap, if set before Dial, returns the observer of a lane of the Kubernetes workload.
+	tap func(lane int) laneTap
 }
 
 // Dial implements loadgen.System.
