@@ -5,6 +5,7 @@ versions := 3.4.0 to 3.4.45, 3.5.0 to 3.7
 default-version := 3.7.5
 takes := PROFILE SNAPSHOT_EVERY PORT PEER_PORT STOCK ENDPOINTS CACERT CERT KEY LOGIN MONITOR_AT
 
+option.WORKLOAD := plain, kubernetes | @loading | plain | kubernetes sends conditional updates, lists, leases and watches instead of plain puts
 build.ETCD_VERSION := text | @clustered | | like SERVER_VERSION, but also accepts an unsupported release or a commit
 build.ETCD_SERVER := path | @clustered | | a server binary to run instead of building one
 

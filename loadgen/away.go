@@ -73,6 +73,9 @@ func markClient(run *record.Run, a absence) {
 		mark(k.Service, a.held, record.Distribution{})
 		mark(k.Latency, late, lag)
 	}
+	for _, x := range run.Operations {
+		mark(x.Latency, late, lag)
+	}
 	for _, x := range run.Sizes {
 		mark(x.Latency, late, lag)
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/HdrHistogram/hdrhistogram-go"
 
+	"raftrig/internal/workload"
 	"raftrig/record"
 )
 
@@ -16,12 +17,14 @@ const maxSizes = 16
 type breakdown struct {
 	byNode [MaxReader]*Histogram // from node 1; nil unless it is one of the Readers
 	bySize []*Histogram          // by ascending size
-	// all has those of the readers, and then bySize.
+	// byVerb is nil without a workload. It records requests a second time.
+	byVerb [workload.Watch + 1]*Histogram
+	// all has those of the readers, then bySize, and then byVerb.
 	all     []*Histogram
 	readers Readers
 }
 
-// histograms returns empty ones, with a breakdown if the run has readers or a mix of sizes.
+// histograms returns empty ones, with a breakdown if the run has readers, a mix of sizes or a workload.
 func (c Config) histograms() Histograms {
 	h, nodes := newHistograms(c.longest()), c.Readers.Nodes()
 	b := &breakdown{readers: c.Readers}
@@ -31,7 +34,14 @@ func (c Config) histograms() Histograms {
 	for i, node := range nodes {
 		b.byNode[node-1] = b.all[i]
 	}
-	if b.bySize = b.all[len(nodes):]; len(b.all) > 0 {
+	b.bySize = b.all[len(nodes):]
+	if c.Workload != "" {
+		for _, v := range workload.Verbs {
+			b.byVerb[v] = hdrhistogram.New(1, c.longest(), 3)
+			b.all = append(b.all, b.byVerb[v])
+		}
+	}
+	if len(b.all) > 0 {
 		h.breakdown = b
 	}
 	return h
@@ -48,17 +58,24 @@ func (b *breakdown) histograms() []*Histogram {
 // fits reports whether b has the histograms that a run needs.
 func (b *breakdown) fits(c Config) bool {
 	if b == nil {
-		return c.Readers == Readers{} && c.Sizes == nil
+		return c.Readers == Readers{} && c.Sizes == nil && c.Workload == ""
 	}
-	return b.readers == c.Readers && len(b.bySize) == len(c.Sizes.Sizes())
+	return b.readers == c.Readers && len(b.bySize) == len(c.Sizes.Sizes()) && (b.byVerb[workload.Watch] != nil) == (c.Workload != "")
 }
 
 // addTo adds the latencies to those of their kinds.
 func (b *breakdown) addTo(h Histograms) {
-	for i, part := range b.histograms() {
-		if h.Latency.Merge(part); i < len(b.all)-len(b.bySize) {
+	if b == nil {
+		return
+	}
+	for _, part := range b.byNode {
+		if part != nil {
+			h.Latency.Merge(part)
 			h.reads.Merge(part)
 		}
+	}
+	for _, part := range b.bySize {
+		h.Latency.Merge(part)
 	}
 }
 
@@ -81,6 +98,9 @@ func (b *breakdown) describe(run *record.Run, c Config, t *tally, beyondNS int64
 			d := distribution(h, 0)
 			run.Readers[i].Latency = &d
 		}
+	}
+	if c.Workload != "" {
+		run.Operations = b.operations(run.Measured, t.verbs, beyondNS)
 	}
 	if c.Reads == 1 {
 		return

@@ -3,6 +3,7 @@ package loadgen
 import (
 	"strconv"
 
+	"raftrig/internal/workload"
 	"raftrig/record"
 )
 
@@ -60,6 +61,8 @@ type Operation struct {
 	Number uint64
 	// Timed asks for Completion.Stages of a write, where the servers can tell.
 	Timed bool
+	// Verb refines Kind under a Wiring.Workload.
+	Verb workload.Verb
 }
 
 // KeyPrefix begins the names of all keys that runs write, so that they lie apart
@@ -104,6 +107,8 @@ type Completion struct {
 	Outcome Outcome
 	// Node is the one that answered a read. A client sets it if Wiring.ReadFrom is not FromLeader.
 	Node uint8
+	// Conflict means that a conditional write was answered, but wrote nothing and read Value.
+	Conflict bool
 	// At is when the reply had been read, in nanoseconds of Wiring.Clock.
 	At int64
 	// Value is the Number of the write whose value a read returned; 0 for none.
@@ -135,6 +140,9 @@ type Wiring struct {
 	// Keys is how many different ones operations have; 0 with a product that is
 	// Keyless.
 	Keys int64
+	// Workload is empty or one of the product's Workloads. Observer is set with it, except in a preload.
+	Workload string
+	Observer workload.Observer
 	// Consistency of reads.
 	Consistency Consistency
 	// ReadFrom and Readers say which nodes serve reads. The leader stands in if none of them can.

@@ -98,6 +98,8 @@ type Config struct {
 	Measure      time.Duration
 	DrainTimeout time.Duration
 	Pace         Pace
+	// Workload is "kubernetes", or empty for plain reads and writes.
+	Workload string `json:",omitempty"`
 	// Size of a request's payload in bytes. With a mix of Sizes it is the largest one.
 	Size  int
 	Sizes *record.SizeMix `json:",omitempty"`
@@ -185,6 +187,7 @@ func (c Config) Validate() error {
 	}
 	errs := []error{
 		bound("lanes", int64(c.Lanes), 1, MaxLanes),
+		c.validateWorkload(),
 		bound("size", int64(c.Size), 0, MaxSize),
 		validateSizes(c.Sizes, c.Size),
 		window("warmup", c.Warmup, 0),

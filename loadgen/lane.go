@@ -4,6 +4,7 @@ import (
 	"math"
 	"sync/atomic"
 
+	"raftrig/internal/workload"
 	"raftrig/record"
 )
 
@@ -36,6 +37,7 @@ type slot struct {
 	after  uint64 // the last place in the order that had been acknowledged when it was sent
 	key    uint32
 	kind   Kind
+	verb   workload.Verb
 	window uint8
 	state  state
 }
@@ -124,7 +126,8 @@ type lane struct {
 	rates   []segment
 	endings *endings // nil where they are not kept
 	samples Samples
-	sizes   []int // of the mix, if any
+	sizes   []int              // of the mix, if any
+	watched map[uint64]watched // by the write's number
 
 	slots []slot
 	free  fifo // ids
@@ -157,6 +160,7 @@ func newLane(cfg Config, number int, clock Clock, h *halt) *lane {
 		endings: newEndings(cfg),
 		samples: newSamples(cfg),
 		sizes:   cfg.Sizes.Sizes(),
+		watched: map[uint64]watched{},
 	}
 	for id := n - 1; id >= 0; id-- {
 		l.free.push(uint32(id))
@@ -338,11 +342,17 @@ func (l *lane) submit(id uint32, now int64) bool {
 	s.sent, s.state = now, sent
 	op := l.ops.next
 	op.Timed = op.Kind == Write && l.samples.has(op.Number)
-	s.kind, s.key, s.number = op.Kind, uint32(op.Key), op.Number
+	s.kind, s.verb, s.key, s.number = op.Kind, op.Verb, uint32(op.Key), op.Number
 	if l.witness != nil {
 		s.after = l.witness.order
 	}
-	if !l.client.Submit(id, op) {
+	var taken bool
+	if op.Verb != 0 && w == measure {
+		taken = l.submitVerb(id, op)
+	} else {
+		taken = l.client.Submit(id, op)
+	}
+	if !taken {
 		s.state = waiting
 		l.rec.backpressure++
 		return false
@@ -468,7 +478,7 @@ func (l *lane) drain() (took int64) {
 		}
 	}
 	now := begin
-	for l.inflight() > 0 {
+	for l.inflight() > 0 || l.rec.verbs.awaited > 0 {
 		now = l.clock.Now()
 		l.tick(now)
 		end := min(limit, l.halt.abort.Load())
@@ -529,15 +539,15 @@ func (l *lane) completed(id uint32, c Completion) {
 	s := &l.slots[id]
 	l.note(s, c)
 	l.ended(s.kind, 1, s.due, c.At, c.Outcome == OK)
+	if s.verb != 0 && s.window == measure {
+		l.completedVerb(s, c)
+	}
 	if c.Outcome == OK {
 		l.rec.windows[s.window].OK++
-		if s.kind == Read {
+		if s.kind == Read || c.Conflict {
 			l.rec.ackedReads++
 		}
-		row, latency := l.rec.row, c.At-s.due
-		if l.cfg.Mode == Closed {
-			latency = c.At - s.sent
-		}
+		row, latency := l.rec.row, c.At-l.began(s)
 		usual := &l.usual[s.kind]
 		if c.At-s.sent > *usual {
 			*usual += (*usual + 1000) / 64

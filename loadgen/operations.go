@@ -5,6 +5,7 @@ import (
 	"math/bits"
 	"math/rand/v2"
 
+	"raftrig/internal/workload"
 	"raftrig/record/requests"
 )
 
@@ -19,6 +20,7 @@ type operations struct {
 	rng    *rand.PCG
 	ring   []uint32 // keys to take in turn, drawn ahead, where a draw is dear
 	at     int
+	verbs  bool // of a workload
 }
 
 const (
@@ -31,7 +33,7 @@ const (
 func newOperations(c Config, lane int) *operations {
 	o := &operations{
 		number: c.First + uint64(lane)*requests.ChunkBits, skip: uint64(c.Lanes-1) * requests.ChunkBits, keys: uint64(c.Keys),
-		rng: rand.NewPCG(c.Seed, uint64(lane)),
+		rng: rand.NewPCG(c.Seed, uint64(lane)), verbs: c.Workload != "",
 	}
 	if c.Reads > 0 {
 		o.reads = uint64(math.Min(c.Reads*(1<<32), 1<<32-1)) << 32
@@ -57,7 +59,12 @@ func (o *operations) advance() {
 	case o.keys > 0:
 		o.next.Key, _ = bits.Mul64(draw<<32|draw>>32, o.keys)
 	}
-	if draw < o.reads {
+	reads := draw < o.reads
+	if o.verbs {
+		o.next.Verb = workload.Pick(o.rng.Uint64())
+		reads = !o.next.Verb.Writes()
+	}
+	if reads {
 		o.next.Kind, o.next.Number = Read, 0
 		return
 	}

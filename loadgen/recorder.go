@@ -70,7 +70,7 @@ func (h Histograms) reset() {
 type tally struct {
 	windows [2]record.Counters // by window: warmup, measure
 
-	ackedReads    int64 // of both windows
+	ackedReads    int64 // of both windows, with conflicts
 	unservedReads int64 // of the measured one
 	missedReads   int64 // answered in the measured one, and found no value
 	backlog       int64
@@ -78,6 +78,7 @@ type tally struct {
 	served [MaxReader]served // by node, from 1
 	// unservedSizes counts the window's writes that were sent and not acknowledged, by size.
 	unservedSizes [maxSizes]int64
+	verbs         verbTally
 
 	carriedOver int64 // see record.Run
 	// unserved is for how long the window's requests that were not acknowledged
@@ -355,6 +356,9 @@ func sum(tallies []tally) (t tally) {
 		}
 		for n, count := range x.unservedSizes {
 			t.unservedSizes[n] += count
+		}
+		for n, count := range x.verbs.numbers() {
+			*t.verbs.numbers()[n] += *count
 		}
 		t.backlog += x.backlog
 		t.carriedOver += x.carriedOver

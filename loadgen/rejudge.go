@@ -65,6 +65,9 @@ func Rejudge(run *record.Run) (v record.Verdict, doubts []string) {
 	again("latency", &r.Latency, m.OK, m.Offered-m.OK)
 	again("service time", &r.Service, m.OK, m.Offered-m.OK)
 	again("lag", &r.Lag, r.Lag.Count, 0)
+	for _, x := range r.Operations {
+		again("latency of "+x.Name, &x.Latency, x.OK, x.Unserved+x.Dropped)
+	}
 	for _, x := range r.Sizes {
 		again(fmt.Sprintf("latency of %d-byte writes", x.Bytes), &x.Latency, x.Latency.Count, x.Latency.Beyond)
 	}

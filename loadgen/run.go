@@ -160,7 +160,7 @@ func (r *Rig) Run() (*Result, error) {
 		c, err := r.dial(Wiring{
 			Lane: l.number, Lanes: r.cfg.Lanes, Slots: len(l.slots), Conns: r.cfg.share(r.cfg.Conns, l.number),
 			Size: r.cfg.Size, Sizes: r.cfg.Sizes, Keys: r.cfg.Keys, Consistency: r.cfg.Consistency, Foreign: r.cfg.Foreign,
-			ReadFrom: r.cfg.ReadFrom, Readers: r.cfg.Readers,
+			ReadFrom: r.cfg.ReadFrom, Readers: r.cfg.Readers, Workload: r.cfg.Workload, Observer: l.observer(),
 			Clock: l.clock, Complete: l.completed, Event: l.event, Fail: l.fail,
 		})
 		if err != nil {
@@ -442,7 +442,7 @@ func (r *Rig) sofar() *Result {
 			Mode: c.Mode.String(), WarmupS: c.Warmup.Seconds(), MeasureS: c.Measure.Seconds(),
 			DrainTimeoutS: c.DrainTimeout.Seconds(), Pace: c.Pace.String(), Size: c.Size, SizeMix: c.Sizes.String(),
 			Lanes: c.Lanes, Clients: c.Clients, Conns: c.Conns, Keys: c.Keys, KeyDist: c.KeyDist.String(), Reads: c.Reads, Seed: c.Seed,
-			History: c.History.String(),
+			History: c.History.String(), Workload: c.Workload,
 		},
 		MeasuredS: float64(measured) / 1e9,
 		Warmup:    t.windows[warmup], Measured: t.windows[measure],

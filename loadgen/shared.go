@@ -62,7 +62,7 @@ func (t *tally) numbers() []*int64 {
 	for i := range t.unservedSizes {
 		all = append(all, &t.unservedSizes[i])
 	}
-	return all
+	return append(all, t.verbs.numbers()...)
 }
 
 func (r *row) numbers() []*int64 {

@@ -38,6 +38,8 @@ type Product struct {
 	// Reads are the levels of consistency that the servers can read with; none where
 	// they cannot read. Another level is refused, never replaced.
 	Reads []Consistency
+	// Workloads are those that the client can send besides plain reads and writes.
+	Workloads []string
 	// Writes says in words what a run writes to, behind their number, where that is
 	// not keys that begin with KeyPrefix: "counters from 7 on".
 	Writes string

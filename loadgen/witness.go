@@ -7,6 +7,7 @@ import (
 	"slices"
 	"unsafe"
 
+	"raftrig/internal/workload"
 	"raftrig/record/history"
 	"raftrig/record/requests"
 )
@@ -59,7 +60,7 @@ func (w *witness) note(s *slot, c Completion, sent int64) {
 		return
 	case s.kind == Read && c.Outcome != OK:
 		return
-	case s.kind == Read:
+	case s.kind == Read || c.Conflict:
 		op.Kind, op.Value = w.read, c.Value
 	case c.Outcome == OK:
 		w.acked.Add(s.number)
@@ -71,7 +72,7 @@ func (w *witness) note(s *slot, c Completion, sent int64) {
 		w.unknown.Add(s.number)
 		op.Return = history.Never
 	}
-	if !history.Sampled(uint64(s.key), w.thin) {
+	if s.verb == workload.Create || !history.Sampled(uint64(s.key), w.thin) {
 		return
 	}
 	w.ops = append(w.ops, op)

@@ -98,6 +98,7 @@ func (c *contradictions) results(r *Run) {
 	c.add(err != nil, "the SLO cannot be read: %v", err)
 	c.add(r.SLO.Met && r.SLO.Missed != "", "the SLO is marked as met, but lists missed bounds")
 	c.add(slo.Applies(k.Reads) != nil, "the SLO %s names requests that READS=%v excludes", r.SLO.SLO, k.Reads)
+	c.add(slo.AppliesTo(k.Workload, 0.5) != nil, "the SLO %s names operations of another workload", r.SLO.SLO)
 	for _, b := range slo.Rates() {
 		c.add(r.SLO.Met && r.RateOf(b) <= float64(b.Rate), "the SLO %s is marked as met, but %s is %.0f req/s", r.SLO.SLO, b.name(), r.RateOf(b))
 	}

@@ -18,6 +18,8 @@ type Knobs struct {
 	// Idle is "poll" when idle CPUs of the client's host were kept awake, else
 	// "kernel".
 	Idle string `json:"idle,omitempty"`
+	// Workload is "kubernetes", or empty for plain reads and writes.
+	Workload string `json:"workload,omitempty"`
 	// Size is the payload in bytes. With a SizeMix, in its canonical form, it is the largest one.
 	Size    int    `json:"size"`
 	SizeMix string `json:"size_mix,omitempty"`

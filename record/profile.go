@@ -24,12 +24,13 @@ const (
 	profileName  = "server." + Profile
 	frontendName = "server." + Frontend
 	readFromName = "client.read-from"
+	workloadName = "client.operations" // client.workload is a flag of braft's client
 	leaderName   = "client.leader"
 )
 
 // implied values are left out of an Identity, so that records and CSV files from before
 // these settings existed match current runs.
-var implied = map[string]string{profileName: Tuned, frontendName: Native, readFromName: "leader", leaderName: "1"}
+var implied = map[string]string{profileName: Tuned, frontendName: Native, readFromName: "leader", leaderName: "1", workloadName: "plain"}
 
 // normalize gives the profile and the front end their canonical form.
 func (id Identity) normalize() {

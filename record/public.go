@@ -97,7 +97,7 @@ func clean(v reflect.Value, hide func(string) string) {
 
 // isTerm reports whether a field holds one of raftrig's own words, even if a host has that name.
 func isTerm(of reflect.Type, field string) bool {
-	return field == "Name" && (of == reflect.TypeFor[Signal]() || of == reflect.TypeFor[Cause]())
+	return field == "Workload" || field == "Name" && (of == reflect.TypeFor[Operation]() || of == reflect.TypeFor[Signal]() || of == reflect.TypeFor[Cause]())
 }
 
 // detailRE ends the part of a line of Observed.Missing that says what is missing.

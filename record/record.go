@@ -60,6 +60,8 @@ type Run struct {
 
 	// Kinds are "reads" and "writes" apart, where a run had both.
 	Kinds map[string]Kind `json:"kinds,omitempty"`
+	// Operations are those of Knobs.Workload; nil without one.
+	Operations []Operation `json:"operations,omitempty"`
 	// Sizes are the writes by ascending size. It is nil without Knobs.SizeMix, and in older records.
 	Sizes []SizeLatency `json:"sizes,omitempty"`
 

@@ -50,6 +50,7 @@ var settings = []setting{
 	{"DRAIN_TIMEOUT", "", 0, func(r *Run) any { return secondsText(r.Knobs.DrainTimeoutS) }, nil},
 	{"PACE", "pace", SplitsCharts, func(r *Run) any { return r.Knobs.Pace }, nil},
 	{"IDLE", "idle", SplitsTables, func(r *Run) any { return r.Knobs.Idle }, nil},
+	{"WORKLOAD", workloadName, SplitsTables, func(r *Run) any { return r.Knobs.Workload }, nil},
 	{"SIZE", "size", SplitsRanks, func(r *Run) any { return r.Knobs.SizeText() }, nil},
 	{"KEYS", "keys", SplitsRanks, func(r *Run) any { return r.Knobs.Keys }, nil},
 	// A client without keys records "uniform", and refuses the option.

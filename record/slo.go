@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"raftrig/internal/workload"
 )
 
 // SLO is what a run has to keep: upper bounds of latency percentiles, and lower bounds of
@@ -18,7 +20,7 @@ type Bound struct {
 	Under time.Duration // 1 us to 1 h
 	// Rate is the number of acknowledged requests per second that must be exceeded.
 	Rate int64
-	// Of is OfReads or OfWrites, or empty for all requests.
+	// Of is OfReads, OfWrites or the name of an Operation, or empty for all requests.
 	Of string
 }
 
@@ -35,6 +37,9 @@ func (b Bound) Part(reads float64) float64 {
 		return reads
 	case OfWrites:
 		return 1 - reads
+	}
+	if v := workload.Named(b.Of); v != 0 {
+		return v.Share()
 	}
 	return 1
 }
@@ -71,6 +76,20 @@ func (s SLO) Applies(reads float64) error {
 		}
 	}
 	return nil
+}
+
+// AppliesTo is Applies for a load with that value of WORKLOAD, which decides the share of reads
+// unless it is plain.
+func (s SLO) AppliesTo(load string, reads float64) error {
+	if load == workload.Kubernetes {
+		return nil
+	}
+	for _, b := range s {
+		if workload.Named(b.Of) != 0 {
+			return fmt.Errorf("%s bounds an operation of etcd's WORKLOAD=kubernetes: set that, or remove the bound", b)
+		}
+	}
+	return s.Applies(reads)
 }
 
 // Objective says whether a run kept its SLO.
@@ -207,6 +226,11 @@ func (s SLO) RequestsOfAll(reads float64) (n int64) {
 
 // KindOf returns the outcome of the requests of the measured window that a bound is about.
 func (r *Run) KindOf(b Bound) Kind {
+	for _, op := range r.Operations {
+		if op.Name == b.Of {
+			return Kind{OK: op.OK, Unserved: op.Unserved, Dropped: op.Dropped, Latency: op.Latency}
+		}
+	}
 	switch m := r.Measured; b.Part(r.Knobs.Reads) {
 	case 0:
 		return Kind{}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"raftrig/internal/text/typed"
+	"raftrig/internal/workload"
 )
 
 var errSLOSyntax = errors.New("expected comma-separated percentile bounds, such as p99<5ms or p50<1ms,write.p99.9<20ms, or a throughput, such as rate>1000")
@@ -18,7 +19,8 @@ var errSLOSyntax = errors.New("expected comma-separated percentile bounds, such 
 //	p99<5ms     a percentile from p50 to p99.99, below a time from 1us to 1h
 //	rate>1000   acknowledged requests per second
 //
-// The prefix "read." or "write." restricts a bound to those requests.
+// The prefix "read." or "write." restricts a bound to those requests, and one such as "list." or
+// "watch." to an Operation.
 func ParseSLO(text string) (SLO, error) {
 	var s SLO
 	for part := range strings.SplitSeq(text, ",") {
@@ -44,8 +46,10 @@ func parseBound(text string) (b Bound, err error) {
 	}
 	name, above, limit := strings.TrimSpace(text[:at]), text[at] == '>', strings.TrimPrefix(strings.TrimSpace(text[at+1:]), "=")
 	if kind, rest, ok := strings.Cut(name, "."); ok {
-		if kind = strings.TrimSuffix(kind, "s"); kind == OfReads || kind == OfWrites {
+		if kind = strings.TrimSuffix(kind, "s"); kind == OfReads || kind == OfWrites || workload.Named(kind) != 0 {
 			b.Of, name = kind, rest
+		} else if strings.HasPrefix(rest, "p") || rest == "rate" {
+			return b, fmt.Errorf("%w; the prefixes are read, write, update, create, get, list and watch", errSLOSyntax)
 		}
 	}
 	if name == "rate" {

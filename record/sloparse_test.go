@@ -30,7 +30,7 @@ func TestParseSLOKindsAndRates(t *testing.T) {
 		"rate>1,000":                     `"000"`,
 		"rate>1,rate>2":                  "rate appears twice",
 		"read.p99<1ms,reads.p99<2ms":     "read.p99 appears twice",
-		"update.p99<1ms":                 "expected comma-separated",
+		"delete.p99<1ms":                 "expected comma-separated",
 		"read.write.p99<1ms":             "expected comma-separated",
 		"write.p100<1ms":                 "p50 to p99.99",
 		"write.p99<10ms rate>1000":       "expected comma-separated",

@@ -43,7 +43,7 @@ func sampleRun(t testing.TB) *Run {
 		Knobs: Knobs{
 			Mode: "open", Threads: 100, Rate: 1000, RampTo: 1010, Burst: 10, Arrival: "uniform", MaxInflight: 1000,
 			WarmupS: 1, MeasureS: 2, DrainTimeoutS: 5, Pace: "park", PaceReason: "no spare core: 2 allowed", Idle: "poll",
-			Size: 64, Keys: 10_000, Preload: true, KeyDist: "uniform", Reads: 0.5, Consistency: "linearizable", History: "auto", ReadFrom: "nearest", Leader: 2, Lanes: 2, Clients: 2, Conns: 10, Seed: 7, Product: map[string]string{"batch": "128"},
+			Size: 64, Keys: 10_000, Preload: true, KeyDist: "uniform", Reads: 0.5, Consistency: "linearizable", History: "auto", Workload: "kubernetes", ReadFrom: "nearest", Leader: 2, Lanes: 2, Clients: 2, Conns: 10, Seed: 7, Product: map[string]string{"batch": "128"},
 		},
 		Cluster: Cluster{
 			Topology: "local", Emulated: true, Foreign: true, OtherWrites: 12,
@@ -91,8 +91,9 @@ func sampleRun(t testing.TB) *Run {
 		Proof: Proof{State: Held, Text: "3 of 3 nodes have each of 1000 acknowledged writes once; 2000 operations on 100 of 10000 keys, linearizable", Operations: 2000, Keys: 100, Lost: 3,
 			Writes: Property{Passed, "3 of 3 nodes"}, Replicas: Property{NotChecked, "no digests"}, History: Property{Passed, "2000 operations"},
 			Staleness: &Staleness{Reads: 3000, Age: distribution(2_000_000, 0)}},
-		Sizes:  []SizeLatency{{Bytes: 64, Latency: distribution(500_000, 2)}},
-		Little: 1.01,
+		Operations: []Operation{{Name: "update", OK: 2000, Unserved: 1, Dropped: 1, Conflicts: 3, Missing: 1, Latency: distribution(500_000, 2)}},
+		Sizes:      []SizeLatency{{Bytes: 64, Latency: distribution(500_000, 2)}},
+		Little:     1.01,
 		Rig: Rig{
 			CPUUSPerRequest: 4.5, CPUShare: 0.2, Library: true, LaneCPUShare: 0.99, LaneBusyShare: 0.5, BusiestLaneShare: 0.6, RealTime: true, AwayS: 0.05, AwayLongestS: 0.03, GCPauses: 1, GCPauseMaxUS: 20, GCPauseTotalUS: 20, Backpressure: 3, Waited: 2,
 			OutOfRange: 1, Violations: 1, Interrupted: true, InterruptedAtS: 2,

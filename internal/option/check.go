@@ -51,6 +51,8 @@ func (s Selection) Check(given []Var) (problems []Problem, err error) {
 		case own && (o == nil || !o.Common()):
 		case o == nil:
 			problems = append(problems, Problem{Var: v, Unknown: true, Text: v.Name + ": unknown option: " + suggest(v.Name, listsOptions)})
+		case o.ForValue(v.Value) != o && !s.hasProduct(o.ForValue(v.Value)):
+			problems = append(problems, Problem{Var: v, Foreign: true, Text: fmt.Sprintf("%s applies to %s only", v, list(o.ForValue(v.Value).Products))})
 		case !s.hasProduct(o):
 			problems = append(problems, Problem{Var: v, Foreign: o.Group != Server, Text: fmt.Sprintf("%s applies to %s only", v.Name, list(o.Products))})
 		case !own && !s.hasCommand(o):

@@ -29,6 +29,8 @@ type Option struct {
 	Products []string
 	// Group is its section in the reference.
 	Group *Group
+	// variants are the declarations of an option that several products have, each with its own choices.
+	variants []Option
 }
 
 // Group is a section of the table.

@@ -21,7 +21,15 @@ func declare(groups []*Group, products []catalog.Product) error {
 			if o.Type, o.Commands, err = parseDeclared(d); err != nil {
 				return fmt.Errorf("%s/builtin.mk: %s: %w", p.Name, d.Name, err)
 			}
-			if find(groups, d.Name) != nil {
+			if strings.Contains(d.Type, ", ") {
+				own := o
+				own.Products = []string{p.Name}
+				o.variants = []Option{own}
+			}
+			if other := find(groups, d.Name); other != nil && other.variants != nil && o.variants != nil {
+				other.addVariant(o.variants[0])
+				continue
+			} else if other != nil {
 				return fmt.Errorf("%s/builtin.mk: %s exists already: list it in takes, or rename it", p.Name, d.Name)
 			}
 			g := Products
@@ -41,6 +49,29 @@ func declare(groups []*Group, products []catalog.Product) error {
 		}
 	}
 	return nil
+}
+
+// addVariant gives an option another product's choices.
+func (o *Option) addVariant(v Option) {
+	o.variants = append(o.variants, v)
+	var choices, help []string
+	for _, v := range o.variants {
+		choices = append(choices, strings.Split(v.Type.Name, ", ")...)
+		help = append(help, "for "+v.Products[0]+", "+v.Help)
+	}
+	o.Type, o.Default, o.Help = choice(choices...), "", strings.Join(help, "; ")
+}
+
+// ForValue returns the option as the product declares it that has this value.
+func (o *Option) ForValue(value string) *Option {
+	if len(o.variants) > 1 && value != "" {
+		for _, v := range o.variants {
+			if _, err := v.Parse(value); err == nil {
+				return &v
+			}
+		}
+	}
+	return o
 }
 
 func parseDeclared(d catalog.Option) (t Type, commands []string, err error) {

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"raftrig/internal/text/typed"
+	"raftrig/internal/workload"
 	"raftrig/record"
 )
 
@@ -25,7 +26,7 @@ func FloorOf(slo record.SLO, s *Subject) (Floor, error) {
 		return Floor{}, nil
 	}
 	reads := s.Reads()
-	if err := slo.Applies(reads); err != nil {
+	if err := slo.AppliesTo(s.workload(), reads); err != nil {
 		return Floor{}, Usagef("SLO: %w", err)
 	}
 	return Floor{slo.Rates(), slo.Floor(reads)}, nil
@@ -33,12 +34,24 @@ func FloorOf(slo record.SLO, s *Subject) (Floor, error) {
 
 // Reads returns the share of reads in the subject's runs, wherever READS was set.
 func (s *Subject) Reads() (share float64) {
+	if s.workload() == workload.Kubernetes {
+		return workload.Reads
+	}
 	for _, setting := range s.Settings(true) {
 		if text, ok := strings.CutPrefix(setting, "READS="); ok {
 			share, _ = typed.Share(text) // the client reports a bad value
 		}
 	}
 	return share
+}
+
+func (s *Subject) workload() (name string) {
+	for _, setting := range s.Settings(true) {
+		if text, ok := strings.CutPrefix(setting, "WORKLOAD="); ok {
+			name = strings.ToLower(strings.TrimSpace(text))
+		}
+	}
+	return name
 }
 
 // Reachable returns a usage error if the highest rate that an option allows is too low.

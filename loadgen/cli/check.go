@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"raftrig/fault"
+	"raftrig/internal/workload"
 	"raftrig/loadgen"
 )
 
@@ -16,7 +17,7 @@ import (
 // left to the client.
 func CheckLoad(args []string) error {
 	c := &command{flags: flag.NewFlagSet("", flag.ContinueOnError), product: anyProduct}
-	c.product.NumberLen = 1
+	c.product.NumberLen, c.product.Workloads = 1, []string{workload.Kubernetes}
 	c.flags.SetOutput(io.Discard)
 	var k knobs
 	c.register(&k)

@@ -118,7 +118,7 @@ func (c *command) takePart(ctx context.Context, j *join.Joined, clock loadgen.Cl
 	if err != nil {
 		return err
 	}
-	defer sys.Close()
+	defer c.closeAfter(t.Config, sys)
 	if err := reserve(ctx, sys, t.Config, func(string) {}); err != nil {
 		return err
 	}

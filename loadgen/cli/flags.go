@@ -26,6 +26,7 @@ type knobs struct {
 	degraded, inspect, preload    bool
 	observe                       bool
 	warmJIT                       autoBool
+	workload                      workloadFlag
 	objective
 	limits  loadgen.Limits
 	minSync time.Duration
@@ -51,6 +52,9 @@ func (c *command) register(k *knobs) {
 	f.Var(seconds(&k.DrainTimeout, 5*time.Second), "drain-timeout", "`duration` to wait for the last replies before they count as unanswered")
 	f.StringVar(&k.pace, "pace", "auto", "how a lane waits: spin (requires a dedicated core), park or auto")
 	f.StringVar(&k.idle, "idle", "auto", "idle policy of this host's CPUs: kernel (the kernel's default), poll (never sleep; requires root) or auto (poll on a virtual machine, if permitted)")
+	if k.workload.known = p.Workloads; len(p.Workloads) > 0 {
+		f.Var(&k.workload, "workload", "operations to send: plain (writes, and READS) or kubernetes (conditional updates of 4 to 20 KiB, lists, leases and watches)")
+	}
 	k.Size = 64
 	f.Var((*size)(&k.Config), "size", "request payload in `bytes`, such as 64, 16k or 1MiB, or a weighted mix, such as 64:90,4k:10")
 	if !p.Keyless {
@@ -123,6 +127,7 @@ func (k *knobs) resolve(f *flag.FlagSet, p loadgen.Product) error {
 	set := map[string]bool{}
 	f.Visit(func(f *flag.Flag) { set[f.Name] = true })
 	if err := cmp.Or(
+		k.resolveWorkload(set),
 		choose("mode", &k.mode, "closed", "open"),
 		choose("pace", &k.pace, "spin", "park", "auto"),
 		choose("idle", &k.idle, idleKernel, idlePoll, "auto"),
@@ -232,6 +237,9 @@ func levels(p loadgen.Product) string {
 // writes says how much a run writes to, and where.
 func (k *knobs) writes(p loadgen.Product) string {
 	n, what := k.Keys, "keys that begin with "+loadgen.KeyPrefix
+	if k.Workload != "" {
+		what += ", and to one more with a lease for every tenth request"
+	}
 	if p.Keyless { // each slot has its own
 		n = int64(k.MaxInflight)
 		if k.Mode == loadgen.Closed {

@@ -77,7 +77,7 @@ func (c *command) load(ctx context.Context, args []string) error {
 	if err != nil {
 		return err
 	}
-	defer sys.Close()
+	defer c.closeAfter(k.Config, sys)
 	nodes, err := c.prepare(ctx, sys, &k)
 	if err == nil {
 		err = script.check(c.product.Name, sys, nodes, c.roster)
@@ -346,6 +346,7 @@ func (c *command) load(ctx context.Context, args []string) error {
 	c.countOtherWrites(ctx, sys, before, run)
 	out.evidence = k.checkSafety(ctx, sys, c.roster.Members(), res.History, audited, run)
 	run.Hosts = watch.shares(&run.Cluster)
+	script.checkLiveness(res, run)
 	run.Emulation = emulated.account(len(hosts))
 	run.JIT = compilers.judge(run, k.Warmup)
 	run.SLO = k.judge(run, res.Latency, res.Histograms.Reads())

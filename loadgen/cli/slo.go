@@ -42,7 +42,7 @@ func (o *objective) check(c loadgen.Config, p loadgen.Product) error {
 			return loadgen.Usagef("-slo %s: %s has no reads: remove %s", o.slo, p.Name, b)
 		}
 	}
-	if err := o.slo.Applies(c.Reads); err != nil {
+	if err := o.slo.AppliesTo(c.Workload, c.Reads); err != nil {
 		return loadgen.Usagef("-slo: %v", err)
 	}
 	if floor := o.slo.Floor(c.Reads); c.Mode == loadgen.Open && float64(c.PeakRate()) <= floor {
@@ -115,6 +115,11 @@ func (o *objective) judge(run *record.Run, all, reads *loadgen.Histogram) *recor
 	}
 	slow := slowCounts{}
 	slow.add(o.slo, all, reads)
+	for _, op := range run.Operations {
+		if h, err := op.Latency.Decode(); err == nil { // the rig has just encoded it
+			slow.count(o.slo, h, map[string]int64{op.Name: 1})
+		}
+	}
 	now := o.slo.JudgeBy(func(b record.Bound) record.Tally {
 		k := run.KindOf(b)
 		return record.Tally{Offered: k.OK + k.Unserved + k.Dropped, Late: slow[b] + k.Unserved + k.Dropped, Rate: run.RateOf(b)}
@@ -127,19 +132,20 @@ func (o *objective) judge(run *record.Run, all, reads *loadgen.Histogram) *recor
 type slowCounts map[record.Bound]int64
 
 func (c slowCounts) add(slo record.SLO, all, reads *loadgen.Histogram) {
+	c.count(slo, all, map[string]int64{"": 1, record.OfWrites: 1})
+	if !slo.Latencies().Plain() {
+		c.count(slo, reads, map[string]int64{record.OfReads: 1, record.OfWrites: -1})
+	}
+}
+
+// count adds the slow requests of h to each bound, with the sign for the bound's kind.
+func (c slowCounts) count(slo record.SLO, h *loadgen.Histogram, signs map[string]int64) {
 	slo = slo.Latencies()
-	// count adds the slow requests of h to each bound, with the sign for the bound's kind.
-	count := func(h *loadgen.Histogram, signs map[string]int64) {
-		for bar := range hdr.Buckets(h) {
-			for _, b := range slo {
-				if bar.To >= b.Under.Nanoseconds() {
-					c[b] += signs[b.Of] * bar.Count
-				}
+	for bar := range hdr.Buckets(h) {
+		for _, b := range slo {
+			if bar.To >= b.Under.Nanoseconds() {
+				c[b] += signs[b.Of] * bar.Count
 			}
 		}
-	}
-	count(all, map[string]int64{"": 1, record.OfWrites: 1})
-	if !slo.Plain() {
-		count(reads, map[string]int64{record.OfReads: 1, record.OfWrites: -1})
 	}
 }

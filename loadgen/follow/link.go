@@ -153,6 +153,14 @@ func (l *Link) Retry(id uint32) {
 	l.retry(id)
 }
 
+// Continue has request id, which l holds, sent to the leader for its next step. Its steps so
+// far must not have written its value.
+func (l *Link) Continue(id uint32) {
+	l.release(id)
+	l.client.slots[id].tries = 0
+	l.client.wait(id)
+}
+
 func (l *Link) retry(id uint32) {
 	c := l.client
 	if c.slots[id].tries >= MaxTries || c.pinned != nil {

@@ -92,6 +92,8 @@ type Conn struct {
 	Draining bool
 	// Metadata goes with each call.
 	Metadata []hpack.HeaderField
+	// MaxMessage bounds one message from the server, in bytes. New sets it to 2 MiB.
+	MaxMessage uint32
 
 	out       Output
 	handler   Handler
@@ -121,7 +123,7 @@ type Conn struct {
 // New begins a connection to authority (host:port) for so many streams at a time.
 func New(out Output, authority string, streams int, h Handler) (*Conn, error) {
 	c := &Conn{out: out, handler: h, authority: authority, streams: make([]*Stream, 4*streams), next: 1,
-		window: 65535, initial: 65535, maxFrame: frameMax}
+		window: 65535, initial: 65535, maxFrame: frameMax, MaxMessage: responseMax}
 	c.frames = http2.NewFramer(writer{out}, nil)
 	c.encoder = hpack.NewEncoder(&c.request)
 	c.fields = make(map[string]string)
@@ -488,8 +490,8 @@ func (c *Conn) messages(s *Stream, b []byte) error {
 		n := binary.BigEndian.Uint32(b[1:])
 		if b[0] != 0 {
 			return violated(http2.ErrCodeProtocol, "a message with compression flag %d, which we did not offer", b[0])
-		} else if n > responseMax {
-			return violated(http2.ErrCodeEnhanceYourCalm, "a message of %d bytes, more than %d", n, responseMax)
+		} else if n > c.MaxMessage {
+			return violated(http2.ErrCodeEnhanceYourCalm, "a message of %d bytes, more than %d", n, c.MaxMessage)
 		}
 		end := PrefixLen + int(n)
 		if end > len(b) {

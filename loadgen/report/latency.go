@@ -42,7 +42,9 @@ func latencies(w io.Writer, r *record.Run) {
 	if n := r.Measured.Offered - counted; len(r.Kinds) > 0 && n > 0 {
 		fmt.Fprintf(w, "  in this older record, the rows by kind omit %d dropped requests\n", n)
 	}
+	operations(w, r)
 	tails(w, r)
+	operationNotes(w, r)
 	hitRate(w, r)
 	readers(w, r)
 	if text := staleness(r); text != "" {

@@ -66,6 +66,9 @@ func settings(w io.Writer, r *record.Run) {
 	} else {
 		p("   %d B\n", k.Size)
 	}
+	if k.Workload != "" {
+		p("WORKLOAD=%s on %s\n", k.Workload, Plural(int(k.Keys), "object"))
+	}
 	if c := cluster(r.Cluster); c != "" {
 		p("%s\n", c)
 	}

@@ -4,12 +4,14 @@ import (
 	"fmt"
 	"io"
 
+	"raftrig/internal/load/liveness"
 	"raftrig/record"
 )
 
 // safety prints the result of the run's safety check, property by property.
 func safety(w io.Writer, r *record.Run, withPassed bool) {
 	p := r.Proof
+	defer fmt.Fprint(w, liveness.Summary(p, withPassed))
 	if p.State == "" {
 		return
 	}

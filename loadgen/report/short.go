@@ -60,6 +60,9 @@ func shortSettings(w io.Writer, r *record.Run) {
 	if k.SizeMix != "" {
 		size = "mean " + size
 	}
+	if k.Workload != "" {
+		size = k.Workload + ", " + size
+	}
 	fmt.Fprintf(w, "  %s, %s, %s s, %s", load, size, trim(r.MeasuredS), Plural(len(c.Nodes), "node"))
 	if c.Foreign {
 		fmt.Fprint(w, ", existing cluster")
@@ -99,7 +102,15 @@ func shortLatencies(w io.Writer, r *record.Run) {
 		}
 	}
 	row("tail", r.Latency, 90, 99.9, 100)
-	for _, name := range slices.Sorted(maps.Keys(r.Kinds)) {
+	kinds := slices.Sorted(maps.Keys(r.Kinds))
+	if r.Operations != nil {
+		kinds = nil
+	}
+	for _, op := range r.Operations {
+		row(op.Name, op.Latency, 50, 99, 100)
+	}
+	operationNotes(w, r)
+	for _, name := range kinds {
 		label := name
 		if name == "reads" {
 			label = r.Knobs.Consistency + " reads"

@@ -45,6 +45,16 @@ func diagnose(one *run) diagnosed {
 	var text strings.Builder
 	fmt.Fprint(record.Printable(&text), strings.Join(diagnosis.Lines(explain.Run(r), false), "\n"))
 	d := diagnosed{run: one, Text: text.String()}
+	for _, op := range r.Operations {
+		text := tailText(op.Latency)
+		if op.Conflicts > 0 {
+			text += fmt.Sprintf("; %d of %d met a conflict", op.Conflicts, op.OK)
+		}
+		if op.Missing > 0 {
+			text += fmt.Sprintf("; no event for %d of the acknowledged writes", op.Missing)
+		}
+		d.Facts = append(d.Facts, fact{op.Name + " latency", text})
+	}
 	for _, x := range r.Readers {
 		if x.Latency != nil {
 			d.Facts = append(d.Facts, fact{fmt.Sprint("reads from node ", x.Node), tailText(*x.Latency)})

@@ -35,6 +35,7 @@ func Run(ctx context.Context, dial func(loadgen.Wiring) (loadgen.Client, error),
 	var event string
 	client, err := dial(loadgen.Wiring{
 		Lanes: 1, Slots: slots, Size: c.Size, Sizes: c.Sizes, Keys: c.Keys, Consistency: c.Consistency, Foreign: c.Foreign, Clock: w.clock,
+		Workload: c.Workload,
 		Complete: func(id uint32, how loadgen.Completion) { w.completed(id, how, uint64(c.Keys)) },
 		Event:    func(e record.Event) { event = "; last event: " + e.String() },
 		Fail:     func(err error) { failure = err },

@@ -30,7 +30,7 @@ func Command(r *record.Run) (line string, lacks []string) {
 	options := append(slices.DeleteFunc(r.Options(), func(s string) bool {
 		v, _ := option.ParseVar(s)
 		o := option.Lookup(v.Name)
-		return o == nil || c.Options != nil && o.Group == option.Server || c.Foreign && o.Group != option.Load
+		return o == nil || c.Options != nil && o.Group == option.Server || c.Foreign && o.Group != option.Load && o.Group != option.Products
 	}), c.Options...)
 	if c.Foreign {
 		commands, lacks = " client FOREIGN=1", []string{"ENDPOINTS and the credentials of the existing cluster"}

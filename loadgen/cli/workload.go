@@ -1,0 +1,59 @@
+package cli
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"raftrig/internal/workload"
+	"raftrig/loadgen"
+)
+
+// workloadFlag takes plain, which it stores as empty, or one of a product's workloads.
+type workloadFlag struct {
+	name  string
+	known []string
+}
+
+func (w *workloadFlag) String() string { return cmp.Or(w.name, workload.Plain) }
+
+func (w *workloadFlag) Set(s string) error {
+	switch s = strings.ToLower(strings.TrimSpace(s)); {
+	case s == workload.Plain:
+		w.name = ""
+	case slices.Contains(w.known, s):
+		w.name = s
+	default:
+		return fmt.Errorf("expected %s or %s", workload.Plain, strings.Join(w.known, " or "))
+	}
+	return nil
+}
+
+// resolveWorkload gives the flags that are not set the workload's values, and marks them as set.
+func (k *knobs) resolveWorkload(set map[string]bool) error {
+	if k.Workload = k.workload.name; k.Workload == "" {
+		return nil
+	}
+	if set["preload"] && !k.preload {
+		return loadgen.Usagef("-preload 0: WORKLOAD=%s updates and lists existing objects: omit PRELOAD", k.Workload)
+	}
+	k.preload = true
+	if !set["reads"] {
+		k.Reads, set["reads"] = workload.Reads, true
+	}
+	if !set["keys"] {
+		k.Keys, set["keys"] = workload.Keys, true
+	}
+	if !set["size"] {
+		return (*size)(&k.Config).Set(workload.Sizes)
+	}
+	return nil
+}
+
+// closeAfter closes the system after a run, and reports what a workload could not remove.
+func (c *command) closeAfter(config loadgen.Config, sys loadgen.System) {
+	if err := sys.Close(); err != nil && config.Workload != "" {
+		c.note(err.Error())
+	}
+}
