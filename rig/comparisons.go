@@ -1,6 +1,8 @@
 package rig
 
 import (
+	"strings"
+
 	"raftrig/internal/option"
 )
 
@@ -25,6 +27,13 @@ func (c *call) compare(x *option.Comparison) error {
 		if err := c.adopt(); err != nil {
 			return err
 		}
+	}
+	if x.Scope == option.AnyCluster && c.searches() {
+		names, err := c.variable()
+		if err != nil {
+			return err
+		}
+		flags = append(flags, "-vary", strings.Join(names, ","))
 	}
 	if x.Scope != option.FreshClusters {
 		return c.plan(x.Verb, flags, ofPoint...)

@@ -101,11 +101,11 @@ func (c *call) faults() error {
 		return err
 	}
 	options := c.options()
-	if c.value("SNAPSHOT_EVERY") == "" {
+	if c.value("SNAPSHOT_EVERY") == "" && !c.searches() { // a search comes here again for each round
 		options = append(options, fmt.Sprintf("SNAPSHOT_EVERY=%d", faultLogSeconds*rate))
 	}
 	// A node that loses its log also loses its vote, which Raft does not tolerate.
-	if c.value("DURABLE") == "" && c.Takes(c.ctx, "DURABLE") {
+	if c.value("DURABLE") == "" && c.Takes(c.ctx, "DURABLE") && !c.searches() {
 		options = append(options, "DURABLE=written")
 	}
 	streams, format := c.formatThroughMake("faults")

@@ -84,13 +84,17 @@ func refusedLoad(command string, value func(name string) string, check func(args
 		return nil
 	}
 	x := option.ComparisonNamed(command)
+	searches := option.IsSearch(value("FAULTS"))
+	if searches && command != "faults" && command != "inject" {
+		return usagef("FAULTS=random: %s requires a script: use the command faults for a search", command)
+	}
 	except, loads := ofPoint, [][]string{{"MODE=open", "RATE=1"}, {"MODE=open", "RATE=1000"}, {"MODE=open", "RATE=100000"}}
 	if command == "client" || command == "power" || x != nil && x.Scope == option.FreshClusters {
 		except, loads = nil, [][]string{nil}
 	}
 	knobs := slices.DeleteFunc(loadKnobs(value, except), func(knob string) bool {
 		name, _, _ := strings.Cut(knob, "=")
-		return x != nil && (x.Takes(name) || slices.Contains(x.Refuses, name))
+		return name == "FAULTS" && searches || x != nil && (x.Takes(name) || slices.Contains(x.Refuses, name))
 	})
 	if slo, _ := record.ParseSLO(value("SLO")); except != nil && len(slo.Rates()) > 0 { // the plan checks those against its rates
 		if knobs = slices.DeleteFunc(knobs, func(knob string) bool { return strings.HasPrefix(knob, "SLO=") }); len(slo.Latencies()) > 0 {

@@ -2,13 +2,10 @@ package rig
 
 import (
 	"encoding/json"
-	"regexp"
 	"slices"
 
 	"raftrig/internal/option"
 )
-
-var secretRE = regexp.MustCompile(`(?i)pass|pwd?\b|secret|token|auth|cred|login|user\b|bearer|jwt|dsn|key(\b|_?id)|:\S*@`)
 
 // serverOptions returns record.Cluster.Options as JSON. The Makefile's defaults are not among them.
 func (c *call) serverOptions() string {
@@ -21,7 +18,7 @@ func (c *call) serverOptions() string {
 		if v.Value == "" || !set || o != nil && !(!o.Group.PerCall && o.AppliesTo("up") && (o.Of(c.Name) || given || slices.Contains(c.uses, name))) {
 			continue
 		}
-		if secretRE.MatchString(v.String()) || o == nil && !given { // records are published
+		if option.MaybeSecret(v.String()) || o == nil && !given { // records are published
 			v.Value = ""
 		}
 		options = append(options, v.String())

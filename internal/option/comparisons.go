@@ -62,7 +62,8 @@ var Comparisons = []*Comparison{{
 	Name: "inject", // the command faults runs it in namespaces of its own
 	Verb: "inject", Summary: "repeat a fault script and report the cost of each fault",
 	Scope: AnyCluster, Plan: "faults", Reads: on("OUT"),
-	Flags: on("rate", "RATE", "repeats", "REPEATS", "seed", "SEED"),
+	Flags: on("rate", "RATE", "repeats", "REPEATS", "seed", "SEED", "fail-on", "FAIL_ON",
+		"limit", "TIME_LIMIT", "rounds", "ROUNDS", "fault-limit", "FAULT_LIMIT", "only", "ONLY", "reduce", "REDUCE"),
 }, {
 	Name: "compare", Help: "compare the products' latency and throughput ceiling at a distance, in a minute each",
 	Verb: "survey", Summary: "measure latency at two loads, and the throughput ceiling",
@@ -186,8 +187,8 @@ var Plans = &Group{Title: "Sweeps and comparisons", PerCall: true, Options: []Op
 	{Name: "TURNS", Type: Number, Commands: readers("TURNS", "figures"), Help: "number of short runs per product that search for a candidate rate; by default 24, or 8 with QUICK, or 12 with figures"},
 	{Name: "CONFIRM", Type: Number, Default: "5", Commands: readers("CONFIRM", "figures"), Help: "number of runs that must confirm the rate; QUICK lowers the default to 3"},
 	{Name: "WINDOW", Type: Duration, Default: "30s", Commands: readers("WINDOW", "figures"), Help: "measurement window of a confirmation run, or of a latency run of compare"},
-	{Name: "TIME_LIMIT", Type: Duration, Commands: readers("TIME_LIMIT", "figures"), Help: "time limit per product; by default none, or 7m with QUICK"},
-	{Name: "ONLY", Type: Text, Commands: readers("ONLY", "figures", "recheck"), Help: "parts to measure, with commas; the command's page lists them"},
+	{Name: "TIME_LIMIT", Type: Duration, Commands: readers("TIME_LIMIT", "figures", "faults"), Help: "time limit per product; by default none, or 7m with QUICK, or 10m for FAULTS=random without another limit"},
+	{Name: "ONLY", Type: Text, Commands: readers("ONLY", "figures", "recheck", "faults"), Help: "parts to measure, or kinds of faults for FAULTS=random, with commas; the command's page lists them"},
 	{Name: "LONG", Type: Boolean, Commands: readers("LONG", "figures"), Help: "measure ten minutes of steady state per product; figures adds the fault matrix"},
 	{Name: "FIGURES", Type: Path, Commands: readers("FIGURES", "faults"), Help: "folder in which to keep the records for publication"},
 	{Name: "START", Type: Rate, Commands: readers("START"), Help: "first rate of the search; by default the throughput of a closed-loop run"},
@@ -198,5 +199,9 @@ var Plans = &Group{Title: "Sweeps and comparisons", PerCall: true, Options: []Op
 	{Name: "B", Type: Text, Commands: readers("B"), Help: "the side that is compared with A; it accepts the same values"},
 	{Name: "PAIRS", Type: Number, Default: "16", Commands: readers("PAIRS"), Help: "number of pairs of runs, each with one run per side; at least 7"},
 	{Name: "MS", Type: Number, Default: "500", Commands: on("stall"), Help: "time for which the leader is paused, in milliseconds"},
-	{Name: "ROUNDS", Type: Number, Default: "5", Commands: on("power"), Help: "number of simulated power failures"},
+	{Name: "ROUNDS", Type: Number, Commands: readers("ROUNDS", "power", "faults"), Help: "number of simulated power failures, by default 5; with FAULTS=random, the number of rounds that ends the search"},
+	{Name: "FAULT_LIMIT", Type: Number, Commands: readers("FAULT_LIMIT", "faults"), Help: "with FAULTS=random, the number of effective faults that ends the search"},
+	{Name: "REDUCE", Type: Duration, Default: "5m", Commands: readers("REDUCE", "faults"), Help: "with FAULTS=random, the time for reducing and repeating the script of a violation; 0 skips that"},
+	{Name: "FAIL_ON", Type: Text, Commands: readers("FAIL_ON", "faults"),
+		Help: "properties whose violation ends the command, with commas: safety, liveness, or single ones such as history or serves; a search defaults to all, and counts the others"},
 }}

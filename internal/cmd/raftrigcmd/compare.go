@@ -94,6 +94,9 @@ func (s *session) figures() error {
 
 // faults measures each product, also after one has failed, and prints them side by side.
 func (s *session) faults() error {
+	if option.IsSearch(s.value("FAULTS")) {
+		return s.collect(s.search)
+	}
 	products, err := s.products(s.options("PRODUCTS", "FIGURES")...)
 	if err != nil {
 		return err

@@ -8,6 +8,7 @@ import (
 
 	"raftrig/internal/text/cell"
 	"raftrig/record"
+	"raftrig/rig"
 )
 
 // separateResults reserves the standard output for results if the command line has FORMAT=json.
@@ -31,14 +32,18 @@ func (s *session) resultOf(program string, args ...string) error {
 	return s.toolTo(s.ToResult(), program, args...)
 }
 
-// power prints the products' results as one array.
 func (s *session) power() error {
+	return s.collect(func(streams rig.Streams) error { return s.each(streams, "power") })
+}
+
+// collect prints the results of several products as one array.
+func (s *session) collect(run func(rig.Streams) error) error {
 	var documents bytes.Buffer
 	streams := s.aside()
 	if s.Result != nil {
 		streams.Result = &documents
 	}
-	err := s.each(streams, "power")
+	err := run(streams)
 	results := []json.RawMessage{}
 	for d := json.NewDecoder(&documents); ; {
 		var one json.RawMessage

@@ -43,6 +43,8 @@ type command struct {
 	eng                    *engine.Engine
 	name, format, products string
 	knobs                  []string
+	// action replaces the plan, for a command that makes a plan for each of its runs.
+	action func() error
 }
 
 // planner makes the plan, once the flags are parsed.
@@ -88,6 +90,8 @@ func Run(ctx context.Context, env Env, x *option.Comparison, f *flag.FlagSet, pa
 			return engine.ErrInterrupted
 		}
 		return err
+	case c.action != nil:
+		return c.action()
 	}
 	if p.Notes = c.Stderr; p.Progress == nil {
 		p.Progress = c.Stderr

@@ -11,8 +11,10 @@ import (
 
 	"raftrig/fault"
 	"raftrig/internal/load/safety"
+	"raftrig/internal/option"
 	"raftrig/internal/results/faultcost"
 	"raftrig/internal/study"
+	"raftrig/internal/study/search"
 	"raftrig/internal/text/textfile"
 	"raftrig/record"
 	"raftrig/sweep/engine"
@@ -33,11 +35,24 @@ func defineFaults(f *flag.FlagSet) planner {
 	RateFlag(f, &sheet.Rates[0], "rate", "`rate` of the open loop (default 500)")
 	f.IntVar(&sheet.Repeats, "repeats", 5, "runs to make")
 	f.Uint64Var(&sheet.Seed, "seed", 0, "seed of the runs; 0 draws one and prints it")
+	failOn := f.String("fail-on", "", "`properties` whose violation ends the command, separated by commas")
+	searching := defineSearch(f)
 	return func(c *command) (*study.Plan, error) {
 		subject, err := c.subject()
 		if err != nil {
 			return nil, err
 		}
+		properties, err := search.ParseProperties(*failOn)
+		if err != nil {
+			return nil, study.Usagef("FAIL_ON: %v", err)
+		}
+		if option.IsSearch(subject.Knob("FAULTS")) {
+			return nil, searching.prepare(c, subject, sheet, properties)
+		}
+		if name := searching.given(option.SearchOptions...); name != "" { // it may be meant for another command of the line
+			fmt.Fprintf(c.Stderr, "note: faults reads %s only with FAULTS=random\n", name)
+		}
+		subject.Executor = logKeeper{subject.Executor, c.eng, c.Stderr}
 		if err := sheet.Validate(); err != nil { // the default script is chosen on a cluster
 			return nil, study.Usagef("%w", err)
 		} else if c.Check {
@@ -49,6 +64,9 @@ func defineFaults(f *flag.FlagSet) planner {
 		}
 		running := slices.ContainsFunc(nodes, func(n engine.Node) bool { return n.Err == "" })
 		s := &faultRuns{schedule: c.scheduled(sheet, subject), notes: c.Stderr}
+		if *failOn != "" {
+			s.failOn = properties
+		}
 		var steps fault.Script
 		if text := subject.Knob("FAULTS"); text == "" {
 			if steps, err = s.defaultScript(c, running); err != nil {
@@ -72,7 +90,7 @@ func defineFaults(f *flag.FlagSet) planner {
 		case running && steps.ChangesMembers() && sheet.Repeats > 1:
 			return nil, study.Usagef("FAULTS: the script changes the members, so each run needs a new cluster: stop this one, or use REPEATS=1")
 		case running:
-		case steps.ChangesMembers():
+		case steps.ChangesMembers(), steps.Has(fault.Corrupt), steps.Has(fault.PowerOff), s.failOn != nil:
 			p.Cluster = study.PerRun
 		default:
 			p.Cluster = study.Shared
@@ -86,6 +104,15 @@ type faultRuns struct {
 	schedule
 	notes     io.Writer
 	timelines string
+	// failOn are the properties that end the plan, as safety violations always do.
+	failOn []string
+}
+
+func (s *faultRuns) Add(r study.Result) bool {
+	if err := search.Violation(r.Run, s.failOn); err != nil && !r.Subject.Ended() {
+		r.Subject.End(fmt.Errorf("%w (%s)", err, r.Row.Record))
+	}
+	return true
 }
 
 // defaultScript returns the default faults that can be made here, and names the others.

@@ -1,0 +1,49 @@
+package raftrigcmd
+
+import (
+	"strings"
+
+	"raftrig/rig"
+)
+
+// search runs faults with FAULTS=random on each product, also after one has failed.
+func (s *session) search(streams rig.Streams) error {
+	if s.value("FIGURES") != "" {
+		return usagef("FIGURES: a search has no figures to publish: remove it")
+	}
+	products, err := s.products(s.options("PRODUCTS")...)
+	if err != nil {
+		return err
+	}
+	var outcomes []string
+	var failed error
+	for _, p := range products {
+		missing, err := p.Missing(s.ctx)
+		if missing != "" {
+			s.printf("SKIP %s: %s\n", p.Name, missing)
+			continue
+		}
+		if err == nil {
+			err = p.Do(s.ctx, streams, "faults")
+		}
+		if s.ctx.Err() != nil {
+			return s.ctx.Err()
+		}
+		outcome := "passed"
+		if err != nil {
+			if status := rig.ExitError(s.status(err)); failed == nil || isResult(failed) {
+				failed = status
+			}
+			if outcome = "FAILED"; isResult(err) {
+				outcome = "undecided"
+			}
+		}
+		outcomes = append(outcomes, p.Name+" "+outcome)
+		s.printf("\n")
+	}
+	if outcomes == nil {
+		return usagef("faults: no product could be searched: raftrig doctor lists what is missing")
+	}
+	s.printf("%s\n", strings.Join(outcomes, ", "))
+	return failed
+}

@@ -1,0 +1,211 @@
+package comparison
+
+import (
+	"cmp"
+	"errors"
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"raftrig/fault"
+	"raftrig/fleet"
+	"raftrig/internal/catalog"
+	"raftrig/internal/option"
+	"raftrig/internal/study"
+	"raftrig/internal/study/search"
+	"raftrig/internal/text/typed"
+	"raftrig/record"
+	"raftrig/rig"
+	"raftrig/sweep/engine"
+)
+
+// searchFlags are those of inject with FAULTS=random.
+type searchFlags struct {
+	*flag.FlagSet
+	limits       search.Limits
+	reduce       time.Duration
+	only, varies string
+}
+
+func defineSearch(f *flag.FlagSet) *searchFlags {
+	s := &searchFlags{FlagSet: f}
+	f.DurationVar(&s.limits.Time, "limit", 0, "with FAULTS=random: `time` after which no round begins (default 10m without another limit)")
+	f.IntVar(&s.limits.Rounds, "rounds", 0, "with FAULTS=random: end after this many rounds")
+	f.IntVar(&s.limits.Faults, "fault-limit", 0, "with FAULTS=random: end after this many faults have taken effect")
+	f.DurationVar(&s.reduce, "reduce", 5*time.Minute, "with FAULTS=random: `time` for reducing and repeating a violation")
+	f.StringVar(&s.only, "only", "", "with FAULTS=random: `kinds` of faults, separated by commas")
+	f.StringVar(&s.varies, "vary", "RATE", "with FAULTS=random: `options` that the rounds may set, separated by commas")
+	return s
+}
+
+// given returns the first of the named options whose flag is set, or "".
+func (f *searchFlags) given(names ...string) (first string) {
+	options := option.OfFlags("faults")
+	f.Visit(func(x *flag.Flag) {
+		if slices.Contains(names, options[x.Name]) {
+			first = cmp.Or(first, options[x.Name])
+		}
+	})
+	return first
+}
+
+// prepare validates the command line, and makes the search the command's action.
+func (f *searchFlags) prepare(c *command, subject *study.Subject, sheet *study.Sheet, failOn []string) error {
+	kinds, err := search.ParseKinds(f.only)
+	limit := f.given("TIME_LIMIT", "ROUNDS", "FAULT_LIMIT")
+	history, notBool := typed.Bool(cmp.Or(subject.Knob("HISTORY"), "1"))
+	switch l := f.limits; {
+	case err != nil:
+		return study.Usagef("ONLY: %v", err)
+	case l.Time < 0 || l.Rounds < 0 || l.Faults < 0 || limit != "" && l == search.Limits{}:
+		return study.Usagef("%s: expected a limit above 0", limit)
+	case f.reduce < 0:
+		return study.Usagef("REDUCE: expected a duration, or 0 for no reduction")
+	case f.given("REPEATS") != "":
+		return study.Usagef("REPEATS: a search runs each script once: use ROUNDS or TIME_LIMIT")
+	case subject.Knob("SLO") != "":
+		return study.Usagef("SLO: a search judges no latency: remove it")
+	case notBool == nil && !history:
+		return study.Usagef("HISTORY=0: a search requires the safety check: remove it")
+	case c.Check:
+		return errChecked
+	case limit == "":
+		f.limits.Time = 10 * time.Minute
+	}
+	s := &search.Search{Product: subject.Product, Seed: cmp.Or(sheet.Seed, 1+rand.Uint64N(1e9)), Limits: f.limits, FailOn: failOn, Reduce: f.reduce, Progress: c.text(), Now: time.Now}
+	runner := search.Commands{Executor: subject.Executor, Product: subject.Product, Given: repeated(subject)}
+	if catalog.Find(subject.Product).Class == "" {
+		runner.Product = cmp.Or(f.Lookup("folder").Value.String(), subject.Product)
+	}
+	if f.given("RATE") != "" {
+		runner.Given = append(runner.Given, fmt.Sprint("RATE=", sheet.Rates[0]))
+	}
+	s.Runner, s.Space.Varies = runner, typed.List(f.varies)
+	if err := c.probe(s, subject, kinds); err != nil {
+		return err
+	}
+	// The report page reads no folder that deep.
+	dir := filepath.Join(c.eng.Out, "search")
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return err
+	}
+	if s.Folder, err = newFolder(filepath.Join(dir, fmt.Sprintf("%s-seed%d", c.name, s.Seed))); err != nil {
+		return err
+	}
+	c.action = func() error {
+		fmt.Fprintf(c.text(), "%s: searching with SEED=%d in %s\n", s.Product, s.Seed, s.Folder)
+		result, err := s.Run(c.ctx)
+		fmt.Fprintf(c.text(), "\n%s", result)
+		return errors.Join(err, c.writeResult(result))
+	}
+	return nil
+}
+
+// newFolder creates a folder, with a number after its name if that is taken.
+func newFolder(name string) (string, error) {
+	for n, dir := 2, name; ; n, dir = n+1, fmt.Sprint(name, "-", n) {
+		if err := os.Mkdir(dir, 0o755); !errors.Is(err, os.ErrExist) {
+			return dir, err
+		}
+	}
+}
+
+// probe starts a cluster to learn what the product and the hosts allow, and completes the Space.
+func (c *command) probe(s *search.Search, subject *study.Subject, kinds []fault.Kind) error {
+	settings := subject.Settings(true)
+	var names, servers []string
+	for _, kind := range kinds {
+		if kind != fault.Transfer {
+			names = append(names, string(kind))
+		}
+	}
+	if valueOf(settings, "DURABLE") == "" && valueOf(settings, "STOCK") != "1" { // as faults does
+		servers = []string{"DURABLE=" + record.Written}
+	}
+	var nodes []engine.Node
+	var lacks map[string]string
+	err := subject.Fresh(c.ctx, func() (err error) {
+		if nodes, err = subject.Nodes(c.ctx); err == nil {
+			lacks, err = subject.Lacks(c.ctx, names)
+		}
+		return err
+	}, servers...)
+	if err != nil {
+		return err
+	}
+	node := nodes[max(0, slices.IndexFunc(nodes, func(n engine.Node) bool { return n.Leads }))]
+	nonVoters, _ := strconv.Atoi(valueOf(settings, "NON_VOTERS"))
+	space := &s.Space
+	space.Nodes, space.Durable, space.Flags, space.Hosts = len(nodes)-nonVoters, node.Durable, subject.Knob("FLAGS"), fleet.MaxNodes-nonVoters
+	if spares, err := strconv.Atoi(valueOf(settings, "SPARES")); err == nil || valueOf(settings, "TRANSPORT") == fleet.TransportSSH {
+		space.Hosts = space.Nodes + spares
+	}
+	shortest, _, _ := strings.Cut(node.Settings[record.ElectionTimeout], " ") // of a range
+	if space.Election, err = time.ParseDuration(shortest); err != nil || space.Election <= 0 {
+		space.Election, _ = time.ParseDuration(cmp.Or(valueOf(settings, "ELECTION_TIMEOUT"), "2s"))
+	}
+	for _, part := range typed.List(subject.Knob("SIZE")) {
+		text, _, _ := strings.Cut(part, ":")
+		size, _ := typed.Size(text) // the client has checked it
+		space.ValueBytes = max(space.ValueBytes, int(size))
+	}
+	s.Excluded = map[fault.Kind]string{}
+	for _, kind := range kinds {
+		switch why := lacks[string(kind)]; {
+		case why != "":
+			s.Excluded[kind] = "requires " + why
+		case kind.ChangesMembers() && subject.FixedMembers(c.ctx):
+			s.Excluded[kind] = "the product cannot change its members"
+		case space.Excludes(kind) != "":
+			s.Excluded[kind] = space.Excludes(kind)
+		default:
+			space.Kinds = append(space.Kinds, kind)
+		}
+	}
+	if space.Kinds == nil {
+		return study.Usagef("ONLY: none of these faults can be injected (%s: %s): select other kinds", kinds[0], s.Excluded[kinds[0]])
+	}
+	return nil
+}
+
+// repeated returns the user's options that a round depends on, apart from the fleet's hosts.
+func repeated(subject *study.Subject) (options []string) {
+	settings := subject.Settings(true)
+	for _, s := range settings {
+		v, _ := option.ParseVar(s)
+		o := option.Lookup(v.Name)
+		ofHosts := o != nil && o.Group == option.Fleet && !slices.Contains([]string{"CLUSTER", "NON_VOTERS", "SPARES"}, v.Name)
+		if !ofHosts && v.Name != "DELAY" && !slices.Contains([]string{"RTT=0", "RTT=0s"}, s) && !strings.HasPrefix(v.Value, "sha256:") {
+			options = append(options, s)
+		}
+	}
+	file, _, _ := option.Product{Name: subject.Product}.ReadEnv(".env")
+	for _, o := range option.Build.Options {
+		value := option.Getenv(o.Name) // raftrig exports those of its command line
+		for _, v := range file {
+			if v.Name == o.Name && valueOf(rig.Inherited(), o.Name) == "" {
+				value = v.Value
+			}
+		}
+		if value != "" && o.Of(subject.Product) {
+			options = append(options, o.Name+"="+value)
+		}
+	}
+	return options
+}
+
+// valueOf returns the last value of an option in a list of NAME=value.
+func valueOf(options []string, name string) (value string) {
+	for _, s := range options {
+		if v, ok := strings.CutPrefix(s, name+"="); ok {
+			value = v
+		}
+	}
+	return value
+}

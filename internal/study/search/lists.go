@@ -1,0 +1,23 @@
+package search
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// among returns the members of list that allowed has too.
+func among[T comparable](list, allowed []T) []T {
+	return slices.DeleteFunc(slices.Clone(list), func(x T) bool { return !slices.Contains(allowed, x) })
+}
+
+func sortedKeys[K cmp.Ordered, V any](m map[K]V) []K { return slices.Sorted(maps.Keys(m)) }
+
+func join[T ~string](list []T) string {
+	var words []string
+	for _, x := range list {
+		words = append(words, string(x))
+	}
+	return strings.Join(words, ", ")
+}

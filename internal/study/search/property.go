@@ -1,0 +1,83 @@
+package search
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"raftrig/record"
+)
+
+// The names of the properties in FAIL_ON.
+var (
+	safety     = []string{"writes", "replicas", "history", "watches", "leases"}
+	liveness   = []string{"serves", "keeps-leader", "recovers"}
+	properties = slices.Concat(safety, liveness)
+)
+
+// ParseProperties reads a list of properties. An empty list selects all.
+func ParseProperties(text string) ([]string, error) {
+	return parseList(text, properties, "all", map[string][]string{"all": properties, "safety": safety, "liveness": liveness})
+}
+
+// verdicts returns what a run says of each property.
+func verdicts(run *record.Run) map[string]record.Property {
+	p := run.Proof
+	all := map[string]record.Property{"writes": p.Writes, "replicas": p.Replicas, "history": p.History, "watches": p.Watches, "leases": p.Leases}
+	// No violation may be lost because the record does not name its property.
+	if p.State == record.Violated && !slices.ContainsFunc(safety, func(name string) bool { return all[name].Result == record.Failed }) {
+		all["writes"] = record.Property{Result: record.Failed, Text: p.Text}
+	}
+	if !corrupted(run) { // a node is right to stop when it finds a damaged file
+		all["serves"], all["keeps-leader"], all["recovers"] = p.Serves, p.KeepsLeader, p.Recovers
+	}
+	return all
+}
+
+func corrupted(run *record.Run) bool {
+	return slices.ContainsFunc(run.Faults, func(f record.Fault) bool {
+		return strings.HasPrefix(f.Name(), "corrupt ") && !strings.HasPrefix(f.Err, "not made")
+	})
+}
+
+// failed returns those of the named properties that a run violates. The run may be nil.
+func failed(run *record.Run, names []string) []string {
+	if run == nil {
+		return nil
+	}
+	all := verdicts(run)
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return all[name].Result != record.Failed })
+}
+
+// Violation returns an error if a run violates one of the named properties.
+func Violation(run *record.Run, names []string) error {
+	if names = failed(run, names); len(names) == 0 {
+		return nil
+	}
+	return fmt.Errorf("%s: %s", title(names[0]), verdicts(run)[names[0]].Text)
+}
+
+func title(property string) string {
+	if slices.Contains(liveness, property) {
+		return "liveness violation (" + property + ")"
+	}
+	return "safety violation (" + property + ")"
+}
+
+// Clean reports whether a run was checked to its end, and violates nothing.
+func Clean(run *record.Run) bool { return unchecked(run) == "" && len(failed(run, properties)) == 0 }
+
+// unchecked returns why a run without a violation is no pass, or "".
+func unchecked(run *record.Run) string {
+	switch {
+	case run.Rig.Fault != "":
+		return run.Rig.Fault
+	case run.Rig.Interrupted:
+		return "the run was interrupted"
+	case run.Proof.State != record.Held && run.Proof.State != record.Violated:
+		return "no safety check: " + run.Proof.Text
+	case run.AckedTotal == 0 && run.Proof.Operations == 0:
+		return "no request was acknowledged"
+	}
+	return ""
+}

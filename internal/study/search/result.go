@@ -1,0 +1,198 @@
+package search
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"raftrig/fault"
+	"raftrig/internal/study"
+	"raftrig/record"
+)
+
+// Outcomes of a search.
+const (
+	passed      = "passed"
+	violated    = "violated"
+	undecided   = "undecided"
+	interrupted = "interrupted"
+)
+
+// Result is what a search found and covered.
+type Result struct {
+	Product string   `json:"product"`
+	Version string   `json:"version"`
+	Seed    uint64   `json:"seed"`
+	Outcome string   `json:"outcome"`
+	FailOn  []string `json:"fail_on"`
+	// SearchedS excludes the reduction.
+	SearchedS float64 `json:"searched_s"`
+	// Rounds is the sum of the next three.
+	Rounds     int        `json:"rounds"`
+	Passed     int        `json:"rounds_passed"`
+	Violated   int        `json:"rounds_violated"`
+	Unchecked  int        `json:"rounds_unchecked"`
+	Covered    Coverage   `json:"covered"`
+	NotCovered []string   `json:"not_covered"`
+	Findings   []*Finding `json:"findings"`
+	Folder     string     `json:"folder"`
+}
+
+// Coverage sums up the records of the checked rounds.
+type Coverage struct {
+	// Faults counts those that took effect. The other maps count rounds.
+	Faults       map[fault.Kind]int `json:"faults"`
+	Sizes        map[int]int        `json:"cluster_sizes"`
+	Durabilities map[string]int     `json:"durabilities"`
+	Properties   map[string]int     `json:"properties"`
+	Corrupted    int                `json:"rounds_with_corruption"`
+
+	Writes     int64 `json:"acknowledged_writes"`
+	Operations int   `json:"history_operations"`
+	// PeakRate is the most requests that were acknowledged in a second.
+	PeakRate           int64 `json:"peak_rate"`
+	Snapshots          int   `json:"snapshots"`
+	SnapshotsInstalled int   `json:"snapshots_installed"`
+}
+
+func newResult(s *Search) *Result {
+	return &Result{Product: s.Product, Seed: s.Seed, Outcome: undecided, FailOn: s.FailOn, Folder: s.Folder, NotCovered: []string{}, Findings: []*Finding{},
+		Covered: Coverage{Faults: map[fault.Kind]int{}, Sizes: map[int]int{}, Durabilities: map[string]int{}, Properties: map[string]int{}}}
+}
+
+func (c Coverage) faults() (n int) {
+	for _, count := range c.Faults {
+		n += count
+	}
+	return n
+}
+
+// cover adds a checked run, and returns how many of its faults took effect.
+func (r *Result) cover(run *record.Run) (effective int) {
+	c := &r.Covered
+	r.Version = cmp.Or(r.Version, run.Cluster.Versions[run.Product])
+	for _, f := range run.Faults {
+		if c.SnapshotsInstalled += f.SnapshotsInstalled; f.Err == "" && (f.Membership == nil || f.Membership.Failure == "") {
+			kind, _, _ := strings.Cut(f.Name(), " ")
+			c.Faults[fault.Kind(kind)]++
+			effective++
+		}
+	}
+	for name, p := range verdicts(run) {
+		if p.Result == record.Passed || p.Result == record.Failed {
+			c.Properties[name]++
+		}
+	}
+	for _, e := range run.Events {
+		if e.Kind == record.Snapshot {
+			c.Snapshots++
+		}
+	}
+	for _, second := range run.Series {
+		c.PeakRate = max(c.PeakRate, second.OK)
+	}
+	if corrupted(run) {
+		c.Corrupted++
+	}
+	c.Sizes[len(run.Cluster.Voters())]++
+	c.Durabilities[cmp.Or(run.Cluster.Durable, "unknown")]++
+	c.Writes += run.AckedTotal
+	c.Operations += run.Proof.Operations
+	return effective
+}
+
+// listGaps fills in NotCovered.
+func (r *Result) listGaps(s *Search) {
+	gaps := map[string][]string{} // by reason
+	note := func(covered int, name, why string) {
+		if covered == 0 {
+			gaps[why] = append(gaps[why], name)
+		}
+	}
+	for _, kind := range allKinds {
+		why := cmp.Or(s.Excluded[kind], "not selected by ONLY")
+		if slices.Contains(s.Space.Kinds, kind) {
+			why = "not drawn, or without effect"
+		}
+		note(r.Covered.Faults[kind], string(kind), why)
+	}
+	for _, size := range []int{1, 3, 5} {
+		note(r.Covered.Sizes[size], fmt.Sprint("CLUSTER=", size), "in no checked round")
+	}
+	for _, name := range properties {
+		note(r.Covered.Properties[name], name, "never checked")
+	}
+	note(r.Covered.Snapshots+r.Covered.SnapshotsInstalled, "snapshots", "none was reported")
+	for _, why := range sortedKeys(gaps) {
+		r.NotCovered = append(r.NotCovered, join(gaps[why])+": "+why)
+	}
+}
+
+// evidence returns an error if the search has checked too little for a pass.
+func (r *Result) evidence(failOn []string) error {
+	var why string
+	switch {
+	case 2*r.Unchecked > r.Rounds:
+		why = fmt.Sprintf("%d of %s could not be checked", r.Unchecked, plural(r.Rounds, "round"))
+	case r.Covered.faults() == 0:
+		why = "no fault took effect"
+	case len(among(failOn, sortedKeys(r.Covered.Properties))) == 0:
+		why = "no round checked " + join(failOn)
+	default:
+		return nil
+	}
+	return study.Unproven(fmt.Sprintf("%s: the search is undecided: %s: see %s/rounds.txt", r.Product, why, r.Folder))
+}
+
+func (r *Result) subject() string {
+	return r.Product + " " + cmp.Or(strings.Join(strings.Fields(r.Version), " "), "(unknown version)")
+}
+
+// String is the summary for people.
+func (r *Result) String() string {
+	var b strings.Builder
+	row := func(name, format string, args ...any) {
+		fmt.Fprintf(&b, "  %-12s %s\n", name, fmt.Sprintf(format, args...))
+	}
+	c, outcome := r.Covered, strings.ToUpper(r.Outcome)
+	if r.Outcome == passed && r.Violated > 0 {
+		outcome += " except for the violations that FAIL_ON omits"
+	}
+	fmt.Fprintf(&b, "%s, seed %d, searched for %v: %s\n", r.subject(), r.Seed, seconds(r.SearchedS), outcome)
+	row("rounds", "%d passed, %d violated, %d not checked", r.Passed, r.Violated, r.Unchecked)
+	if c.Corrupted > 0 {
+		row("corruption", "in %d of these, which check only safety", c.Corrupted)
+	}
+	if r.Unchecked < r.Rounds {
+		row("faults", "%d took effect: %s", c.faults(), counts(c.Faults, "%v %d"))
+		row("clusters", "rounds with %s, %s", counts(c.Sizes, "CLUSTER=%v: %d"), counts(c.Durabilities, "%v: %d"))
+		row("load", "%d acknowledged writes, %d operations in checked histories, up to %d req/s", c.Writes, c.Operations, c.PeakRate)
+		row("snapshots", "%d observed, %d installed from a leader", c.Snapshots, c.SnapshotsInstalled)
+		row("properties", "rounds that checked %s", counts(c.Properties, "%v: %d"))
+	}
+	if r.Outcome != violated {
+		for _, gap := range r.NotCovered {
+			row("not covered", "%s", gap)
+		}
+	}
+	for _, f := range r.Findings {
+		fmt.Fprintf(&b, "\n%s: %s\n", f.title(), f.Text)
+		row("found", "in round %d, after %v; %s in all", f.Round, seconds(f.DetectedS), plural(f.Rounds, "round"))
+		row("script", "%s", f.Script)
+		row("", "has %d of %s, and %s", len(f.reduced.Script), plural(len(f.original.Script), "step"), f.reproducibility())
+		row("folder", "%s", f.Folder)
+	}
+	return b.String()
+}
+
+func seconds(s float64) time.Duration { return time.Duration(s) * time.Second }
+
+func counts[K cmp.Ordered](m map[K]int, format string) string {
+	var parts []string
+	for _, key := range sortedKeys(m) {
+		parts = append(parts, fmt.Sprintf(format, key, m[key]))
+	}
+	return cmp.Or(join(parts), "none")
+}

@@ -1,0 +1,221 @@
+package search
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+
+	"raftrig/fault"
+	"raftrig/record"
+)
+
+// Round is one run on a fresh cluster.
+type Round struct {
+	Number int
+	// Options are those that the search has chosen, as NAME=value.
+	Options []string
+	Script  fault.Script
+
+	nodes, hosts int
+}
+
+// maxVoters is the size to which every product with membership changes can grow.
+const maxVoters = 5
+
+// accepts reports whether the round's cluster can run a script, whichever node leads at first.
+func (r Round) accepts(script fault.Script) bool {
+	if r.nodes+script.Spares() > r.hosts || r.nodes+script.Growth() > max(r.nodes, maxVoters) {
+		return false
+	}
+	var c fault.Cluster
+	for id := 1; id <= r.nodes+script.Spares(); id++ {
+		c.Members = append(c.Members, id)
+	}
+	c.Members, c.Spares = c.Members[:r.nodes], c.Members[r.nodes:]
+	for _, c.Leader = range c.Members {
+		if script.Check(c) != nil || script.CheckEffect(c, 1) != nil {
+			return false
+		}
+	}
+	return len(script) > 0
+}
+
+// style is the shape of a round's schedule.
+type style string
+
+const (
+	overlap  style = "overlap"  // leader changes and outages while a node is degraded
+	crashing style = "crashing" // a rapid series of short crashes
+	swarm    style = "swarm"    // any faults at any time
+	minority style = "minority" // long faults that leave a majority connected
+)
+
+// generator produces rounds. It never sees a result, so the seed and the Space determine them.
+type generator struct {
+	Space
+	dice
+	rounds int
+}
+
+func newGenerator(space Space, seed uint64) *generator {
+	return &generator{Space: space, dice: dice{rand.New(rand.NewPCG(seed, 0)), map[string][]int{}}}
+}
+
+// next returns false if the Space has no schedule.
+func (g *generator) next() (Round, bool) {
+	for range 1000 {
+		d := draft{generator: g, Round: Round{Number: g.rounds + 1, hosts: g.Hosts}}
+		d.style = deal(g.dice, "style", overlap, overlap, overlap, crashing, crashing, crashing, swarm, swarm, minority, minority)
+		d.chooseKinds()
+		if d.chooseCluster(); len(d.kinds) == 0 {
+			continue
+		}
+		d.chooseLoad()
+		d.schedule()
+		if slices.ContainsFunc(d.Script, func(s fault.Step) bool { return s.Fault.Kind != fault.Spike }) {
+			g.rounds++
+			return d.Round, true
+		}
+	}
+	return Round{}, false
+}
+
+// draft is a round that is being generated.
+type draft struct {
+	*generator
+	Round
+	style    style
+	kinds    []fault.Kind
+	election time.Duration
+	peak     int  // the rate of the round's spike, or 0
+	restarts bool // the round may end with a restart of all nodes
+	steps    []timed
+}
+
+func (d *draft) set(option string, value any) {
+	if d.varies(option) {
+		d.Options = append(d.Options, fmt.Sprint(option, "=", value))
+	}
+}
+
+// vary deals an option's value, or returns fixed if the option does not vary.
+func vary[T any](d *draft, option string, fixed T, cards ...T) T {
+	if !d.varies(option) {
+		return fixed
+	}
+	value := deal(d.dice, option+string(d.style), cards...)
+	d.set(option, value)
+	return value
+}
+
+// none is a card that enables nothing.
+const none fault.Kind = ""
+
+// enable deals one of the kinds, as far as the Space has them.
+func (d *draft) enable(cards ...fault.Kind) {
+	if cards = among(cards, append(slices.Clone(d.Kinds), none)); len(cards) > 0 {
+		if kind := deal(d.dice, string(d.style), cards...); kind != none {
+			d.kinds = append(d.kinds, kind)
+		}
+	}
+}
+
+// chooseKinds enables a few kinds, because a bug that needs two faults to meet is rarely
+// provoked when many kinds compete for the time.
+func (d *draft) chooseKinds() {
+	switch d.style {
+	case overlap:
+		d.enable(fault.Delay, fault.Delay, fault.Cut)
+		d.enable(none, none, fault.Lose, fault.Slow, fault.SlowDisk, fault.StallDisk)
+		d.enable(none, fault.Transfer, fault.Transfer, fault.Transfer)
+		d.enable(fault.Pause, fault.Pause, fault.Kill, fault.PowerOff)
+	case crashing:
+		d.enable(fault.Kill, fault.PowerOff)
+		d.enable(none, none, fault.Restart, fault.Pause, fault.Cut, fault.SlowDisk)
+		d.enable(none, fault.Compact, fault.Defragment)
+		d.enable(fault.Corrupt)
+	case swarm:
+		for range 2 + d.IntN(3) {
+			d.enable(d.Kinds...)
+		}
+		d.enable(none, fault.Add, fault.Remove, fault.Replace)
+	case minority:
+		d.enable(fault.Cut, fault.Cut, fault.Pause)
+		d.enable(fault.Kill, fault.Kill, fault.Pause)
+		d.enable(none, fault.Transfer, fault.StallDisk)
+	}
+}
+
+func (d *draft) chooseCluster() {
+	sizes := []int{3, 3, 5}
+	if d.style == crashing {
+		sizes = []int{1, 1, 3, 3, 3, 5}
+	}
+	for i := range sizes {
+		for sizes[i] > d.Hosts {
+			sizes[i] -= 2
+		}
+	}
+	d.nodes = vary(d, "CLUSTER", d.Nodes, sizes...)
+
+	durabilities := []string{record.Written, record.Written, record.Synced}
+	if slices.ContainsFunc(d.kinds, needsSync) {
+		durabilities = []string{record.Synced}
+	}
+	durable := vary(d, "DURABLE", d.Durable, durabilities...)
+	if durable == record.Synced { // local disks are in memory
+		d.Options = append(d.Options, "FLAGS="+strings.TrimSpace("-min-sync 0 "+d.Flags))
+	}
+	d.restarts = d.style != minority && slices.Contains(d.Kinds, fault.Kill) && d.excludes(fault.Kill, d.nodes, durable) == ""
+	corrupts := slices.Contains(d.kinds, fault.Corrupt) // the corrupted node must remain a minority
+	d.kinds = slices.DeleteFunc(d.kinds, func(k fault.Kind) bool {
+		return d.excludes(k, d.nodes, durable) != "" || corrupts && k.ChangesMembers()
+	})
+
+	// Short timeouts give more elections. Under long ones, a product's other timers expire first.
+	timeouts := []time.Duration{500 * time.Millisecond, time.Second}
+	if d.style == overlap {
+		timeouts = []time.Duration{500 * time.Millisecond, time.Second, 2 * time.Second, 2 * time.Second}
+	}
+	d.election = vary(d, "ELECTION_TIMEOUT", d.Election, timeouts...)
+}
+
+// peakBytes limits the bytes per second of a spike, so that the nodes' disks do not fill.
+const peakBytes = 8 << 20
+
+func (d *draft) chooseLoad() {
+	peaks := map[style][]int{crashing: {0, 0, 10_000, 100_000}, swarm: {0, 0, 0, 30_000}}[d.style]
+	if peaks != nil && d.varies("RATE") {
+		d.peak = deal(d.dice, "peak", peaks...)
+	}
+	// Few keys make stale reads visible, and many keep a lost write from being overwritten.
+	keys, sizes, snapshots := []int{3, 10, 1000}, []int{64, 64, 512, 4096}, []int{50, 300, 1500, 1_000_000}
+	if d.peak > 0 {
+		keys, sizes, snapshots = []int{1000, 10_000}, []int{64, 512}, []int{2000, 20_000, 1_000_000}
+		d.set("MAX_INFLIGHT", 1000)
+	}
+	vary(d, "RATE", 0, 100, 200, 200, 500)
+	vary(d, "SNAPSHOT_EVERY", 0, snapshots...)
+	if d.peak == 0 && d.varies("WORKLOAD") && deal(d.dice, "workload"+string(d.style), false, true) {
+		d.set("WORKLOAD", "kubernetes")
+		keys = []int{20, 200}
+	} else if d.peak > 0 {
+		vary(d, "READS", 0, 0, 0.1)
+	} else {
+		vary(d, "READS", 0, 0.1, 0.5, 0.5, 0.8)
+		vary(d, "READ_FROM", "", "leader", "leader", "all")
+	}
+	vary(d, "KEYS", 0, keys...)
+	size := vary(d, "SIZE", d.ValueBytes, sizes...)
+	if d.peak = min(d.peak, peakBytes/max(1, size)); d.peak <= 500 {
+		d.peak = 0
+	}
+	// Nothing is timed, so a round needs no warm-up and no spinning core.
+	for _, option := range []string{"WARMUP=0s", "WARM_JIT=0", "MEASURE=1s", "DRAIN_TIMEOUT=1s", "LEADER=0", "PACE=park", "IDLE=kernel"} {
+		name, value, _ := strings.Cut(option, "=")
+		d.set(name, value)
+	}
+	d.Options = append(d.Options, fmt.Sprint("SEED=", 1+d.IntN(1e6)))
+}

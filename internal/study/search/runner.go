@@ -1,0 +1,79 @@
+package search
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"raftrig/internal/option"
+	"raftrig/internal/study"
+	"raftrig/record"
+)
+
+// Commands is the Runner that makes each round with the product's command faults.
+type Commands struct {
+	study.Executor
+	// Product is its name, or its folder if it is not built in.
+	Product string
+	// Given are the user's options that a command needs in order to repeat a round.
+	Given []string
+}
+
+// roundLimit is far more than a run needs beyond its script, even if all its waits expire.
+const roundLimit = 10 * time.Minute
+
+// Run implements Runner.
+func (c Commands) Run(ctx context.Context, r Round, dir string) (*record.Run, error) {
+	ctx, cancel := context.WithTimeout(ctx, r.Script.Longest(0, 0)+roundLimit)
+	defer cancel()
+	options := slices.Concat(r.Options, []string{"FAULTS=" + r.Script.String(), "REPEATS=1", "NAME=round", "OUT=" + dir, "FORMAT=",
+		// The host's lock is in TMPDIR, and a private fleet has its own /dev/shm. Nothing is
+		// timed, so rounds need not wait for other runs.
+		"TMPDIR=/dev/shm"})
+	for _, name := range option.SearchOptions {
+		options = append(options, name+"=")
+	}
+	err := c.Make(ctx, "faults", options...) // it also fails if the run is only INVALID
+	files, _ := os.ReadDir(dir)
+	for _, f := range files {
+		if record.IsName(f.Name()) && !strings.Contains(f.Name(), ".partial.") {
+			if run, readErr := record.Read(filepath.Join(dir, f.Name())); readErr == nil {
+				return run, nil
+			}
+		}
+	}
+	return nil, cmp.Or(err, errors.New("the run left no readable record"))
+}
+
+// Command implements Runner. Its NAME is new each time, because a finished plan is not run again.
+func (c Commands) Command(r Round, options ...string) string {
+	all := slices.Concat(c.Given, r.Options, options, []string{"FAULTS=" + r.Script.String()})
+	line := "raftrig " + quote(c.Product) + ` faults NAME="replay-$(date +%s%N)"`
+	for i, s := range all {
+		name, value, _ := strings.Cut(s, "=")
+		switch {
+		case slices.ContainsFunc(all[i+1:], func(later string) bool { return strings.HasPrefix(later, name+"=") }):
+		case option.MaybeSecret(s): // the folder is meant to be passed on
+			line += fmt.Sprintf(` %s="${%[1]s?}"`, name)
+		default:
+			line += " " + name + "=" + quote(value)
+		}
+	}
+	return line
+}
+
+var bareRE = regexp.MustCompile(`^[\w=.,:/+%-]+$`)
+
+func quote(word string) string {
+	if bareRE.MatchString(word) {
+		return word
+	}
+	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+}

@@ -1,0 +1,211 @@
+package search
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"raftrig/fault"
+)
+
+const (
+	// firstStep leaves the liveness check a second of load without faults. After any longer, the
+	// run would have a usual latency, and would wait for that at its end.
+	firstStep   = time.Second
+	spikeLength = 10 * time.Second
+)
+
+// timed is a step of a script.
+type timed struct {
+	at   time.Duration
+	text string
+}
+
+func parse(steps []timed) fault.Script {
+	var lines []string
+	for _, s := range steps {
+		lines = append(lines, fmt.Sprintf("%gs %s", float64(s.at.Milliseconds())/1e3, s.text))
+	}
+	script, err := fault.Parse(strings.Join(lines, "; "), fault.AnyNode)
+	if err != nil {
+		panic(err)
+	}
+	return script
+}
+
+// schedule writes the round's script. Steps begin until its end, and may last beyond that.
+func (d *draft) schedule() {
+	end := max(12*time.Second, 5*d.election)
+	if d.peak > 0 {
+		d.steps = []timed{{firstStep, fmt.Sprintf("rate %d for %v", d.peak, spikeLength)}}
+		end += 4 * time.Second // a run goes on after a spike anyway
+	}
+	episode := map[style]func(time.Duration) time.Duration{overlap: d.overlap, crashing: d.crash, swarm: d.swarm, minority: d.minority}[d.style]
+	for at := firstStep; at < end; {
+		at = max(episode(at), at+100*time.Millisecond)
+	}
+	// A node's files may be wrong while its memory is right.
+	if d.restarts && deal(d.dice, "restart", true, false, false) {
+		d.add(d.Script.Longest(0, 0)+d.timeouts(0.5, 2), fault.Kill, "nodes", 100*time.Millisecond)
+	}
+}
+
+// timeouts draws a duration between two multiples of the election timeout.
+func (d *draft) timeouts(low, high float64) time.Duration { return d.around(d.election, low, high) }
+
+// oneOf returns an enabled kind, if possible one of the preferred.
+func (d *draft) oneOf(preferred ...fault.Kind) fault.Kind {
+	if kinds := among(d.kinds, preferred); len(kinds) > 0 {
+		return pick(d.dice, kinds...)
+	}
+	return pick(d.dice, d.kinds...)
+}
+
+// overlap degrades a node, and disrupts the cluster meanwhile. Like the other episodes, it
+// returns when the next may begin.
+func (d *draft) overlap(at time.Duration) time.Duration {
+	length := d.timeouts(2, 4)
+	d.add(at, d.oneOf(degradations...), d.target(), length)
+	for t := at + d.timeouts(0.2, 1.2); t < at+length; t += d.timeouts(0.8, 2.5) {
+		d.add(t, d.oneOf(fault.Transfer, fault.Pause, fault.Kill, fault.PowerOff), d.target(), d.timeouts(0.3, 2.5))
+	}
+	return at + length + d.timeouts(0.3, 1.5)
+}
+
+// crash ends nodes briefly, often just after another step has begun.
+func (d *draft) crash(at time.Duration) time.Duration {
+	who := pick(d.dice, "leader", "follower", "follower", d.node(), d.node(), d.several())
+	if kind := d.oneOf(fault.Compact, fault.Defragment, fault.Pause, fault.Cut, fault.SlowDisk); !kind.Kills() && d.IntN(3) > 0 {
+		if kind.IsRequest() {
+			d.add(at, kind, who, 0)
+			at += d.around(time.Second, 0.01, 0.2)
+		} else {
+			length := d.timeouts(0.5, 3)
+			d.add(at, kind, d.target(), length)
+			at += d.around(length, 0.3, 1.5)
+		}
+	}
+	down := d.around(time.Second, 0.05, 0.5)
+	d.add(at, d.oneOf(fault.Kill, fault.PowerOff, fault.Restart, fault.Corrupt), who, down)
+	if at += down + d.around(time.Second, 0.5, 1.2); d.nodes == 1 || who == "nodes" || strings.Contains(who, "leader") {
+		at += d.timeouts(1, 2) // without a leader there are no writes to lose
+	}
+	return at
+}
+
+func (d *draft) swarm(at time.Duration) time.Duration {
+	d.add(at, d.oneOf(), d.target(), d.timeouts(0.2, 5))
+	return at + d.timeouts(0.3, 4)
+}
+
+// minority lets a follower leave and return alone. It then holds a minority down to the end, so
+// that the run waits for the others to serve, mostly after they have lost their leader.
+func (d *draft) minority(at time.Duration) time.Duration {
+	isolate := func(kind fault.Kind, who string, length time.Duration) {
+		if kind == fault.Cut && d.nodes > 1 {
+			d.insert(timed{at, "cut " + who + " from nodes" + lasting(length)})
+		} else {
+			d.add(at, kind, who, length)
+		}
+	}
+	away := d.timeouts(4, 6)
+	isolate(d.oneOf(fault.Cut, fault.Pause), "follower", away)
+	if at += away + 4*d.election + time.Second; d.nodes < 3 {
+		return at
+	}
+	who := deal(d.dice, "held", followers(d.nodes/2), followers(d.nodes/2), "leader")
+	isolate(d.oneOf(fault.Cut, fault.Pause, fault.Kill), who, held)
+	at += d.timeouts(0.5, 2)
+	for range 2 {
+		length := d.timeouts(1, 3)
+		d.add(at, d.oneOf(), "leader", length)
+		at += length + d.timeouts(2, 4)
+	}
+	return math.MaxInt64
+}
+
+// held is the length of a fault that lasts until the end of the run.
+const held = 0
+
+func lasting(length time.Duration) string {
+	if length == held {
+		return ""
+	}
+	return fmt.Sprint(" for ", length)
+}
+
+func (d *draft) target() string {
+	return pick(d.dice, "leader", "leader", "leader", "leader", "leader", "follower", d.node(), d.several())
+}
+
+// node names one by its number, which also works while there is no leader.
+func (d *draft) node() string { return fmt.Sprint(1 + d.IntN(d.nodes)) }
+
+// several names a majority, or all nodes.
+func (d *draft) several() string {
+	return pick(d.dice, "nodes", "nodes", "leader,"+followers(d.nodes/2), followers(d.nodes/2+1))
+}
+
+func followers(n int) string { return "follower" + strings.Repeat(",follower", max(0, n-1)) }
+
+// add draws the details of a step.
+func (d *draft) add(at time.Duration, kind fault.Kind, who string, length time.Duration) {
+	if d.nodes == 1 {
+		who = "1"
+	}
+	switch kind {
+	case fault.Transfer, fault.Compact, fault.Add:
+		who = ""
+	case fault.Remove, fault.Replace:
+		who = pick(d.dice, "leader", "follower")
+	case fault.Corrupt: // always the same node, because damage may last
+		who = fmt.Sprint(1 + d.Number%d.nodes)
+	case fault.Cut:
+		who = d.links(who)
+	case fault.Lose:
+		who = pick(d.dice, "5% ", "20% ", "50% ") + d.links(who)
+	case fault.Delay:
+		who = fmt.Sprint(d.timeouts(0.15, 1.2), " ", d.links(who))
+	case fault.Slow:
+		who = pick(d.dice, "2% ", "10% ") + who
+	case fault.SlowDisk:
+		who = fmt.Sprint(d.timeouts(0.02, 1), " ", who)
+	}
+	text := strings.TrimSpace(string(kind) + " " + who)
+	if !kind.IsRequest() && !kind.ChangesMembers() {
+		text += lasting(length)
+	}
+	d.insert(timed{at, text})
+}
+
+// links selects a direction and the other side of a network fault. Mostly the client still
+// reaches every node, so that it sees what an isolated one answers.
+func (d *draft) links(who string) string {
+	way := deal(d.dice, "way", "", " in", " out")
+	switch {
+	case d.nodes == 1:
+		return who + way
+	case who == "leader":
+		return who + way + deal(d.dice, "side", " from nodes", " from nodes", " from nodes", " from nodes", " from follower", "")
+	case who == "follower":
+		return who + way + pick(d.dice, " from nodes", " from leader")
+	}
+	return who + way + " from nodes"
+}
+
+// maxChanges limits a round's membership changes, each of which may take seconds.
+const maxChanges = 2
+
+// insert adds a step, unless the script would then be refused.
+func (d *draft) insert(step timed) {
+	steps := append(slices.Clone(d.steps), step)
+	slices.SortStableFunc(steps, func(a, b timed) int { return cmp.Compare(a.at, b.at) })
+	script := parse(steps)
+	changed := slices.DeleteFunc(slices.Clone(script), func(s fault.Step) bool { return !s.Fault.Kind.ChangesMembers() })
+	if len(changed) <= maxChanges && d.accepts(script) {
+		d.steps, d.Script = steps, script
+	}
+}

@@ -1,0 +1,96 @@
+package search
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"raftrig/fault"
+	"raftrig/internal/text/typed"
+	"raftrig/record"
+)
+
+// Kinds of faults, by their part in a schedule.
+var (
+	// degradations leave a node running, but slow or hard to reach.
+	degradations = []fault.Kind{fault.Delay, fault.Cut, fault.Lose, fault.Slow, fault.SlowDisk, fault.StallDisk}
+	crashes      = []fault.Kind{fault.Kill, fault.PowerOff, fault.Restart}
+	maintenance  = []fault.Kind{fault.Compact, fault.Defragment}
+	changes      = []fault.Kind{fault.Add, fault.Remove, fault.Replace}
+	// optIn kinds exceed what Raft promises to survive.
+	optIn = []fault.Kind{fault.FillDisk, fault.Corrupt}
+
+	defaultKinds = slices.Concat(crashes, []fault.Kind{fault.Pause, fault.Transfer}, degradations, changes, maintenance)
+	allKinds     = slices.Concat(defaultKinds, optIn)
+)
+
+// ParseKinds reads a list of fault kinds, in which "default" stands for all that are not opt-in.
+func ParseKinds(text string) ([]fault.Kind, error) {
+	return parseList(text, allKinds, "default", map[string][]fault.Kind{"default": defaultKinds})
+}
+
+// parseList returns the members of all that text names, directly or by a group.
+func parseList[T ~string](text string, all []T, otherwise string, groups map[string][]T) ([]T, error) {
+	words := typed.List(strings.ToLower(text))
+	if len(words) == 0 {
+		words = []string{otherwise}
+	}
+	var named []T
+	for _, word := range words {
+		if groups[word] == nil && !slices.Contains(all, T(word)) {
+			return nil, fmt.Errorf("unknown name %q: use %s, %s", word, join(sortedKeys(groups)), join(all))
+		}
+		named = append(append(named, T(word)), groups[word]...)
+	}
+	return among(all, named), nil
+}
+
+// Space is what the rounds of a search are drawn from.
+type Space struct {
+	// Kinds are the faults that may be injected.
+	Kinds []fault.Kind
+	// Varies names the options that the product takes and the user has not set.
+	Varies []string
+	// Nodes, Durable and Election apply where the option does not vary.
+	Nodes    int
+	Durable  string
+	Election time.Duration
+	// Hosts limits the nodes of a round, including its spares.
+	Hosts int
+	// ValueBytes is the size of the largest value if SIZE does not vary.
+	ValueBytes int
+	// Flags are the user's FLAGS.
+	Flags string
+}
+
+func (s Space) varies(option string) bool { return slices.Contains(s.Varies, option) }
+
+// Excludes returns why no round can have a kind of fault, or "".
+func (s Space) Excludes(kind fault.Kind) string {
+	nodes, durable := s.Nodes, s.Durable
+	if s.varies("CLUSTER") && s.Hosts >= 3 {
+		nodes = 3
+	}
+	if s.varies("DURABLE") {
+		durable = record.Synced
+	}
+	return s.excludes(kind, nodes, durable)
+}
+
+// excludes keeps a round within what its cluster promises, and to faults that can have an effect.
+func (s Space) excludes(kind fault.Kind, nodes int, durable string) string {
+	switch onDisk := durable == record.Written || durable == record.Synced; {
+	case needsSync(kind) && durable != record.Synced:
+		return "requires DURABLE=synced"
+	case !onDisk && (kind.Kills() || kind == fault.StallDisk || kind == fault.FillDisk):
+		return "requires DURABLE=written or synced"
+	case nodes < 3 && (kind == fault.Transfer || kind == fault.Corrupt || kind.ChangesMembers()):
+		return "requires three nodes"
+	case kind.Adds() && nodes >= s.Hosts:
+		return "requires a spare host"
+	}
+	return ""
+}
+
+func needsSync(kind fault.Kind) bool { return kind == fault.PowerOff || kind == fault.SlowDisk }
