@@ -34,7 +34,8 @@ COLD = 6s
 MEMORY := /dev/shm/raftrig-aeron
 LEFT := $(MEMORY)/node{id}
 DRIVER_DIR := $(MEMORY)/{client}
-SERVER_JAR = $(BIN)/aeron-server.jar
+jar = $(BIN)/aeron-server$(rig-suffix).jar
+SERVER_JAR = $(jar)
 LAUNCHER = $(BIN)/aeron-jvm
 SERVER_FILES = $(SERVER_JAR) $(LAUNCHER)
 CLIENT_FILES = $(CLIENT_BIN) $(SERVER_FILES)
@@ -62,16 +63,16 @@ include ../common.mk
 .PHONY: calibrate java-client driver driver-stop driver-log driver-clean provision
 
 MVN = mvn -B -ntp -f server/pom.xml -DoutputFolder=$(BIN)/aeron-$(1)
-# Maven takes seconds to find that there is nothing to do, so make decides. The
-# jar is moved into place, for a JVM that runs from it must not see it change.
-server: $(SERVER_JAR) $(LAUNCHER) ## build bin/aeron-server.jar and its launcher alone
+# package,FOLDER[,VERSION] builds the jar there, by default with the Aeron version of pom.xml.
+package = $(call MVN,$(call quote,$(1))) -q -DskipTests $(if $(2),$(call quote,-Daeron.version=$(2))) package >&2
+# Maven takes seconds to find that there is nothing to do, so make decides, and find again after
+# waiting for another build. The jar is moved into place, for a JVM that runs from it must not see it change.
+server: $(jar) $(LAUNCHER) ## build bin/aeron-server.jar and its launcher alone
 $(LAUNCHER): server/jvm.sh
 	@mkdir -p $(BIN) && cp $< $@.$$$$ && chmod +x $@.$$$$ && mv $@.$$$$ $@
-$(SERVER_JAR): server/pom.xml $(wildcard ../gateway/java/src/main/java/raftrig/gateway/Jit.java) $(shell find server/src/main -type f) | lacking
-	@mkdir -p $(BIN)
-	@$(BUILDING)
-	@$(call MVN,build) -q -DskipTests package
-	@mv $(BIN)/aeron-build/aeron-server.jar $@
+$(jar): server/pom.xml $(wildcard ../gateway/java/src/main/java/raftrig/gateway/Jit.java) $(shell find server/src/main -type f) | lacking
+	@$(call rig-lock,$(BIN)/aeron-build$(rig-suffix)) && if [ -n "$$(find $^ -newer $@ 2>&1)" ]; then $(BUILDING) && \
+	$(call package,build$(rig-suffix),$(rig-version)) && mv $(BIN)/aeron-build$(rig-suffix)/aeron-server.jar $@; fi
 
 check: | lacking ## the server's own tests
 	@$(call MVN,check) test
@@ -114,8 +115,8 @@ else
 endif
 
 # variant builds the server with another version of Aeron, and says by which variable
-# nodes are started with it.
+# nodes are started with it. Classes from an earlier build would have that version's constants.
 .PHONY: variant
 variant: programs | lacking
-	@$(call MVN,$(call quote,variant-$(AS))) -q -DskipTests $(call quote,-Daeron.version=$(OF)) package >&2
+	@rm -rf $(BIN)/aeron-$(call quote,variant-$(AS)) && $(call package,variant-$(AS),$(OF:v%=%))
 	@echo SERVER_JAR=$(BIN)/aeron-$(call quote,variant-$(AS))/aeron-server.jar

@@ -1,6 +1,8 @@
 # Declares aeron as a built-in product; see ../docs/adding-a-product.md.
 class := system
 order := 60
+versions := 1.46.7 to 1.51
+default-version := 1.51.0
 takes := PROFILE
 
 option.BASE_PORT := number | @clustered | 9000 | node i uses 100 ports from BASE_PORT + 100(i-1)

@@ -5,15 +5,32 @@
 
 # Without the home of whoever builds in it, the program does not depend on who built it.
 # Cargo builds again when the path of its folder changes, so a link to BIN is resolved.
-cargo-flags = --quiet --locked --target-dir $(call quote,$(or $(realpath $(BIN)),$(BIN)))/$(PRODUCT)-build \
+cargo-into = --quiet --target-dir $(call quote,$(or $(realpath $(BIN)),$(BIN)))/$(1) \
 	--config $(call quote,build.rustflags=["--remap-path-prefix=$(or $(CARGO_HOME),$(HOME)/.cargo)=cargo"])
+cargo-flags = --locked $(call cargo-into,$(PRODUCT)-build)
 CARGO_FLAGS = $(cargo-flags) --manifest-path server/Cargo.toml
-cargo-built = $(BIN)/$(PRODUCT)-build/release/$(PRODUCT)-server
+cargo-built = $(BIN)/$(PRODUCT)-build$(if $(rig-version),$(rig-suffix)/target)/release/$(PRODUCT)-server
+cargo-sources = server/src server/Cargo.toml server/Cargo.lock $(wildcard $(addprefix $(RIG)/gateway/rust/,src Cargo.toml describe.rs))
+
+# cargo-copy,FOLDER,VERSION[,FLAGS] builds a copy of the sources in that folder of BIN, with that
+# version of LIBRARY if one is given. The copy is kept while the sources are the same. It gets its
+# own package version, because in a shared build-dir it would otherwise share the output of
+# describe.rs with the original, and one of them would report the other's library.
+cargo-copy = copy=$(call quote,$(BIN)/$(1)) && manifest=$$copy/$(PRODUCT)/server/Cargo.toml && \
+	sum=$$({ echo $(call quote,$(2) $(3)); find $(cargo-sources) -type f -exec cat {} +; } | cksum | tr ' ' -) && \
+	{ [ -e "$$copy/$(PRODUCT)/$$sum" ] || { \
+	  rm -rf "$$copy/$(PRODUCT)" "$$copy/gateway" && mkdir -p "$$copy/$(PRODUCT)" "$$copy/gateway" && \
+	  cp -r server "$$copy/$(PRODUCT)" && cp -r $(RIG)/gateway/rust "$$copy/gateway" && chmod -R u+w "$$copy" && \
+	  sed -i "0,/^version = .*/s//version = \"1.0.0-$$sum\"/" "$$manifest" && \
+	  $(if $(2),$(call quote,$(CARGO)) add --quiet --manifest-path "$$manifest" $(call quote,$(LIBRARY)@=$(2)) &&) \
+	  touch "$$copy/$(PRODUCT)/$$sum"; }; } && \
+	$(call quote,$(CARGO)) build --release $(call cargo-into,$(call quote,$(1))/target) --manifest-path "$$manifest" $(3)
 
 server: | lacking ## build the server alone
-	@$(call newer,$(cargo-built),server/src server/Cargo.toml server/Cargo.lock $(wildcard $(RIG)/gateway/rust/src))
-	@$(call quote,$(CARGO)) build --release $(CARGO_FLAGS)
-	@$(call rig-replace,$(cargo-built),$(BIN)/$(PRODUCT)-server)
+	@$(call newer,$(cargo-built),$(cargo-sources))
+	@$(call rig-lock,$(BIN)/$(PRODUCT)-build$(rig-suffix)) && \
+	$(if $(rig-version),$(call cargo-copy,$(PRODUCT)-build$(rig-suffix),$(rig-version)),$(call quote,$(CARGO)) build --release $(CARGO_FLAGS)) && \
+	$(call rig-replace,$(cargo-built),$(BIN)/$(PRODUCT)-server$(rig-suffix))
 
 check: | lacking ## the server's own tests
 	@$(call quote,$(CARGO)) test $(CARGO_FLAGS) $(CHECK_FLAGS)
@@ -28,11 +45,10 @@ lint: | lacking ## rustfmt and clippy, on the server and the common crate
 # variant builds the server with another version of LIBRARY, OF=VERSION or a folder that holds it,
 # and says by which variable nodes are started with it.
 VARIANT = $(call quote,$(BIN)/$(PRODUCT)-variant-$(AS))
-variant-manifest = --manifest-path $(VARIANT)/$(PRODUCT)/server/Cargo.toml
 variant: programs | lacking
-	@exec >&2; rm -rf $(VARIANT) && mkdir -p $(VARIANT)/$(PRODUCT) $(VARIANT)/gateway && \
-	cp -r server $(VARIANT)/$(PRODUCT) && cp -r $(RIG)/gateway/rust $(VARIANT)/gateway && chmod -R u+w $(VARIANT) && \
-	if [ -d $(call quote,$(OF)) ]; then set -- --config $(call quote,patch.crates-io.$(LIBRARY).path="$(OF)"); \
-	else $(call quote,$(CARGO)) add --quiet $(variant-manifest) $(call quote,$(LIBRARY)@=$(OF)); fi && \
-	$(call quote,$(CARGO)) build --release --quiet $(variant-manifest) --target-dir $(VARIANT)/target "$$@"
+	@exec >&2; rm -rf $(VARIANT) && if [ -d $(call quote,$(OF)) ]; \
+	then $(call cargo-copy,$(PRODUCT)-variant-$(AS),,--config $(call quote,patch.crates-io.$(LIBRARY).path="$(OF)")); \
+	else $(call cargo-copy,$(PRODUCT)-variant-$(AS),$(OF:v%=%)); fi
+	@! grep -qsF '[[patch.unused]]' $(VARIANT)/$(PRODUCT)/server/Cargo.lock || \
+	{ echo $(call quote,$(OF): Cargo ignored this folder; give its $(LIBRARY) the version that $(PRODUCT)/server/Cargo.toml names) >&2; exit 1; }
 	@echo SERVER_BIN=$(VARIANT)/target/release/$(PRODUCT)-server

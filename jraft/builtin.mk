@@ -1,6 +1,8 @@
 # Declares jraft as a built-in product; see ../docs/adding-a-product.md.
 class := library
 order := 37
+versions := 1.3.15 to 1.4
+default-version := 1.4.1
 takes := PROFILE SNAPSHOT_EVERY PORT RAFT_PORT JAVA JAVA_OPTS
 
 advice.disk-latency := raise maxAppendBufferSize, so that more writes share a sync | --append-buffer-kib in SERVER_FLAGS

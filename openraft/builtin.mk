@@ -1,6 +1,8 @@
 # Declares openraft as a built-in product; see ../docs/adding-a-product.md.
 class := library
 order := 30
+versions := 0.9.17 to 0.9
+default-version := 0.9.26
 takes := PROFILE SNAPSHOT_EVERY PORT RAFT_PORT
 
 option.WORKERS := number | @starting | | threads per server; by default one per physical core

@@ -1,6 +1,8 @@
 # Declares raftrs as a built-in product; see ../docs/adding-a-product.md.
 class := library
 order := 32
+versions := 0.7.0
+default-version := 0.7.0
 takes := PROFILE SNAPSHOT_EVERY PORT RAFT_PORT WORKERS CARGO
 
 advice.disk-latency := write with advance_append_async, so that a sync delays no messages | --async-writes in SERVER_FLAGS

@@ -1,6 +1,8 @@
 # Declares ratis as a built-in product; see ../docs/adding-a-product.md.
 class := library
 order := 38
+versions := 3.1.0 to 3.3
+default-version := 3.3.0
 takes := PROFILE SNAPSHOT_EVERY PORT RAFT_PORT JAVA JAVA_OPTS
 
 advice.disk-latency := raise raft.server.log.force.sync.num, so that more writes share a sync | --set in SERVER_FLAGS

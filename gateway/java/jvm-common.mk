@@ -12,7 +12,8 @@ java-auto = $(filter auto,$(JAVA_OPTS))
 # The client waits for the JIT compiler itself. This is the warm-up of the connection that it then measures.
 COLD = 6s
 
-SERVER_JAR = $(BIN)/$(PRODUCT)-server.jar
+java-jar = $(BIN)/$(PRODUCT)-server$(rig-suffix).jar
+SERVER_JAR = $(java-jar)
 java-launcher = $(BIN)/$(PRODUCT)-jvm
 SERVER_FILES = $(SERVER_JAR) $(java-launcher)
 JVM = $(if $(java-auto),$(java-launcher)) $(call quote,$(JAVA)) -XX:-UsePerfData -XX:+ExitOnOutOfMemoryError \
@@ -30,24 +31,25 @@ include $(java-dir)/../../common.mk
 
 java-shared := $(shell find $(java-dir)/src/main -type f)
 MVN = mvn -B -ntp -q -f server/pom.xml -DoutputFolder=$(BIN)/$(PRODUCT)-$(1)
+# java-package,FOLDER[,VERSION] builds the jar there, by default with the library version of pom.xml.
+java-package = $(call MVN,$(call quote,$(1))) $(if $(2),$(call quote,-Dlibrary.version=$(2))) package >&2
 # Maven and javac end before the optimizing compiler pays off.
 java-quick := -XX:TieredStopAtLevel=1 -XX:+UseSerialGC
 export MAVEN_OPTS ?= $(java-quick) -Djansi.noreset=true
 
-# Maven takes seconds to find that there is nothing to do, so make decides. The jar is
-# moved into place, because a JVM that runs from it must not see it change.
-server: $(SERVER_JAR) $(java-launcher)
+# Maven takes seconds to find that there is nothing to do, so make decides, and find again after
+# waiting for another build. The jar is moved into place, because a JVM that runs from it must not see it change.
+server: $(java-jar) $(java-launcher)
 $(java-launcher): $(java-dir)/jvm.sh
 	@mkdir -p $(BIN) && cp $< $@.$$$$ && chmod +x $@.$$$$ && mv $@.$$$$ $@
-$(SERVER_JAR): server/pom.xml $(java-dir)/pom.xml $(java-shared) $(shell find server/src/main -type f) | lacking
-	@mkdir -p $(BIN)
-	@$(BUILDING)
-	@$(call MVN,build) package >&2
-	@mv $(BIN)/$(PRODUCT)-build/server.jar $@
+$(java-jar): server/pom.xml $(java-dir)/pom.xml $(java-shared) $(shell find server/src/main -type f) | lacking
+	@$(call rig-lock,$(BIN)/$(PRODUCT)-build$(rig-suffix)) && if [ -n "$$(find $^ -newer $@ 2>&1)" ]; then $(BUILDING) && \
+	$(call java-package,build$(rig-suffix),$(rig-version)) && mv $(BIN)/$(PRODUCT)-build$(rig-suffix)/server.jar $@; fi
 
 # variant builds the server with another version of the library, and prints the variable that selects it.
+# Classes from an earlier build would have that version's constants.
 variant: programs | lacking
-	@$(call MVN,$(call quote,variant-$(AS))) $(call quote,-Dlibrary.version=$(OF)) package >&2
+	@rm -rf $(BIN)/$(PRODUCT)-$(call quote,variant-$(AS)) && $(call java-package,variant-$(AS),$(OF:v%=%))
 	@echo SERVER_JAR=$(BIN)/$(PRODUCT)-$(call quote,variant-$(AS))/server.jar
 
 # The front end and its tests need only a JDK.

@@ -1,6 +1,7 @@
 package raftrig.ratis;
 
 import java.lang.reflect.Field;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.apache.ratis.conf.RaftProperties;
@@ -75,14 +76,18 @@ final class Settings {
         p.put(Rpc.TIMEOUT_MAX_KEY, electionMs * 6 / 5 + "ms");
         p.put(LeaderElection.LEADER_STEP_DOWN_WAIT_TIME_KEY, electionMs + "ms");
         p.put(Log.LOG_METADATA_ENABLED_KEY, false);
-        p.put(Log.APPEND_ENTRIES_COMPOSE_ENABLED_KEY, false);
         p.put(Log.FORCE_SYNC_NUM_KEY, 4096);
         p.put(Log.Appender.RETRY_POLICY_KEY, "1ms,10, 100ms,1000000000");
         p.put(Write.ELEMENT_LIMIT_KEY, 16384);
         p.put(Log.QUEUE_ELEMENT_LIMIT_KEY, 16384);
-        p.put(Log.READ_LOCK_ENABLED_KEY, false);
         p.put(RetryCache.EXPIRY_TIME_KEY, "100ms");
         p.put(RaftServerConfigKeys.STAGING_CATCHUP_GAP_KEY, 16384);
+        // Older releases lack these keys, and the status must not list a setting that has no effect.
+        for (String key : List.of(Log.PREFIX + ".append-entries.compose.enabled", Log.PREFIX + ".read.lock.enabled")) {
+            if (declares(Log.class, key)) {
+                p.put(key, false);
+            }
+        }
         return p;
     }
 
