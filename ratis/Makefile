@@ -27,7 +27,13 @@ java-flags := -Draftrig.exactTimers
 
 include ../gateway/java/jvm-common.mk
 
-check: server ## the server's own tests
+.PHONY: findings
+findings: server ## reproduce the stale ReadIndex with only the library
+	@javac $(addprefix -J,$(java-quick)) --release 17 -proc:none -Xlint:all -Werror -cp $(SERVER_JAR) -d $(BIN)/ratis-findings$(rig-suffix) findings/*.java
+	@$(call quote,$(JAVA)) $(java-quick) -XX:-UsePerfData -Dorg.slf4j.simpleLogger.logFile=$(BIN)/ratis-findings$(rig-suffix)/log \
+	  -cp $(SERVER_JAR):$(BIN)/ratis-findings$(rig-suffix) StaleReadIndex
+
+check: server findings ## the server's own tests
 	@javac $(addprefix -J,$(java-quick)) --release 17 -proc:none -Xlint:all -Werror -cp $(SERVER_JAR) -d $(BIN)/ratis-check server/tests/*.java
 	@$(call quote,$(JAVA)) $(java-quick) -XX:-UsePerfData -cp $(SERVER_JAR):$(BIN)/ratis-check raftrig.ratis.SnapshotFilesTest
 provision: ## install a JVM on a fleet's hosts
