@@ -67,6 +67,8 @@ impl Node {
         let config = config(options)?;
         let mut settings = options.settings();
         settings.extend([
+            // The library has none, so the liveness check must allow a returning node to cause an election.
+            ("pre-vote", false.to_string()),
             ("replication_lag_threshold", config.replication_lag_threshold.to_string()),
             ("purge_batch_size", config.purge_batch_size.to_string()),
             ("install_snapshot_timeout", config.install_snapshot_timeout.to_string()),
