@@ -18,6 +18,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 
 	"raftrig/internal/load/safety"
+	"raftrig/internal/workload"
 	"raftrig/loadgen"
 	"raftrig/record/requests"
 )
@@ -26,12 +27,22 @@ import (
 // included.
 type content struct {
 	applied
-	values map[uint64]uint64 // by key, the number of its last write
+	values map[uint64]uint64 // by key, the number of its last write; see podBit
 	// state is a hash of what the keys under our prefix hold now. No compaction changes it.
 	state                      uint64
 	index, revision, compacted uint64
 	// discarded means that a compaction without an archive has covered some of the run's writes.
-	discarded bool
+	discarded, archived bool
+}
+
+// podBit distinguishes a pod from the plain key with the same number, which another run may have left.
+const podBit = 1 << 63
+
+// InspectWorkload implements safety.WorkloadInspector.
+func (s *system) InspectWorkload(name string, keys int64) {
+	if s.inspectedPods = 0; name == workload.Kubernetes {
+		s.inspectedPods = uint64(keys)
+	}
 }
 
 // selection is the writes with numbers from first to last, up to a revision.
@@ -49,6 +60,9 @@ func (s *system) Values(ctx context.Context, node int, keys []uint64) ([]uint64,
 	}
 	values := make([]uint64, len(keys))
 	for i, key := range keys {
+		if key < s.inspectedPods {
+			key |= podBit
+		}
 		values[i] = c.values[key]
 	}
 	return values, c.index, nil
@@ -158,8 +172,7 @@ const tombstoneLen = 18
 
 // read visits the stored versions in the order of their revisions.
 func (c *content) read(versions *bbolt.Bucket, sel selection, a *archive) error {
-	var archived bool
-	c.applied, archived = a.restore(c.compacted, sel)
+	c.applied, c.archived = a.restore(c.compacted, sel)
 	others := map[string]uint64{} // a hash of the latest version, by key without a number
 	release := pageReleaser(versions.Tx())
 	err := versions.ForEach(func(at, version []byte) error {
@@ -172,8 +185,13 @@ func (c *content) read(versions *bbolt.Bucket, sel selection, a *archive) error 
 		c.revision = max(c.revision, revision)
 		name, ours := bytes.CutPrefix(kv.key, []byte(loadgen.KeyPrefix))
 		key, err := strconv.ParseUint(string(name), 10, 64)
+		if pod, ok := podOf(kv.key); ok {
+			key, err = pod|podBit, nil
+		}
 		switch {
 		case !ours:
+		case bytes.HasPrefix(kv.key, []byte(eventPrefix)): // written once, and too many to keep
+			c.add(sel, loadgen.ReadNumber(kv.value), revision, version)
 		case err != nil && deleted:
 			delete(others, string(name))
 		case err != nil:
@@ -183,22 +201,11 @@ func (c *content) read(versions *bbolt.Bucket, sel selection, a *archive) error 
 		default:
 			number := loadgen.ReadNumber(kv.value)
 			c.values[key] = number
-			if sel.last == 0 || number < sel.first || number == loadgen.Damaged {
-				break
-			}
-			// A compaction keeps each key's latest version. So if it covered any of the
-			// run's writes, one of them or a later one is left within its range.
-			c.discarded = c.discarded || revision <= c.compacted && !archived
-			if revision > c.compacted && revision <= sel.revision && number <= sel.last {
-				c.hash += xxhash.Sum64(version)
-				if !c.writes.Add(number) {
-					c.twice++
-				}
-			}
+			c.add(sel, number, revision, version)
 		}
 		return nil
 	})
-	if sel.last >= sel.first && sel.last > 0 && c.compacted > 0 && !archived && c.writes.Len() == 0 {
+	if sel.last >= sel.first && sel.last > 0 && c.compacted > 0 && !c.archived && c.writes.Len() == 0 {
 		c.discarded = true // the keys may have been deleted since
 	}
 	for _, hash := range others {
@@ -211,6 +218,22 @@ func (c *content) read(versions *bbolt.Bucket, sel selection, a *archive) error 
 		c.state += xxhash.Sum64(pair[:])
 	}
 	return err
+}
+
+// add counts a stored version if it is one of the selected writes.
+func (c *content) add(sel selection, number, revision uint64, version []byte) {
+	switch {
+	case sel.last == 0 || number < sel.first || number == loadgen.Damaged:
+	case revision <= c.compacted:
+		// A compaction keeps each key's latest version. So if it covered any of the
+		// run's writes, one of them or a later one is left within its range.
+		c.discarded = !c.archived
+	case revision <= sel.revision && number <= sel.last:
+		c.hash += xxhash.Sum64(version)
+		if !c.writes.Add(number) {
+			c.twice++
+		}
+	}
 }
 
 // pageReleaser returns a function that counts the bytes read from a database, and drops its

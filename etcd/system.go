@@ -87,17 +87,19 @@ func Product() loadgen.Product {
 // system is a cluster of etcd's own servers.
 type system struct {
 	access
-	archive    archive
-	contents   map[int]*content // by node, as Writes has read them
-	snapshots  []snapshots      // by node
-	budget     *budget          // nil before Reserve
-	discovered bool             // from ENDPOINTS
-	numbers    numbering        // of an existing cluster's members
-	described  sync.Map         // a description by member ID
-	scrapers   []*scraper       // by node, unless they are elsewhere
-	elsewhere  bool             // MONITOR_AT names the metrics pages
-	observed   []observation    // by node
-	pings      pings
+	audit         *audit // nil unless the run has watches to check
+	inspectedPods uint64 // how many of the checked run's keys are pods
+	archive       archive
+	contents      map[int]*content // by node, as Writes has read them
+	snapshots     []snapshots      // by node
+	budget        *budget          // nil before Reserve
+	discovered    bool             // from ENDPOINTS
+	numbers       numbering        // of an existing cluster's members
+	described     sync.Map         // a description by member ID
+	scrapers      []*scraper       // by node, unless they are elsewhere
+	elsewhere     bool             // MONITOR_AT names the metrics pages
+	observed      []observation    // by node
+	pings         pings
 	// tap, if set before Dial, returns the observer of a lane of the Kubernetes workload.
 	tap func(lane int) laneTap
 }

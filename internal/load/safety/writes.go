@@ -32,6 +32,12 @@ type Archiver interface {
 	ArchiveWrites(first uint64)
 }
 
+// WorkloadInspector is a loadgen.Inspector whose key names depend on the workload.
+type WorkloadInspector interface {
+	// InspectWorkload describes the run whose keys Values will be asked for.
+	InspectWorkload(name string, keys int64)
+}
+
 // ErrCompacted is returned by Writes when a node can still report its final values and its hash.
 var ErrCompacted = errors.New("its history was compacted after the run began")
 
@@ -72,6 +78,9 @@ func (c *checker) countWrites(m members, f *findings, why string) {
 func (c *checker) identifyWrites(ctx context.Context, insp loadgen.Inspector, m members, f *findings) error {
 	h, acked := c.h, c.h.Acked.Len()
 	keys, began := c.touchedKeys(), time.Now()
+	if w, ok := insp.(WorkloadInspector); ok {
+		w.InspectWorkload(c.run.Knobs.Workload, h.Keys)
+	}
 	var wrong []string
 	compacted := 0
 	inspect := func(n loadgen.NodeStatus) error {
