@@ -29,6 +29,12 @@ $(COMMANDS): bin/raftrig
 	@[ -x bin/raftrig ] || $(MAKE) --no-print-directory -s bin/raftrig # after clean
 	@exec bin/raftrig make -root $(CURDIR) -goals $(call quote,$(MAKECMDGOALS)) $@ $(OPTIONS_GIVEN)
 
+# all is a topic of help, and otherwise no target.
+ifneq ($(filter help,$(MAKECMDGOALS)),)
+all: FORCE
+	@:
+endif
+
 products:
 	@echo $(GATEWAY) $(NATIVE)
 

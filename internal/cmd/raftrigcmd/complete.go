@@ -79,7 +79,7 @@ func (s *session) candidates(words []string, current string) []option.Command {
 	case l.goals != nil:
 		return optionsFor(l, option.Dashed)
 	case slices.Contains(words, "help"):
-		return slices.Concat(option.RootCommands, option.ProductCommands, candidatesOf("", append(builtIn(), "options")))
+		return slices.Concat(option.RootCommands, option.ProductCommands, candidatesOf("", append(builtIn(), "all", "options")))
 	}
 	return slices.Concat(option.RootCommands, candidatesOf("", slices.Concat(builtIn(), tools, []string{"help", "completion", "home"})))
 }

@@ -8,13 +8,14 @@ import (
 	"strings"
 
 	"raftrig/internal/option"
+	"raftrig/internal/text/terminal"
 	"raftrig/rig"
 )
 
 const usage = `
 usage: raftrig COMMAND [OPTION...]              or  make COMMAND ...
        raftrig PRODUCT COMMAND... [OPTION...]   or  make -C PRODUCT COMMAND...
-       raftrig help COMMAND | PRODUCT | options
+       raftrig help COMMAND | PRODUCT | options | all
        raftrig completion bash | zsh | fish
        raftrig home                             print raftrig's own folder
        raftrig fleet | record | sweep | aeron-model ARGUMENTS
@@ -46,6 +47,8 @@ func (s *session) help(l line) error {
 			return o.Of(l.product.Name) && (general || o.Products != nil) && !slices.Contains(main, o.Name)
 		})
 		s.printf("\nraftrig %s help COMMAND lists all options of a command.\n", l.product.Name)
+	case !l.all && terminal.Is(s.Stdout): // a pipe keeps the complete list, which scripts search
+		option.WriteOverview(s.Stdout, builtIn(), s.byMake)
 	default:
 		s.printf("raftrig load-tests Raft implementations.\n")
 		s.guide("", nil)

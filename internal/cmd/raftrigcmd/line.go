@@ -20,7 +20,8 @@ type goal struct {
 // line is a parsed command line.
 type line struct {
 	goals []goal
-	help  bool
+	// all asks for the complete help on a terminal too.
+	help, all bool
 	// product is the last one that was named.
 	product *rig.Product
 }
@@ -82,6 +83,8 @@ func (s *session) parse(args []string) (l line, err error) {
 		}
 		isRoot := rootCommands[word] != nil || slices.Contains(developing, word) || l.help && word == "options"
 		switch folder := s.folder(name); {
+		case l.help && word == "all":
+			l.all = true
 		case folder != "":
 			if err := open(folder); err != nil {
 				return l, err
@@ -130,5 +133,5 @@ func (s *session) unknown(word string) error {
 	if near := typed.Nearest(word, append(commandNames(), products...)); near != "" {
 		return usagef("%s is not a command or a product: did you mean %s?", word, near)
 	}
-	return usagef("%s is not a command or a product: raftrig help lists them", word)
+	return usagef("%s is not a command or a product: raftrig help all lists them", word)
 }

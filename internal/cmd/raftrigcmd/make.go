@@ -70,7 +70,7 @@ func (s *session) fromMake(args []string) error {
 	case "dotenv":
 		return s.dotenv(this.product)
 	case "help":
-		return s.help(line{product: this.product})
+		return s.help(line{product: this.product, all: slices.Contains(strings.Fields(*words), "all")})
 	}
 	if outer == "" {
 		outer = *words
