@@ -2,7 +2,11 @@
 // stored figures depend on its answers, so it uses only what records of every release hold.
 package limit
 
-import "raftrig/record"
+import (
+	"slices"
+
+	"raftrig/record"
+)
 
 // The results of Of.
 const (
@@ -20,12 +24,29 @@ func Of(r *record.Run) string {
 		return ByLink
 	case ClientBusy(r):
 		return ByClient
+	case disksFull(r): // more CPU would not help, and the product decides how much it writes
+		return ByProduct
 	case limited:
 		return ByHost
 	case !known:
 		return ByUnknown
 	}
 	return ByProduct
+}
+
+// disksFull reports whether every quorum has a node that wrote 90% of the throughput that DISK
+// allows. Being at the IOPS limit is no evidence, because group commit reaches it at any load.
+func disksFull(r *record.Run) bool {
+	if r.DiskUse() == 0 || r.Conditions.Disk.BytesPerS == 0 {
+		return false
+	}
+	voters, full := r.Cluster.Voters(), 0
+	for i, d := range r.Emulation.Syncs {
+		if slices.Contains(voters, i+1) && float64(d.Bytes) >= 0.9*float64(r.Conditions.Disk.BytesPerS)*r.Emulation.Seconds {
+			full++
+		}
+	}
+	return full > 0 && 2*full >= len(voters)
 }
 
 // WindowFull reports whether a replication window of size writes explains that perTrip writes were
