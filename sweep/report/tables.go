@@ -1,6 +1,7 @@
 package report
 
 import (
+	"fmt"
 	"html/template"
 	"math"
 	"slices"
@@ -144,6 +145,10 @@ func costs(runs []*run) table {
 		Title: g.Title + ", " + runs[0].LoadText(), Host: g.Host,
 		Head: []string{"leader CPU", "follower CPU", "written to disk", "sent between nodes", "memory per node", "requests/s"},
 	}
+	emulated := slices.ContainsFunc(runs, func(r *run) bool { return r.Rec != nil && r.Rec.Emulation != nil })
+	if emulated {
+		t.Head = append(t.Head, "syncs per write", "packets per write", "frame bytes per write")
+	}
 	for _, runs := range sortedBy(runs, func(r *run) string { return r.Name }) {
 		var rows zone.Point
 		for _, x := range runs {
@@ -157,9 +162,22 @@ func costs(runs []*run) table {
 			size("B", func(r ladder.Row) float64 { return r.DiskB }), size("B", func(r ladder.Row) float64 { return r.NodesB }),
 			size("MB", func(r ladder.Row) float64 { return r.MemoryMB }), cellOf(results.Throughput(records(runs)...), whole("")),
 		}})
+		if row := &t.Rows[len(t.Rows)-1]; emulated {
+			row.Cells = append(row.Cells, writeCosts(records(runs))...)
+		}
 	}
 	t.classify(runs[0].class(), func(column int) int { return max(1, column) }) // one scale for both kinds of CPU time
 	return t
+}
+
+// writeCosts are the emulator's counts per write, for all nodes together.
+func writeCosts(runs []*record.Run) []cell {
+	hundredths := func(v float64) string { return fmt.Sprintf("%.2f", v) }
+	return []cell{
+		cellOf(results.Of(runs, func(r *record.Run) float64 { return r.PerWrite().Syncs }), hundredths),
+		cellOf(results.Of(runs, func(r *record.Run) float64 { return r.PerWrite().Packets }), hundredths),
+		cellOf(results.Of(runs, func(r *record.Run) float64 { return r.PerWrite().Bytes }), whole("\u00a0B")),
+	}
 }
 
 // breakdown is where the time of a run's writes went.
