@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
-# measure.sh [STEP...]: measure the published figures, which takes about four hours of an idle
-# host. It resumes: what has been measured at this commit stays in results/measure-COMMIT and is
-# not repeated. PRODUCTS selects products, and the others keep their figures. REPEAT selects the
-# numbers of the repeats, for replacing INVALID ones. The further steps take hours more, and run
-# only if they are named.
+# measure.sh [STEP...]: measure the published figures on an idle host; docs/recheck.md describes
+# the steps. It resumes: what has been measured at this commit stays in results/measure-COMMIT and
+# is not repeated. PRODUCTS selects products, and the others keep their figures. REPEAT selects the
+# numbers of the repeats, for replacing INVALID ones, and PARTS the fitted runs of model. The
+# further steps run only if they are named.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-steps=(presets model repeats one-core cpu failover stock stock-failover faults pack)
-further=(throughput operations long)
+steps=(presets model repeats one-core cpu failover stock disk faults pack)
+further=(stock-failover throughput operations long)
 presets=(cross-region continental cross-zone)
 pin=()
 
@@ -40,6 +40,23 @@ compare() {
   rm "$archive/began"
 }
 
+# disk measures the small volume with PRODUCTS. The searches have a state of 4 MiB, so that the
+# number of snapshots in a window hardly matters. In the open loop, a snapshot of 16 MiB takes the
+# disk for 0.8 s of every 10 s. Only runs of a minute record their snapshots.
+disk() {
+  local n volume=(CONDITIONS=cross-zone 'DISK=500iops,20MiB/s' SIZE=4k) small=(KEYS=1024) large=(KEYS=4096 PRELOAD=1)
+  # Aeron has no state, and its client sends a request in one datagram.
+  [ "$PRODUCTS" != aeron ] || small=(MTU=8192) large=(MTU=8192)
+  for n in ${REPEAT:-1 2 3 snapshots}; do
+    if [[ $n = snapshots* ]]; then
+      # In the environment, the option is no error for a product that lacks it.
+      SNAPSHOT_EVERY=5000 compare disk "$n" "${volume[@]}" "${large[@]}" ONLY=moderate RATE=500 MAX_INFLIGHT=4096 WINDOW=60s
+    else
+      compare disk "ceiling-$n" "${volume[@]}" "${small[@]}" ONLY=ceiling WINDOW=20s
+    fi
+  done
+}
+
 # pack ARCHIVE replaces the records of the products that were measured.
 pack() {
   local file=$PWD/figures/conditions/$1.tar.gz merged=$out/packed product
@@ -48,6 +65,8 @@ pack() {
   [ ! -e "$file" ] || tar -xzf "$file" -C "$merged"
   for product in "$out/$1"/*/*/; do rm -rf "${merged:?}"/*/"$(basename "$product")"; done
   cp -r "$out/$1"/. "$merged"
+  # No figure needs the observed series, and their diagnosis stays.
+  find "$merged" -name '2*.json' -exec sed -i '/^  "observed": {$/,/^  },$/d' {} +
   (cd "$merged" && find . -name '2*.json' | sort -t/ -k3 | tar -cT - --owner 0 --group 0 --mtime @0) | gzip -9n >"$file.new"
   mv "$file.new" "$file"
 }
@@ -61,8 +80,8 @@ for step; do
     for preset in "${presets[@]}"; do compare fit "$preset-1" CONDITIONS="$preset" WINDOW=6s; done
     ;;
   model)
-    compare fit slow-disk RTT=10ms SYNC_LATENCY=6ms WINDOW=4s RATE=3k
-    compare fit fast-disk RTT=5ms SYNC_LATENCY=500us WINDOW=4s RATE=8k
+    compare fit slow-disk RTT=10ms SYNC_LATENCY=6ms WINDOW=4s RATE=3k ${PARTS:+ONLY="$PARTS"}
+    compare fit fast-disk RTT=5ms SYNC_LATENCY=500us WINDOW=4s RATE=8k ${PARTS:+ONLY="$PARTS"}
     compare holdout between RTT=35ms SYNC_LATENCY=1.5ms WINDOW=4s RATE=5k
     ;;
   repeats)
@@ -87,6 +106,13 @@ for step; do
     done
     pin=()
     ;;
+  disk)
+    names=${PRODUCTS:-$(make -s products)}
+    names=${names//,/ }
+    read -ra others <<<"${names/aeron/}"
+    [ ${#others[@]} = 0 ] || PRODUCTS=${others[*]} disk
+    [[ $names != *aeron* ]] || PRODUCTS=aeron disk
+    ;;
   cpu) once "$step" figures ONLY=cpu ;;
   failover) once "$step" figures ONLY=crashes ;;
   stock-failover) once "$step" figures ONLY=stock-crashes ;;
@@ -95,7 +121,7 @@ for step; do
   faults) once "$step" faults NAME="${out##*/}" FIGURES=figures REPEATS=1 ;;
   long) once "$step" figures LONG=1 ;;
   pack)
-    for name in fit one-core holdout stock; do pack "$name"; done
+    for name in fit one-core holdout stock disk; do pack "$name"; done
     find figures -mindepth 2 -name '*.json' -exec gzip -9nf {} +
     make -s table
     ;;

@@ -16,3 +16,19 @@ func TestDetailKeepsItsColumns(t *testing.T) {
 		t.Errorf("the page:\n%s", &page)
 	}
 }
+
+// A page gets a column as soon as one product has a figure for it.
+func TestPageHasOnlyMeasuredColumns(t *testing.T) {
+	k := &Product{Result: Result{Product: "a"}, Parts: map[string]Origin{PartThroughput: {}, PartStockCrashes: {}}}
+	k.Memory.Rates = []float64{1000}
+	for _, measured := range []bool{false, true} {
+		var page strings.Builder
+		err := WriteMeasured(&page, []*Product{k})
+		for _, text := range []string{"100 connections", "9k/s", "failover, stock", "5.0 s"} {
+			if err != nil || strings.Contains(page.String(), text) != measured {
+				t.Errorf("%q, %v:\n%s", text, err, &page)
+			}
+		}
+		k.Memory100.Rates, k.StockCrashes.Outages = []float64{9000}, []float64{1, 2, 3, 4, 5, 6, 7, 8, 9}
+	}
+}

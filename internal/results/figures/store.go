@@ -190,6 +190,7 @@ func KeepRuns(dir, product, kind string, files []string) (last *record.Run, err 
 		if err != nil {
 			return nil, err
 		}
+		public.Observed = nil             // no figure needs these series, and their diagnosis stays
 		text, err := json.Marshal(public) // on one line: only programs read it
 		if err != nil {
 			return nil, err

@@ -7,7 +7,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"time"
 
 	"raftrig/internal/results/rank"
 	"raftrig/internal/text/cell"
@@ -35,41 +34,56 @@ func WriteHeadlines(w io.Writer, all []*Product) error {
 }
 
 // WriteDetail writes all figures, with the origin of each.
-func WriteDetail(w io.Writer, all []*Product) error { return writeDetail(w, all, true) }
+func WriteDetail(w io.Writer, all []*Product) error { return writeDetail(w, all, false) }
 
-// WriteMeasured is WriteDetail for a page. It omits the column of rates if no product has one.
-func WriteMeasured(w io.Writer, all []*Product) error {
-	return writeDetail(w, all, slices.ContainsFunc(all, func(k *Product) bool { return k.SLO != "" }))
-}
+// WriteMeasured is WriteDetail for a page. It omits the columns that no product has, and gives the
+// origins below the tables.
+func WriteMeasured(w io.Writer, all []*Product) error { return writeDetail(w, all, true) }
 
-func writeDetail(w io.Writer, all []*Product, withRates bool) error {
+func writeDetail(w io.Writer, all []*Product, page bool) error {
 	hosts := map[string]bool{}
 	for _, k := range all {
 		for _, o := range k.Parts {
 			hosts[o.host()] = true
 		}
 	}
-	header := []string{"product", "profile", "log", "1 connection", "CPU", "100 connections", "CPU"}
+	shown := func(has func(*Product) bool) bool { return !page || slices.ContainsFunc(all, has) }
+	header := []string{"product", "profile", "log", "1 connection", "CPU"}
+	if shown((*Product).hasBothShapes) {
+		header = append(header, "100 connections", "CPU")
+	}
 	fmt.Fprint(w, "### Throughput\n\n")
 	if err := writeClasses(w, all, "../", header, (*Product).throughputRows); err != nil {
 		return err
 	}
 	slo, several := commonSLO(all)
-	header = []string{"confirmed rate at " + slo, "failover, tuned", "failover, stock", "measured"}
+	header = []string{"confirmed rate at " + slo, "failover, tuned"}
+	if shown(func(k *Product) bool { return k.StockCrashes.FailoverCell() != "-" }) {
+		header = append(header, "failover, stock")
+	}
+	if !page {
+		header = append(header, "measured")
+	}
 	title, first := "Confirmed rate and failover", 0
-	if !withRates {
+	if !shown(func(k *Product) bool { return k.SLO != "" }) {
 		title, first = "Failover", 1
 	}
 	fmt.Fprintf(w, "\n### %s\n\n", title)
-	return writeClasses(w, all, "../", append([]string{"product"}, header[first:]...), func(k *Product) [][]string {
-		return [][]string{[]string{k.rateCell(several), k.FailoverCell(), k.StockCrashes.FailoverCell(), k.measuredCell(len(hosts) > 1)}[first:]}
+	var origins Origins
+	err := writeClasses(w, all, "../", append([]string{"product"}, header[first:]...), func(k *Product) [][]string {
+		measured := k.measuredCell(len(hosts) > 1)
+		origins.add(measured, k.Product)
+		return [][]string{[]string{k.rateCell(several), k.FailoverCell(), k.StockCrashes.FailoverCell(), measured}[first:]}
 	})
+	if page && err == nil {
+		err = origins.Write(w)
+	}
+	return err
 }
 
-// WriteLoopback writes the CPU cost of a write in memory on one connection, and the failover time.
-func WriteLoopback(w io.Writer, all []*Product) error {
-	return writeClasses(w, all, "", []string{"product", "CPU per write: leader, follower", "failover"}, func(k *Product) [][]string {
-		return [][]string{{k.Memory.cpu() + k.Memory.shape(), k.FailoverCell()}}
+func (k *Product) hasBothShapes() bool {
+	return slices.ContainsFunc([]*ThroughputResult{&k.ThroughputResult, &k.StockThroughput}, func(t *ThroughputResult) bool {
+		return t.Of(record.Memory, true).Runs()+t.Of(record.Synced, true).Runs() > 0
 	})
 }
 
@@ -78,7 +92,8 @@ func Link(product, version, root string) string {
 	return cell.Link(cmp.Or(ShortVersion(version), product), root+product+"/README.md")
 }
 
-// writeClasses writes a table per class. Links to the products' READMEs begin with root.
+// writeClasses writes a table per class, without the cells that have no header. Links to
+// the products' READMEs begin with root.
 func writeClasses(w io.Writer, all []*Product, root string, header []string, rowsOf func(*Product) [][]string) error {
 	var split []*Product
 	for _, k := range all {
@@ -95,7 +110,7 @@ func writeClasses(w io.Writer, all []*Product, root string, header []string, row
 			}
 			for _, texts := range cells {
 				row := []string{name}
-				for _, text := range texts {
+				for _, text := range texts[:len(header)-1] {
 					row = append(row, cell.Markdown(text))
 				}
 				rows, name = append(rows, row), ""
@@ -224,13 +239,7 @@ func (k *Product) measuredCell(withHost bool) string {
 		if !ok {
 			continue
 		}
-		text := o.Measured.Format(time.DateOnly)
-		if o.Commit != "" {
-			text += ", " + o.Commit[:min(7, len(o.Commit))]
-			if strings.HasSuffix(o.Commit, "-dirty") {
-				text += "-dirty"
-			}
-		}
+		text := dated(o.Measured, o.Commit)
 		if withHost {
 			text += ", " + o.host()
 		}

@@ -1,9 +1,11 @@
 package predict
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -80,36 +82,63 @@ func WriteHeldOut(w io.Writer, fits []*Fit) error {
 		checks := results.Where(all, func(c Check) bool { return c.Figure == figure && !c.PredictedAtLeast })
 		return fmt.Sprintf("%d of %d", len(results.Where(checks, func(c Check) bool { return math.Abs(c.relative()) <= target })), len(checks))
 	}
-	text := fmt.Sprintf("%s medians are within the target of %.0f%%, and %s ceilings within that of %.0f%%. %d of %d lower bounds were reached.",
-		met(figureP50, targetP50), 100*targetP50, met(figureCeiling, targetCeiling), 100*targetCeiling,
+	text := fmt.Sprintf("%s medians are within the target of %.0f%%", met(figureP50, targetP50), 100*targetP50)
+	if slices.ContainsFunc(all, func(c Check) bool { return c.Figure == figureCeiling && !c.PredictedAtLeast }) {
+		text += fmt.Sprintf(", and %s ceilings within that of %.0f%%", met(figureCeiling, targetCeiling), 100*targetCeiling)
+	}
+	text += fmt.Sprintf(". %d of %d lower bounds were reached.",
 		len(results.Where(all, Check.reached)), len(results.Where(all, func(c Check) bool { return c.PredictedAtLeast })))
 	if unchecked != nil {
 		text += " There is no VALID held-out run of " + strings.Join(unchecked, ", ") + "."
 	}
-	return writeTable(w, checkRows(fits, func(f *Fit) []Check { return f.HeldOut }), text)
+	return writeTable(w, heldOutRows(fits), text)
+}
+
+// heldOutRows has each product's worst prediction of each figure.
+func heldOutRows(fits []*Fit) [][]string {
+	rows := [][]string{{"product", "worst median", "predicted", "measured", "error", "worst p99 error", "ceiling"}}
+	miss := func(c Check) float64 {
+		if c.reached() {
+			return 0
+		}
+		return math.Abs(c.relative())
+	}
+	for _, f := range fits {
+		worst := func(figure string) []string {
+			checks := results.Where(f.HeldOut, func(c Check) bool { return c.Figure == figure })
+			if len(checks) == 0 {
+				return []string{"-", "-", "-", "-"}
+			}
+			return slices.MaxFunc(checks, func(a, b Check) int { return cmp.Compare(miss(a), miss(b)) }).cells()
+		}
+		if ceiling := worst(figureCeiling); f.HeldOut != nil {
+			rows = append(rows, slices.Concat([]string{f.Product}, worst(figureP50), []string{worst(figureP99)[3], strings.TrimSuffix(ceiling[1]+": "+ceiling[3], ": -")}))
+		}
+	}
+	return rows
 }
 
 // WriteEC2 writes the checks against the reference harness's figures.
 func WriteEC2(w io.Writer, fits []*Fit) error {
-	return cell.WriteTable(w, "md", checkRows(fits, func(f *Fit) []Check { return f.EC2 }))
-}
-
-func checkRows(fits []*Fit, checks func(*Fit) []Check) [][]string {
-	rows := [][]string{{"product", "RTT", "sync", "figure", "predicted", "measured", "error"}}
+	rows := [][]string{{"product", "figure", "predicted", "measured", "error"}}
 	for _, f := range fits {
-		for _, c := range checks(f) {
-			row := []string{f.Product, milliseconds(c.RTTMS), milliseconds(c.SyncMS), c.Figure + " at " + perSecond(c.Rate),
-				latencyText(c.Predicted, saturates), latencyText(c.Measured, saturates), fmt.Sprintf("%+.1f%%", 100*c.relative())}
-			if c.Figure == figureCeiling {
-				row[3], row[4], row[5] = c.Figure, ceilingText(c.Predicted, c.PredictedAtLeast), ceilingText(c.Measured, c.MeasuredAtLeast)
-			} else if (c.Predicted == 0) != (c.Measured == 0) {
-				row[6] = "wrong"
-			}
-			if c.reached() {
-				row[6] = "reached"
-			}
-			rows = append(rows, row)
+		for _, c := range f.EC2 {
+			rows = append(rows, append([]string{f.Product}, c.cells()...))
 		}
 	}
-	return rows
+	return cell.WriteTable(w, "md", rows)
+}
+
+// cells are the figure's name, the predicted and the measured value, and the error.
+func (c Check) cells() []string {
+	row := []string{c.Figure + " at " + perSecond(c.Rate), latencyText(c.Predicted, saturates), latencyText(c.Measured, saturates), fmt.Sprintf("%+.1f%%", 100*c.relative())}
+	if c.Figure == figureCeiling {
+		row[0], row[1], row[2] = c.Figure, ceilingText(c.Predicted, c.PredictedAtLeast), ceilingText(c.Measured, c.MeasuredAtLeast)
+	} else if (c.Predicted == 0) != (c.Measured == 0) {
+		row[3] = "wrong"
+	}
+	if c.reached() {
+		row[3] = "reached"
+	}
+	return row
 }

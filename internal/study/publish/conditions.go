@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"iter"
 	"maps"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"raftrig/internal/emulation/conditions"
 	"raftrig/internal/results"
@@ -14,6 +16,7 @@ import (
 	"raftrig/internal/results/rank"
 	"raftrig/internal/study/survey"
 	"raftrig/internal/text/cell"
+	runreport "raftrig/loadgen/report"
 	"raftrig/record"
 )
 
@@ -44,11 +47,11 @@ func (d distances) described(product string) record.Identity {
 	return nil
 }
 
-// write writes one table, with the libraries above the whole systems, each sorted by name.
-func (d distances) write(w io.Writer, header []string, row func(product string) []string) error {
+// writeProducts writes one table, with the libraries above the whole systems, each sorted by name.
+func writeProducts(w io.Writer, header []string, products iter.Seq[string], described func(string) record.Identity, row func(product string) []string) error {
 	rows := [][]string{header}
-	classOf := func(product string) rank.Class { return rank.Class{Frontend: d.described(product).Frontend()} }
-	for _, class := range rank.Tables(slices.Sorted(maps.Keys(d)), classOf) {
+	classOf := func(product string) rank.Class { return rank.Class{Frontend: described(product).Frontend()} }
+	for _, class := range rank.Tables(slices.Sorted(products), classOf) {
 		rows = append(rows, append([]string{"*" + classOf(class[0]).Title() + "*"}, make([]string, len(header)-1)...))
 		for _, product := range class {
 			rows = append(rows, row(product))
@@ -57,43 +60,56 @@ func (d distances) write(w io.Writer, header []string, row func(product string) 
 	return cell.WriteMarkdown(w, rows)
 }
 
+func (d distances) origins() figures.Origins {
+	var runs []*record.Run
+	for _, presets := range d {
+		for _, r := range presets {
+			runs = slices.Concat(runs, r.All, r.OneCore)
+		}
+	}
+	return figures.OriginsOf(runs)
+}
+
 func (d distances) writeHeadlines(w io.Writer) error {
 	header := []string{"p50 in ms at 2,000 writes/s"}
 	for _, p := range conditions.Presets {
 		header = append(header, fmt.Sprintf("%s (floor %d)", p.Name, (p.RTT+p.Sync).Milliseconds()))
 	}
-	return d.write(w, header, func(product string) []string {
+	return writeProducts(w, header, maps.Keys(d), d.described, func(product string) []string {
 		row := []string{figures.Link(product, d.described(product)["version"], "")}
 		for _, preset := range conditions.PresetNames() {
-			text := d[product][preset].Latency()
-			if tolerance, exact := survey.Tolerance(d[product][preset].P50(), results.LatencyTie); exact {
-				text += fmt.Sprintf(" ±%.0f%%", 100*tolerance)
-			}
-			row = append(row, text)
+			r := d[product][preset]
+			row = append(row, r.Latency()+tolerated(r.P50(), results.LatencyTie))
 		}
 		return row
 	})
 }
 
-func (d distances) writeDetail(w io.Writer) (err error) {
-	for _, p := range conditions.Presets {
-		fmt.Fprintf(w, "### %s: round trip %d ms, sync %d ms\n\n", p.Name, p.RTT.Milliseconds(), p.Sync.Milliseconds())
-		err = cmp.Or(err, d.write(w, append([]string{"product"}, survey.RepeatsHeader...), func(product string) []string {
-			return append([]string{cell.Markdown(product)}, d[product][p.Name].Cells()...)
-		}))
-		fmt.Fprintln(w)
+// tolerated follows a figure with what recheck tolerates, or says that it has too few runs for that.
+func tolerated(v results.Value, tie float64) string {
+	if tolerance, ok := survey.Tolerance(v, tie); ok {
+		return fmt.Sprintf(" ±%.0f%%", 100*tolerance)
+	} else if n := len(v.Samples); n > 0 && n < survey.MinRepeats {
+		return " (" + runreport.Plural(n, "run") + ")"
 	}
-	return err
+	return ""
+}
+
+// writeDetail covers the chart's preset. The report page has the others.
+func (d distances) writeDetail(w io.Writer) error {
+	return cmp.Or(writeProducts(w, append([]string{floorPreset}, survey.RepeatsHeader...), maps.Keys(d), d.described, func(product string) []string {
+		return append([]string{cell.Markdown(product)}, d[product][floorPreset].Cells()...)
+	}), d.origins().Write(w))
 }
 
 func (d distances) writeCeilings(w io.Writer) error {
-	rows := [][]string{{"product", "conditions", "ceiling"}}
+	rows := [][]string{{"product", "conditions", "ceiling", "tolerance"}}
 	for _, product := range slices.Sorted(maps.Keys(d)) {
 		for _, preset := range conditions.PresetNames() {
 			if r, ok := d[product][preset]; ok {
-				rows = append(rows, []string{cell.Markdown(product), preset, r.Ceiling()})
+				rows = append(rows, []string{cell.Markdown(product), preset, r.Ceiling(), strings.TrimSpace(tolerated(r.Highest(), results.RateTie))})
 			}
 		}
 	}
-	return cell.WriteMarkdown(w, rows)
+	return cmp.Or(cell.WriteMarkdown(w, rows), d.origins().Write(w))
 }

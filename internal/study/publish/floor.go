@@ -13,7 +13,7 @@ import (
 	"raftrig/sweep/report"
 )
 
-// floorPreset is the conditions of the README's chart.
+// floorPreset is the conditions of the published chart.
 const floorPreset = "cross-region"
 
 // floorBars returns how far each library's median is above the floor, in microseconds, nearest first.
@@ -31,7 +31,7 @@ func (d distances) floorBars() (bars []report.Bar) {
 	return bars
 }
 
-// floorChart draws the README's chart, if any library has a VALID run for it.
+// floorChart draws that chart, if any library has a VALID run for it.
 func (f files) floorChart(path string, d distances) {
 	bars := d.floorBars()
 	if bars == nil {

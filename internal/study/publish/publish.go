@@ -20,6 +20,14 @@ import (
 	"raftrig/sweep/report"
 )
 
+// operationsHeading is generated with its table, so that a page without the records has neither.
+const operationsHeading = `## Operations
+
+These are single runs of each [operation](compare.md#operations), each product at its own rate, so they are no ranking.
+A p99 with ">=" falls among dropped requests.
+
+`
+
 // Write updates the pages in the folder that contains dir, and the charts in dir. It writes
 // nothing unless everything could be generated. A table without records keeps its text.
 // A safety violation among the fault runs is published, and then returned as an error.
@@ -33,7 +41,7 @@ func Write(ctx context.Context, dir string) error {
 	err = cmp.Or(
 		out.conditions(dir, readme, results),
 		out.table(readme, "table", func(w io.Writer) error { return figures.WriteHeadlines(w, all) }),
-		out.table(readme, "loopback", func(w io.Writer) error { return figures.WriteLoopback(w, all) }),
+		out.volume(dir, results),
 		out.table(results, "table", func(w io.Writer) error { return figures.WriteMeasured(w, all) }),
 		out.chart(ctx, filepath.Join(dir, "libraries.svg"), curves(dir, all, true)),
 		out.chart(ctx, filepath.Join(dir, "systems.svg"), curves(dir, all, false)),
@@ -41,7 +49,11 @@ func Write(ctx context.Context, dir string) error {
 		out.predictions(dir),
 	)
 	if operationRecords(dir) != nil {
-		err = cmp.Or(err, out.table(results, "operations", func(w io.Writer) error { return Operations(w, dir) }))
+		err = cmp.Or(err, out.table(results, "operations", func(w io.Writer) error {
+			runs, err := read(operationRecords(dir))
+			fmt.Fprint(w, operationsHeading)
+			return cmp.Or(err, Operations(w, dir), figures.OriginsOf(runs).Write(w))
+		}))
 	}
 	if paths := records(dir, "*", "long-*"); paths != nil {
 		err = cmp.Or(err, out.table(results, "long", func(w io.Writer) error {
@@ -57,7 +69,8 @@ func Write(ctx context.Context, dir string) error {
 				return err
 			}
 			failed = faultcost.Print(io.Discard, "md", costs)
-			return cell.WriteTable(w, "md", faultcost.SideBySide(costs))
+			runs, err := read(paths)
+			return cmp.Or(err, cell.WriteMarkdown(w, outageRows(costs)), figures.OriginsOf(runs).Write(w))
 		}))
 	}
 	for path, data := range out {

@@ -39,7 +39,7 @@ func get(t *testing.T, root, name string) []byte {
 // them, so a part that is no longer generated fails too.
 func TestPublishedIsCurrent(t *testing.T) {
 	root, generated := t.TempDir(), []string{"README.md", "docs/results.md"}
-	tables := regexp.MustCompile(`(?s)(<!-- (?:table|loopback|faults|operations|long|conditions|ceilings) -->\n).*?(<!-- \w+ end -->)`)
+	tables := regexp.MustCompile(`(?s)(<!-- (?:table|disk|faults|operations|long|conditions|ceilings) -->\n).*?(<!-- \w+ end -->)`)
 	for _, page := range generated {
 		put(t, root, map[string]string{page: string(tables.ReplaceAll(get(t, repository, page), []byte("$1$2")))})
 	}

@@ -52,7 +52,9 @@ func (f *Figure) name() string {
 }
 
 func (f *Figure) number(v float64) string {
-	if f.Kind == ceiling {
+	if f.Conditions == smallVolume {
+		return strconv.FormatFloat(v, 'f', 0, 64)
+	} else if f.Kind == ceiling {
 		return strconv.FormatFloat(v/1e3, 'f', 1, 64) + "k"
 	}
 	return strconv.FormatFloat(v, 'f', 2, 64)

@@ -14,7 +14,8 @@ import (
 // Filter selects figures. Without Kinds, it selects all kinds.
 type Filter struct {
 	Products, Presets, Kinds []string
-	NoLoopback               bool
+	// NoLoopback leaves out all figures that are not under a preset.
+	NoLoopback bool
 }
 
 // Published returns the figures of a folder of figures, with those of one method next to each other.
@@ -34,7 +35,11 @@ func Published(dir string, filter Filter) ([]*Figure, error) {
 		if err != nil {
 			return nil, err
 		}
-		all = append(all, failovers(products)...)
+		volumes, err := survey.ReadVolumes(dir)
+		if err != nil {
+			return nil, err
+		}
+		all = slices.Concat(all, volumeCeilings(volumes), failovers(products))
 	}
 	return slices.DeleteFunc(all, func(f *Figure) bool {
 		return !slices.Contains(filter.Products, f.Product) || len(filter.Kinds) > 0 && !slices.Contains(filter.Kinds, f.Kind)
@@ -52,6 +57,20 @@ func claims(d survey.Distances, kind, preset, profile string) (all []*Figure) {
 			all = append(all, &Figure{
 				Product: product, Kind: kind, Conditions: preset, Profile: profile, Unit: unit, Version: repeats.All[0].Identity()["version"],
 				Published: v.Median() / scale, Low: v.Median() / scale * (1 - tolerance), High: v.Median() / scale * (1 + tolerance),
+			})
+		}
+	}
+	return all
+}
+
+func volumeCeilings(volumes map[string]survey.Volume) (all []*Figure) {
+	for _, product := range slices.Sorted(maps.Keys(volumes)) {
+		runs := volumes[product]
+		v := runs.Highest()
+		if tolerance, exact := survey.Tolerance(v, results.RateTie); exact {
+			all = append(all, &Figure{
+				Product: product, Kind: ceiling, Conditions: smallVolume, Options: runs.SearchOptions(), Profile: record.Tuned, Unit: "req/s",
+				Version: runs[0].Identity()["version"], Published: v.Median(), Low: v.Median() * (1 - tolerance), High: v.Median() * (1 + tolerance),
 			})
 		}
 	}

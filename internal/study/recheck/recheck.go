@@ -27,20 +27,24 @@ const (
 	unmeasured = "not measured"
 )
 
+// smallVolume names the conditions of the figures on a disk with limits.
+const smallVolume = "small-volume"
+
 // Figure is a published figure with the range in which a rerun agrees, and the result of the rerun.
 type Figure struct {
 	Product string `json:"product"`
 	Kind    string `json:"kind"`
-	// Conditions is a preset, or empty for loopback.
-	Conditions string  `json:"conditions,omitempty"`
-	Profile    string  `json:"profile"`
-	Unit       string  `json:"unit"`
-	Version    string  `json:"version"`
-	Published  float64 `json:"published"`
-	Low        float64 `json:"low"`
-	High       float64 `json:"high"`
-	Measured   float64 `json:"measured,omitempty"`
-	Outcome    string  `json:"outcome"`
+	// Conditions is a preset, empty for loopback, or smallVolume, which Options then define.
+	Conditions string   `json:"conditions,omitempty"`
+	Options    []string `json:"options,omitempty"`
+	Profile    string   `json:"profile"`
+	Unit       string   `json:"unit"`
+	Version    string   `json:"version"`
+	Published  float64  `json:"published"`
+	Low        float64  `json:"low"`
+	High       float64  `json:"high"`
+	Measured   float64  `json:"measured,omitempty"`
+	Outcome    string   `json:"outcome"`
 	// Note says why nothing was measured, or that another version was.
 	Note string `json:"note,omitempty"`
 }
@@ -98,6 +102,9 @@ func measure(ctx context.Context, batch []*Figure, run Runner) {
 func (f *Figure) command() []string {
 	if f.Kind == failover {
 		return []string{"choose", "NAME=recheck", "ONLY=crashes", "SLO=p99<20ms"}
+	}
+	if f.Conditions == smallVolume {
+		return append([]string{"compare", "NAME=recheck-" + smallVolume, "ONLY=ceiling", "PAUSE=0s"}, f.Options...)
 	}
 	// In a shorter closed loop, the drain of a full window makes the run INVALID.
 	only, window := "ceiling", "10s"

@@ -96,11 +96,12 @@ func TestInterruptionKeepsResults(t *testing.T) {
 	}
 }
 
-// What recheck tolerates is what the README states.
+// What recheck tolerates is what the README and the page of results state.
 func TestPublishedToleranceIsStated(t *testing.T) {
 	names := catalog.Names(func(catalog.Product) bool { return true })
 	all, err := Published("../../../figures", Filter{Products: names, Presets: conditions.PresetNames()})
 	readme, _ := os.ReadFile("../../../README.md")
+	page, _ := os.ReadFile("../../../docs/results.md")
 	kinds := map[string]bool{}
 	for _, f := range all {
 		kinds[f.Kind] = true
@@ -108,10 +109,10 @@ func TestPublishedToleranceIsStated(t *testing.T) {
 			latency:  fmt.Sprintf(" ±%.0f%% |", 100*(f.High/f.Published-1)),
 			failover: fmt.Sprintf("(%.1f..%.1f;", f.Low, f.High),
 		}[f.Kind]
-		if !slices.ContainsFunc(strings.Split(string(readme), "\n"), func(line string) bool {
-			return strings.Contains(line, "("+f.Product+"/README.md)") && strings.Contains(line, want)
+		if !slices.ContainsFunc(strings.Split(string(readme)+string(page), "\n"), func(line string) bool {
+			return strings.Contains(line, f.Product+"/README.md)") && strings.Contains(line, want)
 		}) {
-			t.Errorf("the README has no %q for %+v", want, f)
+			t.Errorf("the pages have no %q for %+v", want, f)
 		}
 	}
 	if err != nil || len(kinds) != len(Kinds) {

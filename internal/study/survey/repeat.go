@@ -31,7 +31,7 @@ func (r Repeats) Highest() results.Value {
 }
 
 // RepeatsHeader names the cells of Repeats.Cells.
-var RepeatsHeader = []string{"p50 at 200/s", "p50 at 2k/s", "p99", "p50 over floor", "spread", "one core", "ceiling", "syncs", "packets", "bytes"}
+var RepeatsHeader = []string{"p50 at 200/s", "p50 at 2k/s", "p99", "p50 over floor", "spread", "one core", "ceiling"}
 
 // Cells formats the medians of the VALID runs, and how far the others were from them. A
 // distance beyond the tolerance is bold.
@@ -41,9 +41,6 @@ func (r Repeats) Cells() []string {
 	cells := []string{
 		results.Latency(50, results.Valid(at(DefaultRate/10, r.All))...).Format(Milliseconds), r.Latency(),
 		results.Latency(99, valid...).Format(Milliseconds), digits(p50.Median() / cmp.Or(p50.FloorUS, math.Inf(1))), "-", "-", r.Ceiling(),
-		results.Of(valid, func(r *record.Run) float64 { return r.PerWrite().Syncs }).Format(digits),
-		results.Of(valid, func(r *record.Run) float64 { return r.PerWrite().Packets }).Format(digits),
-		results.Of(valid, func(r *record.Run) float64 { return r.PerWrite().Bytes }).Format(digits),
 	}
 	if len(p50.Samples) > 1 {
 		cells[4] = distance(p50.Samples, p50.Median(), results.LatencyTie)
@@ -82,20 +79,27 @@ func (r Repeats) Ceiling() string {
 	return text
 }
 
+// MinRepeats is the number of samples from which their spread gives a tolerance.
+const MinRepeats = 3
+
 // Tolerance is the relative distance within which a rerun agrees with a published value, if that
-// is exact: one and a half times that of the farthest sample, in whole percent, and at least a tie.
+// is exact and has MinRepeats: one and a half times that of the farthest sample, in whole percent,
+// and at least a tie.
 func Tolerance(v results.Value, tie float64) (_ float64, exact bool) {
 	percent := math.Round(100 * (tie - 1))
 	for _, x := range v.Samples {
 		percent = max(percent, math.Ceil(150*math.Abs(x/v.Median()-1)))
 	}
-	return percent / 100, v.IsExact()
+	return percent / 100, v.IsExact() && len(v.Samples) >= MinRepeats
 }
 
 // distance formats the largest relative distance of the values from center.
 func distance(values []float64, center, tie float64) string {
 	off := slices.MaxFunc(values, func(a, b float64) int { return cmp.Compare(math.Abs(a-center), math.Abs(b-center)) })/center - 1
 	text := fmt.Sprintf("%+.1f%%", 100*off)
+	if off >= 1 {
+		text = "×" + digits(1+off)
+	}
 	if math.Abs(off) > tie-1 {
 		return "**" + text + "**"
 	}

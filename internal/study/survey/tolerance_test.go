@@ -22,6 +22,9 @@ func TestLatencyClaim(t *testing.T) {
 	if ms, tolerance, ok := claim(1, 91, 100, 101); !ok || ms != "100" || tolerance != 0.14 {
 		t.Errorf("a distant run: %s, %v, %v", ms, tolerance, ok)
 	}
+	if _, _, ok := claim(0, 100, 100); ok {
+		t.Error("two runs give a tolerance")
+	}
 	if _, _, ok := claim(2, 99, 100, 101); ok {
 		t.Error("the latency of a saturated host is claimed for other hosts")
 	}
