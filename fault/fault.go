@@ -65,6 +65,11 @@ type Fault struct {
 	// For, if set, lets a node's host end a Pause after that time, so that a slow connection
 	// does not prolong it. It still has to be undone.
 	For time.Duration `json:"for_ns,omitempty"`
+	// Stalled are the nodes of a PowerOff that complete no sync in the Delay before it. A Share
+	// of the unsynced pages survives.
+	Stalled []int `json:"stalled,omitempty"`
+	// Seed selects those pages, or the damage of Corrupt.
+	Seed uint64 `json:"seed,omitempty"`
 }
 
 // Maker makes faults.

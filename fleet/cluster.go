@@ -8,6 +8,7 @@ import (
 	"net"
 	"path/filepath"
 	"strconv"
+	"sync"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -125,7 +126,7 @@ func (l *Local) Status(i int) (Status, error) {
 // nodes that send from their own addresses or run in namespaces (see Dir).
 func (l *Local) Faults() (fault.Maker, error) {
 	f, err := l.open()
-	return maker{f, true, nil, new(exits)}, err
+	return maker{f, true, nil, new(exits), new(sync.Map)}, err
 }
 
 // Exited returns nil when node i has no process any more, or the context's

@@ -16,7 +16,9 @@ import (
 // Faults makes faults on the fleet's nodes. Each is held by a process on the node's
 // host, which undoes it when it is told to, and when this process is gone. It also starts
 // further clients, by the command of the first one.
-func (f *Fleet) Faults(client ...string) fault.Maker { return maker{f, false, client, new(exits)} }
+func (f *Fleet) Faults(client ...string) fault.Maker {
+	return maker{f, false, client, new(exits), new(sync.Map)}
+}
 
 type maker struct {
 	*Fleet
@@ -26,6 +28,7 @@ type maker struct {
 	// client is the command of ClientRun.
 	client []string
 	exits  *exits
+	down   *sync.Map // each node's downtime
 }
 
 // oneNetwork says that nothing tells the nodes' packets apart.
@@ -51,6 +54,9 @@ func (m maker) clients(ids []int) []int {
 
 // Lacks asks all hosts that would have a part in the fault.
 func (m maker) Lacks(ctx context.Context, kind fault.Kind) string {
+	if m.remoteDataLoss(kind) {
+		return inject.PrivateFleet
+	}
 	inv, launch, err := m.inv.Reload()
 	if err != nil {
 		return err.Error()
@@ -107,6 +113,9 @@ func (m maker) parts(x fault.Fault) (map[int][]wire.Part, error) {
 	if inject.OnNetwork(x.Kind) && m.oneNetwork() {
 		return nil, errors.New("the nodes lack " + noNetwork)
 	}
+	if m.remoteDataLoss(x.Kind) {
+		return nil, errors.New("the nodes lack " + inject.PrivateFleet)
+	}
 	parts := make(map[int][]wire.Part)
 	if !inject.OnNetwork(x.Kind) {
 		for _, id := range x.Nodes {
@@ -159,9 +168,13 @@ func (m maker) Begin(ctx context.Context, x fault.Fault) (func(context.Context) 
 			hosts, todo = append(hosts, n), append(todo, p)
 		}
 	}
+	hold := m.hold
+	if x.Kind.Kills() {
+		hold = m.holdDown
+	}
 	undos := make([]func() (uint64, error), len(todo))
 	_, err = eachOf(hosts, func(i int) (_ struct{}, err error) {
-		undos[i], err = m.hold(ctx, hosts[i], todo[i])
+		undos[i], err = hold(ctx, hosts[i], todo[i])
 		return struct{}{}, err
 	})
 	undo := func(context.Context) error {

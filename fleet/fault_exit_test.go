@@ -56,7 +56,7 @@ func TestExits(t *testing.T) {
 
 	undo = begin(t, m, fault.Fault{Kind: fault.Kill, Nodes: []int{3}})
 	crash("between faults")
-	unguard() // which restarts both
+	unguard() // which restarts node 2
 	undo()
 	expect(reader.Exits(t.Context(), 1), "between faults")
 

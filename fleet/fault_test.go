@@ -98,7 +98,10 @@ func TestFaultsOfProcesses(t *testing.T) {
 	timed()
 	undo := begin(t, m, fault.Fault{Kind: fault.Pause, Nodes: []int{2}})
 	nodeIs(t, f, 2, Stopped)
-	if _, err := m.Begin(t.Context(), fault.Fault{Kind: fault.Kill, Nodes: []int{2}}); err == nil || !strings.Contains(err.Error(), "node 2: it has another fault") {
+	undo()
+	slow := fault.Fault{Kind: fault.Slow, Nodes: []int{2}, Share: 0.5}
+	undo = begin(t, m, slow)
+	if _, err := m.Begin(t.Context(), slow); err == nil || !strings.Contains(err.Error(), "node 2: it has another fault") {
 		t.Fatal(err)
 	}
 	undo()

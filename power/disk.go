@@ -23,11 +23,15 @@ type Disk struct {
 	delay atomic.Int64 // ns
 	// syncedBytes is the reference for the emulator's count.
 	syncedBytes atomic.Int64
+	// syncs that began, and writes that were refused for lack of space, also before earlier cuts.
+	syncs, refused atomic.Uint64
+	retimed        chan struct{} // wakes a sync when the delay changes
 
 	syncing sync.Mutex    // one sync at a time, as a disk does it
 	mu      sync.Mutex    // guards what follows, files included
 	off     chan struct{} // closed by the cut
 	root    *file
+	full    bool           // no further page can be allocated
 	renamed map[*file]bool // folders that got or lost names since the last sync
 }
 
@@ -49,6 +53,7 @@ type file struct {
 	ino          uint64
 	mode         uint32 // type and permissions
 	modified     time.Time
+	reserved     int64 // the bytes up to here can be written on a full disk
 	seen, synced state
 	// dirty are the pages that differ; nil for one that was cut off.
 	dirty map[int64]*page
@@ -116,7 +121,7 @@ func (f *file) truncate(size int64) {
 			}
 		}
 	}
-	f.seen.size = size
+	f.seen.size, f.reserved = size, min(f.reserved, size)
 	f.modified = time.Now()
 }
 
@@ -138,10 +143,8 @@ func (d *Disk) sync(f *file) syscall.Errno {
 	}
 	clear(d.renamed)
 	d.mu.Unlock()
-	select {
-	case <-d.off:
-	case <-time.After(time.Duration(d.delay.Load())):
-	}
+	d.syncs.Add(1)
+	d.awaitSync()
 	if !d.lock() {
 		return syscall.EIO // the power went meanwhile
 	}
@@ -150,6 +153,39 @@ func (d *Disk) sync(f *file) syscall.Errno {
 		w()
 	}
 	return 0
+}
+
+// awaitSync returns after the time of a sync, or when the power fails.
+func (d *Disk) awaitSync() {
+	for began := time.Now(); ; {
+		select {
+		case <-d.retimed:
+		case <-d.off:
+			return
+		case <-time.After(time.Duration(d.delay.Load()) - time.Since(began)):
+			return
+		}
+	}
+}
+
+// fits reports whether the disk has space for a range of a file.
+func (d *Disk) fits(f *file, from, to int64) bool {
+	for i := from / pageSize; d.full && i*pageSize < to; i++ {
+		if f.seen.pages[i] == nil && i*pageSize >= f.reserved {
+			d.refused.Add(1)
+			return false
+		}
+	}
+	return true
+}
+
+// usedBytes is the memory of the pages of a file, or of all below a folder.
+func (f *file) usedBytes() int64 {
+	n := int64(len(f.seen.pages)) * pageSize
+	for _, in := range f.seen.names {
+		n += in.usedBytes()
+	}
+	return n
 }
 
 // flush begins to write the file as it is now; written says that this is done.
@@ -185,8 +221,14 @@ func (d *Disk) lock() bool {
 	}
 }
 
-// SetSyncTime sets how long each sync takes at least.
-func (d *Disk) SetSyncTime(t time.Duration) { d.delay.Store(int64(t)) }
+// SetSyncTime sets how long each sync takes at least, including one that is under way.
+func (d *Disk) SetSyncTime(t time.Duration) {
+	d.delay.Store(int64(t))
+	select {
+	case d.retimed <- struct{}{}:
+	default:
+	}
+}
 
 // WriteBack writes all that there is, as a kernel does by itself after 5 to 30 s.
 func (d *Disk) WriteBack() {
@@ -237,7 +279,7 @@ func (f *file) left(share float64, names bool, random *rand.Rand, done map[*file
 	if names {
 		s.names = f.seen.names
 	}
-	l.seen.size, l.synced.size = s.size, s.size
+	l.seen.size, l.synced.size, l.reserved = s.size, s.size, min(f.reserved, s.size)
 	l.seen.pages, l.synced.pages = s.pages, maps.Clone(s.pages)
 	for _, name := range slices.Sorted(maps.Keys(s.names)) {
 		in := s.names[name].left(share, names, random, done)

@@ -36,11 +36,13 @@ func (d *Disk) Restore(share float64, random *rand.Rand) (*Disk, error) {
 	names := random.Float64() < share // the journal was written just then
 	next := &Disk{dir: d.dir, root: d.root.left(share, names, random, map[*file]*file{})}
 	next.delay.Store(d.delay.Load())
+	next.syncs.Store(d.syncs.Load())
+	next.refused.Store(d.refused.Load())
 	return next, next.mount()
 }
 
 func (d *Disk) mount() error {
-	d.off, d.renamed = make(chan struct{}), map[*file]bool{}
+	d.off, d.retimed, d.renamed = make(chan struct{}), make(chan struct{}, 1), map[*file]bool{}
 	always := time.Hour // only the kernel changes anything
 	// The library leaves its end of the connection open to child processes, and the
 	// mount would live for as long as they do. No child begins before it is closed.
@@ -203,6 +205,9 @@ func (n *node) Write(_ context.Context, _ fs.FileHandle, b []byte, at int64) (ui
 		return 0, syscall.EIO
 	}
 	defer n.disk.mu.Unlock()
+	if !n.disk.fits(n.file, at, at+int64(len(b))) {
+		return 0, syscall.ENOSPC
+	}
 	n.file.write(b, at)
 	return uint32(len(b)), 0
 }
@@ -212,6 +217,9 @@ func (n *node) Allocate(_ context.Context, _ fs.FileHandle, at, size uint64, mod
 		return syscall.EIO
 	}
 	defer n.disk.mu.Unlock()
+	if mode <= 1 && !n.disk.fits(n.file, int64(at), int64(at+size)) {
+		return syscall.ENOSPC
+	}
 	switch mode {
 	case 0:
 		n.file.seen.size = max(n.file.seen.size, int64(at+size))
@@ -219,6 +227,7 @@ func (n *node) Allocate(_ context.Context, _ fs.FileHandle, at, size uint64, mod
 	default:
 		return syscall.EOPNOTSUPP
 	}
+	n.file.reserved = max(n.file.reserved, int64(at+size))
 	return 0
 }
 
@@ -247,5 +256,10 @@ func (n *node) Fsync(context.Context, fs.FileHandle, uint32) syscall.Errno {
 func (n *node) Statfs(_ context.Context, out *fuse.StatfsOut) syscall.Errno {
 	const blocks = 64 << 30 / pageSize // no more than memory has
 	out.Bsize, out.Frsize, out.Blocks, out.Bfree, out.Bavail, out.NameLen = pageSize, pageSize, blocks, blocks, blocks, 255
+	n.disk.mu.Lock()
+	defer n.disk.mu.Unlock()
+	if n.disk.full {
+		out.Bfree, out.Bavail = 0, 0
+	}
 	return 0
 }

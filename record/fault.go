@@ -46,6 +46,8 @@ type Fault struct {
 	Restarted []int `json:"restarted,omitempty"`
 	// Unrecovered are the nodes that never returned to service. The run is then a failure.
 	Unrecovered []NodeFailure `json:"unrecovered,omitempty"`
+	// Damage says what a corrupt step did to which file, for each of its nodes.
+	Damage []string `json:"damage,omitempty"`
 	// Membership is the result of an add, remove or replace step.
 	Membership *Membership `json:"membership,omitempty"`
 	// SnapshotsInstalled counts the snapshots that nodes received from a leader and

@@ -7,9 +7,26 @@ import (
 	"strings"
 
 	"golang.org/x/sys/unix"
+
+	"raftrig/fault"
+	"raftrig/internal/emulation/outage"
 )
 
-// removeDisks unmounts the tmpfs that NODE_DISK or a private fleet has made of each local node's
+// faultDisks returns the flags of fleet alone, and the default of DURABLE, that FAULTS requires.
+func (c *call) faultDisks() (flags []string, durable string, err error) {
+	script := c.script()
+	for _, kind := range []fault.Kind{fault.PowerOff, fault.Corrupt} {
+		if script.Has(kind) && (c.value("DATA_DIR") != "" || c.value("DURABLE") == "memory") {
+			return nil, "", usagef("FAULTS: %s requires a log on the temporary disks of local nodes: remove DATA_DIR and DURABLE=memory", kind)
+		}
+	}
+	if script.Has(fault.PowerOff) {
+		return []string{"-power-disks"}, "synced", nil
+	}
+	return nil, "written", nil
+}
+
+// removeDisks unmounts the disk that NODE_DISK or a private fleet has made of each local node's
 // folder, because a mount point cannot be removed.
 func (c *call) removeDisks() error {
 	dir := filepath.Join(c.Root, "run", c.Name)
@@ -21,7 +38,8 @@ func (c *call) removeDisks() error {
 			fs           unix.Statfs_t
 		)
 		mounted := unix.Stat(dir, &outer) == nil && unix.Lstat(folder, &inner) == nil && inner.Dev != outer.Dev
-		if !mounted || !strings.HasPrefix(entry.Name(), "node") || unix.Statfs(folder, &fs) != nil || fs.Type != unix.TMPFS_MAGIC {
+		if !mounted || !strings.HasPrefix(entry.Name(), "node") || unix.Statfs(folder, &fs) != nil ||
+			fs.Type != unix.TMPFS_MAGIC && !outage.Disks(c.Root).Served() {
 			continue
 		}
 		if err := unix.Unmount(folder, unix.MNT_DETACH|unix.UMOUNT_NOFOLLOW); err != nil {

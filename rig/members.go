@@ -16,14 +16,19 @@ func (c *call) changesMembers() error {
 	return nil
 }
 
-// withSpares returns the call with as many spares as its FAULTS use, unless SPARES is set.
-// The client reports a script that is malformed.
-func (c *call) withSpares() (*call, error) {
+// script returns the steps of FAULTS. The client reports a script that is malformed.
+func (c *call) script() fault.Script {
 	text := c.value("FAULTS")
 	if file, ok := strings.CutPrefix(text, "@"); ok && !filepath.IsAbs(file) && !strings.HasPrefix(file, "~/") {
 		text = "@" + filepath.Join(c.Root, file)
 	}
 	script, _ := fault.Read(text, fault.AnyNode)
+	return script
+}
+
+// withSpares returns the call with as many spares as its FAULTS use, unless SPARES is set.
+func (c *call) withSpares() (*call, error) {
+	script := c.script()
 	if !script.ChangesMembers() {
 		return c, nil
 	}

@@ -100,17 +100,21 @@ func (c *call) faults() error {
 	if c, err = c.withSpares(); err != nil {
 		return err
 	}
+	disks, durable, err := c.faultDisks()
+	if err != nil {
+		return err
+	}
 	options := c.options()
 	if c.value("SNAPSHOT_EVERY") == "" && !c.searches() { // a search comes here again for each round
 		options = append(options, fmt.Sprintf("SNAPSHOT_EVERY=%d", faultLogSeconds*rate))
 	}
 	// A node that loses its log also loses its vote, which Raft does not tolerate.
 	if c.value("DURABLE") == "" && c.Takes(c.ctx, "DURABLE") && !c.searches() {
-		options = append(options, "DURABLE=written")
+		options = append(options, "DURABLE="+durable)
 	}
 	streams, format := c.formatThroughMake("faults")
 	options = append(options, format...)
-	return c.fleet(streams, slices.Concat([]string{"alone", "--", c.Bin("raftrig"), "make", "-root", c.Root, "-folder", c.Folder, "-goals", "none", "inject"}, options)...)
+	return c.fleet(streams, slices.Concat([]string{"alone"}, disks, []string{"--", c.Bin("raftrig"), "make", "-root", c.Root, "-folder", c.Folder, "-goals", "none", "inject"}, options)...)
 }
 
 // power starts and ends nodes of its own, and disturbs none that run.

@@ -28,6 +28,7 @@ type script struct {
 	ctx   context.Context // ends when the user interrupts
 	begun bool
 	rate  int64
+	seed  uint64
 	state int64 // the most that the run's keys can hold, in bytes
 }
 
@@ -45,7 +46,7 @@ func (k *knobs) openScript(ctx context.Context, nodes int, byFleet func() (*faul
 	if err != nil {
 		return nil, loadgen.Usagef("-faults: %v", err)
 	}
-	s := &script{steps: steps, least: k.Measure, ctx: ctx, rate: k.Rate}
+	s := &script{steps: steps, least: k.Measure, ctx: ctx, rate: k.Rate, seed: k.Seed}
 	for _, step := range steps {
 		if step.Fault.Kind == fault.Spike {
 			s.least = max(s.least, step.At+step.For+faults.AfterSpike)
@@ -105,6 +106,11 @@ func (s *script) check(product string, sys loadgen.System, nodes []loadgen.NodeS
 		return loadgen.Usagef("-faults: %s supports at most %d voters, and the script requires %d: remove a node before adding one, or lower CLUSTER",
 			product, l.MaxVoters(), len(nodes)+s.steps.Growth())
 	}
+	for _, step := range s.steps {
+		if !faults.Supports(sys, step.Fault.Kind) {
+			return loadgen.Usagef("-faults: %q: %s has no such operation: remove the step", step.Text, product)
+		}
+	}
 	c := fault.Cluster{Spares: roster.Spares(), NonVoters: roster.NonVoters(), Leader: leader.Node}
 	for _, n := range nodes {
 		if c.Members = append(c.Members, n.Node); n.Err != nil {
@@ -143,6 +149,7 @@ func (s *script) String() string {
 func (s *script) prepare(p loadgen.Product, nodes []loadgen.NodeStatus, o faults.Options) {
 	sys, leader := o.System, loadgen.Leading(nodes)
 	o.Script, o.Maker, o.Least, o.Phase, o.StateBytes = s.steps, s.maker, s.least, electionTimeout, s.state
+	o.Seed = s.seed
 	o.Durable = leader != nil && (leader.Durable == record.Written || leader.Durable == record.Synced)
 	for _, n := range nodes {
 		if n.Err != nil {

@@ -24,6 +24,8 @@ type change struct {
 	*Run
 	record.Membership
 	began time.Duration
+	// down and lost are the Run's Down and corrupted nodes when the step began.
+	down, lost []int
 	// waitsFor is why the step is not complete yet.
 	waitsFor string
 	culprit  int                         // the node to blame if the step fails; 0 is the new member
@@ -35,13 +37,19 @@ type change struct {
 
 // beginChange starts a step that changes the members.
 func (r *Run) beginChange(m *made) {
+	if r.changing != nil { // see awaitsHeal
+		m.Err, m.since = "not made: another membership change is under way", r.now()
+		m.BegunAtS = [2]float64{m.since.Seconds(), m.since.Seconds()}
+		return
+	}
+	down, lost := r.Down, r.corrupted
 	ctx, cancel := context.WithTimeout(context.Background(), r.limit())
 	r.changing, r.abort = m, cancel
 	r.beside(func() func() {
 		defer cancel()
 		r.before()
 		r.news <- r.readExits(m)
-		c := &change{Run: r, began: r.now(), Membership: record.Membership{LimitS: r.limit().Seconds()}}
+		c := &change{Run: r, began: r.now(), down: down, lost: lost, Membership: record.Membership{LimitS: r.limit().Seconds()}}
 		err := c.plan(ctx, m.step)
 		if err == nil {
 			c.began = r.now()
@@ -78,6 +86,12 @@ func (r *Run) beginChange(m *made) {
 	})
 }
 
+// awaitsHeal reports whether a fault is in force that a later step ends. A change may be waiting
+// for that, so a second change must not hold up the script.
+func (r *Run) awaitsHeal() bool {
+	return r.Script[r.next:].Has(fault.Heal) && slices.ContainsFunc(r.made, func(m *made) bool { return m.undo != nil && m.ends == never })
+}
+
 // plan resolves the step's nodes, and refuses it if the cluster would have no quorum.
 func (c *change) plan(ctx context.Context, step fault.Step) error {
 	_, reconfigures := c.System.(loadgen.Reconfigurer)
@@ -87,7 +101,7 @@ func (c *change) plan(ctx context.Context, step fault.Step) error {
 	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
 	defer cancel()
 	var leads int
-	var down []int
+	down := slices.Clone(c.lost)
 	if c.await(ctx, func(nodes []loadgen.NodeStatus, leader loadgen.NodeStatus) string {
 		leads = leader.Node
 		for _, n := range nodes {
@@ -285,7 +299,7 @@ func (c *change) redundant(nodes []loadgen.NodeStatus, leader loadgen.NodeStatus
 	for _, n := range nodes {
 		switch why := unrest([]loadgen.NodeStatus{n}, &leader, c.slack()); {
 		case why == "":
-		case slices.Contains(c.Down, n.Node) || c.held(n.Node, leader.Node):
+		case slices.Contains(c.down, n.Node) || c.held(n.Node, leader.Node):
 			exempt = append(exempt, n.Node)
 		default:
 			c.culprit = n.Node

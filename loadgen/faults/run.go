@@ -67,7 +67,9 @@ type Options struct {
 	// Phase is the most that a fault waits, at random, after calm has come: an election
 	// timeout, so that faults meet all phases of the nodes' timers.
 	Phase time.Duration
-	// Before is called before each fault except a partition or a pause; it may be nil.
+	// Seed selects what power failures and corruptions destroy.
+	Seed uint64
+	// Before is called before each fault except a network fault or a pause; it may be nil.
 	Before func()
 	// Form makes one cluster again after a node was started anew; it may be nil.
 	Form func(context.Context) error
@@ -95,6 +97,17 @@ type Run struct {
 	exits     []record.Exit
 	exitsSeen atomic.Int64 // how many of the Maker's have been charged
 	highest   uint64       // what the leader had applied when it last responded
+
+	running context.Context // ends when the script stops
+	halt    context.CancelFunc
+
+	synced             bool  // the nodes sync their logs
+	corrupted, excused []int // see excuse
+
+	overlaps int // the number of steps that began during a fault
+	// The seconds before the first fault in which the load was sustained, and the others.
+	fullSeconds, shortSeconds int
+	unacked                   time.Duration // the end of the last second without an acknowledgement
 
 	made    []*made
 	next    int // step
@@ -127,6 +140,7 @@ type made struct {
 	undo    func(context.Context) error // while the fault is there
 	ends    time.Duration               // it is to be undone then
 	since   time.Duration               // a step with + counts from here; 0: it is not over
+	yields  time.Duration               // from then on, later steps do not wait for this request
 	leader  bool                        // it hits the leader
 	elects  bool                        // an election is expected
 	prompt  time.Duration               // how long nodes take to answer, with a margin
@@ -187,6 +201,7 @@ func (r *Run) before() {
 // ended.
 func (r *Run) Start(ctx context.Context, started time.Time, warmup time.Duration, over func()) {
 	r.started, r.opens, r.over = started, warmup, over
+	r.running, r.halt = context.WithCancel(context.Background())
 	go func() {
 		defer close(r.ended)
 		r.guard()
@@ -207,8 +222,7 @@ func (r *Run) Start(ctx context.Context, started time.Time, warmup time.Duration
 
 // injects reports whether the script needs the Maker.
 func (r *Run) injects() bool {
-	ours := []fault.Kind{fault.Transfer, fault.Heal, fault.Spike}
-	return slices.ContainsFunc(r.Script, func(s fault.Step) bool { return !slices.Contains(ours, s.Fault.Kind) })
+	return slices.ContainsFunc(r.Script, func(s fault.Step) bool { return s.Fault.Kind.NeedsMaker() })
 }
 
 // guard the nodes as long as the script lasts, where it has somebody make faults.
@@ -317,7 +331,7 @@ func (r *Run) act() (done bool) {
 		return r.busy == 0
 	}
 	if m := r.last(); quiet && !held && m != nil && r.unguard != nil {
-		for _, id := range r.Roster.Members() {
+		for _, id := range without(r.Roster.Members(), r.excused) {
 			if !r.reviving && r.asked-max(m.since, r.well[id-1]) >= r.patience() {
 				r.revive(m, id)
 			}
@@ -327,14 +341,14 @@ func (r *Run) act() (done bool) {
 		if at := r.beginning(); r.due(at) && r.next < len(r.Script) {
 			r.begin(r.Script[r.next])
 		}
-	} else if quiet && !r.reviving && r.due(r.opens+r.Least) && (r.calm() || held && r.served(r.since()) || r.due(r.since()+r.limit())) {
-		r.endedCalm = r.calm() && !held
+	} else if quiet && !r.reviving && r.due(r.opens+r.Least) && (r.calm() || r.lingered() || held && r.served(r.since()) || r.due(r.since()+r.calmLimit())) {
+		r.endedCalm = (r.calm() || r.lingered()) && !held
 		r.stop("")
 		return false
 	}
 	every, timeout, overlaps := askForCalm, calmTimeout, false
 	m := r.awaitingLeader()
-	if m != nil {
+	if m != nil && r.timesElection() {
 		switch {
 		case m.elects && m.UndoneAtS == nil:
 			every, timeout, overlaps = askForLeader, m.prompt, m.prompt > leaderTimeout
@@ -369,6 +383,7 @@ func (r *Run) stop(why string) {
 	if r.changing != nil {
 		r.abort()
 	}
+	r.halt()
 	r.over()
 }
 
@@ -396,10 +411,17 @@ func (r *Run) since() time.Duration {
 // beginning of the next step.
 func (r *Run) beginning() time.Duration {
 	step, since := r.Script[r.next], r.since()
-	if n := len(r.made); r.reviving || n > 0 && r.made[n-1].BegunAtS[1] == 0 && r.made[n-1] != r.changing {
-		return never // one at a time
+	if r.reviving || step.Begins == fault.Calm && r.requesting() {
+		return never
 	}
-	if c := r.changing; c != nil && (c.Membership == nil || step.Begins == fault.Calm || step.Fault.Kind.ChangesMembers()) {
+	if n := len(r.made); n > 0 {
+		if m := r.made[n-1]; m.yields > 0 && step.Begins != fault.Calm && r.due(m.yields) {
+			since = min(since, m.yields)
+		} else if m.BegunAtS[1] == 0 && m != r.changing {
+			return never // one at a time
+		}
+	}
+	if c := r.changing; c != nil && (c.Membership == nil || step.Begins == fault.Calm || step.Fault.Kind.ChangesMembers() && !r.awaitsHeal()) {
 		return never // only a fault with a time of its own can hit a change
 	}
 	switch {
@@ -416,8 +438,8 @@ func (r *Run) beginning() time.Duration {
 			r.begins = r.now() + rand.N(r.Phase+1)
 		}
 		return r.begins
-	case r.due(max(since, r.opens+before) + r.limit()):
-		r.stop(fmt.Sprintf("no steady state within %v: %s", r.limit(), r.why))
+	case r.due(max(since, r.opens+before) + r.calmLimit()):
+		r.stop(fmt.Sprintf("no steady state within %v: %s", r.calmLimit(), r.why))
 	}
 	r.begins = 0
 	return never
@@ -463,72 +485,14 @@ func (r *Run) begin(step fault.Step) {
 		}
 		return
 	}
+	if r.active() > 0 {
+		r.overlaps++
+	}
 	if step.Fault.Kind.ChangesMembers() {
 		r.beginChange(m)
 		return
 	}
-	if r.Durable {
-		m.floor = r.highest
-	}
-	r.beside(func() func() {
-		// These end no process, and Before can take seconds on a busy host.
-		if kind := step.Fault.Kind; kind != fault.Cut && kind != fault.Pause {
-			r.before()
-		}
-		r.news <- r.readExits(m)
-		ctx, cancel := context.WithTimeout(context.Background(), Making)
-		defer cancel()
-		asked := r.now()
-		leader := r.leader(calmTimeout)
-		f, err := step.Resolve(r.Roster.Members(), r.Roster.NonVoters(), leader.Node)
-		if err != nil && r.now()-asked >= calmTimeout { // the leader may only be slow to answer
-			leader = r.leader(longTimeout)
-			f, err = step.Resolve(r.Roster.Members(), r.Roster.NonVoters(), leader.Node)
-		}
-		from := r.now()
-		noTarget := err != nil && (leader.Node > 0 || mayLackLeader(step))
-		r.news <- func() {
-			m.Nodes, m.others, m.term = f.Nodes, f.Others, leader.Term
-			m.BegunAtS[0] = from.Seconds()
-			gone := []fault.Kind{fault.Transfer, fault.Kill, fault.Restart, fault.Pause, fault.Cut, fault.StallDisk, fault.FillDisk}
-			m.leader = f.Kind == fault.Transfer || leader.Node > 0 && slices.Contains(slices.Concat(f.Nodes, f.Others), leader.Node)
-			m.elects = m.leader && slices.Contains(gone, f.Kind) && !slices.Equal(f.Others, []int{0})
-			m.prompt = min(max(leaderTimeout, 2*(from-asked)), calmTimeout)
-			r.stir()
-		}
-		var undo func(context.Context) error
-		switch {
-		case err != nil:
-		case step.Fault.Kind != fault.Transfer:
-			f.For = timedByHost(step)
-			undo, err = r.Maker.Begin(ctx, f)
-		case f.Nodes[0] == leader.Node:
-			err = fmt.Errorf("node %d was already the leader", leader.Node)
-		default:
-			err = r.System.TransferLeader(ctx, f.Nodes[0])
-		}
-		to := r.now()
-		return func() {
-			m.BegunAtS[1] = to.Seconds()
-			m.undo, m.ends = undo, to+step.For
-			if step.Held {
-				m.ends = never
-			} else if step.UntilServed {
-				m.ends = to + r.limit()
-			}
-			if r.stopped {
-				m.ends = 0
-			}
-			if err != nil {
-				m.Err = "not made: " + err.Error()
-				m.Skipped = (noTarget || errors.Is(err, errors.ErrUnsupported)) && r.Script.IsDefault()
-			}
-			if undo == nil || step.Held {
-				m.since = to
-			}
-			r.stir()
-		}
-	})
+	r.inject(m)
 }
 
 // timedByHost returns the length of a step that the node's host ends by itself, or 0.
@@ -559,7 +523,9 @@ func (r *Run) leader(timeout time.Duration) loadgen.NodeStatus {
 func (r *Run) end(m *made) {
 	undo := m.undo
 	m.undo = nil
-	if kind := m.step.Fault.Kind; kind == fault.Kill || kind == fault.Restart {
+	// Forming waits for the nodes that other faults hold, and must not delay the steps that end those.
+	kills, alone := m.step.Fault.Kind.Kills(), r.active() == 0 && r.excused == nil
+	if kills {
 		for _, id := range m.Nodes {
 			r.installs.restarted(id)
 		}
@@ -570,12 +536,14 @@ func (r *Run) end(m *made) {
 		from := r.now()
 		err := undo(ctx)
 		charge := r.readExits(nil)
-		if kind := m.step.Fault.Kind; err == nil && r.Form != nil && (kind == fault.Kill || kind == fault.Restart) {
+		if err == nil && r.Form != nil && kills && alone {
 			_ = r.Form(ctx) // or it is not calm, and says why
 		}
 		to := r.now()
 		return func() {
-			charge()
+			if charge(); err == nil && kills && !alone {
+				r.form()
+			}
 			m.UndoneAtS = &[2]float64{from.Seconds(), to.Seconds()}
 			if d := timedByHost(m.step); d > 0 {
 				m.UndoneAtS[0] = min(m.UndoneAtS[0], m.BegunAtS[0]+d.Seconds())
@@ -689,7 +657,8 @@ func (m *made) elected(at time.Duration, leader *loadgen.NodeStatus) {
 func (r *Run) answered(at time.Duration, nodes []loadgen.NodeStatus) {
 	leader, m, slack := loadgen.Leading(nodes), r.last(), r.slack()
 	r.leaderless = leader == nil
-	r.why = unrest(nodes, leader, slack)
+	r.synced = r.synced || slices.ContainsFunc(nodes, func(n loadgen.NodeStatus) bool { return n.Durable == record.Synced })
+	r.why = unrest(slices.DeleteFunc(slices.Clone(nodes), func(n loadgen.NodeStatus) bool { return slices.Contains(r.excused, n.Node) }), leader, slack)
 	if r.changing != nil {
 		r.why = cmp.Or(r.why, "a membership change is under way")
 	}
@@ -755,7 +724,7 @@ func (r *Run) notice(m *made, nodes []loadgen.NodeStatus) {
 		case n.Err == nil && s.exited:
 			s.exited = false
 			r.form()
-		case (kind == fault.Kill || kind == fault.Restart || kind.ChangesMembers()) && !slices.Contains(m.back, n.Node):
+		case (kind.Kills() || kind.ChangesMembers()) && !slices.Contains(m.back, n.Node):
 			if n.Err == nil { // until then it is starting, or an earlier fault keeps it down
 				m.back = append(m.back, n.Node)
 			}
@@ -770,8 +739,12 @@ func (r *Run) form() {
 	if r.Form == nil {
 		return
 	}
+	parent := context.Background()
+	if r.excused != nil { // it may wait for those in vain
+		parent = r.running
+	}
 	r.beside(func() func() {
-		ctx, cancel := context.WithTimeout(context.Background(), Making)
+		ctx, cancel := context.WithTimeout(parent, Making)
 		defer cancel()
 		_ = r.Form(ctx) // or it is not calm, and says why
 		return func() {}
@@ -809,13 +782,21 @@ func unrest(nodes []loadgen.NodeStatus, leader *loadgen.NodeStatus, slack uint64
 // first fault.
 func (r *Run) Second(s record.Second) {
 	tell := func() {
-		bad := s.OK == 0 || s.Failed+s.Lost+s.Dropped > 0
+		if s.OK == 0 {
+			r.unacked = time.Duration(s.Second+1) * time.Second
+		}
+		if len(r.made) == 0 && s.OK < s.Offered*9/10 {
+			r.shortSeconds++
+		} else if len(r.made) == 0 {
+			r.fullSeconds++
+		}
+		bad := s.OK == 0 || s.Failed+s.Lost+s.Dropped > 0 && !r.saturated()
 		if !bad {
 			r.acked = time.Duration(s.Second) * time.Second
 		}
 		if r.last() == nil && !r.spiked {
 			r.usual = max(r.usual, s.P99US)
-		} else if r.usual > 0 && s.P99US > 2*r.usual {
+		} else if r.usual > 0 && s.P99US > 2*r.usual && !r.saturated() {
 			bad = true
 		}
 		if bad {

@@ -52,6 +52,9 @@ func faultTitle(f record.Fault) string {
 	} else if len(f.Nodes) > 0 {
 		what += fmt.Sprintf(" (node %s)", strings.Trim(strings.ReplaceAll(fmt.Sprint(f.Nodes), " ", ", "), "[]"))
 	}
+	for _, damage := range f.Damage {
+		what += "; " + damage
+	}
 	if died := f.Died(); died != "" {
 		what += "; " + died
 	}

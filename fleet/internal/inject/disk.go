@@ -212,10 +212,10 @@ func ballast(dir string, met *uint64) (take, release func() error, err error) {
 
 // trace has strace hold up what the node writes: its syncs, or all of it. The node
 // goes on when strace has ended, however that comes. undo sets met if strace held up any call.
-func (l *Host) trace(ctx context.Context, n inventory.Node, pid int, p wire.Part, met *uint64) (undo func(context.Context) error, err error) {
+func (l *Host) trace(ctx context.Context, n inventory.Node, pid int, p wire.Part, met *uint64) (id proc.Identity, undo func(context.Context) error, err error) {
 	files, err := l.written(n)
 	if err != nil {
-		return nil, err
+		return id, nil, err
 	}
 	calls, late := "fsync,fdatasync,sync_file_range,msync", p.Delay
 	argv := []string{"-f", "-qq", "-o", "/dev/stdout", "-e", "signal=none", "-p", strconv.Itoa(pid)}
@@ -237,13 +237,13 @@ func (l *Host) trace(ctx context.Context, n inventory.Node, pid int, p wire.Part
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Pdeathsig: syscall.SIGTERM}
 	id, ended, err := proc.Launch(cmd, "")
 	if err != nil {
-		return nil, fmt.Errorf("strace: %w", err)
+		return id, nil, fmt.Errorf("strace: %w", err)
 	}
 	undo = func(ctx context.Context) error {
 		_, err := proc.EndSession(ctx, id, unix.SIGTERM, UndoWait/2)
 		<-ended
 		*met = traced.Load()
-		return errors.Join(err, l.resume(n))
+		return err
 	}
 	attached := func() bool {
 		threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/status", pid))
@@ -267,10 +267,10 @@ func (l *Host) trace(ctx context.Context, n inventory.Node, pid int, p wire.Part
 		return gone || attached()
 	})
 	if gone {
-		return nil, fmt.Errorf("strace: %s", strings.Join(output.LastLines(said.Bytes(), 1), ""))
+		return id, nil, fmt.Errorf("strace: %s", strings.Join(output.LastLines(said.Bytes(), 1), ""))
 	}
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("strace cannot attach to the node: %w", err), undo(context.WithoutCancel(ctx)))
+		return id, nil, errors.Join(fmt.Errorf("strace cannot attach to the node: %w", err), undo(context.WithoutCancel(ctx)))
 	}
-	return undo, nil
+	return id, undo, nil
 }

@@ -11,8 +11,6 @@ import (
 	"io/fs"
 	"os"
 	"os/exec"
-	"path/filepath"
-	"strconv"
 	"strings"
 	"time"
 
@@ -90,7 +88,14 @@ func (l *Host) Lacks(ctx context.Context, n inventory.Node, kind fault.Kind) str
 	where := inventory.Title(n.ID) + ": "
 	var err error
 	lacks := ""
+	if l.simulates(kind) {
+		return ""
+	}
 	switch kind {
+	case fault.PowerOff, fault.Corrupt:
+		if err = l.disposable(n); err == nil && kind == fault.PowerOff && !l.Disks().Served() {
+			lacks = PrivateFleet
+		}
 	case fault.Cut, fault.Lose, fault.Delay:
 		if os.Geteuid() != 0 {
 			return where + "root, or sudo without a password"
@@ -122,97 +127,14 @@ func (l *Host) Lacks(ctx context.Context, n inventory.Node, kind fault.Kind) str
 	return lacks
 }
 
-// onNode does something to the node's process, or to its disk.
-func (l *Host) onNode(ctx context.Context, req wire.Request, met *uint64) (func(context.Context) error, error) {
-	n, p := req.Node, req.Part
-	var undo func(context.Context) error
-	node, err := l.Open(n)
-	if err != nil {
-		return nil, err
-	}
-	defer node.Close()
-	was := node.Identity
-	back, err := l.revive(req, was.PID)
-	if err != nil {
-		return nil, err
-	}
-	mark, busy, err := l.mark(n)
-	if busy {
-		return nil, errors.New("it has another fault: undo that first")
-	}
-	if err != nil {
-		return nil, err
-	}
-	left := leftover{Kind: p.Kind}
-	members, err := node.Session()
-	defer proc.CloseAll(members)
-	if err == nil && p.Kind == fault.Slow && os.Geteuid() == 0 {
-		left.Group, left.Home, err = newGroup(node.PID, p.Share)
-	}
-	if err == nil {
-		err = json.NewEncoder(mark).Encode(left)
-	}
-	if err == nil {
-		switch p.Kind {
-		case fault.Kill, fault.Restart:
-			grace := map[fault.Kind]time.Duration{fault.Restart: wire.DefaultGrace}[p.Kind]
-			_, err = proc.EndSession(ctx, node.Identity, unix.SIGTERM, grace)
-		case fault.Pause:
-			err = l.Signal(ctx, n, unix.SIGSTOP)
-			undo = l.resumeAfter(n, p.For)
-		case fault.Slow:
-			if left.Group == "" {
-				undo = l.dutyCycle(n, p.Share)
-				break
-			}
-			undo = func(context.Context) error { return leaveGroup(left.Group, left.Home) }
-			for _, m := range members {
-				err = errors.Join(err, os.WriteFile(filepath.Join(left.Group, "cgroup.procs"), []byte(strconv.Itoa(m.PID)), 0))
-			}
-		case fault.SlowDisk, fault.StallDisk:
-			if l.emulates(n, p.Kind) {
-				undo, err = l.slowSyncs(n, p.Delay, met)
-			} else {
-				undo, err = l.trace(ctx, n, node.PID, p, met)
-			}
-		case fault.FillDisk:
-			undo, err = l.fill(n, met)
-		default:
-			err = fmt.Errorf("no fault %q", p.Kind)
-		}
-	}
-	done := func(ctx context.Context) error {
-		defer mark.Close()
-		err := error(nil)
-		if undo != nil {
-			err = undo(ctx)
-		} else if left.Group != "" {
-			err = leaveGroup(left.Group, left.Home)
-		}
-		if !NeedsRoot(p.Kind) { // or another part does it, as the node's user
-			err = errors.Join(err, back(ctx, was))
-		}
-		return errors.Join(err, mark.Truncate(0))
-	}
-	if err != nil {
-		return nil, errors.Join(err, done(context.WithoutCancel(ctx)))
-	}
-	return done, nil
-}
-
 // guard gives what starts the node again as often as it ends by itself, but for what a
 // fault does to it: some do only half a minute after they were paused. When its ctx is
 // over, the node runs.
 func (l *Host) guard(req wire.Request) (func(context.Context) error, error) {
-	node, err := l.Open(req.Node)
-	if errors.As(err, new(*wire.ExitError)) { // there is nothing to guard
+	_, back, err := l.restarter(req)
+	if errors.Is(err, errDown) || errors.Is(err, errStopped) { // there is nothing to guard
 		return func(ctx context.Context) error { <-ctx.Done(); return nil }, nil
 	}
-	if err != nil {
-		return nil, err
-	}
-	defer node.Close()
-	back, err := l.revive(req, node.PID)
 	return func(ctx context.Context) error {
 		for {
 			over := ctx.Err() != nil
@@ -236,43 +158,52 @@ func (l *Host) guard(req wire.Request) (func(context.Context) error, error) {
 	}, err
 }
 
-// again starts a node that has ended, unless a fault keeps it down; in any case when over.
-func (l *Host) again(ctx context.Context, n inventory.Node, back func(context.Context, proc.Identity) error, over bool) error {
-	pf, err := proc.ReadPIDFile(l.File(n, ".pid"))
-	if errors.Is(err, fs.ErrNotExist) { // it was stopped
+// again starts a node that has exited, unless it has a fault. When over, only a fault that kills
+// keeps it down.
+func (l *Host) again(ctx context.Context, n inventory.Node, back restarter, over bool) error {
+	m, err := l.openMarks(n)
+	if errors.Is(err, fs.ErrNotExist) { // its folder was cleaned
 		return nil
-	}
-	mark, busy, markErr := l.mark(n)
-	if mark != nil {
-		defer mark.Close()
-	}
-	if busy && !over {
-		return nil
-	}
-	if err == nil && !busy {
-		err = markErr
-	}
-	if err != nil {
+	} else if err != nil {
 		return err
 	}
-	return back(context.WithoutCancel(ctx), pf.Identity)
+	defer m.Close()
+	return m.exclusively(func() error {
+		pf, err := proc.ReadPIDFile(l.File(n, ".pid"))
+		if stopped := errors.Is(err, fs.ErrNotExist); stopped || m.keptDown() || !over && m.others() != nil {
+			return nil
+		} else if err != nil {
+			return err
+		}
+		return back(context.WithoutCancel(ctx), pf.Identity, false)
+	})
 }
 
-// revive gives what starts the node that runs as pid again, as it was. It does nothing
-// where the process that it is told of lives, or the node was stopped or started since.
-func (l *Host) revive(req wire.Request, pid int) (func(context.Context, proc.Identity) error, error) {
+// restarter starts a node again as it was, and reports the exit unless a fault has killed it. It
+// does nothing where that process lives, or the node was stopped or started since.
+type restarter func(ctx context.Context, was proc.Identity, killed bool) error
+
+var (
+	errDown    = errors.New("it is down")
+	errStopped = errors.New("not started")
+)
+
+// restarter returns the node's process, also with errDown, and what restarts it.
+func (l *Host) restarter(req wire.Request) (proc.Identity, restarter, error) {
 	pf, err := proc.ReadPIDFile(l.File(req.Node, ".pid"))
-	if err != nil {
-		return nil, err
+	if errors.Is(err, fs.ErrNotExist) {
+		err = errStopped
 	}
-	environ, err := os.ReadFile(fmt.Sprintf("/proc/%d/environ", pid))
 	if err != nil {
-		return nil, err
+		return pf.Identity, nil, err
 	}
-	c := wire.Command{Argv: pf.Argv, Env: strings.Split(strings.Trim(string(environ), "\x00"), "\x00"), Settle: time.Millisecond}
-	return func(ctx context.Context, was proc.Identity) error {
-		// A start replaces the log, and a fault's mark outlasts the restart that undoes it.
-		log, killed := l.logTail(req.Node), l.killedByFault(req.Node)
+	env, err := environment(pf.Identity)
+	if err != nil {
+		return pf.Identity, nil, err
+	}
+	c := wire.Command{Argv: pf.Argv, Env: env, Settle: time.Millisecond}
+	return pf.Identity, func(ctx context.Context, was proc.Identity, killed bool) error {
+		log := l.logTail(req.Node) // a start replaces it
 		_, err := l.Start(ctx, wire.Request{Node: req.Node, Inv: req.Inv, Command: c, Again: was, DieWithParent: req.DieWithParent})
 		if errors.Is(err, supervisor.ErrOther) || errors.As(err, new(*wire.RunningError)) {
 			return nil
@@ -280,8 +211,33 @@ func (l *Host) revive(req wire.Request, pid int) (func(context.Context, proc.Ide
 		if !killed {
 			_ = json.NewEncoder(req.Stdout).Encode(log) // the node runs, even if nobody listens
 		}
+		if errors.As(err, new(*wire.ExitError)) { // the guard reports it, like an exit a moment later
+			return nil
+		}
 		return err
 	}, nil
+}
+
+// environment reads that of a process. It appears empty while the process starts or exits.
+func environment(id proc.Identity) ([]string, error) {
+	p, err := id.Open()
+	if errors.Is(err, proc.ErrGone) {
+		return nil, errDown
+	} else if err != nil {
+		return nil, err
+	}
+	defer p.Close()
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+	var text []byte
+	_ = proc.Until(ctx, func() bool {
+		text, err = os.ReadFile(fmt.Sprintf("/proc/%d/environ", id.PID))
+		return len(text) > 0 || p.Exited()
+	})
+	if p.Exited() || errors.Is(err, unix.ESRCH) {
+		return nil, errDown
+	}
+	return strings.Split(strings.Trim(string(text), "\x00"), "\x00"), err
 }
 
 // logTail returns the last lines of a node's log; none if it cannot be read.
@@ -295,11 +251,4 @@ func (l *Host) logTail(n inventory.Node) []string {
 	_, _ = f.Seek(-most, io.SeekEnd) // fails in a shorter file, which is read whole
 	text, _ := io.ReadAll(io.LimitReader(f, most))
 	return output.LastLines(text, ExitLogLines)
-}
-
-// killedByFault reports whether the node's mark is that of a kill or a restart.
-func (l *Host) killedByFault(n inventory.Node) bool {
-	var left leftover
-	text, _ := os.ReadFile(l.File(n, ".fault"))
-	return json.Unmarshal(text, &left) == nil && (left.Kind == fault.Kill || left.Kind == fault.Restart)
 }

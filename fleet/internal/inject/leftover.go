@@ -2,13 +2,12 @@ package inject
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
-	"sync"
+	"slices"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -25,28 +24,21 @@ type leftover struct {
 	// Group is the control group of a slow node, Home the one that it had.
 	Group string `json:"group,omitempty"`
 	Home  string `json:"home,omitempty"`
+	// PID is the node's process when the fault began.
+	PID int `json:"pid,omitempty"`
+	// Fills says that the fault takes the space of a real file system, and Traces that it runs
+	// strace, as Tracer.
+	Fills  bool          `json:"fills,omitempty"`
+	Traces bool          `json:"traces,omitempty"`
+	Tracer proc.Identity `json:"tracer,omitzero"`
 }
 
-// mark opens the file that says what is done to a node, and locks it: a node has one
-// fault at a time, beside those of its network. busy says that another holds it.
-func (l *Host) mark(n inventory.Node) (f *os.File, busy bool, err error) {
-	f, err = os.OpenFile(l.File(n, ".fault"), os.O_RDWR|os.O_CREATE|os.O_APPEND, 0o666)
-	if err != nil {
-		return nil, false, err
+// conflicts reports whether two faults of a node would use the same mechanism.
+func (l leftover) conflicts(o leftover) bool {
+	slows := func(a, b leftover) bool { // without a control group, by signals
+		return a.Kind == fault.Slow && (b.Kind == fault.Slow || a.Group == "" && b.Kind == fault.Pause)
 	}
-	if err := unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB); err != nil {
-		f.Close()
-		return nil, err == unix.EWOULDBLOCK, err
-	}
-	var dir unix.Stat_t // whose owner starts and stops the node
-	if os.Geteuid() == 0 && unix.Stat(l.Dir, &dir) == nil {
-		_ = f.Chown(int(dir.Uid), int(dir.Gid))
-	}
-	var left leftover
-	if json.NewDecoder(f).Decode(&left) == nil {
-		err = l.mend(n, left)
-	}
-	return f, false, errors.Join(err, f.Truncate(0))
+	return l.Fills && o.Fills || l.PID == o.PID && (l.Traces && o.Traces || slows(l, o) || slows(o, l))
 }
 
 // MendAll undoes what a fault has left that nobody holds any more.
@@ -62,12 +54,23 @@ func (l *Host) MendAll(n inventory.Node) error {
 	if _, err := os.Stat(l.File(n, ".fault")); errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	f, busy, err := l.mark(n)
-	if busy {
-		return nil
+	m, err := l.openMarks(n)
+	if err != nil {
+		return err
 	}
-	if err == nil {
-		f.Close()
+	defer m.Close()
+	return l.mendSlots(n, m)
+}
+
+func (l *Host) mendSlots(n inventory.Node, m *marks) (err error) {
+	for slot := range maxSlots {
+		if _, used := m.read(slot); !used || !m.tryLock(slot) {
+			continue
+		}
+		if left, used := m.read(slot); used { // its holder may just have ended it
+			err = errors.Join(err, l.mend(n, left), l.resume(n, m), m.write(slot, leftover{}))
+		}
+		m.unlock(slot)
 	}
 	return err
 }
@@ -77,33 +80,24 @@ func (l *Host) mend(n inventory.Node, left leftover) error {
 	if left.Group != "" {
 		err = leaveGroup(left.Group, left.Home)
 	}
-	if left.Kind == fault.FillDisk && l.Disk != "" {
+	if left.Kind == fault.FillDisk && l.Disk != "" && !l.simulates(left.Kind) {
 		err = l.resize(n, l.Disk)
 	}
-	return errors.Join(err, l.resume(n))
+	return err
 }
 
-// resume lets a node go on that SIGSTOP holds.
-func (l *Host) resume(n inventory.Node) error {
+// resume lets a node go on that SIGSTOP holds, unless another fault has paused it.
+func (l *Host) resume(n inventory.Node, m *marks) error {
 	pf, err := proc.ReadPIDFile(l.File(n, ".pid"))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	if err != nil {
+	if err != nil || slices.ContainsFunc(m.others(), func(o leftover) bool { return o.Kind == fault.Pause && o.PID == pf.PID }) {
 		return err
 	}
 	members, err := pf.Session()
 	defer proc.CloseAll(members)
 	return errors.Join(err, resumeAll(members))
-}
-
-// resumeAfter resumes a node after d, unless that is 0, and at the latest when undo is called.
-func (l *Host) resumeAfter(n inventory.Node, d time.Duration) (undo func(context.Context) error) {
-	resume := sync.OnceValue(func() error { return l.resume(n) })
-	if d > 0 {
-		time.AfterFunc(d, func() { _ = resume() }) // undo returns its error
-	}
-	return func(context.Context) error { return resume() }
 }
 
 // resumeAll sends SIGCONT and verifies that no process is still suspended.
@@ -116,7 +110,7 @@ func resumeAll(members []*proc.Process) error {
 	for _, p := range members {
 		if proc.Until(ctx, func() bool {
 			s, err := proc.ReadStat(p.PID)
-			return err != nil || p.Exited() || !s.Stopped()
+			return err != nil || p.Exited() || s.State != 'T' // a tracer may hold it in state t
 		}) != nil {
 			return fmt.Errorf("pid %d is still suspended after the fault: restart the node", p.PID)
 		}

@@ -28,6 +28,9 @@ import (
 	"raftrig/fleet/internal/wire"
 )
 
+// coarseDelay is so long that a late wake-up does not matter, so nothing spins before each packet.
+const coarseDelay = 50 * time.Millisecond
+
 // nobody has this address (RFC 5737).
 const nobody = "192.0.2.77"
 
@@ -197,7 +200,9 @@ func (l *Host) delayed(ctx context.Context, n inventory.Node, p wire.Part, met *
 		runtime.LockOSThread() // whose timers tuneRouter changes
 		d := &netem.Delayer{Ports: []int{tap, stop[0]}, OneWay: p.Delay, Jitter: min(p.Jitter, p.Delay)}
 		netem.TuneRouter()
-		d.Calibrate()
+		if p.Delay < coarseDelay {
+			d.Calibrate()
+		}
 		_ = d.Serve() // until the second port is closed
 		d.SendDue(time.Now().Add(2 * d.OneWay))
 	}()

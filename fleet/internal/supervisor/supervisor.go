@@ -96,7 +96,7 @@ func (l *Host) Start(ctx context.Context, req wire.Request) (wire.Status, error)
 		err = os.MkdirAll(l.File(n, ""), 0o755)
 	}
 	if err == nil && l.Disk != "" && !n.IsClient() && files.Device(l.File(n, "")) == files.Device(l.Dir) {
-		err = unix.Mount("tmpfs", l.File(n, ""), "tmpfs", 0, "size="+l.Disk)
+		err = l.mountDisk(n)
 	}
 	if err != nil {
 		return wire.Status{}, err

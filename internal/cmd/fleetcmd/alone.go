@@ -10,6 +10,7 @@ import (
 
 	"raftrig/fleet"
 	"raftrig/internal/system/parent"
+	"raftrig/power"
 )
 
 // spareHosts is the least number of hosts for spares in a fleet with conditions.
@@ -34,7 +35,16 @@ func alone(ctx context.Context, c *call) error {
 		if more := min(spareHosts+n.NonVoters-n.Spares, fleet.MaxNodes-n.Nodes); c.conditions != nil && more > 0 {
 			n.Nodes, n.Spares = n.Nodes+more, n.Spares+more
 		}
+		if n.Nodes == 1 { // a network has at least two hosts
+			n.Nodes, n.Spares = 2, 1
+		}
 		a := fleet.Alone{Root: c.root, Netns: *n, Argv: c.args, Inside: []string{n.Router[0], "inside"}}
+		if c.powerDisks {
+			if lacks := power.Lacks(); lacks != "" {
+				return usagef("cannot inject power-off here: %s", lacks)
+			}
+			a.Argv = append([]string{n.Router[0], "with-disks", c.root}, c.args...)
+		}
 		var exit int
 		if exit, why = a.Run(); why == nil && exit != 0 {
 			return exitStatus(exit)
@@ -45,6 +55,9 @@ func alone(ctx context.Context, c *call) error {
 		if n.Conditions != nil {
 			return fmt.Errorf("conditions cannot be emulated on this host: %w", why)
 		}
+	}
+	if c.powerDisks {
+		return usagef("cannot inject power-off here: it requires local nodes in private namespaces: %v", why)
 	}
 	limited, cancel := context.WithTimeout(ctx, opTimeout)
 	defer cancel()

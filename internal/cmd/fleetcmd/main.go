@@ -124,6 +124,7 @@ flags of single subcommands:
           -save         keep the result in the inventory, for records
   netns, alone
           -rtt 390us    delay added to round trips between zones
+  alone   -power-disks  give the nodes disks that can lose power (/dev/fuse)
   netns   -name NAME    prefix of the namespace names (default raftrig)
   hosts   -private      addresses that the nodes use among themselves
           -port PORT    append the port to each
@@ -213,6 +214,7 @@ type options struct {
 	settle, timeout, rtt, pause          time.Duration
 	json, follow, private, save, current bool
 	again, rttSet, leased, stranded      bool
+	powerDisks                           bool
 	count, port                          int
 	conditions                           *record.Conditions
 }
@@ -281,7 +283,7 @@ func init() {
 		"heal":       {do: heal, here: true, limit: opTimeout},
 		"hosts":      {do: hosts, flags: "product dir private port", cluster: true, here: true},
 		"faults":     {do: faults, flags: "product dir", needs: true, command: true, anew: true},
-		"alone":      {do: alone, flags: "rtt conditions", command: true, here: true},
+		"alone":      {do: alone, flags: "rtt conditions power-disks", command: true, here: true},
 		"disconnect": {do: func(ctx context.Context, c *call) error { return c.fleet.Disconnect(ctx) }, limit: opTimeout},
 	}
 }
@@ -301,6 +303,7 @@ func (o *options) values(verb string) *flag.FlagSet {
 	fs.BoolVar(&o.again, "again", false, "")
 	fs.BoolVar(&o.leased, "leased", false, "")
 	fs.BoolVar(&o.stranded, "stranded", false, "")
+	fs.BoolVar(&o.powerDisks, "power-disks", false, "")
 	fs.BoolVar(&o.json, "json", false, "")
 	fs.BoolVar(&o.current, "current", false, "")
 	fs.BoolVar(&o.follow, "f", false, "")
@@ -368,6 +371,10 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 		return json.NewEncoder(stdout).Encode(host.ReadRoom(args[1]))
 	case "delay":
 		return delay(args[1:], stdout)
+	case "with-disks":
+		return withDisks(args[1:])
+	case "serve-disks":
+		return serveDisks()
 	case "inside": // the first process of alone
 		fleet.AloneInside(strings.Join(args[1:], " "))
 	}

@@ -23,6 +23,7 @@ import (
 	"golang.org/x/text/language"
 	"golang.org/x/text/message"
 
+	"raftrig/internal/emulation/outage"
 	"raftrig/internal/load/safety"
 	"raftrig/internal/text/terminal"
 	"raftrig/loadgen/report"
@@ -52,8 +53,6 @@ var load = []string{"MODE=closed", "THREADS=50", "WARMUP=0", "MEASURE=4s", "DRAI
 const (
 	// cutSecond of a run is the last one that the power lasts.
 	cutSecond = 2
-	// defaultRounds has each choice of slow disks.
-	defaultRounds = 5
 	// snapshotEvery is about half a second of entries while a majority has slow disks.
 	snapshotEvery = "1000"
 	// electionLimit is how long the nodes that restart first may take to elect a leader. The
@@ -75,7 +74,7 @@ func run(args []string, stdout, stderr io.Writer) int {
 	f.SetOutput(io.Discard)
 	t.eng.Flags(f)
 	_ = f.Set("pause", "0s") // nothing is measured
-	f.IntVar(&t.rounds, "rounds", defaultRounds, "`number` of power failures with DURABLE=synced")
+	f.IntVar(&t.rounds, "rounds", outage.Rounds, "`number` of power failures with DURABLE=synced")
 	f.Uint64Var(&t.seed, "seed", 0, "random `seed` for which unsynced pages survive and for disk speed; 0 picks one")
 	format := f.String("format", "text", "text or json")
 	err := f.Parse(args)
@@ -228,17 +227,17 @@ func (t *trial) cuts(ctx context.Context, durable, dir string) error {
 		}
 		over = nil
 		measured := 0
-		var setting round
+		var setting outage.Round
 		return &engine.Point{
 			Progress: fmt.Sprintf("%s, %s, power failure %d of %d, %s  ", t.eng.Product, durable, n+1, t.rounds, t.eng.Ends(t.rounds-n)),
 			Ready: func(nodes []engine.Node) error {
 				if durable == "written" {
-					setting = controlRound(n, size, engine.Leader(nodes), t.random)
+					setting = outage.ControlRound(n, size, engine.Leader(nodes), t.random)
 				} else {
-					setting = newRound(n, size, engine.Leader(nodes), t.random)
+					setting = outage.NewRound(n, size, engine.Leader(nodes), t.random)
 				}
 				for i, d := range t.disks {
-					d.SetSyncTime(setting.syncTimes[i])
+					d.SetSyncTime(setting.SyncTimes[i])
 				}
 				return nil
 			},
@@ -287,18 +286,18 @@ var errStart = errors.New("the nodes did not start")
 
 // outage of all nodes. Those that go on for a moment without their disks must not
 // acknowledge anything.
-func (t *trial) outage(ctx context.Context, r round) error {
-	for _, id := range r.stall {
+func (t *trial) outage(ctx context.Context, r outage.Round) error {
+	for _, id := range r.Stall {
 		t.disks[id-1].SetSyncTime(time.Hour)
 	}
-	if r.stall != nil {
-		time.Sleep(lastSyncs)
+	if r.Stall != nil {
+		time.Sleep(outage.LastSyncs)
 	}
 	for _, d := range t.disks {
 		d.Cut()
 	}
-	for _, id := range r.stall {
-		t.disks[id-1].SetSyncTime(slowDisk) // the restored disk inherits it
+	for _, id := range r.Stall {
+		t.disks[id-1].SetSyncTime(outage.SlowDisk) // the restored disk inherits it
 	}
 	// Who has ended already, as it should, is an error of this.
 	_ = t.eng.Make(ctx, "signal", "SIG=KILL")
@@ -318,14 +317,14 @@ func (t *trial) outage(ctx context.Context, r round) error {
 	}
 	for i, d := range t.disks {
 		if err == nil {
-			t.disks[i], err = d.Restore(r.share, t.random)
+			t.disks[i], err = d.Restore(r.Share, t.random)
 		}
 	}
 	if err != nil {
 		return err
 	}
-	if r.first != nil {
-		t.elect(ctx, r.first)
+	if r.First != nil {
+		t.elect(ctx, r.First)
 	}
 	if err := t.eng.Make(ctx, "up", t.nodes...); err != nil {
 		return fmt.Errorf("%w: %w", errStart, err)

@@ -1,4 +1,4 @@
-package powercmd
+package outage
 
 import (
 	"fmt"
@@ -19,18 +19,18 @@ func TestRounds(t *testing.T) {
 		{1, 1, "[]/[] [1]/[] []/[] []/[] [1]/[] "},
 	} {
 		got := ""
-		for n := range defaultRounds {
-			r := newRound(n, c.size, c.leader, rand.New(rand.NewPCG(1, 0)))
+		for n := range Rounds {
+			r := NewRound(n, c.size, c.leader, rand.New(rand.NewPCG(1, 0)))
 			var slow []int
-			for i, syncTime := range r.syncTimes {
-				if syncTime == slowDisk {
+			for i, syncTime := range r.SyncTimes {
+				if syncTime == SlowDisk {
 					slow = append(slow, i+1)
 				}
 			}
-			if !slices.Equal(r.stall, slow) {
-				t.Errorf("round %d: nodes %v stall, and %v are slow", n, r.stall, slow)
+			if !slices.Equal(r.Stall, slow) {
+				t.Errorf("round %d: nodes %v stall, and %v are slow", n, r.Stall, slow)
 			}
-			got += fmt.Sprintf("%v/%v ", slow, r.first)
+			got += fmt.Sprintf("%v/%v ", slow, r.First)
 		}
 		if got != c.want {
 			t.Errorf("%d nodes, leader %d: %s, want %s", c.size, c.leader, got, c.want)
@@ -41,7 +41,7 @@ func TestRounds(t *testing.T) {
 func TestLaterControlRoundsStallTheFollowers(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 0))
 	for n, want := range [][]int{nil, {1, 3}, {1, 3}} {
-		if r := controlRound(n, 3, 2, random); !slices.Equal(r.stall, want) || !slices.Equal(r.first, want) || r.share != 0 {
+		if r := ControlRound(n, 3, 2, random); !slices.Equal(r.Stall, want) || !slices.Equal(r.First, want) || r.Share != 0 {
 			t.Errorf("round %d: got %+v, want no surviving pages, and %v to stall and restart first", n, r, want)
 		}
 	}

@@ -1,0 +1,146 @@
+package faults
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"raftrig/fault"
+	"raftrig/loadgen"
+	"raftrig/record"
+)
+
+// inject begins a step that is a fault or a request.
+func (r *Run) inject(m *made) {
+	step, kind := m.step, m.step.Fault.Kind
+	if r.Durable && (kind != fault.PowerOff || r.synced) {
+		m.floor = r.highest
+	}
+	silent, corrupted, n := r.silent(), r.corrupted, 0
+	for _, x := range r.made {
+		if x != m && x.step.Fault.Kind == kind && x.Err == "" {
+			n++
+		}
+	}
+	r.beside(func() func() {
+		// These end no process, and Before can take seconds on a busy host.
+		if !slices.Contains([]fault.Kind{fault.Cut, fault.Lose, fault.Delay, fault.Pause}, kind) && !kind.IsRequest() {
+			r.before()
+		}
+		r.news <- r.readExits(m)
+		ctx, cancel := context.WithTimeout(context.Background(), Making)
+		defer cancel()
+		asked := r.now()
+		f, leader, err := r.resolve(step, silent)
+		f.For = timedByHost(step)
+		from := r.now()
+		noTarget := err != nil && (leader.Node > 0 || mayLackLeader(step))
+		r.news <- func() {
+			r.synced = r.synced || leader.Durable == record.Synced
+			m.aim(f, leader, from)
+			m.prompt = min(max(leaderTimeout, 2*(from-asked)), calmTimeout)
+			r.stir()
+		}
+		var undo func(context.Context) error
+		var damage []string
+		switch {
+		case err != nil:
+		case kind.IsRequest():
+			err = r.send(f, leader.Node)
+		case kind == fault.PowerOff:
+			undo, err = r.powerOff(ctx, f, n, leader.Node)
+		case kind == fault.Corrupt:
+			undo, damage, err = r.corrupt(ctx, f, n, corrupted)
+		default:
+			undo, err = r.Maker.Begin(ctx, f)
+		}
+		to := r.now()
+		return func() {
+			if m.Damage = damage; err != nil && !r.interrupted(m) {
+				m.Err = "not made: " + err.Error()
+				m.Skipped = (noTarget || errors.Is(err, errors.ErrUnsupported) || mayFail(step)) && r.Script.IsDefault()
+			}
+			r.begun(m, undo, to)
+		}
+	})
+}
+
+// aim notes what a step hits, as it begins.
+func (m *made) aim(f fault.Fault, leader loadgen.NodeStatus, at time.Duration) {
+	m.Nodes, m.others, m.term = f.Nodes, f.Others, leader.Term
+	m.BegunAtS[0] = at.Seconds()
+	gone := f.Kind.Kills() || slices.Contains([]fault.Kind{fault.Transfer, fault.Pause, fault.Cut, fault.StallDisk, fault.FillDisk}, f.Kind)
+	m.leader = f.Kind == fault.Transfer || leader.Node > 0 && slices.Contains(slices.Concat(f.Nodes, f.Others), leader.Node)
+	m.elects = m.leader && gone && !slices.Equal(f.Others, []int{0})
+	if f.Kind == fault.Transfer {
+		m.yields = at + transferWait
+	} else if f.Kind.IsRequest() {
+		m.yields = at
+	}
+}
+
+// begun notes that a step is in force, or over if it has no undo.
+func (r *Run) begun(m *made, undo func(context.Context) error, at time.Duration) {
+	m.BegunAtS[1] = at.Seconds()
+	switch m.undo = undo; {
+	case r.stopped:
+		m.ends = 0
+	case m.step.Held:
+		m.ends = never
+	case m.step.UntilServed:
+		m.ends = at + r.limit()
+	default:
+		m.ends = at + m.step.For
+	}
+	if undo == nil || m.step.Held {
+		m.since = at
+	}
+	if m.step.Fault.Kind == fault.PowerOff && undo != nil && !r.synced {
+		r.excuse(r.Roster.Members()) // one that has forgotten its vote can also break the others
+	}
+	r.stir()
+}
+
+// resolve finds the leader and a step's nodes. It waits for a slow leader, but not for the
+// silent nodes.
+func (r *Run) resolve(step fault.Step, silent []int) (f fault.Fault, leader loadgen.NodeStatus, err error) {
+	timeouts := []time.Duration{calmTimeout, longTimeout}
+	if silent != nil {
+		timeouts = slices.Insert(timeouts, 0, 2*leaderTimeout)
+	}
+	for _, timeout := range timeouts {
+		ctx, cancel := context.WithTimeout(context.Background(), timeout)
+		asked := r.now()
+		nodes := r.status(ctx)
+		cancel()
+		if l := loadgen.Leading(nodes); l != nil {
+			leader = *l
+		}
+		f, err = step.Resolve(r.Roster.Members(), r.Roster.NonVoters(), leader.Node)
+		late := r.now()-asked >= timeout && slices.ContainsFunc(nodes, func(n loadgen.NodeStatus) bool {
+			return n.Err != nil && !slices.Contains(silent, n.Node)
+		})
+		if !late || err == nil && timeout >= calmTimeout {
+			break
+		}
+	}
+	return f, leader, err
+}
+
+// silent returns the nodes that a fault in force keeps from answering the client.
+func (r *Run) silent() (nodes []int) {
+	for _, m := range r.made {
+		kind := m.step.Fault.Kind
+		if m.undo != nil && (kind.Kills() || kind == fault.Pause || kind == fault.Cut && (m.others == nil || slices.Contains(m.others, 0))) {
+			nodes = append(nodes, m.Nodes...)
+		}
+	}
+	return nodes
+}
+
+// mayFail reports whether a step of the default script is a transfer from a leader whose
+// packets are delayed, which a product may give up.
+func mayFail(step fault.Step) bool {
+	return step.Begins == fault.After && step.Fault.Kind == fault.Transfer
+}

@@ -1,0 +1,48 @@
+package faults
+
+import (
+	"slices"
+	"time"
+
+	"raftrig/fault"
+)
+
+// lingering is how long a dense script waits for the earlier latency to return, once all nodes
+// are well and requests are acknowledged.
+const lingering = 5 * time.Second
+
+// active returns the number of faults in force.
+func (r *Run) active() (n int) {
+	for _, m := range r.made {
+		if m.undo != nil && m.isFault() {
+			n++
+		}
+	}
+	return n
+}
+
+// dense reports whether a script overlaps its faults without ever waiting for steady state.
+// Their costs cannot be told apart, so the run spends less time and CPU on measuring them.
+func (r *Run) dense() bool {
+	return r.overlaps > 1 && !slices.ContainsFunc(r.Script, func(s fault.Step) bool { return s.Begins == fault.Calm })
+}
+
+// lingered reports whether a dense script has waited long enough at its end.
+func (r *Run) lingered() bool {
+	return r.dense() && r.why == "" && r.asked-max(r.restless, r.unacked) >= lingering
+}
+
+// saturated reports whether the cluster did not sustain the load even before the first fault.
+func (r *Run) saturated() bool { return r.shortSeconds > r.fullSeconds }
+
+// timesElection reports whether an election is worth frequent polls now.
+func (r *Run) timesElection() bool {
+	voters := r.Roster.Voters()
+	up := voters
+	for _, m := range r.made {
+		if kind := m.step.Fault.Kind; m.undo != nil && (kind.Kills() || kind == fault.Pause) {
+			up = without(up, m.Nodes)
+		}
+	}
+	return 2*len(up) > len(voters) && !r.dense()
+}
