@@ -20,6 +20,7 @@ import (
 	"raftrig/internal/study"
 	"raftrig/internal/study/search"
 	"raftrig/internal/text/typed"
+	"raftrig/internal/workload"
 	"raftrig/record"
 	"raftrig/rig"
 	"raftrig/sweep/engine"
@@ -146,6 +147,7 @@ func (c *command) probe(s *search.Search, subject *study.Subject, kinds []fault.
 	if spares, err := strconv.Atoi(valueOf(settings, "SPARES")); err == nil || valueOf(settings, "TRANSPORT") == fleet.TransportSSH {
 		space.Hosts = space.Nodes + spares
 	}
+	space.Watches = valueOf(settings, "WORKLOAD") == workload.Kubernetes
 	shortest, _, _ := strings.Cut(node.Settings[record.ElectionTimeout], " ") // of a range
 	if space.Election, err = time.ParseDuration(shortest); err != nil || space.Election <= 0 {
 		space.Election, _ = time.ParseDuration(cmp.Or(valueOf(settings, "ELECTION_TIMEOUT"), "2s"))

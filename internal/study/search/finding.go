@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
+	"strings"
 
 	"raftrig/fault"
 	"raftrig/internal/text/terminal"
@@ -40,6 +42,15 @@ func (f *Finding) title() string {
 		return title(f.Property) + " after file corruption"
 	}
 	return title(f.Property)
+}
+
+// guaranteeRE matches the parts of a property that has several.
+var guaranteeRE = regexp.MustCompile(`guarantee "[^"]*"`)
+
+// recursIn reports whether a run has the same violation. The run may be nil.
+func (f *Finding) recursIn(run *record.Run) bool {
+	return len(failed(run, []string{f.Property})) > 0 && corrupted(run) == f.Corruption &&
+		strings.Contains(verdicts(run)[f.Property].Text, guaranteeRE.FindString(f.Text))
 }
 
 // saveFindings prints and saves a run's new violations, and returns the one that ends the search.
@@ -88,7 +99,7 @@ func (s *Search) investigate(ctx context.Context, f *Finding) (err error) {
 	// A run without a record, or without a check, says nothing about the script.
 	rerun := func(r Round) (fails, counts bool) {
 		run, _ := s.try(ctx, r)
-		fails = len(failed(run, []string{f.Property})) > 0 && corrupted(run) == f.Corruption
+		fails = f.recursIn(run)
 		return fails, fails || run != nil && unchecked(run) == ""
 	}
 	reduce(f.original, func() bool { return within(0.7) }, func(script fault.Script) bool {

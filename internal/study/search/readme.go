@@ -55,6 +55,7 @@ Each run has these files:
 | NAME.json | The record. Under "faults" it has the nodes and the times of each step, under "cluster" the servers' settings, and under "proof" the checks. |
 | NAME.history.gz | The clients' operations, if they were recorded. "raftrig record history NAME.json" checks them again. |
 | NAME.html | A diagram of the conflicting operations, if the history is not linearizable. |
+| NAME.evidence.txt | The events behind a violation of a watch or a lease. |
 | NAME.svg | Throughput, latency and faults over time. |
 | NAME.logs/ | The nodes' logs. |
 `

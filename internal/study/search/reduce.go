@@ -2,7 +2,6 @@ package search
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"raftrig/fault"
@@ -37,20 +36,13 @@ func reduce(r Round, proceed func() bool, fails func(fault.Script) bool) fault.S
 // without removes script[from:to]. With closeGap the later steps move up, unless that would
 // change how they overlap with earlier ones.
 func without(script fault.Script, from, to int, closeGap bool) fault.Script {
-	if to-from == len(script) {
-		return nil
-	}
 	var shift time.Duration
 	if closeGap && to < len(script) && !slices.ContainsFunc(script[:from], func(s fault.Step) bool { return s.Held || s.At+s.For > script[from].At }) {
 		shift = script[to].At - script[from].At
 	}
-	var steps []timed
-	for i, s := range script {
-		if _, text, _ := strings.Cut(s.Text, " "); i < from {
-			steps = append(steps, timed{s.At, text})
-		} else if i >= to {
-			steps = append(steps, timed{s.At - shift, text})
-		}
+	rest := slices.Clone(script[:from])
+	for _, s := range script[to:] {
+		rest = append(rest, moved(s, s.At-shift))
 	}
-	return parse(steps)
+	return rest
 }

@@ -147,7 +147,7 @@ func (r *Result) evidence(failOn []string) error {
 }
 
 func (r *Result) subject() string {
-	return r.Product + " " + cmp.Or(strings.Join(strings.Fields(r.Version), " "), "(unknown version)")
+	return r.Product + " (" + cmp.Or(strings.Join(strings.Fields(r.Version), " "), "unknown version") + ")"
 }
 
 // String is the summary for people.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"raftrig/fault"
+	"raftrig/internal/workload"
 	"raftrig/record"
 )
 
@@ -35,7 +36,7 @@ func (r Round) accepts(script fault.Script) bool {
 	}
 	c.Members, c.Spares = c.Members[:r.nodes], c.Members[r.nodes:]
 	for _, c.Leader = range c.Members {
-		if script.Check(c) != nil || script.CheckEffect(c, 1) != nil {
+		if script.Check(c) != nil {
 			return false
 		}
 	}
@@ -50,6 +51,7 @@ const (
 	crashing style = "crashing" // a rapid series of short crashes
 	swarm    style = "swarm"    // any faults at any time
 	minority style = "minority" // long faults that leave a majority connected
+	outage   style = "outage"   // one long fault
 )
 
 // generator produces rounds. It never sees a result, so the seed and the Space determine them.
@@ -67,7 +69,7 @@ func newGenerator(space Space, seed uint64) *generator {
 func (g *generator) next() (Round, bool) {
 	for range 1000 {
 		d := draft{generator: g, Round: Round{Number: g.rounds + 1, hosts: g.Hosts}}
-		d.style = deal(g.dice, "style", overlap, overlap, overlap, crashing, crashing, crashing, swarm, swarm, minority, minority)
+		d.style = deal(g.dice, "style", overlap, overlap, overlap, crashing, crashing, crashing, swarm, swarm, minority, minority, outage)
 		d.chooseKinds()
 		if d.chooseCluster(); len(d.kinds) == 0 {
 			continue
@@ -91,7 +93,7 @@ type draft struct {
 	election time.Duration
 	peak     int  // the rate of the round's spike, or 0
 	restarts bool // the round may end with a restart of all nodes
-	steps    []timed
+	compacts bool // compactions accompany its faults
 }
 
 func (d *draft) set(option string, value any) {
@@ -141,6 +143,8 @@ func (d *draft) chooseKinds() {
 			d.enable(d.Kinds...)
 		}
 		d.enable(none, fault.Add, fault.Remove, fault.Replace)
+	case outage:
+		d.enable(fault.Pause, fault.StallDisk, fault.Cut)
 	case minority:
 		d.enable(fault.Cut, fault.Cut, fault.Pause)
 		d.enable(fault.Kill, fault.Kill, fault.Pause)
@@ -198,8 +202,12 @@ func (d *draft) chooseLoad() {
 	}
 	vary(d, "RATE", 0, 100, 200, 200, 500)
 	vary(d, "SNAPSHOT_EVERY", 0, snapshots...)
+	watched := d.Watches
 	if d.peak == 0 && d.varies("WORKLOAD") && deal(d.dice, "workload"+string(d.style), false, true) {
-		d.set("WORKLOAD", "kubernetes")
+		d.set("WORKLOAD", workload.Kubernetes)
+		watched = true
+	}
+	if watched { // it has its own reads, and preloads its keys
 		keys = []int{20, 200}
 	} else if d.peak > 0 {
 		vary(d, "READS", 0, 0, 0.1)
@@ -207,6 +215,7 @@ func (d *draft) chooseLoad() {
 		vary(d, "READS", 0, 0.1, 0.5, 0.5, 0.8)
 		vary(d, "READ_FROM", "", "leader", "leader", "all")
 	}
+	d.compacts = watched && d.style != minority && slices.Contains(d.Kinds, fault.Compact) && deal(d.dice, "compact", true, true, false)
 	vary(d, "KEYS", 0, keys...)
 	size := vary(d, "SIZE", d.ValueBytes, sizes...)
 	if d.peak = min(d.peak, peakBytes/max(1, size)); d.peak <= 500 {

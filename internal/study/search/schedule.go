@@ -12,40 +12,42 @@ import (
 )
 
 const (
-	// firstStep leaves the liveness check a second of load without faults. After any longer, the
+	// firstStep leaves the liveness check some load without faults. After a whole second, the
 	// run would have a usual latency, and would wait for that at its end.
-	firstStep   = time.Second
+	firstStep   = 800 * time.Millisecond
 	spikeLength = 10 * time.Second
 )
 
-// timed is a step of a script.
-type timed struct {
-	at   time.Duration
-	text string
-}
-
-func parse(steps []timed) fault.Script {
-	var lines []string
-	for _, s := range steps {
-		lines = append(lines, fmt.Sprintf("%gs %s", float64(s.at.Milliseconds())/1e3, s.text))
-	}
-	script, err := fault.Parse(strings.Join(lines, "; "), fault.AnyNode)
+func newStep(at time.Duration, action string) fault.Step {
+	script, err := fault.Parse("0s "+action, fault.AnyNode)
 	if err != nil {
 		panic(err)
 	}
-	return script
+	return moved(script[0], at)
+}
+
+// moved returns a step with another start time.
+func moved(s fault.Step, at time.Duration) fault.Step {
+	_, action, _ := strings.Cut(s.Text, " ")
+	s.At, s.Text = at, fmt.Sprintf("%gs %s", float64(at.Milliseconds())/1e3, action)
+	return s
 }
 
 // schedule writes the round's script. Steps begin until its end, and may last beyond that.
 func (d *draft) schedule() {
 	end := max(12*time.Second, 5*d.election)
 	if d.peak > 0 {
-		d.steps = []timed{{firstStep, fmt.Sprintf("rate %d for %v", d.peak, spikeLength)}}
+		d.Script = fault.Script{newStep(firstStep, fmt.Sprintf("rate %d for %v", d.peak, spikeLength))}
 		end += 4 * time.Second // a run goes on after a spike anyway
 	}
-	episode := map[style]func(time.Duration) time.Duration{overlap: d.overlap, crashing: d.crash, swarm: d.swarm, minority: d.minority}[d.style]
+	episode := map[style]func(time.Duration) time.Duration{overlap: d.overlap, crashing: d.crash, swarm: d.swarm, minority: d.minority, outage: d.outage}[d.style]
 	for at := firstStep; at < end; {
 		at = max(episode(at), at+100*time.Millisecond)
+	}
+	if d.compacts {
+		for at := firstStep + time.Second; at < end; at += d.around(time.Second, 0.5, 3) {
+			d.add(at, fault.Compact, "", 0)
+		}
 	}
 	// A node's files may be wrong while its memory is right.
 	if d.restarts && deal(d.dice, "restart", true, false, false) {
@@ -101,12 +103,20 @@ func (d *draft) swarm(at time.Duration) time.Duration {
 	return at + d.timeouts(0.3, 4)
 }
 
+// outage outlasts the timers above Raft, such as those of requests, sessions and leases.
+func (d *draft) outage(at time.Duration) time.Duration {
+	at += d.around(time.Second, 0.5, 3)
+	length := d.around(max(d.election, 2*time.Second), 3, 6)
+	d.add(at, d.oneOf(), pick(d.dice, "leader", d.target()), length)
+	return at + length + 4*time.Second
+}
+
 // minority lets a follower leave and return alone. It then holds a minority down to the end, so
 // that the run waits for the others to serve, mostly after they have lost their leader.
 func (d *draft) minority(at time.Duration) time.Duration {
 	isolate := func(kind fault.Kind, who string, length time.Duration) {
 		if kind == fault.Cut && d.nodes > 1 {
-			d.insert(timed{at, "cut " + who + " from nodes" + lasting(length)})
+			d.insert(newStep(at, "cut "+who+" from nodes"+lasting(length)))
 		} else {
 			d.add(at, kind, who, length)
 		}
@@ -178,7 +188,7 @@ func (d *draft) add(at time.Duration, kind fault.Kind, who string, length time.D
 	if !kind.IsRequest() && !kind.ChangesMembers() {
 		text += lasting(length)
 	}
-	d.insert(timed{at, text})
+	d.insert(newStep(at, text))
 }
 
 // links selects a direction and the other side of a network fault. Mostly the client still
@@ -200,12 +210,11 @@ func (d *draft) links(who string) string {
 const maxChanges = 2
 
 // insert adds a step, unless the script would then be refused.
-func (d *draft) insert(step timed) {
-	steps := append(slices.Clone(d.steps), step)
-	slices.SortStableFunc(steps, func(a, b timed) int { return cmp.Compare(a.at, b.at) })
-	script := parse(steps)
+func (d *draft) insert(step fault.Step) {
+	script := append(slices.Clone(d.Script), step)
+	slices.SortStableFunc(script, func(a, b fault.Step) int { return cmp.Compare(a.At, b.At) })
 	changed := slices.DeleteFunc(slices.Clone(script), func(s fault.Step) bool { return !s.Fault.Kind.ChangesMembers() })
 	if len(changed) <= maxChanges && d.accepts(script) {
-		d.steps, d.Script = steps, script
+		d.Script = script
 	}
 }

@@ -60,6 +60,8 @@ type Space struct {
 	Hosts int
 	// ValueBytes is the size of the largest value if SIZE does not vary.
 	ValueBytes int
+	// Watches means that the user has selected the Kubernetes workload.
+	Watches bool
 	// Flags are the user's FLAGS.
 	Flags string
 }

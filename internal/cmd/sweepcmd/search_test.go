@@ -1,0 +1,50 @@
+package sweepcmd
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	"raftrig/internal/study"
+	"raftrig/record"
+)
+
+func TestSearchRefusesBadInput(t *testing.T) {
+	l := newLab(t)
+	for args, want := range map[string]string{
+		"-only kil --":     `ONLY: unknown name "kil"`,
+		"-fail-on live --": `FAIL_ON: unknown name "live"`,
+		"-limit 0s --":     "TIME_LIMIT: expected a limit above 0",
+		"-repeats 2 --":    "REPEATS: ",
+		"-- HISTORY=0":     "HISTORY=0: ",
+		"-- SLO=p99<1s":    "SLO: ",
+	} {
+		l.sweep("inject -product slow "+args+" FAULTS=random").expect(exitUsage, want)
+	}
+	if l.starts > 0 {
+		t.Error("a cluster was started")
+	}
+	l.sweep("inject -product slow -only power-off -- FAULTS=random").expect(exitUsage, "requires DURABLE=synced")
+	// The lab's commands succeed without doing anything.
+	l.sweep("inject -product slow -- FAULTS=random").expect(exitInvalid, "UNDECIDED", "5 rounds in a row")
+}
+
+// The command that a search saves must fail, also for a property that otherwise leaves the status alone.
+func TestFailOnEndsScript(t *testing.T) {
+	l := newLab(t)
+	l.write("run/slow/node1.log.1", "before\n")
+	l.write("run/slow/node1.log", "after\n")
+	l.edit = func(_ study.Job, run *record.Run) {
+		if len(l.made) > 0 {
+			run.Proof.Serves = record.Property{Result: record.Failed, Text: "no write"}
+		}
+	}
+	l.sweep("inject -product slow -fail-on liveness").expect(exitFailure, `liveness violation \(serves\): no write`)
+	if len(l.made) != 2 || l.starts != 3 { // one selects the default script
+		t.Fatalf("runs %v on %d clusters", l.made, l.starts)
+	}
+	if log, err := os.ReadFile(strings.TrimSuffix(l.records[1], ".json") + ".logs/node1.log"); string(log) != "before\nafter\n" {
+		t.Errorf("log %q, %v", log, err)
+	}
+	l.sweep("inject -product slow -name other -fail-on recovers").expect(0)
+}
