@@ -33,8 +33,8 @@ const (
 
 var errTombstones = errors.New("each deletion stores a tombstone, and more would bring the database too close to its quota: run etcdctl compact, and then cleanup again")
 
-// cleanup deletes the keys of runs: the prefix and a number. It never compacts or
-// defragments, which would affect the cluster's other clients.
+// cleanup deletes the keys of runs: the prefix and a number, and a workload's objects and leases.
+// It never compacts or defragments, which would affect the cluster's other clients.
 func (s *system) cleanup(ctx context.Context) (string, error) {
 	bounded, cancel := context.WithTimeout(ctx, cleanupStep)
 	defer cancel()
@@ -51,7 +51,13 @@ func (s *system) cleanup(ctx context.Context) (string, error) {
 			return d.deleteBelow(ctx, loadgen.KeyPrefix+strconv.Itoa(digit))
 		})
 	}
+	if err == nil {
+		err = s.withLibrary(ctx, d.deleteObjects)
+	}
 	did := fmt.Sprintf("deleted %d keys under %s", d.deleted, loadgen.KeyPrefix)
+	if d.revoked > 0 {
+		did += fmt.Sprintf(" and revoked %d of raftrig's leases", d.revoked)
+	}
 	switch {
 	case d.refused:
 		return "", fmt.Errorf("%s, but not all: %w", did, errTombstones)
@@ -80,6 +86,7 @@ func (b *budget) tombstones(members []member) uint64 {
 type deleter struct {
 	conn             *grpc.ClientConn
 	allowed, deleted uint64
+	revoked          int
 	refused          bool // keys are left, because allowed was reached
 }
 
@@ -153,10 +160,19 @@ func ours(key string) bool {
 	return err == nil && key == loadgen.Operation{Key: n}.Name()
 }
 
-// countKeys returns an upper bound of the keys that cleanup would delete.
+// countKeys returns an upper bound of the keys that cleanup would delete, in units of tombstoneCost.
 func (s *system) countKeys(ctx context.Context, node int) (uint64, error) {
+	plain, err := s.countRange(ctx, node, loadgen.KeyPrefix+"0", loadgen.KeyPrefix+":")
+	if err != nil {
+		return 0, err
+	}
+	objects, err := s.countRange(ctx, node, kubePrefix, kubeEnd)
+	return plain + objectTombstones*objects, err
+}
+
+func (s *system) countRange(ctx context.Context, node int, from, to string) (uint64, error) {
 	const countOnly = 9 << 3
-	answer, err := s.ask(ctx, node, rangeMethod, append(keyRange(loadgen.KeyPrefix+"0", loadgen.KeyPrefix+":"), countOnly, 1))
+	answer, err := s.ask(ctx, node, rangeMethod, append(keyRange(from, to), countOnly, 1))
 	if err != nil {
 		return 0, err
 	}

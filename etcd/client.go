@@ -8,7 +8,6 @@ import (
 	"golang.org/x/net/http2"
 	"golang.org/x/net/http2/hpack"
 	"google.golang.org/grpc/codes"
-	"google.golang.org/protobuf/encoding/protowire"
 
 	"raftrig/loadgen"
 	"raftrig/loadgen/follow"
@@ -24,12 +23,13 @@ type protocol struct {
 	slots    []slot
 	conns    []*conn // the first to each node, over which it is asked who leads
 	value    []byte
-	term     uint64   // the highest that any node has told
-	budget   *budget  // may be nil
-	revision uint64   // the highest that an answer has told
-	writes   uint64   // outstanding
-	doubtful uint64   // writes with an unknown outcome since the last acknowledged one
-	texts    []string // by node: the last error that Event was told of
+	term     uint64     // the highest that any node has told
+	budget   *budget    // may be nil
+	revision uint64     // the highest that an answer has told
+	writes   uint64     // outstanding
+	doubtful uint64     // writes with an unknown outcome since the last acknowledged one
+	texts    []string   // by node: the last error that Event was told of
+	kube     *apiServer // nil for plain puts and reads
 }
 
 // slot is a request under way.
@@ -55,6 +55,8 @@ type conn struct {
 	token    *token    // of that question
 
 	empty [h2.PrefixLen]byte // the status request
+
+	watches watchStream
 }
 
 // hasLeader has a server refuse what it could not have decided.
@@ -132,28 +134,39 @@ func (p *protocol) Send(l *follow.Link, id uint32, op loadgen.Operation) bool {
 	if op.Kind != loadgen.Read && !p.affords() {
 		return false
 	}
-	method := putMethod
-	c.msg = appendKey(begin(c.msg), op.Key)
-	switch s.reads = op.Kind == loadgen.Read; {
-	case !s.reads:
-		c.msg = protowire.AppendBytes(append(c.msg, 2<<3|2), p.w.Value(p.value, op.Number))
-	case p.w.Consistency == loadgen.Local:
-		c.msg = append(c.msg, 7<<3, 1) // serializable
-		fallthrough
-	default:
-		method = rangeMethod
+	method, stream := "", &s.stream
+	if p.kube != nil {
+		c.msg, method, stream = p.kube.request(begin(c.msg), id)
+	} else {
+		c.msg, method = p.request(begin(c.msg), op)
 	}
 	h2.Seal(c.msg)
-	s.stream.Call, s.done = id, loadgen.Completion{}
+	stream.Call, s.reads, s.done = id, op.Kind == loadgen.Read, loadgen.Completion{}
 	c.Metadata = s.token.headers
-	if c.Conn.Open(&s.stream, method) != nil {
+	if c.Conn.Open(stream, method) != nil {
 		return false
 	}
-	c.rest, c.sending = c.Conn.Send(&s.stream, c.msg, true), &s.stream
+	c.rest, c.sending = c.Conn.Send(stream, c.msg, true), stream
 	if !s.reads {
 		p.writes++
 	}
 	return true
+}
+
+// request appends a plain put or read to b.
+func (p *protocol) request(b []byte, op loadgen.Operation) (msg []byte, method string) {
+	if p.w.Workload == "" {
+		b = appendKey(b, op.Key)
+	} else { // its preload
+		b = appendField(b, 1, appendPod(nil, op.Key))
+	}
+	switch {
+	case op.Kind != loadgen.Read:
+		return appendField(b, 2, p.w.Value(p.value, op.Number)), putMethod
+	case p.w.Consistency == loadgen.Local:
+		b = append(b, 7<<3, 1) // serializable
+	}
+	return b, rangeMethod
 }
 
 // affords reports whether another write stays within the budget, and ends the run when
@@ -179,6 +192,9 @@ func (p *protocol) Lost(id uint32) {
 
 // ended counts request id as no longer outstanding, and reports whether it is a write.
 func (p *protocol) ended(id uint32) (write bool) {
+	if p.kube != nil {
+		p.kube.ended(id)
+	}
 	if write = !p.slots[id].reads; write {
 		p.writes--
 	}
@@ -221,7 +237,10 @@ func (c *conn) Message(s *h2.Stream, b []byte) error {
 		_, err := c.protocol.access.accept(b)
 		return err
 	}
-	h, value, err := decodeAnswer(b)
+	if s == &c.watches.Stream {
+		return c.protocol.kube.watched(c, b)
+	}
+	h, err := c.protocol.answer(s.Call, b)
 	if err != nil {
 		return err
 	}
@@ -230,12 +249,21 @@ func (c *conn) Message(s *h2.Stream, b []byte) error {
 		p.term = h.term
 		p.askAll()
 	}
-	if done := &c.protocol.slots[s.Call].done; c.protocol.slots[s.Call].reads {
+	return nil
+}
+
+// answer takes the response to request id.
+func (p *protocol) answer(id uint32, b []byte) (header, error) {
+	if p.kube != nil {
+		return p.kube.answer(id, b)
+	}
+	h, value, err := decodeAnswer(b)
+	if done := &p.slots[id].done; p.slots[id].reads {
 		done.Value = value
 	} else if h.revision > 0 {
 		done.Order = h.revision - 1 // an empty store has revision 1
 	}
-	return nil
+	return h, err
 }
 
 // askAll asks every node who leads, for a request has told of a new term.
@@ -256,11 +284,19 @@ func (c *conn) End(s *h2.Stream, how h2.Status) error {
 	if s == &c.question {
 		return c.told(how)
 	}
+	if s == &c.watches.Stream {
+		p.kube.watchEnded(c, how)
+		return nil
+	}
 	id := s.Call
 	if !l.Holds(id) {
 		return l.Stray(fmt.Errorf("an answer to request %d, which is not outstanding", id))
 	}
 	write := p.ended(id)
+	if p.kube != nil && p.kube.continues(id, how) {
+		l.Continue(id)
+		return nil
+	}
 	done := &p.slots[id].done
 	if how.Code == codes.OK && how.Reset == http2.ErrCodeNo {
 		if write {

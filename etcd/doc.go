@@ -2,7 +2,8 @@
 //
 // It speaks gRPC on sockets that the lane polls (packages h2 and follow): each request
 // is a call of its own, a KV.Put or a KV.Range, and many share a connection. Nothing
-// is allocated on the path of a request.
+// is allocated on the path of a request. That also holds for the transactions, lists and
+// watches of the Kubernetes workload; what precedes and follows it uses etcd's own client.
 //
 // # Who leads
 //

@@ -18,7 +18,7 @@ func (s *system) library(ctx context.Context, node int) (*clientv3.Client, error
 	config := clientv3.Config{
 		Context: ctx, Endpoints: []string{s.addrs[node-1].String()}, TLS: s.config(node),
 		Username: s.user, Password: s.password,
-		Logger: zap.NewNop(), DialOptions: []grpc.DialOption{grpc.WithNoProxy()},
+		Logger: zap.NewNop(), DialOptions: []grpc.DialOption{grpc.WithNoProxy(), grpc.WithAuthority(s.hosts[node-1])},
 	}
 	if s.user != "" {
 		config.DialTimeout = loginTimeout

@@ -21,6 +21,8 @@ const (
 	defaultQuota = 2 << 30
 	// tombstoneCost is what the deletion of a key adds to the database, in bytes.
 	tombstoneCost = 64
+	// leaseBytes is what an object's lease and its number add to an entry.
+	leaseBytes = 30
 )
 
 const (
@@ -112,6 +114,9 @@ func (s *system) Reserve(ctx context.Context, c loadgen.Config) (estimate string
 	} else if old := s.budget; old != nil { // the reported size lacks the preload's last writes
 		b.stop.Store(old.stop.Load())
 		b.hard.Store(old.hard.Load())
+	}
+	if c.Workload != "" { // its keys are longer, and any write may create one
+		b.cost, b.fresh = writeCost(c.Size+len(eventPrefix)+leaseBytes)+(objectTombstones-1)*tombstoneCost, math.MaxUint32
 	}
 	for _, m := range members {
 		if m.full {

@@ -23,6 +23,7 @@ import (
 
 	"raftrig/internal/load/monitor"
 	"raftrig/internal/load/tlsfiles"
+	"raftrig/internal/workload"
 	"raftrig/loadgen"
 	"raftrig/loadgen/follow"
 	"raftrig/loadgen/nodehttp"
@@ -50,6 +51,7 @@ func Product() loadgen.Product {
 	return loadgen.Product{
 		Name:       "etcd",
 		MixedSizes: true,
+		Workloads:  []string{workload.Kubernetes},
 		Reads:      []loadgen.Consistency{loadgen.Linearizable, loadgen.Local},
 		Flags: func(f *flag.FlagSet) {
 			f.IntVar(&port, "port", port, "client `port` of every node")
@@ -100,6 +102,7 @@ type system struct {
 	elsewhere     bool             // MONITOR_AT names the metrics pages
 	observed      []observation    // by node
 	pings         pings
+	kube          kubernetes
 	// tap, if set before Dial, returns the observer of a lane of the Kubernetes workload.
 	tap func(lane int) laneTap
 }
@@ -111,7 +114,15 @@ func (s *system) Dial(w loadgen.Wiring) (loadgen.Client, error) {
 			return nil, fmt.Errorf("node %d: %w: a load requires its address: add it to ENDPOINTS", i+1, err)
 		}
 	}
-	return follow.New(w, s.addrs, newProtocol(w, &s.access, s.budget), follow.Options{Request: requestMax + w.Size, FollowerReads: true})
+	p := newProtocol(w, &s.access, s.budget)
+	if w.Observer != nil {
+		return s.dialKubernetes(p)
+	}
+	return s.follow(p)
+}
+
+func (s *system) follow(p *protocol) (*follow.Client, error) {
+	return follow.New(p.w, s.addrs, p, follow.Options{Request: requestMax + p.w.Size, FollowerReads: true})
 }
 
 // Close implements loadgen.System.
@@ -120,7 +131,7 @@ func (s *system) Close() error {
 	for _, x := range s.scrapers {
 		x.close()
 	}
-	return nil
+	return s.revokeLeases()
 }
 
 // codec hands messages on as they are.
