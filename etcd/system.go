@@ -342,6 +342,12 @@ func parseFlags(cmdline []string) map[string]string {
 // describe a node that raftrig's Makefile has started, by the flags that it was given.
 func describe(n *loadgen.NodeStatus, m *member, given map[string]string) {
 	flags := maps.Clone(defaults)
+	if strings.HasPrefix(m.version, "3.4.") || strings.HasPrefix(m.version, "3.5.") {
+		flags["snapshot-count"] = "100000"
+	}
+	if strings.HasPrefix(m.version, "3.4.") {
+		flags["pre-vote"] = "false"
+	}
 	maps.Copy(flags, given)
 	token, own := strings.CutPrefix(flags["initial-cluster-token"], ownToken)
 	if !own {

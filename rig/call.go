@@ -218,6 +218,9 @@ func (c *call) knobs(except ...string) ([]string, error) {
 	}
 	var knobs []string
 	for _, name := range names {
+		if o := option.Lookup(name); o != nil && o.Of(c.Name) && !o.ForValue(c.value(name)).Of(c.Name) {
+			continue // the value is for another product
+		}
 		if value := c.value(name); value != "" && !slices.Contains(except, name) {
 			knobs = append(knobs, name+"="+value)
 		}

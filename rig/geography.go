@@ -10,13 +10,18 @@ import (
 	"strings"
 
 	"raftrig/fleet"
+	"raftrig/internal/option"
+	"raftrig/internal/workload"
 )
 
-// SupportsGeography is the part of Supports that is about NON_VOTERS and READ_FROM.
+// SupportsGeography is the part of Supports that is about NON_VOTERS, READ_FROM and WORKLOAD.
 func (p *Product) SupportsGeography(ctx context.Context) error {
 	c, err := p.call(ctx, Streams{})
 	if err != nil || c.fields == nil { // the client refuses them then
 		return err
+	}
+	if v := c.value("WORKLOAD"); strings.EqualFold(v, workload.Kubernetes) && !option.Lookup("WORKLOAD").ForValue(v).Of(p.Name) && !slices.Contains(p.uses, "WORKLOAD") {
+		return UsageError{UnsupportedError{p.Name, "it has no Kubernetes workload: omit WORKLOAD"}}
 	}
 	if c.wantsNonVoters() && c.word("no-learners")+c.word("fixed-members") != "" {
 		return UsageError{UnsupportedError{p.Name, "it has no non-voting members: omit NON_VOTERS"}}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"raftrig/internal/option"
+	"raftrig/internal/workload"
 	"raftrig/loadgen/cli"
 	"raftrig/record"
 )
@@ -122,6 +123,9 @@ func loadKnobs(value func(name string) string, except []string) (knobs []string)
 		if v := value(o.Name); v != "" && option.IsKnob(o.Name) && !slices.Contains(except, o.Name) {
 			knobs = append(knobs, o.Name+"="+v)
 		}
+	}
+	if strings.EqualFold(value("WORKLOAD"), workload.Kubernetes) { // it decides which others are valid
+		knobs = append(knobs, "WORKLOAD="+workload.Kubernetes)
 	}
 	return knobs
 }
