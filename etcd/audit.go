@@ -23,8 +23,9 @@ import (
 
 const (
 	// checkPrefix begins the keys of the watch and lease probe.
-	checkPrefix = kubePrefix + "check/"
-	drainEvery  = 50 * time.Millisecond
+	checkPrefix   = kubePrefix + "check/"
+	revokeTimeout = 3 * time.Second
+	drainEvery    = 50 * time.Millisecond
 )
 
 // audit checks the watch and lease guarantees during a run of the Kubernetes workload.
@@ -104,6 +105,11 @@ func (a *audit) Finish() (watches, leases safety.Audited) {
 	a.finished.Do(func() {
 		if p := a.running(); p != nil {
 			p.Stop()
+			ctx, cancel := context.WithTimeout(context.Background(), revokeTimeout)
+			defer cancel()
+			if node, _, err := a.s.currentNode(ctx); err == nil {
+				p.RevokeLeases(ctx, node)
+			}
 		}
 		for _, conn := range a.conns {
 			conn.Close()

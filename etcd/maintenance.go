@@ -26,7 +26,7 @@ func (s *system) Compact(ctx context.Context) error {
 	// Only the probe has deletes and transactions, at which a compaction has its edge cases.
 	var probed int64
 	if p := s.audit.running(); p != nil {
-		probed = p.RecentWrite()
+		probed = p.CompactionPoint()
 	}
 	node, revision, err := s.compactor(ctx)
 	if err != nil {

@@ -2,12 +2,15 @@ package apiprobe
 
 import (
 	"context"
+	"maps"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
+	"google.golang.org/grpc"
 )
 
 // leaseTTLs are in seconds: one that most faults outlast, and one that outlasts an election.
@@ -27,7 +30,11 @@ func (p *Probe) leaseOf(key string) (id int64, ok bool) {
 
 // holdLease renews a lease until it is gone or a renewal was late. The watches see its key disappear.
 func (n *node) holdLease(ctx context.Context, ttl int64) {
+	if _, _, err := n.list(ctx, n.leasePrefix()); err != nil { // each failed grant may leave a lease
+		return
+	}
 	id := n.LeaseID()
+	defer n.giveUp(id)
 	if n.grant(ctx, id, ttl) != nil {
 		return
 	}
@@ -37,6 +44,26 @@ func (n *node) holdLease(ctx context.Context, ttl int64) {
 			return
 		}
 	}
+}
+
+// giveUp notes a lease that is no longer renewed, and forgets those that must have expired.
+func (p *Probe) giveUp(id int64) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	maps.DeleteFunc(p.leases, func(_ int64, at time.Time) bool { return time.Since(at) > 30*time.Second })
+	p.leases[id] = time.Now()
+}
+
+// RevokeLeases revokes a stopped probe's leases through a node, so that their expiry does not
+// change the replicas while they are compared.
+func (p *Probe) RevokeLeases(ctx context.Context, node int) {
+	var all sync.WaitGroup
+	for id := range p.leases {
+		all.Go(func() {
+			_, _ = pb.NewLeaseClient(p.Conns[node-1]).LeaseRevoke(ctx, &pb.LeaseRevokeRequest{ID: id}, grpc.WaitForReady(true)) // or it expires
+		})
+	}
+	all.Wait()
 }
 
 // grant creates a lease with one key.

@@ -42,7 +42,8 @@ type Probe struct {
 
 	mu          sync.Mutex
 	rng         *rand.Rand
-	writes      []int64 // recent revisions
+	writes      []int64             // recent revisions
+	leases      map[int64]time.Time // when each was given up
 	compacted   int64
 	compactedAt time.Time
 }
@@ -58,7 +59,7 @@ type node struct {
 // Start starts a probe.
 func Start(c Config) *Probe {
 	ctx, stop := context.WithCancel(context.Background())
-	p := &Probe{Config: c, stop: stop, rng: rand.New(rand.NewPCG(c.Seed, 0))}
+	p := &Probe{Config: c, stop: stop, leases: map[int64]time.Time{}, rng: rand.New(rand.NewPCG(c.Seed, 0))}
 	repeat := func(task func(context.Context)) {
 		p.done.Go(func() {
 			for task(ctx); sleep(ctx, retryPause); {
@@ -84,14 +85,25 @@ func (p *Probe) Stop() {
 	p.done.Wait()
 }
 
-// RecentWrite returns the revision of a random recent write, or 0 if there is none.
-func (p *Probe) RecentWrite() int64 {
+// recentWrite returns the revision of a random recent write, or 0 if there is none.
+func (p *Probe) recentWrite() int64 {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if len(p.writes) == 0 {
 		return 0
 	}
 	return p.writes[p.rng.IntN(len(p.writes))]
+}
+
+// CompactionPoint returns the revision of a random recent write, or 0 if that is compacted already.
+func (p *Probe) CompactionPoint() int64 {
+	revision := p.recentWrite()
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if revision <= p.compacted {
+		return 0
+	}
+	return revision
 }
 
 // Compacted tells the probe of a compaction, so that it opens watches around that revision.

@@ -44,7 +44,7 @@ func (n *node) listAndWatch(ctx context.Context) {
 
 // startRevision picks a current, old or compacted revision, which a lagging node may not have reached.
 func (n *node) startRevision() int64 {
-	current, old := n.Checker.Highest().Revision+1, n.RecentWrite()
+	current, old := n.Checker.Highest().Revision+1, n.recentWrite()
 	n.mu.Lock()
 	compacted, fresh := n.compacted, time.Since(n.compactedAt) < freshFor
 	n.mu.Unlock()
@@ -79,7 +79,7 @@ func (n *node) watchBriefly(ctx context.Context) {
 
 // watchAhead waits for a revision that no node has reached.
 func (n *node) watchAhead(ctx context.Context) {
-	old := n.RecentWrite()
+	old := n.recentWrite()
 	if old == 0 {
 		return
 	}
