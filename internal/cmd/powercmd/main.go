@@ -26,7 +26,6 @@ import (
 	"raftrig/internal/emulation/outage"
 	"raftrig/internal/load/safety"
 	"raftrig/internal/text/terminal"
-	"raftrig/loadgen/report"
 	"raftrig/power"
 	"raftrig/record"
 	"raftrig/sweep/engine"
@@ -40,6 +39,7 @@ Each node has an in-memory disk that loses whatever was not synced. With DURABLE
 every acknowledged write must survive. With DURABLE=written, some must be lost, which
 shows that the test can detect a loss. The rounds vary which disks are slow, and the
 nodes take a snapshot every 1000 entries, or every SNAPSHOT_EVERY.
+Unless -rounds or CLUSTER is given, a cluster of one node loses power as well.
 KNOB is a variable of make client, such as SIZE=1k.
 
 exit status: 0 success or SKIP, 1 failure, 2 usage error
@@ -90,6 +90,8 @@ func run(args []string, stdout, stderr io.Writer) int {
 	if err == nil {
 		t.runDir, err = filepath.Abs(filepath.Join(f.Lookup("root").Value.String(), "run"))
 	}
+	t.addsOneNode = os.Getenv("CLUSTER")+os.Getenv("NON_VOTERS") == ""
+	f.Visit(func(given *flag.Flag) { t.addsOneNode = t.addsOneNode && given.Name != "rounds" })
 	var asJSON io.Writer
 	if *format == "json" {
 		asJSON, t.stdout = stdout, stderr
@@ -139,6 +141,10 @@ type trial struct {
 	// snapshots says that a node has restarted with a snapshot.
 	snapshots bool
 	outcomes  []outcome
+	version   string // of the server
+
+	addsOneNode bool
+	oneNode     *outcome
 }
 
 func (t *trial) run(ctx context.Context) error {
@@ -159,7 +165,13 @@ func (t *trial) run(ctx context.Context) error {
 	}
 	for _, durable := range []string{"synced", "written"} {
 		if err == nil {
-			err = t.cuts(ctx, durable, filepath.Join(t.runDir, durable))
+			err = t.cuts(ctx, durable, false)
+		}
+	}
+	if err == nil && t.addsOneNode { // no other node's sync hides an early acknowledgement
+		t.rounds = 1
+		if err = t.cuts(ctx, "synced", true); err != nil {
+			err = fmt.Errorf("CLUSTER=1, %w", err)
 		}
 	}
 	return err
@@ -173,11 +185,15 @@ func hideEnv(path string) error {
 	return unix.Mount("/dev/null", path, "", unix.MS_BIND, "")
 }
 
-// cuts the power of a cluster with disks below dir, and says how many writes are lost.
-func (t *trial) cuts(ctx context.Context, durable, dir string) error {
+// cuts the power of a new cluster, and says how many writes are lost.
+func (t *trial) cuts(ctx context.Context, durable string, oneNode bool) error {
 	size, err := strconv.Atoi(os.Getenv("CLUSTER"))
 	if err != nil {
 		size = 3
+	}
+	dir := filepath.Join(t.runDir, durable)
+	if oneNode {
+		size, dir = 1, dir+"-1"
 	}
 	t.disks = nil
 	for id := range size {
@@ -195,6 +211,9 @@ func (t *trial) cuts(ctx context.Context, durable, dir string) error {
 	if durable == "synced" && os.Getenv("SNAPSHOT_EVERY") == "" {
 		t.nodes = append(t.nodes, "SNAPSHOT_EVERY="+snapshotEvery)
 	}
+	if oneNode {
+		t.nodes = append(t.nodes, "CLUSTER=1")
+	}
 	t.eng.Started, t.eng.Runs = t.nodes, t.rounds
 	if err := t.eng.Make(ctx, "up", t.nodes...); err != nil {
 		return fmt.Errorf("DURABLE=%s: %w", durable, err)
@@ -205,6 +224,7 @@ func (t *trial) cuts(ctx context.Context, durable, dir string) error {
 	_, err = t.eng.Run(ctx, func(done []engine.Result) (*engine.Point, error) {
 		n := len(done)
 		if n > 0 {
+			t.noteVersion(done[0].Run)
 			if over == nil {
 				return nil, errors.New("the run ended before the power failure: raise MEASURE")
 			}
@@ -231,7 +251,9 @@ func (t *trial) cuts(ctx context.Context, durable, dir string) error {
 		return &engine.Point{
 			Progress: fmt.Sprintf("%s, %s, power failure %d of %d, %s  ", t.eng.Product, durable, n+1, t.rounds, t.eng.Ends(t.rounds-n)),
 			Ready: func(nodes []engine.Node) error {
-				if durable == "written" {
+				if oneNode {
+					setting = outage.Round{SyncTimes: []time.Duration{outage.SlowDisk}, Stall: []int{1}}
+				} else if durable == "written" {
 					setting = outage.ControlRound(n, size, engine.Leader(nodes), t.random)
 				} else {
 					setting = outage.NewRound(n, size, engine.Leader(nodes), t.random)
@@ -247,7 +269,7 @@ func (t *trial) cuts(ctx context.Context, durable, dir string) error {
 				}
 				if measured++; measured == cutSecond {
 					over = make(chan error, 1)
-					go func() { over <- t.outage(ctx, setting) }()
+					go func() { over <- t.outage(ctx, setting, durable) }()
 				} else if measured < cutSecond && durable == "written" {
 					for _, d := range t.disks {
 						d.WriteBack()
@@ -257,12 +279,7 @@ func (t *trial) cuts(ctx context.Context, durable, dir string) error {
 		}, nil
 	})
 	if cuts > 0 {
-		t.outcomes = append(t.outcomes, outcome{durable, cuts, acked, lost})
-		say := fmt.Sprintf("all %s acknowledged writes survived", number(acked))
-		if lost > 0 {
-			say = fmt.Sprintf("%s of %s acknowledged writes are lost", number(lost), number(acked))
-		}
-		fmt.Fprintf(t.stdout, "%-11s %-8s %16s  %s\n", t.eng.Product, durable, report.Plural(cuts, "power failure"), say)
+		t.report(outcome{durable, cuts, acked, lost}, oneNode)
 	}
 	if errors.Is(err, engine.ErrInterrupted) {
 		return err
@@ -272,7 +289,7 @@ func (t *trial) cuts(ctx context.Context, durable, dir string) error {
 		err = errors.Join(err, os.CopyFS(logs, os.DirFS(filepath.Join(t.runDir, t.eng.Product))))
 		return fmt.Errorf("DURABLE=%s, power failure %d (-seed %d): %w; the nodes' logs: %s", durable, cuts+1, t.seed, err, logs)
 	}
-	if durable == "synced" && !t.snapshots {
+	if durable == "synced" && !t.snapshots && !oneNode {
 		fmt.Fprintf(t.stderr, "power: %s: %s\n", t.eng.Product, safety.NoSnapshot)
 	}
 	if durable == "written" && lost == 0 {
@@ -286,7 +303,7 @@ var errStart = errors.New("the nodes did not start")
 
 // outage of all nodes. Those that go on for a moment without their disks must not
 // acknowledge anything.
-func (t *trial) outage(ctx context.Context, r outage.Round) error {
+func (t *trial) outage(ctx context.Context, r outage.Round, durable string) error {
 	for _, id := range r.Stall {
 		t.disks[id-1].SetSyncTime(time.Hour)
 	}
@@ -325,6 +342,11 @@ func (t *trial) outage(ctx context.Context, r outage.Round) error {
 	}
 	if r.First != nil {
 		t.elect(ctx, r.First)
+	}
+	if durable == "synced" {
+		if err := t.awaitRecovery(ctx); err != nil {
+			return err
+		}
 	}
 	if err := t.eng.Make(ctx, "up", t.nodes...); err != nil {
 		return fmt.Errorf("%w: %w", errStart, err)

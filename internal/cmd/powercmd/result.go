@@ -1,21 +1,25 @@
 package powercmd
 
 import (
+	"fmt"
 	"io"
 
 	"raftrig/internal/text/cell"
+	"raftrig/loadgen/report"
 	"raftrig/record"
 )
 
 // result is what -format json prints.
 type result struct {
 	Product string `json:"product"`
+	Version string `json:"version,omitempty"`
 	Passed  bool   `json:"passed"`
 	Skipped string `json:"skipped,omitempty"`
 	Error   string `json:"error,omitempty"`
 	// Seed is text, because it has more digits than many JSON parsers keep.
-	Seed   uint64    `json:"seed,omitempty,string"`
-	Trials []outcome `json:"trials,omitempty"`
+	Seed    uint64    `json:"seed,omitempty,string"`
+	Trials  []outcome `json:"trials,omitempty"`
+	OneNode *outcome  `json:"one_node,omitempty"`
 }
 
 // outcome of the power failures with one durability.
@@ -26,12 +30,36 @@ type outcome struct {
 	Lost          int64  `json:"lost"`
 }
 
+// noteVersion names the server once.
+func (t *trial) noteVersion(run *record.Run) {
+	if version := run.Cluster.Versions[run.Product]; version != "" && t.version == "" {
+		t.version = version
+		fmt.Fprintf(record.Printable(t.stderr), "%-11s server: %s\n", t.eng.Product, version)
+	}
+}
+
+// report prints an outcome, and keeps it for the result. The standard output has exactly one line
+// per durability, which scripts rely on.
+func (t *trial) report(o outcome, oneNode bool) {
+	out, say := t.stdout, fmt.Sprintf("all %s acknowledged writes survived", number(o.Acknowledged))
+	if o.Lost > 0 {
+		say = fmt.Sprintf("%s of %s acknowledged writes are lost", number(o.Lost), number(o.Acknowledged))
+	}
+	if oneNode {
+		t.oneNode, out, say = &o, t.stderr, say+" on one node"
+	} else {
+		t.outcomes = append(t.outcomes, o)
+	}
+	fmt.Fprintf(out, "%-11s %-8s %16s  %s\n", t.eng.Product, o.Durable, report.Plural(o.PowerFailures, "power failure"), say)
+}
+
 // writeResult prints the result to w, unless that is nil.
 func (t *trial) writeResult(w io.Writer, skipped string, err error) error {
 	if w == nil {
 		return nil
 	}
 	r := result{Product: t.eng.Product, Passed: err == nil && skipped == "", Skipped: skipped, Seed: t.seed, Trials: t.outcomes}
+	r.Version, r.OneNode = t.version, t.oneNode
 	if err != nil {
 		r.Error = err.Error()
 	}

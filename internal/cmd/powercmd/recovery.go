@@ -1,0 +1,38 @@
+package powercmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"raftrig/sweep/engine"
+)
+
+// recoveryLimit is how long restarted nodes may take to respond and elect a leader.
+const recoveryLimit = time.Minute
+
+// awaitRecovery starts the nodes, and waits until they serve from their own data. Forming the
+// cluster again would recreate what they have lost, such as a stream.
+func (t *trial) awaitRecovery(ctx context.Context) error {
+	if err := t.eng.Make(ctx, "start", t.nodes...); err != nil {
+		return fmt.Errorf("%w: %w", errStart, err)
+	}
+	for deadline := time.Now().Add(recoveryLimit); ; time.Sleep(200 * time.Millisecond) {
+		nodes, err := t.eng.Nodes(ctx)
+		switch i := slices.IndexFunc(nodes, func(n engine.Node) bool { return n.Err != "" }); {
+		case err != nil:
+			return err
+		case i >= 0:
+			err = errors.New(nodes[i].Err)
+		case slices.ContainsFunc(nodes, func(n engine.Node) bool { return n.Leads }):
+			return nil
+		default:
+			err = errors.New("no node leads")
+		}
+		if time.Now().After(deadline) {
+			return fmt.Errorf("they did not recover their data within %v: %w", recoveryLimit, err)
+		}
+	}
+}
