@@ -3,7 +3,10 @@ package fault
 // DefaultScript is what make faults runs: every kind of fault, and then the sequences that
 // provoke known classes of safety bugs. The order matters, because a node that installs a
 // leader's snapshot loses any evidence of a bug in its own state.
-const DefaultScript = EveryKind + lostQuorum + staleLeader + deposeAndRestart + deposeAndRestart + deposeAndRestart
+const DefaultScript = withoutDelay + lateReplies
+
+// withoutDelay is the default script of older plans and records.
+const withoutDelay = EveryKind + lostQuorum + staleLeader + deposeAndRestart + deposeAndRestart + deposeAndRestart
 
 // EveryKind measures the cost of each fault. A disk is full for longer than the time between
 // snapshots, because a log may have space reserved. The last step keeps a follower down for
@@ -47,3 +50,11 @@ const deposeAndRestart = `
 calm heal
 +0s cut leader from nodes for 5s
 +2s kill nodes for 1s`
+
+// lateReplies replaces a leader while replies to its earlier messages are still on their way.
+// It must not take those as a confirmation that it still leads.
+const lateReplies = `
+calm heal
++0s delay 1500ms leader in from nodes
++4s transfer to follower
++2s heal`

@@ -55,13 +55,12 @@ func (s Step) hitsNothing(members, leaders []int) (err error) {
 	return err
 }
 
-// IsDefault reports whether s is DefaultScript, or the shorter one of older plans, less the kinds
+// IsDefault reports whether s is DefaultScript, or a shorter one of older plans, less the kinds
 // that a host cannot inject. That script is the same for every product and cluster size, so
 // its steps that do not apply to one are skipped.
 func (s Script) IsDefault() bool {
-	has := func(k Kind) bool { return slices.ContainsFunc(s, func(x Step) bool { return x.Fault.Kind == k }) }
-	return has(Kill) && slices.ContainsFunc([]string{DefaultScript, EveryKind}, func(text string) bool {
+	return s.Has(Kill) && slices.ContainsFunc([]string{DefaultScript, withoutDelay, EveryKind}, func(text string) bool {
 		all, _ := Parse(text, AnyNode)
-		return slices.DeleteFunc(all, func(x Step) bool { return !has(x.Fault.Kind) }).String() == s.String()
+		return slices.DeleteFunc(all, func(x Step) bool { return !s.Has(x.Fault.Kind) }).String() == s.String()
 	})
 }

@@ -49,6 +49,9 @@ func TestIsDefault(t *testing.T) {
 	only := func(kinds ...Kind) Script {
 		return slices.DeleteFunc(slices.Clone(all), func(s Step) bool { return !slices.Contains(kinds, s.Fault.Kind) })
 	}
+	if released, _ := Parse(withoutDelay, 1); !released.IsDefault() || !all.Has(Delay) {
+		t.Error("the default script must have a delay, and its predecessor must stay a default")
+	}
 	older, _ := Parse(EveryKind, 1)
 	if !all.IsDefault() || !older.IsDefault() || !only(Kill, Pause, Transfer).IsDefault() || only(Transfer).IsDefault() || all[:5].IsDefault() {
 		t.Error("the default script is not told from others")

@@ -123,6 +123,8 @@ func FuzzParse(f *testing.F) {
 	f.Add("0s delay 1ms+-1ms follower; +0s heal; calm transfer to 1; calm slow 1e-9% nodes", 5)
 	f.Add("1s kill 2; +0s replace 2; 5s add; calm remove leader; +1s rate 2x for 1s", 2)
 	f.Add("1s add node; 2s rate 2x for 1s; calm replace follower; calm transfer; calm remove 1", 2)
+	f.Add("1s power-off nodes for 1s; 1s compact; +0s defragment leader,2; +5ms corrupt follower; calm Power Off 1 until served", 2)
+	f.Add("1s corrupt nodes for 1s; 2s defrag 1; 3s poweroff leader; 4s heal", 0)
 	f.Fuzz(func(t *testing.T, text string, nodes int) {
 		nodes = 1 + (nodes&0xff)%7
 		s, err := Parse(text, nodes)
@@ -136,7 +138,7 @@ func FuzzParse(f *testing.F) {
 			t.Fatalf("%q takes %v", text, s.Longest(0, 0))
 		}
 		all := []int{1, 2, 3, 4, 5, 6, 7}
-		if err := s.Check(Cluster{Members: all[:nodes], Spares: all[nodes:], Leader: 1}); err != nil && (!s.ChangesMembers() || strings.Contains(err.Error(), "\n")) {
+		if err := s.Check(Cluster{Members: all[:nodes], Spares: all[nodes:], Leader: 1}); err != nil && (!s.ChangesMembers() && !s.Has(Corrupt) || strings.Contains(err.Error(), "\n")) {
 			t.Fatalf("%q: %q", text, err)
 		}
 		var lines []string
@@ -144,7 +146,7 @@ func FuzzParse(f *testing.F) {
 			lines = append(lines, x.Text)
 			for leader := range nodes + 1 {
 				fault, err := x.On(nodes, leader)
-				if err == nil && len(fault.Nodes) == 0 && fault.Kind != Heal && fault.Kind != Add && fault.Kind != Spike {
+				if err == nil && len(fault.Nodes) == 0 && fault.Kind != Heal && fault.Kind != Add && fault.Kind != Spike && fault.Kind != Compact {
 					t.Fatalf("%q is done to nobody", x.Text)
 				}
 			}

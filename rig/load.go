@@ -66,5 +66,5 @@ func (c *call) verify() error {
 }
 
 func (c *call) lacks() error {
-	return c.onClient(nil, append([]string{"lacks"}, strings.Fields(c.value("KINDS"))...))
+	return c.query("lacks", strings.Fields(c.value("KINDS"))...)
 }

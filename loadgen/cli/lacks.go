@@ -7,6 +7,7 @@ import (
 	"raftrig/fault"
 	"raftrig/internal/text/typed/typedflag"
 	"raftrig/loadgen"
+	"raftrig/loadgen/faults"
 )
 
 // lacks names the kinds of faults, of its arguments, that cannot be made here.
@@ -20,7 +21,17 @@ func (c *command) lacks(ctx context.Context, args []string) error {
 	}
 	defer maker.Close()
 	for _, kind := range c.flags.Args() {
-		if lacks := maker.Lacks(ctx, fault.Kind(kind)); lacks != "" {
+		lacks := maker.Lacks(ctx, fault.Kind(kind))
+		if !faults.Supports(nil, fault.Kind(kind)) { // it depends on the product
+			sys, err := c.open(ctx)
+			if err != nil {
+				return err
+			}
+			if sys.Close(); !faults.Supports(sys, fault.Kind(kind)) {
+				lacks = "a product that has this operation"
+			}
+		}
+		if lacks != "" {
 			fmt.Fprintf(c.stdout, "%s: %s\n", kind, lacks)
 		}
 	}

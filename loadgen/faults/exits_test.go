@@ -142,7 +142,7 @@ func TestDefaultScriptSkipsWhatDoesNotApply(t *testing.T) {
 			skipped = append(skipped, strings.Fields(f.Name())[0])
 		}
 	}
-	if reasons != "" || fmt.Sprint(slices.Compact(skipped)) != "[transfer fill-disk pause]" {
+	if reasons != "" || fmt.Sprint(slices.Compact(skipped)) != "[transfer fill-disk pause transfer]" {
 		t.Errorf("skipped %v\n%s", skipped, reasons)
 	}
 }

@@ -93,8 +93,8 @@ func (l *Host) Lacks(ctx context.Context, n inventory.Node, kind fault.Kind) str
 	}
 	switch kind {
 	case fault.PowerOff, fault.Corrupt:
-		if err = l.disposable(n); err == nil && kind == fault.PowerOff && !l.Disks().Served() {
-			lacks = PrivateFleet
+		if err = l.disposable(n); err == nil && kind == fault.PowerOff && unix.Access("/dev/fuse", unix.R_OK|unix.W_OK) != nil {
+			lacks = "access to /dev/fuse"
 		}
 	case fault.Cut, fault.Lose, fault.Delay:
 		if os.Geteuid() != 0 {

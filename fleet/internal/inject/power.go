@@ -31,6 +31,9 @@ func (l *Host) onSimulatedDisk(n inventory.Node, p wire.Part, met *uint64) (undo
 
 // powerOff kills the node before its disk fails, so that it never sees an I/O error.
 func (f *nodeFault) powerOff(ctx context.Context) error {
+	if !f.Disks().Served() {
+		return errors.New("it requires " + PrivateFleet)
+	}
 	dir := f.File(f.node, "")
 	if !slices.Contains(f.part.Stalled, f.node.ID) {
 		time.Sleep(f.part.Delay)
