@@ -317,8 +317,11 @@ func (l *Host) Exited(ctx context.Context, n inventory.Node) error {
 // ExitError tells of a node's end, with the last lines of its log.
 func (l *Host) ExitError(n inventory.Node, how string) error {
 	e := &wire.ExitError{How: how, LogFile: l.File(n, ".log")}
-	if text, err := exec.Command("tail", "-c", "16384", e.LogFile).Output(); err == nil {
+	if text, err := exec.Command("tail", "-c", "1048576", e.LogFile).Output(); err == nil {
 		e.Log = output.LastLines(text, logTailLines)
+		if cause := output.Cause(text); cause != "" && cause != e.Log[len(e.Log)-1] {
+			e.Cause = cause
+		}
 	}
 	return e
 }

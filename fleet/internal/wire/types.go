@@ -87,12 +87,16 @@ type ExitError struct {
 	// never started.
 	LogFile string
 	Log     []string
+	// Cause is the line of the log that says why, if that is not simply the last one.
+	Cause string `json:",omitempty"`
 }
 
 func (e *ExitError) Error() string {
 	switch {
 	case e.LogFile == "":
 		return e.How
+	case e.Cause != "":
+		return e.How + ": " + e.Cause + "; see " + e.LogFile
 	case len(e.Log) == 0:
 		return e.How + "; " + e.LogFile + " is empty"
 	}
