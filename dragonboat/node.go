@@ -388,3 +388,6 @@ func (n *node) Close() error {
 	logs.leave(n)
 	return err
 }
+
+// PreVote is off by the library's default. The node's status then reports that.
+func (n *node) PreVote() bool { return !n.options.IsStock() }

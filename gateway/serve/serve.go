@@ -153,9 +153,13 @@ func run(p Program, args []string, stdout, stderr io.Writer, fail func(error)) (
 	if err := c.checkMembers(node); err != nil {
 		return errors.Join(err, node.Close())
 	}
+	reported := settings(c.flags)
+	if n, ok := node.(interface{ PreVote() bool }); ok && !n.PreVote() {
+		reported["pre-vote"] = "false" // the liveness check then expects returning followers to cause elections
+	}
 	server := gateway.NewServer(node, gateway.ServerOptions{
 		Self: c.ID, Check: kv.Check, State: c.State, Stamps: c.Stamps,
-		Version: p.Version(), Log: log, Durable: c.Durable, Settings: settings(c.flags), Build: build(),
+		Version: p.Version(), Log: log, Durable: c.Durable, Settings: reported, Build: build(),
 	})
 	served := make(chan error, 1)
 	serve := server.Serve
