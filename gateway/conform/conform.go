@@ -25,6 +25,8 @@ type Options struct {
 	Emulation *Emulation
 	// Tested, if not nil, receives the outcome of each rule.
 	Tested func(Outcome)
+	// Version, if not nil, receives the version that the leader reports.
+	Version *string
 }
 
 // Outcome of one rule.
@@ -137,6 +139,11 @@ func (r rule) run(ctx context.Context, addrs []netip.AddrPort, w *writes, o Opti
 		s, err := open(ctx, addrs, w, timeout)
 		if err != nil {
 			return nil, err
+		}
+		if o.Version != nil && *o.Version == "" {
+			if status, err := s.status(s.leader); err == nil {
+				*o.Version = status.Version
+			}
 		}
 		s.emulation = o.Emulation
 		err = r.check(s)

@@ -106,6 +106,8 @@ type Plan struct {
 	Auxiliary []string
 	// Progress receives the strategy's progress, and Notes the runner's.
 	Progress, Notes io.Writer
+	// Footer receives the versions of the servers after the report. It may be nil.
+	Footer func(line string)
 }
 
 // Log stores the finished runs of a plan. It is a [Journal] or a [Sheet].

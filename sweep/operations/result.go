@@ -15,6 +15,7 @@ import (
 type Result struct {
 	Operation Operation `json:"operation"`
 	Product   string    `json:"product"`
+	Version   string    `json:"version,omitempty"`
 	// Rate is the offered load in requests per second, and StateBytes what was preloaded.
 	Rate       int64 `json:"rate"`
 	StateBytes int64 `json:"state_bytes"`
@@ -57,6 +58,7 @@ func (r Result) MarshalJSON() ([]byte, error) {
 // Summarize reduces the record of an operation.
 func Summarize(o Operation, run *record.Run) Result {
 	r := Result{Operation: o, Product: run.Product, Rate: run.Knobs.Rate, PeakMemoryBytes: run.PeakMemory(), Verdict: "VALID", Cold: run.Cold() != ""}
+	r.Version = run.Cluster.Versions[run.Product]
 	if run.Knobs.Preload {
 		r.StateBytes = run.Cluster.StateBytes
 	} else {

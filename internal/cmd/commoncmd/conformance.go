@@ -65,15 +65,19 @@ func conformance(args []string, stdout, stderr io.Writer) error {
 	if o.Emulation, err = emulation(); err != nil {
 		return err
 	}
+	o.Version = new(string)
 	if !*asJSON {
-		return conform.Run(ctx, addrs, o, record.Printable(stdout))
+		if err = conform.Run(ctx, addrs, o, record.Printable(stdout)); *o.Version != "" {
+			fmt.Fprintln(record.Printable(stdout), "server:", *o.Version)
+		}
+		return err
 	}
 	var rules []conform.Outcome
 	o.Tested = func(x conform.Outcome) { rules = append(rules, x) }
 	if err = conform.Run(ctx, addrs, o, record.Printable(stderr)); rules == nil {
 		return err
 	}
-	return cmp.Or(err, cell.WriteJSON(record.Printable(stdout), map[string]any{"passed": err == nil, "rules": rules}))
+	return cmp.Or(err, cell.WriteJSON(record.Printable(stdout), map[string]any{"passed": err == nil, "rules": rules, "version": *o.Version}))
 }
 
 // emulation returns what fleet emulates for the cluster, or why it could not; otherwise nil.

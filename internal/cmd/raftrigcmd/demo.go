@@ -149,7 +149,7 @@ func (s *session) calm() error {
 		return usagef("RUNS=%s: expected a number from 1 to 9999", s.value("RUNS"))
 	}
 	s.Last = false
-	valid, files := 0, []string(nil)
+	valid, files, version := 0, []string(nil), ""
 	err = s.onDemoCluster(func(p *rig.Product) error {
 		for n := range runs {
 			s.printf("\n== run %d of %d, once this host is idle\n", n+1, runs)
@@ -164,6 +164,7 @@ func (s *session) calm() error {
 			if err != nil {
 				return err
 			}
+			version = run.Cluster.Versions[run.Product]
 			if files = append(files, file); run.Verdict.Valid {
 				valid++
 			}
@@ -175,7 +176,7 @@ func (s *session) calm() error {
 		err = errors.Join(err, s.tool("record", append([]string{"table"}, files...)...))
 	}
 	s.printf("calm: %d of %d runs were VALID\n", valid, len(files))
-	err = cmp.Or(err, s.writeResult(map[string]any{"runs": len(files), "valid": valid, "records": files}))
+	err = cmp.Or(err, s.writeResult(map[string]any{"runs": len(files), "valid": valid, "records": files, "version": version}))
 	if err == nil && 20*valid < 19*runs {
 		err = errors.New("calm: at least 19 of 20 runs must be VALID")
 	}

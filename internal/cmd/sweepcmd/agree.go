@@ -53,6 +53,7 @@ func agreeVerb(e env, f *flag.FlagSet, args []string) error {
 		return err
 	}
 	closed, open := runs[0], runs[1]
+	fmt.Fprint(record.Printable(e.stdout), study.ServerLine(open.Row))
 	delta, meaning, err := modecheck.Agree(closed.Run, open.Run, *limit)
 	result := map[string]any{"closed": study.BriefOf(closed.Row), "open": study.BriefOf(open.Row), "limit": *limit, "delta": nil, "agree": false}
 	if err != nil {

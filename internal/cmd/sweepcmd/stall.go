@@ -93,6 +93,7 @@ func stallVerb(e env, f *flag.FlagSet, args []string) error {
 	if err != nil {
 		return err
 	}
+	fmt.Fprint(record.Printable(e.stdout), study.ServerLine(runs[0].Row))
 	if len(faults) > 0 {
 		err = errors.New(strings.Join(faults, "; "))
 	}

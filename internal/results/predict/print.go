@@ -134,8 +134,11 @@ func (q Question) rows(all []Prediction) [][]string {
 // notes say how far the predictions can be trusted.
 func notes(all []Prediction, source string) (sentences []string) {
 	outside, ignored, used := map[string][]string{}, map[string]int{}, 0
-	var ec2, inTurn []string
+	var ec2, inTurn, versions []string
 	for _, e := range all {
+		if v := e.Fit.Setup.Version; v != "" {
+			versions = append(versions, v)
+		}
 		figures := map[string][]string{}
 		for _, figure := range []string{figureP50, figureP99, figureCeiling} {
 			for _, r := range e.Outside[figure] {
@@ -181,6 +184,9 @@ func notes(all []Prediction, source string) (sentences []string) {
 	sentences = append(sentences, "The error is the largest of p50 / p99 / ceiling on "+how+".",
 		"No error is known outside the fitted range, and a lower bound has none.",
 		fmt.Sprintf("Fitted to %d runs in %s: %v.", used, source, all[0].Fit.Workload))
+	if versions != nil {
+		sentences = append(sentences, "Servers: "+strings.Join(versions, "; ")+".")
+	}
 	if len(ignored) > 0 {
 		sentences = append(sentences, "Ignored runs: "+reasons(ignored)+".")
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"raftrig/internal/catalog"
 	"raftrig/internal/option"
 	"raftrig/loadgen"
 	"raftrig/record"
@@ -43,6 +44,9 @@ func Command(r *record.Run) (line string, lacks []string) {
 	if slices.ContainsFunc(c.Nodes, func(n record.Node) bool { return n.Err != "" }) {
 		lacks = append(lacks, "a node that is down, and DEGRADED=1")
 	}
+	if version := release(r); version != "" {
+		options = append(options, option.ServerVersion+"="+version)
+	}
 	var flags []string
 	defaults := loadgen.DefaultLimits().Map()
 	for _, values := range []map[string]string{r.Knobs.Product, r.Verdict.Limits} {
@@ -74,4 +78,22 @@ func Command(r *record.Run) (line string, lacks []string) {
 		}
 	}
 	return line, lacks
+}
+
+// release returns the version of a run that had the default build, which a later raftrig may change.
+func release(r *record.Run) string {
+	reported, own := r.Cluster.Versions[r.Product], strings.ToUpper(r.Product)
+	selected := slices.ContainsFunc(r.Cluster.Options, func(s string) bool {
+		v, _ := option.ParseVar(s)
+		return slices.Contains([]string{option.ServerVersion, "SERVER_BIN", "SERVER_CMD", own + "_SERVER", own + "_VERSION"}, v.Name)
+	})
+	if selected || r.Cluster.Foreign || strings.Contains(reported, " replaced by ") {
+		return ""
+	}
+	for word := range strings.FieldsSeq(reported) {
+		if version := strings.TrimPrefix(strings.TrimSuffix(word, ","), "v"); catalog.Find(r.Product).Versions.Contains(version) {
+			return version
+		}
+	}
+	return ""
 }

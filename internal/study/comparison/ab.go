@@ -41,13 +41,13 @@ func defineAB(f *flag.FlagSet) planner {
 		}
 		t.out, t.format, t.a, t.b = c.Stdout, c.format, *product, *product
 		t.a.Name, t.a.Variant, t.b.Name, t.b.Variant = "A", *a, "B", *b
-		return &study.Plan{
+		return c.withFooter(&study.Plan{
 			Strategy: t, Subjects: []*study.Subject{&t.a, &t.b}, Cluster: study.PerRun, Settings: study.Settings("A", *a, "B", *b, "PAIRS", t.Pairs),
 			Log: &study.Journal{
 				Path:   filepath.Join(c.eng.Out, c.name+".journal"),
 				Legacy: strings.Join(append([]string{product.Product, fmt.Sprint(t.Pairs), *a, *b}, product.Knobs...), " | "),
 			},
-		}, nil
+		}), nil
 	}
 }
 
@@ -99,6 +99,8 @@ func (t *abTest) Progress(*study.Result) string { return "" }
 type abResult struct {
 	A           string              `json:"a"`
 	B           string              `json:"b"`
+	VersionA    string              `json:"a_version,omitempty"`
+	VersionB    string              `json:"b_version,omitempty"`
 	Pairs       int                 `json:"pairs"`
 	Differences []stats.Difference  `json:"differences"`
 	Changed     []record.Difference `json:"changed"`
@@ -124,6 +126,7 @@ func (t *abTest) Report() (err error) {
 		return study.ErrUnreported
 	}
 	r := abResult{A: cmp.Or(t.a.Variant, "current build"), B: cmp.Or(t.b.Variant, "current build"), Failures: compare.Failures(t.runs)}
+	r.VersionA, r.VersionB = t.a.Version(), t.b.Version()
 	sides := map[bool][]ladder.Row{}
 	for _, run := range t.runs {
 		sides[run.B] = append(sides[run.B], run.Row)

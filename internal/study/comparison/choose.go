@@ -48,6 +48,6 @@ func defineChoose(f *flag.FlagSet) planner {
 			return nil, err
 		}
 		s.Reads = subjects[0].Reads()
-		return s.Plan(c.ctx, subjects, c.knobs, c.results("choose")+".journal"), nil
+		return c.withFooter(s.Plan(c.ctx, subjects, c.knobs, c.results("choose")+".journal")), nil
 	}
 }

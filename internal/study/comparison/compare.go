@@ -35,6 +35,6 @@ func defineCompare(f *flag.FlagSet) planner {
 		if err != nil {
 			return nil, err
 		}
-		return s.Plan(subjects, c.results("compare")+".journal"), nil
+		return c.withFooter(s.Plan(subjects, c.results("compare")+".journal")), nil
 	}
 }

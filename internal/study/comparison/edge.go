@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"raftrig/internal/study"
+	"raftrig/record"
 	"raftrig/sweep/ladder"
 	"raftrig/sweep/search"
 	"raftrig/sweep/zone"
@@ -187,6 +188,7 @@ func (s *edgeSearch) Report() error {
 		}
 		return ladder.FormatRate(rate)
 	}
+	fmt.Fprint(record.Printable(s.out), study.ServersLine(s.subject))
 	fmt.Fprintf(s.out, "edge: passing %s, failing %s, %d runs, %s\n", name(passing), name(failing), len(s.subject.Results), how)
 	if c.AtLeast != "" {
 		fmt.Fprintf(s.out, "note: the edge is at least %s: %s\n", name(passing), c.AtLeast)

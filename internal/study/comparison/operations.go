@@ -38,7 +38,7 @@ func defineOperations(f *flag.FlagSet) planner {
 			return nil, err
 		}
 		o.Progress = c.Stderr
-		return o.Study(c.ctx, subjects, c.results("operations")+".journal", func() error {
+		return c.withFooter(o.Study(c.ctx, subjects, c.results("operations")+".journal", func() error {
 			err := operations.Write(c.Stdout, c.format, o.Results())
 			for _, r := range o.Results() {
 				if *folder != "" && r.Record != "" { // an operation without a record keeps its earlier one
@@ -47,6 +47,6 @@ func defineOperations(f *flag.FlagSet) planner {
 				}
 			}
 			return err
-		}), nil
+		})), nil
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"io"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -61,7 +62,7 @@ func defineReproduce(f *flag.FlagSet) planner {
 		prefix := filepath.Join(w.Root, "results/reproduce", c.name)
 		legacy := append([]string{fmt.Sprintf("%+v", s.Settings), subjects[0].Place(), study.Names(subjects)}, slices.Sorted(slices.Values(s.Given))...)
 		return &study.Plan{
-			Strategy: reproduction{s, c, prefix}, Subjects: subjects, Cluster: study.Shared,
+			Strategy: reproduction{s, c, prefix, subjects}, Subjects: subjects, Cluster: study.Shared,
 			Log: &study.Journal{Path: prefix + ".journal", Legacy: strings.Join(legacy, " ")},
 			Settings: study.Settings("PRODUCTS", study.Names(subjects), "ONLY", strings.Join(s.Parts, ","), "SCALE", s.Scale, "POINTS", s.Points,
 				"WARMUP", s.Warmup, "MEASURE", s.Measure),
@@ -72,8 +73,16 @@ func defineReproduce(f *flag.FlagSet) planner {
 // reproduction adds the output to the study.
 type reproduction struct {
 	*reproduce.Study
-	c      *command
-	prefix string
+	c        *command
+	prefix   string
+	subjects []*study.Subject
+}
+
+// Write adds the servers' versions to the report.
+func (r reproduction) Write(w io.Writer, format string) error {
+	err := r.Study.Write(w, format)
+	writeFooter(w, format, study.ServersLine(r.subjects...))
+	return err
 }
 
 func (r reproduction) Report() error {

@@ -21,6 +21,21 @@ func (c *command) text() io.Writer {
 	return c.Stdout
 }
 
+// withFooter has a plan name its servers' versions below its tables.
+func (c *command) withFooter(p *study.Plan) *study.Plan {
+	p.Footer = func(line string) { writeFooter(c.Stdout, c.format, line) }
+	return p
+}
+
+func writeFooter(w io.Writer, format, line string) {
+	if line = strings.TrimSpace(line); format == "md" {
+		line = cell.Markdown(line)
+	}
+	if line != "" && (format == "text" || format == "md") {
+		fmt.Fprintf(record.Printable(w), "\n%s\n", line)
+	}
+}
+
 // writeResult prints v as JSON, if that was asked for.
 func (c *command) writeResult(v any) error {
 	if c.format != "json" {

@@ -11,6 +11,7 @@ import (
 
 	"raftrig/internal/study"
 	"raftrig/internal/text/typed"
+	"raftrig/record"
 	"raftrig/sweep/ladder"
 	"raftrig/sweep/zone"
 )
@@ -112,6 +113,7 @@ func (s *rateSweep) Progress(last *study.Result) string {
 
 func (s *rateSweep) Report() (err error) {
 	if !s.subject.Ended() {
+		fmt.Fprint(record.Printable(s.out), study.ServersLine(s.subject))
 		_, err = fmt.Fprintf(s.out, "done: sweep zone %s\n", s.CSV())
 	}
 	r := s.result()

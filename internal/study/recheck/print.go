@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
+	"strings"
 
 	"raftrig/internal/text/cell"
 	"raftrig/record"
@@ -16,8 +18,11 @@ func Write(w io.Writer, format string, figures []*Figure) error {
 		return cell.WriteJSON(w, figures)
 	}
 	rows := [][]string{{"product", "figure", "published", "tolerated", "here", "outcome"}}
-	var notes []string
+	var notes, versions []string
 	for _, f := range figures {
+		if f.Version != "" && !slices.Contains(versions, f.Version) {
+			versions = append(versions, f.Version)
+		}
 		name, here := f.name(), "-"
 		if f.Measured > 0 {
 			here = f.number(f.Measured)
@@ -26,6 +31,9 @@ func Write(w io.Writer, format string, figures []*Figure) error {
 		if f.Note != "" {
 			notes = append(notes, fmt.Sprintf("%s, %s: %s", f.Product, name, f.Note))
 		}
+	}
+	if versions != nil {
+		notes = append(notes, "servers, unless noted: "+strings.Join(versions, "; "))
 	}
 	w = record.Printable(w)
 	if err := cell.WriteTable(w, format, rows); err != nil {

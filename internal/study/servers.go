@@ -1,0 +1,41 @@
+package study
+
+import (
+	"slices"
+	"strings"
+
+	"raftrig/sweep/ladder"
+)
+
+// Version returns what the subject's servers reported, or "" if it has no run.
+func (s *Subject) Version() string {
+	if len(s.Results) == 0 {
+		return ""
+	}
+	return versionOf(s.Results[0].Row)
+}
+
+func versionOf(row ladder.Row) string { return row.Settings["version"] }
+
+// ServerLine names the version that a run measured. It is empty if that is unknown.
+func ServerLine(row ladder.Row) string { return serversLine(versionOf(row)) }
+
+// ServersLine is ServerLine for all runs of the subjects.
+func ServersLine(subjects ...*Subject) string {
+	var versions []string
+	for _, s := range subjects {
+		versions = append(versions, s.Version())
+	}
+	return serversLine(versions...)
+}
+
+func serversLine(versions ...string) string {
+	versions = slices.Compact(slices.DeleteFunc(versions, func(v string) bool { return v == "" }))
+	label := "server: "
+	if len(versions) == 0 {
+		return ""
+	} else if len(versions) > 1 {
+		label = "servers: "
+	}
+	return label + strings.Join(strings.Fields(strings.Join(versions, "; ")), " ") + "\n"
+}
