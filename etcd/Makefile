@@ -68,8 +68,9 @@ server: | lacking ## build the server alone
 variant: programs | lacking
 	@$(call variant-of,go.etcd.io/etcd/server/v3,ETCD_SERVER)
 
-check: ## check that the benchmark module builds
+check: ## check that the benchmark module builds, and test the findings
 	@cd bench && go vet ./...
+	@cd findings && CGO_ENABLED=0 go vet -trimpath . && CGO_ENABLED=0 go test -trimpath .
 
 cleanup: asker
 	@$(call rig-step,$@)

@@ -1,6 +1,7 @@
 package option
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -17,12 +18,12 @@ const ServerVersion = "SERVER_VERSION"
 var releases = Type{"version", func(value string) (string, error) {
 	entries, seen := typed.List(value), map[string]bool{}
 	if len(entries) == 1 && !strings.Contains(value, "@") {
-		return strings.TrimPrefix(entries[0], "v"), nil // checked once the product is known
+		return cmp.Or(strings.TrimPrefix(entries[0], "v"), value), nil // checked once the product is known
 	}
 	for i, entry := range entries {
 		product, version, named := strings.Cut(entry, "@")
 		if !named || seen[product] || catalog.Find(product).Name == "" {
-			return "", errors.New("give one version, or one for each built-in product, as in etcd@3.5.21,nats@2.11.0")
+			return "", errors.New("give one version, or one for each built-in product as PRODUCT@VERSION, with commas")
 		}
 		version = strings.TrimPrefix(version, "v")
 		if err := supports(product, version); err != nil {
@@ -121,5 +122,5 @@ func releaseHelp() string {
 			ranges = append(ranges, p.Name+" "+string(p.Versions))
 		}
 	}
-	return "release of the server or library to build and run; with several products, write etcd@3.5.21,nats@2.11.0. Supported: " + strings.Join(ranges, "; ")
+	return "release of the server or library to build and run; with several products, write PRODUCT@VERSION for each, with commas. Supported: " + strings.Join(ranges, "; ")
 }
