@@ -184,7 +184,7 @@ func (w *Watch) missed(e entry) {
 		w.fail(Bookmarkable, e.Revision, "reported progress up to revision %d before it delivered the %v", passed.last, e)
 	case e.Revision == passed.first || e.Revision == passed.last:
 		w.fail(Atomic, e.Revision, "delivered revision %d without the %v", e.Revision, e)
-	case e.Revision < w.first:
+	case e.Revision == w.start:
 		w.fail(Resumable, e.Revision, "began at revision %d, without the %v", w.first, e)
 	default:
 		w.fail(Reliable, e.Revision, "reached revision %d without the %v", cmp.Or(passed.last, w.next-1), e)
