@@ -32,14 +32,14 @@ type Step struct {
 	started    time.Time
 	limit      string
 	// spoiled means INVALID for more than its load, and overwhelmed that the cluster broke down.
-	valid, spoiled, overwhelmed, queued, cold bool
+	valid, spoiled, overwhelmed, queued, cold, disksFull bool
 }
 
 // StepOf reduces a closed-loop run. Its requests count as queued from a median of three floors.
 func StepOf(r *record.Run) Step {
 	p50 := Latency(50, r)
 	s := Step{
-		Threads: r.Knobs.Threads, throughput: r.Throughput(), started: r.Started, limit: LimitOf(r),
+		Threads: r.Knobs.Threads, throughput: r.Throughput(), started: r.Started, limit: LimitOf(r), disksFull: limit.DisksFull(r),
 		valid: r.Verdict.Valid, overwhelmed: r.Throughput() <= 0, queued: p50.Median() >= 3*p50.FloorUS, cold: r.Cold() != "",
 	}
 	for _, why := range r.Verdict.Reasons {
@@ -74,7 +74,8 @@ func (s Search) Next() int {
 }
 
 // Best returns the index of the fastest VALID step, or of the fastest if none is, and what has
-// limited it. That is the product only if twice the load gained nothing with resources to spare.
+// limited it. That is the product only if twice the load gained nothing with resources to spare,
+// or with its disks at their limit.
 func (s Search) Best() (index int, limit string) {
 	for i, x := range s {
 		if best := s[index]; x.valid && !best.valid || x.valid == best.valid && x.throughput > best.throughput {
@@ -83,6 +84,10 @@ func (s Search) Best() (index int, limit string) {
 	}
 	best, level := s[index], false
 	top := Where(s, func(x Step) bool { return !best.beats(x) || x.Threads > best.Threads })
+	// More load on full disks only queues, which often makes that step INVALID.
+	if best.valid && best.disksFull && len(top) > 1 && !slices.ContainsFunc(top, func(x Step) bool { return x.beats(best) }) {
+		return index, ByProduct
+	}
 	// A step that has collapsed is no evidence, because the ceiling may lie before it.
 	evidence := Where(top, func(x Step) bool { return x.limit == ByProduct && !x.spoiled && (x.valid || !best.beats(x)) })
 	for _, low := range evidence {

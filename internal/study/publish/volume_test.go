@@ -52,6 +52,13 @@ func TestVolume(t *testing.T) {
 	}
 	rows := map[string]func(*record.Run){
 		"full | 2.5k/s (+2.0%, n=3) | 2 | 2 | 800 | 1, state 4 MiB |": func(*record.Run) {},
+		"queued | 2.4k/s (+2.1%, n=3) |": func(r *record.Run) {
+			if r.Knobs.Threads > 256 {
+				r.Verdict = record.Verdict{Reasons: []record.Reason{{Code: "little"}}}
+			}
+		},
+		// Larger batches write less per value, so full disks alone are not the ceiling.
+		"gaining | at least 3.75k/s": func(r *record.Run) { r.Measured.OK += r.Measured.OK * int64(r.Knobs.Threads/1024) / 2 },
 		// Its disks are always busy too, but a quorum has throughput to spare.
 		"busy | at least 2.5k/s (+2.0%, n=3) | 1.33 |":                func(r *record.Run) { r.Emulation.Syncs[0].Bytes /= 2; r.Emulation.Syncs[1].Bytes /= 2 },
 		"early | 2.5k/s (+2.0%, n=3) | 2 | 2 | 800 | **none** |":      func(r *record.Run) { r.Events = r.Events[:len(r.Events)/2] },
@@ -77,7 +84,7 @@ func TestVolume(t *testing.T) {
 		commands = append(commands, strings.Join(args, " "))
 		return nil, nil
 	})
-	const want = "SYNC_LATENCY=2ms DISK=20MiB/s SIZE=4096 WINDOW=20s KEYS=1024 MTU=8192 FORMAT=json PRODUCTS=early,full"
+	const want = "SYNC_LATENCY=2ms DISK=20MiB/s SIZE=4096 WINDOW=20s KEYS=1024 MTU=8192 FORMAT=json PRODUCTS=early,full,queued"
 	if err != nil || len(commands) != 1 || !strings.HasSuffix(commands[0], want) {
 		t.Errorf("recheck runs %q (%v)", commands, err)
 	}

@@ -24,7 +24,7 @@ func Of(r *record.Run) string {
 		return ByLink
 	case ClientBusy(r):
 		return ByClient
-	case disksFull(r): // more CPU would not help, and the product decides how much it writes
+	case DisksFull(r): // more CPU would not help, and the product decides how much it writes
 		return ByProduct
 	case limited:
 		return ByHost
@@ -34,9 +34,9 @@ func Of(r *record.Run) string {
 	return ByProduct
 }
 
-// disksFull reports whether every quorum has a node that wrote 90% of the throughput that DISK
+// DisksFull reports whether every quorum has a node that wrote 90% of the throughput that DISK
 // allows. Being at the IOPS limit is no evidence, because group commit reaches it at any load.
-func disksFull(r *record.Run) bool {
+func DisksFull(r *record.Run) bool {
 	if r.DiskUse() == 0 || r.Conditions.Disk.BytesPerS == 0 {
 		return false
 	}
