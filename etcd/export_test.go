@@ -2,7 +2,9 @@ package etcd
 
 import (
 	"context"
+	"time"
 
+	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/protobuf/encoding/protowire"
 
 	"raftrig/loadgen"
@@ -60,3 +62,14 @@ func QuotaMetric(ctx context.Context, sys loadgen.System) float64 {
 func UseLogin(sys loadgen.System, user, password string) {
 	sys.(*system).user, sys.(*system).password = user, password
 }
+
+// CompactEvery sets the interval of the Kubernetes workload's compactions.
+func CompactEvery(sys loadgen.System, d time.Duration) { sys.(*system).kube.compactEvery = d }
+
+// Library returns etcd's own client for a node.
+func Library(ctx context.Context, sys loadgen.System, node int) (*clientv3.Client, error) {
+	return sys.(*system).library(ctx, node)
+}
+
+// NewLeaseID returns an ID like those of raftrig's leases.
+var NewLeaseID = newLeaseID

@@ -1,5 +1,4 @@
-// Package bench sets the client beside grpc-go and etcd's own. It is a module of its
-// own, for the sake of raftrig's go.mod.
+// Package bench sets the client beside grpc-go and etcd's own.
 package bench
 
 import (

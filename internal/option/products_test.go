@@ -1,6 +1,7 @@
 package option
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -22,6 +23,21 @@ func TestDeclareRefuses(t *testing.T) {
 	} {
 		if err := declare(Groups(), []catalog.Product{p}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, expected %q", err, want)
+		}
+	}
+}
+
+func TestProductsHaveTheirOwnChoices(t *testing.T) {
+	for given, want := range map[[2]string]string{
+		{"etcd", "Kubernetes"}:        "[] <nil>",
+		{"braft", "compare-exchange"}: "[] <nil>",
+		{"braft", "kubernetes"}:       "WORKLOAD=kubernetes applies to etcd only",
+		{"nats", "kubernetes"}:        "WORKLOAD=kubernetes applies to etcd only",
+		{"etcd", "exchange"}:          "WORKLOAD=exchange applies to braft only",
+		{"etcd", "k8s"}:               "kubernetes",
+	} {
+		if got := fmt.Sprint(Selection{Products: []Product{{Name: given[0]}}}.Check([]Var{{"WORKLOAD", given[1]}})); !strings.Contains(got, want) {
+			t.Errorf("%v: %s, want %s", given, got, want)
 		}
 	}
 }

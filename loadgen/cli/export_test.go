@@ -17,6 +17,7 @@ import (
 // Simulate parses a client's arguments as a run does, and makes that run in virtual time.
 func Simulate(t *testing.T, args []string, clients int) *record.Run {
 	c := &command{flags: flag.NewFlagSet("", flag.ContinueOnError), product: anyProduct, own: []string{"batch"}}
+	c.product.Workloads = []string{"kubernetes"}
 	c.flags.SetOutput(io.Discard)
 	c.flags.Int("batch", 1, "")
 	var k knobs

@@ -45,6 +45,9 @@ func recordOf(t *testing.T, words []string) *record.Run {
 		given = append(given, v)
 	}
 	product := option.Product{Name: "etcdraft"}
+	if slices.Contains(words, "WORKLOAD=kubernetes") {
+		product.Name = "etcd"
+	}
 	problems, err := option.Selection{Commands: []string{"up", "client", "stop"}, Products: []option.Product{product}}.Check(given)
 	vars, errResolve := option.Resolve(product, given)
 	if problems != nil || err != nil || errResolve != nil {
@@ -52,7 +55,7 @@ func recordOf(t *testing.T, words []string) *record.Run {
 	}
 	values, knobs, servers := map[string]string{}, []string{}, []string{}
 	for _, v := range vars {
-		if values[v.Name] = v.Value; option.IsKnob(v.Name) {
+		if values[v.Name] = v.Value; option.IsKnob(v.Name) || v.Name == "WORKLOAD" {
 			knobs = append(knobs, v.String())
 		} else if option.Lookup(v.Name).Group == option.Server {
 			servers = append(servers, v.String())
@@ -82,7 +85,7 @@ func settingsOf(r *record.Run) string {
 // Every setting survives the trip from a record through a shell and the parsers to a record.
 func TestRepeatKeepsEverySetting(t *testing.T) {
 	random, seen := rand.New(rand.NewPCG(1, 2)), map[string]bool{}
-	for i := range 60 {
+	for i := range 62 {
 		values := map[string]string{}
 		for _, name := range slices.Sorted(maps.Keys(samples)) {
 			choices := strings.Split(samples[name], "|")
@@ -98,6 +101,12 @@ func TestRepeatKeepsEverySetting(t *testing.T) {
 				values[name] = ""
 			}
 			values["CONDITIONS"] = "cross-region"
+		}
+		if i >= 60 {
+			for _, name := range strings.Fields("READS CONSISTENCY READ_FROM FRONTEND") {
+				values[name] = ""
+			}
+			values["WORKLOAD"] = "kubernetes"
 		}
 		if values["SYNC_LATENCY"] == "0" {
 			values["DISK"] = ""
@@ -115,7 +124,7 @@ func TestRepeatKeepsEverySetting(t *testing.T) {
 		}
 		first := recordOf(t, words)
 		line, lacks := repeat.Command(first)
-		options, ok := strings.CutPrefix(line, "raftrig etcdraft up client stop ")
+		options, ok := strings.CutPrefix(line, "raftrig "+first.Product+" up client stop ")
 		out, err := exec.Command("sh", "-c", `printf '%s\n' `+options).Output()
 		if !ok || err != nil || lacks != nil {
 			t.Fatal(line, lacks, err)

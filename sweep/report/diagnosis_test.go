@@ -13,6 +13,7 @@ func TestPagesShowTheDiagnosis(t *testing.T) {
 	r.Diagnosis = &record.Diagnosis{Causes: []record.Cause{{Name: "pauses", Summary: "found " + markup, Advice: "change " + markup}}}
 	r.Readers = []record.Reader{{Node: 2, Served: 5000, Latency: &r.Service}}
 	r.Sizes = []record.SizeLatency{{Bytes: 4096, Latency: r.Latency}}
+	r.Operations = []record.Operation{{Name: "watch", Missing: 7, Latency: r.Service}, {Name: markup}}
 	r.Proof.Staleness = &record.Staleness{Reads: 6000, Age: r.Lag}
 	older := syntheticRun("etcd", 500, 1000, 1)
 	older.Diagnosis = &record.Diagnosis{Causes: []record.Cause{{Name: markup}}}
@@ -25,6 +26,7 @@ func TestPagesShowTheDiagnosis(t *testing.T) {
 	}
 	for i, page := range []string{html(t, report), string(own)} {
 		for _, want := range []string{"found &lt;img", "change &lt;img", "reads from node 2</dt><dd>" + tailText(r.Service),
+			"watch latency</dt><dd>" + tailText(r.Service) + "; no event for 7 ",
 			"writes of 4096\u00a0B</dt><dd>p50 ", "5000 of 6000 checked", "age of stale reads</dt><dd>" + tailText(r.Lag)} {
 			if !strings.Contains(page, want) {
 				t.Errorf("page %d lacks %q", i, want)

@@ -27,6 +27,9 @@ type Tool struct {
 	Rate, Median *regexp.Regexp
 	// MedianUS is the unit of Median in microseconds.
 	MedianUS float64
+	// Operation, if set, is the one of raftrig's workload that the tool sends. Only the medians
+	// are compared then, and the tool's is the sum of all that it prints.
+	Operation string
 }
 
 // result of one run. CPU time is that of the whole client process.
@@ -77,7 +80,7 @@ func (s Setup) command(program string, args ...string) *exec.Cmd {
 func Run(b *testing.B, c Setup, product string, tool Tool, args ...string) {
 	program := tool.build(b, product)
 	ours := func(measure string) result {
-		return runClient(b, c, product, append([]string{"-measure", measure}, args...))
+		return runClient(b, c, product, tool.Operation, append([]string{"-measure", measure}, args...))
 	}
 	requests := max(ours("4s").requests, 10*minimalRequests) // warms the servers up, and sizes the tool's runs
 	ownMinimal, otherMinimal := ours("10ms"), tool.run(b, c, program, minimalRequests)
@@ -96,6 +99,9 @@ func Run(b *testing.B, c Setup, product string, tool Tool, args ...string) {
 		"p50_us":     func(r result) float64 { return r.medianUS },
 		"cpu_us/req": func(r result) float64 { return r.cpuUS },
 	} {
+		if tool.Operation != "" && unit != "p50_us" {
+			continue
+		}
 		b.ReportMetric(median(len(own), func(i int) float64 { return of(own[i]) }), "raftrig_"+unit)
 		b.ReportMetric(median(len(own), func(i int) float64 { return of(other[i]) }), "tool_"+unit)
 		b.ReportMetric(median(len(own), func(i int) float64 { return of(own[i]) / of(other[i]) }), "ratio_"+unit)
@@ -138,22 +144,28 @@ func (t Tool) run(b *testing.B, c Setup, program string, requests int64) result 
 	cmd := c.command(program, t.Args(requests)...)
 	cmd.Env = []string{"HOME=" + b.TempDir()} // the user's settings could name another cluster
 	out, err := cmd.CombinedOutput()
-	number := func(re *regexp.Regexp) float64 {
-		m := re.FindSubmatch(out)
-		if err != nil || m == nil || strings.Contains(string(out), "Error distribution") {
+	number := func(re *regexp.Regexp) (sum float64) {
+		all := re.FindAllSubmatch(out, -1)
+		if err != nil || all == nil || strings.Contains(string(out), "Error distribution") {
 			b.Fatalf("%s: %v; expected %s and no errors in\n%s", cmd, err, re, out)
 		}
-		n, err := strconv.ParseFloat(strings.ReplaceAll(string(m[1]), ",", ""), 64)
-		if err != nil {
-			b.Fatal(err)
+		if t.Operation == "" {
+			all = all[:1]
 		}
-		return n
+		for _, m := range all {
+			n, err := strconv.ParseFloat(strings.ReplaceAll(string(m[1]), ",", ""), 64)
+			if err != nil {
+				b.Fatal(err)
+			}
+			sum += n
+		}
+		return sum
 	}
 	return result{number(t.Rate), number(t.Median) * t.MedianUS, cpuUS(cmd), requests}
 }
 
 // runClient records no history and leaves idle CPUs alone, as the tools do.
-func runClient(b *testing.B, c Setup, product string, args []string) result {
+func runClient(b *testing.B, c Setup, product, operation string, args []string) result {
 	dir := b.TempDir()
 	cmd := c.command(clustertest.Bin(b, product+"-client"), append([]string{"-hosts", strings.Join(c.Hosts, ","), "-out", dir,
 		"-leader", "0", "-warmup", "0", "-history", "0", "-pace", "park", "-idle", "kernel"}, args...)...)
@@ -166,6 +178,6 @@ func runClient(b *testing.B, c Setup, product string, args []string) result {
 	if err != nil || run.Measured.OK == 0 || run.Measured.OK != run.Measured.Offered {
 		b.Fatalf("%s: %v\n%s", cmd, err, out)
 	}
-	p50, _ := run.Latency.At(50)
+	p50, _ := run.KindOf(record.Bound{Of: operation}).Latency.At(50)
 	return result{run.Throughput(), p50.US, cpuUS(cmd), run.Measured.OK}
 }
