@@ -39,8 +39,14 @@ type command struct {
 // alone, because trials run concurrently.
 var commands = []command{
 	{"faults", []string{"REPEATS=1", "RATE=100", "PACE=park", "IDLE=kernel"}},
-	{"soak", []string{"ROUNDS=6"}},
+	{"soak", []string{"ROUNDS=200", "REDUCE=0"}},
 	{"power", []string{"PACE=park", "IDLE=kernel"}},
+}
+
+// arguments returns raftrig's command line. A soak is a search, as in internal/testrun.
+func (c command) arguments() []string {
+	line := c.name + " " + strings.Join(c.options, " ")
+	return strings.Fields(strings.Replace(line, "soak ROUNDS=", "faults FAULTS=random FAULT_LIMIT=", 1))
 }
 
 // CommandRound returns the names of one round's command trials.
@@ -81,19 +87,13 @@ type bench struct {
 	dir      string // of the mutants' programs
 }
 
-// program is the server of a trial, or for soak the test binary that contains it.
-func (b bench) program(c command, mutant string) string {
-	if c.name == "soak" {
-		return filepath.Join(b.dir, mutant+".test")
-	}
-	return filepath.Join(b.dir, mutant+"-server")
-}
+func (b bench) server(mutant string) string { return filepath.Join(b.dir, mutant+"-server") }
 
 // build builds what the named trials require, below parent. It does nothing if none of them
 // is a command trial.
 func (b *bench) build(ctx context.Context, names []string, parent string) (err error) {
 	for _, name := range names {
-		c, mutant, ok := commandOf(name)
+		_, mutant, ok := commandOf(name)
 		if !ok {
 			continue
 		}
@@ -102,10 +102,10 @@ func (b *bench) build(ctx context.Context, names []string, parent string) (err e
 				return err
 			}
 		}
-		if _, err := os.Stat(b.program(c, mutant)); err == nil {
+		if _, err := os.Stat(b.server(mutant)); err == nil {
 			continue
 		}
-		if err := b.buildProgram(ctx, c, mutant); err != nil {
+		if err := b.buildProgram(ctx, mutant); err != nil {
 			return err
 		}
 	}
@@ -129,12 +129,8 @@ func (b *bench) buildTools(ctx context.Context, parent string) (err error) {
 	return b.compile(exec.CommandContext(ctx, "make", argv...))
 }
 
-func (b bench) buildProgram(ctx context.Context, c command, mutant string) error {
-	argv, pkg := []string{"build"}, "./"+product+"/server"
-	if c.name == "soak" {
-		argv, pkg = []string{"test", "-c", "-vet=off"}, "./"+product
-	}
-	argv = append(argv, "-trimpath", "-buildvcs=false", "-ldflags=-w", "-o", b.program(c, mutant))
+func (b bench) buildProgram(ctx context.Context, mutant string) error {
+	argv := []string{"build", "-trimpath", "-buildvcs=false", "-ldflags=-w", "-o", b.server(mutant)}
 	if m, ok := planted.FindMutant(mutant); ok {
 		overlay, err := m.Overlay(b.checkout, b.dir)
 		if err != nil {
@@ -142,7 +138,7 @@ func (b bench) buildProgram(ctx context.Context, c command, mutant string) error
 		}
 		argv = append(argv, "-overlay", overlay)
 	}
-	return b.compile(exec.CommandContext(ctx, "go", append(argv, pkg)...))
+	return b.compile(exec.CommandContext(ctx, "go", append(argv, "./"+product+"/server")...))
 }
 
 func (b bench) compile(cmd *exec.Cmd) error {
@@ -158,27 +154,19 @@ func (b bench) invocation(ctx context.Context, c command, mutant, dir string) (*
 	folder := filepath.Join(b.checkout, product)
 	// Options in the caller's environment must not reach the command.
 	env := []string{"PATH=" + os.Getenv("PATH"), "HOME=" + os.Getenv("HOME"), "TMPDIR=" + dir}
-	if c.name == "soak" { // as internal/testrun runs it
-		cmd := exec.CommandContext(ctx, "/proc/self/exe", roleExec, b.program(c, mutant), "-test.v", "-test.timeout=0", "-test.run=^TestProduct$/^Soak$")
-		for _, o := range c.options {
-			env = append(env, "RAFTRIG_SOAK_"+o)
-		}
-		cmd.Dir, cmd.Env = folder, env
-		return cmd, nil
-	}
 	bin := filepath.Join(dir, "bin")
-	err := errors.Join(os.Mkdir(bin, 0o755), os.Symlink(b.program(c, mutant), filepath.Join(bin, product+"-server")))
+	err := errors.Join(os.Mkdir(bin, 0o755), os.Symlink(b.server(mutant), filepath.Join(bin, product+"-server")))
 	for _, tool := range tools {
 		err = errors.Join(err, os.Symlink(filepath.Join(b.checkout, "bin", tool), filepath.Join(bin, tool)))
 	}
 	// The recipe of the make target. RAFTRIG_BUILT keeps it from replacing the mutant.
-	argv := append([]string{"make", "-root", dir, "-folder", folder, "-goals", "none", c.name}, c.options...)
+	argv := append([]string{"make", "-root", dir, "-folder", folder, "-goals", "none"}, c.arguments()...)
 	cmd := exec.CommandContext(ctx, filepath.Join(bin, "raftrig"), argv...)
 	cmd.Dir, cmd.Env = dir, append(env, "RAFTRIG_BUILT="+folder)
 	return cmd, err
 }
 
-// Trials of soak and power are limited by the CPUs, and those of faults by the memory.
+// Trials of power are limited by the CPUs, and the others by the memory.
 var (
 	cpuSlots    = make(chan struct{}, runtime.NumCPU())
 	memorySlots = make(chan struct{}, max(1, totalMemory()/(2<<30)))
@@ -193,7 +181,7 @@ func totalMemory() uint64 {
 // trial runs one command trial in dir, which must be absolute.
 func (b bench) trial(ctx context.Context, c command, mutant, dir string) (o commandOutcome, err error) {
 	slots := cpuSlots
-	if c.name == "faults" {
+	if c.name != "power" {
 		slots = memorySlots
 	}
 	slots <- struct{}{}

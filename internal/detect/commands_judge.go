@@ -18,7 +18,7 @@ type commandOutcome struct {
 }
 
 // violationRE matches the line in which faults, soak or power reports a violation.
-var violationRE = regexp.MustCompile(`(?m)^.*(VIOLATED: |: violated: |verify FAILED ).*$`)
+var violationRE = regexp.MustCompile(`(?m)^.*(VIOLATED: |: violated: |verify FAILED |(safety|liveness) violation \().*$`)
 
 // gapRE matches the line in which a command reports that it skipped a part of its work.
 var gapRE = regexp.MustCompile(`(?m)^.*(SKIP|skipped: |not covered: ).*$`)

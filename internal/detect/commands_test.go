@@ -39,6 +39,8 @@ func TestJudgeCommand(t *testing.T) {
 		{mutant, commandOutcome{exitFailure, "power failure 1 (-seed 1): violated: node 1 lacks 5", nil}, Detected},
 		{mutant, commandOutcome{exitFailure, "exit status 1: verify FAILED for x.json", nil}, Detected},
 		{mutant, commandOutcome{exitFailure, "waited in vain for a leader", nil}, Missed},
+		{mutant, commandOutcome{exitFailure, "safety violation (replicas): nodes 1 and 2 differ", nil}, Detected},
+		{Correct, commandOutcome{exitFailure, "liveness violation (serves): no write", nil}, FalseAlarm},
 		{Correct, commandOutcome{0, "PASS", nil}, Passed},
 		{Correct, commandOutcome{exitInvalid, "INVALID, CPU contention", run(nil)}, Passed},
 		{Correct, commandOutcome{exitInvalid, violated, run(nil)}, FalseAlarm},

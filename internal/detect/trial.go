@@ -57,8 +57,6 @@ const (
 	roleServer = "internal-server"
 	roleTrial  = "internal-trial"
 	roleCheck  = "internal-check"
-	// roleExec is followed by a command instead, whose processes all end with it.
-	roleExec = "internal-exec"
 )
 
 // Files in a trial's directory.
@@ -89,7 +87,7 @@ func Child() {
 			p = bug.Plant(p)
 		}
 		os.Exit(serve.Main(p, os.Args[3:], os.Stdout, os.Stderr))
-	case roleTrial, roleCheck, roleExec:
+	case roleTrial, roleCheck:
 		status, done, err := power.Alone()
 		if err == nil && !done {
 			err = inside(role, name)
@@ -149,9 +147,6 @@ func trial(ctx context.Context, name, dir string) (o outcome, err error) {
 
 // inside is the part of a trial that runs in its namespaces.
 func inside(role, name string) error {
-	if role == roleExec {
-		return unix.Exec(name, os.Args[2:], os.Environ())
-	}
 	self, err := os.Executable()
 	if err != nil {
 		return err

@@ -172,30 +172,54 @@ func among(what string, names, known []string) error {
 	return nil
 }
 
-// soak runs one product at a time and never reruns a failure.
+// soakRoot is the workspace of the searches. It has no .env, so a soak never touches a fleet.
+const soakRoot = "results/soak"
+
+// search is a job that injects random faults into a product.
+func (r *runner) search(product string) (*job, error) {
+	root, err := filepath.Abs(filepath.Join(r.dir, soakRoot))
+	if err = errors.Join(err, os.MkdirAll(root, 0o755), os.MkdirAll(filepath.Join(r.dir, "bin"), 0o755)); err != nil {
+		return nil, err
+	}
+	bin := filepath.Join(root, "bin")
+	_ = os.Remove(bin) // the checkout may have moved
+	j := makeIn(`"$SOAKED"`, fmt.Sprint("faults FAULTS=random FAULT_LIMIT=", r.rounds))
+	j.title, j.live, j.env = product+" search", r.out, []string{"SOAKED=" + product, "RAFTRIG_ROOT=" + root}
+	return j, os.Symlink(filepath.Join(root, "../../bin"), bin)
+}
+
+// soak searches one product at a time. One without a Makefile runs its Go tests instead.
 func (r *runner) soak(ctx context.Context, products []string) error {
 	r.parallel = 1
 	r.env = append(r.env, fmt.Sprint("RAFTRIG_SOAK_ROUNDS=", r.rounds))
 	var jobs []*job
 	for _, product := range products {
-		folder, tests := product, "^TestProduct$/^(Soak|KilledWithData)$"
-		if r.withoutGo(product) {
-			folder, tests = libraries, "^TestSoak$/^"+product+"$"
+		if _, err := os.Stat(filepath.Join(r.dir, product, "Makefile")); err == nil {
+			j, err := r.search(product)
+			if err != nil {
+				return err
+			}
+			jobs = append(jobs, j)
+			continue
 		}
-		packages, err := r.packages(ctx, "./"+folder)
+		packages, err := r.packages(ctx, "./"+product)
 		if err != nil {
 			return err
 		}
 		if len(packages) != 1 {
 			return fmt.Errorf("%s has no tests to soak", product)
 		}
-		jobs = append(jobs, &job{pkg: packages[0], live: r.out, final: true, flags: []string{"-test.timeout=0", "-test.run=" + tests}})
+		jobs = append(jobs, &job{pkg: packages[0], live: r.out, final: true, flags: []string{"-test.timeout=0", "-test.run=^TestProduct$/^(Soak|KilledWithData)$"}})
 	}
 	if err := r.runStages(ctx, "", r.jobStage("soak", "safety checks under faults", jobs...)); err != nil {
 		return err
 	}
 	ran := false
 	for _, j := range jobs {
+		if j.pkg == nil {
+			ran = ran || len(j.leaves(skipped)) == 0
+			continue
+		}
 		if len(j.tests) == 0 {
 			return fmt.Errorf("%s has no TestProduct to soak", j.name())
 		}

@@ -124,6 +124,12 @@ func TestSuites(t *testing.T) {
 
 	check("soak", "", false, "", "") // TestProduct has no subtest Soak
 
+	// A product with a Makefile is searched, and its result is the soak's.
+	write("Makefile", "missing:\n\t@[ $(SAMPLE) != missing ] || echo p: no compiler\nfaults:\n\t@echo $(FAULTS) $(FAULT_LIMIT) $(notdir $(RAFTRIG_ROOT)) >ran; [ $(SAMPLE) = ok ]\n")
+	check("soak", "ok", true, "random 1 soak", "")
+	check("soak", "violated", false, "random 1 soak", "")
+	check("soak", "missing", false, "", "no compiler")
+
 	// The slow suite also repeats the allocation tests without the race detector.
 	write("p_test.go", sample+"func TestAllocs(t *testing.T) {}\n")
 	check("slow", "", true, all, `ok  \tp\t`)

@@ -50,6 +50,37 @@ var Mutants = []Mutant{
 			return
 		}
 		n.endReads([]raft.ReadState{{Index: st.GetCommit(), RequestCtx: binary.LittleEndian.AppendUint64(nil, n.lastRead)}})`},
+	{"long-lease", "A leader that has confirmed a read serves reads without confirmation for 10 s.", []string{"soak"},
+		"etcdraft/reads.go",
+		"func (n *node) Confirm(",
+		`var lease = make(chan context.Context, 1)
+
+		func (n *node) Confirm(ctx context.Context, level loadgen.Consistency) error {
+			now := n.Leadership()
+			select {
+			case held := <-lease:
+				if held.Err() == nil && held.Value(n) == now {
+					keepLease(held)
+					return nil
+				}
+			default:
+			}
+			err := n.confirm(ctx, level)
+			if err == nil && now.Leader == n.options.ID {
+				held, _ := context.WithTimeout(context.WithValue(context.Background(), n, now), 10e9)
+				keepLease(held)
+			}
+			return err
+		}
+
+		func keepLease(held context.Context) {
+			select {
+			case lease <- held:
+			default:
+			}
+		}
+
+		func (n *node) confirm(`},
 }
 
 // FindMutant returns the mutant with that name.
