@@ -85,7 +85,7 @@ dist: | go ## write a tarball of static binaries to dist/; GOARCH=arm64 for anot
 install: | go ## install PREFIX/bin/raftrig; PREFIX=/usr/local
 	@$(call check-path,$(PREFIX))scripts/package.sh install $(call quote,$(VERSION)) $(call quote,$(DESTDIR)$(PREFIX))
 
-soak: | go ## run safety checks while nodes are killed, paused and partitioned; ROUNDS=100 faults on each of PRODUCTS
+soak: | go ## search for safety and liveness violations; ROUNDS=100 faults on each of PRODUCTS
 	@$(TESTRUN) $(call flag,rounds,ROUNDS) soak $(call split,$(PRODUCTS))
 
 detect: bin/detect ## measure which planted bugs the safety check finds; ROUNDS=10 runs of each; ONLY=causes SEED=1 tests the diagnosis

@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -132,15 +131,10 @@ func TestFaults(t *testing.T) {
 	})
 }
 
-func TestSoak(t *testing.T) {
-	rounds, err := strconv.Atoi(os.Getenv("RAFTRIG_SOAK_ROUNDS"))
-	if err != nil {
-		t.Skip("make soak runs it")
-	}
-	const steps = 20 // about those of the default script
+func TestOperations(t *testing.T) {
+	short.Skip(t, "a real cluster")
 	each(t, func(t *testing.T, name string) {
 		t.Run("Conformance", func(t *testing.T) { open(t, name).must("up", "conformance") })
-		t.Run("Faults", func(t *testing.T) { open(t, name).survives(fmt.Sprint("REPEATS=", (rounds+steps-1)/steps)) })
 		t.Run("Members", func(t *testing.T) {
 			open(t, name).survives("REPEATS=1", "PRELOAD=1", "KEYS=2000", "SIZE=4k", "SNAPSHOT_EVERY=500",
 				"FAULTS=calm replace follower; calm replace leader; calm restart nodes")
