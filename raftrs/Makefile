@@ -2,7 +2,7 @@
 
 PRODUCT := raftrs
 FRONTEND = common
-LIBRARY_READS := linearizable local
+LIBRARY_READS := linearizable lease local
 FOLLOWER_READS := $(LIBRARY_READS)
 PORT ?= 8430
 RAFT_PORT ?= 8431

@@ -5,6 +5,7 @@ use std::ops::Deref;
 use std::time::Duration;
 
 use gateway::cli::{self, Common, Error, Flag, Profile, Request};
+use raft::ReadOnlyOption;
 
 pub const HELP: &str = "\
 raftrs-server: one node of a replicated key-value store on raft-rs and raft-engine
@@ -32,6 +33,8 @@ raftrs-server: one node of a replicated key-value store on raft-rs and raft-engi
   --skip-bcast-commit BOOL  send a new commit index only with the next message (true)
   --pre-vote BOOL           poll the voters before an election (true)
   --check-quorum BOOL       a leader without a quorum steps down (true)
+  --lease BOOL              serve lease reads instead of linearizable ones; they can be
+                            stale, and require --check-quorum (false)
   --snapshot-every N        entries between snapshots; grows above 262144 keys (131072)
   --keep N                  entries kept for followers that lag (131072)
   --log-mib N               the limit of both in MiB of entries (128)
@@ -98,6 +101,8 @@ impl Options {
             ("keep", keep.to_string()),
             ("log-mib", (log_bytes >> 20).to_string()),
         ]);
+        // Only when set, so that other runs stay comparable with records that lack it.
+        settings.extend(self.tuning.lease().then(|| ("lease", true.to_string())));
         settings
     }
 }
@@ -132,6 +137,10 @@ impl Tuning {
         }
     }
 
+    pub fn lease(&self) -> bool {
+        self.raft.read_only_option == ReadOnlyOption::LeaseBased
+    }
+
     fn read(&mut self, flag: &mut Flag, [rtt_us, sync_us]: &mut [u64; 2]) -> Result<(), Error> {
         match flag.name {
             "frontend" => flag.choice(&[()], |()| "common")?,
@@ -145,6 +154,10 @@ impl Tuning {
             "skip-bcast-commit" => self.raft.skip_bcast_commit = flag.boolean()?,
             "pre-vote" => self.raft.pre_vote = flag.boolean()?,
             "check-quorum" => self.raft.check_quorum = flag.boolean()?,
+            "lease" => {
+                self.raft.read_only_option =
+                    if flag.boolean()? { ReadOnlyOption::LeaseBased } else { ReadOnlyOption::Safe }
+            }
             "snapshot-every" => self.snapshot_every = flag.number(1, 1 << 40)?,
             "keep" => self.keep = flag.number(0, 1 << 40)?,
             "log-mib" => self.log_bytes = (flag.number(1, 1 << 16)? as usize) << 20,
@@ -175,6 +188,9 @@ pub fn parse(args: impl IntoIterator<Item = std::ffi::OsString>) -> Result<Reque
         }
         if common.port == common.raft_port {
             return Err("--port and --raft-port are the same".into());
+        }
+        if tuning.lease() && !tuning.raft.check_quorum {
+            return Err("--lease requires --check-quorum true".into());
         }
         Ok(Options { common, tuning })
     })
@@ -215,6 +231,7 @@ pub mod tests {
             ("--peers a", "HOST:PORT"),
             ("--frontend native", "expected common"),
             ("--port 8431", "the same"),
+            ("--lease true --profile stock", "requires --check-quorum"),
             ("--nonsense", "nonsense"),
         ] {
             let why = parse_flags(flags).err().expect(flags);

@@ -165,6 +165,10 @@ impl Backend for Node {
         self.within(1, "the confirmation of the leader", read).await
     }
 
+    fn confirms_by_lease(&self) -> bool {
+        self.options.tuning.lease()
+    }
+
     async fn change(&self, change: Change, node: u64) -> Option<Result<(), String>> {
         let change = async {
             if !(1..=self.options.peers.len() as u64).contains(&node) {

@@ -244,6 +244,7 @@ impl<B: Backend> Connection<B> {
             self.report_leadership().await?;
         }
         let leads = self.reported.is_some_and(|leadership| leadership.leads());
+        let (confirmed, level) = read::confirmed(self.backend.confirms_by_lease());
         let mut request = Input(message);
         while let Some(Proposal { id, command, read }) = wire::next_proposal(&mut request)? {
             match (read, split_command(command)) {
@@ -256,17 +257,14 @@ impl<B: Backend> Connection<B> {
                     self.write_bytes += command.len();
                     continue;
                 }
-                (read::LINEARIZABLE, Some((key, []))) if leads || B::FOLLOWER_READS => {
-                    self.waiting.push((id, key))
-                }
-                (read::LOCAL, Some((key, []))) => self.read(id, key),
-                (read::NONE, _) | (read::LINEARIZABLE, Some((_, []))) => {
-                    self.response.rejected(id, NOT_LEADER)
-                }
-                (read::LINEARIZABLE | read::LOCAL, _) => self.response.rejected(id, "a read has only a key"),
-                _ => self
+                (read::NONE, _) => self.response.rejected(id, NOT_LEADER),
+                _ if read != confirmed && read != read::LOCAL => self
                     .response
-                    .rejected(id, &format!("{} supports only linearizable and local reads", B::LIBRARY)),
+                    .rejected(id, &format!("{} supports only {level} and local reads", B::LIBRARY)),
+                (read::LOCAL, Some((key, []))) => self.read(id, key),
+                (_, Some((key, []))) if leads || B::FOLLOWER_READS => self.waiting.push((id, key)),
+                (_, Some((_, []))) => self.response.rejected(id, NOT_LEADER),
+                _ => self.response.rejected(id, "a read has only a key"),
             }
             if self.full() {
                 self.send().await?;
@@ -318,6 +316,7 @@ mod tests {
         writes: Mutex<Vec<oneshot::Sender<Outcome>>>,
         begun: Semaphore,
         confirmations: Semaphore,
+        by_lease: Mutex<bool>,
     }
 
     impl<const ABANDONS: bool> Backend for Scripted<ABANDONS> {
@@ -345,6 +344,10 @@ mod tests {
             receiver
         }
 
+        fn confirms_by_lease(&self) -> bool {
+            *self.by_lease.lock().unwrap()
+        }
+
         async fn confirm(&self) -> Result<(), String> {
             self.begun.add_permits(1);
             self.confirmations.acquire().await.unwrap().forget();
@@ -365,6 +368,7 @@ mod tests {
             begun: Semaphore::new(0),
             writes: Mutex::default(),
             confirmations: Semaphore::new(0),
+            by_lease: Mutex::default(),
         });
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let mut stream = TcpStream::connect(listener.local_addr().unwrap()).await.unwrap();
@@ -435,6 +439,22 @@ mod tests {
         for id in [1, 2] {
             backend.confirmations.add_permits(1);
             assert_eq!(receive(&mut stream).await, [(READ, vec![id])]);
+        }
+    }
+
+    #[tokio::test]
+    async fn a_lease_never_serves_a_linearizable_read() {
+        let (backend, mut stream) = connect::<true>().await;
+        backend.confirmations.add_permits(4);
+        for (by_lease, level, answer) in [
+            (false, read::LEASE, REJECTED),
+            (false, read::LINEARIZABLE, READ),
+            (true, read::LEASE, READ),
+            (true, read::LINEARIZABLE, REJECTED),
+        ] {
+            *backend.by_lease.lock().unwrap() = by_lease;
+            send(&mut stream, &[(1, level)]).await;
+            assert_eq!(receive(&mut stream).await, [(answer, vec![1])]);
         }
     }
 

@@ -50,6 +50,11 @@ pub trait Backend: Send + Sync + 'static {
     /// fails in bounded time. A change of leadership must be published before the failure it causes.
     fn confirm(&self) -> impl Future<Output = Result<(), String>> + Send;
 
+    /// Whether `confirm` trusts a lease. The front end then serves lease reads instead of linearizable ones.
+    fn confirms_by_lease(&self) -> bool {
+        false
+    }
+
     /// Returns `None` if the backend has no membership.
     fn change(&self, _: Change, _node: u64) -> impl Future<Output = Option<Result<(), String>>> + Send {
         async { None }
