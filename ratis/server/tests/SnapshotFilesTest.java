@@ -16,6 +16,26 @@ final class SnapshotFilesTest {
         recovers(List.of("sm.tmp20260102/snapshot.1_10"), "sm/snapshot.1_10");
         recovers(List.of("sm.tmp20260102/snapshot.1_10", "sm/snapshot.1_20"), "sm/snapshot.1_20");
         recovers(List.of("sm.tmp20260101/snapshot.1_10", "sm.tmp20260102/snapshot.1_20"), "sm/snapshot.1_20");
+        keepsATransferUntilAnotherIsComplete();
+    }
+
+    private static void keepsATransferUntilAnotherIsComplete() throws IOException {
+        Path root = Files.createTempDirectory("raftrig-ratis-");
+        try {
+            SnapshotFiles.syncComplete(root.resolve("absent"));
+            Path chunk = Files.createFile(Files.createDirectory(root.resolve("a")).resolve("snapshot.1_10"));
+            SnapshotFiles.syncComplete(root);
+            if (!Files.exists(chunk)) {
+                throw new AssertionError("a transfer in progress was deleted");
+            }
+            Path checksum = Files.createFile(Files.createDirectory(root.resolve("b")).resolve("snapshot.1_20.md5"));
+            SnapshotFiles.syncComplete(root);
+            if (Files.exists(chunk) || !Files.exists(checksum)) {
+                throw new AssertionError("only the complete transfer must remain");
+            }
+        } finally {
+            DataDir.delete(root);
+        }
     }
 
     /** Checks that of the files that a crash has left, only one remains. The log must be untouched. */

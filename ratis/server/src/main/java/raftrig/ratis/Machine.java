@@ -46,7 +46,7 @@ final class Machine extends BaseStateMachine {
     private final Object saving = new Object();
     /** Is held while the snapshots' directory or {@link #paused} changes. */
     private final Object publishing = new Object();
-    /** From the end of a snapshot's transfer until it is loaded. */
+    /** From the end of a snapshot's transfer, or before Ratis 3.3 from its start, until it is loaded. */
     private volatile boolean paused;
     private volatile boolean dismissed;
 
@@ -181,6 +181,7 @@ final class Machine extends BaseStateMachine {
     public void reinitialize() {
         synchronized (publishing) {
             try {
+                files.syncInstalled();
                 load();
             } catch (IOException e) {
                 node.fail("installing the leader's snapshot", e);

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
@@ -92,13 +93,31 @@ final class SnapshotFiles implements StateMachineStorage {
      * deletes what broken transfers have left, which lacks the checksum file.
      */
     void syncIncoming() throws IOException {
-        for (Path transfer : list(incoming)) {
+        syncComplete(incoming);
+    }
+
+    /** Before 3.3, Ratis pauses the state machine ahead of each chunk. No transfer is complete then, and none may be deleted. */
+    static void syncComplete(Path incoming) throws IOException {
+        List<Path> transfers = Files.exists(incoming) ? list(incoming) : List.of();
+        List<Path> incomplete = new ArrayList<>();
+        for (Path transfer : transfers) {
             if (list(transfer).stream().anyMatch(file -> file.toString().endsWith(".md5"))) {
                 DataDir.syncTree(transfer);
             } else {
+                incomplete.add(transfer);
+            }
+        }
+        if (incomplete.size() < transfers.size()) {
+            for (Path transfer : incomplete) {
                 DataDir.delete(transfer);
             }
         }
+    }
+
+    /** Syncs an installed snapshot and its renaming. Before 3.3, Ratis offers no earlier occasion. */
+    void syncInstalled() throws IOException {
+        DataDir.syncTree(dir);
+        DataDir.sync(dir.getParent());
     }
 
     @Override
