@@ -58,7 +58,8 @@
 // runs beside the load generator):
 //
 //	nodeN.pid    who was started: pid, start time, boot, command (JSON)
-//	nodeN.log    what it wrote to stdout and stderr; nodeN.log.1 is the run before
+//	nodeN.log    what it wrote to stdout and stderr; nodeN.log.1 is the run before,
+//	             and nodeN.log.2 has the ends of earlier ones
 //	nodeN.lock   held (flock) during start and stop
 //	nodeN/       its working directory and {dir}
 //	cluster      how many nodes were started (JSON); on the caller's host alone

@@ -148,7 +148,7 @@ func (c *call) clean() error {
 	}
 	folders, err := c.remembered()
 	if err == nil {
-		err = c.everywhere(slices.Concat([]string{"rm", "-rf", "{dir}", "{dir}.lock", "{dir}.fault", "{dir}.log", "{dir}.log.1"}, folders)...)
+		err = c.everywhere(slices.Concat([]string{"rm", "-rf", "{dir}", "{dir}.lock", "{dir}.fault", "{dir}.log", "{dir}.log.1", "{dir}.log.2"}, folders)...)
 	}
 	if err != nil {
 		return err

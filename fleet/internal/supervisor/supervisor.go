@@ -119,6 +119,7 @@ func (l *Host) Start(ctx context.Context, req wire.Request) (wire.Status, error)
 	}
 
 	logFile := l.File(n, ".log")
+	archiveLog(logFile+".1", logFile+".2")
 	if err := os.Rename(logFile, logFile+".1"); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return wire.Status{}, err
 	}
