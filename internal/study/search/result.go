@@ -74,7 +74,7 @@ func (r *Result) cover(run *record.Run) (effective int) {
 	c := &r.Covered
 	r.Version = cmp.Or(r.Version, run.Cluster.Versions[run.Product])
 	for _, f := range run.Faults {
-		if c.SnapshotsInstalled += f.SnapshotsInstalled; f.Err == "" && (f.Membership == nil || f.Membership.Failure == "") {
+		if c.SnapshotsInstalled += f.SnapshotsInstalled; (f.Err == "" || f.Doubtful()) && (f.Membership == nil || f.Membership.Failure == "") {
 			kind, _, _ := strings.Cut(f.Name(), " ")
 			c.Faults[fault.Kind(kind)]++
 			effective++
@@ -180,8 +180,10 @@ func (r *Result) String() string {
 	for _, f := range r.Findings {
 		fmt.Fprintf(&b, "\n%s: %s\n", f.title(), f.Text)
 		row("found", "in round %d, after %v; %s in all", f.Round, seconds(f.DetectedS), plural(f.Rounds, "round"))
-		row("script", "%s", f.Script)
-		row("", "has %d of %s, and %s", len(f.reduced.Script), plural(len(f.original.Script), "step"), f.reproducibility())
+		row("script", "has %d of %s, and %s", len(f.reduced.Script), plural(len(f.original.Script), "step"), f.reproducibility())
+		if f.Script != f.OriginalScript {
+			row("", "%s", f.Script)
+		}
 		row("folder", "%s", f.Folder)
 	}
 	return b.String()

@@ -48,6 +48,7 @@ type style string
 
 const (
 	overlap  style = "overlap"  // leader changes and outages while a node is degraded
+	deposing style = "deposing" // a leader is replaced, and learns of it late
 	crashing style = "crashing" // a rapid series of short crashes
 	swarm    style = "swarm"    // any faults at any time
 	minority style = "minority" // long faults that leave a majority connected
@@ -69,7 +70,7 @@ func newGenerator(space Space, seed uint64) *generator {
 func (g *generator) next() (Round, bool) {
 	for range 1000 {
 		d := draft{generator: g, Round: Round{Number: g.rounds + 1, hosts: g.Hosts}}
-		d.style = deal(g.dice, "style", overlap, overlap, overlap, crashing, crashing, crashing, swarm, swarm, minority, minority, outage)
+		d.style = deal(g.dice, "style", overlap, overlap, deposing, deposing, deposing, crashing, crashing, crashing, crashing, swarm, swarm, minority, minority, outage)
 		d.chooseKinds()
 		if d.chooseCluster(); len(d.kinds) == 0 {
 			continue
@@ -129,10 +130,14 @@ func (d *draft) enable(cards ...fault.Kind) {
 func (d *draft) chooseKinds() {
 	switch d.style {
 	case overlap:
-		d.enable(fault.Delay, fault.Delay, fault.Cut)
-		d.enable(none, none, fault.Lose, fault.Slow, fault.SlowDisk, fault.StallDisk)
+		d.enable(fault.Delay, fault.Cut)
+		d.enable(none, fault.Lose, fault.Slow, fault.SlowDisk, fault.StallDisk)
 		d.enable(none, fault.Transfer, fault.Transfer, fault.Transfer)
 		d.enable(fault.Pause, fault.Pause, fault.Kill, fault.PowerOff)
+	case deposing:
+		d.enable(fault.Delay, fault.Delay, fault.Cut)
+		d.enable(fault.Transfer)
+		d.enable(fault.Pause)
 	case crashing:
 		d.enable(fault.Kill, fault.PowerOff)
 		d.enable(none, none, fault.Restart, fault.Pause, fault.Cut, fault.SlowDisk)
@@ -180,7 +185,7 @@ func (d *draft) chooseCluster() {
 
 	// Short timeouts give more elections. Under long ones, a product's other timers expire first.
 	timeouts := []time.Duration{500 * time.Millisecond, time.Second}
-	if d.style == overlap {
+	if d.style == deposing {
 		timeouts = []time.Duration{500 * time.Millisecond, time.Second, 2 * time.Second, 2 * time.Second}
 	}
 	d.election = vary(d, "ELECTION_TIMEOUT", d.Election, timeouts...)
@@ -196,14 +201,16 @@ func (d *draft) chooseLoad() {
 	}
 	// Few keys make stale reads visible, and many keep a lost write from being overwritten.
 	keys, sizes, snapshots := []int{3, 10, 1000}, []int{64, 64, 512, 4096}, []int{50, 300, 1500, 1_000_000}
-	if d.peak > 0 {
+	if d.style == deposing {
+		keys = keys[:2]
+	} else if d.peak > 0 {
 		keys, sizes, snapshots = []int{1000, 10_000}, []int{64, 512}, []int{2000, 20_000, 1_000_000}
 		d.set("MAX_INFLIGHT", 1000)
 	}
 	vary(d, "RATE", 0, 100, 200, 200, 500)
 	vary(d, "SNAPSHOT_EVERY", 0, snapshots...)
 	watched := d.Watches
-	if d.peak == 0 && d.varies("WORKLOAD") && deal(d.dice, "workload"+string(d.style), false, true) {
+	if d.peak == 0 && d.style != deposing && d.varies("WORKLOAD") && deal(d.dice, "workload"+string(d.style), false, true) {
 		d.set("WORKLOAD", workload.Kubernetes)
 		watched = true
 	}

@@ -40,7 +40,9 @@ func (d *draft) schedule() {
 		d.Script = fault.Script{newStep(firstStep, fmt.Sprintf("rate %d for %v", d.peak, spikeLength))}
 		end += 4 * time.Second // a run goes on after a spike anyway
 	}
-	episode := map[style]func(time.Duration) time.Duration{overlap: d.overlap, crashing: d.crash, swarm: d.swarm, minority: d.minority, outage: d.outage}[d.style]
+	episode := map[style]func(time.Duration) time.Duration{
+		overlap: d.overlap, deposing: d.depose, crashing: d.crash, swarm: d.swarm, minority: d.minority, outage: d.outage,
+	}[d.style]
 	for at := firstStep; at < end; {
 		at = max(episode(at), at+100*time.Millisecond)
 	}
@@ -74,7 +76,34 @@ func (d *draft) overlap(at time.Duration) time.Duration {
 	for t := at + d.timeouts(0.2, 1.2); t < at+length; t += d.timeouts(0.8, 2.5) {
 		d.add(t, d.oneOf(fault.Transfer, fault.Pause, fault.Kill, fault.PowerOff), d.target(), d.timeouts(0.3, 2.5))
 	}
-	return at + length + d.timeouts(0.3, 1.5)
+	return at + length + d.timeouts(1, 3)
+}
+
+// depose keeps a leader from hearing of its successor, while clients still reach both.
+func (d *draft) depose(at time.Duration) time.Duration {
+	kind, way := d.oneOf(fault.Delay, fault.Cut), deal(d.dice, "deaf", " in", " in", "")
+	if d.nodes == 1 || kind != fault.Delay && kind != fault.Cut {
+		return d.overlap(at)
+	}
+	// A partition causes an election by itself. A delay stays below the timeout, and so needs help.
+	action, trigger := "cut", deal(d.dice, "trigger", none, fault.Pause)
+	before, during, after := d.timeouts(0.02, 0.5), d.timeouts(2, 3), d.timeouts(0.5, 1.5)
+	if kind == fault.Delay {
+		roundTrip := d.timeouts(0.25, 0.9)
+		if action = fmt.Sprint("delay ", roundTrip); way == "" {
+			action = fmt.Sprint("delay ", roundTrip/2)
+		}
+		before, after = d.around(roundTrip, 1, 3), d.around(roundTrip, 1, 2)
+		if trigger = d.oneOf(deal(d.dice, "trigger", fault.Transfer, fault.Transfer, fault.Transfer, fault.Pause)); trigger == fault.Transfer {
+			during = roundTrip
+		}
+	}
+	length := before + during + after
+	d.insert(newStep(at, action+" leader"+way+" from nodes"+lasting(length)))
+	if slices.Contains(d.kinds, trigger) {
+		d.add(at+before, trigger, "leader", during)
+	}
+	return at + length + d.timeouts(0.3, 1)
 }
 
 // crash ends nodes briefly, often just after another step has begun.
@@ -178,7 +207,7 @@ func (d *draft) add(at time.Duration, kind fault.Kind, who string, length time.D
 	case fault.Lose:
 		who = pick(d.dice, "5% ", "20% ", "50% ") + d.links(who)
 	case fault.Delay:
-		who = fmt.Sprint(d.timeouts(0.15, 1.2), " ", d.links(who))
+		who = fmt.Sprint(d.timeouts(0.1, 2), " ", d.links(who))
 	case fault.Slow:
 		who = pick(d.dice, "2% ", "10% ") + who
 	case fault.SlowDisk:
