@@ -9,7 +9,7 @@ import (
 // questions are those of the manual's guides, each with the command line that answers it.
 var questions = []struct{ text, product, command string }{
 	{"How fast is it?", "PRODUCT", "client MODE=open RATE=5k"},
-	{"Which product is fastest?", "", "compare RTT=20ms"},
+	{"Which product is fastest?", "", "compare CONDITIONS=cross-region"},
 	{"What rate meets my SLO?", "", "choose SLO='p99<20ms' QUICK=1"},
 	{"Did my change help?", "PRODUCT", "ab B=../my-raft"},
 	{"What do failures cost or lose?", "PRODUCT", "faults"},

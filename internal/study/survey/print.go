@@ -155,7 +155,11 @@ func (y *Strategy) findings(products []Result) (sentences []string) {
 	limited := results.Where(products, func(r Result) bool { return r.Highest().IsExact() })
 	open := results.Where(products, func(r Result) bool { return r.Highest().Bound == results.AtLeast })
 	for _, r := range limited {
-		text := fmt.Sprintf("%s levels off at %s req/s with CPU to spare", r.Product, Rate(r.Ceiling.Throughput))
+		why := "with CPU to spare"
+		if r.Ceiling.CPULimited {
+			why = "with its disks at their limit"
+		}
+		text := fmt.Sprintf("%s levels off at %s req/s %s", r.Product, Rate(r.Ceiling.Throughput), why)
 		if above := slices.DeleteFunc(slices.Concat(limited, open), func(o Result) bool { return o.Ceiling.Throughput <= results.RateTie*r.Ceiling.Throughput }); len(above) > 0 {
 			text += ", below " + names(above)
 		}
