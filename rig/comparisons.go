@@ -34,6 +34,9 @@ func (c *call) compare(x *option.Comparison) error {
 			return err
 		}
 		flags = append(flags, "-vary", strings.Join(names, ","))
+		if c.supported("CLUSTER=1") == nil {
+			flags = append(flags, "-min-nodes", "3")
+		}
 	}
 	if x.Scope != option.FreshClusters {
 		return c.plan(x.Verb, flags, ofPoint...)

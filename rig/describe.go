@@ -39,7 +39,7 @@ func (p *Product) describe(ctx context.Context) (*description, error) {
 	vars := slices.DeleteFunc(slices.Clone(p.vars), func(v option.Var) bool {
 		o := option.Lookup(v.Name)
 		perCall := o != nil && o.Group.PerCall || strings.HasPrefix(v.Name, "RAFTRIG_") || v.Name == "KINDS"
-		return perCall && !slices.Contains(p.uses, v.Name)
+		return perCall && !slices.Contains(p.uses, v.Name) && v.String() != "CLUSTER=1" // which may be UNSUPPORTED
 	})
 	args := assignments(vars)
 	slices.Sort(args)

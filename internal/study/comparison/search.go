@@ -32,6 +32,7 @@ type searchFlags struct {
 	limits       search.Limits
 	reduce       time.Duration
 	only, varies string
+	minNodes     int
 }
 
 func defineSearch(f *flag.FlagSet) *searchFlags {
@@ -42,6 +43,7 @@ func defineSearch(f *flag.FlagSet) *searchFlags {
 	f.DurationVar(&s.reduce, "reduce", 5*time.Minute, "with FAULTS=random: `time` for reducing and repeating a violation")
 	f.StringVar(&s.only, "only", "", "with FAULTS=random: `kinds` of faults, separated by commas")
 	f.StringVar(&s.varies, "vary", "RATE", "with FAULTS=random: `options` that the rounds may set, separated by commas")
+	f.IntVar(&s.minNodes, "min-nodes", 1, "with FAULTS=random: the smallest cluster that the product supports")
 	return s
 }
 
@@ -87,7 +89,7 @@ func (f *searchFlags) prepare(c *command, subject *study.Subject, sheet *study.S
 	if f.given("RATE") != "" {
 		runner.Given = append(runner.Given, fmt.Sprint("RATE=", sheet.Rates[0]))
 	}
-	s.Runner, s.Space.Varies = runner, typed.List(f.varies)
+	s.Runner, s.Space.Varies, s.Space.MinNodes = runner, typed.List(f.varies), f.minNodes
 	if err := c.probe(s, subject, kinds); err != nil {
 		return err
 	}

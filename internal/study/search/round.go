@@ -49,6 +49,7 @@ type style string
 const (
 	overlap  style = "overlap"  // leader changes and outages while a node is degraded
 	deposing style = "deposing" // a leader is replaced, and learns of it late
+	failover style = "failover" // a partitioned leader rejoins with entries to discard
 	crashing style = "crashing" // a rapid series of short crashes
 	swarm    style = "swarm"    // any faults at any time
 	minority style = "minority" // long faults that leave a majority connected
@@ -70,7 +71,7 @@ func newGenerator(space Space, seed uint64) *generator {
 func (g *generator) next() (Round, bool) {
 	for range 1000 {
 		d := draft{generator: g, Round: Round{Number: g.rounds + 1, hosts: g.Hosts}}
-		d.style = deal(g.dice, "style", overlap, overlap, deposing, deposing, deposing, crashing, crashing, crashing, crashing, swarm, swarm, minority, minority, outage)
+		d.style = deal(g.dice, "style", overlap, overlap, deposing, deposing, failover, failover, crashing, crashing, crashing, crashing, swarm, swarm, minority, minority, outage)
 		d.chooseKinds()
 		if d.chooseCluster(); len(d.kinds) == 0 {
 			continue
@@ -93,7 +94,7 @@ type draft struct {
 	kinds    []fault.Kind
 	election time.Duration
 	peak     int  // the rate of the round's spike, or 0
-	restarts bool // the round may end with a restart of all nodes
+	restarts bool // the round ends with a restart of all nodes
 	compacts bool // compactions accompany its faults
 }
 
@@ -135,8 +136,11 @@ func (d *draft) chooseKinds() {
 		d.enable(none, fault.Transfer, fault.Transfer, fault.Transfer)
 		d.enable(fault.Pause, fault.Pause, fault.Kill, fault.PowerOff)
 	case deposing:
-		d.enable(fault.Delay, fault.Delay, fault.Cut)
+		d.enable(fault.Delay)
 		d.enable(fault.Transfer)
+		d.enable(fault.Pause)
+	case failover:
+		d.enable(fault.Cut)
 		d.enable(fault.Pause)
 	case crashing:
 		d.enable(fault.Kill, fault.PowerOff)
@@ -163,6 +167,7 @@ func (d *draft) chooseCluster() {
 		sizes = []int{1, 1, 3, 3, 3, 5}
 	}
 	for i := range sizes {
+		sizes[i] = max(sizes[i], d.MinNodes)
 		for sizes[i] > d.Hosts {
 			sizes[i] -= 2
 		}
@@ -191,6 +196,9 @@ func (d *draft) chooseCluster() {
 	d.election = vary(d, "ELECTION_TIMEOUT", d.Election, timeouts...)
 }
 
+// noSnapshots is more entries than a round writes.
+const noSnapshots = 1_000_000
+
 // peakBytes limits the bytes per second of a spike, so that the nodes' disks do not fill.
 const peakBytes = 8 << 20
 
@@ -200,15 +208,20 @@ func (d *draft) chooseLoad() {
 		d.peak = deal(d.dice, "peak", peaks...)
 	}
 	// Few keys make stale reads visible, and many keep a lost write from being overwritten.
-	keys, sizes, snapshots := []int{3, 10, 1000}, []int{64, 64, 512, 4096}, []int{50, 300, 1500, 1_000_000}
-	if d.style == deposing {
+	keys, sizes, snapshots := []int{3, 10, 1000}, []int{64, 64, 512, 4096}, []int{50, 300, 1500, noSnapshots}
+	switch {
+	case d.style == deposing:
 		keys = keys[:2]
-	} else if d.peak > 0 {
-		keys, sizes, snapshots = []int{1000, 10_000}, []int{64, 512}, []int{2000, 20_000, 1_000_000}
+	case d.style == failover: // a snapshot would hide what the log has kept
+		snapshots = []int{50, noSnapshots, noSnapshots}
+	case d.peak > 0:
+		keys, sizes, snapshots = []int{1000, 10_000}, []int{64, 512}, []int{2000, 20_000, noSnapshots}
 		d.set("MAX_INFLIGHT", 1000)
 	}
 	vary(d, "RATE", 0, 100, 200, 200, 500)
-	vary(d, "SNAPSHOT_EVERY", 0, snapshots...)
+	if vary(d, "SNAPSHOT_EVERY", 0, snapshots...) != noSnapshots && d.style != failover {
+		d.restarts = d.restarts && deal(d.dice, "restart", true, false, false)
+	}
 	watched := d.Watches
 	if d.peak == 0 && d.style != deposing && d.varies("WORKLOAD") && deal(d.dice, "workload"+string(d.style), false, true) {
 		d.set("WORKLOAD", workload.Kubernetes)

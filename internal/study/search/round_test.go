@@ -44,7 +44,7 @@ func TestRoundsAreValidAndKeepPromises(t *testing.T) {
 	spaces := map[string]func(*Space){
 		"default":     func(*Space) {},
 		"opt-in":      func(s *Space) { s.Kinds = allKinds },
-		"three hosts": func(s *Space) { s.Hosts = 3 },
+		"three hosts": func(s *Space) { s.MinNodes, s.Hosts = 3, 3 },
 		"memory":      func(s *Space) { s.Varies, s.Kinds, s.Durable = nil, allKinds, record.Memory },
 		"one node":    func(s *Space) { s.Varies, s.Kinds, s.Nodes = nil, allKinds, 1 },
 		"seven nodes": func(s *Space) { s.Varies, s.Nodes, s.Election = nil, 7, 10*time.Second },
@@ -83,6 +83,9 @@ func checkRound(space Space, r Round) error {
 	if err != nil {
 		return err
 	}
+	if r.nodes < space.MinNodes {
+		return errors.New("too few nodes")
+	}
 	ids := []int{1, 2, 3, 4, 5, 6, 7}[:space.Hosts]
 	for _, leader := range ids[:r.nodes] {
 		c := fault.Cluster{Members: ids[:r.nodes], Spares: ids[r.nodes:], Leader: leader}
@@ -115,11 +118,11 @@ func TestSeedDeterminesRounds(t *testing.T) {
 	}
 }
 
-// That many rounds take about ten minutes.
+// That many rounds take about 15 minutes.
 func TestShortSearchCoversMainDimensions(t *testing.T) {
 	for seed := range uint64(5) {
 		var text string
-		for _, r := range generate(t, wholeSpace(), seed, 33) {
+		for _, r := range generate(t, wholeSpace(), seed, 45) {
 			text += fmt.Sprintln(r.Options, r.Script)
 		}
 		for want := range strings.SplitSeq("CLUSTER=1,CLUSTER=3,CLUSTER=5,=written,=synced,=kubernetes,EVERY=50 ,EVERY=1000000,s rate ,s kill nodes,"+

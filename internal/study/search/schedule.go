@@ -41,7 +41,7 @@ func (d *draft) schedule() {
 		end += 4 * time.Second // a run goes on after a spike anyway
 	}
 	episode := map[style]func(time.Duration) time.Duration{
-		overlap: d.overlap, deposing: d.depose, crashing: d.crash, swarm: d.swarm, minority: d.minority, outage: d.outage,
+		overlap: d.overlap, deposing: d.depose, failover: d.failOver, crashing: d.crash, swarm: d.swarm, minority: d.minority, outage: d.outage,
 	}[d.style]
 	for at := firstStep; at < end; {
 		at = max(episode(at), at+100*time.Millisecond)
@@ -52,8 +52,8 @@ func (d *draft) schedule() {
 		}
 	}
 	// A node's files may be wrong while its memory is right.
-	if d.restarts && deal(d.dice, "restart", true, false, false) {
-		d.add(d.Script.Longest(0, 0)+d.timeouts(0.5, 2), fault.Kill, "nodes", 100*time.Millisecond)
+	if d.restarts {
+		d.add(d.Script.Longest(0, 0)+d.around(time.Second, 1.5, 3), fault.Kill, "nodes", 100*time.Millisecond)
 	}
 }
 
@@ -79,31 +79,38 @@ func (d *draft) overlap(at time.Duration) time.Duration {
 	return at + length + d.timeouts(1, 3)
 }
 
-// depose keeps a leader from hearing of its successor, while clients still reach both.
+// depose replaces a leader that gets its messages late, but not so late that it steps down.
 func (d *draft) depose(at time.Duration) time.Duration {
-	kind, way := d.oneOf(fault.Delay, fault.Cut), deal(d.dice, "deaf", " in", " in", "")
-	if d.nodes == 1 || kind != fault.Delay && kind != fault.Cut {
+	if d.nodes == 1 || !slices.Contains(d.kinds, fault.Delay) {
 		return d.overlap(at)
 	}
-	// A partition causes an election by itself. A delay stays below the timeout, and so needs help.
-	action, trigger := "cut", deal(d.dice, "trigger", none, fault.Pause)
-	before, during, after := d.timeouts(0.02, 0.5), d.timeouts(2, 3), d.timeouts(0.5, 1.5)
-	if kind == fault.Delay {
-		roundTrip := d.timeouts(0.25, 0.9)
-		if action = fmt.Sprint("delay ", roundTrip); way == "" {
-			action = fmt.Sprint("delay ", roundTrip/2)
-		}
-		before, after = d.around(roundTrip, 1, 3), d.around(roundTrip, 1, 2)
-		if trigger = d.oneOf(deal(d.dice, "trigger", fault.Transfer, fault.Transfer, fault.Transfer, fault.Pause)); trigger == fault.Transfer {
-			during = roundTrip
-		}
+	roundTrip := d.timeouts(0.25, 0.9)
+	action := fmt.Sprintf("delay %v leader in", roundTrip)
+	if deal(d.dice, "both ways", true, false, false) {
+		action = fmt.Sprintf("delay %v leader", roundTrip/2)
 	}
-	length := before + during + after
-	d.insert(newStep(at, action+" leader"+way+" from nodes"+lasting(length)))
-	if slices.Contains(d.kinds, trigger) {
-		d.add(at+before, trigger, "leader", during)
+	trigger := d.oneOf(deal(d.dice, "trigger", fault.Transfer, fault.Transfer, fault.Transfer, fault.Pause))
+	before, during := d.around(roundTrip, 1, 3), roundTrip
+	if trigger != fault.Transfer {
+		during = d.timeouts(2, 3)
 	}
+	length := before + during + d.around(roundTrip, 1, 2)
+	d.insert(newStep(at, action+" from nodes"+lasting(length)))
+	d.add(at+before, trigger, "leader", during)
 	return at + length + d.timeouts(0.3, 1)
+}
+
+// failOver isolates the leader, and often pauses it for the time in which it would step down.
+func (d *draft) failOver(at time.Duration) time.Duration {
+	if d.nodes == 1 || !slices.Contains(d.kinds, fault.Cut) {
+		return d.overlap(at)
+	}
+	length := d.timeouts(3, 5)
+	d.insert(newStep(at, "cut leader from nodes"+lasting(length)))
+	if slices.Contains(d.kinds, fault.Pause) && deal(d.dice, "paused", true, false) {
+		d.add(at+d.timeouts(0.05, 0.3), fault.Pause, "leader", length-d.election)
+	}
+	return at + length + d.timeouts(2, 3)
 }
 
 // crash ends nodes briefly, often just after another step has begun.
@@ -129,7 +136,7 @@ func (d *draft) crash(at time.Duration) time.Duration {
 
 func (d *draft) swarm(at time.Duration) time.Duration {
 	d.add(at, d.oneOf(), d.target(), d.timeouts(0.2, 5))
-	return at + d.timeouts(0.3, 4)
+	return at + d.around(min(d.election, 1500*time.Millisecond), 0.3, 4)
 }
 
 // outage outlasts the timers above Raft, such as those of requests, sessions and leases.

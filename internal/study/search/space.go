@@ -56,8 +56,8 @@ type Space struct {
 	Nodes    int
 	Durable  string
 	Election time.Duration
-	// Hosts limits the nodes of a round, including its spares.
-	Hosts int
+	// MinNodes and Hosts limit the nodes of a round. Hosts includes its spares.
+	MinNodes, Hosts int
 	// ValueBytes is the size of the largest value if SIZE does not vary.
 	ValueBytes int
 	// Watches means that the user has selected the Kubernetes workload.
