@@ -29,6 +29,7 @@ CLIENT_FLAGS = -port $(call quote,$(PORT)) -monitor $(call quote,$(MONITOR_PORT)
 	$(call flag,monitor-at,MONITOR_AT) $(call flag,stream,STREAM)
 CLIENT_FILES = $(CLIENT_BIN) $(call split,$(CACERT) $(CERT) $(KEY) $(LOGIN))
 
+UNSUPPORTED = $(if $(filter 1,$(CLUSTER)),a JetStream cluster requires several servers; use CLUSTER=3)
 MISSING = $(if $(NATS_SERVER),$(if $(wildcard $(SERVER)),,NATS_SERVER=$(NATS_SERVER): there is no such file),$(rig-lacks-go))
 
 include ../common.mk

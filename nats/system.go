@@ -231,7 +231,7 @@ type replica struct {
 
 // follower is a replica as the stream's leader sees it.
 type follower struct {
-	Name             string
+	Name, Peer       string
 	Current, Offline bool
 	Active           time.Duration // since it was last heard
 	Lag              uint64
@@ -272,6 +272,9 @@ func (s *system) look(ctx context.Context) ([]loadgen.NodeStatus, []server) {
 		if leader := servers[i].leader; nodes[i].Err == nil && leader != "" {
 			nodes[i].Leader = 1 + slices.IndexFunc(servers, func(x server) bool { return x.Name == leader })
 		}
+	}
+	if s.pages != nil {
+		inferRoles(nodes, servers)
 	}
 	return nodes, servers
 }
@@ -330,7 +333,7 @@ func (s *system) lookAt(ctx context.Context, addr netip.AddrPort, x *server) (n 
 			First uint64 `json:"first_seq"`
 		} `json:"wal"`
 	}
-	if err := nodehttp.Get(ctx, addr, "/raftz?acc=$G&group="+r.Group, &groups); err != nil {
+	if err := nodehttp.Get(ctx, addr, "/raftz?acc=$G&group="+r.Group, &groups); err != nil && !x.lacksRaftz() {
 		return n, err
 	}
 	for _, account := range groups {
@@ -406,6 +409,9 @@ func (s *system) TransferLeader(ctx context.Context, node int) error {
 	}
 	if nodes[node-1].Err != nil {
 		return nodes[node-1].Err
+	}
+	if strings.HasPrefix(servers[leader-1].Version, "2.10.") && !s.existing.Load() {
+		return s.stepDownUntil(ctx, node)
 	}
 	type placement struct {
 		Preferred string `json:"preferred"`
