@@ -241,6 +241,9 @@ func (p *Product) Step(ctx context.Context, s Streams, name string) error {
 	if err := c.trackFrontend(name); err != nil {
 		return err
 	}
+	if err := c.checkRelease(name); err != nil {
+		return err
+	}
 	return step.run(c)
 }
 

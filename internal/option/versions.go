@@ -35,7 +35,10 @@ var releases = Type{"version", func(value string) (string, error) {
 }}
 
 func supports(product, version string) error {
+	prefix := strings.ToUpper(product) + "_PREFIX"
 	switch p := catalog.Find(product); {
+	case p.Versions == "" && slices.Contains(p.Takes, prefix):
+		return fmt.Errorf("raftrig cannot fetch releases of %s: build that version yourself, and set %s to it instead", product, prefix)
 	case p.Versions == "":
 		return fmt.Errorf("raftrig cannot fetch releases of %s: remove the option, and build that version yourself", product)
 	case !catalog.IsRelease(version):

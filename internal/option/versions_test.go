@@ -26,7 +26,7 @@ func TestResolveRelease(t *testing.T) {
 		"etcd 3.5.2,3.5.3":                "give one version",
 		"etcd etcd@3.5.2,etcd@3.5.3":      "give one version",
 		"etcd ectd@3.5.2":                 "give one version",
-		"braft 1.1.2":                     "cannot fetch releases of braft",
+		"braft 1.1.2":                     "set BRAFT_PREFIX",
 	} {
 		words := strings.Fields(line)
 		given := []Var{{ServerVersion, words[1]}}

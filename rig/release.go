@@ -1,0 +1,41 @@
+package rig
+
+import (
+	"encoding/json"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"raftrig/fleet"
+	"raftrig/internal/option"
+)
+
+// checkRelease refuses to measure a running cluster that has another version than SERVER_VERSION.
+func (c *call) checkRelease(name string) error {
+	version, _ := option.Release(c.Name, c.value(option.ServerVersion)) // the build reports a bad one
+	measures := slices.Contains(append([]string{"client", "agree", "stall", "conformance"}, option.OnRunningCluster...), name)
+	if version == "" || !measures || c.existing() || c.value(fresh) != "" {
+		return nil
+	}
+	var said Capture
+	var nodes []fleet.Status
+	_ = c.fleet(said.Streams(c.Again), "status", "-json", "-product", c.Name) // it fails if a node is down
+	_ = json.Unmarshal(said.Stdout.Bytes(), &nodes)
+	want := c.serverFile(c.fields["server"])
+	for _, n := range nodes {
+		if runs := c.serverFile(n.Argv); n.Alive() && runs != want {
+			return usagef("%s=%s: node %d runs another build: stop the cluster, and give the option to up", option.ServerVersion, version, n.Node)
+		}
+	}
+	return nil
+}
+
+// serverFile returns the name of the program or jar in a node's command, which has the version.
+func (c *call) serverFile(argv []string) string {
+	for _, word := range argv {
+		if name := filepath.Base(word); strings.HasPrefix(name, c.Name+"-server") {
+			return name
+		}
+	}
+	return ""
+}
