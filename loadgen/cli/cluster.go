@@ -305,7 +305,7 @@ func (c *command) verify(ctx context.Context, args []string) error {
 		}
 		least, lacks = "at least ", fmt.Sprintf(" (the run was killed: %s may lack its last %d seconds)", *path, checkpointEvery)
 	}
-	result := &verification{Record: *path, Acknowledged: run.AckedTotal, Partial: least != ""}
+	result := &verification{Record: *path, Acknowledged: run.AckedTotal, Partial: least != "", Version: run.Cluster.Versions[run.Product]}
 	over := run.Started.Add(time.Duration((run.Knobs.WarmupS + run.MeasuredS + run.DrainedS) * 1e9))
 	if !named && *uptime > 0 && time.Since(over).Seconds() > *uptime {
 		return fmt.Errorf("the newest record, %s, is from before the nodes were started: run the client first, or name it by RECORD=FILE (-record) if their log is on disk", *path)
@@ -349,6 +349,7 @@ func (c *command) verify(ctx context.Context, args []string) error {
 			which += x.Text + "; "
 		}
 	}
+	defer c.printServer(result)
 	err = c.writeResult(result.conclude(nodes, faults))
 	if len(faults) > 0 {
 		return fmt.Errorf("verify FAILED for %s: %s", *path, strings.Join(faults, "; "))
@@ -362,6 +363,12 @@ func (c *command) verify(ctx context.Context, args []string) error {
 	return err
 }
 
+func (c *command) printServer(v *verification) {
+	if v.Version != "" {
+		fmt.Fprintln(c.stdout, "server:", v.Version)
+	}
+}
+
 // mayBeReplaying reports whether the nodes lack requests that they may still apply. After a
 // restart they agree on an old index until a new leader has committed its first entry.
 func mayBeReplaying(run *record.Run, nodes []loadgen.NodeStatus) bool {
@@ -372,6 +379,7 @@ func mayBeReplaying(run *record.Run, nodes []loadgen.NodeStatus) bool {
 // verifyExisting reports the safety check of an existing cluster, which has no counts to
 // fall back on.
 func (c *command) verifyExisting(result *verification, p record.Proof) error {
+	defer c.printServer(result)
 	switch result.Proof = &p; {
 	case p.State == record.Violated:
 		_ = c.writeResult(result.conclude(nil, []string{p.Text})) // the violation is the error to report

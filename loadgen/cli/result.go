@@ -38,8 +38,9 @@ type leadership struct {
 
 // verification is the result of verify.
 type verification struct {
-	OK     bool   `json:"ok"`
-	Record string `json:"record"`
+	OK      bool   `json:"ok"`
+	Record  string `json:"record"`
+	Version string `json:"version,omitempty"`
 	// Acknowledged is a lower bound if the record is Partial.
 	Acknowledged int64    `json:"acknowledged"`
 	Partial      bool     `json:"partial"`

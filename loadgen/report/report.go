@@ -74,6 +74,8 @@ func settings(w io.Writer, r *record.Run) {
 	}
 	if c := r.Cluster; c.Foreign && !strings.Contains(known(c), versions(c)) {
 		p("%s\n", versions(c))
+	} else if !c.Foreign && versions(c) != "" {
+		p("server: %s\n", versions(c))
 	}
 	p("warm-up %g s, measured %s s, drained %.1f s", k.WarmupS, trim(r.MeasuredS), r.DrainedS)
 	if k.Mode == "open" {

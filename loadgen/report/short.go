@@ -72,6 +72,9 @@ func shortSettings(w io.Writer, r *record.Run) {
 	if c.Emulated && r.Conditions == nil {
 		fmt.Fprint(w, ", emulated network")
 	}
+	if v := versions(c); v != "" {
+		fmt.Fprint(w, ", ", v)
+	}
 	fmt.Fprintln(w)
 	if r.Conditions != nil {
 		fmt.Fprintf(w, "  conditions: %v\n", r.Conditions)
