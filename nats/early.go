@@ -43,7 +43,7 @@ func inferRoles(nodes []loadgen.NodeStatus, servers []server) {
 
 // stepDownUntil transfers the leadership in 2.10, where a leader picks its successor at random.
 func (s *system) stepDownUntil(ctx context.Context, node int) error {
-	const most = 40
+	const most = 100
 	var asked int
 	var at time.Time
 	for steps := 0; steps < most && ctx.Err() == nil; time.Sleep(pollEvery) {
