@@ -1,6 +1,7 @@
 package faults
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -17,7 +18,7 @@ func (r *Run) inject(m *made) {
 	if r.Durable && (kind != fault.PowerOff || r.synced) {
 		m.floor = r.highest
 	}
-	silent, corrupted, n := r.silent(), r.corrupted, 0
+	known, corrupted, n := r.outlook(), r.corrupted, 0
 	for _, x := range r.made {
 		if x != m && x.step.Fault.Kind == kind && x.Err == "" {
 			n++
@@ -32,12 +33,13 @@ func (r *Run) inject(m *made) {
 		ctx, cancel := context.WithTimeout(context.Background(), Making)
 		defer cancel()
 		asked := r.now()
-		f, leader, err := r.resolve(step, silent)
+		f, leader, err := r.resolve(step, known)
 		f.For = timedByHost(step)
 		from := r.now()
 		noTarget := err != nil && (leader.Node > 0 || mayLackLeader(step))
 		r.news <- func() {
 			r.synced = r.synced || leader.Durable == record.Synced
+			r.lastLeader = cmp.Or(leader.Node, r.lastLeader)
 			m.aim(f, leader, from)
 			m.prompt = min(max(leaderTimeout, 2*(from-asked)), calmTimeout)
 			r.stir()
@@ -100,43 +102,6 @@ func (r *Run) begun(m *made, undo func(context.Context) error, at time.Duration)
 		r.excuse(r.Roster.Members()) // one that has forgotten its vote can also break the others
 	}
 	r.stir()
-}
-
-// resolve finds the leader and a step's nodes. It waits for a slow leader, but not for the
-// silent nodes.
-func (r *Run) resolve(step fault.Step, silent []int) (f fault.Fault, leader loadgen.NodeStatus, err error) {
-	timeouts := []time.Duration{calmTimeout, longTimeout}
-	if silent != nil {
-		timeouts = slices.Insert(timeouts, 0, 2*leaderTimeout)
-	}
-	for _, timeout := range timeouts {
-		ctx, cancel := context.WithTimeout(context.Background(), timeout)
-		asked := r.now()
-		nodes := r.status(ctx)
-		cancel()
-		if l := loadgen.Leading(nodes); l != nil {
-			leader = *l
-		}
-		f, err = step.Resolve(r.Roster.Members(), r.Roster.NonVoters(), leader.Node)
-		late := r.now()-asked >= timeout && slices.ContainsFunc(nodes, func(n loadgen.NodeStatus) bool {
-			return n.Err != nil && !slices.Contains(silent, n.Node)
-		})
-		if !late || err == nil && timeout >= calmTimeout {
-			break
-		}
-	}
-	return f, leader, err
-}
-
-// silent returns the nodes that a fault in force keeps from answering the client.
-func (r *Run) silent() (nodes []int) {
-	for _, m := range r.made {
-		kind := m.step.Fault.Kind
-		if m.undo != nil && (kind.Kills() || kind == fault.Pause || kind == fault.Cut && (m.others == nil || slices.Contains(m.others, 0))) {
-			nodes = append(nodes, m.Nodes...)
-		}
-	}
-	return nodes
 }
 
 // mayFail reports whether a step of the default script is a transfer from a leader whose

@@ -42,7 +42,10 @@ func (r *Run) beginChange(m *made) {
 		m.BegunAtS = [2]float64{m.since.Seconds(), m.since.Seconds()}
 		return
 	}
-	down, lost := r.Down, r.corrupted
+	down, lost, patience := r.Down, r.corrupted, attemptTimeout
+	if r.dense() { // later steps wait for the plan
+		patience = longTimeout + calmTimeout
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), r.limit())
 	r.changing, r.abort = m, cancel
 	r.beside(func() func() {
@@ -50,7 +53,7 @@ func (r *Run) beginChange(m *made) {
 		r.before()
 		r.news <- r.readExits(m)
 		c := &change{Run: r, began: r.now(), down: down, lost: lost, Membership: record.Membership{LimitS: r.limit().Seconds()}}
-		err := c.plan(ctx, m.step)
+		err := c.plan(ctx, m.step, patience)
 		if err == nil {
 			c.began = r.now()
 			planned := c.Membership
@@ -93,12 +96,12 @@ func (r *Run) awaitsHeal() bool {
 }
 
 // plan resolves the step's nodes, and refuses it if the cluster would have no quorum.
-func (c *change) plan(ctx context.Context, step fault.Step) error {
+func (c *change) plan(ctx context.Context, step fault.Step, patience time.Duration) error {
 	_, reconfigures := c.System.(loadgen.Reconfigurer)
 	if _, provisions := c.Maker.(fault.Provisioner); !reconfigures || !provisions {
 		return errors.New("the cluster's members cannot be changed")
 	}
-	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
+	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	var leads int
 	down := slices.Clone(c.lost)

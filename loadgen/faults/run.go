@@ -104,7 +104,7 @@ type Run struct {
 	synced             bool  // the nodes sync their logs
 	corrupted, excused []int // see excuse
 
-	overlaps int // the number of steps that began during a fault
+	overlaps int // the number of steps that began during a fault or an election
 	// The seconds before the first fault in which the load was sustained, and the others.
 	fullSeconds, shortSeconds int
 	unacked                   time.Duration // the end of the last second without an acknowledgement
@@ -124,7 +124,8 @@ type Run struct {
 	why        string
 	well       []time.Duration // when each node was of use last
 	reviving   bool
-	service    []service     // by node
+	service    []service // by node
+	lastLeader int
 	leaderless bool          // according to the last answers
 	unserved   time.Duration // until then requests were not served as before
 	acked      time.Duration // when the last second without an error began
@@ -485,7 +486,7 @@ func (r *Run) begin(step fault.Step) {
 		}
 		return
 	}
-	if r.active() > 0 {
+	if r.next > 1 && !simultaneous(r.Script[r.next-2], step) && (r.active() > 0 || r.leaderless) {
 		r.overlaps++
 	}
 	if step.Fault.Kind.ChangesMembers() {
@@ -675,7 +676,7 @@ func (r *Run) answered(at time.Duration, nodes []loadgen.NodeStatus) {
 	r.observe(at, nodes)
 	r.countSnapshots(at, nodes, leader)
 	if leader != nil {
-		r.highest = has(*leader)
+		r.highest, r.lastLeader = has(*leader), leader.Node
 	}
 	if m == nil {
 		return
