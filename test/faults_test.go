@@ -175,3 +175,27 @@ hashiraft +written +\d power failures?  [1-9][\d,]* of [\d,]+ acknowledged write
 		t.Error(out)
 	}
 }
+
+// faults provides disks that lose power, also to a single node. Without fsync they do lose
+// writes, which is no violation.
+func TestPowerOffStep(t *testing.T) {
+	t.Parallel()
+	capability.Require(t, capability.Network, capability.FUSE)
+	for durable, want := range map[string]string{"": "synced held false", "written": "written unchecked true"} {
+		inventory, _ := onThisHost(3)
+		r := newCluster(t, inventory)
+		r.measure("", "hashiraft.faults", "REPEATS=1", "CLUSTER=1", "WARMUP=0s", "MEASURE=1s", "ELECTION_TIMEOUT=500ms", "DURABLE="+durable,
+			"FAULTS=1s power-off nodes for 100ms")
+		records, _ := filepath.Glob(r.path("results/hashiraft/*-open-500.json"))
+		if len(records) != 1 {
+			t.Fatalf("records: %v", records)
+		}
+		run, err := record.Read(records[0])
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := fmt.Sprintf("%s %s %t", run.Cluster.Durable, run.Proof.State, run.Proof.Lost > 0); got != want || run.Faults[0].Unmade() {
+			t.Errorf("%s, want %s: %s; %+v", got, want, run.Proof.Text, run.Faults)
+		}
+	}
+}

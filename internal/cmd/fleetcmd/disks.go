@@ -1,34 +1,39 @@
 package fleetcmd
 
 import (
-	"net"
+	"context"
+	"errors"
 	"os"
 	"os/exec"
 	"syscall"
+	"time"
 
+	"raftrig/fleet"
 	"raftrig/internal/emulation/outage"
 	"raftrig/power"
 )
 
+// disksDir is beside the emulator's folder, so that a run counts the server's CPU time as its own.
+const disksDir = "run/netns/power.disks"
+
 // withDisks starts the server of a private fleet's disks, which ends with the fleet's
 // namespaces. args are the root, and the command that this process then becomes.
-func withDisks(args []string) error {
+func withDisks(ctx context.Context, args []string) error {
 	if len(args) < 2 || os.Getppid() != 1 {
 		return usagef("with-disks: only fleet alone runs this command")
 	}
-	l, err := outage.Disks(args[0]).Listen()
+	f, err := fleet.Open(fleet.Default(), args[0], disksDir)
 	if err != nil {
 		return err
 	}
-	socket, err := l.File()
-	if err != nil {
+	f.Nodes = []fleet.Node{f.Client()}
+	if _, err := f.Start(ctx, fleet.Command{Argv: []string{os.Args[0], "serve-disks", "{root}"}, Settle: time.Millisecond}); err != nil {
 		return err
 	}
-	server := exec.Command(os.Args[0], "serve-disks")
-	server.Stdin, server.Stderr = socket, os.Stderr
-	server.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // nodes need their disks after Ctrl-C
-	if err := server.Start(); err != nil {
-		return err
+	for deadline := time.Now().Add(opTimeout); !outage.Disks(args[0]).Served(); time.Sleep(5 * time.Millisecond) {
+		if ctx.Err() != nil || time.Now().After(deadline) {
+			return errors.New("the simulated disks did not start")
+		}
 	}
 	path, err := exec.LookPath(args[1])
 	if err != nil {
@@ -37,10 +42,13 @@ func withDisks(args []string) error {
 	return syscall.Exec(path, args[1:], os.Environ())
 }
 
-func serveDisks() error {
-	l, err := net.FileListener(os.Stdin)
-	if err != nil {
+func serveDisks(args []string) error {
+	if len(args) != 1 {
 		return usagef("serve-disks: only fleet alone runs this command")
+	}
+	l, err := outage.Disks(args[0]).Listen()
+	if err != nil {
+		return err
 	}
 	return power.Serve(l)
 }

@@ -372,9 +372,9 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	case "delay":
 		return delay(args[1:], stdout)
 	case "with-disks":
-		return withDisks(args[1:])
+		return withDisks(ctx, args[1:])
 	case "serve-disks":
-		return serveDisks()
+		return serveDisks(args[1:])
 	case "inside": // the first process of alone
 		fleet.AloneInside(strings.Join(args[1:], " "))
 	}
