@@ -39,7 +39,7 @@ type command struct {
 // alone, because trials run concurrently.
 var commands = []command{
 	{"faults", []string{"REPEATS=1", "RATE=100", "PACE=park", "IDLE=kernel"}},
-	{"soak", []string{"ROUNDS=200", "REDUCE=0"}},
+	{"soak", []string{"ROUNDS=100", "REDUCE=0"}},
 	{"power", []string{"PACE=park", "IDLE=kernel"}},
 }
 

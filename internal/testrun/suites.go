@@ -211,7 +211,7 @@ func (r *runner) soak(ctx context.Context, products []string) error {
 		}
 		jobs = append(jobs, &job{pkg: packages[0], live: r.out, final: true, flags: []string{"-test.timeout=0", "-test.run=^TestProduct$/^(Soak|KilledWithData)$"}})
 	}
-	if err := r.runStages(ctx, "", r.jobStage("soak", "safety checks under faults", jobs...)); err != nil {
+	if err := r.runStages(ctx, "", r.jobStage("soak", "random faults; paths are relative to "+soakRoot, jobs...)); err != nil {
 		return err
 	}
 	ran := false

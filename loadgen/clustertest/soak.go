@@ -118,6 +118,9 @@ func soak(t *testing.T, p Product, snapshots []string) {
 	if problems := soakProblems(r); problems != nil {
 		t.Fatalf("%s\n%s", strings.Join(problems, "\n"), stdout)
 	}
+	if liveness.Properties(r.Proof) == nil {
+		t.Error("the run had no liveness check")
+	}
 	if snapshots != nil && p.Cannot[reportSnapshots] == "" {
 		c.awaitSnapshot("a snapshot to restart from", func(n loadgen.NodeStatus) bool { return n.Snapshot > 0 })
 	}
