@@ -52,8 +52,8 @@ var quickSteps = []quickStep{
 	{"raftrig choose", "%s PRODUCTS=dragonboat ONLY=crashes ELECTION_TIMEOUT=1s FLAGS='" + lenient + "'" + evenIfInvalid, 0, `^dragonboat\b`},
 	{"raftrig faults", "%s PRODUCTS=etcd REPEATS=1 RATE=100 WARMUP=1s MEASURE=1s FAULTS='calm pause follower for 100ms'" + evenIfInvalid, 0, "^pause follower for 100ms "},
 	{"raftrig hashiraft up", "%s RATE=200 WARMUP=0 MEASURE=0.5s" + evenIfInvalid, 0, "^hashiraft  open  200/s\n^node 3 stopped$"},
-	// As the README says. TestPullRequest in sweepcmd runs ab with a folder from a checkout.
-	{"raftrig hashiraft ab", "%s", 1, "requires a checkout"},
+	// This user has no Go. TestPullRequest in sweepcmd runs ab with a folder from a checkout.
+	{"raftrig hashiraft ab", "%s", 1, "go is not on the PATH"},
 	{"raftrig etcd diagnose", "raftrig etcd up; trap 'raftrig etcd stop' EXIT; %s MEASURE=1s", 0, "^etcd v.* wrote nothing\n^cause: "},
 	{"raftrig etcd client", "raftrig etcd up; trap 'raftrig etcd stop' EXIT; %s THREADS=2 WARMUP=0 MEASURE=0.5s" + evenIfInvalid, 0, "^etcd  closed\n^verdict: "},
 	{"raftrig doctor", "%s", 0, "^  etcd +ok$\n^  nats +ok$"},

@@ -44,7 +44,7 @@ func TestOldestVersions(t *testing.T) {
 				if c := run.Cluster; !regexp.MustCompile(named).MatchString(c.Versions[name]) || !slices.Contains(c.Options, "SERVER_VERSION="+oldest) {
 					t.Errorf("the record has %v and %v", c.Versions, c.Options)
 				}
-				if run.Measured.OK == 0 || run.Proof.State != record.Proven {
+				if run.Measured.OK == 0 || run.Proof.Writes.Result != record.Passed {
 					t.Errorf("%d writes, safety check %s: %s", run.Measured.OK, run.Proof.State, run.Proof.Text)
 				}
 			}
