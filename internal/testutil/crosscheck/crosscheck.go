@@ -83,7 +83,10 @@ func Run(b *testing.B, c Setup, product string, tool Tool, args ...string) {
 		return runClient(b, c, product, tool.Operation, append([]string{"-measure", measure}, args...))
 	}
 	requests := max(ours("4s").requests, 10*minimalRequests) // warms the servers up, and sizes the tool's runs
-	ownMinimal, otherMinimal := ours("10ms"), tool.run(b, c, program, minimalRequests)
+	var ownMinimal, otherMinimal result
+	if tool.Operation == "" {
+		ownMinimal, otherMinimal = ours("10ms"), tool.run(b, c, program, minimalRequests)
+	}
 	var own, other []result
 	for b.Loop() {
 		for _, isOurs := range []bool{len(own)%2 == 0, len(own)%2 != 0} {
