@@ -88,3 +88,17 @@ func TestBrokenLinksAreFound(t *testing.T) {
 		t.Errorf("got %q, want %q", broken, want)
 	}
 }
+
+func TestIndexListsEveryPage(t *testing.T) {
+	readsRepository(t)
+	index, err := os.ReadFile("docs/README.md")
+	pages, _ := fs.Glob(os.DirFS("docs"), "*.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, page := range pages {
+		if page != "README.md" && !strings.Contains(string(index), "]("+page+")") {
+			t.Errorf("docs/README.md does not link to %s", page)
+		}
+	}
+}
