@@ -192,7 +192,7 @@ rig-build-release = dir=$(BIN)/$(PRODUCT)-build/$(call quote,$(2)); $(call rig-l
 	$(call rig-go-install,$(1),$(SERVER_BIN),$(if $(rig-selected),$(if $(OF),,$(call rig-go-linked,$(1),$(2)))))
 # rig-go-install,ARGUMENTS,FILE[,CHECK] builds in $dir and copies the program to FILE, also for FLEET_ARCH.
 rig-go-install = $(rig-go-release) -o "$$dir/server" $(1) && $(or $(3),:) && $(call rig-replace,"$$dir/server",$(2)) \
-	$(if $(FLEET_ARCH),&& GOARCH=$(call quote,$(FLEET_ARCH)) $(rig-go-release) -o $(BIN)/$(call quote,$(FLEET_ARCH))/$(notdir $(2)) $(1))
+	$(if $(FLEET_ARCH),&& GOARCH=$(call quote,$(FLEET_ARCH)) $(rig-go-release) -o $(BIN)/$(call quote,$(FLEET_ARCH))/"$$(basename $(2))" $(1))
 # rig-go-fetch,COMMAND reports a failed download in one line.
 rig-go-fetch = { said=$$($(1) 2>&1) || { echo "cannot fetch this version of $(PRODUCT); check that it exists: $$(echo "$$said" | tr -s '\n\t' ' ')" >&2; false; }; }
 # rig-go-linked,MODULE,VERSION fails if another module's requirements have raised the version.
