@@ -122,6 +122,8 @@ type Node struct {
 	Snapshot uint64
 	// Learners are the members that do not vote, as far as it knows.
 	Learners []int
+	// Voters is empty for a product that does not report its members.
+	Voters []int
 
 	Settings, Build map[string]string
 }

@@ -164,7 +164,7 @@ func (c *command) probe(s *search.Search, subject *study.Subject, kinds []fault.
 		switch why := lacks[string(kind)]; {
 		case why != "":
 			s.Excluded[kind] = "requires " + why
-		case kind.ChangesMembers() && subject.FixedMembers(c.ctx):
+		case kind.ChangesMembers() && (subject.FixedMembers(c.ctx) || node.Leads && len(node.Voters) == 0):
 			s.Excluded[kind] = "the product cannot change its members"
 		case space.Excludes(kind) != "":
 			s.Excluded[kind] = space.Excludes(kind)

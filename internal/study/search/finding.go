@@ -130,5 +130,5 @@ func (f *Finding) reproducibility() string {
 	if f.Reruns == 0 {
 		return "was not repeated"
 	}
-	return fmt.Sprintf("reproduced it in %d of %s", f.Reproduced, plural(f.Reruns, "fresh run"))
+	return fmt.Sprintf("reproduced the violation in %d of %s", f.Reproduced, plural(f.Reruns, "fresh run"))
 }

@@ -30,7 +30,7 @@ A search with seed %d found it in round %d, after %.0f s.%s
 
 ## Reproducing it
 
-This is the shortest fault script that provoked it, with %d of the original %s. It %s.
+This is the shortest fault script that provoked it, with %d of the original %s. The script %s.
 Times count from the start of the load. The words leader and follower are resolved when a step begins.
 
 %s

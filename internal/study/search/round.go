@@ -191,7 +191,7 @@ func (d *draft) chooseCluster() {
 	// Short timeouts give more elections. Under long ones, a product's other timers expire first.
 	timeouts := []time.Duration{500 * time.Millisecond, time.Second}
 	if d.style == deposing {
-		timeouts = []time.Duration{500 * time.Millisecond, time.Second, 2 * time.Second, 2 * time.Second}
+		timeouts = []time.Duration{time.Second, 2 * time.Second, 2 * time.Second}
 	}
 	d.election = vary(d, "ELECTION_TIMEOUT", d.Election, timeouts...)
 }

@@ -49,7 +49,8 @@ func (c Commands) Run(ctx context.Context, r Round, dir string) (*record.Run, er
 			}
 		}
 	}
-	return nil, cmp.Or(err, errors.New("the run left no readable record"))
+	why := cmp.Or(err, errors.New("the run left no readable record")).Error()
+	return nil, errors.New(strings.TrimSuffix(strings.TrimPrefix(why, "sweep inject: "), "; the same command retries what failed"))
 }
 
 // Command implements Runner. Its NAME is new each time, because a finished plan is not run again.

@@ -36,6 +36,9 @@ func moved(s fault.Step, at time.Duration) fault.Step {
 // schedule writes the round's script. Steps begin until its end, and may last beyond that.
 func (d *draft) schedule() {
 	end := max(12*time.Second, 5*d.election)
+	if d.style == deposing { // its episodes are long
+		end = max(end, 16*time.Second)
+	}
 	if d.peak > 0 {
 		d.Script = fault.Script{newStep(firstStep, fmt.Sprintf("rate %d for %v", d.peak, spikeLength))}
 		end += 4 * time.Second // a run goes on after a spike anyway
