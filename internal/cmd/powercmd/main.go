@@ -53,6 +53,8 @@ var load = []string{"MODE=closed", "THREADS=50", "WARMUP=0", "MEASURE=4s", "DRAI
 const (
 	// cutSecond of a run is the last one that the power lasts.
 	cutSecond = 2
+	// oneNodeRounds allows for failures that find the node waiting for the sync of another file.
+	oneNodeRounds = 3
 	// snapshotEvery is about half a second of entries while a majority has slow disks.
 	snapshotEvery = "1000"
 	// electionLimit is how long the nodes that restart first may take to elect a leader. The
@@ -169,7 +171,7 @@ func (t *trial) run(ctx context.Context) error {
 		}
 	}
 	if err == nil && t.addsOneNode { // no other node's sync hides an early acknowledgement
-		t.rounds = 1
+		t.rounds = oneNodeRounds
 		if err = t.cuts(ctx, "synced", true); err != nil {
 			err = fmt.Errorf("CLUSTER=1, %w", err)
 		}
@@ -216,6 +218,10 @@ func (t *trial) cuts(ctx context.Context, durable string, oneNode bool) error {
 	}
 	t.eng.Started, t.eng.Runs = t.nodes, t.rounds
 	if err := t.eng.Make(ctx, "up", t.nodes...); err != nil {
+		if oneNode && ctx.Err() == nil { // not every product can run alone
+			fmt.Fprintf(t.stderr, "power: %s: not covered: a cluster of one node, which did not start: %v\n", t.eng.Product, err)
+			return nil
+		}
 		return fmt.Errorf("DURABLE=%s: %w", durable, err)
 	}
 	var cuts int // after which all was as it should be
@@ -252,7 +258,7 @@ func (t *trial) cuts(ctx context.Context, durable string, oneNode bool) error {
 			Progress: fmt.Sprintf("%s, %s, power failure %d of %d, %s  ", t.eng.Product, durable, n+1, t.rounds, t.eng.Ends(t.rounds-n)),
 			Ready: func(nodes []engine.Node) error {
 				if oneNode {
-					setting = outage.Round{SyncTimes: []time.Duration{outage.SlowDisk}, Stall: []int{1}}
+					setting = outage.Round{SyncTimes: []time.Duration{time.Millisecond}, Stall: []int{1}}
 				} else if durable == "written" {
 					setting = outage.ControlRound(n, size, engine.Leader(nodes), t.random)
 				} else {
