@@ -249,7 +249,7 @@ func fakeTools(t *testing.T, scripts map[string]string) (dir string) {
 // What the kernel is asked for where it has netem.
 func TestNetnsNetem(t *testing.T) {
 	n := namespaces(t, 390*time.Microsecond)
-	dir := fakeTools(t, map[string]string{"tc": `echo "$*" >>DIR/log`})
+	dir := fakeTools(t, map[string]string{"tc": `echo "$1 $2 $(cat)" >>DIR/log`})
 	if up := mustUp(t, n); up.Delay != netem.DelayNetem {
 		t.Fatalf("%+v", up)
 	}
@@ -267,7 +267,9 @@ func TestNetnsNoDelayToBeHad(t *testing.T) {
 	n := namespaces(t, time.Millisecond)
 	fakeTools(t, map[string]string{
 		"tc": `echo "Error: Specified qdisc kind is unknown." >&2; exit 2`,
-		"ip": `case "$*" in *isolated*) echo "RTNETLINK answers: Operation not supported" >&2; exit 1;; esac; exec REAL "$@"`,
+		"ip": `batch=$(cat); line=$(echo "$batch" | grep -n -m1 isolated | cut -d: -f1)
+			[ -z "$line" ] || { printf 'RTNETLINK answers: Operation not supported\nCommand failed -:%s\n' "$line" >&2; exit 1; }
+			echo "$batch" | REAL "$@"`,
 	})
 	_, err := n.Up(t.Context())
 	if err == nil || !strings.HasSuffix(err.Error(), "isolated on: RTNETLINK answers: Operation not supported") {

@@ -10,7 +10,6 @@ import (
 	"io"
 	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -20,7 +19,6 @@ import (
 	"golang.org/x/sys/unix"
 
 	"raftrig/fleet/internal/inventory"
-	"raftrig/fleet/internal/output"
 	"raftrig/fleet/internal/proc"
 	"raftrig/fleet/internal/supervisor"
 	"raftrig/fleet/internal/wire"
@@ -124,29 +122,6 @@ func (n *Netns) there() (names []string) {
 	})
 }
 
-// RunScript runs commands of iproute2, a line each, until one fails.
-func RunScript(ctx context.Context, script string) error {
-	for line := range strings.Lines(script) {
-		argv := strings.Fields(line)
-		if len(argv) == 0 {
-			continue
-		}
-		cmd := exec.CommandContext(ctx, proc.Tool(argv[0]), argv[1:]...)
-		cmd.Env = append(os.Environ(), "LC_ALL=C")
-		complaint, err := cmd.CombinedOutput()
-		if errors.Is(err, exec.ErrNotFound) {
-			return fmt.Errorf("%s is not on the PATH: install iproute2", argv[0])
-		}
-		if err != nil {
-			if lines := output.LastLines(complaint, 1); len(lines) > 0 {
-				err = errors.New(lines[0])
-			}
-			return fmt.Errorf("%s: %w", strings.Join(argv, " "), err)
-		}
-	}
-	return nil
-}
-
 func (n *Netns) check() error {
 	switch {
 	case inventory.CheckNetns(n.Prefix) != nil:
@@ -195,19 +170,20 @@ func (n *Netns) Up(ctx context.Context) (up NetnsUp, err error) {
 			err = errors.Join(err, downErr)
 		}
 	}()
-	script := fmt.Sprintf("ip netns add %[1]s\n ip -n %[1]s link set lo up", n.Net()) + n.bridges()
+	// The lines of each namespace are adjacent, so that one process runs them.
+	create, inHosts, inNet := "ip netns add "+n.Net(), "", "\nip -n "+n.Net()+" link set lo up"+n.bridges()
 	for _, h := range Hosts(n.Nodes, n.Clients) {
 		mac := macOf(byte(firstHost + h.ID))
-		script += fmt.Sprintf(`
-			ip netns add %[1]s
+		create += "\nip netns add " + n.Of(h)
+		inHosts += fmt.Sprintf(`
 			ip -n %[1]s link set lo up
 			ip -n %[1]s link add eth0 address %[2]s type veth peer name %[3]s netns %[4]s
-			ip -n %[4]s link set %[3]s master %[5]s up
-			ip -n %[1]s addr add %[6]s/24 dev eth0
+			ip -n %[1]s addr add %[5]s/24 dev eth0
 			ip -n %[1]s link set eth0 up`,
-			n.Of(h), net.HardwareAddr(mac[:]), portOf(h.ID), n.Net(), bridge(siteOf(n.conditions(), h)), h.Addr)
+			n.Of(h), net.HardwareAddr(mac[:]), portOf(h.ID), n.Net(), h.Addr)
+		inNet += fmt.Sprintf("\nip -n %s link set %s master %s up", n.Net(), portOf(h.ID), bridge(siteOf(n.conditions(), h)))
 	}
-	if err := RunScript(ctx, script); err != nil {
+	if err := RunScript(ctx, create+inHosts+inNet); err != nil {
 		return up, err
 	}
 	up.Delay = DelayNone
