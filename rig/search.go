@@ -24,8 +24,13 @@ func (c *call) variable() (names []string, err error) {
 		return nil, err
 	}
 	file, _, _ := option.Product{Name: c.Name, Uses: c.uses}.ReadEnv(filepath.Join(c.Root, ".env")) // make has reported a bad file
+	hosts, _, _ := option.Product{Name: c.Name, Uses: c.uses}.ReadEnv(c.EnvFiles()...)
+	emulated := slices.ContainsFunc(hosts, func(v option.Var) bool { return v.Name == "EMULATION" })
 	unset := func(name string) bool {
 		value, _ := c.explicit(name)
+		if option.IsKnob(name) { // a Makefile may set one too
+			value = c.value(name)
+		}
 		return value+option.Getenv(name) == "" && !slices.ContainsFunc(file, func(v option.Var) bool { return v.Name == name })
 	}
 	for _, name := range []string{"RATE", "MAX_INFLIGHT", "WARMUP", "WARM_JIT", "MEASURE", "DRAIN_TIMEOUT", "LEADER", "PACE", "IDLE"} {
@@ -42,7 +47,7 @@ func (c *call) variable() (names []string, err error) {
 	for _, samples := range [][2]string{{"DURABLE=written", "DURABLE=synced"}, {"ELECTION_TIMEOUT=500ms", "ELECTION_TIMEOUT=2s"}, {"SNAPSHOT_EVERY=50", "SNAPSHOT_EVERY=300"}} {
 		name, _, _ := strings.Cut(samples[0], "=")
 		// These fix the servers' timing, or require a timeout that suits the distance.
-		if stock, _ := c.on("STOCK"); !unset(name) || stock || name == "ELECTION_TIMEOUT" && (c.value("PROFILE") == "stock" || c.value("EMULATION")+c.value("HEARTBEAT") != "") {
+		if stock, _ := c.on("STOCK"); !unset(name) || stock || name == "ELECTION_TIMEOUT" && (c.value("PROFILE") == "stock" || emulated || c.value("HEARTBEAT") != "") {
 			continue
 		}
 		if a, b := c.supported(samples[0]), c.supported(samples[1]); a != nil && b != nil && a.word("server") != b.word("server") {
@@ -50,7 +55,7 @@ func (c *call) variable() (names []string, err error) {
 		}
 	}
 	// Conditions may be given per node.
-	if unset("CLUSTER") && unset("SPARES") && !c.wantsNonVoters() && c.value("EMULATION") == "" && cmp.Or(c.value("LEADER"), "0") <= "1" {
+	if unset("CLUSTER") && unset("SPARES") && !c.wantsNonVoters() && !emulated && cmp.Or(c.value("LEADER"), "0") <= "1" {
 		names = append(names, "CLUSTER")
 	}
 	return names, nil

@@ -157,7 +157,10 @@ var libraryReadsRE = regexp.MustCompile(`(?m)^LIBRARY_READS :?= (.+)`)
 // client validates what PrecheckClient would build the product's client for. The common client
 // stands in for it, with a library's read levels.
 func (v *validator) client(s *session, g goal) error {
-	flags := append(strings.Fields(s.value("FLAGS")), s.flags("reads", "READS", "consistency", "CONSISTENCY", "faults", "FAULTS", "leader", "LEADER", "to", "TO")...)
+	flags := append(strings.Fields(s.value("FLAGS")), s.flags("reads", "READS", "consistency", "CONSISTENCY", "leader", "LEADER", "to", "TO")...)
+	if g.command != "faults" || !option.IsSearch(s.value("FAULTS")) { // a search gives the client its own scripts
+		flags = append(flags, s.flags("faults", "FAULTS")...)
+	}
 	if len(flags) == 0 {
 		return nil
 	}
