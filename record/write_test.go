@@ -90,6 +90,8 @@ func sampleRun(t testing.TB) *Run {
 		Readers: []Reader{{Node: 1, RoundTripUS: 25, Chosen: true, Served: 1000, MeanUS: 100}},
 		Proof: Proof{State: Held, Text: "3 of 3 nodes have each of 1000 acknowledged writes once; 2000 operations on 100 of 10000 keys, linearizable", Operations: 2000, Keys: 100, Lost: 3,
 			Writes: Property{Passed, "3 of 3 nodes"}, Replicas: Property{NotChecked, "no digests"}, History: Property{Passed, "2000 operations"},
+			Watches: Property{Passed, "9 events agree"}, Leases: Property{NotChecked, "no lease was renewed"},
+			Serves: Property{Passed, "periods checked: 2"}, KeepsLeader: Property{Passed, "returns checked: 1"}, Recovers: Property{Passed, "no node crashed"},
 			Staleness: &Staleness{Reads: 3000, Age: distribution(2_000_000, 0)}},
 		Operations: []Operation{{Name: "update", OK: 2000, Unserved: 1, Dropped: 1, Conflicts: 3, Missing: 1, Latency: distribution(500_000, 2)}},
 		Sizes:      []SizeLatency{{Bytes: 64, Latency: distribution(500_000, 2)}},
