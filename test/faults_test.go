@@ -184,9 +184,9 @@ func TestPowerOffStep(t *testing.T) {
 	for durable, want := range map[string]string{"": "synced held false", "written": "written unchecked true"} {
 		inventory, _ := onThisHost(3)
 		r := newCluster(t, inventory)
-		r.measure("", "hashiraft.faults", "REPEATS=1", "CLUSTER=1", "WARMUP=0s", "MEASURE=1s", "ELECTION_TIMEOUT=500ms", "DURABLE="+durable,
+		r.measure("", "etcdraft.faults", "REPEATS=1", "CLUSTER=1", "WARMUP=0s", "MEASURE=1s", "ELECTION_TIMEOUT=500ms", "DURABLE="+durable,
 			"FAULTS=1s power-off nodes for 100ms")
-		records, _ := filepath.Glob(r.path("results/hashiraft/*-open-500.json"))
+		records, _ := filepath.Glob(r.path("results/etcdraft/*-open-500.json"))
 		if len(records) != 1 {
 			t.Fatalf("records: %v", records)
 		}
