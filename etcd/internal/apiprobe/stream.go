@@ -2,6 +2,7 @@ package apiprobe
 
 import (
 	"context"
+	"maps"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
@@ -49,7 +50,7 @@ func (s *stream) requestProgress() {
 	s.send(&pb.WatchRequest{RequestUnion: &pb.WatchRequest_ProgressRequest{ProgressRequest: new(pb.WatchProgressRequest)}})
 }
 
-// receive reports responses until the stream ends or the node has cancelled all watches, and then closes it.
+// receive reports responses until the stream ends or all watches are cancelled or have failed, and then closes it.
 func (s *stream) receive() (cancelled bool) {
 	defer func() {
 		s.cancel()
@@ -85,6 +86,7 @@ func (s *stream) receive() (cancelled bool) {
 		case w != nil:
 			s.deliver(w, r.Events)
 		}
+		maps.DeleteFunc(active, func(_ int64, w *guarantees.Watch) bool { return w.Failed() })
 	}
 	return true
 }

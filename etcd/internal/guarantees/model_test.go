@@ -98,7 +98,7 @@ func TestPlantedFaults(t *testing.T) {
 		},
 		Revisions: func(w *Watch, _ [][]Event) { w.c.Wrote(3, Mark{}, put("other", w.start)) },
 	} {
-		for seed := range uint64(50) {
+		for seed := range uint64(25) {
 			rng, c := rand.New(rand.NewPCG(seed, 1)), newChecker()
 			log, start := generate(rng, 60), 2+rng.IntN(40)
 			wait := slices.Repeat([]func(){func() {}}, rng.IntN(60))

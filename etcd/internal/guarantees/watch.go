@@ -69,6 +69,13 @@ func (w *Watch) Next() int64 {
 	return w.next
 }
 
+// Failed reports whether the watch has violated a guarantee, after which it is no longer checked.
+func (w *Watch) Failed() bool {
+	w.c.mu.Lock()
+	defer w.c.mu.Unlock()
+	return w.failed
+}
+
 // Events reports the events of one response, of which there is at least one. It may reorder them.
 func (w *Watch) Events(events []Event) {
 	c := w.c
