@@ -1,0 +1,57 @@
+package safety
+
+import (
+	"context"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"raftrig/loadgen"
+	"raftrig/record"
+	"raftrig/record/requests"
+)
+
+func TestAddAudit(t *testing.T) {
+	good := Audited{Property: record.Property{Result: record.Passed, Text: "fine"}}
+	bad := Audited{good.Property, []Violation{{2 * time.Second, "gap", []string{"detail"}}}}
+	for _, tc := range []struct {
+		before                     string
+		watches, leases            Audited
+		from                       time.Duration
+		why, state, text, evidence string
+	}{
+		{record.Held, Audited{}, Audited{}, 0, "", record.Held, "rest", ""},
+		{record.Held, good, Audited{}, 0, "", record.Held, "rest; fine", ""},
+		{record.Held, good, bad, 0, "", record.Violated, "gap, at 2.0 s", "gap, at 2.0 s\n  detail\n"},
+		{record.Violated, bad, good, 0, "", record.Violated, "rest; gap, at 2.0 s", "gap, at 2.0 s\n  detail\n"},
+		{record.Held, bad, good, time.Second, "unsynced", record.Unchecked, "rest; unsynced: gap, at 2.0 s; fine", ""},
+		{record.Unchecked, bad, good, 3 * time.Second, "unsynced", record.Violated, "gap, at 2.0 s", "gap, at 2.0 s\n  detail\n"},
+	} {
+		p := record.Proof{State: tc.before, Text: "rest"}
+		if evidence := AddAudit(&p, tc.watches, tc.leases, tc.from, tc.why); p.State != tc.state || p.Text != tc.text || evidence != tc.evidence {
+			t.Errorf("%+v: got %+v and %q", tc, p, evidence)
+		}
+	}
+}
+
+type compactedCluster struct{ cluster }
+
+func (*compactedCluster) Writes(context.Context, int, uint64, uint64) (*requests.Set, uint64, error) {
+	return nil, 0, ErrCompacted
+}
+
+func TestFinalValuesAreCheckedAfterCompaction(t *testing.T) {
+	for last, want := range map[uint64]string{110: record.Passed, 105: record.Failed} {
+		synctest.Test(t, func(t *testing.T) {
+			c := &compactedCluster{cluster{last: func(int, int) (uint64, error) { return last, nil }}}
+			c.status = func(_ int, nodes []loadgen.NodeStatus) {
+				for i := range nodes {
+					nodes[i].Applied = last - 100
+				}
+			}
+			if r := Check(t.Context(), c, writes(), newRun(), Options{}); r.History.Result != want || r.Writes.Result != record.NotChecked {
+				t.Errorf("final value %d: %+v", last, r)
+			}
+		})
+	}
+}
