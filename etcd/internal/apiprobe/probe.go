@@ -69,7 +69,7 @@ func Start(c Config) *Probe {
 	}
 	for i, conn := range c.Conns {
 		n := &node{p, i + 1, conn, pb.NewKVClient(conn)}
-		for _, task := range []func(context.Context){n.write, n.listAndWatch, n.watchBriefly, n.watchAhead, n.watchSlowly} {
+		for _, task := range []func(context.Context){n.write, n.listAndWatch, n.watchQuietly, n.watchBriefly, n.watchAhead, n.watchSlowly} {
 			repeat(task)
 		}
 		for _, ttl := range leaseTTLs {

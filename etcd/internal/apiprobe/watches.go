@@ -62,6 +62,15 @@ func (n *node) startRevision() int64 {
 // ready reports whether a revision is known. A watch would otherwise replay the cluster's whole history.
 func (n *node) ready() bool { return n.Checker.Highest().Revision > 0 }
 
+// watchQuietly keeps one watch open and asks nothing else, so that it also works on a node that cannot list.
+func (n *node) watchQuietly(ctx context.Context) {
+	if n.ready() {
+		s := n.open(ctx)
+		s.watch(n.Checker.Highest().Revision + 1)
+		s.receive()
+	}
+}
+
 // watchBriefly opens a watch, and sometimes requests progress while it is catching up.
 func (n *node) watchBriefly(ctx context.Context) {
 	if !n.ready() {
