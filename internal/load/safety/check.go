@@ -58,7 +58,7 @@ func Check(ctx context.Context, sys loadgen.System, h *history.History, run *rec
 	term, elected := run.Cluster.TermBefore, time.Time{}
 	for began, attempt := time.Now(), 1; ; attempt++ {
 		f, err := c.examine(ctx)
-		if f.term != term {
+		if f.term != term || f.term == 0 && attempt == 1 { // without terms, any leader may be new
 			term, elected = f.term, time.Now()
 		}
 		if err == nil {
