@@ -19,10 +19,12 @@ type stream struct {
 	cancel  context.CancelFunc
 	rpc     pb.Watch_WatchClient
 	watches []*guarantees.Watch // in the order of their requests
+	// delivered is called after each response with events.
+	delivered func()
 }
 
 func (n *node) open(ctx context.Context) *stream {
-	s := &stream{node: n}
+	s := &stream{node: n, delivered: func() {}}
 	s.ctx, s.cancel = context.WithCancel(ctx)
 	var err error
 	if s.rpc, err = pb.NewWatchClient(n.conn).Watch(s.ctx); err != nil {
@@ -104,4 +106,5 @@ func (s *stream) deliver(w *guarantees.Watch, received []*mvccpb.Event) {
 		events[i] = guarantees.Event{Change: x, Prev: change(e.PrevKv)}
 	}
 	w.Events(events)
+	s.delivered()
 }

@@ -76,9 +76,10 @@ func (n *node) watchBriefly(ctx context.Context) {
 	if !n.ready() {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, briefWatch)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	s := n.open(ctx)
+	s.delivered = sync.OnceFunc(func() { time.AfterFunc(briefWatch, cancel) }) // however slow the node is
 	s.watch(n.startRevision())
 	if n.random(3) == 0 {
 		s.requestProgress()
