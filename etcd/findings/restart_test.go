@@ -1,5 +1,5 @@
-// Package findings reproduces a bug of etcd with etcd's own packages alone. The test passes while
-// the bug exists.
+// Package findings reproduces bugs of etcd with etcd's own packages alone. Each test passes while
+// its bug exists.
 package findings
 
 import (
