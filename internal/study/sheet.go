@@ -105,14 +105,13 @@ func (s *Sheet) CSV() string { return filepath.Join(s.Dir, s.Name+".csv") }
 // Left returns the runs that have no row yet, in order.
 func (s *Sheet) Left() []Slot { return s.left }
 
-// LegacyKnobs returns the knobs of the stored plan if an older version has made runs of it.
-func (s *Sheet) LegacyKnobs() []string {
-	var stored Schedule
+// Begun returns the stored plan if runs of it have been made.
+func (s *Sheet) Begun() (stored Schedule) {
 	data, _ := textfile.Read(s.planPath(), maxPlanBytes) // open reports a bad file
-	if _, err := os.Stat(s.CSV()); err != nil || json.Unmarshal(data, &stored) != nil || stored.Settings != nil {
-		return nil
+	if _, err := os.Stat(s.CSV()); err != nil || json.Unmarshal(data, &stored) != nil {
+		return Schedule{}
 	}
-	return stored.Knobs
+	return stored
 }
 
 const maxPlanBytes = 1 << 20

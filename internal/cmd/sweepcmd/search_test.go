@@ -2,9 +2,11 @@ package sweepcmd
 
 import (
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
+	"raftrig/fault"
 	"raftrig/internal/study"
 	"raftrig/record"
 )
@@ -47,4 +49,16 @@ func TestFailOnEndsScript(t *testing.T) {
 		t.Errorf("log %q, %v", log, err)
 	}
 	l.sweep("inject -product slow -name other -fail-on recovers").expect(0)
+}
+
+// Release d9af7b7 stored plans in today's format, with a default script that had no delay.
+func TestPlanKeepsItsDefaultScript(t *testing.T) {
+	l := newLab(t)
+	released, _, _ := strings.Cut(fault.DefaultScript, "\ncalm heal\n+0s delay")
+	path := filepath.Join(t.TempDir(), "released.faults")
+	if err := os.WriteFile(path, []byte(released), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	l.sweep("inject -product slow -repeats 1 -- FAULTS=@" + path).expect(0)
+	l.sweep("inject -product slow -repeats 1").expect(0, "planned with a shorter script")
 }

@@ -148,9 +148,9 @@ func (s *faultRuns) defaultScript(c *command, running bool) (fault.Script, error
 		return why != ""
 	})
 	// The default script grows at its end, and a plan of an older version keeps its own.
-	legacy := s.LegacyKnobs()
+	stored := s.Begun()
 	for n := 1; n < len(steps); n++ {
-		if slices.Contains(legacy, "FAULTS="+steps[:n].String()) {
+		if slices.Contains(stored.Knobs, "FAULTS="+steps[:n].String()) && (stored.Settings == nil || steps[:n].IsDefault()) {
 			fmt.Fprintf(s.notes, "note: %s was planned with a shorter script; another NAME runs the current one\n", s.CSV())
 			return steps[:n], nil
 		}
