@@ -612,6 +612,12 @@ func TestLogs(t *testing.T) {
 	if err != nil || !strings.HasPrefix(string(old), "node 2\n") {
 		t.Fatalf("old log %q, %v", old, err)
 	}
+	if err := errors.Join(l.Stop(2), l.Start(2)); err != nil {
+		t.Fatal(err)
+	}
+	if archived, err := os.ReadFile(filepath.Join(l.Dir, "node2.log.2")); string(archived) != string(old) {
+		t.Fatalf("archived log %q, %v", archived, err)
+	}
 }
 
 // Not in parallel: tests beside it would take the ports that are free.
