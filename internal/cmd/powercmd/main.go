@@ -39,7 +39,8 @@ Each node has an in-memory disk that loses whatever was not synced. With DURABLE
 every acknowledged write must survive. With DURABLE=written, some must be lost, which
 shows that the test can detect a loss. The rounds vary which disks are slow, and the
 nodes take a snapshot every 1000 entries, or every SNAPSHOT_EVERY.
-Unless -rounds or CLUSTER is given, a cluster of one node loses power as well.
+Unless -rounds, CLUSTER or a knob that selects nodes is given, a cluster of one node
+loses power as well.
 KNOB is a variable of make client, such as SIZE=1k.
 
 exit status: 0 success or SKIP, 1 failure, 2 usage error
@@ -92,7 +93,7 @@ func run(args []string, stdout, stderr io.Writer) int {
 	if err == nil {
 		t.runDir, err = filepath.Abs(filepath.Join(f.Lookup("root").Value.String(), "run"))
 	}
-	t.addsOneNode = os.Getenv("CLUSTER")+os.Getenv("NON_VOTERS") == ""
+	t.addsOneNode = os.Getenv("CLUSTER")+os.Getenv("NON_VOTERS") == "" && !slices.ContainsFunc(f.Args(), selectsNodes)
 	f.Visit(func(given *flag.Flag) { t.addsOneNode = t.addsOneNode && given.Name != "rounds" })
 	var asJSON io.Writer
 	if *format == "json" {
@@ -147,6 +148,12 @@ type trial struct {
 
 	addsOneNode bool
 	oneNode     *outcome
+}
+
+// selectsNodes reports whether a knob may require several nodes.
+func selectsNodes(knob string) bool {
+	name, _, _ := strings.Cut(knob, "=")
+	return name == "LEADER" || name == "READ_FROM" || name == "FAULTS"
 }
 
 func (t *trial) run(ctx context.Context) error {
