@@ -150,7 +150,7 @@ func (c *command) load(ctx context.Context, args []string) error {
 		return err
 	}
 	base.Conditions = emulated.conditions
-	inMemory := script != nil && k.minSync == 0 || script.all().Has(fault.PowerOff) // such disks are not worth measuring
+	inMemory := script != nil && k.minSync == 0 && k.Warmup == 0 || script.all().Has(fault.PowerOff) // such disks are not worth measuring
 	if base.Cluster.Durable == record.Synced && !emulated.delaysSyncs() && !inMemory {
 		if err := watch.measureDisks(base.Cluster.Nodes, k.MeanSize(), k.minSync); err != nil {
 			return err

@@ -19,6 +19,8 @@ func (r *Run) inject(m *made) {
 		m.floor = r.highest
 	}
 	known, corrupted, n := r.outlook(), r.corrupted, 0
+	// A fault in force can keep a transfer from ever completing.
+	impatient := r.hurried() || r.active() > 0
 	for _, x := range r.made {
 		if x != m && x.step.Fault.Kind == kind && x.Err == "" {
 			n++
@@ -40,7 +42,7 @@ func (r *Run) inject(m *made) {
 		r.news <- func() {
 			r.synced = r.synced || leader.Durable == record.Synced
 			r.lastLeader = cmp.Or(leader.Node, r.lastLeader)
-			m.aim(f, leader, from)
+			m.aim(f, leader, from, impatient)
 			m.prompt = min(max(leaderTimeout, 2*(from-asked)), calmTimeout)
 			r.stir()
 		}
@@ -49,7 +51,7 @@ func (r *Run) inject(m *made) {
 		switch {
 		case err != nil:
 		case kind.IsRequest():
-			err = r.send(f, leader.Node)
+			err = r.send(f, leader.Node, impatient)
 		case kind == fault.PowerOff:
 			undo, err = r.powerOff(ctx, f, n, leader.Node)
 		case kind == fault.Corrupt:
@@ -69,15 +71,15 @@ func (r *Run) inject(m *made) {
 }
 
 // aim notes what a step hits, as it begins.
-func (m *made) aim(f fault.Fault, leader loadgen.NodeStatus, at time.Duration) {
+func (m *made) aim(f fault.Fault, leader loadgen.NodeStatus, at time.Duration, impatient bool) {
 	m.Nodes, m.others, m.term = f.Nodes, f.Others, leader.Term
 	m.BegunAtS[0] = at.Seconds()
 	gone := f.Kind.Kills() || slices.Contains([]fault.Kind{fault.Transfer, fault.Pause, fault.Cut, fault.StallDisk, fault.FillDisk}, f.Kind)
 	m.leader = f.Kind == fault.Transfer || leader.Node > 0 && slices.Contains(slices.Concat(f.Nodes, f.Others), leader.Node)
 	m.elects = m.leader && gone && !slices.Equal(f.Others, []int{0})
-	if f.Kind == fault.Transfer {
+	if f.Kind == fault.Transfer && impatient {
 		m.yields = at + transferWait
-	} else if f.Kind.IsRequest() {
+	} else if f.Kind != fault.Transfer && f.Kind.IsRequest() {
 		m.yields = at
 	}
 }

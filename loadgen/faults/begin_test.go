@@ -34,13 +34,22 @@ func errorsOf(all []record.Fault) (text string) {
 }
 
 func TestRequestsDoNotHoldUpTheScript(t *testing.T) {
-	c, all, _ := carry(t, "1s transfer; 3s defragment 3; +0s defragment 2; +100ms kill 2 for 1s; +0s compact; calm pause 3 for 1s",
+	c, all, _ := carryAfter(t, 0, "3s transfer; 5s defragment 3; +0s defragment 2; +100ms kill 2 for 1s; +0s compact; calm pause 3 for 1s",
 		func(o *Options, _ func()) { o.System = sluggish{o.System.(*cluster)} })
 	if got := errorsOf(all); got != "context deadline exceeded|connection reset|||the product cannot compact: unsupported operation||" {
 		t.Error(got)
 	}
 	if c.did[0] != "5.1 kill [2]" || all[5].BegunAtS[0] < all[0].BegunAtS[1] {
 		t.Errorf("%q: only a calm step waits for requests", c.did)
+	}
+}
+
+func TestMeasuredTransferHoldsUpTheScript(t *testing.T) {
+	for script, waits := range map[string]bool{"1s pause 3 for 1s; 3s transfer; +0s pause 2 for 1s": true, "1s pause 3; 3s transfer; +0s pause 2 for 1s; +0s heal": false} {
+		_, all, _ := carry(t, script, func(o *Options, _ func()) { o.System = sluggish{o.System.(*cluster)} })
+		if (all[2].BegunAtS[0] >= all[1].BegunAtS[1]) != waits {
+			t.Errorf("%q: %+v", script, all)
+		}
 	}
 }
 
@@ -91,7 +100,7 @@ func TestStalledMajorityReturnsFirst(t *testing.T) {
 	}
 }
 
-// Only a dense script ends while some requests still fail.
+// Only a dense script without a warm-up ends while some requests still fail.
 func TestDenseScriptEndsPromptly(t *testing.T) {
 	var bad []int
 	for s := 3; s < 100; s++ {
@@ -101,7 +110,10 @@ func TestDenseScriptEndsPromptly(t *testing.T) {
 		"1s pause 2 for 3s; 2s pause 3 for 2s; 3s kill 3 for 1s": true,
 		"1s pause 2 for 1s; 3s pause 3 for 1s; 5s kill 3 for 1s": false,
 	} {
-		if _, _, over := carry(t, script, nil, bad...); (over < Calm) != prompt {
+		if _, _, over := carry(t, script, nil, bad...); over < Calm {
+			t.Errorf("%q was over at %v after a warm-up", script, over)
+		}
+		if _, _, over := carryAfter(t, 0, script, nil, bad...); (over < Calm) != prompt {
 			t.Errorf("%q was over at %v", script, over)
 		}
 	}

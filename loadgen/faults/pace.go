@@ -21,10 +21,14 @@ func (r *Run) active() (n int) {
 	return n
 }
 
-// dense reports whether a script overlaps its faults without ever waiting for steady state.
+// hurried reports whether the run has no warm-up, like a round of the search. It then looks for
+// violations, and its faults' costs matter less than its time.
+func (r *Run) hurried() bool { return r.opens == 0 }
+
+// dense reports whether a hurried script overlaps its faults without ever waiting for steady state.
 // Their costs cannot be told apart, so the run spends less time and CPU on measuring them.
 func (r *Run) dense() bool {
-	return r.overlaps > 1 && !slices.ContainsFunc(r.Script, func(s fault.Step) bool { return s.Begins == fault.Calm })
+	return r.hurried() && r.overlaps > 1 && !slices.ContainsFunc(r.Script, func(s fault.Step) bool { return s.Begins == fault.Calm })
 }
 
 // lingered reports whether a dense script has waited long enough at its end.
@@ -32,8 +36,8 @@ func (r *Run) lingered() bool {
 	return r.dense() && r.why == "" && r.asked-max(r.restless, r.unacked) >= lingering
 }
 
-// saturated reports whether the cluster did not sustain the load even before the first fault.
-func (r *Run) saturated() bool { return r.shortSeconds > r.fullSeconds }
+// saturated reports whether a hurried run did not sustain its load even before the first fault.
+func (r *Run) saturated() bool { return r.hurried() && r.shortSeconds > r.fullSeconds }
 
 // timesElection reports whether an election is worth frequent polls now.
 func (r *Run) timesElection() bool {

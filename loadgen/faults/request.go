@@ -12,7 +12,8 @@ import (
 	"raftrig/fault"
 )
 
-// transferWait is how long later steps wait for a transfer. They never wait for maintenance.
+// transferWait is how long later steps wait for a transfer in a hurried run or during a fault.
+// They never wait for maintenance.
 const transferWait = time.Second
 
 type compacter interface {
@@ -31,10 +32,12 @@ func Supports(system any, kind fault.Kind) bool {
 }
 
 // send carries out a step that is a request to the product.
-func (r *Run) send(f fault.Fault, leader int) error {
+func (r *Run) send(f fault.Fault, leader int, impatient bool) error {
 	limit := r.limit()
-	if f.Kind == fault.Transfer { // products give up after an election timeout or two
+	if f.Kind == fault.Transfer && impatient { // products give up after an election timeout or two
 		limit = min(Making, attemptTimeout+2*r.Phase)
+	} else if f.Kind == fault.Transfer {
+		limit = Making
 	}
 	ctx, cancel := context.WithTimeout(r.running, limit)
 	defer cancel()

@@ -156,6 +156,11 @@ func (c *cluster) Begin(_ context.Context, f fault.Fault) (func(context.Context)
 // in which requests fail. It returns when the script was over.
 func carry(t *testing.T, text string, change func(o *Options, stop func()), bad ...int) (c *cluster, all []record.Fault, over time.Duration) {
 	t.Helper()
+	return carryAfter(t, 2*time.Second, text, change, bad...)
+}
+
+func carryAfter(t *testing.T, warmup time.Duration, text string, change func(o *Options, stop func()), bad ...int) (c *cluster, all []record.Fault, over time.Duration) {
+	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		script, err := fault.Parse(text, 3)
 		if err != nil {
@@ -169,7 +174,7 @@ func carry(t *testing.T, text string, change func(o *Options, stop func()), bad 
 			change(&o, stop)
 		}
 		r := New(o)
-		r.Start(ctx, c.began, 2*time.Second, func() { over = time.Since(c.began) })
+		r.Start(ctx, c.began, warmup, func() { over = time.Since(c.began) })
 		go func() {
 			for i := 0; ; i++ {
 				row := record.Second{Second: i, OK: 1000}
