@@ -23,7 +23,11 @@ func (c *call) faultDisks() (flags []string, durable string, err error) {
 	if script.Has(fault.PowerOff) {
 		return []string{"-power-disks"}, "synced", nil
 	}
-	return nil, "written", nil
+	// Otherwise a single node keeps the host's disk, whose syncs are real.
+	if c.searches() || c.value("FAIL_ON") != "" {
+		flags = []string{"-single"}
+	}
+	return flags, "written", nil
 }
 
 // removeDisks unmounts the disk that NODE_DISK or a private fleet has made of each local node's

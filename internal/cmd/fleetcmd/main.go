@@ -125,6 +125,7 @@ flags of single subcommands:
   netns, alone
           -rtt 390us    delay added to round trips between zones
   alone   -power-disks  give the nodes disks that can lose power (/dev/fuse)
+          -single       isolate even a cluster of one node
   netns   -name NAME    prefix of the namespace names (default raftrig)
   hosts   -private      addresses that the nodes use among themselves
           -port PORT    append the port to each
@@ -214,7 +215,7 @@ type options struct {
 	settle, timeout, rtt, pause          time.Duration
 	json, follow, private, save, current bool
 	again, rttSet, leased, stranded      bool
-	powerDisks                           bool
+	powerDisks, single                   bool
 	count, port                          int
 	conditions                           *record.Conditions
 }
@@ -283,7 +284,7 @@ func init() {
 		"heal":       {do: heal, here: true, limit: opTimeout},
 		"hosts":      {do: hosts, flags: "product dir private port", cluster: true, here: true},
 		"faults":     {do: faults, flags: "product dir", needs: true, command: true, anew: true},
-		"alone":      {do: alone, flags: "rtt conditions power-disks", command: true, here: true},
+		"alone":      {do: alone, flags: "rtt conditions power-disks single", command: true, here: true},
 		"disconnect": {do: func(ctx context.Context, c *call) error { return c.fleet.Disconnect(ctx) }, limit: opTimeout},
 	}
 }
@@ -304,6 +305,7 @@ func (o *options) values(verb string) *flag.FlagSet {
 	fs.BoolVar(&o.leased, "leased", false, "")
 	fs.BoolVar(&o.stranded, "stranded", false, "")
 	fs.BoolVar(&o.powerDisks, "power-disks", false, "")
+	fs.BoolVar(&o.single, "single", false, "")
 	fs.BoolVar(&o.json, "json", false, "")
 	fs.BoolVar(&o.current, "current", false, "")
 	fs.BoolVar(&o.follow, "f", false, "")

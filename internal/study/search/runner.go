@@ -34,6 +34,7 @@ func (c Commands) Run(ctx context.Context, r Round, dir string) (*record.Run, er
 	ctx, cancel := context.WithTimeout(ctx, r.Script.Longest(0, 0)+roundLimit)
 	defer cancel()
 	options := slices.Concat(r.Options, []string{"FAULTS=" + r.Script.String(), "REPEATS=1", "NAME=round", "OUT=" + dir, "FORMAT=",
+		"FAIL_ON=all", // which gives even a single node a private fleet
 		// The host's lock is in TMPDIR, and a private fleet has its own /dev/shm. Nothing is
 		// timed, so rounds need not wait for other runs.
 		"TMPDIR=/dev/shm"})
