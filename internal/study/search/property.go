@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"raftrig/fault"
 	"raftrig/record"
 )
 
@@ -34,9 +35,11 @@ func verdicts(run *record.Run) map[string]record.Property {
 	return all
 }
 
-func corrupted(run *record.Run) bool {
+func corrupted(run *record.Run) bool { return injected(run, fault.Corrupt) }
+
+func injected(run *record.Run, kind fault.Kind) bool {
 	return slices.ContainsFunc(run.Faults, func(f record.Fault) bool {
-		return strings.HasPrefix(f.Name(), "corrupt ") && !strings.HasPrefix(f.Err, "not made")
+		return strings.HasPrefix(f.Name(), string(kind)+" ") && !strings.HasPrefix(f.Err, "not made")
 	})
 }
 
@@ -65,7 +68,22 @@ func title(property string) string {
 }
 
 // Clean reports whether a run was checked to its end, and violates nothing.
-func Clean(run *record.Run) bool { return unchecked(run) == "" && len(failed(run, properties)) == 0 }
+func Clean(run *record.Run) bool {
+	return unchecked(run)+doubt(run) == "" && len(failed(run, properties)) == 0
+}
+
+// doubt describes a node that exited or stayed out of service, if the liveness check could blame
+// neither the product nor a fault that permits it. The run may be nil.
+func doubt(run *record.Run) string {
+	if run == nil || run.Proof.Recovers.Result != record.NotChecked || corrupted(run) || injected(run, fault.FillDisk) {
+		return ""
+	}
+	absent := func(f record.Fault) bool { return len(f.Ended)+len(f.Restarted)+len(f.Unrecovered) > 0 }
+	if len(run.Exits) > 0 || slices.ContainsFunc(run.Faults, absent) {
+		return run.Proof.Recovers.Text
+	}
+	return ""
+}
 
 // unchecked returns why a run without a violation is no pass, or "".
 func unchecked(run *record.Run) string {

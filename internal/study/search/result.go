@@ -38,6 +38,10 @@ type Result struct {
 	NotCovered []string   `json:"not_covered"`
 	Findings   []*Finding `json:"findings"`
 	Folder     string     `json:"folder"`
+	// Doubts are exits and absences of nodes for which the host may be to blame.
+	Doubts []string `json:"doubts,omitempty"`
+
+	stuck int // the first round with a doubt in which a node never returned
 }
 
 // Coverage sums up the records of the checked rounds.
@@ -136,6 +140,8 @@ func (r *Result) evidence(failOn []string) error {
 	switch {
 	case 2*r.Unchecked > r.Rounds:
 		why = fmt.Sprintf("%d of %s could not be checked", r.Unchecked, plural(r.Rounds, "round"))
+	case r.stuck > 0 && slices.Contains(failOn, "recovers"):
+		why = fmt.Sprintf("a node did not return to service in round %d, and the cause is unknown", r.stuck)
 	case r.Covered.faults() == 0:
 		why = "no fault took effect"
 	case len(among(failOn, sortedKeys(r.Covered.Properties))) == 0:
@@ -176,6 +182,9 @@ func (r *Result) String() string {
 		for _, gap := range r.NotCovered {
 			row("not covered", "%s", gap)
 		}
+	}
+	for _, text := range r.Doubts {
+		row("in doubt", "%s", text)
 	}
 	for _, f := range r.Findings {
 		fmt.Fprintf(&b, "\n%s: %s\n", f.title(), f.Text)

@@ -133,7 +133,7 @@ func (s *Search) explore(ctx context.Context) (*Finding, error) {
 		line := fmt.Sprintf("round %d, %v: %s: %s\n", round.Number, s.elapsed(), round.describe(), outcome)
 		s.printf("%s", line)
 		found, saveErr := s.saveFindings(round, run)
-		_, logErr := fmt.Fprintf(log, "# %s%s\n", line, s.Runner.Command(round, "REPEATS=1"))
+		_, logErr := fmt.Fprintf(log, "# %s%s\n", line, s.Runner.Command(round, "REPEATS=1", "FAIL_ON=all"))
 		if err = errors.Join(err, saveErr, logErr); found != nil || err != nil {
 			return found, err
 		}
@@ -150,22 +150,40 @@ func (s *Search) explore(ctx context.Context) (*Finding, error) {
 func (s *Search) count(round Round, run *record.Run, runErr error) (outcome string, err error) {
 	r := s.result
 	r.Rounds++
+	if why := doubt(run); why != "" {
+		err = s.keepDoubt(round, run, why)
+	}
 	if names := failed(run, properties); len(names) > 0 {
 		r.Violated++
 		r.cover(run)
-		return "VIOLATED " + join(names), nil
+		return "VIOLATED " + join(names), err
 	}
 	var why string
 	if runErr != nil {
 		why = study.OneLine(runErr)
 	} else if why = unchecked(run); why == "" {
 		r.Passed++
-		return fmt.Sprintf("passed, %d of %d faults took effect", r.cover(run), len(run.Faults)), nil
+		return fmt.Sprintf("passed, %d of %d faults took effect", r.cover(run), len(run.Faults)), err
 	}
+	why = strings.ReplaceAll(why, "\n", "; ")
 	if r.Unchecked++; r.Unchecked <= keptUnchecked {
-		err = os.Rename(s.scratch(), filepath.Join(s.Folder, fmt.Sprint("unchecked-", round.Number)))
+		r.NotCovered = append(r.NotCovered, fmt.Sprintf("round %d: %s", round.Number, why))
+		err = errors.Join(err, os.Rename(s.scratch(), filepath.Join(s.Folder, fmt.Sprint("unchecked-", round.Number))))
 	}
-	return "not checked: " + strings.ReplaceAll(why, "\n", "; "), err
+	return "not checked: " + why, err
+}
+
+// keepDoubt notes a round's doubt. The first few keep their files, and so does the first in which
+// a node never returned.
+func (s *Search) keepDoubt(round Round, run *record.Run, why string) error {
+	r := s.result
+	r.Doubts = append(r.Doubts, fmt.Sprintf("round %d: %s", round.Number, why))
+	if r.stuck == 0 && run.Unrecovered() != nil {
+		r.stuck = round.Number
+	} else if len(r.Doubts) > keptUnchecked {
+		return nil
+	}
+	return os.CopyFS(filepath.Join(s.Folder, fmt.Sprint("doubt-", round.Number)), os.DirFS(s.scratch()))
 }
 
 func (r Round) describe() string {

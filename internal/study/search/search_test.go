@@ -2,6 +2,7 @@ package search
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"io"
 	"os"
@@ -94,6 +95,25 @@ func TestNothingCheckedIsNoPass(t *testing.T) {
 				t.Errorf("%s: %v:\n%v", name, err, r)
 			}
 		}
+	}
+}
+
+// On a busy host, the liveness check cannot blame the product for a node that exits or hangs.
+func TestDoubtsAreKept(t *testing.T) {
+	for text, want := range map[string]string{`{"ended":[2]}`: passed, `{"unrecovered":[{"node":2}]}`: undecided} {
+		s, _ := newSearch(t, func(r Round, run *record.Run) error {
+			if r.Number != 2 {
+				return nil
+			}
+			run.Proof.Recovers = record.Property{Result: record.NotChecked, Text: "a busy host"}
+			return json.Unmarshal([]byte(text), &run.Faults[0])
+		})
+		s.Space.Kinds = []fault.Kind{fault.Kill}
+		if r, err := s.Run(t.Context()); r.Outcome != want {
+			t.Errorf("%s: %v:\n%v", text, err, r)
+		}
+		expectFile(t, s.Folder+"/summary.txt", "round 2: a busy host")
+		expectFile(t, s.Folder+"/doubt-2/run", "kill")
 	}
 }
 
