@@ -45,6 +45,7 @@ func TestRoundsAreValidAndKeepPromises(t *testing.T) {
 		"default":     func(*Space) {},
 		"opt-in":      func(s *Space) { s.Kinds = allKinds },
 		"three hosts": func(s *Space) { s.MinNodes, s.Hosts = 3, 3 },
+		"never alone": func(s *Space) { s.MinNodes, s.Kinds = 3, []fault.Kind{fault.Remove} },
 		"memory":      func(s *Space) { s.Varies, s.Kinds, s.Durable = nil, allKinds, record.Memory },
 		"one node":    func(s *Space) { s.Varies, s.Kinds, s.Nodes = nil, allKinds, 1 },
 		"seven nodes": func(s *Space) { s.Varies, s.Nodes, s.Election = nil, 7, 10*time.Second },
@@ -83,7 +84,7 @@ func checkRound(space Space, r Round) error {
 	if err != nil {
 		return err
 	}
-	if r.nodes < space.MinNodes {
+	if r.nodes < space.MinNodes || space.MinNodes > 1 && r.nodes-strings.Count(r.Script.String(), "remove") == 1 {
 		return errors.New("too few nodes")
 	}
 	ids := []int{1, 2, 3, 4, 5, 6, 7}[:space.Hosts]

@@ -253,6 +253,10 @@ func (d *draft) insert(step fault.Step) {
 	script := append(slices.Clone(d.Script), step)
 	slices.SortStableFunc(script, func(a, b fault.Step) int { return cmp.Compare(a.At, b.At) })
 	changed := slices.DeleteFunc(slices.Clone(script), func(s fault.Step) bool { return !s.Fault.Kind.ChangesMembers() })
+	removals := slices.DeleteFunc(slices.Clone(changed), func(s fault.Step) bool { return s.Fault.Kind != fault.Remove })
+	if d.MinNodes > 1 && d.nodes-len(removals) == 1 { // the product cannot run on one node
+		return
+	}
 	if len(changed) <= maxChanges && d.accepts(script) {
 		d.Script = script
 	}
