@@ -166,12 +166,16 @@ func TestRecovers(t *testing.T) {
 	}
 	absent := func(s *scene) { s.Absences = []Absence{{Node: 2, At: 100 * time.Second, Text: "absent"}} }
 	busy := func(s *scene) { s.BusyHost = true }
+	spare := func(s *scene) { s.Voters = []int{1, 3, 4} }
 	kill, panics := step(fault.Kill, 10, 15, 2), exit("started", "panic: index 7 is out of range", "goroutine 1")
 	check(t, (*Evidence).recovers, []testCase{
 		{"returns", "passed", with(kill)},
 		{"Go", `failed: node 2 exited after "kill": panic: index 7 is out of range`, with(kill, panics, busy)},
 		{"Rust", `failed: node 2 exited after "kill": thread 'a' panicked at a.rs:1:2: gap`, with(kill, exit("thread 'a' panicked at a.rs:1:2:", "gap"))},
 		{"last line", "failed", with(kill, exit("ratis-server: bad log"))},
+		{"joins during a fault", "not checked", with(step(fault.Kill, 10, 15, 1, 3, 4), panics, spare, silent(0, 20, 2))},
+		{"has joined before it", "failed", with(step(fault.Kill, 10, 15, 1, 3, 4), panics, spare, silent(0, 5, 2))},
+		{"joins undisturbed", "failed", with(step(fault.Add, 10, 15, 2), panics, spare, silent(0, 20, 2))},
 		{"killed by the host", "not checked", with(kill, exit("[ERROR] heartbeat failed"))},
 		{"out of memory", "not checked", with(kill, exit("fatal error: runtime: out of memory"))},
 		{"watchdog", "not checked", with(step(fault.Pause, 10, 25, 2), exit("aeron-server: service interval exceeded"))},

@@ -52,13 +52,29 @@ func (e *Evidence) exit(x record.Exit) record.Property {
 	if line != "" {
 		text += ": " + line
 	}
-	switch why := cmp.Or(e.damage([]int{x.Node}, before), shortage(x.Log)); {
+	switch why := cmp.Or(e.damage([]int{x.Node}, before), shortage(x.Log), e.disturbedJoin(x)); {
 	case why != "":
 		return notChecked("%s: %s", why, text)
 	case line == "":
 		return notChecked("%s without logging a reason, so the host may have killed it", text)
 	}
 	return failed("%s", text)
+}
+
+// disturbedJoin excuses the exit of a new member that a fault met before its first reply. Such a
+// node may give up if it reaches no peer, as etcd's do.
+func (e *Evidence) disturbedJoin(x record.Exit) string {
+	joined := Forever
+	if replies := e.Polls[x.Node].replies(); len(replies) > 0 {
+		joined = replies[0].From
+	}
+	disturbs := func(s Step) bool {
+		return s.Line == x.Step && s.From < joined && s.Kind.NeedsMaker() && !s.Kind.ChangesMembers()
+	}
+	if slices.Contains(e.Voters, x.Node) || !slices.ContainsFunc(e.Steps, disturbs) {
+		return ""
+	}
+	return "a fault began before the new member had joined"
 }
 
 // crashLine returns the line of a log that says why its process ended, or "".
