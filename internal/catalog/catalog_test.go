@@ -154,7 +154,8 @@ func TestDeclarations(t *testing.T) {
 			t.Errorf("%s: its Makefile is not that of class %s", p.Name, p.Class)
 		}
 		for _, o := range p.Options {
-			if !has(`^[^#]*\b` + o.Name + `\b`) {
+			isKnob := p.Name == "etcd" && o.Name == "WORKLOAD" // its client has that knob, which rig passes on
+			if !isKnob && !has(`^[^#]*\b`+o.Name+`\b`) {
 				t.Errorf("%s: its Makefile does not read %s", p.Name, o.Name)
 			}
 		}
