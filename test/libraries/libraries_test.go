@@ -126,8 +126,8 @@ func TestConformance(t *testing.T) {
 func TestFaults(t *testing.T) {
 	short.Skip(t, "a real cluster")
 	each(t, func(t *testing.T, name string) {
-		open(t, name).survives("REPEATS=1", "RATE=200", "WARMUP=2s", "MEASURE=1s", "SNAPSHOT_EVERY=300",
-			"FAULTS=0s kill leader until served; +1s kill nodes for 1s")
+		open(t, name).survives("REPEATS=1", "RATE=200", "WARMUP=2s", "MEASURE=1s", "SNAPSHOT_EVERY=100",
+			"FAULTS=0s kill leader until served; +3s kill nodes for 1s")
 	})
 }
 
