@@ -40,6 +40,16 @@ func TestExistingCluster(t *testing.T) {
 		}
 		return ""
 	})
+	// A majority can create that stream while a route is still missing.
+	c.Until("the endpoint's routes", func() string {
+		g, err := new(access).greet(t.Context(), addr)
+		if err != nil {
+			return err.Error()
+		} else if len(g.URLs) < 3 {
+			return "it advertises " + strings.Join(g.URLs, ", ")
+		}
+		return ""
+	})
 	client := func(statuses, want, verb string, args ...string) {
 		t.Helper()
 		status, stdout, stderr := c.Client(verb, append([]string{"-hosts", "unused.invalid", "-endpoints", "nats://" + addr.String()}, args...)...)
