@@ -24,6 +24,7 @@ import (
 	"raftrig/fleet/internal/output"
 	"raftrig/fleet/internal/proc"
 	"raftrig/fleet/internal/wire"
+	"raftrig/internal/text/shell"
 )
 
 const (
@@ -202,7 +203,7 @@ func (r *Transport) argv(n inventory.Node) []string {
 func ShellWords(words ...string) string {
 	quoted := make([]string, len(words))
 	for i, w := range words {
-		quoted[i] = "'" + strings.ReplaceAll(w, "'", `'\''`) + "'"
+		quoted[i] = shell.Quote(w)
 	}
 	return strings.Join(quoted, " ")
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"raftrig/internal/catalog"
+	"raftrig/internal/text/shell"
 	"raftrig/record"
 )
 
@@ -160,10 +161,7 @@ func (q Question) load() string {
 
 // command measures products as the question asks, with the fit's workload.
 func (f *Fit) command(q Question, products ...string) string {
-	list, w := strings.Join(products, " "), f.Workload
-	if strings.ContainsFunc(list, func(r rune) bool { return !strings.ContainsRune("abcdefghijklmnopqrstuvwxyz0123456789_-./", r) }) {
-		list = "'" + strings.ReplaceAll(list, "'", `'\''`) + "'"
-	}
+	list, w := shell.Arg(strings.Join(products, " ")), f.Workload
 	words, frontend, durable := []string{"raftrig compare PRODUCTS=" + list}, record.Common, record.Memory
 	if q.Rate == 0 {
 		words[0], frontend = "raftrig "+list+" up client stop MODE=closed", ""

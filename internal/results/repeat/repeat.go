@@ -9,13 +9,13 @@ import (
 
 	"raftrig/internal/catalog"
 	"raftrig/internal/option"
+	"raftrig/internal/text/shell"
 	"raftrig/loadgen"
 	"raftrig/record"
 )
 
 var (
 	productRE = regexp.MustCompile(`^[a-z0-9][a-z0-9_-]*$`)
-	bareRE    = regexp.MustCompile(`^[\w=.,:/+%-]+$`)
 	// hiddenRE matches what record.Public leaves in place of a name, an address or a path.
 	hiddenRE = regexp.MustCompile(`\b(a (path|folder|node|client)|an address|the client's host)\b`)
 )
@@ -71,10 +71,8 @@ func Command(r *record.Run) (line string, lacks []string) {
 		case !ok || slices.Index(options, s) < i:
 		case v.Value == "" || hiddenRE.MatchString(s) || o != nil && o.Group.Hidden:
 			lacks = append(lacks, "the value of "+v.Name)
-		case bareRE.MatchString(s):
-			line += " " + s
 		default:
-			line += " " + v.Name + "='" + strings.NewReplacer("'", `'\''`, "\n", "; ").Replace(v.Value) + "'"
+			line += " " + v.Name + "=" + shell.Arg(strings.ReplaceAll(v.Value, "\n", "; "))
 		}
 	}
 	return line, lacks

@@ -7,13 +7,13 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"raftrig/internal/option"
 	"raftrig/internal/study"
+	"raftrig/internal/text/shell"
 	"raftrig/record"
 )
 
@@ -57,7 +57,7 @@ func (c Commands) Run(ctx context.Context, r Round, dir string) (*record.Run, er
 // Command implements Runner. Its NAME is new each time, because a finished plan is not run again.
 func (c Commands) Command(r Round, options ...string) string {
 	all := slices.Concat(c.Given, r.Options, options, []string{"FAULTS=" + r.Script.String()})
-	line := "raftrig " + quote(c.Product) + ` faults NAME="replay-$(date +%s%N)"`
+	line := "raftrig " + shell.Arg(c.Product) + ` faults NAME="replay-$(date +%s%N)"`
 	for i, s := range all {
 		name, value, _ := strings.Cut(s, "=")
 		switch {
@@ -65,17 +65,8 @@ func (c Commands) Command(r Round, options ...string) string {
 		case option.MaybeSecret(s): // the folder is meant to be passed on
 			line += fmt.Sprintf(` %s="${%[1]s?}"`, name)
 		default:
-			line += " " + name + "=" + quote(value)
+			line += " " + name + "=" + shell.Arg(value)
 		}
 	}
 	return line
-}
-
-var bareRE = regexp.MustCompile(`^[\w=.,:/+%-]+$`)
-
-func quote(word string) string {
-	if bareRE.MatchString(word) {
-		return word
-	}
-	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 }
