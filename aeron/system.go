@@ -74,6 +74,7 @@ func Product() loadgen.Product {
 			f.DurationVar(&set.connect, "connect-timeout", defaultConnect, "the `time` that the first session may take")
 			f.Var(&set.term, "term-length", "`bytes` of a term of the requests' log; half of it may be in flight (64k to 512m)")
 		},
+		Check: func(c loadgen.Config) error { return set.fits(c.Size) },
 		Open: func(ctx context.Context, hosts []string) (loadgen.System, error) {
 			return set.open(ctx, hosts)
 		},
@@ -128,12 +129,20 @@ func ownAddress(ctx context.Context, given string, node netip.AddrPort) (netip.A
 	return own, nil
 }
 
+// fits refuses a payload that is too short for its correlation ID, or too long for one datagram.
+func (s *system) fits(payload int) error {
+	if most := s.mtu - frameHeaderLen - messageHeaderLen; payload < correlationLen || payload > most {
+		return loadgen.Usagef("SIZE %d: expected %d to %d bytes with -mtu %d: change SIZE or MTU", payload, correlationLen, most, s.mtu)
+	}
+	return nil
+}
+
 // Dial implements loadgen.System. Each client has its own connection to the
 // media driver, which has to run by now. Dial waits for the first session, for
 // -connect-timeout at most, so that the reason for none is told in full.
 func (s *system) Dial(w loadgen.Wiring) (loadgen.Client, error) {
-	if most := s.mtu - frameHeaderLen - messageHeaderLen; w.Size < correlationLen || w.Size > most {
-		return nil, fmt.Errorf("SIZE %d: expected %d to %d bytes with -mtu %d", w.Size, correlationLen, most, s.mtu)
+	if err := s.fits(w.Size); err != nil {
+		return nil, err
 	}
 	n := max(w.Conns, 1)
 	// Both directions have the MTU, or a reply might come in parts.

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"raftrig/loadgen"
+	"raftrig/loadgen/cli"
 )
 
 // opened by flags, as the client program does it.
@@ -97,6 +98,16 @@ func TestDialRefuses(t *testing.T) {
 		}
 		if _, err := sys.Dial(loadgen.Wiring{Size: test.size}); err == nil || !strings.Contains(err.Error(), test.text) {
 			t.Errorf("size %d: %v, want %q", test.size, err, test.text)
+		}
+	}
+}
+
+// The random search asks this check which sizes it may draw.
+func TestSizeIsCheckedWithoutACluster(t *testing.T) {
+	for args, want := range map[string]int{"SIZE=1344": 0, "SIZE=4096": 2, "-mtu 8192 SIZE=4096": 0} {
+		var said strings.Builder
+		if got := cli.Main(Product(), strings.Fields("check "+args), io.Discard, &said); got != want {
+			t.Errorf("%s: exit status %d, want %d: %s", args, got, want, &said)
 		}
 	}
 }

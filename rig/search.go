@@ -40,9 +40,6 @@ func (c *call) variable() (names []string, err error) {
 	}
 	for _, sample := range [][]string{{"KEYS=10"}, {"SIZE=4096"}, {"READS=0.5"}, {"READ_FROM=all", "READS=0.5"}, {"WORKLOAD=kubernetes"}} {
 		name, _, _ := strings.Cut(sample[0], "=")
-		if name == "SIZE" && option.Lookup("MTU").Of(c.Name) { // a request has to fit into one datagram
-			continue
-		}
 		if unset(name) && option.Lookup(name).Of(c.Name) && c.loadsWith(sample, knobs, given) {
 			names = append(names, name)
 		}
