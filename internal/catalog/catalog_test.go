@@ -154,9 +154,12 @@ func TestDeclarations(t *testing.T) {
 			t.Errorf("%s: its Makefile is not that of class %s", p.Name, p.Class)
 		}
 		for _, o := range p.Options {
-			isKnob := p.Name == "etcd" && o.Name == "WORKLOAD" // its client has that knob, which rig passes on
-			if !isKnob && !has(`^[^#]*\b`+o.Name+`\b`) {
-				t.Errorf("%s: its Makefile does not read %s", p.Name, o.Name)
+			if has(`^[^#]*\b` + o.Name + `\b`) {
+				continue
+			}
+			knobs, err := exec.Command("go", "run", "raftrig/"+p.Name+"/client", "knobs").Output()
+			if !slices.Contains(strings.Fields(string(knobs)), o.Name) {
+				t.Errorf("%s: neither its Makefile nor its client reads %s (%v)", p.Name, o.Name, err)
 			}
 		}
 	}
