@@ -58,7 +58,10 @@ func (s *Search) saveFindings(round Round, run *record.Run) (ending *Finding, er
 	for _, name := range failed(run, properties) {
 		known := s.result.Findings
 		if i := slices.IndexFunc(known, func(f *Finding) bool { return f.Property == name && f.Corruption == corrupted(run) }); i >= 0 {
-			known[i].Rounds++
+			// The same property may fail for another reason.
+			if known[i].Rounds++; known[i].Rounds <= keptViolations {
+				err = errors.Join(err, s.keepRun(known[i], fmt.Sprint("round-", round.Number)))
+			}
 			continue
 		}
 		f := &Finding{Property: name, Text: verdicts(run)[name].Text, Corruption: corrupted(run), Round: round.Number, Rounds: 1,

@@ -63,6 +63,8 @@ const (
 	maxBarren = 5
 	// keptUnchecked rounds keep their files.
 	keptUnchecked = 3
+	// keptViolations rounds of each finding keep theirs.
+	keptViolations = 10
 )
 
 // Run searches until a limit, a violation or the end of ctx. It always returns a result, and

@@ -117,6 +117,15 @@ func TestDoubtsAreKept(t *testing.T) {
 	}
 }
 
+func TestRepeatedViolationsKeepTheirFiles(t *testing.T) {
+	s, _ := newSearch(t, func(_ Round, run *record.Run) error { run.Proof.Serves = failure; return nil })
+	s.FailOn, s.Limits = []string{"history"}, Limits{Rounds: keptViolations + 2}
+	r, _ := s.Run(t.Context())
+	if later, _ := filepath.Glob(s.Folder + "/serves/round-*/run"); len(later) != keptViolations-1 {
+		t.Errorf("kept %q:\n%v", later, r)
+	}
+}
+
 func TestViolationIsSavedAndReduced(t *testing.T) {
 	var s *Search
 	found := false
