@@ -181,7 +181,7 @@ func (c *command) leader(ctx context.Context, args []string) error {
 		return errors.New("no settled leader: the nodes do not agree on one; see the servers' logs")
 	}
 	fmt.Fprintf(c.stdout, "node %d leads, term %d\n", l.Node, l.Term)
-	return c.writeResult(leadership{l.Node, l.Term})
+	return c.writeResult(leadership{l.Node, l.Term, l.Version})
 }
 
 func (c *command) transfer(ctx context.Context, args []string) error {
@@ -212,7 +212,7 @@ func (c *command) transfer(ctx context.Context, args []string) error {
 		return err
 	}
 	fmt.Fprintf(c.stdout, "node %d leads, term %d\n", l.Node, l.Term)
-	return c.writeResult(leadership{l.Node, l.Term})
+	return c.writeResult(leadership{l.Node, l.Term, l.Version})
 }
 
 // transferTimeout bounds a transfer and the wait until it shows.

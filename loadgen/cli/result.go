@@ -32,8 +32,9 @@ func (c *command) writeResult(v any) error {
 
 // leadership is the result of leader and transfer.
 type leadership struct {
-	Leader int    `json:"leader"`
-	Term   uint64 `json:"term"`
+	Leader  int    `json:"leader"`
+	Term    uint64 `json:"term"`
+	Version string `json:"version,omitempty"`
 }
 
 // verification is the result of verify.
