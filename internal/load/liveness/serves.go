@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"raftrig/record"
@@ -56,7 +57,7 @@ func (e *Evidence) outage(p period, gap Span) record.Property {
 	if counted.length() <= e.bound() {
 		return record.Property{}
 	}
-	text := fmt.Sprintf("nodes %v were a connected majority, but acknowledged no write for %.1f s from %.1f s", p.majority, gap.length().Seconds(), gap.From.Seconds())
+	text := fmt.Sprintf("nodes %v "+outageWords+" for %.1f s from %.1f s", p.majority, gap.length().Seconds(), gap.From.Seconds())
 	offered := 0
 	for w := range e.Writes {
 		if counted.From <= w.From && w.From < counted.To {
@@ -81,6 +82,17 @@ func (e *Evidence) outage(p period, gap Span) record.Property {
 		return notChecked("a node or the client was unresponsive: %s", text)
 	}
 	return failed("%s; the limit is %s", text, e.boundText())
+}
+
+const outageWords = "were a connected majority, but acknowledged no write"
+
+// ExcusedOutage describes an outage beyond the limit that was not held against the product, or
+// returns "".
+func ExcusedOutage(p record.Proof) string {
+	if p.Serves.Result == record.NotChecked && strings.Contains(p.Serves.Text, outageWords) {
+		return p.Serves.Text
+	}
+	return ""
 }
 
 // periods divides the load at the steps, and returns the parts that had a healthy majority.

@@ -44,7 +44,7 @@ func Command(r *record.Run) (line string, lacks []string) {
 	if slices.ContainsFunc(c.Nodes, func(n record.Node) bool { return n.Err != "" }) {
 		lacks = append(lacks, "a node that is down, and DEGRADED=1")
 	}
-	if version := release(r); version != "" {
+	if version := Release(r); version != "" {
 		options = append(options, option.ServerVersion+"="+version)
 	}
 	var flags []string
@@ -78,8 +78,8 @@ func Command(r *record.Run) (line string, lacks []string) {
 	return line, lacks
 }
 
-// release returns the version of a run that had the default build, which a later raftrig may change.
-func release(r *record.Run) string {
+// Release returns the version of a run that had the default build, which a later raftrig may change.
+func Release(r *record.Run) string {
 	reported, own := r.Cluster.Versions[r.Product], strings.ToUpper(r.Product)
 	selected := slices.ContainsFunc(r.Cluster.Options, func(s string) bool {
 		v, _ := option.ParseVar(s)

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"raftrig/fault"
+	"raftrig/internal/results/repeat"
 	"raftrig/internal/text/terminal"
 	"raftrig/record"
 )
@@ -35,6 +36,7 @@ type Finding struct {
 	Reruns     int `json:"reruns"`
 
 	original, reduced Round
+	release           string // of a default build
 }
 
 func (f *Finding) title() string {
@@ -65,7 +67,8 @@ func (s *Search) saveFindings(round Round, run *record.Run) (ending *Finding, er
 			continue
 		}
 		f := &Finding{Property: name, Text: verdicts(run)[name].Text, Corruption: corrupted(run), Round: round.Number, Rounds: 1,
-			DetectedS: s.elapsed().Seconds(), Folder: filepath.Join(s.Folder, name), OriginalScript: round.Script.String(), original: round, reduced: round}
+			DetectedS: s.elapsed().Seconds(), Folder: filepath.Join(s.Folder, name), OriginalScript: round.Script.String(), original: round, reduced: round,
+			release: repeat.Release(run)}
 		if f.Corruption {
 			f.Folder += "-after-corruption"
 		}

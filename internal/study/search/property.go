@@ -1,11 +1,13 @@
 package search
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
 	"raftrig/fault"
+	live "raftrig/internal/load/liveness"
 	"raftrig/record"
 )
 
@@ -69,20 +71,28 @@ func title(property string) string {
 
 // Clean reports whether a run was checked to its end, and violates nothing.
 func Clean(run *record.Run) bool {
-	return unchecked(run)+doubt(run) == "" && len(failed(run, properties)) == 0
+	why, _ := doubt(run)
+	return unchecked(run)+why == "" && len(failed(run, properties)) == 0
 }
 
-// doubt describes a node that exited or stayed out of service, if the liveness check could blame
-// neither the product nor a fault that permits it. The run may be nil.
-func doubt(run *record.Run) string {
-	if run == nil || run.Proof.Recovers.Result != record.NotChecked || corrupted(run) || injected(run, fault.FillDisk) {
-		return ""
+// doubt describes a node that exited, stayed out of service or ended behind the others, or else a
+// long outage, if the liveness check could blame neither the product nor a fault that permits it.
+// stuck reports that a node never returned. The run may be nil.
+func doubt(run *record.Run) (text string, stuck bool) {
+	if run == nil || run.Proof.Recovers.Result == record.Failed || corrupted(run) || injected(run, fault.FillDisk) {
+		return "", false
 	}
+	var texts []string
 	absent := func(f record.Fault) bool { return len(f.Ended)+len(f.Restarted)+len(f.Unrecovered) > 0 }
-	if len(run.Exits) > 0 || slices.ContainsFunc(run.Faults, absent) {
-		return run.Proof.Recovers.Text
+	if run.Proof.Recovers.Result == record.NotChecked && (len(run.Exits) > 0 || slices.ContainsFunc(run.Faults, absent)) {
+		texts, stuck = append(texts, run.Proof.Recovers.Text), run.Unrecovered() != nil
 	}
-	return ""
+	for _, n := range run.Cluster.All() {
+		if n.Behind != "" { // it may have recovered from the last fault, and stopped later
+			texts, stuck = append(texts, n.Behind), true
+		}
+	}
+	return cmp.Or(strings.Join(texts, "; "), live.ExcusedOutage(run.Proof)), stuck
 }
 
 // unchecked returns why a run without a violation is no pass, or "".

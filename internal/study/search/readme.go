@@ -3,10 +3,12 @@ package search
 import (
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"strings"
 
 	"raftrig/fault"
+	"raftrig/internal/option"
 	"raftrig/record"
 )
 
@@ -62,7 +64,11 @@ Each run has these files:
 
 // describe writes a finding's README, command and scripts.
 func (s *Search) describe(f *Finding) error {
-	command := func(r Round) string { return s.Runner.Command(r, "REPEATS=10", "FAIL_ON="+f.Property) }
+	options := []string{"REPEATS=10", "FAIL_ON=" + f.Property}
+	if f.release != "" {
+		options = append(options, option.ServerVersion+"="+f.release)
+	}
+	command := func(r Round) string { return s.Runner.Command(r, options...) }
 	f.Script, f.Command = f.reduced.Script.String(), command(f.reduced)
 	caveat := ""
 	if f.Corruption {
@@ -71,7 +77,7 @@ func (s *Search) describe(f *Finding) error {
 	text := fmt.Sprintf(readme, s.result.subject(), f.title(), meanings[f.Property], indent(f.Text), s.Seed, f.Round, f.DetectedS, caveat,
 		len(f.reduced.Script), plural(len(f.original.Script), "step"), f.reproducibility(), indent(lines(f.reduced.Script)), indent(f.Command), indent(command(f.original)))
 	write := func(name, text string) error { return record.WriteFile(filepath.Join(f.Folder, name), []byte(text)) }
-	return errors.Join(write("README.md", text), write("command.sh", "#!/bin/sh\n"+f.Command+"\n"),
+	return errors.Join(write("README.md", text), write("command.sh", "#!/bin/sh\n"+f.Command+"\n"), os.Chmod(filepath.Join(f.Folder, "command.sh"), 0o755),
 		write("original.faults", lines(f.original.Script)), write("reduced.faults", lines(f.reduced.Script)))
 }
 

@@ -38,10 +38,11 @@ type Result struct {
 	NotCovered []string   `json:"not_covered"`
 	Findings   []*Finding `json:"findings"`
 	Folder     string     `json:"folder"`
-	// Doubts are exits and absences of nodes for which the host may be to blame.
+	// Doubts are outages, and exits and absences of nodes, for which the host may be to blame.
 	Doubts []string `json:"doubts,omitempty"`
 
-	stuck int // the first round with a doubt in which a node never returned
+	stuck             int // the first round with a doubt in which a node never returned
+	violatedUnchecked int // rounds that violated liveness, and had no complete safety check
 }
 
 // Coverage sums up the records of the checked rounds.
@@ -137,9 +138,9 @@ func (r *Result) listGaps(s *Search) {
 // evidence returns an error if the search has checked too little for a pass.
 func (r *Result) evidence(failOn []string) error {
 	var why string
-	switch {
-	case 2*r.Unchecked > r.Rounds:
-		why = fmt.Sprintf("%d of %s could not be checked", r.Unchecked, plural(r.Rounds, "round"))
+	switch unchecked := r.Unchecked + r.violatedUnchecked; {
+	case 2*unchecked > r.Rounds:
+		why = fmt.Sprintf("%d of %s could not be checked", unchecked, plural(r.Rounds, "round"))
 	case r.stuck > 0 && slices.Contains(failOn, "recovers"):
 		why = fmt.Sprintf("a node did not return to service in round %d, and the cause is unknown", r.stuck)
 	case r.Covered.faults() == 0:

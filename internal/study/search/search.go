@@ -152,12 +152,15 @@ func (s *Search) explore(ctx context.Context) (*Finding, error) {
 func (s *Search) count(round Round, run *record.Run, runErr error) (outcome string, err error) {
 	r := s.result
 	r.Rounds++
-	if why := doubt(run); why != "" {
-		err = s.keepDoubt(round, run, why)
+	if why, stuck := doubt(run); why != "" {
+		err = s.keepDoubt(round, why, stuck)
 	}
 	if names := failed(run, properties); len(names) > 0 {
 		r.Violated++
 		r.cover(run)
+		if unchecked(run) != "" {
+			r.violatedUnchecked++
+		}
 		return "VIOLATED " + join(names), err
 	}
 	var why string
@@ -177,10 +180,10 @@ func (s *Search) count(round Round, run *record.Run, runErr error) (outcome stri
 
 // keepDoubt notes a round's doubt. The first few keep their files, and so does the first in which
 // a node never returned.
-func (s *Search) keepDoubt(round Round, run *record.Run, why string) error {
+func (s *Search) keepDoubt(round Round, why string, stuck bool) error {
 	r := s.result
 	r.Doubts = append(r.Doubts, fmt.Sprintf("round %d: %s", round.Number, why))
-	if r.stuck == 0 && run.Unrecovered() != nil {
+	if r.stuck == 0 && stuck {
 		r.stuck = round.Number
 	} else if len(r.Doubts) > keptUnchecked {
 		return nil

@@ -86,7 +86,13 @@ func TestNothingCheckedIsNoPass(t *testing.T) {
 		"aborted":        func(_ Round, run *record.Run) error { run.Rig.Fault = "wrong reply"; return nil },
 		"no effect":      func(_ Round, run *record.Run) error { run.Faults = []record.Fault{{Err: "not made"}}; return nil },
 		"other property": func(_ Round, run *record.Run) error { run.Proof.History = record.Property{}; return nil },
-		"few rounds":     func(r Round, run *record.Run) error { run.Rig.Interrupted = r.Number%3 > 0; return nil },
+		"only liveness": func(r Round, run *record.Run) error {
+			if r.Number != 2 {
+				run.Proof = record.Proof{State: record.Unchecked, Recovers: failure}
+			}
+			return nil
+		},
+		"few rounds": func(r Round, run *record.Run) error { run.Rig.Interrupted = r.Number%3 > 0; return nil },
 	} {
 		for _, rounds := range []int{1, 7} {
 			s, _ := newSearch(t, edit)
@@ -114,6 +120,35 @@ func TestDoubtsAreKept(t *testing.T) {
 		}
 		expectFile(t, s.Folder+"/summary.txt", "round 2: a busy host")
 		expectFile(t, s.Folder+"/doubt-2/run", "kill")
+	}
+}
+
+// Neither fails a property: a majority has the writes, and every node recovered from its faults.
+func TestStuckReplicaAndExcusedOutageAreDoubts(t *testing.T) {
+	for text, want := range map[string]string{
+		`{"cluster":{"nodes":[{"id":1,"behind":"the doubt"}]}}`:                                                                            undecided,
+		`{"proof":{"serves":{"result":"not checked","text":"the doubt: nodes [1] were a connected majority, but acknowledged no write"}}}`: passed,
+	} {
+		s, _ := newSearch(t, func(_ Round, run *record.Run) error { return json.Unmarshal([]byte(text), run) })
+		if r, err := s.Run(t.Context()); r.Outcome != want {
+			t.Errorf("%s: %v:\n%v", text, err, r)
+		}
+		expectFile(t, s.Folder+"/summary.txt", "round 1: the doubt")
+		expectFile(t, s.Folder+"/doubt-1/run")
+	}
+}
+
+func TestCommandPinsTheDefaultRelease(t *testing.T) {
+	s, _ := newSearch(t, func(_ Round, run *record.Run) error {
+		run.Product, run.Cluster.Versions, run.Proof.Serves = "etcd", map[string]string{"etcd": "etcd v3.7.5"}, failure
+		return nil
+	})
+	s.Reduce = 0
+	r, _ := s.Run(t.Context())
+	file := r.Findings[0].Folder + "/command.sh"
+	expectFile(t, file, "SERVER_VERSION=3.7.5")
+	if info, err := os.Stat(file); err != nil || info.Mode()&0o100 == 0 {
+		t.Errorf("%s is not executable: %v", file, err)
 	}
 }
 
