@@ -64,7 +64,8 @@ include ../common.mk
 
 MVN = mvn -B -ntp -f server/pom.xml -DoutputFolder=$(BIN)/aeron-$(1)
 # package,FOLDER[,VERSION] builds the jar there, by default with the Aeron version of pom.xml.
-package = $(call MVN,$(call quote,$(1))) -q -DskipTests $(if $(2),$(call quote,-Daeron.version=$(2))) package >&2
+# It compiles no tests, because one uses internals of that version.
+package = $(call MVN,$(call quote,$(1))) -q -Dmaven.test.skip=true $(if $(2),$(call quote,-Daeron.version=$(2))) package >&2
 # Maven takes seconds to find that there is nothing to do, so make decides, and find again after
 # waiting for another build. The jar is moved into place, for a JVM that runs from it must not see it change.
 server: $(jar) $(LAUNCHER) ## build bin/aeron-server.jar and its launcher alone
