@@ -62,6 +62,7 @@ type logDB struct {
 	wrote     atomic.Int64 // when an entry was written last, by the clock of day
 	// batch and batchBytes are the size of that write.
 	batch, batchBytes atomic.Uint64
+	ends              readEnds
 }
 
 // SaveRaftState implements raftio.ILogDB.
@@ -118,15 +119,29 @@ func (l *logDB) RemoveEntriesTo(shard, replica, index uint64) error {
 
 // IterateEntries implements raftio.ILogDB.
 func (l *logDB) IterateEntries(entries []raftpb.Entry, size, shard, replica, low, high, maxSize uint64) ([]raftpb.Entry, uint64, error) {
-	if maxSize == math.MaxUint64 { // all of them, whatever it takes
+	if maxSize == math.MaxUint64 || high <= low+1 { // all entries, or the lookup of one term
 		return l.ILogDB.IterateEntries(entries, size, shard, replica, low, high, maxSize)
 	}
+	entries, size, err := l.readPart(entries, size, shard, replica, low, high, maxSize)
+	if n := len(entries); n > 1 && size > maxSize {
+		l.ends.add(entries[n-1].Index) // the library drops the entry that exceeds maxSize
+	} else if n > 0 {
+		l.ends.add(entries[n-1].Index + 1)
+	}
+	return entries, size, err
+}
+
+// readPart reads as much of a backlog as the leader can afford in one call.
+func (l *logDB) readPart(entries []raftpb.Entry, size, shard, replica, low, high, maxSize uint64) ([]raftpb.Entry, uint64, error) {
 	began := time.Now()
 	until := began
 	if began.UnixNano()-l.wrote.Load() > int64(idle) {
 		until = began.Add(readFor)
 	}
 	most, mostBytes := entriesAtOnce+gain*l.batch.Load(), bytesAtOnce+gain*l.batchBytes.Load()
+	if !l.ends.take(low) {
+		most, until = 1, began
+	}
 	for {
 		some, room, had := min(high, low+most), min(maxSize, size+mostBytes), len(entries)
 		var err error

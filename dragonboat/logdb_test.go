@@ -81,11 +81,50 @@ func (k *kept) IterateEntries(entries []raftpb.Entry, size, _, _, low, high, max
 	return entries, size, nil
 }
 
+// catchingUp makes every read the continuation of an earlier one.
+type catchingUp struct{ *logDB }
+
+func (c catchingUp) IterateEntries(entries []raftpb.Entry, size, shard, replica, low, high, maxSize uint64) ([]raftpb.Entry, uint64, error) {
+	c.ends.add(low)
+	return c.logDB.IterateEntries(entries, size, shard, replica, low, high, maxSize)
+}
+
+// One follower rejects probe after probe, while another one catches up at full speed.
+func TestProbesReadOneEntry(t *testing.T) {
+	db := &logDB{ILogDB: new(kept)}
+	db.wrote.Store(time.Now().Add(time.Hour).UnixNano())
+	read := func(low uint64) uint64 {
+		t.Helper()
+		db.IterateEntries(nil, 0, 1, 1, low-1, low, 0) // the library looks up the preceding term
+		got, size, err := db.IterateEntries(nil, 0, 1, 1, low, 1<<20, 64<<20)
+		if err != nil || size <= 64<<20 {
+			t.Fatalf("from %d: size %d does not announce further entries (%v)", low, size, err)
+		}
+		return uint64(max(1, len(got)-1)) // the library drops the last of several
+	}
+	const part = entriesAtOnce - 1
+	next := 1000 + read(1000)
+	for probe := uint64(100); probe > 10; probe-- {
+		for range 50 {
+			if n := read(probe); n != 1 {
+				t.Fatalf("the probe at %d read %d entries", probe, n)
+			}
+		}
+		if n := read(next); n != part {
+			t.Fatalf("the catch-up from %d read %d entries", next, n)
+		}
+		next += part
+	}
+	if n := read(next - part); n != 1 {
+		t.Errorf("the probe after a lost message read %d entries", n)
+	}
+}
+
 // A late follower gets its entries in parts; a size above what was asked for tells the
 // library that there are more.
 func TestEntriesInParts(t *testing.T) {
 	below := new(kept)
-	db := &logDB{ILogDB: below}
+	db := catchingUp{&logDB{ILogDB: below}}
 	if got, size, _ := db.IterateEntries(nil, 0, 1, 1, 10, 10+9000, 1<<20); len(got) <= entriesAtOnce || (len(got) < 9000) != (size > 1<<20) {
 		t.Errorf("%d entries of size %d where nothing is written", len(got), size)
 	}
@@ -125,7 +164,7 @@ func (*kept) SaveRaftState([]raftpb.Update, uint64) error { return nil }
 
 func TestLateFollowerGainsOnTheLeader(t *testing.T) {
 	for _, c := range []struct{ entries, size int }{{10 * entriesAtOnce, 8}, {8, 1 << 20}} {
-		db := &logDB{ILogDB: &kept{extra: uint64(c.size)}, stamps: new(gateway.Stamps)}
+		db := catchingUp{&logDB{ILogDB: &kept{extra: uint64(c.size)}, stamps: new(gateway.Stamps)}}
 		batch := slices.Repeat([]raftpb.Entry{{Index: 1, Cmd: make([]byte, c.size)}}, c.entries)
 		db.SaveRaftState([]raftpb.Update{{EntriesToSave: batch}}, 1)
 		db.wrote.Store(time.Now().Add(time.Hour).UnixNano())
