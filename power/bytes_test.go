@@ -37,6 +37,9 @@ func TestEmulatorCountsTheSyncedBytes(t *testing.T) {
 
 func compareBytes(t *testing.T, product catalog.Product) {
 	raftrig := func(args ...string) error {
+		if product.Name == "braft" { // its native protocol has no values
+			args = append(args, "FRONTEND=common")
+		}
 		cmd := exec.Command("bin/raftrig", append([]string{product.Name}, args...)...)
 		const invalid = 3
 		if out, err := cmd.CombinedOutput(); err != nil && cmd.ProcessState.ExitCode() != invalid {
