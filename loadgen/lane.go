@@ -21,6 +21,9 @@ const (
 	gather = int64(100e3)
 	// most requests go together, before replies are read.
 	most = 100
+	// longestSend bounds how long a lane sends a backlog before it reads replies. A thousand
+	// large requests take long enough to delay those, and to count as a stall.
+	longestSend = int64(5e6)
 	// longestWait bounds a wait, so that a lane notices Stop, and that it was away.
 	longestWait = int64(10e6)
 	// maxEvents bounds what a lane's client notes.
@@ -111,6 +114,7 @@ type lane struct {
 	// ackedBefore is how many requests were acknowledged when the window opened.
 	ackedBefore int64
 	lookBy      int64 // a lane that reads the clock later has been away
+	unfinished  bool  // submitPending has more to send, so rest must not wait
 	held        int   // requests that were outstanding when it last polled or waited
 	// spare is how long polls took in the measured window that brought no reply, with
 	// nothing sent before; spareFrom is when such a one began, until the clock is read
@@ -376,17 +380,20 @@ func (l *lane) submit(id uint32, now int64) bool {
 }
 
 // submitPending tries those that wait, in order, until one meets
-// back-pressure; in closed mode none is sent from end on. now has just been
-// read.
+// back-pressure or longestSend has passed; in closed mode none is sent from end on.
+// now has just been read.
 func (l *lane) submitPending(now, end int64) {
 	if l.pending.len() == 0 || !l.client.Ready() {
 		return
 	}
-	any := false
+	any, began := false, now
 	for l.pending.len() > 0 {
 		id := l.pending.front()
 		if any {
 			now = l.clock.Now()
+		}
+		if l.unfinished = now-began >= longestSend; l.unfinished {
+			break
 		}
 		if l.cfg.Mode == Closed {
 			if now >= end {
@@ -438,7 +445,7 @@ func (l *lane) window(t int64) uint8 {
 // rest polls once, or waits until I/O or shortly before t.
 func (l *lane) rest(now, t int64) {
 	l.held = l.inflight()
-	if l.cfg.Pace == Park {
+	if l.cfg.Pace == Park && !l.unfinished {
 		if until := min(t-l.margin, l.rollAt, now+longestWait); until > now {
 			l.lookBy = until + awayAfter
 			l.client.Wait(until)
@@ -448,7 +455,7 @@ func (l *lane) rest(now, t int64) {
 	if l.client.Poll() == 0 && !l.sent {
 		l.spareFrom = now
 	}
-	l.sent = false
+	l.sent, l.unfinished = false, false
 }
 
 // restUntil keeps replies and boundaries going until t.

@@ -79,3 +79,34 @@ func TestRequestsGoTogether(t *testing.T) {
 		})
 	}
 }
+
+// bulky is a wire on which each request takes 40 us to hand over. The lane is suspended once,
+// in the middle of its first backlog.
+type bulky struct {
+	wire
+	suspended time.Duration
+}
+
+func (b *bulky) Submit(id uint32, op Operation) bool {
+	if b.now += 40e3; len(b.waiting) == 500 {
+		b.now += b.suspended.Nanoseconds()
+		b.suspended = 0
+	}
+	return b.wire.Submit(id, op)
+}
+
+func TestSendingABacklogIsNoStall(t *testing.T) {
+	for _, suspended := range []time.Duration{0, 21 * time.Millisecond} {
+		cfg := Config{Mode: Closed, Pace: Park, Threads: 1024, Lanes: 1, Measure: time.Second, DrainTimeout: time.Second, Keys: DefaultKeys}
+		b := &bulky{wire{takes: 200e6}, suspended}
+		l := newLane(cfg, 0, b, newHalt(nil))
+		l.client, b.l = b, l
+		l.run(0)
+		if away := time.Duration(l.rec.away.total); away < suspended || away > suspended*5/4 {
+			t.Errorf("suspended for %v, but away for %v", suspended, away)
+		}
+		if lag := time.Duration(l.rec.lagMax) - suspended; lag < 40*time.Millisecond || lag > 42*time.Millisecond {
+			t.Errorf("the backlog of 41 ms took %v", lag)
+		}
+	}
+}
