@@ -83,11 +83,19 @@ func (n *node) endReads(states []raft.ReadState) {
 		switch {
 		case st.Lead != r.leader || st.GetTerm() != r.term:
 			r.ended <- errNoLeader
-		case r.index == 0 || r.index > n.applied:
+		case r.index == 0 || r.index > n.applied || !n.appliedEntryOf(r.term):
 			continue
 		default:
 			r.ended <- nil
 		}
 		delete(n.reading, id)
 	}
+}
+
+// appliedEntryOf reports whether an entry of term has been applied, and with it every write that
+// an earlier leader acknowledged. The library omits this check if there is only one voter, whose
+// commit index may have fallen back in a restart.
+func (n *node) appliedEntryOf(term uint64) bool {
+	applied, err := n.storage.Term(n.applied)
+	return err == nil && applied >= term
 }

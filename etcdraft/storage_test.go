@@ -15,8 +15,8 @@ import (
 
 // asynchronous is an idleNode with a disk and asynchronous writes. A write ends only when
 // the test calls synced.
-func asynchronous(t *testing.T) (n *node, turn func(...event), synced func()) {
-	n = idleNode(t, peers(3))
+func asynchronous(t *testing.T, nodes int) (n *node, turn func(...event), synced func()) {
+	n = idleNode(t, peers(nodes))
 	n.async = true
 	n.disk, _ = reopen(t, nil, t.TempDir())
 	t.Cleanup(n.background.Wait)
@@ -66,7 +66,7 @@ func sentTo(n *node, peer int, kind pb.MessageType) (indexes []uint64) {
 }
 
 func TestFollowerAcknowledgesAfterTheSync(t *testing.T) {
-	n, turn, synced := asynchronous(t)
+	n, turn, synced := asynchronous(t, 3)
 	expect := func(want ...uint64) {
 		t.Helper()
 		if got := sentTo(n, 2, pb.MsgAppResp); !slices.Equal(got, want) {
@@ -87,7 +87,7 @@ func TestFollowerAcknowledgesAfterTheSync(t *testing.T) {
 // A new leader replaces entries that are on the disk, being written, and waiting.
 func TestWaitingWritesAreReplaced(t *testing.T) {
 	for prev, want := range []string{" 1/2", " 1/1 2/2", " 1/1 2/1 3/2", " 1/1 2/1 3/1 4/2", " 1/1 2/1 3/1 4/1 5/2"} {
-		n, turn, synced := asynchronous(t)
+		n, turn, synced := asynchronous(t, 3)
 		turn(appended(2, 1, 0, 0, 1))
 		synced()
 		turn(appended(2, 1, 1, 1, 1))
@@ -107,7 +107,7 @@ func TestWaitingWritesAreReplaced(t *testing.T) {
 }
 
 func TestLeaderCountsItselfAfterTheSync(t *testing.T) {
-	n, turn, synced := asynchronous(t)
+	n, turn, synced := asynchronous(t, 3)
 	n.raft.Campaign()
 	turn(from(2, pb.MsgPreVoteResp))
 	turn(from(2, pb.MsgVoteResp))
@@ -134,9 +134,44 @@ func TestLeaderCountsItselfAfterTheSync(t *testing.T) {
 	}
 }
 
+func TestSingleVoterReadsAfterItsFirstCommit(t *testing.T) {
+	n, turn, synced := asynchronous(t, 1)
+	n.raft.Campaign()
+	turn()
+	synced()
+	synced()
+	ends := make(endSink, 1)
+	n.in.propose([]gateway.Proposal{{Command: kv.Append(nil, 1, nil)}}, ends)
+	turn()
+	synced()
+	if len(ends) != 1 || <-ends != gateway.Applied {
+		t.Fatal("the write was not applied")
+	}
+
+	// A restart from a snapshot of the first entry.
+	n.storage.SetHardState(&pb.HardState{Term: new(uint64(1)), Vote: new(uint64(1)), Commit: new(uint64(1))})
+	n.applied = 1
+	var err error
+	if n.raft, err = raft.NewRawNode(n.raftConfig()); err != nil {
+		t.Fatal(err)
+	}
+	n.raft.Campaign()
+	turn()
+	synced()
+	read := make(chan error, 1)
+	turn(event{call: func() error { n.readIndex(read); return nil }})
+	if len(read) > 0 {
+		t.Fatalf("the read ended with %v at entry %d, before the acknowledged entry 2", <-read, n.applied)
+	}
+	synced()
+	if len(read) != 1 || <-read != nil {
+		t.Error("the read was not confirmed after the leader's first commit")
+	}
+}
+
 // A node must not go on with a disk that hangs or has failed.
 func TestLoopWaitsForAStalledWrite(t *testing.T) {
-	n, _, _ := asynchronous(t)
+	n, _, _ := asynchronous(t, 3)
 	n.running = new(write)
 	n.written <- io.ErrShortWrite
 	for tick := 1; tick <= stalledTicks; tick++ {

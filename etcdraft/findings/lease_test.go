@@ -1,5 +1,5 @@
-// Package findings reproduces a stale lease read of etcd raft with the library alone. The test
-// passes while that read is possible, and can be copied into any module that requires the library.
+// Package findings reproduces stale reads of etcd raft with the library alone. A test passes while
+// its read is possible. The folder can be copied into any module that requires the library.
 package findings
 
 import (
