@@ -303,8 +303,10 @@ final class Node implements AutoCloseable {
     /** What the node says of itself; the names are those of the rig's node status. */
     private String json() {
         // The counters are there once the consensus module runs.
-        boolean elected = consensus.electionStateCounter() != null && !consensus.electionStateCounter().isClosed()
-            && ElectionState.get(consensus.electionStateCounter()) == ElectionState.CLOSED;
+        ElectionState election = consensus.electionStateCounter() == null || consensus.electionStateCounter().isClosed()
+            ? ElectionState.INIT : ElectionState.get(consensus.electionStateCounter());
+        say.election(election);
+        boolean elected = election == ElectionState.CLOSED;
         boolean leads = elected && Cluster.Role.get(consensus.clusterNodeRoleCounter()) == Cluster.Role.LEADER;
         EchoService.Leadership says = service.leadership();
         // The log names a new leader only after the election; until then a node does not know it.

@@ -1,5 +1,6 @@
 package raftrig.aeron;
 
+import io.aeron.cluster.ElectionState;
 import io.aeron.exceptions.AeronException;
 import java.io.PrintStream;
 import java.util.HashMap;
@@ -31,6 +32,8 @@ final class Say implements ErrorHandler {
     private final Consumer<String> fatal;
     private final Map<String, Kind> kinds = new HashMap<>();
     private volatile boolean ending;
+    private boolean electing;
+    private long electingSinceNs;
 
     /**
      * @param nanoClock as System.nanoTime
@@ -73,6 +76,18 @@ final class Say implements ErrorHandler {
         String hint = t instanceof InternalError ? ": is /dev/shm, or the disk, full?" : "";
         count("error: " + thread + " ended: " + oneLine(t) + hint);
         fatal.accept(thread + " ended by an error" + hint);
+    }
+
+    /** Names the state of an election that has lasted ten seconds, because Aeron can wait in some without a warning. */
+    synchronized void election(ElectionState state) {
+        long now = nanoClock.getAsLong();
+        if (!electing) {
+            electingSinceNs = now;
+        }
+        electing = state != ElectionState.CLOSED;
+        if (electing && now - electingSinceNs >= QUIET_NS) {
+            count("warning: the election has not ended: its state is " + state);
+        }
     }
 
     private synchronized void count(String text) {

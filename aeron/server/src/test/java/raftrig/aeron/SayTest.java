@@ -3,6 +3,7 @@ package raftrig.aeron;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.aeron.cluster.ElectionState;
 import io.aeron.cluster.client.ClusterEvent;
 import io.aeron.exceptions.AeronException;
 import java.io.ByteArrayOutputStream;
@@ -31,6 +32,16 @@ class SayTest {
         say.onError(new AeronException("it broke\nbadly"));
         assertEquals(List.of("warning: leader heartbeat timeout", "error: it broke"), lines());
         assertEquals(List.of(), fatal);
+    }
+
+    @Test
+    void onlyALongElectionIsLogged() {
+        for (ElectionState state : List.of(ElectionState.CANVASS, ElectionState.NOMINATE, ElectionState.CLOSED,
+            ElectionState.CLOSED, ElectionState.CANVASS, ElectionState.FOLLOWER_REPLAY, ElectionState.FOLLOWER_CATCHUP)) {
+            say.election(state);
+            now += TimeUnit.SECONDS.toNanos(6);
+        }
+        assertEquals(List.of("warning: the election has not ended: its state is FOLLOWER_CATCHUP"), lines());
     }
 
     @Test
