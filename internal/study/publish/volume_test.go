@@ -89,6 +89,12 @@ func TestVolume(t *testing.T) {
 		t.Errorf("recheck runs %q (%v)", commands, err)
 	}
 
+	put(t, root, map[string]string{archive: archiveOf(t, nil, volumeRuns(t, "full", func(*record.Run) {})[:6]...)})
+	err = Write(t.Context(), dir)
+	if page := string(get(t, root, "docs/results.md")); err != nil || strings.Contains(page, "p99") || !strings.Contains(page, "n=3) | 2 |\n") {
+		t.Errorf("ceilings alone (%v):\n%s", err, page)
+	}
+
 	smaller := volumeRuns(t, "other", func(r *record.Run) { r.Knobs.Size = 64 })
 	put(t, root, map[string]string{archive: archiveOf(t, nil, append(entries, smaller...)...)})
 	if err := Write(t.Context(), dir); err == nil || !strings.Contains(err.Error(), "SIZE=64") {
