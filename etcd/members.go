@@ -74,8 +74,9 @@ type numbering struct {
 	strangers int // members that are not among the hosts
 }
 
-// roles fills in a status's Voters and Learners. hosts are the results of the same poll.
-func (x *numbering) roles(n *loadgen.NodeStatus, list []listed, hosts []member) {
+// roles fills in a status's Voters and Learners. hosts are the results of the same poll. A host that
+// has not answered has no ID there, so byAddress gives its member's number.
+func (x *numbering) roles(n *loadgen.NodeStatus, list []listed, hosts []member, byAddress func(listed) int) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	if x.byID == nil {
@@ -84,7 +85,11 @@ func (x *numbering) roles(n *loadgen.NodeStatus, list []listed, hosts []member) 
 	assignRoles(n, list, func(m listed) int {
 		node := x.byID[m.id]
 		if node == 0 {
-			if node = 1 + slices.IndexFunc(hosts, func(h member) bool { return h.member == m.id }); node == 0 || x.taken[node] {
+			node = 1 + slices.IndexFunc(hosts, func(h member) bool { return h.member == m.id })
+			if at := byAddress(m); node == 0 && at > 0 && hosts[at-1].member == 0 {
+				node = at
+			}
+			if node == 0 || x.taken[node] {
 				x.strangers++
 				node = len(hosts) + x.strangers
 			}

@@ -262,7 +262,7 @@ func (s *system) members(ctx context.Context) ([]member, []loadgen.NodeStatus) {
 		return n, nil
 	})
 	for i, list := range lists {
-		s.numbers.roles(&nodes[i], list, members)
+		s.numbers.roles(&nodes[i], list, members, s.nodeOf)
 	}
 	return members, nodes
 }
