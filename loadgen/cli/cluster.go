@@ -48,6 +48,12 @@ func down(nodes []loadgen.NodeStatus) error {
 	return nil
 }
 
+// settled reports whether there is a leader that every answering node follows.
+func settled(nodes []loadgen.NodeStatus) bool {
+	l := loadgen.Leading(nodes)
+	return l != nil && !slices.ContainsFunc(nodes, func(n loadgen.NodeStatus) bool { return n.Err == nil && n.Leader != l.Node })
+}
+
 // await asks until ok takes the answer, or the time is up.
 func (c *command) await(ctx context.Context, sys loadgen.System, limit time.Duration, ok func([]loadgen.NodeStatus) bool) ([]loadgen.NodeStatus, bool) {
 	end := time.Now().Add(limit)
@@ -162,16 +168,7 @@ func (c *command) leader(ctx context.Context, args []string) error {
 		}))
 	}
 	nodes, ok := c.await(ctx, sys, wait, func(nodes []loadgen.NodeStatus) bool {
-		l := loadgen.Leading(nodes)
-		if l == nil {
-			return false
-		}
-		for _, n := range nodes {
-			if n.Err == nil && n.Leader != l.Node {
-				return false
-			}
-		}
-		return wait == 0 || missing(nodes) == nil
+		return settled(nodes) && (wait == 0 || missing(nodes) == nil)
 	})
 	l := loadgen.Leading(nodes)
 	if l == nil || !ok {
@@ -227,16 +224,7 @@ func (c *command) lead(ctx context.Context, sys loadgen.System, node int) (*load
 		return nil, err
 	}
 	nodes, ok := c.await(ctx, sys, transferTimeout, func(nodes []loadgen.NodeStatus) bool {
-		l := loadgen.Leading(nodes)
-		if l == nil || l.Node != node {
-			return false
-		}
-		for _, n := range nodes {
-			if n.Err == nil && n.Leader != node {
-				return false
-			}
-		}
-		return true
+		return settled(nodes) && loadgen.Leading(nodes).Node == node
 	})
 	if !ok {
 		return nil, fmt.Errorf("node %d does not lead %v after the transfer: see the servers' logs", node, transferTimeout)
@@ -263,6 +251,8 @@ func (c *command) form(ctx context.Context, args []string) error {
 	text, err := c.product.Form(bounded, sys, func(did string) { fmt.Fprintln(c.stdout, did) })
 	switch {
 	case err == nil:
+		// Followers learn of the leader a moment after its election, and the next command may ask them.
+		c.await(bounded, sys, transferTimeout, settled)
 		_, err = fmt.Fprintln(c.stdout, text)
 	case ctx.Err() != nil:
 		err = errors.New("interrupted; it can be run again")
