@@ -122,8 +122,12 @@ func (c *command) takePart(ctx context.Context, j *join.Joined, clock loadgen.Cl
 	if err := reserve(ctx, sys, t.Config, func(string) {}); err != nil {
 		return err
 	}
+	emulated, err := openEmulation()
+	if err != nil {
+		return err
+	}
 	end := join.Ending{Host: record.HostEnvironment()}
-	spot := place(t.Pace, t.Config.Mode, t.Config.Lanes/t.Config.Clients, c.serversHere(hosts), t.Beside)
+	spot := place(t.Pace, isUrgent(t.Config, emulated.conditions != nil), t.Config.Lanes/t.Config.Clients, c.serversHere(hosts), t.Beside)
 	t.Config.Pace, end.Pace = spot.pace, spot.pace.String()
 	_, release, err := awake(t.Idle, end.Host.Virtual())
 	if err != nil {

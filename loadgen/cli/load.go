@@ -170,7 +170,7 @@ func (c *command) load(ctx context.Context, args []string) error {
 		return err
 	}
 	// Only now, for the kernel's load has settled since the servers started.
-	spot := place(k.pace, k.Mode, k.Lanes/len(all.addrs), c.serversHere(hosts), all.beside)
+	spot := place(k.pace, isUrgent(k.Config, emulated.conditions != nil), k.Lanes/len(all.addrs), c.serversHere(hosts), all.beside)
 	k.Pace = spot.pace
 	base.Knobs.PaceReason = spot.reason
 

@@ -28,8 +28,8 @@ type placing struct {
 	cores    []int
 	physical []cores.Core // of this host
 	lanes    int          // of all clients on this host
-	// schedule says that there is one to keep: open mode.
-	schedule bool
+	// urgent says that the lanes must not wait for a core; see isUrgent.
+	urgent bool
 	// realTime says that the lanes' threads have real-time priority, once they
 	// are set up.
 	realTime atomic.Bool
@@ -40,7 +40,7 @@ type placing struct {
 // left beside the servers here, what keeps cores busy now, and one vCPU for
 // the kernel and the client's other threads.
 // Clients that share this host share its cores.
-func place(want string, mode loadgen.Mode, lanes, servers int, beside join.Beside) *placing {
+func place(want string, urgent bool, lanes, servers int, beside join.Beside) *placing {
 	own := lanes
 	lanes *= max(1, beside.Clients)
 	physical := cores.Allowed()
@@ -49,9 +49,19 @@ func place(want string, mode loadgen.Mode, lanes, servers int, beside join.Besid
 		busy = host.Busy(allowedCores(), 100*time.Millisecond)
 	}
 	p := decide(want, lanes, physical, servers, busy)
-	p.schedule = mode == loadgen.Open
+	p.urgent = urgent
 	p.cores = coresOf(p.cores, own, beside)
 	return p
+}
+
+// bulkSize is the mean size of requests, in bytes, from which a closed loop's bursts have megabytes.
+const bulkSize = 1024
+
+// isUrgent reports whether a run is disturbed if its lanes wait for a core. An open loop has a
+// schedule to keep. A closed loop has none, but the emulator forwards a burst of large requests
+// at real-time priority, which keeps an ordinary thread on the same core waiting for 10 to 30 ms.
+func isUrgent(k loadgen.Config, emulated bool) bool {
+	return k.Mode == loadgen.Open || emulated && k.MeanSize() >= bulkSize
 }
 
 // firstThreads names each physical core by its first CPU, so that no two lanes
@@ -127,7 +137,7 @@ func vcpus(physical []cores.Core) int { return len(slices.Concat(physical...)) }
 
 // wantsRealTime reports whether the lanes should have real-time priority; see setup.
 func (p *placing) wantsRealTime() bool {
-	return p.schedule && p.pace == loadgen.Park && p.lanes < vcpus(p.physical)
+	return p.urgent && p.pace == loadgen.Park && p.lanes < vcpus(p.physical)
 }
 
 // apply keeps the process's other threads off the lanes' cores. Lanes go there
@@ -160,7 +170,7 @@ func (p *placing) setup(i int) error {
 	if err := sock.TuneThread(); err != nil {
 		return err
 	}
-	// In closed mode there is no instant to be late for, and a lane that breaks
+	// Other closed loops than the urgent ones go without, because a lane that breaks
 	// into the servers' work for each single reply costs both: 8.8-10.3 us of CPU
 	// a request instead of 6.1-6.6, at no better median (braft on 2 cores, 100
 	// outstanding, two pairs in turn).

@@ -71,7 +71,7 @@ func TestPlacingByHostSize(t *testing.T) {
 		for _, p := range []*placing{
 			decide("auto", lanes, c.host, 0, 0), decide("auto", lanes, c.host, 0, 3), decide("auto", lanes, c.host, 0, 4), decide("auto", 1, c.host, 3, 0),
 		} {
-			p.schedule, pinned = true, append(pinned, p.cores)
+			p.urgent, pinned = true, append(pinned, p.cores)
 			if parks := p.pace == loadgen.Park; parks != (p.cores == nil) || parks != p.wantsRealTime() || len(p.spareThreads()) == 0 {
 				t.Errorf("%s: %+v", name, p)
 			}
@@ -80,8 +80,25 @@ func TestPlacingByHostSize(t *testing.T) {
 			t.Errorf("%s: %d lanes on %s, want %d on %s", name, lanes, got, c.lanes, c.want)
 		}
 		full := decide("auto", vcpus(c.host), c.host, 0, 0)
-		if full.schedule = true; full.pace != loadgen.Park || full.wantsRealTime() {
+		if full.urgent = true; full.pace != loadgen.Park || full.wantsRealTime() {
 			t.Errorf("%s: a lane per vCPU locks everything else out", name)
+		}
+	}
+}
+
+func TestUrgentRuns(t *testing.T) {
+	for _, c := range []struct {
+		mode           loadgen.Mode
+		size           int
+		emulated, want bool
+	}{
+		{loadgen.Open, 64, false, true},
+		{loadgen.Closed, 64, true, false},
+		{loadgen.Closed, 4096, false, false},
+		{loadgen.Closed, 4096, true, true},
+	} {
+		if got := isUrgent(loadgen.Config{Mode: c.mode, Size: c.size}, c.emulated); got != c.want {
+			t.Errorf("%+v: got %t", c, got)
 		}
 	}
 }
