@@ -62,7 +62,10 @@ func (o Options) LogLimit() *LogLimit {
 		budget: int64(o.logMiB) << 20, marks: make([]logEnd, 1),
 		holdFor: o.snapshotHold, holds: make(map[int]*hold), now: time.Now}
 	l.state, _ = o.State.(sized)
-	l.Saved(0)
+	// Nodes take turns, because snapshots on a majority's disks at once would delay every commit.
+	n := max(1, len(o.Founders()))
+	turn := n - (o.ID-1)%n
+	l.next = logEnd{l.entries * uint64(turn) / uint64(n), l.budget * int64(turn) / int64(n)}
 	return l
 }
 

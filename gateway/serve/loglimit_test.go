@@ -2,6 +2,7 @@ package serve
 
 import (
 	"flag"
+	"slices"
 	"testing"
 )
 
@@ -72,5 +73,27 @@ func TestLogLimit(t *testing.T) {
 	apply(300, 8)
 	if !due(l) {
 		t.Error("not due 300 entries after a snapshot")
+	}
+}
+
+func TestNodesTakeSnapshotsInTurn(t *testing.T) {
+	for trigger, size := range map[string]int{"-snapshot-threshold=30": 1, "-log-mib=30": 1 << 20} {
+		for id, first := range map[int]uint64{1: 30, 2: 20, 3: 10, 4: 30} {
+			o := Options{ID: id, Voters: 3, Peers: map[int]string{1: "a", 2: "b", 3: "c", 4: "spare"}}
+			fs := flag.NewFlagSet("", flag.PanicOnError)
+			o.LogFlags(fs)
+			fs.Parse([]string{trigger})
+			l, cmds := o.LogLimit(), [][]byte{make([]byte, size)}
+			var taken []uint64
+			for index := uint64(1); index <= 60; index++ {
+				if l.Applied([]uint64{index}, cmds); len(l.Due()) > 0 {
+					taken = append(taken, index)
+					l.Saved(0)
+				}
+			}
+			if want := []uint64{first, first + 30}; !slices.Equal(taken, want) {
+				t.Errorf("%s: node %d took snapshots at %v, want %v", trigger, id, taken, want)
+			}
+		}
 	}
 }

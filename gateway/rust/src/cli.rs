@@ -67,6 +67,12 @@ impl Common {
             ("shared", self.shared.to_string()),
         ])
     }
+
+    /// The share of an interval by which this node's first snapshot comes early. Nodes take turns,
+    /// because snapshots on a majority's disks at once would delay every commit.
+    pub fn snapshot_head_start(&self) -> f64 {
+        ((self.id - 1) as f64 / self.voters as f64).fract()
+    }
 }
 
 #[derive(Debug, PartialEq)]

@@ -78,6 +78,8 @@ impl Node {
             batch: config.purge_batch_size,
             log_bytes: options.log_bytes,
             on_disk: options.durable != Durable::Memory,
+            snapshot_every: options.snapshot_every,
+            head_start: if stock { 0.0 } else { options.snapshot_head_start() },
             holds: Holds::default(),
         });
         let (log, machine) =

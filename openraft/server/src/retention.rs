@@ -18,6 +18,10 @@ pub struct Retention {
     pub log_bytes: usize,
     /// Snapshots are written to disk, so their cost grows with the state.
     pub on_disk: bool,
+    /// The library's interval between snapshots, in entries.
+    pub snapshot_every: u64,
+    /// The share of an interval by which the first snapshot comes early.
+    pub head_start: f64,
     pub holds: Holds,
 }
 
@@ -59,10 +63,15 @@ impl Retention {
         let by_count = self.keep.and_then(|keep| log.snapshot?.checked_sub(keep));
         let by_count = by_count.filter(|upto| upto + 1 >= log.first + self.batch);
         let limit = if self.on_disk { self.log_bytes.max(log.state_bytes) } else { self.log_bytes };
+        // Each rule counts from its last use, so only the first needs the head start.
+        let share = 1.0 - self.head_start;
+        let limit = if log.first == 0 { (share * limit as f64) as usize } else { limit };
+        let early =
+            share < 1.0 && log.snapshot.is_none() && log.last as f64 >= share * self.snapshot_every as f64;
         let by_size = (log.bytes > limit).then_some(log.middle);
         let wanted = by_count.max(by_size).map(|upto| upto.min(floor));
         Plan {
-            snapshot: wanted > log.snapshot,
+            snapshot: early || wanted > log.snapshot,
             purge: wanted.min(log.snapshot).filter(|&upto| upto >= log.first),
         }
     }
@@ -140,6 +149,19 @@ mod tests {
         assert_eq!(rules.plan(&log(1001, 30_000, Some(2000))).purge, Some(29_900));
         rules.hold(5, 1000);
         assert_eq!(rules.plan(&log(1001, 2000, None)).purge, Some(1900));
+    }
+
+    #[test]
+    fn only_the_first_snapshot_has_a_head_start() {
+        let fresh = |last| Log { snapshot: None, ..log(0, last, None) };
+        let by_count = Retention { snapshot_every: 1000, head_start: 0.25, ..rules() };
+        assert!(!by_count.plan(&fresh(749)).snapshot);
+        assert!(by_count.plan(&fresh(750)).snapshot);
+        assert!(!by_count.plan(&Log { snapshot: Some(750), ..fresh(1600) }).snapshot);
+        let by_size = Retention { snapshot_every: u64::MAX, keep: None, ..by_count };
+        assert!(!by_size.plan(&fresh(7400)).snapshot);
+        assert!(by_size.plan(&fresh(7600)).snapshot);
+        assert_eq!(by_size.plan(&log(3801, 13_000, None)), Plan::default());
     }
 
     #[test]

@@ -99,6 +99,7 @@ impl Driver {
         let config = raft::Config { applied, ..options.tuning.raft.clone() };
         let logger = slog::Logger::root(slog::Discard, slog::o!());
         let (sender, events) = mpsc::channel(MAX_EVENTS);
+        let retention = Retention::new(options.snapshot_head_start());
         let node = Arc::new(Node::new(options, state, sender));
         let mut driver = Self {
             raft: RawNode::new(&config, log, &logger).map_err(|e| e.to_string())?,
@@ -111,7 +112,7 @@ impl Driver {
             vote,
             waiters: VecDeque::new(),
             reads: Reads::new(),
-            retention: Retention::default(),
+            retention,
             saving: false,
             incoming: None,
             incarnations: HashMap::new(),
@@ -407,7 +408,7 @@ impl Driver {
         let (tuning, mut machine) = (&self.node.options.tuning, lock(&self.node.machine));
         let (applied, size) = (self.raft.store().applied, machine.state.size());
         if !self.saving && self.retention.snapshot_due(tuning, applied, size) {
-            self.retention.unsaved_bytes = 0;
+            self.retention.snapshot_began();
             if let Some(writer) = &self.writer {
                 let (disk, events) = (writer.disk.clone(), self.node.events.clone());
                 let (metadata, state) = (self.raft.store().metadata(), machine.state.clone());

@@ -21,6 +21,8 @@ pub struct Retention {
     /// The bytes of the entries that were applied since the last snapshot began.
     pub unsaved_bytes: usize,
     holds: HashMap<u64, Hold>,
+    /// The share of an interval by which the first snapshot comes early.
+    head_start: f64,
 }
 
 /// Keeps the log for a follower that catches up from a snapshot, which would otherwise need another.
@@ -32,9 +34,18 @@ struct Hold {
 }
 
 impl Retention {
+    pub fn new(head_start: f64) -> Self {
+        Self { head_start, ..Self::default() }
+    }
+
+    pub fn snapshot_began(&mut self) {
+        (self.unsaved_bytes, self.head_start) = (0, 0.0);
+    }
+
     pub fn snapshot_due(&self, tuning: &Tuning, applied: u64, state: Size) -> bool {
         let entries = tuning.snapshot_every as f64 * (state.keys as f64 / KEYS_PER_THRESHOLD).max(1.0);
-        (applied - self.snapshot) as f64 >= entries || self.unsaved_bytes >= tuning.log_bytes.max(state.bytes)
+        let (bytes, share) = (tuning.log_bytes.max(state.bytes) as f64, 1.0 - self.head_start);
+        (applied - self.snapshot) as f64 >= share * entries || self.unsaved_bytes as f64 >= share * bytes
     }
 
     pub fn sending(&mut self, peer: u64, index: u64) {
@@ -81,6 +92,20 @@ mod tests {
     use super::*;
     use crate::cli::tests::options;
     use crate::log::tests::entries;
+
+    #[test]
+    fn nodes_take_turns() {
+        for (id, first) in [(1, 100), (2, 67), (3, 34), (4, 100)] {
+            let mut options = options("--snapshot-every 100");
+            (options.common.id, options.common.voters) = (id, 3);
+            let due =
+                |r: &Retention| (0..1000).find(|&at| r.snapshot_due(&options.tuning, at, Size::default()));
+            let mut retention = Retention::new(options.snapshot_head_start());
+            assert_eq!(due(&retention), Some(first), "node {id}");
+            retention.snapshot_began();
+            assert_eq!(due(&retention), Some(100), "node {id}");
+        }
+    }
 
     #[test]
     fn the_log_is_held_for_a_snapshots_receiver_within_a_limit() {

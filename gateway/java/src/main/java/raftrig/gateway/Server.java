@@ -105,8 +105,12 @@ public final class Server {
     }
 
     private static void takeSnapshots(Node node, Replica replica) throws InterruptedException {
+        // Nodes take turns, because snapshots on a majority's disks at once would delay every commit.
+        long voters = node.founders().size();
+        long turn = voters - (node.id() - 1) % voters;
         for (String logged = "";; Thread.sleep(100)) {
-            node.store().awaitSnapshotDue(node.snapshotEntries(), node.logBytes());
+            node.store().awaitSnapshotDue(Math.max(1, node.snapshotEntries() * turn / voters), node.logBytes() * turn / voters);
+            turn = voters;
             try {
                 replica.snapshot().toCompletableFuture().get();
                 logged = "";
