@@ -4,7 +4,6 @@
 #include <chrono>
 
 #include <braft/util.h>
-#include <butil/fast_rand.h>
 #include <butil/time.h>
 
 namespace raftrig {
@@ -15,6 +14,10 @@ bool SnapshotDue(const LogState& log) {
   // braft keeps the log since the snapshot before the last, so it stays near the state's size.
   if (log.log_bytes < log.state_bytes / 2) return false;
   return log.interval_over || (log.by_size && log.log_bytes >= kLongLog);
+}
+
+int64_t FirstInterval(int64_t interval, int id, int voters) {
+  return interval * (voters - (id - 1) % voters) / voters;
 }
 
 Compactor::Compactor(const Options& options, braft::Node* node, const Member* member)
@@ -47,8 +50,7 @@ bool Compactor::Needed() const {
 
 void Compactor::Run() {
   const int64_t interval_ms = options_.snapshot_interval_s * int64_t{1000};
-  // As with braft's timer, the first interval is random, so that nodes do not save together.
-  int64_t due_ms = butil::monotonic_time_ms() + butil::fast_rand_in<int64_t>(1, interval_ms);
+  int64_t due_ms = butil::monotonic_time_ms() + FirstInterval(interval_ms, options_.id, options_.voters);
   std::unique_lock<std::mutex> lock(mutex_);
   while (!stopped_.wait_for(lock, std::chrono::milliseconds(100), [this] { return stop_; })) {
     const int64_t now_ms = butil::monotonic_time_ms();

@@ -24,6 +24,10 @@ struct LogState {
 
 bool SnapshotDue(const LogState& log);
 
+// FirstInterval makes the nodes take turns, because snapshots on a majority's disks at once would
+// delay every commit. braft's timer draws it at random, so whether two overlap differs between runs.
+int64_t FirstInterval(int64_t interval, int id, int voters);
+
 // Compactor takes the place of braft's snapshot timer in the tuned profile. With a short
 // interval, that timer would compact the log during a long snapshot transfer, and the follower
 // would need one snapshot after another.

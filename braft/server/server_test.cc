@@ -260,6 +260,9 @@ void TestSnapshotDue() {
   // A follower holds the log, but not without limit.
   EXPECT(!SnapshotDue({900 * kMiB, 256 * kMiB, true, true, true}));
   EXPECT(SnapshotDue({1024 * kMiB, 256 * kMiB, true, true, true}));
+  // The nodes take turns, and a spare shares a founder's.
+  EXPECT(FirstInterval(900, 1, 3) == 900 && FirstInterval(900, 2, 3) == 600);
+  EXPECT(FirstInterval(900, 3, 3) == 300 && FirstInterval(900, 4, 3) == 900);
 }
 
 void TestSettings() {
