@@ -126,6 +126,9 @@ func (l *LogLimit) Saved(bytes int64) {
 // Restored reports that the state was replaced by the snapshot at index, so that the next
 // snapshot is not due at once. It must not run concurrently with Applied.
 func (l *LogLimit) Restored(index uint64) {
+	if index == 0 {
+		return // a new node keeps its turn
+	}
 	l.mu.Lock()
 	l.last, l.marks = logEnd{index: index}, []logEnd{{index: index}}
 	l.mu.Unlock()

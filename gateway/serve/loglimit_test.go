@@ -84,6 +84,7 @@ func TestNodesTakeSnapshotsInTurn(t *testing.T) {
 			o.LogFlags(fs)
 			fs.Parse([]string{trigger})
 			l, cmds := o.LogLimit(), [][]byte{make([]byte, size)}
+			l.Restored(0) // as etcdraft does on a new node
 			var taken []uint64
 			for index := uint64(1); index <= 60; index++ {
 				if l.Applied([]uint64{index}, cmds); len(l.Due()) > 0 {
