@@ -32,7 +32,7 @@ type Step struct {
 	started    time.Time
 	limit      string
 	// spoiled means INVALID for more than its load, and overwhelmed that the cluster broke down.
-	valid, spoiled, overwhelmed, queued, cold, disksFull bool
+	valid, spoiled, overwhelmed, queued, cold, disksLimited, disksFull bool
 }
 
 // StepOf reduces a closed-loop run. Its requests count as queued from a median of three floors.
@@ -41,6 +41,7 @@ func StepOf(r *record.Run) Step {
 	s := Step{
 		Threads: r.Knobs.Threads, throughput: r.Throughput(), started: r.Started, limit: LimitOf(r), disksFull: limit.DisksFull(r),
 		valid: r.Verdict.Valid, overwhelmed: r.Throughput() <= 0, queued: p50.Median() >= 3*p50.FloorUS, cold: r.Cold() != "",
+		disksLimited: r.Conditions != nil && r.Conditions.Disk != nil,
 	}
 	for _, why := range r.Verdict.Reasons {
 		s.spoiled = s.spoiled || !record.ByLoad(why.Code)
@@ -63,11 +64,13 @@ func (s Search) Next() int {
 	}
 	last := s[n-1]
 	gains := n == 1 || last.beats(s[n-2])
+	// On a limited disk, larger batches can raise throughput again after one level step.
+	mayGain := gains || last.disksLimited && (n == 2 || last.beats(s[n-3]))
 	switch down := s[0].overwhelmed || s[0].limit == ByLink && s[0].queued; {
 	case down && (gains || last.overwhelmed || s[n-2].overwhelmed):
 		return last.Threads / 4
 	// Threads that poll fill the CPU at any load, so saturation ends the search only once requests queue.
-	case down || !gains || last.saturated() && last.queued || n >= len(Loads):
+	case down || !mayGain || last.saturated() && last.queued || n >= len(Loads):
 		return 0
 	}
 	return Loads[n]

@@ -1,0 +1,35 @@
+package results
+
+import (
+	"testing"
+
+	"raftrig/record"
+)
+
+// The first two series are those of hashicorp/raft and Ratis on the small volume, where a
+// search that ended at the first level step was 14% and 28% too low.
+func TestSearchOnALimitedDiskPassesOneLevelStep(t *testing.T) {
+	for _, c := range []struct {
+		rates   []float64
+		limited bool
+		steps   int
+	}{
+		{[]float64{3660, 3770, 4380, 4000}, true, 4},
+		{[]float64{2260, 2320, 2840, 3240}, true, 4},
+		{[]float64{4100, 4400, 4700, 4700}, true, 4},
+		{[]float64{4480, 4390, 4500, 4500}, true, 3},
+		{[]float64{3660, 3770, 4380, 4000}, false, 2},
+	} {
+		var s Search
+		for s.Next() != 0 {
+			r := &record.Run{Conditions: new(record.Conditions)}
+			if c.limited {
+				r.Conditions.Disk = new(record.DiskLimits)
+			}
+			s = append(s, Step{Threads: s.Next(), throughput: c.rates[len(s)], limit: ByProduct, valid: true, disksLimited: StepOf(r).disksLimited})
+		}
+		if len(s) != c.steps {
+			t.Errorf("%+v: %d steps", c, len(s))
+		}
+	}
+}
