@@ -36,7 +36,7 @@ compare() {
   local archive=$out/$1/$2
   mkdir -p "$archive"
   [ -e "$archive/began" ] || touch "$archive/began"
-  once "$1-$2" compare NAME="$1-$2" "${@:3}"
+  once "$1-$2" compare NAME="${out##*/}-$1-$2" "${@:3}"
   rm "$archive/began"
 }
 
