@@ -41,8 +41,9 @@ compare() {
 }
 
 # disk measures the small volume with PRODUCTS. The searches have a state of 4 MiB, so that the
-# number of snapshots in a window hardly matters. In the open loop, a snapshot of 16 MiB takes the
-# disk for 0.8 s of every 10 s. Only runs of a minute record their snapshots.
+# number of snapshots in a window hardly matters. Their steps last 30 s, because one batch can take
+# a second. In the open loop, a snapshot of 16 MiB takes the disk for 0.8 s of every 10 s. Only
+# runs of a minute record their snapshots.
 disk() {
   local n volume=(CONDITIONS=cross-zone 'DISK=500iops,20MiB/s' SIZE=4k) small=(KEYS=1024) large=(KEYS=4096 PRELOAD=1)
   # Aeron has no state, and its client sends a request in one datagram.
@@ -52,7 +53,7 @@ disk() {
       # In the environment, the option is no error for a product that lacks it.
       SNAPSHOT_EVERY=5000 compare disk "$n" "${volume[@]}" "${large[@]}" ONLY=moderate RATE=500 MAX_INFLIGHT=4096 WINDOW=60s
     else
-      compare disk "ceiling-$n" "${volume[@]}" "${small[@]}" ONLY=ceiling WINDOW=20s
+      compare disk "ceiling-$n" "${volume[@]}" "${small[@]}" ONLY=ceiling WINDOW=60s
     fi
   done
 }
