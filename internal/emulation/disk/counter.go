@@ -48,7 +48,9 @@ type file struct {
 	positionalEnd int64
 	// inherited means that it predates the Counter, and has not been synced since.
 	inherited bool
-	dirty     extents
+	// plain means that plain writes have moved its position.
+	plain bool
+	dirty extents
 }
 
 // NewCounter returns a Counter for which the files created before a time are already on disk.
@@ -114,7 +116,7 @@ func (c *Counter) sync(thread, fd int) Write {
 		f.dataEnd, f.position = min(f.dataEnd, size), min(f.position, size)
 	}
 	f.findAppends(own)
-	rewound := f.moveTo(c.position(thread, fd))
+	rewound := f.moveTo(min(c.position(thread, fd), size))
 	w := f.dirty.take()
 	if w.Bytes == 0 && size > 0 && (rewritten || rewound || size < f.size) {
 		w = Write{Bytes: PageSize, IOs: 1, Guessed: rewritten}
@@ -147,10 +149,13 @@ func (f *file) moveTo(position int64) (rewound bool) {
 	if rewound = position < from; rewound {
 		from = 0
 	}
-	// A file that only ever had positional writes was read up to there.
-	if !f.inherited && (f.positionalEnd == 0 || f.position > 0) {
+	f.position = position
+	// A file that only ever had positional writes was read up to there, or asked for its size.
+	if f.positionalEnd > 0 && !f.plain || position == from {
+		return false
+	}
+	if f.plain = true; !f.inherited {
 		f.dirty.add(from, position)
 	}
-	f.position = position
 	return rewound
 }

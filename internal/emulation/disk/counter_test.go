@@ -2,6 +2,7 @@ package disk
 
 import (
 	"bytes"
+	"io"
 	"math/rand/v2"
 	"os"
 	"testing"
@@ -119,6 +120,22 @@ func TestGuessesAreMarked(t *testing.T) {
 	s.expect(s.sync(), 1, 1, true)
 	s.expect(s.call(unix.SYS_FSYNC, -1), 0, 0, true)
 	s.expect(s.call(unix.SYS_SYNCFS, s.fd), 0, 0, true)
+}
+
+// raft-engine seeks to the end of a recycled file to learn its size, and writes with pwrite.
+func TestSeekingIsNotWriting(t *testing.T) {
+	s := newSubject(t)
+	for _, pages := range []int{100, 90, 80, 110, 70} {
+		s.must(s.file.Seek(0, io.SeekEnd))
+		s.writeAt(0, PageSize)
+		s.expect(s.sync(), 1, 1, false)
+		s.writeAt(0, pages*PageSize)
+		s.sync()
+		s.must(nil, s.file.Truncate(int64(pages*PageSize)))
+		if w := s.sync(); w.Bytes > PageSize {
+			t.Errorf("the truncation to %d pages cost %+v", pages, w)
+		}
+	}
 }
 
 func TestOldDataIsNotWrittenAgain(t *testing.T) {
