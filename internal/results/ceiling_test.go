@@ -6,8 +6,8 @@ import (
 	"raftrig/record"
 )
 
-// The first two series are those of hashicorp/raft and Ratis on the small volume, where a
-// search that ended at the first level step was 14% and 28% too low.
+// The first two series each join two searches on the small volume, of hashicorp/raft and of
+// Ratis: one that ended at its first level step, and one that went on and found more.
 func TestSearchOnALimitedDiskPassesOneLevelStep(t *testing.T) {
 	for _, c := range []struct {
 		rates   []float64
