@@ -28,6 +28,7 @@ import org.apache.ratis.util.NetUtils;
  */
 public final class DroppedListener {
     private static final long PATIENCE_S = 120;
+    private static final int MAX_ATTEMPTS = 10;
 
     private final RaftGroupId groupId = RaftGroupId.randomId();
     private final RaftPeer voter = peer("voter", RaftPeerRole.FOLLOWER);
@@ -38,29 +39,42 @@ public final class DroppedListener {
 
     public static void main(String[] args) throws Exception {
         for (boolean addedLater : List.of(true, false)) {
-            DroppedListener test = new DroppedListener();
-            Path storage = Files.createTempDirectory("dropped-listener");
-            try {
-                test.run(storage, addedLater);
-            } finally {
-                for (RaftServer server : test.servers) {
-                    server.close();
+            // A cold JVM can miss the staging timeout of 900 ms. If the listener already has the only entry by then,
+            // a second setConfiguration never returns, so the next attempt needs a new cluster.
+            for (int attempts = 1; !new DroppedListener().attempt(addedLater); attempts++) {
+                if (attempts == MAX_ATTEMPTS) {
+                    throw new AssertionError("the listener did not join");
                 }
-                FileUtils.deleteFully(storage);
             }
         }
     }
 
-    private void run(Path storage, boolean addedLater) throws Exception {
+    private boolean attempt(boolean addedLater) throws Exception {
+        Path storage = Files.createTempDirectory("dropped-listener");
+        try {
+            return run(storage, addedLater);
+        } finally {
+            for (RaftServer server : servers) {
+                server.close();
+            }
+            FileUtils.deleteFully(storage);
+        }
+    }
+
+    /** Returns false if the listener did not join in time. */
+    private boolean run(Path storage, boolean addedLater) throws Exception {
         List<RaftPeer> founders = addedLater ? List.of(voter) : List.of(voter, listener);
         start(listener, addedLater ? List.of() : founders, storage);
         RaftServer.Division leader = start(voter, founders, storage).getDivision(groupId);
         long began = System.nanoTime();
-        while (!leader.getInfo().isLeaderReady() || !setListeners(leader, List.of(listener))) {
+        while (!leader.getInfo().isLeaderReady()) {
             if (System.nanoTime() - began > TimeUnit.SECONDS.toNanos(PATIENCE_S)) {
-                throw new AssertionError("the listener did not join");
+                throw new AssertionError("the voter did not become the leader");
             }
             Thread.sleep(10);
+        }
+        if (!setListeners(leader, List.of(listener))) {
+            return false;
         }
         expect("before the failed change", true, leader);
 
@@ -68,6 +82,7 @@ public final class DroppedListener {
             throw new AssertionError("a node that does not run has joined");
         }
         expect(addedLater ? "after the failed change" : "control, the same with a founding listener", !addedLater, leader);
+        return true;
     }
 
     private void expect(String when, boolean wanted, RaftServer.Division leader) {
