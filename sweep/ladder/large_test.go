@@ -1,10 +1,10 @@
 package ladder_test
 
 import (
-	"runtime"
 	"strings"
 	"testing"
 
+	"raftrig/internal/testutil/allocation"
 	"raftrig/sweep/ladder"
 )
 
@@ -15,17 +15,14 @@ const largeRows = "store,open,20000,19997,620,918,10,30,10,multi_az,3,m=a\nstore
 func TestLargeFileAllocation(t *testing.T) {
 	text := largeHeader + strings.Repeat(largeRows, 10_000)
 	path := write(t, text)
-	var before, after runtime.MemStats
-	runtime.ReadMemStats(&before)
-	all, err := ladder.Read([]string{path})
-	if err != nil {
-		t.Fatal(err)
-	}
-	rungs := all[0].Rungs()
-	runtime.ReadMemStats(&after)
-	if n := after.TotalAlloc - before.TotalAlloc; n > 10*uint64(len(text)) {
-		t.Errorf("allocated %d bytes for %d", n, len(text))
-	}
+	var rungs []ladder.Rung
+	allocation.Budget(t, "reading the file", 10*uint64(len(text)), func() {
+		all, err := ladder.Read([]string{path})
+		if err != nil {
+			t.Fatal(err)
+		}
+		rungs = all[0].Rungs()
+	})
 	if len(rungs) != 2 {
 		t.Fatalf("%d rates", len(rungs))
 	}
