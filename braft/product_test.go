@@ -78,6 +78,7 @@ func TestRealSnapshotHasWrites(t *testing.T) {
 	follower := c.Leader()%clustertest.Nodes + 1
 	c.Kill(follower)
 	c.StartNode(follower)
+	c.Reaches(follower, 0) // a run refuses a node that does not listen yet
 	load(t, c) // the leader notices
 	status, stdout, stderr := c.Client("verify", "-record", before)
 	if status != 0 || !strings.Contains(stdout, "3 of 3 nodes have each of ") {
