@@ -101,6 +101,7 @@ func newClosedLoop(tb testing.TB, addr netip.AddrPort, outstanding int) *clientt
 func TestClientNoAllocations(t *testing.T) {
 	l := newClosedLoop(t, startChild(t, "instant"), 100)
 	defer l.Client.Close()
+	l.StopClock()
 	l.Run(10_000, 10)
 	if n := testing.AllocsPerRun(20, func() { l.Run(1000, 1); l.Run(1000, 10); l.Run(1000, 100) }); n != 0 {
 		t.Errorf("%v allocations for 3000 requests", n)

@@ -749,6 +749,7 @@ func TestClientAnyOrder(t *testing.T) {
 func TestClientAllocatesNothing(t *testing.T) {
 	l := newClosedLoop(t, answerOnly(t), 10)
 	defer l.Client.Close()
+	l.StopClock()
 	l.Run(1000, 1)
 	if n := testing.AllocsPerRun(20, func() { l.Run(100, 1); l.Run(100, 10) }); n != 0 || l.Bad() > 0 {
 		t.Errorf("%v allocations for 200 requests, %d not OK", n, l.Bad())

@@ -28,15 +28,21 @@ import (
 
 // Clock is the machine's clock, which a test can move forward.
 type Clock struct {
-	start time.Time
-	leapt atomic.Int64
+	start     time.Time
+	leapt     atomic.Int64
+	stoppedAt atomic.Int64 // 0 while it runs
 }
 
 // NewClock starts at 0.
 func NewClock() *Clock { return &Clock{start: time.Now()} }
 
 // Now implements loadgen.Clock.
-func (c *Clock) Now() int64 { return time.Since(c.start).Nanoseconds() + c.leapt.Load() }
+func (c *Clock) Now() int64 {
+	if at := c.stoppedAt.Load(); at != 0 {
+		return at
+	}
+	return time.Since(c.start).Nanoseconds() + c.leapt.Load()
+}
 
 // Leap moves the clock forward by ns nanoseconds.
 func (c *Clock) Leap(ns int64) { c.leapt.Add(ns) }
@@ -105,6 +111,10 @@ type ClosedLoop struct {
 
 // Bad counts the requests that did not end OK.
 func (l *ClosedLoop) Bad() uint64 { return l.Ends[loadgen.Failed] + l.Ends[loadgen.Unknown] }
+
+// StopClock keeps a busy host from looking like a stalled leader, for tests that count the
+// allocations of requests. The client would ask who leads, and that answer may allocate.
+func (l *ClosedLoop) StopClock() { l.clock.stoppedAt.Store(l.clock.Now()) }
 
 // Keys is how many different ones the operations of tests have.
 const Keys = 10_000
