@@ -22,6 +22,7 @@ public final class JRaft implements Library {
     private Flag<Integer> syncKiB;
     private Flag<Integer> queue;
     private Flag<Integer> chunkKiB;
+    private Flag<Integer> chunkBufferKiB;
     private Flag<Integer> writeBufferKiB;
     private Flag<Integer> walMiB;
     private Flag<Boolean> statistics;
@@ -57,6 +58,7 @@ public final class JRaft implements Library {
         syncKiB = f.number("append-buffer-kib", 256, 4096, 1, 1 << 16, "maxAppendBufferSize: KiB that share one write and sync");
         queue = f.number("queue", 16384, 16384, 2, 1 << 20, "disruptorBufferSize, a power of 2: also the most writes in progress");
         chunkKiB = f.number("snapshot-chunk-kib", 128, 2048, 1, 1 << 14, "maxByteCountPerRpc: KiB of a snapshot per round trip");
+        chunkBufferKiB = f.number("snapshot-buffer-kib", 1, 2048, 1, 1 << 14, "jraft.byte_buf.size: KiB by which the buffer of a chunk grows");
         writeBufferKiB = f.number("write-buffer-kib", 512, 256 << 10, 2, 1 << 20, "Bolt's high water mark: unsent KiB at which an append fails");
         walMiB = f.number("max-wal-mib", 1024, 256, 1, 1 << 16, "RocksDB's max_total_wal_size");
         statistics = f.bool("statistics", true, false, "openStatistics: collect RocksDB's statistics");
@@ -73,6 +75,8 @@ public final class JRaft implements Library {
         if (Integer.bitCount(queue.get()) != 1) {
             throw new UsageException("--queue " + queue.get() + ": expected a power of 2");
         }
+        // The library reads this once, when its classes load. With a larger buffer it would send more than a chunk.
+        System.getProperties().putIfAbsent("jraft.byte_buf.size", Integer.toString(Math.min(chunkBufferKiB.get(), chunkKiB.get()) << 10));
         Transport.configure(writeBufferKiB.get() << 10);
         NodeOptions options = new NodeOptions();
         int electionMs = (int) node.electionTimeout().toMillis();
