@@ -175,6 +175,14 @@ func TestPlacements(t *testing.T) {
 			t.Errorf("make test-slow PRODUCTS=%s selects %d jobs, and must select only those of %s", product, len(selected), folder)
 		}
 	}
+	// make test-slow PRODUCTS=jraft asks every test in libraries for the subtest jraft.
+	sources, _ := filepath.Glob(filepath.Join(r.dir, libraries, "*_test.go"))
+	for _, source := range sources {
+		text, err := os.ReadFile(source)
+		if err != nil || strings.Count(string(text), "\nfunc Test") != strings.Count(string(text), "\n\teach(t, ") {
+			t.Errorf("%s has a test without a subtest per library: %v", source, err)
+		}
+	}
 	all := r.matrix(packages, nil)
 	for _, p := range packages {
 		if !slices.ContainsFunc(all, func(j *job) bool { return j.pkg == p && j.want == nil && j.race == p.race() }) {

@@ -1,4 +1,4 @@
-package libraries
+package gateway
 
 import (
 	"os/exec"
@@ -11,7 +11,7 @@ import (
 
 // A small host is no reason to restrict the compiler, the heap or the collector. The JVM is echo.
 func TestJVMIsNotHandicapped(t *testing.T) {
-	const launcher = "../../gateway/java/jvm.sh"
+	const launcher = "java/jvm.sh"
 	short.Input(t, launcher)
 	// With one processor, the JVM selects the serial collector.
 	handicap := regexp.MustCompile(`Tiered|CompileThreshold|-Xmx|-Xmn|SerialGC|ActiveProcessorCount=[01]\b`)
