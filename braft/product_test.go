@@ -79,7 +79,7 @@ func TestRealSnapshotHasWrites(t *testing.T) {
 	c.Kill(follower)
 	c.StartNode(follower)
 	c.Reaches(follower, 0) // a run refuses a node that does not listen yet
-	load(t, c) // the leader notices
+	load(t, c)             // the leader notices
 	status, stdout, stderr := c.Client("verify", "-record", before)
 	if status != 0 || !strings.Contains(stdout, "3 of 3 nodes have each of ") {
 		t.Errorf("verify: %s%s", stdout, stderr)
