@@ -23,12 +23,17 @@ func TestSearchRefusesBadInput(t *testing.T) {
 	} {
 		l.sweep("inject -product slow "+args+" FAULTS=random").expect(exitUsage, want)
 	}
+	l.sweep("inject -product slow -fail-on watches -- FAULTS=random").expect(exitUsage, "WORKLOAD=kubernetes")
+	l.sweep("inject -product slow -fail-on watches,leases").expect(exitUsage, "WORKLOAD=kubernetes")
 	if l.starts > 0 {
 		t.Error("a cluster was started")
 	}
 	l.sweep("inject -product slow -only power-off -- FAULTS=random").expect(exitUsage, "requires DURABLE=synced")
 	// The lab's commands succeed without doing anything.
 	l.sweep("inject -product slow -- FAULTS=random").expect(exitInvalid, "UNDECIDED", "5 rounds in a row")
+	for _, args := range []string{"-fail-on watches,writes --", "-fail-on watches -vary WORKLOAD --", "-fail-on leases -- WORKLOAD=kubernetes"} {
+		l.sweep("inject -product slow "+args+" FAULTS=random").expect(exitInvalid, "5 rounds in a row")
+	}
 }
 
 // The command that a search saves must fail, also for a property that otherwise leaves the status alone.

@@ -16,6 +16,8 @@ import (
 	"raftrig/internal/study"
 	"raftrig/internal/study/search"
 	"raftrig/internal/text/textfile"
+	"raftrig/internal/text/typed"
+	"raftrig/internal/workload"
 	"raftrig/record"
 	"raftrig/sweep/engine"
 	"raftrig/sweep/report"
@@ -46,7 +48,11 @@ func defineFaults(f *flag.FlagSet) planner {
 		if err != nil {
 			return nil, study.Usagef("FAIL_ON: %v", err)
 		}
-		if option.IsSearch(subject.Knob("FAULTS")) {
+		searches := option.IsSearch(subject.Knob("FAULTS"))
+		if !c.Check && !checkable(properties, subject, searches && slices.Contains(typed.List(searching.varies), "WORKLOAD")) {
+			return nil, study.Usagef("FAIL_ON=%s: only etcd's WORKLOAD=%s has watches and leases: use that, or select other properties", *failOn, workload.Kubernetes)
+		}
+		if searches {
 			return nil, searching.prepare(c, subject, sheet, properties)
 		}
 		if name := searching.given(option.SearchOptions...); name != "" { // it may be meant for another command of the line
@@ -97,6 +103,15 @@ func defineFaults(f *flag.FlagSet) planner {
 		}
 		return p, nil
 	}
+}
+
+// checkable reports whether the subject's runs can check any of the properties.
+func checkable(properties []string, subject *study.Subject, workloadVaries bool) bool {
+	if workloadVaries || slices.ContainsFunc(properties, func(p string) bool { return p != "watches" && p != "leases" }) {
+		return true
+	}
+	settings := subject.Settings(true)
+	return valueOf(settings, "WORKLOAD") == workload.Kubernetes || strings.Contains(valueOf(settings, "FLAGS"), "-workload")
 }
 
 // faultRuns repeats a fault script, and reports what each step cost.

@@ -25,9 +25,11 @@ var (
 	allKinds     = slices.Concat(defaultKinds, optIn)
 )
 
-// ParseKinds reads a list of fault kinds, in which "default" stands for all that are not opt-in.
+// ParseKinds reads a list of fault kinds and their groups. "default" is all that are not opt-in.
 func ParseKinds(text string) ([]fault.Kind, error) {
-	return parseList(text, allKinds, "default", map[string][]fault.Kind{"default": defaultKinds})
+	return parseList(text, allKinds, "default", map[string][]fault.Kind{
+		"default": defaultKinds, "all": allKinds, "crash": {fault.Kill, fault.PowerOff}, "partition": {fault.Cut},
+	})
 }
 
 // parseList returns the members of all that text names, directly or by a group.
