@@ -7,12 +7,12 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
-	"os"
 	"slices"
 	"strings"
 	"time"
 
 	"raftrig/internal/load/tlsfiles"
+	"raftrig/internal/text/secret"
 	"raftrig/loadgen"
 	"raftrig/loadgen/sock"
 )
@@ -68,9 +68,9 @@ func (a *access) config(node int) *tls.Config {
 }
 
 func (l *login) read(file string) error {
-	text, err := os.ReadFile(file)
+	text, err := secret.ReadLogin(file)
 	if err != nil {
-		return fmt.Errorf("LOGIN: %w", err)
+		return loadgen.Usagef("%v", err)
 	}
 	l.user, l.password, _ = strings.Cut(strings.TrimSpace(string(text)), ":")
 	if min(len(l.user), len(l.password)) == 0 || max(len(l.user), len(l.password)) > 127 {

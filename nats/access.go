@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
-	"os"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -16,6 +15,7 @@ import (
 	"github.com/nats-io/nkeys"
 
 	"raftrig/internal/load/tlsfiles"
+	"raftrig/internal/text/secret"
 	"raftrig/loadgen"
 )
 
@@ -67,9 +67,9 @@ func readLogin(file string) (l login, err error) {
 	if file == "" {
 		return l, nil
 	}
-	text, err := os.ReadFile(file)
+	text, err := secret.ReadLogin(file)
 	if err != nil {
-		return l, fmt.Errorf("LOGIN: %w", err)
+		return l, loadgen.Usagef("%v", err)
 	}
 	text = append(bytes.TrimSpace(text), '\n')
 	line := strings.TrimSpace(string(text))

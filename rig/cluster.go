@@ -20,6 +20,9 @@ func (c *call) push() error {
 }
 
 func (c *call) pushTo(s Streams, nodes string, files ...string) error {
+	if err := c.checkLogin(); err != nil {
+		return err
+	}
 	args := append([]string{"push", "-product", c.Name, "-nodes", nodes}, files...)
 	_, err := c.once(strings.Join(append(args, c.value("CLUSTER"), c.value("CLIENTS")), "\x00"), func() (string, error) { return "", c.fleet(s, args...) })
 	return err

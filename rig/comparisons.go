@@ -20,6 +20,9 @@ func (c *call) compare(x *option.Comparison) error {
 	if err != nil {
 		return UsageError{err}
 	}
+	if err := c.checkLogin(); err != nil {
+		return err
+	}
 	if x.Scope == option.RunningCluster {
 		if err := c.current(); err != nil {
 			return err

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"raftrig/internal/option"
+	"raftrig/internal/text/secret"
 )
 
 // serverOptions returns record.Cluster.Options as JSON. The Makefile's defaults are not among them.
@@ -18,7 +19,7 @@ func (c *call) serverOptions() string {
 		if v.Value == "" || !set || o != nil && !(!o.Group.PerCall && o.AppliesTo("up") && (o.Of(c.Name) || given || slices.Contains(c.uses, name))) {
 			continue
 		}
-		if option.MaybeSecret(v.String()) || o == nil && !given { // records are published
+		if secret.Possible(v.String()) || o == nil && !given { // records are published
 			v.Value = ""
 		}
 		options = append(options, v.String())

@@ -12,6 +12,7 @@ import (
 	"sync"
 
 	"raftrig/internal/catalog"
+	"raftrig/internal/text/secret"
 	"raftrig/internal/text/typed/typedflag"
 	"raftrig/loadgen/cli"
 )
@@ -154,6 +155,9 @@ func knobType(placeholder string) string {
 func (o *Option) Parse(value string) (string, error) {
 	if strings.ContainsAny(value, "\n\r\x00") {
 		return "", fmt.Errorf("%s contains a line break: put the value on one line", o.Name)
+	}
+	if err := secret.CheckEndpoints(value); err != nil && o.Name == "ENDPOINTS" { // the error below quotes the value
+		return "", err
 	}
 	if value == "" || o.Type.parse == nil {
 		return value, nil

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"raftrig/internal/text/secret"
 	"raftrig/loadgen"
 	"raftrig/record"
 )
@@ -30,9 +31,12 @@ func (c *command) discover() ([]string, error) {
 }
 
 func (c *command) rediscover(note func(string)) ([]string, error) {
+	if err := secret.CheckEndpoints(c.endpoints); err != nil {
+		return nil, loadgen.Usagef("%v", err)
+	}
 	endpoints := strings.FieldsFunc(c.endpoints, func(r rune) bool { return r == ',' || r == ' ' })
-	if len(endpoints) == 0 || strings.Contains(c.endpoints, "@") {
-		return nil, loadgen.Usagef("ENDPOINTS: expected host:port of one or more members, separated by commas and without credentials")
+	if len(endpoints) == 0 {
+		return nil, loadgen.Usagef("ENDPOINTS: expected host:port of one or more members, separated by commas")
 	}
 	ctx, cancel := context.WithTimeout(c.ctx, adminTimeout)
 	defer cancel()

@@ -13,6 +13,7 @@ import (
 
 	"raftrig/internal/option"
 	"raftrig/internal/study"
+	"raftrig/internal/text/secret"
 	"raftrig/internal/text/shell"
 	"raftrig/record"
 )
@@ -62,7 +63,7 @@ func (c Commands) Command(r Round, options ...string) string {
 		name, value, _ := strings.Cut(s, "=")
 		switch {
 		case slices.ContainsFunc(all[i+1:], func(later string) bool { return strings.HasPrefix(later, name+"=") }):
-		case option.MaybeSecret(s): // the folder is meant to be passed on
+		case secret.Possible(s): // the folder is meant to be passed on
 			line += fmt.Sprintf(` %s="${%[1]s?}"`, name)
 		default:
 			line += " " + name + "=" + shell.Arg(value)

@@ -1,0 +1,36 @@
+package secret
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"strings"
+)
+
+// CheckEndpoints refuses a value of ENDPOINTS that has a login, without quoting it.
+func CheckEndpoints(value string) error {
+	if strings.Contains(value, "@") {
+		return errors.New("ENDPOINTS contains a login: give only host:port, and set LOGIN to a file that holds name:password")
+	}
+	return nil
+}
+
+// ReadLogin reads the file that LOGIN names. Its error omits the name, which may be the login itself.
+func ReadLogin(file string) ([]byte, error) {
+	text, err := os.ReadFile(file)
+	return text, loginError(err)
+}
+
+// CheckLogin is like ReadLogin, but only checks that the file exists.
+func CheckLogin(file string) error {
+	_, err := os.Stat(file)
+	return loginError(err)
+}
+
+func loginError(err error) error {
+	if failed, ok := errors.AsType[*fs.PathError](err); ok {
+		return fmt.Errorf("LOGIN: %w: it names a file that holds the login, such as name:password", failed.Err)
+	}
+	return err
+}

@@ -1,0 +1,157 @@
+// Package secret is the one filter that keeps passwords and tokens out of outputs. It
+// recognizes a secret by the name in front of it, or as the login of an address.
+package secret
+
+import (
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// Mask stands in place of a secret.
+const Mask = "REDACTED"
+
+var (
+	camelRE = regexp.MustCompile(`([a-z0-9])([A-Z])`)
+	// These two match names in lower case, with dashes between their words.
+	secretNameRE = regexp.MustCompile(`passw|passphrase|passcode|secret|credential|authorization|` +
+		`(pass|pwd?|tokens?|auth|\bcreds?|\blogin|bearer|jwt|dsn)\d*\b|(key(-?id)?|user(name)?|\bencrypt)\d*$`)
+	// etcd's cluster token only tells clusters apart.
+	harmlessNameRE = regexp.MustCompile(`\b(ttl|timeout|interval|ms|size|count|rate|file|dir|path|mode|type|initial-cluster-token)$`)
+	wordBreaks     = strings.NewReplacer("_", "-", ".", "-", "bypass", "")
+
+	// nameRE matches name=, "name": and a -flag that another word follows, also in a JSON list.
+	nameRE  = regexp.MustCompile(`([\w.-]+)(=|\\?": ?|", ?|[ \t]+)`)
+	valueRE = regexp.MustCompile(`^(?:"((?:[^"\\]|\\.)*)"(?:$|[\s,;:\]})])|'([^']*)'(?:$|\s)|((?:Bearer |Basic )?\S+?)["']?[,;:]?(?:$|\s))`)
+	// loginRE matches scheme://login@ and name:password@host.
+	loginRE = regexp.MustCompile(`://([^\s"@]+(?:@[^\s"@,]*)*)@|(?:^|[\s=,"'])([\w.-]+:/?[^\s"/][^\s"]*)@[\w\[(]`)
+
+	possibleRE = regexp.MustCompile(`(?i)pass|pwd?\b|secret|token|auth|cred|login|user\b|bearer|jwt|dsn|key(\b|_?id)|:\S*@`)
+)
+
+// hints spare most texts the regular expressions. Each match of secretNameRE has one.
+var hints = strings.Fields("pass pw secret cred auth token login bearer jwt dsn key user encrypt")
+
+func hasHint(text string) bool {
+	text = strings.ToLower(text)
+	return slices.ContainsFunc(hints, func(hint string) bool { return strings.Contains(text, hint) })
+}
+
+// holds reports whether a flag, property, setting or variable has a secret as its value.
+func holds(name, value string) bool {
+	// The first four are raftrig's options for files and ssh. In a log, key is a key of the store.
+	if !hasHint(name) || slices.Contains([]string{"KEY", "LOGIN", "SSH_KEY", "SSH_USER", "key"}, name) || slices.Contains([]string{"", "true", "false"}, value) {
+		return false
+	}
+	name = wordBreaks.Replace(strings.ToLower(camelRE.ReplaceAllString(name, "$1-$2")))
+	return secretNameRE.MatchString(name) && !harmlessNameRE.MatchString(name)
+}
+
+// span is the place of a secret in a text. The login of an address has no name.
+type span struct {
+	from, to int
+	name     string
+}
+
+// group returns the first group of a match that took part in it.
+func group(match []int) (from, to int) {
+	i := 2 + slices.IndexFunc(match[2:], func(at int) bool { return at >= 0 })
+	return match[i], match[i+1]
+}
+
+// find returns the secrets of a text. They may overlap.
+func find(text string) (found []span) {
+	if strings.Contains(text, "@") {
+		for _, m := range loginRE.FindAllStringSubmatchIndex(text, -1) {
+			from, to := group(m)
+			found = append(found, span{from: from, to: to})
+		}
+	}
+	if !hasHint(text) {
+		return found
+	}
+	end := 0 // of the last value
+	for _, m := range nameRE.FindAllStringSubmatchIndex(text, -1) {
+		name, separator, rest := text[m[2]:m[3]], text[m[4]:m[5]], text[m[1]:]
+		switch {
+		case m[1] < end || !holds(name, rest):
+			continue
+		case strings.Contains(separator, ":") && strings.IndexAny(rest, `"\`) != 0: // no JSON string
+			continue
+		case !strings.ContainsAny(separator, "=:") && (name[0] != '-' || strings.HasPrefix(strings.TrimPrefix(rest, `"`), "--")):
+			continue
+		}
+		if value := valueRE.FindStringSubmatchIndex(rest); value != nil {
+			if from, to := group(value); holds(name, rest[from:to]) {
+				end = m[1] + to
+				found = append(found, span{m[1] + from, end, name})
+			}
+		}
+	}
+	return found
+}
+
+func mask(text string, secrets []span) string {
+	if secrets == nil {
+		return text
+	}
+	slices.SortFunc(secrets, func(a, b span) int { return a.from - b.from })
+	var b strings.Builder
+	end := 0
+	for _, s := range secrets {
+		if s.from >= end {
+			b.WriteString(text[end:s.from] + Mask)
+		}
+		end = max(end, s.to)
+	}
+	return b.String() + text[end:]
+}
+
+// Hide masks the secrets in a command line, a message or a line of a log.
+func Hide(text string) string { return mask(text, find(text)) }
+
+// Setting returns the value of a flag or setting without its secrets.
+func Setting(name, value string) string {
+	if holds("-"+name, value) {
+		return Mask
+	}
+	return Hide(value)
+}
+
+// Settings returns a copy of settings without their secrets.
+func Settings(settings map[string]string) map[string]string {
+	settings = maps.Clone(settings)
+	for name, value := range settings {
+		settings[name] = Setting(name, value)
+	}
+	return settings
+}
+
+// Args returns a copy of a program's arguments without their secrets, which may contain spaces.
+func Args(args []string) []string {
+	hidden := slices.Clone(args)
+	for i, arg := range args {
+		if name, value := flagAt(args, i); holds(name, value) {
+			hidden[i] = strings.TrimSuffix(arg, value) + Mask
+		} else {
+			hidden[i] = Hide(arg)
+		}
+	}
+	return hidden
+}
+
+// flagAt returns the value with which args[i] ends, and the name that it has there or in the argument before.
+func flagAt(args []string, i int) (name, value string) {
+	if i > 0 && strings.HasPrefix(args[i-1], "-") && !strings.Contains(args[i-1], "=") && !strings.HasPrefix(args[i], "--") && holds(args[i-1], args[i]) {
+		return args[i-1], args[i]
+	}
+	if name, value, _ = strings.Cut(args[i], "="); strings.ContainsAny(name, " :") {
+		return "", ""
+	}
+	return name, value
+}
+
+// Possible reports whether an option, as NAME=value, has a secret or only resembles one that
+// does. Files that are passed on omit its value.
+func Possible(option string) bool { return possibleRE.MatchString(option) || find(option) != nil }
