@@ -25,6 +25,7 @@ type knobs struct {
 	leader, metrics               int
 	degraded, inspect, preload    bool
 	observe                       bool
+	leaderFixed                   bool // a transfer was unsupported, and the user has been told
 	warmJIT                       autoBool
 	workload                      workloadFlag
 	objective

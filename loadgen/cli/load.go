@@ -440,7 +440,10 @@ func (c *command) prepare(ctx context.Context, sys loadgen.System, k *knobs) ([]
 	}
 	if _, err := c.lead(ctx, sys, k.leader); err != nil {
 		if errors.Is(err, errors.ErrUnsupported) {
-			fmt.Fprintf(c.stderr, "%s-client: node %d leads and cannot be moved: %v\n", c.product.Name, loadgen.Leading(nodes).Node, err)
+			if !k.leaderFixed { // a preload and a JIT warm-up prepare again
+				c.note(fmt.Sprintf("node %d leads instead of node %d, because this cluster cannot transfer its leadership", loadgen.Leading(nodes).Node, k.leader))
+			}
+			k.leaderFixed = true
 			return nodes, nil
 		}
 		return nil, fmt.Errorf("%w (-leader 0 accepts any leader)", err)
