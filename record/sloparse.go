@@ -3,6 +3,7 @@ package record
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,33 +15,40 @@ import (
 
 var errSLOSyntax = errors.New("expected comma-separated percentile bounds, such as p99<5ms or p50<1ms,write.p99.9<20ms, or a throughput, such as rate>1000")
 
-// ParseSLO reads bounds separated by commas, each at most once:
+// ParseSLO reads bounds separated by commas or spaces, each at most once:
 //
 //	p99<5ms     a percentile from p50 to p99.99, below a time from 1us to 1h
 //	rate>1000   acknowledged requests per second
 //
 // The prefix "read." or "write." restricts a bound to those requests, and one such as "list." or
-// "watch." to an Operation.
+// "watch." to an Operation. p99=5ms means p99<5ms, and p999 means p99.9.
 func ParseSLO(text string) (SLO, error) {
 	var s SLO
-	for part := range strings.SplitSeq(text, ",") {
+	for part := range strings.SplitSeq(spaceBeforeBound.ReplaceAllString(text, "$1,$2"), ",") {
 		b, err := parseBound(part)
 		if err == nil && slices.ContainsFunc(s, func(x Bound) bool { return x.name() == b.name() }) {
 			err = fmt.Errorf("%s appears twice", b.name())
 		}
 		if err != nil {
-			return nil, fmt.Errorf("%q: %w", part, err)
+			return nil, typed.BlameComma(text, fmt.Errorf("%q: %w", part, err))
 		}
 		s = append(s, b)
 	}
 	return s, nil
 }
 
-var operators = strings.NewReplacer("≤", "<", "≥", ">")
+var (
+	operators        = strings.NewReplacer("≤", "<", "≥", ">")
+	spaceBeforeBound = regexp.MustCompile(`(?i)([^\s,.])\s+((?:[a-z]+\.)?(?:p\d|rate))`)
+	rankWithoutPoint = regexp.MustCompile(`^99(\d\d?)$`)
+)
 
 func parseBound(text string) (b Bound, err error) {
 	text = operators.Replace(strings.ToLower(text))
 	at := strings.IndexAny(text, "<>")
+	if at < 0 {
+		at = strings.Index(text, "=")
+	}
 	if at < 0 {
 		return b, fmt.Errorf("%w; a shell requires quotes around < and >", errSLOSyntax)
 	}
@@ -63,16 +71,19 @@ func parseBound(text string) (b Bound, err error) {
 	}
 	rank, isPercentile := strings.CutPrefix(name, "p")
 	var errRank error
-	b.Rank, errRank = strconv.ParseFloat(rank, 64)
+	b.Rank, errRank = strconv.ParseFloat(rankWithoutPoint.ReplaceAllString(rank, "99.$1"), 64)
 	b.Under, err = time.ParseDuration(strings.ReplaceAll(limit, " ", ""))
-	if limit = typed.Ungroup(limit); err == nil && len(typed.Values(limit)) > 1 {
-		_, err = typed.Duration(limit) // 1s 500ms is one limit, and 5ms 10ms is not
+	if limit = typed.Ungroup(limit); err != nil || len(typed.Values(limit)) > 1 {
+		b.Under, err = typed.Duration(limit) // 1s 500ms is one limit, and 5ms 10ms is not
 	}
+	_, notBare := strconv.ParseFloat(strings.TrimSpace(limit), 64)
 	switch {
 	case !isPercentile || errRank != nil || err != nil:
 		return b, errSLOSyntax
 	case above:
 		return b, errors.New("a latency has an upper bound, as in p99<5ms")
+	case notBare == nil:
+		return b, errors.New("the latency has no unit: write it as in p99<5ms")
 	case !(b.Rank >= 50 && b.Rank <= 99.99):
 		return b, errors.New("expected a percentile from p50 to p99.99")
 	case b.Under < time.Microsecond || b.Under > time.Hour:

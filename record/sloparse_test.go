@@ -14,6 +14,9 @@ func TestParseSLOKindsAndRates(t *testing.T) {
 		"write.p99<10ms,rate>1000":                  "write.p99<10ms,rate>1000",
 		" Reads.P99.9 <= 1 ms , RATE >= 1.5k req/s": "read.p99.9<1ms,rate>1500",
 		"p99<5ms,read.p99<1ms,write.p99<5ms":        "p99<5ms,read.p99<1ms,write.p99<5ms",
+		"p50<5ms p99 < 20 ms  write.rate>1k rps":    "p50<5ms,p99<20ms,write.rate>1000",
+		"p999<20ms,p9999<2 sec":                     "p99.9<20ms,p99.99<2s",
+		"p99=20ms":                                  "p99<20ms",
 		"writes.rate ≥ 2M":                          "write.rate>2000000",
 	} {
 		if s, err := ParseSLO(text); err != nil || s.String() != want {
@@ -27,13 +30,18 @@ func TestParseSLOKindsAndRates(t *testing.T) {
 		"rate>0":                         "from 1 to",
 		"rate>5ms":                       "requests per second",
 		"rate>150.000":                   "ambiguous",
-		"rate>1,000":                     `"000"`,
+		"rate>1,000":                     "as 1000",
+		"p99<1,5ms":                      "as 1.5",
+		"rate=1000":                      "as in rate>1000",
+		"p99=20":                         "no unit",
+		"p500<1s":                        "p50 to p99.99",
+		"p999<1s p99.9<2s":               "appears twice",
 		"rate>1,rate>2":                  "rate appears twice",
 		"read.p99<1ms,reads.p99<2ms":     "read.p99 appears twice",
 		"delete.p99<1ms":                 "expected comma-separated",
 		"read.write.p99<1ms":             "expected comma-separated",
 		"write.p100<1ms":                 "p50 to p99.99",
-		"write.p99<10ms rate>1000":       "expected comma-separated",
+		"write p99<10ms":                 "expected comma-separated",
 		"write.p99<10ms,rate>1000,p99<2": `"p99<2"`,
 	} {
 		if s, err := ParseSLO(text); err == nil || !strings.Contains(err.Error(), want) {
@@ -65,6 +73,10 @@ func TestSLOProperties(t *testing.T) {
 		if again, err := ParseSLO(s.String()); err != nil || !slices.Equal(again, s) {
 			t.Fatalf("%v is read as %v, %v", s, again, err)
 		}
+		respelled := strings.NewReplacer(",", []string{" ", " , ", "\t"}[r.IntN(3)], "<", []string{"=", " <= ", " < "}[r.IntN(3)], "p99.", "P99").Replace(s.String())
+		if again, err := ParseSLO(respelled); err != nil || !slices.Equal(again, s) {
+			t.Fatalf("%q is read as %v, %v; want %v", respelled, again, err, s)
+		}
 		tallies, alone := map[Bound]Tally{}, map[string][]string{}
 		tally := func(b Bound) Tally { return tallies[b] }
 		for _, b := range s {
@@ -90,7 +102,7 @@ func TestSLOProperties(t *testing.T) {
 }
 
 func FuzzParseSLO(f *testing.F) {
-	for _, seed := range []string{"p99<5ms", "write.p99<10ms,rate>1000", "reads.rate ≥ 1e3/s", "p9e1<=1m30s", "<,>", "rate>=", "s.p99<1s"} {
+	for _, seed := range []string{"p99<5ms", "write.p99<10ms,rate>1000", "reads.rate ≥ 1e3/s", "p9e1<=1m30s", "<,>", "rate>=", "s.p99<1s", "p999=1s rate>1", "rate>1,000"} {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
@@ -101,7 +113,7 @@ func FuzzParseSLO(f *testing.F) {
 			}
 			return
 		}
-		if again, err := ParseSLO(s.String()); err != nil || !slices.Equal(again, s) || len(s) != 1+strings.Count(text, ",") {
+		if again, err := ParseSLO(s.String()); err != nil || !slices.Equal(again, s) || len(s) < 1+strings.Count(text, ",") {
 			t.Errorf("%q is %v, which is read as %v, %v", text, s, again, err)
 		}
 	})

@@ -64,7 +64,7 @@ func (s Selection) Check(given []Var) (problems []Problem, err error) {
 			problems = append(problems, Problem{Var: v, Foreign: foreign, ForTemporary: temporary,
 				Text: fmt.Sprintf("%s does not apply to %s: it is an option of %s", v.Name, list(s.Commands), list(o.listed()))})
 		default:
-			value, err := o.Parse(v.Value)
+			value, err := o.parseFor(v.Value, s.Products...)
 			if err != nil {
 				return nil, err
 			}
@@ -74,6 +74,18 @@ func (s Selection) Check(given []Var) (problems []Problem, err error) {
 		}
 	}
 	return problems, nil
+}
+
+// Ambiguities warns of counts that may have been meant otherwise, such as 10.000. It covers
+// those that Parse rewrites, because the program that reads one then cannot warn.
+func Ambiguities(vars []Var) (warnings []string) {
+	for _, v := range vars {
+		o, warning := Lookup(v.Name), typed.Ambiguous(v.Value)
+		if warning != "" && o != nil && o.Type.Name == Number.Name && !IsKnob(v.Name) {
+			warnings = append(warnings, v.Name+": "+warning)
+		}
+	}
+	return warnings
 }
 
 // Common reports whether the option means the same for every product. A product

@@ -74,6 +74,17 @@ func (o *Option) ForValue(value string) *Option {
 	return o
 }
 
+// parseFor is Parse with an error that lists only the choices of the product, if it is the only one.
+func (o *Option) parseFor(value string, products ...Product) (string, error) {
+	parsed, err := o.Parse(value)
+	for _, v := range o.variants {
+		if err != nil && len(products) == 1 && v.Of(products[0].Name) {
+			return v.Parse(value)
+		}
+	}
+	return parsed, err
+}
+
 func parseDeclared(d catalog.Option) (t Type, commands []string, err error) {
 	types := []Type{Text, Boolean, Number, Rate, Fraction, Duration, Path}
 	if i := slices.IndexFunc(types, func(t Type) bool { return t.Name == d.Type }); i >= 0 {

@@ -34,7 +34,8 @@ func TestProductsHaveTheirOwnChoices(t *testing.T) {
 		{"braft", "kubernetes"}:       "WORKLOAD=kubernetes applies to etcd only",
 		{"nats", "kubernetes"}:        "WORKLOAD=kubernetes applies to etcd only",
 		{"etcd", "exchange"}:          "WORKLOAD=exchange applies to braft only",
-		{"etcd", "k8s"}:               "kubernetes",
+		{"etcd", "K8s"}:               "[] <nil>",
+		{"etcd", "pods"}:              "expected plain or kubernetes",
 	} {
 		if got := fmt.Sprint(Selection{Products: []Product{{Name: given[0]}}}.Check([]Var{{"WORKLOAD", given[1]}})); !strings.Contains(got, want) {
 			t.Errorf("%v: %s, want %s", given, got, want)

@@ -18,7 +18,7 @@ func Resolve(p Product, given []Var) ([]Var, error) {
 		o := Lookup(v.Name)
 		if o != nil && o.Of(p.Name) && (o.Common() || !slices.Contains(p.Uses, v.Name)) {
 			var err error
-			if v.Value, err = o.Parse(v.Value); err != nil {
+			if v.Value, err = o.parseFor(v.Value, p); err != nil {
 				return nil, err
 			}
 			if o.Group == Aliases {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -34,6 +35,13 @@ var releases = Type{"version", func(value string) (string, error) {
 	return strings.Join(entries, ","), nil
 }}
 
+// imageTag matches a release with the suffix of a container image, such as kubeadm's 3.5.21-0.
+var imageTag = regexp.MustCompile(`^(?:\S+:)?v?(\d+\.\d+\.\d+)-(?:\d\d?|(?:alpine|debian|scratch|linux|amd64|arm64)[\w.-]*)$`)
+
+func errImageTag(tag string) error {
+	return errors.New(imageTag.ReplaceAllString(tag, "that is the tag of a container image: write its release, $1"))
+}
+
 func supports(product, version string) error {
 	prefix := strings.ToUpper(product) + "_PREFIX"
 	switch p := catalog.Find(product); {
@@ -41,6 +49,8 @@ func supports(product, version string) error {
 		return fmt.Errorf("raftrig cannot fetch releases of %s: build that version yourself, and set %s to it instead", product, prefix)
 	case p.Versions == "":
 		return fmt.Errorf("raftrig cannot fetch releases of %s: remove the option, and build that version yourself", product)
+	case imageTag.MatchString(version):
+		return errImageTag(version)
 	case !catalog.IsRelease(version):
 		return fmt.Errorf("give a complete version of %s, such as %s; raftrig supports %s", product, p.DefaultVersion, p.Versions)
 	case !p.Versions.Contains(version):
@@ -107,6 +117,23 @@ func (s Selection) CheckRelease(value string) error {
 		example = names[i]
 	}
 	return fmt.Errorf("%s=%s: several products are selected: name the one that it is for, as in %[1]s=%[3]s@%[2]s", ServerVersion, value, example)
+}
+
+// UnusedRelease returns a problem if a value of SERVER_VERSION names only products that are not
+// selected. It is no part of Check, because a program may give one value to each of its products.
+func (s Selection) UnusedRelease(value string) []Problem {
+	var names []string
+	for _, p := range s.Products {
+		if version, err := Release(p.Name, value); version != "" || err != nil || slices.Contains(p.Uses, ServerVersion) {
+			return nil
+		}
+		names = append(names, p.Name)
+	}
+	if names == nil || !strings.Contains(value, "@") {
+		return nil
+	}
+	v := Var{ServerVersion, value}
+	return []Problem{{Var: v, Foreign: true, Text: fmt.Sprintf("%s has no effect on %s: name a selected product, or remove the option", v, list(slices.Compact(names)))}}
 }
 
 // VariantTarget returns the make target that builds a side of ab. A supported release is the

@@ -20,6 +20,10 @@ func TestResolveRelease(t *testing.T) {
 		"etcd 3.5.2 ETCD_SERVER=mine":     "both select the server",
 		"etcd 3.3.27":                     "supports etcd 3.4.0 to",
 		"etcd nats@2.9.25":                "supports nats 2.10.0",
+		"etcd 3.5.21-0":                   "its release, 3.5.21",
+		"etcd k8s.example/etcd:3.5.21-0":  "its release, 3.5.21",
+		"nats nats@2.11.0-alpine3.21":     "its release, 2.11.0",
+		"etcd 3.6.0-rc.0":                 "[SERVER_VERSION=3.6.0-rc.0]",
 		"etcd 3.5":                        "give a complete version",
 		"etcd 3.5.2/../x":                 "give a complete version",
 		"etcd v":                          "give a complete version",
@@ -75,5 +79,14 @@ func TestVersionsPage(t *testing.T) {
 		}
 	} else if got != want {
 		t.Error("docs/versions.md is out of date: run go test ./internal/option -update")
+	}
+}
+
+func TestUnusedRelease(t *testing.T) {
+	s := Selection{Products: []Product{{Name: "hashiraft"}, {Name: "etcd"}}}
+	for value, want := range map[string]int{"nats@2.11.0": 1, "nats@2.11.0,etcd@3.5.21": 0, "3.5.21": 0, "": 0} {
+		if got := s.UnusedRelease(value); len(got) != want {
+			t.Errorf("%q: %v", value, got)
+		}
 	}
 }

@@ -2,10 +2,8 @@ package cli
 
 import (
 	"cmp"
-	"fmt"
-	"slices"
-	"strings"
 
+	"raftrig/internal/text/typed"
 	"raftrig/internal/workload"
 	"raftrig/loadgen"
 )
@@ -19,15 +17,11 @@ type workloadFlag struct {
 func (w *workloadFlag) String() string { return cmp.Or(w.name, workload.Plain) }
 
 func (w *workloadFlag) Set(s string) error {
-	switch s = strings.ToLower(strings.TrimSpace(s)); {
-	case s == workload.Plain:
+	name, err := typed.Choice(s, append([]string{workload.Plain}, w.known...)...)
+	if w.name = name; name == workload.Plain {
 		w.name = ""
-	case slices.Contains(w.known, s):
-		w.name = s
-	default:
-		return fmt.Errorf("expected %s or %s", workload.Plain, strings.Join(w.known, " or "))
 	}
-	return nil
+	return err
 }
 
 // resolveWorkload gives the flags that are not set the workload's values, and marks them as set.

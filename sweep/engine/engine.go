@@ -13,13 +13,13 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
 
 	"raftrig/internal/text/terminal"
+	"raftrig/internal/text/typed"
 	"raftrig/loadgen/report"
 	"raftrig/record"
 	"raftrig/rig"
@@ -255,12 +255,8 @@ func (e *Engine) Knob(name string) string {
 
 // Seconds is the value of a knob that is a time, as the client takes it.
 func (e *Engine) Seconds(name string, otherwise time.Duration) time.Duration {
-	s := e.Knob(name)
-	if d, err := time.ParseDuration(s); err == nil {
+	if d, err := typed.Duration(e.Knob(name)); err == nil {
 		return d
-	}
-	if n, err := strconv.ParseFloat(s, 64); err == nil {
-		return time.Duration(n * float64(time.Second))
 	}
 	return otherwise
 }

@@ -135,6 +135,9 @@ func (s *session) check(goals []goal, p policy) error {
 	if err != nil {
 		return rig.UsageError{Err: err}
 	}
+	release, _ := last(s.given, option.ServerVersion)
+	problems = append(problems, selection.UnusedRelease(release)...)
+	warnings = append(warnings, option.Ambiguities(slices.Concat(s.file, s.given))...)
 	for _, problem := range problems {
 		if flag := s.dashed[problem.Name]; flag != "" && problem.Unknown {
 			return rig.UsageError{Err: option.UnknownDashed(flag)}

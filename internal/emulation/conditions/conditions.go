@@ -47,9 +47,10 @@ const (
 )
 
 var (
-	decimalComma   = regexp.MustCompile(`(?:^|[\s,])(\d+),(\d+ ?\pL+)`)
-	bandwidthParts = regexp.MustCompile(`(?i)^(.+?)([kmg])(bits?|bps|i?b|bytes?|)(?:/s)?$`)
-	prefixes       = map[string]float64{"k": 1e3, "M": 1e6, "G": 1e9}
+	decimalComma    = regexp.MustCompile(`(?:^|[\s,])(\d+),(\d+ ?\pL+)`)
+	fractionalLimit = regexp.MustCompile(`(?i)(\d+\.\d+)(?:iops|[kmg]i?b)`)
+	bandwidthParts  = regexp.MustCompile(`(?i)^(.+?)([kmg])(bits?|bps|i?b|bytes?|)(?:/s)?$`)
+	prefixes        = map[string]float64{"k": 1e3, "M": 1e6, "G": 1e9}
 )
 
 // Parse returns the conditions for a cluster of so many nodes, or nil if no option is set.
@@ -198,9 +199,14 @@ func splitBandwidth(s string) (n float64, prefix, unit string) {
 	return n, strings.Replace(strings.ToUpper(m[2]), "K", "k", 1), m[3]
 }
 
-// Warning returns a warning if Parse accepts an option's value, but tc and the tools built on
-// it give that value another meaning. Otherwise it returns "".
+// Warning returns a warning if Parse accepts an option's value, but it has another meaning in
+// tc, or where a point separates thousands. Otherwise it returns "".
 func Warning(name, value string) string {
+	for _, m := range fractionalLimit.FindAllStringSubmatch(strings.Join(splitDisk(value), ","), -1) {
+		if warning := typed.Ambiguous(m[1]); warning != "" {
+			return name + ": " + warning
+		}
+	}
 	switch value = strings.TrimSpace(value); name {
 	case "LOSS":
 		if share, err := strconv.ParseFloat(value, 64); err == nil && share > 0 {

@@ -27,11 +27,13 @@ const (
 	minIOPS, maxIOPS = 10, 10_000_000
 	minKiB, maxKiB   = 64, 100 << 20
 	maxStallPeriod   = 24 * time.Hour
-	diskItems        = "gp3, gp2 or nvme first, or items such as 500iops,20MiB/s,1ms,p99=5ms,stall=1s/30s"
+	diskItems        = "gp3, gp2 or nvme, or items such as 500iops,20MiB/s,1ms,p99=5ms,stall=1s/30s"
 )
 
 var (
-	throughputParts = regexp.MustCompile(`^([\d.]+)([kKmMgG])(B|[iI][bB])/[sS]$`)
+	throughputParts = regexp.MustCompile(`^([\d.]+)([kKmMgG])(B|[iI][bB])[/pP][sS]$`)
+	namedIOPS       = regexp.MustCompile(`(?i)\biops\s*[=:]\s*([^\s,]+)`)
+	itemName        = regexp.MustCompile(`(?i)\b(throughput|latency)\s*[=:]`)
 	detachedUnit    = regexp.MustCompile(`(?i)([\d.][km]?)\s+(iops|[kmg]i?b\S*|[muµ]?s)\b`)
 )
 
@@ -46,7 +48,7 @@ type diskSpec struct {
 func setDisk(c *record.Conditions, value string, keepLatency bool) error {
 	d, err := parseDisk(value)
 	if err != nil {
-		return err
+		return typed.BlameComma(value, err)
 	}
 	if !keepLatency && (d.latencyUS > 0 || c.SyncUS == nil) {
 		c.SyncUS = []float64{cmp.Or(d.latencyUS, defaultSyncUS)}
@@ -64,13 +66,19 @@ func setDisk(c *record.Conditions, value string, keepLatency bool) error {
 	return nil
 }
 
+// splitDisk returns the items of a value, with each unit behind its number.
+func splitDisk(value string) []string {
+	value = namedIOPS.ReplaceAllString(itemName.ReplaceAllString(value, ""), "${1}iops")
+	return typed.List(detachedUnit.ReplaceAllString(value, "$1$2"))
+}
+
 func parseDisk(value string) (d diskSpec, err error) {
-	items, seen := typed.List(detachedUnit.ReplaceAllString(value, "$1$2")), map[string]bool{}
+	items, seen := splitDisk(value), map[string]bool{}
 	if len(items) == 0 {
 		return d, errors.New("expected " + diskItems)
 	}
-	if preset, ok := volumes[strings.ToLower(items[0])]; ok {
-		d, items = preset, items[1:]
+	for _, item := range items { // the other items override it, wherever it stands
+		d = cmp.Or(d, volumes[strings.ToLower(item)])
 	}
 	for _, item := range items {
 		what, err := d.set(item)
@@ -87,6 +95,9 @@ func parseDisk(value string) (d diskSpec, err error) {
 // set reads one item, and returns what it has set.
 func (d *diskSpec) set(item string) (what string, err error) {
 	lower := strings.ToLower(item)
+	if _, ok := volumes[lower]; ok {
+		return "volume type", nil
+	}
 	if s, ok := strings.CutPrefix(lower, "p99="); ok {
 		d.P99US, err = positiveDelay(s)
 		return "p99", err
@@ -98,11 +109,11 @@ func (d *diskSpec) set(item string) (what string, err error) {
 	if s, ok := strings.CutSuffix(lower, "iops"); ok {
 		// Count would read a leading zero as octal.
 		if d.IOPS, err = typed.Count(strings.TrimLeft(s, "0")); err != nil || d.IOPS < minIOPS || d.IOPS > maxIOPS {
-			err = errors.New("expected 10 to 10M IOPS, such as 500iops")
+			err = errors.New("expected 10 to 10M IOPS without a thousands separator, such as 3000iops")
 		}
 		return "IOPS limit", err
 	}
-	if strings.HasSuffix(lower, "/s") {
+	if strings.HasSuffix(lower, "/s") || strings.HasSuffix(lower, "bps") {
 		d.BytesPerS, err = throughput(item)
 		return "throughput", err
 	}

@@ -16,6 +16,8 @@ func TestDisk(t *testing.T) {
 		"DISK=500iops,20MiB/s":                      "RTT=0s SYNC_LATENCY=2ms DISK=500iops,20MiB/s",
 		"DISK=20 MB/s, 3k IOPS 1 ms":                "RTT=0s SYNC_LATENCY=1ms DISK=3000iops,19531KiB/s",
 		"DISK=stall=1.5s/1m;CONDITIONS=continental": "RTT=60ms SYNC_LATENCY=2ms DISK=stall=1.5s/1m0s",
+		"DISK=500iops,gp3":                          "RTT=0s SYNC_LATENCY=700us DISK=500iops,125MiB/s,p99=1.4ms",
+		"DISK=iops=3000 throughput=125MBps":         "RTT=0s SYNC_LATENCY=2ms DISK=3000iops,122070KiB/s",
 		"DISK=4ms":                                  "RTT=0s SYNC_LATENCY=4ms",
 	} {
 		if c, err := parse(strings.Split(line, ";")...); err != nil || c.String() != want {
@@ -23,8 +25,9 @@ func TestDisk(t *testing.T) {
 		}
 	}
 	for value, want := range map[string]string{
-		"gp4": "expected gp3", "/dev/sda": "expected gp3", ",": "expected gp3", "500iops,gp3": "nvme first", "20M": "expected gp3",
-		"3,000iops": "3: expected", "1,5MiB/s": "1: expected", "0iops": "10 to 10M", "100Mbit/s": "bytes per second", "20Mb/s": "bytes per second",
+		"gp4": "expected gp3", "/dev/sda": "expected gp3", ",": "expected gp3", "gp2,gp3": "given twice", "20M": "expected gp3",
+		"3,000 IOPS": "as 3000", "iops=16,000": "as 16000", "1,5MiB/s": "as 1.5", "3.000iops": "thousands", "125Mbps": "bytes per second",
+		"0iops": "10 to 10M", "100Mbit/s": "bytes per second", "20Mb/s": "bytes per second",
 		"500iops,600iops": "given twice", "0ms": "more than 0", "p99=5": "no unit", "4ms,p99=5ms": "1.5 times the latency of 4ms",
 		"stall=1s": "stall=1s/30s", "stall=2s/3s": "twice that", "gp3;SYNC_LATENCY=0": "requires a latency",
 	} {
@@ -58,13 +61,19 @@ func TestRandomDisksRepeat(t *testing.T) {
 	for range 3000 {
 		value := pick("||gp3|gp2|nvme")
 		for range random.IntN(4) {
-			value += pick(",| |, ") + pick("#iops|#k IOPS|#MiB/s|#kB/s|#GB/s|#ms|#us|p99=#ms|stall=#ms/#s|stall=#s/#m|#")
+			value += pick(",| |, ") + pick("#iops|iops=#|#MBps|gp3|#k IOPS|#MiB/s|#kB/s|#GB/s|#ms|#us|p99=#ms|stall=#ms/#s|stall=#s/#m|#")
 		}
 		for strings.Contains(value, "#") {
 			value = strings.Replace(value, "#", pick("1|7|20|125|500|3000|0.5|1.001|33.3333|0|-1|1e30|NaN"), 1)
 		}
 		if repeatsDisk(t, value, pick("|||0|1ns|333us|1ms,0,4ms")) {
 			accepted++
+		}
+		items := splitDisk(value)
+		random.Shuffle(len(items), reflect.Swapper(items))
+		want, wantErr := parseDisk(value)
+		if got, err := parseDisk(strings.Join(items, ",")); (err == nil) != (wantErr == nil) || err == nil && got != want {
+			t.Errorf("%q is %v (%v), but %q is %v (%v)", value, want, wantErr, items, got, err)
 		}
 	}
 	if accepted < 500 {
@@ -76,4 +85,16 @@ func FuzzDisk(f *testing.F) {
 	f.Add("gp3,stall=1s/30s", "")
 	f.Add("500iops 20.5MB/s 1ms p99=9ms", "1ms,0,2ms")
 	f.Fuzz(func(t *testing.T, disk, sync string) { repeatsDisk(t, disk, sync) })
+}
+
+func TestWarningOfThousands(t *testing.T) {
+	for option, want := range map[string]string{
+		"DISK=16.000iops": "write 16000", "DISK=gp3 iops=16.000": "write 16000", "DISK=1.000 MiB/s": "write 1000", "BANDWIDTH=1.000Mbit": "write 1000",
+		"DISK=16000iops,1.500ms,12.5MB/s": "", "RTT=1.500ms": "",
+	} {
+		name, value, _ := strings.Cut(option, "=")
+		if got := Warning(name, value); !strings.Contains(got, want) || want == "" && got != "" {
+			t.Errorf("%s: %q, want %q", option, got, want)
+		}
+	}
 }

@@ -197,6 +197,9 @@ func repeated(subject *study.Subject) (options []string) {
 				value = v.Value
 			}
 		}
+		if o.Name == option.ServerVersion && (option.Selection{Products: []option.Product{{Name: subject.Product}}}).UnusedRelease(value) != nil {
+			continue // it is for other products of the search
+		}
 		if value != "" && o.Of(subject.Product) {
 			options = append(options, o.Name+"="+value)
 		}

@@ -80,10 +80,24 @@ func Share(s string) (float64, error) {
 	return v, nil
 }
 
-// Duration parses a duration that is not negative: 1.5s, 500ms, 1m30s, 2 min, or a
+// Duration parses a duration that is not negative: 1.5s, 500ms, 1m30s, 2 min, 1d, or a
 // number of seconds without a unit. Parts with spaces between them are added up only if
 // their units decrease, as in 1m 30s: 2ms 60ms is a list.
 func Duration(s string) (time.Duration, error) {
+	m := leadingDays.FindStringSubmatch(fold(s))
+	if m == nil {
+		return clockDuration(s)
+	}
+	hourPerDay, tooLong := time.ParseDuration(m[1] + "h")
+	rest, err := clockDuration(cmp.Or(m[2], "0"))
+	if err != nil || tooLong != nil || hourPerDay > (math.MaxInt64-rest)/24 {
+		return 0, expected(s, "a duration, such as 1d or 1d12h")
+	}
+	return 24*hourPerDay + rest, nil
+}
+
+// clockDuration is Duration without days, which package time lacks.
+func clockDuration(s string) (time.Duration, error) {
 	previous, decreasing := time.Duration(math.MaxInt64), true
 	text := durationUnit.ReplaceAllStringFunc(fold(s), func(unit string) string {
 		unit = strings.TrimSpace(unit)
@@ -129,11 +143,26 @@ func Ungroup(s string) string {
 	return spaceGroup.ReplaceAllStringFunc(s, func(n string) string { return strings.ReplaceAll(n, " ", "") })
 }
 
-// Choice returns the word of among that equals s, ignoring case.
+// BlameComma returns the error for a list that could not be read. That is err, unless a comma
+// seems to have split a number, as in 3,000.
+func BlameComma(list string, err error) error {
+	m := commaNumber.FindStringSubmatch(list)
+	switch {
+	case m == nil:
+		return err
+	case commaGroups.MatchString(m[1]):
+		return fmt.Errorf("a comma separates items: write %s without a thousands separator, as %s", m[1], strings.ReplaceAll(m[1], ",", ""))
+	case strings.Count(m[1], ",") == 1:
+		return fmt.Errorf("a comma separates items: write %s with a decimal point, as %s", m[1], strings.ReplaceAll(m[1], ",", "."))
+	}
+	return err
+}
+
+// Choice returns the word of among that equals s or that s abbreviates by convention, ignoring case.
 func Choice(s string, among ...string) (string, error) {
 	s = strings.TrimSpace(s)
 	for _, word := range among {
-		if strings.EqualFold(word, s) {
+		if strings.EqualFold(word, s) || word != "" && word == abbreviations[fold(s)] {
 			return word, nil
 		}
 	}
@@ -170,10 +199,15 @@ var (
 	valueStart   = regexp.MustCompile(`^\.?\d`)
 	valueEnd     = regexp.MustCompile(`[\d\pL%]$`)
 	comma        = regexp.MustCompile(`\d,\d`)
+	commaNumber  = regexp.MustCompile(`(?:^|[^\pL\d.])(\d+(?:,\d+)+)`)
+	commaGroups  = regexp.MustCompile(`^[1-9]\d{0,2}(,\d{3})+$`)
+	leadingDays  = regexp.MustCompile(`^([\d.]+) ?d(?:ays?)? ?(\d.*\pL)?$`)
 	pointGroup   = regexp.MustCompile(`^[1-9]\d{0,2}\.\d{3}$`)
 	spaceGroup   = regexp.MustCompile(`\b\d{1,3}( \d{3})+(\b|\pL)`)
 	octal        = regexp.MustCompile(`^0+[1-7][0-7]+$`)
 	siBytes      = regexp.MustCompile(`^[\d._]+ ?[kmg]b$`)
+
+	abbreviations = map[string]string{"k8s": "kubernetes"}
 
 	decimalUnits = map[string]int64{"k": 1e3, "m": 1e6, "g": 1e9}
 	binaryUnits  = map[string]int64{
@@ -183,10 +217,11 @@ var (
 		"g": 1 << 30, "gb": 1 << 30, "gi": 1 << 30, "gib": 1 << 30,
 	}
 	durationUnits = map[string]string{
-		"usec": "us", "msec": "ms",
+		"usec": "us", "usecs": "us", "microsecond": "us", "microseconds": "us",
+		"msec": "ms", "msecs": "ms", "millisecond": "ms", "milliseconds": "ms",
 		"sec": "s", "secs": "s", "second": "s", "seconds": "s",
 		"min": "m", "mins": "m", "minute": "m", "minutes": "m",
-		"hr": "h", "hour": "h", "hours": "h",
+		"hr": "h", "hrs": "h", "hour": "h", "hours": "h",
 	}
 )
 

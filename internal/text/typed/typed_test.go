@@ -1,6 +1,7 @@
 package typed
 
 import (
+	"errors"
 	"strconv"
 	"strings"
 	"testing"
@@ -48,7 +49,9 @@ func TestShare(t *testing.T) {
 
 func TestDuration(t *testing.T) {
 	check(t, Duration, map[string]time.Duration{"0": 0, "1.5s": 1500 * time.Millisecond, "1.5": 1500 * time.Millisecond, "1e1": 10 * time.Second,
-		"500 MS": 500 * time.Millisecond, "2 min": 2 * time.Minute, "1m 30s": 90 * time.Second, "390µs": 390 * time.Microsecond}, "-1s", "-1", "1e30", "1 0s", "s", "1d",
+		"500 MS": 500 * time.Millisecond, "2 min": 2 * time.Minute, "1m 30s": 90 * time.Second, "390µs": 390 * time.Microsecond,
+		"2hrs": 2 * time.Hour, "1d": 24 * time.Hour, "1.5 Days": 36 * time.Hour, "1d12h": 36 * time.Hour, "1 day 2 hrs": 26 * time.Hour}, "-1s", "-1", "1e30", "1 0s", "s",
+		"d", "-1d", "1d 2d", "1d12", "2h 1d", "1,5d", "200000d",
 		"2ms 60ms 60ms", "2 ms 60 ms", "1s\t2 sec", "500ms 1s")
 }
 
@@ -93,7 +96,7 @@ func TestNearest(t *testing.T) {
 
 // Whatever package flag accepts keeps its value, and no parser leaves its range.
 func FuzzValues(f *testing.F) {
-	for _, s := range []string{"10k", "0x1p-2", "1e5", "1m30s", "90%", "0b11", "T", "1_0"} {
+	for _, s := range []string{"10k", "0x1p-2", "1e5", "1m30s", "90%", "0b11", "T", "1_0", "106751d24h", "1d 2h"} {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, s string) {
@@ -121,6 +124,16 @@ func TestUngroup(t *testing.T) {
 	for s, want := range map[string]string{"1 000 000 us": "1000000 us", "1 500us": "1500us", "500 1000 200": "500 1000 200", "1k 200": "1k 200", "5 10ms": "5 10ms"} {
 		if got := Ungroup(s); got != want {
 			t.Errorf("%q: got %q, want %q", s, got, want)
+		}
+	}
+}
+
+func TestBlameComma(t *testing.T) {
+	other := errors.New("other")
+	for s, want := range map[string]string{"3,000 IOPS": "as 3000", "rate>1,000,000": "as 1000000", "p99<1,5ms": "as 1.5", "0,125ms": "as 0.125",
+		"gp3,500iops": "other", "1,2,3": "other", "1ms,2ms": "other"} {
+		if err := BlameComma(s, other); !strings.HasSuffix(err.Error(), want) {
+			t.Errorf("%q: %v, want %s", s, err, want)
 		}
 	}
 }
