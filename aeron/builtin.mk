@@ -17,13 +17,12 @@ option.JAVA := text | @clustered | java | the java command that runs the servers
 option.JAVA_OPTS := text | @starting java-client | | JVM options; the word auto stands for those that suit the host
 option.BENCH_FLAGS := text | java-client | | flags of the Java reference client
 
-advice.buffers := aeron.socket.so_rcvbuf, aeron.socket.so_sndbuf, net.core.rmem_max and net.core.wmem_max
-advice.election := raise aeron.cluster.leader.heartbeat.timeout to {ms}ms | ELECTION_TIMEOUT={ms}ms
-advice.lagging-replica := raise aeron.rcv.initial.window.length if it is distant | JAVA_OPTS
+advice.election := raise aeron.cluster.leader.heartbeat.timeout to {ms}ms | ELECTION_TIMEOUT={ms}ms | cost: slower failover
+advice.lagging-replica := if it is distant, raise net.core.rmem_max, aeron.socket.so_rcvbuf and aeron.rcv.initial.window.length, each to at most the one before | JAVA_OPTS | cost: memory for socket buffers
 advice.log := aeron.archive.dir
-advice.pauses := if the pauses are garbage collections, raise -Xmx or use -XX:+UseZGC | JAVA_OPTS
-advice.placement := aeron.cluster.appointed.leader.id selects the leader, but disables failover | APPOINTED_LEADER
-advice.replication-window := raise aeron.rcv.initial.window.length and aeron.socket.so_rcvbuf | PROFILE=tuned, or system properties in JAVA_OPTS
-advice.server-cpu := choose an aeron.threading.mode with no more spinning threads than cores | THREADING and SPIN_IDLE
-advice.slow-apply := profile ClusteredService.onSessionMessage
-advice.snapshots := request fewer with ClusterTool, and shorten ClusteredService.onTakeSnapshot
+advice.pauses := look for long collections with -Xlog:gc | JAVA_OPTS='auto -Xlog:gc' | cost: a restart of each node
+advice.placement := Aeron cannot transfer leadership, so move the clients if they are distant | cost: the next election may move the leader again
+advice.replication-window := raise net.core.rmem_max, aeron.socket.so_rcvbuf and aeron.rcv.initial.window.length, each to at most the one before | PROFILE=tuned, or system properties in JAVA_OPTS | cost: memory for socket buffers
+advice.server-cpu := choose an aeron.threading.mode with no more spinning threads than cores | THREADING and SPIN_IDLE | cost: threads that share a core or sleep add latency
+advice.slow-apply := profile ClusteredService.onSessionMessage | cost: none
+advice.snapshots := request fewer with ClusterTool, and shorten ClusteredService.onTakeSnapshot | cost: a longer log, and slower restarts

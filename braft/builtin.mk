@@ -17,12 +17,12 @@ build.BRAFT_SERVER := path | @clustered | | a server binary to run instead of bu
 build.BRAFT_VERSION := text | @clustered | | braft's version, for the record
 build.CMAKE_TOOLCHAIN_FILE := path | @clustered | | toolchain file for the CMake build of the server
 
-advice.disk-latency := raise raft_max_append_buffer_size, so that more writes share a sync
-advice.election := raise election_timeout_ms to {ms} | ELECTION_TIMEOUT={ms}ms
-advice.lagging-replica := raise raft_max_entries_size and raft_max_parallel_append_entries_rpc_num if it is distant | MAX_ENTRIES_SIZE and PIPELINE
+advice.disk-latency := raise raft_max_append_buffer_size if a sync carries that many bytes, 256 KiB by default | cost: longer syncs
+advice.election := raise election_timeout_ms to {ms} | ELECTION_TIMEOUT={ms}ms | cost: slower failover, and lease reads are unsafe until all nodes have the same value
+advice.lagging-replica := if it is distant, raise raft_max_entries_size, and raft_max_parallel_append_entries_rpc_num with raft_enable_append_entries_cache | MAX_ENTRIES_SIZE, PIPELINE and CACHE | cost: memory
 advice.log := log_uri
-advice.placement := call transfer_leadership_to
-advice.replication-window := raise raft_max_entries_size and raft_max_parallel_append_entries_rpc_num | MAX_ENTRIES_SIZE and PIPELINE
-advice.server-cpu := raise bthread_concurrency to match, and raft_apply_batch | THREADS_SERVER and APPLY_BATCH
-advice.slow-apply := profile StateMachine::on_apply
-advice.snapshots := raise snapshot_interval_s | SNAPSHOT_INTERVAL
+advice.placement := call transfer_leadership_to | cost: writes fail during the handover
+advice.replication-window := raise raft_max_entries_size, and raft_max_parallel_append_entries_rpc_num with raft_enable_append_entries_cache | MAX_ENTRIES_SIZE, PIPELINE and CACHE | cost: memory
+advice.server-cpu := raise bthread_concurrency to match, and raft_apply_batch | THREADS_SERVER and APPLY_BATCH | cost: more threads, and a batch holds the node's lock longer
+advice.slow-apply := profile StateMachine::on_apply | cost: none
+advice.snapshots := raise snapshot_interval_s | SNAPSHOT_INTERVAL | cost: a longer log, and slower restarts

@@ -7,14 +7,13 @@ takes := PROFILE SNAPSHOT_EVERY PORT RAFT_PORT
 
 option.SHM := text | @clustered | /dev/shm | tmpfs folder for the log in memory
 
-advice.bandwidth := set EntryCompressionType if the values compress
-advice.disk-throughput := set EntryCompressionType if the values compress
-advice.election := raise ElectionRTT times RTTMillisecond to {ms} ms | ELECTION_TIMEOUT={ms}ms
-advice.lagging-replica := raise CompactionOverhead so that it needs no snapshot | -snapshot-trailing in SERVER_FLAGS
+advice.bandwidth := set EntryCompressionType to Snappy if the values compress | cost: CPU
+advice.disk-throughput := set EntryCompressionType to Snappy if the values compress | cost: CPU
+advice.election := raise ElectionRTT until it lasts {ms} ms | ELECTION_TIMEOUT={ms}ms | cost: slower failover
+advice.lagging-replica := if it receives snapshots, raise CompactionOverhead | -snapshot-trailing in SERVER_FLAGS | cost: a longer log
 advice.log := WALDir and NodeHostDir
-advice.pauses := raise GOGC or GOMEMLIMIT if the pauses are garbage collections
-advice.placement := call RequestLeaderTransfer
-advice.replication-window := raise MaxSendQueueSize and MaxInMemLogSize if they are set
-advice.server-cpu := raise GOMAXPROCS to match
-advice.slow-apply := profile Update, and implement IConcurrentStateMachine, which takes batches | -cpuprofile in SERVER_FLAGS
-advice.snapshots := raise SnapshotEntries | SNAPSHOT_EVERY
+advice.placement := call RequestLeaderTransfer | cost: writes fail during the handover
+advice.replication-window := raise MaxSendQueueSize and MaxInMemLogSize unless they are 0, which is unlimited | cost: memory on the leader
+advice.server-cpu := raise GOMAXPROCS to match, if it is set | cost: a restart of each node
+advice.slow-apply := profile Update, and implement IConcurrentStateMachine, which takes batches | -cpuprofile in SERVER_FLAGS | cost: lookups and snapshots then run concurrently with Update
+advice.snapshots := raise SnapshotEntries | SNAPSHOT_EVERY | cost: a longer log, and slower restarts

@@ -9,12 +9,13 @@ option.WORKLOAD := plain, kubernetes | @loading | plain | kubernetes sends condi
 build.ETCD_VERSION := text | @clustered | | like SERVER_VERSION, but also accepts an unsupported release or a commit
 build.ETCD_SERVER := path | @clustered | | a server binary to run instead of building one
 
-advice.election := raise --election-timeout to {ms} on all members, and --heartbeat-interval to a tenth of that | ELECTION_TIMEOUT={ms}ms
-advice.lagging-replica := raise --snapshot-catchup-entries (from 3.6) so that it needs no snapshot | SNAPSHOT_EVERY
-advice.log := --wal-dir or --data-dir
-advice.pauses := raise GOGC or GOMEMLIMIT if the pauses are garbage collections
-advice.placement := run etcdctl move-leader
-advice.replication-window := etcd's window is fixed, so combine writes in a Txn
-advice.server-cpu := raise GOMAXPROCS to match
-advice.slow-apply := find the requests that etcd logs with "took too long", and split large ranges, deletes and transactions
-advice.snapshots := raise --snapshot-count; for compactions, lower --compaction-batch-limit (--experimental-compaction-batch-limit before 3.6), and defragment off-peak | SNAPSHOT_EVERY and SERVER_FLAGS
+advice.election := raise --election-timeout to {ms} on one member at a time | ELECTION_TIMEOUT={ms}ms | cost: a failed or frozen leader blocks writes for up to twice that, and the shortest lease lasts 1.5 times that | steps: restart-the-members
+advice.lagging-replica := if the leader keeps logging "sending merged snapshot", raise --snapshot-catchup-entries, which is --experimental-snapshot-catchup-entries in 3.5, from 3.5.14 | SNAPSHOT_EVERY | cost: memory for that many entries, and a rolling restart | steps: restart-the-members
+advice.log := --wal-dir or --data-dir | steps: move-the-log
+advice.pauses := look for the pause in the host's kernel log | cost: none
+advice.collections := etcd reports this time as garbage collection: if its host does not swap and it uses under half of its memory limit, raise GOGC from 100 to 200 | cost: half as much heap again, and a rolling restart | steps: restart-the-members
+advice.placement := run etcdctl move-leader | cost: writes fail during the handover | steps: move-the-leader
+advice.replication-window := etcd's window is fixed, so combine writes in a Txn | cost: they share one revision, and fail together
+advice.server-cpu := raise GOMAXPROCS to match, if it is set | cost: a rolling restart | steps: restart-the-members
+advice.slow-apply := find the requests that etcd logs with "took too long", and the clients that send them | cost: none
+advice.snapshots := if etcd logs "finished scheduled compaction" after the stalls, halve --compaction-batch-limit, which is 1000 by default and --experimental-compaction-batch-limit before 3.6 | SERVER_FLAGS | cost: longer compactions, and a rolling restart | steps: restart-the-members

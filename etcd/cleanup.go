@@ -31,7 +31,7 @@ const (
 	commitPages = 64 << 10
 )
 
-var errTombstones = errors.New("each deletion stores a tombstone, and more would bring the database too close to its quota: run etcdctl compact, and then cleanup again")
+var errTombstones = errors.New("each deletion stores a tombstone, and more would bring the database too close to its quota: run cleanup again after the cluster's next compaction, or " + makeRoom)
 
 // cleanup deletes the keys of runs: the prefix and a number, and a workload's objects and leases.
 // It never compacts or defragments, which would affect the cluster's other clients.

@@ -108,7 +108,7 @@ func TestCleanupOfFullDatabase(t *testing.T) {
 		}
 	}
 	before := c.size()
-	client(c.Cluster, "1", `deleted [1-9]\d* keys.*but not all.*etcdctl compact`, "cleanup", "-foreign")
+	client(c.Cluster, "1", `deleted [1-9]\d* keys.*but not all.*next compaction`, "cleanup", "-foreign")
 	if after := c.size(); after > before+0.03*quota {
 		t.Errorf("the database has grown from %.0f to %.0f bytes", before, after)
 	}

@@ -112,7 +112,7 @@ func TestNoSpaceIsNamed(t *testing.T) {
 	if status != 1 || !strings.Contains(stderr, "NOSPACE") || strings.Contains(stdout, "MAX_INFLIGHT") {
 		t.Errorf("exit status %d: %s%s", status, stderr, stdout)
 	}
-	load(c, "1", "NOSPACE.*alarm disarm")
+	load(c, "1", "NOSPACE.*#recover-from-a-full-etcd-database")
 }
 
 func TestDiscoversLearner(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"raftrig/internal/catalog"
 	"raftrig/loadgen"
 )
 
@@ -27,11 +28,13 @@ const (
 
 const (
 	noSpace = "etcdserver: mvcc: database space exceeded"
-	reclaim = "old revisions keep their space until you compact and defragment (etcdctl compact, etcdctl defrag)"
+	// makeRoom keeps the history, which a compaction would take from the cluster's other clients.
+	makeRoom = "to make room, follow " + catalog.Procedures + "#recover-from-a-full-etcd-database"
+	reclaim  = "old revisions keep their space until the cluster's next compaction"
 )
 
 var (
-	errNoSpace = errors.New("etcd's database has reached its quota (NOSPACE alarm): " + reclaim + "; then run etcdctl alarm disarm")
+	errNoSpace = errors.New("etcd's database has reached its quota (NOSPACE alarm): " + makeRoom)
 	errQuota   = errors.New("stopped at 80% of etcd's quota, before a NOSPACE alarm: use a smaller SIZE or a shorter run; " + reclaim)
 )
 

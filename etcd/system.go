@@ -222,7 +222,7 @@ func (s *system) timedMember(ctx context.Context, node int) (m member, took time
 	if err == nil {
 		s.budget.observe(m)
 	}
-	return m, took, needsRoot(err, "etcd 3.6.0 to at least 3.6.8 report their status only to root, unlike 3.6.12 and later")
+	return m, took, needsRoot(err, "etcd 3.4.42 to 3.4.45, 3.5.28 to 3.5.31 and 3.6.0 to 3.6.11 report their status only to root")
 }
 
 // versionRE is as much of a server's version as goes into records and tables.

@@ -5,12 +5,11 @@ versions := 1.6.0 or later
 default-version := 1.8.0
 takes := PROFILE SNAPSHOT_EVERY PORT RAFT_PORT
 
-advice.disk-latency := set BatchApplyCh and raise MaxAppendEntries, so that more writes share a sync | PROFILE=tuned, or -max-append in SERVER_FLAGS
-advice.election := raise HeartbeatTimeout, ElectionTimeout and LeaderLeaseTimeout to {ms} ms | ELECTION_TIMEOUT={ms}ms
-advice.lagging-replica := raise MaxAppendEntries and MaxRPCsInFlight if it is distant, and TrailingLogs so that it needs no snapshot | -max-append, -max-rpcs-in-flight and -snapshot-trailing in SERVER_FLAGS
-advice.pauses := raise GOGC or GOMEMLIMIT if the pauses are garbage collections
-advice.placement := call LeadershipTransferToServer
-advice.replication-window := raise MaxAppendEntries and MaxRPCsInFlight | -max-append and -max-rpcs-in-flight in SERVER_FLAGS
-advice.server-cpu := raise GOMAXPROCS to match
-advice.slow-apply := profile FSM.Apply, and implement BatchingFSM | -cpuprofile in SERVER_FLAGS
-advice.snapshots := raise SnapshotThreshold and SnapshotInterval | SNAPSHOT_EVERY
+advice.disk-latency := set BatchApplyCh and raise MaxAppendEntries, to at most 1024, so that more writes share a sync | PROFILE=tuned, or -max-append in SERVER_FLAGS | cost: Apply can exceed its timeout
+advice.election := raise HeartbeatTimeout, ElectionTimeout and LeaderLeaseTimeout to {ms} ms | ELECTION_TIMEOUT={ms}ms | cost: slower failover, and possibly elections until all nodes have the same value
+advice.lagging-replica := raise MaxAppendEntries, to at most 1024, if it is distant, and TrailingLogs if it receives snapshots | -max-append and -snapshot-trailing in SERVER_FLAGS | cost: memory, and a longer log
+advice.placement := call LeadershipTransferToServer | cost: writes fail during the handover
+advice.replication-window := raise MaxAppendEntries, to at most 1024, and then MaxRPCsInFlight | -max-append and -max-rpcs-in-flight in SERVER_FLAGS | cost: memory, and over 2 RPCs in flight add latency under load on a short link
+advice.server-cpu := raise GOMAXPROCS to match, if it is set | cost: a restart of each node
+advice.slow-apply := profile FSM.Apply, and implement BatchingFSM | -cpuprofile in SERVER_FLAGS | cost: a write is answered only after its whole batch
+advice.snapshots := raise SnapshotThreshold and SnapshotInterval | SNAPSHOT_EVERY | cost: a longer log, and slower restarts

@@ -5,13 +5,13 @@ versions := 1.3.15 to 1.4
 default-version := 1.4.1
 takes := PROFILE SNAPSHOT_EVERY PORT RAFT_PORT JAVA JAVA_OPTS
 
-advice.disk-latency := raise maxAppendBufferSize, so that more writes share a sync | --append-buffer-kib in SERVER_FLAGS
-advice.election := raise electionTimeoutMs to {ms} | ELECTION_TIMEOUT={ms}ms
-advice.lagging-replica := raise maxReplicatorInflightMsgs and maxEntriesSize if it is distant | --max-inflight and --max-entries in SERVER_FLAGS
+advice.disk-latency := raise maxAppendBufferSize if a sync carries that many bytes, 256 KiB by default | --append-buffer-kib in SERVER_FLAGS | cost: longer syncs
+advice.election := raise electionTimeoutMs to {ms} | ELECTION_TIMEOUT={ms}ms | cost: slower failover, and lease reads are unsafe until all nodes have the same value
+advice.lagging-replica := raise maxReplicatorInflightMsgs and maxEntriesSize if it is distant | --max-inflight and --max-entries in SERVER_FLAGS | cost: memory on the leader
 advice.log := logUri
-advice.pauses := if the pauses are garbage collections, raise -Xmx or use -XX:+UseZGC | JAVA_OPTS
-advice.placement := call transferLeadershipTo, or raise that node's electionPriority
-advice.replication-window := raise disruptorBufferSize and maxReplicatorInflightMsgs | --queue and --max-inflight in SERVER_FLAGS
-advice.server-cpu := raise applyBatch | --apply-batch in SERVER_FLAGS
-advice.slow-apply := profile StateMachine.onApply
-advice.snapshots := raise snapshotIntervalSecs | SNAPSHOT_EVERY
+advice.pauses := look for long collections with -Xlog:gc | JAVA_OPTS='auto -Xlog:gc' | cost: a restart of each node
+advice.placement := call transferLeadershipTo | cost: writes fail during the handover
+advice.replication-window := raise disruptorBufferSize, to a power of two, and maxReplicatorInflightMsgs | --queue and --max-inflight in SERVER_FLAGS | cost: memory, and longer queues under overload
+advice.server-cpu := raise applyBatch | --apply-batch in SERVER_FLAGS | cost: a batch holds the node's lock longer
+advice.slow-apply := profile StateMachine.onApply | cost: none
+advice.snapshots := raise snapshotIntervalSecs | SNAPSHOT_EVERY | cost: a longer log, and slower restarts

@@ -152,7 +152,7 @@ func Judge(run *record.Run, l Limits) record.Verdict {
 			run.Little, percent(l.Little))
 	}
 	if c := run.Cluster; run.Script == "" && (c.TermBefore != c.TermAfter || c.LeaderBefore != c.LeaderAfter) {
-		fail("leader", float64(c.TermAfter), float64(c.TermBefore), "the leader changed in the measured window: node %d term %d before, node %d term %d after: check the server logs, or raise the election timeout",
+		fail("leader", float64(c.TermAfter), float64(c.TermBefore), "the leader changed in the measured window: node %d term %d before, node %d term %d after: check the server logs",
 			c.LeaderBefore, c.TermBefore, c.LeaderAfter, c.TermAfter)
 	}
 	for _, n := range run.Cluster.Nodes {

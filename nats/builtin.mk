@@ -10,15 +10,13 @@ option.STREAM := text | diagnose | | stream to watch on an existing cluster; by 
 build.NATS_VERSION := text | @clustered | | like SERVER_VERSION, but also accepts an unsupported release or a commit
 build.NATS_SERVER := path | @clustered | | a server binary to run instead of building one
 
-advice.bandwidth := set the cluster's compression to s2_fast if the messages compress
-advice.disk-latency := a sync_interval other than always avoids the wait, but a power failure can then lose acknowledged messages | DURABLE=written
-advice.election := NATS fixes its election timeout at 4 to 9 s, so only removing the cause helps
-advice.lagging-replica := raise max_outstanding_catchup if it is distant, or move the replica with nats stream cluster peer-remove
-advice.log := store_dir
-advice.pauses := raise GOGC or GOMEMLIMIT if the pauses are garbage collections
-advice.placement := run nats stream cluster step-down, from 2.11 with a preferred server
-advice.replication-window := NATS has no setting for it, so divide the subjects among several streams
-advice.round-trip := the stream's placement tags select its servers
-advice.server-cpu := raise GOMAXPROCS to match
-advice.slow-apply := check the disk of store_dir, the stream's compression, and limits that delete on each publish, such as max_msgs_per_subject
-advice.snapshots := NATS has no setting for their interval, so lower the stream's max_bytes or max_msgs
+advice.bandwidth := if the messages compress, set compression: s2_fast in the cluster block of one server at a time | cost: CPU, and a rolling restart | steps: restart-the-members
+advice.election := NATS fixes its election timeout at 4 to 9 s, so only removing the cause helps | cost: none
+advice.lagging-replica := look for "Slow Consumer" and "Catchup" in its log and the leader's | cost: none
+advice.log := store_dir | steps: move-the-log
+advice.pauses := look for the pause in the host's kernel log | cost: none
+advice.placement := run nats stream cluster step-down, from 2.11 with --preferred | cost: writes fail during the handover | steps: move-the-leader
+advice.replication-window := NATS has no setting for it | cost: none
+advice.server-cpu := raise GOMAXPROCS to match, if it is set | cost: a rolling restart | steps: restart-the-members
+advice.slow-apply := check whether the disk of store_dir is saturated, with iostat -x | cost: none
+advice.snapshots := NATS has no setting for their interval: check whether the disk of store_dir is saturated, with iostat -x | cost: none

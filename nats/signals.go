@@ -242,7 +242,7 @@ func (o *observer) missing(r reading) (lines []string) {
 		lines = append(lines, fmt.Sprintf("the stream's leader: server %.40q was not discovered: add it to ENDPOINTS", r.info.Cluster.Leader))
 	}
 	if syncs && o.access.existing.Load() {
-		lines = append(lines, "sync latency: sync_interval is always, but NATS does not report it; measure the disk of store_dir, for example with fio")
+		lines = append(lines, "sync latency: sync_interval is always, but NATS does not report it; watch the disk of store_dir with iostat -x")
 	}
 	return lines
 }

@@ -9,11 +9,11 @@ option.WORKERS := number | @starting | | threads per server; by default one per 
 option.HEARTBEAT := number | @starting | | heartbeat interval in milliseconds; by default a tenth of the election timeout
 build.CARGO := text | @clustered | cargo | the cargo command that builds the server
 
-advice.append-timeout := raise heartbeat_interval, after which an append times out, to {ms} ms | HEARTBEAT={ms}, and ELECTION_TIMEOUT at least 6 times that
-advice.disk-latency := let the entries of RaftLogStorage::append share a sync | --group-commit in SERVER_FLAGS
-advice.election := raise election_timeout_min and election_timeout_max until their sum is {ms} ms | ELECTION_TIMEOUT={ms}ms
-advice.lagging-replica := raise max_payload_entries if it is distant, and max_in_snapshot_log_to_keep so that it needs no snapshot | --max-payload and --keep in SERVER_FLAGS
-advice.replication-window := raise max_payload_entries | --max-payload in SERVER_FLAGS
-advice.server-cpu := raise Tokio's worker_threads to match | WORKERS
-advice.slow-apply := profile RaftStateMachine::apply
-advice.snapshots := raise LogsSinceLast in snapshot_policy | SNAPSHOT_EVERY
+advice.append-timeout := raise heartbeat_interval, after which an append times out, to {ms} ms, and keep both election timeouts above twice that | HEARTBEAT={ms}, and ELECTION_TIMEOUT at least 6 times that | cost: slower failover
+advice.disk-latency := put several writes into one entry, because 0.9 awaits each entry's sync | cost: the application must batch them
+advice.election := raise election_timeout_min and election_timeout_max in proportion, until their sum is {ms} ms | ELECTION_TIMEOUT={ms}ms | cost: slower failover
+advice.lagging-replica := raise max_payload_entries if it is distant, and max_in_snapshot_log_to_keep so that it needs no snapshot | --max-payload and --keep in SERVER_FLAGS | cost: a longer log, and an append fails if it outlasts heartbeat_interval
+advice.replication-window := raise max_payload_entries | --max-payload in SERVER_FLAGS | cost: an append fails if it outlasts heartbeat_interval
+advice.server-cpu := raise Tokio's worker_threads to match | WORKERS | cost: a restart of each node
+advice.slow-apply := profile RaftStateMachine::apply | cost: none
+advice.snapshots := raise LogsSinceLast in snapshot_policy | SNAPSHOT_EVERY | cost: a longer log, and slower restarts

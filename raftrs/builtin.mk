@@ -5,11 +5,11 @@ versions := 0.7.0
 default-version := 0.7.0
 takes := PROFILE SNAPSHOT_EVERY PORT RAFT_PORT WORKERS CARGO
 
-advice.disk-latency := write with advance_append_async, so that a sync delays no messages | --async-writes in SERVER_FLAGS
-advice.election := raise election_tick until it lasts {ms} ms | ELECTION_TIMEOUT={ms}ms
-advice.lagging-replica := raise max_inflight_msgs if it is distant, and keep more log so that it needs no snapshot | --max-inflight and --keep in SERVER_FLAGS
-advice.placement := call transfer_leader
-advice.replication-window := raise max_size_per_msg and max_inflight_msgs | --max-size-per-msg and --max-inflight in SERVER_FLAGS
-advice.server-cpu := keep skip_bcast_commit on and batch proposals | --skip-bcast-commit and --max-batch in SERVER_FLAGS
-advice.slow-apply := profile the handling of committed_entries, and move it off the Ready loop with advance_apply_to
-advice.snapshots := apply more entries between compactions of the Storage | SNAPSHOT_EVERY
+advice.disk-latency := write with advance_append_async, so that a sync does not block the Ready loop | --async-writes in SERVER_FLAGS | cost: the application must hold back persisted_messages and on_persist_ready until the sync
+advice.election := raise election_tick until it lasts {ms} ms | ELECTION_TIMEOUT={ms}ms | cost: slower failover
+advice.lagging-replica := raise max_inflight_msgs if it is distant, and keep more log so that it needs no snapshot | --max-inflight and --keep in SERVER_FLAGS | cost: memory, and a longer log
+advice.placement := call transfer_leader | cost: writes fail during the handover
+advice.replication-window := raise max_size_per_msg and max_inflight_msgs | --max-size-per-msg and --max-inflight in SERVER_FLAGS | cost: memory on the leader
+advice.server-cpu := keep skip_bcast_commit on and batch proposals | --skip-bcast-commit and --max-batch in SERVER_FLAGS | cost: followers apply later, which delays their reads
+advice.slow-apply := profile the handling of committed_entries, and move it off the Ready loop with advance_apply_to | cost: the application must bound the unapplied entries
+advice.snapshots := apply more entries between compactions of the Storage | SNAPSHOT_EVERY | cost: a longer log, and slower restarts

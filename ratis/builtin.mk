@@ -5,13 +5,13 @@ versions := 3.1.0 to 3.3
 default-version := 3.3.0
 takes := PROFILE SNAPSHOT_EVERY PORT RAFT_PORT JAVA JAVA_OPTS
 
-advice.disk-latency := raise raft.server.log.force.sync.num, so that more writes share a sync | --set in SERVER_FLAGS
-advice.election := raise raft.server.rpc.timeout.min to {ms} ms, and raft.server.rpc.timeout.max above that | ELECTION_TIMEOUT={ms}ms
-advice.lagging-replica := raise raft.grpc.server.leader.outstanding.appends.max if it is distant | --set in SERVER_FLAGS
+advice.disk-latency := raise raft.server.log.force.sync.num if a sync carries that many entries, 128 by default | --set in SERVER_FLAGS | cost: longer syncs
+advice.election := raise raft.server.rpc.timeout.min to {ms} ms, and raft.server.rpc.timeout.max above that | ELECTION_TIMEOUT={ms}ms | cost: slower failover, and possibly elections and unsafe lease reads until all nodes have the same value
+advice.lagging-replica := raise raft.grpc.server.leader.outstanding.appends.max if it is distant | --set in SERVER_FLAGS | cost: memory on the leader
 advice.log := raft.server.storage.dir
-advice.pauses := if the pauses are garbage collections, raise -Xmx or use -XX:+UseZGC | JAVA_OPTS
-advice.placement := call transferLeadership, or raise that peer's priority
-advice.replication-window := raise raft.server.write.element-limit and raft.grpc.server.leader.outstanding.appends.max | --set in SERVER_FLAGS
-advice.slow-apply := profile StateMachine.applyTransaction
-advice.snapshots := raise raft.server.snapshot.auto.trigger.threshold | SNAPSHOT_EVERY
-advice.tcp-window := raise raft.grpc.flow.control.window to match | --set in SERVER_FLAGS
+advice.pauses := look for long collections with -Xlog:gc | JAVA_OPTS='auto -Xlog:gc' | cost: a restart of each node
+advice.placement := call transferLeadership | cost: writes fail during the handover
+advice.replication-window := raise raft.server.write.element-limit and raft.grpc.server.leader.outstanding.appends.max | --set in SERVER_FLAGS | cost: memory on the leader
+advice.slow-apply := profile StateMachine.applyTransaction | cost: none
+advice.snapshots := raise raft.server.snapshot.auto.trigger.threshold | SNAPSHOT_EVERY | cost: a longer log, and slower restarts
+advice.tcp-window := raise raft.grpc.flow.control.window to match | --set in SERVER_FLAGS | cost: memory per connection

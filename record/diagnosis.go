@@ -37,6 +37,8 @@ type Diagnosis struct {
 	// Grew lists what grew while the run slowed down.
 	Grew     []string     `json:"grew,omitempty"`
 	Replicas []ReplicaLag `json:"replicas,omitempty"`
+	// AdviceRevision rises with each release that withdraws advice. Do not follow that of an earlier one.
+	AdviceRevision int `json:"advice_revision,omitempty"`
 }
 
 // Cause is one finding of a diagnosis.

@@ -43,9 +43,6 @@ type Product struct {
 	order  string
 }
 
-// Advice is a remedy in the product's own terms, and raftrig's options for it, if any.
-type Advice struct{ Text, Options string }
-
 // Option is an option as written. Build is set if it selects the server's build.
 type Option struct {
 	Name, Type, Commands, Default, Help string
@@ -147,8 +144,7 @@ func (p *Product) set(line string) bool {
 		if p.Advice == nil {
 			p.Advice = map[string]Advice{}
 		}
-		text, options, _ := strings.Cut(value, " | ")
-		p.Advice[name] = Advice{text, options}
+		p.Advice[name] = parseAdvice(value)
 	default:
 		f := strings.SplitN(value, "|", 4)
 		if len(f) < 4 {

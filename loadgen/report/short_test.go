@@ -29,7 +29,7 @@ func runWithCause(name string) *record.Run {
 		Product: "x", MeasuredS: 10, Knobs: record.Knobs{Mode: "open", Rate: 1000}, Measured: record.Counters{Offered: 10000, OK: 10000},
 		Verdict:   record.Verdict{Valid: true},
 		Proof:     record.Proof{State: record.Held, Writes: passed("a"), Replicas: passed("b"), History: passed("c")},
-		Diagnosis: &record.Diagnosis{Causes: []record.Cause{{Name: name, Summary: "the finding", Evidence: []string{"latency was high"}, Advice: "the remedy"}}},
+		Diagnosis: &record.Diagnosis{AdviceRevision: 1, Causes: []record.Cause{{Name: name, Summary: "the finding", Evidence: []string{"latency was high"}, Advice: "the remedy"}}},
 	}
 }
 

@@ -10,7 +10,7 @@ import (
 func TestPagesShowTheDiagnosis(t *testing.T) {
 	const markup = "<img src=x>"
 	r := syntheticRun("etcd", 1200, 1000, 2)
-	r.Diagnosis = &record.Diagnosis{Causes: []record.Cause{{Name: "pauses", Summary: "found " + markup, Advice: "change " + markup}}}
+	r.Diagnosis = &record.Diagnosis{AdviceRevision: 1, Causes: []record.Cause{{Name: "pauses", Summary: "found " + markup, Advice: "change " + markup}}}
 	r.Readers = []record.Reader{{Node: 2, Served: 5000, Latency: &r.Service}}
 	r.Sizes = []record.SizeLatency{{Bytes: 4096, Latency: r.Latency}}
 	r.Operations = []record.Operation{{Name: "watch", Missing: 7, Latency: r.Service}, {Name: markup}}

@@ -14,7 +14,7 @@ import (
 
 func blame(run *record.Run, name string) {
 	run.Hosts = []record.HostShare{{Cores: 8, Idle: 0.5}}
-	run.Diagnosis = &record.Diagnosis{Causes: []record.Cause{{Name: name, Summary: "found " + name, Advice: "fix " + name}}}
+	run.Diagnosis = &record.Diagnosis{AdviceRevision: 1, Causes: []record.Cause{{Name: name, Summary: "found " + name, Advice: "fix " + name}}}
 }
 
 // causesAgree is the part of TestOutputsAgree for diagnoses.

@@ -27,7 +27,7 @@ type remedy struct {
 const shortfall = "under 95% of the offered rate"
 
 var remedies = map[string]remedy{
-	"disk-latency": {"NVMe", func(c *Case, _ record.Diagnosis) {
+	"disk-latency": {"faster syncs", func(c *Case, _ record.Diagnosis) {
 		delete(c.Options, "SYNC_LATENCY")
 		c.Options["DISK"] = "nvme"
 	}, "p50 over 10 ms", exceeds(50, 10*time.Millisecond)},

@@ -3,83 +3,159 @@ package diagnosis
 import (
 	"cmp"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 
 	"raftrig/internal/catalog"
+	"raftrig/internal/results/signals"
 	"raftrig/record"
 )
 
-// The topics of a product's advice, beside the causes.
+// AdviceRevision is stored with a diagnosis. Raise it when released advice is withdrawn, so that
+// outputs no longer show it from records.
+const AdviceRevision = 1
+
+// The topics of advice, beside the causes.
 const (
 	adviceLog           = "log"     // the setting that places the log
 	adviceBuffers       = "buffers" // the settings that size socket buffers
 	adviceElection      = "election"
 	adviceAppendTimeout = "append-timeout"
+	adviceCollections   = "collections" // pauses that the server attributes to its garbage collector
+	adviceQuota         = "cpu-quota"
+	adviceNeighbors     = "neighbors"
+	adviceSocketBuffers = "socket-buffers"
 )
 
 // remedy is the advice for any product. A product's own follows always, and replaces otherwise.
-type remedy struct {
-	always, otherwise string
-	options           string // raftrig's, for always
+// For an existing cluster, existing replaces always.
+type remedy struct{ always, existing, otherwise catalog.Advice }
+
+func change(text, options, cost string) catalog.Advice {
+	return catalog.Advice{Text: text, Options: options, Cost: cost}
+}
+
+func inspect(text string) catalog.Advice { return change(text, "", catalog.Free) }
+
+func moveLog(disk, options string) catalog.Advice {
+	return change("move the files of {log} to a persistent disk "+disk, options, "one node at a time is down")
 }
 
 var remedies = map[string]remedy{
-	DiskLatency:       {always: "put {log} on a disk with faster syncs, such as local NVMe", options: "DATA_DIR"},
-	DiskThroughput:    {always: "put {log} on a disk with more throughput and IOPS, or write fewer bytes", options: "DATA_DIR, SIZE"},
-	DiskStalls:        {always: "give {log} a disk that nothing else uses, and check its burst credits and health", options: "DATA_DIR"},
-	RoundTrip:         {always: "place a majority of the voters closer together, because every write waits for one"},
-	Placement:         {always: "keep the leader near the clients and a majority", options: "LEADER"},
-	TCPWindow:         {always: "if packets are lost, repair the link or send fewer bytes; otherwise raise {buffers}"},
-	Bandwidth:         {always: "use a faster link or write fewer bytes, because the leader sends each write to every replica"},
-	ReplicationWindow: {otherwise: "raise the entries per append, or the appends in flight per follower"},
-	Concurrency:       {always: "keep more requests outstanding", options: "THREADS, MAX_INFLIGHT"},
-	ServerCPU:         {always: "give the server more cores or a higher CPU quota"},
-	Pauses:            {always: "find what stops the process, such as swapping, a frozen container or a VM migration", otherwise: "check its garbage collector, if it has one"},
-	Snapshots:         {otherwise: "take snapshots less often, and save them without blocking the state machine"},
-	SlowApply:         {otherwise: "profile the state machine, and apply entries in batches"},
-	LaggingReplica:    {always: "check that replica's disk, CPU and link", otherwise: "widen the replication window if it is distant"},
-	LoadGenerator:     {always: "give the load generator more cores", options: "LANES, CLIENTS"},
+	DiskLatency:    {always: moveLog("with faster syncs", "DATA_DIR")},
+	DiskThroughput: {always: moveLog("with more throughput and IOPS, or write fewer bytes", "DATA_DIR, SIZE")},
+	DiskStalls:     {always: moveLog("of their own, if this one is shared, failing or out of burst credits", "DATA_DIR")},
+	RoundTrip: {
+		always:   change("place a majority of the voters closer together", "", "one site's failure can then stop the cluster"),
+		existing: inspect("check the route between the voters; every write waits for a majority, which is the price of surviving a site's failure"),
+	},
+	Placement: {
+		always: change("keep the leader near the clients and a majority", "LEADER", "clients elsewhere wait longer"),
+	},
+	TCPWindow:         {always: change("if packets are lost, repair the link or send fewer bytes; otherwise raise {buffers}", "", "memory per connection")},
+	Bandwidth:         {always: change("use a faster link or write fewer bytes, because the leader sends each write to every replica", "", "the link's price")},
+	ReplicationWindow: {otherwise: change("raise the entries per append, or the appends in flight per follower", "", "memory on the leader")},
+	Concurrency:       {always: change("keep more requests outstanding", "THREADS, MAX_INFLIGHT", "more load on the cluster")},
+	ServerCPU:         {always: change("give the server more cores or a higher CPU quota", "", "their price")},
+	Pauses: {
+		always:    inspect("find what stops the process, such as swapping, a frozen container or a VM migration"),
+		otherwise: inspect("check its garbage collector, if it has one"),
+	},
+	Snapshots: {otherwise: change("take snapshots less often, and save them without blocking the state machine", "", "a longer log, and slower restarts")},
+	SlowApply: {otherwise: inspect("profile the state machine")},
+	LaggingReplica: {
+		always:    inspect("check that replica's disk, CPU and link"),
+		otherwise: change("widen the replication window if it is distant", "", "memory on the leader"),
+	},
+	LoadGenerator: {always: change("give the load generator more cores", "LANES, CLIENTS", "more load on the cluster")},
+
+	adviceElection:      {otherwise: change("raise the election timeout to {ms} ms", "ELECTION_TIMEOUT={ms}ms", "slower failover")},
+	adviceCollections:   {otherwise: inspect("check the garbage collector, to which the server attributes this time")},
+	adviceQuota:         {always: change("raise the CPU quota, which is cpu.max or the container's CPU limit", "", "less CPU for the host's other processes")},
+	adviceNeighbors:     {always: change("move the host's other processes elsewhere, or give the servers dedicated cores", "", "more hosts or cores")},
+	adviceSocketBuffers: {always: change("raise {buffers}, and any socket buffer size that the server sets", "", "memory per connection")},
 }
 
-// advise says in one line what to change for a cause. raftrig's options configure no existing
-// cluster, so they are omitted for one. setting returns what the nodes report.
-func advise(product, cause string, existing bool, setting func(name string) string) string {
-	r, own := remedies[cause], catalog.Find(product).Advice
-	r.always = strings.NewReplacer(
+// advised gives a finding the advice for its cause, unless its rule has given some.
+func (v *view) advised(f finding) record.Cause {
+	switch {
+	case f.Advice != "":
+	case f.Name == Pauses && v.collecting(f.Nodes):
+		f.Advice = v.advice(adviceCollections)
+	default:
+		f.Advice = v.advice(f.Name)
+	}
+	return f.Cause
+}
+
+// collecting reports whether garbage collections explain the longest pause of some nodes. Paused
+// time is all the server's own figure for them only where its process cannot be inspected.
+func (v *view) collecting(nodes []int) bool {
+	var longest interruption
+	for _, s := range v.stalls {
+		if s.cause == Pauses && slices.Contains(nodes, s.node) && s.lasted > longest.lasted {
+			longest = s
+		}
+	}
+	return v.existing && longest.lasted >= stall && !longest.inferred && !v.whole(signals.RunQueueTime, longest.node).known()
+}
+
+// advice says in one line what to do about a topic, and at what cost. It is "" if nothing is known.
+func (v *view) advice(topic string) string {
+	r, own := remedies[topic], catalog.Find(v.product).Advice
+	if v.existing {
+		r.always = cmp.Or(r.existing, r.always)
+	}
+	if strings.Contains(r.always.Text, "{log}") {
+		r.always.Steps = own[adviceLog].Steps
+	}
+	r.always.Text = strings.NewReplacer(
 		"{log}", cmp.Or(own[adviceLog].Text, "the log"),
 		"{buffers}", cmp.Or(own[adviceBuffers].Text, "net.ipv4.tcp_rmem and net.ipv4.tcp_wmem"),
-	).Replace(r.always)
-	var parts []string
-	for _, a := range []catalog.Advice{{Text: r.always, Options: r.options}, cmp.Or(own[cause], catalog.Advice{Text: r.otherwise})} {
-		if setting(record.Profile) == record.Tuned {
-			a.Options = strings.TrimPrefix(a.Options, "PROFILE=tuned, or ")
-		}
-		if a.Text != "" {
-			parts = append(parts, adviceText(a, existing))
-		}
+	).Replace(r.always.Text)
+	return joinPresent(v.adviceText(r.always), v.adviceText(cmp.Or(own[topic], r.otherwise)))
+}
+
+// adviceWithTime says how to raise a timeout to ms.
+func (v *view) adviceWithTime(topic string, ms float64) string {
+	return strings.ReplaceAll(v.advice(topic), "{ms}", strconv.FormatFloat(math.Ceil(ms), 'f', 0, 64))
+}
+
+// windowAdvice prefers the product's advice, which has the settings' bounds, to their bare names.
+func (v *view) windowAdvice() string {
+	if own := catalog.Find(v.product).Advice[ReplicationWindow]; own.Cost != "" {
+		return v.adviceText(own)
 	}
-	return strings.Join(parts, "; ")
+	return v.adviceText(change("raise "+v.windowSettings, "", remedies[ReplicationWindow].otherwise.Cost))
 }
 
-// adviseTimeout says how to raise the election timeout to ms.
-func adviseTimeout(product string, existing bool, ms float64) string {
-	generic := catalog.Advice{Text: "raise the election timeout to {ms} ms", Options: "ELECTION_TIMEOUT={ms}ms"}
-	return adviceWithTime(adviceText(cmp.Or(catalog.Find(product).Advice[adviceElection], generic), existing), ms)
-}
-
-// adviseAppendTimeout is "" unless the product's appends time out after its heartbeat interval.
-func adviseAppendTimeout(product string, ms float64) string {
-	return adviceWithTime(adviceText(catalog.Find(product).Advice[adviceAppendTimeout], false), ms)
-}
-
-func adviceText(a catalog.Advice, existing bool) string {
-	if existing || a.Options == "" {
-		return a.Text
+// adviceText says how to follow advice: by raftrig's options, or on an existing cluster by a procedure.
+func (v *view) adviceText(a catalog.Advice) string {
+	if a.Text == "" {
+		return ""
 	}
-	return a.Text + " (" + a.Options + ")"
+	var options, cost, steps string
+	switch {
+	case v.existing:
+		a.Cost = cmp.Or(a.Cost, "not stated")
+		if a.Steps != "" {
+			steps = "follow " + catalog.Procedures + "#" + a.Steps
+		}
+	case v.setting(record.Profile) == record.Tuned:
+		options = strings.TrimPrefix(a.Options, "PROFILE=tuned, or ")
+	default:
+		options = a.Options
+	}
+	if a.Cost != "" && a.Cost != catalog.Free {
+		cost = "cost: " + a.Cost
+	}
+	if notes := joinPresent(options, cost); notes != "" {
+		a.Text += " (" + notes + ")"
+	}
+	return joinPresent(a.Text, steps)
 }
 
-func adviceWithTime(text string, ms float64) string {
-	return strings.ReplaceAll(text, "{ms}", strconv.FormatFloat(math.Ceil(ms), 'f', 0, 64))
+func joinPresent(parts ...string) string {
+	return strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), "; ")
 }

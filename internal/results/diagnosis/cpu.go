@@ -23,7 +23,7 @@ func serverCPU(v *view) []finding {
 		n := v.culprit(nodes)
 		return []finding{found(ServerCPU, cost, nodes, "a CPU quota throttles %s", named(nodes)).
 			because("node %d gets %.2f cores, and is throttled for %s per second", n, v.cpu(n), duration(v.of(signals.Throttled, n).rate())).
-			fix("raise or remove the CPU quota (cpu.max, or the container's CPU limit)")}
+			fix("%s", v.advice(adviceQuota))}
 	}
 	// Threads that poll use their cores at any load, so direct evidence of another limit goes first.
 	nodes = results.Where(v.voters, v.outOfCores)
@@ -59,7 +59,7 @@ func busyHost(v *view) []finding {
 		f = found(ServerCPU, likely*v.queue(), nodes, "the host of %s is %s busy", named(nodes), percent(1-h.Idle)).
 			because("the run uses %s of its %d cores, other processes %s, and CPU steal %s", percent(h.Run+h.Kernel), h.Cores, percent(h.Others), percent(h.Stolen))
 		if !h.Blind && h.Others+h.Stolen > h.Run {
-			f = f.fix("stop the host's other processes, or give the servers dedicated cores")
+			f = f.fix("%s", v.advice(adviceNeighbors))
 		}
 	case waits.rate() >= 0.5:
 		f = found(ServerCPU, likely*v.queue(), []int{v.leader}, "the leader's threads wait %s per second for a core", duration(waits.rate()))

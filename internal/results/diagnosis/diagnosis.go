@@ -91,6 +91,7 @@ var fallbacks = []rule{largeWrites, longerPath, busyDevice, busyHost, inferredWi
 
 func (v *view) diagnose() *record.Diagnosis {
 	d := &record.Diagnosis{FloorUS: 1e6 * v.floor, Latency: v.latencyText(), Grew: v.grew(), Replicas: v.replicas()}
+	d.AdviceRevision = AdviceRevision
 	var all []finding
 	d.Elections, all = v.elections()
 	for _, r := range rules {
@@ -123,13 +124,4 @@ func (v *view) explained(all []finding) bool {
 		}
 	}
 	return sum > 0 && sum >= (v.mean-v.normal)/4
-}
-
-func (v *view) advice(cause string) string { return advise(v.product, cause, v.existing, v.setting) }
-
-func (v *view) advised(f finding) record.Cause {
-	if f.Advice == "" && f.Name != None && f.Name != Unknown {
-		f.Advice = v.advice(f.Name)
-	}
-	return f.Cause
 }

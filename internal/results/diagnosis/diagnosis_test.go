@@ -53,7 +53,7 @@ var scenarios = []struct {
 		f.set(signals.ReplyTime, during(3, 6, 0.2, ms), 1)
 	}},
 	{"no core left", "server-cpu", "", func(f fixture) { f.serve(1000, 1); f.set(signals.CPUTime, rising(3.9), 1) }},
-	{"other processes", "server-cpu", "stop the host's other", func(f fixture) {
+	{"other processes", "server-cpu", "move the host's other", func(f fixture) {
 		f.serve(1000, 80*ms)
 		f.set(signals.RunQueueTime, rising(0.9), 1)
 		f.Hosts[0].Idle, f.Hosts[0].Others = 0, 0.9
@@ -86,7 +86,7 @@ var scenarios = []struct {
 	{"a declared window", "replication-window round-trip", "raise Appends", func(f fixture) {
 		f.far()
 		f.serve(2000, 0.5)
-		f.Observed.WindowWrites, f.Observed.WindowSettings = 128, "Appends"
+		f.Product, f.Observed.WindowWrites, f.Observed.WindowSettings = "mine", 128, "Appends"
 	}},
 	{"an undeclared window", "replication-window round-trip", "probably", func(f fixture) { f.far(); f.serve(2000, 0.5); f.closed(1000) }},
 	{"few outstanding", "concurrency round-trip", "THREADS to 260", func(f fixture) { f.far(); f.closed(65) }},

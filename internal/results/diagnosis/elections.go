@@ -82,6 +82,26 @@ func (v *view) electionTimeout() float64 {
 // timeoutAbove returns twice a gap, in milliseconds rounded up to a hundred.
 func timeoutAbove(gap float64) float64 { return 100 * math.Ceil(20*gap) }
 
+// longestGap is the longest that a cluster should wait out. After that, an election is the remedy.
+const longestGap = 5.0
+
+// timeoutAvoiding returns the election timeout to advise after a gap in the heartbeats, in
+// milliseconds. It is 0 if the present timeout is unknown, because the advice could then lower it.
+func (v *view) timeoutAvoiding(gap float64) float64 {
+	if gap <= 0 || v.electionTimeout() <= 0 {
+		return 0
+	}
+	// The gap was at least the timeout, whatever part of it was seen.
+	gap = max(gap, v.electionTimeout())
+	for _, n := range v.nodes {
+		gap = max(gap, v.whole(signals.ElectionTimeout, n).last())
+	}
+	if gap > longestGap {
+		return 0
+	}
+	return timeoutAbove(gap)
+}
+
 func (v *view) restarted(node int, p period) bool {
 	return v.whole(signals.StartTime, node).within(p).increase() > 1
 }
@@ -91,10 +111,8 @@ func (v *view) elections() (all []record.Election, causes []finding) {
 		old, next := v.reigns[i-1], v.reigns[i]
 		f, gap := v.electionCause(old, next)
 		e := record.Election{AtS: max(0, next.at), From: old.leader, To: next.leader, Cause: v.advised(f)}
-		if gap > 0 {
-			// The gap was at least the timeout, whatever part of it was seen.
-			e.TimeoutMS = timeoutAbove(max(gap, v.electionTimeout()))
-			e.Cause.Advice = adviseTimeout(v.product, v.existing, e.TimeoutMS)
+		if e.TimeoutMS = v.timeoutAvoiding(gap); e.TimeoutMS > 0 {
+			e.Cause.Advice = v.adviceWithTime(adviceElection, e.TimeoutMS)
 		}
 		all = append(all, e)
 		switch f.cost = max(tailWeight*max(gap, v.silence, stall), v.mean-v.normal); f.Name {

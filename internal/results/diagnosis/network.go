@@ -85,7 +85,7 @@ func (v *view) linkLimit(from, to int) (f finding, ok bool) {
 	case receiver > 0.3 || of(signals.BufferLimited).rate() > 0.5 && v.loss(from, to) == 0:
 		f = found(TCPWindow, 0, nil, "socket buffers limit the connection to node %d to %s/s", to, size(rate)).
 			because("%s in flight per round trip of %s", size(inFlight), duration(rtt)).
-			fix("raise net.ipv4.tcp_rmem and net.ipv4.tcp_wmem, and any socket buffer size that the server sets")
+			fix("%s", v.advice(adviceSocketBuffers))
 	default:
 		f = found(TCPWindow, 0, nil, "TCP's congestion window limits the connection to node %d to %s/s", to, size(rate)).
 			because("the window is %s per round trip of %s", size(of(signals.CwndBytes).median()), duration(rtt))
@@ -163,7 +163,7 @@ func appendTimeout(v *view) []finding {
 		}
 	}
 	transfer, commit := ratio(v.largest, rate), v.quorum(v.ack)
-	advice := adviseAppendTimeout(v.product, timeoutAbove(2*(transfer+commit)))
+	advice := v.adviceWithTime(adviceAppendTimeout, timeoutAbove(2*(transfer+commit)))
 	if advice == "" || heartbeat <= 0 || v.unserved < 0.1 || transfer+commit < heartbeat.Seconds() {
 		return nil
 	}

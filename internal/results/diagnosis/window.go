@@ -12,7 +12,7 @@ func (v *view) fullWindow(rate, trip, ack float64) (finding, bool) {
 	f := found(ReplicationWindow, 0, nil, "the replication window admits at most %.0f writes/s", ratio(v.windowWrites, ack)).
 		because("%.0f of at most %.0f writes per round trip of %s", min(rate*ack, v.windowWrites), v.windowWrites, duration(ack))
 	if v.windowSettings != "" {
-		f = f.fix("raise %s", v.windowSettings)
+		f = f.fix("%s", v.windowAdvice())
 	}
 	_, busy := v.fullHost()
 	return f, ack-trip < max(trip, slowStep) && limit.WindowFull(v.windowWrites, rate*ack, busy && trip < slowStep)

@@ -14,10 +14,10 @@ import (
 	"raftrig/record"
 )
 
-// Run returns the diagnosis that a run printed, or makes one for a record that has none.
+// Run returns the diagnosis that a run printed, with current advice, or makes one for a record that has none.
 func Run(r *record.Run) *record.Diagnosis {
 	if d := r.Diagnosis; d != nil && len(d.Causes) > 0 {
-		return d
+		return withCurrentAdvice(d, r)
 	}
 	return guarded(diagnosis.Of, r)
 }
