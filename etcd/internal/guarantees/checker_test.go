@@ -46,7 +46,8 @@ func TestGuarantees(t *testing.T) {
 		{"other prefix", "", func() { ack(put("x", 6)); deliver(w, a5, c7); w.Progress(9); ack(put("x", 8)) }},
 		{"concurrent writes", "", func() { m := c.Highest(); c.Wrote(1, m, b6); c.Wrote(2, m, a5) }},
 		{"compacted start", "", func() { ack(a5); w.Compacted(6) }},
-		{"compacted prev_kv", "", func() { deliver(w, a5); deliver(w, put("/a", 6)) }},
+		{"compacted prev_kv", "", func() { update(a5, put("/a", 2)); deliver(w, put("/a", 6)) }},
+		{"responses queued before prev_kv was enabled", "", func() { deliver(w, a5); deliver(w, put("/a", 7)); update(put("/a", 8), put("/a", 7)) }},
 		{"idle progress", "", func() { w.Progress(4); w.Progress(4) }},
 		{"backwards in a response", Ordered, func() { deliver(w, b6, a5) }},
 		{"backwards", Ordered, func() { deliver(w, b6); deliver(w, a5) }},
@@ -72,7 +73,12 @@ func TestGuarantees(t *testing.T) {
 		{"outdated list", SameEvent, func() { ack(b6); c.Read(2, Mark{}, 6, b5) }},
 		{"outdated prev_kv", PrevKV, func() { deliver(w, b6); update(put("/b", 7), put("/b", 2)) }},
 		{"wrong prev_kv", PrevKV, func() { deliver(w, b5); update(b6, Change{Key: "/b", Revision: 5}) }},
-		{"no prev_kv", PrevKV, func() { deliver(w, a5); deliver(w, put("/a", 7)) }},
+		{"no prev_kv", PrevKV, func() { update(a5, put("/a", 2)); deliver(w, put("/a", 7)) }},
+		{"prev_kv is never enabled", PrevKV, func() {
+			for i := range int64(earlyResponses + 1) {
+				deliver(w, put("/a", 5+i))
+			}
+		}},
 		{"write goes back", Revisions, func() { deliver(w, b6); c.Wrote(1, c.Highest(), put("x", 6)) }},
 		{"read goes back", Revisions, func() { deliver(w, b6); c.Read(1, c.Highest(), 5) }},
 		{"reused by a write", Revisions, func() { deliver(w, a5); ack(b5) }},
@@ -111,6 +117,8 @@ func TestLeases(t *testing.T) {
 		c.Revoked(2, 7, 100)
 		if got := broken(c, 0); slices.Contains(got, LeaseTTL) != tc.violated {
 			t.Errorf("%s: %v", name, got)
+		} else if tc.violated && !strings.Contains(c.violations[0].Text, "#15247") {
+			t.Errorf("%s: %q does not name the known bug", name, c.violations[0].Text)
 		}
 	}
 }

@@ -9,6 +9,9 @@ import (
 // leaseSlack is how early a lease may end. TTLs are whole seconds, on the leader's clock.
 const leaseSlack = time.Second
 
+// knownLeaseBugs ends each violation, because the default release of etcd can cause one.
+const knownLeaseBugs = "if a leader was paused or stalled, this may be a known bug: etcd #15247, or its variant in 3.7.5 (see docs/bugs.md)"
+
 // lease has the grant or the latest renewals.
 type lease struct{ renewals []renewal }
 
@@ -63,6 +66,6 @@ func (c *Checker) Revoked(node int, id, revision int64) {
 		evidence = append(evidence, fmt.Sprintf("node %d confirmed a TTL of %v, requested at %.3f s, at %.3f s", r.node, r.ttl, r.sent.Seconds(), r.acked.Seconds()))
 	}
 	r := l.last()
-	c.fail(LeaseTTL, append(evidence, c.around(revision)...), "lease %x was revoked by revision %d (reported by node %d), at most %.1f s after node %d had confirmed a TTL of %v",
-		id, revision, node, (now - r.sent).Seconds(), r.node, r.ttl)
+	c.fail(LeaseTTL, append(evidence, c.around(revision)...), "lease %x was revoked by revision %d (reported by node %d), at most %.1f s after node %d had confirmed a TTL of %v; %s",
+		id, revision, node, (now - r.sent).Seconds(), r.node, r.ttl, knownLeaseBugs)
 }

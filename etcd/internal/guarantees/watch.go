@@ -13,6 +13,10 @@ const (
 	keptClosed = 64
 	// keptResponses is how many responses of a watch are kept as evidence.
 	keptResponses = 16
+	// earlyResponses is how many responses may precede a watch's first prev_kv. etcd enables that
+	// option only after it has started the watch, and can queue several responses in between. The
+	// revision in its confirmation does not bound them, because 3.4 and 3.5 may read it before the start.
+	earlyResponses = 128
 )
 
 // Event is a change as a watch delivers it.
@@ -31,6 +35,8 @@ type Watch struct {
 	start, next int64
 	first, last int64 // the revisions of its first and last event
 	recent      []response
+	responses   int
+	sawPrev     bool // so prev_kv is enabled
 	failed      bool // further violations would only be consequences
 }
 
@@ -95,6 +101,7 @@ func (w *Watch) Events(events []Event) {
 		c.learn(entry{Change: e.Change, node: w.node, source: event}, w)
 	}
 	w.advance(last, events)
+	w.sawPrev = w.sawPrev || slices.ContainsFunc(events, func(e Event) bool { return e.Prev.Revision > 0 })
 	for _, e := range events {
 		w.checkPrev(e)
 	}
@@ -132,7 +139,7 @@ func (w *Watch) String() string {
 func (w *Watch) covers(key string) bool { return strings.HasPrefix(key, w.prefix) }
 
 func (w *Watch) record(events int, first, last int64) {
-	if len(w.recent) == 0 {
+	if w.responses++; w.responses == 1 {
 		w.c.coverage.Watches++
 	}
 	w.recent = appendLast(w.recent, response{w.c.now(), events, w.next, first, last}, keptResponses)
@@ -213,8 +220,8 @@ func (w *Watch) checkPrev(e Event) {
 	case existed && e.Version == 1:
 		w.fail(Reliable, e.Revision, "delivered the %v as a new key, but no delete since revision %d", e.Change, before.Revision)
 	case p.Revision == 0:
-		// etcd enables prev_kv just after it has created a watch, so the first response may lack it.
-		if (existed || e.Deleted || e.Version > 1) && len(w.recent) > 1 && e.Revision > c.bareRevision {
+		enabled := w.sawPrev || w.responses > earlyResponses
+		if (existed || e.Deleted || e.Version > 1) && enabled && e.Revision > c.bareRevision {
 			c.bareRevision = e.Revision
 			c.bare = Violation{Guarantee: PrevKV, At: c.now(), Text: fmt.Sprintf("%v delivered the %v without its previous value, which is not compacted", w, e.Change)}
 		}
