@@ -22,6 +22,8 @@ type Fit struct {
 	P50      *Latency `json:"p50,omitempty"`
 	P99      *Latency `json:"p99,omitempty"`
 	Ceiling  *Ceiling `json:"ceiling,omitempty"`
+	// Cold means that its runs were measured before JIT compilation had settled.
+	Cold bool `json:"cold,omitempty"`
 	// Used counts the runs behind it, and Ignored the others by reason.
 	Used    int            `json:"used"`
 	Ignored map[string]int `json:"ignored,omitempty"`
@@ -66,7 +68,7 @@ func (rs *Runs) Fit() (fits []*Fit) {
 			case f.pastKnee(r.Point):
 				f.Ignored["near the ceiling"]++
 			default:
-				f.Used, f.Files = f.Used+1, append(f.Files, r.file)
+				f.Used, f.Files, f.Cold = f.Used+1, append(f.Files, r.file), r.cold
 			}
 		}
 		fits = append(fits, f)

@@ -30,6 +30,8 @@ type Prediction struct {
 	Ceiling   float64 `json:"ceiling,omitempty"`
 	AtLeast   bool    `json:"at_least,omitempty"`
 	LimitedBy string  `json:"limited_by,omitempty"`
+	// Cold is that of the fit.
+	Cold bool `json:"cold,omitempty"`
 	// Load is "sustains", "near the ceiling", "saturates", "may saturate" (the rate exceeds a lower
 	// bound) or "unknown".
 	Load string `json:"load"`
@@ -90,7 +92,7 @@ func (f *Fit) Predict(p Point) Prediction {
 
 // evaluate applies the formulas at any point.
 func (f *Fit) evaluate(p Point) Prediction {
-	e := Prediction{Product: f.Product, Load: unknownState, Fit: f, Records: f.Files}
+	e := Prediction{Product: f.Product, Cold: f.Cold, Load: unknownState, Fit: f, Records: f.Files}
 	if f.Ceiling != nil {
 		ceiling, limit := f.Ceiling.at(p)
 		if lowerBound(limit) {

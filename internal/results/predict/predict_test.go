@@ -320,3 +320,23 @@ func TestAnswer(t *testing.T) {
 	fits = nil
 	answer(Question{Point: unseen, Source: "here"}, `\Ano fit in here: run`)
 }
+
+func TestColdRunsAreLabelledAndNeverMixedWithWarmOnes(t *testing.T) {
+	old, rs := windowed, new(Runs)
+	old.p50 = func(p Point) float64 { return 2 * law.at(p) }
+	old.edit = func(r *record.Run) { r.Cluster.Nodes[0].Build = map[string]string{"java": "17"} }
+	fits := old.study(old.study(rs)).Fit()
+	for format, label := range map[string]string{"text": "windowed (cold)", "md": "(cold", "json": `"cold": true`} {
+		var b strings.Builder
+		if err := Answer(&b, fits, Question{Point: unseen, Format: format}); err != nil || !strings.Contains(b.String(), label) || !strings.Contains(b.String(), "windowed are cold") {
+			t.Errorf("%s: %v\n%s", format, err, &b)
+		}
+	}
+	warm := windowed
+	warm.edit = func(r *record.Run) { old.edit(r); r.JIT = new(record.JIT) }
+	for s, f := range map[*system]*Fit{&old: fits[0], &warm: warm.study(rs).Fit()[0]} {
+		if e := f.Predict(unseen); e.Cold != (s == &old) || math.Abs(e.P50MS/s.p50(unseen)-1) > 0.02 || e.Cold == (f.Ignored["a cold JVM"] > 0) {
+			t.Errorf("cold %t, p50 %v ms, want %v; ignored %v", e.Cold, e.P50MS, s.p50(unseen), f.Ignored)
+		}
+	}
+}

@@ -43,7 +43,7 @@ func Answer(w io.Writer, fits []*Fit, q Question) error {
 		}
 	}
 	var all []Prediction
-	var commands, missing []string
+	var commands, missing, cold []string
 	alike := map[string][]string{} // products by their command without them
 	for _, p := range q.Products {
 		f := &Fit{Product: p.Name}
@@ -56,6 +56,8 @@ func Answer(w io.Writer, fits []*Fit, q Question) error {
 		alike[f.command(q)] = append(alike[f.command(q)], p.Given)
 		if f.Used == 0 {
 			missing = append(missing, fmt.Sprintf("%s (%s)", p.Name, cmp.Or(reasons(f.Ignored), "no runs")))
+		} else if f.Cold {
+			cold = append(cold, p.Name)
 		}
 	}
 	if len(missing) == len(all) {
@@ -73,6 +75,9 @@ func Answer(w io.Writer, fits []*Fit, q Question) error {
 	}
 	if missing != nil {
 		q.Notes = append(q.Notes, "There is no fit for "+strings.Join(missing, ", ")+".")
+	}
+	if cold != nil {
+		q.Notes = append(q.Notes, "The runs of "+strings.Join(cold, ", ")+" are cold: they do not show that JIT compilation had settled, so a warm JVM may be much faster.")
 	}
 	if q.Rate == 0 {
 		q.Notes = append(q.Notes, "One client's writes never wait for each other, so these are the formulas at a rate of 0.")
@@ -123,6 +128,9 @@ func (q Question) rows(all []Prediction) [][]string {
 		}
 		if q.Rate == 0 {
 			rows[0][6], e.Load = "one client", ceilingText(e.Throughput, false)
+		}
+		if e.Cold {
+			e.Product += " (cold)"
 		}
 		rows = append(rows, []string{e.Product, e.Fit.Setup.Frontend,
 			marked(figureP50, latencyText(e.P50MS, "-")), marked(figureP99, latencyText(e.P99MS, "-")), marked(figureCeiling, ceilingText(e.Ceiling, e.AtLeast)),

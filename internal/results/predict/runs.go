@@ -53,6 +53,7 @@ type run struct {
 	p50MS, p99MS float64
 	// overloaded means INVALID because of the load alone.
 	valid, overloaded bool
+	cold              bool
 	step              results.Step
 }
 
@@ -103,8 +104,6 @@ func unsuitable(r *record.Run) string {
 		return "no emulated conditions"
 	case len(c.RTTUS) > 1 || len(c.SyncUS) > 1 || c.Zones > 0 && c.Zones < len(r.Cluster.Nodes) || c.JitterUS > 0 || c.Loss > 0 || c.BitsPerS > 0 || c.Disk != nil || c.ClientAt > 0:
 		return "conditions other than one RTT and SYNC_LATENCY"
-	case r.Cold() != "":
-		return "a cold JVM"
 	case r.Script != "" || k.RampTo > 0:
 		return "faults or a ramp"
 	case r.Cluster.NonVoters() != nil:
@@ -126,7 +125,7 @@ func (rs *Runs) add(file string, r *record.Run) {
 	}
 	id := r.Identity()
 	x := run{
-		product: r.Product, file: file, started: r.Started, valid: r.Verdict.Valid,
+		product: r.Product, file: file, started: r.Started, valid: r.Verdict.Valid, cold: r.Cold() != "",
 		workload: Workload{r.Cluster.Durable, id.Profile(), len(r.Cluster.Nodes), r.Knobs.Size, hostOf(r)},
 		setup:    Setup{id["version"], id.Frontend(), clientOf(r.Knobs)},
 		table:    rank.Key(id.In(rank.SameTable), "topology"),
@@ -207,7 +206,7 @@ func (rs *Runs) products() []string {
 }
 
 // of returns a product's runs that can be combined, and counts the others by reason. A zero
-// setup selects the commonest.
+// setup selects the commonest. Cold runs count only if no warm one is VALID.
 func (rs *Runs) of(product string, w Workload, s Setup) (runs []run, ignored map[string]int) {
 	ignored = map[string]int{}
 	maps.Copy(ignored, rs.ignored[product])
@@ -223,6 +222,9 @@ func (rs *Runs) of(product string, w Workload, s Setup) (runs []run, ignored map
 		table = commonest(described, func(r run) string { return r.table })
 	}
 	drop("another durability, profile, size or host", func(r run) bool { return r.workload != w || r.table != table })
+	if slices.ContainsFunc(runs, func(r run) bool { return r.valid && !r.cold }) {
+		drop("a cold JVM", func(r run) bool { return r.cold })
+	}
 	if s == (Setup{}) && len(runs) > 0 {
 		s = commonest(runs, func(r run) Setup { return r.setup })
 	}
