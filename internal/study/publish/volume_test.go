@@ -51,7 +51,7 @@ func TestVolume(t *testing.T) {
 		t.Fatalf("a section without records (%v)", err)
 	}
 	rows := map[string]func(*record.Run){
-		"full | 2.5k/s (+2.0%, n=3) | 2 | 2 | 800 | 1, state 4 MiB |": func(*record.Run) {},
+		"full | 2.5k/s (+2.0%, n=3) | 2 | 2 | 1, state 4 MiB |": func(*record.Run) {},
 		"queued | 2.4k/s (+2.1%, n=3) |": func(r *record.Run) {
 			if r.Knobs.Threads > 256 {
 				r.Verdict = record.Verdict{Reasons: []record.Reason{{Code: "little"}}}
@@ -60,10 +60,10 @@ func TestVolume(t *testing.T) {
 		// Larger batches write less per value, so full disks alone are not the ceiling.
 		"gaining | at least 3.75k/s": func(r *record.Run) { r.Measured.OK += r.Measured.OK * int64(r.Knobs.Threads/1024) / 2 },
 		// Its disks are always busy too, but a quorum has throughput to spare.
-		"busy | at least 2.5k/s (+2.0%, n=3) | 1.33 |":                func(r *record.Run) { r.Emulation.Syncs[0].Bytes /= 2; r.Emulation.Syncs[1].Bytes /= 2 },
-		"early | 2.5k/s (+2.0%, n=3) | 2 | 2 | 800 | **none** |":      func(r *record.Run) { r.Events = r.Events[:len(r.Events)/2] },
-		"mapped | - | not counted | not counted | - | - |":            func(r *record.Run) { r.Emulation.Syncs[0].Uncounted = r.Knobs.Rate / 10 },
-		"deposed | INVALID (leader) | - | - | INVALID (leader) | - |": func(r *record.Run) { r.Verdict = record.Verdict{Reasons: []record.Reason{{Code: "leader"}}} },
+		"busy | at least 2.5k/s (+2.0%, n=3) | 1.33 |":            func(r *record.Run) { r.Emulation.Syncs[0].Bytes /= 2; r.Emulation.Syncs[1].Bytes /= 2 },
+		"early | 2.5k/s (+2.0%, n=3) | 2 | 2 | **none** |":        func(r *record.Run) { r.Events = r.Events[:len(r.Events)/2] },
+		"mapped | - | not counted | not counted | - |\n":          func(r *record.Run) { r.Emulation.Syncs[0].Uncounted = r.Knobs.Rate / 10 },
+		"deposed | INVALID (leader) | - | INVALID (leader) | - |": func(r *record.Run) { r.Verdict = record.Verdict{Reasons: []record.Reason{{Code: "leader"}}} },
 	}
 	var entries, products []string
 	for row, change := range rows {
@@ -91,7 +91,7 @@ func TestVolume(t *testing.T) {
 
 	put(t, root, map[string]string{archive: archiveOf(t, nil, volumeRuns(t, "full", func(*record.Run) {})[:6]...)})
 	err = Write(t.Context(), dir)
-	if page := string(get(t, root, "docs/results.md")); err != nil || strings.Contains(page, "p99") || !strings.Contains(page, "n=3) | 2 |\n") {
+	if page := string(get(t, root, "docs/results.md")); err != nil || strings.Contains(page, "snapshots") || !strings.Contains(page, "n=3) | 2 |\n") {
 		t.Errorf("ceilings alone (%v):\n%s", err, page)
 	}
 

@@ -74,13 +74,14 @@ func (v Volume) SearchOptions() []string {
 	return append(options, r.Cluster.Options...)
 }
 
-// VolumeHeader names the cells of Volume.Cells.
-var VolumeHeader = []string{"ceiling", "disk B/B at the ceiling", "disk B/B with snapshots", "p99 in ms", "snapshots per node"}
+// VolumeHeader names the cells of Volume.Cells. They have no latency, because how long a snapshot
+// stalls the log depends more on the adapter and the emulated disk than on the library.
+var VolumeHeader = []string{"ceiling", "disk B/B at the ceiling", "disk B/B with snapshots", "snapshots per node"}
 
 // Cells formats the figures of the VALID runs.
 func (v Volume) Cells() []string {
 	if !v.Counted() {
-		return []string{"-", "not counted", "not counted", "-", "-"}
+		return []string{"-", "not counted", "not counted", "-"}
 	}
 	highest, open := v.Highest(), results.Valid(v.Mode("open"))
 	fastest := results.Where(results.Valid(v.Mode("closed")), func(r *record.Run) bool { return slices.Contains(highest.Samples, r.Throughput()) })
@@ -91,8 +92,8 @@ func (v Volume) Cells() []string {
 		ceiling += " (n=1)"
 	}
 	return []string{
-		ceiling, results.Of(fastest, (*record.Run).WriteAmplification).Format(digits), results.Of(open, (*record.Run).WriteAmplification).Format(digits),
-		orRejected(results.Latency(99, open...).Format(Milliseconds), v.Mode("open")), snapshots(open),
+		ceiling, results.Of(fastest, (*record.Run).WriteAmplification).Format(digits),
+		orRejected(results.Of(open, (*record.Run).WriteAmplification).Format(digits), v.Mode("open")), snapshots(open),
 	}
 }
 
