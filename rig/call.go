@@ -95,7 +95,7 @@ func (c *call) fleet(s Streams, args ...string) error {
 		s, end = s.waiting(doing + " " + c.Name)
 		defer end()
 	}
-	return s.run(c.ctx, command{argv: append([]string{c.Bin("fleet")}, args...), dir: c.Root, env: c.env(), cleansUp: leased || args[0] != "client"})
+	return s.run(c.ctx, command{argv: append([]string{c.Bin("fleet")}, args...), dir: c.Root, env: c.env(), cleansUp: leased || args[0] != "client", lease: c.held})
 }
 
 // nodes runs a verb of fleet on the selected nodes.
@@ -157,7 +157,7 @@ func (c *call) build(target string) error {
 		s, end := c.waiting("building " + c.Name)
 		defer end()
 		if err := s.make(c.ctx, command{argv: argv, dir: c.Root}); err != nil {
-			return "", err
+			return "", buildError(err)
 		}
 		c.cache.Lock()
 		defer c.cache.Unlock()
@@ -193,7 +193,7 @@ func (c *call) delegate(target string) error {
 		args, env = append(args, "-o", "known", "-o", "programs", "-o", "server"), []string{builtEnv + "=" + c.Folder}
 	}
 	streams, format := c.formatThroughMake(target)
-	return streams.make(c.ctx, command{argv: makeArgs(c.Folder, append(args, format...)...), dir: c.Root, env: append(env, "RAFTRIG_GOALS=none")})
+	return streams.make(c.ctx, command{argv: makeArgs(c.Folder, append(args, format...)...), dir: c.Root, env: append(env, "RAFTRIG_GOALS=none"), lease: c.held})
 }
 
 // knobNames are the knobs that the product's client has.

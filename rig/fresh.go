@@ -17,7 +17,12 @@ const fresh = "RAFTRIG_FRESH"
 // and removes that data, whatever happens: also if this process is killed or loses its
 // connection to the hosts. Data of other starts is not touched. For options that the
 // product does not support, it returns an UnsupportedError and starts nothing.
-func (p *Product) Fresh(ctx context.Context, s Streams, use func(*Product) error) (err error) {
+func (p *Product) Fresh(ctx context.Context, s Streams, use func(*Product) error) error {
+	return p.freshInTurn(ctx, s, nil, use)
+}
+
+// freshInTurn is Fresh for a caller that may already have the turn.
+func (p *Product) freshInTurn(ctx context.Context, s Streams, t *turn, use func(*Product) error) (err error) {
 	s = s.aside()
 	if err := p.Supports(ctx); err != nil {
 		return err
@@ -27,10 +32,16 @@ func (p *Product) Fresh(ctx context.Context, s Streams, use func(*Product) error
 		return err
 	}
 	if d.fields != nil {
+		if t == nil {
+			if t, err = p.awaitVacancy(ctx, s); err != nil {
+				return err
+			}
+			defer t.close()
+		}
 		if p, err = p.With(fresh + "=.fresh-" + strings.ToLower(rand.Text()[:10])); err != nil {
 			return err
 		}
-		if p.held, err = p.leaseFresh(ctx, s); err != nil {
+		if p.held, err = p.leaseFresh(ctx, s, t); err != nil {
 			return err
 		}
 		defer p.held.end()
@@ -54,8 +65,27 @@ func (p *Product) Fresh(ctx context.Context, s Streams, use func(*Product) error
 	return use(p)
 }
 
+// awaitVacancy takes the turn. It waits for a command of another working directory, but
+// refuses a running cluster of this one, which may be the caller's own.
+func (p *Product) awaitVacancy(ctx context.Context, s Streams) (*turn, error) {
+	c, err := p.call(ctx, s)
+	if err == nil {
+		err = c.build("build")
+	}
+	if err != nil {
+		return nil, err
+	}
+	if t, err := c.takeTurn(false); t != nil || err != nil {
+		return t, err
+	}
+	if err := c.vacant(); err != nil {
+		return nil, err
+	}
+	return c.takeTurn(true)
+}
+
 // leaseFresh pushes the programs, which the hosts need for it, and takes the lease.
-func (p *Product) leaseFresh(ctx context.Context, s Streams) (*lease, error) {
+func (p *Product) leaseFresh(ctx context.Context, s Streams, t *turn) (*lease, error) {
 	if err := p.Do(ctx, s, "push"); err != nil {
 		return nil, err
 	}
@@ -67,7 +97,15 @@ func (p *Product) leaseFresh(ctx context.Context, s Streams) (*lease, error) {
 		return nil, err
 	}
 	_, folders := c.freshCommand()
-	return c.lease(folders)
+	l, err := c.lease(t, folders)
+	if err == nil {
+		err = t.begin(folders)
+	}
+	if err != nil {
+		l.end()
+		return nil, err
+	}
+	return l, nil
 }
 
 // LeftError means that a cluster could not be stopped, or its data not removed.

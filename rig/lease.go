@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"os"
 	"os/exec"
 	"slices"
 	"strings"
@@ -18,7 +19,7 @@ import (
 // lease is a running "fleet lease". It stops a cluster when this process closes its pipe
 // or is killed, and each host does the same when it loses its ssh connection.
 type lease struct {
-	pipe  io.Closer
+	pipe  io.WriteCloser
 	ended chan struct{}
 	err   error // why it ended; valid once ended is closed
 	// reported is set once a run has failed with err.
@@ -26,14 +27,15 @@ type lease struct {
 }
 
 // lease returns when all hosts have accepted it. They remove the folders at its end.
-func (c *call) lease(folders []string) (*lease, error) {
-	args := []string{"lease", "-product", c.Name, "-marker", c.frontendMarker()}
+func (c *call) lease(t *turn, folders []string) (*lease, error) {
+	args := []string{"lease", "-product", c.Name, "-marker", c.frontendMarker(), "-pending", c.turnFile()}
 	if name := c.word("beside"); name != "" {
 		args = append(args, "-beside", name)
 	}
 	cmd := exec.Command(c.Bin("fleet"), slices.Concat(args, []string{"--"}, folders, []string{"--"}, c.fields["after-stop"])...)
 	cmd.Dir, cmd.Env = c.Root, slices.Concat(option.Environ(), c.env(), []string{"PWD=" + c.Root})
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // it must outlive this process group
+	cmd.ExtraFiles = []*os.File{t.addresses}
 	cmd.WaitDelay = time.Second
 	held, complaint := make(chan struct{}), ""
 	accepted := sync.OnceFunc(func() { close(held) })
@@ -61,6 +63,14 @@ func (c *call) lease(folders []string) (*lease, error) {
 	case <-c.ctx.Done():
 		l.end()
 		return nil, c.ctx.Err()
+	}
+}
+
+// outlast keeps the nodes for a program that uses them, in case this process is killed. The
+// program can then end as after Ctrl-C, instead of waiting for the nodes and blaming them.
+func (l *lease) outlast(pid int) {
+	if l != nil {
+		fmt.Fprintln(l.pipe, pid) // lost reports a lease that has ended
 	}
 }
 

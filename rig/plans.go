@@ -40,7 +40,7 @@ func (c *call) engine(program string, verb, flags, knobs []string) error {
 		return err
 	}
 	argv := slices.Concat([]string{c.Bin(program)}, verb, c.engineFlags(), flags, c.IfJSON("-format", "json"), []string{"--"}, knobs)
-	return c.ToResult().run(c.ctx, command{argv: argv, dir: c.Root, env: c.env(), cleansUp: true})
+	return c.ToResult().run(c.ctx, command{argv: argv, dir: c.Root, env: c.env(), cleansUp: true, lease: c.held})
 }
 
 func (c *call) engineFlags() []string {

@@ -81,6 +81,8 @@ type command struct {
 	// cleansUp means that the program stops what it has started. It gets SIGTERM
 	// instead of SIGKILL when this process is killed.
 	cleansUp bool
+	// lease is on the cluster that the program uses, if there is one.
+	lease *lease
 }
 
 // run returns when the program has ended. When ctx ends, the program is interrupted.
@@ -120,6 +122,7 @@ func (s Streams) run(ctx context.Context, c command) error {
 	if err := cmd.Start(); err != nil {
 		return err
 	}
+	c.lease.outlast(cmd.Process.Pid)
 	ended := make(chan struct{})
 	defer close(ended)
 	defer context.AfterFunc(ctx, func() {
@@ -186,6 +189,15 @@ func (s Streams) make(ctx context.Context, c command) error {
 	err := s.run(ctx, c)
 	if err != nil && status != 0 {
 		return status
+	}
+	return err
+}
+
+// buildError gives a failed build the status of a failure: make, the shell and compilers exit
+// with 2, which here would mean a usage error.
+func buildError(err error) error {
+	if err == ExitError(2) {
+		return ExitError(1)
 	}
 	return err
 }

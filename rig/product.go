@@ -238,6 +238,9 @@ func (p *Product) Step(ctx context.Context, s Streams, name string) error {
 	if c.fields == nil {
 		return errors.Join(fmt.Errorf("%s/Makefile does not describe a product", p.Folder), c.err)
 	}
+	if name == "push" || name == "stop" { // push precedes every start
+		c.removeAbandoned()
+	}
 	if err := c.trackFrontend(name); err != nil {
 		return err
 	}

@@ -77,12 +77,15 @@ func (p *Product) Free(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	c, err := q.call(ctx, Streams{})
+	if err != nil {
+		return err
+	}
+	c.removeAbandoned()
 	var said Capture
 	err = q.Do(ctx, said.Streams(nil), "status")
-	if c, err := q.call(ctx, Streams{}); err == nil {
-		if err := c.vacant(); err != nil {
-			return err
-		}
+	if err := c.vacant(); err != nil {
+		return err
 	}
 	var nodes []struct {
 		Node int

@@ -12,7 +12,6 @@ import (
 	"slices"
 	"strings"
 	"syscall"
-	"time"
 
 	"raftrig/fleet"
 	"raftrig/record"
@@ -20,7 +19,8 @@ import (
 
 // OnCluster calls use with the product's cluster. If none has been started and nothing listens
 // at the nodes' addresses, it starts a temporary one as Fresh does, and says so on s.Stderr.
-// A cluster that has died is not replaced. check is called first, and may refuse either case.
+// A cluster that up has started is not replaced if it has died. check is called first, and may
+// refuse either case.
 func (p *Product) OnCluster(ctx context.Context, s Streams, check func(temporary bool) error, use func(*Product, Streams) error) error {
 	all, err := p.With("NODES=")
 	if err != nil {
@@ -34,9 +34,7 @@ func (p *Product) OnCluster(ctx context.Context, s Streams, check func(temporary
 	if err != nil {
 		return err
 	}
-	if turn != nil {
-		defer turn.Close()
-	}
+	defer turn.close()
 	switch err := check(turn != nil); {
 	case err != nil:
 		return err
@@ -46,21 +44,18 @@ func (p *Product) OnCluster(ctx context.Context, s Streams, check func(temporary
 	return c.onTemporary(turn, use)
 }
 
-func (c *call) onTemporary(turn *os.File, use func(*Product, Streams) error) error {
+func (c *call) onTemporary(turn *turn, use func(*Product, Streams) error) error {
 	if c.word("missing") != "" { // the build has said what
 		return fmt.Errorf("no %s cluster is running, and this host cannot build its server", c.Name)
 	}
 	if err := c.Supports(c.ctx); err != nil {
 		return err
 	}
-	if _, err := turn.WriteAt([]byte("started\n"), 0); err != nil {
-		return err
-	}
 	c.notef("no %s cluster is running: starting a temporary one on empty data (up starts one that stays)", c.Name)
 	var used *Product
 	var result error
 	// The standard output is the run's alone, as on any other cluster.
-	err := c.Fresh(c.ctx, Streams{Stderr: c.Stderr, Again: c.Again}, func(p *Product) error {
+	err := c.freshInTurn(c.ctx, Streams{Stderr: c.Stderr, Again: c.Again}, turn, func(p *Product) error {
 		used, result = p, use(p, c.Streams)
 		return nil
 	})
@@ -71,7 +66,7 @@ func (c *call) onTemporary(turn *os.File, use func(*Product, Streams) error) err
 		return cmp.Or(c.ctx.Err(), err)
 	}
 	c.notef("stopped the temporary %s cluster", c.Name)
-	return cmp.Or(result, turn.Truncate(0))
+	return result
 }
 
 // notef tells the user what the command does. With JSON=1, the standard error has JSON lines.
@@ -86,53 +81,29 @@ func (c *call) notef(format string, args ...any) {
 	}
 }
 
-// turnFile is locked by the command that has a temporary cluster. It is not empty from
-// that cluster's start until it is known to have stopped.
-func (c *call) turnFile() string { return filepath.Join(c.Root, "run", c.Name, "temporary") }
-
-// claimUnstarted returns the locked turnFile if a cluster is to be started, and otherwise nil.
-func (c *call) claimUnstarted() (*os.File, error) {
+// claimUnstarted returns the turn if a cluster is to be started, and otherwise nil.
+func (c *call) claimUnstarted() (*turn, error) {
 	if foreign, _ := c.on("FOREIGN"); foreign || c.existing() || c.fields["server"] == nil || c.ownsClient() {
 		return nil, nil
 	}
-	if err := cmp.Or(c.build("measurer"), os.MkdirAll(filepath.Dir(c.turnFile()), 0o755)); err != nil {
+	if c.value(fresh) != "" { // a hook runs this client for the command that has the turn
+		return nil, nil
+	}
+	if err := c.build("measurer"); err != nil {
 		return nil, err
 	}
-	turn, err := os.OpenFile(c.turnFile(), os.O_CREATE|os.O_RDWR, 0o644)
-	if errors.Is(err, os.ErrPermission) { // the cluster is another user's
+	turn, err := c.takeTurn(true)
+	if errors.Is(err, os.ErrPermission) && exists(filepath.Dir(c.turnFile())) { // the cluster is another user's
 		return nil, nil
 	} else if err != nil {
 		return nil, err
 	}
-	c.await("another run's temporary cluster", func() bool {
-		return syscall.Flock(int(turn.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) != syscall.EWOULDBLOCK
-	})
-	if info, err := turn.Stat(); err == nil && info.Size() > 0 {
-		deadline := time.Now().Add(leaseExpiry)
-		c.await("the temporary cluster of an aborted run", func() bool {
-			nodes, _ := c.processes()
-			return !slices.ContainsFunc(nodes, started) || time.Now().After(deadline)
-		})
-	}
 	unstarted, err := c.unstarted()
 	if err = cmp.Or(c.ctx.Err(), err); err != nil || !unstarted {
-		turn.Close()
+		turn.close()
 		return nil, err
 	}
 	return turn, nil
-}
-
-// leaseExpiry is enough for a host to notice a lost connection and to stop its node.
-const leaseExpiry = 30 * time.Second
-
-// await returns when a cluster has stopped, or the command is interrupted.
-func (c *call) await(cluster string, stopped func() bool) {
-	for first := true; c.ctx.Err() == nil && !stopped(); first = false {
-		if first {
-			c.notef("waiting for %s to stop", cluster)
-		}
-		time.Sleep(250 * time.Millisecond)
-	}
 }
 
 // ownsClient reports whether the Makefile has replaced client, or starts a cluster for it.

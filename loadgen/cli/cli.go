@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"raftrig/internal/load/monitor"
+	"raftrig/internal/system/hosterror"
 	"raftrig/internal/text/terminal"
 	"raftrig/internal/text/typed/typedflag"
 	"raftrig/loadgen"
@@ -160,7 +161,7 @@ func MainWithLockDir(dir string, p loadgen.Product, args []string, stdout, stder
 		return exitInvalid
 	case errors.Is(err, errMissed):
 		return exitMissed
-	case errors.As(err, new(*loadgen.UsageError)):
+	case errors.As(err, new(*loadgen.UsageError)) && !hosterror.Is(err):
 		status = exitUsage
 	}
 	fmt.Fprintln(record.Printable(stderr), terminal.Error(stderr, p.Name+"-client", err.Error()))

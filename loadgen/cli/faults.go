@@ -68,7 +68,7 @@ func (k *knobs) openScript(ctx context.Context, nodes int, byFleet func() (*faul
 		}
 		if lacks := s.maker.Lacks(ctx, kind); lacks != "" {
 			s.close()
-			return nil, loadgen.Usagef("-faults: %q: cannot inject %s here: it requires %s", step.Text, kind, lacks)
+			return nil, fmt.Errorf("-faults: %q: cannot inject %s here: it requires %s", step.Text, kind, lacks)
 		}
 	}
 	return s, nil

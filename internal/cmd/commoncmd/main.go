@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"raftrig/gateway"
+	"raftrig/internal/system/hosterror"
 	"raftrig/internal/text/typed"
 	"raftrig/loadgen"
 	"raftrig/loadgen/cli"
@@ -41,7 +42,7 @@ func Main(args []string, stdout, stderr io.Writer) int {
 			return 0
 		}
 		fmt.Fprintf(record.Printable(stderr), "common-client: %v\n", err)
-		if errors.As(err, new(*loadgen.UsageError)) {
+		if errors.As(err, new(*loadgen.UsageError)) && !hosterror.Is(err) {
 			return 2
 		}
 		return 1

@@ -15,6 +15,7 @@ import (
 
 	"raftrig/deploy"
 	"raftrig/fleet"
+	"raftrig/internal/system/hosterror"
 	"raftrig/internal/text/terminal"
 	"raftrig/rig"
 )
@@ -137,7 +138,7 @@ func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 	for line := range strings.SplitSeq(err.Error(), "\n") { // errors.Join's lines
 		fmt.Fprintln(stderr, terminal.Error(stderr, "deploy", line))
 	}
-	if errors.As(err, new(deploy.UsageError)) {
+	if errors.As(err, new(deploy.UsageError)) && !hosterror.Is(err) {
 		return 2
 	}
 	return 1

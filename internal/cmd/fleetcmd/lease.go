@@ -1,15 +1,19 @@
 package fleetcmd
 
 import (
+	"bufio"
 	"cmp"
 	"context"
 	"fmt"
 	"io"
 	"os"
-	"os/signal"
 	"path/filepath"
+	"strconv"
+	"sync"
 	"sync/atomic"
-	"syscall"
+	"time"
+
+	"golang.org/x/sys/unix"
 
 	"raftrig/fleet"
 )
@@ -17,11 +21,10 @@ import (
 // lease ties a product's nodes, and what runs beside its client, to the standard input. It
 // prints one line when every host has accepted.
 func lease(ctx context.Context, c *call) error {
-	signal.Ignore(syscall.SIGPIPE) // the reader of the output may have been killed
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	go func() {
-		_, _ = io.Copy(io.Discard, os.Stdin)
+		awaitUsers(os.Stdin)
 		cancel()
 	}()
 	fleets, cleanups := []*fleet.Fleet{c.whole.WithSpares()}, [][]string{c.args, nil}
@@ -58,5 +61,34 @@ func lease(ctx context.Context, c *call) error {
 		}
 	}
 	_ = os.Remove(c.marker) // there may be none
-	return cmp.Or(err, c.inv.End(c.kept))
+	if err = cmp.Or(err, c.inv.End(c.kept)); err == nil {
+		_ = os.Truncate(c.pending, 0) // the same
+	}
+	return err
+}
+
+// userGrace is enough for an interrupted client to collect its replies and to check the nodes.
+const userGrace = 20 * time.Second
+
+// awaitUsers reads process IDs, one per line, until the input ends. It then gives those
+// processes userGrace to end.
+func awaitUsers(input io.Reader) {
+	var users sync.WaitGroup
+	for lines := bufio.NewScanner(input); lines.Scan(); {
+		pid, _ := strconv.Atoi(lines.Text())
+		if fd, err := unix.PidfdOpen(pid, 0); err == nil {
+			users.Go(func() {
+				defer unix.Close(fd)
+				for err = unix.EINTR; err == unix.EINTR; {
+					_, err = unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, -1)
+				}
+			})
+		}
+	}
+	grace, ended := context.WithTimeout(context.Background(), userGrace)
+	go func() {
+		users.Wait()
+		ended()
+	}()
+	<-grace.Done()
 }

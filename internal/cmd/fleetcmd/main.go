@@ -23,6 +23,7 @@ import (
 	"raftrig/fleet"
 	"raftrig/internal/load/observe"
 	"raftrig/internal/option"
+	"raftrig/internal/system/hosterror"
 	"raftrig/internal/text/terminal"
 	"raftrig/loadgen/host"
 	"raftrig/record"
@@ -42,7 +43,8 @@ usage: fleet SUBCOMMAND [flags] [arguments]
   lease -- [PATH...] -- [COMMAND...]
                                  when the standard input ends or ssh loses its
                                  connection, each host stops its node, runs COMMAND
-                                 and removes the PATHs
+                                 and removes the PATHs; processes whose IDs the
+                                 input has listed get 20 s to end first
   status                         show each node's state; exit 0 if all run
   signal NAME                    send STOP, CONT, TERM, KILL, INT, QUIT or HUP
   logs                           print the end of each node's log
@@ -106,6 +108,7 @@ flags of single subcommands:
           -beside NAME  a helper process on the client's host, which is also
                         stopped if a failed start leaves no node (also for lease)
   lease   -marker FILE  a file on this host to remove when the nodes have stopped
+          -pending FILE one to empty when all hosts have cleaned up
   stop    -timeout 10s  time between SIGTERM and SIGKILL
           -again        keep the cluster size for the next start
   status  -json
@@ -166,6 +169,9 @@ func Main() {
 	unix.CloseRange(3, ^uint(0), unix.CLOSE_RANGE_CLOEXEC)
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
+	if len(os.Args) > 1 && slices.Contains([]string{"start", "stop", "restart", "lease", "netns"}, os.Args[1]) {
+		signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) // a closed pipe must not leave these half done
+	}
 	err := run(ctx, os.Args[1:], os.Stdout, os.Stderr)
 	if err == nil {
 		return
@@ -176,7 +182,7 @@ func Main() {
 	for _, line := range describe(err) {
 		fmt.Fprintln(os.Stderr, terminal.Error(os.Stderr, "fleet", line))
 	}
-	if errors.As(err, new(usageError)) {
+	if errors.As(err, new(usageError)) && !hosterror.Is(err) {
 		os.Exit(2)
 	}
 	os.Exit(1)
@@ -209,7 +215,7 @@ func describe(err error) []string {
 
 // options are the values of all verbs' flags.
 type options struct {
-	env, product, dir, nodes             string
+	env, product, dir, nodes, pending    string
 	name, beside, data, given, marker    string
 	environ, pull                        []string
 	settle, timeout, rtt, pause          time.Duration
@@ -265,7 +271,7 @@ func init() {
 	verbs = map[string]verb{
 		"start":   {do: start, flags: "product dir e settle beside data options", needs: true, command: true, anew: true},
 		"stop":    {do: stop, flags: "product dir timeout again", needs: true, limit: opTimeout},
-		"lease":   {do: lease, flags: "product dir beside marker", needs: true, command: true, anew: true},
+		"lease":   {do: lease, flags: "product dir beside marker pending", needs: true, command: true, anew: true},
 		"restart": {do: restart, flags: "product dir", needs: true, limit: 2 * opTimeout},
 		"status":  {do: status, flags: "product dir json current", needs: true, limit: opTimeout},
 		"signal": {do: sendSignal, flags: "product dir for", needs: true, limit: opTimeout, args: 1,
@@ -298,6 +304,7 @@ func (o *options) values(verb string) *flag.FlagSet {
 	fs.StringVar(&o.dir, "dir", "", "")
 	fs.StringVar(&o.beside, "beside", "", "")
 	fs.StringVar(&o.marker, "marker", "", "")
+	fs.StringVar(&o.pending, "pending", "", "")
 	fs.StringVar(&o.given, "options", "", "")
 	fs.StringVar(&o.data, "data", "", "")
 	fs.StringVar(&o.name, "name", "", "")

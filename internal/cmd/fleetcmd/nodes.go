@@ -144,8 +144,8 @@ func (c *call) await(ctx context.Context, command []string) error {
 		}
 		return err
 	}
-	_, err = c.stdout.Write(out)
-	return err
+	_, _ = c.stdout.Write(out) // the nodes are ready even if nobody reads it
+	return nil
 }
 
 func stop(ctx context.Context, c *call) error {

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"raftrig/aeron/model"
+	"raftrig/internal/system/hosterror"
 	"raftrig/loadgen"
 	"raftrig/record"
 	"raftrig/sweep/engine"
@@ -83,7 +84,7 @@ func run(args []string, stdout, stderr io.Writer) int {
 		return exitOK
 	}
 	fmt.Fprintf(stderr, "aeron-model: %v\n", err)
-	if errors.As(err, new(*loadgen.UsageError)) {
+	if errors.As(err, new(*loadgen.UsageError)) && !hosterror.Is(err) {
 		return exitUsage
 	}
 	return exitFailure

@@ -134,7 +134,7 @@ func (s *session) faults() error {
 		}
 	}
 	if files == nil {
-		return cmp.Or(failed, usagef("faults: no product could be measured: raftrig doctor lists what is missing"))
+		return cmp.Or(failed, errors.New("faults: no product could be measured: raftrig doctor lists what is missing"))
 	}
 	s.Last = s.Last && failed == nil
 	args := append([]string{"faults"}, s.flags("figures", "FIGURES")...)

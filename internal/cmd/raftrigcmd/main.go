@@ -13,6 +13,7 @@ import (
 	"syscall"
 
 	"raftrig/internal/option"
+	"raftrig/internal/system/hosterror"
 	"raftrig/internal/system/interrupt"
 	"raftrig/internal/text/terminal"
 	"raftrig/record"
@@ -133,17 +134,18 @@ func (s *session) passOn(tool string, args []string) error {
 }
 
 // carryOut runs the goals in order. An INVALID run or a missed SLO is a result, so the
-// remaining goals still run; after a failure only stop does. The first error counts.
+// remaining goals still run; after a failure only the clean-up does. The first error counts.
 func (s *session) carryOut(goals []goal) error {
 	var first error
 	failed, last := false, s.Last
 	for i, g := range goals {
-		if failed && (g.command != "stop" || g.product == nil) {
-			continue
-		}
 		one := *s
 		one.Last = last && first == nil && i == len(goals)-1
 		if failed {
+			var runs bool
+			if g, runs = s.afterFailure(g); !runs {
+				continue
+			}
 			one.ctx = context.WithoutCancel(s.ctx)
 		}
 		err := one.do(g)
@@ -164,6 +166,9 @@ func isResult(err error) bool {
 
 func (s *session) do(g goal) error {
 	s.exportWords(g)
+	if g.cleansUp() {
+		s.shieldOutput()
+	}
 	s.fetchStranded(g)
 	if g.product != nil {
 		return s.doProduct(g)
@@ -190,7 +195,7 @@ func (s *session) status(err error) int {
 		return exitInterrupted
 	}
 	s.say("%s", terminal.Words{Dashed: s.dashed}.Spell(err.Error()))
-	if errors.As(err, new(rig.UsageError)) {
+	if errors.As(err, new(rig.UsageError)) && !hosterror.Is(err) {
 		return exitUsage
 	}
 	return exitFailure

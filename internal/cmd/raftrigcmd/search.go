@@ -1,6 +1,7 @@
 package raftrigcmd
 
 import (
+	"errors"
 	"strings"
 
 	"raftrig/rig"
@@ -42,7 +43,7 @@ func (s *session) search(streams rig.Streams) error {
 		s.printf("\n")
 	}
 	if outcomes == nil {
-		return usagef("faults: no product could be searched: raftrig doctor lists what is missing")
+		return errors.New("faults: no product could be searched: raftrig doctor lists what is missing")
 	}
 	s.printf("%s\n", strings.Join(outcomes, ", "))
 	return failed

@@ -16,6 +16,7 @@ import (
 	"raftrig/internal/option"
 	"raftrig/internal/study"
 	"raftrig/internal/study/comparison"
+	"raftrig/internal/system/hosterror"
 	"raftrig/internal/system/interrupt"
 	"raftrig/internal/text/terminal"
 	"raftrig/internal/text/typed"
@@ -198,7 +199,7 @@ func status(e env, f *flag.FlagSet, err error) int {
 	if errors.As(err, new(study.Negative)) {
 		return exitNo
 	}
-	if errors.As(err, new(rig.UsageError)) || errors.As(err, new(*ladder.InputError)) {
+	if (errors.As(err, new(rig.UsageError)) || errors.As(err, new(*ladder.InputError))) && !hosterror.Is(err) {
 		return exitUsage
 	}
 	return exitFailure

@@ -1,0 +1,137 @@
+package rig
+
+import (
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"time"
+)
+
+// turn is the right to run a temporary cluster of a product. The kernel releases it when
+// its command and that command's lease have both ended.
+type turn struct {
+	// file is the locked turnFile. Only the command has it.
+	file *os.File
+	// addresses excludes commands in other working directories that use the same nodes. It is
+	// a socket with an abstract name, whose scope is that of an address: the network namespace.
+	// The lease inherits it.
+	addresses *os.File
+}
+
+// turnFile lists the data folders of a temporary cluster as JSON, from its start until its
+// lease has cleaned up. Otherwise it is empty.
+func (c *call) turnFile() string { return filepath.Join(c.Root, "run", c.Name, "temporary") }
+
+// leaseExpiry is enough for the lease of a killed command to stop its nodes.
+const leaseExpiry = 30 * time.Second
+
+// takeTurn also removes what the previous holder has left. If another command has the turn,
+// it waits or returns nil. It always waits for the lease of a killed command.
+func (c *call) takeTurn(wait bool) (*turn, error) {
+	if err := os.MkdirAll(filepath.Dir(c.turnFile()), 0o755); err != nil {
+		return nil, err
+	}
+	file, err := os.OpenFile(c.turnFile(), os.O_CREATE|os.O_RDWR, 0o644)
+	if err != nil {
+		return nil, err
+	}
+	socket, err := syscall.Socket(syscall.AF_UNIX, syscall.SOCK_STREAM|syscall.SOCK_CLOEXEC, 0)
+	if err != nil {
+		file.Close()
+		return nil, os.NewSyscallError("socket", err)
+	}
+	name := c.turnName()
+	t := &turn{file, os.NewFile(uintptr(socket), name)}
+	for first, begun := true, time.Now(); ; first = false {
+		locked := syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) != syscall.EWOULDBLOCK
+		if locked && syscall.Bind(socket, &syscall.SockaddrUnix{Name: name}) != syscall.EADDRINUSE {
+			break
+		}
+		ending := locked && c.hasTemporary() && time.Since(begun) < leaseExpiry
+		if !wait && !ending || c.ctx.Err() != nil {
+			t.close()
+			return nil, c.ctx.Err()
+		}
+		if first {
+			c.notef("waiting for another run's temporary cluster to stop")
+		}
+		time.Sleep(250 * time.Millisecond)
+	}
+	if err := c.removeLeft(t); err != nil {
+		t.close()
+		return nil, err
+	}
+	return t, nil
+}
+
+// turnName is the same for all commands whose first node has the same product and address.
+func (c *call) turnName() string {
+	var said Capture
+	_ = c.fleet(said.Streams(nil), "hosts", "-nodes", "1") // the command itself reports a bad inventory
+	where := c.Root
+	if words := strings.Fields(said.Stdout.String()); len(words) == 1 {
+		where = words[0]
+	}
+	return fmt.Sprintf("@raftrig-%x", sha256.Sum256([]byte(c.Name+" "+where)))
+}
+
+// begin records that a cluster is about to start in these folders.
+func (t *turn) begin(folders []string) error {
+	text, _ := json.Marshal(folders) // strings cannot fail
+	_, err := t.file.WriteAt(text, 0)
+	return err
+}
+
+func (t *turn) close() {
+	if t != nil {
+		t.addresses.Close()
+		t.file.Close()
+	}
+}
+
+// hasTemporary reports whether a temporary cluster was started and has not been cleaned up.
+func (c *call) hasTemporary() bool {
+	info, err := os.Stat(c.turnFile())
+	return err == nil && info.Size() > 0
+}
+
+// removeAbandoned removes a temporary cluster whose command and lease have both ended, as they
+// do with their container. It leaves one that is in use.
+func (c *call) removeAbandoned() {
+	if c.value(fresh) == "" && !c.existing() && c.hasTemporary() {
+		t, _ := c.takeTurn(false) // the caller meets the same failure, and reports it
+		t.close()
+	}
+}
+
+// removeLeft does the work of a lease that could not finish, by taking a new one and ending it.
+func (c *call) removeLeft(t *turn) error {
+	text, _ := os.ReadFile(c.turnFile()) // clean may have removed it
+	if len(text) == 0 {
+		return nil
+	}
+	var folders []string
+	_ = json.Unmarshal(text, &folders)                                 // older releases list none
+	p, err := c.With("CLUSTER=", "SPARES=", "NON_VOTERS=", "CLIENTS=") // fleet has kept that cluster's size
+	if err != nil {
+		return err
+	}
+	left := *c
+	left.Product = p
+	c.notef("removing the temporary %s cluster of an aborted run", c.Name)
+	if err := left.pushTo(c.quiet(), "all", c.Bin("fleet")); err != nil {
+		return err
+	}
+	l, err := left.lease(t, folders)
+	if err != nil {
+		return err
+	}
+	if l.end(); c.hasTemporary() {
+		return LeftError{c.Name, l.err}
+	}
+	return nil
+}
