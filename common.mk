@@ -23,6 +23,7 @@
 #   NO_LEARNERS  1 if it can, but has no non-voting members
 #   WINDOW_WRITES the most writes that it replicates per round trip with the given options
 #   WINDOW_SETTINGS the settings behind that; a run that fills the window names them
+#   SHM_MIB      the MiB of /dev/shm that a node needs to start; several numbers are added
 #   START_FLAGS  further flags of fleet start
 #   START_NOTE   a line to print at each start
 #   BESIDE       the name of a process that runs on the client's host while the nodes do
@@ -140,7 +141,7 @@ rig-describe:
 	  $(call rig-line,fixed-members,$(FIXED_MEMBERS)) $(call rig-field,start-flags,$(START_FLAGS)) $(call rig-line,start-note,$(START_NOTE)) \
 	  $(call rig-line,no-learners,$(NO_LEARNERS)) $(call rig-field,follower-reads,$(FOLLOWER_READS)) $(call rig-field,default-reads,$(firstword $(LIBRARY_READS))) \
 	  $(call rig-field,beside,$(BESIDE)) $(call rig-field,beside-cmd,$(BESIDE_CMD)) $(call rig-field,beside-left,$(BESIDE_LEFT)) \
-	  $(call rig-field,window-flags,$(rig-window-flags)) $(call rig-field,value,$(rig-set-here))
+	  $(call rig-field,shm-mib,$(call split,$(SHM_MIB))) $(call rig-field,window-flags,$(rig-window-flags)) $(call rig-field,value,$(rig-set-here))
 cold:
 	@echo $(rig-cold-time)
 missing:

@@ -15,7 +15,7 @@ import (
 )
 
 // Destroy removes all that Deploy made, and .env, after it has asked. It succeeds only if
-// nothing remains of the fleet in Dir or, without a Dir, of any fleet.
+// nothing remains in the state of the fleet in Dir or, without a Dir, of any fleet.
 func (r *Rig) Destroy(ctx context.Context) error {
 	named := r.Dir != ""
 	st, err := r.load(false)

@@ -67,15 +67,15 @@ func checkMemoryDir(path string) error {
 	var fs unix.Statfs_t
 	if err := unix.Statfs(path, &fs); err != nil {
 		if errors.Is(err, unix.ENOENT) {
-			return errors.New("no such directory: name one on a tmpfs, or keep the log on disk with -data DIR")
+			return errors.New("no such directory: name one on a tmpfs, or keep the log on disk with DURABLE=written")
 		}
 		return err
 	}
 	if fs.Type != unix.TMPFS_MAGIC && fs.Type != unix.RAMFS_MAGIC {
-		return errors.New("not on a tmpfs, so the log would be synced to disk: name one that is, or keep the log on disk with -data DIR")
+		return errors.New("not on a tmpfs, so the log would be synced to disk: name one that is, or keep the log on disk with DURABLE=written")
 	}
 	if free := int64(fs.Bavail) * fs.Bsize; fs.Type == unix.TMPFS_MAGIC && free < memoryMinBytes {
-		return fmt.Errorf("%d MiB are free, a node in memory requires %d: enlarge the tmpfs, name another directory, or keep the log on disk with -data DIR",
+		return fmt.Errorf("%d MiB are free, a node in memory requires %d: enlarge the tmpfs (docker run --shm-size=4g), or keep the log on disk with DURABLE=written",
 			free>>20, memoryMinBytes>>20)
 	}
 	return nil

@@ -11,6 +11,7 @@ import (
 	"raftrig/fleet/internal/inject"
 	"raftrig/fleet/internal/output"
 	"raftrig/fleet/internal/wire"
+	"raftrig/internal/system/capability"
 )
 
 // Faults makes faults on the fleet's nodes. Each is held by a process on the node's
@@ -52,8 +53,25 @@ func (m maker) clients(ids []int) []int {
 	return ids
 }
 
-// Lacks asks all hosts that would have a part in the fault.
+// Lacks says what the fault requires. If that is a private fleet which this host cannot give, it
+// says how to get one.
 func (m maker) Lacks(ctx context.Context, kind fault.Kind) string {
+	lacks := m.lacksOnHosts(ctx, kind)
+	further, private := inPrivateFleet[kind]
+	if lacks != "" && private && m.oneNetwork() && capability.PrivateFleet() != "" {
+		return "a private fleet, but " + capability.PrivateFleet(further...)
+	}
+	return lacks
+}
+
+// inPrivateFleet are the faults that a private fleet makes possible, with their further needs.
+var inPrivateFleet = map[fault.Kind][]capability.Need{
+	fault.Cut: {capability.NFT}, fault.Lose: {capability.NFT}, fault.Delay: {capability.NFT, capability.TUN},
+	fault.FillDisk: nil, fault.Corrupt: nil, fault.PowerOff: {capability.FUSE},
+}
+
+// lacksOnHosts asks all hosts that would have a part in the fault.
+func (m maker) lacksOnHosts(ctx context.Context, kind fault.Kind) string {
 	if m.remoteDataLoss(kind) {
 		return inject.PrivateFleet
 	}

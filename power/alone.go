@@ -4,10 +4,12 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"strings"
 
 	"golang.org/x/sys/unix"
 
 	"raftrig/fleet"
+	"raftrig/internal/system/capability"
 )
 
 // inside is set for a program that Alone has started.
@@ -33,16 +35,7 @@ func Alone() (status int, done bool, err error) {
 
 // Lacks says what this host lacks for a disk without power; empty when nothing.
 func Lacks() string {
-	f, err := os.OpenFile("/dev/fuse", os.O_RDWR, 0)
-	if err != nil {
-		return "it requires /dev/fuse: " + err.Error()
-	}
-	f.Close()
-	cmd := exec.Command("ip", "link", "set", "lo", "up")
-	if exit, err := fleet.InNamespaces(cmd); err != nil || exit != 0 {
-		return fmt.Sprintf("it requires ip(8), and root or user namespaces: exit status %d, %v", exit, err)
-	}
-	return ""
+	return strings.Join(capability.Self.Missing(capability.Namespaces, capability.FUSE, capability.IP), "; ")
 }
 
 // settle in the new namespaces.
@@ -57,7 +50,8 @@ func settle() error {
 	if err != nil {
 		return fmt.Errorf("mount: %w", err)
 	}
-	if out, err := exec.Command("ip", "link", "set", "lo", "up").CombinedOutput(); err != nil {
+	// An ordinary user's PATH may lack sbin.
+	if out, err := exec.Command("/bin/sh", "-c", `PATH=$PATH:/usr/sbin:/sbin ip link set lo up`).CombinedOutput(); err != nil {
 		return fmt.Errorf("ip link set lo up: %w: %s", err, out)
 	}
 	return nil

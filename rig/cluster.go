@@ -69,6 +69,9 @@ func (c *call) startThen(s Streams, ready ...string) error {
 	if why := c.word("missing"); why != "" {
 		return fmt.Errorf("no %s server: %s", c.Name, why)
 	}
+	if err := c.checkMemory(); err != nil {
+		return err
+	}
 	if c.value(fresh) == "" {
 		_ = os.Truncate(c.turnFile(), 0) // if there is one: these nodes are not temporary
 	}

@@ -14,7 +14,8 @@ func TestDoctorNamesWhatTestsLack(t *testing.T) {
 	t.Parallel()
 	out := newDryRoot(t, "").raftrig(0, "^  delay faults ", "doctor", "PRODUCTS=hashiraft")
 	for _, why := range capability.Ordinary.Missing(capability.Root, capability.TUN, capability.FUSE, capability.Filter) {
-		matches(t, out, " "+regexp.QuoteMeta(why)+"$")
+		cause, _, _ := strings.Cut(why, ": ") // only raftrig's remedy can be an AppArmor profile
+		matches(t, out, " "+regexp.QuoteMeta(cause))
 	}
 	own, _, _ := strings.Cut(out, "What an ordinary user also lacks:\n")
 	if strings.Contains(own, "requires root") == (os.Geteuid() == 0) {

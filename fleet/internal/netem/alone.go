@@ -13,7 +13,6 @@ import (
 	"os/signal"
 	"path/filepath"
 	"runtime"
-	"strings"
 	"syscall"
 
 	"golang.org/x/sys/unix"
@@ -25,9 +24,6 @@ import (
 // AloneEnv is the inventory, below the root, that stands before .env. Only a command
 // that runs alone sees it.
 const AloneEnv = "run/.env"
-
-// apparmorSysctl is 1 on Ubuntu 24.04, which denies users all capabilities in their namespaces.
-const apparmorSysctl = "kernel/apparmor_restrict_unprivileged_userns"
 
 // aloneDisk is the size of each node's own disk, which is in memory as far as it is
 // full. NATS wants a third more than the 1 GiB of its stream.
@@ -68,9 +64,6 @@ func (a *Alone) Run() (exit int, err error) {
 	exit, err = InNamespaces(cmd, say)
 	if text := <-why; len(text) > 0 {
 		err = errors.New(string(text))
-	}
-	if restricted, _ := os.ReadFile("/proc/sys/" + apparmorSysctl); err != nil && os.Geteuid() != 0 && strings.TrimSpace(string(restricted)) == "1" {
-		err = fmt.Errorf("%w; AppArmor restricts user namespaces: run as root, or sysctl -w %s=0", err, strings.ReplaceAll(apparmorSysctl, "/", "."))
 	}
 	return exit, err
 }

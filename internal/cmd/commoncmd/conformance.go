@@ -87,8 +87,8 @@ func emulation() (*conform.Emulation, error) {
 		return nil, err
 	}
 	if conditions == nil || dir == "" {
-		if why := capability.Self.Missing(capability.Network); why != nil {
-			return &conform.Emulation{Missing: why[0]}, nil
+		if why := capability.PrivateFleet(); why != "" {
+			return &conform.Emulation{Missing: why}, nil
 		}
 		return nil, nil
 	}

@@ -75,8 +75,8 @@ func runCases(trial *blind.Trial, stderr io.Writer) error {
 	if err != nil {
 		return err
 	}
-	if why := capability.Self.Missing(capability.Network); why != nil {
-		return fmt.Errorf("no cause can be planted on this host: %s", why[0])
+	if why := capability.PrivateFleet(); why != "" {
+		return fmt.Errorf("no cause can be planted on this host: %s", why)
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()

@@ -9,6 +9,7 @@ import (
 	"os/exec"
 
 	"raftrig/fleet"
+	"raftrig/internal/system/capability"
 	"raftrig/internal/system/parent"
 	"raftrig/power"
 )
@@ -41,7 +42,7 @@ func alone(ctx context.Context, c *call) error {
 		a := fleet.Alone{Root: c.root, Netns: *n, Argv: c.args, Inside: []string{n.Router[0], "inside"}}
 		if c.powerDisks {
 			if lacks := power.Lacks(); lacks != "" {
-				return usagef("cannot inject power-off here: %s", lacks)
+				return fmt.Errorf("cannot inject power-off here: %s", lacks)
 			}
 			a.Argv = append([]string{n.Router[0], "with-disks", c.root}, c.args...)
 		}
@@ -52,12 +53,15 @@ func alone(ctx context.Context, c *call) error {
 		if why == nil {
 			return nil
 		}
+		if missing := capability.PrivateFleet(); missing != "" { // unlike the failed call, it has the remedy
+			why = errors.New(missing)
+		}
 		if n.Conditions != nil {
 			return fmt.Errorf("conditions cannot be emulated on this host: %w", why)
 		}
 	}
 	if c.powerDisks {
-		return usagef("cannot inject power-off here: it requires local nodes in private namespaces: %v", why)
+		return fmt.Errorf("cannot inject power-off here: it requires local nodes in private namespaces: %v", why)
 	}
 	limited, cancel := context.WithTimeout(ctx, opTimeout)
 	defer cancel()

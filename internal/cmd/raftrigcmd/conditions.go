@@ -44,8 +44,8 @@ func (s *session) conditions(goals []goal) (*record.Conditions, error) {
 	local := cmp.Or(strings.ToLower(s.value("TRANSPORT")), "local") == "local"
 	compares := slices.ContainsFunc(goals, func(g goal) bool { return g.command == "compare" })
 	if compares && given["CONDITIONS"]+given["RTT"] == "" && (local && s.value("TOPOLOGY") != netns || s.value("EMULATE") == "1") {
-		if why := capability.Self.Missing(capability.Network); why != nil {
-			s.say("comparing on loopback, which shows only CPU cost, because conditions cannot be emulated: %s", why[0])
+		if why := capability.PrivateFleet(); why != "" {
+			s.say("comparing on loopback, which shows only CPU cost, because conditions cannot be emulated: %s", why)
 		} else {
 			given["CONDITIONS"] = comparePreset
 		}

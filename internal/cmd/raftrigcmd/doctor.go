@@ -17,12 +17,12 @@ var features = []struct {
 	needs needs
 }{
 	{"network faults", needs{capability.Namespaces, capability.IP, capability.NFT, capability.Filter}},
-	{"delay faults", needs{capability.Filter, capability.TUN}},
+	{"delay faults", needs{capability.Namespaces, capability.IP, capability.NFT, capability.Filter, capability.TUN}},
 	{"disk faults", needs{capability.Namespaces, capability.Trace}},
 	{"power", needs{capability.Namespaces, capability.FUSE, capability.IP}},
 	{"IDLE=poll", needs{capability.CPULatency}},
-	{"TOPOLOGY=netns", needs{capability.Root, capability.Network}},
-	{"RTT", needs{capability.Network}},
+	{"TOPOLOGY=netns", needs{capability.Root, capability.Namespaces, capability.IP, capability.Network}},
+	{"RTT", needs{capability.Namespaces, capability.IP, capability.Network}},
 	{"ssh fleets", needs{capability.SSH}},
 	{"node-rtt", needs{capability.Ping}},
 	{"deploy", needs{capability.Terraform, capability.SSH}},
@@ -58,7 +58,7 @@ func (s *session) doctor() error {
 		if err != nil {
 			missing = err.Error()
 		}
-		result.Products[p.Name] = s.diagnosis(p.Name, strings.TrimPrefix(missing, "no "+p.Name+" server: "))
+		result.Products[p.Name] = s.diagnosis(p.Name, strings.TrimPrefix(missing, "no "+p.Name+" server: "), p.LacksMemory(s.ctx))
 	}
 	s.printf("\nFeatures:\n")
 	for _, f := range features {
@@ -79,6 +79,7 @@ func (s *session) doctor() error {
 
 // diagnosis prints a row with what is missing, and returns that as a list that is never nil.
 func (s *session) diagnosis(name string, missing ...string) []string {
+	missing = slices.DeleteFunc(append([]string{}, missing...), func(why string) bool { return why == "" })
 	s.printf("  %-16s %s\n", name, cmp.Or(strings.Join(missing, "\n"+strings.Repeat(" ", 19)), "ok"))
-	return slices.DeleteFunc(append([]string{}, missing...), func(why string) bool { return why == "" })
+	return missing
 }

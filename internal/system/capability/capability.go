@@ -120,11 +120,11 @@ func device(path, ifAbsent string) Need {
 		var node syscall.Stat_t
 		switch {
 		case syscall.Stat(path, &node) != nil:
-			return "no access to " + path + ": " + ifAbsent
+			return "no access to " + path + ": " + ifAbsent + ", or start the container with --device " + path
 		case u.can(`: <>"$0"`, path):
 			return ""
 		case u.isRoot() && node.Uid == 0: // in a user namespace it has another owner
-			return "no access to " + path + ": " + ifAbsent + ", or give the container this device"
+			return "no access to " + path + ": " + ifAbsent + ", or start the container with --device " + path
 		}
 		return "no access to " + path + ": run as root"
 	}

@@ -20,7 +20,7 @@ func TestDevice(t *testing.T) {
 	}
 	path := filepath.Join(dir, "device")
 	need := device(path, "load it")
-	if why := need(Self); why != "no access to "+path+": load it" {
+	if why := need(Self); why != "no access to "+path+": load it, or start the container with --device "+path {
 		t.Errorf("absent: %q", why)
 	}
 	if _, err := os.Stat(path); err == nil {

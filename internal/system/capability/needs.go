@@ -1,5 +1,15 @@
 package capability
 
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+
+	"raftrig/internal/text/shell"
+)
+
 // Programs and devices.
 var (
 	IP        = Debian("ip", "iproute2")
@@ -27,10 +37,50 @@ var Namespaces = first(Debian("unshare", "util-linux"), func(u User) string {
 	case u.canAlone("mount -t tmpfs tmpfs /dev/shm"):
 		return ""
 	case u.isRoot():
-		return "namespaces are not available: give the container CAP_SYS_ADMIN"
+		return "namespaces are not available: start the container with " + containerFlags
 	}
-	return "user namespaces are not available: run as root, or allow them (Ubuntu: sysctl kernel.apparmor_restrict_unprivileged_userns=0)"
+	return "user namespaces are not available: " + allowUserNamespaces()
 })
+
+// containerFlags of docker run allow a Network. Docker's own AppArmor profile denies every mount.
+const containerFlags = "--cap-add SYS_ADMIN --cap-add NET_ADMIN --security-opt apparmor=unconfined"
+
+func allowUserNamespaces() string {
+	// Ubuntu 24.04 denies a program without a profile all capabilities in its user namespaces.
+	if restricted, _ := os.ReadFile("/proc/sys/kernel/apparmor_restrict_unprivileged_userns"); strings.TrimSpace(string(restricted)) != "1" {
+		return "run as root, or allow them (sysctl user.max_user_namespaces)"
+	}
+	// A container sees its host's setting, and has a profile of its own.
+	if label, _ := os.ReadFile("/proc/self/attr/current"); strings.Contains(string(label), "(enforce)") {
+		return "run as root, in a container also with " + containerFlags
+	}
+	self, _ := os.Executable()
+	script := filepath.Join(self, "../../scripts/apparmor.sh")
+	if _, err := os.Stat(script); err != nil { // as for a test
+		return "run as root, or sysctl -w kernel.apparmor_restrict_unprivileged_userns=0"
+	}
+	return "allow them for raftrig in AppArmor with sudo " + shell.Arg(script)
+}
+
+// PrivateFleet returns everything that this user lacks for fleet alone and for further needs,
+// so that one attempt can repair it all, or "".
+func PrivateFleet(further ...Need) string {
+	return strings.Join(Self.Missing(append([]Need{Namespaces, IP, Network}, further...)...), "; ")
+}
+
+// SharedMemory is free space in /dev/shm, which has only 64 MiB in a default container.
+func SharedMemory(mib int) Need {
+	return func(User) string {
+		var fs syscall.Statfs_t
+		err := syscall.Statfs("/dev/shm", &fs)
+		free := int64(fs.Bavail) * fs.Bsize >> 20
+		if err != nil || fs.Blocks == 0 || free >= int64(mib) { // a tmpfs without a limit has no blocks
+			return ""
+		}
+		// Logs grow during a run, and unused space costs nothing.
+		return fmt.Sprintf("/dev/shm has %d MiB free, and %d MiB are required: enlarge it (docker run --shm-size=%dg)", free, mib, max(4, mib>>10+1))
+	}
+}
 
 // Network is a fleet's network in Namespaces.
 var Network = first(Namespaces, IP, alone("ip link add type veth; ip link add type bridge",

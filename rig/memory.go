@@ -1,0 +1,51 @@
+package rig
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"raftrig/fleet"
+	"raftrig/internal/system/capability"
+)
+
+// LacksMemory says why this host's /dev/shm has no room for a new cluster of the product and
+// what to do, or returns "". It does not check hosts that are reached over ssh.
+func (p *Product) LacksMemory(ctx context.Context) string {
+	c, err := p.call(ctx, Streams{})
+	if err != nil || strings.EqualFold(c.value("TRANSPORT"), "ssh") || c.lacksMemory(fleet.MaxNodes) == "" {
+		return ""
+	}
+	nodes, _ := c.processes()                // none before fleet is built
+	if slices.ContainsFunc(nodes, started) { // they have taken their share
+		return ""
+	}
+	size := cmp.Or(len(nodes), fleet.Default().Size())
+	why := c.lacksMemory(size)
+	if why == "" {
+		return ""
+	}
+	if onDisk := c.supported("DURABLE=written"); onDisk != nil && onDisk.lacksMemory(size) == "" {
+		why += ", or use DURABLE=written"
+	}
+	return why
+}
+
+func (c *call) lacksMemory(nodes int) string {
+	total := 0
+	for _, part := range c.fields["shm-mib"] {
+		mib, _ := strconv.Atoi(part)
+		total += nodes * mib
+	}
+	return capability.SharedMemory(total)(capability.Self)
+}
+
+func (c *call) checkMemory() error {
+	if why := c.LacksMemory(c.ctx); why != "" {
+		return fmt.Errorf("%s cannot start: %s", c.Name, why)
+	}
+	return nil
+}
