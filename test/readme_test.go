@@ -74,12 +74,12 @@ func newUser(t *testing.T, dir string, env []string) *user {
 	return &user{t: t, dir: dir, env: append(env, strings.Fields(inventory)...)}
 }
 
-func (u *user) run(script string, status int, want string) {
+func (u *user) run(script string, status int, want string) string {
 	u.t.Helper()
 	cmd, out := exec.Command("bash", "-ec", script), new(bytes.Buffer)
 	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr = u.dir, u.env, out, out
 	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: u.as}
-	expect(u.t, cmd, out.String, status, want)
+	return expect(u.t, cmd, out.String, status, want)
 }
 
 var endpointsRE = regexp.MustCompile(`ENDPOINTS=\S+`)
