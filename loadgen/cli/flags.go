@@ -180,7 +180,7 @@ func (k *knobs) resolve(f *flag.FlagSet, p loadgen.Product) error {
 			return loadgen.Usagef("-size %d: reads require values of at least %d bytes, which identify the write", k.Size, n)
 		}
 		k.History = loadgen.NoHistory // nobody could tell them apart
-	} else if injects && !set["reads"] && slices.Contains(p.Reads, loadgen.Linearizable) && k.Consistency == loadgen.Linearizable {
+	} else if injects && !set["reads"] && slices.Contains(p.Reads, k.Consistency) {
 		k.Reads = 0.1 // a leader that others have replaced shows by what it still answers
 	}
 	if !set["max-inflight"] {

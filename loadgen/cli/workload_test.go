@@ -49,3 +49,12 @@ func TestWorkloadSharesNoTable(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestFaultRunsReadAtEveryLevel(t *testing.T) {
+	for _, level := range anyProduct.Reads {
+		r := Simulate(t, []string{"-mode", "open", "-rate", "100", "-faults", "1s pause leader for 1s", "-consistency", level.String()}, 1)
+		if r.Kinds["reads"].OK == 0 || r.Knobs.Consistency != level.String() {
+			t.Errorf("%v: %d reads with %+v", level, r.Kinds["reads"].OK, r.Knobs)
+		}
+	}
+}
