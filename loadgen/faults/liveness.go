@@ -1,6 +1,7 @@
 package faults
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -34,15 +35,50 @@ func (s *service) note(asked, answered time.Duration, n loadgen.NodeStatus) {
 	if s.revived && s.revivedAt == 0 {
 		s.revivedAt = asked
 	}
+	if setting := n.Settings[record.ElectionTimeout]; setting != "" && s.electionTimeout == 0 {
+		s.electionTimeout = liveness.ElectionTimeout(setting)
+	}
 	state := liveness.State{Responds: n.Err == nil, Empty: errors.Is(n.Err, liveness.ErrVanished), Leads: n.Leads, Term: n.Term}
 	s.polls.Add(liveness.Poll{Span: liveness.Span{From: asked, To: answered}, State: state, Applied: has(n)})
 }
 
+// timing returns the part of the evidence that determines the check's time limits.
+func (r *Run) timing() *liveness.Evidence {
+	e := &liveness.Evidence{Timeout: r.Phase, Transfer: r.limit() - Calm, Polls: map[int]liveness.Polls{}}
+	for i, s := range r.service {
+		e.Polls[i+1], e.Timeout = s.polls, max(e.Timeout, s.electionTimeout)
+	}
+	for _, m := range r.made {
+		if s, ok := r.asStep(m); ok {
+			e.Steps = append(e.Steps, s)
+		}
+	}
+	return e
+}
+
+// watchUnrecovered keeps polling until the liveness check can judge the nodes that did not return.
+// After long faults or with a long election timeout, that takes longer than Limit.
+func (r *Run) watchUnrecovered(ctx context.Context, nodes []int) {
+	e := r.timing()
+	e.Voters = r.Roster.Members()
+	var deadline time.Duration
+	for _, id := range nodes {
+		deadline = max(deadline, e.DecidableAt(id, r.now()))
+	}
+	for r.now() < deadline && r.poll(ctx) != nil {
+		time.Sleep(askForCalm)
+	}
+}
+
 func (r *Run) evidence(run *record.Run, res *loadgen.Result) *liveness.Evidence {
-	e := &liveness.Evidence{
-		Timeout: r.Phase, Transfer: r.limit() - Calm, Durable: run.Cluster.Durable, Voters: run.Cluster.Voters(),
-		End: seconds(run.Knobs.WarmupS + run.MeasuredS), Exits: r.exits, Polls: map[int]liveness.Polls{},
-		BusyHost: len(run.Hosts) == 0 || slices.ContainsFunc(run.Hosts, func(h record.HostShare) bool { return h.Idle-h.Throttled < minIdle }),
+	e := r.timing()
+	e.Durable, e.Voters = run.Cluster.Durable, run.Cluster.Voters()
+	e.End, e.Exits = seconds(run.Knobs.WarmupS+run.MeasuredS), r.exits
+	e.BusyHost = len(run.Hosts) == 0 || slices.ContainsFunc(run.Hosts, func(h record.HostShare) bool { return h.Idle-h.Throttled < minIdle })
+	for _, n := range run.Cluster.All() {
+		if n.Behind != "" {
+			e.Behind = append(e.Behind, n.Behind)
+		}
 	}
 	if s, ok := r.System.(interface{ PreVote() bool }); ok {
 		e.NoPreVote = !s.PreVote()
@@ -52,7 +88,7 @@ func (r *Run) evidence(run *record.Run, res *loadgen.Result) *liveness.Evidence 
 		e.Timeout = max(e.Timeout, liveness.ElectionTimeout(n.Settings[record.ElectionTimeout]))
 		if n.Err != "" { // down before the run
 			always := liveness.Span{To: liveness.Forever}
-			e.Steps = append(e.Steps, liveness.Step{Fault: fault.Fault{Kind: fault.Pause, Nodes: []int{n.ID}}, Span: always, Certain: always})
+			e.Steps = slices.Insert(e.Steps, 0, liveness.Step{Fault: fault.Fault{Kind: fault.Pause, Nodes: []int{n.ID}}, Span: always, Certain: always})
 		}
 	}
 	e.Writes = func(yield func(liveness.Write) bool) {
@@ -66,15 +102,12 @@ func (r *Run) evidence(run *record.Run, res *loadgen.Result) *liveness.Evidence 
 		e.Stalls = append(e.Stalls, liveness.Span{From: a.From, To: a.To})
 	}
 	var lastPoll time.Duration
-	for i, s := range r.service {
-		if e.Polls[i+1] = s.polls; len(s.polls) > 0 {
+	for _, s := range r.service {
+		if len(s.polls) > 0 {
 			lastPoll = max(lastPoll, s.polls[len(s.polls)-1].To)
 		}
 	}
 	for _, m := range r.made {
-		if s, ok := r.asStep(m); ok {
-			e.Steps = append(e.Steps, s)
-		}
 		for _, id := range m.Restarted {
 			text := fmt.Sprintf("node %d did not respond after %q until it was restarted", id, m.Name())
 			e.Absences = append(e.Absences, liveness.Absence{Node: id, At: r.service[id-1].revivedAt, Text: text})

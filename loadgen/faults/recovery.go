@@ -26,8 +26,9 @@ type service struct {
 	joining bool          // it is a new member that has not responded yet
 	leaving bool          // its removal has been requested, after which it may exit
 
-	polls     liveness.Polls
-	revivedAt time.Duration // when it was first restarted
+	polls           liveness.Polls
+	electionTimeout time.Duration // as it reports it
+	revivedAt       time.Duration // when it was first restarted
 }
 
 // observe updates each node's service with the answers given at a time.
@@ -87,12 +88,26 @@ func (r *Run) Check(ctx context.Context) []record.Fault {
 	}
 	r.readExits(nil)()
 	r.blame(ctx, failed, last)
+	r.watchUnrecovered(ctx, failed)
 	return r.Faults()
 }
 
 // finished reports whether a fault has been undone, or a membership change has completed.
 func (m *made) finished() bool {
 	return m.UndoneAtS != nil || m.Membership != nil && m.Membership.RedundantS != nil
+}
+
+// poll asks the nodes once after the load has ended. It returns nil if ctx ends.
+func (r *Run) poll(ctx context.Context) []loadgen.NodeStatus {
+	short, cancel := context.WithTimeout(ctx, longTimeout)
+	defer cancel()
+	asked := r.now()
+	nodes := r.status(short)
+	if ctx.Err() != nil {
+		return nil
+	}
+	r.observe(asked, nodes)
+	return nodes
 }
 
 // await polls the nodes after the load has ended, and returns those that do not recover.
@@ -103,14 +118,10 @@ func (r *Run) await(ctx context.Context, last *made) (failed []int) {
 		r.service[i].outAt = began
 	}
 	for ; ; time.Sleep(askForCalm) {
-		short, cancel := context.WithTimeout(ctx, longTimeout)
-		asked := r.now()
-		nodes := r.status(short)
-		cancel()
+		nodes := r.poll(ctx)
 		if ctx.Err() != nil {
 			return nil
 		}
-		r.observe(asked, nodes)
 		if failed = r.unstable(began + settled); failed == nil || r.now() >= deadline {
 			return failed
 		}

@@ -7,8 +7,11 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	"raftrig/fault"
+	"raftrig/internal/load/liveness"
 	"raftrig/loadgen"
 	"raftrig/record"
 )
@@ -138,5 +141,29 @@ func TestElectionTimeWhenAnswersSlowDown(t *testing.T) {
 	})
 	if e := all[0].ElectedS; e == nil || *e < timeout.Seconds() || *e > (timeout+leaderTimeout).Seconds()+0.001 {
 		t.Errorf("%+v", all[0])
+	}
+}
+
+// With NATS's election timeout, the check needs 40 s plus the fault's length, which can exceed Limit.
+func TestStuckNodeIsWatchedUntilItCanBeJudged(t *testing.T) {
+	for stuckUntil, want := range map[time.Duration]string{time.Hour: record.Failed, 100 * time.Second: record.NotChecked} {
+		synctest.Test(t, func(t *testing.T) {
+			script, _ := fault.Parse("1s pause 3 for 28s", 3)
+			c := &cluster{began: time.Now(), leader: 1, term: 5, gone: map[int]bool{}}
+			c.alter = func(n *loadgen.NodeStatus) {
+				if n.Settings = map[string]string{record.ElectionTimeout: "4s to 9s"}; n.Node == 3 && time.Since(c.began) < stuckUntil {
+					n.Applied = 7
+				}
+			}
+			run := &record.Run{Cluster: record.Cluster{Durable: record.Written, Nodes: []record.Node{{ID: 1}, {ID: 2}, {ID: 3}}}}
+			r := New(Options{Script: script, Maker: c, System: c, Nodes: 3, Rate: 1000})
+			r.Start(t.Context(), c.began, 2*time.Second, func() { run.MeasuredS = time.Since(c.began).Seconds() })
+			r.Check(t.Context())
+			e := r.evidence(run, &loadgen.Result{})
+			e.Writes = slices.Values([]liveness.Write{{Acknowledged: true}})
+			if liveness.Check(e, &run.Proof); run.Proof.Recovers.Result != want {
+				t.Errorf("stuck until %v: %+v, want %s", stuckUntil, run.Proof.Recovers, want)
+			}
+		})
 	}
 }

@@ -32,6 +32,8 @@ type Evidence struct {
 	BusyHost bool
 	Exits    []record.Exit
 	Absences []Absence
+	// Behind describes the nodes that the safety check found stuck or silent, after the last poll.
+	Behind []string
 }
 
 // Span is a period of a run.

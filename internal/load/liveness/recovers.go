@@ -6,7 +6,9 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
+	"raftrig/fault"
 	"raftrig/record"
 )
 
@@ -30,7 +32,35 @@ func (e *Evidence) recovers() record.Property {
 	for _, a := range e.Absences {
 		result = worse(result, e.absence(a))
 	}
+	for _, text := range e.Behind {
+		result = worse(result, notChecked("%s", text))
+	}
+	for _, node := range e.votersAt(e.End) {
+		result = worse(result, e.unseen(node))
+	}
 	return result
+}
+
+// unseen returns the zero value if a node has responded since the last step that stopped it, or
+// is stopped for good.
+func (e *Evidence) unseen(node int) (none record.Property) {
+	var since time.Duration
+	for _, s := range e.Steps {
+		if s.hits(node) && (s.Kind.Kills() || s.Kind == fault.Pause) {
+			since = max(since, s.Certain.To)
+		}
+	}
+	if since == Forever || len(e.Polls[node].within(Span{since, Forever}).replies()) > 0 {
+		return none
+	}
+	return notChecked("node %d was not seen in service after the faults", node)
+}
+
+// DecidableAt returns until when a node that is out of service must be polled, so that the check
+// can tell whether it is stuck. The margin is for the time that hadTime does not count.
+func (e *Evidence) DecidableAt(node int, now time.Duration) time.Duration {
+	from := max(e.retried(append(e.votersAt(now), node), now), e.Polls[node].lastProgress())
+	return from + e.bound()*4/3
 }
 
 // exit judges a process that ended although no step had killed it.
@@ -106,8 +136,11 @@ func (e *Evidence) absence(a Absence) record.Property {
 	}
 	everyone := slices.Concat(voters, node)
 	span := Span{e.retried(everyone, a.At), a.At}
-	if span.length() < e.bound() || slices.ContainsFunc(e.Steps, func(s Step) bool { return s.overlaps(span) }) {
+	if slices.ContainsFunc(e.Steps, func(s Step) bool { return s.overlaps(span) }) {
 		return notChecked("too little time passed without a fault or a membership change: %s", a.Text)
+	}
+	if lacking := e.bound() - span.length(); lacking > 0 {
+		return notChecked("raftrig stopped waiting %.1f s before the limit: %s", lacking.Seconds(), a.Text)
 	}
 	polls := e.Polls[a.Node].within(span)
 	if len(polls) == 0 {
