@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"time"
 
+	"raftrig/internal/results/proof"
 	"raftrig/record"
 )
 
@@ -83,7 +84,7 @@ func Judge(run *record.Run, l Limits) record.Verdict {
 				w.name, w.Offered, w.OK, w.Failed, w.Unanswered, w.Dropped())
 		}
 	}
-	if run.Proof.State == record.Violated {
+	if proof.Violated(run) {
 		fail("violated", 1, 0, "safety violation: %s", run.Proof.Text)
 	}
 	if n := run.Rig.Violations; n > 0 {

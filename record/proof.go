@@ -39,6 +39,9 @@ type Property struct {
 	// the reason for not checking.
 	Result string `json:"result"`
 	Text   string `json:"text"`
+	// Inapplicable means that the result is NotChecked because there is nothing to check, such as
+	// the replicas of a single node. Only such a property does not prevent the state Held.
+	Inapplicable bool `json:"inapplicable,omitempty"`
 }
 
 // Results of a Property.

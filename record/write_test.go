@@ -89,9 +89,9 @@ func sampleRun(t testing.TB) *Run {
 		Reads:   &Reads{Hits: 900, Misses: 100},
 		Readers: []Reader{{Node: 1, RoundTripUS: 25, Chosen: true, Served: 1000, MeanUS: 100}},
 		Proof: Proof{State: Held, Text: "3 of 3 nodes have each of 1000 acknowledged writes once; 2000 operations on 100 of 10000 keys, linearizable", Operations: 2000, Keys: 100, Lost: 3,
-			Writes: Property{Passed, "3 of 3 nodes"}, Replicas: Property{NotChecked, "no digests"}, History: Property{Passed, "2000 operations"},
-			Watches: Property{Passed, "9 events agree"}, Leases: Property{NotChecked, "no lease was renewed"},
-			Serves: Property{Passed, "periods checked: 2"}, KeepsLeader: Property{Passed, "returns checked: 1"}, Recovers: Property{Passed, "no node crashed"},
+			Writes: Property{Result: Passed, Text: "3 of 3 nodes"}, Replicas: Property{Result: NotChecked, Text: "no digests", Inapplicable: true}, History: Property{Result: Passed, Text: "2000 operations"},
+			Watches: Property{Result: Passed, Text: "9 events agree"}, Leases: Property{Result: NotChecked, Text: "no lease was renewed"},
+			Serves: Property{Result: Passed, Text: "periods checked: 2"}, KeepsLeader: Property{Result: Passed, Text: "returns checked: 1"}, Recovers: Property{Result: Passed, Text: "no node crashed"},
 			Staleness: &Staleness{Reads: 3000, Age: distribution(2_000_000, 0)}},
 		Operations: []Operation{{Name: "update", OK: 2000, Unserved: 1, Dropped: 1, Conflicts: 3, Missing: 1, Latency: distribution(500_000, 2)}},
 		Sizes:      []SizeLatency{{Bytes: 64, Latency: distribution(500_000, 2)}},
@@ -149,7 +149,7 @@ func TestSampleRunSetsEveryField(t *testing.T) {
 			return
 		}
 		if v.IsZero() && !slices.Contains([]string{"Run.Warmup", "Run.Knobs.SizeMix", "Run.Verdict.Valid", "Run.Lag.Beyond", "Run.Lag.BeyondUS"}, name) &&
-			!strings.HasPrefix(name, "Run.Warmup.") {
+			!strings.HasPrefix(name, "Run.Warmup.") && (name == "Run.Proof.Replicas.Inapplicable" || !strings.HasSuffix(name, ".Inapplicable")) {
 			t.Errorf("%s is not set: the golden record does not show it", name)
 		}
 	}

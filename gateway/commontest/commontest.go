@@ -12,6 +12,8 @@ import (
 
 	"raftrig/gateway"
 	"raftrig/gateway/conform"
+	"raftrig/internal/check"
+	"raftrig/internal/results/proof"
 	"raftrig/loadgen"
 	"raftrig/loadgen/clustertest"
 	"raftrig/loadgen/sock"
@@ -102,10 +104,10 @@ func load(c *clustertest.Cluster, args ...string) string {
 		if err != nil {
 			c.TB.Fatal(err)
 		}
-		if r.Frontend() != record.Common || r.Proof.State == record.Violated {
+		if r.Frontend() != record.Common || proof.Violated(r) {
 			c.TB.Fatalf("%v: front end %s: %s", args, r.Frontend(), stdout)
 		}
-		if r.Measured.OK > 0 && r.Measured.Failed == 0 && r.Proof.State == record.Held {
+		if r.Measured.OK > 0 && r.Measured.Failed == 0 && proof.Safety(r).Result() == check.Passed {
 			return paths[0]
 		}
 		if attempt == 3 { // an election may spoil a run, or a stall fill its window

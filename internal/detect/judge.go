@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"raftrig/internal/detect/planted"
+	"raftrig/internal/results/proof"
 	"raftrig/record"
 )
 
@@ -24,7 +25,7 @@ func (o outcome) shows(symptom planted.Symptom) bool {
 	rejected := !o.Run.Verdict.Valid && (o.Exit == exitInvalid || o.Exit == exitFailure)
 	switch symptom {
 	case planted.Violation:
-		return rejected && o.Run.Proof.State == record.Violated
+		return rejected && proof.Violated(o.Run)
 	case planted.Lagging:
 		return rejected && slices.ContainsFunc(o.Run.Verdict.Reasons, func(r record.Reason) bool {
 			return r.Code == "node" && guilty(int(r.Value))
@@ -53,7 +54,7 @@ func (o outcome) unrecovered() (all []record.NodeFailure) {
 // accusation returns what the run holds against the cluster, or "". Reasons that concern
 // the host or the client, such as CPU contention, do not count.
 func (o outcome) accusation() string {
-	if o.Run.Proof.State == record.Violated {
+	if proof.Violated(o.Run) {
 		return o.Run.Proof.Text
 	}
 	if err := o.Run.Unrecovered(); err != nil {

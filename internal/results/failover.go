@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"raftrig/internal/results/proof"
 	"raftrig/record"
 )
 
@@ -16,7 +17,7 @@ func CountsFaults(r *record.Run) bool {
 	return survived(r) && (r.Verdict.Valid || unmade)
 }
 
-func survived(r *record.Run) bool { return r.Proof.State != record.Violated && r.Unrecovered() == nil }
+func survived(r *record.Run) bool { return !proof.Violated(r) && r.Unrecovered() == nil }
 
 // FaultRuns returns the runs whose faults count or, if there are none, the merely INVALID ones.
 func FaultRuns(runs []*record.Run) (_ []*record.Run, invalid bool) {

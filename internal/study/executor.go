@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"raftrig/internal/results/proof"
 	"raftrig/internal/study/modecheck"
 	"raftrig/record"
 	"raftrig/sweep/engine"
@@ -84,7 +85,7 @@ func (x fleetExecutor) Measure(ctx context.Context, job Job, ready func([]engine
 // Violation returns an error if a run found a safety violation.
 func Violation(r engine.Result) error {
 	switch {
-	case r.Run != nil && r.Proof.State == record.Violated:
+	case r.Run != nil && proof.Violated(r.Run):
 		return fmt.Errorf("safety violation: %s (%s)", r.Proof.Text, r.Row.Record)
 	case slices.Contains(r.Row.Invalid(), record.Violated):
 		return fmt.Errorf("safety violation (%s)", r.Row.Record)

@@ -15,6 +15,7 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"raftrig/internal/check"
 	"raftrig/internal/load/safety"
 	"raftrig/loadgen"
 	"raftrig/loadgen/report"
@@ -339,7 +340,7 @@ func (c *command) verify(ctx context.Context, args []string) error {
 			which += x.Text + "; "
 		}
 	}
-	defer c.printServer(result)
+	c.printCoverage(result)
 	err = c.writeResult(result.conclude(nodes, faults))
 	if len(faults) > 0 {
 		return fmt.Errorf("verify FAILED for %s: %s", *path, strings.Join(faults, "; "))
@@ -353,9 +354,13 @@ func (c *command) verify(ctx context.Context, args []string) error {
 	return err
 }
 
-func (c *command) printServer(v *verification) {
+// printCoverage precedes the result of verify, which scripts expect on the last line.
+func (c *command) printCoverage(v *verification) {
 	if v.Version != "" {
 		fmt.Fprintln(c.stdout, "server:", v.Version)
+	}
+	if checks := v.checks(); checks.Result() == check.NotChecked {
+		fmt.Fprintf(c.stdout, "safety check: %s: %s\n", checks.Tally(), checks.Reason())
 	}
 }
 
@@ -369,8 +374,9 @@ func mayBeReplaying(run *record.Run, nodes []loadgen.NodeStatus) bool {
 // verifyExisting reports the safety check of an existing cluster, which has no counts to
 // fall back on.
 func (c *command) verifyExisting(result *verification, p record.Proof) error {
-	defer c.printServer(result)
-	switch result.Proof = &p; {
+	result.Proof = &p
+	c.printCoverage(result)
+	switch {
 	case p.State == record.Violated:
 		_ = c.writeResult(result.conclude(nil, []string{p.Text})) // the violation is the error to report
 		return fmt.Errorf("verify FAILED for %s: %s", result.Record, p.Text)

@@ -13,6 +13,7 @@ import (
 	"raftrig/internal/load/observe"
 	"raftrig/internal/results/diagnosis"
 	"raftrig/internal/results/overview"
+	"raftrig/internal/results/proof"
 	"raftrig/internal/results/signals"
 	"raftrig/internal/text/terminal"
 	"raftrig/loadgen"
@@ -84,7 +85,7 @@ func (c *command) diagnoseLoaded(ctx context.Context, args []string) error {
 	}
 	violated := false
 	c.summary = func(w io.Writer, run *record.Run) error {
-		violated = run.Proof.State == record.Violated
+		violated = proof.Violated(run)
 		err := overview.Write(w, run)
 		if err == nil && c.endpoints != "" && c.product.Cleanup != nil {
 			_, err = fmt.Fprintln(w, "cleanup with FOREIGN=1 removes what the load has written")

@@ -10,7 +10,9 @@ import (
 	"time"
 
 	"raftrig/fault"
+	"raftrig/internal/check"
 	"raftrig/internal/load/liveness"
+	"raftrig/internal/results/proof"
 	"raftrig/loadgen"
 	"raftrig/loadgen/faults"
 	"raftrig/record"
@@ -264,7 +266,7 @@ func (s *script) checkLiveness(res *loadgen.Result, run *record.Run) {
 		return
 	}
 	s.run.CheckLiveness(run, res)
-	if run.Proof.State == record.Unchecked {
+	if proof.Safety(run).Result() == check.NotChecked {
 		ctx, cancel := context.WithTimeout(s.ctx, 5*time.Second)
 		defer cancel()
 		reportVanished(run, loadgen.Among(s.run.System.Status(ctx), s.run.Roster.Members()))
@@ -279,9 +281,9 @@ func reportVanished(run *record.Run, nodes []loadgen.NodeStatus) {
 		return
 	}
 	p := &run.Proof
-	p.State, p.Lost = record.Violated, uint64(run.AckedTotal)
-	p.Text = fmt.Sprintf("every node has lost all %d acknowledged writes: %v", run.AckedTotal, nodes[0].Err)
-	p.Writes = record.Property{Result: record.Failed, Text: p.Text}
+	p.Lost = uint64(run.AckedTotal)
+	p.Writes = record.Property{Result: record.Failed, Text: fmt.Sprintf("every node has lost all %d acknowledged writes: %v", run.AckedTotal, nodes[0].Err)}
+	proof.Conclude(p)
 }
 
 // addDead keeps the logs of nodes that exited in a run in which nothing restarts them.

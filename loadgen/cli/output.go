@@ -12,6 +12,7 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 
 	"raftrig/internal/load/safety"
+	"raftrig/internal/results/proof"
 	"raftrig/loadgen"
 	"raftrig/record"
 	"raftrig/record/history"
@@ -126,7 +127,7 @@ func (o *output) finish(run *record.Run, res *loadgen.Result) (where string, err
 		if h := res.History; h != nil {
 			base := strings.TrimSuffix(where, ".json")
 			first(writeFile(base+history.Extension, h.Encode))
-			if run.Proof.State == record.Violated { // of any other run nothing is to be drawn
+			if proof.Violated(run) { // of any other run nothing is to be drawn
 				if _, v := h.Check(); v != nil {
 					o.page = base + ".html"
 					first(writeFile(o.page, func(w io.Writer) error { return h.Draw(w, v.Key) }))

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"raftrig/internal/load/safety"
+	"raftrig/internal/results/proof"
 	"raftrig/loadgen"
 	"raftrig/record"
 	"raftrig/record/history"
@@ -68,7 +69,7 @@ func (k *knobs) checkSafety(ctx context.Context, sys loadgen.System, members []i
 		}
 	}
 	from, why := excuse(run)
-	if why != "" && run.Proof.State == record.Violated {
+	if why != "" && proof.Violated(run) {
 		safety.Excuse(&run.Proof, h, from, why)
 	}
 	return safety.AddAudit(&run.Proof, watches, leases, from, why)

@@ -1,6 +1,9 @@
 package cli
 
 import (
+	"cmp"
+	"raftrig/internal/check"
+	"raftrig/internal/results/proof"
 	"raftrig/internal/text/cell"
 	"raftrig/loadgen"
 	"raftrig/record"
@@ -46,6 +49,8 @@ type verification struct {
 	Acknowledged int64    `json:"acknowledged"`
 	Partial      bool     `json:"partial"`
 	Failures     []string `json:"failures,omitempty"`
+	// Safety is "not checked" where OK rests only on counts and digests.
+	Safety string `json:"safety"`
 	// Proof is nil if the run kept no history, and Nodes for an existing cluster.
 	Proof *record.Proof  `json:"proof,omitempty"`
 	Nodes []verifiedNode `json:"nodes,omitempty"`
@@ -58,8 +63,16 @@ type verifiedNode struct {
 	Digest string `json:"digest"`
 }
 
+func (v *verification) checks() proof.Checks {
+	noHistory := &record.Proof{Text: "the run kept no history, so only counts and digests are compared"}
+	return proof.Safety(&record.Run{Proof: *cmp.Or(v.Proof, noHistory)})
+}
+
 func (v *verification) conclude(nodes []loadgen.NodeStatus, failures []string) *verification {
 	v.OK, v.Failures = len(failures) == 0, failures
+	if v.Safety = v.checks().Result().String(); !v.OK {
+		v.Safety = check.Violated.String()
+	}
 	for _, n := range nodes {
 		v.Nodes = append(v.Nodes, verifiedNode{n.Node, n.Applied, n.Count, n.Digest})
 	}

@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"raftrig/internal/results/proof"
 	"raftrig/internal/testutil/scenario"
 	"raftrig/record"
 )
@@ -55,7 +56,7 @@ func testFault(t *testing.T, p Product, f Fault) {
 	var r *record.Run
 	var path, stdout string
 	found := func() bool {
-		return r.Proof.State == record.Violated && regexp.MustCompile(f.Finds).MatchString(r.Proof.Text)
+		return proof.Violated(r) && regexp.MustCompile(f.Finds).MatchString(r.Proof.Text)
 	}
 	// A closed loop orders the requests, whereas on a slow host all those of an open loop are
 	// concurrent. Its window grows until it holds enough of them to show any of the faults.

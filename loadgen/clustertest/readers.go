@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"raftrig/internal/results/proof"
 	"raftrig/internal/testutil/noise"
 	"raftrig/loadgen"
-	"raftrig/record"
 )
 
 // FollowerReads tests READ_FROM=all on a product whose followers serve local reads. Where they
@@ -29,7 +29,7 @@ func FollowerReads(t *testing.T, p Product) {
 		level = loadgen.Local
 	}
 	r, stdout := served(t, c, 300*time.Millisecond, args()...)
-	if len(r.Readers) != Nodes || r.Proof.State != record.Held || r.Identity()["client.read-from"] != "all" {
+	if len(r.Readers) != Nodes || !c.confirms(r) || r.Identity()["client.read-from"] != "all" {
 		t.Fatalf("%+v: %s", r.Readers, stdout)
 	}
 	for _, x := range r.Readers {
@@ -53,7 +53,7 @@ func FollowerReads(t *testing.T, p Product) {
 	if killed.Sub(r.Started).Seconds() > r.MeasuredS {
 		t.Errorf("the load was over before node %d was killed", follower)
 	}
-	if r.Rig.Interrupted || r.Proof.State == record.Violated || r.Measured.NoReply > 0 {
+	if r.Rig.Interrupted || proof.Violated(r) || r.Measured.NoReply > 0 {
 		t.Errorf("after the death of node %d: %s", follower, stdout)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"raftrig/internal/results/proof"
 	"raftrig/loadgen"
 	"raftrig/loadgen/report"
 	"raftrig/record"
@@ -32,7 +33,7 @@ func testReplaceLeader(t *testing.T, p Product) {
 	r, path, stdout := begin(t, c, "-mode", "open", "-rate", "200", "-measure", "1s", "-faults", "300ms replace leader")()
 	m := r.Faults[0].Membership
 	t.Logf("%s; measured %.1f s", report.CatchUp(r.Faults[0]), r.MeasuredS)
-	if m == nil || m.RedundantS == nil || m.Added != 4 || m.ReceivedBytes == 0 || r.Proof.State == record.Violated || r.Cluster.Unscripted != nil {
+	if m == nil || m.RedundantS == nil || m.Added != 4 || m.ReceivedBytes == 0 || proof.Violated(r) || r.Cluster.Unscripted != nil {
 		t.Fatalf("%+v: %s", m, stdout)
 	}
 	if _, lists := c.Sys.(loadgen.Inspector); lists && !strings.HasPrefix(r.Proof.Writes.Text, "3 of 3 nodes") {

@@ -20,6 +20,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"raftrig/fault"
+	"raftrig/internal/check"
+	"raftrig/internal/results/proof"
 	"raftrig/internal/testutil/noise"
 	"raftrig/internal/testutil/scenario"
 	"raftrig/loadgen"
@@ -108,10 +110,18 @@ func beginUntil(t *testing.T, c *Cluster, args ...string) (end func() (r *record
 	}, done
 }
 
+// confirms reports whether the safety check has confirmed a run's writes as far as the product
+// allows: on the nodes if they can list them, and otherwise by the reads.
+func (c *Cluster) confirms(r *record.Run) bool {
+	_, lists := c.Sys.(loadgen.Inspector)
+	checks := proof.Safety(r)
+	return checks.Corroborated() && (!lists || checks.Get(proof.Writes).Result == check.Passed)
+}
+
 // starved reports whether a script's step, which the client drives, timed out while the client
 // had no CPU for a quarter of the run, although the cluster passed the safety check.
 func starved(r *record.Run) bool {
-	return r.Proof.State == record.Held && r.Rig.AwayS > r.MeasuredS/4 && slices.ContainsFunc(r.Faults, func(f record.Fault) bool {
+	return proof.Safety(r).Corroborated() && r.Rig.AwayS > r.MeasuredS/4 && slices.ContainsFunc(r.Faults, func(f record.Fault) bool {
 		return strings.HasSuffix(f.Err, context.DeadlineExceeded.Error()) || f.Membership != nil && strings.Contains(f.Membership.Failure, "after the limit of")
 	})
 }
@@ -208,7 +218,7 @@ func testRunAndVerify(t *testing.T, p Product) {
 	}
 	if len(p.Client().Reads) > 0 { // first, while the store is empty
 		r, stdout := served(t, c, 100*time.Millisecond, "-preload", "-keys", "300", "-reads", "1", "-threads", "5")
-		if r.Reads.Misses > 0 || r.Proof.State != record.Held {
+		if r.Reads.Misses > 0 || !c.confirms(r) {
 			t.Errorf("%+v: %s", r.Reads, stdout)
 		}
 	}
@@ -224,7 +234,7 @@ func testRunAndVerify(t *testing.T, p Product) {
 		if r.Cluster.Durable != record.Memory || r.Cluster.Nodes[0].Version == "" {
 			t.Errorf("%v: %+v: %s", args, r.Cluster, stdout)
 		}
-		if _, tells := c.Sys.(loadgen.Inspector); tells && r.Proof.State != record.Held {
+		if _, tells := c.Sys.(loadgen.Inspector); tells && !c.confirms(r) {
 			t.Errorf("%v: %+v", args, r.Proof)
 		}
 	}
@@ -243,7 +253,7 @@ func testLargeValues(t *testing.T, p Product) {
 	}
 	// Small values after large ones: keys that are only read still hold 1 MiB.
 	if len(p.Client().Reads) > 0 {
-		if r, stdout := run(t, c, slices.Concat(longDrain, []string{"-mode", "open", "-rate", "100", "-reads", "1", "-keys", "8", "-measure", "200ms"})...); r.Proof.State != record.Held {
+		if r, stdout := run(t, c, slices.Concat(longDrain, []string{"-mode", "open", "-rate", "100", "-reads", "1", "-keys", "8", "-measure", "200ms"})...); !c.confirms(r) {
 			t.Errorf("%+v: %s", r.Proof, stdout)
 		}
 	}
@@ -354,7 +364,7 @@ func testLeaderKilledInMidRun(t *testing.T, p Product) {
 	if len(r.Faults) != 1 || len(r.Events) == 0 || len(r.Tenths) < 55 {
 		t.Fatalf("faults %+v, events %+v, %d tenths: %s", r.Faults, r.Events, len(r.Tenths), stdout)
 	}
-	if r.Proof.State == record.Violated || len(p.Client().Reads) > 0 && !regexp.MustCompile(`probe's [1-9]\d* reads and [1-9]`).MatchString(r.Proof.History.Text) {
+	if proof.Violated(r) || len(p.Client().Reads) > 0 && !regexp.MustCompile(`probe's [1-9]\d* reads and [1-9]`).MatchString(r.Proof.History.Text) {
 		t.Errorf("%+v", r.Proof)
 	}
 	f := r.Faults[0]

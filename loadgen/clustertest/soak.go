@@ -8,8 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"raftrig/internal/load/liveness"
+	"raftrig/internal/check"
 	"raftrig/internal/load/safety"
+	"raftrig/internal/results/proof"
 	"raftrig/internal/system/capability"
 	"raftrig/internal/testutil/short"
 	"raftrig/loadgen"
@@ -114,11 +115,11 @@ func soak(t *testing.T, p Product, snapshots []string) {
 	}
 	c.makesFaults()
 	r, path, stdout := begin(t, c, append([]string{"-mode", "open", "-rate", "600", "-lanes", "2", "-measure", "1s", "-faults", script}, reads...)...)()
-	t.Logf("%s: %s\n%s", r.Proof.State, r.Proof.Text, liveness.Summary(r.Proof, true))
-	if problems := soakProblems(r); problems != nil {
+	t.Logf("%+v\n%+v", proof.Safety(r), proof.Liveness(r))
+	if problems := soakProblems(r); problems != nil || !c.confirms(r) {
 		t.Fatalf("%s\n%s", strings.Join(problems, "\n"), stdout)
 	}
-	if liveness.Properties(r.Proof) == nil {
+	if proof.Liveness(r) == nil {
 		t.Error("the run had no liveness check")
 	}
 	if snapshots != nil && p.Cannot[reportSnapshots] == "" {
@@ -141,7 +142,7 @@ func soak(t *testing.T, p Product, snapshots []string) {
 
 // soakProblems lists why a run of the script is no pass. Pre-vote is not required.
 func soakProblems(r *record.Run) (problems []string) {
-	if r.Proof.State != record.Held {
+	if !proof.Safety(r).Corroborated() {
 		problems = append(problems, "a correct system did not pass the safety check: "+r.Proof.State)
 	}
 	for _, f := range r.Faults {
@@ -151,7 +152,10 @@ func soakProblems(r *record.Run) (problems []string) {
 			problems = append(problems, f.Name()+": "+died)
 		}
 	}
-	return append(problems, liveness.Failures(record.Proof{Serves: r.Proof.Serves, Recovers: r.Proof.Recovers})...)
+	for _, p := range proof.Liveness(r).Among([]string{proof.Serves, proof.Recovers}).With(check.Violated) {
+		problems = append(problems, p.Name()+": "+p.Text)
+	}
+	return problems
 }
 
 // awaitSnapshot waits until some node's status shows that Product.Snapshots has taken effect.

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"raftrig/internal/results/proof"
 	"raftrig/record"
 )
 
@@ -22,7 +23,7 @@ func headline(w io.Writer, r *record.Run) {
 		fmt.Fprintf(w, "   p%g %s", rank, text)
 	}
 	switch codes := reasonCodes(r.Verdict); {
-	case r.Proof.State == record.Violated:
+	case proof.Violated(r):
 		fmt.Fprint(w, "   VIOLATED")
 	case r.Verdict.Valid:
 		fmt.Fprint(w, "   VALID")

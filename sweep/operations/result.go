@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"raftrig/internal/results"
+	"raftrig/internal/results/proof"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
 )
@@ -75,7 +76,10 @@ func Summarize(o Operation, run *record.Run) Result {
 	if run.Cluster.RemoteLeader() != nil {
 		r.Notes = append(r.Notes, "the leader was outside the client's zone")
 	}
-	if run.Proof.State == record.Violated {
+	if text := proof.Caveat(run); text != "" {
+		r.Notes = append(r.Notes, text)
+	}
+	if proof.Violated(run) {
 		r.Verdict, r.Error = "VIOLATED", "safety violation: "+run.Proof.Text
 	} else if !run.Verdict.Valid {
 		r.Verdict = "INVALID"

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"raftrig/internal/results"
+	"raftrig/internal/results/proof"
 	"raftrig/internal/results/rank"
-	"raftrig/record"
 	"raftrig/sweep/ladder"
 	"raftrig/sweep/search"
 )
@@ -65,7 +65,7 @@ func rankings(rows []*rateRow) (all []ranking) {
 func (r *Report) violated() map[string]bool {
 	builds := map[string]bool{}
 	for _, x := range r.Runs {
-		if x.Rec != nil && x.Rec.Proof.State == record.Violated {
+		if x.Rec != nil && proof.Violated(x.Rec) {
 			builds[x.build()] = true
 		}
 	}
@@ -131,9 +131,7 @@ func newestRate(builds [][]*run, violated map[string]bool) *rateRow {
 		if row.AtLeast != "" {
 			notes = append(notes, row.AtLeast)
 		}
-		if slices.ContainsFunc(at, func(r *run) bool { return !r.sound() }) {
-			notes = append(notes, "safety not checked")
-		}
+		notes = append(notes, caveats(at)...)
 		if v.P50.Remote {
 			notes = append(notes, "leader outside the client's zone")
 		}

@@ -172,7 +172,9 @@ func (r *Report) Apart() []*run {
 }
 
 // Sound counts the runs that are VALID and proven.
-func (r *Report) Sound() int { return len(where(r.Runs, (*run).sound)) }
+func (r *Report) Sound() int {
+	return len(where(r.Runs, func(x *run) bool { return x.sound() && x.caveat() == "" }))
+}
 
 // Own are the runs that have been judged.
 func (r *Report) Own() []*run {

@@ -54,7 +54,7 @@ func syntheticRun(product string, rate int64, capacity float64, seed uint64) *re
 		Latency: histogram(400/(1.15-load), 0.2+0.35*load), Service: histogram(380/(1.15-load), 0.15+0.3*load), Lag: histogram(4, 0.5),
 		Measured: record.Counters{Offered: offered, OK: offered},
 		Rig:      record.Rig{CPUUSPerRequest: 3.25},
-		Proof:    record.Proof{State: record.Held, Text: "3 of 3 nodes have each write once"},
+		Proof:    record.Proof{State: record.Held, Text: "3 of 3 nodes have each of 9 acknowledged writes once"},
 		Verdict:  record.Verdict{Valid: true, Limits: map[string]string{"min-achieved": "0.99"}},
 	}
 	for i := range run.Cluster.Nodes {

@@ -14,8 +14,10 @@ import (
 	"strings"
 
 	"raftrig/internal/catalog"
+	"raftrig/internal/check"
 	"raftrig/internal/results"
 	"raftrig/internal/results/explain"
+	"raftrig/internal/results/proof"
 	"raftrig/internal/results/rank"
 	"raftrig/internal/results/swept"
 	"raftrig/record"
@@ -166,10 +168,31 @@ func apart(r *run) string {
 		}
 		return "INVALID: " + cmp.Or(strings.Join(texts, "; "), "no reason is given")
 	}
-	if p := r.Rec.Proof; p.State != record.Held {
-		return "safety not checked: " + cmp.Or(p.Text, "no reason is given")
+	switch checks := proof.Safety(r.Rec); {
+	case checks.Result() == check.Violated:
+		return "safety violation: " + checks.Reason()
+	case !checks.Corroborated():
+		return "safety not checked: " + checks.Reason()
 	}
 	return ""
+}
+
+// caveat labels a run whose safety check neither passed nor failed.
+func (r *run) caveat() string { return proof.Caveat(cmp.Or(r.Rec, new(record.Run))) }
+
+// caveats returns the distinct labels of the runs.
+func caveats(runs []*run) (all []string) {
+	for _, r := range runs {
+		if text := r.caveat(); text != "" && !slices.Contains(all, text) {
+			all = append(all, text)
+		}
+	}
+	return all
+}
+
+// Safety describes the result of the run's safety check.
+func (r *run) Safety() string {
+	return cmp.Or(r.caveat(), "safety check "+proof.Safety(r.Rec).Result().String()) + ": " + r.Rec.Proof.Text
 }
 
 // group has the runs that may share a chart: those of one place, by which all is meant
@@ -459,8 +482,8 @@ func (r *run) Word() string {
 		return "-"
 	case r.Invalid() != nil:
 		return r.Verdict
-	case r.Apart != "":
-		return "VALID, safety not checked"
+	case r.caveat() != "":
+		return "VALID, " + r.caveat()
 	}
 	return r.Verdict
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"raftrig/internal/results"
+	"raftrig/internal/results/proof"
 	"raftrig/record"
 )
 
@@ -100,7 +101,7 @@ func ClassifyBy(run *record.Run, o record.Objective) Trial {
 		t.Late = max(1, t.Late)
 	}
 	switch {
-	case run.Proof.State == record.Violated:
+	case proof.Violated(run):
 		t.Outcome, t.Reason = Violated, run.Proof.Text
 	case host:
 		t.Outcome = Disturbed

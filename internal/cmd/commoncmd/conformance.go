@@ -77,7 +77,8 @@ func conformance(args []string, stdout, stderr io.Writer) error {
 	if err = conform.Run(ctx, addrs, o, record.Printable(stderr)); rules == nil {
 		return err
 	}
-	return cmp.Or(err, cell.WriteJSON(record.Printable(stdout), map[string]any{"passed": err == nil, "rules": rules, "version": *o.Version}))
+	tested := slices.ContainsFunc(rules, func(x conform.Outcome) bool { return x.Result != "n/a" })
+	return cmp.Or(err, cell.WriteJSON(record.Printable(stdout), map[string]any{"passed": err == nil && tested, "rules": rules, "version": *o.Version}))
 }
 
 // emulation returns what fleet emulates for the cluster, or why it could not; otherwise nil.

@@ -23,8 +23,10 @@ import (
 	"golang.org/x/text/language"
 	"golang.org/x/text/message"
 
+	"raftrig/internal/check"
 	"raftrig/internal/emulation/outage"
 	"raftrig/internal/load/safety"
+	"raftrig/internal/results/proof"
 	"raftrig/internal/text/terminal"
 	"raftrig/power"
 	"raftrig/record"
@@ -425,18 +427,19 @@ func (t *trial) judge(ctx context.Context, durable string, r engine.Result) erro
 	if r.AckedTotal == 0 {
 		return errors.New("no write was acknowledged")
 	}
-	if r.Proof.State == record.Held {
+	checks := proof.Safety(r.Run)
+	if checks.Corroborated() && checks.Get(proof.Writes).Result == check.Passed {
 		return t.eng.Make(ctx, "verify", "RECORD="+r.Row.Record)
 	}
 	// The run's own check may have met a cluster of which only some nodes had restarted. It is
 	// repeated on all of them, and must then identify the writes.
-	if r.Proof.State == record.Unchecked && durable == "synced" {
+	if checks.Result() == check.NotChecked && durable == "synced" {
 		said, err := t.eng.Output(ctx, "verify", "RECORD="+r.Row.Record)
 		if err != nil || strings.Contains(said, " acknowledged writes once") && !strings.Contains(said, "OK: "+record.NotChecked) {
 			return err
 		}
 	}
-	return fmt.Errorf("%s: %s: %s", r.Proof.State, r.Proof.Text, r.Row.Record)
+	return fmt.Errorf("%s: %s: %s", r.Proof.State, checks.Reason(), r.Row.Record)
 }
 
 // number with a comma for each thousand.

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 
+	"raftrig/internal/check"
+	"raftrig/internal/results/proof"
 	"raftrig/internal/text/cell"
 	"raftrig/internal/text/textfile"
 	"raftrig/loadgen"
@@ -31,13 +33,13 @@ func submit(path string, out io.Writer, asJSON bool) error {
 	} else {
 		reasons = refusals(run)
 	}
-	proof := "the safety check was not repeated: there is no history file next to the record"
+	rechecked := "the safety check was not repeated: there is no history file next to the record"
 	if len(reasons) == 0 {
 		if h, err := history.Open(textfile.Stem(path) + history.Extension); err == nil {
 			keys, v := h.Check()
-			proof = h.Verdict(keys, v)
+			rechecked = h.Verdict(keys, v)
 			if v != nil || h.Disorder != "" {
-				reasons = append(reasons, "its history: "+proof)
+				reasons = append(reasons, "its history: "+rechecked)
 			} else if d := mismatch(run, h); d != "" {
 				reasons = append(reasons, "contradiction: "+d)
 			}
@@ -48,14 +50,14 @@ func submit(path string, out io.Writer, asJSON bool) error {
 	accepted := len(reasons) == 0
 	switch {
 	case asJSON && accepted:
-		return cell.WriteJSON(out, map[string]any{"record": path, "accepted": true, "history": proof})
+		return cell.WriteJSON(out, map[string]any{"record": path, "accepted": true, "history": rechecked})
 	case asJSON:
 		return cmp.Or(cell.WriteJSON(out, map[string]any{"record": path, "accepted": false, "reasons": reasons}), errRefused)
 	case !accepted:
 		fmt.Fprintf(out, "refused: %s\n  %s\n", path, strings.Join(reasons, "\n  "))
 		return errRefused
 	}
-	_, err = fmt.Fprintf(out, "accepted: %s\n  VALID, recomputed from its histograms, counters and host statistics\n  %s\n", path, proof)
+	_, err = fmt.Fprintf(out, "accepted: %s\n  VALID, recomputed from its histograms, counters and host statistics\n  %s\n", path, rechecked)
 	return err
 }
 
@@ -94,8 +96,8 @@ func refusals(run *record.Run) (reasons []string) {
 	if why := run.Cold(); why != "" {
 		reasons = append(reasons, "cold: "+why)
 	}
-	if run.Proof.State != record.Held && run.Proof.State != record.Violated { // a violation is a reason above
-		reasons = append(reasons, "safety not checked: "+run.Proof.Text)
+	if checks := proof.Safety(run); checks.Result() == check.NotChecked { // a violation is a reason above
+		reasons = append(reasons, "safety not checked: "+checks.Reason())
 	}
 	return reasons
 }

@@ -47,7 +47,7 @@ func TestSubmit(t *testing.T) {
 		r.Product = "sim"
 		r.Cluster.Nodes = []record.Node{{ID: 1}, {ID: 2}, {ID: 3}}
 		r.Hosts = []record.HostShare{{Members: []int{0}, Cores: 8, SpanS: 2, Run: 0.2, Idle: 0.8}}
-		r.Proof = record.Proof{State: record.Held, Text: "3 of 3 nodes have each write once", Operations: 2, Keys: 1}
+		r.Proof = record.Proof{State: record.Held, Text: "3 of 3 nodes have each of 9 acknowledged writes once", Operations: 2, Keys: 1}
 		r.Verdict = record.Verdict{Valid: true}
 		return &r
 	}

@@ -115,7 +115,8 @@ func TestOutputsAgree(t *testing.T) {
 			}
 			l := newLab(t)
 			l.edit = func(_ study.Job, run *record.Run) {
-				run.Proof.State = record.Held
+				ok := record.Property{Result: record.Passed}
+				run.Proof = record.Proof{State: record.Held, Writes: ok, Replicas: ok, History: ok}
 				c.edit(run)
 			}
 			l.sweep("ab -product slow -b stock -pairs 7 -- MODE=open RATE=500").expect(0, want)

@@ -27,7 +27,7 @@ type testCase struct {
 
 func with(edits ...edit) []edit { return edits }
 
-func check(t *testing.T, rule func(*Evidence) record.Property, cases []testCase) {
+func expect(t *testing.T, rule func(*Evidence) record.Property, cases []testCase) {
 	t.Helper()
 	for _, c := range cases {
 		s := &scene{Evidence: Evidence{Timeout: time.Second, Durable: record.Written, Voters: []int{1, 2, 3}, End: 100 * time.Second, Polls: map[int]Polls{}}}
@@ -106,7 +106,7 @@ func durable(d string) edit { return func(s *scene) { s.Durable = d } }
 func TestServes(t *testing.T) {
 	kill, long := step(fault.Kill, 10, 40, 1), outage(10, 40)
 	five := func(s *scene) { s.Voters = []int{1, 2, 3, 4, 5} }
-	check(t, (*Evidence).serves, []testCase{
+	expect(t, (*Evidence).serves, []testCase{
 		{"failover", "passed: within 10 election timeouts (10s); periods checked: 2, with a minority down: 1", with(kill, outage(10, 19))},
 		{"no failover", "failed: nodes [2 3] were a connected majority, but acknowledged no write for 30.0 s from 10.0 s", with(kill, silent(10, 40, 1), long)},
 		{"late failover", "failed", with(kill, outage(10, 25))},
@@ -141,7 +141,7 @@ func TestServes(t *testing.T) {
 
 func TestKeepsLeader(t *testing.T) {
 	away, deposed, pause := cut(10, 16, fault.Both, 3, 1, 2), term(17, 9, 1, 2, 3), step(fault.Pause, 10, 16, 3)
-	check(t, (*Evidence).keepsLeader, []testCase{
+	expect(t, (*Evidence).keepsLeader, []testCase{
 		{"pre-vote", "passed", with(away)},
 		{"raised its term, on a busy host", `failed: node 1 lost its leadership of term 2, 1.0 s after the end of "cut": node 3 had raised its term to 3`,
 			with(away, term(12, 3, 3), deposed, refused(9, 18))},
@@ -168,7 +168,7 @@ func TestRecovers(t *testing.T) {
 	busy := func(s *scene) { s.BusyHost = true }
 	spare := func(s *scene) { s.Voters = []int{1, 3, 4} }
 	kill, panics := step(fault.Kill, 10, 15, 2), exit("started", "panic: index 7 is out of range", "goroutine 1")
-	check(t, (*Evidence).recovers, []testCase{
+	expect(t, (*Evidence).recovers, []testCase{
 		{"returns", "passed", with(kill)},
 		{"Go", `failed: node 2 exited after "kill": panic: index 7 is out of range`, with(kill, panics, busy)},
 		{"Rust", `failed: node 2 exited after "kill": thread 'a' panicked at a.rs:1:2: gap`, with(kill, exit("thread 'a' panicked at a.rs:1:2:", "gap"))},
@@ -207,9 +207,12 @@ func TestElectionTimeout(t *testing.T) {
 	}
 }
 
-func TestSummary(t *testing.T) {
-	p := record.Proof{Serves: passed("a"), KeepsLeader: failed("b"), Recovers: passed("c")}
-	if got := Summary(p, false) + Summary(record.Proof{}, true); got != "  liveness check: 1 failed, 2 passed\n    leader kept: failed: b\n" {
-		t.Error(got)
-	}
+func TestRecoveryNeedsEvidence(t *testing.T) {
+	kill := step(fault.Kill, 10, 20, 3)
+	expect(t, (*Evidence).recovers, []testCase{
+		{"seen again", "passed", with(kill)},
+		{"never polled", "not checked: node 1 was not seen", with(kill, func(s *scene) { s.Polls = nil })},
+		{"not seen again", "not checked: node 3 was not seen", with(kill, func(s *scene) { s.Polls[3] = s.Polls[3][:100] })},
+		{"stuck afterwards", "not checked: node 3 is stuck", with(kill, func(s *scene) { s.Behind = []string{"node 3 is stuck"} })},
+	})
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"raftrig/internal/results/proof"
 	"raftrig/loadgen"
 	"raftrig/record"
 )
@@ -56,23 +57,16 @@ func AddAudit(p *record.Proof, watches, leases Audited, from time.Duration, why 
 			stand = append(stand, text)
 			evidence += strings.Join(append([]string{text}, v.Evidence...), "\n  ") + "\n"
 		}
-		x := a.Property
-		if len(stand) > 0 {
-			x = failed(stand...)
-		} else if len(excused) > 0 {
-			if x = notChecked(why + ": " + strings.Join(excused, "; ")); p.State == record.Held {
-				p.State = record.Unchecked
-			}
+		switch {
+		case len(stand) > 0:
+			return failed(stand...)
+		case len(excused) > 0:
+			return notChecked(why + ": " + strings.Join(excused, "; "))
 		}
-		switch fails := x.Result == record.Failed; {
-		case fails && p.State != record.Violated:
-			p.State, p.Text = record.Violated, x.Text
-		case fails || p.State != record.Violated && x.Text != "":
-			p.Text += "; " + x.Text
-		}
-		return x
+		return a.Property
 	}
 	p.Watches = add(watches)
 	p.Leases = add(leases)
+	proof.Conclude(p)
 	return evidence
 }

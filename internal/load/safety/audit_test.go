@@ -22,12 +22,15 @@ func TestAddAudit(t *testing.T) {
 	}{
 		{record.Held, Audited{}, Audited{}, 0, "", record.Held, "rest", ""},
 		{record.Held, good, Audited{}, 0, "", record.Held, "rest; fine", ""},
+		{record.Held, Audited{Property: notChecked("no event")}, good, 0, "", record.Unchecked, "rest; no event; fine", ""},
 		{record.Held, good, bad, 0, "", record.Violated, "gap, at 2.0 s", "gap, at 2.0 s\n  detail\n"},
 		{record.Violated, bad, good, 0, "", record.Violated, "rest; gap, at 2.0 s", "gap, at 2.0 s\n  detail\n"},
 		{record.Held, bad, good, time.Second, "unsynced", record.Unchecked, "rest; unsynced: gap, at 2.0 s; fine", ""},
 		{record.Unchecked, bad, good, 3 * time.Second, "unsynced", record.Violated, "gap, at 2.0 s", "gap, at 2.0 s\n  detail\n"},
 	} {
-		p := record.Proof{State: tc.before, Text: "rest"}
+		results := map[string]string{record.Held: record.Passed, record.Violated: record.Failed, record.Unchecked: record.NotChecked}
+		rest := record.Property{Result: results[tc.before], Text: "rest"}
+		p := combine(rest, rest, rest)
 		if evidence := AddAudit(&p, tc.watches, tc.leases, tc.from, tc.why); p.State != tc.state || p.Text != tc.text || evidence != tc.evidence {
 			t.Errorf("%+v: got %+v and %q", tc, p, evidence)
 		}

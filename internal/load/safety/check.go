@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"raftrig/internal/results/proof"
 	"raftrig/loadgen"
 	"raftrig/record"
 	"raftrig/record/history"
@@ -47,7 +48,7 @@ type Result struct {
 func Check(ctx context.Context, sys loadgen.System, h *history.History, run *record.Run, o Options) Result {
 	if o.Skip {
 		p := notChecked("HISTORY=0")
-		return Result{Proof: combine(p, p, p, false)}
+		return Result{Proof: combine(p, p, p)}
 	}
 	c := &checker{sys: sys, h: h, run: run, inspect: o.Inspect, members: o.Members}
 	if h != nil {
@@ -86,7 +87,7 @@ func Check(ctx context.Context, sys loadgen.System, h *history.History, run *rec
 			}
 			f.writes = notChecked(err.Error())
 			f.replicas = cmp.Or(f.replicas, f.writes)
-			f.identified, f.lost = false, 0
+			f.lost = 0
 			return c.conclude(f)
 		}
 	}
@@ -144,8 +145,7 @@ func (c *checker) finalValuesConflict(r Result) bool {
 // conclude checks the history and combines the three properties.
 func (c *checker) conclude(f findings) Result {
 	linearizable, keys := c.linearizable()
-	held := f.identified || f.opaque && linearizable.Result == record.Passed
-	r := Result{Proof: combine(f.writes, f.replicas, linearizable, held), Behind: f.behind}
+	r := Result{Proof: combine(f.writes, f.replicas, linearizable), Behind: f.behind}
 	r.Keys, r.Lost = keys, f.lost
 	if c.h != nil {
 		r.Operations, r.Staleness = len(c.h.Ops), staleness(c.h)
@@ -170,7 +170,7 @@ func (c *checker) linearizable() (record.Property, int) {
 		}
 		return failed(text), keys
 	case h.Keys == 0:
-		return notChecked("the product has no keys to read"), 0
+		return inapplicable("the product has no keys to read"), 0
 	case keys == 0 && h.Thin == 0:
 		return notChecked("no operation completed"), 0
 	case keys == 0:
@@ -200,6 +200,8 @@ func (c *checker) linearizable() (record.Property, int) {
 	}
 	if p := h.Probe; p.Keys > 0 {
 		text += fmt.Sprintf("; includes the per-node probe's %d reads and %d writes", p.Reads, p.Writes)
+	} else if len(c.run.Faults) > 0 {
+		text += "; no per-node probe ran, so a deposed leader's stale reads can go unseen"
 	}
 	return record.Property{Result: record.Passed, Text: text}, keys
 }
@@ -215,32 +217,16 @@ func (c *checker) noHistory() string {
 	return "no history was kept, because SIZE has no room for a write's number"
 }
 
-// combine derives the overall state and text. A violation is described by the failed
-// properties alone.
-func combine(writes, replicas, linearizable record.Property, held bool) record.Proof {
-	p := record.Proof{State: record.Unchecked, Writes: writes, Replicas: replicas, History: linearizable}
-	all := []record.Property{writes, replicas, linearizable}
-	switch {
-	case slices.ContainsFunc(all, func(x record.Property) bool { return x.Result == record.Failed }):
-		p.State = record.Violated
-		all = slices.DeleteFunc(all, func(x record.Property) bool { return x.Result != record.Failed })
-	case held:
-		p.State = record.Held
-	}
-	var texts []string
-	for _, x := range all {
-		if !slices.Contains(texts, x.Text) {
-			texts = append(texts, x.Text)
-		}
-	}
-	p.Text = strings.Join(texts, "; ")
+func combine(writes, replicas, linearizable record.Property) record.Proof {
+	p := record.Proof{Writes: writes, Replicas: replicas, History: linearizable}
+	proof.Conclude(&p)
 	return p
 }
 
 // Excuse turns a violation into "not checked" where the servers' configuration permits it
 // from a time in the run on. A violation in h before that time stands. h may be nil.
 func Excuse(p *record.Proof, h *history.History, from time.Duration, why string) {
-	p.State, p.Text = record.Unchecked, why+": "+p.Text
+	defer proof.Conclude(p)
 	for _, x := range []*record.Property{&p.Writes, &p.Replicas, &p.History} {
 		if x.Result == record.Failed {
 			*x = notChecked(why + ": " + x.Text)
@@ -261,12 +247,15 @@ func Excuse(p *record.Proof, h *history.History, from time.Duration, why string)
 	}
 	if keys, v := before.Check(); v != nil {
 		p.History = failed(before.Verdict(keys, v))
-		p.State, p.Text = record.Violated, p.History.Text
 	}
 }
 
 func notChecked(why string) record.Property {
 	return record.Property{Result: record.NotChecked, Text: why}
+}
+
+func inapplicable(why string) record.Property {
+	return record.Property{Result: record.NotChecked, Text: why, Inapplicable: true}
 }
 
 func failed(what ...string) record.Property {

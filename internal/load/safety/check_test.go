@@ -84,7 +84,7 @@ func TestCheck(t *testing.T) {
 			last: func(_, asked int) (uint64, error) { return 108 + uint64(min(max(asked-211, 0), 2)), nil },
 		}, record.Held, "3 of 3 nodes"},
 		"late, no answer": {cluster{last: func(node, _ int) (uint64, error) { return 108 + uint64(node)%2 + 1, nil }}, record.Held, "3 of 3 nodes"},
-		"one is behind":   {cluster{status: func(_ int, n []loadgen.NodeStatus) { n[2].Applied = 7 }}, record.Held, "2 of 3 nodes"},
+		"one is behind":   {cluster{status: func(_ int, n []loadgen.NodeStatus) { n[2].Applied = 7 }}, record.Unchecked, "2 of 3 nodes"},
 		"two are behind": {cluster{status: func(_ int, n []loadgen.NodeStatus) { n[1].Applied, n[2].Err = 7, errors.New("down") }},
 			record.Unchecked, "no majority reached the leader's index; node 2 is stuck at index 7 while the leader is at 10; node 3 did not respond"},
 		"no leader":                 {cluster{status: func(_ int, n []loadgen.NodeStatus) { n[0].Leads = false }}, record.Unchecked, "no node leads"},
@@ -108,8 +108,8 @@ func TestCheck(t *testing.T) {
 				n[1].Digest = "e"
 			}
 		}}, record.Held, "3 of 3 nodes have the same digest"},
-		"digests differ at different indexes": {cluster{status: func(_ int, n []loadgen.NodeStatus) { n[1].Applied, n[1].Digest = 9, "e" }}, record.Held, "node 2 is at index 9, the leader at 10"},
-		"no digests":                          {cluster{status: func(_ int, n []loadgen.NodeStatus) { n[0].Digest, n[1].Digest, n[2].Digest = "", "", "" }}, record.Held, "report no digest"},
+		"digests differ at different indexes": {cluster{status: func(_ int, n []loadgen.NodeStatus) { n[1].Applied, n[1].Digest = 9, "e" }}, record.Unchecked, "node 2 is at index 9, the leader at 10"},
+		"no digests":                          {cluster{status: func(_ int, n []loadgen.NodeStatus) { n[0].Digest, n[1].Digest, n[2].Digest = "", "", "" }}, record.Unchecked, "report no digest"},
 		"two catch up in turn": {cluster{status: func(asked int, n []loadgen.NodeStatus) {
 			n[1].Applied, n[2].Applied = min(10, 9+uint64(asked)/40), min(10, uint64(asked)/80)
 		}}, record.Held, "3 of 3 nodes have each"},
@@ -341,4 +341,16 @@ func TestExcuse(t *testing.T) {
 			t.Errorf("from %v: %+v", from, p)
 		}
 	}
+}
+
+// Every node has all writes of a cluster that acknowledged none.
+func TestNoAcknowledgedWriteIsNoPass(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := writes()
+		h.Ops, h.Acked = nil, requests.Set{}
+		empty := &cluster{last: func(int, int) (uint64, error) { return 0, nil }}
+		if p := Check(t.Context(), empty, h, newRun(), Options{}); p.Writes != notChecked("no write was acknowledged") {
+			t.Errorf("%+v", p)
+		}
+	})
 }

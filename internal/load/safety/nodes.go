@@ -31,7 +31,6 @@ type findings struct {
 	term             uint64 // the leader's, or 0
 
 	identified bool // a majority listed its writes
-	opaque     bool // the nodes cannot be inspected, so only reads can show anything
 	short      bool // a node lacks acknowledged writes
 	surplus    bool // a node has applied a write twice, or a refused one
 	degraded   bool // a node is down or behind
@@ -51,7 +50,7 @@ type members struct {
 func (c *checker) examine(ctx context.Context) (f findings, err error) {
 	if c.run.Cluster.Foreign && !c.inspect {
 		p := notChecked("an existing cluster's data is downloaded only with INSPECT=1")
-		return findings{writes: p, replicas: p, opaque: true, term: c.run.Cluster.TermBefore}, nil
+		return findings{writes: p, replicas: p, term: c.run.Cluster.TermBefore}, nil
 	}
 	m, err := c.settle(ctx)
 	f.behind = map[int]string{}
@@ -71,7 +70,6 @@ func (c *checker) examine(ctx context.Context) (f findings, err error) {
 	f.replicas = c.compareDigests(ctx, m)
 	insp, ok := c.sys.(loadgen.Inspector)
 	if !ok || c.h == nil {
-		f.opaque = !ok
 		why := "the nodes cannot list their writes"
 		if ok {
 			why = c.noHistory()
@@ -213,7 +211,7 @@ func (c *checker) compareDigests(ctx context.Context, m members) record.Property
 	}
 	switch {
 	case len(nodes) == 1:
-		return notChecked("the cluster has one node")
+		return inapplicable("the cluster has one node")
 	case ctx.Err() != nil:
 		return notChecked("interrupted")
 	case len(others) > 0:

@@ -141,6 +141,8 @@ func (c *checker) identifyWrites(ctx context.Context, insp loadgen.Inspector, m 
 		f.writes = failed(wrong...)
 	} else if len(f.behind) > 0 {
 		f.writes.Result = record.NotChecked
+	} else if acked == 0 && c.run.Knobs.Reads < 1 {
+		f.writes = notChecked("no write was acknowledged")
 	}
 	return nil
 }

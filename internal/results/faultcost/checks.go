@@ -2,10 +2,20 @@ package faultcost
 
 import (
 	"fmt"
+	"slices"
 
-	"raftrig/internal/load/liveness"
+	"raftrig/internal/check"
+	"raftrig/internal/results/proof"
 	"raftrig/record"
 )
+
+// safety counts the runs by the result of their safety check.
+func (d *Product) safety() (t check.Tally) {
+	for _, run := range d.all {
+		t.Add(proof.Safety(run).Result())
+	}
+	return t
+}
 
 // checks returns the lines with the server's version and the results of the safety and liveness
 // checks. Where runs differ, they are counted.
@@ -13,30 +23,41 @@ func (d *Product) checks() (lines []string) {
 	if d.Version != "" {
 		lines = append(lines, "server: "+d.Version)
 	}
-	var names []string
-	counts, reasons := map[string]map[string]int{}, map[string]string{}
-	count := func(name string, p record.Property) {
-		if counts[name] == nil {
-			names, counts[name] = append(names, name), map[string]int{}
-		}
-		if counts[name][p.Result]++; p.Result == record.NotChecked && p.Text != "" {
-			reasons[name] = " (" + p.Text + ")"
-		}
-	}
-	results := map[string]string{record.Held: record.Passed, record.Violated: record.Failed, record.Unchecked: record.NotChecked}
-	for _, run := range d.all {
-		if result := results[run.Proof.State]; result != "" {
-			count("safety check", record.Property{Result: result, Text: run.Proof.Text})
-		}
-		for _, p := range liveness.Properties(run.Proof) {
-			count("liveness, "+p.Name, p.Property)
-		}
-	}
-	for _, name := range names {
-		lines = append(lines, fmt.Sprintf("%s: %s%s", name, liveness.Tally(counts[name]), reasons[name]))
+	lines = append(lines, "safety check: "+d.safety().String())
+	lines = append(lines, d.properties("safety", proof.Safety)...)
+	lines = append(lines, d.properties("liveness", proof.Liveness)...)
+	if slices.ContainsFunc(d.all, func(r *record.Run) bool { return r.Proof.Staleness != nil }) {
+		lines = append(lines, "not covered: local reads may be stale, so only their values were checked, and not their order")
 	}
 	for _, n := range d.LivenessFailures {
 		lines = append(lines, "liveness failure: "+n.Text, "  "+n.Record)
 	}
 	return lines
+}
+
+// properties returns a line for each property of any run. A run that lacks it counts as not checked.
+func (d *Product) properties(group string, of func(*record.Run) proof.Checks) (lines []string) {
+	var listed []string
+	for _, run := range d.all {
+		for _, p := range of(run) {
+			if !slices.Contains(listed, p.Key) {
+				listed = append(listed, p.Key)
+				lines = append(lines, fmt.Sprintf("%s, %s: %s", group, p.Name(), d.tally(p.Key, of)))
+			}
+		}
+	}
+	return lines
+}
+
+// tally counts a property's results, with the last reason for not checking it.
+func (d *Product) tally(key string, of func(*record.Run) proof.Checks) string {
+	var t check.Tally
+	var reason string
+	for _, run := range d.all {
+		p := of(run).Get(key)
+		if t.Add(p.Result); p.Result == check.NotChecked && p.Text != "" {
+			reason = " (" + p.Text + ")"
+		}
+	}
+	return t.String() + reason
 }

@@ -10,15 +10,20 @@ import (
 func TestPrintsVersionAndChecks(t *testing.T) {
 	ok := record.Property{Result: record.Passed}
 	first := record.Run{Product: "p", Cluster: record.Cluster{Versions: map[string]string{"p": "p v1.2.3"}},
-		Proof: record.Proof{State: record.Held, Serves: ok, Recovers: ok, KeepsLeader: record.Property{Result: record.NotChecked, Text: "why"}}}
+		Proof: record.Proof{State: record.Held, Writes: ok, Replicas: ok, History: ok,
+			Serves: ok, Recovers: ok, KeepsLeader: record.Property{Result: record.NotChecked, Text: "why"}}}
 	second := first
 	second.Proof.Serves = record.Property{Result: record.Failed, Text: "no writes"}
+	second.Proof.Writes = record.Property{Result: record.NotChecked, Text: "no list"}
 	d := newProduct(&first)
 	d.add("1.json", &first)
 	d.add("2.json", &second)
 	const want = `
 server: p v1.2.3
-safety check: passed
+safety check: 1 passed, 1 not checked
+safety, acknowledged writes present: 1 passed, 1 not checked (no list)
+safety, replicas equal: passed
+safety, history linearizable: passed
 liveness, majority serves: 1 failed, 1 passed
 liveness, leader kept: not checked (why)
 liveness, nodes recover: passed

@@ -9,9 +9,10 @@ import (
 	"strings"
 	"time"
 
-	"raftrig/internal/load/liveness"
+	"raftrig/internal/check"
 	"raftrig/internal/results"
 	"raftrig/internal/results/explain"
+	"raftrig/internal/results/proof"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
 )
@@ -29,6 +30,8 @@ type Product struct {
 	Durable string  `json:"durable,omitempty"`
 	TimeS   float64 `json:"election_timeout_s,omitempty"` // 0: not known
 	Runs    int     `json:"runs"`
+	// Safety is "passed" only if the safety check of every run passed.
+	Safety string `json:"safety"`
 	// Violated are the runs whose answers cannot be those of a correct system, and
 	// Invalid the other INVALID ones; see results.CountsFaults.
 	Violated []Note `json:"violated,omitempty"`
@@ -136,21 +139,22 @@ func newProduct(run *record.Run) *Product {
 func (d *Product) add(path string, run *record.Run) {
 	d.Runs++
 	d.Diagnoses = append(d.Diagnoses, explain.Run(run))
-	if run.Proof.State == record.Violated {
+	if proof.Violated(run) {
 		d.Violated = append(d.Violated, Note{path, run.Proof.Text})
 	} else if err := run.Unrecovered(); err != nil {
 		d.Unrecovered = append(d.Unrecovered, Note{path, err.Error()})
 	} else if !run.Verdict.Valid {
 		d.Invalid = append(d.Invalid, Note{path, strings.Join(ladder.FromRun(run).Invalid(), ", ")})
 	}
-	for _, text := range liveness.Failures(run.Proof) {
-		d.LivenessFailures = append(d.LivenessFailures, Note{path, text})
+	for _, p := range proof.Liveness(run).With(check.Violated) {
+		d.LivenessFailures = append(d.LivenessFailures, Note{path, p.Name() + ": " + p.Text})
 	}
 	d.all, d.Files = append(d.all, run), append(d.Files, path)
 }
 
 // sum up the runs that count.
 func (d *Product) sum() {
+	d.Safety = d.safety().Result().String()
 	runs, _ := results.FaultRuns(d.all)
 	for _, run := range runs {
 		for _, f := range run.Faults {

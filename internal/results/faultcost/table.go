@@ -10,6 +10,7 @@ import (
 
 	"raftrig/internal/results"
 	"raftrig/internal/results/explain"
+	"raftrig/internal/results/proof"
 	"raftrig/internal/text/cell"
 	runreport "raftrig/loadgen/report"
 	"raftrig/record"
@@ -279,7 +280,7 @@ func flag(set bool) string { return map[bool]string{true: "true"}[set] }
 
 // Worst describes a run and its worst fault in a few words.
 func Worst(run *record.Run) string {
-	if run.Proof.State == record.Violated {
+	if proof.Violated(run) {
 		return "VIOLATED"
 	}
 	if run.Unrecovered() != nil {

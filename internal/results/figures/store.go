@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"raftrig/internal/results/proof"
 	"raftrig/internal/results/rank"
 	"raftrig/record"
 )
@@ -166,7 +167,7 @@ func keepRecords(dir string, r *Result, records Records) (o Origin, err error) {
 			o.Measured, o.CPU, o.Cores = at, last.Environment.CPU, last.Environment.CoresAllowed
 			o.Commit = last.Environment.Commit
 		}
-		if last.Proof.State == record.Violated {
+		if proof.Violated(last) {
 			public, err := last.Public()
 			if err != nil {
 				return o, err

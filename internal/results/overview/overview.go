@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"raftrig/internal/results/diagnosis"
+	"raftrig/internal/results/proof"
 	"raftrig/internal/results/signals"
 	"raftrig/internal/text/cell"
 	"raftrig/record"
@@ -116,7 +117,7 @@ func findings(r *record.Run, brief bool) string {
 	for _, line := range missing[:min(len(missing), maxMissing)] {
 		text += "not observed: " + oneLine(line) + "\n"
 	}
-	if r.Proof.State == record.Violated {
+	if proof.Violated(r) {
 		text += "safety violation: " + oneLine(r.Proof.Text) + "\n"
 	}
 	var codes []string

@@ -10,6 +10,7 @@ import (
 	"raftrig/internal/results"
 	"raftrig/internal/results/explain"
 	"raftrig/internal/results/figures"
+	"raftrig/internal/results/proof"
 	"raftrig/internal/results/rank"
 	"raftrig/internal/study"
 	"raftrig/record"
@@ -107,7 +108,7 @@ func (p *product) count(kind string) int { return p.subject.Count(kind) }
 func (c *Strategy) Add(s study.Result) bool {
 	p, run, took := c.find(s.Subject), s.Run, s.Took
 	k, known := kinds[s.Kind]
-	if run.Proof.State == record.Violated {
+	if proof.Violated(run) {
 		p.Broken = cmp.Or(run.Proof.Text, "no details")
 	}
 	// The search and the curve depend on a closed-loop run, which may be gone.

@@ -220,5 +220,8 @@ func (s *faultRuns) Report() error {
 	if s.subject.Problems != nil { // the error would repeat them
 		return nil
 	}
+	if err == nil && s.failOn != nil {
+		err = search.Undecided(runs, s.failOn)
+	}
 	return cmp.Or(err, MissedSLO(s.subject.Results))
 }

@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"raftrig/internal/results"
+	"raftrig/internal/results/proof"
 	"raftrig/internal/study"
 	"raftrig/internal/study/modecheck"
 	"raftrig/internal/text/cell"
@@ -134,7 +135,7 @@ func remarks(results ...study.Result) string {
 	for _, r := range results {
 		reasons = append(reasons, r.Row.Invalid()...)
 		remote = remote || r.Paused == 0 && r.Cluster.RemoteLeader() != nil
-		if r.Proof.State == record.Violated {
+		if proof.Violated(r.Run) {
 			return "VIOLATED"
 		}
 	}

@@ -52,7 +52,7 @@ var guaranteeRE = regexp.MustCompile(`guarantee "[^"]*"`)
 // recursIn reports whether a run has the same violation. The run may be nil.
 func (f *Finding) recursIn(run *record.Run) bool {
 	return len(failed(run, []string{f.Property})) > 0 && corrupted(run) == f.Corruption &&
-		strings.Contains(verdicts(run)[f.Property].Text, guaranteeRE.FindString(f.Text))
+		strings.Contains(verdicts(run).Get(f.Property).Text, guaranteeRE.FindString(f.Text))
 }
 
 // saveFindings prints and saves a run's new violations, and returns the one that ends the search.
@@ -66,7 +66,7 @@ func (s *Search) saveFindings(round Round, run *record.Run) (ending *Finding, er
 			}
 			continue
 		}
-		f := &Finding{Property: name, Text: verdicts(run)[name].Text, Corruption: corrupted(run), Round: round.Number, Rounds: 1,
+		f := &Finding{Property: name, Text: verdicts(run).Get(name).Text, Corruption: corrupted(run), Round: round.Number, Rounds: 1,
 			DetectedS: s.elapsed().Seconds(), Folder: filepath.Join(s.Folder, name), OriginalScript: round.Script.String(), original: round, reduced: round,
 			release: repeat.Release(run)}
 		if f.Corruption {
@@ -106,7 +106,7 @@ func (s *Search) investigate(ctx context.Context, f *Finding) (err error) {
 	rerun := func(r Round) (fails, counts bool) {
 		run, _ := s.try(ctx, r)
 		fails = f.recursIn(run)
-		return fails, fails || run != nil && unchecked(run) == ""
+		return fails, fails || run != nil && unchecked(run, []string{f.Property}) == ""
 	}
 	reduce(f.original, func() bool { return within(0.7) }, func(script fault.Script) bool {
 		candidate := f.original

@@ -7,14 +7,17 @@ import (
 	"strings"
 
 	"raftrig/fault"
+	"raftrig/internal/check"
 	live "raftrig/internal/load/liveness"
+	"raftrig/internal/results/proof"
+	"raftrig/internal/study"
 	"raftrig/record"
 )
 
 // The names of the properties in FAIL_ON.
 var (
-	safety     = []string{"writes", "replicas", "history", "watches", "leases"}
-	liveness   = []string{"serves", "keeps-leader", "recovers"}
+	safety     = []string{proof.Writes, proof.Replicas, proof.History, proof.Watches, proof.Leases}
+	liveness   = []string{proof.Serves, proof.KeepsLeader, proof.Recovers}
 	properties = slices.Concat(safety, liveness)
 )
 
@@ -24,20 +27,17 @@ func ParseProperties(text string) ([]string, error) {
 }
 
 // verdicts returns what a run says of each property.
-func verdicts(run *record.Run) map[string]record.Property {
-	p := run.Proof
-	all := map[string]record.Property{"writes": p.Writes, "replicas": p.Replicas, "history": p.History, "watches": p.Watches, "leases": p.Leases}
-	// No violation may be lost because the record does not name its property.
-	if p.State == record.Violated && !slices.ContainsFunc(safety, func(name string) bool { return all[name].Result == record.Failed }) {
-		all["writes"] = record.Property{Result: record.Failed, Text: p.Text}
+func verdicts(run *record.Run) proof.Checks {
+	if corrupted(run) { // a node is right to stop when it finds a damaged file
+		return proof.Safety(run)
 	}
-	if !corrupted(run) { // a node is right to stop when it finds a damaged file
-		all["serves"], all["keeps-leader"], all["recovers"] = p.Serves, p.KeepsLeader, p.Recovers
-	}
-	return all
+	return slices.Concat(proof.Safety(run), proof.Liveness(run))
 }
 
 func corrupted(run *record.Run) bool { return injected(run, fault.Corrupt) }
+
+// damaged reports whether a fault permits a node to stop.
+func damaged(run *record.Run) bool { return corrupted(run) || injected(run, fault.FillDisk) }
 
 func injected(run *record.Run, kind fault.Kind) bool {
 	return slices.ContainsFunc(run.Faults, func(f record.Fault) bool {
@@ -51,7 +51,7 @@ func failed(run *record.Run, names []string) []string {
 		return nil
 	}
 	all := verdicts(run)
-	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return all[name].Result != record.Failed })
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return all.Get(name).Result != check.Violated })
 }
 
 // Violation returns an error if a run violates one of the named properties.
@@ -59,7 +59,25 @@ func Violation(run *record.Run, names []string) error {
 	if names = failed(run, names); len(names) == 0 {
 		return nil
 	}
-	return fmt.Errorf("%s: %s", title(names[0]), verdicts(run)[names[0]].Text)
+	return fmt.Errorf("%s: %s", title(names[0]), verdicts(run).Get(names[0]).Text)
+}
+
+// Undecided returns an error if runs without a violation do not show that the named properties
+// hold: a run lacks a result that a pass requires, or no run has checked any of them.
+func Undecided(runs []*record.Run, names []string) error {
+	var why string
+	for _, run := range runs {
+		if why = unchecked(run, names); why != "" {
+			break
+		}
+	}
+	if !slices.ContainsFunc(runs, func(run *record.Run) bool { return len(verdicts(run).Among(names).With(check.Passed)) > 0 }) {
+		why = cmp.Or(why, "no run checked "+join(names))
+	}
+	if why == "" {
+		return nil
+	}
+	return study.Unproven("FAIL_ON is undecided: " + why)
 }
 
 func title(property string) string {
@@ -72,14 +90,14 @@ func title(property string) string {
 // Clean reports whether a run was checked to its end, and violates nothing.
 func Clean(run *record.Run) bool {
 	why, _ := doubt(run)
-	return unchecked(run)+why == "" && len(failed(run, properties)) == 0
+	return unchecked(run, properties)+why == "" && len(failed(run, properties)) == 0
 }
 
 // doubt describes a node that exited, stayed out of service or ended behind the others, or else a
 // long outage, if the liveness check could blame neither the product nor a fault that permits it.
 // stuck reports that a node never returned. The run may be nil.
 func doubt(run *record.Run) (text string, stuck bool) {
-	if run == nil || run.Proof.Recovers.Result == record.Failed || corrupted(run) || injected(run, fault.FillDisk) {
+	if run == nil || run.Proof.Recovers.Result == record.Failed || damaged(run) {
 		return "", false
 	}
 	var texts []string
@@ -95,15 +113,31 @@ func doubt(run *record.Run) (text string, stuck bool) {
 	return cmp.Or(strings.Join(texts, "; "), live.ExcusedOutage(run.Proof)), stuck
 }
 
-// unchecked returns why a run without a violation is no pass, or "".
-func unchecked(run *record.Run) string {
-	switch {
+// required returns the properties without which a run is no pass: those of safety in failOn, or
+// all if it has none, and the nodes' recovery. The other liveness checks must have run, but only
+// some scripts give them something to judge.
+func required(run *record.Run, failOn []string) proof.Checks {
+	checks := proof.Safety(run)
+	if named := checks.Among(failOn); len(named) > 0 {
+		checks = named
+	}
+	for _, key := range among(liveness, failOn) {
+		if p := proof.Liveness(run).Get(key); !damaged(run) && (key == proof.Recovers || p.Missing) {
+			checks = append(checks, p)
+		}
+	}
+	return checks
+}
+
+// unchecked returns what a run lacks for a pass, apart from its violations, or "".
+func unchecked(run *record.Run, failOn []string) string {
+	switch lacking := required(run, failOn).With(check.NotChecked); {
 	case run.Rig.Fault != "":
 		return run.Rig.Fault
 	case run.Rig.Interrupted:
 		return "the run was interrupted"
-	case run.Proof.State != record.Held && run.Proof.State != record.Violated:
-		return "no safety check: " + run.Proof.Text
+	case len(lacking) > 0:
+		return join(lacking.Keys()) + ": " + lacking.Reason()
 	case run.AckedTotal == 0 && run.Proof.Operations == 0:
 		return "no request was acknowledged"
 	}

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"raftrig/fault"
+	"raftrig/internal/check"
+	"raftrig/internal/results/proof"
 	"raftrig/internal/study"
 	"raftrig/record"
 )
@@ -29,7 +31,7 @@ type Result struct {
 	FailOn  []string `json:"fail_on"`
 	// SearchedS excludes the reduction.
 	SearchedS float64 `json:"searched_s"`
-	// Rounds is the sum of the next three.
+	// Rounds is the sum of the next three. Unchecked includes the rounds in doubt.
 	Rounds     int        `json:"rounds"`
 	Passed     int        `json:"rounds_passed"`
 	Violated   int        `json:"rounds_violated"`
@@ -42,10 +44,11 @@ type Result struct {
 	Doubts []string `json:"doubts,omitempty"`
 
 	stuck             int // the first round with a doubt in which a node never returned
+	keptUnchecked     int // folders
 	violatedUnchecked int // rounds that violated liveness, and had no complete safety check
 }
 
-// Coverage sums up the records of the checked rounds.
+// Coverage sums up the records of the rounds that checked at least the writes or the history.
 type Coverage struct {
 	// Faults counts those that took effect. The other maps count rounds.
 	Faults       map[fault.Kind]int `json:"faults"`
@@ -85,9 +88,9 @@ func (r *Result) cover(run *record.Run) (effective int) {
 			effective++
 		}
 	}
-	for name, p := range verdicts(run) {
-		if p.Result == record.Passed || p.Result == record.Failed {
-			c.Properties[name]++
+	for _, p := range verdicts(run) {
+		if p.Result != check.NotChecked {
+			c.Properties[p.Key]++
 		}
 	}
 	for _, e := range run.Events {
@@ -137,12 +140,12 @@ func (r *Result) listGaps(s *Search) {
 
 // evidence returns an error if the search has checked too little for a pass.
 func (r *Result) evidence(failOn []string) error {
-	var why string
+	why, file := "", "rounds.txt"
 	switch unchecked := r.Unchecked + r.violatedUnchecked; {
+	case r.stuck > 0 && slices.Contains(failOn, proof.Recovers):
+		why, file = fmt.Sprintf("a node did not return to service in round %d, which is in doubt", r.stuck), doubtFolder(r.stuck)
 	case 2*unchecked > r.Rounds:
 		why = fmt.Sprintf("%d of %s could not be checked", unchecked, plural(r.Rounds, "round"))
-	case r.stuck > 0 && slices.Contains(failOn, "recovers"):
-		why = fmt.Sprintf("a node did not return to service in round %d, and the cause is unknown", r.stuck)
 	case r.Covered.faults() == 0:
 		why = "no fault took effect"
 	case len(among(failOn, sortedKeys(r.Covered.Properties))) == 0:
@@ -150,7 +153,7 @@ func (r *Result) evidence(failOn []string) error {
 	default:
 		return nil
 	}
-	return study.Unproven(fmt.Sprintf("%s: the search is undecided: %s: see %s/rounds.txt", r.Product, why, r.Folder))
+	return study.Unproven(fmt.Sprintf("%s: the search is undecided: %s: see %s/%s", r.Product, why, r.Folder, file))
 }
 
 func (r *Result) subject() string {
@@ -167,12 +170,15 @@ func (r *Result) String() string {
 	if r.Outcome == passed && r.Violated > 0 {
 		outcome += " except for the violations that FAIL_ON omits"
 	}
+	if r.Outcome == passed && r.Unchecked > 0 {
+		outcome += fmt.Sprintf(", with %s in doubt or not checked", plural(r.Unchecked, "round"))
+	}
 	fmt.Fprintf(&b, "%s, seed %d, searched for %v: %s\n", r.subject(), r.Seed, seconds(r.SearchedS), outcome)
 	row("rounds", "%d passed, %d violated, %d not checked", r.Passed, r.Violated, r.Unchecked)
 	if c.Corrupted > 0 {
 		row("corruption", "in %d of these, which check only safety", c.Corrupted)
 	}
-	if r.Unchecked < r.Rounds {
+	if len(c.Properties) > 0 {
 		row("faults", "%d took effect: %s", c.faults(), counts(c.Faults, "%v %d"))
 		row("clusters", "rounds with %s, %s", counts(c.Sizes, "CLUSTER=%v: %d"), counts(c.Durabilities, "%v: %d"))
 		row("load", "%d acknowledged writes, %d operations in checked histories, up to %d req/s", c.Writes, c.Operations, c.PeakRate)

@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"raftrig/fault"
+	"raftrig/internal/check"
+	"raftrig/internal/results/proof"
 	"raftrig/internal/study"
 	"raftrig/internal/text/terminal"
 	"raftrig/record"
@@ -153,42 +155,61 @@ func (s *Search) count(round Round, run *record.Run, runErr error) (outcome stri
 	r := s.result
 	r.Rounds++
 	if why, stuck := doubt(run); why != "" {
-		err = s.keepDoubt(round, why, stuck)
-	}
-	if names := failed(run, properties); len(names) > 0 {
-		r.Violated++
-		r.cover(run)
-		if unchecked(run) != "" {
-			r.violatedUnchecked++
-		}
-		return "VIOLATED " + join(names), err
+		outcome, err = s.keepDoubt(round, why, stuck)
 	}
 	var why string
 	if runErr != nil {
 		why = study.OneLine(runErr)
-	} else if why = unchecked(run); why == "" {
-		r.Passed++
-		return fmt.Sprintf("passed, %d of %d faults took effect", r.cover(run), len(run.Faults)), err
+	} else {
+		why = strings.ReplaceAll(unchecked(run, s.FailOn), "\n", "; ")
 	}
-	why = strings.ReplaceAll(why, "\n", "; ")
-	if r.Unchecked++; r.Unchecked <= keptUnchecked {
+	if names := failed(run, properties); len(names) > 0 {
+		r.Violated++
+		r.cover(run)
+		if why != "" {
+			r.violatedUnchecked++
+		}
+		return "VIOLATED " + join(names), err
+	}
+	if why == "" && outcome == "" {
+		r.Passed++
+		outcome = fmt.Sprintf("passed, %d of %d faults took effect", r.cover(run), len(run.Faults))
+		if omitted := proof.Safety(run).With(check.NotChecked); len(omitted) > 0 {
+			outcome += "; not checked: " + join(omitted.Keys())
+		}
+		return outcome, nil
+	}
+	r.Unchecked++
+	if run != nil && run.Rig.Fault == "" && proof.Safety(run).Corroborated() { // it could have shown a violation
+		r.cover(run)
+	}
+	if outcome != "" {
+		return outcome, err
+	}
+	if r.keptUnchecked++; r.keptUnchecked <= keptUnchecked {
 		r.NotCovered = append(r.NotCovered, fmt.Sprintf("round %d: %s", round.Number, why))
-		err = errors.Join(err, os.Rename(s.scratch(), filepath.Join(s.Folder, fmt.Sprint("unchecked-", round.Number))))
+		err = os.Rename(s.scratch(), filepath.Join(s.Folder, fmt.Sprint("unchecked-", round.Number)))
 	}
 	return "not checked: " + why, err
 }
 
-// keepDoubt notes a round's doubt. The first few keep their files, and so does the first in which
-// a node never returned.
-func (s *Search) keepDoubt(round Round, why string, stuck bool) error {
+func doubtFolder(round int) string { return fmt.Sprint("doubt-", round) }
+
+// keepDoubt notes a round's doubt, and returns it as the round's outcome. The first few keep their
+// files, and so does the first in which a node never returned.
+func (s *Search) keepDoubt(round Round, why string, stuck bool) (outcome string, err error) {
 	r := s.result
-	r.Doubts = append(r.Doubts, fmt.Sprintf("round %d: %s", round.Number, why))
-	if r.stuck == 0 && stuck {
+	why = strings.ReplaceAll(why, "\n", "; ")
+	firstStuck := r.stuck == 0 && stuck
+	if firstStuck {
 		r.stuck = round.Number
-	} else if len(r.Doubts) > keptUnchecked {
-		return nil
 	}
-	return os.CopyFS(filepath.Join(s.Folder, fmt.Sprint("doubt-", round.Number)), os.DirFS(s.scratch()))
+	if firstStuck || len(r.Doubts) < keptUnchecked {
+		why += " (see " + doubtFolder(round.Number) + ")"
+		err = os.CopyFS(filepath.Join(s.Folder, doubtFolder(round.Number)), os.DirFS(s.scratch()))
+	}
+	r.Doubts = append(r.Doubts, fmt.Sprintf("round %d: %s", round.Number, why))
+	return "in doubt: " + why, err
 }
 
 func (r Round) describe() string {

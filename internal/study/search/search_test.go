@@ -28,7 +28,8 @@ type fake struct {
 func (f *fake) Run(_ context.Context, r Round, dir string) (*record.Run, error) {
 	f.runs++
 	ok := record.Property{Result: record.Passed}
-	run := &record.Run{Product: "p", AckedTotal: 100, Proof: record.Proof{State: record.Held, Writes: ok, History: ok, Serves: ok}}
+	run := &record.Run{Product: "p", AckedTotal: 100, Proof: record.Proof{State: record.Held, Writes: ok, Replicas: ok, History: ok, Serves: ok, Recovers: ok,
+		KeepsLeader: record.Property{Result: record.NotChecked}}}
 	run.Cluster.Versions = map[string]string{"p": "v1.2"}
 	for _, s := range r.Script {
 		if s.Fault.Kind != fault.Spike {
@@ -74,7 +75,7 @@ func TestPassEndsAtEachLimitAndKeepsNoRun(t *testing.T) {
 		if files, _ := os.ReadDir(s.Folder); err != nil || r.Passed != rounds || len(files) != 2 {
 			t.Errorf("%+v: %v, files %v:\n%v", limits, err, files, r)
 		}
-		expectFile(t, s.Folder+"/summary.txt", "p (v1.2), seed 1", "PASSED", "keeps-leader, recovers: never checked", "corrupt: not selected")
+		expectFile(t, s.Folder+"/summary.txt", "p (v1.2), seed 1", "PASSED", "keeps-leader: never checked", "corrupt: not selected")
 	}
 }
 
@@ -127,7 +128,7 @@ func TestDoubtsAreKept(t *testing.T) {
 func TestStuckReplicaAndExcusedOutageAreDoubts(t *testing.T) {
 	for text, want := range map[string]string{
 		`{"cluster":{"nodes":[{"id":1,"behind":"the doubt"}]}}`:                                                                            undecided,
-		`{"proof":{"serves":{"result":"not checked","text":"the doubt: nodes [1] were a connected majority, but acknowledged no write"}}}`: passed,
+		`{"proof":{"serves":{"result":"not checked","text":"the doubt: nodes [1] were a connected majority, but acknowledged no write"}}}`: undecided,
 	} {
 		s, _ := newSearch(t, func(_ Round, run *record.Run) error { return json.Unmarshal([]byte(text), run) })
 		if r, err := s.Run(t.Context()); r.Outcome != want {
@@ -255,5 +256,41 @@ func TestCommandQuotesValuesAndOmitsSecrets(t *testing.T) {
 	out, err := exec.Command("sh", "-c", `raftrig() { printf '[%s]' "$@"; }; SERVER_FLAGS=mine; `+line).Output()
 	if err != nil || !strings.HasPrefix(string(out), "[../my store][faults]") || !strings.HasSuffix(string(out), "[FLAGS=it's $HOME][SERVER_FLAGS=mine][FAULTS=1s transfer]") || strings.Contains(line, "random") {
 		t.Errorf("%s\n%s, %v", line, out, err)
+	}
+}
+
+// Release aefe450 stored the state "held" for such a round of NATS.
+func TestRoundWithAStuckNodeIsInDoubt(t *testing.T) {
+	s, _ := newSearch(t, func(r Round, run *record.Run) error {
+		if stuck := (record.Property{Result: record.NotChecked, Text: "node 3 is stuck"}); r.Number == 4 {
+			p := &run.Proof
+			p.Writes, p.Replicas, p.History, p.Recovers = stuck, stuck, stuck, stuck
+			run.Cluster.Nodes = []record.Node{{ID: 3, Behind: stuck.Text}}
+		}
+		return nil
+	})
+	r, err := s.Run(t.Context())
+	if r.Outcome != undecided || r.Unchecked != 1 || r.Passed != r.Rounds-1 || !strings.HasSuffix(err.Error(), "/doubt-4") {
+		t.Errorf("%v:\n%v", err, r)
+	}
+	expectFile(t, filepath.Join(s.Folder, "rounds.txt"), ": in doubt: node 3 is stuck (see doubt-4)\n")
+}
+
+// A product whose nodes cannot be inspected is searched to the end, but only its history can pass.
+func TestReadsAloneDoNotPass(t *testing.T) {
+	for failOn, want := range map[string]string{"all": undecided, "history": passed} {
+		var last *record.Run
+		s, _ := newSearch(t, func(_ Round, run *record.Run) error {
+			last, run.Proof.Writes = run, record.Property{Result: record.NotChecked, Text: "no list"}
+			return nil
+		})
+		s.FailOn, _ = ParseProperties(failOn)
+		if r, err := s.Run(t.Context()); r.Outcome != want || r.Rounds != 15 {
+			t.Errorf("FAIL_ON=%s: %v:\n%v", failOn, err, r)
+		}
+		expectFile(t, filepath.Join(s.Folder, "rounds.txt"), "not checked: writes")
+		if err := Undecided([]*record.Run{last}, s.FailOn); (err == nil) != (want == passed) {
+			t.Errorf("a script with FAIL_ON=%s: %v", failOn, err)
+		}
 	}
 }
