@@ -68,6 +68,11 @@ func Rejudge(run *record.Run) (v record.Verdict, doubts []string) {
 	for _, x := range r.Operations {
 		again("latency of "+x.Name, &x.Latency, x.OK, x.Unserved+x.Dropped)
 	}
+	if r.Upkeep != nil {
+		u := *r.Upkeep
+		again("latency during snapshots", &u.During, m.OK-u.Otherwise.Count, u.During.Beyond)
+		again("latency between snapshots", &u.Otherwise, u.Otherwise.Count, m.Offered-m.OK-u.During.Beyond)
+	}
 	for _, x := range r.Sizes {
 		again(fmt.Sprintf("latency of %d-byte writes", x.Bytes), &x.Latency, x.Latency.Count, x.Latency.Beyond)
 	}

@@ -82,3 +82,10 @@ func (p Percentile) Bound() string {
 	}
 	return ""
 }
+
+// Upkeep divides a run's latency by when each request ended: in a second in which a node may have
+// taken a snapshot or compacted its log, or otherwise.
+type Upkeep struct {
+	During    Distribution `json:"during"`
+	Otherwise Distribution `json:"otherwise"`
+}

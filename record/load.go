@@ -78,7 +78,7 @@ type Spike struct {
 	ForS float64 `json:"for_s"`
 	Rate int64   `json:"rate"`
 	// BaselineP99US is the p99 of the 5 s before the first spike or fault; 0 if fewer than 100
-	// requests were acknowledged then.
+	// requests were scheduled then, or if it is among the unacknowledged ones.
 	BaselineP99US float64 `json:"baseline_p99_us,omitempty"`
 	// P99 counts all requests scheduled during the spike, of which Unserved were not
 	// acknowledged; nil if there were none.

@@ -70,6 +70,9 @@ type Run struct {
 	// Readers are the nodes that could or did serve reads. It is nil without Knobs.ReadFrom.
 	Readers []Reader `json:"readers,omitempty"`
 
+	// Upkeep is nil without a snapshot or compaction in a steady window, and in older records.
+	Upkeep *Upkeep `json:"upkeep,omitempty"`
+
 	// Stages say where the time of writes went; nil where servers or client cannot tell,
 	// and with too few samples.
 	Stages *Stages `json:"stages,omitempty"`

@@ -267,12 +267,14 @@ func (c *command) load(ctx context.Context, args []string) error {
 		Second: second,
 		Begin: func(started time.Time) {
 			audited.start(started)
+			logs.begin(started)
 			begin(started)
 			observed.start(started.Add(k.Warmup))
 			compilers.observe(scripted, k.Warmup, func() []loadgen.NodeStatus { return c.ask(scripted, sys) })
 		},
 		Interval: func(from, to time.Time, h loadgen.Histograms) {
 			out.interval(from, to, h)
+			logs.interval(from, to, h.Latency)
 			figures.Interval(h.Latency, h.Lag)
 			if k.interval(h.Latency, h.Reads()) {
 				rig.Finish()
@@ -343,6 +345,7 @@ func (c *command) load(ctx context.Context, args []string) error {
 	run.Cluster.Nodes = slices.Clone(run.Cluster.Nodes)
 	observed.finish(run, k.window)
 	logs.addStalls(run)
+	run.Upkeep = logs.latency.Result(run)
 	c.addMembers(ctx, sys, run, watch, hosts)
 	c.countOtherWrites(ctx, sys, before, run)
 	out.evidence = k.checkSafety(ctx, sys, c.roster.Members(), res.History, audited, run)

@@ -12,6 +12,7 @@ import (
 	"raftrig/internal/load/observe"
 	"raftrig/internal/load/safety"
 	"raftrig/internal/results/signals"
+	"raftrig/internal/results/upkeep"
 	"raftrig/loadgen"
 	"raftrig/loadgen/faults"
 	"raftrig/record"
@@ -31,20 +32,23 @@ type logs struct {
 	every   time.Duration
 	changes *faults.MemberWatch
 
-	mu     sync.Mutex
-	polled time.Time // when the last poll that counts began
-	shared time.Time // when a source last polled
-	nodes  map[int]loadgen.NodeStatus
-	times  []time.Time
-	seen   []record.Event
+	mu      sync.Mutex
+	polled  time.Time // when the last poll that counts began
+	shared  time.Time // when a source last polled
+	nodes   map[int]loadgen.NodeStatus
+	times   []time.Time
+	seen    []record.Event
+	started time.Time // the run's first instant
+	latency *upkeep.Splitter
 
 	monitor *safety.Monitor // nil in fault runs, where stalls are intended
 }
 
-// followLogs polls once a second, and at most 600 times, to bound the events and the garbage
-// of a long run. nodes is their status before it. It pauses while a source polls in its place.
+// followLogs polls the nodes during a run. nodes is their status before it.
+// It pauses while a source polls in its place.
 func followLogs(sys loadgen.System, nodes []loadgen.NodeStatus, run time.Duration, stalls bool, changes *faults.MemberWatch) *logs {
-	l := &logs{sys: sys, long: run >= longRun, every: max(time.Second, run/600), changes: changes, nodes: map[int]loadgen.NodeStatus{}}
+	l := &logs{sys: sys, long: run >= longRun, every: upkeep.PollEvery(run), changes: changes, nodes: map[int]loadgen.NodeStatus{}}
+	l.latency = upkeep.NewSplitter(l.every)
 	for _, n := range nodes {
 		l.nodes[n.Node] = n
 	}
@@ -177,15 +181,35 @@ func (l *logs) note(now time.Time, nodes []loadgen.NodeStatus) {
 	}
 }
 
+// begin notes the run's first instant.
+func (l *logs) begin(started time.Time) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.started = started
+}
+
+// interval takes the latencies that the reporter has collected between two times.
+func (l *logs) interval(from, to time.Time, latency *loadgen.Histogram) {
+	if l.long {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		l.latency.Add(from.Sub(l.started), to.Sub(l.started), latency, l.seenSince(l.started))
+	}
+}
+
+// seenSince returns the events, timed from the run's first instant. The caller holds mu.
+func (l *logs) seenSince(started time.Time) []record.Event {
+	for i, at := range l.times {
+		l.seen[i].AtS = at.Sub(started).Seconds()
+	}
+	return l.seen
+}
+
 // events of a run, with what was seen until now.
 func (l *logs) events(run *record.Run) []record.Event {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	all := slices.Clone(run.Events)
-	for i, e := range l.seen {
-		e.AtS = l.times[i].Sub(run.Started).Seconds()
-		all = append(all, e)
-	}
+	all := slices.Concat(run.Events, l.seenSince(run.Started))
 	slices.SortStableFunc(all, func(a, b record.Event) int { return cmp.Compare(a.AtS, b.AtS) })
 	return all
 }

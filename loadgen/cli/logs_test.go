@@ -7,6 +7,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/HdrHistogram/hdrhistogram-go"
+
 	"raftrig/loadgen"
 	"raftrig/record"
 )
@@ -81,7 +83,14 @@ func TestLogsOfNodes(t *testing.T) {
 		before := c.Status(t.Context())
 		started := time.Now()
 		l := followLogs(c, before, 2*time.Minute, true, nil)
-		time.Sleep(20*time.Second + time.Millisecond)
+		l.begin(started)
+		perSecond := hdrhistogram.New(1, 1e9, 3)
+		_ = perSecond.RecordValues(1e6, 100)
+		for range 20 {
+			time.Sleep(time.Second)
+			l.interval(time.Now().Add(-time.Second), time.Now(), perSecond)
+		}
+		time.Sleep(time.Millisecond)
 		l.close()
 		run := &record.Run{Started: started, Events: []record.Event{{AtS: 8, Kind: record.Leads, Node: 1}}}
 		got := l.events(run)
@@ -97,6 +106,10 @@ func TestLogsOfNodes(t *testing.T) {
 			if got[i] != want[i] {
 				t.Errorf("event %d is %+v, want %+v", i, got[i], want[i])
 			}
+		}
+		run.Events = got
+		if u := l.latency.Result(run); u == nil || u.During.Count != 400 || u.Otherwise.Count != 1600 {
+			t.Errorf("seconds 6 to 9 are not set apart: %+v", u)
 		}
 		if asked := c.asked; asked != 21 {
 			t.Errorf("asked %d times in 20 s", asked-1)

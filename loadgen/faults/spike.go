@@ -2,6 +2,7 @@ package faults
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"time"
 
@@ -23,7 +24,11 @@ func Spikes(run *record.Run, endings []loadgen.Ending) {
 	for _, f := range run.Faults {
 		first = min(first, seconds(f.BegunAtS[0]))
 	}
-	baseline := p99(between(due, first-before, first))
+	var baseline time.Duration
+	if usual := between(due, first-before, first); len(usual) >= fewest {
+		p, _ := percentileOfAll(99, usual, 0) // unknown if it is among the unacknowledged
+		baseline = time.Duration(math.Round(1e3 * p.US))
+	}
 	for i := range run.Spikes {
 		s := &run.Spikes[i]
 		from, to, next := seconds(s.AtS), seconds(s.AtS+s.ForS), seconds(run.Knobs.WarmupS+run.MeasuredS)

@@ -104,20 +104,34 @@ func TestSummaryOfTheRig(t *testing.T) {
 	}
 }
 
-// What snapshots cost is told by the seconds in which they were made.
+// Most snapshots are a follower's and cost nothing, which must not hide the leader's.
 func TestSummaryOfTheLogs(t *testing.T) {
-	r := &record.Run{Product: "p", MeasuredS: 9, Events: []record.Event{{AtS: 4.1, Kind: record.Snapshot, Node: 1}, {AtS: 4.1, Kind: record.LogCut, Node: 1}}}
-	for i := range 9 {
-		s := record.Second{Second: i, Phase: "measure", P99US: 2000 + float64(i)}
-		if i == 3 || i == 4 {
-			s.P99US = 30_000
-		}
-		r.Series = append(r.Series, s)
+	r := &record.Run{Product: "p", MeasuredS: 12, Events: []record.Event{
+		{AtS: 1.1, Kind: record.Snapshot, Node: 2}, {AtS: 4.1, Kind: record.Snapshot, Node: 1}, {AtS: 4.1, Kind: record.LogCut, Node: 1}, {AtS: 7.1, Kind: record.Snapshot, Node: 3},
+	}}
+	for i := range 12 {
+		r.Series = append(r.Series, record.Second{Second: i, Phase: "measure", P99US: 2000 + float64(i)})
 	}
-	want := "  1 snapshot and 1 log compaction (p99 30.0 ms during, 2.0 ms otherwise): "
-	var b bytes.Buffer
-	if err := Summary(&b, r); err != nil || !strings.Contains(b.String(), want) {
-		t.Errorf("no %q in %s, %v", want, b.String(), err)
+	r.Series[3].P99US = 870_000
+	p99 := func(count int64, us float64) record.Distribution {
+		return record.Distribution{Count: count, Percentiles: []record.Percentile{{Rank: 99, US: us}}}
+	}
+	for _, c := range []struct {
+		stored        *record.Upkeep
+		summary, cell string
+	}{
+		{nil, " (p99 of the worst second 870.0 ms during, 2.0 ms otherwise)", "870.0, 2.0 of the worst second"},
+		{&record.Upkeep{During: p99(3000, 750_000), Otherwise: p99(3000, 1900)}, " (p99 750.0 ms during, 1.9 ms otherwise)", "750.0, 1.9"},
+		{&record.Upkeep{During: p99(300, 750_000), Otherwise: p99(3000, 1900)}, "", "-"},
+	} {
+		r.Upkeep = c.stored
+		var b bytes.Buffer
+		err := errors.Join(Summary(&b, r), Costs(&b, []*record.Run{r}))
+		for _, want := range []string{"  3 snapshots and 1 log compaction" + c.summary + ":", "| 3 | " + c.cell + " |"} {
+			if err != nil || !strings.Contains(b.String(), want) {
+				t.Errorf("no %q in %s, %v", want, b.String(), err)
+			}
+		}
 	}
 }
 

@@ -57,8 +57,8 @@ func Costs(out io.Writer, runs []*record.Run) error {
 	for _, r := range runs {
 		snapshots, cpu, bytes, memory := "-", "-", "-", "-"
 		u := upkeepOf(r)
-		if u.p99 > 0 {
-			snapshots = fmt.Sprintf("%.1f, %.1f", u.p99/1e3, u.otherwise/1e3)
+		if u.during != "" {
+			snapshots = u.during + ", " + u.otherwise + u.scope
 		}
 		if leader, other, written, sent, ok := r.Cost(); ok {
 			most, grown := r.Memory()

@@ -2,53 +2,55 @@ package report
 
 import (
 	"fmt"
-	"slices"
+	"time"
 
+	"raftrig/internal/results/upkeep"
 	"raftrig/record"
 )
 
-// upkeep is how many snapshots the nodes made and how often they cut their logs, and what
-// that cost: the median p99 of the seconds in which a node did it, and of the others, in
-// microseconds. Beside faults that is not known, and 0.
-type upkeep struct {
-	snapshots, cuts int
-	p99, otherwise  float64
+// upkeepFigures are how many snapshots the nodes took and how often they compacted their logs,
+// and the p99 in milliseconds then and otherwise. Beside faults that is not known, and empty.
+type upkeepFigures struct {
+	snapshots, cuts   int
+	during, otherwise string
+	// scope qualifies a p99 that is not that of all those requests.
+	scope string
 }
 
-func (u upkeep) cost() string {
-	if u.p99 == 0 {
+func (u upkeepFigures) cost() string {
+	if u.during == "" {
 		return ""
 	}
-	return fmt.Sprintf(" (p99 %.1f ms during, %.1f ms otherwise)", u.p99/1e3, u.otherwise/1e3)
+	return fmt.Sprintf(" (p99%s %s ms during, %s ms otherwise)", u.scope, u.during, u.otherwise)
 }
 
-// upkeepOf a run. The nodes are asked once a second or seldom, so it may have been before.
-func upkeepOf(r *record.Run) (u upkeep) {
-	busy := map[int]bool{}
+func upkeepOf(r *record.Run) (u upkeepFigures) {
 	for _, e := range r.Events {
 		switch e.Kind {
 		case record.Snapshot:
 			u.snapshots++
 		case record.LogCut:
 			u.cuts++
-		default:
-			continue
 		}
-		for s := e.AtS - max(1, r.MeasuredS/600); s <= e.AtS; s++ {
-			busy[int(s)] = true
-		}
-		busy[int(e.AtS)] = true
 	}
-	p99 := map[bool][]float64{}
+	ms := func(p record.Percentile) string { return fmt.Sprintf("%s%.1f", p.Bound(), p.US/1e3) }
+	if r.Upkeep != nil {
+		during, enough := r.Upkeep.During.Figure(99)
+		if otherwise, ok := r.Upkeep.Otherwise.Figure(99); ok && enough {
+			u.during, u.otherwise = ms(during), ms(otherwise)
+		}
+		return u
+	}
+	// Older and partial records have only each second's p99, and percentiles cannot be combined.
+	worst, poll := map[bool]float64{}, upkeep.PollEvery(time.Duration(1e9*(r.Knobs.WarmupS+r.Knobs.MeasureS)))
 	for _, s := range r.Series {
 		if s.Phase == "measure" && s.P99US > 0 {
-			p99[busy[s.Second]] = append(p99[busy[s.Second]], s.P99US)
+			busy := upkeep.Busy(r.Events, poll, s)
+			worst[busy] = max(worst[busy], s.P99US)
 		}
 	}
-	if len(p99) == 2 && r.Steady() {
-		slices.Sort(p99[true])
-		slices.Sort(p99[false])
-		u.p99, u.otherwise = p99[true][len(p99[true])/2], p99[false][len(p99[false])/2]
+	if len(worst) == 2 && r.Steady() {
+		u.during, u.otherwise, u.scope = ms(record.Percentile{US: worst[true]}), ms(record.Percentile{US: worst[false]}), " of the worst second"
 	}
 	return u
 }

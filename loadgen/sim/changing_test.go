@@ -95,6 +95,7 @@ func TestSpikeRecovery(t *testing.T) {
 		"latency never returned to normal":                       {spiked(spike), sim.Script{Latency: always(ms), NoLeader: []sim.Span{{8 * s, 99 * s}}}},
 		"latency was normal as soon as it ended":                 {spiked(spike), sim.Script{Latency: always(ms)}},
 		"recovery unknown (observed for only 1.0 s)":             {late, sim.Script{Latency: always(ms)}},
+		"no baseline; start it later":                            {spiked(spike), sim.Script{Latency: always(ms), NoLeader: []sim.Span{{3 * s, 5 * s}}}}, // its p99 is unacknowledged
 		"recovery unknown (no baseline":                          {early, sim.Script{Latency: always(ms)}},
 	} {
 		if o := play(t, "", x.cfg, x.script); !strings.Contains(o.text, want) {

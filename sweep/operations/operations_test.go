@@ -37,6 +37,7 @@ func TestSummarize(t *testing.T) {
 	}{
 		"5k|6.0 s|0.20 s|1.0 ms|20.0 ms|0|-": {RollingRestart, rolling},
 		"never|0.20 s.*ended before":         {RollingRestart, func(r *record.Run) { rolling(r); r.Faults = r.Faults[:1] }},
+		"worst of its 2 steps":               {RollingRestart, rolling},
 		"never.*had not caught up":           {RollingRestart, func(r *record.Run) { rolling(r); r.Faults[1].CaughtUpS = nil }},
 		"7.0 s|2.00 s|-|-|1|>= 300 MiB":      {ReplaceLeader, replace},
 		"7.0 s|-|-|-|1.*does not count: the client": {ReplaceLeader, func(r *record.Run) {

@@ -143,6 +143,9 @@ func (r *Result) faults(run *record.Run) {
 			done += f.UndoneAtS[0] - f.BegunAtS[0] + *f.CaughtUpS
 		}
 	}
+	if n := len(run.Faults); n > 1 && r.P99DuringUS > 0 {
+		r.Notes = append(r.Notes, fmt.Sprintf("the p99 during it is that of the worst of its %d steps", n))
+	}
 	if complete {
 		r.DoneS = &done
 	}

@@ -82,6 +82,9 @@ func (z Zone) Print(w io.Writer) {
 			line("distrust", "%s: a run at this rate is INVALID (%s)", ladder.FormatRate(p.Rate), strings.Join(p.Distrust, ", "))
 		}
 	}
+	if runs > len(z.Points) {
+		line("repeats", "each p50 and p99 is the median of those of a rate's runs")
+	}
 	line("ladder", "%s: %d rates from %s to %s, %d runs%s", z.File, len(z.Points), ladder.FormatRate(z.Points[0].Rate), ladder.FormatRate(z.Points[len(z.Points)-1].Rate), runs, settings(z))
 	line("limits", "p99/p50 %g, achieved %g, drops %g", z.Limits.Ratio, z.Limits.Achieved, z.Limits.Drops)
 	if z.Limits.TailUS > 0 {

@@ -4,6 +4,7 @@ import (
 	"flag"
 	"fmt"
 	"runtime/debug"
+	"slices"
 
 	"raftrig/internal/study"
 	"raftrig/internal/study/comparison"
@@ -75,7 +76,12 @@ func zoneVerb(e env, f *flag.FlagSet, args []string) error {
 	case "csv":
 		return cell.WriteTable(e.stdout, format, zone.CSVTable(zones))
 	case "md":
-		return cell.WriteTable(e.stdout, format, zone.Table(zones))
+		err := cell.WriteTable(e.stdout, format, zone.Table(zones))
+		repeated := func(p zone.Point) bool { return p.Runs > 1 }
+		if slices.ContainsFunc(zones, func(z zone.Zone) bool { return slices.ContainsFunc(z.Points, repeated) }) {
+			fmt.Fprintln(e.stdout, "\nEach p50 and p99 is the median of those of a rate's runs.")
+		}
+		return err
 	}
 	for i, z := range zones {
 		if i > 0 {

@@ -172,6 +172,8 @@ func printText(w io.Writer, format string, all []*Product) error {
 		}
 		if slices.ContainsFunc(d.Faults, func(c Cost) bool { return len(c.OutageS) > 0 && len(c.OutageS) < search.MinCrashes }) {
 			printf("Medians of n samples. Use REPEATS=%d or more for figures that you publish.", search.MinCrashes)
+		} else if spaced {
+			printf("Medians of n samples.")
 		}
 		for _, c := range d.Faults {
 			if n := len(c.NotMade); n > 0 {
