@@ -15,6 +15,7 @@ import (
 
 // Summary of a run, at most 100 columns wide. The result comes first, the verdict's reasons last.
 func Summary(out io.Writer, r *record.Run) error {
+	r = explain.Current(r)
 	w := new(bytes.Buffer)
 	headline(w, r)
 	overload(w, r)

@@ -20,6 +20,7 @@ import (
 	"strings"
 
 	"raftrig/internal/results"
+	"raftrig/internal/results/explain"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
 )
@@ -79,6 +80,9 @@ func Open(ctx context.Context, paths []string, o Options) (*Report, error) {
 			return nil, err
 		}
 		o.apply(one)
+		if one.Rec != nil {
+			one.Rec = explain.Current(one.Rec)
+		}
 		if one.Rec != nil && !o.Private {
 			rec, err := one.Rec.Public()
 			if err != nil {

@@ -77,6 +77,11 @@ var remedies = map[string]remedy{
 	adviceSocketBuffers: {always: change("raise {buffers}, and any socket buffer size that the server sets", "", "memory per connection")},
 }
 
+// Advice is the advice for a cause of which only the name is known.
+func Advice(product, cause string, existing bool) string {
+	return (&view{product: product, existing: existing}).advice(cause)
+}
+
 // advised gives a finding the advice for its cause, unless its rule has given some.
 func (v *view) advised(f finding) record.Cause {
 	switch {

@@ -18,8 +18,26 @@ var withdrawn = strings.NewReplacer(
 	"; then run etcdctl alarm disarm", "",
 )
 
+// Current returns a copy of a record to show or publish, without the advice of earlier releases.
+func Current(r *record.Run) *record.Run {
+	shown := *r
+	if r.Observed != nil {
+		observed := *r.Observed
+		observed.Missing = results.Map(observed.Missing, withdrawn.Replace)
+		shown.Observed = &observed
+	}
+	if r.Diagnosis != nil {
+		shown.Diagnosis = withCurrentAdvice(r.Diagnosis, r)
+	}
+	shown.Verdict.Reasons = slices.Clone(r.Verdict.Reasons)
+	for i, why := range shown.Verdict.Reasons {
+		shown.Verdict.Reasons[i].Text = withdrawn.Replace(why.Text)
+	}
+	return &shown
+}
+
 // withCurrentAdvice keeps the findings of an earlier release, but none of its advice, some of
-// which loses data. A finding gets new advice only if today's rules make it too.
+// which loses data. A finding gets new advice unless today's rules read its signals differently.
 func withCurrentAdvice(stored *record.Diagnosis, r *record.Run) *record.Diagnosis {
 	if stored.AdviceRevision >= diagnosis.AdviceRevision {
 		return stored
@@ -30,6 +48,8 @@ func withCurrentAdvice(stored *record.Diagnosis, r *record.Run) *record.Diagnosi
 		c = withoutAdvice(c)
 		if i := slices.IndexFunc(now.Causes, func(x record.Cause) bool { return x.Name == c.Name }); i >= 0 {
 			c.Advice = now.Causes[i].Advice
+		} else if r.Observed == nil || len(r.Observed.Signals) == 0 { // published records omit them
+			c.Advice = diagnosis.Advice(r.Product, c.Name, r.Cluster.Foreign)
 		}
 		return c
 	})
@@ -67,7 +87,7 @@ func Reasons(r *record.Run) []record.Reason {
 	for i, why := range r.Verdict.Reasons {
 		// Drops already advise a higher MAX_INFLIGHT.
 		if !BelowCapacity(c) || c.Name == "concurrency" && why.Code == "dropped" {
-			reasons[i].Text = withdrawn.Replace(why.Text)
+			reasons[i] = why
 		}
 	}
 	return reasons
@@ -77,7 +97,7 @@ func Reasons(r *record.Run) []record.Reason {
 func WithoutLoadAdvice(reasons []record.Reason) []record.Reason {
 	reasons = slices.Clone(reasons)
 	for i, why := range reasons {
-		reasons[i].Text = loadAdvice.ReplaceAllString(withdrawn.Replace(why.Text), "")
+		reasons[i].Text = loadAdvice.ReplaceAllString(why.Text, "")
 	}
 	return reasons
 }
