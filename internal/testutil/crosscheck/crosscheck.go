@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -78,7 +79,8 @@ func (s Setup) command(program string, args ...string) *exec.Cmd {
 // Run makes one pair of runs per iteration. It reports the medians of each client, and of
 // the pairs' ratios. args are the load for raftrig's client.
 func Run(b *testing.B, c Setup, product string, tool Tool, args ...string) {
-	program := tool.build(b, product)
+	clustertest.BuildTarget(b, product, "programs")
+	program := tool.Build(b, product)
 	ours := func(measure string) result {
 		return runClient(b, c, product, tool.Operation, append([]string{"-measure", measure}, args...))
 	}
@@ -121,17 +123,16 @@ func median(n int, value func(int) float64) float64 {
 	return (all[n/2] + all[(n-1)/2]) / 2
 }
 
-// build compiles the tool in a module of its own, with the dependencies of its release.
-func (t Tool) build(b *testing.B, product string) string {
-	clustertest.BuildTarget(b, product, "programs")
-	dir := filepath.Join(filepath.Dir(clustertest.Bin(b, product+"-client")), product+"-tool-"+t.Version)
+// Build compiles the tool in a module of its own, with the dependencies of its release.
+func (t Tool) Build(b testing.TB, name string) string {
+	dir := filepath.Join(clustertest.Bin(b, ""), name+"-tool-"+t.Version)
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		b.Fatal(err)
 	}
 	if err := os.WriteFile(filepath.Join(dir, "go.mod"), fmt.Appendf(nil, "module tool\n\ngo 1.26\n\nrequire %s %s\n", t.Module, t.Version), 0o644); err != nil {
 		b.Fatal(err)
 	}
-	cmd := exec.Command("go", "build", "-mod=mod", "-trimpath", "-buildvcs=false", "-o", "tool", t.Module+"/"+t.Package)
+	cmd := exec.Command("go", "build", "-mod=mod", "-trimpath", "-buildvcs=false", "-o", "tool", path.Join(t.Module, t.Package))
 	cmd.Dir, cmd.Env = dir, append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		b.Fatalf("building %s %s: %v\n%s", t.Module, t.Version, err, out)
