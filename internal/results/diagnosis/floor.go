@@ -189,7 +189,7 @@ func (v *view) latencyText() string {
 	case !v.loaded:
 		what = "the leader's usual " + duration(v.p50)
 	case v.focus != period{0, v.window}:
-		what += fmt.Sprintf(" from %.0f s to %.0f s", v.focus.from, v.focus.to)
+		what = typicalSecond + fmt.Sprintf("%s from %.0f s to %.0f s", duration(v.p50), v.focus.from, v.focus.to)
 	case v.unserved > 0.25:
 		what = "the served requests' mean of " + duration(v.mean)
 	}

@@ -128,7 +128,7 @@ func largeWrites(v *view) []finding {
 		return nil
 	}
 	return []finding{found(Bandwidth, likely*v.queue()+tailWeight*v.p99, nil, "probably bandwidth: a write of %s occupies the link for %s, and delays those behind it", size(v.largest), duration(transfer)).
-		because("TCP sends it at %s/s, and p99 is %s", size(v.largest/transfer), duration(v.p99))}
+		because("TCP sends it at %s/s, and %s", size(v.largest/transfer), v.tailText())}
 }
 
 // packetLoss finds retransmissions that delay requests without a lasting backlog.
@@ -150,7 +150,7 @@ func packetLoss(v *view) []finding {
 	waited := ratio(v.link(signals.UnsentBytes, v.leader, n).peak(), rate)
 	cost := min(likely*v.queue()+tailWeight*(v.p99-v.p50), waited+20*v.loss(v.leader, n)*(retransmission+v.floor))
 	return []finding{found(TCPWindow, cost, nodes, "packets are lost: %.2f%% of the bytes to node %d were retransmitted", 100*v.loss(v.leader, n), n).
-		because("p99 is %s; the connection sends %s/s with a congestion window of %s", duration(v.p99), size(rate), size(v.link(signals.CwndBytes, v.leader, n).median()))}
+		because("%s; the connection sends %s/s with a congestion window of %s", v.tailText(), size(rate), size(v.link(signals.CwndBytes, v.leader, n).median()))}
 }
 
 // appendTimeout finds appends that cannot finish within the heartbeat, in a product that then abandons them.
