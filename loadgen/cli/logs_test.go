@@ -108,8 +108,8 @@ func TestLogsOfNodes(t *testing.T) {
 			}
 		}
 		run.Events = got
-		if u := l.latency.Result(run); u == nil || u.During.Count != 400 || u.Otherwise.Count != 1600 {
-			t.Errorf("seconds 6 to 9 are not set apart: %+v", u)
+		if u := l.latency.Result(run); u == nil || u.During.Count != 500 || u.Otherwise.Count != 1500 {
+			t.Errorf("seconds 5 to 9 are not set apart: %+v", u)
 		}
 		if asked := c.asked; asked != 21 {
 			t.Errorf("asked %d times in 20 s", asked-1)

@@ -112,7 +112,7 @@ func TestSummaryOfTheLogs(t *testing.T) {
 	for i := range 12 {
 		r.Series = append(r.Series, record.Second{Second: i, Phase: "measure", P99US: 2000 + float64(i)})
 	}
-	r.Series[3].P99US = 870_000
+	r.Series[2].P99US = 870_000 // before the last poll that did not show the snapshot
 	p99 := func(count int64, us float64) record.Distribution {
 		return record.Distribution{Count: count, Percentiles: []record.Percentile{{Rank: 99, US: us}}}
 	}

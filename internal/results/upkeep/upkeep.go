@@ -16,11 +16,14 @@ import (
 // most 600 times, to bound the events and the garbage of a long run.
 func PollEvery(run time.Duration) time.Duration { return max(time.Second, run/600) }
 
+// lead is how long a snapshot is assumed to take, because a node reports only its completion.
+const lead = time.Second
+
 // Overlaps reports whether a snapshot or compaction may have happened between two times of a
 // run. An event has the time of the poll that saw it, so it may be one poll older.
 func Overlaps(events []record.Event, poll, from, to time.Duration) bool {
 	return slices.ContainsFunc(events, func(e record.Event) bool {
-		return (e.Kind == record.Snapshot || e.Kind == record.LogCut) && from.Seconds() <= e.AtS && e.AtS < (to+poll).Seconds()
+		return (e.Kind == record.Snapshot || e.Kind == record.LogCut) && from.Seconds() <= e.AtS && e.AtS < (to+poll+lead).Seconds()
 	})
 }
 

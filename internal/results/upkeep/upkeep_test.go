@@ -18,7 +18,7 @@ func TestPartsHaveThePercentilesOfTheirRequests(t *testing.T) {
 		random, s, run := rand.New(rand.NewPCG(seed, 1)), NewSplitter(time.Second), new(record.Run)
 		h, latencies := hdrhistogram.New(1, 60e9, 3), map[bool][]float64{}
 		for second := range 90 {
-			busy, dropped := second%10 == 3 || second%10 == 4, 0
+			busy, dropped := second%10 >= 2 && second%10 <= 4, 0
 			if second%10 == 8 {
 				run.Events = append(run.Events, record.Event{Kind: record.Snapshot, AtS: float64(second) - 3.9})
 			}
