@@ -23,6 +23,7 @@ import (
 
 	"raftrig/internal/load/monitor"
 	"raftrig/internal/load/tlsfiles"
+	"raftrig/internal/text/secret"
 	"raftrig/internal/workload"
 	"raftrig/loadgen"
 	"raftrig/loadgen/follow"
@@ -300,7 +301,7 @@ func (s *system) description(ctx context.Context, node int, m *member) (descript
 	site.transport.DisableKeepAlives = true
 	switch err := site.get(ctx, "/debug/vars", func(r io.Reader) error { return json.NewDecoder(r).Decode(&vars) }); {
 	case err == nil:
-		flags := parseFlags(vars.Cmdline)
+		flags := parseFlags(secret.Args(vars.Cmdline))
 		if d.servesPages = true; flags["config-file"] == "" { // which overrides all flags
 			d.electionTimeout, _ = time.ParseDuration(flags[record.ElectionTimeout] + "ms")
 		}

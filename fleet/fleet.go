@@ -19,6 +19,7 @@ import (
 	"raftrig/fleet/internal/output"
 	"raftrig/fleet/internal/ssh"
 	"raftrig/fleet/internal/wire"
+	"raftrig/internal/text/secret"
 )
 
 // probeTimeout is how long the hosts may take to say what a run's record or
@@ -248,9 +249,12 @@ func (f *Fleet) Logs(ctx context.Context, tail int, follow bool, w io.Writer) er
 	return errors.Join(errs...)
 }
 
-// log writes one node's log as it is.
+// log writes one node's log without secrets.
 func (f *Fleet) log(ctx context.Context, n Node, tail int, follow bool, w io.Writer) error {
-	r, err := f.do(ctx, n, wire.Request{Verb: "run", Command: Command{Argv: tailOf(tail, follow)}, Stdout: w})
+	_, launch, _ := f.inv.Reload() // without it, secrets are recognized by their names
+	filtered := secret.WithEnvironment(launch.Argv...).Writer(w)
+	r, err := f.do(ctx, n, wire.Request{Verb: "run", Command: Command{Argv: tailOf(tail, follow)}, Stdout: filtered})
+	err = cmp.Or(err, filtered.Close())
 	switch {
 	case follow && ctx.Err() != nil:
 		return nil

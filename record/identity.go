@@ -6,6 +6,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"raftrig/internal/text/secret"
 )
 
 // Identity is all that decides the figures of a run but its target, the rate or
@@ -161,7 +163,7 @@ func (id Identity) SetColumn(column, value string) {
 	}
 	for word := range strings.SplitSeq(value, "; ") {
 		if name, value, ok := strings.Cut(word, "="); ok && value != "" {
-			id[column+"."+name] = value
+			id[column+"."+name] = secret.Setting(name, value) // older releases wrote secrets
 		}
 	}
 	id.normalize()

@@ -100,6 +100,7 @@ func unmarshal(data []byte, entries map[string]int) (*Run, error) {
 	if err := json.Unmarshal(data, r); err != nil {
 		return nil, err
 	}
+	r.hideSecrets()
 	return r, nil
 }
 

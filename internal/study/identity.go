@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"slices"
 	"strings"
@@ -119,24 +120,27 @@ func (p *Plan) settings() []string {
 }
 
 // differences describes how settings differ from stored ones, or returns "".
-func differences(stored, now []string) string {
-	values := map[string]*[2]string{}
-	for i, settings := range [][]string{stored, now} {
+func differences(stored, now []string, notes io.Writer) string {
+	values := map[string]*[2]struct{ whole, shown string }{}
+	for i, settings := range [][]string{unsealed(stored, now, notes), now} {
 		for _, setting := range settings {
 			name, value, _ := strings.Cut(setting, "=")
 			if values[name] == nil {
-				values[name] = new([2]string)
+				values[name] = new([2]struct{ whole, shown string })
 			}
-			values[name][i] = strings.TrimSpace(values[name][i] + " " + value)
+			v := &values[name][i]
+			v.whole, v.shown = strings.TrimSpace(v.whole+" "+value), strings.TrimSpace(v.shown+" "+shown(setting))
 		}
 	}
 	// Another fleet changes every host's address, which says less than its topology.
 	var texts, hosts []string
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		v := values[name]
-		text := fmt.Sprintf("%s is %s, not %s", name, cmp.Or(v[1], "unset"), cmp.Or(v[0], "unset"))
+		text := fmt.Sprintf("%s is %s, not %s", name, cmp.Or(v[1].shown, "unset"), cmp.Or(v[0].shown, "unset"))
 		switch {
-		case v[0] == v[1]:
+		case v[0].whole == v[1].whole:
+		case v[0].shown == v[1].shown:
+			texts = append(texts, name+" has changed")
 		case strings.HasPrefix(name, "NODE") || strings.HasPrefix(name, "CLIENT"):
 			hosts = append(hosts, text)
 		default:

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"raftrig/internal/text/secret"
 	"raftrig/internal/text/textfile"
 	"raftrig/record"
 	"raftrig/sweep/engine"
@@ -46,13 +47,13 @@ type entry struct {
 }
 
 func (j *Journal) open(p *Plan, settings []string) ([]Result, error) {
-	plan := strings.Join(append([]string{settingsMark}, settings...), "\n")
+	plan := strings.Join(append([]string{settingsMark}, sealed(settings)...), "\n")
 	entries, file, err := engine.ResumeJournal[entry](j.Path, plan, func(stored string) error {
 		lines := strings.Split(stored, "\n")
 		if lines[0] != settingsMark {
 			return j.checkLegacy(p, stored)
 		}
-		if d := differences(lines[1:], settings); d != "" {
+		if d := differences(lines[1:], settings, p.Notes); d != "" {
 			return otherPlan(j.Path, d)
 		}
 		return nil
@@ -82,10 +83,13 @@ func (j *Journal) checkLegacy(p *Plan, stored string) error {
 		others := strings.Fields(split(other))
 		return strings.Join(slices.DeleteFunc(strings.Fields(split(text)), func(w string) bool { return slices.Contains(others, w) }), " ")
 	}
-	was, now := words(stored, j.Legacy), words(j.Legacy, stored)
+	stored, asked := secret.Hide(stored), secret.Hide(j.Legacy)
+	was, now := words(stored, asked), words(asked, stored)
 	switch {
 	case hasPlace(now):
 		return otherPlan(j.Path, ".env has changed")
+	case stored == asked:
+		return otherPlan(j.Path, "a secret has changed")
 	case was == "" && now == "":
 		return otherPlan(j.Path, "its options were in this order: "+stored)
 	}

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"raftrig/internal/text/secret"
 	"raftrig/internal/text/terminal"
 	"raftrig/rig"
 	"raftrig/sweep/engine"
@@ -106,7 +107,7 @@ func (p *Plan) prepare(ctx context.Context) error {
 		}
 		if err == nil && s.Variant != "" {
 			if s.servers, err = s.Executor.Variant(ctx, s.Variant, s.Name); err != nil {
-				err = fmt.Errorf("%s: %w", s.Variant, err)
+				err = fmt.Errorf("%s: %w", secret.Hide(s.Variant), err)
 			}
 		}
 		if ctx.Err() != nil {

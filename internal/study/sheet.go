@@ -143,7 +143,9 @@ func (s *Sheet) open(p *Plan, settings []string) (results []Result, err error) {
 		s.Seed = rand.Uint64() >> 32 // short enough to type again
 	}
 	s.left = s.slots()
-	data, err := json.Marshal(s.Schedule)
+	public := s.Schedule
+	public.Knobs, public.Settings = sealed(s.Knobs), sealed(s.Settings)
+	data, err := json.Marshal(public)
 	if err = cmp.Or(err, s.file.Truncate(0)); err == nil {
 		_, err = s.file.WriteAt(append(data, '\n'), 0)
 	}
@@ -220,7 +222,7 @@ func (s *Sheet) resume(p *Plan, stored Schedule) ([]Result, error) {
 		stored.Settings = s.Settings
 		p.noteOlder(s.file.Name())
 	}
-	if d := differences(stored.options(), s.options()); d != "" {
+	if d := differences(stored.options(), s.options(), p.Notes); d != "" {
 		return nil, otherPlan(s.file.Name(), d)
 	}
 	if err := s.remove(lost, len(rows)); err != nil {

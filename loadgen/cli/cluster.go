@@ -17,6 +17,7 @@ import (
 
 	"raftrig/internal/check"
 	"raftrig/internal/load/safety"
+	"raftrig/internal/text/secret"
 	"raftrig/loadgen"
 	"raftrig/loadgen/report"
 	"raftrig/record"
@@ -91,6 +92,7 @@ func (c *command) status(ctx context.Context, args []string) error {
 		}
 		list := make([]node, len(nodes))
 		for i, n := range nodes {
+			n.Settings = secret.Settings(n.Settings)
 			list[i].NodeStatus = n
 			if n.Err != nil {
 				list[i].Err = n.Err.Error()

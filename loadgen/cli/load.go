@@ -19,6 +19,7 @@ import (
 	"raftrig/fault"
 	"raftrig/internal/load/observe"
 	"raftrig/internal/load/safety"
+	"raftrig/internal/text/secret"
 	"raftrig/internal/text/terminal"
 	"raftrig/loadgen"
 	"raftrig/loadgen/faults"
@@ -161,7 +162,7 @@ func (c *command) load(ctx context.Context, args []string) error {
 	if before != nil {
 		base.AppliedBefore = before.Count
 	}
-	base.Knobs.Product = c.productKnobs()
+	base.Knobs.Product = secret.Settings(c.productKnobs())
 	k.First = firstWrite(base.Started)
 	if _, tells := sys.(loadgen.Inspector); !tells && k.Reads == 0 {
 		k.History = loadgen.NoHistory // nothing to hold it against
@@ -498,9 +499,9 @@ func clusterOf(product, topology string, nodes []loadgen.NodeStatus) record.Clus
 		if n.Durable != "" {
 			durable = append(durable, n.Durable)
 		}
-		node := record.Node{ID: n.Node, Addr: n.Addr, Version: n.Version, Settings: n.Settings, Build: n.Build}
+		node := record.Node{ID: n.Node, Addr: n.Addr, Version: n.Version, Settings: secret.Settings(n.Settings), Build: n.Build}
 		if n.Err != nil {
-			node.Err = n.Err.Error()
+			node.Err = secret.Hide(n.Err.Error())
 		}
 		c.Nodes = append(c.Nodes, node)
 	}

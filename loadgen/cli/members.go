@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"raftrig/internal/text/secret"
 	"raftrig/loadgen"
 	"raftrig/loadgen/faults"
 	"raftrig/record"
@@ -78,7 +79,7 @@ func (c *command) addMembers(ctx context.Context, sys loadgen.System, run *recor
 			continue
 		}
 		n := loadgen.StatusOf(c.ask(context.WithoutCancel(ctx), sys), m.Added)
-		joined := record.Node{ID: m.Added, Addr: cmp.Or(n.Addr, hosts[m.Added-1]), Version: n.Version, Settings: n.Settings, Build: n.Build}
+		joined := record.Node{ID: m.Added, Addr: cmp.Or(n.Addr, hosts[m.Added-1]), Version: n.Version, Settings: secret.Settings(n.Settings), Build: n.Build}
 		run.Cluster.Joined = append(run.Cluster.Joined, joined)
 		if n.Err == nil {
 			w.add(m.Added, c.topology == "netns" || isLocal(hosts[m.Added-1]))

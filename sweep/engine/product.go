@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"raftrig/internal/text/secret"
 	"raftrig/internal/text/typed"
 	"raftrig/record"
 	"raftrig/rig"
@@ -134,7 +135,7 @@ func Differences(earlier record.Identity, nodes []Node) []record.Difference {
 	for _, n := range nodes {
 		nonVoter := slices.ContainsFunc(nodes, func(x Node) bool { return x.Leads && !x.Foreign && slices.Contains(x.Learners, n.Node) })
 		run.Cluster.Durable = cmp.Or(run.Cluster.Durable, n.Durable)
-		run.Cluster.Nodes = append(run.Cluster.Nodes, record.Node{ID: n.Node, NonVoter: nonVoter, Err: n.Err, Settings: n.Settings, Build: n.Build})
+		run.Cluster.Nodes = append(run.Cluster.Nodes, record.Node{ID: n.Node, NonVoter: nonVoter, Err: n.Err, Settings: secret.Settings(n.Settings), Build: n.Build})
 	}
 	return slices.DeleteFunc(earlier.Differences(run.Identity()), func(d record.Difference) bool {
 		return record.ScopeOf(d.Name)&record.OfServers == 0 || d.Column() == "host" // a status describes no host

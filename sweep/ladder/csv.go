@@ -15,6 +15,7 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"raftrig/internal/text/cell"
+	"raftrig/internal/text/secret"
 	"raftrig/internal/text/textfile"
 	"raftrig/record"
 )
@@ -124,6 +125,7 @@ func (p *rowParser) row(fields []string) (Row, error) {
 	if word, _, _ := strings.Cut(row.Verdict, " "); strings.EqualFold(word, "VALID") || strings.EqualFold(word, "INVALID") {
 		row.Verdict = strings.ToUpper(word) + row.Verdict[len(word):]
 	}
+	row.Verdict = secret.Hide(row.Verdict) // it may quote a log
 	row.Settings, row.JIT, row.Bounds = p.settings(), p.text("jit"), p.text("bounds")
 	row.SyncsPerWrite, row.ClientCPUUS = p.real("syncs_per_write"), p.real("client_cpu_us")
 	if row.Mode == "open" && p.text("offered") == "" {

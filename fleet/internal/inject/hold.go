@@ -250,5 +250,5 @@ func (l *Host) logTail(n inventory.Node) []string {
 	defer f.Close()
 	_, _ = f.Seek(-most, io.SeekEnd) // fails in a shorter file, which is read whole
 	text, _ := io.ReadAll(io.LimitReader(f, most))
-	return output.LastLines(text, ExitLogLines)
+	return output.LastLines(l.HideSecrets(n, text), ExitLogLines)
 }

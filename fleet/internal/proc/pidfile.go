@@ -12,6 +12,7 @@ import (
 
 	"raftrig/fleet/internal/files"
 	"raftrig/fleet/internal/output"
+	"raftrig/internal/text/secret"
 )
 
 // Differs says how what runs is not what argv would start now: by its arguments,
@@ -21,10 +22,10 @@ func (f PIDFile) Differs(argv []string) string {
 		return func(arg string) bool { return !slices.Contains(have, arg) }
 	}
 	if i := slices.IndexFunc(argv, other(f.Argv)); i >= 0 {
-		return fmt.Sprintf("without %q", output.Shorten(argv[i]))
+		return fmt.Sprintf("without %q", output.Shorten(secret.Args(argv)[i]))
 	}
 	if i := slices.IndexFunc(f.Argv, other(argv)); i >= 0 {
-		return fmt.Sprintf("with %q", output.Shorten(f.Argv[i]))
+		return fmt.Sprintf("with %q", output.Shorten(secret.Args(f.Argv)[i]))
 	}
 	if !slices.Equal(f.Argv, argv) {
 		return "with other settings"

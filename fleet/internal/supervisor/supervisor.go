@@ -20,6 +20,7 @@ import (
 	"raftrig/fleet/internal/proc"
 	"raftrig/fleet/internal/wire"
 	"raftrig/internal/system/cores"
+	"raftrig/internal/text/secret"
 )
 
 // ErrOther says that a node was stopped or started since, and is not the one to start again.
@@ -319,12 +320,19 @@ func (l *Host) Exited(ctx context.Context, n inventory.Node) error {
 func (l *Host) ExitError(n inventory.Node, how string) error {
 	e := &wire.ExitError{How: how, LogFile: l.File(n, ".log")}
 	if text, err := exec.Command("tail", "-c", "1048576", e.LogFile).Output(); err == nil {
+		text = l.HideSecrets(n, text)
 		e.Log = output.LastLines(text, logTailLines)
 		if cause := output.Cause(text); cause != "" && cause != e.Log[len(e.Log)-1] {
 			e.Cause = cause
 		}
 	}
 	return e
+}
+
+// HideSecrets filters a part of a node's log.
+func (l *Host) HideSecrets(n inventory.Node, log []byte) []byte {
+	started, _ := proc.ReadPIDFile(l.File(n, ".pid")) // without it, secrets are recognized by their names
+	return []byte(secret.WithEnvironment(started.Argv...).Hide(string(log)))
 }
 
 func (l *Host) recover(n inventory.Node) error {

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"raftrig/fleet"
+	"raftrig/internal/text/secret"
 )
 
 // start starts the nodes that do not run, and waits until they are ready, where
@@ -184,6 +185,9 @@ func status(ctx context.Context, c *call) error {
 		return errors.Join(errs...)
 	}
 	if c.json {
+		for i := range known {
+			known[i].Argv = secret.Args(known[i].Argv)
+		}
 		enc := json.NewEncoder(c.stdout)
 		enc.SetIndent("", "  ")
 		if e := enc.Encode(known); e != nil {

@@ -27,6 +27,7 @@ import (
 	"raftrig/internal/emulation/outage"
 	"raftrig/internal/load/safety"
 	"raftrig/internal/results/proof"
+	"raftrig/internal/system/nodelog"
 	"raftrig/internal/text/terminal"
 	"raftrig/power"
 	"raftrig/record"
@@ -301,7 +302,7 @@ func (t *trial) cuts(ctx context.Context, durable string, oneNode bool) error {
 	}
 	if err != nil {
 		logs := filepath.Join(t.eng.Out, time.Now().Format("20060102-150405")+"-nodes")
-		err = errors.Join(err, os.CopyFS(logs, os.DirFS(filepath.Join(t.runDir, t.eng.Product))))
+		err = errors.Join(err, nodelog.Save(filepath.Join(t.runDir, t.eng.Product), logs))
 		return fmt.Errorf("DURABLE=%s, power failure %d (-seed %d): %w; the nodes' logs: %s", durable, cuts+1, t.seed, err, logs)
 	}
 	if durable == "synced" && !t.snapshots && !oneNode {

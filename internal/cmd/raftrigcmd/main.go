@@ -15,6 +15,7 @@ import (
 	"raftrig/internal/option"
 	"raftrig/internal/system/hosterror"
 	"raftrig/internal/system/interrupt"
+	"raftrig/internal/text/secret"
 	"raftrig/internal/text/terminal"
 	"raftrig/record"
 	"raftrig/rig"
@@ -202,7 +203,7 @@ func (s *session) status(err error) int {
 }
 
 func (s *session) say(format string, args ...any) {
-	fmt.Fprintf(record.Printable(s.Stderr), "raftrig: "+format+"\n", args...)
+	fmt.Fprintln(record.Printable(s.Stderr), "raftrig:", secret.Message(fmt.Sprintf(format, args...)))
 }
 
 func (s *session) printf(format string, args ...any) { fmt.Fprintf(s.Stdout, format, args...) }

@@ -12,6 +12,7 @@ import (
 	"raftrig/internal/option"
 	"raftrig/internal/system/elfstrip"
 	"raftrig/internal/system/parent"
+	"raftrig/internal/text/secret"
 	"raftrig/rig"
 )
 
@@ -170,7 +171,7 @@ func (s *session) dotenv(p *rig.Product) error {
 		vars, err = option.Resolve(product, vars)
 	}
 	if err != nil {
-		s.printf("rig-env-error = %s$()\x1f", escape(err.Error()))
+		s.printf("rig-env-error = %s$()\x1f", escape(secret.Hide(err.Error())))
 		return nil
 	}
 	for _, v := range vars {

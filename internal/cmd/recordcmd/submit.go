@@ -1,17 +1,20 @@
 package recordcmd
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
+	"os"
 	"slices"
 	"strings"
 
 	"raftrig/internal/check"
 	"raftrig/internal/results/proof"
 	"raftrig/internal/text/cell"
+	"raftrig/internal/text/secret"
 	"raftrig/internal/text/textfile"
 	"raftrig/loadgen"
 	"raftrig/record"
@@ -48,6 +51,9 @@ func submit(path string, out io.Writer, asJSON bool) error {
 		}
 	}
 	accepted := len(reasons) == 0
+	if run != nil && holdsSecret(path, run) {
+		fmt.Fprintf(record.Printable(os.Stderr), "record: warning: %s holds a secret, which raftrig shows as %s: replace it in the file before you pass that on\n", path, secret.Mask)
+	}
 	switch {
 	case asJSON && accepted:
 		return cell.WriteJSON(out, map[string]any{"record": path, "accepted": true, "history": rechecked})
@@ -59,6 +65,20 @@ func submit(path string, out io.Writer, asJSON bool) error {
 	}
 	_, err = fmt.Fprintf(out, "accepted: %s\n  VALID, recomputed from its histograms, counters and host statistics\n  %s\n", path, rechecked)
 	return err
+}
+
+// holdsSecret reports whether reading the run has masked something that its file contains.
+func holdsSecret(path string, run *record.Run) bool {
+	var shown bytes.Buffer
+	if record.Print(&shown, run) != nil || !bytes.Contains(shown.Bytes(), []byte(secret.Mask)) {
+		return false
+	}
+	read := textfile.Read
+	if strings.HasSuffix(path, ".gz") {
+		read = textfile.ReadGzip
+	}
+	stored, _ := read(path, 1<<30) // a file that cannot be read again counts as holding it
+	return bytes.Count(shown.Bytes(), []byte(secret.Mask)) > bytes.Count(stored, []byte(secret.Mask))
 }
 
 // mismatch says why a history cannot be that of the run, or returns "".

@@ -9,6 +9,7 @@ import (
 
 	"raftrig/internal/catalog"
 	"raftrig/internal/option"
+	"raftrig/internal/text/secret"
 	"raftrig/internal/text/shell"
 	"raftrig/loadgen"
 	"raftrig/record"
@@ -16,8 +17,8 @@ import (
 
 var (
 	productRE = regexp.MustCompile(`^[a-z0-9][a-z0-9_-]*$`)
-	// hiddenRE matches what record.Public leaves in place of a name, an address or a path.
-	hiddenRE = regexp.MustCompile(`\b(a (path|folder|node|client)|an address|the client's host)\b`)
+	// hiddenRE matches what record.Public leaves in place of a name, an address, a path or a secret.
+	hiddenRE = regexp.MustCompile(`\b(a (path|folder|node|client)|an address|the client's host)\b|` + secret.Mask)
 )
 
 // Command returns the shell command that repeats a run, and what it needs that the

@@ -17,6 +17,7 @@ import (
 	"raftrig/internal/results/swept"
 	"raftrig/internal/study"
 	"raftrig/internal/text/cell"
+	"raftrig/internal/text/secret"
 	"raftrig/record"
 	"raftrig/sweep/compare"
 	"raftrig/sweep/ladder"
@@ -131,7 +132,7 @@ func (t *abTest) Report() (err error) {
 	case t.a.Ended() || t.b.Ended():
 		return study.ErrUnreported
 	}
-	r := abResult{A: cmp.Or(t.a.Variant, "current build"), B: cmp.Or(t.b.Variant, "current build"), Failures: compare.Failures(t.runs)}
+	r := abResult{A: cmp.Or(secret.Hide(t.a.Variant), "current build"), B: cmp.Or(secret.Hide(t.b.Variant), "current build"), Failures: compare.Failures(t.runs)}
 	r.VersionA, r.VersionB = t.a.Version(), t.b.Version()
 	sides := map[bool][]ladder.Row{}
 	for _, run := range t.runs {

@@ -5,12 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"path/filepath"
 
 	"raftrig/internal/study"
 	"raftrig/internal/study/search"
+	"raftrig/internal/system/nodelog"
 	"raftrig/internal/text/textfile"
 	"raftrig/sweep/engine"
 )
@@ -38,28 +38,5 @@ func (k logKeeper) save(ctx context.Context, dir string) error {
 		text, _ := k.eng.Output(ctx, "logs", "N=50000", "NODES=") // an unused spare has none
 		return errors.Join(os.MkdirAll(dir, 0o755), os.WriteFile(filepath.Join(dir, "nodes.log"), []byte(text), 0o644))
 	}
-	run := filepath.Join(k.eng.Root(), "run", k.eng.Product)
-	names, err := fs.Glob(os.DirFS(run), "node*.log")
-	for _, name := range names {
-		log := filepath.Join(run, name)
-		err = errors.Join(err, os.MkdirAll(dir, 0o755), joinTails(filepath.Join(dir, name), log+".2", log+".1", log))
-	}
-	return err
-}
-
-// joinTails writes the ends of the files that exist to one.
-func joinTails(path string, files ...string) error {
-	const tailBytes = 16 << 20
-	to, err := os.Create(path)
-	if err != nil {
-		return err
-	}
-	for _, file := range files {
-		if from, missing := os.Open(file); missing == nil {
-			_, _ = from.Seek(-tailBytes, io.SeekEnd) // fails for a shorter file
-			_, copyErr := io.Copy(to, io.LimitReader(from, tailBytes))
-			err = errors.Join(err, copyErr, from.Close())
-		}
-	}
-	return errors.Join(err, to.Close())
+	return nodelog.Save(filepath.Join(k.eng.Root(), "run", k.eng.Product), dir)
 }

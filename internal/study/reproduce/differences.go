@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"raftrig/internal/text/secret"
 	"raftrig/record"
 	"raftrig/sweep/zone"
 )
@@ -83,7 +84,7 @@ func (s *Study) differencesOf(p *product, x step) (all []difference) {
 	if x.Part == partSweep && s.Points > 0 {
 		add("rates per sweep", fmt.Sprintf("at most %d", s.Points), "11 to 16")
 	}
-	add("options", cmp.Or(strings.Join(s.Given, " "), "none"), "none")
+	add("options", cmp.Or(strings.Join(secret.Args(s.Given), " "), "none"), "none")
 	return all
 }
 

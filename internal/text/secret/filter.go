@@ -41,6 +41,9 @@ func WithEnvironment(args ...string) Filter {
 }
 
 func (f *Filter) add(name, value string) {
+	if name == "-key" || name == "-login" { // the clients' files, which errors must be able to name
+		return
+	}
 	if _, password, isLogin := strings.Cut(value, ":"); isLogin {
 		f.known = append(f.known, password)
 	} else if strings.HasSuffix(strings.TrimSuffix(strings.ToLower(name), "name"), "user") {
@@ -54,6 +57,17 @@ func (f *Filter) add(name, value string) {
 
 // Hide masks the known secrets, and those that the function Hide does.
 func (f Filter) Hide(text string) string {
+	if !strings.Contains(strings.TrimSuffix(text, "\n"), "\n") {
+		return f.hideLine(text)
+	}
+	var hidden strings.Builder
+	for line := range strings.Lines(text) {
+		hidden.WriteString(f.hideLine(line))
+	}
+	return hidden.String()
+}
+
+func (f Filter) hideLine(text string) string {
 	found := find(text)
 	for _, value := range f.known {
 		for end := 0; ; {
@@ -100,3 +114,6 @@ func (w *writer) Close() error {
 	w.line = nil
 	return err
 }
+
+// Message filters what this program reports, which may quote any part of its command line.
+func Message(text string) string { return In(os.Args[1:]...).Hide(text) }

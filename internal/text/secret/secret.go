@@ -30,6 +30,9 @@ var (
 	possibleRE = regexp.MustCompile(`(?i)pass|pwd?\b|secret|token|auth|cred|login|user\b|bearer|jwt|dsn|key(\b|_?id)|:\S*@`)
 )
 
+// ownNames are raftrig's options and client settings for files and ssh. In a log, key is a key of the store.
+var ownNames = []string{"KEY", "LOGIN", "SSH_KEY", "SSH_USER", "key", "login"}
+
 // hints spare most texts the regular expressions. Each match of secretNameRE has one.
 var hints = strings.Fields("pass pw secret cred auth token login bearer jwt dsn key user encrypt")
 
@@ -40,8 +43,7 @@ func hasHint(text string) bool {
 
 // holds reports whether a flag, property, setting or variable has a secret as its value.
 func holds(name, value string) bool {
-	// The first four are raftrig's options for files and ssh. In a log, key is a key of the store.
-	if !hasHint(name) || slices.Contains([]string{"KEY", "LOGIN", "SSH_KEY", "SSH_USER", "key"}, name) || slices.Contains([]string{"", "true", "false"}, value) {
+	if !hasHint(name) || slices.Contains(ownNames, name) || slices.Contains([]string{"", "true", "false"}, value) {
 		return false
 	}
 	name = wordBreaks.Replace(strings.ToLower(camelRE.ReplaceAllString(name, "$1-$2")))
@@ -113,7 +115,7 @@ func Hide(text string) string { return mask(text, find(text)) }
 
 // Setting returns the value of a flag or setting without its secrets.
 func Setting(name, value string) string {
-	if holds("-"+name, value) {
+	if holds(name, value) {
 		return Mask
 	}
 	return Hide(value)

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"raftrig/internal/text/secret"
 )
 
 // wordsEnv passes Words to the programs that a command runs, as JSON.
@@ -40,6 +42,7 @@ func Exported() (w Words, ok bool) {
 
 // Error returns a program's error line for stderr, without a newline.
 func Error(stderr io.Writer, program, message string) string {
+	message = secret.Message(message)
 	if w, ok := Exported(); ok && Is(stderr) {
 		return "raftrig: " + w.Reword(message)
 	}

@@ -1,0 +1,46 @@
+// Package nodelog saves the logs of local nodes for others to read.
+package nodelog
+
+import (
+	"encoding/json"
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"raftrig/internal/text/secret"
+)
+
+// Save copies the logs in a product's run directory to dir, without secrets.
+func Save(run, dir string) error {
+	// fleet keeps the nodes' command in this file. Without it, secrets are recognized by their names.
+	var launch struct{ Argv []string }
+	text, _ := os.ReadFile(filepath.Join(run, "cluster"))
+	_ = json.Unmarshal(text, &launch)
+	filter := secret.WithEnvironment(launch.Argv...)
+	names, err := fs.Glob(os.DirFS(run), "node*.log")
+	for _, name := range names {
+		log := filepath.Join(run, name)
+		err = errors.Join(err, os.MkdirAll(dir, 0o755), joinTails(filepath.Join(dir, name), filter, log+".2", log+".1", log))
+	}
+	return err
+}
+
+// joinTails writes the ends of the files that exist to one.
+func joinTails(path string, filter secret.Filter, files ...string) error {
+	const tailBytes = 16 << 20
+	to, err := os.Create(path)
+	if err != nil {
+		return err
+	}
+	filtered := filter.Writer(to)
+	for _, file := range files {
+		if from, missing := os.Open(file); missing == nil {
+			_, _ = from.Seek(-tailBytes, io.SeekEnd) // fails for a shorter file
+			_, copyErr := io.Copy(filtered, io.LimitReader(from, tailBytes))
+			err = errors.Join(err, copyErr, from.Close())
+		}
+	}
+	return errors.Join(err, filtered.Close(), to.Close())
+}

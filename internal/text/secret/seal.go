@@ -1,0 +1,74 @@
+package secret
+
+import (
+	"crypto/hmac"
+	"crypto/rand"
+	"crypto/sha256"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+)
+
+// Key makes the hashes by which a plan recognizes a secret. Anyone could test guesses against
+// a plain or salted hash, so the key is kept apart from the results.
+type Key []byte
+
+// UserKey returns this user's key, which it creates on first use. If that cannot be stored, each
+// call returns another.
+func UserKey() Key {
+	fresh := Key(rand.Text())
+	dir, err := os.UserConfigDir()
+	if err != nil {
+		return fresh
+	}
+	path := filepath.Join(dir, "raftrig", "plan-key")
+	_ = os.MkdirAll(filepath.Dir(path), 0o700)
+	if f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600); err == nil {
+		_, _ = f.Write(fresh) // the length is checked below
+		f.Close()
+	}
+	if stored, _ := os.ReadFile(path); len(stored) == len(fresh) {
+		return stored
+	}
+	return fresh
+}
+
+func (k Key) hash(text string) string {
+	h := hmac.New(sha256.New, k)
+	h.Write([]byte(text))
+	return fmt.Sprintf("%.8x", h.Sum(nil))
+}
+
+// sealRE matches the hashes of a key and of an option.
+var sealRE = regexp.MustCompile(` hmac:([0-9a-f]{16}):[0-9a-f]{16}$`)
+
+// Seal returns NAME=value as Shown does, followed by a hash of all of it.
+func (k Key) Seal(option string) string {
+	return Shown(option) + " hmac:" + k.hash("") + ":" + k.hash(option)
+}
+
+// IsSealed reports whether an option is a result of Seal.
+func IsSealed(option string) bool { return sealRE.MatchString(option) }
+
+// Matches reports whether sealed was made from option. If another key has made it, only the
+// parts that are shown can be compared, and the answer is not certain.
+func (k Key) Matches(sealed, option string) (matches, certain bool) {
+	if m := sealRE.FindStringSubmatch(sealed); m != nil && m[1] == k.hash("") {
+		return strings.HasSuffix(sealed, k.hash(option)), true
+	}
+	return Shown(sealed) == Shown(option), false
+}
+
+// Shown returns NAME=value, sealed or not, without its secrets, or without its value if none is recognized.
+func Shown(option string) string {
+	if IsSealed(option) {
+		return sealRE.ReplaceAllString(option, "")
+	}
+	name, value, _ := strings.Cut(option, "=")
+	if hidden := Setting(name, value); hidden != value {
+		return name + "=" + hidden
+	}
+	return name + "=" + Mask
+}
