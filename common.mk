@@ -107,6 +107,10 @@ NODE_FLAGS = --voters {voters} --durable $(call quote,$(or $(DURABLE),memory)) $
 # What the client is told of the cluster; fleet fills in the braces.
 CLUSTER_FLAGS = -hosts {peers} -topology {topology} -zones {zones} -rtt {rtt} $(rig-client-flags)
 
+# rig-has-flag,NAMES is not empty if SERVER_FLAGS has one of these flags. They may put the nodes' data
+# elsewhere (rig-moved-data), or replace the effect of options (rig-ignored).
+rig-has-flag = $(filter $(foreach n,$(1),-$(n) --$(n) -$(n)=% --$(n)=%),$(SERVER_FLAGS))
+rig-moved-data ?= $(call rig-has-flag,data)
 # SERVER_FLAGS may change the window.
 rig-window-flags = $(if $(SERVER_FLAGS),,$(if $(WINDOW_WRITES),$(call flag,window-writes,WINDOW_WRITES) $(call flag,window-settings,WINDOW_SETTINGS)))
 
@@ -141,6 +145,7 @@ rig-describe:
 	  $(call rig-line,fixed-members,$(FIXED_MEMBERS)) $(call rig-field,start-flags,$(START_FLAGS)) $(call rig-line,start-note,$(START_NOTE)) \
 	  $(call rig-line,no-learners,$(NO_LEARNERS)) $(call rig-field,follower-reads,$(FOLLOWER_READS)) $(call rig-field,default-reads,$(firstword $(LIBRARY_READS))) \
 	  $(call rig-field,beside,$(BESIDE)) $(call rig-field,beside-cmd,$(BESIDE_CMD)) $(call rig-field,beside-left,$(BESIDE_LEFT)) \
+	  $(call rig-field,ignored,$(rig-ignored)) $(call rig-field,moved-data,$(if $(rig-moved-data),1)) \
 	  $(call rig-field,shm-mib,$(call split,$(SHM_MIB))) $(call rig-field,window-flags,$(rig-window-flags)) $(call rig-field,value,$(rig-set-here))
 cold:
 	@echo $(rig-cold-time)

@@ -37,12 +37,17 @@ url = http://{addr:$(1)}
 SERVER_CMD = $(call quote,$(SERVER)) --name n{id} --initial-cluster $(call quote,{members:n%=http://@:$(PEER_PORT)}) \
 	--listen-client-urls $(call quote,$(call url,$(PORT))) --advertise-client-urls $(call quote,$(call url,$(PORT))) \
 	--listen-peer-urls $(call quote,$(call url,$(PEER_PORT))) --initial-advertise-peer-urls $(call quote,$(call url,$(PEER_PORT))) \
-	--initial-cluster-state {state} $(if $(before-3.6),,--max-learners {learners}) --initial-cluster-token $(call quote,$(token)$(if $(stock),-stock)) \
+	--initial-cluster-state {state} $(if $(before-3.6),,--max-learners {learners}) --initial-cluster-token $(call quote,$(token)$(if $(stock),-stock)$(from-environment)) \
 	--data-dir $(if $(filter-out memory,$(DURABLE)),$(call quote,$(data)),{memory}) $(if $(filter synced,$(DURABLE))$(always-syncs),,--unsafe-no-fsync) \
 	--election-timeout $(call quote,$(election)) --heartbeat-interval $(call quote,$(heartbeat)) \
 	$(if $(stock),,$(TUNED)) $(if $(call on,STOCK),,$(snapshots)) $(call split,$(SERVER_FLAGS))
 # What the nodes were built from, which etcd does not tell: the version of Go and a hash.
 token = raftrig-$(shell [ ! -x $(RAFTRIG) ] || $(TO_RAFTRIG) program-id $(call quote,$(SERVER)))
+# The client reads the settings from the command line, and must know which of them it cannot trust.
+from-environment = $(subst $() ,,$(foreach v,CONFIG_FILE WAL_DIR UNSAFE_NO_FSYNC SNAPSHOT_COUNT QUOTA_BACKEND_BYTES LOG_LEVEL PRE_VOTE,$(if $(filter environment,$(origin ETCD_$(v))),$(if $(ETCD_$(v)),~$(v)))))
+# With a configuration file, etcd ignores all flags.
+rig-ignored = $(if $(call rig-has-flag,config-file)$(findstring ~CONFIG_FILE,$(from-environment)),DURABLE DATA_DIR ELECTION_TIMEOUT PROFILE STOCK SNAPSHOT_EVERY)
+rig-moved-data = $(rig-ignored)$(call rig-has-flag,data-dir wal-dir)$(findstring ~WAL_DIR,$(from-environment))
 
 # An existing cluster may require TLS and a login.
 CLIENT_FLAGS = -port $(call quote,$(PORT)) $(call flag,endpoints,ENDPOINTS) $(call flag,cacert,CACERT) $(call flag,cert,CERT) $(call flag,key,KEY) $(call flag,login,LOGIN) \

@@ -2,6 +2,7 @@ package etcd
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -158,7 +159,8 @@ func (s *system) ask(ctx context.Context, node int, method string, request []byt
 const (
 	// ownToken begins the token of clusters that raftrig's Makefile starts. Behind it
 	// stand the version of Go and a hash of the program, which only its host knows,
-	// and then stockToken with the stock profile.
+	// and then stockToken with the stock profile. Last comes ~NAME for each ETCD_NAME in the
+	// environment that would make the recorded settings wrong.
 	ownToken   = "raftrig-"
 	stockToken = "-" + record.Stock
 	// stillFor is how long nothing must be written before a node is asked for its hash,
@@ -302,7 +304,7 @@ func (s *system) description(ctx context.Context, node int, m *member) (descript
 	switch err := site.get(ctx, "/debug/vars", func(r io.Reader) error { return json.NewDecoder(r).Decode(&vars) }); {
 	case err == nil:
 		flags := parseFlags(secret.Args(vars.Cmdline))
-		if d.servesPages = true; flags["config-file"] == "" { // which overrides all flags
+		if d.servesPages = true; !ignoresFlags(flags) {
 			d.electionTimeout, _ = time.ParseDuration(flags[record.ElectionTimeout] + "ms")
 		}
 		if s.secure == nil {
@@ -340,6 +342,16 @@ func parseFlags(cmdline []string) map[string]string {
 	return flags
 }
 
+// fromEnvironment names the flags that the token marks as set by environment variables.
+func fromEnvironment(flags map[string]string) []string {
+	return strings.Split(strings.ToLower(strings.ReplaceAll(flags["initial-cluster-token"], "_", "-")), "~")[1:]
+}
+
+// ignoresFlags reports whether etcd has a configuration file, which replaces all of its flags.
+func ignoresFlags(flags map[string]string) bool {
+	return flags["config-file"] != "" || slices.Contains(fromEnvironment(flags), "config-file")
+}
+
 // describe a node that raftrig's Makefile has started, by the flags that it was given.
 func describe(n *loadgen.NodeStatus, m *member, given map[string]string) {
 	flags := maps.Clone(defaults)
@@ -357,16 +369,27 @@ func describe(n *loadgen.NodeStatus, m *member, given map[string]string) {
 	n.Foreign = false
 	n.Node, _ = strconv.Atoi(strings.TrimPrefix(flags["name"], "n"))
 	flags[record.Profile] = record.Tuned
+	token, _, _ = strings.Cut(token, "~")
 	token, stock := strings.CutSuffix(token, stockToken)
 	if stock {
 		flags[record.Profile] = record.Stock
 	}
 	compiler, hash, _ := strings.Cut(token, "-")
 	n.Build = map[string]string{"etcd": m.version, "go": compiler, "program": hash}
-	switch synced := flags["unsafe-no-fsync"] == "false"; {
-	case strings.HasPrefix(flags["data-dir"], "/dev/shm/raftrig-"): // where fleet's {memory} is
+	if ignoresFlags(flags) {
+		n.Settings = map[string]string{record.Profile: record.Custom, "config-file": cmp.Or(flags["config-file"], "$ETCD_CONFIG_FILE")}
+		return
+	}
+	unknown := fromEnvironment(flags)
+	for _, name := range unknown {
+		delete(flags, name)
+		flags[record.Profile] = record.Custom
+	}
+	switch unsynced, err := strconv.ParseBool(flags["unsafe-no-fsync"]); {
+	case err != nil || slices.Contains(unknown, "wal-dir"):
+	case strings.HasPrefix(cmp.Or(flags["wal-dir"], flags["data-dir"]), "/dev/shm/raftrig-"): // where fleet's {memory} is
 		n.Durable, n.Log = record.Memory, "in memory (tmpfs)"
-	case synced:
+	case !unsynced:
 		n.Durable, n.Log = record.Synced, "on disk, synced"
 	default:
 		n.Durable, n.Log = record.Written, "on disk, not synced"

@@ -22,6 +22,10 @@ SERVER_CMD = $(call quote,$(SERVER)) -c $(call quote,$(CONF)/$(CONFIG).conf) -n 
 	-p $(call quote,$(PORT)) -m $(call quote,$(MONITOR_PORT)) --store_dir $(if $(filter-out memory,$(DURABLE)),$(call quote,$(data)),{memory}) \
 	--cluster_name raftrig --cluster $(call quote,nats://{addr:$(PEER_PORT)}) --routes $(call quote,{members:nats://@:$(PEER_PORT)}) \
 	$(call split,$(SERVER_FLAGS))
+# A second -c replaces the first.
+rig-ignored = $(if $(call rig-has-flag,c config),PROFILE)
+rig-moved-data = $(call rig-has-flag,sd store_dir)
+START_NOTE = $(if $(rig-ignored),warning: nats counts as an existing cluster unless your configuration has server_tags: [raftrig])
 SERVER_FILES = $(call quote,$(SERVER)) $(patsubst server/%,$(CONF)/%,$(wildcard server/*.conf))
 # An existing cluster may require TLS and a login.
 CLIENT_FLAGS = -port $(call quote,$(PORT)) -monitor $(call quote,$(MONITOR_PORT)) $(call flag,endpoints,ENDPOINTS) \

@@ -294,6 +294,7 @@ func (s *system) lookAt(ctx context.Context, addr netip.AddrPort, x *server) (n 
 		Config struct {
 			Interval time.Duration `json:"sync_interval"`
 			Always   bool          `json:"sync_always"`
+			Dir      string        `json:"store_dir"`
 		} `json:"config"`
 		Accounts []struct {
 			Streams []replica `json:"stream_detail"`
@@ -356,6 +357,8 @@ func (s *system) lookAt(ctx context.Context, addr netip.AddrPort, x *server) (n 
 	switch {
 	case r.Config.Storage == "memory":
 		n.Durable, n.Log = record.Memory, "in memory"
+	case strings.HasPrefix(js.Config.Dir, "/dev/shm/raftrig-"): // fleet's {memory}, with the user's configuration
+		n.Durable, n.Log = record.Memory, "in memory (tmpfs)"
 	case js.Config.Always:
 		n.Durable, n.Log = record.Synced, "on disk, synced"
 	default:
@@ -368,8 +371,8 @@ func (s *system) lookAt(ctx context.Context, addr netip.AddrPort, x *server) (n 
 	}
 	if n.Foreign {
 		maps.Copy(n.Settings, r.settings())
-	}
-	if slices.Contains(x.Tags, tagStock) {
+		delete(n.Settings, record.Profile)
+	} else if slices.Contains(x.Tags, tagStock) {
 		n.Settings[record.Profile] = record.Stock
 	}
 	n.Build = map[string]string{"nats-server": "v" + x.Version, "go": x.Go, "program": program(x)}

@@ -166,6 +166,7 @@ func (id Identity) SetColumn(column, value string) {
 			id[column+"."+name] = secret.Setting(name, value) // older releases wrote secrets
 		}
 	}
+	id.dropIgnored()
 	id.normalize()
 }
 

@@ -32,6 +32,9 @@ func (r *Run) ClusterNotes() (notes []string) {
 	case replicas > len(c.Nodes):
 		notes = append(notes, fmt.Sprintf("only %d of the stream's %d replicas were reached: the others are down or missing from ENDPOINTS", len(c.Nodes), replicas))
 	}
+	if c.Setting(Profile) == Custom {
+		notes = append(notes, "the servers have settings from their own file or environment, which are not recorded")
+	}
 	if c.OtherWrites > 0 {
 		notes = append(notes, fmt.Sprintf("other clients made at least %d writes during the run, beside its own %d: the figures include the effect of their load", c.OtherWrites, r.AckedTotal))
 	}

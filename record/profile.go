@@ -9,6 +9,8 @@ const Profile = "profile"
 const (
 	Stock = "stock" // the product's defaults
 	Tuned = "tuned" // with the departures that the product's README lists
+	// Custom cannot be selected. The server has settings from a source that raftrig does not read.
+	Custom = "custom"
 )
 
 // Frontend is the name of the server setting that selects the Native or Common front end.
@@ -45,7 +47,7 @@ func (id Identity) normalize() {
 	}
 }
 
-// Profile returns Stock or Tuned, or each node's profile if they differ.
+// Profile returns Stock, Tuned or Custom, or each node's profile if they differ.
 func (id Identity) Profile() string { return cmp.Or(id[profileName], Tuned) }
 
 // Frontend returns Native or Common, or each node's front end if they differ.

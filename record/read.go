@@ -101,6 +101,7 @@ func unmarshal(data []byte, entries map[string]int) (*Run, error) {
 		return nil, err
 	}
 	r.hideSecrets()
+	r.Cluster.dropIgnored()
 	return r, nil
 }
 

@@ -133,7 +133,7 @@ func (r *Run) Options() (options []string) {
 			value = settingText(s.read(r))
 		}
 		// ELECTION_TIMEOUT would replace a stock server's own timers.
-		if s.option != "" && value != "" && (s.option != "ELECTION_TIMEOUT" || id.Profile() != Stock) {
+		if s.option != "" && value != "" && (s.key != profileName || value != Custom) && (s.option != "ELECTION_TIMEOUT" || id.Profile() != Stock) {
 			options = append(options, s.option+"="+value)
 		}
 	}

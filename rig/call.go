@@ -42,6 +42,14 @@ func (c *call) value(name string) string {
 	if value, ok := c.values[name]; ok {
 		return value
 	}
+	return c.getenv(name)
+}
+
+// getenv returns the product's part of an option in the environment.
+func (p *Product) getenv(name string) string {
+	if name == option.ServerFlags {
+		return option.FlagsOf(p.Name, option.Getenv(name))
+	}
 	return option.Getenv(name)
 }
 

@@ -82,6 +82,7 @@ func (c *call) startThen(s Streams, ready ...string) error {
 	if err != nil {
 		return err
 	}
+	c.warnOfIgnored()
 	if note := c.word("start-note"); note != "" && c.Stderr != nil {
 		fmt.Fprintln(c.Stderr, note)
 	}

@@ -54,7 +54,11 @@ func (p *Product) describe(ctx context.Context) (*description, error) {
 		return nil, err
 	}
 	args = append(args, "-p", "-r", "rig-describe", "RAFTRIG_ROOT="+root, "RAFTRIG_NAMES="+strings.Join(option.Names(), " "))
-	out, err := output(ctx, command{argv: makeArgs(p.Folder, args...), dir: p.Root, env: []string{"LC_ALL=C"}})
+	env := []string{"LC_ALL=C"}
+	if flags := os.Getenv(option.ServerFlags); flags != "" {
+		env = append(env, option.ServerFlags+"="+option.FlagsOf(p.Name, flags))
+	}
+	out, err := output(ctx, command{argv: makeArgs(p.Folder, args...), dir: p.Root, env: env})
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
 	}

@@ -16,6 +16,9 @@ import (
 func (c *call) faultDisks() (flags []string, durable string, err error) {
 	script := c.script()
 	for _, kind := range []fault.Kind{fault.PowerOff, fault.Corrupt} {
+		if script.Has(kind) && c.movesData() {
+			return nil, "", usagef("FAULTS: %s requires a log on the temporary disks of local nodes: remove the servers' own data directory or configuration file", kind)
+		}
 		if script.Has(kind) && (c.value("DATA_DIR") != "" || c.value("DURABLE") == "memory") {
 			return nil, "", usagef("FAULTS: %s requires a log on the temporary disks of local nodes: remove DATA_DIR and DURABLE=memory", kind)
 		}

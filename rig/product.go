@@ -82,9 +82,12 @@ func (p *Product) With(options ...string) (*Product, error) {
 // products, which declare their options.
 func (p *Product) Uses() []string { return p.uses }
 
-// Takes reports whether the product's servers can be given DURABLE, DATA_DIR or
-// ELECTION_TIMEOUT.
+// Takes reports whether the product's servers can be given DURABLE, DATA_DIR,
+// ELECTION_TIMEOUT or SERVER_FLAGS.
 func (p *Product) Takes(ctx context.Context, name string) bool {
+	if name == option.ServerFlags {
+		return p.takesFlags(ctx)
+	}
 	if catalog.Find(p.Name).Class != "" || slices.Contains(p.uses, "NODE_FLAGS") || slices.Contains(p.uses, name) {
 		return true
 	}

@@ -47,7 +47,7 @@ func (c *call) variable() (names []string, err error) {
 	for _, samples := range [][2]string{{"DURABLE=written", "DURABLE=synced"}, {"ELECTION_TIMEOUT=500ms", "ELECTION_TIMEOUT=2s"}, {"SNAPSHOT_EVERY=50", "SNAPSHOT_EVERY=300"}} {
 		name, _, _ := strings.Cut(samples[0], "=")
 		// These fix the servers' timing, or require a timeout that suits the distance.
-		if stock, _ := c.on("STOCK"); !unset(name) || stock || name == "ELECTION_TIMEOUT" && (c.value("PROFILE") == "stock" || emulated || c.value("HEARTBEAT") != "") {
+		if stock, _ := c.on("STOCK"); !unset(name) || stock || c.ignores(name) || name == "ELECTION_TIMEOUT" && (c.value("PROFILE") == "stock" || emulated || c.value("HEARTBEAT") != "") {
 			continue
 		}
 		if a, b := c.supported(samples[0]), c.supported(samples[1]); a != nil && b != nil && a.word("server") != b.word("server") {

@@ -5,7 +5,7 @@ FRONTEND = common
 LIBRARY_READS := local
 PORT ?= 8700
 SERVER_FILES = $(BIN)/pystore.py
-SERVER_CMD = python3 $(SERVER_FILES) --id {id} --addr {addr} --port $(call quote,$(PORT)) --peers {peers} $(NODE_FLAGS)
+SERVER_CMD = python3 $(SERVER_FILES) --id {id} --addr {addr} --port $(call quote,$(PORT)) --peers {peers} $(NODE_FLAGS) $(call split,$(SERVER_FLAGS))
 
 # A copy of this folder uses the raftrig on the PATH.
 include $(if $(wildcard ../gateway.mk),../..,$(shell raftrig home))/common.mk

@@ -46,6 +46,7 @@ func (p Problem) Error() string { return p.Text }
 func (s Selection) Check(given []Var) (problems []Problem, err error) {
 	for _, v := range given {
 		own := slices.ContainsFunc(s.Products, func(p Product) bool { return slices.Contains(p.Uses, v.Name) })
+		problems = append(problems, s.strayFlags(v)...)
 		o := Lookup(v.Name)
 		switch {
 		case own && (o == nil || !o.Common()):

@@ -26,6 +26,9 @@ func Resolve(p Product, given []Var) ([]Var, error) {
 				continue
 			}
 		}
+		if v.Name == ServerFlags {
+			v.Value = FlagsOf(p.Name, v.Value)
+		}
 		vars = append(slices.DeleteFunc(vars, func(x Var) bool { return x.Name == v.Name }), v)
 	}
 	if slices.Contains(vars, Var{"FRONTEND", "common"}) && !p.IsLibrary() && !slices.Contains(p.Uses, "FRONTEND") {

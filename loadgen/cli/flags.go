@@ -241,6 +241,9 @@ func (k *knobs) writes(p loadgen.Product) string {
 	if k.Workload != "" {
 		what += ", and to one more with a lease for every tenth request"
 	}
+	if p.Keyless && strings.HasPrefix(p.Writes, "stream ") { // there is only one
+		return p.Writes
+	}
 	if p.Keyless { // each slot has its own
 		n = int64(k.MaxInflight)
 		if k.Mode == loadgen.Closed {

@@ -25,6 +25,8 @@ func (r *Run) CheckLiveness(run *record.Run, res *loadgen.Result) {
 		liveness.Skip(&run.Proof, "the run ended early")
 	case run.Cluster.Foreign:
 		liveness.Skip(&run.Proof, "an existing cluster may have faults of its own")
+	case run.Cluster.Setting(record.Profile) == record.Custom:
+		liveness.Skip(&run.Proof, "the servers have their own configuration, so their election settings are unknown")
 	case r.last() != nil || len(r.exits) > 0:
 		liveness.Check(r.evidence(run, res), &run.Proof)
 	}

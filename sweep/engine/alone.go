@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -100,7 +101,10 @@ func (e *Engine) Variant(ctx context.Context, side, as string) ([]string, error)
 		return nil, nil
 	}
 	if strings.HasPrefix(side, "-") {
-		return []string{"SERVER_FLAGS=" + strings.TrimSpace(e.Knob("SERVER_FLAGS")+" "+side)}, nil
+		if !e.product.Takes(ctx, option.ServerFlags) { // both sides would be the same
+			return nil, fmt.Errorf("%s ignores flags: add $(call split,$(SERVER_FLAGS)) to SERVER_CMD in its Makefile", e.Product)
+		}
+		return []string{"SERVER_FLAGS=" + strings.TrimSpace(option.FlagsOf(e.Product, e.Knob("SERVER_FLAGS"))+" "+side)}, nil
 	}
 	if s, err := os.Stat(side); err == nil && s.IsDir() {
 		side, _ = filepath.Abs(side)
@@ -155,7 +159,9 @@ func (e *Engine) Fresh(ctx context.Context, use func() error, vars ...string) er
 	}
 	var said rig.Capture
 	var used error
-	err = p.Fresh(ctx, said.Streams(e.Again), func(p *rig.Product) error {
+	streams := said.Streams(e.Again)
+	streams.Stderr = io.MultiWriter(streams.Stderr, &rig.Lines{Line: e.passWarning})
+	err = p.Fresh(ctx, streams, func(p *rig.Product) error {
 		e.product, e.used = p, false
 		used = use()
 		return nil
@@ -167,6 +173,15 @@ func (e *Engine) Fresh(ctx context.Context, use func() error, vars ...string) er
 		return rig.UnsupportedError{Product: e.Product, Reason: m[1]}
 	}
 	return errors.Join(used, said.Explain(err))
+}
+
+// passWarning shows a warning about the product's servers the first time that a start prints it.
+func (e *Engine) passWarning(line string) {
+	if strings.HasPrefix(line, "warning: "+e.Product+" ") && e.Screen != nil && !slices.Contains(e.warned, line) {
+		e.warned = append(e.warned, line)
+		e.show("")
+		fmt.Fprintln(record.Printable(e.Screen), line)
+	}
 }
 
 // refusedRE matches the last line of a server that declares serve.Stock.Unsupported, for a

@@ -61,7 +61,8 @@ type Engine struct {
 	began time.Time
 	done  int
 	// used is set once the current cluster has had a run, after which it gets a pause.
-	used bool
+	used   bool
+	warned []string
 }
 
 // Point is one setting of the load, run once.

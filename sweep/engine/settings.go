@@ -26,6 +26,11 @@ func (e *Engine) Settings(servers bool) []string {
 				value = canonical
 			}
 		}
+		if name == option.ServerFlags && option.FlagsOf(e.Product, value) != value {
+			if value = option.FlagsOf(e.Product, value); value != "" {
+				value = e.Product + "@" + value // a plan pools the settings of its products
+			}
+		}
 		values[name] = value
 	}
 	// fleet reads these only from .env; elsewhere they are options for creating a fleet.

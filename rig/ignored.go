@@ -1,0 +1,45 @@
+package rig
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"raftrig/internal/catalog"
+	"raftrig/internal/option"
+)
+
+// takesFlags reports whether the Makefile uses SERVER_FLAGS, itself or in a file that it includes.
+func (p *Product) takesFlags(ctx context.Context) bool {
+	if catalog.Find(p.Name).Class != "" || slices.Contains(p.uses, option.ServerFlags) {
+		return true
+	}
+	const probe = "-raftrig-probe"
+	with, err := p.With(option.ServerFlags + "=" + probe)
+	if err != nil {
+		return true // the command reports it
+	}
+	d, err := with.describe(ctx)
+	return err != nil || d.fields == nil || strings.Contains(d.word("server"), probe)
+}
+
+// ignores reports whether an option does not reach the servers, or their own configuration replaces it.
+func (c *call) ignores(name string) bool {
+	return slices.Contains(c.fields["ignored"], name) || name == option.ServerFlags && !c.takesFlags(c.ctx)
+}
+
+// movesData reports whether the user's flags or configuration say where the nodes keep their data.
+func (c *call) movesData() bool { return c.word("moved-data") != "" && c.takesFlags(c.ctx) }
+
+// warnOfIgnored says how the servers will differ from what the options suggest.
+func (c *call) warnOfIgnored() {
+	warn := func(applies bool, text string) {
+		if applies && c.Stderr != nil {
+			fmt.Fprintln(c.Stderr, "warning:", c.Name, text)
+		}
+	}
+	warn(c.value(option.ServerFlags) != "" && c.ignores(option.ServerFlags), "ignores SERVER_FLAGS: add $(call split,$(SERVER_FLAGS)) to SERVER_CMD in its Makefile")
+	warn(c.fields["ignored"] != nil, "has its own configuration file, and ignores "+strings.Join(c.fields["ignored"], ", "))
+	warn(c.movesData(), "has its own data directory, which clean does not know and later clusters may reuse: remove it yourself")
+}
