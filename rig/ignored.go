@@ -29,8 +29,12 @@ func (c *call) ignores(name string) bool {
 	return slices.Contains(c.fields["ignored"], name) || name == option.ServerFlags && !c.takesFlags(c.ctx)
 }
 
-// movesData reports whether the user's flags or configuration say where the nodes keep their data.
-func (c *call) movesData() bool { return c.word("moved-data") != "" && c.takesFlags(c.ctx) }
+// movesData reports whether the user's flags or configuration put the nodes' data outside their folders.
+func (c *call) movesData() bool {
+	flags := c.value(option.ServerFlags)
+	inside := c.fields["ignored"] == nil && (strings.Contains(flags, "{dir}") || strings.Contains(flags, "{memory}"))
+	return c.word("moved-data") != "" && !inside && c.takesFlags(c.ctx)
+}
 
 // warnOfIgnored says how the servers will differ from what the options suggest.
 func (c *call) warnOfIgnored() {

@@ -33,10 +33,10 @@ func In(args ...string) Filter {
 
 // WithEnvironment is like In, for a program that also has this process's environment.
 func WithEnvironment(args ...string) Filter {
-	// Variables such as PWD and SSH_AUTH_SOCK hold paths.
+	// Variables such as PWD and SSH_AUTH_SOCK hold paths, and a short number is rather a limit.
 	return In(slices.Concat(slices.DeleteFunc(os.Environ(), func(v string) bool {
 		_, value, _ := strings.Cut(v, "=")
-		return strings.HasPrefix(value, "/")
+		return strings.HasPrefix(value, "/") || len(value) < 8 && strings.Trim(value, "0123456789") == ""
 	}), args)...)
 }
 
