@@ -1,16 +1,22 @@
 package rig
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 )
 
-// diagnose has the client watch the cluster. A RATE or SIZE in .env is meant for benchmarks, and
-// must not turn the light load into a heavy one.
+// diagnose has the client watch the cluster. FOREIGN, RATE and SIZE in .env or the environment are
+// meant for benchmarks, and must neither add a load nor turn the light one into a heavy one.
 func (c *call) diagnose() error {
 	foreign, err := c.on("FOREIGN")
 	if err != nil {
 		return err
+	}
+	if _, given := c.explicit("FOREIGN"); foreign && !given {
+		if foreign = false; c.Stderr != nil {
+			fmt.Fprintln(c.Stderr, "diagnose adds a load only with FOREIGN=1 on its command line, not in .env or the environment")
+		}
 	}
 	args := slices.Concat([]string{"diagnose"}, c.fields["cluster-flags"], []string{"-machines", "{machines}"}, c.flags("measure", "MEASURE"), c.IfJSON(resultFlag))
 	for _, name := range []string{"RATE", "SIZE"} {

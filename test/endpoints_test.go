@@ -44,6 +44,28 @@ func TestEndpoints(t *testing.T) {
 	r.make(true, `^deleted [1-9]\d* keys`, "etcd.cleanup", endpoint, "FOREIGN=1")
 }
 
+// FOREIGN=1 in .env or the environment is consent to benchmarks, and not to a load from diagnose.
+func TestDiagnoseWritesOnlyOnRequest(t *testing.T) {
+	r := newBareRoot(t, "etcd")
+	c := clustertest.Start(t, etcdtest.Product(clustertest.Bin(t, "etcd-server")), "--initial-cluster-token", "production")
+	c.Local.Grace = time.Millisecond
+	endpoint := "ENDPOINTS=" + c.Hosts[1]
+	for _, from := range []struct{ file, environment string }{{"FOREIGN=1\n", ""}, {"", "1"}} {
+		const want = "only with FOREIGN=1 on its command line\nwrote nothing"
+		r.write(".env", from.file, 0o600)
+		r.env = append(r.env, "FOREIGN="+from.environment)
+		r.make(true, want, "etcd.diagnose", endpoint, "MEASURE=1s")
+		r.raftrig(0, want, "etcd", "diagnose", endpoint, "MEASURE=1s")
+	}
+	if count := c.Agreed().Count; count != 0 {
+		t.Errorf("the watches made %d writes", count)
+	}
+	r.make(true, "^added load", "etcd.diagnose", endpoint, "MEASURE=1s", "FOREIGN=1")
+	if c.Agreed().Count == 0 {
+		t.Error("FOREIGN=1 on the command line added no load")
+	}
+}
+
 // A sweep can be the first command, although NATS has no leader before the stream exists.
 func TestEndpointsSweep(t *testing.T) {
 	r := newBareRoot(t, "nats")
