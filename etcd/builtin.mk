@@ -12,6 +12,8 @@ build.ETCD_SERVER := path | @clustered | | a server binary to run instead of bui
 advice.election := raise --election-timeout to {ms} on one member at a time | ELECTION_TIMEOUT={ms}ms | cost: a failed or frozen leader blocks writes for up to twice that, and the shortest lease lasts 1.5 times that | steps: restart-the-members
 advice.lagging-replica := if the leader keeps logging "sending merged snapshot", raise --snapshot-catchup-entries, which is --experimental-snapshot-catchup-entries in 3.5, from 3.5.14 | SNAPSHOT_EVERY | cost: memory for that many entries, and a rolling restart | steps: restart-the-members
 advice.log := --wal-dir or --data-dir | steps: move-the-log
+advice.no-space := etcd refuses writes until you make room and disarm its NOSPACE alarm | cost: defragmenting blocks one member at a time, and a larger quota takes disk and memory | steps: recover-from-a-full-etcd-database
+advice.corrupt := do not disarm it yet: compare the members' hashes, and replace a member if it alone differs | cost: one voter fewer until its successor has caught up | steps: replace-an-etcd-member
 advice.pauses := look for the pause in the host's kernel log | cost: none
 advice.collections := etcd reports this time as garbage collection: if its host does not swap and it uses under half of its memory limit, raise GOGC from 100 to 200 | cost: half as much heap again, and a rolling restart | steps: restart-the-members
 advice.placement := run etcdctl move-leader | cost: writes fail during the handover | steps: move-the-leader

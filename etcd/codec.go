@@ -118,7 +118,7 @@ type member struct {
 	size, quota     uint64 // of its database; quota is 0 before etcd 3.6
 	inUse           uint64 // of size; the rest is free after a compaction
 	learner         bool
-	full            bool // it reports a NOSPACE alarm
+	full, corrupt   bool // it reports a NOSPACE or a CORRUPT alarm, of any member
 }
 
 func (m *member) decode(b []byte) error {
@@ -143,6 +143,7 @@ func (m *member) decode(b []byte) error {
 			m.size = n
 		case 8:
 			m.full = m.full || strings.Contains(string(bytes), "NOSPACE")
+			m.corrupt = m.corrupt || strings.Contains(string(bytes), "CORRUPT")
 		case 9:
 			m.inUse = n
 		case 10:

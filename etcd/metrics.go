@@ -27,6 +27,7 @@ var counted = map[string]string{
 	"etcd_server_apply_duration_seconds_count":  signals.Applies,
 	"etcd_server_apply_duration_seconds_sum":    signals.ApplyTime,
 	"etcd_server_slow_apply_total":              signals.SlowApplies,
+	"etcd_network_active_peers":                 signals.Peers,
 
 	"etcd_disk_wal_fsync_duration_seconds_count":      signals.Syncs,
 	"etcd_disk_wal_fsync_duration_seconds_sum":        signals.SyncTime,
@@ -55,6 +56,7 @@ type page struct {
 	member    uint64
 	values    map[string]float64 // by signal
 	quota     float64
+	failed    float64 // writes; etcd's success label misses those that an alarm refuses
 	installed float64 // snapshots from a leader
 	syncs     histogram
 	peers     map[uint64]*peer
@@ -91,8 +93,8 @@ func parsePage(r io.Reader, buffer []byte) (*page, error) {
 
 // parseSeries splits `name{labels} value [timestamp]`.
 func parseSeries(line []byte) (name, labels []byte, value float64, ok bool) {
-	// Counts of gRPC calls by status code are over half of the page.
-	if len(line) == 0 || line[0] == '#' || bytes.HasPrefix(line, []byte("grpc_server_handled_total")) {
+	// Counts of gRPC calls by status code are over half of the page, and nearly all are 0.
+	if len(line) == 0 || line[0] == '#' || bytes.HasPrefix(line, []byte("grpc_server_handled_total")) && bytes.HasSuffix(line, []byte("} 0")) {
 		return nil, nil, 0, false
 	}
 	name, rest, labeled := bytes.Cut(line, []byte("{"))
@@ -138,7 +140,13 @@ func (p *page) add(name, labels []byte, value float64) {
 	case "etcd_network_peer_round_trip_time_seconds_bucket":
 		p.peer(labels).probes.add(labels, value)
 	case "etcd_server_request_duration_seconds_count", "etcd_server_request_duration_seconds_sum":
-		p.writes.add(name, label(labels, "type"), value)
+		if string(label(labels, "success")) != "false" {
+			p.writes.add(name, label(labels, "type"), value)
+		}
+	case "grpc_server_handled_total":
+		if isWrite(label(labels, "grpc_method")) && isServerError(label(labels, "grpc_code")) {
+			p.failed += value
+		}
 	case "grpc_server_handling_seconds_count", "grpc_server_handling_seconds_sum":
 		p.calls.add(name, label(labels, "grpc_method"), value)
 	}
@@ -155,14 +163,26 @@ func (p *page) peer(labels []byte) *peer {
 	return x
 }
 
+func isWrite(method []byte) bool {
+	return string(method) == "Put" || string(method) == "Txn" || string(method) == "DeleteRange"
+}
+
+// isServerError excludes the gRPC codes that a healthy cluster returns, as for an expired lease.
+func isServerError(code []byte) bool {
+	switch string(code) {
+	case "ResourceExhausted", "Unavailable", "DeadlineExceeded", "DataLoss", "Internal", "Unknown":
+		return true
+	}
+	return false
+}
+
 func (t *timing) add(name, method []byte, value float64) {
-	switch string(method) {
-	case "Put", "Txn", "DeleteRange":
-		if bytes.HasSuffix(name, []byte("_sum")) {
-			t.seconds += value
-		} else {
-			t.count += value
-		}
+	switch {
+	case !isWrite(method):
+	case bytes.HasSuffix(name, []byte("_sum")):
+		t.seconds += value
+	default:
+		t.count += value
 	}
 }
 

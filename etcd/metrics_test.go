@@ -33,6 +33,10 @@ etcd_debugging_mvcc_db_compaction_pause_duration_milliseconds_sum 500
 etcd_disk_backend_defrag_duration_seconds_sum 2
 etcd_server_request_duration_seconds_count{success="true",type="Put"} 7
 etcd_server_request_duration_seconds_count{success="true",type="Range"} 70
+etcd_server_request_duration_seconds_count{success="false",type="Put"} 700
+grpc_server_handled_total{grpc_code="ResourceExhausted",grpc_method="Put"} 10
+grpc_server_handled_total{grpc_code="NotFound",grpc_method="Put"} 3
+grpc_server_handled_total{grpc_code="Unavailable",grpc_method="Watch"} 4
 etcd_network_peer_sent_bytes_total{To="b2"} 11
 etcd_network_peer_round_trip_time_seconds_bucket{To="b2",le="0.0001"} 1
 process_cpu_seconds_total NaN
@@ -43,7 +47,7 @@ etcd_server_proposals_pending +Inf
 func TestParsePage(t *testing.T) {
 	p, err := parsePage(strings.NewReader(samplePage), nil)
 	want := map[string]float64{signals.Syncs: 3, signals.Applies: 5, signals.CompactionTime: 2.5}
-	if err != nil || !maps.Equal(p.values, want) || p.member != 0xa1 || p.quota != 2<<30 || p.writes.count != 7 || p.peers[0xb2].sent != 11 {
+	if err != nil || !maps.Equal(p.values, want) || p.member != 0xa1 || p.quota != 2<<30 || p.writes.count != 7 || p.failed != 10 || p.peers[0xb2].sent != 11 {
 		t.Errorf("%+v, %v", p, err)
 	}
 }

@@ -49,7 +49,7 @@ func (s *system) Observe(ctx context.Context) (samples []signals.Sample, missing
 		return loadgen.NodeStatus{Node: node}, err
 	})
 	rejectStrangers(members, nodes)
-	samples = make([]signals.Sample, 0, len(nodes)*(32+2*len(nodes)))
+	samples = make([]signals.Sample, 0, len(nodes)*(40+2*len(nodes)))
 	var unread []string
 	var why error
 	for i, n := range nodes {
@@ -109,16 +109,22 @@ func (s *system) appendStatus(samples []signals.Sample, n loadgen.NodeStatus) []
 		add(signals.Up, 0)
 		return samples
 	}
-	m, leads := o.member, 0.0
-	if m.leader == m.member {
-		leads = 1
-	}
+	m := o.member
 	add(signals.Up, 1)
-	add(signals.Leads, leads)
+	add(signals.Leads, signals.OneIf(m.leader == m.member))
+	add(signals.HasLeader, signals.OneIf(m.leader != 0))
+	add(signals.NoSpace, signals.OneIf(m.full))
+	add(signals.Corrupt, signals.OneIf(m.corrupt))
+	add(signals.Revision, float64(m.revision))
 	add(signals.Term, float64(m.term))
 	add(signals.Committed, float64(m.committed))
 	add(signals.Applied, float64(m.applied))
 	add(signals.StateBytes, float64(m.size))
+	if quota := int64(m.quota); quota > 0 { // a negative one is none
+		add(signals.QuotaBytes, float64(quota))
+	} else if o.page != nil && o.page.quota > 0 {
+		add(signals.QuotaBytes, o.page.quota)
+	}
 	if timeout := s.knownAs(m.member).electionTimeout; timeout > 0 {
 		add(signals.ElectionTimeout, timeout.Seconds())
 	}
@@ -133,10 +139,10 @@ func (s *system) appendPage(samples []signals.Sample, node int) []signals.Sample
 	for name, value := range o.page.values {
 		add(name, 0, value)
 	}
-	if writes := cmp.Or(o.page.writes, o.page.calls); writes.count > 0 {
-		add(signals.Writes, 0, writes.count)
-		add(signals.WriteTime, 0, writes.seconds)
-	}
+	writes := cmp.Or(o.page.writes, o.page.calls) // none if the release times none
+	add(signals.Writes, 0, writes.count)
+	add(signals.WriteTime, 0, writes.seconds)
+	add(signals.FailedWrites, 0, o.page.failed)
 	if o.previous != nil && o.page.syncs != nil {
 		add(signals.SyncLongest, 0, o.page.syncs.longestSince(o.previous.syncs))
 	}

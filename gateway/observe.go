@@ -44,7 +44,7 @@ func (c *remote) Observe(ctx context.Context) (samples []signals.Sample, missing
 	}
 	wg.Wait()
 	if slices.Contains(c.metering, unmetered) {
-		missing = []string{"apply, snapshot and garbage collection times: the server does not report them (docs/frontend.md)"}
+		missing = []string{"apply, snapshot and garbage collection times: the server " + signals.DoesNotReport + " them (docs/frontend.md)"}
 	}
 	return slices.Concat(byNode...), missing
 }

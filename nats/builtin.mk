@@ -14,6 +14,7 @@ advice.bandwidth := if the messages compress, set compression: s2_fast in the cl
 advice.election := NATS fixes its election timeout at 4 to 9 s, so only removing the cause helps | cost: none
 advice.lagging-replica := look for "Slow Consumer" and "Catchup" in its log and the leader's | cost: none
 advice.log := store_dir | steps: move-the-log
+advice.no-space := the stream discards new messages at that limit: check that its consumers keep up, or raise the limit if the account and the servers have room | cost: that much more storage on each replica
 advice.pauses := look for the pause in the host's kernel log | cost: none
 advice.placement := run nats stream cluster step-down, from 2.11 with --preferred | cost: writes fail during the handover | steps: move-the-leader
 advice.replication-window := NATS has no setting for it | cost: none

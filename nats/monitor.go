@@ -51,7 +51,7 @@ type route struct {
 }
 
 type raftGroup struct {
-	State                    string
+	State, Leader            string
 	Term, Committed, Applied float64
 	Appended                 float64 `json:"pindex"`
 	Queued                   float64 `json:"ipq_proposal_len"`

@@ -41,13 +41,7 @@ func (s sampler) addTo(peer int, name string, value float64) {
 	*s.all = append(*s.all, signals.Sample{Name: name, Node: s.node, Peer: peer, Value: value})
 }
 
-func (s sampler) flag(name string, set bool) {
-	if set {
-		s.add(name, 1)
-	} else {
-		s.add(name, 0)
-	}
-}
+func (s sampler) flag(name string, set bool) { s.add(name, signals.OneIf(set)) }
 
 func (o *observer) observe(ctx context.Context) (samples []signals.Sample, missing []string) {
 	o.mu.Lock()
@@ -83,11 +77,15 @@ func (m *member) down(r reading) error {
 	case r.info.Cluster.Leader == m.name:
 		return nil
 	}
-	// Active is 0 for a follower that this leader has never heard from.
-	if f := r.info.follower(m.name); f == nil || f.Offline || f.Active > silence || f.Active == 0 && !f.Current {
+	if f := r.info.follower(m.name); f == nil || !f.connected() {
 		return errOffline
 	}
 	return nil
+}
+
+// connected reports whether the leader hears from a follower. Active is 0 if it never has.
+func (f *follower) connected() bool {
+	return !f.Offline && f.Active <= silence && (f.Active > 0 || f.Current)
 }
 
 func (r *replica) follower(name string) *follower {
@@ -135,6 +133,7 @@ func (o *observer) sampleRaft(s sampler, m *member, r reading) {
 		s.flag(signals.Leads, leads)
 	}
 	if g := m.raft(); g != nil {
+		s.flag(signals.HasLeader, g.Leader != "")
 		s.add(signals.Term, g.Term)
 		s.add(signals.Committed, g.Committed)
 		s.add(signals.Applied, g.Applied)
@@ -142,6 +141,8 @@ func (o *observer) sampleRaft(s sampler, m *member, r reading) {
 		if g.State == "LEADER" {
 			s.add(signals.Pending, g.Queued+max(0, g.Appended-g.Committed))
 		}
+	} else if m.answered() && (r.info != nil || r.infoErr == errLeaderless) {
+		s.flag(signals.HasLeader, r.info != nil)
 	}
 	if r.info == nil {
 		return
@@ -150,10 +151,37 @@ func (o *observer) sampleRaft(s sampler, m *member, r reading) {
 	if r.info.Cluster.Leader == m.name {
 		s.add(signals.Lag, 0)
 		s.add(signals.Writes, m.writes)
-		s.add(signals.StateBytes, float64(r.info.State.Bytes))
+		r.info.sample(s)
 	} else if f := r.info.follower(m.name); f != nil && (f.Active > 0 || f.Current) { // otherwise its lag is the whole log
 		s.add(signals.Lag, float64(f.Lag))
 	}
+}
+
+// sample reports the stream's state, as its leader has described it.
+func (r *replica) sample(s sampler) {
+	peers := 0.0
+	for _, f := range r.Cluster.Replicas {
+		peers += signals.OneIf(f.connected())
+	}
+	s.add(signals.Peers, peers)
+	s.add(signals.Revision, float64(r.State.Last))
+	s.add(signals.StateBytes, float64(r.State.Bytes))
+	s.flag(signals.Sealed, r.Config.Sealed)
+	s.flag(signals.NoSpace, r.full())
+	if r.Config.MaxBytes > 0 {
+		s.add(signals.QuotaBytes, float64(r.Config.MaxBytes))
+	}
+	if r.Config.MaxMessages > 0 {
+		s.add(signals.Messages, float64(r.State.Messages))
+		s.add(signals.QuotaMessages, float64(r.Config.MaxMessages))
+	}
+}
+
+// full reports whether the stream's limits make it refuse a further message of its average size.
+func (r *replica) full() bool {
+	c, messages, bytes := r.Config, int64(r.State.Messages), int64(r.State.Bytes)
+	return c.Discard == "new" && messages > 0 &&
+		(c.MaxMessages > 0 && messages >= c.MaxMessages || c.MaxBytes > 0 && bytes+bytes/messages > c.MaxBytes)
 }
 
 func (o *observer) sampleProcess(s sampler, m *member) {
@@ -214,7 +242,11 @@ func (o *observer) missing(r reading) (lines []string) {
 	syncs := false
 	for i, m := range o.members {
 		if m.pages == nil {
-			if m.process == "" && m.down(r) == nil {
+			switch {
+			case m.process != "" || m.down(r) != nil:
+			case !m.addr.IsValid():
+				lines = append(lines, fmt.Sprintf("node %d (server %.40q): %v", i+1, m.name, errUnseen))
+			default:
 				unmonitored = append(unmonitored, strconv.Itoa(i+1))
 			}
 			continue
@@ -242,7 +274,7 @@ func (o *observer) missing(r reading) (lines []string) {
 		lines = append(lines, fmt.Sprintf("the stream's leader: server %.40q was not discovered: add it to ENDPOINTS", r.info.Cluster.Leader))
 	}
 	if syncs && o.access.existing.Load() {
-		lines = append(lines, "sync latency: sync_interval is always, but NATS does not report it; watch the disk of store_dir with iostat -x")
+		lines = append(lines, "sync latency: sync_interval is always, but NATS "+signals.DoesNotReport+" it; watch the disk of store_dir with iostat -x")
 	}
 	return lines
 }

@@ -218,6 +218,9 @@ type replica struct {
 		MaxMessage  int64    `json:"max_msg_size"`
 		Storage     string   `json:"storage"`
 		MaxBytes    int64    `json:"max_bytes"`
+		MaxMessages int64    `json:"max_msgs"`
+		Discard     string   `json:"discard"`
+		Sealed      bool     `json:"sealed"`
 		Replicas    int      `json:"num_replicas"`
 	} `json:"config"`
 	State struct {

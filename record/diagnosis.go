@@ -6,6 +6,9 @@ type Observed struct {
 	Signals []Signal `json:"signals,omitempty"`
 	// Missing says which sources could not be read, why, and how to make them available.
 	Missing []string `json:"missing,omitempty"`
+	// Unsupported names the signals that this cluster does not have. It is empty unless every
+	// source could be read.
+	Unsupported []string `json:"unsupported,omitempty"`
 	// WindowWrites is the most that the servers replicate per round trip, 0 if unknown, and
 	// WindowSettings names what sets it.
 	WindowWrites   int    `json:"window_writes,omitempty"`
@@ -26,8 +29,8 @@ type Signal struct {
 
 // Diagnosis explains a run's latency, throughput and elections.
 type Diagnosis struct {
-	// Causes has the most important first. It is never empty: a healthy cluster has the cause
-	// "none", and a symptom that nothing explains has "unknown".
+	// Causes has the most important first. It is never empty: a cluster that was shown to be
+	// healthy has the cause "none". An unexplained symptom or a lack of evidence has "unknown".
 	Causes []Cause `json:"causes"`
 	// FloorUS is the least latency of a write that the observed round trips and syncs allow; 0 if
 	// unknown. Latency says whether the observed latency is normal for it.

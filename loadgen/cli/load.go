@@ -426,6 +426,9 @@ func (c *command) prepare(ctx context.Context, sys loadgen.System, k *knobs) ([]
 	if loadgen.Leading(nodes) == nil {
 		var ok bool
 		if nodes, ok = c.await(ctx, sys, transferTimeout, func(n []loadgen.NodeStatus) bool { return loadgen.Leading(n) != nil }); !ok {
+			if err := down(nodes); err != nil && c.endpoints != "" {
+				return nil, fmt.Errorf("no member that is reachable from here leads (%w): add a reachable address of each running member to ENDPOINTS", err)
+			}
 			return nil, fmt.Errorf("no node leads after %v: a majority must be running; see the servers' logs", transferTimeout)
 		}
 	}

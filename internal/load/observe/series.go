@@ -28,12 +28,10 @@ type series struct {
 	steps  bool    // the points around each change are kept too
 }
 
-var (
-	// states are the gauges whose every change is an event.
-	states = []string{signals.Up, signals.Leads, signals.Term, signals.StartTime, signals.Cores}
-	// settings are the gauges that usually stay the same.
-	settings = []string{signals.StartTime, signals.Cores, signals.ElectionTimeout, signals.MinRTT}
-)
+// states are the gauges whose every change is an event.
+var states = []string{
+	signals.Up, signals.Leads, signals.HasLeader, signals.Term, signals.StartTime, signals.Cores, signals.NoSpace, signals.Corrupt, signals.Sealed,
+}
 
 func newSeries(k key) *series {
 	return &series{key: k, steps: k.isCounter() || slices.Contains(states, k.name)}
@@ -116,7 +114,7 @@ func (s *series) lowest() float64 {
 // signal rounds the values. Of a counter or a setting that never changed, it keeps the ends.
 func (s *series) signal() record.Signal {
 	points := s.points
-	if len(points) > 2 && s.changes() == 0 && s.isRedundant() {
+	if len(points) > 2 && s.changes() == 0 && signals.KeepsOnlyEnds(s.name) {
 		points = []point{points[0], s.last()}
 	}
 	out := record.Signal{Name: s.name, Node: s.node, Peer: s.peer, AtS: make([]float64, len(points)), Values: make([]float64, len(points))}
@@ -125,8 +123,6 @@ func (s *series) signal() record.Signal {
 	}
 	return out
 }
-
-func (k key) isRedundant() bool { return k.isCounter() || slices.Contains(settings, k.name) }
 
 // round keeps microseconds below 100, and milliseconds above.
 func round(v float64) float64 {

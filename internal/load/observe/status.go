@@ -41,14 +41,14 @@ func (s *status) Observe(ctx context.Context) ([]signals.Sample, []string) {
 		if errors.Is(n.Err, context.DeadlineExceeded) || errors.Is(n.Err, os.ErrDeadlineExceeded) {
 			n.Elapsed = time.Since(began)
 		}
-		s.out.add(signals.Up, n.Node, oneIf(n.Err == nil))
+		s.out.add(signals.Up, n.Node, signals.OneIf(n.Err == nil))
 		if n.Elapsed > 0 {
 			s.out.add(signals.ReplyTime, n.Node, n.Elapsed.Seconds())
 		}
 		if n.Err != nil {
 			continue
 		}
-		s.out.add(signals.Leads, n.Node, oneIf(n.Leads))
+		s.out.add(signals.Leads, n.Node, signals.OneIf(n.Leads))
 		// An existing cluster has 0 for what it does not report.
 		if n.Term > 0 || !n.Foreign {
 			s.out.add(signals.Term, n.Node, float64(n.Term))
@@ -66,11 +66,4 @@ func (s *status) Observe(ctx context.Context) ([]signals.Sample, []string) {
 		}
 	}
 	return s.out, nil
-}
-
-func oneIf(b bool) float64 {
-	if b {
-		return 1
-	}
-	return 0
 }

@@ -134,6 +134,17 @@ func (st *store) result() *record.Observed {
 	return o
 }
 
+// neverReported returns the names of which no source has had a single reading.
+func (st *store) neverReported(names []string) []string {
+	reported := map[string]bool{}
+	for _, f := range st.feeds {
+		for k := range f.series {
+			reported[k.name] = true
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return reported[name] })
+}
+
 // coverage is the share of another source's time span that a preferred source must cover.
 const coverage = 0.75
 

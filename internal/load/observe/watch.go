@@ -8,6 +8,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -159,6 +160,9 @@ func (w *Watch) Stop() *record.Observed {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	o := w.store.result()
-	o.Missing = append(o.Missing, missing...)
+	failed := func(line string) bool { return !strings.Contains(line, signals.DoesNotReport) }
+	if o.Missing = append(o.Missing, missing...); !slices.ContainsFunc(o.Missing, failed) && len(o.Signals) > 0 {
+		o.Unsupported = w.store.neverReported(signals.Optional)
+	}
 	return o
 }

@@ -71,10 +71,20 @@ func TestCounters(t *testing.T) {
 	}
 }
 
+func TestUnreadSignalsAreNotUnsupported(t *testing.T) {
+	for line, unsupported := range map[string]bool{"alarms: the server does not report them": true, "metrics: connection refused": false} {
+		other := Func(func(context.Context) ([]signals.Sample, []string) { return nil, []string{line} })
+		o := watchFor(t, 0, fourReadings, scripted{signals.Up: {1}, signals.Syncs: {5}}, other) // one reading of a counter makes no series
+		if slices.Contains(o.Unsupported, signals.NoSpace) != unsupported || slices.Contains(o.Unsupported, signals.Syncs) {
+			t.Errorf("%s: %q are unsupported", line, o.Unsupported)
+		}
+	}
+}
+
 func TestWindowEdges(t *testing.T) {
 	skip := math.NaN()
 	closing := Func(func(ctx context.Context) ([]signals.Sample, []string) {
-		return []signals.Sample{{Name: signals.Up, Value: oneIf(signals.IsClosing(ctx))}}, nil
+		return []signals.Sample{{Name: signals.Up, Value: signals.OneIf(signals.IsClosing(ctx))}}, nil
 	})
 	o := watchFor(t, 5*time.Second, 2010*time.Millisecond, closing, scripted{
 		signals.Syncs: {0, 100, 101, 102, 103}, signals.SyncLongest: {9, 8, 1, 3, 2}, signals.Pending: {0, 5, 5, 5, 0},
@@ -103,7 +113,7 @@ func TestHungSourceAndInterruption(t *testing.T) {
 			return nil, nil
 		})
 		healthy := Func(func(ctx context.Context) ([]signals.Sample, []string) {
-			return []signals.Sample{{Name: signals.Up, Value: oneIf(ctx.Err() == nil)}}, nil
+			return []signals.Sample{{Name: signals.Up, Value: signals.OneIf(ctx.Err() == nil)}}, nil
 		})
 		ctx, cancel := context.WithTimeout(t.Context(), fourReadings)
 		defer cancel()
@@ -139,7 +149,7 @@ func TestThinningKeepsTotalsMaximaAndEvents(t *testing.T) {
 	s := scripted{}
 	for i := range seconds + 1 {
 		for name, value := range map[string]float64{
-			signals.Syncs: float64(i), signals.SyncLongest: oneIf(i == 777), signals.Up: oneIf(i != 4321), signals.Leads: float64(i % 2),
+			signals.Syncs: float64(i), signals.SyncLongest: signals.OneIf(i == 777), signals.Up: signals.OneIf(i != 4321), signals.Leads: float64(i % 2),
 		} {
 			s[name] = append(s[name], value)
 		}

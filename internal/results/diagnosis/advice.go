@@ -26,6 +26,9 @@ const (
 	adviceQuota         = "cpu-quota"
 	adviceNeighbors     = "neighbors"
 	adviceSocketBuffers = "socket-buffers"
+	adviceNoSpace       = "no-space"
+	adviceCorrupt       = "corrupt"
+	adviceSealed        = "sealed"
 )
 
 // remedy is the advice for any product. A product's own follows always, and replaces otherwise.
@@ -72,6 +75,9 @@ var remedies = map[string]remedy{
 
 	adviceElection:      {otherwise: change("raise the election timeout to {ms} ms", "ELECTION_TIMEOUT={ms}ms", "slower failover")},
 	adviceCollections:   {otherwise: inspect("check the garbage collector, to which the server attributes this time")},
+	adviceNoSpace:       {otherwise: inspect("find what fills the storage")},
+	adviceCorrupt:       {otherwise: inspect(readLogs)},
+	adviceSealed:        {otherwise: inspect("sealing is permanent, so its publishers need another stream")},
 	adviceQuota:         {always: change("raise the CPU quota, which is cpu.max or the container's CPU limit", "", "less CPU for the host's other processes")},
 	adviceNeighbors:     {always: change("move the host's other processes elsewhere, or give the servers dedicated cores", "", "more hosts or cores")},
 	adviceSocketBuffers: {always: change("raise {buffers}, and any socket buffer size that the server sets", "", "memory per connection")},

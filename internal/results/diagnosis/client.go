@@ -3,6 +3,7 @@ package diagnosis
 import (
 	"slices"
 
+	"raftrig/internal/check"
 	"raftrig/record"
 )
 
@@ -30,8 +31,10 @@ func concurrency(v *view) []finding {
 	if !v.loaded || v.slow() || v.stalled() {
 		return nil
 	}
-	f := found(Concurrency, 0, nil, "%.0f outstanding at %s each allow only %.0f req/s", v.rate*v.mean, duration(v.mean), v.rate).
-		because("latency is normal, and nothing that was observed is saturated")
+	f := found(Concurrency, 0, nil, "%.0f outstanding at %s each allow only %.0f req/s", v.rate*v.mean, duration(v.mean), v.rate)
+	if normalLatency(v).Result == check.Passed {
+		f = f.because("latency is normal, and nothing that was observed is saturated")
+	}
 	if v.threads > 1 && v.p50 > 1.25*v.floor { // which leaves room for a queue
 		f.Summary = "probably too few requests: " + f.Summary
 	}

@@ -2,6 +2,7 @@
 //
 // Each rule recognizes one mechanism and estimates how much latency it explains, which ranks the
 // findings. Rules see only a view, which lacks the requested conditions and the fault script.
+// That no rule applies shows nothing: "none" has requirements, each of which needs evidence.
 // Times are in seconds. docs/diagnosis.md lists the thresholds.
 package diagnosis
 
@@ -33,6 +34,7 @@ const (
 	LaggingReplica    = "lagging-replica"
 	LoadGenerator     = "load-generator"
 	NodeDown          = "node-down"
+	WritesRefused     = "writes-refused"
 )
 
 const (
@@ -83,7 +85,7 @@ type rule func(*view) []finding
 
 var rules = []rule{
 	loadGenerator, serverCPU, diskThroughput, diskLatency, fullLinks, packetLoss, appendTimeout,
-	distance, declaredWindow, slowApply, interruptions, laggingReplicas, downNodes, slowReads,
+	distance, declaredWindow, slowApply, interruptions, laggingReplicas, downNodes, unaddressedNodes, slowReads,
 }
 
 // fallbacks rest on elimination. Each is tried only while nothing explains the clients' symptom.
@@ -97,13 +99,12 @@ func (v *view) diagnose() *record.Diagnosis {
 	for _, r := range rules {
 		all = append(all, r(v)...)
 	}
-	for _, r := range fallbacks {
-		if !v.explained(all) {
-			all = append(all, r(v)...)
-		}
+	// An alarm precedes every cause of latency, and leaves nothing to guess.
+	for _, f := range v.refusals() {
+		d.Causes = append(d.Causes, f.Cause)
 	}
-	if len(all) == 0 {
-		all = append(all, v.healthy())
+	if d.Causes == nil {
+		all = v.completed(all)
 	}
 	slices.SortStableFunc(all, func(a, b finding) int { return cmp.Compare(b.cost, a.cost) })
 	for _, f := range all {
@@ -113,6 +114,23 @@ func (v *view) diagnose() *record.Diagnosis {
 		}
 	}
 	return d
+}
+
+// completed adds what the rules have left unexplained. Its result is never empty.
+func (v *view) completed(all []finding) []finding {
+	for _, r := range fallbacks {
+		if !v.explained(all) {
+			all = append(all, r(v)...)
+		}
+	}
+	// Only a symptom's cause, or a node that is down, can account for a malfunction.
+	if every(all, func(f finding) bool { return f.floor || f.aside && f.Name != NodeDown }) {
+		all = append(all, v.malfunction()...)
+	}
+	if len(all) == 0 {
+		all = append(all, v.withoutFinding())
+	}
+	return all
 }
 
 // explained reports whether the findings account for a quarter of the latency above normal.

@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"raftrig/internal/results/signals"
 	"raftrig/record"
@@ -133,19 +134,72 @@ var scenarios = []struct {
 
 	{"servers overestimate their round trips", "none", "", func(f fixture) {
 		f.trips(13*ms, 13*ms, 13*ms)
-		for _, n := range everyNode {
-			f.signal(signals.MinRTT, 0, n, level(ms/2))
-		}
+		f.clientTrips(ms / 2)
 		f.watch()
 	}},
-	{"a watch loses its leader", "unknown", "no node reports", func(f fixture) { f.watch(); f.Cluster.LeaderAfter = 0; f.set(signals.Leads, during(0, 6, 1, 0), 1) }},
+	{"a watch loses its leader", "unknown", "no node reports", func(f fixture) {
+		f.watch()
+		f.Cluster.LeaderAfter = 0
+		f.without(signals.HasLeader)
+		f.set(signals.Leads, during(0, 6, 1, 0), 1)
+	}},
 	{"a healthy watch", "none", "latency: not measured", fixture.watch},
 	{"a watch of slow syncs", "disk-latency", "", func(f fixture) { f.disks(18*ms, everyNode...); f.watch() }},
 	{"a watch of a pause", "pauses", "", func(f fixture) { f.set(signals.ReplyTime, during(4, 4, 0.5, ms), 1); f.watch() }},
 	{"one late reply", "none", "", func(f fixture) { f.set(signals.ReplyTime, during(4, 4, 0.21, ms), 1); f.watch() }},
 	{"the watcher stalls", "none", "", func(f fixture) { f.set(signals.ReplyTime, during(4, 4, 0.5, ms), everyNode...); f.watch() }},
-	{"an idle watch", "unknown", "idle", func(f fixture) { f.set(signals.Syncs, level(0), everyNode...); f.watch() }},
+	{"an idle watch", "unknown", "idle", func(f fixture) { f.idle(); f.watch() }},
 	{"no sync latency", "unknown", "not observed: sync latency", func(f fixture) { f.serve(200, 51*ms); f.existing(); f.without(signals.Syncs, signals.SyncTime) }},
+
+	{"slightly slow syncs", "disk-latency", "", func(f fixture) { f.disks(5.5*ms, everyNode...); f.serve(1000, 6.5*ms) }},
+	{"a slight distance", "round-trip", "", func(f fixture) { f.trips(6*ms, 6*ms, 6*ms); f.serve(1000, 9*ms) }},
+	{"a short pause", "pauses", "", func(f fixture) { f.hiccup(3, 0.2); f.set(signals.Paused, spent(3, 0.2), 1) }},
+	{"a quota that reaches only the tail", "server-cpu", "", func(f fixture) { f.serve(1000, 15*ms); f.set(signals.Throttled, rising(0.1), 1) }},
+	{"writes too fast for a slow disk", "none", "not observed: sync latency", func(f fixture) { f.serve(1000, 2*ms); f.without(signals.Syncs, signals.SyncTime) }},
+	{"an assumed sync justifies nothing", "unknown", "15 ms cannot be judged", func(f fixture) { f.serve(1000, 15*ms); f.without(signals.Syncs, signals.SyncTime) }},
+	{"a server without an index", "unknown", "not observed: replica lag", func(f fixture) { f.set(signals.Applied, level(0), everyNode...) }},
+	{"undiscovered replicas", "unknown", "2 of the 5 replicas", func(f fixture) { f.Cluster.Nodes[0].Settings = map[string]string{record.Replicas: "5"} }},
+	{"one failed request", "unknown", "1 of 10000 requests", func(f fixture) { f.Measured.OK-- }},
+	{"failures beside a transfer", "unknown", "2000 of 10000", func(f fixture) { f.elect(); f.Measured.OK = 8000 }},
+	{"failures at a distance", "round-trip unknown", "5 of 10000", func(f fixture) { f.far(); f.Measured.OK -= 5 }},
+	{"an aborted run", "unknown", "aborted", func(f fixture) { f.Rig.Fault = "a wrong reply" }},
+
+	{"a watch of timed writes", "none", "6 ms is normal", func(f fixture) { f.timed(6 * ms) }},
+	{"a watch of slow writes", "unknown", "is high", func(f fixture) { f.timed(60 * ms) }},
+	{"a watch of a queue", "unknown", "500 proposals", func(f fixture) { f.watch(); f.set(signals.Pending, level(500), 1) }},
+	{"a watch of failing writes", "unknown round-trip", "failed 3000", func(f fixture) { f.far(); f.watch(); f.set(signals.FailedWrites, rising(300), 2) }},
+	{"the log grows without writes", "unknown", "refuses writes(?s).*not measured", func(f fixture) { f.timed(6 * ms); f.set(signals.Revision, level(7), everyNode...) }},
+	{"catching up is no write", "unknown", "idle", func(f fixture) { f.watch(); f.set(signals.Revision, level(10e3), 1, 2) }},
+	{"writes end", "unknown", "write after 3 s", func(f fixture) { f.watch(); f.set(signals.Revision, spent(0, 3), everyNode...) }},
+	{"a full database", "writes-refused disk-latency", "node 2 holds 2.1 GB, and its limit is 2 GB(?s).*not measured", func(f fixture) {
+		f.disks(18*ms, everyNode...)
+		f.timed(40 * ms)
+		f.set(signals.NoSpace, level(1), everyNode...)
+		f.set(signals.QuotaBytes, level(2e9), everyNode...)
+		f.set(signals.StateBytes, level(1e9), 1, 3)
+		f.set(signals.StateBytes, level(2.1e9), 2)
+	}},
+	{"an alarm that has ended", "writes-refused", "CORRUPT.*last seen at 4 s", func(f fixture) { f.watch(); f.set(signals.Corrupt, during(3, 4, 1, 0), everyNode...) }},
+	{"a member comes back", "unknown", "node 3 did not answer at 3 s", func(f fixture) { f.watch(); f.set(signals.Up, during(3, 5, 0, 1), 3) }},
+	{"a quick restart", "unknown", "node 3 has restarted", func(f fixture) { f.watch(); f.set(signals.StartTime, during(0, 4, 100, 1005), 3) }},
+
+	{"a tunnel to a follower", "unknown", "from here: nodes 1, 3\n.*commits.*\n.*ENDPOINTS", func(f fixture) { f.clientTrips(40 * ms); f.reachesOnly(2) }},
+	{"a tunnel to an idle leader", "unknown", "has a leader", func(f fixture) { f.idle(); f.reachesOnly(1) }},
+	{"a tunnel, and a member down", "node-down", "has a quorum", func(f fixture) { f.reachesOnly(2); f.set(signals.Peers, level(1), 2) }},
+	{"one member behind a firewall", "unknown", "from here: node 3", func(f fixture) { f.reachesOnly(1, 2); f.set(signals.Peers, level(2), 1, 2) }},
+	{"the tunnel closes", "node-down", "not observed: whether", func(f fixture) { f.idle(); f.reachesOnly(); f.set(signals.Up, during(0, 3, 1, 0), 2) }},
+	{"a lost quorum", "node-down", "no quorum", func(f fixture) { f.idle(); f.reachesOnly(2); f.set(signals.HasLeader, during(0, 8, 1, 0), 2) }},
+	{"a leader that has yet to step down", "node-down", "no quorum", func(f fixture) { f.idle(); f.reachesOnly(1); f.set(signals.Peers, level(0), 1) }},
+	{"a run loses its quorum", "node-down", "no quorum", func(f fixture) {
+		f.idle()
+		f.without(signals.HasLeader)
+		f.set(signals.Up, during(0, 4, 1, 0), 2, 3)
+		f.Measured.OK /= 2
+	}},
+
+	{"the first probes", "unknown", "not observed: round trips", func(f fixture) { f.trips(13*ms, 13*ms, 13*ms); f.watch(); f.Started = time.Unix(110, 0) }},
+	{"first probes that the client confirms", "round-trip", "", func(f fixture) { f.far(); f.clientTrips(30 * ms); f.watch(); f.Started = time.Unix(110, 0) }},
+	{"settled probes", "round-trip", "", func(f fixture) { f.trips(13*ms, 13*ms, 13*ms); f.watch() }},
 }
 
 func causeNames(d *record.Diagnosis) string {
@@ -160,8 +214,7 @@ func fullText(d *record.Diagnosis) string { return strings.Join(Lines(d, false),
 
 func TestScenarios(t *testing.T) {
 	for _, s := range scenarios {
-		f := newFixture()
-		s.edit(f)
+		f := fixture{edited(s.edit)}
 		d := Of(f.Run)
 		if causeNames(d) != s.causes || !regexp.MustCompile(s.text).MatchString(fullText(d)) {
 			t.Errorf("%s: want %s and %q, got\n%s", s.name, s.causes, s.text, fullText(d))

@@ -67,12 +67,6 @@ func (v *view) leaderAt(at float64) (leader int) {
 	return leader
 }
 
-// leaderless reports whether the last leader has stepped down without a successor.
-func (v *view) leaderless() bool {
-	leads := v.whole(signals.Leads, v.leaderAt(math.Inf(1)))
-	return v.after.leader == 0 && leads.known() && leads.last() == 0
-}
-
 // electionTimeout is 0 if unknown.
 func (v *view) electionTimeout() float64 {
 	set, _ := time.ParseDuration(v.setting(record.ElectionTimeout))

@@ -2,6 +2,7 @@ package diagnosis
 
 import (
 	"slices"
+	"time"
 
 	"raftrig/internal/results/signals"
 	"raftrig/record"
@@ -17,7 +18,7 @@ var everyNode = []int{1, 2, 3}
 func newFixture() fixture {
 	f := fixture{&record.Run{
 		Product: "etcd", MeasuredS: 10, Observed: new(record.Observed), Knobs: record.Knobs{Mode: "open", Size: 64, Lanes: 1},
-		Cluster: record.Cluster{Durable: record.Synced, LeaderBefore: 1, LeaderAfter: 1, TermBefore: 2, TermAfter: 2, Nodes: []record.Node{{ID: 1}, {ID: 2}, {ID: 3}}},
+		Cluster: record.Cluster{Durable: record.Synced, LeaderBefore: 1, LeaderAfter: 1, TermBefore: 2, TermAfter: 2, Nodes: []record.Node{{ID: 1, Addr: "a"}, {ID: 2, Addr: "b"}, {ID: 3, Addr: "c"}}},
 		Hosts:   []record.HostShare{{Members: []int{0, 1, 2, 3}, Cores: 4, Idle: 0.7}},
 	}}
 	f.serve(1000, 6*ms)
@@ -31,7 +32,60 @@ func newFixture() fixture {
 	f.set(signals.ElectionTimeout, level(1), everyNode...)
 	f.links(signals.SentBytes, rising(1e6))
 	f.links(signals.InFlightBytes, level(50e3))
+	f.clientTrips(1e-6)
+	f.set(signals.Leads, level(1), 1)
+	f.set(signals.Leads, level(0), 2, 3)
+	f.set(signals.HasLeader, level(1), everyNode...)
+	f.set(signals.StartTime, level(100), everyNode...)
+	for _, name := range []string{signals.NoSpace, signals.Corrupt, signals.FailedWrites, signals.Paused, signals.Throttled} {
+		f.set(name, level(0), everyNode...)
+	}
+	f.Started = time.Unix(1000, 0)
 	return f
+}
+
+// edited returns the record of a scenario in which every source could be read.
+func edited(edit func(fixture)) *record.Run {
+	f := newFixture()
+	if edit(f); f.Observed != nil {
+		f.Observed.Unsupported = slices.DeleteFunc(slices.Clone(signals.Optional), func(name string) bool {
+			return slices.ContainsFunc(f.Observed.Signals, func(s record.Signal) bool { return s.Name == name })
+		})
+	}
+	return f.Run
+}
+
+func (f fixture) clientTrips(trip float64) {
+	for _, n := range everyNode {
+		f.signal(signals.MinRTT, 0, n, level(trip))
+	}
+}
+
+// reachesOnly makes a watch in which the other nodes never answer.
+func (f fixture) reachesOnly(nodes ...int) {
+	f.watch()
+	for _, n := range everyNode {
+		if !slices.Contains(nodes, n) {
+			f.Observed.Signals = slices.DeleteFunc(f.Observed.Signals, func(s record.Signal) bool { return s.Node == n || s.Peer == n })
+			f.set(signals.Up, level(0), n)
+		}
+	}
+	if !slices.Contains(nodes, 1) {
+		f.Cluster.LeaderBefore, f.Cluster.LeaderAfter = 0, 0
+	}
+}
+
+func (f fixture) idle() {
+	for _, name := range []string{signals.Syncs, signals.Applied, signals.Revision} {
+		f.set(name, level(7), everyNode...)
+	}
+}
+
+// timed makes a watch of a leader that times its writes.
+func (f fixture) timed(latency float64) {
+	f.watch()
+	f.set(signals.Writes, rising(1000), 1)
+	f.set(signals.WriteTime, rising(1000*latency), 1)
 }
 
 type curve func(at float64) float64
@@ -59,7 +113,8 @@ func (f fixture) signal(name string, node, peer int, c curve) {
 	for at := 0.0; at <= f.MeasuredS; at++ {
 		s.AtS, s.Values = append(s.AtS, at), append(s.Values, c(at))
 	}
-	f.Observed.Signals = append(f.Observed.Signals, s) // the last one counts
+	replaced := func(o record.Signal) bool { return o.Name == name && o.Node == node && o.Peer == peer }
+	f.Observed.Signals = append(slices.DeleteFunc(f.Observed.Signals, replaced), s)
 }
 
 func (f fixture) set(name string, c curve, nodes ...int) {
@@ -85,6 +140,7 @@ func (f fixture) serve(rate, latency float64) {
 		f.Series = append(f.Series, record.Second{Second: s, Phase: "measure", OK: int64(rate), P50US: us, MeanUS: us, MaxUS: 2 * us})
 	}
 	f.set(signals.Applied, rising(rate), everyNode...)
+	f.set(signals.Revision, rising(rate), everyNode...)
 }
 
 func (f fixture) read(node int, latency float64) {

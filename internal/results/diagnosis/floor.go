@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"raftrig/internal/check"
 	"raftrig/internal/results"
 	"raftrig/internal/results/signals"
 )
@@ -30,23 +31,31 @@ func (v *view) derive() {
 	v.measureSyncs()
 	if !v.loaded {
 		v.rate = max(v.of(signals.Writes, v.leader).rate(), v.of(signals.Applied, v.leader).rate(), v.of(signals.Committed, v.leader).rate())
+	}
+	// A server times the writes that it refuses too, which says nothing about the others.
+	if !v.loaded && v.refusals() == nil && !v.idle() {
 		v.mean = v.timePer(signals.WriteTime, signals.Writes, v.leader)
 		var means []float64
 		for p, count := range v.of(signals.Writes, v.leader).steps {
-			if count > 0 {
-				means = append(means, v.whole(signals.WriteTime, v.leader).gain(p)/count)
+			if time := v.whole(signals.WriteTime, v.leader).gain(p); count > 0 && time > 0 {
+				means = append(means, time/count)
 			}
 		}
 		v.p50, v.p99, v.worst = quantile(means, 0.5), quantile(means, 1), quantile(means, 1)
 	}
 	trip, sync := v.quorumTrip(v.leader), max(v.baseSync(v.leader), v.quorum(v.baseSync))
-	if commit := v.quorum(v.ack); commit > 0 {
+	if commit := v.quorum(v.ack); commit > 0 && v.leader != 0 {
 		v.floor = v.clientTrip() + commit
 	}
-	if v.synced {
-		sync = cmp.Or(sync, assumedStep)
+	v.justified = v.clientTrip() + slowStep + perByte*v.size + perRequest*float64(v.burst)
+	if v.normal = v.justified + normalTrips*cmp.Or(trip, assumedStep); v.synced {
+		v.normal += normalSyncs * cmp.Or(sync, assumedStep)
 	}
-	v.normal = v.clientTrip() + normalTrips*cmp.Or(trip, assumedStep) + normalSyncs*sync + slowStep + perByte*v.size + perRequest*float64(v.burst)
+	// A record's total may stand in for the syncs of all nodes, but not for a signal that was lost.
+	timed := slices.ContainsFunc(v.voters, func(n int) bool { return v.whole(signals.Syncs, n).known() })
+	if v.justified += normalTrips * trip; !timed || v.atBothEnds(key{signals.Syncs, v.leader, 0}) {
+		v.justified += normalSyncs * sync
+	}
 	v.stalls = v.findInterruptions()
 }
 
@@ -97,7 +106,18 @@ func (v *view) trip(a, b int) float64 {
 	if toA, toB := v.trip(0, a), v.trip(0, b); min(toA, toB) > 0 && toA+toB > loopback {
 		return min(trip, 2*(toA+toB))
 	}
+	if trip >= slowStep && !(there > 0 && v.settled(a) || back > 0 && v.settled(b)) {
+		return 0
+	}
 	return trip
+}
+
+// settled reports whether a server has more than its first probes, which include a handshake and
+// the load of its start. etcd and NATS record them every 30 s.
+func (v *view) settled(node int) bool {
+	const settling = 180
+	start := v.whole(signals.StartTime, node)
+	return start.known() && v.began+v.window-start.last() >= settling
 }
 
 // clientTrip is 0 in a watch, which need not run where the cluster's clients do.
@@ -124,6 +144,9 @@ func (v *view) down(node int) bool {
 }
 
 func (v *view) quorumTrip(leader int) float64 {
+	if leader == 0 { // which would be the client
+		return 0
+	}
 	return v.quorum(func(n int) float64 { return v.trip(leader, n) })
 }
 
@@ -195,6 +218,9 @@ func (v *view) latencyText() string {
 	}
 	if v.slow() {
 		return what + " is high for " + floor
+	}
+	if normalLatency(v).Result != check.Passed || writesAreAccepted(v).Result != check.Passed {
+		return what + " cannot be judged by " + floor
 	}
 	return what + " is normal for " + floor
 }

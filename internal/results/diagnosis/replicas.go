@@ -11,13 +11,14 @@ import (
 	"raftrig/record"
 )
 
-// lagOf is how many entries a node was behind the last leader at each reading.
+// lagOf is how many entries a node was behind the last leader, whenever both were read.
 func (v *view) lagOf(node, leader int) series {
 	own, ahead := v.whole(signals.Applied, node), v.whole(signals.Applied, leader)
-	if !own.known() || !ahead.known() {
+	if !own.known() || ahead.peak() == 0 { // a server without an index reports 0
 		return v.whole(signals.Lag, node)
 	}
-	return series{own.at, results.Map(own.at, func(at float64) float64 { return max(0, ahead.value(at)-own.value(at)) })}
+	at := results.Where(own.at, func(at float64) bool { return at > ahead.at[0]-0.5 && at < ahead.at[len(ahead.at)-1]+0.5 })
+	return series{at, results.Map(at, func(at float64) float64 { return max(0, ahead.value(at)-own.value(at)) })}
 }
 
 func (v *view) replicas() (all []record.ReplicaLag) {
@@ -25,10 +26,13 @@ func (v *view) replicas() (all []record.ReplicaLag) {
 	rate := cmp.Or(max(0, v.whole(signals.Applied, leader).rate()), v.rate*v.writeShare)
 	for _, n := range v.nodes {
 		lag := v.lagOf(n, leader)
-		if n == leader || !lag.known() || v.gone(n) {
+		if n == leader || !v.current(lag) || v.gone(n) {
 			continue
 		}
 		r := record.ReplicaLag{Node: n, Entries: math.Round(lag.last()), BehindS: ratio(math.Round(lag.last()), rate)}
+		if up := v.whole(signals.Up, n); r.Entries == 0 && up.known() && up.last() == 0 {
+			continue // it was up to date before it fell silent
+		}
 		rises := 0
 		for _, gain := range lag.steps {
 			if gain > 0 {
@@ -92,28 +96,4 @@ func (v *view) handicap(n int) (finding, bool) {
 		return found(SlowApply, 0, nodes, "node %d has %.0f committed entries to apply", n, v.unapplied(n)), true
 	}
 	return v.linkLimit(v.leader, n)
-}
-
-// gone reports whether a node was silent for the window's last two seconds, without being paused.
-func (v *view) gone(node int) bool {
-	end := period{v.window - 2, v.window}
-	up := v.whole(signals.Up, node).within(end)
-	return up.known() && up.peak() == 0 && v.whole(signals.Paused, node).gain(end) < stall
-}
-
-const checkNode = "check the node's log, its host and the network to it"
-
-func downNodes(v *view) []finding {
-	// A node that uses the CPU or fills its connections may only be too busy to answer.
-	nodes := results.Where(v.nodes, func(n int) bool { _, busy := v.handicap(n); return v.gone(n) && (!busy || v.down(n) && v.cpu(n) == 0) })
-	if len(nodes) == 0 {
-		return nil
-	}
-	f := found(NodeDown, 0, nodes, "%s did not answer", named(nodes)).fix(checkNode)
-	left := results.Where(v.voters, func(n int) bool { return !slices.Contains(nodes, n) })
-	if f.aside = 2*len(left) > len(v.voters) || v.rate > 0 && v.unserved < 0.01; !f.aside {
-		f.cost = v.window
-		f = f.because("the other voters are no quorum")
-	}
-	return []finding{f}
 }

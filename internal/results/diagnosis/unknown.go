@@ -41,6 +41,11 @@ func (v *view) unknown(cost float64, format string, args ...any) finding {
 		f = f.fix("measure %s on the servers' hosts", blind[0])
 	}
 	f.Summary += "; not observed: " + strings.Join(blind, ", ")
+	return v.withMissing(f)
+}
+
+// withMissing gives the first sources that could not be read as a finding's evidence.
+func (v *view) withMissing(f finding) finding {
 	f.Evidence = slices.Clone(v.missing[:min(3, len(v.missing))])
 	return f
 }
@@ -58,8 +63,8 @@ func unexplained(v *view) []finding {
 		f = v.unknown(tailWeight*v.worst, "some requests take up to %s", duration(v.worst))
 	case v.loaded:
 		return nil
-	case v.leader == 0 || v.leaderless():
-		f = v.unknown(stall, "no node reports that it leads")
+	case v.withoutLeader():
+		f = v.withMissing(found(Unknown, stall, nil, "no node reports that it leads").fix(checkMembers))
 	case pending >= fewEntries && pending > v.rate*v.normal:
 		f = v.unknown(v.queue(), "%.0f proposals are waiting", pending)
 	case late > 0 && v.sync(v.leader) < stall/2:
@@ -68,27 +73,4 @@ func unexplained(v *view) []finding {
 		return nil
 	}
 	return []finding{f}
-}
-
-// healthy is the answer without any finding. A watch that saw neither a latency nor a sync has
-// no grounds for it, unless writes do not wait for the disk.
-func (v *view) healthy() finding {
-	f := found(None, 0, nil, "the cluster sustains this load at normal latency")
-	if !v.loaded {
-		f.Summary = "nothing that was observed is slow or saturated"
-		switch blind := v.blindSpots(); {
-		case v.p50 == 0 && v.synced && v.sync(v.leader) == 0 && v.of(signals.Syncs, v.leader).known():
-			f = found(Unknown, 0, nil, "the cluster is idle, so sync latency was not observed").fix("add a light load with FOREIGN=1")
-		case v.p50 == 0 && (v.synced && v.sync(v.leader) == 0 || !v.of(signals.CPUTime, v.leader).known()):
-			f = v.unknown(0, "no fault is visible").fix("measure latency with FOREIGN=1, which adds a light load")
-		case len(blind) > 0:
-			f = f.because("not observed: %s", strings.Join(blind, ", "))
-		}
-	}
-	for _, n := range v.nodes {
-		if why, ok := v.handicap(n); ok {
-			f = f.because("%s, without a visible effect on commits", why.Summary)
-		}
-	}
-	return f
 }

@@ -14,17 +14,22 @@ func Of(r *record.Run) *record.Diagnosis { return viewOf(r).diagnose() }
 
 // view is all that the rules know. This file alone reads the record.
 type view struct {
-	product          string
-	existing, synced bool
-	settings         map[string]string
-	nodes, voters    []int
-	leader           int
-	before, after    reign
-	window           float64
-	signals          map[key]series
-	missing          []string
-	windowWrites     float64
-	windowSettings   string
+	product              string
+	existing, synced     bool
+	settings             map[string]string
+	nodes, voters        []int
+	leader               int
+	before, after        reign
+	window               float64
+	signals              map[key]series
+	missing, unsupported []string
+	windowWrites         float64
+	windowSettings       string
+	// unaddressed are the members of an existing cluster of which the client knows no address.
+	unaddressed []int
+	// began is in Unix time. aborted means that an error ended the run.
+	began   float64
+	aborted bool
 	// idleSync is what each node's syncs took before the run, or by an older record's total.
 	idleSync map[int]float64
 	hosts    []record.HostShare
@@ -35,10 +40,11 @@ type view struct {
 	// focus is the period that lasting causes are sought in: the window, or its slow part.
 	focus period
 	// floor is the least latency of a write, and normal the highest median that it justifies.
-	floor, normal float64
-	syncs         map[int]float64
-	reigns        []reign
-	stalls        []interruption
+	// normal assumes a time for each step that was not observed, and justified does not.
+	floor, normal, justified float64
+	syncs                    map[int]float64
+	reigns                   []reign
+	stalls                   []interruption
 }
 
 // load is what the client did and saw. In a watch, only rate and perhaps p50 and mean are known.
@@ -76,9 +82,11 @@ func viewOf(r *record.Run) *view {
 		synced: c.Durable != record.Memory && c.Durable != record.Written,
 		before: reign{0, c.LeaderBefore, float64(c.TermBefore)}, after: reign{r.MeasuredS, c.LeaderAfter, float64(c.TermAfter)},
 		settings: map[string]string{}, signals: map[key]series{}, idleSync: map[int]float64{}, load: loadOf(r),
+		began: float64(r.Started.Unix()), aborted: r.Rig.Fault != "",
 	}
 	if o := r.Observed; o != nil {
 		v.missing, v.windowWrites, v.windowSettings = o.Missing, float64(o.WindowWrites), o.WindowSettings
+		v.unsupported = o.Unsupported
 		for _, s := range o.Signals {
 			if len(s.AtS) == len(s.Values) && slices.IsSorted(s.AtS) {
 				v.signals[key{s.Name, s.Node, s.Peer}] = series{s.AtS, s.Values}
@@ -123,6 +131,9 @@ func (v *view) addNode(c record.Cluster, n record.Node, probed record.Conditions
 	}
 	if n.Err != "" {
 		fill(key{signals.Up, n.ID, 0}, 0, 0)
+	}
+	if v.existing && n.Addr == "" {
+		v.unaddressed = append(v.unaddressed, n.ID)
 	}
 	if n.Cost != nil {
 		fill(key{signals.CPUTime, n.ID, 0}, 0, n.Cost.CPUS)

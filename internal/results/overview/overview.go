@@ -75,8 +75,12 @@ func traffic(r *record.Run) string {
 	}
 	// The log grew from the highest first index to the highest last one: a node that catches up is no traffic.
 	var from, to, messages float64
-	known := false
+	known, refuses, accepts, stream := false, false, false, r.Cluster.Setting("stream") != ""
 	for _, n := range r.Cluster.Nodes {
+		for _, name := range []string{signals.NoSpace, signals.Corrupt, signals.Sealed, signals.FailedWrites} {
+			refuses = refuses || find(r, name, n.ID, 0).last() > 0
+		}
+		accepts = accepts || find(r, signals.Revision, n.ID, 0).rate() > 0
 		// A stream counts its messages, of which a log entry may hold many.
 		if s := find(r, signals.Writes, n.ID, 0); len(s.Values) >= 2 && find(r, signals.WriteTime, n.ID, 0).Values == nil {
 			messages, known = messages+s.last()-s.Values[0], true
@@ -94,6 +98,8 @@ func traffic(r *record.Run) string {
 		return "traffic: unknown"
 	case messages > 0:
 		return fmt.Sprintf("traffic: %.1f messages/s", messages/r.MeasuredS)
+	case !accepts && (refuses || stream): // the log has refused writes too, and a stream does not count them
+		return "traffic: no write was accepted"
 	case to > from:
 		return fmt.Sprintf("traffic: %.1f log entries/s", (to-from)/r.MeasuredS)
 	case r.Cluster.LeaderAfter == 0 || slices.ContainsFunc(r.Cluster.Nodes, func(n record.Node) bool { return find(r, signals.Pending, n.ID, 0).last() > 0 }):

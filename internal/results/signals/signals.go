@@ -6,7 +6,11 @@
 // other signal is a gauge. Times are in seconds. A source omits what it cannot measure.
 package signals
 
-import "context"
+import (
+	"context"
+	"slices"
+	"strings"
+)
 
 // Sample is one reading. Node and Peer are as in record.Signal.
 type Sample struct {
@@ -30,6 +34,41 @@ func Passive(ctx context.Context) context.Context { return context.WithValue(ctx
 
 // IsPassive reports whether ctx comes from [Passive].
 func IsPassive(ctx context.Context) bool { return ctx.Value(passiveKey{}) != nil }
+
+// Optional are the signals that some products, releases or hosts do not have. A record lists those
+// that it lacks for that reason, which tells them from those that could not be read.
+var Optional = []string{
+	NoSpace, Corrupt, Sealed, Revision, FailedWrites, Committed, Applied, Pending, LateHeartbeats, Writes, WriteTime, Applies, ApplyTime,
+	Snapshots, SnapshotTime, Compactions, CompactionTime, Syncs, SyncTime, SyncLongest, Cores, RunQueueTime, Throttled, Paused, StartTime,
+	RTT, SentBytes, ResentBytes, UnsentBytes, InFlightBytes, CwndBytes,
+}
+
+// DoesNotReport is part of a source's line about a signal that its servers do not have. Every
+// other line means that a reading failed.
+const DoesNotReport = "does not report"
+
+// settings are the gauges that usually stay the same.
+var settings = []string{StartTime, Cores, ElectionTimeout, MinRTT, QuotaBytes, QuotaMessages}
+
+// KeepsOnlyEnds reports whether a record omits the inner readings of a signal that never changed.
+func KeepsOnlyEnds(name string) bool {
+	return strings.HasSuffix(name, "_total") || slices.Contains(settings, name)
+}
+
+// Whether the cluster works, as each node reports it. An alarm is 1 while it makes the cluster
+// refuse writes, and otherwise 0.
+const (
+	NoSpace       = "alarm_no_space"
+	Corrupt       = "alarm_corrupt"
+	Sealed        = "alarm_sealed"
+	QuotaBytes    = "quota_bytes"    // the limit of StateBytes
+	QuotaMessages = "quota_messages" // the limit of Messages
+	Messages      = "messages"
+	Revision      = "revision"            // grows only with accepted writes, whereas the log also has refused ones
+	FailedWrites  = "failed_writes_total" // through no fault of the request
+	HasLeader     = "has_leader"
+	Peers         = "connected_peers"
+)
 
 // Raft state, per node.
 const (
@@ -100,3 +139,11 @@ const (
 	ReceiveLimited = "rwnd_limited_s_total"
 	BufferLimited  = "sndbuf_limited_s_total"
 )
+
+// OneIf is the value of a signal that is either true or false.
+func OneIf(b bool) float64 {
+	if b {
+		return 1
+	}
+	return 0
+}
