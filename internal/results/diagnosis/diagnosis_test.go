@@ -199,6 +199,11 @@ var scenarios = []struct {
 
 	{"the first probes", "unknown", "not observed: round trips", func(f fixture) { f.trips(13*ms, 13*ms, 13*ms); f.watch(); f.Started = time.Unix(110, 0) }},
 	{"first probes that the client confirms", "round-trip", "", func(f fixture) { f.far(); f.clientTrips(30 * ms); f.watch(); f.Started = time.Unix(110, 0) }},
+	{"the first probes of a fleet", "unknown", "not observed: round trips", func(f fixture) {
+		f.trips(13*ms, 13*ms, 13*ms)
+		f.watch()
+		f.Started, f.Cluster.Foreign = time.Unix(110, 0), false
+	}},
 	{"settled probes", "round-trip", "", func(f fixture) { f.trips(13*ms, 13*ms, 13*ms); f.watch() }},
 }
 
@@ -242,6 +247,9 @@ func checkBlind(t *testing.T, name string, r *record.Run) {
 	forged.Conditions = &record.Conditions{RTTUS: []float64{90e3}, SyncUS: []float64{70e3}, Loss: 0.1, BitsPerS: 1, ClientAt: 3}
 	forged.Script, forged.Faults = "1s pause leader for 5s", []record.Fault{{Nodes: []int{1}}}
 	forged.Cluster.Options, forged.Cluster.Topology = []string{"SYNC_LATENCY=70ms"}, "multi_az"
+	if r.Cluster.Topology == "existing" { // which says how it was reached
+		forged.Cluster.Topology = r.Cluster.Topology
+	}
 	if c := r.Conditions; c != nil {
 		bare.Conditions, forged.Conditions.MeasuredRTTUS = &record.Conditions{MeasuredRTTUS: c.MeasuredRTTUS}, c.MeasuredRTTUS
 	}

@@ -18,7 +18,9 @@ const (
 )
 
 // current reports whether a signal was still being read when the window closed.
-func (v *view) current(s series) bool { return s.known() && s.at[len(s.at)-1] >= v.window-missedReading }
+func (v *view) current(s series) bool {
+	return s.known() && s.at[len(s.at)-1] >= v.window-missedReading
+}
 
 // atBothEnds reports whether a signal was read as the window opened and as it closed.
 func (v *view) atBothEnds(k key) bool {

@@ -97,7 +97,8 @@ func (v *view) trip(a, b int) float64 {
 	}
 	there, back := v.signals[key{signals.MinRTT, a, b}].median(), v.signals[key{signals.MinRTT, b, a}].median()
 	trip := min(cmp.Or(there, back), cmp.Or(back, there))
-	if !v.existing || a == 0 || b == 0 {
+	byKernel := v.signals[key{signals.RTT, a, b}].known() || v.signals[key{signals.RTT, b, a}].known()
+	if !v.existing && (v.loaded || byKernel) || a == 0 || b == 0 {
 		return trip
 	}
 	// A server's own probe includes its scheduling delays. The detour through the client bounds

@@ -24,6 +24,10 @@ func TestRecords(t *testing.T) {
 		"follower-reads":    "round-trip.*reads on a follower.*READ_FROM",
 		"distant-non-voter": "replication-window.*to node 4.*MaxAppendEntries.*lagging-replica.*growing",
 		"elections":         ".*1 to 2: node-down.*2 to 1: pauses.*timeout of 4 s.*1 to 2: node-down.*2 to 3: none",
+		"light-load":        "none.*not observed: TCP.*is normal",
+		"healthy-stream":    "none.*not observed: .*write latency",
+		"healthy-run":       "none.*is normal",
+		"crowded-watch":     "server-cpu.*is high",
 		"healthy-watch":     "unknown.*not observed: alarms", // its release read none
 	} {
 		r := readTrimmed(t, "testdata/"+name+".json.gz")
