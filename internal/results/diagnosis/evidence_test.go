@@ -1,7 +1,9 @@
 package diagnosis
 
 import (
+	"flag"
 	"fmt"
+	"hash/crc32"
 	"maps"
 	"math/rand/v2"
 	"path/filepath"
@@ -13,6 +15,8 @@ import (
 	"raftrig/internal/results/signals"
 	"raftrig/record"
 )
+
+var seed = flag.Uint64("seed", 1, "selects the evidence that is removed")
 
 // removal takes evidence from a record.
 type removal struct {
@@ -128,8 +132,9 @@ func TestLessEvidenceIsNeverMoreFavorable(t *testing.T) {
 	for _, file := range files {
 		runs[file] = readTrimmed(t, file)
 	}
-	random, stillNone, noLongerNone := rand.New(rand.NewPCG(6, 8)), 0, 0
+	stillNone, noLongerNone := 0, 0
 	for _, name := range slices.Sorted(maps.Keys(runs)) {
+		random := rand.New(rand.NewPCG(*seed, uint64(crc32.ChecksumIEEE([]byte(name)))))
 		whole, all := Of(runs[name]), removals(runs[name], random)
 	record:
 		for _, next := range all { // each alone, and then with random others

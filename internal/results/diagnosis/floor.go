@@ -51,11 +51,11 @@ func (v *view) derive() {
 	if v.normal = v.justified + normalTrips*cmp.Or(trip, assumedStep); v.synced {
 		v.normal += normalSyncs * cmp.Or(sync, assumedStep)
 	}
-	// A record's total may stand in for the syncs of all nodes, but not for a signal that was lost.
-	timed := slices.ContainsFunc(v.voters, func(n int) bool { return v.whole(signals.Syncs, n).known() })
-	if v.justified += normalTrips * trip; !timed || v.atBothEnds(key{signals.Syncs, v.leader, 0}) {
-		v.justified += normalSyncs * sync
+	// Beside a saturated disk, the leader's own syncs may include a queue that was not observed.
+	if slices.ContainsFunc(v.voters, v.diskFull) {
+		sync = v.quorum(v.baseSync)
 	}
+	v.justified += normalTrips*trip + normalSyncs*sync
 	v.stalls = v.findInterruptions()
 }
 
