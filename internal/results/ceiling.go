@@ -32,7 +32,7 @@ type Step struct {
 	started    time.Time
 	limit      string
 	// spoiled means INVALID for more than its load, and overwhelmed that the cluster broke down.
-	valid, spoiled, overwhelmed, queued, cold, disksLimited, disksFull bool
+	valid, spoiled, overwhelmed, queued, cold, disksLimited, disksFull, unfinished bool
 }
 
 // StepOf reduces a closed-loop run. Its requests count as queued from a median of three floors.
@@ -41,7 +41,7 @@ func StepOf(r *record.Run) Step {
 	s := Step{
 		Threads: r.Knobs.Threads, throughput: r.Throughput(), started: r.Started, limit: LimitOf(r), disksFull: limit.DisksFull(r),
 		valid: r.Verdict.Valid, overwhelmed: r.Throughput() <= 0, queued: p50.Median() >= 3*p50.FloorUS, cold: r.Cold() != "",
-		disksLimited: r.Conditions != nil && r.Conditions.Disk != nil,
+		disksLimited: r.Conditions != nil && r.Conditions.Disk != nil, unfinished: Unfinished(r),
 	}
 	for _, why := range r.Verdict.Reasons {
 		s.spoiled = s.spoiled || !record.ByLoad(why.Code)
@@ -119,6 +119,9 @@ func CeilingOf[T any](runs []T, step func(T) Step) (c Ceiling) {
 	var searches []Search // latest first
 	for _, r := range slices.SortedStableFunc(slices.Values(runs), func(a, b T) int { return step(a).started.Compare(step(b).started) }) {
 		x := step(r)
+		if x.unfinished { // its repeat would begin another search
+			continue
+		}
 		i := slices.IndexFunc(searches, func(s Search) bool {
 			return !slices.ContainsFunc(s, func(o Step) bool { return o.Threads == x.Threads })
 		})

@@ -24,7 +24,7 @@ func FaultRuns(runs []*record.Run) (_ []*record.Run, invalid bool) {
 	if counted := Where(runs, CountsFaults); len(counted) > 0 {
 		return counted, false
 	}
-	return Where(runs, survived), true
+	return Where(runs, func(r *record.Run) bool { return survived(r) && !Unfinished(r) }), true
 }
 
 // Outage has the times in seconds without service, and until an election. The first is a lower

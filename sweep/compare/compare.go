@@ -10,6 +10,7 @@ import (
 	"sort"
 	"strings"
 
+	"raftrig/internal/results"
 	"raftrig/internal/results/effect"
 	"raftrig/internal/results/swept"
 	"raftrig/record"
@@ -119,7 +120,10 @@ func readSet(path string, invalid bool) (rows []ladder.Row, notes []string, err 
 		if record.IsName(file) {
 			l.Rows = make([]ladder.Row, 1)
 			var run *record.Run
-			if l.Rows[0], run, err = ladder.ReadRecord(file); err == nil && run.Cluster.RemoteLeader() != nil {
+			if l.Rows[0], run, err = ladder.ReadRecord(file); err == nil && results.Unfinished(run) {
+				notes = append(notes, file+": left out, because the run was interrupted")
+				continue
+			} else if err == nil && run.Cluster.RemoteLeader() != nil {
 				remote++
 			}
 		} else if l, err = ladder.ReadFigures(file); err == nil {
@@ -134,6 +138,9 @@ func readSet(path string, invalid bool) (rows []ladder.Row, notes []string, err 
 		} else {
 			rows = append(rows, kept...)
 		}
+	}
+	if len(rows)+left == 0 && notes != nil {
+		return nil, nil, refusef("%s: no run to compare: each was interrupted", path)
 	}
 	if len(rows) == 0 {
 		return nil, nil, refusef("%s: no run to compare, %d were left out as INVALID (-invalid includes them)", path, left)

@@ -17,7 +17,7 @@ import (
 
 // Read reads files in the order given: each CSV file is a ladder, and the run
 // records (*.json) make one ladder a product, named by their folder. A CSV file of more
-// than 10,000 rows is sorted by rate.
+// than 10,000 rows is sorted by rate. The records of interrupted runs are left out.
 func Read(paths []string) ([]Ladder, error) {
 	var ladders []Ladder
 	ofRecords := map[string]int{}
@@ -30,9 +30,12 @@ func Read(paths []string) ([]Ladder, error) {
 			ladders = append(ladders, l)
 			continue
 		}
-		row, _, err := ReadRecord(path)
+		row, run, err := ReadRecord(path)
 		if err != nil {
 			return nil, err
+		}
+		if results.Unfinished(run) {
+			continue
 		}
 		i, ok := ofRecords[row.Product]
 		if !ok {
@@ -41,6 +44,9 @@ func Read(paths []string) ([]Ladder, error) {
 			ladders = append(ladders, Ladder{Name: filepath.Dir(path), Product: row.Product})
 		}
 		ladders[i].Rows = append(ladders[i].Rows, row)
+	}
+	if ladders == nil && len(paths) > 0 {
+		return nil, &InputError{paths[0], 0, "the run was interrupted, so it has no figures: name a run that has finished"}
 	}
 	for _, l := range ladders {
 		if err := Check(l.Rows); err != nil {
@@ -71,7 +77,11 @@ func ReadRecord(path string) (Row, *record.Run, error) {
 	}
 	row := FromRun(run)
 	row.File, row.Record = path, filepath.Base(path)
-	if err := row.check(); err != nil {
+	check := row.check
+	if results.Unfinished(run) { // it may have measured nothing
+		check = row.checkLoad
+	}
+	if err := check(); err != nil {
 		return Row{}, nil, &InputError{path, 0, err.Error()}
 	}
 	return row, run, nil
@@ -164,8 +174,8 @@ func verdict(v record.Verdict) string {
 	return strings.Join(words, " ")
 }
 
-// check what every row has to have.
-func (r Row) check() error {
+// checkLoad checks what every row has to have.
+func (r Row) checkLoad() error {
 	switch {
 	case r.Product == "":
 		return errors.New("product is empty")
@@ -173,6 +183,15 @@ func (r Row) check() error {
 		return fmt.Errorf("mode %q: expected open or closed", r.Mode)
 	case r.Mode == "open" && (r.Offered < 1 || r.Offered > record.MaxRate):
 		return fmt.Errorf("offered %d: expected a rate from 1 to %d", r.Offered, record.MaxRate)
+	}
+	return nil
+}
+
+// check is checkLoad for a row that also has to have figures.
+func (r Row) check() error {
+	switch err := r.checkLoad(); {
+	case err != nil:
+		return err
 	case math.IsNaN(r.Achieved):
 		return errors.New("achieved is empty: expected the rate of answered requests, 0 if there were none")
 	case !(r.MeasureS > 0):

@@ -80,7 +80,7 @@ func (r *run) version() string { return shortVersion(r.Settings["version"]) }
 func (r *Report) compare() *comparison {
 	var boards []*board
 	crashes, violated := r.crashSets(), r.violated()
-	steady := where(r.Own(), func(x *run) bool { return x.Rec != nil && !x.Faults() && !x.ramp() })
+	steady := where(r.Own(), func(x *run) bool { return x.Rec != nil && !x.Faults() && !x.ramp() && !x.unfinished() })
 	for _, runs := range rank.GroupBy(steady, func(x *run) string { return rank.Key(x.placeIn(rank.SameTable)) + x.profile() }) {
 		b := &board{place: runs[0].placeIn(rank.SameTable), runs: runs}
 		boards = append(boards, b)

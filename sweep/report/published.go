@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"raftrig/internal/results"
 	"raftrig/internal/results/archive"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
@@ -47,7 +48,7 @@ func readArchive(ctx context.Context, path string, note func(error)) (runs []*ru
 		}
 		row := ladder.FromRun(rec)
 		row.File, row.Record = filepath.Join(path, name), filepath.Base(name)
-		if row.Product == "" || !(row.MeasureS > 0) || row.Mode != "closed" && (row.Mode != "open" || row.Offered < 1) {
+		if row.Product == "" || !(row.MeasureS > 0) && !results.Unfinished(rec) || row.Mode != "closed" && (row.Mode != "open" || row.Offered < 1) {
 			note(fmt.Errorf("%s: %s lacks a product, a load or a measured window", path, name))
 		} else {
 			runs = append(runs, &run{Row: row, Rec: rec, archived: true})

@@ -135,6 +135,8 @@ func (r *run) Faults() bool { return r.Settings["client.faults"] != "" }
 // ramp reports whether the rate changed during the run, so that it is no result at any rate.
 func (r *run) ramp() bool { return r.Rec != nil && r.Rec.Knobs.RampTo != 0 }
 
+func (r *run) unfinished() bool { return r.Rec != nil && results.Unfinished(r.Rec) }
+
 // overloaded says that nothing but the load speaks against the run.
 func (r *run) overloaded() bool {
 	codes := r.objections()

@@ -101,7 +101,7 @@ func Read(files []string) ([]*Product, error) {
 			if err != nil {
 				return nil, err
 			}
-			if len(run.Faults) == 0 {
+			if len(run.Faults) == 0 && (run.Script == "" || !results.Unfinished(run)) {
 				return nil, fmt.Errorf("%s: there was no fault in that run", path)
 			}
 			i := slices.IndexFunc(all, func(d *Product) bool { return d.Product == run.Product })

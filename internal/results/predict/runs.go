@@ -98,6 +98,8 @@ func (rs *Runs) ignore(product, reason string) {
 func unsuitable(r *record.Run) string {
 	c, k := r.Conditions, r.Knobs
 	switch {
+	case results.Unfinished(r):
+		return "interrupted"
 	case c == nil && !r.Cluster.Emulated && (r.Floor() > 0 || cmp.Or(r.Cluster.Topology, "local") != "local"):
 		return "measured on a real fleet, whose one distance cannot determine a formula"
 	case c == nil:

@@ -1,0 +1,15 @@
+package results
+
+import (
+	"slices"
+
+	"raftrig/record"
+)
+
+// Unfinished reports whether a run was interrupted, or aborted before its window opened. Its
+// record is read and listed like any other, but is no part of a figure, not even of one that
+// includes INVALID runs.
+func Unfinished(r *record.Run) bool {
+	return r.Rig.Interrupted && r.MeasuredS == 0 ||
+		slices.ContainsFunc(r.Verdict.Reasons, func(why record.Reason) bool { return why.Code == "interrupted" })
+}
