@@ -62,10 +62,6 @@ rig-step = exec $(TO_RAFTRIG) -goals $(call quote,$(MAKECMDGOALS)) $(1) $(OPTION
 # raftrig is the only parser of .env. The second file exists inside bin/fleet alone.
 ifneq ($(strip $(if $(wildcard $(ROOT)/.env/.),,$(file <$(ROOT)/.env))$(file <$(ROOT)/run/.env)),)
 rig-hash := \#
-define rig-newline
-
-
-endef
 $(eval $(subst $(shell printf '\037'),$(rig-newline),$(shell [ -x $(RAFTRIG) ] || MAKEFLAGS= $(call go-programs,bin/raftrig) >&2; \
 	$(TO_RAFTRIG) dotenv || echo 'rig-env-error = .env could not be read')))
 $(if $(rig-env-error),$(error $(rig-env-error)))

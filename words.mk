@@ -6,8 +6,13 @@ ifeq ($(or $(findstring linux,$(MAKE_HOST)),$(filter Linux,$(shell uname -s))),)
 $(error raftrig runs only on Linux, even to control a fleet on EC2: use an amd64 Linux machine or virtual machine)
 endif
 
-# quote makes one word of a value, whatever it holds.
-quote = '$(subst ','\'',$(1))'
+# quote makes one word of a value, whatever it holds. A newline would end the recipe's line, so
+# it becomes a carriage return, which raftrig treats alike.
+quote = '$(subst ','\'',$(if $(findstring $(rig-newline),$(1)),$(subst $(rig-newline),$(shell printf '\r'),$(1)),$(1)))'
+define rig-newline
+
+
+endef
 # split makes words of a value that has several, as FLAGS: blanks part them, and
 # nothing joins them.
 split = $(foreach w,$(1),$(call quote,$(w)))

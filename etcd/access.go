@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -14,6 +15,7 @@ import (
 	"raftrig/internal/load/tlsfiles"
 	"raftrig/internal/text/secret"
 	"raftrig/loadgen"
+	"raftrig/loadgen/nodehttp"
 	"raftrig/loadgen/sock"
 )
 
@@ -73,13 +75,16 @@ func (l *login) read(file string) error {
 		return loadgen.Usagef("%v", err)
 	}
 	l.user, l.password, _ = strings.Cut(strings.TrimSpace(string(text)), ":")
-	if min(len(l.user), len(l.password)) == 0 || max(len(l.user), len(l.password)) > 127 {
-		return loadgen.Usagef("LOGIN=%s: the file must hold name:password, 1 to 127 bytes each", file)
+	if min(len(l.user), len(l.password)) == 0 || max(len(l.user), len(l.password)) > 127 || strings.Contains(l.user+l.password, "\n") {
+		return loadgen.Usagef("LOGIN=%s: the file must hold one line, name:password, 1 to 127 bytes each", file)
 	}
 	return nil
 }
 
-// explain turns an error that the TLS or login settings cause into advice.
+// notGRPC matches what a gRPC client says of an ordinary HTTP server.
+var notGRPC = regexp.MustCompile(`frame too large|missing selected ALPN|no application protocol|404 \(Not Found\)`)
+
+// explain turns an error that the port, TLS or login settings cause into advice.
 func (a *access) explain(ctx context.Context, node int, err error) error {
 	if err == nil {
 		return nil
@@ -94,6 +99,9 @@ func (a *access) explain(ctx context.Context, node int, err error) error {
 		advice = "authentication is not enabled there: leave LOGIN out"
 	case strings.HasPrefix(text, "Unavailable: ") && !strings.Contains(text, "etcdserver"):
 		advice = a.diagnoseTLS(ctx, node)
+	}
+	if advice == "" && notGRPC.MatchString(err.Error()) {
+		advice = "it does not serve etcd's client API: name the client port, usually 2379 (2380 is for peers, and 2381 for metrics)"
 	}
 	if advice == "" {
 		return err
@@ -135,8 +143,14 @@ func (a *access) diagnoseTLS(ctx context.Context, node int) (advice string) {
 		return untrusted
 	case wantsCert:
 		return tlsfiles.NeedsCert
-	case errors.As(err, new(tls.RecordHeaderError)):
+	case errors.As(err, new(tls.RecordHeaderError)), err != nil && answersPlainly(ctx, a.addrs[node-1]):
 		return "it does not use TLS: leave out CACERT, CERT, KEY and https://"
 	}
 	return ""
+}
+
+// answersPlainly reports whether a member serves HTTP without TLS. Such a member closes the
+// connection on a handshake, but so does a proxy whose member is down.
+func answersPlainly(ctx context.Context, addr netip.AddrPort) bool {
+	return nodehttp.Get(ctx, addr, "/version", new(struct{})) == nil
 }

@@ -115,6 +115,20 @@ func TestNoSpaceIsNamed(t *testing.T) {
 	load(c, "1", "NOSPACE.*#recover-from-a-full-etcd-database")
 }
 
+func TestPastedEndpoints(t *testing.T) {
+	c := existing(t)
+	for _, x := range []struct{ pasted, status, want string }{
+		{`["HTTP://HOST:2379"]`, "0", "leads"},
+		{"--etcd-servers=http://HOST:2379\n" + c.Hosts[1], "0", "leads"},
+		{"n1=http://HOST:2380", "1", "name the client port"},
+		{"https://HOST:2379", "1", "it does not use TLS"},
+		{"https://HOST:1", "1", "connection refused"},
+		{"nats://HOST", "2", "scheme"},
+	} {
+		client(c, x.status, x.want, "leader", "-endpoints", strings.ReplaceAll(x.pasted, "HOST", c.Hosts[0]))
+	}
+}
+
 func TestDiscoversLearner(t *testing.T) {
 	c := existing(t)
 	host := strings.TrimSuffix(c.Hosts[0], "11") + "14"

@@ -109,13 +109,16 @@ func TestTLSAndLogin(t *testing.T) {
 		status, stdout, stderr := c.Client("", append(args, "-login", login, "-out", t.TempDir(), "-measure", "500ms", "-warmup", "0", "-threads", "10", "-reads", "0.5", "-leader", "0")...)
 		return status, stdout + stderr
 	}
-	if status, said := run("root:secret\n", "-foreign", "-endpoints", c.Hosts[2]+":2379"); status != 0 && status != 3 || !strings.Contains(said, "history linearizable: passed") || !strings.Contains(said, "only with INSPECT=1") {
+	if status, said := run("\ufeffroot:secret\r\n", "-foreign", "-endpoints", c.Hosts[2]+":2379"); status != 0 && status != 3 || !strings.Contains(said, "history linearizable: passed") || !strings.Contains(said, "only with INSPECT=1") {
 		t.Errorf("exit status %d: %s", status, said)
 	}
 	if status, said := run("root:secret", "-foreign", "-inspect"); status != 0 && status != 3 || !strings.Contains(said, "safety check: passed") {
 		t.Errorf("exit status %d: %s", status, said)
 	}
 	if status, said := run("root:secret"); status != 2 || !strings.Contains(said, "FOREIGN=1") {
+		t.Errorf("exit status %d: %s", status, said)
+	}
+	if status, said := run("# production\nroot:secret", "-foreign"); status != 2 || !strings.Contains(said, "one line") {
 		t.Errorf("exit status %d: %s", status, said)
 	}
 	if status, said := run("root:wrong", "-foreign"); status != 1 || !strings.Contains(said, "invalid user ID or password") {

@@ -24,6 +24,7 @@ import (
 
 	"raftrig/internal/load/monitor"
 	"raftrig/internal/load/tlsfiles"
+	"raftrig/internal/text/endpoint"
 	"raftrig/internal/text/secret"
 	"raftrig/internal/workload"
 	"raftrig/loadgen"
@@ -70,11 +71,14 @@ func Product() loadgen.Product {
 			return s, nil
 		},
 		Discover: func(ctx context.Context, endpoints []string, note func(string)) ([]string, error) {
-			var hosts []string
+			hosts, err := endpoint.Parse(strings.Join(endpoints, ","), "http", "https")
+			if err != nil {
+				return nil, loadgen.Usagef("ENDPOINTS: %v", err)
+			}
 			discovered = true
-			for _, endpoint := range endpoints {
-				https = https || strings.HasPrefix(endpoint, "https://")
-				hosts = append(hosts, withoutScheme(endpoint))
+			for i, url := range hosts {
+				https = https || strings.HasPrefix(url, "https://")
+				hosts[i] = withoutScheme(url)
 			}
 			s, err := open(ctx, hosts)
 			if err != nil {

@@ -46,6 +46,8 @@ func TestLoginFiles(t *testing.T) {
 	creds := "-----BEGIN NATS USER JWT-----\na.b.c\n------END NATS USER JWT------\n\n-----BEGIN USER NKEY SEED-----\n" + seed + "\n------END USER NKEY SEED------"
 	for text, want := range map[string]login{
 		"ann:p:\"w\n": {User: "ann", Password: `p:"w`}, "SUPERTOKEN\n": {Token: "SUPERTOKEN"}, seed: {NKey: public}, creds: {JWT: "a.b.c"},
+		"\ufeffann:pw\r\n": {User: "ann", Password: "pw"}, "\xff\xfea\x00:\x00b\x00": {User: "a", Password: "b"},
+		"\ufeff" + strings.ReplaceAll(creds, "\n", "\r\n"): {JWT: "a.b.c"},
 		"": {}, "a:b\nc:d": {}, strings.Repeat("x", maxLogin): {},
 	} {
 		l, err := readLogin(tempFile(t, text))
@@ -110,7 +112,7 @@ func TestTLSAndLogin(t *testing.T) {
 				err := nodehttp.Get(t.Context(), netip.MustParseAddrPort(cluster.Hosts[0]+":8222"), "/varz", &page)
 				return page.Total, err
 			}
-			args := append([]string{"-endpoints", cluster.Hosts[0], "-foreign"}, c.args...)
+			args := append([]string{"-endpoints", `["NATS://` + cluster.Hosts[0] + `"]`, "-foreign"}, c.args...)
 			cluster.Until("the server", func() string {
 				_, stdout, stderr := cluster.Client("cleanup", args...)
 				return map[bool]string{false: "not in: " + stderr}[strings.Contains(stdout, "there is no stream")]

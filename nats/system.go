@@ -22,6 +22,7 @@ import (
 	"raftrig/internal/load/monitor"
 	"raftrig/internal/load/tlsfiles"
 	"raftrig/internal/results/signals"
+	"raftrig/internal/text/endpoint"
 	"raftrig/loadgen"
 	"raftrig/loadgen/follow"
 	"raftrig/loadgen/nodehttp"
@@ -109,6 +110,9 @@ func Product() loadgen.Product {
 			return s, nil
 		},
 		Discover: func(ctx context.Context, endpoints []string, note func(string)) (hosts []string, err error) {
+			if endpoints, err = endpoint.Parse(strings.Join(endpoints, ","), "nats", "tls"); err != nil {
+				return nil, loadgen.Usagef("ENDPOINTS: %v", err)
+			}
 			if known, err = read(slices.ContainsFunc(endpoints, func(e string) bool { return strings.HasPrefix(e, "tls://") })); err != nil {
 				return nil, err
 			}

@@ -153,10 +153,14 @@ func knobType(placeholder string) string {
 // Parse validates a value and returns it in the form that Makefiles and programs
 // expect. An empty value means that the option is not set.
 func (o *Option) Parse(value string) (string, error) {
+	subject := o.Name + "=" + value
+	if o.Type.Name == addresses {
+		subject, value = o.Name, strings.NewReplacer("\n", " ", "\r", " ").Replace(value)
+	}
 	if strings.ContainsAny(value, "\n\r\x00") {
 		return "", fmt.Errorf("%s contains a line break: put the value on one line", o.Name)
 	}
-	if err := secret.CheckEndpoints(value); err != nil && o.Name == "ENDPOINTS" { // the error below quotes the value
+	if err := secret.CheckEndpoints(value); err != nil && o.Name == "ENDPOINTS" {
 		return "", err
 	}
 	if value == "" || o.Type.parse == nil {
@@ -164,7 +168,7 @@ func (o *Option) Parse(value string) (string, error) {
 	}
 	parsed, err := o.Type.parse(value)
 	if err != nil {
-		return "", fmt.Errorf("%s=%s: %w", o.Name, value, err)
+		return "", fmt.Errorf("%s: %w", subject, err)
 	}
 	return parsed, nil
 }

@@ -52,7 +52,7 @@ var Products = &Group{Title: "Single products", Options: []Option{
 	{Name: "RAFT_PORT", Type: Number, Commands: clustered, Products: some, Help: "port for Raft traffic between the nodes; the product's README gives the default"},
 	{Name: "PEER_PORT", Type: Number, Commands: clustered, Products: some, Help: "port for traffic between the servers; the product's README gives the default"},
 	{Name: "STOCK", Type: Boolean, Commands: slices.Concat(starting, loading), Products: some, Help: "use the server's default settings: PROFILE=stock with its default durability"},
-	{Name: "ENDPOINTS", Type: Text, Products: some, Help: "host:port of one or more members of an existing cluster, with commas",
+	{Name: "ENDPOINTS", Type: endpoints, Products: some, Help: "host:port of one or more members of an existing cluster, with commas",
 		Commands: slices.Concat(on("client", "diagnose", "status", "leader", "verify", "transfer-leader"), OnRunningCluster, on("agree", "cleanup", "init-cluster"))},
 	{Name: "CACERT", Type: Path, Commands: clustered, Products: some, Help: "file with the CA certificate of an existing cluster; it turns TLS on"},
 	{Name: "CERT", Type: Path, Commands: clustered, Products: some, Help: "file with the client's TLS certificate, for an existing cluster"},

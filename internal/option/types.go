@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"raftrig/internal/load/monitor"
+	"raftrig/internal/text/endpoint"
 	"raftrig/internal/text/typed"
 )
 
@@ -79,4 +80,11 @@ func expandHome(path, home string) string {
 	return path
 }
 
-var monitorAddresses = Type{Text.Name, func(value string) (string, error) { return value, new(monitor.Addresses).Set(value) }}
+// addresses is the name of the types whose values are pasted: one may have several lines, and
+// an error does not quote it. They are passed on as written, because stored plans have them so.
+const addresses = "addresses"
+
+var (
+	endpoints        = checked(addresses, func(value string) ([]string, error) { return endpoint.Parse(value) })
+	monitorAddresses = Type{addresses, func(value string) (string, error) { return value, new(monitor.Addresses).Set(value) }}
+)

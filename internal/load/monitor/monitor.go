@@ -6,15 +6,21 @@ import (
 	"flag"
 	"net"
 	"net/url"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"raftrig/internal/text/endpoint"
 )
 
 // Flag is the client's flag for MONITOR_AT.
 const Flag = "monitor-at"
 
 var errSyntax = errors.New("expected a port, such as 2381 or https://:2381, or each member's [https://]host:port, with commas")
+
+// knownPage ends a URL that was copied from a scrape configuration or a health check.
+var knownPage = regexp.MustCompile(`(/(metrics|healthz?|varz|jsz))?/?$`)
 
 // Addresses is a flag.Value. An address without a host applies to every member.
 type Addresses struct{ list []url.URL }
@@ -29,14 +35,14 @@ func (a *Addresses) String() string { return strings.Join(a.URLs([]string{""}), 
 // Set implements flag.Value.
 func (a *Addresses) Set(text string) error {
 	a.list = nil
-	for _, address := range strings.FieldsFunc(text, func(r rune) bool { return r == ',' || r == ' ' }) {
+	for _, address := range endpoint.Split(text) {
 		if !strings.Contains(address, ":") {
 			address = ":" + address
 		}
 		if !strings.Contains(address, "://") {
 			address = "http://" + address
 		}
-		u, err := url.Parse(strings.TrimSuffix(strings.TrimSuffix(address, "/"), "/metrics"))
+		u, err := url.Parse(knownPage.ReplaceAllString(address, ""))
 		if err != nil || u.Scheme != "http" && u.Scheme != "https" || *u != (url.URL{Scheme: u.Scheme, Host: u.Host}) {
 			return errSyntax
 		}
@@ -44,6 +50,9 @@ func (a *Addresses) Set(text string) error {
 			return errSyntax
 		}
 		a.list = append(a.list, *u)
+	}
+	if a.list == nil && strings.Trim(text, ", ") != "" {
+		return errSyntax
 	}
 	return nil
 }

@@ -2,13 +2,14 @@
 package tlsfiles
 
 import (
+	"cmp"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"flag"
 	"fmt"
-	"os"
 
+	"raftrig/internal/text/textfile"
 	"raftrig/loadgen"
 )
 
@@ -17,6 +18,8 @@ const (
 	NeedsTLS  = "it requires TLS: set CACERT to the certificate of its CA"
 	NeedsCert = "it requires a client certificate that it trusts: set CERT and KEY"
 )
+
+const maxBytes = 16 << 20
 
 // Files are the paths of PEM files.
 type Files struct{ CA, Cert, Key string }
@@ -35,7 +38,7 @@ func (f Files) Config(required bool) (*tls.Config, error) {
 	}
 	c := &tls.Config{}
 	if f.CA != "" {
-		text, err := os.ReadFile(f.CA)
+		text, err := textfile.ReadAny(f.CA, maxBytes)
 		if err != nil {
 			return nil, fmt.Errorf("CACERT: %w", err)
 		}
@@ -44,8 +47,10 @@ func (f Files) Config(required bool) (*tls.Config, error) {
 		}
 	}
 	if f.Cert != "" || f.Key != "" {
-		pair, err := tls.LoadX509KeyPair(f.Cert, f.Key)
-		if err != nil {
+		cert, certErr := textfile.ReadAny(f.Cert, maxBytes)
+		key, keyErr := textfile.ReadAny(f.Key, maxBytes)
+		pair, err := tls.X509KeyPair(cert, key)
+		if err = cmp.Or(certErr, keyErr, err); err != nil {
 			return nil, fmt.Errorf("CERT and KEY: %w", err)
 		}
 		c.Certificates = []tls.Certificate{pair}

@@ -6,6 +6,8 @@ import (
 	"io/fs"
 	"os"
 	"strings"
+
+	"raftrig/internal/text/textfile"
 )
 
 // CheckEndpoints refuses a value of ENDPOINTS that has a login, without quoting it.
@@ -18,7 +20,7 @@ func CheckEndpoints(value string) error {
 
 // ReadLogin reads the file that LOGIN names. Its error omits the name, which may be the login itself.
 func ReadLogin(file string) ([]byte, error) {
-	text, err := os.ReadFile(file)
+	text, err := textfile.ReadAny(file, 1<<20)
 	return text, loginError(err)
 }
 
@@ -31,6 +33,8 @@ func CheckLogin(file string) error {
 func loginError(err error) error {
 	if failed, ok := errors.AsType[*fs.PathError](err); ok {
 		return fmt.Errorf("LOGIN: %w: it names a file that holds the login, such as name:password", failed.Err)
+	} else if err != nil {
+		return fmt.Errorf("LOGIN: the file is %w", err)
 	}
-	return err
+	return nil
 }

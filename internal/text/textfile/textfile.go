@@ -72,6 +72,16 @@ func open(path string, limit int64) (f *os.File, size int64, err error) {
 	return f, info.Size(), err
 }
 
+// ReadAny is Read for a file that may also be a pipe, such as one that supplies a secret.
+func ReadAny(path string, limit int64) ([]byte, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	return ReadFrom(f, limit)
+}
+
 // ReadFrom is Read for a stream.
 func ReadFrom(r io.Reader, limit int64) ([]byte, error) { return read(r, 0, limit) }
 
