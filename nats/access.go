@@ -127,6 +127,10 @@ type greeting struct {
 	NeedsTLS   bool     `json:"tls_required"`
 	OffersTLS  bool     `json:"tls_available"`
 	NeedsCert  bool     `json:"tls_verify"`
+	// Only the listeners for other servers send these.
+	ForRoutes    bool   `json:"lnoc"`
+	ForLeafNodes bool   `json:"info_on_connect"`
+	Gateway      string `json:"gateway"`
 }
 
 // greetingWait is how long a server may be silent before it is taken to expect TLS first.
@@ -151,6 +155,8 @@ func (a *access) logIn(t *talk, addr netip.AddrPort, as login) error {
 		return errors.New("it sends no NATS greeting: name the client port, usually 4222, and set CACERT if it expects TLS first")
 	}
 	switch g := t.greeting; {
+	case g.ForRoutes || g.ForLeafNodes || g.Gateway != "": // it would take a CONNECT for a server's
+		return errors.New("that port is for other servers: name the client port, usually 4222")
 	case config == nil && g.NeedsTLS:
 		return &loadgen.AccessError{Text: tlsfiles.NeedsTLS}
 	case config == nil || first:

@@ -59,6 +59,7 @@ func TestExistingCluster(t *testing.T) {
 	}
 	run := []string{"-foreign", "-out", t.TempDir(), "-pace", "park", "-warmup", "0", "-mode", "open", "-rate", "200", "-size", "128k", "-measure", "2s"}
 
+	client("1", "name the client port", "leader", "-endpoints", c.Hosts[0]+":6222")
 	client("2", "FOREIGN=1 .* stream RAFTRIG", "")
 	if api("INFO."+stream, nil) == nil {
 		t.Error("the stream was created without FOREIGN")
