@@ -12,7 +12,6 @@ import (
 	"strings"
 	"time"
 
-	"raftrig/internal/option"
 	"raftrig/internal/results/effect"
 	"raftrig/internal/results/swept"
 	"raftrig/internal/study"
@@ -33,14 +32,9 @@ func defineAB(f *flag.FlagSet) planner {
 	f.IntVar(&t.Pairs, "pairs", 16, "runs per side; a clear difference in speed ends the comparison halfway")
 	return func(c *command) (*study.Plan, error) {
 		product, err := c.subject()
-		var errA, errB error
-		*a, errA = option.Lookup("A").Parse(*a)
-		*b, errB = option.Lookup("B").Parse(*b)
 		switch {
 		case err != nil:
 			return nil, err
-		case errA != nil || errB != nil:
-			return nil, study.Usagef("%v", cmp.Or(errA, errB))
 		case *a == *b && c.name == "ab":
 			return nil, study.Usagef("A and B are the same: give a difference, as in B=../my-raft, or a NAME to compare a build with itself")
 		case t.Pairs < stats.MinPairs || t.Pairs > 1000:
