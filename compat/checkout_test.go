@@ -60,17 +60,21 @@ func inGo(program string) bool {
 }
 
 var buildOnce = sync.OnceValue(func() error {
-	args := []string{"-s", "-C", repository, "bin/raftrig", "bin/record"}
+	args := []string{"bin/raftrig", "bin/record"}
 	for _, words := range listing("commands.txt") {
 		if target := "bin/" + words[0]; inGo(words[0]) && !slices.Contains(args, target) {
 			args = append(args, target)
 		}
 	}
-	if out, err := exec.Command("make", args...).CombinedOutput(); err != nil {
+	return build(args...)
+})
+
+func build(targets ...string) error {
+	if out, err := exec.Command("make", append([]string{"-s", "-C", repository}, targets...)...).CombinedOutput(); err != nil {
 		return fmt.Errorf("make: %w: %s", err, out)
 	}
 	return nil
-})
+}
 
 // checkout is a directory of links into the repository, with its own .env, results and run directory.
 type checkout struct {

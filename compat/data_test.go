@@ -21,6 +21,7 @@ func TestNodeData(t *testing.T) {
 		"5c05397": {"127.0.30.1", "native", "hashiraft etcdraft dragonboat"},
 		"3391215": {"127.0.30.2", "common", "hashiraft etcdraft dragonboat openraft"},
 		"d9af7b7": {"127.0.30.3", "common", "hashiraft etcdraft dragonboat openraft raftrs ratis jraft"},
+		"aefe450": {"127.0.30.4", "common", "hashiraft etcdraft dragonboat"},
 	} {
 		for product := range strings.FieldsSeq(r.products) {
 			server, ports := product+"-server", portsOf[product]
@@ -52,10 +53,13 @@ func TestNodeData(t *testing.T) {
 				ask := func(args ...string) string { return c.run(slices.Concat([]string{client}, args, flags)...) }
 				ask("leader", "-wait", "60s")
 				contains(t, ask("verify", "-record", "run.json", "-wait", "60s"), "verify: OK", " 260 ")
-				if release == "d9af7b7" && product == "etcdraft" {
-					hasKeys(t, "d9af7b7/json/leader.json", ask("leader", "-json-result", "-wait", "60s"))
-					hasKeys(t, "d9af7b7/json/verify.json", ask("verify", "-json-result", "-record", "run.json", "-wait", "60s"))
-					hasKeys(t, "d9af7b7/json/status.json", ask("status", "-json-result"))
+				for command, args := range map[string][]string{
+					"leader": {"-wait", "60s"}, "verify": {"-record", "run.json", "-wait", "60s"}, "status": nil, "diagnose": {"-measure", "2s"},
+				} {
+					fixture := release + "/json/" + command + ".json"
+					if _, err := os.Stat("testdata/" + fixture); err == nil && product == "etcdraft" && r.frontend == "common" {
+						hasKeys(t, fixture, ask(append([]string{command, "-json-result"}, args...)...))
+					}
 				}
 				if r.frontend == "common" {
 					speaksReleasedFrames(t, r.host+":"+ports[0], !strings.HasSuffix(server, ".jar"))

@@ -1,4 +1,4 @@
-// Package compat holds the tests that pin what releases 5c05397, 3391215 and d9af7b7 offered:
+// Package compat holds the tests that pin what releases 5c05397, 3391215, d9af7b7 and aefe450 offered:
 // the Go API, commands, flags, make targets, piped output, JSON keys, the common front
 // end's protocol and stored formats. The listings and fixtures were written by the
 // releases themselves, and the tests need neither git history nor the network.

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -78,11 +79,15 @@ var corrections = map[string][]string{
 	"3391215/reproduce-md": {"| hashiraft | 100 | 634 | - |", "| hashiraft | >=2k | 620 | 3539 |"},
 }
 
+// adviceText matches a diagnosis's advice, with its wrapped lines, in text or JSON. Its wording is
+// not pinned, because stored advice is replaced by the current one.
+var adviceText = regexp.MustCompile(`(?m)^([ -]*advice: ).*(?:\n {8}.*)*|("advice": ")(?:[^"\\]|\\.)*`)
+
 // Every released line is still printed, in order, and every JSON value is under its key.
 // Lines and keys may be added.
 func TestPipedOutput(t *testing.T) {
 	t.Parallel()
-	for _, file := range fixtures(t, "3391215/output/*.txt", "d9af7b7/output/*.txt") {
+	for _, file := range fixtures(t, "3391215/output/*.txt", "d9af7b7/output/*.txt", "aefe450/output/*.txt") {
 		release, name := strings.Split(file, "/")[1], strings.TrimSuffix(filepath.Base(file), ".txt")
 		t.Run(release+"/"+name, func(t *testing.T) {
 			was, c := readTranscript(release, name), releasedResults(t, release)
@@ -95,6 +100,7 @@ func TestPipedOutput(t *testing.T) {
 				t.Errorf("exit status %d, released as %d: %s", exit, was.Exit, stderr)
 			}
 			got, want := strings.ReplaceAll(string(out), c.dir, "$ROOT"), strings.NewReplacer(corrections[release+"/"+name]...).Replace(was.stdout)
+			got, want = adviceText.ReplaceAllString(got, "$1$2"), adviceText.ReplaceAllString(want, "$1$2")
 			if json.Valid([]byte(want)) && json.Valid([]byte(got)) {
 				values := flatten([]byte(got))
 				for path, value := range flatten([]byte(want)) {
@@ -120,7 +126,9 @@ func TestPipedOutput(t *testing.T) {
 func TestInstallationOutput(t *testing.T) {
 	t.Parallel()
 	c := newCheckout(t)
-	hasKeys(t, "d9af7b7/json/version.json", c.run(bin("raftrig"), "version", "FORMAT=json"))
+	for _, release := range []string{"d9af7b7", "aefe450"} {
+		hasKeys(t, release+"/json/version.json", c.run(bin("raftrig"), "version", "FORMAT=json"))
+	}
 	contains(t, c.run(bin("raftrig"), "home"), c.dir+"\n")
 	for _, shell := range []string{"bash", "zsh", "fish"} {
 		contains(t, c.run(bin("raftrig"), "completion", shell), "raftrig")

@@ -65,6 +65,7 @@ func TestInterruptedPlansResume(t *testing.T) {
 	resumePlans(t, "3391215", journals)
 	journals["survey"] = "results/compare/compare.journal"
 	resumePlans(t, "d9af7b7", journals)
+	resumePlans(t, "aefe450", journals)
 }
 
 // resumePlans takes the path of each journal by the name of its command's transcript.

@@ -86,7 +86,8 @@ func keepsValues(t *testing.T, name string, document []byte, read any) {
 func TestRecordsOpenWhole(t *testing.T) {
 	for _, file := range slices.Concat(fixtures(t, "88d88e6/*.json", "5c05397/hashiraft/*.json"),
 		unpacked(t, "3391215/results.tar.gz", "*/*/*.json"), unpacked(t, "3391215/figures.tar.gz", "*/*/*.json"),
-		unpacked(t, "d9af7b7/results.tar.gz", "*/*/*.json"), unpacked(t, "d9af7b7/figures.tar.gz", "*/*/*.json.gz")) {
+		unpacked(t, "d9af7b7/results.tar.gz", "*/*/*.json"), unpacked(t, "d9af7b7/figures.tar.gz", "*/*/*.json.gz"),
+		unpacked(t, "aefe450/results.tar.gz", "*/*/*.json", finding+"original/*.json"), unpacked(t, "aefe450/figures.tar.gz", "*/*/*.json.gz")) {
 		run, err := record.Read(file)
 		if err != nil {
 			t.Error(err)
@@ -96,39 +97,47 @@ func TestRecordsOpenWhole(t *testing.T) {
 	}
 }
 
+// inFigures returns the matching files of the releases that published archives and fits.
+func inFigures(t *testing.T, pattern string) []string {
+	return append(unpacked(t, "d9af7b7/figures.tar.gz", "figures/"+pattern), unpacked(t, "aefe450/figures.tar.gz", "figures/"+pattern)...)
+}
+
 func TestArchivesOpenWhole(t *testing.T) {
-	file := unpacked(t, "d9af7b7/figures.tar.gz", "figures/conditions/fit.tar.gz")[0]
-	c := &checkout{t: t, dir: t.TempDir()}
-	c.run("tar", "--no-same-owner", "-xzf", file)
-	var visited []string
-	err := archive.Records(file, func(name string, run *record.Run, err error) error {
-		if err == nil {
-			visited = append(visited, c.path(name))
-			keepsValues(t, name, contents(c.path(name)), run)
+	for _, file := range inFigures(t, "conditions/*.tar.gz") {
+		c := &checkout{t: t, dir: t.TempDir()}
+		c.run("tar", "--no-same-owner", "-xzf", file)
+		var visited []string
+		err := archive.Records(file, func(name string, run *record.Run, err error) error {
+			if err == nil {
+				visited = append(visited, c.path(name))
+				keepsValues(t, name, contents(c.path(name)), run)
+			}
+			return err
+		})
+		if want := matching(t, c.dir, "*/*/*.json"); err != nil || !slices.Equal(visited, want) {
+			t.Errorf("read %q, want %q: %v", visited, want, err)
 		}
-		return err
-	})
-	if want := matching(t, c.dir, "*/*/*.json"); err != nil || !slices.Equal(visited, want) {
-		t.Errorf("read %q, want %q: %v", visited, want, err)
 	}
 }
 
 func TestFitsOpenWhole(t *testing.T) {
-	file := unpacked(t, "d9af7b7/figures.tar.gz", "figures/"+predict.File)[0]
-	lines := slices.Collect(bytes.Lines(contents(file)))
-	fits, err := predict.Load(file)
-	if err != nil || len(fits) != len(lines) {
-		t.Fatalf("%d fits, want %d: %v", len(fits), len(lines), err)
-	}
-	for i, fit := range fits {
-		keepsValues(t, fit.Product, lines[i], fit)
+	for _, file := range inFigures(t, predict.File) {
+		lines := slices.Collect(bytes.Lines(contents(file)))
+		fits, err := predict.Load(file)
+		if err != nil || len(fits) != len(lines) {
+			t.Fatalf("%d fits, want %d: %v", len(fits), len(lines), err)
+		}
+		for i, fit := range fits {
+			keepsValues(t, fit.Product, lines[i], fit)
+		}
 	}
 }
 
 func TestCSVOpensWhole(t *testing.T) {
 	sheets := []string{"results/hashiraft/sweep.csv", "results/hashiraft/faults.csv"}
 	for _, file := range slices.Concat(fixtures(t, "88d88e6/*.csv", "5c05397/hashiraft/*.csv"),
-		unpacked(t, "3391215/results.tar.gz", sheets...), unpacked(t, "d9af7b7/results.tar.gz", sheets...)) {
+		unpacked(t, "3391215/results.tar.gz", sheets...), unpacked(t, "d9af7b7/results.tar.gz", sheets...),
+		unpacked(t, "aefe450/results.tar.gz", append(sheets, finding+"original/round.csv")...)) {
 		cells := must(csv.NewReader(bytes.NewReader(must(os.ReadFile(file)))).ReadAll())
 		l, err := ladder.ReadCSV(file)
 		if err != nil || len(l.Rows) != len(cells)-1 {
@@ -162,7 +171,8 @@ func TestCSVOpensWhole(t *testing.T) {
 }
 
 func TestHistoriesOpenWhole(t *testing.T) {
-	for _, file := range append(fixtures(t, "5c05397/hashiraft/*.history.gz"), unpacked(t, "d9af7b7/results.tar.gz", "results/one/*.history.gz")...) {
+	for _, file := range slices.Concat(fixtures(t, "5c05397/hashiraft/*.history.gz"),
+		unpacked(t, "d9af7b7/results.tar.gz", "results/one/*.history.gz"), unpacked(t, "aefe450/results.tar.gz", "results/one/*.history.gz")) {
 		run := must(record.Read(strings.TrimSuffix(file, ".history.gz") + ".json"))
 		h, err := history.Open(file)
 		if err != nil {
@@ -177,13 +187,22 @@ func TestHistoriesOpenWhole(t *testing.T) {
 	}
 }
 
+// variablePart matches what differs between runs in a key's path: an index, or a module's name.
+var variablePart = regexp.MustCompile(`\[\d+\]|(\.[Bb]uild)\..*`)
+
 // hasKeys fails unless a command's JSON has every key that the release printed.
 func hasKeys(t *testing.T, fixture, document string) {
 	t.Helper()
-	got := flatten([]byte(document))
-	for path := range flatten(must(os.ReadFile(filepath.Join("testdata", fixture)))) {
-		// Keys below Build are module names.
-		if _, ok := got[path]; !ok && !strings.Contains(path, ".Build.") {
+	keys := func(document []byte) map[string]bool {
+		all := map[string]bool{}
+		for path := range flatten(document) {
+			all[variablePart.ReplaceAllString(path, "$1[]")] = true
+		}
+		return all
+	}
+	got := keys([]byte(document))
+	for path := range keys(contents(filepath.Join("testdata", fixture))) {
+		if !got[path] {
 			t.Errorf("%s: the key %s is gone", fixture, path)
 		}
 	}
