@@ -18,7 +18,7 @@ type Cluster interface {
 	Put(n int) error
 	// Intact returns nil if all members take part, and each has these writes.
 	Intact(acked []int) error
-	operator() *Operator
+	Operated() *Operator
 }
 
 // Case is one piece of advice or one procedure.
@@ -69,7 +69,7 @@ func Run[C Cluster](t *testing.T, cases []Case[C], start func(t *testing.T, args
 		t.Run(strings.TrimSpace(x.Topic+" "+x.Name), func(t *testing.T) {
 			t.Parallel() // it mostly waits for restarts and elections
 			c := start(t, x.Args...)
-			o := c.operator()
+			o := c.Operated()
 			w := startWriter(t, c.Put)
 			w.await(o, initialWrites)
 			x.Follow(c)

@@ -38,7 +38,8 @@ func NewOperator(c *clustertest.Cluster, tool, program string, env ...string) *O
 	return o
 }
 
-func (o *Operator) operator() *Operator { return o }
+// Operated gives Run the Operator of a Cluster that embeds one.
+func (o *Operator) Operated() *Operator { return o }
 
 // Must ends the test on an error.
 func (o *Operator) Must(err error) {
