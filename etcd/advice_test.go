@@ -48,10 +48,12 @@ var adviceCases = []advicetest.Case[*advised]{
 		}},
 	{Topic: "placement", Says: "run etcdctl move-leader", Procedures: []string{"move-the-leader"}, Follow: (*advised).moveLeader},
 	{Topic: "replication-window", Says: "etcd's window is fixed, so combine up to 128 writes to different keys in a Txn", Follow: (*advised).combineWrites},
-	{Name: "NOSPACE", Procedures: []string{"defragment-etcd", "recover-from-a-full-etcd-database"},
-		Args: []string{"--quota-backend-bytes", "8000000"}, Follow: (*advised).recoverFromFull},
-	{Name: "CORRUPT", Procedures: []string{"replace-an-etcd-member"},
-		Args: []string{"--corrupt-check-time", "3s"}, Follow: (*advised).replaceCorrupt},
+	{Topic: "no-space", Says: "etcd refuses writes until you make room and disarm its NOSPACE alarm",
+		Procedures: []string{"defragment-etcd", "recover-from-a-full-etcd-database"},
+		Args:       []string{"--quota-backend-bytes", "8000000"}, Follow: (*advised).recoverFromFull},
+	{Topic: "corrupt", Says: "do not disarm it yet: compare the members' hashes, and replace a member if it alone differs",
+		Procedures: []string{"replace-an-etcd-member"},
+		Args:       []string{"--corrupt-check-time", "3s"}, Follow: (*advised).replaceCorrupt},
 
 	{Name: "withdrawn new wal-dir", Harm: "node 1 has exited",
 		Follow: func(c *advised) { c.failToRestart("has already been bootstrapped", "--wal-dir", c.NewFolder(1)) }},
@@ -70,8 +72,8 @@ func TestAllAdviceHasACase(t *testing.T) {
 	}
 	advice["new"] = catalog.Advice{Text: "run etcdctl del", Cost: catalog.Free}
 	advice["placement"] = catalog.Advice{Text: "run etcdctl member remove", Cost: "a member"}
-	fewer := slices.DeleteFunc(slices.Clone(adviceCases), func(c advicetest.Case[*advised]) bool { return c.Name == "CORRUPT" })
-	want := []string{"#replace-an-etcd-member", "advice.new", "advice.placement"}
+	fewer := slices.DeleteFunc(slices.Clone(adviceCases), func(c advicetest.Case[*advised]) bool { return c.Topic == "corrupt" })
+	want := []string{"#replace-an-etcd-member", "advice.corrupt", "advice.new", "advice.placement"}
 	if got := advicetest.Uncovered(t, advice, "etcdctl", fewer); !slices.Equal(got, want) {
 		t.Errorf("the guard finds %q, want %q", got, want)
 	}

@@ -55,6 +55,21 @@ var adviceCases = []advicetest.Case[*advised]{
 			c.Check()
 			c.lead(stream, c.Leader()%clustertest.Nodes+1)
 		}},
+	{Topic: "no-space", Says: "the stream discards new messages at that limit: check that its consumers keep up, or raise the limit if the account and the servers have room",
+		Follow: func(c *advised) {
+			c.Type(`nats stream edit "$STREAM" --discard new --max-msgs 3000 --force`)
+			c.Until("a full stream", func() string {
+				var err error
+				for n := 0; n < 3000 && err == nil; n++ {
+					_, err = c.js.Publish(context.Background(), subject, []byte("filler"))
+				}
+				if refusal := fmt.Sprint(err); !strings.Contains(refusal, "maximum messages exceeded") {
+					return refusal
+				}
+				return ""
+			})
+			c.Type(`nats stream edit "$STREAM" --max-msgs 6000 --force`)
+		}},
 
 	{Name: "withdrawn max_msgs", Harm: `RAFTRIG: node 1 lost \d{3,} of`,
 		Follow: func(c *advised) { c.Type(`nats stream edit "$STREAM" --max-msgs 20 --force`) }},
