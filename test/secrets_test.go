@@ -10,10 +10,12 @@ import (
 	"io/fs"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
@@ -36,7 +38,8 @@ const (
 	hashiraftSecret = " ELECTION_TIMEOUT=500ms SERVER_FLAGS=-cpuprofile=password=" + marked
 	shortLoad       = " WARMUP=0 MEASURE=1s IDLE=kernel"
 	maskedSetting   = `discovery-password\W+REDACTED`
-	// untilRecord begins a line that would take minutes. It is interrupted after its first run.
+	// These begin a line that would take minutes, and say when it is interrupted.
+	untilStart  = "(first node) "
 	untilRecord = "(first run) "
 )
 
@@ -87,13 +90,14 @@ var secretSteps = map[string][]secretStep{
 	},
 	"search":      {{"./example faults FAULTS=random ROUNDS=1 REDUCE=0 ONLY=pause SEED=1 SERVER_BIN=./example-server|SERVER_FLAGS=-lose 20 password=" + marked, `original/.*\.log\nlogging in with REDACTED`}},
 	"ab":          {{"etcd ab PAIRS=7 THREADS=2 PAUSE=0 B=--discovery-user=root:" + marked + shortLoad + etcdSecret, "asked for.*REDACTED"}},
-	"compare":     {{untilRecord + "compare PRODUCTS=etcd" + etcdSecret, "hmac:"}},
+	"compare":     {{untilRecord + "compare PRODUCTS=etcd,hashiraft|SERVER_FLAGS=etcd@--discovery-password " + marked + " hashiraft@-max-append 7", "etcd@--discovery-password REDACTED hmac:.*hashiraft@-max-append 7"}},
 	"choose":      {{untilRecord + "choose PRODUCTS=etcd SLO=p99<1s" + etcdSecret, maskedSetting}},
 	"figures":     {{untilRecord + "figures PRODUCTS=etcd ONLY=throughput" + etcdSecret, maskedSetting}},
 	"operations":  {{untilRecord + "operations PRODUCTS=etcd CLUSTER=3 ONLY=spike STATE=1M RATE=100" + etcdSecret, maskedSetting}},
 	"reproduce":   {{"reproduce PRODUCTS=hashiraft ONLY=sweep SCALE=0.002 POINTS=2 PAUSE=0" + shortLoad + hashiraftSecret, "options .*REDACTED"}},
 	"power":       {{"etcd power ROUNDS=1" + etcdSecret, maskedSetting}, {untilRecord + "power PRODUCTS=etcd ROUNDS=1" + etcdSecret, ""}},
-	"demo":        {{"demo" + shortLoad + hashiraftSecret, `"SERVER_FLAGS="`}, {untilRecord + "calm" + shortLoad + hashiraftSecret, ""}},
+	"demo":        {{"demo" + shortLoad + hashiraftSecret, `"SERVER_FLAGS="`}},
+	"calm":        {{untilStart + "calm" + hashiraftSecret, ""}}, // it would wait for an idle host
 	"conformance": {{"hashiraft up conformance stop FRONTEND=common RULES=status" + hashiraftSecret, "status 0"}},
 }
 
@@ -104,7 +108,7 @@ func TestEveryCommandIsSearchedForSecrets(t *testing.T) {
 	covered := map[bool][]string{false: slices.Clone(withoutServers)} // by whether they are a product's
 	for _, steps := range secretSteps {
 		for _, step := range steps {
-			if words := strings.Fields(strings.TrimPrefix(step.line, untilRecord)); option.IsCommand(words[0]) || words[0] == "fleet" || words[0] == "record" {
+			if words := strings.Fields(strings.TrimPrefix(strings.TrimPrefix(step.line, untilRecord), untilStart)); option.IsCommand(words[0]) || words[0] == "fleet" || words[0] == "record" {
 				covered[false] = append(covered[false], words[0])
 			} else {
 				covered[true] = append(covered[true], words...)
@@ -157,6 +161,10 @@ func TestSecrets(t *testing.T) {
 			switch name {
 			case "old":
 				r.writeOldFiles()
+			case "reproduce":
+				if err := os.CopyFS(r.path("sweep/published"), os.DirFS("sweep/published")); err != nil {
+					t.Fatal(err)
+				}
 			case "power":
 				capability.Require(t, capability.Network, capability.FUSE)
 			case "search", "compare", "operations":
@@ -202,10 +210,18 @@ func (r *root) writeOldFiles() {
 func (r *root) runLine(line string) string {
 	r.t.Helper()
 	line, interrupts := strings.CutPrefix(line, untilRecord)
+	progress := r.finishedRecords
+	if rest, ok := strings.CutPrefix(line, untilStart); ok {
+		line, interrupts, progress = rest, true, func() []string {
+			logs, _ := filepath.Glob(r.path("run/*/node1.log"))
+			return logs
+		}
+	}
 	parts := strings.Split(line, "|")
 	cmd, out := r.command()
 	cmd.Path, cmd.Args, cmd.Dir = r.path("bin/raftrig"), slices.Concat([]string{"raftrig"}, strings.Fields(parts[0]), parts[1:]), r.dir
-	before := len(r.finishedRecords())
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // Ctrl-C goes to a group
+	before := len(progress())
 	if err := cmd.Start(); err != nil {
 		r.t.Fatal(err)
 	}
@@ -214,13 +230,13 @@ func (r *root) runLine(line string) string {
 	for waiting := interrupts; ; {
 		select {
 		case <-ended:
-			if interrupts && len(r.finishedRecords()) == before {
-				r.t.Errorf("%s made no run:\n%s", line, out)
+			if interrupts && len(progress()) == before {
+				r.t.Errorf("%s ended early:\n%s", line, out)
 			}
 			return fmt.Sprintf("%sstatus %d\n", out, cmd.ProcessState.ExitCode())
 		case <-time.After(500 * time.Millisecond):
-			if waiting && len(r.finishedRecords()) > before {
-				waiting = cmd.Process.Signal(os.Interrupt) != nil
+			if waiting && len(progress()) > before {
+				waiting = syscall.Kill(-cmd.Process.Pid, syscall.SIGINT) != nil
 			}
 		}
 	}
