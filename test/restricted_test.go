@@ -121,7 +121,8 @@ const (
 var restrictedSteps = map[string]struct{ script, want, container, ubuntu string }{
 	"make compare": {"%s RATE=200 WINDOW=1s || [ $? = 2 ]", "RTT=20ms\n^hashiraft  .*(/s|INVALID) \n^etcdraft  .*(/s|INVALID) \n^dragonboat  .*(/s|INVALID) \n^wrote results/report.html",
 		"comparing on loopback.*" + advisesFlags + "\n" + advisesShm, "comparing on loopback.*" + advisesProfile},
-	"make test":      {script: "%s TESTRUN='go run -trimpath ./internal/testrun -packages ./dragonboat'"},
+	// Of its packages, this one needs both mounts and room in /dev/shm.
+	"make test":      {script: "CGO_ENABLED=0 go test -trimpath -vet=off -count=1 -v -run 'MemoryDir|Product/RunAndVerify' ./dragonboat", want: "^--- SKIP: TestMemoryDirRefused\n^ok"},
 	"raftrig choose": {container: advisesShm},
 	"raftrig faults": {"%s REPEATS=1 RATE=100 WARMUP=1s MEASURE=1s FAULTS='1s cut follower for 500ms'" + evenIfInvalid, "^cut follower for 500ms ", advisesFlags, advisesProfile},
 	"raftrig hashiraft ab": {script: "%s PAIRS=7 PAUSE=0 CLUSTER=1 ELECTION_TIMEOUT=300ms THREADS=2 WARMUP=0 MEASURE=0.2s FLAGS='" + lenient + "' || [ $? -gt 2 ]; ls results/hashiraft/*-closed-2*.json | wc -l",
