@@ -23,7 +23,7 @@
 #   NO_LEARNERS  1 if it can, but has no non-voting members
 #   WINDOW_WRITES the most writes that it replicates per round trip with the given options
 #   WINDOW_SETTINGS the settings behind that; a run that fills the window names them
-#   SHM_MIB      the MiB of /dev/shm that a node needs to start; several numbers are added
+#   SHM_MIB      the free MiB of /dev/shm that a start needs, as terms to add: 256 or 128/node
 #   START_FLAGS  further flags of fleet start
 #   START_NOTE   a line to print at each start
 #   BESIDE       the name of a process that runs on the client's host while the nodes do

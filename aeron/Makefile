@@ -20,7 +20,7 @@ THREADING ?=
 LOG_SPACE ?= 512m
 stock = $(filter stock,$(rig-profile))
 # The default buffers and LOG_SPACE. A node checks other sizes itself.
-SHM_MIB = $(if $(TERM_LENGTH)$(SERVER_FLAGS),,$(if $(stock),704,272) $(if $(filter-out memory,$(DURABLE))$(filter-out 512m,$(LOG_SPACE)),,512))
+SHM_MIB = $(if $(TERM_LENGTH)$(SERVER_FLAGS),,$(if $(stock),704,272)/node $(if $(filter-out memory,$(DURABLE))$(filter-out 512m,$(LOG_SPACE)),,512/node))
 # stock, laptop, shared-spin or low-latency: the media driver beside the client.
 DRIVER_PROFILE ?= $(if $(SPIN_IDLE),$(if $(call on,SPIN_IDLE),low-latency,laptop),$(stock))
 # The stock window holds 1,024 requests of 64 B, and reopens after two round trips.

@@ -9,7 +9,7 @@ PORT ?= 8420
 RAFT_PORT ?= 8421
 # SHM: a directory on a tmpfs for the log in memory.
 SERVER_FLAGS_OWN = $(call flag,shm,SHM)
-SHM_MIB = $(if $(filter-out memory,$(DURABLE))$(filter-out /dev/shm,$(SHM)),,160)
+SHM_MIB = $(if $(filter-out memory,$(DURABLE))$(filter-out /dev/shm,$(SHM)),,256)
 
 UNSUPPORTED = $(if $(filter stock,$(rig-profile)),$(no-stock-$(or $(DURABLE),memory)))
 no-stock-memory := dragonboat has no log store in memory; use synced

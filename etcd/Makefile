@@ -31,7 +31,7 @@ election = $(call ms,$(or $(ELECTION_TIMEOUT),$(if $(stock),1s,2s)))
 heartbeat = $(strip $(foreach digit,0 1 2 3 4 5 6 7 8 9,$(patsubst %$(digit),%,$(filter %$(digit),$(election)))))
 
 # etcd preallocates two WAL files of 64 MB.
-SHM_MIB = $(if $(filter-out memory,$(DURABLE)),,123)
+SHM_MIB = $(if $(filter-out memory,$(DURABLE)),,123/node)
 
 url = http://{addr:$(1)}
 SERVER_CMD = $(call quote,$(SERVER)) --name n{id} --initial-cluster $(call quote,{members:n%=http://@:$(PEER_PORT)}) \

@@ -37,15 +37,19 @@ func (p *Product) LacksMemory(ctx context.Context) string {
 func (c *call) lacksMemory(nodes int) string {
 	total := 0
 	for _, part := range c.fields["shm-mib"] {
-		mib, _ := strconv.Atoi(part)
-		total += nodes * mib
+		number, perNode := strings.CutSuffix(part, "/node")
+		mib, _ := strconv.Atoi(number)
+		if perNode {
+			mib *= nodes
+		}
+		total += mib
 	}
 	return capability.SharedMemory(total)(capability.Self)
 }
 
 func (c *call) checkMemory() error {
 	if why := c.LacksMemory(c.ctx); why != "" {
-		return fmt.Errorf("%s cannot start: %s", c.Name, why)
+		return fmt.Errorf("the nodes cannot start: %s", why)
 	}
 	return nil
 }

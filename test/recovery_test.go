@@ -1,6 +1,7 @@
 package test
 
 import (
+	"bufio"
 	"bytes"
 	"cmp"
 	"fmt"
@@ -122,6 +123,25 @@ func TestKilledCommandKeepsItsRun(t *testing.T) {
 	}
 }
 
+// On a terminal or in a plan, the client's output leads through the command that was killed.
+func TestKilledReaderKeepsTheRun(t *testing.T) {
+	t.Parallel()
+	f := newEmptyFleet(t, 1, false)
+	cmd := f.raftrigTo(nil, endlessClient()...)
+	cmd.Stdout, cmd.Stderr = nil, nil
+	progress, err := cmd.StderrPipe()
+	if err = cmp.Or(err, cmd.Start()); err != nil {
+		t.Fatal(err)
+	}
+	for lines := bufio.NewScanner(progress); lines.Scan() && !strings.Contains(lines.Text(), "t=1s"); {
+	}
+	_, _, _ = progress.Close(), cmd.Process.Kill(), cmd.Wait()
+	eventually(func() bool { return f.processes("") == 0 })
+	if whole, _ := filepath.Glob(f.path("results/hashiraft/*-open-200.json")); whole == nil {
+		t.Errorf("no complete record among %v", f.verdicts())
+	}
+}
+
 // Two working directories with the same addresses take turns, although their TMPDIR differs.
 func TestTemporaryClusterOfAnotherDirectory(t *testing.T) {
 	t.Parallel()
@@ -174,6 +194,21 @@ func TestClosedOutput(t *testing.T) {
 	if _, err := os.Stat(r.path("destroyed")); err != nil {
 		t.Error(err)
 	}
+}
+
+// doctor and up know what each product needs of /dev/shm, and offer the disk only where it helps.
+func TestSmallSharedMemory(t *testing.T) {
+	t.Parallel()
+	capability.Require(t, capability.Namespaces)
+	r := newDryRoot(t, "")
+	u := &user{t: t, dir: r.dir, env: append(os.Environ(), r.env...)}
+	const small = `unshare --map-root-user --mount sh -ec 'mount -t tmpfs -o size=64m none /dev/shm; bin/raftrig "$@"' sh `
+	u.run(small+"doctor PRODUCTS='hashiraft dragonboat etcd aeron'", 0, `^  hashiraft +ok$
+		^  dragonboat +/dev/shm has 64 MiB free, and 256 MiB .*DURABLE=written$
+		^  etcd +/dev/shm has 64 MiB free, and 369 MiB .*DURABLE=written$
+		 2352 MiB .*--shm-size=4g\)$`)
+	u.run(small+"dragonboat up", 1, advisesShm)
+	u.run(small+"dragonboat up DURABLE=written", 0, `^fleet \[start\]`)
 }
 
 // Status 2 is for a wrong command line, and not for a full or read-only disk or a failed build.

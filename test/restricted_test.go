@@ -61,8 +61,8 @@ func (h restrictedHost) wrap(script string) string {
 		self, _ := os.Executable()
 		become = shell.Quote(self) + " " + withoutMounts + " " + become
 	}
-	inside := fmt.Sprintf(`mount -t tmpfs -o mode=755 none /mnt; mkdir /mnt/dev
-		for device in /dev/{null,zero,full,random,urandom,fd,stdin,stdout,stderr} %s; do [ ! -e $device ] || cp -a --parents $device /mnt; done
+	inside := fmt.Sprintf(`mount -t tmpfs -o mode=755 none /mnt; mkdir -p /mnt/dev/net
+		for device in /dev/{null,zero,full,random,urandom,fd,stdin,stdout,stderr} %s; do [ ! -e $device ] || cp -a $device /mnt$device; done
 		mount --bind /mnt/dev /dev; umount /mnt; mkdir /dev/shm; mount -t tmpfs -o size=%s none /dev/shm
 		%s
 		%s bash -ec "$0" || exit`, strings.Join(devices, " "), shm, setup, become)
@@ -153,7 +153,7 @@ func TestQuickStartOnRestrictedHosts(t *testing.T) {
 		}
 		own := restrictedSteps[step.prefix]
 		command = strings.ReplaceAll(endpointsRE.ReplaceAllLiteralString(command, "ENDPOINTS=$NODE1:2379"), "~", top)
-		script := "rm -rf results; " + strings.Replace(cmp.Or(own.script, step.script), "%s", command, 1)
+		script := strings.Replace(cmp.Or(own.script, step.script), "%s", command, 1)
 		want := strings.Replace(cmp.Or(own.want, step.want), "/prefix/", "/", 1)
 		dir, raftrig := top+"/runs", top+"/.local/bin/raftrig"
 		if strings.HasPrefix(command, "make ") {
@@ -162,6 +162,7 @@ func TestQuickStartOnRestrictedHosts(t *testing.T) {
 		for _, c := range [][2]string{{"container", own.container}, {"ubuntu", own.ubuntu}} {
 			t.Run(step.prefix+"/"+c[0], func(t *testing.T) {
 				host, u := restrictedHost{container: c[0] == "container"}, newUser(t, dir, append(env, "TMPDIR="+top))
+				u.run("rm -rf results", 0, "") // a finished plan would measure nothing
 				if advice := c[1]; advice != "" {
 					out := u.run(host.wrap(script)+" || :", 0, advice)
 					t.Log(out)

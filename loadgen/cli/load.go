@@ -597,6 +597,7 @@ func interruptible(rig *loadgen.Rig, live *live) func() {
 			case <-signals:
 			}
 			if first {
+				signal.Ignore(syscall.SIGPIPE) // the output's reader may have ended too, and the record is not written yet
 				live.note("stopping: waiting for the last replies; press Ctrl-C again to exit now")
 				rig.Stop()
 			} else {

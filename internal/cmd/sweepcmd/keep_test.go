@@ -103,7 +103,7 @@ func TestOlderABJournalHasNoFleet(t *testing.T) {
 
 func TestOperationsWithoutRuns(t *testing.T) {
 	l := newLab(t)
-	l.sweep("operations -products none").expect(exitUsage, "no product is left to measure")
+	l.sweep("operations -products none").expect(exitFailure, "no product is left to measure")
 	l.fixed = true
 	l.sweep("operations -products slow -only replace-leader").expect(exitInvalid, "its members are fixed", ": nothing could be measured", "!no run is VALID")
 }

@@ -32,9 +32,7 @@ func defineOperations(f *flag.FlagSet) planner {
 			return nil, study.Usagef("STATE: use at most 1G")
 		}
 		_, subjects, err := c.subjects()
-		if errors.Is(err, study.ErrAllSkipped) {
-			return nil, study.Usagef("%w", err)
-		} else if err != nil {
+		if err != nil {
 			return nil, err
 		}
 		o.Progress = c.Stderr

@@ -173,7 +173,11 @@ func (c *command) probe(s *search.Search, subject *study.Subject, kinds []fault.
 		}
 	}
 	if space.Kinds == nil {
-		return study.Usagef("ONLY: none of these faults can be injected (%s: %s): select other kinds", kinds[0], s.Excluded[kinds[0]])
+		err := fmt.Errorf("ONLY: none of these faults can be injected (%s: %s): select other kinds", kinds[0], s.Excluded[kinds[0]])
+		if lacks[string(kinds[0])] == "" { // otherwise the host is the cause
+			err = study.Usagef("%w", err)
+		}
+		return err
 	}
 	return nil
 }
