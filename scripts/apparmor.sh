@@ -5,7 +5,7 @@ set -eu
 
 # AppArmor matches the path without symbolic links. The programs that raftrig starts inherit the profile.
 program=$(realpath -m "$(dirname "$(realpath "$0")")/../bin/raftrig")
-case $program in *[][\"\\*?{}^[:cntrl:]]*)
+case $program in *[][\"\\*?{}^]* | *[[:cntrl:]]*)
   echo "$0: AppArmor would read $program as a pattern: move raftrig to another directory" >&2
   exit 1
   ;;

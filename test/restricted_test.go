@@ -123,7 +123,7 @@ var restrictedSteps = map[string]struct{ script, want, container, ubuntu string 
 		"comparing on loopback.*" + advisesFlags + "\n" + advisesShm, "comparing on loopback.*" + advisesProfile},
 	// Of its packages, this one needs both mounts and room in /dev/shm.
 	"make test":      {script: "CGO_ENABLED=0 go test -trimpath -vet=off -count=1 -v -run 'MemoryDir|Product/RunAndVerify' ./dragonboat", want: "^--- SKIP: TestMemoryDirRefused\n^ok"},
-	"raftrig choose": {container: advisesShm},
+	"raftrig choose": {"%s PRODUCTS=dragonboat ONLY=rate TIME_LIMIT=1m WINDOW=1s" + evenIfInvalid + "; ls results/dragonboat", `^\d+T\d+-.*\.json$`, advisesShm, ""},
 	"raftrig faults": {"%s REPEATS=1 RATE=100 WARMUP=1s MEASURE=1s FAULTS='1s cut follower for 500ms'" + evenIfInvalid, "^cut follower for 500ms ", advisesFlags, advisesProfile},
 	"raftrig hashiraft ab": {script: "%s PAIRS=7 PAUSE=0 CLUSTER=1 ELECTION_TIMEOUT=300ms THREADS=2 WARMUP=0 MEASURE=0.2s FLAGS='" + lenient + "' || [ $? -gt 2 ]; ls results/hashiraft/*-closed-2*.json | wc -l",
 		want: `^(1[4-9]|[2-9]\d)$`},
