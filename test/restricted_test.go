@@ -50,7 +50,7 @@ func (h restrictedHost) wrap(script string) string {
 		devices, shm = h.advised(`--device ([\w/]+)`), append(h.advised(`--shm-size=(\w+)`), "64m")[0]
 		mounts = strings.Contains(h.followed, "--security-opt apparmor=unconfined")
 		become = "setpriv --inh-caps=-all --bounding-set=-all,+" + strings.ToLower(strings.Join(append(strings.Fields(dockerCapabilities), h.advised(`--cap-add (\w+)`)...), ",+"))
-		setup = "mount --bind -o ro /proc/sys /proc/sys; [ ! -d /sys/fs/cgroup ] || mount -o remount,bind,ro /sys/fs/cgroup"
+		setup = "mount --bind -o ro /proc/sys /proc/sys; for dir in $(findmnt -rno TARGET -t cgroup,cgroup2); do mount -o remount,bind,ro $dir; done"
 		for program, pkg := range map[string]string{"ip": "iproute2", "tc": "iproute2", "nft": "nftables", "strace": "strace"} {
 			if !slices.Contains(h.advised(`apt install (\w+)`), pkg) {
 				setup += "\nfor file in {/usr,}/{,s}bin/" + program + "; do [ ! -x $file ] || mount --bind /dev/null $file; done"
