@@ -187,8 +187,9 @@ func TestHistoriesOpenWhole(t *testing.T) {
 	}
 }
 
-// variablePart matches what differs between runs in a key's path: an index, or a module's name.
-var variablePart = regexp.MustCompile(`\[\d+\]|(\.[Bb]uild)\..*`)
+// variablePart matches what differs between runs in a key's path: an index, a module's name, or
+// what a watch happened to see. TestJSONKeys pins the optional keys of the latter.
+var variablePart = regexp.MustCompile(`\[\d+\]|(\.[Bb]uild|^\.observed|^\.diagnosis)\..*`)
 
 // hasKeys fails unless a command's JSON has every key that the release printed.
 func hasKeys(t *testing.T, fixture, document string) {
