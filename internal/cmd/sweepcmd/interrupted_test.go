@@ -33,7 +33,8 @@ func stoppedRun(t *testing.T, mode loadgen.Mode, latency, at time.Duration, byUs
 		run.Rig.Fault = ""
 		run.Verdict = loadgen.Judge(run, loadgen.DefaultLimits())
 	}
-	run.Product, run.Started, run.Proof.State = "p", run.Started.Add(at), record.Held
+	ok := record.Property{Result: record.Passed}
+	run.Product, run.Started, run.Proof = "p", run.Started.Add(at), record.Proof{State: record.Held, Writes: ok, Replicas: ok, History: ok}
 	run.Cluster.Nodes, run.Conditions = []record.Node{{ID: 1}, {ID: 2}, {ID: 3}}, &record.Conditions{RTTUS: []float64{400}}
 	return run
 }

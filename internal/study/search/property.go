@@ -65,19 +65,17 @@ func Violation(run *record.Run, names []string) error {
 // Undecided returns an error if runs without a violation do not show that the named properties
 // hold: a run lacks a result that a pass requires, or no run has checked any of them.
 func Undecided(runs []*record.Run, names []string) error {
-	var why string
+	shown := false
 	for _, run := range runs {
-		if why = unchecked(run, names); why != "" {
-			break
+		if lacking := required(run, names).Among(names).With(check.NotChecked); len(lacking) > 0 {
+			return study.Unproven(fmt.Sprintf("FAIL_ON is undecided: a run did not check %s: %s", join(lacking.Keys()), lacking.Reason()))
 		}
+		shown = shown || len(verdicts(run).Among(names).With(check.Passed)) > 0
 	}
-	if !slices.ContainsFunc(runs, func(run *record.Run) bool { return len(verdicts(run).Among(names).With(check.Passed)) > 0 }) {
-		why = cmp.Or(why, "no run checked "+join(names))
+	if !shown {
+		return study.Unproven("FAIL_ON is undecided: no run checked " + join(names))
 	}
-	if why == "" {
-		return nil
-	}
-	return study.Unproven("FAIL_ON is undecided: " + why)
+	return nil
 }
 
 func title(property string) string {
@@ -113,12 +111,12 @@ func doubt(run *record.Run) (text string, stuck bool) {
 	return cmp.Or(strings.Join(texts, "; "), live.ExcusedOutage(run.Proof)), stuck
 }
 
-// required returns the properties without which a run is no pass: those of safety in failOn, or
-// all if it has none, and the nodes' recovery. The other liveness checks must have run, but only
-// some scripts give them something to judge.
+// required returns the properties without which a round is no pass. These are the safety properties
+// in failOn, or else at least the writes or the history, and recovers if failOn has it. The other
+// liveness checks must have run, but only some scripts give them something to judge.
 func required(run *record.Run, failOn []string) proof.Checks {
 	checks := proof.Safety(run)
-	if named := checks.Among(failOn); len(named) > 0 {
+	if named := checks.Among(failOn); len(named) > 0 || checks.Corroborated() {
 		checks = named
 	}
 	for _, key := range among(liveness, failOn) {
