@@ -16,3 +16,16 @@ func TestRandomFaults(t *testing.T) {
 		t.Errorf("records: %v", records)
 	}
 }
+
+// The example's nodes can only count their writes. That shows a total loss, but is no pass without one.
+func TestFaultsOnNodesThatCannotListWrites(t *testing.T) {
+	t.Parallel()
+	r, _ := newSystems(t, 1)
+	restart := []string{"./example", "faults", "FAULTS=1s kill nodes for 100ms", "FAIL_ON=safety", "REPEATS=1", "RATE=50", "WARMUP=0", "MEASURE=1s"}
+	r.raftrig(3, `^safety check: not checked$
+		^safety, acknowledged writes present: not checked \(the nodes cannot list
+		^safety, history linearizable: passed$`, restart...)
+
+	r.write("forgetful", "#!/bin/sh\nexec "+r.path("bin/example-server")+` "$@" -data "$(mktemp -d -p `+r.dir+`)"`+"\n", 0o755)
+	r.raftrig(1, `^safety check: failed$`, append(restart, "NAME=forgetful", "SERVER_BIN=./forgetful")...)
+}
