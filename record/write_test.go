@@ -87,6 +87,7 @@ func sampleRun(t testing.TB) *Run {
 			{Number: 2, Addr: "10.0.1.20:41000", Clock: &Clock{OffsetUS: 12, BoundUS: 8.5, DriftUS: -1}, Host: &Environment{CPU: "AMD EPYC", Cores: 8, CoresAllowed: 8}, Err: "ended after 1.5 s"},
 		},
 		Reads:   &Reads{Hits: 900, Misses: 100},
+		Upkeep:  &Upkeep{During: distribution(2_000_000, 0), Otherwise: distribution(500_000, 0)},
 		Readers: []Reader{{Node: 1, RoundTripUS: 25, Chosen: true, Served: 1000, MeanUS: 100}},
 		Proof: Proof{State: Held, Text: "3 of 3 nodes have each of 1000 acknowledged writes once; 2000 operations on 100 of 10000 keys, linearizable", Operations: 2000, Keys: 100, Lost: 3,
 			Writes: Property{Result: Passed, Text: "3 of 3 nodes"}, Replicas: Property{Result: NotChecked, Text: "no digests", Inapplicable: true}, History: Property{Result: Passed, Text: "2000 operations"},

@@ -182,9 +182,10 @@ func TestMalformed(t *testing.T) {
 
 // aboutProducts are shared folders that name products for another reason than their capabilities.
 var aboutProducts = []string{
-	"internal/study/reproduce", // the products of the reference study
-	"internal/detect/planted",  // the sources of published bugs
-	"internal/detect/blind",    // the products of the blind trial
+	"internal/study/reproduce",     // the products of the reference study
+	"internal/detect/planted",      // the sources of published bugs
+	"internal/detect/blind",        // the products of the blind trial
+	"internal/testutil/advicetest", // the tools in docs/procedures.md
 }
 
 // Shared code may mention one product, as an example or a default, but it lists none.

@@ -28,6 +28,8 @@ var (
 	safeRE = regexp.MustCompile(`safety check:? passed|"safety": ?"passed"|passed safety check: 1|accepted: |"accepted": ?true|round is clean|FAIL_ON holds`)
 	// favorableRE also matches the other statements in a run's favor.
 	favorableRE = regexp.MustCompile(safeRE.String() + `|[a-zA-Z][a-zA-Z ]+: passed|verdict: VALID|   VALID|>VALID|SLO met|cause: none`)
+	// keywords spare most of a page that expression. Each of its matches has one.
+	keywords = []string{"passed", "accepted", "is clean", "FAIL_ON", "VALID", "SLO met", "cause: none"}
 )
 
 // claims returns the favorable statements of every output that presents a record.
@@ -45,8 +47,12 @@ func claims(t *testing.T, doc map[string]any) (all []string) {
 	}
 	var out bytes.Buffer
 	collect := func(output string, _ error) { // a refusal is an answer too
-		for _, claim := range favorableRE.FindAllString(out.String(), -1) {
-			all = append(all, output+" says "+claim)
+		for line := range strings.Lines(out.String()) {
+			if slices.ContainsFunc(keywords, func(word string) bool { return strings.Contains(line, word) }) {
+				for _, claim := range favorableRE.FindAllString(line, -1) {
+					all = append(all, output+" says "+claim)
+				}
+			}
 		}
 		out.Reset()
 	}

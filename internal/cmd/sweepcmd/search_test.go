@@ -53,7 +53,7 @@ func TestFailOnEndsScript(t *testing.T) {
 	if log, err := os.ReadFile(strings.TrimSuffix(l.records[1], ".json") + ".logs/node1.log"); string(log) != "before\nafter\n" {
 		t.Errorf("log %q, %v", log, err)
 	}
-	l.sweep("inject -product slow -name unchecked -fail-on recovers").expect(3, "a run did not check recovers")
+	l.sweep("inject -product slow -name unchecked -fail-on recovers").expect(3, "no run checked recovers")
 	l.edit = func(_ study.Job, run *record.Run) {
 		run.Proof.Serves, run.Proof.Recovers = record.Property{Result: record.Failed}, record.Property{Result: record.Passed}
 	}
