@@ -72,9 +72,6 @@ func (c *call) startThen(s Streams, ready ...string) error {
 	if err := c.checkMemory(); err != nil {
 		return err
 	}
-	if c.value(fresh) == "" {
-		_ = os.Truncate(c.turnFile(), 0) // if there is one: these nodes are not temporary
-	}
 	server, err := c.prepareData()
 	if err == nil {
 		err = c.startBeside()

@@ -62,6 +62,9 @@ func (p *Product) freshInTurn(ctx context.Context, s Streams, t *turn, use func(
 	if err := p.Do(ctx, s, "up"); err != nil {
 		return err
 	}
+	if err := t.adopt(ctx, p, s); err != nil {
+		return err
+	}
 	return use(p)
 }
 

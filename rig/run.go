@@ -109,13 +109,15 @@ func (c *call) vacant() error {
 	if c.fields == nil || c.existing() {
 		return nil
 	}
-	nodes, _ := c.processes() // a new host cannot answer, and runs nothing
-	for _, n := range nodes {
-		if n.Node > 0 && n.Alive() {
-			return RunningError{c.Name, n.Node}
-		}
+	if live := c.liveNodes(); len(live) > 0 {
+		return RunningError{c.Name, live[0].Node}
 	}
 	return nil
+}
+
+func (c *call) liveNodes() []fleet.Status {
+	nodes, _ := c.processes() // a new host cannot answer, and runs nothing
+	return slices.DeleteFunc(nodes, func(n fleet.Status) bool { return n.Node <= 0 || !n.Alive() })
 }
 
 // processes returns the state of the nodes whose hosts answer, or false if fleet lists none.

@@ -1,14 +1,19 @@
 package rig
 
 import (
+	"cmp"
+	"context"
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
+
+	"raftrig/fleet"
 )
 
 // turn is the right to run a temporary cluster of a product. The kernel releases it when
@@ -20,9 +25,26 @@ type turn struct {
 	// a socket with an abstract name, whose scope is that of an address: the network namespace.
 	// The lease inherits it.
 	addresses *os.File
+	cluster   temporary
 }
 
-// turnFile lists the data folders of a temporary cluster as JSON, from its start until its
+// temporary identifies a temporary cluster.
+type temporary struct {
+	Folders []string `json:"folders"`
+	// Nodes are its first processes, once all have started.
+	Nodes []string `json:"nodes"`
+}
+
+func processName(n fleet.Status) string { return fmt.Sprintf("%s %d", n.Host, n.PID) }
+
+// has reports whether a node's process is known to belong to the cluster. One that a fault has
+// restarted is recognized by the random suffix of its folder.
+func (t temporary) has(n fleet.Status) bool {
+	return slices.Contains(t.Nodes, processName(n)) ||
+		len(t.Folders) > 0 && strings.Contains(strings.Join(n.Argv, " "), filepath.Ext(t.Folders[0]))
+}
+
+// turnFile describes a temporary cluster as JSON, from its start until its
 // lease has cleaned up. Otherwise it is empty.
 func (c *call) turnFile() string { return filepath.Join(c.Root, "run", c.Name, "temporary") }
 
@@ -45,7 +67,7 @@ func (c *call) takeTurn(wait bool) (*turn, error) {
 		return nil, os.NewSyscallError("socket", err)
 	}
 	name := c.turnName()
-	t := &turn{file, os.NewFile(uintptr(socket), name)}
+	t := &turn{file: file, addresses: os.NewFile(uintptr(socket), name)}
 	for first, begun := true, time.Now(); ; first = false {
 		locked := syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) != syscall.EWOULDBLOCK
 		if locked && syscall.Bind(socket, &syscall.SockaddrUnix{Name: name}) != syscall.EADDRINUSE {
@@ -81,9 +103,29 @@ func (c *call) turnName() string {
 
 // begin records that a cluster is about to start in these folders.
 func (t *turn) begin(folders []string) error {
-	text, _ := json.Marshal(folders) // strings cannot fail
+	t.cluster = temporary{Folders: folders}
+	return t.save()
+}
+
+// adopt records the processes of the cluster that p has started. A nil turn does nothing.
+func (t *turn) adopt(ctx context.Context, p *Product, s Streams) error {
+	if t == nil {
+		return nil
+	}
+	c, err := p.call(ctx, s)
+	if err != nil {
+		return err
+	}
+	for _, n := range c.liveNodes() {
+		t.cluster.Nodes = append(t.cluster.Nodes, processName(n))
+	}
+	return t.save()
+}
+
+func (t *turn) save() error {
+	text, _ := json.Marshal(t.cluster) // strings cannot fail
 	_, err := t.file.WriteAt(text, 0)
-	return err
+	return cmp.Or(err, t.file.Truncate(int64(len(text))))
 }
 
 func (t *turn) close() {
@@ -114,19 +156,23 @@ func (c *call) removeLeft(t *turn) error {
 	if len(text) == 0 {
 		return nil
 	}
-	var folders []string
-	_ = json.Unmarshal(text, &folders)                                 // older releases list none
+	var aborted temporary
+	_ = json.Unmarshal(text, &aborted)                                 // older releases list none
 	p, err := c.With("CLUSTER=", "SPARES=", "NON_VOTERS=", "CLIENTS=") // fleet has kept that cluster's size
 	if err != nil {
 		return err
 	}
 	left := *c
 	left.Product = p
+	// Another checkout may have started these since, or .env may now name other hosts.
+	if live := left.liveNodes(); len(live) > 0 && !slices.ContainsFunc(live, aborted.has) {
+		return nil
+	}
 	c.notef("removing the temporary %s cluster of an aborted run", c.Name)
 	if err := left.pushTo(c.quiet(), "all", c.Bin("fleet")); err != nil {
 		return err
 	}
-	l, err := left.lease(t, folders)
+	l, err := left.lease(t, aborted.Folders)
 	if err != nil {
 		return err
 	}

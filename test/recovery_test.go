@@ -101,6 +101,20 @@ func TestAbandonedCluster(t *testing.T) {
 	}
 }
 
+// The note of an aborted run can outlive its cluster, and must not end one that was started later.
+func TestAbandonedClusterIsNotTheRunningOne(t *testing.T) {
+	t.Parallel()
+	f := newEmptyFleet(t, 1, false)
+	f.raftrig(0, "^node 1 started", "hashiraft", "up", "ELECTION_TIMEOUT=300ms")
+	for _, note := range []string{"started\n", `{"folders":["{dir}/data.fresh-abcdefghij"],"nodes":["127.0.0.11 1"]}`} {
+		f.write("run/hashiraft/temporary", note, 0o644)
+		if out := f.raftrig(3, "^record: ", invalidRun()...); strings.Contains(out, "temporary") || f.processes(server) != 1 {
+			t.Errorf("%d servers after %s:\n%s", f.processes(server), note, out)
+		}
+	}
+	f.raftrig(0, "^node 1 stopped$", "hashiraft", "stop")
+}
+
 // The nodes outlast the client of a killed command, whose record therefore does not blame them.
 // A cluster that is started at once is not taken for the temporary one.
 func TestKilledCommandKeepsItsRun(t *testing.T) {
