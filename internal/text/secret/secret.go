@@ -24,6 +24,11 @@ var (
 	// nameRE matches name=, "name": and a -flag that another word follows, also in a JSON list.
 	nameRE  = regexp.MustCompile(`([\w.-]+)(=|\\?": ?|", ?|[ \t]+)`)
 	valueRE = regexp.MustCompile(`^(?:"((?:[^"\\]|\\.)*)"(?:$|[\s,;:\]})])|'([^']*)'(?:$|\s)|((?:Bearer |Basic )?\S+?)["']?[,;:]?(?:$|\s))`)
+	// assignedRE matches a line of a configuration file or a header, up to its value. It takes fewer
+	// names than nameRE, because a colon also follows ordinary words in messages.
+	assignedRE = regexp.MustCompile(`(?i)(?:^\s*|[{"'=]\s*|[,;:\]]\s+)([\w.-]*(?:password|passwd|passphrase|secret|token|authorization))(?::| +=) +`)
+	// harmlessRE matches name=value for settings that only resemble a secret, and distinguish runs.
+	harmlessRE = regexp.MustCompile(`\bauth-token=(simple|jwt(,[\w-]+=\S*)?)$|tokens=\d{1,7}$`)
 	// loginRE matches scheme://login@ and name:password@host.
 	loginRE = regexp.MustCompile(`://([^\s"@]+(?:@[^\s"@,]*)*)@|(?:^|[\s=,"'])([\w.-]+:/?[^\s"/][^\s"]*)@[\w\[(]`)
 
@@ -47,7 +52,7 @@ func holds(name, value string) bool {
 		return false
 	}
 	name = wordBreaks.Replace(strings.ToLower(camelRE.ReplaceAllString(name, "$1-$2")))
-	return secretNameRE.MatchString(name) && !harmlessNameRE.MatchString(name)
+	return secretNameRE.MatchString(name) && !harmlessNameRE.MatchString(name) && !harmlessRE.MatchString(name+"="+value)
 }
 
 // span is the place of a secret in a text. The login of an address has no name.
@@ -66,12 +71,18 @@ func group(match []int) (from, to int) {
 func find(text string) (found []span) {
 	if strings.Contains(text, "@") {
 		for _, m := range loginRE.FindAllStringSubmatchIndex(text, -1) {
-			from, to := group(m)
-			found = append(found, span{from: from, to: to})
+			if from, to := group(m); !strings.HasPrefix(text[to:], "@sha256:") { // an image's digest
+				found = append(found, span{from: from, to: to})
+			}
 		}
 	}
 	if !hasHint(text) {
 		return found
+	}
+	for _, m := range assignedRE.FindAllStringSubmatchIndex(text, -1) {
+		if s, ok := valueAt(text, m[1], text[m[2]:m[3]]); ok {
+			found = append(found, s)
+		}
 	}
 	end := 0 // of the last value
 	for _, m := range nameRE.FindAllStringSubmatchIndex(text, -1) {
@@ -84,14 +95,21 @@ func find(text string) (found []span) {
 		case !strings.ContainsAny(separator, "=:") && (name[0] != '-' || strings.HasPrefix(strings.TrimPrefix(rest, `"`), "--")):
 			continue
 		}
-		if value := valueRE.FindStringSubmatchIndex(rest); value != nil {
-			if from, to := group(value); holds(name, rest[from:to]) {
-				end = m[1] + to
-				found = append(found, span{m[1] + from, end, name})
-			}
+		if s, ok := valueAt(text, m[1], name); ok {
+			found, end = append(found, s), s.to
 		}
 	}
 	return found
+}
+
+// valueAt returns the value that begins at an offset of a text, if it is a secret under that name.
+func valueAt(text string, offset int, name string) (span, bool) {
+	value := valueRE.FindStringSubmatchIndex(text[offset:])
+	if value == nil {
+		return span{}, false
+	}
+	from, to := group(value)
+	return span{offset + from, offset + to, name}, holds(name, text[offset+from:offset+to])
 }
 
 func mask(text string, secrets []span) string {

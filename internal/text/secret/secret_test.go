@@ -13,6 +13,7 @@ var forms = []string{
 	"-Xmx1g -Djavax.net.ssl.keyStorePassword=% -ea", "-Dapi.key=%", "--set raft.tls.secret=%", "DB_PW=%", "--requirepass %", "-encrypt %",
 	"--client-cert-auth --token %", "--routes nats://%@a:1,nats://%@b:1", `dial "https://%@[::1]:2379/x"`, "GET /x?token=%",
 	`{"args":["etcd","--pass","%","--name","n1"]}`, `{"password": "%","key":"k1"}`, `bad flag "--pass=%": remove it`,
+	"  password: %", "db.secret = %", "Authorization: %", "bad line 3: token: % is too short",
 }
 
 func TestHideMasksOnlyTheSecret(t *testing.T) {
@@ -40,6 +41,7 @@ func TestHideKeepsOtherText(t *testing.T) {
 	for _, text := range []string{
 		"KEYS=5 KEY_DIST=zipf KEY=k.pem LOGIN=file FAULTS=@f -keys 5 -key-dist zipf", "--auth-token-ttl 300 --key-file k --bypass-cache 1 --client-cert-auth=true",
 		"set LOGIN to a file that holds name:password", `invalid user ID or password for "root": check it`, "passed=3 key=k1", "etcd@--a=b:1,nats@-D",
+		"--auth-token=simple --auth-token jwt,pub-key-file=k max-inflight-tokens=64 etcd:v3.5@sha256:abcd", "it requires a password: set LOGIN",
 		"go.etcd.io/raft/v3@v3.6.0/raft.go:12", "{members:n%=http://@:2380}", `{"client-cert-auth":false,"token":"","url":"http://a:1","at":"raft@v3"}`,
 	} {
 		if got := Hide(text); got != text {
