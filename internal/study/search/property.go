@@ -63,19 +63,33 @@ func Violation(run *record.Run, names []string) error {
 }
 
 // Undecided returns an error if runs without a violation do not show that the named properties
-// hold: a run lacks a result that a pass requires, or no run has checked any of them.
+// hold: a run lacks a result that a pass requires, or no run has checked one of them.
 func Undecided(runs []*record.Run, names []string) error {
-	shown := false
+	var checked []string
 	for _, run := range runs {
 		if lacking := required(run, names).Among(names).With(check.NotChecked); len(lacking) > 0 {
 			return study.Unproven(fmt.Sprintf("FAIL_ON is undecided: a run did not check %s: %s", join(lacking.Keys()), lacking.Reason()))
 		}
-		shown = shown || len(verdicts(run).Among(names).With(check.Passed)) > 0
+		checked = append(checked, verdicts(run).With(check.Passed).Keys()...)
 	}
-	if !shown {
-		return study.Unproven("FAIL_ON is undecided: no run checked " + join(names))
+	if never := neverChecked(names, checked); never != nil {
+		return study.Unproven("FAIL_ON is undecided: no run checked " + join(never))
 	}
 	return nil
+}
+
+// neverChecked returns the properties of failOn that a pass still lacks. A whole group includes
+// some that few runs have, so one checked property is enough unless they are named singly.
+func neverChecked(failOn, checked []string) (never []string) {
+	if len(among(failOn, checked)) == 0 {
+		return failOn
+	}
+	for _, group := range [][]string{safety, liveness} {
+		if named := among(group, failOn); len(named) < len(group) {
+			never = append(never, slices.DeleteFunc(named, func(name string) bool { return slices.Contains(checked, name) })...)
+		}
+	}
+	return never
 }
 
 func title(property string) string {

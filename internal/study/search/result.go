@@ -141,6 +141,7 @@ func (r *Result) listGaps(s *Search) {
 // evidence returns an error if the search has checked too little for a pass.
 func (r *Result) evidence(failOn []string) error {
 	why, file := "", "rounds.txt"
+	never := neverChecked(failOn, sortedKeys(r.Covered.Properties))
 	switch unchecked := r.Unchecked + r.violatedUnchecked; {
 	case r.stuck > 0 && slices.Contains(failOn, proof.Recovers):
 		why, file = fmt.Sprintf("a node did not return to service in round %d, which is in doubt", r.stuck), doubtFolder(r.stuck)
@@ -148,8 +149,8 @@ func (r *Result) evidence(failOn []string) error {
 		why = fmt.Sprintf("%d of %s could not be checked", unchecked, plural(r.Rounds, "round"))
 	case r.Covered.faults() == 0:
 		why = "no fault took effect"
-	case len(among(failOn, sortedKeys(r.Covered.Properties))) == 0:
-		why = "no round checked " + join(failOn)
+	case never != nil:
+		why = "no round checked " + join(never)
 	default:
 		return nil
 	}

@@ -278,7 +278,7 @@ func TestRoundWithAStuckNodeIsInDoubt(t *testing.T) {
 
 // A product whose nodes cannot be inspected is searched to the end, but only its history can pass.
 func TestReadsAloneDoNotPass(t *testing.T) {
-	for failOn, want := range map[string]string{"all": undecided, "history": passed} {
+	for failOn, want := range map[string]string{"all": undecided, "history": passed, "history,liveness": passed, "history,keeps-leader": undecided} {
 		var last *record.Run
 		s, _ := newSearch(t, func(_ Round, run *record.Run) error {
 			last, run.Proof.Writes = run, record.Property{Result: record.NotChecked, Text: "no list"}
