@@ -20,15 +20,19 @@ const minIdle = 0.1
 // Hosts. Call it after Check.
 func (r *Run) CheckLiveness(run *record.Run, res *loadgen.Result) {
 	<-r.ended
+	custom := run.Cluster.Setting(record.Profile) == record.Custom
 	switch {
 	case run.Rig.Interrupted || run.Rig.Fault != "":
 		liveness.Skip(&run.Proof, "the run ended early")
 	case run.Cluster.Foreign:
 		liveness.Skip(&run.Proof, "an existing cluster may have faults of its own")
-	case run.Cluster.Setting(record.Profile) == record.Custom:
+	case custom && liveness.ElectionTimeout(run.Cluster.Setting(record.ElectionTimeout)) == 0:
 		liveness.Skip(&run.Proof, "the servers have their own configuration, so their election settings are unknown")
 	case r.last() != nil || len(r.exits) > 0:
 		liveness.Check(r.evidence(run, res), &run.Proof)
+		if custom && run.Cluster.Setting(liveness.PreVote) != "true" {
+			run.Proof.KeepsLeader = record.Property{Result: record.NotChecked, Text: "the servers' own configuration may turn off pre-vote"}
+		}
 	}
 }
 
