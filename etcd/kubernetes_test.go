@@ -153,7 +153,8 @@ func TestKubernetesOnExistingCluster(t *testing.T) {
 	if doubts := r.Contradictions(); r.Proof.State != record.Held || r.Proof.Writes.Result != record.Passed || r.Cluster.OtherWrites > 0 || doubts != nil {
 		t.Errorf("%q, %d other writes, %+v", doubts, r.Cluster.OtherWrites, r.Proof)
 	}
-	if r = run("1", "stopped at 80% of etcd's quota", "-threads 10 -lanes 2 -measure 5m"); r.AckedTotal < 300 || r.Operations[1].OK == 0 || r.Proof.State != record.Held {
+	if r = run("1", "stopped at 80% of etcd's quota", "-threads 10 -lanes 2 -measure 5m"); r.AckedTotal < 300 || r.Operations[1].OK == 0 ||
+		r.Proof.State != record.Unchecked || r.Proof.History.Result != record.Passed || r.Proof.Watches.Result != record.Passed {
 		t.Errorf("%d writes, %+v", r.AckedTotal, r.Proof)
 	}
 
