@@ -2,6 +2,7 @@ package nats
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"net/netip"
@@ -88,7 +89,15 @@ var quarterMiB = strings.Repeat("x", 1<<18-100)
 func (o owner) publish(subject string, mebibytes int) {
 	o.Helper()
 	for range 4 * mebibytes {
-		if err := o.ask(subject, quarterMiB, new(struct{})); err != nil {
+		var err error
+		// This server may learn of a new leader's subscription late. Without a responder, nothing is stored.
+		o.cluster.Until("a leader for "+subject, func() string {
+			if err = o.ask(subject, quarterMiB, new(struct{})); errors.Is(err, errNobody) {
+				return err.Error()
+			}
+			return ""
+		})
+		if err != nil {
 			o.Fatalf("the owner's publish to %s: %v", subject, err)
 		}
 	}
