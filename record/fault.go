@@ -12,6 +12,10 @@ type Fault struct {
 	// Line of the script, and the nodes that it was done to.
 	Line  string `json:"line"`
 	Nodes []int  `json:"nodes,omitempty"`
+	// Older records lack these two, and StoredStatus is only set with Err: read them through
+	// Kind and Status.
+	StoredKind   string      `json:"kind,omitempty"`
+	StoredStatus FaultStatus `json:"status,omitempty"`
 	// Begun and undone: each took from the first instant to the second. UndoneAtS is nil
 	// where there is nothing to undo.
 	BegunAtS  [2]float64  `json:"begun_at_s"`
@@ -65,7 +69,7 @@ type Fault struct {
 	P50BeforeUS      float64 `json:"p50_before_us,omitempty"`
 	P50DuringUS      float64 `json:"p50_during_us,omitempty"`
 	P50DuringAtLeast bool    `json:"p50_during_at_least,omitempty"`
-	// Err is why it was not made, or had no effect; the figures then say nothing.
+	// Err explains a Status other than FaultInjected to a reader; the figures then say nothing.
 	Err string `json:"err,omitempty"`
 	// Skipped means that Err does not invalidate the run: the step is one of the default
 	// script that does not apply to this product or cluster.
@@ -79,20 +83,6 @@ type Exit struct {
 	Step string `json:"step,omitempty"`
 	// Log is the end of that process's log.
 	Log []string `json:"log,omitempty"`
-}
-
-// Unmade reports whether the step should have injected a fault, and did not.
-func (f Fault) Unmade() bool { return f.Err != "" && !f.Doubtful() && !f.Skipped }
-
-// The beginnings of Fault.Err for a step that was made, but whose outage is not its own.
-const (
-	AlreadyUnavailable = "the system had already been unavailable"
-	ClientStalled      = "the client itself stalled"
-)
-
-// Doubtful reports whether the step was made, and Err only disqualifies its outage.
-func (f Fault) Doubtful() bool {
-	return strings.HasPrefix(f.Err, AlreadyUnavailable) || strings.HasPrefix(f.Err, ClientStalled)
 }
 
 // Name is the line without when it begins: "kill leader for 10s".

@@ -6,12 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"raftrig/fault"
 	"raftrig/internal/check"
 	"raftrig/internal/load/liveness"
+	"raftrig/internal/load/safety"
 	"raftrig/internal/results/proof"
 	"raftrig/loadgen"
 	"raftrig/loadgen/faults"
@@ -170,74 +170,6 @@ func (s *script) prepare(p loadgen.Product, nodes []loadgen.NodeStatus, o faults
 	s.run = faults.New(o)
 }
 
-// forgotten reports whether nodes lost more than their durability promises to keep, and from when.
-// After a power failure without syncs, even one node may have forgotten its votes.
-func forgotten(run *record.Run) (from time.Duration, ok bool) {
-	from, ok = majorityForgot(run)
-	for _, f := range run.Faults {
-		step, err := fault.Parse(f.Line, fault.AnyNode)
-		if err != nil || step[0].Fault.Kind != fault.PowerOff || run.Cluster.Durable == record.Synced || strings.HasPrefix(f.Err, "not made") {
-			continue
-		}
-		if at := time.Duration(f.BegunAtS[0] * float64(time.Second)); !ok || at < from {
-			from, ok = at, true
-		}
-	}
-	return from, ok
-}
-
-// majorityForgot says that more nodes had lost their logs than these survive, which were in
-// memory, before all was calm again: what is missing then is no broken promise. from is
-// when the first of those faults began.
-func majorityForgot(run *record.Run) (from time.Duration, ok bool) {
-	if run.Cluster.Durable != record.Memory {
-		return 0, false
-	}
-	var empty []int // since all was calm
-	for i, f := range run.Faults {
-		if i > 0 && run.Faults[i-1].CalmAtS != nil {
-			empty = nil
-		}
-		if len(empty) == 0 {
-			from = time.Duration(f.BegunAtS[0] * float64(time.Second))
-		}
-		empty = slices.Concat(empty, f.Ended, f.Restarted)
-		made := !strings.HasPrefix(f.Err, "not made")
-		if step, err := fault.Parse(f.Line, fault.AnyNode); err == nil && made && step[0].Fault.Kind.Kills() {
-			empty = append(empty, f.Nodes...)
-		}
-		voters, outside := votersAt(run, i)
-		empty = slices.DeleteFunc(empty, func(id int) bool { return slices.Contains(outside, id) })
-		slices.Sort(empty)
-		if empty = slices.Compact(empty); 2*len(empty) > voters {
-			return from, true
-		}
-	}
-	return 0, false
-}
-
-// votersAt returns the number of voters when fault i began, or after it if it is a membership
-// change, and the nodes that did not vote then.
-func votersAt(run *record.Run, i int) (voters int, outside []int) {
-	voters, outside = len(run.Cluster.Voters()), run.Cluster.NonVoters()
-	for j, f := range run.Faults[:i+1] {
-		m := f.Membership
-		if m == nil {
-			continue
-		}
-		reached := func(s *float64) bool { return s != nil && (j == i || f.BegunAtS[0]+*s <= run.Faults[i].BegunAtS[0]) }
-		if reached(m.PromotedS) {
-			voters++
-		} else if m.Added > 0 {
-			outside = append(outside, m.Added)
-		}
-		if reached(m.RemovedS) {
-			voters, outside = voters-1, append(outside, m.Removed)
-		}
-	}
-	return voters, outside
-}
-
 // finish the script of a run that is over: all is undone when it returns.
 func (s *script) finish(c loadgen.Config, res *loadgen.Result, run *record.Run) {
 	if s == nil || !s.begun {
@@ -277,7 +209,7 @@ func (s *script) checkLiveness(res *loadgen.Result, run *record.Run) {
 // that its data is gone. The check itself requires a leader, which such a cluster lacks.
 func reportVanished(run *record.Run, nodes []loadgen.NodeStatus) {
 	keeps := func(n loadgen.NodeStatus) bool { return !errors.Is(n.Err, liveness.ErrVanished) }
-	if _, excused := forgotten(run); excused || run.AckedTotal == 0 || run.Unrecovered() == nil || len(nodes) == 0 || slices.ContainsFunc(nodes, keeps) {
+	if _, excused := safety.Forgotten(run); excused || run.AckedTotal == 0 || run.Unrecovered() == nil || len(nodes) == 0 || slices.ContainsFunc(nodes, keeps) {
 		return
 	}
 	p := &run.Proof

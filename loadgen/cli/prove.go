@@ -77,7 +77,7 @@ func (k *knobs) checkSafety(ctx context.Context, sys loadgen.System, members []i
 
 // excuse returns why the servers' configuration permits violations from some time on, or "".
 func excuse(run *record.Run) (from time.Duration, why string) {
-	switch from, ok := forgotten(run); {
+	switch from, ok := safety.Forgotten(run); {
 	case !ok:
 		return 0, ""
 	case run.Cluster.Durable == record.Memory:

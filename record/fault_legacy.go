@@ -1,0 +1,58 @@
+package record
+
+import "strings"
+
+// The beginnings of Fault.Err in records without Fault.StoredStatus, for FaultDuringOutage and
+// FaultClientStalled. Use Fault.Status instead of matching them.
+const (
+	AlreadyUnavailable = "the system had already been unavailable"
+	ClientStalled      = "the client itself stalled"
+)
+
+// faultUnmeasured is release 5c05397's FaultDuringOutage or FaultClientStalled. Later releases
+// count it as a failed step.
+const faultUnmeasured FaultStatus = "unmeasured"
+
+// legacyStatuses are the beginnings of Fault.Err in the releases that stored no status. They
+// describe stored files, so they stay as they are when a message is reworded.
+var legacyStatuses = []struct {
+	prefix string
+	status FaultStatus
+}{
+	{"not made", FaultNotInjected},
+	{"the fault had no effect", FaultNoEffect},
+	{"nothing met the fault", FaultNoEffect},
+	{AlreadyUnavailable, FaultDuringOutage},
+	{ClientStalled, FaultClientStalled},
+	{"nobody had been served", faultUnmeasured},
+	{"the client itself was away", faultUnmeasured},
+}
+
+// legacyFault is what the text of a step says.
+type legacyFault struct {
+	kind         string
+	status       FaultStatus
+	inapplicable bool // to the product or cluster, so that the default script skips the step
+}
+
+// parseLegacyFault derives what older records do not store from a step's Line and Err. No other
+// code may interpret Err.
+func parseLegacyFault(f Fault) legacyFault {
+	l := legacyFault{status: FaultInjected}
+	if words := strings.Fields(strings.ToLower(f.Line)); len(words) > 1 {
+		l.kind = words[1] // after the start time
+	}
+	if f.Err == "" {
+		return l
+	}
+	l.status = FaultNotUndone // the only error that was stored without a prefix
+	for _, s := range legacyStatuses {
+		if strings.HasPrefix(f.Err, s.prefix) {
+			l.status = s.status
+		}
+	}
+	l.inapplicable = strings.Contains(f.Err, "there is no follower left") ||
+		l.kind == "transfer" && strings.Contains(f.Err, "unsupported operation") ||
+		l.kind == "fill-disk" && l.status == FaultNoEffect
+	return l
+}
