@@ -9,19 +9,13 @@ import (
 	"time"
 
 	"raftrig/fault"
+	"raftrig/internal/text/crash"
 	"raftrig/record"
 )
 
-var (
-	// panicRE matches the line with which a runtime or a logging library ends a process.
-	panicRE = regexp.MustCompile(`^panic: |^fatal error: |panicked at |"level":"(panic|fatal)"|\[FTL\]|\bFATAL\b| C \| |^F\d{4} |Check failed|` +
-		`^terminate called|Assertion .* failed|SIGSEGV|^Exception in thread|Terminating with exit status`)
-	// farewellRE matches a program's own last line, as in "etcdraft-server: the log has a gap".
-	farewellRE = regexp.MustCompile(`^[\w-]+-server: `)
-	// hostRE matches a shortage of the host, or a watchdog that ends a process after a long pause.
-	hostRE = regexp.MustCompile(`(?i)no space left|MiB left|out ?of ?memory|cannot allocate memory|too many open files|address already in use|` +
-		`failed to create new OS thread|service interval exceeded|DriverTimeoutException|close-threshold`)
-)
+// hostRE matches a shortage of the host, or a watchdog that ends a process after a long pause.
+var hostRE = regexp.MustCompile(`(?i)no space left|MiB left|out ?of ?memory|cannot allocate memory|too many open files|address already in use|` +
+	`failed to create new OS thread|service interval exceeded|DriverTimeoutException|close-threshold`)
 
 // recovers checks that no node crashed by itself, and that each returned to service.
 func (e *Evidence) recovers() record.Property {
@@ -78,7 +72,7 @@ func (e *Evidence) exit(x record.Exit) record.Property {
 			}
 		}
 	}
-	line := crashLine(x.Log)
+	line := crash.Evidence(x.Log)
 	if line != "" {
 		text += ": " + line
 	}
@@ -105,19 +99,6 @@ func (e *Evidence) disturbedJoin(x record.Exit) string {
 		return ""
 	}
 	return "a fault began before the new member had joined"
-}
-
-// crashLine returns the line of a log that says why its process ended, or "".
-func crashLine(log []string) string {
-	var line string
-	if i := slices.IndexFunc(log, panicRE.MatchString); i >= 0 {
-		if line = log[i]; strings.HasSuffix(line, ":") && i+1 < len(log) { // Rust's message follows
-			line += " " + log[i+1]
-		}
-	} else if n := len(log); n > 0 && farewellRE.MatchString(log[n-1]) {
-		line = log[n-1]
-	}
-	return fmt.Sprintf("%.400s", line)
 }
 
 // shortage quotes a log's evidence that the host is to blame, or returns "".
@@ -170,7 +151,7 @@ func (e *Evidence) absence(a Absence) record.Property {
 
 // silence judges a node that did not respond at the end of a period without faults.
 func (e *Evidence) silence(a Absence, span Span) record.Property {
-	if line := crashLine(a.Log); line != "" {
+	if line := crash.Evidence(a.Log); line != "" {
 		return failed("%s: %s", a.Text, line)
 	}
 	life := Span{0, a.At}
