@@ -1,6 +1,9 @@
 package record
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // The beginnings of Fault.Err in records without Fault.StoredStatus, for FaultDuringOutage and
 // FaultClientStalled. Use Fault.Status instead of matching them.
@@ -28,6 +31,10 @@ var legacyStatuses = []struct {
 	{"the client itself was away", faultUnmeasured},
 }
 
+// legacyKinds are the kinds of step of those releases.
+var legacyKinds = strings.Fields(`kill restart pause cut lose delay slow slow-disk stall-disk fill-disk
+	power-off corrupt transfer rate add remove replace compact defragment`)
+
 // legacyFault is what the text of a step says.
 type legacyFault struct {
 	kind         string
@@ -39,8 +46,9 @@ type legacyFault struct {
 // code may interpret Err.
 func parseLegacyFault(f Fault) legacyFault {
 	l := legacyFault{status: FaultInjected}
-	if words := strings.Fields(strings.ToLower(f.Line)); len(words) > 1 {
-		l.kind = words[1] // after the start time
+	words := strings.Fields(strings.ToLower(f.Line))
+	if i := slices.IndexFunc(words, func(w string) bool { return slices.Contains(legacyKinds, w) }); i >= 0 {
+		l.kind = words[i]
 	}
 	if f.Err == "" {
 		return l

@@ -30,8 +30,9 @@ type Membership struct {
 	// was not measured.
 	ReceivedBytes int64  `json:"received_bytes,omitempty"`
 	ReceivedBy    string `json:"received_by,omitempty"`
-	// Failure is why the step did not complete.
-	Failure string `json:"failure,omitempty"`
+	// Failure is why the step did not complete, and TimedOut means that it reached LimitS.
+	Failure  string `json:"failure,omitempty"`
+	TimedOut bool   `json:"timed_out,omitempty"`
 }
 
 // Values of Membership.ReceivedBy.

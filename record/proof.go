@@ -42,6 +42,8 @@ type Property struct {
 	// Inapplicable means that the result is NotChecked because there is nothing to check, such as
 	// the replicas of a single node. Only such a property does not prevent the state Held.
 	Inapplicable bool `json:"inapplicable,omitempty"`
+	// Code identifies what Text reports, where a program has to tell findings apart.
+	Code string `json:"code,omitempty"`
 }
 
 // Results of a Property.

@@ -88,6 +88,8 @@ type Progress struct {
 	Line   string  `json:"line,omitempty"`
 	Second *Second `json:"second,omitempty"`
 	Record string  `json:"record,omitempty"`
+	// ErrorCode is the kind of the error with which the client is about to exit, such as "no-space".
+	ErrorCode string `json:"error_code,omitempty"`
 }
 
 // Silence is a stretch of time without an answer.

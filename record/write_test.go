@@ -91,7 +91,7 @@ func sampleRun(t testing.TB) *Run {
 		Readers: []Reader{{Node: 1, RoundTripUS: 25, Chosen: true, Served: 1000, MeanUS: 100}},
 		Proof: Proof{State: Held, Text: "3 of 3 nodes have each of 1000 acknowledged writes once; 2000 operations on 100 of 10000 keys, linearizable", Operations: 2000, Keys: 100, Lost: 3,
 			Writes: Property{Result: Passed, Text: "3 of 3 nodes"}, Replicas: Property{Result: NotChecked, Text: "no digests", Inapplicable: true}, History: Property{Result: Passed, Text: "2000 operations"},
-			Watches: Property{Result: Passed, Text: "9 events agree"}, Leases: Property{Result: NotChecked, Text: "no lease was renewed"},
+			Watches: Property{Result: Passed, Text: "9 events agree"}, Leases: Property{Result: NotChecked, Text: "no lease was renewed", Code: "unrenewed"},
 			Serves: Property{Result: Passed, Text: "periods checked: 2"}, KeepsLeader: Property{Result: Passed, Text: "returns checked: 1"}, Recovers: Property{Result: Passed, Text: "no node crashed"},
 			Staleness: &Staleness{Reads: 3000, Age: distribution(2_000_000, 0)}},
 		Operations: []Operation{{Name: "update", OK: 2000, Unserved: 1, Dropped: 1, Conflicts: 3, Missing: 1, Latency: distribution(500_000, 2)}},
@@ -110,6 +110,7 @@ func sampleRun(t testing.TB) *Run {
 		Faults: []Fault{{
 			Line: "500ms kill leader for 1s", Nodes: []int{1}, BegunAtS: [2]float64{0.5, 0.51}, UndoneAtS: &[2]float64{1.51, 1.6}, CalmAtS: new(3.75),
 			OutageS: 0.5, OutageOpen: true, LostS: 0.25, ElectedS: new(0.375), RecoveredS: new(0.5), BackS: new(0.125), CaughtUpS: new(0.25), Err: "no effect",
+			StoredKind: "kill", StoredStatus: FaultNoEffect,
 			SnapshotsInstalled: 3, SnapshotLoop: &SnapshotLoop{Node: 3, Snapshots: 3, SpanS: 1.5}, P99BeforeUS: 900, P99DuringUS: 2500,
 			Membership: &Membership{Added: 3, Removed: 1, CaughtUpS: new(0.5), PromotedS: new(0.625), RemovedS: new(0.75), RedundantS: new(1.0),
 				Exempt: []int{2}, LimitS: 60, ReceivedBytes: 700_000, ReceivedBy: ByInterface},
@@ -150,7 +151,8 @@ func TestSampleRunSetsEveryField(t *testing.T) {
 			return
 		}
 		if v.IsZero() && !slices.Contains([]string{"Run.Warmup", "Run.Knobs.SizeMix", "Run.Verdict.Valid", "Run.Lag.Beyond", "Run.Lag.BeyondUS"}, name) &&
-			!strings.HasPrefix(name, "Run.Warmup.") && (name == "Run.Proof.Replicas.Inapplicable" || !strings.HasSuffix(name, ".Inapplicable")) {
+			!strings.HasPrefix(name, "Run.Warmup.") && (name == "Run.Proof.Replicas.Inapplicable" || !strings.HasSuffix(name, ".Inapplicable")) &&
+			(name == "Run.Proof.Leases.Code" || !strings.HasSuffix(name, ".Code")) {
 			t.Errorf("%s is not set: the golden record does not show it", name)
 		}
 	}

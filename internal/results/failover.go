@@ -46,18 +46,29 @@ func (o *Outage) Add(r *record.Run, f record.Fault) {
 func Failover(runs ...*record.Run) (o Outage) {
 	for _, r := range runs {
 		for i, f := range r.Faults {
-			_, rest, kills := strings.Cut(strings.Join(strings.Fields(strings.ToLower(f.Line)), " "), " kill ")
-			who, _, _ := strings.Cut(rest, " ")
+			if f.Kind() != "kill" || f.Status() != record.FaultInjected {
+				continue
+			}
+			who := target(f)
 			// A step may name the leader by its number, and a crash may end without an election.
 			leader := who == "leader" || f.ElectedS != nil && strings.Trim(who, "0123456789") == ""
 			end := max(f.BegunAtS[1]+f.OutageS, cmp.Or(f.UndoneAtS, &f.BegunAtS)[0])
 			overlaps := func(g record.Fault) bool {
 				return g.UndoneAtS != nil && g.UndoneAtS[0] > f.BegunAtS[0] && g.BegunAtS[0] < end
 			}
-			if kills && leader && len(f.Nodes) <= 1 && f.Err == "" && !slices.ContainsFunc(r.Faults[:i], overlaps) && !slices.ContainsFunc(r.Faults[i+1:], overlaps) {
+			if leader && len(f.Nodes) <= 1 && !slices.ContainsFunc(r.Faults[:i], overlaps) && !slices.ContainsFunc(r.Faults[i+1:], overlaps) {
 				o.Add(r, f)
 			}
 		}
 	}
 	return o
+}
+
+// target returns how the script names the nodes of a kill step, such as "leader" or "2".
+func target(f record.Fault) string {
+	words := strings.Fields(strings.ToLower(f.Line))
+	if i := slices.Index(words, f.Kind()); i >= 0 && i+1 < len(words) {
+		return words[i+1]
+	}
+	return ""
 }

@@ -122,7 +122,7 @@ func (c *Cluster) confirms(r *record.Run) bool {
 // had no CPU for a quarter of the run, although the cluster passed the safety check.
 func starved(r *record.Run) bool {
 	return proof.Safety(r).Corroborated() && r.Rig.AwayS > r.MeasuredS/4 && slices.ContainsFunc(r.Faults, func(f record.Fault) bool {
-		return strings.HasSuffix(f.Err, context.DeadlineExceeded.Error()) || f.Membership != nil && strings.Contains(f.Membership.Failure, "after the limit of")
+		return strings.HasSuffix(f.Err, context.DeadlineExceeded.Error()) || f.Membership != nil && f.Membership.TimedOut
 	})
 }
 
@@ -368,7 +368,7 @@ func testLeaderKilledInMidRun(t *testing.T, p Product) {
 		t.Errorf("%+v", r.Proof)
 	}
 	f := r.Faults[0]
-	busy := strings.HasPrefix(f.Err, record.ClientStalled) // this host, and not what is tested
+	busy := f.Status() == record.FaultClientStalled // this host, and not what is tested
 	if f.Err != "" && !busy || len(f.Nodes) != 1 || f.UndoneAtS == nil || f.ElectedS == nil || f.CaughtUpS == nil || f.BackS == nil {
 		t.Fatalf("%+v: %s", f, stdout)
 	}

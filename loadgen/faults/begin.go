@@ -12,6 +12,16 @@ import (
 	"raftrig/record"
 )
 
+// newMade starts the record of a step.
+func newMade(step fault.Step) *made {
+	return &made{step: step, Fault: record.Fault{Line: step.Text, StoredKind: string(step.Fault.Kind)}}
+}
+
+// notInjected records why a step did not begin.
+func (m *made) notInjected(why string) {
+	m.StoredStatus, m.Err = record.FaultNotInjected, "not made: "+why
+}
+
 // inject begins a step that is a fault or a request.
 func (r *Run) inject(m *made) {
 	step, kind := m.step, m.step.Fault.Kind
@@ -62,7 +72,7 @@ func (r *Run) inject(m *made) {
 		to := r.now()
 		return func() {
 			if m.Damage = damage; err != nil && !r.interrupted(m) {
-				m.Err = "not made: " + err.Error()
+				m.notInjected(err.Error())
 				m.Skipped = (noTarget || errors.Is(err, errors.ErrUnsupported) || mayFail(step)) && r.Script.IsDefault()
 			}
 			r.begun(m, undo, to)

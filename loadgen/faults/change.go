@@ -38,7 +38,8 @@ type change struct {
 // beginChange starts a step that changes the members.
 func (r *Run) beginChange(m *made) {
 	if r.changing != nil { // see awaitsHeal
-		m.Err, m.since = "not made: another membership change is under way", r.now()
+		m.notInjected("another membership change is under way")
+		m.since = r.now()
 		m.BegunAtS = [2]float64{m.since.Seconds(), m.since.Seconds()}
 		return
 	}
@@ -76,7 +77,7 @@ func (r *Run) beginChange(m *made) {
 				r.unguard = append(r.unguard, c.guard)
 			}
 			if err != nil {
-				m.Err = "not made: " + err.Error()
+				m.notInjected(err.Error())
 				return
 			}
 			if m.Membership = &c.Membership; c.Failure != "" {
@@ -150,7 +151,7 @@ func (c *change) carryOut(ctx context.Context) {
 	case err == nil:
 		c.RedundantS = c.reached(cmp.Or(c.Added, c.Removed), "")
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
-		c.Failure = fmt.Sprintf("after the limit of %.0f s, %s", c.LimitS, c.waitsFor)
+		c.Failure, c.TimedOut = fmt.Sprintf("after the limit of %.0f s, %s", c.LimitS, c.waitsFor), true
 	case ctx.Err() != nil:
 		c.Failure = fmt.Sprintf("when the run ended after %.0f s, %s", (c.now() - c.began).Seconds(), c.waitsFor)
 	default:

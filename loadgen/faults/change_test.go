@@ -207,9 +207,10 @@ func TestChangeMembers(t *testing.T) {
 			if (err == nil) != (tc.failure == "") || !strings.Contains(fmt.Sprint(err), tc.failure) {
 				t.Errorf("got %v, expected %q", err, tc.failure)
 			}
+			expectStoredKinds(t, run.Faults)
 			for _, f := range run.Faults {
 				m := f.Membership
-				if m != nil && (m.RedundantS == nil) != (err != nil) {
+				if m != nil && ((m.RedundantS == nil) != (err != nil) || m.TimedOut != strings.Contains(m.Failure, "after the limit of")) {
 					t.Errorf("%s: %+v", f.Line, m)
 				}
 				if m != nil && m.Added > 0 && err == nil &&

@@ -187,7 +187,8 @@ func unavailableFor(answers []time.Duration, at, gap time.Duration) time.Duratio
 // doubt says of a fault why its figures are none.
 func doubt(f *record.Fault, answers []time.Duration, aways []loadgen.Away, gap, from, to, outage time.Duration) {
 	if already := unavailableFor(answers, from, gap); already > 0 {
-		f.Err = fmt.Sprintf(record.AlreadyUnavailable+" for %.1f s when it began", already.Seconds())
+		f.StoredStatus = record.FaultDuringOutage
+		f.Err = fmt.Sprintf("the system had already been unavailable for %.1f s when it began", already.Seconds())
 		return
 	}
 	var away time.Duration
@@ -195,7 +196,8 @@ func doubt(f *record.Fault, answers []time.Duration, aways []loadgen.Away, gap, 
 		away = max(away, min(a.To, to)-max(a.From, from))
 	}
 	if away > max(awayMost, outage/awayMostShare) {
-		f.Err = fmt.Sprintf(record.ClientStalled+" for %.1f s of it: it was suspended or starved of CPU", away.Seconds())
+		f.StoredStatus = record.FaultClientStalled
+		f.Err = fmt.Sprintf("the client itself stalled for %.1f s of it: it was suspended or starved of CPU", away.Seconds())
 	}
 }
 

@@ -153,7 +153,7 @@ func TestCostWhileTheClientWasAway(t *testing.T) {
 		NoLeader:  []sim.Span{{From: 8 * s, To: 9 * s}},
 		RigStalls: []sim.Span{{From: 8*s + 500*ms, To: 11 * s}},
 	}, killed())
-	if !strings.Contains(all[0].Err, "the client itself stalled for 2.5 s") {
+	if !strings.Contains(all[0].Err, "the client itself stalled for 2.5 s") || all[0].StoredStatus != record.FaultClientStalled {
 		t.Errorf("%+v", all[0])
 	}
 }

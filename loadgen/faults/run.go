@@ -253,7 +253,8 @@ func (r *Run) Faults() (all []record.Fault) {
 		}
 		f := m.Fault
 		if m.unmet && f.Err == "" && !m.hadEffect() {
-			f.Err, f.Skipped = noEffect(m.step.Fault.Kind), m.step.Fault.Kind == fault.FillDisk && r.Script.IsDefault()
+			f.StoredStatus, f.Err = record.FaultNoEffect, noEffect(m.step.Fault.Kind)
+			f.Skipped = m.step.Fault.Kind == fault.FillDisk && r.Script.IsDefault()
 		}
 		all = append(all, f)
 	}
@@ -375,7 +376,10 @@ func (r *Run) stop(why string) {
 	}
 	for _, step := range r.Script[r.next:] {
 		at := r.now().Seconds()
-		r.made = append(r.made, &made{step: step, Fault: record.Fault{Line: step.Text, BegunAtS: [2]float64{at, at}, Err: "not made: " + why}})
+		m := newMade(step)
+		m.BegunAtS = [2]float64{at, at}
+		m.notInjected(why)
+		r.made = append(r.made, m)
 	}
 	r.stopped, r.next, r.wake = true, len(r.Script), 0
 	for _, m := range r.made {
@@ -467,7 +471,7 @@ func (r *Run) calm() bool { return r.why == "" && r.served(r.restless) }
 
 // begin a step.
 func (r *Run) begin(step fault.Step) {
-	m := &made{step: step, Fault: record.Fault{Line: step.Text}}
+	m := newMade(step)
 	r.made = append(r.made, m)
 	r.next, r.begins, r.wake = r.next+1, 0, 0
 	if step.Fault.Kind == fault.Spike { // the schedule carries it out, and later steps wait for its end
@@ -550,7 +554,7 @@ func (r *Run) end(m *made) {
 				m.UndoneAtS[0] = min(m.UndoneAtS[0], m.BegunAtS[0]+d.Seconds())
 			}
 			if m.unmet = errors.Is(err, fault.ErrUnmet); err != nil && !m.unmet && m.Err == "" {
-				m.Err = err.Error()
+				m.StoredStatus, m.Err = record.FaultNotUndone, err.Error()
 			}
 			m.since = to
 			r.stir()

@@ -1,6 +1,7 @@
 package faults
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -192,12 +193,25 @@ func carryAfter(t *testing.T, warmup time.Duration, text string, change func(o *
 			}
 		}()
 		all = r.Check(ctx)
+		expectStoredKinds(t, all)
 		if len(c.gone) > 0 || c.guarded != nil {
 			t.Errorf("%q leaves %v behind", text, c.gone)
 		}
 		synctest.Wait()
 	})
 	return c, all, over
+}
+
+// expectStoredKinds checks that no step leaves its kind or status to be derived from its text, and
+// that earlier releases, which have only the text, read the same.
+func expectStoredKinds(t *testing.T, all []record.Fault) {
+	t.Helper()
+	for _, f := range all {
+		text := record.Fault{Line: f.Line, Err: f.Err}
+		if f.StoredKind == "" || f.StoredKind != cmp.Or(text.Kind(), f.StoredKind) || cmp.Or(f.StoredStatus, record.FaultInjected) != text.Status() {
+			t.Errorf("%q, %q is stored as %q, %q", f.Line, f.Err, f.StoredKind, f.StoredStatus)
+		}
+	}
 }
 
 func (c *cluster) expect(t *testing.T, want ...string) {

@@ -1,6 +1,7 @@
 package liveness
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"testing"
@@ -102,6 +103,22 @@ func stalled(from, to float64) edit {
 }
 
 func durable(d string) edit { return func(s *scene) { s.Durable = d } }
+
+func TestExcusedOutage(t *testing.T) {
+	reworded := func(e *Evidence) record.Property {
+		p := e.serves()
+		p.Text = "other words"
+		return record.Property{Result: p.Result, Text: cmp.Or(ExcusedOutage(record.Proof{Serves: p}), "no excuse")}
+	}
+	kill, long := step(fault.Kill, 10, 40, 1), outage(10, 40)
+	expect(t, reworded, []testCase{
+		{"backlog", "not checked: other words", with(kill, refused(10, 40))},
+		{"overload", "not checked: other words", with(kill, long, refused(5, 8))},
+		{"stalled client", "not checked: other words", with(kill, long, stalled(15, 30))},
+		{"never had a quorum", "not checked: no excuse", with(step(fault.Kill, 10, 100, 1, 2), outage(10, 100))},
+		{"violation", "failed: no excuse", with(kill, long)},
+	})
+}
 
 func TestServes(t *testing.T) {
 	kill, long := step(fault.Kill, 10, 40, 1), outage(10, 40)

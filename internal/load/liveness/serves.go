@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"raftrig/record"
@@ -57,7 +56,7 @@ func (e *Evidence) outage(p period, gap Span) record.Property {
 	if counted.length() <= e.bound() {
 		return record.Property{}
 	}
-	text := fmt.Sprintf("nodes %v "+outageWords+" for %.1f s from %.1f s", p.majority, gap.length().Seconds(), gap.From.Seconds())
+	text := fmt.Sprintf("nodes %v were a connected majority, but acknowledged no write for %.1f s from %.1f s", p.majority, gap.length().Seconds(), gap.From.Seconds())
 	offered := 0
 	for w := range e.Writes {
 		if counted.From <= w.From && w.From < counted.To {
@@ -68,7 +67,7 @@ func (e *Evidence) outage(p period, gap Span) record.Property {
 		return notChecked("the load has too few writes")
 	}
 	if why := cmp.Or(e.damage(p.majority, gap.To), e.overload(gap.To)); why != "" {
-		return notChecked("%s: %s", why, text)
+		return excused(why, text)
 	}
 	// Only the time before the outage began to end counts, and there no node may have progressed.
 	counted.To -= e.Timeout
@@ -77,19 +76,26 @@ func (e *Evidence) outage(p period, gap Span) record.Property {
 	}
 	switch {
 	case counted.length() < e.bound():
-		return notChecked("the nodes may have been working off a backlog: %s", text)
+		return excused("the nodes may have been working off a backlog", text)
 	case !e.hadTime(p.majority, counted):
-		return notChecked("a node or the client was unresponsive: %s", text)
+		return excused("a node or the client was unresponsive", text)
 	}
 	return failed("%s; the limit is %s", text, e.boundText())
 }
 
-const outageWords = "were a connected majority, but acknowledged no write"
+// excusedOutage is the record.Property.Code of an outage that is not held against the product.
+const excusedOutage = "excused-outage"
+
+func excused(why, outage string) record.Property {
+	p := notChecked("%s: %s", why, outage)
+	p.Code = excusedOutage
+	return p
+}
 
 // ExcusedOutage describes an outage beyond the limit that was not held against the product, or
 // returns "".
 func ExcusedOutage(p record.Proof) string {
-	if p.Serves.Result == record.NotChecked && strings.Contains(p.Serves.Text, outageWords) {
+	if cmp.Or(p.Serves.Code, legacyCode(p.Serves)) == excusedOutage {
 		return p.Serves.Text
 	}
 	return ""

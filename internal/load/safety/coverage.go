@@ -2,8 +2,8 @@ package safety
 
 import (
 	"slices"
-	"strings"
 
+	"raftrig/fault"
 	"raftrig/record"
 )
 
@@ -24,8 +24,9 @@ func restartedFromSnapshot(run *record.Run) bool {
 		return false
 	}
 	return slices.ContainsFunc(run.Faults, func(f record.Fault) bool {
-		kind, _, _ := strings.Cut(f.Name(), " ")
-		restarted := (kind == "kill" || kind == "restart") && f.UndoneAtS != nil
+		// A corrupt step does not count: it may have damaged the snapshot, and the node may refuse to start.
+		kind := fault.Kind(f.Kind())
+		restarted := kind.Kills() && kind != fault.Corrupt && f.UndoneAtS != nil
 		return restarted && slices.ContainsFunc(run.Events, func(e record.Event) bool {
 			return e.Kind == record.Snapshot && e.AtS < f.BegunAtS[0] && slices.Contains(f.Nodes, e.Node)
 		})

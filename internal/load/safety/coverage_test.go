@@ -16,6 +16,8 @@ func TestUnreached(t *testing.T) {
 		"after the restart":  {func(r *record.Run) { r.Events[0].AtS = 30 }, NoSnapshot},
 		"on another node":    {func(r *record.Run) { r.Events[0].Node = 1 }, NoSnapshot},
 		"paused":             {func(r *record.Run) { r.Faults[0].Line = "calm pause leader for 1s" }, NoSnapshot},
+		"power failure":      {func(r *record.Run) { r.Faults[0].Line = "calm power-off leader for 1s" }, ""},
+		"corrupted":          {func(r *record.Run) { r.Faults[0].Line = "calm corrupt leader" }, NoSnapshot},
 		"not made":           {func(r *record.Run) { r.Faults[0].UndoneAtS = nil }, NoSnapshot},
 		"lost with the node": {func(r *record.Run) { r.Cluster.Durable = record.Memory }, NoSnapshot},
 	} {

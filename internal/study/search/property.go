@@ -41,7 +41,7 @@ func damaged(run *record.Run) bool { return corrupted(run) || injected(run, faul
 
 func injected(run *record.Run, kind fault.Kind) bool {
 	return slices.ContainsFunc(run.Faults, func(f record.Fault) bool {
-		return strings.HasPrefix(f.Name(), string(kind)+" ") && !strings.HasPrefix(f.Err, "not made")
+		return fault.Kind(f.Kind()) == kind && f.Status() != record.FaultNotInjected
 	})
 }
 

@@ -83,8 +83,7 @@ func (r *Result) cover(run *record.Run) (effective int) {
 	r.Version = cmp.Or(r.Version, run.Cluster.Versions[run.Product])
 	for _, f := range run.Faults {
 		if c.SnapshotsInstalled += f.SnapshotsInstalled; (f.Err == "" || f.Doubtful()) && (f.Membership == nil || f.Membership.Failure == "") {
-			kind, _, _ := strings.Cut(f.Name(), " ")
-			c.Faults[fault.Kind(kind)]++
+			c.Faults[fault.Kind(f.Kind())]++
 			effective++
 		}
 	}
