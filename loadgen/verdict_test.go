@@ -7,6 +7,7 @@ import (
 
 	"github.com/HdrHistogram/hdrhistogram-go"
 
+	"raftrig/internal/results/explain"
 	"raftrig/record"
 )
 
@@ -86,6 +87,12 @@ func TestJudge(t *testing.T) {
 		r := good(x.mode)
 		x.change(r)
 		v := Judge(r, DefaultLimits())
+		// A summary cuts this advice out of the text if the diagnosis contradicts it, so both must be reworded together.
+		for _, why := range explain.WithoutLoadAdvice(v.Reasons) {
+			if why.Code == "dropped" && strings.Contains(why.Text, "RATE") {
+				t.Errorf("%s: the advice remains in %q", x.name, why.Text)
+			}
+		}
 		if v.Valid != (len(x.want) == 0) || len(v.Reasons) != len(x.want)/2 {
 			t.Errorf("%s: %+v", x.name, v)
 			continue

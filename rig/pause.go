@@ -26,8 +26,8 @@ func (p *Product) Pause(ctx context.Context, node int, d time.Duration) (time.Du
 	if err := c.nodes(c.Streams, "signal", "-for", d.String(), "STOP"); err != nil {
 		return 0, said.Explain(err)
 	}
-	_, length, _ := strings.Cut(said.Stdout.String(), " was paused for ")
-	return time.ParseDuration(strings.TrimSpace(length))
+	line := strings.TrimSpace(said.Stdout.String()) // it ends with the length of the pause
+	return time.ParseDuration(line[strings.LastIndexByte(line, ' ')+1:])
 }
 
 // pauseBySignals is for a Makefile that has its own signal. The pause includes that command's time.

@@ -12,6 +12,7 @@ import (
 
 	"raftrig/fleet"
 	"raftrig/internal/catalog"
+	"raftrig/internal/load/clienterror"
 	"raftrig/internal/option"
 	"raftrig/record"
 )
@@ -145,10 +146,12 @@ func (p *Product) Watch(ctx context.Context, again <-chan struct{}, progress fun
 	if err != nil {
 		return nil, "", err
 	}
-	path := ""
+	path, errorCode := "", ""
 	said := Capture{Progress: func(x record.Progress) {
 		if x.Record != "" {
 			path = x.Record
+		} else if x.ErrorCode != "" {
+			errorCode = x.ErrorCode
 		} else if x.Second != nil || x.Line != "" {
 			progress(x)
 		}
@@ -164,7 +167,7 @@ func (p *Product) Watch(ctx context.Context, again <-chan struct{}, progress fun
 	switch {
 	case path != "":
 	case said.Message != "" && (err == nil || errors.As(err, new(ExitError))):
-		return nil, "", errors.New(said.Message)
+		return nil, "", clienterror.New(errorCode, said.Message)
 	case err != nil:
 		return nil, "", fmt.Errorf("the client ended without a record: %w", err)
 	default:

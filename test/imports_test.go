@@ -78,18 +78,10 @@ func TestImportOrder(t *testing.T) {
 		}
 	}
 	imports := 0
-	err := filepath.WalkDir(".", func(file string, entry fs.DirEntry, err error) error {
-		if slices.Contains([]string{".git", "bin", "run", "results", "dist"}, file) || entry != nil && slices.Contains([]string{"testdata", "target"}, entry.Name()) {
-			if entry != nil && entry.IsDir() {
-				return filepath.SkipDir
-			}
-		}
-		if err != nil || !strings.HasSuffix(file, ".go") || strings.HasSuffix(file, "_test.go") {
-			return err
-		}
+	for _, file := range sourceFiles(t) {
 		source, err := parser.ParseFile(token.NewFileSet(), file, nil, parser.ImportsOnly)
 		if err != nil {
-			return err
+			t.Fatal(err)
 		}
 		for _, spec := range source.Imports {
 			to, own := strings.CutPrefix(strings.Trim(spec.Path.Value, `"`)+"/", "raftrig/")
@@ -99,9 +91,27 @@ func TestImportOrder(t *testing.T) {
 				}
 			}
 		}
-		return nil
-	})
-	if err != nil || imports == 0 {
-		t.Errorf("%d imports: %v", imports, err)
 	}
+	if imports == 0 {
+		t.Error("found no imports")
+	}
+}
+
+// sourceFiles returns the repository's Go files, without the tests.
+func sourceFiles(t *testing.T) (files []string) {
+	err := filepath.WalkDir(".", func(file string, entry fs.DirEntry, err error) error {
+		if slices.Contains([]string{".git", "bin", "run", "results", "dist"}, file) || entry != nil && slices.Contains([]string{"testdata", "target"}, entry.Name()) {
+			if entry != nil && entry.IsDir() {
+				return filepath.SkipDir
+			}
+		}
+		if err == nil && strings.HasSuffix(file, ".go") && !strings.HasSuffix(file, "_test.go") {
+			files = append(files, file)
+		}
+		return err
+	})
+	if err != nil || len(files) == 0 {
+		t.Fatalf("%d files: %v", len(files), err)
+	}
+	return files
 }

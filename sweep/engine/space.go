@@ -2,20 +2,21 @@ package engine
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"time"
 
-	"raftrig/loadgen"
+	"raftrig/internal/load/clienterror"
 )
 
 // oneWithSpace runs a point. If the client refuses it because earlier runs have filled
 // /dev/shm, the nodes are restarted with the same commands, and it is tried once more.
 func (e *Engine) oneWithSpace(ctx context.Context, p *Point) (Result, error) {
 	r, err := e.one(ctx, p)
-	if err == nil || !strings.Contains(err.Error(), loadgen.NoSpace) {
+	if !errors.Is(err, clienterror.ErrNoSpace) {
 		return r, err
 	}
 	e.show(p.Progress + "restarting the cluster to free /dev/shm")

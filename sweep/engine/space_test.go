@@ -11,9 +11,11 @@ import (
 
 // A run for which /dev/shm has no room is made on a restarted cluster, and only tried once more.
 func TestRestartForSpace(t *testing.T) {
-	for restart, frees := range map[string]bool{"touch p/restarted": true, ":": false} {
+	released, reworded := "echo '"+loadgen.NoSpace+"'", `echo '{"error_code":"no-space"}'; echo it is full`
+	for _, c := range []struct{ refusal, restart string }{{released, "touch p/restarted"}, {reworded, "touch p/restarted"}, {released, ":"}} {
+		restart, frees := c.restart, c.restart != ":"
 		e := makefile(t, "status:\n\t@echo '[{\"Node\":1,\"Leads\":true,\"Leader\":1}]'\n"+
-			"client:\n\t@[ -e restarted ] || { echo '"+loadgen.NoSpace+"' >&2; exit 1; }\n"+
+			"client:\n\t@[ -e restarted ] || { "+c.refusal+"; exit 1; } >&2\n"+
 			"\t@cp "+absolute(t, "../../record/testdata/run.json")+" ../run.json; echo '{\"record\":\"run.json\"}' >&2\n")
 		e.Out = e.root
 		if err := os.Mkdir(filepath.Join(e.root, "bin"), 0o755); err != nil {

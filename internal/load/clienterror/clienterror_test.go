@@ -1,0 +1,25 @@
+package clienterror
+
+import (
+	"errors"
+	"fmt"
+	"testing"
+
+	"raftrig/loadgen"
+)
+
+func TestKindCrossesProcesses(t *testing.T) {
+	for _, c := range []struct {
+		code, message string
+		noSpace       bool
+	}{
+		{Code(fmt.Errorf("node 1: %w", ErrNoSpace)), "any words", true},
+		{"", "a-client: " + loadgen.NoSpace + " on the host of node 1", true},
+		{Code(errors.New("no node leads")), "no node leads", false},
+		{"of-a-later-release", loadgen.NoSpace, false},
+	} {
+		if err := New(c.code, c.message); errors.Is(err, ErrNoSpace) != c.noSpace || err.Error() != c.message {
+			t.Errorf("%+v: %#v", c, err)
+		}
+	}
+}
