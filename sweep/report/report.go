@@ -18,6 +18,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"raftrig/internal/results"
 	"raftrig/internal/results/explain"
@@ -246,25 +247,28 @@ var pageJS string
 //go:embed predict.js
 var predictJS string
 
-var pages = template.Must(template.New("page").Funcs(template.FuncMap{
-	"css": func() template.CSS { return template.CSS(chartCSS + pageCSS + boardCSS) },
-	"js":  func() template.JS { return template.JS(pageJS + predictJS) },
-	// A page may run its own script and use its own styles, and nothing else.
-	"policy": func() string {
-		sum := sha256.Sum256([]byte(pageJS + predictJS))
-		return "default-src 'none'; img-src data:; style-src 'unsafe-inline'; script-src 'sha256-" + base64.StdEncoding.EncodeToString(sum[:]) + "'"
-	},
-	"diagnoses": diagnoses,
-	"plural":    plural,
-	"rate":      ladder.FormatRate,
-	"latency":   func(v results.Value) string { return v.Format(formatUS) },
-	// A bar begins where the axis does.
-	"width": func(at float64) float64 { return max(0, at-2) },
-}).Parse(pageHTML + boardHTML + runHTML))
+// pages parses the templates on first use, because an installed fleet also contains this package.
+var pages = sync.OnceValue(func() *template.Template {
+	return template.Must(template.New("page").Funcs(template.FuncMap{
+		"css": func() template.CSS { return template.CSS(chartCSS + pageCSS + boardCSS) },
+		"js":  func() template.JS { return template.JS(pageJS + predictJS) },
+		// A page may run its own script and use its own styles, and nothing else.
+		"policy": func() string {
+			sum := sha256.Sum256([]byte(pageJS + predictJS))
+			return "default-src 'none'; img-src data:; style-src 'unsafe-inline'; script-src 'sha256-" + base64.StdEncoding.EncodeToString(sum[:]) + "'"
+		},
+		"diagnoses": diagnoses,
+		"plural":    plural,
+		"rate":      ladder.FormatRate,
+		"latency":   func(v results.Value) string { return v.Format(formatUS) },
+		// A bar begins where the axis does.
+		"width": func(at float64) float64 { return max(0, at-2) },
+	}).Parse(pageHTML + boardHTML + runHTML))
+})
 
 func execute(name string, data any) ([]byte, error) {
 	var b bytes.Buffer
-	if err := pages.ExecuteTemplate(&b, name, data); err != nil {
+	if err := pages().ExecuteTemplate(&b, name, data); err != nil {
 		return nil, fmt.Errorf("page: %w", err)
 	}
 	return b.Bytes(), nil

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -28,7 +27,11 @@ const help = `Every command also takes:
 
 var levels = []loadgen.Consistency{loadgen.Linearizable, loadgen.Lease, loadgen.VerifyLeader, loadgen.Local}
 
-var nameRE = regexp.MustCompile(`^[a-z0-9][a-z0-9_-]*$`)
+// isName reports whether a word can name a product. It uses no regular expression, which would
+// be compiled at the start of every client that shares an executable with this one.
+func isName(word string) bool {
+	return word != "" && word[0] != '-' && word[0] != '_' && strings.Trim(word, "abcdefghijklmnopqrstuvwxyz0123456789_-") == ""
+}
 
 // Main runs the client and returns its exit status.
 func Main(args []string, stdout, stderr io.Writer) int {
@@ -72,7 +75,7 @@ func product(args []string) (p loadgen.Product, rest []string, err error) {
 		}
 		values[name] = value
 	}
-	if !nameRE.MatchString(values["product"]) {
+	if !isName(values["product"]) {
 		return p, nil, fmt.Errorf("-product %q: use lower-case letters, digits, - and _", values["product"])
 	}
 	reads := levels

@@ -10,18 +10,33 @@ import (
 	"raftrig/internal/text/shell"
 )
 
-// Programs and devices.
-var (
-	IP        = Debian("ip", "iproute2")
-	NFT       = Debian("nft", "nftables")
-	SSH       = Debian("ssh", "openssh-client")
-	Terraform = Program("terraform", "see https://developer.hashicorp.com/terraform/install")
-	FUSE      = device("/dev/fuse", "load the fuse module")
-	// TUN delays packets for the delay fault.
-	TUN = device("/dev/net/tun", "load the tun module")
-	// CPULatency keeps idle CPUs polling.
-	CPULatency = device("/dev/cpu_dma_latency", "the kernel has no CPU idle management")
-)
+// The needs are functions, because variables would be initialized at the start of every client
+// that shares an executable with common-client.
+
+// IP is the program that configures networks.
+func IP(u User) string { return Debian("ip", "iproute2")(u) }
+
+// NFT is the program that configures packet filters.
+func NFT(u User) string { return Debian("nft", "nftables")(u) }
+
+// SSH is the ssh client.
+func SSH(u User) string { return Debian("ssh", "openssh-client")(u) }
+
+// Terraform is the program that creates EC2 hosts.
+func Terraform(u User) string {
+	return Program("terraform", "see https://developer.hashicorp.com/terraform/install")(u)
+}
+
+// FUSE provides the disks for power failures.
+func FUSE(u User) string { return device("/dev/fuse", "load the fuse module")(u) }
+
+// TUN delays packets for the delay fault.
+func TUN(u User) string { return device("/dev/net/tun", "load the tun module")(u) }
+
+// CPULatency keeps idle CPUs polling.
+func CPULatency(u User) string {
+	return device("/dev/cpu_dma_latency", "the kernel has no CPU idle management")(u)
+}
 
 // Root is the user root, also that of a user namespace.
 func Root(u User) string {
@@ -32,7 +47,9 @@ func Root(u User) string {
 }
 
 // Namespaces are network and mount namespaces of a command's own, as fleet alone uses.
-var Namespaces = first(Debian("unshare", "util-linux"), func(u User) string {
+func Namespaces(u User) string { return first(Debian("unshare", "util-linux"), canUnshare)(u) }
+
+func canUnshare(u User) string {
 	switch {
 	case u.canAlone("mount -t tmpfs tmpfs /dev/shm"):
 		return ""
@@ -40,7 +57,7 @@ var Namespaces = first(Debian("unshare", "util-linux"), func(u User) string {
 		return "namespaces are not available: start the container with " + containerFlags
 	}
 	return "user namespaces are not available: " + allowUserNamespaces()
-})
+}
 
 // containerFlags of docker run allow a Network. Docker's own AppArmor profile denies every mount.
 const containerFlags = "--cap-add SYS_ADMIN --cap-add NET_ADMIN --security-opt apparmor=unconfined"
@@ -83,28 +100,36 @@ func SharedMemory(mib int) Need {
 }
 
 // Network is a fleet's network in Namespaces.
-var Network = first(Namespaces, IP, alone("ip link add type veth; ip link add type bridge",
-	"no virtual network: load the veth and bridge modules, or give the container CAP_NET_ADMIN"))
+func Network(u User) string {
+	return first(Namespaces, IP, alone("ip link add type veth; ip link add type bridge",
+		"no virtual network: load the veth and bridge modules, or give the container CAP_NET_ADMIN"))(u)
+}
 
 // Filter drops packets in a Network.
-var Filter = first(Network, NFT, alone("nft 'add table inet probe { flags owner; }'",
-	"no nftables table with an owner: requires Linux 5.12 with the nf_tables module, and nftables 0.9.9"))
+func Filter(u User) string {
+	return first(Network, NFT, alone("nft 'add table inet probe { flags owner; }'",
+		"no nftables table with an owner: requires Linux 5.12 with the nf_tables module, and nftables 0.9.9"))(u)
+}
 
 // Trace runs strace, which slows and stalls disks.
-var Trace = first(Debian("strace", "strace"), func(u User) string {
+func Trace(u User) string { return first(Debian("strace", "strace"), canTrace)(u) }
+
+func canTrace(u User) string {
 	if !u.can("strace -o /dev/null true") {
 		return "ptrace is not permitted: give the container CAP_SYS_PTRACE"
 	}
 	return ""
-})
+}
 
 // Ping sends an echo request to the loopback address.
-var Ping = first(Debian("ping", "iputils-ping"), func(u User) string {
+func Ping(u User) string { return first(Debian("ping", "iputils-ping"), canPing)(u) }
+
+func canPing(u User) string {
 	if !u.can("ping -c 1 -W 1 127.0.0.1") {
 		return "ping is not permitted: run as root, or set sysctl net.ipv4.ping_group_range"
 	}
 	return ""
-})
+}
 
 func alone(script, otherwise string) Need {
 	return func(u User) string {

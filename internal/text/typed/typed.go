@@ -146,6 +146,9 @@ func Ungroup(s string) string {
 // BlameComma returns the error for a list that could not be read. That is err, unless a comma
 // seems to have split a number, as in 3,000.
 func BlameComma(list string, err error) error {
+	// Only an error needs these, so they are not compiled when a client starts.
+	commaNumber := regexp.MustCompile(`(?:^|[^\pL\d.])(\d+(?:,\d+)+)`)
+	commaGroups := regexp.MustCompile(`^[1-9]\d{0,2}(,\d{3})+$`)
 	m := commaNumber.FindStringSubmatch(list)
 	switch {
 	case m == nil:
@@ -199,8 +202,6 @@ var (
 	valueStart   = regexp.MustCompile(`^\.?\d`)
 	valueEnd     = regexp.MustCompile(`[\d\pL%]$`)
 	comma        = regexp.MustCompile(`\d,\d`)
-	commaNumber  = regexp.MustCompile(`(?:^|[^\pL\d.])(\d+(?:,\d+)+)`)
-	commaGroups  = regexp.MustCompile(`^[1-9]\d{0,2}(,\d{3})+$`)
 	leadingDays  = regexp.MustCompile(`^([\d.]+) ?d(?:ays?)? ?(\d.*\pL)?$`)
 	pointGroup   = regexp.MustCompile(`^[1-9]\d{0,2}\.\d{3}$`)
 	spaceGroup   = regexp.MustCompile(`\b\d{1,3}( \d{3})+(\b|\pL)`)
