@@ -72,7 +72,7 @@ bin/aeron-model: FORCE | go
 bin/%-server: FORCE | go
 	@cd $(FROM) && { $(call program,-buildvcs=false ./server); }
 bin/%-client: FORCE | go
-	@cd $(FROM) && { $(call program,$(stamp) ./client); }
+	@cd $(FROM) && { $(call program,-buildvcs=false $(stamp) ./client); }
 
 go:
 	@command -v go >/dev/null || { echo "make: go is not on the PATH: install Go 1.26 or newer" >&2; exit 1; }

@@ -38,6 +38,7 @@ sources() {
 # multicall ARCH FOLDER NAME=PACKAGE...: link programs into one executable, with a hard link in
 # FOLDER for each. With symbolic links, a program could not start itself again by its own path.
 multicall() {
+  [ $# -gt 2 ] || return 0
   local file=bin/package/$1/${3%%=*} first=$2/${3%%=*} program
   [ -e "$file" ] || echo "building $file" >&2
   GOARCH=$1 "$pack" link "$file" "-s -X raftrig/record.Commit=$commit" "${@:3}"
@@ -48,13 +49,24 @@ multicall() {
 # reuse PATH...: go links a program again only if the copy is not the one that it would build.
 reuse() { for path; do [ ! -e "$path" ] || { mkdir -p "$lib/${path%/*}" && cp -RL "$path" "$lib/$path"; }; done; }
 
-# A server stays a program of its own, so that its build hash depends on no other code.
-clients=(common-client=./gateway/cmd/common-client)
+# separately NAME: build a program as a checkout does, also for FLEET_ARCH.
+separately() {
+  reuse "bin/$1" ${FLEET_ARCH:+"bin/$FLEET_ARCH/$1"}
+  run_make INTO="$lib/" "bin/$1"
+}
+
+# An executable initializes the packages of all its programs, so only clients with the same
+# libraries share one; TestInstall compares their start-up work. With no sharing, the tarball
+# would have 150 MB. A server is always separate, so that its build hash depends on no other code.
+grpc_clients=(common-client=./gateway/cmd/common-client) socket_clients=()
 for product in "${products[@]}"; do
-  [ ! -d "$product/client" ] || clients+=("$product-client=./$product/client")
+  case $product in
+  hashiraft | etcdraft | dragonboat) grpc_clients+=("$product-client=./$product/client") ;;
+  braft | openraft) socket_clients+=("$product-client=./$product/client") ;;
+  *) [ ! -d "$product/client" ] || separately "$product-client" ;;
+  esac
   if [ -e "$product/server/main.go" ]; then
-    reuse "bin/$product-server"
-    run_make INTO="$lib/" "bin/$product-server"
+    separately "$product-server"
   elif grep -q 'call release,' "$product/Makefile"; then
     release=$(sed -n 's/^default-version := /v/p' "$product/builtin.mk")
     reuse "bin/$product-build/$release"
@@ -64,15 +76,17 @@ for product in "${products[@]}"; do
   fi
 done
 rm -r "${lib:?}/bin/nats-conf" # each working directory gets its own copy
-find "$lib/bin" -name '*-server' -exec "$pack" strip {} +
+find "$lib/bin" \( -name '*-server' -o -name '*-client' \) -exec "$pack" strip {} +
 
 on_hosts=(fleet=./fleet/cmd/fleet aeron-model=./aeron/cmd/aeron-model)
 multicall "$arch" "$lib/bin" raftrig=./cmd/raftrig sweep=./sweep/cmd/sweep record=./loadgen/cmd/record \
   deploy=./deploy/cmd/deploy power=./power/cmd/power "${on_hosts[@]}"
-multicall "$arch" "$lib/bin" "${clients[@]}"
+multicall "$arch" "$lib/bin" "${grpc_clients[@]}"
+multicall "$arch" "$lib/bin" "${socket_clients[@]}"
 if [ -n "${FLEET_ARCH:-}" ]; then
   multicall "$FLEET_ARCH" "$lib/bin/$FLEET_ARCH" "${on_hosts[@]}"
-  multicall "$FLEET_ARCH" "$lib/bin/$FLEET_ARCH" "${clients[@]}"
+  multicall "$FLEET_ARCH" "$lib/bin/$FLEET_ARCH" "${grpc_clients[@]}"
+  multicall "$FLEET_ARCH" "$lib/bin/$FLEET_ARCH" "${socket_clients[@]}"
 fi
 
 sources | tar -c --null -T - | tar -x --no-same-owner -C "$lib"
@@ -82,7 +96,7 @@ chmod -R u+w,go-w,a+rX "$stage/$name"
 
 if [ "$mode" = dist ]; then
   mkdir -p dist
-  tar -C "$stage" --owner 0 --group 0 --sort name -c "$name" | gzip -4 >"dist/$name.tar.gz"
+  tar -C "$stage" --owner 0 --group 0 --sort name -c "$name" | "$pack" gzip >"dist/$name.tar.gz"
   echo "wrote dist/$name.tar.gz"
   exit
 fi

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"syscall"
@@ -73,8 +74,8 @@ func TestInstall(t *testing.T) {
 		rm -rf clone`)
 	if info, err := os.Stat(top + "/dist.tar.gz"); err != nil {
 		t.Error(err)
-	} else if info.Size() >= 70e6 {
-		t.Errorf("the tarball has %d bytes, and docs/install.md promises under 70 MB", info.Size())
+	} else if info.Size() >= 90e6 {
+		t.Errorf("the tarball has %d bytes, and docs/install.md promises under 90 MB", info.Size())
 	}
 	checkPrograms(t, top+"/unpacked/lib/raftrig/bin")
 	if broken, checked := brokenLinks(t, os.DirFS(top+"/unpacked/lib/raftrig")); len(broken) > 0 || checked == 0 {
@@ -110,6 +111,7 @@ func TestInstall(t *testing.T) {
 	})
 	t.Run("tarball", func(t *testing.T) {
 		u := in(t, "unpacked", "b")
+		u.run(`ln -s "$(command -v raftrig)" other-name; ./other-name version`, 0, `^raftrig \S*[0-9a-f]{12} go`)
 		u.runFromGo()
 		u.run("raftrig demo WARMUP=0 MEASURE=0.5s", 0, "^demo: closed loop (IN)?VALID, open loop (IN)?VALID, verified\n^open the report: "+top+"/b/results/report.html$")
 		u.run("ls results/hashiraft/*-closed-100.json results/report.html", 0, "")
@@ -125,7 +127,14 @@ const releasedPrograms = `raftrig fleet sweep record deploy power aeron-model
 	common-client hashiraft-client etcdraft-client dragonboat-client openraft-client braft-client aeron-client etcd-client nats-client
 	hashiraft-server etcdraft-server dragonboat-server etcd-server nats-server`
 
-var initTraceRE = regexp.MustCompile(`(?m)^init (\S+) @.*\n`)
+// sharedAdapter is the only package that a client may initialize without importing it. Each of
+// these two sets a few variables, and a further executable would not fit in the tarball.
+var sharedAdapter = map[string]string{"braft-client": "raftrig/openraft", "openraft-client": "raftrig/braft"}
+
+// maxSharedBytes limits what a client allocates to initialize its sharedAdapter.
+const maxSharedBytes = 2048
+
+var initTraceRE = regexp.MustCompile(`(?m)^init (\S+) @.* (\d+) bytes.*\n`)
 
 // checkPrograms checks that each name is a static program that prints its own usage, and that a
 // client initializes only what it imports.
@@ -160,8 +169,13 @@ func checkPrograms(t *testing.T, bin string) {
 			t.Fatalf("%s: %d initializers (%v)", name, len(inits), err)
 		}
 		for _, m := range inits {
-			if pkg := strings.ReplaceAll(m[1], "%2e", "."); pkg != "0first" && !slices.Contains(strings.Fields(string(imports)), pkg) {
-				t.Errorf("%s initializes %s, which it does not import", name, pkg)
+			pkg := strings.ReplaceAll(m[1], "%2e", ".")
+			if pkg == sharedAdapter[name] {
+				if n, _ := strconv.Atoi(m[2]); n > maxSharedBytes {
+					t.Errorf("%s allocates %d bytes to initialize %s, want at most %d", name, n, pkg, maxSharedBytes)
+				}
+			} else if !slices.Contains(strings.Fields(string(imports)), pkg) {
+				t.Errorf("%s initializes %s, which it does not import: initialize that on first use, or separate the clients in scripts/package.sh", name, pkg)
 			}
 		}
 	}

@@ -47,8 +47,8 @@ var quickSteps = []quickStep{
 	{"make demo", "%s WARMUP=0 MEASURE=0.5s", 0, "^open the report: /.*/clone/results/report.html$"},
 	// The suite that contains this test has run it on all packages.
 	{"make test", "%s TESTRUN='go run -trimpath ./internal/testrun -packages ./internal/text/cell'", 0, `^DONE [1-9]\d* tests`},
-	// make demo has built from nothing. The other servers need not be linked twice.
-	{"make install", `cp -Rn "$BUILT"/{*-server,etcd-build,nats-build} bin 2>/dev/null || :; %s`, 0, "^installed /.*/prefix/.local/bin/raftrig$"},
+	// make demo has built from nothing. The other servers and clients need not be linked twice.
+	{"make install", `cp -Rn "$BUILT"/{*-server,*-client,etcd-build,nats-build} bin 2>/dev/null || :; %s`, 0, "^installed /.*/prefix/.local/bin/raftrig$"},
 	{"raftrig choose", "%s PRODUCTS=dragonboat ONLY=crashes ELECTION_TIMEOUT=1s FLAGS='" + lenient + "'" + evenIfInvalid, 0, `^dragonboat\b`},
 	{"raftrig faults", "%s PRODUCTS=etcd REPEATS=1 RATE=100 WARMUP=1s MEASURE=1s FAULTS='calm pause follower for 100ms'" + evenIfInvalid, 0, "^pause follower for 100ms "},
 	{"raftrig hashiraft up", "%s RATE=200 WARMUP=0 MEASURE=0.5s" + evenIfInvalid, 0, "^hashiraft  open  200/s\n^node 3 stopped$"},

@@ -7,4 +7,4 @@ import (
 	"raftrig/internal/cmd/packcmd"
 )
 
-func main() { os.Exit(packcmd.Main(os.Args[1:], os.Stderr)) }
+func main() { os.Exit(packcmd.Main(os.Args[1:], os.Stdin, os.Stdout, os.Stderr)) }

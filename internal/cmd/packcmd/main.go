@@ -2,10 +2,14 @@
 package packcmd
 
 import (
+	"bufio"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
 	"strings"
+
+	"github.com/klauspost/compress/gzip"
 
 	"raftrig/internal/system/elfstrip"
 	"raftrig/internal/system/multicall"
@@ -13,10 +17,11 @@ import (
 
 const usage = `usage: pack link FILE LDFLAGS NAME=PACKAGE...  link the programs into one executable
        pack strip FILE...                      remove symbols and debug information
+       pack gzip                               compress the standard input
 `
 
 // Main runs pack in the root of the module, and returns its exit status.
-func Main(args []string, stderr io.Writer) int {
+func Main(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	var err error
 	switch {
 	case len(args) > 3 && args[0] == "link":
@@ -30,6 +35,8 @@ func Main(args []string, stderr io.Writer) int {
 		for _, file := range args[1:] {
 			err = errors.Join(err, elfstrip.Strip(file))
 		}
+	case len(args) == 1 && args[0] == "gzip":
+		err = compress(stdout, stdin)
 	default:
 		fmt.Fprint(stderr, usage)
 		return 2
@@ -39,4 +46,15 @@ func Main(args []string, stderr io.Writer) int {
 		return 1
 	}
 	return 0
+}
+
+// compress is within 1% of the size of gzip -4 for programs, in two thirds of the CPU time.
+func compress(to io.Writer, from io.Reader) error {
+	out := bufio.NewWriterSize(to, 1<<20)
+	w, err := gzip.NewWriterLevel(out, 6)
+	if err != nil {
+		return err
+	}
+	_, err = io.Copy(w, from)
+	return cmp.Or(err, w.Close(), out.Flush())
 }

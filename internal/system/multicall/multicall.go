@@ -1,11 +1,9 @@
 // Package multicall links several main packages into one executable, which runs the program
 // that it is named after.
 //
-// Each program initializes only the packages that it imports, so a client gets no start-up
-// work, goroutines, flags or heap from the others. Go has no API for that. A generated package
-// that precedes all others marks the unneeded ones as initialized, in the state word that
-// begins the symbol PACKAGE..inittask (see doInit1 in the runtime). The tests of this package
-// fail if a release of Go changes that convention.
+// The main packages stay as they are: go build -overlay presents them as importable packages to
+// a generated main. As in any Go program, every package in the executable is initialized,
+// whichever program runs.
 package multicall
 
 import (
@@ -38,10 +36,9 @@ type Executable struct {
 // listed is a package as go list describes it.
 type listed struct {
 	Name, ImportPath, Dir string
-	Deps                  []string
 }
 
-// generated is the folder in the module that the generated sources appear to be in.
+// generated is the folder in the module that the generated main appears to be in.
 const generated = "multicall"
 
 // Build writes a static executable for the environment's GOARCH. As with go build, a file
@@ -67,34 +64,24 @@ func (e Executable) Build(file string) error {
 	if err != nil {
 		return err
 	}
-	_, err = e.goCommand("build", "-overlay", overlay, "-trimpath", "-buildvcs=false", "-ldflags", "-checklinkname=0 "+e.LDFlags, "-o", file, "./"+generated)
+	_, err = e.goCommand("build", "-overlay", overlay, "-trimpath", "-buildvcs=false", "-ldflags", e.LDFlags, "-o", file, "./"+generated)
 	return err
 }
 
 // sources returns the files that are added to the module or replaced, by path. A nil one is hidden.
 func (e Executable) sources() (map[string][]byte, error) {
-	patterns := []string{"os"} // what the generated main imports
+	var patterns []string
 	for _, p := range e.Programs {
 		patterns = append(patterns, p.Package)
 	}
-	packages, err := e.list(patterns)
+	mains, err := e.list(patterns)
 	if err != nil {
 		return nil, err
 	}
-	own, mains := packages[0], packages[1:]
 	if len(mains) != len(e.Programs) {
-		return nil, fmt.Errorf("%q: each program requires one package of its own", patterns[1:])
+		return nil, fmt.Errorf("%q: each program requires one package of its own", patterns)
 	}
-	goMod, err := os.ReadFile(filepath.Join(e.Module, "go.mod"))
-	if err != nil {
-		return nil, err
-	}
-	sources := map[string][]byte{
-		filepath.Join(e.Module, "go.mod"):                    fmt.Appendf(goMod, "\nrequire %s v0.0.0\nreplace %[1]s => ./%s/%[1]s\n", first, generated),
-		filepath.Join(e.Module, generated, "main.go"):        e.mainSource(mains),
-		filepath.Join(e.Module, generated, first, "go.mod"):  []byte("module " + first + "\n\ngo 1.21\n"),
-		filepath.Join(e.Module, generated, first, "init.go"): e.firstSource(mains, append(own.Deps, own.ImportPath)),
-	}
+	sources := map[string][]byte{filepath.Join(e.Module, generated, "main.go"): e.mainSource(mains)}
 	for _, p := range mains {
 		if err := makeImportable(p, sources); err != nil {
 			return nil, err
@@ -104,7 +91,7 @@ func (e Executable) sources() (map[string][]byte, error) {
 }
 
 func (e Executable) list(patterns []string) (packages []listed, err error) {
-	out, err := e.goCommand(append([]string{"list", "-buildvcs=false", "-json=Name,ImportPath,Dir,Deps", "--"}, patterns...)...)
+	out, err := e.goCommand(append([]string{"list", "-find", "-buildvcs=false", "-json=Name,ImportPath,Dir", "--"}, patterns...)...)
 	for d := json.NewDecoder(bytes.NewReader(out)); err == nil && d.More(); {
 		var p listed
 		err = d.Decode(&p)

@@ -1,6 +1,7 @@
 package multicall
 
 import (
+	"errors"
 	"io/fs"
 	"os"
 	"os/exec"
@@ -10,19 +11,17 @@ import (
 	"testing/fstest"
 )
 
-// module has two programs. Each package prints its name when it is initialized.
+// module has two programs, which print their names.
 func module(t *testing.T) string {
 	t.Helper()
 	files := fstest.MapFS{}
 	for name, text := range map[string]string{
 		"go.mod":           "module a\n\ngo 1.26\n",
-		"both/both.go":     "package both\nfunc init() { print(`both `) }",
-		"a.v1/a.go":        "package a\nvar V = f()\nfunc f() int { print(`a.v1 `); return 1 }",
-		"plain/plain.go":   "package plain\nconst C = 1",
-		"one/main.go":      "// package main\npackage main\nimport (_ `a/both`; _ `a/a.v1`; _ `a/plain`)\nfunc main() { print(`one`) }",
+		"both/both.go":     "package both\nfunc Print(name string) { print(name) }",
+		"one/main.go":      "// package main\npackage main\nimport `a/both`\nfunc main() { both.Print(`one`) }",
 		"one/main_test.go": "package main_test",
-		"two/main.go":      "package main\nimport (_ `a/both`; `encoding/base32`)\nfunc main() { print(base32.StdEncoding.EncodeToString([]byte(`two`))) }",
-		"two/init.go":      "package main\nfunc init() { print(`two `) }",
+		"two/main.go":      "package main\nimport `a/both`\nfunc main() { both.Print(name) }",
+		"two/name.go":      "package main\nconst name = `two`",
 	} {
 		files[name] = &fstest.MapFile{Data: []byte(text)}
 	}
@@ -33,35 +32,29 @@ func module(t *testing.T) string {
 	return dir
 }
 
-func TestProgramsInitializeOnlyTheirOwnPackages(t *testing.T) {
+func TestNameSelectsTheProgram(t *testing.T) {
 	e := Executable{Module: module(t), Programs: []Program{{"one", "./one"}, {"two", "./two"}}, LDFlags: "-s"}
 	bin := t.TempDir()
 	at := func(name string) string { return filepath.Join(bin, name) }
-	if err := e.Build(at("other")); err != nil {
-		t.Fatal(err)
-	}
-	for _, err := range []error{os.Link(at("other"), at("one")), os.Link(at("other"), at("two")), os.Symlink("two", at("alias"))} {
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
-	for name, want := range map[string]string{
-		"one":   "a.v1 both one",
-		"two":   "both two OR3W6===",
-		"alias": "a.v1 both two OR3W6===",
-		"other": "a.v1 both two other: the name of this file selects its program: rename it to one of one, two\n",
-	} {
+	check := func(name, want string) {
+		t.Helper()
 		if out, err := exec.Command(at(name)).CombinedOutput(); string(out) != want || (err != nil) != (name == "other") {
 			t.Errorf("%s: got %q (%v), want %q", name, out, err, want)
 		}
 	}
-	for name, want := range map[string]bool{"one": false, "two": true} {
-		cmd := exec.Command(at(name))
-		cmd.Env = []string{"GODEBUG=inittrace=1"}
-		if out, _ := cmd.CombinedOutput(); strings.Contains(string(out), "init encoding/base32 ") != want {
-			t.Errorf("%s: the standard library's encoding/base32 should be initialized: %t\n%s", name, want, out)
-		}
+	if err := e.Build(at("other")); err != nil {
+		t.Fatal(err)
 	}
+	e.Default = "one"
+	err := errors.Join(e.Build(at("default")), os.Link(at("other"), at("one")), os.Link(at("default"), at("two")), os.Symlink("two", at("alias")))
+	if err != nil {
+		t.Fatal(err)
+	}
+	check("one", "one")
+	check("two", "two")
+	check("alias", "two")
+	check("default", "one")
+	check("other", "other: the name of this file selects its program: rename it to one of one, two\n")
 	if left, _ := fs.Glob(os.DirFS(e.Module), "*"+generated+"*"); left != nil {
 		t.Errorf("written to the module: %q", left)
 	}
