@@ -26,6 +26,7 @@ import (
 func TestMain(m *testing.M) {
 	testscript.Main(m, map[string]func(){
 		"rig-client": func() { os.Exit(Main(product(), os.Args[1:], os.Stdout, os.Stderr)) },
+		"rig-traced": tracedMain,
 		// The same with limits that no busy machine breaks: the scripts are
 		// about what is printed.
 		"rig-lenient": func() {
