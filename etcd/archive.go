@@ -27,7 +27,7 @@ type archive struct {
 	upTo map[uint64]*applied // by the revision of a compaction
 }
 
-// ArchiveWrites implements safety.Archiver.
+// ArchiveWrites implements optional.Archiver.
 func (s *system) ArchiveWrites(first uint64) {
 	s.archive.first, s.archive.upTo = first, map[uint64]*applied{}
 }

@@ -44,7 +44,7 @@ type audit struct {
 	watches, leases safety.Audited
 }
 
-// Audit implements safety.Auditor.
+// Audit implements optional.Auditor.
 func (s *system) Audit(c loadgen.Config, probe bool) (safety.Audit, error) {
 	if c.Workload != workload.Kubernetes {
 		return nil, nil

@@ -20,7 +20,7 @@ type pings struct {
 	conns map[int]*grpc.ClientConn // by node
 }
 
-// Ping implements observe.Pinger.
+// Ping implements optional.Pinger.
 func (s *system) Ping(ctx context.Context, node int) time.Duration {
 	conn, err := s.pings.to(&s.access, node)
 	if err != nil {

@@ -171,7 +171,7 @@ func (o *observer) matcher() func(*varz) int {
 	}
 }
 
-// Ping implements observe.Pinger.
+// Ping implements optional.Pinger.
 func (o *observer) Ping(ctx context.Context, node int) time.Duration {
 	probe := &o.members[node-1].probe
 	if !probe.addr.IsValid() {

@@ -23,7 +23,7 @@ func (s *system) Observe(ctx context.Context) ([]signals.Sample, []string) {
 	return s.observer.observe(ctx)
 }
 
-// Ping implements observe.Pinger.
+// Ping implements optional.Pinger.
 func (s *system) Ping(ctx context.Context, node int) time.Duration { return s.observer.Ping(ctx, node) }
 
 // ObservesStatus keeps Status out of the signals: it counts messages, and Observe Raft entries.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"raftrig/internal/load/observe"
+	"raftrig/internal/load/optional"
 	"raftrig/internal/load/safety"
 	"raftrig/internal/results/signals"
 	"raftrig/internal/results/upkeep"
@@ -98,7 +99,7 @@ func (l *logs) poll(ctx context.Context, counts bool) []loadgen.NodeStatus {
 		status = p.Poll
 	}
 	began := time.Now()
-	bounded, cancel := context.WithTimeout(ctx, safety.PollTimeout)
+	bounded, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	nodes := status(loadgen.Polling(bounded))
 	if counts && !errors.Is(ctx.Err(), context.Canceled) {
@@ -130,7 +131,7 @@ func (l *logs) source(sys loadgen.System) signals.Source {
 
 // listenTo lets the system's own source replace the polls, if they would report nothing more.
 func (l *logs) listenTo(own signals.Source) signals.Source {
-	if _, brief := own.(loadgen.Poller); l == nil || l.long || !brief || !observe.ReportsStatus(l.sys) {
+	if _, brief := own.(loadgen.Poller); l == nil || l.long || !brief || optional.Of(l.sys).StatusObserver == nil {
 		return own
 	}
 	return observe.Func(func(ctx context.Context) ([]signals.Sample, []string) {

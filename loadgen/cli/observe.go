@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"raftrig/internal/load/observe"
+	"raftrig/internal/load/optional"
 	"raftrig/internal/results/explain"
 	"raftrig/internal/results/signals"
 	"raftrig/loadgen"
@@ -19,7 +20,7 @@ func (c *command) sources(sys loadgen.System, cluster observe.Cluster, emulated 
 	switch {
 	case c.isExisting(cluster.Nodes):
 		all = append(all, observe.Client(cluster))
-		if p, ok := sys.(observe.Pinger); ok {
+		if p, ok := sys.(optional.Pinger); ok {
 			all = append(all, observe.Replies(p, numbers(cluster.Nodes)))
 		}
 	case c.machines != "":
@@ -30,7 +31,7 @@ func (c *command) sources(sys loadgen.System, cluster observe.Cluster, emulated 
 	if own, ok := sys.(signals.Source); ok {
 		all = append(all, observe.Members(polls.listenTo(own), c.roster.Has))
 	}
-	if !observe.ReportsStatus(sys) {
+	if optional.Of(sys).StatusObserver == nil {
 		all = append(all, observe.Members(polls.source(sys), c.roster.Has))
 	}
 	return all

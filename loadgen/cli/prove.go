@@ -7,6 +7,7 @@ import (
 	"syscall"
 	"time"
 
+	"raftrig/internal/load/optional"
 	"raftrig/internal/load/safety"
 	"raftrig/internal/results/proof"
 	"raftrig/loadgen"
@@ -42,10 +43,10 @@ func (k *knobs) prepareSafety(sys loadgen.System) (a audit, err error) {
 	if k.History == loadgen.NoHistory {
 		return a, nil
 	}
-	if archiver, ok := sys.(safety.Archiver); ok {
+	if archiver, ok := sys.(optional.Archiver); ok {
 		archiver.ArchiveWrites(k.First + 1)
 	}
-	if auditor, ok := sys.(safety.Auditor); ok {
+	if auditor, ok := sys.(optional.Auditor); ok {
 		a.Audit, err = auditor.Audit(k.Config, k.faults != "")
 	}
 	return a, err

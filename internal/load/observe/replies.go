@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"raftrig/internal/load/optional"
 	"raftrig/internal/results/signals"
 )
 
@@ -15,20 +16,14 @@ const (
 	pingTimeout = time.Minute
 )
 
-// Pinger is a loadgen.System with a cheap request that needs neither the disk nor a quorum.
-type Pinger interface {
-	// Ping returns how long it waited for a node, without the time to connect; 0 if it could not ask.
-	Ping(ctx context.Context, node int) time.Duration
-}
-
 // Replies reports the longest reply time of several requests per second. That reveals the pauses
 // of nodes whose processes cannot be seen.
-func Replies(p Pinger, nodes []int) signals.Source {
+func Replies(p optional.Pinger, nodes []int) signals.Source {
 	return &replies{pinger: p, nodes: nodes, longest: map[int]time.Duration{}}
 }
 
 type replies struct {
-	pinger  Pinger
+	pinger  optional.Pinger
 	nodes   []int
 	stop    context.CancelFunc
 	pinging sync.WaitGroup

@@ -6,21 +6,20 @@ import (
 	"os"
 	"time"
 
+	"raftrig/internal/load/cluster"
 	"raftrig/internal/results/signals"
 	"raftrig/loadgen"
 )
 
 // Status reports the nodes' Raft state, from the cheapest status request that the product has.
 func Status(sys loadgen.System) signals.Source {
-	if p, ok := sys.(loadgen.Poller); ok {
-		return SharedStatus(sys, p.Poll)
-	}
-	return SharedStatus(sys, sys.Status)
+	poll, _ := cluster.Cheapest(sys)
+	return SharedStatus(sys, poll)
 }
 
 // SharedStatus is Status for a caller that also uses the polls, and therefore makes them.
 func SharedStatus(sys loadgen.System, poll func(context.Context) []loadgen.NodeStatus) signals.Source {
-	_, brief := sys.(loadgen.Poller)
+	_, brief := cluster.Cheapest(sys)
 	return &status{poll: poll, brief: brief, snapshots: map[int]snapshots{}}
 }
 

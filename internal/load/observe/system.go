@@ -30,12 +30,6 @@ func Members(source signals.Source, isMember func(node int) bool) signals.Source
 	})
 }
 
-// ReportsStatus reports whether a system's own signals make Status needless.
-func ReportsStatus(sys loadgen.System) bool {
-	_, marked := sys.(interface{ ObservesStatus() })
-	return marked
-}
-
 var errDown = errors.New("it did not respond")
 
 // AsPoll returns the Node, Applied and Err that loadgen.Poller would have found in place of a reading.

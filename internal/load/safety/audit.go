@@ -5,43 +5,20 @@ import (
 	"strings"
 	"time"
 
+	"raftrig/internal/load/optional"
 	"raftrig/internal/results/proof"
-	"raftrig/loadgen"
 	"raftrig/record"
 )
 
 // EvidenceExtension ends the name of the file, beside a record, that has the evidence of an Audit.
 const EvidenceExtension = ".evidence.txt"
 
-// Auditor is a loadgen.System that checks its own guarantees for watches and leases.
-type Auditor interface {
-	// Audit is called before the lanes are dialed. With probe it adds requests to every node.
-	// It returns nil if the workload has nothing to check.
-	Audit(c loadgen.Config, probe bool) (Audit, error)
-}
-
-// Audit observes one run.
-type Audit interface {
-	// Start is given the run's first instant.
-	Start(origin time.Time)
-	// Finish ends the audit, whether or not it has started. It may be called again.
-	Finish() (watches, leases Audited)
-}
-
-// Audited is what an Audit found about one property.
-type Audited struct {
-	// Property is the result if there are no Violations.
-	record.Property
-	Violations []Violation
-}
-
-// Violation is a broken guarantee.
-type Violation struct {
-	// At is when it was observed, since the run began.
-	At       time.Duration
-	Text     string
-	Evidence []string
-}
+// The types of a system's own audit of watches and leases; see [optional.Auditor].
+type (
+	Audit     = optional.Audit
+	Audited   = optional.Audited
+	Violation = optional.Violation
+)
 
 // AddAudit adds the watch and lease properties to p, and returns the evidence of their violations.
 // If why is not empty, it excuses those from a time on, as in Excuse.

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"time"
 
+	"raftrig/internal/load/cluster"
+	"raftrig/internal/load/optional"
 	"raftrig/internal/results/proof"
 	"raftrig/loadgen"
 	"raftrig/record"
@@ -50,7 +52,8 @@ func Check(ctx context.Context, sys loadgen.System, h *history.History, run *rec
 		p := notChecked("HISTORY=0")
 		return Result{Proof: combine(p, p, p)}
 	}
-	c := &checker{sys: sys, h: h, run: run, inspect: o.Inspect, members: o.Members}
+	c := &checker{optional: optional.Of(sys), h: h, run: run, inspect: o.Inspect}
+	c.cluster = cluster.Cluster{System: sys, Members: func() []int { return o.Members }}
 	if h != nil {
 		c.over = h.End()
 	}
@@ -95,12 +98,12 @@ func Check(ctx context.Context, sys loadgen.System, h *history.History, run *rec
 
 // checker holds the inputs of one Check.
 type checker struct {
-	sys     loadgen.System
-	h       *history.History
-	run     *record.Run
-	inspect bool
-	members []int
-	over    int64 // when the run's last operation ended
+	cluster  cluster.Cluster
+	optional optional.Interfaces
+	h        *history.History
+	run      *record.Run
+	inspect  bool
+	over     int64 // when the run's last operation ended
 }
 
 // dropFinalValues removes what examine appended to the history.
@@ -211,7 +214,7 @@ func (c *checker) noHistory() string {
 	if i := slices.IndexFunc(c.run.Clients, func(c record.Client) bool { return c.Err != "" }); i >= 0 {
 		return fmt.Sprintf("client %d did not report its writes", c.run.Clients[i].Number)
 	}
-	if _, ok := c.sys.(loadgen.Inspector); !ok && c.run.Knobs.Reads == 0 {
+	if c.optional.Inspector == nil && c.run.Knobs.Reads == 0 {
 		return "the run had no reads, and the nodes cannot list their writes"
 	}
 	return "no history was kept, because SIZE has no room for a write's number"

@@ -9,12 +9,12 @@ import (
 	"syscall"
 	"time"
 
+	"raftrig/internal/load/cluster"
 	"raftrig/loadgen"
 	"raftrig/record"
 )
 
 const (
-	statusTimeout = 2 * time.Second
 	// settlePoll is short because followers learn of the last commit only with the next
 	// heartbeat, and every run waits for that.
 	settlePoll = 25 * time.Millisecond
@@ -68,10 +68,10 @@ func (c *checker) examine(ctx context.Context) (f findings, err error) {
 		return f, errors.New("no majority reached the leader's index" + m.missing(f.behind))
 	}
 	f.replicas = c.compareDigests(ctx, m)
-	insp, ok := c.sys.(loadgen.Inspector)
-	if !ok || c.h == nil {
+	insp := c.optional.Inspector
+	if insp == nil || c.h == nil {
 		why := "the nodes cannot list their writes"
-		if ok {
+		if insp != nil {
 			why = c.noHistory()
 		}
 		c.countWrites(m, &f, why)
@@ -83,16 +83,10 @@ func (c *checker) examine(ctx context.Context) (f findings, err error) {
 		c.countWrites(m, &f, strings.TrimSuffix(err.Error(), " ("+errors.ErrUnsupported.Error()+")"))
 		return f, nil
 	}
-	if hasher, ok := c.sys.(loadgen.Hasher); ok && err == nil && f.replicas.Result != record.Failed {
+	if hasher := c.optional.Hasher; hasher != nil && err == nil && f.replicas.Result != record.Failed {
 		compareHashes(hasher, m, &f)
 	}
 	return f, err
-}
-
-func (c *checker) status(ctx context.Context) []loadgen.NodeStatus {
-	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
-	defer cancel()
-	return loadgen.Among(c.sys.Status(ctx), c.members)
 }
 
 // expected reports whether nothing explains why a node did not respond. It was up before
@@ -120,7 +114,7 @@ func (c *checker) settle(ctx context.Context) (members, error) {
 	began := time.Now()
 	heard := map[int]time.Duration{} // when each node last responded, since began
 	for deadline := began.Add(settleTimeout); ; {
-		m := members{all: c.status(ctx)}
+		m := members{all: c.cluster.Ask(ctx)}
 		awaited := false
 		for _, n := range m.all {
 			switch now := time.Since(began); {
@@ -142,15 +136,10 @@ func (c *checker) settle(ctx context.Context) (members, error) {
 			m.leader = *leader
 			// Other clients may keep writing to an existing cluster.
 			moving := c.run.Cluster.Foreign && leader.Applied > first.Applied
+			m.current, m.behind, settled = cluster.Converged(m.all, *leader, first.Applied, moving)
 			var sum uint64
-			for _, n := range m.all {
-				switch {
-				case n.Err != nil:
-				case n.Applied < first.Applied || n.Applied < leader.Applied && !moving:
-					m.behind, settled, sum = append(m.behind, n), false, sum+n.Applied
-				default:
-					m.current, settled = append(m.current, n), settled && (moving || n.Applied == leader.Applied)
-				}
+			for _, n := range m.behind {
+				sum += n.Applied
 			}
 			if sum != lagged {
 				lagged, deadline = sum, time.Now().Add(settleTimeout)
@@ -185,7 +174,7 @@ func (c *checker) compareDigests(ctx context.Context, m members) record.Property
 		// The node that differs must not escape by missing one poll.
 		dropped := func(n loadgen.NodeStatus) bool { return n.Err != nil && loadgen.StatusOf(m.all, n.Node).Err == nil }
 		for began := time.Now(); ; {
-			nodes = c.status(ctx)
+			nodes = c.cluster.Ask(ctx)
 			if differ := Divergence(nodes); len(differ) > 0 {
 				return failed(differ...)
 			}

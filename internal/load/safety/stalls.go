@@ -4,13 +4,12 @@ import (
 	"slices"
 	"time"
 
+	"raftrig/internal/load/cluster"
 	"raftrig/loadgen"
 	"raftrig/record"
 )
 
 const (
-	// PollTimeout is how long a node may take to report its status during a run.
-	PollTimeout = time.Second
 	// slowPoll is the duration from which a poll has evidently waited for a node.
 	slowPoll = 100 * time.Millisecond
 	// maxStalls bounds the stalls recorded per node.
@@ -50,7 +49,7 @@ func NewMonitor(now time.Time, nodes []loadgen.NodeStatus) *Monitor {
 // Note takes the result of a poll that lasted from began to ended.
 func (m *Monitor) Note(began, ended time.Time, nodes []loadgen.NodeStatus) {
 	responds := func(n loadgen.NodeStatus) bool { return n.Err == nil }
-	if ended.Sub(began) > PollTimeout*3/2 || !slices.ContainsFunc(nodes, responds) {
+	if ended.Sub(began) > cluster.PollTimeout*3/2 || !slices.ContainsFunc(nodes, responds) {
 		return // the client itself was probably stalled
 	}
 	var ahead uint64
@@ -75,7 +74,7 @@ func (m *Monitor) Note(began, ended time.Time, nodes []loadgen.NodeStatus) {
 		case seen.kind != "" && len(x.stalls) < maxStalls:
 			x.stalls = append(x.stalls, seen)
 		case open != nil:
-			if took := ended.Sub(began); x.last.Err != nil && took > slowPoll && took < PollTimeout {
+			if took := ended.Sub(began); x.last.Err != nil && took > slowPoll && took < cluster.PollTimeout {
 				open.until = ended // the poll returned when the node woke up
 			}
 			open.latest = ended

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"raftrig/internal/load/cluster"
 	"raftrig/loadgen"
 	"raftrig/record"
 	"raftrig/record/history"
@@ -24,19 +25,6 @@ const (
 	keysAtOnce  = 1000
 	bytesAtOnce = 1 << 20
 )
-
-// Archiver is a loadgen.Inspector that can discard its history during a run, and then has to
-// remember which writes it held.
-type Archiver interface {
-	// ArchiveWrites announces that Writes will be asked for the numbers from first on.
-	ArchiveWrites(first uint64)
-}
-
-// WorkloadInspector is a loadgen.Inspector whose key names depend on the workload.
-type WorkloadInspector interface {
-	// InspectWorkload describes the run whose keys Values will be asked for.
-	InspectWorkload(name string, keys int64)
-}
 
 // ErrCompacted is returned by Writes when a node can still report its final values and its hash.
 var ErrCompacted = errors.New("its history was compacted after the run began")
@@ -78,7 +66,7 @@ func (c *checker) countWrites(m members, f *findings, why string) {
 func (c *checker) identifyWrites(ctx context.Context, insp loadgen.Inspector, m members, f *findings) error {
 	h, acked := c.h, c.h.Acked.Len()
 	keys, began := c.touchedKeys(), time.Now()
-	if w, ok := insp.(WorkloadInspector); ok {
+	if w := c.optional.WorkloadInspector; w != nil {
 		w.InspectWorkload(c.run.Knobs.Workload, h.Keys)
 	}
 	var wrong []string
@@ -125,7 +113,7 @@ func (c *checker) identifyWrites(ctx context.Context, insp loadgen.Inspector, m 
 		return errors.New("the history was compacted during the check")
 	}
 	for _, n := range m.behind {
-		ctx, cancel := context.WithTimeout(ctx, statusTimeout) // it may be hung, and this only adds detail
+		ctx, cancel := context.WithTimeout(ctx, cluster.AskTimeout) // it may be hung, and this only adds detail
 		if applied, _, err := insp.Writes(ctx, n.Node, h.First+1, h.Last); err == nil {
 			lacks, _ := count(h.Acked.Without(applied, 0, math.MaxUint64), nil)
 			f.behind[n.Node] += fmt.Sprintf(", and has not applied %d of %d acknowledged writes", lacks, acked)

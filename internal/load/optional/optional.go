@@ -1,0 +1,108 @@
+// Package optional lists everything that a product can do beyond [loadgen.System], and finds out
+// which of it a given system does. No other code asserts a System's type.
+//
+// The table "Optional interfaces" in docs/adding-a-product.md has a row for each field of
+// [Interfaces], which says what happens without it.
+package optional
+
+import (
+	"context"
+	"reflect"
+	"time"
+
+	"raftrig/internal/results/signals"
+	"raftrig/loadgen"
+)
+
+// Interfaces are the optional interfaces of a System. A field is nil if the system does not
+// implement it. The interfaces in package loadgen are released; the others may change.
+type Interfaces struct {
+	// The safety check. A lane's Client has a part in it too, as a [loadgen.Pinner].
+	Inspector         loadgen.Inspector // lists the writes and values that a node holds
+	Hasher            loadgen.Hasher    // compares replicas by the data that Inspector has downloaded
+	Archiver          Archiver
+	WorkloadInspector WorkloadInspector
+	Auditor           Auditor
+
+	// The liveness check.
+	PreVoter PreVoter
+
+	// Observation, for the diagnosis.
+	Source         signals.Source // reports the servers' own metrics
+	StatusObserver StatusObserver
+	Poller         loadgen.Poller // has a cheaper request than Status
+	Pinger         Pinger
+
+	// Guards against a run that would fill the nodes' storage.
+	Reserver  loadgen.Reserver  // checks the run against the cluster's quota
+	LogGrower loadgen.LogGrower // declares what each request adds in /dev/shm
+
+	// Steps of a fault script, and clusters with spares or non-voters.
+	Reconfigurer   loadgen.Reconfigurer   // adds and removes members
+	VoterLimiter   loadgen.VoterLimiter   // declares the most voters that it supports
+	MemberSetter   loadgen.MemberSetter   // is told which hosts are members
+	NonVoterSetter loadgen.NonVoterSetter // is told which members must not be promoted
+	Compacter      Compacter
+	Defragmenter   Defragmenter
+}
+
+// Of returns the optional interfaces that system implements. It may be nil, and then has none.
+func Of(system any) (found Interfaces) {
+	if system == nil {
+		return found
+	}
+	value := reflect.ValueOf(system)
+	for _, field := range reflect.ValueOf(&found).Elem().Fields() {
+		if value.Type().Implements(field.Type()) {
+			field.Set(value)
+		}
+	}
+	return found
+}
+
+// Archiver is an Inspector that can discard its history during a run, and then has to remember
+// which writes it held.
+type Archiver interface {
+	// ArchiveWrites announces that Writes will be asked for the numbers from first on.
+	ArchiveWrites(first uint64)
+}
+
+// WorkloadInspector is an Inspector whose key names depend on the workload.
+type WorkloadInspector interface {
+	// InspectWorkload describes the run whose keys Values will be asked for.
+	InspectWorkload(name string, keys int64)
+}
+
+// Auditor checks its own guarantees for watches and leases.
+type Auditor interface {
+	// Audit is called before the lanes are dialed. With probe it adds requests to every node.
+	// It returns nil if the workload has nothing to check.
+	Audit(c loadgen.Config, probe bool) (Audit, error)
+}
+
+// PreVoter declares whether its nodes use pre-vote, where their settings do not say so.
+type PreVoter interface {
+	PreVote() bool
+}
+
+// StatusObserver is a Source whose signals include the nodes' Raft state, so that their status
+// need not be polled as well.
+type StatusObserver interface {
+	ObservesStatus()
+}
+
+// Pinger has a cheap request that needs neither the disk nor a quorum.
+type Pinger interface {
+	// Ping returns how long it waited for a node, without the time to connect; 0 if it could not ask.
+	Ping(ctx context.Context, node int) time.Duration
+}
+
+// Compacter can discard the history of its keys.
+type Compacter interface {
+	Compact(ctx context.Context) error
+}
+
+// Defragmenter can rewrite a node's database to release unused space.
+type Defragmenter interface {
+	Defragment(ctx context.Context, node int) error
+}
