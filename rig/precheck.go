@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	"raftrig/internal/load/knobs"
 	"raftrig/internal/option"
 	"raftrig/internal/workload"
-	"raftrig/loadgen/cli"
 	"raftrig/record"
 )
 
@@ -71,7 +71,7 @@ func (p *Product) PrecheckCommand(ctx context.Context, name string) error {
 // PrecheckLoad returns the usage error with which every product would refuse a command's runs.
 // value returns its options.
 func PrecheckLoad(command string, value func(name string) string) error {
-	return refusedLoad(command, value, cli.CheckLoad)
+	return refusedLoad(command, value, knobs.Check)
 }
 
 func makesRuns(command string) bool {

@@ -6,11 +6,12 @@ import (
 	"slices"
 	"strings"
 
+	"raftrig/internal/load/knobs"
 	"raftrig/internal/text/typed"
 )
 
 // Dashed returns an option's name as a long flag: --max-inflight for MAX_INFLIGHT.
-func Dashed(name string) string { return "--" + flagOf(name) }
+func Dashed(name string) string { return "--" + knobs.Flag(name) }
 
 var dashedRE = regexp.MustCompile(`^--[A-Za-z][A-Za-z0-9_-]*$`)
 
@@ -97,7 +98,7 @@ func OfFlags(command string) map[string]string {
 	}
 	for _, o := range Load.Options {
 		if IsKnob(o.Name) {
-			pairs = append(pairs, flagOf(o.Name), o.Name)
+			pairs = append(pairs, knobs.Flag(o.Name), o.Name)
 		}
 	}
 	if c := ComparisonNamed(command); c != nil {

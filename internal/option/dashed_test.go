@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"raftrig/loadgen/cli"
+	"raftrig/internal/load/knobs"
 )
 
 func TestUndash(t *testing.T) {
@@ -49,7 +49,7 @@ func TestDefaultsAndChoicesAreValues(t *testing.T) {
 		for _, value := range values {
 			_, err := o.Parse(value)
 			if err == nil && textChoices[name] != "" && IsKnob(name) && name != "MODE" && value != "" {
-				err = cli.CheckLoad([]string{name + "=" + value})
+				err = knobs.Check([]string{name + "=" + value})
 			}
 			if err != nil || strings.ContainsAny(value, " ;") {
 				t.Errorf("%s=%s: %v", name, value, err)

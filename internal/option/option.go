@@ -12,9 +12,9 @@ import (
 	"sync"
 
 	"raftrig/internal/catalog"
+	"raftrig/internal/load/knobs"
 	"raftrig/internal/text/secret"
 	"raftrig/internal/text/typed/typedflag"
-	"raftrig/loadgen/cli"
 )
 
 // Option is one NAME=value setting.
@@ -60,7 +60,7 @@ func ParseVar(s string) (Var, bool) {
 
 // Groups returns the whole table.
 var Groups = sync.OnceValue(func() []*Group {
-	Load.Options = append(knobs(), Load.Options...)
+	Load.Options = append(knobOptions(), Load.Options...)
 	all := []*Group{Load, Server, Conditions, Plans, Control, Products, Fleet, EC2, Build, Aliases, Makefile}
 	catalog.Check(declare(all, catalog.Products))
 	for _, g := range all {
@@ -112,14 +112,12 @@ func Names() []string {
 }
 
 // IsKnob reports whether the option is a flag of the products' clients.
-func IsKnob(name string) bool { return cli.Knobs().Lookup(flagOf(name)) != nil }
+func IsKnob(name string) bool { return knobs.Flags().Lookup(knobs.Flag(name)) != nil }
 
-func flagOf(name string) string { return strings.ToLower(strings.ReplaceAll(name, "_", "-")) }
-
-// knobs are declared once, as flags of the client, which also parses them.
-func knobs() []Option {
+// knobOptions are declared once, as flags of the client, which also parses them.
+func knobOptions() []Option {
 	var all []Option
-	cli.Knobs().VisitAll(func(f *flag.Flag) {
+	knobs.Flags().VisitAll(func(f *flag.Flag) {
 		kind, help := flag.UnquoteUsage(f)
 		o := Option{Name: strings.ToUpper(strings.ReplaceAll(f.Name, "-", "_")), Help: help, Commands: loading}
 		if !slices.Contains([]string{"0", "0s", "false"}, f.DefValue) {
@@ -129,7 +127,7 @@ func knobs() []Option {
 			o.Commands = commands
 		}
 		o.Type = Type{knobType(kind), func(value string) (string, error) {
-			set := cli.Knobs()
+			set := knobs.Flags()
 			set.SetOutput(io.Discard) // the client warns of ambiguous values
 			return value, typedflag.Set(set, f.Name, o.Name, value)
 		}}

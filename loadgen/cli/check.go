@@ -1,88 +1,45 @@
 package cli
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"flag"
-	"io"
-	"slices"
+	"fmt"
 	"strings"
+	"text/tabwriter"
 
-	"raftrig/fault"
-	"raftrig/internal/workload"
+	"raftrig/internal/load/knobs"
+	"raftrig/internal/text/typed/typedflag"
 	"raftrig/loadgen"
 )
+
+// Knobs returns the knobs of a run as flags, for a product that has keys and
+// every read consistency. The flag -max-inflight is the option MAX_INFLIGHT.
+func Knobs() *flag.FlagSet { return knobs.Flags() }
 
 // CheckLoad returns the usage error with which every product's client would refuse a run with
 // these arguments. It needs no cluster. What depends on the product, such as its own flags, is
 // left to the client.
-func CheckLoad(args []string) error {
-	c := &command{flags: flag.NewFlagSet("", flag.ContinueOnError), product: anyProduct}
-	c.product.NumberLen, c.product.Workloads = 1, []string{workload.Kubernetes}
-	c.flags.SetOutput(io.Discard)
-	var k knobs
-	c.register(&k)
-	// Some products ignore the number of keys.
-	if c.parse(slices.DeleteFunc(slices.Clone(args), func(arg string) bool { return strings.HasPrefix(arg, "KEYS=") })) != nil {
-		return nil
-	}
-	c.product.Name = "raftrig" // in the list of read levels
-	script := k.faults
-	if strings.HasPrefix(strings.TrimSpace(script), "@") { // the client reads it in its own directory
-		k.faults = ""
-	}
-	if err := k.resolve(c.flags, c.product); err != nil {
-		return err
-	}
-	if script != "" && k.Mode != loadgen.Open {
-		return loadgen.Usagef("-faults requires an open loop: use MODE=open RATE=500")
-	}
-	if k.faults != "" {
-		return k.checkScript(fault.AnyNode)
-	}
-	return nil
-}
-
-// checkScript refuses a script that is malformed, or that injects nothing in any cluster of up
-// to so many nodes.
-func (k *knobs) checkScript(nodes int) error {
-	var c fault.Cluster
-	for id := range nodes {
-		c.Members = append(c.Members, id+1)
-	}
-	steps, err := fault.Read(k.faults, nodes)
-	if err == nil {
-		err = steps.CheckEffect(c, k.Rate)
-	}
-	if err != nil {
-		return loadgen.Usagef("-faults: %v", err)
-	}
-	return nil
-}
+func CheckLoad(args []string) error { return knobs.Check(args) }
 
 // checkFlags is like CheckLoad, with what this product and these hosts allow.
-func (c *command) checkFlags(_ context.Context, args []string) error {
-	var k knobs
-	c.register(&k)
-	c.loadFlags()
+func (c *command) checkFlags(ctx context.Context, args []string) error {
 	to := c.flags.Int("to", 1, "`node` that becomes the leader")
-	if err := c.parse(args); err != nil {
+	if _, err := c.parseRun(args); err != nil {
 		return err
 	}
-	if err := k.resolve(c.flags, c.product); err != nil || c.endpoints != "" {
+	if err := c.knobs.Resolve(); err != nil || c.target.Endpoints != "" {
 		return err
 	}
-	hosts, err := c.hostList()
-	switch {
-	case err != nil:
+	hosts, err := c.target.Hosts(ctx)
+	if err != nil {
 		return err
-	case k.leader > len(hosts):
-		return loadgen.Usagef("-leader %d: the cluster has nodes 1 to %d", k.leader, len(hosts))
-	case k.faults != "":
-		if err := k.checkScript(len(hosts)); err != nil {
-			return err
-		}
 	}
-	return checkTarget(*to, len(hosts))
+	if c.knobs.Leader > len(hosts) {
+		return loadgen.Usagef("-leader %d: the cluster has nodes 1 to %d", c.knobs.Leader, len(hosts))
+	}
+	return cmp.Or(c.knobs.CheckScript(len(hosts)), checkTarget(*to, len(hosts)))
 }
 
 func checkTarget(to, nodes int) error {
@@ -90,4 +47,31 @@ func checkTarget(to, nodes int) error {
 		return loadgen.Usagef("-to %d: expected a node from 1 to %d", to, nodes)
 	}
 	return nil
+}
+
+// listKnobs prints the knobs as make variables, after checking that its arguments are among them.
+func (c *command) listKnobs(_ context.Context, args []string) error {
+	flags := flag.NewFlagSet("", flag.ContinueOnError)
+	k := knobs.Register(flags, c.product)
+	if err := typedflag.Parse(c.flags, args); errors.Is(err, flag.ErrHelp) {
+		w := tabwriter.NewWriter(c.stdout, 0, 0, 2, ' ', 0)
+		for _, name := range k.Names() {
+			f := flags.Lookup(knobs.Flag(name))
+			_, usage := flag.UnquoteUsage(f)
+			if f.DefValue != "" && f.DefValue != "0" && f.DefValue != "false" {
+				name += "=" + f.DefValue
+			}
+			fmt.Fprintf(w, "    %s\t%s\n", name, usage)
+		}
+		return w.Flush()
+	} else if err != nil {
+		return loadgen.Usagef("%v", err)
+	}
+	for _, name := range c.flags.Args() {
+		if err := k.CheckName(name); err != nil {
+			return err
+		}
+	}
+	_, err := fmt.Fprintln(c.stdout, strings.Join(k.Names(), " "))
+	return err
 }

@@ -7,8 +7,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -17,7 +15,6 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"raftrig/loadgen"
-	"raftrig/loadgen/join"
 	"raftrig/record"
 )
 
@@ -222,124 +219,4 @@ func (c *echo) Close() error {
 	}
 	c.sent = nil
 	return nil
-}
-
-func TestSizeFlag(t *testing.T) {
-	for text, want := range map[string]int{"0": 0, "64": 64, "16k": 16384, "1M": 1 << 20, "1024K": 1 << 20,
-		"": -1, "-1": -1, "1025k": -1, "1.5k": 1536, "k": -1, "4294967296k": -1, "1G": -1} {
-		n := size{Size: -1}
-		if err := n.Set(text); n.Size != want || (err != nil) != (want < 0) {
-			t.Errorf("%q is %d, %v, want %d", text, n.Size, err, want)
-		}
-	}
-}
-
-func TestDurationFlag(t *testing.T) {
-	for s, want := range map[string]time.Duration{
-		"10s": 10 * time.Second, "500ms": 500 * time.Millisecond, "10": 10 * time.Second, "0.5": 500 * time.Millisecond, "0": 0,
-	} {
-		var d duration
-		if err := d.Set(s); err != nil || time.Duration(d) != want {
-			t.Errorf("%q = %v, %v, want %v", s, time.Duration(d), err, want)
-		}
-	}
-	for _, s := range []string{"", "-1s", "abc", "25h", "1e9", "NaN", "Inf", "-5"} {
-		var d duration
-		if err := d.Set(s); err == nil {
-			t.Errorf("%q was taken, as %v", s, time.Duration(d))
-		}
-	}
-}
-
-func TestDecidePace(t *testing.T) {
-	for _, x := range []struct {
-		want           string
-		lanes, cores   int
-		servers        int
-		busy           float64
-		pace           loadgen.Pace
-		pinned         int
-		reasonContains string
-	}{
-		{"auto", 1, 2, 3, 0, loadgen.Park, 0, "2 cores for 1 lane, 3 servers here: none to spare"},
-		{"auto", 1, 8, 3, 0, loadgen.Spin, 1, "8 cores for 1 lane, 3 servers here"},
-		{"auto", 4, 8, 3, 0, loadgen.Spin, 4, ""},
-		{"auto", 5, 8, 3, 0, loadgen.Park, 0, ""},
-		{"auto", 1, 2, 0, 0, loadgen.Spin, 1, "0 servers here"},
-		{"auto", 1, 1, 0, 0, loadgen.Park, 0, "1 core for"},
-		{"auto", 1, 8, 0, 7, loadgen.Park, 0, "7.0 of them busy"},
-		{"spin", 1, 2, 3, 0, loadgen.Spin, 0, "asked for"},
-		{"spin", 1, 8, 0, 0, loadgen.Spin, 1, "asked for"},
-		{"park", 1, 64, 0, 0, loadgen.Park, 0, "asked for"},
-	} {
-		p := decide(x.want, x.lanes, withoutSMT(x.cores), x.servers, x.busy)
-		if p.pace != x.pace || len(p.cores) != x.pinned || !strings.Contains(p.reason, x.reasonContains) {
-			t.Errorf("%+v: %+v", x, p)
-		}
-	}
-}
-
-// No two clients of one host spin on one core.
-func TestCoresOfClients(t *testing.T) {
-	all := []int{4, 5, 6, 7}
-	var got []int
-	for place := range 2 {
-		got = append(got, coresOf(all, 2, join.Beside{Clients: 2, Place: place})...)
-	}
-	if !slices.Equal(got, all) || !slices.Equal(coresOf(all, 4, join.Beside{}), all) || coresOf(nil, 2, join.Beside{Clients: 2, Place: 1}) != nil {
-		t.Error(got)
-	}
-}
-
-func TestIsLocal(t *testing.T) {
-	for host, want := range map[string]bool{"127.0.0.11": true, "localhost": true, "192.0.2.1": false, "": false} {
-		if isLocal(host) != want {
-			t.Errorf("%q: %v", host, !want)
-		}
-	}
-}
-
-// Check is what verify stands on.
-func TestCheck(t *testing.T) {
-	node := func(n int, applied, count uint64, digest string) loadgen.NodeStatus {
-		return loadgen.NodeStatus{Node: n, Applied: applied, Count: count, Digest: digest}
-	}
-	run := &record.Run{AckedTotal: 100, AppliedBefore: 50}
-	for _, x := range []struct {
-		name    string
-		nodes   []loadgen.NodeStatus
-		settled bool
-		want    string
-	}{
-		{"all there", []loadgen.NodeStatus{node(1, 9, 150, "a"), node(2, 9, 150, "a")}, true, ""},
-		{"more than acknowledged", []loadgen.NodeStatus{node(1, 9, 155, "a"), node(2, 9, 155, "a")}, true, ""},
-		{"one lost everywhere", []loadgen.NodeStatus{node(1, 9, 149, "a"), node(2, 9, 149, "a")}, true, "100 were acknowledged: 1 are lost"},
-		{"one lost on node 2", []loadgen.NodeStatus{node(1, 9, 150, "a"), node(2, 9, 149, "b")}, true, "node 2 has applied 99"},
-		{"digests differ", []loadgen.NodeStatus{node(1, 9, 150, "a"), node(2, 9, 150, "b")}, true, "nodes 1 and 2 differ at index 9: digests a and b"},
-		{"behind", []loadgen.NodeStatus{node(1, 9, 150, "a"), node(2, 8, 150, "b")}, false, "did not reach the same index: node 1 9, node 2 8"},
-		{"behind, with writes to apply", []loadgen.NodeStatus{node(1, 9, 150, "a"), node(2, 8, 148, "b")}, false, "2 are missing on this node, which is behind"},
-		{"behind nodes that lost one", []loadgen.NodeStatus{node(1, 9, 149, "a"), node(2, 8, 148, "b")}, false, "2 are lost"},
-		{"started anew", []loadgen.NodeStatus{node(1, 9, 40, "a")}, true, "fewer than the 50 before the run"},
-	} {
-		faults := strings.Join(Check(run, x.nodes, x.settled), "; ")
-		if (x.want == "") != (faults == "") || !strings.Contains(faults, x.want) {
-			t.Errorf("%s: %q, want %q", x.name, faults, x.want)
-		}
-	}
-}
-
-// A node that was cut off in the first half of the window, or before it, did not take part.
-func TestMissed(t *testing.T) {
-	opened := &loadgen.NodeStatus{Node: 1, Applied: 1000}
-	for applied, absent := range map[uint64]bool{999: true, 1000: true, 1480: true, 1500: false, 2000: false} {
-		c := record.Cluster{Nodes: []record.Node{{ID: 1}, {ID: 2}}}
-		missed(&c, []loadgen.NodeStatus{{Node: 1, Applied: 2000}, {Node: 2, Applied: applied}}, opened)
-		if got := c.Nodes[1].Absent != ""; got != absent || c.Nodes[0].Absent != "" {
-			t.Errorf("applied %d: %+v", applied, c.Nodes)
-		}
-	}
-	c := record.Cluster{Nodes: []record.Node{{ID: 1}, {ID: 2}}} // hardly a write
-	if missed(&c, []loadgen.NodeStatus{{Node: 1, Applied: 1003}, {Node: 2, Applied: 1000}}, opened); c.Nodes[1].Absent != "" {
-		t.Errorf("%+v", c.Nodes)
-	}
 }

@@ -3,7 +3,6 @@ package cli
 import (
 	"bufio"
 	"bytes"
-	"encoding/json"
 	"fmt"
 	"os"
 	"os/exec"
@@ -12,8 +11,6 @@ import (
 	"syscall"
 	"testing"
 	"time"
-
-	"raftrig/loadgen/host"
 )
 
 // servers pretends that fleet has started the three nodes: who they are decides whose
@@ -139,27 +136,4 @@ func TestNotQuiet(t *testing.T) {
 	if err == nil || !strings.HasPrefix(string(out), "rig-client: this host was not quiet for 2s within 3s: ") {
 		t.Errorf("%v: %s", err, out)
 	}
-}
-
-// What other hosts tell is put together whatever it is.
-func FuzzReadCounters(f *testing.F) {
-	own, _ := json.Marshal(host.Read("rig", os.Getpid()))
-	f.Add(string(own))
-	f.Add("{\"boot\":\"a\",\"at_s\":1e300,\"cores\":{\"0\":{}},\"allowed\":[0,-7]}")
-	f.Add("null")
-	f.Fuzz(func(t *testing.T, text string) {
-		all := answers[host.Counters](map[int]string{1: text, 3: "{}"})
-		before, after := make([]host.Counters, 4), make([]host.Counters, 4)
-		for i := range after {
-			after[i] = all[i]
-			before[i] = host.Counters{Boot: after[i].Boot, Cores: after[i].Cores}
-		}
-		for _, h := range host.Shares([]int{0, 1, 2, 3}, before, after) {
-			for _, share := range []float64{h.Run, h.Others, h.Stolen, h.Idle, h.Throttled} {
-				if !(share >= 0 && share <= 1) {
-					t.Errorf("%+v", h)
-				}
-			}
-		}
-	})
 }

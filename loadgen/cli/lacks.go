@@ -23,11 +23,11 @@ func (c *command) lacks(ctx context.Context, args []string) error {
 	for _, kind := range c.flags.Args() {
 		lacks := maker.Lacks(ctx, fault.Kind(kind))
 		if !faults.Supports(nil, fault.Kind(kind)) { // it depends on the product
-			sys, err := c.open(ctx)
+			cl, err := c.target.Open(ctx)
 			if err != nil {
 				return err
 			}
-			if sys.Close(); !faults.Supports(sys, fault.Kind(kind)) {
+			if cl.System.Close(); !faults.Supports(cl.System, fault.Kind(kind)) {
 				lacks = "a product that has this operation"
 			}
 		}

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"raftrig/fault"
+	"raftrig/internal/load/cluster"
+	"raftrig/internal/load/optional"
 	"raftrig/loadgen"
 	"raftrig/loadgen/faults"
 )
@@ -15,24 +17,21 @@ import (
 // addNonVoters adds the permanent non-voters that are still spares. It is the first half of a
 // fault script's add step: they join as learners, and are never promoted.
 func (c *command) addNonVoters(ctx context.Context, args []string) error {
-	if err := c.parse(args); err != nil {
-		return err
-	}
-	sys, err := c.open(ctx)
+	cl, err := c.open(ctx, args)
 	if err != nil {
 		return err
 	}
-	defer sys.Close()
+	defer cl.System.Close()
 	fleet, err := fault.ByFleet()
 	if err != nil {
 		return err
 	}
 	defer fleet.Close()
-	for _, node := range c.roster.NonVoters() {
-		if c.roster.Has(node) {
+	for _, node := range c.target.Roster.NonVoters() {
+		if c.target.Roster.Has(node) {
 			continue
 		}
-		err := c.addNonVoter(ctx, sys, fleet, node)
+		err := c.addNonVoter(ctx, cl, fleet, node)
 		switch {
 		case ctx.Err() != nil:
 			return errors.New("interrupted")
@@ -46,15 +45,15 @@ func (c *command) addNonVoters(ctx context.Context, args []string) error {
 	return nil
 }
 
-func (c *command) addNonVoter(ctx context.Context, sys loadgen.System, fleet *fault.Fleet, node int) error {
-	members, ok := sys.(loadgen.Reconfigurer)
-	if !ok {
+func (c *command) addNonVoter(ctx context.Context, cl *cluster.Cluster, fleet *fault.Fleet, node int) error {
+	members := optional.Of(cl.System).Reconfigurer
+	if members == nil {
 		return errors.ErrUnsupported
 	}
 	// Data from an earlier start may be large.
 	limit := faults.Limit(1 << 30)
-	for end := time.Now().Add(faults.Calm); ; time.Sleep(poll) {
-		attempt, cancel := context.WithTimeout(ctx, transferTimeout)
+	for end := time.Now().Add(faults.Calm); ; time.Sleep(cluster.RetryEvery) {
+		attempt, cancel := context.WithTimeout(ctx, cluster.ChangeTimeout)
 		err := members.ChangeMembers(attempt, loadgen.Join, node)
 		if cancel(); err == nil {
 			break
@@ -64,7 +63,7 @@ func (c *command) addNonVoter(ctx context.Context, sys loadgen.System, fleet *fa
 		}
 	}
 	// Join succeeds without effect in a library that has no learners.
-	nodes, ok := c.await(ctx, sys, transferTimeout, func(nodes []loadgen.NodeStatus) bool {
+	nodes, ok := cl.Await(ctx, cluster.ChangeTimeout, func(nodes []loadgen.NodeStatus) bool {
 		l := loadgen.Leading(nodes)
 		return l != nil && slices.Contains(l.Learners, node)
 	})
@@ -74,13 +73,13 @@ func (c *command) addNonVoter(ctx context.Context, sys loadgen.System, fleet *fa
 	} else if !ok {
 		return errors.ErrUnsupported
 	}
-	c.roster = c.roster.Joined(node)
+	c.target.Roster = c.target.Roster.Joined(node)
 	received, err := fleet.StartSpare(ctx, node)
 	if err != nil {
 		return err
 	}
 	_, _ = received(ctx) // ends the measurement of its traffic
-	nodes, ok = c.await(ctx, sys, limit, func(nodes []loadgen.NodeStatus) bool {
+	nodes, ok = cl.Await(ctx, limit, func(nodes []loadgen.NodeStatus) bool {
 		n := loadgen.StatusOf(nodes, node)
 		if n.Err != nil {
 			return len(fleet.Dead(ctx, []int{node})) > 0
@@ -91,19 +90,6 @@ func (c *command) addNonVoter(ctx context.Context, sys loadgen.System, fleet *fa
 		return fmt.Errorf("%w: see its log", err)
 	} else if !ok {
 		return fmt.Errorf("it has not caught up within %v: see its log", limit)
-	}
-	return nil
-}
-
-// checkNonVoters refuses a run on a cluster that lacks a non-voter, or that one is to lead.
-func (c *command) checkNonVoters(leader int) error {
-	for _, node := range c.roster.NonVoters() {
-		if !c.roster.Has(node) {
-			return fmt.Errorf("node %d has not joined as a non-voter: run up without NODES", node)
-		}
-		if node == leader {
-			return loadgen.Usagef("node %d is a non-voter and cannot lead: choose one of %v", node, c.roster.Voters())
-		}
 	}
 	return nil
 }

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"cmp"
+
 	"raftrig/internal/check"
 	"raftrig/internal/results/proof"
 	"raftrig/internal/text/cell"

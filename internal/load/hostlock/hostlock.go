@@ -1,9 +1,12 @@
-package cli
+// Package hostlock allows one run per user on a host, because concurrent runs distort each other.
+// The kernel releases the lock when the process ends, however it does.
+//
+// The lock's file is in a directory dir, or in the temporary directory if dir is empty.
+package hostlock
 
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -13,22 +16,19 @@ import (
 	"golang.org/x/sys/unix"
 
 	"raftrig/internal/text/terminal"
-	"raftrig/record"
 )
 
-// hostLock allows one run per user on a host, because concurrent runs distort each other.
-// The kernel releases it when the process ends, however it does.
-type hostLock struct{ f *os.File }
+type lockFile struct{ f *os.File }
 
-// lockHost takes the lock for a run's first client, and waits for it if necessary. A client
-// waits only here, where it holds no lock, so waiting runs cannot deadlock.
-func (c *command) lockHost(ctx context.Context) (unlock func(), err error) {
-	l, err := openLock(c.lockDir)
+// Take takes the lock for a run's first client. If it must wait, it first calls note with the
+// reason. A client waits only here, where it holds no lock, so waiting runs cannot deadlock.
+func Take(ctx context.Context, dir string, note func(string)) (unlock func(), err error) {
+	l, err := open(dir)
 	if err != nil {
 		return nil, err
 	}
 	if err = l.take(unix.LOCK_EX | unix.LOCK_NB); errors.Is(err, unix.EWOULDBLOCK) {
-		c.noteWait("waiting for another run on this host" + l.holder() + " to end: concurrent runs distort each other")
+		note("waiting for another run on this host" + l.holder() + " to end: concurrent runs distort each other")
 		defer terminal.Begin("waiting for another run")()
 		// A blocking flock uses no CPU beside the other run, but cannot be canceled.
 		taken := make(chan error, 1)
@@ -37,7 +37,7 @@ func (c *command) lockHost(ctx context.Context) (unlock func(), err error) {
 		case err = <-taken:
 		case <-ctx.Done():
 			go func() { <-taken; l.close() }()
-			return nil, errInterrupted
+			return nil, ctx.Err()
 		}
 	}
 	if err != nil {
@@ -47,19 +47,10 @@ func (c *command) lockHost(ctx context.Context) (unlock func(), err error) {
 	return l.close, nil
 }
 
-// noteWait reports a wait. With -json it is a record.Progress that has only a line.
-func (c *command) noteWait(text string) {
-	if f := c.flags.Lookup("json"); f != nil && f.Value.String() == "true" {
-		_ = json.NewEncoder(c.stderr).Encode(record.Progress{Line: text})
-	} else {
-		c.note(text)
-	}
-}
-
-// shareHost takes the lock for a client that joins a run from another host. It never waits:
+// Share takes the lock for a client that joins a run from another host. It never waits:
 // its first client holds a lock, which a client of the other run may be waiting for.
-func (c *command) shareHost() (unlock func(), err error) {
-	l, err := openLock(c.lockDir)
+func Share(dir string) (unlock func(), err error) {
+	l, err := open(dir)
 	if err != nil {
 		return nil, err
 	}
@@ -73,18 +64,17 @@ func (c *command) shareHost() (unlock func(), err error) {
 	return l.close, nil
 }
 
-// openLock opens the lock file in dir, or in the temporary directory if dir is empty.
-func openLock(dir string) (hostLock, error) {
+func open(dir string) (lockFile, error) {
 	path := filepath.Join(cmp.Or(dir, os.TempDir()), fmt.Sprintf("raftrig-%d.lock", outerUID()))
 	fd, err := unix.Open(path, unix.O_RDWR|unix.O_CREAT|unix.O_CLOEXEC|unix.O_NOFOLLOW, 0o600)
 	if err != nil {
-		return hostLock{}, fmt.Errorf("lock %s: %w", path, err)
+		return lockFile{}, fmt.Errorf("lock %s: %w", path, err)
 	}
-	return hostLock{os.NewFile(uintptr(fd), path)}, nil
+	return lockFile{os.NewFile(uintptr(fd), path)}, nil
 }
 
 // take calls flock, and writes this process's ID into the file.
-func (l hostLock) take(how int) error {
+func (l lockFile) take(how int) error {
 	err := unix.Flock(int(l.f.Fd()), how)
 	for errors.Is(err, unix.EINTR) {
 		err = unix.Flock(int(l.f.Fd()), how)
@@ -105,7 +95,7 @@ func hostPID() string {
 }
 
 // holder returns " (pid N)", or "" if the holder has not written its ID yet.
-func (l hostLock) holder() string {
+func (l lockFile) holder() string {
 	var text [20]byte
 	n, _ := l.f.ReadAt(text[:], 0)
 	pid, err := strconv.Atoi(string(text[:n]))
@@ -115,4 +105,4 @@ func (l hostLock) holder() string {
 	return fmt.Sprintf(" (pid %d)", pid)
 }
 
-func (l hostLock) close() { l.f.Close() }
+func (l lockFile) close() { l.f.Close() }

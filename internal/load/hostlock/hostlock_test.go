@@ -1,26 +1,20 @@
-package cli
+package hostlock
 
 import (
 	"context"
 	"errors"
-	"flag"
 	"fmt"
 	"os"
 	"strings"
 	"testing"
 )
 
-// noteWriter delivers each write as a message.
-type noteWriter chan string
-
-func (w noteWriter) Write(b []byte) (int, error) { w <- string(b); return len(b), nil }
-
 // waitingRun starts a first client in dir, and returns once it has reported that it waits.
 func waitingRun(ctx context.Context, t *testing.T, dir string) <-chan error {
 	t.Helper()
-	notes, done := make(noteWriter), make(chan error, 1)
+	notes, done := make(chan string), make(chan error, 1)
 	go func() {
-		unlock, err := (&command{lockDir: dir, stderr: notes, flags: new(flag.FlagSet)}).lockHost(ctx)
+		unlock, err := Take(ctx, dir, func(note string) { notes <- note })
 		if err == nil {
 			unlock()
 		}
@@ -38,13 +32,13 @@ func waitingRun(ctx context.Context, t *testing.T, dir string) <-chan error {
 }
 
 func TestLockWaitsForEveryJoinedClient(t *testing.T) {
-	c := &command{lockDir: t.TempDir()}
-	second, err := c.shareHost()
+	dir := t.TempDir()
+	second, err := Share(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
-	done := waitingRun(t.Context(), t, c.lockDir)
-	third, err := c.shareHost()
+	done := waitingRun(t.Context(), t, dir)
+	third, err := Share(dir)
 	if err != nil {
 		t.Fatalf("a waiting run kept out a client of the run that it waits for: %v", err)
 	}
@@ -61,18 +55,18 @@ func TestLockWaitsForEveryJoinedClient(t *testing.T) {
 }
 
 func TestLockInterruptedWaitHoldsNothing(t *testing.T) {
-	c := &command{lockDir: t.TempDir()}
-	unlock, err := c.lockHost(t.Context())
+	dir := t.TempDir()
+	unlock, err := Take(t.Context(), dir, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	ctx, interrupt := context.WithCancel(t.Context())
-	interrupted := waitingRun(ctx, t, c.lockDir)
+	interrupted := waitingRun(ctx, t, dir)
 	interrupt()
-	if err := <-interrupted; !errors.Is(err, errInterrupted) {
-		t.Errorf("got %v, want %v", err, errInterrupted)
+	if err := <-interrupted; !errors.Is(err, context.Canceled) {
+		t.Errorf("got %v, want %v", err, context.Canceled)
 	}
-	next := waitingRun(t.Context(), t, c.lockDir)
+	next := waitingRun(t.Context(), t, dir)
 	unlock()
 	if err := <-next; err != nil {
 		t.Error(err)
@@ -82,14 +76,14 @@ func TestLockInterruptedWaitHoldsNothing(t *testing.T) {
 // Two runs whose first clients are on each other's second host would deadlock if a joined
 // client waited.
 func TestLockJoinedClientNeverWaits(t *testing.T) {
-	c := &command{lockDir: t.TempDir()}
-	unlock, err := c.lockHost(t.Context())
+	dir := t.TempDir()
+	unlock, err := Take(t.Context(), dir, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer unlock()
 	want := fmt.Sprintf("another run is in progress on this host (pid %d)", os.Getpid())
-	if _, err := c.shareHost(); err == nil || !strings.Contains(err.Error(), want) {
+	if _, err := Share(dir); err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("got %v, want %q", err, want)
 	}
 }
@@ -99,13 +93,13 @@ func TestLockNamesTheHostsPID(t *testing.T) {
 	if err := errors.Join(os.MkdirAll("run/proc", 0o755), os.Symlink("4711", "run/proc/self")); err != nil {
 		t.Fatal(err)
 	}
-	c := &command{lockDir: "."}
-	unlock, err := c.lockHost(t.Context())
+	dir := "."
+	unlock, err := Take(t.Context(), dir, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer unlock()
-	if _, err := c.shareHost(); err == nil || !strings.Contains(err.Error(), "(pid 4711)") {
+	if _, err := Share(dir); err == nil || !strings.Contains(err.Error(), "(pid 4711)") {
 		t.Errorf("got %v, want the ID outside the private fleet", err)
 	}
 }

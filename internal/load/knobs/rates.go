@@ -1,4 +1,4 @@
-package cli
+package knobs
 
 import (
 	"errors"
@@ -18,7 +18,7 @@ func (r *rate) String() string {
 	if r == nil || r.Rate == 0 {
 		return ""
 	}
-	return offered(loadgen.Config(*r)).RateText()
+	return Offered(loadgen.Config(*r)).RateText()
 }
 
 func (r *rate) Set(s string) (err error) {
@@ -35,8 +35,8 @@ func (r *rate) Set(s string) (err error) {
 	return nil
 }
 
-// offered has the rates of a configuration.
-func offered(c loadgen.Config) record.Knobs {
+// Offered returns the rate of a configuration, and the end of its ramp, as a record has them.
+func Offered(c loadgen.Config) record.Knobs {
 	k := record.Knobs{Rate: c.Rate}
 	if c.Change != nil {
 		k.RampTo = c.Change.RampTo
@@ -45,19 +45,19 @@ func offered(c loadgen.Config) record.Knobs {
 }
 
 // resolveSpikes moves the script's rate steps into the schedule, and reports whether the script
-// injects any fault. openScript reports a script's errors, because it knows the cluster's size.
-func (k *knobs) resolveSpikes() (injects bool, err error) {
-	if k.faults == "" {
+// injects any fault. A script's errors are reported later, when the cluster's size is known.
+func (k *Knobs) resolveSpikes() (injects bool, err error) {
+	if k.Faults == "" {
 		return false, nil
 	}
 	if k.Change != nil {
-		return false, loadgen.Usagef("-rate %s: a ramp cannot be combined with -faults; use a constant rate", offered(k.Config).RateText())
+		return false, loadgen.Usagef("-rate %s: a ramp cannot be combined with -faults; use a constant rate", Offered(k.Config).RateText())
 	}
-	steps, err := fault.Read(k.faults, math.MaxInt)
+	steps, err := fault.Read(k.Faults, math.MaxInt)
 	if err != nil {
 		return true, nil
 	}
-	k.faults = steps.String() // a file is read only once
+	k.Faults = steps.String() // a file is read only once
 	var spikes []loadgen.Spike
 	for _, s := range steps {
 		if s.Fault.Kind == fault.Spike {

@@ -1,7 +1,9 @@
-package cli
+package knobs
 
 import (
 	"cmp"
+	"errors"
+	"flag"
 	"fmt"
 	"slices"
 	"strconv"
@@ -14,30 +16,30 @@ import (
 )
 
 // choose replaces the value of a flag with the word that it matches.
-func choose(flag string, value *string, words ...string) error {
+func choose(name string, value *string, words ...string) error {
 	word, err := typed.Choice(*value, words...)
 	if err != nil {
-		return loadgen.Usagef("-%s %q: %v", flag, *value, err)
+		return loadgen.Usagef("-%s %q: %v", name, *value, err)
 	}
 	*value = word
 	return nil
 }
 
-// among sets x to the value with that name.
-func among[T fmt.Stringer](flag string, x *T, name string, values ...T) error {
+// chooseValue sets x to the value with that name.
+func chooseValue[T fmt.Stringer](flagName string, x *T, name string, values ...T) error {
 	var names []string
 	for _, v := range values {
 		names = append(names, v.String())
 	}
-	err := choose(flag, &name, names...)
+	err := choose(flagName, &name, names...)
 	if err == nil {
 		*x = values[slices.Index(names, name)]
 	}
 	return err
 }
 
-// size is a flag that takes 64, 16k, 1M: bytes, and powers of 1024 of them. It also takes a
-// weighted mix of those.
+// size is a flag that takes bytes, such as 64, 16k or 1M with powers of 1024, or a weighted mix of
+// such sizes.
 type size loadgen.Config
 
 func (c *size) String() string { return cmp.Or(c.Sizes.String(), strconv.Itoa(c.Size)) }
@@ -65,30 +67,31 @@ func (c *size) Set(s string) error {
 	return nil
 }
 
-// share is a flag that takes a number from 0 to 1. Any other, NaN above all,
-// would switch its check off.
-type share float64
+// fraction is a flag that takes a number from 0 to 1. Any other value, especially NaN, would turn
+// its check off.
+type fraction float64
 
-func (s *share) String() string {
+func (s *fraction) String() string {
 	if s == nil {
 		return ""
 	}
 	return strconv.FormatFloat(float64(*s), 'g', -1, 64)
 }
 
-func (s *share) Set(text string) error {
+func (s *fraction) Set(text string) error {
 	v, err := typed.Share(text)
 	if err != nil {
 		return err
 	}
-	*s = share(v)
+	*s = fraction(v)
 	return nil
 }
 
 // duration is a flag that takes 10s, 500ms, or a bare number of seconds.
 type duration time.Duration
 
-func seconds(p *time.Duration, value time.Duration) *duration {
+// Duration sets p to a default, and returns a flag that changes it.
+func Duration(p *time.Duration, value time.Duration) flag.Value {
 	*p = value
 	return (*duration)(p)
 }
@@ -109,5 +112,24 @@ func (d *duration) Set(s string) error {
 		return fmt.Errorf("expected at most %v", loadgen.MaxDuration)
 	}
 	*d = duration(v)
+	return nil
+}
+
+// autoBool is a flag that takes auto or a boolean.
+type autoBool struct{ given, on bool }
+
+func (b *autoBool) String() string {
+	if b == nil || !b.given {
+		return "auto"
+	}
+	return fmt.Sprint(b.on)
+}
+
+func (b *autoBool) Set(text string) (err error) {
+	if b.given = !strings.EqualFold(text, "auto"); b.given {
+		if b.on, err = typed.Bool(text); err != nil {
+			return errors.New("expected auto, 1 or 0")
+		}
+	}
 	return nil
 }

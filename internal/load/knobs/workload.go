@@ -1,4 +1,4 @@
-package cli
+package knobs
 
 import (
 	"cmp"
@@ -25,14 +25,14 @@ func (w *workloadFlag) Set(s string) error {
 }
 
 // resolveWorkload gives the flags that are not set the workload's values, and marks them as set.
-func (k *knobs) resolveWorkload(set map[string]bool) error {
+func (k *Knobs) resolveWorkload(set map[string]bool) error {
 	if k.Workload = k.workload.name; k.Workload == "" {
 		return nil
 	}
-	if set["preload"] && !k.preload {
+	if set["preload"] && !k.WantPreload {
 		return loadgen.Usagef("-preload 0: WORKLOAD=%s updates and lists existing objects: omit PRELOAD", k.Workload)
 	}
-	k.preload = true
+	k.WantPreload = true
 	if !set["reads"] {
 		k.Reads, set["reads"] = workload.Reads, true
 	}
@@ -43,11 +43,4 @@ func (k *knobs) resolveWorkload(set map[string]bool) error {
 		return (*size)(&k.Config).Set(workload.Sizes)
 	}
 	return nil
-}
-
-// closeAfter closes the system after a run, and reports what a workload could not remove.
-func (c *command) closeAfter(config loadgen.Config, sys loadgen.System) {
-	if err := sys.Close(); err != nil && config.Workload != "" {
-		c.note(err.Error())
-	}
 }

@@ -1,8 +1,9 @@
-package cli
+// Package placement decides on which cores a client's lanes run, and whether they spin or park
+// while they wait.
+package placement
 
 import (
 	"fmt"
-	"net"
 	"os"
 	"runtime"
 	"slices"
@@ -20,32 +21,29 @@ import (
 	"raftrig/loadgen/sock"
 )
 
-// placing is where lanes run and how they wait.
-type placing struct {
-	pace   loadgen.Pace
-	reason string
-	// cores for the lanes, one each; empty where they are not pinned.
-	cores    []int
+// Placement is where the lanes run and how they wait.
+type Placement struct {
+	Pace loadgen.Pace
+	// Reason explains Pace, for the record.
+	Reason string
+
+	cores    []int        // one for each lane; empty if they are not pinned
 	physical []cores.Core // of this host
 	lanes    int          // of all clients on this host
-	// urgent says that the lanes must not wait for a core; see isUrgent.
-	urgent bool
-	// realTime says that the lanes' threads have real-time priority, once they
-	// are set up.
+	urgent   bool         // see IsUrgent
 	realTime atomic.Bool
 }
 
-// place decides between spin and park. A spinning lane takes a core from
-// whatever else runs on this host: it has one to itself only when there is one
-// left beside the servers here, what keeps cores busy now, and one vCPU for
-// the kernel and the client's other threads.
-// Clients that share this host share its cores.
-func place(want string, urgent bool, lanes, servers int, beside join.Beside) *placing {
+// Choose decides between spin and park; want is the value of -pace. A spinning lane takes a core
+// from whatever else runs on this host. It therefore spins only if a core is left beside the
+// local servers, the host's current load, and one vCPU for the kernel and the client's other
+// threads. Clients that share this host share its cores.
+func Choose(want string, urgent bool, lanes, servers int, beside join.Beside) *Placement {
 	own := lanes
 	lanes *= max(1, beside.Clients)
 	physical := cores.Allowed()
 	busy := 0.0
-	if want != "park" { // which does not depend on it
+	if want != "park" { // parking does not depend on the host's load
 		busy = host.Busy(allowedCores(), 100*time.Millisecond)
 	}
 	p := decide(want, lanes, physical, servers, busy)
@@ -57,10 +55,10 @@ func place(want string, urgent bool, lanes, servers int, beside join.Beside) *pl
 // bulkSize is the mean size of requests, in bytes, from which a closed loop's bursts have megabytes.
 const bulkSize = 1024
 
-// isUrgent reports whether a run is disturbed if its lanes wait for a core. An open loop has a
+// IsUrgent reports whether a run is disturbed if its lanes wait for a core. An open loop has a
 // schedule to keep. A closed loop has none, but the emulator forwards a burst of large requests
 // at real-time priority, which keeps an ordinary thread on the same core waiting for 10 to 30 ms.
-func isUrgent(k loadgen.Config, emulated bool) bool {
+func IsUrgent(k loadgen.Config, emulated bool) bool {
 	return k.Mode == loadgen.Open || emulated && k.MeanSize() >= bulkSize
 }
 
@@ -74,7 +72,7 @@ func firstThreads(physical []cores.Core) (cpus []int) {
 }
 
 // spareThreads are the CPUs of all cores that have no lane.
-func (p *placing) spareThreads() (cpus []int) {
+func (p *Placement) spareThreads() (cpus []int) {
 	for _, core := range p.physical {
 		if !slices.Contains(p.cores, core[0]) {
 			cpus = append(cpus, core...)
@@ -83,7 +81,7 @@ func (p *placing) spareThreads() (cpus []int) {
 	return cpus
 }
 
-// coresOf one client, of those that all on this host have.
+// coresOf returns one client's share of the cores of all clients on this host.
 func coresOf(all []int, lanes int, beside join.Beside) []int {
 	if len(all) == 0 {
 		return nil
@@ -91,18 +89,8 @@ func coresOf(all []int, lanes int, beside join.Beside) []int {
 	return all[beside.Place*lanes:][:lanes]
 }
 
-// localServers is how many of the servers run on this host.
-func localServers(hosts []string) (servers int) {
-	for _, h := range hosts {
-		if isLocal(h) {
-			servers++
-		}
-	}
-	return servers
-}
-
 // decide counts in vCPUs, the unit of busy. A lane and a server take all vCPUs of a core.
-func decide(want string, lanes int, physical []cores.Core, servers int, busy float64) *placing {
+func decide(want string, lanes int, physical []cores.Core, servers int, busy float64) *Placement {
 	// Lanes get the last cores: interrupts tend to go to the first.
 	rest := physical[:max(0, len(physical)-lanes)]
 	ofServers, working := vcpus(rest[:min(servers, len(rest))]), int(busy+0.5)
@@ -116,18 +104,18 @@ func decide(want string, lanes int, physical []cores.Core, servers int, busy flo
 		beside = fmt.Sprintf("%.1f of their %d vCPUs busy", busy, vcpus(physical))
 	}
 	why := fmt.Sprintf("%s for %s, %s", report.Plural(len(physical), "core"), report.Plural(lanes, "lane"), beside)
-	p := &placing{physical: physical, lanes: lanes}
+	p := &Placement{physical: physical, lanes: lanes}
 	switch {
 	case want == "park":
-		p.pace, p.reason = loadgen.Park, "asked for"
+		p.Pace, p.Reason = loadgen.Park, "asked for"
 	case want == "spin":
-		p.pace, p.reason = loadgen.Spin, "asked for"
+		p.Pace, p.Reason = loadgen.Spin, "asked for"
 	case spare:
-		p.pace, p.reason = loadgen.Spin, why
+		p.Pace, p.Reason = loadgen.Spin, why
 	default:
-		p.pace, p.reason = loadgen.Park, why+": none to spare"
+		p.Pace, p.Reason = loadgen.Park, why+": none to spare"
 	}
-	if spare && p.pace == loadgen.Spin {
+	if spare && p.Pace == loadgen.Spin {
 		p.cores = firstThreads(physical[len(rest):])
 	}
 	return p
@@ -135,14 +123,14 @@ func decide(want string, lanes int, physical []cores.Core, servers int, busy flo
 
 func vcpus(physical []cores.Core) int { return len(slices.Concat(physical...)) }
 
-// wantsRealTime reports whether the lanes should have real-time priority; see setup.
-func (p *placing) wantsRealTime() bool {
-	return p.urgent && p.pace == loadgen.Park && p.lanes < vcpus(p.physical)
+// wantsRealTime reports whether the lanes should have real-time priority; see SetUpLane.
+func (p *Placement) wantsRealTime() bool {
+	return p.urgent && p.Pace == loadgen.Park && p.lanes < vcpus(p.physical)
 }
 
-// apply keeps the process's other threads off the lanes' cores. Lanes go there
-// in setup, on their own threads.
-func (p *placing) apply() {
+// ConfineProcess keeps the process's threads off the lanes' cores. Each lane moves to its core in
+// SetUpLane.
+func (p *Placement) ConfineProcess() {
 	// Lanes hold a P each while they spin; the reporter, signals and a
 	// product's own goroutines must not wait for one.
 	runtime.GOMAXPROCS(max(runtime.NumCPU(), p.lanes+3))
@@ -156,7 +144,7 @@ func (p *placing) apply() {
 	if rest.Count() == 0 {
 		return
 	}
-	// A thread inherits its creator's set, so those to come are off as well.
+	// A thread inherits its creator's set, so later threads stay off those cores too.
 	tasks, _ := os.ReadDir("/proc/self/task")
 	for _, t := range tasks {
 		if tid, err := strconv.Atoi(t.Name()); err == nil {
@@ -165,17 +153,16 @@ func (p *placing) apply() {
 	}
 }
 
-// setup tunes the calling thread for lane i, and pins it where it has a core.
-func (p *placing) setup(i int) error {
+// SetUpLane tunes the calling thread for lane i, and pins it where it has a core.
+func (p *Placement) SetUpLane(i int) error {
 	if err := sock.TuneThread(); err != nil {
 		return err
 	}
-	// Other closed loops than the urgent ones go without, because a lane that breaks
-	// into the servers' work for each single reply costs both: 8.8-10.3 us of CPU
-	// a request instead of 6.1-6.6, at no better median (braft on 2 cores, 100
-	// outstanding, two pairs in turn).
-	// A spinning lane would lock everything else out of its core. One that
-	// parks may be busy too, when it is behind: some core has to stay without.
+	// Closed loops that are not urgent get no real-time priority, because a lane that preempts
+	// the servers for every reply costs 8.8-10.3 us of CPU per request instead of 6.1-6.6, with
+	// no better median (braft on 2 cores, 100 outstanding, two interleaved pairs).
+	// A spinning lane would lock everything else out of its core. So would a parked one that
+	// is behind its schedule, and some core must therefore have no lane.
 	if p.wantsRealTime() && sock.RealTime() {
 		p.realTime.Store(true)
 	}
@@ -190,27 +177,14 @@ func (p *placing) setup(i int) error {
 	return nil
 }
 
+// RealTime reports whether SetUpLane has given a lane real-time priority.
+func (p *Placement) RealTime() bool { return p.realTime.Load() }
+
 func allowedCores() []int { return slices.Concat(cores.Allowed()...) }
 
-// isLocal says whether addr is an address of this machine.
-func isLocal(addr string) bool {
-	if name, _, err := net.SplitHostPort(addr); err == nil {
-		addr = name
-	}
-	ips, err := net.LookupIP(addr)
-	if err != nil {
-		return false
-	}
-	own, _ := net.InterfaceAddrs()
-	for _, ip := range ips {
-		if ip.IsLoopback() {
-			return true
-		}
-		for _, a := range own {
-			if n, ok := a.(*net.IPNet); ok && n.IP.Equal(ip) {
-				return true
-			}
-		}
-	}
-	return false
-}
+// maxDefaultLanes is enough for every product: more lanes only shrink the batches.
+const maxDefaultLanes = 4
+
+// DefaultLanes returns the lanes, up to limit, of a client that has a host with so many physical
+// cores to itself. It leaves half of them to the kernel and the client's other threads.
+func DefaultLanes(physical, limit int) int { return max(1, min(physical/2, maxDefaultLanes, limit)) }

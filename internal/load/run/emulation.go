@@ -1,6 +1,8 @@
-package cli
+package run
 
 import (
+	"context"
+
 	"raftrig/internal/emulation/emulator"
 	"raftrig/internal/results/signals"
 	"raftrig/record"
@@ -20,6 +22,22 @@ func openEmulation() (*emulation, error) {
 		return nil, err
 	}
 	return &emulation{conditions: conditions, dir: dir}, nil
+}
+
+func (r *Run) findEmulation(context.Context) (err error) {
+	if r.emulation, err = openEmulation(); err == nil {
+		r.base.Conditions = r.emulation.conditions
+	}
+	return err
+}
+
+func (r *Run) observeEmulator(context.Context) (observer, error) {
+	read := r.emulation.read
+	return observer{windowOpens: read, windowCloses: read, drained: read}, nil
+}
+
+func (r *Run) recordEmulation(_ context.Context, run *record.Run) {
+	run.Emulation = r.emulation.account(len(r.hosts))
 }
 
 // delaysSyncs reports whether the emulator stands in for the nodes' disks.

@@ -1,107 +1,52 @@
-package cli
+package run
 
 import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"sync"
 	"time"
 
+	"raftrig/internal/load/cluster"
 	"raftrig/internal/load/jit"
 	"raftrig/internal/text/terminal"
-	"raftrig/internal/text/typed"
 	"raftrig/loadgen"
 	"raftrig/record"
 )
 
-// autoBool is a flag that takes auto or a boolean.
-type autoBool struct{ given, on bool }
-
-func (b *autoBool) String() string {
-	if b == nil || !b.given {
-		return "auto"
-	}
-	return fmt.Sprint(b.on)
-}
-
-func (b *autoBool) Set(text string) (err error) {
-	if b.given = !strings.EqualFold(text, "auto"); b.given {
-		if b.on, err = typed.Bool(text); err != nil {
-			return errors.New("expected auto, 1 or 0")
-		}
-	}
-	return nil
-}
-
 // compilers follows the servers' JIT compilers through a run.
 type compilers struct {
-	members []loadgen.NodeStatus
+	members []loadgen.NodeStatus // before any warm-up
 	result  record.JIT
 
 	mu    sync.Mutex
-	early []loadgen.NodeStatus // jit.Window before the measured window
-	// opened and closed are the status at the ends of the measured window.
-	opened, closed []loadgen.NodeStatus
+	early []loadgen.NodeStatus // the status jit.Window before the measured window
 }
 
-func newCompilers(nodes []loadgen.NodeStatus) *compilers {
-	return &compilers{members: nodes, result: record.JIT{Cold: jit.Disabled(nodes)}}
-}
+// undecided reports that the servers have compilers, and that it is not yet known whether they are warm.
+func (c *compilers) undecided() bool { return jit.Present(c.members) && c.result == record.JIT{} }
 
-// undecided reports that it is not yet known whether the servers are warm.
-func (j *compilers) undecided() bool { return jit.Present(j.members) && j.result == record.JIT{} }
-
-// observe reads the counters during a fixed warm-up that begins now.
-func (j *compilers) observe(ctx context.Context, warmup time.Duration, ask func() []loadgen.NodeStatus) {
-	if !j.undecided() || warmup < jit.Window {
-		return
-	}
-	timer := time.AfterFunc(warmup-jit.Window, func() {
-		j.mu.Lock()
-		defer j.mu.Unlock()
-		j.early = ask()
-	})
-	context.AfterFunc(ctx, func() { timer.Stop() })
-}
-
-func (j *compilers) judge(run *record.Run, warmup time.Duration) *record.JIT {
-	if !jit.Present(j.members) {
+// warmCompilers applies the run's load until compilation has settled, if that is wanted.
+func (r *Run) warmCompilers(ctx context.Context) (err error) {
+	r.jit = &compilers{members: r.nodes, result: record.JIT{Cold: jit.Disabled(r.nodes)}}
+	if !r.knobs.WarmJIT || !r.jit.undecided() {
 		return nil
 	}
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	last := jit.Span{From: j.early, To: j.opened, Length: min(warmup, jit.Window)}
-	if lacks := last.Unsettled(j.members, run.Warmup.OK); j.undecided() && lacks != "" {
-		j.result.Cold = fmt.Sprintf("a warm-up of %v did not show that JIT compilation had settled (%s): use WARM_JIT=1", warmup, lacks)
-	}
-	return jit.Judge(j.result, jit.Span{From: j.opened, To: j.closed, Length: time.Duration(run.MeasuredS * 1e9)}, run.Script != "")
-}
-
-// warm applies the run's load until compilation has settled, and returns the nodes' new status.
-// fits checks that the nodes have room for that many more requests.
-func (c *command) warm(ctx context.Context, sys loadgen.System, k *knobs, j *compilers, fits func(float64) error, asJSON bool) (_ []loadgen.NodeStatus, err error) {
 	const step, noteEvery = "JIT warm-up", 30 * time.Second
+	k, fits := r.knobs, r.logSpace()
 	defer terminal.Begin(step)()
-	out := live{out: c.stderr, product: c.product.Name}
 	note := func(text string) {
-		if asJSON {
-			out.progress(record.Progress{Line: c.product.Name + ": " + step + text})
+		if r.console.json {
+			r.console.progress(record.Progress{Line: r.product + ": " + step + text})
 		} else {
-			out.note(step + text)
+			r.console.note(step + text)
 		}
 	}
 	note(" until compilation settles, which can take minutes; WARM_JIT=0 measures cold")
 	var full error
-	j.result, err = jit.Warmup{
-		Load: func() (int64, error) {
-			// After an election, the node that will lead the run must still warm up as the leader.
-			if now, _ := leader(c.ask(ctx, sys)); now != k.leader && loadgen.StatusOf(j.members, k.leader).Leads {
-				_, _ = c.lead(ctx, sys, k.leader) // prepare reports a lasting failure
-			}
-			return c.round(ctx, sys, jit.RoundOf(k.Config))
-		},
-		Status: func() []loadgen.NodeStatus { return c.ask(ctx, sys) },
+	r.jit.result, err = jit.Warmup{
+		Load:   func() (int64, error) { return r.warmUpRound(ctx) },
+		Status: func() []loadgen.NodeStatus { return r.cluster.Ask(ctx) },
 		Room: func(answered, last int64) error {
 			ahead := jit.Round + k.Warmup + k.Measure
 			planned := 1.5 * float64(last) * float64(ahead) / float64(jit.Round) // a closed loop is still speeding up
@@ -117,29 +62,27 @@ func (c *command) warm(ctx context.Context, sys loadgen.System, k *knobs, j *com
 				note(fmt.Sprintf(", %.0f s: %s", loaded.Seconds(), lacks))
 			}
 		},
-	}.Run(ctx, j.members)
+	}.Run(ctx, r.jit.members)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	if l := loadgen.Leading(j.members); full != nil && l != nil && l.Count > 0 {
-		return nil, full // earlier runs took the room, and a plan then restarts the cluster
+	if l := loadgen.Leading(r.jit.members); full != nil && l != nil && l.Count > 0 {
+		return full // earlier runs took the room, and a plan then restarts the cluster
 	}
-	// An overloaded round leaves writes behind, which must not count as the run's.
-	var count uint64
-	c.await(ctx, sys, transferTimeout, func(nodes []loadgen.NodeStatus) bool {
-		before, l := count, loadgen.Leading(nodes)
-		if l != nil {
-			count = l.Count
-		}
-		return l != nil && count == before
-	})
-	return c.prepare(ctx, sys, k)
+	r.awaitLastWrites(ctx)
+	return r.awaitLeader(ctx)
 }
 
-// round runs a load that is not recorded, and returns how many requests were answered.
-func (c *command) round(ctx context.Context, sys loadgen.System, load loadgen.Config) (int64, error) {
+// warmUpRound applies a load that is not recorded, and returns how many requests were answered.
+func (r *Run) warmUpRound(ctx context.Context) (int64, error) {
+	// After an election, the node that will lead the run must still warm up as the leader.
+	want := r.knobs.Leader
+	if now, _ := cluster.Leader(r.cluster.Ask(ctx)); now != want && loadgen.StatusOf(r.jit.members, want).Leads {
+		_, _ = r.cluster.Transfer(ctx, want) // awaitLeader reports a lasting failure
+	}
+	load := jit.RoundOf(r.knobs.Config)
 	load.First = firstWrite(time.Now())
-	rig, err := loadgen.New(load, c.membersOnly(sys.Dial), loadgen.Options{})
+	rig, err := loadgen.New(load, r.dialMembers, loadgen.Options{})
 	if err != nil {
 		return 0, err
 	}
@@ -152,4 +95,48 @@ func (c *command) round(ctx context.Context, sys loadgen.System, load loadgen.Co
 		return 0, errors.New(fault)
 	}
 	return res.Run.Measured.OK, nil
+}
+
+// awaitLastWrites waits until the leader's count stands still. An overloaded round leaves writes
+// behind, which must not count as the run's.
+func (r *Run) awaitLastWrites(ctx context.Context) {
+	var count uint64
+	r.cluster.Await(ctx, cluster.ChangeTimeout, func(nodes []loadgen.NodeStatus) bool {
+		before, l := count, loadgen.Leading(nodes)
+		if l != nil {
+			count = l.Count
+		}
+		return l != nil && count == before
+	})
+}
+
+// observeCompilers reads the compilers' counters during a warm-up of fixed length.
+func (r *Run) observeCompilers(context.Context) (observer, error) {
+	c, warmup := r.jit, r.knobs.Warmup
+	if !c.undecided() || warmup < jit.Window {
+		return observer{}, nil
+	}
+	return observer{begin: func(time.Time) {
+		timer := time.AfterFunc(warmup-jit.Window, func() {
+			c.mu.Lock()
+			defer c.mu.Unlock()
+			c.early = r.cluster.Ask(r.loading)
+		})
+		context.AfterFunc(r.loading, func() { timer.Stop() })
+	}}, nil
+}
+
+// judgeCompilers records whether the servers were warm.
+func (r *Run) judgeCompilers(_ context.Context, run *record.Run) {
+	c, warmup := r.jit, r.knobs.Warmup
+	if !jit.Present(c.members) {
+		return
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	last := jit.Span{From: c.early, To: r.window.opened, Length: min(warmup, jit.Window)}
+	if lacks := last.Unsettled(c.members, run.Warmup.OK); c.undecided() && lacks != "" {
+		c.result.Cold = fmt.Sprintf("a warm-up of %v did not show that JIT compilation had settled (%s): use WARM_JIT=1", warmup, lacks)
+	}
+	run.JIT = jit.Judge(c.result, jit.Span{From: r.window.opened, To: r.window.closed, Length: time.Duration(run.MeasuredS * 1e9)}, run.Script != "")
 }

@@ -1,7 +1,8 @@
-package cli
+package run
 
 import (
 	"context"
+	"time"
 
 	"raftrig/loadgen"
 	"raftrig/loadgen/metrics"
@@ -9,39 +10,40 @@ import (
 	"raftrig/record"
 )
 
-// serve the live figures where the nodes see this host; nil without METRICS.
-func (k *knobs) serve(product string, nodes []loadgen.NodeStatus) (*metrics.Server, error) {
-	if k.metrics == 0 {
-		return nil, nil
+// serveMetrics serves the live figures to Prometheus, on the address at which the nodes see this host.
+func (r *Run) serveMetrics(ctx context.Context) (observer, error) {
+	if r.knobs.MetricsPort == 0 {
+		return observer{}, nil
 	}
-	own, err := sock.Own(nodes[0].Addr)
+	own, err := sock.Own(r.nodes[0].Addr)
 	if err != nil {
-		return nil, err
+		return observer{}, err
 	}
-	return metrics.Listen(own, k.metrics, product, k.Mode.String())
-}
-
-// leadersTold is dial, with the server told who leads.
-func leadersTold(figures *metrics.Server, dial func(loadgen.Wiring) (loadgen.Client, error)) func(loadgen.Wiring) (loadgen.Client, error) {
-	return func(w loadgen.Wiring) (loadgen.Client, error) {
-		note := w.Event
-		w.Event = func(e record.Event) {
+	server, err := metrics.Listen(own, r.knobs.MetricsPort, r.product, r.knobs.Mode.String())
+	if err != nil {
+		return observer{}, err
+	}
+	r.metrics = server
+	r.onClose(func() {
+		if server.Waits() && !r.console.json {
+			r.console.note("waiting for a final Prometheus scrape; Ctrl-C exits now")
+		}
+		server.Close(ctx)
+	})
+	return observer{
+		planned:  server.Run,
+		second:   server.Second,
+		interval: func(_, _ time.Time, h loadgen.Histograms) { server.Interval(h.Latency, h.Lag) },
+		event: func(e record.Event) {
 			switch e.Kind {
 			case record.Leads:
-				figures.Leader(e.Node, e.Term)
+				server.Leader(e.Node, e.Term)
 			case record.Lost:
-				figures.Leader(0, 0)
+				server.Leader(0, 0)
 			}
-			note(e)
-		}
-		return dial(w)
-	}
+		},
+	}, nil
 }
 
-// lastScrape ends the server when Prometheus has what came of the run.
-func lastScrape(ctx context.Context, figures *metrics.Server, live *live) {
-	if figures.Waits() && !live.json {
-		live.note("waiting for a final Prometheus scrape; Ctrl-C exits now")
-	}
-	figures.Close(ctx)
-}
+// publishMetrics serves the finished record's results until the run is closed.
+func (r *Run) publishMetrics(_ context.Context, run *record.Run) { r.metrics.Finish(run) }

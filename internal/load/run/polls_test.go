@@ -1,4 +1,4 @@
-package cli
+package run
 
 import (
 	"context"
@@ -13,14 +13,14 @@ import (
 	"raftrig/record"
 )
 
-// cluster has three nodes, whose n-th status a test may change.
-type cluster struct {
+// scripted has three nodes, whose n-th status a test may change.
+type scripted struct {
 	loadgen.System
 	asked  int
 	status func(n int, nodes []loadgen.NodeStatus)
 }
 
-func (c *cluster) Status(context.Context) []loadgen.NodeStatus {
+func (c *scripted) Status(context.Context) []loadgen.NodeStatus {
 	c.asked++
 	nodes := []loadgen.NodeStatus{{Node: 1}, {Node: 2}, {Node: 3}}
 	c.status(c.asked, nodes)
@@ -51,10 +51,10 @@ func TestFrozenFollower(t *testing.T) {
 		run := &record.Run{Started: time.Now(), Measured: record.Counters{Offered: 1, OK: 1}}
 		run.Cluster.Nodes = []record.Node{{ID: 1}, {ID: 2}, {ID: 3}}
 		c := freezing{from: run.Started.Add(1500 * time.Millisecond), until: run.Started.Add(4500 * time.Millisecond)}
-		l := followLogs(c, c.Status(t.Context()), 6*time.Second, true, nil)
+		l := newPolls(c, c.Status(t.Context()), 6*time.Second, true, nil)
 		time.Sleep(6*time.Second + time.Millisecond)
-		l.close()
-		l.addStalls(run)
+		l.stop()
+		(&Run{polls: l}).recordPolls(t.Context(), run)
 		notes := loadgen.Judge(run, loadgen.DefaultLimits()).Notes
 		if len(notes) != 1 || !strings.HasPrefix(notes[0], "node 3 did not respond for 2.5 to 3.5 s, first seen 2.0 s into the run") {
 			t.Errorf("%q", notes)
@@ -66,7 +66,7 @@ func TestFrozenFollower(t *testing.T) {
 // then says is lower.
 func TestLogsOfNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := &cluster{status: func(n int, nodes []loadgen.NodeStatus) {
+		c := &scripted{status: func(n int, nodes []loadgen.NodeStatus) {
 			for i := range nodes {
 				nodes[i].First, nodes[i].Snapshot = 101, 200
 			}
@@ -82,18 +82,19 @@ func TestLogsOfNodes(t *testing.T) {
 		}}
 		before := c.Status(t.Context())
 		started := time.Now()
-		l := followLogs(c, before, 2*time.Minute, true, nil)
+		l := newPolls(c, before, 2*time.Minute, true, nil)
 		l.begin(started)
 		perSecond := hdrhistogram.New(1, 1e9, 3)
 		_ = perSecond.RecordValues(1e6, 100)
 		for range 20 {
 			time.Sleep(time.Second)
-			l.interval(time.Now().Add(-time.Second), time.Now(), perSecond)
+			l.interval(time.Now().Add(-time.Second), time.Now(), loadgen.Histograms{Latency: perSecond})
 		}
 		time.Sleep(time.Millisecond)
-		l.close()
+		l.stop()
 		run := &record.Run{Started: started, Events: []record.Event{{AtS: 8, Kind: record.Leads, Node: 1}}}
-		got := l.events(run)
+		l.addEvents(run)
+		got := run.Events
 		want := []record.Event{
 			{AtS: 7, Kind: record.Snapshot, Node: 2, Text: "up to entry 400"},
 			{AtS: 8, Kind: record.Leads, Node: 1},
@@ -107,16 +108,15 @@ func TestLogsOfNodes(t *testing.T) {
 				t.Errorf("event %d is %+v, want %+v", i, got[i], want[i])
 			}
 		}
-		run.Events = got
 		if u := l.latency.Result(run); u == nil || u.During.Count != 500 || u.Otherwise.Count != 1500 {
 			t.Errorf("seconds 5 to 9 are not set apart: %+v", u)
 		}
 		if asked := c.asked; asked != 21 {
 			t.Errorf("asked %d times in 20 s", asked-1)
 		}
-		short := followLogs(c, before, 40*time.Second, false, nil)
+		short := newPolls(c, before, 40*time.Second, false, nil)
 		time.Sleep(10 * time.Second)
-		short.close()
+		short.stop()
 		if c.asked != 21 {
 			t.Error("a short fault run was polled")
 		}

@@ -1,24 +1,37 @@
-package cli
+package run
 
 import (
 	"context"
 	"fmt"
-	"slices"
 	"time"
 
+	"raftrig/internal/load/cluster"
 	"raftrig/internal/load/preload"
+	"raftrig/internal/load/target"
 	"raftrig/internal/text/terminal"
 	"raftrig/loadgen"
 	"raftrig/loadgen/faults"
 )
 
-// preload writes every key, waits for the followers, and returns the nodes' new status.
-func (c *command) preload(ctx context.Context, sys loadgen.System, k *knobs) ([]loadgen.NodeStatus, error) {
-	if purge := c.product.Purge; purge != nil {
-		bounded, cancel := context.WithTimeout(ctx, adminTimeout)
+// preload writes every key once, if that is wanted, and waits for the followers.
+func (r *Run) preload(ctx context.Context) error {
+	if !r.knobs.WantPreload {
+		return nil
+	}
+	if err := r.writeEveryKey(ctx); err != nil {
+		return err
+	}
+	r.knobs.Preloaded = true
+	return r.reserve(ctx, r.console.note) // less room is left now
+}
+
+func (r *Run) writeEveryKey(ctx context.Context) error {
+	k := r.knobs
+	if purge := r.target.Product.Purge; purge != nil {
+		bounded, cancel := context.WithTimeout(ctx, target.AdminTimeout)
 		defer cancel()
-		if err := purge(bounded, sys); err != nil {
-			return nil, fmt.Errorf("preload: %w", err)
+		if err := purge(bounded, r.cluster.System); err != nil {
+			return fmt.Errorf("preload: %w", err)
 		}
 	}
 	began, config := time.Now(), k.Config
@@ -29,20 +42,20 @@ func (c *command) preload(ctx context.Context, sys loadgen.System, k *knobs) ([]
 		if terminal.Live() && written < k.Keys {
 			return
 		}
-		fmt.Fprintf(c.stderr, "preload: %d of %d keys (%d%%), %.1f MiB in %.1f s\n",
-			written, k.Keys, 100*written/k.Keys, float64(written)*float64(k.MeanSize())/(1<<20), time.Since(began).Seconds())
+		r.console.line(fmt.Sprintf("preload: %d of %d keys (%d%%), %.1f MiB in %.1f s",
+			written, k.Keys, 100*written/k.Keys, float64(written)*float64(k.MeanSize())/(1<<20), time.Since(began).Seconds()))
 	}
-	if err := preload.Run(ctx, sys.Dial, config, report); err != nil {
-		return nil, err
+	if err := preload.Run(ctx, r.cluster.System.Dial, config, report); err != nil {
+		return err
 	}
 	report(k.Keys)
 	time.Sleep(time.Millisecond) // firstWrite must move past the preload's numbers
-	var index uint64
-	c.await(ctx, sys, faults.Limit(k.StateBytes()), func(nodes []loadgen.NodeStatus) bool {
+	var index uint64             // the leader's, when one is first seen
+	r.cluster.Await(ctx, faults.Limit(k.StateBytes()), func(nodes []loadgen.NodeStatus) bool {
 		if l := loadgen.Leading(nodes); l != nil && index == 0 {
 			index = l.Applied
 		}
-		return !slices.ContainsFunc(nodes, func(n loadgen.NodeStatus) bool { return n.Err == nil && n.Applied < index })
+		return cluster.CaughtUpTo(nodes, index)
 	})
-	return c.prepare(ctx, sys, k)
+	return r.awaitLeader(ctx)
 }

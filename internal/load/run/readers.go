@@ -1,4 +1,4 @@
-package cli
+package run
 
 import (
 	"cmp"
@@ -12,42 +12,44 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"raftrig/internal/load/cluster"
 	"raftrig/loadgen"
 	"raftrig/record"
 )
 
-// chooseReaders sets the nodes that serve the run's reads, and returns the round trips to them.
-func (c *command) chooseReaders(ctx context.Context, sys loadgen.System, nodes []loadgen.NodeStatus, k *knobs) (map[int]time.Duration, error) {
+// chooseReaders sets the nodes that serve the run's reads, and measures the round trips to them.
+func (r *Run) chooseReaders(ctx context.Context) error {
+	k, nodes := r.knobs, r.nodes
 	if k.ReadFrom == loadgen.FromLeader {
-		return nil, nil
+		return nil
 	}
 	if k.Reads == 0 {
-		c.note(fmt.Sprintf("READ_FROM=%v has no effect on a run without READS", k.ReadFrom))
+		r.console.note(fmt.Sprintf("READ_FROM=%v has no effect on a run without READS", k.ReadFrom))
 		k.ReadFrom = loadgen.FromLeader
-		return nil, nil
+		return nil
 	}
 	if nodes[len(nodes)-1].Node > loadgen.MaxReader {
-		return nil, loadgen.Usagef("-read-from %v: supports at most %d nodes: omit READ_FROM", k.ReadFrom, loadgen.MaxReader)
+		return loadgen.Usagef("-read-from %v: supports at most %d nodes: omit READ_FROM", k.ReadFrom, loadgen.MaxReader)
 	}
 	up := slices.DeleteFunc(slices.Clone(nodes), func(n loadgen.NodeStatus) bool { return n.Err != nil })
-	serves, err := tryReads(ctx, sys, k.Config, numbers(up))
+	serves, err := tryReads(ctx, r.cluster.System, k.Config, cluster.Numbers(up))
 	if err != nil {
-		return nil, err
+		return err
 	}
 	for _, n := range up {
 		switch {
 		case serves[n.Node]:
 		case n.Learner:
-			c.note(fmt.Sprintf("node %d is a non-voter that rejects %v reads, and gets none", n.Node, k.Consistency))
+			r.console.note(fmt.Sprintf("node %d is a non-voter that rejects %v reads, and gets none", n.Node, k.Consistency))
 		default:
-			return nil, loadgen.Usagef("-read-from %v: node %d does not serve %v reads: omit READ_FROM, or use a CONSISTENCY that this product's followers serve (docs/geography.md)",
+			return loadgen.Usagef("-read-from %v: node %d does not serve %v reads: omit READ_FROM, or use a CONSISTENCY that this product's followers serve (docs/geography.md)",
 				k.ReadFrom, n.Node, k.Consistency)
 		}
 	}
-	trips, err := roundTrips(ctx, slices.DeleteFunc(up, func(n loadgen.NodeStatus) bool { return !serves[n.Node] }))
-	leads, _ := leader(nodes)
-	k.Readers = loadgen.NewReaders(byDistance(trips, leads)...)
-	return trips, err
+	r.trips, err = roundTrips(ctx, slices.DeleteFunc(up, func(n loadgen.NodeStatus) bool { return !serves[n.Node] }))
+	leader, _ := cluster.Leader(nodes)
+	k.Readers = loadgen.NewReaders(byDistance(r.trips, leader)...)
+	return err
 }
 
 // tryReads returns the nodes that answer a read themselves. Servers do not declare that, and
@@ -73,7 +75,7 @@ func tryReads(ctx context.Context, sys loadgen.System, c loadgen.Config, nodes [
 	}
 	defer client.Close()
 	await := func(limit time.Duration, done func() bool) bool {
-		for end := clock.Now() + int64(limit); !done(); client.Wait(clock.Now() + int64(poll)) {
+		for end := clock.Now() + int64(limit); !done(); client.Wait(clock.Now() + int64(cluster.RetryEvery)) {
 			if clock.Now() > end || ctx.Err() != nil || failure != nil {
 				return false
 			}
@@ -83,13 +85,13 @@ func tryReads(ctx context.Context, sys loadgen.System, c loadgen.Config, nodes [
 	for range rounds {
 		for id := range uint32(len(nodes)) {
 			outstanding++
-			if !await(transferTimeout, func() bool { return client.Submit(id, loadgen.Operation{Kind: loadgen.Read}) }) {
-				return nil, cmp.Or(failure, fmt.Errorf("READ_FROM: a first read could not be sent within %v: see the servers' logs", transferTimeout))
+			if !await(cluster.ChangeTimeout, func() bool { return client.Submit(id, loadgen.Operation{Kind: loadgen.Read}) }) {
+				return nil, cmp.Or(failure, fmt.Errorf("READ_FROM: a first read could not be sent within %v: see the servers' logs", cluster.ChangeTimeout))
 			}
 		}
 		client.Flush()
-		if !await(transferTimeout, func() bool { return outstanding == 0 }) {
-			return nil, cmp.Or(failure, fmt.Errorf("READ_FROM: a first read was not answered within %v: see the servers' logs", transferTimeout))
+		if !await(cluster.ChangeTimeout, func() bool { return outstanding == 0 }) {
+			return nil, cmp.Or(failure, fmt.Errorf("READ_FROM: a first read was not answered within %v: see the servers' logs", cluster.ChangeTimeout))
 		}
 		if len(serves) == len(nodes) {
 			break
@@ -123,7 +125,7 @@ func roundTrip(ctx context.Context, addr string) (time.Duration, error) {
 	var samples []time.Duration
 	for began := time.Now(); len(samples) < fewest || len(samples) < most && time.Since(began) < budget; {
 		dialed := time.Now()
-		conn, err := (&net.Dialer{Timeout: transferTimeout}).DialContext(ctx, "tcp", addr)
+		conn, err := (&net.Dialer{Timeout: cluster.ChangeTimeout}).DialContext(ctx, "tcp", addr)
 		if err != nil {
 			return 0, err
 		}

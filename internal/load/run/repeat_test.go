@@ -1,4 +1,4 @@
-package cli_test
+package run_test
 
 import (
 	"cmp"
@@ -13,9 +13,9 @@ import (
 	"testing"
 
 	"raftrig/internal/emulation/conditions"
+	"raftrig/internal/load/run"
 	"raftrig/internal/option"
 	"raftrig/internal/results/repeat"
-	"raftrig/loadgen/cli"
 	"raftrig/record"
 )
 
@@ -65,7 +65,7 @@ func recordOf(t *testing.T, words []string) *record.Run {
 		n, _ := strconv.Atoi(cmp.Or(values[name], option.Lookup(name).Default, "1"))
 		return n
 	}
-	r := cli.Simulate(t, append(strings.Fields(values["FLAGS"]), knobs...), number("CLIENTS"))
+	r := run.Simulate(t, append(strings.Fields(values["FLAGS"]), knobs...), number("CLIENTS"))
 	nodes := number("CLUSTER") + number("NON_VOTERS")
 	for i := range nodes {
 		r.Cluster.Nodes = append(r.Cluster.Nodes, record.Node{ID: i + 1, NonVoter: i >= number("CLUSTER")})

@@ -1,4 +1,4 @@
-package cli
+package run
 
 import (
 	"context"
@@ -6,7 +6,6 @@ import (
 	"maps"
 	"slices"
 
-	"raftrig/fault"
 	"raftrig/loadgen"
 	"raftrig/loadgen/host"
 )
@@ -20,22 +19,23 @@ const (
 	fileCopies = 2
 )
 
-// checkRoom refuses a preload whose state does not fit the nodes' hosts.
-func (c *command) checkRoom(ctx context.Context, k *knobs, steps fault.Script, byFleet func() (*fault.Fleet, error)) error {
-	if !k.preload || c.endpoints != "" {
+// checkStateFits refuses a preload whose state does not fit the nodes' hosts.
+func (r *Run) checkStateFits(ctx context.Context) error {
+	if !r.knobs.WantPreload || r.target.Endpoints != "" {
 		return nil
 	}
-	spares := c.roster.Spares()[:steps.Spares()]
+	steps := r.script.allSteps()
+	spares := r.target.Roster.Spares()[:steps.Spares()]
 	rooms := map[int]host.Room{}
-	if c.machines == "" {
-		here := host.ReadRoom(c.product.Name)
+	if !r.target.OnFleet() {
+		here := host.ReadRoom(r.product)
 		for _, id := range slices.Concat(slices.Collect(maps.Keys(here.Nodes)), spares) {
 			rooms[id] = here
 		}
-	} else if fleet, err := byFleet(); err == nil {
-		rooms = answers[host.Room](fleet.Ask(ctx, "room", c.product.Name))
+	} else if fleet, err := r.fleet(); err == nil {
+		rooms = decodeAnswers[host.Room](fleet.Ask(ctx, "room", r.product))
 	}
-	return stateFits(rooms, spares, steps.Growth(), k.StateBytes())
+	return stateFits(rooms, spares, steps.Growth(), r.knobs.StateBytes())
 }
 
 // stateFits checks each host, given by the numbers of its nodes. At most growth of the spares

@@ -1,4 +1,4 @@
-package cli
+package run
 
 import (
 	"context"
@@ -7,62 +7,71 @@ import (
 	"syscall"
 	"time"
 
-	"raftrig/internal/load/optional"
 	"raftrig/internal/load/safety"
 	"raftrig/internal/results/proof"
 	"raftrig/loadgen"
 	"raftrig/record"
-	"raftrig/record/history"
 )
 
-const inspectUsage = "with an existing cluster, download each node's data for the safety check"
-
-// probes reports whether the run includes the per-node probe.
-func (k *knobs) probes(p loadgen.Product) bool {
-	return k.faults != "" && len(p.Reads) > 0 && !p.Keyless && k.History != loadgen.NoHistory
-}
-
-// audit is a system's own part of the safety check, if it has one.
-type audit struct{ safety.Audit }
-
-func (a audit) start(origin time.Time) {
-	if a.Audit != nil {
-		a.Start(origin)
-	}
-}
-
-func (a audit) finish() (watches, leases safety.Audited) {
-	if a.Audit != nil {
-		watches, leases = a.Finish()
-	}
-	return watches, leases
-}
-
-// prepareSafety tells the system, before the load, what the safety check will ask of it.
-func (k *knobs) prepareSafety(sys loadgen.System) (a audit, err error) {
+// startAudit tells the system what the safety check will ask of it, and starts its own audit.
+func (r *Run) startAudit(context.Context) (_ observer, err error) {
+	k := r.knobs
 	if k.History == loadgen.NoHistory {
-		return a, nil
+		return observer{}, nil
 	}
-	if archiver, ok := sys.(optional.Archiver); ok {
+	if archiver := r.optional.Archiver; archiver != nil {
 		archiver.ArchiveWrites(k.First + 1)
 	}
-	if auditor, ok := sys.(optional.Auditor); ok {
-		a.Audit, err = auditor.Audit(k.Config, k.faults != "")
+	if auditor := r.optional.Auditor; auditor != nil {
+		r.audit, err = auditor.Audit(k.Config, k.Faults != "")
 	}
-	return a, err
+	if err != nil || r.audit == nil {
+		return observer{}, err
+	}
+	r.onClose(func() { r.audit.Finish() })
+	return observer{begin: r.audit.Start}, nil
 }
 
-// checkSafety runs the safety check, stores its result in run, and returns the audit's evidence.
-// An interrupted run is checked too; a further interrupt ends the check.
-func (k *knobs) checkSafety(ctx context.Context, sys loadgen.System, members []int, h *history.History, a audit, run *record.Run) (evidence string) {
-	watches, leases := a.finish()
+// wantsProbe reports whether the run includes the per-node probe, if the product's client allows it.
+func (r *Run) wantsProbe() bool {
+	p := r.target.Product
+	return r.knobs.Faults != "" && len(p.Reads) > 0 && !p.Keyless && r.knobs.History != loadgen.NoHistory
+}
+
+func (r *Run) startProbe(context.Context) (_ observer, err error) {
+	if !r.wantsProbe() {
+		return observer{}, nil
+	}
+	if r.probe, err = safety.NewProbe(r.cluster.System, len(r.hosts), r.knobs.Config); err != nil {
+		return observer{}, err
+	}
+	r.onClose(r.probe.Close)
+	return observer{begin: r.probe.Start}, nil
+}
+
+// finishHistory ends the probe, and adds its operations to the history.
+func (r *Run) finishHistory(context.Context, *record.Run) {
+	h := r.result.History
+	r.probe.Finish(h)
+	if h == nil {
+		return
+	}
+	if h.Preloaded = r.knobs.WantPreload; r.target.Product.Keyless {
+		h.Keys = 0 // -keys only sized the preload
+	}
+}
+
+// checkSafety compares what the run was told with what the nodes hold. An interrupted run is
+// checked too; a further interrupt ends the check.
+func (r *Run) checkSafety(ctx context.Context, run *record.Run) {
+	var watches, leases safety.Audited
+	if r.audit != nil {
+		watches, leases = r.audit.Finish()
+	}
 	ctx, stop := signal.NotifyContext(context.WithoutCancel(ctx), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	if h != nil {
-		h.Preloaded = k.preload
-	}
-	// k.History is also NoHistory when none can be kept; counts and digests are checked then.
-	result := safety.Check(ctx, sys, h, run, safety.Options{Skip: k.history == loadgen.NoHistory.String(), Inspect: k.inspect, Members: members})
+	h := r.result.History
+	result := safety.Check(ctx, r.cluster.System, h, run, safety.Options{Skip: r.knobs.SkipSafety, Inspect: r.knobs.Inspect, Members: r.target.Roster.Members()})
 	run.Proof = result.Proof
 	for node, text := range result.Behind {
 		if n := run.Cluster.Node(node); n != nil {
@@ -73,7 +82,7 @@ func (k *knobs) checkSafety(ctx context.Context, sys loadgen.System, members []i
 	if why != "" && proof.Violated(run) {
 		safety.Excuse(&run.Proof, h, from, why)
 	}
-	return safety.AddAudit(&run.Proof, watches, leases, from, why)
+	r.output.evidence = safety.AddAudit(&run.Proof, watches, leases, from, why)
 }
 
 // excuse returns why the servers' configuration permits violations from some time on, or "".

@@ -1,4 +1,4 @@
-package cli
+package run
 
 import (
 	"context"
@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"raftrig/fault"
+	"raftrig/internal/load/cluster"
 	"raftrig/loadgen"
 	"raftrig/loadgen/faults"
 )
@@ -42,8 +43,8 @@ func TestScriptIsRefusedBeforeTheRun(t *testing.T) {
 			for i := range nodes {
 				nodes[i].Node = i + 1
 			}
-			nodes[0].Voters = numbers(nodes)
-			err = (&script{steps: steps}).check("rig", limited{}, nodes, faults.NewRoster(numbers(nodes), []int{tc.members + 1, tc.members + 2}))
+			nodes[0].Voters = cluster.Numbers(nodes)
+			err = checkSteps(steps, 0, "rig", limited{}, nodes, faults.NewRoster(cluster.Numbers(nodes), []int{tc.members + 1, tc.members + 2}))
 			if (err == nil) != (tc.want == "") || !strings.Contains(fmt.Sprint(err), tc.want) {
 				t.Errorf("got %v, expected %q", err, tc.want)
 			}

@@ -1,75 +1,105 @@
-package cli
+package run
 
 import (
 	"context"
 	"fmt"
 	"time"
 
+	"raftrig/internal/load/cluster"
 	"raftrig/internal/load/observe"
-	"raftrig/internal/load/optional"
 	"raftrig/internal/results/explain"
 	"raftrig/internal/results/signals"
-	"raftrig/loadgen"
-	"raftrig/loadgen/report"
 	"raftrig/record"
 )
 
-// sources returns what can be observed of a cluster, in order of preference. They share their
-// status requests with polls, unless that is nil.
-func (c *command) sources(sys loadgen.System, cluster observe.Cluster, emulated *emulation, polls *logs) (all []signals.Source) {
-	switch {
-	case c.isExisting(cluster.Nodes):
-		all = append(all, observe.Client(cluster))
-		if p, ok := sys.(optional.Pinger); ok {
-			all = append(all, observe.Replies(p, numbers(cluster.Nodes)))
+// observation records the signals of the measured window, for the diagnosis.
+type observation struct {
+	sources []signals.Source // none with -observe=false
+	watch   *observe.Watch
+}
+
+func (r *Run) observeSignals(context.Context) (observer, error) {
+	o := new(observation)
+	if r.signals = o; r.knobs.Observe {
+		o.sources = r.sources()
+	}
+	return observer{
+		begin: func(origin time.Time) {
+			o.watch = observe.StartAt(context.Background(), origin.Add(r.knobs.Warmup), o.sources...) // an interrupted run closes its window too
+		},
+		windowCloses: func() { o.watch.Close() },
+	}, nil
+}
+
+func (r *Run) observedCluster() observe.Cluster {
+	return observe.Cluster{Hosts: r.hosts, Nodes: r.nodes}
+}
+
+// sources returns what can be observed of the cluster, in order of preference.
+func (r *Run) sources() (all []signals.Source) {
+	switch c := r.observedCluster(); {
+	case r.target.IsExisting(r.nodes):
+		all = append(all, observe.Client(c))
+		if p := r.optional.Pinger; p != nil {
+			all = append(all, observe.Replies(p, cluster.Numbers(r.nodes)))
 		}
-	case c.machines != "":
-		all = append(all, observe.Client(cluster))
+	case r.target.OnFleet():
+		all = append(all, observe.Client(c))
 	default:
-		all = append(emulated.sources(), observe.Local(c.product.Name, cluster))
+		all = append(r.emulation.sources(), observe.Local(r.product, c))
 	}
-	if own, ok := sys.(signals.Source); ok {
-		all = append(all, observe.Members(polls.listenTo(own), c.roster.Has))
+	if r.optional.Source != nil {
+		all = append(all, observe.Members(r.productSource(), r.target.Roster.Has))
 	}
-	if optional.Of(sys).StatusObserver == nil {
-		all = append(all, observe.Members(polls.source(sys), c.roster.Has))
+	if r.optional.StatusObserver == nil {
+		all = append(all, observe.Members(r.statusSource(), r.target.Roster.Has))
 	}
 	return all
 }
 
-func (c *command) isExisting(nodes []loadgen.NodeStatus) bool {
-	return c.endpoints != "" || loadgen.Foreign(nodes) != nil
+// statusSource reports the nodes' Raft state. In a run with polls, it shares their requests.
+func (r *Run) statusSource() signals.Source {
+	if r.polls == nil {
+		return observe.Status(r.cluster.System)
+	}
+	return observe.SharedStatus(r.cluster.System, r.polls.poller.PollForSource)
 }
 
-// observation records the signals of a run's measured window.
-type observation struct {
-	cluster observe.Cluster
-	sources []signals.Source // none with -observe=false
-	fleet   *watch           // nil unless it reads the nodes' hosts
-	watch   *observe.Watch
+// productSource reports the servers' own metrics. Its readings replace the polls, if those would
+// report nothing more.
+func (r *Run) productSource() signals.Source {
+	has := r.optional
+	if r.polls == nil || r.polls.long || has.Poller == nil || has.StatusObserver == nil {
+		return has.Source
+	}
+	return observe.Func(func(ctx context.Context) ([]signals.Sample, []string) {
+		deliver := r.polls.poller.Substitute(ctx)
+		samples, missing := has.Source.Observe(ctx)
+		if deliver != nil {
+			deliver(observe.AsPoll(samples))
+		}
+		return samples, missing
+	})
 }
 
-func (o *observation) start(opens time.Time) {
-	o.watch = observe.StartAt(context.Background(), opens, o.sources...) // an interrupted run closes its window too
-}
-
-// finish stores the signals in run. The window must have closed.
-func (o *observation) finish(run *record.Run, window report.Window) {
-	if o.fleet != nil {
-		o.watch.AddFleet(o.cluster, o.fleet.asked, o.fleet.edges())
+// recordSignals waits for the last readings, and stores the signals.
+func (r *Run) recordSignals(_ context.Context, run *record.Run) {
+	o := r.signals
+	if r.knobs.Observe && r.nodeHosts != nil && !r.target.IsExisting(r.nodes) {
+		o.watch.AddFleet(r.observedCluster(), r.usage.remoteAsked, r.usage.remoteReadings())
 	}
 	if run.Observed = o.watch.Stop(); o.sources == nil {
 		run.Observed.Missing = []string{"all signals: run without -observe=false"}
 	} else {
 		observe.AddProbed(run)
 	}
-	if window.Writes > 0 {
-		run.Observed.WindowWrites, run.Observed.WindowSettings = window.Writes, window.Settings
+	if w := r.knobs.Window; w.Writes > 0 {
+		run.Observed.WindowWrites, run.Observed.WindowSettings = w.Writes, w.Settings
 	}
 }
 
-// addDiagnosis completes a run that has its verdict.
-func addDiagnosis(run *record.Run) {
+// diagnose explains a run that has its verdict.
+func (r *Run) diagnose(_ context.Context, run *record.Run) {
 	run.Diagnosis = explain.Run(run)
 	run.Verdict.Notes = append(run.Verdict.Notes, lagNotes(run)...)
 }

@@ -1,4 +1,4 @@
-package cli
+package run
 
 import (
 	"context"
@@ -8,7 +8,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"raftrig/internal/load/cluster"
 	"raftrig/internal/load/observe"
+	"raftrig/internal/load/optional"
 	"raftrig/internal/results/signals"
 	"raftrig/loadgen"
 	"raftrig/record"
@@ -39,15 +41,16 @@ func (r reporting) Observe(ctx context.Context) ([]signals.Sample, []string) {
 
 // observeTenSeconds runs in virtual time.
 func observeTenSeconds(t *testing.T, sys loadgen.System) *record.Run {
-	nodes := sys.Status(t.Context())
-	run := &record.Run{Started: time.Now(), MeasuredS: 10, Cluster: clusterOf("", "local", nodes), Measured: record.Counters{Offered: 10_000, OK: 10_000}}
-	l := followLogs(sys, nodes, 10*time.Second, true, nil)
+	r := parsed(t, loadgen.Product{}, []string{"-machines", "[]"})
+	r.cluster, r.optional, r.nodes = &cluster.Cluster{System: sys}, optional.Of(sys), sys.Status(t.Context())
+	run := &record.Run{Started: time.Now(), MeasuredS: 10, Cluster: r.target.Reported(r.nodes), Measured: record.Counters{Offered: 10_000, OK: 10_000}}
+	r.polls = newPolls(sys, r.nodes, 10*time.Second, true, nil)
 	time.Sleep(300 * time.Millisecond)
-	w := observe.Start(t.Context(), (&command{machines: "[]"}).sources(sys, observe.Cluster{Nodes: nodes}, nil, l)...)
+	w := observe.Start(t.Context(), r.sources()...)
 	time.Sleep(10*time.Second + time.Millisecond)
 	run.Observed = w.Stop()
-	l.close()
-	l.addStalls(run)
+	r.polls.stop()
+	r.recordPolls(t.Context(), run)
 	return run
 }
 
@@ -73,7 +76,7 @@ func TestGrowingLagIsFlagged(t *testing.T) {
 	for third, want := range map[float64]string{1000: "", 640: "node 3 did not sustain this load: its lag grew by 360 entries per second"} {
 		synctest.Test(t, func(t *testing.T) {
 			run := observeTenSeconds(t, &lagging{began: time.Now(), third: third})
-			addDiagnosis(run)
+			new(Run).diagnose(t.Context(), run)
 			if got, _, _ := strings.Cut(strings.Join(run.Verdict.Notes, "\n"), ","); got != want {
 				t.Errorf("%v entries per second: %q, %+v", third, run.Verdict.Notes, run.Diagnosis)
 			}

@@ -1,6 +1,7 @@
-package cli
+package run
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -13,28 +14,29 @@ import (
 // shmReserve stays free: servers exit before their tmpfs is completely full.
 const shmReserve = 128 << 20
 
-// checkSpace refuses a run whose requests would fill /dev/shm on a node's host. The
-// rate of a closed loop is not known in advance.
-func (w *watch) checkSpace(sys loadgen.System, durable string, cfg loadgen.Config) error {
-	if cfg.Mode != loadgen.Open {
+// checkLogSpace refuses a run whose requests would fill /dev/shm on a node's host. The rate of a
+// closed loop is not known in advance.
+func (r *Run) checkLogSpace(context.Context) error {
+	k := r.knobs
+	if k.Mode != loadgen.Open {
 		return nil
 	}
-	return w.space(sys, durable, cfg)(cfg.Scheduled(0, cfg.Warmup+cfg.Measure))
+	return r.logSpace()(k.Scheduled(0, k.Warmup+k.Measure))
 }
 
-// space returns a check of a number of requests against what is free in /dev/shm now.
-func (w *watch) space(sys loadgen.System, durable string, cfg loadgen.Config) func(requests float64) error {
-	grower, grows := sys.(loadgen.LogGrower)
-	if !grows || durable != record.Memory {
+// logSpace returns a check of a number of requests against what is free in /dev/shm now.
+func (r *Run) logSpace() func(requests float64) error {
+	grower := r.optional.LogGrower
+	if grower == nil || r.target.Reported(r.nodes).Durable != record.Memory {
 		return func(float64) error { return nil }
 	}
-	hosts := map[int]host.Counters{0: host.Read(w.product)}
-	if w.fleet != nil {
-		hosts = <-question[host.Counters](w, 0)
+	hosts := map[int]host.Counters{0: host.Read(r.product)}
+	if r.nodeHosts != nil {
+		hosts = askCounters[host.Counters](r.nodeHosts, r.product, 0)
 	}
-	each := grower.LogBytes(cfg.Size)
-	if cfg.Sizes != nil {
-		each = cfg.Sizes.MeanOf(grower.LogBytes)
+	each := grower.LogBytes(r.knobs.Size)
+	if r.knobs.Sizes != nil {
+		each = r.knobs.Sizes.MeanOf(grower.LogBytes)
 	}
 	return func(requests float64) error { return fits(hosts, float64(each)*requests) }
 }

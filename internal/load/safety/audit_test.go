@@ -37,7 +37,7 @@ func TestAddAudit(t *testing.T) {
 	}
 }
 
-type compactedCluster struct{ cluster }
+type compactedCluster struct{ double }
 
 func (*compactedCluster) Writes(context.Context, int, uint64, uint64) (*requests.Set, uint64, error) {
 	return nil, 0, ErrCompacted
@@ -46,7 +46,7 @@ func (*compactedCluster) Writes(context.Context, int, uint64, uint64) (*requests
 func TestFinalValuesAreCheckedAfterCompaction(t *testing.T) {
 	for last, want := range map[uint64]string{110: record.Passed, 105: record.Failed} {
 		synctest.Test(t, func(t *testing.T) {
-			c := &compactedCluster{cluster{last: func(int, int) (uint64, error) { return last, nil }}}
+			c := &compactedCluster{double{last: func(int, int) (uint64, error) { return last, nil }}}
 			c.status = func(_ int, nodes []loadgen.NodeStatus) {
 				for i := range nodes {
 					nodes[i].Applied = last - 100

@@ -10,15 +10,16 @@ import (
 	"testing/synctest"
 	"time"
 
+	"raftrig/internal/load/cluster"
 	"raftrig/loadgen"
 	"raftrig/record"
 	"raftrig/record/history"
 	"raftrig/record/requests"
 )
 
-// cluster answers for three nodes that have all of the writes 101 to 110, on key 0, but
+// double answers for three nodes that have all of the writes 101 to 110, on key 0, but
 // for what a test says.
-type cluster struct {
+type double struct {
 	loadgen.System
 	asked int
 	// status changes what the nodes say when they are asked for the n-th time.
@@ -29,7 +30,7 @@ type cluster struct {
 	reads bool
 }
 
-func (c *cluster) Status(context.Context) []loadgen.NodeStatus {
+func (c *double) Status(context.Context) []loadgen.NodeStatus {
 	c.asked++
 	nodes := make([]loadgen.NodeStatus, 3)
 	for i := range nodes {
@@ -41,14 +42,14 @@ func (c *cluster) Status(context.Context) []loadgen.NodeStatus {
 	return nodes
 }
 
-func (c *cluster) has(node int) (uint64, error) {
+func (c *double) has(node int) (uint64, error) {
 	if c.last == nil {
 		return 110, nil
 	}
 	return c.last(node, c.asked)
 }
 
-func (c *cluster) Writes(_ context.Context, node int, first, last uint64) (*requests.Set, uint64, error) {
+func (c *double) Writes(_ context.Context, node int, first, last uint64) (*requests.Set, uint64, error) {
 	most, err := c.has(node)
 	s := new(requests.Set)
 	for n := first; n <= min(most, last); n++ {
@@ -57,7 +58,7 @@ func (c *cluster) Writes(_ context.Context, node int, first, last uint64) (*requ
 	return s, 0, err
 }
 
-func (c *cluster) Values(_ context.Context, node int, keys []uint64) ([]uint64, uint64, error) {
+func (c *double) Values(_ context.Context, node int, keys []uint64) ([]uint64, uint64, error) {
 	most, err := c.has(node)
 	return []uint64{most}, most - 100, err
 }
@@ -69,27 +70,27 @@ func TestCheck(t *testing.T) {
 		}
 	}
 	for name, tc := range map[string]struct {
-		cluster
+		double
 		state, text string
 	}{
-		"correct":       {cluster{}, record.Held, "3 of 3 nodes have each of 9 acknowledged writes once; 3 of 3 nodes have the same digest at index 10; 13 operations on 1 of 1 keys, linearizable"},
-		"lacks a write": {cluster{last: func(node, _ int) (uint64, error) { return 111 - uint64(node), nil }}, record.Violated, "node 3 lacks 1 of 9 acknowledged writes, first write 9"},
-		"never had it":  {cluster{last: func(int, int) (uint64, error) { return 108, nil }, status: newLeader}, record.Violated, "node 1 lacks 1 of 9"},
-		"will have it":  {cluster{last: func(_, asked int) (uint64, error) { return min(106+uint64(asked), 110), nil }, status: newLeader}, record.Held, "3 of 3 nodes"},
-		"elected late": {cluster{
+		"correct":       {double{}, record.Held, "3 of 3 nodes have each of 9 acknowledged writes once; 3 of 3 nodes have the same digest at index 10; 13 operations on 1 of 1 keys, linearizable"},
+		"lacks a write": {double{last: func(node, _ int) (uint64, error) { return 111 - uint64(node), nil }}, record.Violated, "node 3 lacks 1 of 9 acknowledged writes, first write 9"},
+		"never had it":  {double{last: func(int, int) (uint64, error) { return 108, nil }, status: newLeader}, record.Violated, "node 1 lacks 1 of 9"},
+		"will have it":  {double{last: func(_, asked int) (uint64, error) { return min(106+uint64(asked), 110), nil }, status: newLeader}, record.Held, "3 of 3 nodes"},
+		"elected late": {double{
 			status: func(asked int, n []loadgen.NodeStatus) {
 				newLeader(asked, n)
 				n[0].Leads = asked > 210 // after more than 10 s
 			},
 			last: func(_, asked int) (uint64, error) { return 108 + uint64(min(max(asked-211, 0), 2)), nil },
 		}, record.Held, "3 of 3 nodes"},
-		"late, no answer": {cluster{last: func(node, _ int) (uint64, error) { return 108 + uint64(node)%2 + 1, nil }}, record.Held, "3 of 3 nodes"},
-		"one is behind":   {cluster{status: func(_ int, n []loadgen.NodeStatus) { n[2].Applied = 7 }}, record.Unchecked, "2 of 3 nodes"},
-		"two are behind": {cluster{status: func(_ int, n []loadgen.NodeStatus) { n[1].Applied, n[2].Err = 7, errors.New("down") }},
+		"late, no answer": {double{last: func(node, _ int) (uint64, error) { return 108 + uint64(node)%2 + 1, nil }}, record.Held, "3 of 3 nodes"},
+		"one is behind":   {double{status: func(_ int, n []loadgen.NodeStatus) { n[2].Applied = 7 }}, record.Unchecked, "2 of 3 nodes"},
+		"two are behind": {double{status: func(_ int, n []loadgen.NodeStatus) { n[1].Applied, n[2].Err = 7, errors.New("down") }},
 			record.Unchecked, "no majority reached the leader's index; node 2 is stuck at index 7 while the leader is at 10; node 3 did not respond"},
-		"no leader":                 {cluster{status: func(_ int, n []loadgen.NodeStatus) { n[0].Leads = false }}, record.Unchecked, "no node leads"},
-		"no leader, but good reads": {cluster{status: func(_ int, n []loadgen.NodeStatus) { n[0].Leads = false }, reads: true}, record.Unchecked, "no node leads"},
-		"one ends meanwhile": {cluster{
+		"no leader":                 {double{status: func(_ int, n []loadgen.NodeStatus) { n[0].Leads = false }}, record.Unchecked, "no node leads"},
+		"no leader, but good reads": {double{status: func(_ int, n []loadgen.NodeStatus) { n[0].Leads = false }, reads: true}, record.Unchecked, "no node leads"},
+		"one ends meanwhile": {double{
 			status: func(asked int, n []loadgen.NodeStatus) {
 				if asked > 1 {
 					n[1].Err = errors.New("down")
@@ -102,23 +103,23 @@ func TestCheck(t *testing.T) {
 				return 110, nil
 			},
 		}, record.Held, "2 of 3 nodes"},
-		"digests differ": {cluster{status: func(_ int, n []loadgen.NodeStatus) { n[1].Digest = "e" }}, record.Violated, "nodes 1 and 2 differ at index 10: digests d and e"},
-		"digests differ for a moment": {cluster{status: func(asked int, n []loadgen.NodeStatus) {
+		"digests differ": {double{status: func(_ int, n []loadgen.NodeStatus) { n[1].Digest = "e" }}, record.Violated, "nodes 1 and 2 differ at index 10: digests d and e"},
+		"digests differ for a moment": {double{status: func(asked int, n []loadgen.NodeStatus) {
 			if asked == 1 {
 				n[1].Digest = "e"
 			}
 		}}, record.Held, "3 of 3 nodes have the same digest"},
-		"digests differ at different indexes": {cluster{status: func(_ int, n []loadgen.NodeStatus) { n[1].Applied, n[1].Digest = 9, "e" }}, record.Unchecked, "node 2 is at index 9, the leader at 10"},
-		"no digests":                          {cluster{status: func(_ int, n []loadgen.NodeStatus) { n[0].Digest, n[1].Digest, n[2].Digest = "", "", "" }}, record.Unchecked, "report no digest"},
-		"two catch up in turn": {cluster{status: func(asked int, n []loadgen.NodeStatus) {
+		"digests differ at different indexes": {double{status: func(_ int, n []loadgen.NodeStatus) { n[1].Applied, n[1].Digest = 9, "e" }}, record.Unchecked, "node 2 is at index 9, the leader at 10"},
+		"no digests":                          {double{status: func(_ int, n []loadgen.NodeStatus) { n[0].Digest, n[1].Digest, n[2].Digest = "", "", "" }}, record.Unchecked, "report no digest"},
+		"two catch up in turn": {double{status: func(asked int, n []loadgen.NodeStatus) {
 			n[1].Applied, n[2].Applied = min(10, 9+uint64(asked)/40), min(10, uint64(asked)/80)
 		}}, record.Held, "3 of 3 nodes have each"},
-		"digests differ, and one poll is missed": {cluster{status: func(asked int, n []loadgen.NodeStatus) {
+		"digests differ, and one poll is missed": {double{status: func(asked int, n []loadgen.NodeStatus) {
 			if n[1].Digest = "e"; asked == 2 {
 				n[1].Err = context.DeadlineExceeded
 			}
 		}}, record.Violated, "nodes 1 and 2 differ"},
-		"catches up slowly": {cluster{status: func(asked int, n []loadgen.NodeStatus) { n[2].Applied = min(10, uint64(asked)/80) }}, record.Held, "3 of 3 nodes have each"},
+		"catches up slowly": {double{status: func(asked int, n []loadgen.NodeStatus) { n[2].Applied = min(10, uint64(asked)/80) }}, record.Held, "3 of 3 nodes have each"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -126,7 +127,7 @@ func TestCheck(t *testing.T) {
 				if tc.reads {
 					h.Ops = append(h.Ops, history.Op{Kind: history.Read, Call: 120, Return: 121, Value: 109})
 				}
-				if p := Check(t.Context(), &tc.cluster, h, newRun(), Options{}); p.State != tc.state || !strings.Contains(p.Text, tc.text) {
+				if p := Check(t.Context(), &tc.double, h, newRun(), Options{}); p.State != tc.state || !strings.Contains(p.Text, tc.text) {
 					t.Errorf("%+v, want %s: %s", p, tc.state, tc.text)
 				}
 			})
@@ -138,7 +139,7 @@ func TestCheck(t *testing.T) {
 func TestCheckAfterReplacement(t *testing.T) {
 	for want, has := range map[string]uint64{"^2 of 2 nodes have each of 9 acknowledged writes once; 2 of 2 nodes have the same digest at index 10; 1": 110, "^node 3 lacks 4 of 9": 105} {
 		synctest.Test(t, func(t *testing.T) {
-			c := &cluster{
+			c := &double{
 				status: func(_ int, n []loadgen.NodeStatus) { n[1].Err = context.DeadlineExceeded },
 				last:   func(node, _ int) (uint64, error) { return map[int]uint64{1: 110, 3: has}[node], nil },
 			}
@@ -173,7 +174,7 @@ func newRun() *record.Run { return &record.Run{Cluster: record.Cluster{TermBefor
 func TestDisorderIsAViolation(t *testing.T) {
 	h := writes()
 	h.Disorder = "place 50 after place 99"
-	if p := Check(t.Context(), new(cluster), h, newRun(), Options{}); p.State != record.Violated || p.Text != h.Disorder || p.Writes.Result != record.Passed {
+	if p := Check(t.Context(), new(double), h, newRun(), Options{}); p.State != record.Violated || p.Text != h.Disorder || p.Writes.Result != record.Passed {
 		t.Errorf("%+v", p)
 	}
 }
@@ -181,7 +182,7 @@ func TestDisorderIsAViolation(t *testing.T) {
 // A node that stopped applying is named with what it lacks, and nothing passes for it.
 func TestLaggingNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := &cluster{
+		c := &double{
 			status: func(_ int, n []loadgen.NodeStatus) { n[2].Applied = 4 },
 			last:   func(node, _ int) (uint64, error) { return map[int]uint64{1: 110, 2: 110, 3: 104}[node], nil },
 		}
@@ -207,16 +208,16 @@ func TestCheckDoesNotWaitInVain(t *testing.T) {
 	}
 	elected := func(_ int, n []loadgen.NodeStatus) { n[0].Term = 6 }
 	for name, tc := range map[string]struct {
-		cluster
+		double
 		existing, stale bool
 		state, text     string
 		limit           time.Duration
 	}{
 		"correct":     {state: record.Held},
-		"unsupported": {cluster: cluster{last: refuses(fmt.Errorf("compacted (%w)", errors.ErrUnsupported))}, state: record.Unchecked, text: "node 1: compacted; by count alone"},
-		"error":       {cluster: cluster{last: refuses(errors.New("too large"))}, state: record.Unchecked, text: "node 1: too large", limit: time.Second},
-		"existing":    {cluster: cluster{last: refuses(errors.New("downloaded"))}, existing: true, state: record.Unchecked, text: "only with INSPECT=1"},
-		"stale read":  {cluster: cluster{status: elected}, stale: true, state: record.Violated, text: "in a read on node 2 (lease reads can be stale"},
+		"unsupported": {double: double{last: refuses(fmt.Errorf("compacted (%w)", errors.ErrUnsupported))}, state: record.Unchecked, text: "node 1: compacted; by count alone"},
+		"error":       {double: double{last: refuses(errors.New("too large"))}, state: record.Unchecked, text: "node 1: too large", limit: time.Second},
+		"existing":    {double: double{last: refuses(errors.New("downloaded"))}, existing: true, state: record.Unchecked, text: "only with INSPECT=1"},
+		"stale read":  {double: double{status: elected}, stale: true, state: record.Violated, text: "in a read on node 2 (lease reads can be stale"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -225,7 +226,7 @@ func TestCheckDoesNotWaitInVain(t *testing.T) {
 					h.Ops = append(h.Ops, history.Op{Kind: history.Read, Call: 120, Return: 121, Value: 103, Node: 2})
 					h.Probe.Consistency = "lease"
 				}
-				p := Check(t.Context(), &tc.cluster, h, run, Options{})
+				p := Check(t.Context(), &tc.double, h, run, Options{})
 				if p.State != tc.state || !strings.Contains(p.Text, tc.text) || time.Since(began) > tc.limit {
 					t.Errorf("after %v: %+v", time.Since(began), p)
 				}
@@ -237,7 +238,7 @@ func TestCheckDoesNotWaitInVain(t *testing.T) {
 // Other clients keep an existing cluster's nodes from ever showing one index.
 func TestBusyExistingCluster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := &cluster{status: func(asked int, nodes []loadgen.NodeStatus) {
+		c := &double{status: func(asked int, nodes []loadgen.NodeStatus) {
 			for i := range nodes {
 				nodes[i].Applied = uint64(100*asked - i)
 			}
@@ -251,7 +252,7 @@ func TestBusyExistingCluster(t *testing.T) {
 }
 
 // hashing is a cluster whose third node holds the same writes in another order.
-type hashing struct{ cluster }
+type hashing struct{ double }
 
 func (*hashing) Hash(node int) (hash, position uint64) { return uint64(node / 3), 10 }
 
@@ -262,15 +263,15 @@ func TestHashesAreCompared(t *testing.T) {
 }
 
 // wrongValue is a cluster whose first node has all writes, but an old final value.
-type wrongValue struct{ cluster }
+type wrongValue struct{ double }
 
 func (*wrongValue) Values(context.Context, int, []uint64) ([]uint64, uint64, error) {
 	return []uint64{103}, 10, nil
 }
 
 func TestViolationSurvivesALaterError(t *testing.T) {
-	then := func(first uint64, err error) cluster {
-		return cluster{last: func(node, _ int) (uint64, error) {
+	then := func(first uint64, err error) double {
+		return double{last: func(node, _ int) (uint64, error) {
 			if node == 1 {
 				return first, nil
 			}
@@ -309,9 +310,9 @@ func TestSilentNode(t *testing.T) {
 		"down beforehand": {was: record.Node{Err: "timeout"}, err: context.DeadlineExceeded, polls: 1e6, result: record.Passed},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			c := &cluster{status: func(asked int, n []loadgen.NodeStatus) {
+			c := &double{status: func(asked int, n []loadgen.NodeStatus) {
 				if asked <= tc.polls {
-					time.Sleep(statusTimeout)
+					time.Sleep(cluster.AskTimeout)
 					n[2].Err = tc.err
 				}
 			}}
@@ -336,7 +337,7 @@ func TestExcuse(t *testing.T) {
 	for from, want := range map[time.Duration]string{105: record.Unchecked, 121: record.Unchecked, 130: record.Violated} {
 		h := writes()
 		h.Ops = append(h.Ops, history.Op{Kind: history.Read, Call: 120, Return: 125, Value: 103})
-		p := Check(t.Context(), new(cluster), h, newRun(), Options{}).Proof
+		p := Check(t.Context(), new(double), h, newRun(), Options{}).Proof
 		if Excuse(&p, h, from, "logs lost"); p.State != want || (p.History.Result == record.Failed) != (want == record.Violated) {
 			t.Errorf("from %v: %+v", from, p)
 		}
@@ -348,7 +349,7 @@ func TestNoAcknowledgedWriteIsNoPass(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := writes()
 		h.Ops, h.Acked = nil, requests.Set{}
-		empty := &cluster{last: func(int, int) (uint64, error) { return 0, nil }}
+		empty := &double{last: func(int, int) (uint64, error) { return 0, nil }}
 		if p := Check(t.Context(), empty, h, newRun(), Options{}); p.Writes != notChecked("no write was acknowledged") {
 			t.Errorf("%+v", p)
 		}

@@ -1,7 +1,8 @@
-package cli
+// Package slo judges a run against its SLO, and recognizes during the run that it can no longer
+// be met.
+package slo
 
 import (
-	"flag"
 	"math"
 
 	"raftrig/internal/hdr"
@@ -9,126 +10,104 @@ import (
 	"raftrig/record"
 )
 
-// objective watches whether a run keeps its SLO, and ends one that has no chance left,
-// where that is wanted.
-type objective struct {
-	slo  record.SLO
-	text string
-	end  bool
+// Tracker follows one run.
+type Tracker struct {
+	slo      record.SLO
+	endEarly bool
+	cfg      loadgen.Config
+	planned  int64 // requests of the measured window
 
-	cfg     loadgen.Config
-	planned int64 // requests of the measured window
+	// Counts for the measured window so far.
 	slow    slowCounts
-	// Of the window so far: requests that were sent and not acknowledged, and that were not sent.
-	lost, dropped int64
-	backlog       int64 // of the warm-up, which may be acknowledged within the window
-	now           record.Second
-	opened        int // the window's first second
-	ended         *record.Objective
+	lost    int64 // sent and not acknowledged
+	dropped int64 // not sent
+
+	backlog int64 // requests of the warm-up, which may be acknowledged within the window
+	latest  record.Second
+	opened  int               // the window's first second; -1 before it
+	ended   *record.Objective // the result, if the run was ended early
 }
 
-func (o *objective) register(f *flag.FlagSet) {
-	f.Func("slo", "objective for latency and throughput, such as `p99<5ms` or write.p99<10ms,rate>1000; a run that misses it exits with status 4", func(s string) (err error) {
-		o.text = s
-		o.slo, err = record.ParseSLO(s)
-		return err
-	})
-}
-
-// check refuses an SLO that the load cannot meet on any system.
-func (o *objective) check(c loadgen.Config, p loadgen.Product) error {
-	for _, b := range o.slo {
-		if b.Of == record.OfReads && len(p.Reads) == 0 {
-			return loadgen.Usagef("-slo %s: %s has no reads: remove %s", o.slo, p.Name, b)
-		}
+// NewTracker returns a Tracker for a run. slo may be empty. endEarly applies only to an open loop.
+func NewTracker(slo record.SLO, c loadgen.Config, endEarly bool) *Tracker {
+	return &Tracker{
+		slo: slo, endEarly: endEarly && len(slo) > 0 && c.Mode == loadgen.Open, cfg: c,
+		planned: int64(c.Scheduled(c.Warmup, c.Warmup+c.Measure)), slow: slowCounts{}, opened: -1,
 	}
-	if err := o.slo.AppliesTo(c.Workload, c.Reads); err != nil {
-		return loadgen.Usagef("-slo: %v", err)
-	}
-	if floor := o.slo.Floor(c.Reads); c.Mode == loadgen.Open && float64(c.PeakRate()) <= floor {
-		return loadgen.Usagef("-slo: %s requires more than %.0f req/s, but only %d are offered: raise RATE, or lower that bound", o.slo.Rates(), floor, c.PeakRate())
-	}
-	return nil
 }
 
-// begin of a run.
-func (o *objective) begin(c loadgen.Config) {
-	o.cfg, o.slow, o.opened = c, slowCounts{}, -1
-	o.planned = int64(c.Scheduled(c.Warmup, c.Warmup+c.Measure))
-	o.end = o.end && len(o.slo) > 0 && c.Mode == loadgen.Open
-}
-
-func (o *objective) second(s record.Second) {
+// Second takes the counters of one second of the run.
+func (t *Tracker) Second(s record.Second) {
 	if s.Phase == "warmup" {
-		o.backlog = s.InFlight
+		t.backlog = s.InFlight
 	}
 	if s.Phase != "measure" {
 		return
 	}
-	if o.opened < 0 {
-		o.opened = s.Second
+	if t.opened < 0 {
+		t.opened = s.Second
 	}
-	o.lost, o.dropped, o.now = o.lost+s.Failed+s.Lost, o.dropped+s.Dropped, s
+	t.lost, t.dropped, t.latest = t.lost+s.Failed+s.Lost, t.dropped+s.Dropped, s
 }
 
-// interval adds latencies of the measured window: all, and those of reads among them. True: the
-// SLO is missed, whatever comes.
-func (o *objective) interval(all, reads *loadgen.Histogram) bool {
-	if !o.end || o.ended != nil {
+// Interval takes new latencies of the measured window: all, and those of the reads among them. It
+// reports whether the run should end now, because it misses the SLO whatever follows.
+func (t *Tracker) Interval(all, reads *loadgen.Histogram) bool {
+	if !t.endEarly || t.ended != nil {
 		return false
 	}
-	o.slow.add(o.slo, all, reads)
-	now := o.slo.JudgeBy(o.bestCase)
-	if now.Met || now.Undecided || o.opened < 0 {
+	t.slow.add(t.slo, all, reads)
+	best := t.slo.JudgeBy(t.bestCase)
+	if best.Met || best.Undecided || t.opened < 0 {
 		return false
 	}
-	now.EndedAtS = float64(o.now.Second + 1 - o.opened)
-	o.ended = &now
+	best.EndedAtS = float64(t.latest.Second + 1 - t.opened)
+	t.ended = &best
 	return true
 }
 
 // bestCase is the tally of the whole window if the rest of it goes well.
-func (o *objective) bestCase(b record.Bound) record.Tally {
-	part := b.Part(o.cfg.Reads)
-	offered, unserved := part*float64(o.planned), int64(part*float64(o.dropped))
-	t := record.Tally{Offered: int64(offered), Late: o.slow[b]}
+func (t *Tracker) bestCase(b record.Bound) record.Tally {
+	part := b.Part(t.cfg.Reads)
+	offered, unserved := part*float64(t.planned), int64(part*float64(t.dropped))
+	tally := record.Tally{Offered: int64(offered), Late: t.slow[b]}
 	// The seconds do not say of which kind a failed or outstanding request is, so such a request
 	// counts only against a bound of all.
 	if part == 1 {
-		unserved += o.lost
-		// Those outstanding that fell due before the bound's time are late as well.
-		t.Late += max(0, o.now.InFlight-int64(float64(o.cfg.PeakRate())*b.Under.Seconds()))
+		unserved += t.lost
+		// Outstanding requests that were scheduled longer ago than the bound are late as well.
+		tally.Late += max(0, t.latest.InFlight-int64(float64(t.cfg.PeakRate())*b.Under.Seconds()))
 	}
-	t.Late += unserved
-	chance := 4 * math.Sqrt(offered*float64(max(1, o.cfg.Burst))) // arrivals and kinds are random
-	t.Rate = (offered + chance + float64(o.backlog-unserved)) / o.cfg.Measure.Seconds()
-	return t
+	tally.Late += unserved
+	chance := 4 * math.Sqrt(offered*float64(max(1, t.cfg.Burst))) // arrivals and kinds are random
+	tally.Rate = (offered + chance + float64(t.backlog-unserved)) / t.cfg.Measure.Seconds()
+	return tally
 }
 
-// judge a run that has come to its end; nil without an SLO.
-func (o *objective) judge(run *record.Run, all, reads *loadgen.Histogram) *record.Objective {
-	if len(o.slo) == 0 {
+// Judge returns the result of a finished run, or nil without an SLO.
+func (t *Tracker) Judge(run *record.Run, all, reads *loadgen.Histogram) *record.Objective {
+	if len(t.slo) == 0 {
 		return nil
 	}
-	if o.ended != nil {
-		return o.ended
+	if t.ended != nil {
+		return t.ended
 	}
 	slow := slowCounts{}
-	slow.add(o.slo, all, reads)
+	slow.add(t.slo, all, reads)
 	for _, op := range run.Operations {
 		if h, err := op.Latency.Decode(); err == nil { // the rig has just encoded it
-			slow.count(o.slo, h, map[string]int64{op.Name: 1})
+			slow.count(t.slo, h, map[string]int64{op.Name: 1})
 		}
 	}
-	now := o.slo.JudgeBy(func(b record.Bound) record.Tally {
+	result := t.slo.JudgeBy(func(b record.Bound) record.Tally {
 		k := run.KindOf(b)
 		return record.Tally{Offered: k.OK + k.Unserved + k.Dropped, Late: slow[b] + k.Unserved + k.Dropped, Rate: run.RateOf(b)}
 	})
-	return &now
+	return &result
 }
 
-// slowCounts are the acknowledged requests that were not below each bound: a percentile as it
-// is printed is then below its bound where the SLO is met.
+// slowCounts count, for each bound, the acknowledged requests whose histogram bucket reaches it.
+// A printed percentile is therefore below its bound whenever the SLO is met.
 type slowCounts map[record.Bound]int64
 
 func (c slowCounts) add(slo record.SLO, all, reads *loadgen.Histogram) {

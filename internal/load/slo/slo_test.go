@@ -1,4 +1,4 @@
-package cli
+package slo
 
 import (
 	"testing"
@@ -17,14 +17,12 @@ func histogram(fast, slow int64) *loadgen.Histogram {
 	return h
 }
 
-func objectiveOf(t *testing.T, text string) *objective {
+func trackerOf(t *testing.T, text string) *Tracker {
 	slo, err := record.ParseSLO(text)
 	if err != nil {
 		t.Fatal(err)
 	}
-	o := &objective{slo: slo, end: true}
-	o.begin(loadgen.Config{Mode: loadgen.Open, Rate: 2000, Burst: 1, Measure: 10 * time.Second, Reads: 0.9})
-	return o
+	return NewTracker(slo, loadgen.Config{Mode: loadgen.Open, Rate: 2000, Burst: 1, Measure: 10 * time.Second, Reads: 0.9}, true)
 }
 
 // Of 20,000 requests, 100 of the 2,000 writes are slow, and 20 of the reads have failed.
@@ -46,7 +44,7 @@ func TestEachBoundIsJudgedOnItsOwnRequests(t *testing.T) {
 		"write.rate>199":           "met",
 		"read.rate>1798":           "missed",
 	} {
-		if o := objectiveOf(t, slo).judge(run, histogram(19_880, 100), histogram(17_980, 0)); o.Word() != want {
+		if o := trackerOf(t, slo).Judge(run, histogram(19_880, 100), histogram(17_980, 0)); o.Word() != want {
 			t.Errorf("%s: %+v, want %s", slo, o, want)
 		}
 	}
@@ -70,11 +68,27 @@ func TestEndsEarlyOnlyWhenCertain(t *testing.T) {
 		{"rate>1900", 0, record.Second{Dropped: 2000}, true},
 		{"rate>1000", 0, record.Second{Dropped: 2000}, false},
 	} {
-		o := objectiveOf(t, c.slo)
+		o := trackerOf(t, c.slo)
 		c.second.Phase = "measure"
-		o.second(c.second)
-		if ends := o.interval(histogram(1000, c.slowWrites), histogram(900, 0)); ends != c.ends {
+		o.Second(c.second)
+		if ends := o.Interval(histogram(1000, c.slowWrites), histogram(900, 0)); ends != c.ends {
 			t.Errorf("%+v: %+v", c, o.ended)
+		}
+	}
+}
+
+// Of 2,000 lists, 100 are slow. All events are fast, but 2% never came.
+func TestSLOOfOperations(t *testing.T) {
+	run := &record.Run{Operations: []record.Operation{
+		{Name: "list", OK: 2000, Latency: record.NewDistribution(histogram(1900, 100), 20e6, 0, 0)},
+		{Name: "watch", OK: 4900, Unserved: 100, Latency: record.NewDistribution(histogram(4900, 0), 100e3, 100, 5e9)},
+	}}
+	for slo, want := range map[string]string{
+		"list.p90<10ms": "met", "list.p99<10ms": "missed", "list.p99.9<1s": "not decided", "watch.p97<10ms": "met", "watch.p99<1m": "missed",
+	} {
+		run.SLO = trackerOf(t, slo).Judge(run, histogram(0, 9000), histogram(0, 3000))
+		if got := run.SLO.Word(); got != want || run.Missed() != (want == "missed") {
+			t.Errorf("%s: %s, want %s", slo, got, want)
 		}
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"raftrig/fault"
-	"raftrig/loadgen/cli"
+	"raftrig/internal/load/knobs"
 	"raftrig/record"
 )
 
@@ -77,7 +77,7 @@ func checkRound(space Space, r Round) error {
 			args = append(args, o)
 		}
 	}
-	if err := cli.CheckLoad(args); err != nil {
+	if err := knobs.Check(args); err != nil {
 		return err
 	}
 	script, err := fault.Read(r.Script.String(), r.nodes)

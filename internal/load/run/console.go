@@ -1,0 +1,43 @@
+package run
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"sync"
+
+	"raftrig/record"
+)
+
+// console writes a run's notes and progress to the standard error. It is safe for concurrent use.
+type console struct {
+	out     io.Writer
+	product string
+	json    bool // progress is for a program, as values of record.Progress
+
+	mu sync.Mutex
+}
+
+// note prints a remark for the user.
+func (c *console) note(text string) { c.line(c.product + "-client: " + text) }
+
+// noteWait reports a wait, which a program must learn of too.
+func (c *console) noteWait(text string) {
+	if c.json {
+		c.progress(record.Progress{Line: text})
+	} else {
+		c.note(text)
+	}
+}
+
+func (c *console) line(text string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	fmt.Fprintln(c.out, text)
+}
+
+func (c *console) progress(p record.Progress) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	_ = json.NewEncoder(c.out).Encode(p)
+}
