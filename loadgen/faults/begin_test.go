@@ -14,7 +14,7 @@ import (
 )
 
 // sluggish is a cluster whose requests take long, and fail.
-type sluggish struct{ *cluster }
+type sluggish struct{ *simulated }
 
 func (sluggish) TransferLeader(ctx context.Context, _ int) error {
 	<-ctx.Done()
@@ -35,7 +35,7 @@ func errorsOf(all []record.Fault) (text string) {
 
 func TestRequestsDoNotHoldUpTheScript(t *testing.T) {
 	c, all, _ := carryAfter(t, 0, "3s transfer; 5s defragment 3; +0s defragment 2; +100ms kill 2 for 1s; +0s compact; calm pause 3 for 1s",
-		func(o *Options, _ func()) { o.System = sluggish{o.System.(*cluster)} })
+		func(o *Options, _ func()) { o.System = sluggish{o.System.(*simulated)} })
 	if got := errorsOf(all); got != "context deadline exceeded|connection reset|||the product cannot compact: unsupported operation||" {
 		t.Error(got)
 	}
@@ -46,7 +46,7 @@ func TestRequestsDoNotHoldUpTheScript(t *testing.T) {
 
 func TestMeasuredTransferHoldsUpTheScript(t *testing.T) {
 	for script, waits := range map[string]bool{"1s pause 3 for 1s; 3s transfer; +0s pause 2 for 1s": true, "1s pause 3; 3s transfer; +0s pause 2 for 1s; +0s heal": false} {
-		_, all, _ := carry(t, script, func(o *Options, _ func()) { o.System = sluggish{o.System.(*cluster)} })
+		_, all, _ := carry(t, script, func(o *Options, _ func()) { o.System = sluggish{o.System.(*simulated)} })
 		if (all[2].BegunAtS[0] >= all[1].BegunAtS[1]) != waits {
 			t.Errorf("%q: %+v", script, all)
 		}
@@ -62,7 +62,7 @@ func TestRolesWithoutALeader(t *testing.T) {
 
 func TestCorruptedNodeMayStayDown(t *testing.T) {
 	_, all, over := carry(t, "1s corrupt 3; calm corrupt 2; calm pause 2 for 1s", func(o *Options, _ func()) {
-		o.System.(*cluster).alter = func(n *loadgen.NodeStatus) {
+		o.System.(*simulated).alter = func(n *loadgen.NodeStatus) {
 			if n.Node == 3 {
 				n.Err = errors.New("checksum mismatch")
 			}
@@ -80,7 +80,7 @@ func TestCorruptedNodeMayStayDown(t *testing.T) {
 
 // recorder is a Maker that notes which nodes each power failure stalls.
 type recorder struct {
-	*cluster
+	*simulated
 	stalled [][]int
 }
 
@@ -88,13 +88,13 @@ func (r *recorder) Begin(ctx context.Context, f fault.Fault) (func(context.Conte
 	if f.Kind == fault.PowerOff {
 		r.stalled = append(r.stalled, f.Stalled)
 	}
-	return r.cluster.Begin(ctx, f)
+	return r.simulated.Begin(ctx, f)
 }
 
 // A leader that returned with the stalled followers would hide what they have lost.
 func TestStalledMajorityReturnsFirst(t *testing.T) {
 	r := new(recorder)
-	c, _, _ := carry(t, "1s power-off nodes for 2s; 10s power-off 3 for 1s", func(o *Options, _ func()) { r.cluster, o.Maker = o.Maker.(*cluster), r })
+	c, _, _ := carry(t, "1s power-off nodes for 2s; 10s power-off 3 for 1s", func(o *Options, _ func()) { r.simulated, o.Maker = o.Maker.(*simulated), r })
 	if got := fmt.Sprint(r.stalled, c.did[:4]); got != "[[2 3] [3]] [3.0 power-off [1 2 3] 3.0 kill [1] 5.0 undo power-off 5.1 undo kill]" {
 		t.Error(got)
 	}

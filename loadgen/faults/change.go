@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"raftrig/fault"
+	"raftrig/internal/load/cluster"
+	"raftrig/internal/load/optional"
 	"raftrig/loadgen"
 	"raftrig/record"
 )
@@ -98,7 +100,7 @@ func (r *Run) awaitsHeal() bool {
 
 // plan resolves the step's nodes, and refuses it if the cluster would have no quorum.
 func (c *change) plan(ctx context.Context, step fault.Step, patience time.Duration) error {
-	_, reconfigures := c.System.(loadgen.Reconfigurer)
+	reconfigures := optional.Of(c.System).Reconfigurer != nil
 	if _, provisions := c.Maker.(fault.Provisioner); !reconfigures || !provisions {
 		return errors.New("the cluster's members cannot be changed")
 	}
@@ -115,7 +117,7 @@ func (c *change) plan(ctx context.Context, step fault.Step, patience time.Durati
 		}
 		return ""
 	}) != nil {
-		return errors.New(noLeader)
+		return cluster.ErrNoLeader
 	}
 	f, err := step.Resolve(c.Roster.Members(), c.Roster.NonVoters(), leads)
 	if err != nil {
@@ -200,15 +202,15 @@ func (c *change) promote(ctx context.Context) error {
 		case c.CaughtUpS != nil:
 		case n.Err != nil:
 			return fmt.Sprintf("node %d had not caught up: %v", c.Added, n.Err)
-		case has(n) < target || has(n)+c.slack() < has(leader):
-			return fmt.Sprintf("node %d had not caught up: it had applied %d of the leader's %d", c.Added, has(n), has(leader))
+		case cluster.Progress(n) < target || cluster.Progress(n)+c.slack() < cluster.Progress(leader):
+			return fmt.Sprintf("node %d had not caught up: it had applied %d of the leader's %d", c.Added, cluster.Progress(n), cluster.Progress(leader))
 		default:
 			c.CaughtUpS = c.reached(c.Added, "has caught up")
 		}
 		return ""
 	}
 	err := c.await(ctx, func(nodes []loadgen.NodeStatus, leader loadgen.NodeStatus) string {
-		if target = cmp.Or(target, has(leader)); !slices.Contains(leader.Learners, c.Added) {
+		if target = cmp.Or(target, cluster.Progress(leader)); !slices.Contains(leader.Learners, c.Added) {
 			return "" // Promote does the waiting
 		}
 		return caughtUp(nodes, leader)
@@ -301,13 +303,13 @@ func (c *change) redundant(nodes []loadgen.NodeStatus, leader loadgen.NodeStatus
 	}
 	var exempt []int
 	for _, n := range nodes {
-		switch why := unrest([]loadgen.NodeStatus{n}, &leader, c.slack()); {
-		case why == "":
+		switch err := cluster.SteadyState([]loadgen.NodeStatus{n}, &leader, c.slack()); {
+		case err == nil:
 		case slices.Contains(c.down, n.Node) || c.held(n.Node, leader.Node):
 			exempt = append(exempt, n.Node)
 		default:
 			c.culprit = n.Node
-			return why
+			return err.Error()
 		}
 	}
 	c.Exempt = exempt
@@ -323,7 +325,7 @@ func (c *change) held(node, leader int) bool {
 
 func (c *change) setMember(node int, member bool) {
 	c.Roster.set(node, member)
-	if s, ok := c.System.(loadgen.MemberSetter); ok {
+	if s := optional.Of(c.System).MemberSetter; s != nil {
 		s.SetMembers(c.Roster.Members())
 	}
 }
@@ -343,7 +345,7 @@ func (c *change) request(ctx context.Context, what loadgen.Change, node int) err
 	}
 	for c.waitsFor = lacks; ; {
 		attempt, cancel := context.WithTimeout(ctx, timeout)
-		err := c.System.(loadgen.Reconfigurer).ChangeMembers(attempt, what, node)
+		err := optional.Of(c.System).Reconfigurer.ChangeMembers(attempt, what, node)
 		cancel()
 		if err == nil || errors.Is(err, errors.ErrUnsupported) {
 			return err
@@ -368,7 +370,7 @@ func (c *change) await(ctx context.Context, lacks func(nodes []loadgen.NodeStatu
 		}
 		at, seen := c.now(), slices.Clone(nodes) // this may be the step's last poll
 		c.news <- func() { c.countSnapshots(at, seen, loadgen.Leading(seen)) }
-		if c.waitsFor = noLeader; loadgen.Leading(nodes) != nil {
+		if c.waitsFor = cluster.ErrNoLeader.Error(); loadgen.Leading(nodes) != nil {
 			c.waitsFor = lacks(nodes, *loadgen.Leading(nodes))
 		}
 		if c.waitsFor == "" {

@@ -19,7 +19,7 @@ import (
 // numb is a cluster that never meets a full disk, a slow one or packet loss, and cannot
 // transfer leadership.
 type numb struct {
-	*cluster
+	*simulated
 	// crashes is a node that exits under such a fault, and is restarted when it is undone. If
 	// unseen, status polls miss that and only the Maker knows.
 	crashes int
@@ -47,7 +47,7 @@ func (c *numb) TransferLeader(context.Context, int) error { return errors.ErrUns
 
 func (c *numb) Begin(ctx context.Context, f fault.Fault) (func(context.Context) error, error) {
 	if !slices.Contains([]fault.Kind{fault.FillDisk, fault.SlowDisk, fault.Lose}, f.Kind) {
-		return c.cluster.Begin(ctx, f)
+		return c.simulated.Begin(ctx, f)
 	}
 	return func(context.Context) error {
 		if c.crashes > 0 && c.unseen {
@@ -69,7 +69,7 @@ func judged(t *testing.T, text string, c *numb, exitAt map[time.Duration]int) (r
 		if err != nil {
 			t.Fatal(err)
 		}
-		c.cluster = &cluster{began: time.Now(), leader: 1, term: 5, gone: map[int]bool{}}
+		c.simulated = &simulated{began: time.Now(), leader: 1, term: 5, gone: map[int]bool{}}
 		for at, node := range exitAt {
 			time.AfterFunc(at, func() { c.exit(node) })
 		}

@@ -8,7 +8,9 @@ import (
 	"time"
 
 	"raftrig/fault"
+	"raftrig/internal/load/cluster"
 	"raftrig/internal/load/liveness"
+	"raftrig/internal/load/optional"
 	"raftrig/loadgen"
 	"raftrig/record"
 )
@@ -45,7 +47,7 @@ func (s *service) note(asked, answered time.Duration, n loadgen.NodeStatus) {
 		s.electionTimeout = liveness.ElectionTimeout(setting)
 	}
 	state := liveness.State{Responds: n.Err == nil, Empty: errors.Is(n.Err, liveness.ErrVanished), Leads: n.Leads, Term: n.Term}
-	s.polls.Add(liveness.Poll{Span: liveness.Span{From: asked, To: answered}, State: state, Applied: has(n)})
+	s.polls.Add(liveness.Poll{Span: liveness.Span{From: asked, To: answered}, State: state, Applied: cluster.Progress(n)})
 }
 
 // timing returns the part of the evidence that determines the check's time limits.
@@ -86,7 +88,7 @@ func (r *Run) evidence(run *record.Run, res *loadgen.Result) *liveness.Evidence 
 			e.Behind = append(e.Behind, n.Behind)
 		}
 	}
-	if s, ok := r.System.(interface{ PreVote() bool }); ok {
+	if s := optional.Of(r.System).PreVoter; s != nil {
 		e.NoPreVote = !s.PreVote()
 	}
 	for _, n := range run.Cluster.Nodes {

@@ -60,7 +60,7 @@ func TestElectionOfOverlappingSteps(t *testing.T) {
 		"3s pause 1 for 1s; 5s kill 2,3 for 13s":                         {0, 0},
 	} {
 		_, all, _ := carry(t, script, func(o *Options, _ func()) {
-			c := o.System.(*cluster)
+			c := o.System.(*simulated)
 			o.Maker = inert{c}
 			for at, leader := range map[time.Duration]int{8 * time.Second: 0, 22 * time.Second: 1} {
 				time.AfterFunc(at, func() {

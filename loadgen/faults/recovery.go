@@ -3,11 +3,12 @@ package faults
 import (
 	"cmp"
 	"context"
-	"fmt"
+	"errors"
 	"slices"
 	"time"
 
 	"raftrig/fault"
+	"raftrig/internal/load/cluster"
 	"raftrig/internal/load/liveness"
 	"raftrig/loadgen"
 	"raftrig/record"
@@ -26,6 +27,8 @@ type service struct {
 	joining bool          // it is a new member that has not responded yet
 	leaving bool          // its removal has been requested, after which it may exit
 
+	leaderless bool // it was last out of service only because no node led
+
 	polls           liveness.Polls
 	electionTimeout time.Duration // as it reports it
 	revivedAt       time.Duration // when it was first restarted
@@ -37,13 +40,14 @@ func (r *Run) observe(at time.Duration, nodes []loadgen.NodeStatus) {
 	if m := r.last(); m != nil {
 		target = m.target
 	}
-	for i, why := range outOfService(nodes, target, r.slack()) {
+	leader := loadgen.Leading(nodes)
+	for i := range nodes {
 		s := &r.service[nodes[i].Node-1]
 		s.note(at, r.now(), nodes[i])
 		s.revived = s.revived && nodes[i].Err != nil
 		s.joining = s.joining && nodes[i].Err != nil
-		if why != "" {
-			s.outAt, s.why = at, why
+		if err := cluster.InService(nodes[i], leader, target, r.slack()); err != nil {
+			s.outAt, s.why, s.leaderless = at, err.Error(), errors.Is(err, cluster.ErrNoLeader)
 		} else if at-s.outAt >= settled {
 			s.stable = at
 		}
@@ -135,32 +139,9 @@ func (r *Run) await(ctx context.Context, last *made) (failed []int) {
 	}
 }
 
-// outOfService says for each node why it is not in service, or nothing. A node must
-// answer, follow the leader, and have applied target, which is what the leader had when
-// the fault was undone.
-func outOfService(nodes []loadgen.NodeStatus, target, slack uint64) []string {
-	why, leader := make([]string, len(nodes)), loadgen.Leading(nodes)
-	for i, n := range nodes {
-		switch {
-		case n.Err != nil:
-			why[i] = n.Err.Error()
-		case leader == nil:
-			why[i] = noLeader
-		case n.Foreign:
-		case n.Leader != leader.Node || n.Term != leader.Term:
-			why[i] = fmt.Sprintf("it does not follow the leader, node %d", leader.Node)
-		case has(n)+slack < min(target, has(*leader)):
-			why[i] = fmt.Sprintf("it has applied %d of the leader's %d", has(n), has(*leader))
-		}
-	}
-	return why
-}
-
-const noLeader = "the cluster has no leader"
-
 // blame records each failed node with the last fault that hit it, or else with last.
 func (r *Run) blame(ctx context.Context, failed []int, last *made) {
-	leaderless := func(id int) bool { return r.service[id-1].why == noLeader }
+	leaderless := func(id int) bool { return r.service[id-1].leaderless }
 	if own := slices.DeleteFunc(slices.Clone(failed), leaderless); len(own) > 0 {
 		failed = own // the others only lack a quorum
 	}

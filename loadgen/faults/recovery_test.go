@@ -16,7 +16,7 @@ import (
 	"raftrig/record"
 )
 
-func (c *cluster) LogTail(_ context.Context, node int) []string {
+func (c *simulated) LogTail(_ context.Context, node int) []string {
 	return []string{fmt.Sprintf("panic in node %d", node)}
 }
 
@@ -64,7 +64,7 @@ func TestUnrecovered(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, all, _ := carry(t, x.script, func(o *Options, _ func()) {
-				c := o.System.(*cluster)
+				c := o.System.(*simulated)
 				c.alter = func(n *loadgen.NodeStatus) {
 					if n.Node == 1 {
 						x.node1(time.Since(c.began), n)
@@ -93,7 +93,7 @@ func TestUnrecovered(t *testing.T) {
 func TestUnrecoveredSparesOthers(t *testing.T) {
 	_, all, _ := carry(t, "1s kill 2 for 1s", func(o *Options, _ func()) {
 		o.Down = []int{3}
-		o.System.(*cluster).alter = func(n *loadgen.NodeStatus) {
+		o.System.(*simulated).alter = func(n *loadgen.NodeStatus) {
 			if n.Leads, n.Leader = false, 0; n.Node > 1 {
 				refuse(n)
 			}
@@ -119,7 +119,7 @@ func TestElectionTime(t *testing.T) {
 
 // Slow answers, and a node that never answers, do not delay the election time.
 func TestElectionTimeOnSlowNetwork(t *testing.T) {
-	_, all, _ := carry(t, "1s pause leader for 5s", func(o *Options, _ func()) { o.System.(*cluster).slow = 200 * time.Millisecond })
+	_, all, _ := carry(t, "1s pause leader for 5s", func(o *Options, _ func()) { o.System.(*simulated).slow = 200 * time.Millisecond })
 	if e := all[0].ElectedS; e == nil || *e < timeout.Seconds() || *e > (timeout+leaderTimeout).Seconds()+0.001 {
 		t.Errorf("%+v", all[0])
 	}
@@ -127,7 +127,7 @@ func TestElectionTimeOnSlowNetwork(t *testing.T) {
 
 // A cluster that is only slow to report its status gets its fault, and no node is blamed.
 func TestSlowStatus(t *testing.T) {
-	_, all, _ := carry(t, "1s pause leader for 5s", func(o *Options, _ func()) { o.System.(*cluster).slow = 700 * time.Millisecond })
+	_, all, _ := carry(t, "1s pause leader for 5s", func(o *Options, _ func()) { o.System.(*simulated).slow = 700 * time.Millisecond })
 	if all[0].Err != "" || all[0].Unrecovered != nil {
 		t.Errorf("%+v", all[0])
 	}
@@ -136,7 +136,7 @@ func TestSlowStatus(t *testing.T) {
 // Nodes that become slow to answer during the fault still yield an election time.
 func TestElectionTimeWhenAnswersSlowDown(t *testing.T) {
 	_, all, _ := carry(t, "1s pause leader for 8s", func(o *Options, _ func()) {
-		c := o.System.(*cluster)
+		c := o.System.(*simulated)
 		c.slow, c.slowFrom = 150*time.Millisecond, 3100*time.Millisecond
 	})
 	if e := all[0].ElectedS; e == nil || *e < timeout.Seconds() || *e > (timeout+leaderTimeout).Seconds()+0.001 {
@@ -149,7 +149,7 @@ func TestStuckNodeIsWatchedUntilItCanBeJudged(t *testing.T) {
 	for stuckUntil, want := range map[time.Duration]string{time.Hour: record.Failed, 100 * time.Second: record.NotChecked} {
 		synctest.Test(t, func(t *testing.T) {
 			script, _ := fault.Parse("1s pause 3 for 28s", 3)
-			c := &cluster{began: time.Now(), leader: 1, term: 5, gone: map[int]bool{}}
+			c := &simulated{began: time.Now(), leader: 1, term: 5, gone: map[int]bool{}}
 			c.alter = func(n *loadgen.NodeStatus) {
 				if n.Settings = map[string]string{record.ElectionTimeout: "4s to 9s"}; n.Node == 3 && time.Since(c.began) < stuckUntil {
 					n.Applied = 7

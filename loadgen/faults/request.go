@@ -10,25 +10,17 @@ import (
 	"time"
 
 	"raftrig/fault"
+	"raftrig/internal/load/optional"
 )
 
 // transferWait is how long later steps wait for a transfer in a hurried run or during a fault.
 // They never wait for maintenance.
 const transferWait = time.Second
 
-type compacter interface {
-	Compact(ctx context.Context) error
-}
-
-type defragmenter interface {
-	Defragment(ctx context.Context, node int) error
-}
-
 // Supports reports whether a product's loadgen.System has what a kind of step requires of it.
 func Supports(system any, kind fault.Kind) bool {
-	_, compacts := system.(compacter)
-	_, defragments := system.(defragmenter)
-	return (kind != fault.Compact || compacts) && (kind != fault.Defragment || defragments)
+	has := optional.Of(system)
+	return (kind != fault.Compact || has.Compacter != nil) && (kind != fault.Defragment || has.Defragmenter != nil)
 }
 
 // send carries out a step that is a request to the product.
@@ -45,7 +37,7 @@ func (r *Run) send(f fault.Fault, leader int, impatient bool) error {
 	case !Supports(r.System, f.Kind):
 		return fmt.Errorf("the product cannot %s: %w", f.Kind, errors.ErrUnsupported)
 	case f.Kind == fault.Compact:
-		return r.System.(compacter).Compact(ctx)
+		return optional.Of(r.System).Compacter.Compact(ctx)
 	case f.Kind == fault.Transfer && f.Nodes[0] == leader:
 		return fmt.Errorf("node %d was already the leader", leader)
 	case f.Kind == fault.Transfer:
@@ -54,7 +46,7 @@ func (r *Run) send(f fault.Fault, leader int, impatient bool) error {
 	errs := make([]error, len(f.Nodes))
 	var all sync.WaitGroup
 	for i, id := range f.Nodes {
-		all.Go(func() { errs[i] = r.System.(defragmenter).Defragment(ctx, id) })
+		all.Go(func() { errs[i] = optional.Of(r.System).Defragmenter.Defragment(ctx, id) })
 	}
 	all.Wait()
 	return cmp.Or(errs...)

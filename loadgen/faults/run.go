@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"raftrig/fault"
+	"raftrig/internal/load/cluster"
 	"raftrig/loadgen"
 	"raftrig/record"
 )
@@ -184,11 +185,8 @@ func (r *Run) patience() time.Duration { return r.limit() / 2 }
 
 // status polls the current members.
 func (r *Run) status(ctx context.Context) []loadgen.NodeStatus {
-	began := time.Now()
-	nodes := r.System.Status(loadgen.Polling(ctx))
-	nodes = loadgen.Among(nodes, r.Roster.Members())
-	r.Watch.Note(began, nodes)
-	return nodes
+	c := cluster.Cluster{System: r.System, Members: r.Roster.Members, OnStatus: r.Watch.Note}
+	return c.Status(loadgen.Polling(ctx))
 }
 
 func (r *Run) before() {
@@ -663,7 +661,11 @@ func (r *Run) answered(at time.Duration, nodes []loadgen.NodeStatus) {
 	leader, m, slack := loadgen.Leading(nodes), r.last(), r.slack()
 	r.leaderless = leader == nil
 	r.synced = r.synced || slices.ContainsFunc(nodes, func(n loadgen.NodeStatus) bool { return n.Durable == record.Synced })
-	r.why = unrest(slices.DeleteFunc(slices.Clone(nodes), func(n loadgen.NodeStatus) bool { return slices.Contains(r.excused, n.Node) }), leader, slack)
+	required := slices.DeleteFunc(slices.Clone(nodes), func(n loadgen.NodeStatus) bool { return slices.Contains(r.excused, n.Node) })
+	r.why = ""
+	if err := cluster.SteadyState(required, leader, slack); err != nil {
+		r.why = err.Error()
+	}
 	if r.changing != nil {
 		r.why = cmp.Or(r.why, "a membership change is under way")
 	}
@@ -680,7 +682,7 @@ func (r *Run) answered(at time.Duration, nodes []loadgen.NodeStatus) {
 	r.observe(at, nodes)
 	r.countSnapshots(at, nodes, leader)
 	if leader != nil {
-		r.highest, r.lastLeader = has(*leader), leader.Node
+		r.highest, r.lastLeader = cluster.Progress(*leader), leader.Node
 	}
 	if m == nil {
 		return
@@ -699,14 +701,14 @@ func (r *Run) answered(at time.Duration, nodes []loadgen.NodeStatus) {
 		t = at.Seconds() - t
 		return &t
 	}
-	if m.UndoneAtS != nil && m.CalmAtS == nil && has(*leader) > 0 {
+	if m.UndoneAtS != nil && m.CalmAtS == nil && cluster.Progress(*leader) > 0 {
 		if m.target == 0 {
-			m.target = has(*leader)
+			m.target = cluster.Progress(*leader)
 		}
 		behind := slices.ContainsFunc(m.Nodes, func(id int) bool {
 			// After a cold start the leader is still replaying its own log.
 			n := loadgen.StatusOf(nodes, id)
-			return r.Roster.Has(id) && (n.Err != nil || has(n) < max(m.target, m.floor) || has(n)+slack < has(*leader))
+			return r.Roster.Has(id) && (n.Err != nil || cluster.Progress(n) < max(m.target, m.floor) || cluster.Progress(n)+slack < cluster.Progress(*leader))
 		})
 		if behind {
 			m.CaughtUpS = nil
@@ -758,30 +760,6 @@ func (r *Run) form() {
 
 // slack is how far a node may be behind the leader, because answers are not simultaneous.
 func (r *Run) slack() uint64 { return uint64(r.Rate/10 + 10) }
-
-// has is how many requests a node has applied, or how many entries where it does not
-// tell. Some products count the log's index in bytes.
-func has(n loadgen.NodeStatus) uint64 { return cmp.Or(n.Count, n.Applied) }
-
-// unrest says what keeps nodes from being calm: nothing when all of them follow one
-// leader, and have what it has but for what slack requests are.
-func unrest(nodes []loadgen.NodeStatus, leader *loadgen.NodeStatus, slack uint64) string {
-	if leader == nil {
-		return noLeader
-	}
-	for _, n := range nodes {
-		switch {
-		case n.Err != nil:
-			return n.Err.Error()
-		case n.Foreign:
-		case n.Leader != leader.Node || n.Term != leader.Term || n.Leads != (n.Node == leader.Node):
-			return fmt.Sprintf("node %d does not follow node %d", n.Node, leader.Node)
-		case has(n)+slack < has(*leader):
-			return fmt.Sprintf("node %d has not caught up", n.Node)
-		}
-	}
-	return ""
-}
 
 // Second tells of the load: it is not calm before requests are served as before the
 // first fault.

@@ -18,9 +18,9 @@ import (
 	"raftrig/record"
 )
 
-// cluster of three, in virtual time. Another node leads an election timeout after the
+// simulated of three, in virtual time. Another node leads an election timeout after the
 // leader has gone.
-type cluster struct {
+type simulated struct {
 	loadgen.System
 	mu     sync.Mutex
 	began  time.Time
@@ -47,11 +47,11 @@ type cluster struct {
 
 const timeout = 1500 * time.Millisecond
 
-func (c *cluster) tell(format string, args ...any) {
+func (c *simulated) tell(format string, args ...any) {
 	c.did = append(c.did, fmt.Sprintf("%.1f ", time.Since(c.began).Seconds())+fmt.Sprintf(format, args...))
 }
 
-func (c *cluster) Status(ctx context.Context) []loadgen.NodeStatus {
+func (c *simulated) Status(ctx context.Context) []loadgen.NodeStatus {
 	slow := c.slow > 0 && time.Since(c.began) >= c.slowFrom
 	if deadline, _ := ctx.Deadline(); slow && time.Until(deadline) < c.slow {
 		<-ctx.Done()
@@ -90,7 +90,7 @@ func (c *cluster) Status(ctx context.Context) []loadgen.NodeStatus {
 }
 
 // end of a node by itself. Who guards it starts it again.
-func (c *cluster) end(n int) {
+func (c *simulated) end(n int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.gone[n] = true
@@ -104,7 +104,7 @@ func (c *cluster) end(n int) {
 	}
 }
 
-func (c *cluster) TransferLeader(_ context.Context, to int) error {
+func (c *simulated) TransferLeader(_ context.Context, to int) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.tell("transfer to %d", to)
@@ -112,9 +112,9 @@ func (c *cluster) TransferLeader(_ context.Context, to int) error {
 	return nil
 }
 
-func (c *cluster) Lacks(context.Context, fault.Kind) string { return "" }
+func (c *simulated) Lacks(context.Context, fault.Kind) string { return "" }
 
-func (c *cluster) Begin(_ context.Context, f fault.Fault) (func(context.Context) error, error) {
+func (c *simulated) Begin(_ context.Context, f fault.Fault) (func(context.Context) error, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	switch f.Kind {
@@ -155,19 +155,19 @@ func (c *cluster) Begin(_ context.Context, f fault.Fault) (func(context.Context)
 
 // carry out a script; the window opens at 2 s, and lasts 30 s at least. bad are seconds
 // in which requests fail. It returns when the script was over.
-func carry(t *testing.T, text string, change func(o *Options, stop func()), bad ...int) (c *cluster, all []record.Fault, over time.Duration) {
+func carry(t *testing.T, text string, change func(o *Options, stop func()), bad ...int) (c *simulated, all []record.Fault, over time.Duration) {
 	t.Helper()
 	return carryAfter(t, 2*time.Second, text, change, bad...)
 }
 
-func carryAfter(t *testing.T, warmup time.Duration, text string, change func(o *Options, stop func()), bad ...int) (c *cluster, all []record.Fault, over time.Duration) {
+func carryAfter(t *testing.T, warmup time.Duration, text string, change func(o *Options, stop func()), bad ...int) (c *simulated, all []record.Fault, over time.Duration) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		script, err := fault.Parse(text, 3)
 		if err != nil {
 			t.Fatal(err)
 		}
-		c = &cluster{began: time.Now(), leader: 1, term: 5, gone: map[int]bool{}}
+		c = &simulated{began: time.Now(), leader: 1, term: 5, gone: map[int]bool{}}
 		ctx, stop := context.WithCancel(t.Context())
 		defer stop()
 		o := Options{Script: script, Maker: c, System: c, Nodes: 3, Rate: 1000, Least: 30 * time.Second}
@@ -214,7 +214,7 @@ func expectStoredKinds(t *testing.T, all []record.Fault) {
 	}
 }
 
-func (c *cluster) expect(t *testing.T, want ...string) {
+func (c *simulated) expect(t *testing.T, want ...string) {
 	t.Helper()
 	slices.Sort(c.did) // what is undone at one time is so in any order
 	slices.Sort(want)
@@ -275,7 +275,7 @@ func TestInterrupted(t *testing.T) {
 func TestNodeEndsAfterwards(t *testing.T) {
 	formed := 0
 	c, all, _ := carry(t, "1s pause 2 for 1s; +5s pause 3 for 1s", func(o *Options, _ func()) {
-		o.System.(*cluster).dies = 2
+		o.System.(*simulated).dies = 2
 		o.Form = func(context.Context) error { formed++; return nil }
 	})
 	c.expect(t, "3.0 pause [2]", "4.0 undo pause", "6.0 start 2", "9.0 pause [3]", "10.0 undo pause")
@@ -286,7 +286,7 @@ func TestNodeEndsAfterwards(t *testing.T) {
 
 // A node that runs on and is of no use is restarted, so that the other faults can be made.
 func TestNodeStaysSick(t *testing.T) {
-	c, all, _ := carry(t, "1s pause 2 for 1s; calm pause 3 for 1s", func(o *Options, _ func()) { o.System.(*cluster).sickens = 2 })
+	c, all, _ := carry(t, "1s pause 2 for 1s; calm pause 3 for 1s", func(o *Options, _ func()) { o.System.(*simulated).sickens = 2 })
 	c.expect(t, "3.0 pause [2]", "34.0 restart [2]", "34.0 undo restart", "4.0 undo pause", "36.0 pause [3]", "37.0 undo pause")
 	if len(all) != 2 || !slices.Equal(all[0].Restarted, []int{2}) || all[1].Restarted != nil || all[1].Err != "" {
 		t.Errorf("%+v", all)
@@ -295,13 +295,13 @@ func TestNodeStaysSick(t *testing.T) {
 
 // One that does not answer for a moment, long after a fault, is left alone.
 func TestNodeIsBusy(t *testing.T) {
-	c, _, _ := carry(t, "1s pause 2 for 1s; 50s pause 3 for 1s", func(o *Options, _ func()) { o.System.(*cluster).blinks = 45 * time.Second })
+	c, _, _ := carry(t, "1s pause 2 for 1s; 50s pause 3 for 1s", func(o *Options, _ func()) { o.System.(*simulated).blinks = 45 * time.Second })
 	c.expect(t, "3.0 pause [2]", "4.0 undo pause", "52.0 pause [3]", "53.0 undo pause")
 }
 
 // A cluster that does not come to rest gets no further fault, and is named.
 func TestNeverCalm(t *testing.T) {
-	_, all, over := carry(t, "1s kill 2 for 1s; calm kill 1 for 1s", func(o *Options, _ func()) { o.System.(*cluster).quarrels = true })
+	_, all, over := carry(t, "1s kill 2 for 1s; calm kill 1 for 1s", func(o *Options, _ func()) { o.System.(*simulated).quarrels = true })
 	if len(all) != 2 || all[1].Err != "not made: no steady state within 1m0s: node 3 does not follow node 1" || over != 7*time.Second+Calm {
 		t.Errorf("%+v, over after %v", all, over)
 	}

@@ -3,6 +3,7 @@ package faults
 import (
 	"time"
 
+	"raftrig/internal/load/cluster"
 	"raftrig/loadgen"
 	"raftrig/record"
 )
@@ -44,7 +45,7 @@ func (r *Run) countSnapshots(at time.Duration, nodes []loadgen.NodeStatus, leade
 		}
 		fresh := int(max(n.SnapshotsInstalled, s.count) - s.count)
 		s.count, s.silent = s.count+uint64(fresh), false
-		if fresh > 0 || leader == nil || has(n)+r.slack() < has(*leader) {
+		if fresh > 0 || leader == nil || cluster.Progress(n)+r.slack() < cluster.Progress(*leader) {
 			s.behindAt = at
 		} else if at-s.behindAt >= settled {
 			s.streak = 0

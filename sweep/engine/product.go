@@ -12,8 +12,10 @@ import (
 	"strings"
 	"time"
 
+	"raftrig/internal/load/cluster"
 	"raftrig/internal/text/secret"
 	"raftrig/internal/text/typed"
+	"raftrig/loadgen"
 	"raftrig/record"
 	"raftrig/rig"
 )
@@ -208,29 +210,15 @@ func Leader(nodes []Node) int {
 // unsettled says what keeps the cluster from being measured, empty for nothing.
 // With degraded, nodes that do not answer are left aside.
 func unsettled(nodes []Node, degraded bool) string {
-	leader := Leader(nodes)
-	var first *Node
-	for i := range nodes {
-		n := &nodes[i]
-		switch {
-		case n.Err != "" && degraded:
-			continue
-		case n.Err != "":
-			return n.Err
-		case leader == 0:
-			return "there is no leader"
-		case n.Leader != leader:
-			return fmt.Sprintf("node %d does not follow the leader, node %d", n.Node, leader)
-		}
-		if first == nil {
-			first = n
-		}
-		if n.Applied != first.Applied && !n.Foreign { // other clients keep writing to an existing cluster
-			return fmt.Sprintf("node %d has applied up to %d, node %d up to %d", first.Node, first.Applied, n.Node, n.Applied)
+	statuses := make([]loadgen.NodeStatus, len(nodes))
+	for i, n := range nodes {
+		statuses[i] = loadgen.NodeStatus{Node: n.Node, Leader: n.Leader, Applied: n.Applied, Foreign: n.Foreign}
+		if n.Err != "" {
+			statuses[i].Err = errors.New(n.Err)
 		}
 	}
-	if leader == 0 {
-		return "there is no leader"
+	if err := cluster.ReadyForLoad(statuses, Leader(nodes), degraded); err != nil {
+		return err.Error()
 	}
 	return ""
 }

@@ -3,8 +3,11 @@ package optional
 import (
 	"context"
 	"fmt"
+	"io/fs"
 	"os"
+	"path/filepath"
 	"reflect"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -52,5 +55,28 @@ func TestManualListsEveryInterface(t *testing.T) {
 	}
 	if rows := strings.Count(section, "\n| `"); rows != len(all) {
 		t.Errorf("the manual has %d rows for %d interfaces", rows, len(all))
+	}
+}
+
+// An assertion elsewhere would be a capability that neither Interfaces nor the manual shows.
+func TestNoOtherCodeAssertsASystem(t *testing.T) {
+	assertion, files := regexp.MustCompile(`(?i)\b(sys|system)\.\(`), 0
+	for _, root := range []string{"..", "../../../loadgen"} {
+		err := filepath.WalkDir(root, func(path string, _ fs.DirEntry, err error) error {
+			if filepath.Base(path) == "clustertest" { // a test harness
+				return fs.SkipDir
+			}
+			if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
+				return err
+			}
+			text, err := os.ReadFile(path)
+			if files++; assertion.Match(text) {
+				t.Errorf("%s asserts the type of a System: add a field to Interfaces instead", path)
+			}
+			return err
+		})
+		if err != nil || files == 0 {
+			t.Fatal(files, err)
+		}
 	}
 }
