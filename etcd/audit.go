@@ -128,7 +128,7 @@ func (a *audit) conclude() {
 		if v.Guarantee == guarantees.LeaseTTL {
 			of = &a.leases
 		}
-		of.Violations = append(of.Violations, safety.Violation{At: v.At, Text: fmt.Sprintf("guarantee %q: %s", v.Guarantee, v.Text), Evidence: v.Evidence})
+		of.Violations = append(of.Violations, safety.Violation{At: v.At, Text: fmt.Sprintf("guarantee %q: %s", v.Guarantee, v.Text), Evidence: v.Evidence, Guarantee: string(v.Guarantee)})
 	}
 	a.watches.Property = record.Property{Result: record.Passed,
 		Text: fmt.Sprintf("%d events and %d progress notifications agree with %d acknowledged writes (watches: %d)", n.Events, n.Notifications, n.Writes, n.Watches)}

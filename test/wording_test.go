@@ -25,8 +25,6 @@ var harmlessMatches = []string{
 	`strings.Contains(r.always.Text, "{log}")`,                                             // a template
 	`strings.Cut(s.Text, " ")`,                                                             // a step of a fault script
 	`strings.Contains(p.Text, f)`,                                                          // avoids printing a text twice
-	`strings.Contains(verdicts(run).Get(f.Property).Text, guaranteeRE.FindString(f.Text))`, // a guarantee's name
-	`guaranteeRE.FindString(f.Text)`,
 }
 
 // matchedMessages returns the calls that search a message field for some text.

@@ -27,4 +27,6 @@ type Violation struct {
 	At       time.Duration
 	Text     string
 	Evidence []string
+	// Guarantee names what was broken, without commas. It becomes part of record.Property.Code.
+	Guarantee string
 }

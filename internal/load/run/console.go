@@ -6,6 +6,7 @@ import (
 	"io"
 	"sync"
 
+	"raftrig/internal/load/clienterror"
 	"raftrig/record"
 )
 
@@ -27,6 +28,13 @@ func (c *console) noteWait(text string) {
 		c.progress(record.Progress{Line: text})
 	} else {
 		c.note(text)
+	}
+}
+
+// refusal reports the kind of an error to a program, which then need not interpret the message.
+func (c *console) refusal(err error) {
+	if code := clienterror.Code(err); c.json && code != "" {
+		c.progress(record.Progress{ErrorCode: code})
 	}
 }
 

@@ -57,6 +57,7 @@ func (r *Run) Prepare(ctx context.Context) error {
 		if err := step(r, ctx); ctx.Err() != nil {
 			return ErrInterrupted
 		} else if err != nil {
+			r.console.refusal(err)
 			return err
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"raftrig/internal/load/clienterror"
 	"raftrig/loadgen"
 	"raftrig/loadgen/host"
 	"raftrig/record"
@@ -47,8 +48,8 @@ func fits(hosts map[int]host.Counters, perNode float64) error {
 		h := hosts[id]
 		need := perNode*float64(len(h.Servers)) + shmReserve
 		if len(h.Servers) > 0 && h.ShmFreeBytes != nil && need > float64(*h.ShmFreeBytes) {
-			return fmt.Errorf("%s on the host of node %d: the run needs %.0f MiB and %d MiB are free: restart the cluster, lower RATE or MEASURE, or use DURABLE=written",
-				loadgen.NoSpace, slices.Min(slices.Collect(maps.Keys(h.Servers))), need/(1<<20), *h.ShmFreeBytes>>20)
+			return fmt.Errorf("%w on the host of node %d: the run needs %.0f MiB and %d MiB are free: restart the cluster, lower RATE or MEASURE, or use DURABLE=written",
+				clienterror.ErrNoSpace, slices.Min(slices.Collect(maps.Keys(h.Servers))), need/(1<<20), *h.ShmFreeBytes>>20)
 		}
 	}
 	return nil

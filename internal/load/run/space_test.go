@@ -27,3 +27,14 @@ func TestFits(t *testing.T) {
 		}
 	}
 }
+
+func TestProgramsLearnTheKindOfARefusal(t *testing.T) {
+	free := int64(1)
+	err := fits(map[int]host.Counters{0: {Servers: map[int]host.Server{1: {}}, ShmFreeBytes: &free}}, 1)
+	for asJSON, want := range map[bool]string{true: `{"error_code":"no-space"}` + "\n", false: ""} {
+		var out strings.Builder
+		if (&console{out: &out, json: asJSON}).refusal(err); out.String() != want || !strings.HasPrefix(err.Error(), loadgen.NoSpace) {
+			t.Errorf("%q for %v", &out, err)
+		}
+	}
+}

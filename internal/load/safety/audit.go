@@ -24,19 +24,21 @@ type (
 // If why is not empty, it excuses those from a time on, as in Excuse.
 func AddAudit(p *record.Proof, watches, leases Audited, from time.Duration, why string) (evidence string) {
 	add := func(a Audited) record.Property {
-		var stand, excused []string
+		var stand, excused, guarantees []string
 		for _, v := range a.Violations {
 			text := fmt.Sprintf("%s, at %.1f s", v.Text, v.At.Seconds())
 			if why != "" && v.At >= from {
 				excused = append(excused, text)
 				continue
 			}
-			stand = append(stand, text)
+			stand, guarantees = append(stand, text), append(guarantees, v.Guarantee)
 			evidence += strings.Join(append([]string{text}, v.Evidence...), "\n  ") + "\n"
 		}
 		switch {
 		case len(stand) > 0:
-			return failed(stand...)
+			p := failed(stand...)
+			p.Code = strings.Join(guarantees, ",")
+			return p
 		case len(excused) > 0:
 			return notChecked(why + ": " + strings.Join(excused, "; "))
 		}

@@ -13,7 +13,7 @@ import (
 
 func TestAddAudit(t *testing.T) {
 	good := Audited{Property: record.Property{Result: record.Passed, Text: "fine"}}
-	bad := Audited{good.Property, []Violation{{2 * time.Second, "gap", []string{"detail"}}}}
+	bad := Audited{Property: good.Property, Violations: []Violation{{At: 2 * time.Second, Text: "gap", Evidence: []string{"detail"}}}}
 	for _, tc := range []struct {
 		before                     string
 		watches, leases            Audited
@@ -56,5 +56,13 @@ func TestFinalValuesAreCheckedAfterCompaction(t *testing.T) {
 				t.Errorf("final value %d: %+v", last, r)
 			}
 		})
+	}
+}
+
+func TestAuditNamesTheViolatedGuarantees(t *testing.T) {
+	var p record.Proof
+	watches := Audited{Violations: []Violation{{Guarantee: "ordered"}, {Guarantee: "start revision"}, {At: time.Minute, Guarantee: "excused"}}}
+	if AddAudit(&p, watches, Audited{}, time.Second, "unsynced"); p.Watches.Code != "ordered,start revision" || p.Leases.Code != "" {
+		t.Errorf("%+v", p)
 	}
 }

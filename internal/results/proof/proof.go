@@ -39,6 +39,8 @@ type Property struct {
 	Result check.Result
 	// Text gives the coverage, the violation, or the reason for not checking.
 	Text string
+	// Code is as in record.Property.
+	Code string
 	// Inapplicable means that there was nothing to check, such as the replicas of a single node.
 	Inapplicable bool
 	// Missing means that the record does not have the property at all.
@@ -52,7 +54,7 @@ func property(key string, stored record.Property) Property {
 	if stored.Result == "" {
 		return Property{Key: key, Text: cmp.Or(stored.Text, noResult), Missing: true}
 	}
-	p := Property{Key: key, Result: check.Parse(stored.Result), Text: stored.Text}
+	p := Property{Key: key, Result: check.Parse(stored.Result), Text: stored.Text, Code: stored.Code}
 	p.Inapplicable = stored.Result == record.NotChecked && (stored.Inapplicable || stored.Text != "" && stored.Text == releasedInapplicable[key])
 	return p
 }

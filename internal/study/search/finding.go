@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -37,6 +36,7 @@ type Finding struct {
 
 	original, reduced Round
 	release           string // of a default build
+	guarantee         string // the first that was violated, if the property has several
 }
 
 func (f *Finding) title() string {
@@ -46,13 +46,16 @@ func (f *Finding) title() string {
 	return title(f.Property)
 }
 
-// guaranteeRE matches the parts of a property that has several.
-var guaranteeRE = regexp.MustCompile(`guarantee "[^"]*"`)
-
 // recursIn reports whether a run has the same violation. The run may be nil.
 func (f *Finding) recursIn(run *record.Run) bool {
 	return len(failed(run, []string{f.Property})) > 0 && corrupted(run) == f.Corruption &&
-		strings.Contains(verdicts(run).Get(f.Property).Text, guaranteeRE.FindString(f.Text))
+		(f.guarantee == "" || slices.Contains(guarantees(run, f.Property), f.guarantee))
+}
+
+// guarantees names the parts of a property that a run has violated. It returns one empty name for
+// a property without parts.
+func guarantees(run *record.Run, property string) []string {
+	return strings.Split(verdicts(run).Get(property).Code, ",")
 }
 
 // saveFindings prints and saves a run's new violations, and returns the one that ends the search.
@@ -68,7 +71,7 @@ func (s *Search) saveFindings(round Round, run *record.Run) (ending *Finding, er
 		}
 		f := &Finding{Property: name, Text: verdicts(run).Get(name).Text, Corruption: corrupted(run), Round: round.Number, Rounds: 1,
 			DetectedS: s.elapsed().Seconds(), Folder: filepath.Join(s.Folder, name), OriginalScript: round.Script.String(), original: round, reduced: round,
-			release: repeat.Release(run)}
+			release: repeat.Release(run), guarantee: guarantees(run, name)[0]}
 		if f.Corruption {
 			f.Folder += "-after-corruption"
 		}
