@@ -76,9 +76,11 @@ server: | lacking ## build the server alone
 variant: programs | lacking
 	@$(call variant-of,go.etcd.io/etcd/server/v3,ETCD_SERVER)
 
-check: ## check that the benchmark module builds, and test the findings
+check: rig-prebuild ## check that the benchmark module builds, and test the findings
+	@cd findings && CGO_ENABLED=0 go test -trimpath -vet=off .
+rig-prebuild:
 	@cd bench && go vet ./...
-	@cd findings && CGO_ENABLED=0 go vet -trimpath . && CGO_ENABLED=0 go test -trimpath .
+	@cd findings && CGO_ENABLED=0 go vet -trimpath .
 
 cleanup: asker
 	@$(call rig-step,$@)

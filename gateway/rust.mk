@@ -1,7 +1,7 @@
 # The rules that the servers in Rust share; rust/ is their common crate. A product sets CARGO,
 # LIBRARY (the crate under test) and CHECK_FLAGS, and includes this after common.mk.
 
-.PHONY: lint variant
+.PHONY: lint variant rig-build-tests
 
 # Without the home of whoever builds in it, the program does not depend on who built it.
 # Cargo builds again when the path of its folder changes, so a link to BIN is resolved.
@@ -35,11 +35,17 @@ server: | lacking ## build the server alone
 check: | lacking ## the server's own tests
 	@$(call quote,$(CARGO)) test $(CARGO_FLAGS) $(CHECK_FLAGS)
 
-# With --release, clippy reuses the build scripts and macros that the server was built with.
+rig-build-tests: | lacking
+	@$(call quote,$(CARGO)) test --no-run $(CARGO_FLAGS) $(CHECK_FLAGS)
+rig-prebuild: lint rig-build-tests
+
+# With --release, clippy reuses the build scripts and macros that the server was built with. Tests
+# always unwind, so with panic = "abort" it would check every dependency twice.
 lint: | lacking ## rustfmt and clippy, on the server and the common crate
 	@for crate in server $(RIG)/gateway/rust; do \
 	  $(call quote,$(CARGO)) fmt --check --manifest-path $$crate/Cargo.toml && \
-	  $(call quote,$(CARGO)) clippy --release --all-targets $(cargo-flags) --manifest-path $$crate/Cargo.toml -- -D warnings || exit; \
+	  $(call quote,$(CARGO)) clippy --release --config 'profile.release.panic="unwind"' --all-targets $(cargo-flags) \
+	    --manifest-path $$crate/Cargo.toml -- -D warnings || exit; \
 	done
 
 # variant builds the server with another version of LIBRARY, OF=VERSION or a folder that holds it,

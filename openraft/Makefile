@@ -42,8 +42,7 @@ null: server ## build bin/openraft-null, the common front end without Raft
 	@$(call rig-replace,$(BIN)/openraft-server,$(BIN)/openraft-null)
 
 # The server that the tests of both languages run: it has faults on demand.
-debug-server: | lacking
-	@$(call quote,$(CARGO)) test --no-run $(CARGO_FLAGS) $(CHECK_FLAGS)
+debug-server: rig-build-tests
 
 init-cluster: build ## form the cluster, or re-add nodes that lost their log
 	@$(if $(rig-common),echo "with FRONTEND=common the nodes form the cluster themselves",$(CLIENT) init-cluster -hosts {peers} $(CLIENT_FLAGS))
