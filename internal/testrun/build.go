@@ -56,9 +56,12 @@ func shell(title, line string) *job {
 	return &job{title: title, argv: []string{"sh", "-ec", line}, final: true}
 }
 
+// makeCommand is followed by a product's folder and its targets.
+const makeCommand = "make --no-print-directory -s -C "
+
 // makeIn is a job that makes targets of a product, unless this host cannot build its server.
 func makeIn(product, targets string) *job {
-	command := "make --no-print-directory -s -C " + product
+	command := makeCommand + product
 	return shell(product+" "+targets, `why=$(`+command+` missing); if [ -n "$why" ]; then echo "SKIP $why"; else `+command+" "+targets+"; fi")
 }
 
@@ -68,6 +71,9 @@ func (r *runner) buildStage(products []string, jobs []*job) stage {
 		line := "make -s build bin/power bin/detect bin/common-client PRODUCTS='" + strings.Join(products, " ") + "'; make -s -C example build"
 		if slices.Contains(products, "braft") {
 			line += "; if command -v c++ >/dev/null; then make -s -C braft CXX=c++ null check-front; fi"
+		}
+		if slices.Contains(products, "openraft") {
+			line += `; [ -n "$(make -s -C openraft missing)" ] || make -s -C openraft debug-server`
 		}
 		// Downloads and the last steps of a server's build leave cores idle.
 		servers, built := []*job{shell("build", line)}, make(chan error)

@@ -30,6 +30,10 @@ type job struct {
 	live   io.Writer // receives the output as it arrives, if not nil
 	env    []string
 
+	// background is set for a job that runs no test. It takes no slot, and gets the CPU time that
+	// the other jobs leave.
+	background bool
+
 	title string // if pkg is nil
 	argv  []string
 

@@ -2,6 +2,7 @@
 //
 //	testrun [flags] short               make test: lint, unit tests and a real cluster
 //	testrun [flags] ci [STAGE...]       the stages of .ci/run that follow make test
+//	testrun prebuild                    the Rust and Java servers, at low priority beside make test
 //	testrun [flags] slow [PRODUCT...]   make test-slow: every test, or those of the PRODUCTs
 //	testrun [flags] soak PRODUCT...     make soak
 //
@@ -33,9 +34,9 @@ func main() {
 	flag.StringVar(&r.pattern, "packages", "./...", "packages to test, separated by spaces")
 	flag.IntVar(&r.rounds, "rounds", 100, "faults per product, for soak")
 	flag.Parse()
-	suite := map[string]func(context.Context, []string) error{"short": r.short, "ci": r.ci, "slow": r.slow, "soak": r.soak}[flag.Arg(0)]
+	suite := map[string]func(context.Context, []string) error{"short": r.short, "ci": r.ci, "prebuild": r.prebuild, "slow": r.slow, "soak": r.soak}[flag.Arg(0)]
 	if suite == nil || r.parallel < 1 || r.rounds < 1 {
-		fmt.Fprintln(os.Stderr, "usage: testrun [-p N] [-packages PATTERNS] [-rounds N] short | ci [STAGE...] | slow [PRODUCT...] | soak PRODUCT...")
+		fmt.Fprintln(os.Stderr, "usage: testrun [-p N] [-packages PATTERNS] [-rounds N] short | ci [STAGE...] | prebuild | slow [PRODUCT...] | soak PRODUCT...")
 		os.Exit(2)
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)

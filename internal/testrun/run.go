@@ -21,6 +21,9 @@ import (
 // shadow memory of each large allocation, and the page faults can double a test's CPU time.
 const raceOptions = "atexit_sleep_ms=0 clear_shadow_mmap_threshold=16777216"
 
+// compilerGC lets the compiler trade memory for time.
+const compilerGC = "GOGC=400"
+
 type runner struct {
 	dir       string
 	binaries  string // keeps the test binaries, so that a second suite or a rerun links nothing
@@ -53,7 +56,7 @@ func (r *runner) command(ctx context.Context, argv ...string) *exec.Cmd {
 
 func (r *runner) goCommand(ctx context.Context, race bool, args ...string) ([]byte, error) {
 	cmd := r.command(ctx, append([]string{"go"}, args...)...)
-	cmd.Env = append(cmd.Env, "GOGC=400") // the compiler trades memory for time
+	cmd.Env = append(cmd.Env, compilerGC)
 	if race {
 		cmd.Args = slices.Insert(cmd.Args, 2, "-race")
 		cmd.Env = append(cmd.Env, "CGO_ENABLED=1")
@@ -77,6 +80,9 @@ func (r *runner) runAll(ctx context.Context, jobs []*job) error {
 	slots := make(chan struct{}, r.parallel)
 	for _, j := range jobs {
 		taken := min(max(1, j.slots), r.parallel)
+		if j.background {
+			taken = 0
+		}
 		for range taken {
 			slots <- struct{}{}
 		}
@@ -105,6 +111,9 @@ func (r *runner) run(ctx context.Context, j *job) {
 	j.began = time.Now()
 	cmd := r.supervised(ctx, j.argv...)
 	cmd.Env = append(cmd.Env, j.env...)
+	if j.background {
+		cmd.Args[1] = backgroundArg
+	}
 	if j.pkg != nil {
 		// test2json ignores SIGINT. Tests that send Ctrl-C must not inherit that.
 		cmd.Args = slices.Concat(cmd.Args, []string{r.test2json, "-t", "env", "--default-signal=INT,QUIT",

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -41,6 +42,26 @@ func TestStagesStopAtTheFirstFailure(t *testing.T) {
 		stage{"three", "", func(context.Context) ([]*job, error) { t.Error("it ran"); return nil, nil }})
 	if err != errFailed || !regexp.MustCompile(`(?s)broken\n.*one +passed.*two +FAILED.*three +not run\nDONE .* 1 failure`).MatchString(out.String()) {
 		t.Errorf("%v\n%s", err, out)
+	}
+}
+
+// A background job runs beside a job that has every slot. Only it has a low priority, and its
+// stage ends after it.
+func TestBackgroundJob(t *testing.T) {
+	const priority = `echo policy $(cut -d ' ' -f 41 /proc/self/stat) $(grep -so 'nice.*' /proc/self/autogroup)`
+	r, out := inModule(t, map[string]string{})
+	r.parallel = 1
+	// Its session's priority is set just after its start.
+	behind := shell("behind", `timeout 60 sh -c 'until [ -e ran ] && ! grep -qs "nice 0" /proc/self/autogroup; do sleep 0.01; done'; `+priority+"; exit 7")
+	behind.background = true
+	front := shell("front", priority+"; touch ran")
+	err := r.runStages(t.Context(), "", r.jobStage("one", "", behind, front))
+	if err != errFailed || !regexp.MustCompile(`^policy 5( nice 10)?\n$`).MatchString(behind.output.String()) {
+		t.Errorf("%v\n%s", err, out)
+	}
+	own, _ := exec.Command("sh", "-c", priority).Output()
+	if policy, _, _ := strings.Cut(string(own), " nice"); !strings.HasPrefix(front.output.String(), policy) || strings.Contains(front.output.String(), "nice 10") {
+		t.Errorf("the other job has %q, and this test %q", &front.output, own)
 	}
 }
 

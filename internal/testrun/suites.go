@@ -67,13 +67,32 @@ func (r *runner) ci(ctx context.Context, names []string) error {
 	for _, j := range slices.Concat(ofProducts, others) {
 		j.env = guard
 	}
+	placed := r.jobsOf(racing, packages, nil)
+	concurrent := raceUnits(packages, placed)
+	var plain []*job
+	var raced []*pkg
+	for _, j := range slices.Concat(compiling, ofProducts, others) {
+		if j.race {
+			raced = append(raced, j.pkg)
+		} else {
+			plain = append(plain, j)
+		}
+	}
+	// ahead adds a background job to those of a stage, if the later stages will run too.
+	ahead := func(background *job, jobs []*job) []*job {
+		if len(names) > 0 {
+			return jobs
+		}
+		return append([]*job{background}, jobs...)
+	}
 	stages := []stage{
-		r.buildStage(allProducts(), slices.Concat(ofProducts, others, compiling)),
+		r.buildStage(allProducts(), plain),
+		r.jobStage(compiles, "installation, and other tests that compile", ahead(raceAhead(raced), compiling)...),
+		r.jobStage(perProduct, "conformance, verified runs and crash recovery", ahead(raceAhead(concurrent), ofProducts)...),
+		// cargo would make the tests of a Rust server wait for its lock, so it runs after those.
+		r.jobStage(endToEnd, "commands, fleets, the report page and releases", ahead(makeAhead(allProducts(), "rig-prebuild"), others)...),
 		r.jobStage("servers", "all lint, and the Rust, Java and C++ tests", append([]*job{shell("lint", "make -s lint")}, serverTests(allProducts())...)...),
-		r.jobStage(compiles, "installation, and other tests that compile", compiling...),
-		r.raceStage(packages),
-		r.jobStage(perProduct, "conformance, verified runs and crash recovery", ofProducts...),
-		r.jobStage(endToEnd, "commands, fleets, the report page and releases", others...),
+		r.raceStage(concurrent, placed),
 	}
 	var known []string
 	for _, s := range stages {
@@ -85,12 +104,15 @@ func (r *runner) ci(ctx context.Context, names []string) error {
 	return r.runStages(ctx, "For the rest, run make test-slow.", slices.DeleteFunc(stages, func(s stage) bool { return len(names) > 0 && s.name != "build" && !slices.Contains(names, s.name) })...)
 }
 
-// raceStage runs the unit tests of concurrent packages, or those that are placed in this stage.
-func (r *runner) raceStage(packages []*pkg) stage {
-	placed := r.jobsOf(racing, packages, nil)
-	whole := slices.DeleteFunc(slices.Clone(packages), func(p *pkg) bool {
+// raceUnits returns the concurrent packages that have no tests placed in the race stage.
+func raceUnits(packages []*pkg, placed []*job) []*pkg {
+	return slices.DeleteFunc(slices.Clone(packages), func(p *pkg) bool {
 		return !p.concurrent || !p.race() || slices.ContainsFunc(placed, func(j *job) bool { return j.pkg == p })
 	})
+}
+
+// raceStage runs all unit tests of some packages, and the placed jobs.
+func (r *runner) raceStage(whole []*pkg, placed []*job) stage {
 	return stage{racing, "go test -short -race of concurrent packages", func(ctx context.Context) ([]*job, error) {
 		jobs, err := r.unitTests(ctx, true, whole)
 		if err != nil {

@@ -1,23 +1,29 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
 	"os/signal"
+	"runtime"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
 
-// superviseArg, as the first argument, makes this program the supervisor of one job.
-const superviseArg = "-supervise"
+// As the first argument, these make this program the supervisor of one job.
+const (
+	superviseArg  = "-supervise"
+	backgroundArg = "-supervise-background"
+)
 
 // superviseIfAsked does not return in a supervisor.
 func superviseIfAsked() {
-	if len(os.Args) < 3 || os.Args[1] != superviseArg {
+	if len(os.Args) < 3 || os.Args[1] != superviseArg && os.Args[1] != backgroundArg {
 		return
 	}
-	status, err := supervise(os.Args[2:])
+	status, err := supervise(os.Args[2:], os.Args[1] == backgroundArg)
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "testrun:", err)
 		status = 1
@@ -31,14 +37,18 @@ func superviseIfAsked() {
 // The command gets its own session. With autogroup scheduling each session has an equal share
 // of the CPU, and each node is a session: in a common one, all tests and their clients together
 // would get no more than a single node.
-func supervise(argv []string) (int, error) {
+func supervise(argv []string, background bool) (int, error) {
 	_ = unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) // without it, only the CPU time is incomplete
 	ended := make(chan os.Signal, 1)
 	signal.Notify(ended, unix.SIGTERM)
 	cmd := exec.Command(argv[0], argv[1:]...)
 	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
 	cmd.SysProcAttr = &unix.SysProcAttr{Setsid: true}
-	if err := cmd.Start(); err != nil {
+	start := (*exec.Cmd).Start
+	if background {
+		start = startInBackground
+	}
+	if err := start(cmd); err != nil {
 		return 0, err
 	}
 	go func() {
@@ -58,4 +68,25 @@ func supervise(argv []string) (int, error) {
 			return status.ExitStatus(), nil
 		}
 	}
+}
+
+// startInBackground starts a session that yields the CPU to all others. If the host refuses
+// that, the session has the usual priority.
+func startInBackground(cmd *exec.Cmd) error {
+	runtime.LockOSThread() // the child inherits this thread's policy
+	_ = unix.SchedSetAttr(0, &unix.SchedAttr{Policy: unix.SCHED_IDLE}, 0)
+	if err := cmd.Start(); err != nil {
+		return err
+	}
+	// With autogroup scheduling, the policy counts only within the session. Nice 10 is a tenth of
+	// another session's share: with less, a process that holds a lock could stall for a second.
+	// The kernel accepts one such change per 100 ms from ordinary users.
+	file := fmt.Sprintf("/proc/%d/autogroup", cmd.Process.Pid)
+	for range 10 {
+		if !errors.Is(os.WriteFile(file, []byte("10"), 0), unix.EAGAIN) {
+			break
+		}
+		time.Sleep(100 * time.Millisecond)
+	}
+	return nil
 }
