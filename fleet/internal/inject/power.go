@@ -3,8 +3,6 @@ package inject
 import (
 	"context"
 	"errors"
-	"slices"
-	"time"
 
 	"raftrig/fault"
 	"raftrig/fleet/internal/inventory"
@@ -29,24 +27,35 @@ func (l *Host) onSimulatedDisk(n inventory.Node, p wire.Part, met *uint64) (undo
 	}, nil
 }
 
-// powerOff kills the node before its disk fails, so that it never sees an I/O error.
 func (f *nodeFault) powerOff(ctx context.Context) error {
 	if !f.Disks().Served() {
 		return errors.New("it requires " + PrivateFleet)
 	}
-	dir := f.File(f.node, "")
-	if !slices.Contains(f.part.Stalled, f.node.ID) {
-		time.Sleep(f.part.Delay)
-	}
-	end, err := f.Disks().Hold(outage.Request{Op: outage.Stall, Dir: dir})
-	if err != nil {
-		return err
-	}
-	if slices.Contains(f.part.Stalled, f.node.ID) {
-		time.Sleep(f.part.Delay)
-	}
-	f.sigkill()
-	err = f.Disks().Do(outage.Request{Op: outage.Fail, Dir: dir, Share: f.part.Share, Seed: f.part.Seed + uint64(f.node.ID)})
-	_, ended := end()
-	return errors.Join(err, ended, f.kill(ctx))
+	return outage.PowerOff(ctx, &servedMachine{fault: f}, []int{f.node.ID}, f.part.Stalled, f.part.Delay)
 }
+
+// servedMachine is the outage.Machines of one node, whose disk the private fleet serves.
+type servedMachine struct {
+	fault    *nodeFault
+	endStall func() (met uint64, err error)
+}
+
+func (m *servedMachine) StallSyncs(int) (err error) {
+	f := m.fault
+	m.endStall, err = f.Disks().Hold(outage.Request{Op: outage.Stall, Dir: f.File(f.node, "")})
+	return err
+}
+
+func (m *servedMachine) Kill(int) error {
+	m.fault.sigkill()
+	return nil
+}
+
+func (m *servedMachine) CutDisk(node int) error {
+	f := m.fault
+	err := f.Disks().Do(outage.Request{Op: outage.Fail, Dir: f.File(f.node, ""), Share: f.part.Share, Seed: f.part.Seed + uint64(node)})
+	_, ended := m.endStall()
+	return errors.Join(err, ended)
+}
+
+func (m *servedMachine) AwaitExit(ctx context.Context) error { return m.fault.kill(ctx) }

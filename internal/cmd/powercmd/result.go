@@ -4,6 +4,9 @@ import (
 	"fmt"
 	"io"
 
+	"golang.org/x/text/language"
+	"golang.org/x/text/message"
+
 	"raftrig/internal/text/cell"
 	"raftrig/loadgen/report"
 	"raftrig/record"
@@ -28,6 +31,11 @@ type outcome struct {
 	PowerFailures int    `json:"power_failures"`
 	Acknowledged  int64  `json:"acknowledged"`
 	Lost          int64  `json:"lost"`
+}
+
+// add counts one power failure.
+func (o *outcome) add(acknowledged, lost int64) {
+	o.PowerFailures, o.Acknowledged, o.Lost = o.PowerFailures+1, o.Acknowledged+acknowledged, o.Lost+lost
 }
 
 // noteVersion names the server once.
@@ -65,3 +73,6 @@ func (t *trial) writeResult(w io.Writer, skipped string, err error) error {
 	}
 	return cell.WriteJSON(record.Printable(w), r)
 }
+
+// number formats n with thousands separators.
+func number(n int64) string { return message.NewPrinter(language.English).Sprintf("%d", n) }

@@ -1,5 +1,5 @@
-// Package outage has the settings of power failures, and the client of the process that serves a
-// private fleet's disks. Package power implements those disks.
+// Package outage has the settings and the steps of power failures, and the client of the process that
+// serves a private fleet's disks. Package power implements those disks.
 package outage
 
 import (

@@ -1,0 +1,199 @@
+package powercmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"raftrig/internal/check"
+	"raftrig/internal/emulation/outage"
+	"raftrig/internal/load/safety"
+	"raftrig/internal/results/proof"
+	"raftrig/internal/system/nodelog"
+	"raftrig/power"
+	"raftrig/record"
+	"raftrig/sweep/engine"
+)
+
+const (
+	// failureSecond is the second of a run's measured window after which the power fails.
+	failureSecond = 2
+	// snapshotEvery is about half a second of entries while a majority has slow disks.
+	snapshotEvery = "1000"
+)
+
+// series is the power failures of one new cluster. Each round is one run with one failure.
+type series struct {
+	*trial
+	durable string
+	size    int
+	// extraOneNode marks the additional cluster of one node, which a product need not support.
+	extraOneNode bool
+
+	disks []*power.Disk // by node
+	// restarted receives the result of this round's failure and restart. It is nil until they begin.
+	restarted chan error
+	// total counts the rounds that ended as expected.
+	total outcome
+}
+
+// run starts the cluster, makes the rounds, and reports how many writes were lost.
+func (s *series) run(ctx context.Context) error {
+	if err := s.prepare(); err != nil {
+		return err
+	}
+	if err := s.eng.Make(ctx, "up", s.nodes...); err != nil {
+		if s.extraOneNode && ctx.Err() == nil {
+			fmt.Fprintf(s.stderr, "power: %s: not covered: a cluster of one node, which did not start: %v\n", s.eng.Product, err)
+			return nil
+		}
+		return fmt.Errorf("DURABLE=%s: %w", s.durable, err)
+	}
+	_, err := s.eng.Run(ctx, func(done []engine.Result) (*engine.Point, error) {
+		if len(done) > 0 {
+			if last, err := s.endRound(ctx, done[len(done)-1]); last || err != nil {
+				return nil, err
+			}
+		}
+		return s.round(ctx, len(done)), nil
+	})
+	if s.total.PowerFailures > 0 {
+		s.report(s.total, s.extraOneNode)
+	}
+	switch {
+	case errors.Is(err, engine.ErrInterrupted):
+		return err
+	case err != nil:
+		return s.withLogs(err)
+	case s.durable == record.Written && s.total.Lost == 0:
+		return errors.New("nothing was lost with DURABLE=written: the test cannot detect a loss here, so the result for synced is inconclusive")
+	case s.durable == record.Synced && !s.snapshots && !s.extraOneNode:
+		fmt.Fprintf(s.stderr, "power: %s: %s\n", s.eng.Product, safety.NoSnapshot)
+	}
+	return s.eng.Make(ctx, "clean")
+}
+
+// prepare mounts an empty disk for each node, and sets the options that the nodes start with.
+func (s *series) prepare() error {
+	dir := filepath.Join(s.runDir, s.durable)
+	if s.extraOneNode {
+		dir += "-1"
+	}
+	for id := 1; id <= s.size; id++ {
+		mountPoint := filepath.Join(dir, fmt.Sprint("node", id))
+		if err := os.MkdirAll(mountPoint, 0o755); err != nil {
+			return err
+		}
+		d, err := power.Mount(mountPoint)
+		if err != nil {
+			return err
+		}
+		s.disks = append(s.disks, d)
+	}
+	s.nodes = []string{"DURABLE=" + s.durable, "DATA_DIR=" + dir}
+	if s.durable == record.Synced && os.Getenv("SNAPSHOT_EVERY") == "" {
+		s.nodes = append(s.nodes, "SNAPSHOT_EVERY="+snapshotEvery)
+	}
+	if s.extraOneNode {
+		s.nodes = append(s.nodes, "CLUSTER=1")
+	}
+	s.eng.Started, s.eng.Runs, s.total.Durable = s.nodes, s.rounds, s.durable
+	return nil
+}
+
+// round returns the run of round n, counted from 0.
+func (s *series) round(ctx context.Context, n int) *engine.Point {
+	s.restarted = nil
+	var setting outage.Round
+	measured := 0
+	return &engine.Point{
+		Progress: fmt.Sprintf("%s, %s, power failure %d of %d, %s  ", s.eng.Product, s.durable, n+1, s.rounds, s.eng.Ends(s.rounds-n)),
+		Ready: func(nodes []engine.Node) error {
+			setting = s.setting(n, engine.Leader(nodes))
+			for i, d := range s.disks {
+				d.SetSyncTime(setting.SyncTimes[i])
+			}
+			return nil
+		},
+		Second: func(second record.Second) {
+			if second.Phase != "measure" {
+				return
+			}
+			if measured++; measured == failureSecond {
+				s.restarted = make(chan error, 1)
+				go func() { s.restarted <- s.failAndRestart(ctx, setting) }()
+			} else if measured < failureSecond && s.durable == record.Written {
+				for _, d := range s.disks {
+					d.WriteBack()
+				}
+			}
+		},
+	}
+}
+
+// setting selects the slow disks of round n, and the share of unsynced pages that survive.
+func (s *series) setting(n, leader int) outage.Round {
+	switch {
+	case s.extraOneNode:
+		return outage.Round{SyncTimes: []time.Duration{time.Millisecond}, Stall: []int{1}}
+	case s.durable == record.Written:
+		return outage.ControlRound(n, s.size, leader, s.random)
+	}
+	return outage.NewRound(n, s.size, leader, s.random)
+}
+
+// endRound waits for the nodes to restart, checks the round's run, and adds it to the total.
+// The first loss ends the series.
+func (s *series) endRound(ctx context.Context, r engine.Result) (last bool, err error) {
+	s.noteVersion(r.Run)
+	if s.restarted == nil {
+		return true, errors.New("the run ended before the power failure: raise MEASURE")
+	}
+	switch err := <-s.restarted; {
+	case s.durable == record.Written && errors.Is(err, errStart):
+		// A product may refuse what is left of its files, which loses every write.
+		s.total.add(r.AckedTotal, r.AckedTotal)
+		return true, nil
+	case err != nil:
+		return true, fmt.Errorf("the nodes did not restart: %w", err)
+	}
+	if err := s.judge(ctx, r); err != nil {
+		return true, err
+	}
+	s.total.add(r.AckedTotal, int64(r.Proof.Lost))
+	return s.total.PowerFailures == s.rounds || s.total.Lost > 0, nil
+}
+
+// judge returns an error unless a run has the result that the durability promises.
+func (s *series) judge(ctx context.Context, r engine.Result) error {
+	if s.durable == record.Written && r.Proof.Lost > 0 {
+		return nil
+	}
+	if r.AckedTotal == 0 {
+		return errors.New("no write was acknowledged")
+	}
+	checks := proof.Safety(r.Run)
+	if checks.Corroborated() && checks.Get(proof.Writes).Result == check.Passed {
+		return s.eng.Make(ctx, "verify", "RECORD="+r.Row.Record)
+	}
+	// The run's own check may have met a cluster of which only some nodes had restarted. It is
+	// repeated on all of them, and must then identify the writes.
+	if checks.Result() == check.NotChecked && s.durable == record.Synced {
+		said, err := s.eng.Output(ctx, "verify", "RECORD="+r.Row.Record)
+		if err != nil || strings.Contains(said, " acknowledged writes once") && !strings.Contains(said, "OK: "+record.NotChecked) {
+			return err
+		}
+	}
+	return fmt.Errorf("%s: %s: %s", r.Proof.State, checks.Reason(), r.Row.Record)
+}
+
+// withLogs saves the nodes' logs, and adds their place and the failed round to err.
+func (s *series) withLogs(err error) error {
+	logs := filepath.Join(s.eng.Out, time.Now().Format("20060102-150405")+"-nodes")
+	err = errors.Join(err, nodelog.Save(filepath.Join(s.runDir, s.eng.Product), logs))
+	return fmt.Errorf("DURABLE=%s, power failure %d (-seed %d): %w; the nodes' logs: %s", s.durable, s.total.PowerFailures+1, s.seed, err, logs)
+}
