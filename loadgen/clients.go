@@ -5,7 +5,7 @@ import (
 	"math"
 	"slices"
 
-	"raftrig/internal/results/diagnosis/limit"
+	"raftrig/internal/results/limit"
 	"raftrig/record"
 )
 

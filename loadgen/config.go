@@ -5,7 +5,8 @@ import (
 	"fmt"
 	"time"
 
-	"raftrig/internal/results/diagnosis/limit"
+	"raftrig/internal/results/limit"
+	"raftrig/internal/workload"
 	"raftrig/record"
 )
 
@@ -148,7 +149,7 @@ func Usagef(format string, args ...any) error {
 }
 
 // DefaultKeys is how many different keys are written unless told otherwise.
-const DefaultKeys = 10_000
+const DefaultKeys = workload.PlainKeys
 
 // mostKeys of values of so many bytes are bytes together: every node holds them in
 // memory, and its snapshots once or twice more.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"raftrig/internal/results/diagnosis/limit"
+	"raftrig/internal/results/limit"
 	"raftrig/record"
 )
 

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"raftrig/internal/results/diagnosis/limit"
+	"raftrig/internal/results/limit"
 	"raftrig/record"
 )
 

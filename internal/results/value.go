@@ -81,6 +81,14 @@ func (v Value) Median() float64 {
 	return 0
 }
 
+// Median returns the median of values in any order, or 0 if there are none.
+func Median(values []float64) float64 {
+	if !slices.IsSorted(values) {
+		values = slices.Sorted(slices.Values(values))
+	}
+	return Value{Samples: values}.Median()
+}
+
 // Format returns the median with its bound, or a dash.
 func (v Value) Format(number func(float64) string) string {
 	if !v.Known() {

@@ -9,6 +9,9 @@ const (
 	Kubernetes = "kubernetes"
 )
 
+// PlainKeys is the default number of keys of the plain workload.
+const PlainKeys = 10_000
+
 // Defaults of the Kubernetes workload, and the limit of its objects in bytes.
 const (
 	Sizes   = "4k:30,8k:30,12k:20,16k:10,20k:10"

@@ -40,19 +40,12 @@ type Server struct {
 type conn struct {
 	from, to          string // addresses with ports
 	bytes             int64
-	received          uint64
 	packets, minRTTUS uint32
 }
 
 // ReceivedBytes returns the payload that a process has received on each of its open TCP
 // connections.
-func ReceivedBytes(pid int) map[string]uint64 {
-	all := map[string]uint64{}
-	for _, c := range conns(pid) {
-		all[c.from+" "+c.to] = c.received
-	}
-	return all
-}
+func ReceivedBytes(pid int) map[string]uint64 { return tcpinfo.ReceivedBytes(pid) }
 
 // add a process of the node.
 func (s *Server) add(pid int, cpuS float64) {
@@ -100,16 +93,8 @@ func field(file, name string) int64 {
 
 // conns of a process, as the kernel of its network tells; none where that is not to be had.
 func conns(pid int) (all []conn) {
-	table, err := tcpinfo.Open(pid)
-	if err != nil {
-		return nil
-	}
-	defer table.Close()
-	own := tcpinfo.Sockets(pid)
-	_ = table.List(func(c tcpinfo.Conn) {
-		if own[c.Inode] {
-			all = append(all, conn{c.From.String(), c.To.String(), int64(c.SentBytes), c.ReceivedBytes, c.Packets, c.MinRTTUS})
-		}
+	tcpinfo.OfProcess(pid, func(c tcpinfo.Conn) {
+		all = append(all, conn{c.From.String(), c.To.String(), int64(c.SentBytes), c.Packets, c.MinRTTUS})
 	})
 	return all
 }

@@ -3,15 +3,12 @@ package report
 import (
 	"fmt"
 	"strconv"
+
+	"raftrig/internal/text/plural"
 )
 
 // Plural counts things: "1 lane", "2 lanes".
-func Plural(n int, what string) string {
-	if n == 1 {
-		return "1 " + what
-	}
-	return fmt.Sprintf("%d %ss", n, what)
-}
+func Plural(n int, what string) string { return plural.Count(n, what) }
 
 // trim writes seconds without needless digits.
 func trim(s float64) string {

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	limits "raftrig/internal/results/diagnosis/limit"
+	limits "raftrig/internal/results/limit"
 	"raftrig/record"
 )
 

@@ -12,7 +12,6 @@ import (
 	"raftrig/internal/results"
 	"raftrig/internal/results/figures"
 	"raftrig/internal/results/rank"
-	"raftrig/internal/study/survey"
 	"raftrig/record"
 )
 
@@ -228,7 +227,7 @@ func (b *board) describe() {
 		b.Caption += " Measured " + strings.Join(slices.Compact([]string{slices.Min(days), slices.Max(days)}), " to ") + "."
 	}
 	if timed != nil && results.SameFloor(timed) {
-		b.Caption += " No write can commit faster than the floor of " + survey.Milliseconds(floor) + "\u00a0ms."
+		b.Caption += " No write can commit faster than the floor of " + figures.Milliseconds(floor) + "\u00a0ms."
 	} else if timed != nil {
 		b.Caption += " The leaders were at different distances from a quorum, and latencies from different distances are not ranked."
 	}

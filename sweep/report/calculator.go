@@ -7,9 +7,9 @@ import (
 	"slices"
 
 	"raftrig/internal/emulation/conditions"
+	"raftrig/internal/results/figures"
 	"raftrig/internal/results/predict"
 	"raftrig/internal/results/rank"
-	"raftrig/internal/study/survey"
 )
 
 // calculator is raftrig predict on the page. predict.js evaluates the fits.
@@ -49,7 +49,7 @@ func newCalculator(dir string) (*calculator, error) {
 	}
 	preset := conditions.Presets[slices.Index(conditions.PresetNames(), openingPreset)]
 	c := &calculator{
-		Start:    predict.Point{RTTMS: float64(preset.RTT) / 1e6, SyncMS: float64(preset.Sync) / 1e6, Rate: survey.DefaultRate},
+		Start:    predict.Point{RTTMS: float64(preset.RTT) / 1e6, SyncMS: float64(preset.Sync) / 1e6, Rate: figures.ModerateRate},
 		Workload: fits[0].Workload, Notes: predict.Unpublished(fits),
 	}
 	var all []calculatorFit

@@ -9,7 +9,6 @@ import (
 	"raftrig/internal/results"
 	"raftrig/internal/results/figures"
 	"raftrig/internal/results/rank"
-	"raftrig/internal/study/survey"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
 	"raftrig/sweep/search"
@@ -99,7 +98,7 @@ func (b *board) addLatencies() {
 			Head: fmt.Sprint("p", rank), Load: "at " + ladder.FormatRate(l.rate) + "/s", Scoring: results.Scoring{Tie: results.LatencyTie, MinRepeats: minRepeats},
 			entry: func(runs []*run) *entry {
 				e, alike := newestAlike(where(runs, func(x *run) bool { return open(x) && x.load() == l }), noneApart)
-				return e.show(results.Latency(rank, results.Valid(alike)...), survey.Milliseconds, "\u00a0ms", len(alike))
+				return e.show(results.Latency(rank, results.Valid(alike)...), figures.Milliseconds, "\u00a0ms", len(alike))
 			},
 		}
 	}
@@ -180,7 +179,7 @@ func (b *board) addCeiling() {
 	c := &boardColumn{Head: "ceiling", Load: "closed loop", Scoring: results.Scoring{Tie: results.RateTie, HigherIsBetter: true}, entry: func(runs []*run) *entry {
 		e, alike := newestAlike(where(runs, func(x *run) bool { return searching[x] }), noneApart)
 		c := results.CeilingOf(alike, results.StepOf)
-		return e.show(c.Value, survey.Rate, "/s", c.Searches)
+		return e.show(c.Value, figures.Rate, "/s", c.Searches)
 	}}
 	b.Columns, b.Order = append(b.Columns, c), cmp.Or(b.Order, c)
 }

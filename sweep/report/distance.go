@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"raftrig/internal/results/figures"
 	"raftrig/internal/results/rank"
-	"raftrig/internal/study/survey"
 	"raftrig/sweep/ladder"
 )
 
@@ -114,7 +114,7 @@ func distanceChart(title string, points []distancePoint, aboveFloor bool) chart 
 		c := &p.curves[len(p.curves)-1]
 		c.points = append(c.points, point{
 			x: at.rttMS, y: y, low: at.Low() - base, high: at.High() - base, out: !at.IsExact(),
-			tip: fmt.Sprintf("%s at a round trip of %s ms: p50 %s (%s), floor %s ms", at.product, digits(at.rttMS, 3), at.Text, at.Spread, survey.Milliseconds(at.FloorUS)),
+			tip: fmt.Sprintf("%s at a round trip of %s ms: p50 %s (%s), floor %s ms", at.product, digits(at.rttMS, 3), at.Text, at.Spread, figures.Milliseconds(at.FloorUS)),
 		})
 	}
 	marks := slices.Sorted(maps.Keys(floors))

@@ -12,8 +12,8 @@ import (
 	"math"
 	"slices"
 
+	"raftrig/internal/results"
 	"raftrig/sweep/ladder"
-	"raftrig/sweep/zone"
 )
 
 const (
@@ -105,9 +105,9 @@ func Interval(differences []float64, alpha float64) (low, center, high float64) 
 		k++
 	}
 	if k == 0 {
-		return math.Inf(-1), zone.Median(walsh), math.Inf(1)
+		return math.Inf(-1), results.Median(walsh), math.Inf(1)
 	}
-	return walsh[k-1], zone.Median(walsh), walsh[len(walsh)-k]
+	return walsh[k-1], results.Median(walsh), walsh[len(walsh)-k]
 }
 
 // Difference is the change from A to B in one metric, in percent, with its confidence

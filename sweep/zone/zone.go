@@ -225,12 +225,7 @@ func (p Point) Values(of func(ladder.Row) float64) []float64 {
 }
 
 // Median of values in any order; 0 of none.
-func Median(values []float64) float64 {
-	if !slices.IsSorted(values) {
-		values = slices.Sorted(slices.Values(values))
-	}
-	return results.Value{Samples: values}.Median()
-}
+func Median(values []float64) float64 { return results.Median(values) }
 
 // Passes says whether all criteria are met.
 func (p Point) Passes() bool { return len(p.Failures) == 0 && p.Undecided == "" }

@@ -14,7 +14,7 @@ import (
 	"raftrig/fault"
 	"raftrig/fleet/internal/inventory"
 	"raftrig/fleet/internal/proc"
-	"raftrig/loadgen/host"
+	"raftrig/internal/system/tcpinfo"
 )
 
 // Meter is held like a fault, but only counts the bytes that a node receives.
@@ -62,7 +62,7 @@ func (l *Host) sampleSockets(ctx context.Context, n inventory.Node) (sum uint64)
 		if err != nil {
 			continue
 		}
-		for conn, bytes := range host.ReceivedBytes(pf.PID) {
+		for conn, bytes := range tcpinfo.ReceivedBytes(pf.PID) {
 			if bytes >= last[conn] { // otherwise it is a new connection with the same ports
 				sum -= last[conn]
 			}

@@ -8,7 +8,7 @@ import (
 	"golang.org/x/text/message"
 
 	"raftrig/internal/text/cell"
-	"raftrig/loadgen/report"
+	"raftrig/internal/text/plural"
 	"raftrig/record"
 )
 
@@ -58,7 +58,7 @@ func (t *trial) report(o outcome, oneNode bool) {
 	} else {
 		t.outcomes = append(t.outcomes, o)
 	}
-	fmt.Fprintf(out, "%-11s %-8s %16s  %s\n", t.eng.Product, o.Durable, report.Plural(o.PowerFailures, "power failure"), say)
+	fmt.Fprintf(out, "%-11s %-8s %16s  %s\n", t.eng.Product, o.Durable, plural.Count(o.PowerFailures, "power failure"), say)
 }
 
 // writeResult prints the result to w, unless that is nil.

@@ -2,7 +2,7 @@ package diagnosis
 
 import (
 	"raftrig/internal/results"
-	"raftrig/internal/results/diagnosis/limit"
+	"raftrig/internal/results/limit"
 	"raftrig/internal/results/signals"
 )
 

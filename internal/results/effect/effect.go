@@ -6,9 +6,9 @@ import (
 	"math"
 	"slices"
 
+	"raftrig/internal/results"
 	"raftrig/sweep/ladder"
 	"raftrig/sweep/stats"
-	"raftrig/sweep/zone"
 )
 
 // Results of a Figure. Higher and Lower are significant changes of a ratio that its
@@ -116,5 +116,5 @@ func (p pairs) figure(d stats.Difference, of measure) Figure {
 	}
 	slices.Sort(sides[0])
 	slices.Sort(sides[1])
-	return Figure{Difference: d, A: zone.Median(sides[0]), B: zone.Median(sides[1]), Result: NotSignificant}
+	return Figure{Difference: d, A: results.Median(sides[0]), B: results.Median(sides[1]), Result: NotSignificant}
 }

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strconv"
 
+	"raftrig/internal/results"
 	"raftrig/record"
-	"raftrig/sweep/zone"
 )
 
 // catchUp is the part of a cost that concerns membership changes and snapshots.
@@ -60,7 +60,7 @@ func (d *Product) catchUpRows() (rows [][]string) {
 			continue
 		}
 		rows = append(rows, []string{c.Fault, strconv.Itoa(len(c.Snapshots)), middle(c.RedundantS), middle(c.ReceivedMiB),
-			fmt.Sprint(zone.Median(c.Snapshots)), middle(c.P99BeforeMS), record.Percentile{AtLeast: c.P99AtLeast}.Bound() + middle(c.P99DuringMS)})
+			fmt.Sprint(results.Median(c.Snapshots)), middle(c.P99BeforeMS), record.Percentile{AtLeast: c.P99AtLeast}.Bound() + middle(c.P99DuringMS)})
 	}
 	if rows == nil {
 		return nil

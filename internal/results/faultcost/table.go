@@ -12,11 +12,9 @@ import (
 	"raftrig/internal/results/explain"
 	"raftrig/internal/results/proof"
 	"raftrig/internal/text/cell"
-	runreport "raftrig/loadgen/report"
+	"raftrig/internal/text/plural"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
-	"raftrig/sweep/search"
-	"raftrig/sweep/zone"
 )
 
 // seconds with as many digits as mean something.
@@ -32,7 +30,7 @@ func middle(values []float64) string {
 	if len(values) == 0 {
 		return "-"
 	}
-	return seconds(zone.Median(values))
+	return seconds(results.Median(values))
 }
 
 // recovered says also how often that did not happen.
@@ -108,7 +106,7 @@ func printText(w io.Writer, format string, all []*Product) error {
 				continue
 			}
 			var text strings.Builder
-			runreport.Unrecovered(&text, "", run.Faults)
+			explain.Unrecovered(&text, "", run.Faults)
 			for line := range strings.Lines(text.String()) {
 				printf("%s", strings.TrimSuffix(line, "\n"))
 			}
@@ -117,7 +115,7 @@ func printText(w io.Writer, format string, all []*Product) error {
 		}
 	}
 	for _, d := range all {
-		head := fmt.Sprintf("%s: %s at %s/s on %d nodes", d.Product, runreport.Plural(d.Runs, "run"), ladder.FormatRate(d.Rate), d.Nodes)
+		head := fmt.Sprintf("%s: %s at %s/s on %d nodes", d.Product, plural.Count(d.Runs, "run"), ladder.FormatRate(d.Rate), d.Nodes)
 		if d.Durable != "" {
 			head += ", log " + d.Durable
 		}
@@ -170,8 +168,8 @@ func printText(w io.Writer, format string, all []*Product) error {
 			}
 			printf("")
 		}
-		if slices.ContainsFunc(d.Faults, func(c Cost) bool { return len(c.OutageS) > 0 && len(c.OutageS) < search.MinCrashes }) {
-			printf("Medians of n samples. Use REPEATS=%d or more for figures that you publish.", search.MinCrashes)
+		if slices.ContainsFunc(d.Faults, func(c Cost) bool { return len(c.OutageS) > 0 && len(c.OutageS) < results.MinCrashes }) {
+			printf("Medians of n samples. Use REPEATS=%d or more for figures that you publish.", results.MinCrashes)
 		} else if spaced {
 			printf("Medians of n samples.")
 		}

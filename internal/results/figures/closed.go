@@ -6,9 +6,8 @@ import (
 	"slices"
 
 	"raftrig/internal/results"
-	"raftrig/loadgen/report"
+	"raftrig/internal/text/plural"
 	"raftrig/record"
-	"raftrig/sweep/zone"
 )
 
 // ClosedRuns holds closed-loop runs with 100 outstanding requests and equal settings.
@@ -68,7 +67,7 @@ func (a ClosedRuns) String() string {
 	case len(rates) == 1:
 		return a.Bound.Mark(ShortRate(rates[0])) + "/s" + note
 	}
-	return fmt.Sprintf("%s/s (%s..%s%s)", a.Bound.Mark(ShortRate(zone.Median(rates))), ShortRate(slices.Min(rates)), ShortRate(slices.Max(rates)), note)
+	return fmt.Sprintf("%s/s (%s..%s%s)", a.Bound.Mark(ShortRate(results.Median(rates))), ShortRate(slices.Min(rates)), ShortRate(slices.Max(rates)), note)
 }
 
 // cpu formats the median CPU time per request of the leader and of a follower.
@@ -76,14 +75,14 @@ func (a ClosedRuns) cpu() string {
 	if len(a.LeaderUS) == 0 {
 		return "-"
 	}
-	return fmt.Sprintf("%.1f, %.1f us", zone.Median(a.LeaderUS), zone.Median(a.FollowerUS))
+	return fmt.Sprintf("%.1f, %.1f us", results.Median(a.LeaderUS), results.Median(a.FollowerUS))
 }
 
 // Describe formats everything in a phrase.
 func (a ClosedRuns) Describe() string {
 	text := a.String()
 	if a.Conns > 0 {
-		text += " on " + report.Plural(a.Conns, "connection")
+		text += " on " + plural.Count(a.Conns, "connection")
 	}
 	if len(a.LeaderUS) > 0 {
 		text += "; CPU per request (leader, follower) " + a.cpu()

@@ -10,8 +10,6 @@ import (
 	"raftrig/internal/results"
 	"raftrig/internal/results/rank"
 	"raftrig/sweep/ladder"
-	"raftrig/sweep/search"
-	"raftrig/sweep/zone"
 )
 
 // The parts that choose measures. Each succeeds or fails, and is kept, on its own.
@@ -49,9 +47,9 @@ type Result struct {
 // RateResult is the outcome of the search for the maximum rate within the SLO.
 type RateResult struct {
 	// Rate is the confirmed rate in requests per second, or 0; Unconfirmed then says why.
-	Rate        float64           `json:"rate"`
-	Confirmed   *search.Confirmed `json:"confirmed,omitempty"`
-	Unconfirmed string            `json:"unconfirmed,omitempty"`
+	Rate        float64            `json:"rate"`
+	Confirmed   *results.Confirmed `json:"confirmed,omitempty"`
+	Unconfirmed string             `json:"unconfirmed,omitempty"`
 	// Candidate is the search's estimate, and Part its range over four periods of the
 	// search. Met and Missed count the search's runs.
 	Candidate float64    `json:"candidate"`
@@ -118,7 +116,7 @@ func (r CrashResult) Failover() string {
 	}
 	text := fmt.Sprintf("%.1f s (%.1f..%.1f%s", r.Outage().Median(), r.Outage().Low(), r.Outage().High(), open)
 	if len(r.Elected) > 0 {
-		text += fmt.Sprintf("; election %.1f s", zone.Median(r.Elected))
+		text += fmt.Sprintf("; election %.1f s", results.Median(r.Elected))
 	}
 	if r.CrashSynced {
 		text += "; synced"

@@ -8,13 +8,12 @@ import (
 	"slices"
 	"strings"
 
+	"raftrig/internal/results"
 	"raftrig/internal/results/rank"
 	"raftrig/internal/text/cell"
-	"raftrig/loadgen/report"
+	"raftrig/internal/text/plural"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
-	"raftrig/sweep/search"
-	"raftrig/sweep/zone"
 )
 
 // untagged matches the commit time in a Go pseudo-version.
@@ -178,7 +177,7 @@ func (k *Product) throughputRows() (rows [][]string) {
 // shape corrects a column's header for a client that does not use one connection.
 func (a ClosedRuns) shape() string {
 	if a.Conns > 1 {
-		return " on " + report.Plural(a.Conns, "connection")
+		return " on " + plural.Count(a.Conns, "connection")
 	}
 	return ""
 }
@@ -189,7 +188,7 @@ func (a ClosedRuns) headline() string {
 		return "no VALID run"
 	}
 	if len(a.Rates) > 0 {
-		a.Rates, a.Invalid = []float64{zone.Median(a.Rates)}, nil
+		a.Rates, a.Invalid = []float64{results.Median(a.Rates)}, nil
 	}
 	return a.String()
 }
@@ -224,8 +223,8 @@ func (r CrashResult) FailoverCell() string {
 		return "-"
 	case r.OutagesInvalid:
 		return "no VALID run"
-	case n < search.MinCrashes:
-		return fmt.Sprintf("too few crashes (%d of %d)", n, search.MinCrashes)
+	case n < results.MinCrashes:
+		return fmt.Sprintf("too few crashes (%d of %d)", n, results.MinCrashes)
 	}
 	return r.Failover()
 }

@@ -5,16 +5,16 @@ import (
 	"strings"
 	"testing"
 
+	"raftrig/internal/results"
 	"raftrig/internal/results/rank"
 	"raftrig/record"
-	"raftrig/sweep/search"
 )
 
 // The table shows only what may be published, and tells apart what was measured differently.
 func TestTableTellsApart(t *testing.T) {
 	good := func() *Product {
 		k := &Product{Result: Result{Product: "a"}, SLO: "p99<20ms", Parts: map[string]Origin{}}
-		k.Confirmed = &search.Confirmed{Rate: 20_500, Runs: 3, WindowS: 30}
+		k.Confirmed = &results.Confirmed{Rate: 20_500, Runs: 3, WindowS: 30}
 		k.Memory.Rates, k.Outages, k.Elected = []float64{40_000, 60_000, 50_000}, []float64{1, 2, 2, 2, 2, 2, 2, 2, 3}, []float64{1.9}
 		for _, part := range StoredParts {
 			k.Parts[part] = Origin{CPU: "X", Cores: 2}

@@ -13,7 +13,6 @@ import (
 	"raftrig/internal/results/archive"
 	"raftrig/internal/results/rank"
 	"raftrig/record"
-	"raftrig/sweep/zone"
 )
 
 // Workload describes the runs of all fitted products in a stored fit.
@@ -246,5 +245,5 @@ func groups(runs []run, key func(run) Point) [][]run {
 
 // median is that of the positive values, and 0 if there are none.
 func median[T any](all []T, value func(T) float64) float64 {
-	return zone.Median(results.Where(results.Map(all, value), func(v float64) bool { return v > 0 }))
+	return results.Median(results.Where(results.Map(all, value), func(v float64) bool { return v > 0 }))
 }

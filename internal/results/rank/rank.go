@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"raftrig/internal/catalog"
-	"raftrig/internal/option"
+	"raftrig/internal/workload"
 	"raftrig/record"
 )
 
@@ -87,6 +87,9 @@ const PerRequest = -1
 // Named are the settings that have a field in a Class.
 var Named = []string{"size", "server." + record.Profile, "server." + record.Frontend}
 
+// defaults are the values that a class's label leaves out, by setting.
+var defaults = map[string]string{"keys": strconv.Itoa(workload.PlainKeys), "key_dist": "uniform"}
+
 // Of returns the class of a run. declared is empty if the kind of product is not known. As many
 // connections as outstanding requests count as PerRequest.
 func Of(declared catalog.Class, id record.Identity, outstanding string) Class {
@@ -106,9 +109,8 @@ func Of(declared catalog.Class, id record.Identity, outstanding string) Class {
 		c.SizeMix = id["size"]
 	}
 	for _, d := range (record.Identity{}).Differences(id.In(record.SplitsRanks)) {
-		o := option.Lookup(strings.ToUpper(d.Name))
 		// Some whole systems have no keys.
-		if !slices.Contains(Named, d.Name) && (o == nil || o.Default != d.B) && (c.Library || d.Name != "keys") {
+		if !slices.Contains(Named, d.Name) && d.B != defaults[d.Name] && (c.Library || d.Name != "keys") {
 			c.others += ", " + SettingText(d.Name, d.B)
 		}
 	}

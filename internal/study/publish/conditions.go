@@ -16,7 +16,7 @@ import (
 	"raftrig/internal/results/rank"
 	"raftrig/internal/study/survey"
 	"raftrig/internal/text/cell"
-	runreport "raftrig/loadgen/report"
+	"raftrig/internal/text/plural"
 	"raftrig/record"
 )
 
@@ -90,7 +90,7 @@ func tolerated(v results.Value, tie float64) string {
 	if tolerance, ok := survey.Tolerance(v, tie); ok {
 		return fmt.Sprintf(" ±%.0f%%", 100*tolerance)
 	} else if n := len(v.Samples); n > 0 && n < survey.MinRepeats {
-		return " (" + runreport.Plural(n, "run") + ")"
+		return " (" + plural.Count(n, "run") + ")"
 	}
 	return ""
 }

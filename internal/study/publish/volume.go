@@ -28,7 +28,7 @@ func (f files) volume(dir, page string) error {
 		columns := len(survey.VolumeHeader) - openColumns
 		if open := all.Mode("open"); len(open) > 0 {
 			columns += openColumns
-			fmt.Fprintf(w, "The last two columns are at %s writes/s.\n", survey.Rate(float64(open[0].Knobs.Rate)))
+			fmt.Fprintf(w, "The last two columns are at %s writes/s.\n", figures.Rate(float64(open[0].Knobs.Rate)))
 		}
 		fmt.Fprint(w, "[The method](recheck.md#the-small-volume) explains the columns.\n\n")
 		described := func(product string) record.Identity { return volumes[product][0].Identity() }

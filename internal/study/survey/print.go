@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strconv"
 	"strings"
 
 	"raftrig/internal/results"
@@ -84,16 +83,16 @@ func setting(products []Result) string {
 		return text + " The floor is unknown: run raftrig node-rtt first."
 	case floors == nil:
 		return text
-	case Milliseconds(slices.Min(floors)) == Milliseconds(slices.Max(floors)):
+	case figures.Milliseconds(slices.Min(floors)) == figures.Milliseconds(slices.Max(floors)):
 		return text + fmt.Sprintf(" Floor: %s.", milliseconds(floors[0]))
 	}
-	return text + fmt.Sprintf(" Floors: %s to %s.", Milliseconds(slices.Min(floors)), milliseconds(slices.Max(floors)))
+	return text + fmt.Sprintf(" Floors: %s to %s.", figures.Milliseconds(slices.Min(floors)), milliseconds(slices.Max(floors)))
 }
 
 func (y *Strategy) rows(products []Result) [][]string {
-	rows := [][]string{{"product", "at " + Rate(float64(max(1, y.Rate/10))) + "/s", "at " + Rate(float64(y.Rate)) + "/s", "ceiling", "limited by", "syncs", "packets", "bytes"}}
+	rows := [][]string{{"product", "at " + figures.Rate(float64(max(1, y.Rate/10))) + "/s", "at " + figures.Rate(float64(y.Rate)) + "/s", "ceiling", "limited by", "syncs", "packets", "bytes"}}
 	for _, r := range products {
-		m, name, highest := cmp.Or(r.Moderate, new(Measurement)), r.Product, r.Highest().Format(PerSecond)
+		m, name, highest := cmp.Or(r.Moderate, new(Measurement)), r.Product, r.Highest().Format(perSecond)
 		if slices.ContainsFunc([]*Measurement{r.Light, m, r.Ceiling}, func(m *Measurement) bool { return m != nil && m.RemoteLeader }) {
 			name += figures.RemoteLeaderNote
 		}
@@ -101,12 +100,12 @@ func (y *Strategy) rows(products []Result) [][]string {
 			highest = "INVALID"
 		}
 		rows = append(rows, []string{name, latency(r.Light), latency(r.Moderate), highest, cmp.Or(r.LimitedBy, "-"),
-			digits(m.SyncsPerWrite), digits(m.PacketsPerWrite), digits(m.BytesPerWrite)})
+			figures.Digits(m.SyncsPerWrite), figures.Digits(m.PacketsPerWrite), figures.Digits(m.BytesPerWrite)})
 	}
 	if products[0].hasDisk() {
 		rows[0] = append(rows[0], "disk B/B")
 		for i, r := range products {
-			rows[i+1] = append(rows[i+1], digits(cmp.Or(r.Ceiling, r.Moderate, r.Light).WriteAmplification))
+			rows[i+1] = append(rows[i+1], figures.Digits(cmp.Or(r.Ceiling, r.Moderate, r.Light).WriteAmplification))
 		}
 	}
 	return rows
@@ -120,8 +119,8 @@ func latency(m *Measurement) string {
 		return "INVALID"
 	}
 	// A saturated host has a sentence of its own.
-	text := m.P50Bound.If(!m.CPULimited || m.P50Bound == results.AtLeast).Mark(Milliseconds(m.P50US)) + " / " +
-		m.P99Bound.If(!m.CPULimited || m.P99Bound == results.AtLeast).Mark(Milliseconds(m.P99US))
+	text := m.P50Bound.If(!m.CPULimited || m.P50Bound == results.AtLeast).Mark(figures.Milliseconds(m.P50US)) + " / " +
+		m.P99Bound.If(!m.CPULimited || m.P99Bound == results.AtLeast).Mark(figures.Milliseconds(m.P99US))
 	if m.FloorUS > 0 && m.P50US > 0 {
 		text += fmt.Sprintf(" (%.2f)", m.P50US/m.FloorUS)
 	}
@@ -150,7 +149,7 @@ func (y *Strategy) findings(products []Result) (sentences []string) {
 		if len(best) < len(timed) {
 			text = fmt.Sprintf("the median is lowest with %s (%s); %s takes %.2f times as long", names(best), milliseconds(best[0].Moderate.P50US), last, p50s[last].Ratio)
 		}
-		sentences = append(sentences, fmt.Sprintf("At %s req/s, %s.", Rate(float64(y.Rate)), text))
+		sentences = append(sentences, fmt.Sprintf("At %s req/s, %s.", figures.Rate(float64(y.Rate)), text))
 	}
 	limited := results.Where(products, func(r Result) bool { return r.Highest().IsExact() })
 	open := results.Where(products, func(r Result) bool { return r.Highest().Bound == results.AtLeast })
@@ -159,7 +158,7 @@ func (y *Strategy) findings(products []Result) (sentences []string) {
 		if r.Ceiling.CPULimited {
 			why = "with its disks at their limit"
 		}
-		text := fmt.Sprintf("%s levels off at %s req/s %s", r.Product, Rate(r.Ceiling.Throughput), why)
+		text := fmt.Sprintf("%s levels off at %s req/s %s", r.Product, figures.Rate(r.Ceiling.Throughput), why)
 		if above := slices.DeleteFunc(slices.Concat(limited, open), func(o Result) bool { return o.Ceiling.Throughput <= results.RateTie*r.Ceiling.Throughput }); len(above) > 0 {
 			text += ", below " + names(above)
 		}
@@ -204,26 +203,5 @@ func names(products []Result) string {
 	return all[0]
 }
 
-// digits formats three significant digits, or a dash for 0.
-func digits(v float64) string {
-	switch {
-	case v == 0:
-		return "-"
-	case v >= 100:
-		return strconv.FormatFloat(v, 'f', 0, 64)
-	}
-	return strconv.FormatFloat(v, 'g', 3, 64)
-}
-
-// Milliseconds formats a latency as the tables do, without its unit.
-func Milliseconds(us float64) string { return digits(us / 1e3) }
-func milliseconds(us float64) string { return Milliseconds(us) + " ms" }
-
-// PerSecond formats a throughput as the tables do, and Rate omits the unit.
-func PerSecond(perS float64) string { return Rate(perS) + "/s" }
-func Rate(perS float64) string {
-	if perS >= 1000 {
-		return digits(perS/1e3) + "k"
-	}
-	return strconv.FormatFloat(perS, 'f', 0, 64)
-}
+func milliseconds(us float64) string { return figures.Milliseconds(us) + " ms" }
+func perSecond(perS float64) string  { return figures.Rate(perS) + "/s" }

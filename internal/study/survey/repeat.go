@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"raftrig/internal/results"
+	"raftrig/internal/results/figures"
 	"raftrig/record"
 )
 
@@ -39,8 +40,8 @@ func (r Repeats) Cells() []string {
 	made, p50, pinned := at(DefaultRate, r.All), r.P50(), Repeats{All: r.OneCore}.P50()
 	valid := results.Valid(made)
 	cells := []string{
-		results.Latency(50, results.Valid(at(DefaultRate/10, r.All))...).Format(Milliseconds), r.Latency(),
-		results.Latency(99, valid...).Format(Milliseconds), digits(p50.Median() / cmp.Or(p50.FloorUS, math.Inf(1))), "-", "-", r.Ceiling(),
+		results.Latency(50, results.Valid(at(DefaultRate/10, r.All))...).Format(figures.Milliseconds), r.Latency(),
+		results.Latency(99, valid...).Format(figures.Milliseconds), figures.Digits(p50.Median() / cmp.Or(p50.FloorUS, math.Inf(1))), "-", "-", r.Ceiling(),
 	}
 	if len(p50.Samples) > 1 {
 		cells[4] = distance(p50.Samples, p50.Median(), results.LatencyTie)
@@ -63,13 +64,13 @@ func (r Repeats) Latency() string {
 	if len(r.All) > 0 && !r.P50().Known() {
 		return "INVALID"
 	}
-	return r.P50().Format(Milliseconds)
+	return r.P50().Format(figures.Milliseconds)
 }
 
 // Ceiling formats Highest. An exact one is followed by how far its samples and the pinned ones agree.
 func (r Repeats) Ceiling() string {
 	c, pinned := r.Highest(), Repeats{All: r.OneCore}.Highest()
-	text, all := c.Format(PerSecond), c.Samples
+	text, all := c.Format(perSecond), c.Samples
 	if pinned.IsExact() {
 		all = slices.Concat(all, pinned.Samples)
 	}
@@ -98,7 +99,7 @@ func distance(values []float64, center, tie float64) string {
 	off := slices.MaxFunc(values, func(a, b float64) int { return cmp.Compare(math.Abs(a-center), math.Abs(b-center)) })/center - 1
 	text := fmt.Sprintf("%+.1f%%", 100*off)
 	if off >= 1 {
-		text = "×" + digits(1+off)
+		text = "×" + figures.Digits(1+off)
 	}
 	if math.Abs(off) > tie-1 {
 		return "**" + text + "**"

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"raftrig/internal/results"
+	"raftrig/internal/results/figures"
 	"raftrig/internal/study"
 )
 
@@ -24,9 +25,9 @@ const (
 // Parts are what a Strategy can measure.
 var Parts = []string{light, moderate, ceiling}
 
-// Defaults of a Strategy. Every product sustains the moderate rate on two cores.
+// Defaults of a Strategy.
 const (
-	DefaultRate   = 2000
+	DefaultRate   = figures.ModerateRate
 	DefaultWindow = 10 * time.Second
 )
 
@@ -124,5 +125,5 @@ func (y *Strategy) Progress(last *study.Result) string {
 	}
 	m := measurementOf(*last)
 	load := strings.Replace(last.Kind, ceiling+"-", "closed loop of ", 1)
-	return fmt.Sprintf("%s %s: %s req/s, p50 %s, %s\n", last.Subject.Name, load, Rate(m.Throughput), milliseconds(m.P50US), last.Row.Verdict)
+	return fmt.Sprintf("%s %s: %s req/s, p50 %s, %s\n", last.Subject.Name, load, figures.Rate(m.Throughput), milliseconds(m.P50US), last.Row.Verdict)
 }

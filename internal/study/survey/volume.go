@@ -10,6 +10,7 @@ import (
 
 	"raftrig/internal/results"
 	"raftrig/internal/results/archive"
+	"raftrig/internal/results/figures"
 	"raftrig/record"
 )
 
@@ -85,15 +86,15 @@ func (v Volume) Cells() []string {
 	}
 	highest, open := v.Highest(), results.Valid(v.Mode("open"))
 	fastest := results.Where(results.Valid(v.Mode("closed")), func(r *record.Run) bool { return slices.Contains(highest.Samples, r.Throughput()) })
-	ceiling := orRejected(highest.Format(PerSecond), v.Mode("closed"))
+	ceiling := orRejected(highest.Format(perSecond), v.Mode("closed"))
 	if n := len(highest.Samples); n > 1 {
 		ceiling += fmt.Sprintf(" (%s, n=%d)", distance(highest.Samples, highest.Median(), results.RateTie), n)
 	} else if n == 1 {
 		ceiling += " (n=1)"
 	}
 	return []string{
-		ceiling, results.Of(fastest, (*record.Run).WriteAmplification).Format(digits),
-		orRejected(results.Of(open, (*record.Run).WriteAmplification).Format(digits), v.Mode("open")), snapshots(open),
+		ceiling, results.Of(fastest, (*record.Run).WriteAmplification).Format(figures.Digits),
+		orRejected(results.Of(open, (*record.Run).WriteAmplification).Format(figures.Digits), v.Mode("open")), snapshots(open),
 	}
 }
 
@@ -129,7 +130,7 @@ func snapshots(runs []*record.Run) string {
 		text = fmt.Sprint(low, " to ", high)
 	}
 	if k := runs[0].Knobs; k.Preload {
-		return fmt.Sprintf("%s, state %s MiB", text, digits(float64(k.Keys)*float64(k.Size)/(1<<20)))
+		return fmt.Sprintf("%s, state %s MiB", text, figures.Digits(float64(k.Keys)*float64(k.Size)/(1<<20)))
 	}
 	return text + ", **no preloaded state**"
 }
