@@ -137,4 +137,12 @@ func TestCriticalT(t *testing.T) {
 			t.Errorf("%v: %v", c, got)
 		}
 	}
+	// One and two degrees of freedom have closed forms, and the heaviest tails.
+	for _, alpha := range []float64{0.5, 0.05, 1e-3, 1e-4} {
+		for df, want := range map[int]float64{1: 1 / math.Tan(math.Pi*alpha/2), 2: (1 - alpha) * math.Sqrt(2/(alpha*(2-alpha)))} {
+			if got := criticalT(alpha, df); !(math.Abs(got/want-1) < 1e-5) {
+				t.Errorf("alpha %v, %d degrees of freedom: %v, want %v", alpha, df, got, want)
+			}
+		}
+	}
 }

@@ -3,6 +3,9 @@ package effect
 import (
 	"math"
 	"slices"
+	"sync"
+
+	moremath "github.com/aclements/go-moremath/stats"
 )
 
 // estimate is the trimmed mean of paired differences, with its standard error and degrees of
@@ -43,30 +46,28 @@ func (e estimate) sign(alpha float64) int {
 	return int(math.Copysign(1, e.center))
 }
 
-// criticalT returns the two-sided critical value of Student's t distribution. With
-// t = sqrt(df) tan(x), the density of x is proportional to cos(x)^(df-1).
+// criticalValues caches criticalT by its arguments, because each value takes a numerical search.
+var criticalValues sync.Map
+
+// criticalT returns the two-sided critical value of Student's t distribution. df must be positive.
+//
+// It bisects the angle x in t = sqrt(df) tan(x), and does not call moremath.InvCDF. That would change
+// the intervals from about the ninth digit, and the JSON output of ab is released with all digits.
 func criticalT(alpha float64, df int) float64 {
+	key := [2]float64{alpha, float64(df)}
+	if t, known := criticalValues.Load(key); known {
+		return t.(float64)
+	}
+	distribution := moremath.TDist{V: float64(df)}
+	t := func(angle float64) float64 { return math.Sqrt(distribution.V) * math.Tan(angle) }
 	low, high := 0.0, math.Pi/2
-	want := (1 - alpha) * cosineIntegral(df-1, high)
 	for range 30 {
-		if x := (low + high) / 2; cosineIntegral(df-1, x) < want {
+		if x := (low + high) / 2; distribution.CDF(t(x)) < 1-alpha/2 {
 			low = x
 		} else {
 			high = x
 		}
 	}
-	return math.Sqrt(float64(df)) * math.Tan(high)
-}
-
-// cosineIntegral integrates cos^n from 0 to x, by the reduction formula.
-func cosineIntegral(n int, x float64) float64 {
-	sin, cos := math.Sincos(x)
-	integral, power := x, cos
-	if n%2 == 1 {
-		integral, power = sin, cos*cos
-	}
-	for k := float64(2 + n%2); k <= float64(n); k += 2 {
-		integral, power = (power*sin+(k-1)*integral)/k, power*cos*cos
-	}
-	return integral
+	criticalValues.Store(key, t(high))
+	return t(high)
 }
