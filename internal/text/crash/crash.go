@@ -13,13 +13,15 @@ import (
 	"strings"
 )
 
+const ratisExit = "Terminating with exit status"
+
 var (
 	// fatalRE matches the line with which a runtime or a logging library ends a process.
 	fatalRE = anyOf(
 		`^(panic|fatal error): `, `^SIGSEGV: `, // Go
 		`"level":"(panic|fatal)"`, ` C \| `, `\[FTL\]`, `^F\d{4} `, // zap, capnslog, NATS and glog
-		`panicked at `,                                                                // Rust
-		`^Exception in thread "main"`, `^# +SIGSEGV `, `Terminating with exit status`, // Java, the JVM and Ratis
+		`panicked at `,                                           // Rust
+		`^Exception in thread "main"`, `^# +SIGSEGV `, ratisExit, // Java, the JVM and Ratis
 		`^terminate called`, `Assertion .* failed`, // C++
 	)
 	// alarmRE matches a line that reports a crash, unless it is part of a usage text or concerns
@@ -28,6 +30,8 @@ var (
 	// farewellRE matches what a program prints as it gives up: "etcdraft-server: the log has a gap",
 	// or the error that Rust's main returns. Such a line is harmless unless it is the last.
 	farewellRE = anyOf(`^[\w-]+-server: `, `^Error: `)
+	// launcherRE matches the errors of Java's launcher, which look like Rust's but precede the server.
+	launcherRE = regexp.MustCompile(`^Error: (Unable to |Could not (find|create|open) |Invalid or corrupt |LinkageError |A JNI error |A fatal exception )`)
 	// refusalRE matches the line with which a program rejects its command line.
 	refusalRE = anyOf(
 		`^flag (provided but not defined|needs an argument)`, `^invalid (boolean )?value .* for `, // Go
@@ -35,7 +39,7 @@ var (
 		`^(Unrecognized (VM )?option|Invalid \w+ heap size|Error occurred during init)`, // the JVM
 	)
 	// continuedRE matches a line whose message is on the next one.
-	continuedRE = anyOf(`:$`, `^Error occurred during init`, `^Error: LinkageError`)
+	continuedRE = anyOf(`:$`, `^Error occurred during init`, `^Error: LinkageError`, `^terminate called after`)
 	usageRE     = regexp.MustCompile(`^[Uu]sage(:| of )`)
 	frameRE     = regexp.MustCompile(`^\s+(at |\.\.\. \d+ |Suppressed: )`)
 )
@@ -46,7 +50,7 @@ func anyOf(patterns ...string) *regexp.Regexp { return regexp.MustCompile(string
 // "" if there is none, so that the host may have killed the process.
 func Evidence(log []string) string {
 	i := first(log, fatalRE, alarmRE)
-	if last := len(log) - 1; i < 0 && last >= 0 && farewellRE.MatchString(log[last]) {
+	if last := len(log) - 1; i < 0 && last >= 0 && farewellRE.MatchString(log[last]) && !launcherRE.MatchString(log[last]) {
 		i = last
 	}
 	if i < 0 {
@@ -66,14 +70,18 @@ func StartFailure(log []string) string {
 	if i < 0 {
 		i = finalError(lines)
 	}
-	if i < 0 && usage < 0 {
+	if i < 0 && usage < 0 && len(lines) > 0 && !farewellRE.MatchString(lines[len(lines)-1]) {
 		i = first(lines, alarmRE)
 	}
 	if i < 0 {
 		return ""
 	}
 	cause := continued(plain(lines[i]), lines[i+1:])
-	for _, line := range lines[i+1:] { // Java prints the root cause last
+	rest := lines[i+1:]
+	if len(rest) > 1 && strings.Contains(lines[i], ratisExit) && frameRE.MatchString(rest[1]) {
+		cause, rest = rest[0], rest[1:] // the exception that it has logged
+	}
+	for _, line := range rest { // Java prints the root cause last
 		if root, ok := strings.CutPrefix(line, "Caused by: "); ok {
 			cause = root
 		} else if !frameRE.MatchString(line) {
