@@ -185,3 +185,10 @@ func TestOpen(t *testing.T) {
 		}
 	}
 }
+
+func TestOutputAsJSON(t *testing.T) {
+	e := makefile(t, "verify:\n\t@echo 'format: $(FORMAT)'\n")
+	if got, err := e.Output(t.Context(), "verify", "FORMAT=json"); got != "format: json\n" || err != nil {
+		t.Errorf("%q, %v", got, err)
+	}
+}

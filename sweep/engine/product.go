@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -66,7 +67,11 @@ func (e *Engine) do(ctx context.Context, command string, vars ...string) (stdout
 		return "", err
 	}
 	var said rig.Capture
-	err = p.Do(ctx, said.Streams(e.Again), command)
+	streams := said.Streams(e.Again)
+	if slices.Contains(vars, "FORMAT=json") {
+		streams.Result, streams.Stdout = streams.Stdout, io.Discard
+	}
+	err = p.Do(ctx, streams, command)
 	return said.Stdout.String(), said.Explain(err)
 }
 
@@ -77,7 +82,7 @@ func (e *Engine) Make(ctx context.Context, target string, vars ...string) error 
 	return err
 }
 
-// Output is Make, and returns what the command printed.
+// Output is Make, and returns what the command printed. With FORMAT=json that is only its result.
 func (e *Engine) Output(ctx context.Context, target string, vars ...string) (string, error) {
 	return e.do(ctx, target, vars...)
 }

@@ -4,10 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
-	"raftrig/sweep/engine"
+	"raftrig/internal/load/cluster"
+	"raftrig/loadgen"
 )
 
 // recoveryLimit is how long restarted nodes may take to respond and elect a leader.
@@ -21,15 +21,17 @@ func (t *trial) awaitRecovery(ctx context.Context) error {
 	}
 	for deadline := time.Now().Add(recoveryLimit); ; time.Sleep(200 * time.Millisecond) {
 		nodes, err := t.eng.Nodes(ctx)
-		switch i := slices.IndexFunc(nodes, func(n engine.Node) bool { return n.Err != "" }); {
-		case err != nil:
+		if err != nil {
 			return err
-		case i >= 0:
-			err = errors.New(nodes[i].Err)
-		case slices.ContainsFunc(nodes, func(n engine.Node) bool { return n.Leads }):
+		}
+		statuses := make([]loadgen.NodeStatus, len(nodes))
+		for i, n := range nodes {
+			if statuses[i].Leads = n.Leads; n.Err != "" {
+				statuses[i].Err = errors.New(n.Err)
+			}
+		}
+		if err = cluster.Restarted(statuses); err == nil {
 			return nil
-		default:
-			err = errors.New("no node leads")
 		}
 		if time.Now().After(deadline) {
 			return fmt.Errorf("they did not recover their data within %v: %w", recoveryLimit, err)

@@ -2,11 +2,11 @@ package powercmd
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
 	"time"
 
 	"raftrig/internal/check"
@@ -183,8 +183,9 @@ func (s *series) judge(ctx context.Context, r engine.Result) error {
 	// The run's own check may have met a cluster of which only some nodes had restarted. It is
 	// repeated on all of them, and must then identify the writes.
 	if checks.Result() == check.NotChecked && s.durable == record.Synced {
-		said, err := s.eng.Output(ctx, "verify", "RECORD="+r.Row.Record)
-		if err != nil || strings.Contains(said, " acknowledged writes once") && !strings.Contains(said, "OK: "+record.NotChecked) {
+		printed, err := s.eng.Output(ctx, "verify", "RECORD="+r.Row.Record, "FORMAT=json")
+		var verified struct{ Proof record.Proof }
+		if err != nil || json.Unmarshal([]byte(printed), &verified) == nil && verified.Proof.Writes.Result == record.Passed {
 			return err
 		}
 	}
