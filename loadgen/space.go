@@ -8,5 +8,5 @@ type LogGrower interface {
 	LogBytes(size int) int
 }
 
-// NoSpace starts the error for such a run. A sweep restarts the cluster on it.
+// NoSpace starts the error for such a run. With -json the client also reports the code "no-space".
 const NoSpace = "not enough room in /dev/shm"

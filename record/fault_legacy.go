@@ -12,8 +12,8 @@ const (
 	ClientStalled      = "the client itself stalled"
 )
 
-// faultUnmeasured is release 5c05397's FaultDuringOutage or FaultClientStalled. Later releases
-// count it as a failed step.
+// faultUnmeasured is what release 5c05397 recorded, in other words, in place of FaultDuringOutage
+// or FaultClientStalled. Such a step counts as failed, not as doubtful.
 const faultUnmeasured FaultStatus = "unmeasured"
 
 // legacyStatuses are the beginnings of Fault.Err in the releases that stored no status. They
@@ -42,8 +42,8 @@ type legacyFault struct {
 	inapplicable bool // to the product or cluster, so that the default script skips the step
 }
 
-// parseLegacyFault derives what older records do not store from a step's Line and Err. No other
-// code may interpret Err.
+// parseLegacyFault derives what older records do not store from a step's Line and Err. Only
+// tests interpret Err elsewhere.
 func parseLegacyFault(f Fault) legacyFault {
 	l := legacyFault{status: FaultInjected}
 	words := strings.Fields(strings.ToLower(f.Line))

@@ -20,8 +20,8 @@ const (
 	FaultClientStalled FaultStatus = "client-stalled"
 )
 
-// Kind returns the step's fault.Kind, such as "kill". That type belongs to a package that
-// servers, which import this one, have no use for.
+// Kind returns the step's fault.Kind, such as "kill". It is a string so that the servers,
+// which import this package, need not import package fault.
 func (f Fault) Kind() string {
 	if f.StoredKind == "" {
 		return parseLegacyFault(f).kind

@@ -101,7 +101,7 @@ func (k *Knobs) CheckName(name string) error {
 	}
 	hint := "make help lists them"
 	for _, knob := range k.names {
-		// The same set of letters matches a name with letters doubled, swapped or left out.
+		// The same set of letters matches a name with letters doubled or swapped.
 		a, b := []byte(knob), []byte(name)
 		slices.Sort(a)
 		slices.Sort(b)

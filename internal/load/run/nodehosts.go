@@ -42,7 +42,8 @@ func decodeAnswers[T any](texts map[int]string) map[int]T {
 // refuses a cluster whose syncs are too fast to reach a disk.
 func (r *Run) measureDisks(context.Context) error {
 	k := r.knobs
-	// The random search keeps its logs in memory, and a power failure requires simulated disks.
+	// A round of the random search, which has neither a warm-up nor -min-sync, may keep its logs in
+	// memory. A power failure requires simulated disks.
 	simulated := r.script != nil && k.MinSync == 0 && k.Warmup == 0 || r.script.allSteps().Has(fault.PowerOff)
 	if r.base.Cluster.Durable != record.Synced || r.emulation.delaysSyncs() || simulated {
 		return nil

@@ -15,8 +15,7 @@ import (
 	"raftrig/record"
 )
 
-// preparation lists the steps before the load. Whatever can refuse a run comes as early as what
-// it needs allows.
+// preparation lists the steps before the load. The first that fails refuses the run.
 var preparation = []func(*Run, context.Context) error{
 	// The command line and this host.
 	(*Run).resolveKnobs,
