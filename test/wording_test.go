@@ -21,10 +21,10 @@ var (
 
 // harmlessMatches are the calls whose result does not depend on how we word a message.
 var harmlessMatches = []string{
-	`strings.Contains(a.Err, syscall.ECONNREFUSED.Error())`,                                // the standard library's words
-	`strings.Contains(r.always.Text, "{log}")`,                                             // a template
-	`strings.Cut(s.Text, " ")`,                                                             // a step of a fault script
-	`strings.Contains(p.Text, f)`,                                                          // avoids printing a text twice
+	`strings.Contains(a.Err, syscall.ECONNREFUSED.Error())`, // the standard library's words
+	`strings.Contains(r.always.Text, "{log}")`,              // a template
+	`strings.Cut(s.Text, " ")`,                              // a step of a fault script
+	`strings.Contains(p.Text, f)`,                           // avoids printing a text twice
 }
 
 // matchedMessages returns the calls that search a message field for some text.
