@@ -149,7 +149,7 @@ missing:
 	@$(if $(MISSING),echo $(call quote,no $(PRODUCT) server: $(MISSING)))
 
 # Building.
-.PHONY: build buildable measurer asker rig-tools programs server lacking rig-notice check rig-prebuild
+.PHONY: build buildable measurer asker rig-tools programs server lacking rig-notice check rig-prebuild rig-test-servers
 build: | lacking
 build: programs known server
 buildable: programs $(if $(MISSING),,server)
@@ -176,6 +176,8 @@ lacking:
 check:
 # rig-prebuild compiles what check needs, and runs no test.
 rig-prebuild:
+# rig-test-servers builds the further servers that the product's cluster tests start.
+rig-test-servers:
 
 # newer,FILE,SOURCES announces a long build when a source is newer than FILE.
 BUILDING = echo "building the $(PRODUCT) server: the first time takes minutes" >&2

@@ -43,6 +43,7 @@ null: server ## build bin/openraft-null, the common front end without Raft
 
 # The server that the tests of both languages run: it has faults on demand.
 debug-server: rig-build-tests
+rig-test-servers: debug-server
 
 init-cluster: build ## form the cluster, or re-add nodes that lost their log
 	@$(if $(rig-common),echo "with FRONTEND=common the nodes form the cluster themselves",$(CLIENT) init-cluster -hosts {peers} $(CLIENT_FLAGS))

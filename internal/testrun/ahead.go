@@ -29,10 +29,9 @@ func (r *runner) prebuild(ctx context.Context, _ []string) error {
 	return r.runAll(ctx, jobs)
 }
 
-// makeAhead makes a target of each product whose server this host can build.
+// makeAhead is makeEach as a background job.
 func makeAhead(products []string, target string) *job {
-	j := shell("ahead: make "+target, "for p in "+strings.Join(products, " ")+
-		`; do [ -n "$(`+makeCommand+`$p missing)" ] || `+makeCommand+"$p "+target+"; done")
+	j := shell("ahead: make "+target, makeEach(products, target))
 	j.background = true
 	return j
 }

@@ -65,6 +65,11 @@ func makeIn(product, targets string) *job {
 	return shell(product+" "+targets, `why=$(`+command+` missing); if [ -n "$why" ]; then echo "SKIP $why"; else `+command+" "+targets+"; fi")
 }
 
+// makeEach is a command line that makes a target of each product whose server this host can build.
+func makeEach(products []string, target string) string {
+	return "for p in " + strings.Join(products, " ") + `; do [ -n "$(` + makeCommand + `$p missing)" ] || ` + makeCommand + "$p " + target + "; done"
+}
+
 // buildStage builds the products, what their tests would otherwise build, and the binaries of jobs.
 func (r *runner) buildStage(products []string, jobs []*job) stage {
 	return stage{"build", "programs, servers and test binaries", func(ctx context.Context) ([]*job, error) {
@@ -72,9 +77,7 @@ func (r *runner) buildStage(products []string, jobs []*job) stage {
 		if slices.Contains(products, "braft") {
 			line += "; if command -v c++ >/dev/null; then make -s -C braft CXX=c++ null check-front; fi"
 		}
-		if slices.Contains(products, "openraft") {
-			line += `; [ -n "$(make -s -C openraft missing)" ] || make -s -C openraft debug-server`
-		}
+		line += "; " + makeEach(products, "rig-test-servers")
 		// Downloads and the last steps of a server's build leave cores idle.
 		servers, built := []*job{shell("build", line)}, make(chan error)
 		go func() { built <- r.runAll(ctx, servers) }()
