@@ -4,6 +4,8 @@ package record
 // nothing that was merely requested. docs/diagnosis.md lists the signals.
 type Observed struct {
 	Signals []Signal `json:"signals,omitempty"`
+	// IntervalS is the time between readings; 0 means one second.
+	IntervalS float64 `json:"interval_s,omitempty"`
 	// Missing says which sources could not be read, why, and how to make them available.
 	Missing []string `json:"missing,omitempty"`
 	// Unsupported names the signals that this cluster does not have. It is empty unless every
@@ -21,6 +23,10 @@ type Signal struct {
 	// Node is where it was measured; 0 is the client. Peer is the other end of a connection.
 	Node int `json:"node,omitempty"`
 	Peer int `json:"peer,omitempty"`
+	// Of is the part that it is about, such as a request type or a stream; "" for the whole node.
+	Of string `json:"of,omitempty"`
+	// Before is what a counter held at its first reading, which is its count since the node started.
+	Before float64 `json:"before,omitempty"`
 	// AtS are seconds since the window opened, with one of Values each. A counter starts at 0 and
 	// never decreases, even if its server restarted.
 	AtS    []float64 `json:"at_s"`
@@ -37,6 +43,14 @@ type Diagnosis struct {
 	FloorUS   float64    `json:"floor_us,omitempty"`
 	Latency   string     `json:"latency,omitempty"`
 	Elections []Election `json:"elections,omitempty"`
+	// Median and Tail say where the time of usual and of slow requests went; nil if it was not measured.
+	Median *Account `json:"median,omitempty"`
+	Tail   *Account `json:"tail,omitempty"`
+	// Limits has the fullest first. Covered says how many streams or other parts were read.
+	Limits  []LimitUse `json:"limits,omitempty"`
+	Covered string     `json:"covered,omitempty"`
+	// SinceStart has a line for each node whose counters show trouble before the window.
+	SinceStart []string `json:"since_start,omitempty"`
 	// Grew lists what grew while the run slowed down.
 	Grew     []string     `json:"grew,omitempty"`
 	Replicas []ReplicaLag `json:"replicas,omitempty"`
@@ -52,6 +66,35 @@ type Cause struct {
 	Summary  string   `json:"summary"`
 	Evidence []string `json:"evidence,omitempty"`
 	Advice   string   `json:"advice,omitempty"`
+}
+
+// Account divides a latency in several ways, each as far as it was observed.
+type Account struct {
+	// Figure names the latency, such as "p99".
+	Figure string  `json:"figure"`
+	US     float64 `json:"us"`
+	// Stages and UnexplainedUS add up to US.
+	Stages        []Part  `json:"stages,omitempty"`
+	UnexplainedUS float64 `json:"unexplained_us"`
+	// Members and Types have the same figure for the requests of one member, and of one type.
+	Members []Part `json:"members,omitempty"`
+	Types   []Part `json:"types,omitempty"`
+}
+
+// Part is one entry of an Account.
+type Part struct {
+	Name string  `json:"name"`
+	US   float64 `json:"us"`
+}
+
+// LimitUse is a limit that a server reports, with its highest use in the window.
+type LimitUse struct {
+	// Setting is the server's name for it. Node and Of are as in Signal.
+	Setting string  `json:"setting"`
+	Node    int     `json:"node,omitempty"`
+	Of      string  `json:"of,omitempty"`
+	Used    float64 `json:"used"`
+	Limit   float64 `json:"limit"`
 }
 
 // Election is a change of term, AtS seconds after the window opened.

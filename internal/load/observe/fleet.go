@@ -76,7 +76,7 @@ func (w *Watch) AddFleet(c Cluster, asked time.Time, edges [2]map[int]Edge) {
 // restarted, and a sum that has lost a thread.
 func (f *feed) continuing(samples []signals.Sample, restarted bool) []signals.Sample {
 	return slices.DeleteFunc(samples, func(x signals.Sample) bool {
-		s := f.series[key{x.Name, x.Node, x.Peer}]
+		s := f.series[keyOf(x)]
 		return s != nil && s.isCounter() && (restarted || x.Value < s.raw)
 	})
 }

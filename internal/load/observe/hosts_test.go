@@ -75,7 +75,7 @@ type values map[key]float64
 func valuesOf(samples []signals.Sample) values {
 	all := values{}
 	for _, s := range samples {
-		all[key{s.Name, s.Node, s.Peer}] = s.Value
+		all[key{s.Name, s.Node, s.Peer, s.Of}] = s.Value
 	}
 	return all
 }
@@ -83,7 +83,7 @@ func valuesOf(samples []signals.Sample) values {
 func (v values) of(name string) float64 { return v[key{name: name, node: 1}] }
 
 func (v values) delivered(node, peer int) float64 {
-	return v[key{signals.SentBytes, node, peer}] - v[key{signals.ResentBytes, node, peer}]
+	return v[key{signals.SentBytes, node, peer, ""}] - v[key{signals.ResentBytes, node, peer, ""}]
 }
 
 func TestLocalNode(t *testing.T) {
@@ -104,7 +104,7 @@ func TestLocalNode(t *testing.T) {
 	v := read()
 	want(t, "bytes sent", []float64{v.delivered(0, 1), v.delivered(1, 0)}, 5100, 5100)
 	if v.of(signals.CPUTime) <= 0 || v.of(signals.Cores) <= 0 || v.of(signals.Cores) > 1 || v.of(signals.Paused) != 0 ||
-		v.of(signals.StartTime) < h.servers.bootS || v[key{signals.MinRTT, 0, 1}] <= 0 || v.of(signals.CwndBytes) <= 0 {
+		v.of(signals.StartTime) < h.servers.bootS || v[key{signals.MinRTT, 0, 1, ""}] <= 0 || v.of(signals.CwndBytes) <= 0 {
 		t.Errorf("%v", v)
 	}
 	allocation.Budget(t, "a reading", 2048, func() { h.Observe(t.Context()) })
@@ -192,7 +192,7 @@ func TestLinks(t *testing.T) {
 	all.read(first, &out)
 	v := valuesOf(out)
 	want(t, "bytes", []float64{v.delivered(1, 2), v.delivered(2, 1), v.delivered(0, 3), float64(len(all))}, 1005, 7, 3, 3)
-	want(t, "the busiest connection's window", []float64{v[key{signals.CwndBytes, 1, 2}]}, 10)
+	want(t, "the busiest connection's window", []float64{v[key{signals.CwndBytes, 1, 2, ""}]}, 10)
 	all.read(c.identify([]socket{end(1, "10.0.0.1:2", "10.0.0.2:2379", 15, 20)}, first), &out)
 	want(t, "after a connection has closed", []float64{valuesOf(out).delivered(1, 2)}, 1015)
 }

@@ -12,7 +12,10 @@ import (
 type key struct {
 	name       string
 	node, peer int
+	of         string
 }
+
+func keyOf(x signals.Sample) key { return key{x.Name, x.Node, x.Peer, x.Of} }
 
 func (k key) isCounter() bool { return strings.HasSuffix(k.name, "_total") }
 func (k key) isMaximum() bool { return strings.HasSuffix(k.name, "_max") }
@@ -24,6 +27,7 @@ type series struct {
 	key
 	points []point
 	raw    float64 // a counter as it was last reported
+	before float64 // and as it was first reported
 	gapS   float64 // between the points that are kept; 0 keeps all
 	steps  bool    // the points around each change are kept too
 }
@@ -72,6 +76,7 @@ func (s *series) count(raw float64) float64 {
 	const roundingError = 1e-9 // of a sum whose terms are added in another order
 	was := s.raw
 	if s.raw = raw; len(s.points) == 0 {
+		s.before = raw
 		return 0
 	}
 	if raw < was*(1-roundingError) {
@@ -117,7 +122,7 @@ func (s *series) signal() record.Signal {
 	if len(points) > 2 && s.changes() == 0 && signals.KeepsOnlyEnds(s.name) {
 		points = []point{points[0], s.last()}
 	}
-	out := record.Signal{Name: s.name, Node: s.node, Peer: s.peer, AtS: make([]float64, len(points)), Values: make([]float64, len(points))}
+	out := record.Signal{Name: s.name, Node: s.node, Peer: s.peer, Of: s.of, Before: round(s.before), AtS: make([]float64, len(points)), Values: make([]float64, len(points))}
 	for i, p := range points {
 		out.AtS[i], out.Values[i] = p.atS, round(p.value)
 	}

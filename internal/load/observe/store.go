@@ -80,7 +80,7 @@ func (st *store) add(f *feed, atS float64, samples []signals.Sample, missing []s
 		}
 	}
 	for _, x := range samples {
-		k := key{x.Name, x.Node, x.Peer}
+		k := keyOf(x)
 		if !(math.Abs(x.Value) < maxValue) || k.isMaximum() && !f.read && k.name != signals.ReplyTime {
 			continue
 		}
@@ -100,7 +100,7 @@ func (st *store) add(f *feed, atS float64, samples []signals.Sample, missing []s
 // addEarly starts the series that the window's first reading has not started.
 func (st *store) addEarly(f *feed) {
 	st.add(f, f.earlyS, slices.DeleteFunc(f.early, func(x signals.Sample) bool {
-		k := key{x.Name, x.Node, x.Peer}
+		k := keyOf(x)
 		return k.isMaximum() || f.series[k] != nil
 	}), nil)
 	f.early = nil
@@ -129,7 +129,7 @@ func (st *store) result() *record.Observed {
 		o.Signals = append(o.Signals, s.signal())
 	}
 	slices.SortFunc(o.Signals, func(a, b record.Signal) int {
-		return cmp.Or(cmp.Compare(a.Name, b.Name), a.Node-b.Node, a.Peer-b.Peer)
+		return cmp.Or(cmp.Compare(a.Name, b.Name), a.Node-b.Node, a.Peer-b.Peer, cmp.Compare(a.Of, b.Of))
 	})
 	return o
 }

@@ -202,3 +202,12 @@ func (f fixture) elect() {
 	f.set(signals.Leads, during(0, 4, 0, 1), 2)
 	f.set(signals.Term, during(0, 4, 2, 3), 2)
 }
+
+// part sets the signal of a request type, a stream or the like.
+func (f fixture) part(name, of string, c curve, nodes ...int) {
+	for _, n := range nodes {
+		f.signal(name, n, -1, c)
+		s := &f.Observed.Signals[len(f.Observed.Signals)-1]
+		s.Peer, s.Of = 0, of
+	}
+}

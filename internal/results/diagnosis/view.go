@@ -14,14 +14,17 @@ func Of(r *record.Run) *record.Diagnosis { return viewOf(r).diagnose() }
 
 // view is all that the rules know. This file alone reads the record.
 type view struct {
-	product              string
-	existing, synced     bool
-	settings             map[string]string
-	nodes, voters        []int
-	leader               int
-	before, after        reign
-	window               float64
-	signals              map[key]series
+	product          string
+	existing, synced bool
+	settings         map[string]string
+	nodes, voters    []int
+	leader           int
+	before, after    reign
+	window           float64
+	signals          map[key]series
+	// parts has the signals that are about a part of a node, by name. earlier is what counters held before the window.
+	parts                map[string][]part
+	earlier              map[key]float64
 	missing, unsupported []string
 	windowWrites         float64
 	windowSettings       string
@@ -75,21 +78,42 @@ type key struct {
 	node, peer int
 }
 
+// part is the signal of a request type, a stream or the like, over the window.
+type part struct {
+	series
+	node int
+	of   string
+}
+
+// partLike returns another signal of the same part and node.
+func (v *view) partLike(p part, name string) series {
+	for _, o := range v.parts[name] {
+		if o.node == p.node && o.of == p.of {
+			return o.series
+		}
+	}
+	return series{}
+}
+
 func viewOf(r *record.Run) *view {
 	c := r.Cluster
 	v := &view{
 		product: r.Product, existing: c.Foreign || c.Topology == "existing", voters: c.Voters(), window: max(r.MeasuredS, 1e-3), hosts: r.Hosts, cold: r.Cold(),
 		synced: c.Durable != record.Memory && c.Durable != record.Written,
 		before: reign{0, c.LeaderBefore, float64(c.TermBefore)}, after: reign{r.MeasuredS, c.LeaderAfter, float64(c.TermAfter)},
-		settings: map[string]string{}, signals: map[key]series{}, idleSync: map[int]float64{}, load: loadOf(r),
+		settings: map[string]string{}, signals: map[key]series{}, parts: map[string][]part{}, earlier: map[key]float64{}, idleSync: map[int]float64{}, load: loadOf(r),
 		began: float64(r.Started.Unix()), aborted: r.Rig.Fault != "",
 	}
 	if o := r.Observed; o != nil {
 		v.missing, v.windowWrites, v.windowSettings = o.Missing, float64(o.WindowWrites), o.WindowSettings
 		v.unsupported = o.Unsupported
 		for _, s := range o.Signals {
-			if len(s.AtS) == len(s.Values) && slices.IsSorted(s.AtS) {
-				v.signals[key{s.Name, s.Node, s.Peer}] = series{s.AtS, s.Values}
+			switch k := (key{s.Name, s.Node, s.Peer}); {
+			case len(s.AtS) != len(s.Values) || !slices.IsSorted(s.AtS):
+			case s.Of != "":
+				v.parts[s.Name] = append(v.parts[s.Name], part{series{s.AtS, s.Values}, s.Node, s.Of})
+			default:
+				v.signals[k], v.earlier[k] = series{s.AtS, s.Values}, s.Before
 			}
 		}
 	}

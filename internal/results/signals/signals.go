@@ -12,10 +12,11 @@ import (
 	"strings"
 )
 
-// Sample is one reading. Node and Peer are as in record.Signal.
+// Sample is one reading. Node, Peer and Of are as in record.Signal.
 type Sample struct {
 	Name       string
 	Node, Peer int
+	Of         string
 	Value      float64
 }
 
@@ -58,52 +59,93 @@ func KeepsOnlyEnds(name string) bool {
 // Whether the cluster works, as each node reports it. An alarm is 1 while it makes the cluster
 // refuse writes, and otherwise 0.
 const (
-	NoSpace       = "alarm_no_space"
-	Corrupt       = "alarm_corrupt"
-	Sealed        = "alarm_sealed"
-	QuotaBytes    = "quota_bytes"    // the limit of StateBytes
-	QuotaMessages = "quota_messages" // the limit of Messages
-	Messages      = "messages"
-	Revision      = "revision"            // grows only with accepted writes, whereas the log also has refused ones
-	FailedWrites  = "failed_writes_total" // through no fault of the request
-	HasLeader     = "has_leader"
-	Peers         = "connected_peers"
+	NoSpace         = "alarm_no_space"
+	Corrupt         = "alarm_corrupt"
+	Sealed          = "alarm_sealed"
+	QuotaBytes      = "quota_bytes"    // the limit of StateBytes
+	QuotaMessages   = "quota_messages" // the limit of Messages
+	Messages        = "messages"
+	Revision        = "revision"            // grows only with accepted writes, whereas the log also has refused ones
+	FailedWrites    = "failed_writes_total" // through no fault of the request
+	HasLeader       = "has_leader"
+	Peers           = "connected_peers"
+	FailedProposals = "failed_proposals_total"
+	OpenFiles       = "open_files"
+	OpenFilesLimit  = "open_files_limit"
 )
 
 // Raft state, per node.
 const (
-	Up              = "up" // 1 if the node answered, otherwise 0
-	Leads           = "leads"
-	Term            = "term"
-	Committed       = "committed_index"
-	Applied         = "applied_index"
-	Lag             = "lag_entries" // as the leader reports it, where Applied is unknown
-	Pending         = "pending_proposals"
-	ElectionTimeout = "election_timeout_s"
-	LeaderChanges   = "leader_changes_total"
-	LateHeartbeats  = "late_heartbeats_total"
-	Writes          = "writes_total" // with WriteTime, the latency that the server measures
-	WriteTime       = "write_s_total"
-	Applies         = "applies_total"
-	ApplyTime       = "apply_s_total"
-	SlowApplies     = "slow_applies_total"
-	Snapshots       = "snapshots_total"
-	SnapshotTime    = "snapshot_s_total"
-	Compactions     = "compactions_total"
-	CompactionTime  = "compaction_s_total"
-	StateBytes      = "state_bytes"
+	Up                = "up" // 1 if the node answered, otherwise 0
+	Leads             = "leads"
+	Term              = "term"
+	Committed         = "committed_index"
+	Applied           = "applied_index"
+	Lag               = "lag_entries" // as the leader reports it, where Applied is unknown
+	Pending           = "pending_proposals"
+	ElectionTimeout   = "election_timeout_s"
+	LeaderChanges     = "leader_changes_total"
+	LateHeartbeats    = "late_heartbeats_total"
+	Writes            = "writes_total" // with WriteTime, the latency that the server measures
+	WriteTime         = "write_s_total"
+	WriteLongest      = "write_s_max" // a lower bound, if it comes from a histogram, as are the other maxima
+	Applies           = "applies_total"
+	ApplyTime         = "apply_s_total"
+	ApplyLongest      = "apply_s_max"
+	SlowApplies       = "slow_applies_total"
+	Snapshots         = "snapshots_total"
+	SnapshotTime      = "snapshot_s_total"
+	Compactions       = "compactions_total"
+	CompactionTime    = "compaction_s_total"
+	CompactionPause   = "compaction_pause_s_max" // the longest time for which one blocked writes
+	Defrags           = "defrags_total"
+	DefragTime        = "defrag_s_total"           // added when one ends
+	Defragmenting     = "defragmenting"            // 1 while one is in progress
+	SnapshotsReceived = "snapshots_received_total" // from a leader, by a node that fell too far behind
+	StateBytes        = "state_bytes"
+	LiveBytes         = "live_bytes" // the part of StateBytes that a defragmentation keeps
+)
+
+// The requests of all clients, on the node that received them. Of is their type, as the server names it.
+const (
+	Requests       = "requests_total"
+	RequestTime    = "request_s_total"
+	RequestLongest = "request_s_max"
+	// Executions and ExecutionTime are the state machine's work, without any wait for Raft.
+	Executions    = "executions_total"
+	ExecutionTime = "execution_s_total"
+	// Of these two, Of is the type and the error, such as "Put: ResourceExhausted".
+	FailedRequests   = "failed_requests_total"   // through no fault of the request
+	RejectedRequests = "rejected_requests_total" // as too large, or without permission
+)
+
+// The work that all clients cause, per node.
+const (
+	Reads               = "reads_total"
+	ReadTime            = "read_s_total" // of executing them, without any wait for Raft
+	ReadLongest         = "read_s_max"
+	SlowReadIndexes     = "slow_read_indexes_total" // linearizable reads that the leader did not confirm in time
+	ClientSentBytes     = "client_sent_bytes_total"
+	ClientReceivedBytes = "client_received_bytes_total"
+	Watchers            = "watchers"
+	SlowWatchers        = "slow_watchers" // that are behind the current revision
+	WatchEvents         = "watch_events_total"
+	Keys                = "keys"
+	ExpiredLeases       = "expired_leases_total"
 )
 
 // Disk, per node. Sync times include queueing, as the server experiences them.
 const (
-	Syncs        = "syncs_total"
-	SyncTime     = "sync_s_total"
-	SyncLongest  = "sync_s_max"
-	SyncShortest = "sync_s_min" // since the node started
-	DiskBytes    = "disk_bytes_total"
-	StateSyncs   = "state_syncs_total" // of the state machine's store, where they are counted apart
-	StateTime    = "state_sync_s_total"
-	SyncsWrites  = "syncs_writes" // 1 if the node syncs before it acknowledges, where Syncs is unknown
+	Syncs            = "syncs_total"
+	SyncTime         = "sync_s_total"
+	SyncLongest      = "sync_s_max"
+	SyncShortest     = "sync_s_min" // since the node started
+	DiskBytes        = "disk_bytes_total"
+	StateSyncs       = "state_syncs_total" // of the state machine's store, where they are counted apart
+	StateTime        = "state_sync_s_total"
+	StateSyncLongest = "state_sync_s_max"
+	StalledSyncs     = "stalled_syncs_total" // that took a second or more
+	SyncsWrites      = "syncs_writes"        // 1 if the node syncs before it acknowledges, where Syncs is unknown
 )
 
 // The block device under a node's log, with the work of everything else that uses it.
@@ -116,18 +158,25 @@ const (
 
 // Process, per node.
 const (
-	CPUTime      = "cpu_s_total"
-	Cores        = "cores" // that the process may use, by affinity, quota and runtime
-	RunQueueTime = "run_queue_s_total"
-	Throttled    = "throttled_s_total"
-	Paused       = "paused_s_total" // stopped, frozen, or in a stop-the-world collection
-	MemoryBytes  = "memory_bytes"
-	StartTime    = "start_time_s"
-	ReplyTime    = "reply_s_max" // of a status request, which needs neither the disk nor a quorum
+	CPUTime           = "cpu_s_total"
+	Cores             = "cores" // that the process may use, by affinity, quota and runtime
+	RunQueueTime      = "run_queue_s_total"
+	Throttled         = "throttled_s_total"
+	Paused            = "paused_s_total"   // stopped, frozen, or in a stop-the-world collection
+	PauseLongest      = "pause_s_max"      // of the process, while stopped or frozen
+	CollectionLongest = "collection_s_max" // of the stop-the-world phases
+	Stolen            = "stolen_s_total"   // from all cores of its host, by the hypervisor; node 0 is the client's host
+	// StallWait is how long its threads waited for a core during the reading's longest stall of the clients.
+	StallWait      = "stall_wait_s_max"
+	MemoryBytes    = "memory_bytes"
+	StartTime      = "start_time_s"
+	ReplyTime      = "reply_s_max"   // of a status request, which needs neither the disk nor a quorum; for node 0, the observer's own delay
+	UsualReplyTime = "usual_reply_s" // the median of a reading's replies
 )
 
 // Network, from Node to Peer.
 const (
+	SendFailures   = "send_failures_total" // of Raft messages
 	MinRTT         = "min_rtt_s"
 	RTT            = "rtt_s" // smoothed, with queueing
 	SentBytes      = "sent_bytes_total"
