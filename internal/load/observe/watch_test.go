@@ -5,7 +5,9 @@ import (
 	"encoding/json"
 	"fmt"
 	"math"
+	"os/exec"
 	"slices"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -224,6 +226,35 @@ func TestRepliesSeePausesBetweenReadings(t *testing.T) {
 	o := watchFor(t, 0, fourReadings, Replies(pausing{}, []int{1, 2}))
 	if a, b := find(o, signals.ReplyTime, 1, 0).Values, find(o, signals.ReplyTime, 2, 0).Values; slices.Max(a) != 0.001 || slices.Max(b) < 0.3 {
 		t.Errorf("%v, %v", a, b)
+	}
+	want(t, "the usual reply", find(o, signals.UsualReplyTime, 2, 0).Values, 0.001, 0.001, 0.001)
+	want(t, "the observer's own delay", find(o, signals.ReplyTime, 0, 0).Values, 0, 0, 0)
+}
+
+// stoppingPinger stops this process while its first request is outstanding.
+type stoppingPinger struct {
+	once sync.Once
+	done chan error
+}
+
+func (p *stoppingPinger) Ping(context.Context, int) time.Duration {
+	began := time.Now()
+	p.once.Do(func() {
+		p.done <- exec.Command("sh", "-c", "kill -STOP $PPID; sleep 0.3; kill -CONT $PPID").Run()
+	})
+	return time.Since(began)
+}
+
+func TestRepliesReportAStallOfTheObserver(t *testing.T) {
+	p := &stoppingPinger{done: make(chan error, 1)}
+	r := Replies(p, []int{1}).(*replies)
+	r.Observe(t.Context())
+	check(t, <-p.done)
+	r.close()
+	samples, _ := r.Observe(t.Context())
+	v := valuesOf(samples)
+	if own := v[key{name: signals.ReplyTime}]; own < 0.15 || own > v.of(signals.ReplyTime) {
+		t.Errorf("%v", v)
 	}
 }
 
