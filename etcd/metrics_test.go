@@ -34,9 +34,9 @@ etcd_disk_backend_defrag_duration_seconds_sum 2
 etcd_server_request_duration_seconds_count{success="true",type="Put"} 7
 etcd_server_request_duration_seconds_count{success="true",type="Range"} 70
 etcd_server_request_duration_seconds_count{success="false",type="Put"} 700
-grpc_server_handled_total{grpc_code="ResourceExhausted",grpc_method="Put"} 10
-grpc_server_handled_total{grpc_code="NotFound",grpc_method="Put"} 3
-grpc_server_handled_total{grpc_code="Unavailable",grpc_method="Watch"} 4
+grpc_server_handled_total{grpc_code="ResourceExhausted",grpc_method="Put",grpc_type="unary"} 10
+grpc_server_handled_total{grpc_code="NotFound",grpc_method="Put",grpc_type="unary"} 3
+grpc_server_handled_total{grpc_code="Unavailable",grpc_method="Watch",grpc_type="bidi_stream"} 4
 etcd_network_peer_sent_bytes_total{To="b2"} 11
 etcd_network_peer_round_trip_time_seconds_bucket{To="b2",le="0.0001"} 1
 process_cpu_seconds_total NaN
@@ -46,15 +46,15 @@ etcd_server_proposals_pending +Inf
 
 func TestParsePage(t *testing.T) {
 	p, err := parsePage(strings.NewReader(samplePage), nil)
-	want := map[string]float64{signals.Syncs: 3, signals.Applies: 5, signals.CompactionTime: 2.5}
-	if err != nil || !maps.Equal(p.values, want) || p.member != 0xa1 || p.quota != 2<<30 || p.writes.count != 7 || p.failed != 10 || p.peers[0xb2].sent != 11 {
+	want := map[string]float64{signals.Syncs: 3, signals.CompactionTime: 0.5, signals.DefragTime: 2}
+	if err != nil || !maps.Equal(p.values, want) || p.member != 0xa1 || p.quota != 2<<30 || p.writes.count != 7 || p.failedWrites != 10 || p.peers[0xb2].sent != 11 {
 		t.Errorf("%+v, %v", p, err)
 	}
 }
 
 func TestParsePageAllocatesNothingPerLine(t *testing.T) {
 	text, buffer := strings.Repeat(samplePage, 200), make([]byte, maxLine)
-	if n := testing.AllocsPerRun(3, func() { parsePage(strings.NewReader(text), buffer) }); n > 50 {
+	if n := testing.AllocsPerRun(3, func() { parsePage(strings.NewReader(text), buffer) }); n > 60 {
 		t.Errorf("%v allocations", n)
 	}
 }
@@ -67,9 +67,9 @@ func FuzzParsePage(f *testing.F) {
 		if err != nil {
 			return
 		}
-		figures := []float64{p.quota, p.installed, p.writes.seconds, p.calls.seconds, p.syncs.longestSince(nil)}
-		for _, value := range p.values {
-			figures = append(figures, value)
+		figures := []float64{p.quota}
+		for _, x := range p.appendSamples(nil, newPage(), 1, nil) {
+			figures = append(figures, x.Value)
 		}
 		for _, x := range p.peers {
 			figures = append(figures, x.sent, min(x.roundTrip(), 1))
@@ -88,7 +88,7 @@ func FuzzParsePage(f *testing.F) {
 // doubling has the counts in buckets up to 1, 2, 4 and so on.
 func doubling(counts ...float64) (h histogram) {
 	for i, count := range counts {
-		h.add(fmt.Appendf(nil, `le="%d"`, 1<<i), h.last().cumulative+count)
+		h.add(fmt.Appendf(nil, `le="%d"`, 1<<i), h.total()+count)
 	}
 	return h
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"strconv"
 	"strings"
 	"time"
@@ -49,7 +48,8 @@ func (s *system) Observe(ctx context.Context) (samples []signals.Sample, missing
 		return loadgen.NodeStatus{Node: node}, err
 	})
 	rejectStrangers(members, nodes)
-	samples = make([]signals.Sample, 0, len(nodes)*(40+2*len(nodes)))
+	samples = make([]signals.Sample, 0, len(nodes)*(100+3*len(nodes)))
+	answered := s.observedMembers()
 	var unread []string
 	var why error
 	for i, n := range nodes {
@@ -58,7 +58,7 @@ func (s *system) Observe(ctx context.Context) (samples []signals.Sample, missing
 		case n.Err != nil:
 			missing = append(missing, fmt.Sprintf("node %d (%s): it did not answer every request", n.Node, n.Addr))
 		case o.fresh:
-			samples = s.appendPage(samples, n.Node)
+			samples = o.page.appendSamples(samples, o.previous, n.Node, answered)
 		case o.failed:
 			unread, why = append(unread, strconv.Itoa(n.Node)), cmp.Or(why, o.err)
 		}
@@ -120,6 +120,7 @@ func (s *system) appendStatus(samples []signals.Sample, n loadgen.NodeStatus) []
 	add(signals.Committed, float64(m.committed))
 	add(signals.Applied, float64(m.applied))
 	add(signals.StateBytes, float64(m.size))
+	add(signals.LiveBytes, float64(m.inUse))
 	if quota := int64(m.quota); quota > 0 { // a negative one is none
 		add(signals.QuotaBytes, float64(quota))
 	} else if o.page != nil && o.page.quota > 0 {
@@ -131,34 +132,11 @@ func (s *system) appendStatus(samples []signals.Sample, n loadgen.NodeStatus) []
 	return samples
 }
 
-func (s *system) appendPage(samples []signals.Sample, node int) []signals.Sample {
-	add := func(name string, peer int, value float64) {
-		samples = append(samples, signals.Sample{Name: name, Node: node, Peer: peer, Value: value})
+// observedMembers returns the members that have answered, by ID.
+func (s *system) observedMembers() map[uint64]nodePage {
+	members := make(map[uint64]nodePage, len(s.observed))
+	for i, o := range s.observed {
+		members[o.member.member] = nodePage{i + 1, o.page}
 	}
-	o := &s.observed[node-1]
-	for name, value := range o.page.values {
-		add(name, 0, value)
-	}
-	writes := cmp.Or(o.page.writes, o.page.calls) // none if the release times none
-	add(signals.Writes, 0, writes.count)
-	add(signals.WriteTime, 0, writes.seconds)
-	add(signals.FailedWrites, 0, o.page.failed)
-	if o.previous != nil && o.page.syncs != nil {
-		add(signals.SyncLongest, 0, o.page.syncs.longestSince(o.previous.syncs))
-	}
-	for i, other := range s.observed {
-		to := o.page.peers[other.member.member]
-		if to == nil {
-			continue
-		}
-		add(signals.SentBytes, i+1, to.sent)
-		trip := to.roundTrip()
-		if other.page != nil { // a busy member overestimates its own
-			trip = min(trip, other.page.peers[o.member.member].roundTrip())
-		}
-		if !math.IsInf(trip, 1) {
-			add(signals.MinRTT, i+1, trip)
-		}
-	}
-	return samples
+	return members
 }

@@ -34,10 +34,12 @@ type feed struct {
 	edges  bool // it has the two readings of a fleet's hosts
 	// continuous means that its counters continue when a node restarts.
 	continuous bool
+	// counted has the times of each node's first and latest reading of a counter.
+	counted map[int][2]float64
 }
 
 func newFeed(source signals.Source) *feed {
-	f := &feed{series: map[key]*series{}}
+	f := &feed{series: map[key]*series{}, counted: map[int][2]float64{}}
 	_, f.continuous = source.(*hosts)
 	return f
 }
@@ -61,6 +63,19 @@ func (f *feed) noteStart(node int, atS float64) {
 		if k.node == node {
 			s.raw = 0
 		}
+	}
+}
+
+func (f *feed) noteCounted(atS float64, samples []signals.Sample) {
+	for _, x := range samples {
+		if !keyOf(x).isCounter() {
+			continue
+		}
+		times, ok := f.counted[x.Node]
+		if !ok {
+			times = [2]float64{atS, atS}
+		}
+		f.counted[x.Node] = [2]float64{min(times[0], atS), max(times[1], atS)}
 	}
 }
 
@@ -92,9 +107,14 @@ func (st *store) add(f *feed, atS float64, samples []signals.Sample, missing []s
 			s = newSeries(k)
 			f.series[k] = s
 			st.series++
+			if times, ok := f.counted[x.Node]; ok && x.New {
+				s.add(times[0], 0, maxPoints)
+				s.add(times[1], 0, maxPoints)
+			}
 		}
 		s.add(atS, x.Value, min(maxPoints, max(16, totalPoints/st.series)))
 	}
+	f.noteCounted(atS, samples)
 }
 
 // addEarly starts the series that the window's first reading has not started.

@@ -18,6 +18,8 @@ type Sample struct {
 	Node, Peer int
 	Of         string
 	Value      float64
+	// New marks a counter that the node did not have at its previous reading, because it was 0.
+	New bool
 }
 
 // Source is read about once per second, by one goroutine. A loadgen.System may implement it.
