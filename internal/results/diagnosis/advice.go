@@ -29,6 +29,16 @@ const (
 	adviceNoSpace       = "no-space"
 	adviceCorrupt       = "corrupt"
 	adviceSealed        = "sealed"
+	adviceCompaction    = "compaction"
+	adviceReads         = "expensive-reads"
+	adviceLargeWrites   = "large-writes"
+	adviceSlowWatcher   = "slow-watcher"
+	adviceFanOut        = "watch-fanout"
+	adviceLeases        = "lease-expiry"
+	adviceRestarts      = "restarts"
+	adviceStarved       = "starved"
+	adviceSteal         = "cpu-steal"
+	adviceSharedHost    = "shared-host"
 )
 
 // remedy is the advice for any product. A product's own follows always, and replaces otherwise.
@@ -71,13 +81,27 @@ var remedies = map[string]remedy{
 		always:    inspect("check that replica's disk, CPU and link"),
 		otherwise: change("widen the replication window if it is distant", "", "memory on the leader"),
 	},
-	LoadGenerator: {always: change("give the load generator more cores", "LANES, CLIENTS", "more load on the cluster")},
+	Defragmentation:   {otherwise: inspect("find what starts the defragmentations, which belong outside busy hours, on one member at a time")},
+	ExpensiveRequests: {otherwise: inspect("find the clients that send these requests")},
+	RequestsRejected:  {otherwise: inspect("read the error in the clients' logs: the servers reject these requests as they are sent")},
+	Partition:         {otherwise: inspect("check the firewall, the routes and the certificates between the members' peer ports")},
+	LoadGenerator:     {always: change("give the load generator more cores", "LANES, CLIENTS", "more load on the cluster")},
 
 	adviceElection:      {otherwise: change("raise the election timeout to {ms} ms", "ELECTION_TIMEOUT={ms}ms", "slower failover")},
 	adviceCollections:   {otherwise: inspect("check the garbage collector, to which the server attributes this time")},
 	adviceNoSpace:       {otherwise: inspect("find what fills the storage")},
 	adviceCorrupt:       {otherwise: inspect(readLogs)},
 	adviceSealed:        {otherwise: inspect("sealing is permanent, so its publishers need another stream")},
+	adviceCompaction:    {otherwise: inspect("check how much each compaction has to do, and the disk's latency meanwhile")},
+	adviceReads:         {otherwise: inspect("find the clients that read this much at once, and have them read in pages")},
+	adviceLargeWrites:   {otherwise: inspect("find the clients that write these values, and whether they need to be this large")},
+	adviceSlowWatcher:   {otherwise: inspect("find the client whose watch starts at an old revision, or reads its events too slowly")},
+	adviceFanOut:        {otherwise: inspect("find the clients that watch the same keys, and whether they can share a watch")},
+	adviceLeases:        {otherwise: inspect("find the clients whose leases expire together")},
+	adviceRestarts:      {otherwise: inspect("find why the process ends: read the end of its previous log, and look for the OOM killer or a failing liveness probe")},
+	adviceStarved:       {always: inspect("on its host, check nr_throttled in the cgroup's cpu.stat, which shows a CPU quota or container limit, and then the host's load and CPU steal")},
+	adviceSteal:         {always: change("use a host with dedicated cores", "", "its price")},
+	adviceSharedHost:    {always: change("use a host with more cores, or one for each server", "", "their price")},
 	adviceQuota:         {always: change("raise the CPU quota, which is cpu.max or the container's CPU limit", "", "less CPU for the host's other processes")},
 	adviceNeighbors:     {always: change("move the host's other processes elsewhere, or give the servers dedicated cores", "", "more hosts or cores")},
 	adviceSocketBuffers: {always: change("raise {buffers}, and any socket buffer size that the server sets", "", "memory per connection")},

@@ -35,6 +35,11 @@ const (
 	LoadGenerator     = "load-generator"
 	NodeDown          = "node-down"
 	WritesRefused     = "writes-refused"
+	RequestsRejected  = "requests-rejected"
+	Partition         = "partition"
+	ExpensiveRequests = "expensive-requests"
+	Watchers          = "watchers"
+	Defragmentation   = "defragmentation"
 )
 
 const (
