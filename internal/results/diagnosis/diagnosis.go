@@ -98,14 +98,14 @@ var fallbacks = []rule{largeWrites, longerPath, busyDevice, busyHost, inferredWi
 
 func (v *view) diagnose() *record.Diagnosis {
 	d := &record.Diagnosis{FloorUS: 1e6 * v.floor, Latency: v.latencyText(), Grew: v.grew(), Replicas: v.replicas()}
-	d.AdviceRevision = AdviceRevision
+	d.AdviceRevision, d.Limits, d.Covered = AdviceRevision, v.limits(), v.covered()
 	var all []finding
 	d.Elections, all = v.elections()
 	for _, r := range rules {
 		all = append(all, r(v)...)
 	}
 	// An alarm precedes every cause of latency, and leaves nothing to guess.
-	for _, f := range v.refusals() {
+	for _, f := range v.failures() {
 		d.Causes = append(d.Causes, f.Cause)
 	}
 	if d.Causes == nil {

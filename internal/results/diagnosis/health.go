@@ -27,7 +27,7 @@ var (
 	working = []requirement{noAlarm, requestsSucceed, writesAreAccepted, hasLeader, membersAnswer}
 	// ruledOut are the grounds on which the silence of the rules counts. Each passes if the signals
 	// of its rules were read, or if the client's latency leaves no room for their causes.
-	ruledOut = []requirement{normalLatency, noSlowSyncs, noDistance, noStalls, noSaturation, noLag}
+	ruledOut = []requirement{normalLatency, noSlowSyncs, noDistance, noStalls, noSaturation, noLag, allPartsWork}
 )
 
 func passedIf(evidence bool, missing string) outcome {

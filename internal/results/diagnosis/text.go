@@ -51,6 +51,7 @@ func Lines(d *record.Diagnosis, brief bool) (lines []string) {
 			lags = append(lags, lagText(r))
 		}
 		add("replicas", strings.Join(lags, "; "))
+		lines = append(lines, limitLines(d)...)
 	}
 	return lines
 }
