@@ -5,6 +5,17 @@ versions := 3.4.0 to 3.4.45, 3.5.0 to 3.7
 default-version := 3.7.5
 takes := PROFILE SNAPSHOT_EVERY PORT PEER_PORT STOCK ENDPOINTS CACERT CERT KEY LOGIN MONITOR_AT
 
+variable.ETCDCTL_ENDPOINTS := ENDPOINTS
+variable.ETCDCTL_CACERT := CACERT
+variable.ETCDCTL_CERT := CERT
+variable.ETCDCTL_KEY := KEY
+unread.ETCDCTL_USER := a login comes only from LOGIN, a file that holds name:password
+unread.ETCDCTL_PASSWORD := a login comes only from LOGIN, a file that holds name:password
+unread.ETCDCTL_AUTH_JWT_TOKEN := a login comes only from LOGIN, a file that holds name:password
+unread.ETCDCTL_INSECURE_SKIP_TLS_VERIFY := raftrig always verifies a server's certificate, with CACERT or the system's CAs
+unread.ETCDCTL_INSECURE_TRANSPORT := raftrig uses TLS only with https:// or a certificate
+unread.ETCDCTL_DISCOVERY_SRV := raftrig finds the members only from ENDPOINTS
+
 option.WORKLOAD := plain, kubernetes | @loading | plain | kubernetes sends conditional updates, lists, leases and watches instead of plain puts
 build.ETCD_VERSION := text | @clustered | | like SERVER_VERSION, but also accepts an unsupported release or a commit
 build.ETCD_SERVER := path | @clustered | | a server binary to run instead of building one

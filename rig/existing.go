@@ -1,7 +1,6 @@
 package rig
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 )
@@ -14,9 +13,11 @@ func (c *call) diagnose() error {
 		return err
 	}
 	if _, given := c.explicit("FOREIGN"); foreign && !given {
-		if foreign = false; c.Stderr != nil {
-			fmt.Fprintln(c.Stderr, "diagnose adds a load only with FOREIGN=1 on its command line, not in .env or the environment")
-		}
+		foreign = false
+		c.note("diagnose adds a load only with FOREIGN=1 on its command line, not in .env or the environment")
+	}
+	if c, err = c.withToolVariables(foreign); err != nil {
+		return err
 	}
 	args := slices.Concat([]string{"diagnose"}, c.fields["cluster-flags"], []string{"-machines", "{machines}"}, c.flags("measure", "MEASURE"), c.IfJSON(resultFlag))
 	for _, name := range []string{"RATE", "SIZE"} {

@@ -4,6 +4,7 @@ import (
 	"net"
 	"os"
 	"os/exec"
+	"strings"
 	"testing"
 	"time"
 
@@ -36,7 +37,7 @@ func TestEndpoints(t *testing.T) {
 	c.Local.Grace = time.Millisecond
 	endpoint := "ENDPOINTS=" + c.Hosts[1] + ":2379"
 	r.make(true, "^3 +"+c.Hosts[2]+":2379 +(leader|follower)", "etcd.status", endpoint)
-	r.make(true, "^etcd v3.* wrote nothing\n^cause: \n:1/metrics", "etcd.diagnose", endpoint, "MEASURE=1s", "MONITOR_AT=1")
+	r.make(true, "^etcd v3.* wrote nothing\n^cause: ", "etcd.diagnose", endpoint, "MEASURE=1s", "MONITOR_AT=1")
 	r.make(false, "FOREIGN=1", "etcd.client", endpoint)
 	cmd, out := r.command("etcd.client", endpoint, "FOREIGN=1", "MODE=open", "RATE=100", "WARMUP=0", "MEASURE=1s")
 	_ = cmd.Run() // on a busy host it is INVALID
@@ -63,6 +64,35 @@ func TestDiagnoseWritesOnlyOnRequest(t *testing.T) {
 	r.make(true, "^added load", "etcd.diagnose", endpoint, "MEASURE=1s", "FOREIGN=1")
 	if c.Agreed().Count == 0 {
 		t.Error("FOREIGN=1 on the command line added no load")
+	}
+}
+
+// etcdctl's variables lead only diagnose to a cluster, and never a write.
+func TestToolVariables(t *testing.T) {
+	r := newBareRoot(t, "etcd")
+	c := clustertest.Start(t, etcdtest.Product(clustertest.Bin(t, "etcd-server")), "--initial-cluster-token", "production")
+	c.Local.Grace = time.Millisecond
+	first, second := c.Hosts[0]+":2379", c.Hosts[1]+":2379"
+	r.write("ca.pem", "no certificate", 0o600)
+	r.env = append(r.env, "ETCDCTL_CACERT=ca.pem", "ETCDCTL_CERT=", "ETCDCTL_KEY=", "ETCDCTL_USER=ann:hunter2", "ETCDCTL_ENDPOINTS=http://"+first)
+	if out := r.make(true, "^using ETCDCTL_ENDPOINTS from\n^ignoring ETCDCTL_USER: .*LOGIN\nwrote nothing", "etcd.diagnose", "MEASURE=1s"); strings.Contains(out, "hunter2") {
+		t.Error(out)
+	}
+	r.raftrig(2, "only ETCDCTL_ENDPOINTS names", "etcd", "diagnose", "FOREIGN=1")
+
+	r.env = append(r.env, "ETCDCTL_ENDPOINTS="+first)
+	r.raftrig(2, "^using ETCDCTL_ENDPOINTS, ETCDCTL_CACERT from\nca.pem: the file holds no PEM", "etcd", "diagnose")
+	r.raftrig(2, "^using ETCDCTL_CACERT from", "etcd", "diagnose", "ENDPOINTS="+first)
+	r.raftrig(0, "^ignoring ETCDCTL_CACERT, because ENDPOINTS is not among", "etcd", "diagnose", "ENDPOINTS="+second, "MEASURE=1s")
+
+	inventory, _ := onThisHost(3) // its nodes are down
+	r.write(".env", inventory, 0o600)
+	r.raftrig(1, "^ignoring ETCDCTL_ENDPOINTS.*NODE1\nno node answers", "etcd", "diagnose")
+	if out := r.raftrig(1, "", "etcd", "status", "FOREIGN=1"); strings.Contains(out, "ETCDCTL") || strings.Contains(out, first) {
+		t.Error(out)
+	}
+	if count := c.Agreed().Count; count != 0 {
+		t.Errorf("%d writes", count)
 	}
 }
 

@@ -84,8 +84,8 @@ func (r *root) write(name, text string, mode os.FileMode) {
 // its own.
 func (r *root) command(args ...string) (*exec.Cmd, *bytes.Buffer) {
 	cmd := exec.Command("make", append([]string{"--no-print-directory", "-C", r.dir}, args...)...)
-	// What a make that runs this test was given is not meant for it.
-	cmd.Env = append(append(os.Environ(), "MAKEFLAGS=", "MAKELEVEL="), r.env...)
+	// What a make that runs this test was given is not meant for it, nor is the developer's own cluster.
+	cmd.Env = append(append(os.Environ(), "MAKEFLAGS=", "MAKELEVEL=", "ETCDCTL_ENDPOINTS="), r.env...)
 	out := new(bytes.Buffer)
 	cmd.Stdout, cmd.Stderr = out, out
 	return cmd, out

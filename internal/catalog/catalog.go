@@ -40,8 +40,14 @@ type Product struct {
 	DefaultVersion string
 	// Advice names the settings that bear on a cause of a diagnosis, or on another topic.
 	Advice map[string]Advice
-	order  string
+	// Variables are those of the product's own command-line tool.
+	Variables []Variable
+	order     string
 }
+
+// Variable is an environment variable from which diagnose takes an Option. If raftrig cannot
+// follow it, Instead says what to do.
+type Variable struct{ Name, Option, Instead string }
 
 // Option is an option as written. Build is set if it selects the server's build.
 type Option struct {
@@ -120,7 +126,7 @@ func Read(checkout fs.FS) ([]Product, error) {
 
 // The root Makefile reads the same lines, so they must mean the same to make: no $, # or \.
 var lineRE = regexp.MustCompile(`^(class := (gateway|library|system)|order := \d\d|data := written|versions := ` + span + `(, ` + span + `)*|default-version := ` + release +
-	`|takes := [A-Z0-9_ ]+|((option|build)\.[A-Z][A-Z0-9_]*|advice\.[a-z-]+) := [^$#\\]+)$`)
+	`|takes := [A-Z0-9_ ]+|variable\.[A-Z][A-Z0-9_]* := (ENDPOINTS|CACERT|CERT|KEY)|((option|build|unread)\.[A-Z][A-Z0-9_]*|advice\.[a-z-]+) := [^$#\\]+)$`)
 
 func (p *Product) set(line string) bool {
 	if !lineRE.MatchString(line) {
@@ -140,6 +146,10 @@ func (p *Product) set(line string) bool {
 		p.DefaultVersion = value
 	case "takes":
 		p.Takes = append(p.Takes, strings.Fields(value)...)
+	case "variable":
+		p.Variables = append(p.Variables, Variable{Name: name, Option: value})
+	case "unread":
+		p.Variables = append(p.Variables, Variable{Name: name, Instead: value})
 	case "advice":
 		if p.Advice == nil {
 			p.Advice = map[string]Advice{}
