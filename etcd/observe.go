@@ -29,6 +29,7 @@ type observation struct {
 	page, previous *page
 	scraped        time.Time
 	fresh, failed  bool  // the page, in the current reading
+	blocked        bool  // its last status request timed out
 	err            error // its first failure, so that one problem gives one line
 }
 
@@ -41,9 +42,13 @@ func (s *system) Observe(ctx context.Context) (samples []signals.Sample, missing
 	nodes := s.askNodes(func(node int) (n loadgen.NodeStatus, err error) {
 		o, m := &s.observed[node-1], &members[node-1]
 		o.fresh, o.failed = false, false
-		if *m, o.reply, err = s.timedMember(loadgen.Polling(ctx), node); err == nil {
+		collect := s.requestPageIfBlocked(node)
+		*m, o.reply, err = s.timedMember(loadgen.Polling(ctx), node)
+		if o.blocked = err != nil && o.reply >= pageWait; err == nil {
 			s.observePage(ctx, node, *m)
 			o.member = *m
+		} else {
+			collect()
 		}
 		return loadgen.NodeStatus{Node: node}, err
 	})
@@ -57,6 +62,9 @@ func (s *system) Observe(ctx context.Context) (samples []signals.Sample, missing
 		switch o := &s.observed[i]; {
 		case n.Err != nil:
 			missing = append(missing, fmt.Sprintf("node %d (%s): it did not answer every request", n.Node, n.Addr))
+			if o.fresh && o.blocked {
+				samples = o.page.appendSamples(samples, o.previous, n.Node, answered)
+			}
 		case o.fresh:
 			samples = o.page.appendSamples(samples, o.previous, n.Node, answered)
 		case o.failed:
@@ -68,6 +76,47 @@ func (s *system) Observe(ctx context.Context) (samples []signals.Sample, missing
 			strings.Join(unread, ", "), why))
 	}
 	return samples, missing
+}
+
+// requestPageIfBlocked requests the metrics of a node whose status did not come in the last reading,
+// and returns a function that takes them if they have arrived. From 3.6, a defragmentation blocks
+// the status, and only the metrics tell such a member from one that is down.
+func (s *system) requestPageIfBlocked(node int) (collect func()) {
+	o := &s.observed[node-1]
+	if !o.blocked {
+		return func() {}
+	}
+	id, began := o.member.member, time.Now()
+	scrapers := s.scrapersOf(node, id)
+	if id == 0 { // it has never answered, so only its own client port is known to have its page
+		scrapers = scrapers[max(0, len(scrapers)-1):]
+	}
+	for _, x := range scrapers {
+		x.refresh(reuse{times: 2})
+	}
+	return func() {
+		for _, x := range scrapers {
+			if p, err := x.result(cmp.Or(id, x.lastMember()), began); err == nil {
+				o.take(p)
+			}
+		}
+	}
+}
+
+// lastMember returns whose page arrived last, or 0.
+func (x *scraper) lastMember() uint64 {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if x.page == nil {
+		return 0
+	}
+	return x.page.member
+}
+
+func (o *observation) take(p *page) {
+	if !o.fresh && p != o.page {
+		o.page, o.previous, o.scraped, o.fresh = p, o.page, time.Now(), true
+	}
 }
 
 // observePage reads a node's metrics if they are due. m is its current status.
@@ -86,9 +135,9 @@ func (s *system) observePage(ctx context.Context, node int, m member) {
 		return
 	}
 	switch p, err := s.metrics(bounded, node, m.member, r); {
-	case err == nil && p != o.page:
-		o.page, o.previous, o.scraped, o.fresh = p, o.page, time.Now(), true
-	case err != nil && (!errors.Is(err, errPending) || closing && o.previous == nil):
+	case err == nil:
+		o.take(p)
+	case !errors.Is(err, errPending) || closing && o.previous == nil:
 		o.failed, o.err = true, cmp.Or(o.err, err)
 	}
 }

@@ -1,10 +1,16 @@
 package etcd
 
 import (
+	"bytes"
+	"context"
 	"fmt"
+	"net"
+	"net/netip"
+	"os"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"raftrig/internal/results/signals"
 )
@@ -115,5 +121,38 @@ func TestTypesAreBounded(t *testing.T) {
 	}
 	if n := strings.Count(strings.Join(sampled(t, "", text.String()), "\n"), signals.Requests+" T"); n != maxTypes {
 		t.Errorf("%d types", n)
+	}
+}
+
+// A member that defragments serves its metrics, but not its status.
+func TestPageOfABlockedMember(t *testing.T) {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer listener.Close()
+	s := scraping(t, serving(samplePage+"etcd_disk_defrag_inflight 1\n"))
+	s.addrs, s.hosts, s.observed = []netip.AddrPort{listener.Addr().(*net.TCPAddr).AddrPort()}, []string{"127.0.0.1"}, make([]observation, 1)
+	for range 20 {
+		ctx, cancel := context.WithTimeout(t.Context(), pageWait+100*time.Millisecond)
+		samples, _ := s.Observe(ctx)
+		cancel()
+		if slices.Contains(samples, signals.Sample{Name: signals.Defragmenting, Node: 1, Value: 1}) && slices.Contains(samples, signals.Sample{Name: signals.Up, Node: 1}) {
+			return
+		}
+	}
+	t.Error("the defragmentation was not reported")
+}
+
+// BenchmarkParsePage reads the page that ETCD_PAGE names, which is a saved /metrics.
+func BenchmarkParsePage(b *testing.B) {
+	text, buffer := []byte(samplePage), make([]byte, maxLine)
+	if saved, err := os.ReadFile(os.Getenv("ETCD_PAGE")); err == nil {
+		text = saved
+	}
+	for b.Loop() {
+		if _, err := parsePage(bytes.NewReader(text), buffer); err != nil {
+			b.Fatal(err)
+		}
 	}
 }
