@@ -22,7 +22,8 @@ type chart struct {
 	x                 axis
 	panels            []panel
 	// spans lie behind the curves of all panels, and their notes below these.
-	spans []span
+	spans    []span
+	callouts []callout
 	// gutter is the width on the right in which curves are named, instead of in a legend.
 	gutter float64
 }
@@ -334,6 +335,9 @@ func (c chart) draw(width float64) (string, float64) {
 	}
 	d.text("", "ink", (x.from+x.to)/2, bottom+35, "middle", x.title)
 	height := d.notes(bottom+44, c.spans)
+	if c.callouts != nil {
+		height = d.callouts(height, c.callouts, x.scale, panels[0].y)
+	}
 	return d.String(), height
 }
 

@@ -25,6 +25,7 @@ func (g *group) latencyChart() chart {
 	}}
 	hollow := false
 	before := map[string]int{}
+	var callouts []callout
 	for _, s := range g.series {
 		// Several series of a product have its colour, and each a marker.
 		marker := 1 + (s.marker-1+before[s.Product])%(len(markers)-1)
@@ -33,12 +34,16 @@ func (g *group) latencyChart() chart {
 		median.name = s.Label
 		hollow = hollow || slices.ContainsFunc(median.points, func(p point) bool { return p.out })
 		p.curves = append(p.curves, median, tail)
+		for _, c := range s.callouts(strconv.Itoa(len(callouts) + 1)) {
+			c.lines[0] = s.Label + ": " + c.lines[0]
+			callouts = append(callouts, c)
+		}
 	}
 	if hollow {
 		p.curves = append(p.curves, curve{name: "overloaded", colour: "muted", marker: 1, hollow: true})
 	}
 	return chart{
-		name: g.Title, title: g.Title, panels: []panel{p},
+		name: g.Title, title: g.Title, panels: []panel{p}, callouts: callouts,
 		x:    axis{scale: g.rates, title: "offered rate, requests/s (log)", format: formatRate},
 		desc: "Latency by offered rate, medians of the runs at a rate. The list of all runs has the figures.",
 	}

@@ -1,12 +1,17 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"html/template"
 	"slices"
+	"strings"
 
+	"raftrig/internal/results"
+	"raftrig/internal/results/explain"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
+	"raftrig/sweep/zone"
 )
 
 // curveWindowS is the shortest window, in seconds, from which a run with an SLO is part of
@@ -79,8 +84,35 @@ func (s *series) kneeChart(a axes, confirmed []*rateRow) chart {
 		p.curves = append(p.curves, corner)
 	}
 	return chart{
-		title: s.Name + ", " + s.class().Load(), panels: []panel{p},
+		title: s.Name + ", " + s.class().Load(), panels: []panel{p}, callouts: s.callouts("1"),
 		x:    axis{scale: a.rates, title: "offered rate, req/s", format: formatRate},
 		desc: "p50 and p99 latency against offered rate, on logarithmic axes. The list of all runs has the figures.",
 	}
+}
+
+// callouts explains the series' first bad rate, if the user's own records have one. Only the
+// runs with the build and the SLO of the newest are compared.
+func (s *series) callouts(label string) []callout {
+	runs := where(s.runs, func(x *run) bool { return x.onCurve() && !x.Published && x.slo() == s.slo() && x.build() == s.build() })
+	if len(runs) == 0 {
+		return nil
+	}
+	limits := s.limits
+	limits.Ratio = zone.DefaultLimits().Ratio
+	z, err := zone.Of(ladder.Ladder{Rows: results.Map(runs, func(x *run) ladder.Row { return x.Row })}, limits)
+	if err != nil || z.FirstFailing == nil {
+		return nil
+	}
+	bad := z.FirstFailing
+	k := explain.KneeOf(cmp.Or(z.AtEdge, new(zone.Point)).Rows, bad.Rows, bad.Why(), func(row ladder.Row) *record.Run {
+		return runs[slices.IndexFunc(runs, func(x *run) bool {
+			return x.File == row.File && x.Line == row.Line && x.Started == row.Started && x.Offered == row.Offered
+		})].Rec
+	})
+	if k.Cause == nil {
+		return nil
+	}
+	var text strings.Builder
+	fmt.Fprint(record.Printable(&text), strings.Join(k.Lines(true), "\n"))
+	return []callout{{float64(bad.Rate), cmp.Or(bad.P99US, bad.P50US, s.Group.latencies.max), s.Colour, label, strings.Split(text.String(), "\n")}}
 }

@@ -5,11 +5,15 @@ import (
 	"fmt"
 	"runtime/debug"
 	"slices"
+	"strings"
 
+	"raftrig/internal/results"
+	"raftrig/internal/results/explain"
 	"raftrig/internal/study"
 	"raftrig/internal/study/comparison"
 	"raftrig/internal/text/cell"
 	"raftrig/internal/text/typed"
+	"raftrig/record"
 	"raftrig/sweep/ladder"
 	"raftrig/sweep/zone"
 )
@@ -51,6 +55,15 @@ func readLadders(files []string, l *zone.Limits) ([]ladder.Ladder, error) {
 // default the garbage collector would let it grow to twice their size.
 func collectOften() { debug.SetGCPercent(15) }
 
+// explainedZone adds what changed at a zone's edge.
+type explainedZone struct {
+	zone.Zone
+	Change *explain.Knee `json:"change"`
+}
+
+// diagnosed reports whether records say more than the zone does.
+func (z explainedZone) diagnosed() bool { return z.Change != nil && z.Change.Cause != nil }
+
 func zoneVerb(e env, f *flag.FlagSet, args []string) error {
 	limits := comparison.ZoneFlags(f)
 	var bounds []float64
@@ -62,17 +75,17 @@ func zoneVerb(e env, f *flag.FlagSet, args []string) error {
 	if bounds != nil {
 		return sensitivity(e.stdout, format, all, *limits, bounds)
 	}
-	zones := []zone.Zone{}
+	zones, explained := []zone.Zone{}, []explainedZone{}
 	for _, l := range all {
 		z, err := zone.Of(l, *limits)
 		if err != nil {
 			return err
 		}
-		zones = append(zones, z)
+		zones, explained = append(zones, z), append(explained, explainedZone{z, comparison.KneeBetween(z.AtEdge, z.FirstFailing, explain.Stored)})
 	}
 	switch format {
 	case "json":
-		return cell.WriteJSON(e.stdout, zones)
+		return cell.WriteJSON(e.stdout, explained)
 	case "csv":
 		return cell.WriteTable(e.stdout, format, zone.CSVTable(zones))
 	case "md":
@@ -81,13 +94,20 @@ func zoneVerb(e env, f *flag.FlagSet, args []string) error {
 		if slices.ContainsFunc(zones, func(z zone.Zone) bool { return slices.ContainsFunc(z.Points, repeated) }) {
 			fmt.Fprintln(e.stdout, "\nEach p50 and p99 is the median of those of a rate's runs.")
 		}
+		for _, z := range results.Where(explained, explainedZone.diagnosed) {
+			lines := z.Change.Lines(false)
+			lines[0] = z.Product + ": " + lines[0]
+			fmt.Fprintf(record.Printable(e.stdout), "\n%s\n", strings.Join(results.Map(lines, explain.Bullet), "\n"))
+		}
 		return err
 	}
-	for i, z := range zones {
+	for i, z := range explained {
 		if i > 0 {
 			fmt.Fprintln(e.stdout)
 		}
-		z.Print(e.stdout)
+		if z.Print(e.stdout); z.diagnosed() {
+			comparison.PrintKnee(e.stdout, z.Change)
+		}
 	}
 	return nil
 }

@@ -39,6 +39,8 @@ type view struct {
 	cold     string
 	events   []record.Event
 	load
+	// totals are known only where runs are compared.
+	totals totals
 
 	// focus is the period that lasting causes are sought in: the window, or its slow part.
 	focus period
@@ -230,4 +232,46 @@ func (v *view) whole(name string, node int) series { return v.signals[key{name, 
 func (v *view) of(name string, node int) series    { return v.link(name, node, 0) }
 func (v *view) link(name string, node, peer int) series {
 	return v.signals[key{name, node, peer}].within(v.focus)
+}
+
+// Changed returns what differs between the runs at two rates, beyond what the throughput explains.
+func Changed(before, after []*record.Run) []Change {
+	views := func(runs []*record.Run) (all []*view) {
+		for _, r := range runs {
+			v := viewOf(r)
+			v.focus, v.load, v.totals = period{0, v.window}, loadOf(r), totalsOf(r, v.leader)
+			all = append(all, v)
+		}
+		return all
+	}
+	return changed(views(before), views(after))
+}
+
+func totalsOf(r *record.Run, leader int) totals {
+	lag, ok := r.Lag.At(99)
+	t := totals{stages: map[[2]string]float64{}, lateSends: observedIf(ok, lag.US/1e6), compiling: observedIf(false, 0)}
+	if r.JIT != nil {
+		t.compiling = r.JIT.BusyShare
+	}
+	for _, s := range r.Series {
+		if s.Phase == "measure" {
+			t.inFlight = max(t.inFlight, ratio(float64(s.InFlight), float64(r.Knobs.MaxInflight)))
+		}
+	}
+	if r.Measured.DroppedCap > 0 { // the series has only one instant of each second
+		t.inFlight = 1
+	}
+	for _, n := range r.Cluster.All() {
+		if n.ID == leader && n.Cost != nil {
+			t.sentBytes, t.sentPackets = ratio(float64(n.Cost.SentBytes), r.MeasuredS), ratio(float64(n.Cost.SentPackets), r.MeasuredS)
+		}
+	}
+	if r.Stages != nil {
+		for figure, stages := range map[string][]record.Stage{"p50": r.Stages.P50, "p99": r.Stages.P99} {
+			for _, s := range stages {
+				t.stages[[2]string{figure, s.Name}] = s.US / 1e6
+			}
+		}
+	}
+	return t
 }

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"raftrig/internal/results/explain"
 	"raftrig/internal/study"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
@@ -81,6 +82,7 @@ type edgeSearch struct {
 	state        *search.EdgeState // nil until there is a first rate
 	confirmation *search.Confirmation
 	trials       []search.Trial
+	points       []zone.Point // one for each trial
 }
 
 func (s *edgeSearch) Next(*study.Subject) (study.Job, bool) {
@@ -144,7 +146,7 @@ func (s *edgeSearch) Add(r study.Result) bool {
 			s.confirmation = search.NewConfirmation(float64(s.state.Passing), search.MinRuns, true)
 		}
 	}
-	s.trials = append(s.trials, t)
+	s.trials, s.points = append(s.trials, t), append(s.points, point)
 	return true
 }
 
@@ -210,7 +212,31 @@ func (s *edgeSearch) Report() error {
 	if tail := s.state.Limits.TailUS; tail > 0 {
 		fmt.Fprintf(s.out, "note: p99 is already %s us at the lowest rate, more than %g x p50: other rates pass with up to %g x that\n", ladder.FormatUS(tail), zone.DefaultLimits().Ratio, s.limits.Ratio)
 	}
+	change := s.knee(passing, failing)
+	PrintKnee(s.out, change)
 	floor := s.floor.Judge(float64(c.Rate), c.LowestFailed > 0 && c.AtLeast == "" && (c.Rate > 0 || float64(passing) <= s.floor.Rate))
 	printFloor(s.out, floor)
-	return cmp.Or(s.writeResult(edgeResult{s.subject.Product, passing, failing, c.Publishable(), how, c, floor, s.subject.Briefs()}), study.FloorError(floor))
+	return cmp.Or(s.writeResult(edgeResult{s.subject.Product, passing, failing, c.Publishable(), how, c, change, floor, s.subject.Briefs()}), study.FloorError(floor))
+}
+
+// knee compares the runs that passed at one end with those that failed at the other. If the
+// confirmation refuted the passing end, the highest lower rate that a run passed takes its place.
+func (s *edgeSearch) knee(passing, failing int64) *explain.Knee {
+	var good, bad []ladder.Row
+	why, highest := "", int64(0)
+	for i, p := range s.points {
+		switch missed := s.trials[i].Outcome == search.Missed; {
+		case p.Rate == failing && (len(p.Failures) > 0 || missed):
+			bad = append(bad, p.Rows...)
+		case !p.Passes() || missed || p.Rate < highest || passing > 0 && p.Rate > passing || failing > 0 && p.Rate >= failing:
+		case p.Rate > highest:
+			good, highest = slices.Clone(p.Rows), p.Rate
+		default:
+			good = append(good, p.Rows...)
+		}
+	}
+	if bad != nil {
+		why = cmp.Or(zone.Judge(failing, bad, s.state.Limits).Why(), "a run did not confirm the rate")
+	}
+	return explain.KneeOf(good, bad, why, recordsOf(s.subject))
 }

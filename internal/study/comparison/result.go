@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"raftrig/internal/results/explain"
 	"raftrig/internal/study"
 	"raftrig/internal/text/cell"
 	"raftrig/record"
@@ -77,7 +78,9 @@ type sweepResult struct {
 	Seed    uint64        `json:"seed"`
 	Runs    []study.Brief `json:"runs"`
 	// Zone is null with fewer than two rates.
-	Zone    *zone.Zone        `json:"zone"`
+	Zone *zone.Zone `json:"zone"`
+	// Change is null if no rate is decided.
+	Change  *explain.Knee     `json:"change"`
 	RateSLO *record.Objective `json:"rate_slo,omitempty"`
 }
 
@@ -90,6 +93,7 @@ type edgeResult struct {
 	// Text says what the edge rests on, or why it is not confirmed.
 	Text     string            `json:"text"`
 	Evidence search.Confirmed  `json:"evidence"`
+	Change   *explain.Knee     `json:"change"`
 	RateSLO  *record.Objective `json:"rate_slo,omitempty"`
 	Runs     []study.Brief     `json:"runs"`
 }

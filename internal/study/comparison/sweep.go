@@ -112,11 +112,12 @@ func (s *rateSweep) Progress(last *study.Result) string {
 }
 
 func (s *rateSweep) Report() (err error) {
+	r := s.result()
 	if !s.subject.Ended() {
+		PrintKnee(s.out, r.Change)
 		fmt.Fprint(record.Printable(s.out), study.ServersLine(s.subject))
 		_, err = fmt.Fprintf(s.out, "done: sweep zone %s\n", s.CSV())
 	}
-	r := s.result()
 	printFloor(s.out, r.RateSLO)
 	if len(r.Runs) > 0 && !s.subject.Changed() {
 		err = cmp.Or(err, s.writeResult(r))
@@ -145,6 +146,7 @@ func (s *rateSweep) result() sweepResult {
 	} else if only.Undecided == "" {
 		failing = &only
 	}
+	r.Change = KneeBetween(edge, failing, recordsOf(s.subject))
 	sustained, limited := 0.0, failing != nil && failing.Distrust == nil
 	if edge != nil {
 		sustained = min(edge.Achieved, float64(edge.Rate))

@@ -1,0 +1,178 @@
+package explain
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"raftrig/internal/results"
+	"raftrig/internal/results/diagnosis"
+	"raftrig/internal/results/swept"
+	"raftrig/record"
+	"raftrig/sweep/ladder"
+)
+
+// Knee says what changed between the last good rate of a sweep or a search and its first bad one.
+type Knee struct {
+	// Good is nil if the lowest rate is bad, and Bad if no rate is.
+	Good *Side `json:"last_good"`
+	Bad  *Side `json:"first_bad"`
+	// Why lists the criteria that the bad rate fails.
+	Why     string             `json:"why,omitempty"`
+	Changes []diagnosis.Change `json:"changes"`
+	// Notes say what limits the comparison.
+	Notes []string `json:"notes,omitempty"`
+	// Cause is the commonest first cause at the bad rate, which CauseRuns of its runs have, as
+	// the latest of them gives it. It is nil without their records.
+	Cause     *record.Cause `json:"cause"`
+	CauseRuns int           `json:"cause_runs,omitempty"`
+}
+
+// Side is one rate of a Knee, with the medians of its runs.
+type Side struct {
+	Rate int64 `json:"rate"`
+	Runs int   `json:"runs"`
+	// A percentile is nil if the runs had too few requests for it. Bounds lists those that are not exact.
+	P50US  *float64 `json:"p50_us"`
+	P99US  *float64 `json:"p99_us"`
+	Bounds string   `json:"bounds,omitempty"`
+
+	rows    []ladder.Row
+	records []*record.Run
+}
+
+// Stored reads a row's record. It returns nil if there is none or it cannot be read.
+func Stored(row ladder.Row) *record.Run {
+	if r, err := record.Read(row.RecordPath()); err == nil {
+		return r
+	}
+	return nil
+}
+
+// KneeOf compares the runs at two rates, either of which may have none. It returns nil if both have none.
+func KneeOf(good, bad []ladder.Row, why string, recordOf func(ladder.Row) *record.Run) *Knee {
+	if len(good)+len(bad) == 0 {
+		return nil
+	}
+	k := &Knee{Good: sideOf(good), Bad: sideOf(bad), Why: why, Changes: []diagnosis.Change{}}
+	if k.Bad == nil {
+		return k
+	}
+	k.Bad.read(recordOf)
+	k.findCause()
+	if k.Good != nil {
+		k.Good.read(recordOf)
+		k.Changes = append(k.Changes, diagnosis.Changed(k.Good.records, k.Bad.records)...)
+		k.Notes = k.Good.caveats()
+	}
+	k.Notes = append(k.Notes, k.Bad.caveats()...)
+	return k
+}
+
+func sideOf(rows []ladder.Row) *Side {
+	if len(rows) == 0 {
+		return nil
+	}
+	s := &Side{Rate: rows[0].Offered, Runs: len(rows), Bounds: swept.Bounds(rows...), rows: rows}
+	median := func(rank float64) *float64 {
+		if v := s.latency(rank); v.Known() {
+			return new(v.Median())
+		}
+		return nil
+	}
+	s.P50US, s.P99US = median(50), median(99)
+	return s
+}
+
+// latency is unknown if most of the runs withhold it, as it is for the comfort zone.
+func (s *Side) latency(rank float64) results.Value {
+	if v := swept.Latency(rank, s.rows...); 2*len(v.Samples) >= len(s.rows) {
+		return v
+	}
+	return results.Value{}
+}
+
+func (s *Side) read(recordOf func(ladder.Row) *record.Run) {
+	s.records = results.Where(results.Map(s.rows, recordOf), func(r *record.Run) bool { return r != nil })
+}
+
+func (s *Side) caveats() (notes []string) {
+	rate := ladder.FormatRate(s.Rate)
+	switch {
+	case len(s.records) == 0:
+		notes = append(notes, "no record of a run at "+rate+" could be read")
+	case !slices.ContainsFunc(s.records, func(r *record.Run) bool { return r.Observed != nil && len(r.Observed.Signals) > 0 }):
+		notes = append(notes, "the records at "+rate+" have no signals from the servers, only totals")
+	}
+	var codes []string
+	for _, row := range s.rows {
+		codes = append(codes, results.Where(row.Invalid(), func(code string) bool { return !record.ByLoad(code) && code != "undecided" })...)
+	}
+	if slices.Sort(codes); codes != nil {
+		notes = append(notes, fmt.Sprintf("a run at %s is INVALID (%s), so the rate may not be the reason", rate, strings.Join(slices.Compact(codes), ", ")))
+	}
+	return notes
+}
+
+// findCause passes over repeats that were healthy, unless all were.
+func (k *Knee) findCause() {
+	runs := results.Where(k.Bad.records, func(r *record.Run) bool { return Cause(r).Name != diagnosis.None })
+	if len(runs) == 0 {
+		runs = k.Bad.records
+	}
+	counts := map[string]int{}
+	for _, r := range runs {
+		c := LimitOf(r, "").Causes[0]
+		if counts[c.Name]++; counts[c.Name] >= k.CauseRuns {
+			k.Cause, k.CauseRuns = &c, counts[c.Name]
+		}
+	}
+}
+
+// Lines returns a heading, and indented below it the symptom, the changes and the cause. The
+// brief form has no evidence or advice.
+func (k *Knee) Lines(brief bool) []string {
+	if k == nil {
+		return nil
+	}
+	if k.Bad == nil {
+		return []string{fmt.Sprintf("no rate was bad up to %s, so there is no change to explain", ladder.FormatRate(k.Good.Rate))}
+	}
+	lines := []string{fmt.Sprintf("first bad rate %s, with no good rate below it to compare: %s", ladder.FormatRate(k.Bad.Rate), k.Why),
+		fmt.Sprintf("  latency: p50 %s, p99 %s", k.Bad.text(50), k.Bad.text(99))}
+	if k.Good != nil {
+		lines = []string{fmt.Sprintf("last good rate %s, first bad rate %s: %s", ladder.FormatRate(k.Good.Rate), ladder.FormatRate(k.Bad.Rate), k.Why),
+			fmt.Sprintf("  latency: p50 from %s to %s, p99 from %s to %s", k.Good.text(50), k.Bad.text(50), k.Good.text(99), k.Bad.text(99))}
+		if len(k.Good.records) > 0 && len(k.Bad.records) > 0 {
+			changes := strings.Join(results.Map(k.Changes, diagnosis.Change.String), "; ")
+			lines = append(lines, "  changed: "+cmp.Or(changes, "nothing that was observed, beyond what the rate explains"))
+		}
+	}
+	lines = append(lines, k.causeLines(brief)...)
+	for _, note := range k.Notes {
+		lines = append(lines, "  note: "+note)
+	}
+	return lines
+}
+
+func (k *Knee) causeLines(brief bool) []string {
+	if k.Cause == nil {
+		return nil
+	}
+	lines := results.Map(diagnosis.Lines(&record.Diagnosis{Causes: []record.Cause{*k.Cause}}, true), func(line string) string { return "  " + line })
+	if n := len(k.Bad.records); n > k.CauseRuns {
+		lines[0] += fmt.Sprintf(" (in %d of %d runs)", k.CauseRuns, n)
+	}
+	if brief {
+		return lines[:1]
+	}
+	return lines
+}
+
+func (s *Side) text(rank float64) string {
+	if v := s.latency(rank); v.Known() {
+		return v.Format(func(us float64) string { return diagnosis.Duration(us / 1e6) })
+	}
+	return "unknown"
+}

@@ -1,0 +1,40 @@
+package comparison
+
+import (
+	"fmt"
+	"io"
+	"slices"
+
+	"raftrig/internal/results/explain"
+	"raftrig/internal/study"
+	"raftrig/record"
+	"raftrig/sweep/ladder"
+	"raftrig/sweep/zone"
+)
+
+// KneeBetween explains the step from one rate to another. Either may be nil.
+func KneeBetween(good, bad *zone.Point, recordOf func(ladder.Row) *record.Run) *explain.Knee {
+	var before, after []ladder.Row
+	var why string
+	if good != nil {
+		before = good.Rows
+	}
+	if bad != nil {
+		after, why = bad.Rows, bad.Why()
+	}
+	return explain.KneeOf(before, after, why, recordOf)
+}
+
+// recordsOf finds the record of a subject's run, which is nil if it was deleted.
+func recordsOf(s *study.Subject) func(ladder.Row) *record.Run {
+	return func(row ladder.Row) *record.Run {
+		return s.Results[slices.IndexFunc(s.Results, func(r study.Result) bool { return r.Row.Record == row.Record })].Run
+	}
+}
+
+// PrintKnee writes the text of a knee, which may be nil.
+func PrintKnee(w io.Writer, k *explain.Knee) {
+	for _, line := range k.Lines(false) {
+		fmt.Fprintln(record.Printable(w), line)
+	}
+}
