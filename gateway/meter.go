@@ -95,8 +95,8 @@ func (s *Stamps) timeSync(stage Stage) {
 // report omits what the adapter has never timed: zero would claim that it takes no time.
 func (s *Stamps) report(values map[string]float64) {
 	at := now()
-	if count, total, _ := s.applies.read(at); total > 0 {
-		values[signals.Applies], values[signals.ApplyTime] = count, total
+	if count, total, longest := s.applies.read(at); total > 0 {
+		values[signals.Applies], values[signals.ApplyTime], values[signals.ApplyLongest] = count, total, longest
 		snapshots, taking, _ := s.snapshots.read(at)
 		_, saving, _ := s.saves.read(at)
 		values[signals.Snapshots], values[signals.SnapshotTime] = snapshots, taking+saving
@@ -112,6 +112,7 @@ func (s *Server) measure() map[string]float64 {
 	var gc debug.GCStats
 	debug.ReadGCStats(&gc)
 	values[signals.Paused] = gc.PauseTotal.Seconds()
+	values[signals.CollectionLongest] = longestPause(&gc, s.collections.Swap(gc.NumGC)).Seconds()
 	if timeout, err := time.ParseDuration(s.opts.Settings[record.ElectionTimeout]); err == nil {
 		values[signals.ElectionTimeout] = timeout.Seconds()
 	}
@@ -128,6 +129,14 @@ func (s *Server) measure() map[string]float64 {
 		s.opts.Stamps.report(values)
 	}
 	return values
+}
+
+// longestPause is that of the collections after the first so many.
+func longestPause(gc *debug.GCStats, after int64) (longest time.Duration) {
+	for _, pause := range gc.Pause[:min(max(0, gc.NumGC-after), int64(len(gc.Pause)))] { // the latest is first
+		longest = max(longest, pause)
+	}
+	return longest
 }
 
 func (s *Server) pending() (proposals int) {

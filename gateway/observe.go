@@ -16,6 +16,7 @@ import (
 var serverSignals = []string{
 	signals.Committed, signals.Applied, signals.Pending, signals.ElectionTimeout, signals.StateBytes, signals.Cores, signals.Paused,
 	signals.Applies, signals.ApplyTime, signals.Snapshots, signals.SnapshotTime, signals.Syncs, signals.SyncTime, signals.SyncLongest,
+	signals.ApplyLongest, signals.CollectionLongest,
 }
 
 // maxSignal excludes infinity, which JSON cannot hold.

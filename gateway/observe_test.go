@@ -4,8 +4,10 @@ import (
 	"context"
 	"math"
 	"net/netip"
+	"runtime/debug"
 	"sync"
 	"testing"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -62,7 +64,7 @@ func TestSignalsDuringASlowApply(t *testing.T) {
 	during, _ := observed(t, c)
 	close(m.released)
 	applying.Wait()
-	if during[signals.Up] != 1 || during[signals.ApplyTime] == 0 || during[signals.Applies] != 0 {
+	if during[signals.Up] != 1 || during[signals.ApplyTime] == 0 || during[signals.ApplyLongest] == 0 || during[signals.Applies] != 0 {
 		t.Errorf("during the batch: %v", during)
 	}
 	stamps.Snapshot(m)
@@ -124,5 +126,14 @@ func BenchmarkApply(b *testing.B) {
 				stamps.Apply(m, indexes, cmds)
 			}
 		})
+	}
+}
+
+func TestOnlyNewCollectionsCount(t *testing.T) {
+	gc := &debug.GCStats{NumGC: 300, Pause: []time.Duration{2, 5, 9}}
+	for after, want := range map[int64]time.Duration{301: 0, 300: 0, 299: 2, 298: 5, 0: 9} {
+		if got := longestPause(gc, after); got != want {
+			t.Errorf("after %d collections: %v, want %v", after, got, want)
+		}
 	}
 }

@@ -99,6 +99,8 @@ type Server struct {
 	reads   [loadgen.VerifyLeader + 1]reads // by what they need confirmed
 	bytes   atomic.Int64                    // of the messages that hold proposals without an end
 
+	collections atomic.Int64 // that its signals have covered
+
 	mu      sync.Mutex
 	streams map[*stream]struct{}
 }

@@ -143,6 +143,8 @@ type lane struct {
 	// met back-pressure, in closed mode every chain whose reply has come.
 	pending fifo
 
+	stalls stallDetector // unused without its report
+
 	// hooks of the run; they may be nil.
 	onSecond func()
 	onOpen   func()
@@ -232,7 +234,7 @@ func (l *lane) tick(now int64) {
 	if now >= l.rollAt {
 		s := (now - l.origin) / second
 		l.rec.roll(int(s), int64(l.inflight()))
-		l.rollAt = l.origin + (s+1)*second
+		l.rollAt, l.stalls.count = l.origin+(s+1)*second, 0
 		if l.onSecond != nil {
 			l.onSecond()
 		}
@@ -444,9 +446,13 @@ func (l *lane) window(t int64) uint8 {
 
 // rest polls once, or waits until I/O or shortly before t.
 func (l *lane) rest(now, t int64) {
+	stallsAt := never
+	if l.stalls.report != nil {
+		stallsAt = l.watchStalls(now)
+	}
 	l.held = l.inflight()
 	if l.cfg.Pace == Park && !l.unfinished {
-		if until := min(t-l.margin, l.rollAt, now+longestWait); until > now {
+		if until := min(t-l.margin, l.rollAt, now+longestWait, stallsAt); until > now {
 			l.lookBy = until + awayAfter
 			l.client.Wait(until)
 			return

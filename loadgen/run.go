@@ -48,6 +48,10 @@ type Options struct {
 	BeforeMeasure, AfterMeasure func()
 	// Begin is called with the run's first instant, shortly before it.
 	Begin func(time.Time)
+	// Stalled is called when the first lane has waited unusually long for any reply, and again
+	// when that is over, with the time so far. It runs on the lane's thread and must not block.
+	// Its rate is bounded: the more stalls a second has had, the longer the next must be.
+	Stalled func(lasted time.Duration, over bool)
 
 	// A run that several clients share. Clock is that of all lanes; nil for one of the
 	// rig's own. Origin gives the first instant by it, when the lanes are ready. Others are
@@ -133,6 +137,7 @@ func New(cfg Config, dial func(Wiring) (Client, error), opt Options) (*Rig, erro
 		r.lanes = append(r.lanes, l)
 		recs = append(recs, l.rec)
 	}
+	r.lanes[0].stalls.report = opt.Stalled
 	r.threadShare, r.busy = make([]float64, len(recs)), make([]float64, len(recs))
 	r.coll = newCollector(cfg, recs, opt.Others)
 	return r, nil

@@ -30,8 +30,10 @@ func ReadEdge(product string) Edge {
 	var out batch
 	missing := conns.find(processes)
 	nodes.adopt(processes)
-	nodes.read(&out)
-	out = slices.DeleteFunc(out, func(s signals.Sample) bool { return s.Name == signals.Paused }) // it requires sampling
+	nodes.read(&out, 0)
+	out = slices.DeleteFunc(out, func(s signals.Sample) bool {
+		return s.Name == signals.Paused || s.Name == signals.PauseLongest || s.Name == signals.Stolen
+	}) // it requires sampling
 	slices.SortFunc(conns.all, func(a, b socket) int { return cmp.Compare(b.SentBytes, a.SentBytes) })
 	return Edge{host.Read(product), out, conns.all[:min(len(conns.all), maxEdgeSockets)], missing}
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"os"
 	"strconv"
+	"time"
 
 	"raftrig/internal/results/signals"
 	"raftrig/loadgen"
@@ -19,13 +20,20 @@ type Cluster struct {
 }
 
 // Client reports this process's connections to the nodes, and reads no other process.
-func Client(c Cluster) signals.Source { return &hosts{cluster: c, links: links{}} }
+func Client(c Cluster) signals.Source { return newHosts(c) }
 
 // Local is Client with the processes, disks and connections of the product's nodes that fleet
-// has started on this host.
-func Local(product string, c Cluster) signals.Source {
-	return &hosts{cluster: c, links: links{}, product: product, servers: newServers()}
+// has started on this host. stalls is nil without load.
+func Local(product string, c Cluster, stalls *Stalls) signals.Source {
+	h := newHosts(c)
+	h.product, h.servers, h.every, h.stalls = product, newServers(), backgroundEvery, stalls
+	if h.servers.timesStalls = stalls != nil; stalls == nil {
+		h.every, h.stalls = pauseEvery, new(Stalls)
+	}
+	return h
 }
+
+func newHosts(c Cluster) *hosts { return &hosts{cluster: c, links: links{}, stat: noFile} }
 
 const (
 	// A search for new processes and connections takes milliseconds. It is made when a change has
@@ -39,8 +47,11 @@ const (
 type hosts struct {
 	cluster    Cluster
 	product    string
-	servers    *servers // nil for Client
+	servers    *servers      // nil for Client
+	every      time.Duration // between samples of pauses
+	stalls     *Stalls
 	stopPauses func()
+	stat       file // the host's
 	sockets    sockets
 	links      links
 	// untilSearch and changedFor count readings.
@@ -60,12 +71,23 @@ func (h *hosts) Observe(context.Context) ([]signals.Sample, []string) {
 	} else {
 		h.sockets.update()
 	}
-	if h.servers != nil {
-		h.servers.read(&h.out)
+	stolenS := h.stolenS()
+	if h.out.add(signals.Stolen, 0, stolenS); h.servers != nil {
+		h.servers.read(&h.out, stolenS)
 		h.cluster.limitCores(h.out)
 	}
 	h.links.read(h.sockets.all, &h.out)
 	return h.out, h.missing
+}
+
+// stolenS is the CPU steal of all cores since the host's boot.
+func (h *hosts) stolenS() float64 {
+	const stealColumn = 8
+	if h.stat == noFile {
+		h.stat = open("/proc/stat")
+	}
+	var buf [256]byte
+	return column(h.stat.read(buf[:]), stealColumn) / ticksPerS
 }
 
 func (h *hosts) searchCost() int { return 1 + len(h.sockets.all)/searchSockets }
@@ -75,7 +97,7 @@ func (h *hosts) search() {
 	if h.servers != nil {
 		processes = host.Processes(h.product)
 		if h.servers.adopt(processes); h.stopPauses == nil && processes != nil {
-			h.stopPauses = h.servers.samplePauses()
+			h.stopPauses = h.servers.samplePauses(h.every, h.stalls)
 		}
 	}
 	earlier := h.sockets.all
@@ -108,4 +130,5 @@ func (h *hosts) close() {
 		h.servers.close()
 	}
 	h.sockets.close()
+	h.stat.close()
 }

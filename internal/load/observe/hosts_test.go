@@ -11,7 +11,6 @@ import (
 	"slices"
 	"syscall"
 	"testing"
-	"time"
 
 	"raftrig/internal/results/signals"
 	"raftrig/internal/system/tcpinfo"
@@ -90,7 +89,7 @@ func TestLocalNode(t *testing.T) {
 	t.Chdir(t.TempDir())
 	e := startEcho(t)
 	files := len(namesIn("/proc/self/fd"))
-	h := Local("echo", e.cluster).(*hosts)
+	h := Local("echo", e.cluster, nil).(*hosts)
 	read := func() values {
 		samples, missing := h.Observe(t.Context())
 		if missing != nil {
@@ -100,7 +99,6 @@ func TestLocalNode(t *testing.T) {
 	}
 	read()
 	e.send(t, 5000)
-	h.servers.notePauses(time.Hour)
 	v := read()
 	want(t, "bytes sent", []float64{v.delivered(0, 1), v.delivered(1, 0)}, 5100, 5100)
 	if v.of(signals.CPUTime) <= 0 || v.of(signals.Cores) <= 0 || v.of(signals.Cores) > 1 || v.of(signals.Paused) != 0 ||
@@ -108,14 +106,6 @@ func TestLocalNode(t *testing.T) {
 		t.Errorf("%v", v)
 	}
 	allocation.Budget(t, "a reading", 2048, func() { h.Observe(t.Context()) })
-	allocation.Budget(t, "a sample of pauses", 0, func() { h.servers.notePauses(0) })
-
-	check(t, e.Process.Signal(syscall.SIGSTOP))
-	_, err := syscall.Wait4(e.Process.Pid, nil, syscall.WUNTRACED, nil)
-	check(t, err)
-	if h.servers.notePauses(time.Hour); read().of(signals.Paused) < 3600 {
-		t.Error("a stopped process is not paused")
-	}
 
 	e.stop()
 	startEcho(t)

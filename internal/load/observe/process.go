@@ -15,6 +15,9 @@ import (
 // maxThreads bounds the files that are kept open for one process.
 const maxThreads = 512
 
+// ticksPerS is the unit of times in the stat files.
+const ticksPerS = 100
+
 // Columns of a process's stat file, after its name.
 const (
 	threadsColumn  = 17
@@ -28,7 +31,7 @@ type process struct {
 	dir          string
 	stat, cgroup file // stat is the main thread's, which is cheaper than the sum of all
 	cpuS         float64
-	threads      map[string]*counter // their time in the run queue
+	threads      map[string]*thread
 	threadCount  float64
 
 	// Its limits, which are read again when membership or affinity changes.
@@ -40,18 +43,24 @@ type process struct {
 	freezers   []file
 }
 
+// thread counts its time in the run queue.
+type thread struct {
+	counter
+	markS  float64 // the count when server.waited last read it
+	active bool    // it ran between the last two readings; a stall's look skips the others
+}
+
 // usage is that of a process since its previous reading, or of a node in total.
 type usage struct{ cpuS, queuedS, throttledS float64 }
 
 func openProcess(of host.Process) *process {
 	pid := strconv.Itoa(of.PID)
 	dir := "/proc/" + pid
-	return &process{Process: of, dir: dir, stat: open(dir + "/task/" + pid + "/stat"), cgroup: open(dir + "/cgroup"), threads: map[string]*counter{}}
+	return &process{Process: of, dir: dir, stat: open(dir + "/task/" + pid + "/stat"), cgroup: open(dir + "/cgroup"), threads: map[string]*thread{}}
 }
 
 // read also returns the resident memory, and the start in seconds after the host's boot.
 func (p *process) read(buf []byte) (u usage, memoryBytes, startS float64, alive bool) {
-	const ticksPerS = 100
 	stat := afterName(p.stat.read(buf))
 	cpuS, alive := p.CPU()
 	if !alive || len(stat) == 0 || stat[0] == 'Z' {
@@ -82,14 +91,18 @@ func (p *process) queued(count float64, buf []byte) (s float64) {
 		for _, id := range namesIn(p.dir + "/task") {
 			if p.threads[id] == nil && len(p.threads) < maxThreads {
 				if f := open(p.dir + "/task/" + id + "/schedstat"); f != noFile {
-					p.threads[id] = &counter{file: f}
+					p.threads[id] = &thread{counter: counter{file: f}}
 				}
 			}
 		}
 	}
 	for id, t := range p.threads {
 		text := t.read(buf)
-		if s += advance(&t.last, column(text, 1)/1e9); len(text) == 0 {
+		grown := advance(&t.last, column(text, 1)/1e9)
+		if !t.active {
+			t.markS = t.last
+		}
+		if s, t.active = s+grown, grown > 0; len(text) == 0 {
 			t.close()
 			delete(p.threads, id)
 			p.threadCount = 0 // another thread may have replaced it

@@ -14,26 +14,27 @@ import (
 	"raftrig/loadgen/host"
 )
 
-// pauseEvery is how often the processes' state is sampled, because the kernel does not count
-// stopped time. It is prime, so that it does not alias with periodic pauses.
-const pauseEvery = 47 * time.Millisecond
-
 // servers reads the processes and disks of the nodes on this host.
 type servers struct {
 	mu    sync.Mutex
 	nodes map[int]*server
 	bootS float64 // Unix time
 	buf   []byte
+
+	lookedAt, denseUntil time.Duration // by clock
+	timesStalls          bool          // a lane reports them
+	waits                stallWaits
 }
 
 // server is one node. Its counters continue when it restarts.
 type server struct {
 	processes []*process
 	usage
-	pausedS float64
-	begun   bool
-	device  uint64
-	disk    file
+	pauses     pauses
+	stallWaitS float64
+	begun      bool
+	device     uint64
+	disk       file
 }
 
 func newServers() *servers {
@@ -62,7 +63,7 @@ func (s *servers) adopt(found []host.Process) {
 }
 
 // read reports every node that has a process.
-func (s *servers) read(out *batch) {
+func (s *servers) read(out *batch, stolenS float64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for id, n := range s.nodes {
@@ -93,14 +94,24 @@ func (s *servers) read(out *batch) {
 		out.add(signals.CPUTime, id, n.cpuS)
 		out.add(signals.Cores, id, cores)
 		out.add(signals.Throttled, id, n.throttledS)
-		out.add(signals.Paused, id, n.pausedS)
+		out.add(signals.Paused, id, n.pauses.total.Seconds())
+		out.add(signals.PauseLongest, id, n.pauses.takeLongest().Seconds())
+		out.add(signals.Stolen, id, stolenS)
 		out.add(signals.MemoryBytes, id, memoryBytes)
 		out.add(signals.StartTime, id, startS)
 		if threads > 0 {
 			out.add(signals.RunQueueTime, id, n.queuedS)
 		}
+		if threads > 0 && s.timesStalls {
+			out.add(signals.StallWait, id, n.stallWaitS)
+		}
+		n.stallWaitS = 0
 		addDevice(out, id, n.disk.read(s.buf))
 	}
+	if s.timesStalls {
+		out.add(signals.StallWait, 0, s.waits.ownWait.Seconds())
+	}
+	s.waits.longest, s.waits.ownWait = 0, 0
 }
 
 // addDevice reports the stat file of the block device under a node's log.
@@ -111,38 +122,6 @@ func addDevice(out *batch, node int, stat []byte) {
 		out.add(signals.DeviceBytes, node, column(stat, 6)*sectorBytes)
 		out.add(signals.DeviceWriteTime, node, column(stat, 7)/1e3)
 		out.add(signals.DeviceBusyTime, node, column(stat, 9)/1e3)
-	}
-}
-
-// samplePauses runs until stop is called.
-func (s *servers) samplePauses() (stop func()) {
-	var sampling sync.WaitGroup
-	end := make(chan struct{})
-	sampling.Go(func() {
-		tick := time.NewTicker(pauseEvery)
-		defer tick.Stop()
-		for last := time.Now(); ; last = time.Now() {
-			select {
-			case <-end:
-				return
-			case <-tick.C:
-				s.notePauses(min(time.Since(last), 2*pauseEvery)) // the client itself may have stalled
-			}
-		}
-	})
-	return func() {
-		close(end)
-		sampling.Wait()
-	}
-}
-
-func (s *servers) notePauses(elapsed time.Duration) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for _, n := range s.nodes {
-		if slices.ContainsFunc(n.processes, func(p *process) bool { return p.paused(s.buf) }) {
-			n.pausedS += elapsed.Seconds()
-		}
 	}
 }
 

@@ -122,6 +122,9 @@ func (r *Run) rigOptions() loadgen.Options {
 			notify(r.observers, r.assemble(res), func(o observer) func(*record.Run) { return o.checkpoint })
 		},
 	}
+	if stalls := r.signals.stalls; stalls != nil {
+		o.Stalled = stalls.Note
+	}
 	r.clients.share(&o)
 	return o
 }

@@ -16,12 +16,16 @@ import (
 type observation struct {
 	sources []signals.Source // none with -observe=false
 	watch   *observe.Watch
+	stalls  *observe.Stalls // nil unless a source follows them
 }
 
 func (r *Run) observeSignals(context.Context) (observer, error) {
 	o := new(observation)
 	if r.signals = o; r.knobs.Observe {
-		o.sources = r.sources()
+		if !r.target.IsExisting(r.nodes) && !r.target.OnFleet() {
+			o.stalls = new(observe.Stalls)
+		}
+		o.sources = r.sources(o.stalls)
 	}
 	return observer{
 		begin: func(origin time.Time) {
@@ -36,7 +40,7 @@ func (r *Run) observedCluster() observe.Cluster {
 }
 
 // sources returns what can be observed of the cluster, in order of preference.
-func (r *Run) sources() (all []signals.Source) {
+func (r *Run) sources(stalls *observe.Stalls) (all []signals.Source) {
 	switch c := r.observedCluster(); {
 	case r.target.IsExisting(r.nodes):
 		all = append(all, observe.Client(c))
@@ -46,7 +50,7 @@ func (r *Run) sources() (all []signals.Source) {
 	case r.target.OnFleet():
 		all = append(all, observe.Client(c))
 	default:
-		all = append(r.emulation.sources(), observe.Local(r.product, c))
+		all = append(r.emulation.sources(), observe.Local(r.product, c, stalls))
 	}
 	if r.optional.Source != nil {
 		all = append(all, observe.Members(r.productSource(), r.target.Roster.Has))

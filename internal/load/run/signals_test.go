@@ -46,7 +46,7 @@ func observeTenSeconds(t *testing.T, sys loadgen.System) *record.Run {
 	run := &record.Run{Started: time.Now(), MeasuredS: 10, Cluster: r.target.Reported(r.nodes), Measured: record.Counters{Offered: 10_000, OK: 10_000}}
 	r.polls = newPolls(sys, r.nodes, 10*time.Second, true, nil)
 	time.Sleep(300 * time.Millisecond)
-	w := observe.Start(t.Context(), r.sources()...)
+	w := observe.Start(t.Context(), r.sources(nil)...)
 	time.Sleep(10*time.Second + time.Millisecond)
 	run.Observed = w.Stop()
 	r.polls.stop()

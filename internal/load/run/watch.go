@@ -44,7 +44,7 @@ func Watch(ctx context.Context, t *target.Target, stderr io.Writer, window time.
 			run.Cluster.Nodes[i].NonVoter = true
 		}
 	}
-	watch := observe.Start(ctx, r.sources()...)
+	watch := observe.Start(ctx, r.sources(nil)...)
 	run.MeasuredS = r.countDown(ctx, window).Seconds()
 	run.Observed = watch.Stop()
 	run.Cluster.LeaderAfter, run.Cluster.TermAfter = cluster.Leader(r.cluster.Ask(loadgen.Polling(context.WithoutCancel(ctx))))

@@ -168,7 +168,11 @@ const (
 	PauseLongest      = "pause_s_max"      // of the process, while stopped or frozen
 	CollectionLongest = "collection_s_max" // of the stop-the-world phases
 	Stolen            = "stolen_s_total"   // from all cores of its host, by the hypervisor; node 0 is the client's host
-	// StallWait is how long its threads waited for a core during the reading's longest stall of the clients.
+	// StallWait is the most that one of its threads waited for a core, or under a CPU quota, during
+	// the longest stall that ended since the previous reading; 0 if there was none. A stall is a time
+	// in which the first lane has requests outstanding and gets no reply, for 1.5 times its usual
+	// latency and at least 2 ms more than it. Waits that ended before the observer looked are left
+	// out, so it is a lower bound. For node 0, it is how long the observer itself took to look.
 	StallWait      = "stall_wait_s_max"
 	MemoryBytes    = "memory_bytes"
 	StartTime      = "start_time_s"
