@@ -155,8 +155,7 @@ func parsePage(r io.Reader, buffer []byte) (*page, error) {
 
 // parseSeries splits `name{labels} value [timestamp]`.
 func parseSeries(line []byte) (name, labels []byte, value float64, ok bool) {
-	// Counts of gRPC calls by status code are over half of the page, and nearly all are 0.
-	if len(line) == 0 || line[0] == '#' || bytes.HasPrefix(line, []byte("grpc_server_handled_total")) && bytes.HasSuffix(line, []byte("} 0")) {
+	if len(line) == 0 || line[0] == '#' || isUnusedCount(line) {
 		return nil, nil, 0, false
 	}
 	name, rest, braced := bytes.Cut(line, []byte("{"))
@@ -165,17 +164,32 @@ func parseSeries(line []byte) (name, labels []byte, value float64, ok bool) {
 	} else {
 		name, rest, _ = bytes.Cut(line, []byte(" "))
 	}
+	if string(rest) == " 0" { // as most are
+		return name, labels, 0, true
+	}
 	rest, _, _ = bytes.Cut(bytes.TrimSpace(rest), []byte(" "))
 	value, err := strconv.ParseFloat(string(rest), 64)
 	return name, labels, value, err == nil && value >= 0 && value <= maxValue
 }
 
+// isUnusedCount spares the parser over half of a page: the counts of gRPC messages, and those of
+// calls by status code, of which nearly all are 0.
+func isUnusedCount(line []byte) bool {
+	rest, ok := bytes.CutPrefix(line, []byte("grpc_server_"))
+	return ok && (!bytes.HasPrefix(rest, []byte("handl")) || bytes.HasPrefix(rest, []byte("handled")) && bytes.HasSuffix(rest, []byte("} 0")))
+}
+
 // label returns the value of a label. Those that are used contain no commas or quotes.
 func label(labels []byte, name string) []byte {
-	for pair := range bytes.SplitSeq(labels, []byte(",")) {
-		if key, value, _ := bytes.Cut(pair, []byte("=")); string(key) == name {
-			return bytes.Trim(value, `"`)
+	for len(labels) > 0 {
+		end := bytes.IndexByte(labels, ',')
+		if end < 0 {
+			end = len(labels)
 		}
+		if n := len(name); n < end && labels[n] == '=' && string(labels[:n]) == name {
+			return bytes.Trim(labels[n+1:end], `"`)
+		}
+		labels = labels[min(end+1, len(labels)):]
 	}
 	return nil
 }
@@ -245,7 +259,7 @@ func (p *page) addOutcome(_, labels []byte, value float64) {
 
 // unaryMethod returns nil for a stream, which lasts as long as its client likes, and for monitoring.
 func unaryMethod(labels []byte) []byte {
-	if method := label(labels, "grpc_method"); isFromClient(method) && bytes.Contains(labels, []byte(`grpc_type="unary"`)) {
+	if method := label(labels, "grpc_method"); isFromClient(method) && string(label(labels, "grpc_type")) == "unary" {
 		return method
 	}
 	return nil
