@@ -183,7 +183,8 @@ type service struct {
 	ctx   context.Context
 	stop  context.CancelFunc
 
-	meters sync.Map // of the spares that were started, by node
+	meters   sync.Map // of the spares that were started, by node
+	samplers sync.Map // by node
 
 	mu   sync.Mutex
 	last int

@@ -67,7 +67,7 @@ func TestOverSSH(t *testing.T) {
 		if cost, c := run.PerWrite(), run.Cluster; cost.Packets == 0 || cost.Bytes == 0 || run.Floor() == 0 && c.LeaderBefore == c.LeaderAfter {
 			t.Errorf("the record has the floor %v, and per write %+v", run.Floor(), cost)
 		}
-		for _, name := range []string{signals.CPUTime, signals.SentBytes, signals.Applied} {
+		for _, name := range []string{signals.CPUTime, signals.SentBytes, signals.Applied, signals.Paused} {
 			if !slices.ContainsFunc(run.Observed.Signals, func(s record.Signal) bool { return s.Name == name && s.Node == 3 && len(s.Values) > 1 }) {
 				t.Errorf("the record lacks %s of node 3; missing: %q", name, run.Observed.Missing)
 			}

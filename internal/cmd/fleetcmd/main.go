@@ -373,6 +373,8 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 			return json.NewEncoder(stdout).Encode(host.Disks(args[1], size))
 		}
 		return json.NewEncoder(stdout).Encode(observe.ReadEdge(args[1]))
+	case "sample": // the same
+		return sample(ctx, args[1:])
 	case "room": // the same
 		if len(args) != 2 || !productRE.MatchString(args[1]) {
 			return usagef("room: only fleet client runs this command")

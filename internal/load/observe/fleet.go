@@ -1,84 +1,145 @@
 package observe
 
 import (
-	"cmp"
+	"context"
+	"encoding/json"
 	"fmt"
-	"maps"
 	"slices"
-	"time"
+	"strconv"
 
 	"raftrig/internal/results/signals"
-	"raftrig/loadgen/host"
 )
 
-// maxEdgeSockets bounds an Edge. It keeps those that have sent most.
-const maxEdgeSockets = 2000
-
-// Edge is one reading of a fleet's host, taken as the window opens or closes.
-type Edge struct {
-	host.Counters
-	Samples []signals.Sample `json:"samples,omitempty"`
-	Sockets []socket         `json:"sockets,omitempty"`
-	Missing []string         `json:"missing,omitempty"`
+// FleetHosts is the part of fault.Fleet that reaches the nodes' hosts.
+type FleetHosts interface {
+	Sample(ctx context.Context, node int, args ...string) string
+	Ask(ctx context.Context, args ...string) map[int]string
 }
 
-// ReadEdge reads this host.
-func ReadEdge(product string) Edge {
-	processes, nodes, conns := host.Processes(product), newServers(), new(sockets)
-	defer nodes.close()
-	defer conns.close()
-	var out batch
-	missing := conns.find(processes)
-	nodes.adopt(processes)
-	nodes.read(&out, 0)
-	out = slices.DeleteFunc(out, func(s signals.Sample) bool {
-		return s.Name == signals.Paused || s.Name == signals.PauseLongest || s.Name == signals.Stolen
-	}) // it requires sampling
-	slices.SortFunc(conns.all, func(a, b socket) int { return cmp.Compare(b.SentBytes, a.SentBytes) })
-	return Edge{host.Read(product), out, conns.all[:min(len(conns.all), maxEdgeSockets)], missing}
-}
-
-// AddFleet adds the two readings of each node's host, of which the first was requested at asked.
-// A source that reports the same signal every second is preferred. It must precede Stop.
-func (w *Watch) AddFleet(c Cluster, asked time.Time, edges [2]map[int]Edge) {
-	f := &feed{series: map[key]*series{}, continuous: true, edges: true}
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.store.feeds = append(w.store.feeds, f)
-	var nodes []int
+// Fleet reports the processes, disks and connections of nodes on other hosts, from a sampler on
+// each. A host that cannot run one is read only at both ends of the window.
+func Fleet(product string, c Cluster, hosts FleetHosts) signals.Source {
+	f := &fleet{product: product, cluster: c, hosts: hosts, links: links{}}
+	f.life, f.stop = context.WithCancel(context.Background())
 	for _, n := range c.Nodes {
-		if a, b := edges[0][n.Node], edges[1][n.Node]; len(a.Samples) > 0 && len(b.Samples) > 0 && a.Boot == b.Boot {
-			nodes = append(nodes, n.Node)
-		} else {
-			f.miss(fmt.Sprintf("node %d's process and connections: its host did not report them at both ends of the window", n.Node))
+		f.remotes = append(f.remotes, &remote{node: n.Node})
+	}
+	return f
+}
+
+type fleet struct {
+	product string
+	cluster Cluster
+	hosts   FleetHosts
+	remotes []*remote
+	links   links
+	life    context.Context // of the requests, which may outlast a reading
+	stop    context.CancelFunc
+}
+
+// remote is the host of one node.
+type remote struct {
+	node    int
+	answer  chan string // of the request that is outstanding, if any
+	late    bool        // an earlier reading made it
+	sampled bool        // its sampler has answered
+	ended   bool        // its sampler has, or could not start
+	seen    bool        // it has reported the node's process
+	first   *Edge       // without a sampler
+	counted []socket    // as of first
+}
+
+func (f *fleet) Observe(ctx context.Context) (samples []signals.Sample, missing []string) {
+	for _, r := range f.remotes {
+		f.request(r)
+	}
+	var sockets, earlier []socket
+	var edges map[int]string
+	for _, r := range f.remotes {
+		got, ok := r.await(ctx)
+		if r.ended && !r.sampled {
+			if r.first != nil && !signals.IsClosing(ctx) {
+				continue
+			}
+			if edges == nil {
+				edges = f.hosts.Ask(ctx, "counters", f.product, "0")
+			}
+			earlier = append(earlier, r.counted...)
+			got, ok = r.edge(edges[r.node])
+		}
+		// Nodes that share a host may report each other.
+		got.Samples = slices.DeleteFunc(got.Samples, func(s signals.Sample) bool { return s.Node != r.node })
+		sockets = append(sockets, slices.DeleteFunc(got.Sockets, func(s socket) bool { return s.Node != r.node })...)
+		samples, missing = append(samples, got.Samples...), append(missing, got.Missing...)
+		if r.seen = r.seen || len(got.Samples) > 0; !ok || !r.seen {
+			missing = append(missing, fmt.Sprintf("node %d's process and connections: its host did not report them throughout the window", r.node))
 		}
 	}
-	var earlier []socket
-	all := links{}
-	for which, of := range edges {
-		var found []socket
-		for _, node := range slices.Sorted(maps.Keys(of)) { // nodes that share a host report each other
-			found = append(found, slices.DeleteFunc(slices.Clone(of[node].Sockets), func(s socket) bool { return s.Node != node })...)
-		}
-		var network batch
-		earlier = c.identify(found, earlier)
-		all.read(earlier, &network)
-		for _, node := range nodes {
-			e, first := of[node], edges[0][node]
-			samples := slices.DeleteFunc(slices.Concat(e.Samples, []signals.Sample(network)), func(s signals.Sample) bool { return s.Node != node })
-			if c.limitCores(samples); which == 1 {
-				samples = f.continuing(samples, e.Servers[node].Leads != first.Servers[node].Leads)
-			}
-			w.store.add(f, asked.Sub(w.opens).Seconds()+e.AtS-first.AtS, samples, e.Missing)
-		}
+	f.cluster.limitCores(samples)
+	f.links.read(f.cluster.identify(sockets, earlier), (*batch)(&samples))
+	return samples, missing
+}
+
+// request asks a sampler, unless it still owes an answer. A late one is dropped: its time is unknown.
+func (f *fleet) request(r *remote) {
+	select {
+	case text := <-r.answer:
+		r.note(text)
+	default:
+	}
+	if r.late = r.answer != nil; !r.late && !r.ended {
+		answer := make(chan string, 1)
+		r.answer = answer
+		go func() { answer <- f.hosts.Sample(f.life, r.node, "sample", f.product, strconv.Itoa(r.node)) }()
 	}
 }
 
-// continuing drops the counters whose increase two readings cannot give: those of a node that has
-// restarted, and a sum that has lost a thread.
-func (f *feed) continuing(samples []signals.Sample, restarted bool) []signals.Sample {
-	return slices.DeleteFunc(samples, func(x signals.Sample) bool {
-		s := f.series[keyOf(x)]
-		return s != nil && s.isCounter() && (restarted || x.Value < s.raw)
-	})
+func (r *remote) note(text string) {
+	r.answer, r.sampled, r.ended = nil, r.sampled || text != "", text == ""
 }
+
+func (r *remote) await(ctx context.Context) (got reading, ok bool) {
+	if r.answer == nil || r.late {
+		return got, false
+	}
+	var text string
+	select {
+	case text = <-r.answer:
+	case <-ctx.Done():
+		if len(r.answer) == 0 {
+			return got, false
+		}
+		text = <-r.answer // another host has used up the time
+	}
+	if r.note(text); json.Unmarshal([]byte(text), &got) != nil {
+		return reading{}, false
+	}
+	return got, true
+}
+
+// edge decodes one of the two readings of a host without a sampler. From the second, it drops the
+// counters whose increase they cannot give: those of a node that has restarted, and a sum that has
+// lost a thread.
+func (r *remote) edge(text string) (_ reading, ok bool) {
+	var e Edge
+	if json.Unmarshal([]byte(text), &e) != nil || r.first != nil && e.Boot != r.first.Boot {
+		return reading{}, false
+	}
+	if r.first == nil {
+		r.first = &Edge{e.Counters, reading{Samples: slices.Clone(e.Samples)}}
+		for _, s := range e.Sockets {
+			if s.counted = s.Conn; s.Node == r.node {
+				r.counted = append(r.counted, s)
+			}
+		}
+		return e.reading, true
+	}
+	restarted := e.Servers[r.node].Leads != r.first.Servers[r.node].Leads
+	e.Samples = slices.DeleteFunc(e.Samples, func(x signals.Sample) bool {
+		fell := func(was signals.Sample) bool { return keyOf(was) == keyOf(x) && x.Value < was.Value }
+		return keyOf(x).isCounter() && (restarted || slices.ContainsFunc(r.first.Samples, fell))
+	})
+	return e.reading, true
+}
+
+func (f *fleet) close() { f.stop() }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"os"
+	"slices"
 	"strconv"
 	"time"
 
@@ -47,6 +48,7 @@ const (
 type hosts struct {
 	cluster    Cluster
 	product    string
+	node       int           // the only one that a sampler reads; 0 in a client
 	servers    *servers      // nil for Client
 	every      time.Duration // between samples of pauses
 	stalls     *Stalls
@@ -61,6 +63,13 @@ type hosts struct {
 }
 
 func (h *hosts) Observe(context.Context) ([]signals.Sample, []string) {
+	h.read()
+	h.links.read(h.sockets.all, &h.out)
+	return h.out, h.missing
+}
+
+// read updates the sockets, and reports everything else.
+func (h *hosts) read() {
 	h.out = h.out[:0]
 	if h.changedFor++; !h.sockets.changed() {
 		h.changedFor = 0
@@ -76,8 +85,6 @@ func (h *hosts) Observe(context.Context) ([]signals.Sample, []string) {
 		h.servers.read(&h.out, stolenS)
 		h.cluster.limitCores(h.out)
 	}
-	h.links.read(h.sockets.all, &h.out)
-	return h.out, h.missing
 }
 
 // stolenS is the CPU steal of all cores since the host's boot.
@@ -95,8 +102,8 @@ func (h *hosts) searchCost() int { return 1 + len(h.sockets.all)/searchSockets }
 func (h *hosts) search() {
 	var processes []host.Process
 	if h.servers != nil {
-		processes = host.Processes(h.product)
-		if h.servers.adopt(processes); h.stopPauses == nil && processes != nil {
+		processes = slices.DeleteFunc(host.Processes(h.product), func(p host.Process) bool { return h.node > 0 && p.Node != h.node })
+		if h.servers.adopt(processes); h.stopPauses == nil && len(processes) > 0 {
 			h.stopPauses = h.servers.samplePauses(h.every, h.stalls)
 		}
 	}
@@ -104,7 +111,7 @@ func (h *hosts) search() {
 	h.missing = h.sockets.find(append(processes, host.Process{PID: os.Getpid()}))
 	h.sockets.all = h.cluster.identify(h.sockets.all, earlier)
 	h.untilSearch, h.changedFor = searchReadings*h.searchCost(), 0
-	if h.servers != nil && len(h.servers.nodes) == 0 {
+	if h.servers != nil && len(h.servers.nodes) == 0 && h.node == 0 {
 		h.missing = append(h.missing, "the nodes' processes and connections: none was started from this folder; start them with raftrig")
 	}
 }

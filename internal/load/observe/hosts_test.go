@@ -1,7 +1,6 @@
 package observe
 
 import (
-	"encoding/json"
 	"fmt"
 	"io"
 	"net"
@@ -130,37 +129,6 @@ func TestClientReadsNoProcess(t *testing.T) {
 	for _, s := range o.Signals {
 		if s.Node != 0 {
 			t.Errorf("%+v", s)
-		}
-	}
-}
-
-func TestFleet(t *testing.T) {
-	t.Chdir(t.TempDir())
-	e := startEcho(t)
-	read := func(atS float64) map[int]Edge {
-		text, err := json.Marshal(ReadEdge("echo"))
-		check(t, err)
-		var edge Edge
-		check(t, json.Unmarshal(text, &edge))
-		edge.AtS = atS
-		return map[int]Edge{1: edge}
-	}
-	before := read(500)
-	e.send(t, 5000)
-	after := read(530)
-	e.stop()
-	startEcho(t)
-	e.cluster.Nodes = append(e.cluster.Nodes, loadgen.NodeStatus{Node: 2})
-	for restarted, after := range map[bool]map[int]Edge{false: after, true: read(530)} {
-		w := Start(t.Context())
-		w.AddFleet(e.cluster, w.opens, [2]map[int]Edge{before, after})
-		o := w.Stop()
-		want(t, "times", find(o, signals.Cores, 1, 0).AtS, 0, 30)
-		want(t, "pauses, which were not sampled", find(o, signals.Paused, 1, 0).Values)
-		sent := find(o, signals.SentBytes, 1, 0).Values
-		if len(o.Missing) != 1 || restarted != (find(o, signals.CPUTime, 1, 0).Values == nil) ||
-			!restarted && sent[1]-find(o, signals.ResentBytes, 1, 0).Values[1] != 5000 {
-			t.Errorf("restarted %v: %+v", restarted, o)
 		}
 	}
 }

@@ -106,20 +106,25 @@ func (all links) read(sockets []socket, out *batch) {
 }
 
 func (l *link) add(s *socket) {
-	grown := func(now, was uint64) uint64 { return now - min(now, was) }
-	sent := grown(s.SentBytes, s.counted.SentBytes)
-	if load := sent + s.UnsentBytes; l.busiest == nil || load > l.most {
+	if load := s.addTo(&l.sum) + s.UnsentBytes; l.busiest == nil || load > l.most {
 		l.busiest, l.most = s, load
 	}
+}
+
+// addTo adds its queues to a sum, and what it has counted since the previous call.
+func (s *socket) addTo(sum *tcpinfo.Conn) (sent uint64) {
+	grown := func(now, was uint64) uint64 { return now - min(now, was) }
 	if s.MinRTTUS > 0 {
-		l.sum.MinRTTUS = min(s.MinRTTUS, cmp.Or(l.sum.MinRTTUS, s.MinRTTUS))
+		sum.MinRTTUS = min(s.MinRTTUS, cmp.Or(sum.MinRTTUS, s.MinRTTUS))
 	}
-	l.sum.SentBytes += sent
-	l.sum.ResentBytes += grown(s.ResentBytes, s.counted.ResentBytes)
-	l.sum.BusyUS += grown(s.BusyUS, s.counted.BusyUS)
-	l.sum.ReceiveLimitedUS += grown(s.ReceiveLimitedUS, s.counted.ReceiveLimitedUS)
-	l.sum.BufferLimitedUS += grown(s.BufferLimitedUS, s.counted.BufferLimitedUS)
-	l.sum.UnsentBytes += s.UnsentBytes
-	l.sum.InFlightBytes += s.InFlightBytes
+	sent = grown(s.SentBytes, s.counted.SentBytes)
+	sum.SentBytes += sent
+	sum.ResentBytes += grown(s.ResentBytes, s.counted.ResentBytes)
+	sum.BusyUS += grown(s.BusyUS, s.counted.BusyUS)
+	sum.ReceiveLimitedUS += grown(s.ReceiveLimitedUS, s.counted.ReceiveLimitedUS)
+	sum.BufferLimitedUS += grown(s.BufferLimitedUS, s.counted.BufferLimitedUS)
+	sum.UnsentBytes += s.UnsentBytes
+	sum.InFlightBytes += s.InFlightBytes
 	s.counted = s.Conn
+	return sent
 }

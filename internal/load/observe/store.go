@@ -31,7 +31,6 @@ type feed struct {
 	// early is a reading before the window, at earlyS.
 	early  []signals.Sample
 	earlyS float64
-	edges  bool // it has the two readings of a fleet's hosts
 	// continuous means that its counters continue when a node restarts.
 	continuous bool
 	// counted has the times of each node's first and latest reading of a counter.
@@ -40,7 +39,10 @@ type feed struct {
 
 func newFeed(source signals.Source) *feed {
 	f := &feed{series: map[key]*series{}, counted: map[int][2]float64{}}
-	_, f.continuous = source.(*hosts)
+	switch source.(type) {
+	case *hosts, *fleet:
+		f.continuous = true
+	}
 	return f
 }
 
@@ -134,8 +136,7 @@ func (st *store) result() *record.Observed {
 			if k.isCounter() && len(s.points) < 2 || k.name == signals.Applied && f != indexes {
 				continue
 			}
-			// The kernel knows a connection better than a server does.
-			if chosen[k] == nil || s.replaces(chosen[k]) || f.edges && k.peer > 0 {
+			if chosen[k] == nil || s.replaces(chosen[k]) {
 				chosen[k] = s
 			}
 		}

@@ -6,10 +6,8 @@ import (
 	"os"
 	"slices"
 	"sync"
-	"time"
 
 	"raftrig/fault"
-	"raftrig/internal/load/observe"
 	"raftrig/loadgen/host"
 	"raftrig/record"
 )
@@ -28,9 +26,8 @@ type hostUsage struct {
 	members []int        // this client and the nodes that answer
 	isLocal map[int]bool // by member
 
-	remote      [2]func() map[int]observe.Edge // each waits for the fleet's answer
-	remoteAsked time.Time                      // when the first of them was requested
-	clients     map[int][2]host.Counters       // of the further clients, by member
+	remote  [2]func() map[int]host.Counters // each waits for the fleet's answer
+	clients map[int][2]host.Counters        // of the further clients, by member
 
 	mu         sync.Mutex
 	localHost  localHost
@@ -77,11 +74,9 @@ func (u *hostUsage) addNode(node int, runsHere bool) {
 // read takes the reading at one end of the window. It does not wait for a fleet's hosts.
 func (u *hostUsage) read(end int) {
 	if u.fleet != nil {
-		answer := make(chan map[int]observe.Edge, 1)
-		go func() { answer <- askCounters[observe.Edge](u.fleet, u.product, 0) }()
-		if u.remote[end] = sync.OnceValue(func() map[int]observe.Edge { return <-answer }); end == opening {
-			u.remoteAsked = time.Now()
-		}
+		answer := make(chan map[int]host.Counters, 1)
+		go func() { answer <- askCounters[host.Counters](u.fleet, u.product, 0) }()
+		u.remote[end] = sync.OnceValue(func() map[int]host.Counters { return <-answer })
 	}
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -106,7 +101,7 @@ func (u *hostUsage) notePeaks(c host.Counters) {
 }
 
 // remoteReadings returns both readings of a fleet's hosts, by node.
-func (u *hostUsage) remoteReadings() (both [2]map[int]observe.Edge) {
+func (u *hostUsage) remoteReadings() (both [2]map[int]host.Counters) {
 	for end, answer := range u.remote {
 		if answer != nil {
 			both[end] = answer()
@@ -122,7 +117,7 @@ func (r *Run) recordHostUsage(_ context.Context, run *record.Run) {
 	byMember := [2]map[int]host.Counters{{}, {}}
 	for end, remote := range u.remoteReadings() {
 		for _, m := range u.members {
-			c := remote[m].Counters
+			c := remote[m]
 			if u.isLocal[m] {
 				c = u.local[end]
 			}

@@ -35,20 +35,18 @@ func (r *Run) observeSignals(context.Context) (observer, error) {
 	}, nil
 }
 
-func (r *Run) observedCluster() observe.Cluster {
-	return observe.Cluster{Hosts: r.hosts, Nodes: r.nodes}
-}
-
 // sources returns what can be observed of the cluster, in order of preference.
 func (r *Run) sources(stalls *observe.Stalls) (all []signals.Source) {
-	switch c := r.observedCluster(); {
+	switch c := (observe.Cluster{Hosts: r.hosts, Nodes: r.nodes}); {
 	case r.target.IsExisting(r.nodes):
 		all = append(all, observe.Client(c))
 		if p := r.optional.Pinger; p != nil {
 			all = append(all, observe.Replies(p, cluster.Numbers(r.nodes)))
 		}
 	case r.target.OnFleet():
-		all = append(all, observe.Client(c))
+		if all = append(all, observe.Client(c)); r.nodeHosts != nil {
+			all = append(all, observe.Fleet(r.product, c, r.nodeHosts))
+		}
 	default:
 		all = append(r.emulation.sources(), observe.Local(r.product, c, stalls))
 	}
@@ -89,9 +87,6 @@ func (r *Run) productSource() signals.Source {
 // recordSignals waits for the last readings, and stores the signals.
 func (r *Run) recordSignals(_ context.Context, run *record.Run) {
 	o := r.signals
-	if r.knobs.Observe && r.nodeHosts != nil && !r.target.IsExisting(r.nodes) {
-		o.watch.AddFleet(r.observedCluster(), r.usage.remoteAsked, r.usage.remoteReadings())
-	}
 	if run.Observed = o.watch.Stop(); o.sources == nil {
 		run.Observed.Missing = []string{"all signals: run without -observe=false"}
 	} else {
