@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"raftrig/internal/catalog"
-	"raftrig/internal/results/signals"
 	"raftrig/record"
 )
 
@@ -36,6 +35,7 @@ const (
 	adviceFanOut        = "watch-fanout"
 	adviceLeases        = "lease-expiry"
 	adviceRestarts      = "restarts"
+	adviceDatabase      = "database"
 	adviceStarved       = "starved"
 	adviceSteal         = "cpu-steal"
 	adviceSharedHost    = "shared-host"
@@ -99,6 +99,7 @@ var remedies = map[string]remedy{
 	adviceFanOut:        {otherwise: inspect("find the clients that watch the same keys, and whether they can share a watch")},
 	adviceLeases:        {otherwise: inspect("find the clients whose leases expire together")},
 	adviceRestarts:      {otherwise: inspect("find why the process ends: read the end of its previous log, and look for the OOM killer or a failing liveness probe")},
+	adviceDatabase:      {always: inspect("check the latency of the disk under the database with iostat -x, and what else uses it")},
 	adviceStarved:       {always: inspect("on its host, check nr_throttled in the cgroup's cpu.stat, which shows a CPU quota or container limit, and then the host's load and CPU steal")},
 	adviceSteal:         {always: change("use a host with dedicated cores", "", "its price")},
 	adviceSharedHost:    {always: change("use a host with more cores, or one for each server", "", "their price")},
@@ -112,28 +113,12 @@ func Advice(product, cause string, existing bool) string {
 	return (&view{product: product, existing: existing}).advice(cause)
 }
 
-// advised gives a finding the advice for its cause, unless its rule has given some.
+// advised gives a finding the advice for its topic or its cause, unless its rule has given some.
 func (v *view) advised(f finding) record.Cause {
-	switch {
-	case f.Advice != "":
-	case f.Name == Pauses && v.collecting(f.Nodes):
-		f.Advice = v.advice(adviceCollections)
-	default:
-		f.Advice = v.advice(f.Name)
+	if f.Advice == "" {
+		f.Advice = v.advice(cmp.Or(f.topic, f.Name))
 	}
 	return f.Cause
-}
-
-// collecting reports whether garbage collections explain the longest pause of some nodes. Paused
-// time is all the server's own figure for them only where its process cannot be inspected.
-func (v *view) collecting(nodes []int) bool {
-	var longest interruption
-	for _, s := range v.stalls {
-		if s.cause == Pauses && slices.Contains(nodes, s.node) && s.lasted > longest.lasted {
-			longest = s
-		}
-	}
-	return v.existing && longest.lasted >= stall && !longest.inferred && !v.whole(signals.RunQueueTime, longest.node).known()
 }
 
 // advice says in one line what to do about a topic, and at what cost. It is "" if nothing is known.

@@ -17,7 +17,7 @@ func (v *view) unapplied(node int) float64 {
 func slowApply(v *view) []finding {
 	n := v.leader
 	// Applying waits for the CPU too, and in some products for the log's or the store's sync.
-	if !v.pressed() || v.throttled(n) || v.diskFull(n) {
+	if !v.pressed() || v.shortOfCPU(n) || v.diskFull(n) {
 		return nil
 	}
 	least := max(slowStep, 3*v.sync(n))
@@ -46,7 +46,7 @@ func slowApply(v *view) []finding {
 	if stage := v.stages["apply"]; stage >= max(least, v.p50/3) {
 		f = f.because("the median write spends %s being applied", duration(stage))
 	}
-	if f.Evidence == nil {
+	if f.effect = true; f.Evidence == nil {
 		return nil
 	}
 	return []finding{f}

@@ -1,7 +1,11 @@
 // Package diagnosis explains a run's latency, throughput and elections from what was observed.
 //
-// Each rule recognizes one mechanism and estimates how much latency it explains, which ranks the
-// findings. Rules see only a view, which lacks the requested conditions and the fault script.
+// It asks three questions. Whether the cluster works is for the failures, which come first. Where
+// the time goes is for the accounts. Why is for the rules of the median, each of which recognizes
+// one lasting condition, and for the spells of the tail, each of which gets what coincides with it.
+// The latency that a finding explains ranks it.
+//
+// Rules see only a view, which lacks the requested conditions and the fault script.
 // That no rule applies shows nothing: "none" has requirements, each of which needs evidence.
 // Times are in seconds. docs/diagnosis.md lists the thresholds.
 package diagnosis
@@ -11,6 +15,7 @@ import (
 	"fmt"
 	"slices"
 
+	"raftrig/internal/results"
 	"raftrig/record"
 )
 
@@ -46,7 +51,7 @@ const (
 	// slowStep is where a sync, a round trip or an apply becomes a cause. It is above what zones of
 	// one region and their network disks take, and half of the p99 that etcd asks of a sync.
 	slowStep = 0.005
-	// stall is the shortest interruption that counts: etcd's heartbeat and its limit for an apply.
+	// stall is the delay that counts however rare it is: etcd's heartbeat and its limit for an apply.
 	stall = 0.1
 	// saturated is the utilization from which a resource explains a queue.
 	saturated = 0.8
@@ -70,6 +75,12 @@ type finding struct {
 	cost float64
 	// floor means that it accounts for normal latency only, and aside for none of the clients'.
 	floor, aside bool
+	// failure means that a part of the cluster does not work, and tail that it explains short delays only.
+	failure, tail bool
+	// source means that it can cause the findings that are marked as a possible effect.
+	source, effect bool
+	// topic selects advice other than its cause's.
+	topic string
 }
 
 func found(name string, cost float64, nodes []int, format string, args ...any) finding {
@@ -89,20 +100,27 @@ func (f finding) fix(format string, args ...any) finding {
 type rule func(*view) []finding
 
 var rules = []rule{
-	loadGenerator, serverCPU, diskThroughput, diskLatency, fullLinks, packetLoss, appendTimeout,
-	distance, declaredWindow, slowApply, interruptions, laggingReplicas, downNodes, unaddressedNodes, slowReads,
+	pastOutage, restarts, downNodes, absences, partitions, unaddressedNodes, rejections,
+	loadGenerator, heavyWorkloads, serverCPU, diskThroughput, diskLatency, slowDatabase, fullLinks, packetLoss, appendTimeout,
+	distance, declaredWindow, slowApply, tailCauses, laggingReplicas, slowReads,
 }
 
 // fallbacks rest on elimination. Each is tried only while nothing explains the clients' symptom.
 var fallbacks = []rule{largeWrites, longerPath, busyDevice, busyHost, inferredWindow, concurrency, unexplained}
 
 func (v *view) diagnose() *record.Diagnosis {
-	d := &record.Diagnosis{FloorUS: 1e6 * v.floor, Latency: v.latencyText(), Grew: v.grew(), Replicas: v.replicas()}
-	d.AdviceRevision, d.Limits, d.Covered = AdviceRevision, v.limits(), v.covered()
+	d := &record.Diagnosis{
+		AdviceRevision: AdviceRevision, Limits: v.limits(), Covered: v.covered(), SinceStart: v.sinceStart(),
+		FloorUS: 1e6 * v.floor, Latency: v.latencyText(), Grew: v.grew(), Replicas: v.replicas(),
+	}
+	d.Median, d.Tail = v.accounts()
 	var all []finding
 	d.Elections, all = v.elections()
 	for _, r := range rules {
 		all = append(all, r(v)...)
+	}
+	if slices.ContainsFunc(all, func(f finding) bool { return f.source }) {
+		all = results.Where(all, func(f finding) bool { return !f.effect })
 	}
 	// An alarm precedes every cause of latency, and leaves nothing to guess.
 	for _, f := range v.failures() {
@@ -111,14 +129,20 @@ func (v *view) diagnose() *record.Diagnosis {
 	if d.Causes == nil {
 		all = v.completed(all)
 	}
-	slices.SortStableFunc(all, func(a, b finding) int { return cmp.Compare(b.cost, a.cost) })
-	for _, f := range all {
-		repeated := slices.ContainsFunc(d.Causes, func(c record.Cause) bool { return c.Name == f.Name })
-		if !repeated && (f.floor || f.aside || f.cost >= minor*all[0].cost) {
+	for _, f := range ranked(all) {
+		if !slices.ContainsFunc(d.Causes, func(c record.Cause) bool { return c.Name == f.Name }) {
 			d.Causes = append(d.Causes, v.advised(f))
 		}
 	}
 	return d
+}
+
+// ranked puts the failures first, and then the findings that explain most. It omits minor ones.
+func ranked(all []finding) []finding {
+	slices.SortStableFunc(all, func(a, b finding) int { return cmp.Compare(b.cost, a.cost) })
+	return slices.Concat(results.Where(all, func(f finding) bool { return f.failure }), results.Where(all, func(f finding) bool {
+		return !f.failure && (f.floor || f.aside || f.cost >= minor*all[0].cost)
+	}))
 }
 
 // completed adds what the rules have left unexplained. Its result is never empty.
@@ -128,9 +152,16 @@ func (v *view) completed(all []finding) []finding {
 			all = append(all, r(v)...)
 		}
 	}
-	// Only a symptom's cause, or a node that is down, can account for a malfunction.
-	if every(all, func(f finding) bool { return f.floor || f.aside && f.Name != NodeDown }) {
+	// A queue, an election or a lost member has a tail of its own.
+	if v.tailUnexplained() && every(all, func(f finding) bool { return f.floor || f.tail || f.aside && !f.failure && len(v.reigns) < 2 }) {
+		all = append(all, v.unexplainedTail())
+	}
+	// Only a symptom's cause, or a member that is lost, can account for a malfunction.
+	if every(all, func(f finding) bool { return f.floor || f.tail || f.aside && f.Name != NodeDown && f.Name != Partition }) {
 		all = append(all, v.malfunction()...)
+	}
+	if v.sloMissed != "" && len(all) == 0 {
+		all = append(all, v.unknown(0, v.stages, "the SLO %s was missed", v.sloMissed))
 	}
 	if len(all) == 0 {
 		all = append(all, v.withoutFinding())
@@ -142,7 +173,7 @@ func (v *view) completed(all []finding) []finding {
 func (v *view) explained(all []finding) bool {
 	sum := 0.0
 	for _, f := range all {
-		if !f.floor && !f.aside {
+		if !f.floor && !f.aside && !(f.tail && (v.slow() || v.closed || v.unserved > 0.01)) {
 			sum += f.cost
 		}
 	}

@@ -16,10 +16,7 @@ import (
 )
 
 // scenarios have the causes in order, and a pattern that the text must match.
-var scenarios = []struct {
-	name, causes, text string
-	edit               func(fixture)
-}{
+var scenarios = append([]scenario{
 	{"group commit keeps a healthy disk busy", "none", "6 ms is normal for the observed floor of 3 ms", func(fixture) {}},
 	{"a busy host that delays nothing", "none", "", func(f fixture) { f.Hosts[0].Idle = 0.01 }},
 	{"threads that poll", "none", "", func(f fixture) { f.set(signals.CPUTime, rising(4), everyNode...) }},
@@ -118,7 +115,7 @@ var scenarios = []struct {
 	{"an election by a sync", "disk-stalls", "node 1 to 2: disk-stalls.*timeout of 4 s", func(f fixture) { f.elect(); f.hiccup(5, 1.5); f.longSync(1, 6, 2) }},
 	{"no timeout avoids a crash", "node-down", "node 1 to 2: node-down[^;]*\n", func(f fixture) { f.elect(); f.hiccup(5, 1.5); f.set(signals.Up, during(0, 3, 1, 0), 1) }},
 	{"a transfer", "none", "handed over", fixture.elect},
-	{"a transfer before an unrelated restart", "unknown", "node 1 to 2: none", func(f fixture) { f.elect(); f.hiccup(9, 1); f.set(signals.StartTime, during(0, 8, 100, 200), 1) }},
+	{"a transfer before an unrelated restart", "node-down", "node 1 to 2: none", func(f fixture) { f.elect(); f.hiccup(9, 1); f.set(signals.StartTime, during(0, 8, 100, 200), 1) }},
 	{"an election without a trace", "unknown", "node 1 to 2: unknown", func(f fixture) { f.elect(); f.watch() }},
 
 	{"a busy device", "disk-throughput", "3000 writes/s", func(f fixture) {
@@ -180,8 +177,8 @@ var scenarios = []struct {
 		f.set(signals.StateBytes, level(2.1e9), 2)
 	}},
 	{"an alarm that has ended", "writes-refused", "CORRUPT.*last seen at 4 s", func(f fixture) { f.watch(); f.set(signals.Corrupt, during(3, 4, 1, 0), everyNode...) }},
-	{"a member comes back", "unknown", "node 3 did not answer at 3 s", func(f fixture) { f.watch(); f.set(signals.Up, during(3, 5, 0, 1), 3) }},
-	{"a quick restart", "unknown", "node 3 has restarted", func(f fixture) { f.watch(); f.set(signals.StartTime, during(0, 4, 100, 1005), 3) }},
+	{"a member comes back", "node-down", "node 3 did not answer for about 3 s, from 3 s", func(f fixture) { f.watch(); f.set(signals.Up, during(3, 5, 0, 1), 3) }},
+	{"a quick restart", "node-down", "node 3 restarted", func(f fixture) { f.watch(); f.set(signals.StartTime, during(0, 4, 100, 1005), 3) }},
 
 	{"a tunnel to a follower", "unknown", "from here: nodes 1, 3\n.*commits.*\n.*ENDPOINTS", func(f fixture) { f.clientTrips(40 * ms); f.reachesOnly(2) }},
 	{"a tunnel to an idle leader", "unknown", "has a leader", func(f fixture) { f.idle(); f.reachesOnly(1) }},
@@ -205,6 +202,11 @@ var scenarios = []struct {
 		f.Started, f.Cluster.Foreign = time.Unix(110, 0), false
 	}},
 	{"settled probes", "round-trip", "", func(f fixture) { f.trips(13*ms, 13*ms, 13*ms); f.watch() }},
+}, append(tailScenarios, watchScenarios...)...)
+
+type scenario struct {
+	name, causes, text string
+	edit               func(fixture)
 }
 
 func causeNames(d *record.Diagnosis) string {
@@ -232,7 +234,7 @@ func TestScenarios(t *testing.T) {
 				t.Errorf("%s: %s has the advice %q", s.name, c.Name, c.Advice)
 			}
 		}
-		if brief := Lines(d, true); len(brief) > 6 || !strings.HasPrefix(brief[0], "cause: ") {
+		if brief := Lines(d, true); len(brief) > 8 || !strings.HasPrefix(brief[0], "cause: ") {
 			t.Errorf("%s: brief form %q", s.name, brief)
 		}
 		checkBlind(t, s.name, f.Run)

@@ -2,6 +2,7 @@ package diagnosis
 
 import (
 	"cmp"
+	"slices"
 
 	"raftrig/internal/results"
 	"raftrig/internal/results/signals"
@@ -111,13 +112,13 @@ func diskLatency(v *view) []finding {
 	unbatched := func(n int) bool {
 		return v.slow() && v.diskBusy(n) >= 0.7 && v.rate*v.writeShare < 1.5*v.of(signals.Syncs, n).rate()
 	}
-	nodes := results.Where(v.voters, func(n int) bool { return v.baseSync(n) >= slowStep || !v.diskFull(n) && unbatched(n) })
+	nodes := results.Where(v.voters, func(n int) bool { return v.baseSync(n) >= v.step && !v.starved(n) || !v.diskFull(n) && unbatched(n) })
 	if len(nodes) == 0 {
 		return nil
 	}
 	n, trip := v.culprit(nodes), v.quorumTrip(v.leader)
 	sync := v.baseSync(n)
-	if n != v.leader {
+	if !v.serves(n) {
 		sync = v.quorum(v.ack) - trip
 	}
 	// Some leaders commit without their own disk.
@@ -126,10 +127,16 @@ func diskLatency(v *view) []finding {
 	}
 	f := found(DiskLatency, 2*sync, nodes, "syncs take %s on %s", duration(v.baseSync(n)), named(nodes)).
 		because("sync times: %s", byNode(v.nodes, v.sync))
+	if commit := v.commitTime(n); commit >= v.step {
+		f = f.because("a commit of its database takes %s on node %d", duration(commit), n)
+	}
 	switch {
 	case unbatched(n):
 		f.cost = likely * v.queue()
 		f = f.because("writes are not batched: %.0f syncs/s for %.0f writes/s", v.of(signals.Syncs, n).rate(), v.rate*v.writeShare)
+	case v.serves(n) && n != v.leader:
+		f.cost = likely * v.queue()
+		f = f.because("the writes that node %d receives wait for its own sync, and take %s", n, duration(v.p50))
 	case v.slow() && v.diskBusy(n) >= saturated && sync > trip:
 		f.cost = max(f.cost, circumstantial*v.queue())
 	case v.p50 > 0:
@@ -137,6 +144,29 @@ func diskLatency(v *view) []finding {
 	default:
 		f.floor = true
 	}
+	return []finding{f}
+}
+
+// commitTime is the mean time of the state machine's own syncs.
+func (v *view) commitTime(node int) float64 {
+	return v.timePer(signals.StateTime, signals.StateSyncs, node)
+}
+
+// slowDatabase finds a slow disk under the state machine, beside a log that is fast.
+func slowDatabase(v *view) []finding {
+	const slowCommit = 0.025 // the p99 that etcd's FAQ allows
+	nodes := results.Where(v.nodes, func(n int) bool {
+		return v.commitTime(n) >= max(slowCommit, normalSyncs*v.sync(n)) && v.of(signals.StateTime, n).usualRate() >= 0.15 && !v.shortOfCPU(n) &&
+			!slices.ContainsFunc(v.spellsBy(longSync), func(s spell) bool { return s.by.node == n })
+	})
+	cost := v.reaches(nodes, likely*v.queue())
+	if cost == 0 || !v.pressed() && len(v.spells) < 3 {
+		return nil
+	}
+	n := v.culprit(nodes)
+	f := found(DiskLatency, cost, nodes, "commits of the database take %s on %s", duration(v.commitTime(n)), named(nodes)).
+		because("they block applies for %s of the time, although the log's syncs take %s", percent(v.of(signals.StateTime, n).rate()), duration(v.sync(n)))
+	f.topic, f.source = adviceDatabase, true
 	return []finding{f}
 }
 

@@ -51,7 +51,7 @@ func (v *view) findReigns() (all []reign) {
 	}
 	// Without terms, only a counter shows that the same node was elected again.
 	for p, changes := range v.whole(signals.LeaderChanges, last.leader).steps {
-		if changes > 0 && last.term == 0 && p.from > last.at+1 {
+		if changes > 0 && last.term == 0 && p.from > last.at+v.interval {
 			all = append(all, reign{p.to, last.leader, 0})
 		}
 	}
@@ -123,12 +123,12 @@ func (v *view) elections() (all []record.Election, causes []finding) {
 // electionCause also returns for how long heartbeats stopped, or 0 if no timeout would have helped.
 func (v *view) electionCause(old, next reign) (f finding, gap float64) {
 	timeout, n, nodes := cmp.Or(v.electionTimeout(), 1), old.leader, []int{old.leader}
-	before := period{max(old.at, next.at-2*timeout-2, 0), next.at + 1}
+	before := period{max(old.at, next.at-2*timeout-2*v.interval, 0), next.at + v.interval}
 	// The node's first reading after the election shows whether it is still the same process.
 	starts := v.whole(signals.StartTime, n)
 	since := starts.within(period{before.to, v.window})
-	if since.known() && v.restarted(n, period{before.from - 1, since.at[0]}) && v.whole(signals.Paused, n).gain(before) < stall {
-		return found(NodeDown, 0, nodes, "the leader, node %d, ended and was restarted", n).fix(checkNode), 0
+	if since.known() && v.restarted(n, period{before.from - v.interval, since.at[0]}) && v.whole(signals.Paused, n).gain(before) < stall {
+		return found(NodeDown, 0, nodes, "the leader, node %d, ended and was restarted", n).fix("%s", v.advice(adviceRestarts)), 0
 	}
 	// A follower that wakes from a stall may campaign too.
 	for _, node := range slices.Concat(nodes, v.voters) {
@@ -138,12 +138,20 @@ func (v *view) electionCause(old, next reign) (f finding, gap float64) {
 				longest = s
 			}
 		}
-		if longest.lasted >= timeout/2 && !(longest.inferred && v.gone(node)) {
-			return found(longest.cause, 0, []int{node}, "%s for %s on node %d", longest.text(), duration(longest.lasted), node), longest.lasted
+		if longest.lasted > 0 && longest.lasted >= timeout/2 && !(longest.inferred && v.gone(node)) {
+			return v.findingOf(longest), longest.lasted
 		}
 	}
 	if v.whole(signals.Throttled, n).gain(before) >= timeout/2 {
 		return found(ServerCPU, 0, nodes, "a CPU quota throttled the leader, node %d", n), max(timeout, v.whole(signals.ReplyTime, n).within(before).peak())
+	}
+	if f, ok := v.workloadDuring(n, before); ok && v.slowest(before) >= timeout/2 {
+		return f, 0
+	}
+	if v.starved(n) {
+		f := found(ServerCPU, 0, nodes, "probably a CPU quota or a busy host starved the leader, node %d", n)
+		f.topic = adviceStarved
+		return f, 0
 	}
 	if timedOut := appendTimeout(v); timedOut != nil {
 		return timedOut[0], 0
@@ -161,10 +169,13 @@ func (v *view) electionCause(old, next reign) (f finding, gap float64) {
 	switch {
 	case lost || up.known() && up.least() == 0:
 		return found(NodeDown, 0, nodes, "the leader, node %d, was down or unreachable", n).fix(checkNode), 0
+	case v.whole(signals.Peers, n).within(period{before.from, before.to + 5}).least() == 0 && v.whole(signals.Peers, n).peak() > 0 && partitions(v) != nil:
+		return found(Partition, 0, nodes, "the leader, node %d, lost its peers", n), 0
 	case v.loaded && v.electionTimeout() > 0 && next.at > 1 && v.outage(before) < timeout/3 && next.leader != n:
 		return found(None, 0, nodes, "leadership was handed over before any timeout"), 0
 	}
-	return v.unknown(0, "nothing observed explains why node %d lost its term; a partition or a transfer would look like this", n), 0
+	return v.withMissing(found(Unknown, 0, nil, "nothing observed explains why node %d lost its term; a partition or a transfer would look like this", n)).
+		fix("read the members' logs at that time"), 0
 }
 
 // outage bounds the time for which clients were not served within a period.

@@ -11,26 +11,28 @@ import (
 // that was read and showed nothing.
 
 const (
-	// missedReading is the longest gap in a signal that is tolerated.
+	// missedReading is the longest gap in a signal that is tolerated, in readings.
 	missedReading = 2.5
 	// The record of a window longer than thinnedFrom may keep as few as thinnedTo readings.
 	thinnedFrom, thinnedTo = 60, 16
 )
 
+func (v *view) missed() float64 { return missedReading * v.interval }
+
 // current reports whether a signal was still being read when the window closed.
 func (v *view) current(s series) bool {
-	return s.known() && s.at[len(s.at)-1] >= v.window-missedReading
+	return s.known() && s.at[len(s.at)-1] >= v.window-v.missed()
 }
 
 // atBothEnds reports whether a signal was read as the window opened and as it closed.
 func (v *view) atBothEnds(k key) bool {
-	return v.current(v.signals[k]) && v.signals[k].at[0] <= missedReading
+	return v.current(v.signals[k]) && v.signals[k].at[0] <= v.missed()
 }
 
 // throughout reports whether a signal was read for the whole window.
 func (v *view) throughout(k key) bool {
-	s, gap := v.signals[k], missedReading
-	if v.window > thinnedFrom {
+	s, gap := v.signals[k], v.missed()
+	if v.window > thinnedFrom*v.interval {
 		gap += v.window / thinnedTo
 	}
 	for p, gain := range s.steps {

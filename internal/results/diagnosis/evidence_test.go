@@ -52,7 +52,7 @@ func dropping(name string, p period, selects func(record.Signal) bool) removal {
 // sourceSignals are lost together when a source fails.
 var sourceSignals = [][]string{
 	{signals.Up, signals.Leads, signals.HasLeader, signals.Term, signals.Committed, signals.Applied, signals.Lag, signals.Revision, signals.NoSpace, signals.Corrupt, signals.Sealed},
-	{signals.Syncs, signals.SyncTime, signals.SyncLongest, signals.Writes, signals.WriteTime, signals.FailedWrites, signals.Pending, signals.Peers, signals.Snapshots},
+	{signals.Syncs, signals.SyncTime, signals.SyncLongest, signals.Writes, signals.WriteTime, signals.FailedWrites, signals.Pending, signals.Peers, signals.Snapshots, signals.FailedRequests, signals.RejectedRequests},
 	{signals.CPUTime, signals.Cores, signals.RunQueueTime, signals.Throttled, signals.Paused, signals.StartTime},
 	{signals.MinRTT, signals.RTT, signals.SentBytes, signals.ResentBytes, signals.UnsentBytes, signals.InFlightBytes, signals.CwndBytes},
 }
@@ -79,7 +79,8 @@ func removals(r *record.Run, random *rand.Rand) []removal {
 	for node := range len(r.Cluster.Nodes) + 1 {
 		add(fmt.Sprint("node ", node), func(s record.Signal) bool { return s.Node == node })
 	}
-	seen := map[string]bool{}
+	// A server has no counter for an error that has not occurred, so these are lost only with their source.
+	seen := map[string]bool{signals.FailedRequests: true, signals.RejectedRequests: true}
 	for i := 0; r.Observed != nil && i < len(r.Observed.Signals); i++ {
 		if name, node := r.Observed.Signals[i].Name, 1+random.IntN(3); !seen[name] {
 			seen[name] = true
@@ -138,7 +139,7 @@ func TestLessEvidenceIsNeverMoreFavorable(t *testing.T) {
 		whole, all := Of(runs[name]), removals(runs[name], random)
 	record:
 		for _, next := range all { // each alone, and then with random others
-			if testing.Short() && random.IntN(5) > 0 {
+			if testing.Short() && random.IntN(12) > 0 {
 				continue
 			}
 			r, before, removed := *runs[name], whole, []string(nil)

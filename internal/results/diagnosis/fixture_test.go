@@ -84,6 +84,8 @@ func (f fixture) idle() {
 // timed makes a watch of a leader that times its writes.
 func (f fixture) timed(latency float64) {
 	f.watch()
+	f.set(signals.Writes, level(0), 2, 3)
+	f.set(signals.WriteTime, level(0), 2, 3)
 	f.set(signals.Writes, rising(1000), 1)
 	f.set(signals.WriteTime, rising(1000*latency), 1)
 }

@@ -8,6 +8,7 @@ import (
 	"raftrig/internal/check"
 	"raftrig/internal/results"
 	"raftrig/internal/results/signals"
+	"raftrig/record"
 )
 
 const (
@@ -22,8 +23,30 @@ const (
 
 // derive computes what several rules need.
 func (v *view) derive() {
-	v.focusOnSlowPart()
+	v.focus, v.step = period{0, v.window}, min(slowStep, cmp.Or(v.sloLimit/4, slowStep))
 	v.reigns = v.findReigns()
+	v.leader = cmp.Or(v.leaderAt(v.window/2), v.after.leader)
+	// A server times the writes that it refuses too, which says nothing about the others.
+	timed := !v.loaded && v.refusals() == nil && !v.idle()
+	if timed {
+		v.takeLatency(v.nodes)
+	}
+	v.deriveFloor()
+	if timed {
+		if v.slowMembers = v.findSlowMembers(); len(v.slowMembers) > 0 {
+			v.takeLatency(v.slowMembers)
+			v.deriveFloor()
+		}
+	}
+	v.measureTail()
+	v.stalls = v.findInterruptions()
+	v.spells = v.findSpells()
+	v.explainSpells()
+}
+
+// deriveFloor sets the focus, its leader, and the latency that this cluster's syncs and round trips justify.
+func (v *view) deriveFloor() {
+	v.focusOnSlowPart()
 	v.leader = cmp.Or(v.leaderAt((v.focus.from+v.focus.to)/2), v.after.leader)
 	if syncs := v.whole(signals.SyncsWrites, v.leader); syncs.known() {
 		v.synced = syncs.last() > 0
@@ -32,16 +55,11 @@ func (v *view) derive() {
 	if !v.loaded {
 		v.rate = max(v.of(signals.Writes, v.leader).rate(), v.of(signals.Applied, v.leader).rate(), v.of(signals.Committed, v.leader).rate())
 	}
-	// A server times the writes that it refuses too, which says nothing about the others.
-	if !v.loaded && v.refusals() == nil && !v.idle() {
-		v.mean = v.timePer(signals.WriteTime, signals.Writes, v.leader)
-		var means []float64
-		for p, count := range v.of(signals.Writes, v.leader).steps {
-			if time := v.whole(signals.WriteTime, v.leader).gain(p); count > 0 && time > 0 {
-				means = append(means, time/count)
-			}
-		}
-		v.p50, v.p99, v.worst = quantile(means, 0.5), quantile(means, 1), quantile(means, 1)
+	// No write is faster than the round trip to its quorum, which refutes a higher estimate.
+	v.overestimate = 0
+	fastest := quantile(results.Map(results.Where(v.seconds, func(s second) bool { return s.ok > 0 }), func(s second) float64 { return s.p50 }), 0)
+	if room := fastest - v.clientTrip() - v.quorum(v.baseSync); fastest > 0 && !v.readOnly && v.quorumTrip(v.leader) > max(room, fastest/10) {
+		v.overestimate = v.quorumTrip(v.leader) / max(room, fastest/10)
 	}
 	trip, sync := v.quorumTrip(v.leader), max(v.baseSync(v.leader), v.quorum(v.baseSync))
 	if commit := v.quorum(v.ack); commit > 0 && v.leader != 0 {
@@ -56,7 +74,6 @@ func (v *view) derive() {
 		sync = v.quorum(v.baseSync)
 	}
 	v.justified += normalTrips*trip + normalSyncs*sync
-	v.stalls = v.findInterruptions()
 }
 
 // focusOnSlowPart narrows the focus to the longest stretch of slow seconds, if it lasts three or
@@ -80,7 +97,7 @@ func (v *view) focusOnSlowPart() {
 	if v.p50 < slow {
 		v.stages = nil // they are of the window's median
 	}
-	v.focus = period{part[0].at, part[len(part)-1].at + 1}
+	v.focus = period{part[0].at, part[len(part)-1].at + v.interval}
 	v.p50 = quantile(results.Map(part, p50), 0.5)
 	v.mean = quantile(results.Map(part, func(s second) float64 { return s.mean }), 0.5)
 	v.rate = quantile(results.Map(part, func(s second) float64 { return s.ok }), 0.5)
@@ -101,6 +118,7 @@ func (v *view) trip(a, b int) float64 {
 	if !v.existing && (v.loaded || byKernel) || a == 0 || b == 0 {
 		return trip
 	}
+	trip /= max(1, v.overestimate)
 	// A server's own probe includes its scheduling delays. The detour through the client bounds
 	// it, unless the client's connections end on its own host, as those to a tunnel do.
 	const loopback = 200e-6
@@ -154,10 +172,10 @@ func (v *view) quorumTrip(leader int) float64 {
 // ack is the least time until the leader knows that a node has stored a write.
 func (v *view) ack(node int) float64 { return v.trip(v.leader, node) + v.baseSync(node) }
 
-// reaches returns how much of a delay on these nodes reaches the clients: all of it on the leader,
-// and otherwise as much as the best quorum loses.
+// reaches returns how much of a delay on these nodes reaches the clients: all of it on one that
+// serves them, and otherwise as much as the best quorum loses.
 func (v *view) reaches(nodes []int, delay float64) float64 {
-	if slices.Contains(nodes, v.leader) {
+	if slices.ContainsFunc(nodes, v.serves) {
 		return delay
 	}
 	loss := v.quorum(func(n int) float64 {
@@ -174,11 +192,11 @@ func (v *view) reaches(nodes []int, delay float64) float64 {
 
 // culprit picks the node whose figures are shown.
 func (v *view) culprit(nodes []int) int {
-	if slices.Contains(nodes, v.leader) {
-		return v.leader
-	}
-	return nodes[0]
+	return nodes[max(0, slices.IndexFunc(nodes, v.serves))]
 }
+
+// serves reports whether the clients that are diagnosed wait for a node itself.
+func (v *view) serves(node int) bool { return node == v.leader || slices.Contains(v.slowMembers, node) }
 
 // slow reports whether the usual request takes longer than the floor justifies.
 func (v *view) slow() bool { return v.p50 > v.normal }
@@ -210,8 +228,12 @@ func (v *view) latencyText() string {
 	switch {
 	case v.p50 == 0 || v.unserved >= 1:
 		return "not measured; no write can beat " + floor
+	case len(v.slowMembers) > 0:
+		what = "the usual " + duration(v.p50) + " on " + named(v.slowMembers)
+	case !v.loaded && v.focus == period{0, v.window}:
+		what = "the servers' usual " + duration(v.p50)
 	case !v.loaded:
-		what = "the leader's usual " + duration(v.p50)
+		what = fmt.Sprintf("the servers' usual %s from %.0f s to %.0f s", duration(v.p50), v.focus.from, v.focus.to)
 	case v.focus != period{0, v.window}:
 		what = typicalSecond + fmt.Sprintf("%s from %.0f s to %.0f s", duration(v.p50), v.focus.from, v.focus.to)
 	case v.unserved > 0.25:
@@ -220,7 +242,7 @@ func (v *view) latencyText() string {
 	if v.slow() {
 		return what + " is high for " + floor
 	}
-	if normalLatency(v).Result != check.Passed || writesAreAccepted(v).Result != check.Passed {
+	if _, stolen := v.neededHost(func(h record.HostShare) bool { return h.Stolen >= stolenShare }); stolen && v.p50 > comfort*v.floor+assumedStep || v.p50 < v.floor || normalLatency(v).Result != check.Passed || writesAreAccepted(v).Result != check.Passed {
 		return what + " cannot be judged by " + floor
 	}
 	return what + " is normal for " + floor

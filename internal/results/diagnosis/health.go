@@ -24,10 +24,10 @@ type outcome struct {
 
 var (
 	// working are the requirements of a cluster that works, at whatever speed.
-	working = []requirement{noAlarm, requestsSucceed, writesAreAccepted, hasLeader, membersAnswer}
+	working = []requirement{noAlarm, requestsSucceed, writesAreAccepted, hasLeader, membersAnswer, membersConnect}
 	// ruledOut are the grounds on which the silence of the rules counts. Each passes if the signals
 	// of its rules were read, or if the client's latency leaves no room for their causes.
-	ruledOut = []requirement{normalLatency, noSlowSyncs, noDistance, noStalls, noSaturation, noLag, allPartsWork}
+	ruledOut = []requirement{normalLatency, normalTail, noSlowSyncs, noDistance, noStalls, noSaturation, noLag, allPartsWork}
 )
 
 func passedIf(evidence bool, missing string) outcome {
@@ -75,12 +75,14 @@ func (v *view) withoutFinding() (f finding) {
 			f = f.because("%s, without a visible effect on commits", why.Summary)
 		}
 	}
-	blind := v.blindSpots()
+	blind := v.blindNames()
 	if !v.loaded {
 		if v.p50 == 0 {
 			blind = append(blind, "write latency")
 		}
-		blind = append(blind, "reads, watchers and consumers")
+		if !v.whole(signals.ReadTime, v.leader).known() && v.covered() == "" {
+			blind = append(blind, "read latency")
+		}
 	}
 	if f.Name == None && len(blind) > 0 {
 		f = f.because("not observed: %s", strings.Join(blind, ", "))
@@ -119,6 +121,8 @@ func requestsSucceed(v *view) outcome {
 	case v.loaded && v.unserved > 0:
 		offered := v.offered * v.window
 		return violated(readLogs, "%.0f of %.0f requests were not served", v.unserved*offered, offered)
+	case !v.loaded && v.errorsOf(signals.FailedRequests) != nil:
+		return violated(readLogs, "the servers failed their clients' requests: %s", errorsText(v.errorsOf(signals.FailedRequests)))
 	case !v.loaded && v.failedWrites() > 0:
 		return violated(readLogs, "the servers failed %.0f of their clients' writes", v.failedWrites())
 	}
@@ -149,7 +153,7 @@ func writesAreAccepted(v *view) outcome {
 	if !ok {
 		return outcome{text: "an accepted write"}
 	}
-	return passedIf(last.from >= v.window*2/3-missedReading, fmt.Sprintf("an accepted write after %.0f s", last.to))
+	return passedIf(last.from >= v.window*2/3-v.missed(), fmt.Sprintf("an accepted write after %.0f s", last.to))
 }
 
 func hasLeader(v *view) outcome {
@@ -175,6 +179,11 @@ func membersAnswer(v *view) outcome {
 	return passedIf(v.read(v.throughout, v.nodes, signals.Up) && (v.loaded || v.read(v.atBothEnds, v.nodes, signals.StartTime)), "every node's uptime")
 }
 
+// membersConnect asks the leader, because some servers report their peers only while they lead.
+func membersConnect(v *view) outcome {
+	return passedIf(v.loaded || v.read(v.throughout, []int{v.leader}, signals.Peers), "the members' connections")
+}
+
 // normalLatency passes in a watch of servers that time no writes; the answer then says so.
 func normalLatency(v *view) outcome {
 	switch {
@@ -183,7 +192,14 @@ func normalLatency(v *view) outcome {
 	case v.loaded: // the window's median can hide a slow part
 		return passedIf(v.p50 > 0 && (v.worst < slowStep || float64(len(v.seconds)) > v.window-missedReading), "each second's latency")
 	}
-	return passedIf(v.read(v.throughout, []int{v.leader}, signals.Writes, signals.WriteTime), "write latency")
+	return passedIf(slices.Contains(v.unsupported, signals.WriteTime) || v.read(v.throughout, v.nodes, signals.Writes, signals.WriteTime, signals.WriteLongest), "write latency")
+}
+
+func normalTail(v *view) outcome {
+	if v.sloMissed != "" {
+		return outcome{text: "why the SLO " + v.sloMissed + " was missed"}
+	}
+	return passedIf(!v.uncomfortable && v.leader != 0, "what raises the tail")
 }
 
 // quick reports whether the usual write is too fast to have waited for a slow step.

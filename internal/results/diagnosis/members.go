@@ -14,8 +14,8 @@ const (
 	addEndpoints = "add a reachable address of each member to ENDPOINTS"
 )
 
-// end is the window's last two seconds.
-func (v *view) end() period { return period{v.window - 2, v.window} }
+// end is the window's last two readings.
+func (v *view) end() period { return period{v.window - 2*v.interval, v.window} }
 
 // gone reports whether a node was silent at the window's end, without being paused.
 func (v *view) gone(node int) bool {
@@ -67,13 +67,16 @@ func downNodes(v *view) []finding {
 		return nil
 	}
 	f := found(NodeDown, 0, nodes, "%s did not answer", named(nodes)).fix(checkNode)
-	f.aside = true
+	f = v.absence(f)[0]
 	neverReached := v.existing && every(nodes, v.down)
 	peers := v.closing(signals.Peers)
 	running := len(peers) > 0 && slices.Max(peers) >= float64(len(v.nodes)-1)
 	if left := results.Where(v.voters, func(n int) bool { return !slices.Contains(nodes, n) }); 2*len(left) <= len(v.voters) {
 		quorum, evidence := v.hasQuorum()
 		if f = f.because("%s", evidence); quorum != check.Passed {
+			if quorum == check.Violated {
+				f.Summary = "no quorum: " + f.Summary
+			}
 			if f.cost, f.aside = v.window, false; v.existing {
 				f = f.fix(checkMembers)
 			}

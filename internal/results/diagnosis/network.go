@@ -20,7 +20,7 @@ func distance(v *view) (all []finding) {
 	best, least := v.leader, trip
 	for _, n := range v.voters {
 		known := !slices.ContainsFunc(v.voters, func(peer int) bool { return peer != n && !v.down(peer) && v.trip(n, peer) == 0 })
-		if t := v.quorumTrip(n); known && !v.down(n) && t < least && t < min(trip-slowStep, 0.7*trip) {
+		if t := v.quorumTrip(n); known && !v.down(n) && t < least && t < min(trip-v.step, 0.7*trip) {
 			best, least = n, t
 		}
 	}
@@ -30,11 +30,11 @@ func distance(v *view) (all []finding) {
 	case best != v.leader:
 		all = append(all, found(Placement, avoidable, []int{v.leader}, "the leader, node %d, is %s from its quorum; node %d would be %s", v.leader, duration(trip), best, duration(least)).
 			fix("make node %d the leader: %s", best, v.advice(Placement)))
-	case client >= slowStep:
+	case client >= v.step:
 		all = append(all, found(Placement, avoidable, []int{v.leader}, "the client is %s from the leader, node %d", duration(client), v.leader).
 			because("round trips from the client: %s", byNode(v.nodes, func(n int) float64 { return v.trip(0, n) })))
 	}
-	if least >= slowStep {
+	if least >= v.step {
 		all = append(all, v.withFollowerReads(found(RoundTrip, least, nil, "the round trip to a quorum takes %s", duration(trip))))
 	}
 	for i := range all {

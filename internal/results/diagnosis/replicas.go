@@ -83,15 +83,14 @@ func (v *view) handicap(n int) (finding, bool) {
 	nodes := []int{n}
 	stalled := slices.IndexFunc(v.stalls, func(s interruption) bool { return s.node == n && s.lasted >= stall })
 	switch {
-	case v.throttled(n) || v.outOfCores(n):
+	case v.shortOfCPU(n) || v.outOfCores(n):
 		return found(ServerCPU, 0, nodes, "node %d is at its CPU limit of %.2f cores", n, v.cpu(n)), true
 	case v.diskFull(n):
 		return found(DiskThroughput, 0, nodes, "the disk of node %d is saturated: syncs take %s", n, duration(v.sync(n))), true
 	case v.sync(n) >= max(slowStep, v.trip(v.leader, n)):
 		return found(DiskLatency, 0, nodes, "syncs take %s on node %d", duration(v.sync(n)), n), true
 	case stalled >= 0:
-		s := v.stalls[stalled]
-		return found(s.cause, 0, nodes, "%s for %s on node %d", s.text(), duration(s.lasted), n), true
+		return v.findingOf(v.stalls[stalled]), true
 	case v.unapplied(n) > max(fewEntries, v.rate/2):
 		return found(SlowApply, 0, nodes, "node %d has %.0f committed entries to apply", n, v.unapplied(n)), true
 	}

@@ -74,6 +74,16 @@ func (s series) steps(yield func(period, float64) bool) {
 	}
 }
 
+// lastRun returns the last readings in a row for which something holds.
+func (s series) lastRun(holds func(float64) bool) (p period, ok bool) {
+	for i := len(s.at) - 1; i >= 0 && (!ok || holds(s.values[i])); i-- {
+		if holds(s.values[i]) {
+			p, ok = period{s.at[i], max(p.to, s.at[i])}, true
+		}
+	}
+	return p, ok
+}
+
 // usualRate is the median increase per second, which single stalls do not move.
 func (s series) usualRate() float64 {
 	var rates []float64

@@ -2,56 +2,98 @@ package diagnosis
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
+	"raftrig/internal/results"
 	"raftrig/record"
+)
+
+// line is one of a diagnosis. If they do not fit, those of the highest rank are left out first.
+type line struct {
+	text string
+	rank int
+}
+
+const (
+	essential = iota
+	useful
+	detail
+	minutiae
 )
 
 // Lines returns the text of a diagnosis, which begins with "cause:". The brief form has the
 // details of only the first cause and the first election.
-func Lines(d *record.Diagnosis, brief bool) (lines []string) {
+func Lines(d *record.Diagnosis, brief bool) []string {
+	if brief {
+		return textOf(results.Where(linesOf(d, true), func(l line) bool { return l.rank == essential }))
+	}
+	return textOf(linesOf(d, false))
+}
+
+// Fitted returns as much of the text as fits, but at least the brief form, and whether that is all.
+func Fitted(d *record.Diagnosis, fits func([]string) bool) (lines []string, whole bool) {
+	if lines = Lines(d, false); fits(lines) {
+		return lines, true
+	}
+	all := linesOf(d, true)
+	for rank := minutiae; rank > essential; rank-- {
+		for i := len(all) - 1; i >= 0 && !fits(textOf(all)); i-- {
+			if all[i].rank == rank {
+				all = slices.Delete(all, i, i+1)
+			}
+		}
+	}
+	return textOf(all), false
+}
+
+func textOf(lines []line) []string { return results.Map(lines, func(l line) string { return l.text }) }
+
+func linesOf(d *record.Diagnosis, oneElection bool) (lines []line) {
 	if d == nil {
 		return nil
 	}
-	add := func(label, text string) {
+	add := func(rank int, label, text string) {
 		if text != "" {
-			lines = append(lines, label+": "+strings.Join(strings.Fields(text), " "))
+			lines = append(lines, line{label + ": " + strings.Join(strings.Fields(text), " "), rank})
 		}
 	}
 	for i, c := range d.Causes {
-		switch {
-		case i == 0:
-			add("cause", c.Name+": "+c.Summary)
-		case !brief || i < 3:
-			add("also", c.Name+": "+c.Summary)
+		label, rank, below := "cause", essential, essential
+		if i > 0 {
+			label, below = "also", detail
 		}
-		if brief && i > 0 {
-			continue
+		if i >= 3 {
+			rank, below = useful, minutiae
 		}
+		add(rank, label, c.Name+": "+c.Summary)
 		for j, e := range c.Evidence {
-			if !brief || j == 0 {
-				add("  evidence", e)
-			}
+			add(min(minutiae, below+detail*min(j, 1)), "  evidence", e)
 		}
-		add("  advice", c.Advice)
+		add(below, "  advice", c.Advice)
 	}
-	add("latency", d.Latency)
+	add(essential, "latency", d.Latency)
+	accounts := useful
+	if len(d.Causes) > 0 && d.Causes[0].Name == Unknown { // they are then the answer
+		accounts = essential
+	}
+	add(accounts, "median", accountText(d.Median))
+	add(accounts, "tail", accountText(d.Tail))
 	for i, e := range d.Elections {
-		if brief && i == 1 || i == maxElections {
-			lines[len(lines)-1] += fmt.Sprintf(" (and %d more)", len(d.Elections)-i)
+		if oneElection && i == 1 || i == maxElections {
+			lines[len(lines)-1].text += fmt.Sprintf(" (and %d more)", len(d.Elections)-i)
 			break
 		}
-		add("election", electionText(e, brief))
+		add(essential, "election", electionText(e, oneElection))
 	}
-	add("grew", strings.Join(d.Grew, ", "))
-	if !brief {
-		var lags []string
-		for _, r := range d.Replicas {
-			lags = append(lags, lagText(r))
-		}
-		add("replicas", strings.Join(lags, "; "))
-		lines = append(lines, limitLines(d)...)
+	add(essential, "grew", strings.Join(d.Grew, ", "))
+	add(minutiae, "replicas", strings.Join(results.Map(d.Replicas, lagText), "; "))
+	for _, text := range limitLines(d) {
+		lines = append(lines, line{text, detail})
+	}
+	for i, text := range d.SinceStart {
+		add(min(useful+i, detail), "before the window", text)
 	}
 	return lines
 }

@@ -2,6 +2,7 @@ package diagnosis
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"raftrig/internal/results/limit"
@@ -20,7 +21,8 @@ type view struct {
 	nodes, voters    []int
 	leader           int
 	before, after    reign
-	window           float64
+	// interval is the time between readings.
+	window, interval float64
 	signals          map[key]series
 	// parts has the signals that are about a part of a node, by name. earlier is what counters held before the window.
 	parts                map[string][]part
@@ -50,9 +52,19 @@ type view struct {
 	syncs                    map[int]float64
 	reigns                   []reign
 	stalls                   []interruption
+	// overestimate is the factor by which the servers' estimates of round trips are refuted, or 0.
+	overestimate float64
+	// step is where a sync or a round trip becomes a cause. A missed SLO lowers it.
+	step float64
+	// usual is the latency of calm seconds, and late the excess over it that makes a spell.
+	usual, late float64
+	spells      []spell
+	activities  map[*mechanism]activity
+	// slowMembers are the followers whose own clients are the ones that wait.
+	slowMembers []int
 }
 
-// load is what the client did and saw. In a watch, only rate and perhaps p50 and mean are known.
+// load is what the client did and saw. A watch has only the rate, and the latencies that its servers time.
 type load struct {
 	loaded, closed, readOnly  bool
 	threads, burst            int
@@ -64,16 +76,23 @@ type load struct {
 	silence               float64
 	silenceAt             float64
 	seconds               []second
-	stages                map[string]float64
+	// stages are those of the median, and tailTimes those of p99.
+	stages, tailTimes map[string]float64
+	types             []requestType
+	// uncomfortable means that the comfort zone's rule was broken. sloMissed names the bounds that
+	// were missed, and sloLimit is the lowest latency among them.
+	uncomfortable bool
+	sloMissed     string
+	sloLimit      float64
 	// reads has their latency by the node that served them, and that of all under 0.
 	reads map[int]readLatency
 	// lag is the mean time by which requests were sent late, unless the servers held them back.
-	lag, away, longestAway   float64
-	clientBusy, clientAdvice string
+	lag, usualLag, away, longestAway float64
+	clientBusy, clientAdvice         string
 }
 
-// second is one of the window, from at.
-type second struct{ at, ok, failed, p50, mean, worst float64 }
+// second is one of the window, from at. In a watch it lasts one interval, and ok is per second.
+type second struct{ at, ok, failed, p50, mean, worst, lag float64 }
 
 type key struct {
 	name       string
@@ -104,11 +123,11 @@ func viewOf(r *record.Run) *view {
 		synced: c.Durable != record.Memory && c.Durable != record.Written,
 		before: reign{0, c.LeaderBefore, float64(c.TermBefore)}, after: reign{r.MeasuredS, c.LeaderAfter, float64(c.TermAfter)},
 		settings: map[string]string{}, signals: map[key]series{}, parts: map[string][]part{}, earlier: map[key]float64{}, idleSync: map[int]float64{}, load: loadOf(r),
-		began: float64(r.Started.Unix()), aborted: r.Rig.Fault != "",
+		interval: 1, activities: map[*mechanism]activity{}, began: float64(r.Started.Unix()), aborted: r.Rig.Fault != "",
 	}
 	if o := r.Observed; o != nil {
 		v.missing, v.windowWrites, v.windowSettings = o.Missing, float64(o.WindowWrites), o.WindowSettings
-		v.unsupported = o.Unsupported
+		v.unsupported, v.interval = o.Unsupported, max(1, o.IntervalS)
 		for _, s := range o.Signals {
 			switch k := (key{s.Name, s.Node, s.Peer}); {
 			case len(s.AtS) != len(s.Values) || !slices.IsSorted(s.AtS):
@@ -190,7 +209,7 @@ func loadOf(r *record.Run) load {
 		size: float64(k.MeanSize()), largest: float64(k.Size), offered: offered / r.MeasuredS, rate: r.Throughput(), writeShare: 1 - k.Reads,
 		unserved: 1 - float64(m.OK)/offered, capped: float64(m.DroppedCap) / offered,
 		p50: at(50), mean: latency.MeanUS / 1e6, p99: at(99), worst: latency.MaxUS / 1e6, silence: r.Silence.S, silenceAt: r.Silence.AtS - k.WarmupS,
-		away: r.Rig.AwayS, longestAway: r.Rig.AwayLongestS, stages: map[string]float64{},
+		away: r.Rig.AwayS, longestAway: r.Rig.AwayLongestS, stages: map[string]float64{}, tailTimes: map[string]float64{},
 	}
 	// A percentile among the unserved requests says nothing about the served ones.
 	if m.OK <= 0 {
@@ -198,12 +217,17 @@ func loadOf(r *record.Run) load {
 	} else if l.p99 = min(l.p99, l.worst); l.unserved > 0.25 {
 		l.p50 = l.mean
 	}
+	ownLag := 0.0
 	if 100*r.Rig.Waited <= m.Offered {
-		l.lag = r.Lag.MeanUS / 1e6
+		ownLag = 1
+	}
+	l.lag, l.usualLag = ownLag*r.Lag.MeanUS/1e6, ownLag*readLatencyOf(r.Lag).p50
+	if r.Rig.Waited > 0 { // a stalled server may have caused each second's longest
+		ownLag = 0
 	}
 	for _, s := range r.Series {
 		if s.Phase == "measure" {
-			l.seconds = append(l.seconds, second{max(0, float64(s.Second)-k.WarmupS), float64(s.OK), float64(s.Failed + s.Lost + s.Dropped), s.P50US / 1e6, s.MeanUS / 1e6, s.MaxUS / 1e6})
+			l.seconds = append(l.seconds, second{max(0, float64(s.Second)-k.WarmupS), float64(s.OK), float64(s.Failed + s.Lost + s.Dropped), s.P50US / 1e6, s.MeanUS / 1e6, s.MaxUS / 1e6, ownLag * s.LagMaxUS / 1e6})
 		}
 	}
 	l.reads = map[int]readLatency{0: readLatencyOf(r.Kinds["reads"].Latency)}
@@ -216,13 +240,47 @@ func loadOf(r *record.Run) load {
 		for _, s := range r.Stages.P50 {
 			l.stages[s.Name] = s.US / 1e6
 		}
+		for _, s := range r.Stages.P99 {
+			l.tailTimes[s.Name] = s.US / 1e6
+		}
 	}
+	l.judge(r)
+	l.types = typesOf(r)
 	for _, c := range append([]record.Client{{Rig: r.Rig, Pace: k.Pace}}, r.Clients...) {
 		if why, todo := limit.SaturatedClient(r, c); why != "" {
 			l.clientBusy, l.clientAdvice = why, todo
 		}
 	}
 	return l
+}
+
+// judge applies the comfort zone's rule, to the writes and to all requests, and the run's SLO.
+func (l *load) judge(r *record.Run) {
+	all := readLatencyOf(r.Latency)
+	l.uncomfortable = l.p99 > comfort*l.p50 || all.p50 > 0 && all.p99 > comfort*all.p50
+	if o := r.Objective(); o != nil && !o.Met && !o.Undecided {
+		l.sloMissed = cmp.Or(o.Missed, o.SLO)
+		missed, _ := record.ParseSLO(l.sloMissed)
+		for _, b := range missed.Latencies() {
+			l.sloLimit = min(cmp.Or(l.sloLimit, b.Under.Seconds()), b.Under.Seconds())
+		}
+	}
+}
+
+func typesOf(r *record.Run) (all []requestType) {
+	for _, op := range r.Operations {
+		all = append(all, requestType{op.Name, readLatencyOf(op.Latency)})
+	}
+	if all != nil {
+		return all
+	}
+	for _, name := range slices.Sorted(maps.Keys(r.Kinds)) {
+		all = append(all, requestType{name, readLatencyOf(r.Kinds[name].Latency)})
+	}
+	for _, x := range r.Sizes {
+		all = append(all, requestType{"writes of " + size(float64(x.Bytes)), readLatencyOf(x.Latency)})
+	}
+	return all
 }
 
 func (v *view) setting(name string) string { return v.settings[name] }

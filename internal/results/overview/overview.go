@@ -15,7 +15,7 @@ import (
 	"raftrig/record"
 )
 
-// A diagnosis that would exceed this screen is printed in its brief form.
+// A diagnosis that would exceed this screen loses its least important lines.
 const screenRows, screenColumns = 24, 100
 
 // maxMissing sources are named. The JSON has all.
@@ -26,9 +26,11 @@ func Write(w io.Writer, r *record.Run) error {
 	var head strings.Builder
 	fmt.Fprintf(&head, "%s\n%s\n\n", oneLine(title(r)), traffic(r))
 	_ = cell.WriteTable(&head, "text", table(r)) // a Builder does not fail
-	text := head.String() + "\n" + findings(r, false)
-	if rows(text) > screenRows {
-		text = head.String() + "\n" + findings(r, true) + "FORMAT=json has all findings\n"
+	const more = "FORMAT=json has all findings\n"
+	lines, whole := diagnosis.Fitted(r.Diagnosis, func(lines []string) bool { return rows(head.String()+"\n"+findings(r, lines)+more) <= screenRows })
+	text := head.String() + "\n" + findings(r, lines)
+	if !whole {
+		text += more
 	}
 	_, err := io.WriteString(record.Printable(w), text)
 	return err
@@ -108,8 +110,8 @@ func traffic(r *record.Run) string {
 	return "traffic: no writes, the cluster is idle; FOREIGN=1 adds a light load"
 }
 
-func findings(r *record.Run, brief bool) string {
-	text := strings.Join(diagnosis.Lines(r.Diagnosis, brief), "\n") + "\n"
+func findings(r *record.Run, lines []string) string {
+	text := strings.Join(lines, "\n") + "\n"
 	var missing []string
 	if r.Observed != nil {
 		missing = slices.Clone(r.Observed.Missing)

@@ -43,7 +43,7 @@ func IsPassive(ctx context.Context) bool { return ctx.Value(passiveKey{}) != nil
 var Optional = []string{
 	NoSpace, Corrupt, Sealed, Revision, FailedWrites, Committed, Applied, Pending, LateHeartbeats, Writes, WriteTime, Applies, ApplyTime,
 	Snapshots, SnapshotTime, Compactions, CompactionTime, Syncs, SyncTime, SyncLongest, Cores, RunQueueTime, Throttled, Paused, StartTime,
-	RTT, SentBytes, ResentBytes, UnsentBytes, InFlightBytes, CwndBytes,
+	RTT, SentBytes, ResentBytes, UnsentBytes, InFlightBytes, CwndBytes, Peers, WriteLongest,
 }
 
 // DoesNotReport is part of a source's line about a signal that its servers do not have. Every

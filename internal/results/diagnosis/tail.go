@@ -1,0 +1,290 @@
+package diagnosis
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"raftrig/internal/results"
+	"raftrig/internal/results/signals"
+)
+
+// A cause of the tail must coincide with the slow requests. This file finds when requests were slow,
+// and gives each such spell to what happened at that time and lasted about as long.
+
+const (
+	// comfort is the comfort zone's limit for p99 over p50.
+	comfort = 3
+	// noticed is the share of the tail's time from which a cause is named, or a remainder counts as explained.
+	noticed = 0.25
+	// maxSpells bounds the work for a long run. The longest are kept.
+	maxSpells = 500
+)
+
+// spell is a period in which some request took longer than usual, by excess.
+type spell struct {
+	period
+	excess float64
+	// unseen means that the latencies of the seconds do not show it.
+	unseen bool
+	// by has no mechanism if nothing explains it.
+	by interruption
+}
+
+// tailHigh reports whether the tail breaks the comfort zone's rule, or the SLO.
+func (v *view) tailHigh() bool {
+	return v.loaded && (v.uncomfortable || v.sloLimit > v.p50 && v.worst > v.sloLimit)
+}
+
+// measureTail sets the usual latency, and the excess over it from which a request is late.
+func (v *view) measureTail() {
+	served := results.Where(v.seconds, func(s second) bool { return s.ok > 0 })
+	v.usual = min(v.p50, cmp.Or(quantile(results.Map(served, func(s second) float64 { return s.p50 }), 0.25), v.p50))
+	v.late = stall
+	switch {
+	case v.tailHigh():
+		v.late = min(stall, max(v.usual/4, (max(v.p99, v.sloLimit)-v.usual)/2))
+	case !v.loaded && v.usual > 0:
+		// A watch has no percentiles. Shorter delays count if a third of its readings have one.
+		often := quantile(results.Map(served, func(s second) float64 { return s.worst }), 2.0/3) - v.usual
+		if often >= max(stall/4, 5*v.usual) {
+			v.late = min(stall, often/2)
+		}
+	}
+}
+
+func (v *view) findSpells() (all []spell) {
+	// addUnseen adds a delay that the seconds do not show.
+	addUnseen := func(p period, excess float64) {
+		if excess >= stall && !slices.ContainsFunc(all, func(s spell) bool { return s.overlaps(p) && s.excess >= excess/2 }) {
+			all = append(all, spell{period: p, excess: excess, unseen: true})
+		}
+	}
+	for _, s := range v.seconds {
+		if excess := s.worst - v.usual; excess >= v.late {
+			all = append(all, spell{period: period{s.at - s.worst, s.at + v.interval}, excess: excess})
+		}
+	}
+	slices.SortStableFunc(all, func(a, b spell) int { return cmp.Compare(b.excess, a.excess) })
+	all = all[:min(len(all), maxSpells)]
+	if v.loaded {
+		if v.offered*v.silence > 10 { // otherwise no request may have been waiting
+			addUnseen(period{v.silenceAt, v.silenceAt + v.silence}, v.silence-v.usual)
+		}
+		if len(v.seconds) > 0 && !slices.ContainsFunc(v.seconds, func(s second) bool { return s.worst >= v.worst/2 }) {
+			addUnseen(period{v.window - v.worst, v.window + 1}, v.worst-v.usual) // it ended after the window
+		}
+		return all
+	}
+	// A server does not time what waits in its sockets, and any member may have clients.
+	for _, s := range v.stalls {
+		if v.evident(s) {
+			addUnseen(s.period, s.lasted)
+		}
+	}
+	for _, n := range v.nodes {
+		for _, s := range v.maxima(n, signals.ReadLongest, nil) {
+			addUnseen(s.period, s.lasted)
+		}
+	}
+	return all
+}
+
+// evident reports whether an interruption must have delayed that member's clients.
+func (v *view) evident(s interruption) bool {
+	switch s.mechanism {
+	case silent: // one late reply may be one lost packet
+		if !v.whole(signals.UsualReplyTime, s.node).known() && v.interval > 1 { // a scrape, which can take long on a healthy server
+			return s.lasted >= 10*stall
+		}
+		alike := results.Where(v.stalls, func(o interruption) bool { return o.node == s.node && o.mechanism == silent && o.lasted >= stall })
+		return len(alike) > 1 || s.lasted >= retransmission+stall
+	case longCommit, longApply:
+		return v.p50 == 0
+	}
+	return true
+}
+
+// explainSpells gives each spell the interruption that accounts for most of it, and then replaces
+// effects by the activities that cause them.
+func (v *view) explainSpells() {
+	for i := range v.spells {
+		s := &v.spells[i]
+		near := results.Where(v.stalls, func(o interruption) bool { return o.overlaps(s.period) && o.lasted >= s.excess/3 })
+		for _, o := range near {
+			if min(o.lasted, s.excess) > 1.2*s.by.lasted && v.delays(o, *s, near) {
+				s.by = o
+			}
+		}
+	}
+	v.explainByActivity()
+}
+
+// delays reports whether an interruption can have caused a spell, beside the others of that time.
+func (v *view) delays(o interruption, s spell, near []interruption) bool {
+	// A signal that is read rarely does not say when, and so accounts for the worst spell only.
+	if o.lasted < v.interval && o.length() > o.lasted+v.missed() && slices.ContainsFunc(v.spells, func(x spell) bool { return x.overlaps(o.period) && x.excess > s.excess }) {
+		return false
+	}
+	switch leader := v.leaderAt(o.from); {
+	case !v.loaded:
+		return true
+	case o.lasted > 3*(s.excess+v.usual) && v.slowest(o.period) < o.lasted/3:
+		return false
+	case o.node == 0 || o.node == leader || o.mechanism == withoutCore && v.sameHost(o.node, leader):
+		return true
+	}
+	followers := results.Where(near, func(x interruption) bool { return x.node != v.leader && x.cause == o.cause })
+	return v.reaches(results.Map(followers, func(x interruption) int { return x.node }), o.lasted) >= min(o.lasted, stall)/2
+}
+
+// slowest is the highest latency of the requests that a period can have delayed.
+func (v *view) slowest(p period) (worst float64) {
+	if p.to+v.interval > v.window {
+		return max(v.worst, v.silence)
+	}
+	if p.overlaps(period{v.silenceAt, v.silenceAt + v.silence}) {
+		worst = v.silence
+	}
+	for _, s := range v.seconds {
+		if s.at+v.interval > p.from && s.at <= p.to+v.interval {
+			if worst = max(worst, s.worst); s.ok == 0 {
+				worst = max(worst, v.silence)
+			}
+		}
+	}
+	return worst
+}
+
+func excessOf(spells []spell) (sum float64) {
+	for _, s := range spells {
+		sum += s.excess
+	}
+	return sum
+}
+
+func longestOf(spells []spell) (longest spell) {
+	for _, s := range spells {
+		if s.excess > longest.excess {
+			longest = s
+		}
+	}
+	return longest
+}
+
+// spellsBy returns the spells of one mechanism, or for nil the unexplained ones.
+func (v *view) spellsBy(m *mechanism) []spell {
+	return results.Where(v.spells, func(s spell) bool { return s.by.mechanism == m })
+}
+
+// mechanisms returns those that explain a spell, in the order of their first.
+func (v *view) mechanisms() (all []*mechanism) {
+	for _, s := range v.spells {
+		if s.by.mechanism != nil && !slices.Contains(all, s.by.mechanism) {
+			all = append(all, s.by.mechanism)
+		}
+	}
+	return all
+}
+
+// tailCost is the latency that some spells explain.
+func (v *view) tailCost(own []spell) float64 {
+	longest, share := longestOf(own).excess, ratio(excessOf(own), excessOf(v.spells))
+	cost := (min(1, excessOf(own)/v.window)/2 + tailWeight) * longest
+	// The backlog of a stall takes time to drain.
+	if share >= 0.5 && longest >= stall && !(v.slow() && longest < v.usual) {
+		cost = max(cost, v.mean-v.normal)
+	}
+	if v.tailHigh() && !v.slow() && !(v.closed && v.threads > 1) {
+		cost = max(cost, share*(v.p99-v.p50)/2)
+	}
+	return cost
+}
+
+// tailCauses names each mechanism that explains a good part of the tail, or a long stall.
+func tailCauses(v *view) (all []finding) {
+	for _, m := range v.mechanisms() {
+		own := v.spellsBy(m)
+		longest := longestOf(own)
+		if excessOf(own) < noticed*excessOf(v.spells) && longest.excess < max(stall, longestOf(v.spells).excess/2) {
+			continue
+		}
+		f := v.tailFinding(m, own)
+		f.cost, f.tail = v.tailCost(own), longest.excess < stall
+		all = append(all, f)
+	}
+	return append(all, v.constantStalls()...)
+}
+
+func (v *view) tailFinding(m *mechanism, own []spell) finding {
+	longest := slices.MaxFunc(own, func(a, b spell) int { return cmp.Compare(a.by.lasted, b.by.lasted) })
+	// An interruption that another node's hides delays that node's clients too.
+	nodes := results.Where(append([]int{0}, v.nodes...), func(n int) bool {
+		return slices.ContainsFunc(own, func(s spell) bool { return s.by.node == n && s.excess >= longest.excess/4 }) || !v.loaded &&
+			slices.ContainsFunc(v.stalls, func(o interruption) bool {
+				return o.node == n && o.mechanism == m && o.lasted >= max(v.late, longest.by.lasted/4)
+			})
+	})
+	when := fmt.Sprintf("%d of %d slow periods", len(own), len(v.spells))
+	if m == withoutCore {
+		return v.hostFinding(v.hostOf(longest.by.node), fmt.Sprintf("in %s, a thread waited up to %s for a core", when, duration(longest.by.lasted)))
+	}
+	lasted := longest.by.lasted
+	if v.loaded { // a sampled pause may be overestimated
+		lasted = min(lasted, max(v.slowest(longest.by.period), lasted/2))
+	}
+	f := found(m.cause, 0, nodes, "%s for up to %s on %s", longest.by.description(), duration(lasted), named(nodes))
+	if a, ok := v.activities[m]; ok && a.describe != nil {
+		f.Summary, f.source = a.describe(nodes), true
+	}
+	f = f.because("it coincides with %s; the longest was on %s, at about %.0f s", when, named([]int{longest.by.node}), min(longest.to, longest.by.to, v.window))
+	if worst := v.slowest(longest.by.period); worst >= longest.by.lasted/3 {
+		f.Evidence[0] += ", when requests took up to " + duration(worst)
+	}
+	f.Nodes, f.topic = slices.DeleteFunc(slices.Clone(nodes), func(n int) bool { return n == 0 }), m.topic
+	return f
+}
+
+// constantStalls finds a leader that is interrupted so often that the backlog never drains. No
+// request then stands out.
+func (v *view) constantStalls() (all []finding) {
+	for _, m := range []*mechanism{stopped, silent, collection, longSync} {
+		own := results.Where(v.stalls, func(s interruption) bool { return s.mechanism == m && s.node == v.leader && s.lasted >= stall })
+		var total, longest float64
+		for _, s := range own {
+			total, longest = total+s.lasted, max(longest, s.lasted)
+		}
+		if v.loaded && v.slow() && total > v.window/4 {
+			f := found(m.cause, v.mean-v.normal, []int{v.leader}, "%s for up to %s on node %d", own[0].description(), duration(longest), v.leader)
+			f.topic = m.topic
+			all = append(all, f.because("that took %s of the time", percent(min(1, total/v.window))))
+		}
+	}
+	return all
+}
+
+// tailUnexplained reports whether the tail is a symptom that the interruptions do not account for.
+func (v *view) tailUnexplained() bool {
+	open := v.spellsBy(nil)
+	// etcdctl check perf also allows 500 ms for the slowest request.
+	if longest := longestOf(open).excess; longest > v.normal+5*stall && longest > longestOf(v.spells).excess/2 {
+		return true
+	}
+	symptom := v.tailHigh() || !v.loaded && (v.late < stall || len(open) > 2)
+	return symptom && excessOf(open) >= (1-noticed)*excessOf(v.spells)
+}
+
+// stalled reports whether some requests take far longer than any queue of this cluster would.
+func (v *view) stalled() bool { return v.p99 > 2*v.normal+stall || v.worst > 2*v.normal+5*stall }
+
+// findingOf describes one interruption, or the activity that has caused it.
+func (v *view) findingOf(o interruption) finding {
+	for _, s := range v.spells {
+		if _, caused := v.activities[s.by.mechanism]; caused && !o.root && s.by.node == o.node && s.overlaps(o.period) && s.excess >= o.lasted/3 {
+			o.mechanism = s.by.mechanism
+		}
+	}
+	f := found(o.cause, 0, []int{o.node}, "%s for %s on node %d", o.description(), duration(o.lasted), o.node)
+	f.topic = o.topic
+	return f
+}

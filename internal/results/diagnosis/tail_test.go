@@ -1,0 +1,130 @@
+package diagnosis
+
+import (
+	"math"
+	"math/rand/v2"
+	"testing"
+
+	"raftrig/internal/results/signals"
+	"raftrig/record"
+)
+
+// fast is a cluster on loopback, whose usual request takes 0.4 ms.
+func (f fixture) fast() {
+	f.disks(0.1*ms, everyNode...)
+	f.trips(0.02*ms, 0.02*ms, 0.02*ms)
+	f.serve(2000, 0.4*ms)
+}
+
+// tail makes requests of that latency end in some seconds, often enough for p99.
+func (f fixture) tail(latency float64, seconds ...int) {
+	f.Latency.MaxUS, f.Latency.Percentiles[1].US = 1e6*latency, 0.8e6*latency
+	for _, s := range seconds {
+		f.Series[s].MaxUS = 1e6 * latency
+	}
+}
+
+// in is a maximum that has a value in some seconds, and so at their ends.
+func in(value float64, seconds ...int) curve {
+	return func(at float64) float64 {
+		for _, s := range seconds {
+			if at == float64(s+1) {
+				return value
+			}
+		}
+		return 0
+	}
+}
+
+func (f fixture) missed(slo string) { f.SLO = &record.Objective{SLO: slo, Missed: slo} }
+
+func shortStalls(edit func(fixture)) func(fixture) {
+	return func(f fixture) { f.fast(); f.tail(12*ms, 1, 4, 7); edit(f) }
+}
+
+var tailScenarios = []scenario{
+	{"short pauses", "pauses", "10 ms on node 1\n.*3 of 3(?s).*tail: p99 9.6 ms: pauses 9.2 ms", shortStalls(func(f fixture) { f.set(signals.PauseLongest, in(10*ms, 1, 4, 7), 1) })},
+	{"short stalls of the disk", "disk-stalls", "", shortStalls(func(f fixture) { f.set(signals.SyncLongest, in(10*ms, 1, 4, 7), 1) })},
+	{"short collections", "pauses", "garbage collection", shortStalls(func(f fixture) { f.set(signals.CollectionLongest, in(10*ms, 1, 4, 7), 1) })},
+	{"short stalls of both followers", "disk-stalls", "", shortStalls(func(f fixture) { f.set(signals.SyncLongest, in(10*ms, 1, 4, 7), 2, 3) })},
+	{"a tail without a trace", "unknown", "24.0 times the median; likeliest: (?s).*unexplained 9.2 ms", shortStalls(func(fixture) {})},
+	{"pauses in other seconds", "unknown", "", func(f fixture) { f.fast(); f.tail(12*ms, 2, 6); f.set(signals.PauseLongest, in(10*ms, 4, 8), 1) }},
+	{"pauses that are too short", "unknown", "", shortStalls(func(f fixture) { f.set(signals.PauseLongest, in(2*ms, 1, 4, 7), 1) })},
+	{"pauses of a minority", "unknown", "", shortStalls(func(f fixture) { f.set(signals.PauseLongest, in(10*ms, 1, 4, 7), 3) })},
+	{"snapshots in every second", "unknown", "", shortStalls(func(f fixture) { f.set(signals.Snapshots, rising(1), 1) })},
+	{"one reading for the whole window", "unknown", "", func(f fixture) {
+		f.fast()
+		f.tail(12*ms, 0, 1, 2, 3, 4, 5, 6, 7)
+		f.Series[3].MaxUS++
+		f.without(signals.SyncLongest)
+		f.Observed.Signals = append(f.Observed.Signals, record.Signal{Name: signals.ApplyLongest, Node: 1, AtS: []float64{0, 10}, Values: []float64{0, 10 * ms}})
+	}},
+	{"a sync that waits for a core", "server-cpu", "^cause: server-cpu: the host is to blame: 4 processes share its 4 cores[^\n]*\n  advice", shortStalls(func(f fixture) {
+		f.set(signals.SyncLongest, in(10*ms, 1, 4, 7), 1)
+		f.set(signals.StallWait, in(9*ms, 1, 4, 7), 1)
+	})},
+	{"a stalled sync on a busy host", "disk-stalls", "", shortStalls(func(f fixture) {
+		f.set(signals.SyncLongest, in(10*ms, 1, 4, 7), 1)
+		f.set(signals.StallWait, in(4*ms, 1, 4, 7), 1)
+		f.Hosts[0].Idle = 0
+	})},
+	{"a full host on which nothing waits", "unknown", "", shortStalls(func(f fixture) { f.Hosts[0].Idle, f.Hosts[0].Others = 0, 0.7 })},
+	{"CPU steal", "server-cpu", "CPU steal took 30%", shortStalls(func(f fixture) { f.Hosts[0].Stolen = 0.3 })},
+	{"CPU steal in other seconds", "unknown", "", func(f fixture) {
+		f.fast()
+		f.tail(12*ms, 1, 2)
+		f.Hosts[0].Stolen = 0.1
+		f.set(signals.Stolen, spent(6, 4), 1)
+	}},
+	{"the tail's stage", "unknown", "likeliest: a timer or window in the replication(?s).*tail: p99 9.6 ms: followers 8.64 ms", shortStalls(func(f fixture) {
+		f.Stages = &record.Stages{P99: []record.Stage{{Name: "wire", US: 1e3}, {Name: "followers", US: 9e3}}}
+	})},
+	{"an SLO below the floor", "disk-latency round-trip", "syncs take 2 ms", func(f fixture) { f.missed("p50<3ms") }},
+	{"an SLO that a comfortable tail misses", "pauses", "", func(f fixture) {
+		f.tail(17*ms, 2, 5)
+		f.missed("p99<12ms")
+		f.set(signals.PauseLongest, in(10*ms, 2, 5), 1)
+	}},
+	{"an SLO for throughput", "unknown", "SLO rate>2000 was missed", func(f fixture) { f.missed("rate>2000") }},
+}
+
+func TestNoneRequiresComfortAndTheSLO(t *testing.T) {
+	random := rand.New(rand.NewPCG(*seed, 70))
+	for _, s := range scenarios {
+		f := fixture{edited(s.edit)}
+		if f.Measured.OK == 0 {
+			continue
+		}
+		if p := f.Latency.Percentiles; random.IntN(2) == 0 {
+			p[1].US = p[0].US * (3.01 + random.ExpFloat64())
+			f.Latency.MaxUS = max(f.Latency.MaxUS, p[1].US)
+		} else {
+			f.missed([]string{"p99<1ms", "p50<500us", "p99.9<10s"}[random.IntN(3)])
+		}
+		if d := Of(f.Run); d.Causes[0].Name == None {
+			t.Errorf("%s:\n%s", s.name, fullText(d))
+		}
+	}
+}
+
+func TestAccountsAddUp(t *testing.T) {
+	accounts := 0
+	for _, s := range scenarios {
+		d := Of(edited(s.edit))
+		for _, a := range []*record.Account{d.Median, d.Tail} {
+			if a == nil {
+				continue
+			}
+			sum := a.UnexplainedUS
+			for _, p := range a.Stages {
+				sum += p.US
+			}
+			if accounts++; a.UnexplainedUS < 0 || math.Abs(sum-a.US) > 1e-3 {
+				t.Errorf("%s: %+v", s.name, a)
+			}
+		}
+	}
+	if accounts < len(scenarios) {
+		t.Errorf("only %d accounts", accounts)
+	}
+}

@@ -1,0 +1,173 @@
+package diagnosis
+
+import (
+	"strings"
+	"testing"
+
+	"raftrig/internal/results/signals"
+)
+
+// listing makes node 1 send 40 MB lists all the time.
+func (f fixture) listing() {
+	f.set(signals.Reads, rising(5), 1)
+	f.set(signals.ReadTime, rising(2), 1)
+	f.set(signals.ClientSentBytes, rising(200e6), 1)
+}
+
+// pinged makes the observer's own timers punctual.
+func (f fixture) pinged(usual float64, nodes ...int) {
+	f.set(signals.UsualReplyTime, level(ms), everyNode...)
+	f.set(signals.UsualReplyTime, level(usual), nodes...)
+	f.set(signals.ReplyTime, level(0), 0)
+}
+
+func (f fixture) counted(name string, before float64, node int) {
+	f.set(name, level(0), node)
+	f.Observed.Signals[len(f.Observed.Signals)-1].Before = before
+}
+
+// scraped stretches a watch to the readings of a monitoring system.
+func (f fixture) scraped(interval float64) {
+	f.MeasuredS, f.Observed.IntervalS = f.MeasuredS*interval, interval
+	for _, s := range f.Observed.Signals {
+		for i := range s.AtS {
+			if s.AtS[i] *= interval; strings.HasSuffix(s.Name, "_total") {
+				s.Values[i] *= interval
+			}
+		}
+	}
+}
+
+var watchScenarios = []scenario{
+	{"expensive reads make a member answer late", "expensive-requests", "expensive reads on node 1: 50 of them returned 2 GB", func(f fixture) {
+		f.timed(40 * ms)
+		f.listing()
+		f.set(signals.ReplyTime, in(0.3, 1, 3, 5, 7), 1)
+		f.set(signals.CPUTime, rising(3.9), 1)
+	}},
+	{"expensive reads that delay nothing", "none", "", func(f fixture) { f.timed(6 * ms); f.listing() }},
+	{"expensive reads do not explain a stalled sync", "disk-stalls", "", func(f fixture) {
+		f.timed(6 * ms)
+		f.listing()
+		f.longSync(1, 4, 0.6)
+		f.set(signals.WriteLongest, in(0.5, 3), 1)
+	}},
+	{"a pause makes a read long", "pauses", "", func(f fixture) {
+		f.timed(6 * ms)
+		f.set(signals.Reads, rising(100), 1)
+		f.set(signals.ReadLongest, in(0.25, 3), 1)
+		f.set(signals.ReplyTime, in(0.3, 3, 6), 1)
+	}},
+	{"reads wait for a slow disk", "disk-latency", "", func(f fixture) {
+		f.disks(30*ms, everyNode...)
+		f.timed(300 * ms)
+		f.set(signals.Reads, rising(100), 1)
+		f.set(signals.ReadTime, rising(3), 1)
+	}},
+	{"a watcher far behind", "watchers", "1 of 8 watchers lag", func(f fixture) {
+		f.timed(0.3)
+		f.set(signals.Watchers, level(8), 1)
+		f.set(signals.SlowWatchers, level(1), 1)
+		f.set(signals.WatchEvents, rising(9000), 1)
+		f.set(signals.ApplyTime, rising(0.99), 1)
+		f.set(signals.Applies, rising(1000), 1)
+	}},
+	{"an expensive type", "expensive-requests", `"DeleteRange" took 200 ms each`, func(f fixture) {
+		f.timed(60 * ms)
+		f.part(signals.Executions, "Put", rising(1000), 1)
+		f.part(signals.ExecutionTime, "Put", rising(0.1), 1)
+		f.part(signals.Executions, "DeleteRange", rising(3), 1)
+		f.part(signals.ExecutionTime, "DeleteRange", rising(0.6), 1)
+	}},
+	{"defragmentations in turn", "defragmentation", "2 s on nodes 2, 3", func(f fixture) {
+		f.timed(6 * ms)
+		f.set(signals.DefragTime, during(0, 3, 0, 2), 2)
+		f.set(signals.DefragTime, during(0, 6, 0, 1.9), 3)
+		f.set(signals.ReplyTime, in(1.9, 3), 2)
+	}},
+	{"a routine compaction", "none", "", func(f fixture) {
+		f.timed(6 * ms)
+		f.set(signals.Compactions, spent(3, 1), everyNode...)
+		f.set(signals.CompactionTime, spent(3, 1.1), everyNode...)
+		f.set(signals.CompactionPause, in(16*ms, 3), everyNode...)
+	}},
+	{"all members pause", "pauses", "nodes 1, 2, 3", func(f fixture) {
+		f.timed(6 * ms)
+		f.pinged(ms)
+		f.set(signals.ReplyTime, in(0.25, 1, 3, 5, 6), everyNode...)
+	}},
+	{"the observer pauses", "none", "", func(f fixture) {
+		f.timed(6 * ms)
+		f.pinged(ms)
+		f.set(signals.ReplyTime, in(0.25, 1, 3, 5, 6), 0, 1, 2, 3)
+	}},
+	{"an invisible quota", "server-cpu", "quota(?s).*nr_throttled", func(f fixture) {
+		f.timed(60 * ms)
+		f.pinged(40*ms, 1)
+		f.set(signals.ReplyTime, during(1, 10, 0.3, ms), 1)
+	}},
+	{"a distant observer", "none", "", func(f fixture) { f.timed(6 * ms); f.clientTrips(40 * ms); f.pinged(41*ms, everyNode...) }},
+	{"a slow member with clients", "disk-latency", "node 3(?s).*usual 90 ms on node 3 is high.*node 3 90 ms, node 1 6 ms", func(f fixture) {
+		f.disks(30*ms, 3)
+		f.timed(6 * ms)
+		f.set(signals.Writes, rising(10), 3)
+		f.set(signals.WriteTime, rising(0.9), 3)
+	}},
+	{"writes through a follower", "none", "7 ms is normal", func(f fixture) {
+		f.timed(0)
+		f.set(signals.Writes, level(0), 1)
+		f.set(signals.Writes, rising(100), 2)
+		f.set(signals.WriteTime, rising(0.7), 2)
+	}},
+	{"a slow disk under the database only", "disk-latency", "commits of the database take 80 ms", func(f fixture) {
+		f.timed(40 * ms)
+		f.set(signals.StateSyncs, rising(5), 1)
+		f.set(signals.StateTime, rising(0.4), 1)
+	}},
+	{"frequent short stalls", "disk-stalls", "", func(f fixture) {
+		f.timed(6 * ms)
+		f.set(signals.WriteLongest, in(64*ms, 0, 2, 4, 6, 8), 1)
+		f.set(signals.SyncLongest, in(32*ms, 0, 2, 4, 6, 8), 1)
+	}},
+	{"a round trip that writes refute", "none", "1.7 ms is normal for the observed floor of 1.7 ms", func(f fixture) {
+		f.disks(0.1*ms, everyNode...)
+		f.trips(6*ms, 6*ms, 6*ms)
+		f.timed(1.7 * ms)
+	}},
+	{"a crash loop", "node-down", "node 3 keeps restarting: 3 times", func(f fixture) {
+		f.timed(6 * ms)
+		f.set(signals.StartTime, func(at float64) float64 { return 100 + 3*float64(int(at)/3) }, 3)
+	}},
+	{"a quorum that was lost", "node-down", "^cause: node-down: no quorum from about 3 s to 6 s", func(f fixture) {
+		f.watch()
+		f.set(signals.Up, during(3, 6, 0, 1), 2, 3)
+		f.set(signals.HasLeader, during(4, 6, 0, 1), 1)
+	}},
+	{"a partition", "partition", "node 3 reached only 0 of 2 peers", func(f fixture) { f.watch(); f.set(signals.Peers, level(1), 1, 2); f.set(signals.Peers, level(0), 3) }},
+	{"rejected requests", "requests-rejected", `1000 of "Put: InvalidArgument" on node 1`, func(f fixture) { f.watch(); f.part(signals.RejectedRequests, "Put: InvalidArgument", rising(100), 1) }},
+	{"a few rejected requests", "none", "", func(f fixture) { f.watch(); f.part(signals.RejectedRequests, "LeaseRevoke: NotFound", rising(2), 1) }},
+	{"failed reads", "unknown", `"Range: Unavailable"`, func(f fixture) { f.watch(); f.part(signals.FailedRequests, "Range: Unavailable", rising(2), 2) }},
+	{"just after an incident", "none", "before the window: node 2, up for 15 min: 4 syncs of a second or more, 67 failed proposals, 1 leader change\n$", func(f fixture) {
+		f.timed(6 * ms)
+		f.counted(signals.StalledSyncs, 4, 2)
+		f.counted(signals.FailedProposals, 67, 2)
+		f.counted(signals.LeaderChanges, 2, 2)
+		f.counted(signals.LeaderChanges, 1, 3)
+	}},
+	{"readings every 15 s", "none", "6 ms is normal", func(f fixture) { f.timed(6 * ms); f.scraped(15) }},
+	{"slow scrapes", "none", "", func(f fixture) { f.timed(6 * ms); f.set(signals.ReplyTime, in(0.3, 2, 6), 1); f.scraped(15) }},
+	{"a stall between scrapes", "disk-stalls", "", func(f fixture) { f.timed(6 * ms); f.longSync(1, 4, 2); f.scraped(15) }},
+}
+
+func TestFittedKeepsTheAnswer(t *testing.T) {
+	for _, s := range scenarios {
+		d := Of(edited(s.edit))
+		brief := Lines(d, true)
+		for rows := range 14 {
+			lines, whole := Fitted(d, func(lines []string) bool { return len(lines) <= rows })
+			if len(lines) > max(rows, len(brief)) || len(lines) < len(brief) || lines[0] != brief[0] || whole != (len(Lines(d, false)) <= rows) {
+				t.Fatalf("%s in %d rows: %q", s.name, rows, lines)
+			}
+		}
+	}
+}

@@ -1,0 +1,145 @@
+package diagnosis
+
+import (
+	"fmt"
+	"slices"
+
+	"raftrig/internal/results/signals"
+)
+
+// workloads are the kinds of work by which some clients can slow all others, the most specific first.
+// heavy describes that work on a node within a period, or returns "" if there was little of it.
+var workloads = []struct {
+	*mechanism
+	heavy func(v *view, node int, p period) string
+}{
+	{&mechanism{Watchers, adviceSlowWatcher, "a watcher that is far behind holds up writes", false}, laggingWatchers},
+	{&mechanism{Watchers, adviceFanOut, "each write goes to many watchers", false}, fanOut},
+	{&mechanism{ExpensiveRequests, adviceReads, "expensive reads", false}, expensiveReads},
+	{&mechanism{ExpensiveRequests, adviceLeases, "many leases expire", false}, expiringLeases},
+	{&mechanism{ExpensiveRequests, adviceLargeWrites, "large writes", false}, largeValues},
+	{&mechanism{ExpensiveRequests, "", "expensive requests", false}, expensiveType},
+	{&mechanism{ExpensiveRequests, "", "a flood of reads", false}, manyReads},
+}
+
+func (v *view) gain(name string, node int, p period) float64 { return v.whole(name, node).gain(p) }
+
+// written is the number of writes that all clients made.
+func (v *view) written(p period) (count float64) {
+	for _, n := range v.nodes {
+		count = max(count, v.gain(v.progress(), n, p))
+	}
+	return count
+}
+
+func (v *view) bytesPerWrite(p period) float64 {
+	received := 0.0
+	for _, n := range v.nodes {
+		received += v.gain(signals.ClientReceivedBytes, n, p)
+	}
+	return ratio(received, v.written(p))
+}
+
+func laggingWatchers(v *view, node int, p period) string {
+	behind, events := v.whole(signals.SlowWatchers, node), v.gain(signals.WatchEvents, node, p)
+	// Every new watch from a past revision is behind for a moment.
+	if now := behind.value(p.to); now < 0.5 || behind.value(p.from) < 0.5 && events < 1000*p.length() {
+		return ""
+	}
+	return fmt.Sprintf("%.0f of %.0f watchers lag, and %.0f events were sent for %.0f writes", behind.within(p).peak(), v.whole(signals.Watchers, node).within(p).peak(), events, v.written(p))
+}
+
+func fanOut(v *view, node int, p period) string {
+	events := v.gain(signals.WatchEvents, node, p)
+	if events < max(5000*p.length(), 20*v.written(p)) {
+		return ""
+	}
+	return fmt.Sprintf("%.0f watchers got %.0f events for %.0f writes", v.whole(signals.Watchers, node).within(p).peak(), events, v.written(p))
+}
+
+// expensiveReads believes their bytes. Their time counts only if nothing made them wait.
+func expensiveReads(v *view, node int, p period) string {
+	// A read is counted when it ends.
+	p.to = min(v.window, p.to+v.longReadAfter(node, p.to))
+	reads, time := v.gain(signals.Reads, node, p), v.gain(signals.ReadTime, node, p)
+	sent := v.gain(signals.ClientSentBytes, node, p) - v.gain(signals.WatchEvents, node, p)*v.bytesPerWrite(p)
+	longest := v.whole(signals.ReadLongest, node).within(period{p.from + v.interval, p.to}).peak()
+	waited := func(least float64, causes ...string) bool {
+		return slices.ContainsFunc(v.stalls, func(s interruption) bool {
+			return s.node == node && s.overlaps(p) && s.lasted >= least && s.mechanism != longCommit && slices.Contains(causes, s.cause)
+		})
+	}
+	large := sent >= 5e6*p.length() && sent >= 200e3*reads
+	busy := time >= 0.3*p.length() && time >= slowStep*reads && v.sync(node) < ratio(time, reads)/3 && !waited(stall, DiskStalls, Defragmentation, Snapshots)
+	long := longest >= stall && !waited(longest/3, DiskStalls, Defragmentation, Snapshots, Pauses)
+	if reads < 0.5 || !large && !busy && !long {
+		return ""
+	}
+	text := fmt.Sprintf("%.0f of them returned %s", reads, size(max(0, sent)))
+	if time > 0 {
+		text += fmt.Sprintf(", and took %s each", duration(time/reads))
+	}
+	return text
+}
+
+// longReadAfter returns in how much time a read ends that was already running, or 0.
+func (v *view) longReadAfter(node int, at float64) (wait float64) {
+	s := v.whole(signals.ReadLongest, node)
+	for i, ended := range s.at {
+		if ended > at && ended-s.values[i] < at && s.values[i] > v.interval {
+			wait = ended - at
+		}
+	}
+	return wait
+}
+
+func expiringLeases(v *view, node int, p period) string {
+	if expired := v.gain(signals.ExpiredLeases, node, p); expired >= 100*p.length() {
+		return fmt.Sprintf("%.0f in %s", expired, duration(p.length()))
+	}
+	return ""
+}
+
+func largeValues(v *view, node int, p period) string {
+	received, each := v.gain(signals.ClientReceivedBytes, node, p), v.bytesPerWrite(p)
+	if received < 2e6*p.length() || each < max(20e3, 2*v.largest) { // a run's own are what was asked for
+		return ""
+	}
+	return fmt.Sprintf("it receives %s/s, and a write has %s", size(received/p.length()), size(each))
+}
+
+// expensiveType finds a type of request that takes much of a node's time, and far more per request
+// than the commonest, which waits for the same locks and disks.
+func expensiveType(v *view, node int, p period) string {
+	for _, names := range [][2]string{{signals.Executions, signals.ExecutionTime}, {signals.Requests, signals.RequestTime}} {
+		type work struct {
+			of          string
+			count, time float64
+		}
+		var all []work
+		var commonest work
+		for _, part := range v.parts[names[0]] {
+			if w := (work{part.of, part.gain(p), v.partLike(part, names[1]).gain(p)}); part.node == node && w.count >= 0.5 {
+				if all = append(all, w); w.count > commonest.count {
+					commonest = w
+				}
+			}
+		}
+		for _, w := range all {
+			each, executed := w.time/w.count, names[0] == signals.Executions
+			// Time that is not the state machine's may be spent waiting, unless the CPU was as busy.
+			if w.time >= 0.2*p.length() && each >= max(slowStep, 10*ratio(commonest.time, commonest.count)) && (executed || v.gain(signals.CPUTime, node, p) >= 0.5*p.length()) {
+				return fmt.Sprintf("%.0f of type %.40q took %s each", w.count, w.of, duration(each))
+			}
+		}
+	}
+	return ""
+}
+
+func manyReads(v *view, node int, p period) string {
+	reads := v.gain(signals.Reads, node, p)
+	if v.writeShare < 1 || reads < max(2000*p.length(), 10*v.written(p)) {
+		return ""
+	}
+	return fmt.Sprintf("%.0f per second, beside %.0f writes", reads/p.length(), v.written(p)/p.length())
+}
