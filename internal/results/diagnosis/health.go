@@ -80,7 +80,9 @@ func (v *view) withoutFinding() (f finding) {
 		if v.p50 == 0 {
 			blind = append(blind, "write latency")
 		}
-		if !v.whole(signals.ReadTime, v.leader).known() && v.covered() == "" {
+		if slices.ContainsFunc(v.nodes, func(n int) bool {
+			return v.whole(signals.Reads, n).increase() > 0 && !v.whole(signals.ReadTime, n).known()
+		}) {
 			blind = append(blind, "read latency")
 		}
 	}

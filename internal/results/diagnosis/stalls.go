@@ -57,6 +57,9 @@ func (v *view) findInterruptions() (all []interruption) {
 		} {
 			own = append(own, results.Where(next, func(s interruption) bool { return !covered(s, own) })...)
 		}
+		if v.starved(n) { // it waits for a core in the middle of everything
+			own = results.Where(own, func(s interruption) bool { return s.root || s.lasted > 2*v.whole(signals.ReplyTime, n).peak() })
+		}
 		all = append(all, withoutMissedPauses(own)...)
 	}
 	return append(all, v.clientDelays()...)
@@ -170,7 +173,7 @@ func (v *view) longSyncs(node int) (all []interruption) {
 }
 
 // silences are late status replies of a process that cannot be inspected. They count only if the
-// observer is cleared: by its own timers, or by another node's prompt reply.
+// observer is cleared: by its own timers, or without those by another node's prompt reply.
 func (v *view) silences(node int) (all []interruption) {
 	replies := v.whole(signals.ReplyTime, node)
 	if v.whole(signals.RunQueueTime, node).known() || v.shortOfCPU(node) || v.down(node) || v.restarted(node, period{0, v.window}) {
@@ -184,7 +187,7 @@ func (v *view) silences(node int) (all []interruption) {
 			s := v.whole(signals.ReplyTime, n)
 			return s.known() && s.value(p.to) < usual+lasted/3
 		}
-		if lasted >= max(v.shortest(), 3*usual) && (prompt(0) || slices.ContainsFunc(v.nodes, prompt)) {
+		if lasted >= max(v.shortest(), stall/4, 3*usual) && (prompt(0) || !v.whole(signals.ReplyTime, 0).known() && slices.ContainsFunc(v.nodes, prompt)) {
 			all = extend(all, interruption{p, silent, node, lasted, true})
 		}
 	}

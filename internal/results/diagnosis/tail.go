@@ -211,6 +211,7 @@ func tailCauses(v *view) (all []finding) {
 		}
 		f := v.tailFinding(m, own)
 		f.cost, f.tail = v.tailCost(own), longest.excess < stall
+		f.source = f.source || m.cause == DiskStalls && !f.tail && 2*excessOf(own) > excessOf(v.spells)
 		all = append(all, f)
 	}
 	return append(all, v.constantStalls()...)

@@ -104,6 +104,8 @@ var watchScenarios = []scenario{
 	{"an invisible quota", "server-cpu", "quota(?s).*nr_throttled", func(f fixture) {
 		f.timed(60 * ms)
 		f.pinged(40*ms, 1)
+		f.set(signals.StateSyncLongest, level(0.2), 1)
+		f.set(signals.WriteLongest, level(0.25), 1)
 		f.set(signals.ReplyTime, during(1, 10, 0.3, ms), 1)
 	}},
 	{"a distant observer", "none", "", func(f fixture) { f.timed(6 * ms); f.clientTrips(40 * ms); f.pinged(41*ms, everyNode...) }},
