@@ -70,10 +70,7 @@ func TestDiagnose(t *testing.T) {
 		}
 	}
 	values(t, run.Observed, signals.CPUTime, 1)
-	values(t, run.Observed, signals.Applied, 2)
-	if why := strings.Join(run.Observed.Missing, "\n"); !strings.Contains(why, "node 2 (http://"+c.Hosts[1]+":2382/metrics: connect: connection refused): set MONITOR_AT") {
-		t.Error(why)
-	}
+	values(t, run.Observed, signals.CPUTime, 2) // from its client port
 
 	client(c, "2", "15.3 MiB quota are used.*lower RATE", "diagnose", "-foreign", "-size", "64k", "-out", t.TempDir())
 	c.Transfer(1)
@@ -145,7 +142,7 @@ func TestDiagnoseWithTLSAndLogin(t *testing.T) {
 
 // As in k3s, the client port serves only gRPC.
 func TestDiagnoseWithoutHTTP(t *testing.T) {
-	p := anyRelease(t, "--listen-client-http-urls", "http://{addr:2382}")
+	p := anyRelease(t, "--listen-client-http-urls", "http://{addr:2382}", "--listen-metrics-urls", "http://{addr:2381}")
 	c := clustertest.New(t, p)
 	if err := c.Local.StartAll(); err != nil {
 		t.Fatal(err)
@@ -156,5 +153,11 @@ func TestDiagnoseWithoutHTTP(t *testing.T) {
 	})
 	if run, text := diagnose(c); run.Diagnosis.Causes[0].Name == "none" || !strings.Contains(text, "set MONITOR_AT") {
 		t.Error("the missing metrics were not reported")
+	}
+	run, _ := diagnose(c, "-monitor-at", c.Hosts[2]+":2381,"+c.Hosts[0]+":2381")
+	values(t, run.Observed, signals.CPUTime, 1)
+	values(t, run.Observed, signals.CPUTime, 3)
+	if why := strings.Join(run.Observed.Missing, "\n"); !strings.Contains(why, "of node 2 (") || !strings.Contains(why, "forward a port") {
+		t.Error(why)
 	}
 }

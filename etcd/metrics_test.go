@@ -162,6 +162,21 @@ func TestBadMetricsPages(t *testing.T) {
 	}
 }
 
+// A slow client port is no reason to change MONITOR_AT, as it would seem from the refusal there.
+func TestSlowClientPortGetsNoHint(t *testing.T) {
+	s := scraping(t, http.NotFound, func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
+	<-s.scrapers[0].refresh(reuse{})
+	ended, cancel := context.WithCancel(t.Context())
+	cancel()
+	for named, hint := range map[int]bool{1: false, 2: true} {
+		s.named = named // with 1, the second is the client port
+		_, err := s.metrics(ended, 1, 0xa1, reuse{age: time.Hour})
+		if text := s.unreadMetrics([]string{"1"}, err); strings.Contains(text, "MONITOR_AT") != hint {
+			t.Error(text)
+		}
+	}
+}
+
 // A page is matched by its member ID, and outlasts callers that stop waiting.
 func TestLatePage(t *testing.T) {
 	var requests atomic.Int32

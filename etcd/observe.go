@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
-	"strings"
 	"time"
 
 	"raftrig/internal/results/signals"
@@ -72,8 +71,7 @@ func (s *system) Observe(ctx context.Context) (samples []signals.Sample, missing
 		}
 	}
 	if why != nil {
-		missing = append(missing, fmt.Sprintf("disk, CPU and peer metrics of node %s (%.200s): set MONITOR_AT to the port or addresses of --listen-metrics-urls",
-			strings.Join(unread, ", "), why))
+		missing = append(missing, s.unreadMetrics(unread, why))
 	}
 	return samples, missing
 }

@@ -192,31 +192,32 @@ func (x *scraper) close() {
 	x.transport.CloseIdleConnections()
 }
 
-// scrapeAt prepares to read the metrics at urls, or on the client ports if there are none.
+// scrapeAt prepares to read the metrics at urls, and on the client ports of the members that
+// none of them serves.
 func (s *system) scrapeAt(urls []string) {
 	add := func(x site) { s.scrapers = append(s.scrapers, &scraper{site: x, buffer: make([]byte, maxLine)}) }
 	for _, url := range urls {
 		add(s.newSite(url, ""))
 	}
-	if s.elsewhere = urls != nil; !s.elsewhere {
-		for i := range s.addrs {
-			add(s.clientSite(i + 1))
-		}
+	s.named = len(urls)
+	for i := range s.addrs {
+		add(s.clientSite(i + 1))
 	}
 }
 
-// scrapersOf returns those that may have a member's page.
+// scrapersOf returns the one that has a member's page, or else all that may have it.
 func (s *system) scrapersOf(node int, member uint64) []*scraper {
-	if !s.elsewhere {
-		return s.scrapers[node-1 : node]
+	all := slices.Clone(s.scrapers[:s.named])
+	if own := s.named + node - 1; own < len(s.scrapers) {
+		all = append(all, s.scrapers[own])
 	}
-	if i := slices.IndexFunc(s.scrapers, func(x *scraper) bool {
+	if i := slices.IndexFunc(all, func(x *scraper) bool {
 		_, err := x.result(member, time.Time{})
 		return err == nil
 	}); i >= 0 {
-		return s.scrapers[i : i+1]
+		return all[i : i+1]
 	}
-	return s.scrapers
+	return all
 }
 
 // metrics returns the page of a node, which is that member. If ctx ends first, a page that
@@ -238,11 +239,32 @@ func (s *system) metrics(ctx context.Context, node int, member uint64, r reuse) 
 		if err == nil {
 			return p, nil
 		}
-		if failure == nil || errors.Is(failure, errOtherMember) || err == errPending {
+		late := err == errPending || errors.Is(err, context.DeadlineExceeded)
+		if late && slices.Index(s.scrapers, x) >= s.named {
+			err = slowMember{err}
+		}
+		if failure == nil || errors.Is(failure, errOtherMember) || late && !errors.Is(failure, errPending) {
 			failure = fmt.Errorf("%s/metrics: %w", x.url, err)
 		}
 	}
 	return nil, failure
+}
+
+// slowMember is a timeout on a client port, which another address would not cure.
+type slowMember struct{ error }
+
+func (e slowMember) Unwrap() error { return e.error }
+
+// unreadMetrics says which nodes' pages could not be read, on their client ports either, and what to do.
+func (s *system) unreadMetrics(nodes []string, why error) string {
+	text := fmt.Sprintf("disk, CPU and peer metrics of node %s (%.200s)", strings.Join(nodes, ", "), why)
+	switch {
+	case errors.As(why, new(slowMember)):
+		return text
+	case s.named == 0:
+		return text + ": set MONITOR_AT to the port of --listen-metrics-urls, which is 2381 in k3s"
+	}
+	return text + ": set MONITOR_AT to a reachable address of each member's --listen-metrics-urls; if that is on loopback, as by default in k3s, forward a port to it"
 }
 
 // halfOf leaves half of the time until ctx's deadline for what follows.

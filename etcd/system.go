@@ -104,8 +104,8 @@ type system struct {
 	discovered    bool             // from ENDPOINTS
 	numbers       numbering        // of an existing cluster's members
 	described     sync.Map         // a description by member ID
-	scrapers      []*scraper       // by node, unless they are elsewhere
-	elsewhere     bool             // MONITOR_AT names the metrics pages
+	scrapers      []*scraper       // those of MONITOR_AT, and then each node's client port
+	named         int              // how many are of MONITOR_AT
 	observed      []observation    // by node
 	pings         pings
 	kube          kubernetes
