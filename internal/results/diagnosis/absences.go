@@ -25,12 +25,16 @@ func (v *view) restartsOf(node int) (at []float64) {
 	return at
 }
 
+// heldUp reports whether an interruption can have kept a node from answering within a period.
+func (v *view) heldUp(node int, p period) bool {
+	return slices.ContainsFunc(v.stalls, func(s interruption) bool { return s.node == node && s.lasted >= longStall && s.overlaps(p) })
+}
+
 // awayTime is for how long a node did not answer, unless an interruption accounts for that.
 func (v *view) awayTime(node int) (total, first float64) {
 	up := v.whole(signals.Up, node)
 	for p := range up.steps {
-		held := slices.ContainsFunc(v.stalls, func(s interruption) bool { return s.node == node && s.lasted >= stall && s.overlaps(p) })
-		if up.value(p.to) == 0 && !held {
+		if up.value(p.to) == 0 && !v.heldUp(node, p) {
 			if total == 0 {
 				first = p.to
 			}
@@ -61,7 +65,7 @@ func restarts(v *view) []finding {
 func absences(v *view) []finding {
 	nodes := results.Where(v.nodes, func(n int) bool {
 		away, _ := v.awayTime(n)
-		_, busy := v.handicap(n)
+		_, busy := v.lastingHandicap(n)
 		return away > 1.5*v.interval && !v.gone(n) && !v.down(n) && !busy
 	})
 	if len(nodes) == 0 {

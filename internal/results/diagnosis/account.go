@@ -67,7 +67,9 @@ func (v *view) accounts() (median, tail *record.Account) {
 	} else if !v.loaded {
 		m.Figure = "usual write"
 	}
-	if !v.loaded {
+	if longest := longestOf(v.spells); !v.loaded && longest.unseen {
+		t = newAccount("longest delay", max(v.p50, v.worst, v.usual+longest.excess))
+	} else if !v.loaded {
 		t = newAccount("slowest write", max(v.p50, v.worst))
 	} else if v.unserved > 0.01 {
 		t = newAccount("slowest served", max(v.p50, v.worst))
@@ -106,9 +108,8 @@ func (v *view) tailStages(a account) {
 	}
 	a.stage("as usual", v.p50)
 	excess := a.UnexplainedUS / 1e6
-	seen := func(s spell) bool { return v.loaded || !s.unseen }
 	for _, m := range v.mechanisms() {
-		a.stage(m.cause, excess*ratio(excessOf(results.Where(v.spellsBy(m), seen)), excessOf(results.Where(v.spells, seen))))
+		a.stage(m.cause, excess*ratio(excessOf(v.spellsBy(m)), excessOf(v.spells)))
 	}
 }
 

@@ -125,7 +125,11 @@ func (v *view) mayCause(a activity, node int, s spell) bool {
 	case taken || m != nil && (m.root || m == compacting):
 		return false
 	case a.describe != nil:
-		return m != longSync || s.by.lasted < s.excess/2
+		if m == longSync {
+			return s.by.lasted < s.excess/2
+		}
+		// One node's work does not stop the others' processes.
+		return m == nil || m == withoutCore || s.by.node == node && !(m == silent && v.allSilent(s.by) && !v.onAll(a))
 	case s.excess < 2*v.usual || s.excess < 2*v.longestAway && s.excess >= stall:
 		return false
 	case v.timesUpkeep(node) && a.mechanism == upkeep && v.whole(signals.SnapshotTime, node).gain(period{s.from - 1, s.to + 1}) < s.excess/2:
@@ -134,6 +138,18 @@ func (v *view) mayCause(a activity, node int, s spell) bool {
 		return node == v.leaderAt(s.from) || !v.loaded
 	}
 	return s.by.node == node
+}
+
+func (v *view) allSilent(o interruption) bool {
+	return every(v.nodes, func(n int) bool {
+		return slices.ContainsFunc(v.stalls, func(x interruption) bool {
+			return x.node == n && x.mechanism == silent && x.overlaps(o.period) && x.lasted >= o.lasted/4
+		})
+	})
+}
+
+func (v *view) onAll(a activity) bool {
+	return every(v.nodes, func(n int) bool { return len(a.periods[n]) > 0 })
 }
 
 // coincides compares the slow periods with the others. Upkeep is frequent and mostly harmless, so

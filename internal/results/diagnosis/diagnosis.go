@@ -75,8 +75,10 @@ type finding struct {
 	cost float64
 	// floor means that it accounts for normal latency only, and aside for none of the clients'.
 	floor, aside bool
-	// failure means that a part of the cluster does not work, and tail that it explains short delays only.
-	failure, tail bool
+	// failure means that a part of the cluster does not work.
+	failure bool
+	// delay is the longest that it explains, if it is a cause of the tail.
+	delay float64
 	// source means that it can cause the findings that are marked as a possible effect.
 	source, effect bool
 	// topic selects advice other than its cause's.
@@ -96,6 +98,9 @@ func (f finding) fix(format string, args ...any) finding {
 	f.Advice = fmt.Sprintf(format, args...)
 	return f
 }
+
+// within reports whether it explains only delays of the tail, up to a limit.
+func (f finding) within(limit float64) bool { return f.delay > 0 && f.delay < limit }
 
 type rule func(*view) []finding
 
@@ -153,15 +158,27 @@ func (v *view) completed(all []finding) []finding {
 		}
 	}
 	// A queue, an election or a lost member has a tail of its own.
-	if v.tailUnexplained() && every(all, func(f finding) bool { return f.floor || f.tail || f.aside && !f.failure && len(v.reigns) < 2 }) {
-		all = append(all, v.unexplainedTail())
+	tail := v.tailUnexplained() && every(all, func(f finding) bool { return f.floor || f.delay > 0 || f.aside && !f.failure && len(v.reigns) < 2 })
+	// Only a symptom's cause, or a member that is lost, can account for a malfunction. A run's own
+	// limits can turn a stall into failures, but other clients wait for longer.
+	harmless := stall
+	if !v.loaded {
+		harmless = 10 * stall
 	}
-	// Only a symptom's cause, or a member that is lost, can account for a malfunction.
-	if every(all, func(f finding) bool { return f.floor || f.tail || f.aside && f.Name != NodeDown && f.Name != Partition }) {
+	if every(all, func(f finding) bool {
+		return f.floor || f.within(harmless) || f.aside && f.Name != NodeDown && f.Name != Partition
+	}) {
 		all = append(all, v.malfunction()...)
 	}
-	if v.sloMissed != "" && len(all) == 0 {
-		all = append(all, v.unknown(0, v.stages, "the SLO %s was missed", v.sloMissed))
+	if tail {
+		if f := v.unexplainedTail(); f.Name != Unknown || !slices.ContainsFunc(all, func(f finding) bool { return f.Name == Unknown }) {
+			all = append(all, f)
+		}
+	}
+	if v.sloMissed != "" && every(all, func(f finding) bool { return f.aside || f.floor && v.floor < v.sloLimit }) {
+		f := v.unknown(0, v.stages, "the SLO %s was missed", v.sloMissed)
+		f.aside = true
+		all = append(all, f)
 	}
 	if len(all) == 0 {
 		all = append(all, v.withoutFinding())
@@ -173,7 +190,7 @@ func (v *view) completed(all []finding) []finding {
 func (v *view) explained(all []finding) bool {
 	sum := 0.0
 	for _, f := range all {
-		if !f.floor && !f.aside && !(f.tail && (v.slow() || v.closed || v.unserved > 0.01)) {
+		if !f.floor && !f.aside && !(f.within(stall) && (v.slow() || v.closed || v.unserved > 0.01)) {
 			sum += f.cost
 		}
 	}

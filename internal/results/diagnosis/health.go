@@ -53,6 +53,7 @@ func (v *view) malfunction() []finding {
 			if f.aside = true; v.unserved > 0.01 || !v.loaded && v.failedWrites() > 0.01*v.rate*v.window {
 				f.cost = v.window
 			}
+			f.failure = v.aborted || !v.loaded && (v.failedWrites() > 0 || len(v.errorsOf(signals.FailedRequests)) > 0)
 			return []finding{f}
 		}
 	}

@@ -90,7 +90,7 @@ func busyHost(v *view) []finding {
 // the slow periods suffices for them.
 func (v *view) hostTail() (finding, bool) {
 	h, ok := v.neededHost(func(h record.HostShare) bool { return h.Idle < 1-saturated || h.Stolen >= stolenShare })
-	open := v.spellsBy(nil)
+	open := v.openSpells()
 	fitting := results.Where(open, func(s spell) bool {
 		lost := h.Stolen * float64(h.Cores) * s.length()
 		if stolen := v.whole(signals.Stolen, v.leader); stolen.known() {

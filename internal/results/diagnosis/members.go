@@ -62,7 +62,10 @@ func (v *view) hasQuorum() (_ check.Result, evidence string) {
 
 func downNodes(v *view) []finding {
 	// A node that uses the CPU or fills its connections may only be too busy to answer.
-	nodes := results.Where(v.nodes, func(n int) bool { _, busy := v.handicap(n); return v.gone(n) && (!busy || v.down(n) && v.cpu(n) == 0) })
+	nodes := results.Where(v.nodes, func(n int) bool {
+		_, busy := v.lastingHandicap(n)
+		return v.gone(n) && (!busy && !v.heldUp(n, v.end()) || v.down(n) && v.cpu(n) == 0)
+	})
 	if len(nodes) == 0 {
 		return nil
 	}

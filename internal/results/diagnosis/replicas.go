@@ -80,8 +80,17 @@ func laggingReplicas(v *view) (all []finding) {
 
 // handicap finds what slows one node, whether or not clients notice.
 func (v *view) handicap(n int) (finding, bool) {
-	nodes := []int{n}
+	f, lasting := v.lastingHandicap(n)
 	stalled := slices.IndexFunc(v.stalls, func(s interruption) bool { return s.node == n && s.lasted >= stall })
+	// A node that is interrupted has entries to apply, and data waiting on its link.
+	if stalled >= 0 && !(lasting && slices.Contains([]string{ServerCPU, DiskThroughput, DiskLatency}, f.Name)) {
+		return v.findingOf(v.stalls[stalled]), true
+	}
+	return f, lasting
+}
+
+func (v *view) lastingHandicap(n int) (finding, bool) {
+	nodes := []int{n}
 	switch {
 	case v.shortOfCPU(n) || v.outOfCores(n):
 		return found(ServerCPU, 0, nodes, "node %d is at its CPU limit of %.2f cores", n, v.cpu(n)), true
@@ -89,8 +98,6 @@ func (v *view) handicap(n int) (finding, bool) {
 		return found(DiskThroughput, 0, nodes, "the disk of node %d is saturated: syncs take %s", n, duration(v.sync(n))), true
 	case v.sync(n) >= max(slowStep, v.trip(v.leader, n)):
 		return found(DiskLatency, 0, nodes, "syncs take %s on node %d", duration(v.sync(n)), n), true
-	case stalled >= 0:
-		return v.findingOf(v.stalls[stalled]), true
 	case v.unapplied(n) > max(fewEntries, v.rate/2):
 		return found(SlowApply, 0, nodes, "node %d has %.0f committed entries to apply", n, v.unapplied(n)), true
 	}

@@ -3,6 +3,7 @@ package diagnosis
 import (
 	"cmp"
 	"slices"
+	"sort"
 
 	"raftrig/internal/results"
 	"raftrig/internal/results/signals"
@@ -19,12 +20,9 @@ func (v *view) timedWrites(nodes []int) (all []second) {
 			if count <= 0 || took <= 0 {
 				continue
 			}
-			s.ok, time, s.worst = s.ok+count, time+took, max(s.worst, took/count)
-			longest := v.whole(signals.WriteLongest, n)
-			for i, at := range longest.at {
-				if at > p.from+v.interval/2 && at <= p.to+v.interval/2 {
-					s.worst = max(s.worst, longest.values[i])
-				}
+			s.ok, time = s.ok+count, time+took
+			if worst := max(took/count, v.longestIn(signals.WriteLongest, n, p)); worst > s.worst {
+				s.worst, s.node = worst, n
 			}
 		}
 		if s.ok > 0 {
@@ -33,6 +31,15 @@ func (v *view) timedWrites(nodes []int) (all []second) {
 		}
 	}
 	return all
+}
+
+// longestIn returns the maximum of the readings that cover a period, each of which is dated by its end.
+func (v *view) longestIn(name string, node int, p period) (longest float64) {
+	s := v.whole(name, node)
+	for i := sort.SearchFloat64s(s.at, p.from+v.interval/2); i < len(s.at) && s.at[i] < p.to+v.interval/2; i++ {
+		longest = max(longest, s.values[i])
+	}
+	return longest
 }
 
 func usualOf(seconds []second) float64 {

@@ -179,7 +179,10 @@ func (v *view) silences(node int) (all []interruption) {
 	if v.whole(signals.RunQueueTime, node).known() || v.shortOfCPU(node) || v.down(node) || v.restarted(node, period{0, v.window}) {
 		return nil
 	}
-	usual := replies.least()
+	usual, least := replies.least(), max(v.shortest(), stall/4)
+	if v.scraped { // a healthy server can take long over its metrics
+		least = 10 * stall
+	}
 	for _, at := range replies.at {
 		p := period{at - v.interval, at}
 		lasted := replies.value(p.to) - usual
@@ -187,7 +190,7 @@ func (v *view) silences(node int) (all []interruption) {
 			s := v.whole(signals.ReplyTime, n)
 			return s.known() && s.value(p.to) < usual+lasted/3
 		}
-		if lasted >= max(v.shortest(), stall/4, 3*usual) && (prompt(0) || !v.whole(signals.ReplyTime, 0).known() && slices.ContainsFunc(v.nodes, prompt)) {
+		if lasted >= max(least, 3*usual) && (prompt(0) || !v.whole(signals.ReplyTime, 0).known() && slices.ContainsFunc(v.nodes, prompt)) {
 			all = extend(all, interruption{p, silent, node, lasted, true})
 		}
 	}
@@ -197,10 +200,10 @@ func (v *view) silences(node int) (all []interruption) {
 	return all
 }
 
-// clientDelays are the client's own. On the servers' host, they show that the host is short of cores.
+// clientDelays are the client's own. On a crowded host with the servers, they are the host's.
 func (v *view) clientDelays() []interruption {
 	m := lateClient
-	if v.sameHost(0, v.leader) {
+	if h := v.hostOf(0); v.sameHost(0, v.leader) && (h.Cores < len(h.Members) || h.Idle < 0.5 || h.Stolen >= stolenShare) {
 		m = withoutCore
 	}
 	all := v.maxima(0, signals.StallWait, m)

@@ -17,6 +17,8 @@ const (
 	comfort = 3
 	// noticed is the share of the tail's time from which a cause is named, or a remainder counts as explained.
 	noticed = 0.25
+	// longStall is half of what etcdctl check perf allows for the slowest request.
+	longStall = 0.25
 	// maxSpells bounds the work for a long run. The longest are kept.
 	maxSpells = 500
 )
@@ -25,6 +27,8 @@ const (
 type spell struct {
 	period
 	excess float64
+	// node is the member that was slow, in a watch.
+	node int
 	// unseen means that the latencies of the seconds do not show it.
 	unseen bool
 	// by has no mechanism if nothing explains it.
@@ -44,7 +48,7 @@ func (v *view) measureTail() {
 	switch {
 	case v.tailHigh():
 		v.late = min(stall, max(v.usual/4, (max(v.p99, v.sloLimit)-v.usual)/2))
-	case !v.loaded && v.usual > 0:
+	case !v.loaded && v.usual > 0 && v.interval <= 2:
 		// A watch has no percentiles. Shorter delays count if a third of its readings have one.
 		often := quantile(results.Map(served, func(s second) float64 { return s.worst }), 2.0/3) - v.usual
 		if often >= max(stall/4, 5*v.usual) {
@@ -54,55 +58,49 @@ func (v *view) measureTail() {
 }
 
 func (v *view) findSpells() (all []spell) {
-	// addUnseen adds a delay that the seconds do not show.
-	addUnseen := func(p period, excess float64) {
-		if excess >= stall && !slices.ContainsFunc(all, func(s spell) bool { return s.overlaps(p) && s.excess >= excess/2 }) {
-			all = append(all, spell{period: p, excess: excess, unseen: true})
-		}
-	}
 	for _, s := range v.seconds {
 		if excess := s.worst - v.usual; excess >= v.late {
-			all = append(all, spell{period: period{s.at - s.worst, s.at + v.interval}, excess: excess})
+			all = append(all, spell{period: period{s.at - s.worst, s.at + v.interval}, excess: excess, node: s.node})
 		}
 	}
+	all = longestSpells(all)
+	for _, u := range longestSpells(v.unseenSpells()) {
+		if u.unseen = true; u.excess >= stall && !slices.ContainsFunc(all, func(s spell) bool { return s.overlaps(u.period) && s.excess >= u.excess/2 }) {
+			all = append(all, u)
+		}
+	}
+	return longestSpells(all)
+}
+
+func longestSpells(all []spell) []spell {
 	slices.SortStableFunc(all, func(a, b spell) int { return cmp.Compare(b.excess, a.excess) })
-	all = all[:min(len(all), maxSpells)]
+	return all[:min(len(all), maxSpells)]
+}
+
+// unseenSpells are the delays that the seconds may not show.
+func (v *view) unseenSpells() (all []spell) {
 	if v.loaded {
 		if v.offered*v.silence > 10 { // otherwise no request may have been waiting
-			addUnseen(period{v.silenceAt, v.silenceAt + v.silence}, v.silence-v.usual)
+			all = append(all, spell{period: period{v.silenceAt, v.silenceAt + v.silence}, excess: v.silence - v.usual})
 		}
-		if len(v.seconds) > 0 && !slices.ContainsFunc(v.seconds, func(s second) bool { return s.worst >= v.worst/2 }) {
-			addUnseen(period{v.window - v.worst, v.window + 1}, v.worst-v.usual) // it ended after the window
+		if len(v.seconds) > 0 && worstOf(v.seconds) < v.worst/2 { // it ended after the window
+			all = append(all, spell{period: period{v.window - v.worst, v.window + 1}, excess: v.worst - v.usual})
 		}
 		return all
 	}
 	// A server does not time what waits in its sockets, and any member may have clients.
-	for _, s := range v.stalls {
-		if v.evident(s) {
-			addUnseen(s.period, s.lasted)
-		}
-	}
 	for _, n := range v.nodes {
-		for _, s := range v.maxima(n, signals.ReadLongest, nil) {
-			addUnseen(s.period, s.lasted)
+		own := results.Where(v.stalls, func(s interruption) bool { return s.node == n && s.lasted >= stall })
+		silences := len(results.Where(own, func(s interruption) bool { return s.mechanism == silent }))
+		for _, s := range append(own, v.maxima(n, signals.ReadLongest, nil)...) {
+			lostPacket := s.mechanism == silent && silences == 1 && s.lasted < retransmission+stall
+			timedAsWrite := v.p50 > 0 && (s.mechanism == longCommit || s.mechanism == longApply)
+			if !lostPacket && !timedAsWrite {
+				all = append(all, spell{period: s.period, excess: s.lasted, node: n})
+			}
 		}
 	}
 	return all
-}
-
-// evident reports whether an interruption must have delayed that member's clients.
-func (v *view) evident(s interruption) bool {
-	switch s.mechanism {
-	case silent: // one late reply may be one lost packet
-		if !v.whole(signals.UsualReplyTime, s.node).known() && v.interval > 1 { // a scrape, which can take long on a healthy server
-			return s.lasted >= 10*stall
-		}
-		alike := results.Where(v.stalls, func(o interruption) bool { return o.node == s.node && o.mechanism == silent && o.lasted >= stall })
-		return len(alike) > 1 || s.lasted >= retransmission+stall
-	case longCommit, longApply:
-		return v.p50 == 0
-	}
-	return true
 }
 
 // explainSpells gives each spell the interruption that accounts for most of it, and then replaces
@@ -122,14 +120,16 @@ func (v *view) explainSpells() {
 
 // delays reports whether an interruption can have caused a spell, beside the others of that time.
 func (v *view) delays(o interruption, s spell, near []interruption) bool {
-	// A signal that is read rarely does not say when, and so accounts for the worst spell only.
-	if o.lasted < v.interval && o.length() > o.lasted+v.missed() && slices.ContainsFunc(v.spells, func(x spell) bool { return x.overlaps(o.period) && x.excess > s.excess }) {
+	// A short one accounts for one spell only, also if its signal is read rarely and does not say when.
+	fit := func(x spell) float64 { return x.excess * (min(x.to, o.to) - max(x.from, o.from)) }
+	single := o.lasted < stall || o.lasted < v.interval && o.length() > o.lasted+v.missed()
+	if single && slices.ContainsFunc(v.spells, func(x spell) bool { return fit(x) > fit(s) }) {
 		return false
 	}
 	switch leader := v.leaderAt(o.from); {
-	case !v.loaded:
+	case !v.loaded && o.node == s.node:
 		return true
-	case o.lasted > 3*(s.excess+v.usual) && v.slowest(o.period) < o.lasted/3:
+	case v.loaded && o.lasted > 3*(s.excess+v.usual) && v.slowest(o.period) < o.lasted/3:
 		return false
 	case o.node == 0 || o.node == leader || o.mechanism == withoutCore && v.sameHost(o.node, leader):
 		return true
@@ -201,17 +201,18 @@ func (v *view) tailCost(own []spell) float64 {
 	return cost
 }
 
-// tailCauses names each mechanism that explains a good part of the tail, or a long stall.
+// isNamed reports whether a mechanism explains a good part of the tail, or a long stall.
+func (v *view) isNamed(m *mechanism) bool {
+	own := v.spellsBy(m)
+	return excessOf(own) >= noticed*excessOf(v.spells) || longestOf(own).excess >= max(stall, longestOf(v.spells).excess/2)
+}
+
 func tailCauses(v *view) (all []finding) {
-	for _, m := range v.mechanisms() {
+	for _, m := range results.Where(v.mechanisms(), v.isNamed) {
 		own := v.spellsBy(m)
-		longest := longestOf(own)
-		if excessOf(own) < noticed*excessOf(v.spells) && longest.excess < max(stall, longestOf(v.spells).excess/2) {
-			continue
-		}
 		f := v.tailFinding(m, own)
-		f.cost, f.tail = v.tailCost(own), longest.excess < stall
-		f.source = f.source || m.cause == DiskStalls && !f.tail && 2*excessOf(own) > excessOf(v.spells)
+		f.cost, f.delay = v.tailCost(own), longestOf(own).excess
+		f.source = f.source || m.cause == DiskStalls && f.delay >= stall && 2*excessOf(own) > excessOf(v.spells)
 		all = append(all, f)
 	}
 	return append(all, v.constantStalls()...)
@@ -264,14 +265,23 @@ func (v *view) constantStalls() (all []finding) {
 	return all
 }
 
-// tailUnexplained reports whether the tail is a symptom that the interruptions do not account for.
+// openSpells are those without a cause that is named.
+func (v *view) openSpells() []spell {
+	named := results.Where(v.mechanisms(), v.isNamed)
+	return results.Where(v.spells, func(s spell) bool { return !slices.Contains(named, s.by.mechanism) })
+}
+
+// tailUnexplained reports whether the tail is a symptom that the named causes do not account for.
 func (v *view) tailUnexplained() bool {
-	open := v.spellsBy(nil)
-	// etcdctl check perf also allows 500 ms for the slowest request.
-	if longest := longestOf(open).excess; longest > v.normal+5*stall && longest > longestOf(v.spells).excess/2 {
+	open, alone := v.openSpells(), v.normal+2*longStall
+	if !v.loaded { // a histogram's bucket can be half of the true value
+		alone = longStall - v.usual
+	}
+	if longest := longestOf(open).excess; longest >= max(stall, alone) && longest > longestOf(v.spells).excess/2 {
 		return true
 	}
-	symptom := v.tailHigh() || !v.loaded && (v.late < stall || len(open) > 2)
+	const rare = 15 // seconds between a watch's slow periods
+	symptom := v.tailHigh() || !v.loaded && (v.late < stall || float64(len(open)) > max(2, v.window/rare))
 	return symptom && excessOf(open) >= (1-noticed)*excessOf(v.spells)
 }
 

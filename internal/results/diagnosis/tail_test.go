@@ -79,6 +79,17 @@ var tailScenarios = []scenario{
 	{"the tail's stage", "unknown", "likeliest: a timer or window in the replication(?s).*tail: p99 9.6 ms: followers 8.64 ms", shortStalls(func(f fixture) {
 		f.Stages = &record.Stages{P99: []record.Stage{{Name: "wire", US: 1e3}, {Name: "followers", US: 9e3}}}
 	})},
+	{"a late client on an idle host", "load-generator", "", shortStalls(func(f fixture) {
+		f.Series[1].LagMaxUS, f.Series[4].LagMaxUS, f.Series[7].LagMaxUS = 11e3, 11e3, 11e3
+	})},
+	{"small parts of a tail", "unknown", "", func(f fixture) {
+		f.fast()
+		f.tail(12*ms, 0, 1, 2, 3, 4, 5, 6, 7, 8, 9)
+		f.set(signals.CollectionLongest, in(10*ms, 0), 1)
+		f.set(signals.SyncLongest, in(10*ms, 5), 1)
+	}},
+	{"failures beside a tail", "unknown", "5 of 20000", shortStalls(func(f fixture) { f.Measured.OK -= 5 })},
+	{"an SLO above the floor", "round-trip unknown", "SLO p50<64ms was missed", func(f fixture) { f.far(); f.missed("p50<64ms") }},
 	{"an SLO below the floor", "disk-latency round-trip", "syncs take 2 ms", func(f fixture) { f.missed("p50<3ms") }},
 	{"an SLO that a comfortable tail misses", "pauses", "", func(f fixture) {
 		f.tail(17*ms, 2, 5)

@@ -114,9 +114,12 @@ func (v *view) unexplainedTail() finding {
 	if f, ok := v.hostTail(); ok {
 		return f
 	}
-	open := v.spellsBy(nil)
+	open := v.openSpells()
 	if longest := longestOf(open).excess + v.usual; !v.tailHigh() || longest > 5*v.p99 && longest > 5*stall {
 		return v.unknown(v.tailCost(open), nil, "some requests take up to %s", duration(longest))
+	}
+	if ratio(v.all.p99, v.all.p50) > 1.5*ratio(v.p99, v.p50) {
+		return v.unknown(v.tailCost(open), nil, "p99 of reads and writes is %s, %.1f times the median", duration(v.all.p99), ratio(v.all.p99, v.all.p50))
 	}
 	return v.unknown(v.tailCost(open), v.tailTimes, "%s, %.1f times the median", v.tailText(), ratio(v.p99, v.p50))
 }

@@ -23,7 +23,9 @@ type view struct {
 	before, after    reign
 	// interval is the time between readings.
 	window, interval float64
-	signals          map[key]series
+	// scraped means that the readings are a monitoring system's.
+	scraped bool
+	signals map[key]series
 	// parts has the signals that are about a part of a node, by name. earlier is what counters held before the window.
 	parts                map[string][]part
 	earlier              map[key]float64
@@ -82,8 +84,10 @@ type load struct {
 	// uncomfortable means that the comfort zone's rule was broken. sloMissed names the bounds that
 	// were missed, and sloLimit is the lowest latency among them.
 	uncomfortable bool
-	sloMissed     string
-	sloLimit      float64
+	// all is the latency of reads and writes together.
+	all       readLatency
+	sloMissed string
+	sloLimit  float64
 	// reads has their latency by the node that served them, and that of all under 0.
 	reads map[int]readLatency
 	// lag is the mean time by which requests were sent late, unless the servers held them back.
@@ -92,7 +96,11 @@ type load struct {
 }
 
 // second is one of the window, from at. In a watch it lasts one interval, and ok is per second.
-type second struct{ at, ok, failed, p50, mean, worst, lag float64 }
+type second struct {
+	at, ok, failed, p50, mean, worst, lag float64
+	// node received the slowest write of a watch.
+	node int
+}
 
 type key struct {
 	name       string
@@ -128,6 +136,7 @@ func viewOf(r *record.Run) *view {
 	if o := r.Observed; o != nil {
 		v.missing, v.windowWrites, v.windowSettings = o.Missing, float64(o.WindowWrites), o.WindowSettings
 		v.unsupported, v.interval = o.Unsupported, max(1, o.IntervalS)
+		v.scraped = o.IntervalS > 0
 		for _, s := range o.Signals {
 			switch k := (key{s.Name, s.Node, s.Peer}); {
 			case len(s.AtS) != len(s.Values) || !slices.IsSorted(s.AtS):
@@ -227,7 +236,7 @@ func loadOf(r *record.Run) load {
 	}
 	for _, s := range r.Series {
 		if s.Phase == "measure" {
-			l.seconds = append(l.seconds, second{max(0, float64(s.Second)-k.WarmupS), float64(s.OK), float64(s.Failed + s.Lost + s.Dropped), s.P50US / 1e6, s.MeanUS / 1e6, s.MaxUS / 1e6, ownLag * s.LagMaxUS / 1e6})
+			l.seconds = append(l.seconds, second{max(0, float64(s.Second)-k.WarmupS), float64(s.OK), float64(s.Failed + s.Lost + s.Dropped), s.P50US / 1e6, s.MeanUS / 1e6, s.MaxUS / 1e6, ownLag * s.LagMaxUS / 1e6, 0})
 		}
 	}
 	l.reads = map[int]readLatency{0: readLatencyOf(r.Kinds["reads"].Latency)}
@@ -256,8 +265,8 @@ func loadOf(r *record.Run) load {
 
 // judge applies the comfort zone's rule, to the writes and to all requests, and the run's SLO.
 func (l *load) judge(r *record.Run) {
-	all := readLatencyOf(r.Latency)
-	l.uncomfortable = l.p99 > comfort*l.p50 || all.p50 > 0 && all.p99 > comfort*all.p50
+	l.all = readLatencyOf(r.Latency)
+	l.uncomfortable = l.p99 > comfort*l.p50 || l.all.p50 > 0 && l.all.p99 > comfort*l.all.p50
 	if o := r.Objective(); o != nil && !o.Met && !o.Undecided {
 		l.sloMissed = cmp.Or(o.Missed, o.SLO)
 		missed, _ := record.ParseSLO(l.sloMissed)

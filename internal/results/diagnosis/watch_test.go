@@ -156,6 +156,36 @@ var watchScenarios = []scenario{
 		f.counted(signals.LeaderChanges, 2, 2)
 		f.counted(signals.LeaderChanges, 1, 3)
 	}},
+	{"one slow read", "none", "", func(f fixture) {
+		f.timed(6 * ms)
+		f.set(signals.Reads, rising(20), 1)
+		f.set(signals.ReadLongest, in(0.128, 3), 1)
+	}},
+	{"reads on a starved node", "server-cpu", "", func(f fixture) {
+		f.timed(60 * ms)
+		f.pinged(40*ms, 1)
+		f.set(signals.Reads, rising(20), 1)
+		f.set(signals.ReadTime, rising(0.6), 1)
+	}},
+	{"pauses beside steady watchers", "pauses", "", func(f fixture) {
+		f.timed(6 * ms)
+		f.pinged(ms)
+		f.set(signals.ReplyTime, in(0.25, 1, 3, 5, 6), everyNode...)
+		f.set(signals.WatchEvents, rising(50e3), 1)
+	}},
+	{"a long commit before a member is lost", "node-down", "", func(f fixture) {
+		f.timed(6 * ms)
+		f.set(signals.StateSyncLongest, in(0.128, 1), 3)
+		f.set(signals.Up, during(0, 5, 1, 0), 3)
+	}},
+	{"failed writes beside a short stall", "unknown disk-stalls", "failed 50", func(f fixture) { f.timed(6 * ms); f.longSync(1, 4, 0.2); f.set(signals.FailedWrites, rising(5), 1) }},
+	{"one very slow write", "unknown", "up to 512 ms", func(f fixture) { f.timed(6 * ms); f.set(signals.WriteLongest, in(0.512, 3), 1) }},
+	{"the slowest write of each minute", "none", "", func(f fixture) {
+		f.timed(6 * ms)
+		f.set(signals.WriteLongest, level(64*ms), everyNode...)
+		f.set(signals.StateSyncLongest, level(32*ms), 1)
+		f.scraped(60)
+	}},
 	{"readings every 15 s", "none", "6 ms is normal", func(f fixture) { f.timed(6 * ms); f.scraped(15) }},
 	{"slow scrapes", "none", "", func(f fixture) { f.timed(6 * ms); f.set(signals.ReplyTime, in(0.3, 2, 6), 1); f.scraped(15) }},
 	{"a stall between scrapes", "disk-stalls", "", func(f fixture) { f.timed(6 * ms); f.longSync(1, 4, 2); f.scraped(15) }},

@@ -3,6 +3,7 @@ package diagnosis
 import (
 	"fmt"
 	"slices"
+	"sort"
 
 	"raftrig/internal/results/signals"
 )
@@ -63,7 +64,7 @@ func expensiveReads(v *view, node int, p period) string {
 	p.to = min(v.window, p.to+v.longReadAfter(node, p.to))
 	reads, time := v.gain(signals.Reads, node, p), v.gain(signals.ReadTime, node, p)
 	sent := v.gain(signals.ClientSentBytes, node, p) - v.gain(signals.WatchEvents, node, p)*v.bytesPerWrite(p)
-	longest := v.whole(signals.ReadLongest, node).within(period{p.from + v.interval, p.to}).peak()
+	longest := v.longestIn(signals.ReadLongest, node, p)
 	waited := func(least float64, causes ...string) bool {
 		return slices.ContainsFunc(v.stalls, func(s interruption) bool {
 			return s.node == node && s.overlaps(p) && s.lasted >= least && s.mechanism != longCommit && slices.Contains(causes, s.cause)
@@ -71,8 +72,8 @@ func expensiveReads(v *view, node int, p period) string {
 	}
 	large := sent >= 5e6*p.length() && sent >= 200e3*reads
 	busy := time >= 0.3*p.length() && time >= slowStep*reads && v.sync(node) < ratio(time, reads)/3 && !waited(stall, DiskStalls, Defragmentation, Snapshots)
-	long := longest >= stall && !waited(longest/3, DiskStalls, Defragmentation, Snapshots, Pauses)
-	if reads < 0.5 || !large && !busy && !long {
+	long := longest >= longStall && !waited(longest/3, DiskStalls, Defragmentation, Snapshots, Pauses)
+	if reads < 0.5 || !large && (!busy && !long || v.shortOfCPU(node) && v.cpu(node) < 0.5) {
 		return ""
 	}
 	text := fmt.Sprintf("%.0f of them returned %s", reads, size(max(0, sent)))
@@ -85,8 +86,9 @@ func expensiveReads(v *view, node int, p period) string {
 // longReadAfter returns in how much time a read ends that was already running, or 0.
 func (v *view) longReadAfter(node int, at float64) (wait float64) {
 	s := v.whole(signals.ReadLongest, node)
-	for i, ended := range s.at {
-		if ended > at && ended-s.values[i] < at && s.values[i] > v.interval {
+	const longestRead = 60
+	for i := sort.SearchFloat64s(s.at, at); i < len(s.at) && s.at[i] < at+longestRead; i++ {
+		if ended := s.at[i]; ended-s.values[i] < at && s.values[i] > v.interval {
 			wait = ended - at
 		}
 	}
