@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"time"
 
@@ -87,7 +88,8 @@ func (s *system) requestPageIfBlocked(node int) (collect func()) {
 	id, began := o.member.member, time.Now()
 	scrapers := s.scrapersOf(node, id)
 	if id == 0 { // it has never answered, so only its own client port is known to have its page
-		scrapers = scrapers[max(0, len(scrapers)-1):]
+		own := s.clientSite(node).url
+		scrapers = slices.DeleteFunc(slices.Clone(scrapers), func(x *scraper) bool { return x.url != own })
 	}
 	for _, x := range scrapers {
 		x.refresh(reuse{times: 2})

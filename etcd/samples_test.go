@@ -133,11 +133,17 @@ func TestPageOfABlockedMember(t *testing.T) {
 	defer listener.Close()
 	s := scraping(t, serving(samplePage+"etcd_disk_defrag_inflight 1\n"))
 	s.addrs, s.hosts, s.observed = []netip.AddrPort{listener.Addr().(*net.TCPAddr).AddrPort()}, []string{"127.0.0.1"}, make([]observation, 1)
-	for range 20 {
+	for reading := range 20 {
+		if reading == 3 { // until its ID is known, a page at another address may be anybody's
+			s.observed[0].member.member = 0xa1
+		}
 		ctx, cancel := context.WithTimeout(t.Context(), pageWait+100*time.Millisecond)
 		samples, _ := s.Observe(ctx)
 		cancel()
 		if slices.Contains(samples, signals.Sample{Name: signals.Defragmenting, Node: 1, Value: 1}) && slices.Contains(samples, signals.Sample{Name: signals.Up, Node: 1}) {
+			if reading < 3 {
+				t.Error("the page was taken for that of an unknown member")
+			}
 			return
 		}
 	}
