@@ -4,7 +4,6 @@ import (
 	"runtime"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"raftrig/loadgen/sock"
@@ -62,20 +61,38 @@ func (p *pauses) takeLongest() (longest time.Duration) {
 // samplePauses looks at the processes at least every so often, and at each stall, until stop is called.
 func (s *servers) samplePauses(every time.Duration, stalls *Stalls) (stop func()) {
 	var sampling sync.WaitGroup
-	var ended atomic.Bool
+	end, longestWait := make(chan struct{}), every
 	s.lookedAt = clock()
+	// After each system call of 10 ms, the runtime's monitor thread polls rapidly, which costs more
+	// than the sample. Rare samples therefore use a timer.
+	if every > denseEvery {
+		longestWait = time.Hour
+		sampling.Go(func() {
+			tick := time.NewTicker(every)
+			defer tick.Stop()
+			for {
+				select {
+				case <-end:
+					return
+				case <-tick.C:
+					if s.look(stalls.latest(), clock()) < every {
+						stalls.ring()
+					}
+				}
+			}
+		})
+	}
 	sampling.Go(func() {
 		if s.timesStalls { // it must get a core when the nodes do not
 			runtime.LockOSThread() // never unlocked, so that the thread ends with its priority
 			sock.RealTime()
 		}
-		for seen := stalls.rings.Load(); !ended.Load(); seen = stalls.rings.Load() {
-			latest := stalls.latest()
-			stalls.wait(seen, min(every, s.look(latest, clock())))
+		for seen := stalls.rings.Load(); !isClosed(end); seen = stalls.rings.Load() {
+			stalls.wait(seen, min(longestWait, s.look(stalls.latest(), clock())))
 		}
 	})
 	return func() {
-		ended.Store(true)
+		close(end)
 		stalls.ring()
 		sampling.Wait()
 	}
@@ -85,6 +102,7 @@ func (s *servers) samplePauses(every time.Duration, stalls *Stalls) (stop func()
 func (s *servers) look(latest stall, now time.Duration) (next time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	now = max(now, s.lookedAt) // another look may have overtaken this one
 	gap, known, next := now-s.lookedAt, time.Duration(0), time.Hour
 	if latest.open() {
 		if next = max(denseEvery, now-latest.began); s.lookedAt < latest.began {

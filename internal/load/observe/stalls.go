@@ -72,14 +72,14 @@ type stallWaits struct {
 // followStall reads the threads' waits as a stall is noticed, and again if it ends as the longest.
 func (s *servers) followStall(latest stall, now time.Duration) {
 	w := &s.waits
-	if latest.began != w.marked.began {
+	if latest.began > w.marked.began {
 		s.endStall(latest.began) // its end may have been overwritten
 		w.marked, w.pending, w.late = latest, true, now-latest.noticed
 		for _, n := range s.nodes {
 			n.waited(s.buf)
 		}
 	}
-	if !latest.open() {
+	if latest.began == w.marked.began && !latest.open() {
 		s.endStall(latest.ended)
 	}
 }
