@@ -26,6 +26,7 @@ type access struct {
 	// tlsFirst is set if servers expect the TLS handshake before their greeting (handshake_first).
 	tlsFirst atomic.Bool
 	login    login
+	passive  bool        // it is for a watch
 	existing atomic.Bool // the servers are not raftrig's
 }
 
@@ -194,10 +195,27 @@ func (a *access) explain(g greeting, err error) error {
 	return &loadgen.AccessError{Text: advice}
 }
 
+// The subjects to which a run and a watch publish. Those of a watch can change nothing.
+const (
+	runSubjects   = subject + " and $JS.API.>"
+	watchSubjects = "$JS.API.INFO, $JS.API.STREAM.LIST, $JS.API.STREAM.INFO.* and $JS.API.CONSUMER.LIST.*"
+)
+
+var errServerFull = errors.New("it refuses clients, because it has reached max_connections")
+
 // serverError is an -ERR line.
-func serverError(args []byte) error {
-	if bytes.Contains(args, []byte("Permissions Violation")) {
-		return &loadgen.AccessError{Text: fmt.Sprintf("%.200s: the user must be allowed to publish to %s and $JS.API.>, and to subscribe to _INBOX.>", args, subject)}
+func serverError(args []byte, passive bool) error {
+	switch {
+	case bytes.Contains(args, []byte("Permissions Violation")):
+		subjects := runSubjects
+		if passive {
+			subjects = watchSubjects
+		}
+		return &loadgen.AccessError{Text: fmt.Sprintf("%.200s: the user must be allowed to publish to %s, and to subscribe to _INBOX.>", args, subjects)}
+	case bytes.Contains(args, []byte("maximum connections exceeded")):
+		return errServerFull
+	case bytes.Contains(args, []byte("maximum account active connections exceeded")):
+		return errors.New("the account has reached its max_connections, so its other clients are refused too: look for one that leaks connections, or raise that limit")
 	}
 	return fmt.Errorf("server error %.200s", args)
 }

@@ -218,7 +218,7 @@ func (p *protocol) take(l *follow.Link, f *frame) error {
 		if bytes.Contains(f.args, []byte(advisory)) {
 			return nil // a user who may not subscribe to it learns of a new leader by asking
 		}
-		err := serverError(f.args)
+		err := serverError(f.args, false)
 		if errors.As(err, new(*loadgen.AccessError)) {
 			p.w.Fail(err)
 		} else if bytes.Contains(f.args, []byte("Maximum Payload")) { // an account's limit is not in the greeting

@@ -29,7 +29,9 @@ func (a *access) greet(ctx context.Context, addr netip.AddrPort) (greeting, erro
 	ctx, cancel := context.WithTimeout(ctx, endpointTimeout)
 	defer cancel()
 	t, err := a.dial(ctx, addr)
-	if err != nil {
+	if full := (fullError{}); errors.As(err, &full) {
+		return full.greeting, err
+	} else if err != nil {
 		return greeting{}, err
 	}
 	t.close()
@@ -85,6 +87,10 @@ func (a *access) servers(ctx context.Context, endpoints []string, port int, fail
 		}
 		if err != nil {
 			failures = append(failures, fmt.Errorf("endpoint %s: %w", queue[i], err))
+			if a.passive && g.JetStream && byName[g.Name] == "" { // it is full, which a watch reports
+				byName[g.Name] = queue[i]
+				queue = append(queue, slices.DeleteFunc(g.URLs, func(url string) bool { return slices.Contains(queue, url) })...)
+			}
 			continue
 		}
 		if first == nil {

@@ -18,8 +18,8 @@ import (
 )
 
 const (
-	// maxPage bounds a page that is read every second, and maxListing the list of all streams.
-	maxPage, maxListing = 1 << 20, 16 << 20
+	// maxPage bounds a page that is read every second, and maxListing a page of streams.
+	maxPage, maxListing = 1 << 20, 32 << 20
 	// listEvery limits the searches for a Raft group, which cost the server more with every stream.
 	listEvery = 30 * time.Second
 	// globalAccount is that of clients for whom none is configured.
@@ -155,25 +155,24 @@ func (p *monitorPort) raftz(ctx context.Context, account, group string) (raftGro
 
 // findGroup does not go by the stream's name alone, which other accounts may use too.
 func (p *monitorPort) findGroup(ctx context.Context, of replica) error {
-	var jsz struct {
-		Accounts []struct {
-			ID      string
-			Streams []replica `json:"stream_detail"`
-		} `json:"account_details"`
-	}
-	if err := p.get(ctx, "/jsz?streams=1&raft=1", maxListing, &jsz); err != nil {
-		return fmt.Errorf("/jsz: %w", err)
-	}
-	for _, account := range jsz.Accounts {
+	found := errNoGroup
+	err := eachAccount(ctx, p, "streams=1&raft=1", func(account *accountPage[replica]) {
 		for _, r := range account.Streams {
 			if r.Name == of.Config.Name && r.Group != "" && (r.Group == of.Cluster.Group || of.Cluster.Group == "" && r.Created.Equal(of.Created)) {
-				p.account, p.group = account.ID, r.Group
-				return nil
+				p.account, p.group, found = account.ID, r.Group, nil
 			}
 		}
+	})
+	if err != nil && found != nil {
+		return fmt.Errorf("/jsz: %w", err)
 	}
-	return errNoGroup
+	return found
 }
+
+// tooLarge is the limit that a page has exceeded.
+type tooLarge int64
+
+func (limit tooLarge) Error() string { return fmt.Sprintf("the page exceeds %d MiB", int64(limit)>>20) }
 
 // pageBuffers keep the readings from feeding the client's garbage collector.
 var pageBuffers = sync.Pool{New: func() any { return new(bytes.Buffer) }}
@@ -199,7 +198,7 @@ func (p *monitorPort) get(ctx context.Context, path string, limit int64, v any) 
 	case err != nil:
 		return withoutAddress(err)
 	case n > limit:
-		return fmt.Errorf("the page exceeds %d MiB", limit>>20)
+		return tooLarge(limit)
 	case json.Unmarshal(page.Bytes(), v) != nil:
 		return errors.New("it is no monitoring page of NATS")
 	}

@@ -26,8 +26,10 @@ const (
 type observer struct {
 	mu      sync.Mutex
 	access  *access
-	name    string    // of the stream
+	name    string    // of the stream; "" if none could be found
 	members []*member // node i is at i-1
+	numbers []int     // by which a watch calls the nodes; nil if they are the same
+	at      *monitor.Addresses
 	ports   []*monitorPort
 	relays  []*relay // relay i is to node i+1, if that has an address
 
@@ -75,18 +77,24 @@ func newObserver(a *access, name string, addrs []netip.AddrPort) *observer {
 
 // monitorAt sets the monitoring addresses. A certificate is verified as on that host's client port.
 func (o *observer) monitorAt(at *monitor.Addresses, addrs []netip.AddrPort) {
+	o.at = at
+	o.ports = o.portsAt(addrs)
+}
+
+func (o *observer) portsAt(addrs []netip.AddrPort) (ports []*monitorPort) {
 	var hosts []string
 	for _, addr := range addrs {
 		hosts = append(hosts, addr.Addr().String())
 	}
-	for _, address := range at.URLs(hosts) {
+	for _, address := range o.at.URLs(hosts) {
 		secure := o.access.secure.Clone()
 		if u, err := url.Parse(address); err == nil && slices.Contains(hosts, u.Hostname()) {
 			secure = cmp.Or(secure, new(tls.Config))
 			secure.ServerName = o.access.names[addrs[slices.Index(hosts, u.Hostname())]]
 		}
-		o.ports = append(o.ports, newMonitorPort(address, secure))
+		ports = append(ports, newMonitorPort(address, secure))
 	}
+	return ports
 }
 
 func (o *observer) close() {
@@ -234,4 +242,12 @@ func (m *member) answered() bool { return m.addr.IsValid() && m.pingErr == nil }
 // node returns 0 for a server that is no member.
 func (o *observer) node(name string) int {
 	return 1 + slices.IndexFunc(o.members, func(m *member) bool { return name != "" && m.name == name })
+}
+
+// number is what the user calls a node. The client is 0.
+func (o *observer) number(node int) int {
+	if o.numbers == nil || node == 0 {
+		return node
+	}
+	return o.numbers[node-1]
 }

@@ -42,6 +42,9 @@ func (r *relay) ask(ctx context.Context, a *access, stream string) (relayed, err
 // askStream returns the newest answer, because a leader that is cut off goes on answering for a
 // while. Of raftrig's own servers, whose round trips TCP reports, it asks only a known leader.
 func (o *observer) askStream(ctx context.Context) (newest *replica, err error) {
+	if o.name == "" {
+		return nil, errors.New("no stream could be listed")
+	}
 	answers, errs := make([]relayed, len(o.relays)), make([]error, len(o.relays))
 	leader := o.node(o.last.Cluster.Leader)
 	var wg sync.WaitGroup

@@ -57,6 +57,9 @@ func (o *observer) observe(ctx context.Context) (samples []signals.Sample, missi
 		}
 		o.sampleRoundTrips(s, m)
 	}
+	for i, s := range samples {
+		samples[i].Node, samples[i].Peer = o.number(s.Node), o.number(s.Peer)
+	}
 	return samples, o.missing(r)
 }
 
@@ -168,6 +171,9 @@ func (r *replica) sample(s sampler) {
 	s.add(signals.StateBytes, float64(r.State.Bytes))
 	s.flag(signals.Sealed, r.Config.Sealed)
 	s.flag(signals.NoSpace, r.full())
+	if r.Config.Discard != "new" { // its limits are retention
+		return
+	}
 	if r.Config.MaxBytes > 0 {
 		s.add(signals.QuotaBytes, float64(r.Config.MaxBytes))
 	}
@@ -245,9 +251,9 @@ func (o *observer) missing(r reading) (lines []string) {
 			switch {
 			case m.process != "" || m.down(r) != nil:
 			case !m.addr.IsValid():
-				lines = append(lines, fmt.Sprintf("node %d (server %.40q): %v", i+1, m.name, errUnseen))
+				lines = append(lines, fmt.Sprintf("node %d (server %.40q): %v", o.number(i+1), m.name, errUnseen))
 			default:
-				unmonitored = append(unmonitored, strconv.Itoa(i+1))
+				unmonitored = append(unmonitored, strconv.Itoa(o.number(i+1)))
 			}
 			continue
 		}

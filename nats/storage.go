@@ -36,6 +36,7 @@ const (
 	noPeers      = 10005
 	noMetaLeader = 10008
 	serverFull   = 10023
+	noJetStream  = 10039
 	noStream     = 10059
 	notClustered = 10074
 	noTier       = 10120

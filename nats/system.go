@@ -117,7 +117,7 @@ func Product() loadgen.Product {
 				return nil, err
 			}
 			known.existing.Store(true)
-			if watch = nil; signals.IsPassive(ctx) {
+			if watch, known.passive = nil, signals.IsPassive(ctx); known.passive {
 				watch, hosts, err = known.discoverTarget(ctx, endpoints, port, streamName, note)
 				return hosts, err
 			}

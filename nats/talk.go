@@ -11,6 +11,8 @@ import (
 	"net/netip"
 	"os"
 	"time"
+
+	"raftrig/loadgen"
 )
 
 // maxMessage bounds a message that a talk takes: a value of 1 MiB, which JSON has in
@@ -23,6 +25,7 @@ type talk struct {
 	greeting greeting
 	inbox    string
 	requests int
+	passive  bool
 	in       []byte // in[read:] has come and was not used
 	read     int
 	frame    frame
@@ -41,14 +44,21 @@ func (a *access) dialAs(ctx context.Context, addr netip.AddrPort, as login) (*ta
 	} else if err != nil {
 		return nil, err
 	}
-	t := &talk{conn: conn, inbox: a.inbox(), in: make([]byte, 0, 64<<10)}
+	t := &talk{conn: conn, inbox: a.inbox(), passive: a.passive, in: make([]byte, 0, 64<<10)}
 	t.endWith(ctx)
 	if err := a.logIn(t, addr, as); err != nil {
-		t.close()
+		if t.close(); errors.Is(err, errServerFull) {
+			return nil, fullError{t.greeting}
+		}
 		return nil, err
 	}
 	return t, nil
 }
+
+// fullError is errServerFull, with the greeting that came before it.
+type fullError struct{ greeting greeting }
+
+func (fullError) Error() string { return errServerFull.Error() }
 
 // endWith closes the connection when ctx ends, unless t.stop is called before.
 func (t *talk) endWith(ctx context.Context) {
@@ -135,7 +145,7 @@ func (t *talk) step() error {
 	case "PING":
 		return t.say("PONG\r\n")
 	case "-ERR":
-		return serverError(t.frame.args)
+		return serverError(t.frame.args, t.passive)
 	}
 	return nil
 }
@@ -193,7 +203,9 @@ func (t *talk) ask(subject string, body, v any) error {
 	if err := json.Unmarshal(f.payload, &says); err != nil {
 		return err
 	}
-	if says.Error != nil {
+	if says.Error != nil && says.Error.ErrCode == noJetStream {
+		return &loadgen.AccessError{Text: "the login's account has no JetStream, as is true of the system account: set LOGIN to a user of the application's account"}
+	} else if says.Error != nil {
 		return says.Error
 	}
 	return json.Unmarshal(f.payload, v)

@@ -20,8 +20,8 @@ import (
 // A watch without load follows one of the cluster's own streams, and only reads.
 
 const (
-	// maxStreams bounds the search for the busiest stream, at four pages of the API.
-	maxStreams = 1024
+	// maxStreams bounds the search for the busiest stream, at 16 pages of the API.
+	maxStreams = 4096
 	// trafficWindow is the time between the two listings that show the traffic.
 	trafficWindow = time.Second
 	// listTimeout covers the 4 s for which a listing waits for offline streams.
@@ -30,12 +30,14 @@ const (
 	electionWait = 15 * time.Second
 )
 
-// target is the stream of a watch.
+// target is the stream of a watch. It has no name if the streams cannot be listed.
 type target struct {
 	stream replica
 	// The first reached of the names are those of the hosts that discovery has returned.
 	names   []string
 	reached int
+	// servers are all of the cluster. A server's place among them is its number, whichever stream is watched.
+	servers []string
 }
 
 // discoverTarget returns the servers that hold a stream: the one named, or else the busiest. If
@@ -50,42 +52,70 @@ func (a *access) discoverTarget(ctx context.Context, endpoints []string, port in
 	}
 	servers, why := slices.Sorted(maps.Keys(byName)), ""
 	t := new(target)
+	var listed []replica
 	if name == "" {
-		t.stream, why, err = a.busiest(ctx, first)
+		t.stream, listed, why, err = a.busiest(ctx, first)
 	} else {
-		err = a.whenAvailable(ctx, first, func(c *talk) error { return c.ask("$JS.API.STREAM.INFO."+name, nil, &t.stream) })
+		t.stream, listed, err = a.named(ctx, first, name)
 	}
+	peers, about := t.stream.peers(), "stream "+quoted(t.stream.Config.Name)+why
 	switch {
 	case refusedWith(err, noStream):
 		return nil, nil, loadgen.Usagef("STREAM=%.60q: the account has no such stream; leave STREAM out to watch the busiest", name)
 	case unavailable(err):
-		return nil, nil, fmt.Errorf("JetStream is unavailable (%w), and these servers answer: %.40q; check that a majority is up, and that the account has JetStream", err, servers)
+		t.stream, peers, about = replica{}, servers, fmt.Sprintf("no stream is followed (%v)", err)
 	case err != nil:
 		return nil, nil, err
-	}
-	peers := t.stream.peers()
-	if len(peers) == 0 { // the server is not clustered
+	case len(peers) == 0: // the server is not clustered
 		peers = servers[:1]
 	}
-	var hosts, unreached, numbered []string
-	for _, peer := range slices.Sorted(slices.Values(peers)) {
-		if host := byName[peer]; host != "" {
-			t.names, hosts = append(t.names, peer), append(hosts, host)
-		} else {
-			unreached = append(unreached, peer)
-		}
-	}
-	t.names, t.reached = append(t.names, unreached...), len(hosts)
-	for i, peer := range t.names {
-		if numbered = append(numbered, fmt.Sprintf("%d %.40q", i+1, peer)); i >= t.reached {
-			numbered[i] += " (not reached)"
-		}
-	}
-	note(fmt.Sprintf("stream %.60q%s; servers: %s", t.stream.Config.Name, why, strings.Join(numbered, ", ")))
+	hosts, numbered := t.place(peers, byName, listed)
+	note(about + "; servers: " + numbered)
 	if len(hosts) == 0 {
 		hosts = []string{byName[servers[0]]}
 	}
 	return t, hosts, nil
+}
+
+// place numbers the servers, and returns the hosts of the peers that were reached.
+func (t *target) place(peers []string, byName map[string]string, listed []replica) (hosts []string, numbered string) {
+	known := maps.Clone(byName)
+	for _, r := range append(listed, t.stream) {
+		for _, peer := range r.peers() {
+			known[peer] = byName[peer]
+		}
+	}
+	// In place of a name that it has never heard, a server gives a sentence.
+	t.servers = slices.SortedFunc(maps.Keys(known), func(a, b string) int {
+		return cmp.Or(strings.Count(a, " ")-strings.Count(b, " "), cmp.Compare(a, b))
+	})
+	var unreached, texts []string
+	for i, name := range t.servers {
+		switch text := fmt.Sprintf("%d %.40q", i+1, name); {
+		case !slices.Contains(peers, name):
+		case byName[name] == "":
+			unreached, texts = append(unreached, name), append(texts, text+" (not reached)")
+		default:
+			t.names, hosts, texts = append(t.names, name), append(hosts, byName[name]), append(texts, text)
+		}
+	}
+	t.names, t.reached = append(t.names, unreached...), len(hosts)
+	return hosts, strings.Join(texts, ", ")
+}
+
+// named also lists the other streams if it can, because only they may name a server that is down.
+func (a *access) named(ctx context.Context, addr netip.AddrPort, name string) (r replica, listed []replica, err error) {
+	var kept keptTalk
+	defer kept.close()
+	_ = kept.within(ctx, listTimeout, a, addr, func(t *talk) error {
+		_, err := t.streams(maxStreams, func(r replica) { listed = append(listed, r) })
+		return err
+	})
+	if i := slices.IndexFunc(listed, func(r replica) bool { return r.Config.Name == name }); i >= 0 {
+		return listed[i], listed, nil
+	}
+	err = a.whenAvailable(ctx, addr, func(c *talk) error { return c.ask("$JS.API.STREAM.INFO."+name, nil, &r) })
+	return r, listed, err
 }
 
 func isStreamName(name string) bool {
@@ -119,7 +149,7 @@ func sleep(ctx context.Context, d time.Duration) bool {
 }
 
 // busiest lists the account's streams, twice if there is a choice, and says why it chose one.
-func (a *access) busiest(ctx context.Context, addr netip.AddrPort) (_ replica, why string, err error) {
+func (a *access) busiest(ctx context.Context, addr netip.AddrPort) (_ replica, listed []replica, why string, err error) {
 	complete := false
 	list := func() (all []replica, err error) {
 		err = a.whenAvailable(ctx, addr, func(t *talk) (err error) {
@@ -151,13 +181,13 @@ func (a *access) busiest(ctx context.Context, addr netip.AddrPort) (_ replica, w
 		}
 	}
 	if err != nil || len(after) == 0 {
-		return replica{}, "", cmp.Or(err, errors.New("the account has no stream to watch: set LOGIN to a user of the application's account, or add a light load with FOREIGN=1"))
+		return replica{}, nil, "", cmp.Or(err, errors.New("the account has no stream to watch: set LOGIN to a user of the application's account, or add a light load with FOREIGN=1"))
 	}
 	best, why := choose(before, after)
 	if !complete {
 		why += fmt.Sprintf(" (others are offline or beyond the first %d)", maxStreams)
 	}
-	return best, why, nil
+	return best, after, why, nil
 }
 
 // choose prefers a replicated stream, then the most new messages, then any to one that a run has
@@ -199,7 +229,7 @@ func newWatched(a *access, t *target, addrs []netip.AddrPort) watched {
 		if i >= t.reached {
 			o.members = append(o.members, new(member))
 		}
-		o.members[i].name = name
+		o.members[i].name, o.numbers = name, append(o.numbers, 1+slices.Index(t.servers, name))
 	}
 	return watched{o}
 }
@@ -221,6 +251,11 @@ func (w watched) Close() error {
 // Observe implements signals.Source.
 func (w watched) Observe(ctx context.Context) ([]signals.Sample, []string) { return w.observe(ctx) }
 
+// Ping implements optional.Pinger.
+func (w watched) Ping(ctx context.Context, node int) time.Duration {
+	return w.observer.Ping(ctx, 1+slices.Index(w.numbers, node))
+}
+
 // ObservesStatus is as for system.
 func (watched) ObservesStatus() {}
 
@@ -232,7 +267,7 @@ func (w watched) Status(ctx context.Context) []loadgen.NodeStatus {
 	nodes := make([]loadgen.NodeStatus, len(w.members))
 	for i, m := range w.members {
 		n := &nodes[i]
-		if n.Node, n.Foreign = i+1, true; m.addr.IsValid() {
+		if n.Node, n.Foreign, n.Settings = w.number(i+1), true, map[string]string{"server_name": m.name}; m.addr.IsValid() {
 			n.Addr = m.addr.String()
 		}
 		if err := m.down(r); err != nil {
@@ -240,14 +275,18 @@ func (w watched) Status(ctx context.Context) []loadgen.NodeStatus {
 			continue
 		}
 		n.Leads, _ = m.leads(r)
-		n.Version, n.Settings = version(m.version), w.last.settings()
-		n.Settings["stream"], n.Settings[record.ElectionTimeout] = w.name, electionTimeout
+		n.Version, n.Settings[record.ElectionTimeout] = version(m.version), electionTimeout
+		if w.name != "" {
+			n.Settings["stream"] = w.name
+			maps.Copy(n.Settings, w.last.settings())
+		}
 		if r.info != nil {
-			n.Leader, n.Applied, n.Count = w.node(r.info.Cluster.Leader), r.info.State.Last, r.info.State.Last
+			n.Leader, n.Applied, n.Count = w.number(w.node(r.info.Cluster.Leader)), r.info.State.Last, r.info.State.Last
 		}
 		if g := m.raft(); g != nil {
 			n.Term = uint64(g.Term)
 		}
 	}
+	slices.SortFunc(nodes, func(a, b loadgen.NodeStatus) int { return a.Node - b.Node })
 	return nodes
 }

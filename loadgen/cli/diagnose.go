@@ -90,7 +90,7 @@ func (c *command) diagnoseLoaded(ctx context.Context, args []string) error {
 		}
 		return err
 	}
-	if err := c.load(ctx, args); violated || !errors.Is(err, errInvalid) {
+	if err := c.load(run.Surveying(ctx), args); violated || !errors.Is(err, errInvalid) {
 		return err
 	}
 	return nil

@@ -7,6 +7,7 @@ import (
 
 	"raftrig/internal/results/signals"
 	"raftrig/internal/system/tcpinfo"
+	"raftrig/loadgen"
 )
 
 // identify finds the peer of each socket, and what earlier readings have counted of it. It drops
@@ -55,7 +56,9 @@ func (c Cluster) addresses() map[netip.AddrPort]int {
 		}
 	}
 	for i, text := range c.Hosts {
-		add(i+1, text)
+		if !slices.ContainsFunc(c.Nodes, func(n loadgen.NodeStatus) bool { return n.Addr == text }) { // whose number may be another
+			add(i+1, text)
+		}
 	}
 	for _, n := range c.Nodes {
 		add(n.Node, n.Addr)

@@ -32,6 +32,7 @@ type Interfaces struct {
 	StatusObserver StatusObserver
 	Poller         loadgen.Poller // has a cheaper request than Status
 	Pinger         Pinger
+	Surveyor       signals.Surveyor // reads all streams and limits, outside the window
 
 	// Guards against a run that would fill the nodes' storage.
 	Reserver  loadgen.Reserver  // checks the run against the cluster's quota

@@ -17,10 +17,20 @@ type observation struct {
 	sources []signals.Source // none with -observe=false
 	watch   *observe.Watch
 	stalls  *observe.Stalls // nil unless a source follows them
+	// surveyAgain is nil unless the run is for diagnose.
+	surveyAgain func(context.Context, *record.Run)
 }
 
-func (r *Run) observeSignals(context.Context) (observer, error) {
+type surveyKey struct{}
+
+// Surveying marks ctx as that of a run which also reads all streams and limits, outside its window.
+func Surveying(ctx context.Context) context.Context { return context.WithValue(ctx, surveyKey{}, true) }
+
+func (r *Run) observeSignals(ctx context.Context) (observer, error) {
 	o := new(observation)
+	if ctx.Value(surveyKey{}) != nil {
+		o.surveyAgain = observe.Survey(ctx, r.optional.Surveyor)
+	}
 	if r.signals = o; r.knobs.Observe {
 		if !r.target.IsExisting(r.nodes) && !r.target.OnFleet() {
 			o.stalls = new(observe.Stalls)
@@ -85,12 +95,15 @@ func (r *Run) productSource() signals.Source {
 }
 
 // recordSignals waits for the last readings, and stores the signals.
-func (r *Run) recordSignals(_ context.Context, run *record.Run) {
+func (r *Run) recordSignals(ctx context.Context, run *record.Run) {
 	o := r.signals
 	if run.Observed = o.watch.Stop(); o.sources == nil {
 		run.Observed.Missing = []string{"all signals: run without -observe=false"}
 	} else {
 		observe.AddProbed(run)
+	}
+	if o.surveyAgain != nil {
+		o.surveyAgain(ctx, run)
 	}
 	if w := r.knobs.Window; w.Writes > 0 {
 		run.Observed.WindowWrites, run.Observed.WindowSettings = w.Writes, w.Settings

@@ -35,7 +35,7 @@ func Watch(ctx context.Context, t *target.Target, stderr io.Writer, window time.
 	if err := cmp.Or(r.requireAnyAnswer(), r.findEmulation(ctx)); err != nil {
 		return nil, err
 	}
-	run := &record.Run{Product: r.product, Started: time.Now()}
+	run := &record.Run{Product: r.product}
 	if run.Cluster, err = t.Describe(r.nodes, len(r.hosts)); err != nil {
 		return nil, err
 	}
@@ -44,10 +44,13 @@ func Watch(ctx context.Context, t *target.Target, stderr io.Writer, window time.
 			run.Cluster.Nodes[i].NonVoter = true
 		}
 	}
+	surveyAgain := observe.Survey(ctx, r.optional.Surveyor)
+	run.Started = time.Now()
 	watch := observe.Start(ctx, r.sources(nil)...)
 	run.MeasuredS = r.countDown(ctx, window).Seconds()
 	run.Observed = watch.Stop()
 	run.Cluster.LeaderAfter, run.Cluster.TermAfter = cluster.Leader(r.cluster.Ask(loadgen.Polling(context.WithoutCancel(ctx))))
+	surveyAgain(ctx, run)
 	run.Diagnosis = diagnosis.Of(run)
 	return run, nil
 }

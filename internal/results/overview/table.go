@@ -55,11 +55,11 @@ func milliseconds(s float64) string {
 
 // table has a row per node, and omits the columns that no node has a figure for.
 func table(r *record.Run) [][]string {
-	rows := [][]string{{"node", "address", "role", "sync", "apply", "to leader", "CPU", "memory"}}
+	rows := [][]string{{"node", "name", "address", "role", "sync", "apply", "to leader", "CPU", "memory"}}
 	for _, n := range r.Cluster.Nodes {
 		of := func(name string) series { return find(r, name, n.ID, 0) }
 		rows = append(rows, []string{
-			strconv.Itoa(n.ID), cmp.Or(fmt.Sprintf("%.47s", oneLine(n.Addr)), unknown), role(r, n),
+			strconv.Itoa(n.ID), cmp.Or(fmt.Sprintf("%.30s", oneLine(n.Settings["server_name"])), unknown), cmp.Or(fmt.Sprintf("%.47s", oneLine(n.Addr)), unknown), role(r, n),
 			milliseconds(of(signals.SyncTime).rate() / of(signals.Syncs).rate()),
 			milliseconds(of(signals.ApplyTime).rate() / of(signals.Applies).rate()),
 			toLeader(r, n.ID),
