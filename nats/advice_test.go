@@ -29,6 +29,10 @@ var adviceCases = []advicetest.Case[*advised]{
 	{Topic: "replication-window", Says: "NATS has no setting for it"},
 	{Topic: "slow-apply", Says: "check whether the disk of store_dir is saturated, with iostat -x"},
 	{Topic: "snapshots", Says: "NATS has no setting for their interval: check whether the disk of store_dir is saturated, with iostat -x"},
+	{Topic: "delivery-limit", Says: `nats consumer info shows its outstanding acks; a message with a delayed NAK counts until it is acknowledged`},
+	{Topic: "no-quorum", Says: `nats stream report shows each replica, and two replicas survive no failure`},
+	{Topic: "redeliveries", Says: `compare ack_wait in nats consumer info with the time that a whole batch takes`},
+	{Topic: "slow-clients", Says: `the log calls them "Slow Consumer", and /connz?state=closed lists them`},
 	{Topic: "bandwidth", Says: "if the messages compress, set compression: s2_fast in the cluster block of one server at a time",
 		Procedures: restarts, Follow: func(c *advised) {
 			conf := filepath.Join(c.data, "compressed.conf")

@@ -11,13 +11,17 @@ build.NATS_VERSION := text | @clustered | | like SERVER_VERSION, but also accept
 build.NATS_SERVER := path | @clustered | | a server binary to run instead of building one
 
 advice.bandwidth := if the messages compress, set compression: s2_fast in the cluster block of one server at a time | cost: CPU, and a rolling restart | steps: restart-the-members
+advice.delivery-limit := nats consumer info shows its outstanding acks; a message with a delayed NAK counts until it is acknowledged | cost: none
 advice.election := NATS fixes its election timeout at 4 to 9 s, so only removing the cause helps | cost: none
 advice.lagging-replica := look for "Slow Consumer" and "Catchup" in its log and the leader's | cost: none
 advice.log := store_dir | steps: move-the-log
+advice.no-quorum := nats stream report shows each replica, and two replicas survive no failure | cost: none
 advice.no-space := the stream discards new messages at that limit: check that its consumers keep up, or raise the limit if the account and the servers have room | cost: that much more storage on each replica
 advice.pauses := look for the pause in the host's kernel log | cost: none
 advice.placement := run nats stream cluster step-down, from 2.11 with --preferred | cost: writes fail during the handover | steps: move-the-leader
+advice.redeliveries := compare ack_wait in nats consumer info with the time that a whole batch takes | cost: none
 advice.replication-window := NATS has no setting for it | cost: none
 advice.server-cpu := raise GOMAXPROCS to match, if it is set | cost: a rolling restart | steps: restart-the-members
 advice.slow-apply := check whether the disk of store_dir is saturated, with iostat -x | cost: none
+advice.slow-clients := the log calls them "Slow Consumer", and /connz?state=closed lists them | cost: none
 advice.snapshots := NATS has no setting for their interval: check whether the disk of store_dir is saturated, with iostat -x | cost: none

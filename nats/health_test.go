@@ -72,6 +72,9 @@ func TestDiagnoseStreams(t *testing.T) {
 		}
 		o.keepPublishing(strings.ToLower(c.name))
 		o.watchShows(all, c.name, c.want, c.never)
+		if c.config["discard"] == "new" { // it would be the cause of every later watch
+			o.until("STREAM.DELETE."+c.name, nil)
+		}
 	}
 	o.watchShows(forward.To(t, o.addr.String()), "RING", "not reachable from here: nodes 2, 3.*ENDPOINTS", "cause: none|no quorum")
 
@@ -84,12 +87,12 @@ func TestDiagnoseStreams(t *testing.T) {
 }
 
 // A stream's leader stays in office for some seconds after it has lost its followers. Later, no
-// stream can be watched.
+// stream can be listed.
 func TestDiagnoseLostQuorum(t *testing.T) {
 	o := startUnadvertised(t)
 	o.create(stream, map[string]any{"num_replicas": 3})
 	leader := int(o.info().Cluster.Leader[1] - '0')
 	o.cluster.Kill(leader%3 + 1)
 	o.cluster.Kill((leader+1)%3 + 1)
-	o.watchShows(o.cluster.Hosts[leader-1], stream, "cause: node-down.*no quorum|check that a majority is up", "cause: none|has a quorum, because")
+	o.watchShows(o.cluster.Hosts[leader-1], stream, "cause: (no-quorum|node-down.*no quorum)", "cause: none|has a quorum, because")
 }

@@ -20,7 +20,9 @@ func TestWatch(t *testing.T) {
 	p := product(t)
 	p.Argv, p.Form = append(p.Argv, "-m", "8333", "-c", tempFile(t, `jetstream { max_file: 40MB }
 		accounts { APP { jetstream: enabled, users: [{user: app, password: pw},
-			{user: reader, password: pw, permissions: {publish: ["$JS.API.STREAM.LIST", "$JS.API.STREAM.INFO.*"], subscribe: "_INBOX.>"}}] } }
+			{user: reader, password: pw, permissions: {publish: ["$JS.API.INFO", "$JS.API.CONSUMER.LIST.*", "$JS.API.STREAM.LIST", "$JS.API.STREAM.INFO.*"], subscribe: "_INBOX.>"}},
+			{user: mute, password: pw, permissions: {publish: "nothing"}}] }, SYS { users: [{user: sys, password: pw}] } }
+		system_account: SYS
 	`)), nil
 	c := clustertest.New(t, p)
 	if err := c.Local.StartAll(); err != nil {
@@ -52,7 +54,7 @@ func TestWatch(t *testing.T) {
 		c.Until("the signals", func() string {
 			ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 			defer cancel()
-			got := fmt.Sprint(sys.(signals.Source).Observe(ctx))
+			got := strings.ReplaceAll(fmt.Sprint(sys.(signals.Source).Observe(ctx)), "  ", " ")
 			if i := slices.IndexFunc(want, func(w string) bool { return !regexp.MustCompile(w).MatchString(got) }); i >= 0 {
 				return fmt.Sprintf("no %s in %s", want[i], got)
 			}
@@ -71,13 +73,16 @@ func TestWatch(t *testing.T) {
 	reader.client("2", `no such stream`, "diagnose", "-stream", stream)
 	reader.client("2", `without spaces`, "diagnose", "-stream", "A B")
 
+	app.as(t, "sys").client("1", `user of the application's account`, "diagnose")
+	app.as(t, "mute").client("1", `publish to \$JS.API.INFO, [^>]*CONSUMER.LIST.\*, and to subscribe`, "diagnose")
+
 	down := leader.Node%3 + 1
 	c.Kill(down)
 	app.addr = c.Sys.(*system).addrs[leader.Node-1]
 	app.publish("orders", 1)
 	shows(monitored, fmt.Sprintf(`up %d 0 0`, down), fmt.Sprintf(`lag_entries %d 0 [1-9]`, down), `(up . 0 1.*){2}`, `writes_total . 0 4}`)
-	// A replica that is down from the start is still a node.
-	shows(watch("-stream", "ORDERS"), `up 3 0 0`, `lag_entries 3 0 [1-9]`)
+	// A replica that is down from the start is still a node, and keeps its number.
+	shows(watch("-stream", "ORDERS"), fmt.Sprintf(`up %d 0 0`, down), fmt.Sprintf(`lag_entries %d 0 [1-9]`, down))
 	c.StartNode(down)
 	shows(monitored, `(up . 0 1.*){3}`, `(applied_index.*){3}`)
 }

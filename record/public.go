@@ -9,11 +9,12 @@ import (
 	"reflect"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 )
 
-// Public is a copy of the run for others: without the names and addresses of its hosts,
-// and without addresses and paths in any of its texts.
+// Public is a copy of the run for others: without the names and addresses of its hosts, the names
+// of streams, consumers and accounts, and without addresses and paths in any of its texts.
 func (r *Run) Public() (*Run, error) {
 	var data bytes.Buffer
 	if err := json.NewEncoder(&data).Encode(r); err != nil {
@@ -57,10 +58,28 @@ func (r *Run) Public() (*Run, error) {
 			}
 		}
 	}
+	p.numberParts(names)
 	hidden := hider(names)
 	clean(reflect.ValueOf(p).Elem(), hidden)
 	clean(reflect.ValueOf(p.Knobs.Product), hidden) // of flags, and no product's name
 	return p, nil
+}
+
+// quotedRE is a name that a user has given to a stream or the like, as Signal.Of has it.
+var quotedRE = regexp.MustCompile(`"(\\.|[^"\\])*"`)
+
+// numberParts adds a number in place of each such name. The diagnosis has them from the signals.
+func (r *Run) numberParts(names map[string]string) {
+	var parts []string
+	if r.Observed != nil {
+		for _, s := range r.Observed.Signals {
+			parts = append(parts, quotedRE.FindAllString(s.Of, -1)...)
+		}
+	}
+	slices.Sort(parts)
+	for i, name := range slices.Compact(parts) {
+		names[name] = "#" + strconv.Itoa(i+1)
+	}
 }
 
 // tells are fields in whose texts a dot or a slash is no part of an address.

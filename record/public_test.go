@@ -79,3 +79,18 @@ func TestPublicObservations(t *testing.T) {
 		t.Errorf("renamed: %+v, %+v", p.Observed, p.Diagnosis)
 	}
 }
+
+func TestPublicHidesTheNamesOfParts(t *testing.T) {
+	const of = `consumer "secret \"1\"" of stream "secret/2"`
+	r := sampleRun(t)
+	r.Observed = &Observed{Signals: []Signal{{Name: "backlog", Of: of}, {Name: "requests_total", Of: "Put"}}}
+	r.Diagnosis = &Diagnosis{Causes: []Cause{{Summary: of + " waits"}}, Limits: []LimitUse{{Of: of}}, Covered: "nobody reads " + of}
+	p, err := r.Public()
+	if err != nil {
+		t.Fatal(err)
+	}
+	data, _ := encode(p)
+	if text := string(data); strings.Contains(text, "secret") || strings.Count(text, "consumer #1 of stream #2") != 4 || p.Observed.Signals[1].Of != "Put" {
+		t.Errorf("%+v, %+v", p.Observed, p.Diagnosis)
+	}
+}
