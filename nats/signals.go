@@ -71,6 +71,8 @@ var (
 // down returns why a member is not up. One without an address is judged by the stream's leader.
 func (m *member) down(r reading) error {
 	switch {
+	case errors.As(m.pingErr, new(fullError)): // which the survey reports
+		return nil
 	case m.addr.IsValid():
 		return m.pingErr
 	case m.pages != nil:

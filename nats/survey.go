@@ -160,8 +160,12 @@ func (c *census) listStreams(ctx context.Context, a *access, addr netip.AddrPort
 	}
 	c.own = c.accountOf(all.Streams)
 	for _, s := range all.Streams {
+		id := partID{c.own, s.Config.Name, ""}
+		if was := c.streams[id]; was != nil && was.Cluster.from == ofFollower { // whose leader may be gone
+			delete(c.streams, id)
+		}
 		s.Cluster = s.Cluster.seenBy("")
-		c.addStream(partID{c.own, s.Config.Name, ""}, s)
+		c.addStream(id, s)
 	}
 	for _, name := range all.Missing {
 		id := partID{c.own, name, ""}

@@ -168,12 +168,7 @@ func (a *access) busiest(ctx context.Context, addr netip.AddrPort) (_ replica, l
 		})
 		return all, err
 	}
-	// A stream is not listed while it elects a leader, as after the loss of a server.
-	end := time.Now().Add(electionWait - listTimeout)
 	before, err := list()
-	for err == nil && !complete && len(before) < maxStreams && time.Now().Before(end) && sleep(ctx, trafficWindow) {
-		before, err = list()
-	}
 	after := before
 	if err == nil && len(before) > 1 && sleep(ctx, trafficWindow) {
 		if again, err := list(); err == nil {

@@ -51,7 +51,8 @@ func init() { maps.Copy(remedies, failureRemedies) }
 // failures are the ways in which the cluster does not work, the gravest first. They precede every
 // cause of latency.
 func (v *view) failures() []finding {
-	all := slices.Concat(v.deadGroups(), v.refusals(), v.reachedLimits(), v.troubledParts())
+	// A server that is out of storage also loses its groups.
+	all := slices.Concat(v.refusals(), v.reachedLimits(limitKinds[:1]), v.deadGroups(), v.reachedLimits(limitKinds[1:]), v.troubledParts())
 	if len(all) == 0 { // any of them makes requests fail
 		return v.failingAPI()
 	}

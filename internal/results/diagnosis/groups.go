@@ -99,7 +99,11 @@ func (v *view) lacksMajority(group part) bool {
 
 // deadGroups leaves out a group that may merely have been in an election.
 func (v *view) deadGroups() []finding {
-	dead := results.Where(v.parts[signals.GroupHasLeader], func(p part) bool { return v.lacksMajority(p) || len(p.at) > 1 && p.peak() == 0 })
+	dead := results.Where(v.parts[signals.GroupHasLeader], func(p part) bool {
+		online := v.partLike(p, signals.GroupOnline)
+		wasDead := p.peak() == 0 || 2*online.least() <= v.partLike(p, signals.GroupReplicas).last()
+		return v.lacksMajority(p) || len(p.at) > 1 && p.last() == 0 && wasDead
+	})
 	if len(dead) == 0 {
 		return nil
 	}

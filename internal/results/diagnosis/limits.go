@@ -58,8 +58,8 @@ func (v *view) limitsOf(kind limitKind) []reportedLimit {
 }
 
 // reachedLimits has a finding for each kind of limit.
-func (v *view) reachedLimits() (all []finding) {
-	for _, kind := range limitKinds {
+func (v *view) reachedLimits(kinds []limitKind) (all []finding) {
+	for _, kind := range kinds {
 		failing := results.Where(v.limitsOf(kind), func(l reportedLimit) bool { return kind.fails(v, l) })
 		if len(failing) == 0 {
 			continue
