@@ -21,7 +21,7 @@ func (d *drawing) callouts(top float64, all []callout, x, y scale) float64 {
 		cx, cy := x.at(c.x), y.at(min(max(c.y, y.min), y.max))
 		fmt.Fprintf(d, `<circle class="ring in-%s" cx="%s" cy="%s" r="9"><title>%s</title></circle>`,
 			c.colour, px(cx), px(cy), template.HTMLEscapeString(strings.Join(c.lines, "\n")))
-		d.text("label", c.colour, cx-13, cy+4, "end", c.label)
+		d.text("label", c.colour, cx-9, cy-8, "end", c.label)
 		d.text("label", c.colour, 0, top+lineHeight, "start", c.label)
 		for i, line := range c.lines {
 			look, at := "", float64(indent)
