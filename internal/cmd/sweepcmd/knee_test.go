@@ -69,4 +69,14 @@ func TestKneeWithoutAChange(t *testing.T) {
 		}
 	}
 	l.sweep("run -product slow -name same -rates 400,2k -repeats 1").expect(0, "changed: nothing that was observed", "cause: unknown", "a run at 2k is INVALID .others")
+
+	// A tail that is long at every rate fails none, which must not read as a good result.
+	l.edit = func(_ study.Job, run *record.Run) {
+		for i, p := range run.Latency.Percentiles {
+			if p.Rank >= 99 {
+				run.Latency.Percentiles[i].US, run.Latency.MaxUS = 9000, 9000
+			}
+		}
+	}
+	l.sweep("run -product slow -name tail -rates 200,400 -repeats 1").expect(0, "no rate was bad", "p99 is already 9000 us at the lowest rate")
 }

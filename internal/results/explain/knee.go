@@ -136,8 +136,9 @@ func (k *Knee) Lines(brief bool) []string {
 	if k == nil {
 		return nil
 	}
+	notes := results.Map(k.Notes, func(note string) string { return "  note: " + note })
 	if k.Bad == nil {
-		return []string{fmt.Sprintf("no rate was bad up to %s, so there is no change to explain", ladder.FormatRate(k.Good.Rate))}
+		return slices.Insert(notes, 0, fmt.Sprintf("no rate was bad up to %s, so there is no change to explain", ladder.FormatRate(k.Good.Rate)))
 	}
 	lines := []string{fmt.Sprintf("first bad rate %s, with no good rate below it to compare: %s", ladder.FormatRate(k.Bad.Rate), k.Why),
 		fmt.Sprintf("  latency: p50 %s, p99 %s", k.Bad.text(50), k.Bad.text(99))}
@@ -149,11 +150,7 @@ func (k *Knee) Lines(brief bool) []string {
 			lines = append(lines, "  changed: "+cmp.Or(changes, "nothing that was observed, beyond what the rate explains"))
 		}
 	}
-	lines = append(lines, k.causeLines(brief)...)
-	for _, note := range k.Notes {
-		lines = append(lines, "  note: "+note)
-	}
-	return lines
+	return slices.Concat(lines, k.causeLines(brief), notes)
 }
 
 func (k *Knee) causeLines(brief bool) []string {

@@ -209,8 +209,8 @@ func (s *edgeSearch) Report() error {
 			fmt.Fprintf(s.out, "note: a search run at %s is INVALID (%s) because of the rig or its host\n", name(rate), strings.Join(slices.Compact(codes), ", "))
 		}
 	}
-	if tail := s.state.Limits.TailUS; tail > 0 {
-		fmt.Fprintf(s.out, "note: p99 is already %s us at the lowest rate, more than %g x p50: other rates pass with up to %g x that\n", ladder.FormatUS(tail), zone.DefaultLimits().Ratio, s.limits.Ratio)
+	if s.state.Limits.TailUS > 0 {
+		fmt.Fprintln(s.out, "note:", toleratedTail(s.state.Limits))
 	}
 	change := s.knee(passing, failing)
 	PrintKnee(s.out, change)

@@ -32,6 +32,11 @@ func recordsOf(s *study.Subject) func(ladder.Row) *record.Run {
 	}
 }
 
+// toleratedTail explains why rates pass although their tail is far from their median.
+func toleratedTail(l zone.Limits) string {
+	return fmt.Sprintf("p99 is already %s us at the lowest rate, more than %g x p50: other rates pass with up to %g x that", ladder.FormatUS(l.TailUS), zone.DefaultLimits().Ratio, l.Ratio)
+}
+
 // PrintKnee writes the text of a knee, which may be nil.
 func PrintKnee(w io.Writer, k *explain.Knee) {
 	for _, line := range k.Lines(false) {

@@ -147,6 +147,9 @@ func (s *rateSweep) result() sweepResult {
 		failing = &only
 	}
 	r.Change = KneeBetween(edge, failing, recordsOf(s.subject))
+	if r.Change != nil && r.Zone != nil && r.Zone.Limits.TailUS > 0 && all.Rows[0].SLO == "" {
+		r.Change.Notes = append(r.Change.Notes, toleratedTail(r.Zone.Limits))
+	}
 	sustained, limited := 0.0, failing != nil && failing.Distrust == nil
 	if edge != nil {
 		sustained = min(edge.Achieved, float64(edge.Rate))
