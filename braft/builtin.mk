@@ -23,6 +23,7 @@ advice.lagging-replica := if it is distant, raise raft_max_entries_size, and raf
 advice.log := log_uri
 advice.placement := call transfer_leadership_to | cost: writes fail during the handover
 advice.replication-window := raise raft_max_entries_size, and raft_max_parallel_append_entries_rpc_num with raft_enable_append_entries_cache | MAX_ENTRIES_SIZE, PIPELINE and CACHE | cost: memory
+advice.resent-appends := set raft_enable_append_entries_cache, with raft_max_append_entries_cache_size at least raft_max_parallel_append_entries_rpc_num | CACHE=1 | cost: memory on the followers
 advice.server-cpu := raise bthread_concurrency to match, and raft_apply_batch | THREADS_SERVER and APPLY_BATCH | cost: more threads, and a batch holds the node's lock longer
 advice.slow-apply := profile StateMachine::on_apply | cost: none
 advice.snapshots := raise snapshot_interval_s | SNAPSHOT_INTERVAL | cost: a longer log, and slower restarts

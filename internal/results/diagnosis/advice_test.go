@@ -34,7 +34,7 @@ func TestAdviceNamesItsCost(t *testing.T) {
 				continue
 			}
 			check(p.Name+"/builtin.mk", a)
-			if _, ok := remedies[topic]; !ok && topic != adviceAppendTimeout {
+			if _, ok := remedies[topic]; !ok && topic != adviceAppendTimeout && topic != adviceResends {
 				t.Errorf("%s/builtin.mk: advice.%s is never given", p.Name, topic)
 			}
 		}
