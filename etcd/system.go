@@ -23,7 +23,9 @@ import (
 	"google.golang.org/grpc/status"
 
 	"raftrig/internal/load/monitor"
+	"raftrig/internal/load/prometheus"
 	"raftrig/internal/load/tlsfiles"
+	"raftrig/internal/results/past"
 	"raftrig/internal/text/endpoint"
 	"raftrig/internal/text/secret"
 	"raftrig/internal/workload"
@@ -87,6 +89,9 @@ func Product() loadgen.Product {
 			hosts, err = s.discover(ctx, hosts, note)
 			known = s.token.Load()
 			return hosts, err
+		},
+		Recall: func(ctx context.Context, q past.Query) (*record.Run, *past.Search, error) {
+			return prometheus.Diagnose(ctx, inPrometheus(), prometheus.Access{TLS: files, Login: login}, q)
 		},
 		Cleanup: func(ctx context.Context, s loadgen.System) (string, error) { return s.(*system).cleanup(ctx) },
 	}

@@ -9,6 +9,8 @@ import (
 	"sync"
 	"time"
 
+	"raftrig/internal/results/past"
+	"raftrig/record"
 	"raftrig/record/requests"
 )
 
@@ -64,6 +66,8 @@ type Product struct {
 	// Purge discards the writes that a Keyless product retains as its state. If it is set,
 	// a preload replaces them with as many writes as there would be keys.
 	Purge func(ctx context.Context, s System) error
+	// Recall diagnoses a past period from a Prometheus server. It is nil except in built-in products.
+	Recall func(context.Context, past.Query) (*record.Run, *past.Search, error)
 }
 
 // System is a running cluster.

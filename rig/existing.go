@@ -8,6 +8,9 @@ import (
 // diagnose has the client watch the cluster. FOREIGN, RATE and SIZE in .env or the environment are
 // meant for benchmarks, and must neither add a load nor turn the light one into a heavy one.
 func (c *call) diagnose() error {
+	if c.recalls() {
+		return c.recall()
+	}
 	foreign, err := c.on("FOREIGN")
 	if err != nil {
 		return err

@@ -3,6 +3,8 @@ package option
 import (
 	"slices"
 	"strings"
+
+	"raftrig/internal/results/past"
 )
 
 func on(names ...string) []string { return names }
@@ -60,6 +62,12 @@ var Products = &Group{Title: "Single products", Options: []Option{
 	{Name: "LOGIN", Type: Path, Commands: clustered, Products: some, Help: "file containing name:password; for NATS also a token, an NKey seed or user credentials"},
 	{Name: "MONITOR_AT", Type: monitorAddresses, Commands: clustered, Products: some,
 		Help: "where an existing cluster serves its metrics; one port for all members, such as 2381 or https://:2381, or each member's [https://]host:port, with commas"},
+	{Name: "PROMETHEUS", Type: prometheusURL, Commands: on("diagnose"), Products: some,
+		Help: "URL of a Prometheus that has scraped the cluster; diagnose finds the worst period there, and does not contact the cluster"},
+	{Name: "SINCE", Type: Duration, Default: "1h", Commands: on("diagnose"), Products: some, Help: "how far back PROMETHEUS is searched, such as 2h or 7d"},
+	{Name: "UNTIL", Type: Duration, Commands: on("diagnose"), Products: some, Help: "how long ago the search of PROMETHEUS ends; by default now"},
+	{Name: "MATCH", Type: checked(Text.Name, past.ParseMatch), Commands: on("diagnose"), Products: some,
+		Help: `labels that select one cluster in PROMETHEUS, such as 'job="etcd",namespace="prod"'`},
 }}
 
 // Fleet options are the inventory, usually in .env.

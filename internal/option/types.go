@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"raftrig/internal/load/monitor"
+	"raftrig/internal/results/past"
 	"raftrig/internal/text/endpoint"
 	"raftrig/internal/text/typed"
 )
@@ -86,5 +87,6 @@ const addresses = "addresses"
 
 var (
 	endpoints        = checked(addresses, func(value string) ([]string, error) { return endpoint.Parse(value) })
+	prometheusURL    = checked(addresses, past.ParseURL)
 	monitorAddresses = Type{addresses, func(value string) (string, error) { return value, new(monitor.Addresses).Set(value) }}
 )

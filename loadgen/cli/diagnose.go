@@ -13,6 +13,7 @@ import (
 	"raftrig/internal/load/knobs"
 	"raftrig/internal/load/run"
 	"raftrig/internal/results/overview"
+	"raftrig/internal/results/past"
 	"raftrig/internal/results/proof"
 	"raftrig/internal/results/signals"
 	"raftrig/loadgen"
@@ -32,6 +33,7 @@ type watched struct {
 	Cluster   record.Cluster    `json:"cluster"`
 	Observed  *record.Observed  `json:"observed"`
 	Diagnosis *record.Diagnosis `json:"diagnosis"`
+	Search    *past.Search      `json:"search,omitempty"`
 }
 
 func (c *command) diagnose(ctx context.Context, args []string) error {
@@ -44,8 +46,17 @@ func (c *command) diagnose(ctx context.Context, args []string) error {
 	rate := c.flags.String("rate", "50", "with -foreign: the load's `rate` in writes per second")
 	c.flags.String("size", "", "with -foreign: payload in `bytes` (default 64)")
 	c.flags.String("out", "", "with -foreign: `directory` for the record (default results/"+c.product.Name+")")
+	var query past.Query
+	if c.product.Recall != nil {
+		registerQuery(c.flags, &query)
+	}
 	if err := c.parse(args); err != nil {
 		return err
+	}
+	if recalls, err := c.recalls(query, *loads); err != nil {
+		return err
+	} else if recalls {
+		return c.recall(ctx, query)
 	}
 	if window < time.Second {
 		return loadgen.Usagef("-measure %v: expected at least 1s, because the nodes are read once per second", window)
@@ -72,7 +83,7 @@ func (c *command) diagnose(ctx context.Context, args []string) error {
 		}
 		return err
 	}
-	return cmp.Or(overview.Write(c.stdout, seen), c.writeResult(watched{seen.Product, seen.Started, seen.MeasuredS, seen.Cluster, seen.Observed, seen.Diagnosis}))
+	return cmp.Or(overview.Write(c.stdout, seen), c.writeResult(watched{seen.Product, seen.Started, seen.MeasuredS, seen.Cluster, seen.Observed, seen.Diagnosis, nil}))
 }
 
 // diagnoseLoaded makes an ordinary run, so that all guards of an existing cluster apply. A slow

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"sort"
 
 	"raftrig/internal/results"
 	"raftrig/internal/results/signals"
@@ -18,7 +19,12 @@ func (v *view) lagOf(node, leader int) series {
 		return v.whole(signals.Lag, node)
 	}
 	at := results.Where(own.at, func(at float64) bool { return at > ahead.at[0]-0.5 && at < ahead.at[len(ahead.at)-1]+0.5 })
-	return series{at, results.Map(at, func(at float64) float64 { return max(0, ahead.value(at)-own.value(at)) })}
+	return series{at, results.Map(at, func(at float64) float64 {
+		if v.interval > 1 { // scrapes are staggered, and interpolating between them takes a burst for lag
+			return max(0, ahead.values[max(0, sort.SearchFloat64s(ahead.at, at+1e-6)-1)]-own.value(at))
+		}
+		return max(0, ahead.value(at)-own.value(at))
+	})}
 }
 
 func (v *view) replicas() (all []record.ReplicaLag) {

@@ -22,9 +22,11 @@ const screenRows, screenColumns = 24, 100
 const maxMissing = 3
 
 // Write prints a diagnosed run, or a watch, which has no Knobs.
-func Write(w io.Writer, r *record.Run) error {
+func Write(w io.Writer, r *record.Run) error { return write(w, r, oneLine(title(r))) }
+
+func write(w io.Writer, r *record.Run, title string) error {
 	var head strings.Builder
-	fmt.Fprintf(&head, "%s\n%s\n\n", oneLine(title(r)), traffic(r))
+	fmt.Fprintf(&head, "%s\n%s\n\n", title, traffic(r))
 	_ = cell.WriteTable(&head, "text", table(r)) // a Builder does not fail
 	const more = "FORMAT=json has all findings\n"
 	lines, whole := diagnosis.Fitted(r.Diagnosis, func(lines []string) bool { return rows(head.String()+"\n"+findings(r, lines)+more) <= screenRows })
@@ -48,7 +50,7 @@ func oneLine(text string) string {
 	return fmt.Sprintf("%.300s", strings.Join(strings.Fields(text), " "))
 }
 
-func title(r *record.Run) string {
+func subject(r *record.Run) string {
 	var versions []string
 	for _, n := range r.Cluster.Nodes {
 		if n.Version != "" && !slices.Contains(versions, n.Version) {
@@ -59,7 +61,12 @@ func title(r *record.Run) string {
 	if stream := r.Cluster.Setting("stream"); stream != "" {
 		text += ", stream " + stream
 	}
-	if text += fmt.Sprintf(", watched for %.1f s", r.MeasuredS); r.Knobs.Mode == "" {
+	return text
+}
+
+func title(r *record.Run) string {
+	text := fmt.Sprintf("%s, watched for %.1f s", subject(r), r.MeasuredS)
+	if r.Knobs.Mode == "" {
 		text += " and wrote nothing"
 	}
 	return text
@@ -91,7 +98,7 @@ func traffic(r *record.Run) string {
 		if len(s.Values) < 2 {
 			s = find(r, signals.Applied, n.ID, 0)
 		}
-		if len(s.Values) >= 2 && s.AtS[0] < 0.5 {
+		if len(s.Values) >= 2 && s.AtS[0] < 0.5+interval(r) {
 			from, to, known = max(from, s.Values[0]), max(to, slices.Max(s.Values)), true
 		}
 	}
@@ -107,8 +114,14 @@ func traffic(r *record.Run) string {
 	case r.Cluster.LeaderAfter == 0 || slices.ContainsFunc(r.Cluster.Nodes, func(n record.Node) bool { return find(r, signals.Pending, n.ID, 0).last() > 0 }):
 		return "traffic: nothing was committed"
 	}
+	if interval(r) > 0 {
+		return "traffic: no writes, the cluster was idle"
+	}
 	return "traffic: no writes, the cluster is idle; FOREIGN=1 adds a light load"
 }
+
+// interval is 0 unless the readings were taken by another program.
+func interval(r *record.Run) float64 { return cmp.Or(r.Observed, new(record.Observed)).IntervalS }
 
 func findings(r *record.Run, lines []string) string {
 	text := strings.Join(lines, "\n") + "\n"

@@ -94,6 +94,8 @@ func role(r *record.Run, n record.Node) string {
 		return "leader"
 	case up == 0 || up != 1 && n.Err != "":
 		return "no answer"
+	case math.IsNaN(up) && interval(r) > 0:
+		return unknown
 	case n.NonVoter:
 		return "non-voter"
 	}

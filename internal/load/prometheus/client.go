@@ -1,0 +1,256 @@
+package prometheus
+
+import (
+	"context"
+	"crypto/tls"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/prometheus/client_golang/api"
+	v1 "github.com/prometheus/client_golang/api/prometheus/v1"
+	"github.com/prometheus/common/model"
+
+	"raftrig/internal/load/tlsfiles"
+	"raftrig/internal/results/past"
+	"raftrig/internal/text/secret"
+	"raftrig/loadgen"
+)
+
+const (
+	maxResponse = 48 << 20 // after decompression; a member's window has about 5 MB
+	maxSeries   = 10_000   // per response; a member has about 2,000
+	maxWarnings = 3
+	dialTimeout = 10 * time.Second
+	// queryTimeout is Prometheus' default limit, and searchTimeout bounds all queries together.
+	queryTimeout  = 2 * time.Minute
+	searchTimeout = 5 * time.Minute
+
+	narrow = "shorten SINCE, or select one cluster with MATCH"
+)
+
+// Access has the files with which the server is reached.
+type Access struct {
+	TLS tlsfiles.Files
+	// Login holds name:password, or a bearer token.
+	Login string
+}
+
+// client makes bounded queries. After its first failure, which err keeps, all results are empty.
+type client struct {
+	url           string
+	api           v1.API
+	transport     *http.Transport
+	authorization string
+	secrets       []string
+	warnings      []string
+	err           error
+}
+
+func connect(url string, a Access) (c *client, err error) {
+	c = new(client)
+	if c.url, err = past.ParseURL(url); err != nil {
+		return nil, loadgen.Usagef("PROMETHEUS: %v", err)
+	}
+	config, err := a.TLS.Config(false)
+	if err != nil {
+		return nil, err
+	} else if config != nil && !strings.HasPrefix(c.url, "https:") {
+		return nil, loadgen.Usagef("PROMETHEUS=%s: CACERT, CERT and KEY apply to Prometheus here: use https://, or leave them out", c.url)
+	}
+	if err := c.readLogin(a.Login); err != nil {
+		return nil, err
+	}
+	c.transport = &http.Transport{
+		Proxy: http.ProxyFromEnvironment, DialContext: (&net.Dialer{Timeout: dialTimeout}).DialContext,
+		TLSClientConfig: config, TLSHandshakeTimeout: dialTimeout, MaxResponseHeaderBytes: 64 << 10,
+	}
+	base, err := api.NewClient(api.Config{Address: c.url, RoundTripper: c})
+	c.api = v1.NewAPI(base)
+	return c, err
+}
+
+func (c *client) readLogin(file string) error {
+	if file == "" {
+		return nil
+	}
+	text, err := secret.ReadLogin(file)
+	if err != nil {
+		return loadgen.Usagef("%v", err)
+	}
+	login := strings.TrimSpace(string(text))
+	_, password, basic := strings.Cut(login, ":")
+	switch encoded := base64.StdEncoding.EncodeToString([]byte(login)); {
+	case login == "" || basic && password == "" || strings.ContainsFunc(login, func(r rune) bool { return r < ' ' }):
+		return loadgen.Usagef("LOGIN=%s: the file must hold one line: name:password, or a bearer token", file)
+	case basic:
+		c.authorization, c.secrets = "Basic "+encoded, []string{encoded, password}
+	default:
+		c.authorization, c.secrets = "Bearer "+login, []string{login}
+	}
+	return nil
+}
+
+// refusal is an HTTP status that is no answer of Prometheus' API.
+type refusal int
+
+func (r refusal) Error() string {
+	return strings.TrimSpace(fmt.Sprintf("%d %s", int(r), http.StatusText(int(r))))
+}
+
+// RoundTrip adds the login and bounds the response. A redirect is an error, so none is followed.
+func (c *client) RoundTrip(request *http.Request) (*http.Response, error) {
+	if c.authorization != "" {
+		request = request.Clone(request.Context())
+		request.Header.Set("Authorization", c.authorization)
+	}
+	response, err := c.transport.RoundTrip(request)
+	if err != nil {
+		return nil, err
+	}
+	// The library reads the reason of the first two, and repeats a POST as a GET after the others.
+	code := response.StatusCode
+	if code == http.StatusOK || code == http.StatusBadRequest || code == http.StatusUnprocessableEntity || request.Method == http.MethodPost &&
+		(code == http.StatusForbidden || code == http.StatusMethodNotAllowed || code == http.StatusNotImplemented) {
+		response.Body = http.MaxBytesReader(nil, response.Body, maxResponse)
+		return response, nil
+	}
+	response.Body.Close()
+	return nil, refusal(code)
+}
+
+// instant evaluates an expression once. Each series has one sample.
+func (c *client) instant(ctx context.Context, expr string, at time.Time) model.Matrix {
+	return c.ask(ctx, func(ctx context.Context) (model.Value, v1.Warnings, v1.Infos, error) {
+		return c.api.Query(ctx, expr, at, v1.WithLimit(maxSeries+1))
+	})
+}
+
+// raw returns the samples as they were scraped, of which the lookback repeats none.
+func (c *client) raw(ctx context.Context, selector string, p past.Period) model.Matrix {
+	return c.instant(ctx, selector+"["+span(p.Length())+"]", p.To)
+}
+
+// over evaluates an expression at the end of each step.
+func (c *client) over(ctx context.Context, expr string, g grid) model.Matrix {
+	return c.ask(ctx, func(ctx context.Context) (model.Value, v1.Warnings, v1.Infos, error) {
+		return c.api.QueryRange(ctx, expr, v1.Range{Start: g.end(0), End: g.end(g.steps - 1), Step: g.step}, v1.WithLimit(maxSeries+1))
+	})
+}
+
+func (c *client) ask(ctx context.Context, query func(context.Context) (model.Value, v1.Warnings, v1.Infos, error)) (all model.Matrix) {
+	if c.err != nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
+	defer cancel()
+	value, warnings, _, err := query(ctx)
+	switch value := value.(type) {
+	case model.Matrix:
+		all = value
+	case model.Vector:
+		for _, s := range value {
+			if s != nil {
+				all = append(all, &model.SampleStream{Metric: s.Metric, Values: []model.SamplePair{{Timestamp: s.Timestamp, Value: s.Value}}})
+			}
+		}
+	default:
+		if err == nil {
+			err = &v1.Error{Type: v1.ErrBadResponse}
+		}
+	}
+	if err == nil && len(all) > maxSeries {
+		err = fmt.Errorf("a query has over %d series: %s", maxSeries, narrow)
+	}
+	if err != nil {
+		c.err = fmt.Errorf("PROMETHEUS=%s: %s", c.url, c.explain(err))
+		return nil
+	}
+	for _, text := range warnings {
+		if text = c.quote(text); len(c.warnings) < maxWarnings && !slices.Contains(c.warnings, text) {
+			c.warnings = append(c.warnings, text)
+		}
+	}
+	return slices.DeleteFunc(all, func(s *model.SampleStream) bool { return s == nil || len(s.Values) == 0 })
+}
+
+// explain says what to do about a failed query.
+func (c *client) explain(err error) string {
+	const notPrometheus = "it does not serve Prometheus' API: give the server's base URL with its scheme and any path prefix, such as http://prometheus:9090"
+	status, _ := errors.AsType[refusal](err)
+	answer, _ := errors.AsType[*v1.Error](err)
+	op, _ := errors.AsType[*net.OpError](err)
+	switch denied := status == http.StatusUnauthorized || status == http.StatusForbidden; {
+	case denied && c.authorization == "":
+		return status.Error() + ": set LOGIN on the command line to a file that holds name:password or a bearer token"
+	case denied:
+		return status.Error() + ": it refuses the login: check the LOGIN file"
+	case status/100 == 3:
+		return status.Error() + ": redirects are not followed: give the final URL, and LOGIN if it leads to a login page"
+	case status/100 == 5 || status == http.StatusTooManyRequests:
+		return status.Error() + ": the server is not ready or is overloaded: try again, or " + narrow
+	case status != 0:
+		return status.Error() + ": " + notPrometheus
+	case answer != nil && (answer.Type == v1.ErrBadResponse || answer.Type == v1.ErrClient):
+		return notPrometheus
+	case answer != nil:
+		return fmt.Sprintf("it refused a query (%s): %s", c.quote(answer.Msg), narrow)
+	case errors.As(err, new(*http.MaxBytesError)):
+		return fmt.Sprintf("a response exceeds %d MiB: %s", maxResponse>>20, narrow)
+	case tlsfiles.Untrusted(err) != "":
+		return tlsfiles.Untrusted(err)
+	case errors.Is(err, http.ErrSchemeMismatch) || errors.As(err, new(tls.RecordHeaderError)):
+		return "it does not use TLS: use http://"
+	case op != nil && op.Op == "remote error":
+		return fmt.Sprintf("%v: %s", op.Err, tlsfiles.NeedsCert)
+	case op != nil:
+		return fmt.Sprintf("%v: check the address, and that Prometheus runs", op.Err)
+	case errors.Is(err, context.DeadlineExceeded):
+		return "no answer in time: " + narrow
+	case errors.Unwrap(err) != nil: // without the URL, which may have a whole query
+		return c.quote(errors.Unwrap(err).Error()) + ": " + notPrometheus
+	}
+	return c.quote(err.Error())
+}
+
+// quote makes one short line of a server's text, which may repeat the login.
+func (c *client) quote(text string) string {
+	for _, s := range c.secrets {
+		text = strings.ReplaceAll(text, s, secret.Mask)
+	}
+	return fmt.Sprintf("%.200s", strings.Join(strings.Fields(text), " "))
+}
+
+// span is a duration in PromQL.
+func span(d time.Duration) string { return fmt.Sprintf("%dms", max(1, d.Milliseconds())) }
+
+// grid divides a period into steps. The first may begin before it.
+type grid struct {
+	to    time.Time
+	step  time.Duration
+	steps int
+}
+
+func gridOf(p past.Period, step time.Duration) grid {
+	step = max(step.Round(time.Millisecond), time.Millisecond)
+	return grid{p.To.Truncate(time.Millisecond), step, max(1, int((p.Length()+step-1)/step))}
+}
+
+func (g grid) end(i int) time.Time { return g.to.Add(-time.Duration(g.steps-1-i) * g.step) }
+
+// values yields the step and the value of each sample of a result of over.
+func (g grid) values(s *model.SampleStream) func(func(int, float64) bool) {
+	return func(yield func(int, float64) bool) {
+		for _, x := range s.Values {
+			i := g.steps - 1 - int((g.to.Sub(x.Timestamp.Time())+g.step/2)/g.step)
+			if v := float64(x.Value); i >= 0 && i < g.steps && v-v == 0 && !yield(i, v) { // neither NaN nor infinite
+				return
+			}
+		}
+	}
+}

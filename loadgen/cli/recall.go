@@ -1,0 +1,48 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"flag"
+	"slices"
+	"time"
+
+	"raftrig/internal/load/knobs"
+	"raftrig/internal/load/monitor"
+	"raftrig/internal/results/overview"
+	"raftrig/internal/results/past"
+	"raftrig/internal/text/terminal"
+	"raftrig/loadgen"
+)
+
+func registerQuery(f *flag.FlagSet, q *past.Query) {
+	f.StringVar(&q.URL, "prometheus", "", "`URL` of a Prometheus in which the worst period is diagnosed, without contacting the cluster")
+	f.DurationVar(&q.Since, "since", time.Hour, "with -prometheus: `duration` before now at which the search begins")
+	f.DurationVar(&q.Until, "until", 0, "with -prometheus: `duration` before now at which the search ends")
+	f.StringVar(&q.Match, "match", "", "with -prometheus: `labels` that select one cluster, such as job=\"x\"")
+}
+
+// recalls reports whether diagnose is to read Prometheus, and refuses a mix of both sources' options.
+func (c *command) recalls(q past.Query, loads bool) (_ bool, err error) {
+	live := []string{"endpoints", "measure", "rate", "size", "out", monitor.Flag}
+	c.flags.Visit(func(f *flag.Flag) {
+		switch name := knobs.Variable(f.Name); {
+		case q.URL != "" && (slices.Contains(live, f.Name) || f.Name == "foreign" && loads):
+			err = cmp.Or(err, loadgen.Usagef("%s applies to a running cluster, which diagnose does not contact with PROMETHEUS: remove one of them", name))
+		case q.URL == "" && c.product.Recall != nil && slices.Contains([]string{"since", "until", "match"}, f.Name):
+			err = loadgen.Usagef("%s selects stored metrics: add PROMETHEUS=URL", name)
+		}
+	})
+	return q.URL != "", err
+}
+
+// recall diagnoses the worst period in Prometheus.
+func (c *command) recall(ctx context.Context, q past.Query) error {
+	end := terminal.Begin("searching Prometheus")
+	seen, search, err := c.product.Recall(ctx, q)
+	if end(); err != nil {
+		return err
+	}
+	result := watched{seen.Product, seen.Started, seen.MeasuredS, seen.Cluster, seen.Observed, seen.Diagnosis, search}
+	return cmp.Or(overview.WritePast(c.stdout, seen, search), c.writeResult(result))
+}
