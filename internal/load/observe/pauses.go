@@ -16,8 +16,10 @@ const (
 	pauseEvery = 47 * time.Millisecond
 	// backgroundEvery is that of a run, whose lane reports the pauses that delay requests.
 	backgroundEvery = 101 * time.Millisecond
+	// fleetEvery is that of a fleet's host, which has no lane.
+	fleetEvery = 23 * time.Millisecond
 	// denseEvery finds every pause of 10 ms. It applies for denseFor after a pause began, because
-	// pauses recur, and always on a fleet's hosts.
+	// pauses recur.
 	denseEvery = 7 * time.Millisecond
 	denseFor   = 2 * time.Second
 	// A pause is followed to its end in steps of an eighth of its length, and at least finestStep.

@@ -34,7 +34,7 @@ type reading struct {
 // whose sockets count from the previous one. The client thus sets the times, and no clock matters.
 func Sample(product string, node int, stream io.ReadWriter) error {
 	h := newHosts(Cluster{})
-	h.product, h.node, h.servers, h.every, h.stalls = product, node, newServers(), denseEvery, new(Stalls)
+	h.product, h.node, h.servers, h.every, h.stalls = product, node, newServers(), fleetEvery, new(Stalls)
 	defer h.close()
 	for requests, out := bufio.NewScanner(stream), json.NewEncoder(stream); requests.Scan(); {
 		h.read()
