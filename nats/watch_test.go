@@ -80,7 +80,7 @@ func TestWatch(t *testing.T) {
 	c.Kill(down)
 	app.addr = c.Sys.(*system).addrs[leader.Node-1]
 	app.publish("orders", 1)
-	shows(monitored, fmt.Sprintf(`up %d 0 0`, down), fmt.Sprintf(`lag_entries %d 0 [1-9]`, down), `(up . 0 1.*){2}`, `writes_total . 0 4}`)
+	shows(monitored, fmt.Sprintf(`up %d 0 0`, down), fmt.Sprintf(`lag_entries %d 0 [1-9]`, down), `(up . 0 1.*){2}`, `writes_total . 0 4\b`)
 	// A replica that is down from the start is still a node, and keeps its number.
 	shows(watch("-stream", "ORDERS"), fmt.Sprintf(`up %d 0 0`, down), fmt.Sprintf(`lag_entries %d 0 [1-9]`, down))
 	c.StartNode(down)
