@@ -23,6 +23,6 @@ advice.log := aeron.archive.dir
 advice.pauses := look for long collections with -Xlog:gc | JAVA_OPTS='auto -Xlog:gc' | cost: a restart of each node
 advice.placement := Aeron cannot transfer leadership, so move the clients if they are distant | cost: the next election may move the leader again
 advice.replication-window := raise net.core.rmem_max, aeron.socket.so_rcvbuf and aeron.rcv.initial.window.length, each to at most the one before | PROFILE=tuned, or system properties in JAVA_OPTS | cost: memory for socket buffers
-advice.server-cpu := choose an aeron.threading.mode with no more spinning threads than cores | THREADING and SPIN_IDLE | cost: threads that share a core or sleep add latency
+advice.server-cpu := choose an aeron.threading.mode with no more spinning threads than cores, and offer messages in bursts, which share datagrams | THREADING, SPIN_IDLE and BURST | cost: threads that share a core or sleep add latency, and so does waiting for a burst
 advice.slow-apply := profile ClusteredService.onSessionMessage | cost: none
 advice.snapshots := request fewer with ClusterTool, and shorten ClusteredService.onTakeSnapshot | cost: a longer log, and slower restarts
