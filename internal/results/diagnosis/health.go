@@ -97,6 +97,11 @@ func (v *view) withoutFinding() (f finding) {
 func (v *view) unproven(open []outcome) finding {
 	summary, advice := "no fault is visible", "repeat the run, or measure these on the servers' hosts"
 	switch {
+	case v.scraped:
+		advice = "check that Prometheus keeps these metrics of every member, or watch the cluster itself with ENDPOINTS"
+		if v.idle() {
+			summary, advice = "the cluster was idle, or refused writes", "check whether its clients got errors"
+		}
 	case v.idle():
 		summary, advice = "the cluster is idle, or refuses writes", "check whether its clients get errors, or add a light load with FOREIGN=1"
 	case !v.loaded:
@@ -162,6 +167,15 @@ func writesAreAccepted(v *view) outcome {
 func hasLeader(v *view) outcome {
 	if v.withoutLeader() {
 		return violated(checkMembers, "no node reports that it leads")
+	}
+	lost := results.Where(v.readings(), func(p period) bool {
+		return len(v.nodes) > 0 && every(v.nodes, func(n int) bool {
+			leads := v.whole(signals.Leads, n).within(p)
+			return leads.known() && leads.peak() == 0
+		})
+	})
+	if len(lost) > 0 && !v.loaded {
+		return violated(checkMembers, "no member had a leader from about %.0f s to %.0f s", lost[0].from, lost[len(lost)-1].to)
 	}
 	sameTerm := v.before.term > 0 && v.before.term == v.after.term
 	return passedIf(v.before.leader != 0 && v.after.leader != 0 && (sameTerm || v.read(v.throughout, v.nodes, signals.Leads)), "leadership")

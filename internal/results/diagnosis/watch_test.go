@@ -145,6 +145,13 @@ var watchScenarios = []scenario{
 		f.set(signals.Up, during(3, 6, 0, 1), 2, 3)
 		f.set(signals.HasLeader, during(4, 6, 0, 1), 1)
 	}},
+	{"a time without a leader", "unknown", "no member had a leader from about 45 s to 90 s", func(f fixture) {
+		f.timed(6 * ms)
+		f.set(signals.HasLeader, during(3, 6, 0, 1), everyNode...)
+		f.set(signals.Leads, during(3, 6, 0, 1), 1)
+		f.Cluster.TermBefore, f.Cluster.TermAfter = 0, 0
+		f.scraped(15)
+	}},
 	{"a partition", "partition", "node 3 reached only 0 of 2 peers", func(f fixture) { f.watch(); f.set(signals.Peers, level(1), 1, 2); f.set(signals.Peers, level(0), 3) }},
 	{"rejected requests", "requests-rejected", `1000 of "Put: InvalidArgument" on node 1`, func(f fixture) { f.watch(); f.part(signals.RejectedRequests, "Put: InvalidArgument", rising(100), 1) }},
 	{"a few rejected requests", "none", "", func(f fixture) { f.watch(); f.part(signals.RejectedRequests, "LeaseRevoke: NotFound", rising(2), 1) }},
