@@ -90,13 +90,15 @@ func busyHost(v *view) []finding {
 // the slow periods suffices for them.
 func (v *view) hostTail() (finding, bool) {
 	h, ok := v.neededHost(func(h record.HostShare) bool { return h.Idle < 1-saturated || h.Stolen >= stolenShare })
-	open := v.openSpells()
+	open, waits, cores := v.openSpells(), v.whole(signals.RunQueueTime, v.leader), v.whole(signals.Cores, v.leader).median()
+	// A leader that either runs or waits for a core has no time to make up for the waits.
+	neverIdle := cores > 0 && waits.rate() >= 0.1 && waits.rate()+v.cpu(v.leader) >= 0.9*cores
 	fitting := results.Where(open, func(s spell) bool {
 		lost := h.Stolen * float64(h.Cores) * s.length()
 		if stolen := v.whole(signals.Stolen, v.leader); stolen.known() {
 			lost = stolen.gain(s.period)
 		}
-		if waits := v.whole(signals.RunQueueTime, v.leader); h.Idle < 1-saturated && waits.rate() >= 0.5 {
+		if h.Idle < 1-saturated && (waits.rate() >= 0.5 || neverIdle) {
 			lost += waits.gain(s.period)
 		}
 		return lost >= s.excess
@@ -105,6 +107,9 @@ func (v *view) hostTail() (finding, bool) {
 		return finding{}, false
 	}
 	f := v.hostFinding(h, v.tailText())
+	if neverIdle {
+		f.Summary += fmt.Sprintf(", and the leader runs for %s of the time and waits for a core for %s", percent(v.cpu(v.leader)/cores), percent(waits.rate()/cores))
+	}
 	f.Summary, f.cost = "probably "+f.Summary, v.tailCost(fitting)
 	return f, true
 }
