@@ -11,7 +11,11 @@ func TestStatSamples(t *testing.T) {
 		"state: LEADER\r\npending_queue_size: 4\r\n":                             "[{pending_proposals 2 0 4}]",
 		"": "[]",
 	} {
-		if got := fmt.Sprint(statSamples(2, page)); got != want {
+		var samples []string
+		for _, s := range statSamples(2, page) {
+			samples = append(samples, fmt.Sprintf("{%s %d %d %v}", s.Name, s.Node, s.Peer, s.Value))
+		}
+		if got := fmt.Sprint(samples); got != want {
 			t.Errorf("%q: %s, want %s", page, got, want)
 		}
 	}

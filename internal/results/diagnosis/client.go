@@ -7,8 +7,9 @@ import (
 	"raftrig/record"
 )
 
+const spareCore = "give the client a core or a host of its own"
+
 func loadGenerator(v *view) []finding {
-	const spareCore = "give the client a core or a host of its own"
 	_, crowded := v.fullHost()
 	// Other processes can fill the client's host without delaying it.
 	bystander := v.lag < v.queue()/4 && slices.ContainsFunc(v.hosts, func(h record.HostShare) bool {

@@ -216,7 +216,7 @@ func normalTail(v *view) outcome {
 	if v.sloMissed != "" {
 		return outcome{text: "why the SLO " + v.sloMissed + " was missed"}
 	}
-	return passedIf(!v.uncomfortable && v.leader != 0, "what raises the tail")
+	return passedIf(!v.uncomfortable && (v.loaded || v.leader != 0), "what raises the tail")
 }
 
 // quick reports whether the usual write is too fast to have waited for a slow step.

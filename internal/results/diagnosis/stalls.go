@@ -18,7 +18,7 @@ var (
 	defragmenting = &mechanism{Defragmentation, "", "a defragmentation blocked requests", true}
 	stopped       = &mechanism{Pauses, "", "the process paused", true}
 	overQuota     = &mechanism{ServerCPU, adviceQuota, "a CPU quota stopped the process", true}
-	lateClient    = &mechanism{LoadGenerator, "", "requests were sent late", true}
+	lateClient    = &mechanism{LoadGenerator, adviceSpareCore, "requests were sent late", true}
 	withoutCore   = &mechanism{ServerCPU, adviceSharedHost, "a thread waited for a core", false}
 	collection    = &mechanism{Pauses, adviceCollections, "the process paused for garbage collection", false}
 	compacting    = &mechanism{Snapshots, adviceCompaction, "a compaction blocked writes", false}
@@ -209,7 +209,7 @@ func (v *view) clientDelays() []interruption {
 	all := v.maxima(0, signals.StallWait, m)
 	for _, s := range v.seconds {
 		if s.lag >= v.shortest() {
-			all = append(all, interruption{period{s.at, s.at + v.interval}, m, 0, s.lag, false})
+			all = append(all, interruption{period{s.at - s.lag, s.at + v.interval}, m, 0, s.lag, false})
 		}
 	}
 	return all

@@ -47,7 +47,7 @@ var tailScenarios = []scenario{
 	{"short stalls of the disk", "disk-stalls", "", shortStalls(func(f fixture) { f.set(signals.SyncLongest, in(10*ms, 1, 4, 7), 1) })},
 	{"short collections", "pauses", "garbage collection", shortStalls(func(f fixture) { f.set(signals.CollectionLongest, in(10*ms, 1, 4, 7), 1) })},
 	{"short stalls of both followers", "disk-stalls", "", shortStalls(func(f fixture) { f.set(signals.SyncLongest, in(10*ms, 1, 4, 7), 2, 3) })},
-	{"a tail without a trace", "unknown", "24.0 times the median; likeliest: (?s).*unexplained 9.2 ms", shortStalls(func(fixture) {})},
+	{"a tail without a trace", "unknown", "24 times the median; likeliest: (?s).*unexplained 9.2 ms", shortStalls(func(fixture) {})},
 	{"pauses in other seconds", "unknown", "", func(f fixture) { f.fast(); f.tail(12*ms, 2, 6); f.set(signals.PauseLongest, in(10*ms, 4, 8), 1) }},
 	{"pauses that are too short", "unknown", "", shortStalls(func(f fixture) { f.set(signals.PauseLongest, in(2*ms, 1, 4, 7), 1) })},
 	{"pauses of a minority", "unknown", "", shortStalls(func(f fixture) { f.set(signals.PauseLongest, in(10*ms, 1, 4, 7), 3) })},

@@ -169,3 +169,11 @@ func byNode(nodes []int, time func(int) float64) string {
 	}
 	return strings.Join(parts, ", ")
 }
+
+// multiple has a decimal only below ten.
+func multiple(of, base float64) string {
+	if x := ratio(of, base); x < 10 {
+		return fmt.Sprintf("%.1f", x)
+	}
+	return fmt.Sprintf("%.0f", ratio(of, base))
+}

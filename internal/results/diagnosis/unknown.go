@@ -119,7 +119,7 @@ func (v *view) unexplainedTail() finding {
 		return v.unknown(v.tailCost(open), nil, "some requests take up to %s", duration(longest))
 	}
 	if ratio(v.all.p99, v.all.p50) > 1.5*ratio(v.p99, v.p50) {
-		return v.unknown(v.tailCost(open), nil, "p99 of reads and writes is %s, %.1f times the median", duration(v.all.p99), ratio(v.all.p99, v.all.p50))
+		return v.unknown(v.tailCost(open), nil, "p99 of reads and writes is %s, %s times the median", duration(v.all.p99), multiple(v.all.p99, v.all.p50))
 	}
-	return v.unknown(v.tailCost(open), v.tailTimes, "%s, %.1f times the median", v.tailText(), ratio(v.p99, v.p50))
+	return v.unknown(v.tailCost(open), v.tailTimes, "%s, %s times the median", v.tailText(), multiple(v.p99, v.p50))
 }
