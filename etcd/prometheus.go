@@ -70,7 +70,7 @@ func inPrometheus() prometheus.Product {
 		},
 		Metrics: slices.Concat(metricNames(), slices.Sorted(maps.Keys(statusMetrics)), []string{putsMetric, versionMetric, learnerMetric, alarmsMetric}),
 		Always: []string{
-			signals.Leads, signals.Committed, signals.Applied, signals.Revision, signals.NoSpace, signals.Corrupt, signals.FailedWrites, signals.Pending,
+			signals.Leads, signals.Committed, signals.Applied, signals.Revision, signals.FailedWrites, signals.Pending,
 			signals.LateHeartbeats, signals.Syncs, signals.SyncTime, signals.SyncLongest, signals.Snapshots, signals.SnapshotTime,
 			signals.Compactions, signals.CompactionTime, signals.CPUTime, signals.Paused, signals.StartTime,
 		},

@@ -108,12 +108,13 @@ func TestPrometheusScrapesACluster(t *testing.T) {
 	c.Transfer(1)
 	config := fmt.Sprintf("scrape_configs: [{job_name: etcd, scrape_interval: 1s, static_configs: [{targets: ['%s:2379']}]}]", strings.Join(c.Hosts, ":2379', '"))
 	url := startPrometheus(t, t.TempDir(), config, "count(up == 1) == 3")
-	load(c, "03", "", "-mode", "open", "-rate", "50", "-measure", "3s")
+	keepPutting(t, c, 1)
+	awaitResult(t, url, "min(changes(etcd_mvcc_put_total[1m])) >= 4")
 	c.Kill(3)
 	awaitResult(t, url, "count_over_time(up[1m]) - sum_over_time(up[1m]) >= 2")
 	c.StartNode(3)
 	awaitResult(t, url, "changes(process_start_time_seconds[1m]) > 0")
-	load(c, "03", "", "-mode", "open", "-rate", "50", "-measure", "2s")
+	awaitResult(t, url, "min(changes(etcd_mvcc_put_total[1m])) >= 7")
 	for node := range c.Hosts {
 		c.Kill(node + 1)
 	}

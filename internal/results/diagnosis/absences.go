@@ -10,9 +10,9 @@ import (
 
 // These rules find members that were lost during the window, even if they are back at its end.
 
-// absence ranks such a finding. It comes first in a watch, whose members nobody stops on purpose.
+// absence ranks such a finding. It comes first unless it is of a run's own cluster, whose members a script may stop.
 func (v *view) absence(f finding) []finding {
-	f.aside, f.failure = true, !v.loaded
+	f.aside, f.failure = true, !v.loaded || v.existing
 	return []finding{f}
 }
 
