@@ -201,7 +201,7 @@ const (
 	watchSubjects = "$JS.API.INFO, $JS.API.STREAM.LIST, $JS.API.STREAM.INFO.* and $JS.API.CONSUMER.LIST.*"
 )
 
-var errServerFull = errors.New("it refuses clients, because it has reached max_connections")
+var errServerFull = errors.New("it refuses clients, because it has reached max_connections: /connz on its monitoring port lists the clients that hold them")
 
 // serverError is an -ERR line.
 func serverError(args []byte, passive bool) error {

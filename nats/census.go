@@ -160,6 +160,10 @@ type serverState struct {
 	MaxConnections   float64 `json:"max_connections"`
 	MaxSubscriptions float64 `json:"max_subscriptions"` // of each connection
 	SlowConsumers    float64 `json:"slow_consumers"`
+	// Slow has the part of them that are other servers, which the routes' backlogs show.
+	Slow struct {
+		Routes float64 `json:"routes"`
+	} `json:"slow_consumer_stats"`
 	StaleConnections float64 `json:"stale_connections"`
 	JetStream        struct {
 		Config storageLimits

@@ -351,7 +351,7 @@ func (r *report) server(of string, s *serverState, largest [2]float64) {
 	r.limit(signals.ConnectionLimit, "max_subscriptions", of, s.subscriptions, s.MaxSubscriptions, 1)
 	r.limit(signals.CreationLimit, "max_ha_assets", of, js.Stats.Groups, js.Limits.Groups, 1)
 	r.storage([2]string{"max_memory_store", "max_file_store"}, of, js.Stats.usage, js.Config, 1, largest)
-	f := r.entry(serverClass, of, 1).add(signals.SlowConsumers, of, s.SlowConsumers).add(signals.StaleConnections, of, s.StaleConnections).
+	f := r.entry(serverClass, of, 1).add(signals.SlowConsumers, of, max(0, s.SlowConsumers-s.Slow.Routes)).add(signals.StaleConnections, of, s.StaleConnections).
 		add(signals.APIRequests, of, js.Stats.API.Total).add(signals.APIErrors, of, js.Stats.API.Errors)
 	if js.Meta != nil {
 		f.add(signals.APIQueue, of, js.Meta.Pending)

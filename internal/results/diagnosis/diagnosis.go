@@ -106,7 +106,7 @@ type rule func(*view) []finding
 
 var rules = []rule{
 	pastOutage, restarts, downNodes, absences, partitions, unaddressedNodes, rejections,
-	loadGenerator, heavyWorkloads, serverCPU, diskThroughput, diskLatency, slowDatabase, fullLinks, packetLoss, appendTimeout, resentAppends,
+	loadGenerator, heavyWorkloads, serverCPU, diskThroughput, diskLatency, slowDatabase, fullLinks, backloggedLinks, packetLoss, appendTimeout, resentAppends,
 	distance, declaredWindow, slowApply, tailCauses, laggingReplicas, slowReads,
 }
 

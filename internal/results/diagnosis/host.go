@@ -42,7 +42,7 @@ func (v *view) fullHost() (record.HostShare, bool) {
 // hostFinding blames a host in one line, for the largest part of what took its cores.
 func (v *view) hostFinding(h record.HostShare, evidence string) finding {
 	nodes := results.Where(v.nodes, func(n int) bool { return slices.Contains(h.Members, n) })
-	why, topic := fmt.Sprintf("its %d cores are %s busy", h.Cores, percent(1-h.Idle)), adviceSharedHost
+	why, topic := fmt.Sprintf("its %d cores are %s busy", h.Cores, percent(1-h.Idle)), ServerCPU
 	switch {
 	case h.Cores == 0:
 		why = "it is short of cores"
@@ -51,7 +51,7 @@ func (v *view) hostFinding(h record.HostShare, evidence string) finding {
 	case !h.Blind && h.Others >= max(stolenShare, h.Run/2):
 		why, topic = "other processes used "+percent(h.Others)+" of its CPU", adviceNeighbors
 	case h.Idle >= 1-saturated && len(h.Members) > 1:
-		why = fmt.Sprintf("%d processes share its %d cores", len(h.Members), h.Cores)
+		why, topic = fmt.Sprintf("%d processes share its %d cores", len(h.Members), h.Cores), adviceSharedHost
 	}
 	f := found(ServerCPU, 0, nodes, "the host is to blame: %s", joinPresent(why, evidence))
 	if len(nodes) > 0 && len(nodes) < len(v.nodes) {

@@ -114,6 +114,22 @@ func fullLinks(v *view) (all []finding) {
 	return all
 }
 
+// backloggedLinks uses the servers' own queues where the kernel's are not visible. Any two members
+// count, because one forwards its clients' writes to the leader.
+func backloggedLinks(v *view) (all []finding) {
+	for _, from := range v.nodes {
+		for _, to := range v.nodes {
+			rate, wait := v.link(signals.SentBytes, from, to).usualRate(), v.backlog(from, to)
+			if _, slow := v.handicap(to); slow || rate == 0 || wait < longStall || v.link(signals.InFlightBytes, from, to).known() {
+				continue
+			}
+			all = append(all, found(Bandwidth, wait, []int{from, to}, "probably the link from node %d to node %d is full at %.3g Mbit/s", from, to, 8*rate/1e6).
+				because("%s wait to be sent, which takes %s", size(v.link(signals.UnsentBytes, from, to).median()), duration(wait)))
+		}
+	}
+	return all
+}
+
 // largeWrites finds a link that has room on average, but that each large write occupies for long.
 // Without random loss, TCP's window grows until it holds such a write or fills the link.
 func largeWrites(v *view) []finding {

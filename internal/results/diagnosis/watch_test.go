@@ -152,6 +152,11 @@ var watchScenarios = []scenario{
 		f.Cluster.TermBefore, f.Cluster.TermAfter = 0, 0
 		f.scraped(15)
 	}},
+	{"a route with a backlog", "bandwidth", "from node 2 to node 1 is full at 24 Mbit/s", func(f fixture) {
+		f.watch()
+		f.signal(signals.SentBytes, 2, 1, rising(3e6))
+		f.signal(signals.UnsentBytes, 2, 1, level(30e6))
+	}},
 	{"a partition", "partition", "node 3 reached only 0 of 2 peers", func(f fixture) { f.watch(); f.set(signals.Peers, level(1), 1, 2); f.set(signals.Peers, level(0), 3) }},
 	{"rejected requests", "requests-rejected", `1000 of "Put: InvalidArgument" on node 1`, func(f fixture) { f.watch(); f.part(signals.RejectedRequests, "Put: InvalidArgument", rising(100), 1) }},
 	{"a few rejected requests", "none", "", func(f fixture) { f.watch(); f.part(signals.RejectedRequests, "LeaseRevoke: NotFound", rising(2), 1) }},
