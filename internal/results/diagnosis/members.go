@@ -108,7 +108,8 @@ func unaddressedNodes(v *view) []finding {
 }
 
 func notReachable(nodes []int, evidence ...string) finding {
-	f := found(Unknown, 0, nodes, "not reachable from here: %s", named(nodes)).fix(addEndpoints)
+	f := found(Unknown, 0, nodes, "not reachable from here: %s", named(nodes)).
+		fix("%s; if its address is right, read its log, because it may accept no more connections", addEndpoints)
 	f.Evidence, f.aside = evidence, true
 	return f
 }

@@ -72,6 +72,12 @@ var watchScenarios = []scenario{
 		f.set(signals.ApplyTime, rising(0.99), 1)
 		f.set(signals.Applies, rising(1000), 1)
 	}},
+	{"watchers that lag because of their number", "watchers", "each write goes to many", func(f fixture) {
+		f.timed(0.3)
+		f.set(signals.Watchers, level(1400), 1)
+		f.set(signals.SlowWatchers, level(1400), 1)
+		f.set(signals.WatchEvents, rising(500e3), 1)
+	}},
 	{"an expensive type", "expensive-requests", `"DeleteRange" took 200 ms each`, func(f fixture) {
 		f.timed(60 * ms)
 		f.part(signals.Executions, "Put", rising(1000), 1)

@@ -47,6 +47,10 @@ func laggingWatchers(v *view, node int, p period) string {
 	if now := behind.value(p.to); now < 0.5 || behind.value(p.from) < 0.5 && events < 1000*p.length() {
 		return ""
 	}
+	// If their number accounts for the events, they lag because there are so many.
+	if fanOut(v, node, p) != "" && 2*v.whole(signals.Watchers, node).value(p.to)*v.written(p) >= events && behind.value(p.to) >= fewEntries {
+		return ""
+	}
 	return fmt.Sprintf("%.0f of %.0f watchers lag, and %.0f events were sent for %.0f writes", behind.within(p).peak(), v.whole(signals.Watchers, node).within(p).peak(), events, v.written(p))
 }
 
