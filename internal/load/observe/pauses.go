@@ -85,7 +85,7 @@ func (s *servers) samplePauses(every time.Duration, stalls *Stalls) (stop func()
 		})
 	}
 	sampling.Go(func() {
-		if s.timesStalls { // it must get a core when the nodes do not
+		if stalls.RealTime != nil && stalls.RealTime() { // it must get a core when the nodes do not
 			runtime.LockOSThread() // never unlocked, so that the thread ends with its priority
 			sock.RealTime()
 		}

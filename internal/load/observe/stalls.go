@@ -16,6 +16,8 @@ func clock() time.Duration { return time.Since(epoch) }
 // Stalls passes the stalls that a lane notices to the observer of the local nodes, which then looks
 // at their processes. The zero value is ready.
 type Stalls struct {
+	// RealTime reports whether the lanes have real-time priority, which the observer then takes too.
+	RealTime func() bool
 	alarm
 	began, noticed, ended atomic.Int64 // of the latest, by clock
 }

@@ -33,7 +33,7 @@ func (r *Run) observeSignals(ctx context.Context) (observer, error) {
 	}
 	if r.signals = o; r.knobs.Observe {
 		if !r.target.IsExisting(r.nodes) && !r.target.OnFleet() {
-			o.stalls = new(observe.Stalls)
+			o.stalls = &observe.Stalls{RealTime: r.placement.RealTime}
 		}
 		o.sources = r.sources(o.stalls)
 	}
