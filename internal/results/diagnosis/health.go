@@ -250,7 +250,21 @@ func noSaturation(v *view) outcome {
 		return passedIf(read || tail <= v.justified, "what raises p99 to "+duration(tail))
 	}
 	read = read && v.read(v.throughout, leader, signals.Pending, signals.LateHeartbeats, signals.Committed, signals.Applied, signals.Applies, signals.ApplyTime)
-	return passedIf(read, "CPU and queues")
+	return passedIf(read && v.queuesRead(), "CPU and queues")
+}
+
+// queuesRead reports whether the queues between the members were read, if the servers report any.
+// Otherwise only the client's own connections have that signal.
+func (v *view) queuesRead() bool {
+	has := func(from int) bool {
+		return slices.ContainsFunc(v.nodes, func(to int) bool { return v.signals[key{signals.UnsentBytes, from, to}].known() })
+	}
+	if !v.existing || slices.Contains(v.unsupported, signals.UnsentBytes) || has(0) && !slices.ContainsFunc(v.nodes, has) {
+		return true
+	}
+	return every(v.followers(), func(n int) bool {
+		return v.readTo(n, v.atBothEnds, []int{v.leader}, signals.SentBytes, signals.UnsentBytes) && v.readTo(v.leader, v.atBothEnds, []int{n}, signals.SentBytes, signals.UnsentBytes)
+	})
 }
 
 func noLag(v *view) outcome {
