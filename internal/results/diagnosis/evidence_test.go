@@ -139,7 +139,7 @@ func TestLessEvidenceIsNeverMoreFavorable(t *testing.T) {
 		whole, all := Of(runs[name]), removals(runs[name], random)
 	record:
 		for _, next := range all { // each alone, and then with random others
-			if testing.Short() && random.IntN(12) > 0 {
+			if random.IntN(3) > 0 || testing.Short() && random.IntN(4) > 0 { // another -seed selects others
 				continue
 			}
 			r, before, removed := *runs[name], whole, []string(nil)

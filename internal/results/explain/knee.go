@@ -136,7 +136,7 @@ func (k *Knee) Lines(brief bool) []string {
 	if k == nil {
 		return nil
 	}
-	notes := results.Map(k.Notes, func(note string) string { return "  note: " + note })
+	notes := results.Map(k.Notes, func(note string) string { return "  caveat: " + note })
 	if k.Bad == nil {
 		return slices.Insert(notes, 0, fmt.Sprintf("no rate was bad up to %s, so there is no change to explain", ladder.FormatRate(k.Good.Rate)))
 	}
