@@ -145,8 +145,14 @@ func (v *view) diagnose() *record.Diagnosis {
 // ranked puts the failures first, and then the findings that explain most. It omits minor ones.
 func ranked(all []finding) []finding {
 	slices.SortStableFunc(all, func(a, b finding) int { return cmp.Compare(b.cost, a.cost) })
+	most := 0.0 // of the latency that clients see
+	for _, f := range all {
+		if !f.aside {
+			most = max(most, f.cost)
+		}
+	}
 	return slices.Concat(results.Where(all, func(f finding) bool { return f.failure }), results.Where(all, func(f finding) bool {
-		return !f.failure && (f.floor || f.aside || f.cost >= minor*all[0].cost)
+		return !f.failure && (f.floor || f.aside || f.cost >= minor*most)
 	}))
 }
 

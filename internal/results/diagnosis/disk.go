@@ -157,7 +157,7 @@ func slowDatabase(v *view) []finding {
 	const slowCommit = 0.025 // the p99 that etcd's FAQ allows
 	nodes := results.Where(v.nodes, func(n int) bool {
 		return v.commitTime(n) >= max(slowCommit, normalSyncs*v.sync(n)) && v.of(signals.StateTime, n).usualRate() >= 0.15 && !v.shortOfCPU(n) &&
-			!slices.ContainsFunc(v.spellsBy(longSync), func(s spell) bool { return s.by.node == n })
+			!slices.ContainsFunc(v.stalls, func(s interruption) bool { return s.node == n && s.mechanism == longSync && s.lasted >= stall })
 	})
 	cost := v.reaches(nodes, likely*v.queue())
 	if cost == 0 || !v.pressed() && len(v.spells) < 3 {

@@ -200,10 +200,10 @@ func (v *view) silences(node int) (all []interruption) {
 	return all
 }
 
-// clientDelays are the client's own. On a crowded host with the servers, they are the host's.
+// clientDelays are the client's own. Short ones on a busy host with the servers are the host's.
 func (v *view) clientDelays() []interruption {
 	m := lateClient
-	if h := v.hostOf(0); v.sameHost(0, v.leader) && (h.Cores < len(h.Members) || h.Idle < 0.5 || h.Stolen >= stolenShare) {
+	if h := v.hostOf(0); v.sameHost(0, v.leader) && (h.Idle < 0.5 || h.Stolen >= stolenShare) && !v.clientStalled() {
 		m = withoutCore
 	}
 	all := v.maxima(0, signals.StallWait, m)

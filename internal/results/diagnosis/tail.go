@@ -204,7 +204,9 @@ func (v *view) tailCost(own []spell) float64 {
 // isNamed reports whether a mechanism explains a good part of the tail, or a long stall.
 func (v *view) isNamed(m *mechanism) bool {
 	own := v.spellsBy(m)
-	return excessOf(own) >= noticed*excessOf(v.spells) || longestOf(own).excess >= max(stall, longestOf(v.spells).excess/2)
+	share := ratio(excessOf(own), excessOf(v.spells))
+	// A single short match among many slow periods may be chance.
+	return share >= noticed && (len(own) > 1 || share >= 0.5) || longestOf(own).excess >= max(stall, longestOf(v.spells).excess/2)
 }
 
 func tailCauses(v *view) (all []finding) {

@@ -88,6 +88,12 @@ var tailScenarios = []scenario{
 	{"a late client on an idle host", "load-generator", "", shortStalls(func(f fixture) {
 		f.Series[1].LagMaxUS, f.Series[4].LagMaxUS, f.Series[7].LagMaxUS = 11e3, 11e3, 11e3
 	})},
+	{"a stopped client on a small host", "load-generator", "", func(f fixture) {
+		f.hiccup(3, 0.35)
+		f.Series[3].LagMaxUS, f.Rig.AwayS, f.Rig.AwayLongestS = 340e3, 0.34, 0.34
+		f.Hosts[0].Cores, f.Hosts[0].Idle = 2, 0.4
+	}},
+	{"one match in three", "unknown", "", shortStalls(func(f fixture) { f.set(signals.SyncLongest, in(10*ms, 4), 1) })},
 	{"small parts of a tail", "unknown", "", func(f fixture) {
 		f.fast()
 		f.tail(12*ms, 0, 1, 2, 3, 4, 5, 6, 7, 8, 9)

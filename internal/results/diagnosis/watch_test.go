@@ -132,6 +132,13 @@ var watchScenarios = []scenario{
 		f.set(signals.StateSyncs, rising(5), 1)
 		f.set(signals.StateTime, rising(0.4), 1)
 	}},
+	{"stalls of the followers' disks slow their commits", "disk-stalls", "", func(f fixture) {
+		f.timed(40 * ms)
+		f.set(signals.SyncLongest, in(0.3, 1, 3, 5, 7), everyNode...)
+		f.set(signals.WriteLongest, in(0.256, 1, 3, 5, 7), 1)
+		f.set(signals.StateSyncs, rising(5), 2, 3)
+		f.set(signals.StateTime, rising(0.4), 2, 3)
+	}},
 	{"frequent short stalls", "disk-stalls", "", func(f fixture) {
 		f.timed(6 * ms)
 		f.set(signals.WriteLongest, in(64*ms, 0, 2, 4, 6, 8), 1)

@@ -108,7 +108,8 @@ func expiringLeases(v *view, node int, p period) string {
 
 func largeValues(v *view, node int, p period) string {
 	received, each := v.gain(signals.ClientReceivedBytes, node, p), v.bytesPerWrite(p)
-	if received < 2e6*p.length() || each < max(20e3, 2*v.largest) { // a run's own are what was asked for
+	// A run's own are what was asked for, and look larger while they queue.
+	if received < 2e6*p.length() || each < 20e3 || v.offered*v.size > received/p.length()/2 {
 		return ""
 	}
 	return fmt.Sprintf("it receives %s/s, and a write has %s", size(received/p.length()), size(each))
