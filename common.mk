@@ -3,6 +3,8 @@
 #
 #   PRODUCT      its name: run/PRODUCT, results/PRODUCT
 #   SERVER_CMD   what starts a node, with the placeholders of bin/fleet; has $(NODE_FLAGS)
+#   SERVER_PROGRAM, DURABILITIES and the like describe an unmodified server; see program.mk
+#   HTTP_WRITE, HTTP_READ.LEVEL and the like describe its HTTP API; see http.mk
 #   CLIENT_FLAGS flags of the product's own client
 #   LIBRARY_READS the read levels of a library whose server has the common front end
 #                (docs/frontend.md); the first is the default. Set it before the include
@@ -81,6 +83,16 @@ rig-form = $(if $(rig-common),,$(FORM))
 
 include $(dir $(lastword $(MAKEFILE_LIST)))versions.mk
 
+# rig-declared,PATTERNS are the variables of those names that a Makefile or the command line sets.
+rig-declared = $(strip $(foreach v,$(filter $(1),$(.VARIABLES)),$(if $(filter file override command,$(origin $(v))),$(v))))
+# rig-http is not empty if the Makefile describes an HTTP API instead of having a client.
+rig-http := $(if $(wildcard client)$(LIBRARY_READS),,$(call rig-declared,HTTP_WRITE% HTTP_READ%))
+# An included file adds to rig-fields what rig-describe is to print.
+rig-fields =
+ifneq ($(rig-http),)
+include $(RIG)/http.mk
+endif
+
 FLEET := $(BIN)/fleet
 FLEET_FLAGS = -product $(PRODUCT) $(call flag,nodes,NODES)
 SWEEP := $(BIN)/sweep
@@ -88,6 +100,7 @@ CLIENT_BIN := $(ROOT)/$(rig-client)
 SERVER_BIN := $(BIN)/$(PRODUCT)-server$(rig-suffix)
 SERVER_FILES ?= $(SERVER_BIN)
 CLIENT_FILES ?= $(CLIENT_BIN)
+include $(RIG)/program.mk
 # Paths in OUT, HDR_OUT, RECORD and FAULTS=@FILE count from the root.
 OUT ?= results/$(PRODUCT)
 
@@ -142,7 +155,7 @@ rig-describe:
 	  $(call rig-line,no-learners,$(NO_LEARNERS)) $(call rig-field,follower-reads,$(FOLLOWER_READS)) $(call rig-field,default-reads,$(firstword $(LIBRARY_READS))) \
 	  $(call rig-field,beside,$(BESIDE)) $(call rig-field,beside-cmd,$(BESIDE_CMD)) $(call rig-field,beside-left,$(BESIDE_LEFT)) \
 	  $(call rig-field,ignored,$(rig-ignored)) $(call rig-field,moved-data,$(if $(rig-moved-data),1)) \
-	  $(call rig-field,shm-mib,$(call split,$(SHM_MIB))) $(call rig-field,window-flags,$(rig-window-flags)) $(call rig-field,value,$(rig-set-here))
+	  $(call rig-field,shm-mib,$(call split,$(SHM_MIB))) $(call rig-field,window-flags,$(rig-window-flags)) $(call rig-field,value,$(rig-set-here)) $(rig-fields)
 cold:
 	@echo $(rig-cold-time)
 missing:

@@ -41,7 +41,7 @@ func checkout(t *testing.T) rig.Workspace {
 	}
 	dir := t.TempDir()
 	err := os.CopyFS(dir, os.DirFS("testdata"))
-	for _, name := range []string{"Makefile", "common.mk", "versions.mk", "words.mk"} {
+	for _, name := range []string{"Makefile", "common.mk", "program.mk", "versions.mk", "words.mk"} {
 		text, unread := os.ReadFile(filepath.Join(repository, name))
 		err = errors.Join(err, unread, os.WriteFile(filepath.Join(dir, name), text, 0o644))
 	}

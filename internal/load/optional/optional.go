@@ -23,6 +23,7 @@ type Interfaces struct {
 	Archiver          Archiver
 	WorkloadInspector WorkloadInspector
 	Auditor           Auditor
+	SelfTester        SelfTester
 
 	// The liveness check.
 	PreVoter PreVoter
@@ -79,6 +80,12 @@ type Auditor interface {
 	// Audit is called before the lanes are dialed. With probe it adds requests to every node.
 	// It returns nil if the workload has nothing to check.
 	Audit(c loadgen.Config, probe bool) (Audit, error)
+}
+
+// SelfTester can test its own client, so that a mistake there is not blamed on the servers.
+type SelfTester interface {
+	// SelfTest is called before a run, once a node leads. It may write keys that no run uses.
+	SelfTest(ctx context.Context, c loadgen.Config) error
 }
 
 // PreVoter declares whether its nodes use pre-vote, where their settings do not say so.

@@ -29,6 +29,7 @@ var preparation = []func(*Run, context.Context) error{
 	(*Run).connect,
 	(*Run).awaitLeader,
 	(*Run).checkScript,
+	(*Run).testClient,
 	(*Run).chooseReaders,
 	(*Run).checkStateFits,
 	(*Run).reserveStorage,
@@ -106,6 +107,13 @@ func (r *Run) connect(ctx context.Context) (err error) {
 		}
 	})
 	return nil
+}
+
+func (r *Run) testClient(ctx context.Context) error {
+	if r.optional.SelfTester == nil {
+		return nil
+	}
+	return r.optional.SelfTester.SelfTest(ctx, r.knobs.Config)
 }
 
 // reserveStorage checks the run against the cluster's storage, if the product can.

@@ -1,0 +1,1 @@
+# The client of a server whose Makefile describes its HTTP API. common.mk includes this.
