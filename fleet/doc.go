@@ -37,7 +37,7 @@
 //
 // {addr:PORT}, {peers:PORT} and {hosts:PORT} put the port behind each address.
 // {each:TEXT} is TEXT for every node, with commas: % in it is the node's number, and
-// @ its private address.
+// @ its private address. docs/server-config.md lists the others.
 //
 // A program on the client's host has no {id}, but what its record has to say of
 // the fleet:

@@ -81,6 +81,9 @@ is translated to the remote root. Commands may contain these placeholders:
   {memory}        the same: a folder of the node's in memory, which stop removes
   {each:TEXT}     TEXT for every node, with commas: % is its number, @ its address
   {members:TEXT}  the same for the initial members; for a spare, for those at its join
+  {repeat:TEXT}   the argument once per node, with % and @ as in {each:TEXT}
+  {first:TEXT} {rest:TEXT}  TEXT on node 1 only, or on the others only; % and @ are
+                  those of node 1. An argument that has nothing else is dropped
   {voters}        the number of initial members; "--voters {voters}" is dropped
                   without spares
   {state}         "new" for an initial member, "existing" for a spare
