@@ -1,10 +1,42 @@
 # What a Makefile declares about a server that was not written for raftrig. common.mk includes this.
 #
-#   SERVER_PROGRAM  a program on the PATH, or its path; SERVER_CMD starts it as $(SERVER_BIN)
+#   SERVER_PROGRAM  a program on the PATH, or its path; SERVER_CMD starts it as $(SERVER_BIN). The
+#                   Makefile's own rule server, if it has one, builds it first
+#   DURABILITIES    what it offers of memory, written and synced; the first is its default
+#   NO_TRANSFER     1 if it cannot transfer its leadership
 
-ifneq ($(call rig-declared,SERVER_PROGRAM),)
-rig-program = $(abspath $(shell command -v $(call quote,$(SERVER_PROGRAM))))
-MISSING ?= $(if $(rig-program),,$(SERVER_PROGRAM) is not on the PATH: install it, or set SERVER_PROGRAM=FILE)
-server:
-	@ln -sfn $(call quote,$(rig-program)) $(SERVER_BIN)
+rig-makefile-words := $(subst $() :,:,$(foreach f,$(filter-out %common.mk %words.mk %versions.mk $(RIG)/http.mk $(RIG)/program.mk,$(MAKEFILE_LIST)),$(file <$(f))))
+rig-builds-server := $(findstring $(rig-newline)server:,$(rig-makefile-words))
+
+# An older Makefile may use these names for something else. DURABILITIES then has other words, and
+# SERVER_PROGRAM is built or started by the Makefile itself.
+rig-durabilities := $(if $(call rig-declared,DURABILITIES),$(strip $(subst $(rig-comma), ,$(DURABILITIES))))
+rig-durabilities := $(if $(filter-out memory written synced,$(rig-durabilities)),,$(rig-durabilities))
+rig-durable = $(if $(rig-durabilities),$(or $(DURABLE),$(firstword $(rig-durabilities))))
+rig-has-program := $(and $(SERVER_PROGRAM),$(findstring SERVER_PROGRAM,$(rig-makefile-words)),\
+	$(rig-http)$(rig-durabilities)$(if $(rig-builds-server),,$(findstring SERVER_BIN,$(value SERVER_CMD))))
+
+rig-fields += $(call rig-field,durabilities,$(rig-durabilities)) $(call rig-field,needs-durabilities,$(if $(rig-http),1)) \
+	$(call rig-line,no-transfer,$(if $(call rig-declared,NO_TRANSFER),$(filter-out 0,$(NO_TRANSFER)))) \
+	$(call rig-field,program-option,$(if $(rig-has-program),SERVER_PROGRAM,$(rig-own-server)))
+
+.PHONY: rig-program
+rig-program:
+ifneq ($(rig-has-program),)
+rig-program = $(shell p=$$(command -v -- $(call quote,$(SERVER_PROGRAM))) && [ -f "$$p" ] && [ -x "$$p" ] && realpath -s -- "$$p")
+rig-no-program = $(SERVER_PROGRAM) is not $(if $(findstring /,$(SERVER_PROGRAM)),an executable file: build it,on the PATH: install it), or set SERVER_PROGRAM=FILE
+# Another program gets its own link, so that no later command changes what a node restarts with.
+ifneq ($(origin SERVER_PROGRAM),file)
+SERVER_BIN := $(SERVER_BIN)-$(firstword $(shell printf %s $(call quote,$(SERVER_PROGRAM)) | cksum))
+endif
+rig-program:
+	@p=$(call quote,$(rig-program)); [ -n "$$p" ] || { echo $(call quote,no $(PRODUCT) server: $(rig-no-program)) >&2; exit 1; }; \
+	  [ "$$p" -ef $(SERVER_BIN) ] || { mkdir -p $(BIN) && ln -sfn "$$p" $(SERVER_BIN); }
+ifeq ($(rig-builds-server),)
+MISSING ?= $(if $(rig-program),,$(rig-no-program))
+server: rig-program
+else
+rig-program: server
+build $(if $(MISSING),,buildable $(if $(ENDPOINTS),,measurer)): rig-program
+endif
 endif

@@ -19,6 +19,8 @@ type description struct {
 	// values are the options that the Makefile or .env sets.
 	values map[string]string
 	rules  map[string]rule
+	// defaultDurable is the durability that was chosen for lack of DURABLE, if any.
+	defaultDurable string
 	// err is why there are no fields. The Makefile then handles all commands itself.
 	err error
 }
@@ -31,8 +33,8 @@ type rule struct {
 	recipeFrom    string // the file; empty without a recipe
 }
 
-// describe asks the Makefile, once for each set of the options that it may read.
-func (p *Product) describe(ctx context.Context) (*description, error) {
+// askMakefile runs make once for each set of the options that it may read.
+func (p *Product) askMakefile(ctx context.Context) (*description, error) {
 	if err := p.Link(); err != nil { // the Makefile looks for the installed programs
 		return nil, err
 	}
@@ -158,5 +160,9 @@ func readMakefile(folder string) (name string, uses []string, err error) {
 			text = append(append(text, '\n'), more...)
 		}
 	}
-	return name, variableRE.FindAllString(commentRE.ReplaceAllString(string(text), "$1"), -1), nil
+	uses = variableRE.FindAllString(commentRE.ReplaceAllString(string(text), "$1"), -1)
+	if slices.Contains(uses, "HTTP_WRITE") { // http.mk reads these
+		uses = append(uses, "ENDPOINTS", "PORT")
+	}
+	return name, uses, nil
 }

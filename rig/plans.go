@@ -104,12 +104,16 @@ func (c *call) faults() error {
 	if err != nil {
 		return err
 	}
+	if err := c.checkDurability(); err != nil {
+		return err
+	}
 	options := c.options()
-	if c.value("SNAPSHOT_EVERY") == "" && !c.searches() { // a search comes here again for each round
+	// Other Makefiles may read it in an included file.
+	snapshots := c.has("SNAPSHOT_EVERY") || c.word("durabilities") == "" || c.Library()
+	if c.value("SNAPSHOT_EVERY") == "" && snapshots && !c.searches() { // a search comes here again for each round
 		options = append(options, fmt.Sprintf("SNAPSHOT_EVERY=%d", faultLogSeconds*rate))
 	}
-	// A node that loses its log also loses its vote, which Raft does not tolerate.
-	if c.value("DURABLE") == "" && c.Takes(c.ctx, "DURABLE") && !c.searches() {
+	if durable = c.faultDurability(durable); durable != "" {
 		options = append(options, "DURABLE="+durable)
 	}
 	streams, format := c.formatThroughMake("faults")

@@ -11,7 +11,6 @@ import (
 	"sync"
 	"time"
 
-	"raftrig/internal/catalog"
 	"raftrig/internal/option"
 	"raftrig/internal/text/typed"
 )
@@ -82,19 +81,6 @@ func (p *Product) With(options ...string) (*Product, error) {
 // products, which declare their options.
 func (p *Product) Uses() []string { return p.uses }
 
-// Takes reports whether the product's servers can be given DURABLE, DATA_DIR,
-// ELECTION_TIMEOUT or SERVER_FLAGS.
-func (p *Product) Takes(ctx context.Context, name string) bool {
-	if name == option.ServerFlags {
-		return p.takesFlags(ctx)
-	}
-	if catalog.Find(p.Name).Class != "" || slices.Contains(p.uses, "NODE_FLAGS") || slices.Contains(p.uses, name) {
-		return true
-	}
-	d, err := p.describe(ctx)
-	return err != nil || d.fields == nil || slices.Contains(d.fields["server"], "--durable")
-}
-
 // Library reports whether the product has the common front end.
 func (p *Product) Library() bool { return option.Product{Name: p.Name, Uses: p.uses}.IsLibrary() }
 
@@ -110,15 +96,18 @@ type UnsupportedError struct{ Product, Reason string }
 func (e UnsupportedError) Error() string { return e.Product + ": n/a: " + e.Reason }
 
 // Supports returns an UnsupportedError if the Makefile sets UNSUPPORTED for these options, or
-// if the product lacks the non-voters or follower reads that they ask for. It builds and
+// if the product lacks the durability, non-voters or follower reads that they ask for. It builds and
 // starts nothing.
 func (p *Product) Supports(ctx context.Context) error {
-	d, err := p.describe(ctx)
+	c, err := p.call(ctx, Streams{})
+	if err == nil {
+		err = c.checkDurability()
+	}
 	if err != nil {
 		return err
 	}
-	why := d.word("unsupported")
-	if d.fields == nil && slices.Contains(p.uses, "UNSUPPORTED") {
+	why := c.word("unsupported")
+	if c.fields == nil && slices.Contains(p.uses, "UNSUPPORTED") {
 		why, err = p.ask(ctx, "--eval=rig-unsupported: ; @:$(info $(UNSUPPORTED))", "rig-unsupported")
 	}
 	if err == nil && why != "" {

@@ -12,7 +12,7 @@ import (
 
 // side is what ab compares. It may also be written as the option that selects it, as in A=PROFILE=stock.
 var side = Type{Text.Name, func(value string) (string, error) {
-	if info, err := os.Stat(value); err == nil && info.IsDir() {
+	if _, err := os.Stat(value); err == nil {
 		return value, nil
 	}
 	if m := sideAsOption.FindStringSubmatch(value); m != nil {

@@ -65,7 +65,11 @@ func (e *Engine) Missing(ctx context.Context) string {
 // Unknown says which of the knobs the product does not have, or cannot honor.
 func (e *Engine) Unknown(ctx context.Context) string {
 	if p, err := e.with(); err == nil {
-		if unsupported, ok := errors.AsType[rig.UnsupportedError](p.SupportsGeography(ctx)); ok {
+		supports := p.SupportsGeography
+		if slices.Contains(p.Uses(), "DURABILITIES") && e.Knob("DURABLE") != "" {
+			supports = p.Supports
+		}
+		if unsupported, ok := errors.AsType[rig.UnsupportedError](supports(ctx)); ok {
 			return "n/a: " + unsupported.Reason
 		}
 	}
@@ -94,7 +98,7 @@ func (e *Engine) Cold(ctx context.Context) (time.Duration, error) {
 	return cold, nil
 }
 
-// Variant gives the variables of make that start a side's servers: their flags, a profile, or
+// Variant gives the variables of make that start a side's servers: their flags, a profile, a file, or
 // a build of their own with another version or folder of the library; as names the build.
 func (e *Engine) Variant(ctx context.Context, side, as string) ([]string, error) {
 	if side == "" {
@@ -114,6 +118,13 @@ func (e *Engine) Variant(ctx context.Context, side, as string) ([]string, error)
 			return nil, fmt.Errorf("%s has no profiles", e.Product)
 		}
 		return []string{"PROFILE=" + side}, nil
+	}
+	p, err := e.with()
+	if err != nil {
+		return nil, err
+	}
+	if options, err := p.Side(ctx, side); options != nil || err != nil {
+		return options, err
 	}
 	target := option.VariantTarget(e.Product, side)
 	if e.Knob("SERVER_BIN")+e.Knob("SERVER_JAR") != "" { // the side has to override it
@@ -209,3 +220,12 @@ func (e *Engine) Profiles() bool { return e.product.Profiles() }
 
 // FixedMembers reports whether the product's cluster cannot add or remove members.
 func (e *Engine) FixedMembers(ctx context.Context) bool { return e.product.FixedMembers(ctx) }
+
+// Durabilities is [rig.Product.Durabilities] with the knobs.
+func (e *Engine) Durabilities(ctx context.Context) []string {
+	p, err := e.with()
+	if err != nil {
+		return nil
+	}
+	return p.Durabilities(ctx)
+}

@@ -56,7 +56,7 @@ func (s *session) parse(args []string) (l line, err error) {
 	var words []string
 	for _, arg := range args {
 		if v, ok := option.ParseVar(arg); ok {
-			s.given = append(s.given, v)
+			s.given = append(s.given, s.anchored(v))
 		} else if slices.Contains([]string{"help", "-h", "-help", "--help"}, arg) {
 			l.help = true
 		} else {

@@ -7,6 +7,7 @@ import (
 
 	"raftrig/internal/option"
 	"raftrig/internal/text/typed"
+	"raftrig/record"
 	"raftrig/rig"
 )
 
@@ -190,4 +191,23 @@ func (s *session) selection(goals []goal) (option.Selection, error) {
 		}
 	}
 	return sel, nil
+}
+
+// impliesSynced reports whether an emulated disk selects DURABLE=synced. That of a preset does
+// not if a product cannot sync.
+func (s *session) impliesSynced(goals []goal) bool {
+	if slices.ContainsFunc(s.given, func(v option.Var) bool { return v.Name == "SYNC_LATENCY" || v.Name == "DISK" }) {
+		return true
+	}
+	for _, g := range goals {
+		products, _ := s.productsOf(g) // check has reported an error
+		for _, p := range products {
+			if p, err := p.With("DURABLE="); err == nil && p.Uses() != nil {
+				if offered := p.Durabilities(s.ctx); len(offered) > 0 && !slices.Contains(offered, record.Synced) {
+					return false
+				}
+			}
+		}
+	}
+	return true
 }

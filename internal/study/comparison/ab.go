@@ -27,7 +27,7 @@ func init() { definitions["ab"] = defineAB }
 
 func defineAB(f *flag.FlagSet) planner {
 	t := &abTest{bFirst: rand.IntN(2) == 1}
-	a := f.String("a", "", "a version of the library (v1.7.0, or `MODULE@VERSION`), a folder that holds it, server flags ('-max-inflight 64'), a profile (stock or tuned), or empty for the current build")
+	a := f.String("a", "", "a version of the library (v1.7.0, or `MODULE@VERSION`), a folder that holds it, a server program or configuration file, server flags ('-max-inflight 64'), a profile (stock or tuned), or empty for the current build")
 	b := f.String("b", "", "like -a")
 	f.IntVar(&t.Pairs, "pairs", 16, "runs per side; a clear difference in speed ends the comparison halfway")
 	return func(c *command) (*study.Plan, error) {

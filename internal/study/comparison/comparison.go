@@ -118,6 +118,7 @@ func (c *command) subjects() (all, available []*study.Subject, err error) {
 	if c.scope == option.OwnProducts {
 		open = c.eng.Of
 	}
+	engines := map[*study.Subject]*engine.Engine{}
 	for product := range strings.FieldsSeq(c.products) {
 		eng, err := open(product, slices.Clone(c.knobs))
 		if err != nil {
@@ -127,6 +128,7 @@ func (c *command) subjects() (all, available []*study.Subject, err error) {
 			return nil, nil, study.Usagef("-products: %s is listed twice", eng.Product)
 		}
 		all = append(all, study.NewSubject(eng, c.Executor(eng)))
+		engines[all[len(all)-1]] = eng
 	}
 	if all == nil {
 		return nil, nil, study.Usagef("-products is missing")
@@ -134,7 +136,9 @@ func (c *command) subjects() (all, available []*study.Subject, err error) {
 	if c.Check {
 		return nil, nil, errChecked
 	}
-	available, err = study.Skip(c.ctx, c.Stderr, all)
+	if available, err = study.Skip(c.ctx, c.Stderr, all); err == nil {
+		err = c.shareDurability(available, engines)
+	}
 	return all, available, err
 }
 

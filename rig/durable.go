@@ -1,0 +1,118 @@
+package rig
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"raftrig/internal/catalog"
+	"raftrig/record"
+)
+
+var durabilities = []string{record.Memory, record.Written, record.Synced}
+
+func (p *Product) builtIn() bool { return catalog.Find(p.Name).Class != "" }
+
+// describe returns what the Makefile says. Without DURABLE, a product that is not built in is
+// described with the first durability that it offers.
+func (p *Product) describe(ctx context.Context) (*description, error) {
+	d, err := p.askMakefile(ctx)
+	if err != nil || p.builtIn() || d.word("durabilities")+d.word("unsupported") == "" {
+		return d, err
+	}
+	c := &call{Product: p, description: d, ctx: ctx}
+	if c.value("DURABLE") != "" {
+		return d, nil
+	}
+	for _, durable := range c.candidates() {
+		if with := c.describeWith(durable); with != nil {
+			chosen := *with
+			chosen.defaultDurable = durable
+			return &chosen, nil
+		}
+	}
+	return d, ctx.Err()
+}
+
+// candidates are the durabilities that only UNSUPPORTED can still rule out.
+func (d *description) candidates() []string {
+	if declared := d.fields["durabilities"]; declared != nil {
+		return declared
+	}
+	return durabilities
+}
+
+// describeWith returns nil if UNSUPPORTED rules out a durability.
+func (c *call) describeWith(durable string) *description {
+	p, err := c.With("DURABLE=" + durable)
+	if err != nil {
+		return nil
+	}
+	d, err := p.askMakefile(c.ctx)
+	if err != nil || d.fields == nil || d.word("unsupported") != "" {
+		return nil
+	}
+	return d
+}
+
+// durable returns the durability that new nodes get, or "" if nothing selects one.
+func (c *call) durable() string { return cmp.Or(strings.ToLower(c.value("DURABLE")), c.defaultDurable) }
+
+// offered returns the values that DURABLE may have. A built-in product explains its exceptions
+// when it starts.
+func (c *call) offered() []string {
+	if c.fields == nil || !c.Takes(c.ctx, "DURABLE") {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(c.candidates()), func(durable string) bool {
+		return slices.Contains(c.uses, "UNSUPPORTED") && c.describeWith(durable) == nil
+	})
+}
+
+// Durabilities returns those that a command may choose from, with the product's default first.
+// If DURABLE is set, that is the only one. It returns nil if they are unknown.
+func (p *Product) Durabilities(ctx context.Context) []string {
+	c, err := p.call(ctx, Streams{})
+	if err != nil {
+		return nil
+	}
+	offered := c.offered()
+	if offered != nil && c.value("DURABLE") != "" {
+		return []string{c.durable()}
+	}
+	return offered
+}
+
+// faultDurability returns the DURABLE that faults has to set, or "". It prefers a log on disk: a
+// node that loses its log also loses its vote, which Raft does not tolerate.
+func (c *call) faultDurability(preferred string) string {
+	offered := c.offered()
+	varies := c.searches() && slices.Contains(offered, record.Written) && slices.Contains(offered, record.Synced)
+	if c.value("DURABLE") != "" || varies {
+		return ""
+	}
+	for _, durable := range []string{preferred, record.Synced, record.Written, record.Memory} {
+		if slices.Contains(offered, durable) {
+			return durable
+		}
+	}
+	return ""
+}
+
+// checkDurability refuses a DURABLE that the product does not offer.
+func (c *call) checkDurability() error {
+	if c.word("needs-durabilities") != "" && c.fields["durabilities"] == nil {
+		return usagef("%s/Makefile: DURABILITIES must say what the server does before it acknowledges a write: set it to synced (fsync), written (no fsync) or memory", c.Folder)
+	}
+	if c.value("DURABLE") == "" || c.word("unsupported") == "" && slices.Contains(c.candidates(), c.durable()) {
+		return nil
+	}
+	offered := c.offered()
+	if len(offered) == 0 || slices.Contains(offered, c.durable()) {
+		return nil
+	}
+	why := cmp.Or(c.word("unsupported"), "it does not offer DURABLE="+c.durable())
+	return UnsupportedError{c.Name, fmt.Sprintf("%s: use DURABLE=%s", why, strings.Join(offered, " or "))}
+}

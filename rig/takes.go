@@ -1,0 +1,62 @@
+package rig
+
+import (
+	"context"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"raftrig/internal/option"
+)
+
+// Takes reports whether the product's servers can be given DURABLE, DATA_DIR,
+// ELECTION_TIMEOUT or SERVER_FLAGS.
+func (p *Product) Takes(ctx context.Context, name string) bool {
+	if name == option.ServerFlags {
+		return p.takesFlags(ctx)
+	}
+	if p.builtIn() || slices.Contains(p.uses, "NODE_FLAGS") || slices.Contains(p.uses, name) {
+		return true
+	}
+	d, err := p.describe(ctx)
+	switch {
+	case err != nil || d.fields == nil || slices.Contains(d.fields["server"], "--durable"):
+		return true
+	case name == "DATA_DIR":
+		return strings.Contains(d.word("server"), d.word("data")) || slices.Contains(p.uses, "SERVER_CONFIG")
+	}
+	return name == "DURABLE" && d.word("durabilities")+d.word("needs-durabilities") != ""
+}
+
+// refuseUntaken fails if the caller has set an option that would not reach the servers.
+func (c *call) refuseUntaken() error {
+	for _, o := range []struct{ name, remedy string }{
+		{"DURABLE", "declare what it offers in its Makefile, as in DURABILITIES := synced"},
+		{"DATA_DIR", "name its data folder as $(data) in SERVER_CMD, or as {data} in SERVER_CONFIG"},
+		{"ELECTION_TIMEOUT", "omit it, or pass $(ELECTION_TIMEOUT) to the server in SERVER_CMD"},
+	} {
+		if value, _ := c.explicit(o.name); value == "" || c.Takes(c.ctx, o.name) {
+			continue
+		}
+		if c.Library() { // its server was written for raftrig
+			o.remedy = "add $(NODE_FLAGS) to SERVER_CMD in its Makefile"
+		}
+		return usagef("%s does not take %s: %s", c.Name, o.name, o.remedy)
+	}
+	return nil
+}
+
+// folderOption names the folder of a product that its name does not lead to, for the command
+// that repeats a run.
+func (c *call) folderOption() []string {
+	folder, err := filepath.Rel(c.Root, c.Folder)
+	switch {
+	case err != nil || folder == c.Name || c.Folder == filepath.Join(c.Home, c.Name):
+		return nil
+	case !filepath.IsLocal(folder):
+		folder = c.Folder
+	case folder != ".":
+		folder = "./" + folder
+	}
+	return []string{"PRODUCTS=" + folder}
+}
