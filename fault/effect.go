@@ -56,11 +56,12 @@ func (s Step) hitsNothing(members, leaders []int) (err error) {
 }
 
 // IsDefault reports whether s is DefaultScript, or a shorter one of older plans, less the kinds
-// that a host cannot inject. That script is the same for every product and cluster size, so
-// its steps that do not apply to one are skipped.
+// that a host cannot inject, and perhaps stretched. That script is for every product and cluster
+// size, so its steps that do not apply to one are skipped.
 func (s Script) IsDefault() bool {
 	return s.Has(Kill) && slices.ContainsFunc([]string{DefaultScript, withoutDelay, EveryKind}, func(text string) bool {
 		all, _ := Parse(text, AnyNode)
+		all = all.Stretched(s[0].For / all[0].For * usualElection)
 		return slices.DeleteFunc(all, func(x Step) bool { return !s.Has(x.Fault.Kind) }).String() == s.String()
 	})
 }

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+
+	"raftrig/fault"
 )
 
 func (c *call) client() error {
@@ -66,5 +68,11 @@ func (c *call) verify() error {
 }
 
 func (c *call) lacks() error {
-	return c.query("lacks", strings.Fields(c.value("KINDS"))...)
+	kinds := strings.Fields(c.value("KINDS"))
+	if i := slices.Index(kinds, string(fault.Transfer)); i >= 0 { // no host takes part in it
+		if kinds = slices.Delete(kinds, i, i+1); c.word("no-transfer") != "" {
+			c.printf("%s: a product that can transfer its leadership\n", fault.Transfer)
+		}
+	}
+	return c.query("lacks", kinds...)
 }

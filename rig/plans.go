@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"raftrig/fault"
 	"raftrig/internal/text/cell"
 	"raftrig/internal/text/textfile"
 	"raftrig/internal/text/typed"
@@ -99,6 +100,9 @@ func (c *call) faults() error {
 	}
 	if c, err = c.withSpares(); err != nil {
 		return err
+	}
+	if script := c.script(); script.Has(fault.Transfer) && !script.IsDefault() && c.word("no-transfer") != "" {
+		return usagef("FAULTS: %s cannot transfer its leadership: remove that step, or pause the leader instead", c.Name)
 	}
 	disks, durable, err := c.faultDisks()
 	if err != nil {

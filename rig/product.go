@@ -77,6 +77,29 @@ func (p *Product) With(options ...string) (*Product, error) {
 	return &q, nil
 }
 
+// Argument returns the word that selects the product on a command line in the root: its name if
+// that leads to it, and otherwise its folder.
+func (p *Product) Argument() string {
+	switch folder, err := filepath.Rel(p.Root, p.Folder); {
+	case folder == p.Name || p.builtIn() || p.Folder == filepath.Join(p.Home, p.Name):
+		return p.Name
+	case err != nil || !filepath.IsLocal(folder):
+		return p.Folder
+	case folder == ".":
+		return folder
+	default:
+		return "./" + folder
+	}
+}
+
+// folderOption records the Argument, for the command that repeats a run.
+func (p *Product) folderOption() []string {
+	if p.Argument() == p.Name {
+		return nil
+	}
+	return []string{"PRODUCTS=" + p.Argument()}
+}
+
 // Uses lists the variables that the Makefile refers to. It is nil for raftrig's own
 // products, which declare their options.
 func (p *Product) Uses() []string { return p.uses }

@@ -2,7 +2,6 @@ package rig
 
 import (
 	"context"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -44,19 +43,4 @@ func (c *call) refuseUntaken() error {
 		return usagef("%s does not take %s: %s", c.Name, o.name, o.remedy)
 	}
 	return nil
-}
-
-// folderOption names the folder of a product that its name does not lead to, for the command
-// that repeats a run.
-func (c *call) folderOption() []string {
-	folder, err := filepath.Rel(c.Root, c.Folder)
-	switch {
-	case err != nil || folder == c.Name || c.Folder == filepath.Join(c.Home, c.Name):
-		return nil
-	case !filepath.IsLocal(folder):
-		folder = c.Folder
-	case folder != ".":
-		folder = "./" + folder
-	}
-	return []string{"PRODUCTS=" + folder}
 }

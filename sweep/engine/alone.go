@@ -66,7 +66,7 @@ func (e *Engine) Missing(ctx context.Context) string {
 func (e *Engine) Unknown(ctx context.Context) string {
 	if p, err := e.with(); err == nil {
 		supports := p.SupportsGeography
-		if slices.Contains(p.Uses(), "DURABILITIES") && e.Knob("DURABLE") != "" {
+		if e.Uses("DURABILITIES") && e.Knob("DURABLE") != "" {
 			supports = p.Supports
 		}
 		if unsupported, ok := errors.AsType[rig.UnsupportedError](supports(ctx)); ok {
@@ -229,3 +229,6 @@ func (e *Engine) Durabilities(ctx context.Context) []string {
 	}
 	return p.Durabilities(ctx)
 }
+
+// Uses reports whether the Makefile of a product that is not built in refers to a variable.
+func (e *Engine) Uses(name string) bool { return slices.Contains(e.product.Uses(), name) }

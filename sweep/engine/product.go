@@ -243,7 +243,7 @@ func (e *Engine) settled(ctx context.Context) ([]Node, error) {
 			return nodes, nil
 		}
 		if time.Now().After(end) {
-			return nil, fmt.Errorf("the %s cluster is not healthy after %v: %s: see make -C %s status and logs", e.Product, e.settle, why, e.Product)
+			return nil, fmt.Errorf("the %s cluster is not healthy after %v: %s: see make -C %s status and logs", e.Product, e.settle, why, e.product.Argument())
 		}
 	}
 }

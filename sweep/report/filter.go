@@ -42,7 +42,7 @@ func (r *run) slo() string {
 // shapes returns the client shape. A closed loop with a connection for each of its 100
 // requests also belongs next to open-loop runs on 100 connections.
 func (r *run) shapes() []string {
-	shapes := []string{strings.TrimPrefix(connections(r), "connections ")}
+	shapes := []string{strings.TrimPrefix(r.class().Shape(), "connections ")}
 	if r.Mode == "closed" && r.class().Conns == rank.PerRequest {
 		shapes = append(shapes, r.Settings["conns"]+" connections")
 	}

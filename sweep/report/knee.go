@@ -84,7 +84,7 @@ func (s *series) kneeChart(a axes, confirmed []*rateRow) chart {
 		p.curves = append(p.curves, corner)
 	}
 	return chart{
-		title: s.Name + ", " + s.class().Load(), panels: []panel{p}, callouts: s.callouts("1"),
+		title: s.Name + ", " + s.client().Load(), panels: []panel{p}, callouts: s.callouts("1"),
 		x:    axis{scale: a.rates, title: "offered rate, req/s", format: formatRate},
 		desc: "p50 and p99 latency against offered rate, on logarithmic axes. The list of all runs has the figures.",
 	}

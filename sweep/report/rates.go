@@ -167,7 +167,7 @@ func (row *rateRow) Day() string {
 }
 
 // Client describes the load. Rows that differ in it are not like for like.
-func (row *rateRow) Client() string { return row.class().Load() }
+func (row *rateRow) Client() string { return row.client().Load() }
 
 // Mixed reports whether the rows at which the page opens differ in their load.
 func (r *Report) Mixed() bool {

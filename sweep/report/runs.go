@@ -230,9 +230,38 @@ func (r *run) placeIn(scope record.Scope) record.Identity {
 	return place
 }
 
+// declared returns the kind of product. One that is not built in is a whole system, unless its
+// nodes name a front end, as those of a library do.
+func (r *run) declared() catalog.Class {
+	library := r.Rec != nil && slices.ContainsFunc(r.Rec.Cluster.Nodes, func(n record.Node) bool { return n.Settings[record.Frontend] != "" })
+	if class := catalog.Find(r.Product).Class; class != "" || library || r.Rec == nil && !rank.Unpipelined(r.Settings) {
+		return class
+	}
+	return catalog.System
+}
+
+func (r *run) outstanding() string { return cmp.Or(r.Settings["max_inflight"], fmt.Sprint(r.Threads)) }
+
+// client is the class with the run's own connections, which differ for HTTP/1.1.
+func (r *run) client() rank.Class {
+	c := r.class()
+	c.Conns = rank.Connections(r.Settings, r.outstanding())
+	return c
+}
+
+// noteUnpipelined marks the classes that have runs over HTTP/1.1.
+func noteUnpipelined(runs []*run) {
+	for _, class := range rank.GroupBy(runs, (*run).class) {
+		pooled := slices.ContainsFunc(class, func(r *run) bool { return rank.Unpipelined(r.Settings) })
+		for _, r := range class {
+			r.ranked.Pooled = pooled
+		}
+	}
+}
+
 func (r *run) class() rank.Class {
 	if r.ranked.Frontend == "" {
-		r.ranked = rank.Of(catalog.Find(r.Product).Class, r.Settings, cmp.Or(r.Settings["max_inflight"], fmt.Sprint(r.Threads)))
+		r.ranked = rank.Of(r.declared(), r.Settings, r.outstanding())
 		r.ranked.Cold = r.Row.Cold() || r.Rec != nil && r.Rec.Cold() != ""
 	}
 	return r.ranked
@@ -254,6 +283,7 @@ func repeats(runs []*run, apart func(*run) string) (all [][]*run) {
 
 // grouped by place: the user's before the published, and those with most runs that count first.
 func grouped(runs []*run) (all []*group) {
+	noteUnpipelined(runs)
 	for _, runs := range rank.GroupBy(runs, func(r *run) string { return fmt.Sprint(r.Judged(), rank.Key(r.placeIn(rank.SameChart))) }) {
 		g := &group{place: runs[0].placeIn(rank.SameChart), Elsewhere: !runs[0].Judged(), runs: runs}
 		for _, r := range runs {
@@ -369,7 +399,7 @@ func placeText(p record.Identity) (title, host string) {
 	return strings.ToUpper(title[:1]) + title[1:], strings.Join(words, ", ")
 }
 
-func connections(r *run) string { return r.class().Shape() }
+func connections(r *run) string { return r.client().Shape() }
 
 // label the runs of a group, and make series of them.
 func (g *group) label() {

@@ -38,7 +38,7 @@ func (s *session) help(l line) error {
 			s.commandHelp(g)
 		}
 	case l.product != nil:
-		s.printf("usage: raftrig %[1]s COMMAND... [OPTION...]\n   or: make -C %[1]s COMMAND... [NAME=value...]\n", l.product.Name)
+		s.printf("usage: raftrig %[1]s COMMAND... [OPTION...]\n   or: make -C %[1]s COMMAND... [NAME=value...]\n", l.product.Argument())
 		main := s.guide("client", l.product)
 		s.printf("\nCommands:\n")
 		option.WriteCommands(s.Stdout, slices.Concat(option.ProductCommands, targets(l.product.Folder)))

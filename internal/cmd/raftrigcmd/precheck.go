@@ -106,7 +106,7 @@ func (s *session) precheckComparisons(goals []goal) error {
 func (s *session) words(g goal) terminal.Words {
 	w := terminal.Words{Make: s.byMake, Dashed: s.dashed, Options: option.OfFlags(g.command)}
 	if g.product != nil {
-		w.Product = g.product.Name
+		w.Product = g.product.Argument()
 	}
 	// What FLAGS holds was typed as flags.
 	for word := range strings.FieldsSeq(s.value("FLAGS")) {

@@ -24,6 +24,8 @@ func SharedStatus(sys loadgen.System, poll func(context.Context) []loadgen.NodeS
 }
 
 type status struct {
+	// numbered is set once a node has reported an index.
+	numbered  bool
 	poll      func(context.Context) []loadgen.NodeStatus
 	brief     bool // polls may omit the snapshot
 	snapshots map[int]snapshots
@@ -48,11 +50,12 @@ func (s *status) Observe(ctx context.Context) ([]signals.Sample, []string) {
 			continue
 		}
 		s.out.add(signals.Leads, n.Node, signals.OneIf(n.Leads))
-		// An existing cluster has 0 for what it does not report.
-		if n.Term > 0 || !n.Foreign {
+		// A server has 0 for what it does not report.
+		s.numbered = s.numbered || n.Applied > 0
+		if n.Term > 0 || !n.Foreign && s.numbered {
 			s.out.add(signals.Term, n.Node, float64(n.Term))
 		}
-		if n.Applied > 0 || !n.Foreign {
+		if n.Applied > 0 || !n.Foreign && s.numbered {
 			s.out.add(signals.Applied, n.Node, float64(n.Applied))
 		}
 		if !s.brief && !n.Foreign {

@@ -24,8 +24,13 @@ func (v *view) findReigns() (all []reign) {
 	for _, n := range v.nodes {
 		leads := v.whole(signals.Leads, n)
 		for i, at := range leads.at {
-			if leads.values[i] > 0 {
-				seen = append(seen, reign{at, n, math.Round(v.whole(signals.Term, n).value(at))})
+			term := math.Round(v.whole(signals.Term, n).value(at))
+			// Without terms, the later of two claims counts.
+			outdated := term == 0 && i > 0 && leads.values[i-1] > 0 && slices.ContainsFunc(v.nodes, func(other int) bool {
+				return other != n && v.whole(signals.Leads, other).value(at) > 0
+			})
+			if leads.values[i] > 0 && !outdated {
+				seen = append(seen, reign{at, n, term})
 			}
 		}
 	}

@@ -77,6 +77,8 @@ type Class struct {
 	Division `json:"-"`
 	// Cold runs are those of record.Run.Cold.
 	Cold bool `json:"-"`
+	// Pooled means that the heading covers Unpipelined runs. It splits no ranks, so Of leaves it unset.
+	Pooled bool `json:"-"`
 	// others names the further settings that split ranks and are not at their default.
 	profile, others string
 }
@@ -90,8 +92,7 @@ var Named = []string{"size", "server." + record.Profile, "server." + record.Fron
 // defaults are the values that a class's label leaves out, by setting.
 var defaults = map[string]string{"keys": strconv.Itoa(workload.PlainKeys), "key_dist": "uniform"}
 
-// Of returns the class of a run. declared is empty if the kind of product is not known. As many
-// connections as outstanding requests count as PerRequest.
+// Of returns the class of a run. declared is empty if the kind of product is not known.
 func Of(declared catalog.Class, id record.Identity, outstanding string) Class {
 	c := Class{Frontend: id.Frontend(), Library: declared != catalog.System, Division: OwnFront, profile: id.Profile()}
 	switch {
@@ -102,8 +103,8 @@ func Of(declared catalog.Class, id record.Identity, outstanding string) Class {
 	case declared == catalog.Gateway:
 		c.Division = GatewayFront
 	}
-	if c.Conns, _ = strconv.Atoi(id["conns"]); c.Conns > 1 && id["conns"] == outstanding {
-		c.Conns = PerRequest
+	if c.Conns = Connections(id, outstanding); c.Division == WholeSystem && Unpipelined(id) {
+		c.Conns, _ = strconv.Atoi(id["lanes"]) // as the other systems have by default
 	}
 	if c.Size, _ = strconv.Atoi(id["size"]); strings.Contains(id["size"], ":") {
 		c.SizeMix = id["size"]
@@ -116,6 +117,19 @@ func Of(declared catalog.Class, id record.Identity, outstanding string) Class {
 	}
 	return c
 }
+
+// Connections returns those of a run. As many as outstanding requests count as PerRequest.
+func Connections(id record.Identity, outstanding string) int {
+	n, _ := strconv.Atoi(id["conns"])
+	if n > 1 && id["conns"] == outstanding {
+		return PerRequest
+	}
+	return n
+}
+
+// Unpipelined reports whether the server's protocol leaves the client no choice but a connection
+// for each request in flight.
+func Unpipelined(id record.Identity) bool { return id["server.protocol"] == "http/1.1" }
 
 // SettingText names a setting and its value in a label.
 func SettingText(name, value string) string {
@@ -130,6 +144,9 @@ func (c Class) Ranked() bool { return c.Division != OwnFront && !c.Cold }
 
 // Heading names the class on the report page, without its profile.
 func (c Class) Heading() string {
+	if c.Pooled {
+		c.others += "; HTTP/1.1 has a connection per request"
+	}
 	return [...]string{titles[0], "Whole systems", "Libraries on the gRPC gateway", "Own front ends, not ranked"}[c.Division] + ": " + c.Load()
 }
 

@@ -17,6 +17,7 @@ import (
 
 var (
 	productRE = regexp.MustCompile(`^[a-z0-9][a-z0-9_-]*$`)
+	folderRE  = regexp.MustCompile(`^(\.$|\.?/)`)
 	// hiddenRE matches what record.Public leaves in place of a name, an address, a path or a secret.
 	hiddenRE = regexp.MustCompile(`\b(a (path|folder|node|client)|an address|the client's host)\b|` + secret.Mask)
 )
@@ -65,7 +66,16 @@ func Command(r *record.Run) (line string, lacks []string) {
 	if flags != nil {
 		options = append(options, "FLAGS="+strings.Join(flags, " "))
 	}
-	line = "raftrig " + r.Product + commands
+	product := r.Product
+	if i := slices.IndexFunc(options, func(s string) bool { return strings.HasPrefix(s, "PRODUCTS=") }); i >= 0 {
+		if folder := strings.TrimPrefix(options[i], "PRODUCTS="); folderRE.MatchString(folder) && !hiddenRE.MatchString(folder) {
+			product = shell.Arg(folder)
+		} else {
+			lacks = append(lacks, "the product's folder in place of its name")
+		}
+		options = slices.Delete(options, i, i+1)
+	}
+	line = "raftrig " + product + commands
 	for i, s := range options {
 		v, ok := option.ParseVar(s)
 		switch o := option.Lookup(v.Name); {

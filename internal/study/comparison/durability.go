@@ -53,7 +53,7 @@ func (c *command) shareDurability(subjects []*study.Subject, engines map[*study.
 	var offers []offer
 	var known []*study.Subject
 	for _, s := range subjects {
-		if offered := engines[s].Durabilities(c.ctx); len(offered) > 0 {
+		if offered := s.Durabilities(c.ctx); len(offered) > 0 {
 			offers, known = append(offers, offer{s.Name, offered}), append(known, s)
 		}
 	}

@@ -138,13 +138,17 @@ func (s *faultRuns) defaultScript(c *command, running bool) (fault.Script, error
 	}
 	var kinds []string
 	for _, step := range steps {
-		if kind := string(step.Fault.Kind); step.Fault.Kind != fault.Transfer && !slices.Contains(kinds, kind) {
+		if kind := string(step.Fault.Kind); !slices.Contains(kinds, kind) {
 			kinds = append(kinds, kind)
 		}
 	}
 	var lacks map[string]string
 	ask := func() (err error) {
-		lacks, err = s.subject.Lacks(c.ctx, kinds)
+		if lacks, err = s.subject.Lacks(c.ctx, kinds); err == nil && c.eng.Uses("SERVER_ELECTION_TIMEOUT") {
+			var nodes []engine.Node
+			nodes, err = s.subject.Nodes(c.ctx)
+			steps = steps.Stretched(electionTimeout(nodes))
+		}
 		return err
 	}
 	if running {

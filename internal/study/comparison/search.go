@@ -124,18 +124,22 @@ func (c *command) probe(s *search.Search, subject *study.Subject, kinds []fault.
 	settings := subject.Settings(true)
 	var names, servers []string
 	for _, kind := range kinds {
-		if kind != fault.Transfer {
-			names = append(names, string(kind))
-		}
+		names = append(names, string(kind))
 	}
-	if valueOf(settings, "DURABLE") == "" && valueOf(settings, "STOCK") != "1" { // as faults does
+	offered := subject.Durabilities(c.ctx)
+	if valueOf(settings, "DURABLE") == "" && valueOf(settings, "STOCK") != "1" && len(offered) != 1 { // as faults does
 		servers = []string{"DURABLE=" + record.Written}
 	}
 	var nodes []engine.Node
 	var lacks map[string]string
+	var fixedLeader bool
 	err := subject.Fresh(c.ctx, func() (err error) {
 		if nodes, err = subject.Nodes(c.ctx); err == nil {
 			lacks, err = subject.Lacks(c.ctx, names)
+		}
+		if err == nil && slices.Contains(kinds, fault.Transfer) {
+			fixedLeader = lacks[string(fault.Transfer)] != "" || c.refusesTransfer(subject, nodes)
+			delete(lacks, string(fault.Transfer))
 		}
 		return err
 	}, servers...)
@@ -146,12 +150,14 @@ func (c *command) probe(s *search.Search, subject *study.Subject, kinds []fault.
 	nonVoters, _ := strconv.Atoi(valueOf(settings, "NON_VOTERS"))
 	space := &s.Space
 	space.Nodes, space.Durable, space.Flags, space.Hosts = len(nodes)-nonVoters, node.Durable, subject.Knob("FLAGS"), fleet.MaxNodes-nonVoters
+	if len(offered) == 1 { // the nodes need not report it
+		space.Durable = cmp.Or(space.Durable, offered[0])
+	}
 	if spares, err := strconv.Atoi(valueOf(settings, "SPARES")); err == nil || valueOf(settings, "TRANSPORT") == fleet.TransportSSH {
 		space.Hosts = space.Nodes + spares
 	}
 	space.Watches = valueOf(settings, "WORKLOAD") == workload.Kubernetes
-	shortest, _, _ := strings.Cut(node.Settings[record.ElectionTimeout], " ") // of a range
-	if space.Election, err = time.ParseDuration(shortest); err != nil || space.Election <= 0 {
+	if space.Election = electionTimeout(nodes); space.Election <= 0 {
 		space.Election, _ = time.ParseDuration(cmp.Or(valueOf(settings, "ELECTION_TIMEOUT"), "2s"))
 	}
 	for _, part := range typed.List(subject.Knob("SIZE")) {
@@ -164,6 +170,8 @@ func (c *command) probe(s *search.Search, subject *study.Subject, kinds []fault.
 		switch why := lacks[string(kind)]; {
 		case why != "":
 			s.Excluded[kind] = "requires " + why
+		case kind == fault.Transfer && fixedLeader:
+			s.Excluded[kind] = "the product cannot transfer its leadership"
 		case kind.ChangesMembers() && (subject.FixedMembers(c.ctx) || node.Leads && len(node.Voters) == 0):
 			s.Excluded[kind] = "the product cannot change its members"
 		case space.Excludes(kind) != "":
@@ -180,6 +188,25 @@ func (c *command) probe(s *search.Search, subject *study.Subject, kinds []fault.
 		return err
 	}
 	return nil
+}
+
+// refusesTransfer tries one, for a product that does not declare NO_TRANSFER. A client's error
+// arrives only as text.
+func (c *command) refusesTransfer(subject *study.Subject, nodes []engine.Node) bool {
+	to := nodes[max(0, slices.IndexFunc(nodes, func(n engine.Node) bool { return !n.Leads }))].Node
+	err := subject.Make(c.ctx, "transfer-leader", fmt.Sprint("TO=", to))
+	return err != nil && strings.Contains(err.Error(), errors.ErrUnsupported.Error())
+}
+
+// electionTimeout returns what the nodes report, or 0.
+func electionTimeout(nodes []engine.Node) (timeout time.Duration) {
+	for _, n := range nodes {
+		shortest, _, _ := strings.Cut(n.Settings[record.ElectionTimeout], " ") // of a range
+		if d, err := time.ParseDuration(shortest); err == nil && (timeout == 0 || n.Leads) {
+			timeout = d
+		}
+	}
+	return timeout
 }
 
 // repeated returns the user's options that a round depends on, apart from the fleet's hosts.
