@@ -1,7 +1,9 @@
 package option
 
 import (
+	"cmp"
 	"fmt"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -13,10 +15,14 @@ const ServerFlags = "SERVER_FLAGS"
 // flagsOfRE matches PRODUCT@ with the dash of its first flag.
 var flagsOfRE = regexp.MustCompile(`(?:^\s*|,\s*|\s+)([a-z0-9][a-z0-9_-]*)@\s*(-)`)
 
-// flagsByProduct splits a value such as "etcd@--log-level info nats@-D". A value that does not
+// byProduct splits a value such as "etcd@--log-level info nats@-D". A value that does not
 // begin with a product is for all, and gives nil.
-func flagsByProduct(value string) (parts []Var) {
-	marks := flagsOfRE.FindAllStringSubmatchIndex(value, -1)
+func (v Var) byProduct() (parts []Var) {
+	value, mark := v.Value, map[string]*regexp.Regexp{ServerFlags: flagsOfRE, ServerConfig: configOfRE}[v.Name]
+	if mark == nil {
+		return nil
+	}
+	marks := mark.FindAllStringSubmatchIndex(value, -1)
 	if marks == nil || marks[0][0] > 0 {
 		return nil
 	}
@@ -32,7 +38,7 @@ func flagsByProduct(value string) (parts []Var) {
 
 // FlagsOf returns a product's part of a value of SERVER_FLAGS.
 func FlagsOf(product, value string) string {
-	parts := flagsByProduct(value)
+	parts := Var{ServerFlags, value}.byProduct()
 	if parts == nil {
 		return value
 	}
@@ -45,15 +51,46 @@ func FlagsOf(product, value string) string {
 	return strings.Join(flags, " ")
 }
 
-// strayFlags lists the products in a SERVER_FLAGS that are not selected.
+// strayFlags lists the products in SERVER_FLAGS or SERVER_CONFIG that are not selected.
 func (s Selection) strayFlags(v Var) (problems []Problem) {
-	if v.Name != ServerFlags || s.Products == nil {
+	if s.Products == nil {
 		return nil
 	}
-	for _, part := range flagsByProduct(v.Value) {
+	what := map[string]string{ServerFlags: "flags", ServerConfig: "a file"}[v.Name]
+	for _, part := range v.byProduct() {
 		if !slices.ContainsFunc(s.Products, func(p Product) bool { return p.Name == part.Name }) {
-			problems = append(problems, Problem{Var: v, Foreign: true, Text: fmt.Sprintf("%s has flags for %s, which is not selected: correct the name, or remove that part", v.Name, part.Name)})
+			problems = append(problems, Problem{Var: v, Foreign: true, Text: fmt.Sprintf("%s has %s for %s, which is not selected: correct the name, or remove that part", v.Name, what, part.Name)})
 		}
 	}
 	return problems
+}
+
+// ServerConfig is the option that names a template of the servers' configuration file.
+const ServerConfig = "SERVER_CONFIG"
+
+// configOfRE matches PRODUCT@ with the first character of its file.
+var configOfRE = regexp.MustCompile(`(?:^\s*|,\s*|\s+)([a-z0-9][a-z0-9_-]*)@\s*(\S)`)
+
+// For returns a product's part of an option that may have one per product. If SERVER_CONFIG has
+// none, it reports false, and the product keeps the file that its Makefile names.
+func (v Var) For(product string) (Var, bool) {
+	if v.Name == ServerFlags {
+		return Var{v.Name, FlagsOf(product, v.Value)}, true
+	}
+	parts := v.byProduct()
+	for _, part := range slices.Backward(parts) {
+		if part.Name == product {
+			return Var{v.Name, expandHome(strings.TrimSpace(part.Value), os.Getenv("HOME"))}, true
+		}
+	}
+	return v, parts == nil
+}
+
+// WorkdirEnv passes Workdir to the programs that raftrig runs, which work in other folders.
+const WorkdirEnv = "RAFTRIG_WORKDIR"
+
+// Workdir returns the folder in which the user has given the command.
+func Workdir() string {
+	here, _ := os.Getwd()
+	return cmp.Or(os.Getenv(WorkdirEnv), here)
 }

@@ -47,6 +47,8 @@ type Status struct {
 	CPUS     float64  `json:"cpu_s"`     // user and system time of the process
 	RSSBytes int64    `json:"rss_bytes"` // resident set
 	Argv     []string `json:"argv,omitempty"`
+	// Data is its data folder, if the start has named it.
+	Data string `json:"data,omitempty"`
 	// Outdated says that it runs "from before FILE was replaced".
 	Outdated string `json:"outdated,omitempty"`
 }
