@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"raftrig/internal/load/http1"
 	"raftrig/loadgen"
 	"raftrig/loadgen/follow"
 	"raftrig/record"
@@ -92,33 +93,33 @@ func (p *protocol) Read(l *follow.Link, in []byte) (used int, err error) {
 		switch body := in[n:]; {
 		case a.asked && err != nil:
 			return 0, err
-		case a.asked && n > 0 && len(body) >= h.length:
+		case a.asked && n > 0 && len(body) >= h.Length:
 			a.asked = false
-			return n + h.length, leads(l, h, body[:h.length])
+			return n + h.Length, leads(l, h, body[:h.Length])
 		case a.asked:
 			return 0, nil // the rest is on its way
 		case l.Idle(): // as of a node that takes no more connections
 			if n > 0 {
-				p.note(l, h.status, body)
+				p.note(l, h.Status, body)
 			}
 			return 0, io.EOF
 		case err != nil:
 			return 0, p.violated(l, err)
-		case n == 0 || len(body) < min(h.length, maxPrefix):
+		case n == 0 || len(body) < min(h.Length, maxPrefix):
 			return 0, nil
 		default:
 			rest := body
-			body = body[:min(len(body), h.length)]
-			a.skip, a.close, a.value = n+h.length, h.close, value{}
-			if a.verdict, a.order = judge(h.status, body); a.verdict == refused || a.verdict == unclear {
-				p.note(l, h.status, body)
+			body = body[:min(len(body), h.Length)]
+			a.skip, a.close, a.value = n+h.Length, h.Close, value{}
+			if a.verdict, a.order = judge(h.Status, body); a.verdict == refused || a.verdict == unclear {
+				p.note(l, h.Status, body)
 			}
 			if a.reads && a.verdict == unclear {
 				a.verdict = refused // it has changed nothing
 			}
 			if a.reads && a.verdict == applied {
 				var at int
-				a.value, at = found(body, h.length)
+				a.value, at = found(body, h.Length)
 				a.value.take(rest[at:])
 			}
 		}
@@ -186,8 +187,8 @@ func (m membership) voters() []int {
 }
 
 // leads takes a node's answer to who leads.
-func leads(l *follow.Link, h head, body []byte) error {
-	m, err := readMetrics(h.status, body, l.Node)
+func leads(l *follow.Link, h http1.Head, body []byte) error {
+	m, err := readMetrics(h.Status, body, l.Node)
 	if err != nil {
 		return err
 	}
@@ -197,7 +198,7 @@ func leads(l *follow.Link, h head, body []byte) error {
 	if err := l.Leads(m.CurrentLeader, m.CurrentTerm); err != nil {
 		return err
 	}
-	if h.close {
+	if h.Close {
 		return io.EOF
 	}
 	return nil

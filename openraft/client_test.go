@@ -18,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"raftrig/internal/load/textvalue"
 	"raftrig/loadgen"
 	"raftrig/loadgen/clienttest"
 	"raftrig/loadgen/follow"
@@ -203,8 +204,8 @@ func (d *double) serve(c net.Conn) {
 			d.tb.Errorf("%s %s %v %q: %v", req.Method, req.URL, req.Header, body, err)
 		}
 		w.key = set.Set.Key
-		if len(set.Set.Value) >= stampLen {
-			if w.stamp, err = strconv.ParseUint(set.Set.Value[:stampLen], 16, 64); err != nil {
+		if len(set.Set.Value) >= textvalue.NumberLen {
+			if w.stamp, err = strconv.ParseUint(set.Set.Value[:textvalue.NumberLen], 16, 64); err != nil {
 				d.tb.Error(err)
 			}
 		}

@@ -4,8 +4,9 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"strconv"
 
+	"raftrig/internal/load/http1"
+	"raftrig/internal/load/textvalue"
 	"raftrig/loadgen"
 )
 
@@ -38,7 +39,7 @@ func keyName(key uint64) string { return fmt.Sprintf("%s%0*d", loadgen.KeyPrefix
 
 // newWrite makes the request that writes size bytes, for nodes that are called hosts.
 func newWrite(hosts []string, size int) *request {
-	r := newRequest(hosts, "/write", `{"Set":{"key":"`, fmt.Sprintf(`","value":"%s"}}`, text()[:size]))
+	r := newRequest(hosts, "/write", `{"Set":{"key":"`, fmt.Sprintf(`","value":"%s"}}`, textvalue.Pattern()[:size]))
 	r.value = r.body[len(r.body)-len(`"}}`)-size:][:size]
 	return r
 }
@@ -67,87 +68,24 @@ func (r *request) set(op loadgen.Operation) {
 		r.key[i] = byte('0' + key%10)
 		key /= 10
 	}
-	setNumber(r.value, op.Number)
+	textvalue.Set(r.value, op.Number)
 }
 
-// head of an HTTP/1.1 answer.
-type head struct {
-	status int
-	length int  // of the body
-	close  bool // the server closes the connection behind it
-}
+var index = []byte(`},"index":`) // of a log_id, behind its leader_id
 
-var (
-	errNotHTTP = errors.New("its answer is not HTTP/1.1")
-	errLength  = errors.New("its answer has no Content-Length, or none that makes sense")
-)
-
-var (
-	version = []byte("HTTP/1.1 ")
-	headEnd = []byte("\r\n\r\n")
-	index   = []byte(`},"index":`) // of a log_id, behind its leader_id
-)
-
-// parseHead reads the head of an answer at the beginning of b. used is its
-// length, 0 while it is not complete. It allocates nothing.
-func parseHead(b []byte) (h head, used int, err error) {
-	if n := min(len(b), len(version)); !bytes.Equal(b[:n], version[:n]) {
-		return h, 0, errNotHTTP
-	}
-	end := bytes.Index(b[:min(len(b), maxHead)], headEnd)
-	if end < 0 {
-		if len(b) >= maxHead {
-			return h, 0, fmt.Errorf("the head of its answer has more than %d bytes", maxHead)
-		}
-		return h, 0, nil
-	}
-	used = end + len(headEnd)
-	line, rest, _ := bytes.Cut(b[len(version):end+2], []byte("\n"))
-	status, _, _ := bytes.Cut(bytes.TrimSuffix(line, []byte("\r")), []byte(" "))
-	if h.status = number(status); len(status) != 3 || h.status < 200 { // 1xx answer what was not asked
-		return h, 0, errNotHTTP
-	}
-	h.length = -1
-	for len(rest) > 0 {
-		line, rest, _ = bytes.Cut(rest, []byte("\n"))
-		name, value, ok := bytes.Cut(line, []byte(":"))
-		if !ok || len(name) == 0 {
-			return h, 0, errNotHTTP
-		}
-		value = bytes.Trim(value, " \t\r")
-		switch {
-		case is(name, "content-length"):
-			n := number(value)
-			if n < 0 || h.length >= 0 && n != h.length {
-				return h, 0, errLength
-			}
-			h.length = n
-		case is(name, "transfer-encoding"):
-			return h, 0, errors.New("its answer is chunked: a Content-Length is required")
-		case is(name, "connection"):
-			h.close = h.close || is(value, "close")
-		}
-	}
-	switch {
-	case h.length < 0:
-		return h, 0, errLength
-	case h.length > maxBody:
+// parseHead is http1.ParseHead for the replies that the server sends.
+func parseHead(b []byte) (h http1.Head, used int, err error) {
+	switch h, used, err = http1.ParseHead(b, maxHead); {
+	case used == 0:
+	case h.Old:
+		return h, 0, http1.ErrNotHTTP
+	case h.Chunked:
+		return h, 0, errors.New("its answer is chunked: a Content-Length is required")
+	case h.Length > maxBody:
 		return h, 0, fmt.Errorf("its answer has more than %d bytes", maxBody)
 	}
-	return h, used, nil
+	return h, used, err
 }
-
-// number is b as decimal digits; -1 when it is not a number below 1<<30.
-func number(b []byte) int {
-	n, err := strconv.ParseUint(string(b), 10, 30)
-	if err != nil {
-		return -1
-	}
-	return int(n)
-}
-
-// is says whether b is the word, in whichever case.
-func is(b []byte, word string) bool { return bytes.EqualFold(b, []byte(word)) }
 
 // verdict is what an answer says of the request.
 type verdict = loadgen.Outcome

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"raftrig/internal/load/textvalue"
 	"raftrig/loadgen"
 )
 
@@ -50,7 +51,7 @@ func TestRequest(t *testing.T) {
 				if len(set.Set.Value) != size {
 					t.Errorf("value of %d bytes, want %d", len(set.Set.Value), size)
 				}
-				if size >= stampLen && set.Set.Value[:stampLen] != fmt.Sprintf("%016x", op.Number) {
+				if size >= textvalue.NumberLen && set.Set.Value[:textvalue.NumberLen] != fmt.Sprintf("%016x", op.Number) {
 					t.Errorf("value %.20s, want %016x", set.Set.Value, op.Number)
 				}
 			}
@@ -119,7 +120,7 @@ func FuzzParseHead(f *testing.F) {
 			}
 		case used > len(b) || used > maxHead || used == 0 && len(b) >= maxHead:
 			t.Errorf("used %d of %d", used, len(b))
-		case used > 0 && (h.length < 0 || h.length > maxBody || h.status < 200 || h.status > 999):
+		case used > 0 && (h.Length < 0 || h.Length > maxBody || h.Status < 200 || h.Status > 999):
 			t.Errorf("%+v", h)
 		}
 		// What is not complete stays so for every shorter piece, and what is
@@ -135,7 +136,7 @@ func FuzzParseHead(f *testing.F) {
 			resp, err := http.ReadResponse(bufio.NewReader(bytes.NewReader(b)), nil)
 			if err == nil {
 				resp.Body.Close()
-				if resp.StatusCode != h.status || resp.ContentLength >= 0 && resp.StatusCode != 204 && resp.StatusCode != 304 && resp.ContentLength != int64(h.length) {
+				if resp.StatusCode != h.Status || resp.ContentLength >= 0 && resp.StatusCode != 204 && resp.StatusCode != 304 && resp.ContentLength != int64(h.Length) {
 					t.Errorf("%+v, net/http: %d, %d bytes", h, resp.StatusCode, resp.ContentLength)
 				}
 			}

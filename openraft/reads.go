@@ -3,57 +3,17 @@ package openraft
 import (
 	"bytes"
 	"context"
-	"encoding/binary"
 	"encoding/hex"
 	"errors"
 	"fmt"
 	"strings"
-	"sync"
 
+	"raftrig/internal/load/textvalue"
 	"raftrig/loadgen"
 	"raftrig/loadgen/nodehttp"
 	"raftrig/record/history"
 	"raftrig/record/requests"
 )
-
-// A value is text: its write's number in hexadecimal digits, followed by letters
-// derived from that number. It may be shorter than a number; then nobody can tell whose it
-// is.
-
-// stampLen is how many bytes of a value its write's number takes.
-const stampLen = 16
-
-const letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
-
-// text is what the letters of all values are derived from. Earlier releases wrote it
-// unchanged.
-var text = sync.OnceValue(func() []byte {
-	b := make([]byte, loadgen.MaxSize)
-	loadgen.FillValue(b)
-	for i, c := range b {
-		b[i] = letters[int(c)%len(letters)]
-	}
-	return b
-})
-
-// setNumber of the write that writes value, where it has room.
-func setNumber(value []byte, number uint64) {
-	if len(value) >= stampLen {
-		var b [stampLen / 2]byte
-		binary.BigEndian.PutUint64(b[:], number)
-		hex.Encode(value, b[:])
-		mask := loadgen.ValueMask(number)
-		for i, c := range text()[stampLen:len(value)] {
-			value[stampLen+i] = letter(c, stampLen+i, mask)
-		}
-	}
-}
-
-// letter is the byte at a position of a value, given the byte of text there and the
-// write's mask. The mask keeps values from compressing across requests.
-func letter(c byte, at int, mask uint64) byte {
-	return (letters + "-_")[(c^byte(mask>>(at%8*8)))%64]
-}
 
 // value is what a node says that a key holds, read as it comes.
 type value struct {
@@ -69,7 +29,7 @@ func newValue(size int) value {
 	switch {
 	case size < 0 || size > loadgen.MaxSize:
 		return value{number: loadgen.Damaged}
-	case size > 0 && size < stampLen:
+	case size > 0 && size < textvalue.NumberLen:
 		return value{number: history.Nameless}
 	}
 	return value{size: size, left: size}
@@ -94,7 +54,7 @@ func (v *value) take(b []byte) {
 	b = b[:min(len(b), v.left)]
 	at := v.size - v.left
 	v.left -= len(b)
-	for ; at < stampLen && len(b) > 0 && v.number != loadgen.Damaged; at++ {
+	for ; at < textvalue.NumberLen && len(b) > 0 && v.number != loadgen.Damaged; at++ {
 		digit := strings.IndexByte("0123456789abcdef", b[0])
 		if v.number = v.number<<4 | uint64(digit); digit < 0 {
 			v.number = loadgen.Damaged
@@ -104,10 +64,10 @@ func (v *value) take(b []byte) {
 	if v.number == loadgen.Damaged {
 		return
 	}
-	src, mask := text()[at:at+len(b)], loadgen.ValueMask(v.number)
+	src, mask := textvalue.Pattern()[at:at+len(b)], loadgen.ValueMask(v.number)
 	v.notPlain = v.notPlain || !bytes.Equal(b, src)
 	for i := 0; i < len(b) && !v.notMasked; i++ {
-		v.notMasked = b[i] != letter(src[i], at+i, mask)
+		v.notMasked = b[i] != textvalue.Letter(src[i], at+i, mask)
 	}
 	if v.notPlain && v.notMasked {
 		v.number = loadgen.Damaged

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"raftrig/internal/load/textvalue"
 	"raftrig/loadgen"
 	"raftrig/loadgen/cli"
 	"raftrig/loadgen/clienttest"
@@ -20,14 +21,14 @@ import (
 
 // written is the value of write number.
 func written(size int, number uint64) string {
-	v := bytes.Clone(text()[:size])
-	setNumber(v, number)
+	v := bytes.Clone(textvalue.Pattern()[:size])
+	textvalue.Set(v, number)
 	return string(v)
 }
 
 // plain is the value that earlier releases wrote.
 func plain(size int, number uint64) string {
-	return fmt.Sprintf("%016x%s", number, text()[stampLen:size])
+	return fmt.Sprintf("%016x%s", number, textvalue.Pattern()[textvalue.NumberLen:size])
 }
 
 // spoilt is v with one byte changed.
@@ -57,7 +58,7 @@ func TestValue(t *testing.T) {
 		if n := read(plain(size, number)); n != number {
 			t.Errorf("%d bytes, written by an earlier release: %x", size, n)
 		}
-		for at := stampLen; at+8 <= size; at += 8 {
+		for at := textvalue.NumberLen; at+8 <= size; at += 8 {
 			if v[at:at+8] == written(size, number+1)[at:at+8] {
 				t.Fatalf("%d bytes: consecutive writes share bytes %d to %d", size, at, at+7)
 			}

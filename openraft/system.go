@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"sync/atomic"
 
+	"raftrig/internal/load/textvalue"
 	"raftrig/loadgen"
 	"raftrig/loadgen/nodehttp"
 	"raftrig/loadgen/sock"
@@ -27,7 +28,7 @@ func Product() loadgen.Product {
 		Name:        "openraft",
 		MaxInflight: maxInflight,
 		OneRequest:  true,
-		NumberLen:   stampLen,
+		NumberLen:   textvalue.NumberLen,
 		Reads:       []loadgen.Consistency{loadgen.Linearizable, loadgen.Local},
 		Flags: func(f *flag.FlagSet) {
 			f.IntVar(&port, "port", port, "the HTTP API's `port` on every node")
