@@ -66,6 +66,8 @@ bin/detect: FORCE | go
 	@$(call program,$(stamp) ./gateway/cmd/detect)
 bin/common-client: FORCE | go
 	@$(call program,$(stamp) ./gateway/cmd/common-client)
+bin/http-client: FORCE | go
+	@$(call program,$(stamp) ./loadgen/cmd/http-client)
 bin/aeron-model: FORCE | go
 	@$(call program,$(stamp) ./aeron/cmd/aeron-model)
 # Without the commit: the same code makes the same server, which says so.

@@ -1,1 +1,15 @@
 # The client of a server whose Makefile describes its HTTP API. common.mk includes this.
+# docs/own-server.md lists the variables, and internal/load/httpapi parses them.
+
+rig-client = bin/http-client
+# Braces are encoded, because fleet would take {key} for a placeholder of its own.
+rig-description = $(foreach v,PRODUCT PORT $(sort $(call rig-declared,HTTP_% STATUS_%)),$(call quote,-describe=$(v)=$(subst {,%7B,$(subst %,%25,$($(v))))))
+CLIENT_FLAGS = $(rig-description) $(call flag,endpoints,ENDPOINTS)
+FORM := init-cluster
+FIXED_MEMBERS := 1
+NO_TRANSFER := 1
+PRE_VOTE ?= 0
+
+.PHONY: init-cluster
+init-cluster: measurer ## wait for a leader, and send HTTP_SETUP
+	@$(CLIENT) init-cluster -hosts {peers} $(CLIENT_FLAGS)

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"raftrig/internal/load/httpapi"
 	"raftrig/internal/option"
 	"raftrig/record"
 )
@@ -13,10 +14,39 @@ func (c *call) common() bool { return c.word("frontend") == record.Common }
 
 var errNotCommon = usagef("conformance tests the common front end of a library: give FRONTEND=common to up and to conformance")
 
-// conformance tests the running cluster against the rules of the common front end.
-func (c *call) conformance() error {
-	if !c.common() {
+// httpAPI returns the variables by which the Makefile describes an HTTP API, if it does.
+func (d *description) httpAPI() map[string]string {
+	variables, _ := httpapi.SplitArgs(d.fields["client-flags"])
+	return variables
+}
+
+// checkAPI refuses a description that the client would refuse.
+func (c *call) checkAPI() error {
+	if variables := c.httpAPI(); len(variables) > 0 {
+		if _, err := httpapi.Parse(variables); err != nil {
+			return usagef("%s/Makefile: %v", filepath.Base(c.Folder), err)
+		}
+	}
+	return nil
+}
+
+func (c *call) checkConformance() error {
+	switch described := len(c.httpAPI()) > 0; {
+	case !described && !c.common():
 		return errNotCommon
+	case described && c.value("RULES") != "":
+		return usagef("RULES applies to the common front end only: omit it")
+	case described && c.existing():
+		return usagef("conformance writes, so it tests only a cluster that up has started: omit ENDPOINTS")
+	}
+	return nil
+}
+
+// conformance tests the running cluster against the rules of the common front end, or against
+// the description of its API.
+func (c *call) conformance() error {
+	if err := c.checkConformance(); err != nil {
+		return err
 	}
 	return c.onClient(nil, slices.Concat([]string{"conformance", "-hosts", "{peers}"}, c.flags("rules", "RULES"), c.IfJSON(resultFlag), c.fields["client-flags"]))
 }

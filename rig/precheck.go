@@ -1,6 +1,7 @@
 package rig
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -28,7 +29,8 @@ func (p *Product) checkable(ctx context.Context, s Streams, command string) (*ca
 // without a build or a cluster. The error may name flags of the client.
 func (p *Product) Precheck(ctx context.Context, command string) error {
 	need, needs := required[command]
-	if !needs && command != "conformance" && !makesRuns(command) && !readsRecord(command) {
+	starts := p.uses != nil && (command == "up" || command == "start") // a description may be wrong
+	if !needs && !starts && command != "conformance" && !makesRuns(command) && !readsRecord(command) {
 		return nil
 	}
 	c, err := p.checkable(ctx, Streams{}, command)
@@ -37,10 +39,10 @@ func (p *Product) Precheck(ctx context.Context, command string) error {
 		return err
 	case needs && c.value(need.Name) == "":
 		return usagef("%s is missing: %s requires it, as in %s", need.Name, command, need)
-	case command == "conformance" && !c.common():
-		return errNotCommon
+	case command == "conformance":
+		err = c.checkConformance()
 	}
-	if err := c.checkPaths(command); err != nil {
+	if err := cmp.Or(err, c.checkAPI(), c.checkPaths(command)); err != nil {
 		return err
 	}
 	// A Makefile may set knobs in the client's flags.

@@ -210,8 +210,9 @@ var errNoConnection = errors.New("no connection within 2 s")
 func (c *Client) end(l *Link) {
 	n, err, held := l.node, l.err, l.held
 	refused := l.state == dialing && err != errNoConnection
-	// What has not left in full has not been applied.
-	unsent := l.state == dialing || c.options.OneRequest && l.Pending() > 0
+	// What has not left in full has not been applied, unless the protocol says otherwise.
+	_, partial := c.protocol.(interface{ ActsOnPartialRequests() })
+	unsent := l.state == dialing || c.options.OneRequest && l.Pending() > 0 && !partial
 	// Servers close what is idle. That ends nothing, and the next attempt tells
 	// whether the node is there.
 	wasIdle := l.state == up && held == 0 && l.deadline == 0 && (errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET))

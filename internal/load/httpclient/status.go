@@ -1,0 +1,91 @@
+package httpclient
+
+import (
+	"context"
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"raftrig/internal/load/cluster"
+	"raftrig/internal/load/httpapi"
+	"raftrig/loadgen"
+	"raftrig/loadgen/follow"
+)
+
+// slowPoll separates two runs of STATUS_CMD, which cost a process each. It also separates the
+// requests to a node that has not answered: a command may be backing off, while a new one would
+// find the leader at once.
+const slowPoll = 200 * time.Millisecond
+
+// answer is the result of asking one node for its status.
+type answer struct {
+	loadgen.NodeStatus
+	asked  time.Time
+	reply  httpapi.Reply // zero if there was none
+	unread error         // see httpapi.Description.NodeStatus
+}
+
+// statusCache shares a node's status among the lanes, which must not wait for a lock.
+type statusCache struct {
+	latest    atomic.Pointer[answer]    // without an error
+	refreshed atomic.Pointer[time.Time] // when a lane last caused a request
+}
+
+// status asks one node.
+func (s *System) status(ctx context.Context, n httpapi.Node) *answer {
+	a, cache := &answer{asked: time.Now()}, &s.statuses[n.ID-1]
+	if s.api.Status != nil {
+		a.reply, a.Err = s.requestStatus(ctx, n)
+	} else if a.Err = listens(ctx, n); a.Err == nil {
+		if last := cache.latest.Load(); last != nil && time.Since(last.asked) < slowPoll {
+			return last
+		}
+		a.reply, a.Err = runCommand(ctx, s.api.StatusCommand.For(n))
+	}
+	if a.Err == nil && !s.api.IsStatus(a.reply) {
+		a.Err = fmt.Errorf("HTTP_STATUS got %s", show(a.reply))
+	}
+	if a.Err != nil {
+		return a
+	}
+	a.NodeStatus, a.unread = s.api.NodeStatus(a.reply, n, s.nodes)
+	if loadgen.IsPolling(ctx) && s.api.Status != nil {
+		a.Elapsed = time.Since(a.asked)
+	}
+	for {
+		last := cache.latest.Load()
+		if last != nil && last.asked.After(a.asked) || cache.latest.CompareAndSwap(last, a) {
+			return a
+		}
+	}
+}
+
+// listens tells a node that is down from one whose command fails.
+func listens(ctx context.Context, n httpapi.Node) error {
+	c, err := connect(ctx, n)
+	if err != nil {
+		return err
+	}
+	return c.Close()
+}
+
+// refresh starts a status request, unless one is recent. It does not block.
+func (s *System) refresh(node int) {
+	cache := &s.statuses[node-1]
+	before, pause := cache.refreshed.Load(), slowPoll
+	if before != nil {
+		if last := cache.latest.Load(); s.api.Status != nil && last != nil && !last.asked.Before(*before) {
+			pause = follow.AskEvery
+		}
+		if time.Since(*before) < pause {
+			return
+		}
+	}
+	if cache.refreshed.CompareAndSwap(before, new(time.Now())) {
+		s.running.Go(func() {
+			ctx, cancel := context.WithTimeout(s.background, cluster.AskTimeout)
+			defer cancel()
+			s.status(ctx, s.nodes[node-1])
+		})
+	}
+}

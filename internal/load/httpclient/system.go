@@ -1,0 +1,84 @@
+package httpclient
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"slices"
+	"sync"
+
+	"raftrig/internal/load/httpapi"
+	"raftrig/loadgen"
+	"raftrig/loadgen/sock"
+)
+
+// System is a cluster of described servers.
+type System struct {
+	api      *httpapi.Description
+	addrs    []netip.AddrPort
+	nodes    []httpapi.Node
+	statuses []statusCache // by node, as the others
+	idle     []chan *conn
+	refusals *refusals // nil without HTTP_NOT_APPLIED
+
+	// The status requests that lanes have asked for.
+	background context.Context
+	cancel     context.CancelFunc
+	running    sync.WaitGroup
+}
+
+// Open resolves the hosts, and connects to none.
+func Open(ctx context.Context, d *httpapi.Description, hosts []string) (*System, error) {
+	addrs, err := sock.Resolve(ctx, hosts, d.Port)
+	if err != nil {
+		return nil, err
+	}
+	s := &System{api: d, addrs: addrs, statuses: make([]statusCache, len(addrs))}
+	for i, addr := range addrs {
+		s.nodes = append(s.nodes, httpapi.Node{ID: i + 1, Addr: addr})
+		s.idle = append(s.idle, make(chan *conn, idleConns))
+	}
+	if d.NotApplied != nil {
+		s.refusals = &refusals{numbers: map[uint64]bool{}}
+	}
+	s.background, s.cancel = context.WithCancel(context.Background())
+	return s, nil
+}
+
+// Status implements loadgen.System. A node only says whether it leads, so one that does not is
+// taken to follow the leader of its term.
+func (s *System) Status(ctx context.Context) []loadgen.NodeStatus {
+	nodes := loadgen.AskNodes(s.addrs, func(addr netip.AddrPort) (loadgen.NodeStatus, error) {
+		a := s.status(ctx, s.nodes[slices.Index(s.addrs, addr)])
+		status := a.NodeStatus
+		status.Settings = map[string]string{"protocol": "http/1.1"}
+		return status, a.Err
+	})
+	leader := loadgen.Leading(nodes)
+	for i, n := range nodes {
+		if n.Leads {
+			nodes[i].Leader = n.Node
+		} else if n.Err == nil && leader != nil && leader.Term == n.Term {
+			nodes[i].Leader = leader.Node
+		}
+	}
+	return nodes
+}
+
+// TransferLeader implements loadgen.System.
+func (s *System) TransferLeader(context.Context, int) error {
+	return fmt.Errorf("a description has no leadership transfer: %w", errors.ErrUnsupported)
+}
+
+// Close implements loadgen.System.
+func (s *System) Close() error {
+	s.cancel()
+	s.running.Wait()
+	for _, n := range s.nodes {
+		for c := s.takeIdle(n); c != nil; c = s.takeIdle(n) {
+			_ = c.Close()
+		}
+	}
+	return nil
+}
