@@ -133,6 +133,9 @@ func (c *call) power() error {
 		}
 		return cell.WriteJSON(c.Result, map[string]any{"product": c.Name, "passed": false, "skipped": why})
 	}
+	if offered := c.offered(); slices.Contains(offered, record.Synced) && !slices.Contains(offered, record.Written) {
+		return UnsupportedError{c.Name, "power requires DURABLE=written as its control: use faults FAULTS=random ONLY=power-off"}
+	}
 	knobs, err := c.runKnobs("OUT", "SEED")
 	if err != nil {
 		return err

@@ -2,6 +2,7 @@ package rig
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -98,7 +99,7 @@ func (p *Product) Free(ctx context.Context) error {
 	}
 	for _, n := range nodes {
 		if n.Err == "" {
-			return RunningError{p.Name, n.Node}
+			return RunningError{p.Name, n.Node, p.Argument()}
 		}
 	}
 	return nil
@@ -111,7 +112,7 @@ func (c *call) vacant() error {
 		return nil
 	}
 	if live := c.liveNodes(); len(live) > 0 {
-		return RunningError{c.Name, live[0].Node}
+		return RunningError{c.Name, live[0].Node, c.Argument()}
 	}
 	return nil
 }
@@ -216,10 +217,12 @@ func (c *Capture) Explain(err error) error {
 type RunningError struct {
 	Product string
 	Node    int
+
+	argument string
 }
 
 func (e RunningError) Error() string {
-	return fmt.Sprintf("node %d of %s is running, and this command starts a cluster of its own: run raftrig %[2]s stop", e.Node, e.Product)
+	return fmt.Sprintf("node %d of %s is running, and this command starts a cluster of its own: run raftrig %s stop", e.Node, e.Product, cmp.Or(e.argument, e.Product))
 }
 
 // Build builds the servers and the client. A Makefile that does not include common.mk

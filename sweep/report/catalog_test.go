@@ -35,6 +35,30 @@ func TestDivisionIsDeclared(t *testing.T) {
 	}
 }
 
+func TestOutsideSystemIsRanked(t *testing.T) {
+	conns := func(n int) func(*record.Run) {
+		return func(r *record.Run) { r.Knobs.Lanes, r.Knobs.Conns = 1, n }
+	}
+	dir := t.TempDir()
+	writeRuns(t, dir, with(syntheticRun("etcd", 1000, 10_000, 1), conns(1)),
+		with(syntheticRun("store", 1000, 10_000, 2), conns(1)),
+		with(syntheticRun("spread", 1000, 10_000, 3), conns(256)),
+		with(with(syntheticRun("http", 1000, 10_000, 4), conns(256)), setting("protocol", "http/1.1")))
+	runs := map[string]*run{}
+	for _, r := range build(t, dir).Runs {
+		runs[r.Product] = r
+	}
+	etcd := runs["etcd"].class()
+	for product, want := range map[string]bool{"store": true, "http": true, "spread": false} {
+		if got := runs[product].class(); (got == etcd) != want {
+			t.Errorf("%s is under %q, and etcd under %q", product, got.Heading(), etcd.Heading())
+		}
+	}
+	if shape := connections(runs["http"]); shape != "256 connections" || !etcd.Pooled {
+		t.Errorf("the page hides the connections of HTTP: %s, %s", shape, etcd.Heading())
+	}
+}
+
 // Built-in products look different, also when there are more of them than colours.
 func TestLook(t *testing.T) {
 	withProducts(t, catalog.Product{Name: "a"}, catalog.Product{Name: "b"}, catalog.Product{Name: "c"})

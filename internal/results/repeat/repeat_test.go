@@ -21,9 +21,12 @@ func TestCommand(t *testing.T) {
 		"withheld": {func(r *record.Run) {
 			r.Cluster.Options = []string{"DATA_DIR=/mnt/x", "PORT=9000", "SERVER_FLAGS=", "SHELL=x", "a;b=c"}
 		}, up + " PORT=9000", "the value of DATA_DIR; the value of SERVER_FLAGS; the value of SHELL"},
-		"fleet":     {func(r *record.Run) { r.Cluster.Topology = "multi_az" }, up + " PORT=9000", "TOPOLOGY=multi_az"},
-		"existing":  {func(r *record.Run) { r.Cluster.Foreign = true }, "raftrig etcdraft client FOREIGN=1" + load + " PORT=9000", "ENDPOINTS"},
-		"a command": {func(r *record.Run) { r.Product = "destroy" }, "", ""},
+		"folder":         {func(r *record.Run) { r.Cluster.Options = []string{"PRODUCTS=./stores/mine"} }, strings.Replace(up, "etcdraft", "./stores/mine", 1) + " PORT=9000", ""},
+		"private folder": {func(r *record.Run) { r.Cluster.Options = []string{"PRODUCTS=/home/me/mine"} }, up + " PORT=9000", "folder"},
+		"no folder":      {func(r *record.Run) { r.Cluster.Options = []string{"PRODUCTS=destroy"} }, up + " PORT=9000", "folder"},
+		"fleet":          {func(r *record.Run) { r.Cluster.Topology = "multi_az" }, up + " PORT=9000", "TOPOLOGY=multi_az"},
+		"existing":       {func(r *record.Run) { r.Cluster.Foreign = true }, "raftrig etcdraft client FOREIGN=1" + load + " PORT=9000", "ENDPOINTS"},
+		"a command":      {func(r *record.Run) { r.Product = "destroy" }, "", ""},
 	} {
 		r := &record.Run{Schema: record.Schema, Product: "etcdraft", Knobs: record.Knobs{Mode: "closed", MeasureS: 2, Size: 64, Product: map[string]string{"port": "9000"}}}
 		r.Cluster = record.Cluster{Topology: "local", Durable: record.Synced, Options: []string{},

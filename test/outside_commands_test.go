@@ -1,0 +1,70 @@
+package test
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// outsideMakefile gives a dry root the product mine, whose rules follow the include.
+func (r *root) outsideMakefile(variables, rules string) {
+	r.write("mine/Makefile", "PRODUCT := mine\n"+variables+"\ninclude ../common.mk\n"+rules+"\n", 0o644)
+}
+
+func TestOfferedDurabilities(t *testing.T) {
+	t.Parallel()
+	r := newDryRoot(t, "")
+	const command = "\nSERVER_CMD = store -log=$(DURABLE) -dir $(data)"
+	for _, declaration := range []string{"UNSUPPORTED = $(if $(filter synced,$(DURABLE)),,it always syncs)", "DURABILITIES := synced"} {
+		r.outsideMakefile(declaration+command, "")
+		r.raftrig(0, `\[-log=synced\] \[-dir\] \[/disk/node`, "mine", "up", "DATA_DIR=/disk")
+		r.raftrig(1, "n/a: .*: use DURABLE=synced$", "mine", "faults", "DURABLE=written")
+		r.raftrig(0, `\[inject\].*\[DURABLE=synced\]`, "mine", "faults", "FAULTS=random")
+	}
+	if out := r.raftrig(0, `\[inject\].*\[DURABLE=synced\]`, "mine", "faults"); strings.Contains(out, "SNAPSHOT_EVERY") {
+		t.Errorf("the server takes no SNAPSHOT_EVERY: %s", out)
+	}
+	r.raftrig(1, "n/a: .*: use DURABLE=synced$", "mine", "up", "DURABLE=memory")
+	r.raftrig(2, "does not take ELECTION_TIMEOUT: omit it", "mine", "up", "ELECTION_TIMEOUT=1s")
+
+	r.outsideMakefile("DURABILITIES := memory synced\nNO_TRANSFER := 1"+command, "")
+	r.raftrig(0, `\[-log=memory\]`, "mine", "up")
+	r.raftrig(0, `\[DURABLE=synced\]`, "mine", "faults")
+	r.raftrig(2, "cannot transfer its leadership", "mine", "faults", "FAULTS=1s transfer")
+}
+
+func TestServerProgram(t *testing.T) {
+	t.Parallel()
+	r := newDryRoot(t, "")
+	r.write("mine/old", "#!/bin/sh\n", 0o755)
+	r.write("new one", "#!/bin/sh\n", 0o755)
+	// starts returns the file that is pushed and started, which must lead to want.
+	starts := func(want string, options ...string) string {
+		t.Helper()
+		out := r.raftrig(0, `\[push\].*mine-server`, append([]string{"mine", "up"}, options...)...)
+		link := regexp.MustCompile(`\[--\] \[([^]]*)\]`).FindStringSubmatch(out)[1]
+		if got, _ := filepath.EvalSymlinks(link); got != r.path(want) || strings.Contains(out, "warning") {
+			t.Errorf("started %s instead of %s:\n%s", got, want, out)
+		}
+		return link
+	}
+	const command = "\nSERVER_CMD = $(SERVER_BIN)"
+	r.outsideMakefile("SERVER_PROGRAM ?= ./old"+command, "variant:\n\t@:")
+	if starts("mine/old") == starts("new one", "SERVER_PROGRAM=./new one") {
+		t.Error("two programs share a link")
+	}
+	r.raftrig(1, "absent-store is not on the PATH", "mine", "up", "SERVER_PROGRAM=absent-store")
+	r.raftrig(1, "Makefile is not an executable file", "mine", "up", "SERVER_PROGRAM=./Makefile")
+
+	r.outsideMakefile("DURABILITIES := synced\nSERVER_PROGRAM ?= ./built"+command, "server:\n\t@cp old built")
+	starts("mine/built")
+
+	// An older Makefile has the names for its own purposes.
+	if err := os.Remove(r.path("bin/mine-server")); err != nil {
+		t.Fatal(err)
+	}
+	r.outsideMakefile("DURABILITIES := fast safe\nSERVER_PROGRAM := old"+command, "server:\n\t@cp $(SERVER_PROGRAM) $(SERVER_BIN)")
+	starts("bin/mine-server")
+}
