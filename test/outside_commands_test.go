@@ -56,7 +56,7 @@ func TestServerProgram(t *testing.T) {
 		t.Error("two programs share a link")
 	}
 	r.raftrig(1, "absent-store is not on the PATH", "mine", "up", "SERVER_PROGRAM=absent-store")
-	r.raftrig(1, "Makefile is not an executable file", "mine", "up", "SERVER_PROGRAM=./Makefile")
+	r.raftrig(1, "Makefile is not an executable file", "mine", "up", "SERVER_PROGRAM=mine/Makefile")
 
 	r.outsideMakefile("DURABILITIES := synced\nSERVER_PROGRAM ?= ./built"+command, "server:\n\t@cp old built")
 	starts("mine/built")

@@ -26,8 +26,9 @@ func Resolve(p Product, given []Var) ([]Var, error) {
 				continue
 			}
 		}
-		if v.Name == ServerFlags {
-			v.Value = FlagsOf(p.Name, v.Value)
+		v, applies := v.For(p.Name)
+		if !applies {
+			continue
 		}
 		vars = append(slices.DeleteFunc(vars, func(x Var) bool { return x.Name == v.Name }), v)
 	}
@@ -100,5 +101,5 @@ func Environ() []string {
 			}
 		}
 	}
-	return env
+	return append(env, WorkdirEnv+"="+Workdir())
 }

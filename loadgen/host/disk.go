@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -72,18 +71,15 @@ func logs(product string) map[int]place {
 	files, _ := filepath.Glob("run/" + product + "/" + node + "*.pid")
 	for _, file := range files {
 		var started struct {
-			PID  int      `json:"pid"`
 			Argv []string `json:"argv"`
+			Data string   `json:"data"`
 		}
 		var id int
 		text, err := os.ReadFile(file)
 		if _, e := fmt.Sscanf(filepath.Base(file), node+"%d.pid", &id); cmp.Or(err, e, json.Unmarshal(text, &started)) != nil {
 			continue
 		}
-		dir := dataDir(started.Argv)
-		if dir == "" && !slices.Contains(started.Argv, "--durable") { // which comes with --data
-			dir = usualDataDir(product, id, append(started.Argv, openFiles(started.PID)...))
-		}
+		dir := cmp.Or(started.Data, dataDir(started.Argv))
 		if dir == "" {
 			continue
 		}
@@ -112,28 +108,6 @@ func dataDir(argv []string) (dir string) {
 		dir = value
 	}
 	return dir
-}
-
-// usualDataDir finds the folder that common.mk calls data among arguments and paths, for a server
-// that has another flag for it, or a configuration file.
-func usualDataDir(product string, id int, words []string) string {
-	re := regexp.MustCompile(fmt.Sprintf(`(/.*/%s%d/(?:data|%s)(?:\.fresh-\w+)?)(?:/|$)`, node, id, regexp.QuoteMeta(product)))
-	for _, word := range words {
-		if m := re.FindStringSubmatch(word); m != nil {
-			return m[1]
-		}
-	}
-	return ""
-}
-
-func openFiles(pid int) (paths []string) {
-	links, _ := filepath.Glob(fmt.Sprintf("/proc/%d/fd/*", pid))
-	for _, link := range links {
-		if path, err := os.Readlink(link); err == nil && filepath.IsAbs(path) {
-			paths = append(paths, path)
-		}
-	}
-	return paths
 }
 
 // measure appends to a file in dir, and syncs each time.

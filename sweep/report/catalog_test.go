@@ -37,7 +37,12 @@ func TestDivisionIsDeclared(t *testing.T) {
 
 func TestOutsideSystemIsRanked(t *testing.T) {
 	conns := func(n int) func(*record.Run) {
-		return func(r *record.Run) { r.Knobs.Lanes, r.Knobs.Conns = 1, n }
+		return func(r *record.Run) {
+			r.Knobs.Lanes, r.Knobs.Conns = 1, n
+			for _, node := range r.Cluster.Nodes {
+				delete(node.Settings, record.Frontend)
+			}
+		}
 	}
 	dir := t.TempDir()
 	writeRuns(t, dir, with(syntheticRun("etcd", 1000, 10_000, 1), conns(1)),

@@ -3,6 +3,7 @@ package raftrigcmd
 import (
 	"cmp"
 	"encoding/json"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -93,7 +94,7 @@ func selfContained(goals []goal) error {
 		ownCluster := g.command == "client" || option.Lookup("DATA_DIR").AppliesTo(g.command)
 		needsCluster := option.Lookup("CONDITIONS").AppliesTo(g.command) && !ownCluster
 		if up[name] = up[name] || starts; needsCluster && !up[name] || starts && i == len(goals)-1 {
-			return usagef("conditions last for one command line: start, load and stop together, as in raftrig %s up client stop RTT=20ms", name)
+			return usagef("conditions last for one command line: start, load and stop together, as in raftrig %s up client stop RTT=20ms", g.product.Argument())
 		}
 	}
 	return nil
@@ -118,7 +119,7 @@ func (s *session) emulate(c *record.Conditions, goals []goal, words []string) er
 	durable := func(v option.Var) bool {
 		return slices.Contains([]string{"DURABLE", "DATA", "SYNC", "FSYNC", "KEEP", "ARCHIVE_DIR"}, v.Name)
 	}
-	if len(c.SyncUS) > 0 && !slices.ContainsFunc(s.given, durable) {
+	if len(c.SyncUS) > 0 && !slices.ContainsFunc(s.given, durable) && s.impliesSynced(goals) {
 		options = append(options, "DURABLE="+record.Synced)
 	}
 	document, err := json.Marshal(c)
@@ -178,7 +179,7 @@ func (s *session) buildFor(goals []goal) error {
 func (s *session) buildSides(p *rig.Product, streams rig.Streams) error {
 	for _, side := range []string{"A", "B"} {
 		of := s.value(side)
-		if of == "" || strings.HasPrefix(of, "-") {
+		if of == "" || strings.HasPrefix(of, "-") || isFile(s.path(of)) {
 			continue
 		}
 		if info, err := os.Stat(s.path(of)); err == nil && info.IsDir() {
@@ -188,6 +189,9 @@ func (s *session) buildSides(p *rig.Product, streams rig.Streams) error {
 		}
 		variant, err := s.Product(p.Folder, append(s.options(), "OF="+of, "AS="+side)...)
 		if err == nil {
+			if _, err = variant.Side(s.ctx, of); err != nil {
+				return fmt.Errorf("%s=%s: %w", side, of, err)
+			}
 			err = variant.Do(s.ctx, streams, option.VariantTarget(p.Name, of))
 		}
 		if err != nil {

@@ -21,7 +21,7 @@ func (s *session) anchored(v option.Var) option.Var {
 	here, err := os.Getwd()
 	switch {
 	case err != nil:
-	case v.Name == "SERVER_CONFIG", v.Name == "SERVER_PROGRAM" && strings.Contains(v.Value, "/"), (v.Name == "A" || v.Name == "B") && here != s.Root:
+	case v.Name == "SERVER_PROGRAM" && strings.Contains(v.Value, "/"), (v.Name == "A" || v.Name == "B") && here != s.Root:
 		if isFile(v.Value) {
 			v.Value, _ = filepath.Abs(v.Value)
 		}

@@ -145,7 +145,7 @@ func (c Class) Ranked() bool { return c.Division != OwnFront && !c.Cold }
 // Heading names the class on the report page, without its profile.
 func (c Class) Heading() string {
 	if c.Pooled {
-		c.others += "; HTTP/1.1 has a connection per request"
+		c.others += "; a connection pool for HTTP/1.1"
 	}
 	return [...]string{titles[0], "Whole systems", "Libraries on the gRPC gateway", "Own front ends, not ranked"}[c.Division] + ": " + c.Load()
 }
