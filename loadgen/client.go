@@ -164,7 +164,8 @@ type Wiring struct {
 	// Fail ends the run, which is then a failure: a reply was wrong, or what
 	// the client cannot do without is gone. The first error counts. It is
 	// called where Complete may be; the lane goes on to use the client until
-	// it calls Close.
+	// it calls Close. A UsageError means that the client is configured wrongly,
+	// so that nothing in the run is held against the servers.
 	Fail func(err error)
 }
 

@@ -122,6 +122,8 @@ type Config struct {
 	// Consistency that reads ask for.
 	Consistency Consistency
 	History     History
+	// StrictReads has reads judged as linearizable, whatever their Consistency promises.
+	StrictReads bool `json:",omitempty"`
 	// ReadFrom and Readers are those of the lanes' Wiring.
 	ReadFrom ReadFrom
 	Readers  Readers

@@ -468,6 +468,9 @@ func (r *Rig) sofar() *Result {
 	} else {
 		run.Knobs.Threads = c.Threads
 	}
+	if c.StrictReads { // the probe reads even if the lanes do not
+		run.Knobs.Consistency, run.Knobs.CheckReads = c.Consistency.String(), Linearizable.String()
+	}
 	if c.Reads > 0 {
 		run.Knobs.Consistency = c.Consistency.String()
 		if c.ReadFrom != FromLeader {
@@ -475,7 +478,7 @@ func (r *Rig) sofar() *Result {
 		}
 	}
 	if fault := r.halt.fault.Load(); fault != nil {
-		run.Rig.Fault = (*fault).Error()
+		run.Rig.Fault, run.Rig.Misconfigured = (*fault).Error(), errors.As(*fault, new(*UsageError))
 	}
 	if interrupted {
 		run.Rig.Interrupted = true

@@ -298,6 +298,8 @@ func (r *Rig) lost() {
 		end, err := o.Result()
 		switch o.err = err; {
 		case err != nil:
+		case end.Run.Rig.Misconfigured:
+			r.halt.fail(r.clock.Now(), Usagef("%s", end.Run.Rig.Fault))
 		case end.Run.Rig.Fault != "":
 			r.halt.fail(r.clock.Now(), errors.New(end.Run.Rig.Fault))
 		case end.Run.Rig.Interrupted && r.halt.stop.Load() == never:

@@ -1,6 +1,7 @@
 package loadgen
 
 import (
+	"cmp"
 	"context"
 	"flag"
 	"fmt"
@@ -31,6 +32,8 @@ type Product struct {
 	// OneRequest says that a connection carries one request at a time: -conns is
 	// then as many as may be outstanding, where it is one a lane with others.
 	OneRequest bool
+	// MaxConns lowers the default of -conns with OneRequest, for servers that limit their connections.
+	MaxConns int
 	// Keyless says that the protocol has no use for Operation.Key: there is no
 	// flag -keys then.
 	Keyless bool
@@ -90,7 +93,7 @@ type System interface {
 }
 
 // Pinner is a Client that can address one node instead of following the leader, as the
-// probe of a fault run requires. The clients of package follow implement it.
+// probe of a fault run requires. The clients of package follow and of calls.PerNode implement it.
 type Pinner interface {
 	// Pin sends all requests to node, whether or not it leads. A request that the node
 	// redirects ends as Failed. Pin must be the first call on the client.
@@ -228,11 +231,23 @@ func Foreign(nodes []NodeStatus) *NodeStatus {
 	return nil
 }
 
-// Leading is the node that leads by the highest term; nil when none does.
+// Leading is the node that leads by the highest term; nil when none does. Among equal terms, or
+// without terms, it is the one that most nodes follow, and then the one that has applied most.
 func Leading(nodes []NodeStatus) *NodeStatus {
+	followers := func(leader *NodeStatus) (count int) {
+		for _, n := range nodes {
+			if n.Err == nil && n.Leader == leader.Node {
+				count++
+			}
+		}
+		return count
+	}
+	outranks := func(a, b *NodeStatus) bool {
+		return cmp.Or(cmp.Compare(a.Term, b.Term), followers(a)-followers(b), cmp.Compare(a.Applied, b.Applied)) > 0
+	}
 	var best *NodeStatus
 	for i := range nodes {
-		if n := &nodes[i]; n.Err == nil && n.Leads && (best == nil || n.Term > best.Term) {
+		if n := &nodes[i]; n.Err == nil && n.Leads && (best == nil || outranks(n, best)) {
 			best = n
 		}
 	}

@@ -96,7 +96,9 @@ func Judge(run *record.Run, l Limits) record.Verdict {
 	if err := run.Unrecovered(); err != nil {
 		fail("unrecovered", 1, 0, "%v", err)
 	}
-	if run.Rig.Fault != "" {
+	if run.Rig.Misconfigured {
+		fail("fault", run.Rig.InterruptedAtS, 0, "%s", run.Rig.Fault)
+	} else if run.Rig.Fault != "" {
 		fail("fault", run.Rig.InterruptedAtS, 0, "%s: the run was aborted after %.1f s, with %.1f s of %g s measured", run.Rig.Fault, run.Rig.InterruptedAtS, run.MeasuredS, run.Knobs.MeasureS)
 	} else if run.Rig.Interrupted {
 		fail("interrupted", run.Rig.InterruptedAtS, 0, "interrupted after %.1f s, with %.1f s of %g s measured: let it run to completion",
@@ -153,8 +155,8 @@ func Judge(run *record.Run, l Limits) record.Verdict {
 			run.Little, percent(l.Little))
 	}
 	if c := run.Cluster; run.Script == "" && (c.TermBefore != c.TermAfter || c.LeaderBefore != c.LeaderAfter) {
-		fail("leader", float64(c.TermAfter), float64(c.TermBefore), "the leader changed in the measured window: node %d term %d before, node %d term %d after: check the server logs",
-			c.LeaderBefore, c.TermBefore, c.LeaderAfter, c.TermAfter)
+		fail("leader", float64(c.TermAfter), float64(c.TermBefore), "the leader changed in the measured window: %s before, %s after: check the server logs",
+			reign(c.LeaderBefore, c.TermBefore), reign(c.LeaderAfter, c.TermAfter))
 	}
 	for _, n := range run.Cluster.Nodes {
 		if !injected && n.Absent != "" {
@@ -172,6 +174,14 @@ func Judge(run *record.Run, l Limits) record.Verdict {
 	v.Notes = slices.Concat(notes(run, open), run.ClusterNotes(), stallNotes(run), memberNotes, hitNotes, crowded(run), hostNotes(run, v.Reasons), clocks(run, l), limitedBy(run, v.Reasons))
 	v.Valid = len(v.Reasons) == 0
 	return v
+}
+
+// reign names a leader, with its term if it reports one.
+func reign(node int, term uint64) string {
+	if node > 0 && term == 0 {
+		return fmt.Sprintf("node %d", node)
+	}
+	return fmt.Sprintf("node %d term %d", node, term)
 }
 
 // notes are what a reader of the figures has to know, and no fault of the run.

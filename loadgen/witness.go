@@ -46,7 +46,7 @@ func newWitness(c Config) *witness {
 		w.ops[i].Key = 1 // so that the memory is there
 	}
 	w.ops, w.read = w.ops[:0], history.Read
-	if c.Consistency == Local {
+	if c.Consistency == Local && !c.StrictReads {
 		w.read = history.StaleRead
 	}
 	return w

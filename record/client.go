@@ -71,4 +71,6 @@ type Rig struct {
 	// Fault is why a client ended the run: a wrong reply, or the loss of what
 	// it cannot do without.
 	Fault string `json:"fault,omitempty"`
+	// Misconfigured means that Fault is a usage error, so that the run says nothing about the servers.
+	Misconfigured bool `json:"misconfigured,omitempty"`
 }

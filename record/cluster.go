@@ -39,6 +39,9 @@ type Cluster struct {
 	// Durable is what an acknowledged write survives: Memory, Written or Synced, several
 	// where the nodes differ; empty when they do not tell.
 	Durable string `json:"durable,omitempty"`
+	// SyncsInMemory means that synced logs were on the tmpfs of a private fleet, with no emulated
+	// delay, so that the figures lack the time of a sync.
+	SyncsInMemory bool `json:"syncs_in_memory,omitempty"`
 	// Versions of the product, by component.
 	Versions map[string]string `json:"versions,omitempty"`
 }
@@ -50,6 +53,14 @@ const (
 	Written = "written"
 	Synced  = "synced"
 )
+
+// SyncNote returns the caveat for SyncsInMemory, or "".
+func (c Cluster) SyncNote() string {
+	if !c.SyncsInMemory {
+		return ""
+	}
+	return "syncs took no time, because the logs were in memory: DATA_DIR=DIR puts them on a real disk"
+}
 
 // Voters returns the numbers of the Nodes that count toward the quorum.
 func (c Cluster) Voters() (ids []int) {

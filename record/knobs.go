@@ -32,6 +32,8 @@ type Knobs struct {
 	Reads       float64 `json:"reads,omitempty"`
 	Consistency string  `json:"consistency,omitempty"`
 	History     string  `json:"history,omitempty"`
+	// CheckReads is "linearizable" if reads were judged as that, whatever their level promises.
+	CheckReads string `json:"check_reads,omitempty"`
 	// ReadFrom is "nearest" or "all", and empty if reads went to the leader or there were none.
 	ReadFrom string `json:"read_from,omitempty"`
 	// Leader is the node that was asked to lead, unless that was node 1 or any node.

@@ -35,6 +35,9 @@ func (r *Run) ClusterNotes() (notes []string) {
 	if c.Setting(Profile) == Custom {
 		notes = append(notes, "the servers have settings from their own file or environment, which are not recorded")
 	}
+	if r.Proof.Remark != "" {
+		notes = append(notes, r.Proof.Remark)
+	}
 	if c.OtherWrites > 0 {
 		notes = append(notes, fmt.Sprintf("other clients made at least %d writes during the run, beside its own %d: the figures include the effect of their load", c.OtherWrites, r.AckedTotal))
 	}

@@ -29,6 +29,10 @@ type Proof struct {
 	KeepsLeader Property `json:"keeps_leader,omitzero"`
 	Recovers    Property `json:"recovers,omitzero"`
 
+	// Remark describes terms that Raft rules out, such as one with two leaders. It does not affect
+	// State, because the status may be what is wrong.
+	Remark string `json:"remark,omitempty"`
+
 	// Staleness is nil without local reads, and in older records.
 	Staleness *Staleness `json:"staleness,omitempty"`
 }

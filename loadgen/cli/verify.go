@@ -47,21 +47,33 @@ func (c *command) verify(ctx context.Context, args []string) error {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	if n := loadgen.Foreign(cl.Ask(ctx)); n != nil && !*inspect {
+	options := safety.Options{Inspect: *inspect, Levels: safety.Levels(c.product), Thorough: true}
+	nodes := cl.Ask(ctx)
+	if n := loadgen.Foreign(nodes); n != nil && !*inspect {
 		return fmt.Errorf("cannot verify: node %d at %s belongs to an existing cluster, and reports neither a count of applied requests nor a digest; INSPECT=1 (-inspect) downloads its data instead", n.Node, n.Addr)
 	} else if n != nil {
 		stored.Cluster.Foreign = true
-		return c.verifyExisting(result, safety.Check(ctx, cl.System, h, stored, safety.Options{Inspect: true}).Proof)
+		return c.verifyWithoutCounts(result, safety.Check(ctx, cl.System, h, stored, options))
 	}
+	options.Members = c.target.Roster.Members()
 	// Followers learn of the last commit by the next heartbeat.
-	nodes, _ := cl.Await(ctx, wait, func(nodes []loadgen.NodeStatus) bool {
+	nodes, _ = cl.Await(ctx, wait, func(nodes []loadgen.NodeStatus) bool {
+		if !safety.Counts(cl.System, stored, nodes) {
+			return cluster.Restarted(nodes) == nil
+		}
 		return cluster.SameIndex(nodes) && !mayBeReplaying(stored, nodes)
 	})
 	if err := cluster.FirstError(nodes); err != nil {
 		return fmt.Errorf("cannot verify: %w", err)
 	}
+	if !safety.Counts(cl.System, stored, nodes) {
+		return c.verifyWithoutCounts(result, safety.Check(ctx, cl.System, h, stored, options))
+	}
 	if h != nil { // it identifies the writes, which says more than their count
-		p := safety.Check(ctx, cl.System, h, stored, safety.Options{Members: c.target.Roster.Members()})
+		p := safety.Check(ctx, cl.System, h, stored, options)
+		if p.Err != nil {
+			return p.Err
+		}
 		result.Proof = &p.Proof
 	}
 	return c.concludeVerification(result, stored, nodes)
@@ -84,6 +96,8 @@ func (c *command) readRecord(path, dir string, uptime float64) (stored *record.R
 	switch {
 	case stored.Product != c.product.Name:
 		err = fmt.Errorf("%s is a record of %s: -record (RECORD=FILE) names another", path, stored.Product)
+	case stored.Rig.Misconfigured:
+		err = fmt.Errorf("cannot verify %s, whose run failed: %s", path, stored.Rig.Fault)
 	case partial && stored.AckedTotal == 0:
 		err = fmt.Errorf("the last run was killed before its record, %s, had any acknowledged request: there is nothing to verify; RECORD=FILE (-record) names another", path)
 	case !named && uptime > 0 && time.Since(ended).Seconds() > uptime:
@@ -142,9 +156,13 @@ func mayBeReplaying(run *record.Run, nodes []loadgen.NodeStatus) bool {
 	return len(safety.Shortfall(run, nodes)) > 0 && (leader == nil || leader.Term != cmp.Or(run.Cluster.TermAfter, run.Cluster.TermBefore))
 }
 
-// verifyExisting reports the safety check of an existing cluster, which has no counts to
-// fall back on.
-func (c *command) verifyExisting(result *verification, p record.Proof) error {
+// verifyWithoutCounts reports the safety check of an existing cluster or an unmodified server,
+// which has no counts to fall back on.
+func (c *command) verifyWithoutCounts(result *verification, checked safety.Result) error {
+	if checked.Err != nil {
+		return checked.Err
+	}
+	p := checked.Proof
 	result.Proof = &p
 	c.printCoverage(result)
 	switch {

@@ -82,7 +82,7 @@ func (r *Run) inject(m *made) {
 
 // aim notes what a step hits, as it begins.
 func (m *made) aim(f fault.Fault, leader loadgen.NodeStatus, at time.Duration, impatient bool) {
-	m.Nodes, m.others, m.term = f.Nodes, f.Others, leader.Term
+	m.Nodes, m.others, m.term, m.led = f.Nodes, f.Others, leader.Term, leader.Node
 	m.BegunAtS[0] = at.Seconds()
 	gone := f.Kind.Kills() || slices.Contains([]fault.Kind{fault.Transfer, fault.Pause, fault.Cut, fault.StallDisk, fault.FillDisk}, f.Kind)
 	m.leader = f.Kind == fault.Transfer || leader.Node > 0 && slices.Contains(slices.Concat(f.Nodes, f.Others), leader.Node)

@@ -28,8 +28,6 @@ func (r *Run) CheckLiveness(run *record.Run, res *loadgen.Result) {
 		liveness.Skip(&run.Proof, "the run ended early")
 	case run.Cluster.Foreign:
 		liveness.Skip(&run.Proof, "an existing cluster may have faults of its own")
-	case custom && liveness.ElectionTimeout(run.Cluster.Setting(record.ElectionTimeout)) == 0:
-		liveness.Skip(&run.Proof, "the servers have their own configuration, so their election settings are unknown")
 	case r.last() != nil || len(r.exits) > 0:
 		liveness.Check(r.evidence(run, res), &run.Proof)
 		if custom && run.Cluster.Setting(liveness.PreVote) != "true" {
@@ -46,7 +44,7 @@ func (s *service) note(asked, answered time.Duration, n loadgen.NodeStatus) {
 	if setting := n.Settings[record.ElectionTimeout]; setting != "" && s.electionTimeout == 0 {
 		s.electionTimeout = liveness.ElectionTimeout(setting)
 	}
-	state := liveness.State{Responds: n.Err == nil, Empty: errors.Is(n.Err, liveness.ErrVanished), Leads: n.Leads, Term: n.Term}
+	state := liveness.State{Responds: n.Err == nil, Empty: errors.Is(n.Err, liveness.ErrVanished), Leads: n.Leads, Term: n.Term, Voters: liveness.SetOf(n.Voters)}
 	s.polls.Add(liveness.Poll{Span: liveness.Span{From: asked, To: answered}, State: state, Applied: cluster.Progress(n)})
 }
 
@@ -99,6 +97,9 @@ func (r *Run) evidence(run *record.Run, res *loadgen.Result) *liveness.Evidence 
 			e.Steps = slices.Insert(e.Steps, 0, liveness.Step{Fault: fault.Fault{Kind: fault.Pause, Nodes: []int{n.ID}}, Span: always, Certain: always})
 		}
 	}
+	reports := func(s service) bool { return s.electionTimeout > 0 }
+	e.AssumedTimeout = liveness.ElectionTimeout(run.Cluster.Setting(record.ElectionTimeout)) == 0 && !slices.ContainsFunc(r.service, reports)
+	e.Unmodified = optional.Of(r.System).Inspector == nil
 	e.Writes = func(yield func(liveness.Write) bool) {
 		for _, x := range res.Endings {
 			if x.Kind() == loadgen.Write && !yield(liveness.Write{Span: liveness.Span{From: x.Due(), To: x.At()}, Acknowledged: x.OK()}) {

@@ -148,6 +148,8 @@ type made struct {
 	prompt  time.Duration               // how long nodes take to answer, with a margin
 	back    []int                       // nodes that have answered since it was undone, or since a change began
 	term    uint64                      // before
+	led     int                         // the leader before
+	deposed time.Duration               // when it was first known to have lost that role
 	target  uint64                      // who has applied that has caught up
 	floor   uint64                      // what was applied before, and has to be again
 	unmet   bool                        // the Maker saw nothing meet it
@@ -630,8 +632,8 @@ func (r *Run) askAhead(m *made) {
 	r.beside(func() func() {
 		ctx, cancel := context.WithTimeout(context.Background(), timeout)
 		defer cancel()
-		leader := loadgen.Leading(r.status(ctx))
-		return func() { m.elected(at, leader) }
+		nodes := r.status(ctx)
+		return func() { m.elected(at, nodes) }
 	})
 }
 
@@ -648,12 +650,28 @@ func (m *made) adapt(nodes []loadgen.NodeStatus) {
 	}
 }
 
-// elected notes the earliest time at which a new leader was seen. leader may be nil.
-func (m *made) elected(at time.Duration, leader *loadgen.NodeStatus) {
+// elected notes the earliest time at which a new leader was seen.
+func (m *made) elected(at time.Duration, nodes []loadgen.NodeStatus) {
 	s := at.Seconds() - m.BegunAtS[0]
-	if m.leader && m.CalmAtS == nil && leader != nil && leader.Term > m.term && (m.ElectedS == nil || s < *m.ElectedS) {
+	if m.leader && m.CalmAtS == nil && m.hasSuccessor(at, nodes) && (m.ElectedS == nil || s < *m.ElectedS) {
 		m.ElectedS = &s
 	}
+}
+
+// hasSuccessor reports whether a node was elected after the step began. Without terms, the former
+// leader's claim counts only once it was killed or has stepped down.
+func (m *made) hasSuccessor(at time.Duration, nodes []loadgen.NodeStatus) bool {
+	if leader := loadgen.Leading(nodes); leader != nil && (leader.Term > 0 || m.term > 0) {
+		return leader.Term > m.term
+	}
+	former := loadgen.StatusOf(nodes, m.led)
+	killed := m.step.Fault.Kind.Kills() && slices.Contains(m.Nodes, m.led) && m.BegunAtS[1] > 0 && at.Seconds() > m.BegunAtS[1]
+	if m.deposed == 0 && (killed || former.Err == nil && !former.Leads) {
+		m.deposed = at
+	}
+	return at.Seconds() >= m.BegunAtS[0] && slices.ContainsFunc(nodes, func(n loadgen.NodeStatus) bool {
+		return n.Err == nil && n.Leads && (n.Node != m.led || m.deposed > 0 && at >= m.deposed)
+	})
 }
 
 // answered is what the nodes say at a time.
@@ -689,7 +707,7 @@ func (r *Run) answered(at time.Duration, nodes []loadgen.NodeStatus) {
 	}
 	for m := range r.electing {
 		m.adapt(nodes)
-		m.elected(at, leader)
+		m.elected(at, nodes)
 	}
 	if m.UndoneAtS != nil || m.step.Fault.Kind.ChangesMembers() {
 		r.notice(m, nodes)

@@ -13,8 +13,8 @@ import (
 // maxChanges bounds what a MemberWatch keeps.
 const maxChanges = 100
 
-// MemberWatch collects the changes of the leader's configuration from status polls. A nil
-// MemberWatch does nothing. It is safe for concurrent use.
+// MemberWatch collects the changes of the leader's configuration, and the nodes' terms, from status
+// polls. A nil MemberWatch does nothing. It is safe for concurrent use.
 type MemberWatch struct {
 	mu      sync.Mutex
 	roles   map[int]string // nil until a leader has reported its members
@@ -22,6 +22,7 @@ type MemberWatch struct {
 	known   time.Time // when the poll behind roles returned
 	changes []record.MemberChange
 	times   []time.Time
+	terms   terms
 }
 
 // NewMemberWatch starts from the members' status before a run, in a cluster with so many
@@ -63,8 +64,14 @@ func (w *MemberWatch) add(at time.Time, node int, from, to string) {
 
 // Note takes the result of a poll that began at a time and has just returned.
 func (w *MemberWatch) Note(began time.Time, nodes []loadgen.NodeStatus) {
+	if w == nil {
+		return
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.terms.note(began, nodes)
 	leader := loadgen.Leading(nodes)
-	if w == nil || leader == nil || len(leader.Voters) == 0 {
+	if leader == nil || len(leader.Voters) == 0 {
 		return
 	}
 	roles := map[int]string{}
@@ -74,8 +81,6 @@ func (w *MemberWatch) Note(began time.Time, nodes []loadgen.NodeStatus) {
 	for _, id := range leader.Voters {
 		roles[id] = record.Voter
 	}
-	w.mu.Lock()
-	defer w.mu.Unlock()
 	// A deposed leader, or a poll that overlapped the last change, may have an older view.
 	if leader.Term < w.term || !began.After(w.known) {
 		return

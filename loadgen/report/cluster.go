@@ -25,7 +25,9 @@ func cluster(c record.Cluster) string {
 		}
 		parts = append(parts, part)
 	}
-	if c.LeaderBefore > 0 {
+	if c.LeaderBefore > 0 && c.TermBefore == 0 && !c.Foreign {
+		parts = append(parts, fmt.Sprintf("leader node %d", c.LeaderBefore))
+	} else if c.LeaderBefore > 0 {
 		parts = append(parts, fmt.Sprintf("leader node %d term %d", c.LeaderBefore, c.TermBefore))
 	}
 	if s := servers(c); s != "" {

@@ -108,12 +108,14 @@ type Probe struct {
 	// Writes includes those with an unknown outcome; Acked does not.
 	Writes int `json:"writes"`
 	Acked  int `json:"acked"`
+	// Markers is how many further keys follow, each written at most once. Only Acked counts them.
+	Markers int64 `json:"markers,omitempty"`
 }
 
 // Has says whether the history has everything that was done to a key.
 func (h *Header) Has(key uint64) bool {
 	if key >= uint64(h.Keys) {
-		return key < uint64(h.Keys+h.Probe.Keys)
+		return key < uint64(h.Keys+h.Probe.Keys+h.Probe.Markers)
 	}
 	return Sampled(key, h.Thin)
 }

@@ -31,7 +31,9 @@ var ErrNoLeader = errors.New("the cluster has no leader")
 // LeaderAgreed reports whether there is a leader that every answering node follows.
 func LeaderAgreed(nodes []loadgen.NodeStatus) bool {
 	l := loadgen.Leading(nodes)
-	return l != nil && !slices.ContainsFunc(nodes, func(n loadgen.NodeStatus) bool { return n.Err == nil && n.Leader != l.Node })
+	return l != nil && !slices.ContainsFunc(nodes, func(n loadgen.NodeStatus) bool {
+		return n.Err == nil && (n.Leader != l.Node || n.Leads && n.Node != l.Node)
+	})
 }
 
 // CaughtUpTo reports whether every answering node has applied the log up to index.
@@ -78,7 +80,7 @@ func SteadyState(nodes []loadgen.NodeStatus, leader *loadgen.NodeStatus, slack u
 		case n.Err != nil:
 			return n.Err
 		case n.Foreign: // it may not report the rest
-		case !follows(n, leader) || n.Leads != (n.Node == leader.Node):
+		case !follows(n, leader):
 			return fmt.Errorf("node %d does not follow node %d", n.Node, leader.Node)
 		case Progress(n)+slack < Progress(*leader):
 			return fmt.Errorf("node %d has not caught up", n.Node)
@@ -137,10 +139,22 @@ func Restarted(nodes []loadgen.NodeStatus) error {
 	return errors.New("no node leads")
 }
 
+// HighestIndex returns the highest index that a node has applied.
+func HighestIndex(nodes []loadgen.NodeStatus) (index uint64) {
+	for _, n := range nodes {
+		index = max(index, n.Applied)
+	}
+	return index
+}
+
+// ReportsState reports whether a node has a count or a digest. Other servers are not written for
+// raftrig, and may append to their log while they are idle.
+func ReportsState(n loadgen.NodeStatus) bool { return n.Count > 0 || n.Digest != "" }
+
 // Progress is the number of requests that a node has applied, or its log index if it reports no
 // count. The count is preferred because some products count the index in bytes.
 func Progress(n loadgen.NodeStatus) uint64 { return cmp.Or(n.Count, n.Applied) }
 
 func follows(n loadgen.NodeStatus, leader *loadgen.NodeStatus) bool {
-	return n.Leader == leader.Node && n.Term == leader.Term
+	return n.Leader == leader.Node && n.Term == leader.Term && n.Leads == (n.Node == leader.Node)
 }

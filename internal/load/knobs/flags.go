@@ -45,6 +45,7 @@ func (k *Knobs) registerKnobs() {
 	if len(p.Reads) > 0 {
 		f.Var((*fraction)(&k.Reads), "reads", "`fraction` of requests that are reads, such as 0.9 or 90%")
 		f.StringVar(&k.consistency, "consistency", p.Reads[0].String(), "read consistency: "+levels(p))
+		f.StringVar(&k.checkReads, "check-reads", "auto", "what the safety check requires of reads: auto (local reads may be stale) or linearizable (no read may be)")
 		f.StringVar(&k.readFrom, "read-from", loadgen.FromLeader.String(), "nodes that serve reads: leader, nearest (the shortest round trip from the client) or all (in turn)")
 	}
 	f.StringVar(&k.history, "history", loadgen.SomeHistory.String(), "operations recorded for the safety check: auto (as many keys as can be checked in a few seconds), all, or 0 for none")

@@ -48,6 +48,7 @@ type Knobs struct {
 
 	// These flags are kept as they were given, until Resolve interprets them.
 	mode, arrival, keyDist, consistency, history, readFrom string
+	checkReads                                             string
 	warmJIT                                                autoBool
 	workload                                               workloadFlag
 }

@@ -35,10 +35,12 @@ func (k *Knobs) Resolve() error {
 
 // resolveChoices interprets the flags that take one of several words.
 func (k *Knobs) resolveChoices(set map[string]bool) error {
+	k.checkReads = cmp.Or(k.checkReads, "auto")
 	if err := cmp.Or(
 		k.resolveWorkload(set),
 		choose("mode", &k.mode, "closed", "open"),
 		choose("pace", &k.WantPace, "spin", "park", "auto"),
+		choose("check-reads", &k.checkReads, "auto", loadgen.Linearizable.String()),
 		choose("idle", &k.WantIdle, placement.IdleKernel, placement.IdlePoll, "auto"),
 		chooseValue("arrival", &k.Arrival, k.arrival, loadgen.Uniform, loadgen.Poisson),
 		chooseValue("key-dist", &k.KeyDist, cmp.Or(k.keyDist, "uniform"), loadgen.UniformKeys, loadgen.Zipf),
@@ -46,7 +48,7 @@ func (k *Knobs) resolveChoices(set map[string]bool) error {
 	); err != nil {
 		return err
 	}
-	k.Mode = loadgen.Closed
+	k.Mode, k.StrictReads = loadgen.Closed, k.checkReads != "auto"
 	if k.mode == "open" {
 		k.Mode = loadgen.Open
 	}
@@ -127,7 +129,7 @@ func (k *Knobs) resolveDefaults(set map[string]bool) error {
 			return loadgen.Usagef("-conns %d: expected at least one per lane", k.Conns)
 		}
 	case p.OneRequest:
-		k.Conns = k.Outstanding()
+		k.Conns = min(k.Outstanding(), max(cmp.Or(p.MaxConns, k.Outstanding()), k.Lanes))
 	default:
 		k.Conns = k.Lanes
 	}

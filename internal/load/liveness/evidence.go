@@ -18,6 +18,11 @@ type Evidence struct {
 	Timeout, Transfer time.Duration
 	NoPreVote         bool
 	Durable           string
+	// AssumedTimeout means that Timeout was neither reported nor declared.
+	AssumedTimeout bool
+	// Unmodified means that the servers were not written for raftrig. They may change their voters by
+	// themselves, and their status may lack the term and the index.
+	Unmodified bool
 	// Voters are those at the start.
 	Voters []int
 	// Steps are in the order in which they began.
@@ -120,6 +125,8 @@ type State struct {
 	Responds, Empty bool
 	Leads           bool
 	Term            uint64
+	// Voters is empty if the node reported none.
+	Voters NodeSet
 }
 
 // Polls are those of one node, in order.
@@ -164,7 +171,13 @@ func (p Polls) lastProgress() time.Duration {
 }
 
 // bound is how long a running majority may take to serve, or a running node to make progress.
-func (e *Evidence) bound() time.Duration { return max(boundTimeouts*e.Timeout, minBound) + e.Transfer }
+// With an unknown timeout it is the least that any timeout allows, so it can only support a pass.
+func (e *Evidence) bound() time.Duration {
+	if e.AssumedTimeout {
+		return minBound + e.Transfer
+	}
+	return max(boundTimeouts*e.Timeout, minBound) + e.Transfer
+}
 
 // running returns for how much of a period the client and all the nodes were known to run.
 func (e *Evidence) running(nodes []int, s Span) time.Duration {

@@ -1,6 +1,7 @@
 package liveness
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -16,6 +17,9 @@ const campaignTimeouts = 2
 func (e *Evidence) keepsLeader() record.Property {
 	if e.NoPreVote {
 		return notChecked("the servers declare that they run without pre-vote")
+	}
+	if why := cmp.Or(e.unknownTimeout(), e.unknownTerm(), e.unknownIndex()); why != "" {
+		return notChecked("%s", why)
 	}
 	var result record.Property
 	returns := 0
@@ -67,6 +71,9 @@ func (e *Evidence) afterReturn(s Step) (none record.Property) {
 	lost := polls[i].To
 	text := fmt.Sprintf("node %d lost its leadership of term %d, %.1f s after the end of %q", leader, term, (lost - after.From).Seconds(), s.Line)
 	for _, id := range away {
+		if why := e.unknownMember(id, before); why != "" {
+			return notChecked("%s: %s", why, text)
+		}
 		if raised := e.campaignedAlone(id, s); raised > term {
 			return failed("%s: node %d had raised its term to %d while isolated, which pre-vote prevents", text, id, raised)
 		}
@@ -87,7 +94,7 @@ func (e *Evidence) steadyLeader(nodes []int, span Span) (leader int, term uint64
 			continue
 		}
 		state := polls[0].State
-		if term != 0 && state.Term != term || slices.ContainsFunc(polls, func(p Poll) bool { return p.State != state }) {
+		if term != 0 && state.Term != term || slices.ContainsFunc(polls, func(p Poll) bool { return p.Term != state.Term || p.Leads != state.Leads }) {
 			return 0, 0
 		}
 		if term = state.Term; state.Leads {

@@ -20,6 +20,9 @@ var hostRE = regexp.MustCompile(`(?i)no space left|MiB left|out ?of ?memory|cann
 // recovers checks that no node crashed by itself, and that each returned to service.
 func (e *Evidence) recovers() record.Property {
 	result := passed("no node crashed or stayed out of service")
+	if why := e.unknownIndex(); why != "" {
+		result = passed("no node crashed, and each answers again; catching up is not covered, because %s", why)
+	}
 	for _, x := range e.Exits {
 		result = worse(result, e.exit(x))
 	}
@@ -131,6 +134,7 @@ func (e *Evidence) absence(a Absence) record.Property {
 	if !last.Responds && !last.Empty {
 		return e.silence(a, span)
 	}
+	unknown := cmp.Or(e.unknownTimeout(), e.unknownIndex(), e.unknownMember(a.Node, span))
 	span.From = max(span.From, polls.lastProgress())
 	ahead := func(id int) bool {
 		return slices.ContainsFunc(e.Polls[id].within(span), func(p Poll) bool { return p.Applied > last.Applied })
@@ -141,6 +145,8 @@ func (e *Evidence) absence(a Absence) record.Property {
 	switch why := cmp.Or(e.damage(voters, a.At), e.overload(a.At)); {
 	case why != "" && !last.Empty:
 		return notChecked("%s: %s", why, a.Text)
+	case unknown != "" && !last.Empty:
+		return notChecked("%s: %s", unknown, a.Text)
 	case span.length() < e.bound():
 		return notChecked("the node was still making progress: %s", a.Text)
 	case !e.hadTime(everyone, span):
@@ -153,6 +159,10 @@ func (e *Evidence) absence(a Absence) record.Property {
 func (e *Evidence) silence(a Absence, span Span) record.Property {
 	if line := crash.Evidence(a.Log); line != "" {
 		return failed("%s: %s", a.Text, line)
+	}
+	// A status request may fail for as long as the node knows no leader.
+	if why := cmp.Or(e.unknownTimeout(), e.unknownMember(a.Node, span)); why != "" {
+		return notChecked("%s: %s", why, a.Text)
 	}
 	life := Span{0, a.At}
 	for _, s := range e.Steps {

@@ -46,6 +46,9 @@ func (e *Evidence) serves() record.Property {
 }
 
 func (e *Evidence) boundText() string {
+	if e.AssumedTimeout {
+		return e.bound().String()
+	}
 	return fmt.Sprintf("%.0f election timeouts (%v)", float64(e.bound())/float64(e.Timeout), e.bound())
 }
 
@@ -56,7 +59,7 @@ func (e *Evidence) outage(p period, gap Span) record.Property {
 	if counted.length() <= e.bound() {
 		return record.Property{}
 	}
-	text := fmt.Sprintf("nodes %v were a connected majority, but acknowledged no write for %.1f s from %.1f s", p.majority, gap.length().Seconds(), gap.From.Seconds())
+	what := fmt.Sprintf("acknowledged no write for %.1f s from %.1f s", gap.length().Seconds(), gap.From.Seconds())
 	offered := 0
 	for w := range e.Writes {
 		if counted.From <= w.From && w.From < counted.To {
@@ -66,7 +69,11 @@ func (e *Evidence) outage(p period, gap Span) record.Property {
 	if offered < minWrites {
 		return notChecked("the load has too few writes")
 	}
-	if why := cmp.Or(e.damage(p.majority, gap.To), e.overload(gap.To)); why != "" {
+	if why := e.unknownQuorum(p.majority, counted); why != "" {
+		return excused(why, fmt.Sprintf("nodes %v %s", p.majority, what))
+	}
+	text := fmt.Sprintf("nodes %v were a connected majority, but %s", p.majority, what)
+	if why := cmp.Or(e.damage(p.majority, gap.To), e.unknownTimeout(), e.overload(gap.To)); why != "" {
 		return excused(why, text)
 	}
 	// Only the time before the outage began to end counts, and there no node may have progressed.
@@ -77,6 +84,8 @@ func (e *Evidence) outage(p period, gap Span) record.Property {
 	switch {
 	case counted.length() < e.bound():
 		return excused("the nodes may have been working off a backlog", text)
+	case e.unknownIndex() != "":
+		return excused(e.unknownIndex()+", and may have been working off a backlog", text)
 	case !e.hadTime(p.majority, counted):
 		return excused("a node or the client was unresponsive", text)
 	}

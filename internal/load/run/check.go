@@ -21,6 +21,7 @@ var checks = []func(*Run, context.Context, *record.Run){
 
 	// Whether the cluster behaved correctly.
 	(*Run).checkSafety,
+	(*Run).remarkOnTerms,
 	(*Run).recordHostUsage, // before checkLiveness, which accuses no node on a busy host
 	(*Run).checkLiveness,
 
@@ -47,4 +48,7 @@ func (r *Run) Check(ctx context.Context) *record.Run {
 func (r *Run) judgeValidity(_ context.Context, run *record.Run) {
 	run.Verdict = loadgen.Judge(run, r.knobs.Limits)
 	run.Verdict.Notes = append(run.Verdict.Notes, r.knobs.Window.Notes(run)...)
+	if note := run.Cluster.SyncNote(); note != "" {
+		run.Verdict.Notes = append(run.Verdict.Notes, note)
+	}
 }

@@ -19,7 +19,7 @@ func (r *Run) lacked() []string {
 	}{
 		{"Inspector", safety, has.Inspector == nil},
 		{"Hasher", safety && noDigest && len(r.nodes) > 1, has.Hasher == nil},
-		{"Pinner", r.wantsProbe(), r.probe == nil},
+		{"Pinner", r.wantsProbe(), !r.probe.PerNode()},
 		{"Auditor", safety && k.Workload != "", has.Auditor == nil},
 		{"Source", k.Observe, has.Source == nil},
 		{"Pinger", k.Observe && existing, has.Pinger == nil},

@@ -25,7 +25,7 @@ func (r *Run) checkLiveness(ctx context.Context, run *record.Run) {
 		return
 	}
 	r.script.runner.CheckLiveness(run, r.result)
-	if proof.Safety(run).Result() == check.NotChecked {
+	if proof.Safety(run).Result() == check.NotChecked && !run.Rig.Misconfigured {
 		ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 		defer cancel()
 		reportVanished(run, r.cluster.Status(ctx))

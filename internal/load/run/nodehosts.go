@@ -5,7 +5,10 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"os"
+	"slices"
 	"strconv"
+	"strings"
 
 	"raftrig/fault"
 	"raftrig/loadgen/host"
@@ -39,7 +42,7 @@ func decodeAnswers[T any](texts map[int]string) map[int]T {
 }
 
 // measureDisks records how long a sync takes under the logs of synced nodes; see host.Disks. It
-// refuses a cluster whose syncs are too fast to reach a disk.
+// refuses a cluster whose syncs are too fast to reach a disk, unless raftrig has chosen that disk.
 func (r *Run) measureDisks(context.Context) error {
 	k := r.knobs
 	// A round of the random search, which has neither a warm-up nor -min-sync, may keep its logs in
@@ -58,14 +61,26 @@ func (r *Run) measureDisks(context.Context) error {
 	}
 	for i, n := range r.base.Cluster.Nodes {
 		d, known := disks[n.ID]
+		fast := d.P50US < float64(k.MinSync.Nanoseconds())/1e3
+		if fast && n.Err == "" && r.onTemporaryDisks() {
+			r.base.Cluster.SyncsInMemory = true
+			continue
+		}
 		if !known {
 			continue
 		}
 		r.base.Cluster.Nodes[i].Disk = &d
-		if d.P50US < float64(k.MinSync.Nanoseconds())/1e3 {
-			return fmt.Errorf("node %d is not synced: %s takes %.1f us for it (limit %v), which is too fast for a disk: start with DATA_DIR=DIR on a disk, or with DURABLE=written (FLAGS='-min-sync 0' if it is one)",
+		if fast {
+			return fmt.Errorf("node %d is not synced: %s takes %.1f us for it (limit %v), which is too fast for a disk: start with DATA_DIR=DIR on a disk, or emulate one with SYNC_LATENCY=1ms (FLAGS='-min-sync 0' if it is one)",
 				n.ID, d.Dir, d.P50US, k.MinSync)
 		}
 	}
 	return nil
+}
+
+// onTemporaryDisks reports whether the logs are in the folders of a private fleet, which are in
+// memory. Only such a fleet has run/.env.
+func (r *Run) onTemporaryDisks() bool {
+	_, err := os.Stat("run/.env")
+	return err == nil && !slices.ContainsFunc(r.base.Cluster.Options, func(o string) bool { return strings.HasPrefix(o, "DATA_DIR=") })
 }

@@ -7,6 +7,7 @@ import (
 	"raftrig/internal/load/hostlock"
 	"raftrig/internal/load/optional"
 	"raftrig/internal/load/placement"
+	"raftrig/internal/load/safety"
 	"raftrig/internal/load/target"
 	"raftrig/internal/system/cores"
 	"raftrig/internal/text/secret"
@@ -138,6 +139,9 @@ func (r *Run) reserve(ctx context.Context, note func(string)) error {
 func (r *Run) checkDurability(context.Context) error {
 	want, have := r.knobs.WantDurable, r.target.Reported(r.nodes).Durable
 	if want != "" && have != "" && want != have {
+		if r.target.Reported(r.nodes).Setting("config-hash") != "" {
+			return loadgen.Usagef("the nodes run with DURABLE=%s, not %s: give DURABLE=%[1]s, or change how SERVER_CONFIG syncs and start them with DURABLE=%[2]s", have, want)
+		}
 		return loadgen.Usagef("the nodes run with DURABLE=%s, not %s: make stop up DURABLE=%[2]s", have, want)
 	}
 	return nil
@@ -180,7 +184,7 @@ func (r *Run) noteTrafficCost() {
 // numberWrites chooses the numbers that identify the run's writes, and whether to keep a history.
 func (r *Run) numberWrites(context.Context) error {
 	r.knobs.First = firstWrite(r.base.Started)
-	if r.optional.Inspector == nil && r.knobs.Reads == 0 {
+	if r.optional.Inspector == nil && r.knobs.Reads == 0 && len(safety.Levels(r.target.Product)) == 0 {
 		r.knobs.History = loadgen.NoHistory // there is nothing to compare it with
 	}
 	return nil

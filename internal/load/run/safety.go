@@ -1,9 +1,11 @@
 package run
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"os/signal"
+	"strings"
 	"syscall"
 	"time"
 
@@ -46,7 +48,13 @@ func (r *Run) startProbe(context.Context) (_ observer, err error) {
 		return observer{}, err
 	}
 	r.onClose(r.probe.Close)
-	return observer{begin: r.probe.Start}, nil
+	if r.optional.Inspector == nil && !r.knobs.Foreign { // an existing cluster gets as few keys as possible
+		err = r.probe.AddMarkers(r.cluster.System, r.knobs.Config, safety.Levels(r.target.Product)[0])
+	}
+	return observer{begin: func(origin time.Time) {
+		r.probe.Abort = r.rig.Stop
+		r.probe.Start(origin)
+	}}, cmp.Or(err, r.probe.Err())
 }
 
 // finishHistory ends the probe, and adds its operations to the history.
@@ -71,8 +79,19 @@ func (r *Run) checkSafety(ctx context.Context, run *record.Run) {
 	ctx, stop := signal.NotifyContext(context.WithoutCancel(ctx), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	h := r.result.History
-	result := safety.Check(ctx, r.cluster.System, h, run, safety.Options{Skip: r.knobs.SkipSafety, Inspect: r.knobs.Inspect, Members: r.target.Roster.Members()})
-	run.Proof = result.Proof
+	result := safety.Result{Proof: safety.Misconfigured(), Err: r.probe.Err()}
+	if result.Err == nil && !run.Rig.Misconfigured {
+		result = safety.Check(ctx, r.cluster.System, h, run, safety.Options{
+			Skip: r.knobs.SkipSafety, Inspect: r.knobs.Inspect, Members: r.target.Roster.Members(), Levels: safety.Levels(r.target.Product),
+		})
+	}
+	if run.Proof = result.Proof; result.Err != nil {
+		run.Rig.Fault, run.Rig.Misconfigured = result.Err.Error(), true
+	}
+	if run.Rig.Misconfigured {
+		r.result.History = nil // checking it later would blame the servers
+		return
+	}
 	for node, text := range result.Behind {
 		if n := run.Cluster.Node(node); n != nil {
 			n.Behind = text
@@ -83,6 +102,14 @@ func (r *Run) checkSafety(ctx context.Context, run *record.Run) {
 		safety.Excuse(&run.Proof, h, from, why)
 	}
 	r.output.evidence = safety.AddAudit(&run.Proof, watches, leases, from, why)
+}
+
+// remarkOnTerms notes terms that Raft rules out, unless the nodes were allowed to forget theirs.
+func (r *Run) remarkOnTerms(_ context.Context, run *record.Run) {
+	_, forgotten := safety.Forgotten(run)
+	if found := r.changes.TermAnomalies(); len(found) > 0 && !forgotten && !run.Rig.Misconfigured {
+		run.Proof.Remark = strings.Join(found, ", and ") + ": Raft rules that out unless a node loses its data; see the nodes' logs"
+	}
 }
 
 // excuse returns why the servers' configuration permits violations from some time on, or "".

@@ -14,7 +14,7 @@ import (
 	"raftrig/record"
 )
 
-// defaultElectionTimeout is assumed for servers that do not report theirs.
+// defaultElectionTimeout paces the steps on servers that do not report theirs. No verdict rests on it.
 const defaultElectionTimeout = 2 * time.Second
 
 // script is the fault script of a run.
@@ -174,7 +174,9 @@ func (r *Run) faultOptions() faults.Options {
 	if timeout, err := time.ParseDuration(r.nodes[0].Settings[record.ElectionTimeout]); err == nil {
 		o.Phase = timeout
 	}
-	if form := r.target.Product.Form; form != nil {
+	// A described server rejoins by itself. Its Form sets up and tests the data, which could hide a loss.
+	described := r.optional.SelfTester != nil && r.optional.Inspector == nil
+	if form := r.target.Product.Form; form != nil && !described {
 		o.Form = func(ctx context.Context) error {
 			_, err := form(ctx, sys, func(string) {})
 			return err

@@ -40,10 +40,7 @@ func (r *Run) observeStatusAtClosing(context.Context) (observer, error) {
 func markAbsent(c *record.Cluster, nodes []loadgen.NodeStatus, opened *loadgen.NodeStatus) {
 	const inTransit = 10            // entries that a follower may not have received yet, however few there are
 	c.Nodes = slices.Clone(c.Nodes) // partial records share the old ones
-	var highest uint64
-	for _, n := range nodes {
-		highest = max(highest, n.Applied)
-	}
+	highest := cluster.HighestIndex(nodes)
 	for _, n := range nodes {
 		switch was := c.Node(n.Node); {
 		case was == nil || was.Err != "" || was.Absent != "":

@@ -36,6 +36,10 @@ type Options struct {
 	Inspect bool
 	// Members are the nodes to check; nil is all hosts.
 	Members []int
+	// Levels are the product's [Levels]. Without an Inspector, its keys are read back.
+	Levels []loadgen.Consistency
+	// Thorough gives the read-back as much time as in a fault run.
+	Thorough bool
 }
 
 // Result of a Check.
@@ -43,6 +47,15 @@ type Result struct {
 	record.Proof
 	// Behind describes, by node, those that did not catch up or stayed silent.
 	Behind map[int]string
+	// Err is the usage error with which the product's client gave up. Nothing is checked then.
+	Err error
+}
+
+// Misconfigured is the result of a run whose client gave up with a usage error. It may have
+// misread any reply, so nothing can be held against the servers.
+func Misconfigured() record.Proof {
+	p := notChecked("the client's configuration is wrong")
+	return combine(p, p, p)
 }
 
 // Check compares what a run was told with what the nodes hold now. It appends the nodes'
@@ -52,11 +65,22 @@ func Check(ctx context.Context, sys loadgen.System, h *history.History, run *rec
 		p := notChecked("HISTORY=0")
 		return Result{Proof: combine(p, p, p)}
 	}
-	c := &checker{optional: optional.Of(sys), h: h, run: run, inspect: o.Inspect}
+	c := &checker{optional: optional.Of(sys), h: h, run: run, inspect: o.Inspect, levels: o.Levels, began: time.Now()}
+	c.thorough = o.Thorough || run.Script != "" || run.Knobs.History == loadgen.WholeHistory.String()
 	c.cluster = cluster.Cluster{System: sys, Members: func() []int { return o.Members }}
 	if h != nil {
 		c.over = h.End()
 	}
+	f, r := c.askNodes(ctx)
+	if c.readsBack() {
+		return c.readBack(ctx, f)
+	}
+	return r
+}
+
+// askNodes examines the nodes until the result can no longer change.
+func (c *checker) askNodes(ctx context.Context) (findings, Result) {
+	run := c.run
 	// The run's own leader has applied all that it acknowledged. A later one may not have
 	// yet, so what it lacks only counts once it has led for settleTimeout.
 	term, elected := run.Cluster.TermBefore, time.Time{}
@@ -68,7 +92,7 @@ func Check(ctx context.Context, sys loadgen.System, h *history.History, run *rec
 		if err == nil {
 			r := c.conclude(f)
 			if r.State != record.Violated || time.Since(elected) > settleTimeout || !c.mayResolve(f, r) {
-				return r
+				return f, r
 			}
 			if time.Since(began) > 2*recoveryTimeout { // leaders keep changing
 				err = errors.New("no leader lasted long enough to catch up")
@@ -79,7 +103,7 @@ func Check(ctx context.Context, sys loadgen.System, h *history.History, run *rec
 				}
 			}
 		} else if r, ok := c.violationDespite(err, f); ok && (time.Since(elected) > settleTimeout || !c.mayResolve(f, r)) {
-			return r
+			return f, r
 		}
 		c.dropFinalValues()
 		// Only a cluster that is recovering is worth more than one retry.
@@ -91,7 +115,7 @@ func Check(ctx context.Context, sys loadgen.System, h *history.History, run *rec
 			f.writes = notChecked(err.Error())
 			f.replicas = cmp.Or(f.replicas, f.writes)
 			f.lost = 0
-			return c.conclude(f)
+			return f, c.conclude(f)
 		}
 	}
 }
@@ -103,6 +127,9 @@ type checker struct {
 	h        *history.History
 	run      *record.Run
 	inspect  bool
+	levels   []loadgen.Consistency
+	thorough bool
+	began    time.Time
 	over     int64 // when the run's last operation ended
 }
 
@@ -170,6 +197,8 @@ func (c *checker) linearizable() (record.Property, int) {
 		text := h.Verdict(keys, v)
 		if level := cmp.Or(c.run.Knobs.Consistency, h.Probe.Consistency); level == loadgen.Lease.String() || level == loadgen.VerifyLeader.String() {
 			text += fmt.Sprintf(" (%s reads can be stale after a pause or a partition: see docs/safety.md)", level)
+		} else if level == loadgen.Local.String() && c.run.Knobs.CheckReads != "" {
+			text += " (local reads were judged as linearizable, as CHECK_READS asks)"
 		}
 		return failed(text), keys
 	case h.Keys == 0:
@@ -204,7 +233,7 @@ func (c *checker) linearizable() (record.Property, int) {
 	if p := h.Probe; p.Keys > 0 {
 		text += fmt.Sprintf("; includes the per-node probe's %d reads and %d writes", p.Reads, p.Writes)
 	} else if len(c.run.Faults) > 0 {
-		text += "; no per-node probe ran, so a deposed leader's stale reads can go unseen"
+		text += "; " + proof.NoProbe
 	}
 	return record.Property{Result: record.Passed, Text: text}, keys
 }
@@ -214,8 +243,11 @@ func (c *checker) noHistory() string {
 	if i := slices.IndexFunc(c.run.Clients, func(c record.Client) bool { return c.Err != "" }); i >= 0 {
 		return fmt.Sprintf("client %d did not report its writes", c.run.Clients[i].Number)
 	}
-	if c.optional.Inspector == nil && c.run.Knobs.Reads == 0 {
+	if c.optional.Inspector == nil && len(c.levels) == 0 && c.run.Knobs.Reads == 0 {
 		return "the run had no reads, and the nodes cannot list their writes"
+	}
+	if c.run.Knobs.Size >= probeSize { // as in verify, after HISTORY=0
+		return "the run kept no history"
 	}
 	return "no history was kept, because SIZE has no room for a write's number"
 }
@@ -259,6 +291,10 @@ func notChecked(why string) record.Property {
 
 func inapplicable(why string) record.Property {
 	return record.Property{Result: record.NotChecked, Text: why, Inapplicable: true}
+}
+
+func unobservable(why string) record.Property {
+	return record.Property{Result: record.NotChecked, Text: why, Code: proof.Unobservable}
 }
 
 func failed(what ...string) record.Property {

@@ -27,8 +27,9 @@ const (
 type findings struct {
 	writes, replicas record.Property
 	behind           map[int]string
-	lost             uint64 // as in record.Proof
-	term             uint64 // the leader's, or 0
+	lost             uint64   // as in record.Proof
+	term             uint64   // the leader's, or 0
+	withoutDigest    *members // set if several nodes have settled, and none has a digest
 
 	identified bool // a majority listed its writes
 	short      bool // a node lacks acknowledged writes
@@ -68,10 +69,13 @@ func (c *checker) examine(ctx context.Context) (f findings, err error) {
 		return f, errors.New("no majority reached the leader's index" + m.missing(f.behind))
 	}
 	f.replicas = c.compareDigests(ctx, m)
+	if len(m.current) > 1 && !slices.ContainsFunc(m.all, func(n loadgen.NodeStatus) bool { return n.Digest != "" }) {
+		f.withoutDigest = &m
+	}
 	insp := c.optional.Inspector
 	if insp == nil || c.h == nil {
 		why := "the nodes cannot list their writes"
-		if insp != nil {
+		if insp != nil || c.h == nil && len(c.levels) > 0 {
 			why = c.noHistory()
 		}
 		c.countWrites(m, &f, why)
@@ -130,12 +134,12 @@ func (c *checker) settle(ctx context.Context) (members, error) {
 		leader := loadgen.Leading(m.all)
 		settled := leader != nil
 		if leader != nil {
-			if first.Node == 0 || leader.Term != first.Term {
+			if first.Node == 0 || leader.Term != first.Term || leader.Node != first.Node {
 				first = *leader
 			}
 			m.leader = *leader
-			// Other clients may keep writing to an existing cluster.
-			moving := c.run.Cluster.Foreign && leader.Applied > first.Applied
+			// Other clients may keep writing to an existing cluster, and an unmodified server to its own log.
+			moving := (c.run.Cluster.Foreign || !Counts(c.cluster.System, c.run, m.all)) && leader.Applied > first.Applied
 			m.current, m.behind, settled = cluster.Converged(m.all, *leader, first.Applied, moving)
 			var sum uint64
 			for _, n := range m.behind {

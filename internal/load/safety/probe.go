@@ -37,10 +37,13 @@ const (
 // Probe reads and writes a few contended keys through every node, leader or not. The
 // lanes leave a leader as soon as they know a newer one, so they cannot see split brain.
 type Probe struct {
+	// Abort is called when Err is set.
+	Abort func()
+
 	nodes  []*probed
 	origin time.Time
 	rng    *rand.Rand
-	read   history.Kind
+	err    error
 	h      history.History // what it has seen; Last is the latest write's number
 
 	stop context.CancelFunc
@@ -51,54 +54,81 @@ type Probe struct {
 type probed struct {
 	client  loadgen.Client
 	node    uint8
+	read    history.Kind
 	slots   [probeSlots]history.Op
 	free    []uint32
 	writes  int   // outstanding
 	wait    int   // ticks until the next request
 	writeAt int64 // no write before then
 	broken  bool  // the client gave up
+
+	lastRead uint64 // the key of the last answered read
+	markAt   int64  // no marker before then
 }
 
-// NewProbe connects to each node. It returns nil if the product's client cannot be pinned
-// to one. A nil Probe does nothing.
+// NewProbe connects to each node, or to none if the product's client cannot be pinned to one.
+// A nil Probe does nothing.
 func NewProbe(sys loadgen.System, nodes int, c loadgen.Config) (*Probe, error) {
-	p := &Probe{rng: rand.New(rand.NewPCG(c.Seed, probeFirst)), read: history.Read, stop: func() {}}
+	p := &Probe{rng: rand.New(rand.NewPCG(c.Seed, probeFirst)), stop: func() {}, Abort: func() {}}
 	p.h.Keys, p.h.Last = c.Keys, c.First+probeFirst
-	p.h.Probe = history.Probe{Keys: ProbeKeys, Consistency: c.Consistency.String()}
-	if c.Consistency == loadgen.Local {
-		p.read = history.StaleRead
-	}
 	for node := 1; node <= nodes; node++ {
-		n := &probed{node: uint8(node)}
-		for id := range uint32(probeSlots) {
-			n.free = append(n.free, id)
-		}
-		var err error
-		n.client, err = sys.Dial(loadgen.Wiring{
-			Lanes: 1, Slots: probeSlots, Size: min(c.Size, probeSize), Keys: c.Keys + ProbeKeys,
-			Consistency: c.Consistency, Foreign: c.Foreign, Clock: loadgen.NewSystemClock(),
-			Complete: func(id uint32, how loadgen.Completion) { p.completed(n, id, how) },
-			Event:    func(record.Event) {},
-			Fail:     func(error) { n.broken = true },
-		})
+		client, err := p.dial(sys, node, c, c.Keys+ProbeKeys)
 		if err != nil {
 			p.Close()
 			return nil, fmt.Errorf("probe of node %d: %w", node, err)
 		}
-		p.nodes = append(p.nodes, n)
-		pinner, ok := n.client.(loadgen.Pinner)
+		pinner, ok := client.(loadgen.Pinner)
 		if !ok {
 			p.Close()
-			return nil, nil
+			return p, nil
 		}
 		pinner.Pin(node)
 	}
+	p.h.Probe = history.Probe{Keys: ProbeKeys, Consistency: c.Consistency.String()}
 	return p, nil
+}
+
+// dial adds a client for a node, or for the markers if node is 0.
+func (p *Probe) dial(sys loadgen.System, node int, c loadgen.Config, keys int64) (_ loadgen.Client, err error) {
+	n := &probed{node: uint8(node), read: history.Read}
+	if c.Consistency == loadgen.Local && !c.StrictReads {
+		n.read = history.StaleRead
+	}
+	for id := range uint32(probeSlots) {
+		n.free = append(n.free, id)
+	}
+	n.client, err = sys.Dial(loadgen.Wiring{
+		Lanes: 1, Slots: probeSlots, Size: min(c.Size, probeSize), Keys: keys,
+		Consistency: c.Consistency, Foreign: c.Foreign, Clock: loadgen.NewSystemClock(),
+		Complete: func(id uint32, how loadgen.Completion) { p.completed(n, id, how) },
+		Event:    func(record.Event) {},
+		Fail: func(err error) {
+			if n.broken = true; p.err == nil && misconfigured(err) {
+				p.err = err
+				p.Abort()
+			}
+		},
+	})
+	if err == nil {
+		p.nodes = append(p.nodes, n)
+	}
+	return n.client, err
+}
+
+// PerNode reports whether the probe reaches each node.
+func (p *Probe) PerNode() bool { return p != nil && p.h.Probe.Keys > 0 }
+
+// Err returns the usage error with which a client gave up, or nil. Call it after Close.
+func (p *Probe) Err() error {
+	if p == nil {
+		return nil
+	}
+	return p.err
 }
 
 // Start begins probing. origin is the run's first instant.
 func (p *Probe) Start(origin time.Time) {
-	if p == nil {
+	if p == nil || p.nodes == nil {
 		return
 	}
 	ctx, stop := context.WithCancel(context.Background())
@@ -134,11 +164,14 @@ func (p *Probe) send(n *probed) {
 	if n.wait--; n.wait > 0 || n.broken || len(n.free) == 0 || !n.client.Ready() {
 		return
 	}
-	op := loadgen.Operation{Kind: loadgen.Read, Key: uint64(p.h.Keys) + p.rng.Uint64N(ProbeKeys)}
-	entry := history.Op{Call: p.now(), Key: uint32(op.Key), Kind: p.read, Node: n.node}
-	if p.rng.IntN(2) == 0 && n.writes < probeWrites && entry.Call >= n.writeAt {
+	op, ok := p.next(n)
+	if !ok {
+		return
+	}
+	entry := history.Op{Call: p.now(), Key: uint32(op.Key), Kind: n.read, Node: n.node}
+	if op.Kind == loadgen.Write {
 		p.h.Last++
-		op.Kind, op.Number = loadgen.Write, p.h.Last
+		op.Number = p.h.Last
 		entry.Kind, entry.Value = history.Write, op.Number
 		n.writes++
 	}
@@ -152,16 +185,30 @@ func (p *Probe) send(n *probed) {
 	n.client.Flush()
 }
 
+func (p *Probe) next(n *probed) (op loadgen.Operation, ok bool) {
+	if n.node == 0 {
+		return p.nextMarker(n)
+	}
+	op = loadgen.Operation{Kind: loadgen.Read, Key: uint64(p.h.Keys) + p.rng.Uint64N(ProbeKeys)}
+	if p.rng.IntN(2) == 0 && n.writes < probeWrites && p.now() >= n.writeAt {
+		op.Kind = loadgen.Write
+	}
+	return op, true
+}
+
 func (p *Probe) completed(n *probed, id uint32, how loadgen.Completion) {
-	op := n.slots[id]
+	op, counts := n.slots[id], &p.h.Probe
+	if n.node == 0 {
+		counts = new(history.Probe) // markers say nothing about single nodes
+	}
 	op.Return = p.now()
 	n.free = append(n.free, id)
 	n.wait = min(n.wait, probeSlots-len(n.free))
 	if op.Kind != history.Write {
 		if how.Outcome == loadgen.OK {
-			op.Value = how.Value
+			op.Value, n.lastRead = how.Value, uint64(op.Key)
 			p.h.Ops = append(p.h.Ops, op)
-			p.h.Probe.Reads++
+			counts.Reads++
 		}
 		return
 	}
@@ -178,7 +225,7 @@ func (p *Probe) completed(n *probed, id uint32, how loadgen.Completion) {
 		n.writeAt, op.Return = op.Return+afterUnknown.Nanoseconds(), history.Never
 	}
 	p.h.Ops = append(p.h.Ops, op)
-	p.h.Probe.Writes++
+	counts.Writes++
 }
 
 // Close stops probing. Writes that are still outstanding have an unknown outcome.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"raftrig/internal/load/cluster"
+	"raftrig/internal/load/optional"
 	"raftrig/loadgen"
 	"raftrig/record"
 	"raftrig/record/history"
@@ -28,6 +29,12 @@ const (
 
 // ErrCompacted is returned by Writes when a node can still report its final values and its hash.
 var ErrCompacted = errors.New("its history was compacted after the run began")
+
+// Counts reports whether the nodes count their writes. A count of 0 is taken for a loss only on a
+// server that reports something else about its state. A log index is no such count.
+func Counts(sys loadgen.System, run *record.Run, nodes []loadgen.NodeStatus) bool {
+	return optional.Of(sys).Inspector != nil || run.AppliedBefore > 0 || slices.ContainsFunc(nodes, cluster.ReportsState)
+}
 
 // Shortfall describes the nodes that have applied fewer requests than the run had
 // acknowledged. A node that is behind one which has them all has not lost them.
@@ -51,9 +58,13 @@ func Shortfall(run *record.Run, nodes []loadgen.NodeStatus) (short []string) {
 // countWrites is the fallback where writes cannot be identified. A count can show a loss
 // but not rule one out, because a duplicate hides it.
 func (c *checker) countWrites(m members, f *findings, why string) {
-	if c.run.Cluster.Foreign {
+	run := *c.run
+	if c.readsBack() { // the probe's writes would make up for as many lost ones
+		run.AckedTotal = int64(c.h.Acked.Len())
+	}
+	if c.run.Cluster.Foreign || !Counts(c.cluster.System, c.run, m.all) {
 		f.writes = notChecked(why)
-	} else if short := Shortfall(c.run, m.current); len(short) > 0 {
+	} else if short := Shortfall(&run, m.current); len(short) > 0 {
 		f.writes, f.short = failed(short...), true
 	} else {
 		f.writes = notChecked(fmt.Sprintf("%s; by count alone, none of %d is missing on %d of %d nodes%s", why, c.run.AckedTotal, len(m.current), len(m.all), m.missing(f.behind)))

@@ -29,6 +29,18 @@ func (d *Product) checks() (lines []string) {
 	if slices.ContainsFunc(d.all, func(r *record.Run) bool { return r.Proof.Staleness != nil }) {
 		lines = append(lines, "not covered: local reads may be stale, so only their values were checked, and not their order")
 	}
+	if slices.ContainsFunc(d.all, func(r *record.Run) bool { return r.Proof.Writes.Code == proof.ReadBack }) {
+		lines = append(lines, "not covered: the keys were read back, which shows each one's last write, but no overwritten or duplicated write")
+	}
+	if slices.ContainsFunc(d.all, func(r *record.Run) bool { return slices.Contains(r.Lacked, "Pinner") }) {
+		lines = append(lines, "not covered: "+proof.NoProbe)
+	}
+	if i := slices.IndexFunc(d.all, func(r *record.Run) bool { return r.Proof.Remark != "" }); i >= 0 {
+		lines = append(lines, "note: "+d.all[i].Proof.Remark)
+	}
+	if len(d.all) > 0 && d.all[0].Cluster.SyncsInMemory {
+		lines = append(lines, "note: "+d.all[0].Cluster.SyncNote())
+	}
 	for _, n := range d.LivenessFailures {
 		lines = append(lines, "liveness failure: "+n.Text, "  "+n.Record)
 	}

@@ -31,6 +31,17 @@ var names = map[string]string{
 	Serves: "majority serves", KeepsLeader: "leader kept", Recovers: "nodes recover",
 }
 
+// Codes of a safety property.
+const (
+	// Unobservable marks one that is not checked because the product offers no way to check it.
+	Unobservable = "unobservable"
+	// ReadBack marks writes that passed by reading each key's last value.
+	ReadBack = "read-back"
+)
+
+// NoProbe is the caveat of a fault run whose client cannot address single nodes.
+const NoProbe = "no per-node probe ran, so a deposed leader's stale reads can go unseen"
+
 const noResult = "the record has no result"
 
 // Property is the result of one check of a run.
@@ -136,6 +147,11 @@ func (c Checks) With(result check.Result) Checks {
 // Among returns the applicable properties that have one of the keys.
 func (c Checks) Among(keys []string) Checks {
 	return c.applicable(func(p Property) bool { return slices.Contains(keys, p.Key) })
+}
+
+// Observable returns the applicable properties that some run of the product could check.
+func (c Checks) Observable() Checks {
+	return c.applicable(func(p Property) bool { return p.Result != check.NotChecked || p.Code != Unobservable })
 }
 
 // Keys returns the properties' keys.
