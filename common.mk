@@ -2,7 +2,9 @@
 # includes this file. Make builds and describes the product; package rig does the rest.
 #
 #   PRODUCT      its name: run/PRODUCT, results/PRODUCT
-#   SERVER_CMD   what starts a node, with the placeholders of bin/fleet; has $(NODE_FLAGS)
+#   SERVER_CMD   what starts a node, with the placeholders of docs/server-config.md; has $(NODE_FLAGS)
+#   SERVER_CONFIG a file with such placeholders, which each node gets as {config}
+#   SERVER_ELECTION_TIMEOUT, PRE_VOTE  what is in effect on a server that does not report it
 #   SERVER_PROGRAM, DURABILITIES and the like describe an unmodified server; see program.mk
 #   HTTP_WRITE, HTTP_READ.LEVEL and the like describe its HTTP API; see http.mk
 #   CLIENT_FLAGS flags of the product's own client
@@ -122,6 +124,19 @@ rig-has-flag = $(filter $(foreach n,$(1),-$(n) --$(n) -$(n)=% --$(n)=%),$(SERVER
 rig-moved-data ?= $(call rig-has-flag,data)
 # SERVER_FLAGS may change the window.
 rig-window-flags = $(if $(SERVER_FLAGS),,$(if $(WINDOW_WRITES),$(call flag,window-writes,WINDOW_WRITES) $(call flag,window-settings,WINDOW_SETTINGS)))
+
+# What a start keeps for the client (rig/declared.go). With SERVER_CONFIG, a built-in product sets:
+#   rig-config-data      {data}, if it is not $(data)
+#   rig-config-replaces  OPTION[:VARIABLE] for each option that then acts only as a placeholder
+#   rig-config-folders   the keys of its YAML that must be in {data}; the first is required
+#   rig-config-entries   the further keys that its client reads
+rig-own-value = $(if $(call rig-declared,$(1)),$(strip $($(1))))
+rig-config = $(call rig-own-value,SERVER_CONFIG)
+rig-fields += $(call rig-line,config,$(SERVER_CONFIG)) $(call rig-line,describes-http,$(rig-http)) \
+	$(call rig-line,declared-port,$(strip $(PORT))) $(call rig-line,declared-program,$(SERVER_BIN)) $(call rig-line,declared-durable,$(strip $(rig-durable))) \
+	$(call rig-line,declared-timeout,$(call rig-own-value,SERVER_ELECTION_TIMEOUT)) $(call rig-line,declared-pre-vote,$(call rig-own-value,PRE_VOTE)) \
+	$(if $(rig-config),$(foreach f,data replaces folders entries,$(call rig-field,config-$(f),$(rig-config-$(f))))) \
+	$(call rig-field,asked,$(foreach v,$(filter $(rig_asked),$(.VARIABLES)),$(call quote,$(v)=$($(v)))))
 
 # For a product's own recipes. CLIENT runs the client on its host, and knobs,NAMES gives
 # NAME=value for those that are set.

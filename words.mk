@@ -39,6 +39,9 @@ rig-sync-us = $(if $(filter synced,$(DURABLE)),$(call rig-largest,sync_us,$(EMUL
 GIVEN = $(foreach v,$(.VARIABLES),$(if $(findstring command line,$(origin $(v))),$(v)))
 OPTIONS_GIVEN = $(foreach v,$(GIVEN),$(call quote,$(v)=$($(v))))
 
+# A relative SERVER_CONFIG counts from where the user is, also with make -C.
+export RAFTRIG_WORKDIR := $(or $(value RAFTRIG_WORKDIR),$(value PWD))
+
 # With FORMAT=json, the standard output is for results. Before version 4.4, make -C names the
 # directory there whatever a Makefile sets, so it also requires -s on the command line.
 rig-json = $(and $(findstring command line,$(origin FORMAT)),$(filter json JSON,$(FORMAT)))

@@ -22,7 +22,7 @@ catch-up = $(if $(fixed-catch-up),,--$(if $(before-3.6),experimental-)snapshot-c
 UNSUPPORTED = $(if $(and $(filter written,$(DURABLE)),$(always-syncs)),etcd before 3.4.10 always syncs its log; use synced)
 
 # STOCK=1 is PROFILE=stock, and also fixes DURABLE and ELECTION_TIMEOUT at etcd's defaults.
-stock = $(call on,STOCK)$(filter stock,$(rig-profile))
+stock = $(call on,STOCK)$(if $(rig-config),,$(filter stock,$(rig-profile)))
 TUNED = --quota-backend-bytes 8589934592 --log-level error $(if $(filter 3.4.%,$(version)),--logger zap --pre-vote) $(if $(SNAPSHOT_EVERY),,--snapshot-count 100000)
 snapshots = $(if $(SNAPSHOT_EVERY),--snapshot-count $(call quote,$(SNAPSHOT_EVERY)) $(if $(catch-up),$(catch-up) $(call quote,$(SNAPSHOT_EVERY))))
 # etcd takes ms, and wants five heartbeats or more in that time: it has ten.
@@ -34,7 +34,8 @@ heartbeat = $(strip $(foreach digit,0 1 2 3 4 5 6 7 8 9,$(patsubst %$(digit),%,$
 SHM_MIB = $(if $(filter-out memory,$(DURABLE)),,123/node)
 
 url = http://{addr:$(1)}
-SERVER_CMD = $(call quote,$(SERVER)) --name n{id} --initial-cluster $(call quote,{members:n%=http://@:$(PEER_PORT)}) \
+SERVER_CMD = $(call quote,$(SERVER)) --name n{id} $(if $(rig-config),--initial-cluster-token $(call quote,$(token)) --config-file {config},$(all-flags))
+all-flags = --initial-cluster $(call quote,{members:n%=http://@:$(PEER_PORT)}) \
 	--listen-client-urls $(call quote,$(call url,$(PORT))) --advertise-client-urls $(call quote,$(call url,$(PORT))) \
 	--listen-peer-urls $(call quote,$(call url,$(PEER_PORT))) --initial-advertise-peer-urls $(call quote,$(call url,$(PEER_PORT))) \
 	--initial-cluster-state {state} $(if $(before-3.6),,--max-learners {learners}) --initial-cluster-token $(call quote,$(token)$(if $(stock),-stock)$(from-environment)) \
@@ -46,8 +47,16 @@ token = raftrig-$(shell [ ! -x $(RAFTRIG) ] || $(TO_RAFTRIG) program-id $(call q
 # The client reads the settings from the command line, and must know which of them it cannot trust.
 from-environment = $(subst $() ,,$(foreach v,CONFIG_FILE WAL_DIR UNSAFE_NO_FSYNC SNAPSHOT_COUNT QUOTA_BACKEND_BYTES LOG_LEVEL PRE_VOTE,$(if $(filter environment,$(origin ETCD_$(v))),$(if $(ETCD_$(v)),~$(v)))))
 # With a configuration file, etcd ignores all flags.
-rig-ignored = $(if $(call rig-has-flag,config-file)$(findstring ~CONFIG_FILE,$(from-environment)),DURABLE DATA_DIR ELECTION_TIMEOUT PROFILE STOCK SNAPSHOT_EVERY)
+rig-ignored = $(if $(rig-config),,$(if $(call rig-has-flag,config-file)$(findstring ~CONFIG_FILE,$(from-environment)),DURABLE DATA_DIR ELECTION_TIMEOUT PROFILE STOCK SNAPSHOT_EVERY))
 rig-moved-data = $(rig-ignored)$(call rig-has-flag,data-dir wal-dir)$(findstring ~WAL_DIR,$(from-environment))
+# Options reach SERVER_CONFIG through these placeholders; see sample.yml.
+NO_FSYNC = $(if $(filter synced,$(DURABLE)),false,true)
+ELECTION_MS = $(election)
+HEARTBEAT_MS = $(heartbeat)
+rig-config-data = $(if $(filter-out memory,$(DURABLE)),,{memory})
+rig-config-replaces = ELECTION_TIMEOUT:ELECTION_MS PROFILE SNAPSHOT_EVERY SERVER_FLAGS
+rig-config-folders = data-dir wal-dir
+rig-config-entries = election-timeout pre-vote unsafe-no-fsync
 
 # An existing cluster may require TLS and a login.
 CLIENT_FLAGS = -port $(call quote,$(PORT)) $(call flag,endpoints,ENDPOINTS) $(call flag,cacert,CACERT) $(call flag,cert,CERT) $(call flag,key,KEY) $(call flag,login,LOGIN) \

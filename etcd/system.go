@@ -26,6 +26,7 @@ import (
 	"raftrig/internal/load/prometheus"
 	"raftrig/internal/load/tlsfiles"
 	"raftrig/internal/results/past"
+	"raftrig/internal/started"
 	"raftrig/internal/text/endpoint"
 	"raftrig/internal/text/secret"
 	"raftrig/internal/workload"
@@ -319,6 +320,11 @@ func (s *system) description(ctx context.Context, node int, m *member) (descript
 		if s.secure == nil {
 			describe(&d.status, m, flags)
 		}
+		if start, own := started.Find(node, s.addrs[node-1].String()); own && start.Settings[started.ConfigHash] != "" {
+			d.status.Foreign = false
+			describeConfig(&d.status, m.version, start.Config)
+			d.electionTimeout, _ = time.ParseDuration(d.status.Settings[record.ElectionTimeout])
+		}
 		s.described.Store(m.member, d)
 	case optional || errors.As(err, new(*nodehttp.StatusError)):
 		last, _ := s.described.LoadOrStore(m.member, d)
@@ -394,14 +400,8 @@ func describe(n *loadgen.NodeStatus, m *member, given map[string]string) {
 		delete(flags, name)
 		flags[record.Profile] = record.Custom
 	}
-	switch unsynced, err := strconv.ParseBool(flags["unsafe-no-fsync"]); {
-	case err != nil || slices.Contains(unknown, "wal-dir"):
-	case strings.HasPrefix(cmp.Or(flags["wal-dir"], flags["data-dir"]), "/dev/shm/raftrig-"): // where fleet's {memory} is
-		n.Durable, n.Log = record.Memory, "in memory (tmpfs)"
-	case !unsynced:
-		n.Durable, n.Log = record.Synced, "on disk, synced"
-	default:
-		n.Durable, n.Log = record.Written, "on disk, not synced"
+	if unsynced, err := strconv.ParseBool(flags["unsafe-no-fsync"]); err == nil && !slices.Contains(unknown, "wal-dir") {
+		describeLog(n, strings.HasPrefix(cmp.Or(flags["wal-dir"], flags["data-dir"]), "/dev/shm/raftrig-"), unsynced) // where fleet's {memory} is
 	}
 	flags[record.ElectionTimeout] += "ms"
 	if ms, err := time.ParseDuration(flags[record.ElectionTimeout]); err == nil {

@@ -25,11 +25,12 @@ func (m maker) Clients(ctx context.Context, env string) error {
 			argv[i] = ""
 		}
 	}
+	own := m.ports(ctx).env()
 	run := func(n Node) (wire.Reply, error) {
 		var said output.Tail
 		r, err := m.do(ctx, n, wire.Request{
 			Verb: "run", Signal: unix.SIGTERM, Grace: execGrace, Stderr: &said,
-			Command: Command{Argv: argv, Env: []string{env + " " + strconv.Itoa(-n.ID)}},
+			Command: Command{Argv: argv, Env: append([]string{env + " " + strconv.Itoa(-n.ID)}, own...)},
 		})
 		if err == nil && r.ExitStatus != 0 {
 			err = fmt.Errorf("exit status %d", r.ExitStatus)

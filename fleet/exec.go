@@ -116,7 +116,7 @@ func (f *Fleet) RunClient(ctx context.Context, c ClientRun) (exit int, err error
 			argv[i] = f.machines(ctx)
 		}
 	}
-	req := wire.Request{Verb: "run", Command: Command{Argv: argv}, Signal: unix.SIGINT, Grace: clientGrace, Stdout: c.Stdout, Stderr: c.Stderr, Signals: c.Signals}
+	req := wire.Request{Verb: "run", Command: Command{Argv: argv, Env: f.ports(ctx).env()}, Signal: unix.SIGINT, Grace: clientGrace, Stdout: c.Stdout, Stderr: c.Stderr, Signals: c.Signals}
 	if f.ssh == nil {
 		req.Inv, req.Node = f.inv, f.Client()
 		return 0, f.here.Become(req)
@@ -130,7 +130,7 @@ func (f *Fleet) RunClient(ctx context.Context, c ClientRun) (exit int, err error
 	}
 	defer f.keep(ctx)()
 	if c.Stdout == os.Stdout && c.Stderr == os.Stderr {
-		req.Command.Env = terminal.Remote()
+		req.Command.Env = append(req.Command.Env, terminal.Remote()...)
 	}
 	asks, said := io.Pipe()
 	answers, over, served := make(chan []byte), make(chan struct{}), make(chan error, 1)

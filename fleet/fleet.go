@@ -42,6 +42,8 @@ func (e *NodeError) Unwrap() error { return e.Err }
 type Fleet struct {
 	// Nodes are the nodes that the verbs act on: by default the current members.
 	Nodes []Node
+	// Notes, if set, is told why nodes may have failed to start, or are not ready yet.
+	Notes io.Writer
 
 	inv  Inventory
 	root string
@@ -172,7 +174,9 @@ func NodeErrors(err error) (list []*NodeError) {
 // a process that ends within Settle is an *ExitError, and the node is then
 // dead. Other nodes stay as they are.
 func (f *Fleet) Start(ctx context.Context, c Command) ([]Status, error) {
-	return f.start(ctx, c, false)
+	nodes, err := f.start(ctx, c, false)
+	f.explainExit(ctx, err)
+	return nodes, err
 }
 
 func (f *Fleet) start(ctx context.Context, c Command, dieWithParent bool) ([]Status, error) {
@@ -285,10 +289,12 @@ func (f *Fleet) Wait(ctx context.Context, argv []string) ([]byte, error) {
 	if len(argv) == 0 {
 		return nil, errors.New("wait: no command")
 	}
+	ports := f.ports(ctx)
+	if hint, certain := ports.hint(f.Nodes); certain { // the command may write to what listens there
+		return nil, errors.New(hint)
+	}
 	watch, stopWatch := context.WithCancelCause(ctx)
 	var wg sync.WaitGroup
-	defer wg.Wait()
-	defer stopWatch(nil)
 	for _, n := range f.Nodes {
 		wg.Go(func() {
 			_, err := f.do(watch, n, wire.Request{Verb: "exited"})
@@ -297,15 +303,30 @@ func (f *Fleet) Wait(ctx context.Context, argv []string) ([]byte, error) {
 			}
 		})
 	}
+	var hint string
+	var certain bool
+	wg.Go(func() {
+		if hint, certain = f.watchPorts(watch); certain {
+			stopWatch(nil)
+		}
+	})
 	stdout, stderr := &output.Tail{}, &output.Tail{}
-	r, err := f.do(watch, f.Client(), wire.Request{Verb: "run", Command: Command{Argv: argv}, Stdout: stdout, Stderr: stderr})
+	r, err := f.do(watch, f.Client(), wire.Request{Verb: "run", Command: Command{Argv: argv, Env: ports.env()}, Stdout: stdout, Stderr: stderr})
+	stopWatch(nil)
+	wg.Wait()
 	if cause := context.Cause(watch); len(NodeErrors(cause)) > 0 {
+		f.explainExit(ctx, cause)
 		return nil, cause
+	} else if certain {
+		return nil, errors.New(hint)
 	}
 	if err == nil && r.ExitStatus != 0 {
 		err = fmt.Errorf("%s: exit status %d", output.Shorten(argv[0]), r.ExitStatus)
 		if said := output.LastLines(stderr.Bytes(), 1); len(said) > 0 {
 			err = errors.New(said[0])
+		}
+		if hint != "" {
+			err = fmt.Errorf("%w; %s", err, hint)
 		}
 	}
 	return stdout.Bytes(), err

@@ -67,7 +67,7 @@ func (m maker) StartSpare(ctx context.Context, node int) (func(context.Context) 
 	}
 	end = sync.OnceValues(end)
 	context.AfterFunc(ctx, func() { _, _ = end() })
-	if _, err := f.start(ctx, Command{Argv: launch.Argv, Env: launch.Env, Settle: spareSettle}, m.bound); err != nil {
+	if _, err := f.start(ctx, Command{Argv: launch.Argv, Env: launch.Env, Setup: launch.Setup, Settle: spareSettle}, m.bound); err != nil {
 		_, _ = end()
 		return nil, err
 	}

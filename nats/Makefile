@@ -18,14 +18,18 @@ SERVER = $(if $(NATS_SERVER),$(if $(filter /%,$(NATS_SERVER)),,$(ROOT)/)$(NATS_S
 # The files are copied below the root, from where they can be pushed.
 CONF = $(BIN)/nats-conf
 CONFIG = $(if $(call on,STOCK),stock,$(patsubst stock-written,stock,$(if $(filter stock,$(rig-profile)),stock-)$(or $(DURABLE),memory)))
-SERVER_CMD = $(call quote,$(SERVER)) -c $(call quote,$(CONF)/$(CONFIG).conf) -n n{id} -a {addr} \
+SERVER_CMD = $(call quote,$(SERVER)) -c $(if $(rig-config),{config},$(call quote,$(CONF)/$(CONFIG).conf)) -n n{id} -a {addr} \
 	-p $(call quote,$(PORT)) -m $(call quote,$(MONITOR_PORT)) --store_dir $(if $(filter-out memory,$(DURABLE)),$(call quote,$(data)),{memory}) \
 	--cluster_name raftrig --cluster $(call quote,nats://{addr:$(PEER_PORT)}) --routes $(call quote,{members:nats://@:$(PEER_PORT)}) \
 	$(call split,$(SERVER_FLAGS))
 # A second -c replaces the first.
 rig-ignored = $(if $(call rig-has-flag,c config),PROFILE)
 rig-moved-data = $(call rig-has-flag,sd store_dir)
-START_NOTE = $(if $(rig-ignored),warning: nats counts as an existing cluster unless your configuration has server_tags: [raftrig])
+# DURABLE reaches SERVER_CONFIG through these placeholders; see sample.conf.
+STORAGE = $(if $(filter-out memory,$(DURABLE)),file,memory)
+SYNC_INTERVAL = $(if $(filter synced,$(DURABLE)),always,2m)
+rig-config-data = $(if $(filter-out memory,$(DURABLE)),,{memory})
+rig-config-replaces = PROFILE
 SERVER_FILES = $(call quote,$(SERVER)) $(patsubst server/%,$(CONF)/%,$(wildcard server/*.conf))
 # An existing cluster may require TLS and a login.
 CLIENT_FLAGS = -port $(call quote,$(PORT)) -monitor $(call quote,$(MONITOR_PORT)) $(call flag,endpoints,ENDPOINTS) \
@@ -33,8 +37,9 @@ CLIENT_FLAGS = -port $(call quote,$(PORT)) -monitor $(call quote,$(MONITOR_PORT)
 	$(call flag,monitor-at,MONITOR_AT) $(call flag,stream,STREAM)
 CLIENT_FILES = $(CLIENT_BIN) $(call split,$(CACERT) $(CERT) $(KEY) $(LOGIN))
 
-UNSUPPORTED = $(if $(filter 1,$(CLUSTER)),a JetStream cluster requires several servers; use CLUSTER=3)
-MISSING = $(if $(NATS_SERVER),$(if $(wildcard $(SERVER)),,NATS_SERVER=$(NATS_SERVER): there is no such file),$(rig-lacks-go))
+UNSUPPORTED = $(if $(filter 1,$(CLUSTER)),a JetStream cluster requires several servers; use CLUSTER=3,$(if $(and $(rig-config),$(rig-ignored)),-c in SERVER_FLAGS would replace SERVER_CONFIG; give only one))
+too-old = $(filter v0.% v1.% $(foreach minor,0 1 2 3 4 5 6 7 8 9,v2.$(minor).%),$(shell timeout 30 $(call quote,$(SERVER)) --version </dev/null 2>/dev/null))
+MISSING = $(if $(NATS_SERVER),$(if $(wildcard $(SERVER)),$(foreach v,$(too-old),NATS_SERVER=$(NATS_SERVER) is $(v): use 2.10.0 or later),NATS_SERVER=$(NATS_SERVER): there is no such file),$(rig-lacks-go))
 
 include ../common.mk
 

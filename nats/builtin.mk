@@ -3,7 +3,7 @@ class := system
 order := 70
 versions := 2.10.0 or later
 default-version := 2.15.3
-takes := PROFILE PORT PEER_PORT STOCK ENDPOINTS CACERT CERT KEY LOGIN MONITOR_AT
+takes := PROFILE SERVER_CONFIG PORT PEER_PORT STOCK ENDPOINTS CACERT CERT KEY LOGIN MONITOR_AT
 
 option.MONITOR_PORT := number | @clustered | 8222 | port for HTTP monitoring on each server
 option.STREAM := text | diagnose | | stream to watch on an existing cluster; by default the busiest replicated one

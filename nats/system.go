@@ -22,6 +22,7 @@ import (
 	"raftrig/internal/load/monitor"
 	"raftrig/internal/load/tlsfiles"
 	"raftrig/internal/results/signals"
+	"raftrig/internal/started"
 	"raftrig/internal/text/endpoint"
 	"raftrig/loadgen"
 	"raftrig/loadgen/follow"
@@ -290,7 +291,9 @@ func (s *system) lookAt(ctx context.Context, addr netip.AddrPort, x *server) (n 
 	if err := nodehttp.Get(ctx, addr, "/varz", x); err != nil {
 		return n, err
 	}
-	if n.Foreign = !slices.Contains(x.Tags, tag); n.Foreign {
+	// Only a start with the user's configuration is declared, and that need not have the tag.
+	_, custom := started.Find(slices.Index(s.pages, addr)+1, addr.String())
+	if n.Foreign = !custom && !slices.Contains(x.Tags, tag); n.Foreign {
 		s.existing.Store(true)
 	}
 	var js struct {
@@ -379,6 +382,8 @@ func (s *system) lookAt(ctx context.Context, addr netip.AddrPort, x *server) (n 
 	if n.Foreign {
 		maps.Copy(n.Settings, r.settings())
 		delete(n.Settings, record.Profile)
+	} else if custom {
+		n.Settings[record.Profile] = record.Custom
 	} else if slices.Contains(x.Tags, tagStock) {
 		n.Settings[record.Profile] = record.Stock
 	}

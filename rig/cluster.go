@@ -31,7 +31,9 @@ func (c *call) pushTo(s Streams, nodes string, files ...string) error {
 func (c *call) start() error {
 	if form := c.word("form"); form != "" {
 		err := c.startThen(c.aside())
-		if err == nil {
+		if err == nil && c.describesHTTP() {
+			c.printf("the nodes have started: up would also wait for a leader\n")
+		} else if err == nil {
 			c.printf("the nodes are not a cluster yet: run %s, or use up instead of start\n", form)
 		}
 		return err
@@ -53,10 +55,11 @@ func (c *call) up() error {
 // startThen starts the nodes and runs a verb of the client that returns when they are
 // ready. If either fails, fleet stops what it has started.
 func (c *call) startThen(s Streams, ready ...string) error {
-	for _, name := range []string{"DURABLE", "DATA_DIR", "ELECTION_TIMEOUT"} {
-		if value, _ := c.explicit(name); value != "" && !c.Takes(c.ctx, name) {
-			return usagef("%s does not take %s: add $(NODE_FLAGS) to SERVER_CMD in its Makefile", c.Name, name)
-		}
+	if _, err := c.template(); err != nil {
+		return err
+	}
+	if err := c.refuseUntaken(); err != nil {
+		return err
 	}
 	if spares, _ := c.explicit("SPARES"); spares != "" && spares != "0" {
 		if err := c.changesMembers(); err != nil {
@@ -70,6 +73,10 @@ func (c *call) startThen(s Streams, ready ...string) error {
 		return fmt.Errorf("no %s server: %s", c.Name, why)
 	}
 	if err := c.checkMemory(); err != nil {
+		return err
+	}
+	setup, err := c.setup()
+	if err != nil {
 		return err
 	}
 	server, err := c.prepareData()
@@ -87,6 +94,14 @@ func (c *call) startThen(s Streams, ready ...string) error {
 	if name := c.word("beside"); name != "" {
 		args = slices.Concat(args, []string{"-beside", name})
 	}
+	if setup != nil {
+		file, err := c.writeSetup(setup)
+		defer os.Remove(file)
+		if err != nil {
+			return err
+		}
+		s, args = s.aside(), slices.Concat(args, []string{"-setup", file})
+	}
 	if data := c.dataOf(server); data != "" {
 		args = slices.Concat(args, []string{"-data", data})
 	}
@@ -101,7 +116,7 @@ func (c *call) startThen(s Streams, ready ...string) error {
 func (c *call) dataOf(server []string) string {
 	suffix, _ := c.explicit(fresh)
 	data := c.word("data") + suffix
-	if slices.ContainsFunc(server, func(word string) bool { return word == data || strings.HasSuffix(word, "="+data) }) {
+	if c.managedData() == data || slices.ContainsFunc(server, func(word string) bool { return word == data || strings.HasSuffix(word, "="+data) }) {
 		return data
 	}
 	return ""
@@ -152,7 +167,7 @@ func (c *call) clean() error {
 	}
 	folders, err := c.remembered()
 	if err == nil {
-		err = c.everywhere(slices.Concat([]string{"rm", "-rf", "{dir}", "{dir}.lock", "{dir}.fault", "{dir}.log", "{dir}.log.1", "{dir}.log.2"}, folders)...)
+		err = c.everywhere(slices.Concat([]string{"rm", "-rf", "{dir}", "{dir}.lock", "{dir}.fault", "{dir}.config", "{dir}.setup", "{dir}.log", "{dir}.log.1", "{dir}.log.2"}, folders)...)
 	}
 	if err != nil {
 		return err

@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -135,12 +136,34 @@ func (p *Product) discard(ctx context.Context, s Streams) error {
 	return nil
 }
 
+// dataRE matches $(data) anywhere in a word, and the character after it.
+func (d *description) dataRE() *regexp.Regexp {
+	return regexp.MustCompile(`(` + regexp.QuoteMeta(strings.ToValidUTF8(d.word("data"), "\uFFFD")) + `)($|[^\w.-])`)
+}
+
+// managedData returns {data} for an unmodified server that is told of it, and otherwise "".
+func (c *call) managedData() string {
+	config, _ := c.template() // a start reports it
+	server := c.word("server")
+	if !c.unmodified() || !config.uses("data") && !strings.Contains(server, "{data}") && !c.dataRE().MatchString(server) {
+		return ""
+	}
+	suffix, _ := c.explicit(fresh)
+	return cmp.Or(c.word("config-data"), c.word("data")+suffix)
+}
+
 // freshCommand returns the server command with its data folder renamed for Fresh, and
 // the new folders. A server whose data is in {dir} itself gets a subfolder, unless a
 // hook may have prepared {dir} for it.
 func (c *call) freshCommand() (server, folders []string) {
 	suffix, _ := c.explicit(fresh)
 	server = slices.Clone(c.fields["server"])
+	if data := c.managedData(); suffix != "" && strings.HasSuffix(data, suffix) {
+		for i, word := range server {
+			server[i] = c.dataRE().ReplaceAllString(word, "${1}"+suffix+"${2}")
+		}
+		return server, []string{data}
+	}
 	for i, word := range server {
 		value := word[strings.Index(word, "=")+1:] // of --flag=value, or the whole word
 		switch {
@@ -165,13 +188,14 @@ func (c *call) freshCommand() (server, folders []string) {
 func (c *call) prepareData() ([]string, error) {
 	server, folders := c.freshCommand()
 	data := c.word("data")
-	if c.value("DATA_DIR") != "" && cmp.Or(c.value("DURABLE"), "memory") != "memory" {
+	managed := strings.HasPrefix(c.managedData(), data)
+	if c.value("DATA_DIR") != "" && (managed || cmp.Or(c.durable(), "memory") != "memory") {
 		suffix, _ := c.explicit(fresh)
 		if err := c.remember(data + suffix); err != nil {
 			return nil, err
 		}
 	}
-	if folders != nil && !slices.Contains(c.fields["server"], data) {
+	if folders != nil && !managed && !slices.Contains(c.fields["server"], data) {
 		return server, c.everywhere(append([]string{"mkdir", "-p"}, folders...)...)
 	}
 	return server, nil

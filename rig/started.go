@@ -20,11 +20,14 @@ func (c *call) serverOptions() string {
 		if v.Value == "" || !set || c.ignores(name) || o != nil && !(!o.Group.PerCall && o.AppliesTo("up") && (o.Of(c.Name) || given || slices.Contains(c.uses, name))) {
 			continue
 		}
+		if slices.Contains([]string{"DURABLE", "DATA_DIR", "ELECTION_TIMEOUT"}, name) && !c.Takes(c.ctx, name) {
+			continue
+		}
 		if secret.Possible(v.String()) || o == nil && !given { // records are published
 			v.Value = ""
 		}
 		options = append(options, v.String())
 	}
-	text, _ := json.Marshal(options)
+	text, _ := json.Marshal(append(options, c.folderOption()...))
 	return string(text)
 }

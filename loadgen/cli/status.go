@@ -15,7 +15,7 @@ import (
 	"raftrig/record"
 )
 
-// unknown stands for what an existing cluster does not report.
+// unknown stands for what a server does not report.
 const unknown = "unknown"
 
 func (c *command) status(ctx context.Context, args []string) error {
@@ -76,14 +76,21 @@ func (c *command) printStatusTable(nodes []loadgen.NodeStatus) error {
 		} else if n.Learner {
 			role = "learner"
 		}
-		applied, count := strconv.FormatUint(n.Applied, 10), strconv.FormatUint(n.Count, 10)
 		if n.Foreign {
-			count, n.Digest, n.Version = unknown, unknown, cmp.Or(n.Version, unknown)
-			if n.Applied == 0 {
-				applied = unknown
-			}
+			n.Count, n.Digest = 0, ""
 		}
-		fmt.Fprintf(w, "%d\t%s\t%s\t%d\t%d\t%s\t%s\t%s\t%s\t%s\t%s\n", n.Node, n.Addr, role, n.Leader, n.Term, applied, count, n.Digest, n.Version,
+		// A server that describes its log or its state means it when it says 0.
+		complete := !n.Foreign && n.Digest+n.Log != ""
+		number := func(x uint64) string {
+			if x == 0 && !complete {
+				return unknown
+			}
+			return strconv.FormatUint(x, 10)
+		}
+		if !complete {
+			n.Digest = unknown
+		}
+		fmt.Fprintf(w, "%d\t%s\t%s\t%d\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", n.Node, n.Addr, role, n.Leader, number(n.Term), number(n.Applied), number(n.Count), n.Digest, cmp.Or(n.Version, unknown),
 			cmp.Or(n.Durable, unknown), cmp.Or(n.Settings[record.ElectionTimeout], unknown))
 	}
 	err := w.Flush()

@@ -35,6 +35,8 @@ func (l *Host) Do(ctx context.Context, req wire.Request) (r wire.Reply, err erro
 		r.Stop, err = l.Stop(ctx, req.Node, req.Grace)
 	case "status":
 		r.Status, err = l.Status(req.Node)
+	case "ports":
+		r.Ports, err = l.Ports(ctx, req.Node)
 	case "signal":
 		if req.For > 0 {
 			r.Paused, err = l.Pause(ctx, req.Node, req.For)

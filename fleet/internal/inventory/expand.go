@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"raftrig/fleet/internal/output"
+	"raftrig/internal/started"
 )
 
 // Expander replaces placeholders for one node, or for the client's host.
@@ -20,6 +21,8 @@ type Expander struct {
 	Home string
 	// Cores is the number of physical cores that are available on the host.
 	Cores int
+	// Setup gives {config} and {data}. It may be nil.
+	Setup *started.Setup
 }
 
 // MemoryDir is where a node has what shall not outlive it. A node's dir is its own on
@@ -49,7 +52,14 @@ func (x Expander) filler() *filler {
 			values["state"] = "existing"
 		}
 	}
-	return &filler{Expander: x, values: values, addrs: addrs, want: want}
+	f := &filler{Expander: x, values: values, addrs: addrs, want: want}
+	if x.Setup != nil && x.Setup.File != "" {
+		values["config"] = x.ConfigFile()
+	}
+	if x.Setup != nil && x.Setup.Data != "" {
+		values["data"] = f.fill(x.Setup.Data, 0)
+	}
+	return f
 }
 
 // Expand fills in a command.

@@ -11,8 +11,9 @@ import (
 var (
 	// valueRE matches {NAME} or {NAME:PORT}.
 	valueRE = regexp.MustCompile(`^\{([a-z]+)(?::([0-9]+))?\}`)
-	// listRE matches the start of a placeholder with a TEXT.
-	listRE = regexp.MustCompile(`^\{(each|members|first|rest|repeat):`)
+	// listNames are the placeholders with a TEXT, whose start listRE matches.
+	listNames = []string{"each", "members", "first", "rest", "repeat"}
+	listRE    = regexp.MustCompile(`^\{(` + strings.Join(listNames, "|") + `):`)
 )
 
 // filler replaces placeholders, and keeps its first error.
@@ -21,6 +22,7 @@ type filler struct {
 	values map[string]string
 	addrs  map[string][]string
 	want   string // the usual placeholders, for a message
+	inFile bool
 
 	copyFor  int  // the node that {repeat:} stands for
 	repeated bool // whether there was one
@@ -37,7 +39,7 @@ func (f *filler) fail(placeholder, why string) string {
 	return ""
 }
 
-// copies fills in an argument: once, once per node with {repeat:}, or not at all
+// copies fills in an argument or a line: once, once per node with {repeat:}, or not at all
 // if it is only for other nodes.
 func (f *filler) copies(text string) (out []string) {
 	f.repeated, f.omitted = false, false
@@ -61,6 +63,8 @@ func (f *filler) fill(text string, node int) string {
 			if filled = f.Inv.Nodes[node-1].Private; strings.Contains(filled, ":") && !HasPort(filled) {
 				filled = "[" + filled + "]"
 			}
+		case f.inFile && strings.Contains(`{$\`, text[:1]):
+			filled, length = f.placeholderInFile(text)
 		case text[0] == '{':
 			filled, length = f.placeholder(text)
 		}

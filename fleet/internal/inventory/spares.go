@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"raftrig/internal/started"
 )
 
 // Variables that tell a client which of its hosts are members and which are unused
@@ -159,6 +161,8 @@ type Launch struct {
 	Data string `json:"data,omitempty"`
 	// Options is record.Cluster.Options as JSON, or empty.
 	Options string `json:"options,omitempty"`
+	// Setup may hold secrets, so it is kept in a file of its own.
+	Setup *started.Setup `json:"-"`
 }
 
 // BeginWith is Begin, and also keeps how spares are to be started. A cluster that starts
@@ -176,6 +180,9 @@ func (inv Inventory) BeginWith(dir string, l Launch, anew bool) (Inventory, erro
 	} else if l.Options != b.Options { // the running nodes have others
 		l.Options = ""
 	}
+	if err := inv.keepSetup(dir, l.Setup); err != nil {
+		return inv, err
+	}
 	b.Launch = l
 	return inv, inv.write(dir, b, false)
 }
@@ -192,7 +199,7 @@ func (inv Inventory) Reload() (Inventory, Launch, error) {
 		return inv, Launch{}, nil
 	}
 	b, err := readBegun(inv.kept)
-	inv.Changes = b.Changes
+	inv.Changes, b.Setup = b.Changes, keptSetup(inv.kept)
 	return inv, b.Launch, err
 }
 

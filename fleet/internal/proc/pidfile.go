@@ -46,6 +46,7 @@ func (f PIDFile) Differs(argv []string) string {
 type PIDFile struct {
 	Identity
 	Argv []string `json:"argv"`
+	Data string   `json:"data,omitempty"`
 }
 
 // parsePIDFile refuses what could not have been written by start: above all

@@ -20,6 +20,7 @@ import (
 	"raftrig/fleet/internal/proc"
 	"raftrig/fleet/internal/wire"
 	"raftrig/internal/emulation/emulator"
+	"raftrig/internal/started"
 	"raftrig/internal/system/parent"
 )
 
@@ -48,9 +49,9 @@ func (l *Host) Become(req wire.Request) error {
 func (l *Host) environ(req wire.Request) []string {
 	inherited := slices.DeleteFunc(os.Environ(), func(v string) bool {
 		key, _, _ := strings.Cut(v, "=")
-		return key == inventory.MembersEnv || key == inventory.SparesEnv || key == emulator.ConditionsEnv || key == emulator.DirEnv
+		return key == started.Env || key == inventory.MembersEnv || key == inventory.SparesEnv || key == emulator.ConditionsEnv || key == emulator.DirEnv
 	})
-	return slices.Concat(inherited, req.Inv.ClientEnv(), l.emulationEnv(req.Inv))
+	return slices.Concat(inherited, req.Inv.ClientEnv(), l.emulationEnv(req.Inv), req.Command.Env)
 }
 
 // Run runs a command in the root and waits for it. An error means that it did
@@ -65,7 +66,7 @@ func (l *Host) Run(ctx context.Context, req wire.Request, r *wire.Reply) error {
 	}
 	cmd := exec.Command(argv[0], argv[1:]...)
 	cmd.Dir = l.Root
-	cmd.Env = append(l.environ(req), req.Command.Env...)
+	cmd.Env = l.environ(req)
 	cmd.Stdout, cmd.Stderr = req.Stdout, req.Stderr
 	// A child that keeps its output open does not hold up its parent's end.
 	cmd.WaitDelay = 5 * time.Second

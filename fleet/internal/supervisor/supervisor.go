@@ -51,9 +51,12 @@ func (l *Host) File(n inventory.Node, suffix string) string {
 
 // expand gives the request's command line for this host.
 func (l *Host) expand(req wire.Request) ([]string, error) {
+	return l.expander(req).Expand(req.Command.Argv)
+}
+
+func (l *Host) expander(req wire.Request) inventory.Expander {
 	home, _ := os.UserHomeDir()
-	x := inventory.Expander{Inv: req.Inv, Node: req.Node, Root: l.Root, Dir: l.File(req.Node, ""), Home: home, Cores: cores.Available()}
-	return x.Expand(req.Command.Argv)
+	return inventory.Expander{Inv: req.Inv, Node: req.Node, Root: l.Root, Dir: l.File(req.Node, ""), Home: home, Cores: cores.Available(), Setup: req.Command.Setup}
 }
 
 // Lock keeps a second start or stop of the node out until unlock.
@@ -116,6 +119,13 @@ func (l *Host) Start(ctx context.Context, req wire.Request) (wire.Status, error)
 		return wire.Status{}, err
 	}
 	if err := l.mayStart(n, argv); err != nil {
+		if running, ok := errors.AsType[*wire.RunningError](err); ok && running.Differs == "" && l.configDiffers(req) {
+			running.Differs = "with another SERVER_CONFIG, or other values in it"
+		}
+		return wire.Status{}, err
+	}
+	data, err := l.setUp(req, argv)
+	if err != nil {
 		return wire.Status{}, err
 	}
 
@@ -142,7 +152,7 @@ func (l *Host) Start(ctx context.Context, req wire.Request) (wire.Status, error)
 	if err != nil {
 		return wire.Status{}, err
 	}
-	if err := (proc.PIDFile{Identity: id, Argv: argv}).Write(l.File(n, ".pid")); err != nil {
+	if err := (proc.PIDFile{Identity: id, Argv: argv, Data: data}).Write(l.File(n, ".pid")); err != nil {
 		_, killErr := proc.EndSession(context.WithoutCancel(ctx), id, 0, 0)
 		return wire.Status{}, errors.Join(err, killErr)
 	}
@@ -163,7 +173,12 @@ func (l *Host) Start(ctx context.Context, req wire.Request) (wire.Status, error)
 	st, err := l.Status(n)
 	if st.State == wire.Dead {
 		<-ended
-		return wire.Status{}, l.ExitError(n, "exited during startup: "+cmd.ProcessState.String())
+		how := "exited during startup: " + cmd.ProcessState.String()
+		if req.Command.Setup != nil && cmd.ProcessState.Success() {
+			how += " (SERVER_CMD must run the server in the foreground)"
+			_, _ = proc.EndSession(ctx, id, 0, 0) // or stop ends what it has left
+		}
+		return wire.Status{}, l.ExitError(n, how)
 	}
 	return st, err
 }
@@ -228,7 +243,7 @@ func (l *Host) Status(n inventory.Node) (wire.Status, error) {
 	if err != nil {
 		return st, err
 	}
-	st.State, st.PID, st.Argv = wire.Dead, pf.PID, pf.Argv
+	st.State, st.PID, st.Argv, st.Data = wire.Dead, pf.PID, pf.Argv, pf.Data
 	p, err := pf.Open()
 	if errors.Is(err, proc.ErrGone) {
 		return st, nil

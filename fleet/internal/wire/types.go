@@ -2,12 +2,14 @@ package wire
 
 import (
 	"fmt"
+	"net/netip"
 	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
 
 	"raftrig/fault"
+	"raftrig/internal/started"
 )
 
 // Part is what one host does for a fault.
@@ -64,6 +66,19 @@ type Command struct {
 	Env []string
 	// Settle is how long start watches for an early end; 0 means DefaultSettle.
 	Settle time.Duration
+	// Setup is set by raftrig's own commands.
+	Setup *started.Setup `json:",omitempty"`
+}
+
+// Ports says who listens at a node's address.
+type Ports struct {
+	Alive    bool
+	Declared *started.Declared
+	// Own are the sockets of the node's processes, at any address.
+	Own []netip.AddrPort
+	// Hosts and Taken are those of started.Node.
+	Hosts []string
+	Taken []int
 }
 
 // RunningError is start's refusal of a node that runs.

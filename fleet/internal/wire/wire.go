@@ -119,6 +119,7 @@ type Reply struct {
 	Status Status          `json:"status,omitzero"`
 	Stop   proc.StopResult `json:"stop,omitzero"`
 	Files  []files.Info    `json:"files,omitempty"`
+	Ports  *Ports          `json:"ports,omitempty"`
 	// Writing is for list: a run is in progress, so more files may come.
 	Writing bool `json:"writing,omitempty"`
 	// ExitStatus is that of run: 128 and the signal's number when a signal ended

@@ -108,6 +108,7 @@ flags of single subcommands:
           -settle 300ms time to watch for an early exit
           -data DIR     the nodes' data folder, if their membership outlives a stop
           -options JSON the servers' options, for the records
+          -setup FILE   {config}, {data} and the declarations, as raftrig writes them
           -beside NAME  a helper process on the client's host, which is also
                         stopped if a failed start leaves no node (also for lease)
   lease   -marker FILE  a file on this host to remove when the nodes have stopped
@@ -220,6 +221,7 @@ func describe(err error) []string {
 type options struct {
 	env, product, dir, nodes, pending    string
 	name, beside, data, given, marker    string
+	setup                                string
 	environ, pull                        []string
 	settle, timeout, rtt, pause          time.Duration
 	json, follow, private, save, current bool
@@ -272,7 +274,7 @@ var verbs map[string]verb
 
 func init() {
 	verbs = map[string]verb{
-		"start":   {do: start, flags: "product dir e settle beside data options", needs: true, command: true, anew: true},
+		"start":   {do: start, flags: "product dir e settle beside data options setup", needs: true, command: true, anew: true},
 		"stop":    {do: stop, flags: "product dir timeout again", needs: true, limit: opTimeout},
 		"lease":   {do: lease, flags: "product dir beside marker pending", needs: true, command: true, anew: true},
 		"restart": {do: restart, flags: "product dir", needs: true, limit: 2 * opTimeout},
@@ -309,6 +311,7 @@ func (o *options) values(verb string) *flag.FlagSet {
 	fs.StringVar(&o.marker, "marker", "", "")
 	fs.StringVar(&o.pending, "pending", "", "")
 	fs.StringVar(&o.given, "options", "", "")
+	fs.StringVar(&o.setup, "setup", "", "")
 	fs.StringVar(&o.data, "data", "", "")
 	fs.StringVar(&o.name, "name", "", "")
 	fs.BoolVar(&o.again, "again", false, "")

@@ -1,11 +1,13 @@
 package fleetcmd
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -26,6 +28,12 @@ func start(ctx context.Context, c *call) error {
 		argv, ready = argv[:i], argv[i+1:]
 	}
 	launch, running := fleet.Launch{Argv: argv, Env: c.environ, Data: c.data, Options: c.given}, 0
+	if c.setup != "" {
+		text, err := os.ReadFile(c.setup)
+		if err = cmp.Or(err, json.Unmarshal(text, &launch.Setup)); err != nil {
+			return usagef("start: -setup: %v", err)
+		}
+	}
 	if len(c.ids) == 0 || slices.Max(c.ids) > 0 { // what runs beside the client is no cluster
 		running, _ = c.running(ctx)
 		if err := c.begin(launch, running == 0); err != nil {
@@ -34,7 +42,8 @@ func start(ctx context.Context, c *call) error {
 	}
 	limited, cancel := context.WithTimeout(ctx, opTimeout+c.settle)
 	defer cancel()
-	sts, err := c.fleet.Start(limited, fleet.Command{Argv: argv, Env: c.environ, Settle: c.settle})
+	c.fleet.Notes = c.stderr
+	sts, err := c.fleet.Start(limited, fleet.Command{Argv: argv, Env: c.environ, Settle: c.settle, Setup: launch.Setup})
 	var begun []int
 	for i, st := range sts {
 		if st.PID != 0 {

@@ -33,7 +33,7 @@ type Cluster struct {
 // Status asks the members once, and waits for as long as ctx allows.
 func (c *Cluster) Status(ctx context.Context) []loadgen.NodeStatus {
 	began := time.Now()
-	nodes := c.System.Status(ctx)
+	nodes := withDeclared(c.System.Status)(ctx)
 	if c.Members != nil { // after the request, during which a member may have left
 		nodes = loadgen.Among(nodes, c.Members())
 	}

@@ -21,9 +21,9 @@ const (
 // in the sense of [loadgen.Poller]. The request covers all hosts, members or not.
 func Cheapest(sys loadgen.System) (request func(context.Context) []loadgen.NodeStatus, brief bool) {
 	if p := optional.Of(sys).Poller; p != nil {
-		return p.Poll, true
+		return withDeclared(p.Poll), true
 	}
-	return sys.Status, false
+	return withDeclared(sys.Status), false
 }
 
 // Poller delivers the status of all hosts once per period, throughout a run.
@@ -51,7 +51,7 @@ func NewPoller(sys loadgen.System, period time.Duration, complete bool, deliver 
 	p := &Poller{period: period, deliver: deliver, stop: func() {}}
 	p.extra, _ = Cheapest(sys)
 	if p.due = p.extra; complete {
-		p.due = sys.Status
+		p.due = withDeclared(sys.Status)
 	}
 	return p
 }

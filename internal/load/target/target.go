@@ -12,6 +12,7 @@ import (
 
 	"raftrig/internal/load/cluster"
 	"raftrig/internal/load/optional"
+	"raftrig/internal/started"
 	"raftrig/internal/text/secret"
 	"raftrig/loadgen"
 	"raftrig/loadgen/faults"
@@ -82,6 +83,7 @@ func (t *Target) Discover(ctx context.Context, note func(string)) (hosts []strin
 	}
 	ctx, cancel := context.WithTimeout(ctx, AdminTimeout)
 	defer cancel()
+	started.Forget()
 	t.discovered, err = t.Product.Discover(ctx, endpoints, note)
 	// What the fleet knows describes other nodes.
 	t.topology, t.zones, t.rtt, t.machines = "existing", "", "", ""

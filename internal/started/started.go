@@ -1,0 +1,77 @@
+// Package started is what a start knows about servers that do not describe themselves. Package
+// rig writes a Setup, fleet applies it on each node's host, and a client learns the result.
+package started
+
+import (
+	"encoding/json"
+	"net"
+	"os"
+	"regexp"
+	"slices"
+	"strconv"
+)
+
+// ConfigHash is the setting that identifies SERVER_CONFIG.
+const ConfigHash = "config-hash"
+
+// CommentRE matches the lines of a template that are not filled in.
+var CommentRE = regexp.MustCompile(`(?m)^[ \t]*(#|//).*`)
+
+// Declared is what was known of a node when it started. It has no secrets.
+type Declared struct {
+	Durable string `json:",omitempty"`
+	// Program is a hash of the server's code.
+	Program string `json:",omitempty"`
+	// Settings apply unless the server reports them, and Command only if it reports none at all.
+	Settings, Command map[string]string `json:",omitempty"`
+	// Config has the entries of SERVER_CONFIG that the product's client interprets. A value is
+	// empty if it could not be read.
+	Config map[string]string `json:",omitempty"`
+}
+
+// Setup is what a node's start requires beside its command.
+type Setup struct {
+	Declared
+	// Port is PORT, or 0. ServesPort means that the node's own processes must listen on it.
+	Port       int
+	ServesPort bool
+	// Data is the folder {data}, with placeholders. The start creates it.
+	Data string
+	// File is the path of SERVER_CONFIG, Template its text, and Options the values of its
+	// placeholders in capitals. They may hold secrets.
+	File, Template string
+	Options        map[string]string
+}
+
+// Env gives a client the Nodes by number as JSON, if raftrig has started a cluster that still runs.
+const Env = "RAFTRIG_STARTED"
+
+// Node is a node of such a cluster, as its host saw it when the client began.
+type Node struct {
+	Declared
+	// Hosts are its name and its IP addresses.
+	Hosts []string
+	// Taken are the ports on which other processes listen there.
+	Taken []int `json:",omitempty"`
+}
+
+// Find returns a node's declarations, if what answers at addr is a process that raftrig has started.
+func Find(node int, addr string) (Declared, bool) {
+	var nodes map[int]Node
+	if text := os.Getenv(Env); text == "" || json.Unmarshal([]byte(text), &nodes) != nil {
+		return Declared{}, false
+	}
+	host, port, err := net.SplitHostPort(addr)
+	if err != nil { // fleet has checked PORT
+		host = addr
+	}
+	n, known := nodes[node]
+	number, _ := strconv.Atoi(port)
+	if !known || addr != "" && !slices.Contains(n.Hosts, host) || slices.Contains(n.Taken, number) {
+		return Declared{}, false
+	}
+	return n.Declared, true
+}
+
+// Forget is for a client that is pointed at other nodes than the fleet's.
+func Forget() { os.Unsetenv(Env) }

@@ -1,0 +1,131 @@
+package rig
+
+import (
+	"errors"
+	"io/fs"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"raftrig/internal/option"
+	launch "raftrig/internal/started"
+	"raftrig/internal/text/textfile"
+)
+
+// maxConfigBytes leaves room for a template, as JSON, in a request to a host.
+const maxConfigBytes = 512 << 10
+
+// template is the file that SERVER_CONFIG names. It is zero if there is none.
+type template struct{ file, text string }
+
+var configOptionRE = regexp.MustCompile(`[$\\]?\{([A-Z][A-Z0-9_]*)\}`)
+
+// active is the text without its lines of comments.
+func (t template) active() string { return launch.CommentRE.ReplaceAllString(t.text, "") }
+
+func (t template) uses(name string) bool {
+	return regexp.MustCompile(`(^|[^$\\])\{` + regexp.QuoteMeta(name) + `\}`).MatchString(t.active())
+}
+
+// entry returns the value of a top-level key of YAML, and whether the key occurs at all. The
+// value is empty unless a single plain line sets it.
+func (t template) entry(key string) (value string, found bool) {
+	key = regexp.QuoteMeta(key)
+	mentions := regexp.MustCompile(`(?i)(^|[^\w-])`+key+`["']?\s*:`).FindAllString(t.active(), 2)
+	if m := regexp.MustCompile(`(?m)^` + key + `:[ \t]+["']?([^\s"']*)["']?[ \t]*(?: #.*)?$`).FindStringSubmatch(t.text); m != nil && len(mentions) == 1 {
+		return m[1], m[1] != ""
+	}
+	blank := regexp.MustCompile(`(?m)^` + key + `:\s*(\n\S|\z)`).MatchString(t.active())
+	return "", len(mentions) > 1 || mentions != nil && !blank
+}
+
+func (d *description) hasConfig() bool { return strings.Contains(d.word("server"), "{config}") }
+
+// configFile finds SERVER_CONFIG. A relative path counts from where it was written, and if it is
+// not there from the product's folder, which has the samples.
+func (c *call) configFile() string {
+	v, _ := option.Var{Name: option.ServerConfig, Value: strings.TrimSpace(c.word("config"))}.For(c.Name)
+	if v.Value == "" || filepath.IsAbs(v.Value) {
+		return v.Value
+	}
+	from := c.Folder
+	file, _, _ := option.Product{Name: c.Name, Uses: c.uses}.ReadEnv(c.EnvFiles()...) // make has reported a bad file
+	if _, set := c.values[v.Name]; !set {
+		from = option.Workdir()
+	} else if slices.ContainsFunc(file, func(x option.Var) bool { x, _ = x.For(c.Name); return x == v }) {
+		from = c.Root
+	}
+	if !exists(filepath.Join(from, v.Value)) && exists(filepath.Join(c.Folder, v.Value)) {
+		from = c.Folder
+	}
+	return filepath.Join(from, v.Value)
+}
+
+// template reads SERVER_CONFIG if the servers get it. It does so once, so that all clusters of a plan are alike.
+func (c *call) template() (template, error) {
+	if !c.hasConfig() {
+		return template{}, nil
+	}
+	file := c.configFile()
+	if file == "" {
+		return template{}, usagef("SERVER_CMD of %s has {config}, but no file is named: add SERVER_CONFIG ?= FILE to its Makefile", c.Name)
+	}
+	text, err := c.once("config\x00"+file, func() (string, error) {
+		text, err := textfile.Read(file, 1<<20)
+		if failed, ok := errors.AsType[*fs.PathError](err); ok {
+			err = failed.Err
+		} else if len(text) > maxConfigBytes || slices.Contains(text, 0) {
+			err = errors.New("not a text of at most 512 KiB")
+		}
+		return string(text), err
+	})
+	if err != nil {
+		return template{}, usagef("SERVER_CONFIG: %s: %v: name the servers' configuration file", file, err)
+	}
+	return template{file, text}, nil
+}
+
+// optionsIn returns the values of the options and make variables that a template names. fleet
+// reports those that are missing.
+func (c *call) optionsIn(t template) (map[string]string, error) {
+	var names []string
+	for _, m := range configOptionRE.FindAllStringSubmatch(t.active(), -1) {
+		if m[0][0] == '{' && !slices.Contains(names, m[1]) {
+			names = append(names, m[1])
+		}
+	}
+	if names == nil {
+		return nil, nil
+	}
+	p, err := c.With("rig_asked=" + strings.Join(names, " "))
+	if err != nil {
+		return nil, err
+	}
+	d, err := p.describe(c.ctx)
+	if err != nil {
+		return nil, err
+	}
+	values := map[string]string{}
+	for _, v := range c.vars { // make does not get them all
+		if slices.Contains(names, v.Name) {
+			values[v.Name] = v.Value
+		}
+	}
+	for _, s := range d.fields["asked"] {
+		v, _ := option.ParseVar(s)
+		values[v.Name] = strings.TrimSpace(v.Value)
+	}
+	return values, d.err
+}
+
+// replacedByConfig lists the options that reach the servers only through a placeholder which their file lacks.
+func (c *call) replacedByConfig() (names []string) {
+	t, _ := c.template() // a start reports it
+	for _, word := range c.fields["config-replaces"] {
+		if placeholders := strings.Split(word, ":"); !slices.ContainsFunc(placeholders, t.uses) {
+			names = append(names, placeholders[0])
+		}
+	}
+	return names
+}

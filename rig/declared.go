@@ -1,0 +1,181 @@
+package rig
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"raftrig/internal/load/liveness"
+	"raftrig/internal/option"
+	launch "raftrig/internal/started"
+	"raftrig/internal/text/secret"
+	"raftrig/internal/text/typed"
+	"raftrig/record"
+)
+
+func (d *description) describesHTTP() bool { return d.word("describes-http") != "" }
+
+// unmodified reports whether the Makefile describes a server that was not written for raftrig.
+// Any other may have its own meaning for the variables of such a description.
+func (d *description) unmodified() bool {
+	return d.describesHTTP() || d.fields["durabilities"] != nil || d.hasConfig() || strings.Contains(d.word("server"), "{data}")
+}
+
+// setup returns what a start requires beside the command, or nil for servers that describe themselves.
+func (c *call) setup() (*launch.Setup, error) {
+	builtIn := c.builtIn()
+	if builtIn && !c.unmodified() && c.fields["ignored"] == nil {
+		return nil, nil
+	}
+	t, err := c.template()
+	if err != nil {
+		return nil, err
+	}
+	s := &launch.Setup{File: t.file, Template: t.text, Data: c.managedData(), ServesPort: c.describesHTTP() || builtIn}
+	s.Port, _ = strconv.Atoi(c.word("declared-port"))
+	if s.Options, err = c.optionsIn(t); err != nil {
+		return nil, err
+	}
+	if err := c.declareConfig(s, t); err != nil || builtIn {
+		return s, err
+	}
+	s.Durable, s.Program, s.Command = c.word("declared-durable"), c.programHash(), c.commandSettings()
+	if err := cmp.Or(c.declareElections(s), c.checkConfigUsed()); err != nil && c.unmodified() {
+		return nil, err
+	} else if err != nil && c.Stderr != nil {
+		fmt.Fprintln(c.Stderr, "warning:", err)
+	}
+	if c.describesHTTP() && s.Durable != record.Memory && s.Data == "" {
+		return nil, usagef("%s is not told its data folder, so it could start on old or shared data: put $(data) in SERVER_CMD, or {data} in SERVER_CONFIG", c.Name)
+	}
+	return s, nil
+}
+
+func (c *call) checkConfigUsed() error {
+	file, named := c.word("config"), slices.Index(c.uses, option.ServerConfig)
+	ownUse := strings.Contains(c.word("server"), file) || slices.Contains(c.uses[named+1:], option.ServerConfig)
+	if file == "" || named < 0 || c.hasConfig() || ownUse && !c.unmodified() {
+		return nil
+	}
+	return usagef("%s sets SERVER_CONFIG, but its servers do not get the file: pass {config} in SERVER_CMD", c.Name)
+}
+
+func (c *call) declareElections(s *launch.Setup) error {
+	if text := c.word("declared-timeout"); text != "" {
+		d, err := typed.Duration(text)
+		if err != nil || d <= 0 || strings.Trim(text, "0123456789.") == "" {
+			return usagef("SERVER_ELECTION_TIMEOUT=%s: expected the servers' election timeout with its unit, such as 1s or 500ms", text)
+		}
+		s.Settings[record.ElectionTimeout] = d.String()
+	}
+	if text := c.word("declared-pre-vote"); text != "" {
+		on, err := typed.Bool(text)
+		if err != nil {
+			return usagef("PRE_VOTE=%s: expected 1 if the servers use pre-vote, and otherwise 0", text)
+		}
+		s.Settings[liveness.PreVote] = strconv.FormatBool(on)
+	}
+	return nil
+}
+
+// declareConfig identifies a template with its options, and reads the entries that the Makefile asks for.
+func (c *call) declareConfig(s *launch.Setup, t template) error {
+	s.Settings, s.Config = map[string]string{}, map[string]string{}
+	if t.file == "" {
+		return nil
+	}
+	s.Settings[launch.ConfigHash] = hashOf(secret.Filter{}.Hide(t.text))
+	var options []string
+	pairs := []string{"{data}", s.Data}
+	for _, name := range slices.Sorted(maps.Keys(s.Options)) {
+		if pairs = append(pairs, "{"+name+"}", s.Options[name]); !strings.HasSuffix("_"+name, "_PORT") {
+			options = append(options, name+"="+secret.Setting(name, s.Options[name]))
+		}
+	}
+	if options != nil {
+		s.Settings["config-options-hash"] = hashOf(options...)
+	}
+	for i, key := range c.fields["config-folders"] {
+		if value, found := t.entry(key); i == 0 && (!found || !t.uses("data")) || value != "" && !strings.HasPrefix(value+"/", "{data}/") {
+			return usagef("%s: %s must be {data} or a folder in it, so that each node and cluster has its own: see the sample in %s", t.file, key, c.Folder)
+		}
+	}
+	for _, key := range slices.Concat(c.fields["config-folders"], c.fields["config-entries"]) {
+		if value, found := t.entry(key); found {
+			s.Config[key] = strings.NewReplacer(pairs...).Replace(value)
+		}
+	}
+	return nil
+}
+
+// hashOf is for texts without their secrets, which could be guessed from a published hash.
+func hashOf(texts ...string) string {
+	return fmt.Sprintf("%.8x", sha256.Sum256([]byte(strings.Join(texts, "\x00"))))
+}
+
+// commandSettings tell commands apart, whatever their folders, their PORT and the name of their program.
+func (c *call) commandSettings() map[string]string {
+	text := strings.Join(secret.Args(c.fields["server"]), "\x00")
+	for _, place := range []string{c.word("declared-program"), c.word("data"), c.Bin(""), c.Folder, c.Root} {
+		text = strings.ReplaceAll(text, place, "/")
+	}
+	text = regexp.MustCompile(`\b`+regexp.QuoteMeta(c.word("declared-port"))+`\b`).ReplaceAllString(text, "")
+	settings := map[string]string{"command-hash": hashOf(text)}
+	if flags := c.value(option.ServerFlags); flags != "" && !secret.Possible(flags) && !c.ignores(option.ServerFlags) {
+		settings["flags"] = flags
+	}
+	return settings
+}
+
+// programHash covers the files that the nodes get, or else a program that is installed on this
+// host, if they run here. It is empty if the program is unknown.
+func (c *call) programHash() string {
+	files := slices.DeleteFunc(slices.Clone(c.fields["server-files"]), func(file string) bool { return file == c.Bin("fleet") })
+	if program := c.word("declared-program"); strings.Contains(c.word("server"), program) && !slices.Contains(files, program) {
+		files = append(files, program)
+	}
+	if server := c.fields["server"]; len(files) == 0 && server != nil && !strings.EqualFold(c.value("TRANSPORT"), "ssh") {
+		if file, err := exec.LookPath(server[0]); err == nil {
+			files = []string{file}
+		}
+	}
+	if len(files) == 0 {
+		return ""
+	}
+	sum := sha256.New()
+	for _, file := range files {
+		f, err := os.Open(c.fromRoot(file))
+		if err == nil {
+			_, err = io.Copy(sum, f)
+			f.Close()
+		}
+		if err != nil {
+			return ""
+		}
+	}
+	return fmt.Sprintf("%.8x", sum.Sum(nil))
+}
+
+// writeSetup returns a file for fleet start, because anyone can read its arguments. The caller removes it.
+func (c *call) writeSetup(s *launch.Setup) (string, error) {
+	dir := filepath.Join(c.Root, "run", c.Name)
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return "", err
+	}
+	f, err := os.CreateTemp(dir, "setup-")
+	if err != nil {
+		return "", err
+	}
+	return f.Name(), errors.Join(json.NewEncoder(f).Encode(s), f.Close())
+}
