@@ -17,14 +17,17 @@ func (p *Product) Takes(ctx context.Context, name string) bool {
 	if p.builtIn() || slices.Contains(p.uses, "NODE_FLAGS") || slices.Contains(p.uses, name) {
 		return true
 	}
-	d, err := p.describe(ctx)
-	switch {
-	case err != nil || d.fields == nil || slices.Contains(d.fields["server"], "--durable"):
+	c, err := p.call(ctx, Streams{})
+	if err != nil || c.fields == nil {
+		return true
+	}
+	switch config, _ := c.template(); { // a start reports its error
+	case config.uses(name) || slices.Contains(c.fields["server"], "--durable"):
 		return true
 	case name == "DATA_DIR":
-		return strings.Contains(d.word("server"), d.word("data")) || slices.Contains(p.uses, "SERVER_CONFIG")
+		return strings.Contains(c.word("server"), c.word("data")) || c.managedData() != ""
 	}
-	return name == "DURABLE" && d.word("durabilities")+d.word("needs-durabilities") != ""
+	return name == "DURABLE" && c.word("durabilities")+c.word("needs-durabilities") != ""
 }
 
 // refuseUntaken fails if the caller has set an option that would not reach the servers.

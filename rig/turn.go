@@ -41,7 +41,7 @@ func processName(n fleet.Status) string { return fmt.Sprintf("%s %d", n.Host, n.
 // restarted is recognized by the random suffix of its folder.
 func (t temporary) has(n fleet.Status) bool {
 	return slices.Contains(t.Nodes, processName(n)) ||
-		len(t.Folders) > 0 && strings.Contains(strings.Join(n.Argv, " "), filepath.Ext(t.Folders[0]))
+		len(t.Folders) > 0 && strings.Contains(strings.Join(n.Argv, " ")+n.Data, filepath.Ext(t.Folders[0]))
 }
 
 // turnFile describes a temporary cluster as JSON, from its start until its
