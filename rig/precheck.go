@@ -161,7 +161,7 @@ func (p *Product) PlanArguments(ctx context.Context, command string) ([]string, 
 }
 
 // ofProduct are the options whose values depend on the product or on the cluster's size.
-var ofProduct = []string{"FLAGS", "SIZE", "KEYS", "KEY_DIST", "PRELOAD", "READS", "CONSISTENCY", "READ_FROM", "CONNS", "LEADER", "FAULTS", "TO"}
+var ofProduct = []string{"FLAGS", "SIZE", "KEYS", "KEY_DIST", "PRELOAD", "READS", "CONSISTENCY", "CHECK_READS", "READ_FROM", "CONNS", "LEADER", "FAULTS", "TO"}
 
 // PrecheckClient has the product's client check a command's options, if some of them depend
 // on the product or the size of its cluster. That builds the client, unless built is set, and

@@ -31,6 +31,7 @@ bench "the NATS client, beside nats.go, against a server that answers at once" -
 count=1
 bench "etcd: raftrig and etcd's benchmark put, interleaved on one cluster" -bench CrossCheck -benchtime 6x ./etcd
 bench "NATS: raftrig and nats bench, interleaved on one cluster" -bench CrossCheck -benchtime 6x ./nats
+bench "the HTTP client, vegeta and wrk as processes, interleaved on a no-op server" -bench Peers -benchtime 6x ./internal/cmd/httpcmd
 for product in hashiraft etcdraft dragonboat; do
   bench "$product: the library in one process, and behind the gateway, in turn" -bench Gateway -benchtime 1x "./$product"
 done

@@ -2,7 +2,6 @@ package httpclient
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os/exec"
 	"syscall"
@@ -26,7 +25,7 @@ func runCommand(ctx context.Context, line string) (httpapi.Reply, error) {
 	case err == nil:
 		return httpapi.ReplyIn(200, stdout), nil
 	case ctx.Err() != nil:
-		return httpapi.Reply{}, errors.New("STATUS_CMD did not end in time")
+		return httpapi.Reply{}, fmt.Errorf("STATUS_CMD did not end: %w", ctx.Err())
 	default:
 		return httpapi.Reply{}, commandError{fmt.Errorf("STATUS_CMD failed with %v: %s", err, shorten(string(stderr)))}
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"net"
 
@@ -46,7 +47,7 @@ func (c *conn) do(ctx context.Context, r *httpapi.Request, f *httpapi.Fill) (htt
 		switch {
 		case err == nil:
 		case ctx.Err() != nil:
-			return httpapi.Reply{}, errNoReply
+			return httpapi.Reply{}, fmt.Errorf("no reply: %w", ctx.Err())
 		case err == io.EOF:
 			return httpapi.Reply{}, errors.New("it closed the connection")
 		default:
@@ -65,10 +66,7 @@ func (c *conn) do(ctx context.Context, r *httpapi.Request, f *httpapi.Fill) (htt
 	}
 }
 
-var (
-	errNoReply = errors.New("no reply in time")
-	errSurplus = errors.New("its answer is longer than its Content-Length says")
-)
+var errSurplus = errors.New("its answer is longer than its Content-Length says")
 
 // send makes a request exactly once, on a new connection.
 func send(ctx context.Context, r *httpapi.Request, f *httpapi.Fill) (httpapi.Reply, error) {

@@ -25,6 +25,7 @@ func Product(d *httpapi.Description) loadgen.Product {
 	return loadgen.Product{
 		Name:        d.Product,
 		MaxInflight: maxInflight,
+		MaxConns:    d.Connections,
 		OneRequest:  true,
 		MixedSizes:  true,
 		NumberLen:   textvalue.NumberLen,

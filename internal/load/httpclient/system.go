@@ -53,6 +53,7 @@ func (s *System) Status(ctx context.Context) []loadgen.NodeStatus {
 		a := s.status(ctx, s.nodes[slices.Index(s.addrs, addr)])
 		status := a.NodeStatus
 		status.Settings = map[string]string{"protocol": "http/1.1"}
+		status.Foreign = true // unless raftrig has started the node, which package cluster knows
 		return status, a.Err
 	})
 	leader := loadgen.Leading(nodes)
