@@ -17,13 +17,13 @@ func TestRandomFaults(t *testing.T) {
 	}
 }
 
-// The example's nodes can only count their writes. That shows a total loss, but is no pass without one.
+// The example's nodes cannot list their writes, so its keys are read back.
 func TestFaultsOnNodesThatCannotListWrites(t *testing.T) {
 	t.Parallel()
 	r, _ := newSystems(t, 1)
 	restart := []string{"./example", "faults", "FAULTS=1s kill nodes for 100ms", "FAIL_ON=safety", "REPEATS=1", "RATE=50", "WARMUP=0", "MEASURE=1s"}
-	r.raftrig(3, `^safety check: not checked$
-		^safety, acknowledged writes present: not checked \(the nodes cannot list
+	r.raftrig(0, `^safety check: passed$
+		^not covered: the keys were read back
 		^safety, history linearizable: passed$`, restart...)
 
 	r.write("forgetful", "#!/bin/sh\nexec "+r.path("bin/example-server")+` "$@" -data "$(mktemp -d -p `+r.dir+`)"`+"\n", 0o755)

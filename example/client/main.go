@@ -35,10 +35,10 @@ func product() loadgen.Product {
 // system is the addresses of its nodes.
 type system []netip.AddrPort
 
-// Dial makes the client of a lane: a request is Put or Get.
+// Dial makes the client of a lane: a request is Put or Get on one node.
 func (s system) Dial(w loadgen.Wiring) (loadgen.Client, error) {
-	return calls.New(w, func(ctx context.Context) (calls.Call, error) {
-		db, err := store.Connect(ctx, s[0].String())
+	return calls.PerNode(w, s.Status, func(ctx context.Context, node int) (calls.Call, error) {
+		db, err := store.Connect(ctx, s[node-1].String())
 		if err != nil {
 			return nil, err
 		}
@@ -52,7 +52,7 @@ func (s system) Dial(w loadgen.Wiring) (loadgen.Client, error) {
 	})
 }
 
-// Status is for the record, and for make status and verify.
+// Status finds the leader, and is in the record.
 func (s system) Status(ctx context.Context) []loadgen.NodeStatus {
 	return loadgen.AskNodes(s, func(addr netip.AddrPort) (loadgen.NodeStatus, error) {
 		st, err := store.Ask(ctx, addr.String())

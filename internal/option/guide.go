@@ -60,7 +60,8 @@ var Guides = map[string]Guide{
 // textChoices are the values of options that their programs parse.
 var textChoices = map[string]string{
 	"MODE": "closed, open", "ARRIVAL": "uniform, poisson", "PACE": "auto, spin, park", "IDLE": "auto, kernel, poll",
-	"KEY_DIST": "uniform, zipf", "HISTORY": "auto, all, 0", "READ_FROM": "leader, nearest, all", "CONSISTENCY": "linearizable, lease, local",
+	"CHECK_READS": "auto, linearizable",
+	"KEY_DIST":    "uniform, zipf", "HISTORY": "auto, all, 0", "READ_FROM": "leader, nearest, all", "CONSISTENCY": "linearizable, lease, local",
 	"TOPOLOGY": "local, netns, single_az, multi_az", "SIG": "STOP, CONT, TERM, KILL, INT, QUIT, HUP", "CLUSTER": "1, 3, 5, 7",
 }
 

@@ -17,6 +17,9 @@
 //		})
 //	}
 //
+// New leaves it to the library to find the leader. Prefer [PerNode] if the library can
+// address a single node, because the safety check then covers more.
+//
 // That is the shortest road to a run, and not the cheapest: a request passes from
 // the lane to a goroutine, and its end back. That alone takes the client 1 us of
 // CPU with 100 requests outstanding and 20 us with one (BenchmarkClient), and

@@ -151,6 +151,7 @@ func TestStuckNodeIsWatchedUntilItCanBeJudged(t *testing.T) {
 			script, _ := fault.Parse("1s pause 3 for 28s", 3)
 			c := &simulated{began: time.Now(), leader: 1, term: 5, gone: map[int]bool{}}
 			c.alter = func(n *loadgen.NodeStatus) {
+				n.Voters = []int{1, 2, 3}
 				if n.Settings = map[string]string{record.ElectionTimeout: "4s to 9s"}; n.Node == 3 && time.Since(c.began) < stuckUntil {
 					n.Applied = 7
 				}

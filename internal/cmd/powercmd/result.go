@@ -31,6 +31,8 @@ type outcome struct {
 	PowerFailures int    `json:"power_failures"`
 	Acknowledged  int64  `json:"acknowledged"`
 	Lost          int64  `json:"lost"`
+
+	readBack bool // only each key's last write was checked
 }
 
 // add counts one power failure.
@@ -52,6 +54,9 @@ func (t *trial) report(o outcome, oneNode bool) {
 	out, say := t.stdout, fmt.Sprintf("all %s acknowledged writes survived", number(o.Acknowledged))
 	if o.Lost > 0 {
 		say = fmt.Sprintf("%s of %s acknowledged writes are lost", number(o.Lost), number(o.Acknowledged))
+	}
+	if o.readBack && o.Lost == 0 {
+		say = fmt.Sprintf("each key's last write survived, of %s acknowledged writes", number(o.Acknowledged))
 	}
 	if oneNode {
 		t.oneNode, out, say = &o, t.stderr, say+" on one node"

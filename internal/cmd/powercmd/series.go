@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"raftrig/internal/check"
@@ -164,6 +165,7 @@ func (s *series) endRound(ctx context.Context, r engine.Result) (last bool, err 
 	if err := s.judge(ctx, r); err != nil {
 		return true, err
 	}
+	s.total.readBack = slices.Contains(r.Lacked, "Inspector")
 	s.total.add(r.AckedTotal, int64(r.Proof.Lost))
 	return s.total.PowerFailures == s.rounds || s.total.Lost > 0, nil
 }

@@ -42,7 +42,7 @@ func TestVariantsOfSettled(t *testing.T) {
 		{"node 3 knows no leader", "- y - - - - y y y", func(n nodes) { n[2].Leader = 0 }},
 		{"node 3 is in an older term", "y y y y - - y y y", func(n nodes) { n[2].Term = 4 }},
 		{"node 3 is a deposed leader", "- y - - - - y y y", func(n nodes) { n[2].Leads, n[2].Leader, n[2].Term = true, 3, 4 }},
-		{"node 3 leads and follows", "y y y y - y y y y", func(n nodes) { n[2].Leads = true }},
+		{"node 3 leads and follows", "- y y y - - y y y", func(n nodes) { n[2].Leads = true }},
 		{"node 3 is within the slack", "y - - - y y - - y", func(n nodes) { n[2].Applied = 90 }},
 		{"node 3 is beyond the slack", "y - - - - y - - y", func(n nodes) { n[2].Applied = 89 }},
 		{"node 3 is far from the target", "y - - - - - - - y", func(n nodes) { n[2].Applied = 39 }},

@@ -127,9 +127,10 @@ func doubt(run *record.Run) (text string, stuck bool) {
 
 // required returns the properties without which a round is no pass. These are the safety properties
 // in failOn, or else at least the writes or the history, and recovers if failOn has it. The other
-// liveness checks must have run, but only some scripts give them something to judge.
+// liveness checks must have run, but only some scripts give them something to judge. What the product
+// offers no way to check is not required.
 func required(run *record.Run, failOn []string) proof.Checks {
-	checks := proof.Safety(run)
+	checks := proof.Safety(run).Observable()
 	if named := checks.Among(failOn); len(named) > 0 || checks.Corroborated() {
 		checks = named
 	}
