@@ -48,7 +48,7 @@ var ProductCommands = slices.Concat([]Command{
 	{"client", "run the load; without a started cluster, on a temporary one"},
 	{"diagnose", "watch a running cluster and say why it is slow; writes nothing, unless FOREIGN=1 adds a light load"},
 	{"verify", "check the latest run's acknowledged writes against each node"},
-	{"conformance", "libraries: test a running cluster against the rules of the common front end"},
+	{"conformance", "test a running cluster against the common front end, or its described API"},
 	{"cleanup", strings.Join(catalog.Taking("ENDPOINTS"), ", ") + ": remove the keys or the stream that runs have written"},
 }, comparisonCommands(false), []Command{
 	{"agree", "check that closed and open loop agree on the median"},
