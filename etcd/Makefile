@@ -19,7 +19,8 @@ before-3.6 = $(filter 3.4.% 3.5.%,$(version))
 always-syncs = $(filter $(addprefix 3.4.,0 1 2 3 4 5 6 7 8 9),$(version))
 fixed-catch-up = $(filter 3.4.% $(addprefix 3.5.,0 1 2 3 4 5 6 7 8 9 10 11 12 13),$(version))
 catch-up = $(if $(fixed-catch-up),,--$(if $(before-3.6),experimental-)snapshot-catchup-entries)
-UNSUPPORTED = $(if $(and $(filter written,$(DURABLE)),$(always-syncs)),etcd before 3.4.10 always syncs its log; use synced)
+UNSUPPORTED = $(if $(and $(filter written,$(DURABLE)),$(always-syncs)),etcd before 3.4.10 always syncs its log; use synced,\
+	$(if $(and $(rig-config),$(SERVER_FLAGS)),with SERVER_CONFIG it ignores SERVER_FLAGS; move them to the file))
 
 # STOCK=1 is PROFILE=stock, and also fixes DURABLE and ELECTION_TIMEOUT at etcd's defaults.
 stock = $(call on,STOCK)$(if $(rig-config),,$(filter stock,$(rig-profile)))
@@ -54,7 +55,7 @@ NO_FSYNC = $(if $(filter synced,$(DURABLE)),false,true)
 ELECTION_MS = $(election)
 HEARTBEAT_MS = $(heartbeat)
 rig-config-data = $(if $(filter-out memory,$(DURABLE)),,{memory})
-rig-config-replaces = ELECTION_TIMEOUT:ELECTION_MS PROFILE SNAPSHOT_EVERY SERVER_FLAGS
+rig-config-replaces = ELECTION_TIMEOUT:ELECTION_MS PROFILE SNAPSHOT_EVERY
 rig-config-folders = data-dir wal-dir
 rig-config-entries = election-timeout pre-vote unsafe-no-fsync
 

@@ -33,10 +33,10 @@ func (t template) uses(name string) bool {
 func (t template) entry(key string) (value string, found bool) {
 	key = regexp.QuoteMeta(key)
 	mentions := regexp.MustCompile(`(?i)(^|[^\w-])`+key+`["']?\s*:`).FindAllString(t.active(), 2)
-	if m := regexp.MustCompile(`(?m)^` + key + `:[ \t]+["']?([^\s"']*)["']?[ \t]*(?: #.*)?$`).FindStringSubmatch(t.text); m != nil && len(mentions) == 1 {
-		return m[1], m[1] != ""
+	if m := regexp.MustCompile(`(?m)^` + key + `:[ \t]+["']?([^\s"']+)["']?[ \t]*(?: #.*)?$`).FindStringSubmatch(t.text); m != nil && len(mentions) == 1 {
+		return m[1], true
 	}
-	blank := regexp.MustCompile(`(?m)^` + key + `:\s*(\n\S|\z)`).MatchString(t.active())
+	blank := regexp.MustCompile(`(?m)^` + key + `:\s*(""|'')?\s*(\n\S|\z)`).MatchString(t.active())
 	return "", len(mentions) > 1 || mentions != nil && !blank
 }
 

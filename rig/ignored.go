@@ -12,9 +12,6 @@ import (
 
 // takesFlags reports whether the Makefile uses SERVER_FLAGS, itself or in a file that it includes.
 func (p *Product) takesFlags(ctx context.Context) bool {
-	if d, err := p.describe(ctx); err == nil && slices.Contains(d.fields["config-replaces"], option.ServerFlags) {
-		return false
-	}
 	if catalog.Find(p.Name).Class != "" || slices.Contains(p.uses, option.ServerFlags) {
 		return true
 	}
@@ -51,7 +48,7 @@ func (c *call) warnOfIgnored() {
 	}
 	replaced := slices.DeleteFunc(c.replacedByConfig(), func(name string) bool { return c.value(name) == "" })
 	warn(len(replaced) > 0, "ignores "+strings.Join(replaced, ", ")+": put the settings in its SERVER_CONFIG")
-	warn(c.value(option.ServerFlags) != "" && !slices.Contains(replaced, option.ServerFlags) && c.ignores(option.ServerFlags), "ignores SERVER_FLAGS: add $(call split,$(SERVER_FLAGS)) to SERVER_CMD in its Makefile")
+	warn(c.value(option.ServerFlags) != "" && c.ignores(option.ServerFlags), "ignores SERVER_FLAGS: add $(call split,$(SERVER_FLAGS)) to SERVER_CMD in its Makefile")
 	warn(c.fields["ignored"] != nil, "has its own configuration file, and ignores "+strings.Join(c.fields["ignored"], ", "))
 	warn(c.movesData(), "has its own data directory, which clean does not know and later clusters may reuse: remove it yourself")
 }

@@ -50,9 +50,9 @@ func TestOwnConfiguration(t *testing.T) {
 	t.Run("nats", func(t *testing.T) {
 		t.Parallel()
 		r, _ := newSystems(t, 3)
-		r.write("my.conf", "server_tags: [raftrig]\njetstream { sync_interval: always }\n", 0o644)
+		r.write("my.conf", "jetstream { sync_interval: always }\n", 0o644)
 		run := r.recorded("nats client PROFILE=stock THREADS=2 LEADER=0"+shortLoad+"|SERVER_FLAGS=-c "+r.path("my.conf"), "ignores PROFILE")
-		if c := run.Cluster; c.Durable != record.Memory || run.Profile() == record.Stock || slices.Contains(c.Options, "PROFILE=stock") { // its files are on a tmpfs
+		if c := run.Cluster; c.Durable != record.Memory || run.Profile() != record.Custom || slices.Contains(c.Options, "PROFILE=stock") { // its files are on a tmpfs
 			t.Errorf("%+v", c)
 		}
 	})

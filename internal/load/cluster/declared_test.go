@@ -1,0 +1,25 @@
+package cluster
+
+import (
+	"context"
+	"fmt"
+	"testing"
+
+	"raftrig/internal/started"
+	"raftrig/loadgen"
+)
+
+func TestDeclarationsFillOnlyGaps(t *testing.T) {
+	t.Setenv(started.Env, `{"1": {"Hosts": ["h"], "Taken": [2], "Durable": "synced", "Program": "p", "Settings": {"a": "1"}, "Command": {"c": "1"}}}`)
+	for want, n := range map[string]loadgen.NodeStatus{
+		"false synced map[a:1 c:1] map[program:p]": {Addr: "h:1"},
+		"false memory map[a:2] map[program:q]":     {Addr: "h:1", Durable: "memory", Settings: map[string]string{"a": "2"}, Build: map[string]string{"program": "q"}},
+		"true  map[] map[]":                        {Addr: "h:2"},
+	} {
+		n.Node, n.Foreign = 1, true
+		n = withDeclared(func(context.Context) []loadgen.NodeStatus { return []loadgen.NodeStatus{n} })(t.Context())[0]
+		if got := fmt.Sprintf("%v %s %v %v", n.Foreign, n.Durable, n.Settings, n.Build); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}
