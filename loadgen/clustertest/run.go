@@ -111,7 +111,7 @@ func beginUntil(t *testing.T, c *Cluster, args ...string) (end func() (r *record
 }
 
 // confirms reports whether the safety check has confirmed a run's writes as far as the product
-// allows: on the nodes if they can list them, and otherwise by reading them back.
+// allows: on the nodes if they can list them, and otherwise by the reads.
 func (c *Cluster) confirms(r *record.Run) bool {
 	_, lists := c.Sys.(loadgen.Inspector)
 	checks := proof.Safety(r)

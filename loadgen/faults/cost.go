@@ -39,6 +39,12 @@ func Cost(faults []record.Fault, res *loadgen.Result, c loadgen.Config, end time
 	}
 	var baseline, baselineP50 record.Percentile
 	var slow, quiet time.Duration // from here on an answer, or a time without one, is not as usual
+	var usual refusals
+	for _, s := range res.Run.Series {
+		if len(made) > 0 && float64(s.Second+1) <= made[0].BegunAtS[0] {
+			usual.add(s)
+		}
+	}
 	gap := time.Duration(c.Burst) * time.Second / time.Duration(c.Rate)
 	last := make([]int, len(made)) // each fault's figures cover those up to this one
 	for i, f := range made {
@@ -85,11 +91,11 @@ func Cost(faults []record.Fault, res *loadgen.Result, c loadgen.Config, end time
 			}
 		}
 		if slow > 0 && len(f.Unrecovered) == 0 {
-			back := served(due, from, next, slow)
+			back := served(due, from, next, slow, usual.tolerated())
 			// It may have begun later. What is short enough to be usual, or the client's own, was
 			// no part of it, and what the end of the fault has brought is in BackS.
 			brought := f.UndoneAtS != nil && at >= seconds(f.UndoneAtS[0])
-			if again := served(due, at, next, slow); longest > quiet && !brought && again != at {
+			if again := served(due, at, next, slow, usual.tolerated()); longest > quiet && !brought && again != at {
 				back = again
 			}
 			if back < next {
@@ -249,9 +255,9 @@ func rank(all []time.Duration, percent int) time.Duration {
 	return all[(len(all)*percent+99)/100-1]
 }
 
-// served is the beginning of the first 2 s in which all were acknowledged, 99 % of them
-// not slower than slow; to when there are none before that.
-func served(due []loadgen.Ending, from, to time.Duration, slow time.Duration) time.Duration {
+// served is the beginning of the first 2 s in which all but a tolerated share were acknowledged,
+// 99 % of them not slower than slow; to when there are none before that.
+func served(due []loadgen.Ending, from, to time.Duration, slow time.Duration, tolerated float64) time.Duration {
 	some := between(due, from, to)
 	n, lost, late := 0, 0, 0 // of some[i:i+n]
 	count := func(e loadgen.Ending, by int) {
@@ -274,7 +280,7 @@ func served(due []loadgen.Ending, from, to time.Duration, slow time.Duration) ti
 		for i+n < len(some) && some[i+n].Due() < begins+settled {
 			count(some[i+n], 1)
 		}
-		if n > 0 && lost == 0 && late*100 <= n {
+		if n > 0 && float64(lost) <= tolerated*float64(n) && some[i].OK() && late*100 <= n {
 			return begins
 		}
 	}

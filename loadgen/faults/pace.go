@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"raftrig/fault"
+	"raftrig/record"
 )
 
 // lingering is how long a dense script waits for the earlier latency to return, once all nodes
@@ -49,4 +50,25 @@ func (r *Run) timesElection() bool {
 		}
 	}
 	return 2*len(up) > len(voters) && !r.dense()
+}
+
+// refusals describes the requests that were refused before the first fault. Some servers always
+// refuse a few, such as a write that meets one of the probe's.
+type refusals struct {
+	seconds, affected int
+	worst             float64 // the largest share in one second
+}
+
+func (r *refusals) add(s record.Second) {
+	if r.seconds++; s.Failed > 0 {
+		r.affected, r.worst = r.affected+1, max(r.worst, float64(s.Failed)/float64(s.OK+s.Failed))
+	}
+}
+
+// tolerated is the share of refused requests that steady state allows. It is 0 unless most seconds had some.
+func (r refusals) tolerated() float64 {
+	if 2*r.affected <= r.seconds {
+		return 0
+	}
+	return min(2*r.worst, 0.5)
 }

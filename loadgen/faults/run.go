@@ -108,6 +108,7 @@ type Run struct {
 	overlaps int // the number of steps that began during a fault or an election
 	// The seconds before the first fault in which the load was sustained, and the others.
 	fullSeconds, shortSeconds int
+	refusals                  refusals
 	unacked                   time.Duration // the end of the last second without an acknowledgement
 
 	made    []*made
@@ -444,7 +445,7 @@ func (r *Run) beginning() time.Duration {
 		}
 		return r.begins
 	case r.due(max(since, r.opens+before) + r.calmLimit()):
-		r.stop(fmt.Sprintf("no steady state within %v: %s", r.calmLimit(), r.why))
+		r.stop(fmt.Sprintf("no steady state within %v: %s", r.calmLimit(), cmp.Or(r.why, r.unsteady())))
 	}
 	r.begins = 0
 	return never
@@ -468,6 +469,14 @@ func (r *Run) servedDuring(m *made) bool {
 
 // calm says that all has been well for a while.
 func (r *Run) calm() bool { return r.why == "" && r.served(r.restless) }
+
+// unsteady says why it is not calm although the nodes are well now.
+func (r *Run) unsteady() string {
+	if r.restless > r.unserved {
+		return "the nodes did not stay in service"
+	}
+	return "requests kept failing, or were slower than before the first fault"
+}
 
 // begin a step.
 func (r *Run) begin(step fault.Step) {
@@ -791,7 +800,10 @@ func (r *Run) Second(s record.Second) {
 		} else if len(r.made) == 0 {
 			r.fullSeconds++
 		}
-		bad := s.OK == 0 || s.Failed+s.Lost+s.Dropped > 0 && !r.saturated()
+		if len(r.made) == 0 {
+			r.refusals.add(s)
+		}
+		bad := s.OK == 0 || (s.Lost+s.Dropped > 0 || float64(s.Failed) > r.refusals.tolerated()*float64(s.OK+s.Failed)) && !r.saturated()
 		if !bad {
 			r.acked = time.Duration(s.Second) * time.Second
 		}

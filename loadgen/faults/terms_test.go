@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"raftrig/loadgen"
+	"raftrig/record"
 )
 
 func TestTermAnomalies(t *testing.T) {
@@ -31,6 +32,18 @@ func TestElectionWithoutTermsOrIndexes(t *testing.T) {
 		})
 		if f := all[0]; (f.ElectedS != nil) != elects || f.CaughtUpS != nil || f.CalmAtS == nil {
 			t.Errorf("%s: %+v", script, f)
+		}
+	}
+}
+
+func TestOnlyConstantRefusalsAreTolerated(t *testing.T) {
+	for want, failed := range map[float64][]int64{0: {90, 0, 0}, 0.2: {0, 10, 5}, 0.5: {100, 100}} {
+		var r refusals
+		for _, n := range failed {
+			r.add(record.Second{OK: 100 - n, Failed: n})
+		}
+		if got := r.tolerated(); got != want {
+			t.Errorf("%v: %v, want %v", failed, got, want)
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"raftrig/fault"
+	"raftrig/internal/results/proof"
 	"raftrig/internal/text/crash"
 	"raftrig/record"
 )
@@ -22,6 +23,7 @@ func (e *Evidence) recovers() record.Property {
 	result := passed("no node crashed or stayed out of service")
 	if why := e.unknownIndex(); why != "" {
 		result = passed("no node crashed, and each answers again; catching up is not covered, because %s", why)
+		result.Code = proof.NoIndex
 	}
 	for _, x := range e.Exits {
 		result = worse(result, e.exit(x))

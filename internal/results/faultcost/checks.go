@@ -35,6 +35,9 @@ func (d *Product) checks() (lines []string) {
 	if slices.ContainsFunc(d.all, func(r *record.Run) bool { return slices.Contains(r.Lacked, "Pinner") }) {
 		lines = append(lines, "not covered: "+proof.NoProbe)
 	}
+	if slices.ContainsFunc(d.all, func(r *record.Run) bool { return r.Proof.Recovers.Code == proof.NoIndex }) {
+		lines = append(lines, "not covered: the nodes report no log index, so one that answers may not have caught up")
+	}
 	if i := slices.IndexFunc(d.all, func(r *record.Run) bool { return r.Proof.Remark != "" }); i >= 0 {
 		lines = append(lines, "note: "+d.all[i].Proof.Remark)
 	}

@@ -31,12 +31,14 @@ var names = map[string]string{
 	Serves: "majority serves", KeepsLeader: "leader kept", Recovers: "nodes recover",
 }
 
-// Codes of a safety property.
+// Codes of a property.
 const (
 	// Unobservable marks one that is not checked because the product offers no way to check it.
 	Unobservable = "unobservable"
 	// ReadBack marks writes that passed by reading each key's last value.
 	ReadBack = "read-back"
+	// NoIndex marks a recovery that passed without evidence that the nodes caught up.
+	NoIndex = "no-index"
 )
 
 // NoProbe is the caveat of a fault run whose client cannot address single nodes.
