@@ -37,7 +37,7 @@ func Spikes(run *record.Run, endings []loadgen.Ending) {
 		}
 		s.BaselineP99US, s.ObservedS = float64(baseline)/1e3, max(0, next-to).Seconds()
 		s.P99, s.Unserved = percentileOfAll(99, between(due, from, to), run.Latency.BeyondUS)
-		if back := served(due, to, next, 2*baseline); baseline > 0 && back < next {
+		if back := served(due, to, next, 2*baseline, 0); baseline > 0 && back < next {
 			s.RecoveredS = new((back - to).Seconds())
 		}
 	}
