@@ -39,3 +39,15 @@ func serversLine(versions ...string) string {
 	}
 	return label + strings.Join(strings.Fields(strings.Join(versions, "; ")), " ") + "\n"
 }
+
+// syncLine keeps runs whose logs were in memory from passing for runs on a disk.
+func syncLine(subjects []*Subject) string {
+	for _, s := range subjects {
+		for _, r := range s.Results {
+			if r.Run != nil && r.Cluster.SyncsInMemory {
+				return "note: " + r.Cluster.SyncNote() + "\n"
+			}
+		}
+	}
+	return ""
+}

@@ -328,7 +328,9 @@ func (g *group) Where() string {
 func placeText(p record.Identity) (title, host string) {
 	var words []string
 	add := func(format string, args ...any) { words = append(words, fmt.Sprintf(format, args...)) }
-	if d := p["durable"]; d != "" {
+	if d := p["durable"]; p["host.syncs"] != "" {
+		add("synced to a disk in memory")
+	} else if d != "" {
 		add("%s", cmp.Or(map[string]string{record.Memory: "in memory", record.Written: "written to disk", record.Synced: "synced to disk"}[d], d))
 	}
 	nodes := cmp.Or(p["nodes"], "unknown number of") + " nodes"

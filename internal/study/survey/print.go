@@ -138,6 +138,10 @@ func (y *Strategy) findings(products []Result) (sentences []string) {
 		p50s[r.Product] = &results.Score{Value: r.Moderate.P50()}
 		scores, positions = append(scores, p50s[r.Product]), append(positions, &results.Score{Value: cmp.Or(r.Moderate, r.Light, r.Ceiling).P50()})
 	}
+	if slices.ContainsFunc(products, func(r Result) bool { return r.Durable != products[0].Durable }) {
+		each := results.Map(products, func(r Result) string { return r.Product + " " + cmp.Or(r.Durable, "unknown") })
+		return []string{"The products are not ranked, because their durabilities differ: " + strings.Join(each, ", ") + "."}
+	}
 	// Not every product can move its leader to the node that the others were measured with.
 	if !results.SameFloor(positions) {
 		return []string{"The products are not ranked, because their leaders were at different distances from a quorum."}
@@ -190,6 +194,9 @@ func rejections(products []Result) (sentences []string) {
 			} else if m != nil && m.CPULimited && m != r.Ceiling {
 				sentences = append(sentences, fmt.Sprintf("%s, %s: the host's CPU was saturated, so the latency is an upper bound.", r.Product, run))
 			}
+		}
+		if m := cmp.Or(r.Light, r.Moderate, r.Ceiling); slices.Contains(m.Invalid, "bypassed") {
+			sentences = append(sentences, r.Product+" did not wait for the emulated disk, which cannot delay O_SYNC, AIO or io_uring: compare on a real disk, with SYNC_LATENCY=0 DATA_DIR=DIR.")
 		}
 	}
 	return sentences

@@ -31,6 +31,8 @@ type Result struct {
 	// Window is set if a run filled the product's replication window, and names its settings.
 	Window string `json:"window,omitempty"`
 	Error  string `json:"error,omitempty"`
+	// SyncsInMemory is as in record.Cluster.
+	SyncsInMemory bool `json:"syncs_in_memory,omitempty"`
 }
 
 // Measurement is one run. A figure that the run does not support is 0.
@@ -97,6 +99,7 @@ func resultOf(s *study.Subject) Result {
 	for _, r := range s.Results {
 		result.Version, result.Frontend = r.Row.Settings["version"], r.Run.Frontend()
 		result.Conditions, result.Topology, result.Durable = r.Conditions, r.Cluster.Topology, r.Cluster.Durable
+		result.SyncsInMemory = r.Cluster.SyncsInMemory
 		result.Window = cmp.Or(report.FullWindow(r.Run), result.Window)
 		switch r.Kind {
 		case light:
