@@ -119,6 +119,7 @@ func TestInstall(t *testing.T) {
 		u.run("raftrig etcd client THREADS=2 WARMUP=0 MEASURE=0.2s ELECTION_TIMEOUT=500ms LEADER=0 FLAGS='-max-little 0'", 3, "^raftrig: stopped the temporary etcd cluster$")
 		u.run("raftrig test", 2, "requires a checkout")
 		u.addProductWithoutGo()
+		u.describeWithoutGo()
 	})
 }
 

@@ -1,5 +1,6 @@
 server           = true
 node_name        = "n{id}"
+node_id          = "00000000-0000-0000-0000-00000000000{id}" # a generated one is not synced to disk
 data_dir         = "{data}"
 bind_addr        = "{addr}"
 client_addr      = "{addr}"
