@@ -7,6 +7,7 @@ SERVER_PROGRAM ?= dqlite-demo
 SERVER_CMD = $(SERVER_BIN) --api {addr}:$(PORT) --db {addr}:$(DB_PORT) --dir $(call quote,$(data)) {rest:--join=@:$(DB_PORT)}
 DURABILITIES := synced
 SERVER_ELECTION_TIMEOUT := 3s
+UNSUPPORTED = $(if $(filter-out 1 3,$(CLUSTER)),the demo has one voter or three; use CLUSTER=3)
 
 # Errors come with the status 200 too.
 HTTP_WRITE := PUT /{key} {value}

@@ -12,9 +12,9 @@ import (
 	"raftrig/loadgen/follow"
 )
 
-// slowPoll separates two runs of STATUS_CMD, which cost a process each. It also separates the
-// requests to a node that has not answered: a command may be backing off, while a new one would
-// find the leader at once.
+// slowPoll separates two runs of STATUS_CMD, which cost a process each. A node that has not
+// answered is asked again after that time per unanswered request: a command may be backing off,
+// while a new one would find the leader at once.
 const slowPoll = 200 * time.Millisecond
 
 // answer is the result of asking one node for its status.
@@ -27,8 +27,9 @@ type answer struct {
 
 // statusCache shares a node's status among the lanes, which must not wait for a lock.
 type statusCache struct {
-	latest    atomic.Pointer[answer]    // without an error
-	refreshed atomic.Pointer[time.Time] // when a lane last caused a request
+	latest     atomic.Pointer[answer]    // without an error
+	refreshed  atomic.Pointer[time.Time] // when a lane last caused a request
+	unanswered atomic.Int64              // of those requests
 }
 
 // status asks one node.
@@ -72,17 +73,18 @@ func listens(ctx context.Context, n httpapi.Node) error {
 // refresh starts a status request, unless one is recent. It does not block.
 func (s *System) refresh(node int) {
 	cache := &s.statuses[node-1]
-	before, pause := cache.refreshed.Load(), slowPoll
-	if before != nil {
-		if last := cache.latest.Load(); s.api.Status != nil && last != nil && !last.asked.Before(*before) {
-			pause = follow.AskEvery
-		}
-		if time.Since(*before) < pause {
-			return
-		}
+	pause := time.Duration(follow.AskEvery)
+	if unanswered := cache.unanswered.Load(); unanswered > 0 || s.api.Status == nil {
+		pause = slowPoll * time.Duration(max(1, unanswered))
+	}
+	before := cache.refreshed.Load()
+	if before != nil && time.Since(*before) < pause {
+		return
 	}
 	if cache.refreshed.CompareAndSwap(before, new(time.Now())) {
+		cache.unanswered.Add(1)
 		s.running.Go(func() {
+			defer cache.unanswered.Add(-1)
 			ctx, cancel := context.WithTimeout(s.background, cluster.AskTimeout)
 			defer cancel()
 			s.status(ctx, s.nodes[node-1])
