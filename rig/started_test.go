@@ -25,10 +25,10 @@ func TestServerOptions(t *testing.T) {
 	}{
 		{"etcdraft", nil, []string{"RATE=5", "NODES=2", "SERVER_FLAGS=-max-batch 1"}, `["DURABLE=written","SERVER_FLAGS=-max-batch 1","SNAPSHOT_EVERY=500"]`},
 		{"nats", nil, []string{"SERVER_FLAGS=--pass s3", "SYNC=1"}, `["DURABLE=synced","SERVER_FLAGS="]`},
-		{"mine", []string{"DB", "DB_PW", "KEY_ID"}, []string{"DB=me:s3@tcp(db)/x", "DB_PW=s3", "KEY_ID=s3"}, `["DB=","DB_PW=","DURABLE=written","KEY_ID="]`},
-		{"mine", []string{"BATCH", "DSN", "HOME"}, []string{"BATCH=4"}, `["BATCH=4","DSN=","DURABLE=written"]`},
+		{"mine", []string{"DB", "DB_PW", "KEY_ID", "NODE_FLAGS"}, []string{"DB=me:s3@tcp(db)/x", "DB_PW=s3", "KEY_ID=s3"}, `["DB=","DB_PW=","DURABLE=written","KEY_ID="]`},
+		{"mine", []string{"BATCH", "DSN", "HOME", "DURABLE"}, []string{"BATCH=4"}, `["BATCH=4","DSN=","DURABLE=written"]`},
 	} {
-		p, err := (&Product{Workspace: Workspace{Root: root}, Name: c.product, uses: c.uses}).With(c.given...)
+		p, err := (&Product{Workspace: Workspace{Root: root}, Name: c.product, Folder: filepath.Join(root, c.product), uses: c.uses}).With(c.given...)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -42,7 +42,7 @@ func TestOwnConfiguration(t *testing.T) {
 			}
 			run := r.recorded(line, "ignores DURABLE\n which clean does not know")
 			c := run.Cluster
-			if c.Durable+c.Log != "" || len(c.Nodes[0].Settings) != 2 || run.Profile() != record.Custom || slices.Contains(c.Options, "ELECTION_TIMEOUT=3s") || run.Proof.Serves.Result != record.NotChecked {
+			if c.Durable+c.Log != "" || len(c.Nodes[0].Settings) != 2 || run.Profile() != record.Custom || slices.Contains(c.Options, "ELECTION_TIMEOUT=3s") || run.Proof.KeepsLeader.Result != record.NotChecked {
 				t.Errorf("%+v\n%+v", c, run.Proof)
 			}
 		})
