@@ -36,13 +36,17 @@ func (p *Product) explicit(name string) (string, bool) {
 // value returns an option as make would: from the caller, then .env or the Makefile,
 // then the environment.
 func (c *call) value(name string) string {
-	if value, ok := c.explicit(name); ok {
-		return value
+	value, ok := c.explicit(name)
+	if !ok {
+		value, ok = c.values[name]
 	}
-	if value, ok := c.values[name]; ok {
-		return value
+	if !ok {
+		value = c.getenv(name)
 	}
-	return c.getenv(name)
+	if name == "CHECK_READS" && slices.Contains(c.uses, name) && !strings.EqualFold(value, "linearizable") {
+		return "" // an older Makefile has the name for something else
+	}
+	return value
 }
 
 // getenv returns the product's part of an option in the environment.

@@ -60,6 +60,9 @@ func (p *Product) askMakefile(ctx context.Context) (*description, error) {
 	if flags := os.Getenv(option.ServerFlags); flags != "" {
 		env = append(env, option.ServerFlags+"="+option.FlagsOf(p.Name, flags))
 	}
+	if _, applies := (option.Var{Name: option.ServerConfig, Value: os.Getenv(option.ServerConfig)}).For(p.Name); !applies {
+		args = append(args, "--eval=undefine "+option.ServerConfig) // another product's file must not replace the Makefile's
+	}
 	out, err := output(ctx, command{argv: makeArgs(p.Folder, args...), dir: p.Root, env: env})
 	if ctx.Err() != nil {
 		return nil, ctx.Err()

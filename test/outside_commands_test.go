@@ -65,6 +65,6 @@ func TestServerProgram(t *testing.T) {
 	if err := os.Remove(r.path("bin/mine-server")); err != nil {
 		t.Fatal(err)
 	}
-	r.outsideMakefile("DURABILITIES := fast safe\nSERVER_PROGRAM := old"+command, "server:\n\t@cp $(SERVER_PROGRAM) $(SERVER_BIN)")
-	starts("bin/mine-server")
+	r.outsideMakefile("CHECK_READS := 0\nDURABILITIES := fast safe\nSERVER_PROGRAM := old"+command, "server:\n\t@cp $(SERVER_PROGRAM) $(SERVER_BIN)")
+	starts("bin/mine-server", "client", "CHECK_READS=1")
 }

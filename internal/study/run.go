@@ -34,7 +34,7 @@ func (p *Plan) Execute(ctx context.Context) error {
 	case errors.As(report, new(Negative)), errors.As(report, new(Unproven)):
 		report, negative = nil, report
 	}
-	if line := ServersLine(p.Subjects...) + syncLine(p.Subjects); line != "" && p.Footer != nil {
+	if line := ServersLine(p.Subjects...); line != "" && p.Footer != nil {
 		p.Footer(line)
 	}
 	return cmp.Or(errors.Join(p.problems(), report, p.Close(report == nil)), negative, p.evidence())

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"raftrig/internal/results/rank"
 	"raftrig/sweep/ladder"
 )
 
@@ -20,13 +21,17 @@ func versionOf(row ladder.Row) string { return row.Settings["version"] }
 // ServerLine names the version that a run measured. It is empty if that is unknown.
 func ServerLine(row ladder.Row) string { return serversLine(versionOf(row)) }
 
-// ServersLine is ServerLine for all runs of the subjects.
+// ServersLine is ServerLine for all runs of the subjects, followed by any caveat about their disks.
 func ServersLine(subjects ...*Subject) string {
 	var versions []string
 	for _, s := range subjects {
-		versions = append(versions, s.Version())
+		version := s.Version()
+		if version != "" && rank.Unpipelined(s.Results[0].Row.Settings) { // a status may give only the number
+			version = s.Product + " " + strings.TrimPrefix(version, s.Product)
+		}
+		versions = append(versions, version)
 	}
-	return serversLine(versions...)
+	return serversLine(versions...) + syncLine(subjects)
 }
 
 func serversLine(versions ...string) string {

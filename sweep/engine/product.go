@@ -231,6 +231,7 @@ func unsettled(nodes []Node, degraded bool) string {
 // settled waits until every node answers, all follow one leader and all have
 // applied the same. The error says what was still missing after the limit.
 func (e *Engine) settled(ctx context.Context) ([]Node, error) {
+	var reached uint64
 	for end := time.Now().Add(e.settle); ; sleep(ctx, 200*time.Millisecond) {
 		nodes, err := e.Nodes(ctx)
 		if ctx.Err() != nil {
@@ -239,13 +240,30 @@ func (e *Engine) settled(ctx context.Context) ([]Node, error) {
 		why := ""
 		if err != nil {
 			why = err.Error()
-		} else if why = unsettled(nodes, e.degraded()); why == "" {
+		} else if why = unsettled(e.upTo(nodes, reached), e.degraded()); why == "" {
 			return nodes, nil
+		}
+		reached = 0
+		for _, n := range nodes {
+			reached = max(reached, n.Applied)
 		}
 		if time.Now().After(end) {
 			return nil, fmt.Errorf("the %s cluster is not healthy after %v: %s: see make -C %s status and logs", e.Product, e.settle, why, e.product.Argument())
 		}
 	}
+}
+
+// upTo ignores what the nodes of an unmodified server have applied beyond the highest index of the
+// previous poll, if there was one. Its index may move without any client.
+func (e *Engine) upTo(nodes []Node, reached uint64) []Node {
+	if reached == 0 || !e.Uses("DURABILITIES") {
+		return nodes
+	}
+	nodes = slices.Clone(nodes)
+	for i := range nodes {
+		nodes[i].Applied = min(nodes[i].Applied, reached)
+	}
+	return nodes
 }
 
 // degraded reports whether runs may go on without a node that is down.

@@ -24,7 +24,7 @@ func SharedStatus(sys loadgen.System, poll func(context.Context) []loadgen.NodeS
 }
 
 type status struct {
-	// numbered is set once a node has reported an index.
+	// numbered is set once a node has reported an index, or more of its state than who leads.
 	numbered  bool
 	poll      func(context.Context) []loadgen.NodeStatus
 	brief     bool // polls may omit the snapshot
@@ -51,7 +51,7 @@ func (s *status) Observe(ctx context.Context) ([]signals.Sample, []string) {
 		}
 		s.out.add(signals.Leads, n.Node, signals.OneIf(n.Leads))
 		// A server has 0 for what it does not report.
-		s.numbered = s.numbered || n.Applied > 0
+		s.numbered = s.numbered || n.Applied > 0 || n.Digest+n.Log != ""
 		if n.Term > 0 || !n.Foreign && s.numbered {
 			s.out.add(signals.Term, n.Node, float64(n.Term))
 		}
