@@ -25,7 +25,7 @@ func (e *Evidence) unknownTimeout() string {
 	if !e.AssumedTimeout {
 		return ""
 	}
-	return "the election timeout is unknown (SERVER_ELECTION_TIMEOUT in the Makefile declares it)"
+	return "the election timeout is unknown without SERVER_ELECTION_TIMEOUT"
 }
 
 func (e *Evidence) unknownIndex() string {
