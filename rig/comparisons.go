@@ -40,6 +40,9 @@ func (c *call) compare(x *option.Comparison) error {
 		if c.supported("CLUSTER=1") == nil {
 			flags = append(flags, "-min-nodes", "3")
 		}
+		if c.supported("CLUSTER=5") == nil {
+			flags = append(flags, "-max-nodes", "3")
+		}
 	}
 	if x.Scope != option.FreshClusters {
 		return c.plan(x.Verb, flags, ofPoint...)

@@ -2,10 +2,13 @@ package test
 
 import (
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
+
+	"raftrig/internal/system/capability"
 )
 
 // outsideMakefile gives a dry root the product mine, whose rules follow the include.
@@ -67,4 +70,52 @@ func TestServerProgram(t *testing.T) {
 	}
 	r.outsideMakefile("CHECK_READS := 0\nDURABILITIES := fast safe\nSERVER_PROGRAM := old"+command, "server:\n\t@cp $(SERVER_PROGRAM) $(SERVER_BIN)")
 	starts("bin/mine-server", "client", "CHECK_READS=1")
+}
+
+// lightLoad is light enough for any of the examples on a busy host.
+func lightLoad(args ...string) []string { return append(args, "RATE=20", "WARMUP=0s", "MEASURE=1s") }
+
+func TestOutsideCommands(t *testing.T) {
+	for name, program := range map[string]string{"consul": "consul", "dqlite": "dqlite-demo"} {
+		with := func(command string, test func(*testing.T, described)) {
+			t.Run(name+"/"+command, func(t *testing.T) {
+				d := newDescribed(t, name, false)
+				if why := capability.PrivateFleet(); why != "" {
+					t.Skip(why)
+				}
+				test(t, d)
+			})
+		}
+		with("faults", func(_ *testing.T, d described) {
+			d.run(0, "log synced\nwrites present: passed\nsyncs took no time", lightLoad("faults", "REPEATS=1", "FAULTS=1s kill follower for 1s")...)
+		})
+		with("search", func(_ *testing.T, d described) {
+			want := "^round 1, .*kill\ntransfer: the product cannot transfer"
+			if name == "dqlite" {
+				want += "\nCLUSTER=5: the product does not support it"
+			}
+			d.run(0, want, "faults", "FAULTS=random", "ONLY=kill,transfer", "ROUNDS=1", "SEED=1", "RATE=20", "REDUCE=0")
+		})
+		with("compare", func(t *testing.T, d described) {
+			args := []string{"compare", "PRODUCTS=hashiraft " + d.folder, "ONLY=moderate", "RATE=20", "WINDOW=2s"}
+			d.run(0, "measuring with DURABLE=synced\nsyncs took no time", append(args, "RTT=10ms")...)
+			// dqlite writes its log with AIO, which the emulator cannot delay.
+			if out := d.run(0, "", append(args, "NAME=disk")...); strings.Contains(out, name+" did not wait for the emulated disk") != (name == "dqlite") {
+				t.Error(out)
+			}
+		})
+		with("ab", func(t *testing.T, d described) {
+			path, _ := exec.LookPath(program)
+			for _, side := range []string{"old", "new"} {
+				d.write(side, "#!/bin/sh\necho "+side+" >>"+d.path("started")+"\nexec "+path+` "$@"`+"\n", 0o755)
+			}
+			d.run(1, "B: v1.2: no such file", "ab", "B=v1.2", "NAME=version")
+			cmd, out := d.command(lightLoad("-C", d.folder, "ab", "A=./old", "B=./new", "PAIRS=7", "MODE=open", "PAUSE=0s")...)
+			_ = cmd.Run() // a side may be slower by chance
+			d.printed(out.String(), `^program +\w+ +\w+`, cmd.Args)
+			if started, _ := os.ReadFile(d.path("started")); strings.Count(string(started), "old") != 21 || strings.Count(string(started), "new") != 21 {
+				t.Errorf("each side must start three nodes seven times: %q\n%s", started, out)
+			}
+		})
+	}
 }

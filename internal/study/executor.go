@@ -25,7 +25,6 @@ type Executor interface {
 	Library() bool
 	Profiles() bool
 	Cold(context.Context) (time.Duration, error)
-	Durabilities(context.Context) []string
 	FixedMembers(context.Context) bool
 	Make(ctx context.Context, target string, options ...string) error
 	Lacks(ctx context.Context, kinds []string) (map[string]string, error)

@@ -128,7 +128,6 @@ func (x *fakeExecutor) Missing(context.Context) string {
 }
 func (x *fakeExecutor) Unknown(context.Context) string                             { return "" }
 func (x *fakeExecutor) Cold(context.Context) (time.Duration, error)                { return time.Second, nil }
-func (x *fakeExecutor) Durabilities(context.Context) []string                      { return nil }
 func (x *fakeExecutor) FixedMembers(context.Context) bool                          { return x.lab.fixed }
 func (x *fakeExecutor) Make(context.Context, string, ...string) error              { return nil }
 func (x *fakeExecutor) Free(context.Context) error                                 { return nil }

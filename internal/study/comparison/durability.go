@@ -1,6 +1,7 @@
 package comparison
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -17,7 +18,9 @@ type offer struct {
 	durabilities []string
 }
 
-func (o offer) String() string { return o.product + " has " + strings.Join(o.durabilities, " or ") }
+func (o offer) String() string {
+	return o.product + " offers only " + strings.Join(o.durabilities, " or ")
+}
 
 // usual reports whether the product has what comparisons select by themselves.
 func (o offer) usual() bool {
@@ -44,6 +47,17 @@ func sharedDurability(offers []offer) (durable, why string, err error) {
 	return "", "", study.Usagef("PRODUCTS share no durability (%s): measure them separately", why)
 }
 
+// durabilities returns those of a subject, or nil if they are unknown. study.Executor is part of
+// the released API, and cannot gain the method.
+func (c *command) durabilities(s *study.Subject) []string {
+	if x, ok := s.Executor.(interface {
+		Durabilities(context.Context) []string
+	}); ok {
+		return x.Durabilities(c.ctx)
+	}
+	return nil
+}
+
 // shareDurability gives all subjects the same DURABLE, unless the user has selected one.
 func (c *command) shareDurability(subjects []*study.Subject, engines map[*study.Subject]*engine.Engine) error {
 	outside := func(s *study.Subject) bool { return catalog.Find(s.Product).Class == "" }
@@ -53,7 +67,7 @@ func (c *command) shareDurability(subjects []*study.Subject, engines map[*study.
 	var offers []offer
 	var known []*study.Subject
 	for _, s := range subjects {
-		if offered := s.Durabilities(c.ctx); len(offered) > 0 {
+		if offered := c.durabilities(s); len(offered) > 0 {
 			offers, known = append(offers, offer{s.Name, offered}), append(known, s)
 		}
 	}

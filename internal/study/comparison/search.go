@@ -29,10 +29,10 @@ import (
 // searchFlags are those of inject with FAULTS=random.
 type searchFlags struct {
 	*flag.FlagSet
-	limits       search.Limits
-	reduce       time.Duration
-	only, varies string
-	minNodes     int
+	limits             search.Limits
+	reduce             time.Duration
+	only, varies       string
+	minNodes, maxNodes int
 }
 
 func defineSearch(f *flag.FlagSet) *searchFlags {
@@ -44,6 +44,7 @@ func defineSearch(f *flag.FlagSet) *searchFlags {
 	f.StringVar(&s.only, "only", "", "with FAULTS=random: `kinds` of faults, separated by commas")
 	f.StringVar(&s.varies, "vary", "RATE", "with FAULTS=random: `options` that the rounds may set, separated by commas")
 	f.IntVar(&s.minNodes, "min-nodes", 1, "with FAULTS=random: the smallest cluster that the product supports")
+	f.IntVar(&s.maxNodes, "max-nodes", 0, "with FAULTS=random: the largest cluster that the product supports; 0 for any")
 	return s
 }
 
@@ -89,7 +90,7 @@ func (f *searchFlags) prepare(c *command, subject *study.Subject, sheet *study.S
 	if f.given("RATE") != "" {
 		runner.Given = append(runner.Given, fmt.Sprint("RATE=", sheet.Rates[0]))
 	}
-	s.Runner, s.Space.Varies, s.Space.MinNodes = runner, typed.List(f.varies), f.minNodes
+	s.Runner, s.Space.Varies, s.Space.MinNodes, s.Space.MaxNodes = runner, typed.List(f.varies), f.minNodes, f.maxNodes
 	if err := c.probe(s, subject, kinds); err != nil {
 		return err
 	}
@@ -126,7 +127,7 @@ func (c *command) probe(s *search.Search, subject *study.Subject, kinds []fault.
 	for _, kind := range kinds {
 		names = append(names, string(kind))
 	}
-	offered := subject.Durabilities(c.ctx)
+	offered := c.durabilities(subject)
 	if valueOf(settings, "DURABLE") == "" && valueOf(settings, "STOCK") != "1" && len(offered) != 1 { // as faults does
 		servers = []string{"DURABLE=" + record.Written}
 	}

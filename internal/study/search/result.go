@@ -126,7 +126,11 @@ func (r *Result) listGaps(s *Search) {
 		note(r.Covered.Faults[kind], string(kind), why)
 	}
 	for _, size := range []int{1, 3, 5} {
-		note(r.Covered.Sizes[size], fmt.Sprint("CLUSTER=", size), "in no checked round")
+		why := "in no checked round"
+		if size < s.Space.MinNodes || s.Space.tooLarge(size) {
+			why = "the product does not support it"
+		}
+		note(r.Covered.Sizes[size], fmt.Sprint("CLUSTER=", size), why)
 	}
 	for _, name := range properties {
 		note(r.Covered.Properties[name], name, "never checked")

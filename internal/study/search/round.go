@@ -168,7 +168,7 @@ func (d *draft) chooseCluster() {
 	}
 	for i := range sizes {
 		sizes[i] = max(sizes[i], d.MinNodes)
-		for sizes[i] > d.Hosts {
+		for sizes[i] > d.Hosts || d.tooLarge(sizes[i]) {
 			sizes[i] -= 2
 		}
 	}

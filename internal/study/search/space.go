@@ -60,6 +60,8 @@ type Space struct {
 	Election time.Duration
 	// MinNodes and Hosts limit the nodes of a round. Hosts includes its spares.
 	MinNodes, Hosts int
+	// MaxNodes is the largest cluster that the product supports, or 0 for any.
+	MaxNodes int
 	// ValueBytes is the size of the largest value if SIZE does not vary.
 	ValueBytes int
 	// Watches means that the user has selected the Kubernetes workload.
@@ -69,6 +71,8 @@ type Space struct {
 }
 
 func (s Space) varies(option string) bool { return slices.Contains(s.Varies, option) }
+
+func (s Space) tooLarge(nodes int) bool { return s.MaxNodes > 0 && nodes > s.MaxNodes }
 
 // Excludes returns why no round can have a kind of fault, or "".
 func (s Space) Excludes(kind fault.Kind) string {
