@@ -71,13 +71,26 @@ func (c *call) checkConfigUsed() error {
 	return usagef("%s sets SERVER_CONFIG, but its servers do not get the file: pass {config} in SERVER_CMD", c.Name)
 }
 
+// userSets reports whether the command line, .env or the environment sets a variable for this product.
+func (c *call) userSets(name string) bool {
+	file, _, _ := option.Product{Name: c.Name, Uses: c.uses}.ReadEnv(c.EnvFiles()...) // make has reported a bad file
+	return slices.ContainsFunc(slices.Concat(c.vars, file, []option.Var{{Name: name, Value: os.Getenv(name)}}), func(v option.Var) bool {
+		v, applies := v.For(c.Name)
+		return applies && v.Name == name && v.Value != ""
+	})
+}
+
 func (c *call) declareElections(s *launch.Setup) error {
 	if text := c.word("declared-timeout"); text != "" {
 		d, err := typed.Duration(text)
 		if err != nil || d <= 0 || strings.Trim(text, "0123456789.") == "" {
 			return usagef("SERVER_ELECTION_TIMEOUT=%s: expected the servers' election timeout with its unit, such as 1s or 500ms", text)
 		}
-		s.Settings[record.ElectionTimeout] = d.String()
+		if s.File == "" || !c.userSets(option.ServerConfig) || c.userSets("SERVER_ELECTION_TIMEOUT") {
+			s.Settings[record.ElectionTimeout] = d.String()
+		} else if c.Stderr != nil {
+			fmt.Fprintln(c.Stderr, "warning: the election timeout of", c.Name, "is unknown with another SERVER_CONFIG: also give SERVER_ELECTION_TIMEOUT")
+		}
 	}
 	if text := c.word("declared-pre-vote"); text != "" {
 		on, err := typed.Bool(text)

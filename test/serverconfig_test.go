@@ -70,4 +70,6 @@ func TestBadDeclarations(t *testing.T) {
 		r.write("mine/Makefile", "PRODUCT := mine\n"+lines+"\ninclude ../common.mk\n", 0o644)
 		r.dry(want[0] == '[', want, "-C mine start")
 	}
+	r.write("mine/Makefile", "PRODUCT := mine\nSERVER_CONFIG ?= g\nSERVER_ELECTION_TIMEOUT = 1s\nSERVER_CMD = x {config}\ninclude ../common.mk\n", 0o644)
+	r.dry(true, "is unknown with another SERVER_CONFIG", "-C mine start SERVER_CONFIG=f")
 }
