@@ -130,5 +130,6 @@ func (u *user) describeWithoutGo() {
 		u.t = t
 		t.Cleanup(func() { u.run("cd described; raftrig ./mystore clean", 0, "") })
 		u.run("mkdir described; cd described"+strings.Trim(fenceRE.FindString(string(page)), "`"), 0, "^ok +missing key\n^node 3 stopped$")
+		u.run("cd described; raftrig ./mystore '"+strings.Join(shortFaults("0.5s pause follower for 100ms"), "' '")+"'"+evenIfInvalid, 0, "writes present: passed")
 	})
 }

@@ -57,6 +57,7 @@ var quickSteps = []quickStep{
 	{"raftrig etcd diagnose", "raftrig etcd up; trap 'raftrig etcd stop' EXIT; %s MEASURE=1s", 0, "^etcd v.* wrote nothing\n^cause: "},
 	{"raftrig etcd client", "raftrig etcd up; trap 'raftrig etcd stop' EXIT; %s THREADS=2 WARMUP=0 MEASURE=0.5s" + evenIfInvalid, 0, "^etcd  closed\n^verdict: "},
 	{"raftrig doctor", "%s", 0, "^  etcd +ok$\n^  nats +ok$"},
+	{prefix: "raftrig ./mystore"}, // describeWithoutGo makes that folder and runs it
 	// These have no script, because TestSequence in deploy runs them against an emulated EC2.
 	{prefix: "make deploy"}, {prefix: "cd braft"}, {prefix: "make node-rtt"}, {prefix: "make destroy"},
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"strings"
 	"sync"
 
 	"raftrig/internal/load/httpapi"
@@ -54,6 +55,9 @@ func (s *System) Status(ctx context.Context) []loadgen.NodeStatus {
 		status := a.NodeStatus
 		status.Settings = map[string]string{"protocol": "http/1.1"}
 		status.Foreign = true // unless raftrig has started the node, which package cluster knows
+		if status.Version != "" && !strings.Contains(strings.ToLower(status.Version), s.api.Product) {
+			status.Version = s.api.Product + " " + status.Version
+		}
 		return status, a.Err
 	})
 	leader := loadgen.Leading(nodes)
