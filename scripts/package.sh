@@ -58,8 +58,7 @@ separately() {
 # An executable initializes the packages of all its programs, so only clients with the same
 # libraries share one; TestInstall compares their start-up work. With no sharing, the tarball
 # would have 150 MB. A server is always separate, so that its build hash depends on no other code.
-grpc_clients=(common-client=./gateway/cmd/common-client) socket_clients=()
-separately http-client
+grpc_clients=(common-client=./gateway/cmd/common-client) socket_clients=(http-client=./loadgen/cmd/http-client)
 for product in "${products[@]}"; do
   case $product in
   hashiraft | etcdraft | dragonboat) grpc_clients+=("$product-client=./$product/client") ;;

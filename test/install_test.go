@@ -128,11 +128,15 @@ const releasedPrograms = `raftrig fleet sweep record deploy power aeron-model
 	common-client hashiraft-client etcdraft-client dragonboat-client openraft-client braft-client aeron-client etcd-client nats-client
 	hashiraft-server etcdraft-server dragonboat-server etcd-server nats-server`
 
-// sharedAdapter is the only package that a client may initialize without importing it. Each of
-// these two sets a few variables, and a further executable would not fit in the tarball.
-var sharedAdapter = map[string]string{"braft-client": "raftrig/openraft", "openraft-client": "raftrig/braft"}
+// sharedPackages are the only ones that a client may initialize without importing them. Each
+// sets a few variables, and a further executable would not fit in the tarball.
+var sharedPackages = map[string]string{
+	"braft-client":    "raftrig/openraft raftrig/internal/load/textvalue github.com/tidwall/gjson github.com/tidwall/pretty",
+	"openraft-client": "raftrig/braft github.com/tidwall/gjson github.com/tidwall/pretty",
+	"http-client":     "raftrig/braft raftrig/openraft",
+}
 
-// maxSharedBytes limits what a client allocates to initialize its sharedAdapter.
+// maxSharedBytes limits what a client allocates to initialize one of its sharedPackages.
 const maxSharedBytes = 2048
 
 var initTraceRE = regexp.MustCompile(`(?m)^init (\S+) @.* (\d+) bytes.*\n`)
@@ -141,7 +145,7 @@ var initTraceRE = regexp.MustCompile(`(?m)^init (\S+) @.* (\d+) bytes.*\n`)
 // client initializes only what it imports.
 func checkPrograms(t *testing.T, bin string) {
 	t.Helper()
-	for name := range strings.FieldsSeq(releasedPrograms) {
+	for name := range strings.FieldsSeq(releasedPrograms + " http-client") {
 		f, err := elf.Open(filepath.Join(bin, name))
 		if err != nil {
 			t.Fatal(err)
@@ -162,7 +166,7 @@ func checkPrograms(t *testing.T, bin string) {
 		if !isClient {
 			continue
 		}
-		list := exec.Command("go", "list", "-deps", strings.Replace("./"+product+"/client", "common/client", "gateway/cmd/common-client", 1))
+		list := exec.Command("go", "list", "-deps", strings.NewReplacer("common/client", "gateway/cmd/common-client", "http/client", "loadgen/cmd/http-client").Replace("./"+product+"/client"))
 		list.Dir, list.Env = filepath.Dir(bin), append(os.Environ(), "CGO_ENABLED=0")
 		imports, err := list.Output()
 		inits := initTraceRE.FindAllStringSubmatch(string(out), -1)
@@ -171,7 +175,7 @@ func checkPrograms(t *testing.T, bin string) {
 		}
 		for _, m := range inits {
 			pkg := strings.ReplaceAll(m[1], "%2e", ".")
-			if pkg == sharedAdapter[name] {
+			if slices.Contains(strings.Fields(sharedPackages[name]), pkg) {
 				if n, _ := strconv.Atoi(m[2]); n > maxSharedBytes {
 					t.Errorf("%s allocates %d bytes to initialize %s, want at most %d", name, n, pkg, maxSharedBytes)
 				}
