@@ -21,9 +21,8 @@ func (s Script) Stretched(election time.Duration) Script {
 		kind := step.Fault.Kind
 		deposes := kind == Pause || kind == Cut || kind == Kill && slices.Equal(step.who, []string{"leader"})
 		if factor > 1 && deposes && step.For > 2*usualElection {
-			action, _, _ := strings.Cut(step.Text, " for ")
 			s[i].For *= factor
-			s[i].Text = action + " for " + s[i].For.String()
+			s[i].Text = strings.TrimSuffix(step.Text, step.For.String()) + s[i].For.String()
 		}
 	}
 	return s

@@ -112,7 +112,7 @@ func TestOutsideCommands(t *testing.T) {
 			d.run(1, "B: v1.2: no such file", "ab", "B=v1.2", "NAME=version")
 			cmd, out := d.command(lightLoad("-C", d.folder, "ab", "A=./old", "B=./new", "PAIRS=7", "MODE=open", "PAUSE=0s")...)
 			_ = cmd.Run() // a side may be slower by chance
-			d.printed(out.String(), `^program +\w+ +\w+`, cmd.Args)
+			d.printed(out.String(), `^\| program \| \w+ \| \w+`, cmd.Args)
 			if started, _ := os.ReadFile(d.path("started")); strings.Count(string(started), "old") != 21 || strings.Count(string(started), "new") != 21 {
 				t.Errorf("each side must start three nodes seven times: %q\n%s", started, out)
 			}
