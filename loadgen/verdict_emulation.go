@@ -35,7 +35,7 @@ func judgeEmulation(run *record.Run, l Limits, fail func(code string, value, lim
 		}
 	}
 	if why := bypassed(run); why != "" {
-		fail("bypassed", 1, 0, "%s: the product acknowledges without waiting for a quorum's fsync, or uses O_SYNC or io_uring, which SYNC_LATENCY cannot delay", why)
+		fail("bypassed", 1, 0, "%s: the product acknowledges without waiting for a quorum's fsync, or uses O_SYNC, AIO or io_uring, which SYNC_LATENCY cannot delay", why)
 	} else if why := run.DiskUncounted(); why != "" && run.Conditions.Disk.IOPS+run.Conditions.Disk.BytesPerS > 0 {
 		fail("bypassed", 1, 0, "%s: DISK cannot count this product's writes, so its limits did not apply: use SYNC_LATENCY, or a real disk with DATA_DIR", why)
 	}
@@ -48,8 +48,11 @@ const minEmulatorErrorUS = 50
 func bypassed(run *record.Run) string {
 	latency, writes := run.Writes()
 	c := *run.Conditions
+	if run.Script != "" {
+		return bypassedDuringFaults(run)
+	}
 	// In a fleet with zones, clients can be nearer to the leader than the floor assumes.
-	if writes == 0 || run.Script != "" || c.Zones > 0 {
+	if writes == 0 || c.Zones > 0 {
 		return ""
 	}
 	if run.Cluster.Durable == record.Synced && len(c.SyncUS) > 0 {
@@ -76,6 +79,25 @@ func bypassed(run *record.Run) string {
 		return fmt.Sprintf("writes took %s at p50, and a round trip with the shortest sync takes %s", human(p50.US), human(least))
 	}
 	return ""
+}
+
+// bypassedDuringFaults knows neither the majorities nor the leaders. It only requires one sync of any
+// node for each second in which writes were acknowledged promptly.
+func bypassedDuringFaults(run *record.Run) string {
+	const fewestSeconds, fewestWrites, promptUS = 5, 10, 5e5
+	var seconds, syncs int64
+	for _, s := range whole(run) {
+		if float64(s.OK)-2*run.Knobs.Reads*float64(s.Offered) >= fewestWrites && s.MaxUS < promptUS {
+			seconds++
+		}
+	}
+	for _, s := range run.Emulation.Syncs {
+		syncs += s.Count
+	}
+	if run.Cluster.Durable != record.Synced || len(run.Conditions.SyncUS) == 0 || seconds < fewestSeconds || syncs >= seconds {
+		return ""
+	}
+	return fmt.Sprintf("the nodes made only %d syncs in %d s of acknowledged writes", syncs, seconds)
 }
 
 // fewestSyncs is a lower bound for each node of a majority, which a node that syncs only its

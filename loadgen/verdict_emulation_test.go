@@ -12,23 +12,33 @@ import (
 )
 
 func TestEmulationVerdict(t *testing.T) {
+	scripted := func(seconds int) func(*record.Run) {
+		return func(r *record.Run) {
+			r.Script, r.MeasuredS = "1s kill leader", float64(seconds)
+			for i := range seconds {
+				r.Series = append(r.Series, record.Second{Second: i, Phase: "measure", Offered: 50, OK: 50})
+			}
+		}
+	}
 	for name, c := range map[string]struct {
 		latency time.Duration
 		edit    func(*record.Run)
 		want    string
 	}{
-		"as asked":       {25 * time.Millisecond, func(*record.Run) {}, ""},
-		"short syncs":    {23 * time.Millisecond, func(*record.Run) {}, ""},
-		"late":           {25 * time.Millisecond, func(r *record.Run) { r.Emulation.PacketError.P50US = 700 }, "emulator: the emulator's delays were off by 1.4 ms at p50"},
-		"late tail":      {25 * time.Millisecond, func(r *record.Run) { r.Emulation.SyncError.P99US = 9e3 }, "emulator: the emulator's delays were off by 9.0 ms at p99"},
-		"overflow":       {25 * time.Millisecond, func(r *record.Run) { r.Emulation.Overflowed = 1 }, "emulator: the emulator could not hold 1 packets"},
-		"gone":           {25 * time.Millisecond, func(r *record.Run) { r.Emulation.Err = "no answer" }, "emulator: no answer"},
-		"O_SYNC":         {25 * time.Millisecond, func(r *record.Run) { r.Emulation.Syncs = r.Emulation.Syncs[:1] }, "bypassed: only 1 of 3 nodes made the syncs"},
-		"only snapshots": {25 * time.Millisecond, func(r *record.Run) { r.MeasuredS, r.Emulation.Seconds = 10, 10 }, "bypassed: only 0 of 3 nodes made the syncs that these writes require (96)"},
-		"one long stall": {25 * time.Millisecond, func(r *record.Run) { r.MeasuredS, r.Emulation.Seconds, r.Latency.MaxUS = 10, 10, 9e6 }, ""},
-		"no quorum":      {5 * time.Millisecond, func(r *record.Run) { r.Cluster.Durable, r.Emulation.PacketError.P99US = record.Memory, 0 }, "bypassed: writes took 5.0 ms at p50"},
-		"other syncs":    {21 * time.Millisecond, func(*record.Run) {}, "bypassed: writes took 21.0 ms at p50"},
-		"none promised":  {21 * time.Millisecond, func(r *record.Run) { r.Cluster.Durable = record.Written }, ""},
+		"as asked":        {25 * time.Millisecond, func(*record.Run) {}, ""},
+		"short syncs":     {23 * time.Millisecond, func(*record.Run) {}, ""},
+		"late":            {25 * time.Millisecond, func(r *record.Run) { r.Emulation.PacketError.P50US = 700 }, "emulator: the emulator's delays were off by 1.4 ms at p50"},
+		"late tail":       {25 * time.Millisecond, func(r *record.Run) { r.Emulation.SyncError.P99US = 9e3 }, "emulator: the emulator's delays were off by 9.0 ms at p99"},
+		"overflow":        {25 * time.Millisecond, func(r *record.Run) { r.Emulation.Overflowed = 1 }, "emulator: the emulator could not hold 1 packets"},
+		"gone":            {25 * time.Millisecond, func(r *record.Run) { r.Emulation.Err = "no answer" }, "emulator: no answer"},
+		"O_SYNC":          {25 * time.Millisecond, func(r *record.Run) { r.Emulation.Syncs = r.Emulation.Syncs[:1] }, "bypassed: only 1 of 3 nodes made the syncs"},
+		"only snapshots":  {25 * time.Millisecond, func(r *record.Run) { r.MeasuredS, r.Emulation.Seconds = 10, 10 }, "bypassed: only 0 of 3 nodes made the syncs that these writes require (96)"},
+		"one long stall":  {25 * time.Millisecond, func(r *record.Run) { r.MeasuredS, r.Emulation.Seconds, r.Latency.MaxUS = 10, 10, 9e6 }, ""},
+		"faults":          {5 * time.Second, scripted(10), ""},
+		"faults with AIO": {5 * time.Second, scripted(60), "bypassed: the nodes made only 18 syncs"},
+		"no quorum":       {5 * time.Millisecond, func(r *record.Run) { r.Cluster.Durable, r.Emulation.PacketError.P99US = record.Memory, 0 }, "bypassed: writes took 5.0 ms at p50"},
+		"other syncs":     {21 * time.Millisecond, func(*record.Run) {}, "bypassed: writes took 21.0 ms at p50"},
+		"none promised":   {21 * time.Millisecond, func(r *record.Run) { r.Cluster.Durable = record.Written }, ""},
 	} {
 		h := hdrhistogram.New(1, int64(time.Minute), 3)
 		_ = h.RecordValues(int64(c.latency), 10000)

@@ -84,10 +84,25 @@ func (e *Evidence) exit(x record.Exit) record.Property {
 	switch why := cmp.Or(e.damage([]int{x.Node}, before), shortage(x.Log), e.disturbedJoin(x)); {
 	case why != "":
 		return notChecked("%s: %s", why, text)
+	case line == "" && lastError(x.Log) != "":
+		return notChecked("%s with no known fatal message; its last error was: %.400s", text, lastError(x.Log))
 	case line == "":
 		return notChecked("%s without logging a reason, so the host may have killed it", text)
 	}
 	return failed("%s", text)
+}
+
+var errorRE = regexp.MustCompile(`(?i)\b(err|error|fatal|failed)\b`)
+
+// lastError returns an error among a log's last lines, or "". A server may have survived it.
+func lastError(log []string) string {
+	const lines = 10
+	for _, line := range slices.Backward(log[max(0, len(log)-lines):]) {
+		if errorRE.MatchString(line) {
+			return strings.TrimSpace(line)
+		}
+	}
+	return ""
 }
 
 // disturbedJoin excuses the exit of a new member that a fault met before its first reply. Such a

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"raftrig/fault"
+	"raftrig/record"
 )
 
 func TestUnmodifiedServers(t *testing.T) {
@@ -29,6 +30,9 @@ func TestUnmodifiedServers(t *testing.T) {
 	})
 	absent := func(s *scene) { stuck(10, 100, 2)(s); s.Absences = []Absence{{Node: 2, At: s.End}} }
 	expect(t, (*Evidence).recovers, []testCase{
+		{"exit after an error", "not checked: node 2 exited with no known fatal message; its last error was: [ERROR] no ID", with(func(s *scene) {
+			s.Exits = []record.Exit{{Node: 2, Log: []string{" [ERROR] no ID", "bye"}}}
+		})},
 		{"a voter is stuck", "failed", with(unmodified, short, absent, voters(1, 2, 3))},
 		{"a removed node is", "not checked", with(unmodified, short, absent, voters(1, 3))},
 		{"no index", "passed: no node crashed, and each answers again; catching up is not covered", with(unmodified, short, noIndex)},

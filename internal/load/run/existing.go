@@ -61,6 +61,9 @@ func (r *Run) recordOtherWrites(ctx context.Context, run *record.Run) {
 	if before == nil || !run.Cluster.Foreign || run.Script != "" || lost {
 		return
 	}
+	if r.described() { // it has only a log index, which may move by itself
+		return
+	}
 	if after := loadgen.Leading(r.cluster.Ask(context.WithoutCancel(ctx))); after != nil {
 		run.Cluster.OtherWrites = otherWrites(*before, *after, run)
 	}

@@ -31,3 +31,7 @@ func (r *Run) lacked() []string {
 	}
 	return lacked
 }
+
+// described reports whether the client works from a description of an unmodified server, which it
+// therefore has to test.
+func (r *Run) described() bool { return r.optional.SelfTester != nil && r.optional.Inspector == nil }

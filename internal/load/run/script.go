@@ -175,8 +175,7 @@ func (r *Run) faultOptions() faults.Options {
 		o.Phase = timeout
 	}
 	// A described server rejoins by itself. Its Form sets up and tests the data, which could hide a loss.
-	described := r.optional.SelfTester != nil && r.optional.Inspector == nil
-	if form := r.target.Product.Form; form != nil && !described {
+	if form := r.target.Product.Form; form != nil && !r.described() {
 		o.Form = func(ctx context.Context) error {
 			_, err := form(ctx, sys, func(string) {})
 			return err
