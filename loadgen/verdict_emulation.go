@@ -81,23 +81,24 @@ func bypassed(run *record.Run) string {
 	return ""
 }
 
-// bypassedDuringFaults knows neither the majorities nor the leaders. It only requires one sync of any
-// node for each second in which writes were acknowledged promptly.
+// bypassedDuringFaults knows neither the majorities nor the leaders. It applies the bound of
+// fewestSyncs to each second, and to all nodes together.
 func bypassedDuringFaults(run *record.Run) string {
-	const fewestSeconds, fewestWrites, promptUS = 5, 10, 5e5
-	var seconds, syncs int64
+	const margin, significant = 4, 20
+	var least float64
+	var syncs int64
 	for _, s := range whole(run) {
-		if float64(s.OK)-2*run.Knobs.Reads*float64(s.Offered) >= fewestWrites && s.MaxUS < promptUS {
-			seconds++
+		if writes := float64(s.OK) - 2*run.Knobs.Reads*float64(s.Offered); writes > 0 {
+			least += 1 / (s.MaxUS/1e6 + float64(max(1, run.Knobs.Burst))/writes) / margin
 		}
 	}
 	for _, s := range run.Emulation.Syncs {
 		syncs += s.Count
 	}
-	if run.Cluster.Durable != record.Synced || len(run.Conditions.SyncUS) == 0 || seconds < fewestSeconds || syncs >= seconds {
+	if run.Cluster.Durable != record.Synced || len(run.Conditions.SyncUS) == 0 || least < significant || float64(syncs) >= least {
 		return ""
 	}
-	return fmt.Sprintf("the nodes made only %d syncs in %d s of acknowledged writes", syncs, seconds)
+	return fmt.Sprintf("the nodes made only %d syncs, and these writes require %.0f", syncs, least)
 }
 
 // fewestSyncs is a lower bound for each node of a majority, which a node that syncs only its

@@ -16,7 +16,7 @@ func TestEmulationVerdict(t *testing.T) {
 		return func(r *record.Run) {
 			r.Script, r.MeasuredS = "1s kill leader", float64(seconds)
 			for i := range seconds {
-				r.Series = append(r.Series, record.Second{Second: i, Phase: "measure", Offered: 50, OK: 50})
+				r.Series = append(r.Series, record.Second{Second: i, Phase: "measure", Offered: 50, OK: 50, MaxUS: 2e5})
 			}
 		}
 	}
