@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	"raftrig/internal/results/rank"
 	"raftrig/sweep/ladder"
 )
 
@@ -25,11 +24,7 @@ func ServerLine(row ladder.Row) string { return serversLine(versionOf(row)) }
 func ServersLine(subjects ...*Subject) string {
 	var versions []string
 	for _, s := range subjects {
-		version := s.Version()
-		if version != "" && rank.Unpipelined(s.Results[0].Row.Settings) { // a status may give only the number
-			version = s.Product + " " + strings.TrimPrefix(version, s.Product)
-		}
-		versions = append(versions, version)
+		versions = append(versions, s.Version())
 	}
 	return serversLine(versions...) + syncLine(subjects)
 }

@@ -283,7 +283,9 @@ func repeats(runs []*run, apart func(*run) string) (all [][]*run) {
 
 // grouped by place: the user's before the published, and those with most runs that count first.
 func grouped(runs []*run) (all []*group) {
-	noteUnpipelined(runs)
+	for _, ofSource := range rank.GroupBy(runs, func(r *run) bool { return r.Published }) {
+		noteUnpipelined(ofSource)
+	}
 	for _, runs := range rank.GroupBy(runs, func(r *run) string { return fmt.Sprint(r.Judged(), rank.Key(r.placeIn(rank.SameChart))) }) {
 		g := &group{place: runs[0].placeIn(rank.SameChart), Elsewhere: !runs[0].Judged(), runs: runs}
 		for _, r := range runs {
