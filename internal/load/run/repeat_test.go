@@ -107,7 +107,7 @@ func TestRepeatKeepsEverySetting(t *testing.T) {
 			for _, name := range strings.Fields("READS CONSISTENCY READ_FROM FRONTEND") {
 				values[name] = ""
 			}
-			values["WORKLOAD"] = "kubernetes"
+			values["WORKLOAD"], values["SERVER_CONFIG"] = "kubernetes", []string{"", "/etc/my etcd.yml"}[i%2]
 		}
 		if values["SYNC_LATENCY"] == "0" {
 			values["DISK"] = ""
