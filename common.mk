@@ -88,7 +88,7 @@ include $(dir $(lastword $(MAKEFILE_LIST)))versions.mk
 # rig-declared,PATTERNS are the variables of those names that a Makefile or the command line sets.
 rig-declared = $(strip $(foreach v,$(filter $(1),$(.VARIABLES)),$(if $(filter file override command,$(origin $(v))),$(v))))
 # rig-http is not empty if the Makefile describes an HTTP API instead of having a client.
-rig-http := $(if $(wildcard client)$(LIBRARY_READS),,$(call rig-declared,HTTP_WRITE% HTTP_READ%))
+rig-http := $(if $(wildcard client/*.go)$(LIBRARY_READS),,$(call rig-declared,HTTP_WRITE% HTTP_READ%))
 # An included file adds to rig-fields what rig-describe is to print.
 rig-fields =
 ifneq ($(rig-http),)

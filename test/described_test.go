@@ -78,6 +78,7 @@ func TestDescribed(t *testing.T) {
 			t.Parallel()
 			d := newDescribed(t, name, true)
 			removeHeader := d.set("HTTP_HEADER.X-Mine", "hunter2 {50%} 'quoted'")
+			d.set("HTTP_SETUP", "PUT /v1/kv/setup 1")
 			load := []string{"client", "MODE=open", "RATE=50", "READS=0.3", "WARMUP=0", "MEASURE=1s"}
 			d.run(2, "raftrig has not started node 1", "conformance")
 			out := d.run(0, "^ok +status, node .: leads\n^ok +write, .*: acknowledged$\n> PUT /\n< 200 \n^ok +missing key, .*: no such key$", "up", "conformance")

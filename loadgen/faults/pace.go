@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"raftrig/fault"
+	"raftrig/internal/load/optional"
 	"raftrig/record"
 )
 
@@ -58,6 +59,9 @@ type refusals struct {
 	seconds, affected int
 	worst             float64 // the largest share in one second
 }
+
+// mayRefuse reports whether that is normal, which it is not for servers that were written for raftrig's load.
+func (r *Run) mayRefuse() bool { return optional.Of(r.System).Inspector == nil }
 
 func (r *refusals) add(s record.Second) {
 	if r.seconds++; s.Failed > 0 {

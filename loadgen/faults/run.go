@@ -800,7 +800,7 @@ func (r *Run) Second(s record.Second) {
 		} else if len(r.made) == 0 {
 			r.fullSeconds++
 		}
-		if len(r.made) == 0 {
+		if len(r.made) == 0 && r.mayRefuse() {
 			r.refusals.add(s)
 		}
 		bad := s.OK == 0 || (s.Lost+s.Dropped > 0 || float64(s.Failed) > r.refusals.tolerated()*float64(s.OK+s.Failed)) && !r.saturated()

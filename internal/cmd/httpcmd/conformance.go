@@ -13,7 +13,6 @@ import (
 
 	"raftrig/internal/load/httpapi"
 	"raftrig/internal/load/httpclient"
-	"raftrig/internal/started"
 	"raftrig/internal/text/cell"
 	"raftrig/internal/text/typed/typedflag"
 	"raftrig/loadgen"
@@ -46,10 +45,8 @@ func conformance(d *httpapi.Description, args []string, stdout, stderr io.Writer
 		return err
 	}
 	defer system.Close()
-	for _, n := range system.Status(ctx) {
-		if _, ours := started.Find(n.Node, n.Addr); !ours {
-			return loadgen.Usagef("conformance writes, and raftrig has not started node %d at %s: run up conformance stop", n.Node, n.Addr)
-		}
+	if err := system.CheckStarted("conformance"); err != nil {
+		return err
 	}
 	text := stdout
 	if *asJSON {

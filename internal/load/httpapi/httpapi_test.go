@@ -108,7 +108,7 @@ func TestWriteIsUnknownUnlessDescribed(t *testing.T) {
 
 func valueOf(number uint64, size int) []byte {
 	b := make([]byte, size)
-	textvalue.Set(b, number)
+	textvalue.Seal(b, number)
 	return b
 }
 
@@ -124,6 +124,7 @@ func TestFailedReadIsNeitherMissingNorDamaged(t *testing.T) {
 		{"", Reply{200, v + "\n"}, 7, true},
 		{"", Reply{404, "not found"}, 0, true},
 		{"", Reply{200, v[:20] + string(valueOf(8, 40)[20:])}, loadgen.Damaged, true},
+		{"", Reply{200, v[:30]}, loadgen.Damaged, true},
 		{"", Reply{200, ""}, 0, false},
 		{"", Reply{200, "leadership_lost_while_reading"}, 0, false},
 		{"", Reply{200, "2dc171858c3155be is not the leader"}, loadgen.Damaged, false},

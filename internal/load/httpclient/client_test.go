@@ -120,28 +120,9 @@ func TestPinNeedsNoStatus(t *testing.T) {
 	}
 }
 
-// The history must never hold both a failed write and a read of its value, whichever comes first.
-func TestWrongNotAppliedIsNoViolation(t *testing.T) {
-	value := make([]byte, 32)
-	textvalue.Set(value, 7)
-	for _, readFirst := range []bool{false, true} {
-		var failure error
-		system := open(t, newStore(t).hosts, "HTTP_NOT_APPLIED=500")
-		lane := func() *protocol { return newProtocol(system, loadgen.Wiring{Fail: func(err error) { failure = err }}) }
-		read := func() loadgen.Outcome {
-			return lane().classify(loadgen.Operation{Kind: loadgen.Read}, httpapi.ReplyIn(200, value)).Outcome
-		}
-		seen := readFirst && read() == loadgen.OK
-		refused := lane().classify(loadgen.Operation{Number: 7}, httpapi.Reply{Status: 500}).Outcome == loadgen.Failed
-		if seen = seen || read() == loadgen.OK; seen && refused || fmt.Sprint(failure) != errApplied().Error() {
-			t.Errorf("read first %t: seen %t, refused %t, %v", readFirst, seen, refused, failure)
-		}
-	}
-}
-
 func TestRequestPathDoesNotAllocate(t *testing.T) {
 	p := newProtocol(open(t, newStore(t).hosts, "HTTP_WRITE=POST /{key:base64} [\"{value:base64}\"]\nHTTP_WRITE_OK=200 .ok = true\nHTTP_VALUE=.kvs.0.v"), small)
-	textvalue.Set(p.value, 7)
+	textvalue.Seal(p.value, 7)
 	body := fmt.Sprintf(`{"ok":true,"kvs":[{"v":"%s"}]}`, p.value)
 	wire, reader := fmt.Appendf(nil, "HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n%s", len(body), body), http1.Reader{Limit: maxReply}
 	if n := testing.AllocsPerRun(100, func() {

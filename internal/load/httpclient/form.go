@@ -78,6 +78,9 @@ func (s *System) form(ctx context.Context, existing bool, did func(string)) (str
 		}
 		return err
 	})
+	if err == nil && !existing && s.api.Setup != nil {
+		err = s.CheckStarted("HTTP_SETUP")
+	}
 	if err == nil {
 		err = (&tester{System: s, leader: s.nodes[leader.Node-1]}).setUp(ctx)
 	}

@@ -42,7 +42,7 @@ func (t *tester) connections(ctx context.Context, count int) error {
 		err = fmt.Errorf("HTTP %s", show(reply))
 	}
 	if err != nil && ctx.Err() == nil {
-		return loadgen.Usagef("HTTP_CONNECTIONS: with the run's %d connections open, node %d did not serve another (%v): raise the server's limit, or set this variable below it", count, t.leader.ID, err)
+		return loadgen.Usagef("HTTP_CONNECTIONS: with the run's %d connections open, node %d did not serve another (%v): raise the server's limit, or set this variable at least 80 below it", count, t.leader.ID, err)
 	}
 	return err
 }

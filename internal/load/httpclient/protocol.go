@@ -103,7 +103,7 @@ func (p *protocol) Send(l *follow.Link, id uint32, op loadgen.Operation) bool {
 	r, f := p.read, httpapi.Fill{Node: p.system.nodes[l.Node-1], Key: p.key.of(op.Key)}
 	if op.Kind == loadgen.Write {
 		r, f.Value = p.system.api.Write, p.value[:p.w.SizeOf(op.Number)]
-		textvalue.Set(f.Value, op.Number)
+		textvalue.Seal(f.Value, op.Number)
 	}
 	return l.Write(p.encoder.Encode(r, &f))
 }
@@ -141,24 +141,14 @@ func (p *protocol) Read(l *follow.Link, in []byte) (int, error) {
 	return used, err
 }
 
-func (p *protocol) classify(op loadgen.Operation, reply httpapi.Reply) (how loadgen.Completion) {
-	api, refusals := p.system.api, p.system.refusals
-	var err error
+func (p *protocol) classify(op loadgen.Operation, reply httpapi.Reply) loadgen.Completion {
 	if op.Kind == loadgen.Write {
-		if how.Outcome = api.Written(reply); how.Outcome == loadgen.Failed {
-			how.Outcome, err = refusals.add(op.Number)
-		}
-	} else if number, ok := p.decoder.Read(api, reply); !ok {
-		how.Outcome = loadgen.Failed
-	} else if err = refusals.checkRead(number); err != nil {
-		how.Outcome = loadgen.Failed
-	} else {
-		how.Value = number
+		return loadgen.Completion{Outcome: p.system.api.Written(reply)}
 	}
-	if err != nil {
-		p.w.Fail(err)
+	if number, ok := p.decoder.Read(p.system.api, reply); ok {
+		return loadgen.Completion{Value: number}
 	}
-	return how
+	return loadgen.Completion{Outcome: loadgen.Failed}
 }
 
 func (p *protocol) notesNow() bool {

@@ -49,6 +49,14 @@ func (s *System) SelfTest(ctx context.Context, c loadgen.Config) error {
 	return t.connections(ctx, c.Conns)
 }
 
+// FailedWriteRead implements optional.SelfTester.
+func (s *System) FailedWriteRead() error {
+	if s.api.NotApplied == nil {
+		return nil
+	}
+	return loadgen.Usagef("HTTP_NOT_APPLIED: a write got such a reply, but its value was read: remove that reply from the variable")
+}
+
 // Conformance is the self-test with a report of each step. It stops at the first that fails.
 func (s *System) Conformance(ctx context.Context, report func(Exchange)) error {
 	return (&tester{System: s, size: 32, report: report}).run(ctx, true)
@@ -178,7 +186,7 @@ func (t *tester) setUp(ctx context.Context) error {
 func (t *tester) write(ctx context.Context, name string, key uint64) (numbers []uint64, err error) {
 	err = t.step(ctx, name, func(ctx context.Context, x *Exchange) error {
 		value, number := make([]byte, t.size), uint64(time.Now().UnixNano())
-		textvalue.Set(value, number)
+		textvalue.Seal(value, number)
 		numbers = append(numbers, number)
 		reply, err := t.exchange(ctx, x, "HTTP_WRITE", t.api.Write, key, value)
 		if err != nil {
@@ -225,7 +233,9 @@ func (t *tester) readValue(ctx context.Context, level loadgen.Consistency, want 
 			return err
 		case !ok && !reply.Successful():
 			return loadgen.Usagef("%s: a read got %s: correct the request, or see the servers' logs", variable, x.Reply)
-		case !ok || number == loadgen.Damaged:
+		case ok && number == loadgen.Damaged:
+			return loadgen.Usagef("HTTP_WRITE: a value of %d bytes was read back changed or cut short, in %s: store {value} as it is, or lower SIZE", t.size, x.Reply)
+		case !ok:
 			return loadgen.Usagef("HTTP_VALUE: it does not select the written value in %s: name its place, as in .value or .value base64, or correct %s", x.Reply, variable)
 		case number == 0:
 			return loadgen.Usagef("%s: a key that was just written got %s, which matches HTTP_MISSING: read the key that HTTP_WRITE writes", variable, x.Reply)

@@ -38,7 +38,7 @@ func TestSelfTestNamesTheVariable(t *testing.T) {
 	for change, want := range map[string]string{
 		"HTTP_WRITE=PUT /other/{key} {value}":         "HTTP_WRITE: a write of 64 bytes got 404",
 		"HTTP_WRITE=PUT /kv/{key}?insert {value}":     "HTTP_WRITE: HTTP_READ.linearizable does not return the key's latest value",
-		"HTTP_WRITE=PUT /kv/{key} {value}-suffix":     "HTTP_VALUE: ",
+		"HTTP_WRITE=PUT /kv/{key} {value}-suffix":     "HTTP_WRITE: a value of 64 bytes was read back changed",
 		"HTTP_WRITE_OK=200 body = true":               "HTTP_WRITE_OK: 200 body = true does not match the reply 200 done",
 		"HTTP_NOT_APPLIED=200":                        "HTTP_NOT_APPLIED: ",
 		"HTTP_READ.local=GET /kv/x{key}":              "HTTP_READ.local: a key that was just written",
@@ -79,5 +79,12 @@ func TestConnectionLimit(t *testing.T) {
 	}
 	if err := system.SelfTest(t.Context(), loadgen.Config{Size: 64, Conns: 60}); !strings.HasPrefix(fmt.Sprint(err), "HTTP_CONNECTIONS: ") {
 		t.Error(err)
+	}
+}
+
+func TestSetupSparesOtherClusters(t *testing.T) {
+	s := newStore(t)
+	if _, err := open(t, s.hosts, "HTTP_SETUP=PUT /kv/table").form(t.Context(), false, func(string) {}); err == nil || s.writes[1].Load() > 0 {
+		t.Errorf("%d writes, %v", s.writes[1].Load(), err)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"raftrig/internal/load/httpapi"
+	"raftrig/internal/started"
 	"raftrig/loadgen"
 	"raftrig/loadgen/sock"
 )
@@ -21,7 +22,6 @@ type System struct {
 	nodes    []httpapi.Node
 	statuses []statusCache // by node, as the others
 	idle     []chan *conn
-	refusals *refusals // nil without HTTP_NOT_APPLIED
 
 	// The status requests that lanes have asked for.
 	background context.Context
@@ -39,9 +39,6 @@ func Open(ctx context.Context, d *httpapi.Description, hosts []string) (*System,
 	for i, addr := range addrs {
 		s.nodes = append(s.nodes, httpapi.Node{ID: i + 1, Addr: addr})
 		s.idle = append(s.idle, make(chan *conn, idleConns))
-	}
-	if d.NotApplied != nil {
-		s.refusals = &refusals{numbers: map[uint64]bool{}}
 	}
 	s.background, s.cancel = context.WithCancel(context.Background())
 	return s, nil
@@ -69,6 +66,16 @@ func (s *System) Status(ctx context.Context) []loadgen.NodeStatus {
 		}
 	}
 	return nodes
+}
+
+// CheckStarted refuses what would write to nodes that only happen to have the fleet's addresses.
+func (s *System) CheckStarted(what string) error {
+	for _, n := range s.nodes {
+		if _, ours := started.Find(n.ID, n.Addr.String()); !ours {
+			return loadgen.Usagef("%s writes, and raftrig has not started node %d at %s: start the cluster with up", what, n.ID, n.Addr)
+		}
+	}
+	return nil
 }
 
 // TransferLeader implements loadgen.System.

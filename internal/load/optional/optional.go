@@ -86,6 +86,9 @@ type Auditor interface {
 type SelfTester interface {
 	// SelfTest is called before a run, once a node leads. It may write keys that no run uses.
 	SelfTest(ctx context.Context, c loadgen.Config) error
+	// FailedWriteRead is called if the value of a failed write was read. It returns a usage error
+	// if the user, rather than the server, has claimed that such a write is not applied.
+	FailedWriteRead() error
 }
 
 // PreVoter declares whether its nodes use pre-vote, where their settings do not say so.

@@ -45,7 +45,11 @@ func (r *Run) writeEveryKey(ctx context.Context) error {
 		r.console.line(fmt.Sprintf("preload: %d of %d keys (%d%%), %.1f MiB in %.1f s",
 			written, k.Keys, 100*written/k.Keys, float64(written)*float64(k.MeanSize())/(1<<20), time.Since(began).Seconds()))
 	}
-	if err := preload.Run(ctx, r.cluster.System.Dial, config, report); err != nil {
+	dial := func(w loadgen.Wiring) (loadgen.Client, error) {
+		w.Conns = min(w.Slots, r.target.Product.MaxConns)
+		return r.cluster.System.Dial(w)
+	}
+	if err := preload.Run(ctx, dial, config, report); err != nil {
 		return err
 	}
 	report(k.Keys)

@@ -9,6 +9,7 @@ import (
 	"raftrig/internal/load/placement"
 	"raftrig/internal/load/safety"
 	"raftrig/internal/load/target"
+	"raftrig/internal/started"
 	"raftrig/internal/system/cores"
 	"raftrig/internal/text/secret"
 	"raftrig/internal/text/terminal"
@@ -114,7 +115,11 @@ func (r *Run) testClient(ctx context.Context) error {
 	if r.optional.SelfTester == nil {
 		return nil
 	}
-	return r.optional.SelfTester.SelfTest(ctx, r.knobs.Config)
+	config := r.knobs.Config
+	if r.wantsProbe() {
+		config.Conns += safety.ProbeConns
+	}
+	return r.optional.SelfTester.SelfTest(ctx, config)
 }
 
 // reserveStorage checks the run against the cluster's storage, if the product can.
@@ -139,7 +144,7 @@ func (r *Run) reserve(ctx context.Context, note func(string)) error {
 func (r *Run) checkDurability(context.Context) error {
 	want, have := r.knobs.WantDurable, r.target.Reported(r.nodes).Durable
 	if want != "" && have != "" && want != have {
-		if r.target.Reported(r.nodes).Setting("config-hash") != "" {
+		if r.target.Reported(r.nodes).Setting(started.ConfigHash) != "" {
 			return loadgen.Usagef("the nodes run with DURABLE=%s, not %s: give DURABLE=%[1]s, or change how SERVER_CONFIG syncs and start them with DURABLE=%[2]s", have, want)
 		}
 		return loadgen.Usagef("the nodes run with DURABLE=%s, not %s: make stop up DURABLE=%[2]s", have, want)

@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"time"
 
+	"raftrig/internal/load/cluster"
 	"raftrig/internal/load/safety"
 	"raftrig/internal/results/proof"
 	"raftrig/loadgen"
@@ -92,6 +93,7 @@ func (r *Run) checkSafety(ctx context.Context, run *record.Run) {
 		r.result.History = nil // checking it later would blame the servers
 		return
 	}
+	r.probe.Qualify(&run.Proof, cluster.Numbers(r.nodes))
 	for node, text := range result.Behind {
 		if n := run.Cluster.Node(node); n != nil {
 			n.Behind = text

@@ -73,9 +73,22 @@ func Check(ctx context.Context, sys loadgen.System, h *history.History, run *rec
 	}
 	f, r := c.askNodes(ctx)
 	if c.readsBack() {
-		return c.readBack(ctx, f)
+		r = c.readBack(ctx, f)
+	}
+	if tester := c.optional.SelfTester; tester != nil && h != nil && readsFailedWrite(h) {
+		if err := tester.FailedWriteRead(); err != nil {
+			return Result{Proof: Misconfigured(), Err: err}
+		}
 	}
 	return r
+}
+
+// readsFailedWrite reports whether a read returned one of the run's values that was not to be applied.
+func readsFailedWrite(h *history.History) bool {
+	floor := max(h.First, h.Acked.Floor(), h.Unknown.Floor())
+	return slices.ContainsFunc(h.Ops, func(op history.Op) bool {
+		return op.Kind != history.Write && op.Value > floor && op.Value <= h.Last && !h.Acked.Has(op.Value) && !h.Unknown.Has(op.Value)
+	})
 }
 
 // askNodes examines the nodes until the result can no longer change.

@@ -4,9 +4,11 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"time"
 
+	"raftrig/internal/results/proof"
 	"raftrig/loadgen"
 	"raftrig/record"
 	"raftrig/record/history"
@@ -15,6 +17,10 @@ import (
 // ProbeKeys is how many keys the probe uses. They follow the run's own keys, so they are
 // checked however thinly those are sampled.
 const ProbeKeys = 2
+
+// ProbeConns is how many connections the probe and its markers may open to the leader, if each
+// request takes one.
+const ProbeConns = 2 * (probeSlots + 1)
 
 const (
 	// probeFirst is the offset of the probe's write numbers, far above the lanes'.
@@ -44,6 +50,8 @@ type Probe struct {
 	origin time.Time
 	rng    *rand.Rand
 	err    error
+	sentTo [256]bool       // by node
+	marked bool            // a marker was acknowledged
 	h      history.History // what it has seen; Last is the latest write's number
 
 	stop context.CancelFunc
@@ -175,6 +183,7 @@ func (p *Probe) send(n *probed) {
 		entry.Kind, entry.Value = history.Write, op.Number
 		n.writes++
 	}
+	p.sentTo[n.node] = true
 	// Submit may complete the request, so the slot is taken first.
 	id := n.free[len(n.free)-1]
 	n.free, n.slots[id] = n.free[:len(n.free)-1], entry
@@ -220,6 +229,7 @@ func (p *Probe) completed(n *probed, id uint32, how loadgen.Completion) {
 	case loadgen.OK:
 		p.h.Acked.Add(op.Value)
 		p.h.Probe.Acked++
+		p.marked = p.marked || n.node == 0
 	default:
 		p.h.Unknown.Add(op.Value)
 		n.writeAt, op.Return = op.Return+afterUnknown.Nanoseconds(), history.Never
@@ -251,4 +261,19 @@ func (p *Probe) Finish(h *history.History) {
 	h.Ops = append(h.Ops, p.h.Ops...)
 	h.Acked.Merge(&p.h.Acked)
 	h.Unknown.Merge(&p.h.Unknown)
+}
+
+// Qualify states in a passed result what the closed probe has not covered of these nodes.
+func (p *Probe) Qualify(result *record.Proof, nodes []int) {
+	if p == nil {
+		return
+	}
+	missed := slices.DeleteFunc(slices.Clone(nodes), func(node int) bool { return p.sentTo[uint8(node)] })
+	if p.PerNode() && len(missed) > 0 && result.History.Result == record.Passed {
+		result.History.Text += fmt.Sprintf("; the probe never reached nodes %v", missed)
+	}
+	if p.h.Probe.Markers > 0 && !p.marked && result.Writes.Result == record.Passed {
+		result.Writes = notChecked("none of the keys that nothing overwrites could be written, so the load may have hidden a loss")
+		proof.Conclude(result)
+	}
 }

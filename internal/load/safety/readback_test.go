@@ -210,3 +210,42 @@ func TestProbeAbortsOnAUsageError(t *testing.T) {
 		}
 	})
 }
+
+type declaresRefusals struct{ *unmodified }
+
+func (declaresRefusals) SelfTest(context.Context, loadgen.Config) error { return nil }
+func (declaresRefusals) FailedWriteRead() error                         { return loadgen.Usagef("HTTP_NOT_APPLIED") }
+
+// A wrong claim that a write was refused is the user's mistake, but excuses no loss.
+func TestWrongRefusalIsNoViolation(t *testing.T) {
+	for value, mistake := range map[uint64]bool{150: true, 108: false, 0: false} {
+		synctest.Test(t, func(t *testing.T) {
+			h := writes()
+			h.Last = 150
+			r := Check(t.Context(), declaresRefusals{&unmodified{values: map[uint64]uint64{0: value}}}, h, newRun(), Options{Levels: bothLevels})
+			if (r.Err != nil) != mistake || (r.State == record.Violated) == mistake {
+				t.Errorf("value %d: %+v", value, r)
+			}
+		})
+	}
+}
+
+// A probe that gets no connection must not leave the result of one that has seen nothing wrong.
+func TestProbeThatSentNothing(t *testing.T) {
+	for _, runs := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			s, c := &unmodified{values: map[uint64]uint64{}}, loadgen.Config{Keys: 1}
+			p, _ := NewProbe(s, 3, c)
+			if _ = p.AddMarkers(s, c, loadgen.Linearizable); runs {
+				p.Start(time.Now())
+				time.Sleep(time.Second)
+			}
+			p.Close()
+			passed := record.Property{Result: record.Passed}
+			result := combine(passed, passed, passed)
+			if p.Qualify(&result, []int{1, 2}); (result.Writes == passed) != runs || strings.Contains(result.History.Text, "nodes [1 2]") == runs {
+				t.Errorf("%+v", result)
+			}
+		})
+	}
+}

@@ -31,12 +31,21 @@ var Pattern = sync.OnceValue(func() []byte {
 })
 
 // Set turns value into that of the write with this number, if it has room for one.
-func Set(value []byte, number uint64) {
+func Set(value []byte, number uint64) { set(value, number, loadgen.ValueMask(number)) }
+
+// Seal is Set with characters that also depend on the length, so that a value which was cut short
+// is damaged. Without a digest, nothing else would show that.
+func Seal(value []byte, number uint64) { set(value, number, sealedMask(number, len(value))) }
+
+func sealedMask(number uint64, size int) uint64 {
+	return loadgen.ValueMask(loadgen.ValueMask(number) + uint64(size))
+}
+
+func set(value []byte, number, mask uint64) {
 	if len(value) >= NumberLen {
 		var b [NumberLen / 2]byte
 		binary.BigEndian.PutUint64(b[:], number)
 		hex.Encode(value, b[:])
-		mask := loadgen.ValueMask(number)
 		for i, c := range Pattern()[NumberLen:len(value)] {
 			value[NumberLen+i] = Letter(c, NumberLen+i, mask)
 		}
@@ -47,7 +56,7 @@ func Set(value []byte, number uint64) {
 // mask. The mask keeps values from compressing across requests.
 func Letter(c byte, at int, mask uint64) byte { return alphabet[(c^byte(mask>>(at%8*8)))%64] }
 
-// Number returns the write that text is the value of, or [loadgen.Damaged] if it has been changed.
+// Number returns the write that text is the sealed value of, or [loadgen.Damaged] if it has been changed.
 // ok is false for text that does not have the form of a value, such as an error message.
 func Number(text string) (number uint64, ok bool) {
 	if len(text) < NumberLen || len(text) > loadgen.MaxSize {
@@ -60,7 +69,7 @@ func Number(text string) (number uint64, ok bool) {
 		}
 		number = number<<4 | uint64(digit)
 	}
-	pattern, mask := Pattern(), loadgen.ValueMask(number)
+	pattern, mask := Pattern(), sealedMask(number, len(text))
 	for i := NumberLen; i < len(text); i++ {
 		if text[i] != Letter(pattern[i], i, mask) {
 			return loadgen.Damaged, strings.Trim(text, alphabet) == ""
