@@ -66,14 +66,17 @@ func Command(r *record.Run) (line string, lacks []string) {
 	if flags != nil {
 		options = append(options, "FLAGS="+strings.Join(flags, " "))
 	}
+	const ownFolder = "the product's folder in place of its name"
 	product := r.Product
 	if i := slices.IndexFunc(options, func(s string) bool { return strings.HasPrefix(s, "PRODUCTS=") }); i >= 0 {
 		if folder := strings.TrimPrefix(options[i], "PRODUCTS="); folderRE.MatchString(folder) && !hiddenRE.MatchString(folder) {
 			product = shell.Arg(folder)
 		} else {
-			lacks = append(lacks, "the product's folder in place of its name")
+			lacks = append(lacks, ownFolder)
 		}
 		options = slices.Delete(options, i, i+1)
+	} else if c.Foreign && catalog.Find(product).Class == "" {
+		lacks = append(lacks, ownFolder)
 	}
 	line = "raftrig " + product + commands
 	for i, s := range options {
