@@ -41,7 +41,7 @@ func Cost(faults []record.Fault, res *loadgen.Result, c loadgen.Config, end time
 	var slow, quiet time.Duration // from here on an answer, or a time without one, is not as usual
 	var usual refusals
 	for _, s := range res.Run.Series {
-		if len(made) > 0 && float64(s.Second+1) <= made[0].BegunAtS[0] {
+		if len(made) > 0 && float64(s.Second+1) <= made[0].BegunAtS[0] && slices.Contains(res.Run.Lacked, "Inspector") { // see mayRefuse
 			usual.add(s)
 		}
 	}

@@ -197,6 +197,7 @@ func (r *Run) recordFaults(ctx context.Context, run *record.Run) {
 	}
 	run.Exits = runner.Exits()
 	end := time.Duration((run.Knobs.WarmupS + run.MeasuredS) * 1e9)
+	r.result.Run.Lacked = run.Lacked
 	run.Tenths = faults.Cost(run.Faults, r.result, r.knobs.Config, end)
 	faults.Spikes(run, r.result.Endings)
 	addEvents(run, runner.Events())
