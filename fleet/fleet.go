@@ -19,6 +19,7 @@ import (
 	"raftrig/fleet/internal/output"
 	"raftrig/fleet/internal/ssh"
 	"raftrig/fleet/internal/wire"
+	"raftrig/internal/started"
 	"raftrig/internal/text/secret"
 )
 
@@ -184,7 +185,14 @@ func (f *Fleet) start(ctx context.Context, c Command, dieWithParent bool) ([]Sta
 		return nil, errors.New("start: no command")
 	}
 	c.Settle = cmp.Or(c.Settle, DefaultSettle)
+	ordered, founded := f.hasFounder(c), make(chan struct{})
 	return each(f.Nodes, func(n Node) (Status, error) {
+		if ordered && n.ID == 1 {
+			defer close(founded)
+			defer f.awaitPort(ctx, n, c.Setup.Port)
+		} else if ordered {
+			<-founded
+		}
 		if inventory.HasPort(n.Addr) {
 			return Status{}, fmt.Errorf("%s has a port, so it is a server that runs already: name the host alone to start one", n.Addr)
 		}
@@ -327,6 +335,9 @@ func (f *Fleet) Wait(ctx context.Context, argv []string) ([]byte, error) {
 		}
 		if hint != "" {
 			err = fmt.Errorf("%w; %s", err, hint)
+		}
+		if r.ExitStatus == 2 && ports.Setup != nil {
+			err = started.UsageError{Err: err}
 		}
 	}
 	return stdout.Bytes(), err

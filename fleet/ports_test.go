@@ -90,3 +90,21 @@ func TestWhoListens(t *testing.T) {
 		})
 	}
 }
+
+// Node 1 is slow to listen, and the others exit unless it does.
+func TestJoiningNodesStartAfterTheFirst(t *testing.T) {
+	free, err := FreePorts(1, "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := t.TempDir()
+	f, err := Open(Default(), ".", dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer f.Stop(context.Background(), 0)
+	script := fmt.Sprintf(`{first:sleep 0.5; touch "$1"} {rest:[ -e "$1" ] || exit 1}; exec "$0" -test.run=TestListeningNode listen={addr:%d}`, free[0])
+	if _, err := f.Start(t.Context(), Command{Argv: []string{"sh", "-c", script, os.Args[0], dir + "/founded"}, Setup: &started.Setup{Port: free[0]}}); err != nil {
+		t.Error(err)
+	}
+}

@@ -43,6 +43,11 @@ type Setup struct {
 	Options        map[string]string
 }
 
+// UsageError is a mistake in the Makefile that the client has found on the started nodes.
+type UsageError struct{ Err error }
+
+func (e UsageError) Error() string { return e.Err.Error() }
+
 // Env gives a client the Nodes by number as JSON, if raftrig has started a cluster that still runs.
 const Env = "RAFTRIG_STARTED"
 

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"raftrig/fleet"
+	"raftrig/internal/started"
 	"raftrig/internal/text/secret"
 )
 
@@ -148,7 +149,9 @@ func (c *call) await(ctx context.Context, command []string) error {
 		}
 	}
 	out, err := c.fleet.Wait(ctx, command)
-	if err != nil {
+	if errors.As(err, new(started.UsageError)) {
+		return usageError{err}
+	} else if err != nil {
 		if ctx.Err() == nil && len(fleet.NodeErrors(err)) == 0 {
 			_ = c.fleet.Logs(ctx, 5, false, c.stderr) // the reason may stand there
 		}
