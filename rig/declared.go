@@ -34,6 +34,9 @@ func (d *description) unmodified() bool {
 
 // setup returns what a start requires beside the command, or nil for servers that describe themselves.
 func (c *call) setup() (*launch.Setup, error) {
+	if err := c.checkDescription(); err != nil {
+		return nil, err
+	}
 	builtIn := c.builtIn()
 	if builtIn && !c.unmodified() && c.fields["ignored"] == nil {
 		return nil, nil

@@ -165,7 +165,7 @@ func readMakefile(folder string) (name string, uses []string, err error) {
 	}
 	uses = variableRE.FindAllString(commentRE.ReplaceAllString(string(text), "$1"), -1)
 	if slices.Contains(uses, "HTTP_WRITE") { // http.mk reads these
-		uses = append(uses, "ENDPOINTS", "PORT")
+		uses = append(uses, "ENDPOINTS", "PORT", "HTTP_CONNECTIONS")
 	}
 	return name, uses, nil
 }

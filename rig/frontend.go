@@ -5,7 +5,6 @@ import (
 	"path/filepath"
 	"slices"
 
-	"raftrig/internal/load/httpapi"
 	"raftrig/internal/option"
 	"raftrig/record"
 )
@@ -14,24 +13,8 @@ func (c *call) common() bool { return c.word("frontend") == record.Common }
 
 var errNotCommon = usagef("conformance tests the common front end of a library: give FRONTEND=common to up and to conformance")
 
-// httpAPI returns the variables by which the Makefile describes an HTTP API, if it does.
-func (d *description) httpAPI() map[string]string {
-	variables, _ := httpapi.SplitArgs(d.fields["client-flags"])
-	return variables
-}
-
-// checkAPI refuses a description that the client would refuse.
-func (c *call) checkAPI() error {
-	if variables := c.httpAPI(); len(variables) > 0 {
-		if _, err := httpapi.Parse(variables); err != nil {
-			return usagef("%s/Makefile: %v", filepath.Base(c.Folder), err)
-		}
-	}
-	return nil
-}
-
 func (c *call) checkConformance() error {
-	switch described := len(c.httpAPI()) > 0; {
+	switch described := c.describesHTTP(); {
 	case !described && !c.common():
 		return errNotCommon
 	case described && c.value("RULES") != "":

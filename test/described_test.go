@@ -118,6 +118,24 @@ func TestDescribed(t *testing.T) {
 	})
 }
 
+func TestMistakesInADescription(t *testing.T) {
+	t.Parallel()
+	r := newDryRoot(t, "")
+	example, _ := os.ReadFile("example/dqlite/Makefile")
+	text := strings.Replace(string(example), "?= dqlite-demo", "?= sh", 1)
+	for _, c := range [][3]string{
+		{"SERVER_CMD =", "SERVER_CMD :=", "SERVER_CMD: set it with ="},
+		{"DB_PORT :=", "PREVOTE := 1\nDB_PORT :=", "PREVOTE: .*did you mean PRE_VOTE"},
+		{"PRODUCT := dqlite", "PRODUCT := nats", "PRODUCT: nats is a built-in"},
+		{"include ", "# ", "end its Makefile with include"},
+	} {
+		r.write("example/mine/Makefile", strings.Replace(text, c[0], c[1], 1), 0o644)
+		r.raftrig(2, c[2], "./example/mine", "up")
+	}
+	r.write("example/mine/Makefile", strings.ReplaceAll(text, "\n", " # a comment\n"), 0o644)
+	r.raftrig(0, `/dqlite-server\] \[--api\] \[{addr}:8001\]`, "./example/mine", "up")
+}
+
 func shortFaults(script string) []string {
 	return []string{"faults", "FAULTS=" + script, "REPEATS=1", "RATE=50", "WARMUP=0s", "MEASURE=1s"}
 }

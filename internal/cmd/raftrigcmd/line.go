@@ -129,6 +129,9 @@ func (s *session) unknown(word string) error {
 	if strings.HasPrefix(word, "-") {
 		return usagef("%s: options have the form --name value or NAME=value: raftrig help options lists them", word)
 	}
+	if isFile(s.path(word + "/Makefile")) {
+		return usagef("%s is not a product: end its Makefile with include $(shell raftrig home)/common.mk", word)
+	}
 	products, _ := s.Products(s.ctx)
 	if near := typed.Nearest(word, append(commandNames(), products...)); near != "" {
 		return usagef("%s is not a command or a product: did you mean %s?", word, near)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"raftrig/internal/load/cluster"
+	"raftrig/internal/load/httpapi"
 	"raftrig/loadgen"
 )
 
@@ -30,13 +31,14 @@ func (s *System) survey(ctx context.Context) survey {
 
 // leaderIn returns the only node that leads, or else what may be wrong. That is a usage error
 // if the nodes' replies point to the description. all requires that every node has answered.
-func (s *System) leaderIn(answers survey, all bool) (*answer, error) {
+func (s *System) leaderIn(ctx context.Context, answers survey, all bool) (*answer, error) {
 	var leaders []int
 	var seen []string
 	var silent error
+	elected := sync.OnceValue(func() bool { return s.servesReads(ctx) })
 	for i, a := range slices.Backward(answers) {
 		switch {
-		case a.reply.Status/100 == 4 && a.Err != nil || errors.As(a.Err, new(commandError)):
+		case a.reply.Status/100 == 4 && a.Err != nil || errors.As(a.Err, new(commandError)) && elected():
 			silent = loadgen.Usagef("%v, on node %d: correct that variable", a.Err, i+1)
 		case errors.As(a.Err, new(protocolError)):
 			silent = loadgen.Usagef("HTTP_STATUS: node %d at %s: %v: check that PORT is that of the HTTP API", i+1, s.addrs[i], a.Err)
@@ -52,7 +54,11 @@ func (s *System) leaderIn(answers survey, all bool) (*answer, error) {
 	case silent != nil && (all || leaders == nil):
 		return nil, silent
 	case leaders == nil:
-		return nil, noLeader{fmt.Errorf("STATUS_LEADS: no node matches %v (%s): correct it, or see in the logs why the nodes elect no leader", s.api.Leads, shorten(strings.Join(slices.Compact(seen), ", ")))}
+		found := fmt.Sprintf("STATUS_LEADS: no node matches %v (%s)", s.api.Leads, shorten(strings.Join(slices.Compact(seen), ", ")))
+		if !all || !elected() {
+			return nil, fmt.Errorf("%s: correct it, or see in the logs why the nodes elect no leader", found)
+		}
+		return nil, loadgen.Usagef("%s, although the cluster serves reads that require a leader: correct it, or the level of HTTP_READ", found)
 	case len(leaders) > 1:
 		return nil, loadgen.Usagef("STATUS_LEADS: nodes %v all match %v: make it true on the leader alone, and check that SERVER_CMD joins the nodes into one cluster", leaders, s.api.Leads)
 	}
@@ -63,19 +69,22 @@ func (s *System) leaderIn(answers survey, all bool) (*answer, error) {
 	return leader, leader.unread
 }
 
-// noLeader may be a mistake or an election in progress.
-type noLeader struct{ error }
+// servesReads tells a wrong description of the status from an election that is still in progress.
+func (s *System) servesReads(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	level := s.api.Levels()[0]
+	return level != loadgen.Local && slices.ContainsFunc(s.nodes, func(n httpapi.Node) bool {
+		_, _, ok, _ := (&tester{System: s, leader: n}).read(ctx, new(Exchange), level, unwrittenKey)
+		return ok
+	})
+}
 
 // form waits for a leader and sends HTTP_SETUP. Members of an existing cluster may be down.
-func (s *System) form(ctx context.Context, existing bool, did func(string)) (string, error) {
+func (s *System) form(ctx context.Context, existing bool) (string, error) {
 	var leader *answer
-	began, noted := time.Now(), false
 	err := retry(ctx, func() (err error) {
-		leader, err = s.leaderIn(s.survey(ctx), !existing)
-		if errors.As(err, new(noLeader)) && !noted && time.Since(began) > 2*mistakeAfter {
-			noted = true
-			did(fmt.Sprint("still waiting: ", err))
-		}
+		leader, err = s.leaderIn(ctx, s.survey(ctx), !existing)
 		return err
 	})
 	if err == nil && !existing && s.api.Setup != nil {

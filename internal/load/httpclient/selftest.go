@@ -132,7 +132,7 @@ func (t *tester) exchange(ctx context.Context, x *Exchange, variable string, r *
 func (t *tester) findLeader(ctx context.Context, all bool) error {
 	return t.step(ctx, "status", func(ctx context.Context, x *Exchange) error {
 		answers := t.survey(ctx)
-		leader, err := t.leaderIn(answers, all)
+		leader, err := t.leaderIn(ctx, answers, all)
 		shown := max(0, slices.Index(answers, leader))
 		t.leader, x.Node = t.nodes[shown], shown+1
 		a := answers[shown]

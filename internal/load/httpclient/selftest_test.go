@@ -1,12 +1,10 @@
 package httpclient
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 
 	"raftrig/loadgen"
 )
@@ -62,9 +60,7 @@ func TestSelfTestNamesTheVariable(t *testing.T) {
 }
 
 func TestNoLeaderShowsWhatTheNodesSay(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	_, err := open(t, newStore(t).hosts, "STATUS_LEADS=.leader = n{id}").form(ctx, false, func(string) { cancel() })
+	_, err := open(t, newStore(t).hosts, "STATUS_LEADS=.leader = n{id}").form(t.Context(), false)
 	if !strings.HasPrefix(fmt.Sprint(err), `STATUS_LEADS: no node matches .leader = n{id} (.leader is "1")`) {
 		t.Error(err)
 	}
@@ -84,7 +80,7 @@ func TestConnectionLimit(t *testing.T) {
 
 func TestSetupSparesOtherClusters(t *testing.T) {
 	s := newStore(t)
-	if _, err := open(t, s.hosts, "HTTP_SETUP=PUT /kv/table").form(t.Context(), false, func(string) {}); err == nil || s.writes[1].Load() > 0 {
+	if _, err := open(t, s.hosts, "HTTP_SETUP=PUT /kv/table").form(t.Context(), false); err == nil || s.writes[1].Load() > 0 {
 		t.Errorf("%d writes, %v", s.writes[1].Load(), err)
 	}
 }

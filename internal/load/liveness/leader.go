@@ -16,7 +16,7 @@ const campaignTimeouts = 2
 // keepsLeader checks that no follower deposed a healthy leader when it returned.
 func (e *Evidence) keepsLeader() record.Property {
 	if e.NoPreVote {
-		return notChecked("the servers declare that they run without pre-vote")
+		return notChecked("the servers are not declared to use pre-vote")
 	}
 	if why := cmp.Or(e.unknownTimeout(), e.unknownTerm(), e.unknownIndex()); why != "" {
 		return notChecked("%s", why)

@@ -162,7 +162,7 @@ func TestKeepsLeader(t *testing.T) {
 		{"pre-vote", "passed", with(away)},
 		{"raised its term, on a busy host", `failed: node 1 lost its leadership of term 2, 1.0 s after the end of "cut": node 3 had raised its term to 3`,
 			with(away, term(12, 3, 3), deposed, refused(9, 18))},
-		{"declared", "not checked: the servers declare", with(away, term(12, 3, 3), deposed, func(s *scene) { s.NoPreVote = true })},
+		{"declared", "not checked: the servers are not declared", with(away, term(12, 3, 3), deposed, func(s *scene) { s.NoPreVote = true })},
 		{"deposed while committing", "failed", with(pause, silent(10, 16, 3), deposed, refused(17, 19))},
 		{"stalled leader", "not checked: the leader may", with(away, deposed, refused(16, 19))},
 		{"won a pre-vote as it left", "not checked: the leader may", with(away, refused(9, 10), term(10.2, 3, 3), deposed)},
