@@ -3,6 +3,7 @@
 #   SERVER_PROGRAM  a program on the PATH, or its path; SERVER_CMD starts it as $(SERVER_BIN). The
 #                   Makefile's own rule server, if it has one, builds it first
 #   DURABILITIES    what it offers of memory, written and synced; the first is its default
+#   FAULTS_RATE     the default RATE of a fault script, if it does not sustain the usual one
 #   NO_TRANSFER     1 if it cannot transfer its leadership
 
 rig-makefile-words := $(subst $() :,:,$(foreach f,$(filter-out %common.mk %words.mk %versions.mk $(RIG)/http.mk $(RIG)/program.mk,$(MAKEFILE_LIST)),$(file <$(f))))
@@ -18,6 +19,7 @@ rig-has-program := $(and $(SERVER_PROGRAM),$(findstring SERVER_PROGRAM,$(rig-mak
 
 rig-fields += $(call rig-field,durabilities,$(rig-durabilities)) $(call rig-field,needs-durabilities,$(if $(rig-http),1)) \
 	$(call rig-line,no-transfer,$(if $(call rig-declared,NO_TRANSFER),$(filter-out 0,$(NO_TRANSFER)))) \
+	$(call rig-line,faults-rate,$(and $(rig-durabilities),$(call rig-declared,FAULTS_RATE),$(strip $(FAULTS_RATE)))) \
 	$(call rig-field,program-option,$(if $(rig-has-program),SERVER_PROGRAM,$(rig-own-server)))
 
 .PHONY: rig-program

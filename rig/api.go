@@ -12,7 +12,7 @@ import (
 )
 
 // declarations are the variables of a description that are not about its API.
-var declarations = []string{"SERVER_CMD", "SERVER_PROGRAM", option.ServerConfig, "DURABILITIES", "SERVER_ELECTION_TIMEOUT", "PRE_VOTE", "UNSUPPORTED"}
+var declarations = []string{"SERVER_CMD", "SERVER_PROGRAM", option.ServerConfig, "DURABILITIES", "SERVER_ELECTION_TIMEOUT", "PRE_VOTE", "FAULTS_RATE", "UNSUPPORTED"}
 
 // checkDescription refuses a Makefile whose description of an HTTP server is wrong.
 func (c *call) checkDescription() error {

@@ -112,6 +112,12 @@ func (c *call) faults() error {
 		return err
 	}
 	options := c.options()
+	if own := c.word("faults-rate"); own != "" && c.value("RATE") == "" && !c.searches() {
+		if rate, err = typed.Rate(own); err != nil {
+			return usagef("FAULTS_RATE=%s: %v", own, err)
+		}
+		options = append(options, "RATE="+own)
+	}
 	// Other Makefiles may read it in an included file.
 	snapshots := c.has("SNAPSHOT_EVERY") || c.word("durabilities") == "" || c.Library()
 	if c.value("SNAPSHOT_EVERY") == "" && snapshots && !c.searches() { // a search comes here again for each round

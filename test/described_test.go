@@ -86,6 +86,7 @@ func TestDescribed(t *testing.T) {
 			if removeHeader(); strings.Contains(out+d.written(), "hunter2") {
 				t.Error("a header is in the output or in a record")
 			}
+			d.run(0, "^preload: 20 of 20\nwaited in the client for a connection", "client", "HTTP_CONNECTIONS=1", "THREADS=4", "PRELOAD=1", "KEYS=20", "WARMUP=0", "MEASURE=3s")
 			// The parser finds the first mistake, and the run's self-test the second.
 			for variable, value := range map[string]string{"HTTP_WRITE_OK": "200", "HTTP_READ.linearizable": "GET /v1/kv/other{key}"} {
 				undo := d.set(variable, value)
@@ -134,6 +135,7 @@ func TestMistakesInADescription(t *testing.T) {
 	}
 	r.write("example/mine/Makefile", strings.ReplaceAll(text, "\n", " # a comment\n"), 0o644)
 	r.raftrig(0, `/dqlite-server\] \[--api\] \[{addr}:8001\]`, "./example/mine", "up")
+	r.raftrig(0, `\[inject\].*\[RATE=100\]`, "./example/mine", "faults")
 }
 
 func shortFaults(script string) []string {

@@ -17,6 +17,7 @@ HTTP_READ.linearizable := GET /{key}
 HTTP_MISSING := 200 body = Error: sql: no rows in result set
 # SQLite has one writer, and the demo refuses a concurrent write instead of queueing it.
 HTTP_CONNECTIONS := 1
+FAULTS_RATE := 100
 
 # The API has no status, but dqlite's shell prints the leader's address.
 STATUS_CMD := dqlite --servers {addr}:$(DB_PORT) demo .leader

@@ -475,6 +475,9 @@ func (r *Run) unsteady() string {
 	if r.restless > r.unserved {
 		return "the nodes did not stay in service"
 	}
+	if r.shortSeconds > r.fullSeconds {
+		return "the cluster did not sustain the load even without a fault: lower RATE"
+	}
 	return "requests kept failing, or were slower than before the first fault"
 }
 

@@ -30,6 +30,7 @@ var checks = []func(*Run, context.Context, *record.Run){
 	(*Run).judgeCompilers,
 	(*Run).judgeSLO,
 	(*Run).judgeValidity,
+	(*Run).noteConnectionQueue,
 	(*Run).diagnose,
 	(*Run).publishMetrics,
 }

@@ -1,0 +1,27 @@
+package run
+
+import (
+	"context"
+	"fmt"
+
+	"raftrig/record"
+)
+
+// noteConnectionQueue says so if requests mostly waited in the client, because the product limits
+// its connections. The servers' signals cannot show that queue.
+func (r *Run) noteConnectionQueue(_ context.Context, run *record.Run) {
+	if r.target.Product.MaxConns > 0 && queuedMostly(run) {
+		run.Verdict.Notes = append(run.Verdict.Notes, fmt.Sprintf("requests waited in the client for a connection, of which it had %d: "+
+			"raise CONNS if the server handles more at once", run.Knobs.Conns))
+	}
+}
+
+func queuedMostly(run *record.Run) bool {
+	queued := 0
+	for _, s := range run.Series {
+		if s.InFlight > int64(run.Knobs.Conns) {
+			queued++
+		}
+	}
+	return 2*queued > len(run.Series)
+}
