@@ -13,7 +13,8 @@ UNSUPPORTED = $(if $(filter-out 1 3,$(CLUSTER)),the demo has one voter or three;
 HTTP_WRITE := PUT /{key} {value}
 HTTP_WRITE_OK := 200 body = done
 HTTP_NOT_APPLIED := 200 body = Error: database is locked
-HTTP_READ.linearizable := GET /{key}
+# dqlite documents that a deposed leader can serve stale reads. faults reports such a read as a violation.
+HTTP_READ.lease := GET /{key}
 HTTP_MISSING := 200 body = Error: sql: no rows in result set
 # SQLite has one writer, and the demo refuses a concurrent write instead of queueing it.
 HTTP_CONNECTIONS := 1
