@@ -119,3 +119,17 @@ func TestOutsideCommands(t *testing.T) {
 		})
 	}
 }
+
+func TestOutsideCommandsOverSSH(t *testing.T) {
+	d := newDescribed(t, "consul", true)
+	d.run(0, "writes present: passed", shortFaults("1s kill leader for 1s")...)
+	d.run(0, "^round 1, .*kill", "faults", "FAULTS=random", "ONLY=kill", "ROUNDS=1", "SEED=1", "RATE=20", "REDUCE=0")
+	d.run(0, "^consul \n^hashiraft ", "compare", "PRODUCTS=hashiraft "+d.folder, "ONLY=moderate", "RATE=20", "WINDOW=2s")
+	d.run(0, `^consul\b`, "choose", "PRODUCTS="+d.folder, "SLO=p99<1s", "QUICK=1", "ONLY=crashes", "FLAGS="+lenient)
+	path, _ := exec.LookPath("consul")
+	d.write("new", "#!/bin/sh\nexec "+path+` "$@"`+"\n", 0o755)
+	cmd, out := d.command(lightLoad("-C", d.folder, "ab", "A="+path, "B=./new", "PAIRS=7", "MODE=open", "PAUSE=0s")...)
+	_ = cmd.Run() // a side may be slower by chance
+	d.printed(out.String(), `^\| program \| \w+ \| \w+`, cmd.Args)
+	d.run(0, `sweep\.csv`, "up", "sweep", "RATES=20,40", "REPEATS=1", "WARMUP=0s", "MEASURE=1s", "SETTLE=0", "PAUSE=0s")
+}
