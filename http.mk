@@ -11,7 +11,7 @@ NO_TRANSFER := 1
 PRE_VOTE ?= 0
 rig-fields += $(call rig-field,early-command,$(filter simple,$(flavor SERVER_CMD)))
 # A comment at the end of a line leaves its spaces in the value.
-$(foreach v,PRODUCT PORT SERVER_PROGRAM SERVER_CONFIG SERVER_ELECTION_TIMEOUT PRE_VOTE,\
+$(foreach v,PRODUCT $(call rig-declared,%PORT) SERVER_PROGRAM SERVER_CONFIG SERVER_ELECTION_TIMEOUT PRE_VOTE,\
 	$(if $(filter file,$(origin $(v))),$(if $(findstring $$,$(value $(v))),,$(eval $(v) := $$(strip $$($(v)))))))
 
 .PHONY: init-cluster

@@ -134,7 +134,7 @@ func TestMistakesInADescription(t *testing.T) {
 		r.raftrig(2, c[2], "./example/mine", "up")
 	}
 	r.write("example/mine/Makefile", strings.ReplaceAll(text, "\n", " # a comment\n"), 0o644)
-	r.raftrig(0, `/dqlite-server\] \[--api\] \[{addr}:8001\]`, "./example/mine", "up")
+	r.raftrig(0, `/dqlite-server\] \[--api\] \[{addr}:8001\].*@:9001}\]`, "./example/mine", "up")
 	r.raftrig(0, `\[inject\].*\[RATE=100\]`, "./example/mine", "faults")
 }
 
