@@ -20,6 +20,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"raftrig/internal/system/delegated"
 	"raftrig/record"
 )
 
@@ -175,7 +176,7 @@ func read(product string, pids []int, traffic bool) Counters {
 func cpuTime(pid int) (s float64, alive bool) {
 	var used unix.Timespec
 	err := unix.ClockGettime(int32(^pid<<3|2), &used)
-	return float64(used.Nano()) / 1e9, err == nil
+	return float64(used.Nano())/1e9 + delegated.By(pid).Seconds(), err == nil
 }
 
 // readAll processes of this host. A run that is alone (fleet.Alone) sees its own in /proc,

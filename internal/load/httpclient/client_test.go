@@ -5,12 +5,14 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"sync/atomic"
 	"testing"
 
 	"raftrig/internal/load/http1"
 	"raftrig/internal/load/httpapi"
 	"raftrig/internal/load/textvalue"
+	"raftrig/internal/system/delegated"
 	"raftrig/loadgen"
 	"raftrig/loadgen/clienttest"
 	"raftrig/loadgen/follow"
@@ -134,5 +136,13 @@ func TestRequestPathDoesNotAllocate(t *testing.T) {
 		}
 	}); n > 0 {
 		t.Errorf("%v allocations per request", n)
+	}
+}
+
+// Otherwise the verdict blames other processes on an idle host.
+func TestStatusCommandCountsAsTheRun(t *testing.T) {
+	before := delegated.By(os.Getpid())
+	if _, err := runCommand(t.Context(), "for i in $(seq 20000); do :; done"); err != nil || delegated.By(os.Getpid()) == before {
+		t.Errorf("its CPU time was not counted: %v", err)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"raftrig/internal/load/httpapi"
+	"raftrig/internal/system/delegated"
 )
 
 // commandError is the failure of a STATUS_CMD that has ended by itself.
@@ -21,7 +22,8 @@ func runCommand(ctx context.Context, line string) (httpapi.Reply, error) {
 	cmd.Stdout, cmd.Stderr, cmd.WaitDelay = &stdout, &stderr, 100*time.Millisecond
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
-	switch err := cmd.Run(); {
+	err := cmd.Run()
+	switch delegated.Add(cmd.ProcessState); {
 	case err == nil:
 		return httpapi.ReplyIn(200, stdout), nil
 	case ctx.Err() != nil:
