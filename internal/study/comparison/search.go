@@ -16,6 +16,7 @@ import (
 	"raftrig/fault"
 	"raftrig/fleet"
 	"raftrig/internal/catalog"
+	"raftrig/internal/load/liveness"
 	"raftrig/internal/option"
 	"raftrig/internal/study"
 	"raftrig/internal/study/search"
@@ -202,8 +203,7 @@ func (c *command) refusesTransfer(subject *study.Subject, nodes []engine.Node) b
 // electionTimeout returns what the nodes report, or 0.
 func electionTimeout(nodes []engine.Node) (timeout time.Duration) {
 	for _, n := range nodes {
-		shortest, _, _ := strings.Cut(n.Settings[record.ElectionTimeout], " ") // of a range
-		if d, err := time.ParseDuration(shortest); err == nil && (timeout == 0 || n.Leads) {
+		if d := liveness.ElectionTimeout(n.Settings[record.ElectionTimeout]); d > 0 && (timeout == 0 || n.Leads) {
 			timeout = d
 		}
 	}
