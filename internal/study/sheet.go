@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"raftrig/internal/system/filelock"
 	"raftrig/internal/text/textfile"
 	"raftrig/record"
 	"raftrig/sweep/engine"
@@ -129,7 +130,7 @@ func (s *Sheet) open(p *Plan, settings []string) (results []Result, err error) {
 	stored, err := s.lock()
 	defer func() {
 		if err != nil {
-			s.file.Close()
+			filelock.Close(s.file)
 		}
 	}()
 	if err == nil && stored != nil {
@@ -321,4 +322,4 @@ func (s *Sheet) refuse(changed error) error {
 	return Usagef("%s: %w: %s", s.CSV(), changed, otherName)
 }
 
-func (s *Sheet) close(bool, bool) error { return s.file.Close() }
+func (s *Sheet) close(bool, bool) error { return filelock.Close(s.file) }

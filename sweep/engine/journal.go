@@ -11,6 +11,8 @@ import (
 	"path/filepath"
 
 	"golang.org/x/sys/unix"
+
+	"raftrig/internal/system/filelock"
 )
 
 // Journal lists the steps that a command has finished, so that the same command can resume
@@ -48,7 +50,7 @@ func ResumeJournal[T any](path, plan string, check func(stored string) error) (d
 	}
 	defer func() {
 		if err != nil {
-			f.Close()
+			filelock.Close(f)
 		}
 	}()
 	if unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB) != nil {
@@ -125,3 +127,6 @@ func (j *Journal) Add(step any) error {
 	}
 	return errors.Join(err, j.Sync())
 }
+
+// Close unlocks and closes the file.
+func (j Journal) Close() error { return filelock.Close(j.File) }
