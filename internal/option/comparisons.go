@@ -86,7 +86,7 @@ var Comparisons = []*Comparison{{
 	Name: "reproduce", Help: "repeat the reference harness's study and compare with its published results",
 	Verb: "reproduce", Summary: "repeat the reference harness's study",
 	Scope: OwnProducts, Plan: "reproduce", Formats: on("text", "md", "json"),
-	Flags:   on("quick", "QUICK", "scale", "SCALE", "points", "POINTS", "only", "ONLY"),
+	Flags:   on("scale", "SCALE", "points", "POINTS", "only", "ONLY"),
 	Refuses: on("BURST", "FAULTS"),
 }}
 
@@ -98,12 +98,15 @@ func ComparisonNamed(name string) *Comparison {
 	return nil
 }
 
+// QuickSuffix ends the name of a plan with QUICK, so that it shares no file with the full one.
+const QuickSuffix = "-quick"
+
 // Several reports whether it compares products, and is therefore a command of the root.
 func (c *Comparison) Several() bool { return c.Scope == AllProducts || c.Scope == OwnProducts }
 
 // pairs returns Flags, after those that all comparisons have.
 func (c *Comparison) pairs() []string {
-	pairs := on("pause", "PAUSE", "settle", "SETTLE", "name", "NAME")
+	pairs := on("pause", "PAUSE", "settle", "SETTLE", "name", "NAME", "quick", "QUICK")
 	if c.Formats != nil {
 		pairs = append(pairs, "format", "FORMAT")
 	}
@@ -180,14 +183,15 @@ var Plans = &Group{Title: "Sweeps and comparisons", PerCall: true, Options: []Op
 	{Name: "SETTLE", Type: Duration, Default: "30s", Commands: planning, Help: "time allowed before each run for all nodes to catch up"},
 	{Name: "FORMAT", Type: choice("text", "md", "json", "csv"), Commands: Results,
 		Help: "output format; with json, the standard output has only the result, as one document per command"},
-	{Name: "QUICK", Type: Boolean, Commands: readers("QUICK", "figures"), Help: "finish sooner; choose makes 8 search runs and 3 confirming runs per product, and reproduce scales its rates and windows down for a small host"},
+	{Name: "QUICK", Type: Boolean, Commands: readers("QUICK", "faults", "power", "recheck", "calm", "figures"),
+		Help: "answer in minutes, from fewer and shorter runs, and say what was left out; options that you give still apply"},
 	{Name: "STATE", Type: Text, Default: "256M", Commands: readers("STATE"), Help: "size in bytes of the state that is preloaded before each operation"},
 	{Name: "SCALE", Type: Fraction, Default: "1", Commands: readers("SCALE"), Help: "factor for the reference harness's rates, from 0.001 to 1"},
 	{Name: "POINTS", Type: Number, Commands: readers("POINTS"), Help: "number of rates in each sweep, evenly picked from the published ones; by default all"},
-	{Name: "TURNS", Type: Number, Commands: readers("TURNS", "figures"), Help: "number of short runs per product that search for a candidate rate; by default 24, or 8 with QUICK, or 12 with figures"},
+	{Name: "TURNS", Type: Number, Commands: readers("TURNS", "figures"), Help: "number of short runs per product that search for a candidate rate; by default 24, or up to 8 with QUICK, or 12 with figures"},
 	{Name: "CONFIRM", Type: Number, Default: "5", Commands: readers("CONFIRM", "figures"), Help: "number of runs that must confirm the rate; QUICK lowers the default to 3"},
 	{Name: "WINDOW", Type: Duration, Default: "30s", Commands: readers("WINDOW", "figures"), Help: "measurement window of a confirmation run, or of a latency run of compare"},
-	{Name: "TIME_LIMIT", Type: Duration, Commands: readers("TIME_LIMIT", "figures", "faults"), Help: "time limit per product; by default none, or 7m with QUICK, or 10m for FAULTS=random without another limit"},
+	{Name: "TIME_LIMIT", Type: Duration, Commands: readers("TIME_LIMIT", "figures", "faults"), Help: "time limit per product; by default none, or 2m45s for choose with QUICK, or 10m for FAULTS=random without another limit"},
 	{Name: "ONLY", Type: Text, Commands: readers("ONLY", "figures", "recheck", "faults"), Help: "parts to measure, or kinds of faults for FAULTS=random, with commas; the command's page lists them"},
 	{Name: "LONG", Type: Boolean, Commands: readers("LONG", "figures"), Help: "measure ten minutes of steady state per product; figures adds the fault matrix"},
 	{Name: "FIGURES", Type: Path, Commands: readers("FIGURES", "faults"), Help: "folder in which to keep the records for publication"},
@@ -197,7 +201,7 @@ var Plans = &Group{Title: "Sweeps and comparisons", PerCall: true, Options: []Op
 	{Name: "RUNS", Type: Number, Commands: readers("RUNS", "calm"), Help: "number of runs; edge makes at most this many search runs (10), and calm exactly this many (20)"},
 	{Name: "A", Type: side, Commands: readers("A"), Help: "the baseline: a library version, a source folder, server flags, stock or tuned; by default the current build"},
 	{Name: "B", Type: side, Commands: readers("B"), Help: "the side that is compared with A; it accepts the same values"},
-	{Name: "PAIRS", Type: Number, Default: "16", Commands: readers("PAIRS"), Help: "number of pairs of runs, each with one run per side; at least 7"},
+	{Name: "PAIRS", Type: Number, Default: "16", Commands: readers("PAIRS"), Help: "number of pairs of runs, each with one run per side; at least 7; QUICK lowers the default to 12"},
 	{Name: "MS", Type: Number, Default: "500", Commands: on("stall"), Help: "time for which the leader is paused, in milliseconds"},
 	{Name: "ROUNDS", Type: Number, Commands: readers("ROUNDS", "power", "faults"), Help: "number of simulated power failures, by default 5; with FAULTS=random, the number of rounds that ends the search"},
 	{Name: "FAULT_LIMIT", Type: Number, Commands: readers("FAULT_LIMIT", "faults"), Help: "with FAULTS=random, the number of effective faults that ends the search"},
