@@ -1,0 +1,61 @@
+// Package quick says what an answer with QUICK=1 lacks, in the same form for every command.
+package quick
+
+import (
+	"fmt"
+	"io"
+	"strings"
+
+	"raftrig/internal/text/cell"
+)
+
+// Note is the key "quick" of a result. It is nil for a full answer.
+type Note struct {
+	// LeftOut lists what the full command would also have measured.
+	LeftOut []string `json:"left_out"`
+	// Uncertainty says how far the answer can be trusted.
+	Uncertainty string `json:"uncertainty"`
+}
+
+// New returns a note without the empty elements of leftOut.
+func New(uncertainty string, leftOut ...string) *Note {
+	n := &Note{LeftOut: []string{}, Uncertainty: uncertainty}
+	for _, text := range leftOut {
+		if text != "" {
+			n.LeftOut = append(n.LeftOut, text)
+		}
+	}
+	return n
+}
+
+// Fewer describes a count that is below the full command's, and is otherwise empty.
+func Fewer(n, full int, what string) string {
+	if n >= full {
+		return ""
+	}
+	return fmt.Sprintf("%d of %d %s", full-n, full, what)
+}
+
+// Lines returns the note as text.
+func (n *Note) Lines() []string {
+	if n == nil {
+		return nil
+	}
+	leftOut := "nothing"
+	if len(n.LeftOut) > 0 {
+		leftOut = strings.Join(n.LeftOut, "; ")
+	}
+	return []string{"quick: left out: " + leftOut, "quick: uncertainty: " + n.Uncertainty}
+}
+
+// Write prints the note below a result in the format text or md, and nothing in other formats.
+func (n *Note) Write(w io.Writer, format string) {
+	for _, line := range n.Lines() {
+		switch format {
+		case "text":
+			fmt.Fprintln(w, line)
+		case "md":
+			fmt.Fprintf(w, "\n%s\n", cell.Markdown(line))
+		}
+	}
+}
