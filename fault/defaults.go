@@ -58,3 +58,16 @@ calm heal
 +0s delay 1500ms leader in from nodes
 +4s transfer to follower
 +2s heal`
+
+// quickScript is what faults QUICK=1 runs. The restart comes last, so that the nodes have
+// snapshots by then, and the safety check sees what they have kept of all earlier writes.
+const quickScript = `calm kill leader for 10s
+calm cut leader for 8s
+calm kill nodes for 1s`
+
+// Quick returns the short default script: a leader crash, a partition and a restart of all nodes.
+// Its steps are among those of DefaultScript, so their figures can be compared.
+func Quick() Script {
+	steps, _ := Parse(quickScript, AnyNode)
+	return steps
+}

@@ -1,28 +1,58 @@
 package study
 
 import (
+	"context"
+	"fmt"
+	"io"
 	"os"
+	"strings"
 
 	"raftrig/internal/text/terminal"
 	"raftrig/loadgen/report"
 )
 
-// Counter is a Strategy that can estimate its remaining runs, for the progress bar.
-type Counter interface{ RunsLeft() int }
-
-// show puts the plan's progress and its next job on the terminal.
-func (p *Plan) show(job Job) {
-	if !terminal.Live() {
-		return
-	}
-	done, runs := 0, 0
+// announce prepares the estimates, and prints what precedes the first run.
+func (p *Plan) announce(ctx context.Context) {
 	for _, s := range p.Subjects {
-		done += len(s.Results)
+		s.plan, s.timing = p, Timing{Cluster: p.Cluster, Pause: p.Pause, Option: s.options()}
 	}
-	if c, ok := p.Strategy.(Counter); ok {
-		runs = done + max(1, c.RunsLeft())
+	for _, s := range p.Subjects {
+		if _, pending := p.nextOf(s); pending {
+			s.timing.Cold, _ = s.Cold(ctx) // a Makefile need not declare it
+		}
 	}
-	terminal.Plan(job.Progress, done, runs)
+	text := p.Strategy.Progress(nil)
+	if left := p.timeLeft(); text == "" && left > 0 && terminal.Is(os.Stderr) {
+		fmt.Fprintln(p.Notes, "estimate:", Ends(left))
+	}
+	_, _ = io.WriteString(p.Progress, text)
+}
+
+// options returns a lookup of the user's options, wherever they were set.
+func (s *Subject) options() func(name string) string {
+	values := map[string]string{}
+	for _, setting := range s.Settings(true) {
+		name, value, _ := strings.Cut(setting, "=")
+		values[name] = value
+	}
+	return func(name string) string { return values[name] }
+}
+
+// show puts the plan's results so far, its time and its next job on the terminal.
+func (p *Plan) show(job Job) {
+	if terminal.Live() {
+		terminal.Forecast(job.Progress, p.timeLeft())
+		terminal.PlanPanel(p.soFar())
+	}
+}
+
+// keepSoFar leaves the results of an interrupted plan on the terminal.
+func (p *Plan) keepSoFar() {
+	if p.Log != nil && terminal.Is(os.Stderr) {
+		for _, line := range p.soFar().Lines {
+			fmt.Fprintln(p.Notes, line)
+		}
+	}
 }
 
 // Failover returns the failover time of a crash run, which a terminal shows instead of its

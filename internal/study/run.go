@@ -21,6 +21,7 @@ func (p *Plan) Execute(ctx context.Context) error {
 		return err
 	}
 	if err := p.Run(ctx); err != nil {
+		p.keepSoFar()
 		if saver, ok := p.Strategy.(Saver); ok {
 			err = errors.Join(err, saver.Save())
 		}
@@ -72,7 +73,7 @@ func (p *Plan) Run(ctx context.Context) error {
 	if err := p.prepare(ctx); err != nil {
 		return err
 	}
-	p.progress(nil)
+	p.announce(ctx)
 	defer terminal.EndPlan()
 	s, job := p.next()
 	if _, permanent := p.Log.(*Sheet); s == nil && permanent {
@@ -174,6 +175,7 @@ func (p *Plan) session(ctx context.Context, s *Subject, job Job) error {
 			p.show(job)
 		}
 	})
+	s.timing.used = s.timing.used && p.Cluster == Running
 	if last != nil {
 		logged = p.take(*last, began)
 	}
@@ -220,6 +222,7 @@ func (p *Plan) take(r Result, began time.Time) (err error) {
 	if r.Took = max(0, time.Since(began)-r.Waited); !p.admit(r) {
 		return nil
 	}
+	r.Subject.timing.learn(r, p.ahead(r.Subject))
 	if p.Log != nil {
 		err = p.Log.add(r)
 	}
@@ -227,7 +230,7 @@ func (p *Plan) take(r Result, began time.Time) (err error) {
 		return errors.Join(Violation(r.Result), err)
 	}
 	p.add(r)
-	p.progress(&r)
+	_, _ = io.WriteString(p.Progress, p.Strategy.Progress(&r))
 	if r.Run != nil && r.Run.Cold() != "" {
 		fmt.Fprintf(p.Notes, "%s: cold: %s\n", r.Subject.Name, r.Run.Cold())
 	}
@@ -266,8 +269,6 @@ func (p *Plan) fail(s *Subject, job Job, err error, goesOn bool) {
 		fmt.Fprintf(p.Notes, "%s failed: %s\n", s.Name, OneLine(err))
 	}
 }
-
-func (p *Plan) progress(last *Result) { _, _ = io.WriteString(p.Progress, p.Strategy.Progress(last)) }
 
 // interrupted returns the error after Ctrl-C. It keeps what the user must still know: a
 // safety violation, and a cluster that cause says was left behind.

@@ -68,7 +68,7 @@ type Result struct {
 	Subject *Subject
 	Kind    string
 	// Took includes starting and stopping the cluster, but not Waited, which is the time
-	// spent waiting for the host's lock.
+	// spent waiting for the host's lock and for JIT compilation.
 	Took, Waited time.Duration
 	// Paused is the second in which the leader was stopped.
 	Paused int
@@ -95,6 +95,8 @@ type Plan struct {
 	Strategy Strategy
 	Subjects []*Subject
 	Cluster  Cluster
+	// Pause is the executors' time between two runs on one cluster, for the estimate.
+	Pause time.Duration
 	// Log stores the finished runs. Without one, the plan cannot resume.
 	Log Log
 	// Settings are the strategy's options, as NAME=value. The subjects' are added to them.

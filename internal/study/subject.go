@@ -37,6 +37,8 @@ type Subject struct {
 
 	cause    error // why it has ended
 	violated bool
+	plan     *Plan // once it runs
+	timing   Timing
 	servers  []string                   // the options that select its Variant
 	first    map[string]record.Identity // by scope
 }

@@ -41,7 +41,7 @@ func repeatVerb(e env, f *flag.FlagSet, args []string) error {
 	if *asJSON {
 		s.records, s.out = e.stdout, record.Printable(e.stderr)
 	}
-	err = (&study.Plan{Strategy: s, Subjects: []*study.Subject{s.subject}, Progress: s.out, Notes: e.stderr}).Execute(e.ctx)
+	err = (&study.Plan{Strategy: s, Subjects: []*study.Subject{s.subject}, Pause: comparison.PauseOf(f), Progress: s.out, Notes: e.stderr}).Execute(e.ctx)
 	if errors.Is(err, engine.ErrInterrupted) {
 		_ = s.Report() // nothing resumes it, and the interruption is the status
 	}
@@ -64,7 +64,7 @@ type repeats struct {
 
 func (s *repeats) Next(*study.Subject) (study.Job, bool) {
 	n := len(s.subject.Results)
-	job := study.Job{Progress: fmt.Sprintf("run %d of %d, %s  ", n+1, s.runs, s.subject.Ends(s.runs-n, 0))}
+	job := study.Job{Progress: fmt.Sprintf("run %d of %d  ", n+1, s.runs)}
 	if prefix := s.subject.Knob("HDR_OUT"); prefix != "" {
 		job.Load = []string{fmt.Sprintf("HDR_OUT=%s-%d", prefix, n+1)}
 	}
@@ -78,7 +78,9 @@ func (s *repeats) Add(r study.Result) bool {
 	return true
 }
 
-func (s *repeats) RunsLeft() int { return s.runs - len(s.subject.Results) }
+func (s *repeats) Ahead(*study.Subject) []study.Work {
+	return []study.Work{{Runs: s.runs - len(s.subject.Results)}}
+}
 
 func (s *repeats) Progress(last *study.Result) string {
 	if last == nil {

@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 	"unicode"
 
 	"raftrig/internal/option"
@@ -96,7 +97,14 @@ func Run(ctx context.Context, env Env, x *option.Comparison, f *flag.FlagSet, pa
 	if p.Notes = c.Stderr; p.Progress == nil {
 		p.Progress = c.Stderr
 	}
+	p.Pause = PauseOf(f)
 	return p.Execute(ctx)
+}
+
+// PauseOf returns the time between two runs, among an engine's flags.
+func PauseOf(f *flag.FlagSet) time.Duration {
+	pause, _ := time.ParseDuration(f.Lookup("pause").Value.String())
+	return pause
 }
 
 // isFileName reports whether files that begin with name stay in their folder, visibly.

@@ -38,6 +38,7 @@ func defineFaults(f *flag.FlagSet) planner {
 	f.IntVar(&sheet.Repeats, "repeats", 5, "runs to make")
 	f.Uint64Var(&sheet.Seed, "seed", 0, "seed of the runs; 0 draws one and prints it")
 	failOn := f.String("fail-on", "", "`properties` whose violation ends the command, separated by commas")
+	f.Bool("quick", false, "make one run of a short script, or a short search")
 	searching := defineSearch(f)
 	return func(c *command) (*study.Plan, error) {
 		subject, err := c.subject()

@@ -4,10 +4,8 @@ import (
 	"cmp"
 	"flag"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
-	"time"
 
 	"raftrig/internal/study"
 	"raftrig/internal/text/typed"
@@ -46,48 +44,6 @@ func defineSweep(f *flag.FlagSet) planner {
 		s := &rateSweep{c.scheduled(sheet, subject), floor}
 		return s.plan(s), nil
 	}
-}
-
-// schedule is the part of a strategy that makes the runs of a sheet in order.
-type schedule struct {
-	*study.Sheet
-	subject *study.Subject
-	out     io.Writer
-	// writeResult prints the result if it is wanted as JSON.
-	writeResult func(any) error
-	// load is added to every run, whose length is 0 if its windows decide it.
-	load   []string
-	length time.Duration
-}
-
-func (c *command) scheduled(sheet *study.Sheet, subject *study.Subject) schedule {
-	sheet.Dir, sheet.Name, sheet.Product, sheet.Knobs = c.eng.Out, c.name, subject.Product, subject.Knobs
-	return schedule{Sheet: sheet, subject: subject, out: c.text(), writeResult: c.writeResult}
-}
-
-func (s *schedule) plan(strategy study.Strategy) *study.Plan {
-	return &study.Plan{Strategy: strategy, Subjects: []*study.Subject{s.subject}, Log: s.Sheet, Progress: s.out}
-}
-
-func (s *schedule) Next(*study.Subject) (study.Job, bool) {
-	if len(s.Left()) == 0 {
-		return study.Job{}, false
-	}
-	slot := s.Left()[0]
-	load := append(study.OpenLoop(slot.Rate), fmt.Sprint("SEED=", slot.Seed))
-	return study.Job{Kind: slot.Kind(), Name: slot.Kind(), Load: append(load, s.load...), Progress: s.status() + "  "}, true
-}
-
-func (s *schedule) Add(study.Result) bool { return true }
-
-func (s *schedule) RunsLeft() int { return len(s.Left()) }
-
-func (s *schedule) status() string {
-	text := fmt.Sprintf("%d done", len(s.subject.Results))
-	if n := len(s.Left()); n > 0 {
-		text += fmt.Sprintf(", %d left, %s", n, s.subject.Ends(n, s.length))
-	}
-	return text
 }
 
 // rateSweep measures each rate several times. Its result is the sheet.

@@ -32,6 +32,7 @@ func Open(title string, verbatim bool) (finish func()) {
 		columns, foreground := measure(stderr)
 		return columns, foreground && !dumb
 	}
+	s.height = func() int { return height(stderr) }
 	split := &splitter{text: s.print, status: s.update}
 	in, copied, err := pipeTo(split)
 	if err != nil {
@@ -66,6 +67,16 @@ func Open(title string, verbatim bool) (finish func()) {
 func isPipe(f *os.File) bool {
 	info, err := f.Stat()
 	return err == nil && info.Mode()&fs.ModeNamedPipe != 0
+}
+
+func height(f *os.File) int {
+	rows := usualHeight
+	withFD(f, func(fd int) {
+		if size, err := unix.IoctlGetWinsize(fd, unix.TIOCGWINSZ); err == nil && size.Row > 0 {
+			rows = int(size.Row)
+		}
+	})
+	return rows
 }
 
 // measure returns a terminal's width, and whether this process is in its foreground. A

@@ -89,9 +89,9 @@ func Relay(cmd *exec.Cmd) (finish func()) {
 	if _, direct := collector.(*os.File); !Live() || direct || collector == nil || collector == cmd.Stdout {
 		return func() {}
 	}
-	relayed := false
+	relayed, panel := false, false
 	split := &splitter{text: func(line []byte) { _, _ = collector.Write(line) }, status: func(s Status) {
-		relayed = true
+		relayed, panel = true, panel || s.Panel != nil
 		send(s)
 	}}
 	in, copied, err := pipeTo(split)
@@ -105,6 +105,9 @@ func Relay(cmd *exec.Cmd) (finish func()) {
 			current.Lock()
 			defer current.Unlock()
 			send(current.step)
+		}
+		if panel {
+			RunPanel(Panel{})
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package terminal
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"strings"
@@ -19,6 +20,8 @@ const (
 	// patience is the silence after which the live lines are printed, where they cannot be
 	// redrawn in place.
 	patience = 4 * time.Second
+	// usualHeight is that of a terminal that does not report its size.
+	usualHeight = 24
 
 	// The cursor rests at the start of the live lines, so that this erases them also after the
 	// terminal was resized or has echoed ^C.
@@ -32,23 +35,28 @@ type screen struct {
 	title   string
 	color   bool
 	measure func() (columns int, inPlace bool)
+	height  func() int
 	now     func() time.Time
 
-	mu         sync.Mutex
-	timer      *time.Timer // nil unless started
-	plan, step Status
-	stepBegan  time.Time
-	held       []byte
-	heldSince  time.Time
-	printed    time.Time // the last text
-	hidden     time.Time // no live lines are drawn before it
-	shown      bool
+	mu            sync.Mutex
+	timer         *time.Timer // nil unless started
+	plan, step    Status
+	queued        Status
+	ofPlan, ofRun Panel
+	// The bar of a forecast counts from planBegan, and plan.Left from planSet.
+	planBegan, planSet time.Time
+	stepBegan          time.Time
+	held               []byte
+	heldSince          time.Time
+	printed            time.Time // the last text
+	hidden             time.Time // no live lines are drawn before it
+	shown              bool
 	// midLine means that the cursor is behind text, which drawing would erase.
 	midLine, bypassing, closed bool
 }
 
 func newScreen(out io.Writer, title string, now func() time.Time) *screen {
-	return &screen{out: out, title: title, now: now, stepBegan: now(), printed: now(), hidden: now().Add(settle)}
+	return &screen{out: out, title: title, height: func() int { return usualHeight }, now: now, stepBegan: now(), printed: now(), hidden: now().Add(settle)}
 }
 
 func (s *screen) start() {
@@ -88,15 +96,49 @@ func (s *screen) print(line []byte) {
 func (s *screen) update(status Status) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if status.OfPlan {
-		s.plan = status
-	} else {
+	switch {
+	case status.Panel != nil && status.OfPlan:
+		s.setPanel(&s.ofPlan, *status.Panel)
+	case status.Panel != nil:
+		s.setPanel(&s.ofRun, *status.Panel)
+	case status.Queued:
+		s.queued = status
+	case status.OfPlan:
+		s.setPlan(status)
+	default:
 		if status.Text != s.step.Text {
 			s.stepBegan = s.now()
 		}
 		s.step = status
 	}
 	s.draw()
+}
+
+func (s *screen) setPlan(status Status) {
+	s.plan, s.planSet = status, s.now()
+	s.planBegan = cmp.Or(s.planBegan, s.planSet)
+	if status.Text == "" {
+		if s.ofPlan = (Panel{}); s.queued.Text == "" {
+			s.planBegan = time.Time{}
+		}
+	}
+}
+
+// wholePlan is the plan's status at a time, with the plans that follow it.
+func (s *screen) wholePlan(now time.Time) Status {
+	p := s.plan
+	if p.Text = strings.TrimSpace(p.Text); s.queued.Text != "" {
+		p.Text += ", then " + s.queued.Text
+	}
+	if p.Left > 0 {
+		left, done := max(0, p.Left-now.Sub(s.planSet))+s.queued.Left, now.Sub(s.planBegan)
+		clock := fmt.Sprint(left.Round(time.Second), " left")
+		if left < time.Second {
+			clock = "overdue"
+		}
+		p.Text, p.Done, p.Total = clock+"  "+p.Text, done.Seconds(), (done + max(left, done/99)).Seconds()
+	}
+	return p
 }
 
 // close prints the remaining text, and removes the live lines for good.
@@ -162,6 +204,7 @@ func (s *screen) draw() {
 	case len(lines) == 0:
 		s.erase()
 	default:
+		lines = append(s.panels(columns-1, s.height()-len(lines)), lines...)
 		s.write(erase + strings.Join(lines, "\n") + "\r" + strings.Repeat(lineUp, len(lines)-1))
 		s.shown = true
 	}
@@ -177,7 +220,7 @@ func (s *screen) lines(now time.Time, columns int) (lines []string) {
 		step.Text = s.title
 	}
 	if s.plan.Text != "" {
-		lines = append(lines, planLine(s.plan, columns-1, s.color))
+		lines = append(lines, planLine(s.wholePlan(now), columns-1, s.color))
 	}
 	if step.Clock == "" {
 		step.Clock = fmt.Sprintf("(%v)", now.Sub(s.stepBegan).Truncate(time.Second))

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"os"
 	"sync"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -21,6 +22,12 @@ type Status struct {
 	Figures []string `json:"figures,omitempty"`
 	// OfPlan selects the upper line, which is about all runs of a command.
 	OfPlan bool `json:"of_plan,omitempty"`
+	// Left is the time that a plan still needs. The screen counts it down, and fills the bar by it.
+	Left time.Duration `json:"left,omitempty"`
+	// Queued means that Text and Left are of the plans that follow the current one.
+	Queued bool `json:"queued,omitempty"`
+	// Panel replaces the plan's or the run's panel instead of a line.
+	Panel *Panel `json:"panel,omitempty"`
 }
 
 // current is this process's step.
@@ -54,7 +61,13 @@ func Plan(text string, done, runs int) {
 	send(Status{Text: text, Done: float64(done), Total: float64(runs), OfPlan: true})
 }
 
-// EndPlan removes that line.
+// Forecast is Plan for a command that knows how long it will take.
+func Forecast(text string, left time.Duration) { send(Status{Text: text, Left: left, OfPlan: true}) }
+
+// Queue names the plans that a command runs after the next one, and adds their time to its forecast.
+func Queue(names string, left time.Duration) { send(Status{Text: names, Left: left, Queued: true}) }
+
+// EndPlan removes the plan's line and its panel.
 func EndPlan() { send(Status{OfPlan: true}) }
 
 func send(s Status) {

@@ -20,6 +20,8 @@ const wordsEnv = "RAFTRIG_WORDS"
 type Words struct {
 	// Product is that of the current command, if it has one.
 	Product string
+	// Command is the current one, as the user typed it.
+	Command string
 	// Make means that the user typed make, so hints that name make targets stay.
 	Make bool
 	// Options are the names of options, by the flag that each one sets.
@@ -47,6 +49,15 @@ func Error(stderr io.Writer, program, message string) string {
 		return "raftrig: " + w.Reword(message)
 	}
 	return program + ": " + message
+}
+
+// Command returns the user's command, such as "raftrig faults", for a program that carries it out.
+// A program that was called directly keeps its own name.
+func Command(program string) string {
+	if w, ok := Exported(); ok && w.Command != "" {
+		return "raftrig " + w.Command
+	}
+	return program
 }
 
 const quoted = `"(?:[^"\\]|\\.)*"`

@@ -1,0 +1,179 @@
+package study
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"raftrig/internal/results"
+	"raftrig/internal/text/typed"
+)
+
+// Work is a number of similar runs that a subject is likely to make.
+type Work struct {
+	// Kind is their Job.Kind. If it is empty, it stands for every kind that no other Work names.
+	Kind string
+	Runs int
+	// Warmup is the job's WARMUP, and Length its window, script and preload. Each is 0 if the
+	// user's options decide it.
+	Warmup, Length time.Duration
+}
+
+// Forecaster is a Strategy that knows its remaining runs, from which the runner estimates the time.
+type Forecaster interface {
+	// Ahead includes the subject's next run. It must not call Next, which may ask for the estimate.
+	Ahead(*Subject) []Work
+}
+
+// Typical times on two cores, which a subject's own runs replace.
+const (
+	// usualCluster is a start and a stop, and usualChecks what a client does around its load.
+	usualCluster, usualChecks = 2500 * time.Millisecond, time.Second
+	// A cluster's first JIT warm-up takes usualJIT, and a later one little more than its minimum.
+	usualJIT, usualLaterJIT = 130 * time.Second, 25 * time.Second
+	clientWindow            = 30 * time.Second
+)
+
+// Timing estimates the time of one subject's runs.
+type Timing struct {
+	Cluster Cluster
+	// Pause is the time between two runs on one cluster, and Cold the product's COLD.
+	Pause, Cold time.Duration
+	// Option returns the value of one of the user's options, or "".
+	Option func(name string) string
+
+	// used means that the next run's cluster has had a run.
+	used bool
+	// excess is how many seconds longer than planned each run took, by Work.Kind.
+	excess map[string][]float64
+	// jit has the seconds of each JIT warm-up, by whether its cluster was used.
+	jit map[bool][]float64
+}
+
+// Of returns the time of the runs, with their clusters' starts and their warm-ups.
+func (t *Timing) Of(work ...Work) (total time.Duration) {
+	used := t.used
+	for _, w := range work {
+		if w.Runs > 0 {
+			total += t.expected(w, used)
+			used = t.Cluster != PerRun
+			total += time.Duration(w.Runs-1) * t.expected(w, used)
+		}
+	}
+	return total
+}
+
+func (t *Timing) expected(w Work, used bool) time.Duration {
+	excess := t.excess[w.Kind]
+	if excess == nil { // a slow host delays all kinds, but one slow kind says little about the others
+		all := []float64{0}
+		for _, of := range t.excess {
+			all = append(all, of...)
+		}
+		excess = []float64{max(0, results.Median(all))}
+	}
+	return max(0, t.planned(w, used)+mean(excess)) + t.compiling(used)
+}
+
+// planned is the time of a run without its JIT warm-up, before any has been timed.
+func (t *Timing) planned(w Work, used bool) time.Duration {
+	cold, before := t.Cold, time.Duration(0)
+	if used {
+		cold, before = cold/2, t.Pause
+	} else if t.Cluster != Running {
+		before = usualCluster
+	}
+	warmup := t.duration("WARMUP", max(clientWarmup, t.Cold))
+	if w.Warmup > 0 {
+		if warmup = w.Warmup; t.Cold > time.Second && t.Option("WARMUP") == "" {
+			warmup = max(warmup, cold)
+		}
+	}
+	return before + warmup + cmp.Or(w.Length, t.duration("MEASURE", clientWindow)) + usualChecks
+}
+
+func (t *Timing) duration(name string, otherwise time.Duration) time.Duration {
+	if d, err := typed.Duration(t.Option(name)); err == nil {
+		return d
+	}
+	return otherwise
+}
+
+// compiling is the time of a run's JIT warm-up. Until a run has shown it, a product that declares
+// COLD counts as a JVM.
+func (t *Timing) compiling(used bool) time.Duration {
+	waits := t.Option("WARMUP") == ""
+	if on, err := typed.Bool(t.Option("WARM_JIT")); err == nil && t.Option("WARM_JIT") != "" {
+		waits = on
+	}
+	if waits = waits && t.Cold > time.Second; t.jit[!used] != nil {
+		waits = mean(t.jit[!used]) > 0
+	}
+	switch {
+	case t.jit[used] != nil:
+		return mean(t.jit[used])
+	case !waits:
+		return 0
+	case used:
+		return usualLaterJIT
+	}
+	return usualJIT
+}
+
+// learn takes the time of a new run. ahead is the work before it was made.
+func (t *Timing) learn(r Result, ahead []Work) {
+	if t.jit == nil {
+		t.jit, t.excess = map[bool][]float64{}, map[string][]float64{}
+	}
+	jit := 0.0
+	if r.Run != nil && r.JIT != nil { // Waited also has its drains, but may have a wait for the lock
+		jit = min(max(r.JIT.WarmupS, r.Waited.Seconds()), 1.5*r.JIT.WarmupS)
+	}
+	t.jit[t.used] = append(t.jit[t.used], jit)
+	for _, kind := range []string{r.Kind, ""} {
+		if i := slices.IndexFunc(ahead, func(w Work) bool { return w.Kind == kind }); i >= 0 {
+			t.excess[kind] = append(t.excess[kind], (r.Took - t.planned(ahead[i], t.used)).Seconds())
+			break
+		}
+	}
+	t.used = t.Cluster != PerRun
+}
+
+func mean(seconds []float64) time.Duration {
+	sum := 0.0
+	for _, s := range seconds {
+		sum += s
+	}
+	return time.Duration(sum / float64(len(seconds)) * float64(time.Second))
+}
+
+func (p *Plan) ahead(s *Subject) []Work {
+	if f, ok := p.Strategy.(Forecaster); ok && !s.Ended() && s.Skipped == "" {
+		return f.Ahead(s)
+	}
+	return nil
+}
+
+func (p *Plan) timeLeft() (left time.Duration) {
+	for _, s := range p.Subjects {
+		left += s.timing.Of(p.ahead(s)...)
+	}
+	return left.Round(time.Second)
+}
+
+// TimeLeft estimates the rest of the subject's whole plan. It is 0 until the plan runs.
+func (s *Subject) TimeLeft() time.Duration {
+	if s.plan == nil {
+		return 0
+	}
+	return s.plan.timeLeft()
+}
+
+// PlanEnds says when that will be.
+func (s *Subject) PlanEnds() string { return Ends(s.TimeLeft()) }
+
+// Ends formats the time that is left, with the time of day.
+func Ends(left time.Duration) string {
+	return fmt.Sprintf("ends %s (in %v)", time.Now().Add(left).Format("15:04:05"), left.Round(time.Second))
+}

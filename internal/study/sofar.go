@@ -1,0 +1,103 @@
+package study
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"raftrig/internal/results"
+	"raftrig/internal/results/swept"
+	"raftrig/internal/text/terminal"
+	"raftrig/sweep/ladder"
+)
+
+// Previewer is a Strategy with its own table of the results so far, instead of the medians of each load.
+type Previewer interface {
+	// SoFar returns a header and rows. They have only figures, because a test that is repeated
+	// after every run loses its false-positive rate, and a later run can still fail a check.
+	SoFar() [][]string
+}
+
+// soFar returns the results so far as a terminal shows them.
+func (p *Plan) soFar() terminal.Panel {
+	if !slices.ContainsFunc(p.Subjects, func(s *Subject) bool { return s.Results != nil }) {
+		return terminal.Panel{}
+	}
+	table := p.medians
+	if own, ok := p.Strategy.(Previewer); ok {
+		table = own.SoFar
+	}
+	return terminal.NewPanel("Results so far (preliminary):", table())
+}
+
+// medians has a row for each subject, kind of run and load.
+func (p *Plan) medians() [][]string {
+	type key struct{ subject, kind, load string }
+	var keys []key
+	groups := map[key][]Result{}
+	_, scheduled := p.Log.(*Sheet) // its kinds only number the repeats
+	for _, s := range p.Subjects {
+		for _, r := range s.Results {
+			k := key{s.Name, r.Kind, r.Row.Load()}
+			if scheduled || strings.HasPrefix(k.kind, "{") { // JSON is for the log
+				k.kind = ""
+			}
+			if groups[k] = append(groups[k], r); len(groups[k]) == 1 {
+				keys = append(keys, k)
+			}
+		}
+	}
+	if scheduled {
+		slices.SortFunc(keys, func(a, b key) int { return cmp.Compare(groups[a][0].Row.Offered, groups[b][0].Row.Offered) })
+	}
+	table := [][]string{{"median of", "load", "runs", "req/s", "p50 us", "p99 us", ""}}
+	for _, k := range keys {
+		rows := results.Map(groups[k], func(r Result) ladder.Row { return r.Row })
+		median := func(of func(ladder.Row) float64) string {
+			known := slices.DeleteFunc(results.Map(rows, of), func(v float64) bool { return v <= 0 })
+			if len(known) == 0 {
+				return "-"
+			}
+			return fmt.Sprintf("%.0f", results.Median(known))
+		}
+		table = append(table, []string{
+			strings.TrimSpace(k.subject + " " + k.kind), k.load, fmt.Sprint(len(rows)),
+			fmt.Sprintf("%.0f", results.Median(results.Map(rows, func(r ladder.Row) float64 { return r.Achieved }))),
+			median(func(r ladder.Row) float64 { return r.P50US }), median(func(r ladder.Row) float64 { return r.P99US }), remarks(groups[k], rows),
+		})
+	}
+	return table
+}
+
+// remarks says what limits the figures of some runs, the gravest first, and what their faults cost.
+func remarks(runs []Result, rows []ladder.Row) string {
+	var all []string
+	invalid, outage := 0, 0.0
+	for _, r := range runs {
+		if Violation(r.Result) != nil {
+			return "VIOLATED"
+		}
+		if r.Row.Invalid() != nil {
+			invalid++
+		}
+		for i := 0; r.Run != nil && i < len(r.Faults); i++ {
+			if f := r.Faults[i]; f.Err == "" {
+				outage = max(outage, f.OutageS)
+			}
+		}
+	}
+	if invalid > 0 {
+		all = append(all, fmt.Sprint(invalid, " INVALID"))
+	}
+	if slices.ContainsFunc(rows, ladder.Row.Cold) {
+		all = append(all, "cold")
+	}
+	if outage > 0 {
+		all = append(all, fmt.Sprintf("worst outage %.2f s", outage))
+	}
+	if swept.Bounds(rows...) != "" {
+		all = append(all, "latency is a bound")
+	}
+	return strings.Join(all, ", ")
+}
