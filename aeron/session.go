@@ -385,6 +385,7 @@ func (s *session) abandon() (n int) {
 	c, now := s.client, s.client.w.Clock.Now()
 	for id := s.number; id < len(c.slots); id += len(c.sessions) {
 		if c.slots[id].outstanding {
+			c.w.Explain("the session ended or its leader changed")
 			c.complete(uint32(id), loadgen.Unknown, now)
 			n++
 		}

@@ -47,8 +47,9 @@ type protocol struct {
 	group   string
 	slots   []slot
 	sends   uint64
-	codes   []int32 // by node: the last error that Event was told of
-	frame   []byte  // being encoded
+	codes   []int32  // by node: the last error that Event was told of
+	texts   []string // of those
+	frame   []byte   // being encoded
 	reply   reply
 	counter counter
 	chains  []chain // by id; nil unless the workload is compare-exchange
@@ -70,7 +71,7 @@ var options = follow.Options{In: 2 * maxFrame, Request: maxRequest}
 
 func newProtocol(w loadgen.Wiring, addrs []netip.AddrPort, group string) *protocol {
 	return &protocol{
-		w: w, addrs: addrs, group: group, slots: make([]slot, w.Slots), codes: make([]int32, len(addrs)),
+		w: w, addrs: addrs, group: group, slots: make([]slot, w.Slots), codes: make([]int32, len(addrs)), texts: make([]string, len(addrs)),
 		frame: make([]byte, 0, maxRequest+maxGroup),
 	}
 }
@@ -162,8 +163,8 @@ func (p *protocol) answer(l *follow.Link) error {
 func (p *protocol) refused(l *follow.Link, id uint32) {
 	code, reads := p.reply.code, p.slots[id].op.Kind == loadgen.Read
 	if code != p.codes[l.Node-1] {
-		p.codes[l.Node-1] = code
-		p.w.Event(record.Event{Kind: record.Refused, Node: l.Node, Text: p.errorText()})
+		p.codes[l.Node-1], p.texts[l.Node-1] = code, p.errorText()
+		p.w.Event(record.Event{Kind: record.Refused, Node: l.Node, Text: p.texts[l.Node-1]})
 	}
 	how := loadgen.Unknown
 	switch code {
@@ -179,7 +180,7 @@ func (p *protocol) refused(l *follow.Link, id uint32) {
 			p.w.Fail(fmt.Errorf("node %d has no %s reads: %s", l.Node, p.w.Consistency, p.errorText()))
 		}
 	}
-	l.Done(id, loadgen.Completion{Outcome: how})
+	l.Unserved(id, how, p.texts[l.Node-1])
 }
 
 func noGroup(group string) error {

@@ -327,7 +327,11 @@ func (c *conn) End(s *h2.Stream, how h2.Status) error {
 	} else if outcome == loadgen.Unknown {
 		p.doubtful++
 	}
-	l.Done(id, loadgen.Completion{Outcome: outcome})
+	text := how.Text
+	if text == "" {
+		text = how.Error()
+	}
+	l.Unserved(id, outcome, text)
 	return nil
 }
 

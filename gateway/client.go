@@ -192,9 +192,9 @@ func (s *responses) take(b []byte) error {
 			case End(end) == Applied:
 				l.Done(id, loadgen.Completion{Outcome: loadgen.OK})
 			case End(end) == Uncertain:
-				l.Done(id, loadgen.Completion{Outcome: loadgen.Unknown})
+				l.Unserved(id, loadgen.Unknown, a.why())
 			case s.says.Leader == s.says.Self:
-				l.Done(id, loadgen.Completion{Outcome: loadgen.Failed})
+				l.Unserved(id, loadgen.Failed, a.why())
 			default:
 				l.Again(id)
 			}

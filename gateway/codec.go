@@ -152,7 +152,7 @@ func (r *request) decode(buf []byte) error {
 	return nil
 }
 
-// answers is a decoded ProposeResponse but for its reason. The next decode uses its
+// answers is a decoded ProposeResponse. The next decode uses its
 // slices again.
 type answers struct {
 	ids        [Uncertain + 1][]uint32 // by how they ended
@@ -160,6 +160,16 @@ type answers struct {
 	values     [][]byte // of those, parts of the message
 	timed      []timed
 	leadership *gatewaypb.Leadership // nil when it says nothing of that
+	reason     []byte                // of one of the failures, a part of the message
+	lastReason string
+}
+
+// why returns the reason, and allocates only if it has changed.
+func (a *answers) why() string {
+	if a.lastReason != string(a.reason) {
+		a.lastReason = string(a.reason)
+	}
+	return a.lastReason
 }
 
 // timed is gatewaypb.Timed.
@@ -200,7 +210,7 @@ func (a *answers) decode(b []byte) error {
 	for i := range a.ids {
 		a.ids[i] = a.ids[i][:0]
 	}
-	a.read, a.values, a.timed, a.leadership = a.read[:0], a.values[:0], a.timed[:0], nil
+	a.read, a.values, a.timed, a.leadership, a.reason = a.read[:0], a.values[:0], a.timed[:0], nil, nil
 	for len(b) > 0 {
 		f, rest, err := cut(b)
 		if err != nil {
@@ -211,6 +221,8 @@ func (a *answers) decode(b []byte) error {
 		switch {
 		case list && f.num <= 3:
 			a.ids[f.num-1], err = appendIDs(a.ids[f.num-1], f.value)
+		case f.typ == protowire.BytesType && f.num == 5:
+			a.reason = f.value
 		case list && f.num == 6:
 			a.read, err = appendIDs(a.read, f.value)
 		case f.num == 7 && f.typ == protowire.BytesType:

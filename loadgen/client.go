@@ -167,6 +167,8 @@ type Wiring struct {
 	// it calls Close. A UsageError means that the client is configured wrongly,
 	// so that nothing in the run is held against the servers.
 	Fail func(err error)
+
+	reason *string // see Explain
 }
 
 // Outcome is how a request ended, as far as the client can know.

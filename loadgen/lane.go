@@ -149,6 +149,8 @@ type lane struct {
 	onSecond func()
 	onOpen   func()
 	onClose  func()
+
+	reason string // see Wiring.Explain
 }
 
 func newLane(cfg Config, number int, clock Clock, h *halt) *lane {
@@ -622,6 +624,7 @@ func (l *lane) note(s *slot, c Completion) {
 // unserved counts the request of s, which was not acknowledged. It has no latency: it
 // ranks above all that have.
 func (l *lane) unserved(s *slot, c Completion) {
+	l.countError(c)
 	switch {
 	case c.Outcome == Failed:
 		l.rec.windows[s.window].Failed++

@@ -99,6 +99,7 @@ type tally struct {
 
 	events        []record.Event // only ever appended to
 	eventsLeftOff int64
+	errors        errorTally
 }
 
 const (
@@ -382,6 +383,9 @@ func sum(tallies []tally) (t tally) {
 		t.silentTo = max(t.silentFrom, min(t.silentTo, x.silentTo))
 		t.events = append(t.events, x.events...)
 		t.eventsLeftOff += x.eventsLeftOff
+		for _, e := range x.errors.used() {
+			t.errors.add(e)
+		}
 	}
 	slices.SortStableFunc(t.events, func(a, b record.Event) int { return cmp.Compare(a.AtS, b.AtS) })
 	return t

@@ -166,7 +166,7 @@ func (r *Rig) Run() (*Result, error) {
 			Lane: l.number, Lanes: r.cfg.Lanes, Slots: len(l.slots), Conns: r.cfg.share(r.cfg.Conns, l.number),
 			Size: r.cfg.Size, Sizes: r.cfg.Sizes, Keys: r.cfg.Keys, Consistency: r.cfg.Consistency, Foreign: r.cfg.Foreign,
 			ReadFrom: r.cfg.ReadFrom, Readers: r.cfg.Readers, Workload: r.cfg.Workload, Observer: l.observer(),
-			Clock: l.clock, Complete: l.completed, Event: l.event, Fail: l.fail,
+			Clock: l.clock, Complete: l.completed, Event: l.event, Fail: l.fail, reason: &l.reason,
 		})
 		if err != nil {
 			for _, l := range r.lanes[:i] {
@@ -458,6 +458,7 @@ func (r *Rig) sofar() *Result {
 		Events:        t.events,
 		Clients:       r.coll.records(c.Pace),
 		EventsLeftOff: t.eventsLeftOff,
+		Errors:        t.errors.describe(),
 		Rig: record.Rig{
 			Library: r.library, LaneCPUShare: 1, Backpressure: t.backpressure, Waited: t.waited, OutOfRange: t.outOfRange, Violations: t.violations,
 		},

@@ -87,8 +87,14 @@ func (p *Part) Append(b []byte) []byte {
 	for _, h := range p.all() {
 		b = appendHistogram(b, h)
 	}
-	events, _ := json.Marshal(p.tally.events) // they are words and finite numbers
-	return append(b, events...)
+	texts, _ := json.Marshal(partTexts{p.tally.events, p.tally.errors.used()}) // they are words and finite numbers
+	return append(b, texts...)
+}
+
+// partTexts end a Part's encoding, as JSON.
+type partTexts struct {
+	Events []record.Event
+	Errors []record.RequestError
 }
 
 // appendHistogram writes how many buckets are not empty, and for each how many empty ones
@@ -151,8 +157,16 @@ func (c Config) Part(b []byte) (*Part, error) {
 			at += gap + 1
 		}
 	}
-	if !ok || json.Unmarshal(b, &p.tally.events) != nil || len(p.tally.events) > maxEvents*MaxLanes {
+	var texts partTexts
+	if !ok || json.Unmarshal(b, &texts) != nil || len(texts.Events) > maxEvents*MaxLanes || len(texts.Errors) > len(p.tally.errors) {
 		return nil, errPart
+	}
+	p.tally.events = texts.Events
+	for _, e := range texts.Errors {
+		if e.Count <= 0 || e.Count > mostCounted {
+			return nil, errPart
+		}
+		p.tally.errors.add(e)
 	}
 	return p, nil
 }

@@ -37,6 +37,7 @@ func sample(c Config) *Part {
 		p.tally.windows[w].Offered = 1000
 	}
 	p.tally.carriedOver = -7
+	p.tally.errors.add(record.RequestError{Text: "busy", Outcome: "failed", Count: 2, LastS: 1})
 	p.tally.events = []record.Event{{AtS: 1.5, Kind: record.Leads, Node: 2, Term: 3}}
 	for i, h := range p.all() {
 		for v := range int64(i * 100) {
@@ -48,7 +49,7 @@ func sample(c Config) *Part {
 
 // What a client hands over arrives as it was, and no number is forgotten.
 func TestPart(t *testing.T) {
-	if n, want := len(new(tally).numbers()), leaves(reflect.TypeFor[tally]()); n != want {
+	if n, want := len(new(tally).numbers()), leaves(reflect.TypeFor[tally]())-leaves(reflect.TypeFor[errorTally]()); n != want {
 		t.Errorf("%d of a tally's %d numbers are handed over", n, want)
 	}
 	if n, want := len(new(row).numbers()), leaves(reflect.TypeFor[row]()); n != want {

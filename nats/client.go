@@ -308,6 +308,6 @@ func (p *protocol) acknowledged(l *follow.Link, f *frame) error {
 		p.refusal = text
 		p.w.Event(record.Event{Kind: record.Refused, Node: l.Node, Text: text})
 	}
-	l.Done(id, loadgen.Completion{Outcome: how})
+	l.Unserved(id, how, text)
 	return nil
 }

@@ -39,6 +39,8 @@ type answer struct {
 	order   uint64
 	value   value
 	close   bool
+
+	refusal string // the beginning of the last body with an error
 }
 
 // dial starts to look for the leader among the nodes at addrs, node i at
@@ -113,6 +115,9 @@ func (p *protocol) Read(l *follow.Link, in []byte) (used int, err error) {
 			a.skip, a.close, a.value = n+h.Length, h.Close, value{}
 			if a.verdict, a.order = judge(h.Status, body); a.verdict == refused || a.verdict == unclear {
 				p.note(l, h.Status, body)
+				if head := body[:min(len(body), 1024)]; a.refusal != string(head) {
+					a.refusal = string(head)
+				}
 			}
 			if a.reads && a.verdict == unclear {
 				a.verdict = refused // it has changed nothing
@@ -134,6 +139,8 @@ func (p *protocol) Read(l *follow.Link, in []byte) (used int, err error) {
 	}
 	if a.verdict == redirected {
 		l.Again(a.id)
+	} else if a.verdict != applied {
+		l.Unserved(a.id, a.verdict, a.refusal)
 	} else {
 		l.Done(a.id, loadgen.Completion{Outcome: a.verdict, Value: a.value.number, Order: a.order})
 	}

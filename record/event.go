@@ -74,3 +74,14 @@ func (e Event) String() string {
 	}
 	return line
 }
+
+// RequestError counts the requests of a run, including its warm-up, that ended with one error.
+type RequestError struct {
+	Text string `json:"text"`
+	// Outcome is "failed" if they were certainly not applied, and otherwise "unknown".
+	Outcome string `json:"outcome"`
+	Count   int64  `json:"count"`
+	// FirstS and LastS count from the run's first instant.
+	FirstS float64 `json:"first_s"`
+	LastS  float64 `json:"last_s"`
+}

@@ -90,6 +90,8 @@ type Run struct {
 	// EventsLeftOff counts what was too much.
 	Events        []Event `json:"events,omitempty"`
 	EventsLeftOff int64   `json:"events_left_off,omitempty"`
+	// Errors say why requests that were sent were not acknowledged, the most frequent first.
+	Errors []RequestError `json:"errors,omitempty"`
 	// Script is what was done to the cluster on purpose, as it was asked for, and Faults
 	// are what came of it, in order.
 	Script string  `json:"script,omitempty"`

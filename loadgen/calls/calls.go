@@ -207,6 +207,7 @@ func (c *Client) complete(id uint32, err error, at int64) {
 		if errors.Is(err, ErrNotApplied) {
 			end.Outcome = loadgen.Failed
 		}
+		c.w.Explain(err.Error())
 		if at >= c.tellAt {
 			c.tellAt = at + tellEvery
 			c.w.Event(record.Event{Kind: record.Error, Text: fmt.Sprintf("%.200v", err)})

@@ -224,6 +224,10 @@ func (c *Client) end(l *Link) {
 	if own(err) {
 		c.w.Fail(fmt.Errorf("connection to node %d at %s: %w: use fewer (-conns) or allow more (ulimit -n, net.ipv4.ip_local_port_range)", l.Node, l.Addr, err))
 	}
+	var why string
+	if held > 0 {
+		why = "the connection ended: " + err.Error()
+	}
 	for id := l.conn; l.held > 0; id += uint32(c.conns) {
 		s := &c.slots[id]
 		if int(s.place) != l.Node {
@@ -236,6 +240,7 @@ func (c *Client) end(l *Link) {
 			c.wait(id)
 		default:
 			c.protocol.Lost(id)
+			c.w.Explain(why)
 			c.complete(id, loadgen.Completion{Outcome: loadgen.Unknown, At: c.at})
 		}
 	}
@@ -385,6 +390,7 @@ func (c *Client) cut(n *node, why string) {
 func (c *Client) abandon() {
 	for i := range c.lines {
 		for id := c.lines[i].first; id != none; id = c.slots[id].next {
+			c.w.Explain("no leader was known")
 			c.complete(id, loadgen.Completion{Outcome: loadgen.Failed, At: c.at})
 		}
 		c.lines[i] = line{none, none}

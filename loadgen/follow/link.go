@@ -134,6 +134,12 @@ func (l *Link) Done(id uint32, how loadgen.Completion) {
 	l.client.complete(id, how)
 }
 
+// Unserved is Done for a request that was answered with an error. The record keeps the text.
+func (l *Link) Unserved(id uint32, how loadgen.Outcome, text string) {
+	l.client.w.Explain(text)
+	l.Done(id, loadgen.Completion{Outcome: how})
+}
+
 // Again says that request id, which l holds, was certainly not applied, because
 // the node does not lead: it is sent to the leader.
 func (l *Link) Again(id uint32) {
@@ -164,6 +170,7 @@ func (l *Link) Continue(id uint32) {
 func (l *Link) retry(id uint32) {
 	c := l.client
 	if c.slots[id].tries >= MaxTries || c.pinned != nil {
+		c.w.Explain("every attempt was redirected or refused")
 		c.complete(id, loadgen.Completion{Outcome: loadgen.Failed, At: c.at})
 		return
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"strings"
 
 	"raftrig/internal/load/http1"
 	"raftrig/internal/load/httpapi"
@@ -42,6 +43,9 @@ type protocol struct {
 	encoder httpapi.Encoder
 	decoder httpapi.Decoder
 	noteAt  int64
+
+	refusal     httpapi.Reply // the last one
+	refusalText string
 
 	dialed           []bool         // by node: it has a link
 	questions, spare []*follow.Link // those that await their node's status
@@ -129,8 +133,8 @@ func (p *protocol) Read(l *follow.Link, in []byte) (int, error) {
 	}
 	reply := httpapi.ReplyIn(state.reader.Status, state.reader.Body)
 	how := p.classify(state.op, reply)
-	if how.Outcome != loadgen.OK && p.notesNow() {
-		p.w.Event(record.Event{Kind: record.Error, Node: l.Node, Text: fmt.Sprintf("%v: HTTP %s", how.Outcome, show(reply))})
+	if how.Outcome != loadgen.OK {
+		p.explain(l, how.Outcome, reply)
 	}
 	if cap(state.reader.Body) > http1.MaxLine+4*p.w.Size { // thousands of links must not keep a large reply each
 		state.reader.Body = nil
@@ -139,6 +143,16 @@ func (p *protocol) Read(l *follow.Link, in []byte) (int, error) {
 		err = io.EOF
 	}
 	return used, err
+}
+
+// explain reports a reply that acknowledges nothing. A repeated one allocates nothing.
+func (p *protocol) explain(l *follow.Link, how loadgen.Outcome, reply httpapi.Reply) {
+	if head := reply.Body[:min(len(reply.Body), maxShown)]; reply.Status != p.refusal.Status || head != p.refusal.Body {
+		p.refusal.Status, p.refusal.Body, p.refusalText = reply.Status, strings.Clone(head), "HTTP "+show(reply)
+	}
+	if p.w.Explain(p.refusalText); p.notesNow() {
+		p.w.Event(record.Event{Kind: record.Error, Node: l.Node, Text: fmt.Sprintf("%v: %s", how, p.refusalText)})
+	}
 }
 
 func (p *protocol) classify(op loadgen.Operation, reply httpapi.Reply) loadgen.Completion {
