@@ -22,6 +22,8 @@ func init() { logger.SetLoggerFactory(func(string) logger.ILogger { return libra
 // says once a second or more that a node cannot be reached.
 const repeatInterval = 10 * time.Second
 
+const timeFormat = "2006-01-02T15:04:05.000Z"
+
 // logbook writes messages of level error to the output of the node that was
 // started last, in lines.
 type logbook struct {
@@ -66,7 +68,16 @@ func (l *logbook) error(format string, args ...any) {
 		l.written = make(map[string]time.Time)
 	}
 	l.written[format] = now
-	fmt.Fprintf(l.output(), "%s %s\n", now.UTC().Format("2006-01-02T15:04:05.000Z"), line(format, args))
+	fmt.Fprintf(l.output(), "%s %s\n", now.UTC().Format(timeFormat), line(format, args))
+}
+
+// detail writes a message below level error, if the node is verbose.
+func (l *logbook) detail(level, format string, args []any) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if n := len(l.nodes); n > 0 && l.nodes[n-1].options.Verbose {
+		fmt.Fprintf(l.output(), "%s [%s] %s\n", time.Now().UTC().Format(timeFormat), level, line(format, args))
+	}
 }
 
 // fatal ends the process. The library calls it where it cannot go on, from
@@ -108,9 +119,9 @@ func line(format string, args []any) string {
 // libraryLogger is the library's view.
 type libraryLogger struct{ *logbook }
 
-func (libraryLogger) SetLevel(logger.LogLevel)    {}
-func (libraryLogger) Debugf(string, ...any)       {}
-func (libraryLogger) Infof(string, ...any)        {}
-func (libraryLogger) Warningf(string, ...any)     {}
-func (l libraryLogger) Errorf(f string, a ...any) { l.error(f, a...) }
-func (l libraryLogger) Panicf(f string, a ...any) { l.fatal(f, a...) }
+func (libraryLogger) SetLevel(logger.LogLevel)      {}
+func (libraryLogger) Debugf(string, ...any)         {}
+func (l libraryLogger) Infof(f string, a ...any)    { l.detail("INFO", f, a) }
+func (l libraryLogger) Warningf(f string, a ...any) { l.detail("WARN", f, a) }
+func (l libraryLogger) Errorf(f string, a ...any)   { l.error(f, a...) }
+func (l libraryLogger) Panicf(f string, a ...any)   { l.fatal(f, a...) }

@@ -24,7 +24,9 @@ UNSUPPORTED = $(if $(and $(filter written,$(DURABLE)),$(always-syncs)),etcd befo
 
 # STOCK=1 is PROFILE=stock, and also fixes DURABLE and ELECTION_TIMEOUT at etcd's defaults.
 stock = $(call on,STOCK)$(if $(rig-config),,$(filter stock,$(rig-profile)))
-TUNED = --quota-backend-bytes 8589934592 --log-level error $(if $(filter 3.4.%,$(version)),--logger zap --pre-vote) $(if $(SNAPSHOT_EVERY),,--snapshot-count 100000)
+# UNTIMED keeps the release's own log level and pre-vote.
+timed = $(if $(call on,UNTIMED),,$(1))
+TUNED = --quota-backend-bytes 8589934592 $(call timed,--log-level error) $(if $(filter 3.4.%,$(version)),--logger zap $(call timed,--pre-vote)) $(if $(SNAPSHOT_EVERY),,--snapshot-count 100000)
 snapshots = $(if $(SNAPSHOT_EVERY),--snapshot-count $(call quote,$(SNAPSHOT_EVERY)) $(if $(catch-up),$(catch-up) $(call quote,$(SNAPSHOT_EVERY))))
 # etcd takes ms, and wants five heartbeats or more in that time: it has ten.
 ms = $(or $(patsubst %ms,%,$(filter %ms,$(1))),$(patsubst %s,%000,$(1)))

@@ -6,14 +6,16 @@ import (
 	"io"
 	"strings"
 	"sync"
+	"time"
 
 	"go.etcd.io/raft/v3"
 )
 
-// logger writes lines of level error, and is quiet about the rest.
+// logger writes lines of level error, or if it is verbose from level info.
 type logger struct {
 	// fail ends the process: the library calls Panic and Fatal where it cannot go on.
-	fail func(error)
+	fail    func(error)
+	verbose bool
 
 	mu   sync.Mutex
 	out  io.Writer
@@ -55,9 +57,16 @@ func (l *logger) Panicf(format string, v ...any) { l.fail(fmt.Errorf(format, v..
 func (l *logger) Fatal(v ...any)                 { l.fail(errors.New(fmt.Sprint(v...))) }
 func (l *logger) Fatalf(format string, v ...any) { l.fail(fmt.Errorf(format, v...)) }
 
-func (l *logger) Debug(...any)            {}
-func (l *logger) Debugf(string, ...any)   {}
-func (l *logger) Info(...any)             {}
-func (l *logger) Infof(string, ...any)    {}
-func (l *logger) Warning(...any)          {}
-func (l *logger) Warningf(string, ...any) {}
+func (l *logger) Debug(...any)          {}
+func (l *logger) Debugf(string, ...any) {}
+
+func (l *logger) Info(v ...any)                    { l.Infof("%s", fmt.Sprint(v...)) }
+func (l *logger) Infof(format string, v ...any)    { l.detail("INFO", format, v...) }
+func (l *logger) Warning(v ...any)                 { l.Warningf("%s", fmt.Sprint(v...)) }
+func (l *logger) Warningf(format string, v ...any) { l.detail("WARN", format, v...) }
+
+func (l *logger) detail(level, format string, v ...any) {
+	if l.verbose {
+		l.line(fmt.Sprintf("%s [%s] %s", time.Now().UTC().Format("2006-01-02T15:04:05.000Z"), level, fmt.Sprintf(format, v...)))
+	}
+}

@@ -62,7 +62,7 @@ func newNode(o serve.Options, s settings, peers *serve.Peers) *node {
 		options:  o,
 		settings: s,
 		in:       newMailbox(),
-		log:      &logger{out: o.LogOutput, fail: o.Fail},
+		log:      &logger{out: o.LogOutput, fail: o.Fail, verbose: o.Verbose},
 		stop:     make(chan struct{}),
 		stopped:  make(chan struct{}),
 	}

@@ -6,7 +6,8 @@ CLIENT_FLAGS = -port $(call quote,$(PORT))
 FOLLOWER_READS ?= $(filter local,$(or $(LIBRARY_READS),local))
 LOG_FLAGS = $(call flag,snapshot-threshold,SNAPSHOT_EVERY) $(call flag,snapshot-trailing,SNAPSHOT_EVERY)
 SERVER_CMD = $(SERVER_BIN) -id {id} -addr {addr} -port $(call quote,$(PORT)) -raft-port $(call quote,$(RAFT_PORT)) \
-	-peers $(call quote,{peers:$(RAFT_PORT)}) -shared={shared} $(NODE_FLAGS) $(call flag,profile,rig-profile) $(LOG_FLAGS) $(SERVER_FLAGS_OWN) $(call split,$(SERVER_FLAGS))
+	-peers $(call quote,{peers:$(RAFT_PORT)}) -shared={shared} $(NODE_FLAGS) $(call flag,profile,rig-profile) $(LOG_FLAGS) \
+	$(if $(call on,UNTIMED),-verbose) $(SERVER_FLAGS_OWN) $(call split,$(SERVER_FLAGS))
 
 include $(dir $(lastword $(MAKEFILE_LIST)))../common.mk
 

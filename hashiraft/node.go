@@ -63,6 +63,9 @@ func start(o serve.Options, s settings) (_ *node, err error) {
 		n.queue = newCallers()
 	}
 	logger := hclog.New(&hclog.LoggerOptions{Name: "raft", Level: hclog.Error, Output: o.LogOutput})
+	if o.Verbose {
+		logger.SetLevel(hclog.Info)
+	}
 	peers, err := o.ListenRaft()
 	if err != nil {
 		return nil, err

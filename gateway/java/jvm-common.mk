@@ -20,7 +20,8 @@ JVM = $(if $(java-auto),$(java-launcher)) $(call quote,$(JAVA)) -XX:-UsePerfData
 	$(java-flags) $(call split,$(filter-out auto,$(JAVA_OPTS)))
 SERVER_CMD = $(JVM) -jar $(SERVER_JAR) --id {id} --addr {addr} --port $(call quote,$(PORT)) --peers $(call quote,{peers:$(RAFT_PORT)}) \
 	--cores {cores} --shared {shared} $(if $(filter-out memory,$(DURABLE)),,--memory {memory}) $(NODE_FLAGS) \
-	$(call long-flag,profile,rig-profile) $(call long-flag,snapshot-threshold,SNAPSHOT_EVERY) $(SERVER_FLAGS_OWN) $(call split,$(SERVER_FLAGS))
+	$(call long-flag,profile,rig-profile) $(call long-flag,snapshot-threshold,SNAPSHOT_EVERY) \
+	$(if $(call on,UNTIMED),$(if $(call rig-has-flag,log-level),,--log-level info)) $(SERVER_FLAGS_OWN) $(call split,$(SERVER_FLAGS))
 
 java-lacks = $(if $(shell command -v $(call quote,$(1)) 2>/dev/null),,$(1) is not on the PATH: install Debian's $(2))
 MISSING = $(or $(call java-lacks,$(JAVA),openjdk-17-jdk-headless),$(call java-lacks,javac,openjdk-17-jdk-headless),$(call java-lacks,mvn,maven))

@@ -76,8 +76,9 @@ type Options struct {
 	// Stamps take when entries of the log come to the stages of a write. An adapter that
 	// does not tell has runs without them.
 	Stamps *gateway.Stamps
-	// LogOutput takes the library's own messages of level error.
+	// LogOutput takes the library's own messages of level error, or with Verbose from level info.
 	LogOutput io.Writer
+	Verbose   bool
 	// Fail ends the process, with the reason in one line: for a node that cannot go on, as
 	// on a full disk. What is on its way then has no answer.
 	Fail func(error)
@@ -154,6 +155,9 @@ func run(p Program, args []string, stdout, stderr io.Writer, fail func(error)) (
 		return errors.Join(err, node.Close())
 	}
 	reported := settings(c.flags)
+	if !c.Verbose {
+		delete(reported, "verbose") // runs stay comparable with those of servers that lack the flag
+	}
 	if n, ok := node.(interface{ PreVote() bool }); ok && !n.PreVote() {
 		reported["pre-vote"] = "false" // the liveness check then expects returning followers to cause elections
 	}

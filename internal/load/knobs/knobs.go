@@ -29,6 +29,7 @@ type Knobs struct {
 	Leader      int  // the node that must lead; 0 for any
 	Degraded    bool // run even if a node is down
 	Faults      string
+	Untimed     bool // the run looks only for violations
 
 	Observe    bool
 	Inspect    bool // download the data of an existing cluster

@@ -90,6 +90,9 @@ func (r *Run) findHosts(ctx context.Context) (err error) {
 }
 
 func (r *Run) lockHost(ctx context.Context) error {
+	if r.knobs.Untimed && !r.target.OnFleet() { // on a fleet, another run would use the same nodes
+		return nil
+	}
 	unlock, err := hostlock.Take(ctx, r.options.LockDir, r.console.noteWait)
 	if err == nil {
 		r.onClose(unlock)
