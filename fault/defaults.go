@@ -1,5 +1,7 @@
 package fault
 
+import "time"
+
 // DefaultScript is what make faults runs: every kind of fault, and then the sequences that
 // provoke known classes of safety bugs. The order matters, because a node that installs a
 // leader's snapshot loses any evidence of a bug in its own state.
@@ -63,11 +65,15 @@ calm heal
 // snapshots by then, and the safety check sees what they have kept of all earlier writes.
 const quickScript = `calm kill leader for 10s
 calm cut leader for 8s
+calm kill leader for 10s
 calm kill nodes for 1s`
 
-// Quick returns the short default script: a leader crash, a partition and a restart of all nodes.
+// Quick returns the short default script: two leader crashes, a partition and a restart of all nodes.
 // Its steps are among those of DefaultScript, so their figures can be compared.
 func Quick() Script {
 	steps, _ := Parse(quickScript, AnyNode)
 	return steps
 }
+
+// Usual is how long the script takes on a cluster that recovers from each step as most do.
+func (s Script) Usual() time.Duration { return s.Longest(0, 5*time.Second) }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"time"
 
 	"raftrig/internal/load/knobs"
 	"raftrig/internal/option"
@@ -151,6 +152,9 @@ func (p *Product) PlanArguments(ctx context.Context, command string) ([]string, 
 		verb = x.Verb
 		if flags, err = x.Args(c.value); err != nil {
 			return nil, UsageError{err}
+		}
+		if timeout, err := time.ParseDuration(c.word("declared-timeout")); err == nil && x.Scope == option.AnyCluster {
+			flags = append(flags, "-election-timeout", timeout.String())
 		}
 	} else if command == "client" {
 		if verb, flags = "repeat", c.flags("repeats", "REPEATS"); flags == nil {

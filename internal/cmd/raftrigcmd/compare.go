@@ -81,6 +81,9 @@ func (s *session) figures() error {
 			option.Var{Name: "NAME", Value: "figures-" + record.Commit},
 			option.Var{Name: "REPEATS", Value: cmp.Or(s.value("REPEATS"), "1")},
 			option.Var{Name: "FIGURES", Value: "figures"})
+		if s.value("QUICK") == "1" { // it is meant for choose
+			matrix.given = append(matrix.given, option.Var{Name: "QUICK", Value: "0"})
+		}
 		if matrixErr = matrix.faults(); matrixErr != nil && !isResult(matrixErr) {
 			return matrixErr
 		}
@@ -97,6 +100,13 @@ func (s *session) faults() error {
 	if option.IsSearch(s.value("FAULTS")) {
 		return s.collect(s.search)
 	}
+	name, args := cmp.Or(s.value("NAME"), "faults"), append([]string{"faults"}, s.flags("figures", "FIGURES")...)
+	if s.value("QUICK") == "1" {
+		if s.value("FIGURES") != "" {
+			return usagef("FIGURES: a quick run has too few samples to publish: remove FIGURES or QUICK")
+		}
+		name, args = name+option.QuickSuffix, append(args, "-quick")
+	}
 	products, err := s.products(s.options("PRODUCTS", "FIGURES")...)
 	if err != nil {
 		return err
@@ -104,7 +114,7 @@ func (s *session) faults() error {
 	var files []string
 	var failed error
 	shown := terminal.Is(s.Stdout) // each product prints its table as soon as it has one
-	for _, p := range products {
+	for p := range s.inTurn("faults", products) {
 		missing, err := p.Missing(s.ctx)
 		if missing != "" {
 			s.printf("SKIP %s: %s\n", p.Name, missing)
@@ -128,7 +138,7 @@ func (s *session) faults() error {
 				continue
 			}
 		}
-		file := filepath.Join(cmp.Or(s.value("OUT"), filepath.Join("results", p.Name)), cmp.Or(s.value("NAME"), "faults")+".csv")
+		file := filepath.Join(cmp.Or(s.value("OUT"), filepath.Join("results", p.Name)), name+".csv")
 		if _, err := os.Stat(s.path(file)); err == nil && !slices.Contains(files, file) {
 			files = append(files, file)
 		}
@@ -137,7 +147,6 @@ func (s *session) faults() error {
 		return cmp.Or(failed, errors.New("faults: no product could be measured: raftrig doctor lists what is missing"))
 	}
 	s.Last = s.Last && failed == nil
-	args := append([]string{"faults"}, s.flags("figures", "FIGURES")...)
 	if shown {
 		args = append(args, "-brief")
 	}

@@ -119,10 +119,10 @@ func (s *session) words(g goal) terminal.Words {
 
 // exportWords lets a goal's programs report errors in the user's words.
 func (s *session) exportWords(g goal) {
-	if !terminal.Is(s.Stderr) {
-		return
-	}
 	w := s.words(g)
+	if g.product == nil && rootCommands[g.command] != nil || g.product != nil && option.IsCommand(g.command) {
+		w.Command = g.command // what another target of make runs is not raftrig's to name
+	}
 	if outer := s.outer; outer != nil { // this command line is a rewritten one
 		w.Make, w.Dashed = outer.Make, outer.Dashed
 	}

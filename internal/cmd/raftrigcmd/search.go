@@ -18,7 +18,7 @@ func (s *session) search(streams rig.Streams) error {
 	}
 	var outcomes []string
 	var failed error
-	for _, p := range products {
+	for p := range s.inTurn("faults", products) {
 		missing, err := p.Missing(s.ctx)
 		if missing != "" {
 			s.printf("SKIP %s: %s\n", p.Name, missing)

@@ -7,12 +7,14 @@ import (
 	"raftrig/internal/results/faultcost"
 	"raftrig/internal/results/figures"
 	"raftrig/internal/study"
+	"raftrig/internal/study/comparison"
 )
 
 // faultsVerb prints what faults cost, product by product and side by side.
 func faultsVerb(e env, f *flag.FlagSet, args []string) error {
 	folder := f.String("figures", "", "`folder` of figures that keeps the records")
 	brief := f.Bool("brief", false, "print only the table that compares several products")
+	quick := f.Bool("quick", false, "say what the runs lack, compared with a plan without QUICK")
 	files, format, err := formatted(f, args)
 	if err != nil {
 		return err
@@ -20,6 +22,9 @@ func faultsVerb(e env, f *flag.FlagSet, args []string) error {
 	all, err := faultcost.Read(files)
 	if err != nil {
 		return study.Usagef("%w", err)
+	}
+	if *quick {
+		comparison.MarkQuick(all)
 	}
 	for _, d := range all {
 		if *folder != "" {

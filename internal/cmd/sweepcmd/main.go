@@ -73,6 +73,8 @@ type env struct {
 	executor       func(*engine.Engine) study.Executor
 	// check makes a verb that runs a product return after it has validated its arguments.
 	check bool
+	// estimate is as in comparison.Env.
+	estimate *time.Duration
 }
 
 // verbs by name. A verb defines its flags, parses its arguments by parse, and
@@ -93,7 +95,7 @@ var verbs = map[string]verbFunc{
 func init() {
 	for _, c := range option.Comparisons {
 		verbs[c.Verb] = func(e env, f *flag.FlagSet, args []string) error {
-			env := comparison.Env{Stdout: e.stdout, Stderr: e.stderr, Again: e.again, Executor: e.executor, Check: e.check}
+			env := comparison.Env{Stdout: e.stdout, Stderr: e.stderr, Again: e.again, Executor: e.executor, Check: e.check, Estimate: e.estimate}
 			return comparison.Run(e.ctx, env, c, f, func() ([]string, error) { return parse(f, args) })
 		}
 	}
@@ -189,7 +191,7 @@ func status(e env, f *flag.FlagSet, err error) int {
 		f.PrintDefaults()
 		return 0
 	}
-	fmt.Fprintln(record.Printable(e.stderr), terminal.Error(e.stderr, f.Name(), err.Error()))
+	fmt.Fprintln(record.Printable(e.stderr), terminal.Error(e.stderr, terminal.Command(f.Name()), err.Error()))
 	if errors.Is(err, engine.ErrInterrupted) {
 		return exitInterrupted
 	}

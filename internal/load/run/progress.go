@@ -5,18 +5,11 @@ import (
 	"fmt"
 	"math"
 	"sync"
-	"time"
 
 	"raftrig/internal/load/knobs"
 	"raftrig/internal/text/terminal"
 	"raftrig/loadgen/report"
 	"raftrig/record"
-)
-
-// What a step of a fault script typically takes beyond its own duration, for the progress bar.
-const (
-	usualInjection = time.Second
-	usualRecovery  = 6 * time.Second
 )
 
 // progress reports each second of a run: to a terminal as a bar, and elsewhere as a line.
@@ -25,6 +18,7 @@ type progress struct {
 	knobs   record.Knobs
 	// estimateS is the likely length of a window that a script ends. knobs.MeasureS is then 0.
 	estimateS float64
+	steps     *stepCosts // nil without a script or a terminal
 
 	mu       sync.Mutex
 	errors   int64 // failed, lost and dropped requests so far
@@ -36,7 +30,11 @@ func (r *Run) showProgress(context.Context) (observer, error) {
 	p := &progress{console: r.console, knobs: knobs.Offered(k.Config)}
 	p.knobs.Mode, p.knobs.Threads, p.knobs.WarmupS, p.knobs.MeasureS = k.Mode.String(), k.Threads, k.Warmup.Seconds(), k.Measure.Seconds()
 	if s := r.script; s != nil {
-		p.knobs.MeasureS, p.estimateS = 0, max(s.minWindow, s.steps.Longest(usualInjection, usualRecovery)).Seconds()
+		p.knobs.MeasureS, p.estimateS = 0, max(s.minWindow, s.steps.Usual()).Seconds()
+		if terminal.Live() {
+			p.steps = &stepCosts{script: s}
+			r.onClose(func() { terminal.RunPanel(terminal.Panel{}) })
+		}
 	}
 	return observer{
 		planned:      func(*record.Run) { terminal.Show(p.status(0, nil)) },
@@ -53,6 +51,9 @@ func (p *progress) second(s record.Second) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.errors += s.Failed + s.Lost + s.Dropped
+	if p.steps != nil {
+		p.steps.second(s)
+	}
 	hasBar := terminal.Live()
 	if hasBar && !p.draining {
 		terminal.Show(p.status(float64(s.Second+1), report.LiveFigures(s, p.errors)))

@@ -13,6 +13,7 @@ import (
 	"raftrig/internal/results"
 	"raftrig/internal/results/explain"
 	"raftrig/internal/results/proof"
+	"raftrig/internal/results/quick"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
 )
@@ -44,6 +45,8 @@ type Product struct {
 	Faults           []Cost `json:"faults"`
 	// Diagnoses has that of each run, in order.
 	Diagnoses []*record.Diagnosis `json:"diagnoses"`
+	// Quick is nil for a full plan.
+	Quick *quick.Note `json:"quick,omitempty"`
 
 	// Files are the records of all runs.
 	Files []string `json:"-"`

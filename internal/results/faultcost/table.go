@@ -190,6 +190,7 @@ func printText(w io.Writer, format string, all []*Product) error {
 			}
 			fmt.Fprintln(w, line)
 		}
+		d.Quick.Write(w, format)
 		fmt.Fprintln(w)
 	}
 	return PrintSideBySide(w, format, all)
@@ -202,7 +203,11 @@ func PrintSideBySide(w io.Writer, format string, all []*Product) error {
 	}
 	fmt.Fprintln(w, "Median outage / median election time (worst outage), in seconds, of n samples")
 	fmt.Fprintln(w)
-	return cell.WriteTable(w, format, SideBySide(all))
+	err := cell.WriteTable(w, format, SideBySide(all))
+	if all[0].Quick != nil {
+		fmt.Fprintln(w, "\nquick: these are too few samples to rank the products; run it without QUICK for that")
+	}
+	return err
 }
 
 func (d *Product) row(c Cost) []string {

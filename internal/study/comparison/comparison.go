@@ -33,6 +33,8 @@ type Env struct {
 	Executor func(*engine.Engine) study.Executor
 	// Check makes it only validate the command line. It builds, starts and writes nothing.
 	Check bool
+	// Estimate, with Check, receives the time of a comparison that is run once per product. It may be nil.
+	Estimate *time.Duration
 }
 
 // command is one invocation, with the flags that all comparisons have.

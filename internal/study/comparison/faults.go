@@ -25,22 +25,23 @@ import (
 
 func init() { definitions["inject"] = defineFaults }
 
-// What a step of a script typically takes beside its own time, for the estimate.
-const (
-	usualMaking = time.Second
-	usualCalm   = 6 * time.Second
-)
-
 func defineFaults(f *flag.FlagSet) planner {
 	sheet := &study.Sheet{NeedsRecords: true}
 	sheet.Rates = []int64{500}
 	RateFlag(f, &sheet.Rates[0], "rate", "`rate` of the open loop (default 500)")
-	f.IntVar(&sheet.Repeats, "repeats", 5, "runs to make")
+	f.IntVar(&sheet.Repeats, "repeats", fullFaultRuns, "runs to make")
 	f.Uint64Var(&sheet.Seed, "seed", 0, "seed of the runs; 0 draws one and prints it")
 	failOn := f.String("fail-on", "", "`properties` whose violation ends the command, separated by commas")
-	f.Bool("quick", false, "make one run of a short script, or a short search")
+	election := f.Duration("election-timeout", 0, "the servers' declared election `timeout`, for an estimate without a cluster")
+	quick := f.Bool("quick", false, "make one run of a short script, or a short search")
 	searching := defineSearch(f)
 	return func(c *command) (*study.Plan, error) {
+		searches := option.IsSearch(valueOf(c.knobs, "FAULTS"))
+		if *quick && !searches {
+			if c.shortenFaultRuns(); searching.given("REPEATS") == "" {
+				sheet.Repeats = 1
+			}
+		}
 		subject, err := c.subject()
 		if err != nil {
 			return nil, err
@@ -49,20 +50,29 @@ func defineFaults(f *flag.FlagSet) planner {
 		if err != nil {
 			return nil, study.Usagef("FAIL_ON: %v", err)
 		}
-		searches := option.IsSearch(subject.Knob("FAULTS"))
 		if !c.Check && !checkable(properties, subject, searches && slices.Contains(typed.List(searching.varies), "WORKLOAD")) {
 			return nil, study.Usagef("FAIL_ON=%s: only etcd's WORKLOAD=%s has watches and leases: use that, or select other properties", *failOn, workload.Kubernetes)
 		}
 		if searches {
+			if c.Estimate != nil {
+				*c.Estimate = searchTime(searching, *quick)
+			}
 			return nil, searching.prepare(c, subject, sheet, properties)
 		}
 		if name := searching.given(option.SearchOptions...); name != "" { // it may be meant for another command of the line
 			fmt.Fprintf(c.Stderr, "note: faults reads %s only with FAULTS=random\n", name)
 		}
 		subject.Executor = logKeeper{subject.Executor, c.eng, c.Stderr}
+		s := &faultRuns{schedule: c.scheduled(sheet, subject), notes: c.Stderr, quick: *quick}
+		if *failOn != "" {
+			s.failOn = properties
+		}
 		if err := sheet.Validate(); err != nil { // the default script is chosen on a cluster
 			return nil, study.Usagef("%w", err)
 		} else if c.Check {
+			if c.Estimate != nil {
+				*c.Estimate = s.forecast(c, *election, PauseOf(f))
+			}
 			return nil, errChecked
 		}
 		nodes, err := subject.Nodes(c.ctx)
@@ -70,10 +80,6 @@ func defineFaults(f *flag.FlagSet) planner {
 			return nil, err
 		}
 		running := slices.ContainsFunc(nodes, func(n engine.Node) bool { return n.Err == "" })
-		s := &faultRuns{schedule: c.scheduled(sheet, subject), notes: c.Stderr}
-		if *failOn != "" {
-			s.failOn = properties
-		}
 		var steps fault.Script
 		if text := subject.Knob("FAULTS"); text == "" {
 			if steps, err = s.defaultScript(c, running); err != nil {
@@ -90,17 +96,14 @@ func defineFaults(f *flag.FlagSet) planner {
 			return nil, study.Usagef("FAULTS: %v", err)
 		}
 		s.load = []string{"FAULTS=" + steps.String()}
-		s.length = subject.Seconds("WARMUP", 10*time.Second) + steps.Longest(usualMaking, usualCalm)
+		s.length = scriptWindow(subject, steps)
 		sheet.Knobs = append(slices.DeleteFunc(slices.Clone(sheet.Knobs), func(k string) bool { return strings.HasPrefix(k, "FAULTS=") }), s.load...)
 		p := s.plan(s)
 		switch {
 		case running && steps.ChangesMembers() && sheet.Repeats > 1:
 			return nil, study.Usagef("FAULTS: the script changes the members, so each run needs a new cluster: stop this one, or use REPEATS=1")
-		case running:
-		case steps.ChangesMembers(), steps.Has(fault.Corrupt), steps.Has(fault.PowerOff), s.failOn != nil:
-			p.Cluster = study.PerRun
-		default:
-			p.Cluster = study.Shared
+		case !running:
+			p.Cluster = s.ownCluster(steps)
 		}
 		return p, nil
 	}
@@ -122,6 +125,24 @@ type faultRuns struct {
 	timelines string
 	// failOn are the properties that end the plan, as safety violations always do.
 	failOn []string
+	quick  bool
+}
+
+// ownCluster says whether a run of the steps leaves a cluster that the next one can use.
+func (s *faultRuns) ownCluster(steps fault.Script) study.Cluster {
+	if steps.ChangesMembers() || steps.Has(fault.Corrupt) || steps.Has(fault.PowerOff) || s.failOn != nil {
+		return study.PerRun
+	}
+	return study.Shared
+}
+
+// allSteps returns the default script, before it is adapted to the hosts.
+func (s *faultRuns) allSteps() fault.Script {
+	if s.quick {
+		return fault.Quick()
+	}
+	steps, _ := fault.Parse(fault.DefaultScript, fault.AnyNode)
+	return steps
 }
 
 func (s *faultRuns) Add(r study.Result) bool {
@@ -133,10 +154,7 @@ func (s *faultRuns) Add(r study.Result) bool {
 
 // defaultScript returns the default faults that can be made here, and names the others.
 func (s *faultRuns) defaultScript(c *command, running bool) (fault.Script, error) {
-	steps, err := fault.Parse(fault.DefaultScript, fault.AnyNode)
-	if err != nil {
-		return nil, err
-	}
+	steps := s.allSteps()
 	var kinds []string
 	for _, step := range steps {
 		if kind := string(step.Fault.Kind); !slices.Contains(kinds, kind) {
@@ -152,10 +170,13 @@ func (s *faultRuns) defaultScript(c *command, running bool) (fault.Script, error
 		}
 		return err
 	}
-	if running {
+	// Disk faults depend on the nodes' files, and remote hosts get their programs with a start.
+	needsNodes := steps.Has(fault.FillDisk) || c.eng.Uses("SERVER_ELECTION_TIMEOUT") || valueOf(s.subject.Settings(false), "TRANSPORT") == "ssh"
+	var err error
+	if running || !needsNodes {
 		err = ask()
 	} else {
-		err = s.subject.Fresh(c.ctx, ask) // the disk faults depend on the nodes' files
+		err = s.subject.Fresh(c.ctx, ask)
 	}
 	if err != nil {
 		return nil, err
@@ -189,10 +210,11 @@ func (s *faultRuns) Next(subject *study.Subject) (study.Job, bool) {
 func (s *faultRuns) Progress(last *study.Result) string {
 	if last == nil {
 		ends := ""
-		if n := len(s.Left()); n > 0 {
-			ends = ", " + s.subject.Ends(n, s.length)
+		if len(s.Left()) > 0 {
+			ends = ", " + s.subject.PlanEnds()
 		}
-		return fmt.Sprintf("%s: %d runs of about %v, %d done, seed %d%s\n", s.CSV(), s.Repeats, s.length.Round(10*time.Second), len(s.subject.Results), s.Seed, ends)
+		length := s.subject.Seconds("WARMUP", 10*time.Second) + s.length
+		return fmt.Sprintf("%s: %d runs of about %v, %d done, seed %d%s\n", s.CSV(), s.Repeats, length.Round(10*time.Second), len(s.subject.Results), s.Seed, ends)
 	}
 	path := textfile.Stem(last.Row.Record) + ".svg"
 	if err := record.WriteFile(path, report.TimelineSVG(last.Run)); err != nil {
@@ -202,11 +224,22 @@ func (s *faultRuns) Progress(last *study.Result) string {
 	return fmt.Sprintf("%s  %s\n", s.status(), faultcost.Worst(last.Run))
 }
 
-func (s *faultRuns) Report() error {
-	var runs []*record.Run
+func (s *faultRuns) runs() (runs []*record.Run) {
 	for _, r := range s.subject.Results {
 		runs = append(runs, r.Run)
 	}
+	return runs
+}
+
+func (s *faultRuns) SoFar() [][]string {
+	if slices.Contains(s.runs(), nil) {
+		return nil
+	}
+	return faultcost.SoFar(s.runs())
+}
+
+func (s *faultRuns) Report() error {
+	runs := s.runs()
 	if runs == nil || slices.Contains(runs, nil) || s.subject.Changed() {
 		return nil
 	}
@@ -216,6 +249,9 @@ func (s *faultRuns) Report() error {
 	all, err := faultcost.Read([]string{s.CSV()})
 	if err != nil {
 		return err
+	}
+	if s.quick {
+		MarkQuick(all)
 	}
 	fmt.Fprintln(s.out)
 	err = cmp.Or(faultcost.Print(s.out, "text", all), s.writeResult(all))

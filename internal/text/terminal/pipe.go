@@ -91,6 +91,9 @@ func Relay(cmd *exec.Cmd) (finish func()) {
 	}
 	relayed, panel := false, false
 	split := &splitter{text: func(line []byte) { _, _ = collector.Write(line) }, status: func(s Status) {
+		if muted.Load() > 0 {
+			return
+		}
 		relayed, panel = true, panel || s.Panel != nil
 		send(s)
 	}}

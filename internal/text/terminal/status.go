@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"os"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -36,8 +37,21 @@ var current struct {
 	step Status
 }
 
+// muted counts the calls of Mute that have not ended.
+var muted atomic.Int32
+
+// Mute keeps the current step on the screen until end is called, for work that runs in parallel.
+// It drops this process's further steps, and all progress that it relays. Its own plan is still shown.
+func Mute() (end func()) {
+	muted.Add(1)
+	return func() { muted.Add(-1) }
+}
+
 // Show replaces the line of the current step. Like all progress, it does nothing unless Live.
 func Show(s Status) {
+	if muted.Load() > 0 {
+		return
+	}
 	current.Lock()
 	defer current.Unlock()
 	current.step = s

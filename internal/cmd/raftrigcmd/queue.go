@@ -1,0 +1,55 @@
+package raftrigcmd
+
+import (
+	"fmt"
+	"iter"
+	"strings"
+	"time"
+
+	"raftrig/internal/cmd/sweepcmd"
+	"raftrig/internal/study"
+	"raftrig/internal/text/terminal"
+	"raftrig/rig"
+)
+
+// inTurn yields the products of a command that runs a plan for each. It announces the time of
+// all, and has a terminal add those that follow to the current one's.
+func (s *session) inTurn(command string, products []*rig.Product) iter.Seq[*rig.Product] {
+	return func(yield func(*rig.Product) bool) {
+		var names, parts []string
+		var left time.Duration
+		times := map[*rig.Product]time.Duration{}
+		for _, p := range products {
+			if len(products) > 1 {
+				times[p] = s.estimate(p, command).Round(time.Second)
+			}
+			if times[p] > 0 {
+				names, parts, left = append(names, p.Name), append(parts, fmt.Sprint(p.Name, " ", times[p])), left+times[p]
+			}
+		}
+		if left > 0 {
+			fmt.Fprintf(s.Stderr, "estimate: %s, plus builds: %s\n", study.Ends(left), strings.Join(parts, ", "))
+		}
+		defer terminal.Queue("", 0)
+		for _, p := range products {
+			if times[p] > 0 {
+				names, left = names[1:], left-times[p]
+			}
+			if terminal.Queue(strings.Join(names, ", "), left); !yield(p) {
+				return
+			}
+		}
+	}
+}
+
+// estimate is 0 for a product that has nothing to run, or whose command will report an error.
+func (s *session) estimate(p *rig.Product, command string) time.Duration {
+	if missing, err := p.Missing(s.ctx); missing != "" || err != nil {
+		return 0
+	}
+	args, err := p.PlanArguments(s.ctx, command)
+	if args == nil || err != nil {
+		return 0
+	}
+	return sweepcmd.Estimate(s.ctx, args)
+}

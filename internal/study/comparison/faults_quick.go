@@ -1,0 +1,50 @@
+package comparison
+
+import (
+	"slices"
+	"strings"
+
+	"raftrig/fault"
+	"raftrig/internal/load/safety"
+	"raftrig/internal/option"
+	"raftrig/internal/results/faultcost"
+	"raftrig/internal/results/quick"
+	"raftrig/record"
+)
+
+// fullFaultRuns is the default REPEATS of faults.
+const fullFaultRuns = 5
+
+// shortenFaultRuns gives a quick plan its name and, unless the user has set one, its warm-up. The
+// script takes its own baseline before its first calm step.
+func (c *command) shortenFaultRuns() {
+	c.name += option.QuickSuffix
+	if c.given("WARMUP") == "" && !strings.Contains(c.given("FLAGS"), "-warmup") {
+		c.knobs = append(c.knobs, "WARMUP=2s")
+	}
+}
+
+// MarkQuick adds to each product what its runs lack, compared with faults without QUICK.
+func MarkQuick(all []*faultcost.Product) {
+	for _, d := range all {
+		runs := d.Records()
+		leftOut := []string{quick.Fewer(d.Runs, fullFaultRuns, "runs")}
+		if steps, _ := fault.Parse(runs[0].Script, fault.AnyNode); steps.IsDefault() && !steps.Has(fault.Pause) {
+			leftOut = append(leftOut, "follower crashes, pauses, transfers, one-way partitions, slow nodes, full disks, delays and overlapping faults")
+			if !slices.ContainsFunc(runs, partitioned) {
+				leftOut = append(leftOut, "the partition, which could not be injected")
+			}
+			if safety.Unreached(runs...) != "" {
+				leftOut = append(leftOut, "a restart after a reported snapshot")
+			}
+		}
+		if runs[0].Cold() != "" {
+			leftOut = append(leftOut, "the JIT warm-up")
+		}
+		d.Quick = quick.New(d.Uncertainty(), leftOut...)
+	}
+}
+
+func partitioned(run *record.Run) bool {
+	return slices.ContainsFunc(run.Faults, func(f record.Fault) bool { return fault.Kind(f.Kind()) == fault.Cut && f.UndoneAtS != nil })
+}

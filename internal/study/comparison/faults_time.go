@@ -1,0 +1,40 @@
+package comparison
+
+import (
+	"time"
+
+	"raftrig/fault"
+	"raftrig/internal/study"
+	"raftrig/sweep/ladder"
+)
+
+// scriptWindow is the usual measured window of a run with these steps.
+func scriptWindow(subject *study.Subject, steps fault.Script) time.Duration {
+	return max(subject.Seconds("MEASURE", 30*time.Second), steps.Usual())
+}
+
+// forecast estimates the runs that are left, without a build or a cluster. It is 0 for a bad script.
+func (s *faultRuns) forecast(c *command, election, pause time.Duration) time.Duration {
+	steps := s.allSteps().Stretched(election)
+	if text := s.subject.Knob("FAULTS"); text != "" {
+		var err error
+		if steps, err = fault.Read(text, fault.AnyNode); err != nil {
+			return 0
+		}
+	}
+	t := study.Timing{Cluster: s.ownCluster(steps), Pause: pause, Option: s.subject.Knob}
+	t.Cold, _ = s.subject.Cold(c.ctx)
+	stored, _ := ladder.ReadFigures(s.CSV()) // a new plan has none
+	return t.Of(study.Work{Runs: s.Repeats - len(stored.Rows), Length: scriptWindow(s.subject, steps)})
+}
+
+// searchTime is the time limit of a search, or 0 if only another limit ends it.
+func searchTime(f *searchFlags, quick bool) time.Duration {
+	switch {
+	case f.given("TIME_LIMIT", "ROUNDS", "FAULT_LIMIT") != "":
+		return f.limits.Time
+	case quick:
+		return 2 * time.Minute
+	}
+	return 10 * time.Minute
+}
