@@ -24,6 +24,7 @@
 #   AFTER_STOP   a command to run on each node's host after the node has stopped
 #   COLD         how long servers are slow after their start, as with a JIT; by default 1s
 #   FIXED_MEMBERS 1 if the cluster cannot add or remove members
+#   NO_RETURN     1 if a removed node must never start again
 #   NO_LEARNERS  1 if it can, but has no non-voting members
 #   WINDOW_WRITES the most writes that it replicates per round trip with the given options
 #   WINDOW_SETTINGS the settings behind that; a run that fills the window names them
@@ -166,7 +167,7 @@ rig-describe:
 	  $(call rig-field,client-flags,$(rig-client-flags)) $(call rig-field,cluster-flags,$(CLUSTER_FLAGS)) \
 	  $(call rig-field,frontend,$(rig-frontend)) $(call rig-field,form,$(rig-form)) $(call rig-field,left,$(LEFT)) $(call rig-field,after-stop,$(AFTER_STOP)) \
 	  $(call rig-line,unsupported,$(if $(filter file,$(origin UNSUPPORTED)),$(strip $(UNSUPPORTED)))) \
-	  $(call rig-line,fixed-members,$(FIXED_MEMBERS)) $(call rig-field,start-flags,$(START_FLAGS)) $(call rig-line,start-note,$(START_NOTE)) \
+	  $(call rig-line,fixed-members,$(FIXED_MEMBERS)) $(call rig-line,no-return,$(NO_RETURN)) $(call rig-field,start-flags,$(START_FLAGS)) $(call rig-line,start-note,$(START_NOTE)) \
 	  $(call rig-line,no-learners,$(NO_LEARNERS)) $(call rig-field,follower-reads,$(FOLLOWER_READS)) $(call rig-field,default-reads,$(firstword $(LIBRARY_READS))) \
 	  $(call rig-field,beside,$(BESIDE)) $(call rig-field,beside-cmd,$(BESIDE_CMD)) $(call rig-field,beside-left,$(BESIDE_LEFT)) \
 	  $(call rig-field,ignored,$(rig-ignored)) $(call rig-field,moved-data,$(if $(rig-moved-data),1)) \

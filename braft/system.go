@@ -143,8 +143,13 @@ func (s *system) TransferLeader(ctx context.Context, node int) error {
 	if leader == 0 {
 		return err
 	}
+	return s.RequestTransfer(ctx, leader, node)
+}
+
+// RequestTransfer implements optional.Transferrer.
+func (s *system) RequestTransfer(ctx context.Context, leader, node int) error {
 	request := map[string]string{"group_id": s.group, "leader_id": peerID(s.addrs[leader-1]), "peer_id": peerID(s.addrs[node-1])}
-	err = nodehttp.Post(ctx, s.addrs[leader-1], transferPath, request, nil)
+	err := nodehttp.Post(ctx, s.addrs[leader-1], transferPath, request, nil)
 	if err != nil {
 		return fmt.Errorf("transfer from node %d to node %d: %w", leader, node, err)
 	}

@@ -23,6 +23,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"raftrig/internal/load/monitor"
+	"raftrig/internal/load/optional"
 	"raftrig/internal/load/prometheus"
 	"raftrig/internal/load/tlsfiles"
 	"raftrig/internal/results/past"
@@ -426,7 +427,26 @@ func (s *system) TransferLeader(ctx context.Context, node int) error {
 	if err := nodes[node-1].Err; err != nil {
 		return fmt.Errorf("transfer to %w", err)
 	}
-	if _, err = s.ask(ctx, leader, moveMethod, memberID(members[node-1].member)); err != nil {
+	return s.moveLeader(ctx, leader, node, members[node-1].member)
+}
+
+// RequestTransfer implements optional.Transferrer.
+func (s *system) RequestTransfer(ctx context.Context, leader, node int) error {
+	if !s.discovered { // otherwise a peer address need not identify its node
+		list, _ := s.list(ctx, leader) // after an error, the node itself is asked for its ID
+		if i := slices.IndexFunc(list, func(m listed) bool { return s.nodeOf(m) == node }); i >= 0 {
+			return s.moveLeader(ctx, leader, node, list[i].id)
+		}
+	}
+	m, err := s.member(ctx, node)
+	if err != nil {
+		return fmt.Errorf("transfer to node %d: %w: %w", node, optional.ErrNotSent, err)
+	}
+	return s.moveLeader(ctx, leader, node, m.member)
+}
+
+func (s *system) moveLeader(ctx context.Context, leader, node int, id uint64) error {
+	if _, err := s.ask(ctx, leader, moveMethod, memberID(id)); err != nil {
 		return fmt.Errorf("transfer from node %d to node %d: %w", leader, node, needsRoot(err, "only root may move the leader"))
 	}
 	return nil

@@ -27,7 +27,7 @@ func (s Script) CheckEffect(c Cluster, rate int64) error {
 			if step.RateFrom(rate) == rate {
 				err = fmt.Errorf("the rate is already %d: use another factor or rate", rate)
 			}
-		case kind == Heal:
+		case kind == Heal, kind == Wait:
 		case changed || kind.ChangesMembers():
 			changed = true // the members depend on the run from here on
 		default:

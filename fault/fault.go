@@ -37,7 +37,7 @@ func (k Kind) Kills() bool { return k == Kill || k == Restart || k == PowerOff |
 func (k Kind) IsRequest() bool { return k == Transfer || k == Compact || k == Defragment }
 
 // NeedsMaker reports whether a Maker takes part in the step.
-func (k Kind) NeedsMaker() bool { return !k.IsRequest() && k != Heal && k != Spike }
+func (k Kind) NeedsMaker() bool { return !k.IsRequest() && k != Heal && k != Spike && k != Wait }
 
 // Way that packets take, as seen from Fault.Nodes.
 type Way string

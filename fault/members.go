@@ -14,6 +14,10 @@ const (
 	Replace Kind = "replace" // Add, then Remove
 )
 
+// Return is a fault that starts the most recently removed node with its old data. The node does
+// not become a member, and is stopped again when the fault is undone.
+const Return Kind = "return"
+
 // AnyNode is the cluster size with which Parse accepts every node's number.
 const AnyNode = 99
 

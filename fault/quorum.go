@@ -39,10 +39,10 @@ func (s Script) Check(c Cluster) error {
 // rehearsal is a Cluster part of the way through a script, whose steps take no time.
 type rehearsal struct {
 	Cluster
-	spares, needed int
-	changed        bool
-	outages        []outage
-	over, last     time.Duration // when the previous step ends, and when all have
+	spares, needed   int
+	changed, removed bool
+	outages          []outage
+	over, last       time.Duration // when the previous step ends, and when all have
 }
 
 // outage is a fault that takes nodes out of the quorum.
@@ -58,7 +58,10 @@ func (r *rehearsal) take(step Step) error {
 	r.last = max(r.last, r.over)
 	kind := step.Fault.Kind
 	r.outages = slices.DeleteFunc(r.outages, func(o outage) bool { return o.held && kind == Heal || !o.held && o.until <= at })
-	if kind == Heal || kind == Spike {
+	if kind == Return && !r.removed {
+		return errors.New("no node has been removed by then: put a remove or replace step before it")
+	}
+	if kind == Heal || kind == Spike || kind == Wait || kind == Return {
 		return nil
 	}
 	down := slices.Clone(r.Down)
@@ -76,7 +79,7 @@ func (r *rehearsal) take(step Step) error {
 	case err != nil: // the run reports it as not made
 	case kind.ChangesMembers():
 		return r.change(kind, f.Nodes, down)
-	case kind == Transfer:
+	case kind == Transfer && !slices.Contains(down, f.Nodes[0]):
 		r.Leader = f.Nodes[0]
 	case kind == Corrupt && CorruptsMinority(r.voters(), f.Nodes) != nil:
 		return CorruptsMinority(r.voters(), f.Nodes)
@@ -107,6 +110,7 @@ func (r *rehearsal) change(kind Kind, removed, down []int) error {
 		r.Members = append(r.Members, added)
 	}
 	r.Members, r.changed = without(r.Members, removed), true
+	r.removed = r.removed || kind.Removes()
 	return nil
 }
 

@@ -14,6 +14,9 @@ import (
 const (
 	Transfer Kind = "transfer" // the leadership is handed over to a node
 	Heal     Kind = "heal"     // all that has no end of its own is undone
+	// Wait holds up the script until no membership change is under way and a node leads. Later
+	// steps keep their distance from it.
+	Wait Kind = "wait"
 	// Compact and Defragment are the maintenance operations of a product that has them.
 	Compact    Kind = "compact"
 	Defragment Kind = "defragment"
@@ -67,6 +70,7 @@ var forms = []form{
 	{kind: SlowDisk, amount: "time", ends: true}, {kind: StallDisk, ends: true}, {kind: FillDisk, ends: true},
 	{kind: Transfer}, {kind: Heal}, {kind: Spike}, {kind: Add}, {kind: Remove}, {kind: Replace},
 	{kind: PowerOff, ends: true}, {kind: Corrupt, ends: true}, {kind: Compact}, {kind: Defragment},
+	{kind: Return, ends: true}, {kind: Wait},
 }
 
 const wantTime = "expected a duration with a unit, such as 10s or 500ms"
@@ -85,9 +89,9 @@ var decimalComma = regexp.MustCompile(`\d+,\d+(%|[mµμu]?s|m|h)`)
 //	      | "slow" N"%" who                 of one core
 //	      | "slow-disk" TIME who            a sync
 //	      | ( "cut" | "lose" N"%" | "delay" TIME [ "+-" TIME ] ) who [ "in" | "out" ] [ "from" who ]
-//	      | "transfer" [ "to" who ] | "heal"
+//	      | "transfer" [ "to" who ] | "heal" | "wait"
 //	      | "compact" | "defragment" who
-//	      | "add" | ( "remove" | "replace" ) one
+//	      | "add" | ( "remove" | "replace" ) one | "return"
 //	      | "rate" ( N"x" | RATE )          the offered rate; needs a TIME and "for"
 //	who   = one { "," one }
 //	one   = NUMBER | "leader" | "follower" | "nodes", which are all (others); behind from also "client"
@@ -144,6 +148,7 @@ type order struct {
 	relative bool          // a step did not have an absolute time
 	at       time.Duration // of the previous step
 	held     string        // a step that has not been undone
+	waits    bool          // a step was a Wait
 }
 
 func (o *order) add(step Step) error {
@@ -154,7 +159,10 @@ func (o *order) add(step Step) error {
 		return errors.New("it starts before the previous step: put the steps in order")
 	case step.Begins == Calm && o.held != "":
 		return fmt.Errorf("steady state cannot return during %q: give that step a duration (for 10s), or heal first", o.held)
+	case step.Fault.Kind == Spike && o.waits:
+		return errors.New("the load's schedule is fixed, so a rate cannot follow wait: put it before that step")
 	}
+	o.waits = o.waits || step.Fault.Kind == Wait
 	o.relative, o.at = o.relative || step.Begins != Opened, step.At
 	if step.Held {
 		o.held = step.Text
@@ -242,7 +250,7 @@ func parseStep(text string, nodes int) (s Step, err error) {
 	}
 
 	switch form.kind {
-	case Heal, Compact:
+	case Heal, Compact, Wait, Return:
 	case Transfer:
 		s.who = []string{"follower"}
 		if w.take("to") != "" {
@@ -392,17 +400,22 @@ func resolve(names []string, members, voters []int, leader int, taken []int) (fo
 // begin and to undo a fault takes as long as making, and each wait for calm, of which
 // there is one at the end, each wait for service, and each membership change as long as calm.
 func (s Script) Longest(making, calm time.Duration) time.Duration {
-	var over, last time.Duration // of the step before, of all
+	var over, last time.Duration    // of the step before, of all
+	var slip, changes time.Duration // what Wait steps have added, and what the next may add
 	for _, x := range s {
 		begins := x.At
 		switch x.Begins {
+		case Opened:
+			begins += slip
 		case After:
 			begins += over
 		case Calm:
 			begins = last + calm
 		}
 		if over = begins + x.For + making; x.Fault.Kind.ChangesMembers() {
-			over = max(over, last) + calm
+			over, changes = max(over, last)+calm, changes+calm
+		} else if x.Fault.Kind == Wait {
+			over, slip, changes = over+changes, slip+changes+making, 0
 		} else if x.UntilServed {
 			over += calm
 		}

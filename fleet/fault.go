@@ -82,6 +82,9 @@ func (m maker) lacksOnHosts(ctx context.Context, kind fault.Kind) string {
 	if kind.ChangesMembers() && launch.Argv == nil {
 		return "a cluster that this version of raftrig has started: run make restart"
 	}
+	if kind == fault.Return && launch.Data == "" {
+		return "DURABLE=written or synced"
+	}
 	hosts := inv.MemberNodes()
 	if kind.Adds() { // a spare's host has to respond, and its agent then starts without delay
 		hosts = m.inv.Nodes[m.inv.Size():]
@@ -177,6 +180,9 @@ func (m maker) Begin(ctx context.Context, x fault.Fault) (func(context.Context) 
 	parts, err := m.parts(x)
 	if err != nil {
 		return nil, err
+	}
+	if x.Kind == fault.Return {
+		return m.bringBack(ctx, x.Nodes[0])
 	}
 	// Each part is held by itself, and all at once.
 	var hosts []Node

@@ -2,6 +2,7 @@ package fleet
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -87,4 +88,23 @@ func (m maker) Retire(ctx context.Context, node int) error {
 		_, err = f.Stop(ctx, time.Second) // it has nothing left to hand over or to save
 	}
 	return err
+}
+
+// bringBack starts a removed node with the data that it had, until undo.
+func (m maker) bringBack(ctx context.Context, node int) (undo func(context.Context) error, err error) {
+	f, launch, err := m.current(node)
+	if err != nil {
+		return nil, err
+	}
+	if !slices.Contains(f.inv.Changes, -node) {
+		return nil, fmt.Errorf("node %d has not been removed", node)
+	}
+	_, err = f.start(ctx, Command{Argv: launch.Argv, Env: launch.Env, Setup: launch.Setup, Settle: spareSettle}, m.bound)
+	if err != nil && !errors.As(err, new(*wire.ExitError)) { // it may refuse to run
+		return nil, err
+	}
+	return func(ctx context.Context) error {
+		_, err := f.Stop(ctx, time.Second)
+		return err
+	}, nil
 }

@@ -139,6 +139,11 @@ func (c *remote) TransferLeader(ctx context.Context, node int) error {
 	if leader == 0 {
 		return err
 	}
+	return c.RequestTransfer(ctx, leader, node)
+}
+
+// RequestTransfer implements optional.Transferrer.
+func (c *remote) RequestTransfer(ctx context.Context, leader, node int) error {
 	request := &gatewaypb.TransferLeaderRequest{To: uint32(node)}
 	if err := c.call(ctx, c.addrs[leader-1], frame.TransferLeader, request, new(gatewaypb.TransferLeaderResponse)); err != nil {
 		return fmt.Errorf("transfer from node %d to node %d: %w", leader, node, err)

@@ -7,6 +7,7 @@ MONITOR_PORT ?= 8222
 PEER_PORT ?= 6222
 FORM := init-cluster
 NO_LEARNERS := 1
+NO_RETURN := 1
 
 # NATS_SERVER is a program that was built elsewhere; a relative path counts from the root.
 rig-own-version := NATS_VERSION

@@ -28,11 +28,14 @@ const (
 	maxLag = time.Second
 )
 
+// serverName is the name that raftrig gives a node.
+func serverName(node int) string { return "n" + strconv.Itoa(node) }
+
 // peerID returns the Raft ID of a node, which NATS derives from the server's name. The
 // name itself is not reported for a peer that has been down since the server started.
 func peerID(node int) string {
 	const digits = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
-	sum := sha256.Sum256([]byte("n" + strconv.Itoa(node)))
+	sum := sha256.Sum256([]byte(serverName(node)))
 	id := sum[:8]
 	for i, b := range id {
 		id[i] = digits[int(b)%len(digits)]

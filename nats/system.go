@@ -20,6 +20,7 @@ import (
 
 	"raftrig/internal/load/liveness"
 	"raftrig/internal/load/monitor"
+	"raftrig/internal/load/optional"
 	"raftrig/internal/load/tlsfiles"
 	"raftrig/internal/results/signals"
 	"raftrig/internal/started"
@@ -428,10 +429,39 @@ func (s *system) TransferLeader(ctx context.Context, node int) error {
 	if strings.HasPrefix(servers[leader-1].Version, "2.10.") && !s.existing.Load() {
 		return s.stepDownUntil(ctx, node)
 	}
+	return s.stepDownFor(ctx, leader, node, servers[node-1].Name)
+}
+
+// RequestTransfer implements optional.Transferrer. A leader picks another successor if the
+// preferred one is not current.
+func (s *system) RequestTransfer(ctx context.Context, leader, node int) error {
+	if s.pages == nil || s.existing.Load() {
+		if err := s.TransferLeader(ctx, node); err != nil { // a leader that is asked answers at once
+			return fmt.Errorf("%w: %w", optional.ErrNotSent, err)
+		}
+		return nil
+	}
+	var from, to server
+	if err := nodehttp.Get(ctx, s.pages[leader-1], "/varz", &from); err != nil {
+		return fmt.Errorf("transfer from node %d: %w: %w", leader, optional.ErrNotSent, err)
+	}
+	brief, cancel := context.WithTimeout(ctx, requestTimeout/4)
+	defer cancel()
+	switch responds := nodehttp.Get(brief, s.pages[node-1], "/varz", &to) == nil; {
+	case !strings.HasPrefix(from.Version, "2.10."):
+		return s.stepDownFor(ctx, leader, node, cmp.Or(to.Name, serverName(node)))
+	case responds:
+		return s.stepDownUntil(ctx, node)
+	}
+	return s.ask(ctx, s.addrs[leader-1], "$JS.API.STREAM.LEADER.STEPDOWN."+stream, nil, new(struct{}))
+}
+
+// stepDownFor asks the leader to prefer the node with that name as its successor.
+func (s *system) stepDownFor(ctx context.Context, leader, node int, name string) error {
 	type placement struct {
 		Preferred string `json:"preferred"`
 	}
-	to := map[string]placement{"placement": {servers[node-1].Name}}
+	to := map[string]placement{"placement": {name}}
 	if err := s.ask(ctx, s.addrs[leader-1], "$JS.API.STREAM.LEADER.STEPDOWN."+stream, to, new(struct{})); err != nil {
 		return fmt.Errorf("transfer from node %d to node %d: %w", leader, node, err)
 	}

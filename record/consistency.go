@@ -83,7 +83,7 @@ func (c *contradictions) results(r *Run) {
 	c.add(r.AckedTotal < 0 || r.AckedTotal > answered || k.Reads == 0 && r.AckedTotal != answered,
 		"%d writes were acknowledged, but %d requests were answered with READS=%v", r.AckedTotal, answered, k.Reads)
 	c.add(r.Verdict.Valid && len(r.Verdict.Reasons) > 0, "the verdict is VALID but lists reasons against the run")
-	failed := slices.ContainsFunc([]Property{p.Writes, p.Replicas, p.History, p.Watches, p.Leases}, func(x Property) bool { return x.Result == Failed })
+	failed := slices.ContainsFunc([]Property{p.Writes, p.Replicas, p.History, p.Watches, p.Leases, p.Members}, func(x Property) bool { return x.Result == Failed })
 	c.add(p.State == Held && (p.Lost > 0 || failed), "the safety check passed but reports lost writes or a failed property")
 	c.add(p.Keys < 0 || p.Keys > p.Operations, "the safety check covered %d keys with %d operations", p.Keys, p.Operations)
 

@@ -52,6 +52,9 @@ type Fault struct {
 	Unrecovered []NodeFailure `json:"unrecovered,omitempty"`
 	// Damage says what a corrupt step did to which file, for each of its nodes.
 	Damage []string `json:"damage,omitempty"`
+	// Abandoned is the error of a transfer that the leader began but did not complete. The step
+	// counts as made, and Nodes has its target.
+	Abandoned string `json:"abandoned,omitempty"`
 	// Membership is the result of an add, remove or replace step.
 	Membership *Membership `json:"membership,omitempty"`
 	// SnapshotsInstalled counts the snapshots that nodes received from a leader and

@@ -23,6 +23,8 @@ type Membership struct {
 	// Exempt are the voters that had not caught up then, because a fault was in force on
 	// them or they were down before the run.
 	Exempt []int `json:"exempt,omitempty"`
+	// Applied is the leader's index at full redundancy; 0 in older records.
+	Applied uint64 `json:"applied,omitempty"`
 	// LimitS is how long the step was allowed to take.
 	LimitS float64 `json:"limit_s"`
 	// ReceivedBytes is all that the new member received during the step: snapshots, log

@@ -21,6 +21,9 @@ type Proof struct {
 	// Watches and Leases are checked only for a workload that uses them.
 	Watches Property `json:"watches,omitzero"`
 	Leases  Property `json:"leases,omitzero"`
+	// Members says whether each node lists the voters that the acknowledged changes lead to. Only
+	// a run that changed the members has it.
+	Members Property `json:"members,omitzero"`
 
 	// Serves, KeepsLeader and Recovers are the liveness properties of a fault run: a connected
 	// majority serves requests, a returning follower does not depose a healthy leader, and no

@@ -37,7 +37,7 @@ func hideIn(v reflect.Value, f, known secret.Filter) {
 		for i := range v.NumField() {
 			switch field := v.Type().Field(i); {
 			case !field.IsExported() || slices.Contains([]string{"Series", "Tenths", "Signals", "Histogram"}, field.Name): // numbers
-			case slices.Contains([]string{"Log", "Err", "Reason", "Text", "Absent", "Behind", "Missing"}, field.Name):
+			case slices.Contains([]string{"Log", "Err", "Abandoned", "Reason", "Text", "Absent", "Behind", "Missing"}, field.Name):
 				hideIn(v.Field(i), known, known)
 			default:
 				hideIn(v.Field(i), f, known)

@@ -74,5 +74,9 @@ func (c *call) lacks() error {
 			c.printf("%s: a product that can transfer its leadership\n", fault.Transfer)
 		}
 	}
+	if i := slices.Index(kinds, string(fault.Return)); i >= 0 && c.forbidsReturn() {
+		kinds = slices.Delete(kinds, i, i+1)
+		c.printf("%s: a product that allows a removed node to start again\n", fault.Return)
+	}
 	return c.query("lacks", kinds...)
 }

@@ -16,6 +16,9 @@ func (c *call) changesMembers() error {
 	return nil
 }
 
+// forbidsReturn reports whether the product promises nothing once a removed node runs again.
+func (c *call) forbidsReturn() bool { return c.word("no-return")+c.word("fixed-members") != "" }
+
 // script returns the steps of FAULTS. The client reports a script that is malformed.
 func (c *call) script() fault.Script {
 	text := c.value("FAULTS")
@@ -31,6 +34,9 @@ func (c *call) withSpares() (*call, error) {
 	script := c.script()
 	if !script.ChangesMembers() {
 		return c, nil
+	}
+	if script.Has(fault.Return) && c.word("no-return") != "" {
+		return nil, usagef("%s does not allow a removed node to start again: remove the return step", c.Name)
 	}
 	if err := c.changesMembers(); err != nil || c.value("SPARES") != "" {
 		return c, err

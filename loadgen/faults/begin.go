@@ -46,6 +46,9 @@ func (r *Run) inject(m *made) {
 		defer cancel()
 		asked := r.now()
 		f, leader, err := r.resolve(step, known)
+		if kind == fault.Return {
+			f.Nodes, err = known.returning()
+		}
 		f.For = timedByHost(step)
 		from := r.now()
 		noTarget := err != nil && (leader.Node > 0 || mayLackLeader(step))
@@ -71,7 +74,10 @@ func (r *Run) inject(m *made) {
 		}
 		to := r.now()
 		return func() {
-			if m.Damage = damage; err != nil && !r.interrupted(m) {
+			// The default script's figures are those of completed transfers.
+			if m.Damage = damage; errors.As(err, new(abandoned)) && !r.Script.IsDefault() {
+				m.Abandoned, m.leader, m.elects = err.Error(), false, false
+			} else if err != nil && !r.interrupted(m) {
 				m.notInjected(err.Error())
 				m.Skipped = (noTarget || errors.Is(err, errors.ErrUnsupported) || mayFail(step)) && r.Script.IsDefault()
 			}

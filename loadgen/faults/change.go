@@ -98,6 +98,11 @@ func (r *Run) awaitsHeal() bool {
 	return r.Script[r.next:].Has(fault.Heal) && slices.ContainsFunc(r.made, func(m *made) bool { return m.undo != nil && m.ends == never })
 }
 
+// returned reports whether a step has started a node again after its removal.
+func (r *Run) returned(node int) bool {
+	return slices.ContainsFunc(r.made, func(m *made) bool { return m.step.Fault.Kind == fault.Return && slices.Contains(m.Nodes, node) })
+}
+
 // plan resolves the step's nodes, and refuses it if the cluster would have no quorum.
 func (c *change) plan(ctx context.Context, step fault.Step, patience time.Duration) error {
 	reconfigures := optional.Of(c.System).Reconfigurer != nil
@@ -130,6 +135,9 @@ func (c *change) plan(ctx context.Context, step fault.Step, patience time.Durati
 		return errors.New("no spare is left")
 	} else if f.Kind.Adds() {
 		c.Added = spares[0]
+	}
+	if l := optional.Of(c.System).VoterLimiter; l != nil && c.Added > 0 && len(c.Roster.Voters()) >= l.MaxVoters() {
+		return fmt.Errorf("the cluster still has %d voters, which is the product's limit", l.MaxVoters())
 	}
 	return fault.KeepsQuorum(c.Roster.Voters(), down, c.Added, f.Nodes)
 }
@@ -275,7 +283,7 @@ func (c *change) handOver(ctx context.Context) {
 		i := slices.IndexFunc(nodes, func(n loadgen.NodeStatus) bool {
 			return n.Err == nil && n.Node != c.Removed && !slices.Contains(leader.Learners, n.Node) && !c.held(n.Node, leader.Node)
 		})
-		if leader.Node != c.Removed || i < 0 || !asked && c.System.TransferLeader(ctx, nodes[i].Node) != nil {
+		if leader.Node != c.Removed || i < 0 || !asked && c.transfer(ctx, leader.Node, nodes[i].Node, c.hurried()) != nil {
 			return ""
 		}
 		asked = true
@@ -312,7 +320,7 @@ func (c *change) redundant(nodes []loadgen.NodeStatus, leader loadgen.NodeStatus
 			return err.Error()
 		}
 	}
-	c.Exempt = exempt
+	c.Exempt, c.Applied = exempt, leader.Applied
 	return ""
 }
 

@@ -42,7 +42,7 @@ func (r *Run) charge(exit fault.Exit, next *made) {
 		}
 	}
 	noticed := slices.ContainsFunc(r.made, func(m *made) bool { return slices.Contains(m.Ended, exit.Node) })
-	if r.service[exit.Node-1].leaving && !noticed {
+	if r.service[exit.Node-1].leaving && !noticed || r.returned(exit.Node) {
 		return // a removed member may exit
 	}
 	kept := record.Exit{Node: exit.Node, Log: exit.Log}

@@ -135,7 +135,7 @@ func (r *Run) asStep(m *made) (s liveness.Step, ok bool) {
 	switch c := m.Membership; {
 	case s.Kind == fault.Spike:
 		s.From, s.To = r.opens+m.step.At, r.opens+m.step.At+m.step.For
-	case s.Kind == fault.Heal || m.Err != "" && len(m.Nodes) == 0:
+	case !m.isFault() || m.Err != "" && len(m.Nodes) == 0:
 		return s, false
 	case c != nil && c.Failure == "":
 		s.Added, s.Removed = c.Added, c.Removed

@@ -25,13 +25,7 @@ func Supports(system any, kind fault.Kind) bool {
 
 // send carries out a step that is a request to the product.
 func (r *Run) send(f fault.Fault, leader int, impatient bool) error {
-	limit := r.limit()
-	if f.Kind == fault.Transfer && impatient { // products give up after an election timeout or two
-		limit = min(Making, attemptTimeout+2*r.Phase)
-	} else if f.Kind == fault.Transfer {
-		limit = Making
-	}
-	ctx, cancel := context.WithTimeout(r.running, limit)
+	ctx, cancel := context.WithTimeout(r.running, r.limit())
 	defer cancel()
 	switch {
 	case !Supports(r.System, f.Kind):
@@ -41,7 +35,7 @@ func (r *Run) send(f fault.Fault, leader int, impatient bool) error {
 	case f.Kind == fault.Transfer && f.Nodes[0] == leader:
 		return fmt.Errorf("node %d was already the leader", leader)
 	case f.Kind == fault.Transfer:
-		return r.System.TransferLeader(ctx, f.Nodes[0])
+		return r.transfer(ctx, leader, f.Nodes[0], impatient)
 	}
 	errs := make([]error, len(f.Nodes))
 	var all sync.WaitGroup
@@ -50,6 +44,35 @@ func (r *Run) send(f fault.Fault, leader int, impatient bool) error {
 	}
 	all.Wait()
 	return cmp.Or(errs...)
+}
+
+// abandoned is the error of a transfer that the leader began but did not complete.
+type abandoned struct{ error }
+
+// transfer asks the leader, which has just reported its status, to hand over. No product's reply
+// tells a refusal from a failed attempt, but a refusal comes at once, whereas an attempt lasts an
+// election timeout or two.
+func (r *Run) transfer(ctx context.Context, leader, to int, impatient bool) error {
+	direct, limit := optional.Of(r.System).Transferrer, Making
+	if leader == 0 {
+		direct = nil
+	}
+	if impatient && direct != nil {
+		limit = longTimeout + 3*r.Phase
+	} else if impatient {
+		limit = attemptTimeout + 2*r.Phase
+	}
+	ctx, cancel := context.WithTimeout(ctx, min(limit, Making))
+	defer cancel()
+	if direct == nil { // it may spend all its time on finding the leader
+		return r.System.TransferLeader(ctx, to)
+	}
+	asked := r.now()
+	err := direct.RequestTransfer(ctx, leader, to)
+	if err == nil || r.now()-asked <= r.Phase/2 || errors.Is(err, errors.ErrUnsupported) || errors.Is(err, optional.ErrNotSent) {
+		return err
+	}
+	return abandoned{err}
 }
 
 // interrupted reports whether a later step has killed a node during its maintenance. The request

@@ -2,6 +2,7 @@ package faults
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -12,14 +13,17 @@ import (
 // outlook is what a run knows of its nodes when a step begins.
 type outlook struct {
 	// The faults in force have killed some nodes, and keep others from answering the client.
-	killed, unreachable []int
-	lastLeader          int
-	dense               bool
+	killed, unreachable     []int
+	lastLeader, lastRemoved int
+	dense                   bool
 }
 
 func (r *Run) outlook() outlook {
 	o := outlook{lastLeader: r.lastLeader, dense: r.dense()}
 	for _, m := range r.made {
+		if c := m.Membership; c != nil && c.RemovedS != nil {
+			o.lastRemoved = c.Removed
+		}
 		switch kind := m.step.Fault.Kind; {
 		case m.undo == nil:
 		case kind.Kills():
@@ -29,6 +33,14 @@ func (r *Run) outlook() outlook {
 		}
 	}
 	return o
+}
+
+// returning gives the nodes of a return step.
+func (o outlook) returning() ([]int, error) {
+	if o.lastRemoved == 0 {
+		return nil, errors.New("no node has been removed")
+	}
+	return []int{o.lastRemoved}, nil
 }
 
 // resolve finds the leader and a step's nodes. It waits for a slow leader, but not for nodes
@@ -52,7 +64,7 @@ func (r *Run) resolve(step fault.Step, o outlook) (f fault.Fault, leader loadgen
 		late := r.now()-asked >= timeout && slices.ContainsFunc(nodes, func(n loadgen.NodeStatus) bool {
 			return n.Err != nil && !slices.Contains(o.killed, n.Node) && !slices.Contains(o.unreachable, n.Node)
 		})
-		if !late || err == nil && (timeout >= calmTimeout || o.dense && (leader.Node > 0 || step.Fault.Kind != fault.PowerOff)) {
+		if !late || err == nil && (timeout >= calmTimeout || o.dense && (leader.Node > 0 || step.Fault.Kind != fault.PowerOff && step.Fault.Kind != fault.Transfer)) {
 			break
 		}
 	}

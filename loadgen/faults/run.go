@@ -112,7 +112,8 @@ type Run struct {
 	unacked                   time.Duration // the end of the last second without an acknowledgement
 
 	made    []*made
-	next    int // step
+	next    int           // step
+	slip    time.Duration // by which wait steps have postponed the fixed start times
 	stopped bool
 	spiked  bool // a spike has begun
 	// endedCalm says that the cluster was calm, with every fault undone, when the script ended.
@@ -157,7 +158,8 @@ type made struct {
 }
 
 func (m *made) isFault() bool {
-	return m.step.Fault.Kind != fault.Heal && m.step.Fault.Kind != fault.Spike
+	kind := m.step.Fault.Kind
+	return kind != fault.Heal && kind != fault.Spike && kind != fault.Wait
 }
 
 // never is a time that does not come.
@@ -308,6 +310,7 @@ func (r *Run) beside(f func() func()) {
 // act does all that is due. It returns true when nothing is left to do.
 func (r *Run) act() (done bool) {
 	r.wake = never
+	r.endWait()
 	quiet, held := true, false
 	var inForce []fault.Fault
 	for _, m := range r.made {
@@ -427,12 +430,12 @@ func (r *Run) beginning() time.Duration {
 			return never // one at a time
 		}
 	}
-	if c := r.changing; c != nil && (c.Membership == nil || step.Begins == fault.Calm || step.Fault.Kind.ChangesMembers() && !r.awaitsHeal()) {
+	if c := r.changing; c != nil && (c.Membership == nil || step.Begins == fault.Calm || followsChange(step) && !r.awaitsHeal()) {
 		return never // only a fault with a time of its own can hit a change
 	}
 	switch {
 	case step.Begins == fault.Opened:
-		return r.opens + step.At
+		return r.opens + step.At + r.slip
 	case since == never:
 		return never
 	case step.Begins == fault.After:
@@ -490,6 +493,10 @@ func (r *Run) begin(step fault.Step) {
 		m.BegunAtS[1] = r.now().Seconds()
 		m.undo, m.ends = func(context.Context) error { return nil }, r.opens+step.At+step.For
 		r.spiked = true
+		return
+	}
+	if step.Fault.Kind == fault.Wait { // see endWait
+		m.BegunAtS[0] = r.now().Seconds()
 		return
 	}
 	if step.Fault.Kind == fault.Heal {

@@ -56,6 +56,9 @@ func faultTitle(f record.Fault) string {
 	for _, damage := range f.Damage {
 		what += "; " + damage
 	}
+	if f.Abandoned != "" {
+		what += "; abandoned: " + f.Abandoned
+	}
 	if died := f.Died(); died != "" {
 		what += "; " + died
 	}

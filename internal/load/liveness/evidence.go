@@ -78,7 +78,7 @@ func (s Step) between(a, b int) bool {
 
 // disturbs reports whether the step affects a group of nodes, their links, or their client.
 func (s Step) disturbs(group []int) bool {
-	if s.Kind == fault.Transfer || s.Kind.ChangesMembers() || len(s.Nodes) == 0 {
+	if s.Kind == fault.Transfer || s.Kind == fault.Return || s.Kind.ChangesMembers() || len(s.Nodes) == 0 {
 		return true
 	}
 	if !s.onNetwork() {

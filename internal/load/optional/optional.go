@@ -7,6 +7,7 @@ package optional
 
 import (
 	"context"
+	"errors"
 	"reflect"
 	"time"
 
@@ -44,6 +45,7 @@ type Interfaces struct {
 	VoterLimiter   loadgen.VoterLimiter   // declares the most voters that it supports
 	MemberSetter   loadgen.MemberSetter   // is told which hosts are members
 	NonVoterSetter loadgen.NonVoterSetter // is told which members must not be promoted
+	Transferrer    Transferrer
 	Compacter      Compacter
 	Defragmenter   Defragmenter
 }
@@ -107,6 +109,15 @@ type Pinger interface {
 	// Ping returns how long it waited for a node, without the time to connect; 0 if it could not ask.
 	Ping(ctx context.Context, node int) time.Duration
 }
+
+// Transferrer can aim a leadership transfer at a node that does not respond.
+type Transferrer interface {
+	// RequestTransfer is TransferLeader for a known leader. It waits for no other node's status.
+	RequestTransfer(ctx context.Context, leader, to int) error
+}
+
+// ErrNotSent is wrapped by a Transferrer that has failed before it could ask the leader.
+var ErrNotSent = errors.New("the request was not sent")
 
 // Compacter can discard the history of its keys.
 type Compacter interface {

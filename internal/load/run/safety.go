@@ -81,10 +81,11 @@ func (r *Run) checkSafety(ctx context.Context, run *record.Run) {
 	defer stop()
 	h := r.result.History
 	result := safety.Result{Proof: safety.Misconfigured(), Err: r.probe.Err()}
+	options := safety.Options{
+		Skip: r.knobs.SkipSafety, Inspect: r.knobs.Inspect, Members: r.target.Roster.Members(), Levels: safety.Levels(r.target.Product),
+	}
 	if result.Err == nil && !run.Rig.Misconfigured {
-		result = safety.Check(ctx, r.cluster.System, h, run, safety.Options{
-			Skip: r.knobs.SkipSafety, Inspect: r.knobs.Inspect, Members: r.target.Roster.Members(), Levels: safety.Levels(r.target.Product),
-		})
+		result = safety.Check(ctx, r.cluster.System, h, run, options)
 	}
 	if run.Proof = result.Proof; result.Err != nil {
 		run.Rig.Fault, run.Rig.Misconfigured = result.Err.Error(), true
@@ -104,6 +105,7 @@ func (r *Run) checkSafety(ctx context.Context, run *record.Run) {
 		safety.Excuse(&run.Proof, h, from, why)
 	}
 	r.output.evidence = safety.AddAudit(&run.Proof, watches, leases, from, why)
+	safety.AddMembers(ctx, r.cluster.System, run, options)
 }
 
 // remarkOnTerms notes terms that Raft rules out, unless the nodes were allowed to forget theirs.

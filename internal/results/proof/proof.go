@@ -20,6 +20,7 @@ const (
 	History     = "history"
 	Watches     = "watches"
 	Leases      = "leases"
+	Members     = "members"
 	Serves      = "serves"
 	KeepsLeader = "keeps-leader"
 	Recovers    = "recovers"
@@ -27,7 +28,7 @@ const (
 
 var names = map[string]string{
 	Writes: "acknowledged writes present", Replicas: "replicas equal", History: "history linearizable",
-	Watches: "watches and revisions correct", Leases: "leases last their TTL",
+	Watches: "watches and revisions correct", Leases: "leases last their TTL", Members: "members agreed",
 	Serves: "majority serves", KeepsLeader: "leader kept", Recovers: "nodes recover",
 }
 
@@ -89,6 +90,9 @@ func Safety(r *record.Run) Checks {
 	if audited && r.Script != "" || p.Leases != (record.Property{}) {
 		c = append(c, property(Leases, p.Leases))
 	}
+	if p.Members != (record.Property{}) || slices.ContainsFunc(r.Faults, awaitsAgreement) {
+		c = append(c, property(Members, p.Members))
+	}
 	// The stored state can only lower the result, so that no violation is lost for lack of a property.
 	switch stored := states[p.State]; {
 	case stored >= c.Result():
@@ -101,6 +105,9 @@ func Safety(r *record.Run) Checks {
 	}
 	return c
 }
+
+// awaitsAgreement reports whether a step is a membership change from a release that checks the members.
+func awaitsAgreement(f record.Fault) bool { return f.Membership != nil && f.Membership.Applied > 0 }
 
 var states = map[string]check.Result{record.Held: check.Passed, record.Violated: check.Violated}
 
