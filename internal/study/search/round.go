@@ -40,7 +40,7 @@ func (r Round) accepts(script fault.Script) bool {
 			return false
 		}
 	}
-	return len(script) > 0
+	return slices.ContainsFunc(script, func(s fault.Step) bool { return s.Fault.Kind != fault.Wait })
 }
 
 // style is the shape of a round's schedule.
@@ -54,6 +54,8 @@ const (
 	swarm    style = "swarm"    // any faults at any time
 	minority style = "minority" // long faults that leave a majority connected
 	outage   style = "outage"   // one long fault
+	handover style = "handover" // transfers that fail, and then a term for each node
+	changing style = "changing" // membership changes under faults
 )
 
 // generator produces rounds. It never sees a result, so the seed and the Space determine them.
@@ -61,19 +63,21 @@ type generator struct {
 	Space
 	dice
 	rounds int
+	drawn  map[fault.Kind]int // the membership changes so far
 }
 
 func newGenerator(space Space, seed uint64) *generator {
-	return &generator{Space: space, dice: dice{rand.New(rand.NewPCG(seed, 0)), map[string][]int{}}}
+	return &generator{Space: space, drawn: map[fault.Kind]int{}, dice: dice{rand.New(rand.NewPCG(seed, 0)), map[string][]int{}}}
 }
 
 // next returns false if the Space has no schedule.
 func (g *generator) next() (Round, bool) {
 	for range 1000 {
 		d := draft{generator: g, Round: Round{Number: g.rounds + 1, hosts: g.Hosts}}
-		d.style = deal(g.dice, "style", overlap, overlap, deposing, deposing, failover, failover, crashing, crashing, crashing, crashing, swarm, swarm, minority, minority, outage)
+		d.style = deal(g.dice, "style", overlap, overlap, deposing, deposing, failover, failover, crashing, crashing, crashing, crashing, swarm, swarm, minority, minority, outage,
+			handover, handover, changing, changing, changing)
 		d.chooseKinds()
-		if d.chooseCluster(); len(d.kinds) == 0 {
+		if d.chooseCluster(); !d.feasible() {
 			continue
 		}
 		d.chooseLoad()
@@ -151,7 +155,10 @@ func (d *draft) chooseKinds() {
 		for range 2 + d.IntN(3) {
 			d.enable(d.Kinds...)
 		}
-		d.enable(none, fault.Add, fault.Remove, fault.Replace)
+	case handover:
+		d.kinds = among(d.Kinds, []fault.Kind{fault.Transfer, fault.Kill, fault.Pause, fault.Cut, fault.Delay})
+	case changing:
+		d.kinds = among(d.Kinds, append([]fault.Kind{fault.Return, fault.Kill, fault.Restart, fault.Pause, fault.Cut, fault.Transfer}, changes...))
 	case outage:
 		d.enable(fault.Pause, fault.StallDisk, fault.Cut)
 	case minority:
@@ -159,6 +166,17 @@ func (d *draft) chooseKinds() {
 		d.enable(fault.Kill, fault.Kill, fault.Pause)
 		d.enable(none, fault.Transfer, fault.StallDisk)
 	}
+}
+
+// feasible reports whether the round has the kinds that its style is about.
+func (d *draft) feasible() bool {
+	switch d.style {
+	case handover:
+		return slices.Contains(d.kinds, fault.Transfer)
+	case changing:
+		return slices.ContainsFunc(d.kinds, fault.Kind.ChangesMembers)
+	}
+	return len(d.kinds) > 0
 }
 
 func (d *draft) chooseCluster() {
@@ -182,7 +200,7 @@ func (d *draft) chooseCluster() {
 	if durable == record.Synced { // local disks are in memory
 		d.Options = append(d.Options, "FLAGS="+strings.TrimSpace("-min-sync 0 "+d.Flags))
 	}
-	d.restarts = d.style != minority && slices.Contains(d.Kinds, fault.Kill) && d.excludes(fault.Kill, d.nodes, durable) == ""
+	d.restarts = d.style != minority && d.style != handover && slices.Contains(d.Kinds, fault.Kill) && d.excludes(fault.Kill, d.nodes, durable) == ""
 	corrupts := slices.Contains(d.kinds, fault.Corrupt) // the corrupted node must remain a minority
 	d.kinds = slices.DeleteFunc(d.kinds, func(k fault.Kind) bool {
 		return d.excludes(k, d.nodes, durable) != "" || corrupts && k.ChangesMembers()
@@ -192,6 +210,8 @@ func (d *draft) chooseCluster() {
 	timeouts := []time.Duration{500 * time.Millisecond, time.Second}
 	if d.style == deposing {
 		timeouts = []time.Duration{time.Second, 2 * time.Second, 2 * time.Second}
+	} else if d.style == handover || d.style == changing { // they have many elections
+		timeouts = []time.Duration{500 * time.Millisecond, 500 * time.Millisecond, time.Second}
 	}
 	d.election = vary(d, "ELECTION_TIMEOUT", d.Election, timeouts...)
 }
@@ -219,7 +239,7 @@ func (d *draft) chooseLoad() {
 		d.set("MAX_INFLIGHT", 1000)
 	}
 	vary(d, "RATE", 0, 100, 200, 200, 500)
-	if vary(d, "SNAPSHOT_EVERY", 0, snapshots...) != noSnapshots && d.style != failover {
+	if vary(d, "SNAPSHOT_EVERY", 0, snapshots...) != noSnapshots && d.style != failover && d.style != changing {
 		d.restarts = d.restarts && deal(d.dice, "restart", true, false, false)
 	}
 	watched := d.Watches

@@ -53,6 +53,7 @@ func TestRoundsAreValidAndKeepPromises(t *testing.T) {
 	for _, kind := range allKinds {
 		spaces["only "+string(kind)] = func(s *Space) { s.Kinds = []fault.Kind{kind} }
 	}
+	spaces["only return"] = func(s *Space) { s.Kinds = []fault.Kind{fault.Remove, fault.Return} }
 	for name, edit := range spaces {
 		space, n := wholeSpace(), 33
 		if edit(&space); len(space.Kinds) == 1 {
@@ -84,7 +85,7 @@ func checkRound(space Space, r Round) error {
 	if err != nil {
 		return err
 	}
-	if r.nodes < space.MinNodes || space.MinNodes > 1 && r.nodes-strings.Count(r.Script.String(), "remove") == 1 {
+	if r.nodes < space.MinNodes || space.MinNodes > 1 && r.nodes+strings.Count(r.Script.String(), "add")-strings.Count(r.Script.String(), "remove") == 1 {
 		return errors.New("too few nodes")
 	}
 	ids := []int{1, 2, 3, 4, 5, 6, 7}[:space.Hosts]
@@ -97,10 +98,10 @@ func checkRound(space Space, r Round) error {
 	var damaged []int
 	for _, s := range script {
 		switch kind, durable := s.Fault.Kind, r.option("DURABLE", space.Durable); {
-		case kind == fault.Spike && space.varies("RATE"):
+		case kind == fault.Spike && space.varies("RATE"), kind == fault.Wait:
 		case !slices.Contains(space.Kinds, kind):
 			return fmt.Errorf("%s was not selected", kind)
-		case kind == fault.PowerOff && durable != record.Synced, kind.Kills() && durable == record.Memory:
+		case kind == fault.PowerOff && durable != record.Synced, (kind.Kills() || kind == fault.Return) && durable == record.Memory:
 			return fmt.Errorf("DURABLE=%s does not survive %s", durable, kind)
 		case kind == fault.Corrupt:
 			f, err := s.On(r.nodes, 0)

@@ -16,6 +16,8 @@ const (
 	// run would have a usual latency, and would wait for that at its end.
 	firstStep   = 800 * time.Millisecond
 	spikeLength = 10 * time.Second
+	// moment separates a step from one that is to follow it at once.
+	moment = 100 * time.Millisecond
 )
 
 func newStep(at time.Duration, action string) fault.Step {
@@ -45,6 +47,7 @@ func (d *draft) schedule() {
 	}
 	episode := map[style]func(time.Duration) time.Duration{
 		overlap: d.overlap, deposing: d.depose, failover: d.failOver, crashing: d.crash, swarm: d.swarm, minority: d.minority, outage: d.outage,
+		handover: d.handOver, changing: d.reconfigure,
 	}[d.style]
 	for at := firstStep; at < end; {
 		at = max(episode(at), at+100*time.Millisecond)
@@ -69,6 +72,14 @@ func (d *draft) oneOf(preferred ...fault.Kind) fault.Kind {
 		return pick(d.dice, kinds...)
 	}
 	return pick(d.dice, d.kinds...)
+}
+
+// dealKind deals one of the cards that the round has enabled, or none.
+func (d *draft) dealKind(deck string, cards ...fault.Kind) fault.Kind {
+	if cards = among(cards, append(slices.Clone(d.kinds), none)); len(cards) > 0 {
+		return deal(d.dice, deck, cards...)
+	}
+	return none
 }
 
 // overlap degrades a node, and disrupts the cluster meanwhile. Like the other episodes, it
@@ -153,20 +164,13 @@ func (d *draft) outage(at time.Duration) time.Duration {
 // minority lets a follower leave and return alone. It then holds a minority down to the end, so
 // that the run waits for the others to serve, mostly after they have lost their leader.
 func (d *draft) minority(at time.Duration) time.Duration {
-	isolate := func(kind fault.Kind, who string, length time.Duration) {
-		if kind == fault.Cut && d.nodes > 1 {
-			d.insert(newStep(at, "cut "+who+" from nodes"+lasting(length)))
-		} else {
-			d.add(at, kind, who, length)
-		}
-	}
 	away := d.timeouts(4, 6)
-	isolate(d.oneOf(fault.Cut, fault.Pause), "follower", away)
+	d.isolate(at, d.oneOf(fault.Cut, fault.Pause), "follower", away)
 	if at += away + 4*d.election + time.Second; d.nodes < 3 {
 		return at
 	}
 	who := deal(d.dice, "held", followers(d.nodes/2), followers(d.nodes/2), "leader")
-	isolate(d.oneOf(fault.Cut, fault.Pause, fault.Kill), who, held)
+	d.isolate(at, d.oneOf(fault.Cut, fault.Pause, fault.Kill), who, held)
 	at += d.timeouts(0.5, 2)
 	for range 2 {
 		length := d.timeouts(1, 3)
@@ -174,6 +178,21 @@ func (d *draft) minority(at time.Duration) time.Duration {
 		at += length + d.timeouts(2, 4)
 	}
 	return math.MaxInt64
+}
+
+// isolate is add, except that a partition is complete.
+func (d *draft) isolate(at time.Duration, kind fault.Kind, who string, length time.Duration) {
+	if kind == fault.Cut && d.nodes > 1 {
+		d.insert(newStep(at, "cut "+who+" from nodes"+lasting(length)))
+	} else if kind != none {
+		d.add(at, kind, who, length)
+	}
+}
+
+// wait postpones the later steps until a change is complete and a node leads. It returns at.
+func (d *draft) wait(at time.Duration) time.Duration {
+	d.insert(newStep(at, string(fault.Wait)))
+	return at
 }
 
 // held is the length of a fault that lasts until the end of the run.
@@ -206,7 +225,7 @@ func (d *draft) add(at time.Duration, kind fault.Kind, who string, length time.D
 		who = "1"
 	}
 	switch kind {
-	case fault.Transfer, fault.Compact, fault.Add:
+	case fault.Transfer, fault.Compact, fault.Add, fault.Return:
 		who = ""
 	case fault.Remove, fault.Replace:
 		who = pick(d.dice, "leader", "follower")
@@ -245,19 +264,18 @@ func (d *draft) links(who string) string {
 	return who + way + " from nodes"
 }
 
-// maxChanges limits a round's membership changes, each of which may take seconds.
+// maxChanges limits the membership changes of a schedule that does not wait for them.
 const maxChanges = 2
 
 // insert adds a step, unless the script would then be refused.
-func (d *draft) insert(step fault.Step) {
+func (d *draft) insert(step fault.Step) (added bool) {
 	script := append(slices.Clone(d.Script), step)
 	slices.SortStableFunc(script, func(a, b fault.Step) int { return cmp.Compare(a.At, b.At) })
-	changed := slices.DeleteFunc(slices.Clone(script), func(s fault.Step) bool { return !s.Fault.Kind.ChangesMembers() })
-	removals := slices.DeleteFunc(slices.Clone(changed), func(s fault.Step) bool { return s.Fault.Kind != fault.Remove })
-	if d.MinNodes > 1 && d.nodes-len(removals) == 1 { // the product cannot run on one node
-		return
+	switch kind := step.Fault.Kind; {
+	case kind == fault.Remove && d.MinNodes > 1 && d.voters() == 2: // the product cannot run on one node
+	case kind.ChangesMembers() && d.style != changing && d.count(fault.Kind.ChangesMembers) == maxChanges:
+	case d.accepts(script):
+		d.Script, added = script, true
 	}
-	if len(changed) <= maxChanges && d.accepts(script) {
-		d.Script = script
-	}
+	return added
 }

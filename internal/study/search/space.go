@@ -1,6 +1,7 @@
 package search
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -21,15 +22,20 @@ var (
 	// optIn kinds exceed what Raft promises to survive.
 	optIn = []fault.Kind{fault.FillDisk, fault.Corrupt}
 
-	defaultKinds = slices.Concat(crashes, []fault.Kind{fault.Pause, fault.Transfer}, degradations, changes, maintenance)
+	defaultKinds = slices.Concat(crashes, []fault.Kind{fault.Pause, fault.Transfer}, degradations, changes, []fault.Kind{fault.Return}, maintenance)
 	allKinds     = slices.Concat(defaultKinds, optIn)
 )
 
 // ParseKinds reads a list of fault kinds and their groups. "default" is all that are not opt-in.
 func ParseKinds(text string) ([]fault.Kind, error) {
-	return parseList(text, allKinds, "default", map[string][]fault.Kind{
+	kinds, err := parseList(text, allKinds, "default", map[string][]fault.Kind{
 		"default": defaultKinds, "all": allKinds, "crash": {fault.Kill, fault.PowerOff}, "partition": {fault.Cut},
+		"membership": append([]fault.Kind{fault.Return}, changes...),
 	})
+	if slices.Contains(kinds, fault.Return) && !slices.ContainsFunc(kinds, fault.Kind.Removes) {
+		return nil, errors.New("return needs a removed node: also select remove or replace")
+	}
+	return kinds, err
 }
 
 // parseList returns the members of all that text names, directly or by a group.
@@ -91,9 +97,9 @@ func (s Space) excludes(kind fault.Kind, nodes int, durable string) string {
 	switch onDisk := durable == record.Written || durable == record.Synced; {
 	case needsSync(kind) && durable != record.Synced:
 		return "requires DURABLE=synced"
-	case !onDisk && (kind.Kills() || kind == fault.StallDisk || kind == fault.FillDisk):
+	case !onDisk && (kind.Kills() || kind == fault.Return || kind == fault.StallDisk || kind == fault.FillDisk):
 		return "requires DURABLE=written or synced"
-	case nodes < 3 && (kind == fault.Transfer || kind == fault.Corrupt || kind.ChangesMembers()):
+	case nodes < 3 && (kind == fault.Transfer || kind == fault.Corrupt || kind == fault.Return || kind.ChangesMembers()):
 		return "requires three nodes"
 	case kind.Adds() && nodes >= s.Hosts:
 		return "requires a spare host"
