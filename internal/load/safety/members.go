@@ -24,7 +24,7 @@ func AddMembers(ctx context.Context, sys loadgen.System, run *record.Run, o Opti
 	}
 	p := notChecked("HISTORY=0")
 	if !o.Skip {
-		p = acknowledged(run).check(ctx, cluster.Cluster{System: sys, Members: func() []int { return o.Members }})
+		p = expectedAfter(run).check(ctx, cluster.Cluster{System: sys, Members: func() []int { return o.Members }})
 	}
 	if why := mayDisagree(sys, run); why != "" && p.Result == record.Failed {
 		p = notChecked(why + ": " + p.Text)
@@ -55,7 +55,7 @@ type configuration struct {
 	index  uint64 // the leader's, after the last complete change
 }
 
-func acknowledged(run *record.Run) configuration {
+func expectedAfter(run *record.Run) configuration {
 	c := configuration{voters: run.Cluster.Voters()}
 	for _, f := range run.Faults {
 		switch m := f.Membership; {
@@ -119,7 +119,7 @@ func (c configuration) check(ctx context.Context, members cluster.Cluster) recor
 		text := fmt.Sprintf("%d of %d nodes list the voters %v", agree, len(c.voters), c.voters)
 		switch {
 		case lasting != nil:
-			return failed(append(lasting, fmt.Sprintf("the acknowledged changes had led to %v by index %d", c.voters, c.index))...)
+			return coded(failed(append(lasting, fmt.Sprintf("the acknowledged changes had led to %v by index %d", c.voters, c.index))...), codeVoters)
 		case why != "":
 		case mute > 0 && agree <= 1:
 			return inapplicable("the followers do not report their own view of the members")

@@ -127,7 +127,7 @@ func (c *checker) judgeWrites(w written, final map[uint32]uint64, err error) (_ 
 	case wrong != nil && c.mayBeStale():
 		return notChecked(lack(wrong) + ", but local reads may be stale; CHECK_READS=linearizable counts that as a loss"), 0
 	case wrong != nil:
-		return failed(fmt.Sprintf("%s: at least %d writes are lost", lack(wrong), lost)), lost
+		return coded(failed(fmt.Sprintf("%s: at least %d writes are lost", lack(wrong), lost)), codeLost), lost
 	case err != nil:
 		return notChecked("read-back: " + err.Error()), 0
 	case doubtful != nil:

@@ -7,6 +7,7 @@ import (
 	"iter"
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"raftrig/internal/load/cluster"
@@ -26,6 +27,19 @@ const (
 	keysAtOnce  = 1000
 	bytesAtOnce = 1 << 20
 )
+
+// Codes of a violation, by which a search tells its findings apart.
+const (
+	codeLost    = "lost"
+	codeRefused = "refused"
+	codeTwice   = "twice"
+	codeVoters  = "voters"
+)
+
+func coded(p record.Property, codes ...string) record.Property {
+	p.Code = strings.Join(slices.Compact(slices.Sorted(slices.Values(codes))), ",")
+	return p
+}
 
 // ErrCompacted is returned by Writes when a node can still report its final values and its hash.
 var ErrCompacted = errors.New("its history was compacted after the run began")
@@ -65,7 +79,7 @@ func (c *checker) countWrites(m members, f *findings, why string) {
 	if c.run.Cluster.Foreign || !Counts(c.cluster.System, c.run, m.all) {
 		f.writes = notChecked(why)
 	} else if short := Shortfall(&run, m.current); len(short) > 0 {
-		f.writes, f.short = failed(short...), true
+		f.writes, f.short = coded(failed(short...), codeLost), true
 	} else {
 		f.writes = notChecked(fmt.Sprintf("%s; by count alone, none of %d is missing on %d of %d nodes%s", why, c.run.AckedTotal, len(m.current), len(m.all), m.missing(f.behind)))
 	}
@@ -80,7 +94,7 @@ func (c *checker) identifyWrites(ctx context.Context, insp loadgen.Inspector, m 
 	if w := c.optional.WorkloadInspector; w != nil {
 		w.InspectWorkload(c.run.Knobs.Workload, h.Keys)
 	}
-	var wrong []string
+	var wrong, codes []string
 	compacted := 0
 	inspect := func(n loadgen.NodeStatus) error {
 		ctx, cancel := context.WithTimeout(ctx, inspectTimeout+time.Duration(acked)*readTime)
@@ -94,14 +108,15 @@ func (c *checker) identifyWrites(ctx context.Context, insp loadgen.Inspector, m 
 		}
 		if lost, first := count(h.Acked.Without(applied, 0, math.MaxUint64), nil); lost > 0 {
 			f.lost, f.short = max(f.lost, lost), true
+			codes = append(codes, codeLost)
 			wrong = append(wrong, fmt.Sprintf("node %d lacks %d of %d acknowledged writes, first write %d", n.Node, lost, acked, first-h.First))
 		}
 		if extra, first := count(applied.Without(&h.Acked, h.First+1, h.Last), &h.Unknown); extra > 0 {
-			f.surplus = true
+			f.surplus, codes = true, append(codes, codeRefused)
 			wrong = append(wrong, fmt.Sprintf("node %d has applied %d writes that were refused or never sent, first write %d", n.Node, extra, first-h.First))
 		}
 		if twice > 0 {
-			f.surplus = true
+			f.surplus, codes = true, append(codes, codeTwice)
 			wrong = append(wrong, fmt.Sprintf("node %d has applied %d writes twice", n.Node, twice))
 		}
 		return c.readFinalValues(ctx, insp, n.Node, m.leader.Applied, keys, began)
@@ -109,7 +124,7 @@ func (c *checker) identifyWrites(ctx context.Context, insp loadgen.Inspector, m 
 	for _, n := range m.current {
 		if err := inspect(n); err != nil {
 			if len(wrong) > 0 {
-				f.writes = failed(wrong...)
+				f.writes = coded(failed(wrong...), codes...)
 			}
 			return fmt.Errorf("node %d: %w", n.Node, err)
 		}
@@ -119,7 +134,7 @@ func (c *checker) identifyWrites(ctx context.Context, insp loadgen.Inspector, m 
 		return nil
 	} else if compacted > 0 { // the hashes are not comparable
 		if len(wrong) > 0 {
-			f.writes = failed(wrong...)
+			f.writes = coded(failed(wrong...), codes...)
 		}
 		return errors.New("the history was compacted during the check")
 	}
@@ -137,7 +152,7 @@ func (c *checker) identifyWrites(ctx context.Context, insp loadgen.Inspector, m 
 		Text:   fmt.Sprintf("%d of %d nodes have each of %d acknowledged writes once%s", len(m.current), len(m.all), acked, m.missing(f.behind)),
 	}
 	if len(wrong) > 0 {
-		f.writes = failed(wrong...)
+		f.writes = coded(failed(wrong...), codes...)
 	} else if len(f.behind) > 0 {
 		f.writes.Result = record.NotChecked
 	} else if acked == 0 && c.run.Knobs.Reads < 1 {
