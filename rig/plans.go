@@ -146,7 +146,13 @@ func (c *call) power() error {
 	if err != nil {
 		return err
 	}
-	return c.engine("power", nil, c.flags("rounds", "ROUNDS", "seed", "SEED"), knobs)
+	flags := c.flags("rounds", "ROUNDS", "seed", "SEED")
+	if quick, err := c.on("QUICK"); err != nil {
+		return err
+	} else if quick {
+		flags = append(flags, "-quick")
+	}
+	return c.engine("power", nil, flags, knobs)
 }
 
 func (c *call) timeline() error {

@@ -5,13 +5,14 @@ import (
 	"os"
 	"os/exec"
 	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
 )
 
-// quickStart returns the commands on the README's first screen, without their comments.
-func quickStart(t *testing.T) (commands []string) {
+// firstBlocks returns the lines of each code block above the README's first section.
+func firstBlocks(t *testing.T) (blocks [][]string) {
 	t.Helper()
 	text, err := os.ReadFile("README.md")
 	if err != nil {
@@ -20,13 +21,31 @@ func quickStart(t *testing.T) (commands []string) {
 	screen, _, _ := strings.Cut(string(text), "\n## ")
 	for _, block := range fenceRE.FindAllString(screen, -1) {
 		lines := strings.Split(block, "\n")
-		for _, line := range lines[1 : len(lines)-1] {
-			if command, _, _ := strings.Cut(line, "#"); strings.TrimSpace(command) != "" {
-				commands = append(commands, strings.TrimSpace(command))
-			}
+		blocks = append(blocks, lines[1:len(lines)-1])
+	}
+	return blocks
+}
+
+// quickStart returns their commands without the comments, and make test, which takes too long to be among them.
+func quickStart(t *testing.T) (commands []string) {
+	t.Helper()
+	for _, line := range slices.Concat(firstBlocks(t)...) {
+		if command, _, _ := strings.Cut(line, "#"); strings.TrimSpace(command) != "" {
+			commands = append(commands, strings.TrimSpace(command))
 		}
 	}
-	return commands
+	return append(commands, "make test")
+}
+
+// The first screen has two blocks. The next one is for EC2.
+func TestFirstScreenStatesTimes(t *testing.T) {
+	readsRepository(t)
+	timeRE := regexp.MustCompile(`# ([1-5] min|[1-9]\d? s)\b`)
+	for _, line := range slices.Concat(firstBlocks(t)[:2]...) {
+		if !timeRE.MatchString(line) {
+			t.Errorf("%q: begin its comment with a time of at most 5 min, or move it further down", line)
+		}
+	}
 }
 
 // quickStep is how TestInstall runs the quick-start command that begins with prefix.

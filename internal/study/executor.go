@@ -25,6 +25,7 @@ type Executor interface {
 	Library() bool
 	Profiles() bool
 	Cold(context.Context) (time.Duration, error)
+	FaultsRate(context.Context) (int64, error)
 	FixedMembers(context.Context) bool
 	Make(ctx context.Context, target string, options ...string) error
 	Lacks(ctx context.Context, kinds []string) (map[string]string, error)

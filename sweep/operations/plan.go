@@ -175,11 +175,21 @@ func (s strategy) Next(subject *study.Subject) (study.Job, bool) {
 	return job, true
 }
 
-func (s strategy) RunsLeft() (n int) {
-	for _, x := range s.products {
-		n += len(s.todo(x))
+// Ahead has the times of typical runs on a host with two cores.
+func (s strategy) Ahead(subject *study.Subject) (work []study.Work) {
+	const bytesPerSecond = 15 << 20
+	x, filling := s.find(subject.Name), time.Duration(0)
+	if x.preload {
+		filling = time.Duration(s.State/bytesPerSecond) * time.Second
 	}
-	return n
+	lengths := map[Operation]time.Duration{
+		throughput: x.Seconds("MEASURE", 10*time.Second), ReplaceFollower: 20*time.Second + filling, ReplaceLeader: 20*time.Second + filling,
+		RollingRestart: 40*time.Second + filling, ColdStart: 20*time.Second + filling/2, Spike: 35 * time.Second,
+	}
+	for _, o := range s.todo(x) {
+		work = append(work, study.Work{Kind: string(o), Runs: 1, Warmup: x.Seconds("WARMUP", 2*time.Second), Length: filling + lengths[o]})
+	}
+	return work
 }
 
 // Recover gives up only that operation. Without the throughput, no other run can be made.
@@ -218,7 +228,10 @@ func (s strategy) Add(run study.Result) bool {
 }
 
 func (s strategy) Progress(last *study.Result) string {
-	runs, left := s.left()
+	runs, left := 0, time.Duration(0)
+	for _, x := range s.products {
+		runs, left = runs+len(s.todo(x)), x.TimeLeft().Round(10*time.Second) // that is the whole plan's
+	}
 	if last == nil {
 		return fmt.Sprintf("products: %d; runs left: %d, about %v\n", len(s.products), runs, left)
 	}
@@ -241,22 +254,6 @@ func sustained(run *record.Run) float64 {
 		rate = min(rate, float64(acknowledged)/span)
 	}
 	return max(rate, run.Throughput()/10) // after a full stall, too
-}
-
-// left returns the remaining runs, and their time from typical runs on a host with two cores.
-func (p *Plan) left() (runs int, total time.Duration) {
-	const bytesPerSecond = 15 << 20
-	filling := time.Duration(p.State/bytesPerSecond) * time.Second
-	for _, x := range p.products {
-		for _, o := range p.todo(x) {
-			runs++
-			total += x.cold + filling + map[Operation]time.Duration{
-				throughput: 20 * time.Second, ReplaceFollower: 25*time.Second + filling, ReplaceLeader: 25*time.Second + filling,
-				RollingRestart: 45*time.Second + filling, ColdStart: 25*time.Second + filling/2, Spike: 40 * time.Second,
-			}[o]
-		}
-	}
-	return runs, total.Round(10 * time.Second)
 }
 
 // Results returns what is known, by operation and then in the order of the products.

@@ -26,6 +26,9 @@ type Config struct {
 	// Limit bounds the sum of the trials' Took; 0 means no limit. The first rate always
 	// gets its runs, and a miss at half the rate is always checked.
 	Limit time.Duration
+	// Quick suits a Limit of about five windows. Search runs take a fifteenth of the window, the
+	// confirmation starts lower, and half the rate is run only if there is time to check a miss.
+	Quick bool
 }
 
 // Phase is the purpose of a run.
@@ -57,6 +60,7 @@ const (
 	gradualMargin = 0.9
 	quickMargin   = 0.8
 	hurriedMargin = 0.7
+	oneTryMargin  = 0.6
 )
 
 // Search finds and confirms the highest rate at which one system meets an SLO.
@@ -86,6 +90,9 @@ func (s *Search) Spend(d time.Duration) { s.spent += d }
 // Next returns the run to make, or false when the search has ended.
 func (s *Search) Next() (Step, bool) {
 	short := min(s.cfg.Window, MinWindow) / 6
+	if s.cfg.Quick {
+		short = (min(s.cfg.Window, MinWindow) / 15).Truncate(time.Second)
+	}
 	if !s.searched {
 		return s.step(Searching, min(round(math.Exp(s.x)), record.MaxRate), short), true
 	}
@@ -106,6 +113,9 @@ func (s *Search) Next() (Step, bool) {
 		return s.step(Recheck, rate/2, s.cfg.Window), true
 	}
 	half := s.step(Half, rate/2, 2*short)
+	if s.cfg.Quick {
+		return half, s.fits(max(half.Window, s.cfg.Window)) >= 1
+	}
 	return half, s.fits(half.Window) >= 1
 }
 
@@ -176,15 +186,21 @@ func (s *Search) search(t Trial) {
 	}
 	// With slow cluster starts, the search must leave time for confirmation and one miss.
 	n, fits := len(s.trials), s.fits(s.cfg.Window)
-	if n < s.cfg.Turns && (n < 4 || fits >= MinRuns+3) {
+	if n < s.cfg.Turns && (n < 4 || fits >= s.reserve()) {
 		return
 	}
 	s.searched = true
 	if rate := s.candidate(); rate > 0 && s.sharp() {
-		s.confirmation = NewConfirmation(sharpMargin*rate, s.cfg.Runs, true)
+		margin := sharpMargin
+		if s.cfg.Quick { // such short runs overlook a backlog that grows slowly
+			margin = quickMargin
+		}
+		s.confirmation = NewConfirmation(margin*rate, s.cfg.Runs, !s.cfg.Quick)
 	} else if rate > 0 {
 		margin := gradualMargin
-		if fits < MinRuns+2.5 {
+		if s.cfg.Quick && fits < MinRuns+2.5 {
+			margin = oneTryMargin
+		} else if fits < MinRuns+2.5 {
 			margin = hurriedMargin
 		} else if fits < 3*MinRuns {
 			margin = quickMargin
@@ -192,6 +208,17 @@ func (s *Search) search(t Trial) {
 		s.confirmation = NewConfirmation(margin*rate, s.cfg.Runs, false)
 		s.confirmation.climbs = true
 	}
+}
+
+// reserve returns the number of full runs for which the short ones must leave time.
+func (s *Search) reserve() float64 {
+	switch {
+	case !s.cfg.Quick:
+		return MinRuns + 3
+	case s.k == 0: // all runs were on one side of the limit, and finding it is worth the spare run
+		return MinRuns + 0.3
+	}
+	return MinRuns + 1.2
 }
 
 // check takes a run at half the confirmed rate.
@@ -204,7 +231,7 @@ func (s *Search) check(t Trial) {
 		s.after = Recheck
 	case t.Outcome == Met || s.after != Recheck:
 		s.after = ""
-	case s.confirmation.repeats < maxRepeats:
+	case s.confirmation.repeats < maxRepeats && (!s.cfg.Quick || s.fits(s.cfg.Window) >= 1):
 		s.confirmation.repeats++
 	default:
 		s.undecided = true

@@ -21,6 +21,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"raftrig/internal/emulation/outage"
+	"raftrig/internal/results/quick"
 	"raftrig/internal/text/terminal"
 	"raftrig/power"
 	"raftrig/record"
@@ -66,6 +67,7 @@ func run(args []string, stdout, stderr io.Writer) int {
 	_ = f.Set("pause", "0s") // nothing is measured
 	f.IntVar(&t.rounds, "rounds", outage.Rounds, "`number` of power failures with DURABLE=synced")
 	f.Uint64Var(&t.seed, "seed", 0, "random `seed` for which unsynced pages survive and for disk speed; 0 picks one")
+	shortened := f.Bool("quick", false, "make 2 rounds by default, and omit the cluster of one node")
 	format := f.String("format", "text", "text or json")
 	err := f.Parse(args)
 	if errors.Is(err, flag.ErrHelp) {
@@ -81,7 +83,11 @@ func run(args []string, stdout, stderr io.Writer) int {
 		t.runDir, err = filepath.Abs(filepath.Join(f.Lookup("root").Value.String(), "run"))
 	}
 	t.addsOneNode = os.Getenv("CLUSTER")+os.Getenv("NON_VOTERS") == "" && !slices.ContainsFunc(f.Args(), selectsNodes)
-	f.Visit(func(given *flag.Flag) { t.addsOneNode = t.addsOneNode && given.Name != "rounds" })
+	roundsGiven := false
+	f.Visit(func(given *flag.Flag) { roundsGiven = roundsGiven || given.Name == "rounds" })
+	if t.addsOneNode = t.addsOneNode && !roundsGiven; *shortened {
+		t.shorten(roundsGiven)
+	}
 	var asJSON io.Writer
 	if *format == "json" {
 		asJSON, t.stdout = stdout, stderr
@@ -106,7 +112,9 @@ func run(args []string, stdout, stderr io.Writer) int {
 	if err == nil && !done {
 		ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 		defer stop()
-		err = t.run(ctx)
+		if err = t.run(ctx); err == nil {
+			t.note.Write(t.stdout, "text")
+		}
 		err = cmp.Or(err, t.writeResult(asJSON, "", err))
 	}
 	if err != nil {
@@ -134,6 +142,22 @@ type trial struct {
 
 	addsOneNode bool
 	oneNode     *outcome
+	note        *quick.Note
+}
+
+// quickRounds are the round with slow followers and the one with a slow leader.
+const quickRounds = 2
+
+// shorten selects the defaults of -quick.
+func (t *trial) shorten(roundsGiven bool) {
+	if !roundsGiven {
+		t.rounds = quickRounds
+	}
+	leftOut := []string{quick.Fewer(t.rounds, outage.Rounds, "power failures")}
+	if t.addsOneNode {
+		t.addsOneNode, leftOut = false, append(leftOut, "the cluster of one node")
+	}
+	t.note = quick.New("a loss depends on timing, so few power failures can miss an early acknowledgement", leftOut...)
 }
 
 // selectsNodes reports whether a knob may require several nodes.

@@ -7,6 +7,7 @@ import (
 	"golang.org/x/text/language"
 	"golang.org/x/text/message"
 
+	"raftrig/internal/results/quick"
 	"raftrig/internal/text/cell"
 	"raftrig/internal/text/plural"
 	"raftrig/record"
@@ -20,9 +21,10 @@ type result struct {
 	Skipped string `json:"skipped,omitempty"`
 	Error   string `json:"error,omitempty"`
 	// Seed is text, because it has more digits than many JSON parsers keep.
-	Seed    uint64    `json:"seed,omitempty,string"`
-	Trials  []outcome `json:"trials,omitempty"`
-	OneNode *outcome  `json:"one_node,omitempty"`
+	Seed    uint64      `json:"seed,omitempty,string"`
+	Trials  []outcome   `json:"trials,omitempty"`
+	OneNode *outcome    `json:"one_node,omitempty"`
+	Quick   *quick.Note `json:"quick,omitempty"`
 }
 
 // outcome of the power failures with one durability.
@@ -72,7 +74,7 @@ func (t *trial) writeResult(w io.Writer, skipped string, err error) error {
 		return nil
 	}
 	r := result{Product: t.eng.Product, Passed: err == nil && skipped == "", Skipped: skipped, Seed: t.seed, Trials: t.outcomes}
-	r.Version, r.OneNode = t.version, t.oneNode
+	r.Version, r.OneNode, r.Quick = t.version, t.oneNode, t.note
 	if err != nil {
 		r.Error = err.Error()
 	}

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"raftrig/internal/results/quick"
 	"raftrig/internal/text/terminal"
 	"raftrig/internal/text/typed"
 	"raftrig/loadgen/report"
@@ -144,7 +145,12 @@ func sloStatus(runs ...*record.Run) (status int) {
 // calm repeats the demo's runs, each after the host has been idle for a while. A run
 // that is INVALID then is a false alarm; one in twenty is allowed.
 func (s *session) calm() error {
-	runs, err := strconv.Atoi(cmp.Or(s.value("RUNS"), "20"))
+	const fullRuns, quickRuns = 20, 4
+	usual, shortened := fullRuns, s.value("QUICK") == "1"
+	if shortened {
+		usual = quickRuns
+	}
+	runs, err := strconv.Atoi(cmp.Or(s.value("RUNS"), strconv.Itoa(usual)))
 	if err != nil || runs < 1 || runs > 9999 {
 		return usagef("RUNS=%s: expected a number from 1 to 9999", s.value("RUNS"))
 	}
@@ -176,7 +182,13 @@ func (s *session) calm() error {
 		err = errors.Join(err, s.tool("record", append([]string{"table"}, files...)...))
 	}
 	s.printf("calm: %d of %d runs were VALID\n", valid, len(files))
-	err = cmp.Or(err, s.writeResult(map[string]any{"runs": len(files), "valid": valid, "records": files, "version": version}))
+	result := map[string]any{"runs": len(files), "valid": valid, "records": files, "version": version}
+	if shortened {
+		note := quick.New("a few runs reveal only a host that rejects many of them", quick.Fewer(runs, fullRuns, "runs"))
+		result["quick"] = note
+		s.printf("%s\n", strings.Join(note.Lines(), "\n"))
+	}
+	err = cmp.Or(err, s.writeResult(result))
 	if err == nil && 20*valid < 19*runs {
 		err = errors.New("calm: at least 19 of 20 runs must be VALID")
 	}

@@ -5,12 +5,14 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"raftrig/internal/emulation/conditions"
 	"raftrig/internal/option"
+	"raftrig/internal/results/quick"
 	"raftrig/internal/study/recheck"
 	"raftrig/internal/text/typed"
 	"raftrig/rig"
@@ -22,7 +24,7 @@ func (s *session) recheck() error {
 		return usagef("FORMAT=csv: recheck writes text, md or json")
 	}
 	for _, v := range s.file {
-		if o := option.Lookup(v.Name); o != nil && o.AppliesTo("compare") && o.Group != option.Build && v.Name != "PRODUCTS" {
+		if o := option.Lookup(v.Name); o != nil && o.AppliesTo("compare") && o.Group != option.Build && v.Name != "PRODUCTS" && v.Name != "QUICK" {
 			return usagef(".env sets %s, and the published figures have the defaults on one host: run recheck without that file", v.Name)
 		}
 	}
@@ -30,7 +32,16 @@ func (s *session) recheck() error {
 	if err != nil {
 		return err
 	}
-	figures, err := recheck.Published(filepath.Join(s.Home, "figures"), filter)
+	folder, options := filepath.Join(s.Home, "figures"), s.options("PRODUCTS", "CONDITIONS", "ONLY", "FORMAT", "QUICK")
+	figures, err := recheck.Published(folder, filter)
+	var note *quick.Note
+	if all := figures; err == nil && s.value("QUICK") == "1" {
+		figures, err = recheck.Published(folder, filter.Quick())
+		note = recheck.QuickNote(figures, all)
+	}
+	if s.value("QUICK") != "" { // each figure keeps its method, whatever .env says
+		options = append(options, "QUICK=0")
+	}
 	if err != nil {
 		return err
 	} else if len(figures) == 0 {
@@ -44,10 +55,11 @@ func (s *session) recheck() error {
 		streams := s.aside()
 		streams.Stdout = &out
 		s.say("%s", strings.Join(args, " "))
-		err := s.Exec(s.ctx, streams, nil, "raftrig", append(args, s.options("PRODUCTS", "CONDITIONS", "ONLY", "FORMAT")...)...)
+		err := s.Exec(s.ctx, streams, nil, "raftrig", append(args, options...)...)
 		return out.Bytes(), err
 	})
-	if err := cmp.Or(recheck.Write(s.ToResult().Stdout, format, figures), s.ctx.Err()); err != nil {
+	err = note.Attach(s.ToResult().Stdout, format, func(w io.Writer) error { return recheck.Write(w, format, figures) })
+	if err := cmp.Or(err, s.ctx.Err()); err != nil {
 		return err
 	}
 	if err = recheck.Conclude(figures); errors.Is(err, recheck.ErrDisagrees) {

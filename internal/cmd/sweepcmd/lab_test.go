@@ -33,6 +33,9 @@ type lab struct {
 	// fixed gives every product fixed members, and stopped is the error of stopping a cluster.
 	fixed   bool
 	stopped error
+	// cold and faultsRate are what the Makefiles declare.
+	cold       time.Duration
+	faultsRate int64
 
 	interrupt context.CancelFunc
 	// made lists the runs of all commands, as product and kind, and records their files.
@@ -41,7 +44,7 @@ type lab struct {
 }
 
 func newLab(t *testing.T) *lab {
-	l := &lab{T: t, root: t.TempDir(), program: "a"}
+	l := &lab{T: t, root: t.TempDir(), program: "a", cold: time.Second}
 	for _, product := range []string{"slow", "fast", "none"} {
 		l.write(product+"/Makefile", "# The executor is a fake.\nPROFILE ?=\n")
 	}
@@ -127,7 +130,8 @@ func (x *fakeExecutor) Missing(context.Context) string {
 	return map[string]string{"none": "rust is missing"}[x.Product]
 }
 func (x *fakeExecutor) Unknown(context.Context) string                             { return "" }
-func (x *fakeExecutor) Cold(context.Context) (time.Duration, error)                { return time.Second, nil }
+func (x *fakeExecutor) Cold(context.Context) (time.Duration, error)                { return x.lab.cold, nil }
+func (x *fakeExecutor) FaultsRate(context.Context) (int64, error)                  { return x.lab.faultsRate, nil }
 func (x *fakeExecutor) FixedMembers(context.Context) bool                          { return x.lab.fixed }
 func (x *fakeExecutor) Make(context.Context, string, ...string) error              { return nil }
 func (x *fakeExecutor) Free(context.Context) error                                 { return nil }

@@ -22,9 +22,12 @@ import (
 )
 
 const (
-	// quickTurns is what QUICK=1 selects, and quickLimit its time limit per product.
-	quickTurns = 8
-	quickLimit = 7 * time.Minute
+	// DefaultTurns and defaultRuns are the runs that search and confirm in a full plan.
+	DefaultTurns = 24
+	defaultRuns  = 5
+	// A plan with minTurns has a time limit per product, also if it is not quick.
+	minTurns      = 8
+	minTurnsLimit = 7 * time.Minute
 	// onlyCPU is the value of ONLY that sets cpuOnly.
 	onlyCPU = "cpu"
 )
@@ -65,18 +68,25 @@ func (c *Strategy) Plan(ctx context.Context, subjects []*study.Subject, knobs []
 	for _, s := range subjects {
 		p := newProduct(s)
 		var err error
-		if p.cold, err = s.Cold(ctx); err != nil {
+		if p.cold, err = s.Cold(ctx); err == nil {
+			p.faultsRate, err = s.FaultsRate(ctx)
+		}
+		if err != nil {
 			s.Unfinished = true
 			s.End(err)
 		}
 		c.products = append(c.products, p)
 	}
-	return &study.Plan{
+	plan := &study.Plan{
 		Strategy: c, Subjects: subjects, Cluster: study.PerRun, Log: &study.Journal{Path: journal, Legacy: legacy},
 		Servers: func(name string) string { return kinds[name].servers() }, Auxiliary: auxiliary,
 		Settings: study.Settings("PRODUCTS", study.Names(subjects), "ONLY", strings.Join(slices.Sorted(slices.Values(c.parts)), ","),
 			"TURNS", c.Turns, "CONFIRM", c.Runs, "WINDOW", c.Window, "FIGURES", c.Figures),
 	}
+	if c.Quick {
+		plan.Cluster, plan.Settings = study.Shared, append(plan.Settings, "QUICK=1")
+	}
+	return plan
 }
 
 func (c *Strategy) selectParts(knobs []string) error {
@@ -100,7 +110,7 @@ func (c *Strategy) selectParts(knobs []string) error {
 			return study.Usagef("-only %q: use rate, crashes, stock-crashes or, with -figures, cpu, throughput, stock-throughput, curve, separated by commas", c.Only)
 		}
 		c.parts = parts
-	case c.Figures == "" && c.Turns <= quickTurns:
+	case c.Quick, c.Figures == "" && c.Turns <= minTurns:
 		c.parts = []string{figures.PartRate, figures.PartCrashes} // stock timers would not fit the time limit
 	}
 	// A given profile is measured alone. Figures keep the stock profile in parts of its own.
@@ -129,8 +139,8 @@ func (c *Strategy) measures(part string) bool { return slices.Contains(c.parts, 
 
 func (c *Strategy) configureSearch() error {
 	switch {
-	case c.Turns < quickTurns || c.Turns > 1000:
-		return study.Usagef("-turns %d: use %d to 1000", c.Turns, quickTurns)
+	case c.Turns < minTurns || c.Turns > 1000:
+		return study.Usagef("-turns %d: use %d to 1000", c.Turns, minTurns)
 	case c.Runs != 0 && (c.Runs < search.MinRuns || c.Runs > 100):
 		return study.Usagef("-confirm %d: use %d to 100", c.Runs, search.MinRuns)
 	case c.Window < time.Second || c.Window > time.Hour:
@@ -140,10 +150,14 @@ func (c *Strategy) configureSearch() error {
 	case c.Limit < 0:
 		return study.Usagef("-limit %v: use a positive time", c.Limit)
 	}
-	if c.Turns > quickTurns {
-		c.Runs = cmp.Or(c.Runs, 5)
-	} else if c.Figures == "" && c.Runs <= search.MinRuns && c.Window <= search.MinWindow {
+	switch {
+	case c.Turns > minTurns && !c.Quick:
+		c.Runs = cmp.Or(c.Runs, defaultRuns)
+	case c.Turns > minTurns || c.Figures != "" || c.Runs > search.MinRuns || c.Window > search.MinWindow: // that would not fit
+	case c.Quick:
 		c.Limit = cmp.Or(c.Limit, quickLimit)
+	default:
+		c.Limit = cmp.Or(c.Limit, minTurnsLimit)
 	}
 	return nil
 }

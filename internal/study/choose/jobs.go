@@ -12,12 +12,11 @@ import (
 	"raftrig/internal/study"
 	"raftrig/record"
 	"raftrig/rig"
-	"raftrig/sweep/ladder"
 	"raftrig/sweep/search"
 )
 
 const (
-	// Every product sustains these rates. Failover time does not depend on the rate.
+	// Every built-in product sustains these rates. Failover time does not depend on the rate.
 	crashRate        = 500
 	longRate         = 2000
 	crashesPerRun    = 3
@@ -36,7 +35,7 @@ type load struct {
 // open reports whether runs of a kind are wanted of a product, and possible.
 func (c *Strategy) open(p *product, name string) bool {
 	k := kinds[name]
-	if c.cpuOnly && k.part == figures.PartThroughput && name != stepMemory {
+	if c.cpuOnly && k.part == figures.PartThroughput && name != stepMemory || c.omits(p, name) {
 		return false
 	}
 	return c.measures(k.part) && !p.subject.Ended() && !p.failed[k.part] && !p.unsupported[name] && (!k.stock || p.subject.Profiles())
@@ -56,8 +55,12 @@ func (c *Strategy) next(p *product) (load, bool) {
 	}
 	for _, name := range []string{stepClosed, stepClosed100} {
 		if c.open(p, name) && p.count(name) == 0 {
-			return load{name, 0, max(time.Second, min(c.Window, search.MinWindow)/10)}, true
+			return load{name, 0, c.closedWindow()}, true
 		}
+	}
+	step, searching := c.nextStep(p)
+	if searching && c.Quick {
+		return step, true
 	}
 	crashes, crashRuns := 1, 1
 	if c.Figures != "" { // INVALID runs do not count, so allow as many again
@@ -65,13 +68,11 @@ func (c *Strategy) next(p *product) (load, bool) {
 	}
 	for _, name := range []string{stepCrash, stepStockCrash} {
 		if r := p.crashed(name); c.open(p, name) && (r.OutagesInvalid || len(r.Outages) < crashes) && p.count(name) < crashRuns {
-			return load{name, crashRate, 5 * time.Second}, true
+			return load{name, cmp.Or(p.faultsRate, crashRate), 5 * time.Second}, true
 		}
 	}
-	if c.open(p, stepSearch) {
-		if s, ok := p.search.Next(); ok {
-			return load{string(s.Phase), s.Rate, s.Window}, true
-		}
+	if searching {
+		return step, true
 	}
 	if !c.open(p, stepCurve) {
 		return load{}, false
@@ -83,8 +84,21 @@ func (c *Strategy) next(p *product) (load, bool) {
 	return load{stepCurve, rate, figureWindow}, ok
 }
 
+func (c *Strategy) closedWindow() time.Duration {
+	return max(time.Second, min(c.Window, search.MinWindow)/10)
+}
+
+// nextStep returns the next run of a product's search for its rate.
+func (c *Strategy) nextStep(p *product) (load, bool) {
+	if !c.open(p, stepSearch) {
+		return load{}, false
+	}
+	s, ok := p.search.Next()
+	return load{string(s.Phase), s.Rate, s.Window}, ok
+}
+
 // Next implements study.Strategy. Of the products in the earliest stage, the one with the
-// fewest runs in it goes first.
+// fewest runs in it goes first. A quick plan finishes one product after another.
 func (c *Strategy) Next(s *study.Subject) (study.Job, bool) {
 	p := c.find(s)
 	if !p.started && p.search != nil { // the stored runs have been replayed
@@ -98,7 +112,10 @@ func (c *Strategy) Next(s *study.Subject) (study.Job, bool) {
 	k := kinds[l.kind]
 	job := study.Job{
 		Kind: l.kind, Order: []int{k.stage, p.count(l.kind), slices.Index(throughputKinds, l.kind)},
-		Servers: p.servers(k), Load: study.ClosedLoop(), Progress: fmt.Sprintf("about %v left  %s %s ", c.left(), s.Name, l.kind),
+		Servers: p.servers(k), Load: study.ClosedLoop(), Progress: fmt.Sprintf("%s %s ", s.Name, l.kind),
+	}
+	if c.Quick {
+		job.Order = nil
 	}
 	if l.rate > 0 {
 		job.Load = study.OpenLoop(l.rate)
@@ -109,7 +126,7 @@ func (c *Strategy) Next(s *study.Subject) (study.Job, bool) {
 	}
 	switch l.kind {
 	case stepCrash, stepStockCrash:
-		job.Script = func(nodes int) string { return p.crashScript(l.kind, nodes) }
+		job.Script = func(nodes int) string { return p.crashScript(l.kind, nodes, c.crashesOfRun()) }
 	case stepSearch, stepConfirm, stepRecheck:
 		job.Load = append(job.Load, strings.TrimSpace("FLAGS="+s.Knob("FLAGS")+" -end-missed"))
 	}
@@ -118,7 +135,7 @@ func (c *Strategy) Next(s *study.Subject) (study.Job, bool) {
 
 // crashScript keeps each killed leader down until its successor serves, because a node that
 // returns before the election takes part in it.
-func (p *product) crashScript(kind string, nodes int) string {
+func (p *product) crashScript(kind string, nodes, crashes int) string {
 	for _, r := range p.subject.Results {
 		if r.Kind == kind && r.Script != "" { // a plan that an older release began keeps its script
 			return r.Script
@@ -128,7 +145,7 @@ func (p *product) crashScript(kind string, nodes int) string {
 	if nodes < 3 || p.subject.Knob("APPOINTED_LEADER") != "" { // there can be no successor
 		step = "calm kill leader for 5s"
 	}
-	return strings.Join(slices.Repeat([]string{step}, crashesPerRun), "; ")
+	return strings.Join(slices.Repeat([]string{step}, crashes), "; ")
 }
 
 // servers returns the options of the cluster for a kind of run.
@@ -165,66 +182,4 @@ func (c *Strategy) Recover(s *study.Subject, job study.Job, err error) bool {
 		p.failed[kinds[job.Kind].part] = true
 	}
 	return true
-}
-
-// Progress implements study.Strategy.
-func (c *Strategy) Progress(r *study.Result) string {
-	switch left := c.left(); {
-	case r == nil && left == 0:
-		return ""
-	case r == nil:
-		runs := 0
-		for _, p := range c.products {
-			runs += p.Runs
-		}
-		return fmt.Sprintf("products: %d, interleaved; runs done: %d; about %v left\n", len(c.products), runs, left)
-	case study.Failover(*r) != "":
-		return fmt.Sprintf("%s %s: %s, %s\n", r.Subject.Name, r.Kind, study.Failover(*r), r.Row.Verdict)
-	case r.Row.Mode == "closed":
-		return fmt.Sprintf("%s %s: %s req/s, %s\n", r.Subject.Name, r.Kind, figures.ShortRate(r.Row.Achieved), r.Row.Verdict)
-	}
-	return fmt.Sprintf("%s %s: %s req/s, p99 %s us, SLO %s, %s\n",
-		r.Subject.Name, r.Kind, r.Row.Load(), ladder.FormatUS(r.Row.P99US), cmp.Or(r.Row.SLO, "not evaluated"), r.Row.Verdict)
-}
-
-// RunsLeft implements study.Counter.
-func (c *Strategy) RunsLeft() int {
-	runs, _ := c.remaining()
-	return runs
-}
-
-func (c *Strategy) left() time.Duration {
-	_, total := c.remaining()
-	return total
-}
-
-// remaining estimates the remaining runs and their time, from typical runs on a host with two cores.
-func (c *Strategy) remaining() (n int, total time.Duration) {
-	crashRuns := 1
-	if c.Figures != "" {
-		crashRuns = publishedCrashes / crashesPerRun
-	}
-	for _, p := range c.products {
-		if _, ok := c.next(p); !ok {
-			continue
-		}
-		add := func(kind string, runs int, window time.Duration) {
-			if c.open(p, kind) {
-				runs = max(0, runs-p.count(kind))
-				n, total = n+runs, total+time.Duration(runs)*(window+p.cold+4*time.Second)
-			}
-		}
-		add(stepLong, 1, 10*time.Minute)
-		for _, name := range throughputKinds {
-			add(name, figures.MinClosedRuns, figureWindow)
-		}
-		add(stepClosed100, 1, 3*time.Second)
-		add(stepCurve, max(search.CurveRuns+3, p.count(stepCurve)+1), figureWindow)
-		add(stepStockCrash, crashRuns, 35*time.Second)
-		add(stepCrash, crashRuns, 35*time.Second)
-		add(stepSearch, c.Turns+1, 4*time.Second)
-		add(stepConfirm, max(search.MinRuns+1, c.Runs+1, p.count(stepConfirm)+1), c.Window)
-		add(stepHalf, 1, 10*time.Second)
-	}
-	return n, total.Round(time.Second)
 }

@@ -121,11 +121,11 @@ func (p *product) summary(slo record.SLO) []string {
 	if p.Error != "" {
 		add("error: %s", p.Error)
 	}
-	return lines
+	return append(lines, p.Quick.Lines()...)
 }
 
 func (p *product) row() []string {
-	rate, failed, p50, p99, cores, memory, outage := "-", "-", "-", "-", "-", "-", "-"
+	rate, failed, p50, p99, cores, memory := "-", "-", "-", "-", "-", "-"
 	if r := p.Confirmed; r != nil {
 		if rate = zone.FormatEdge(&r.Rate, r.AtLeast != ""); p.RemoteLeader {
 			rate += figures.RemoteLeaderNote
@@ -149,11 +149,16 @@ func (p *product) row() []string {
 	if p.MemoryBytes > 0 {
 		memory = fmt.Sprintf("%d MiB", p.MemoryBytes>>20)
 	}
-	if len(p.Outages) > 0 && p.Broken == "" {
-		outage = p.Outage().Format(func(s float64) string { return fmt.Sprintf("%.1f s", s) })
-		if p.OutagesInvalid {
-			outage += ", INVALID"
-		}
+	return []string{p.Product, rate, failed, cmp.Or(strings.Join(p.Above, " "), "-"), p50, p99, cores, memory, p.outageCell(), cmp.Or(p.Durable, p.Log, "-")}
+}
+
+func (p *product) outageCell() string {
+	if len(p.Outages) == 0 || p.Broken != "" {
+		return "-"
 	}
-	return []string{p.Product, rate, failed, cmp.Or(strings.Join(p.Above, " "), "-"), p50, p99, cores, memory, outage, cmp.Or(p.Durable, p.Log, "-")}
+	text := p.Outage().Format(func(s float64) string { return fmt.Sprintf("%.1f s", s) })
+	if p.OutagesInvalid {
+		text += ", INVALID"
+	}
+	return text
 }

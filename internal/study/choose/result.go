@@ -11,6 +11,7 @@ import (
 	"raftrig/internal/results/explain"
 	"raftrig/internal/results/figures"
 	"raftrig/internal/results/proof"
+	"raftrig/internal/results/quick"
 	"raftrig/internal/results/rank"
 	"raftrig/internal/study"
 	"raftrig/record"
@@ -24,9 +25,12 @@ type product struct {
 	RateSLO *record.Objective `json:"rate_slo,omitempty"`
 	// Limit says why no higher rate was confirmed.
 	Limit *explain.Limit `json:"limit,omitempty"`
+	Quick *quick.Note    `json:"quick,omitempty"`
 
 	subject *study.Subject
 	cold    time.Duration // how long its servers are slow after starting
+	// faultsRate is the load of its crashes, or 0 for the usual one.
+	faultsRate int64
 	// stockSyncs is set once the stock profile has refused DURABLE=written, and native if
 	// an older version began the plan on a library's native front end.
 	stockSyncs, native bool
@@ -161,7 +165,7 @@ func (c *Strategy) Add(s study.Result) bool {
 			r.Crash = cmp.Or(f.Err, r.Crash)
 		}
 		p.failed[k.part] = p.failed[k.part] || run.Unrecovered() != nil
-		if p.search != nil && s.Kind == stepCrash {
+		if p.search != nil && s.Kind == stepCrash && !c.Quick {
 			p.search.Spend(took)
 		}
 	case stepSearch, stepConfirm, stepHalf, stepRecheck:
@@ -186,12 +190,15 @@ func (c *Strategy) conclude() {
 			p.concludeRate()
 			p.RateSLO, p.Limit = c.Floor.Judge(p.Rate, p.limited()), p.limit()
 		}
+		if c.Quick && p.Broken == "" {
+			p.Quick = c.quickNote(p)
+		}
 	}
 	slices.SortStableFunc(c.products, func(p, q *product) int { return cmp.Compare(q.Rate, p.Rate) })
 	for _, all := range rank.Split(c.products, func(p *product) rank.Class { return p.rank }) {
 		searches := make([]*search.Search, len(all))
 		for i, p := range all {
-			if p.Confirmed != nil && !p.Cold && p.rank.Ranked() {
+			if p.Confirmed != nil && !p.Cold && p.rank.Ranked() && !c.Quick { // the test requires interleaved runs
 				searches[i] = p.search
 			}
 		}

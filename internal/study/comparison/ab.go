@@ -9,10 +9,12 @@ import (
 	"math/rand/v2"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
 	"raftrig/internal/results/effect"
+	"raftrig/internal/results/quick"
 	"raftrig/internal/results/swept"
 	"raftrig/internal/study"
 	"raftrig/internal/text/cell"
@@ -25,11 +27,19 @@ import (
 
 func init() { definitions["ab"] = defineAB }
 
+// A quick comparison keeps most pairs and shortens their runs, because the test's power depends
+// more on the number of runs than on their length.
+const (
+	fullPairs  = 16
+	quickPairs = 12
+)
+
 func defineAB(f *flag.FlagSet) planner {
 	t := &abTest{bFirst: rand.IntN(2) == 1}
 	a := f.String("a", "", "a version of the library (v1.7.0, or `MODULE@VERSION`), a folder that holds it, a server program or configuration file, server flags ('-max-inflight 64'), a profile (stock or tuned), or empty for the current build")
 	b := f.String("b", "", "like -a")
-	f.IntVar(&t.Pairs, "pairs", 16, "runs per side; a clear difference in speed ends the comparison halfway")
+	f.IntVar(&t.Pairs, "pairs", fullPairs, "runs per side; a clear difference in speed ends the comparison halfway")
+	q := defineQuick(f, "pairs", strconv.Itoa(quickPairs))
 	return func(c *command) (*study.Plan, error) {
 		product, err := c.subject()
 		switch {
@@ -40,6 +50,9 @@ func defineAB(f *flag.FlagSet) planner {
 		case t.Pairs < stats.MinPairs || t.Pairs > 1000:
 			return nil, study.Usagef("-pairs %d: use %d to 1000", t.Pairs, stats.MinPairs)
 		}
+		q.apply(c)
+		q.shorten(c, product, time.Second, 4*time.Second)
+		t.quick = q.on
 		t.out, t.format, t.a, t.b = c.Stdout, c.format, *product, *product
 		t.a.Name, t.a.Variant, t.b.Name, t.b.Variant = "A", *a, "B", *b
 		return c.withFooter(&study.Plan{
@@ -59,6 +72,7 @@ type abTest struct {
 	a, b   study.Subject
 	out    io.Writer
 	format string
+	quick  bool
 
 	runs   []stats.Run
 	bFirst bool // in the current pair
@@ -67,8 +81,7 @@ type abTest struct {
 
 func (t *abTest) Next(s *study.Subject) (study.Job, bool) {
 	n := len(t.runs)
-	left := s.Left(2*t.Pairs-n, 20*time.Second)
-	job := study.Job{Order: []int{1}, Progress: fmt.Sprintf("pair %d of %d, %v left  ", n/2+1, t.Pairs, left)}
+	job := study.Job{Order: []int{1}, Progress: fmt.Sprintf("pair %d of %d  ", n/2+1, t.Pairs)}
 	if bNext := t.bFirst != (n%2 == 1); bNext == (s == &t.b) {
 		job.Order[0] = 0
 	}
@@ -92,7 +105,19 @@ func (t *abTest) Add(r study.Result) bool {
 	return true
 }
 
-func (t *abTest) RunsLeft() int { return 2*t.Pairs - len(t.runs) }
+// Ahead assumes that the comparison does not end halfway.
+func (t *abTest) Ahead(s *study.Subject) []study.Work {
+	if t.done {
+		return nil
+	}
+	left := t.Pairs
+	for _, run := range t.runs {
+		if run.B == (s == &t.b) {
+			left--
+		}
+	}
+	return []study.Work{{Runs: left}}
+}
 
 func (t *abTest) Progress(*study.Result) string { return "" }
 
@@ -116,7 +141,8 @@ type abResult struct {
 	// Bounds lists each side's percentiles that are not exact.
 	Bounds []string `json:"bounds,omitempty"`
 	// Failures says which side's requests failed.
-	Failures []string `json:"failures,omitempty"`
+	Failures []string    `json:"failures,omitempty"`
+	Quick    *quick.Note `json:"quick,omitempty"`
 }
 
 func (t *abTest) Report() (err error) {
@@ -150,6 +176,9 @@ func (t *abTest) Report() (err error) {
 	if r.Changed, err = compare.Alike([]string{r.A, r.B}, t.runs, nil); err != nil {
 		return study.Usagef("%w", err)
 	}
+	if t.quick {
+		r.Quick = quick.New(undetected(r.Differences), quick.Fewer(t.Pairs, fullPairs, "pairs"), shorterWindow(&t.a, "run"))
+	}
 	if t.format == "json" {
 		err = cell.WriteJSON(t.out, r)
 	} else {
@@ -177,9 +206,25 @@ func (t *abTest) Report() (err error) {
 		if r.Invalid > 0 {
 			fmt.Fprintf(t.out, "%d of %d runs are INVALID: noise widens the intervals, but the random order favors neither side.\n", r.Invalid, len(t.runs))
 		}
+		r.Quick.Write(t.out, t.format)
 	}
 	if err == nil && r.Slower {
 		return study.Negative("side B is slower")
 	}
 	return err
+}
+
+// undetected says which changes a comparison may have missed.
+func undetected(differences []stats.Difference) string {
+	var effects []string
+	for _, d := range differences {
+		if !d.Differs {
+			effects = append(effects, fmt.Sprintf("%.1f%% (%s)", d.Visible, d.Figure))
+		}
+	}
+	text := fmt.Sprintf("the false-positive rate is still at most %g%%", 100*stats.Alpha)
+	if effects == nil {
+		return text + ", and the intervals bound each change"
+	}
+	return text + ", but a change may be missed below " + strings.Join(effects, ", ")
 }

@@ -2,6 +2,7 @@ package comparison
 
 import (
 	"flag"
+	"fmt"
 
 	"raftrig/internal/study"
 	"raftrig/internal/study/choose"
@@ -19,14 +20,15 @@ func defineChoose(f *flag.FlagSet) planner {
 		s.SLO = slo.Latencies()
 		return err
 	})
-	f.IntVar(&s.Turns, "turns", 24, "short runs per product that search for a candidate rate; 8 is a quick pass")
-	f.IntVar(&s.Runs, "confirm", 0, "runs that must confirm the rate (default 5, or 3 in a quick pass)")
+	f.IntVar(&s.Turns, "turns", choose.DefaultTurns, "short runs per product that search for a candidate rate")
+	f.IntVar(&s.Runs, "confirm", 0, "runs that must confirm the rate (default 5, or 3 with -quick or 8 turns)")
 	f.DurationVar(&s.Window, "window", search.MinWindow, "measurement window of a confirmation run; a rate confirmed with less than 30s is not published")
-	f.DurationVar(&s.Limit, "limit", 0, "time limit per product (default 7m in a quick pass, otherwise none)")
+	f.DurationVar(&s.Limit, "limit", 0, "time limit per product (default 2m45s with -quick, 7m with 8 turns, otherwise none)")
 	f.StringVar(&s.Only, "only", "", "measure only these `parts`, separated by commas: rate, crashes, stock-crashes; with -figures also cpu, throughput, stock-throughput, curve")
 	f.BoolVar(&s.Crashes, "crashes", true, "kill each product's leader 3 times, or 9 times with -figures")
 	f.StringVar(&s.Figures, "figures", "", "`folder` in which to keep results and records for publication; adds throughput tables and a latency curve")
 	f.BoolVar(&s.Long, "long", false, "with -figures: measure only ten minutes of steady load per product")
+	q := defineQuick(f, "turns", "8", "pause", "0s")
 	return func(c *command) (*study.Plan, error) {
 		switch s.Out, s.Format = c.Stdout, c.format; {
 		case len(s.SLO) == 0 && len(slo) > 0:
@@ -36,6 +38,11 @@ func defineChoose(f *flag.FlagSet) planner {
 		case c.given(c.refuses...) != "":
 			return nil, study.Usagef("WARMUP and MEASURE: choose sets them itself; WINDOW sets the length of a confirmation run")
 		}
+		// Published figures keep their method, and so does a quick plan that an older release began.
+		q.on = q.on && s.Figures == "" && !begunWith(c.results("choose")+".journal",
+			fmt.Sprintf("TURNS=%d CONFIRM=%d SLO=%s", s.Turns, s.Runs, s.SLO), fmt.Sprintf("^%d SLO=%s", s.Turns, s.SLO))
+		q.apply(c)
+		s.Quick = q.on
 		if err := s.Configure(c.knobs); err != nil {
 			return nil, err
 		}

@@ -2,10 +2,12 @@ package comparison
 
 import (
 	"flag"
+	"io"
 	"slices"
 	"strings"
 	"time"
 
+	"raftrig/internal/results/quick"
 	"raftrig/internal/study"
 	"raftrig/internal/study/survey"
 	"raftrig/internal/text/typed"
@@ -18,7 +20,9 @@ func defineCompare(f *flag.FlagSet) planner {
 	RateFlag(f, &s.Rate, "rate", "`rate` of the moderate load; the light load is a tenth of it (default 2k)")
 	f.DurationVar(&s.Window, "window", survey.DefaultWindow, "measurement window of the latency runs; a ceiling run has half of it")
 	only := f.String("only", "", "measure only these `parts`, separated by commas: "+strings.Join(survey.Parts, ", "))
+	q := defineQuick(f, "only", "moderate,ceiling", "pause", "0s")
 	return func(c *command) (*study.Plan, error) {
+		q.apply(c)
 		s.Out, s.Format = c.Stdout, c.format
 		switch own := c.given(c.refuses...); {
 		case own != "":
@@ -35,6 +39,26 @@ func defineCompare(f *flag.FlagSet) planner {
 		if err != nil {
 			return nil, err
 		}
-		return c.withFooter(s.Plan(subjects, c.results("compare")+".journal")), nil
+		p := s.Plan(subjects, c.results("compare")+".journal")
+		if q.on {
+			p.Strategy = quickSurvey{s}
+		}
+		return c.withFooter(p), nil
 	}
+}
+
+// quickSurvey adds the note to the report.
+type quickSurvey struct{ *survey.Strategy }
+
+func (s quickSurvey) Report() error {
+	var leftOut []string
+	for _, part := range survey.Parts {
+		if s.Only != nil && !slices.Contains(s.Only, part) {
+			leftOut = append(leftOut, "the "+part+" load")
+		}
+	}
+	return quick.New("each figure is one run, so run-to-run variation is unknown", leftOut...).Attach(s.Out, s.Format, func(w io.Writer) error {
+		s.Out = w
+		return s.Strategy.Report()
+	})
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"raftrig/internal/results/explain"
+	"raftrig/internal/results/quick"
 	"raftrig/internal/study"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
@@ -30,13 +31,19 @@ func defineEdge(f *flag.FlagSet) planner {
 	f.IntVar(&s.Repeats, "repeats", s.Repeats, "runs at each of those two rates")
 	f.IntVar(&s.Runs, "runs", s.Runs, "maximum number of search runs; confirmation runs are additional")
 	f.DurationVar(&s.window, "window", 0, "measurement window of a confirmation run (default MEASURE); confirmation requires at least 30s")
+	q := defineQuick(f, "repeats", "1", "resolution", "0.15", "runs", "8")
 	return func(c *command) (p *study.Plan, err error) {
+		q.apply(c)
 		if s.subject, s.floor, err = c.searched(); err != nil {
 			return nil, err
 		}
 		if err := s.floor.Reachable("MAX_RATE", s.Max); err != nil {
 			return nil, err
 		}
+		if s.quick = q.on; q.on { // only the search is shortened
+			s.window = cmp.Or(s.window, s.subject.Seconds("MEASURE", search.MinWindow))
+		}
+		q.shorten(c, s.subject, 2*time.Second, 5*time.Second)
 		s.writeResult = c.writeResult
 		p = &study.Plan{Strategy: s, Subjects: []*study.Subject{s.subject}, Auxiliary: []string{edgeClosed}, Settings: study.Settings(
 			"START", s.Start, "MAX_RATE", s.Max, "RESOLUTION", s.Resolution, "REPEATS", s.Repeats, "RUNS", s.Runs, "WINDOW", s.window,
@@ -75,6 +82,7 @@ type edgeSearch struct {
 	floor   study.Floor
 	most    int           // search runs, including a closed-loop one
 	window  time.Duration // of confirmation runs; 0 for that of the search
+	quick   bool
 	// writeResult prints the result if it is wanted as JSON.
 	writeResult func(any) error
 
@@ -87,7 +95,7 @@ type edgeSearch struct {
 
 func (s *edgeSearch) Next(*study.Subject) (study.Job, bool) {
 	n := len(s.subject.Results)
-	progress := fmt.Sprintf("search run %d of at most %d, %s  ", n+1, s.most, s.subject.Ends(s.most+search.MinRuns-n, 0))
+	progress := fmt.Sprintf("search run %d of at most %d  ", n+1, s.most)
 	switch {
 	case s.state == nil:
 		return study.Job{Kind: edgeClosed, Load: study.ClosedLoop(), Progress: progress}, true
@@ -99,7 +107,30 @@ func (s *edgeSearch) Next(*study.Subject) (study.Job, bool) {
 	if s.window > 0 {
 		job.Load = append(job.Load, "MEASURE="+s.window.String())
 	}
-	return job, ok
+	return job, ok && !s.outOfRuns()
+}
+
+// quickConfirming bounds the confirmation runs of a quick search.
+const quickConfirming = 2 * search.MinRuns
+
+// outOfRuns reports whether that bound has ended the confirmation.
+func (s *edgeSearch) outOfRuns() bool {
+	return s.quick && s.subject.Count(edgeConfirming) >= quickConfirming
+}
+
+// quickNote returns nil for a full search.
+func (s *edgeSearch) quickNote(passing, failing int64) *quick.Note {
+	if !s.quick {
+		return nil
+	}
+	uncertainty, repeats := "the runs do not enclose the edge", ""
+	if passing > 0 && failing > 0 {
+		uncertainty = fmt.Sprintf("the edge is probably between %s and %s req/s, but one stall can fail a short run", ladder.FormatRate(passing), ladder.FormatRate(failing))
+	}
+	if s.Repeats == 1 {
+		repeats = "repeats of the search runs"
+	}
+	return quick.New(uncertainty, repeats, shorterWindow(s.subject, "search run"))
 }
 
 // Add prints every run, also a stored one, because the runs are part of the result.
@@ -150,11 +181,12 @@ func (s *edgeSearch) Add(r study.Result) bool {
 	return true
 }
 
-func (s *edgeSearch) RunsLeft() int {
+func (s *edgeSearch) Ahead(*study.Subject) []study.Work {
+	confirming := study.Work{Kind: edgeConfirming, Runs: max(1, search.MinRuns-s.subject.Count(edgeConfirming)), Length: s.window}
 	if s.confirmation != nil {
-		return search.MinRuns - s.subject.Count(edgeConfirming)
+		return []study.Work{confirming}
 	}
-	return s.most + search.MinRuns - len(s.subject.Results)
+	return []study.Work{{Runs: s.most - len(s.subject.Results)}, confirming}
 }
 
 func (s *edgeSearch) Progress(*study.Result) string { return "" }
@@ -178,6 +210,8 @@ func (s *edgeSearch) Report() error {
 		passing, how = c.Rate, fmt.Sprintf("not confirmed: %s, but confirmation requires %v (WINDOW=%[2]v)", c.Evidence(), search.MinWindow)
 	case s.subject.Ended():
 		how = "not confirmed: a run failed"
+	case s.outOfRuns():
+		how = fmt.Sprintf("not confirmed: no rate held within %d runs: omit QUICK to allow more", quickConfirming)
 	case s.confirmation != nil:
 		how = "not confirmed: " + s.confirmation.Why()
 	}
@@ -216,7 +250,9 @@ func (s *edgeSearch) Report() error {
 	PrintKnee(s.out, change)
 	floor := s.floor.Judge(float64(c.Rate), c.LowestFailed > 0 && c.AtLeast == "" && (c.Rate > 0 || float64(passing) <= s.floor.Rate))
 	printFloor(s.out, floor)
-	return cmp.Or(s.writeResult(edgeResult{s.subject.Product, passing, failing, c.Publishable(), how, c, change, floor, s.subject.Briefs()}), study.FloorError(floor))
+	note := s.quickNote(passing, failing)
+	note.Write(s.out, "text")
+	return cmp.Or(s.writeResult(edgeResult{s.subject.Product, passing, failing, c.Publishable(), how, c, change, floor, s.subject.Briefs(), note}), study.FloorError(floor))
 }
 
 // knee compares the runs that passed at one end with those that failed at the other. If the

@@ -3,8 +3,11 @@ package comparison
 import (
 	"errors"
 	"flag"
+	"io"
+	"slices"
 
 	"raftrig/internal/results/figures"
+	"raftrig/internal/results/quick"
 	"raftrig/internal/study"
 	"raftrig/record"
 	"raftrig/sweep/operations"
@@ -19,7 +22,9 @@ func defineOperations(f *flag.FlagSet) planner {
 	bytesFlag(f, &o.Size, "size", "`size` of a value (default 1k)")
 	RateFlag(f, &o.Rate, "rate", "offered `rate` (default half of each product's sustained rate)")
 	folder := f.String("figures", "", "`folder` of figures that keeps the records")
+	q := defineQuick(f, "state", "16M", "only", "replace-follower,cold-start,spike")
 	return func(c *command) (_ *study.Plan, err error) {
+		q.apply(c)
 		own := c.given(append([]string{"SIZE"}, c.refuses...)...) // the size has a flag
 		switch o.Operations, err = operations.Parse(*only); {
 		case err != nil:
@@ -28,6 +33,8 @@ func defineOperations(f *flag.FlagSet) planner {
 			return nil, study.Usagef("%s: operations sets this itself; STATE selects the size of the state", own)
 		case c.given("DURABLE") == "DURABLE="+record.Memory:
 			return nil, study.Usagef("DURABLE=memory: a restarted node needs its log; use written or synced")
+		case q.on && *folder != "":
+			return nil, study.Usagef("FIGURES: quick runs are not published: omit QUICK")
 		case o.State > 1<<30:
 			return nil, study.Usagef("STATE: use at most 1G")
 		}
@@ -36,8 +43,15 @@ func defineOperations(f *flag.FlagSet) planner {
 			return nil, err
 		}
 		o.Progress = c.Stderr
+		var note *quick.Note
+		if q.on {
+			note = operationsNote(o)
+		}
 		return c.withFooter(o.Study(c.ctx, subjects, c.results("operations")+".journal", func() error {
-			err := operations.Write(c.Stdout, c.format, o.Results())
+			err := note.Attach(c.Stdout, c.format, func(w io.Writer) error { return operations.Write(w, c.format, o.Results()) })
+			if c.format == "csv" {
+				note.Write(c.Stderr, "text")
+			}
 			for _, r := range o.Results() {
 				if *folder != "" && r.Record != "" { // an operation without a record keeps its earlier one
 					_, kept := figures.KeepRuns(*folder, r.Product, string(r.Operation), []string{r.Record})
@@ -47,4 +61,14 @@ func defineOperations(f *flag.FlagSet) planner {
 			return err
 		})), nil
 	}
+}
+
+func operationsNote(o *operations.Plan) *quick.Note {
+	leftOut := []string{quick.Fewer(int(o.State>>20), operations.DefaultState>>20, "MiB of state")}
+	for _, operation := range operations.All {
+		if !slices.Contains(o.Operations, operation) {
+			leftOut = append(leftOut, string(operation))
+		}
+	}
+	return quick.New("each figure is one run, and times and memory grow with the state", leftOut...)
 }

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"raftrig/internal/option"
+	"raftrig/internal/results/quick"
 	"raftrig/internal/study"
 	"raftrig/internal/study/reproduce"
 	"raftrig/internal/text/typed"
@@ -25,7 +26,7 @@ func defineReproduce(f *flag.FlagSet) planner {
 	products := f.Lookup("products")
 	products.DefValue = strings.Join(reproduce.Products, " ")
 	_ = products.Value.Set(products.DefValue) // any text is valid
-	quick := f.Bool("quick", false, "scale down for a small host: -scale 0.01 -points 3 WARMUP=1s MEASURE=3s")
+	scaled := f.Bool("quick", false, "scale down for a small host: -scale 0.01 -points 3 WARMUP=1s MEASURE=3s")
 	scale := f.String("scale", "", "`fraction` of the reference's rates (default 1)")
 	points := f.Int("points", 0, "rates per sweep (default all)")
 	only := f.String("only", "", "measure only these `parts`, separated by commas: closed, agree, stall, burst, sweep")
@@ -36,7 +37,7 @@ func defineReproduce(f *flag.FlagSet) planner {
 			return nil, err
 		}
 		s := &reproduce.Study{Settings: reproduce.Full(), Published: cmp.Or(*published, filepath.Join(cmp.Or(w.Home, w.Root), "sweep/published"))}
-		if *quick {
+		if *scaled {
 			s.Settings = reproduce.Quick()
 		}
 		if s.Points = cmp.Or(*points, s.Points); *only != "" {
@@ -60,10 +61,17 @@ func defineReproduce(f *flag.FlagSet) planner {
 			}
 		}
 		prefix := filepath.Join(w.Root, "results/reproduce", c.name)
+		r, journal := reproduction{Study: s, c: c, prefix: prefix, subjects: subjects}, prefix+".journal"
+		if *scaled {
+			r.note = reproductionNote(s.Settings)
+			if !begunWith(journal, fmt.Sprintf("SCALE=%v POINTS=%d MEASURE=%v", s.Scale, s.Points, s.Measure), fmt.Sprintf("Scale:%v Points:%d", s.Scale, s.Points)) {
+				journal = prefix + option.QuickSuffix + ".journal"
+			}
+		}
 		legacy := append([]string{fmt.Sprintf("%+v", s.Settings), subjects[0].Place(), study.Names(subjects)}, slices.Sorted(slices.Values(s.Given))...)
 		return &study.Plan{
-			Strategy: reproduction{s, c, prefix, subjects}, Subjects: subjects, Cluster: study.Shared,
-			Log: &study.Journal{Path: prefix + ".journal", Legacy: strings.Join(legacy, " ")},
+			Strategy: r, Subjects: subjects, Cluster: study.Shared,
+			Log: &study.Journal{Path: journal, Legacy: strings.Join(legacy, " ")},
 			Settings: study.Settings("PRODUCTS", study.Names(subjects), "ONLY", strings.Join(s.Parts, ","), "SCALE", s.Scale, "POINTS", s.Points,
 				"WARMUP", s.Warmup, "MEASURE", s.Measure),
 		}, nil
@@ -76,11 +84,20 @@ type reproduction struct {
 	c        *command
 	prefix   string
 	subjects []*study.Subject
+	note     *quick.Note
+}
+
+func reproductionNote(s reproduce.Settings) *quick.Note {
+	leftOut := []string{fmt.Sprintf("all but %d rates of each sweep", s.Points), quick.Fewer(int(s.Measure.Seconds()), int(reproduce.Full().Measure.Seconds()), "seconds of each run")}
+	if s.Scale < 1 {
+		leftOut = append(leftOut, fmt.Sprintf("rates above %.3g%% of the reference's", 100*s.Scale))
+	}
+	return quick.New("single runs of a scaled study neither confirm nor refute the published figures", leftOut...)
 }
 
 // Write adds the servers' versions to the report.
 func (r reproduction) Write(w io.Writer, format string) error {
-	err := r.Study.Write(w, format)
+	err := r.note.Attach(w, format, func(w io.Writer) error { return r.Study.Write(w, format) })
 	writeFooter(w, format, study.ServersLine(r.subjects...))
 	return err
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"raftrig/internal/results/explain"
+	"raftrig/internal/results/quick"
 	"raftrig/internal/study"
 	"raftrig/internal/text/cell"
 	"raftrig/record"
@@ -82,6 +83,7 @@ type sweepResult struct {
 	// Change is null if no rate is decided.
 	Change  *explain.Knee     `json:"change"`
 	RateSLO *record.Objective `json:"rate_slo,omitempty"`
+	Quick   *quick.Note       `json:"quick,omitempty"`
 }
 
 // edgeResult is the result of edge. A rate of 0 is none.
@@ -96,4 +98,5 @@ type edgeResult struct {
 	Change   *explain.Knee     `json:"change"`
 	RateSLO  *record.Objective `json:"rate_slo,omitempty"`
 	Runs     []study.Brief     `json:"runs"`
+	Quick    *quick.Note       `json:"quick,omitempty"`
 }

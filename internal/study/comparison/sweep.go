@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
+	"raftrig/internal/results/quick"
 	"raftrig/internal/study"
 	"raftrig/internal/text/typed"
 	"raftrig/record"
@@ -16,11 +18,14 @@ import (
 
 func init() { definitions["sweep"] = defineSweep }
 
+const sweepRepeats = 3
+
 func defineSweep(f *flag.FlagSet) planner {
 	sheet := new(study.Sheet)
 	rates := f.String("rates", "", "comma-separated `rates` to run, such as 10k,25k")
-	f.IntVar(&sheet.Repeats, "repeats", 3, "number of runs per rate")
+	f.IntVar(&sheet.Repeats, "repeats", sweepRepeats, "number of runs per rate")
 	f.Uint64Var(&sheet.Seed, "seed", 0, "random seed for the order of runs; 0 picks one and prints it")
+	q := defineQuick(f, "repeats", "2")
 	return func(c *command) (*study.Plan, error) {
 		subject, floor, err := c.searched()
 		if err != nil {
@@ -41,7 +46,13 @@ func defineSweep(f *flag.FlagSet) planner {
 				return nil, err
 			}
 		}
-		s := &rateSweep{c.scheduled(sheet, subject), floor}
+		q.apply(c)
+		q.shorten(c, subject, 2*time.Second, 5*time.Second)
+		s := &rateSweep{schedule: c.scheduled(sheet, subject), floor: floor}
+		if q.on {
+			s.note = quick.New("one stall can decide a short run's p99, so the edge may be a rate higher or lower",
+				quick.Fewer(sheet.Repeats, sweepRepeats, "runs per rate"), shorterWindow(subject, "run"))
+		}
 		return s.plan(s), nil
 	}
 }
@@ -50,6 +61,7 @@ func defineSweep(f *flag.FlagSet) planner {
 type rateSweep struct {
 	schedule
 	floor study.Floor
+	note  *quick.Note
 }
 
 func (s *rateSweep) Progress(last *study.Result) string {
@@ -71,6 +83,7 @@ func (s *rateSweep) Report() (err error) {
 	r := s.result()
 	if !s.subject.Ended() {
 		PrintKnee(s.out, r.Change)
+		s.note.Write(s.out, "text")
 		fmt.Fprint(record.Printable(s.out), study.ServersLine(s.subject))
 		_, err = fmt.Fprintf(s.out, "done: sweep zone %s\n", s.CSV())
 	}
@@ -86,7 +99,7 @@ func (s *rateSweep) Report() (err error) {
 
 // result holds the floor against the edge of the comfort zone.
 func (s *rateSweep) result() sweepResult {
-	r := sweepResult{Product: s.Product, CSV: s.CSV(), Seed: s.Seed, Runs: s.subject.Briefs()}
+	r := sweepResult{Product: s.Product, CSV: s.CSV(), Seed: s.Seed, Runs: s.subject.Briefs(), Quick: s.note}
 	all := ladder.Ladder{Name: s.CSV(), Product: s.Product}
 	for _, x := range s.subject.Results {
 		all.Rows = append(all.Rows, x.Row)

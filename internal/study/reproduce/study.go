@@ -73,8 +73,7 @@ func (s *Study) Next(subject *study.Subject) (study.Job, bool) {
 		if !ok {
 			continue
 		}
-		_, left := s.left()
-		job := study.Job{Kind: x.kind(), Pause: l.Pause, ExactWarmup: true, Name: fmt.Sprint(x.Part, " ", l), Progress: fmt.Sprintf("%s %s, %s left  ", p.Name, x.Part, minutes(left))}
+		job := study.Job{Kind: x.kind(), Pause: l.Pause, ExactWarmup: true, Name: fmt.Sprint(x.Part, " ", l), Progress: fmt.Sprintf("%s %s  ", p.Name, x.Part)}
 		job.Servers = slices.DeleteFunc(append([]string{"DURABLE=" + record.Memory}, p.ref.options...), p.overrides)
 		if job.Load = []string{"MODE=closed", fmt.Sprint("THREADS=", l.Threads), "BURST="}; l.Threads == 0 {
 			job.Load = append(study.OpenLoop(l.Rate), fmt.Sprint("BURST=", l.Burst))
@@ -136,28 +135,20 @@ func (s *Study) Progress(r *study.Result) string {
 		p.Name, x.Part, l, r.Throughput(), latency(r.Run, 50), latency(r.Run, 99), r.Row.Verdict, runs, minutes(left))
 }
 
-// What a cluster's start and a run take in addition to the run's windows, for the estimate.
-const (
-	startOverhead = 15 * time.Second
-	runOverhead   = 6 * time.Second
-)
-
-// RunsLeft implements study.Counter.
-func (s *Study) RunsLeft() int {
-	runs, _ := s.left()
-	return runs
+// Ahead implements study.Forecaster.
+func (s *Study) Ahead(subject *study.Subject) (work []study.Work) {
+	for _, x := range s.find(subject).pending() {
+		work = append(work, study.Work{Runs: 1, Warmup: s.Warmup, Length: s.window(x)})
+	}
+	return work
 }
 
 // left returns the number of pending runs and an estimate of their duration.
 func (s *Study) left() (runs int, d time.Duration) {
 	for _, p := range s.products {
-		for i, x := range p.pending() {
-			if runs, d = runs+1, d+s.Warmup+s.window(x)+runOverhead; i == 0 {
-				d += startOverhead
-			}
-		}
+		runs += len(p.pending())
 	}
-	return runs, d
+	return runs, s.products[0].TimeLeft()
 }
 
 func minutes(d time.Duration) string { return fmt.Sprintf("%.0f min", max(1, d.Minutes())) }

@@ -100,28 +100,28 @@ func (y *Strategy) Add(r study.Result) bool {
 	return ok && job.Kind == r.Kind
 }
 
-// RunsLeft implements study.Counter. A ceiling may take fewer runs.
-func (y *Strategy) RunsLeft() (n int) {
-	most := 0
-	for i, runs := range []int{1, 1, len(results.Loads)} {
-		if y.measures(Parts[i]) {
-			most += runs
+// Ahead implements study.Forecaster. A ceiling may take fewer runs.
+func (y *Strategy) Ahead(s *study.Subject) (work []study.Work) {
+	if _, pending := y.next(s.Results); !pending {
+		return nil
+	}
+	ceilings := len(s.Results)
+	for _, kind := range []string{light, moderate} {
+		if ceilings -= s.Count(kind); y.measures(kind) {
+			work = append(work, study.Work{Kind: kind, Runs: 1 - s.Count(kind), Warmup: time.Second, Length: y.Window})
 		}
 	}
-	for _, s := range y.subjects {
-		if _, pending := y.next(s.Results); pending && !s.Ended() {
-			n += max(1, most-len(s.Results))
-		}
+	if y.measures(ceiling) {
+		work = append(work, study.Work{Runs: max(1, len(results.Loads)-ceilings), Warmup: time.Second, Length: y.Window / 2})
 	}
-	return n
+	return work
 }
 
 // Progress implements study.Strategy.
 func (y *Strategy) Progress(last *study.Result) string {
-	if last == nil && y.Only != nil {
-		return fmt.Sprintf("products: %d\n", len(y.subjects))
-	} else if last == nil {
-		return fmt.Sprintf("products: %d, about %v each\n", len(y.subjects), (4*y.Window + 15*time.Second).Round(time.Second))
+	if last == nil {
+		n, left := len(y.subjects), y.subjects[0].TimeLeft()
+		return fmt.Sprintf("products: %d, about %v each, %v in all\n", n, (left / time.Duration(n)).Round(time.Second), left)
 	}
 	m := measurementOf(*last)
 	load := strings.Replace(last.Kind, ceiling+"-", "closed loop of ", 1)

@@ -1,0 +1,39 @@
+package quick
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"io"
+	"slices"
+
+	"raftrig/internal/text/cell"
+)
+
+// Attach prints a report with the note: below its text, or in JSON as a key of its object or of
+// each object in its array.
+func (n *Note) Attach(w io.Writer, format string, report func(io.Writer) error) error {
+	if n == nil || format != "json" {
+		defer n.Write(w, format)
+		return report(w)
+	}
+	var document bytes.Buffer
+	err := report(&document)
+	if document.Len() == 0 {
+		return err
+	}
+	var elements []json.RawMessage
+	if json.Unmarshal(document.Bytes(), &elements) != nil {
+		return cmp.Or(cell.WriteJSON(w, n.addTo(document.Bytes())), err)
+	}
+	for i, object := range elements {
+		elements[i] = n.addTo(object)
+	}
+	return cmp.Or(cell.WriteJSON(w, elements), err)
+}
+
+// addTo appends the key to an object that has others, whose order and digits stay as they are.
+func (n *Note) addTo(object []byte) json.RawMessage {
+	note, _ := json.Marshal(n) // it has only strings
+	return slices.Concat(bytes.TrimSuffix(bytes.TrimSpace(object), []byte("}")), []byte(`,"quick":`), note, []byte("}"))
+}

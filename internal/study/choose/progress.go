@@ -1,0 +1,122 @@
+package choose
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"raftrig/internal/results/figures"
+	"raftrig/internal/study"
+	"raftrig/sweep/ladder"
+	"raftrig/sweep/search"
+)
+
+// Progress implements study.Strategy.
+func (c *Strategy) Progress(r *study.Result) string {
+	switch left := c.products[0].subject.TimeLeft(); {
+	case r == nil && left == 0:
+		return ""
+	case r == nil:
+		runs := 0
+		for _, p := range c.products {
+			runs += p.Runs
+		}
+		return fmt.Sprintf("products: %d, interleaved; runs done: %d; about %v left\n", len(c.products), runs, left)
+	case study.Failover(*r) != "":
+		return fmt.Sprintf("%s %s: %s, %s\n", r.Subject.Name, r.Kind, study.Failover(*r), r.Row.Verdict)
+	case r.Row.Mode == "closed":
+		return fmt.Sprintf("%s %s: %s req/s, %s\n", r.Subject.Name, r.Kind, figures.ShortRate(r.Row.Achieved), r.Row.Verdict)
+	}
+	return fmt.Sprintf("%s %s: %s req/s, p99 %s us, SLO %s, %s\n",
+		r.Subject.Name, r.Kind, r.Row.Load(), ladder.FormatUS(r.Row.P99US), cmp.Or(r.Row.SLO, "not evaluated"), r.Row.Verdict)
+}
+
+// usualCrash is the time from one steady state to the next, with a leader crash between them.
+const usualCrash = 10 * time.Second
+
+// Ahead implements study.Forecaster.
+func (c *Strategy) Ahead(s *study.Subject) (work []study.Work) {
+	p := c.find(s)
+	next, ok := c.next(p)
+	if !ok {
+		return nil
+	}
+	add := func(kind string, runs int, length time.Duration) {
+		if runs -= p.count(kind); kind == next.kind {
+			runs = max(1, runs)
+		}
+		if c.open(p, kind) && runs > 0 {
+			work = append(work, study.Work{Kind: kind, Runs: runs, Warmup: p.cold, Length: length})
+		}
+	}
+	add(stepLong, 1, 10*time.Minute)
+	for _, name := range throughputKinds {
+		add(name, figures.MinClosedRuns, figureWindow)
+	}
+	add(stepClosed, 1, c.closedWindow())
+	add(stepClosed100, 1, c.closedWindow())
+	phases := []string{stepSearch, stepConfirm, stepHalf, stepRecheck}
+	if p.search != nil { // a phase may have ended with fewer runs than usual
+		if step, ok := c.nextStep(p); ok {
+			phases = phases[slices.Index(phases, step.kind):]
+		} else {
+			phases = nil
+		}
+	}
+	for _, phase := range phases {
+		runs, length := c.usual(phase)
+		add(phase, runs, length)
+	}
+	crashRuns := 1
+	if c.Figures != "" {
+		crashRuns = publishedCrashes / crashesPerRun
+	}
+	add(stepCrash, crashRuns, time.Duration(c.crashesOfRun())*usualCrash)
+	add(stepStockCrash, crashRuns, time.Duration(c.crashesOfRun())*usualCrash)
+	add(stepPeak, 1, figureWindow/2)
+	add(stepCurve, search.CurveRuns+3, figureWindow)
+	return work
+}
+
+// usual returns the typical runs of a phase of the search. Runs that miss the SLO end early.
+func (c *Strategy) usual(phase string) (runs int, length time.Duration) {
+	short := min(c.Window, search.MinWindow) / 6
+	if c.Quick {
+		short = min(c.Window, search.MinWindow) / 15
+	}
+	turns, confirming := c.Turns, max(search.MinRuns, c.Runs)+3 // the confirmation changes its rate once or twice
+	if c.Limit > 0 {                                            // the other runs and the starts take the rest
+		confirming = max(search.MinRuns, min(confirming, int(c.Limit*2/5/c.Window)))
+		turns = max(4, min(turns, int(c.Limit/4/(short+4*time.Second))))
+	}
+	switch phase {
+	case stepSearch:
+		return turns, max(time.Second, short*4/5)
+	case stepConfirm:
+		return confirming, c.Window
+	case stepHalf:
+		return 1, max(time.Second, 2*short)
+	}
+	return 0, c.Window
+}
+
+// SoFar implements study.Previewer.
+func (c *Strategy) SoFar() [][]string {
+	rate := func(n int64) string {
+		if n == 0 {
+			return "-"
+		}
+		return ladder.FormatRate(n)
+	}
+	rows := [][]string{{"product", "runs", "highest rate met", "lowest missed", "failover"}}
+	for _, p := range c.products {
+		met, missed := p.extremes(0)
+		row := []string{p.Product, fmt.Sprint(p.Runs), rate(met), rate(missed), p.outageCell()}
+		if p.Broken != "" {
+			row[2], row[3] = "VIOLATED", "-"
+		}
+		rows = append(rows, row)
+	}
+	return rows
+}

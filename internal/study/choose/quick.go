@@ -1,0 +1,100 @@
+package choose
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"raftrig/internal/results/figures"
+	"raftrig/internal/results/quick"
+	"raftrig/sweep/ladder"
+	"raftrig/sweep/search"
+)
+
+// A quick plan spends its time on a confirmed rate. Each product keeps one cluster for that, which
+// saves an election per run, and its leader is killed afterwards if time is left.
+const (
+	quickLimit = 2*time.Minute + 45*time.Second
+	// quickCrashTime is what a run with one crash may take.
+	quickCrashTime = 20 * time.Second
+)
+
+// crashesOfRun returns how often a run kills the leader.
+func (c *Strategy) crashesOfRun() int {
+	if c.Quick && c.measures(figures.PartRate) {
+		return 1
+	}
+	return crashesPerRun
+}
+
+// omits reports whether a quick plan does without a kind of run.
+func (c *Strategy) omits(p *product, kind string) bool {
+	late := c.Only == "" && c.Limit > 0 && p.spent()+quickCrashTime > c.Limit
+	return c.Quick && (kind == stepClosed100 || kind == stepCrash && late)
+}
+
+// spent returns the time of the runs that this command has made.
+func (p *product) spent() (total time.Duration) {
+	for _, r := range p.subject.Results {
+		if !r.Stored {
+			total += r.Took
+		}
+	}
+	return total
+}
+
+// quickNote describes the runs that a product has had.
+func (c *Strategy) quickNote(p *product) *quick.Note {
+	var leftOut, doubts []string
+	if c.measures(figures.PartRate) {
+		leftOut = append(leftOut, quick.Fewer(p.count(stepSearch), DefaultTurns, "search runs"), quick.Fewer(p.count(stepConfirm), defaultRuns, "confirming runs"),
+			"a fresh cluster per run", "100 connections")
+		if p.half == nil {
+			leftOut = append(leftOut, "the run at half the rate")
+		}
+		if len(c.products) > 1 {
+			leftOut = append(leftOut, `interleaving, and so "faster than"`)
+		}
+		doubts = append(doubts, p.rateUncertainty())
+	}
+	if c.measures(figures.PartCrashes) {
+		leftOut = append(leftOut, quick.Fewer(len(p.Outages), crashesPerRun, "leader crashes"))
+	}
+	if c.Only == "" && p.subject.Profiles() && givenProfile(p.subject.Knobs) == "" {
+		leftOut = append(leftOut, "failover with the stock profile")
+	}
+	if len(p.Outages) > 0 || doubts == nil {
+		doubts = append(doubts, "another crash can differ by an election timeout or more")
+	}
+	return quick.New(strings.Join(doubts, "; "), leftOut...)
+}
+
+func (p *product) rateUncertainty() string {
+	met, missed := p.extremes(int64(p.Rate))
+	switch r := p.Confirmed; {
+	case r != nil && missed > 0:
+		return fmt.Sprintf("the highest rate within the SLO is probably between %s and %s req/s", ladder.FormatRate(r.Rate), ladder.FormatRate(missed))
+	case r != nil:
+		return "the highest rate within the SLO may be far above " + ladder.FormatRate(r.Rate) + " req/s"
+	case met > 0:
+		return "a run met the SLO at " + ladder.FormatRate(met) + " req/s, which may not repeat"
+	}
+	return "no VALID run met the SLO"
+}
+
+// extremes returns the highest rate at which a run met the SLO, and the lowest above a rate at
+// which one missed it. Each is 0 if there is none.
+func (p *product) extremes(above int64) (met, missed int64) {
+	for _, r := range p.subject.Results {
+		if kinds[r.Kind].part != figures.PartRate || r.Row.Mode == "closed" {
+			continue
+		}
+		switch t := search.Classify(r.Run); {
+		case t.Outcome == search.Met:
+			met = max(met, t.Rate)
+		case t.Outcome == search.Missed && t.Rate > above && (missed == 0 || t.Rate < missed):
+			missed = t.Rate
+		}
+	}
+	return met, missed
+}

@@ -1,0 +1,106 @@
+package comparison
+
+import (
+	"encoding/json"
+	"flag"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"raftrig/internal/option"
+	"raftrig/internal/study"
+)
+
+// quickMode is the flag -quick. It selects other defaults, and files of the plan's own.
+type quickMode struct {
+	on    bool
+	flags *flag.FlagSet
+	// defaults are pairs of a flag and its value.
+	defaults []string
+}
+
+func defineQuick(f *flag.FlagSet, defaults ...string) *quickMode {
+	q := &quickMode{flags: f, defaults: defaults}
+	usage := "answer sooner, and say what was left out"
+	if defaults != nil {
+		usage += "; the defaults become"
+	}
+	for pair := range slices.Chunk(defaults, 2) {
+		usage += " -" + strings.Join(pair, " ")
+	}
+	f.BoolVar(&q.on, "quick", false, usage)
+	return q
+}
+
+// apply renames a quick plan, and sets the flags that the user has not.
+func (q *quickMode) apply(c *command) {
+	if !q.on {
+		return
+	}
+	if c.name != "" {
+		c.name += option.QuickSuffix
+	}
+	given := map[string]bool{}
+	q.flags.Visit(func(f *flag.Flag) { given[f.Name] = true })
+	for pair := range slices.Chunk(q.defaults, 2) {
+		if given[pair[0]] {
+			continue
+		}
+		if err := q.flags.Set(pair[0], pair[1]); err != nil {
+			panic(err)
+		}
+	}
+}
+
+// shorten sets the windows of a quick plan's only subject, unless the user has. Servers that
+// start slowly keep their warm-up, because a WARMUP would turn off the wait for their compilers.
+func (q *quickMode) shorten(c *command, s *study.Subject, warmup, measure time.Duration) {
+	if !q.on || c.Check {
+		return
+	}
+	if cold, err := s.Cold(c.ctx); s.Knob("WARMUP") == "" && (err != nil || cold <= time.Second) { // a Makefile need not declare COLD
+		c.eng.Knobs = append(c.eng.Knobs, "WARMUP="+warmup.String())
+	}
+	if s.Knob("MEASURE") == "" {
+		c.eng.Knobs = append(c.eng.Knobs, "MEASURE="+measure.String())
+	}
+	s.Knobs = c.eng.Knobs
+}
+
+// fullWindow is the client's default MEASURE.
+const fullWindow = 30 * time.Second
+
+// shorterWindow says what a subject's runs leave out of the default window, or returns "".
+func shorterWindow(s *study.Subject, run string) string {
+	window := s.Seconds("MEASURE", fullWindow)
+	if window >= fullWindow {
+		return ""
+	}
+	return fmt.Sprintf("%v of each %s's %v, and so rare stalls such as snapshots", fullWindow-window, run, fullWindow)
+}
+
+// begunWith reports whether a journal has runs, and its plan has all the words of one of the texts.
+// It recognizes the quick plans of releases up to aefe450, which have the full plan's name. A ^ marks
+// the plan's first word.
+func begunWith(journal string, texts ...string) bool {
+	if info, err := os.Stat(journal); err != nil || !info.Mode().IsRegular() {
+		return false
+	}
+	file, err := os.Open(journal)
+	if err != nil {
+		return false
+	}
+	defer file.Close()
+	var plan string
+	lines := json.NewDecoder(io.LimitReader(file, 1<<20))
+	if lines.Decode(&plan) != nil || lines.Decode(new(struct{})) != nil {
+		return false
+	}
+	words := strings.Fields("^" + plan)
+	return slices.ContainsFunc(texts, func(text string) bool {
+		return !slices.ContainsFunc(strings.Fields(text), func(word string) bool { return !slices.Contains(words, word) })
+	})
+}

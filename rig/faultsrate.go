@@ -1,0 +1,20 @@
+package rig
+
+import (
+	"context"
+
+	"raftrig/internal/text/typed"
+)
+
+// FaultsRate returns the rate that the Makefile declares for runs with faults, or 0.
+func (p *Product) FaultsRate(ctx context.Context) (int64, error) {
+	d, err := p.describe(ctx)
+	if err != nil || d.word("faults-rate") == "" {
+		return 0, err
+	}
+	rate, err := typed.Rate(d.word("faults-rate"))
+	if err != nil {
+		return 0, usagef("FAULTS_RATE=%s: %v", d.word("faults-rate"), err)
+	}
+	return rate, nil
+}
