@@ -26,3 +26,5 @@ advice.replication-window := raise net.core.rmem_max, aeron.socket.so_rcvbuf and
 advice.server-cpu := choose an aeron.threading.mode with no more spinning threads than cores, and offer messages in bursts, which share datagrams | THREADING, SPIN_IDLE and BURST | cost: threads that share a core or sleep add latency, and so does waiting for a burst
 advice.slow-apply := profile ClusteredService.onSessionMessage | cost: none
 advice.snapshots := request fewer with ClusterTool, and shorten ClusteredService.onTakeSnapshot | cost: a longer log, and slower restarts
+
+bug.aeron-older-leader := a voter follows an older leader, and cannot rejoin | in: 1.51.0 | violates: recovers | text: cannot extend recording | see: docs/bugs.md

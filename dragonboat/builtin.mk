@@ -17,3 +17,5 @@ advice.replication-window := raise MaxSendQueueSize and MaxInMemLogSize unless t
 advice.server-cpu := raise GOMAXPROCS to match, if it is set | cost: a restart of each node
 advice.slow-apply := profile Update, and implement IConcurrentStateMachine, which takes batches | -cpuprofile in SERVER_FLAGS | cost: lookups and snapshots then run concurrently with Update
 advice.snapshots := raise SnapshotEntries | SNAPSHOT_EVERY | cost: a longer log, and slower restarts
+
+bug.tan-torn-write := tan does not recover from a torn write | in: 4.0.0-20250723143628-076c7f6497dc | violates: recovers | after: power-off | text: tan: crc mismatch | see: docs/bugs.md

@@ -42,3 +42,17 @@ advice.watch-fanout := find the clients of that member that watch the same keys,
 advice.lease-expiry := find the clients whose leases expire together, and whether they failed to renew them: each expiry is a write, which blocks others until all of the lease's keys are gone | cost: none
 advice.restarts := keep its data directory, and find why it ends: read the end of its previous log for a panic or a signal, and look for the OOM killer or a failing liveness probe | cost: none
 advice.partition := check the firewall, routes and certificates between the members' peer URLs (port 2380 by default); etcd logs the peer and the error as "prober detected unhealthy status" | cost: none
+
+bug.etcd-13766 := a crash under load makes a replica skip entries | in: 3.5.0 to 3.5.2 | violates: writes:lost, replicas, history | nodes: 3, 5 | after: kill, power-off | see: https://github.com/etcd-io/etcd/issues/13766
+bug.etcd-14370 := a single node loses an acknowledged write | in: 3.4.0 to 3.4.20, 3.5.0 to 3.5.4 | violates: writes:lost, history, watches:increasing-revisions, watches:same-event | nodes: 1 | after: kill, power-off | see: https://github.com/etcd-io/etcd/issues/14370
+bug.etcd-14685 := writes are applied twice after a crash in a defragmentation | in: 3.5.0 to 3.5.5 | violates: writes:twice, replicas, watches:same-event | after: defragment | see: https://github.com/etcd-io/etcd/issues/14685
+bug.etcd-15220 := a progress notification overtakes events | in: 3.5.0 to 3.5.7 | violates: watches:bookmarkable | see: https://github.com/etcd-io/etcd/issues/15220
+bug.etcd-15247 := a stalled leader revokes renewed leases | in: 3.5.0 to 3.5.12 | violates: leases | after: stall-disk, slow-disk | see: https://github.com/etcd-io/etcd/issues/15247
+bug.etcd-15271 := a watch goes back in time after its node receives a snapshot | in: 3.5.0 to 3.5.7 | violates: watches:start-revision | nodes: 3, 5 | text: restored mvcc store | see: https://github.com/etcd-io/etcd/issues/15271
+bug.etcd-17529 := a slow watch loses events in a compaction | in: 3.5.0 to 3.5.12 | violates: watches:reliable | after: compact | see: https://github.com/etcd-io/etcd/issues/17529
+bug.etcd-18089 := a watch drops a delete at the compacted revision | in: 3.5.0 to 3.5.15 | violates: watches:resumable | after: compact | see: https://github.com/etcd-io/etcd/issues/18089
+bug.etcd-19179 := a watch misses a delete after a compaction | in: 3.5.16 to 3.5.17 | violates: watches:resumable | after: compact | see: https://github.com/etcd-io/etcd/issues/19179
+bug.etcd-20221 := a watch reports progress before its start | in: 3.5.0 to 3.5.21, 3.6.0 to 3.6.1 | violates: watches:progress-before-start | see: https://github.com/etcd-io/etcd/issues/20221
+bug.etcd-20418 := a deposed leader serves a stale read | in: 3.4.20 to 3.4.41, 3.5.0 to 3.5.27, 3.6.0 to 3.6.8 | violates: history, watches:increasing-revisions | nodes: 3, 5 | after: delay, pause | see: https://github.com/etcd-io/etcd/issues/20418
+bug.etcd-paused-lease := a paused leader revokes a renewed lease | in: 3.5.0 to 3.7.5 | violates: leases | after: pause | see: docs/bugs.md
+bug.etcd-snapshot-order := a follower cannot restart after two snapshots at once | in: 3.7.0 to 3.7.5 | violates: recovers | text: wal: slice bounds out of range | see: docs/bugs.md

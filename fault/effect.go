@@ -10,7 +10,7 @@ import (
 // this cluster, at a load of rate requests per second. Such a step would only excuse the
 // run's errors. The default script may have some: see IsDefault.
 func (s Script) CheckEffect(c Cluster, rate int64) error {
-	if len(s) > 0 && s.count(func(k Kind) bool { return k != Heal }) == 0 {
+	if len(s) > 0 && !s.OnlyWaits() && s.count(func(k Kind) bool { return k != Heal && k != Wait }) == 0 {
 		return fmt.Errorf("%q: the script has no fault to heal: add one, such as '10s kill leader'", s[0].Text)
 	}
 	if s.IsDefault() {
@@ -39,6 +39,9 @@ func (s Script) CheckEffect(c Cluster, rate int64) error {
 	}
 	return nil
 }
+
+// OnlyWaits reports whether the script just sets the length of a run without faults.
+func (s Script) OnlyWaits() bool { return len(s) == 1 && s[0].Fault.Kind == Wait }
 
 // hitsNothing returns why the step has no target, whichever of these nodes leads.
 func (s Step) hitsNothing(members, leaders []int) (err error) {

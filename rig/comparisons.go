@@ -36,7 +36,7 @@ func (c *call) compare(x *option.Comparison) error {
 		if err != nil {
 			return err
 		}
-		flags = append(flags, "-vary", strings.Join(names, ","))
+		flags = append(flags, "-vary", strings.Join(names, ","), "-shared", c.sharedByRounds())
 		if c.supported("CLUSTER=1") == nil {
 			flags = append(flags, "-min-nodes", "3")
 		}

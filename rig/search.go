@@ -6,11 +6,23 @@ import (
 	"slices"
 	"strings"
 
+	"raftrig/fleet"
 	"raftrig/internal/option"
 )
 
 // searches reports whether faults is to generate its scripts.
 func (c *call) searches() bool { return option.IsSearch(c.value("FAULTS")) }
+
+// sharedByRounds returns what keeps the rounds of a search from running at once, or "".
+func (c *call) sharedByRounds() string {
+	switch {
+	case !exists(filepath.Join(c.Root, fleet.AloneEnv)):
+		return "the hosts, which are not private namespaces"
+	case c.value("DATA_DIR") != "" || c.movesData():
+		return "the nodes' data directories"
+	}
+	return ""
+}
 
 // variable returns the options that a search may set: those that the user has not, and that
 // have an effect on this product.
@@ -33,7 +45,7 @@ func (c *call) variable() (names []string, err error) {
 		}
 		return value+option.Getenv(name) == "" && !slices.ContainsFunc(file, func(v option.Var) bool { return v.Name == name })
 	}
-	for _, name := range []string{"RATE", "MAX_INFLIGHT", "WARMUP", "WARM_JIT", "MEASURE", "DRAIN_TIMEOUT", "LEADER", "PACE", "IDLE"} {
+	for _, name := range []string{"RATE", "BURST", "MAX_INFLIGHT", "WARMUP", "WARM_JIT", "MEASURE", "DRAIN_TIMEOUT", "LEADER", "PACE", "IDLE"} {
 		if unset(name) && slices.Contains(knobs, name) {
 			names = append(names, name)
 		}

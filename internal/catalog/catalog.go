@@ -40,6 +40,8 @@ type Product struct {
 	DefaultVersion string
 	// Advice names the settings that bear on a cause of a diagnosis, or on another topic.
 	Advice map[string]Advice
+	// Bugs are those that a search recognizes.
+	Bugs []Bug
 	// Variables are those of the product's own command-line tool.
 	Variables []Variable
 	order     string
@@ -126,7 +128,7 @@ func Read(checkout fs.FS) ([]Product, error) {
 
 // The root Makefile reads the same lines, so they must mean the same to make: no $, # or \.
 var lineRE = regexp.MustCompile(`^(class := (gateway|library|system)|order := \d\d|data := written|versions := ` + span + `(, ` + span + `)*|default-version := ` + release +
-	`|takes := [A-Z0-9_ ]+|variable\.[A-Z][A-Z0-9_]* := (ENDPOINTS|CACERT|CERT|KEY)|((option|build|unread)\.[A-Z][A-Z0-9_]*|advice\.[a-z-]+) := [^$#\\]+)$`)
+	`|takes := [A-Z0-9_ ]+|variable\.[A-Z][A-Z0-9_]* := (ENDPOINTS|CACERT|CERT|KEY)|((option|build|unread)\.[A-Z][A-Z0-9_]*|advice\.[a-z-]+|bug\.[a-z0-9-]+) := [^$#\\]+)$`)
 
 func (p *Product) set(line string) bool {
 	if !lineRE.MatchString(line) {
@@ -150,6 +152,10 @@ func (p *Product) set(line string) bool {
 		p.Variables = append(p.Variables, Variable{Name: name, Option: value})
 	case "unread":
 		p.Variables = append(p.Variables, Variable{Name: name, Instead: value})
+	case "bug":
+		bug, ok := parseBug(name, value)
+		p.Bugs = append(p.Bugs, bug)
+		return ok
 	case "advice":
 		if p.Advice == nil {
 			p.Advice = map[string]Advice{}

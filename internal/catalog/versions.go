@@ -44,6 +44,16 @@ func (v Versions) Contains(version string) bool {
 	})
 }
 
+// Find returns the first of these releases that a server's version text names, or "".
+func (v Versions) Find(reported string) string {
+	for word := range strings.FieldsSeq(reported) {
+		if version := strings.TrimPrefix(strings.TrimSuffix(word, ","), "v"); v.Contains(version) {
+			return version
+		}
+	}
+	return ""
+}
+
 // compareVersions orders as semantic versioning does, with any number of fields.
 func compareVersions(a, b string) int {
 	a, preA, _ := strings.Cut(a, "-")

@@ -63,7 +63,8 @@ var Comparisons = []*Comparison{{
 	Verb: "inject", Summary: "repeat a fault script and report the cost of each fault",
 	Scope: AnyCluster, Plan: "faults", Reads: on("OUT"),
 	Flags: on("rate", "RATE", "repeats", "REPEATS", "seed", "SEED", "fail-on", "FAIL_ON",
-		"limit", "TIME_LIMIT", "rounds", "ROUNDS", "fault-limit", "FAULT_LIMIT", "only", "ONLY", "reduce", "REDUCE"),
+		"limit", "TIME_LIMIT", "rounds", "ROUNDS", "fault-limit", "FAULT_LIMIT", "only", "ONLY", "reduce", "REDUCE",
+		"keep-going", "KEEP_GOING", "parallel", "PARALLEL_ROUNDS"),
 }, {
 	Name: "compare", Help: "compare the products' latency and throughput ceiling at a distance, in a minute each",
 	Verb: "survey", Summary: "measure latency at two loads, and the throughput ceiling",
@@ -206,6 +207,9 @@ var Plans = &Group{Title: "Sweeps and comparisons", PerCall: true, Options: []Op
 	{Name: "ROUNDS", Type: Number, Commands: readers("ROUNDS", "power", "faults"), Help: "number of simulated power failures, by default 5; with FAULTS=random, the number of rounds that ends the search"},
 	{Name: "FAULT_LIMIT", Type: Number, Commands: readers("FAULT_LIMIT", "faults"), Help: "with FAULTS=random, the number of effective faults that ends the search"},
 	{Name: "REDUCE", Type: Duration, Default: "5m", Commands: readers("REDUCE", "faults"), Help: "with FAULTS=random, the time for reducing and repeating the script of a violation; 0 skips that"},
+	{Name: "KEEP_GOING", Type: Boolean, Commands: readers("KEEP_GOING", "faults"), Help: "with FAULTS=random, continue past violations, and list the distinct ones at the end"},
+	{Name: "PARALLEL_ROUNDS", Type: Text, Commands: readers("PARALLEL_ROUNDS", "faults"),
+		Help: "with FAULTS=random, the number of rounds at once, or auto to follow the host's load; by default auto for built-in products on local nodes, and otherwise 1"},
 	{Name: "FAIL_ON", Type: Text, Commands: readers("FAIL_ON", "faults"),
-		Help: "properties whose violation ends the command, with commas: safety, liveness, or single ones such as history or serves; a search defaults to all, and counts the others"},
+		Help: "properties whose violation ends the command, with commas: safety, liveness, or single ones such as history or watches:unique; a search defaults to all, and counts the others"},
 }}

@@ -53,5 +53,8 @@ func (k *Knobs) CheckScript(nodes int) error {
 	if err != nil {
 		return loadgen.Usagef("-faults: %v", err)
 	}
+	if steps.OnlyWaits() && !k.Untimed { // it would excuse a measurement's errors
+		return loadgen.Usagef("-faults: the script has no fault: add one, or use UNTIMED=1 to check the load alone")
+	}
 	return nil
 }

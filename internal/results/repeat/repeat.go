@@ -102,10 +102,5 @@ func Release(r *record.Run) string {
 	if selected || r.Cluster.Foreign || strings.Contains(reported, " replaced by ") {
 		return ""
 	}
-	for word := range strings.FieldsSeq(reported) {
-		if version := strings.TrimPrefix(strings.TrimSuffix(word, ","), "v"); catalog.Find(r.Product).Versions.Contains(version) {
-			return version
-		}
-	}
-	return ""
+	return catalog.Find(r.Product).Versions.Find(reported)
 }

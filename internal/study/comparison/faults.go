@@ -50,7 +50,7 @@ func defineFaults(f *flag.FlagSet) planner {
 		if err != nil {
 			return nil, study.Usagef("FAIL_ON: %v", err)
 		}
-		if !c.Check && !checkable(properties, subject, searches && slices.Contains(typed.List(searching.varies), "WORKLOAD")) {
+		if !c.Check && !checkable(search.PropertiesOf(properties), subject, searches && slices.Contains(typed.List(searching.varies), "WORKLOAD")) {
 			return nil, study.Usagef("FAIL_ON=%s: only etcd's WORKLOAD=%s has watches and leases: use that, or select other properties", *failOn, workload.Kubernetes)
 		}
 		if searches {

@@ -34,6 +34,8 @@ type searchFlags struct {
 	reduce             time.Duration
 	only, varies       string
 	minNodes, maxNodes int
+	keepGoing          bool
+	parallel, shared   string
 }
 
 func defineSearch(f *flag.FlagSet) *searchFlags {
@@ -46,6 +48,9 @@ func defineSearch(f *flag.FlagSet) *searchFlags {
 	f.StringVar(&s.varies, "vary", "RATE", "with FAULTS=random: `options` that the rounds may set, separated by commas")
 	f.IntVar(&s.minNodes, "min-nodes", 1, "with FAULTS=random: the smallest cluster that the product supports")
 	f.IntVar(&s.maxNodes, "max-nodes", 0, "with FAULTS=random: the largest cluster that the product supports; 0 for any")
+	f.BoolVar(&s.keepGoing, "keep-going", false, "with FAULTS=random: continue past violations")
+	f.StringVar(&s.parallel, "parallel", "", "with FAULTS=random: `number` of rounds at once, or auto")
+	f.StringVar(&s.shared, "shared", "the hosts", "with FAULTS=random: `what` rounds would share if they ran at once; empty for nothing")
 	return s
 }
 
@@ -65,7 +70,11 @@ func (f *searchFlags) prepare(c *command, subject *study.Subject, sheet *study.S
 	kinds, err := search.ParseKinds(f.only)
 	limit := f.given("TIME_LIMIT", "ROUNDS", "FAULT_LIMIT")
 	history, notBool := typed.Bool(cmp.Or(subject.Knob("HISTORY"), "1"))
+	capacity, badCapacity := f.capacity(subject, c.Check)
+	quick := f.Lookup("quick").Value.String() == "true"
 	switch l := f.limits; {
+	case badCapacity != nil:
+		return study.Usagef("PARALLEL_ROUNDS=%s: %v", f.parallel, badCapacity)
 	case err != nil:
 		return study.Usagef("ONLY: %v", err)
 	case l.Time < 0 || l.Rounds < 0 || l.Faults < 0 || limit != "" && l == search.Limits{}:
@@ -80,13 +89,21 @@ func (f *searchFlags) prepare(c *command, subject *study.Subject, sheet *study.S
 		return study.Usagef("HISTORY=0: a search requires the safety check: remove it")
 	case c.Check:
 		return errChecked
-	case limit == "":
-		f.limits.Time = 10 * time.Minute
 	}
-	s := &search.Search{Product: subject.Product, Seed: cmp.Or(sheet.Seed, 1+rand.Uint64N(1e9)), Limits: f.limits, FailOn: failOn, Reduce: f.reduce, Progress: c.text(), Now: time.Now}
+	f.limits.Time = searchTime(f, quick)
+	if quick && f.given("REDUCE") == "" {
+		f.reduce = 0
+	}
+	s := &search.Search{Product: subject.Product, Seed: cmp.Or(sheet.Seed, 1+rand.Uint64N(1e9)), Limits: f.limits, FailOn: failOn, Reduce: f.reduce,
+		KeepGoing: f.keepGoing, Known: catalog.Find(subject.Product).Bugs, Capacity: capacity, Progress: c.text(), Now: time.Now}
 	runner := search.Commands{Executor: subject.Executor, Product: subject.Product, Given: repeated(subject)}
 	if catalog.Find(subject.Product).Class == "" {
 		runner.Product = cmp.Or(f.Lookup("folder").Value.String(), subject.Product)
+		if f.parallel+f.shared == "" {
+			fmt.Fprintln(c.Stderr, "note: PARALLEL_ROUNDS=auto searches several times as fast, if the nodes write only to their own folders")
+		}
+	} else if settings := subject.Settings(true); valueOf(settings, "PROFILE") != "stock" && valueOf(settings, "STOCK") != "1" {
+		s.Untried = []string{"the stock settings (PROFILE=stock)"}
 	}
 	if f.given("RATE") != "" {
 		runner.Given = append(runner.Given, fmt.Sprint("RATE=", sheet.Rates[0]))
@@ -110,6 +127,25 @@ func (f *searchFlags) prepare(c *command, subject *study.Subject, sheet *study.S
 		return errors.Join(err, c.writeResult(result))
 	}
 	return nil
+}
+
+// capacity returns how many rounds may run at once. Clusters that shared a file would seem to
+// lose data, and only the built-in products are known to keep to their own folders.
+func (f *searchFlags) capacity(subject *study.Subject, onlySyntax bool) (search.Capacity, error) {
+	const maxRounds = 1000
+	n, _ := strconv.Atoi(f.parallel)
+	switch auto := strings.EqualFold(f.parallel, "auto"); {
+	case auto || f.parallel == "":
+		if f.shared == "" && (auto || catalog.Find(subject.Product).Class != "") {
+			return search.Adaptive(), nil
+		}
+		return search.Fixed(1), nil
+	case n < 1 || n > maxRounds:
+		return nil, fmt.Errorf("expected auto, or a number from 1 to %d", maxRounds)
+	case n > 1 && f.shared != "" && !onlySyntax:
+		return nil, fmt.Errorf("the rounds would share %s: remove the option", f.shared)
+	}
+	return search.Fixed(n), nil
 }
 
 // newFolder creates a folder, with a number after its name if that is taken.

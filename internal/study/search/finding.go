@@ -7,20 +7,16 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
+	"time"
 
-	"raftrig/fault"
 	"raftrig/internal/results/repeat"
 	"raftrig/internal/text/terminal"
-	"raftrig/record"
 )
 
-// Finding is the first violation of a property. One that follows corruption is a separate finding.
+// Finding is the first violation with a symptom. One bug can have several symptoms.
 type Finding struct {
-	Property   string `json:"property"`
-	Text       string `json:"text"`
-	Corruption bool   `json:"corruption"`
-	Round      int    `json:"round"`
+	Symptom
+	Round int `json:"round"`
 	// DetectedS is the time from the start of the first round.
 	DetectedS float64 `json:"detected_s"`
 	// Rounds is how many had this violation.
@@ -34,61 +30,74 @@ type Finding struct {
 	Reproduced int `json:"reproduced"`
 	Reruns     int `json:"reruns"`
 
-	original, reduced Round
-	release           string // of a default build
-	guarantee         string // the first that was violated, if the property has several
+	original Round
+	reduced  attempt // the failed run of Script
+	release  string  // of a default build
 }
 
-func (f *Finding) title() string {
-	if f.Corruption {
-		return title(f.Property) + " after file corruption"
-	}
-	return title(f.Property)
+// recursIn reports whether a run has the same violation. A reduction may rule out known bugs, but
+// it must not drift to another one, which is often easier to provoke.
+func (f *Finding) recursIn(a attempt) bool {
+	return slices.ContainsFunc(a.symptoms, func(s Symptom) bool {
+		return s.alike(f.Symptom) && len(among(s.Resembles, f.Resembles)) == len(s.Resembles)
+	})
 }
 
-// recursIn reports whether a run has the same violation. The run may be nil.
-func (f *Finding) recursIn(run *record.Run) bool {
-	return len(failed(run, []string{f.Property})) > 0 && corrupted(run) == f.Corruption &&
-		(f.guarantee == "" || slices.Contains(guarantees(run, f.Property), f.guarantee))
-}
+const (
+	// keptViolations rounds of each finding keep their files, or keptKnown if it resembles a known bug.
+	keptViolations = 10
+	keptKnown      = 3
+	// maxFindings of one property are told apart. The last one also counts all further violations.
+	maxFindings = 25
+)
 
-// guarantees names the parts of a property that a run has violated. It returns one empty name for
-// a property without parts.
-func guarantees(run *record.Run, property string) []string {
-	return strings.Split(verdicts(run).Get(property).Code, ",")
-}
-
-// saveFindings prints and saves a run's new violations, and returns the one that ends the search.
-func (s *Search) saveFindings(round Round, run *record.Run) (ending *Finding, err error) {
-	for _, name := range failed(run, properties) {
-		known := s.result.Findings
-		if i := slices.IndexFunc(known, func(f *Finding) bool { return f.Property == name && f.Corruption == corrupted(run) }); i >= 0 {
-			// The same property may fail for another reason.
-			if known[i].Rounds++; known[i].Rounds <= keptViolations {
-				err = errors.Join(err, s.keepRun(known[i], fmt.Sprint("round-", round.Number)))
+// saveFindings counts a round's violations, and prints and saves the new ones.
+func (s *Search) saveFindings(a attempt) (err error) {
+	for _, symptom := range a.symptoms {
+		earlier := slices.DeleteFunc(slices.Clone(s.result.Findings), func(f *Finding) bool {
+			return f.Property != symptom.Property || f.Corruption != symptom.Corruption
+		})
+		i := slices.IndexFunc(earlier, func(f *Finding) bool { return f.same(symptom) })
+		if i < 0 && len(earlier) >= maxFindings && symptom.name() == symptom.Property {
+			i = len(earlier) - 1
+		}
+		if i >= 0 { // the same symptom may have another cause
+			f := earlier[i]
+			if f.Rounds++; f.Rounds <= keptKnown || f.Rounds <= keptViolations && f.Resembles == nil {
+				err = errors.Join(err, f.keep(a, fmt.Sprint("round-", a.Number)))
 			}
 			continue
 		}
-		f := &Finding{Property: name, Text: verdicts(run).Get(name).Text, Corruption: corrupted(run), Round: round.Number, Rounds: 1,
-			DetectedS: s.elapsed().Seconds(), Folder: filepath.Join(s.Folder, name), OriginalScript: round.Script.String(), original: round, reduced: round,
-			release: repeat.Release(run), guarantee: guarantees(run, name)[0]}
+		f := &Finding{Symptom: symptom, Round: a.Number, Rounds: 1, DetectedS: s.elapsed().Seconds(), Folder: filepath.Join(s.Folder, symptom.Property),
+			OriginalScript: a.Script.String(), original: a.Round, reduced: a, release: repeat.Release(a.run)}
 		if f.Corruption {
 			f.Folder += "-after-corruption"
 		}
-		s.result.Findings = append(known, f)
-		s.printf("%s after %v: %s\n  saved in %s\n", f.title(), s.elapsed(), f.Text, f.Folder)
-		err = errors.Join(err, s.keepRun(f, "original"), s.describe(f))
-		if ending == nil && slices.Contains(s.FailOn, name) {
-			ending = f
+		if len(earlier) > 0 {
+			f.Folder += fmt.Sprint("-", len(earlier)+1)
 		}
+		s.result.Findings = append(s.result.Findings, f)
+		s.printf("%s after %v: %s\n  saved in %s\n", f.title(), s.elapsed(), f.Text, f.Folder)
+		err = errors.Join(err, f.keep(a, "original"), s.describe(f))
 	}
-	return ending, err
+	return err
 }
 
-// keepRun copies the latest run's files to a subfolder of the finding.
-func (s *Search) keepRun(f *Finding, name string) error {
+// keep copies a run's files to a subfolder.
+func (f *Finding) keep(a attempt, name string) error {
 	dir := filepath.Join(f.Folder, name)
-	return errors.Join(os.RemoveAll(dir), os.CopyFS(dir, os.DirFS(s.scratch())))
+	return errors.Join(os.RemoveAll(dir), os.CopyFS(dir, os.DirFS(a.dir)))
+}
+
+// failing returns the findings that FailOn names.
+func (s *Search) failing() []*Finding {
+	return slices.DeleteFunc(slices.Clone(s.result.Findings), func(f *Finding) bool { return !f.in(s.FailOn) })
+}
+
+// principal returns the finding that deserves the reduction: the first that resembles no known bug,
+// or else the first.
+func principal(findings []*Finding) *Finding {
+	return findings[max(0, slices.IndexFunc(findings, func(f *Finding) bool { return f.Resembles == nil }))]
 }
 
 // reruns is how often a reduced script is repeated, if the time allows.
@@ -105,32 +114,29 @@ func (s *Search) investigate(ctx context.Context, f *Finding) (err error) {
 	within := func(share float64) bool {
 		return ctx.Err() == nil && err == nil && s.Now().Sub(began).Seconds() < share*s.Reduce.Seconds()
 	}
-	// A run without a record, or without a check, says nothing about the script.
-	rerun := func(r Round) (fails, counts bool) {
-		run, _ := s.try(ctx, r)
-		fails = f.recursIn(run)
-		return fails, fails || run != nil && unchecked(run, []string{f.Property}) == ""
+	try := func(doing string, r Round) attempt {
+		terminal.Forecast(doing+" "+r.extent(), max(time.Second, s.Reduce-s.Now().Sub(began)))
+		return s.try(ctx, r)
 	}
-	reduce(f.original, func() bool { return within(0.7) }, func(script fault.Script) bool {
-		candidate := f.original
-		candidate.Script = script
-		terminal.Plan("reducing: trying "+plural(len(script), "step"), 0, 0)
-		fails, _ := rerun(candidate)
-		if fails {
-			f.reduced = candidate
-			err = errors.Join(s.keepRun(f, "reduced"), s.describe(f))
-			s.printf("  still fails with %s\n", plural(len(script), "step"))
+	s.Space.reduce(f.original, func() bool { return within(0.7) }, func(candidate Round) bool {
+		a := try("reducing: trying", candidate)
+		if !f.recursIn(a) {
+			return false
 		}
-		return fails
+		f.reduced = a
+		err = errors.Join(f.keep(a, "reduced"), s.describe(f))
+		s.printf("  still fails with %s\n", a.extent())
+		return true
 	})
 	for i := 0; i < reruns && within(1); i++ {
-		terminal.Plan("repeating the shortest script", i, reruns)
-		if fails, counts := rerun(f.reduced); counts {
-			if f.Reruns++; fails {
-				f.Reproduced++
-			}
-			err = s.describe(f)
+		switch a := try("repeating", f.reduced.Round); {
+		case f.recursIn(a):
+			f.Reproduced++
+		case a.run == nil || unchecked(a.run, []string{f.Property}) != "":
+			continue // it says nothing about the script
 		}
+		f.Reruns++
+		err = s.describe(f)
 	}
 	return err
 }

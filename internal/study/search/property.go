@@ -11,19 +11,39 @@ import (
 	live "raftrig/internal/load/liveness"
 	"raftrig/internal/results/proof"
 	"raftrig/internal/study"
+	"raftrig/internal/workload"
 	"raftrig/record"
 )
 
 // The names of the properties in FAIL_ON.
 var (
-	safety     = []string{proof.Writes, proof.Replicas, proof.History, proof.Watches, proof.Leases}
+	ofData     = []string{proof.Writes, proof.Replicas, proof.History, proof.Watches, proof.Leases}
+	safety     = slices.Concat(ofData, []string{proof.Members})
 	liveness   = []string{proof.Serves, proof.KeepsLeader, proof.Recovers}
 	properties = slices.Concat(safety, liveness)
 )
 
-// ParseProperties reads a list of properties. An empty list selects all.
+// guarantees are the parts of a property that FAIL_ON can name.
+var guarantees = func() (names []string) {
+	for _, code := range workload.WatchGuarantees {
+		names = append(names, proof.Watches+":"+hyphenated(code))
+	}
+	return names
+}()
+
+// ParseProperties reads a list of properties and guarantees. An empty list selects all.
 func ParseProperties(text string) ([]string, error) {
-	return parseList(text, properties, "all", map[string][]string{"all": properties, "safety": safety, "liveness": liveness})
+	return parseList(text, slices.Concat(properties, guarantees), "all", map[string][]string{"all": properties, "safety": safety, "liveness": liveness})
+}
+
+// PropertiesOf replaces the guarantees in such a list by their property.
+func PropertiesOf(names []string) []string {
+	var whole []string
+	for _, name := range names {
+		property, _, _ := strings.Cut(name, ":")
+		whole = append(whole, property)
+	}
+	return among(properties, whole)
 }
 
 // verdicts returns what a run says of each property.
@@ -45,27 +65,21 @@ func injected(run *record.Run, kind fault.Kind) bool {
 	})
 }
 
-// failed returns those of the named properties that a run violates. The run may be nil.
-func failed(run *record.Run, names []string) []string {
-	if run == nil {
-		return nil
-	}
-	all := verdicts(run)
-	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return all.Get(name).Result != check.Violated })
-}
-
-// Violation returns an error if a run violates one of the named properties.
+// Violation returns an error if a run violates one of the named properties or guarantees.
 func Violation(run *record.Run, names []string) error {
-	if names = failed(run, names); len(names) == 0 {
-		return nil
+	for _, s := range symptoms(run) {
+		if s.in(names) {
+			return fmt.Errorf("%s: %s", s.title(), s.Text)
+		}
 	}
-	return fmt.Errorf("%s: %s", title(names[0]), verdicts(run).Get(names[0]).Text)
+	return nil
 }
 
 // Undecided returns an error if runs without a violation do not show that the named properties
 // hold: a run lacks a result that a pass requires, or no run has checked one of them.
 func Undecided(runs []*record.Run, names []string) error {
 	var checked []string
+	names = PropertiesOf(names)
 	for _, run := range runs {
 		if lacking := required(run, names).Among(names).With(check.NotChecked); len(lacking) > 0 {
 			return study.Unproven(fmt.Sprintf("FAIL_ON is undecided: a run did not check %s: %s", join(lacking.Keys()), lacking.Reason()))
@@ -84,6 +98,9 @@ func neverChecked(failOn, checked []string) (never []string) {
 	if len(among(failOn, checked)) == 0 {
 		return failOn
 	}
+	if len(among(ofData, failOn)) == len(ofData) { // scripts of older releases spell out that group
+		failOn = slices.Concat(failOn, safety)
+	}
 	for _, group := range [][]string{safety, liveness} {
 		if named := among(group, failOn); len(named) < len(group) {
 			never = append(never, slices.DeleteFunc(named, func(name string) bool { return slices.Contains(checked, name) })...)
@@ -92,17 +109,10 @@ func neverChecked(failOn, checked []string) (never []string) {
 	return never
 }
 
-func title(property string) string {
-	if slices.Contains(liveness, property) {
-		return "liveness violation (" + property + ")"
-	}
-	return "safety violation (" + property + ")"
-}
-
 // Clean reports whether a run was checked to its end, and violates nothing.
 func Clean(run *record.Run) bool {
 	why, _ := doubt(run)
-	return unchecked(run, properties)+why == "" && len(failed(run, properties)) == 0
+	return unchecked(run, properties)+why == "" && len(symptoms(run)) == 0
 }
 
 // doubt describes a node that exited, stayed out of service or ended behind the others, or else a

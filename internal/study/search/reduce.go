@@ -1,6 +1,7 @@
 package search
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
@@ -10,28 +11,59 @@ import (
 // fruitlessPasses ends a reduction. One is not enough, because a script that can fail may pass.
 const fruitlessPasses = 3
 
-// reduce removes steps from a round's script by delta debugging, for as long as proceed allows.
-// It returns the last script for which fails was true, or else the original.
-func reduce(r Round, proceed func() bool, fails func(fault.Script) bool) fault.Script {
-	best := r.Script
-	for fruitless := 0; fruitless < fruitlessPasses; fruitless++ {
+// reduce simplifies a round for as long as proceed allows. Each pass tries no faults, a smaller
+// cluster, and then fewer steps by delta debugging. It returns the last round for which fails was
+// true, or else the original.
+func (s Space) reduce(best Round, proceed func() bool, fails func(Round) bool) Round {
+	for fruitless := 0; fruitless < fruitlessPasses && proceed(); fruitless++ {
+		adopt := func(candidate Round, script fault.Script) {
+			if candidate.Script = script; (script.OnlyWaits() || candidate.accepts(script) && candidate.hasTargets()) && proceed() && fails(candidate) {
+				best, fruitless = candidate, -1
+			}
+		}
 		// Closing the gaps saves time, but some bugs need the load that the gaps contain.
 		closeGaps := fruitless%2 == 0
-		for size := (len(best) + 1) / 2; size > 0; size = min(size-1, (size+1)/2) {
-			for end := len(best); end > 0; end -= size { // later steps are the least likely causes
-				candidate := without(best, max(0, end-size), end, closeGaps)
-				switch {
-				case !r.accepts(candidate):
-				case !proceed():
-					return best
-				case fails(candidate):
-					best, fruitless = candidate, -1
-				}
+		if best.steps() > 0 {
+			adopt(best, fault.Script{newStep(best.Script.Longest(0, 0), "wait")})
+		}
+		for nodes := max(1, s.MinNodes); nodes < best.nodes && s.varies("CLUSTER"); nodes += 2 {
+			adopt(best.resized(nodes), best.Script)
+		}
+		for size := (len(best.Script) + 1) / 2; size > 0; size = min(size-1, (size+1)/2) {
+			for end := len(best.Script); end > 0; end -= size { // later steps are the least likely causes
+				adopt(best, without(best.Script, max(0, end-size), end, closeGaps))
 			}
 		}
 	}
 	return best
 }
+
+func (r Round) resized(nodes int) Round {
+	r.Options = slices.Clone(r.Options)
+	r.Options[slices.Index(r.Options, fmt.Sprint("CLUSTER=", r.nodes))] = fmt.Sprint("CLUSTER=", nodes)
+	r.nodes = nodes
+	return r
+}
+
+// hasTargets reports whether the cluster has the nodes that each step needs.
+func (r Round) hasTargets() bool {
+	var c fault.Cluster
+	for id := range r.nodes {
+		c.Members = append(c.Members, id+1)
+	}
+	_, err := fault.Parse(r.Script.String(), r.nodes+r.Script.Spares())
+	return err == nil && r.Script.CheckEffect(c, 1) == nil
+}
+
+// steps is the length of the script, or 0 if it only waits.
+func (r Round) steps() int {
+	if r.Script.OnlyWaits() {
+		return 0
+	}
+	return len(r.Script)
+}
+
+func (r Round) extent() string { return plural(r.steps(), "step") + " on " + plural(r.nodes, "node") }
 
 // without removes script[from:to]. With closeGap the later steps move up, unless that would
 // change how they overlap with earlier ones.

@@ -26,12 +26,13 @@ func TestReduceToleratesFlakyFailures(t *testing.T) {
 	round, minimal := Round{Script: script, nodes: 5, hosts: 7}, 0
 	for seed := range uint64(20) {
 		random := rand.New(rand.NewPCG(seed, 0))
-		got := reduce(round, func() bool { return true }, func(s fault.Script) bool {
+		got := Space{}.reduce(round, func() bool { return true }, func(r Round) bool {
+			s := r.Script
 			if s.Growth() > 0 {
 				t.Errorf("a candidate has six voters: %v", s)
 			}
 			return transfersDuringDelay(s) && random.IntN(2) == 0
-		})
+		}).Script
 		if !transfersDuringDelay(got) {
 			t.Errorf("seed %d: %v cannot fail", seed, got)
 		} else if len(got) == 2 {

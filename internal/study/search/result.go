@@ -42,7 +42,12 @@ type Result struct {
 	Folder     string     `json:"folder"`
 	// Doubts are outages, and exits and absences of nodes, for which the host may be to blame.
 	Doubts []string `json:"doubts,omitempty"`
+	// NeverTried is what more time would not cover either.
+	NeverTried []string `json:"never_tried"`
+	// Parallel is the most rounds that ran at once.
+	Parallel int `json:"parallel_rounds"`
 
+	keptGoing         bool
 	stuck             int // the first round with a doubt in which a node never returned
 	keptUnchecked     int // folders
 	violatedUnchecked int // rounds that violated liveness, and had no complete safety check
@@ -65,8 +70,13 @@ type Coverage struct {
 	SnapshotsInstalled int   `json:"snapshots_installed"`
 }
 
+// neverTried is what no round has.
+var neverTried = []string{"clock faults", "disk errors", "upgrades and mixed versions", "restores and forced recovery",
+	"membership changes without a quorum", "power failures with unsynced logs", "requests outside the workload"}
+
 func newResult(s *Search) *Result {
 	return &Result{Product: s.Product, Seed: s.Seed, Outcome: undecided, FailOn: s.FailOn, Folder: s.Folder, NotCovered: []string{}, Findings: []*Finding{},
+		NeverTried: slices.Concat(neverTried, s.Untried), keptGoing: s.KeepGoing,
 		Covered: Coverage{Faults: map[fault.Kind]int{}, Sizes: map[int]int{}, Durabilities: map[string]int{}, Properties: map[string]int{}}}
 }
 
@@ -179,6 +189,9 @@ func (r *Result) String() string {
 	}
 	fmt.Fprintf(&b, "%s, seed %d, searched for %v: %s\n", r.subject(), r.Seed, seconds(r.SearchedS), outcome)
 	row("rounds", "%d passed, %d violated, %d not checked", r.Passed, r.Violated, r.Unchecked)
+	if r.Parallel > 1 {
+		row("parallel", "up to %d rounds at once", r.Parallel)
+	}
 	if c.Corrupted > 0 {
 		row("corruption", "in %d of these, which check only safety", c.Corrupted)
 	}
@@ -189,22 +202,29 @@ func (r *Result) String() string {
 		row("snapshots", "%d observed, %d installed from a leader", c.Snapshots, c.SnapshotsInstalled)
 		row("properties", "rounds that checked %s", counts(c.Properties, "%v: %d"))
 	}
-	if r.Outcome != violated {
+	if r.Outcome != violated || r.keptGoing {
 		for _, gap := range r.NotCovered {
 			row("not covered", "%s", gap)
 		}
+		row("never tried", "%s", join(r.NeverTried))
 	}
 	for _, text := range r.Doubts {
 		row("in doubt", "%s", text)
 	}
 	for _, f := range r.Findings {
 		fmt.Fprintf(&b, "\n%s: %s\n", f.title(), f.Text)
+		for _, bug := range f.Resembles {
+			row("resembles", "%s: %s (%s)", bug.Name, bug.Title, bug.See)
+		}
 		row("found", "in round %d, after %v; %s in all", f.Round, seconds(f.DetectedS), plural(f.Rounds, "round"))
-		row("script", "has %d of %s, and %s", len(f.reduced.Script), plural(len(f.original.Script), "step"), f.reproducibility())
+		row("script", "has %d of %s, and %s", f.reduced.steps(), plural(len(f.original.Script), "step"), f.reproducibility())
 		if f.Script != f.OriginalScript {
 			row("", "%s", f.Script)
 		}
 		row("folder", "%s", f.Folder)
+	}
+	if r.Outcome == violated && !r.keptGoing {
+		b.WriteString("\nKEEP_GOING=1 continues past violations, and lists the distinct ones.\n")
 	}
 	return b.String()
 }

@@ -15,6 +15,7 @@ import (
 	"raftrig/internal/study"
 	"raftrig/internal/text/secret"
 	"raftrig/internal/text/shell"
+	"raftrig/internal/text/terminal"
 	"raftrig/record"
 )
 
@@ -27,6 +28,9 @@ type Commands struct {
 	Given []string
 }
 
+// untimed keeps a run from waiting for others on its host, and makes the servers log more.
+const untimed = "UNTIMED=1"
+
 // roundLimit is far more than a run needs beyond its script, even if all its waits expire.
 const roundLimit = 10 * time.Minute
 
@@ -35,10 +39,10 @@ func (c Commands) Run(ctx context.Context, r Round, dir string) (*record.Run, er
 	ctx, cancel := context.WithTimeout(ctx, r.Script.Longest(0, 0)+roundLimit)
 	defer cancel()
 	options := slices.Concat(r.Options, []string{"FAULTS=" + r.Script.String(), "REPEATS=1", "NAME=round", "OUT=" + dir, "FORMAT=",
-		"FAIL_ON=all", // which gives even a single node a private fleet
-		// The host's lock is in TMPDIR, and a private fleet has its own /dev/shm. Nothing is
-		// timed, so rounds need not wait for other runs.
-		"TMPDIR=/dev/shm"})
+		"QUICK=0", untimed,
+		"FAIL_ON=all",     // which gives even a single node a private fleet
+		"TMPDIR=/dev/shm", // that fleet's own, so that rounds share no temporary file
+	})
 	for _, name := range option.SearchOptions {
 		options = append(options, name+"=")
 	}
@@ -52,12 +56,12 @@ func (c Commands) Run(ctx context.Context, r Round, dir string) (*record.Run, er
 		}
 	}
 	why := cmp.Or(err, errors.New("the run left no readable record")).Error()
-	return nil, errors.New(strings.TrimSuffix(strings.TrimPrefix(why, "sweep inject: "), "; the same command retries what failed"))
+	return nil, errors.New(strings.TrimSuffix(strings.TrimPrefix(why, terminal.Command("sweep inject")+": "), "; the same command retries what failed"))
 }
 
 // Command implements Runner. Its NAME is new each time, because a finished plan is not run again.
 func (c Commands) Command(r Round, options ...string) string {
-	all := slices.Concat(c.Given, r.Options, options, []string{"FAULTS=" + r.Script.String()})
+	all := slices.Concat([]string{untimed}, c.Given, r.Options, options, []string{"FAULTS=" + r.Script.String()})
 	line := "raftrig " + shell.Arg(c.Product) + ` faults NAME="replay-$(date +%s%N)"`
 	for i, s := range all {
 		name, value, _ := strings.Cut(s, "=")

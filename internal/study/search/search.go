@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"raftrig/fault"
+	"raftrig/internal/catalog"
 	"raftrig/internal/check"
 	"raftrig/internal/results/proof"
 	"raftrig/internal/study"
@@ -26,6 +27,7 @@ import (
 // Runner makes the runs of a search.
 type Runner interface {
 	// Run makes a round and leaves its files in dir. It fails only if there is no record.
+	// Calls overlap as far as the Capacity allows.
 	Run(ctx context.Context, r Round, dir string) (*record.Run, error)
 	// Command returns the shell command for a round with further options.
 	Command(r Round, options ...string) string
@@ -47,10 +49,17 @@ type Search struct {
 	Limits   Limits
 	// FailOn are the properties that end the search. Other violations are counted.
 	FailOn []string
-	// Reduce is the time for reducing and repeating the round that ends the search.
+	// KeepGoing makes such a violation fail the search only at its limit.
+	KeepGoing bool
+	// Known are the product's known bugs.
+	Known []catalog.Bug
+	// Untried says what this search never tries, beside what none does.
+	Untried []string
+	// Reduce is the time for reducing and repeating one round that fails the search.
 	Reduce time.Duration
 
-	Runner Runner
+	Runner   Runner
+	Capacity Capacity
 	// Folder exists, and is the search's own.
 	Folder   string
 	Progress io.Writer
@@ -58,37 +67,36 @@ type Search struct {
 
 	began  time.Time
 	result *Result
+	barren int // the last rounds that checked no fault
 }
 
-const (
-	// maxBarren consecutive rounds that check no fault end a search.
-	maxBarren = 5
-	// keptUnchecked rounds keep their files.
-	keptUnchecked = 3
-	// keptViolations rounds of each finding keep theirs.
-	keptViolations = 10
-)
+// keptUnchecked rounds keep their files.
+const keptUnchecked = 3
 
 // Run searches until a limit, a violation or the end of ctx. It always returns a result, and
 // an error unless that is a pass.
 func (s *Search) Run(ctx context.Context) (*Result, error) {
 	s.began, s.result = s.Now(), newResult(s)
 	defer terminal.EndPlan()
+	defer terminal.Mute()()
 	defer os.RemoveAll(s.scratch())
-	found, err := s.explore(ctx)
+	err := s.explore(ctx)
 	r := s.result
 	r.SearchedS = s.elapsed().Seconds()
 	r.listGaps(s)
-	switch {
-	case found != nil:
+	switch failing := s.failing(); {
+	case len(failing) > 0:
+		found := principal(failing)
 		if err == nil {
 			err = s.investigate(ctx, found)
+		} else if errors.Is(err, study.ErrInvalid) { // the violation decides the exit status
+			err = errors.New(err.Error())
 		}
 		r.Outcome, err = violated, errors.Join(fmt.Errorf("%s: %s: see %s", s.Product, found.title(), filepath.Join(found.Folder, "README.md")), err)
 	case ctx.Err() != nil:
 		r.Outcome, err = interrupted, engine.ErrInterrupted
 	case err == nil:
-		if err = r.evidence(s.FailOn); err == nil {
+		if err = r.evidence(PropertiesOf(s.FailOn)); err == nil {
 			r.Outcome = passed
 		}
 	}
@@ -101,75 +109,30 @@ func (s *Search) scratch() string { return filepath.Join(s.Folder, "running") }
 
 func (s *Search) printf(format string, args ...any) { fmt.Fprintf(s.Progress, format, args...) }
 
-// try makes a run, whose files stay in scratch until the next.
-func (s *Search) try(ctx context.Context, r Round) (*record.Run, error) {
-	if err := errors.Join(os.RemoveAll(s.scratch()), os.Mkdir(s.scratch(), 0o755)); err != nil {
-		return nil, err
-	}
-	return s.Runner.Run(ctx, r, s.scratch())
-}
-
-func (s *Search) atLimit() bool {
-	l, r := s.Limits, s.result
-	return l.Time > 0 && s.elapsed() >= l.Time || l.Rounds > 0 && r.Rounds >= l.Rounds || l.Faults > 0 && r.Covered.faults() >= l.Faults
-}
-
-// explore makes rounds, and returns the finding that ends them, if any.
-func (s *Search) explore(ctx context.Context) (*Finding, error) {
-	log, err := os.Create(filepath.Join(s.Folder, "rounds.txt"))
-	if err != nil {
-		return nil, err
-	}
-	defer log.Close()
-	rounds := newGenerator(s.Space, s.Seed)
-	for barren := 0; ctx.Err() == nil && !s.atLimit(); {
-		round, ok := rounds.next()
-		if !ok {
-			return nil, study.Usagef("ONLY: no script of %s fits this cluster: select further kinds", join(s.Space.Kinds))
-		}
-		terminal.Plan(fmt.Sprintf("round %d", round.Number), round.Number-1, s.Limits.Rounds)
-		run, runErr := s.try(ctx, round)
-		if ctx.Err() != nil && len(failed(run, safety)) == 0 {
-			break
-		}
-		before := s.result.Covered.faults()
-		outcome, err := s.count(round, run, runErr)
-		line := fmt.Sprintf("round %d, %v: %s: %s\n", round.Number, s.elapsed(), round.describe(), outcome)
-		s.printf("%s", line)
-		found, saveErr := s.saveFindings(round, run)
-		_, logErr := fmt.Fprintf(log, "# %s%s\n", line, s.Runner.Command(round, "REPEATS=1", "FAIL_ON=all"))
-		if err = errors.Join(err, saveErr, logErr); found != nil || err != nil {
-			return found, err
-		}
-		if barren++; s.result.Covered.faults() > before {
-			barren = 0
-		} else if barren == maxBarren {
-			return nil, study.Unproven(fmt.Sprintf("%s: %d rounds in a row checked no fault; the last: %s", s.Product, barren, outcome))
-		}
-	}
-	return nil, nil
-}
-
 // count adds a round to the result, and returns its outcome in words.
-func (s *Search) count(round Round, run *record.Run, runErr error) (outcome string, err error) {
-	r := s.result
+func (s *Search) count(a attempt) (outcome string, err error) {
+	r, run := s.result, a.run
 	r.Rounds++
-	if why, stuck := doubt(run); why != "" {
-		outcome, err = s.keepDoubt(round, why, stuck)
+	if why, stuck := doubt(run); why != "" && !a.cut {
+		outcome, err = s.keepDoubt(a, why, stuck)
 	}
 	var why string
-	if runErr != nil {
-		why = study.OneLine(runErr)
+	if a.err != nil {
+		why = study.OneLine(a.err)
 	} else {
-		why = strings.ReplaceAll(unchecked(run, s.FailOn), "\n", "; ")
+		why = strings.ReplaceAll(unchecked(run, PropertiesOf(s.FailOn)), "\n", "; ")
 	}
-	if names := failed(run, properties); len(names) > 0 {
+	if len(a.symptoms) > 0 {
+		var names []string
+		for _, symptom := range a.symptoms {
+			names = append(names, symptom.Property)
+		}
 		r.Violated++
 		r.cover(run)
 		if why != "" {
 			r.violatedUnchecked++
 		}
-		return "VIOLATED " + join(names), err
+		return "VIOLATED " + join(slices.Compact(names)), err
 	}
 	if why == "" && outcome == "" {
 		r.Passed++
@@ -187,8 +150,8 @@ func (s *Search) count(round Round, run *record.Run, runErr error) (outcome stri
 		return outcome, err
 	}
 	if r.keptUnchecked++; r.keptUnchecked <= keptUnchecked {
-		r.NotCovered = append(r.NotCovered, fmt.Sprintf("round %d: %s", round.Number, why))
-		err = os.Rename(s.scratch(), filepath.Join(s.Folder, fmt.Sprint("unchecked-", round.Number)))
+		r.NotCovered = append(r.NotCovered, fmt.Sprintf("round %d: %s", a.Number, why))
+		err = os.Rename(a.dir, filepath.Join(s.Folder, fmt.Sprint("unchecked-", a.Number)))
 	}
 	return "not checked: " + why, err
 }
@@ -197,25 +160,25 @@ func doubtFolder(round int) string { return fmt.Sprint("doubt-", round) }
 
 // keepDoubt notes a round's doubt, and returns it as the round's outcome. The first few keep their
 // files, and so does the first in which a node never returned.
-func (s *Search) keepDoubt(round Round, why string, stuck bool) (outcome string, err error) {
+func (s *Search) keepDoubt(a attempt, why string, stuck bool) (outcome string, err error) {
 	r := s.result
 	why = strings.ReplaceAll(why, "\n", "; ")
 	firstStuck := r.stuck == 0 && stuck
 	if firstStuck {
-		r.stuck = round.Number
+		r.stuck = a.Number
 	}
 	if firstStuck || len(r.Doubts) < keptUnchecked {
-		why += " (see " + doubtFolder(round.Number) + ")"
-		err = os.CopyFS(filepath.Join(s.Folder, doubtFolder(round.Number)), os.DirFS(s.scratch()))
+		why += " (see " + doubtFolder(a.Number) + ")"
+		err = os.CopyFS(filepath.Join(s.Folder, doubtFolder(a.Number)), os.DirFS(a.dir))
 	}
-	r.Doubts = append(r.Doubts, fmt.Sprintf("round %d: %s", round.Number, why))
+	r.Doubts = append(r.Doubts, fmt.Sprintf("round %d: %s", a.Number, why))
 	return "in doubt: " + why, err
 }
 
 func (r Round) describe() string {
 	var kinds []fault.Kind
 	for _, step := range r.Script {
-		if !slices.Contains(kinds, step.Fault.Kind) {
+		if step.Fault.Kind != fault.Wait && !slices.Contains(kinds, step.Fault.Kind) {
 			kinds = append(kinds, step.Fault.Kind)
 		}
 	}

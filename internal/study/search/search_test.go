@@ -32,7 +32,7 @@ func (f *fake) Run(_ context.Context, r Round, dir string) (*record.Run, error) 
 		KeepsLeader: record.Property{Result: record.NotChecked}}}
 	run.Cluster.Versions = map[string]string{"p": "v1.2"}
 	for _, s := range r.Script {
-		if s.Fault.Kind != fault.Spike {
+		if s.Fault.Kind != fault.Spike && s.Fault.Kind != fault.Wait {
 			run.Faults = append(run.Faults, record.Fault{Line: s.Text})
 		}
 	}
@@ -45,7 +45,7 @@ func (f *fake) Run(_ context.Context, r Round, dir string) (*record.Run, error) 
 func newSearch(t *testing.T, edit func(Round, *record.Run) error) (*Search, *fake) {
 	f := &fake{Commands: Commands{Product: "p"}, edit: edit}
 	return &Search{Product: "p", Seed: 1, Space: wholeSpace(), Limits: Limits{Time: 5 * time.Minute}, FailOn: properties, Reduce: time.Hour,
-		Runner: f, Folder: t.TempDir(), Progress: io.Discard, Now: func() time.Time { return time.Unix(20*int64(f.runs), 0) }}, f
+		Runner: f, Capacity: Fixed(1), Folder: t.TempDir(), Progress: io.Discard, Now: func() time.Time { return time.Unix(20*int64(f.runs), 0) }}, f
 }
 
 var failure = record.Property{Result: record.Failed, Text: "the evidence"}
@@ -218,7 +218,7 @@ func TestInterruption(t *testing.T) {
 		return staleRead(r, run)
 	})
 	r, err := s.Run(ctx)
-	if f := r.Findings[0]; err == nil || r.Outcome != violated || len(f.Script) >= len(f.OriginalScript) {
+	if f := r.Findings[0]; err == nil || r.Outcome != violated || f.reduced.extent() == f.original.extent() {
 		t.Errorf("%v:\n%v", err, r)
 	}
 	expectFile(t, s.Folder+"/history/command.sh", r.Findings[0].Script)

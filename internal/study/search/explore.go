@@ -1,0 +1,126 @@
+package search
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"raftrig/internal/study"
+	"raftrig/internal/text/terminal"
+	"raftrig/record"
+)
+
+// attempt is a run of a round, whose files are in dir.
+type attempt struct {
+	Round
+	dir      string
+	run      *record.Run // nil with err
+	err      error
+	symptoms []Symptom
+	took     time.Duration
+	// cut means that it was interrupted, so that only a safety violation counts.
+	cut bool
+}
+
+// try makes a run. Rounds with different numbers can be tried at once.
+func (s *Search) try(ctx context.Context, r Round) attempt {
+	a, began := attempt{Round: r, dir: filepath.Join(s.scratch(), fmt.Sprint(r.Number))}, s.Now()
+	if a.err = errors.Join(os.RemoveAll(a.dir), os.MkdirAll(a.dir, 0o755)); a.err == nil {
+		a.run, a.err = s.Runner.Run(ctx, r, a.dir)
+	}
+	a.took, a.cut = s.Now().Sub(began), ctx.Err() != nil
+	a.symptoms = slices.DeleteFunc(recognize(a.run, a.dir, s.Known), func(x Symptom) bool { return a.cut && !x.in(safety) })
+	return a
+}
+
+// underWay counts the rounds that are running, and their steps.
+type underWay struct{ rounds, steps int }
+
+// atLimit reports whether no further round is needed, if those under way turn out as planned.
+func (s *Search) atLimit(u underWay) bool {
+	l, r := s.Limits, s.result
+	return l.Time > 0 && s.elapsed() >= l.Time || l.Rounds > 0 && r.Rounds+u.rounds >= l.Rounds || l.Faults > 0 && r.Covered.faults()+u.steps >= l.Faults
+}
+
+// explore makes rounds until a limit, an error or a violation that ends the search. They begin in
+// the generator's order, and are counted as they end.
+func (s *Search) explore(ctx context.Context) error {
+	log, err := os.Create(filepath.Join(s.Folder, "rounds.txt"))
+	if err != nil {
+		return err
+	}
+	defer log.Close()
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	ticker := time.NewTicker(tick)
+	defer ticker.Stop()
+	rounds, ended := newGenerator(s.Space, s.Seed), make(chan attempt)
+	for u := (underWay{}); ; {
+		if ctx.Err() == nil && !s.atLimit(u) && (u.rounds == 0 || s.Capacity.Admits(u.rounds)) {
+			if round, ok := rounds.next(); ok {
+				u = underWay{u.rounds + 1, u.steps + len(round.Script)}
+				s.result.Parallel = max(s.result.Parallel, u.rounds)
+				go func() { ended <- s.try(ctx, round) }()
+			} else {
+				err = study.Usagef("ONLY: no script of %s fits this cluster: select further kinds", join(s.Space.Kinds))
+				stop()
+			}
+		}
+		if u.rounds == 0 {
+			return err
+		}
+		s.showProgress(u)
+		select {
+		case <-ticker.C:
+		case a := <-ended:
+			u = underWay{u.rounds - 1, u.steps - len(a.Script)}
+			s.Capacity.Ended(a.took)
+			if !a.cut || len(a.symptoms) > 0 {
+				err = errors.Join(err, s.conclude(a, log))
+			}
+			if err != nil || !s.KeepGoing && len(s.failing()) > 0 {
+				stop()
+			}
+		}
+	}
+}
+
+// usualRound is about how long a round takes, and so how long a search lasts beyond its time limit.
+const usualRound = 30 * time.Second
+
+func (s *Search) showProgress(u underWay) {
+	r := s.result
+	text := fmt.Sprintf("%s done, %d running, %s, %s", plural(r.Rounds, "round"), u.rounds, plural(r.Covered.faults(), "fault"), plural(len(r.Findings), "finding"))
+	switch l := s.Limits; {
+	case l.Time > 0:
+		terminal.Forecast(text, max(time.Second, l.Time+usualRound-s.elapsed()))
+	case l.Rounds > 0:
+		terminal.Plan(text, r.Rounds, l.Rounds)
+	default:
+		terminal.Plan(text, min(r.Covered.faults(), l.Faults), l.Faults)
+	}
+}
+
+// maxBarren consecutive rounds that check no fault end a search.
+const maxBarren = 5
+
+// conclude counts, prints and logs a round, and keeps what is needed of its files.
+func (s *Search) conclude(a attempt, log io.Writer) error {
+	before := s.result.Covered.faults()
+	outcome, err := s.count(a)
+	line := fmt.Sprintf("round %d, %v: %s: %s\n", a.Number, s.elapsed(), a.describe(), outcome)
+	s.printf("%s", line)
+	_, logErr := fmt.Fprintf(log, "# %s%s\n", line, s.Runner.Command(a.Round, "REPEATS=1", "FAIL_ON=all"))
+	err = errors.Join(err, logErr, s.saveFindings(a), os.RemoveAll(a.dir))
+	if s.barren++; s.result.Covered.faults() > before {
+		s.barren = 0
+	} else if s.barren == maxBarren && err == nil {
+		return study.Unproven(fmt.Sprintf("%s: %d rounds in a row checked no fault; the last: %s", s.Product, s.barren, outcome))
+	}
+	return err
+}
