@@ -12,7 +12,8 @@ func (c *call) client() error {
 	knobs, err := c.knobs()
 	asJSON, err2 := c.on("JSON")
 	details, err3 := c.on("DETAILS")
-	if err = cmp.Or(err, err2, err3); err != nil {
+	untimed, err4 := c.on("UNTIMED")
+	if err = cmp.Or(err, err2, err3, err4); err != nil {
 		return err
 	}
 	var files []string
@@ -37,6 +38,9 @@ func (c *call) client() error {
 	args := slices.Concat(c.fields["cluster-flags"], c.fields["window-flags"], []string{"-machines", "{machines}", "-clients", "{clients}"})
 	if asJSON {
 		args = append(args, "-json")
+	}
+	if untimed && c.value("FAULTS") != "" {
+		args = append(args, "-untimed")
 	}
 	if details {
 		args = append(args, "-full-summary")
