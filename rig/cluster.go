@@ -126,6 +126,8 @@ func (c *call) stop() error {
 	var args []string
 	if c.value(again) != "" {
 		args = []string{"-again"}
+	} else if c.disposable() {
+		args = []string{"-timeout", "1s"}
 	}
 	err := c.nodes(c.aside(), "stop", args...)
 	if c.value("NODES") == "" { // otherwise the remaining nodes need it
@@ -135,6 +137,14 @@ func (c *call) stop() error {
 		err = c.fleet(c.aside(), append([]string{"exec", "-product", c.Name, "-nodes", cmp.Or(c.value("NODES"), "all"), "--"}, after...)...)
 	}
 	return err
+}
+
+// disposable reports whether a stop need not wait for a clean shutdown, because all that the nodes
+// leave is removed next. An etcd leader would try for seconds to hand over to nodes that have ended.
+// A user's own server may have more to clean up.
+func (c *call) disposable() bool {
+	suffix, _ := c.explicit(fresh)
+	return suffix != "" && c.value("NODES") == "" && c.uses == nil && c.fields["left"] == nil
 }
 
 // stopAll ignores NODES.
