@@ -78,10 +78,15 @@ func TestProgressOnTerminal(t *testing.T) {
 	r.shows(full.Text, `^  service `, `^cause: `)
 
 	plan := r.onScreen(70, "NO_COLOR=1 make -s -C hashiraft sweep RATES=200 REPEATS=2"+load, measured, "\x03")
-	r.shows(plan.Erased, `^total +\[>-+\] 0%  0 done, 2 left`, liveFigures)
+	r.shows(plan.Erased, `^total +\[>-+\] 0%  3m\d+s left  hashiraft run 1 of 2`, liveFigures)
 	r.shows(plan.Text, `^raftrig: interrupted: run the same command to resume`)
 	if plan.Colored {
 		t.Error("NO_COLOR was ignored")
+	}
+
+	soFar := r.onScreen(80, "bin/raftrig hashiraft sweep NAME=two RATES=200 REPEATS=2 WARMUP=0 MEASURE=0.3s PAUSE=0s PACE=park")
+	if r.shows(soFar.Erased, `^Results so far`, `^hashiraft +200 +1 +\d`); strings.Contains(soFar.Text, "so far") {
+		t.Error(soFar.Text)
 	}
 
 	// A pipe gets what it would without a terminal, and a file no progress bar.

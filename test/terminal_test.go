@@ -172,6 +172,11 @@ func TestFaultsTableOnce(t *testing.T) {
 		t.Error(screen)
 	}
 	r.raftrig(0, `^sweep \[faults\] \[results/`, "faults", "PRODUCTS=hashiraft")
+
+	r.write("results/hashiraft/faults-quick.csv", "", 0o644)
+	r.raftrig(0, `^estimate: .*: hashiraft \w+s, etcdraft \w+s$`+"\n"+`^sweep \[faults\] \[-quick\] \[results/hashiraft/faults-quick.csv\]`, "faults", "PRODUCTS=hashiraft,etcdraft", "QUICK=1")
+	r.raftrig(0, `^estimate: .*\(in 20m0s\)`, "faults", "PRODUCTS=hashiraft,etcdraft", "FAULTS=random")
+	r.raftrig(2, "FIGURES: a quick run", "faults", "QUICK=1", "FIGURES=figures")
 }
 
 func TestHelpBeginsWithExamples(t *testing.T) {

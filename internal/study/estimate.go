@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"raftrig/fault"
 	"raftrig/internal/results"
 	"raftrig/internal/text/typed"
 )
@@ -43,8 +44,12 @@ type Timing struct {
 	// Option returns the value of one of the user's options, or "".
 	Option func(name string) string
 
+	// window is that of the user's MEASURE and FAULTS.
+	window time.Duration
 	// used means that the next run's cluster has had a run.
 	used bool
+	// slowStart is how much longer than usual the current run's shared cluster took to start.
+	slowStart time.Duration
 	// excess is how many seconds longer than planned each run took, by Work.Kind.
 	excess map[string][]float64
 	// jit has the seconds of each JIT warm-up, by whether its cluster was used.
@@ -53,6 +58,12 @@ type Timing struct {
 
 // Of returns the time of the runs, with their clusters' starts and their warm-ups.
 func (t *Timing) Of(work ...Work) (total time.Duration) {
+	if t.window == 0 {
+		t.window = t.duration("MEASURE", clientWindow)
+		if steps, err := fault.Read(t.Option("FAULTS"), fault.AnyNode); err == nil && len(steps) > 0 {
+			t.window = max(t.window, steps.Usual())
+		}
+	}
 	used := t.used
 	for _, w := range work {
 		if w.Runs > 0 {
@@ -90,7 +101,7 @@ func (t *Timing) planned(w Work, used bool) time.Duration {
 			warmup = max(warmup, cold)
 		}
 	}
-	return before + warmup + cmp.Or(w.Length, t.duration("MEASURE", clientWindow)) + usualChecks
+	return before + warmup + cmp.Or(w.Length, t.window) + usualChecks
 }
 
 func (t *Timing) duration(name string, otherwise time.Duration) time.Duration {
@@ -133,11 +144,18 @@ func (t *Timing) learn(r Result, ahead []Work) {
 	t.jit[t.used] = append(t.jit[t.used], jit)
 	for _, kind := range []string{r.Kind, ""} {
 		if i := slices.IndexFunc(ahead, func(w Work) bool { return w.Kind == kind }); i >= 0 {
-			t.excess[kind] = append(t.excess[kind], (r.Took - t.planned(ahead[i], t.used)).Seconds())
+			t.excess[kind] = append(t.excess[kind], (r.Took - t.slowStart - t.planned(ahead[i], t.used)).Seconds())
 			break
 		}
 	}
-	t.used = t.Cluster != PerRun
+	t.used, t.slowStart = t.Cluster != PerRun, 0
+}
+
+// started takes the time of a cluster's start, which the later runs on it do not need again.
+func (t *Timing) started(took time.Duration) {
+	if t.Cluster == Shared {
+		t.slowStart = took - usualCluster
+	}
 }
 
 func mean(seconds []float64) time.Duration {

@@ -156,6 +156,7 @@ func (p *Plan) session(ctx context.Context, s *Subject, job Job) error {
 	var logged error
 	p.show(job)
 	err := p.onCluster(ctx, s, job, func() error {
+		s.timing.started(time.Since(began))
 		for fresh := true; ; fresh = false {
 			job.Load = s.awaitJIT(ctx, s.warmed(ctx, job, fresh))
 			r, err := p.measure(ctx, s, job)

@@ -3,6 +3,7 @@ package study
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
@@ -55,7 +56,7 @@ func (p *Plan) medians() [][]string {
 	for _, k := range keys {
 		rows := results.Map(groups[k], func(r Result) ladder.Row { return r.Row })
 		median := func(of func(ladder.Row) float64) string {
-			known := slices.DeleteFunc(results.Map(rows, of), func(v float64) bool { return v <= 0 })
+			known := slices.DeleteFunc(results.Map(rows, of), func(v float64) bool { return v <= 0 || math.IsNaN(v) })
 			if len(known) == 0 {
 				return "-"
 			}

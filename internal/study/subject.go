@@ -1,14 +1,12 @@
 package study
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"slices"
 	"strings"
-	"time"
 
 	"raftrig/record"
 	"raftrig/sweep/engine"
@@ -74,27 +72,6 @@ func (s *Subject) Count(kind string) (n int) {
 		}
 	}
 	return n
-}
-
-// Left estimates the time of further runs from this command's, or else from each.
-func (s *Subject) Left(runs int, each time.Duration) time.Duration {
-	var total, n time.Duration
-	for _, r := range s.Results {
-		if !r.Stored {
-			total, n = total+r.Took, n+1
-		}
-	}
-	if n > 0 {
-		each = total / n
-	}
-	return (time.Duration(runs) * each).Round(time.Second)
-}
-
-// Ends says when further runs will end. length is that of one run, or 0 for its windows.
-func (s *Subject) Ends(runs int, length time.Duration) string {
-	length = cmp.Or(length, s.Seconds("WARMUP", 10*time.Second)+s.Seconds("MEASURE", 30*time.Second))
-	left := s.Left(runs, length+5*time.Second)
-	return fmt.Sprintf("ends %s (in %v)", time.Now().Add(left).Format("15:04:05"), left)
 }
 
 // Skip marks and names the subjects that this host cannot build or that lack an option, and

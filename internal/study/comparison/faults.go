@@ -33,14 +33,12 @@ func defineFaults(f *flag.FlagSet) planner {
 	f.Uint64Var(&sheet.Seed, "seed", 0, "seed of the runs; 0 draws one and prints it")
 	failOn := f.String("fail-on", "", "`properties` whose violation ends the command, separated by commas")
 	election := f.Duration("election-timeout", 0, "the servers' declared election `timeout`, for an estimate without a cluster")
-	quick := f.Bool("quick", false, "make one run of a short script, or a short search")
+	quick := defineQuick(f, "repeats", "1")
 	searching := defineSearch(f)
 	return func(c *command) (*study.Plan, error) {
 		searches := option.IsSearch(valueOf(c.knobs, "FAULTS"))
-		if *quick && !searches {
-			if c.shortenFaultRuns(); searching.given("REPEATS") == "" {
-				sheet.Repeats = 1
-			}
+		if !searches {
+			quick.apply(c)
 		}
 		subject, err := c.subject()
 		if err != nil {
@@ -55,15 +53,16 @@ func defineFaults(f *flag.FlagSet) planner {
 		}
 		if searches {
 			if c.Estimate != nil {
-				*c.Estimate = searchTime(searching, *quick)
+				*c.Estimate = searchTime(searching, quick.on)
 			}
 			return nil, searching.prepare(c, subject, sheet, properties)
 		}
 		if name := searching.given(option.SearchOptions...); name != "" { // it may be meant for another command of the line
 			fmt.Fprintf(c.Stderr, "note: faults reads %s only with FAULTS=random\n", name)
 		}
+		quick.shorten(c, subject, quickFaultWarmup, fullWindow)
 		subject.Executor = logKeeper{subject.Executor, c.eng, c.Stderr}
-		s := &faultRuns{schedule: c.scheduled(sheet, subject), notes: c.Stderr, quick: *quick}
+		s := &faultRuns{schedule: c.scheduled(sheet, subject), notes: c.Stderr, quick: quick.on}
 		if *failOn != "" {
 			s.failOn = properties
 		}

@@ -2,11 +2,10 @@ package comparison
 
 import (
 	"slices"
-	"strings"
+	"time"
 
 	"raftrig/fault"
 	"raftrig/internal/load/safety"
-	"raftrig/internal/option"
 	"raftrig/internal/results/faultcost"
 	"raftrig/internal/results/quick"
 	"raftrig/record"
@@ -15,14 +14,8 @@ import (
 // fullFaultRuns is the default REPEATS of faults.
 const fullFaultRuns = 5
 
-// shortenFaultRuns gives a quick plan its name and, unless the user has set one, its warm-up. The
-// script takes its own baseline before its first calm step.
-func (c *command) shortenFaultRuns() {
-	c.name += option.QuickSuffix
-	if c.given("WARMUP") == "" && !strings.Contains(c.given("FLAGS"), "-warmup") {
-		c.knobs = append(c.knobs, "WARMUP=2s")
-	}
-}
+// quickFaultWarmup can be short, because a script takes its own baseline before its first calm step.
+const quickFaultWarmup = 2 * time.Second
 
 // MarkQuick adds to each product what its runs lack, compared with faults without QUICK.
 func MarkQuick(all []*faultcost.Product) {
@@ -37,9 +30,6 @@ func MarkQuick(all []*faultcost.Product) {
 			if safety.Unreached(runs...) != "" {
 				leftOut = append(leftOut, "a restart after a reported snapshot")
 			}
-		}
-		if runs[0].Cold() != "" {
-			leftOut = append(leftOut, "the JIT warm-up")
 		}
 		d.Quick = quick.New(d.Uncertainty(), leftOut...)
 	}

@@ -1,6 +1,7 @@
 package terminal
 
 import (
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -54,7 +55,8 @@ func RunPanel(p Panel) { send(Status{Panel: p.sendable()}) }
 func (p Panel) sendable() *Panel {
 	rows, size := 0, 0
 	for _, line := range slices.Backward(p.Lines) {
-		if size += len(line) + len(`"",`); size < maxPanelBytes {
+		encoded, _ := json.Marshal(line)
+		if size += len(encoded) + 1; size < maxPanelBytes {
 			rows++
 		}
 	}
