@@ -21,6 +21,11 @@ func TestMembershipScripts(t *testing.T) {
 		"calm replace 1; calm restart nodes; calm kill 2,4 for 1s":            "",
 		"calm remove 1; calm remove 2":                                        "",
 
+		"1s remove 2; 2s wait; 3s return for 1s": "",
+		"1s add; 2s return":                      "no node has been removed",
+		"1s remove 2; 2s return 2":               "unexpected word",
+		"1s wait; 2s rate 2x for 1s":             "a rate cannot follow wait",
+
 		"1s add 4":                                     `"4": add takes no argument`,
 		"1s remove":                                    "expected one node per step",
 		"1s replace nodes":                             "expected one node per step",
