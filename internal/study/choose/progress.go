@@ -18,11 +18,14 @@ func (c *Strategy) Progress(r *study.Result) string {
 	case r == nil && left == 0:
 		return ""
 	case r == nil:
-		runs := 0
+		runs, order := 0, "interleaved"
+		if c.Quick {
+			order = "one after another"
+		}
 		for _, p := range c.products {
 			runs += p.Runs
 		}
-		return fmt.Sprintf("products: %d, interleaved; runs done: %d; about %v left\n", len(c.products), runs, left)
+		return fmt.Sprintf("products: %d, %s; runs done: %d; about %v left\n", len(c.products), order, runs, left)
 	case study.Failover(*r) != "":
 		return fmt.Sprintf("%s %s: %s, %s\n", r.Subject.Name, r.Kind, study.Failover(*r), r.Row.Verdict)
 	case r.Row.Mode == "closed":
