@@ -158,7 +158,7 @@ func (s *system) remove(ctx context.Context, v view, node int) error {
 	case meta == node:
 		return s.step(ctx, at, admin, "META.LEADER.STEPDOWN", nil)
 	case slices.Contains(v.servers[meta-1].peers, peerID(node)):
-		return s.step(ctx, at, admin, "SERVER.REMOVE", map[string]string{"peer_id": peerID(node)})
+		return s.step(ctx, meta, admin, "SERVER.REMOVE", map[string]string{"peer_id": peerID(node)})
 	case len(others) < len(v.leader.Voters):
 		return fmt.Errorf("node %d is still in the stream's group", node)
 	case v.stream.Config.Replicas != len(others):

@@ -39,6 +39,9 @@ func testReplaceLeader(t *testing.T, p Product) {
 	if _, lists := c.Sys.(loadgen.Inspector); lists && !strings.HasPrefix(r.Proof.Writes.Text, "3 of 3 nodes") {
 		t.Errorf("the safety check missed a member: %s", stdout)
 	}
+	if p := r.Proof.Members; p.Result != record.Passed && !p.Inapplicable {
+		t.Errorf("the nodes were not seen to agree on the members: %s", p.Text)
+	}
 	members := slices.DeleteFunc([]int{1, 2, 3, 4}, func(id int) bool { return id == m.Removed })
 	if st, err := c.Local.Status(m.Removed); err != nil || st.Alive() {
 		t.Errorf("the removed node is %s: %v", st.State, err)

@@ -28,6 +28,8 @@ type change struct {
 	began time.Duration
 	// down and lost are the Run's Down and corrupted nodes when the step began.
 	down, lost []int
+	// brisk is set in a hurried script that waits for its changes, but does not time them.
+	brisk bool
 	// waitsFor is why the step is not complete yet.
 	waitsFor string
 	culprit  int                         // the node to blame if the step fails; 0 is the new member
@@ -53,9 +55,12 @@ func (r *Run) beginChange(m *made) {
 	r.changing, r.abort = m, cancel
 	r.beside(func() func() {
 		defer cancel()
-		r.before()
+		brisk := r.hurried() && r.Script.Has(fault.Wait)
+		if !brisk {
+			r.before()
+		}
 		r.news <- r.readExits(m)
-		c := &change{Run: r, began: r.now(), down: down, lost: lost, Membership: record.Membership{LimitS: r.limit().Seconds()}}
+		c := &change{Run: r, brisk: brisk, began: r.now(), down: down, lost: lost, Membership: record.Membership{LimitS: r.limit().Seconds()}}
 		err := c.plan(ctx, m.step, patience)
 		if err == nil {
 			c.began = r.now()
@@ -313,7 +318,8 @@ func (c *change) redundant(nodes []loadgen.NodeStatus, leader loadgen.NodeStatus
 	for _, n := range nodes {
 		switch err := cluster.SteadyState([]loadgen.NodeStatus{n}, &leader, c.slack()); {
 		case err == nil:
-		case slices.Contains(c.down, n.Node) || c.held(n.Node, leader.Node):
+		// The liveness check can only judge a stuck node if the change has completed.
+		case c.brisk || slices.Contains(c.down, n.Node) || c.held(n.Node, leader.Node):
 			exempt = append(exempt, n.Node)
 		default:
 			c.culprit = n.Node
@@ -344,6 +350,10 @@ func (c *change) request(ctx context.Context, what loadgen.Change, node int) err
 	if what == loadgen.Promote { // it may include the catch-up
 		timeout = c.limit()
 	}
+	next := timeout
+	if c.brisk && what != loadgen.Promote { // a deposed leader may never answer
+		next = min(timeout, time.Second+3*c.Phase)
+	}
 	lacks := fmt.Sprintf("node %d had not been %s", node, map[loadgen.Change]string{loadgen.Join: "added", loadgen.Promote: "promoted", loadgen.Remove: "removed"}[what])
 	if what == loadgen.Promote && c.CaughtUpS == nil {
 		lacks = fmt.Sprintf("node %d had not caught up and been promoted", node)
@@ -351,8 +361,8 @@ func (c *change) request(ctx context.Context, what loadgen.Change, node int) err
 	if what == loadgen.Remove {
 		c.news <- func() { c.service[node-1].leaving = true }
 	}
-	for c.waitsFor = lacks; ; {
-		attempt, cancel := context.WithTimeout(ctx, timeout)
+	for c.waitsFor = lacks; ; next = timeout {
+		attempt, cancel := context.WithTimeout(ctx, next)
 		err := optional.Of(c.System).Reconfigurer.ChangeMembers(attempt, what, node)
 		cancel()
 		if err == nil || errors.Is(err, errors.ErrUnsupported) {

@@ -13,7 +13,7 @@ import (
 func (d *draft) reconfigure(at time.Duration) time.Duration {
 	const leastScenes = 3
 	scenes := []func(time.Duration) time.Duration{d.interruptChange, d.changeInMinority, d.missChanges, d.removeAbsent}
-	for n := 0; n < leastScenes || at < 11*time.Second; n++ {
+	for n := 0; n < leastScenes || at < 9*time.Second; n++ {
 		removed := d.count(fault.Kind.Removes)
 		at = d.wait(scenes[deal(d.dice, "scene", 0, 1, 2, 3)](at)) + moment
 		if d.count(fault.Kind.Removes) > removed && d.dealKind("return", fault.Return, fault.Return, fault.Return, none) != none {
@@ -45,7 +45,12 @@ func (d *draft) interruptChange(at time.Duration) time.Duration {
 // attempt must be discarded.
 func (d *draft) changeInMinority(at time.Duration) time.Duration {
 	length := d.timeouts(2, 3)
-	d.isolate(at, d.dealKind("minority", fault.Cut), "leader", length)
+	if kind := d.dealKind("minority", fault.Cut, fault.Lose); kind == fault.Lose {
+		// No node has a quorum. After a cut, the change would be refused as a mistake.
+		d.insert(newStep(at, "lose 100% nodes from nodes"+lasting(length)))
+	} else {
+		d.isolate(at, kind, "leader", length)
+	}
 	d.change(at+moment, "follower", changes...)
 	return at + length
 }

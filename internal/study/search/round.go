@@ -158,7 +158,7 @@ func (d *draft) chooseKinds() {
 	case handover:
 		d.kinds = among(d.Kinds, []fault.Kind{fault.Transfer, fault.Kill, fault.Pause, fault.Cut, fault.Delay})
 	case changing:
-		d.kinds = among(d.Kinds, append([]fault.Kind{fault.Return, fault.Kill, fault.Restart, fault.Pause, fault.Cut, fault.Transfer}, changes...))
+		d.kinds = among(d.Kinds, append([]fault.Kind{fault.Return, fault.Kill, fault.Restart, fault.Pause, fault.Cut, fault.Lose, fault.Transfer}, changes...))
 	case outage:
 		d.enable(fault.Pause, fault.StallDisk, fault.Cut)
 	case minority:
