@@ -7,7 +7,6 @@ package crash
 
 import (
 	"encoding/json"
-	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -45,19 +44,6 @@ var (
 )
 
 func anyOf(patterns ...string) *regexp.Regexp { return regexp.MustCompile(strings.Join(patterns, "|")) }
-
-// Evidence returns the line that shows that a server ended by itself, as it was logged. It returns
-// "" if there is none, so that the host may have killed the process.
-func Evidence(log []string) string {
-	i := first(log, fatalRE, alarmRE)
-	if last := len(log) - 1; i < 0 && last >= 0 && farewellRE.MatchString(log[last]) && !launcherRE.MatchString(log[last]) {
-		i = last
-	}
-	if i < 0 {
-		return ""
-	}
-	return fmt.Sprintf("%.400s", continued(log[i], log[i+1:]))
-}
 
 // StartFailure returns why a process failed to start, or "" if no line stands out. A usage text or
 // a stack trace often follows that line.
