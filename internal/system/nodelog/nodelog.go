@@ -1,4 +1,4 @@
-// Package nodelog saves the logs of local nodes for others to read.
+// Package nodelog saves the logs and the data of local nodes for others to read.
 package nodelog
 
 import (
@@ -42,5 +42,9 @@ func joinTails(path string, filter secret.Filter, files ...string) error {
 			err = errors.Join(err, copyErr, from.Close())
 		}
 	}
-	return errors.Join(err, filtered.Close(), to.Close())
+	err = errors.Join(err, filtered.Close())
+	if size, _ := to.Seek(0, io.SeekCurrent); size == 0 && err == nil {
+		_, err = to.WriteString("raftrig: this node logged nothing; most built-in servers log more with UNTIMED=1\n")
+	}
+	return errors.Join(err, to.Close())
 }
