@@ -1,10 +1,11 @@
 package faults
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
+	"syscall"
 	"time"
 
 	"raftrig/fault"
@@ -44,15 +45,23 @@ func (s *service) note(asked, answered time.Duration, n loadgen.NodeStatus) {
 	if setting := n.Settings[record.ElectionTimeout]; setting != "" && s.electionTimeout == 0 {
 		s.electionTimeout = liveness.ElectionTimeout(setting)
 	}
+	// Not every client library wraps the errno.
+	s.refusing = n.Err != nil && strings.Contains(n.Err.Error(), syscall.ECONNREFUSED.Error())
 	state := liveness.State{Responds: n.Err == nil, Empty: errors.Is(n.Err, liveness.ErrVanished), Leads: n.Leads, Term: n.Term, Voters: liveness.SetOf(n.Voters)}
 	s.polls.Add(liveness.Poll{Span: liveness.Span{From: asked, To: answered}, State: state, Applied: cluster.Progress(n)})
 }
 
 // timing returns the part of the evidence that determines the check's time limits.
 func (r *Run) timing() *liveness.Evidence {
-	e := &liveness.Evidence{Timeout: r.Phase, Transfer: r.limit() - Calm, Polls: map[int]liveness.Polls{}}
+	e := &liveness.Evidence{Timeout: r.Phase, Transfer: r.limit() - Calm, Polls: map[int]liveness.Polls{}, CPU: r.cpu(), Voters: r.Roster.Members()}
+	if r.synced {
+		e.Durable = record.Synced
+	}
 	for i, s := range r.service {
 		e.Polls[i+1], e.Timeout = s.polls, max(e.Timeout, s.electionTimeout)
+		if s.refusing {
+			e.Refusing |= liveness.SetOf([]int{i + 1})
+		}
 	}
 	for _, m := range r.made {
 		if s, ok := r.asStep(m); ok {
@@ -62,24 +71,24 @@ func (r *Run) timing() *liveness.Evidence {
 	return e
 }
 
-// watchUnrecovered keeps polling until the liveness check can judge the nodes that did not return.
-// After long faults or with a long election timeout, that takes longer than Limit.
-func (r *Run) watchUnrecovered(ctx context.Context, nodes []int) {
-	e := r.timing()
-	e.Voters = r.Roster.Members()
-	var deadline time.Duration
-	for _, id := range nodes {
-		deadline = max(deadline, e.DecidableAt(id, r.now()))
+func (r *Run) cpu() liveness.CPU {
+	if r.CPU == nil {
+		return nil
 	}
-	for r.now() < deadline && r.poll(ctx) != nil {
-		time.Sleep(askForCalm)
-	}
+	return r.CPU()
+}
+
+// starved returns how much time the nodes have lost to other processes since a time.
+func (r *Run) starved(nodes []int, since time.Duration) time.Duration {
+	return r.cpu().Starved(nodes, liveness.Span{From: since, To: r.now()})
 }
 
 func (r *Run) evidence(run *record.Run, res *loadgen.Result) *liveness.Evidence {
 	e := r.timing()
 	e.Durable, e.Voters = run.Cluster.Durable, run.Cluster.Voters()
 	e.End, e.Exits = seconds(run.Knobs.WarmupS+run.MeasuredS), r.exits
+	e.Throttled = slices.ContainsFunc(run.Hosts, func(h record.HostShare) bool { return h.Throttled >= minIdle })
+	e.Emulated = run.Conditions != nil
 	e.BusyHost = len(run.Hosts) == 0 || slices.ContainsFunc(run.Hosts, func(h record.HostShare) bool { return h.Idle-h.Throttled < minIdle })
 	for _, n := range run.Cluster.All() {
 		if n.Behind != "" {
@@ -110,22 +119,26 @@ func (r *Run) evidence(run *record.Run, res *loadgen.Result) *liveness.Evidence 
 	for _, a := range res.Aways {
 		e.Stalls = append(e.Stalls, liveness.Span{From: a.From, To: a.To})
 	}
-	var lastPoll time.Duration
-	for _, s := range r.service {
-		if len(s.polls) > 0 {
-			lastPoll = max(lastPoll, s.polls[len(s.polls)-1].To)
-		}
-	}
 	for _, m := range r.made {
 		for _, id := range m.Restarted {
 			text := fmt.Sprintf("node %d did not respond after %q until it was restarted", id, m.Name())
 			e.Absences = append(e.Absences, liveness.Absence{Node: id, At: r.service[id-1].revivedAt, Text: text})
 		}
 		for _, n := range m.Unrecovered {
-			e.Absences = append(e.Absences, liveness.Absence{Node: n.Node, At: lastPoll, Text: n.Describe(m.Fault), Log: n.Log})
+			e.Absences = append(e.Absences, liveness.Absence{Node: n.Node, At: r.lastPoll(), Text: n.Describe(m.Fault), Log: n.Log})
 		}
 	}
 	return e
+}
+
+// lastPoll returns when the last poll ended.
+func (r *Run) lastPoll() (at time.Duration) {
+	for _, s := range r.service {
+		if len(s.polls) > 0 {
+			at = max(at, s.polls[len(s.polls)-1].To)
+		}
+	}
+	return at
 }
 
 // asStep describes a step, unless it cannot have had an effect. One that failed may have had some.

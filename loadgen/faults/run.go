@@ -19,6 +19,7 @@ import (
 
 	"raftrig/fault"
 	"raftrig/internal/load/cluster"
+	"raftrig/internal/load/liveness"
 	"raftrig/loadgen"
 	"raftrig/record"
 )
@@ -74,6 +75,10 @@ type Options struct {
 	Before func()
 	// Form makes one cluster again after a node was started anew; it may be nil.
 	Form func(context.Context) error
+	// CPU reports how the nodes have been scheduled so far; it may be nil.
+	CPU func() liveness.CPU
+	// Untimed means that a node may exceed Limit, until the liveness check can judge it.
+	Untimed bool
 }
 
 // Run of a script. One goroutine owns it and never blocks; what takes time is done beside
@@ -128,6 +133,7 @@ type Run struct {
 	well       []time.Duration // when each node was of use last
 	reviving   bool
 	service    []service // by node
+	final      uint64    // the leader's index after an untimed load, which every node must reach
 	lastLeader int
 	leaderless bool          // according to the last answers
 	unserved   time.Duration // until then requests were not served as before
@@ -337,11 +343,7 @@ func (r *Run) act() (done bool) {
 		return r.busy == 0
 	}
 	if m := r.last(); quiet && !held && m != nil && r.unguard != nil {
-		for _, id := range without(r.Roster.Members(), r.excused) {
-			if !r.reviving && r.asked-max(m.since, r.well[id-1]) >= r.patience() {
-				r.revive(m, id)
-			}
-		}
+		r.revive(m)
 	}
 	if r.next < len(r.Script) {
 		if at := r.beginning(); r.due(at) && r.next < len(r.Script) {
@@ -579,42 +581,6 @@ func (r *Run) end(m *made) {
 			r.stir()
 		}
 	})
-}
-
-// revive a node that is of no use since a fault, by what an operator would do. One at a
-// time, for the others may have all that was acknowledged.
-func (r *Run) revive(m *made, node int) {
-	r.reviving, r.service[node-1].revived = true, true
-	r.beside(func() func() {
-		err := r.restart(node)
-		return func() {
-			r.reviving, r.well[node-1] = false, r.now()
-			if err == nil {
-				m.Restarted = append(m.Restarted, node)
-			}
-			r.stir()
-		}
-	})
-}
-
-// restart a node.
-func (r *Run) restart(node int) error {
-	within := func(f func(context.Context) error) error {
-		ctx, cancel := context.WithTimeout(context.Background(), Making)
-		defer cancel()
-		return f(ctx)
-	}
-	err := within(func(ctx context.Context) error {
-		undo, err := r.Maker.Begin(ctx, fault.Fault{Kind: fault.Restart, Nodes: []int{node}})
-		if err != nil {
-			return err
-		}
-		return within(undo)
-	})
-	if err == nil && r.Form != nil {
-		_ = within(r.Form) // or it is not calm, and says why
-	}
-	return err
 }
 
 // stir notes that it is not calm now, and asks the nodes anew.

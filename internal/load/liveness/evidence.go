@@ -1,7 +1,6 @@
 package liveness
 
 import (
-	"cmp"
 	"fmt"
 	"iter"
 	"slices"
@@ -33,8 +32,16 @@ type Evidence struct {
 	End    time.Duration
 	// Stalls are the periods in which the client did not run.
 	Stalls []Span
-	// BusyHost means that some host had almost no idle CPU time.
+	// CPU is empty for nodes on other hosts. Only then does BusyHost matter, which means that
+	// some host had almost no idle CPU time.
+	CPU      CPU
 	BusyHost bool
+	// Throttled means that a CPU quota held up a host, which some kernels leave out of CPU.
+	Throttled bool
+	// Refusing are the nodes that refused the connection of their last poll.
+	Refusing NodeSet
+	// Emulated means that an emulated disk or network may limit the cluster.
+	Emulated bool
 	Exits    []record.Exit
 	Absences []Absence
 	// Behind describes the nodes that the safety check found stuck or silent, after the last poll.
@@ -179,33 +186,6 @@ func (e *Evidence) bound() time.Duration {
 	return max(boundTimeouts*e.Timeout, minBound) + e.Transfer
 }
 
-// running returns for how much of a period the client and all the nodes were known to run.
-func (e *Evidence) running(nodes []int, s Span) time.Duration {
-	unknown := slices.Clone(e.Stalls)
-	for _, node := range nodes {
-		polls, known := e.Polls[node].within(s), s.From
-		for i := 1; i < len(polls); i++ {
-			if a, b := polls[i-1], polls[i]; (a.Responds || a.Empty) && (b.Responds || b.Empty) && b.From-a.From <= maxPollGap {
-				unknown, known = append(unknown, Span{known, a.From}), b.From
-			}
-		}
-		unknown = append(unknown, Span{known, s.To})
-	}
-	slices.SortFunc(unknown, func(a, b Span) int { return cmp.Compare(a.From, b.From) })
-	var total time.Duration
-	for _, u := range unknown {
-		total += max(0, min(u.From, s.To)-s.From)
-		s.From = max(s.From, u.To)
-	}
-	return total + max(0, s.length())
-}
-
-// hadTime reports whether the nodes ran for the bound, and for most of the period: a host that
-// keeps stalling can make every election fail.
-func (e *Evidence) hadTime(nodes []int, s Span) bool {
-	return e.running(nodes, s) >= max(e.bound(), s.length()*3/4)
-}
-
 // retried returns when, after the steps that ended by a time, the nodes have tried to reach
 // each other again. TCP and the products back off exponentially, so that can take as long as
 // the fault did.
@@ -255,44 +235,4 @@ func (e *Evidence) damage(nodes []int, before time.Duration) string {
 		}
 	}
 	return e.amnesia(before)
-}
-
-// overload explains why the load alone may have kept the cluster from making progress, or
-// returns "". Raft requires that replication takes much less than the election timeout.
-func (e *Evidence) overload(before time.Duration) string {
-	first := e.End
-	for _, s := range e.Steps {
-		if s.Kind == fault.Spike && s.From < before && !e.keptUp(Span{s.To, before}) {
-			return "a spike may have overloaded the cluster"
-		}
-		if s.Line != "" {
-			first = min(first, s.From)
-		}
-	}
-	var all, prompt int
-	for w := range e.Writes {
-		// A write that the first fault caught in flight proves nothing.
-		if w.To <= first || w.From+e.Timeout <= first {
-			if all++; w.Acknowledged && w.length() <= e.Timeout {
-				prompt++
-			}
-		}
-	}
-	switch {
-	case all == 0:
-		return "no write preceded the first fault, so overload cannot be ruled out"
-	case 10*prompt < 9*all:
-		return "the cluster was overloaded before the first fault"
-	}
-	return ""
-}
-
-// keptUp reports whether a write of a period was acknowledged promptly, so that no backlog was left.
-func (e *Evidence) keptUp(s Span) bool {
-	for w := range e.Writes {
-		if w.Acknowledged && s.From <= w.From && w.To < s.To && w.length() <= e.Timeout {
-			return true
-		}
-	}
-	return false
 }

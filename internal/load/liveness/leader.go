@@ -68,7 +68,8 @@ func (e *Evidence) afterReturn(s Step) (none record.Property) {
 		}
 		return passed("")
 	}
-	lost := polls[i].To
+	// A starved leader may answer again only when its successor has long been committing.
+	led, lost := polls[max(0, i-1)].From, polls[i].To
 	text := fmt.Sprintf("node %d lost its leadership of term %d, %.1f s after the end of %q", leader, term, (lost - after.From).Seconds(), s.Line)
 	for _, id := range away {
 		if why := e.unknownMember(id, before); why != "" {
@@ -80,7 +81,7 @@ func (e *Evidence) afterReturn(s Step) (none record.Property) {
 	}
 	// A follower that left during an election may have won a pre-vote, and with it a higher term.
 	if first, since := e.steadyLeader(majority, Span{s.From - e.Timeout, before.To}); first == leader && since == term &&
-		e.committing(Span{s.From - e.Timeout, s.Certain.From}) && e.committing(Span{lost - campaign, lost}) {
+		e.committing(Span{s.From - e.Timeout, s.Certain.From}) && e.committing(Span{led - campaign, lost}) {
 		return failed("%s, although it was committing writes", text)
 	}
 	return notChecked("the leader may have stalled: %s", text)
@@ -118,7 +119,10 @@ func (e *Evidence) campaignedAlone(node int, s Step) uint64 {
 		return 0
 	}
 	first, last := polls[0].Term, polls[len(polls)-1].Term
-	later := polls.within(Span{s.Certain.From + e.Timeout, Forever})
+	later := polls
+	for len(later) > 0 && outside(Span{s.Certain.From, later[0].From}, e.CPU.starvation([]int{node})) < e.Timeout {
+		later = later[1:]
+	}
 	if first > 0 && (last > first+1 || len(later) > 0 && last > later[0].Term) {
 		return last
 	}

@@ -205,7 +205,7 @@ func TestRecovers(t *testing.T) {
 		{"stuck", "failed: absent", with(kill, absent, stuck(10, 100, 2), busy)},
 		{"slow", "not checked: the node was still", with(kill, absent)},
 		{"idle", "not checked", with(kill, absent, stuck(50, 100, 1, 2, 3), func(s *scene) { s.End /= 2 })},
-		{"overload", "not checked", with(kill, absent, stuck(10, 100, 2), refused(2, 8))},
+		{"overload", "not checked", with(kill, absent, stuck(10, 100, 2), refused(2, 100))},
 		{"starved leader", "not checked", with(kill, absent, stuck(10, 100, 2), silent(20, 90, 1))},
 		{"failed change", "not checked", with(step(fault.Add, 10, 1000, 2), absent, stuck(10, 100, 2))},
 		{"does not start", "failed", with(kill, absent, silent(10, 100, 2))},

@@ -14,9 +14,22 @@ import (
 	"raftrig/record"
 )
 
-// hostRE matches a shortage of the host, or a watchdog that ends a process after a long pause.
-var hostRE = regexp.MustCompile(`(?i)no space left|MiB left|out ?of ?memory|cannot allocate memory|too many open files|address already in use|` +
-	`failed to create new OS thread|service interval exceeded|DriverTimeoutException|close-threshold`)
+// The values of record.Property.Code for a failure to recover.
+const (
+	codeCrash    = "crash:" // followed by the crash.Signature
+	codeSilent   = "silent" // the node hangs, or never starts
+	codeStuck    = "stuck"  // it responds, but applies nothing
+	codeNoLeader = "no-leader"
+	codeVanished = "vanished" // see ErrVanished
+)
+
+// TooEarly is the record.Property.Code of an absence that more time could decide.
+const TooEarly = "too-early"
+
+func coded(code string, p record.Property) record.Property {
+	p.Code = code
+	return p
+}
 
 // recovers checks that no node crashed by itself, and that each returned to service.
 func (e *Evidence) recovers() record.Property {
@@ -55,11 +68,11 @@ func (e *Evidence) unseen(node int) (none record.Property) {
 	return notChecked("node %d was not seen in service after the faults", node)
 }
 
-// DecidableAt returns until when a node that is out of service must be polled, so that the check
-// can tell whether it is stuck. The margin is for the time that hadTime does not count.
-func (e *Evidence) DecidableAt(node int, now time.Duration) time.Duration {
-	from := max(e.retried(append(e.votersAt(now), node), now), e.Polls[node].lastProgress())
-	return from + e.bound()*4/3
+// Allowance returns for how long after a time the nodes must be watched, so that the check can tell
+// whether they have been stuck since then. The margin is for the polls that they may miss.
+func (e *Evidence) Allowance(since, now time.Duration) time.Duration {
+	from := max(since, e.retried(e.Voters, now))
+	return from - since + e.bound()*4/3 + e.CPU.Starved(e.Voters, Span{from, now})
 }
 
 // exit judges a process that ended although no step had killed it.
@@ -89,7 +102,7 @@ func (e *Evidence) exit(x record.Exit) record.Property {
 	case line == "":
 		return notChecked("%s without logging a reason, so the host may have killed it", text)
 	}
-	return failed("%s", text)
+	return coded(codeCrash+crash.Signature(line), failed("%s", text))
 }
 
 var errorRE = regexp.MustCompile(`(?i)\b(err|error|fatal|failed)\b`)
@@ -123,10 +136,24 @@ func (e *Evidence) disturbedJoin(x record.Exit) string {
 
 // shortage quotes a log's evidence that the host is to blame, or returns "".
 func shortage(log []string) string {
-	if found := hostRE.FindString(strings.Join(log, "\n")); found != "" {
+	if found := crash.Shortage(log); found != "" {
 		return fmt.Sprintf("the node logged %q", found)
 	}
 	return ""
+}
+
+// Damaged reports whether a step has allowed one of the nodes to stop.
+func (e *Evidence) Damaged(nodes []int) bool { return e.damage(nodes, Forever) != "" }
+
+// Absent judges a node that is out of service at a time, and its exits.
+func (e *Evidence) Absent(node int, at time.Duration) record.Property {
+	result := e.absence(Absence{Node: node, At: at})
+	for _, x := range e.Exits {
+		if x.Node == node {
+			result = worse(result, e.exit(x))
+		}
+	}
+	return result
 }
 
 // absence judges a node that was not back in service in time.
@@ -135,47 +162,99 @@ func (e *Evidence) absence(a Absence) record.Property {
 	if why := cmp.Or(e.damage(node, a.At), shortage(a.Log)); why != "" {
 		return notChecked("%s: %s", why, a.Text)
 	}
+	for _, x := range slices.Backward(e.Exits) { // the log of a node that keeps exiting may just have been replaced
+		if x.Node == a.Node && e.exits(a.Node) >= exitLoop && shortage(x.Log) != "" {
+			return notChecked("%s: %s", shortage(x.Log), a.Text)
+		}
+	}
 	everyone := slices.Concat(voters, node)
 	span := Span{e.retried(everyone, a.At), a.At}
 	if slices.ContainsFunc(e.Steps, func(s Step) bool { return s.overlaps(span) }) {
 		return notChecked("too little time passed without a fault or a membership change: %s", a.Text)
 	}
 	if lacking := e.bound() - span.length(); lacking > 0 {
-		return notChecked("raftrig stopped waiting %.1f s before the limit: %s", lacking.Seconds(), a.Text)
+		return coded(TooEarly, notChecked("raftrig stopped waiting %.1f s before the limit: %s", lacking.Seconds(), a.Text))
 	}
 	polls := e.Polls[a.Node].within(span)
 	if len(polls) == 0 {
 		return notChecked("the node was not polled: %s", a.Text)
 	}
+	// One missed poll must not make a stuck node look silent.
 	last := polls[len(polls)-1]
+	for _, p := range polls.within(Span{a.At - 2*maxPollGap, a.At}) {
+		if p.Responds || p.Empty {
+			last = p
+		}
+	}
 	if !last.Responds && !last.Empty {
 		return e.silence(a, span)
 	}
-	unknown := cmp.Or(e.unknownTimeout(), e.unknownIndex(), e.unknownMember(a.Node, span))
-	span.From = max(span.From, polls.lastProgress())
-	ahead := func(id int) bool {
-		return slices.ContainsFunc(e.Polls[id].within(span), func(p Poll) bool { return p.Applied > last.Applied })
-	}
-	if !last.Empty && !slices.ContainsFunc(voters, ahead) {
-		span.To = min(span.To, e.End) // it had nothing to apply after that
-	}
-	switch why := cmp.Or(e.damage(voters, a.At), e.overload(a.At)); {
-	case why != "" && !last.Empty:
+	return e.standstill(a, span, last)
+}
+
+// standstill judges a node that responded at the end of a period without faults.
+func (e *Evidence) standstill(a Absence, span Span, last Poll) record.Property {
+	voters := e.votersAt(a.At)
+	everyone := append([]int{a.Node}, voters...)
+	if why := cmp.Or(e.damage(voters, a.At), e.unknownTimeout(), e.unknownIndex(), e.unknownMember(a.Node, span)); why != "" && !last.Empty {
 		return notChecked("%s: %s", why, a.Text)
-	case unknown != "" && !last.Empty:
-		return notChecked("%s: %s", unknown, a.Text)
-	case span.length() < e.bound():
-		return notChecked("the node was still making progress: %s", a.Text)
-	case !e.hadTime(everyone, span):
-		return notChecked("a node or the client was unresponsive: %s", a.Text)
 	}
-	return failed("%s", a.Text)
+	span.From = max(span.From, e.Polls[a.Node].within(span).lastProgress())
+	// since returns when a voter was first seen in some state.
+	since := func(is func(Poll) bool) time.Duration {
+		at := Forever
+		for _, id := range voters {
+			polls := e.Polls[id].within(span)
+			if i := slices.IndexFunc(polls, is); i >= 0 {
+				at = min(at, polls[i].From)
+			}
+		}
+		return at
+	}
+	led, overtaken := since(func(p Poll) bool { return p.Leads }), since(func(p Poll) bool { return p.Applied > last.Applied })
+	code, undecided := codeStuck, TooEarly
+	switch {
+	case last.Empty:
+		code = codeVanished
+	case led == Forever:
+		code = codeNoLeader
+		for _, id := range voters { // one may still be replaying its log
+			span.From = max(span.From, e.Polls[id].within(span).lastProgress())
+		}
+	case overtaken < Forever:
+		span.From = max(led, overtaken)
+	case span.length() >= e.bound():
+		span.To, undecided = min(span.To, e.End), "" // it had nothing to apply after that
+	}
+	var overload string
+	if !last.Empty {
+		span, overload = e.unloaded(everyone, span)
+	}
+	switch {
+	case span.length() < e.bound():
+		return coded(undecided, notChecked("%s: %s", cmp.Or(overload, "the node was still making progress"), a.Text))
+	case !e.hadTime(everyone, everyone, span):
+		return coded(undecided, notChecked("a node or the client was unresponsive: %s", a.Text))
+	}
+	return coded(code, failed("%s", a.Text))
+}
+
+// unloaded returns the part of a period that overload cannot explain, and why it explains the rest.
+func (e *Evidence) unloaded(nodes []int, span Span) (_ Span, why string) {
+	if why = e.overload(nodes, span); why != "" {
+		span.From = max(span.From, e.End)
+	}
+	return span, why
 }
 
 // silence judges a node that did not respond at the end of a period without faults.
 func (e *Evidence) silence(a Absence, span Span) record.Property {
+	node, violation := []int{a.Node}, coded(codeSilent, failed("%s", a.Text))
 	if line := crash.Evidence(a.Log); line != "" {
-		return failed("%s: %s", a.Text, line)
+		violation = coded(codeCrash+crash.Signature(line), failed("%s: %s", a.Text, line))
+		if !e.CPU.covers(node, span) || e.exits(a.Node) > 0 { // otherwise it has survived that
+			return violation
+		}
 	}
 	// A status request may fail for as long as the node knows no leader.
 	if why := cmp.Or(e.unknownTimeout(), e.unknownMember(a.Node, span)); why != "" {
@@ -192,13 +271,39 @@ func (e *Evidence) silence(a Absence, span Span) record.Property {
 		span.From = max(span.From, replies[len(replies)-1].To)
 	}
 	peers := slices.DeleteFunc(e.votersAt(a.At), func(id int) bool { return id == a.Node })
-	exited := slices.ContainsFunc(e.Exits, func(x record.Exit) bool { return x.Node == a.Node })
+	everyone := slices.Concat(node, peers)
+	span, overload := e.unloaded(everyone, span)
+	busy := notChecked("the host may have been too busy: %s", a.Text)
 	// Starting takes far more CPU time than a reply, so the peers' replies say nothing about it.
-	if e.BusyHost && (len(replies) == 0 || exited || len(peers) == 0) || !e.hadTime(peers, span) {
-		return notChecked("the host may have been too busy: %s", a.Text)
+	starting := len(replies) == 0 || e.exits(a.Node) > 0 || len(peers) == 0
+	involved := everyone
+	if e.Refusing&SetOf(node) == 0 { // the polls of a starved client time out by themselves
+		involved = append([]int{0}, everyone...)
 	}
-	if why := e.overload(a.At); why != "" {
-		return notChecked("%s: %s", why, a.Text)
+	switch {
+	case span.length() < e.bound() && overload != "":
+		return coded(TooEarly, notChecked("%s: %s", overload, a.Text))
+	case span.length() < e.bound():
+	case starting && e.BusyHost && (e.Throttled || !e.CPU.covers(node, span)) && e.exits(a.Node) < exitLoop:
+		return busy
+	case e.hadTime(peers, everyone, span):
+		return violation
+	case e.Damaged(peers): // it may be waiting for them
+		return notChecked("%s: %s", e.damage(peers, Forever), a.Text)
+	case e.CPU.covers(involved, span) && e.hadTime(nil, involved, span) && !slices.ContainsFunc(e.Absences, func(x Absence) bool { return shortage(x.Log) != "" }):
+		return violation // several nodes are silent, although all of them could run
 	}
-	return failed("%s", a.Text)
+	return coded(TooEarly, busy)
+}
+
+// exitLoop is the number of exits which shows that a node fails to start, however busy its host is.
+const exitLoop = 3
+
+func (e *Evidence) exits(node int) (n int) {
+	for _, x := range e.Exits {
+		if x.Node == node {
+			n++
+		}
+	}
+	return n
 }

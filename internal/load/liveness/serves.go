@@ -73,23 +73,38 @@ func (e *Evidence) outage(p period, gap Span) record.Property {
 		return excused(why, fmt.Sprintf("nodes %v %s", p.majority, what))
 	}
 	text := fmt.Sprintf("nodes %v were a connected majority, but %s", p.majority, what)
-	if why := cmp.Or(e.damage(p.majority, gap.To), e.unknownTimeout(), e.overload(gap.To)); why != "" {
+	if why := cmp.Or(e.damage(p.majority, gap.To), e.unknownTimeout()); why != "" {
 		return excused(why, text)
 	}
+	why := e.slowness(p.majority, counted)
+	switch {
+	case why == "":
+		return failed("%s; the limit is %s", text, e.boundText())
+	case e.starved(p.majority, counted) && e.keptUp(Span{gap.To, Forever}):
+		return record.Property{} // the host explains it, and it has ended
+	}
+	return excused(why, text)
+}
+
+// slowness explains why a majority may only have been slow during an outage, or returns "".
+func (e *Evidence) slowness(majority []int, outage Span) string {
+	if why := e.overload(majority, outage); why != "" {
+		return why
+	}
 	// Only the time before the outage began to end counts, and there no node may have progressed.
-	counted.To -= e.Timeout
-	for _, node := range p.majority {
-		counted.From = max(counted.From, e.Polls[node].within(counted).lastProgress())
+	outage.To -= e.Timeout
+	for _, node := range majority {
+		outage.From = max(outage.From, e.Polls[node].within(outage).lastProgress())
 	}
 	switch {
-	case counted.length() < e.bound():
-		return excused("the nodes may have been working off a backlog", text)
+	case outage.length() < e.bound():
+		return "the nodes may have been working off a backlog"
 	case e.unknownIndex() != "":
-		return excused(e.unknownIndex()+", and may have been working off a backlog", text)
-	case !e.hadTime(p.majority, counted):
-		return excused("a node or the client was unresponsive", text)
+		return e.unknownIndex() + ", and may have been working off a backlog"
+	case !e.hadTime(majority, majority, outage):
+		return "a node or the client was unresponsive"
 	}
-	return failed("%s; the limit is %s", text, e.boundText())
+	return ""
 }
 
 // excusedOutage is the record.Property.Code of an outage that is not held against the product.

@@ -9,8 +9,10 @@ import (
 
 	"raftrig/fault"
 	"raftrig/internal/load/optional"
+	"raftrig/internal/load/starvation"
 	"raftrig/loadgen"
 	"raftrig/loadgen/faults"
+	"raftrig/loadgen/host"
 	"raftrig/record"
 )
 
@@ -146,9 +148,21 @@ func (r *Run) startScript(context.Context) (observer, error) {
 	if s == nil {
 		return observer{}, nil
 	}
-	s.runner = faults.New(r.faultOptions())
+	options := r.faultOptions()
+	meter := &starvation.Meter{Processes: func() []host.Process { return host.Processes(r.product) }}
+	if !r.target.IsExisting(r.nodes) && !r.target.OnFleet() {
+		options.CPU = meter.CPU
+	}
+	metering, stop := context.WithCancel(context.Background())
+	r.onClose(stop)
+	s.runner = faults.New(options)
 	return observer{
-		begin: func(origin time.Time) { s.runner.Start(r.loading, origin, r.knobs.Warmup, r.rig.Finish) },
+		begin: func(origin time.Time) {
+			if options.CPU != nil {
+				meter.Start(metering, origin)
+			}
+			s.runner.Start(r.loading, origin, r.knobs.Warmup, r.rig.Finish)
+		},
 		second: func(second record.Second) {
 			s.runner.Second(second)
 			if second.Second%5 == 0 { // a node may also end by itself
@@ -163,7 +177,7 @@ func (r *Run) faultOptions() faults.Options {
 	o := faults.Options{
 		System: sys, Nodes: len(r.hosts), Roster: r.target.Roster, Watch: r.changes, Before: r.usage.saveServers,
 		Script: s.steps, Maker: s.injector, Least: s.minWindow, StateBytes: s.stateBytes,
-		Rate: r.knobs.Rate, Seed: r.knobs.Seed, Phase: defaultElectionTimeout,
+		Rate: r.knobs.Rate, Seed: r.knobs.Seed, Phase: defaultElectionTimeout, Untimed: r.knobs.Untimed,
 		Durable: leader != nil && (leader.Durable == record.Written || leader.Durable == record.Synced),
 	}
 	for _, n := range r.nodes {
@@ -193,7 +207,7 @@ func (r *Run) recordFaults(ctx context.Context, run *record.Run) {
 	if run.Rig.Interrupted {
 		run.Faults = runner.Faults()
 	} else {
-		run.Faults = runner.Check(ctx)
+		run.Faults = runner.CheckRun(ctx, run, r.result)
 	}
 	run.Exits = runner.Exits()
 	end := time.Duration((run.Knobs.WarmupS + run.MeasuredS) * 1e9)

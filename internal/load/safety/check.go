@@ -121,7 +121,8 @@ func (c *checker) askNodes(ctx context.Context) (findings, Result) {
 		c.dropFinalValues()
 		// Only a cluster that is recovering is worth more than one retry.
 		recovering := !elected.IsZero() || f.degraded || run.Script != ""
-		if !recovering && attempt > 1 || time.Since(began) > recoveryTimeout || !sleep(ctx, time.Second) {
+		hopeless := run.Unrecovered() != nil && !cluster.HasLeader(c.cluster.Ask(ctx)) // the script has waited already
+		if hopeless || !recovering && attempt > 1 || time.Since(began) > recoveryTimeout || !sleep(ctx, time.Second) {
 			if ctx.Err() != nil {
 				err = errors.New("interrupted")
 			}
