@@ -18,6 +18,7 @@ import (
 	"raftrig/internal/system/nodelog"
 	"raftrig/internal/text/textfile"
 	"raftrig/record"
+	"raftrig/rig"
 	"raftrig/sweep/engine"
 )
 
@@ -35,7 +36,7 @@ func (k logKeeper) Measure(ctx context.Context, job study.Job, ready func([]engi
 		if err := k.save(context.WithoutCancel(ctx), textfile.Stem(r.Row.Record)+".logs"); err != nil {
 			fmt.Fprintf(k.notes, "note: the nodes' logs were not saved: %v\n", err)
 		}
-		if option.Getenv("FAIL_ON") != "" && broken(r.Run) {
+		if valueOf(rig.Inherited(), "FAIL_ON")+option.Getenv("FAIL_ON") != "" && broken(r.Run) {
 			k.saveData(ctx, r.Run, textfile.Stem(r.Row.Record)+".data")
 		}
 	}
