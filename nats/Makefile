@@ -61,6 +61,9 @@ variant: programs | lacking
 init-cluster: measurer ## create the stream, with a replica on each node
 	@$(CLIENT) init-cluster -hosts {peers} $(CLIENT_FLAGS)
 
+check: ## test the findings
+	@cd findings && CGO_ENABLED=0 go test -trimpath -vet=off .
+
 cleanup: asker
 	@$(call rig-step,$@)
 
