@@ -373,6 +373,11 @@ func TestFaultsOfNetwork(t *testing.T) {
 	}
 	come := roads(t, f, n.Prefix)
 	networkFaults(t, f, come)
+	undo := begin(t, f.Faults(), fault.Fault{Kind: fault.Lose, Nodes: []int{1}, Share: 1})
+	if got := come(2, 1); got != 0 {
+		t.Errorf("%d packets survived a loss of 100%%", got)
+	}
+	undo()
 
 	t.Run("delay", func(t *testing.T) {
 		capability.Require(t, capability.TUN)

@@ -65,7 +65,8 @@ func ruleSet(p wire.Part, into, via string) (string, error) {
 	what := "drop"
 	switch p.Kind {
 	case fault.Lose:
-		what = fmt.Sprintf("numgen random mod 100000 < %.0f counter drop", p.Share*100000)
+		// nft refuses a bound that the generator cannot reach, so 100% is "<= 99999".
+		what = fmt.Sprintf("numgen random mod 100000 <= %.0f counter drop", max(0, p.Share*100000-1))
 	case fault.Delay:
 		what = "counter fwd to " + via
 	default:
