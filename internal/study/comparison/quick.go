@@ -58,7 +58,7 @@ func (q *quickMode) apply(c *command) {
 // shorten sets the windows of a quick plan's only subject, unless the user has. Servers that
 // start slowly keep their warm-up, because a WARMUP would turn off the wait for their compilers.
 func (q *quickMode) shorten(c *command, s *study.Subject, warmup, measure time.Duration) {
-	if !q.on || c.Check {
+	if !q.on || c.Check && c.Estimate == nil {
 		return
 	}
 	if cold, err := s.Cold(c.ctx); s.Knob("WARMUP") == "" && (err != nil || cold <= time.Second) { // a Makefile need not declare COLD
