@@ -43,7 +43,7 @@ advice.lease-expiry := find the clients whose leases expire together, and whethe
 advice.restarts := keep its data directory, and find why it ends: read the end of its previous log for a panic or a signal, and look for the OOM killer or a failing liveness probe | cost: none
 advice.partition := check the firewall, routes and certificates between the members' peer URLs (port 2380 by default); etcd logs the peer and the error as "prober detected unhealthy status" | cost: none
 
-bug.etcd-13766 := a crash under load makes a replica skip entries | in: 3.5.0 to 3.5.2 | violates: writes:lost, replicas, history | nodes: 3, 5 | after: kill, power-off | see: https://github.com/etcd-io/etcd/issues/13766
+bug.etcd-13766 := a crash under load makes a replica skip entries | in: 3.5.0 to 3.5.2 | violates: writes:lost, replicas | nodes: 3, 5 | after: kill, power-off | see: https://github.com/etcd-io/etcd/issues/13766
 bug.etcd-14370 := a single node loses an acknowledged write | in: 3.4.0 to 3.4.20, 3.5.0 to 3.5.4 | violates: writes:lost, history, watches:increasing-revisions, watches:same-event | nodes: 1 | after: kill, power-off | see: https://github.com/etcd-io/etcd/issues/14370
 bug.etcd-14685 := writes are applied twice after a crash in a defragmentation | in: 3.5.0 to 3.5.5 | violates: writes:twice, replicas, watches:same-event | after: defragment | see: https://github.com/etcd-io/etcd/issues/14685
 bug.etcd-15220 := a progress notification overtakes events | in: 3.5.0 to 3.5.7 | violates: watches:bookmarkable, watches:ordered | see: https://github.com/etcd-io/etcd/issues/15220

@@ -27,4 +27,4 @@ advice.slow-clients := the log calls them "Slow Consumer", and /connz?state=clos
 advice.snapshots := NATS has no setting for their interval: check whether the disk of store_dir is saturated, with iostat -x | cost: none
 
 bug.nats-6188 := a stream is deleted after a power failure | in: 2.10.0 to 2.10.22 | violates: writes:lost, recovers, serves | after: power-off | text: Detected orphaned stream | see: https://github.com/nats-io/nats-server/issues/6188
-bug.nats-slow-repair := a deposed leader discards its uncommitted entries at one per second | in: 2.12.1 to 2.15.3 | violates: recovers:stuck, serves | text: Expected first catchup entry to be a snapshot | see: docs/bugs.md
+bug.nats-slow-repair := a deposed leader discards its uncommitted entries at one per second | in: 2.12.1 to 2.15.4 | violates: recovers:stuck, serves | text: Expected first catchup entry to be a snapshot | see: docs/bugs.md
