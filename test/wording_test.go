@@ -24,6 +24,7 @@ var harmlessMatches = []string{
 	`strings.Contains(a.Err, syscall.ECONNREFUSED.Error())`, // the standard library's words
 	`strings.Contains(r.always.Text, "{log}")`,              // a template
 	`strings.Cut(s.Text, " ")`,                              // a step of a fault script
+	`strings.Contains(e.Text, text)`,                        // a server's words
 	`strings.Contains(p.Text, f)`,                           // avoids printing a text twice
 }
 

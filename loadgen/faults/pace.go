@@ -50,7 +50,7 @@ func (r *Run) timesElection() bool {
 			up = without(up, m.Nodes)
 		}
 	}
-	return 2*len(up) > len(voters) && !r.dense()
+	return 2*len(up) > len(voters) && !r.dense() && !r.Untimed
 }
 
 // refusals describes the requests that were refused before the first fault. Some servers always

@@ -92,7 +92,6 @@ func (d *draft) change(at time.Duration, who string, kinds ...fault.Kind) {
 			text += " " + who
 		}
 		if (kind != fault.Remove || d.voters() > 2) && d.insert(newStep(at, text)) {
-			d.drawn[kind]++
 			return
 		}
 	}

@@ -51,7 +51,7 @@ const (
 	deposing style = "deposing" // a leader is replaced, and learns of it late
 	failover style = "failover" // a partitioned leader rejoins with entries to discard
 	crashing style = "crashing" // a rapid series of short crashes
-	swarm    style = "swarm"    // any faults at any time
+	swarm    style = "swarm"    // the rarest faults so far, at any time
 	minority style = "minority" // long faults that leave a majority connected
 	outage   style = "outage"   // one long fault
 	handover style = "handover" // transfers that fail, and then a term for each node
@@ -63,7 +63,7 @@ type generator struct {
 	Space
 	dice
 	rounds int
-	drawn  map[fault.Kind]int // the membership changes so far
+	drawn  map[fault.Kind]int // the steps so far
 }
 
 func newGenerator(space Space, seed uint64) *generator {
@@ -152,15 +152,17 @@ func (d *draft) chooseKinds() {
 		d.enable(none, fault.Compact, fault.Defragment)
 		d.enable(fault.Corrupt)
 	case swarm:
-		for range 2 + d.IntN(3) {
-			d.enable(d.Kinds...)
-		}
+		kinds := slices.DeleteFunc(slices.Clone(d.Kinds), func(k fault.Kind) bool { return k == fault.Return }) // it needs a removal
+		d.Shuffle(len(kinds), func(i, j int) { kinds[i], kinds[j] = kinds[j], kinds[i] })
+		slices.SortStableFunc(kinds, func(a, b fault.Kind) int { return d.drawn[a] - d.drawn[b] })
+		d.kinds = kinds[:min(len(kinds), 3+d.IntN(2))]
+		d.enable(d.Kinds...)
 	case handover:
 		d.kinds = among(d.Kinds, []fault.Kind{fault.Transfer, fault.Kill, fault.Pause, fault.Cut, fault.Delay})
 	case changing:
 		d.kinds = among(d.Kinds, append([]fault.Kind{fault.Return, fault.Kill, fault.Restart, fault.Pause, fault.Cut, fault.Lose, fault.Transfer}, changes...))
 	case outage:
-		d.enable(fault.Pause, fault.StallDisk, fault.Cut)
+		d.enable(fault.Pause, fault.StallDisk, fault.StallDisk, fault.Cut)
 	case minority:
 		d.enable(fault.Cut, fault.Cut, fault.Pause)
 		d.enable(fault.Kill, fault.Kill, fault.Pause)
@@ -238,12 +240,22 @@ func (d *draft) chooseLoad() {
 		keys, sizes, snapshots = []int{1000, 10_000}, []int{64, 512}, []int{2000, 20_000, noSnapshots}
 		d.set("MAX_INFLIGHT", 1000)
 	}
-	vary(d, "RATE", 0, 100, 200, 200, 500)
+	rates, workloads := []int{100, 200, 200, 500}, []bool{false, true}
+	switch d.style {
+	case changing: // these rounds mostly wait, so their load is light
+		rates, workloads = []int{50, 100}, []bool{false, false, false, true}
+	case outage: // leases are among the timers that it outlasts
+		workloads = []bool{true}
+	}
+	vary(d, "RATE", 0, rates...)
+	if d.varies("MAX_INFLIGHT") { // it must hold a burst
+		vary(d, "BURST", 0, 1, 5, 10, 10)
+	}
 	if vary(d, "SNAPSHOT_EVERY", 0, snapshots...) != noSnapshots && d.style != failover && d.style != changing {
 		d.restarts = d.restarts && deal(d.dice, "restart", true, false, false)
 	}
 	watched := d.Watches
-	if d.peak == 0 && d.style != deposing && d.varies("WORKLOAD") && deal(d.dice, "workload"+string(d.style), false, true) {
+	if d.peak == 0 && d.style != deposing && d.varies("WORKLOAD") && deal(d.dice, "workload"+string(d.style), workloads...) {
 		d.set("WORKLOAD", workload.Kubernetes)
 		watched = true
 	}

@@ -16,7 +16,7 @@ import (
 
 func wholeSpace() Space {
 	return Space{Kinds: defaultKinds, Nodes: 3, Hosts: 7, Durable: record.Written, Election: 2 * time.Second,
-		Varies: strings.Fields("CLUSTER DURABLE ELECTION_TIMEOUT SNAPSHOT_EVERY RATE MAX_INFLIGHT KEYS SIZE READS READ_FROM WORKLOAD WARMUP MEASURE")}
+		Varies: strings.Fields("CLUSTER DURABLE ELECTION_TIMEOUT SNAPSHOT_EVERY RATE BURST MAX_INFLIGHT KEYS SIZE READS READ_FROM WORKLOAD WARMUP MEASURE")}
 }
 
 func generate(t *testing.T, space Space, seed uint64, n int) (rounds []Round) {
@@ -120,12 +120,17 @@ func TestSeedDeterminesRounds(t *testing.T) {
 	}
 }
 
-// That many rounds take about 15 minutes.
+// That many rounds take about 5 minutes.
 func TestShortSearchCoversMainDimensions(t *testing.T) {
 	for seed := range uint64(5) {
 		var text string
 		for _, r := range generate(t, wholeSpace(), seed, 45) {
 			text += fmt.Sprintln(r.Options, r.Script)
+		}
+		for _, kind := range defaultKinds {
+			if !strings.Contains(text, "s "+string(kind)+" ") && !strings.Contains(text, "s "+string(kind)+";") {
+				t.Errorf("seed %d: no round has %s", seed, kind)
+			}
 		}
 		for want := range strings.SplitSeq("CLUSTER=1,CLUSTER=3,CLUSTER=5,=written,=synced,=kubernetes,EVERY=50 ,EVERY=1000000,s rate ,s kill nodes,"+
 			"s power-off,s pause,s transfer,s delay,s compact,s stall-disk, in from nodes, out from nodes,leader from,cut follower from nodes", ",") {

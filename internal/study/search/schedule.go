@@ -149,8 +149,8 @@ func (d *draft) crash(at time.Duration) time.Duration {
 }
 
 func (d *draft) swarm(at time.Duration) time.Duration {
-	d.add(at, d.oneOf(), d.target(), d.timeouts(0.2, 5))
-	return at + d.around(min(d.election, 1500*time.Millisecond), 0.3, 4)
+	d.add(at, deal(d.dice, "swarm", d.kinds...), d.target(), d.timeouts(0.2, 5))
+	return at + d.around(min(d.election, 1500*time.Millisecond), 0.3, 3)
 }
 
 // outage outlasts the timers above Raft, such as those of requests, sessions and leases.
@@ -276,6 +276,7 @@ func (d *draft) insert(step fault.Step) (added bool) {
 	case kind.ChangesMembers() && d.style != changing && d.count(fault.Kind.ChangesMembers) == maxChanges:
 	case d.accepts(script):
 		d.Script, added = script, true
+		d.drawn[kind]++
 	}
 	return added
 }
