@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// Nodes that start on an empty disk pass every step but the restart of all.
+// The nodes lose their data whenever they start.
 func TestQuickFaultsFindLostData(t *testing.T) {
 	t.Parallel()
 	inventory, _ := onThisHost(3)
