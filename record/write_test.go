@@ -107,6 +107,7 @@ func sampleRun(t testing.TB) *Run {
 		Silence:       Silence{AtS: 1.25, S: 0.5},
 		Events:        []Event{{AtS: 1.75, Lane: 1, Kind: Leads, Node: 2, Term: 5, Text: "none was known for 0.5 s"}},
 		EventsLeftOff: 1,
+		Errors:        []RequestError{{Text: "no leader", Outcome: "failed", Count: 2, FirstS: 0.5, LastS: 0.75}},
 		Script:        "500ms kill leader for 1s",
 		Faults: []Fault{{
 			Line: "500ms kill leader for 1s", Nodes: []int{1}, BegunAtS: [2]float64{0.5, 0.51}, UndoneAtS: &[2]float64{1.51, 1.6}, CalmAtS: new(3.75),

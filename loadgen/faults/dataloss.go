@@ -74,7 +74,7 @@ func (r *Run) calmLimit() time.Duration {
 	if fault.CorruptsMinority(r.Roster.Voters(), r.excused) != nil {
 		return min(r.limit(), startTime+3*r.Phase+2*settled)
 	}
-	if r.Untimed && r.now()-r.since() >= r.limit() { // the load goes on until starved nodes have had their time
+	if r.Untimed && r.now()-r.since() >= r.limit() && r.now()-r.unacked < lingering { // an outage can only be judged under load
 		return min(max(r.limit(), r.timing().Allowance(r.since(), r.now())), r.limit()+maxExtension)
 	}
 	return r.limit()

@@ -3,12 +3,16 @@ package nodelog
 import (
 	"archive/tar"
 	"compress/gzip"
+	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
+	"strings"
 )
 
 // Logs are often preallocated, so the files may be much larger than their archive.
@@ -17,10 +21,43 @@ const (
 	maxArchiveBytes = 64 << 20
 )
 
-// SaveData writes the folders and regular files of a node's data directory to a .tar.gz file. It
-// leaves none if there is no such directory, or after an error. The node may be running.
-func SaveData(data, archive string) error { return saveData(data, archive, maxArchiveBytes) }
+// SaveData archives the data directory of each node in a product's run directory as
+// dir/nodeN.tar.gz, and returns the first error. The nodes may be running.
+func SaveData(ctx context.Context, run, dir string) error {
+	names, first := fs.Glob(os.DirFS(run), "node*.pid")
+	for _, name := range names {
+		data := dataOf(filepath.Join(run, name))
+		if data == "" || ctx.Err() != nil {
+			continue
+		}
+		node := strings.TrimSuffix(name, ".pid")
+		if err := saveData(data, filepath.Join(dir, node+".tar.gz"), maxArchiveBytes); err != nil && first == nil {
+			first = fmt.Errorf("%s: %w", node, err)
+		}
+	}
+	return first
+}
 
+// freshRE matches an argument with the data directory that package rig gives to a fresh cluster's node.
+var freshRE = regexp.MustCompile(`^(?:[^/]*=)?(/.*\.fresh-\w+)`)
+
+// dataOf returns the data directory in fleet's pid file, or "".
+func dataOf(pidFile string) string {
+	var started struct {
+		Data string // only of servers that were not written for raftrig
+		Argv []string
+	}
+	text, _ := os.ReadFile(pidFile)
+	_ = json.Unmarshal(text, &started)
+	for _, arg := range started.Argv {
+		if m := freshRE.FindStringSubmatch(arg); m != nil && started.Data == "" {
+			return m[1]
+		}
+	}
+	return started.Data
+}
+
+// saveData keeps folders and regular files. It leaves no archive without a directory, or after an error.
 func saveData(data, archive string, limit int64) error {
 	root, err := os.OpenRoot(data)
 	if errors.Is(err, fs.ErrNotExist) {
