@@ -221,8 +221,6 @@ func (a *answers) decode(b []byte) error {
 		switch {
 		case list && f.num <= 3:
 			a.ids[f.num-1], err = appendIDs(a.ids[f.num-1], f.value)
-		case f.typ == protowire.BytesType && f.num == 5:
-			a.reason = f.value
 		case list && f.num == 6:
 			a.read, err = appendIDs(a.read, f.value)
 		case f.num == 7 && f.typ == protowire.BytesType:
@@ -236,8 +234,10 @@ func (a *answers) decode(b []byte) error {
 			var t timed
 			t, err = decodeTimed(f.value)
 			a.timed = append(a.timed, t)
-		case f.num == 5 && f.typ == protowire.BytesType && !utf8.Valid(f.value):
-			err = errMalformed
+		case f.num == 5 && f.typ == protowire.BytesType:
+			if a.reason = f.value; !utf8.Valid(f.value) {
+				err = errMalformed
+			}
 		}
 		if err != nil {
 			return err

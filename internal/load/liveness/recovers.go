@@ -199,7 +199,11 @@ func (e *Evidence) standstill(a Absence, span Span, last Poll) record.Property {
 	if why := cmp.Or(e.damage(voters, a.At), e.unknownTimeout(), e.unknownIndex(), e.unknownMember(a.Node, span)); why != "" && !last.Empty {
 		return notChecked("%s: %s", why, a.Text)
 	}
-	span.From = max(span.From, e.Polls[a.Node].within(span).lastProgress())
+	if replies := e.Polls[a.Node].within(span).replies(); len(replies) > 0 {
+		// Its peers have backed off during a slow start as they do during a fault.
+		up := replies[0].From
+		span.From = max(up+min(up-span.From, maxBackoff), replies.lastProgress())
+	}
 	// since returns when a voter was first seen in some state.
 	since := func(is func(Poll) bool) time.Duration {
 		at := Forever

@@ -56,6 +56,7 @@ func TestBusyHost(t *testing.T) {
 		{"stuck, and misses a poll", "failed: stuck", with(kill, behind, shared, silent(99, 100, 2))},
 		{"starved", "not checked: too-early", with(kill, behind, shared, starved(2))},
 		{"starved leader", "not checked: too-early", with(kill, behind, shared, starved(1))},
+		{"only just started", "not checked: too-early", with(kill, behind, shared, silent(10, 85, 2), func(s *scene) { s.End = 85 * time.Second })},
 		{"only just overtaken", "not checked: too-early", with(kill, behind, stuck(10, 98, 1, 3))},
 		{"slow start", "failed: stuck", with(kill, behind, refused(0, 10))},
 		{"overloaded", "not checked: too-early", with(kill, behind, refused(0, 100))},
