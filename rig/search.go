@@ -66,6 +66,10 @@ func (c *call) variable() (names []string, err error) {
 			names = append(names, name)
 		}
 	}
+	// A client that was built against an older release has neither this option nor the newer steps.
+	if c.pushTo(c.quiet(), "client", c.fields["client-files"]...) == nil && c.askCheck([]string{"-untimed", "MODE=open", "RATE=100", "FAULTS=1s wait"}) == nil {
+		names = append(names, "UNTIMED")
+	}
 	// Conditions may be given per node.
 	if unset("CLUSTER") && unset("SPARES") && !c.wantsNonVoters() && !emulated && cmp.Or(c.value("LEADER"), "0") <= "1" {
 		names = append(names, "CLUSTER")

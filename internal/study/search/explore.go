@@ -106,7 +106,8 @@ func (s *Search) showProgress(u underWay) {
 	}
 }
 
-// maxBarren consecutive rounds that check no fault end a search.
+// maxBarren consecutive rounds that check no fault end a search. One stall of the host can spoil
+// all that run at once, so those count as one.
 const maxBarren = 5
 
 // conclude counts, prints and logs a round, and keeps what is needed of its files.
@@ -119,7 +120,7 @@ func (s *Search) conclude(a attempt, log io.Writer) error {
 	err = errors.Join(err, logErr, s.saveFindings(a), os.RemoveAll(a.dir))
 	if s.barren++; s.result.Covered.faults() > before {
 		s.barren = 0
-	} else if s.barren == maxBarren && err == nil {
+	} else if s.barren >= maxBarren+s.result.Parallel-1 && err == nil {
 		return study.Unproven(fmt.Sprintf("%s: %d rounds in a row checked no fault; the last: %s", s.Product, s.barren, outcome))
 	}
 	return err

@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"raftrig/internal/results/repeat"
@@ -86,7 +88,17 @@ func (s *Search) saveFindings(a attempt) (err error) {
 // keep copies a run's files to a subfolder.
 func (f *Finding) keep(a attempt, name string) error {
 	dir := filepath.Join(f.Folder, name)
-	return errors.Join(os.RemoveAll(dir), os.CopyFS(dir, os.DirFS(a.dir)))
+	return errors.Join(os.RemoveAll(dir), a.copyTo(dir))
+}
+
+// copyTo copies a run's files with their permissions, because the nodes' data is private.
+func (a attempt) copyTo(dir string) error {
+	return errors.Join(os.CopyFS(dir, os.DirFS(a.dir)), filepath.Walk(a.dir, func(path string, info fs.FileInfo, err error) error {
+		if err != nil {
+			return err
+		}
+		return os.Chmod(dir+strings.TrimPrefix(path, a.dir), info.Mode().Perm())
+	}))
 }
 
 // failing returns the findings that FailOn names.

@@ -90,6 +90,7 @@ func TestKnownBugRequiresItsWholeSignature(t *testing.T) {
 	}
 	run := &record.Run{Product: "p", Faults: []record.Fault{{Line: "1s kill 1"}, {Line: "2s pause 1", Err: "no", StoredStatus: record.FaultNotInjected}}}
 	run.Cluster.Versions, run.Cluster.Nodes = map[string]string{"p": "p v1.2.0"}, []record.Node{{ID: 1}}
+	run.Errors, run.Series = []record.RequestError{{Text: "good crc", LastS: 3}}, make([]record.Second, 60)
 	run.Proof.Recovers = record.Property{Result: record.Failed, Code: "crash:bad-crc"}
 	for name, edit := range map[string]func(*catalog.Bug){
 		"":        func(*catalog.Bug) {},

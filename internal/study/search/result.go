@@ -72,7 +72,7 @@ type Coverage struct {
 
 // neverTried is what no round has.
 var neverTried = []string{"clock faults", "disk errors", "upgrades and mixed versions", "restores and forced recovery",
-	"membership changes without a quorum", "power failures with unsynced logs", "requests outside the workload"}
+	"overlapping membership changes", "power failures with unsynced logs", "requests outside the workload"}
 
 func newResult(s *Search) *Result {
 	return &Result{Product: s.Product, Seed: s.Seed, Outcome: undecided, FailOn: s.FailOn, Folder: s.Folder, NotCovered: []string{}, Findings: []*Finding{},

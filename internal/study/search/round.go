@@ -155,8 +155,8 @@ func (d *draft) chooseKinds() {
 		kinds := slices.DeleteFunc(slices.Clone(d.Kinds), func(k fault.Kind) bool { return k == fault.Return }) // it needs a removal
 		d.Shuffle(len(kinds), func(i, j int) { kinds[i], kinds[j] = kinds[j], kinds[i] })
 		slices.SortStableFunc(kinds, func(a, b fault.Kind) int { return d.drawn[a] - d.drawn[b] })
-		d.kinds = kinds[:min(len(kinds), 3+d.IntN(2))]
-		d.enable(d.Kinds...)
+		d.kinds = slices.Clone(kinds[:min(len(kinds), 3+d.IntN(2))])
+		d.enable(among(d.Kinds, kinds)...)
 	case handover:
 		d.kinds = among(d.Kinds, []fault.Kind{fault.Transfer, fault.Kill, fault.Pause, fault.Cut, fault.Delay})
 	case changing:
@@ -174,9 +174,9 @@ func (d *draft) chooseKinds() {
 func (d *draft) feasible() bool {
 	switch d.style {
 	case handover:
-		return slices.Contains(d.kinds, fault.Transfer)
+		return d.canWait() && slices.Contains(d.kinds, fault.Transfer)
 	case changing:
-		return slices.ContainsFunc(d.kinds, fault.Kind.ChangesMembers)
+		return d.canWait() && slices.ContainsFunc(d.kinds, fault.Kind.ChangesMembers)
 	}
 	return len(d.kinds) > 0
 }
@@ -274,7 +274,7 @@ func (d *draft) chooseLoad() {
 		d.peak = 0
 	}
 	// Nothing is timed, so a round needs no warm-up and no spinning core.
-	for _, option := range []string{"WARMUP=0s", "WARM_JIT=0", "MEASURE=1s", "DRAIN_TIMEOUT=1s", "LEADER=0", "PACE=park", "IDLE=kernel"} {
+	for _, option := range []string{"UNTIMED=1", "WARMUP=0s", "WARM_JIT=0", "MEASURE=1s", "DRAIN_TIMEOUT=1s", "LEADER=0", "PACE=park", "IDLE=kernel"} {
 		name, value, _ := strings.Cut(option, "=")
 		d.set(name, value)
 	}

@@ -16,7 +16,7 @@ import (
 
 func wholeSpace() Space {
 	return Space{Kinds: defaultKinds, Nodes: 3, Hosts: 7, Durable: record.Written, Election: 2 * time.Second,
-		Varies: strings.Fields("CLUSTER DURABLE ELECTION_TIMEOUT SNAPSHOT_EVERY RATE BURST MAX_INFLIGHT KEYS SIZE READS READ_FROM WORKLOAD WARMUP MEASURE")}
+		Varies: strings.Fields("CLUSTER DURABLE ELECTION_TIMEOUT SNAPSHOT_EVERY RATE BURST MAX_INFLIGHT KEYS SIZE READS READ_FROM WORKLOAD WARMUP MEASURE UNTIMED")}
 }
 
 func generate(t *testing.T, space Space, seed uint64, n int) (rounds []Round) {
@@ -42,13 +42,14 @@ func (r Round) option(name, otherwise string) string {
 
 func TestRoundsAreValidAndKeepPromises(t *testing.T) {
 	spaces := map[string]func(*Space){
-		"default":     func(*Space) {},
-		"opt-in":      func(s *Space) { s.Kinds = allKinds },
-		"three hosts": func(s *Space) { s.MinNodes, s.Hosts = 3, 3 },
-		"never alone": func(s *Space) { s.MinNodes, s.Kinds = 3, []fault.Kind{fault.Remove} },
-		"memory":      func(s *Space) { s.Varies, s.Kinds, s.Durable = nil, allKinds, record.Memory },
-		"one node":    func(s *Space) { s.Varies, s.Kinds, s.Nodes = nil, allKinds, 1 },
-		"seven nodes": func(s *Space) { s.Varies, s.Nodes, s.Election = nil, 7, 10*time.Second },
+		"default":      func(*Space) {},
+		"opt-in":       func(s *Space) { s.Kinds = allKinds },
+		"three hosts":  func(s *Space) { s.MinNodes, s.Hosts = 3, 3 },
+		"never alone":  func(s *Space) { s.MinNodes, s.Kinds = 3, []fault.Kind{fault.Remove} },
+		"memory":       func(s *Space) { s.Varies, s.Kinds, s.Durable = []string{"UNTIMED"}, allKinds, record.Memory },
+		"older client": func(s *Space) { s.Varies = nil },
+		"one node":     func(s *Space) { s.Varies, s.Kinds, s.Nodes = []string{"UNTIMED"}, allKinds, 1 },
+		"seven nodes":  func(s *Space) { s.Varies, s.Nodes, s.Election = []string{"UNTIMED"}, 7, 10*time.Second },
 	}
 	for _, kind := range allKinds {
 		spaces["only "+string(kind)] = func(s *Space) { s.Kinds = []fault.Kind{kind} }
@@ -74,7 +75,7 @@ func checkRound(space Space, r Round) error {
 		if !space.varies(name) && name != "SEED" && name != "FLAGS" {
 			return fmt.Errorf("%s overrides the user's option", o)
 		}
-		if !slices.Contains(strings.Fields("CLUSTER DURABLE ELECTION_TIMEOUT SNAPSHOT_EVERY FLAGS WORKLOAD"), name) {
+		if !slices.Contains(strings.Fields("CLUSTER DURABLE ELECTION_TIMEOUT SNAPSHOT_EVERY FLAGS WORKLOAD UNTIMED"), name) {
 			args = append(args, o)
 		}
 	}
@@ -98,6 +99,8 @@ func checkRound(space Space, r Round) error {
 	var damaged []int
 	for _, s := range script {
 		switch kind, durable := s.Fault.Kind, r.option("DURABLE", space.Durable); {
+		case !space.canWait() && (kind == fault.Wait || kind == fault.Return):
+			return fmt.Errorf("the client has no step %s", kind)
 		case kind == fault.Spike && space.varies("RATE"), kind == fault.Wait:
 		case !slices.Contains(space.Kinds, kind):
 			return fmt.Errorf("%s was not selected", kind)

@@ -28,9 +28,6 @@ type Commands struct {
 	Given []string
 }
 
-// untimed keeps a run from waiting for others on its host, and makes the servers log more.
-const untimed = "UNTIMED=1"
-
 // roundLimit is far more than a run needs beyond its script, even if all its waits expire.
 const roundLimit = 10 * time.Minute
 
@@ -39,7 +36,7 @@ func (c Commands) Run(ctx context.Context, r Round, dir string) (*record.Run, er
 	ctx, cancel := context.WithTimeout(ctx, r.Script.Longest(0, 0)+roundLimit)
 	defer cancel()
 	options := slices.Concat(r.Options, []string{"FAULTS=" + r.Script.String(), "REPEATS=1", "NAME=round", "OUT=" + dir, "FORMAT=",
-		"QUICK=0", untimed,
+		"QUICK=0",
 		"FAIL_ON=all",     // which gives even a single node a private fleet
 		"TMPDIR=/dev/shm", // that fleet's own, so that rounds share no temporary file
 	})
@@ -61,7 +58,7 @@ func (c Commands) Run(ctx context.Context, r Round, dir string) (*record.Run, er
 
 // Command implements Runner. Its NAME is new each time, because a finished plan is not run again.
 func (c Commands) Command(r Round, options ...string) string {
-	all := slices.Concat([]string{untimed}, c.Given, r.Options, options, []string{"FAULTS=" + r.Script.String()})
+	all := slices.Concat(c.Given, r.Options, options, []string{"FAULTS=" + r.Script.String()})
 	line := "raftrig " + shell.Arg(c.Product) + ` faults NAME="replay-$(date +%s%N)"`
 	for i, s := range all {
 		name, value, _ := strings.Cut(s, "=")

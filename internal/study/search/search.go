@@ -169,7 +169,7 @@ func (s *Search) keepDoubt(a attempt, why string, stuck bool) (outcome string, e
 	}
 	if firstStuck || len(r.Doubts) < keptUnchecked {
 		why += " (see " + doubtFolder(a.Number) + ")"
-		err = os.CopyFS(filepath.Join(s.Folder, doubtFolder(a.Number)), os.DirFS(a.dir))
+		err = a.copyTo(filepath.Join(s.Folder, doubtFolder(a.Number)))
 	}
 	r.Doubts = append(r.Doubts, fmt.Sprintf("round %d: %s", a.Number, why))
 	return "in doubt: " + why, err

@@ -39,7 +39,7 @@ func (f *fake) Run(_ context.Context, r Round, dir string) (*record.Run, error) 
 	if err := f.edit(r, run); err != nil {
 		return nil, err
 	}
-	return run, os.WriteFile(filepath.Join(dir, "run"), []byte(r.Script.String()), 0o644)
+	return run, os.WriteFile(filepath.Join(dir, "run"), []byte(r.Script.String()), 0o600)
 }
 
 func newSearch(t *testing.T, edit func(Round, *record.Run) error) (*Search, *fake) {

@@ -78,6 +78,9 @@ type Space struct {
 
 func (s Space) varies(option string) bool { return slices.Contains(s.Varies, option) }
 
+// canWait reports whether the client has the steps wait and return, which are as old as UNTIMED.
+func (s Space) canWait() bool { return s.varies("UNTIMED") }
+
 func (s Space) tooLarge(nodes int) bool { return s.MaxNodes > 0 && nodes > s.MaxNodes }
 
 // Excludes returns why no round can have a kind of fault, or "".

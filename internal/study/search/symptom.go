@@ -107,9 +107,13 @@ func couldProvoke(run *record.Run, bug catalog.Bug) bool {
 		(bug.After == nil || slices.ContainsFunc(bug.After, func(kind string) bool { return injected(run, fault.Kind(kind)) }))
 }
 
-// mentions reports whether a request's error or a node's log contains the text.
+// mentions reports whether a node's log contains the text, or an error with which the load ended.
+// An earlier error may have been the normal answer to a fault.
 func mentions(run *record.Run, dir, text string) bool {
-	if text == "" || slices.ContainsFunc(run.Errors, func(e record.RequestError) bool { return strings.Contains(e.Text, text) }) {
+	const lastSeconds = 5
+	if text == "" || slices.ContainsFunc(run.Errors, func(e record.RequestError) bool {
+		return strings.Contains(e.Text, text) && e.LastS >= float64(len(run.Series)-lastSeconds)
+	}) {
 		return true
 	}
 	logs, _ := fs.Glob(os.DirFS(dir), "*.logs/*") // the pattern is valid
