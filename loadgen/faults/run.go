@@ -550,7 +550,8 @@ func (r *Run) end(m *made) {
 	undo := m.undo
 	m.undo = nil
 	// Forming waits for the nodes that other faults hold, and must not delay the steps that end those.
-	kills, alone := m.step.Fault.Kind.Kills(), r.active() == 0 && r.excused == nil
+	// On a broken cluster it waits in vain, which an untimed run does not count as part of the fault.
+	kills, alone := m.step.Fault.Kind.Kills(), r.active() == 0 && r.excused == nil && !r.Untimed
 	if kills {
 		for _, id := range m.Nodes {
 			r.installs.restarted(id)
