@@ -19,6 +19,8 @@ type Run struct {
 	Started time.Time `json:"started"`
 	Knobs   Knobs     `json:"knobs"`
 	Cluster Cluster   `json:"cluster"`
+	// Quick marks a run of a plan with QUICK. It is no part of the identity.
+	Quick bool `json:"quick,omitempty"`
 	// Conditions are nil if nothing was emulated, and in older records. Emulation is nil if no
 	// emulator served them.
 	Conditions *Conditions `json:"conditions,omitempty"`

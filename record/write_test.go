@@ -98,6 +98,7 @@ func sampleRun(t testing.TB) *Run {
 		Operations: []Operation{{Name: "update", OK: 2000, Unserved: 1, Dropped: 1, Conflicts: 3, Missing: 1, Latency: distribution(500_000, 2)}},
 		Sizes:      []SizeLatency{{Bytes: 64, Latency: distribution(500_000, 2)}},
 		Little:     1.01,
+		Quick:      true,
 		Rig: Rig{
 			CPUUSPerRequest: 4.5, CPUShare: 0.2, Library: true, LaneCPUShare: 0.99, LaneBusyShare: 0.5, BusiestLaneShare: 0.6, RealTime: true, AwayS: 0.05, AwayLongestS: 0.03, GCPauses: 1, GCPauseMaxUS: 20, GCPauseTotalUS: 20, Backpressure: 3, Waited: 2,
 			OutOfRange: 1, Violations: 1, Interrupted: true, InterruptedAtS: 2,

@@ -37,6 +37,9 @@ func (p *Product) explicit(name string) (string, bool) {
 // then the environment.
 func (c *call) value(name string) string {
 	value, ok := c.explicit(name)
+	if name == "QUICK" { // elsewhere it is meant for choose and reproduce
+		return value
+	}
 	if !ok {
 		value, ok = c.values[name]
 	}

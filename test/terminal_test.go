@@ -161,7 +161,7 @@ func TestErrorsOnTerminal(t *testing.T) {
 			t.Errorf("%s: %q", line, screen)
 		}
 	}
-	r.raftrig(2, "^raftrig choose: -slo is missing: ", "choose")
+	r.raftrig(2, "^sweep choose: -slo is missing: ", "choose")
 }
 
 func TestFaultsTableOnce(t *testing.T) {
@@ -177,6 +177,21 @@ func TestFaultsTableOnce(t *testing.T) {
 	r.raftrig(0, `^estimate: .*: hashiraft \w+s, etcdraft \w+s$`+"\n"+`^sweep \[faults\] \[-quick\] \[results/hashiraft/faults-quick.csv\]`, "faults", "PRODUCTS=hashiraft,etcdraft", "QUICK=1")
 	r.raftrig(0, `^estimate: .*\(in 20m0s\)`, "faults", "PRODUCTS=hashiraft,etcdraft", "FAULTS=random")
 	r.raftrig(2, "FIGURES: a quick run", "faults", "QUICK=1", "FIGURES=figures")
+}
+
+func TestQuickInEnvIsOnlyForChooseAndReproduce(t *testing.T) {
+	t.Parallel()
+	r := newDryRoot(t, "QUICK=1\n")
+	r.write("results/hashiraft/faults.csv", "", 0o644)
+	r.raftrig(0, `^sweep \[faults\] \[results/hashiraft/faults.csv`, "faults", "PRODUCTS=hashiraft")
+	r.raftrig(0, `\[-quick\]`, "choose", "SLO=p99<5ms")
+	r.raftrig(0, `\[-quick\]`, "reproduce")
+	for _, line := range []string{"operations", "hashiraft edge", "hashiraft ab B=-x", "hashiraft power"} {
+		r.raftrig(0, `\[-quick\]`, strings.Fields(line+" QUICK=1")...)
+		if out := r.raftrig(0, "", strings.Fields(line)...); strings.Contains(out, "[-quick]") {
+			t.Errorf("%s: %s", line, out)
+		}
+	}
 }
 
 func TestHelpBeginsWithExamples(t *testing.T) {

@@ -19,6 +19,8 @@ type Work struct {
 	// Warmup is the job's WARMUP, and Length its window, script and preload. Each is 0 if the
 	// user's options decide it.
 	Warmup, Length time.Duration
+	// Fresh means that they have other Job.Servers, so the first one starts a cluster.
+	Fresh bool
 }
 
 // Forecaster is a Strategy that knows its remaining runs, from which the runner estimates the time.
@@ -67,7 +69,7 @@ func (t *Timing) Of(work ...Work) (total time.Duration) {
 	used := t.used
 	for _, w := range work {
 		if w.Runs > 0 {
-			total += t.expected(w, used)
+			total += t.expected(w, used && !w.Fresh)
 			used = t.Cluster != PerRun
 			total += time.Duration(w.Runs-1) * t.expected(w, used)
 		}
@@ -194,4 +196,28 @@ func (s *Subject) PlanEnds() string { return Ends(s.TimeLeft()) }
 // Ends formats the time that is left, with the time of day.
 func Ends(left time.Duration) string {
 	return fmt.Sprintf("ends %s (in %v)", time.Now().Add(left).Format("15:04:05"), left.Round(time.Second))
+}
+
+// Left estimates the time of further runs from this command's, or else from each.
+//
+// Deprecated: use TimeLeft, which covers the whole plan.
+func (s *Subject) Left(runs int, each time.Duration) time.Duration {
+	var took []float64
+	for _, r := range s.Results {
+		if !r.Stored {
+			took = append(took, r.Took.Seconds())
+		}
+	}
+	if took != nil {
+		each = mean(took)
+	}
+	return (time.Duration(runs) * each).Round(time.Second)
+}
+
+// Ends says when further runs will end. length is that of one run, or 0 for its windows.
+//
+// Deprecated: use PlanEnds.
+func (s *Subject) Ends(runs int, length time.Duration) string {
+	length = cmp.Or(length, s.Seconds("WARMUP", clientWarmup)+s.Seconds("MEASURE", clientWindow))
+	return Ends(s.Left(runs, length+5*time.Second))
 }

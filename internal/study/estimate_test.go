@@ -141,3 +141,10 @@ func TestSoFarHasOnlyFiguresAndWarnings(t *testing.T) {
 		t.Error(text)
 	}
 }
+
+func TestEstimateOfAnotherCluster(t *testing.T) {
+	timing := Timing{Cluster: Shared, Cold: 6 * time.Second, Option: func(string) string { return "" }}
+	if one, both := timing.Of(Work{Runs: 1}), timing.Of(Work{Runs: 1}, Work{Runs: 1, Fresh: true}); both != 2*one {
+		t.Errorf("%v for one cold JVM, and %v for two", one, both)
+	}
+}

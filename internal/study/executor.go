@@ -25,7 +25,6 @@ type Executor interface {
 	Library() bool
 	Profiles() bool
 	Cold(context.Context) (time.Duration, error)
-	FaultsRate(context.Context) (int64, error)
 	FixedMembers(context.Context) bool
 	Make(ctx context.Context, target string, options ...string) error
 	Lacks(ctx context.Context, kinds []string) (map[string]string, error)
@@ -92,4 +91,15 @@ func Violation(r engine.Result) error {
 		return fmt.Errorf("safety violation (%s)", r.Row.Record)
 	}
 	return nil
+}
+
+// FaultsRate returns the product's FAULTS_RATE, or 0. Executor is part of the released API, so
+// its method of that name is optional.
+func (s *Subject) FaultsRate(ctx context.Context) (int64, error) {
+	if x, ok := s.Executor.(interface {
+		FaultsRate(context.Context) (int64, error)
+	}); ok {
+		return x.FaultsRate(ctx)
+	}
+	return 0, nil
 }

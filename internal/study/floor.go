@@ -90,3 +90,7 @@ func FloorError(results ...*record.Objective) (err error) {
 	}
 	return err
 }
+
+// RefutedBy reports whether a miss at a rate, or 0 for none, rules the floor out. A quick search
+// requires that, because the rate that it confirms may be far below the limit.
+func (f Floor) RefutedBy(missed int64) bool { return missed > 0 && float64(missed) <= f.Rate }

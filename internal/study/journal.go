@@ -5,7 +5,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -67,6 +69,30 @@ func (j *Journal) open(p *Plan, settings []string) ([]Result, error) {
 		return nil, errors.Join(err, file.Close())
 	}
 	return results, nil
+}
+
+// Resumes reports whether the plan's Journal has runs with the same settings. It changes no file.
+func Resumes(p *Plan) bool {
+	j, ok := p.Log.(*Journal)
+	if !ok {
+		return false
+	}
+	if info, err := os.Stat(j.Path); err != nil || !info.Mode().IsRegular() {
+		return false
+	}
+	file, err := os.Open(j.Path)
+	if err != nil {
+		return false
+	}
+	defer file.Close()
+	var stored string
+	if d := json.NewDecoder(io.LimitReader(file, maxPlanBytes)); d.Decode(&stored) != nil || d.Decode(new(entry)) != nil {
+		return false
+	}
+	if lines := strings.Split(stored, "\n"); lines[0] == settingsMark {
+		return differences(lines[1:], p.settings(), io.Discard) == ""
+	}
+	return stored == j.Legacy
 }
 
 // checkLegacy names the words in which an older first line differs from this plan's.

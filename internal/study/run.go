@@ -11,6 +11,7 @@ import (
 
 	"raftrig/internal/text/secret"
 	"raftrig/internal/text/terminal"
+	"raftrig/record"
 	"raftrig/rig"
 	"raftrig/sweep/engine"
 )
@@ -211,6 +212,10 @@ func (p *Plan) measure(ctx context.Context, s *Subject, job Job) (Result, error)
 		}
 		return p.checkNodes(s, job.Kind, nodes)
 	})
+	if p.Quick && r.Run != nil && r.Row.Record != "" { // a client knows nothing of plans, and may be an older one
+		r.Run.Quick = true
+		err = cmp.Or(err, record.Write(r.Row.Record, r.Run))
+	}
 	if Violation(r.Result) != nil {
 		err = nil // nothing may hide it
 	}

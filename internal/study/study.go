@@ -97,6 +97,8 @@ type Plan struct {
 	Cluster  Cluster
 	// Pause is the executors' time between two runs on one cluster, for the estimate.
 	Pause time.Duration
+	// Quick marks the records of its runs.
+	Quick bool
 	// Log stores the finished runs. Without one, the plan cannot resume.
 	Log Log
 	// Settings are the strategy's options, as NAME=value. The subjects' are added to them.

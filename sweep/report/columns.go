@@ -110,10 +110,14 @@ func (b *board) addLatencies() {
 }
 
 // newestAlike returns the runs of the newest build and settings that have a VALID one, and an
-// entry that says what qualifies them. Without a VALID run, it returns no runs.
+// entry that says what qualifies them. Without a VALID run, it returns no runs. Quick runs count
+// only for lack of others.
 func newestAlike(runs []*run, apart func(*run) string) (*entry, []*record.Run) {
 	if len(runs) == 0 {
 		return nil, nil
+	}
+	if full := fullRuns(runs); slices.ContainsFunc(full, (*run).valid) {
+		runs = full
 	}
 	for i, alike := range repeats(runs, apart) {
 		valid := where(alike, (*run).valid)
@@ -122,12 +126,15 @@ func newestAlike(runs []*run, apart func(*run) string) (*entry, []*record.Run) {
 		}
 		e := &entry{from: valid[0]}
 		e.noteIf(i > 0, "newer runs with another build or settings were INVALID")
+		e.noteIf(e.from.quick(), "quick")
 		e.notes = append(e.notes, caveats(valid)...)
 		e.noteIf(slices.ContainsFunc(valid, func(x *run) bool { return x.Rec.Cluster.RemoteLeader() != nil }), "leader in another zone")
 		return e, records(alike)
 	}
 	return &entry{Text: "INVALID", from: runs[0]}, nil
 }
+
+func fullRuns(runs []*run) []*run { return where(runs, func(x *run) bool { return !x.quick() }) }
 
 func noneApart(*run) string { return "" }
 
@@ -234,13 +241,14 @@ func (b *board) addConfirmedRate(rates []*rateRow) {
 		return
 	}
 	b.Columns = append(b.Columns, &boardColumn{Head: "confirmed rate", Load: "at " + slo, entry: func(runs []*run) (e *entry) {
-		for _, x := range runs {
+		for _, x := range slices.Concat(fullRuns(runs), where(runs, (*run).quick)) {
 			i := slices.IndexFunc(rates, func(row *rateRow) bool { return row.run == x && row.slo() == slo })
 			if i < 0 {
 				continue
 			}
 			if row := rates[i]; row.Rate > 0 {
 				e = &entry{from: x}
+				e.noteIf(x.quick(), "quick")
 				e.show(results.Value{Samples: []float64{float64(row.Rate)}, Bound: results.AtLeast.If(row.AtLeast != ""), Cold: row.Values().P50.Cold}, formatRate, "/s", 1).Spread = row.Note
 				return e
 			}

@@ -232,3 +232,13 @@ func TestConnectionsSeparateRates(t *testing.T) {
 		}
 	}
 }
+
+func TestQuickRunsAreApart(t *testing.T) {
+	r := reportOf(t, trials("a", 1000, true, 1, 3), trials("a", 500, false, 4, 1, func(r *record.Run) { r.Quick = true }))
+	if len(r.Rates) != 2 || r.Rates[0].Rate != 1000 || r.Rates[1].Name != "a, quick" || len(r.Groups[0].series) != 2 {
+		t.Errorf("%d rows, the first with %d req/s, and %d series", len(r.Rates), r.Rates[0].Rate, len(r.Groups[0].series))
+	}
+	if e, runs := newestAlike(r.Runs, noneApart); e.from.quick() || len(runs) != 3 {
+		t.Errorf("the leaderboard takes %d runs", len(runs))
+	}
+}

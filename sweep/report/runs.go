@@ -135,6 +135,9 @@ func (r *run) Faults() bool { return r.Settings["client.faults"] != "" }
 // ramp reports whether the rate changed during the run, so that it is no result at any rate.
 func (r *run) ramp() bool { return r.Rec != nil && r.Rec.Knobs.RampTo != 0 }
 
+// quick runs are never pooled with others: they are shorter, or share a cluster.
+func (r *run) quick() bool { return r.Rec != nil && r.Rec.Quick }
+
 func (r *run) unfinished() bool { return r.Rec != nil && results.Unfinished(r.Rec) }
 
 // overloaded says that nothing but the load speaks against the run.
@@ -271,7 +274,7 @@ func (r *run) class() rank.Class {
 // read twice, from results and from its published copy, counts once.
 func repeats(runs []*run, apart func(*run) string) (all [][]*run) {
 	for i, alike := range rank.GroupBy(runs, func(x *run) string {
-		return fmt.Sprint(rank.Key(x.Settings.In(rank.SameMedian)), x.class().Cold, apart(x))
+		return fmt.Sprint(rank.Key(x.Settings.In(rank.SameMedian)), x.class().Cold, x.quick(), apart(x))
 	}) {
 		all = append(all, nil)
 		for _, copies := range rank.GroupBy(alike, func(x *run) string { return fmt.Sprint(x.Rec.Started.UnixNano(), x.Rec.Knobs.Seed, x.Offered) }) {
@@ -436,6 +439,9 @@ func (g *group) label() {
 			}
 			for _, name := range differ {
 				settings = append(settings, rank.SettingText(name, r.Settings[name]))
+			}
+			if r.quick() {
+				settings = append(settings, "quick")
 			}
 			r.Name = strings.Join(slices.Concat([]string{r.Product}, settings), ", ")
 			r.Label = strings.Join(slices.Concat([]string{r.Product}, load, settings), ", ")

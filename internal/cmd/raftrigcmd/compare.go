@@ -36,7 +36,7 @@ func (s *session) compare(c *option.Comparison, defaults []string, except ...str
 // neither the comparison's own nor excepted go on to the servers and the runs.
 func (s *session) compareArgs(c *option.Comparison, defaults []string, except ...string) ([]string, error) {
 	flags, err := c.Args(func(name string) string {
-		if name == "LONG" && !s.long() {
+		if name == "LONG" && !s.long() || name == "QUICK" && !s.quick() && !slices.Contains(quickFromEnv, c.Name) {
 			return ""
 		}
 		return s.value(name)
@@ -81,7 +81,7 @@ func (s *session) figures() error {
 			option.Var{Name: "NAME", Value: "figures-" + record.Commit},
 			option.Var{Name: "REPEATS", Value: cmp.Or(s.value("REPEATS"), "1")},
 			option.Var{Name: "FIGURES", Value: "figures"})
-		if s.value("QUICK") == "1" { // it is meant for choose
+		if s.quick() { // it is meant for choose
 			matrix.given = append(matrix.given, option.Var{Name: "QUICK", Value: "0"})
 		}
 		if matrixErr = matrix.faults(); matrixErr != nil && !isResult(matrixErr) {
@@ -101,7 +101,7 @@ func (s *session) faults() error {
 		return s.collect(s.search)
 	}
 	name, args := cmp.Or(s.value("NAME"), "faults"), append([]string{"faults"}, s.flags("figures", "FIGURES")...)
-	if s.value("QUICK") == "1" {
+	if s.quick() {
 		if s.value("FIGURES") != "" {
 			return usagef("FIGURES: a quick run has too few samples to publish: remove FIGURES or QUICK")
 		}
@@ -159,4 +159,14 @@ func (s *session) path(file string) string {
 		return file
 	}
 	return filepath.Join(s.Root, file)
+}
+
+// quickFromEnv are the comparisons that also take QUICK from .env and the environment. Releases
+// ignored it there for the other commands, whose stored plans must still resume.
+var quickFromEnv = []string{"choose", "reproduce"}
+
+// quick reports whether the command line turns QUICK on.
+func (s *session) quick() bool {
+	_, given := last(s.given, "QUICK")
+	return given && s.value("QUICK") == "1"
 }

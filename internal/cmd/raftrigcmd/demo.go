@@ -146,7 +146,7 @@ func sloStatus(runs ...*record.Run) (status int) {
 // that is INVALID then is a false alarm; one in twenty is allowed.
 func (s *session) calm() error {
 	const fullRuns, quickRuns = 20, 4
-	usual, shortened := fullRuns, s.value("QUICK") == "1"
+	usual, shortened := fullRuns, s.quick()
 	if shortened {
 		usual = quickRuns
 	}

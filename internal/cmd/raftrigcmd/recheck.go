@@ -35,11 +35,11 @@ func (s *session) recheck() error {
 	folder, options := filepath.Join(s.Home, "figures"), s.options("PRODUCTS", "CONDITIONS", "ONLY", "FORMAT", "QUICK")
 	figures, err := recheck.Published(folder, filter)
 	var note *quick.Note
-	if all := figures; err == nil && s.value("QUICK") == "1" {
+	if all := figures; err == nil && s.quick() {
 		figures, err = recheck.Published(folder, filter.Quick())
 		note = recheck.QuickNote(figures, all)
 	}
-	if s.value("QUICK") != "" { // each figure keeps its method, whatever .env says
+	if s.quick() { // each figure keeps its method
 		options = append(options, "QUICK=0")
 	}
 	if err != nil {

@@ -191,7 +191,11 @@ func status(e env, f *flag.FlagSet, err error) int {
 		f.PrintDefaults()
 		return 0
 	}
-	fmt.Fprintln(record.Printable(e.stderr), terminal.Error(e.stderr, terminal.Command(f.Name()), err.Error()))
+	program := f.Name()
+	if program == "sweep inject" { // users know it only as faults; scripts may match the other prefixes
+		program = terminal.Command(program)
+	}
+	fmt.Fprintln(record.Printable(e.stderr), terminal.Error(e.stderr, program, err.Error()))
 	if errors.Is(err, engine.ErrInterrupted) {
 		return exitInterrupted
 	}

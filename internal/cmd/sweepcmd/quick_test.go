@@ -92,3 +92,43 @@ func TestChooseUsesFaultsRate(t *testing.T) {
 	l.faultsRate = 100
 	l.sweep("choose -products slow -slo p99<5ms -only crashes").expect(0, "^slow crash: 100 req/s")
 }
+
+func TestQuickMissesOnlyARefutedFloor(t *testing.T) {
+	l := newLab(t)
+	const choose, edge = "choose -products slow -quick -slo p99<5ms,", "edge -product slow -quick -start 300 -- SLO=p99<5ms,"
+	for _, line := range []string{choose, edge} {
+		l.running = line == edge
+		l.sweep(line+"rate>999").expect(exitInvalid, "rate>999: not decided")
+		l.sweep(line+"rate>5k").expect(exitNo, "rate>5000: missed")
+	}
+}
+
+func TestQuickMarksItsRecords(t *testing.T) {
+	for _, quick := range []bool{false, true} {
+		l := newLab(t)
+		l.sweep(fmt.Sprint("choose -products slow -slo p99<5ms -only crashes -quick=", quick)).expect(0)
+		if run, err := record.Read(l.records[0]); err != nil || run.Quick != quick {
+			t.Errorf("-quick=%t: the mark differs (%v)", quick, err)
+		}
+	}
+}
+
+// Older releases stored a quick plan as one with these turns.
+func TestQuickResumesOnlyTheSameOlderPlan(t *testing.T) {
+	for _, turns := range []string{"8", "12"} {
+		l, line := newLab(t), "choose -slo p99<5ms -turns "+turns+" -products "
+		l.edit = func(study.Job, *record.Run) { l.interrupt() }
+		l.sweep(line + "slow").expect(exitInterrupted)
+		l.edit = nil
+		l.sweep(line+"fast -quick").expect(0, "quick: left out", "!note: resuming")
+		l.sweep(line+"slow -quick -- SIZE=64").expect(0, "quick: left out", "!note: resuming")
+		l.sweep(line+"slow -quick").expect(0, "!quick: left out", "note: resuming", "runs done: 1;")
+	}
+}
+
+func TestQuickSearchHasANote(t *testing.T) {
+	l := newLab(t)
+	l.sweep("inject -product slow -quick -- FAULTS=random").expect(exitInvalid, "^quick: left out: 8 of 10 minutes.*; reducing")
+	l.sweep("inject -product slow -quick -format json -- FAULTS=random").expect(exitInvalid, `"left_out"`, `"outcome"`)
+	l.sweep("inject -product slow -format json -- FAULTS=random").expect(exitInvalid, `!"quick"`)
+}

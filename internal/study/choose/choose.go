@@ -71,7 +71,7 @@ func (c *Strategy) Plan(ctx context.Context, subjects []*study.Subject, knobs []
 		if p.cold, err = s.Cold(ctx); err == nil {
 			p.faultsRate, err = s.FaultsRate(ctx)
 		}
-		if err != nil {
+		if err != nil && !s.Ended() {
 			s.Unfinished = true
 			s.End(err)
 		}

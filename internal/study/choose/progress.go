@@ -8,6 +8,7 @@ import (
 
 	"raftrig/internal/results/figures"
 	"raftrig/internal/study"
+	"raftrig/record"
 	"raftrig/sweep/ladder"
 	"raftrig/sweep/search"
 )
@@ -38,6 +39,9 @@ func (c *Strategy) Progress(r *study.Result) string {
 // usualCrash is the time from one steady state to the next, with a leader crash between them.
 const usualCrash = 10 * time.Second
 
+// searchPhases are the kinds of open-loop runs that find the rate, in their order.
+var searchPhases = []string{stepSearch, stepConfirm, stepHalf, stepRecheck}
+
 // Ahead implements study.Forecaster.
 func (c *Strategy) Ahead(s *study.Subject) (work []study.Work) {
 	p := c.find(s)
@@ -50,7 +54,8 @@ func (c *Strategy) Ahead(s *study.Subject) (work []study.Work) {
 			runs = max(1, runs)
 		}
 		if c.open(p, kind) && runs > 0 {
-			work = append(work, study.Work{Kind: kind, Runs: runs, Warmup: p.cold, Length: length})
+			fresh := !slices.Equal(p.servers(kinds[kind]), p.servers(kinds[stepSearch]))
+			work = append(work, study.Work{Kind: kind, Runs: runs, Warmup: p.cold, Length: length, Fresh: fresh})
 		}
 	}
 	add(stepLong, 1, 10*time.Minute)
@@ -59,16 +64,17 @@ func (c *Strategy) Ahead(s *study.Subject) (work []study.Work) {
 	}
 	add(stepClosed, 1, c.closedWindow())
 	add(stepClosed100, 1, c.closedWindow())
-	phases := []string{stepSearch, stepConfirm, stepHalf, stepRecheck}
+	phases, least := searchPhases, time.Duration(0)
 	if p.search != nil { // a phase may have ended with fewer runs than usual
 		if step, ok := c.nextStep(p); ok {
 			phases = phases[slices.Index(phases, step.kind):]
+			least = record.WindowFor(c.SLO.RequestsOfAll(c.Reads), float64(step.rate), false, 1)
 		} else {
 			phases = nil
 		}
 	}
 	for _, phase := range phases {
-		runs, length := c.usual(phase)
+		runs, length := c.usual(phase, least)
 		add(phase, runs, length)
 	}
 	crashRuns := 1
@@ -83,25 +89,29 @@ func (c *Strategy) Ahead(s *study.Subject) (work []study.Work) {
 }
 
 // usual returns the typical runs of a phase of the search. Runs that miss the SLO end early.
-func (c *Strategy) usual(phase string) (runs int, length time.Duration) {
+// least is the window that decides the SLO at the current rate.
+func (c *Strategy) usual(phase string, least time.Duration) (runs int, length time.Duration) {
 	short := min(c.Window, search.MinWindow) / 6
 	if c.Quick {
 		short = min(c.Window, search.MinWindow) / 15
 	}
+	window := max(c.Window, least)
 	turns, confirming := c.Turns, max(search.MinRuns, c.Runs)+3 // the confirmation changes its rate once or twice
 	if c.Limit > 0 {                                            // the other runs and the starts take the rest
-		confirming = max(search.MinRuns, min(confirming, int(c.Limit*2/5/c.Window)))
-		turns = max(4, min(turns, int(c.Limit/4/(short+4*time.Second))))
+		confirming = max(search.MinRuns, min(confirming, int(c.Limit*2/5/window)))
+		turns = max(4, min(turns, int(c.Limit/4/(max(short, least)+4*time.Second))))
 	}
 	switch phase {
 	case stepSearch:
-		return turns, max(time.Second, short*4/5)
+		return turns, max(time.Second, max(short, least)*4/5)
 	case stepConfirm:
-		return confirming, c.Window
+		return confirming, window
 	case stepHalf:
-		return 1, max(time.Second, 2*short)
+		if c.Limit == 0 || search.MinRuns*least < c.Limit {
+			return 1, max(time.Second, 2*short, least)
+		}
 	}
-	return 0, c.Window
+	return 0, window
 }
 
 // SoFar implements study.Previewer.
@@ -114,7 +124,7 @@ func (c *Strategy) SoFar() [][]string {
 	}
 	rows := [][]string{{"product", "runs", "highest rate met", "lowest missed", "failover"}}
 	for _, p := range c.products {
-		met, missed := p.extremes(0)
+		met, missed := p.highestMet(), cmp.Or(p.rates(search.Missed, searchPhases...)...)
 		row := []string{p.Product, fmt.Sprint(p.Runs), rate(met), rate(missed), p.outageCell()}
 		if p.Broken != "" {
 			row[2], row[3] = "VIOLATED", "-"

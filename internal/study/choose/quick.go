@@ -2,6 +2,7 @@ package choose
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -70,7 +71,7 @@ func (c *Strategy) quickNote(p *product) *quick.Note {
 }
 
 func (p *product) rateUncertainty() string {
-	met, missed := p.extremes(int64(p.Rate))
+	met, missed := p.highestMet(), p.refuted()
 	switch r := p.Confirmed; {
 	case r != nil && missed > 0:
 		return fmt.Sprintf("the highest rate within the SLO is probably between %s and %s req/s", ladder.FormatRate(r.Rate), ladder.FormatRate(missed))
@@ -82,19 +83,33 @@ func (p *product) rateUncertainty() string {
 	return "no VALID run met the SLO"
 }
 
-// extremes returns the highest rate at which a run met the SLO, and the lowest above a rate at
-// which one missed it. Each is 0 if there is none.
-func (p *product) extremes(above int64) (met, missed int64) {
+// rates returns those of the search's runs with an outcome, in ascending order.
+func (p *product) rates(outcome search.Outcome, kinds ...string) (all []int64) {
 	for _, r := range p.subject.Results {
-		if kinds[r.Kind].part != figures.PartRate || r.Row.Mode == "closed" {
+		if !slices.Contains(kinds, r.Kind) {
 			continue
 		}
-		switch t := search.Classify(r.Run); {
-		case t.Outcome == search.Met:
-			met = max(met, t.Rate)
-		case t.Outcome == search.Missed && t.Rate > above && (missed == 0 || t.Rate < missed):
-			missed = t.Rate
+		if t := search.Classify(r.Run); t.Outcome == outcome {
+			all = append(all, t.Rate)
 		}
 	}
-	return met, missed
+	slices.Sort(all)
+	return all
+}
+
+// highestMet returns the highest rate at which a run met the SLO, or 0.
+func (p *product) highestMet() int64 {
+	return slices.Max(append(p.rates(search.Met, searchPhases...), 0))
+}
+
+// refuted returns the lowest rate above the confirmed one that missed the SLO, or 0. One stall can
+// fail a short run, so its miss counts only above every rate that was met.
+func (p *product) refuted() int64 {
+	met, inFull := p.highestMet(), p.rates(search.Missed, stepConfirm, stepRecheck)
+	for _, rate := range p.rates(search.Missed, searchPhases...) {
+		if rate > met || float64(rate) > p.Rate && slices.Contains(inFull, rate) {
+			return rate
+		}
+	}
+	return 0
 }

@@ -188,7 +188,7 @@ func (c *Strategy) conclude() {
 		}
 		if c.measures(figures.PartRate) {
 			p.concludeRate()
-			p.RateSLO, p.Limit = c.Floor.Judge(p.Rate, p.limited()), p.limit()
+			p.RateSLO, p.Limit = c.Floor.Judge(p.Rate, p.limited() && (!c.Quick || c.Floor.RefutedBy(p.refuted()))), p.limit()
 		}
 		if c.Quick && p.Broken == "" {
 			p.Quick = c.quickNote(p)

@@ -38,10 +38,10 @@ func defineChoose(f *flag.FlagSet) planner {
 		case c.given(c.refuses...) != "":
 			return nil, study.Usagef("WARMUP and MEASURE: choose sets them itself; WINDOW sets the length of a confirmation run")
 		}
-		// Published figures keep their method, and so does a quick plan that an older release began.
-		q.on = q.on && s.Figures == "" && !begunWith(c.results("choose")+".journal",
-			fmt.Sprintf("TURNS=%d CONFIRM=%d SLO=%s", s.Turns, s.Runs, s.SLO), fmt.Sprintf("^%d SLO=%s", s.Turns, s.SLO))
+		q.on = q.on && s.Figures == "" // published figures keep their method
+		fullJournal := c.results("choose") + ".journal"
 		q.apply(c)
+		full := *s
 		s.Quick = q.on
 		if err := s.Configure(c.knobs); err != nil {
 			return nil, err
@@ -55,6 +55,15 @@ func defineChoose(f *flag.FlagSet) planner {
 			return nil, err
 		}
 		s.Reads = subjects[0].Reads()
-		return c.withFooter(s.Plan(c.ctx, subjects, c.knobs, c.results("choose")+".journal")), nil
+		plan := s.Plan(c.ctx, subjects, c.knobs, c.results("choose")+".journal")
+		// Up to release aefe450, QUICK only set the default of TURNS, and its plan had the full one's name.
+		if q.on && !study.Resumes(plan) && full.Configure(c.knobs) == nil {
+			full.Floor, full.Reads = s.Floor, s.Reads
+			if begun := full.Plan(c.ctx, subjects, c.knobs, fullJournal); study.Resumes(begun) {
+				fmt.Fprintf(c.Stderr, "note: resuming %s, which has these settings and a slower method: for a quick search, give another NAME\n", fullJournal)
+				plan, q.on = begun, false
+			}
+		}
+		return c.withFooter(plan), nil
 	}
 }

@@ -99,7 +99,7 @@ func Run(ctx context.Context, env Env, x *option.Comparison, f *flag.FlagSet, pa
 	if p.Notes = c.Stderr; p.Progress == nil {
 		p.Progress = c.Stderr
 	}
-	p.Pause = PauseOf(f)
+	p.Pause, p.Quick = PauseOf(f), isQuick(f)
 	return p.Execute(ctx)
 }
 

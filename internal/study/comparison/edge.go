@@ -248,7 +248,8 @@ func (s *edgeSearch) Report() error {
 	}
 	change := s.knee(passing, failing)
 	PrintKnee(s.out, change)
-	floor := s.floor.Judge(float64(c.Rate), c.LowestFailed > 0 && c.AtLeast == "" && (c.Rate > 0 || float64(passing) <= s.floor.Rate))
+	limited := c.LowestFailed > 0 && c.AtLeast == "" && (c.Rate > 0 || float64(passing) <= s.floor.Rate)
+	floor := s.floor.Judge(float64(c.Rate), limited && (!s.quick || s.floor.RefutedBy(failing)))
 	printFloor(s.out, floor)
 	note := s.quickNote(passing, failing)
 	note.Write(s.out, "text")

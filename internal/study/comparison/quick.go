@@ -1,11 +1,8 @@
 package comparison
 
 import (
-	"encoding/json"
 	"flag"
 	"fmt"
-	"io"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -82,25 +79,5 @@ func shorterWindow(s *study.Subject, run string) string {
 	return fmt.Sprintf("%v of each %s's %v, and so rare stalls such as snapshots", fullWindow-window, run, fullWindow)
 }
 
-// begunWith reports whether a journal has runs, and its plan has all the words of one of the texts.
-// It recognizes the quick plans of releases up to aefe450, which have the full plan's name. A ^ marks
-// the plan's first word.
-func begunWith(journal string, texts ...string) bool {
-	if info, err := os.Stat(journal); err != nil || !info.Mode().IsRegular() {
-		return false
-	}
-	file, err := os.Open(journal)
-	if err != nil {
-		return false
-	}
-	defer file.Close()
-	var plan string
-	lines := json.NewDecoder(io.LimitReader(file, 1<<20))
-	if lines.Decode(&plan) != nil || lines.Decode(new(struct{})) != nil {
-		return false
-	}
-	words := strings.Fields("^" + plan)
-	return slices.ContainsFunc(texts, func(text string) bool {
-		return !slices.ContainsFunc(strings.Fields(text), func(word string) bool { return !slices.Contains(words, word) })
-	})
-}
+// isQuick reports whether a comparison's flags select its quick mode.
+func isQuick(f *flag.FlagSet) bool { return f.Lookup("quick").Value.String() == "true" }

@@ -61,20 +61,21 @@ func defineReproduce(f *flag.FlagSet) planner {
 			}
 		}
 		prefix := filepath.Join(w.Root, "results/reproduce", c.name)
-		r, journal := reproduction{Study: s, c: c, prefix: prefix, subjects: subjects}, prefix+".journal"
+		r := reproduction{Study: s, c: c, prefix: prefix, subjects: subjects}
 		if *scaled {
 			r.note = reproductionNote(s.Settings)
-			if !begunWith(journal, fmt.Sprintf("SCALE=%v POINTS=%d MEASURE=%v", s.Scale, s.Points, s.Measure), fmt.Sprintf("Scale:%v Points:%d", s.Scale, s.Points)) {
-				journal = prefix + option.QuickSuffix + ".journal"
-			}
 		}
 		legacy := append([]string{fmt.Sprintf("%+v", s.Settings), subjects[0].Place(), study.Names(subjects)}, slices.Sorted(slices.Values(s.Given))...)
-		return &study.Plan{
-			Strategy: r, Subjects: subjects, Cluster: study.Shared,
-			Log: &study.Journal{Path: journal, Legacy: strings.Join(legacy, " ")},
+		journal := &study.Journal{Path: prefix + ".journal", Legacy: strings.Join(legacy, " ")}
+		plan := &study.Plan{
+			Strategy: r, Subjects: subjects, Cluster: study.Shared, Log: journal,
 			Settings: study.Settings("PRODUCTS", study.Names(subjects), "ONLY", strings.Join(s.Parts, ","), "SCALE", s.Scale, "POINTS", s.Points,
 				"WARMUP", s.Warmup, "MEASURE", s.Measure),
-		}, nil
+		}
+		if *scaled && !study.Resumes(plan) { // up to release aefe450, it had the full plan's name
+			journal.Path = prefix + option.QuickSuffix + ".journal"
+		}
+		return plan, nil
 	}
 }
 

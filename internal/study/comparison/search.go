@@ -18,6 +18,7 @@ import (
 	"raftrig/internal/catalog"
 	"raftrig/internal/load/liveness"
 	"raftrig/internal/option"
+	"raftrig/internal/results/quick"
 	"raftrig/internal/study"
 	"raftrig/internal/study/search"
 	"raftrig/internal/text/typed"
@@ -71,7 +72,6 @@ func (f *searchFlags) prepare(c *command, subject *study.Subject, sheet *study.S
 	limit := f.given("TIME_LIMIT", "ROUNDS", "FAULT_LIMIT")
 	history, notBool := typed.Bool(cmp.Or(subject.Knob("HISTORY"), "1"))
 	capacity, badCapacity := f.capacity(subject, c.Check)
-	quick := f.Lookup("quick").Value.String() == "true"
 	switch l := f.limits; {
 	case badCapacity != nil:
 		return study.Usagef("PARALLEL_ROUNDS=%s: %v", f.parallel, badCapacity)
@@ -90,8 +90,8 @@ func (f *searchFlags) prepare(c *command, subject *study.Subject, sheet *study.S
 	case c.Check:
 		return errChecked
 	}
-	f.limits.Time = searchTime(f, quick)
-	if quick && f.given("REDUCE") == "" {
+	f.limits.Time = searchTime(f, isQuick(f.FlagSet))
+	if isQuick(f.FlagSet) && f.given("REDUCE") == "" {
 		f.reduce = 0
 	}
 	s := &search.Search{Product: subject.Product, Seed: cmp.Or(sheet.Seed, 1+rand.Uint64N(1e9)), Limits: f.limits, FailOn: failOn, Reduce: f.reduce,
@@ -124,9 +124,26 @@ func (f *searchFlags) prepare(c *command, subject *study.Subject, sheet *study.S
 		fmt.Fprintf(c.text(), "%s: searching with SEED=%d in %s\n", s.Product, s.Seed, s.Folder)
 		result, err := s.Run(c.ctx)
 		fmt.Fprintf(c.text(), "\n%s", result)
-		return errors.Join(err, c.writeResult(result))
+		note := f.quickNote()
+		note.Write(c.text(), "text")
+		return errors.Join(err, c.writeResult(struct {
+			*search.Result
+			Quick *quick.Note `json:"quick,omitempty"`
+		}{result, note}))
 	}
 	return nil
+}
+
+// quickNote returns nil for a full search.
+func (f *searchFlags) quickNote() *quick.Note {
+	if !isQuick(f.FlagSet) {
+		return nil
+	}
+	leftOut := []string{quick.Fewer(int(searchTime(f, true).Minutes()), int(searchTime(f, false).Minutes()), "minutes of searching")}
+	if f.reduce == 0 {
+		leftOut = append(leftOut, "reducing and repeating a violation")
+	}
+	return quick.New("a short search finds only frequent violations", leftOut...)
 }
 
 // capacity returns how many rounds may run at once. Clusters that shared a file would seem to
