@@ -3,7 +3,9 @@ package fleet
 import (
 	"context"
 
+	"raftrig/fleet/internal/inject"
 	"raftrig/fleet/internal/output"
+	"raftrig/internal/text/crash"
 )
 
 // failureLogLines is how much of a log is kept for a node that did not recover: enough
@@ -15,7 +17,7 @@ func (m maker) LogTail(ctx context.Context, node int) []string {
 	if node < 1 || node > len(m.inv.Nodes) {
 		return nil
 	}
-	return m.lastLines(ctx, m.inv.Nodes[node-1], failureLogLines)
+	return crash.Tail(m.lastLines(ctx, m.inv.Nodes[node-1], inject.ExitLogLines), failureLogLines)
 }
 
 func (m maker) lastLines(ctx context.Context, n Node, lines int) []string {

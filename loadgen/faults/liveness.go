@@ -88,7 +88,7 @@ func (r *Run) evidence(run *record.Run, res *loadgen.Result) *liveness.Evidence 
 	e.Durable, e.Voters = run.Cluster.Durable, run.Cluster.Voters()
 	e.End, e.Exits = seconds(run.Knobs.WarmupS+run.MeasuredS), r.exits
 	e.Throttled = slices.ContainsFunc(run.Hosts, func(h record.HostShare) bool { return h.Throttled >= minIdle })
-	e.Emulated = run.Conditions != nil
+	e.SlowIO = run.Conditions != nil || e.Durable == record.Synced && !run.Cluster.SyncsInMemory
 	e.BusyHost = len(run.Hosts) == 0 || slices.ContainsFunc(run.Hosts, func(h record.HostShare) bool { return h.Idle-h.Throttled < minIdle })
 	for _, n := range run.Cluster.All() {
 		if n.Behind != "" {

@@ -40,8 +40,8 @@ type Evidence struct {
 	Throttled bool
 	// Refusing are the nodes that refused the connection of their last poll.
 	Refusing NodeSet
-	// Emulated means that an emulated disk or network may limit the cluster.
-	Emulated bool
+	// SlowIO means that syncs to a real disk, or an emulated disk or network, may limit the cluster.
+	SlowIO   bool
 	Exits    []record.Exit
 	Absences []Absence
 	// Behind describes the nodes that the safety check found stuck or silent, after the last poll.

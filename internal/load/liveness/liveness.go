@@ -65,7 +65,7 @@ func notChecked(format string, args ...any) record.Property {
 
 // worse returns a unless b is less favorable. The zero value stands for no finding.
 func worse(a, b record.Property) record.Property {
-	if a.Result == "" || b.Result != "" && check.Parse(b.Result) < check.Parse(a.Result) {
+	if a.Result == "" || b.Result != "" && check.Parse(b.Result) < check.Parse(a.Result) || a.Code == starvedOutage && b.Code == excusedOutage {
 		return b
 	}
 	return a

@@ -71,7 +71,7 @@ func (e *Evidence) sustained(s Span) bool {
 
 // idle reports whether each of the nodes slept for most of the time in which it could have run.
 func (e *Evidence) idle(nodes []int, s Span) bool {
-	return !e.Emulated && e.CPU.covers(nodes, s) && !slices.ContainsFunc(nodes, func(node int) bool {
+	return !e.SlowIO && e.CPU.covers(nodes, s) && !slices.ContainsFunc(nodes, func(node int) bool {
 		measured, ran := e.CPU.total(node, s)
 		return 4*ran >= measured-e.CPU.Starved([]int{node}, s)
 	})

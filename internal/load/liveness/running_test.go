@@ -67,7 +67,9 @@ func TestBusyHost(t *testing.T) {
 		{"stops", "failed", with(kill, outage(10, 100), shared)},
 		{"sleeps after a slow start", "failed", with(kill, outage(0, 100), shared)},
 		{"saturated", "not checked: the cluster was overloaded", with(kill, outage(0, 100), shared, scheduled(0.7, 0.3, 1))},
-		{"starved for a while", "passed", with(kill, outage(10, 60), shared, starved(1))},
+		{"waits for a disk", "not checked: the cluster was overloaded", with(kill, outage(0, 100), shared, func(s *scene) { s.SlowIO = true })},
+		{"starved, and stops later", "not checked: a node or", with(kill, outage(10, 60), outage(70, 100), shared, starved(1))},
+		{"starved for a while", "not checked: other processes", with(kill, outage(10, 60), shared, starved(1))},
 		{"starved to the end", "not checked", with(kill, outage(30, 100), shared, starved(1))},
 	})
 	away := cut(10, 16, fault.Both, 3, 1, 2)

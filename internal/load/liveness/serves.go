@@ -81,7 +81,7 @@ func (e *Evidence) outage(p period, gap Span) record.Property {
 	case why == "":
 		return failed("%s; the limit is %s", text, e.boundText())
 	case e.starved(p.majority, counted) && e.keptUp(Span{gap.To, Forever}):
-		return record.Property{} // the host explains it, and it has ended
+		return coded(starvedOutage, notChecked("other processes starved the nodes or the client: %s", text))
 	}
 	return excused(why, text)
 }
@@ -109,6 +109,9 @@ func (e *Evidence) slowness(majority []int, outage Span) string {
 
 // excusedOutage is the record.Property.Code of an outage that is not held against the product.
 const excusedOutage = "excused-outage"
+
+// starvedOutage is the code of one that leaves no doubt, because the host explains it and it has ended.
+const starvedOutage = "starved-outage"
 
 func excused(why, outage string) record.Property {
 	p := notChecked("%s: %s", why, outage)

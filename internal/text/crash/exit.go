@@ -42,7 +42,7 @@ func Evidence(log []string) string {
 func cause(log []string) int {
 	found, stamped, entries, last := -1, 0, 0, true
 	for i, line := range slices.Backward(log) {
-		routine := infoRE.MatchString(line) || warningRE.MatchString(line)
+		routine := isRoutine(line)
 		farewell := last && farewellRE.MatchString(line) && !launcherRE.MatchString(line)
 		if fatalRE.MatchString(line) && (!routine || !stampRE.MatchString(line)) || !routine && entries <= afterAlarm && (farewell || alarmRE.MatchString(line)) {
 			found = i
@@ -53,12 +53,15 @@ func cause(log []string) int {
 		if stamped > afterFatal {
 			break
 		}
-		if last = last && routine; !inTrace(line) {
+		if last = last && routine; !routine && !inTrace(line) {
 			entries++
 		}
 	}
 	return found
 }
+
+// isRoutine reports whether a server would omit a line at level error.
+func isRoutine(line string) bool { return infoRE.MatchString(line) || warningRE.MatchString(line) }
 
 // inTrace reports whether a line continues an entry with a stack frame of Java or C++.
 func inTrace(line string) bool {
@@ -68,25 +71,42 @@ func inTrace(line string) bool {
 // Shortage returns the words with which the end of a log blames the host, or "". A lack of space or
 // memory may cause a crash a little later, whereas a port that is taken must be what the crash reports.
 func Shortage(log []string) string {
-	at, entries := cause(log), 0
+	at, entries, later := cause(log), 0, 0
 	for i, line := range slices.Backward(log) {
 		if i == at || !infoRE.MatchString(line) {
 			if found := shortageRE.FindString(line); found != "" {
 				return found
 			}
-			reported := at < 0 && entries < afterPort || at >= 0 && (i == at || i > at && !stampRE.MatchString(line))
+			reported := at < 0 && later < afterPort || at >= 0 && (i == at || i > at && !stampRE.MatchString(line))
 			if found := portRE.FindString(line); found != "" && reported {
 				return found
 			}
 		}
-		if (at < 0 || i < at) && !inTrace(line) {
+		// A node that has not crashed may be disabled for good, and keep logging its routine.
+		if (at < 0 && !isRoutine(line) || i < at) && !inTrace(line) {
 			entries++
+		}
+		if !inTrace(line) {
+			later++
 		}
 		if entries >= afterShortage {
 			break
 		}
 	}
 	return ""
+}
+
+// Tail returns the last n lines of a log. The line with its Shortage replaces the first of them, if they lack it.
+func Tail(log []string, n int) []string {
+	tail := slices.Clone(log[max(0, len(log)-n):])
+	if words := Shortage(log); words != "" && Shortage(tail) == "" {
+		for _, line := range log {
+			if strings.Contains(line, words) && !infoRE.MatchString(line) {
+				tail[0] = line
+			}
+		}
+	}
+	return tail
 }
 
 var messageRE = regexp.MustCompile(`"msg":"((?:\\.|[^"\\])*)`)

@@ -20,6 +20,8 @@ func TestOnlyTheEndOfALogCounts(t *testing.T) {
 		"long trace":           {later + panics + trace, true, false},
 		"survived FATAL":       {"FATAL: role is unknown\n" + strings.Repeat("served\n", 20), false, false},
 		"survived panic":       {"thread 'a' panicked at a.rs:1:2:\n" + later, false, false},
+		"shutdown after FATAL": {"FATAL: gap\n" + strings.Repeat(info, 20), true, false},
+		"disabled":             {"java.lang.OutOfMemoryError\n" + later, false, true},
 		"quoted FATAL":         {"10:00:00 WARN peer replied FATAL\n", false, false},
 		"killed when ready":    {"hashiraft-server: node 1 of 3 ready on 127.0.0.11:8400\n", false, false},
 		"info after farewell":  {"etcdraft-server: the log has a gap\n" + info, true, false},
@@ -32,6 +34,9 @@ func TestOnlyTheEndOfALogCounts(t *testing.T) {
 		"logged setting":       {"[main] INFO RaftServerConfigKeys - raft.server.close-threshold = 60s\n" + panics, true, false},
 	} {
 		log := strings.Split(strings.TrimSpace(c.log), "\n")
+		if tail := Tail(log, 30); len(tail) > 30 || !c.crashed && Shortage(tail) != Shortage(log) {
+			t.Errorf("%s: the tail is %q", name, tail)
+		}
 		if line, why := Evidence(log), Shortage(log); (line != "") != c.crashed || (why != "") != c.shortage {
 			t.Errorf("%s: evidence %q, shortage %q", name, line, why)
 		}
