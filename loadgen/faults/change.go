@@ -51,7 +51,7 @@ func (r *Run) beginChange(m *made) {
 	if r.dense() { // later steps wait for the plan
 		patience = longTimeout + calmTimeout
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), r.limit())
+	ctx, cancel := r.changeContext()
 	r.changing, r.abort = m, cancel
 	r.beside(func() func() {
 		defer cancel()
@@ -95,6 +95,28 @@ func (r *Run) beginChange(m *made) {
 			}
 		}
 	})
+}
+
+// changeContext ends when a change has had its time. An untimed run does not count the time that
+// the members lose to other processes.
+func (r *Run) changeContext() (context.Context, context.CancelFunc) {
+	if !r.Untimed {
+		return context.WithTimeout(context.Background(), r.limit())
+	}
+	ctx, cancel := context.WithCancelCause(context.Background())
+	began := r.now()
+	go func() {
+		defer cancel(context.DeadlineExceeded)
+		for left := r.limit(); left > 0; {
+			select {
+			case <-ctx.Done():
+				return
+			case <-time.After(max(left, time.Second)):
+			}
+			left = began + r.limit() + min(r.starved(r.Roster.Members(), began), maxExtension) - r.now()
+		}
+	}()
+	return ctx, func() { cancel(nil) }
 }
 
 // awaitsHeal reports whether a fault is in force that a later step ends. A change may be waiting
@@ -165,7 +187,7 @@ func (c *change) carryOut(ctx context.Context) {
 	switch {
 	case err == nil:
 		c.RedundantS = c.reached(cmp.Or(c.Added, c.Removed), "")
-	case errors.Is(ctx.Err(), context.DeadlineExceeded):
+	case errors.Is(context.Cause(ctx), context.DeadlineExceeded):
 		c.Failure, c.TimedOut = fmt.Sprintf("after the limit of %.0f s, %s", c.LimitS, c.waitsFor), true
 	case ctx.Err() != nil:
 		c.Failure = fmt.Sprintf("when the run ended after %.0f s, %s", (c.now() - c.began).Seconds(), c.waitsFor)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"raftrig/fault"
+	"raftrig/internal/load/liveness"
 	"raftrig/loadgen"
 	"raftrig/loadgen/report"
 	"raftrig/record"
@@ -356,5 +357,18 @@ func TestChangeNamesExemptNode(t *testing.T) {
 	run := reshape(t, &elastic{transfer: 7 * time.Second, alter: refuses(3, 0, 1000)}, "1s replace 2", func(o *Options, _ func()) { o.Down = []int{3} })
 	if text := report.CatchUp(run.Faults[0]); run.Unrecovered() != nil || !strings.Contains(text, "except node 3") {
 		t.Errorf("%s: %v", text, run.Unrecovered())
+	}
+}
+
+func TestStarvedTimeDoesNotCountTowardAChange(t *testing.T) {
+	for starved, timesOut := range map[time.Duration]bool{0: true, 50 * time.Second: false} {
+		all := reshape(t, &elastic{transfer: 90 * time.Second}, "1s add", func(o *Options, _ func()) {
+			o.Untimed, o.CPU = true, func() liveness.CPU {
+				return liveness.CPU{4: {{Span: liveness.Span{To: time.Minute}, Starved: starved}}}
+			}
+		}).Faults
+		if m := all[0].Membership; m.TimedOut != timesOut || (m.Failure != "") != timesOut {
+			t.Errorf("starved for %v: %+v", starved, m)
+		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"raftrig/fault"
 	"raftrig/internal/load/cluster"
 	"raftrig/internal/load/optional"
 	"raftrig/internal/results/proof"
@@ -52,12 +53,21 @@ func mayDisagree(sys loadgen.System, run *record.Run) string {
 type configuration struct {
 	voters []int
 	open   []int  // the nodes of a change with an unknown outcome
+	down   []int  // the nodes that need not respond
 	index  uint64 // the leader's, after the last complete change
 }
 
 func expectedAfter(run *record.Run) configuration {
 	c := configuration{voters: run.Cluster.Voters()}
+	for _, n := range run.Cluster.Nodes {
+		if n.Err != "" {
+			c.down = append(c.down, n.ID)
+		}
+	}
 	for _, f := range run.Faults {
+		if kind := injectedKind(f); kind == fault.Corrupt || kind == fault.FillDisk {
+			c.down = append(c.down, f.Nodes...)
+		}
 		switch m := f.Membership; {
 		case m == nil:
 		case m.Failure != "":
@@ -94,7 +104,9 @@ func (c configuration) check(ctx context.Context, members cluster.Cluster) recor
 		for _, id := range c.voters {
 			n, before := loadgen.StatusOf(nodes, id), polls[id]
 			switch polls[id] = 0; {
+			case n.Err != nil && slices.Contains(c.down, id):
 			case n.Err != nil:
+				why = fmt.Sprintf("node %d did not respond", id)
 			case len(n.Voters) == 0 && !n.Learner:
 				mute++
 			case slices.Equal(c.decided(n.Voters), c.voters):

@@ -16,6 +16,7 @@ func TestMembers(t *testing.T) {
 	type nodes = []loadgen.NodeStatus
 	old := []int{1, 2, 3, 4}
 	stale := func(_ int, n nodes) { n[2].Voters = old }
+	silent := func(_ int, n nodes) { n[2].Err = errors.New("timeout") }
 	for name, tc := range map[string]struct {
 		status      func(poll int, n nodes)
 		run         func(*record.Run)
@@ -33,6 +34,13 @@ func TestMembers(t *testing.T) {
 		"unknown outcome":        {stale, func(r *record.Run) { r.Faults[0].Membership.Failure = "timeout" }, record.Unchecked, "is unknown"},
 		"lost log":               {stale, func(r *record.Run) { r.Cluster.Durable, r.Faults[0].Ended = record.Memory, []int{3} }, record.Unchecked, "DURABLE=memory"},
 		"only the leader's view": {func(_ int, n nodes) { n[1].Voters, n[2].Voters = nil, nil }, nil, record.Held, "do not report"},
+		"silent":                 {silent, nil, record.Unchecked, "node 3 did not respond"},
+		"down before the run":    {silent, func(r *record.Run) { r.Cluster.Nodes[2].Err = "refused" }, record.Held, "2 of 3"},
+		"misses the first poll": {func(poll int, n nodes) {
+			if stale(poll, n); poll == 1 {
+				silent(poll, n)
+			}
+		}, nil, record.Violated, "node 3 lists"},
 		"stalled host": {func(poll int, n nodes) {
 			if poll < 4 {
 				time.Sleep(8 * time.Second)
