@@ -7,7 +7,9 @@ FOLLOWER_READS ?= $(filter local,$(or $(LIBRARY_READS),local))
 LOG_FLAGS = $(call flag,snapshot-threshold,SNAPSHOT_EVERY) $(call flag,snapshot-trailing,SNAPSHOT_EVERY)
 SERVER_CMD = $(SERVER_BIN) -id {id} -addr {addr} -port $(call quote,$(PORT)) -raft-port $(call quote,$(RAFT_PORT)) \
 	-peers $(call quote,{peers:$(RAFT_PORT)}) -shared={shared} $(NODE_FLAGS) $(call flag,profile,rig-profile) $(LOG_FLAGS) \
-	$(if $(call on,UNTIMED),-verbose) $(SERVER_FLAGS_OWN) $(call split,$(SERVER_FLAGS))
+	$(rig-verbose) $(SERVER_FLAGS_OWN) $(call split,$(SERVER_FLAGS))
+# Any other server may have been built against a release that lacks the flag.
+rig-verbose = $(if $(and $(call on,UNTIMED),$(wildcard builtin.mk),$(filter file,$(origin SERVER_BIN))),-verbose)
 
 include $(dir $(lastword $(MAKEFILE_LIST)))../common.mk
 

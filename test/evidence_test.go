@@ -18,7 +18,7 @@ for arg; do [ "$flag" = --data ] && data=$arg; flag=$arg; done
 if [ -n "$(ls "$data" 2>/dev/null)" ] && mkdir $dir/fired 2>/dev/null; then sleep 1; echo 'panic: planted'; exit 2; fi
 exec $dir/bin/hashiraft-server "$@"
 `, 0o755)
-	r.raftrig(1, `panic: planted`, "hashiraft", "faults", "FAULTS=1s kill 2 for 100ms", "UNTIMED=1", "FAIL_ON=recovers", "SERVER_BIN=./panics",
+	r.raftrig(1, `panic: planted`, "hashiraft", "faults", "FAULTS=1s kill 2 for 100ms", "UNTIMED=1", "FAIL_ON=recovers", "SERVER_BIN=./panics", "SERVER_FLAGS=-verbose",
 		"REPEATS=1", "RATE=50", "WARMUP=0", "MEASURE=1s", "ELECTION_TIMEOUT=500ms", "LEADER=0", "PACE=park", "IDLE=kernel")
 	data, _ := filepath.Glob(r.path("results/hashiraft/*.data/node*.tar.gz"))
 	logs, _ := filepath.Glob(r.path("results/hashiraft/*.logs/node1.log"))
