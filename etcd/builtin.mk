@@ -45,7 +45,7 @@ advice.partition := check the firewall, routes and certificates between the memb
 
 bug.etcd-13766 := a crash under load makes a replica skip entries | in: 3.5.0 to 3.5.2 | violates: writes:lost, replicas | nodes: 3, 5 | after: kill, power-off | see: https://github.com/etcd-io/etcd/issues/13766
 bug.etcd-14370 := a single node loses an acknowledged write | in: 3.4.0 to 3.4.20, 3.5.0 to 3.5.4 | violates: writes:lost, history, watches:increasing-revisions, watches:same-event | nodes: 1 | after: kill, power-off | see: https://github.com/etcd-io/etcd/issues/14370
-bug.etcd-14685 := writes are applied twice after a crash in a defragmentation | in: 3.5.0 to 3.5.5 | violates: writes:twice, replicas, watches:same-event | after: defragment | see: https://github.com/etcd-io/etcd/issues/14685
+bug.etcd-14685 := writes are applied twice after a crash in a defragmentation | in: 3.5.0 to 3.5.5 | violates: writes:twice, replicas | after: defragment | see: https://github.com/etcd-io/etcd/issues/14685
 bug.etcd-15220 := a progress notification overtakes events | in: 3.5.0 to 3.5.7 | violates: watches:bookmarkable, watches:ordered | see: https://github.com/etcd-io/etcd/issues/15220
 bug.etcd-15247 := a stalled leader revokes renewed leases | in: 3.5.0 to 3.5.12 | violates: leases | after: stall-disk, slow-disk | see: https://github.com/etcd-io/etcd/issues/15247
 bug.etcd-15271 := a watch goes back in time after its node receives a snapshot | in: 3.5.0 to 3.5.7 | violates: watches:start-revision | nodes: 3, 5 | text: restored mvcc store | see: https://github.com/etcd-io/etcd/issues/15271

@@ -88,8 +88,8 @@ func (a *adaptive) Admits(running int) bool {
 		}
 	}
 	idle /= float64(1 + len(a.recent))
-	// Half of the cost is enough, because other rounds end meanwhile, and busy cores batch their work.
-	admit := idle >= cost*(float64(starting)-0.5) && cost*(float64(running)+0.5) <= float64(a.cores) &&
+	// A part of the cost is enough, because other rounds end meanwhile, and busy cores batch their work.
+	admit := idle >= cost*(float64(starting)-0.7) && cost*float64(running) < float64(a.cores) &&
 		running < maxRoundsPerCore*a.cores && (now.freeBytes == 0 || now.freeBytes >= int64(starting)*roundBytes)
 	a.recent = append(a.recent[max(0, len(a.recent)+1-rampTicks):], decision{now.idleCores, admit})
 	return admit

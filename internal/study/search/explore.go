@@ -34,7 +34,8 @@ func (s *Search) try(ctx context.Context, r Round) attempt {
 		a.run, a.err = s.Runner.Run(ctx, r, a.dir)
 	}
 	a.took, a.cut = s.Now().Sub(began), ctx.Err() != nil
-	a.symptoms = slices.DeleteFunc(recognize(a.run, a.dir, s.Known), func(x Symptom) bool { return a.cut && !x.in(safety) })
+	a.symptoms = withoutConsequences(recognize(a.run, a.dir, s.Known), s.FailOn)
+	a.symptoms = slices.DeleteFunc(a.symptoms, func(x Symptom) bool { return a.cut && !x.in(safety) })
 	return a
 }
 

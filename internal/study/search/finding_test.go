@@ -120,3 +120,16 @@ func TestKnownBugsNameRealPropertiesAndFaults(t *testing.T) {
 		}
 	}
 }
+
+func TestLostDataIsOneBug(t *testing.T) {
+	s, _ := newSearch(t, func(_ Round, run *record.Run) error {
+		run.Cluster.Versions["p"], run.Proof.Writes = "1.2.0", record.Property{Result: record.Failed, Code: "lost,refused"}
+		breakWatches(run, "ordered,unique,atomic", "")
+		return nil
+	})
+	s.FailOn, s.Reduce, s.Known = []string{"watches:unique"}, 0, []catalog.Bug{{Name: "p-1", Releases: "1.2.0", Violates: []string{"writes:lost"}}}
+	if r, err := s.Run(t.Context()); r.Outcome != violated || len(r.Findings) != 2 || strings.Count(r.String(), "p-1") != 1 {
+		t.Errorf("%v:\n%v", err, r)
+	}
+	expectFile(t, s.Folder+"/summary.txt", "also         watches:unique in 1 round")
+}

@@ -3,6 +3,7 @@ package search
 import (
 	"cmp"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -211,7 +212,11 @@ func (r *Result) String() string {
 	for _, text := range r.Doubts {
 		row("in doubt", "%s", text)
 	}
-	for _, f := range r.Findings {
+	for i, f := range r.Findings {
+		sameBug := func(x *Finding) bool { return f.Resembles != nil && slices.Equal(x.Resembles, f.Resembles) }
+		if slices.ContainsFunc(r.Findings[:i], sameBug) {
+			continue
+		}
 		fmt.Fprintf(&b, "\n%s: %s\n", f.title(), f.Text)
 		for _, bug := range f.Resembles {
 			row("resembles", "%s: %s (%s)", bug.Name, bug.Title, bug.See)
@@ -222,6 +227,11 @@ func (r *Result) String() string {
 			row("", "%s", f.Script)
 		}
 		row("folder", "%s", f.Folder)
+		for _, other := range r.Findings[i+1:] {
+			if sameBug(other) {
+				row("also", "%s in %s, saved as %s", other.name(), plural(other.Rounds, "round"), filepath.Base(other.Folder))
+			}
+		}
 	}
 	if r.Outcome == violated && !r.keptGoing {
 		b.WriteString("\nKEEP_GOING=1 continues past violations, and lists the distinct ones.\n")

@@ -100,6 +100,25 @@ func recognize(run *record.Run, dir string, known []catalog.Bug) []Symptom {
 	return all
 }
 
+// withoutConsequences keeps one symptom per property of the data if that was lost or has diverged,
+// which breaks most guarantees at once. It prefers one that failOn names, and gives it the known bugs of the loss.
+func withoutConsequences(all []Symptom, failOn []string) (kept []Symptom) {
+	if len(all) == 0 || !all[0].in([]string{proof.Writes, proof.Replicas}) {
+		return all
+	}
+	for _, s := range all {
+		if s.in(ofData) {
+			s.Resembles = all[0].Resembles
+		}
+		if last := len(kept) - 1; last < 0 || kept[last].Property != s.Property {
+			kept = append(kept, s)
+		} else if s.in(failOn) && !kept[last].in(failOn) {
+			kept[last] = s
+		}
+	}
+	return kept
+}
+
 // couldProvoke reports whether a run had the release, the cluster and a fault that a bug requires.
 func couldProvoke(run *record.Run, bug catalog.Bug) bool {
 	return bug.Releases.Find(run.Cluster.Versions[run.Product]) != "" &&
