@@ -26,6 +26,6 @@ advice.slow-apply := check whether the disk of store_dir is saturated, with iost
 advice.slow-clients := the log calls them "Slow Consumer", and /connz?state=closed lists them | cost: none
 advice.snapshots := NATS has no setting for their interval: check whether the disk of store_dir is saturated, with iostat -x | cost: none
 
-bug.nats-6188 := a stream is deleted after a power failure | in: 2.10.0 to 2.10.22 | violates: writes:lost, recovers, serves | after: power-off | text: Detected orphaned stream | see: https://github.com/nats-io/nats-server/issues/6188
+bug.nats-6188 := a stream is deleted after a power failure | in: 2.10.0 to 2.10.22 | violates: writes, recovers, serves | after: power-off | text: Detected orphaned stream | see: https://github.com/nats-io/nats-server/issues/6188
 bug.nats-slow-repair := a deposed leader discards its uncommitted entries at one per second | in: 2.12.1 to 2.15.4 | violates: recovers:stuck, serves | text: Expected first catchup entry to be a snapshot | see: docs/bugs.md
-bug.nats-6027 := a deposed leader keeps and applies entries that had no quorum | in: 2.10.0 to 2.10.22 | violates: writes, replicas | nodes: 3, 5 | after: cut | see: https://github.com/nats-io/nats-server/pull/6027
+bug.nats-6027 := a deposed leader keeps and applies entries that had no quorum | in: 2.10.0 to 2.10.22 | violates: writes:lost, writes:refused, replicas | nodes: 3, 5 | after: cut | see: https://github.com/nats-io/nats-server/pull/6027

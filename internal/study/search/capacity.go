@@ -35,6 +35,8 @@ const (
 	firstCost = 0.3
 	// rampTicks pass until a new round's load shows. The host's idle time is averaged over as many.
 	rampTicks = 3
+	// firstTicks separate the rounds until one has ended. A JVM needs all cores only after a while.
+	firstTicks = 10
 	// roundBytes must be free for each new round, whose disks are in memory.
 	roundBytes = 2 << 30
 )
@@ -53,6 +55,7 @@ type adaptive struct {
 	read   func() usage
 	took   time.Duration
 	recent []decision
+	waited int // ticks since it last admitted a round
 }
 
 type decision struct {
@@ -91,6 +94,10 @@ func (a *adaptive) Admits(running int) bool {
 	// A part of the cost is enough, because other rounds end meanwhile, and busy cores batch their work.
 	admit := idle >= cost*(float64(starting)-0.7) && cost*float64(running) < float64(a.cores) &&
 		running < maxRoundsPerCore*a.cores && (now.freeBytes == 0 || now.freeBytes >= int64(starting)*roundBytes)
+	a.waited++
+	if admit = admit && (a.took > 0 || a.waited >= firstTicks); admit {
+		a.waited = 0
+	}
 	a.recent = append(a.recent[max(0, len(a.recent)+1-rampTicks):], decision{now.idleCores, admit})
 	return admit
 }

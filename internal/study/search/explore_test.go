@@ -95,3 +95,16 @@ func TestAdaptiveCapacity(t *testing.T) {
 		}
 	}
 }
+
+func TestSlowStartIsNotTakenForLightLoad(t *testing.T) {
+	idle := 2.0
+	a := &adaptive{cores: 2, read: func() usage { return usage{idleCores: idle} }}
+	for at := tick; at < time.Minute; at += tick {
+		if at >= 3*time.Second {
+			idle = 0
+		}
+		if a.Admits(1) {
+			t.Fatalf("a second round began after %v", at)
+		}
+	}
+}
