@@ -41,7 +41,7 @@ func reportVanished(run *record.Run, nodes []loadgen.NodeStatus) {
 	}
 	p := &run.Proof
 	p.Lost = uint64(run.AckedTotal)
-	p.Writes = record.Property{Result: record.Failed, Text: fmt.Sprintf("every node has lost all %d acknowledged writes: %v", run.AckedTotal, nodes[0].Err)}
+	p.Writes = record.Property{Result: record.Failed, Code: "vanished", Text: fmt.Sprintf("every node has lost all %d acknowledged writes: %v", run.AckedTotal, nodes[0].Err)}
 	proof.Conclude(p)
 }
 
