@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -21,12 +22,12 @@ import (
 // fake makes passing runs of 20 s in virtual time, which edit may change.
 type fake struct {
 	Commands
-	runs int
+	runs atomic.Int64
 	edit func(Round, *record.Run) error
 }
 
 func (f *fake) Run(_ context.Context, r Round, dir string) (*record.Run, error) {
-	f.runs++
+	f.runs.Add(1)
 	ok := record.Property{Result: record.Passed}
 	run := &record.Run{Product: "p", AckedTotal: 100, Proof: record.Proof{State: record.Held, Writes: ok, Replicas: ok, History: ok, Serves: ok, Recovers: ok,
 		KeepsLeader: record.Property{Result: record.NotChecked}}}
@@ -45,7 +46,7 @@ func (f *fake) Run(_ context.Context, r Round, dir string) (*record.Run, error) 
 func newSearch(t *testing.T, edit func(Round, *record.Run) error) (*Search, *fake) {
 	f := &fake{Commands: Commands{Product: "p"}, edit: edit}
 	return &Search{Product: "p", Seed: 1, Space: wholeSpace(), Limits: Limits{Time: 5 * time.Minute}, FailOn: properties, Reduce: time.Hour,
-		Runner: f, Capacity: Fixed(1), Folder: t.TempDir(), Progress: io.Discard, Now: func() time.Time { return time.Unix(20*int64(f.runs), 0) }}, f
+		Runner: f, Capacity: Fixed(1), Folder: t.TempDir(), Progress: io.Discard, Now: func() time.Time { return time.Unix(20*f.runs.Load(), 0) }}, f
 }
 
 var failure = record.Property{Result: record.Failed, Text: "the evidence"}
@@ -191,15 +192,15 @@ func TestReductionKeepsItsBudget(t *testing.T) {
 	for _, budget := range []time.Duration{0, 200 * time.Second} {
 		s, f := newSearch(t, nil)
 		f.edit = func(_ Round, run *record.Run) error {
-			if f.runs == 1 { // and never again
+			if f.runs.Load() == 1 { // and never again
 				run.Proof.State = record.Violated
 			}
 			return nil
 		}
 		s.Reduce = budget
 		r, err := s.Run(t.Context())
-		if x := r.Findings[0]; err == nil || f.runs != 1+int(budget.Seconds())/20 || x.Reproduced != 0 || x.Script != x.OriginalScript || (x.Reruns > 0) != (budget > 0) {
-			t.Errorf("%v: %d runs, %v:\n%v", budget, f.runs, err, r)
+		if x := r.Findings[0]; err == nil || f.runs.Load() != 1+int64(budget.Seconds())/20 || x.Reproduced != 0 || x.Script != x.OriginalScript || (x.Reruns > 0) != (budget > 0) {
+			t.Errorf("%v: %d runs, %v:\n%v", budget, f.runs.Load(), err, r)
 		}
 	}
 }
