@@ -113,8 +113,8 @@ func (c *call) faults() error {
 	}
 	options := c.options()
 	if own := c.word("faults-rate"); own != "" && c.value("RATE") == "" && !c.searches() {
-		if rate, err = typed.Rate(own); err != nil {
-			return usagef("FAULTS_RATE=%s: %v", own, err)
+		if rate, err = c.FaultsRate(c.ctx); err != nil {
+			return err
 		}
 		options = append(options, "RATE="+own)
 	}
