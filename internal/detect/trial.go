@@ -1,8 +1,3 @@
-// Package detect measures how often a run reports each planted bug, and how often it
-// raises a false alarm on a correct cluster.
-//
-// A trial is one run of the unmodified client on a fresh etcdraft cluster. Each has its
-// own network namespace, so trials run concurrently.
 package detect
 
 import (

@@ -1,5 +1,3 @@
-// Package blind measures how often the diagnosis names a cause that was planted in a real
-// cluster. docs/detection.md describes the method and the scoring.
 package blind
 
 import (

@@ -1,0 +1,110 @@
+// Package blind measures how often the diagnosis names a cause that was planted in a real
+// cluster. docs/detection.md has the results.
+//
+// A trial keeps its records and logs in results/detect/causes-SEED. The same command resumes, and
+// never repeats a failed run. ONLY=causes/WORD selects cases by number, product, access or cause
+// (none for the healthy ones), or one part: cases, advice or etcdctl.
+//
+// # Cases
+//
+// There are 40 cases with planted causes and 10 healthy clusters, on etcd, NATS, hashiraft,
+// etcdraft and dragonboat. Four cases have two causes, and three depose the leader. The kinds of
+// case are fixed in generate.go. The seed decides the magnitudes, the leader, the arrivals, the
+// front end, and which library gets which case. Each case has a fresh cluster, 1 s of warm-up and
+// a window of 5 s. Overloaded means that the payload alone exceeds the nominal capacity by 20 to
+// 50%. The causes are planted as follows:
+//
+//   - disk-latency: syncs of 12 to 50 ms.
+//   - disk-throughput: overloaded disks of 2 to 5 MB/s.
+//   - disk-stalls: repeated stalls of 250 to 600 ms on each disk; one of about 2 s on the leader's.
+//   - round-trip: 20 to 120 ms between all nodes.
+//   - placement: the leader or the client 25 to 120 ms from a majority.
+//   - tcp-window: 0.3 to 3% loss at 15 to 80 ms, overloaded.
+//   - bandwidth: overloaded links of 5 to 20 Mbit/s.
+//   - replication-window: stock hashiraft, overloaded at 50 to 100 ms, or with a non-voter 160 to
+//     250 ms away.
+//   - concurrency: 2 to 6 outstanding requests, by MAX_INFLIGHT or THREADS.
+//   - server-cpu: a quota of 2 to 5% of a core on the leader; etcd with 500 to 1,500 outstanding
+//     requests.
+//   - pauses: SIGSTOP to the leader, repeatedly for 200 to 600 ms, or once for about 2 s.
+//   - snapshots: frequent snapshots that block the state machine for 200 to 500 ms, or that occupy
+//     the log's disk.
+//   - slow-apply: 15 to 40 ms per command, or 2 to 6 ms and overloaded.
+//   - lagging-replica: one follower with a slow state machine or disk.
+//   - load-generator: SIGSTOP to the client, for 200 to 600 ms, or for most of each 100 ms.
+//   - none: round trips and syncs of up to 2 ms, with varied rates, sizes, reads, durability,
+//     snapshots and cluster size.
+//
+// The trial injects faults itself, so no record has a fault script. With the access "own", the
+// diagnosis comes from client on a cluster that raftrig has started. With "existing" it comes from
+// client with ENDPOINTS and FOREIGN=1, and with "passive" from diagnose while another client
+// writes. The last two reach only the nodes' client and monitoring ports, and get only slow or
+// stalling disks, distance, placement, pauses and a lagging replica.
+//
+// # Scoring
+//
+// A case is right if the first cause is the planted one, although an overloaded link or disk also
+// makes replicas lag and may depose the leader. With two planted causes either may be first, and
+// the score also says how often both are named. A run counts whatever its verdict. A case that the
+// host cannot plant is listed and not counted; the CPU quota requires root and a CPU cgroup.
+//
+// The answer unknown and failed runs are misses, and are counted apart from wrong answers, which
+// include none. NATS reports no sync times, so unknown is a valid answer to its case with slow
+// disks, and still counts as a miss. The same holds for the healthy NATS cluster that is only
+// watched, whose latency is not visible.
+//
+// The command fails unless the first cause is right in 9 of 10 cases, every healthy cluster gets
+// none, and the advice removes five of these six symptoms. A case runs again with the change only
+// if its advice names it. The symptom must be present in the first run and absent in the second.
+//
+//   - disk-latency: the change is an NVMe disk, and the symptom is p50 over 10 ms.
+//   - placement: the change is the leader at the client's site, and the symptom is p50 over 20 ms.
+//   - replication-window: the change is four times MaxAppendEntries, and the symptom is under 95%
+//     of the offered rate.
+//   - concurrency: the change is 100 times MAX_INFLIGHT, and the symptom is under 95% of the
+//     offered rate.
+//   - pauses: the change is the advised election timeout, and the symptom is an election.
+//   - snapshots: the change is 100 times SNAPSHOT_EVERY, which leaves none in the window, and the
+//     symptom is p99 over 100 ms.
+//
+// If etcdctl is on the PATH, four etcd cases run again under etcdctl check perf: a healthy cluster,
+// slow syncs, distance and pauses. That command tests whether a cluster sustains 150 writes/s, and
+// does not claim to find causes.
+//
+// # Public incidents
+//
+// This package does not run the outside trial of docs/detection.md. The cases of its second round
+// are listed here because a later blind trial must choose others. They ran on etcd 3.7.5 and NATS
+// 2.15.3, while an independent client measured the symptom. The grades are model-labelled.
+//
+//   - https://github.com/etcd-io/etcd/issues/9427: syncs of 40 ms. The answer was: disk-latency.
+//     Grade: right.
+//   - https://github.com/etcd-io/etcd/issues/5609: a firewall isolates a member. The answer was:
+//     partition. Grade: right.
+//   - https://github.com/kubernetes/kubernetes/issues/96836: leases with many keys expire. The
+//     answer was: expensive-requests, of type LeaseRevoke. Grade: right.
+//   - https://github.com/nats-io/nats-server/issues/2599: a stream fills max_file_store. The answer
+//     was: writes-refused. Grade: right.
+//   - https://github.com/nats-io/nats.net/issues/244: AckWait is below the processing time. The
+//     answer was: consumer-stalled, with repeated deliveries. Grade: right.
+//   - https://github.com/etcd-io/etcd/issues/19064: 4,500 watchers of one prefix. The answer was:
+//     watchers, but one that is behind. Grade: right area.
+//   - https://github.com/numaproj/numaflow/issues/220: 5,000 key-value watchers. The answer was:
+//     pauses, and server-cpu second. Grade: right area.
+//   - https://github.com/nats-io/nats-server/issues/1114: leaked connections fill every server. The
+//     answer was: an error that names max_connections. Grade: right area.
+//   - https://github.com/etcd-io/etcd/issues/12232: members are 60 ms apart. The answer was:
+//     unknown, with distance among the likeliest. Grade: unknown.
+//   - https://github.com/etcd-io/etcd/issues/2928: leaked connections use up a member's
+//     descriptors. The answer was: not reachable from here. Grade: unknown.
+//   - https://github.com/nats-io/nats-server/issues/4695: the routes are too narrow. The answer
+//     was: slow-clients. Grade: wrong.
+//   - https://github.com/etcd-io/etcd/issues/11826: each request logs in. The answer was: an error,
+//     because the member did not answer in time. Grade: no answer.
+//
+// One report was replaced by a reserve, because NATS 2.15.3 recovers from it. The key-value
+// watchers ran twice, because the default limit on consumers prevented the symptom at first. Both
+// were decided before the answers were read. The healthy clusters had heavy reads, 5,000 quiet
+// watchers, a learner, failed logins, bursts with a compaction, etcd 3.4, a busy work queue,
+// key-value watchers, full streams with a mirror, and 300 streams. All ten got none.
+package blind
