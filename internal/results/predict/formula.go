@@ -1,5 +1,3 @@
-// Package predict fits a formula per product to runs under emulated conditions, and predicts
-// latency and the throughput ceiling under others. docs/predict.md explains the model.
 package predict
 
 import (
