@@ -1,5 +1,3 @@
-// Package reproduce repeats the reference harness's study, and reports the results beside
-// the published ones.
 package reproduce
 
 import (

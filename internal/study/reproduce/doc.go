@@ -1,0 +1,17 @@
+// Package reproduce repeats the reference harness's study, and reports the results beside
+// the published ones.
+//
+// The products run with these settings. "Assumed" marks one that the reference does not state.
+//
+//   - braft: BURST=10 in the sweep, MAX_INFLIGHT=2000, WORKLOAD=compare-exchange, CACHE=1,
+//     PIPELINE=4 and MAX_ENTRIES_SIZE=1024.
+//   - openraft: BURST=1 in the sweep (assumed), and MAX_INFLIGHT=400.
+//   - Aeron: BURST=10 in the sweep, APPOINTED_LEADER=1, and a MAX_INFLIGHT of a tenth of the
+//     rate, but at least 1,000 (assumed).
+//
+// The client has the reference's single lane (LANES=1). On an EC2 fleet it spins (PACE=spin),
+// and elsewhere only if it has a core to itself.
+//
+// On the reference's hosts, Aeron selects spinning, dedicated threads and the JVM options of its
+// own benchmarks. The report lists any other SPIN_IDLE or THREADING as a difference.
+package reproduce
