@@ -1,9 +1,3 @@
-// Package faults carries out a script of faults while a load runs, and says what each
-// of them cost.
-//
-// A [Run] makes and undoes the faults and watches the nodes meanwhile: who leads, who
-// has caught up, when all is calm. [Cost] takes the rest from the requests themselves
-// when the load is over.
 package faults
 
 import (

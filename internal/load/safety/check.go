@@ -1,6 +1,3 @@
-// Package safety checks that a cluster's answers during a run are those of a correct
-// system. [Check] runs after the load; [Probe] and [Monitor] observe individual nodes
-// during it.
 package safety
 
 import (
