@@ -3,6 +3,9 @@
 //
 // A search selects the cluster, finds the extent of its samples, has the server scan that for
 // symptoms, and then reads the raw samples of one window.
+//
+// It makes about 30 queries. The window has 40 to 120 scrapes; of a longer period, it has the onset. A
+// member that is scraped twice, or changes its address, counts once by its ID.
 package prometheus
 
 import (

@@ -1,13 +1,3 @@
-// Package diagnosis explains a run's latency, throughput and elections from what was observed.
-//
-// It asks three questions. Whether the cluster works is for the failures, which come first. Where
-// the time goes is for the accounts. Why is for the rules of the median, each of which recognizes
-// one lasting condition, and for the spells of the tail, each of which gets what coincides with it.
-// The latency that a finding explains ranks it.
-//
-// Rules see only a view, which lacks the requested conditions and the fault script.
-// That no rule applies shows nothing: "none" has requirements, each of which needs evidence.
-// Times are in seconds. docs/diagnosis.md lists the thresholds.
 package diagnosis
 
 import (
