@@ -9,4 +9,13 @@
 //
 // Terraform is run by its own command. Its plans, states and messages are read
 // as JSON, so that an error of AWS becomes one line that says what to do.
+//
+// The image is Canonical's newest in the region's partition, unless ami_id names one. The glibc of such
+// an image is unknown, so it is checked when a server is copied. An upgrade of raftrig replaces no
+// host: a fleet keeps its Ubuntu release, and a host keeps the scripts of its first boot until REPLACE
+// recreates it. The AWS account and region must be those of the state, because terraform would
+// otherwise forget the hosts.
+//
+// The tests require root. They run terraform against moto, whose instances are local namespaces with a
+// real sshd.
 package deploy
