@@ -19,6 +19,11 @@ type monotonicStore struct{ *raft.InmemStore }
 func (monotonicStore) IsMonotonic() bool { return true }
 
 // This is the README's known bug, with none of our code. The restart is the soak's remedy.
+//
+// A deposed leader's uncommitted entries extend beyond the snapshot that the new leader sends.
+// The library installs the snapshot, but still compares the next append with its old log,
+// rejects it, and is sent the snapshot again. The loop ends with the leader's first snapshot
+// beyond those entries (https://github.com/hashicorp/raft/issues/697).
 func TestLibraryRejectsAppendsAfterSnapshot(t *testing.T) {
 	store, snapshots := monotonicStore{raft.NewInmemStore()}, raft.NewInmemSnapshotStore()
 	_, leader := raft.NewInmemTransport("leader")
