@@ -30,4 +30,35 @@
 // 100 us. That adds 50 us to a latency on average, which is little where
 // requests take a millisecond, and PACE=spin adds nothing. When nothing is
 // outstanding it looks every millisecond, for the cluster's own news.
+//
+// # Overload
+//
+// The client queues up to 16,384 requests of 64 bytes, and the lane drops the rest. A
+// client that stops reading its replies blocks all sessions for up to 15 s.
+//
+// # The commit path
+//
+// The leader sends its log to the followers while its own archive writes it. Each
+// archive syncs whatever has arrived since its last sync, so under load an entry first
+// waits half a sync. The flow-control window reopens once a follower has learned the
+// commit position and applied the entries, which takes two round trips and a sync.
+// Records have the window as aeron.rcv.initial.window.length.
+//
+// # Failover
+//
+// Failover takes ELECTION_TIMEOUT plus 1 to 1.5 election steps. Sessions survive if a
+// running follower takes over. A node that restarts and wins the election closes all
+// sessions without telling their clients, which open new ones after twice the timeout,
+// and at least 5 s. A node that is paused for aeron.client.liveness.timeout (10 s) exits
+// with "service interval exceeded" when it resumes, and a fault run restarts it.
+//
+// # Aeron's own client
+//
+// "raftrig aeron java-client" runs the same closed loop with Aeron's Java client, as a
+// cross-check. It accepts THREADS, SIZE and BENCH_FLAGS='--warmup 5 --measure 10 --idle spin'.
+//
+// # A node's status
+//
+// The TCP port at offset 9 of a node's ports serves GET /status, in which "applied" is the
+// log position in bytes, and GET /writes?first=N&last=N.
 package aeron

@@ -25,4 +25,36 @@
 // What fills the database is applied, and answered with an error all the same. Each
 // request carries "hasleader: true": without it a server that has no leader keeps the
 // request, and it is applied late or never.
+//
+// # What the diagnosis reads
+//
+// All releases from 3.4 to 3.7 report:
+//
+//   - alarms, the quota, open files, restarts, leader changes, failed proposals, and failed
+//     sends to each peer;
+//   - requests by type, and failed and rejected ones by method and gRPC code;
+//   - bytes to and from clients, watchers, slow watchers, events, keys and expired leases;
+//   - log syncs, database commits, snapshots, compactions and defragmentations;
+//   - CPU time, memory and garbage collections.
+//
+// 3.7 times requests on the member that received them; older releases require
+// --metrics=extensive. The execution time of log entries is reported from 3.5, that of
+// ranges from 3.6, and that of a read-only Txn never. From 3.6, a member does not report
+// its status while it defragments. The election timeout is known only if the command line
+// sets it.
+//
+// Streams, status requests, member lists and health checks do not count as requests, but
+// the bytes include raftrig's own status replies, about 100 per second. A write that its
+// client cancels shows only as a failed proposal. A compaction's pause is its longest batch.
+// A round trip is the lower edge of the lower quartile of etcd's histogram. It is lower
+// still in a member's first minutes, and a busy host adds a millisecond or two.
+//
+// A page is limited to 8 MiB and 5 s, and is matched to its member by etcd_server_id. A
+// member whose name does not resolve counts as down, and a load requires its address. Runs
+// on raftrig's own cluster scrape less often (see benchmarkEvery). With CLIENT_AT, the pages
+// cross the emulated network, and count in its bytes and packets per write.
+//
+// To test the diagnosis with another release:
+//
+//	ETCD_SERVER=/path/to/etcd go test ./etcd -run Diagnose
 package etcd

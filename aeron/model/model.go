@@ -7,6 +7,10 @@
 //
 //	peak = (S - C) / D * messages a datagram
 //
+// S is the datagrams per second that one thread can send, C is those of the consensus
+// traffic, and D is the number of followers. "raftrig aeron calibrate" measures S and C
+// and writes results/aeron/calibration.json; the flags -S and -C override them.
+//
 // Latency follows from the utilisation rho = load / peak: below 0.7 it is the
 // transit time, above it queueing is added, and from 1 on it is what the
 // publisher's window holds. That is the send path only; Advise also looks at what

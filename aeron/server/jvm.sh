@@ -1,7 +1,8 @@
 #!/bin/sh
 # Usage: aeron-jvm JAVA ARGUMENT...
 # Runs a JVM with the options that suit the --cores among its arguments. The choice is made
-# here because only the host that runs a node knows its hardware.
+# here because only the host that runs a node knows its hardware. A small heap suffices,
+# because the log and its buffers are outside it.
 set -eu
 
 java=$1
