@@ -31,6 +31,10 @@ int64_t FirstInterval(int64_t interval, int id, int voters);
 // Compactor takes the place of braft's snapshot timer in the tuned profile. With a short
 // interval, that timer would compact the log during a long snapshot transfer, and the follower
 // would need one snapshot after another.
+//
+// A snapshot is due when the log has grown by half the state's size and either the interval is
+// over or, with the common front end, the growth is 64 MiB. The leader postpones it while a
+// responsive follower needs the log, up to 1 GiB or four times the state.
 class Compactor {
  public:
   Compactor(const Options& options, braft::Node* node, const Member* member);

@@ -28,6 +28,12 @@ import org.apache.ratis.util.NetUtils;
  * With read.option=LINEARIZABLE and no lease, a partitioned leader serves a stale read: ReadIndexHeartbeats
  * sends no heartbeats for a commit index that an earlier read has confirmed.
  *
+ * <p>The shortcut is in addAppendEntriesListener, and dates from apache/ratis#730. A partitioned leader also stays in
+ * office while it receives writes, because it checks its quorum only after rpc.timeout.max without any event. By the
+ * source, removing the shortcut is not enough: a read also shares a pending round of heartbeats that began before it.
+ * ReadIndex can also lose the heartbeat that it triggers if an append is being sent at that moment. Without further
+ * writes, the read then waits for the next regular heartbeat, up to half an election timeout.
+ *
  * <p>The program exits with 0 while Ratis has this bug. It needs only ratis-server, ratis-grpc and
  * ratis-metrics-default with their dependencies: {@code java -cp CLASSPATH StaleReadIndex.java}.
  */

@@ -3,6 +3,13 @@
 //!
 //! A server implements `front::Backend`, and its main calls `cli::parse` and `process::run`.
 
+// front                           the protocol, with one task per connection, and a null backend
+// rounds                          confirmations of leadership, which concurrent reads share
+// state, kv, requests             the copy-on-write state machine, with the Go package's digest
+// snapshot, data                  the snapshot file, and the claim on a data directory
+// cli, process, identity, status  common flags, threads and signals, and what a node reports
+// net, places                     sockets, frames between nodes, and connection limits
+
 pub mod cli;
 pub mod codec;
 pub mod data;

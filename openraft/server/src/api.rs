@@ -1,5 +1,21 @@
 //! The API: JSON in the shapes of openraft's own example server.
 
+// POST /write              {"Set":{"key":"k","value":"v"}}; ../../doc.go explains the answers
+// POST /consistent_read    "k"; answers {"Ok":"v"}, or null for a missing key
+// POST /read               the same, without a confirmation of leadership
+// POST /values             ["k","l"]; answers with local values, up to 256 KiB plus one
+// POST /writes             [1,9]; answers with the applied write numbers in that range
+// POST /init               [[1,"h:21001"]], or [] for this node; refused if a peer has a cluster
+// POST /add-learner        [2,"h:21001"]; answers with the log entry
+// POST /change-membership  [1,2,3]; answers with the log entry
+// POST /change-member      ["join",4], or "promote" or "remove"; answers {"Ok":null} when committed
+// GET  /metrics, /status   openraft's metrics, and the rig's status
+//
+// Membership calls are idempotent, and forming a cluster requires all initial voters. The Raft
+// port must have the same offset on every node. A value starts with its write number in 16
+// hexadecimal digits. The limits are 8 KiB of headers, 1 MiB of body, 10 s per request, two idle
+// minutes and 4096 connections.
+
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::io::Write as _;

@@ -5,6 +5,9 @@
 //! up. The rules here bound the log in bytes, and keep the entries after a snapshot until
 //! its receiver has caught up.
 
+// The log is halved above --log-mib, or on disk above the state's size if that is larger. For a
+// snapshot's receiver, the purges keep up to 1.25 times the larger of the two.
+
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard};
 

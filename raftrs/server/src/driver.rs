@@ -1,5 +1,13 @@
 //! The task that owns the library: it steps what has arrived, then sends, stores and applies.
 
+// The stock loop waits for each sync. Under load that adds half a sync before the leader sends,
+// and again before it sees the acknowledgement. With asynchronous writes, the loop waits only for
+// a write that takes two heartbeat intervals, so that a leader with a stalled disk is replaced.
+//
+// The library does not expect a log to shrink, as one in memory does on restart, so a leader
+// probes a restarted node from scratch. A leader also steps down when it is removed, which the
+// library leaves to the application.
+
 use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
 use std::time::Instant;

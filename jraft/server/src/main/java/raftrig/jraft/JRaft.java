@@ -13,6 +13,11 @@ import raftrig.gateway.Replica;
 import raftrig.gateway.Server;
 import raftrig.gateway.UsageException;
 
+// A write passes about ten of the library's threads: its queues for applying, logging and committing, the replicator's
+// pools, and Bolt's on both sides. The conformance rule commit-cost can report these wakeups as a loss, although each node
+// syncs once. Each batch is sent at once; --max-inflight 8 makes fewer appends, and adds a wait for the window. The library
+// keeps the log since the snapshot before the last. Its lease lasts for 90% of the election timeout.
+
 /** The server's flags, and the options of SOFAJRaft that follow from them. README.md gives the reasons. */
 public final class JRaft implements Library {
     private Flag<Integer> applyBatch;
