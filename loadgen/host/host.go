@@ -1,11 +1,3 @@
-// Package host accounts for the CPU time of a run's hosts: the run, the kernel, other
-// processes, CPU steal and idle time.
-//
-// It compares two readings of cumulative counters, taken as the measured window opens and
-// closes. Busy time comes from the scheduler's nanosecond accounting, and idle time is the
-// remainder. The columns of /proc/stat are a last resort because the timer tick samples
-// them, and a periodic schedule aliases with the tick. Since Linux 7.2 that includes the idle
-// column whenever an idle CPU keeps its tick, as it does with IDLE=poll.
 package host
 
 import (
