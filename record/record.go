@@ -1,6 +1,12 @@
 // Package record holds the record of one run: what was asked, where it ran,
 // what came out, and whether it can be trusted. loadgen writes it; sweep and
 // other readers need nothing but this package, and it imports nothing of the rig.
+//
+// Under emulated conditions, syncs per write count the nodes' calls. Packets and bytes per write
+// count the frames between sites, with headers, acknowledgements and heartbeats. On a real fleet
+// they count the disks' cache flushes and the TCP segments and payload between nodes, so they are
+// unknown for a disk without a volatile cache and for UDP. On a fleet, and in an overloaded run
+// that leaves requests unanswered, they include work on writes that were still in flight.
 package record
 
 import "time"

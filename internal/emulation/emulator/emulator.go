@@ -1,9 +1,3 @@
-// Package emulator delays packets between network namespaces and the syncs of nodes, and
-// accounts for its own accuracy.
-//
-// It needs no device, kernel module or privilege outside a user namespace: packet sockets
-// carry the frames, and seccomp notifications hold the syncs. One thread serves both and never
-// spins, because it shares its cores with the cluster. Other threads measure the size of syncs.
 package emulator
 
 import (

@@ -1,5 +1,12 @@
 // Package survey is the strategy of raftrig compare: for each product, the latency at a light
 // and at a moderate load, and the throughput ceiling.
+//
+// The search for the ceiling, which package results implements, raises the number of outstanding
+// requests until a step gains less than 10%, or saturates the CPU, the client or a link with a p50
+// of three times the floor. With DISK, it ends only when two steps together gain less than 10%,
+// because larger batches can use the disk better. If 256 requests already overwhelm the cluster or
+// a link, it steps down through 64, 16, 4 and 1 until two loads are served and the lower gains less
+// than 10%.
 package survey
 
 import (

@@ -1,0 +1,52 @@
+// Package emulator delays packets between network namespaces and the syncs of nodes, and
+// accounts for its own accuracy.
+//
+// It needs no device, kernel module or privilege outside a user namespace: packet sockets
+// carry the frames, and seccomp notifications hold the syncs. One thread serves both and never
+// spins, because it shares its cores with the cluster. Other threads measure the size of syncs.
+//
+// Measuring a sync can block on a file lock, for which no packet may wait. A node with
+// DURABLE=memory has no disk, so its syncs are not delayed. A spare node gets the largest round
+// trip and sync latency.
+//
+// # Timing errors
+//
+// A packet's delay and its error count from the kernel's timestamp. The error of a sync counts from
+// when the emulator reads its notification, and omits the wakeups before and after. The round trips
+// that a run reports as measured come from a TCP echo before the run, and include waking a process
+// at each end. In the published runs they therefore exceed an RTT of 1 ms by 0.17 ms, and one of 60
+// ms by 0.6 ms. Package loadgen judges the errors in verdict_emulation.go.
+//
+// # Disks
+//
+// Under DISK, a sync waits for the syncs before it, and then takes its latency or its transfer
+// time, whichever is longer. Only synced data is charged, so DURABLE=written is refused. With a
+// p99, 2% of the syncs get an exponentially distributed delay. If the nodes' latencies are unequal,
+// that p99 is the slowest node's, and the others' are in proportion.
+//
+// The nodes' files are on a tmpfs, which does not track dirty pages. Package disk finds the pages
+// of a sync according to how the product wrote them:
+//
+//   - Appends, also to preallocated or sparse files, advance the first hole in the file.
+//   - A write to a zeroed or recycled file advances the file position. If that has moved back, the
+//     size is a guess. The position is ignored while a file has had only pwrite.
+//   - Each call of pwrite and pwritev, as in bbolt, is intercepted.
+//   - For msync, pages are compared with their last contents. In a range over 2 MiB only appends
+//     are found, and the size is a guess.
+//   - What syncfs writes is not found, nor are overwrites through a mapping that is synced with
+//     fsync.
+//
+// A run has no figure for disk bytes if over 5% of a node's syncs were guessed, or if the nodes
+// synced less than half of what a majority must store. Without DISK, the diagnosis gets an
+// estimate: no write is intercepted, and each file is measured at most every 50 ms.
+//
+// Two tests of make test-slow check the model. These results are from two busy cores of an AMD
+// EPYC:
+//
+//   - Of 11 jobs of fio 3.33, ten are within 1% of the IOPS or throughput limit. A single writer
+//     whose latency equals the spacing of the operations is 5% below it (go test -v
+//     ./internal/emulation/emulator -run Fio).
+//   - The FUSE disk of package power knows its dirty pages. The synced bytes of ten products agree
+//     with it within 0.3%, and braft was not checked (go test -v ./power -run SyncedBytes, after
+//     make build).
+package emulator
