@@ -1,5 +1,3 @@
-// Package effect says in what build B is better or worse than build A: in speed, which
-// package stats tests, and in what the servers use.
 package effect
 
 import (
