@@ -1,6 +1,13 @@
 // Package report renders runs as a self-contained HTML page: the products side by side under
 // each set of conditions, predictions, and the runs behind them. It writes one file, or a site
 // with a page per run. Host names and addresses are removed unless they are asked for.
+//
+// The best figure of a column shares first place with all that tie with it. The best of the rest
+// takes the next free place and shares it in the same way. Ties therefore do not chain: single runs
+// of 100, 104, 108 and 112 ms are placed 1, 1, 3 and 3. Failover times require at least nine
+// crashes of the leader alone. The charts of latency against rate leave out INVALID runs other than
+// overload, and runs in which neither the writes nor the history passed the safety check. Without
+// JavaScript, the page shows the selection at which it opens, and no calculator.
 package report
 
 import (
