@@ -1,5 +1,14 @@
 package loadgen
 
+// Besides the rules in the package comment, a run keeps these invariants:
+//
+//   - The send path never waits for a reply. Under back-pressure a request waits in its slot, in order.
+//   - A closed loop drops nothing.
+//   - The per-second series counts events when they happen, whichever window their request belongs to.
+//   - A client reads its sockets on the lane's thread, because a hand-off costs tens of microseconds
+//     on a busy host. That is why package h2 exists.
+//   - After Ctrl-C, a dead cluster or a full disk, the summary and the record are still written.
+
 import (
 	"errors"
 	"fmt"

@@ -13,4 +13,43 @@
 // A Makefile may add prerequisites to a command, or replace its recipe. Such a command
 // is run through make, so that the hook takes effect. So is every command of a
 // Makefile that does not include common.mk.
+//
+// Nothing is built between the runs of a plan. No shell interprets an option's value: recipes
+// pass it through quote, split or flag of words.mk.
+//
+// # Commands
+//
+//   - A failed or interrupted start stops what it has started.
+//   - A command holds a lease on each host of its own cluster, so that the nodes stop if it is
+//     killed. If the lease is killed too, the next command that takes the turn (turn.go) cleans up.
+//   - Only a client on the user's command line starts a temporary cluster. A plan's runs never do.
+//   - A cluster keeps its size until stop, because another CLUSTER would address part of it.
+//   - The client always runs through "fleet client", so one code path serves every kind of fleet.
+//   - With FORMAT=json, all output goes to the standard error, except that of the one program that
+//     is given Streams.Result. A command that has a result is listed in option.Results.
+//   - start passes the servers' options to fleet, which keeps them for cluster.options of each record.
+//
+// Every built-in server translates or refuses NODE_FLAGS, which docs/frontend.md lists. Package
+// loadgen/host finds the disks to measure from these flags. A node's number is never reused after
+// it has left the cluster.
+//
+// # Unmodified servers
+//
+// http.mk passes a server's description to http-client. Package internal/load/httpapi parses it, and
+// internal/load/httpclient is the System and the self-test. No other part of a run knows of HTTP, so
+// reading keys back and the next paragraph apply to clients in Go too.
+//
+// This package gives fleet a started.Setup, which each node's host keeps: the configuration's
+// template, the data folder and the Makefile's declarations. Before a client runs, fleet asks the
+// hosts who holds the ports. Package internal/load/cluster then clears Foreign on raftrig's own
+// nodes, and fills in what they do not report.
+//
+// # Conditions
+//
+// With emulated conditions, raftrig builds what a command line needs and runs that line again inside
+// "fleet alone", so no comparison or product knows of them. The inventory of that private fleet
+// carries them, and internal/emulation/emulator runs as one of its processes. Each node hands the
+// emulator a seccomp listener when it starts. The client reads the emulator's counters as the
+// measured window opens and closes. For a script with power-off, a further process serves the disks
+// of package power.
 package rig

@@ -1,5 +1,10 @@
 // Package check has the result of a check, and the only rule by which results are combined.
 // A pass requires evidence, so whatever was left unset, omitted or not understood is not checked.
+//
+// Several results combine to the least favorable. Only what no correct system could have answered is
+// a violation. Package internal/results/proof applies this to a record, including the properties that
+// the record lacks, and outputs only present its answer. TestLessEvidenceIsNeverMoreFavorable removes
+// parts of records, and fails if an output gains a favorable statement.
 package check
 
 import (

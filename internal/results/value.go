@@ -1,5 +1,3 @@
-// Package results computes latency, throughput, CPU time and failover time from records.
-// Every output presents its values, and derives none of its own. See Results in docs/design.md.
 package results
 
 import (

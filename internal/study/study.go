@@ -1,12 +1,3 @@
-// Package study is the runner of all comparisons. A [Strategy] selects the next run and
-// reports the results; a [Plan] does everything else, in the same way for all of them:
-//
-//   - Subjects are built before the first run, and their runs are interleaved.
-//   - Servers that start slowly are warmed up by the client that measures them.
-//   - Each finished run is logged, so the same command resumes. Other settings are refused.
-//   - A run whose stored result is gone is made again, unless it found a safety violation.
-//   - A safety violation, or a build that changes between runs, ends that subject.
-//   - A subject without a VALID run, or with a fault step that was not made, is no success.
 package study
 
 import (

@@ -1,5 +1,9 @@
 package join
 
+// With several clients, the schedule, keys and write numbers depend only on the lane. No duration is
+// computed from two clocks, and remote histories are widened by the clock uncertainty, so that no
+// unobserved order is claimed. A run that has lost a client is not checked for safety.
+
 import (
 	"context"
 	"crypto/rand"

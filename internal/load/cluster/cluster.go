@@ -1,6 +1,6 @@
 // Package cluster asks the nodes of a running cluster for their status: once, until a condition
 // holds, or periodically throughout a run. It also defines the conditions under which a cluster
-// counts as settled; see settled.go.
+// counts as settled; see settled.go. All status requests of a run go through this package.
 package cluster
 
 import (

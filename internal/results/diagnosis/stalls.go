@@ -1,5 +1,8 @@
 package diagnosis
 
+// The tail has one rule, which gives each slow period to the interruption or activity that coincides
+// with it. A new cause of the tail is therefore a row in this file or in workloads.go.
+
 import (
 	"slices"
 

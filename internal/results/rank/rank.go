@@ -1,5 +1,3 @@
-// Package rank groups runs by the roles that package record declares for their settings, and
-// defines which products may be ranked together. See docs/rules.md.
 package rank
 
 import (

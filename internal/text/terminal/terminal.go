@@ -6,6 +6,10 @@
 // which puts a pipe in place of its standard streams. All processes write their text to that
 // pipe, and their progress as marked lines. Progress therefore takes the same route as error
 // messages, through make, namespaces and ssh.
+//
+// The outermost process fits the text to the width, and so must never replace itself by another
+// program. No command lays out its result for a terminal. The client only selects the short summary
+// if its output leads to that pipe, also over ssh.
 package terminal
 
 import (

@@ -1,0 +1,31 @@
+// Package study is the runner of all comparisons. A [Strategy] selects the next run and
+// reports the results; a [Plan] does everything else, in the same way for all of them:
+//
+//   - Subjects are built before the first run, and their runs are interleaved.
+//   - Servers that start slowly are warmed up by the client that measures them.
+//   - Each finished run is logged, so the same command resumes. Other settings are refused.
+//   - A run whose stored result is gone is made again, unless it found a safety violation.
+//   - A safety violation, or a build that changes between runs, ends that subject.
+//   - A subject without a VALID run, or with a fault step that was not made, is no success.
+//
+// sweep, edge, ab, faults, compare, choose, operations and reproduce are strategies. A [Subject] is
+// one thing that is compared: a product, or a side of ab. Logs, identities and failures are kept per
+// subject, so a further dimension of a comparison is a field of Subject that becomes part of its name.
+//
+// A strategy's state depends only on the results that it was given, so a plan resumes by replaying
+// them. The log is a journal. For sweep and faults it is a .plan file together with the CSV file
+// that is their result.
+//
+// A strategy lists its likely further runs with Ahead. The runner adds starts, pauses and JIT
+// warm-ups to that estimate, and corrects it by each finished run. A terminal also gets the results
+// so far. They have only figures, because a significance test that is repeated after every run
+// exceeds its false-positive rate.
+//
+// defineQuick in package comparison gives a comparison its defaults for QUICK=1 and the plan name
+// NAME-quick. Its report adds a quick.Note, which states the omissions and the uncertainty. Its
+// records are marked, so that the report page does not pool them with others.
+//
+// The random search is no strategy. It runs faults once per round, so each round has its own plan
+// and private fleet, and a saved command is the one that failed. Rounds run concurrently, but one
+// goroutine generates and counts them.
+package study
