@@ -1,15 +1,3 @@
-// Testrun runs the repository's test suites from its root directory.
-//
-//	testrun [flags] short               make test: lint, unit tests and a real cluster
-//	testrun [flags] ci [STAGE...]       the stages of .ci/run that follow make test
-//	testrun prebuild                    the Rust and Java servers, at low priority beside make test
-//	testrun [flags] slow [PRODUCT...]   make test-slow: every test, or those of the PRODUCTs
-//	testrun [flags] soak PRODUCT...     make soak
-//
-// Unit tests run under go test and gotestsum. Cluster tests run as jobs of this program, from
-// binaries that it has built before, because go test compiles while its tests run.
-//
-// See docs/testing.md.
 package main
 
 import (

@@ -1,5 +1,10 @@
 // Package doctest finds the raftrig and make commands in Markdown pages, so that tests can
 // validate them with the programs' own parsers.
+//
+// TestDocumentedCommands does that without running them. Each block or code span starts in the
+// repository's root. PRODUCT, COMMAND, K and ... are placeholders, and a code span may name a command
+// without its required options. Shell syntax that this package cannot read fails the test. Server
+// flags and the existence of files are not checked.
 package doctest
 
 import (

@@ -6,6 +6,8 @@
 // Under go test, in a soak and in the rerun, a marked failure is an ordinary one. In testrun's
 // first attempt it is written to a file instead, so the test's own status still shows whether
 // anything else failed.
+//
+// A marked failure needs evidence: a lost leadership, or a stall that [Watch] has seen.
 package noise
 
 import (

@@ -2,6 +2,9 @@
 //
 // Go reruns a package when its test binary, or a file that the test process has opened, changes.
 // It cannot see what a child process reads. See docs/testing.md.
+//
+// The unit stages therefore refuse make, cargo, Java and terraform. Declare a script that only a
+// child process reads with [Input].
 package short
 
 import (
