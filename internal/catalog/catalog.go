@@ -1,5 +1,3 @@
-// Package catalog lists the built-in products, as each declares itself in the builtin.mk of
-// its folder. The files are embedded, so every program has them without a checkout or make.
 package catalog
 
 import (
