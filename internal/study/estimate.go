@@ -35,8 +35,10 @@ const (
 	usualCluster, usualChecks = 2500 * time.Millisecond, time.Second
 	// A cluster's first JIT warm-up takes usualJIT, and a later one little more than its minimum.
 	usualJIT, usualLaterJIT = 130 * time.Second, 25 * time.Second
-	clientWindow            = 30 * time.Second
 )
+
+// ClientWindow is the client's default MEASURE.
+const ClientWindow = 30 * time.Second
 
 // Timing estimates the time of one subject's runs.
 type Timing struct {
@@ -61,7 +63,7 @@ type Timing struct {
 // Of returns the time of the runs, with their clusters' starts and their warm-ups.
 func (t *Timing) Of(work ...Work) (total time.Duration) {
 	if t.window == 0 {
-		t.window = t.duration("MEASURE", clientWindow)
+		t.window = t.duration("MEASURE", ClientWindow)
 		if steps, err := fault.Read(t.Option("FAULTS"), fault.AnyNode); err == nil && len(steps) > 0 {
 			t.window = max(t.window, steps.Usual())
 		}
@@ -218,6 +220,6 @@ func (s *Subject) Left(runs int, each time.Duration) time.Duration {
 //
 // Deprecated: use PlanEnds.
 func (s *Subject) Ends(runs int, length time.Duration) string {
-	length = cmp.Or(length, s.Seconds("WARMUP", clientWarmup)+s.Seconds("MEASURE", clientWindow))
+	length = cmp.Or(length, s.Seconds("WARMUP", clientWarmup)+s.Seconds("MEASURE", ClientWindow))
 	return Ends(s.Left(runs, length+5*time.Second))
 }

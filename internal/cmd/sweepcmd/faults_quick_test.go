@@ -34,7 +34,7 @@ func TestEstimateWithoutACluster(t *testing.T) {
 	l.sweep("inject -product slow -name done -repeats 1 --").expect(0)
 	for args, minutes := range map[string]float64{
 		"--": 25, "-quick --": 1, "-quick -election-timeout 3s -repeats 2 --": 3, "-name done -repeats 1 --": 0, "-repeats 0 --": 0,
-		"-- FAULTS=random": 10, "-quick -- FAULTS=random": 2, "-quick -limit 7m -- FAULTS=random": 7, "-rounds 3 -- FAULTS=random": 0,
+		"-- FAULTS=random": 11, "-quick -- FAULTS=random": 3, "-quick -limit 40s -- FAULTS=random": 1, "-limit 15s -- FAULTS=random": 1, "-rounds 3 -- FAULTS=random": 0,
 	} {
 		got := Estimate(t.Context(), append([]string{"inject", "-root", l.root, "-product", "slow"}, strings.Fields(args)...))
 		if got.Round(time.Minute).Minutes() != minutes {

@@ -53,14 +53,14 @@ func defineFaults(f *flag.FlagSet) planner {
 		}
 		if searches {
 			if c.Estimate != nil {
-				*c.Estimate = searchTime(searching, quick.on)
+				*c.Estimate = search.Limits{Time: searchTime(searching, quick.on)}.Usual()
 			}
 			return nil, searching.prepare(c, subject, sheet, properties)
 		}
 		if name := searching.given(option.SearchOptions...); name != "" { // it may be meant for another command of the line
 			fmt.Fprintf(c.Stderr, "note: faults reads %s only with FAULTS=random\n", name)
 		}
-		quick.shorten(c, subject, quickFaultWarmup, fullWindow)
+		quick.shorten(c, subject, quickFaultWarmup, study.ClientWindow)
 		subject.Executor = logKeeper{subject.Executor, c.eng, c.Stderr}
 		s := &faultRuns{schedule: c.scheduled(sheet, subject), notes: c.Stderr, quick: quick.on}
 		if *failOn != "" {

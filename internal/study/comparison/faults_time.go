@@ -10,7 +10,7 @@ import (
 
 // scriptWindow is the usual measured window of a run with these steps.
 func scriptWindow(subject *study.Subject, steps fault.Script) time.Duration {
-	return max(subject.Seconds("MEASURE", fullWindow), steps.Usual())
+	return max(subject.Seconds("MEASURE", study.ClientWindow), steps.Usual())
 }
 
 // forecast estimates the runs that are left, without a build or a cluster. It is 0 for a bad script.

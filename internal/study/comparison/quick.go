@@ -67,16 +67,13 @@ func (q *quickMode) shorten(c *command, s *study.Subject, warmup, measure time.D
 	s.Knobs = c.eng.Knobs
 }
 
-// fullWindow is the client's default MEASURE.
-const fullWindow = 30 * time.Second
-
 // shorterWindow says what a subject's runs leave out of the default window, or returns "".
 func shorterWindow(s *study.Subject, run string) string {
-	window := s.Seconds("MEASURE", fullWindow)
-	if window >= fullWindow {
+	window := s.Seconds("MEASURE", study.ClientWindow)
+	if window >= study.ClientWindow {
 		return ""
 	}
-	return fmt.Sprintf("%v of each %s's %v, and so rare stalls such as snapshots", fullWindow-window, run, fullWindow)
+	return fmt.Sprintf("%v of each %s's %v, and so rare stalls such as snapshots", study.ClientWindow-window, run, study.ClientWindow)
 }
 
 // isQuick reports whether a comparison's flags select its quick mode.

@@ -91,15 +91,12 @@ func (s *Search) explore(ctx context.Context) error {
 	}
 }
 
-// usualRound is about how long a round takes, and so how long a search lasts beyond its time limit.
-const usualRound = 30 * time.Second
-
 func (s *Search) showProgress(u underWay) {
 	r := s.result
 	text := fmt.Sprintf("%s done, %d running, %s, %s", plural(r.Rounds, "round"), u.rounds, plural(r.Covered.faults(), "fault"), plural(len(r.Findings), "finding"))
 	switch l := s.Limits; {
 	case l.Time > 0:
-		terminal.Forecast(text, max(time.Second, l.Time+usualRound-s.elapsed()))
+		terminal.Forecast(text, max(time.Second, l.Usual()-s.elapsed()))
 	case l.Rounds > 0:
 		terminal.Plan(text, r.Rounds, l.Rounds)
 	default:

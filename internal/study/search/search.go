@@ -36,6 +36,17 @@ type Limits struct {
 	Rounds, Faults int
 }
 
+// usualRound is about how long a round takes, and so how long a search lasts beyond its time limit.
+const usualRound = 30 * time.Second
+
+// Usual returns the time of a search that finds nothing, or 0 if it has no time limit.
+func (l Limits) Usual() time.Duration {
+	if l.Time == 0 {
+		return 0
+	}
+	return l.Time + usualRound
+}
+
 // Search is one search of one product.
 type Search struct {
 	Product string
