@@ -1,4 +1,4 @@
-//! The flags that every server has (docs/design.md), and the values of a server's own.
+//! The flags that every server has (docs/frontend.md), and the values of a server's own.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
