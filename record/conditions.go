@@ -127,6 +127,9 @@ func (c Conditions) identity() string {
 	if c.Zones > 0 {
 		words = append(words, fmt.Sprint(c.Zones, " zones"))
 	}
+	if c.Disk != nil && c.Disk.Interleaved {
+		words = append(words, "interleaved")
+	}
 	return strings.TrimSpace(strings.Join(append(words, c.Congestion), " "))
 }
 

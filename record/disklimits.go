@@ -15,6 +15,9 @@ type DiskLimits struct {
 	// The disk does nothing for StallUS in every StallEveryUS.
 	StallUS      float64 `json:"stall_us,omitempty"`
 	StallEveryUS float64 `json:"stall_every_us,omitempty"`
+	// Interleaved means that concurrent syncs share the limits, one operation at a time. It is
+	// false without limits, and in older records, whose syncs were served whole and in order.
+	Interleaved bool `json:"interleaved,omitempty"`
 }
 
 // option returns the value of DISK.

@@ -36,7 +36,7 @@ func (b *board) family() string {
 	if c == nil || len(c.RTTUS) != 1 || b.p50 == nil {
 		return ""
 	}
-	return fmt.Sprint(rank.Key(b.place, "topology"), b.runs[0].profile(), b.rate, c.Options()[1:], c.Zones, c.Congestion)
+	return fmt.Sprint(rank.Key(b.place, "topology"), b.runs[0].profile(), b.rate, c.Options()[1:], c.Zones, c.Congestion, c.Disk != nil && c.Disk.Interleaved)
 }
 
 // distances charts the boards' own entries, wherever there are at least two round trips.

@@ -60,6 +60,7 @@ func setDisk(c *record.Conditions, value string, keepLatency bool) error {
 	if d.P99US = cmp.Or(d.P99US, d.tail*latency); d.P99US > 0 && (d.P99US < 1.5*latency || d.P99US > us(maxDelay)) {
 		return fmt.Errorf("expected a p99 from 1.5 times the latency of %v to %v", c.Sync(0), maxDelay)
 	}
+	d.Interleaved = d.IOPS > 0 || d.BytesPerS > 0
 	if d.DiskLimits != (record.DiskLimits{}) { // a latency alone is SYNC_LATENCY
 		c.Disk = &d.DiskLimits
 	}

@@ -5,6 +5,8 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+
+	"raftrig/record"
 )
 
 func TestDisk(t *testing.T) {
@@ -33,6 +35,22 @@ func TestDisk(t *testing.T) {
 	} {
 		if c, err := parse(strings.Split("DISK="+value, ";")...); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, %v; want an error with %q", value, c, err, want)
+		}
+	}
+}
+
+// Older records lack Interleaved, and are comparable only if their disk had no limits.
+func TestDiskModelIsPartOfTheIdentity(t *testing.T) {
+	for value, differs := range map[string]bool{"gp3": true, "500iops": true, "20MiB/s": true, "stall=1s/30s,p99=9ms": false} {
+		c, err := parse("DISK=" + value)
+		if err != nil {
+			t.Fatal(err)
+		}
+		r := record.Run{Conditions: c, Cluster: record.Cluster{Emulated: true}}
+		current := r.Identity().In(record.SplitsTables)
+		c.Disk.Interleaved = false
+		if d := current.Differences(r.Identity().In(record.SplitsTables)); (len(d) > 0) != differs {
+			t.Errorf("%s: the differences are %v", value, d)
 		}
 	}
 }

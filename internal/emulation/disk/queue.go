@@ -4,6 +4,7 @@ package disk
 import (
 	"math"
 	"math/rand/v2"
+	"slices"
 
 	"raftrig/record"
 )
@@ -27,7 +28,8 @@ type Write struct {
 	Guessed bool
 }
 
-// Queue serves one node's syncs in order. Without limits, none waits for another.
+// Queue serves one node's syncs round-robin, one operation at a time, so that a small sync does
+// not wait for all of a large one. Without limits, none waits for another.
 //
 // Times are in nanoseconds. The queue runs on a clock that stands still during stalls.
 type Queue struct {
@@ -36,7 +38,30 @@ type Queue struct {
 	stall, period, stallAt int64
 	random                 *rand.Rand
 
+	// busyUntil and work do not depend on the order of the operations.
 	busyUntil, work int64
+	// round has the syncs that occupy the disk until busyUntil, in the order of their next
+	// operations. The first one's operation has been in progress since servedAt.
+	round    []pending
+	servedAt int64
+}
+
+// pending is what remains of a sync.
+type pending struct {
+	id uint64
+	// Its ios operations occupy the disk for left, in equal parts.
+	ios, left int64
+	// due is when it completes unless another sync arrives.
+	due int64
+}
+
+// occupies returns how long its next n operations occupy the disk, or all if it has fewer.
+func (p pending) occupies(n int64) int64 {
+	if n >= p.ios {
+		return p.left
+	}
+	// The last operations get the remainder, so that the sum is the same in any number of steps.
+	return n*(p.left/p.ios) + max(0, n-(p.ios-p.left%p.ios))
 }
 
 // NewQueue returns the queue of a node.
@@ -52,15 +77,56 @@ func NewQueue(c record.Conditions, node int, seed uint64) *Queue {
 	return q
 }
 
-// Submit returns when a sync that begins at a time completes.
-func (q *Queue) Submit(at int64, w Write) (due int64) {
+// Submit returns when a sync that begins at a time completes, unless a later one delays it.
+// It calls postpone with the id and the new completion time of each sync that this one delays.
+func (q *Queue) Submit(id uint64, at int64, w Write, postpone func(id uint64, due int64)) (due int64) {
+	at = q.running(at)
+	q.advance(at)
 	ios := max(1, w.IOs) // a clean file still costs a flush
-	start, transfer := max(q.running(at), q.busyUntil), atRate(w.Bytes, q.limits.BytesPerS)
-	// A sync that is slightly late keeps its turn, so that jitter does not lower the IOPS.
-	turn, spacing := max(start-int64(q.latency/2), q.busyUntil), atRate(ios, q.limits.IOPS)
-	q.busyUntil, q.work = max(start+transfer, turn+spacing), q.work+max(transfer, spacing)
+	transfer := atRate(w.Bytes, q.limits.BytesPerS)
+	s := pending{id: id, ios: ios, left: q.reserve(at, transfer, atRate(ios, q.limits.IOPS))}
 	// The IOPS limit spaces operations, and so does not delay the first.
-	return q.elapsed(start + max(q.drawLatency(), transfer, atRate(ios-1, q.limits.IOPS)))
+	s.due = q.servedAt + max(q.drawLatency(), transfer, atRate(ios-1, q.limits.IOPS))
+	// It joins the end of the round, so each of its operations follows one of every other sync.
+	for i := range q.round {
+		other := &q.round[i]
+		s.due += other.occupies(ios)
+		if delay := s.occupies(other.ios - 1); delay > 0 {
+			other.due += delay
+			postpone(other.id, q.elapsed(other.due))
+		}
+	}
+	if s.left > 0 {
+		q.round = append(q.round, s)
+	}
+	return q.elapsed(s.due)
+}
+
+// reserve charges a sync to the limits, and returns how much longer the disk is now occupied.
+func (q *Queue) reserve(at, transfer, spacing int64) int64 {
+	start := max(at, q.busyUntil)
+	// A sync that is slightly late keeps its turn, so that jitter does not lower the IOPS.
+	turn := max(start-int64(q.latency/2), q.busyUntil)
+	q.busyUntil, q.work = max(start+transfer, turn+spacing), q.work+max(transfer, spacing)
+	return q.busyUntil - start
+}
+
+// advance serves the operations that have ended by a time.
+func (q *Queue) advance(to int64) {
+	if to >= q.busyUntil {
+		q.round, q.servedAt = q.round[:0], to
+	}
+	for len(q.round) > 0 {
+		s := q.round[0]
+		took := s.occupies(1)
+		if q.servedAt+took > to {
+			return
+		}
+		q.servedAt, s.ios, s.left = q.servedAt+took, s.ios-1, s.left-took
+		if q.round = slices.Delete(q.round, 0, 1); s.ios > 0 {
+			q.round = append(q.round, s)
+		}
+	}
 }
 
 // Busy returns how long the limits have occupied the disk until a time after the last Submit.

@@ -19,7 +19,9 @@ type heldSync struct {
 	listener
 	id         uint64
 	began, due instant
-	write      disk.Write
+	// extra is the part of due that a fault has added.
+	extra int64
+	write disk.Write
 }
 
 // event is what another goroutine tells the loop about a listener or its sync.
@@ -121,13 +123,19 @@ func (d *disks) detach(l listener) {
 	unix.Close(l.fd)
 }
 
+// hold queues a sync, which may postpone others of its node.
 func (d *disks) hold(h heldSync) {
-	extra := d.extra[h.node-1].Load()
-	if extra > 0 {
+	if h.extra = d.extra[h.node-1].Load(); h.extra > 0 {
 		d.audit.slowed[h.node-1].Add(1)
 	}
 	d.mu.Lock()
-	h.due = d.queues[h.node-1].Submit(h.began, h.write) + extra
+	h.due = d.queues[h.node-1].Submit(h.id, h.began, h.write, func(id uint64, due instant) {
+		for i := range d.held { // it is absent if its process has ended
+			if other := &d.held[i]; other.id == id && other.node == h.node {
+				other.due = due + other.extra
+			}
+		}
+	}) + h.extra
 	d.mu.Unlock()
 	d.held = append(d.held, h)
 }

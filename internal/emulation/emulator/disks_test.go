@@ -76,6 +76,24 @@ func TestDiskChargesAppendsAndOverwrites(t *testing.T) {
 	}
 }
 
+// A log's sync does not wait for a snapshot that takes a minute.
+func TestSmallSyncOvertakesALargeOne(t *testing.T) {
+	dir := start(t, "DISK=512KiB/s")
+	dd := func(name, size string) *exec.Cmd {
+		return exec.CommandContext(t.Context(), "dd", "if=/dev/zero", "of="+dir+"/"+name, "bs="+size, "count=1", "conv=fsync")
+	}
+	snapshot := dd("snapshot", "30M")
+	if err := <-emulatortest.AsNode(dir, 2, snapshot.Start); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = snapshot.Wait() })
+	observeUntil(t, dir, func(v map[string]float64) bool { return v[signals.SyncLongest] > 0 })
+	if err := <-emulatortest.AsNode(dir, 2, dd("log", "4k").Run); err != nil {
+		t.Fatal(err)
+	}
+	observeUntil(t, dir, func(v map[string]float64) bool { return v[signals.Syncs] == 1 && v[signals.DiskBytes] == 4096 })
+}
+
 // The monitor sees a sync that is stuck far beyond the requested latency, until its process is killed.
 func TestMonitorSeesASyncInProgress(t *testing.T) {
 	for option, bytes := range map[string]float64{"SYNC_LATENCY=1ms": 64 << 10, "DISK=gp3": 0} {

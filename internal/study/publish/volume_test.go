@@ -100,4 +100,10 @@ func TestVolume(t *testing.T) {
 	if err := Write(t.Context(), dir); err == nil || !strings.Contains(err.Error(), "SIZE=64") {
 		t.Errorf("unlike runs share the table (%v)", err)
 	}
+
+	newer := volumeRuns(t, "other", func(r *record.Run) { r.Conditions.Disk.Interleaved = true })
+	put(t, root, map[string]string{archive: archiveOf(t, nil, append(entries, newer...)...)})
+	if err := Write(t.Context(), dir); err == nil || !strings.Contains(err.Error(), "without interleaved syncs") {
+		t.Errorf("two disk models share the table (%v)", err)
+	}
 }

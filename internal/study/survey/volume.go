@@ -28,6 +28,9 @@ func ReadVolumes(dir string) (map[string]Volume, error) {
 			return fmt.Errorf("%s was measured without DISK: remove it", name)
 		}
 		shared := map[string]string{"setup": fmt.Sprintf("%v SIZE=%d", r.Conditions, r.Knobs.Size)}
+		if !r.Conditions.Disk.Interleaved {
+			shared["setup"] += " without interleaved syncs"
+		}
 		if r.Knobs.Mode == "open" {
 			shared["rate"] = fmt.Sprint("RATE=", r.Knobs.Rate)
 		}
