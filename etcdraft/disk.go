@@ -6,9 +6,12 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"sync"
+	"syscall"
 
 	hraft "github.com/hashicorp/raft"
 	pb "go.etcd.io/raft/v3/raftpb"
@@ -206,7 +209,7 @@ func (d *disk) saveSnapshot(snap *pb.Snapshot, state io.WriterTo) error {
 	}
 	sink, err := d.wal.Snapshots.Create(1, index, meta.GetTerm(), configurationOf(meta.GetConfState()), 0, noAddresses{})
 	if err == nil {
-		if _, err = state.WriteTo(sink); err != nil {
+		if err = d.writeState(sink, state); err != nil {
 			sink.Cancel()
 		} else {
 			err = sink.Close()
@@ -217,6 +220,24 @@ func (d *disk) saveSnapshot(snap *pb.Snapshot, state io.WriterTo) error {
 	}
 	d.saved = index
 	return nil
+}
+
+// writeState fills a sink, which itself syncs only when it is closed and does not expose its file.
+func (d *disk) writeState(sink hraft.SnapshotSink, state io.WriterTo) error {
+	file, err := os.OpenFile(filepath.Join(d.dir, "snapshots", sink.ID()+".tmp", "state.bin"), os.O_WRONLY, 0)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	_, err = state.WriteTo(&syncingWriter{Writer: sink, sync: func() error {
+		// The emulated disk follows the position of each descriptor that is synced. If this one
+		// stayed at 0, the sink's own sync would be charged for the whole file again.
+		if _, err := file.Seek(0, io.SeekEnd); err != nil {
+			return err
+		}
+		return os.NewSyscallError("fdatasync", syscall.Fdatasync(int(file.Fd())))
+	}})
+	return err
 }
 
 // loadSnapshot restores the state from the last snapshot and returns its metadata, which
