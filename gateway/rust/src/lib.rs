@@ -24,4 +24,5 @@ pub mod rounds;
 pub mod snapshot;
 pub mod state;
 pub mod status;
+mod syncing;
 pub mod testing;

@@ -10,6 +10,7 @@ use std::path::{Path, PathBuf};
 use crate::codec::{Input, Malformed};
 use crate::data::sync_dir;
 use crate::state::{Incoming, Map, State};
+use crate::syncing::SyncingWriter;
 
 const MAGIC: &[u8; 8] = b"rrigsnp2";
 /// Larger than any part can be.
@@ -55,7 +56,8 @@ impl SnapshotFile {
     }
 
     fn write(&self, meta: Vec<u8>, state: &State<impl Map>, path: &Path) -> io::Result<()> {
-        let mut file = File::create(path)?;
+        let created = File::create(path)?;
+        let mut file = SyncingWriter::new(&created, || created.sync_data());
         file.write_all(MAGIC)?;
         file.write_all(&self.owner.to_le_bytes())?;
         let mut part = meta;
@@ -67,7 +69,7 @@ impl SnapshotFile {
             let more = chunks.next_chunk(&mut part);
             write_part(&mut file, &part)?;
             if !more {
-                return file.sync_all();
+                return created.sync_all();
             }
         }
     }

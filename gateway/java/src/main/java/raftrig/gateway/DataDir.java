@@ -88,11 +88,11 @@ public final class DataDir implements Closeable {
         return m.matches() ? m.group(1) + " node " + m.group(2) + " of " + m.group(3) : "another product, or identity.json is damaged";
     }
 
-    /** Makes a file appear with its whole content or not at all. It is on the disk when this returns. */
+    /** Makes a file appear with its whole content or not at all. It is synced in pieces, and is on the disk when this returns. */
     public static void writeSynced(Path file, Content content) throws IOException {
         Path partial = file.resolveSibling(file.getFileName() + ".new");
         try (FileChannel channel = FileChannel.open(partial, CREATE, WRITE, TRUNCATE_EXISTING)) {
-            content.writeTo(Channels.newOutputStream(channel));
+            content.writeTo(new SyncingStream(Channels.newOutputStream(channel), () -> channel.force(false)));
             channel.force(true);
         } catch (IOException e) {
             Files.deleteIfExists(partial); // a full disk needs the space

@@ -32,7 +32,7 @@ final class Tests {
         root = Files.createTempDirectory("raftrig-test");
         int passed = 0;
         int failed = 0;
-        for (Class<?> suite : List.of(StoreTest.class, NodeTest.class, FrontEndTest.class)) {
+        for (Class<?> suite : List.of(StoreTest.class, SyncingStreamTest.class, NodeTest.class, FrontEndTest.class)) {
             for (Method test : suite.getDeclaredMethods()) {
                 try {
                     if (test.getName().startsWith("test")) {
