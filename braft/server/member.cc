@@ -2,35 +2,15 @@
 
 #include <cerrno>
 #include <cstring>
-#include <fcntl.h>
-#include <unistd.h>
 #include <utility>
 
 #include <braft/util.h>
 #include <brpc/closure_guard.h>
 #include <bthread/bthread.h>
 
+#include "files.h"
+
 namespace raftrig {
-namespace {
-
-constexpr size_t kFileBuffer = 256 << 10;
-
-// WithFile opens a file for f, and closes it. On false, errno has the reason.
-bool WithFile(const std::string& path, bool write, const std::function<bool(FILE*)>& f) {
-  const int flags = write ? O_WRONLY | O_CREAT | O_TRUNC : O_RDONLY;
-  const int fd = open(path.c_str(), flags | O_CLOEXEC, 0600);
-  FILE* const file = fd < 0 ? nullptr : fdopen(fd, write ? "w" : "r");
-  if (file == nullptr) return false;
-  std::vector<char> buffer(kFileBuffer);
-  setvbuf(file, buffer.data(), _IOFBF, buffer.size());
-  const bool ok = f(file);
-  const int why = errno;
-  if (fclose(file) != 0 && ok) return false;
-  errno = why;
-  return ok;
-}
-
-}  // namespace
 
 struct Member::SaveTask {
   Member* member;
@@ -54,10 +34,7 @@ void* Member::Save(void* arg) {
   const std::unique_ptr<SaveTask> task(static_cast<SaveTask*>(arg));
   Member& m = *task->member;
   const std::string path = task->writer->get_path() + "/" + m.file_;
-  const auto write = [&](FILE* file) {
-    return task->write(file) && fflush(file) == 0 && (!m.sync_ || fsync(fileno(file)) == 0);
-  };
-  if (!WithFile(path, true, write)) {
+  if (!WriteStream(path, m.sync_, task->write)) {
     task->done->status().set_error(errno, "write %s: %s", path.c_str(), strerror(errno));
     LOG(ERROR) << task->done->status();
   } else if (task->writer->add_file(m.file_) != 0) {
@@ -80,7 +57,7 @@ int Member::on_snapshot_load(braft::SnapshotReader* reader) {
   if (reader->load_meta(&meta) != 0) return EIO;
   index_ = meta.last_included_index();
   const auto read = [&](FILE* file) { return Restore(file, index_); };
-  if (!WithFile(reader->get_path() + "/" + file_, false, read)) {
+  if (!ReadStream(reader->get_path() + "/" + file_, read)) {
     LOG(ERROR) << reader->get_path() << " is damaged, or is from another version or front end of "
                << "this server: remove the node's data";
     return EINVAL;

@@ -1,5 +1,6 @@
 // The parts of the server that need no cluster. Prints what fails, and exits 1.
 
+#include <algorithm>
 #include <cerrno>
 #include <cstddef>
 #include <cstdio>
@@ -9,6 +10,7 @@
 #include <random>
 #include <sstream>
 #include <string>
+#include <unistd.h>
 #include <vector>
 
 #include <gflags/gflags.h>
@@ -16,12 +18,26 @@
 #include "build.h"
 #include "compactor.h"
 #include "expect.h"
+#include "files.h"
 #include "machine.h"
 #include "messages.h"
 #include "options.h"
 #include "requests.h"
 #include "state.h"
 #include "status.pb.h"
+
+// These replace the C library's syncs. They record the file's position, and can fail.
+static std::vector<size_t> synced_at;
+static int fdatasync_error = 0;
+extern "C" int fsync(int fd) {
+  synced_at.push_back(static_cast<size_t>(lseek(fd, 0, SEEK_CUR)));
+  return 0;
+}
+extern "C" int fdatasync(int fd) {
+  if (fdatasync_error == 0) return fsync(fd);
+  errno = fdatasync_error;
+  return -1;
+}
 
 namespace raftrig {
 namespace {
@@ -250,6 +266,36 @@ void TestProfiles() {
   EXPECT(!Parse({"-frontend=common", "-port=1", "-raft-port=8300", "-profile=stock"}).first.memory_log);
 }
 
+void TestSyncsInPieces() {
+  char path[] = "/tmp/raftrig-test-XXXXXX";
+  close(mkstemp(path));
+  std::string data(3 * kBytesPerSync + 100, 0);
+  std::generate(data.begin(), data.end(), std::mt19937(1));
+  const std::vector<size_t> pieces{kBytesPerSync, 2 * kBytesPerSync, 3 * kBytesPerSync, data.size()};
+  for (const size_t size : {size_t{1000}, kBytesPerSync, data.size()}) {
+    const auto write = [&](FILE* file) {
+      for (size_t at = 0; at < data.size(); at += size) {
+        fwrite(&data[at], 1, std::min(size, data.size() - at), file);
+      }
+      return true;
+    };
+    for (const bool sync : {true, false}) {
+      synced_at.clear();
+      EXPECT(WriteStream(path, sync, write));
+      EXPECT(sync ? synced_at == pieces : synced_at.empty());
+      std::string found(data.size() + 1, 0);
+      EXPECT(ReadStream(path, [&](FILE* file) {
+        found.resize(fread(found.data(), 1, found.size(), file));
+        return found == data;
+      }));
+    }
+    fdatasync_error = ENOSPC;
+    EXPECT(!WriteStream(path, true, write) && errno == ENOSPC);
+    fdatasync_error = 0;
+  }
+  unlink(path);
+}
+
 void TestSnapshotDue() {
   constexpr uint64_t kMiB = 1 << 20;
   EXPECT(SnapshotDue({1000, 1000, true}));
@@ -373,6 +419,7 @@ int main() {
   raftrig::TestNeverAppended();
   raftrig::TestMessages();
   raftrig::TestProfiles();  // before TestSettings, which leaves flags set
+  raftrig::TestSyncsInPieces();
   raftrig::TestSnapshotDue();
   raftrig::TestSettings();
   raftrig::TestUsage();
