@@ -247,7 +247,8 @@ func (l *lane) tick(now int64) {
 func (l *lane) open(s *schedule) {
 	next := l.origin + s.next()
 	wrote := int64(0)
-	polled := true // since then
+	polled := true    // since then
+	asked := l.origin // the last write that found no request outstanding
 	for {
 		end := l.end()
 		if next >= end {
@@ -257,7 +258,7 @@ func (l *lane) open(s *schedule) {
 		}
 		now := l.clock.Now()
 		l.tick(now)
-		if t := max(next, wrote+l.gathers()); now < t {
+		if t := max(next, wrote+l.gathers(now-max(asked, l.heard))); now < t {
 			l.submitPending(now, never)
 			l.rest(now, t)
 			polled = true
@@ -268,7 +269,9 @@ func (l *lane) open(s *schedule) {
 			polled = true
 			continue // reading replies takes time, which is the burst's lag
 		}
-		wrote = now
+		if wrote = now; l.inflight() == 0 {
+			asked = now
+		}
 		for n := 0; next <= now && next < end && n < most; n += l.cfg.Burst {
 			l.issue(next, now)
 			next = l.origin + s.next()
@@ -283,11 +286,18 @@ func (l *lane) open(s *schedule) {
 	}
 }
 
-// gathers is for how long requests that are due may wait for others just now.
-func (l *lane) gathers() int64 {
+// gathers is for how long requests that are due may wait for others just now. silence is the time
+// for which the outstanding requests, if there are any, have had no reply.
+//
+// Silence counts as a service time. A real-time lane that writes each request by itself may never
+// sleep, and then starves the servers on its core. No reply would come to raise the usual time.
+func (l *lane) gathers(silence int64) int64 {
 	usual := l.usual[Write]
 	if reads := l.usual[Read]; reads > 0 && (usual == 0 || reads < usual) {
 		usual = reads
+	}
+	if l.inflight() > 0 {
+		usual = max(usual, silence)
 	}
 	return min(l.gather, usual/16)
 }

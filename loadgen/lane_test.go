@@ -80,6 +80,61 @@ func TestRequestsGoTogether(t *testing.T) {
 	}
 }
 
+// sharedCore is a wire whose server runs only while the lane sleeps, and on which a write takes 45 us.
+type sharedCore struct {
+	wire
+	slept int64
+}
+
+func (s *sharedCore) Flush() {
+	s.now += 45e3
+	for range len(s.waiting) - len(s.due) {
+		s.due = append(s.due, s.slept+s.takes)
+	}
+}
+
+func (s *sharedCore) Poll() (n int) {
+	for ; len(s.due) > 0 && s.due[0] <= s.slept; n++ {
+		id := s.waiting[0]
+		s.waiting, s.due = s.waiting[1:], s.due[1:]
+		s.l.completed(id, Completion{Outcome: OK, At: s.now})
+	}
+	return n
+}
+
+func (s *sharedCore) Wait(until int64) int {
+	if until > s.now {
+		s.slept, s.now = s.slept+until-s.now, until
+	}
+	return s.Poll()
+}
+
+// At 25k req/s, one write per request takes all of that core.
+func TestALaneLetsAStarvedServerRun(t *testing.T) {
+	cfg := Config{Mode: Open, Pace: Park, Rate: 25_000, Burst: 1, Lanes: 1, MaxInflight: 50_000,
+		Measure: time.Second, DrainTimeout: time.Second, Keys: DefaultKeys}
+	s := &sharedCore{wire: wire{takes: 200e3}}
+	l := newLane(cfg, 0, s, newHalt(nil))
+	l.client, s.l = s, l
+	l.run(0)
+	if slowest := time.Duration(l.rec.latencyMax); l.rec.windows[measure].OK != cfg.Rate || slowest > 5*time.Millisecond {
+		t.Errorf("%d requests were answered, the slowest after %v of virtual time", l.rec.windows[measure].OK, slowest)
+	}
+}
+
+// An idle period is no silence, so the second of two close arrivals is not held back.
+func TestSparseArrivalsAreNotGathered(t *testing.T) {
+	cfg := Config{Mode: Open, Pace: Park, Rate: 500, Arrival: Poisson, Seed: 1, Burst: 1, Lanes: 1, MaxInflight: 100,
+		Measure: 10 * time.Second, DrainTimeout: time.Second, Keys: DefaultKeys}
+	w := &wire{takes: 160e3}
+	l := newLane(cfg, 0, w, newHalt(nil))
+	l.client, w.l = w, l
+	l.run(0)
+	if lag := time.Duration(l.rec.lagMax); lag > 30*time.Microsecond {
+		t.Errorf("a request was sent %v late", lag)
+	}
+}
+
 // bulky is a wire on which each request takes 40 us to hand over. The lane is suspended once,
 // in the middle of its first backlog.
 type bulky struct {
