@@ -111,6 +111,7 @@ type lane struct {
 	opened  bool     // the measured window has opened
 	closing bool     // the drain has ended
 	heard   int64    // the last reply; at first, the run's first instant
+	oldest  int64    // about when the oldest outstanding request was sent, in an open loop
 	// ackedBefore is how many requests were acknowledged when the window opened.
 	ackedBefore int64
 	lookBy      int64 // a lane that reads the clock later has been away
@@ -247,8 +248,7 @@ func (l *lane) tick(now int64) {
 func (l *lane) open(s *schedule) {
 	next := l.origin + s.next()
 	wrote := int64(0)
-	polled := true    // since then
-	asked := l.origin // the last write that found no request outstanding
+	polled := true // since then
 	for {
 		end := l.end()
 		if next >= end {
@@ -258,7 +258,7 @@ func (l *lane) open(s *schedule) {
 		}
 		now := l.clock.Now()
 		l.tick(now)
-		if t := max(next, wrote+l.gathers(now-max(asked, l.heard))); now < t {
+		if t := max(next, wrote+l.gathers(now)); now < t {
 			l.submitPending(now, never)
 			l.rest(now, t)
 			polled = true
@@ -270,7 +270,7 @@ func (l *lane) open(s *schedule) {
 			continue // reading replies takes time, which is the burst's lag
 		}
 		if wrote = now; l.inflight() == 0 {
-			asked = now
+			l.oldest = now
 		}
 		for n := 0; next <= now && next < end && n < most; n += l.cfg.Burst {
 			l.issue(next, now)
@@ -286,18 +286,18 @@ func (l *lane) open(s *schedule) {
 	}
 }
 
-// gathers is for how long requests that are due may wait for others just now. silence is the time
-// for which the outstanding requests, if there are any, have had no reply.
+// gathers is for how long requests that are due may wait for others just now.
 //
-// Silence counts as a service time. A real-time lane that writes each request by itself may never
-// sleep, and then starves the servers on its core. No reply would come to raise the usual time.
-func (l *lane) gathers(silence int64) int64 {
+// The age of the outstanding requests counts as a service time. A real-time lane that writes each
+// request by itself may never sleep, and then starves the servers on its core. No reply would come
+// to raise the usual time.
+func (l *lane) gathers(now int64) int64 {
 	usual := l.usual[Write]
 	if reads := l.usual[Read]; reads > 0 && (usual == 0 || reads < usual) {
 		usual = reads
 	}
 	if l.inflight() > 0 {
-		usual = max(usual, silence)
+		usual = max(usual, now-l.oldest)
 	}
 	return min(l.gather, usual/16)
 }
@@ -613,7 +613,7 @@ func (l *lane) completed(id uint32, c Completion) {
 	}
 	if c.Outcome != Unknown {
 		l.silent(c.At)
-		l.heard = c.At
+		l.heard, l.oldest = c.At, max(l.oldest, s.sent)
 	}
 	if l.cfg.Mode == Closed && !l.closing && c.At < l.end() {
 		s.state, s.due = waiting, c.At

@@ -103,6 +103,9 @@ func (s *sharedCore) Poll() (n int) {
 }
 
 func (s *sharedCore) Wait(until int64) int {
+	if len(s.due) > 0 {
+		until = min(until, s.now+s.due[0]-s.slept)
+	}
 	if until > s.now {
 		s.slept, s.now = s.slept+until-s.now, until
 	}
@@ -122,7 +125,7 @@ func TestALaneLetsAStarvedServerRun(t *testing.T) {
 	}
 }
 
-// An idle period is no silence, so the second of two close arrivals is not held back.
+// An idle period does not age any request, so the second of two close arrivals is not held back.
 func TestSparseArrivalsAreNotGathered(t *testing.T) {
 	cfg := Config{Mode: Open, Pace: Park, Rate: 500, Arrival: Poisson, Seed: 1, Burst: 1, Lanes: 1, MaxInflight: 100,
 		Measure: 10 * time.Second, DrainTimeout: time.Second, Keys: DefaultKeys}
