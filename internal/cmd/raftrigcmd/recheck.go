@@ -62,7 +62,7 @@ func (s *session) recheck() error {
 	if err := cmp.Or(err, s.ctx.Err()); err != nil {
 		return err
 	}
-	if err = recheck.Conclude(figures); errors.Is(err, recheck.ErrDisagrees) {
+	if err = recheck.Conclude(figures); errors.Is(err, recheck.ErrDisagrees) || errors.Is(err, recheck.ErrReversed) {
 		s.say("%v", err)
 		return rig.ExitError(exitMissed)
 	} else if err != nil {

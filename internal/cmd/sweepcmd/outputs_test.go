@@ -43,10 +43,10 @@ func (l *lab) page() outcome {
 	return l.text(string(html), err)
 }
 
-func rechecked(t *testing.T, kind, document string) float64 {
+func rechecked(t *testing.T, kind, document string) string {
 	f := &recheck.Figure{Product: "slow", Kind: kind}
 	recheck.Run(t.Context(), []*recheck.Figure{f}, func([]string) ([]byte, error) { return []byte(document), nil })
-	return f.Measured
+	return f.Bound.Mark(fmt.Sprint(f.Measured))
 }
 
 // Every output gives the same figures and bounds for the same records.
@@ -56,9 +56,9 @@ func TestOutputsAgree(t *testing.T) {
 		pace  string // of a saturated client
 	}{{8, ""}, {2, "park"}, {8, "park"}, {8, "spin"}, {64, "spin"}} {
 		t.Run(fmt.Sprint("latency and ceiling ", c), func(t *testing.T) {
-			ceiling, limit, exact := "at least 1k/s", "client", 0.0
+			ceiling, limit, number := "at least 1k/s", "client", "at least 1000"
 			if c.pace == "" {
-				ceiling, limit, exact = "1k/s", "product", 1000
+				ceiling, limit, number = "1k/s", "product", "1000"
 			}
 			l := newLab(t)
 			var runs []*record.Run
@@ -74,7 +74,7 @@ func TestOutputsAgree(t *testing.T) {
 			l.sweep(fmt.Sprintf(line, "text")).expect(0, `^slow .*  0.5 / 0.5 \(1.25\) +`+ceiling+` +`+limit)
 			l.sweep(fmt.Sprintf(line, "md")).expect(0, `\| 0.5 / 0.5 \(1.25\) \| `+ceiling+` \| `+limit)
 			document := l.sweep(fmt.Sprintf(line, "json")).expect(0, `"p50_us": 500,`, `"throughput": 1000,`, `"limited_by": "`+limit).stdout
-			if ms, perS := rechecked(t, "latency", document), rechecked(t, "ceiling", document); ms != 0.5 || perS != exact {
+			if ms, perS := rechecked(t, "latency", document), rechecked(t, "ceiling", document); ms != "0.5" || perS != number {
 				t.Errorf("recheck: %v ms, %v/s", ms, perS)
 			}
 			l.page().expect(0, `0.5 ms 0.5 to 0.5, 3 runs `+ceiling+` 1k to 1k, 3 runs`)
@@ -167,7 +167,7 @@ func TestOutputsAgree(t *testing.T) {
 			err := faultcost.Print(&table, format, costs)
 			l.text(table.String(), err).expect(0, want)
 		}
-		if s := rechecked(t, "failover", l.sweep(line+" -format json").expect(0, `"half_p99_us": null`).stdout); s != 2 {
+		if s := rechecked(t, "failover", l.sweep(line+" -format json").expect(0, `"half_p99_us": null`).stdout); s != "2" {
 			t.Errorf("recheck: %v s", s)
 		}
 	})

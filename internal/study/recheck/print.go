@@ -25,12 +25,16 @@ func Write(w io.Writer, format string, figures []*Figure) error {
 		}
 		name, here := f.name(), "-"
 		if f.Measured > 0 {
-			here = f.number(f.Measured)
+			here = f.Bound.Sign() + f.number(f.Measured)
 		}
 		rows = append(rows, []string{f.Product, name, f.number(f.Published), f.number(f.Low) + ".." + f.number(f.High), here, f.Outcome})
 		if f.Note != "" {
 			notes = append(notes, fmt.Sprintf("%s, %s: %s", f.Product, name, f.Note))
 		}
+	}
+	notes = append(notes, orderNotes(figures)...)
+	if n := count(figures, inconclusive); n > 0 {
+		notes = append(notes, fmt.Sprintf("inconclusive: %d, which count as not measured, because their bounds leave room for the published figures", n))
 	}
 	if versions != nil {
 		notes = append(notes, "servers, unless noted: "+strings.Join(versions, "; "))
@@ -46,7 +50,8 @@ func Write(w io.Writer, format string, figures []*Figure) error {
 		}
 		fmt.Fprintln(w, "-", note)
 	}
-	agreed, measured := count(figures)
+	agreed := count(figures, agrees)
+	measured := agreed + count(figures, disagrees)
 	_, err := fmt.Fprintf(w, "%d of %d measured figures agree; %d were not measured.\n", agreed, measured, len(figures)-measured)
 	return err
 }

@@ -57,6 +57,7 @@ func claims(d survey.Distances, kind, preset, profile string) (all []*Figure) {
 			all = append(all, &Figure{
 				Product: product, Kind: kind, Conditions: preset, Profile: profile, Unit: unit, Version: repeats.All[0].Identity()["version"],
 				Published: v.Median() / scale, Low: v.Median() / scale * (1 - tolerance), High: v.Median() / scale * (1 + tolerance),
+				frontend: repeats.All[0].Frontend(),
 			})
 		}
 	}
@@ -71,6 +72,7 @@ func volumeCeilings(volumes map[string]survey.Volume) (all []*Figure) {
 			all = append(all, &Figure{
 				Product: product, Kind: ceiling, Conditions: smallVolume, Options: runs.SearchOptions(), Profile: record.Tuned, Unit: "req/s",
 				Version: runs[0].Identity()["version"], Published: v.Median(), Low: v.Median() * (1 - tolerance), High: v.Median() * (1 + tolerance),
+				frontend: runs[0].Frontend(),
 			})
 		}
 	}

@@ -8,6 +8,9 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"raftrig/internal/results"
+	"raftrig/internal/results/rank"
 )
 
 // The kinds of figures, which are the values of ONLY.
@@ -25,6 +28,8 @@ const (
 	agrees     = "agrees"
 	disagrees  = "disagrees"
 	unmeasured = "not measured"
+	// inconclusive is a bound that leaves room for the published figure.
+	inconclusive = "inconclusive"
 )
 
 // smallVolume names the conditions of the figures on a disk with limits.
@@ -44,9 +49,16 @@ type Figure struct {
 	Low        float64  `json:"low"`
 	High       float64  `json:"high"`
 	Measured   float64  `json:"measured,omitempty"`
-	Outcome    string   `json:"outcome"`
+	// Bound is set if Measured is not the product's own figure.
+	Bound   results.Bound `json:"bound,omitempty"`
+	Outcome string        `json:"outcome"`
+	// Reversed names the products that are on the other side of this one than in the published order.
+	Reversed []string `json:"reversed,omitempty"`
 	// Note says why nothing was measured, or that another version was.
 	Note string `json:"note,omitempty"`
+
+	// frontend separates the libraries from the whole systems, which have no common order.
+	frontend string
 }
 
 // Runner runs a command of raftrig and returns its standard output, also if it fails.
@@ -55,14 +67,19 @@ type Runner func(args []string) ([]byte, error)
 // Run measures the figures in place, with one command for all products that share a method.
 // Figures that a failure or an interruption leaves without a result say so.
 func Run(ctx context.Context, figures []*Figure, run Runner) {
-	for len(figures) > 0 {
-		n, first := 1, figures[0]
-		for n < len(figures) && slices.Equal(figures[n].command(), first.command()) {
-			n++
-		}
-		measure(ctx, figures[:n], run)
-		figures = figures[n:]
+	for _, batch := range batches(figures) {
+		measure(ctx, batch, run)
 	}
+	for _, p := range ranked(figures) {
+		if p.reversed() {
+			p.low.Reversed, p.high.Reversed = append(p.low.Reversed, p.high.Product), append(p.high.Reversed, p.low.Product)
+		}
+	}
+}
+
+// batches groups the figures that share a method.
+func batches(figures []*Figure) [][]*Figure {
+	return rank.GroupBy(figures, func(f *Figure) string { return strings.Join(f.command(), " ") })
 }
 
 // measure repeats a figure once if its run was INVALID, and never because it disagrees.
@@ -77,17 +94,17 @@ func measure(ctx context.Context, batch []*Figure, run Runner) {
 			return
 		}
 		out, err := run(append(batch[0].command(), "FORMAT=json", "PRODUCTS="+strings.Join(products, ",")))
-		var results []result
-		if json.Unmarshal(out, &results) != nil {
-			results = nil
+		var replies []result
+		if json.Unmarshal(out, &replies) != nil {
+			replies = nil
 		}
 		var invalid []*Figure
 		for _, f := range batch {
-			if i := slices.IndexFunc(results, func(r result) bool { return r.Product == f.Product }); i >= 0 {
-				if f.judge(results[i]) {
+			if i := slices.IndexFunc(replies, func(r result) bool { return r.Product == f.Product }); i >= 0 {
+				if f.judge(replies[i]) {
 					invalid = append(invalid, f)
 				}
-			} else if ctx.Err() == nil && err != nil && len(results) == 0 {
+			} else if ctx.Err() == nil && err != nil && len(replies) == 0 {
 				f.Note = fmt.Sprintf("%s failed: %v", f.command()[0], err)
 			} else if ctx.Err() == nil {
 				f.Note = "this host cannot run it: see raftrig doctor"
@@ -117,11 +134,16 @@ func (f *Figure) command() []string {
 
 // judge sets the outcome, and reports whether only an INVALID run prevented one.
 func (f *Figure) judge(r result) (invalid bool) {
-	if f.Measured, f.Note, invalid = r.value(f.Kind); f.Measured == 0 {
+	if f.Measured, f.Bound, f.Note, invalid = r.value(f.Kind); f.Measured == 0 {
 		return invalid
 	}
-	if f.Outcome = disagrees; f.Measured >= f.Low && f.Measured <= f.High {
+	switch {
+	case f.Measured < f.Low && f.Bound != results.AtLeast, f.Measured > f.High && f.Bound != results.AtMost:
+		f.Outcome = disagrees
+	case f.Bound == results.Exact:
 		f.Outcome = agrees
+	default:
+		f.Outcome = inconclusive
 	}
 	if r.Version != f.Version {
 		f.Note = fmt.Sprintf("measured with %s, published with %s", r.Version, f.Version)
@@ -132,28 +154,25 @@ func (f *Figure) judge(r result) (invalid bool) {
 // ErrDisagrees means that less than nine tenths of the measured figures agree.
 var ErrDisagrees = errors.New("fewer than 9 of 10 measured figures agree")
 
-// ErrUnmeasured means that no figure could be measured.
-var ErrUnmeasured = errors.New("no figure could be measured")
+// ErrReversed means that two products are in another order than published.
+var ErrReversed = errors.New("the products' order differs from the published one")
 
-// Conclude returns nil if at least nine tenths of the measured figures agree.
+// ErrUnmeasured means that no figure could be measured, or only as a bound.
+var ErrUnmeasured = errors.New("no figure could be measured conclusively")
+
+// Conclude returns nil if at least nine tenths of the measured figures agree, and the order holds.
 func Conclude(figures []*Figure) error {
-	switch agreed, measured := count(figures); {
-	case measured == 0:
+	switch agreed, disagreed := count(figures, agrees), count(figures, disagrees); {
+	case agreed+disagreed == 0:
 		return ErrUnmeasured
-	case 10*agreed < 9*measured:
+	case agreed < 9*disagreed:
 		return ErrDisagrees
+	case slices.ContainsFunc(figures, func(f *Figure) bool { return f.Reversed != nil }):
+		return ErrReversed
 	}
 	return nil
 }
 
-func count(figures []*Figure) (agreed, measured int) {
-	for _, f := range figures {
-		if f.Outcome == agrees {
-			agreed++
-		}
-		if f.Outcome != unmeasured {
-			measured++
-		}
-	}
-	return agreed, measured
+func count(figures []*Figure, outcome string) int {
+	return len(results.Where(figures, func(f *Figure) bool { return f.Outcome == outcome }))
 }

@@ -64,7 +64,13 @@ func TestOnlyInvalidRunsAreRepeated(t *testing.T) {
 func TestOutcomes(t *testing.T) {
 	for _, c := range []struct{ kind, reply, outcome, note string }{
 		{ceiling, `"version":"1","ceiling":{"throughput":20},"limited_by":"product"`, agrees, ""},
-		{ceiling, `"version":"1","ceiling":{"throughput":20},"limited_by":"host CPU"`, unmeasured, "host CPU"},
+		{ceiling, `"version":"1","ceiling":{"throughput":20},"limited_by":"host CPU"`, inconclusive, "host CPU"},
+		{ceiling, `"version":"1","ceiling":{"throughput":5},"limited_by":"host CPU"`, inconclusive, "host CPU"},
+		{ceiling, `"version":"1","ceiling":{"throughput":22},"limited_by":"host CPU"`, disagrees, "host CPU"},
+		{latency, `"version":"1","moderate":{"p50_us":50000,"p50_bound":"at most"}`, inconclusive, "upper bound"},
+		{latency, `"version":"1","moderate":{"p50_us":20000,"p50_bound":"at most"}`, inconclusive, "upper bound"},
+		{latency, `"version":"1","moderate":{"p50_us":18000,"p50_bound":"at most"}`, disagrees, "upper bound"},
+		{latency, `"version":"1","moderate":{"p50_us":22000,"p50_bound":"at least"}`, disagrees, ""},
 		{failover, `"version":"2","outages_s":[1,20,90]`, agrees, "measured with 2, published with 1"},
 		{failover, `"version":"1","outages_s":[20,20,20],"outage_open":true`, unmeasured, "did not resume"},
 		{failover, `"version":"1","outages_s":[20,20,20],"outages_invalid":true`, unmeasured, "INVALID"},
@@ -75,6 +81,37 @@ func TestOutcomes(t *testing.T) {
 		if f.Outcome != c.outcome || !strings.Contains(f.Note, c.note) || c.note == "" && f.Note != "" {
 			t.Errorf("%s: %+v", c.reply, f)
 		}
+	}
+}
+
+// Wide tolerances let two figures agree although their products have changed places.
+func TestOrder(t *testing.T) {
+	for _, c := range []struct {
+		name, frontend, slow, note string
+		want                       error
+	}{
+		{"kept", "", `25000`, "order: 1 of 1 pairs of products keep it", nil},
+		{"tie", "", `21500`, "0 of 1 pairs of products keep it, 1 tie here, and 0 are reversed", nil},
+		{"reversed", "", `20000`, "p50 ms, cross-region: fast is published below slow, and is above it here", ErrReversed},
+		{"a bound", "", `20000,"p50_bound":"at least"`, "order: not checked", nil},
+		{"another class", "native", `20000`, "order: not checked", nil},
+	} {
+		fast, slow := figure("fast", latency), figure("slow", latency)
+		fast.High, slow.Published, slow.High, slow.frontend = 23, 24, 28, c.frontend
+		all := []*Figure{fast, slow}
+		Run(t.Context(), all, func([]string) ([]byte, error) {
+			return []byte("[" + p50("fast", 22, "") + `,{"product":"slow","version":"1","moderate":{"p50_us":` + c.slow + "}}]"), nil
+		})
+		var out strings.Builder
+		if err := errors.Join(Write(&out, "text", all), Conclude(all)); !errors.Is(err, c.want) || !strings.Contains(out.String(), c.note) {
+			t.Errorf("%s: %v\n%s", c.name, err, &out)
+		}
+	}
+}
+
+func TestBoundsAloneAreNoAgreement(t *testing.T) {
+	if err := Conclude([]*Figure{{Outcome: inconclusive}}); !errors.Is(err, ErrUnmeasured) {
+		t.Error(err)
 	}
 }
 
