@@ -120,6 +120,9 @@ func (k *Knobs) resolveDefaults(set map[string]bool) error {
 	if k.WarmJIT = k.warmJIT.on; !k.warmJIT.given {
 		k.WarmJIT = !set["warmup"]
 	}
+	if k.Untimed && !set["observe"] { // the signals cost CPU time, and explain only latencies
+		k.Observe = false
+	}
 	if k.Foreign && !set["leader"] {
 		k.Leader = 0
 	}

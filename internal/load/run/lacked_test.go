@@ -31,6 +31,7 @@ func TestRunRecordsWhatItLacked(t *testing.T) {
 		{"", complete{}, loadgen.NodeStatus{}, `["Hasher"]`},
 		{"-history=0 -observe=false", nil, loadgen.NodeStatus{}, "[]"},
 		{faults, complete{}, loadgen.NodeStatus{Digest: "d"}, `["Pinner"]`},
+		{faults + " -untimed", nil, loadgen.NodeStatus{Digest: "d"}, `["Inspector","Pinner"]`}, // it observes no Source
 		{"-workload=kubernetes", complete{}, loadgen.NodeStatus{Digest: "d"}, `["Auditor"]`},
 		{"-foreign", complete{}, loadgen.NodeStatus{Foreign: true}, `["Hasher","Pinger","Reserver"]`},
 	} {

@@ -14,7 +14,7 @@ import (
 
 // observation records the signals of the measured window, for the diagnosis.
 type observation struct {
-	sources []signals.Source // none with -observe=false
+	sources []signals.Source // none with -observe=false or -untimed
 	watch   *observe.Watch
 	stalls  *observe.Stalls // nil unless a source follows them
 	// surveyAgain is nil unless the run is for diagnose.
@@ -98,7 +98,7 @@ func (r *Run) productSource() signals.Source {
 func (r *Run) recordSignals(ctx context.Context, run *record.Run) {
 	o := r.signals
 	if run.Observed = o.watch.Stop(); o.sources == nil {
-		run.Observed.Missing = []string{"all signals: run without -observe=false"}
+		run.Observed.Missing = []string{"all signals: run without -observe=false and -untimed"}
 	} else {
 		observe.AddProbed(run)
 	}

@@ -41,14 +41,17 @@ var ownNames = []string{"KEY", "LOGIN", "SSH_KEY", "SSH_USER", "key", "login"}
 // hints spare most texts the regular expressions. Each match of secretNameRE has one.
 var hints = strings.Fields("pass pw secret cred auth token login bearer jwt dsn key user encrypt")
 
-func hasHint(text string) bool {
+// assignedHints do the same for assignedRE, which is the slowest. Many lines of a log name a key.
+var assignedHints = strings.Fields("pass secret token authorization")
+
+func hasHint(text string, hints []string) bool {
 	text = strings.ToLower(text)
 	return slices.ContainsFunc(hints, func(hint string) bool { return strings.Contains(text, hint) })
 }
 
 // holds reports whether a flag, property, setting or variable has a secret as its value.
 func holds(name, value string) bool {
-	if !hasHint(name) || slices.Contains(ownNames, name) || slices.Contains([]string{"", "true", "false"}, value) {
+	if !hasHint(name, hints) || slices.Contains(ownNames, name) || slices.Contains([]string{"", "true", "false"}, value) {
 		return false
 	}
 	name = wordBreaks.Replace(strings.ToLower(camelRE.ReplaceAllString(name, "$1-$2")))
@@ -76,12 +79,14 @@ func find(text string) (found []span) {
 			}
 		}
 	}
-	if !hasHint(text) {
+	if !hasHint(text, hints) {
 		return found
 	}
-	for _, m := range assignedRE.FindAllStringSubmatchIndex(text, -1) {
-		if s, ok := valueAt(text, m[1], text[m[2]:m[3]]); ok {
-			found = append(found, s)
+	if hasHint(text, assignedHints) {
+		for _, m := range assignedRE.FindAllStringSubmatchIndex(text, -1) {
+			if s, ok := valueAt(text, m[1], text[m[2]:m[3]]); ok {
+				found = append(found, s)
+			}
 		}
 	}
 	end := 0 // of the last value
