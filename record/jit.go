@@ -7,6 +7,9 @@ type JIT struct {
 	// WarmupS is how long the client loaded the servers before the run's first instant, waiting
 	// for compilation to settle. It is 0 if the client did not wait.
 	WarmupS float64 `json:"warmup_s,omitempty"`
+	// Continued means that the client did not wait, because the cluster's previous run had the
+	// same load and was warm.
+	Continued bool `json:"continued,omitempty"`
 	// BusyShare is the share of the measured window in which the busiest node was compiling.
 	BusyShare float64 `json:"busy_share"`
 	// Cold is why the figures are not those of warm servers, and empty if they are.

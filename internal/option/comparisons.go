@@ -69,7 +69,7 @@ var Comparisons = []*Comparison{{
 	Name: "compare", Help: "compare the products' latency and throughput ceiling at a distance, in a minute each",
 	Verb: "survey", Summary: "measure latency at two loads, and the throughput ceiling",
 	Scope: AllProducts, Plan: "compare", Formats: on("text", "md", "json"),
-	Flags:   on("rate", "RATE", "window", "WINDOW", "only", "ONLY"),
+	Flags:   on("rate", "RATE", "window", "WINDOW", "only", "ONLY", "repeats", "REPEATS"),
 	Refuses: on("WARMUP", "MEASURE", "ARRIVAL", "FAULTS", "SLO"),
 }, {
 	Name: "choose", Help: "find and confirm each product's maximum rate within an SLO",
@@ -178,7 +178,7 @@ var Plans = &Group{Title: "Sweeps and comparisons", PerCall: true, Options: []Op
 	{Name: "PRODUCTS", Type: Text, Commands: readers("PRODUCTS", "predict", "recheck", "faults", "power", "figures", "build", "clean", "doctor"),
 		Help: "product names, or folders such as ../mystore, with commas; by default all"},
 	{Name: "NAME", Type: Text, Commands: readers("NAME", "faults"), Help: "name of the plan and its files; the same command with the same name resumes it"},
-	{Name: "REPEATS", Type: Number, Commands: readers("REPEATS", "client", "faults", "figures", "calibrate"), Help: "number of runs of each load; by default 3 per rate with sweep, 2 at the final rates with edge, 5 with faults, and 1 with client"},
+	{Name: "REPEATS", Type: Number, Commands: readers("REPEATS", "client", "faults", "figures", "calibrate"), Help: "number of runs of each load; by default 3 per rate with sweep, 2 at the final rates with edge, 5 with faults, and 1 with client and compare"},
 	{Name: "RATES", Type: Text, Commands: readers("RATES"), Help: "offered rates of the sweep in requests per second, such as 10k,25k,50k"},
 	{Name: "PAUSE", Type: Duration, Default: "2s", Commands: planning, Help: "idle time between two runs"},
 	{Name: "SETTLE", Type: Duration, Default: "30s", Commands: planning, Help: "time allowed before each run for all nodes to catch up"},

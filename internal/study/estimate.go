@@ -21,6 +21,8 @@ type Work struct {
 	Warmup, Length time.Duration
 	// Fresh means that they have other Job.Servers, so the first one starts a cluster.
 	Fresh bool
+	// Repeats is how many of them have Job.Repeat.
+	Repeats int
 }
 
 // Forecaster is a Strategy that knows its remaining runs, from which the runner estimates the time.
@@ -71,15 +73,16 @@ func (t *Timing) Of(work ...Work) (total time.Duration) {
 	used := t.used
 	for _, w := range work {
 		if w.Runs > 0 {
-			total += t.expected(w, used && !w.Fresh)
+			total += t.expected(w, used && !w.Fresh, w.Repeats == w.Runs)
 			used = t.Cluster != PerRun
-			total += time.Duration(w.Runs-1) * t.expected(w, used)
+			repeats := min(w.Repeats, w.Runs-1)
+			total += time.Duration(repeats)*t.expected(w, used, true) + time.Duration(w.Runs-1-repeats)*t.expected(w, used, false)
 		}
 	}
 	return total
 }
 
-func (t *Timing) expected(w Work, used bool) time.Duration {
+func (t *Timing) expected(w Work, used, repeat bool) time.Duration {
 	excess := t.excess[w.Kind]
 	if excess == nil { // a slow host delays all kinds, but one slow kind says little about the others
 		all := []float64{0}
@@ -88,7 +91,11 @@ func (t *Timing) expected(w Work, used bool) time.Duration {
 		}
 		excess = []float64{max(0, results.Median(all))}
 	}
-	return max(0, t.planned(w, used)+mean(excess)) + t.compiling(used)
+	took := max(0, t.planned(w, used)+mean(excess))
+	if !used || !repeat {
+		took += t.compiling(used)
+	}
+	return took
 }
 
 // planned is the time of a run without its JIT warm-up, before any has been timed.
@@ -145,7 +152,9 @@ func (t *Timing) learn(r Result, ahead []Work) {
 	if r.Run != nil && r.JIT != nil { // Waited also has its drains, but may have a wait for the lock
 		jit = min(max(r.JIT.WarmupS, r.Waited.Seconds()), 1.5*r.JIT.WarmupS)
 	}
-	t.jit[t.used] = append(t.jit[t.used], jit)
+	if r.Run == nil || r.JIT == nil || !r.JIT.Continued {
+		t.jit[t.used] = append(t.jit[t.used], jit)
+	}
 	for _, kind := range []string{r.Kind, ""} {
 		if i := slices.IndexFunc(ahead, func(w Work) bool { return w.Kind == kind }); i >= 0 {
 			t.excess[kind] = append(t.excess[kind], (r.Took - t.slowStart - t.planned(ahead[i], t.used)).Seconds())

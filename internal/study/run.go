@@ -158,12 +158,13 @@ func (p *Plan) session(ctx context.Context, s *Subject, job Job) error {
 	p.show(job)
 	err := p.onCluster(ctx, s, job, func() error {
 		s.timing.started(time.Since(began))
-		for fresh := true; ; fresh = false {
-			job.Load = s.awaitJIT(ctx, s.warmed(ctx, job, fresh))
+		for previous := (*record.Run)(nil); ; {
+			job.Load = s.loadOf(ctx, job, previous)
 			r, err := p.measure(ctx, s, job)
 			if err != nil {
 				return err
 			}
+			previous = cmp.Or(r.Run, new(record.Run))
 			if outstanding = false; p.Cluster == PerRun {
 				last = &r // its time includes stopping the cluster
 				return nil

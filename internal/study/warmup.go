@@ -5,12 +5,22 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"raftrig/record"
 )
 
 // clientWarmup is the client's default.
 const clientWarmup = 10 * time.Second
 
 func isWarmup(option string) bool { return strings.HasPrefix(option, "WARMUP=") }
+
+// loadOf returns a job's load with the warm-up that it needs. previous is the cluster's last run, or nil.
+func (s *Subject) loadOf(ctx context.Context, job Job, previous *record.Run) []string {
+	if job.Repeat && previous != nil && previous.JIT != nil && previous.Cold() == "" {
+		return append(slices.Clone(job.Load), strings.TrimSpace("FLAGS="+s.Knob("FLAGS")+" -still-warm"))
+	}
+	return s.awaitJIT(ctx, s.warmed(ctx, job, previous == nil))
+}
 
 // warmed returns a job's load with a warm-up that suits servers with a JIT compiler. The
 // measured client does the warming, because a new connection can invalidate compiled code:

@@ -1,7 +1,10 @@
 package sweepcmd
 
 import (
+	"fmt"
+	"slices"
 	"testing"
+	"time"
 
 	"raftrig/internal/option"
 	"raftrig/internal/study"
@@ -104,4 +107,35 @@ func TestResumeRefusesOtherConditions(t *testing.T) {
 	if e.run().expect(0); l.count("^slow light") != 1 {
 		t.Errorf("runs %q", l.made)
 	}
+}
+
+// Only a run that follows a warm one with the same load on the same cluster skips the JIT warm-up.
+func TestCompareWarmsAJVMOnce(t *testing.T) {
+	l := newLab(t)
+	l.cold = 6 * time.Second
+	var waits []bool
+	l.edit = func(job study.Job, run *record.Run) {
+		continued := slices.Contains(job.Load, "FLAGS= -still-warm")
+		waits, run.JIT = append(waits, slices.Contains(job.Load, "WARM_JIT=1") && !continued), &record.JIT{Continued: continued}
+		if len(waits) == 2 {
+			run.JIT.Cold = "node 1 compiled again"
+		}
+	}
+	l.sweep("survey -products fast -rate 500 -repeats 4 -only light,moderate --").expect(0, "median of 4 runs", "!^fast .*, cold")
+	if want := []bool{true, false, true, false, true, false, false, false}; l.starts != 1 || !slices.Equal(waits, want) {
+		t.Errorf("%d clusters, and waits %v", l.starts, waits)
+	}
+}
+
+func TestCompareReportsTheMedianRun(t *testing.T) {
+	l := newLab(t)
+	p50s := []int64{9, 1, 2, 5, 3}
+	l.edit = func(_ study.Job, run *record.Run) {
+		run.Latency = fakeRun(map[string]string{"MODE": "open", "RATE": "500", "OPEN_P50": fmt.Sprint(1000 * p50s[len(l.made)])}).Latency
+		if len(l.made) == 1 {
+			invalidate(run, "others")
+		}
+	}
+	l.sweep("survey -products fast -rate 500 -repeats 5 -only moderate --").expect(0, `^fast +- +5(\.0+)? / `)
+	l.sweep("survey -products fast -repeats 0 --").expect(exitUsage, "REPEATS=0: use 1 to 100")
 }

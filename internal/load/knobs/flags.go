@@ -71,6 +71,7 @@ func (k *Knobs) registerControls() {
 	f := k.flags
 	f.StringVar(&k.WantDurable, "want-durable", "", "refuse to run unless the cluster has this durability: memory, written or synced")
 	f.Bool(FullSummaryFlag, false, "print the full summary on a terminal too")
+	f.BoolVar(&k.StillWarm, "still-warm", false, "set by comparisons: the JVMs were warm in their previous run, which had this load")
 	f.BoolVar(&k.EndMissed, "end-missed", false, "open loop: end the run as soon as the SLO can no longer be met")
 	f.BoolVar(&k.Untimed, "untimed", false, "with -faults: do not wait for other runs on this host, and wait longer for a slow node")
 	f.BoolVar(&k.Observe, "observe", true, "record the signals of servers and hosts for the diagnosis")

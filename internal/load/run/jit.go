@@ -29,6 +29,7 @@ func (c *compilers) undecided() bool { return jit.Present(c.members) && c.result
 // warmCompilers applies the run's load until compilation has settled, if that is wanted.
 func (r *Run) warmCompilers(ctx context.Context) (err error) {
 	r.jit = &compilers{members: r.nodes, result: record.JIT{Cold: jit.Disabled(r.nodes)}}
+	r.jit.result.Continued = r.knobs.StillWarm && r.jit.undecided()
 	if !r.knobs.WarmJIT || !r.jit.undecided() {
 		return nil
 	}

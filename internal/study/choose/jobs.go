@@ -117,6 +117,9 @@ func (c *Strategy) Next(s *study.Subject) (study.Job, bool) {
 	if c.Quick {
 		job.Order = nil
 	}
+	if n := len(s.Results); n > 0 && k.durable != "" { // the runs of a throughput table
+		job.Repeat = s.Results[n-1].Kind == l.kind
+	}
 	if l.rate > 0 {
 		job.Load = study.OpenLoop(l.rate)
 	}

@@ -19,6 +19,7 @@ func defineCompare(f *flag.FlagSet) planner {
 	s := &survey.Strategy{Rate: survey.DefaultRate}
 	RateFlag(f, &s.Rate, "rate", "`rate` of the moderate load; the light load is a tenth of it (default 2k)")
 	f.DurationVar(&s.Window, "window", survey.DefaultWindow, "measurement window of the latency runs; a ceiling run has half of it")
+	f.IntVar(&s.Repeats, "repeats", 1, "latency runs at each load, all on the product's one cluster")
 	only := f.String("only", "", "measure only these `parts`, separated by commas: "+strings.Join(survey.Parts, ", "))
 	q := defineQuick(f, "only", "moderate,ceiling", "pause", "0s")
 	return func(c *command) (*study.Plan, error) {
@@ -29,6 +30,8 @@ func defineCompare(f *flag.FlagSet) planner {
 			return nil, study.Usagef("%s: compare sets its own loads; RATE and WINDOW change them", own)
 		case s.Window < time.Second || s.Window > time.Hour:
 			return nil, study.Usagef("WINDOW=%v: use 1s to 1h", s.Window)
+		case s.Repeats < 1 || s.Repeats > 100:
+			return nil, study.Usagef("REPEATS=%d: use 1 to 100", s.Repeats)
 		}
 		for _, part := range typed.List(*only) {
 			if s.Only = append(s.Only, part); !slices.Contains(survey.Parts, part) {
@@ -57,7 +60,11 @@ func (s quickSurvey) Report() error {
 			leftOut = append(leftOut, "the "+part+" load")
 		}
 	}
-	return quick.New("each figure is one run, so run-to-run variation is unknown", leftOut...).Attach(s.Out, s.Format, func(w io.Writer) error {
+	doubt := "each figure is one run, so run-to-run variation is unknown"
+	if s.Repeats > 1 {
+		doubt = "each product had one cluster, so the variation between clusters is unknown"
+	}
+	return quick.New(doubt, leftOut...).Attach(s.Out, s.Format, func(w io.Writer) error {
 		s.Out = w
 		return s.Strategy.Report()
 	})

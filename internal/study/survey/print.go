@@ -49,7 +49,11 @@ func (y *Strategy) Report() error {
 		}
 	}
 	fmt.Fprintln(&b)
-	line("Latencies are p50 / p99 in ms, and in parentheses p50 over the floor. Each figure is one run.")
+	runs := "Each figure is one run."
+	if y.Repeats > 1 {
+		runs = fmt.Sprintf("They are those of the median of %d runs on one cluster, without INVALID or cold ones.", y.Repeats)
+	}
+	line("Latencies are p50 / p99 in ms, and in parentheses p50 over the floor. " + runs)
 	line("Syncs (of all nodes), packets and bytes are per write at the higher rate.")
 	if products[0].hasDisk() {
 		line("Disk B/B is the bytes that a node wrote to its disk per byte of value, at the highest load.")

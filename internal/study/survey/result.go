@@ -2,6 +2,7 @@ package survey
 
 import (
 	"cmp"
+	"slices"
 
 	"raftrig/internal/results"
 	"raftrig/internal/results/explain"
@@ -43,6 +44,8 @@ type Measurement struct {
 	P50Bound   results.Bound `json:"p50_bound,omitempty"`
 	P99Bound   results.Bound `json:"p99_bound,omitempty"`
 	FloorUS    float64       `json:"floor_us,omitempty"`
+	// RepeatsP50US has the medians of the runs from which this one was selected, with REPEATS.
+	RepeatsP50US []float64 `json:"repeats_p50_us,omitempty"`
 	// SyncsPerWrite is that of all nodes together.
 	SyncsPerWrite   float64 `json:"syncs_per_write,omitempty"`
 	PacketsPerWrite float64 `json:"packets_per_write,omitempty"`
@@ -87,6 +90,20 @@ func measurementOf(r study.Result) *Measurement {
 	}
 }
 
+// medianOf returns the warm VALID run of a kind that has the median p50, and of two the slower.
+// Without any, it returns the last run.
+func medianOf(all []study.Result, kind string) *Measurement {
+	made := results.Map(results.Where(all, func(r study.Result) bool { return r.Kind == kind }), measurementOf)
+	usable := results.Where(made, func(m *Measurement) bool { return m.P50().Known() && !m.Cold })
+	if len(made) == 1 || len(usable) == 0 {
+		return made[len(made)-1]
+	}
+	slices.SortStableFunc(usable, func(a, b *Measurement) int { return cmp.Compare(a.P50US, b.P50US) })
+	median := usable[len(usable)/2]
+	median.RepeatsP50US = results.Map(usable, func(m *Measurement) float64 { return m.P50US })
+	return median
+}
+
 func resultOf(s *study.Subject) Result {
 	result := Result{Product: s.Name}
 	if s.Problems != nil {
@@ -103,9 +120,9 @@ func resultOf(s *study.Subject) Result {
 		result.Window = cmp.Or(report.FullWindow(r.Run), result.Window)
 		switch r.Kind {
 		case light:
-			result.Light = measurementOf(r)
+			result.Light = medianOf(s.Results, light)
 		case moderate:
-			result.Moderate = measurementOf(r)
+			result.Moderate = medianOf(s.Results, moderate)
 		default:
 			ceilings = append(ceilings, r)
 			best, limit := searchOf(ceilings).Best()

@@ -46,8 +46,10 @@ type Strategy struct {
 	Only []string
 	// Window is that of the latency runs. A ceiling run has half of it.
 	Window time.Duration
-	Format string
-	Out    io.Writer
+	// Repeats is the number of latency runs at each load; 0 means 1.
+	Repeats int
+	Format  string
+	Out     io.Writer
 
 	subjects []*study.Subject
 }
@@ -55,10 +57,11 @@ type Strategy struct {
 // Plan returns the plan for the subjects, which resumes from a journal at path.
 func (y *Strategy) Plan(subjects []*study.Subject, path string) *study.Plan {
 	y.subjects = subjects
-	return &study.Plan{
-		Strategy: y, Subjects: subjects, Cluster: study.Shared, Log: &study.Journal{Path: path},
-		Settings: study.Settings("PRODUCTS", study.Names(subjects), "ONLY", strings.Join(y.Only, ","), "RATE", y.Rate, "WINDOW", y.Window),
+	settings := study.Settings("PRODUCTS", study.Names(subjects), "ONLY", strings.Join(y.Only, ","), "RATE", y.Rate, "WINDOW", y.Window)
+	if y.Repeats = max(1, y.Repeats); y.Repeats > 1 { // older journals lack it
+		settings = append(settings, fmt.Sprint("REPEATS=", y.Repeats))
 	}
+	return &study.Plan{Strategy: y, Subjects: subjects, Cluster: study.Shared, Log: &study.Journal{Path: path}, Settings: settings}
 }
 
 // Next implements study.Strategy.
@@ -69,19 +72,17 @@ func (y *Strategy) Next(s *study.Subject) (study.Job, bool) {
 }
 
 func (y *Strategy) next(done []study.Result) (study.Job, bool) {
-	open := func(kind string, rate int64) (study.Job, bool) {
-		// Uniform arrivals could lock phase with the product's batches.
-		return study.Job{Kind: kind, Load: append(study.OpenLoop(rate), "ARRIVAL=poisson", "WARMUP=1s", "MEASURE="+y.Window.String())}, true
-	}
 	ceilings := done
 	for i, kind := range []string{light, moderate} {
 		if !y.measures(kind) {
 			continue
 		}
-		if len(ceilings) == 0 {
-			return open(kind, []int64{max(1, y.Rate/10), y.Rate}[i])
+		if len(ceilings) < y.Repeats {
+			// Uniform arrivals could lock phase with the product's batches.
+			load := append(study.OpenLoop([]int64{max(1, y.Rate/10), y.Rate}[i]), "ARRIVAL=poisson", "WARMUP=1s", "MEASURE="+y.Window.String())
+			return study.Job{Kind: kind, Load: load, Repeat: len(ceilings) > 0}, true
 		}
-		ceilings = ceilings[1:]
+		ceilings = ceilings[y.Repeats:]
 	}
 	next := searchOf(ceilings).Next()
 	if !y.measures(ceiling) || next == 0 {
@@ -115,7 +116,8 @@ func (y *Strategy) Ahead(s *study.Subject) (work []study.Work) {
 	ceilings := len(s.Results)
 	for _, kind := range []string{light, moderate} {
 		if ceilings -= s.Count(kind); y.measures(kind) {
-			work = append(work, study.Work{Kind: kind, Runs: 1 - s.Count(kind), Warmup: time.Second, Length: y.Window})
+			runs := y.Repeats - s.Count(kind)
+			work = append(work, study.Work{Kind: kind, Runs: runs, Repeats: min(runs, y.Repeats-1), Warmup: time.Second, Length: y.Window})
 		}
 	}
 	if y.measures(ceiling) {
