@@ -8,4 +8,11 @@
 // comfort zone instead, and [Confirmation] confirms a candidate from either. None of them
 // runs anything or reads a clock: the caller asks for the next run, makes it, and adds the
 // result. Replaying the same results restores the same state.
+//
+// Some runs are made even if they exceed the time limit: four search runs, three runs at the first
+// rate of the confirmation, and the repeats after a miss at half the rate.
+//
+// TestConfirmedRateReproduces confirms three rates on simulated noisy hosts, and reruns each five
+// times. In about 9 of 10 such searches, at least 12 of the 15 reruns pass. Where the chance of a
+// miss rises only slowly with the rate, no method can give an exact rate.
 package search

@@ -19,8 +19,8 @@
 //
 // # Disks
 //
-// Under DISK, a sync waits for the syncs before it, and then takes its latency or its transfer
-// time, whichever is longer. Only synced data is charged, so DURABLE=written is refused. With a
+// Under DISK, a sync alone takes its latency or its transfer time, whichever is longer. Concurrent
+// syncs are served round-robin, one operation at a time. Only synced data is charged, so DURABLE=written is refused. With a
 // p99, 2% of the syncs get an exponentially distributed delay. If the nodes' latencies are unequal,
 // that p99 is the slowest node's, and the others' are in proportion.
 //
