@@ -4,6 +4,7 @@
 // A trial keeps its records and logs in results/detect/causes-SEED. The same command resumes, and
 // never repeats a failed run. ONLY=causes/WORD selects cases by number, product, access or cause
 // (none for the healthy ones), or one part: cases, advice or etcdctl.
+// "bin/detect -only causes -seed 1 -rescore" applies the current rules to the saved records.
 //
 // # Cases
 //
