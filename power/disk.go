@@ -3,6 +3,11 @@
 //
 // A sync promises what ext4 and XFS do: the file as it was when the sync began, and all
 // names that were there by then, in any folder, for they share one journal.
+//
+// The rounds of "raftrig power" give some nodes slow disks, and let 0%, 50% or 90% of the unsynced
+// pages survive. If the slow nodes are a majority, they restart first and elect a leader, so that a
+// fast node cannot supply what they lost. By default, three further power failures hit a cluster of
+// one node.
 package power
 
 import (

@@ -1,7 +1,12 @@
 package record
 
 // Observed is what was measured of the servers and their hosts during the window. It holds
-// nothing that was merely requested. docs/diagnosis.md lists the signals.
+// nothing that was merely requested. Package internal/results/signals lists the signals.
+//
+// Their times count from the opening of the measured window. On a fleet, a reading is later than
+// its time by about a round trip to the machine that started the run. Counters start at 0 and
+// continue when a server restarts; one that never changed has only two points. Thinning a long
+// series keeps totals, maxima and, unless they are frequent, the changes of leader and term.
 type Observed struct {
 	Signals []Signal `json:"signals,omitempty"`
 	// IntervalS is the time between readings; 0 means one second.

@@ -7,6 +7,11 @@
 // they count the disks' cache flushes and the TCP segments and payload between nodes, so they are
 // unknown for a disk without a volatile cache and for UDP. On a fleet, and in an overloaded run
 // that leaves requests unanswered, they include work on writes that were still in flight.
+//
+// Readers limit their input. After decompression, a record may have 512 MiB, which holds the longest
+// run: 24 hours each of warm-up, measurement and drain. A history may have 2^26 operations, a CSV
+// file 64 MiB and 500,000 rows, and a fault script or plan 1 MiB. "sweep compare" tests significance
+// on at most 1,000 pairs.
 package record
 
 import "time"

@@ -12,7 +12,9 @@ import (
 )
 
 // The working directory of an installed raftrig may hold the .env of another application.
-// docs/fleets.md states the rule that tells it from raftrig's own.
+// The file is raftrig's if it has a comment that starts with "# raftrig", is in a checkout or a
+// product's folder, or sets an option that only raftrig has. Otherwise, an unknown key makes raftrig
+// ignore it. env, deploy and node-rtt refuse to rewrite a file of which anything is ignored.
 var (
 	// sharedName matches the options whose names other applications also use.
 	sharedName = regexp.MustCompile(`^(\w*PORT|AWS_\w*|TF_\w*|SSH_\w*|JAVA\w*|CARGO\w*|[ABN]|MS|TO|` + strings.Join(strings.Fields(`

@@ -1,11 +1,3 @@
-// Package option is the table of raftrig's commands and options. Validation,
-// help and docs/options.md are all derived from it.
-//
-// In a line such as "up sweep stop", the options of every command are checked before a node starts.
-// Over ssh, the run checks what depends on the product or the cluster, such as a read level. Under
-// make, an option without effect is a warning, but builds, runs and EC2 commands refuse unknown names.
-// A NAME that equals the host's name is not read from the environment, because WSL exports it.
-// A value that is itself one of raftrig's long flags requires the form --name=value.
 package option
 
 import (

@@ -28,4 +28,12 @@
 // The random search is no strategy. It runs faults once per round, so each round has its own plan
 // and private fleet, and a saved command is the one that failed. Rounds run concurrently, but one
 // goroutine generates and counts them.
+//
+// # Adding a comparison
+//
+//  1. Write a file in package comparison that defines its flags and returns a [Plan].
+//  2. Register it in option.Comparisons, from which dispatch, help and the accepted options follow.
+//  3. Add its name to the targets of the Makefile or of common.mk.
+//
+// Tests then ask for an example command line, and check the rules above on it.
 package study

@@ -11,6 +11,13 @@
 // check. That check also fails if a condition held although the lane has seen a change in between,
 // or failed although the revision matched. It fails too if a list lacks or repeats an object, or
 // has a version that was not current at its revision.
+//
+// The measured requests use raftrig's client, because etcd's allocates about 60 KiB per request of
+// this mix, and its garbage collections would show in the tail. The first command measures that,
+// and the second repeats the cross-check of docs/results.md with etcd's benchmark tool:
+//
+//	go test -run '^$' -bench Kubernetes -benchtime 1x ./etcd/bench
+//	go test -run '^$' -bench Kubernetes -benchtime 6x ./etcd
 package workload
 
 import "slices"

@@ -9,6 +9,11 @@
 // runs anything or reads a clock: the caller asks for the next run, makes it, and adds the
 // result. Replaying the same results restores the same state.
 //
+// A run ends early as soon as it can no longer meet the SLO. At a low rate, its window is lengthened
+// until the SLO allows ten late requests. The confirmation also lowers the rate if its runs use most
+// of their error budget, the late requests that the SLO allows. A quick search has runs of 2 s, and
+// starts its confirmation 20 to 40% below the candidate.
+//
 // Some runs are made even if they exceed the time limit: four search runs, three runs at the first
 // rate of the confirmation, and the repeats after a miss at half the rate.
 //

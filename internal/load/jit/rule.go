@@ -1,5 +1,21 @@
 // Package jit warms up servers that compile their code while they run, and judges whether a
-// run measured them warm. docs/warmup.md derives the rule.
+// run measured them warm. docs/warmup.md says when a run is cold.
+//
+// Every node must have compiled for under 5% of the last 20 s of load. A compiler with a queue is
+// busy all the time. One below 5% can take no more than that from a core, which is the tolerance of
+// the published figures. At least 15,000 requests must also have been answered, which is HotSpot's
+// highest threshold for optimizing a called method. Before it, a compiler may be idle only because
+// nothing has qualified.
+//
+// Compilation time is the larger of two counters in a node's status: the JVM's total compilation
+// time, and the time for which its compiler threads ran or waited for a CPU. Both include waiting,
+// because on a busy host a compiler with a long queue gets little CPU time. The second also covers a
+// compilation that has not ended.
+//
+// The warm-up follows any preload. It raises an open loop to 500 req/s, as far as that stays within
+// 1 MiB/s. The client reconnects every 5 s, because the first new connection can invalidate compiled
+// code. A product whose servers start slowly declares that time as COLD in its Makefile. Unless
+// WARMUP is set, a comparison's fixed warm-up on a fresh cluster is at least that long.
 package jit
 
 import (

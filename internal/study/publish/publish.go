@@ -1,5 +1,3 @@
-// Package publish generates the tables of README.md and docs/results.md, and their charts,
-// from a folder of figures.
 package publish
 
 import (

@@ -1,0 +1,43 @@
+// Package publish generates the tables of README.md and docs/results.md, and their charts,
+// from a folder of figures. It refuses held-out conditions that are also in the fit. Published
+// records keep their diagnosis, but not its observed series.
+//
+// # Steps
+//
+// scripts/measure.sh fills that folder. Without arguments, it runs these steps:
+//
+//   - presets, repeats and one-core: compare under each preset, four more runs at 2,000 writes/s,
+//     and one more on a single core.
+//   - model: two further conditions for the fits of predict, and the held-out one.
+//   - cpu, failover and faults: CPU time per write, nine leader crashes, and the default fault
+//     script, on loopback.
+//   - stock: the ceilings of stock braft and hashicorp/raft.
+//   - disk: the small volume of docs/recheck.md.
+//   - pack: it replaces the measured products' records in figures/, and runs make table.
+//
+// The steps stock-failover, throughput, operations and long run only if they are named. They measure
+// unpublished figures: stock failover, both client shapes and profiles, the operations, and ten
+// minutes of steady state.
+//
+// # Parts of make figures
+//
+// The loopback steps use make figures, which runs the method of choose. ONLY selects its parts, and
+// PROFILE those of one profile; the others keep their stored figures. A rate that an older version
+// stored is shown as an unconfirmed candidate.
+//
+//   - throughput and stock-throughput: three VALID closed-loop runs of 10 s for each client shape,
+//     in memory and synced.
+//   - cpu: the quarter of throughput that gives the CPU time per write, on one connection and with
+//     the log in memory. It replaces all of that part's figures.
+//   - rate: the confirmed rate at SLO, by default p99<20ms.
+//   - crashes and stock-crashes: nine leader crashes in VALID runs. A table shows no failover time
+//     from fewer.
+//   - curve: open-loop runs of 10 s at eight or more rates, from idle to past the knee.
+//
+// # Snapshots on the small volume
+//
+// Where the application writes the snapshot, our adapter syncs it every 512 KiB, which is
+// CockroachDB's default. hashicorp/raft and dragonboat write their own, and sync it once. Our nodes
+// stagger their snapshots, whereas stock braft lets them overlap. The volume has only a sixth of
+// gp3's least throughput, so it magnifies every stall.
+package publish
