@@ -111,7 +111,7 @@ type lane struct {
 	opened  bool     // the measured window has opened
 	closing bool     // the drain has ended
 	heard   int64    // the last reply; at first, the run's first instant
-	oldest  int64    // about when the oldest outstanding request was sent, in an open loop
+	oldest  int64    // in an open loop, since when requests have been outstanding and writes dense
 	// ackedBefore is how many requests were acknowledged when the window opened.
 	ackedBefore int64
 	lookBy      int64 // a lane that reads the clock later has been away
@@ -269,9 +269,10 @@ func (l *lane) open(s *schedule) {
 			polled = true
 			continue // reading replies takes time, which is the burst's lag
 		}
-		if wrote = now; l.inflight() == 0 {
+		if l.inflight() == 0 || now-wrote > 2*gather { // a lane with such gaps starves no server
 			l.oldest = now
 		}
+		wrote = now
 		for n := 0; next <= now && next < end && n < most; n += l.cfg.Burst {
 			l.issue(next, now)
 			next = l.origin + s.next()

@@ -125,13 +125,14 @@ func TestALaneLetsAStarvedServerRun(t *testing.T) {
 	}
 }
 
-// An idle period does not age any request, so the second of two close arrivals is not held back.
+// The second of two close arrivals is not held back, even if a reply has been lost long ago.
 func TestSparseArrivalsAreNotGathered(t *testing.T) {
 	cfg := Config{Mode: Open, Pace: Park, Rate: 500, Arrival: Poisson, Seed: 1, Burst: 1, Lanes: 1, MaxInflight: 100,
 		Measure: 10 * time.Second, DrainTimeout: time.Second, Keys: DefaultKeys}
 	w := &wire{takes: 160e3}
 	l := newLane(cfg, 0, w, newHalt(nil))
 	l.client, w.l = w, l
+	l.onOpen = func() { l.take() }
 	l.run(0)
 	if lag := time.Duration(l.rec.lagMax); lag > 30*time.Microsecond {
 		t.Errorf("a request was sent %v late", lag)

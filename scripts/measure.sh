@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# measure.sh [STEP...]: measure the published figures on an idle host; docs/recheck.md describes
-# the steps. It resumes: what has been measured at this commit stays in results/measure-COMMIT and
+# measure.sh [STEP...]: measure the published figures on an idle host; internal/study/publish/doc.go
+# describes the steps. It resumes: what has been measured at this commit stays in results/measure-COMMIT and
 # is not repeated. PRODUCTS selects products, and the others keep their figures. REPEAT selects the
 # numbers of the repeats, for replacing INVALID ones, and PARTS the fitted runs of model. The
 # further steps run only if they are named.

@@ -175,7 +175,7 @@ func TestFaultsTableOnce(t *testing.T) {
 
 	r.write("results/hashiraft/faults-quick.csv", "", 0o644)
 	r.raftrig(0, `^estimate: .*: hashiraft \w+s, etcdraft \w+s$`+"\n"+`^sweep \[faults\] \[-quick\] \[results/hashiraft/faults-quick.csv\]`, "faults", "PRODUCTS=hashiraft,etcdraft", "QUICK=1")
-	r.raftrig(0, `^estimate: .*\(in 20m0s\)`, "faults", "PRODUCTS=hashiraft,etcdraft", "FAULTS=random")
+	r.raftrig(0, `^estimate: .*\(in 21m0s\)`, "faults", "PRODUCTS=hashiraft,etcdraft", "FAULTS=random")
 	r.raftrig(2, "FIGURES: a quick run", "faults", "QUICK=1", "FIGURES=figures")
 }
 
@@ -262,4 +262,14 @@ func TestCompletion(t *testing.T) {
 			}
 		})
 	}
+}
+
+// Releases ignored it there, and their unfinished plans must resume.
+func TestRepeatsInEnvIsNotForCompare(t *testing.T) {
+	t.Parallel()
+	r := newDryRoot(t, "REPEATS=5\n")
+	if out := r.raftrig(0, `\[survey\]`, "compare", "RTT=0", "SYNC_LATENCY=0"); strings.Contains(out, "-repeats") {
+		t.Error(out)
+	}
+	r.raftrig(0, `\[-repeats\] \[3\]`, "compare", "RTT=0", "SYNC_LATENCY=0", "REPEATS=3")
 }

@@ -47,7 +47,7 @@ type Job struct {
 	Script func(nodes int) string
 	// ExactWarmup keeps the runner from lengthening the warm-up for servers that start slowly.
 	ExactWarmup bool
-	// Repeat says that the subject's previous job had the same load and no faults. If that run was
+	// Repeat says that the subject's previous job had the same open loop and no faults. If that run was
 	// warm and on the same cluster, this one needs no JIT warm-up.
 	Repeat bool
 	// Pause is how long the leader is stopped during the run.

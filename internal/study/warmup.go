@@ -17,7 +17,7 @@ func isWarmup(option string) bool { return strings.HasPrefix(option, "WARMUP=") 
 // loadOf returns a job's load with the warm-up that it needs. previous is the cluster's last run, or nil.
 func (s *Subject) loadOf(ctx context.Context, job Job, previous *record.Run) []string {
 	if job.Repeat && previous != nil && previous.JIT != nil && previous.Cold() == "" {
-		return append(slices.Clone(job.Load), strings.TrimSpace("FLAGS="+s.Knob("FLAGS")+" -still-warm"))
+		return append(slices.Clone(s.awaitJIT(ctx, job.Load)), s.WithFlag("-still-warm"))
 	}
 	return s.awaitJIT(ctx, s.warmed(ctx, job, previous == nil))
 }
@@ -62,14 +62,22 @@ func (s *Subject) awaitJIT(ctx context.Context, load []string) []string {
 	if cold, err := s.Cold(ctx); err != nil || cold <= time.Second {
 		return load
 	}
-	given := s.Knob("WARM_JIT")
-	for _, setting := range s.Settings(true) {
-		if value, ok := strings.CutPrefix(setting, "WARM_JIT="); ok && given == "" {
-			given = value
-		}
-	}
-	if given != "" && !strings.EqualFold(given, "auto") {
+	if given := s.given("WARM_JIT"); given != "" && !strings.EqualFold(given, "auto") {
 		return load
 	}
 	return append(slices.Clone(load), "WARM_JIT=1")
 }
+
+// given returns an option of the command line, or else of .env or the environment.
+func (s *Subject) given(name string) string {
+	given := s.Knob(name)
+	for _, setting := range s.Settings(true) {
+		if value, ok := strings.CutPrefix(setting, name+"="); ok && given == "" {
+			given = value
+		}
+	}
+	return given
+}
+
+// WithFlag returns the option that adds a flag of the client to the user's.
+func (s *Subject) WithFlag(flag string) string { return "FLAGS=" + s.given("FLAGS") + " " + flag }

@@ -68,3 +68,12 @@ func TestPlansAwaitTheJIT(t *testing.T) {
 		}
 	}
 }
+
+func TestARepeatKeepsTheUsersFlags(t *testing.T) {
+	s := Subject{Executor: coldExecutor{cold: time.Minute, settings: []string{"FLAGS=-max-others 0.2"}}}
+	got := s.loadOf(t.Context(), Job{Load: []string{"WARMUP=1s"}, Repeat: true}, &record.Run{JIT: &record.JIT{WarmupS: 100}})
+	// WARM_JIT applies if the nodes have been restarted meanwhile.
+	if want := []string{"WARMUP=1s", "WARM_JIT=1", "FLAGS=-max-others 0.2 -still-warm"}; !slices.Equal(got, want) {
+		t.Errorf("%q", got)
+	}
+}

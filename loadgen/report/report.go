@@ -138,7 +138,11 @@ func compilation(w io.Writer, r *record.Run) {
 	if why := r.Cold(); why != "" {
 		fmt.Fprintf(w, "  cold: %s\n", why)
 	} else if j := r.JIT; j != nil {
-		fmt.Fprintf(w, "  JIT: warm after %g s of load; the busiest node compiled for %s of the window\n", j.WarmupS+r.Knobs.WarmupS, percent(j.BusyShare))
+		since := fmt.Sprintf("after %g s of load", j.WarmupS+r.Knobs.WarmupS)
+		if j.Continued {
+			since = "from the previous run"
+		}
+		fmt.Fprintf(w, "  JIT: warm %s; the busiest node compiled for %s of the window\n", since, percent(j.BusyShare))
 	}
 }
 

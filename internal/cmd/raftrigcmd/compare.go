@@ -36,7 +36,7 @@ func (s *session) compare(c *option.Comparison, defaults []string, except ...str
 // neither the comparison's own nor excepted go on to the servers and the runs.
 func (s *session) compareArgs(c *option.Comparison, defaults []string, except ...string) ([]string, error) {
 	flags, err := c.Args(func(name string) string {
-		if name == "LONG" && !s.long() || name == "QUICK" && !s.quick() && !slices.Contains(quickFromEnv, c.Name) {
+		if _, given := last(s.given, name); name == "LONG" && !s.long() || !given && onlyGiven(c.Name, name) {
 			return ""
 		}
 		return s.value(name)
@@ -161,9 +161,11 @@ func (s *session) path(file string) string {
 	return filepath.Join(s.Root, file)
 }
 
-// quickFromEnv are the comparisons that also take QUICK from .env and the environment. Releases
-// ignored it there for the other commands, whose stored plans must still resume.
-var quickFromEnv = []string{"choose", "reproduce"}
+// onlyGiven reports whether a comparison reads an option only from its command line. Releases
+// ignored it in .env and the environment, and their stored plans must still resume.
+func onlyGiven(comparison, name string) bool {
+	return name == "QUICK" && comparison != "choose" && comparison != "reproduce" || name == "REPEATS" && comparison == "compare"
+}
 
 // quick reports whether the command line turns QUICK on.
 func (s *session) quick() bool {

@@ -24,7 +24,7 @@ func (s *session) recheck() error {
 		return usagef("FORMAT=csv: recheck writes text, md or json")
 	}
 	for _, v := range s.file {
-		if o := option.Lookup(v.Name); o != nil && o.AppliesTo("compare") && o.Group != option.Build && v.Name != "PRODUCTS" && v.Name != "QUICK" {
+		if o := option.Lookup(v.Name); o != nil && o.AppliesTo("compare") && o.Group != option.Build && v.Name != "PRODUCTS" && !onlyGiven("compare", v.Name) {
 			return usagef(".env sets %s, and the published figures have the defaults on one host: run recheck without that file", v.Name)
 		}
 	}

@@ -29,7 +29,10 @@ func (c *compilers) undecided() bool { return jit.Present(c.members) && c.result
 // warmCompilers applies the run's load until compilation has settled, if that is wanted.
 func (r *Run) warmCompilers(ctx context.Context) (err error) {
 	r.jit = &compilers{members: r.nodes, result: record.JIT{Cold: jit.Disabled(r.nodes)}}
-	r.jit.result.Continued = r.knobs.StillWarm && r.jit.undecided()
+	// A plan may have restarted the nodes since that run, to empty their logs.
+	if l := loadgen.Leading(r.nodes); r.knobs.StillWarm && r.jit.undecided() && l != nil && l.Count > 0 {
+		r.jit.result.Continued = true
+	}
 	if !r.knobs.WarmJIT || !r.jit.undecided() {
 		return nil
 	}

@@ -117,9 +117,6 @@ func (c *Strategy) Next(s *study.Subject) (study.Job, bool) {
 	if c.Quick {
 		job.Order = nil
 	}
-	if n := len(s.Results); n > 0 && k.durable != "" { // the runs of a throughput table
-		job.Repeat = s.Results[n-1].Kind == l.kind
-	}
 	if l.rate > 0 {
 		job.Load = study.OpenLoop(l.rate)
 	}
@@ -131,7 +128,7 @@ func (c *Strategy) Next(s *study.Subject) (study.Job, bool) {
 	case stepCrash, stepStockCrash:
 		job.Script = func(nodes int) string { return p.crashScript(l.kind, nodes, c.crashesOfRun()) }
 	case stepSearch, stepConfirm, stepRecheck:
-		job.Load = append(job.Load, strings.TrimSpace("FLAGS="+s.Knob("FLAGS")+" -end-missed"))
+		job.Load = append(job.Load, s.WithFlag("-end-missed"))
 	}
 	return job, true
 }
