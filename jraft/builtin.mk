@@ -3,6 +3,7 @@ class := library
 order := 37
 versions := 1.3.15 to 1.4
 default-version := 1.4.1
+jit-warmup := 75s
 takes := PROFILE SNAPSHOT_EVERY PORT RAFT_PORT JAVA JAVA_OPTS
 
 advice.disk-latency := raise maxAppendBufferSize if a sync carries that many bytes, 256 KiB by default | --append-buffer-kib in SERVER_FLAGS | cost: longer syncs

@@ -3,6 +3,7 @@ class := library
 order := 38
 versions := 3.1.0 to 3.3
 default-version := 3.3.0
+jit-warmup := 145s
 takes := PROFILE SNAPSHOT_EVERY PORT RAFT_PORT JAVA JAVA_OPTS
 
 advice.disk-latency := raise raft.server.log.force.sync.num if a sync carries that many entries, 128 by default | --set in SERVER_FLAGS | cost: longer syncs

@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"raftrig"
 )
@@ -36,6 +37,8 @@ type Product struct {
 	// empty for a product without a package manager.
 	Versions       Versions
 	DefaultVersion string
+	// JITWarmup is the usual JIT warm-up of a fresh cluster on two cores, or 0.
+	JITWarmup time.Duration
 	// Advice names the settings that bear on a cause of a diagnosis, or on another topic.
 	Advice map[string]Advice
 	// Bugs are those that a search recognizes.
@@ -125,7 +128,7 @@ func Read(checkout fs.FS) ([]Product, error) {
 }
 
 // The root Makefile reads the same lines, so they must mean the same to make: no $, # or \.
-var lineRE = regexp.MustCompile(`^(class := (gateway|library|system)|order := \d\d|data := written|versions := ` + span + `(, ` + span + `)*|default-version := ` + release +
+var lineRE = regexp.MustCompile(`^(class := (gateway|library|system)|order := \d\d|data := written|jit-warmup := \d+s|versions := ` + span + `(, ` + span + `)*|default-version := ` + release +
 	`|takes := [A-Z0-9_ ]+|variable\.[A-Z][A-Z0-9_]* := (ENDPOINTS|CACERT|CERT|KEY)|((option|build|unread)\.[A-Z][A-Z0-9_]*|advice\.[a-z-]+|bug\.[a-z0-9-]+) := [^$#\\]+)$`)
 
 func (p *Product) set(line string) bool {
@@ -140,6 +143,8 @@ func (p *Product) set(line string) bool {
 		p.order = value
 	case "data":
 		p.Data = value
+	case "jit-warmup":
+		p.JITWarmup, _ = time.ParseDuration(value) // lineRE has checked it
 	case "versions":
 		p.Versions, p.Takes = Versions(value), append(p.Takes, "SERVER_VERSION")
 	case "default-version":

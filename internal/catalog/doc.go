@@ -22,6 +22,8 @@
 //   - versions are the releases that SERVER_VERSION accepts, such as "1.4.0 to 1.6", and
 //     default-version is the pinned one. The rule "server" then builds $(rig-version) of versions.mk,
 //     if that is set. $(call release,PACKAGE,VERSION) builds a released Go program, as in nats/Makefile.
+//   - jit-warmup is how long a fresh cluster of JVMs usually warms up on two cores, such as 90s. Estimates
+//     use it until a run has shown the time.
 //   - takes lists the shared options that the product has, of those that "raftrig help options" shows
 //     with a list of products.
 //   - option.NAME is an option of its own, as "type | commands | default | help". The default is only

@@ -47,6 +47,8 @@ type Timing struct {
 	Cluster Cluster
 	// Pause is the time between two runs on one cluster, and Cold the product's COLD.
 	Pause, Cold time.Duration
+	// JIT is the product's usual first JIT warm-up, or 0 if it declares none.
+	JIT time.Duration
 	// Option returns the value of one of the user's options, or "".
 	Option func(name string) string
 
@@ -140,7 +142,7 @@ func (t *Timing) compiling(used bool) time.Duration {
 	case used:
 		return usualLaterJIT
 	}
-	return usualJIT
+	return cmp.Or(t.JIT, usualJIT)
 }
 
 // learn takes the time of a new run. ahead is the work before it was made.

@@ -148,3 +148,13 @@ func TestEstimateOfAnotherCluster(t *testing.T) {
 		t.Errorf("%v for one cold JVM, and %v for two", one, both)
 	}
 }
+
+func TestEstimateOfRepeatsOnAJVM(t *testing.T) {
+	timing := Timing{Cluster: Shared, Cold: 6 * time.Second, JIT: 70 * time.Second, Option: func(string) string { return "" }}
+	work := Work{Runs: 3, Warmup: time.Second, Length: 5 * time.Second}
+	waiting := timing.Of(work)
+	work.Repeats = 2
+	if got := timing.Of(work); waiting-got != 2*usualLaterJIT || got < timing.JIT || got > usualJIT {
+		t.Errorf("%v with repeats, and %v without", got, waiting)
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"os"
 	"strings"
 
+	"raftrig/internal/catalog"
 	"raftrig/internal/text/terminal"
 	"raftrig/loadgen/report"
 )
@@ -14,7 +15,7 @@ import (
 // announce prepares the estimates, and prints what precedes the first run.
 func (p *Plan) announce(ctx context.Context) {
 	for _, s := range p.Subjects {
-		s.plan, s.timing = p, Timing{Cluster: p.Cluster, Pause: p.Pause, Option: s.options()}
+		s.plan, s.timing = p, Timing{Cluster: p.Cluster, Pause: p.Pause, JIT: catalog.Find(s.Product).JITWarmup, Option: s.options()}
 	}
 	for _, s := range p.Subjects {
 		if _, pending := p.nextOf(s); pending {

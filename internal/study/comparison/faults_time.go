@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"raftrig/fault"
+	"raftrig/internal/catalog"
 	"raftrig/internal/study"
 	"raftrig/sweep/ladder"
 )
@@ -22,7 +23,7 @@ func (s *faultRuns) forecast(c *command, election, pause time.Duration) time.Dur
 			return 0
 		}
 	}
-	t := study.Timing{Cluster: s.ownCluster(steps), Pause: pause, Option: s.subject.Knob}
+	t := study.Timing{Cluster: s.ownCluster(steps), Pause: pause, JIT: catalog.Find(s.subject.Product).JITWarmup, Option: s.subject.Knob}
 	t.Cold, _ = s.subject.Cold(c.ctx)
 	stored, _ := ladder.ReadFigures(s.CSV()) // a new plan has none
 	return t.Of(study.Work{Runs: s.Repeats - len(stored.Rows), Length: scriptWindow(s.subject, steps)})
