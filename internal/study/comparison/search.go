@@ -154,7 +154,7 @@ func (f *searchFlags) capacity(subject *study.Subject, onlySyntax bool) (search.
 	switch auto := strings.EqualFold(f.parallel, "auto"); {
 	case auto || f.parallel == "":
 		if f.shared == "" && (auto || catalog.Find(subject.Product).Class != "") {
-			return search.Adaptive(), nil
+			return search.Adaptive(catalog.Find(subject.Product).JITWarmup > 0), nil
 		}
 		return search.Fixed(1), nil
 	case n < 1 || n > maxRounds:

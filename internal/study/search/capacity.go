@@ -33,6 +33,9 @@ const (
 	maxRoundsPerCore = 8
 	// firstCost is the number of cores that a round is taken to use until one has ended.
 	firstCost = 0.3
+	// jvmCost is the least that a round of JVMs is taken to use. They start cold after every fault,
+	// and the time that they got on a busy host understates what they need.
+	jvmCost = 2
 	// rampTicks pass until a new round's load shows. The host's idle time is averaged over as many.
 	rampTicks = 3
 	// firstTicks separate the rounds until one has ended. A JVM needs all cores only after a while.
@@ -53,6 +56,7 @@ type usage struct {
 type adaptive struct {
 	cores  int // within a container's quota, which the host's idle time does not show
 	read   func() usage
+	least  float64 // cores per round
 	took   time.Duration
 	recent []decision
 	waited int // ticks since it last admitted a round
@@ -63,12 +67,16 @@ type decision struct {
 	admitted  bool
 }
 
-// Adaptive returns the Capacity of this host.
-func Adaptive() Capacity {
+// Adaptive returns the Capacity of this host for a product, which may run on a JVM.
+func Adaptive(jvm bool) Capacity {
 	cpus, before := slices.Concat(cores.Allowed()...), childrenCPU()
-	return &adaptive{cores: cores.Available(), read: func() usage {
+	a := &adaptive{cores: cores.Available(), read: func() usage {
 		return usage{float64(len(cpus)) - host.Busy(cpus, tick*4/5), host.ReadRoom("").MemoryBytes, childrenCPU() - before}
 	}}
+	if jvm {
+		a.least = jvmCost
+	}
+	return a
 }
 
 func childrenCPU() time.Duration {
@@ -84,6 +92,7 @@ func (a *adaptive) Admits(running int) bool {
 	if a.took > 0 {
 		cost = now.roundsCPU.Seconds() / a.took.Seconds()
 	}
+	cost = max(cost, a.least)
 	idle, starting := now.idleCores, 1
 	for _, d := range a.recent {
 		if idle += d.idleCores; d.admitted {

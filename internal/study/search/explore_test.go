@@ -108,3 +108,20 @@ func TestSlowStartIsNotTakenForLightLoad(t *testing.T) {
 		}
 	}
 }
+
+// Starved JVMs look cheap, and more of them would then elect no leader in time.
+func TestJVMRoundsGetTwoCoresEach(t *testing.T) {
+	for cores, want := range map[int]int{2: 1, 8: 4} {
+		running, a := 1, Adaptive(true).(*adaptive)
+		a.cores, a.read = cores, func() usage { return usage{idleCores: float64(cores), roundsCPU: 30 * time.Second} }
+		a.Ended(time.Minute)
+		for range 100 {
+			if a.Admits(running) {
+				running++
+			}
+		}
+		if running != want {
+			t.Errorf("%d rounds on %d cores", running, cores)
+		}
+	}
+}
