@@ -16,3 +16,5 @@ advice.replication-window := raise raft.server.write.element-limit and raft.grpc
 advice.slow-apply := profile StateMachine.applyTransaction | cost: none
 advice.snapshots := raise raft.server.snapshot.auto.trigger.threshold | SNAPSHOT_EVERY | cost: a longer log, and slower restarts
 advice.tcp-window := raise raft.grpc.flow.control.window to match | --set in SERVER_FLAGS | cost: memory per connection
+
+bug.ratis-slow-repair := a former leader discards its entries one at a time | in: 3.3.0 | violates: recovers | after: cut | text: Failed appendEntries, previous log entry | see: docs/bugs.md
