@@ -12,6 +12,8 @@ type JIT struct {
 	Continued bool `json:"continued,omitempty"`
 	// BusyShare is the share of the measured window in which the busiest node was compiling.
 	BusyShare float64 `json:"busy_share"`
+	// Relapsed means that the run is cold only because compilation resumed in the measured window.
+	Relapsed bool `json:"relapsed,omitempty"`
 	// Cold is why the figures are not those of warm servers, and empty if they are.
 	Cold string `json:"cold,omitempty"`
 }

@@ -159,8 +159,7 @@ func (p *Plan) session(ctx context.Context, s *Subject, job Job) error {
 	err := p.onCluster(ctx, s, job, func() error {
 		s.timing.started(time.Since(began))
 		for previous := (*record.Run)(nil); ; {
-			job.Load = s.loadOf(ctx, job, previous)
-			r, err := p.measure(ctx, s, job)
+			r, err := p.measureWarm(ctx, s, job, previous)
 			if err != nil {
 				return err
 			}

@@ -2,6 +2,7 @@ package study
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -13,6 +14,25 @@ import (
 const clientWarmup = 10 * time.Second
 
 func isWarmup(option string) bool { return strings.HasPrefix(option, "WARMUP=") }
+
+// maxRelapses is how often a job is repeated because compilation resumed in its window.
+const maxRelapses = 2
+
+// measureWarm makes a job's run. If that reached code which the warm-up had not, it makes the run
+// again on the same cluster, where that code is compiled by then. No failure is passed over.
+func (p *Plan) measureWarm(ctx context.Context, s *Subject, job Job, previous *record.Run) (Result, error) {
+	for relapses := 0; ; relapses++ {
+		attempt := job
+		attempt.Load = s.loadOf(ctx, job, previous)
+		r, err := p.measure(ctx, s, attempt)
+		relapsed := err == nil && r.Run != nil && r.Run.JIT != nil && r.Run.JIT.Relapsed
+		if !relapsed || relapses == maxRelapses || p.Quick || ctx.Err() != nil || Violation(r.Result) != nil || r.Unrecovered() != nil {
+			return r, err
+		}
+		fmt.Fprintf(p.Notes, "%s: compilation resumed in the measured window, so the run is repeated\n", s.Name)
+		job.Repeat = false
+	}
+}
 
 // loadOf returns a job's load with the warm-up that it needs. previous is the cluster's last run, or nil.
 func (s *Subject) loadOf(ctx context.Context, job Job, previous *record.Run) []string {

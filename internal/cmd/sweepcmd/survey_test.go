@@ -127,6 +127,27 @@ func TestCompareWarmsAJVMOnce(t *testing.T) {
 	}
 }
 
+func TestARelapseIsRepeatedOnItsCluster(t *testing.T) {
+	for _, c := range []struct {
+		relapses, runs, status int
+		violated               bool
+		want                   string
+	}{{1, 2, 0, false, "!^fast .*, cold"}, {9, 3, 0, false, "^fast .*, cold"}, {1, 1, 1, true, "a write was lost"}} {
+		l := newLab(t)
+		l.edit = func(_ study.Job, run *record.Run) {
+			if run.JIT = new(record.JIT); len(l.made) < c.relapses {
+				run.JIT = &record.JIT{Cold: "node 1 compiled again", Relapsed: true}
+				if c.violated {
+					run.Proof = record.Proof{State: record.Broken, Text: c.want}
+				}
+			}
+		}
+		if l.sweep("survey -products fast -rate 500 -only moderate --").expect(c.status, c.want); l.starts != 1 || len(l.made) != c.runs {
+			t.Errorf("%+v: %d clusters, runs %q", c, l.starts, l.made)
+		}
+	}
+}
+
 func TestCompareReportsTheMedianRun(t *testing.T) {
 	l := newLab(t)
 	p50s := []int64{9, 1, 2, 5, 3}

@@ -42,7 +42,7 @@ func TestWarmup(t *testing.T) {
 	} {
 		second, shown := 0, 0
 		got, err := Warmup{
-			Load:     func() (int64, error) { second += 5; return 5 * x.rate, nil },
+			Load:     func(bool) (int64, error) { second += 5; return 5 * x.rate, nil },
 			Status:   func() []loadgen.NodeStatus { return cluster(x.follower(second)) },
 			Progress: func(time.Duration, string) { shown += 5 },
 			Room: func(answered, last int64) error {
@@ -58,10 +58,36 @@ func TestWarmup(t *testing.T) {
 	}
 }
 
+// Compilers that are quiet in a closed loop may still lack the code of the run's own load.
+func TestPriming(t *testing.T) {
+	for requests, want := range map[int64]int{-5: 0, 25_000: 3, 1e9: int(primingLimit / Round)} {
+		rounds := map[bool]int{}
+		status := func() []loadgen.NodeStatus { return cluster(counters(9, 9)) }
+		got, err := Warmup{
+			Priming: requests, Status: status, Progress: func(time.Duration, string) {}, Room: func(_, _ int64) error { return nil },
+			Load: func(priming bool) (int64, error) { rounds[priming]++; return 10_000, nil },
+		}.Run(t.Context(), status())
+		if err != nil || got.Cold != "" || rounds[true] != want || rounds[false] != int(Window/Round) {
+			t.Errorf("%d requests: %+v, %v, rounds %v", requests, got, err, rounds)
+		}
+	}
+}
+
+func TestPrimingOf(t *testing.T) {
+	for _, x := range []struct {
+		size, conns, want int
+		bitsPerS          int64
+	}{{8, 1, 2048, 0}, {4096, 1, 32, 0}, {4096, 100, 100, 0}, {1 << 20, 0, 1, 0}, {64, 1, 195, 1e6}} {
+		if c := PrimingOf(loadgen.Config{Mode: loadgen.Open, Size: x.size, Conns: x.conns, Lanes: 1}, x.bitsPerS); c.Mode != loadgen.Closed || c.Threads != x.want {
+			t.Errorf("%+v: %+v", x, c)
+		}
+	}
+}
+
 func TestInterrupted(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	if _, err := (Warmup{Load: func() (int64, error) { cancel(); return 1, nil }}).Run(ctx, nil); !errors.Is(err, context.Canceled) {
+	if _, err := (Warmup{Load: func(bool) (int64, error) { cancel(); return 1, nil }}).Run(ctx, nil); !errors.Is(err, context.Canceled) {
 		t.Error(err)
 	}
 }
@@ -72,7 +98,7 @@ func TestCompilationInTheMeasuredWindow(t *testing.T) {
 		scripted, cold bool
 	}{{2, false, false}, {15, false, true}, {15, true, false}} {
 		got := Judge(record.JIT{}, Span{cluster(counters(0, 0)), cluster(counters(0, x.busyS)), 30 * time.Second}, x.scripted)
-		if (got.Cold != "") != x.cold || got.BusyShare != float64(x.busyS)/30 {
+		if (got.Cold != "") != x.cold || got.Relapsed != x.cold || got.BusyShare != float64(x.busyS)/30 {
 			t.Errorf("%+v: %+v", x, got)
 		}
 	}

@@ -105,6 +105,7 @@ func Judge(j record.JIT, measured Span, scripted bool) *record.JIT {
 	j.BusyShare = measured.share(busy)
 	// A short window may contain all that a quiet Window is allowed.
 	if j.Cold == "" && !scripted && j.BusyShare >= relapseShare && busy.Seconds() >= quietShare*Window.Seconds() {
+		j.Relapsed = true
 		j.Cold = fmt.Sprintf("node %d compiled for %.0f%% of the measured window: run again on the same cluster, or with WARM_JIT=1 and a longer WARMUP", node, 100*j.BusyShare)
 	}
 	return &j

@@ -23,15 +23,21 @@ const (
 	limit = time.Hour
 	// A lighter open loop would need many minutes for minRequests.
 	minRate, minRateBytes = 500, 1 << 20
+	// primingLimit ends the priming of a cluster that a slow link or disk holds back.
+	primingLimit = 90 * time.Second
+	// Priming keeps at most so many requests and bytes of values outstanding.
+	primingRequests, primingBytes = 2048, 128 << 10
 )
 
 // Warmup loads a cluster until compilation has settled.
 type Warmup struct {
+	// Priming is how many requests must be answered in closed loops, before the run's own load.
+	Priming int64
 	// Load runs one Round, and returns the number of answered requests.
-	Load   func() (int64, error)
+	Load   func(priming bool) (int64, error)
 	Status func() []loadgen.NodeStatus
 	// Room returns an error if another round would leave no room for the run. It gets the
-	// answered requests of all rounds and of the last one.
+	// answered requests of all rounds, and of the last one if that had the run's load.
 	Room     func(answered, last int64) error
 	Progress func(loaded time.Duration, lacks string)
 }
@@ -43,7 +49,8 @@ func (w Warmup) Run(ctx context.Context, members []loadgen.NodeStatus) (record.J
 	var answered int64
 	var healthyAt time.Duration
 	for loaded := Round; ; loaded += Round {
-		n, err := w.Load()
+		priming := answered < w.Priming && loaded <= primingLimit
+		n, err := w.Load(priming)
 		if err != nil && !errors.Is(err, loadgen.ErrNoLeader) {
 			return record.JIT{}, fmt.Errorf("JIT warm-up: %w", err)
 		} else if ctx.Err() != nil {
@@ -54,6 +61,9 @@ func (w Warmup) Run(ctx context.Context, members []loadgen.NodeStatus) (record.J
 			readings = nil
 		} else if _, _, unknown := (Span{From: now, To: now}).busiest(members); unknown == 0 {
 			healthyAt = loaded
+		}
+		if priming { // only the run's own load shows that its code is compiled
+			readings, n = nil, 0
 		}
 		readings = append(readings[max(0, len(readings)-int(Window/Round)):], now)
 		lacks := Span{readings[0], now, time.Duration(len(readings)-1) * Round}.Unsettled(members, answered)
@@ -84,4 +94,15 @@ func RoundOf(c loadgen.Config) loadgen.Config {
 		c.Rate = max(c.Rate, int64(min(minRate, minRateBytes/(c.MeanSize()+1))))
 	}
 	return c
+}
+
+// PrimingOf turns a round into a closed loop. On a link with limited bandwidth, what is outstanding
+// must not delay the heartbeats, so it is at most what that link sends in a tenth of a second.
+func PrimingOf(round loadgen.Config, bitsPerS int64) loadgen.Config {
+	bytes := int64(primingBytes)
+	if bitsPerS > 0 {
+		bytes = min(bytes, bitsPerS/8/10)
+	}
+	round.Mode, round.Threads = loadgen.Closed, max(round.Lanes, round.Conns, min(primingRequests, int(bytes)/max(64, round.MeanSize())))
+	return round
 }

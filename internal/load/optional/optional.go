@@ -40,6 +40,9 @@ type Interfaces struct {
 	Reserver  loadgen.Reserver  // checks the run against the cluster's quota
 	LogGrower loadgen.LogGrower // declares what each request adds in /dev/shm
 
+	// The JIT warm-up.
+	Primer Primer
+
 	// Steps of a fault script, and clusters with spares or non-voters.
 	Reconfigurer   loadgen.Reconfigurer   // adds and removes members
 	VoterLimiter   loadgen.VoterLimiter   // declares the most voters that it supports
@@ -91,6 +94,13 @@ type SelfTester interface {
 	// FailedWriteRead is called if the value of a failed write was read. It returns a usage error
 	// if the user, rather than the server, has claimed that such a write is not applied.
 	FailedWriteRead() error
+}
+
+// Primer has code that runs only once in many requests, such as for a full buffer. A JIT compiler
+// omits a branch that was never taken, and has to compile again when it is.
+type Primer interface {
+	// PrimingRequests is how many requests of that size take a new cluster through all such code.
+	PrimingRequests(size int) int64
 }
 
 // PreVoter declares whether its nodes use pre-vote, where their settings do not say so.

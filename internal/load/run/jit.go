@@ -1,6 +1,7 @@
 package run
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -49,8 +50,9 @@ func (r *Run) warmCompilers(ctx context.Context) (err error) {
 	note(" until compilation settles, which can take minutes; WARM_JIT=0 measures cold")
 	var full error
 	r.jit.result, err = jit.Warmup{
-		Load:   func() (int64, error) { return r.warmUpRound(ctx) },
-		Status: func() []loadgen.NodeStatus { return r.cluster.Ask(ctx) },
+		Priming: r.primingRequests(),
+		Load:    func(priming bool) (int64, error) { return r.warmUpRound(ctx, priming) },
+		Status:  func() []loadgen.NodeStatus { return r.cluster.Ask(ctx) },
 		Room: func(answered, last int64) error {
 			ahead := jit.Round + k.Warmup + k.Measure
 			planned := 1.5 * float64(last) * float64(ahead) / float64(jit.Round) // a closed loop is still speeding up
@@ -77,14 +79,26 @@ func (r *Run) warmCompilers(ctx context.Context) (err error) {
 	return r.awaitLeader(ctx)
 }
 
+// primingRequests returns how many requests the cluster still lacks to have run its rare code.
+func (r *Run) primingRequests() int64 {
+	leader := loadgen.Leading(r.nodes)
+	if r.optional.Primer == nil || leader == nil {
+		return 0
+	}
+	return r.optional.Primer.PrimingRequests(r.knobs.MeanSize()) - int64(leader.Count)
+}
+
 // warmUpRound applies a load that is not recorded, and returns how many requests were answered.
-func (r *Run) warmUpRound(ctx context.Context) (int64, error) {
+func (r *Run) warmUpRound(ctx context.Context, priming bool) (int64, error) {
 	// After an election, the node that will lead the run must still warm up as the leader.
 	want := r.knobs.Leader
 	if now, _ := cluster.Leader(r.cluster.Ask(ctx)); now != want && loadgen.StatusOf(r.jit.members, want).Leads {
 		_, _ = r.cluster.Transfer(ctx, want) // awaitLeader reports a lasting failure
 	}
 	load := jit.RoundOf(r.knobs.Config)
+	if priming {
+		load = jit.PrimingOf(load, cmp.Or(r.emulation.conditions, new(record.Conditions)).BitsPerS)
+	}
 	load.First = firstWrite(time.Now())
 	rig, err := loadgen.New(load, r.dialMembers, loadgen.Options{})
 	if err != nil {

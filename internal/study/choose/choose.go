@@ -86,7 +86,7 @@ func (c *Strategy) Plan(ctx context.Context, subjects []*study.Subject, knobs []
 	if c.Quick {
 		plan.Cluster, plan.Settings = study.Shared, append(plan.Settings, "QUICK=1")
 	}
-	if c.cpuOnly && len(c.parts) == 1 && len(subjects) == 1 && c.products[0].cold > time.Second {
+	if (c.cpuOnly || c.measures(figures.PartCurve)) && len(c.parts) == 1 && len(subjects) == 1 && c.products[0].cold > time.Second {
 		plan.Cluster = study.Shared // each fresh JVM takes minutes to warm up
 	}
 	return plan
