@@ -6,8 +6,8 @@
 # further steps run only if they are named.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-steps=(presets model repeats one-core cpu failover stock disk faults pack)
-further=(stock-failover throughput operations long)
+steps=(presets model repeats cpu failover curves stock disk faults pack)
+further=(one-core stock-failover throughput operations long)
 presets=(cross-region continental cross-zone)
 pin=()
 
@@ -19,6 +19,20 @@ if ! git diff --quiet HEAD -- . ':!figures' ':!*.md'; then
   exit 2
 fi
 out=results/measure-$(git log -1 --format=%h -- . ':!figures' ':!*.md')
+
+# Every fresh JVM takes minutes to warm up, so those products get fewer clusters.
+names=${PRODUCTS:-$(make -s products)}
+jvms=() compiled=()
+for name in ${names//,/ }; do
+  if grep -qs '^jit-warmup' "$name/builtin.mk"; then jvms+=("$name"); else compiled+=("$name"); fi
+done
+
+# of_compiled COMMAND... runs a command for all products without a JVM, and of_each_jvm for one JVM at a time.
+of_compiled() { [ ${#compiled[@]} = 0 ] || PRODUCTS=${compiled[*]} "$@"; }
+of_each_jvm() {
+  local name
+  for name in "${jvms[@]}"; do PRODUCTS=$name "$@"; done
+}
 
 # once NAME COMMAND... runs a command of raftrig unless it has finished for these products.
 # INVALID runs are kept with the others.
@@ -38,6 +52,13 @@ compare() {
   [ -e "$archive/began" ] || touch "$archive/began"
   once "$1-$2" compare NAME="${out##*/}-$1-$2" "${@:3}"
   rm "$archive/began"
+}
+
+# preset NAME NUMBER OPTION... makes a comparison for the latencies, and calibrates the host after it.
+preset() {
+  [ ! -e "$out/finished/fit-$1-$2-$PRODUCTS" ] || return 0
+  compare fit "$1-$2" CONDITIONS="$1" WINDOW=6s "${@:3}"
+  bin/raftrig recheck ONLY=host FORMAT=json >>"$out/host.jsonl"
 }
 
 # disk measures the small volume with PRODUCTS. The searches have a state of 4 MiB, so that the
@@ -66,6 +87,8 @@ pack() {
   [ ! -e "$file" ] || tar -xzf "$file" -C "$merged"
   for product in "$out/$1"/*/*/; do rm -rf "${merged:?}"/*/"$(basename "$product")"; done
   cp -r "$out/$1"/. "$merged"
+  # A plan repeats a run in which compilation resumed.
+  find "$merged" -name '2*.json' -exec grep -q '^    "relapsed": true' {} \; -delete
   # No figure needs the observed series, and their diagnosis stays.
   find "$merged" -name '2*.json' -exec sed -i '/^  "observed": {$/,/^  },$/d' {} +
   (cd "$merged" && find . -name '2*.json' | sort -t/ -k3 | tar -cT - --owner 0 --group 0 --mtime @0) | gzip -9n >"$file.new"
@@ -78,21 +101,30 @@ make -s bin/raftrig
 for step; do
   case $step in
   presets)
-    for preset in "${presets[@]}"; do compare fit "$preset-1" CONDITIONS="$preset" WINDOW=6s; done
+    for name in "${presets[@]}"; do of_compiled preset "$name" 1; done
+    of_each_jvm preset cross-region 1 REPEATS=5
+    of_each_jvm preset continental 1 REPEATS=5 ONLY=light
+    of_each_jvm preset cross-zone 1 REPEATS=5 ONLY=light
     ;;
   model)
-    compare fit slow-disk RTT=10ms SYNC_LATENCY=6ms WINDOW=4s RATE=3k ${PARTS:+ONLY="$PARTS"}
-    compare fit fast-disk RTT=5ms SYNC_LATENCY=500us WINDOW=4s RATE=8k ${PARTS:+ONLY="$PARTS"}
-    compare holdout between RTT=35ms SYNC_LATENCY=1.5ms WINDOW=4s RATE=5k
+    slow=(fit slow-disk RTT=10ms SYNC_LATENCY=6ms WINDOW=4s)
+    fast=(fit fast-disk RTT=5ms SYNC_LATENCY=500us WINDOW=4s)
+    held=(holdout between RTT=35ms SYNC_LATENCY=1.5ms WINDOW=4s)
+    of_compiled compare "${held[@]}" RATE=5k
+    of_compiled compare "${slow[@]}" RATE=3k ${PARTS:+ONLY="$PARTS"}
+    of_compiled compare "${fast[@]}" RATE=8k ${PARTS:+ONLY="$PARTS"}
+    of_each_jvm compare "${held[@]}" RATE=500 ONLY=moderate,ceiling
+    of_each_jvm compare "${slow[@]}" RATE=500 ONLY=moderate
+    of_each_jvm compare "${fast[@]}" RATE=1k ONLY=moderate
     ;;
   repeats)
     for n in ${REPEAT:-2 3 4 5}; do
-      for preset in "${presets[@]}"; do compare fit "$preset-$n" CONDITIONS="$preset" ONLY=moderate WINDOW=4s; done
+      for name in "${presets[@]}"; do of_compiled preset "$name" "$n" ONLY=light; done
     done
     ;;
   one-core)
     pin=(taskset -c 0)
-    for preset in "${presets[@]}"; do compare one-core "$preset" CONDITIONS="$preset" ONLY=moderate WINDOW=4s; done
+    for preset in "${presets[@]}"; do compare one-core "$preset" CONDITIONS="$preset" ONLY=light WINDOW=6s; done
     pin=()
     ;;
   stock)
@@ -108,13 +140,18 @@ for step; do
     pin=()
     ;;
   disk)
-    names=${PRODUCTS:-$(make -s products)}
-    names=${names//,/ }
-    read -ra others <<<"${names/aeron/}"
-    [ ${#others[@]} = 0 ] || PRODUCTS=${others[*]} disk
-    [[ $names != *aeron* ]] || PRODUCTS=aeron disk
+    of_compiled disk
+    of_each_jvm disk
     ;;
-  cpu) once "$step" figures ONLY=cpu ;;
+  cpu)
+    of_compiled once "$step" figures ONLY=cpu
+    of_each_jvm once "$step" figures ONLY=cpu
+    ;;
+  curves)
+    for name in braft openraft aeron; do
+      [[ $names != *$name* ]] || PRODUCTS=$name once "$step" figures ONLY=curve
+    done
+    ;;
   failover) once "$step" figures ONLY=crashes ;;
   stock-failover) once "$step" figures ONLY=stock-crashes ;;
   throughput) once "$step" figures ONLY=throughput,stock-throughput ;;
@@ -123,6 +160,7 @@ for step; do
   long) once "$step" figures LONG=1 ;;
   pack)
     for name in fit one-core holdout stock disk; do pack "$name"; done
+    [ ! -s "$out/host.jsonl" ] || cp "$out/host.jsonl" figures/conditions/
     find figures -mindepth 2 -name '*.json' -exec gzip -9nf {} +
     make -s table
     ;;

@@ -57,7 +57,7 @@ func TestPageAgreesWithTables(t *testing.T) {
 			for preset, repeats := range presets {
 				for i, text := range repeats.Cells() {
 					head := survey.RepeatsHeader[i]
-					if column := map[string]string{"p50 at 200/s": head, "p50 at 2k/s": head, "p99": "p99 at 2k/s", "ceiling": "ceiling closed loop"}[head]; column != "" {
+					if column := map[string]string{"p50 at 200/s": head, "p50 at 2k/s": head, "p99 at 2k/s": head, "ceiling": "ceiling closed loop"}[head]; column != "" {
 						check(preset, profile, record.Synced, product, column, text)
 					}
 				}

@@ -13,6 +13,7 @@ import (
 	"raftrig/internal/emulation/conditions"
 	"raftrig/internal/option"
 	"raftrig/internal/results/quick"
+	"raftrig/internal/study/hostspeed"
 	"raftrig/internal/study/recheck"
 	"raftrig/internal/text/typed"
 	"raftrig/rig"
@@ -33,6 +34,9 @@ func (s *session) recheck() error {
 		return err
 	}
 	folder, options := filepath.Join(s.Home, "figures"), s.options("PRODUCTS", "CONDITIONS", "ONLY", "FORMAT", "QUICK")
+	if slices.Equal(filter.Kinds, []string{recheck.OnlyHost}) {
+		return recheck.WriteHost(s.ctx, s.ToResult().Stdout, format, folder)
+	}
 	figures, err := recheck.Published(folder, filter)
 	var note *quick.Note
 	if all := figures; err == nil && s.quick() {
@@ -57,16 +61,16 @@ func (s *session) recheck() error {
 		s.say("%s", strings.Join(args, " "))
 		err := s.Exec(s.ctx, streams, nil, "raftrig", append(args, options...)...)
 		return out.Bytes(), err
-	})
+	}, hostspeed.Measure)
 	err = note.Attach(s.ToResult().Stdout, format, func(w io.Writer) error { return recheck.Write(w, format, figures) })
 	if err := cmp.Or(err, s.ctx.Err()); err != nil {
 		return err
 	}
-	if err = recheck.Conclude(figures); errors.Is(err, recheck.ErrDisagrees) || errors.Is(err, recheck.ErrReversed) {
+	if err = recheck.Conclude(figures); errors.Is(err, recheck.ErrUnmeasured) {
+		return fmt.Errorf("recheck: %w", err)
+	} else if err != nil {
 		s.say("%v", err)
 		return rig.ExitError(exitMissed)
-	} else if err != nil {
-		return fmt.Errorf("recheck: %w", err)
 	}
 	return nil
 }
@@ -75,8 +79,8 @@ func (s *session) recheck() error {
 func (s *session) recheckFilter() (recheck.Filter, error) {
 	filter := recheck.Filter{Kinds: typed.List(s.value("ONLY"))}
 	for _, kind := range filter.Kinds {
-		if !slices.Contains(recheck.Kinds, kind) {
-			return filter, usagef("ONLY=%s: recheck has the parts %s", s.value("ONLY"), strings.Join(recheck.Kinds, ", "))
+		if !slices.Contains(recheck.Kinds, kind) && (kind != recheck.OnlyHost || len(filter.Kinds) > 1) {
+			return filter, usagef("ONLY=%s: recheck has the parts %s, or host alone", s.value("ONLY"), strings.Join(recheck.Kinds, ", "))
 		}
 	}
 	filter.Presets = conditions.PresetNames()

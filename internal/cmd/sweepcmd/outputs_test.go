@@ -45,7 +45,7 @@ func (l *lab) page() outcome {
 
 func rechecked(t *testing.T, kind, document string) string {
 	f := &recheck.Figure{Product: "slow", Kind: kind}
-	recheck.Run(t.Context(), []*recheck.Figure{f}, func([]string) ([]byte, error) { return []byte(document), nil })
+	recheck.Run(t.Context(), []*recheck.Figure{f}, func([]string) ([]byte, error) { return []byte(document), nil }, nil)
 	return f.Bound.Mark(fmt.Sprint(f.Measured))
 }
 

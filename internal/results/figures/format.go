@@ -2,9 +2,13 @@ package figures
 
 import "strconv"
 
-// ModerateRate is the load, in requests per second, at which latencies are compared and published.
-// Every product sustains it on two cores.
-const ModerateRate = 2000
+// The loads at which latencies are compared, in requests per second.
+const (
+	// ModerateRate is sustained by every product on two cores, but can saturate slow ones.
+	ModerateRate = 2000
+	// LightRate leaves such a host idle time, so the latencies that recheck tests are published at it.
+	LightRate = ModerateRate / 10
+)
 
 // Digits formats three significant digits, or a dash for 0.
 func Digits(v float64) string {

@@ -27,7 +27,9 @@ type distances survey.Distances
 func (f files) conditions(dir, readme, results string) error {
 	t, s, err := survey.ReadPublished(dir)
 	tuned, stock := distances(t), distances(s)
-	if len(tuned) > 0 {
+	if rates := tuned.rates(); len(rates) > 1 {
+		return fmt.Errorf("%s: some latencies were repeated at %d writes/s and others at %d: measure all products alike", dir, rates[0], rates[1])
+	} else if len(rates) > 0 {
 		f.floorChart(filepath.Join(dir, "floor.svg"), tuned)
 		err = cmp.Or(f.table(readme, "conditions", tuned.writeHeadlines), f.table(results, "conditions", tuned.writeDetail))
 	}
@@ -35,6 +37,17 @@ func (f files) conditions(dir, readme, results string) error {
 		err = cmp.Or(err, f.table(results, "ceilings", stock.writeCeilings))
 	}
 	return err
+}
+
+// rates lists the loads that were repeated.
+func (d distances) rates() []int64 {
+	found := map[int64]bool{}
+	for _, presets := range d {
+		for _, r := range presets {
+			found[r.Rate()] = true
+		}
+	}
+	return slices.Sorted(maps.Keys(found))
 }
 
 // described returns an identity that has the product's version and front end.
@@ -57,7 +70,17 @@ func writeProducts(w io.Writer, header []string, products iter.Seq[string], desc
 			rows = append(rows, row(product))
 		}
 	}
-	return cell.WriteMarkdown(w, rows)
+	return cell.WriteMarkdown(w, withoutEmptyColumns(rows))
+}
+
+// withoutEmptyColumns removes what was measured for no product.
+func withoutEmptyColumns(rows [][]string) [][]string {
+	for column := len(rows[0]) - 1; column > 0; column-- {
+		if !slices.ContainsFunc(rows[1:], func(row []string) bool { return row[column] != "" && row[column] != "-" }) {
+			rows = results.Map(rows, func(row []string) []string { return slices.Concat(row[:column], row[column+1:]) })
+		}
+	}
+	return rows
 }
 
 func (d distances) origins() figures.Origins {
@@ -71,7 +94,7 @@ func (d distances) origins() figures.Origins {
 }
 
 func (d distances) writeHeadlines(w io.Writer) error {
-	header := []string{"p50 in ms at 2,000 writes/s"}
+	header := []string{fmt.Sprintf("p50 in ms at %d writes/s", d.rates()[0])}
 	for _, p := range conditions.Presets {
 		header = append(header, fmt.Sprintf("%s (floor %d)", p.Name, (p.RTT+p.Sync).Milliseconds()))
 	}
@@ -79,16 +102,17 @@ func (d distances) writeHeadlines(w io.Writer) error {
 		row := []string{figures.Link(product, d.described(product)["version"], "")}
 		for _, preset := range conditions.PresetNames() {
 			r := d[product][preset]
-			row = append(row, r.Latency()+tolerated(r.P50(), results.LatencyTie))
+			ms, exact := survey.ToleranceMS(r.P50())
+			row = append(row, r.Latency()+tolerated(r.P50(), fmt.Sprintf("%.2f", ms), exact))
 		}
 		return row
 	})
 }
 
 // tolerated follows a figure with what recheck tolerates, or says that it has too few runs for that.
-func tolerated(v results.Value, tie float64) string {
-	if tolerance, ok := survey.Tolerance(v, tie); ok {
-		return fmt.Sprintf(" ±%.0f%%", 100*tolerance)
+func tolerated(v results.Value, tolerance string, exact bool) string {
+	if exact {
+		return " ±" + tolerance
 	} else if n := len(v.Samples); n > 0 && n < survey.MinRepeats {
 		return " (" + plural.Count(n, "run") + ")"
 	}
@@ -107,7 +131,8 @@ func (d distances) writeCeilings(w io.Writer) error {
 	for _, product := range slices.Sorted(maps.Keys(d)) {
 		for _, preset := range conditions.PresetNames() {
 			if r, ok := d[product][preset]; ok {
-				rows = append(rows, []string{cell.Markdown(product), preset, r.Ceiling(), strings.TrimSpace(tolerated(r.Highest(), results.RateTie))})
+				share, exact := survey.Tolerance(r.Highest(), results.RateTie)
+				rows = append(rows, []string{cell.Markdown(product), preset, r.Ceiling(), strings.TrimSpace(tolerated(r.Highest(), fmt.Sprintf("%.0f%%", 100*share), exact))})
 			}
 		}
 	}

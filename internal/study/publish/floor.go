@@ -9,7 +9,6 @@ import (
 	"raftrig/internal/emulation/conditions"
 	"raftrig/internal/results"
 	"raftrig/internal/results/figures"
-	"raftrig/internal/study/survey"
 	"raftrig/record"
 	"raftrig/sweep/report"
 )
@@ -41,5 +40,5 @@ func (f files) floorChart(path string, d distances) {
 	p := conditions.Presets[slices.Index(conditions.PresetNames(), floorPreset)]
 	f[path] = report.BarsSVG("What each Raft library adds to a write", fmt.Sprintf(
 		"Median latency at %s writes/s above the floor of %d ms:\none round trip of %d ms and one sync of %d ms.\nThe lines are the ranges of the runs.",
-		figures.Rate(survey.DefaultRate), (p.RTT+p.Sync).Milliseconds(), p.RTT.Milliseconds(), p.Sync.Milliseconds()), bars)
+		figures.Rate(float64(d.rates()[0])), (p.RTT+p.Sync).Milliseconds(), p.RTT.Milliseconds(), p.Sync.Milliseconds()), bars)
 }

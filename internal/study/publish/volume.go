@@ -13,9 +13,6 @@ import (
 	"raftrig/record"
 )
 
-// openColumns end the table, and are left out if no product has an open loop.
-const openColumns = 2
-
 // volume writes the section on a disk with limits, if dir has its runs.
 func (f files) volume(dir, page string) error {
 	volumes, err := survey.ReadVolumes(dir)
@@ -25,15 +22,13 @@ func (f files) volume(dir, page string) error {
 	all := slices.Concat(slices.Collect(maps.Values(volumes))...)
 	return f.table(page, "disk", func(w io.Writer) error {
 		fmt.Fprintf(w, "## On a small volume\n\nThe runs have `%v` and values of %d bytes.\n", all[0].Conditions, all[0].Knobs.Size)
-		columns := len(survey.VolumeHeader) - openColumns
 		if open := all.Mode("open"); len(open) > 0 {
-			columns += openColumns
-			fmt.Fprintf(w, "The last two columns are at %s writes/s.\n", figures.Rate(float64(open[0].Knobs.Rate)))
+			fmt.Fprintf(w, "The runs with snapshots are at %s writes/s.\n", figures.Rate(float64(open[0].Knobs.Rate)))
 		}
 		fmt.Fprint(w, "[The method](recheck.md#the-small-volume) explains the columns.\n\n")
 		described := func(product string) record.Identity { return volumes[product][0].Identity() }
-		return cmp.Or(writeProducts(w, append([]string{"product"}, survey.VolumeHeader[:columns]...), maps.Keys(volumes), described, func(product string) []string {
-			return append([]string{cell.Markdown(product)}, volumes[product].Cells()[:columns]...)
+		return cmp.Or(writeProducts(w, append([]string{"product"}, survey.VolumeHeader...), maps.Keys(volumes), described, func(product string) []string {
+			return append([]string{cell.Markdown(product)}, volumes[product].Cells()...)
 		}), figures.OriginsOf(all).Write(w))
 	})
 }

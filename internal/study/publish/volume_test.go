@@ -83,7 +83,7 @@ func TestVolume(t *testing.T) {
 	recheck.Run(t.Context(), claims, func(args []string) ([]byte, error) {
 		commands = append(commands, strings.Join(args, " "))
 		return nil, nil
-	})
+	}, nil)
 	const want = "SYNC_LATENCY=2ms DISK=20MiB/s SIZE=4096 WINDOW=20s KEYS=1024 MTU=8192 FORMAT=json PRODUCTS=early,full,queued"
 	if err != nil || len(commands) != 1 || !strings.HasSuffix(commands[0], want) {
 		t.Errorf("recheck runs %q (%v)", commands, err)
@@ -105,5 +105,11 @@ func TestVolume(t *testing.T) {
 	put(t, root, map[string]string{archive: archiveOf(t, nil, append(entries, newer...)...)})
 	if err := Write(t.Context(), dir); err == nil || !strings.Contains(err.Error(), "without interleaved syncs") {
 		t.Errorf("two disk models share the table (%v)", err)
+	}
+
+	put(t, root, map[string]string{archive: archiveOf(t, nil, newer...)})
+	err = Write(t.Context(), dir)
+	if page := string(get(t, root, "docs/results.md")); err != nil || !strings.Contains(page, "state 4 MiB | 800 |\n") {
+		t.Errorf("no p99 with interleaved syncs (%v):\n%s", err, page)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -19,6 +20,7 @@ func Write(w io.Writer, format string, figures []*Figure) error {
 	}
 	rows := [][]string{{"product", "figure", "published", "tolerated", "here", "outcome"}}
 	var notes, versions []string
+	shares := map[string][]string{}
 	for _, f := range figures {
 		if f.Version != "" && !slices.Contains(versions, f.Version) {
 			versions = append(versions, f.Version)
@@ -28,13 +30,19 @@ func Write(w io.Writer, format string, figures []*Figure) error {
 			here = f.Bound.Sign() + f.number(f.Measured)
 		}
 		rows = append(rows, []string{f.Product, name, f.number(f.Published), f.number(f.Low) + ".." + f.number(f.High), here, f.Outcome})
+		if f.calibrated() {
+			shares[name] = append(shares[name], fmt.Sprintf("%s %+.2f", f.Product, f.Host.ShareMS))
+		}
 		if f.Note != "" {
 			notes = append(notes, fmt.Sprintf("%s, %s: %s", f.Product, name, f.Note))
 		}
 	}
-	notes = append(notes, orderNotes(figures)...)
+	for _, name := range slices.Sorted(maps.Keys(shares)) {
+		notes = append(notes, fmt.Sprintf("the host's share of %s: %s", name, strings.Join(shares[name], ", ")))
+	}
+	notes = slices.Concat(notes, hostNotes(figures), orderNotes(figures))
 	if n := count(figures, inconclusive); n > 0 {
-		notes = append(notes, fmt.Sprintf("inconclusive: %d, which count as not measured, because their bounds leave room for the published figures", n))
+		notes = append(notes, fmt.Sprintf("inconclusive: %d, which count as not measured, because they leave room for the published figures", n))
 	}
 	if versions != nil {
 		notes = append(notes, "servers, unless noted: "+strings.Join(versions, "; "))

@@ -6,6 +6,7 @@ import (
 
 	"raftrig/internal/results"
 	"raftrig/internal/results/figures"
+	"raftrig/internal/study/hostspeed"
 	"raftrig/internal/study/survey"
 	"raftrig/record"
 	"raftrig/sweep/search"
@@ -24,10 +25,14 @@ func Published(dir string, filter Filter) ([]*Figure, error) {
 	if err != nil {
 		return nil, err
 	}
+	host, err := hostspeed.Published(dir)
+	if err != nil {
+		return nil, err
+	}
 	var all []*Figure
 	for _, kind := range []string{latency, ceiling} {
 		for _, preset := range filter.Presets {
-			all = slices.Concat(all, claims(tuned, kind, preset, record.Tuned), claims(stock, kind, preset, record.Stock))
+			all = slices.Concat(all, claims(tuned, kind, preset, record.Tuned, host), claims(stock, kind, preset, record.Stock, host))
 		}
 	}
 	if !filter.NoLoopback {
@@ -46,19 +51,23 @@ func Published(dir string, filter Filter) ([]*Figure, error) {
 	}), nil
 }
 
-func claims(d survey.Distances, kind, preset, profile string) (all []*Figure) {
+func claims(d survey.Distances, kind, preset, profile string, host hostspeed.Calibration) (all []*Figure) {
 	for _, product := range slices.Sorted(maps.Keys(d)) {
 		repeats := d[product][preset]
-		v, tie, unit, scale := repeats.Highest(), results.RateTie, "req/s", 1.0
+		f := &Figure{Product: product, Kind: kind, Conditions: preset, Profile: profile, Unit: "req/s", Published: repeats.Highest().Median()}
+		tolerance, exact := survey.Tolerance(repeats.Highest(), results.RateTie)
+		f.Low, f.High = f.Published*(1-tolerance), f.Published*(1+tolerance)
 		if kind == latency {
-			v, tie, unit, scale = repeats.P50(), results.LatencyTie, "ms", 1e3
+			f.Unit, f.Rate, f.Published = "ms", repeats.Rate(), repeats.P50().Median()/1e3
+			tolerance, exact = survey.ToleranceMS(repeats.P50())
+			f.Low, f.High = f.Published-tolerance, f.Published+tolerance
+			if host.WriteUS > 0 {
+				f.Host = &Host{PublishedUS: host.WriteUS, CPUMS: repeats.CPUUS() / 1e3}
+			}
 		}
-		if tolerance, exact := survey.Tolerance(v, tie); exact {
-			all = append(all, &Figure{
-				Product: product, Kind: kind, Conditions: preset, Profile: profile, Unit: unit, Version: repeats.All[0].Identity()["version"],
-				Published: v.Median() / scale, Low: v.Median() / scale * (1 - tolerance), High: v.Median() / scale * (1 + tolerance),
-				frontend: repeats.All[0].Frontend(),
-			})
+		if exact {
+			f.Version, f.frontend = repeats.All[0].Identity()["version"], repeats.All[0].Frontend()
+			all = append(all, f)
 		}
 	}
 	return all

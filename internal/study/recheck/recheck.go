@@ -6,10 +6,12 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
 	"raftrig/internal/results"
+	"raftrig/internal/results/figures"
 	"raftrig/internal/results/rank"
 )
 
@@ -20,7 +22,7 @@ const (
 	failover = "failover"
 )
 
-// Kinds are the figures that do not depend on the host's CPU, in the order of the output.
+// Kinds are the figures that depend little on the host's CPU, in the order of the output.
 var Kinds = []string{latency, ceiling, failover}
 
 // The outcomes of a figure.
@@ -28,7 +30,7 @@ const (
 	agrees     = "agrees"
 	disagrees  = "disagrees"
 	unmeasured = "not measured"
-	// inconclusive is a bound that leaves room for the published figure.
+	// inconclusive is a bound, or a large share of the host, that leaves room for the published figure.
 	inconclusive = "inconclusive"
 )
 
@@ -42,13 +44,17 @@ type Figure struct {
 	// Conditions is a preset, empty for loopback, or smallVolume, which Options then define.
 	Conditions string   `json:"conditions,omitempty"`
 	Options    []string `json:"options,omitempty"`
-	Profile    string   `json:"profile"`
-	Unit       string   `json:"unit"`
-	Version    string   `json:"version"`
-	Published  float64  `json:"published"`
-	Low        float64  `json:"low"`
-	High       float64  `json:"high"`
-	Measured   float64  `json:"measured,omitempty"`
+	// Rate is the load of a latency, in writes per second.
+	Rate      int64   `json:"rate,omitempty"`
+	Profile   string  `json:"profile"`
+	Unit      string  `json:"unit"`
+	Version   string  `json:"version"`
+	Published float64 `json:"published"`
+	Low       float64 `json:"low"`
+	High      float64 `json:"high"`
+	Measured  float64 `json:"measured,omitempty"`
+	// Host is set for a latency that was published with a calibration.
+	Host *Host `json:"host,omitempty"`
 	// Bound is set if Measured is not the product's own figure.
 	Bound   results.Bound `json:"bound,omitempty"`
 	Outcome string        `json:"outcome"`
@@ -66,9 +72,9 @@ type Runner func(args []string) ([]byte, error)
 
 // Run measures the figures in place, with one command for all products that share a method.
 // Figures that a failure or an interruption leaves without a result say so.
-func Run(ctx context.Context, figures []*Figure, run Runner) {
+func Run(ctx context.Context, figures []*Figure, run Runner, calibrate Calibrator) {
 	for _, batch := range batches(figures) {
-		measure(ctx, batch, run)
+		measure(ctx, batch, run, calibrate)
 	}
 	for _, p := range ranked(figures) {
 		if p.reversed() {
@@ -83,7 +89,7 @@ func batches(figures []*Figure) [][]*Figure {
 }
 
 // measure repeats a figure once if its run was INVALID, and never because it disagrees.
-func measure(ctx context.Context, batch []*Figure, run Runner) {
+func measure(ctx context.Context, batch []*Figure, run Runner, calibrate Calibrator) {
 	for range 2 {
 		var products []string
 		for _, f := range batch {
@@ -93,7 +99,17 @@ func measure(ctx context.Context, batch []*Figure, run Runner) {
 		if len(batch) == 0 || ctx.Err() != nil {
 			return
 		}
-		out, err := run(append(batch[0].command(), "FORMAT=json", "PRODUCTS="+strings.Join(products, ",")))
+		var out []byte
+		var err error
+		var calibrationUS float64
+		command := func() {
+			out, err = run(append(batch[0].command(), "FORMAT=json", "PRODUCTS="+strings.Join(products, ",")))
+		}
+		if batch[0].Host == nil {
+			command()
+		} else {
+			calibrationUS = calibrate.around(ctx, command)
+		}
 		var replies []result
 		if json.Unmarshal(out, &replies) != nil {
 			replies = nil
@@ -101,7 +117,7 @@ func measure(ctx context.Context, batch []*Figure, run Runner) {
 		var invalid []*Figure
 		for _, f := range batch {
 			if i := slices.IndexFunc(replies, func(r result) bool { return r.Product == f.Product }); i >= 0 {
-				if f.judge(replies[i]) {
+				if f.judge(replies[i], calibrationUS) {
 					invalid = append(invalid, f)
 				}
 			} else if ctx.Err() == nil && err != nil && len(replies) == 0 {
@@ -125,7 +141,9 @@ func (f *Figure) command() []string {
 	}
 	// In a shorter closed loop, the drain of a full window makes the run INVALID.
 	only, window := "ceiling", "10s"
-	if f.Kind == latency {
+	if f.Rate == figures.LightRate {
+		only, window = "light", "6s"
+	} else if f.Kind == latency {
 		only, window = "moderate", "4s"
 	}
 	return []string{"compare", "NAME=" + strings.Join([]string{"recheck", f.Kind, f.Conditions, f.Profile}, "-"),
@@ -133,13 +151,15 @@ func (f *Figure) command() []string {
 }
 
 // judge sets the outcome, and reports whether only an INVALID run prevented one.
-func (f *Figure) judge(r result) (invalid bool) {
+func (f *Figure) judge(r result, calibrationUS float64) (invalid bool) {
 	if f.Measured, f.Bound, f.Note, invalid = r.value(f.Kind); f.Measured == 0 {
 		return invalid
 	}
-	switch {
+	switch f.moveTo(calibrationUS); {
 	case f.Measured < f.Low && f.Bound != results.AtLeast, f.Measured > f.High && f.Bound != results.AtMost:
 		f.Outcome = disagrees
+	case f.Bound == results.Exact && f.calibrated() && math.Abs(f.Host.ShareMS) > maxShareMS:
+		f.Outcome, f.Note = inconclusive, "the host's share is so large that it could hide an added sync"
 	case f.Bound == results.Exact:
 		f.Outcome = agrees
 	default:
@@ -157,10 +177,14 @@ var ErrDisagrees = errors.New("fewer than 9 of 10 measured figures agree")
 // ErrReversed means that two products are in another order than published.
 var ErrReversed = errors.New("the products' order differs from the published one")
 
+// ErrProduct means that one product's latency disagrees under several presets, and agrees under none.
+var ErrProduct = errors.New("the latency disagrees under every conclusive preset")
+
 // ErrUnmeasured means that no figure could be measured, or only as a bound.
 var ErrUnmeasured = errors.New("no figure could be measured conclusively")
 
-// Conclude returns nil if at least nine tenths of the measured figures agree, and the order holds.
+// Conclude returns nil if at least nine tenths of the measured figures agree, the order holds, and
+// the others are not all of one product's latencies, which are under a tenth of eleven products'.
 func Conclude(figures []*Figure) error {
 	switch agreed, disagreed := count(figures, agrees), count(figures, disagrees); {
 	case agreed+disagreed == 0:
@@ -169,6 +193,12 @@ func Conclude(figures []*Figure) error {
 		return ErrDisagrees
 	case slices.ContainsFunc(figures, func(f *Figure) bool { return f.Reversed != nil }):
 		return ErrReversed
+	}
+	latencies := results.Where(figures, func(f *Figure) bool { return f.Kind == latency })
+	for _, own := range rank.GroupBy(latencies, func(f *Figure) string { return f.Product }) {
+		if count(own, disagrees) > 1 && count(own, agrees) == 0 {
+			return fmt.Errorf("%s: %w", own[0].Product, ErrProduct)
+		}
 	}
 	return nil
 }

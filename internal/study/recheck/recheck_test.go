@@ -38,7 +38,7 @@ func TestOnlyInvalidRunsAreRepeated(t *testing.T) {
 	Run(t.Context(), all, func(args []string) ([]byte, error) {
 		asked = append(asked, args[len(args)-1])
 		return []byte("[" + strings.Join(replies[len(asked)-1], ",") + "]"), errors.New("exit status 3")
-	})
+	}, nil)
 	if want := []string{"PRODUCTS=near,slow,fast,noisy,noisier,absent", "PRODUCTS=noisy,noisier"}; !slices.Equal(asked, want) {
 		t.Errorf("ran %q", asked)
 	}
@@ -77,7 +77,7 @@ func TestOutcomes(t *testing.T) {
 		{latency, `"error":"safety violation"`, unmeasured, "safety violation"},
 	} {
 		f := figure("a", c.kind)
-		Run(t.Context(), []*Figure{f}, func([]string) ([]byte, error) { return []byte(`[{"product":"a",` + c.reply + `}]`), nil })
+		Run(t.Context(), []*Figure{f}, func([]string) ([]byte, error) { return []byte(`[{"product":"a",` + c.reply + `}]`), nil }, nil)
 		if f.Outcome != c.outcome || !strings.Contains(f.Note, c.note) || c.note == "" && f.Note != "" {
 			t.Errorf("%s: %+v", c.reply, f)
 		}
@@ -101,7 +101,7 @@ func TestOrder(t *testing.T) {
 		all := []*Figure{fast, slow}
 		Run(t.Context(), all, func([]string) ([]byte, error) {
 			return []byte("[" + p50("fast", 22, "") + `,{"product":"slow","version":"1","moderate":{"p50_us":` + c.slow + "}}]"), nil
-		})
+		}, nil)
 		var out strings.Builder
 		if err := errors.Join(Write(&out, "text", all), Conclude(all)); !errors.Is(err, c.want) || !strings.Contains(out.String(), c.note) {
 			t.Errorf("%s: %v\n%s", c.name, err, &out)
@@ -124,7 +124,7 @@ func TestInterruptionKeepsResults(t *testing.T) {
 		}
 		cancel()
 		return []byte("[" + p50("a", 20, "") + "]"), ctx.Err()
-	})
+	}, nil)
 	if all[0].Outcome != agrees || all[1].Note != "interrupted" || all[2].Note != "interrupted" {
 		t.Errorf("%+v %+v %+v", all[0], all[1], all[2])
 	}
@@ -143,7 +143,7 @@ func TestPublishedToleranceIsStated(t *testing.T) {
 	for _, f := range all {
 		kinds[f.Kind] = true
 		want := map[string]string{
-			latency:  fmt.Sprintf(" ±%.0f%% |", 100*(f.High/f.Published-1)),
+			latency:  fmt.Sprintf(" ±%.2f |", f.High-f.Published),
 			failover: fmt.Sprintf("(%.1f..%.1f;", f.Low, f.High),
 		}[f.Kind]
 		if !slices.ContainsFunc(strings.Split(string(readme)+string(page), "\n"), func(line string) bool {

@@ -17,8 +17,9 @@ type result struct {
 
 // value returns a figure in its unit and what qualifies it, or 0 and the reason.
 func (r result) value(kind string) (_ float64, _ results.Bound, why string, invalid bool) {
-	v := map[string]results.Value{latency: r.Moderate.P50(), ceiling: r.Highest(), failover: r.Outage()}[kind]
-	switch run := map[string]*survey.Measurement{latency: r.Moderate, ceiling: r.Ceiling}[kind]; {
+	timed := cmp.Or(r.Moderate, r.Light)
+	v := map[string]results.Value{latency: timed.P50(), ceiling: r.Highest(), failover: r.Outage()}[kind]
+	switch run := map[string]*survey.Measurement{latency: timed, ceiling: r.Ceiling}[kind]; {
 	case kind == failover && r.OutagesInvalid:
 		why, invalid = "INVALID", true
 	case kind == failover && r.OutageOpen:

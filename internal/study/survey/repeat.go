@@ -21,9 +21,26 @@ func at(rate int64, runs []*record.Run) []*record.Run {
 	return results.Where(runs, func(r *record.Run) bool { return r.Knobs.Mode == "open" && r.Knobs.Rate == rate })
 }
 
-// P50 is that at the moderate load.
-func (r Repeats) P50() results.Value {
-	return results.Latency(50, results.Valid(at(DefaultRate, r.All))...)
+// Rate is the load that was repeated. Up to release aefe450, that was the moderate one.
+func (r Repeats) Rate() int64 {
+	if light := len(at(figures.LightRate, r.All)); light < MinRepeats && light < len(at(DefaultRate, r.All)) {
+		return DefaultRate
+	}
+	return figures.LightRate
+}
+
+func latencyAt(rank float64, rate int64, runs []*record.Run) results.Value {
+	return results.Latency(rank, results.Valid(at(rate, runs))...)
+}
+
+// P50 is that at Rate.
+func (r Repeats) P50() results.Value { return latencyAt(50, r.Rate(), r.All) }
+
+// CPUUS estimates the part of P50 that depends on the host's speed: the CPU time per write of the
+// leader and one follower. Some of that time delays no write, so the distance from the floor caps it.
+func (r Repeats) CPUUS() float64 {
+	runs, p50 := results.Valid(at(r.Rate(), r.All)), r.P50()
+	return max(0, min(results.LeaderCPU(runs...).Median()+results.FollowerCPU(runs...).Median(), p50.Median()-p50.FloorUS))
 }
 
 // Highest is the ceiling.
@@ -32,31 +49,30 @@ func (r Repeats) Highest() results.Value {
 }
 
 // RepeatsHeader names the cells of Repeats.Cells.
-var RepeatsHeader = []string{"p50 at 200/s", "p50 at 2k/s", "p99", "p50 over floor", "spread", "one core", "ceiling"}
+var RepeatsHeader = []string{"p50 at 200/s", "p99 at 200/s", "spread", "one core", "p50 at 2k/s", "p99 at 2k/s", "ceiling"}
 
-// Cells formats the medians of the VALID runs, and how far the others were from them. A
-// distance beyond the tolerance is bold.
+// Cells formats the medians of the VALID runs, and how far the other p50s at Rate were from theirs. A
+// distance beyond a tie is bold.
 func (r Repeats) Cells() []string {
-	made, p50, pinned := at(DefaultRate, r.All), r.P50(), Repeats{All: r.OneCore}.P50()
-	valid := results.Valid(made)
-	cells := []string{
-		results.Latency(50, results.Valid(at(DefaultRate/10, r.All))...).Format(figures.Milliseconds), r.Latency(),
-		results.Latency(99, valid...).Format(figures.Milliseconds), figures.Digits(p50.Median() / cmp.Or(p50.FloorUS, math.Inf(1))), "-", "-", r.Ceiling(),
-	}
+	made, p50, pinned := at(r.Rate(), r.All), r.P50(), latencyAt(50, r.Rate(), r.OneCore)
+	spread, oneCore := "-", "-"
 	if len(p50.Samples) > 1 {
-		cells[4] = distance(p50.Samples, p50.Median(), results.LatencyTie)
+		spread = distance(p50.Samples, p50.Median(), results.LatencyTie)
 	}
 	if n := len(p50.Samples); len(made) > n {
-		cells[4] += fmt.Sprintf(", %d of %d VALID", n, len(made))
+		spread += fmt.Sprintf(", %d of %d VALID", n, len(made))
 	} else if n > 1 {
-		cells[4] += fmt.Sprintf(", n=%d", n)
+		spread += fmt.Sprintf(", n=%d", n)
 	}
 	if p50.Known() && pinned.Known() {
-		cells[5] = distance(pinned.Samples, p50.Median(), results.LatencyTie)
+		oneCore = distance(pinned.Samples, p50.Median(), results.LatencyTie)
 	} else if !pinned.Known() && len(r.OneCore) > 0 {
-		cells[5] = "**INVALID**"
+		oneCore = "**INVALID**"
 	}
-	return cells
+	ms := func(rank float64, rate int64) string {
+		return orRejected(latencyAt(rank, rate, r.All).Format(figures.Milliseconds), at(rate, r.All))
+	}
+	return []string{ms(50, figures.LightRate), ms(99, figures.LightRate), spread, oneCore, ms(50, DefaultRate), ms(99, DefaultRate), r.Ceiling()}
 }
 
 // Latency formats P50 in milliseconds.
@@ -92,6 +108,16 @@ func Tolerance(v results.Value, tie float64) (_ float64, exact bool) {
 		percent = max(percent, math.Ceil(150*math.Abs(x/v.Median()-1)))
 	}
 	return percent / 100, v.IsExact() && len(v.Samples) >= MinRepeats
+}
+
+// ToleranceMS is Tolerance for a latency, in milliseconds. Its least value is at
+// most half a sync of the presets, because a tie at a long distance would hide a whole one.
+func ToleranceMS(v results.Value) (_ float64, exact bool) {
+	us := min((results.LatencyTie-1)*v.Median(), 1000)
+	for _, x := range v.Samples {
+		us = max(us, 1.5*math.Abs(x-v.Median()))
+	}
+	return math.Round(us/10) / 100, v.IsExact() && len(v.Samples) >= MinRepeats
 }
 
 // distance formats the largest relative distance of the values from center.

@@ -91,11 +91,13 @@ func measurementOf(r study.Result) *Measurement {
 }
 
 // medianOf returns the warm VALID run of a kind that has the median p50, and of two the slower.
-// Without any, it returns the last run.
+// Without any, it returns the last run, or nil.
 func medianOf(all []study.Result, kind string) *Measurement {
 	made := results.Map(results.Where(all, func(r study.Result) bool { return r.Kind == kind }), measurementOf)
 	usable := results.Where(made, func(m *Measurement) bool { return m.P50().Known() && !m.Cold })
-	if len(made) == 1 || len(usable) == 0 {
+	if len(made) == 0 {
+		return nil
+	} else if len(made) == 1 || len(usable) == 0 {
 		return made[len(made)-1]
 	}
 	slices.SortStableFunc(usable, func(a, b *Measurement) int { return cmp.Compare(a.P50US, b.P50US) })
@@ -112,18 +114,14 @@ func resultOf(s *study.Subject) Result {
 	if s.Violated() || s.Changed() {
 		return result
 	}
+	result.Light, result.Moderate = medianOf(s.Results, light), medianOf(s.Results, moderate)
 	var ceilings []study.Result
 	for _, r := range s.Results {
 		result.Version, result.Frontend = r.Row.Settings["version"], r.Run.Frontend()
 		result.Conditions, result.Topology, result.Durable = r.Conditions, r.Cluster.Topology, r.Cluster.Durable
 		result.SyncsInMemory = r.Cluster.SyncsInMemory
 		result.Window = cmp.Or(report.FullWindow(r.Run), result.Window)
-		switch r.Kind {
-		case light:
-			result.Light = medianOf(s.Results, light)
-		case moderate:
-			result.Moderate = medianOf(s.Results, moderate)
-		default:
+		if r.Kind != light && r.Kind != moderate {
 			ceilings = append(ceilings, r)
 			best, limit := searchOf(ceilings).Best()
 			result.Ceiling, result.LimitedBy, result.Limit = measurementOf(ceilings[best]), limit, limitOf(ceilings)

@@ -29,3 +29,12 @@ func TestLatencyClaim(t *testing.T) {
 		t.Error("the latency of a saturated host is claimed for other hosts")
 	}
 }
+
+// A tie is 3 ms at a round trip of 60 ms, which would hide an added sync.
+func TestLatencyTolerance(t *testing.T) {
+	for want, us := range map[float64][]float64{0.2: {3990, 4000, 4010}, 1: {62900, 63000, 63100}, 3: {93000, 95000, 96000}} {
+		if ms, exact := ToleranceMS(results.Value{Samples: us}); ms != want || !exact {
+			t.Errorf("%v: %v ms, want %v", us, ms, want)
+		}
+	}
+}

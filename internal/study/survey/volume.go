@@ -78,14 +78,13 @@ func (v Volume) SearchOptions() []string {
 	return append(options, r.Cluster.Options...)
 }
 
-// VolumeHeader names the cells of Volume.Cells. They have no latency, because how long a snapshot
-// stalls the log depends more on the adapter and the emulated disk than on the library.
-var VolumeHeader = []string{"ceiling", "disk B/B at the ceiling", "disk B/B with snapshots", "snapshots per node"}
+// VolumeHeader names the cells of Volume.Cells.
+var VolumeHeader = []string{"ceiling", "disk B/B at the ceiling", "disk B/B with snapshots", "snapshots per node", "p50, ms", "p99, ms"}
 
 // Cells formats the figures of the VALID runs.
 func (v Volume) Cells() []string {
 	if !v.Counted() {
-		return []string{"-", "not counted", "not counted", "-"}
+		return []string{"-", "not counted", "not counted", "-", "-", "-"}
 	}
 	highest, open := v.Highest(), results.Valid(v.Mode("open"))
 	fastest := results.Where(results.Valid(v.Mode("closed")), func(r *record.Run) bool { return slices.Contains(highest.Samples, r.Throughput()) })
@@ -95,9 +94,12 @@ func (v Volume) Cells() []string {
 	} else if n == 1 {
 		ceiling += " (n=1)"
 	}
+	// A disk that serves each sync whole stalls the log for as long as a snapshot takes, unlike a real one.
+	timed := results.Where(open, func(r *record.Run) bool { return r.Conditions.Disk.Interleaved })
 	return []string{
 		ceiling, results.Of(fastest, (*record.Run).WriteAmplification).Format(figures.Digits),
 		orRejected(results.Of(open, (*record.Run).WriteAmplification).Format(figures.Digits), v.Mode("open")), snapshots(open),
+		results.Latency(50, timed...).Format(figures.Milliseconds), results.Latency(99, timed...).Format(figures.Milliseconds),
 	}
 }
 

@@ -1,0 +1,67 @@
+package recheck
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"raftrig/internal/study/hostspeed"
+)
+
+// The figure is 20 ±0.25 ms, of which 1 ms is CPU time on a host with a calibration of 300 us.
+func TestHostShare(t *testing.T) {
+	for _, c := range []struct {
+		name          string
+		us            []float64
+		ms            float64
+		outcome, text string
+	}{
+		{"an equal host widens nothing", []float64{300, 300}, 20.3, disagrees, "19.75..20.25"},
+		{"slower host", []float64{600, 600}, 21, agrees, "share of p50 ms, cross-region: a +1.00"},
+		{"slower host and an added sync", []float64{600, 600}, 23, disagrees, "2.00 times the 300 us"},
+		{"the range moves", []float64{600, 600}, 20, disagrees, "20.25..21.75"},
+		{"faster host", []float64{150, 150}, 19.5, agrees, "a -0.50"},
+		{"a disturbed calibration excuses nothing", []float64{900, 300}, 22, disagrees, "a +0.00"},
+		{"far slower host", []float64{1500, 1500}, 26, inconclusive, "could hide an added sync"},
+		{"one calibration failed", []float64{600, 0}, 21, agrees, "a +1.00"},
+		{"both failed", []float64{0, 0}, 21, disagrees, "a calibration is missing"},
+	} {
+		f := figure("a", latency)
+		f.Rate, f.Low, f.High, f.Host = 200, 19.75, 20.25, &Host{PublishedUS: 300, CPUMS: 1}
+		invalid, calls := "others", 0 // the repeat must not move the range a second time
+		Run(t.Context(), []*Figure{f}, func(args []string) ([]byte, error) {
+			if !slices.Contains(args, "ONLY=light") {
+				t.Errorf("ran %q", args)
+			}
+			reply := strings.Replace(p50("a", c.ms, invalid), "moderate", "light", 1)
+			invalid = ""
+			return []byte("[" + reply + "]"), nil
+		}, func(context.Context) (hostspeed.Calibration, error) {
+			calls++
+			return hostspeed.Calibration{WriteUS: c.us[calls%2]}, nil
+		})
+		var out strings.Builder
+		if err := Write(&out, "text", []*Figure{f}); err != nil || f.Outcome != c.outcome || !strings.Contains(out.String(), c.text) {
+			t.Errorf("%s: %v\n%s", c.name, err, &out)
+		}
+	}
+}
+
+// Three of 33 figures are under a tenth, but chance does not select all three of one product.
+func TestOneSlowerProductFails(t *testing.T) {
+	for wrong, want := range map[[3]int]error{{0, 1, 2}: ErrProduct, {0, 1, 3}: nil} {
+		var all []*Figure
+		for i := range 33 {
+			all = append(all, &Figure{Product: fmt.Sprint(i / 3), Kind: latency, Outcome: agrees})
+		}
+		for _, i := range wrong {
+			all[i].Outcome = disagrees
+		}
+		if err := Conclude(all); !errors.Is(err, want) {
+			t.Errorf("%v: %v", wrong, err)
+		}
+	}
+}
