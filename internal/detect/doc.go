@@ -26,4 +26,29 @@
 // A run of faults takes about 6 minutes and up to about 1 GB of memory, so at most one per 2 GiB
 // runs at a time. The published table is from bin/detect -only faults,soak,power, with up to 8
 // trials at a time and -rounds 2 for soak.
+//
+// # Outside trials of the search
+//
+// This package does not run these trials; docs/detection.md has their scores, which are
+// model-labelled.
+//
+// At release aefe450, five releases with a published bug each were chosen before any run. The
+// random search ran on each for its default 10 minutes, on two overloaded cores. It found the
+// target in 1 of 5, missed the other four again on a quiet host, and reported no false violation.
+// The finding is attributed by symptom and release. Some cases are not named, so that they can test
+// later searches.
+//
+// In the second trial, the searches of etcd 3.5.0, etcd 3.5.6 and NATS 2.11.4 injected 407, 794 and
+// 340 faults.
+//
+// # The outside trial of descriptions
+//
+// With the format frozen at d88b47f2, a model that had only the manual described Nomad 1.11.3. The
+// conformance test, a run and a fault script passed at the first attempt. Of the mistakes planted
+// in its Makefile, three got a misleading error and one got none. The search ended undecided,
+// because Nomad could not restart after an early power failure.
+//
+// # Exit status
+//
+// make detect fails if a bug is detected in fewer than 9 of 10 runs, or on any false alarm.
 package detect

@@ -108,4 +108,8 @@
 // were decided before the answers were read. The healthy clusters had heavy reads, 5,000 quiet
 // watchers, a learner, failed logins, bursts with a compaction, etcd 3.4, a busy work queue,
 // key-value watchers, full streams with a mirror, and 300 streams. All ten got none.
+//
+// The first round had twelve other reports, which release aefe450 watched for 30 s each. It got 2
+// right and 4 in the right area, and answered unknown for 3 and none for 3. It blamed none of 6
+// healthy clusters.
 package blind

@@ -29,4 +29,21 @@
 // A bug may not show in every run, so a reduction ends only after three passes without progress, or
 // after 70% of its time. The remaining time is for the runs that measure how often the result
 // reproduces.
+//
+// # Speed
+//
+// These are the faults that took effect per minute of a whole search with SEED=11 TIME_LIMIT=4m,
+// once each on two cores of an AMD EPYC. The three serial searches of release aefe450 ran together,
+// and left a quarter of the CPU time idle. That release does not count a transfer that times out.
+//
+//	product    aefe450  450cee1a  ratio  without transfers
+//	etcd       22       67        3.1    3.1
+//	nats       7.3      41        5.7    4.8
+//	hashiraft  18       127       7.0    6.3
+//
+// etcd's search is limited by CPU time. On two cores of a 2.0 GHz Intel Xeon, its ratio is 2.8 (22
+// against 62 and 63 in two searches).
+//
+// With PARALLEL_ROUNDS=auto, a round of a built-in JVM product counts as two cores. On an
+// overloaded host, cold JVMs leave rounds in doubt: three of eight, for Aeron and Ratis.
 package search
