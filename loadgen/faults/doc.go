@@ -37,4 +37,18 @@
 //   - A dense script never waits for steady state, and two or more of its steps begin during an
 //     election or an earlier fault. Its run polls the nodes only every 100 ms, and ends at the latest
 //     when they have been in service for 5 s.
+//
+// # Samples
+//
+// A sample is discarded if the fault began during an earlier outage, or if the client stalled
+// during it.
+//
+// Status polls are 5 to 100 ms apart. The client found the new leader within 0.15 s in 30 of 32
+// pauses and partitions of the leader; that is not measured for ratis, jraft and raftrs.
+//
+// # Nodes that do not recover
+//
+// A node that does not respond for half of the limit for its return is restarted. With UNTIMED=1,
+// as in a search, a node that is starved or still catching up gets up to 3 more minutes, and the
+// run records no signals for the diagnosis.
 package faults

@@ -29,4 +29,8 @@
 //   - The servers cannot list their writes, and so may have removed members by themselves. Some of
 //     their nodes count as a majority, and an absent one as a member, only if the reported voters
 //     confirm that.
+//
+// A server without pre-vote by design is exempt from "leader kept". NATS and openraft are exempt.
+// So are the stock profiles of dragonboat and raftrs, and etcd 3.4 with PROFILE=stock or UNTIMED=1.
+// No release of hashicorp/raft is exempt, so 1.6.1 fails.
 package liveness

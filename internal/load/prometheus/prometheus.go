@@ -6,6 +6,16 @@
 //
 // It makes about 30 queries. The window has 40 to 120 scrapes; of a longer period, it has the onset. A
 // member that is scraped twice, or changes its address, counts once by its ID.
+//
+// # The worst period
+//
+// Failures rank first, in this order: no leader, a member that is down or restarts, an alarm or a
+// full database, failed requests, and an election. Then come latencies of more than about three
+// times their median. If nothing stands out, the slowest period is diagnosed.
+//
+// # Limits
+//
+// Each query is limited to 2 minutes, 10,000 series and 48 MiB, and all together to 5 minutes.
 package prometheus
 
 import (

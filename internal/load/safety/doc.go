@@ -23,4 +23,9 @@
 // A node fails only if it lists other voters for 10 s while it is level with the leader and beyond the
 // last change. Learners and NATS's meta group are not compared, and verify does not repeat this check.
 // It does not apply if only the leader reports the voters.
+//
+// # Coverage
+//
+// Reading keys back does not cover overwritten writes, so a fault run also writes keys that nothing
+// overwrites. The probes of a fault run count in the servers' CPU time, but not in latency.
 package safety

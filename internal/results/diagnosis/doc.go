@@ -105,4 +105,17 @@
 // A signal may have gaps of 2.5 readings, plus a sixteenth of a window of over 60. One that the cluster
 // does not have is excused only if every source could be read. A record without signals never gets
 // "none".
+//
+// # Advice
+//
+// For etcd and NATS, a test follows each advised setting and procedure on the default release,
+// under writes, and then finds every acknowledged write on every member.
+//
+// # Limits
+//
+// Evidence is matched by the second and by its length. Of several delays in one second, only the
+// longest is explained.
+//
+// Round trips are the shortest that TCP has seen, so under jitter they and the observed floor are
+// below the mean.
 package diagnosis
