@@ -8,6 +8,16 @@
 // crashes of the leader alone. The charts of latency against rate leave out INVALID runs other than
 // overload, and runs in which neither the writes nor the history passed the safety check. Without
 // JavaScript, the page shows the selection at which it opens, and no calculator.
+//
+// # Figures without a place
+//
+// A lower bound gets no ratio and no place, because the true figure may be any amount higher. Nor
+// does a latency from a saturated host or a stalled client, which a faster host would lower, or a
+// p99 from fewer than three runs, because tails vary too much. Throughput on a host that the nodes
+// and the client share follows the host's state. A confirmed rate has no repeats whose range could
+// show a tie. Latencies whose leaders were at different distances from a quorum have different
+// floors. If the best figure of a group is one of these, the group's other figures in that column
+// are not ranked either.
 package report
 
 import (

@@ -20,4 +20,16 @@
 // TestConfirmedRateReproduces confirms three rates on simulated noisy hosts, and reruns each five
 // times. In about 9 of 10 such searches, at least 12 of the 15 reruns pass. Where the chance of a
 // miss rises only slowly with the rate, no method can give an exact rate.
+//
+// # How runs count
+//
+// A run is a pass if it is VALID and meets the SLO, and a miss if it misses the SLO or overloads
+// the system. A run that is INVALID because of the host, or that met the SLO while a node was
+// missing, is neither, and is repeated up to six times. One that is INVALID because of the load
+// generator or a throttled network is no evidence about the product. A safety violation ends the
+// product's runs.
+//
+// The search has runs of 5 s, and the confirmation starts 5 to 30% below their candidate. A run of
+// 10 s at half the confirmed rate follows. If it misses the SLO, it is repeated at full length, and
+// a second miss revokes the confirmed rate.
 package search

@@ -49,4 +49,26 @@
 //   - The FUSE disk of package power knows its dirty pages. The synced bytes of ten products agree
 //     with it within 0.3%, and braft was not checked (go test -v ./power -run SyncedBytes, after
 //     make build).
+//
+// # Sources of the presets
+//
+// These round trips are comparable to the presets: 0.25 to 3.4 ms between AWS zones
+// (https://xkyle.com/Measuring-AWS-Region-and-AZ-Latency), 20 ms from Toronto to Washington in IBM
+// Cloud (https://github.com/ibm-cloud-docs/vpc/blob/master/_include-segments/network-latency.md),
+// and 62 ms between AWS us-east-1 and us-west-2 (https://github.com/etcd-io/etcd/issues/12232).
+//
+// A durable write to a cloud disk that is replicated across zones takes 2 ms, according to
+// napkin-math (https://github.com/sirupsen/napkin-math).
+//
+// # Variation and limits
+//
+// Each sync varies by up to 25% around SYNC_LATENCY, so that the nodes do not sync in lockstep. -
+// Packets stay in order under JITTER.
+//
+// Counting bytes adds about 30 us to each pwrite, so a product that makes one call per entry
+// reaches the CPU limit earlier.
+//
+// A summary names BANDWIDTH as the limit if the busiest link used more than 80% of it. It names the
+// host's CPU if less than 20% of it was idle, or if the emulator or a closed loop's leader kept one
+// core busy.
 package emulator

@@ -21,6 +21,11 @@
 // The figures are of release aefe450, which reads fewer signals. The further ones left the client's
 // median CPU time per request at 97 us, in 8 interleaved pairs of 3 s on a 2.0 GHz Xeon (etcdraft,
 // loopback, 2,000 writes/s).
+//
+// # The record
+//
+// The record holds the signals under observed, and observed.missing says what could not be read. A
+// series is thinned to at most 256 points, which keeps its totals and maxima.
 package observe
 
 import (

@@ -33,4 +33,9 @@
 // With a patch to hashicorp/raft 1.8.0 that adds 10% to the leader's CPU time relative to a
 // follower's, 9 of 10 real comparisons call the leader's CPU worse (two idle cores, WARMUP=1s
 // MEASURE=2s ELECTION_TIMEOUT=300ms).
+//
+// # Why ratios
+//
+// On a shared host, CPU time per request varies by 10% or more between runs, because the host's
+// speed does. All processes on the host slow down together, so their ratios vary by only 2 to 3%.
 package effect

@@ -1,4 +1,6 @@
 // Package quick says what an answer with QUICK=1 lacks, in the same form for every command.
+//
+// The records of a quick plan have "quick": true.
 package quick
 
 import (

@@ -14,4 +14,14 @@
 //
 // On the reference's hosts, Aeron selects spinning, dedicated threads and the JVM options of its
 // own benchmarks. The report lists any other SPIN_IDLE or THREADING as a difference.
+//
+// # Parts
+//
+// closed is a closed loop with 100 outstanding requests. agree has 28, and then an open loop at
+// that rate; the medians should be within 15% of each other. stall pauses the leader for 500 ms,
+// first in an open loop at 1,000 req/s (Aeron: 200), and then in a closed loop with one outstanding
+// request.
+//
+// burst has open loops with BURST=1 and BURST=10 at 100k req/s, and for braft also at 10k. sweep
+// has the published rates in ascending order, and braft's rates from 100k to 160k run twice.
 package reproduce
