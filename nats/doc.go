@@ -66,4 +66,9 @@
 // load appends more. Memory storage keeps them on Go's garbage-collected heap, so a node
 // needs several times their size. A replacement scales the stream up, removes the old server
 // from the meta group through a system account, and scales down.
+//
+// # Older releases
+//
+// In 2.10, a leader cannot name its successor, so a transfer makes leaders step down until the
+// requested node leads.
 package nats

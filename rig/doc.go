@@ -52,4 +52,14 @@
 // emulator a seccomp listener when it starts. The client reads the emulator's counters as the
 // measured window opens and closes. For a script with power-off, a further process serves the disks
 // of package power.
+//
+// # Whose nodes
+//
+// A node counts as raftrig's own only if a process that raftrig started holds its port, or if it
+// says that it is one of raftrig's servers.
+//
+// # Settings that follow the hardware
+//
+// The defaults of LANES, PACE and the servers' thread counts give each busy thread a physical core.
+// Nodes and clients on one host divide its cores evenly.
 package rig

@@ -53,4 +53,10 @@
 //   - no-space, corrupt and sealed are for the cause writes-refused.
 //
 // A product without advice gets generic text.
+//
+// # Products with their own module
+//
+// A folder with its own Go module cannot have a builtin.mk, because Go embeds no file of another
+// module. Add it to NATIVE in the root Makefile for make build and make figures; make test-slow
+// runs its check rule.
 package catalog
