@@ -28,4 +28,10 @@
 // compile with brpc after 1.15.0 (https://github.com/baidu/braft/issues/524). Nodes need
 // only the build host's glibc. "make -C braft null check-front" builds and tests the common
 // front end alone, which requires only a compiler.
+//
+// # braft's own example
+//
+// To measure braft's own example as an existing cluster, name its nodes by their peer addresses and
+// pass FOREIGN=1. Its redirected writes may have been applied, so they count as unanswered. Only
+// its linearizable reads can be checked.
 package braft

@@ -57,4 +57,9 @@
 // To test the diagnosis with another release:
 //
 //	ETCD_SERVER=/path/to/etcd go test ./etcd -run Diagnose
+//
+// # The safety check
+//
+// The check compares the order and revisions of the run's writes, and HashKV up to 500,000
+// revisions. A put sent after another was acknowledged must have a higher revision.
 package etcd

@@ -50,4 +50,12 @@
 // append once it is full. With asynchronous writes, the loop still waits for a sync that
 // takes two ticks, so that a leader with a stalled disk is replaced. It also waits when
 // 64 MiB are unwritten. As in etcd, a snapshot transfer carries the current state.
+//
+// # Workarounds
+//
+// A leader handles one heartbeat response per tick from a follower that it probes, because each
+// resends up to 1 MiB.
+//
+// A read waits until an entry of the leader's term has been applied, which the library omits for a
+// single voter.
 package etcdraft

@@ -34,4 +34,17 @@
 //
 // GODEBUG=gctrace=1 logs the collections. SERVER_FLAGS='-trace {dir}/trace' writes an execution
 // trace, -cpuprofile a CPU profile, and -memprofile the profile of the largest heap.
+//
+// # Runtime settings
+//
+// Nodes that share a host use at most half of its cores each, and a timer slack of 1 ms, which
+// reduces wakeups. With DURABLE=synced they use at least two processors and the default slack,
+// because a goroutine in fsync would otherwise keep the only processor from sending.
+//
+// Unless GOGC or GOMEMLIMIT is set, the server lets a small heap grow by up to 192 MiB, to make
+// collections rare. From 128 MiB of state, it aims the heap at 2.2 times the state, which costs CPU
+// time with small values.
+//
+// The log is held for a follower that receives a snapshot, to prevent a snapshot loop.
+// SNAPSHOT_EVERY=100 SERVER_FLAGS='-snapshot-hold 0' provokes such a loop.
 package gateway

@@ -33,4 +33,9 @@
 // A low rate is not the unloaded case. An append occupies a follower's only slot for a round
 // trip and a sync, and a heartbeat for a round trip. At a round trip of 20 ms, Poisson arrivals
 // at 20 per second find it busy almost half of the time, so the median varies between short runs.
+//
+// # Group commit
+//
+// The store reports a flush early. The leader then waits for the flush before it sends an entry, a
+// follower before it responds, and the state machine before it applies.
 package openraft
