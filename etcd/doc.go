@@ -62,4 +62,8 @@
 //
 // The check compares the order and revisions of the run's writes, and HashKV up to 500,000
 // revisions. A put sent after another was acknowledged must have a higher revision.
+//
+// # Logins
+//
+// A request whose token has expired is resent after a new login, which counts as latency.
 package etcd

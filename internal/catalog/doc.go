@@ -59,4 +59,11 @@
 // A folder with its own Go module cannot have a builtin.mk, because Go embeds no file of another
 // module. Add it to NATIVE in the root Makefile for make build and make figures; make test-slow
 // runs its check rule.
+//
+// # Changing a profile
+//
+// A setting joins the tuned profile if it is significantly faster in one case and slower in none,
+// suits production use, and keeps the durability level and the safety check intact. A stock setting
+// changes only if it was not the library's default. A tuned profile must not be significantly
+// slower than stock under any preset, which ab tests with A=stock B=tuned.
 package catalog

@@ -32,4 +32,14 @@
 // The search has runs of 5 s, and the confirmation starts 5 to 30% below their candidate. A run of
 // 10 s at half the confirmed rate follows. If it misses the SLO, it is repeated at full length, and
 // a second miss revokes the confirmed rate.
+//
+// # The other runs of choose
+//
+// Closed-loop runs of 3 s, on one connection and on 100, give the throughput and the CPU time per
+// request. The leader is killed three times at 500 req/s or the product's FAULTS_RATE, with the log
+// on disk unless DURABLE is set. It stays down until a new leader serves requests.
+//
+// The report calls one product "faster than" another only if two things hold. Their search runs
+// must differ significantly (analysis of variance, at 5% for all pairs together), and the other
+// product must have failed at the first one's confirmed rate.
 package search

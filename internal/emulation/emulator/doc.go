@@ -71,4 +71,16 @@
 // A summary names BANDWIDTH as the limit if the busiest link used more than 80% of it. It names the
 // host's CPU if less than 20% of it was idle, or if the emulator or a closed loop's leader kept one
 // core busy.
+//
+// # Further omissions
+//
+// docs/conditions.md lists the main ones.
+//
+// There is no file system journal. Preallocation and fdatasync gain nothing.
+//
+// Slow start after idle is off, unlike in Linux and on the EC2 fleet. A burst after a pause is
+// faster than it is there.
+//
+// Segmentation and checksum offload are off, and the MTU is 1500 instead of EC2's 9001. Large
+// batches cost more CPU.
 package emulator

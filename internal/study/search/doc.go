@@ -1,6 +1,6 @@
 // Package search looks for violations with random fault scripts, and reduces the script that
 // provokes one. Each round is an ordinary fault run, so the command that repeats it is the one
-// that made it.
+// that made it. The generator knows neither the server's version nor any earlier result.
 //
 // # Rounds
 //
