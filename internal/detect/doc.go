@@ -4,6 +4,8 @@
 // Each trial has its own network namespace, so trials run concurrently. Unexpected runs are kept
 // in results/detect. bin/detect -only NAMES selects bugs, or commands such as power.
 //
+// make detect fails if a bug is detected in fewer than 9 of 10 runs, or on any false alarm.
+//
 // # Trials of the check
 //
 // A trial is one run of the unmodified client on a fresh three-node etcdraft cluster, with
@@ -38,6 +40,28 @@
 // The finding is attributed by symptom and release. Some cases are not named, so that they can test
 // later searches.
 //
+// The bugs of the second trial were chosen after the generator was frozen at 54629e1f, by a model
+// that had not seen it. It also fixed the symptoms in advance. Except for the first, it inferred
+// from the fix that the release is affected. Each release gets one search with the command of
+// docs/bugs.md and seed 11, on two cores. Each search also had other violations, of which the two
+// in NATS are not traced. #18810 requires a full or failing disk, which a default search lacks.
+//
+// etcd #13466 (https://github.com/etcd-io/etcd/issues/13466) in 3.5.0 counts as found if a
+// restarted node panics with "unexpected removal of unknown remote peer". It was found after 6:40.
+//
+// etcd #18810 (https://github.com/etcd-io/etcd/issues/18810) in 3.5.6 counts as found if a node
+// dies of a nil pointer after a defragmentation that failed on the disk. It was missed.
+//
+// etcd #20271 (https://github.com/etcd-io/etcd/issues/20271) in 3.5.6 counts as found if a node's
+// database is damaged after a defragmentation during an incoming snapshot. It was missed.
+//
+// etcd #15090 (https://github.com/etcd-io/etcd/issues/15090) in 3.5.6 counts as found if a node
+// with a torn last record cannot start: "wal: max entry size limit exceeded". It was missed.
+//
+// NATS #6943 (https://github.com/nats-io/nats-server/pull/6943) in 2.11.4 counts as found if a
+// replica without disk faults diverges or stays behind, and logs "last sequence mismatch" after a
+// catch-up across a change of leader. It was missed.
+//
 // In the second trial, the searches of etcd 3.5.0, etcd 3.5.6 and NATS 2.11.4 injected 407, 794 and
 // 340 faults.
 //
@@ -47,34 +71,6 @@
 // conformance test, a run and a fault script passed at the first attempt. Of the mistakes planted
 // in its Makefile, three got a misleading error and one got none. The search ended undecided,
 // because Nomad could not restart after an early power failure.
-//
-// # Exit status
-//
-// make detect fails if a bug is detected in fewer than 9 of 10 runs, or on any false alarm.
-//
-// # The search's second trial
-//
-// The bugs of the second trial were chosen after the generator was frozen at 54629e1f, by a model
-// that had not seen it. It also fixed the symptoms in advance. Except for the first, it inferred
-// from the fix that the release is affected. Each release gets one search with the command of
-// docs/bugs.md and seed 11, on two cores. Each search also had other violations, of which the two
-// in NATS are not traced. #18810 requires a full or failing disk, which a default search lacks.
-//
-// etcd #13466 (https://github.com/etcd-io/etcd/issues/13466) in 3.5.0 counts as found if a
-// restarted node panics with unexpected removal of unknown remote peer. It was found after 6:40.
-//
-// etcd #18810 (https://github.com/etcd-io/etcd/issues/18810) in 3.5.6 counts as found if a node
-// dies of a nil pointer after a defragmentation that failed on the disk. It was missed.
-//
-// etcd #20271 (https://github.com/etcd-io/etcd/issues/20271) in 3.5.6 counts as found if a node's
-// database is damaged after a defragmentation during an incoming snapshot. It was missed.
-//
-// etcd #15090 (https://github.com/etcd-io/etcd/issues/15090) in 3.5.6 counts as found if a node
-// with a torn last record cannot start: wal: max entry size limit exceeded. It was missed.
-//
-// NATS #6943 (https://github.com/nats-io/nats-server/pull/6943) in 2.11.4 counts as found if a
-// replica without disk faults diverges or stays behind, and logs last sequence mismatch after a
-// catch-up across a change of leader. It was missed.
 //
 // # Read levels
 //

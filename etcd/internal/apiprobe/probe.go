@@ -12,7 +12,7 @@
 //   - As a slow consumer, it leaves 16 watches unread for 3 s.
 //   - It keeps leases of 3 s and 6 s alive.
 //
-// Every run also checks the watches of the first client's lanes. - An event that arrives over
+// Every run also checks the watches of the first client's lanes. An event that arrives over
 // 32,768 changes late may be checked only for its order.
 package apiprobe
 

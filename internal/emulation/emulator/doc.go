@@ -62,7 +62,7 @@
 //
 // # Variation and limits
 //
-// Each sync varies by up to 25% around SYNC_LATENCY, so that the nodes do not sync in lockstep. -
+// Each sync varies by up to 25% around SYNC_LATENCY, so that the nodes do not sync in lockstep.
 // Packets stay in order under JITTER.
 //
 // Counting bytes adds about 30 us to each pwrite, so a product that makes one call per entry
