@@ -32,6 +32,8 @@ const writes = 400
 type Calibration struct {
 	// WriteUS is the median time of an imitated write.
 	WriteUS float64 `json:"write_us"`
+	// Cores are those that the process may use.
+	Cores int `json:"cores"`
 }
 
 // Measure calibrates this host, which must be idle.
@@ -55,7 +57,7 @@ func measure(ctx context.Context, writes int, work func()) (Calibration, error) 
 	if err != nil {
 		return Calibration{}, fmt.Errorf("calibrating the host: %w", err)
 	}
-	return Calibration{results.Median(times)}, nil
+	return Calibration{results.Median(times), runtime.NumCPU()}, nil
 }
 
 // Published returns the median of the calibrations that were made between the latency runs in a
@@ -69,13 +71,14 @@ func Published(dir string) (Calibration, error) {
 	}
 	defer f.Close()
 	var times []float64
+	cores := 0
 	for lines := json.NewDecoder(io.LimitReader(f, 1<<20)); ; {
 		var c Calibration
 		if err := lines.Decode(&c); err == io.EOF {
-			return Calibration{results.Median(times)}, nil
+			return Calibration{results.Median(times), cores}, nil
 		} else if err != nil || c.WriteUS <= 0 {
 			return Calibration{}, fmt.Errorf("%s:%d: expected a positive write_us: restore the file", f.Name(), len(times)+1)
 		}
-		times = append(times, c.WriteUS)
+		times, cores = append(times, c.WriteUS), c.Cores
 	}
 }

@@ -25,11 +25,13 @@ const (
 
 // Host explains what this host is expected to add to a published latency.
 type Host struct {
-	// PublishedUS and MeasuredUS are the calibrations of the two hosts.
-	PublishedUS float64 `json:"published_us"`
-	MeasuredUS  float64 `json:"measured_us,omitempty"`
+	// Published and Here are the calibrations of the two hosts.
+	Published hostspeed.Calibration `json:"published"`
+	Here      hostspeed.Calibration `json:"here,omitzero"`
 	// CPUMS is the part of the published latency that depends on the host's speed.
 	CPUMS float64 `json:"cpu_ms"`
+	// FollowerMS is the CPU time of the second follower, for which a write waits only on a single core.
+	FollowerMS float64 `json:"follower_ms"`
 	// ShareMS is negative on a faster host. The figure's Low and High include it.
 	ShareMS float64 `json:"share_ms"`
 }
@@ -37,40 +39,44 @@ type Host struct {
 // Calibrator measures this host.
 type Calibrator func(context.Context) (hostspeed.Calibration, error)
 
-// around returns the shorter calibration of one before and one after run, or 0 if both failed.
+// around returns the shorter calibration of one before and one after run, or zero if both failed.
 // Other work on the host only lengthens a calibration, which could excuse a slower product.
-func (calibrate Calibrator) around(ctx context.Context, run func()) float64 {
+func (calibrate Calibrator) around(ctx context.Context, run func()) hostspeed.Calibration {
 	before, _ := calibrate(ctx)
 	run()
 	after, _ := calibrate(ctx)
-	if before.WriteUS == 0 || after.WriteUS == 0 {
-		return before.WriteUS + after.WriteUS
+	if before.WriteUS == 0 || after.WriteUS > 0 && after.WriteUS < before.WriteUS {
+		return after
 	}
-	return min(before.WriteUS, after.WriteUS)
+	return before
 }
 
 // moveTo moves the tolerated range to a host with that calibration. It uses nothing that was
 // measured of the product here.
-func (f *Figure) moveTo(calibrationUS float64) {
+func (f *Figure) moveTo(here hostspeed.Calibration) {
 	h := f.Host
-	if h == nil || calibrationUS == 0 {
+	if h == nil || here.WriteUS == 0 {
 		return
 	}
-	h.MeasuredUS, h.ShareMS = calibrationUS, h.CPUMS*(calibrationUS/h.PublishedUS-1)
+	cpuMS := h.CPUMS
+	if here.Cores == 1 && h.Published.Cores > 1 {
+		cpuMS += h.FollowerMS
+	}
+	h.Here, h.ShareMS = here, cpuMS*here.WriteUS/h.Published.WriteUS-h.CPUMS
 	f.Low += h.ShareMS - shareError*math.Abs(h.ShareMS)
 	f.High += h.ShareMS + shareError*math.Abs(h.ShareMS)
 }
 
-func (f *Figure) calibrated() bool { return f.Host != nil && f.Host.MeasuredUS > 0 }
+func (f *Figure) calibrated() bool { return f.Host != nil && f.Host.Here.WriteUS > 0 }
 
 // hostNotes state the calibrations behind the latencies, if any were measured.
 func hostNotes(figures []*Figure) (notes []string) {
 	measured := results.Where(figures, func(f *Figure) bool { return f.Kind == latency && f.Measured > 0 })
 	calibrated := results.Where(measured, (*Figure).calibrated)
 	if len(calibrated) > 0 {
-		us := results.Map(calibrated, func(f *Figure) float64 { return f.Host.MeasuredUS })
-		notes = append(notes, fmt.Sprintf("%s; range %.0f to %.0f us; the tolerated latencies include the host's share",
-			describeHost(results.Median(us), calibrated[0].Host.PublishedUS), slices.Min(us), slices.Max(us)))
+		us := results.Map(calibrated, func(f *Figure) float64 { return f.Host.Here.WriteUS })
+		notes = append(notes, fmt.Sprintf("%s; range %.0f to %.0f us; cores: %d; the tolerated latencies include the host's share",
+			describeHost(results.Median(us), calibrated[0].Host.Published.WriteUS), slices.Min(us), slices.Max(us), calibrated[0].Host.Here.Cores))
 	}
 	if len(calibrated) < len(measured) {
 		notes = append(notes, "host: its share is not known for every latency, because a calibration is missing: see raftrig recheck ONLY=host")

@@ -30,7 +30,7 @@ func TestHostShare(t *testing.T) {
 		{"both failed", []float64{0, 0}, 21, disagrees, "a calibration is missing"},
 	} {
 		f := figure("a", latency)
-		f.Rate, f.Low, f.High, f.Host = 200, 19.75, 20.25, &Host{PublishedUS: 300, CPUMS: 1}
+		f.Rate, f.Low, f.High, f.Host = 200, 19.75, 20.25, &Host{Published: hostspeed.Calibration{WriteUS: 300}, CPUMS: 1}
 		invalid, calls := "others", 0 // the repeat must not move the range a second time
 		Run(t.Context(), []*Figure{f}, func(args []string) ([]byte, error) {
 			if !slices.Contains(args, "ONLY=light") {
@@ -46,6 +46,15 @@ func TestHostShare(t *testing.T) {
 		var out strings.Builder
 		if err := Write(&out, "text", []*Figure{f}); err != nil || f.Outcome != c.outcome || !strings.Contains(out.String(), c.text) {
 			t.Errorf("%s: %v\n%s", c.name, err, &out)
+		}
+	}
+}
+
+func TestASingleCoreAddsTheSecondFollower(t *testing.T) {
+	for cores, want := range map[int]float64{1: 2, 2: 1, 16: 1} {
+		f := Figure{Host: &Host{Published: hostspeed.Calibration{WriteUS: 300, Cores: 2}, CPUMS: 1, FollowerMS: 0.5}}
+		if f.moveTo(hostspeed.Calibration{WriteUS: 600, Cores: cores}); f.Host.ShareMS != want {
+			t.Errorf("%d cores: %+v", cores, f.Host)
 		}
 	}
 }

@@ -62,7 +62,8 @@ func claims(d survey.Distances, kind, preset, profile string, host hostspeed.Cal
 			tolerance, exact = survey.ToleranceMS(repeats.P50())
 			f.Low, f.High = f.Published-tolerance, f.Published+tolerance
 			if host.WriteUS > 0 {
-				f.Host = &Host{PublishedUS: host.WriteUS, CPUMS: repeats.CPUUS() / 1e3}
+				pathUS, followerUS := repeats.CPUUS()
+				f.Host = &Host{Published: host, CPUMS: pathUS / 1e3, FollowerMS: followerUS / 1e3}
 			}
 		}
 		if exact {

@@ -13,6 +13,7 @@ import (
 	"raftrig/internal/results"
 	"raftrig/internal/results/figures"
 	"raftrig/internal/results/rank"
+	"raftrig/internal/study/hostspeed"
 )
 
 // The kinds of figures, which are the values of ONLY.
@@ -101,14 +102,14 @@ func measure(ctx context.Context, batch []*Figure, run Runner, calibrate Calibra
 		}
 		var out []byte
 		var err error
-		var calibrationUS float64
+		var here hostspeed.Calibration
 		command := func() {
 			out, err = run(append(batch[0].command(), "FORMAT=json", "PRODUCTS="+strings.Join(products, ",")))
 		}
 		if batch[0].Host == nil {
 			command()
 		} else {
-			calibrationUS = calibrate.around(ctx, command)
+			here = calibrate.around(ctx, command)
 		}
 		var replies []result
 		if json.Unmarshal(out, &replies) != nil {
@@ -117,7 +118,7 @@ func measure(ctx context.Context, batch []*Figure, run Runner, calibrate Calibra
 		var invalid []*Figure
 		for _, f := range batch {
 			if i := slices.IndexFunc(replies, func(r result) bool { return r.Product == f.Product }); i >= 0 {
-				if f.judge(replies[i], calibrationUS) {
+				if f.judge(replies[i], here) {
 					invalid = append(invalid, f)
 				}
 			} else if ctx.Err() == nil && err != nil && len(replies) == 0 {
@@ -151,11 +152,11 @@ func (f *Figure) command() []string {
 }
 
 // judge sets the outcome, and reports whether only an INVALID run prevented one.
-func (f *Figure) judge(r result, calibrationUS float64) (invalid bool) {
+func (f *Figure) judge(r result, here hostspeed.Calibration) (invalid bool) {
 	if f.Measured, f.Bound, f.Note, invalid = r.value(f.Kind); f.Measured == 0 {
 		return invalid
 	}
-	switch f.moveTo(calibrationUS); {
+	switch f.moveTo(here); {
 	case f.Measured < f.Low && f.Bound != results.AtLeast, f.Measured > f.High && f.Bound != results.AtMost:
 		f.Outcome = disagrees
 	case f.Bound == results.Exact && f.calibrated() && math.Abs(f.Host.ShareMS) > maxShareMS:

@@ -38,9 +38,12 @@ func (r Repeats) P50() results.Value { return latencyAt(50, r.Rate(), r.All) }
 
 // CPUUS estimates the part of P50 that depends on the host's speed: the CPU time per write of the
 // leader and one follower. Some of that time delays no write, so the distance from the floor caps it.
-func (r Repeats) CPUUS() float64 {
+// follower is that follower's part.
+func (r Repeats) CPUUS() (path, follower float64) {
 	runs, p50 := results.Valid(at(r.Rate(), r.All)), r.P50()
-	return max(0, min(results.LeaderCPU(runs...).Median()+results.FollowerCPU(runs...).Median(), p50.Median()-p50.FloorUS))
+	follower = results.FollowerCPU(runs...).Median()
+	path = max(0, min(results.LeaderCPU(runs...).Median()+follower, p50.Median()-p50.FloorUS))
+	return path, min(path, follower)
 }
 
 // Highest is the ceiling.
