@@ -25,9 +25,7 @@ func openEmulation() (*emulation, error) {
 }
 
 func (r *Run) findEmulation(context.Context) (err error) {
-	if r.emulation, err = openEmulation(); err == nil {
-		r.base.Conditions = r.emulation.conditions
-	}
+	r.emulation, err = openEmulation()
 	return err
 }
 

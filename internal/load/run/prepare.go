@@ -25,6 +25,7 @@ var preparation = []func(*Run, context.Context) error{
 	(*Run).findHosts,
 	(*Run).readScript,
 	(*Run).findInjector,
+	(*Run).findEmulation,
 	(*Run).lockHost,
 
 	// The cluster.
@@ -45,7 +46,6 @@ var preparation = []func(*Run, context.Context) error{
 	(*Run).watchMembers,
 	(*Run).beginRecord,
 	(*Run).checkLogSpace,
-	(*Run).findEmulation,
 	(*Run).measureDisks,
 	(*Run).numberWrites,
 	(*Run).assignClients, // after the last change to the Config that the other clients need
@@ -174,6 +174,7 @@ func (r *Run) beginRecord(context.Context) (err error) {
 	r.base.Environment = record.HostEnvironment()
 	r.base.Knobs.Product = secret.Settings(r.options.ProductFlags())
 	r.noteTrafficCost()
+	r.base.Conditions = r.emulation.conditions
 	return nil
 }
 
