@@ -39,6 +39,11 @@ final class Node implements AutoCloseable {
     private static final long SMALL_BUFFERS = 32 << 20;
     /** The archive writes files of this many bytes, or of one term where that is more. */
     private static final int SEGMENT_LENGTH = 64 << 20;
+    /**
+     * The nodes exchange one position per batch. The first end of that term invalidates compiled code, so it must come
+     * within the JIT warm-up. Half of it may be in flight, which is twice Aeron's default window.
+     */
+    private static final int CONSENSUS_TERM = 512 << 10;
     /** How often the space left is looked at, and how much has to be left: at 100 MB/s half a second's worth. */
     private static final long WATCH_MS = 100;
     private static final long SPACE_RESERVE = 64 << 20;
@@ -266,6 +271,7 @@ final class Node implements AutoCloseable {
             .clusterMembers(Ports.members(s.hosts(), s.basePort()))
             .appointedLeaderId(s.appointedLeader() == 0 ? Aeron.NULL_VALUE : s.appointedLeader() - 1)
             .ingressChannel("aeron:udp?term-length=" + SESSION_TERM)
+            .consensusChannel("aeron:udp?term-length=" + CONSENSUS_TERM)
             .logChannel("aeron:udp?term-length=" + s.termLength() + "|mtu=" + s.mtu())
             .replicationChannel("aeron:udp?endpoint=" + Ports.endpoint(s.host(), 0))
             .fileSyncLevel(syncLevel(s))
