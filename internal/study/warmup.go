@@ -19,19 +19,26 @@ func isWarmup(option string) bool { return strings.HasPrefix(option, "WARMUP=") 
 const maxRelapses = 2
 
 // measureWarm makes a job's run. If that reached code which the warm-up had not, it makes the run
-// again on the same cluster, where that code is compiled by then. No failure is passed over.
+// again on the same cluster, where that code is compiled by then.
 func (p *Plan) measureWarm(ctx context.Context, s *Subject, job Job, previous *record.Run) (Result, error) {
+	began := time.Now()
 	for relapses := 0; ; relapses++ {
-		attempt := job
+		attempt, lost := job, time.Since(began)
 		attempt.Load = s.loadOf(ctx, job, previous)
 		r, err := p.measure(ctx, s, attempt)
-		relapsed := err == nil && r.Run != nil && r.Run.JIT != nil && r.Run.JIT.Relapsed
-		if !relapsed || relapses == maxRelapses || p.Quick || ctx.Err() != nil || Violation(r.Result) != nil || r.Unrecovered() != nil {
+		if err != nil || !onlyRelapsed(r) || relapses == maxRelapses || p.Quick || ctx.Err() != nil {
+			r.Waited += lost
 			return r, err
 		}
 		fmt.Fprintf(p.Notes, "%s: compilation resumed in the measured window, so the run is repeated\n", s.Name)
 		job.Repeat = false
 	}
+}
+
+// onlyRelapsed excludes failures, which a repeat would hide. An election also makes the nodes compile.
+func onlyRelapsed(r Result) bool {
+	return r.Run != nil && r.JIT != nil && r.JIT.Relapsed && Violation(r.Result) == nil && r.Unrecovered() == nil &&
+		!slices.ContainsFunc(r.Run.Verdict.Reasons, func(why record.Reason) bool { return why.Code == "leader" || why.Code == "node" })
 }
 
 // loadOf returns a job's load with the warm-up that it needs. previous is the cluster's last run, or nil.

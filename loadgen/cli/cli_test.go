@@ -220,3 +220,6 @@ func (c *echo) Close() error {
 	c.sent = nil
 	return nil
 }
+
+// PrimingRequests makes the JIT warm-up begin as Aeron's does.
+func (*faulty) PrimingRequests(int) int64 { return 50_000 }

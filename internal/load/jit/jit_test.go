@@ -58,7 +58,7 @@ func TestWarmup(t *testing.T) {
 	}
 }
 
-// Compilers that are quiet in a closed loop may still lack the code of the run's own load.
+// Compilers that are quiet at a high rate may still lack the code of the run's own load.
 func TestPriming(t *testing.T) {
 	for requests, want := range map[int64]int{-5: 0, 25_000: 3, 1e9: int(primingLimit / Round)} {
 		rounds := map[bool]int{}
@@ -78,7 +78,8 @@ func TestPrimingOf(t *testing.T) {
 		size, conns, want int
 		bitsPerS          int64
 	}{{8, 1, 2048, 0}, {4096, 1, 32, 0}, {4096, 100, 100, 0}, {1 << 20, 0, 1, 0}, {64, 1, 195, 1e6}} {
-		if c := PrimingOf(loadgen.Config{Mode: loadgen.Open, Size: x.size, Conns: x.conns, Lanes: 1}, x.bitsPerS); c.Mode != loadgen.Closed || c.Threads != x.want {
+		c := PrimingOf(loadgen.Config{Mode: loadgen.Closed, Size: x.size, Conns: x.conns, Lanes: 1, Measure: Round, DrainTimeout: drain}, 5000, x.bitsPerS)
+		if c.Validate() != nil || c.Mode != loadgen.Open || c.Rate != 1001 || c.MaxInflight != x.want {
 			t.Errorf("%+v: %+v", x, c)
 		}
 	}

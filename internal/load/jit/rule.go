@@ -12,6 +12,10 @@
 // because on a busy host a compiler with a long queue gets little CPU time. The second also covers a
 // compilation that has not ended.
 //
+// A compiler omits branches that were never taken. Aeron first takes some when a term or an archive
+// segment ends, which at a low rate is minutes after compilation has settled. The warm-up of such a
+// product (optional.Primer) therefore begins at a high rate, until those ends have passed.
+//
 // The warm-up follows any preload. It raises an open loop to 500 req/s, as far as that stays within
 // 1 MiB/s. The client reconnects every 5 s, because the first new connection can invalidate compiled
 // code. A product whose servers start slowly declares that time as COLD in its Makefile. Unless

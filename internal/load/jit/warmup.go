@@ -31,7 +31,7 @@ const (
 
 // Warmup loads a cluster until compilation has settled.
 type Warmup struct {
-	// Priming is how many requests must be answered in closed loops, before the run's own load.
+	// Priming is how many requests must be answered at a high rate, before the run's own load.
 	Priming int64
 	// Load runs one Round, and returns the number of answered requests.
 	Load   func(priming bool) (int64, error)
@@ -96,13 +96,16 @@ func RoundOf(c loadgen.Config) loadgen.Config {
 	return c
 }
 
-// PrimingOf turns a round into a closed loop. On a link with limited bandwidth, what is outstanding
-// must not delay the heartbeats, so it is at most what that link sends in a tenth of a second.
-func PrimingOf(round loadgen.Config, bitsPerS int64) loadgen.Config {
+// PrimingOf turns a round into one that offers so many requests, and drops those that the cluster
+// cannot take. A closed loop could fill a fast host's memory with its log. What is outstanding must
+// not delay the heartbeats, so it is at most what a limited link sends in a tenth of a second.
+func PrimingOf(c loadgen.Config, requests, bitsPerS int64) loadgen.Config {
 	bytes := int64(primingBytes)
 	if bitsPerS > 0 {
 		bytes = min(bytes, bitsPerS/8/10)
 	}
-	round.Mode, round.Threads = loadgen.Closed, max(round.Lanes, round.Conns, min(primingRequests, int(bytes)/max(64, round.MeanSize())))
-	return round
+	c.Mode, c.Arrival, c.Rate = loadgen.Open, loadgen.Uniform, requests/int64(Round.Seconds())+1
+	c.MaxInflight = max(c.Lanes, c.Conns, min(primingRequests, int(bytes)/max(64, c.MeanSize())))
+	c.Burst = max(1, c.MaxInflight/c.Lanes/16)
+	return c
 }

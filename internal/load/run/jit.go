@@ -97,7 +97,7 @@ func (r *Run) warmUpRound(ctx context.Context, priming bool) (int64, error) {
 	}
 	load := jit.RoundOf(r.knobs.Config)
 	if priming {
-		load = jit.PrimingOf(load, cmp.Or(r.emulation.conditions, new(record.Conditions)).BitsPerS)
+		load = jit.PrimingOf(load, r.primingRequests(), cmp.Or(r.emulation.conditions, new(record.Conditions)).BitsPerS)
 	}
 	load.First = firstWrite(time.Now())
 	rig, err := loadgen.New(load, r.dialMembers, loadgen.Options{})
