@@ -1,6 +1,7 @@
 package recheck
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -19,8 +20,8 @@ const (
 	// shareError is the part of the host's share by which its estimate may be wrong. One
 	// calibration cannot have every product's mix of computation and wakeups.
 	shareError = 0.5
-	// maxShareMS is one sync of the presets. The error of a larger share could hide an added one.
-	maxShareMS = 2
+	// syncMS is one sync of the presets, which is the least regression that must not agree.
+	syncMS = 2
 )
 
 // Host explains what this host is expected to add to a published latency.
@@ -69,6 +70,9 @@ func (f *Figure) moveTo(here hostspeed.Calibration) {
 
 func (f *Figure) calibrated() bool { return f.Host != nil && f.Host.Here.WriteUS > 0 }
 
+// expected is the published figure on this host.
+func (f *Figure) expected() float64 { return f.Published + cmp.Or(f.Host, new(Host)).ShareMS }
+
 // hostNotes state the calibrations behind the latencies, if any were measured.
 func hostNotes(figures []*Figure) (notes []string) {
 	measured := results.Where(figures, func(f *Figure) bool { return f.Kind == latency && f.Measured > 0 })
@@ -79,7 +83,7 @@ func hostNotes(figures []*Figure) (notes []string) {
 			describeHost(results.Median(us), calibrated[0].Host.Published.WriteUS), slices.Min(us), slices.Max(us), calibrated[0].Host.Here.Cores))
 	}
 	if len(calibrated) < len(measured) {
-		notes = append(notes, "host: its share is not known for every latency, because a calibration is missing: see raftrig recheck ONLY=host")
+		notes = append(notes, "host: its share is not known for every latency, because a calibration is missing here or in the published figures")
 	}
 	return notes
 }

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"raftrig/internal/study/hostspeed"
+	"raftrig/internal/study/survey"
 )
 
 // The figure is 20 ±0.25 ms, of which 1 ms is CPU time on a host with a calibration of 300 us.
@@ -50,6 +51,33 @@ func TestHostShare(t *testing.T) {
 	}
 }
 
+// Whatever the tolerance and the share, no result that would agree still does with 2 ms more.
+func TestAnAddedSyncNeverAgrees(t *testing.T) {
+	for _, tolerance := range []float64{0.25, 1, 3} {
+		for _, us := range []float64{100, 300, 660, 1500} {
+			outcome := func(ms float64) string {
+				f := figure("a", latency)
+				f.Low, f.High, f.Host = 20-tolerance, 20+tolerance, &Host{Published: hostspeed.Calibration{WriteUS: 300}, CPUMS: 1}
+				f.judge(result{Result: survey.Result{Light: &survey.Measurement{P50US: 1e3 * ms}}}, hostspeed.Calibration{WriteUS: us})
+				return f.Outcome
+			}
+			for ms := 15.0; ms < 30; ms += 0.125 {
+				if outcome(ms) == agrees && outcome(ms+2) == agrees {
+					t.Errorf("±%v, %v us: %v ms agrees with an added sync too", tolerance, us, ms)
+				}
+			}
+		}
+	}
+}
+
+func TestTheHostAloneReversesNoOrder(t *testing.T) {
+	heavy := &Figure{Kind: latency, Published: 4, Measured: 5, Host: &Host{ShareMS: 1}}
+	lean := &Figure{Kind: latency, Published: 4.3, Measured: 4.6, Host: &Host{ShareMS: 0.3}}
+	if pairs := ranked([]*Figure{heavy, lean}); pairs != nil {
+		t.Errorf("%+v", pairs)
+	}
+}
+
 func TestASingleCoreAddsTheSecondFollower(t *testing.T) {
 	for cores, want := range map[int]float64{1: 2, 2: 1, 16: 1} {
 		f := Figure{Host: &Host{Published: hostspeed.Calibration{WriteUS: 300, Cores: 2}, CPUMS: 1, FollowerMS: 0.5}}
@@ -59,9 +87,9 @@ func TestASingleCoreAddsTheSecondFollower(t *testing.T) {
 	}
 }
 
-// Three of 33 figures are under a tenth, but chance does not select all three of one product.
+// Three of 33 figures are under a tenth, but chance rarely selects several of one product.
 func TestOneSlowerProductFails(t *testing.T) {
-	for wrong, want := range map[[3]int]error{{0, 1, 2}: ErrProduct, {0, 1, 3}: nil} {
+	for wrong, want := range map[[3]int]error{{0, 1, 2}: ErrProduct, {0, 1, 3}: ErrProduct, {0, 3, 6}: nil} {
 		var all []*Figure
 		for i := range 33 {
 			all = append(all, &Figure{Product: fmt.Sprint(i / 3), Kind: latency, Outcome: agrees})

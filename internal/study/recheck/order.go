@@ -18,13 +18,13 @@ func (f *Figure) tie() float64 {
 }
 
 // ranked returns the pairs whose order this host has measured. Failover times have none, because
-// they are mostly a random timeout.
+// they are mostly a random timeout. Nor has a pair that the host's share alone reverses.
 func ranked(figures []*Figure) (pairs []pair) {
 	for _, batch := range batches(figures) {
 		batch = results.Where(batch, func(f *Figure) bool { return f.Kind != failover && f.Measured > 0 && f.Bound == results.Exact })
 		for _, low := range batch {
 			for _, high := range batch {
-				if low.frontend == high.frontend && high.Published > low.Published*low.tie() {
+				if low.frontend == high.frontend && high.Published > low.Published*low.tie() && high.expected() > low.expected() {
 					pairs = append(pairs, pair{low, high})
 				}
 			}

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 
@@ -31,7 +30,7 @@ const (
 	agrees     = "agrees"
 	disagrees  = "disagrees"
 	unmeasured = "not measured"
-	// inconclusive is a bound, or a large share of the host, that leaves room for the published figure.
+	// inconclusive leaves room both for the published figure and for a regression.
 	inconclusive = "inconclusive"
 )
 
@@ -159,8 +158,8 @@ func (f *Figure) judge(r result, here hostspeed.Calibration) (invalid bool) {
 	switch f.moveTo(here); {
 	case f.Measured < f.Low && f.Bound != results.AtLeast, f.Measured > f.High && f.Bound != results.AtMost:
 		f.Outcome = disagrees
-	case f.Bound == results.Exact && f.calibrated() && math.Abs(f.Host.ShareMS) > maxShareMS:
-		f.Outcome, f.Note = inconclusive, "the host's share is so large that it could hide an added sync"
+	case f.Bound == results.Exact && f.Host != nil && f.Measured-syncMS >= f.Low:
+		f.Outcome, f.Note = inconclusive, "the tolerated range is so wide that it could hide an added sync"
 	case f.Bound == results.Exact:
 		f.Outcome = agrees
 	default:
@@ -178,14 +177,14 @@ var ErrDisagrees = errors.New("fewer than 9 of 10 measured figures agree")
 // ErrReversed means that two products are in another order than published.
 var ErrReversed = errors.New("the products' order differs from the published one")
 
-// ErrProduct means that one product's latency disagrees under several presets, and agrees under none.
-var ErrProduct = errors.New("the latency disagrees under every conclusive preset")
+// ErrProduct means that one product's latency disagrees under several presets.
+var ErrProduct = errors.New("the latency disagrees under several presets")
 
 // ErrUnmeasured means that no figure could be measured, or only as a bound.
 var ErrUnmeasured = errors.New("no figure could be measured conclusively")
 
 // Conclude returns nil if at least nine tenths of the measured figures agree, the order holds, and
-// the others are not all of one product's latencies, which are under a tenth of eleven products'.
+// no product's latency disagrees twice. One product of eleven has under a tenth of the figures.
 func Conclude(figures []*Figure) error {
 	switch agreed, disagreed := count(figures, agrees), count(figures, disagrees); {
 	case agreed+disagreed == 0:
@@ -197,7 +196,7 @@ func Conclude(figures []*Figure) error {
 	}
 	latencies := results.Where(figures, func(f *Figure) bool { return f.Kind == latency })
 	for _, own := range rank.GroupBy(latencies, func(f *Figure) string { return f.Product }) {
-		if count(own, disagrees) > 1 && count(own, agrees) == 0 {
+		if count(own, disagrees) > 1 {
 			return fmt.Errorf("%s: %w", own[0].Product, ErrProduct)
 		}
 	}
