@@ -79,9 +79,9 @@ disk() {
   done
 }
 
-# pack ARCHIVE replaces the records of the products that were measured.
+# pack ARCHIVE [AS] replaces the records of the products that were measured.
 pack() {
-  local file=$PWD/figures/conditions/$1.tar.gz merged=$out/packed product
+  local file=$PWD/figures/conditions/${2:-$1}.tar.gz merged=$out/packed product
   [ -d "$out/$1" ] || return 0
   rm -rf "$merged" && mkdir -p "$merged" figures/conditions
   [ ! -e "$file" ] || tar -xzf "$file" -C "$merged"
@@ -119,7 +119,10 @@ for step; do
     ;;
   repeats)
     for n in ${REPEAT:-2 3 4 5}; do
-      for name in "${presets[@]}"; do of_compiled preset "$name" "$n" ONLY=light; done
+      for name in "${presets[@]}"; do
+        of_compiled preset "$name" "$n" ONLY=light
+        [ -z "${REPEAT:-}" ] || of_each_jvm preset "$name" "$n" ONLY=light REPEATS=5
+      done
     done
     ;;
   one-core)
@@ -159,8 +162,18 @@ for step; do
   faults) once "$step" faults NAME="${out##*/}" FIGURES=figures REPEATS=1 ;;
   long) once "$step" figures LONG=1 ;;
   pack)
-    for name in fit one-core holdout stock disk; do pack "$name"; done
-    [ ! -s "$out/host.jsonl" ] || cp "$out/host.jsonl" figures/conditions/
+    # New fits require held-out runs. Without those, the presets go to an archive of their own.
+    if [ -z "${PRODUCTS:-}" ] && [ -d "$out/holdout" ] && [ -s "$out/host.jsonl" ]; then
+      pack fit
+      rm -f figures/conditions/latency.tar.gz
+    elif [ -z "${PRODUCTS:-}" ] || [ -e figures/conditions/latency.tar.gz ]; then
+      pack fit latency
+    else
+      pack fit
+    fi
+    for name in one-core holdout stock disk; do pack "$name"; done
+    # The calibration belongs to all products' latencies, so measuring only some keeps it.
+    [ ! -s "$out/host.jsonl" ] || [ -n "${PRODUCTS:-}" ] || cp "$out/host.jsonl" figures/conditions/
     find figures -mindepth 2 -name '*.json' -exec gzip -9nf {} +
     make -s table
     ;;

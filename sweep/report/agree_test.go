@@ -27,7 +27,7 @@ func TestPageAgreesWithTables(t *testing.T) {
 			for _, class := range b.Classes {
 				for _, row := range class.Rows {
 					for i, e := range row.Entries {
-						k := strings.Join([]string{c.Name, b.Settings, row.Product, b.Columns[i].Head + " " + b.Columns[i].Load}, "; ")
+						k := strings.Join([]string{c.Name, b.runs[0].profile() + ", " + b.place["durable"], row.Product, b.Columns[i].Head + " " + b.Columns[i].Load}, "; ")
 						number, _, _ := strings.Cut(e.Text, "\u00a0")
 						shown[k] = append(shown[k], number)
 					}
@@ -57,7 +57,7 @@ func TestPageAgreesWithTables(t *testing.T) {
 			for preset, repeats := range presets {
 				for i, text := range repeats.Cells() {
 					head := survey.RepeatsHeader[i]
-					if column := map[string]string{"p50 at 200/s": head, "p50 at 2k/s": head, "p99 at 2k/s": head, "ceiling": "ceiling closed loop"}[head]; column != "" {
+					if column := map[string]string{"p50 at 200/s": head, "p50 at 2k/s": head, "p99 at 200/s": head, "ceiling": "ceiling closed loop"}[head]; column != "" {
 						check(preset, profile, record.Synced, product, column, text)
 					}
 				}

@@ -76,7 +76,7 @@ func commonLoads(runs []*run, products int) (loads []load) {
 	return loads
 }
 
-// addLatencies adds p50 and p99 at the commonest rate, after p50 at a lighter load.
+// addLatencies adds p50 and p99 at the commonest rate, after p50 at a second load.
 func (b *board) addLatencies() {
 	open := func(x *run) bool { return x.Mode == "open" && x.onCurve() }
 	loads := commonLoads(where(b.runs, open), len(byProduct(b.runs)))
@@ -102,8 +102,17 @@ func (b *board) addLatencies() {
 			},
 		}
 	}
-	if light != main {
-		b.Columns = append(b.Columns, column(light, 50, 1))
+	repeated := func(l load) bool {
+		return !slices.ContainsFunc(byProduct(b.runs), func(own []*run) bool {
+			return len(where(own, func(x *run) bool { return open(x) && x.load() == l })) < minTailRuns
+		})
+	}
+	other := light
+	if light.rate == main.rate/10 && repeated(light) && !repeated(main) { // as in the published runs
+		main, other = light, main
+	}
+	if other != main {
+		b.Columns = append(b.Columns, column(other, 50, 1))
 	}
 	b.p50, b.rate = column(main, 50, 1), main
 	b.Columns, b.Order = append(b.Columns, b.p50, column(main, 99, minTailRuns)), b.p50
@@ -263,7 +272,8 @@ func (b *board) addFailover(all []crashSet) {
 	first := b.runs[0]
 	for _, topology := range []string{first.Settings["topology"], loopback} {
 		sets := slices.DeleteFunc(slices.Clone(all), func(s crashSet) bool {
-			return s.Settings["topology"] != topology || s.hosts() != first.hosts() || s.profile() != first.profile() ||
+			// Timeouts decide a failover, so the published ones are claimed for any CPU.
+			return s.Settings["topology"] != topology || s.hosts() != first.hosts() && !(s.Published && first.Published) || s.profile() != first.profile() ||
 				!slices.ContainsFunc(b.runs, s.isOf)
 		})
 		if len(sets) == 0 {

@@ -29,6 +29,8 @@ func (f files) conditions(dir, readme, results string) error {
 	tuned, stock := distances(t), distances(s)
 	if rates := tuned.rates(); len(rates) > 1 {
 		return fmt.Errorf("%s: some latencies were repeated at %d writes/s and others at %d: measure all products alike", dir, rates[0], rates[1])
+	} else if hosts := rank.GroupBy(tuned.runs(), func(r *record.Run) string { return r.Environment.CPU }); len(hosts) > 1 {
+		return fmt.Errorf("%s: the latencies are from both %s and %s, but share one calibration: measure all products on one host", dir, hosts[0][0].Environment.CPU, hosts[1][0].Environment.CPU)
 	} else if len(rates) > 0 {
 		f.floorChart(filepath.Join(dir, "floor.svg"), tuned)
 		err = cmp.Or(f.table(readme, "conditions", tuned.writeHeadlines), f.table(results, "conditions", tuned.writeDetail))
@@ -83,14 +85,13 @@ func withoutEmptyColumns(rows [][]string) [][]string {
 	return rows
 }
 
-func (d distances) origins() figures.Origins {
-	var runs []*record.Run
+func (d distances) runs() (runs []*record.Run) {
 	for _, presets := range d {
 		for _, r := range presets {
 			runs = slices.Concat(runs, r.All, r.OneCore)
 		}
 	}
-	return figures.OriginsOf(runs)
+	return runs
 }
 
 func (d distances) writeHeadlines(w io.Writer) error {
@@ -121,9 +122,11 @@ func tolerated(v results.Value, tolerance string, exact bool) string {
 
 // writeDetail covers the chart's preset. The report page has the others.
 func (d distances) writeDetail(w io.Writer) error {
-	return cmp.Or(writeProducts(w, append([]string{floorPreset}, survey.RepeatsHeader...), maps.Keys(d), d.described, func(product string) []string {
+	header := append([]string{floorPreset}, survey.RepeatsHeader...)
+	header[slices.Index(header, "spread")] += " at " + figures.Rate(float64(d.rates()[0])) + "/s"
+	return cmp.Or(writeProducts(w, header, maps.Keys(d), d.described, func(product string) []string {
 		return append([]string{cell.Markdown(product)}, d[product][floorPreset].Cells()...)
-	}), d.origins().Write(w))
+	}), figures.OriginsOf(d.runs()).Write(w))
 }
 
 func (d distances) writeCeilings(w io.Writer) error {
@@ -136,5 +139,5 @@ func (d distances) writeCeilings(w io.Writer) error {
 			}
 		}
 	}
-	return cmp.Or(cell.WriteMarkdown(w, rows), d.origins().Write(w))
+	return cmp.Or(cell.WriteMarkdown(w, rows), figures.OriginsOf(d.runs()).Write(w))
 }
