@@ -138,7 +138,7 @@ func TestARelapseIsRepeatedOnItsCluster(t *testing.T) {
 			if run.JIT = new(record.JIT); len(l.made) < c.relapses {
 				run.JIT = &record.JIT{Cold: "node 1 compiled again", Relapsed: true}
 				if c.violated {
-					run.Proof = record.Proof{State: record.Broken, Text: c.want}
+					run.Proof = record.Proof{State: record.Violated, Text: c.want}
 				}
 			}
 		}
