@@ -90,7 +90,7 @@ pack() {
   # A plan repeats a run in which compilation resumed.
   find "$merged" -name '2*.json' -exec grep -q '^    "relapsed": true' {} \; -delete
   # No figure needs the observed series, and their diagnosis stays.
-  find "$merged" -name '2*.json' -exec sed -i '/^  "observed": {$/,/^  },$/d; s/"BRAFT_PREFIX=[^"]*"/"BRAFT_PREFIX=DIR"/' {} +
+  find "$merged" -name '2*.json' -exec sed -i '/^  "observed": {$/,/^  },$/d; s/"BRAFT_PREFIX=[^"]*"/"BRAFT_PREFIX=DIR"/; s/^ *//' {} +
   (cd "$merged" && find . -name '2*.json' | sort -t/ -k3 | tar -cT - --owner 0 --group 0 --mtime @0) | gzip -9n >"$file.new"
   mv "$file.new" "$file"
 }
