@@ -184,7 +184,10 @@ func TestPrometheusFindsTheWorstPeriod(t *testing.T) {
 	ask("slow", `\(slow syncs\).*cause: disk-`).wantWorst(t, now, 70, 65)
 	ask("always", "no period stands out.*cause: disk-latency")
 	ask("leaderless", `\(no leader\).*next worst: .*\(a member is down\)`).wantWorst(t, now, 40, 38)
-	ask("ends", `\(a member's metrics end\)`).wantWorst(t, now, 50, 50)
+	ends := ask("ends", `\(a member's metrics end\)`)
+	if ends.wantWorst(t, now, 50, 50); ends.search.Incidents[0].From.After(now.Add(-50*time.Minute + scriptedInterval*4/3)) {
+		t.Errorf("the period begins long after the last sample: %+v", ends.search)
+	}
 	ask("stopped", "cause: disk-.*also: node-down: no member answered Prometheus after").wantWorst(t, now, 70, 65)
 	ask("dead", `\(slow syncs\).*no answer.*node-down: node 3`).wantWorst(t, now, 70, 65)
 	ask("full", "cause: writes-refused").wantWorst(t, now, 50, 45)

@@ -150,9 +150,9 @@ func (x *scanner) presence(ctx context.Context) {
 			case !st.seen:
 				absent = 2 // targets do not return from a gap at once
 			case math.IsNaN(down[m][i]):
-				// Nor do they enter one at once.
+				// Nor do they enter one at once. The metrics ended within the last step that has them.
 				if absent++; absent == 1 && i+1 < x.steps && x.found[i+1].seen {
-					st.fail(MemberDown, "a member's metrics end")
+					x.found[i-1].fail(MemberDown, "a member's metrics end")
 				}
 			case down[m][i] > 0:
 				absent = 0
