@@ -56,6 +56,9 @@ func (r *Run) recordDeadNodes(_ context.Context, run *record.Run) {
 	if absent == nil || run.Cluster.Foreign || r.script != nil && r.script.injector != nil {
 		return
 	}
+	if r.options.LockDir != "" {
+		return // runs overlap in this process, and the stream in its environment is for the one with a script
+	}
 	fleet, err := r.fleet()
 	if err != nil {
 		return // only fleet knows where the logs are

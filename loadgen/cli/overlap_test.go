@@ -1,0 +1,28 @@
+package cli
+
+import (
+	"bytes"
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"raftrig/fault"
+)
+
+// A second client on the stream of another run's script would end that script.
+func TestOverlappingRunLeavesTheFleetAlone(t *testing.T) {
+	t.Setenv("TMPDIR", t.TempDir())
+	for lockDir, connects := range map[string]bool{"": true, t.TempDir(): false} {
+		mark := filepath.Join(t.TempDir(), "connected")
+		argv, _ := json.Marshal([]string{"touch", mark})
+		t.Setenv(fault.Env, string(argv))
+		var stdout, stderr bytes.Buffer
+		args := append(strings.Fields("-down 3 -degraded -threads 1 -warmup 0 -measure 50ms -out"), t.TempDir())
+		MainWithLockDir(lockDir, product(), args, &stdout, &stderr)
+		if _, err := os.Stat(mark); (err == nil) != connects || !strings.Contains(stdout.String(), "node 3 was down") {
+			t.Errorf("lock in %q: %v: %s%s", lockDir, err, &stdout, &stderr)
+		}
+	}
+}
