@@ -54,10 +54,14 @@ func Published(dir string, filter Filter) ([]*Figure, error) {
 func claims(d survey.Distances, kind, preset, profile string, host hostspeed.Calibration) (all []*Figure) {
 	for _, product := range slices.Sorted(maps.Keys(d)) {
 		repeats := d[product][preset]
-		f := &Figure{Product: product, Kind: kind, Conditions: preset, Profile: profile, Unit: "req/s", Published: repeats.Highest().Median()}
-		tolerance, exact := survey.Tolerance(repeats.Highest(), results.RateTie)
-		f.Low, f.High = f.Published*(1-tolerance), f.Published*(1+tolerance)
-		if kind == latency {
+		f := &Figure{Product: product, Kind: kind, Conditions: preset, Profile: profile}
+		var tolerance float64
+		var exact bool
+		if kind == ceiling {
+			f.Unit, f.Published = "req/s", repeats.Highest().Median()
+			tolerance, exact = survey.Tolerance(repeats.Highest(), results.RateTie)
+			f.Low, f.High = f.Published*(1-tolerance), f.Published*(1+tolerance)
+		} else {
 			f.Unit, f.Rate, f.Published = "ms", repeats.Rate(), repeats.P50().Median()/1e3
 			tolerance, exact = survey.ToleranceMS(repeats.P50())
 			f.Low, f.High = f.Published-tolerance, f.Published+tolerance
