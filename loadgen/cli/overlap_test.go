@@ -19,9 +19,9 @@ func TestOverlappingRunLeavesTheFleetAlone(t *testing.T) {
 		argv, _ := json.Marshal([]string{"touch", mark})
 		t.Setenv(fault.Env, string(argv))
 		var stdout, stderr bytes.Buffer
-		args := append(strings.Fields("-down 3 -degraded -threads 1 -warmup 0 -measure 50ms -out"), t.TempDir())
+		args := append(strings.Fields("-freezes -threads 1 -warmup 0 -measure 50ms -out"), t.TempDir())
 		MainWithLockDir(lockDir, product(), args, &stdout, &stderr)
-		if _, err := os.Stat(mark); (err == nil) != connects || !strings.Contains(stdout.String(), "node 3 was down") {
+		if _, err := os.Stat(mark); (err == nil) != connects || !strings.Contains(stdout.String(), "does not answer") {
 			t.Errorf("lock in %q: %v: %s%s", lockDir, err, &stdout, &stderr)
 		}
 	}
