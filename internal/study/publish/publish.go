@@ -43,6 +43,7 @@ func Write(ctx context.Context, dir string) error {
 		out.table(results, "table", func(w io.Writer) error { return figures.WriteMeasured(w, all) }),
 		out.chart(ctx, filepath.Join(dir, "libraries.svg"), curves(dir, all, true)),
 		out.chart(ctx, filepath.Join(dir, "systems.svg"), curves(dir, all, false)),
+		out.knees(dir, results),
 		out.timelines(dir),
 		out.predictions(dir),
 	)
