@@ -79,13 +79,17 @@ disk() {
   done
 }
 
-# pack ARCHIVE [AS] replaces the records of the products that were measured.
+# pack ARCHIVE replaces the records of the products that were measured. On the small volume, the
+# ceilings and the runs with snapshots are replaced separately.
 pack() {
-  local file=$PWD/figures/conditions/${2:-$1}.tar.gz merged=$out/packed product
+  local file=$PWD/figures/conditions/$1.tar.gz merged=$out/packed product part=
   [ -d "$out/$1" ] || return 0
   rm -rf "$merged" && mkdir -p "$merged" figures/conditions
   [ ! -e "$file" ] || tar -xzf "$file" -C "$merged"
-  for product in "$out/$1"/*/*/; do rm -rf "${merged:?}"/*/"$(basename "$product")"; done
+  for product in "$out/$1"/*/*/; do
+    [ "$1" != disk ] || part=$(basename "$(dirname "$product")")
+    rm -rf "${merged:?}/${part%%-*}"*/"$(basename "$product")"
+  done
   cp -r "$out/$1"/. "$merged"
   # A plan repeats a run in which compilation resumed.
   find "$merged" -name '2*.json' -exec grep -q '^    "relapsed": true' {} \; -delete
@@ -113,9 +117,8 @@ for step; do
     of_compiled compare "${held[@]}" RATE=5k
     of_compiled compare "${slow[@]}" RATE=3k ${PARTS:+ONLY="$PARTS"}
     of_compiled compare "${fast[@]}" RATE=8k ${PARTS:+ONLY="$PARTS"}
-    of_each_jvm compare "${held[@]}" RATE=500 ONLY=moderate,ceiling
-    of_each_jvm compare "${slow[@]}" RATE=500 ONLY=moderate
-    of_each_jvm compare "${fast[@]}" RATE=1k ONLY=moderate
+    of_each_jvm compare "${held[@]}" RATE=500 ONLY=moderate REPEATS=3
+    of_each_jvm compare "${slow[@]}" RATE=500 ONLY=moderate REPEATS=3
     ;;
   repeats)
     for n in ${REPEAT:-2 3 4 5}; do
@@ -162,16 +165,7 @@ for step; do
   faults) once "$step" faults NAME="${out##*/}" FIGURES=figures REPEATS=1 ;;
   long) once "$step" figures LONG=1 ;;
   pack)
-    # New fits require held-out runs. Without those, the presets go to an archive of their own.
-    if [ -z "${PRODUCTS:-}" ] && [ -d "$out/holdout" ] && [ -s "$out/host.jsonl" ]; then
-      pack fit
-      rm -f figures/conditions/latency.tar.gz
-    elif [ -z "${PRODUCTS:-}" ] || [ -e figures/conditions/latency.tar.gz ]; then
-      pack fit latency
-    else
-      pack fit
-    fi
-    for name in one-core holdout stock disk; do pack "$name"; done
+    for name in fit one-core holdout stock disk; do pack "$name"; done
     # The calibration belongs to all products' latencies, so measuring only some keeps it.
     [ ! -s "$out/host.jsonl" ] || [ -n "${PRODUCTS:-}" ] || cp "$out/host.jsonl" figures/conditions/
     find figures -mindepth 2 -name '*.json' -exec gzip -9nf {} +

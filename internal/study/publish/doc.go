@@ -9,14 +9,15 @@
 //   - presets and repeats: compare under each preset, and four more clusters at 200 writes/s. A JVM
 //     gets one cluster per preset for all five runs, and the heavier loads only under cross-region.
 //     A calibration of the host follows each comparison, and goes to conditions/host.jsonl.
-//   - model: two further conditions for the fits of predict, and the held-out one.
+//   - model: two further conditions for the fits of predict, and the held-out one. A JVM gets
+//     the slow disk and the held-out condition, with three runs at 500 writes/s each.
 //   - curves: latency against the rate on loopback, for the reference harness's three products.
 //   - cpu, failover and faults: CPU time per write, nine leader crashes, and the default fault
 //     script, on loopback.
 //   - stock: the ceilings of stock braft and hashicorp/raft.
 //   - disk: the small volume of docs/recheck.md.
-//   - pack: it replaces the measured products' records in figures/, and runs make table. Without
-//     the step model, the presets go to conditions/latency.tar.gz, and the fits keep their own runs.
+//   - pack: it replaces the measured products' records in figures/, and runs make table. The
+//     steps presets, repeats and model share an archive, so run all three before it.
 //
 // The steps one-core, stock-failover, throughput, operations and long run only if they are named. They
 // measure unpublished figures: latency on a single core, stock failover, both client shapes and

@@ -101,10 +101,10 @@ func TestVolume(t *testing.T) {
 		t.Errorf("unlike runs share the table (%v)", err)
 	}
 
-	newer := volumeRuns(t, "other", func(r *record.Run) { r.Conditions.Disk.Interleaved = true })
+	newer := volumeRuns(t, "other", func(r *record.Run) { r.Conditions.Disk.Interleaved = r.Knobs.Mode == "open" })
 	put(t, root, map[string]string{archive: archiveOf(t, nil, append(entries, newer...)...)})
 	if err := Write(t.Context(), dir); err == nil || !strings.Contains(err.Error(), "without interleaved syncs") {
-		t.Errorf("two disk models share the table (%v)", err)
+		t.Errorf("two disk models share a column (%v)", err)
 	}
 
 	put(t, root, map[string]string{archive: archiveOf(t, nil, newer...)})

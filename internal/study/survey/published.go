@@ -17,12 +17,7 @@ type Distances map[string]map[string]Repeats
 // ReadPublished reads the comparisons in a folder of figures, by profile. It may have none.
 func ReadPublished(dir string) (tuned, stock Distances, err error) {
 	tuned, stock = Distances{}, Distances{}
-	archives := map[string]Distances{"fit": tuned, "one-core": tuned, "stock": stock}
-	// Presets that were measured without the model's other conditions supersede the fitted ones.
-	if _, err := os.Stat(filepath.Join(dir, "conditions", "latency.tar.gz")); err == nil {
-		archives = map[string]Distances{"latency": tuned, "stock": stock}
-	}
-	for name, d := range archives {
+	for name, d := range map[string]Distances{"fit": tuned, "one-core": tuned, "stock": stock} {
 		path := filepath.Join(dir, "conditions", name+".tar.gz")
 		if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
 			continue

@@ -27,9 +27,10 @@ func ReadVolumes(dir string) (map[string]Volume, error) {
 		} else if r.Conditions == nil || r.Conditions.Disk == nil {
 			return fmt.Errorf("%s was measured without DISK: remove it", name)
 		}
-		shared := map[string]string{"setup": fmt.Sprintf("%v SIZE=%d", r.Conditions, r.Knobs.Size)}
+		// No column has both closed and open loops, so each mode may have its own disk model.
+		shared := map[string]string{"setup": fmt.Sprintf("%v SIZE=%d", r.Conditions, r.Knobs.Size), r.Knobs.Mode: "a disk with interleaved syncs"}
 		if !r.Conditions.Disk.Interleaved {
-			shared["setup"] += " without interleaved syncs"
+			shared[r.Knobs.Mode] = "a disk without interleaved syncs"
 		}
 		if r.Knobs.Mode == "open" {
 			shared["rate"] = fmt.Sprint("RATE=", r.Knobs.Rate)
