@@ -35,30 +35,42 @@ type Host struct {
 	FollowerMS float64 `json:"follower_ms"`
 	// ShareMS is negative on a faster host. The figure's Low and High include it.
 	ShareMS float64 `json:"share_ms"`
+
+	leastUS, mostUS float64 // of the calibrations behind Here
 }
 
 // Calibrator measures this host.
 type Calibrator func(context.Context) (hostspeed.Calibration, error)
 
-// around returns the shorter calibration of one before and one after run, or zero if both failed.
-// Other work on the host only lengthens a calibration, which could excuse a slower product.
-func (calibrate Calibrator) around(ctx context.Context, run func()) hostspeed.Calibration {
-	before, _ := calibrate(ctx)
-	run()
-	after, _ := calibrate(ctx)
-	if before.WriteUS == 0 || after.WriteUS > 0 && after.WriteUS < before.WriteUS {
-		return after
+// calibrations are those of one recheck that succeeded, the shortest first.
+type calibrations []hostspeed.Calibration
+
+// around returns a Runner that adds a calibration before and after each command.
+func (all *calibrations) around(ctx context.Context, calibrate Calibrator, run Runner) Runner {
+	add := func() {
+		if c, _ := calibrate(ctx); c.WriteUS > 0 {
+			*all = append(*all, c)
+			slices.SortFunc(*all, func(a, b hostspeed.Calibration) int { return cmp.Compare(a.WriteUS, b.WriteUS) })
+		}
 	}
-	return before
+	return func(args []string) ([]byte, error) {
+		add()
+		defer add()
+		return run(args)
+	}
 }
 
-// moveTo moves the tolerated range to a host with that calibration. It uses nothing that was
+// moveTo moves the tolerated range to a host with those calibrations. It uses nothing that was
 // measured of the product here.
-func (f *Figure) moveTo(here hostspeed.Calibration) {
+func (f *Figure) moveTo(host calibrations) {
 	h := f.Host
-	if h == nil || here.WriteUS == 0 {
+	if h == nil || len(host) == 0 {
 		return
 	}
+	// The published calibration is a median too. This is the lower one, because other work on the
+	// host lengthens a calibration, which could excuse a slower product.
+	here := host[(len(host)-1)/2]
+	h.leastUS, h.mostUS = host[0].WriteUS, host[len(host)-1].WriteUS
 	cpuMS := h.CPUMS
 	if here.Cores == 1 && h.Published.Cores > 1 {
 		cpuMS += h.FollowerMS
@@ -78,9 +90,9 @@ func hostNotes(figures []*Figure) (notes []string) {
 	measured := results.Where(figures, func(f *Figure) bool { return f.Kind == latency && f.Measured > 0 })
 	calibrated := results.Where(measured, (*Figure).calibrated)
 	if len(calibrated) > 0 {
-		us := results.Map(calibrated, func(f *Figure) float64 { return f.Host.Here.WriteUS })
+		h := calibrated[0].Host
 		notes = append(notes, fmt.Sprintf("%s; range %.0f to %.0f us; cores: %d; the tolerated latencies include the host's share",
-			describeHost(results.Median(us), calibrated[0].Host.Published.WriteUS), slices.Min(us), slices.Max(us), calibrated[0].Host.Here.Cores))
+			describeHost(h.Here.WriteUS, h.Published.WriteUS), h.leastUS, h.mostUS, h.Here.Cores))
 	}
 	if len(calibrated) < len(measured) {
 		notes = append(notes, "host: its share is not known for every latency, because a calibration is missing here or in the published figures")

@@ -26,6 +26,7 @@ func TestHostShare(t *testing.T) {
 		{"the range moves", []float64{600, 600}, 20, disagrees, "20.25..21.75"},
 		{"faster host", []float64{150, 150}, 19.5, agrees, "a -0.50"},
 		{"a disturbed calibration excuses nothing", []float64{900, 300}, 22, disagrees, "a +0.00"},
+		{"one short calibration blames no product", []float64{300, 600, 600, 600}, 21, agrees, "range 300 to 600 us"},
 		{"far slower host", []float64{1500, 1500}, 26, inconclusive, "could hide an added sync"},
 		{"one calibration failed", []float64{600, 0}, 21, agrees, "a +1.00"},
 		{"both failed", []float64{0, 0}, 21, disagrees, "a calibration is missing"},
@@ -42,7 +43,7 @@ func TestHostShare(t *testing.T) {
 			return []byte("[" + reply + "]"), nil
 		}, func(context.Context) (hostspeed.Calibration, error) {
 			calls++
-			return hostspeed.Calibration{WriteUS: c.us[calls%2]}, nil
+			return hostspeed.Calibration{WriteUS: c.us[calls%len(c.us)]}, nil
 		})
 		var out strings.Builder
 		if err := Write(&out, "text", []*Figure{f}); err != nil || f.Outcome != c.outcome || !strings.Contains(out.String(), c.text) {
@@ -58,7 +59,8 @@ func TestAnAddedSyncNeverAgrees(t *testing.T) {
 			outcome := func(ms float64) string {
 				f := figure("a", latency)
 				f.Low, f.High, f.Host = 20-tolerance, 20+tolerance, &Host{Published: hostspeed.Calibration{WriteUS: 300}, CPUMS: 1}
-				f.judge(result{Result: survey.Result{Light: &survey.Measurement{P50US: 1e3 * ms}}}, hostspeed.Calibration{WriteUS: us})
+				f.take(result{Result: survey.Result{Light: &survey.Measurement{P50US: 1e3 * ms}}})
+				f.judge(calibrations{{WriteUS: us}})
 				return f.Outcome
 			}
 			for ms := 15.0; ms < 30; ms += 0.125 {
@@ -81,7 +83,7 @@ func TestTheHostAloneReversesNoOrder(t *testing.T) {
 func TestASingleCoreAddsTheSecondFollower(t *testing.T) {
 	for cores, want := range map[int]float64{1: 2, 2: 1, 16: 1} {
 		f := Figure{Host: &Host{Published: hostspeed.Calibration{WriteUS: 300, Cores: 2}, CPUMS: 1, FollowerMS: 0.5}}
-		if f.moveTo(hostspeed.Calibration{WriteUS: 600, Cores: cores}); f.Host.ShareMS != want {
+		if f.moveTo(calibrations{{WriteUS: 600, Cores: cores}}); f.Host.ShareMS != want {
 			t.Errorf("%d cores: %+v", cores, f.Host)
 		}
 	}

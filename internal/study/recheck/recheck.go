@@ -2,6 +2,7 @@
 package recheck
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -12,7 +13,6 @@ import (
 	"raftrig/internal/results"
 	"raftrig/internal/results/figures"
 	"raftrig/internal/results/rank"
-	"raftrig/internal/study/hostspeed"
 )
 
 // The kinds of figures, which are the values of ONLY.
@@ -73,8 +73,18 @@ type Runner func(args []string) ([]byte, error)
 // Run measures the figures in place, with one command for all products that share a method.
 // Figures that a failure or an interruption leaves without a result say so.
 func Run(ctx context.Context, figures []*Figure, run Runner, calibrate Calibrator) {
+	var host calibrations
 	for _, batch := range batches(figures) {
-		measure(ctx, batch, run, calibrate)
+		if batch[0].Host == nil {
+			measure(ctx, batch, run)
+		} else {
+			measure(ctx, batch, host.around(ctx, calibrate, run))
+		}
+	}
+	for _, f := range figures {
+		if f.Measured > 0 {
+			f.judge(host)
+		}
 	}
 	for _, p := range ranked(figures) {
 		if p.reversed() {
@@ -89,7 +99,7 @@ func batches(figures []*Figure) [][]*Figure {
 }
 
 // measure repeats a figure once if its run was INVALID, and never because it disagrees.
-func measure(ctx context.Context, batch []*Figure, run Runner, calibrate Calibrator) {
+func measure(ctx context.Context, batch []*Figure, run Runner) {
 	for range 2 {
 		var products []string
 		for _, f := range batch {
@@ -99,17 +109,7 @@ func measure(ctx context.Context, batch []*Figure, run Runner, calibrate Calibra
 		if len(batch) == 0 || ctx.Err() != nil {
 			return
 		}
-		var out []byte
-		var err error
-		var here hostspeed.Calibration
-		command := func() {
-			out, err = run(append(batch[0].command(), "FORMAT=json", "PRODUCTS="+strings.Join(products, ",")))
-		}
-		if batch[0].Host == nil {
-			command()
-		} else {
-			here = calibrate.around(ctx, command)
-		}
+		out, err := run(append(batch[0].command(), "FORMAT=json", "PRODUCTS="+strings.Join(products, ",")))
 		var replies []result
 		if json.Unmarshal(out, &replies) != nil {
 			replies = nil
@@ -117,7 +117,7 @@ func measure(ctx context.Context, batch []*Figure, run Runner, calibrate Calibra
 		var invalid []*Figure
 		for _, f := range batch {
 			if i := slices.IndexFunc(replies, func(r result) bool { return r.Product == f.Product }); i >= 0 {
-				if f.judge(replies[i], here) {
+				if f.take(replies[i]) {
 					invalid = append(invalid, f)
 				}
 			} else if ctx.Err() == nil && err != nil && len(replies) == 0 {
@@ -150,25 +150,27 @@ func (f *Figure) command() []string {
 		"CONDITIONS=" + f.Conditions, "PROFILE=" + f.Profile, "ONLY=" + only, "WINDOW=" + window, "PAUSE=0s"}
 }
 
-// judge sets the outcome, and reports whether only an INVALID run prevented one.
-func (f *Figure) judge(r result, here hostspeed.Calibration) (invalid bool) {
-	if f.Measured, f.Bound, f.Note, invalid = r.value(f.Kind); f.Measured == 0 {
-		return invalid
+// take stores a measurement, and reports whether only an INVALID run prevented one.
+func (f *Figure) take(r result) (invalid bool) {
+	f.Measured, f.Bound, f.Note, invalid = r.value(f.Kind)
+	if f.Measured > 0 && r.Version != f.Version {
+		f.Note = fmt.Sprintf("measured with %s, published with %s", r.Version, f.Version)
 	}
-	switch f.moveTo(here); {
+	return invalid
+}
+
+// judge sets the outcome of a measured figure.
+func (f *Figure) judge(host calibrations) {
+	switch f.moveTo(host); {
 	case f.Measured < f.Low && f.Bound != results.AtLeast, f.Measured > f.High && f.Bound != results.AtMost:
 		f.Outcome = disagrees
 	case f.Bound == results.Exact && f.Host != nil && f.Measured-syncMS >= f.Low:
-		f.Outcome, f.Note = inconclusive, "the tolerated range is so wide that it could hide an added sync"
+		f.Outcome, f.Note = inconclusive, cmp.Or(f.Note, "the tolerated range is so wide that it could hide an added sync")
 	case f.Bound == results.Exact:
 		f.Outcome = agrees
 	default:
 		f.Outcome = inconclusive
 	}
-	if r.Version != f.Version {
-		f.Note = fmt.Sprintf("measured with %s, published with %s", r.Version, f.Version)
-	}
-	return false
 }
 
 // ErrDisagrees means that less than nine tenths of the measured figures agree.
