@@ -10,11 +10,14 @@ import (
 	"raftrig/internal/results/faultcost"
 )
 
-// What is published has each fault for each product: made, or with the reason.
+// A product with a published failover time has each fault too: made, or with the reason.
 func TestPublishedFaults(t *testing.T) {
-	products, _ := filepath.Glob("../../../figures/*.json")
+	products, _ := filepath.Glob("../../../figures/*/crash-1.json.gz")
+	if products == nil {
+		t.Fatal("no failover time is published")
+	}
 	for _, product := range products {
-		dir := strings.TrimSuffix(product, ".json")
+		dir := filepath.Dir(product)
 		files, _ := filepath.Glob(dir + "/faults-*.json.gz")
 		all, err := faultcost.Read(files)
 		if err != nil {
