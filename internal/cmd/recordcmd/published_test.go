@@ -26,6 +26,10 @@ func glob(t *testing.T, pattern string) []string {
 
 func submitAll(t *testing.T, pattern string) {
 	for _, path := range glob(t, pattern) {
+		if r, err := record.Read(path); err == nil && strings.Contains(path, "/curve-") &&
+			slices.ContainsFunc(r.Verdict.Reasons, func(why record.Reason) bool { return record.ByLoad(why.Code) }) {
+			continue // a curve ends with an overload
+		}
 		var out bytes.Buffer
 		if err := run([]string{"submit", path}, &out); err != nil {
 			t.Errorf("%v: %s", err, &out)

@@ -17,7 +17,8 @@
 //   - stock: the ceilings of stock braft and hashicorp/raft.
 //   - disk: the small volume of docs/recheck.md.
 //   - pack: it replaces the measured products' records in figures/, and runs make table. The
-//     steps presets, repeats and model share an archive, so run all three before it.
+//     steps presets, repeats and model share an archive, so run all three before it. Afterwards,
+//     remove the INVALID records in the products' folders, except the overloads of the curves.
 //
 // The steps one-core, stock-failover, throughput, operations and long run only if they are named. They
 // measure unpublished figures: latency on a single core, stock failover, both client shapes and
