@@ -109,12 +109,13 @@ func TestPrometheusScrapesACluster(t *testing.T) {
 	config := fmt.Sprintf("scrape_configs: [{job_name: etcd, scrape_interval: 1s, static_configs: [{targets: ['%s:2379']}]}]", strings.Join(c.Hosts, ":2379', '"))
 	url := startPrometheus(t, t.TempDir(), config, "count(up == 1) == 3")
 	keepPutting(t, c, 1)
-	awaitResult(t, url, "min(changes(etcd_mvcc_put_total[1m])) >= 4")
+	// The search omits a cluster's first 3 s and its last second, so node 3 must be up for longer at both ends.
+	awaitResult(t, url, "min(changes(etcd_mvcc_put_total[1m])) >= 6")
 	c.Kill(3)
 	awaitResult(t, url, "count_over_time(up[1m]) - sum_over_time(up[1m]) >= 2")
 	c.StartNode(3)
 	awaitResult(t, url, "changes(process_start_time_seconds[1m]) > 0")
-	awaitResult(t, url, "min(changes(etcd_mvcc_put_total[1m])) >= 7")
+	awaitResult(t, url, "min(changes(etcd_mvcc_put_total[1m])) >= 11")
 	for node := range c.Hosts {
 		c.Kill(node + 1)
 	}
