@@ -14,6 +14,7 @@ import (
 	"raftrig/internal/results"
 	"raftrig/internal/results/figures"
 	"raftrig/internal/results/rank"
+	"raftrig/internal/study/hostspeed"
 	"raftrig/internal/study/survey"
 	"raftrig/internal/text/cell"
 	"raftrig/internal/text/plural"
@@ -27,9 +28,13 @@ type distances survey.Distances
 func (f files) conditions(dir, readme, results string) error {
 	t, s, err := survey.ReadPublished(dir)
 	tuned, stock := distances(t), distances(s)
+	calibration, unread := hostspeed.Published(dir)
+	if err = cmp.Or(err, unread); err != nil {
+		return err
+	}
 	if rates := tuned.rates(); len(rates) > 1 {
 		return fmt.Errorf("%s: some latencies were repeated at %d writes/s and others at %d: measure all products alike", dir, rates[0], rates[1])
-	} else if hosts := rank.GroupBy(tuned.runs(), func(r *record.Run) string { return r.Environment.CPU }); len(hosts) > 1 {
+	} else if hosts := rank.GroupBy(tuned.runs(), func(r *record.Run) string { return r.Environment.CPU }); len(hosts) > 1 && calibration.WriteUS > 0 {
 		return fmt.Errorf("%s: the latencies are from both %s and %s, but share one calibration: measure all products on one host", dir, hosts[0][0].Environment.CPU, hosts[1][0].Environment.CPU)
 	} else if len(rates) > 0 {
 		f.floorChart(filepath.Join(dir, "floor.svg"), tuned)
