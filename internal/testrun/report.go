@@ -3,6 +3,8 @@ package main
 import (
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"time"
 )
@@ -18,6 +20,9 @@ func (r *runner) progress(j *job) {
 		word = "FAIL"
 	}
 	fmt.Fprintf(r.out, "%s\t%s\t%.3fs\n", word, j.name(), j.wall.Seconds())
+	// A stage can take an hour, and prints its failures only if it reaches its end.
+	r.failed = append(r.failed, j.failure()...)
+	_ = os.WriteFile(filepath.Join(r.binaries, "failed.txt"), r.failed, 0o644)
 }
 
 // extent says how many tests have passed, and how many packages came from Go's result cache.
@@ -52,14 +57,21 @@ func (r *runner) failures(jobs []*job) {
 		}
 	}
 	for _, j := range jobs {
-		if j.err == nil || j.err == errFailed {
-			continue
-		}
-		for _, t := range j.failed() {
-			fmt.Fprintf(r.out, "=== FAIL: %s %s (%.2fs)\n%s", j.name(), t.name, t.seconds, &t.output)
-		}
-		fmt.Fprintf(r.out, "=== FAIL: %s: %v\n%s", j.name(), j.err, &j.output)
+		fmt.Fprint(r.out, j.failure())
 	}
+}
+
+// failure returns the output of a job that has failed.
+func (j *job) failure() string {
+	if j.err == nil || j.err == errFailed {
+		return ""
+	}
+	var b strings.Builder
+	for _, t := range j.failed() {
+		fmt.Fprintf(&b, "=== FAIL: %s %s (%.2fs)\n%s", j.name(), t.name, t.seconds, &t.output)
+	}
+	fmt.Fprintf(&b, "=== FAIL: %s: %v\n%s", j.name(), j.err, &j.output)
+	return b.String()
 }
 
 // totals prints the last line, in gotestsum's format.

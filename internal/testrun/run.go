@@ -33,6 +33,7 @@ type runner struct {
 	rounds    int
 	env       []string
 	reruns    int              // of all stages so far
+	failed    []byte           // the output of the jobs that have failed so far
 	test2json string           // the program
 	expected  []*regexp.Regexp // the skips that are no failure; nil for all
 }

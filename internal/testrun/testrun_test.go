@@ -121,6 +121,9 @@ func TestSuites(t *testing.T) {
 		check("short", how, false, once, `=== FAIL: p \(-race\) TestProduct/Smoke`)
 	}
 	check("short", "many", false, "", `\A=== sample: \nnoise[^\n]*\n=== FAIL.*DONE .* 5 failures in`)
+	if text, err := os.ReadFile(filepath.Join(dir, "bin/failed.txt")); !strings.Contains(string(text), "Many") || strings.Contains(string(text), "Smoke") {
+		t.Errorf("want only the last suite's failures: %v\n%s", err, text)
+	}
 
 	check("soak", "", false, "", "") // TestProduct has no subtest Soak
 
