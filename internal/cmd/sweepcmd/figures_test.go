@@ -7,17 +7,14 @@ import (
 	"testing"
 
 	"raftrig/fault"
+	"raftrig/internal/catalog"
 	"raftrig/internal/results/faultcost"
 )
 
-// A product with a published failover time has each fault too: made, or with the reason.
+// Every product without a JVM has each fault: made, or with the reason.
 func TestPublishedFaults(t *testing.T) {
-	products, _ := filepath.Glob("../../../figures/*/crash-1.json.gz")
-	if products == nil {
-		t.Fatal("no failover time is published")
-	}
-	for _, product := range products {
-		dir := filepath.Dir(product)
+	for _, product := range catalog.Names(func(p catalog.Product) bool { return p.JITWarmup == 0 }) {
+		dir := "../../../figures/" + product
 		files, _ := filepath.Glob(dir + "/faults-*.json.gz")
 		all, err := faultcost.Read(files)
 		if err != nil {
