@@ -28,7 +28,8 @@ var (
 	// names than nameRE, because a colon also follows ordinary words in messages.
 	assignedRE = regexp.MustCompile(`(?i)(?:^\s*|[{"'=]\s*|[,;:\]]\s+)([\w.-]*(?:password|passwd|passphrase|secret|token|authorization))(?::| +=) +`)
 	// harmlessRE matches name=value for settings that only resemble a secret, and distinguish runs.
-	harmlessRE = regexp.MustCompile(`\bauth-token=(simple|jwt(,[\w-]+=\S*)?)$|tokens=\d{1,7}$`)
+	// It also matches the start of the message after an error code of AWS, such as ExpiredToken.
+	harmlessRE = regexp.MustCompile(`\bauth-token=(simple|jwt(,[\w-]+=\S*)?)$|tokens=\d{1,7}$|token=The$`)
 	// loginRE matches scheme://login@ and name:password@host.
 	loginRE = regexp.MustCompile(`://([^\s"@]+(?:@[^\s"@,]*)*)@|(?:^|[\s=,"'])([\w.-]+:/?[^\s"/][^\s"]*)@[\w\[(]`)
 

@@ -32,6 +32,9 @@ func TestHideMasksOnlyTheSecret(t *testing.T) {
 			}
 		}
 	}
+	if got := Hide("ExpiredToken: Theta7"); got != "ExpiredToken: "+Mask {
+		t.Error(got)
+	}
 	if got := Hide("DB=me:s3@tcp(db)/x"); got != "DB="+Mask+"@tcp(db)/x" {
 		t.Error(got)
 	}
@@ -42,6 +45,7 @@ func TestHideKeepsOtherText(t *testing.T) {
 		"KEYS=5 KEY_DIST=zipf KEY=k.pem LOGIN=file FAULTS=@f -keys 5 -key-dist zipf", "--auth-token-ttl 300 --key-file k --bypass-cache 1 --client-cert-auth=true",
 		"set LOGIN to a file that holds name:password", `invalid user ID or password for "root": check it`, "passed=3 key=k1", "etcd@--a=b:1,nats@-D",
 		"--auth-token=simple --auth-token jwt,pub-key-file=k max-inflight-tokens=64 etcd:v3.5@sha256:abcd", "it requires a password: set LOGIN",
+		"creating EC2 Instance: ExpiredToken: The security token included in the request is expired",
 		"go.etcd.io/raft/v3@v3.6.0/raft.go:12", "{members:n%=http://@:2380}", `{"client-cert-auth":false,"token":"","url":"http://a:1","at":"raft@v3"}`,
 	} {
 		if got := Hide(text); got != text {
