@@ -51,7 +51,7 @@ func FollowerReads(t *testing.T, p Product) {
 	killed := time.Now()
 	r, _, stdout = end()
 	if killed.Sub(r.Started).Seconds() > r.MeasuredS {
-		t.Errorf("the load was over before node %d was killed", follower)
+		noise.Errorf(t, "the load was over before node %d was killed", follower)
 	}
 	if r.Rig.Interrupted || proof.Violated(r) || r.Measured.NoReply > 0 {
 		t.Errorf("after the death of node %d: %s", follower, stdout)
