@@ -253,3 +253,17 @@ func TestPrometheusSearchesAWeek(t *testing.T) {
 	url, now := serveScripted(t, week)
 	recall(t, url, 0, `\(slow syncs\).*cause: disk-`, "-since", "7d").wantWorst(t, now, 5000, 4999)
 }
+
+// A slow minute fills two or three readings, depending on their phase and on the traffic.
+func TestPrometheusDiagnosesASlowMinute(t *testing.T) {
+	var clusters []scripted
+	for i := range 8 {
+		c := job(fmt.Sprint("minute", i), slowSyncs(20, 19))
+		c.since = 40*time.Minute + time.Duration(i)*scriptedInterval/8
+		clusters = append(clusters, c)
+	}
+	url, _ := serveScripted(t, clusters...)
+	for _, c := range clusters {
+		recall(t, url, 0, `\(slow syncs\).*cause: disk-latency: syncs take \S+ ms on nodes 1, 2, 3`, "-since", "1h", "-match", c.labels[0])
+	}
+}

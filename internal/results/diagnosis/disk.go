@@ -26,6 +26,10 @@ func (v *view) usualSync(node int) float64 {
 	if !v.synced {
 		return 0
 	}
+	// A stall would raise the mean, and pass for a slow disk.
+	if around := (period{v.focus.from - v.interval, v.focus.to + v.interval}); v.fewScrapes() && v.longestIn(signals.SyncLongest, node, around) < stall {
+		return ratio(v.gain(signals.SyncTime, node, v.focus), v.gain(signals.Syncs, node, v.focus))
+	}
 	var all, steady []float64
 	for p, count := range v.of(signals.Syncs, node).steps {
 		time, longest := v.whole(signals.SyncTime, node).gain(p), v.whole(signals.SyncLongest, node).value(p.to)

@@ -77,7 +77,7 @@ func (v *view) deriveFloor() {
 }
 
 // focusOnSlowPart narrows the focus to the longest stretch of slow seconds, if it lasts three or
-// more and the rest of the window would hide it.
+// more, spans several readings, and the rest of the window would hide it.
 func (v *view) focusOnSlowPart() {
 	v.focus = period{0, v.window}
 	p50 := func(s second) float64 { return s.p50 }
@@ -91,7 +91,7 @@ func (v *view) focusOnSlowPart() {
 			part = v.seconds[from : i+1]
 		}
 	}
-	if len(part) < 3 {
+	if len(part) < 2 || float64(len(part))*v.interval < 3 {
 		return
 	}
 	if v.p50 < slow {
@@ -101,7 +101,15 @@ func (v *view) focusOnSlowPart() {
 	v.p50 = quantile(results.Map(part, p50), 0.5)
 	v.mean = quantile(results.Map(part, func(s second) float64 { return s.mean }), 0.5)
 	v.rate = quantile(results.Map(part, func(s second) float64 { return s.ok }), 0.5)
+	if v.fewScrapes() {
+		v.mean = meanOf(part)
+		v.p50 = v.mean
+	}
 }
+
+// fewScrapes reports whether the focus is too short for medians. The members are scraped at different
+// times, so its first and last readings are partly calm, and only means over all of it are comparable.
+func (v *view) fewScrapes() bool { return v.scraped && v.focus.length() < min(v.window, 5*v.interval) }
 
 func (v *view) timePer(time, count string, node int) float64 {
 	return ratio(v.of(time, node).increase(), v.of(count, node).increase())

@@ -46,6 +46,14 @@ func usualOf(seconds []second) float64 {
 	return quantile(results.Map(seconds, func(s second) float64 { return s.p50 }), 0.5)
 }
 
+func meanOf(seconds []second) float64 {
+	var count, time float64
+	for _, s := range seconds {
+		count, time = count+s.ok, time+s.ok*s.mean
+	}
+	return ratio(time, count)
+}
+
 func worstOf(seconds []second) float64 {
 	return quantile(results.Map(seconds, func(s second) float64 { return s.worst }), 1)
 }
@@ -53,11 +61,7 @@ func worstOf(seconds []second) float64 {
 // takeLatency makes some members' writes the load that is diagnosed.
 func (v *view) takeLatency(nodes []int) {
 	v.seconds = v.timedWrites(nodes)
-	var count, time float64
-	for _, s := range v.seconds {
-		count, time = count+s.ok, time+s.ok*s.mean
-	}
-	v.p50, v.mean, v.worst = usualOf(v.seconds), ratio(time, count), worstOf(v.seconds)
+	v.p50, v.mean, v.worst = usualOf(v.seconds), meanOf(v.seconds), worstOf(v.seconds)
 	v.p99 = quantile(results.Map(v.seconds, func(s second) float64 { return s.mean }), 1)
 }
 

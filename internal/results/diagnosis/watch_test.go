@@ -214,6 +214,14 @@ var watchScenarios = []scenario{
 	{"readings every 15 s", "none", "6 ms is normal", func(f fixture) { f.timed(6 * ms); f.scraped(15) }},
 	{"slow scrapes", "none", "", func(f fixture) { f.timed(6 * ms); f.set(signals.ReplyTime, in(0.3, 2, 6), 1); f.scraped(15) }},
 	{"a stall between scrapes", "disk-stalls", "", func(f fixture) { f.timed(6 * ms); f.longSync(1, 4, 2); f.scraped(15) }},
+	{"a stall that slows the writes of two scrapes", "disk-stalls", "", func(f fixture) {
+		f.timed(6 * ms)
+		f.set(signals.WriteTime, func(at float64) float64 { return 6*at + 100*min(2, max(0, at-3)) }, 1)
+		f.set(signals.Syncs, rising(4), everyNode...)
+		f.set(signals.SyncTime, func(at float64) float64 { return 4*ms*at + 0.2*min(1, max(0, at-3)) }, everyNode...)
+		f.set(signals.SyncLongest, during(4, 4, 3, 2*ms), everyNode...)
+		f.scraped(15)
+	}},
 }
 
 func TestFittedKeepsTheAnswer(t *testing.T) {
