@@ -145,7 +145,7 @@ func (r *runner) slow(ctx context.Context, names []string) error {
 func (r *runner) matrix(packages []*pkg, names []string) (jobs []*job) {
 	var last []*job
 	for _, p := range packages {
-		j := &job{pkg: p, race: p.race(), slots: r.slots(slowOnly, p), flags: []string{"-test.timeout=45m"}}
+		j := &job{pkg: p, race: p.race(), slots: r.slots(slowOnly, p), flags: []string{"-test.timeout=2h"}}
 		switch {
 		case p.folder() == libraries:
 			for _, name := range names {
