@@ -150,7 +150,7 @@ func (u *user) describeWithoutGo() {
 		u := *u
 		u.t = t
 		t.Cleanup(func() { u.run("cd described; raftrig ./mystore clean", 0, "") })
-		// On SIGTERM dqlite-demo hands over to peers that are stopping too, and so may need SIGKILL.
+		// dqlite-demo does not always end on SIGTERM.
 		u.run("mkdir described; cd described"+strings.Trim(fenceRE.FindString(string(page)), "`"), 0, "^ok +missing key\n^node 3 stopped($| by SIGKILL)")
 		u.run("cd described; raftrig ./mystore '"+strings.Join(shortFaults("0.5s pause follower for 100ms"), "' '")+"'"+evenIfInvalid, 0, "writes present: passed")
 	})
