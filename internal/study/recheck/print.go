@@ -13,6 +13,8 @@ import (
 	"raftrig/record"
 )
 
+const maxDecimals = 6
+
 // Write prints the figures as text, md or json.
 func Write(w io.Writer, format string, figures []*Figure) error {
 	if format == "json" {
@@ -72,11 +74,19 @@ func (f *Figure) name() string {
 	return name
 }
 
+// number prints one of the figure's values, with enough decimals that a measurement outside the
+// tolerated range does not look equal to its limit.
 func (f *Figure) number(v float64) string {
+	unit, suffix, decimals := 1.0, "", 2
 	if f.Conditions == smallVolume {
-		return strconv.FormatFloat(v, 'f', 0, 64)
+		decimals = 0
 	} else if f.Kind == ceiling {
-		return strconv.FormatFloat(v/1e3, 'f', 1, 64) + "k"
+		unit, suffix, decimals = 1e3, "k", 1
 	}
-	return strconv.FormatFloat(v, 'f', 2, 64)
+	text := func(v float64) string { return strconv.FormatFloat(v/unit, 'f', decimals, 64) + suffix }
+	limit := min(max(f.Measured, f.Low), f.High)
+	for decimals < maxDecimals && f.Measured != limit && text(f.Measured) == text(limit) {
+		decimals++
+	}
+	return text(v)
 }

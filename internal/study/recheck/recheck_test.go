@@ -84,6 +84,22 @@ func TestOutcomes(t *testing.T) {
 	}
 }
 
+func TestANearMissDoesNotLookLikeItsLimit(t *testing.T) {
+	for ms, want := range map[float64]string{
+		21.002: "19.000..21.000 21.002 " + disagrees,
+		18.999: "19.000..21.000 18.999 " + disagrees,
+		20.999: "19.00..21.00 21.00 " + agrees,
+		21.5:   "19.00..21.00 21.50 " + disagrees,
+	} {
+		all := []*Figure{figure("a", latency)}
+		Run(t.Context(), all, func([]string) ([]byte, error) { return []byte("[" + p50("a", ms, "") + "]"), nil }, nil)
+		var out strings.Builder
+		if err := Write(&out, "text", all); err != nil || !strings.Contains(strings.Join(strings.Fields(out.String()), " "), want) {
+			t.Errorf("no %q (%v) in\n%s", want, err, &out)
+		}
+	}
+}
+
 // Wide tolerances let two figures agree although their products have changed places.
 func TestOrder(t *testing.T) {
 	for _, c := range []struct {
