@@ -45,8 +45,11 @@ func goFlags() string { return "GOFLAGS=" + os.Getenv("GOFLAGS") + " -trimpath" 
 func (r *runner) command(ctx context.Context, argv ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, argv[0], argv[1:]...)
 	cmd.Dir = r.dir
-	// make exports its PRODUCTS and ROUNDS, which would be options of the commands under test.
-	inherited := slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "PRODUCTS=") || strings.HasPrefix(v, "ROUNDS=") })
+	// make exports these, which would apply to the commands under test.
+	inherited := slices.DeleteFunc(os.Environ(), func(v string) bool {
+		name, _, _ := strings.Cut(v, "=")
+		return slices.Contains([]string{"PRODUCTS", "ROUNDS", "RAFTRIG_WORKDIR"}, name)
+	})
 	cmd.Env = slices.Concat(inherited, r.env, []string{"CGO_ENABLED=0", "MAKEFLAGS=", "MAKELEVEL=", noise.FileVariable + "=",
 		goFlags(), "GORACE=" + raceOptions + " " + os.Getenv("GORACE")})
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}

@@ -186,3 +186,14 @@ func TestSequentialPackagesStartNoGoroutine(t *testing.T) {
 		}
 	}
 }
+
+// With make's RAFTRIG_WORKDIR, a command under test would look for its files in the checkout.
+func TestJobsDoNotInheritMakesVariables(t *testing.T) {
+	for _, name := range []string{"PRODUCTS", "ROUNDS", "RAFTRIG_WORKDIR", "BRAFT_PREFIX"} {
+		t.Setenv(name, name)
+	}
+	out, err := new(runner).command(t.Context(), "sh", "-c", "echo $PRODUCTS $ROUNDS $RAFTRIG_WORKDIR $BRAFT_PREFIX").Output()
+	if err != nil || string(out) != "BRAFT_PREFIX\n" {
+		t.Errorf("inherited %q, %v", out, err)
+	}
+}
