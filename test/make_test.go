@@ -141,10 +141,14 @@ func (r *root) verdicts() map[string]record.Verdict {
 	return verdicts
 }
 
+func byBusyHost(r record.Reason) bool {
+	return r.Code == "away" || r.Code == "others" || r.Code == "stolen"
+}
+
 // defects returns the reasons that a busy host does not explain, and steps that injected nothing.
 func defects(v record.Verdict) []record.Reason {
 	codes := []string{"stray", "violated", "accounting", "unmade"}
-	if !slices.ContainsFunc(v.Reasons, func(r record.Reason) bool { return r.Code == "away" || r.Code == "others" || r.Code == "stolen" }) {
+	if !slices.ContainsFunc(v.Reasons, byBusyHost) {
 		codes = append(codes, "node")
 	}
 	return slices.DeleteFunc(slices.Clone(v.Reasons), func(r record.Reason) bool { return !slices.Contains(codes, r.Code) })

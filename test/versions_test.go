@@ -35,7 +35,7 @@ func TestOldestVersions(t *testing.T) {
 			}
 			r.cleanAtEnd(append(product, "clean")...)
 			named := regexp.QuoteMeta(oldest) + `\b`
-			r.measure("^server: .*"+named, append(product, "faults", "DURABLE=synced", "FLAGS=-min-sync 0", "REPEATS=1", "RATE=100", "WARMUP=1s", "MEASURE=1s", "FAULTS=+1s kill follower for 1s")...)
+			r.measure("^server: .*"+named, append(product, "faults", "DURABLE=synced", "FLAGS=-min-sync 0", "REPEATS=1", "LEADER=0", "RATE=100", "WARMUP=1s", "MEASURE=1s", "FAULTS=+1s kill follower for 1s")...)
 			for path := range r.verdicts() {
 				run, err := record.Read(path)
 				if err != nil {
