@@ -43,6 +43,5 @@
 //
 // Where the application writes the snapshot, our adapter syncs it every 512 KiB, which is
 // CockroachDB's default. hashicorp/raft and dragonboat write their own, and sync it once. Our nodes
-// stagger their snapshots, whereas stock braft lets them overlap. The volume has only a sixth of
-// gp3's least throughput, so it magnifies every stall.
+// stagger their snapshots, whereas stock braft lets them overlap.
 package publish
