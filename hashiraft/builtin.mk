@@ -15,5 +15,6 @@ advice.slow-apply := profile FSM.Apply, and implement BatchingFSM | -cpuprofile 
 advice.snapshots := raise SnapshotThreshold and SnapshotInterval | SNAPSHOT_EVERY | cost: a longer log, and slower restarts
 
 bug.raft-530 := without pre-vote, a returning follower deposes the leader | in: 1.6.0 to 1.6.1 | violates: keeps-leader | see: https://github.com/hashicorp/raft/pull/530
+bug.raft-695 := a deposed leader logs writes in its successor's term | in: 1.6.0 to 1.8.0 | violates: writes:lost, replicas | after: pause | see: https://github.com/hashicorp/raft/issues/695
 bug.raft-696 := two timed-out transfers make a leader refuse all writes | in: 1.6.0 to 1.8.0 | violates: serves | after: transfer | text: leadership transfer in progress | see: https://github.com/hashicorp/raft/issues/696
 bug.raft-697 := a deposed leader stays in a loop of snapshots | in: 1.6.0 to 1.8.0 | violates: recovers:stuck | text: previous log term mis-match | see: https://github.com/hashicorp/raft/issues/697

@@ -23,26 +23,27 @@ type cluster struct {
 
 type node struct {
 	*raft.Raft
-	state      register
-	inMinority atomic.Bool
+	state       register
+	inMinority  atomic.Bool
+	link        *raft.InmemTransport // it ignores partitions
+	onHeartbeat func(raft.RPC)
 }
 
 // newCluster returns once a leads and has written "old".
 func newCluster(t *testing.T) *cluster {
 	c := &cluster{nodes: map[raft.ServerAddress]*node{"a": {}, "b": {}, "c": {}, "d": {}}, released: make(chan struct{})}
 	c.release = sync.OnceFunc(func() { close(c.released) })
-	links := map[raft.ServerAddress]*raft.InmemTransport{}
-	for name := range c.nodes {
-		_, links[name] = raft.NewInmemTransport(name)
+	for name, n := range c.nodes {
+		_, n.link = raft.NewInmemTransport(name)
 	}
 	for name, n := range c.nodes {
-		for peer, link := range links {
-			links[name].Connect(peer, link)
+		for address, peer := range c.nodes {
+			n.link.Connect(address, peer.link)
 		}
 		conf, store := raft.DefaultConfig(), raft.NewInmemStore()
 		conf.LocalID, conf.LogOutput = raft.ServerID(name), io.Discard
 		var err error
-		n.Raft, err = raft.NewRaft(conf, &n.state, store, store, raft.NewInmemSnapshotStore(), transport{links[name], c})
+		n.Raft, err = raft.NewRaft(conf, &n.state, store, store, raft.NewInmemSnapshotStore(), transport{n.link, c})
 		must(t, err)
 	}
 	t.Cleanup(func() {
@@ -90,6 +91,8 @@ func (t transport) RequestVote(id raft.ServerID, to raft.ServerAddress, req *raf
 	}
 	return t.InmemTransport.RequestVote(id, to, req, resp)
 }
+
+func (t transport) SetHeartbeatHandler(f func(raft.RPC)) { t.nodes[t.LocalAddr()].onHeartbeat = f }
 
 func (transport) AppendEntriesPipeline(raft.ServerID, raft.ServerAddress) (raft.AppendPipeline, error) {
 	return nil, raft.ErrPipelineReplicationNotSupported

@@ -53,8 +53,8 @@
 // membership changes. Four generated scripts lost nothing. A removal never completed in two of
 // them, which is only a doubt.
 //
-// hashicorp/raft #695 (https://github.com/hashicorp/raft/issues/695) in 1.8.0: logs diverge. No
-// search has hit this narrow race.
+// hashicorp/raft #695 (https://github.com/hashicorp/raft/issues/695) in 1.8.0: logs diverge. Only
+// a search of pauses on an overloaded host has hit it: see docs/bugs.md.
 //
 // hashicorp/raft #606 (https://github.com/hashicorp/raft/issues/606) in 1.7.0: a former leader's
 // pre-vote is refused. The cluster recovers within three election timeouts, and the limit is ten.
