@@ -49,6 +49,7 @@ func startUnadvertised(t *testing.T) owner {
 	if err := c.Local.StartAll(); err != nil {
 		t.Fatal(err)
 	}
+	awaitRoutes(c, c.Hosts, "8222")
 	return owner{T: t, cluster: c, addr: c.Sys.(*system).addrs[0]}
 }
 

@@ -197,7 +197,7 @@ func (t *talk) create(ctx context.Context, replicas int) (limit int64, err error
 			continue
 		}
 		c["max_bytes"] = int64(min(float64(2*limit)+sp.unreserved, sp.perStream))
-		if err = t.ask("$JS.API.STREAM.CREATE."+stream, c, new(struct{})); !noRoom(err) {
+		if err = t.insist("$JS.API.STREAM.CREATE."+stream, c); !noRoom(err) {
 			break
 		}
 		refusal = fmt.Errorf("%w (%v)", errNoRoom, err)
@@ -207,7 +207,7 @@ func (t *talk) create(ctx context.Context, replicas int) (limit int64, err error
 	}
 	delete(c, "description")
 	c["max_bytes"] = limit
-	if err = t.ask("$JS.API.STREAM.UPDATE."+stream, c, new(struct{})); err != nil {
+	if err = t.insist("$JS.API.STREAM.UPDATE."+stream, c); err != nil {
 		if t.ask("$JS.API.STREAM.DELETE."+stream, nil, new(struct{})) != nil {
 			return 0, fmt.Errorf("%v: it has reserved too much storage until the next run or cleanup", err)
 		}

@@ -286,34 +286,65 @@ func TestServerIsNotFilled(t *testing.T) {
 	}
 }
 
-// An interrupt between the creation of the stream and its update does not skip the update.
-func TestInterruptedCreation(t *testing.T) {
-	o := startSingle(t, "jetstream { max_file: 40MB }\n")
-	ctx, interrupt := context.WithCancel(t.Context())
-	defer interrupt()
-	talk, err := new(access).dial(ctx, o.addr)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer talk.close()
-	talk.conn = tapped{talk.conn, func(sent string) {
-		if strings.Contains(sent, "STREAM.CREATE") {
-			interrupt()
-		}
-	}}
-	if limit, err := talk.create(ctx, 1); err != nil || limit != 16<<20 || o.info().Config.MaxBytes != limit {
-		t.Errorf("%d, %v: %+v", limit, err, o.info().Config)
+// The stream gets its final size, whatever happens between its creation and its update.
+func TestDisturbedCreation(t *testing.T) {
+	for _, c := range []struct{ name, request string }{
+		{"interrupt", "STREAM.CREATE"}, {"lost answer", "STREAM.CREATE"}, {"lost answer", "STREAM.UPDATE"},
+	} {
+		t.Run(c.name+" at "+c.request, func(t *testing.T) {
+			o := startSingle(t, "jetstream { max_file: 4GB }\n")
+			ctx, interrupt := context.WithCancel(t.Context())
+			defer interrupt()
+			talk, err := new(access).dial(ctx, o.addr)
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer talk.close()
+			disturbed := false
+			talk.conn = tapped{talk.conn, func(sent string) string {
+				if disturbed || !strings.Contains(sent, c.request) {
+					return sent
+				}
+				if disturbed = true; c.name == "interrupt" {
+					interrupt()
+					return sent
+				}
+				return strings.Replace(sent, talk.replyTo(), "nobody", 1)
+			}}
+			if limit, err := talk.create(ctx, 1); err != nil || !disturbed || limit != keep || o.info().Config.MaxBytes != limit {
+				t.Errorf("%d, %v: %+v", limit, err, o.info().Config)
+			}
+		})
 	}
 }
 
+// tapped sends what tap makes of each write.
 type tapped struct {
 	net.Conn
-	tap func(sent string)
+	tap func(sent string) string
 }
 
 func (c tapped) Write(b []byte) (int, error) {
-	c.tap(string(b))
-	return c.Conn.Write(b)
+	_, err := c.Conn.Write([]byte(c.tap(string(b))))
+	return len(b), err
+}
+
+// awaitRoutes waits until all servers are connected. A majority can create a stream before that.
+func awaitRoutes(c *clustertest.Cluster, hosts []string, port string) {
+	const perPeer = 4 // a pool of three, and the system account's route
+	for _, host := range hosts {
+		p := newMonitorPort("http://"+net.JoinHostPort(host, port), nil)
+		c.Until("the routes of "+host, func() string {
+			ctx, cancel := context.WithTimeout(context.Background(), clustertest.Patience)
+			defer cancel()
+			var routez struct{ Routes []route }
+			if err := p.get(ctx, "/routez", maxPage, &routez); err != nil || len(routez.Routes) < perPeer*(len(hosts)-1) {
+				return fmt.Sprintf("%d routes, %v", len(routez.Routes), err)
+			}
+			return ""
+		})
+		p.close()
+	}
 }
 
 // The nodes of a run are the stream's replicas, on five servers that do not advertise each other.
@@ -327,6 +358,7 @@ func TestNodesAreReplicas(t *testing.T) {
 	if err := five.StartAll(); err != nil {
 		t.Fatal(err)
 	}
+	awaitRoutes(c, five.Hosts, "8222")
 	o := owner{T: t, cluster: c, addr: c.Sys.(*system).addrs[0]}
 	o.create("ORDERS", map[string]any{"num_replicas": 5})
 	all := []string{"-endpoints", strings.Join(five.Hosts, ","), "-inspect", "-mode", "open", "-rate", "50"}

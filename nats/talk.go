@@ -19,6 +19,9 @@ import (
 // base64, and its headers.
 const maxMessage = 2 << 20
 
+// resendAfter exceeds the second after which a server retries a route.
+const resendAfter = 2 * time.Second
+
 // talk is a blocking connection for requests outside the load.
 type talk struct {
 	conn     net.Conn
@@ -181,6 +184,19 @@ func (a *access) ask(ctx context.Context, addr netip.AddrPort, subject string, b
 	}
 	defer t.close()
 	return t.ask(subject, body, v)
+}
+
+// insist repeats an idempotent request until it is answered or the talk ends. Servers drop
+// requests and answers while a route between them is connecting.
+func (t *talk) insist(subject string, body any) error {
+	defer t.conn.SetReadDeadline(time.Time{})
+	for {
+		_ = t.conn.SetReadDeadline(time.Now().Add(resendAfter))
+		if err := t.ask(subject, body, new(struct{})); !errors.Is(err, os.ErrDeadlineExceeded) {
+			return err
+		}
+		t.requests-- // with the same reply subject, a late answer still counts
+	}
 }
 
 func (t *talk) ask(subject string, body, v any) error {

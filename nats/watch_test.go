@@ -28,6 +28,7 @@ func TestWatch(t *testing.T) {
 	if err := c.Local.StartAll(); err != nil {
 		t.Fatal(err)
 	}
+	awaitRoutes(c, c.Hosts, "8333")
 	app := owner{T: t, cluster: c, addr: c.Sys.(*system).addrs[0], user: "app"}
 	app.create("ORDERS", map[string]any{"num_replicas": 3})
 	app.publish("orders", 1)
