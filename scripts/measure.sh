@@ -154,9 +154,8 @@ for step; do
     of_each_jvm once "$step" figures ONLY=cpu
     ;;
   curves)
-    # As in the reference study. Aeron sends each evenly paced request in a datagram of its own.
     for name in braft openraft aeron; do
-      [[ $names != *$name* ]] || PRODUCTS=$name once "$step" figures ONLY=curve BURST=10
+      [[ $names != *$name* ]] || PRODUCTS=$name once "$step" figures ONLY=curve
     done
     ;;
   failover) once "$step" figures ONLY=crashes ;;

@@ -11,8 +11,7 @@
 //     A calibration of the host follows each comparison, and goes to conditions/host.jsonl.
 //   - model: two further conditions for the fits of predict, and the held-out one. A JVM gets
 //     the slow disk and the held-out condition, with three runs at 500 writes/s each.
-//   - curves: latency against the rate on loopback, for the reference harness's three products,
-//     with requests in bursts of 10.
+//   - curves: latency against the rate on loopback, for the reference harness's three products.
 //   - cpu, failover and faults: CPU time per write, nine leader crashes, and the default fault
 //     script, on loopback.
 //   - stock: the ceilings of stock braft and hashicorp/raft.
