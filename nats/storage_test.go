@@ -288,11 +288,16 @@ func TestServerIsNotFilled(t *testing.T) {
 
 // The stream gets its final size, whatever happens between its creation and its update.
 func TestDisturbedCreation(t *testing.T) {
-	for _, c := range []struct{ name, request string }{
-		{"interrupt", "STREAM.CREATE"}, {"lost answer", "STREAM.CREATE"}, {"lost answer", "STREAM.UPDATE"},
+	for _, c := range []struct {
+		name, request, storage string
+		want                   int64
+	}{
+		{"interrupt", "STREAM.CREATE", "40MB", 16 << 20},
+		{"lost answer", "STREAM.CREATE", "4GB", keep}, // the first reservation succeeds
+		{"lost answer", "STREAM.UPDATE", "4GB", keep},
 	} {
 		t.Run(c.name+" at "+c.request, func(t *testing.T) {
-			o := startSingle(t, "jetstream { max_file: 4GB }\n")
+			o := startSingle(t, "jetstream { max_file: "+c.storage+" }\n")
 			ctx, interrupt := context.WithCancel(t.Context())
 			defer interrupt()
 			talk, err := new(access).dial(ctx, o.addr)
@@ -311,7 +316,7 @@ func TestDisturbedCreation(t *testing.T) {
 				}
 				return strings.Replace(sent, talk.replyTo(), "nobody", 1)
 			}}
-			if limit, err := talk.create(ctx, 1); err != nil || !disturbed || limit != keep || o.info().Config.MaxBytes != limit {
+			if limit, err := talk.create(ctx, 1); err != nil || !disturbed || limit != c.want || o.info().Config.MaxBytes != limit {
 				t.Errorf("%d, %v: %+v", limit, err, o.info().Config)
 			}
 		})
