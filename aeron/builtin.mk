@@ -2,7 +2,7 @@
 class := system
 order := 60
 versions := 1.46.7 to 1.51
-default-version := 1.51.0
+default-version := 1.47.4
 jit-warmup := 125s
 takes := PROFILE
 

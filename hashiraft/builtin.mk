@@ -2,7 +2,7 @@
 class := gateway
 order := 10
 versions := 1.6.0 or later
-default-version := 1.8.0
+default-version := 1.7.2
 takes := PROFILE SNAPSHOT_EVERY PORT RAFT_PORT
 
 advice.disk-latency := set BatchApplyCh and raise MaxAppendEntries, to at most 1024, so that more writes share a sync | PROFILE=tuned, or -max-append in SERVER_FLAGS | cost: Apply can exceed its timeout

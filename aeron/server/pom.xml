@@ -10,7 +10,7 @@
   <version>1</version>
 
   <properties>
-    <aeron.version>1.51.0</aeron.version>
+    <aeron.version>1.47.4</aeron.version>
     <junit.version>5.11.4</junit.version>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
