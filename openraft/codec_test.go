@@ -133,7 +133,11 @@ func FuzzParseHead(f *testing.F) {
 				t.Errorf("without its last byte: %d, %v", n, err)
 			}
 			// net/http takes less; what both take has one meaning.
-			resp, err := http.ReadResponse(bufio.NewReader(bytes.NewReader(b)), nil)
+			in := bufio.NewReader(bytes.NewReader(b))
+			resp, err := http.ReadResponse(in, nil)
+			for err == nil && resp.StatusCode < 200 {
+				resp, err = http.ReadResponse(in, nil)
+			}
 			if err == nil {
 				resp.Body.Close()
 				if resp.StatusCode != h.Status || resp.ContentLength >= 0 && resp.StatusCode != 204 && resp.StatusCode != 304 && resp.ContentLength != int64(h.Length) {

@@ -27,25 +27,36 @@ var (
 	errEncoding = errors.New("its answer has a Transfer-Encoding other than chunked")
 )
 
-// ParseHead reads the head at the beginning of b, which may take up to limit bytes. used is its
-// length, or 0 while it is incomplete.
+// ParseHead reads the head at the beginning of b, skipping interim (1xx) replies. Together they
+// may take up to limit bytes. used is their length, or 0 while the final head is incomplete.
 func ParseHead(b []byte, limit int) (h Head, used int, err error) {
+	for h.Status < 200 {
+		var n int
+		if h, n, err = parseOneHead(b[used:min(len(b), limit)]); n == 0 {
+			if err == nil && len(b) >= limit {
+				err = fmt.Errorf("the head of its answer has more than %d bytes", limit)
+			}
+			return h, 0, err
+		}
+		used += n
+	}
+	return h, used, nil
+}
+
+func parseOneHead(b []byte) (h Head, used int, err error) {
 	const version = "HTTP/1."
 	if n := min(len(b), len(version)); string(b[:n]) != version[:n] {
 		return h, 0, ErrNotHTTP
 	}
-	end := bytes.Index(b[:min(len(b), limit)], []byte("\r\n\r\n"))
+	end := bytes.Index(b, []byte("\r\n\r\n"))
 	if end < 0 {
-		if len(b) >= limit {
-			err = fmt.Errorf("the head of its answer has more than %d bytes", limit)
-		}
-		return h, 0, err
+		return h, 0, nil
 	}
 	line, rest, _ := bytes.Cut(b[len(version):end+2], []byte("\n"))
 	minor, line, _ := bytes.Cut(bytes.TrimSuffix(line, []byte("\r")), []byte(" "))
 	status, _, _ := bytes.Cut(line, []byte(" "))
 	h = Head{Status: number(status, 10), Length: -1, Old: string(minor) == "0"}
-	if len(status) != 3 || h.Status < 200 || !h.Old && string(minor) != "1" { // no request asks for 1xx
+	if len(status) != 3 || h.Status < 100 || h.Status == 101 || !h.Old && string(minor) != "1" { // 101 switches to another protocol
 		return h, 0, ErrNotHTTP
 	}
 	for h.Close = h.Old; len(rest) > 0; {
@@ -55,7 +66,7 @@ func ParseHead(b []byte, limit int) (h Head, used int, err error) {
 		}
 	}
 	switch {
-	case h.Status == 204 || h.Status == 304:
+	case h.Status < 200 || h.Status == 204 || h.Status == 304:
 		h.Length, h.Chunked = 0, false
 	case h.Chunked == (h.Length >= 0):
 		return h, 0, errLength
@@ -81,7 +92,9 @@ func (h *Head) header(line []byte) error {
 			return errEncoding
 		}
 	case is(name, "connection"):
-		h.Close = h.Close || is(value, "close")
+		for option := range bytes.SplitSeq(value, []byte(",")) {
+			h.Close = h.Close || is(bytes.Trim(option, " \t"), "close")
+		}
 	}
 	return nil
 }

@@ -29,6 +29,10 @@ var replies = []struct{ wire, want string }{
 	{chunked + "-1\r\n", "error: malformed chunk"},
 	{chunked + strings.Repeat("0", MaxLine), "error: malformed chunk"},
 	{"HTTP/1.1 200 OK\r\nX: " + strings.Repeat("x", MaxLine), "error: head"},
+	{"HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 103 Early Hints\r\nLink: </a>\r\nContent-Length: 9\r\n\r\n" + chunked + "2\r\nok\r\n0\r\n\r\n", "ok"},
+	{"HTTP/1.1 102 Processing\r\n\r\n", "incomplete"},
+	{strings.Repeat("HTTP/1.1 100 Continue\r\n\r\n", MaxLine/20), "error: head"},
+	{"HTTP/1.1 101 Switching Protocols\r\n\r\n", "error: not HTTP"},
 	{"-ERR unknown command\r\n", "error: not HTTP"},
 }
 
@@ -59,6 +63,18 @@ func TestReader(t *testing.T) {
 	}
 }
 
+func TestConnectionClose(t *testing.T) {
+	for value, want := range map[string]bool{
+		"close": true, "Upgrade, Close": true, "close\t,TE": true, "close\r\nConnection: TE": true,
+		"keep-alive": false, "TE, x-close": false,
+	} {
+		h, used, err := ParseHead([]byte("HTTP/1.1 204 No Content\r\nConnection: "+value+"\r\n\r\n"), MaxLine)
+		if used == 0 || h.Close != want {
+			t.Errorf("%q: got %+v, %v", value, h, err)
+		}
+	}
+}
+
 // A reply is read alike however it arrives, and as net/http reads it.
 func FuzzReader(f *testing.F) {
 	for _, c := range replies {
@@ -70,7 +86,11 @@ func FuzzReader(f *testing.F) {
 		if cut, _ := read(&Reader{Limit: 100}, wire, int(piece)+1); cut != whole || len(r.Body) > r.Limit {
 			t.Fatalf("whole %q, in pieces %q", whole, cut)
 		}
-		peer, err := http.ReadResponse(bufio.NewReader(bytes.NewReader(wire)), nil)
+		in := bufio.NewReader(bytes.NewReader(wire))
+		peer, err := http.ReadResponse(in, nil)
+		for err == nil && peer.StatusCode < 200 {
+			peer, err = http.ReadResponse(in, nil)
+		}
 		if err != nil || !complete {
 			return
 		}

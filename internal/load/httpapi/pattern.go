@@ -7,8 +7,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-
-	"github.com/tidwall/gjson"
 )
 
 // Pattern recognizes replies. A nil one matches none.
@@ -77,7 +75,7 @@ func parseCondition(text string, fill func(string, bool) string) (condition, err
 	case rest == "absent": // an error page lacks every field
 		return func(body string) bool {
 			_, present := at.in(body)
-			return !present && (at == "" || gjson.Valid(body))
+			return !present && (at == "" || isJSON(body))
 		}, nil
 	case rest == "present":
 		test = func(string, string) bool { return true }

@@ -28,7 +28,7 @@ func (p place) in(body string) (text string, present bool) {
 		text = strings.TrimSpace(body)
 		return text, text != ""
 	}
-	if !gjson.Valid(body) {
+	if !isJSON(body) {
 		return "", false
 	}
 	var found gjson.Result

@@ -43,6 +43,9 @@ func (s *System) status(ctx context.Context, n httpapi.Node) *answer {
 		}
 		a.reply, a.Err = runCommand(ctx, s.api.StatusCommand.For(n))
 	}
+	if a.Err == nil {
+		a.Err = a.reply.CheckNesting()
+	}
 	if a.Err == nil && !s.api.IsStatus(a.reply) {
 		a.Err = fmt.Errorf("HTTP_STATUS got %s", show(a.reply))
 	}
