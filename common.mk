@@ -3,6 +3,7 @@
 #
 #   PRODUCT      its name: run/PRODUCT, results/PRODUCT
 #   SERVER_CMD   what starts a node, with the placeholders of docs/server-config.md; has $(NODE_FLAGS)
+#   SERVER_ENV.NAME, SERVER_WORKDIR  a node's environment and working directory, with such placeholders
 #   SERVER_CONFIG a file with such placeholders, which each node gets as {config}
 #   SERVER_ELECTION_TIMEOUT, PRE_VOTE  what is in effect on a server that does not report it
 #   SERVER_PROGRAM, DURABILITIES and the like describe an unmodified server; see program.mk
@@ -88,6 +89,8 @@ include $(dir $(lastword $(MAKEFILE_LIST)))versions.mk
 
 # rig-declared,PATTERNS are the variables of those names that a Makefile or the command line sets.
 rig-declared = $(strip $(foreach v,$(filter $(1),$(.VARIABLES)),$(if $(filter file override command,$(origin $(v))),$(v))))
+# rig-unread,PATTERNS omits those that the Makefile reads itself: it may be older than our use of the name.
+rig-unread = $(foreach v,$(rig-declared),$(if $(findstring $$($(v)),$(rig-makefile-words))$(findstring $${$(v)},$(rig-makefile-words)),,$(v)))
 # rig-http is not empty if the Makefile describes an HTTP API instead of having a client.
 rig-http := $(if $(wildcard client/*.go)$(LIBRARY_READS),,$(call rig-declared,HTTP_WRITE% HTTP_READ%))
 # An included file adds to rig-fields what rig-describe is to print.
@@ -157,12 +160,16 @@ SWEEP_KNOBS = $(call knobs,$(filter-out MODE RATE THREADS OUT HDR_OUT SEED,$(RUN
 # Describing. Each word is printed after the name of its field, and each ends in NUL.
 rig-field = $(if $(strip $(2)),printf '$(1)\0%s\0' $(2);)
 rig-line = $(call rig-field,$(1),$(if $(2),$(call quote,$(2))))
+# In the list of a for loop, an operator such as > or & is a syntax error instead of taking effect.
+rig-command-words = (eval $(call quote,for word in $(1); do printf 'server\0%s\0' "$$word"; done))
+rig-command = $(rig-command-words) || $(call rig-command-words,$(filter-out 2>&1 2>/dev/null </dev/null,$(1))) || printf 'shell-command\0%s\0' $(quote);
+rig-server-env = $(foreach v,$(call rig-declared,SERVER_ENV.%) $(call rig-unread,SERVER_WORKDIR),$(call quote,$(v)=$($(v))))
 rig-set-here = $(foreach v,$(RAFTRIG_NAMES),$(if $(filter file override,$(firstword $(origin $(v)))),$(call quote,$(v)=$($(v)))))
 rig-cold-time = $(if $(filter file,$(origin COLD)),$(COLD),1s)
 .PHONY: rig-describe cold missing
 rig-describe:
 	@printf '\0'; $(call rig-line,product,$(PRODUCT)) $(call rig-line,rig,$(RIG)) $(call rig-line,missing,$(MISSING)) $(call rig-line,cold,$(rig-cold-time)) \
-	  $(call rig-field,server,$(SERVER_CMD)) $(call rig-field,server-files,$(SERVER_FILES)) $(call rig-line,data,$(data)) \
+	  $(call rig-command,$(SERVER_CMD)) $(call rig-field,server-env,$(rig-server-env)) $(call rig-field,server-files,$(SERVER_FILES)) $(call rig-line,data,$(data)) \
 	  $(call rig-field,client,$(CLIENT_BIN)) $(call rig-field,client-files,$(CLIENT_FILES)) \
 	  $(call rig-field,client-flags,$(rig-client-flags)) $(call rig-field,cluster-flags,$(CLUSTER_FLAGS)) \
 	  $(call rig-field,frontend,$(rig-frontend)) $(call rig-field,form,$(rig-form)) $(call rig-field,left,$(LEFT)) $(call rig-field,after-stop,$(AFTER_STOP)) \

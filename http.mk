@@ -2,8 +2,10 @@
 # docs/own-server.md lists the variables, and internal/load/httpapi parses them.
 
 rig-client = bin/http-client
+rig-forming := HTTP_INIT HTTP_JOIN INIT_CMD JOIN_CMD
+rig-described = $(filter-out $(rig-forming),$(call rig-declared,HTTP_% STATUS_%)) $(call rig-unread,$(rig-forming))
 # Braces are encoded, because fleet would take {key} for a placeholder of its own.
-rig-description = $(foreach v,PRODUCT PORT $(sort $(call rig-declared,HTTP_% STATUS_%)),$(call quote,-describe=$(v)=$(subst {,%7B,$(subst %,%25,$($(v))))))
+rig-description = $(foreach v,PRODUCT PORT $(sort $(rig-described)),$(call quote,-describe=$(v)=$(subst {,%7B,$(subst %,%25,$($(v))))))
 CLIENT_FLAGS = $(rig-description) $(call flag,endpoints,ENDPOINTS)
 FORM := init-cluster
 FIXED_MEMBERS := 1
@@ -15,5 +17,5 @@ $(foreach v,PRODUCT $(call rig-declared,%PORT) SERVER_PROGRAM SERVER_CONFIG SERV
 	$(if $(filter file,$(origin $(v))),$(if $(findstring $$,$(value $(v))),,$(eval $(v) := $$(strip $$($(v)))))))
 
 .PHONY: init-cluster
-init-cluster: measurer ## wait for a leader, and send HTTP_SETUP
+init-cluster: measurer ## form the cluster, wait for a leader, and send HTTP_SETUP
 	@$(CLIENT) init-cluster -hosts {peers} $(CLIENT_FLAGS)

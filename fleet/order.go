@@ -18,7 +18,7 @@ func (f *Fleet) hasFounder(c Command) bool {
 	if c.Setup == nil || c.Setup.Port == 0 || len(f.Nodes) < 2 || f.Nodes[0].ID != 1 {
 		return false
 	}
-	text := strings.Join(c.Argv, " ") + c.Setup.Template
+	text := strings.Join(slices.Concat(c.Argv, c.Setup.Env), " ") + c.Setup.Template
 	return strings.Contains(text, "{first:") || strings.Contains(text, "{rest:")
 }
 

@@ -94,7 +94,9 @@ func (c *call) startThen(s Streams, ready ...string) error {
 	if name := c.word("beside"); name != "" {
 		args = slices.Concat(args, []string{"-beside", name})
 	}
+	data := c.dataOf(server)
 	if setup != nil {
+		server = c.takeEnvironment(server, setup)
 		file, err := c.writeSetup(setup)
 		defer os.Remove(file)
 		if err != nil {
@@ -102,7 +104,7 @@ func (c *call) startThen(s Streams, ready ...string) error {
 		}
 		s, args = s.aside(), slices.Concat(args, []string{"-setup", file})
 	}
-	if data := c.dataOf(server); data != "" {
+	if data != "" {
 		args = slices.Concat(args, []string{"-data", data})
 	}
 	args = slices.Concat(args, []string{"-options", c.serverOptions(), "--"}, server)

@@ -34,7 +34,7 @@ func (d *description) unmodified() bool {
 
 // setup returns what a start requires beside the command, or nil for servers that describe themselves.
 func (c *call) setup() (*launch.Setup, error) {
-	if err := c.checkDescription(); err != nil {
+	if err := cmp.Or(c.checkCommand(), c.checkDescription()); err != nil {
 		return nil, err
 	}
 	builtIn := c.builtIn()
@@ -60,7 +60,7 @@ func (c *call) setup() (*launch.Setup, error) {
 		fmt.Fprintln(c.Stderr, "warning:", err)
 	}
 	if c.describesHTTP() && s.Durable != record.Memory && s.Data == "" {
-		return nil, usagef("%s is not told its data folder, so it could start on old or shared data: put $(data) in SERVER_CMD, or {data} in SERVER_CONFIG", c.Name)
+		return nil, usagef("%s is not told its data folder, so it could start on old or shared data: put $(data) in SERVER_CMD, or {data} in SERVER_CONFIG, SERVER_ENV.NAME or SERVER_WORKDIR", c.Name)
 	}
 	return s, nil
 }
@@ -161,7 +161,7 @@ func (c *call) programHash() string {
 	if program := c.word("declared-program"); strings.Contains(c.word("server"), program) && !slices.Contains(files, program) {
 		files = append(files, program)
 	}
-	if server := c.fields["server"]; len(files) == 0 && server != nil && !strings.EqualFold(c.value("TRANSPORT"), "ssh") {
+	if _, server := splitCommand(c.fields["server"]); len(files) == 0 && len(server) > 0 && !strings.EqualFold(c.value("TRANSPORT"), "ssh") {
 		if file, err := exec.LookPath(server[0]); err == nil {
 			files = []string{file}
 		}

@@ -98,6 +98,7 @@ func parseDescription(out string) *description {
 	for i := 1; i+2 < len(parts); i += 2 {
 		d.fields[parts[i]] = append(d.fields[parts[i]], parts[i+1])
 	}
+	d.prependEnvironment()
 	for _, s := range d.fields["value"] {
 		v, _ := option.ParseVar(s)
 		d.values[v.Name] = v.Value

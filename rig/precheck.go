@@ -43,7 +43,7 @@ func (p *Product) Precheck(ctx context.Context, command string) error {
 	case command == "conformance":
 		err = c.checkConformance()
 	}
-	if err := cmp.Or(err, c.checkDescription(), c.checkPaths(command)); err != nil {
+	if err := cmp.Or(err, c.checkCommand(), c.checkDescription(), c.checkPaths(command)); err != nil {
 		return err
 	}
 	// A Makefile may set knobs in the client's flags.

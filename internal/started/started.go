@@ -37,6 +37,10 @@ type Setup struct {
 	ServesPort bool
 	// Data is the folder {data}, with placeholders. The start creates it.
 	Data string
+	// Env are NAME=value pairs for the node's environment, and Workdir is its working directory if
+	// that is not its own folder. Both have placeholders, and Env may hold secrets.
+	Env     []string `json:",omitempty"`
+	Workdir string   `json:",omitempty"`
 	// File is the path of SERVER_CONFIG, Template its text, and Options the values of its
 	// placeholders in capitals. They may hold secrets.
 	File, Template string

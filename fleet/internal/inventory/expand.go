@@ -73,10 +73,7 @@ func (x Expander) Expand(argv []string) ([]string, error) {
 	var out []string
 	f := x.filler()
 	for _, arg := range argv {
-		if strings.HasPrefix(arg, "~/") {
-			arg = "{home}" + arg[1:]
-		}
-		if out = append(out, f.copies(arg)...); f.err != nil {
+		if out = append(out, f.copies(withHome(arg))...); f.err != nil {
 			return nil, fmt.Errorf("%s in argument %q: %w", f.wrong, output.Shorten(arg), f.err)
 		}
 	}
@@ -84,6 +81,24 @@ func (x Expander) Expand(argv []string) ([]string, error) {
 		return nil, errors.New("no argument of the command applies to this node")
 	}
 	return out, nil
+}
+
+// Value fills in a text like one argument, so it may yield none or several. An error quotes only a
+// placeholder, because the text may be a secret.
+func (x Expander) Value(text string) ([]string, error) {
+	f := x.filler()
+	values := f.copies(withHome(text))
+	if f.err != nil {
+		return nil, fmt.Errorf("%s: %w", output.Shorten(f.wrong), f.err)
+	}
+	return values, nil
+}
+
+func withHome(text string) string {
+	if strings.HasPrefix(text, "~/") {
+		return "{home}" + text[1:]
+	}
+	return text
 }
 
 // share divides the host's cores among the nodes and clients that run on it.

@@ -20,6 +20,8 @@ type applied struct {
 	Argv     []string
 	Data     string
 	Declared *started.Declared
+	Env      []string `json:",omitempty"`
+	Workdir  string   `json:",omitempty"`
 }
 
 func (l *Host) applied(n inventory.Node, argv []string) (a applied) {
@@ -30,34 +32,43 @@ func (l *Host) applied(n inventory.Node, argv []string) (a applied) {
 	return a
 }
 
-// setUp writes a node's configuration file, and creates and returns its data folder. A restart
-// has no Setup, and finds the file as it was.
-func (l *Host) setUp(req wire.Request, argv []string) (data string, err error) {
-	s, x := req.Command.Setup, l.expander(req)
-	if s == nil {
-		if data = l.applied(req.Node, argv).Data; data != "" {
-			_ = makeDurably(data) // on a full disk, the server's own reaction is under test
-		}
-		return data, nil
-	}
+// resolve fills in the placeholders of x's Setup.
+func resolve(x inventory.Expander, argv []string) (a applied, err error) {
+	s := x.Setup
+	a = applied{Argv: argv, Declared: &s.Declared}
 	if s.Data != "" {
 		folder, err := x.Expand([]string{s.Data})
 		if err != nil {
-			return "", err
+			return a, err
 		}
-		data = folder[0]
-		if err := makeDurably(data); err != nil {
-			return "", err
-		}
+		a.Data = folder[0]
 	}
-	if s.File != "" {
-		if err := writeConfig(x); err != nil {
-			return "", err
-		}
+	if a.Env, err = expandEnv(x, s.Env); err == nil {
+		a.Workdir, err = expandWorkdir(x, s.Workdir)
 	}
-	return data, files.Replace(l.File(req.Node, ".setup"), 0o600, func(w io.Writer) error {
-		return json.NewEncoder(w).Encode(applied{argv, data, &s.Declared})
-	})
+	return a, err
+}
+
+// setUp writes a node's configuration file, and creates its folders. A restart has no Setup, and
+// finds the file, the environment and the working directory as they were.
+func (l *Host) setUp(req wire.Request, argv []string) (applied, error) {
+	x := l.expander(req)
+	if x.Setup == nil {
+		a := l.applied(req.Node, argv)
+		_ = a.makeFolders(x.Dir) // on a full disk, the server's own reaction is under test
+		return a, nil
+	}
+	a, err := resolve(x, argv)
+	if err == nil {
+		err = a.makeFolders(x.Dir)
+	}
+	if err == nil && x.Setup.File != "" {
+		err = writeConfig(x)
+	}
+	if err != nil {
+		return a, err
+	}
+	return a, files.Replace(l.File(req.Node, ".setup"), 0o600, func(w io.Writer) error { return json.NewEncoder(w).Encode(a) })
 }
 
 func writeConfig(x inventory.Expander) error {
@@ -72,15 +83,23 @@ func writeConfig(x inventory.Expander) error {
 	return os.WriteFile(x.ConfigFile(), []byte(text), 0o600)
 }
 
-// configDiffers reports whether the request would give the node another file than it has.
-func (l *Host) configDiffers(req wire.Request) bool {
+// setupDiffers says how a running node's setup differs from that of the request, or returns "".
+func (l *Host) setupDiffers(req wire.Request, argv []string) string {
 	x := l.expander(req)
-	if x.Setup == nil || x.Setup.File == "" {
-		return false
+	if x.Setup == nil {
+		return ""
 	}
-	want, _ := x.Config()
-	have, _ := os.ReadFile(x.ConfigFile())
-	return string(have) != want
+	if x.Setup.File != "" {
+		want, _ := x.Config()
+		if have, _ := os.ReadFile(x.ConfigFile()); string(have) != want {
+			return "with another SERVER_CONFIG, or other values in it"
+		}
+	}
+	want, err := resolve(x, argv)
+	if have := l.applied(req.Node, argv); err != nil || !slices.Equal(have.Env, want.Env) || have.Workdir != want.Workdir {
+		return "with another environment or working directory"
+	}
+	return ""
 }
 
 // makeDurably creates a folder that survives a power failure, whose loss would be blamed on the server.

@@ -2,6 +2,7 @@
 package supervisor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"syscall"
 	"time"
 
@@ -119,12 +121,12 @@ func (l *Host) Start(ctx context.Context, req wire.Request) (wire.Status, error)
 		return wire.Status{}, err
 	}
 	if err := l.mayStart(n, argv); err != nil {
-		if running, ok := errors.AsType[*wire.RunningError](err); ok && running.Differs == "" && l.configDiffers(req) {
-			running.Differs = "with another SERVER_CONFIG, or other values in it"
+		if running, ok := errors.AsType[*wire.RunningError](err); ok && running.Differs == "" {
+			running.Differs = l.setupDiffers(req, argv)
 		}
 		return wire.Status{}, err
 	}
-	data, err := l.setUp(req, argv)
+	setup, err := l.setUp(req, argv)
 	if err != nil {
 		return wire.Status{}, err
 	}
@@ -141,8 +143,11 @@ func (l *Host) Start(ctx context.Context, req wire.Request) (wire.Status, error)
 	defer log.Close()
 	cmd := exec.Command(path, argv[1:]...)
 	cmd.Args[0] = argv[0]
-	cmd.Dir = l.File(n, "")
-	cmd.Env = append(os.Environ(), req.Command.Env...)
+	cmd.Dir = cmp.Or(setup.Workdir, l.File(n, ""))
+	cmd.Env = slices.Concat(os.Environ(), req.Command.Env, setup.Env)
+	if setup.Workdir != "" {
+		cmd.Env = append(cmd.Env, "PWD="+setup.Workdir)
+	}
 	cmd.Stdout, cmd.Stderr = log, log
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	if req.DieWithParent {
@@ -152,7 +157,7 @@ func (l *Host) Start(ctx context.Context, req wire.Request) (wire.Status, error)
 	if err != nil {
 		return wire.Status{}, err
 	}
-	if err := (proc.PIDFile{Identity: id, Argv: argv, Data: data}).Write(l.File(n, ".pid")); err != nil {
+	if err := (proc.PIDFile{Identity: id, Argv: argv, Data: setup.Data}).Write(l.File(n, ".pid")); err != nil {
 		_, killErr := proc.EndSession(context.WithoutCancel(ctx), id, 0, 0)
 		return wire.Status{}, errors.Join(err, killErr)
 	}

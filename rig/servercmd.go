@@ -1,0 +1,114 @@
+package rig
+
+import (
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	launch "raftrig/internal/started"
+)
+
+// The field "server" is a command as a shell writes it: assignments, and then the program with its
+// arguments. SERVER_ENV.NAME and SERVER_WORKDIR become such assignments, so that whatever looks for
+// the data folder or an option in the command covers them too.
+
+// workdirPrefix begins the assignment that stands for SERVER_WORKDIR.
+const workdirPrefix = "PWD="
+
+var assignmentRE = regexp.MustCompile(`^[A-Za-z_][\w.-]*=`)
+
+// prependEnvironment adds SERVER_ENV.NAME and SERVER_WORKDIR to the field "server".
+func (d *description) prependEnvironment() {
+	var assignments []string
+	for _, word := range d.fields["server-env"] {
+		word = strings.TrimSpace(word) // a comment at the end of a line leaves its spaces
+		if dir, ok := strings.CutPrefix(word, "SERVER_WORKDIR="); ok {
+			word = workdirPrefix + dir
+		}
+		assignments = append(assignments, strings.TrimPrefix(word, "SERVER_ENV."))
+	}
+	if slices.Sort(assignments); d.fields["server"] != nil {
+		d.fields["server"] = append(assignments, d.fields["server"]...)
+	}
+}
+
+// splitCommand separates the leading assignments from the program and its arguments.
+func splitCommand(words []string) (assignments, argv []string) {
+	for len(words) > 0 && assignmentRE.MatchString(words[0]) {
+		assignments, words = append(assignments, words[0]), words[1:]
+	}
+	if len(words) > 0 && words[0] == "exec" { // no shell stays in between anyway
+		words = words[1:]
+	}
+	return assignments, words
+}
+
+// takeEnvironment moves a command's assignments into the setup, which other users cannot read, and
+// returns the rest.
+func (c *call) takeEnvironment(server []string, setup *launch.Setup) []string {
+	assignments, argv := splitCommand(server)
+	for _, assignment := range assignments {
+		name, value, _ := strings.Cut(assignment, "=")
+		if rest, ok := strings.CutPrefix(value, c.Root); ok && (rest == "" || rest[0] == '/') { // each host has its own root
+			value = "{root}" + rest
+		}
+		if name+"=" == workdirPrefix {
+			setup.Workdir = value
+		} else {
+			setup.Env = append(setup.Env, name+"="+value)
+		}
+	}
+	return argv
+}
+
+// checkCommand refuses a SERVER_CMD that only a shell could run, and a wrong environment.
+func (c *call) checkCommand() error {
+	if mistake := c.commandMistake(); mistake != "" {
+		return usagef("%s/Makefile: %s", filepath.Base(c.Folder), mistake)
+	}
+	return nil
+}
+
+func (d *description) commandMistake() string {
+	if text := d.word("shell-command"); text != "" {
+		return "SERVER_CMD: " + shellMistake(text)
+	}
+	for _, word := range d.fields["server-env"] {
+		if name, _, _ := strings.Cut(word, "="); !assignmentRE.MatchString(strings.TrimPrefix(word, "SERVER_ENV.")) {
+			return name + ": a variable's name must follow the dot, as in SERVER_ENV.LOG_LEVEL = info"
+		}
+	}
+	assignments, argv := splitCommand(d.fields["server"])
+	if assignments != nil && len(argv) == 0 {
+		return "SERVER_CMD: it names no program: add $(SERVER_BIN) and its arguments"
+	}
+	for _, assignment := range assignments {
+		if dir, ok := strings.CutPrefix(assignment, workdirPrefix); ok && strings.IndexAny(dir, "/~{") != 0 {
+			return "SERVER_WORKDIR: expected {data}, a folder in it or an absolute path, as in SERVER_WORKDIR = {data}"
+		}
+	}
+	return ""
+}
+
+var (
+	quotedRE   = regexp.MustCompile(`\\.|'[^']*'|"(\\.|[^"\\])*"`)
+	operatorRE = regexp.MustCompile(`&&|\|\||&?>|[&|;<]`)
+)
+
+// shellMistake explains why the shell did not accept a command as a list of words. It quotes only
+// the operator, because the command may hold a secret.
+func shellMistake(command string) string {
+	unquoted := strings.ReplaceAll(quotedRE.ReplaceAllString(command, ""), "2>&1", "")
+	switch operator := operatorRE.FindString(unquoted); operator {
+	case "&":
+		return "remove the &: raftrig itself keeps the server running in the background"
+	case ">", "&>", "|":
+		return "remove the " + operator + " and its target: raftrig keeps the server's output, and the command logs shows it"
+	case "<":
+		return "remove the < and its file: a server gets no input"
+	case "&&", "||", ";":
+		return "it must be one command, without " + operator + ": set SERVER_WORKDIR instead of cd, and INIT_CMD or JOIN_CMD to form the cluster"
+	}
+	return "the shell cannot split it into words: close each quote, and quote arguments with parentheses"
+}
