@@ -5,57 +5,43 @@ import (
 	"io"
 	"os"
 	"slices"
-	"strconv"
 	"strings"
 )
 
 // Filter also hides known secrets where they appear without their names, as in a server's
-// complaint about a value. The zero Filter knows none.
-type Filter struct{ known []string }
+// complaint about a value. The zero Filter knows none, so its results are the same in every
+// process, as a hash requires.
+type Filter struct {
+	forms     []form
+	variables []string
+}
 
-// minKnown is the length below which a value would match too much other text.
-const minKnown = 4
-
-// In returns the Filter for the secrets in a program's arguments.
-func In(args ...string) Filter {
-	var f Filter
-	for i := range args {
-		if name, value := flagAt(args, i); holds(name, value) {
-			f.add(name, value)
-		}
-	}
-	line := strings.Join(args, " ")
-	for _, s := range find(line) {
-		f.add(s.name, line[s.from:s.to])
+// With returns a Filter that also knows these values.
+func (f Filter) With(values ...string) Filter {
+	f.forms = slices.Clip(f.forms)
+	for _, value := range slices.Compact(slices.Sorted(slices.Values(usable(values)))) {
+		f.forms = append(f.forms, formsOf(value)...)
 	}
 	return f
 }
 
-// WithEnvironment is like In, for a program that also has this process's environment.
+// IsZero reports whether the Filter knows no secret.
+func (f Filter) IsZero() bool { return f.forms == nil && f.variables == nil }
+
+// In returns Known with the secrets in a program's arguments.
+func In(args ...string) Filter { return Known().With(OfArgs(args...)...) }
+
+// WithEnvironment returns the Filter for the log of a server that has these arguments and this
+// process's environment. It knows every learned secret.
 func WithEnvironment(args ...string) Filter {
 	// Variables such as PWD and SSH_AUTH_SOCK hold paths, and a short number is rather a limit.
-	return In(slices.Concat(slices.DeleteFunc(os.Environ(), func(v string) bool {
-		_, value, _ := strings.Cut(v, "=")
-		return strings.HasPrefix(value, "/") || len(value) < 8 && strings.Trim(value, "0123456789") == ""
-	}), args)...)
+	return current().all.With(OfArgs(slices.Concat(slices.DeleteFunc(os.Environ(), func(v string) bool {
+		name, value, _ := strings.Cut(v, "=")
+		return name == Env || strings.HasPrefix(value, "/") || len(value) < 8 && strings.Trim(value, "0123456789") == ""
+	}), args)...)...)
 }
 
-func (f *Filter) add(name, value string) {
-	if name == "-key" || name == "-login" { // the clients' files, which errors must be able to name
-		return
-	}
-	if _, password, isLogin := strings.Cut(value, ":"); isLogin {
-		f.known = append(f.known, password)
-	} else if strings.HasSuffix(strings.TrimSuffix(strings.ToLower(name), "name"), "user") {
-		return // a name such as root is also in paths
-	}
-	quoted := strconv.Quote(value)
-	f.known = slices.DeleteFunc(append(f.known, value, quoted[1:len(quoted)-1]), func(s string) bool { return len(s) < minKnown })
-	slices.Sort(f.known)
-	f.known = slices.Compact(f.known)
-}
-
-// Hide masks the known secrets, and those that the function Hide does.
+// Hide masks the known secrets, and those that follow their names.
 func (f Filter) Hide(text string) string {
 	if !strings.Contains(strings.TrimSuffix(text, "\n"), "\n") {
 		return f.hideLine(text)
@@ -67,26 +53,46 @@ func (f Filter) Hide(text string) string {
 	return hidden.String()
 }
 
-func (f Filter) hideLine(text string) string {
+func (f Filter) hideLine(text string) string { return mask(text, f.find(text)) }
+
+func (f Filter) find(text string) []span {
 	found := find(text)
-	for _, value := range f.known {
-		for end := 0; ; {
-			at := strings.Index(text[end:], value)
-			if at < 0 {
-				break
+	for _, form := range f.forms {
+		found = append(found, form.find(text)...)
+	}
+	if slices.ContainsFunc(f.variables, func(name string) bool { return strings.Contains(text, name+"=") }) {
+		for _, m := range nameRE.FindAllStringSubmatchIndex(text, -1) {
+			if name := text[m[2]:m[3]]; text[m[4]] == '=' && slices.Contains(f.variables, name) {
+				if s, _ := valueAt(text, m[1], name); s.to > s.from {
+					found = append(found, s)
+				}
 			}
-			end += at + len(value)
-			found = append(found, span{from: end - len(value), to: end})
 		}
 	}
-	return mask(text, found)
+	return found
+}
+
+// cut masks the first n bytes of a text, and as many more as belong to a secret that begins in them.
+func (f Filter) cut(text string, n int) (head, rest string) {
+	ahead := 256 // for a secret that follows its name
+	for _, form := range f.forms {
+		ahead = max(ahead, form.length*maxEscaped)
+	}
+	n = min(n, len(text))
+	found := f.find(text[:min(len(text), n+ahead)])
+	slices.SortFunc(found, byStart)
+	within := 0
+	for ; within < len(found) && found[within].from < n; within++ {
+		n = max(n, found[within].to)
+	}
+	return mask(text[:n], found[:within]), text[n:]
 }
 
 // Writer filters whole lines, so that no secret is split between writes. Close writes a last
 // line that has no end, and leaves w open.
 func (f Filter) Writer(w io.Writer) io.WriteCloser { return &writer{filter: f, to: w} }
 
-// maxLine is the length at which a line is filtered without waiting for its end.
+// maxLine is the length at which the first half of a line is filtered without waiting for its end.
 const maxLine = 1 << 20
 
 type writer struct {
@@ -98,9 +104,13 @@ type writer struct {
 func (w *writer) Write(b []byte) (int, error) {
 	var out bytes.Buffer
 	for part := range bytes.Lines(b) {
-		if w.line = append(w.line, part...); part[len(part)-1] == '\n' || len(w.line) >= maxLine {
+		if w.line = append(w.line, part...); part[len(part)-1] == '\n' {
 			out.WriteString(w.filter.Hide(string(w.line)))
 			w.line = w.line[:0]
+		} else if len(w.line) >= maxLine {
+			head, rest := w.filter.cut(string(w.line), len(w.line)-maxLine/2)
+			out.WriteString(head)
+			w.line = append(w.line[:0], rest...)
 		}
 	}
 	if _, err := out.WriteTo(w.to); err != nil {

@@ -18,9 +18,11 @@ func CheckEndpoints(value string) error {
 	return nil
 }
 
-// ReadLogin reads the file that LOGIN names. Its error omits the name, which may be the login itself.
+// ReadLogin reads the file that LOGIN names, and learns its secrets. Its error omits the name,
+// which may be the login itself.
 func ReadLogin(file string) ([]byte, error) {
 	text, err := textfile.ReadAny(file, 1<<20)
+	Learn(OfLogin(string(text))...)
 	return text, loginError(err)
 }
 

@@ -67,7 +67,7 @@ func Shown(option string) string {
 		return sealRE.ReplaceAllString(option, "")
 	}
 	name, value, _ := strings.Cut(option, "=")
-	if hidden := Setting(name, value); hidden != value {
+	if hidden := current().all.Setting(name, value); hidden != value {
 		return name + "=" + hidden
 	}
 	return name + "=" + Mask

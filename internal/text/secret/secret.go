@@ -1,5 +1,11 @@
-// Package secret is the one filter that keeps passwords and tokens out of outputs. It
-// recognizes a secret by the name in front of it, or as the login of an address.
+// Package secret is the one filter that keeps passwords and tokens out of outputs.
+//
+// Whoever reads an input passes its secrets to [Learn], and [Environ] passes them on to other
+// processes. They are then masked by value, also when escaped or in base64. Any other secret is
+// recognized by the name in front of it, or as the login of an address.
+//
+// A server's text goes through [Quoted] or [Head] before it is shortened. The other functions
+// leave a learned value alone if it is an ordinary word or number; see [Known].
 package secret
 
 import (
@@ -33,6 +39,7 @@ var (
 	// loginRE matches scheme://login@ and name:password@host.
 	loginRE = regexp.MustCompile(`://([^\s"@]+(?:@[^\s"@,]*)*)@|(?:^|[\s=,"'])([\w.-]+:/?[^\s"/][^\s"]*)@[\w\[(]`)
 
+	flagRE     = regexp.MustCompile(`(^|[\s=@])--?[A-Za-z]`)
 	possibleRE = regexp.MustCompile(`(?i)pass|pwd?\b|secret|token|auth|cred|login|user\b|bearer|jwt|dsn|key(\b|_?id)|:\S*@`)
 )
 
@@ -55,8 +62,13 @@ func holds(name, value string) bool {
 	if !hasHint(name, hints) || slices.Contains(ownNames, name) || slices.Contains([]string{"", "true", "false"}, value) {
 		return false
 	}
-	name = wordBreaks.Replace(strings.ToLower(camelRE.ReplaceAllString(name, "$1-$2")))
+	name = words(name)
 	return secretNameRE.MatchString(name) && !harmlessNameRE.MatchString(name) && !harmlessRE.MatchString(name+"="+value)
+}
+
+// words returns a name in lower case, with dashes between its words.
+func words(name string) string {
+	return wordBreaks.Replace(strings.ToLower(camelRE.ReplaceAllString(name, "$1-$2")))
 }
 
 // span is the place of a secret in a text. The login of an address has no name.
@@ -64,6 +76,8 @@ type span struct {
 	from, to int
 	name     string
 }
+
+func byStart(a, b span) int { return a.from - b.from }
 
 // group returns the first group of a match that took part in it.
 func group(match []int) (from, to int) {
@@ -122,7 +136,7 @@ func mask(text string, secrets []span) string {
 	if secrets == nil {
 		return text
 	}
-	slices.SortFunc(secrets, func(a, b span) int { return a.from - b.from })
+	slices.SortFunc(secrets, byStart)
 	var b strings.Builder
 	end := 0
 	for _, s := range secrets {
@@ -135,14 +149,17 @@ func mask(text string, secrets []span) string {
 }
 
 // Hide masks the secrets in a command line, a message or a line of a log.
-func Hide(text string) string { return mask(text, find(text)) }
+func Hide(text string) string { return Known().hideLine(text) }
 
 // Setting returns the value of a flag or setting without its secrets.
-func Setting(name, value string) string {
-	if holds(name, value) {
+func Setting(name, value string) string { return Known().Setting(name, value) }
+
+// Setting is the function of that name with this Filter's knowledge.
+func (f Filter) Setting(name, value string) string {
+	if holds(name, value) || slices.Contains(f.variables, name) {
 		return Mask
 	}
-	return Hide(value)
+	return f.hideLine(value)
 }
 
 // Settings returns a copy of settings without their secrets.
@@ -155,13 +172,16 @@ func Settings(settings map[string]string) map[string]string {
 }
 
 // Args returns a copy of a program's arguments without their secrets, which may contain spaces.
-func Args(args []string) []string {
+func Args(args []string) []string { return Known().Args(args) }
+
+// Args is the function of that name with this Filter's knowledge.
+func (f Filter) Args(args []string) []string {
 	hidden := slices.Clone(args)
 	for i, arg := range args {
 		if name, value := flagAt(args, i); holds(name, value) {
 			hidden[i] = strings.TrimSuffix(arg, value) + Mask
 		} else {
-			hidden[i] = Hide(arg)
+			hidden[i] = f.hideLine(arg)
 		}
 	}
 	return hidden
@@ -180,4 +200,10 @@ func flagAt(args []string, i int) (name, value string) {
 
 // Possible reports whether an option, as NAME=value, has a secret or only resembles one that
 // does. Files that are passed on omit its value.
-func Possible(option string) bool { return possibleRE.MatchString(option) || find(option) != nil }
+func Possible(option string) bool {
+	f := Known()
+	if flagRE.MatchString(option) { // among a server's flags, an ordinary word may be the password
+		f = current().all
+	}
+	return possibleRE.MatchString(option) || f.find(option) != nil
+}

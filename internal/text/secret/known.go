@@ -1,0 +1,102 @@
+package secret
+
+import (
+	"encoding/base64"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+)
+
+// Env passes what this process has learned to raftrig's other programs. Servers do not get it.
+const Env = "RAFTRIG_SECRETS"
+
+// maxEnvBytes is below the kernel's limit for one variable.
+const maxEnvBytes = 96 << 10
+
+// knowledge is what a process has learned. It does not change once it is stored.
+type knowledge struct {
+	values, variables []string
+	// distinctive lacks the values that could also be a word or number of raftrig's own.
+	all, distinctive Filter
+}
+
+var (
+	learning  sync.Mutex
+	learned   atomic.Pointer[knowledge]
+	inherited = sync.OnceValue(func() *knowledge { return decode(os.Getenv(Env)) })
+)
+
+func current() *knowledge {
+	if k := learned.Load(); k != nil {
+		return k
+	}
+	return inherited()
+}
+
+func (k knowledge) with(values, variables []string) *knowledge {
+	for _, value := range usable(values) {
+		if slices.Contains(k.values, value) {
+			continue
+		}
+		k.values, k.all = append(slices.Clip(k.values), value), k.all.With(value)
+		if !isOrdinary(value) {
+			k.distinctive = k.distinctive.With(value)
+		}
+	}
+	k.variables = slices.Compact(slices.Sorted(slices.Values(slices.Concat(k.variables, variables))))
+	k.all.variables, k.distinctive.variables = k.variables, k.variables
+	return &k
+}
+
+func learn(values, variables []string) {
+	learning.Lock()
+	defer learning.Unlock()
+	learned.Store(current().with(values, variables))
+}
+
+// Learn has this process mask the values from now on.
+func Learn(values ...string) { learn(values, nil) }
+
+// LearnVariable is Learn for a user's variable that a secret is made of. Its name then counts as
+// that of a secret too.
+func LearnVariable(name, value string) {
+	if usable([]string{value}) != nil && !isSetting(value) {
+		learn([]string{value}, []string{name})
+	}
+}
+
+// Known returns the Filter for settings and for raftrig's own sentences, in which a password such
+// as "memory" must not change the meaning.
+func Known() Filter { return current().distinctive }
+
+// Quoted masks every learned secret in what a server has sent.
+func Quoted(text string) string { return current().all.Hide(text) }
+
+// Head is like Quoted for the first n bytes of a text. It also masks a secret that begins in them.
+func Head(text string, n int) string {
+	head, _ := current().all.cut(text, n)
+	return head
+}
+
+// Environ returns the entry for a program's environment, or nil if nothing was learned.
+func Environ() []string {
+	k := current()
+	if k.values == nil {
+		return nil
+	}
+	text := strings.Join(k.variables, " ")
+	for _, value := range k.values {
+		if base64.RawURLEncoding.EncodedLen(len(text)+1+len(value)) <= maxEnvBytes {
+			text += "\n" + value
+		}
+	}
+	return []string{Env + "=" + base64.RawURLEncoding.EncodeToString([]byte(text))} // which make leaves alone
+}
+
+func decode(encoded string) *knowledge {
+	text, _ := base64.RawURLEncoding.DecodeString(encoded)
+	lines := strings.Split(string(text), "\n")
+	return knowledge{}.with(lines[1:], strings.Fields(lines[0]))
+}
