@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"fmt"
 	"io"
+	"regexp"
 	"strings"
 	"sync"
 	"unicode"
@@ -32,6 +33,22 @@ func (r *Tail) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
+// escapeRE matches a terminal's control sequences, such as colors, and commands, such as a new title.
+var escapeRE = regexp.MustCompile(`(\x1b\[|\x9b)[0-?]*[ -/]*[@-~]|\x1b\][^\a\x1b]*(\a|\x1b\\)`)
+
+// plain returns a line without what a terminal would act on.
+func plain(line []byte) string {
+	if bytes.ContainsAny(line, "\x1b\u009b") {
+		line = escapeRE.ReplaceAll(line, nil)
+	}
+	return strings.Map(func(r rune) rune {
+		if r != '\t' && unicode.In(r, unicode.Cc, unicode.Bidi_Control) {
+			return -1
+		}
+		return r
+	}, string(line))
+}
+
 // LastLines gives the last n lines that are not blank, fit to stand in an
 // error: bounded, and without what a terminal would act on.
 func LastLines(b []byte, n int) []string {
@@ -46,7 +63,7 @@ func LastLines(b []byte, n int) []string {
 				return -1
 			}
 			return r
-		}, strings.TrimRight(string(raw), " \t\r"))
+		}, strings.TrimRight(plain(raw), " \t"))
 		if strings.TrimSpace(line) == "" {
 			continue
 		}
@@ -58,7 +75,7 @@ func LastLines(b []byte, n int) []string {
 	return lines[max(0, len(lines)-n):]
 }
 
-// prefixer puts the node's name before each line, and writes whole lines.
+// prefixer puts the node's name before each line, and writes whole lines as plain text.
 type prefixer struct {
 	w       io.Writer
 	mu      *sync.Mutex // shared by the writers of w
@@ -95,7 +112,7 @@ func (p *prefixer) Flush() error {
 func (p *prefixer) line(text []byte) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	_, err := fmt.Fprintf(p.w, "%s%s\n", p.prefix, text)
+	_, err := fmt.Fprintf(p.w, "%s%s\n", p.prefix, plain(text))
 	return err
 }
 
