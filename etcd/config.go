@@ -1,7 +1,6 @@
 package etcd
 
 import (
-	"cmp"
 	"maps"
 	"strconv"
 	"strings"
@@ -17,11 +16,8 @@ func describeConfig(n *loadgen.NodeStatus, version string, given map[string]stri
 	entries["pre-vote"], entries["wal-dir"] = strconv.FormatBool(!strings.HasPrefix(version, "3.4.")), given["data-dir"]
 	maps.Copy(entries, given)
 	n.Settings = map[string]string{record.Profile: record.Custom}
-	// YAML reads a leading zero as octal.
-	if ms := cmp.Or(entries[record.ElectionTimeout], "0"); ms[0] != '0' {
-		if timeout, err := time.ParseDuration(ms + "ms"); err == nil {
-			n.Settings[record.ElectionTimeout] = timeout.String()
-		}
+	if timeout := milliseconds(entries[record.ElectionTimeout]); timeout > 0 {
+		n.Settings[record.ElectionTimeout] = timeout.String()
 	}
 	if on, err := strconv.ParseBool(entries["pre-vote"]); err == nil {
 		n.Settings["pre-vote"] = strconv.FormatBool(on)
@@ -31,6 +27,12 @@ func describeConfig(n *loadgen.NodeStatus, version string, given map[string]stri
 		alwaysSyncs := err == nil && patch < 10
 		describeLog(n, strings.HasPrefix(entries["wal-dir"], "{memory}"), unsynced && !alwaysSyncs)
 	}
+}
+
+// milliseconds reads a number as etcd's flags do, so 0x7d0 and 03720 are 2 s. It returns 0 for other text.
+func milliseconds(text string) time.Duration {
+	ms, _ := strconv.ParseUint(text, 0, 32)
+	return time.Duration(ms) * time.Millisecond
 }
 
 func describeLog(n *loadgen.NodeStatus, inMemory, unsynced bool) {

@@ -8,6 +8,17 @@ import (
 	"raftrig/record"
 )
 
+// The liveness check compares the setting with "false".
+func TestPreVoteHasOneSpelling(t *testing.T) {
+	for _, more := range []string{" --pre-vote=0", " -pre-vote=F", "~PRE_VOTE=False"} {
+		var n loadgen.NodeStatus
+		describe(&n, &member{version: "3.6.0"}, parseFlags(strings.Fields("etcd --initial-cluster-token raftrig-go1-abc"+more)))
+		if got := n.Settings["pre-vote"]; got != "false" {
+			t.Errorf("%q: got %q", more, got)
+		}
+	}
+}
+
 func TestDescribesOnlyWhatIsInEffect(t *testing.T) {
 	const ours = "etcd --name n1 --data-dir /dev/shm/raftrig-1 --election-timeout 2000 --initial-cluster-token raftrig-go1-abc"
 	for more, want := range map[string]string{
@@ -19,6 +30,9 @@ func TestDescribesOnlyWhatIsInEffect(t *testing.T) {
 		"-stock~CONFIG_FILE":                 ",,custom,",
 		"~WAL_DIR~SNAPSHOT_COUNT":            ",2s,custom,",
 		"~UNSAFE_NO_FSYNC --data-dir /d":     ",2s,custom,10000",
+		"~UNSAFE_NO_FSYNC=T --data-dir /d":   "written,2s,custom,10000",
+		"~UNSAFE_NO_FSYNC=0 --data-dir /d":   "synced,2s,custom,10000",
+		" --election-timeout 01000":          "memory,512ms,tuned,10000",
 	} {
 		var n loadgen.NodeStatus
 		describe(&n, &member{version: "3.6.0"}, parseFlags(strings.Fields(ours+more)))

@@ -314,9 +314,9 @@ func (s *system) description(ctx context.Context, node int, m *member) (descript
 	site.transport.DisableKeepAlives = true
 	switch err := site.get(ctx, "/debug/vars", func(r io.Reader) error { return json.NewDecoder(r).Decode(&vars) }); {
 	case err == nil:
-		flags := parseFlags(secret.Args(vars.Cmdline))
+		flags := parseFlags(secret.Filter{}.Args(vars.Cmdline))
 		if d.servesPages = true; !ignoresFlags(flags) {
-			d.electionTimeout, _ = time.ParseDuration(flags[record.ElectionTimeout] + "ms")
+			d.electionTimeout = milliseconds(flags[record.ElectionTimeout])
 		}
 		if s.secure == nil {
 			describe(&d.status, m, flags)
@@ -358,7 +358,8 @@ func parseFlags(cmdline []string) map[string]string {
 	return flags
 }
 
-// fromEnvironment names the flags that the token marks as set by environment variables.
+// fromEnvironment names the flags that the token marks as set by environment variables, each
+// with =value if that is known.
 func fromEnvironment(flags map[string]string) []string {
 	return strings.Split(strings.ToLower(strings.ReplaceAll(flags["initial-cluster-token"], "_", "-")), "~")[1:]
 }
@@ -396,18 +397,22 @@ func describe(n *loadgen.NodeStatus, m *member, given map[string]string) {
 		n.Settings = map[string]string{record.Profile: record.Custom, "config-file": cmp.Or(flags["config-file"], "$ETCD_CONFIG_FILE")}
 		return
 	}
-	unknown := fromEnvironment(flags)
-	for _, name := range unknown {
-		delete(flags, name)
+	marked := fromEnvironment(flags)
+	for _, entry := range marked {
+		if name, value, known := strings.Cut(entry, "="); known {
+			flags[name] = value
+		} else {
+			delete(flags, name)
+		}
 		flags[record.Profile] = record.Custom
 	}
-	if unsynced, err := strconv.ParseBool(flags["unsafe-no-fsync"]); err == nil && !slices.Contains(unknown, "wal-dir") {
+	if on, err := strconv.ParseBool(flags["pre-vote"]); err == nil {
+		flags["pre-vote"] = strconv.FormatBool(on)
+	}
+	if unsynced, err := strconv.ParseBool(flags["unsafe-no-fsync"]); err == nil && !slices.Contains(marked, "wal-dir") {
 		describeLog(n, strings.HasPrefix(cmp.Or(flags["wal-dir"], flags["data-dir"]), "/dev/shm/raftrig-"), unsynced) // where fleet's {memory} is
 	}
-	flags[record.ElectionTimeout] += "ms"
-	if ms, err := time.ParseDuration(flags[record.ElectionTimeout]); err == nil {
-		flags[record.ElectionTimeout] = ms.String()
-	}
+	flags[record.ElectionTimeout] = milliseconds(flags[record.ElectionTimeout]).String()
 	n.Settings = flags
 	for name := range flags {
 		if name == "name" || name == "data-dir" || name == "wal-dir" || strings.Contains(name, "-urls") || strings.HasPrefix(name, "initial-") {

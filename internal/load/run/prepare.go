@@ -2,6 +2,7 @@ package run
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"raftrig/internal/load/hostlock"
@@ -146,9 +147,15 @@ func (r *Run) reserve(ctx context.Context, note func(string)) error {
 
 func (r *Run) checkDurability(context.Context) error {
 	want, have := r.knobs.WantDurable, r.target.Reported(r.nodes).Durable
+	if want != "" && have == "" && r.target.Reported(r.nodes).Setting(record.Profile) == record.Custom {
+		r.console.note("warning: DURABLE=" + want + " was not checked, because the nodes have settings that raftrig cannot read: move them to SERVER_CONFIG")
+	}
 	if want != "" && have != "" && want != have {
 		if r.target.Reported(r.nodes).Setting(started.ConfigHash) != "" {
 			return loadgen.Usagef("the nodes run with DURABLE=%s, not %s: give DURABLE=%[1]s, or change how SERVER_CONFIG syncs and start them with DURABLE=%[2]s", have, want)
+		}
+		if slices.Contains(r.target.Reported(r.nodes).Options, "DURABLE="+want) { // a restart would change nothing
+			return loadgen.Usagef("the nodes run with DURABLE=%s, not %s: remove what overrides it from SERVER_FLAGS or the environment, and start them again", have, want)
 		}
 		return loadgen.Usagef("the nodes run with DURABLE=%s, not %s: make stop up DURABLE=%[2]s", have, want)
 	}
