@@ -57,7 +57,7 @@ func (t *errorTally) used() []record.RequestError {
 func (t *errorTally) describe() []record.RequestError {
 	var masked errorTally
 	for _, e := range t.used() {
-		e.Text = fmt.Sprintf("%.300s", strings.Join(strings.Fields(secret.Message(e.Text)), " "))
+		e.Text = fmt.Sprintf("%.300s", strings.Join(strings.Fields(secret.Message(secret.Quoted(e.Text))), " "))
 		masked.add(e)
 	}
 	return slices.SortedStableFunc(slices.Values(masked.used()), func(a, b record.RequestError) int { return cmp.Compare(b.Count, a.Count) })

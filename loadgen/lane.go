@@ -4,6 +4,7 @@ import (
 	"math"
 	"sync/atomic"
 
+	"raftrig/internal/text/secret"
 	"raftrig/internal/workload"
 	"raftrig/record"
 )
@@ -672,6 +673,7 @@ func (l *lane) event(e record.Event) {
 		return
 	}
 	e.AtS, e.Lane = float64(l.clock.Now()-l.origin)/1e9, l.number
+	e.Text = secret.Quoted(e.Text)
 	l.rec.events = append(l.rec.events, e)
 }
 

@@ -211,11 +211,11 @@ func serverError(args []byte, passive bool) error {
 		if passive {
 			subjects = watchSubjects
 		}
-		return &loadgen.AccessError{Text: fmt.Sprintf("%.200s: the user must be allowed to publish to %s, and to subscribe to _INBOX.>", args, subjects)}
+		return &loadgen.AccessError{Text: fmt.Sprintf("%.200s: the user must be allowed to publish to %s, and to subscribe to _INBOX.>", secret.Head(string(args), 200), subjects)}
 	case bytes.Contains(args, []byte("maximum connections exceeded")):
 		return errServerFull
 	case bytes.Contains(args, []byte("maximum account active connections exceeded")):
 		return errors.New("the account has reached its max_connections, so its other clients are refused too: look for one that leaks connections, or raise that limit")
 	}
-	return fmt.Errorf("server error %.200s", args)
+	return fmt.Errorf("server error %s", secret.Head(string(args), 200))
 }

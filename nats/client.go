@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"raftrig/internal/text/secret"
 	"raftrig/loadgen"
 	"raftrig/loadgen/follow"
 	"raftrig/record"
@@ -251,7 +252,9 @@ type apiError struct {
 	Description string `json:"description"`
 }
 
-func (e *apiError) Error() string { return fmt.Sprintf("error %d: %.200s", e.ErrCode, e.Description) }
+func (e *apiError) Error() string {
+	return fmt.Sprintf("error %d: %s", e.ErrCode, secret.Head(e.Description, 200))
+}
 
 // final says that asking again is of no use. Servers that have just started lack peers for a
 // stream until they have heard of each other; a disk without room stays so.
@@ -290,7 +293,7 @@ func (p *protocol) acknowledged(l *follow.Link, f *frame) error {
 			return nil
 		}
 	}
-	how, text := loadgen.Unknown, fmt.Sprintf("%.200q", f.payload)
+	how, text := loadgen.Unknown, fmt.Sprintf("%q", secret.Head(string(f.payload), 200))
 	var says struct {
 		Error *apiError `json:"error"`
 	}

@@ -19,6 +19,9 @@ func (p *Product) builtIn() bool { return catalog.Find(p.Name).Class != "" }
 // described with the first durability that it offers.
 func (p *Product) describe(ctx context.Context) (*description, error) {
 	d, err := p.askMakefile(ctx)
+	if err == nil {
+		(&call{Product: p, description: d, ctx: ctx}).learnSecretsOnce()
+	}
 	if err != nil || p.builtIn() || d.word("durabilities")+d.word("unsupported") == "" {
 		return d, err
 	}

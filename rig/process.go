@@ -20,6 +20,7 @@ import (
 
 	"raftrig/internal/option"
 	"raftrig/internal/system/parent"
+	"raftrig/internal/text/secret"
 	"raftrig/internal/text/terminal"
 )
 
@@ -95,7 +96,7 @@ func (s Streams) run(ctx context.Context, c command) error {
 		return err
 	}
 	cmd := exec.Command(path, c.argv[1:]...)
-	cmd.Dir, cmd.Env = c.dir, slices.Concat(option.Environ(), c.env, []string{"PWD=" + c.dir})
+	cmd.Dir, cmd.Env = c.dir, slices.Concat(option.Environ(), secret.Environ(), c.env, []string{"PWD=" + c.dir})
 	if s.Last && s.Result == nil && ctx.Err() == nil && !terminal.Owned() {
 		if err := os.Chdir(c.dir); err != nil {
 			return err

@@ -20,6 +20,7 @@ import (
 	"raftrig/internal/load/monitor"
 	"raftrig/internal/load/target"
 	"raftrig/internal/system/hosterror"
+	"raftrig/internal/text/secret"
 	"raftrig/internal/text/terminal"
 	"raftrig/loadgen"
 	"raftrig/record"
@@ -177,7 +178,9 @@ func (c *command) open(ctx context.Context, args []string) (*cluster.Cluster, er
 	return c.target.Open(ctx)
 }
 
-func (c *command) note(text string) { fmt.Fprintf(c.stderr, "%s-client: %s\n", c.product.Name, text) }
+func (c *command) note(text string) {
+	fmt.Fprintf(record.Printable(c.stderr), "%s-client: %s\n", c.product.Name, secret.Hide(text))
+}
 
 func (c *command) help(verb string) {
 	if verb == "" {

@@ -50,7 +50,7 @@ func (c *command) printStatusJSON(nodes []loadgen.NodeStatus) error {
 		n.Settings = secret.Settings(n.Settings)
 		list[i].NodeStatus = n
 		if n.Err != nil {
-			list[i].Err = n.Err.Error()
+			list[i].Err = secret.Quoted(n.Err.Error())
 		}
 	}
 	e := json.NewEncoder(cmp.Or(c.result, c.stdout))
@@ -67,7 +67,7 @@ func (c *command) printStatusTable(nodes []loadgen.NodeStatus) error {
 			if why == nil {
 				why = n.Err
 			}
-			fmt.Fprintf(w, "%d\t%s\t%v\n", n.Node, n.Addr, why)
+			fmt.Fprintf(w, "%d\t%s\t%v\n", n.Node, n.Addr, secret.Quoted(why.Error()))
 			continue
 		}
 		role := "follower"

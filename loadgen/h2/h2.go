@@ -17,6 +17,8 @@ import (
 	"golang.org/x/net/http2"
 	"golang.org/x/net/http2/hpack"
 	"google.golang.org/grpc/codes"
+
+	"raftrig/internal/text/secret"
 )
 
 const (
@@ -71,7 +73,7 @@ func (s Status) Error() string {
 	if s.Reset != http2.ErrCodeNo {
 		return fmt.Sprintf("the node reset the stream: %v", s.Reset)
 	}
-	return fmt.Sprintf("the node ended the stream: %v %.200q", s.Code, s.Text)
+	return fmt.Sprintf("the node ended the stream: %v %q", s.Code, secret.Head(s.Text, 200))
 }
 
 // Stream is one of a connection. It is the caller's, for one call after the other.

@@ -9,6 +9,7 @@ import (
 
 	"raftrig/internal/load/httpapi"
 	"raftrig/internal/load/httpclient"
+	"raftrig/internal/text/secret"
 	"raftrig/loadgen"
 	"raftrig/loadgen/cli"
 	"raftrig/record"
@@ -34,6 +35,7 @@ func Main(args []string, stdout, stderr io.Writer) int {
 		fmt.Fprintln(stderr, usage)
 		return 2
 	}
+	secret.Learn(httpapi.Secrets(variables)...)
 	d, err := httpapi.Parse(variables)
 	if err == nil {
 		if verb != "conformance" {
@@ -43,7 +45,7 @@ func Main(args []string, stdout, stderr io.Writer) int {
 			return 0
 		}
 	}
-	fmt.Fprintf(record.Printable(stderr), "%s-client: %v\n", variables["PRODUCT"], err)
+	fmt.Fprintf(record.Printable(stderr), "%s-client: %v\n", variables["PRODUCT"], secret.Hide(err.Error()))
 	if errors.As(err, new(*loadgen.UsageError)) {
 		return 2
 	}

@@ -10,6 +10,7 @@ import (
 	"unsafe"
 
 	"raftrig/internal/load/textvalue"
+	"raftrig/internal/text/secret"
 	"raftrig/loadgen"
 )
 
@@ -78,7 +79,7 @@ const maxVersion = 80
 func (d *Description) NodeStatus(r Reply, n Node, nodes []Node) (status loadgen.NodeStatus, unread error) {
 	expect := func(name string, s *Selector, what string, use func(text string) bool) {
 		if text := new(Decoder).take(s, r.Body); s != nil && !use(text) && unread == nil {
-			unread = loadgen.Usagef("%s: selects %.60q in the status of node %d: select %s, or remove the variable", name, text, n.ID, what)
+			unread = loadgen.Usagef("%s: selects %.60q in the status of node %d: select %s, or remove the variable", name, secret.Head(text, 240), n.ID, what)
 		}
 	}
 	number := func(into *uint64) func(string) bool {
@@ -100,7 +101,7 @@ func (d *Description) NodeStatus(r Reply, n Node, nodes []Node) (status loadgen.
 	})
 	expect("STATUS_VERSION", d.Version, "a short text", func(text string) bool {
 		if len(text) <= maxVersion && !strings.ContainsFunc(text, unicode.IsControl) {
-			status.Version = strings.Clone(text)
+			status.Version = strings.Clone(secret.Hide(text))
 		}
 		return status.Version != ""
 	})
@@ -126,7 +127,7 @@ func (d *Description) LeadsSees(r Reply) string {
 	for word := range strings.FieldsSeq(d.Leads.source) {
 		if at, err := parsePlace(word); err == nil {
 			if text, present := at.in(r.Body); present {
-				return fmt.Sprintf("%s is %.60q", word, text)
+				return fmt.Sprintf("%s is %.60q", word, secret.Head(text, 240))
 			}
 			return word + " is absent"
 		}

@@ -22,7 +22,7 @@ func show(r httpapi.Reply) string {
 }
 
 func shorten(text string) string {
-	line := secret.Hide(strings.Join(strings.Fields(text[:min(len(text), 8*maxShown)]), " "))
+	line := secret.Hide(strings.Join(strings.Fields(secret.Head(text, 8*maxShown)), " "))
 	if len(line) > maxShown || len(text) > 8*maxShown {
 		line = fmt.Sprintf("%s... (%d bytes)", line[:min(len(line), maxShown)], len(text))
 	}

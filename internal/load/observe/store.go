@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"raftrig/internal/results/signals"
+	"raftrig/internal/text/secret"
 	"raftrig/record"
 )
 
@@ -48,7 +49,7 @@ func newFeed(source signals.Source) *feed {
 
 func (f *feed) miss(line string) {
 	if len(f.missing) < maxMissing {
-		if line = fmt.Sprintf("%.400s", line); !slices.Contains(f.missing, line) {
+		if line = fmt.Sprintf("%.400s", secret.Hide(line)); !slices.Contains(f.missing, line) {
 			f.missing = append(f.missing, line)
 		}
 	}

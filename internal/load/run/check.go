@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"raftrig/internal/results/redact"
 	"raftrig/loadgen"
 	"raftrig/record"
 )
@@ -43,6 +44,7 @@ func (r *Run) Check(ctx context.Context) *record.Run {
 	for _, check := range checks {
 		check(r, ctx, run)
 	}
+	redact.Learned(run)
 	return run
 }
 

@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"raftrig/internal/load/clienterror"
+	"raftrig/internal/text/secret"
 	"raftrig/record"
 )
 
@@ -41,11 +42,12 @@ func (c *console) refusal(err error) {
 func (c *console) line(text string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	fmt.Fprintln(c.out, text)
+	fmt.Fprintln(record.Printable(c.out), secret.Hide(text))
 }
 
 func (c *console) progress(p record.Progress) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	p.Line = secret.Hide(p.Line)
 	_ = json.NewEncoder(c.out).Encode(p)
 }

@@ -14,6 +14,7 @@ import (
 	"raftrig/internal/load/observe"
 	"raftrig/internal/load/target"
 	"raftrig/internal/results/diagnosis"
+	"raftrig/internal/results/redact"
 	"raftrig/internal/text/terminal"
 	"raftrig/loadgen"
 	"raftrig/record"
@@ -51,6 +52,7 @@ func Watch(ctx context.Context, t *target.Target, stderr io.Writer, window time.
 	run.Observed = watch.Stop()
 	run.Cluster.LeaderAfter, run.Cluster.TermAfter = cluster.Leader(r.cluster.Ask(loadgen.Polling(context.WithoutCancel(ctx))))
 	surveyAgain(ctx, run)
+	redact.Learned(run)
 	run.Diagnosis = diagnosis.Of(run)
 	return run, nil
 }

@@ -25,7 +25,7 @@ func (t *Target) Reported(nodes []loadgen.NodeStatus) record.Cluster {
 		}
 		node := record.Node{ID: n.Node, Addr: n.Addr, Version: n.Version, Settings: secret.Settings(n.Settings), Build: n.Build}
 		if n.Err != nil {
-			node.Err = secret.Hide(n.Err.Error())
+			node.Err = secret.Quoted(n.Err.Error())
 		}
 		c.Nodes = append(c.Nodes, node)
 	}

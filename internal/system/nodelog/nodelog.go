@@ -2,6 +2,7 @@
 package nodelog
 
 import (
+	"bufio"
 	"encoding/json"
 	"errors"
 	"io"
@@ -14,11 +15,13 @@ import (
 
 // Save copies the logs in a product's run directory to dir, without secrets.
 func Save(run, dir string) error {
-	// fleet keeps the nodes' command in this file. Without it, secrets are recognized by their names.
-	var launch struct{ Argv []string }
-	text, _ := os.ReadFile(filepath.Join(run, "cluster"))
-	_ = json.Unmarshal(text, &launch)
-	filter := secret.WithEnvironment(launch.Argv...)
+	// fleet keeps the nodes' command and their secrets in these files.
+	var launch struct{ Argv, Secrets []string }
+	for _, name := range []string{"cluster", "setup"} {
+		text, _ := os.ReadFile(filepath.Join(run, name))
+		_ = json.Unmarshal(text, &launch)
+	}
+	filter := secret.WithEnvironment(launch.Argv...).With(launch.Secrets...)
 	names, err := fs.Glob(os.DirFS(run), "node*.log")
 	for _, name := range names {
 		log := filepath.Join(run, name)
@@ -37,8 +40,11 @@ func joinTails(path string, filter secret.Filter, files ...string) error {
 	filtered := filter.Writer(to)
 	for _, file := range files {
 		if from, missing := os.Open(file); missing == nil {
-			_, _ = from.Seek(-tailBytes, io.SeekEnd) // fails for a shorter file
-			_, copyErr := io.Copy(filtered, io.LimitReader(from, tailBytes))
+			tail := bufio.NewReader(io.LimitReader(from, tailBytes))
+			if _, shorter := from.Seek(-tailBytes, io.SeekEnd); shorter == nil {
+				_, _ = tail.ReadSlice('\n') // it may begin within a secret
+			}
+			_, copyErr := io.Copy(filtered, tail)
 			err = errors.Join(err, copyErr, from.Close())
 		}
 	}

@@ -60,11 +60,13 @@ func learn(values, variables []string) {
 func Learn(values ...string) { learn(values, nil) }
 
 // LearnVariable is Learn for a user's variable that a secret is made of. Its name then counts as
-// that of a secret too.
-func LearnVariable(name, value string) {
-	if usable([]string{value}) != nil && !isSetting(value) {
-		learn([]string{value}, []string{name})
+// that of a secret too. It reports false, and learns nothing, for a harmless value such as 1.
+func LearnVariable(name, value string) bool {
+	if usable([]string{value}) == nil || isSetting(value) {
+		return false
 	}
+	learn([]string{value}, []string{name})
+	return true
 }
 
 // Known returns the Filter for settings and for raftrig's own sentences, in which a password such

@@ -62,7 +62,7 @@ func ofNamed(name, value string) []string {
 	} else if isUser(name) {
 		return nil // a name such as root is also in paths
 	}
-	return []string{value}
+	return []string{strings.TrimPrefix(strings.TrimPrefix(value, "Bearer "), "Basic ")}
 }
 
 func isUser(name string) bool {

@@ -1,0 +1,46 @@
+// Package redact masks the secrets in the texts of a record.
+package redact
+
+import (
+	"reflect"
+	"slices"
+
+	"raftrig/internal/text/secret"
+)
+
+// Record changes a *record.Run in place. It applies known to the texts that may quote a server.
+// Elsewhere, a password such as "memory" would change what the record means, so secrets are only
+// recognized by their names there.
+func Record(run any, known secret.Filter) { hideIn(reflect.ValueOf(run), secret.Filter{}, known) }
+
+// Learned is Record for a run that this process is making.
+func Learned(run any) {
+	if known := secret.Known(); !known.IsZero() {
+		Record(run, known)
+	}
+}
+
+func hideIn(v reflect.Value, f, known secret.Filter) {
+	switch v.Kind() {
+	case reflect.String:
+		if hidden := f.Hide(v.String()); hidden != v.String() { // a partial record shares texts with its run
+			v.SetString(hidden)
+		}
+	case reflect.Pointer:
+		hideIn(v.Elem(), f, known)
+	case reflect.Slice:
+		for i := range v.Len() {
+			hideIn(v.Index(i), f, known)
+		}
+	case reflect.Struct:
+		for i := range v.NumField() {
+			switch field := v.Type().Field(i); {
+			case !field.IsExported() || slices.Contains([]string{"Series", "Tenths", "Signals", "Histogram"}, field.Name): // numbers
+			case slices.Contains([]string{"Log", "Err", "Abandoned", "Reason", "Text", "Absent", "Behind", "Missing"}, field.Name):
+				hideIn(v.Field(i), known, known)
+			default:
+				hideIn(v.Field(i), f, known)
+			}
+		}
+	}
+}

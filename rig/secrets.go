@@ -1,0 +1,125 @@
+package rig
+
+import (
+	"cmp"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"raftrig/internal/load/httpapi"
+	"raftrig/internal/option"
+	"raftrig/internal/text/secret"
+	"raftrig/internal/text/textfile"
+)
+
+var (
+	makeAssignmentRE = regexp.MustCompile(`(?m)^[ \t]*(?:(?:export|override) +)*([\w.-]+)[ \t]*[:?+!]*=[ \t]*((?:\\\n|.)*)`)
+	makeReferenceRE  = regexp.MustCompile(`\$[({]([\w.-]+)[)}:]`)
+	// nodeValueRE matches the placeholders whose values only a node's host knows.
+	nodeValueRE = regexp.MustCompile(`\{(id|addr|data|dir|memory|root|home)(:\d+)?\}`)
+)
+
+// learnSecrets has this process, and the programs that it runs, mask the product's secrets. It
+// also returns them. config has the values of SERVER_CONFIG's placeholders, if make was asked for them.
+func (c *call) learnSecrets(config map[string]string) []string {
+	text := ""
+	if c.hasConfig() {
+		text = regularFile(c.configFile()) // not c.template, which would keep a file that the build may yet change
+	}
+	assigned := makeAssignments(regularFile(filepath.Join(c.Folder, "Makefile")))
+	variables := c.ownVariables(assigned, text)
+	text = configOptionRE.ReplaceAllStringFunc(text, func(placeholder string) string {
+		if placeholder[0] != '{' {
+			return placeholder
+		}
+		name := strings.Trim(placeholder, "{}")
+		return cmp.Or(config[name], variables[name], "\x00")
+	})
+	described, _ := httpapi.SplitArgs(c.fields["client-flags"])
+	values := slices.Concat(httpapi.Secrets(described), secret.OfArgs(c.fields["server"]...), secret.OfConfig(nodeValueRE.ReplaceAllString(text, "\x00")))
+	if file, _ := option.Lookup("LOGIN").Parse(c.value("LOGIN")); file != "" {
+		values = append(values, secret.OfLogin(regularFile(c.fromRoot(file)))...)
+	}
+	values = slices.DeleteFunc(values, func(v string) bool { return v == c.Name })
+	secret.Learn(values...)
+
+	inHeaders, whole := headerVariables(assigned), strings.Join(values, "\n")
+	for name, value := range variables {
+		if value != c.Name && (inHeaders[name] || strings.Contains(whole, value)) && secret.LearnVariable(name, value) {
+			values = append(values, value)
+		}
+	}
+	slices.Sort(values)
+	return slices.Compact(values)
+}
+
+// learnSecretsOnce precedes every use of a description.
+func (c *call) learnSecretsOnce() {
+	_, _ = c.once("secrets\x00"+strings.Join(c.options(), "\x00"), func() (string, error) {
+		c.learnSecrets(nil)
+		return "", nil
+	})
+}
+
+// regularFile returns "" for a file that cannot be read, which its user reports, and for a pipe,
+// which can be read only once.
+func regularFile(path string) string {
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
+		return ""
+	}
+	text, _ := textfile.Read(path, 1<<20)
+	return string(text)
+}
+
+// makeAssignments returns the right-hand sides of each variable as they are written.
+func makeAssignments(makefile string) map[string]string {
+	assigned := map[string]string{}
+	for _, m := range makeAssignmentRE.FindAllStringSubmatch(commentRE.ReplaceAllString(makefile, "$1"), -1) {
+		assigned[m[1]] = strings.TrimSpace(assigned[m[1]] + " " + m[2])
+	}
+	return assigned
+}
+
+// headerVariables returns the variables that secret headers are made of. A function of make may have
+// changed their values beyond recognition.
+func headerVariables(assigned map[string]string) map[string]bool {
+	found := map[string]bool{}
+	var follow func(name string)
+	follow = func(name string) {
+		for _, m := range makeReferenceRE.FindAllStringSubmatch(assigned[name], -1) {
+			if !found[m[1]] {
+				found[m[1]] = true
+				follow(m[1])
+			}
+		}
+	}
+	for name := range assigned {
+		if header, ok := strings.CutPrefix(name, "HTTP_HEADER."); ok && !secret.IsPublicHeader(header) {
+			follow(name)
+		}
+	}
+	return found
+}
+
+// ownVariables returns the variables that are set for the Makefile or the configuration, except raftrig's options.
+func (c *call) ownVariables(assigned map[string]string, config string) map[string]string {
+	variables := map[string]string{}
+	names := slices.Clone(c.uses)
+	for _, m := range configOptionRE.FindAllStringSubmatch(config, -1) {
+		names = append(names, m[1])
+	}
+	for _, name := range names {
+		if variables[name] = os.Getenv(name); variables[name] == "" && !strings.Contains(assigned[name], "$") {
+			variables[name] = assigned[name]
+		}
+	}
+	file, _, _ := option.Product{Name: c.Name, Uses: c.uses}.ReadEnv(c.EnvFiles()...) // make has reported a bad file
+	for _, v := range slices.Concat(file, c.vars) {
+		variables[v.Name] = v.Value
+	}
+	maps.DeleteFunc(variables, func(name, value string) bool { return value == "" || option.Lookup(name) != nil })
+	return variables
+}
