@@ -264,7 +264,10 @@ func (f *Fleet) Logs(ctx context.Context, tail int, follow bool, w io.Writer) er
 // log writes one node's log without secrets.
 func (f *Fleet) log(ctx context.Context, n Node, tail int, follow bool, w io.Writer) error {
 	_, launch, _ := f.inv.Reload() // without it, secrets are recognized by their names
-	filtered := secret.WithEnvironment(launch.Argv...).Writer(w)
+	if launch.Setup != nil {
+		secret.Learn(launch.Setup.Secrets...)
+	}
+	filtered := secret.WithEnvironment(slices.Concat(launch.Env, launch.Argv)...).Writer(w)
 	r, err := f.do(ctx, n, wire.Request{Verb: "run", Command: Command{Argv: tailOf(tail, follow)}, Stdout: filtered})
 	err = cmp.Or(err, filtered.Close())
 	switch {

@@ -12,6 +12,7 @@ import (
 
 	"raftrig/fleet/internal/wire"
 	"raftrig/internal/started"
+	"raftrig/internal/text/secret"
 )
 
 // hintEvery is how long nodes may take to open their ports before a start remarks on them.
@@ -38,10 +39,14 @@ func (f *Fleet) ports(ctx context.Context) ports {
 	return ports{launch.Setup, nodes}
 }
 
-// env tells a client which nodes are raftrig's. That includes those which a fault script may start later.
+// env tells a client the secrets to mask, and which nodes are raftrig's. That includes those which
+// a fault script may start later.
 func (p ports) env() []string {
+	if p.Setup != nil {
+		secret.Learn(p.Secrets...)
+	}
 	if !slices.ContainsFunc(p.nodes, func(n *wire.Ports) bool { return n != nil && n.Alive }) {
-		return nil
+		return secret.Environ()
 	}
 	nodes := map[int]started.Node{}
 	for i, n := range p.nodes {
@@ -52,7 +57,7 @@ func (p ports) env() []string {
 		}
 	}
 	text, _ := json.Marshal(nodes)
-	return []string{started.Env + "=" + string(text)}
+	return append(secret.Environ(), started.Env+"="+string(text))
 }
 
 // hint returns a likely reason why these nodes are not ready, or "". If it is certain, they never will be.

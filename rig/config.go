@@ -25,19 +25,7 @@ var configOptionRE = regexp.MustCompile(`[$\\]?\{([A-Z][A-Z0-9_]*)\}`)
 func (t template) active() string { return launch.CommentRE.ReplaceAllString(t.text, "") }
 
 func (t template) uses(name string) bool {
-	return regexp.MustCompile(`(^|[^$\\])\{` + regexp.QuoteMeta(name) + `\}`).MatchString(t.active())
-}
-
-// entry returns the value of a top-level key of YAML, and whether the key occurs at all. The
-// value is empty unless a single plain line sets it.
-func (t template) entry(key string) (value string, found bool) {
-	key = regexp.QuoteMeta(key)
-	mentions := regexp.MustCompile(`(?i)(^|[^\w-])`+key+`["']?\s*:`).FindAllString(t.active(), 2)
-	if m := regexp.MustCompile(`(?m)^` + key + `:[ \t]+["']?([^\s"']+)["']?[ \t]*(?: #.*)?$`).FindStringSubmatch(t.text); m != nil && len(mentions) == 1 {
-		return m[1], true
-	}
-	blank := regexp.MustCompile(`(?m)^` + key + `:\s*(""|'')?\s*(\n\S|\z)`).MatchString(t.active())
-	return "", len(mentions) > 1 || mentions != nil && !blank
+	return regexp.MustCompile(`(^|[^$\\])\{` + regexp.QuoteMeta(name) + `\}`).MatchString(launch.TrailingCommentRE.ReplaceAllString(t.active(), "$1"))
 }
 
 func (d *description) hasConfig() bool { return strings.Contains(d.word("server"), "{config}") }

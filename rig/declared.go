@@ -50,8 +50,9 @@ func (c *call) setup() (*launch.Setup, error) {
 	if s.Options, err = c.optionsIn(t); err != nil {
 		return nil, err
 	}
-	if err := c.declareConfig(s, t); err != nil || builtIn {
-		return s, err
+	s.Secrets = c.learnSecrets(s.Options)
+	if c.declareConfig(s, t); builtIn {
+		return s, nil
 	}
 	s.Durable, s.Program, s.Command = c.word("declared-durable"), c.programHash(), c.commandSettings()
 	if err := cmp.Or(c.declareElections(s), c.checkConfigUsed()); err != nil && c.unmodified() {
@@ -105,34 +106,23 @@ func (c *call) declareElections(s *launch.Setup) error {
 	return nil
 }
 
-// declareConfig identifies a template with its options, and reads the entries that the Makefile asks for.
-func (c *call) declareConfig(s *launch.Setup, t template) error {
-	s.Settings, s.Config = map[string]string{}, map[string]string{}
+// declareConfig identifies a template with its options, and names the entries that the Makefile asks for.
+func (c *call) declareConfig(s *launch.Setup, t template) {
+	s.Settings = map[string]string{}
 	if t.file == "" {
-		return nil
+		return
 	}
 	s.Settings[launch.ConfigHash] = hashOf(secret.Filter{}.Hide(t.text))
 	var options []string
-	pairs := []string{"{data}", s.Data}
 	for _, name := range slices.Sorted(maps.Keys(s.Options)) {
-		if pairs = append(pairs, "{"+name+"}", s.Options[name]); !strings.HasSuffix("_"+name, "_PORT") {
-			options = append(options, name+"="+secret.Setting(name, s.Options[name]))
+		if !strings.HasSuffix("_"+name, "_PORT") {
+			options = append(options, name+"="+secret.Filter{}.Setting(name, s.Options[name]))
 		}
 	}
 	if options != nil {
 		s.Settings["config-options-hash"] = hashOf(options...)
 	}
-	for i, key := range c.fields["config-folders"] {
-		if value, found := t.entry(key); i == 0 && (!found || !t.uses("data")) || value != "" && !strings.HasPrefix(value+"/", "{data}/") {
-			return usagef("%s: %s must be {data} or a folder in it, so that each node and cluster has its own: see the sample in %s", t.file, key, c.Folder)
-		}
-	}
-	for _, key := range slices.Concat(c.fields["config-folders"], c.fields["config-entries"]) {
-		if value, found := t.entry(key); found {
-			s.Config[key] = strings.NewReplacer(pairs...).Replace(value)
-		}
-	}
-	return nil
+	s.Folders, s.Entries = c.fields["config-folders"], c.fields["config-entries"]
 }
 
 // hashOf is for texts without their secrets, which could be guessed from a published hash.
@@ -142,7 +132,7 @@ func hashOf(texts ...string) string {
 
 // commandSettings tell commands apart, whatever their folders, their PORT and the name of their program.
 func (c *call) commandSettings() map[string]string {
-	text := strings.Join(secret.Args(c.fields["server"]), "\x00")
+	text := strings.Join(secret.Filter{}.Args(c.fields["server"]), "\x00")
 	for _, place := range []string{c.word("declared-program"), c.word("data"), c.Bin(""), c.Folder, c.Root} {
 		text = strings.ReplaceAll(text, place, "/")
 	}

@@ -38,6 +38,8 @@ func (c *call) learnSecrets(config map[string]string) []string {
 		name := strings.Trim(placeholder, "{}")
 		return cmp.Or(config[name], variables[name], "\x00")
 	})
+	env, _ := splitCommand(c.fields["server"])
+	text += "\n" + strings.Join(env, "\n")
 	described, _ := httpapi.SplitArgs(c.fields["client-flags"])
 	values := slices.Concat(httpapi.Secrets(described), secret.OfArgs(c.fields["server"]...), secret.OfConfig(nodeValueRE.ReplaceAllString(text, "\x00")))
 	if file, _ := option.Lookup("LOGIN").Parse(c.value("LOGIN")); file != "" {

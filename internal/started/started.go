@@ -17,6 +17,9 @@ const ConfigHash = "config-hash"
 // CommentRE matches the lines of a template that are not filled in.
 var CommentRE = regexp.MustCompile(`(?m)^[ \t]*(#|//).*`)
 
+// TrailingCommentRE matches a line that ends in a comment. Its groups are the two parts.
+var TrailingCommentRE = regexp.MustCompile(`(?m)^((?:"(?:[^"\\\n]|\\.)*"|'[^'\n]*'|[^"'\n])*?)([ \t](?:#|//).*)`)
+
 // Declared is what was known of a node when it started. It has no secrets.
 type Declared struct {
 	Durable string `json:",omitempty"`
@@ -24,8 +27,8 @@ type Declared struct {
 	Program string `json:",omitempty"`
 	// Settings apply unless the server reports them, and Command only if it reports none at all.
 	Settings, Command map[string]string `json:",omitempty"`
-	// Config has the entries of SERVER_CONFIG that the product's client interprets. A value is
-	// empty if it could not be read.
+	// Config has the entries of SERVER_CONFIG that the product's client interprets. An older
+	// release left a value empty if it could not read it.
 	Config map[string]string `json:",omitempty"`
 }
 
@@ -45,6 +48,11 @@ type Setup struct {
 	// placeholders in capitals. They may hold secrets.
 	File, Template string
 	Options        map[string]string
+	// Folders and Entries are the keys of a YAML file that go into Config. Folders must be in
+	// {data}, and the first is required.
+	Folders, Entries []string `json:",omitempty"`
+	// Secrets are masked in what the nodes log and reply, also by later commands.
+	Secrets []string `json:",omitempty"`
 }
 
 // UsageError is a mistake in the Makefile that the client has found on the started nodes.

@@ -33,8 +33,13 @@ func (x Expander) Config() (string, error) {
 			b.WriteString(line + "\n")
 			continue
 		}
-		for _, filled := range f.copies(line) {
-			b.WriteString(filled + "\n")
+		copies, comment := f.copies(line), ""
+		if m := started.TrailingCommentRE.FindStringSubmatch(line); f.err != nil && m != nil { // a comment may have any braces
+			f.err = nil
+			copies, comment = f.copies(m[1]), m[2]
+		}
+		for _, filled := range copies {
+			b.WriteString(filled + comment + "\n")
 		}
 		if f.err != nil {
 			return "", fmt.Errorf("%s:%d: %s: %w", x.Setup.File, i+1, output.Shorten(f.wrong), f.err)
@@ -105,9 +110,11 @@ func (inv Inventory) keepSetup(dir string, s *started.Setup) error {
 		return os.RemoveAll(setupFile(dir))
 	}
 	for _, n := range inv.Nodes {
-		if _, err := (Expander{Inv: inv, Node: n, Home: "~", Setup: s}).Config(); err != nil {
+		d, err := Expander{Inv: inv, Node: n, Root: "/raftrig", Dir: "/raftrig/node", Home: "/raftrig/home", Setup: s}.Declared()
+		if err != nil {
 			return err
 		}
+		s.Declared = d // the last node's stands for the spares that have not started
 	}
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err

@@ -20,13 +20,21 @@ type applied struct {
 	Argv     []string
 	Data     string
 	Declared *started.Declared
+	Secrets  []string `json:",omitempty"`
 	Env      []string `json:",omitempty"`
 	Workdir  string   `json:",omitempty"`
 }
 
-func (l *Host) applied(n inventory.Node, argv []string) (a applied) {
+func (l *Host) applied(n inventory.Node, argv []string) applied {
+	if a := l.lastApplied(n); slices.Equal(a.Argv, argv) {
+		return a
+	}
+	return applied{}
+}
+
+func (l *Host) lastApplied(n inventory.Node) (a applied) {
 	text, _ := os.ReadFile(l.File(n, ".setup"))
-	if json.Unmarshal(text, &a) != nil || !slices.Equal(a.Argv, argv) {
+	if json.Unmarshal(text, &a) != nil {
 		return applied{}
 	}
 	return a
@@ -35,7 +43,11 @@ func (l *Host) applied(n inventory.Node, argv []string) (a applied) {
 // resolve fills in the placeholders of x's Setup.
 func resolve(x inventory.Expander, argv []string) (a applied, err error) {
 	s := x.Setup
-	a = applied{Argv: argv, Declared: &s.Declared}
+	declared, err := x.Declared()
+	if err != nil {
+		return a, err
+	}
+	a = applied{Argv: argv, Declared: &declared, Secrets: s.Secrets}
 	if s.Data != "" {
 		folder, err := x.Expand([]string{s.Data})
 		if err != nil {

@@ -11,6 +11,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
 	"syscall"
 	"time"
 
@@ -148,6 +149,7 @@ func (l *Host) Start(ctx context.Context, req wire.Request) (wire.Status, error)
 	if setup.Workdir != "" {
 		cmd.Env = append(cmd.Env, "PWD="+setup.Workdir)
 	}
+	cmd.Env = slices.DeleteFunc(cmd.Env, func(v string) bool { return strings.HasPrefix(v, secret.Env+"=") })
 	cmd.Stdout, cmd.Stderr = log, log
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	if req.DieWithParent {
@@ -352,7 +354,7 @@ func (l *Host) ExitError(n inventory.Node, how string) error {
 // HideSecrets filters a part of a node's log.
 func (l *Host) HideSecrets(n inventory.Node, log []byte) []byte {
 	started, _ := proc.ReadPIDFile(l.File(n, ".pid")) // without it, secrets are recognized by their names
-	return []byte(secret.WithEnvironment(started.Argv...).Hide(string(log)))
+	return []byte(secret.WithEnvironment(started.Argv...).With(l.lastApplied(n).Secrets...).Hide(string(log)))
 }
 
 func (l *Host) recover(n inventory.Node) error {
