@@ -68,14 +68,16 @@ MVN = mvn -B -ntp -f server/pom.xml -DoutputFolder=$(BIN)/aeron-$(1)
 # package,FOLDER[,VERSION] builds the jar there, by default with the Aeron version of pom.xml.
 # It compiles no tests, because one uses internals of that version.
 package = $(call MVN,$(call quote,$(1))) -q -Dmaven.test.skip=true $(if $(2),$(call quote,-Daeron.version=$(2))) package >&2
+# Each release has its own folder, because compiled classes keep its constants, such as its version.
+build-folder = build-$(or $(rig-version),$(rig-default-version))
 # Maven takes seconds to find that there is nothing to do, so make decides, and find again after
 # waiting for another build. The jar is moved into place, for a JVM that runs from it must not see it change.
 server: $(jar) $(LAUNCHER) ## build bin/aeron-server.jar and its launcher alone
 $(LAUNCHER): server/jvm.sh
 	@mkdir -p $(BIN) && cp $< $@.$$$$ && chmod +x $@.$$$$ && mv $@.$$$$ $@
 $(jar): server/pom.xml $(wildcard ../gateway/java/src/main/java/raftrig/gateway/Jit.java) $(shell find server/src/main -type f) | lacking
-	@$(call rig-lock,$(BIN)/aeron-build$(rig-suffix)) && if [ -n "$$(find $^ -newer $@ 2>&1)" ]; then $(BUILDING) && \
-	$(call package,build$(rig-suffix),$(rig-version)) && mv $(BIN)/aeron-build$(rig-suffix)/aeron-server.jar $@; fi
+	@$(call rig-lock,$(BIN)/aeron-$(build-folder)) && if [ -n "$$(find $^ -newer $@ 2>&1)" ]; then $(BUILDING) && \
+	$(call package,$(build-folder),$(rig-version)) && mv $(BIN)/aeron-$(build-folder)/aeron-server.jar $@; fi
 
 check: | lacking ## the server's own tests
 	@$(call MVN,check) test

@@ -28,4 +28,4 @@ advice.server-cpu := choose an aeron.threading.mode with no more spinning thread
 advice.slow-apply := profile ClusteredService.onSessionMessage | cost: none
 advice.snapshots := request fewer with ClusterTool, and shorten ClusteredService.onTakeSnapshot | cost: a longer log, and slower restarts
 
-bug.aeron-older-leader := a voter follows an older leader, and cannot rejoin | in: 1.51.0 | violates: recovers | text: cannot extend recording | see: docs/bugs.md
+bug.aeron-older-leader := a voter follows an older leader, and cannot rejoin | in: 1.47.4 to 1.51.0 | violates: recovers | text: cannot extend recording | see: docs/bugs.md

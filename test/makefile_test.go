@@ -144,7 +144,7 @@ func TestLongBuildsAreAnnounced(t *testing.T) {
 	for name, text := range map[string]string{
 		"path/go": "", "path/c++": "", "path/protoc": "", "path/java": "", "include/brpc/server.h": "", "include/braft/raft.h": "",
 		"path/cargo": "f=$BIN/openraft-build/release/openraft-server; mkdir -p ${f%/*}; [ -e $f ] || : >$f",
-		"path/mvn":   "mkdir -p $BIN/aeron-build; : >$BIN/aeron-build/aeron-server.jar",
+		"path/mvn":   "for a; do case $a in -DoutputFolder=*) : >${a#*=}/aeron-server.jar;; esac; done",
 		"path/cmake": `[ -e $4/Makefile ] || : >$4/CMakeCache.txt
 			printf 'braft-server:\n\t@[ -e $(BIN)/$@ ] || : >$(BIN)/$@' >$4/Makefile`,
 		"openraft/server/src/a": "", "openraft/server/Cargo.toml": "", "openraft/server/Cargo.lock": "",

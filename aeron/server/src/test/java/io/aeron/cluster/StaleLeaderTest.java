@@ -50,7 +50,7 @@ class StaleLeaderTest {
             // Without a unanimous vote, the candidate too waits for this timeout before it announces itself.
             long now = context.electionTimeoutNs();
             voter.doWork(now);
-            voter.onNewLeadershipTerm(1, 2, LONG, -1, 2, LONG, LONG, 0, 0, 0, OLD_LEADER, 0, true);
+            voter.onNewLeadershipTerm(1, 2, LONG, -1, 2, LONG, LONG, 0, 0, OLD_LEADER, 0, true);
             voter.doWork(now);
 
             assertEquals(3, votes.candidateTerm().candidateTermId());
