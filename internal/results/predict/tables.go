@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"raftrig/internal/results"
+	"raftrig/internal/results/figures"
 	"raftrig/internal/text/cell"
 )
 
@@ -22,7 +23,7 @@ func WriteFormulas(w io.Writer, fits []*Fit) error {
 	ignored := map[string]int{}
 	var fitted []observation
 	for _, f := range fits {
-		row := []string{f.Product, "-", "-", "-", strconv.Itoa(f.Used), "-", f.LeftOut.String()}
+		row := []string{cmp.Or(figures.ShortVersion(f.Setup.Version), f.Product), "-", "-", "-", strconv.Itoa(f.Used), "-", f.LeftOut.String()}
 		if f.P50 != nil {
 			row[1], row[5] = f.P50.Formula.String(), fmt.Sprintf("%.0f%%", 100*f.P50.Residual)
 			fitted = append(fitted, observation{Point: f.P50.Range.Min}, observation{Point: f.P50.Range.Max})

@@ -67,6 +67,17 @@ func (d distances) described(product string) record.Identity {
 	return nil
 }
 
+func (d distances) release(product string) string {
+	return release(product, distances{product: d[product]}.runs())
+}
+
+// release names a product by the releases that its runs measured, which need not be its default.
+func release(product string, runs []*record.Run) string {
+	names := results.Map(runs, func(r *record.Run) string { return cmp.Or(figures.ShortVersion(r.Identity()["version"]), product) })
+	slices.Sort(names)
+	return strings.Join(slices.Compact(names), " and ")
+}
+
 // writeProducts writes one table, with the libraries above the whole systems, each sorted by name.
 func writeProducts(w io.Writer, header []string, products iter.Seq[string], described func(string) record.Identity, row func(product string) []string) error {
 	rows := [][]string{header}
@@ -130,7 +141,7 @@ func (d distances) writeDetail(w io.Writer) error {
 	header := append([]string{floorPreset}, survey.RepeatsHeader...)
 	header[slices.Index(header, "spread")] += " at " + figures.Rate(float64(d.rates()[0])) + "/s"
 	return cmp.Or(writeProducts(w, header, maps.Keys(d), d.described, func(product string) []string {
-		return append([]string{cell.Markdown(product)}, d[product][floorPreset].Cells()...)
+		return append([]string{cell.Markdown(d.release(product))}, d[product][floorPreset].Cells()...)
 	}), figures.OriginsOf(d.runs()).Write(w))
 }
 
@@ -140,7 +151,7 @@ func (d distances) writeCeilings(w io.Writer) error {
 		for _, preset := range conditions.PresetNames() {
 			if r, ok := d[product][preset]; ok {
 				share, exact := survey.Tolerance(r.Highest(), results.RateTie)
-				rows = append(rows, []string{cell.Markdown(product), preset, r.Ceiling(), strings.TrimSpace(tolerated(r.Highest(), fmt.Sprintf("%.0f%%", 100*share), exact))})
+				rows = append(rows, []string{cell.Markdown(d.release(product)), preset, r.Ceiling(), strings.TrimSpace(tolerated(r.Highest(), fmt.Sprintf("%.0f%%", 100*share), exact))})
 			}
 		}
 	}

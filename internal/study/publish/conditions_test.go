@@ -12,6 +12,7 @@ import (
 	"testing/fstest"
 
 	"raftrig/internal/study/survey"
+	"raftrig/record"
 )
 
 // Only a calibration ties the latencies to one CPU model, and an older release stored none.
@@ -44,5 +45,19 @@ func TestLatenciesOfTwoHosts(t *testing.T) {
 	put(t, dir, map[string]string{"conditions/host.jsonl": `{"write_us":300,"cores":2}`})
 	if err := f.conditions(dir, page, page); err == nil || !strings.Contains(err.Error(), "share one calibration") {
 		t.Errorf("with a calibration: %v", err)
+	}
+}
+
+// A row that mixes releases must not carry the name of one.
+func TestRowsNameTheirReleases(t *testing.T) {
+	of := func(version string) *record.Run {
+		return &record.Run{Product: "p", Cluster: record.Cluster{Versions: map[string]string{"p": version}, Nodes: []record.Node{{ID: 1, Version: version}}}}
+	}
+	d := distances{
+		"p": {floorPreset: {All: []*record.Run{of("lib v2"), of("lib v2")}}, "continental": {All: []*record.Run{of("lib v1")}}},
+		"q": {floorPreset: {All: []*record.Run{{Product: "q"}}}},
+	}
+	if p, q := d.release("p"), d.release("q"); p != "lib v1 and lib v2" || q != "q" {
+		t.Errorf("the rows are named %q and %q", p, q)
 	}
 }

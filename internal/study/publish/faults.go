@@ -1,11 +1,14 @@
 package publish
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"raftrig/internal/results"
 	"raftrig/internal/results/faultcost"
+	"raftrig/internal/results/figures"
 	"raftrig/internal/text/cell"
 )
 
@@ -27,7 +30,8 @@ func outageRows(products []*faultcost.Product) [][]string {
 	}
 	names := faultcost.SideBySide(products)[0][1:] // with VIOLATED or FAILED
 	for i, p := range products {
-		row := []string{cell.Link(names[i], "../figures/"+p.Product+"/faults.svg")}
+		name := strings.Replace(names[i], p.Product, cmp.Or(figures.ShortVersion(p.Version), p.Product), 1)
+		row := []string{cell.Link(name, "../figures/"+p.Product+"/faults.svg")}
 		for _, f := range shownFaults {
 			var v results.Value
 			if j := slices.IndexFunc(p.Faults, func(c faultcost.Cost) bool { return c.Fault == f.step }); j >= 0 {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"raftrig/internal/emulation/conditions"
 	"raftrig/internal/results"
@@ -38,7 +39,11 @@ func (f files) floorChart(path string, d distances) {
 		return
 	}
 	p := conditions.Presets[slices.Index(conditions.PresetNames(), floorPreset)]
-	f[path] = report.BarsSVG("What each Raft library adds to a write", fmt.Sprintf(
-		"Median latency at %s writes/s above the floor of %d ms:\none round trip of %d ms and one sync of %d ms.\nThe lines are the ranges of the runs.",
-		figures.Rate(float64(d.rates()[0])), (p.RTT+p.Sync).Milliseconds(), p.RTT.Milliseconds(), p.Sync.Milliseconds()), bars)
+	caption := fmt.Sprintf(
+		"Median latency at %s writes/s above the floor of %d ms:\none round trip of %d ms and one sync of %d ms.\nThe lines are the ranges of the runs. The releases are:",
+		figures.Rate(float64(d.rates()[0])), (p.RTT+p.Sync).Milliseconds(), p.RTT.Milliseconds(), p.Sync.Milliseconds())
+	for pair := range slices.Chunk(results.Map(bars, func(b report.Bar) string { return d.release(b.Label) }), 2) {
+		caption += "\n" + strings.Join(pair, ", ")
+	}
+	f[path] = report.BarsSVG("What each Raft library adds to a write", caption, bars)
 }

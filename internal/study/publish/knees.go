@@ -28,7 +28,7 @@ func (f files) knees(dir, page string) error {
 	described := func(product string) record.Identity { return curves[product][0].Identity() }
 	return f.table(page, "knees", func(w io.Writer) error {
 		return cmp.Or(writeProducts(w, header, maps.Keys(curves), described, func(product string) []string {
-			return append([]string{cell.Markdown(product)}, kneeCells(curves[product])...)
+			return append([]string{cell.Markdown(release(product, curves[product]))}, kneeCells(curves[product])...)
 		}), figures.OriginsOf(runs).Write(w))
 	})
 }

@@ -28,7 +28,7 @@ func (f files) volume(dir, page string) error {
 		fmt.Fprint(w, "[The method](recheck.md#the-small-volume) explains the columns.\n\n")
 		described := func(product string) record.Identity { return volumes[product][0].Identity() }
 		return cmp.Or(writeProducts(w, append([]string{"product"}, survey.VolumeHeader...), maps.Keys(volumes), described, func(product string) []string {
-			return append([]string{cell.Markdown(product)}, volumes[product].Cells()...)
+			return append([]string{cell.Markdown(release(product, volumes[product]))}, volumes[product].Cells()...)
 		}), figures.OriginsOf(all).Write(w))
 	})
 }
