@@ -50,9 +50,10 @@ $(foreach p,$(GATEWAY) $(NATIVE) example,$(eval $(call product-verbs,$(p))))
 # program,ARGUMENTS builds a static program, and again in bin/FLEET_ARCH/ for hosts of another
 # architecture. Without go's cache, the first build of a program takes a minute or more.
 go-build = CGO_ENABLED=0 go build -trimpath
-program = [ -e $(INTO)$@ ] || echo "building $@" >&2; $(go-build) -o $(INTO)$@ $(1) \
+program = [ -e $(INTO)$@ ] || echo "building $@" >&2; $(call rig-ours,$(INTO)$@) && $(go-build) -o $(INTO)$@ $(1) \
 	$(if $(filter-out bin/raftrig bin/sweep bin/record bin/power bin/deploy bin/detect,$@),$(if $(FLEET_ARCH),&& $(call cross,$(1))))
-cross = GOARCH=$(call quote,$(FLEET_ARCH)) $(go-build) -o $(INTO)bin/$(call quote,$(FLEET_ARCH))/$(@F) $(1)
+cross = $(call rig-ours,$(INTO)bin/$(call quote,$(FLEET_ARCH))/$(@F)) && \
+	GOARCH=$(call quote,$(FLEET_ARCH)) $(go-build) -o $(INTO)bin/$(call quote,$(FLEET_ARCH))/$(@F) $(1)
 # Debug information would take half of the time to link.
 stamp = -ldflags $(call quote,-w -X raftrig/record.Commit=$(COMMIT))
 

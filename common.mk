@@ -221,20 +221,23 @@ newer = [ -z "$$(find $(2) -type f -newer $(1) 2>&1)" ] || $(BUILDING)
 
 # rig-replace,FROM,TO moves a copy into place, so that nodes which run from TO do not see it change.
 rig-replace = { cmp -s $(1) $(2) || { cp $(1) $(2).$$$$ && mv $(2).$$$$ $(2); }; }
+# rig-install,FROM,TO does so for a program.
+rig-install = { cmp -s $(1) $(2) || { $(call rig-ours,$(2)) && $(rig-replace); }; }
 # rig-lock,FOLDER creates a folder and locks it until the shell ends.
 rig-lock = mkdir -p $(1) && exec 9<$(1) && { ! command -v flock >/dev/null || flock 9; }
 # release,PACKAGE,VERSION builds a released Go program as SERVER_BIN: in a module of its own,
 # so that it has the dependencies of its release. An installation has one version prebuilt.
 rig-prebuilt = $(INSTALLED)/bin/$(notdir $(SERVER_BIN))
-release = $(if $(and $(INSTALLED),$(filter $(2),$(file <$(rig-prebuilt).version))),ln -sfn $(rig-prebuilt) $(SERVER_BIN),$(rig-build-release))
+release = $(if $(and $(INSTALLED),$(filter $(2),$(file <$(rig-prebuilt).version))),$(call rig-ours,$(SERVER_BIN)) && ln -sfn $(rig-prebuilt) $(SERVER_BIN),$(rig-build-release))
 rig-go-release = CGO_ENABLED=0 go build -mod=mod -trimpath -buildvcs=false
 rig-build-release = dir=$(BIN)/$(PRODUCT)-build/$(call quote,$(2)); $(call rig-lock,"$$dir") && cd "$$dir" && export GOWORK=off && \
 	printf 'module server\n\ngo 1.26\n\nrequire %s %s\n' $(1) $(call quote,$(2)) >go.mod && \
 	{ [ -e server ] || { $(call rig-go-fetch,go mod download $(call quote,$(1)@$(2))) && $(BUILDING); }; } && \
 	$(call rig-go-install,$(1),$(SERVER_BIN),$(if $(rig-selected),$(if $(OF),,$(call rig-go-linked,$(1),$(2)))))
 # rig-go-install,ARGUMENTS,FILE[,CHECK] builds in $dir and copies the program to FILE, also for FLEET_ARCH.
-rig-go-install = $(rig-go-release) -o "$$dir/server" $(1) && $(or $(3),:) && $(call rig-replace,"$$dir/server",$(2)) \
-	$(if $(FLEET_ARCH),&& GOARCH=$(call quote,$(FLEET_ARCH)) $(rig-go-release) -o $(BIN)/$(call quote,$(FLEET_ARCH))/"$$(basename $(2))" $(1))
+rig-go-install = $(rig-go-release) -o "$$dir/server" $(1) && $(or $(3),:) && $(call rig-install,"$$dir/server",$(2)) \
+	$(if $(FLEET_ARCH),&& cross=$(BIN)/$(call quote,$(FLEET_ARCH))/"$$(basename $(2))" && $(call rig-ours,"$$cross") && \
+	  GOARCH=$(call quote,$(FLEET_ARCH)) $(rig-go-release) -o "$$cross" $(1))
 # rig-go-fetch,COMMAND reports a failed download in one line.
 rig-go-fetch = { said=$$($(1) 2>&1) || { echo "cannot fetch this version of $(PRODUCT); check that it exists: $$(echo "$$said" | tr -s '\n\t' ' ')" >&2; false; }; }
 # rig-go-linked,MODULE,VERSION fails if another module's requirements have raised the version.
@@ -243,7 +246,7 @@ rig-go-linked = { go version -m "$$dir/server" | tr '\t' ' ' | grep -qF ' $(1) $
 
 # variant-of,PACKAGE,VARIABLE builds OF beside that, for ab: a version, or a folder with the
 # sources. VARIABLE says which program nodes are started with.
-variant-of = { $(if $(wildcard $(OF)/go.mod),cd $(call quote,$(OF)) && CGO_ENABLED=0 go build -trimpath -buildvcs=false -o $(SERVER_BIN) $(1),$(call release,$(1),$(call rig-with-v,$(OF)))); } >&2 && \
+variant-of = { $(if $(wildcard $(OF)/go.mod),$(call rig-ours,$(SERVER_BIN)) && cd $(call quote,$(OF)) && CGO_ENABLED=0 go build -trimpath -buildvcs=false -o $(SERVER_BIN) $(1),$(call release,$(1),$(call rig-with-v,$(OF)))); } >&2 && \
 	echo $(2)=$(SERVER_BIN) $(if $(rig-selected),SERVER_VERSION=)
 variant: SERVER_BIN := $(BIN)/$(PRODUCT)-server-$(filter A B,$(AS))
 

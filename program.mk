@@ -33,7 +33,7 @@ SERVER_BIN := $(SERVER_BIN)-$(firstword $(shell printf %s $(call quote,$(SERVER_
 endif
 rig-program:
 	@p=$(call quote,$(rig-program)); [ -n "$$p" ] || { echo $(call quote,no $(PRODUCT) server: $(rig-no-program)) >&2; exit 1; }; \
-	  [ "$$p" -ef $(SERVER_BIN) ] || { mkdir -p $(BIN) && ln -sfn "$$p" $(SERVER_BIN); }
+	  [ "$$p" -ef $(SERVER_BIN) ] || { mkdir -p $(BIN) && $(call rig-ours,$(SERVER_BIN) "$$p") && ln -sfn "$$p" $(SERVER_BIN); }
 ifeq ($(rig-builds-server),)
 MISSING ?= $(if $(rig-program),,$(rig-no-program))
 server: rig-program

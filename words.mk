@@ -56,6 +56,10 @@ special-in = $(strip $(if $(word 2,x$(1)x),a space) $(foreach c,$(special-charac
 check-path = $(if $(special-in),$(error $(1): make does not support spaces or special characters in a path, here $(special-in): rename or move the directory))
 $(call check-path,$(CURDIR))$(call check-path,$(abspath $(dir $(lastword $(MAKEFILE_LIST)))))$(call check-path,$(RAFTRIG_ROOT))
 
+# rig-ours,FILE [TARGET] is a command that fails if a build, or a link to TARGET, would replace a file of the user's.
+rig-built := $(wildcard $(abspath $(dir $(lastword $(MAKEFILE_LIST))))/scripts/built.sh)
+rig-ours = $(or $(rig-built),:) $(1)
+
 # On a terminal, a silent build shows its name and time.
 ifdef MAKE_TERMERR
 rig-waiting := $(wildcard $(abspath $(dir $(lastword $(MAKEFILE_LIST))))/scripts/waiting.sh)

@@ -58,6 +58,7 @@ CMAKE_FLAGS = -DCMAKE_PREFIX_PATH=$(call quote,$(BRAFT_PREFIX)) $(WITH_TOOLCHAIN
 server: ## build the server alone
 # What cmake has found with other flags would stay in its cache.
 ifndef BRAFT_SERVER
+	@$(call rig-ours,$(BIN)/braft-server)
 	@echo $(CMAKE_FLAGS) | cmp -s - $(CMAKE_DIR)/flags || \
 	  { rm -rf $(CMAKE_DIR) && mkdir -p $(CMAKE_DIR) && echo $(CMAKE_FLAGS) >$(CMAKE_DIR)/flags; }
 	@$(call newer,$(SERVER_BIN),server $(CMAKE_DIR)/CMakeCache.txt)
@@ -76,7 +77,7 @@ vpath %.cc server/front server
 $(front-dir)/%.o: %.cc $(wildcard server/front/*.h server/requests.h server/expect.h)
 	@mkdir -p $(@D) && $(front-cxx) $(if $(filter front_test,$*),-O0,-O2) $(CXXFLAGS) -c -o $@ $<
 $(BIN)/braft-null: $(front-dir)/null_main.o $(front-objects)
-	@$(front-cxx) $(CXXFLAGS) -o $@ $^
+	@$(call rig-ours,$@) && $(front-cxx) $(CXXFLAGS) -o $@ $^
 $(front-dir)/front_test: $(front-dir)/front_test.o $(front-objects)
 	@$(front-cxx) $(CXXFLAGS) -o $@ $^
 

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"raftrig/fleet"
+	"raftrig/internal/system/owned"
 	"raftrig/internal/text/envfile"
 )
 
@@ -70,6 +71,11 @@ func (r *Rig) keepForeign() error {
 	text, err := envfile.Text(r.env())
 	if err != nil || strings.HasPrefix(text, envMark) || !fleet.NamesHosts(text) {
 		return err
+	}
+	if saved, _ := os.ReadFile(r.env() + ".own"); string(saved) != text {
+		if err := owned.SetAside(r.env() + ".own"); err != nil {
+			return err
+		}
 	}
 	if err := os.WriteFile(r.env()+".own", []byte(text), 0o600); err != nil {
 		return err

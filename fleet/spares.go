@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 	"raftrig/fleet/internal/inject"
 	"raftrig/fleet/internal/inventory"
 	"raftrig/fleet/internal/wire"
+	"raftrig/internal/system/owned"
 )
 
 // spareSettle is short because it is part of the time that a replacement takes.
@@ -55,8 +57,12 @@ func (m maker) StartSpare(ctx context.Context, node int) (func(context.Context) 
 		return nil, err
 	}
 	wipe := []string{"rm", "-rf", "{memory}"}
-	if launch.Data != "" {
+	if strings.HasPrefix(launch.Data, "{dir}") {
 		wipe = append(wipe, launch.Data)
+	} else if launch.Data != "" {
+		if err := f.Exec(ctx, owned.WipeData(launch.Data), io.Discard, io.Discard); err != nil {
+			return nil, fmt.Errorf("%s was not emptied for the spare (%w): move its files away", launch.Data, err)
+		}
 	}
 	if err := f.Exec(ctx, wipe, io.Discard, io.Discard); err != nil {
 		return nil, err

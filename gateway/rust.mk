@@ -30,7 +30,7 @@ server: | lacking ## build the server alone
 	@$(call newer,$(cargo-built),$(cargo-sources))
 	@$(call rig-lock,$(BIN)/$(PRODUCT)-build$(rig-suffix)) && \
 	$(if $(rig-version),$(call cargo-copy,$(PRODUCT)-build$(rig-suffix),$(rig-version)),$(call quote,$(CARGO)) build --release $(CARGO_FLAGS)) && \
-	$(call rig-replace,$(cargo-built),$(BIN)/$(PRODUCT)-server$(rig-suffix))
+	$(call rig-install,$(cargo-built),$(BIN)/$(PRODUCT)-server$(rig-suffix))
 
 check: | lacking ## the server's own tests
 	@$(call quote,$(CARGO)) test $(CARGO_FLAGS) $(CHECK_FLAGS)

@@ -39,7 +39,7 @@ include ../gateway/rust.mk
 .PHONY: init-cluster knobs debug-server null
 
 null: server ## build bin/openraft-null, the common front end without Raft
-	@$(call rig-replace,$(BIN)/openraft-server,$(BIN)/openraft-null)
+	@$(call rig-install,$(BIN)/openraft-server,$(BIN)/openraft-null)
 
 # The server that the tests of both languages run: it has faults on demand.
 debug-server: rig-build-tests

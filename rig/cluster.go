@@ -2,11 +2,8 @@ package rig
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
-	"io/fs"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 )
@@ -107,6 +104,9 @@ func (c *call) startThen(s Streams, ready ...string) error {
 	if data != "" {
 		args = slices.Concat(args, []string{"-data", data})
 	}
+	if data := c.word("data"); c.lists(ifMarked+data) && c.value(fresh) == "" {
+		args = slices.Concat(args, []string{"-claim", data})
+	}
 	args = slices.Concat(args, []string{"-options", c.serverOptions(), "--"}, server)
 	if len(ready) > 0 {
 		args = slices.Concat(args, []string{"--", c.word("client")}, ready)
@@ -156,57 +156,6 @@ func (c *call) stopAll() error {
 		return err
 	}
 	return p.Step(c.ctx, c.aside(), "stop")
-}
-
-// cleanMemory removes what killed nodes have left in memory, and keeps their data.
-func (c *call) cleanMemory() error {
-	err := c.stopAll()
-	if left := c.fields["left"]; err == nil && left != nil {
-		err = c.everywhere(append([]string{"rm", "-rf"}, left...)...)
-	}
-	if left := c.fields["beside-left"]; err == nil && left != nil {
-		err = c.beside(c.aside(), "exec", append([]string{"--", "rm", "-rf"}, left...)...)
-	}
-	return err
-}
-
-func (c *call) clean() error {
-	if err := c.cleanMemory(); err != nil {
-		return err
-	}
-	if err := c.removeDisks(); err != nil {
-		return err
-	}
-	folders, err := c.remembered()
-	if err == nil {
-		err = c.everywhere(slices.Concat([]string{"rm", "-rf", "{dir}", "{dir}.lock", "{dir}.fault", "{dir}.config", "{dir}.setup", "{dir}.log", "{dir}.log.1", "{dir}.log.2"}, folders)...)
-	}
-	if err != nil {
-		return err
-	}
-	return os.RemoveAll(filepath.Join(c.Root, "run", c.Name))
-}
-
-// dataList is the file that lists data folders outside the run directory, for clean.
-func (c *call) dataList() string { return filepath.Join(c.Root, "run", c.Name, "data") }
-
-func (c *call) remembered() ([]string, error) {
-	text, err := os.ReadFile(c.dataList())
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	}
-	return strings.FieldsFunc(string(text), func(r rune) bool { return r == '\n' }), err
-}
-
-func (c *call) remember(folder string) error {
-	folders, err := c.remembered()
-	if err != nil || slices.Contains(folders, folder) {
-		return err
-	}
-	if err := os.MkdirAll(filepath.Dir(c.dataList()), 0o755); err != nil {
-		return err
-	}
-	return os.WriteFile(c.dataList(), []byte(strings.Join(append(folders, folder), "\n")+"\n"), 0o644)
 }
 
 // beside runs a verb of fleet for the process that the product keeps on the client's

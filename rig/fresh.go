@@ -191,7 +191,11 @@ func (c *call) prepareData() ([]string, error) {
 	managed := strings.HasPrefix(c.managedData(), data)
 	if c.value("DATA_DIR") != "" && (managed || cmp.Or(c.durable(), "memory") != "memory") {
 		suffix, _ := c.explicit(fresh)
-		if err := c.remember(data + suffix); err != nil {
+		line := data + suffix
+		if suffix == "" && !c.lists(data) {
+			line = ifMarked + data
+		}
+		if err := c.remember(line); err != nil {
 			return nil, err
 		}
 	}

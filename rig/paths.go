@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"raftrig/internal/system/owned"
 	"raftrig/record"
 )
 
@@ -35,6 +36,9 @@ func (c *call) checkPaths(command string) error {
 	if prefix := c.value("HDR_OUT"); prefix != "" {
 		if err := writable(c.fromRoot(filepath.Dir(prefix))); err != nil {
 			return usagef("HDR_OUT=%s: %v: name a file in a folder that you can write to", prefix, err)
+		}
+		if err := owned.CheckHistograms(c.fromRoot(prefix)); err != nil {
+			return usagef("HDR_OUT=%s: %v", prefix, err)
 		}
 	}
 	return nil

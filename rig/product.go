@@ -253,7 +253,10 @@ func (p *Product) Step(ctx context.Context, s Streams, name string) error {
 	if c.fields == nil {
 		return errors.Join(fmt.Errorf("%s/Makefile does not describe a product", p.Folder), c.err)
 	}
-	if name == "push" || name == "stop" { // push precedes every start
+	if name == "push" || name == "stop" { // push precedes every start, and stop every clean
+		if err := c.checkRunFolder(); err != nil {
+			return err
+		}
 		c.removeAbandoned()
 	}
 	if err := c.trackFrontend(name); err != nil {

@@ -54,6 +54,9 @@ const leaseExpiry = 30 * time.Second
 // takeTurn also removes what the previous holder has left. If another command has the turn,
 // it waits or returns nil. It always waits for the lease of a killed command.
 func (c *call) takeTurn(wait bool) (*turn, error) {
+	if err := c.checkRunFolder(); err != nil {
+		return nil, err
+	}
 	if err := os.MkdirAll(filepath.Dir(c.turnFile()), 0o755); err != nil {
 		return nil, err
 	}

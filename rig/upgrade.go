@@ -6,10 +6,9 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
 	"time"
 
-	"raftrig/internal/catalog"
+	"raftrig/internal/system/owned"
 )
 
 // outdateBuilds makes the servers that were built from another installation look older than
@@ -32,7 +31,7 @@ func (w Workspace) outdateBuilds() error {
 	}
 	past := time.Date(1981, 1, 1, 0, 0, 0, 0, time.UTC)
 	for _, e := range entries {
-		if len(catalog.Names(func(p catalog.Product) bool { return strings.HasPrefix(e.Name(), p.Name+"-") })) == 0 {
+		if !owned.IsBuild(e.Name()) {
 			continue
 		}
 		err := filepath.WalkDir(w.Bin(e.Name()), func(path string, d fs.DirEntry, err error) error {

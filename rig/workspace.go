@@ -114,8 +114,8 @@ func (w Workspace) Link() error {
 		switch {
 		case err == nil && old == target:
 			continue
-		case err == nil && (!exists(link) || exists(filepath.Join(filepath.Dir(link), old, "../../VERSION")) || exists(filepath.Join(old, "../../VERSION"))):
-			err = os.Remove(link) // of another installation
+		case err == nil && intoInstallation(link, old):
+			err = os.Remove(link)
 		case errors.Is(err, fs.ErrNotExist):
 			err = nil
 		case strings.HasSuffix(e.Name(), "-server"):
@@ -131,6 +131,16 @@ func (w Workspace) Link() error {
 		}
 	}
 	return w.outdateBuilds()
+}
+
+// intoInstallation reports whether a link leads to the program of its name in an installation, which
+// may have been removed.
+func intoInstallation(link, target string) bool {
+	if !filepath.IsAbs(target) {
+		target = filepath.Join(filepath.Dir(link), target)
+	}
+	home, ok := strings.CutSuffix(target, "/bin/"+filepath.Base(link))
+	return ok && (!exists(home) || isHome(home) && (Workspace{Home: home}.Installed() || !exists(target)))
 }
 
 // Products lists the products of the root Makefile.

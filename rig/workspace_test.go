@@ -48,6 +48,19 @@ func TestHomeFromThePath(t *testing.T) {
 	}
 }
 
+func TestLinkReplacesOnlyLinksIntoInstallations(t *testing.T) {
+	for target, replaced := range map[string]bool{installation(t) + "/bin/raftrig": true, "/removed/bin/raftrig": true, "../scripts/raftrig": false, "../not/built": false} {
+		w := Workspace{folderWith(t, map[string]string{"VERSION": "", "scripts/raftrig": "", "bin/mine": ""}), installation(t)}
+		if err := os.Symlink(target, w.Bin("raftrig")); err != nil {
+			t.Fatal(err)
+		}
+		err := w.Link()
+		if now, _ := os.Readlink(w.Bin("raftrig")); (err == nil) != replaced || (now != target) != replaced {
+			t.Errorf("%s became %s: %v", target, now, err)
+		}
+	}
+}
+
 // The sources of a new release may be older than a jar that was built from the previous one.
 func TestUpgradeOutdatesBuilds(t *testing.T) {
 	w := Workspace{folderWith(t, map[string]string{"bin/aeron-server.jar": "", "bin/openraft-build/a/b.d": "", "bin/mine": ""}), installation(t)}

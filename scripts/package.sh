@@ -100,15 +100,4 @@ if [ "$mode" = dist ]; then
   echo "wrote dist/$name.tar.gz"
   exit
 fi
-prefix=$3
-if [ -e "$prefix/lib/raftrig" ] && [ ! -e "$prefix/lib/raftrig/VERSION" ]; then
-  echo "install: $prefix/lib/raftrig is not an installation of raftrig: choose another PREFIX" >&2
-  exit 1
-fi
-mkdir -p "$prefix/bin" "$prefix/lib"
-rm -rf "$prefix/lib/raftrig.new"
-cp -R --preserve=mode,links "$lib" "$prefix/lib/raftrig.new"
-rm -rf "$prefix/lib/raftrig"
-mv "$prefix/lib/raftrig.new" "$prefix/lib/raftrig"
-ln -sfn ../lib/raftrig/bin/raftrig "$prefix/bin/raftrig"
-echo "installed $prefix/bin/raftrig"
+scripts/install.sh "$lib" "$3"

@@ -23,6 +23,7 @@ func newDryRoot(t *testing.T, inventory string) *root {
 	for _, name := range []string{"fleet", "sweep", "deploy", "record"} {
 		r.write("bin/"+name, "#!/bin/sh\nprintf "+name+"; printf ' [%s]' \"$@\"; echo\n", 0o755)
 	}
+	r.write("scripts/built.sh", "#!/bin/sh\n", 0o755) // it would take these for the user's
 	err = os.Symlink(filepath.Join(here, "bin/raftrig"), r.path("bin/raftrig"))
 	for _, product := range []string{"hashiraft", "dragonboat", "etcd", "nats", "aeron", "braft", "openraft", "mine"} {
 		err = errors.Join(err, os.Symlink(filepath.Join(here, "bin/hashiraft-client"), r.path("bin/"+product+"-client")))

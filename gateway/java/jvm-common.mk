@@ -42,9 +42,9 @@ export MAVEN_OPTS ?= $(java-quick) -Djansi.noreset=true
 # waiting for another build. The jar is moved into place, because a JVM that runs from it must not see it change.
 server: $(java-jar) $(java-launcher)
 $(java-launcher): $(java-dir)/jvm.sh
-	@mkdir -p $(BIN) && cp $< $@.$$$$ && chmod +x $@.$$$$ && mv $@.$$$$ $@
+	@$(call rig-ours,$@) && mkdir -p $(BIN) && cp $< $@.$$$$ && chmod +x $@.$$$$ && mv $@.$$$$ $@
 $(java-jar): server/pom.xml $(java-dir)/pom.xml $(java-shared) $(shell find server/src/main -type f) | lacking
-	@$(call rig-lock,$(BIN)/$(PRODUCT)-build$(rig-suffix)) && if [ -n "$$(find $^ -newer $@ 2>&1)" ]; then $(BUILDING) && \
+	@$(call rig-lock,$(BIN)/$(PRODUCT)-build$(rig-suffix)) && if [ -n "$$(find $^ -newer $@ 2>&1)" ]; then $(call rig-ours,$@) && $(BUILDING) && \
 	$(call java-package,build$(rig-suffix),$(rig-version)) && mv $(BIN)/$(PRODUCT)-build$(rig-suffix)/server.jar $@; fi
 
 # variant builds the server with another version of the library, and prints the variable that selects it.
@@ -59,6 +59,7 @@ $(java-classes)/built: $(java-shared) $(wildcard $(java-dir)/src/test/java/raftr
 	@rm -rf $(@D) && javac $(addprefix -J,$(java-quick)) --release 17 -encoding UTF-8 -proc:none -Xlint:all -Werror -d $(@D) $^ && touch $@
 
 null: $(java-classes)/built $(java-launcher)
+	@$(call rig-ours,$(BIN)/$(PRODUCT)-null)
 	@printf '#!/bin/sh\nexec %s -cp %s raftrig.gateway.NullServer "$$@"\n' $(call quote,$(JVM)) $(java-classes) >$(BIN)/$(PRODUCT)-null
 	@chmod +x $(BIN)/$(PRODUCT)-null
 

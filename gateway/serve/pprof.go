@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"raftrig/internal/system/owned"
 	"raftrig/record"
 )
 
@@ -18,6 +19,9 @@ import (
 func recordTo(flag, path string, start func(io.Writer) error, end func()) (stop func() error, err error) {
 	if path == "" {
 		return func() error { return nil }, nil
+	}
+	if err := owned.Profile.Check(path); err != nil {
+		return nil, fmt.Errorf("%s: %w", flag, err)
 	}
 	f, err := os.Create(path)
 	if err != nil {
@@ -37,6 +41,9 @@ func recordTo(flag, path string, start func(io.Writer) error, end func()) (stop 
 func profileHeap(path string) (stop func(), err error) {
 	if path == "" {
 		return func() {}, nil
+	}
+	if err := owned.Profile.Check(path); err != nil {
+		return nil, fmt.Errorf("-memprofile: %w", err)
 	}
 	write := func() error {
 		var profile bytes.Buffer

@@ -74,7 +74,7 @@ func ResumeJournal[T any](path, plan string, check func(stored string) error) (d
 	}
 	first, steps, found := bytes.Cut(whole, []byte("\n"))
 	var stored string
-	if found && json.Unmarshal(first, &stored) != nil {
+	if found && json.Unmarshal(first, &stored) != nil || !found && len(data) > 0 && data[0] != '"' && data[0] != 0 {
 		return nil, nil, foreign(1)
 	}
 	if len(steps) > 0 {

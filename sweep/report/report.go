@@ -39,6 +39,7 @@ import (
 
 	"raftrig/internal/results"
 	"raftrig/internal/results/explain"
+	"raftrig/internal/system/owned"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
 )
@@ -307,15 +308,18 @@ func (r *Report) Write(path string) error {
 	if err != nil {
 		return err
 	}
-	return r.writeFile(path, page)
+	return r.writeFile(owned.Page, path, page)
 }
 
 // writeFile writes a file atomically, unless the report was interrupted.
-func (r *Report) writeFile(path string, data []byte) error {
+func (r *Report) writeFile(kind owned.Kind, path string, data []byte) error {
 	if r.interrupted != nil {
 		if err := r.interrupted(); err != nil {
 			return err
 		}
+	}
+	if err := kind.Check(path); err != nil {
+		return err
 	}
 	return record.WriteFile(path, data)
 }
@@ -335,7 +339,7 @@ func (r *Report) Charts(dir string) ([]string, error) {
 		for n := 2; slices.Contains(paths, path); n++ {
 			path = filepath.Join(dir, fmt.Sprintf("%s-%d.svg", fileName(g.Title), n))
 		}
-		if err := r.writeFile(path, []byte(g.latencyChart().file())); err != nil {
+		if err := r.writeFile(owned.Chart, path, []byte(g.latencyChart().file())); err != nil {
 			return nil, err
 		}
 		paths = append(paths, path)

@@ -13,6 +13,7 @@ import (
 
 	"raftrig/internal/results/explain"
 	"raftrig/internal/results/repeat"
+	"raftrig/internal/system/owned"
 	loadreport "raftrig/loadgen/report"
 	"raftrig/record"
 )
@@ -43,7 +44,7 @@ func (r *Report) WriteSite(dir string) error {
 		return err
 	}
 	own := slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == runsFolder })
-	if index, _ := os.ReadFile(filepath.Join(dir, "index.html")); len(entries) > 0 && !(own && bytes.Contains(index, []byte(generator))) {
+	if len(entries) > 0 && !(own && owned.Page.At(filepath.Join(dir, "index.html"))) {
 		return fmt.Errorf("%s: the folder contains other files: choose a new one, or one that holds an earlier site", dir)
 	}
 	r.Site = true
@@ -66,9 +67,9 @@ func (r *Report) WriteSite(dir string) error {
 		return err
 	}
 	written := map[string]bool{}
-	write := func(name string, data []byte) error {
+	write := func(kind owned.Kind, name string, data []byte) error {
 		written[name] = true
-		return r.writeFile(filepath.Join(runs, name), data)
+		return r.writeFile(kind, filepath.Join(runs, name), data)
 	}
 	for _, one := range r.Runs {
 		if one.Rec == nil {
@@ -82,21 +83,23 @@ func (r *Report) WriteSite(dir string) error {
 		if err != nil {
 			return err
 		}
-		if err := errors.Join(write(one.ID+".json", data.Bytes()), write(one.ID+".html", page)); err != nil {
+		if err := errors.Join(write(owned.Record, one.ID+".json", data.Bytes()), write(owned.Page, one.ID+".html", page)); err != nil {
 			return err
 		}
 	}
 	old, err := os.ReadDir(runs)
 	for _, e := range old {
-		if !written[e.Name()] {
-			err = errors.Join(err, os.Remove(filepath.Join(runs, e.Name())))
+		page := filepath.Join(runs, e.Name())
+		if written[e.Name()] || !owned.Page.At(page) {
+			continue
 		}
+		if data := strings.TrimSuffix(page, ".html") + ".json"; owned.Record.At(data) {
+			err = errors.Join(err, os.Remove(data))
+		}
+		err = errors.Join(err, os.Remove(page))
 	}
 	return err
 }
-
-// generator is what each page says of its origin.
-const generator = `<meta name="generator" content="raftrig">`
 
 func pageOf(one *run) runPage {
 	p := runPage{run: one, Diagnosis: diagnose(one), Timeline: timelineHTML(one.Rec), Stages: breakdowns([]*run{one})}

@@ -5,6 +5,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"path/filepath"
 
 	"raftrig/fleet/internal/files"
 	"raftrig/internal/text/envfile"
@@ -32,8 +33,11 @@ func SetEnv(path, key, value string) error {
 	return write(path, text)
 }
 
-// write keeps the file's permissions, because users store logins in it.
+// write keeps the file's permissions, because users store logins in it, and a link to it.
 func write(path, text string) error {
+	if target, err := filepath.EvalSymlinks(path); err == nil {
+		path = target
+	}
 	mode := fs.FileMode(0o644)
 	if info, err := os.Stat(path); err == nil {
 		mode = info.Mode().Perm()

@@ -81,7 +81,8 @@ func ClearEnv(path string) error {
 	if err != nil {
 		return err
 	}
-	if own := ownLines(text); strings.TrimSpace(own) != "" {
+	target, _ := os.Readlink(path)
+	if own := ownLines(text); strings.TrimSpace(own) != "" || target != "" {
 		return write(path, own)
 	}
 	if err := os.Remove(path); !errors.Is(err, fs.ErrNotExist) {

@@ -13,6 +13,7 @@ import (
 	"strconv"
 
 	"raftrig/fleet/internal/files"
+	"raftrig/internal/system/owned"
 )
 
 // ParseSize reads how many nodes a cluster is to have. An even number would
@@ -162,7 +163,9 @@ func (inv Inventory) End(dir string) error {
 func Forget(root string) error {
 	files, err := filepath.Glob(begunFile(filepath.Join(root, "run", "*")))
 	for _, file := range files {
-		err = errors.Join(err, os.Remove(file))
+		if owned.ClusterState.At(file) {
+			err = errors.Join(err, os.Remove(file))
+		}
 	}
 	return err
 }

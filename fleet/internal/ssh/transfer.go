@@ -20,6 +20,7 @@ import (
 	"raftrig/fleet/internal/inventory"
 	"raftrig/fleet/internal/output"
 	"raftrig/fleet/internal/wire"
+	"raftrig/internal/system/owned"
 )
 
 // AgentFile is the program that does the work on the other hosts.
@@ -81,7 +82,10 @@ func (r *Transport) get(ctx context.Context, n inventory.Node, f files.Info, fil
 		if err == nil && hex.EncodeToString(h.Sum(nil)) != f.Sum {
 			err = errors.New("it changed during the transfer: pull again (fleet pull)")
 		}
-		return err
+		if err != nil {
+			return err
+		}
+		return owned.SetAside(file, owned.Record, owned.IntervalLog, owned.Percentiles)
 	})
 }
 
@@ -189,8 +193,8 @@ func (r *Transport) put(ctx context.Context, n inventory.Node, rel, file string)
 		unpacked.CloseWithError(errors.Join(err, z.Close()))
 	}()
 	defer packed.Close()
-	line := fmt.Sprintf("cd %s && mkdir -p %s && t=%s.$$ && if gzip -dc >\"$t\" && chmod %o \"$t\" && mv -f \"$t\" %s; then :; else rm -f \"$t\"; exit 1; fi",
-		ShellWords(r.inv.RemoteDir), ShellWords(path.Dir(rel)), ShellWords(rel), 0o644|info.Mode()&0o111, ShellWords(rel))
+	line := fmt.Sprintf("cd %s && %s && mkdir -p %s && t=%s.$$ && if gzip -dc >\"$t\" && chmod %o \"$t\" && mv -f \"$t\" %s; then :; else rm -f \"$t\"; exit 1; fi",
+		ShellWords(r.inv.RemoteDir), owned.ClaimPushed(ShellWords(rel)), ShellWords(path.Dir(rel)), ShellWords(rel), 0o644|info.Mode()&0o111, ShellWords(rel))
 	_, err = r.shell(ctx, n, line, packed)
 	return err
 }

@@ -107,6 +107,7 @@ flags of single subcommands:
   start   -e KEY=VALUE  add to the environment (repeatable)
           -settle 300ms time to watch for an early exit
           -data DIR     the nodes' data folder, if their membership outlives a stop
+          -claim DIR    a data folder to mark for clean, unless it already has files
           -options JSON the servers' options, for the records
           -setup FILE   {config}, {data} and the declarations, as raftrig writes them
           -beside NAME  a helper process on the client's host, which is also
@@ -219,16 +220,16 @@ func describe(err error) []string {
 
 // options are the values of all verbs' flags.
 type options struct {
-	env, product, dir, nodes, pending    string
-	name, beside, data, given, marker    string
-	setup                                string
-	environ, pull                        []string
-	settle, timeout, rtt, pause          time.Duration
-	json, follow, private, save, current bool
-	again, rttSet, leased, stranded      bool
-	powerDisks, single                   bool
-	count, port                          int
-	conditions                           *record.Conditions
+	env, product, dir, nodes, pending        string
+	name, beside, data, claim, given, marker string
+	setup                                    string
+	environ, pull                            []string
+	settle, timeout, rtt, pause              time.Duration
+	json, follow, private, save, current     bool
+	again, rttSet, leased, stranded          bool
+	powerDisks, single                       bool
+	count, port                              int
+	conditions                               *record.Conditions
 }
 
 // call is one invocation of a verb.
@@ -274,7 +275,7 @@ var verbs map[string]verb
 
 func init() {
 	verbs = map[string]verb{
-		"start":   {do: start, flags: "product dir e settle beside data options setup", needs: true, command: true, anew: true},
+		"start":   {do: start, flags: "product dir e settle beside data claim options setup", needs: true, command: true, anew: true},
 		"stop":    {do: stop, flags: "product dir timeout again", needs: true, limit: opTimeout},
 		"lease":   {do: lease, flags: "product dir beside marker pending", needs: true, command: true, anew: true},
 		"restart": {do: restart, flags: "product dir", needs: true, limit: 2 * opTimeout},
@@ -312,6 +313,7 @@ func (o *options) values(verb string) *flag.FlagSet {
 	fs.StringVar(&o.pending, "pending", "", "")
 	fs.StringVar(&o.given, "options", "", "")
 	fs.StringVar(&o.setup, "setup", "", "")
+	fs.StringVar(&o.claim, "claim", "", "")
 	fs.StringVar(&o.data, "data", "", "")
 	fs.StringVar(&o.name, "name", "", "")
 	fs.BoolVar(&o.again, "again", false, "")

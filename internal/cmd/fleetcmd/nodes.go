@@ -17,6 +17,7 @@ import (
 
 	"raftrig/fleet"
 	"raftrig/internal/started"
+	"raftrig/internal/system/owned"
 	"raftrig/internal/text/secret"
 )
 
@@ -43,6 +44,13 @@ func start(ctx context.Context, c *call) error {
 	}
 	limited, cancel := context.WithTimeout(ctx, opTimeout+c.settle)
 	defer cancel()
+	if c.claim != "" {
+		hosts := c.fleet
+		if hosts == c.whole {
+			hosts = hosts.Everywhere() // with the spares
+		}
+		_ = hosts.Exec(limited, owned.ClaimData(c.claim), c.stderr, c.stderr) // the start reports a host that is down
+	}
 	c.fleet.Notes = c.stderr
 	sts, err := c.fleet.Start(limited, fleet.Command{Argv: argv, Env: c.environ, Settle: c.settle, Setup: launch.Setup})
 	var begun []int

@@ -26,6 +26,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"raftrig/aeron/model"
+	"raftrig/internal/system/owned"
 	"raftrig/loadgen"
 	"raftrig/record"
 	"raftrig/sweep/engine"
@@ -283,6 +284,9 @@ func (c *command) calibrate() (any, error) {
 	text, err := json.MarshalIndent(m, "", "  ")
 	if err == nil {
 		err = os.MkdirAll(filepath.Dir(path), 0o755)
+	}
+	if err == nil {
+		err = owned.SetAside(path, owned.Calibration)
 	}
 	if err == nil {
 		err = os.WriteFile(path, append(text, '\n'), 0o644)

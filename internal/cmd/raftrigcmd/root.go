@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"raftrig/internal/option"
+	"raftrig/internal/system/owned"
 	"raftrig/record"
 	"raftrig/rig"
 )
@@ -110,7 +111,7 @@ func (s *session) clean() error {
 			return err
 		}
 	}
-	if s.Root != s.Home || s.Installed() { // bin/ and run/ may hold more than raftrig's
+	if s.Root != s.Home || s.Installed() { // bin/ and run/ are in the user's project
 		return nil
 	}
 	// A product that was not named may still run, and its data is not to be removed.
@@ -118,7 +119,7 @@ func (s *session) clean() error {
 		s.say("bin/ and run/ stay, because %s has not been cleaned: name it in PRODUCTS", filepath.Base(filepath.Dir(others[0])))
 		return nil
 	}
-	return errors.Join(os.RemoveAll(s.Bin("")), os.RemoveAll(filepath.Join(s.Root, "run")))
+	return errors.Join(owned.RemoveBuilds(s.ctx, s.Home, s.Bin("")), owned.RemoveRuns(filepath.Join(s.Root, "run")))
 }
 
 func (s *session) version() error {

@@ -2,11 +2,13 @@ package recordcmd
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"flag"
 	"fmt"
 	"io"
 
+	"raftrig/internal/system/owned"
 	"raftrig/internal/text/typed/typedflag"
 	"raftrig/record"
 	"raftrig/record/history"
@@ -51,7 +53,7 @@ func histories(args []string, out io.Writer) error {
 			err = h.Jepsen(out, uint32(show))
 		case *page != "":
 			var b bytes.Buffer
-			if err = h.Draw(&b, uint32(show)); err == nil {
+			if err = cmp.Or(owned.Diagram.Check(*page), h.Draw(&b, uint32(show))); err == nil {
 				err = record.WriteFile(*page, b.Bytes())
 			}
 		case *key >= 0:

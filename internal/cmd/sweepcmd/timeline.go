@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"raftrig/internal/study"
+	"raftrig/internal/system/owned"
 	"raftrig/internal/text/cell"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
@@ -30,6 +31,9 @@ func timelineVerb(e env, f *flag.FlagSet, args []string) error {
 		return study.Usagef("%w", err)
 	}
 	if *out != "" {
+		if err := owned.Chart.Check(*out); err != nil {
+			return err
+		}
 		if err := record.WriteFile(*out, report.TimelineSVG(run)); err != nil {
 			return err
 		}

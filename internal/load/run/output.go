@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"raftrig/internal/load/knobs"
+	"raftrig/internal/system/owned"
 	"raftrig/loadgen"
 	"raftrig/record"
 )
@@ -34,6 +35,11 @@ func (r *Run) openOutput(context.Context) (observer, error) {
 	k := r.knobs
 	if err := os.MkdirAll(k.Out, 0o755); err != nil {
 		return observer{}, fmt.Errorf("-out: %w", err)
+	}
+	if k.HDROut != "" {
+		if err := owned.CheckHistograms(k.HDROut); err != nil {
+			return observer{}, fmt.Errorf("-hdr-out: %w", err)
+		}
 	}
 	empty := r.base
 	empty.Knobs.Mode, empty.Knobs.Rate, empty.Knobs.Threads = k.Mode.String(), k.Rate, k.Threads

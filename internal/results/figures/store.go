@@ -9,12 +9,14 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"raftrig/internal/results/proof"
 	"raftrig/internal/results/rank"
+	"raftrig/internal/system/owned"
 	"raftrig/record"
 )
 
@@ -120,6 +122,9 @@ type Records map[string][]string
 // their earlier figures.
 func Keep(dir string, r *Result, slo string, parts map[string]Records) error {
 	path := filepath.Join(dir, r.Product+".json")
+	if err := owned.Figures.Check(path); err != nil {
+		return err
+	}
 	k, err := Read(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		k = &Product{Result: Result{Product: r.Product}, Parts: map[string]Origin{}}
@@ -201,6 +206,15 @@ func KeepRuns(dir, product, kind string, files []string) (last *record.Run, err 
 	path := filepath.Join(dir, product, kind+"-")
 	err = os.MkdirAll(filepath.Dir(path), 0o755)
 	old, _ := filepath.Glob(path + "*.json*") // published ones are compressed
+	numbered := regexp.MustCompile(`^\d+\.json(\.gz)?$`)
+	old = slices.DeleteFunc(old, func(file string) bool { return !numbered.MatchString(strings.TrimPrefix(file, path)) })
+	for _, file := range old {
+		if _, err := record.Read(file); err != nil {
+			if err := owned.Record.Check(file); err != nil {
+				return nil, err
+			}
+		}
+	}
 	for _, file := range old {
 		err = errors.Join(err, os.Remove(file))
 	}

@@ -39,6 +39,9 @@ public final class DataDir implements Closeable {
         FileChannel opened = null;
         try {
             create(home);
+            if (node.durable() == Node.Durable.MEMORY && Files.exists(node.directory()) && !Files.exists(home.resolve("lock"))) {
+                throw new IOException("holds other files, which --durable memory would erase: choose another --memory");
+            }
             opened = FileChannel.open(home.resolve("lock"), CREATE, WRITE);
             if (opened.tryLock() == null) {
                 throw new IOException("in use by another process: stop it or choose another directory");

@@ -63,6 +63,10 @@ final class NodeTest {
         Path other = Files.createFile(dir.resolve("other"));
         new DataDir(node).close();
         check(!Files.exists(log) && Files.exists(other), "only the library's folder is emptied");
+
+        Node elsewhere = node(FIRST + " --memory " + Tests.directory());
+        Files.createDirectory(elsewhere.directory());
+        fails(IOException.class, "holds other files", () -> new DataDir(elsewhere));
     }
 
     static void testMembershipSteps() {
