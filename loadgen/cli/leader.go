@@ -11,6 +11,8 @@ import (
 
 	"raftrig/internal/load/cluster"
 	"raftrig/internal/load/knobs"
+	"raftrig/internal/load/membership"
+	"raftrig/internal/load/optional"
 	"raftrig/loadgen"
 )
 
@@ -94,11 +96,32 @@ func (c *command) form(ctx context.Context, args []string) error {
 	case err == nil:
 		// Followers learn of the leader a moment after its election, and the next command may ask them.
 		cl.Await(bounded, cluster.ChangeTimeout, cluster.LeaderAgreed)
-		_, err = fmt.Fprintln(c.stdout, text)
+		deadline, _ := bounded.Deadline()
+		if err = c.checkMembership(ctx, cl, time.Until(deadline)); err == nil {
+			_, err = fmt.Fprintln(c.stdout, text)
+		}
 	case ctx.Err() != nil:
 		err = errors.New("interrupted; it can be run again")
 	case bounded.Err() != nil:
 		err = fmt.Errorf("not done after %v: %w", *wait, err)
+	}
+	return err
+}
+
+// checkMembership refuses nodes that are not one cluster. The check may write, so it leaves an
+// existing cluster to a run, which has the user's permission.
+func (c *command) checkMembership(ctx context.Context, cl *cluster.Cluster, limit time.Duration) error {
+	nodes := cl.Ask(ctx)
+	if c.target.IsExisting(nodes) {
+		return nil
+	}
+	report, err := membership.Check(ctx, cl.Ask, optional.Of(cl.System).Prober, nodes, limit)
+	if err != nil {
+		return err
+	}
+	note, err := report.Verdict(false)
+	if note != "" {
+		fmt.Fprintln(c.stdout, note)
 	}
 	return err
 }

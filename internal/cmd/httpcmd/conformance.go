@@ -57,6 +57,8 @@ func conformance(d *httpapi.Description, args []string, stdout, stderr io.Writer
 		r := rule{Rule: x.Step, Text: x.Class, Result: "ok", Node: x.Node, Request: x.Request, Reply: x.Reply}
 		if x.Err != nil {
 			r.Result, r.Why = "FAIL", x.Err.Error()
+		} else if x.Unchecked {
+			r.Result = "n/a"
 		}
 		rules = append(rules, r)
 		fmt.Fprintf(record.Printable(text), "%-4s  %s, node %d: %s\n      > %s\n      < %s\n", r.Result, r.Rule, r.Node, r.Text, r.Request, r.Reply)

@@ -26,6 +26,9 @@ type Description struct {
 	// Connections is the most that a load may open, or 0.
 	Connections int
 
+	// Init founds the cluster, and Join adds a node to it.
+	Init, Join *Step
+
 	Write, Setup *Request
 	Reads        map[loadgen.Consistency]*Request
 
@@ -93,6 +96,8 @@ func Parse(variables map[string]string) (*Description, error) {
 		Reads:         p.reads(),
 		Value:         cmp.Or(field(p, "HTTP_VALUE", "", parseSelector), new(Selector)),
 		Missing:       field(p, "HTTP_MISSING", "404", parseSuccess),
+		Init:          p.step("INIT", false),
+		Join:          p.step("JOIN", true),
 		Setup:         field(p, "HTTP_SETUP", "", p.request()),
 		SetupOK:       field(p, "HTTP_SETUP_OK", "", parseReplies),
 		Status:        field(p, "HTTP_STATUS", "", p.request()),
@@ -184,7 +189,7 @@ func (p *parser) misspelt() error {
 		stem, _, _ := strings.Cut(name, ".")
 		switch near := typed.Nearest(name, p.known); {
 		case slices.Contains(p.known, name):
-		case near != "" && p.variables[near] == "":
+		case near != "" && p.variables[near] == "" && !onlyResemblesStep(name, near):
 			return loadgen.Usagef("%s: unknown variable: did you mean %s?", name, near)
 		case stem == "HTTP_READ":
 			return loadgen.Usagef("%s: name what the read promises: HTTP_READ.linearizable, .verify-leader, .lease or .local", name)

@@ -142,7 +142,7 @@ func TestRequestPathDoesNotAllocate(t *testing.T) {
 // Otherwise the verdict blames other processes on an idle host.
 func TestStatusCommandCountsAsTheRun(t *testing.T) {
 	before := delegated.By(os.Getpid())
-	if _, err := runCommand(t.Context(), "for i in $(seq 20000); do :; done"); err != nil || delegated.By(os.Getpid()) == before {
+	if _, err := runCommand(t.Context(), "STATUS_CMD", "for i in $(seq 20000); do :; done"); err != nil || delegated.By(os.Getpid()) == before {
 		t.Errorf("its CPU time was not counted: %v", err)
 	}
 }

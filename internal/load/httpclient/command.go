@@ -1,6 +1,7 @@
 package httpclient
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os/exec"
@@ -11,12 +12,12 @@ import (
 	"raftrig/internal/system/delegated"
 )
 
-// commandError is the failure of a STATUS_CMD that has ended by itself.
+// commandError is the failure of a command that has ended by itself.
 type commandError struct{ error }
 
-// runCommand returns the output of STATUS_CMD. The line is the Makefile's text, with nothing
-// filled in but a number and an IP address.
-func runCommand(ctx context.Context, line string) (httpapi.Reply, error) {
+// runCommand returns the output of a command that errors call name. The line is the Makefile's
+// text, with nothing filled in but numbers and IP addresses.
+func runCommand(ctx context.Context, name, line string) (httpapi.Reply, error) {
 	var stdout, stderr boundedBuffer
 	cmd := exec.CommandContext(ctx, "/bin/sh", "-c", line)
 	cmd.Stdout, cmd.Stderr, cmd.WaitDelay = &stdout, &stderr, 100*time.Millisecond
@@ -27,9 +28,9 @@ func runCommand(ctx context.Context, line string) (httpapi.Reply, error) {
 	case err == nil:
 		return httpapi.ReplyIn(200, stdout), nil
 	case ctx.Err() != nil:
-		return httpapi.Reply{}, fmt.Errorf("STATUS_CMD did not end: %w", ctx.Err())
+		return httpapi.Reply{}, fmt.Errorf("%s did not end: %w", name, ctx.Err())
 	default:
-		return httpapi.Reply{}, commandError{fmt.Errorf("STATUS_CMD failed with %v: %s", err, shorten(string(stderr)))}
+		return httpapi.Reply{}, commandError{fmt.Errorf("%s failed with %v: %s", name, err, shorten(cmp.Or(string(stderr), string(stdout))))}
 	}
 }
 

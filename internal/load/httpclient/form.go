@@ -56,17 +56,22 @@ func (s *System) leaderIn(ctx context.Context, answers survey, all bool) (*answe
 	case leaders == nil:
 		found := fmt.Sprintf("STATUS_LEADS: no node matches %v (%s)", s.api.Leads, shorten(strings.Join(slices.Compact(seen), ", ")))
 		if !all || !elected() {
-			return nil, fmt.Errorf("%s: correct it, or see in the logs why the nodes elect no leader", found)
+			return nil, fmt.Errorf("%s: correct it, or see in the logs why the nodes elect no leader%s", found, s.initHint())
 		}
 		return nil, loadgen.Usagef("%s, although the cluster serves reads that require a leader: correct it, or the level of HTTP_READ", found)
 	case len(leaders) > 1:
 		return nil, loadgen.Usagef("STATUS_LEADS: nodes %v all match %v: make it true on the leader alone, and check that SERVER_CMD joins the nodes into one cluster", leaders, s.api.Leads)
 	}
 	leader := answers[leaders[0]-1]
-	if all && leader.Voters != nil && len(leader.Voters) < min(len(answers), 3) && len(answers) != 2 { // servers may limit their voters, and keep the number odd
+	if all && tooFewVoters(leader, len(answers)) {
 		return nil, fmt.Errorf("STATUS_VOTERS: the voters are only nodes %v: correct it, or see in the logs why the others do not join", leader.Voters)
 	}
 	return leader, leader.unread
+}
+
+// tooFewVoters allows for servers that limit their voters, and keep the number odd.
+func tooFewVoters(leader *answer, nodes int) bool {
+	return leader.Voters != nil && len(leader.Voters) < min(nodes, 3) && nodes != 2
 }
 
 // servesReads tells a wrong description of the status from an election that is still in progress.
@@ -80,8 +85,14 @@ func (s *System) servesReads(ctx context.Context) bool {
 	})
 }
 
-// form waits for a leader and sends HTTP_SETUP. Members of an existing cluster may be down.
-func (s *System) form(ctx context.Context, existing bool) (string, error) {
+// form makes a cluster of the nodes, waits for a leader and sends HTTP_SETUP. An existing cluster
+// gets no init or join, and its members may be down.
+func (s *System) form(ctx context.Context, existing bool, did func(string)) (string, error) {
+	if !existing {
+		if err := s.runSteps(ctx, did); err != nil {
+			return "", err
+		}
+	}
 	var leader *answer
 	err := retry(ctx, func() (err error) {
 		leader, err = s.leaderIn(ctx, s.survey(ctx), !existing)

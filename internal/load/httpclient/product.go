@@ -38,8 +38,8 @@ func Product(d *httpapi.Description) loadgen.Product {
 		Open: func(ctx context.Context, hosts []string) (loadgen.System, error) {
 			return Open(ctx, d, hosts)
 		},
-		Form: func(ctx context.Context, s loadgen.System, _ func(string)) (string, error) {
-			return s.(*System).form(ctx, existing)
+		Form: func(ctx context.Context, s loadgen.System, did func(string)) (string, error) {
+			return s.(*System).form(ctx, existing, did)
 		},
 		Discover: func(_ context.Context, endpoints []string, _ func(string)) ([]string, error) {
 			existing = true

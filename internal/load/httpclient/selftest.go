@@ -21,6 +21,9 @@ const (
 	unwrittenKey
 )
 
+// testSize is that of a value, unless a run gives one.
+const testSize = 32
+
 // Exchange is one step of a self-test.
 type Exchange struct {
 	Step    string
@@ -30,6 +33,8 @@ type Exchange struct {
 	// Class is what the description makes of the reply.
 	Class string
 	Err   error
+	// Unchecked means that the reply is evidence neither way.
+	Unchecked bool
 }
 
 // tester tries a description on a healthy cluster, where every surprise is a mistake in it.
@@ -59,7 +64,11 @@ func (s *System) FailedWriteRead() error {
 
 // Conformance is the self-test with a report of each step. It stops at the first that fails.
 func (s *System) Conformance(ctx context.Context, report func(Exchange)) error {
-	return (&tester{System: s, size: 32, report: report}).run(ctx, true)
+	t := &tester{System: s, size: testSize, report: report}
+	if err := t.run(ctx, true); err != nil {
+		return err
+	}
+	return t.members(ctx)
 }
 
 func (t *tester) run(ctx context.Context, thorough bool) error {
@@ -136,16 +145,21 @@ func (t *tester) findLeader(ctx context.Context, all bool) error {
 		shown := max(0, slices.Index(answers, leader))
 		t.leader, x.Node = t.nodes[shown], shown+1
 		a := answers[shown]
-		if t.api.Status == nil {
-			x.Request, x.Reply = shorten(t.api.StatusCommand.For(t.leader)), shorten(a.reply.Body)
-		} else if x.Request = shorten(t.api.Status.Text(&httpapi.Fill{Node: t.leader})); a.reply.Status != 0 {
-			x.Reply = show(a.reply)
-		}
+		t.showStatus(x, t.leader, a)
 		if a.Err == nil {
 			x.Class = t.describe(a)
 		}
 		return err
 	})
+}
+
+// showStatus puts a node's status request and its reply into x.
+func (s *System) showStatus(x *Exchange, n httpapi.Node, a *answer) {
+	if s.api.Status == nil {
+		x.Request, x.Reply = shorten(s.api.StatusCommand.For(n)), shorten(a.reply.Body)
+	} else if x.Request = shorten(s.api.Status.Text(&httpapi.Fill{Node: n})); a.reply.Status != 0 {
+		x.Reply = show(a.reply)
+	}
 }
 
 func (t *tester) describe(a *answer) string {

@@ -25,7 +25,9 @@ write at 2: 200 acknowledged
 overwrite at 2: 200 acknowledged
 other key at 2: 200 acknowledged
 read, linearizable at 2: 200 the value of
-missing key, linearizable at 2: 404 no such key`
+missing key, linearizable at 2: 404 no such key
+same cluster at 1: 200 returns the 
+same cluster at 3: 200 returns the `
 	if err != nil || strings.Join(got, "\n") != want {
 		t.Errorf("%v\n%s", err, strings.Join(got, "\n"))
 	}
@@ -60,7 +62,7 @@ func TestSelfTestNamesTheVariable(t *testing.T) {
 }
 
 func TestNoLeaderShowsWhatTheNodesSay(t *testing.T) {
-	_, err := open(t, newStore(t).hosts, "STATUS_LEADS=.leader = n{id}").form(t.Context(), false)
+	_, err := open(t, newStore(t).hosts, "STATUS_LEADS=.leader = n{id}").form(t.Context(), false, nil)
 	if !strings.HasPrefix(fmt.Sprint(err), `STATUS_LEADS: no node matches .leader = n{id} (.leader is "1")`) {
 		t.Error(err)
 	}
@@ -80,7 +82,7 @@ func TestConnectionLimit(t *testing.T) {
 
 func TestSetupSparesOtherClusters(t *testing.T) {
 	s := newStore(t)
-	if _, err := open(t, s.hosts, "HTTP_SETUP=PUT /kv/table").form(t.Context(), false); err == nil || s.writes[1].Load() > 0 {
+	if _, err := open(t, s.hosts, "HTTP_SETUP=PUT /kv/table").form(t.Context(), false, nil); err == nil || s.writes[1].Load() > 0 {
 		t.Errorf("%d writes, %v", s.writes[1].Load(), err)
 	}
 }

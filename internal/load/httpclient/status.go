@@ -41,7 +41,7 @@ func (s *System) status(ctx context.Context, n httpapi.Node) *answer {
 		if last := cache.latest.Load(); last != nil && time.Since(last.asked) < slowPoll {
 			return last
 		}
-		a.reply, a.Err = runCommand(ctx, s.api.StatusCommand.For(n))
+		a.reply, a.Err = runCommand(ctx, "STATUS_CMD", s.api.StatusCommand.For(n))
 	}
 	if a.Err == nil {
 		a.Err = a.reply.CheckNesting()

@@ -11,6 +11,7 @@ import (
 	"reflect"
 	"time"
 
+	"raftrig/internal/load/membership"
 	"raftrig/internal/results/signals"
 	"raftrig/loadgen"
 )
@@ -25,6 +26,9 @@ type Interfaces struct {
 	WorkloadInspector WorkloadInspector
 	Auditor           Auditor
 	SelfTester        SelfTester
+
+	// The check that the nodes are one cluster.
+	Prober membership.Prober
 
 	// The liveness check.
 	PreVoter PreVoter

@@ -31,6 +31,7 @@ var checks = []func(*Run, context.Context, *record.Run){
 	(*Run).judgeCompilers,
 	(*Run).judgeSLO,
 	(*Run).judgeValidity,
+	(*Run).noteMembership,
 	(*Run).noteConnectionQueue,
 	(*Run).diagnose,
 	(*Run).publishMetrics,

@@ -34,6 +34,7 @@ var preparation = []func(*Run, context.Context) error{
 	(*Run).awaitLeader,
 	(*Run).checkScript,
 	(*Run).testClient,
+	(*Run).checkMembership, // after testClient, which names the mistakes of a description
 	(*Run).chooseReaders,
 	(*Run).checkStateFits,
 	(*Run).reserveStorage,

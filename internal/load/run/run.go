@@ -79,6 +79,8 @@ type Run struct {
 	usage     *hostUsage
 	emulation *emulation
 	placement *placement.Placement
+	// membershipNote is empty if the nodes were shown to be one cluster.
+	membershipNote string
 
 	// base is the part of the record that the rig does not know. During the load, mu guards it
 	// and window, because checkpoints read them.
