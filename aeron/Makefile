@@ -74,9 +74,9 @@ build-folder = build-$(or $(rig-version),$(rig-default-version))
 # waiting for another build. The jar is moved into place, for a JVM that runs from it must not see it change.
 server: $(jar) $(LAUNCHER) ## build bin/aeron-server.jar and its launcher alone
 $(LAUNCHER): server/jvm.sh
-	@mkdir -p $(BIN) && cp $< $@.$$$$ && chmod +x $@.$$$$ && mv $@.$$$$ $@
+	@$(call rig-ours,$@) && mkdir -p $(BIN) && cp $< $@.$$$$ && chmod +x $@.$$$$ && mv $@.$$$$ $@
 $(jar): server/pom.xml $(wildcard ../gateway/java/src/main/java/raftrig/gateway/Jit.java) $(shell find server/src/main -type f) | lacking
-	@$(call rig-lock,$(BIN)/aeron-$(build-folder)) && if [ -n "$$(find $^ -newer $@ 2>&1)" ]; then $(BUILDING) && \
+	@$(call rig-lock,$(BIN)/aeron-$(build-folder)) && if [ -n "$$(find $^ -newer $@ 2>&1)" ]; then $(call rig-ours,$@) && $(BUILDING) && \
 	$(call package,$(build-folder),$(rig-version)) && mv $(BIN)/aeron-$(build-folder)/aeron-server.jar $@; fi
 
 check: | lacking ## the server's own tests
