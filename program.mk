@@ -12,6 +12,7 @@ rig-builds-server := $(findstring $(rig-newline)server:,$(rig-makefile-words))
 # An older Makefile may use these names for something else. DURABILITIES then has other words, and
 # SERVER_PROGRAM is built or started by the Makefile itself.
 rig-durabilities := $(if $(call rig-declared,DURABILITIES),$(strip $(subst $(rig-comma), ,$(DURABILITIES))))
+rig-durabilities := $(if $(rig-http),$(shell echo $(call quote,$(rig-durabilities)) | tr A-Z a-z),$(rig-durabilities))
 rig-durabilities := $(if $(filter-out memory written synced,$(rig-durabilities)),,$(rig-durabilities))
 rig-durable = $(if $(rig-durabilities),$(or $(DURABLE),$(firstword $(rig-durabilities))))
 rig-has-program := $(and $(SERVER_PROGRAM),$(findstring SERVER_PROGRAM,$(rig-makefile-words)),\
@@ -25,7 +26,7 @@ rig-fields += $(call rig-field,durabilities,$(rig-durabilities)) $(call rig-fiel
 .PHONY: rig-program
 rig-program:
 ifneq ($(rig-has-program),)
-rig-program = $(shell p=$$(command -v -- $(call quote,$(SERVER_PROGRAM))) && [ -f "$$p" ] && [ -x "$$p" ] && realpath -s -- "$$p")
+rig-program = $(shell p=$$(command -v -- $(call quote,$(patsubst ~/%,$(HOME)/%,$(SERVER_PROGRAM)))) && [ -f "$$p" ] && [ -x "$$p" ] && realpath -s -- "$$p")
 rig-no-program = $(SERVER_PROGRAM) is not $(if $(findstring /,$(SERVER_PROGRAM)),an executable file: build it,on the PATH: install it), or set SERVER_PROGRAM=FILE
 # Another program gets its own link, so that no later command changes what a node restarts with.
 ifneq ($(origin SERVER_PROGRAM),file)

@@ -131,13 +131,31 @@ func (d *description) hooked(command string) bool {
 }
 
 var (
-	productRE  = regexp.MustCompile(`(?m)^-?include .*\b(common|gateway)\.mk\b`)
-	nameRE     = regexp.MustCompile(`(?m)^PRODUCT *:?= *([a-z0-9][a-z0-9_-]*)`)
+	productRE  = regexp.MustCompile(`(?m)^[ \t]*-?include[ \t].*\b(common|gateway)\.mk\b`)
+	nameRE     = regexp.MustCompile(`(?m)^[\x{feff} \t]*PRODUCT[ \t]*:?=[ \t]*([a-z0-9][a-z0-9_-]*)`)
 	libraryRE  = regexp.MustCompile(`(?m)^LIBRARY_READS *[:?]?= *\w`)
 	commentRE  = regexp.MustCompile(`(?m)(^|[^\\$])#.*`)
 	variableRE = regexp.MustCompile(`\b[A-Z][A-Z0-9_]*\b`)
-	includeRE  = regexp.MustCompile(`(?m)^-?include +([^\s$]+)`)
+	includeRE  = regexp.MustCompile(`(?m)^[ \t]*-?include[ \t]+([^\s$]+)`)
 )
+
+// ownMakefiles returns a folder's Makefile and the files that it includes, except raftrig's.
+func ownMakefiles(folder string) (paths, texts []string) {
+	add := func(file string) {
+		if !filepath.IsAbs(file) {
+			file = filepath.Join(folder, file)
+		}
+		text, _ := os.ReadFile(file) // make reports a missing one
+		paths, texts = append(paths, file), append(texts, string(text))
+	}
+	add("Makefile")
+	for _, m := range includeRE.FindAllStringSubmatch(texts[0], -1) {
+		if name := filepath.Base(m[1]); name != "common.mk" && name != "words.mk" {
+			add(m[1])
+		}
+	}
+	return paths, texts
+}
 
 // readMakefile returns the name that a Makefile gives its product and, for a product
 // that is not built in, the variables that it and its own includes use.
@@ -155,16 +173,8 @@ func readMakefile(folder string) (name string, uses []string, err error) {
 	} else if class != "" {
 		return name, nil, nil
 	}
-	for _, m := range includeRE.FindAllStringSubmatch(string(text), -1) {
-		if file := m[1]; filepath.Base(file) != "common.mk" && filepath.Base(file) != "words.mk" {
-			if !filepath.IsAbs(file) {
-				file = filepath.Join(folder, file)
-			}
-			more, _ := os.ReadFile(file) // make reports a missing one
-			text = append(append(text, '\n'), more...)
-		}
-	}
-	uses = variableRE.FindAllString(commentRE.ReplaceAllString(string(text), "$1"), -1)
+	_, texts := ownMakefiles(folder)
+	uses = variableRE.FindAllString(commentRE.ReplaceAllString(strings.Join(texts, "\n"), "$1"), -1)
 	if slices.Contains(uses, "HTTP_WRITE") { // http.mk reads these
 		uses = append(uses, "ENDPOINTS", "PORT", "HTTP_CONNECTIONS")
 	}

@@ -37,7 +37,7 @@ func (p *Product) Precheck(ctx context.Context, command string) error {
 	c, err := p.checkable(ctx, Streams{}, command)
 	switch {
 	case c == nil:
-		return err
+		return cmp.Or(err, p.checkLines(ctx))
 	case needs && c.value(need.Name) == "":
 		return usagef("%s is missing: %s requires it, as in %s", need.Name, command, need)
 	case command == "conformance":

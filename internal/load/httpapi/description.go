@@ -85,9 +85,25 @@ func SplitArgs(args []string) (variables map[string]string, rest []string) {
 // Parse returns a usage error that begins with the name of the first variable that is wrong.
 func Parse(variables map[string]string) (*Description, error) {
 	p := &parser{variables: variables}
+	d := p.description()
+	// A misspelt name explains why another is missing.
+	if err := cmp.Or(p.misspelt(), p.err); err != nil {
+		return nil, err
+	}
+	return d, nil
+}
+
+// Variables returns the names that a description may set, apart from its headers.
+func Variables() []string {
+	p := new(parser)
+	p.description()
+	return p.known
+}
+
+func (p *parser) description() *Description {
 	p.readHeaders()
 	d := &Description{
-		Product:       variables["PRODUCT"],
+		Product:       p.variables["PRODUCT"],
 		Port:          field(p, "PORT", "8080", parseNumber),
 		Connections:   field(p, "HTTP_CONNECTIONS", "", parseNumber),
 		Write:         field(p, "HTTP_WRITE", "PUT /kv/{key} {value}", p.request(key, value)),
@@ -111,11 +127,7 @@ func Parse(variables map[string]string) (*Description, error) {
 	if (d.Status == nil) == (d.StatusCommand == nil) {
 		p.fail("HTTP_STATUS", errors.New("set either this, as in GET /status, or STATUS_CMD"))
 	}
-	// A misspelt name explains why another is missing.
-	if err := cmp.Or(p.misspelt(), p.err); err != nil {
-		return nil, err
-	}
-	return d, nil
+	return d
 }
 
 type parser struct {

@@ -55,7 +55,10 @@ var mistakes = []struct{ change, want string }{
 	{"HTTP_WRITE_OK=200 .results present", "would also match an error"},
 	{"HTTP_WRITE_OK=200 true", "expected body or a JSON path"},
 	{"HTTP_WRITE_OK=200 .ok=true", "then a space"},
-	{"HTTP_WRITE_OK=200 body == true", "expected = TEXT"},
+	{"HTTP_WRITE_OK=200 body != true", "expected = TEXT"},
+	{"HTTP_WRITE_OK=2xx", "would also match an error"},
+	{"HTTP_WRITE_OK=20xx body = true", "expected an HTTP status"},
+	{"HTTP_WRITE_OK=200, body = true", "expected an HTTP status"},
 	{"HTTP_WRITE_OK=body = true", "begin with the HTTP status"},
 	{"HTTP_WRITE_OK=204 ||", "expected an HTTP status"},
 	{"HTTP_WRITE_OK=200 body = {value}", "no placeholders"},
@@ -103,6 +106,18 @@ func TestWriteIsUnknownUnlessDescribed(t *testing.T) {
 		if got := d.Written(reply); got != want {
 			t.Errorf("%v: %v, want %v", reply, got, want)
 		}
+	}
+}
+
+func TestOtherSpellings(t *testing.T) {
+	d := valid(t, "HTTP_WRITE=put /{key} {value}\nHTTP_WRITE_OK=200, 201 ,3XX body == a, b")
+	for status, want := range map[int]bool{200: true, 201: true, 202: false, 299: false, 300: true, 399: true, 400: false} {
+		if d.WriteOK.Matches(Reply{status, "a, b"}) != want || d.WriteOK.Matches(Reply{status, "a"}) {
+			t.Errorf("status %d: want %t", status, want)
+		}
+	}
+	if d.Hash() != valid(t, "").Hash() {
+		t.Error("put and PUT are different loads")
 	}
 }
 

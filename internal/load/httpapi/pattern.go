@@ -39,15 +39,12 @@ func parsePattern(text string, fill func(operand string, isRegexp bool) string) 
 	for text := range strings.SplitSeq(text, "||") {
 		var a alternative
 		text = strings.TrimSpace(text)
-		if word, rest := cutWord(text); word == "" || '0' <= word[0] && word[0] <= '9' {
-			for code := range strings.SplitSeq(word, ",") {
-				status, err := strconv.Atoi(code)
-				if err != nil || status < 200 || status > 599 {
-					return nil, fmt.Errorf("%q: expected an HTTP status, or several as in 200,201", word)
-				}
-				a.statuses = append(a.statuses, status)
+		if text == "" || '0' <= text[0] && text[0] <= '9' {
+			statuses, rest, err := cutStatuses(text)
+			if err != nil {
+				return nil, err
 			}
-			text = strings.TrimPrefix(rest, "&&")
+			a.statuses, text = statuses, strings.TrimPrefix(rest, "&&")
 		}
 		if text != "" {
 			for text := range strings.SplitSeq(text, "&&") {
@@ -63,6 +60,30 @@ func parsePattern(text string, fill func(operand string, isRegexp bool) string) 
 	return p, nil
 }
 
+// cutStatuses reads the list that text begins with, such as "200, 3xx".
+func cutStatuses(text string) (statuses []int, rest string, err error) {
+	list, rest := cutWord(text)
+	for rest != "" && (strings.HasSuffix(list, ",") || rest[0] == ',') {
+		var word string
+		word, rest = cutWord(rest)
+		list += word
+	}
+	for code := range strings.SplitSeq(list, ",") {
+		count := 1
+		if class, ok := strings.CutSuffix(strings.ToLower(code), "xx"); ok {
+			code, count = class+"00", 100
+		}
+		first, err := strconv.Atoi(code)
+		if err != nil || first < 200 || first > 599 {
+			return nil, "", fmt.Errorf("%q: expected an HTTP status, or several as in 200,201 or 2xx", list)
+		}
+		for i := range count {
+			statuses = append(statuses, first+i)
+		}
+	}
+	return statuses, rest, nil
+}
+
 func parseCondition(text string, fill func(string, bool) string) (condition, error) {
 	word, rest := cutWord(text)
 	at, err := parsePlace(word)
@@ -70,6 +91,9 @@ func parseCondition(text string, fill func(string, bool) string) (condition, err
 		return nil, err
 	}
 	operator, operand := cutWord(rest)
+	if operator == "==" {
+		operator = "="
+	}
 	var test func(text, body string) bool // of a place that is present
 	switch {
 	case rest == "absent": // an error page lacks every field

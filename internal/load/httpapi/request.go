@@ -42,6 +42,7 @@ func cutWord(text string) (word, rest string) {
 
 func parseRequest(text string, headers []header, required []placeholder) (r *Request, err error) {
 	method, rest := cutWord(text)
+	method = strings.ToUpper(method)
 	path, body := cutWord(rest)
 	switch {
 	case !slices.Contains([]string{"GET", "PUT", "POST", "PATCH"}, method):

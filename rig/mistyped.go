@@ -1,0 +1,50 @@
+package rig
+
+import (
+	"context"
+	"path/filepath"
+	"slices"
+
+	"raftrig/internal/load/httpapi"
+	"raftrig/internal/option"
+	"raftrig/internal/text/makefile"
+)
+
+// declarations are the variables of a description that are not about its API.
+var declarations = []string{"PRODUCT", "SERVER_CMD", "SERVER_PROGRAM", option.ServerConfig, "SERVER_WORKDIR", "DURABILITIES",
+	"SERVER_ELECTION_TIMEOUT", "PRE_VOTE", "FAULTS_RATE", "NO_TRANSFER", "UNSUPPORTED"}
+
+// checkLines refuses a description with a mistyped line, also one that make cannot read. Other
+// Makefiles may have their own meaning for these names.
+func (p *Product) checkLines(ctx context.Context) error {
+	if p.builtIn() {
+		return nil
+	}
+	c, err := p.call(ctx, Streams{})
+	if err != nil {
+		return err
+	}
+	paths, texts := ownMakefiles(p.Folder)
+	var files []makefile.File
+	for _, text := range texts {
+		files = append(files, makefile.Parse(text))
+	}
+	format := makefile.Format{Names: declarations, Families: []string{"SERVER_ENV"}, UsedElsewhere: c.usedOutsideMakefile}
+	if c.describesHTTP() || slices.ContainsFunc(files, func(f makefile.File) bool { return f.Has("HTTP_WRITE") && f.Has("HTTP_WRITE_OK") }) {
+		format.Names, format.Families = slices.Concat(declarations, httpapi.Variables()), append(format.Families, "HTTP_HEADER")
+	} else if c.fields["durabilities"] == nil {
+		return nil
+	}
+	for i, f := range files {
+		if err := f.Check(format, files...); err != nil {
+			return usagef("%s/%s:%v", filepath.Base(filepath.Dir(paths[i])), filepath.Base(paths[i]), err)
+		}
+	}
+	return nil
+}
+
+// usedOutsideMakefile reports whether a name is an option, a placeholder of SERVER_CONFIG, a target or a file.
+func (c *call) usedOutsideMakefile(name string) bool {
+	config, _ := c.template() // a start reports it
+	return option.Lookup(name) != nil || config.uses(name) || option.IsCommand(name) || c.rules[name].recipeFrom != "" || exists(filepath.Join(c.Folder, name))
+}

@@ -1,0 +1,71 @@
+package rig
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func TestTypedDescriptions(t *testing.T) {
+	home, _ := filepath.Abs("..")
+	t.Setenv("HOME", folderWith(t, map[string]string{"server": "#!/bin/sh\n"}))
+	valid := `PRODUCT := store
+PORT ?= 8001
+SERVER_PROGRAM ?= ~/server
+SERVER_CONFIG ?= conf
+SERVER_CMD = $(SERVER_BIN) {config}
+DURABILITIES := Memory
+HTTP_WRITE := put /{key} {value}
+HTTP_WRITE_OK := 200, 201 .result == done
+HTTP_READ.local := GET /{key}
+HTTP_MISSING := 404
+HTTP_STATUS := GET /
+STATUS_LEADS := 2xx .state = Leader
+# more
+include ` + home + "/common.mk\n"
+	for _, c := range [][3]string{
+		{"\n", "\n  ", ""},
+		{"\n", "\n\t", ""},
+		{"# more", "PREVOTE := 1\nhttp-setup: up", ""},
+		{"# more", "SERVER_ELECTION_TIMEOUT: 1s", "Makefile:13: SERVER_ELECTION_TIMEOUT: "},
+		{"# more", "http_join := POST /join", "did you mean HTTP_JOIN?"},
+		{"# more", "SERVER_WORK_DIR := a", "did you mean SERVER_WORKDIR?"},
+		{"# more", "include more.mk", "more.mk:1: pre_vote: "},
+		{"# more", "HTTP_CONNECTIONS 2", "write HTTP_CONNECTIONS :="},
+		{" :=", ":", "write PRODUCT :="},
+		{"store", `"store"`, "PRODUCT: make keeps quotes"},
+	} {
+		root := folderWith(t, map[string]string{"mine/Makefile": " " + strings.ReplaceAll(valid, c[0], c[1]), "mine/conf": "{PREVOTE}", "mine/more.mk": "pre_vote := 1"})
+		p, err := Workspace{root, home}.Product("./mine")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err = p.Precheck(t.Context(), "up"); c[2] != "" {
+			if !errors.As(err, new(UsageError)) || !strings.Contains(err.Error(), c[2]) {
+				t.Errorf("%q: %v", c, err)
+			}
+			continue
+		}
+		missing, _ := p.Missing(t.Context())
+		if got := fmt.Sprint(err, IsProduct(p.Folder), p.Durabilities(t.Context()), p.Name, missing); got != "<nil> true [memory]store" {
+			t.Errorf("%q: %s", c, got)
+		}
+	}
+}
+
+func TestExamplesHaveNoMistypedLine(t *testing.T) {
+	home, _ := filepath.Abs("..")
+	entries, err := os.ReadDir("../example")
+	checked := 0
+	for _, e := range entries {
+		if p, notProduct := (Workspace{t.TempDir(), home}).Product(filepath.Join(home, "example", e.Name())); notProduct == nil {
+			err, checked = errors.Join(err, p.checkLines(t.Context())), checked+1
+		}
+	}
+	if err != nil || checked < 2 {
+		t.Error(checked, err)
+	}
+}
