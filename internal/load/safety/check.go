@@ -94,8 +94,12 @@ func (c *checker) askNodes(ctx context.Context) (findings, Result) {
 	// The run's own leader has applied all that it acknowledged. A later one may not have
 	// yet, so what it lacks only counts once it has led for settleTimeout.
 	term, elected := run.Cluster.TermBefore, time.Time{}
+	var short string // the writes that an attempt has found missing
 	for began, attempt := time.Now(), 1; ; attempt++ {
 		f, err := c.examine(ctx)
+		if f.short {
+			short = f.writes.Text
+		}
 		if f.term != term || f.term == 0 && attempt == 1 { // without terms, any leader may be new
 			term, elected = f.term, time.Now()
 		}
@@ -125,7 +129,9 @@ func (c *checker) askNodes(ctx context.Context) (findings, Result) {
 			}
 			f.writes = notChecked(err.Error())
 			f.replicas = cmp.Or(f.replicas, f.writes)
-			f.lost = 0
+			if f.lost = 0; short != "" {
+				f.writes = suspected(fmt.Sprintf("%v; before that, %s", err, short))
+			}
 			return f, c.conclude(f)
 		}
 	}
@@ -141,7 +147,8 @@ type checker struct {
 	levels   []loadgen.Consistency
 	thorough bool
 	began    time.Time
-	over     int64 // when the run's last operation ended
+	over     int64    // when the run's last operation ended
+	outdated []uint32 // keys whose local reads have stayed outdated, or differ between the nodes
 }
 
 // dropFinalValues removes what examine appended to the history.
@@ -307,6 +314,8 @@ func inapplicable(why string) record.Property {
 func unobservable(why string) record.Property {
 	return record.Property{Result: record.NotChecked, Text: why, Code: proof.Unobservable}
 }
+
+func suspected(why string) record.Property { return coded(notChecked(why), proof.Suspected) }
 
 func failed(what ...string) record.Property {
 	return record.Property{Result: record.Failed, Text: strings.Join(what, "; ")}

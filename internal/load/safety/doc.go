@@ -10,9 +10,14 @@
 // # Reading keys back
 //
 // A read that fails is repeated, and never counts as a missing key. The writes are not checked if a key
-// holds an earlier run's value, which may be a late write, or if it lacks a write but the product has
-// only local reads. Replicas without digests fail if their local reads differ for 10 s although all
+// holds an earlier run's value, which may be a late write.
+// Replicas without digests fail if their local reads differ for 10 s although all
 // nodes have reached one log index. They are not checked if they differ and report no index.
+//
+// Local reads that stay outdated or differ may only lag, so the check then writes a barrier: a marker
+// that follows the whole load. A node has lost a write if, three times in a row and 2 s apart, it returns
+// the barrier, the same outdated value, and the barrier again, and none of those reads fails. A node has
+// 10 s to show the barrier, or 30 s in a fault run. Otherwise the loss is only suspected.
 //
 // Each property reads for at most a minute in a fault run, in verify and with HISTORY=all. Other runs
 // allow a fifth of MEASURE, but at least 3 s, and compare 1,000 keys between the nodes. An existing

@@ -4,7 +4,6 @@ import (
 	"fmt"
 
 	"raftrig/loadgen"
-	"raftrig/record/history"
 )
 
 const (
@@ -33,7 +32,7 @@ func (p *Probe) nextMarker(n *probed) (op loadgen.Operation, ok bool) {
 		return op, false
 	}
 	op.Key = uint64(p.h.Keys + probe.Keys + probe.Markers - 1)
-	if n.read == history.Read && n.lastRead != op.Key {
+	if n.lastRead != op.Key {
 		op.Kind = loadgen.Read
 		return op, true
 	}

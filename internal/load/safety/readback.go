@@ -54,22 +54,45 @@ func (c *checker) budget() time.Duration {
 // status itself, and a violation that counts or digests have shown stands.
 func (c *checker) readBack(ctx context.Context, f findings) Result {
 	w := writtenKeys(c.h)
-	writes, lost, err := c.readWrites(ctx, w)
-	if f.lost = lost; f.writes.Result != record.Failed {
-		f.writes = writes
-	}
-	if !misconfigured(err) && f.withoutDigest != nil {
-		f.replicas, err = c.readReplicas(ctx, w.keys, *f.withoutDigest, f.behind)
+	f, err := c.readKeys(ctx, w, f)
+	if c.outdated != nil && !misconfigured(err) && f.writes.Result != record.Failed && !c.run.Cluster.Foreign {
+		slices.Sort(c.outdated)
+		if loss, lost, caughtUp := c.findLoss(ctx, w, slices.Compact(c.outdated)); lost > 0 {
+			f.writes, f.lost = loss, lost
+		} else if caughtUp && f.replicas.Result != record.Failed {
+			f, err = c.readKeys(ctx, w, f)
+		}
 	}
 	if misconfigured(err) {
 		return Result{Proof: Misconfigured(), Err: err}
 	}
 	r := c.conclude(f)
 	if c.mayBeStale() && r.History.Result == record.NotChecked {
-		r.History = unobservable("the product has only local reads, which promise no order; CHECK_READS=linearizable judges them anyway")
+		r.History = unobservable("the product has only local reads, which promise no order")
 		proof.Conclude(&r.Proof)
 	}
 	return r
+}
+
+// readKeys adds what reads show of the writes and the replicas. Only a result ends a suspicion.
+func (c *checker) readKeys(ctx context.Context, w written, f findings) (findings, error) {
+	update := func(p *record.Property, now record.Property) {
+		if p.Result != record.Failed && (p.Code != proof.Suspected || now.Result != record.NotChecked) {
+			*p = now
+		}
+	}
+	p, lost, err := c.readWrites(ctx, w)
+	update(&f.writes, p)
+	if f.lost = lost; !misconfigured(err) && f.withoutDigest != nil {
+		p, err = c.readReplicas(ctx, w.keys, *f.withoutDigest, f.behind)
+		update(&f.replicas, p)
+	}
+	return f, err
+}
+
+// ofLaterRun reports whether a value shows that a later run has overwritten its key.
+func (c *checker) ofLaterRun(value uint64) bool {
+	return value == history.Nameless || value > c.h.Last && value != history.Damaged
 }
 
 // readWrites checks that each key holds its last write, and appends the reads to the history unless
@@ -92,8 +115,8 @@ func (c *checker) readWrites(ctx context.Context, w written) (_ record.Property,
 		answers, err = r.read(ctx, keys, budget)
 		keys, deadline = nil, cmp.Or(deadline, time.Now().Add(settleTimeout))
 		for _, op := range answers {
-			if op.Value == history.Nameless || op.Value > c.h.Last && op.Value != history.Damaged {
-				continue // a later run has overwritten it
+			if c.ofLaterRun(op.Value) {
+				continue
 			}
 			if old, again := final[op.Key]; !c.mayBeStale() && (!again || old != op.Value) {
 				c.h.Ops = append(c.h.Ops, op)
@@ -125,13 +148,14 @@ func (c *checker) judgeWrites(w written, final map[uint32]uint64, err error) (_ 
 	}
 	switch {
 	case wrong != nil && c.mayBeStale():
-		return notChecked(lack(wrong) + ", but local reads may be stale; CHECK_READS=linearizable counts that as a loss"), 0
+		c.outdated = append(c.outdated, wrong...)
+		return suspected(lack(wrong) + ", but local reads may be stale, and no later write rules that out"), 0
 	case wrong != nil:
 		return coded(failed(fmt.Sprintf("%s: at least %d writes are lost", lack(wrong), lost)), codeLost), lost
+	case doubtful != nil:
+		return suspected(lack(doubtful) + ", but a late write of an earlier run or of the preload may have replaced it"), 0
 	case err != nil:
 		return notChecked("read-back: " + err.Error()), 0
-	case doubtful != nil:
-		return notChecked(lack(doubtful) + ", but a late write of an earlier run or of the preload may have replaced it"), 0
 	case len(final) == 0:
 		return notChecked("a later run has overwritten the keys"), 0
 	}
@@ -171,13 +195,13 @@ func writtenKeys(h *history.History) written {
 func acknowledged(op history.Op) bool { return op.Kind == history.Write && op.Return != history.Never }
 
 // missing counts the acknowledged writes that should have replaced a key's final value: those sent
-// after that value was acknowledged or read. A write without a reply can take effect at any time.
+// after that value was acknowledged or read, at any level. A write without a reply can take effect at any time.
 // An earlier run may have had such writes too, so its value is certainly wrong only if it was read
 // before it was replaced.
 func (w written) missing(key uint32, value uint64) (n uint64, certain bool) {
 	since, own := int64(history.Never), false
 	for _, op := range w.ops[key] {
-		if op.Value == value && op.Kind != history.StaleRead {
+		if op.Value == value {
 			since, own = min(since, op.Return), own || op.Kind == history.Write
 		}
 	}

@@ -132,6 +132,7 @@ func TestReadBack(t *testing.T) {
 		"only local, but strict":  {sys: holds(108), levels: bothLevels[1:], strict: "linearizable", want: "fpf"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
+			tc.sys.values = map[uint64]uint64{}
 			if tc.sys.began = time.Now(); tc.levels == nil {
 				tc.levels = bothLevels
 			}

@@ -27,6 +27,8 @@ type reader struct {
 	clock    loadgen.Clock
 	now      func() int64 // the history's time
 	patience time.Duration
+	// number makes it write the keys instead, unless it is 0. Each attempt takes the next number.
+	number uint64
 
 	slots   [readSlots]history.Op
 	free    []uint32
@@ -49,7 +51,7 @@ func (c *checker) newReader(level loadgen.Consistency, node int) (_ *reader, err
 		r.free = append(r.free, id)
 	}
 	r.client, err = c.cluster.System.Dial(loadgen.Wiring{
-		Lanes: 1, Slots: readSlots, Size: c.run.Knobs.Size, Keys: c.h.Keys + c.h.Probe.Keys + c.h.Probe.Markers,
+		Lanes: 1, Slots: readSlots, Size: c.run.Knobs.Size, Keys: int64(c.barrierKey()) + 1,
 		Consistency: level, Foreign: c.run.Cluster.Foreign, Clock: r.clock,
 		Complete: r.completed,
 		Event: func(e record.Event) {
@@ -102,7 +104,12 @@ func (r *reader) submit(queue *[]uint32) {
 		// Submit may complete the request, so the slot is taken first.
 		id, key := r.free[len(r.free)-1], (*queue)[0]
 		r.free, r.slots[id] = r.free[:len(r.free)-1], history.Op{Call: r.now(), Key: key, Kind: history.Read}
-		if !r.client.Submit(id, loadgen.Operation{Kind: loadgen.Read, Key: uint64(key)}) {
+		op := loadgen.Operation{Kind: loadgen.Read, Key: uint64(key)}
+		if r.number > 0 {
+			op.Kind, op.Number = loadgen.Write, r.number
+			r.number++
+		}
+		if !r.client.Submit(id, op) {
 			r.free = append(r.free, id)
 			return
 		}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"raftrig/internal/load/cluster"
+	"raftrig/internal/results/proof"
 	"raftrig/loadgen"
 	"raftrig/record"
 )
@@ -39,6 +40,7 @@ func (c *checker) readReplicas(ctx context.Context, keys []uint32, m members, be
 		defer r.client.Close()
 		all.readers = append(all.readers, r)
 	}
+	total := len(keys)
 	if !c.thorough {
 		keys = keys[:min(len(keys), fewKeys)]
 	}
@@ -49,13 +51,15 @@ func (c *checker) readReplicas(ctx context.Context, keys []uint32, m members, be
 		if differ, index, lasts, err = c.watchDifference(ctx, all, differ); err != nil || len(differ) == 0 {
 			break
 		}
-		if index > 0 {
-			return failed(fmt.Sprintf("%s, although all have applied index %d", all.describe(differ), index)), nil
-		} else if lasts || time.Since(began) > recoveryTimeout {
-			return notChecked(all.describe(differ) + ", but no log index rules out that one is only behind"), nil
+		if !lasts && time.Since(began) <= recoveryTimeout {
+			continue
 		}
+		if c.outdated = slices.AppendSeq(c.outdated, maps.Keys(differ)); index > 0 {
+			return failed(fmt.Sprintf("%s, although all have applied index %d", all.describe(differ), index)), nil
+		}
+		return suspected(all.describe(differ) + ", but no log index rules out that one is only behind"), nil
 	}
-	text := fmt.Sprintf("%d of %d nodes return the same values for %d keys in local reads%s", len(all.nodes), len(m.all), compared, m.missing(behind))
+	text := fmt.Sprintf("%d of %d nodes return the same values for %d of %d keys in local reads%s", len(all.nodes), len(m.all), compared, total, m.missing(behind))
 	switch {
 	case err != nil:
 		return notChecked(err.Error()), err
@@ -64,7 +68,7 @@ func (c *checker) readReplicas(ctx context.Context, keys []uint32, m members, be
 	case len(behind) > 0:
 		return notChecked(text), nil
 	}
-	return record.Property{Result: record.Passed, Text: text}, nil
+	return record.Property{Result: record.Passed, Text: text, Code: proof.ReadBack}, nil
 }
 
 // watchDifference reads the keys that differ until a value changes, or for settleTimeout, in which

@@ -12,6 +12,7 @@ import (
 
 	"raftrig/internal/load/cluster"
 	"raftrig/internal/load/optional"
+	"raftrig/internal/results/proof"
 	"raftrig/loadgen"
 	"raftrig/record"
 	"raftrig/record/history"
@@ -30,7 +31,7 @@ const (
 
 // Codes of a violation, by which a search tells its findings apart.
 const (
-	codeLost    = "lost"
+	codeLost    = proof.Lost
 	codeRefused = "refused"
 	codeTwice   = "twice"
 	codeVoters  = "voters"

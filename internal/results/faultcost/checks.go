@@ -58,7 +58,18 @@ func (d *Product) properties(group string, of func(*record.Run) proof.Checks) (l
 			if !slices.Contains(listed, p.Key) {
 				listed = append(listed, p.Key)
 				lines = append(lines, fmt.Sprintf("%s, %s: %s", group, p.Name(), d.tally(p.Key, of)))
+				lines = append(lines, d.shares(p.Key, of)...)
 			}
+		}
+	}
+	return lines
+}
+
+// shares returns a line for each run that passed a property by reading keys back.
+func (d *Product) shares(key string, of func(*record.Run) proof.Checks) (lines []string) {
+	for i, run := range d.all {
+		if share := of(run).Get(key).Share(); share != "" {
+			lines = append(lines, fmt.Sprintf("  run %d: %s", i+1, share))
 		}
 	}
 	return lines

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"raftrig/internal/results/proof"
 	"raftrig/record"
 )
 
@@ -12,6 +13,7 @@ func TestPrintsVersionAndChecks(t *testing.T) {
 	first := record.Run{Product: "p", Cluster: record.Cluster{Versions: map[string]string{"p": "p v1.2.3"}},
 		Proof: record.Proof{State: record.Held, Writes: ok, Replicas: ok, History: ok,
 			Serves: ok, Recovers: ok, KeepsLeader: record.Property{Result: record.NotChecked, Text: "why"}}}
+	first.Proof.Writes = record.Property{Result: record.Passed, Code: proof.ReadBack, Text: "3 of 7 keys were read back; a caveat"}
 	second := first
 	second.Proof.Serves = record.Property{Result: record.Failed, Text: "no writes"}
 	second.Proof.Writes = record.Property{Result: record.NotChecked, Text: "no list"}
@@ -22,11 +24,13 @@ func TestPrintsVersionAndChecks(t *testing.T) {
 server: p v1.2.3
 safety check: 1 passed, 1 not checked
 safety, acknowledged writes present: 1 passed, 1 not checked (no list)
+  run 1: 3 of 7 keys were read back
 safety, replicas equal: passed
 safety, history linearizable: passed
 liveness, majority serves: 1 failed, 1 passed
 liveness, leader kept: not checked (why)
 liveness, nodes recover: passed
+not covered: the keys were read back, which shows each one's last write, but no overwritten or duplicated write
 liveness failure: majority serves: no writes
   2.json
 `

@@ -36,8 +36,12 @@ var names = map[string]string{
 const (
 	// Unobservable marks one that is not checked because the product offers no way to check it.
 	Unobservable = "unobservable"
-	// ReadBack marks writes that passed by reading each key's last value.
+	// ReadBack marks writes or replicas that passed by reading each key's last value.
 	ReadBack = "read-back"
+	// Lost is among the codes of writes that failed because some are missing.
+	Lost = "lost"
+	// Suspected marks one that is not checked although a node lacked writes, because it may only lag.
+	Suspected = "suspected-loss"
 	// NoIndex marks a recovery that passed without evidence that the nodes caught up.
 	NoIndex = "no-index"
 )
@@ -63,6 +67,15 @@ type Property struct {
 
 // Name returns the name under which the property is printed.
 func (p Property) Name() string { return names[p.Key] }
+
+// Share returns how many of the keys a pass by reading them back covers, or "" for another result.
+func (p Property) Share() string {
+	if p.Code != ReadBack {
+		return ""
+	}
+	share, _, _ := strings.Cut(p.Text, "; ") // caveats follow
+	return share
+}
 
 func property(key string, stored record.Property) Property {
 	if stored.Result == "" {
@@ -113,6 +126,13 @@ var states = map[string]check.Result{record.Held: check.Passed, record.Violated:
 
 // Violated reports whether a run has a safety violation.
 func Violated(r *record.Run) bool { return Safety(r).Result() == check.Violated }
+
+// LostWrites reports whether a run has shown that acknowledged writes are lost. Older records do not
+// say how the writes failed, which counts as a loss.
+func LostWrites(r *record.Run) bool {
+	p := Safety(r).Get(Writes)
+	return p.Result == check.Violated && (r.Proof.Lost > 0 || p.Code == "" || slices.Contains(strings.Split(p.Code, ","), Lost))
+}
 
 // Conclude derives the state and the text that a record stores from its safety properties.
 func Conclude(p *record.Proof) {
