@@ -9,6 +9,7 @@ import (
 	"raftrig/fault"
 	"raftrig/internal/check"
 	live "raftrig/internal/load/liveness"
+	safe "raftrig/internal/load/safety"
 	"raftrig/internal/results/proof"
 	"raftrig/internal/study"
 	"raftrig/internal/workload"
@@ -113,6 +114,28 @@ func neverChecked(failOn, checked []string) (never []string) {
 func Clean(run *record.Run) bool {
 	why, _ := doubt(run)
 	return unchecked(run, properties)+why == "" && len(symptoms(run)) == 0
+}
+
+// SuspectedLoss describes writes that a node lacked, if the safety check could not tell a loss from
+// a lag. Otherwise it returns "". The run may be nil.
+func SuspectedLoss(run *record.Run) string {
+	if run == nil || proof.LostWrites(run) {
+		return ""
+	}
+	if _, excused := safe.Forgotten(run); excused {
+		return ""
+	}
+	for _, p := range proof.Safety(run) {
+		if p.Code == proof.Suspected && (p.Key == proof.Writes || !damaged(run)) { // a damaged node may stay behind
+			return p.Text
+		}
+	}
+	return ""
+}
+
+// TookEffect reports whether a step did what its script asked for.
+func TookEffect(f record.Fault) bool {
+	return (f.Err == "" || f.Doubtful()) && (f.Membership == nil || f.Membership.Failure == "")
 }
 
 // doubt describes a node that exited, stayed out of service or ended behind the others, or else a

@@ -41,7 +41,7 @@ type Result struct {
 	NotCovered []string   `json:"not_covered"`
 	Findings   []*Finding `json:"findings"`
 	Folder     string     `json:"folder"`
-	// Doubts are outages, and exits and absences of nodes, for which the host may be to blame.
+	// Doubts are outages, and exits and absences of nodes, for which the host may be to blame, and suspected losses.
 	Doubts []string `json:"doubts,omitempty"`
 	// NeverTried is what more time would not cover either.
 	NeverTried []string `json:"never_tried"`
@@ -49,9 +49,11 @@ type Result struct {
 	Parallel int `json:"parallel_rounds"`
 
 	keptGoing         bool
-	stuck             int // the first round with a doubt in which a node never returned
-	keptUnchecked     int // folders
-	violatedUnchecked int // rounds that violated liveness, and had no complete safety check
+	seen              Coverage // of all rounds, checked or not
+	lost, suspected   int      // the first round that lost writes, and the first that may have
+	stuck             int      // the first round with a doubt in which a node never returned
+	keptUnchecked     int      // folders
+	violatedUnchecked int      // rounds that violated liveness, and had no complete safety check
 }
 
 // Coverage sums up the records of the rounds that checked at least the writes or the history.
@@ -78,7 +80,11 @@ var neverTried = []string{"clock faults", "disk errors", "upgrades and mixed ver
 func newResult(s *Search) *Result {
 	return &Result{Product: s.Product, Seed: s.Seed, Outcome: undecided, FailOn: s.FailOn, Folder: s.Folder, NotCovered: []string{}, Findings: []*Finding{},
 		NeverTried: slices.Concat(neverTried, s.Untried), keptGoing: s.KeepGoing,
-		Covered: Coverage{Faults: map[fault.Kind]int{}, Sizes: map[int]int{}, Durabilities: map[string]int{}, Properties: map[string]int{}}}
+		Covered: newCoverage(), seen: newCoverage()}
+}
+
+func newCoverage() Coverage {
+	return Coverage{Faults: map[fault.Kind]int{}, Sizes: map[int]int{}, Durabilities: map[string]int{}, Properties: map[string]int{}}
 }
 
 func (c Coverage) faults() (n int) {
@@ -90,10 +96,13 @@ func (c Coverage) faults() (n int) {
 
 // cover adds a checked run, and returns how many of its faults took effect.
 func (r *Result) cover(run *record.Run) (effective int) {
-	c := &r.Covered
 	r.Version = cmp.Or(r.Version, run.Cluster.Versions[run.Product])
+	return r.Covered.add(run)
+}
+
+func (c *Coverage) add(run *record.Run) (effective int) {
 	for _, f := range run.Faults {
-		if c.SnapshotsInstalled += f.SnapshotsInstalled; (f.Err == "" || f.Doubtful()) && (f.Membership == nil || f.Membership.Failure == "") {
+		if c.SnapshotsInstalled += f.SnapshotsInstalled; TookEffect(f) {
 			c.Faults[fault.Kind(f.Kind())]++
 			effective++
 		}
@@ -117,14 +126,19 @@ func (r *Result) cover(run *record.Run) (effective int) {
 	c.Sizes[len(run.Cluster.Voters())]++
 	c.Durabilities[cmp.Or(run.Cluster.Durable, "unknown")]++
 	c.Writes += run.AckedTotal
-	c.Operations += run.Proof.Operations
+	if verdicts(run).Get(proof.History).Result != check.NotChecked {
+		c.Operations += run.Proof.Operations
+	}
 	return effective
 }
 
 // listGaps fills in NotCovered.
 func (r *Result) listGaps(s *Search) {
 	gaps := map[string][]string{} // by reason
-	note := func(covered int, name, why string) {
+	note := func(covered, seen int, name, why string) {
+		if seen > 0 {
+			why = "only in rounds that were not checked"
+		}
 		if covered == 0 {
 			gaps[why] = append(gaps[why], name)
 		}
@@ -134,29 +148,33 @@ func (r *Result) listGaps(s *Search) {
 		if slices.Contains(s.Space.Kinds, kind) {
 			why = "not drawn, or without effect"
 		}
-		note(r.Covered.Faults[kind], string(kind), why)
+		note(r.Covered.Faults[kind], r.seen.Faults[kind], string(kind), why)
 	}
 	for _, size := range []int{1, 3, 5} {
 		why := "in no checked round"
 		if size < s.Space.MinNodes || s.Space.tooLarge(size) {
 			why = "the product does not support it"
 		}
-		note(r.Covered.Sizes[size], fmt.Sprint("CLUSTER=", size), why)
+		note(r.Covered.Sizes[size], r.seen.Sizes[size], fmt.Sprint("CLUSTER=", size), why)
 	}
 	for _, name := range properties {
-		note(r.Covered.Properties[name], name, "never checked")
+		note(r.Covered.Properties[name], r.seen.Properties[name], name, "never checked")
 	}
-	note(r.Covered.Snapshots+r.Covered.SnapshotsInstalled, "snapshots", "none was reported")
+	note(r.Covered.Snapshots+r.Covered.SnapshotsInstalled, r.seen.Snapshots+r.seen.SnapshotsInstalled, "snapshots", "none was reported")
 	for _, why := range sortedKeys(gaps) {
 		r.NotCovered = append(r.NotCovered, join(gaps[why])+": "+why)
 	}
 }
 
-// evidence returns an error if the search has checked too little for a pass.
+// evidence returns an error if the search has checked too little for a pass, or has evidence of a loss.
 func (r *Result) evidence(failOn []string) error {
 	why, file := "", "rounds.txt"
 	never := neverChecked(failOn, sortedKeys(r.Covered.Properties))
 	switch unchecked := r.Unchecked + r.violatedUnchecked; {
+	case r.lost > 0:
+		why = fmt.Sprintf("round %d lost acknowledged writes, which rules out a pass although FAIL_ON omits them", r.lost)
+	case r.suspected > 0:
+		why, file = fmt.Sprintf("round %d may have lost acknowledged writes", r.suspected), doubtFolder(r.suspected)
 	case r.stuck > 0 && slices.Contains(failOn, proof.Recovers):
 		why, file = fmt.Sprintf("a node did not return to service in round %d, which is in doubt", r.stuck), doubtFolder(r.stuck)
 	case 2*unchecked > r.Rounds:

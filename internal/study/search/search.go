@@ -1,6 +1,7 @@
 package search
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -121,8 +122,14 @@ func (s *Search) printf(format string, args ...any) { fmt.Fprintf(s.Progress, fo
 func (s *Search) count(a attempt) (outcome string, err error) {
 	r, run := s.result, a.run
 	r.Rounds++
-	if why, stuck := doubt(run); why != "" && !a.cut {
-		outcome, err = s.keepDoubt(a, why, stuck)
+	if !a.cut {
+		outcome, err = s.keepDoubt(a)
+	}
+	if run != nil {
+		r.seen.add(run)
+		if proof.LostWrites(run) {
+			r.lost = cmp.Or(r.lost, a.Number)
+		}
 	}
 	var why string
 	if a.err != nil {
@@ -145,6 +152,9 @@ func (s *Search) count(a attempt) (outcome string, err error) {
 	if why == "" && outcome == "" {
 		r.Passed++
 		outcome = fmt.Sprintf("passed, %d of %d faults took effect", r.cover(run), len(run.Faults))
+		if share := proof.Safety(run).Get(proof.Writes).Share(); share != "" {
+			outcome += "; " + share
+		}
 		if omitted := proof.Safety(run).With(check.NotChecked); len(omitted) > 0 {
 			outcome += "; not checked: " + join(omitted.Keys())
 		}
@@ -166,16 +176,21 @@ func (s *Search) count(a attempt) (outcome string, err error) {
 
 func doubtFolder(round int) string { return fmt.Sprint("doubt-", round) }
 
-// keepDoubt notes a round's doubt, and returns it as the round's outcome. The first few keep their
-// files, and so does the first in which a node never returned.
-func (s *Search) keepDoubt(a attempt, why string, stuck bool) (outcome string, err error) {
-	r := s.result
-	why = strings.ReplaceAll(why, "\n", "; ")
-	firstStuck := r.stuck == 0 && stuck
-	if firstStuck {
-		r.stuck = a.Number
+// keepDoubt notes a round's doubt, if it has one, and returns it as the round's outcome. The first few keep
+// their files, and so do the first in which a node never returned and the first with a suspected loss.
+func (s *Search) keepDoubt(a attempt) (outcome string, err error) {
+	r, loss := s.result, SuspectedLoss(a.run)
+	why, stuck := doubt(a.run)
+	if why = strings.ReplaceAll(strings.TrimSpace(loss+"\n"+why), "\n", "; "); why == "" {
+		return "", nil
 	}
-	if firstStuck || len(r.Doubts) < keptUnchecked {
+	if stuck {
+		r.stuck = cmp.Or(r.stuck, a.Number)
+	}
+	if loss != "" {
+		r.suspected = cmp.Or(r.suspected, a.Number)
+	}
+	if r.stuck == a.Number || r.suspected == a.Number || len(r.Doubts) < keptUnchecked {
 		why += " (see " + doubtFolder(a.Number) + ")"
 		err = a.copyTo(filepath.Join(s.Folder, doubtFolder(a.Number)))
 	}

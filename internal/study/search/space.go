@@ -95,13 +95,23 @@ func (s Space) Excludes(kind fault.Kind) string {
 	return s.excludes(kind, nodes, durable)
 }
 
-// excludes keeps a round within what its cluster promises, and to faults that can have an effect.
-func (s Space) excludes(kind fault.Kind, nodes int, durable string) string {
+// Unpromised returns why a kind of fault exceeds what a durability promises, or cannot affect it.
+// Otherwise it returns "".
+func Unpromised(kind fault.Kind, durable string) string {
 	switch onDisk := durable == record.Written || durable == record.Synced; {
 	case needsSync(kind) && durable != record.Synced:
 		return "requires DURABLE=synced"
 	case !onDisk && (kind.Kills() || kind == fault.Return || kind == fault.StallDisk || kind == fault.FillDisk):
 		return "requires DURABLE=written or synced"
+	}
+	return ""
+}
+
+// excludes keeps a round within what its cluster promises, and to faults that can have an effect.
+func (s Space) excludes(kind fault.Kind, nodes int, durable string) string {
+	switch why := Unpromised(kind, durable); {
+	case why != "":
+		return why
 	case nodes < 3 && (kind == fault.Transfer || kind == fault.Corrupt || kind == fault.Return || kind.ChangesMembers()):
 		return "requires three nodes"
 	case kind.Adds() && nodes >= s.Hosts:
