@@ -59,12 +59,13 @@ func (s Step) hitsNothing(members, leaders []int) (err error) {
 }
 
 // IsDefault reports whether s is DefaultScript, Quick, or a shorter one of older plans, less the kinds
-// that a host cannot inject, and perhaps stretched. That script is for every product and cluster
-// size, so its steps that do not apply to one are skipped.
+// that a host or a durability rules out, and perhaps stretched. That script is for every product and
+// cluster size, so its steps that do not apply to one are skipped.
 func (s Script) IsDefault() bool {
-	return s.Has(Kill) && slices.ContainsFunc([]string{DefaultScript, withoutDelay, EveryKind, quickScript}, func(text string) bool {
+	return (s.Has(Kill) || s.Has(Pause)) && slices.ContainsFunc([]string{DefaultScript, withoutDelay, EveryKind, quickScript}, func(text string) bool {
 		all, _ := Parse(text, AnyNode)
-		all = all.Stretched(s[0].For / all[0].For * usualElection)
-		return slices.DeleteFunc(all, func(x Step) bool { return !s.Has(x.Fault.Kind) }).String() == s.String()
+		all = slices.DeleteFunc(all, func(x Step) bool { return !s.Has(x.Fault.Kind) })
+		i := slices.IndexFunc(all, func(x Step) bool { return x.For > 2*usualElection }) // the first that is stretched
+		return len(all) == len(s) && i >= 0 && all.Stretched(s[i].For/all[i].For*usualElection).String() == s.String()
 	})
 }

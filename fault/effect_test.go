@@ -56,6 +56,9 @@ func TestIsDefault(t *testing.T) {
 	if !all.IsDefault() || !older.IsDefault() || !only(Kill, Pause, Transfer).IsDefault() || only(Transfer).IsDefault() || all[:5].IsDefault() {
 		t.Error("the default script is not told from others")
 	}
+	if inMemory := only(Pause, Transfer, Cut, Heal); !inMemory.IsDefault() || !inMemory.Stretched(3*usualElection).IsDefault() || inMemory[:1].IsDefault() {
+		t.Error("the default script without its kills is not told from others")
+	}
 	if err := all.CheckEffect(Cluster{Members: []int{1}, Leader: 1}, 500); err != nil {
 		t.Errorf("on one node: %v", err)
 	}

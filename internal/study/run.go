@@ -216,7 +216,7 @@ func (p *Plan) measure(ctx context.Context, s *Subject, job Job) (Result, error)
 		r.Run.Quick = true
 		err = cmp.Or(err, record.Write(r.Row.Record, r.Run))
 	}
-	if Violation(r.Result) != nil {
+	if p.violation(r) != nil {
 		err = nil // nothing may hide it
 	}
 	r.Subject, r.Kind = s, job.Kind
@@ -245,7 +245,7 @@ func (p *Plan) take(r Result, began time.Time) (err error) {
 
 // add passes a result to the strategy.
 func (p *Plan) add(r Result) {
-	s, violation := r.Subject, Violation(r.Result)
+	s, violation := r.Subject, p.violation(r)
 	if violation != nil {
 		s.violated, s.cause, s.Problems = true, violation, slices.Insert(s.Problems, 0, violation)
 	}

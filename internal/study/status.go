@@ -36,6 +36,22 @@ func (p *Plan) problems() error {
 	return errors.New(strings.Join(texts, "; "))
 }
 
+// violation returns the safety violation with which a run ends its subject, or nil.
+func (p *Plan) violation(r Result) error {
+	if gate, ok := p.Strategy.(Gate); ok && gate.Tolerates(r) {
+		return nil
+	}
+	return Violation(r.Result)
+}
+
+// invalid returns the reasons for which a run supports no result.
+func (p *Plan) invalid(r Result) []string {
+	if gate, ok := p.Strategy.(Gate); ok {
+		return gate.Invalid(r)
+	}
+	return r.Row.Invalid()
+}
+
 // evidence returns an error unless every subject that ran has a VALID run, and a VALID run
 // of the same kind makes up for each that left steps of its script unmade.
 func (p *Plan) evidence() error {
@@ -45,7 +61,7 @@ func (p *Plan) evidence() error {
 	for _, s := range p.Subjects {
 		valid := map[string]bool{}
 		for _, r := range s.Results {
-			if r.Row.Invalid() == nil && !slices.Contains(p.Auxiliary, r.Kind) {
+			if len(p.invalid(r)) == 0 && !slices.Contains(p.Auxiliary, r.Kind) {
 				valid[r.Kind], measured = true, true
 			}
 		}

@@ -35,6 +35,14 @@ type Recoverer interface {
 	Recover(*Subject, Job, error) bool
 }
 
+// Gate is a Strategy that holds less against a run than others do.
+type Gate interface {
+	// Tolerates reports whether a run's safety violation leaves the plan's result alone.
+	Tolerates(Result) bool
+	// Invalid returns the reasons of a run's verdict that keep it from supporting a result.
+	Invalid(Result) []string
+}
+
 // Job is a run to make.
 type Job struct {
 	// Kind identifies the run in the log. Runs of one kind differ only in rate and window.

@@ -150,6 +150,9 @@ func (s *session) faults() error {
 	if shown {
 		args = append(args, "-brief")
 	}
+	if s.value("FAIL_ON") != "" && (failed == nil || isResult(failed)) { // it omits whatever violations the runs have
+		args = append(args, "-tolerate")
+	}
 	return cmp.Or(s.resultOf("sweep", slices.Concat(args, s.IfJSON("-format", "json"), files)...), failed)
 }
 

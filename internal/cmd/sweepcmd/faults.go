@@ -1,6 +1,7 @@
 package sweepcmd
 
 import (
+	"errors"
 	"flag"
 	"io"
 
@@ -15,6 +16,7 @@ func faultsVerb(e env, f *flag.FlagSet, args []string) error {
 	folder := f.String("figures", "", "`folder` of figures that keeps the records")
 	brief := f.Bool("brief", false, "print only the table that compares several products")
 	quick := f.Bool("quick", false, "say what the runs lack, compared with a plan without QUICK")
+	tolerate := f.Bool("tolerate", false, "print safety violations without failing")
 	files, format, err := formatted(f, args)
 	if err != nil {
 		return err
@@ -34,10 +36,12 @@ func faultsVerb(e env, f *flag.FlagSet, args []string) error {
 		}
 	}
 	if !*brief || format != "text" && format != "md" {
-		return faultcost.Print(e.stdout, format, all)
+		err = faultcost.Print(e.stdout, format, all)
+	} else if err = faultcost.PrintSideBySide(e.stdout, format, all); err == nil {
+		err = faultcost.Print(io.Discard, format, all) // its error is the verdict
 	}
-	if err := faultcost.PrintSideBySide(e.stdout, format, all); err != nil {
-		return err
+	if *tolerate && errors.Is(err, faultcost.ErrViolated) {
+		return nil
 	}
-	return faultcost.Print(io.Discard, format, all) // its error is the verdict
+	return err
 }

@@ -2,6 +2,7 @@ package comparison
 
 import (
 	"cmp"
+	"errors"
 	"flag"
 	"fmt"
 	"io"
@@ -63,7 +64,8 @@ func defineFaults(f *flag.FlagSet) planner {
 		quick.shorten(c, subject, quickFaultWarmup, study.ClientWindow)
 		subject.Executor = logKeeper{subject.Executor, c.eng, c.Stderr}
 		s := &faultRuns{schedule: c.scheduled(sheet, subject), notes: c.Stderr, quick: quick.on}
-		if *failOn != "" {
+		s.untimed, _ = typed.Bool(valueOf(subject.Settings(true), "UNTIMED")) // unset is off
+		if *failOn != "" || s.untimed {
 			s.failOn = properties
 		}
 		if err := sheet.Validate(); err != nil { // the default script is chosen on a cluster
@@ -81,7 +83,7 @@ func defineFaults(f *flag.FlagSet) planner {
 		running := slices.ContainsFunc(nodes, func(n engine.Node) bool { return n.Err == "" })
 		var steps fault.Script
 		if text := subject.Knob("FAULTS"); text == "" {
-			if steps, err = s.defaultScript(c, running); err != nil {
+			if steps, err = s.defaultScript(c, running, s.durability(nodes)); err != nil {
 				return nil, err
 			}
 		} else if steps, err = fault.Read(text, nodes[len(nodes)-1].Node); err != nil {
@@ -122,9 +124,10 @@ type faultRuns struct {
 	schedule
 	notes     io.Writer
 	timelines string
-	// failOn are the properties that end the plan, as safety violations always do.
-	failOn []string
-	quick  bool
+	// failOn are the properties that end the plan, as lost writes always do. Without any, each safety violation does.
+	failOn  []string
+	untimed bool
+	quick   bool
 }
 
 // ownCluster says whether a run of the steps leaves a cluster that the next one can use.
@@ -144,15 +147,9 @@ func (s *faultRuns) allSteps() fault.Script {
 	return steps
 }
 
-func (s *faultRuns) Add(r study.Result) bool {
-	if err := search.Violation(r.Run, s.failOn); err != nil && !r.Subject.Ended() {
-		r.Subject.End(fmt.Errorf("%w (%s)", err, r.Row.Record))
-	}
-	return true
-}
-
-// defaultScript returns the default faults that can be made here, and names the others.
-func (s *faultRuns) defaultScript(c *command, running bool) (fault.Script, error) {
+// defaultScript returns the default faults that can be made here and that the durability promises to
+// survive, and names the others.
+func (s *faultRuns) defaultScript(c *command, running bool, durable string) (fault.Script, error) {
 	steps := s.allSteps()
 	var kinds []string
 	for _, step := range steps {
@@ -195,7 +192,37 @@ func (s *faultRuns) defaultScript(c *command, running bool) (fault.Script, error
 			return steps[:n], nil
 		}
 	}
+	if slices.Contains(stored.Knobs, "FAULTS="+steps.String()) { // older versions ignored the durability
+		return steps, nil
+	}
+	if steps = promised(steps, durable, s.out); len(steps) == 0 {
+		return nil, study.Unproven("every step of the script was skipped: remove QUICK, or set FAULTS")
+	}
 	return steps, nil
+}
+
+// durability returns that of the running nodes, or else that of new ones. It is "" if unknown.
+func (s *faultRuns) durability(nodes []engine.Node) string {
+	for _, n := range nodes {
+		if n.Err == "" && n.Durable != "" {
+			return n.Durable
+		}
+	}
+	return valueOf(s.subject.Settings(true), "DURABLE")
+}
+
+// promised returns the steps that stay within a durability, as a search does, and names the others.
+func promised(steps fault.Script, durable string, skipped io.Writer) fault.Script {
+	if durable == "" {
+		return steps
+	}
+	return slices.DeleteFunc(steps, func(step fault.Step) bool {
+		why := search.Unpromised(step.Fault.Kind, durable)
+		if why != "" {
+			fmt.Fprintf(skipped, "skipped: %s: %s\n", step.Text, why)
+		}
+		return why != ""
+	})
 }
 
 func (s *faultRuns) Next(subject *study.Subject) (study.Job, bool) {
@@ -253,15 +280,15 @@ func (s *faultRuns) Report() error {
 		MarkQuick(all)
 	}
 	fmt.Fprintln(s.out)
-	err = cmp.Or(faultcost.Print(s.out, "text", all), s.writeResult(all))
+	if err = faultcost.Print(s.out, "text", all); errors.Is(err, faultcost.ErrViolated) {
+		err = nil // it is among the subject's problems, unless it is tolerated
+	}
+	err = cmp.Or(err, s.writeResult(all))
 	if note := safety.Unreached(runs...); note != "" && s.subject.Knob("FAULTS") == "" {
 		fmt.Fprintln(s.notes, note)
 	}
 	if s.subject.Problems != nil { // the error would repeat them
 		return nil
 	}
-	if err == nil && s.failOn != nil {
-		err = search.Undecided(runs, s.failOn)
-	}
-	return cmp.Or(err, MissedSLO(s.subject.Results))
+	return cmp.Or(err, s.undecided(runs), MissedSLO(s.subject.Results))
 }

@@ -1,6 +1,7 @@
 package comparison
 
 import (
+	"io"
 	"slices"
 	"time"
 
@@ -22,7 +23,12 @@ func MarkQuick(all []*faultcost.Product) {
 	for _, d := range all {
 		runs := d.Records()
 		leftOut := []string{quick.Fewer(d.Runs, fullFaultRuns, "runs")}
-		if steps, _ := fault.Parse(runs[0].Script, fault.AnyNode); steps.IsDefault() && !steps.Has(fault.Pause) {
+		steps, _ := fault.Parse(runs[0].Script, fault.AnyNode)
+		sameKind := func(a, b fault.Step) bool { return a.Fault.Kind == b.Fault.Kind }
+		withoutKills := !steps.Has(fault.Kill) && slices.EqualFunc(steps, promised(fault.Quick(), d.Durable, io.Discard), sameKind)
+		if withoutKills {
+			leftOut = append(leftOut, "pauses, transfers, further partitions, slow nodes, delays and overlapping faults")
+		} else if steps.IsDefault() && !steps.Has(fault.Pause) {
 			leftOut = append(leftOut, "follower crashes, pauses, transfers, one-way partitions, slow nodes, full disks, delays and overlapping faults")
 			if !slices.ContainsFunc(runs, partitioned) {
 				leftOut = append(leftOut, "the partition, which could not be injected")

@@ -1,6 +1,7 @@
 package comparison
 
 import (
+	"io"
 	"time"
 
 	"raftrig/fault"
@@ -16,7 +17,7 @@ func scriptWindow(subject *study.Subject, steps fault.Script) time.Duration {
 
 // forecast estimates the runs that are left, without a build or a cluster. It is 0 for a bad script.
 func (s *faultRuns) forecast(c *command, election, pause time.Duration) time.Duration {
-	steps := s.allSteps().Stretched(election)
+	steps := promised(s.allSteps(), s.durability(nil), io.Discard).Stretched(election)
 	if text := s.subject.Knob("FAULTS"); text != "" {
 		var err error
 		if steps, err = fault.Read(text, fault.AnyNode); err != nil {
