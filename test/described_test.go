@@ -109,6 +109,17 @@ func TestDescribed(t *testing.T) {
 			d.run(1, "VIOLATED", append(shortFaults("1s kill nodes for 0.2s"), "SERVER_PROGRAM=./forgetful")...)
 		})
 	}
+	t.Run("dqlite-local", func(t *testing.T) {
+		t.Parallel()
+		d := newDescribed(t, "dqlite", false)
+		capability.Require(t, capability.Network)
+		text, _ := os.ReadFile(d.path(d.folder + "/Makefile"))
+		d.write(d.folder+"/Makefile", strings.Replace(string(text), "HTTP_READ.lease", "HTTP_READ.local", 1), 0o644)
+		d.write("forgetful", "#!/bin/sh\nrm -rf data*/*\nexec dqlite-demo \"$@\"\n", 0o755)
+		crash := append(shortFaults("1s kill nodes for 0.2s"), "UNTIMED=1")
+		d.run(0, "writes present: passed\nrun 1: .* keys were read back .local", append(crash, "NAME=intact")...)
+		d.run(1, "VIOLATED: .* shows a write that was sent after the load", append(crash, "SERVER_PROGRAM=./forgetful")...)
+	})
 	t.Run("consul-stale", func(t *testing.T) {
 		t.Parallel()
 		d := newDescribed(t, "consul", false)

@@ -211,5 +211,5 @@ var Plans = &Group{Title: "Sweeps and comparisons", PerCall: true, Options: []Op
 	{Name: "PARALLEL_ROUNDS", Type: Text, Commands: readers("PARALLEL_ROUNDS", "faults"),
 		Help: "with FAULTS=random, the number of rounds at once, or auto to follow the host's load; by default auto for built-in products on local nodes, and otherwise 1"},
 	{Name: "FAIL_ON", Type: Text, Commands: readers("FAIL_ON", "faults"),
-		Help: "properties whose violation ends the command, with commas: safety, liveness, or single ones such as history or watches:unique; a search defaults to all, and counts the others"},
+		Help: "properties whose violation ends the command, with commas: safety, liveness, or single ones such as history or watches:unique; a search and UNTIMED=1 default to all; other violations are only reported, but lost writes never pass"},
 }}

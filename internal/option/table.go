@@ -29,7 +29,7 @@ var Server = &Group{Title: "Servers", Options: []Option{
 	{Name: "SNAPSHOT_EVERY", Type: Number, Commands: starting, Products: some,
 		Help: "number of log entries between snapshots, and of entries kept after compaction"},
 	{Name: "UNTIMED", Type: Boolean, Commands: on("faults", "client", "start", "up", "restart"),
-		Help: "make a fault run look only for violations, as a round of the search does; it shares the host with other runs, waits longer for a slow node, and has servers log at info level"},
+		Help: "make a fault run look only for violations, as a round of the search does; faults ignores INVALID timings, and the run shares the host with others, waits longer for a slow node, and has servers log at info level"},
 	{Name: "SERVER_CONFIG", Type: Path, Commands: starting, Products: some,
 		Help: "configuration file of the servers, whose placeholders are filled in for each node. With several products, write PRODUCT@ before the file of each"},
 	{Name: "SERVER_FLAGS", Type: Text, Commands: starting, Help: "further server flags; split at spaces. With several products, write PRODUCT@ before the flags of each, as in 'etcd@--log-level info'"},

@@ -14,6 +14,7 @@ import (
 	"raftrig/internal/load/safety"
 	"raftrig/internal/option"
 	"raftrig/internal/results/faultcost"
+	"raftrig/internal/results/proof"
 	"raftrig/internal/study"
 	"raftrig/internal/study/search"
 	"raftrig/internal/text/textfile"
@@ -289,6 +290,9 @@ func (s *faultRuns) Report() error {
 	}
 	if s.subject.Problems != nil { // the error would repeat them
 		return nil
+	}
+	if slices.ContainsFunc(runs, proof.Violated) {
+		fmt.Fprintln(s.notes, "note: FAIL_ON omits the safety violations above, so they do not affect the exit status")
 	}
 	return cmp.Or(err, s.undecided(runs), MissedSLO(s.subject.Results))
 }
