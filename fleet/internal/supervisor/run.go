@@ -22,6 +22,7 @@ import (
 	"raftrig/internal/emulation/emulator"
 	"raftrig/internal/started"
 	"raftrig/internal/system/parent"
+	"raftrig/internal/text/secret"
 )
 
 // Become makes this process the command.
@@ -49,7 +50,7 @@ func (l *Host) Become(req wire.Request) error {
 func (l *Host) environ(req wire.Request) []string {
 	inherited := slices.DeleteFunc(os.Environ(), func(v string) bool {
 		key, _, _ := strings.Cut(v, "=")
-		return key == started.Env || key == inventory.MembersEnv || key == inventory.SparesEnv || key == emulator.ConditionsEnv || key == emulator.DirEnv
+		return key == started.Env || key == secret.Env || key == inventory.MembersEnv || key == inventory.SparesEnv || key == emulator.ConditionsEnv || key == emulator.DirEnv
 	})
 	return slices.Concat(inherited, req.Inv.ClientEnv(), l.emulationEnv(req.Inv), req.Command.Env)
 }
