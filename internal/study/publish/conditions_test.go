@@ -39,7 +39,7 @@ func TestLatenciesOfTwoHosts(t *testing.T) {
 	dir, f := t.TempDir(), files{}
 	page := filepath.Join(dir, "page.md")
 	put(t, dir, map[string]string{"conditions/fit.tar.gz": packed.String(), "page.md": "<!-- conditions -->\n<!-- conditions end -->\n"})
-	if err := f.conditions(dir, page, page); err != nil || !bytes.Contains(f[page], []byte("etcdraft")) {
+	if err := f.conditions(dir, page, page); err != nil || !bytes.Contains(f[page], []byte("etcd raft")) {
 		t.Errorf("without a calibration: %v\n%s", err, f[page])
 	}
 	put(t, dir, map[string]string{"conditions/host.jsonl": `{"write_us":300,"cores":2}`})
