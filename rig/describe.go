@@ -131,7 +131,7 @@ func (d *description) hooked(command string) bool {
 }
 
 var (
-	productRE  = regexp.MustCompile(`(?m)^[ \t]*-?include[ \t].*\b(common|gateway)\.mk\b`)
+	productRE  = regexp.MustCompile(`(?m)(?:^|\r)[ \t]*-?include[ \t].*\b(common|gateway)\.mk\b`)
 	nameRE     = regexp.MustCompile(`(?m)^[\x{feff} \t]*PRODUCT[ \t]*:?=[ \t]*([a-z0-9][a-z0-9_-]*)`)
 	libraryRE  = regexp.MustCompile(`(?m)^LIBRARY_READS *[:?]?= *\w`)
 	commentRE  = regexp.MustCompile(`(?m)(^|[^\\$])#.*`)
@@ -163,6 +163,9 @@ func readMakefile(folder string) (name string, uses []string, err error) {
 	text, err := os.ReadFile(filepath.Join(folder, "Makefile"))
 	if err != nil {
 		return "", nil, err
+	}
+	if slices.Contains(text, '\r') && !slices.Contains(text, '\n') {
+		return "", nil, usagef("%s/Makefile ends its lines with CR, which make cannot read: save it with Unix line endings", folder)
 	}
 	name = filepath.Base(folder)
 	if m := nameRE.FindSubmatch(text); m != nil {

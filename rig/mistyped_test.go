@@ -30,13 +30,13 @@ include ` + home + "/common.mk\n"
 		{"\n", "\n  ", ""},
 		{"\n", "\n\t", ""},
 		{"# more", "PREVOTE := 1\nhttp-setup: up", ""},
-		{"# more", "SERVER_ELECTION_TIMEOUT: 1s", "Makefile:13: SERVER_ELECTION_TIMEOUT: "},
+		{"# more", "SERVER_ELECTION_TIMEOUT: 1s", "Makefile:13: SERVER_ELECTION_TIMEOUT is not"},
 		{"# more", "http_join := POST /join", "did you mean HTTP_JOIN?"},
 		{"# more", "SERVER_WORK_DIR := a", "did you mean SERVER_WORKDIR?"},
-		{"# more", "include more.mk", "more.mk:1: pre_vote: "},
-		{"# more", "HTTP_CONNECTIONS 2", "write HTTP_CONNECTIONS :="},
-		{" :=", ":", "write PRODUCT :="},
-		{"store", `"store"`, "PRODUCT: make keeps quotes"},
+		{"# more", "include more.mk", "more.mk:1: pre_vote is"},
+		{"# more", "HTTP_CONNECTIONS 2", "set HTTP_CONNECTIONS with :="},
+		{" :=", ":", "set PRODUCT with :="},
+		{"store", `"store"`, "PRODUCT has quotes"},
 	} {
 		root := folderWith(t, map[string]string{"mine/Makefile": " " + strings.ReplaceAll(valid, c[0], c[1]), "mine/conf": "{PREVOTE}", "mine/more.mk": "pre_vote := 1"})
 		p, err := Workspace{root, home}.Product("./mine")

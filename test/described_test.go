@@ -137,13 +137,15 @@ func TestMistakesInADescription(t *testing.T) {
 	text := strings.Replace(string(example), "?= dqlite-demo", "?= sh", 1)
 	for _, c := range [][3]string{
 		{"SERVER_CMD =", "SERVER_CMD :=", "SERVER_CMD: set it with ="},
-		{"DB_PORT :=", "PREVOTE := 1\nDB_PORT :=", "PREVOTE: .*did you mean PRE_VOTE"},
+		{"DB_PORT :=", "PREVOTE := 1\nDB_PORT :=", "PREVOTE is .*did you mean PRE_VOTE"},
 		{"PRODUCT := dqlite", "PRODUCT := nats", "PRODUCT: nats is a built-in"},
 		{"include ", "# ", "end its Makefile with include"},
 	} {
 		r.write("example/mine/Makefile", strings.Replace(text, c[0], c[1], 1), 0o644)
 		r.raftrig(2, c[2], "./example/mine", "up")
 	}
+	r.write("example/mine/Makefile", strings.ReplaceAll(text, "\n", "\r"), 0o644)
+	r.raftrig(2, "save it with Unix line endings", "./example/mine", "up")
 	r.write("example/mine/Makefile", strings.ReplaceAll(text, "\n", " # a comment\n"), 0o644)
 	r.raftrig(0, `/dqlite-server\] \[--api\] \[{addr}:8001\].*@:9001}\]`, "./example/mine", "up")
 	r.raftrig(0, `\[inject\].*\[RATE=100\]`, "./example/mine", "faults")

@@ -22,7 +22,7 @@ func (f File) Has(names ...string) bool {
 	return slices.ContainsFunc(f.lines, func(l line) bool { return slices.Contains(names, strings.ToUpper(l.name)) })
 }
 
-// Check returns the first mistake, as "LINE: NAME: advice". A line is a mistake if it resembles one
+// Check returns the first mistake, as "LINE: NAME has ...". A line is a mistake if it resembles one
 // of the format's but has no effect, or if make changes its value. The error has no value, which
 // may be a secret. related are the files that make reads with this one.
 func (f File) Check(format Format, related ...File) error {
@@ -32,7 +32,7 @@ func (f File) Check(format Format, related ...File) error {
 	}
 	for _, l := range own {
 		if advice := f.mistake(l, format); advice != "" {
-			return fmt.Errorf("%d: %s: %s", l.number, l.name, advice)
+			return fmt.Errorf("%d: %s %s", l.number, l.name, advice) // after "X-Token:", a word would be masked
 		}
 	}
 	return nil
@@ -50,14 +50,14 @@ func (f File) mistake(l line, format Format) string {
 	case meant != l.name && (f.sets(meant) || l.exported || f.uses(l.name) || format.UsedElsewhere(l.name)):
 		return ""
 	case l.assigns():
-		return "unknown variable: did you mean " + meant + "?"
+		return "is an unknown variable: did you mean " + meant + "?"
 	case meant != l.name && f.isRule(l, format):
 		return ""
 	}
-	return "this line sets no variable: write " + meant + " := VALUE"
+	return "is not assigned by this line: set " + meant + " with :="
 }
 
-const escapeHash = `make takes # for the start of a comment: write \#, or put a space before a comment`
+const escapeHash = `has a #, which make takes for the start of a comment: write \#, or put a space before a comment`
 
 // changedValue finds what a shell or YAML would read differently than make does.
 func (f File) changedValue(l line, freeText bool) string {
@@ -69,11 +69,11 @@ func (f File) changedValue(l line, freeText bool) string {
 	case l.cut && (freeText || strings.HasSuffix(l.value, ".")): // .items.# counts in GJSON
 		return escapeHash
 	case quoted && !keepsQuotes && freeText:
-		return `make keeps quotes as part of the value: remove them, or write $(strip "TEXT") if the server requires them`
+		return `has quotes, which make keeps as part of the value: remove them, or write $(strip "TEXT") if the server requires them`
 	case quoted && !keepsQuotes:
-		return "make keeps quotes as part of the value: remove them"
+		return "has quotes, which make keeps as part of the value: remove them"
 	case dollar != nil && !f.sets(dollar[1]) && !strings.Contains(l.value, "foreach "+dollar[1]):
-		return "make drops a $ and the character after it: write $$ for a dollar sign, or $(NAME) for a variable"
+		return "has a $, which make drops with the next character: write $$ for a dollar sign, or $(NAME) for a variable"
 	}
 	return ""
 }

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"raftrig/internal/text/secret"
 )
 
 var format = Format{
@@ -13,11 +15,11 @@ var format = Format{
 }
 
 var mistakes = map[string]string{
-	"HTTP_CONNECTIONS: 2":                          "write HTTP_CONNECTIONS :=",
-	"HTTP_CONNECTIONS 2":                           "write HTTP_CONNECTIONS :=",
-	"PORT: 80\nA = $(PORT)":                        "write PORT :=",
-	"pre-vote: true":                               "write PRE_VOTE :=",
-	"HTTP_HEADER.A: hunter2":                       "write HTTP_HEADER.A :=",
+	"HTTP_CONNECTIONS: 2":                          "set HTTP_CONNECTIONS with :=",
+	"HTTP_CONNECTIONS 2":                           "set HTTP_CONNECTIONS with :=",
+	"PORT: 80\nA = $(PORT)":                        "set PORT with :=",
+	"pre-vote: true":                               "set PRE_VOTE with :=",
+	"HTTP_HEADER.A: hunter2":                       "set HTTP_HEADER.A with :=",
 	"http_connections := 2":                        "did you mean HTTP_CONNECTIONS?",
 	"pre_vote = 1 # pre_vote":                      "did you mean PRE_VOTE?",
 	"PREVOTE ?= \\\n 1":                            "did you mean PRE_VOTE?",
@@ -40,7 +42,7 @@ func TestMistakes(t *testing.T) {
 		name := strings.TrimSuffix(strings.Fields(text)[0], ":")
 		for _, form := range []string{"\n" + text, "\ufeff# é\r\n  " + strings.ReplaceAll(text, "\n", "\r\n") + "\r\n", "A = 1\n\t" + text} {
 			got := fmt.Sprint(Parse(form).Check(format))
-			if !strings.HasPrefix(got, "2: "+name+": ") || !strings.Contains(got, want) || strings.Contains(got, "hunter2") {
+			if !strings.HasPrefix(got, "2: "+name+" ") || !strings.Contains(got, want) || strings.Contains(got, "hunter2") || (secret.Filter{}).Hide(got) != got {
 				t.Errorf("%q: %s, want %s", form, got, want)
 			}
 		}
