@@ -10,6 +10,7 @@ import (
 
 	"raftrig/internal/load/knobs"
 	"raftrig/internal/option"
+	"raftrig/internal/text/typed"
 	"raftrig/internal/workload"
 	"raftrig/record"
 )
@@ -105,9 +106,13 @@ func refusedLoad(command string, value func(name string) string, check func(args
 			knobs = append(knobs, "SLO="+slo.Latencies().String())
 		}
 	}
+	var flags []string
+	if untimed, _ := typed.Bool(value("UNTIMED")); untimed && value("FAULTS") != "" && !searches { // it allows a script that only waits
+		flags = []string{"-untimed"}
+	}
 	var err error
 	for _, load := range loads {
-		if err = check(slices.Concat(strings.Fields(value("FLAGS")), knobs, load)); err == nil {
+		if err = check(slices.Concat(flags, strings.Fields(value("FLAGS")), knobs, load)); err == nil {
 			break
 		}
 	}
@@ -200,7 +205,7 @@ func (p *Product) PrecheckClient(ctx context.Context, s Streams, command string,
 	}
 	return refusedLoad(command, func(name string) string {
 		// faults adds spares for its script, and checks it against them.
-		if name != "FLAGS" && !slices.Contains(names, name) || name == "FAULTS" && command == "faults" {
+		if name != "FLAGS" && name != "UNTIMED" && !slices.Contains(names, name) || name == "FAULTS" && command == "faults" {
 			return ""
 		}
 		return c.value(name)

@@ -21,15 +21,18 @@ func TestStatusOfAFaultScript(t *testing.T) {
 			r.Faults = []record.Fault{{Line: "calm transfer", Err: "unsupported", Skipped: true}}
 		},
 		"unchecked": func(r *record.Run) { r.Proof.State = record.Unchecked },
-		"outage":    func(r *record.Run) { r.Proof.Serves = failed },
-		"stale":     func(r *record.Run) { r.Proof.History = failed },
-		"lost":      func(r *record.Run) { r.Proof.Writes, r.Proof.Lost = failed, 1 },
+		"waits": func(r *record.Run) {
+			r.Script, r.Faults, r.Proof = "1s wait", nil, record.Proof{State: record.Held, Writes: ok, Replicas: ok, History: ok}
+		},
+		"outage": func(r *record.Run) { r.Proof.Serves = failed },
+		"stale":  func(r *record.Run) { r.Proof.History = failed },
+		"lost":   func(r *record.Run) { r.Proof.Writes, r.Proof.Lost = failed, 1 },
 		"suspected": func(r *record.Run) {
 			r.Proof.Writes = record.Property{Result: record.NotChecked, Code: proof.Suspected, Text: "why"}
 		},
 	}
 	for line, want := range map[string]int{
-		"busy:": 3, "busy: -- UNTIMED=0": 3, "busy: -- UNTIMED=1": 0,
+		"busy:": 3, "busy: -- UNTIMED=0": 3, "busy: -- UNTIMED=1": 0, "waits: -- UNTIMED=1 FAULTS=@ROOT/wait": 0,
 		"busy lost: -- UNTIMED=1": 1, "busy stale: -- UNTIMED=1": 1, "busy outage: -- UNTIMED=1": 1, "outage:": 0,
 		"unchecked: -- UNTIMED=1": 3, "unmade: -- UNTIMED=1": 3, "stray: -- UNTIMED=1": 3, "skipped: -- UNTIMED=1": 3,
 		"stale:": 1, "stale: -fail-on history": 1, "stale: -fail-on writes": 0,
@@ -39,6 +42,7 @@ func TestStatusOfAFaultScript(t *testing.T) {
 		t.Run(line, func(t *testing.T) {
 			names, args, _ := strings.Cut(line, ":")
 			l := newLab(t)
+			l.write("wait", "1s wait")
 			l.edit = func(_ study.Job, r *record.Run) {
 				r.Proof = record.Proof{State: record.Held, Writes: ok, Replicas: ok, History: ok, Serves: ok, KeepsLeader: ok, Recovers: ok}
 				for name := range strings.FieldsSeq(names) {

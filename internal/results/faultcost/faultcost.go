@@ -104,7 +104,7 @@ func Read(files []string) ([]*Product, error) {
 			if err != nil {
 				return nil, err
 			}
-			if len(run.Faults) == 0 && (run.Script == "" || !results.Unfinished(run)) {
+			if len(run.Faults) == 0 && (run.Script == "" || len(run.Spikes) > 0 && !results.Unfinished(run)) { // a script may only wait
 				return nil, fmt.Errorf("%s: there was no fault in that run", path)
 			}
 			i := slices.IndexFunc(all, func(d *Product) bool { return d.Product == run.Product })

@@ -97,6 +97,9 @@ func defineFaults(f *flag.FlagSet) planner {
 		if err := steps.CheckEffect(cluster, sheet.Rates[0]); err != nil {
 			return nil, study.Usagef("FAULTS: %v", err)
 		}
+		if *failOn == "" && s.untimed && steps.OnlyWaits() { // liveness is checked only after a fault
+			s.failOn, _ = search.ParseProperties("safety")
+		}
 		s.load = []string{"FAULTS=" + steps.String()}
 		s.length = scriptWindow(subject, steps)
 		sheet.Knobs = append(slices.DeleteFunc(slices.Clone(sheet.Knobs), func(k string) bool { return strings.HasPrefix(k, "FAULTS=") }), s.load...)

@@ -1,0 +1,18 @@
+package rig
+
+import (
+	"testing"
+
+	"raftrig/internal/option"
+)
+
+// A search saves such a script for a violation that needs no fault.
+func TestOnlyAnUntimedScriptMayJustWait(t *testing.T) {
+	option.Groups() // which declares the knobs
+	for untimed, accepted := range map[string]bool{"": false, "0": false, "1": true} {
+		options := map[string]string{"FAULTS": "1s wait", "UNTIMED": untimed}
+		if err := PrecheckLoad("faults", func(name string) string { return options[name] }); (err == nil) != accepted {
+			t.Errorf("UNTIMED=%s: %v", untimed, err)
+		}
+	}
+}
