@@ -185,7 +185,7 @@ func Main() {
 		os.Exit(int(status))
 	}
 	for _, line := range describe(err) {
-		fmt.Fprintln(os.Stderr, terminal.Error(os.Stderr, "fleet", line))
+		fmt.Fprintln(record.Printable(os.Stderr), terminal.Error(os.Stderr, "fleet", line))
 	}
 	if errors.As(err, new(usageError)) && !hosterror.Is(err) {
 		os.Exit(2)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"raftrig/internal/load/knobs"
+	"raftrig/internal/results/redact"
 	"raftrig/internal/system/owned"
 	"raftrig/loadgen"
 	"raftrig/record"
@@ -58,6 +59,7 @@ func (r *Run) openOutput(context.Context) (observer, error) {
 		run.Verdict = record.Verdict{Limits: k.Limits.Map(), Reasons: []record.Reason{{
 			Code: "interrupted", Text: "the client exited unexpectedly: this is a partial record",
 		}}}
+		redact.Learned(run)
 		o.err = cmp.Or(o.err, record.Write(o.partial, run))
 	}}, nil
 }
