@@ -16,7 +16,7 @@ import (
 	"raftrig/internal/testutil/short"
 )
 
-var releases = []string{"5c05397", "3391215", "d9af7b7", "aefe450"}
+var releases = []string{"5c05397", "3391215", "d9af7b7", "aefe450", "1ecc5123"}
 
 var pin = flag.String("pin", "", "first store the API of this checkout, whose folder has the name of its release")
 

@@ -60,7 +60,7 @@ func inGo(program string) bool {
 }
 
 var buildOnce = sync.OnceValue(func() error {
-	args := []string{"bin/raftrig", "bin/record"}
+	args := []string{"bin/raftrig", "bin/record", "bin/http-client"}
 	for _, words := range listing("commands.txt") {
 		if target := "bin/" + words[0]; inGo(words[0]) && !slices.Contains(args, target) {
 			args = append(args, target)
@@ -90,7 +90,7 @@ func newCheckout(t *testing.T) *checkout {
 	}
 	c := &checkout{t: t, dir: t.TempDir()}
 	t.Cleanup(keep.Files(t))
-	for _, pattern := range []string{"Makefile", "*.mk", "*/Makefile", "*/*.mk", "gateway/java/*.mk", "deploy/*.tf", "sweep/published/*.csv"} {
+	for _, pattern := range []string{"Makefile", "*.mk", "*/Makefile", "*/*.mk", "example/*/Makefile", "gateway/java/*.mk", "deploy/*.tf", "sweep/published/*.csv"} {
 		for _, file := range must(filepath.Glob(filepath.Join(repository, pattern))) {
 			c.write(strings.TrimPrefix(file, repository), string(must(os.ReadFile(file))))
 		}
@@ -135,6 +135,16 @@ func (c *checkout) unpack(archive string) {
 	cmd.Stdin = bytes.NewReader(must(os.ReadFile(filepath.Join("testdata", archive))))
 	if out, err := cmd.CombinedOutput(); err != nil {
 		c.t.Fatalf("%s: %v: %s", archive, err, out)
+	}
+}
+
+// relocate puts the checkout's directory in place of $ROOT in the files that match the patterns.
+func (c *checkout) relocate(patterns ...string) {
+	for _, pattern := range patterns {
+		for _, file := range must(filepath.Glob(c.path(pattern))) {
+			name := strings.TrimPrefix(file, c.dir)
+			c.write(name, strings.ReplaceAll(c.read(name), "$ROOT", c.dir))
+		}
 	}
 }
 

@@ -18,10 +18,11 @@ func TestNodeData(t *testing.T) {
 		"raftrs": {"8430", "8431"}, "ratis": {"8900", "8901"}, "jraft": {"8800", "8801"},
 	}
 	for release, r := range map[string]struct{ host, frontend, products string }{
-		"5c05397": {"127.0.30.1", "native", "hashiraft etcdraft dragonboat"},
-		"3391215": {"127.0.30.2", "common", "hashiraft etcdraft dragonboat openraft"},
-		"d9af7b7": {"127.0.30.3", "common", "hashiraft etcdraft dragonboat openraft raftrs ratis jraft"},
-		"aefe450": {"127.0.30.4", "common", "hashiraft etcdraft dragonboat"},
+		"5c05397":  {"127.0.30.1", "native", "hashiraft etcdraft dragonboat"},
+		"3391215":  {"127.0.30.2", "common", "hashiraft etcdraft dragonboat openraft"},
+		"d9af7b7":  {"127.0.30.3", "common", "hashiraft etcdraft dragonboat openraft raftrs ratis jraft"},
+		"aefe450":  {"127.0.30.4", "common", "hashiraft etcdraft dragonboat"},
+		"1ecc5123": {"127.0.30.5", "common", "hashiraft etcdraft dragonboat"},
 	} {
 		for product := range strings.FieldsSeq(r.products) {
 			server, ports := product+"-server", portsOf[product]

@@ -42,10 +42,7 @@ func releasedResults(t *testing.T, release string) *checkout {
 	c := newCheckout(t)
 	c.write(".env", "")
 	c.unpack(release + "/results.tar.gz")
-	for _, file := range must(filepath.Glob(c.path("results/*/*.journal"))) {
-		name := strings.TrimPrefix(file, c.dir)
-		c.write(name, strings.ReplaceAll(c.read(name), "$ROOT", c.dir))
-	}
+	c.relocate("results/*/*.journal")
 	return c
 }
 
@@ -87,7 +84,7 @@ var adviceText = regexp.MustCompile(`(?m)^([ -]*advice: ).*(?:\n {8}.*)*|("advic
 // Lines and keys may be added.
 func TestPipedOutput(t *testing.T) {
 	t.Parallel()
-	for _, file := range fixtures(t, "3391215/output/*.txt", "d9af7b7/output/*.txt", "aefe450/output/*.txt") {
+	for _, file := range fixtures(t, "3391215/output/*.txt", "d9af7b7/output/*.txt", "aefe450/output/*.txt", "1ecc5123/output/*.txt") {
 		release, name := strings.Split(file, "/")[1], strings.TrimSuffix(filepath.Base(file), ".txt")
 		t.Run(release+"/"+name, func(t *testing.T) {
 			was, c := readTranscript(release, name), releasedResults(t, release)
@@ -126,7 +123,7 @@ func TestPipedOutput(t *testing.T) {
 func TestInstallationOutput(t *testing.T) {
 	t.Parallel()
 	c := newCheckout(t)
-	for _, release := range []string{"d9af7b7", "aefe450"} {
+	for _, release := range []string{"d9af7b7", "aefe450", "1ecc5123"} {
 		hasKeys(t, release+"/json/version.json", c.run(bin("raftrig"), "version", "FORMAT=json"))
 	}
 	contains(t, c.run(bin("raftrig"), "home"), c.dir+"\n")

@@ -66,6 +66,8 @@ func TestInterruptedPlansResume(t *testing.T) {
 	journals["survey"] = "results/compare/compare.journal"
 	resumePlans(t, "d9af7b7", journals)
 	resumePlans(t, "aefe450", journals)
+	journals["choose"], journals["reproduce"] = "results/choose/choose-quick.journal", "results/reproduce/reproduce-quick.journal"
+	resumePlans(t, "1ecc5123", journals)
 }
 
 // resumePlans takes the path of each journal by the name of its command's transcript.

@@ -13,8 +13,10 @@ import (
 	"strings"
 	"testing"
 
+	"raftrig/fault"
 	"raftrig/internal/results/archive"
 	"raftrig/internal/results/predict"
+	"raftrig/internal/study/hostspeed"
 	"raftrig/record"
 	"raftrig/record/history"
 	"raftrig/sweep/ladder"
@@ -87,7 +89,8 @@ func TestRecordsOpenWhole(t *testing.T) {
 	for _, file := range slices.Concat(fixtures(t, "88d88e6/*.json", "5c05397/hashiraft/*.json"),
 		unpacked(t, "3391215/results.tar.gz", "*/*/*.json"), unpacked(t, "3391215/figures.tar.gz", "*/*/*.json"),
 		unpacked(t, "d9af7b7/results.tar.gz", "*/*/*.json"), unpacked(t, "d9af7b7/figures.tar.gz", "*/*/*.json.gz"),
-		unpacked(t, "aefe450/results.tar.gz", "*/*/*.json", finding+"original/*.json"), unpacked(t, "aefe450/figures.tar.gz", "*/*/*.json.gz")) {
+		unpacked(t, "aefe450/results.tar.gz", "*/*/*.json", finding+"original/*.json"), unpacked(t, "aefe450/figures.tar.gz", "*/*/*.json.gz"),
+		unpacked(t, "1ecc5123/results.tar.gz", "*/*/*.json", finding+"original/*.json"), unpacked(t, "1ecc5123/figures.tar.gz", "*/*/*.json.gz")) {
 		run, err := record.Read(file)
 		if err != nil {
 			t.Error(err)
@@ -97,9 +100,37 @@ func TestRecordsOpenWhole(t *testing.T) {
 	}
 }
 
+// The stored kind and status of a step keep their meaning, whatever its text says.
+func TestTypedFaults(t *testing.T) {
+	run := must(record.Read(unpacked(t, "1ecc5123/results.tar.gz", "results/kinds/*.json")[0]))
+	type step struct {
+		kind   fault.Kind
+		status record.FaultStatus
+	}
+	var got []step
+	for _, f := range run.Faults {
+		if f.Line = "reworded"; f.Err != "" {
+			f.Err = "reworded"
+		}
+		got = append(got, step{fault.Kind(f.Kind()), f.Status()})
+	}
+	want := []step{
+		{fault.Transfer, record.FaultClientStalled}, {fault.Restart, record.FaultInjected}, {fault.Cut, record.FaultInjected},
+		{fault.Delay, record.FaultInjected}, {fault.Lose, record.FaultInjected}, {fault.Slow, record.FaultInjected},
+		{fault.Pause, record.FaultInjected}, {fault.Cut, record.FaultNoEffect}, {fault.Kill, record.FaultDuringOutage},
+		{fault.Transfer, record.FaultInjected},
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("%v, want %v", got, want)
+	}
+}
+
 // inFigures returns the matching files of the releases that published archives and fits.
-func inFigures(t *testing.T, pattern string) []string {
-	return append(unpacked(t, "d9af7b7/figures.tar.gz", "figures/"+pattern), unpacked(t, "aefe450/figures.tar.gz", "figures/"+pattern)...)
+func inFigures(t *testing.T, pattern string) (all []string) {
+	for _, release := range []string{"d9af7b7", "aefe450", "1ecc5123"} {
+		all = append(all, unpacked(t, release+"/figures.tar.gz", "figures/"+pattern)...)
+	}
+	return all
 }
 
 func TestArchivesOpenWhole(t *testing.T) {
@@ -133,11 +164,19 @@ func TestFitsOpenWhole(t *testing.T) {
 	}
 }
 
+func TestCalibrationsOpen(t *testing.T) {
+	got, err := hostspeed.Published(unpacked(t, "1ecc5123/figures.tar.gz", "figures")[0])
+	if want := (hostspeed.Calibration{WriteUS: 380, Cores: 2}); err != nil || got != want {
+		t.Errorf("%+v, want %+v: %v", got, want, err)
+	}
+}
+
 func TestCSVOpensWhole(t *testing.T) {
 	sheets := []string{"results/hashiraft/sweep.csv", "results/hashiraft/faults.csv"}
 	for _, file := range slices.Concat(fixtures(t, "88d88e6/*.csv", "5c05397/hashiraft/*.csv"),
 		unpacked(t, "3391215/results.tar.gz", sheets...), unpacked(t, "d9af7b7/results.tar.gz", sheets...),
-		unpacked(t, "aefe450/results.tar.gz", append(sheets, finding+"original/round.csv")...)) {
+		unpacked(t, "aefe450/results.tar.gz", append(sheets, finding+"original/round.csv")...),
+		unpacked(t, "1ecc5123/results.tar.gz", append(sheets, finding+"original/round.csv")...)) {
 		cells := must(csv.NewReader(bytes.NewReader(must(os.ReadFile(file)))).ReadAll())
 		l, err := ladder.ReadCSV(file)
 		if err != nil || len(l.Rows) != len(cells)-1 {
@@ -172,7 +211,8 @@ func TestCSVOpensWhole(t *testing.T) {
 
 func TestHistoriesOpenWhole(t *testing.T) {
 	for _, file := range slices.Concat(fixtures(t, "5c05397/hashiraft/*.history.gz"),
-		unpacked(t, "d9af7b7/results.tar.gz", "results/one/*.history.gz"), unpacked(t, "aefe450/results.tar.gz", "results/one/*.history.gz")) {
+		unpacked(t, "d9af7b7/results.tar.gz", "results/one/*.history.gz"), unpacked(t, "aefe450/results.tar.gz", "results/one/*.history.gz"),
+		unpacked(t, "1ecc5123/results.tar.gz", "results/one/*.history.gz")) {
 		run := must(record.Read(strings.TrimSuffix(file, ".history.gz") + ".json"))
 		h, err := history.Open(file)
 		if err != nil {

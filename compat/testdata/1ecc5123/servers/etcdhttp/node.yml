@@ -1,0 +1,12 @@
+name: n{id}
+data-dir: {data}
+listen-client-urls: http://{addr:{PORT}}
+advertise-client-urls: http://{addr:{PORT}}
+listen-peer-urls: http://{addr:{RAFT_PORT}}
+initial-advertise-peer-urls: http://{addr:{RAFT_PORT}}
+initial-cluster: {each:n%=http://@:{RAFT_PORT}}
+initial-cluster-token: example
+unsafe-no-fsync: {SKIP_SYNC}
+election-timeout: 500
+heartbeat-interval: 50
+log-level: error
