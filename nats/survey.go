@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"net/netip"
+	"net/url"
 	"slices"
 	"sync"
 	"time"
@@ -355,24 +356,45 @@ func (c *census) addAccount(server string, page *accountPage[*streamState]) {
 
 // eachAccount pages through /jsz, which cannot divide one account. It splits a page that is too large.
 func eachAccount[Stream any](ctx context.Context, p *monitorPort, query string, f func(*accountPage[Stream])) error {
-	for offset, limit := 0, 256; offset < maxParts; {
-		var jsz struct {
-			Accounts []*accountPage[Stream] `json:"account_details"`
+	seen := map[string]bool{}
+	visit := func(selection string) (int, error) {
+		page, err := readAccounts[Stream](ctx, p, query+selection)
+		for _, a := range page {
+			if !seen[a.ID] {
+				seen[a.ID] = true
+				f(a)
+			}
 		}
-		err := p.get(ctx, fmt.Sprintf("/jsz?%s&offset=%d&limit=%d", query, offset, limit), maxListing, &jsz)
+		return len(page), err
+	}
+	for offset, limit := 0, 256; offset < maxParts; {
+		n, err := visit(fmt.Sprintf("&offset=%d&limit=%d", offset, limit))
 		if errors.As(err, new(tooLarge)) && limit > 1 {
 			limit /= 16
 			continue
-		} else if err != nil {
+		} else if err != nil || offset == 0 && n < limit {
 			return err
 		}
-		last := len(jsz.Accounts) < limit
-		for _, a := range present(jsz.Accounts) {
-			f(a)
-		}
-		if offset += limit; last {
+		if offset += limit; n < limit {
 			break
 		}
 	}
-	return nil
+	// Pages can omit accounts: some releases, such as 2.11.1, sort all pages but the first.
+	all, err := readAccounts[Stream](ctx, p, fmt.Sprint("accounts=1&limit=", maxParts))
+	for _, a := range all {
+		if err == nil && !seen[a.ID] {
+			_, err = visit("&limit=1&acc=" + url.QueryEscape(a.ID))
+		}
+	}
+	return err
+}
+
+func readAccounts[Stream any](ctx context.Context, p *monitorPort, query string) ([]*accountPage[Stream], error) {
+	var jsz struct {
+		Accounts []*accountPage[Stream] `json:"account_details"`
+	}
+	if err := p.get(ctx, "/jsz?"+query, maxListing, &jsz); err != nil {
+		return nil, err
+	}
+	return present(jsz.Accounts), nil
 }

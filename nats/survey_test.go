@@ -1,6 +1,7 @@
 package nats
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -94,20 +95,29 @@ func TestSurveyFitsARecord(t *testing.T) {
 
 func TestAccountsArePaged(t *testing.T) {
 	const accounts = 1100 // a page has 1,024 by default
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		offset, _ := strconv.Atoi(r.FormValue("offset"))
-		limit, _ := strconv.Atoi(r.FormValue("limit"))
-		var page []map[string]string
-		for i := offset; i < min(accounts, offset+limit); i++ {
-			page = append(page, map[string]string{"id": strconv.Itoa(i)})
+	for _, sortsFirstPage := range []bool{true, false} {
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			offset, _ := strconv.Atoi(r.FormValue("offset"))
+			limit, _ := strconv.Atoi(r.FormValue("limit"))
+			var page []map[string]any
+			for i := offset; i < min(accounts, offset+limit); i++ {
+				n := i
+				if offset == 0 && !sortsFirstPage {
+					n = 7 * i % accounts
+				}
+				streams, _ := strconv.Atoi(r.FormValue("streams"))
+				page = append(page, map[string]any{"id": cmp.Or(r.FormValue("acc"), fmt.Sprint("R&D ", n)), "stream_detail": make([]struct{}, streams)})
+			}
+			json.NewEncoder(w).Encode(map[string]any{"account_details": page})
+		}))
+		c, streams := newCensus(), 0
+		err := eachAccount(t.Context(), newMonitorPort(server.URL, nil), "streams=1", func(a *accountPage[*streamState]) {
+			streams += len(a.Streams)
+			c.addAccount("n1", a)
+		})
+		if server.Close(); len(c.accounts) != accounts || streams != accounts || err != nil {
+			t.Errorf("first page sorted: %v: %d accounts with %d streams, %v", sortsFirstPage, len(c.accounts), streams, err)
 		}
-		json.NewEncoder(w).Encode(map[string]any{"account_details": page})
-	}))
-	defer server.Close()
-	c := newCensus()
-	err := eachAccount(t.Context(), newMonitorPort(server.URL, nil), "streams=1", func(a *accountPage[*streamState]) { c.addAccount("n1", a) })
-	if len(c.accounts) != accounts || err != nil {
-		t.Errorf("%d accounts, %v", len(c.accounts), err)
 	}
 }
 
