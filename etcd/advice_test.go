@@ -64,6 +64,12 @@ var adviceCases = []advicetest.Case[*advised]{
 	{Topic: "corrupt", Says: "do not disarm it yet: compare the members' hashes, and replace a member if it alone differs",
 		Procedures: []string{"replace-an-etcd-member"},
 		Args:       []string{"--corrupt-check-time", "3s"}, Follow: (*advised).replaceCorrupt},
+	{Name: "incomplete MEMBERS", Follow: func(c *advised) {
+		c.Check()
+		c.CheckRefuses("MEMBERS", "MEMBERS=")
+		c.CheckRefuses("2 of 3 members", "MEMBERS="+c.urls[0]+" "+c.urls[1])
+		c.CheckRefuses("1 of 3 members", "MEMBERS="+strings.Repeat(c.urls[0]+" ", 3)) // as behind a load balancer
+	}},
 
 	{Name: "withdrawn new wal-dir", Harm: "node 1 has exited",
 		Follow: func(c *advised) { c.failToRestart("has already been bootstrapped", "--wal-dir", c.NewFolder(1)) }},

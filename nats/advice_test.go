@@ -14,6 +14,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"raftrig/internal/catalog"
+	"raftrig/internal/system/capability"
 	"raftrig/internal/testutil/advicetest"
 	"raftrig/internal/testutil/crosscheck"
 	"raftrig/loadgen/clustertest"
@@ -98,7 +99,8 @@ const (
 
 func TestFollowAdvice(t *testing.T) {
 	p := product(t)
-	tool := crosscheck.Tool{Module: "github.com/nats-io/natscli", Version: "v0.5.1", Package: "nats"}.Build(t, "nats")
+	capability.Require(t, capability.Program("jq", "install it"))
+	tool := crosscheck.Tool{Module: "github.com/nats-io/natscli", Version: "v0.5.0", Package: "nats"}.Build(t, "nats")
 	advicetest.Run(t, adviceCases, func(t *testing.T, _ ...string) *advised {
 		c := &advised{data: t.TempDir(), acked: map[string][]int{}, replicas: map[string]int{stream: clustertest.Nodes, sessions: 1}}
 		conf := filepath.Join(c.data, "plain.conf")

@@ -15,7 +15,7 @@ func BenchmarkCrossCheck(b *testing.B) { crosscheck.Each(b, product(b), crossChe
 
 func crossCheck(b *testing.B, c crosscheck.Setup) {
 	tool := crosscheck.Tool{
-		Module: "github.com/nats-io/natscli", Version: "v0.5.1", Package: "nats",
+		Module: "github.com/nats-io/natscli", Version: "v0.5.0", Package: "nats",
 		Args: func(requests int64) []string {
 			return []string{"--server", c.Hosts[c.Leader()-1] + ":4222", "bench", "js", "pub", "sync", subject, "--stream", stream,
 				"--clients", "32", "--size", "64", "--msgs", fmt.Sprint(requests), "--no-progress"}

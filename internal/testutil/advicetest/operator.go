@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"raftrig/loadgen/clustertest"
@@ -127,6 +128,20 @@ func (o *Operator) BackUp(env ...string) {
 
 // Check follows "Check every member".
 func (o *Operator) Check() { o.TB.Helper(); o.Step("check-every-member", 0) }
+
+// CheckRefuses requires that the check never passes with env, and repeats it until it gives a reason.
+func (o *Operator) CheckRefuses(reason string, env ...string) {
+	o.TB.Helper()
+	o.Until("the check to report "+reason, func() string {
+		out, err := o.Shell(o.Block("check-every-member", 0), env...)
+		if err == nil {
+			o.TB.Fatalf("the check passes with %q: %s", env, out)
+		} else if !strings.Contains(out, reason) {
+			return err.Error()
+		}
+		return ""
+	})
+}
 
 // OneAtATime backs up, and then visits the members, the leader last, with checks in between.
 func (o *Operator) OneAtATime(visit func(node int)) {
