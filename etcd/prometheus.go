@@ -17,10 +17,6 @@ const (
 	sizeMetric      = "etcd_mvcc_db_total_size_in_bytes"
 	versionMetric   = "etcd_server_version"
 	learnerMetric   = "etcd_server_is_learner"
-	// alarmsMetric exists from 3.6, but only for an alarm that was raised since the member started.
-	alarmsMetric = "etcd_debugging_server_alarms"
-	// nearlyFull is the share of the quota from which a refused write is taken to have exceeded it.
-	nearlyFull = 0.9
 )
 
 // statusMetrics hold what a watch takes from the status request.
@@ -50,7 +46,7 @@ func inPrometheus() prometheus.Product {
 			{Metric: "etcd_network_peer_round_trip_time_seconds_count", Name: "To"}, // also of one that has never answered
 		},
 		Failures: []prometheus.Failure{
-			{Symptom: "an alarm", Gravity: prometheus.Refusal, Expr: "max_over_time(" + alarmsMetric + "{$targets}[$range])"},
+			{Symptom: "an alarm", Gravity: prometheus.Refusal, Expr: alarmExpr},
 			{Symptom: "a full database", Gravity: prometheus.Refusal,
 				Expr: "max_over_time(" + sizeMetric + "{$targets}[$range]) >= (max_over_time(etcd_server_quota_backend_bytes{$targets}[$range]) > 0)"},
 			{Symptom: "failed requests", Gravity: prometheus.FailedRequests, Expr: failed + " > 0.01*" + served},
@@ -81,7 +77,8 @@ func inPrometheus() prometheus.Product {
 // storedPages reads the pages that Prometheus has stored.
 type storedPages struct {
 	members map[uint64]nodePage
-	latest  map[int]*storedPage
+	pages   map[int][]*storedPage
+	latest  map[int]*storedPage // that has been read
 	// unscraped are the peers that a node has sent to, and that are no node.
 	unscraped map[uint64]bool
 }
@@ -93,11 +90,11 @@ type storedPage struct {
 	puts               float64
 	version            string
 	learner, hasErrors bool
-	full, corrupt      bool
+	alarms             map[string]float64 // the gauge, by type
 }
 
 func newStoredPages(nodes map[string]int) prometheus.Reader {
-	s := &storedPages{members: map[uint64]nodePage{}, latest: map[int]*storedPage{}, unscraped: map[uint64]bool{}}
+	s := &storedPages{members: map[uint64]nodePage{}, pages: map[int][]*storedPage{}, latest: map[int]*storedPage{}, unscraped: map[uint64]bool{}}
 	for text, node := range nodes {
 		if id, err := strconv.ParseUint(text, 16, 64); err == nil {
 			s.members[id] = nodePage{node: node}
@@ -123,17 +120,23 @@ func (p *storedPage) addSeries(x prometheus.Series) {
 	case "grpc_server_handled_total":
 		p.hasErrors = true
 	case alarmsMetric:
-		p.full = p.full || x.Value > 0 && string(label(x.Labels, "alarm_type")) == "NOSPACE"
-		p.corrupt = p.corrupt || x.Value > 0 && string(label(x.Labels, "alarm_type")) == "CORRUPT"
+		p.alarms[string(label(x.Labels, "alarm_type"))] += x.Value
 	}
 }
 
-// Read implements prometheus.Reader.
-func (s *storedPages) Read(node int, series []prometheus.Series) (samples []signals.Sample) {
-	p, was := &storedPage{page: newPage(), status: map[string]float64{}}, cmp.Or(s.latest[node], new(storedPage))
+// Add implements prometheus.Reader.
+func (s *storedPages) Add(node int, series []prometheus.Series) {
+	p := &storedPage{page: newPage(), status: map[string]float64{}, alarms: map[string]float64{}}
 	for _, x := range series {
 		p.addSeries(x)
 	}
+	s.pages[node] = append(s.pages[node], p)
+}
+
+// Read implements prometheus.Reader.
+func (s *storedPages) Read(node int) (samples []signals.Sample) {
+	i := slices.Index(s.pages[node], s.latest[node]) + 1
+	p, was := s.pages[node][i], cmp.Or(s.latest[node], new(storedPage))
 	if s.latest[node] = p; p.member != 0 {
 		s.members[p.member] = nodePage{node, p.page}
 	}
@@ -141,7 +144,7 @@ func (s *storedPages) Read(node int, series []prometheus.Series) (samples []sign
 		p.status[signals.QuotaBytes] = p.quota
 	}
 	if was.page != nil {
-		p.inferAlarms(was)
+		inferAlarms(s.pages[node], i)
 		for id, to := range p.peers {
 			if before := was.peers[id]; before != nil && to.sent > before.sent && p.member != 0 && s.members[id].node == 0 {
 				s.unscraped[id] = true
@@ -155,20 +158,6 @@ func (s *storedPages) Read(node int, series []prometheus.Series) (samples []sign
 	return slices.DeleteFunc(p.appendSamples(samples, was.page, node, s.members), func(x signals.Sample) bool {
 		return x.Name == signals.FailedWrites && !p.hasErrors
 	})
-}
-
-// inferAlarms reports an alarm only on evidence for it or against it. Either one stops all puts.
-func (p *storedPage) inferAlarms(was *storedPage) {
-	size, accepts := p.status[signals.StateBytes], p.puts > was.puts
-	refuses := p.failed.of("Put: ResourceExhausted").count+p.failed.of("Txn: ResourceExhausted").count >
-		was.failed.of("Put: ResourceExhausted").count+was.failed.of("Txn: ResourceExhausted").count
-	full := p.full || !accepts && p.quota > 0 && (size >= p.quota || refuses && size >= nearlyFull*p.quota)
-	if full || accepts {
-		p.status[signals.NoSpace] = signals.OneIf(full)
-	}
-	if p.corrupt || accepts {
-		p.status[signals.Corrupt] = signals.OneIf(p.corrupt)
-	}
 }
 
 // Complete implements prometheus.Reader.

@@ -4,17 +4,23 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
+	"io"
+	"math"
 	"math/rand/v2"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"raftrig/internal/results/diagnosis"
+	"raftrig/internal/results/past"
 	"raftrig/internal/results/signals"
 )
 
@@ -37,6 +43,8 @@ type scriptedMember struct {
 	leaderless                bool
 	started, syncTime, cpu    float64
 	syncs, slowSyncs          float64
+	alarm                     string
+	alarmGauge, refused       float64
 }
 
 const (
@@ -55,7 +63,7 @@ func (c scripted) write(out *bytes.Buffer, now time.Time, cluster int) {
 			m := &members[i]
 			*m = scriptedMember{
 				node: i + 1, instance: fmt.Sprintf("10.0.%d.%d:2379", cluster, i+1), syncS: 0.001 + 0.0005*random.Float64(), rate: 100 * busy, size: 1e8,
-				started: cmp.Or(m.started, 1e9+100*float64(cluster)), syncs: m.syncs, slowSyncs: m.slowSyncs, syncTime: m.syncTime, cpu: m.cpu,
+				started: cmp.Or(m.started, 1e9+100*float64(cluster)), syncs: m.syncs, slowSyncs: m.slowSyncs, syncTime: m.syncTime, cpu: m.cpu, refused: m.refused,
 			}
 			if c.script != nil {
 				c.script(m, ago.Minutes())
@@ -101,6 +109,10 @@ func (m *scriptedMember) writePage(ids int, index float64, add func(name, labels
 	add("grpc_server_handled_total", `grpc_code="OK",grpc_method="Put",grpc_service="etcdserverpb.KV",grpc_type="unary",`, m.syncs)
 	for le, count := range map[string]float64{"0.002": m.syncs - m.slowSyncs, "0.032": m.syncs - m.slowSyncs, "+Inf": m.syncs} {
 		add("etcd_disk_wal_fsync_duration_seconds_bucket", fmt.Sprintf("le=%q,", le), count)
+	}
+	if m.alarm != "" {
+		add("etcd_debugging_server_alarms", fmt.Sprintf(`alarm_type=%q,server_id="%x",`, m.alarm, ids+1), m.alarmGauge)
+		add("grpc_server_handled_total", `grpc_code="ResourceExhausted",grpc_method="Put",grpc_service="etcdserverpb.KV",grpc_type="unary",`, m.refused)
 	}
 	add("etcd_server_id", fmt.Sprintf(`server_id="%x",`, ids+m.node), 1)
 	for peer := 1; peer <= 3; peer++ {
@@ -266,4 +278,86 @@ func TestPrometheusDiagnosesASlowMinute(t *testing.T) {
 	for _, c := range clusters {
 		recall(t, url, 0, `\(slow syncs\).*cause: disk-latency: syncs take \S+ ms on nodes 1, 2, 3`, "-since", "1h", "-match", c.labels[0])
 	}
+}
+
+// Ten requests raise an alarm, and disarming it leaves etcd's gauge at 9.
+func TestPrometheusKnowsADisarmedAlarm(t *testing.T) {
+	alarm := func(name, kind string, disarmed, refusals, putsEvery float64) scripted {
+		return job(name, func(m *scriptedMember, ago float64) {
+			if ago <= disarmed {
+				m.alarm, m.alarmGauge = kind, 9
+				m.rate *= signals.OneIf(math.Mod(ago, putsEvery) == 0)
+			} else if ago <= 90 {
+				m.alarm, m.alarmGauge, m.rate, m.refused = kind, 10, 0, m.refused+refusals
+			}
+		})
+	}
+	url, now := serveScripted(t, alarm("busy", "NOSPACE", 85, 10, 0.5), alarm("quiet", "NOSPACE", 85, 10, 7), alarm("repaired", "CORRUPT", 85, 0, 0.5),
+		alarm("refusing", "NOSPACE", -100, 10, 0), alarm("idle", "CORRUPT", -100, 0, 0))
+	for _, name := range []string{"busy", "quiet", "repaired"} {
+		if r := recall(t, url, 0, "no period stands out", "-match", "job="+name); strings.Contains(r.text, "writes-refused") {
+			t.Errorf("%s: the disarmed alarm is reported", name)
+		}
+	}
+	recall(t, url, 0, `\(an alarm\).*cause: writes-refused.*last seen`, "-match", "job=busy", "-since", "2h").wantWorst(t, now, 90, 85)
+	recall(t, url, 0, `\(an alarm\).*CORRUPT.*last seen`, "-match", "job=repaired", "-since", "2h")
+	recall(t, url, 0, "cause: writes-refused", "-match", "job=refusing")
+	recall(t, url, 0, "cause: writes-refused.*CORRUPT", "-match", "job=idle")
+}
+
+// strictFrontend gives a Prometheus the rules of other services. Mimir requires a tenant, Google's
+// service refuses patterns on metric names, and Thanos rounds the times of a range query down.
+func strictFrontend(t *testing.T, url string) string {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Header.Get("X-Scope-OrgID") != "hunter2" {
+			http.Error(w, "no org id", http.StatusUnauthorized)
+			return
+		} else if strings.Contains(r.FormValue("query"), "__name__") {
+			http.Error(w, `{"status":"error","errorType":"bad_data","error":"no patterns on names"}`, http.StatusBadRequest)
+			return
+		}
+		if step, err := strconv.ParseFloat(r.FormValue("step"), 64); err == nil {
+			for _, name := range []string{"start", "end"} {
+				at, _ := strconv.ParseFloat(r.FormValue(name), 64)
+				r.Form.Set(name, fmt.Sprintf("%.3f", at-math.Mod(at, step)))
+			}
+		}
+		response, err := http.PostForm(url+r.URL.Path, r.Form)
+		if err != nil {
+			t.Error(err)
+			return
+		}
+		defer response.Body.Close()
+		w.WriteHeader(response.StatusCode)
+		io.Copy(w, response.Body)
+	}))
+	t.Cleanup(server.Close)
+	return server.URL
+}
+
+func TestPrometheusBehindAStrictFrontend(t *testing.T) {
+	url, now := serveScripted(t, job("recent", slowSyncs(5, 2)), job("gone", func(m *scriptedMember, ago float64) { m.unscraped = ago < 100 }))
+	url, headers := strictFrontend(t, url), filepath.Join(t.TempDir(), "headers")
+	if err := os.WriteFile(headers, []byte("X-Scope-OrgID: hunter2\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	recall(t, url, 1, "401.*PROMETHEUS_HEADERS")
+	// The first scan has 120 steps. With this one, rounding down would lose at least 9 minutes.
+	step := int64(720)
+	for now.Unix()%step < step*3/4 {
+		step++
+	}
+	ask := func(status int, want, match string, until time.Time) recalled {
+		t.Helper()
+		p := past.Period{From: until.Add(-120 * time.Duration(step) * time.Second), To: until}
+		return recall(t, url, status, want, "-prometheus-headers", headers, "-match", match, "-since", p.String())
+	}
+	r := ask(0, `\(slow syncs\).*cause: disk-`, "job=recent", now)
+	if r.wantWorst(t, now, 5, 2); r.search.Gaps != nil || !r.search.Searched.To.Equal(now) {
+		t.Errorf("the newest period is lost: %+v", r.search)
+	}
+	// Nor may a step reach beyond either end of the range.
+	ask(0, "no period stands out", "job=recent", now.Add(-5*time.Minute-time.Second))
+	ask(1, "has no sample", "job=recent", now.Add(-2*time.Hour-time.Second))
+	recall(t, url, 1, "has no sample", "-prometheus-headers", headers, "-match", "job=gone", "-since", past.Clock(now.Add(-100*time.Minute+21*time.Second)))
 }

@@ -140,6 +140,9 @@ func TestPrometheusExcludesALiveCluster(t *testing.T) {
 	const unused = "http://127.0.0.1:0"
 	recall(t, unused, 2, "FOREIGN applies to a running cluster", "-foreign")
 	recall(t, unused, 2, "ENDPOINTS applies to a running cluster", "-endpoints", "127.0.0.1:0")
-	recall(t, unused, 2, "longer than UNTIL", "-since", "1h", "-until", "2h")
+	for _, since := range []string{"20270101", "0300", "1M"} {
+		recall(t, unused, 2, "SINCE="+since+": .* is ambiguous", "-since", since)
+	}
+	recall(t, unused, 2, "before UNTIL", "-since", "1h", "-until", "2h")
 	recall(t, "", 2, "SINCE .*add PROMETHEUS", "-since", "1h")
 }

@@ -8,11 +8,11 @@ import (
 )
 
 // recallOptions go to the client, which refuses those of a running cluster.
-var recallOptions = []string{"PROMETHEUS", "SINCE", "UNTIL", "MATCH", "CACERT", "CERT", "KEY", "LOGIN", "ENDPOINTS", "MONITOR_AT", "MEASURE", "RATE", "SIZE"}
+var recallOptions = []string{"PROMETHEUS", "PROMETHEUS_HEADERS", "SINCE", "UNTIL", "MATCH", "CACERT", "CERT", "KEY", "LOGIN", "ENDPOINTS", "MONITOR_AT", "MEASURE", "RATE", "SIZE"}
 
 // recalls reports whether diagnose was given an option of a search of Prometheus.
 func (c *call) recalls() bool {
-	return option.Lookup("PROMETHEUS").Of(c.Name) && slices.ContainsFunc(recallOptions[:4], func(name string) bool {
+	return option.Lookup("PROMETHEUS").Of(c.Name) && slices.ContainsFunc(recallOptions[:5], func(name string) bool {
 		value, _ := c.explicit(name)
 		return value != ""
 	})

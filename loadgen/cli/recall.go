@@ -5,7 +5,6 @@ import (
 	"context"
 	"flag"
 	"slices"
-	"time"
 
 	"raftrig/internal/load/knobs"
 	"raftrig/internal/load/monitor"
@@ -17,8 +16,9 @@ import (
 
 func registerQuery(f *flag.FlagSet, q *past.Query) {
 	f.StringVar(&q.URL, "prometheus", "", "`URL` of a Prometheus in which the worst period is diagnosed, without contacting the cluster")
-	f.DurationVar(&q.Since, "since", time.Hour, "with -prometheus: `duration` before now at which the search begins")
-	f.DurationVar(&q.Until, "until", 0, "with -prometheus: `duration` before now at which the search ends")
+	f.StringVar(&q.Headers, "prometheus-headers", "", "with -prometheus: `file` with a header on each line, such as X-Scope-OrgID: tenant")
+	f.StringVar(&q.Since, "since", "1h", "with -prometheus: `time` at which the search begins, such as 2h, 03:00 or 2026-05-17T03:00:00Z")
+	f.StringVar(&q.Until, "until", "", "with -prometheus: `time` at which the search ends; by default now")
 	f.StringVar(&q.Match, "match", "", "with -prometheus: `labels` that select one cluster, such as job=\"x\"")
 }
 
@@ -29,7 +29,7 @@ func (c *command) recalls(q past.Query, loads bool) (_ bool, err error) {
 		switch name := knobs.Variable(f.Name); {
 		case q.URL != "" && (slices.Contains(live, f.Name) || f.Name == "foreign" && loads):
 			err = cmp.Or(err, loadgen.Usagef("%s applies to a running cluster, which diagnose does not contact with PROMETHEUS: remove one of them", name))
-		case q.URL == "" && c.product.Recall != nil && slices.Contains([]string{"since", "until", "match"}, f.Name):
+		case q.URL == "" && c.product.Recall != nil && slices.Contains([]string{"since", "until", "match", "prometheus-headers"}, f.Name):
 			err = loadgen.Usagef("%s selects stored metrics: add PROMETHEUS=URL", name)
 		}
 	})

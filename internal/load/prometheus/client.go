@@ -1,11 +1,13 @@
 package prometheus
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"net/http"
 	"slices"
@@ -23,8 +25,6 @@ import (
 )
 
 const (
-	maxResponse = 48 << 20 // after decompression; a member's window has about 5 MB
-	maxSeries   = 10_000   // per response; a member has about 2,000
 	maxWarnings = 3
 	dialTimeout = 10 * time.Second
 	// queryTimeout is Prometheus' default limit, and searchTimeout bounds all queries together.
@@ -43,18 +43,18 @@ type Access struct {
 
 // client makes bounded queries. After its first failure, which err keeps, all results are empty.
 type client struct {
-	url           string
-	api           v1.API
-	transport     *http.Transport
-	authorization string
-	secrets       []string
-	warnings      []string
-	err           error
+	url       string
+	api       v1.API
+	transport *http.Transport
+	headers   http.Header
+	secrets   []string
+	warnings  []string
+	err       error
 }
 
-func connect(url string, a Access) (c *client, err error) {
-	c = new(client)
-	if c.url, err = past.ParseURL(url); err != nil {
+func connect(q past.Query, a Access) (c *client, err error) {
+	c = &client{headers: http.Header{}}
+	if c.url, err = past.ParseURL(q.URL); err != nil {
 		return nil, loadgen.Usagef("PROMETHEUS: %v", err)
 	}
 	config, err := a.TLS.Config(false)
@@ -63,9 +63,10 @@ func connect(url string, a Access) (c *client, err error) {
 	} else if config != nil && !strings.HasPrefix(c.url, "https:") {
 		return nil, loadgen.Usagef("PROMETHEUS=%s: CACERT, CERT and KEY apply to Prometheus here: use https://, or leave them out", c.url)
 	}
-	if err := c.readLogin(a.Login); err != nil {
+	if err := cmp.Or(c.readLogin(a.Login), c.readHeaders(q.Headers)); err != nil {
 		return nil, err
 	}
+	slices.SortFunc(c.secrets, func(a, b string) int { return len(b) - len(a) }) // one may contain another
 	c.transport = &http.Transport{
 		Proxy: http.ProxyFromEnvironment, DialContext: (&net.Dialer{Timeout: dialTimeout}).DialContext,
 		TLSClientConfig: config, TLSHandshakeTimeout: dialTimeout, MaxResponseHeaderBytes: 64 << 10,
@@ -89,9 +90,9 @@ func (c *client) readLogin(file string) error {
 	case login == "" || basic && password == "" || strings.ContainsFunc(login, func(r rune) bool { return r < ' ' }):
 		return loadgen.Usagef("LOGIN=%s: the file must hold one line: name:password, or a bearer token", file)
 	case basic:
-		c.authorization, c.secrets = "Basic "+encoded, []string{encoded, password}
+		c.headers["Authorization"], c.secrets = []string{"Basic " + encoded}, []string{encoded, password}
 	default:
-		c.authorization, c.secrets = "Bearer "+login, []string{login}
+		c.headers["Authorization"], c.secrets = []string{"Bearer " + login}, []string{login}
 	}
 	return nil
 }
@@ -103,12 +104,11 @@ func (r refusal) Error() string {
 	return strings.TrimSpace(fmt.Sprintf("%d %s", int(r), http.StatusText(int(r))))
 }
 
-// RoundTrip adds the login and bounds the response. A redirect is an error, so none is followed.
+// RoundTrip adds the headers and bounds the response. A redirect is an error, so none is followed.
 func (c *client) RoundTrip(request *http.Request) (*http.Response, error) {
-	if c.authorization != "" {
-		request = request.Clone(request.Context())
-		request.Header.Set("Authorization", c.authorization)
-	}
+	request = request.Clone(request.Context())
+	maps.Copy(request.Header, c.headers)
+	request.Host = cmp.Or(c.headers.Get("Host"), request.Host)
 	response, err := c.transport.RoundTrip(request)
 	if err != nil {
 		return nil, err
@@ -117,7 +117,7 @@ func (c *client) RoundTrip(request *http.Request) (*http.Response, error) {
 	code := response.StatusCode
 	if code == http.StatusOK || code == http.StatusBadRequest || code == http.StatusUnprocessableEntity || request.Method == http.MethodPost &&
 		(code == http.StatusForbidden || code == http.StatusMethodNotAllowed || code == http.StatusNotImplemented) {
-		response.Body = http.MaxBytesReader(nil, response.Body, maxResponse)
+		response.Body = &countingBody{ReadCloser: http.MaxBytesReader(nil, response.Body, maxResponse)}
 		return response, nil
 	}
 	response.Body.Close()
@@ -127,7 +127,7 @@ func (c *client) RoundTrip(request *http.Request) (*http.Response, error) {
 // instant evaluates an expression once. Each series has one sample.
 func (c *client) instant(ctx context.Context, expr string, at time.Time) model.Matrix {
 	return c.ask(ctx, func(ctx context.Context) (model.Value, v1.Warnings, v1.Infos, error) {
-		return c.api.Query(ctx, expr, at, v1.WithLimit(maxSeries+1))
+		return c.api.Query(ctx, expr, at)
 	})
 }
 
@@ -136,10 +136,10 @@ func (c *client) raw(ctx context.Context, selector string, p past.Period) model.
 	return c.instant(ctx, selector+"["+span(p.Length())+"]", p.To)
 }
 
-// over evaluates an expression at the end of each step.
-func (c *client) over(ctx context.Context, expr string, g grid) model.Matrix {
+// ranged evaluates an expression at times that must be multiples of their step; see grid.
+func (c *client) ranged(ctx context.Context, expr string, r v1.Range) model.Matrix {
 	return c.ask(ctx, func(ctx context.Context) (model.Value, v1.Warnings, v1.Infos, error) {
-		return c.api.QueryRange(ctx, expr, v1.Range{Start: g.end(0), End: g.end(g.steps - 1), Step: g.step}, v1.WithLimit(maxSeries+1))
+		return c.api.QueryRange(ctx, expr, r)
 	})
 }
 
@@ -164,9 +164,6 @@ func (c *client) ask(ctx context.Context, query func(context.Context) (model.Val
 			err = &v1.Error{Type: v1.ErrBadResponse}
 		}
 	}
-	if err == nil && len(all) > maxSeries {
-		err = fmt.Errorf("a query has over %d series: %s", maxSeries, narrow)
-	}
 	if err != nil {
 		c.err = fmt.Errorf("PROMETHEUS=%s: %s", c.url, c.explain(err))
 		return nil
@@ -182,14 +179,16 @@ func (c *client) ask(ctx context.Context, query func(context.Context) (model.Val
 // explain says what to do about a failed query.
 func (c *client) explain(err error) string {
 	const notPrometheus = "it does not serve Prometheus' API: give the server's base URL with its scheme and any path prefix, such as http://prometheus:9090"
+	const orTenant = "; Mimir and Cortex require a PROMETHEUS_HEADERS file with the line " + headerExample
 	status, _ := errors.AsType[refusal](err)
 	answer, _ := errors.AsType[*v1.Error](err)
 	op, _ := errors.AsType[*net.OpError](err)
+	excess, tooLarge := errors.AsType[oversized](err)
 	switch denied := status == http.StatusUnauthorized || status == http.StatusForbidden; {
-	case denied && c.authorization == "":
-		return status.Error() + ": set LOGIN on the command line to a file that holds name:password or a bearer token"
+	case denied && len(c.headers) == 0:
+		return status.Error() + ": set LOGIN on the command line to a file that holds name:password or a bearer token" + orTenant
 	case denied:
-		return status.Error() + ": it refuses the login: check the LOGIN file"
+		return status.Error() + ": it refuses the login: check the files of LOGIN and PROMETHEUS_HEADERS" + orTenant
 	case status/100 == 3:
 		return status.Error() + ": redirects are not followed: give the final URL, and LOGIN if it leads to a login page"
 	case status/100 == 5 || status == http.StatusTooManyRequests:
@@ -200,6 +199,10 @@ func (c *client) explain(err error) string {
 		return notPrometheus
 	case answer != nil:
 		return fmt.Sprintf("it refused a query (%s): %s", c.quote(answer.Msg), narrow)
+	case tooLarge && excess.limit == maxDepth:
+		return notPrometheus
+	case tooLarge:
+		return excess.Error() + ": " + narrow
 	case errors.As(err, new(*http.MaxBytesError)):
 		return fmt.Sprintf("a response exceeds %d MiB: %s", maxResponse>>20, narrow)
 	case tlsfiles.Untrusted(err) != "":
@@ -218,7 +221,7 @@ func (c *client) explain(err error) string {
 	return c.quote(err.Error())
 }
 
-// quote makes one short line of a server's text, which may repeat the login.
+// quote makes one short line of a server's text, which may repeat the login or a header.
 func (c *client) quote(text string) string {
 	for _, s := range c.secrets {
 		text = strings.ReplaceAll(text, s, secret.Mask)
@@ -228,29 +231,3 @@ func (c *client) quote(text string) string {
 
 // span is a duration in PromQL.
 func span(d time.Duration) string { return fmt.Sprintf("%dms", max(1, d.Milliseconds())) }
-
-// grid divides a period into steps. The first may begin before it.
-type grid struct {
-	to    time.Time
-	step  time.Duration
-	steps int
-}
-
-func gridOf(p past.Period, step time.Duration) grid {
-	step = max(step.Round(time.Millisecond), time.Millisecond)
-	return grid{p.To.Truncate(time.Millisecond), step, max(1, int((p.Length()+step-1)/step))}
-}
-
-func (g grid) end(i int) time.Time { return g.to.Add(-time.Duration(g.steps-1-i) * g.step) }
-
-// values yields the step and the value of each sample of a result of over.
-func (g grid) values(s *model.SampleStream) func(func(int, float64) bool) {
-	return func(yield func(int, float64) bool) {
-		for _, x := range s.Values {
-			i := g.steps - 1 - int((g.to.Sub(x.Timestamp.Time())+g.step/2)/g.step)
-			if v := float64(x.Value); i >= 0 && i < g.steps && v-v == 0 && !yield(i, v) { // neither NaN nor infinite
-				return
-			}
-		}
-	}
-}

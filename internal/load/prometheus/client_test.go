@@ -1,6 +1,7 @@
 package prometheus
 
 import (
+	"encoding/json"
 	"encoding/pem"
 	"fmt"
 	"io"
@@ -11,7 +12,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
+	"testing/iotest"
+
+	"github.com/prometheus/common/model"
 
 	"raftrig/internal/load/tlsfiles"
 	"raftrig/internal/results/past"
@@ -29,7 +32,12 @@ func file(t *testing.T, text string) string {
 
 func wantError(t *testing.T, url string, a Access, want string) {
 	t.Helper()
-	_, _, err := Diagnose(t.Context(), Product{Name: "store", HasLeader: "has_leader"}, a, past.Query{URL: url, Since: time.Hour})
+	wantErrorWithHeaders(t, url, "", a, want)
+}
+
+func wantErrorWithHeaders(t *testing.T, url, headers string, a Access, want string) {
+	t.Helper()
+	_, _, err := Diagnose(t.Context(), Product{Name: "store", HasLeader: "has_leader"}, a, past.Query{URL: url, Since: "1h", Headers: headers})
 	if text := fmt.Sprint(err); !strings.Contains(text, want) || strings.Contains(text, "hunter2") || strings.Contains(text, "\n") {
 		t.Errorf("%s, want one line with %q and no password", text, want)
 	}
@@ -87,4 +95,76 @@ func TestAccess(t *testing.T) {
 	wantError(t, server.URL, Access{TLS: trusted, Login: "me:hunter2"}, "LOGIN: no such file")
 	wantError(t, strings.Replace(server.URL, "https", "http", 1), Access{TLS: trusted}, "use https://")
 	wantError(t, strings.Replace(server.URL, "//", "//me:hunter2@", 1), Access{}, "contains a login")
+}
+
+func TestHeaders(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch tenant := r.Header.Get("X-Scope-OrgID"); tenant {
+		case "":
+			http.Error(w, "no org id", http.StatusUnauthorized)
+		case "hunter2":
+			io.WriteString(w, noSeries)
+		default:
+			w.WriteHeader(http.StatusBadRequest)
+			fmt.Fprintf(w, `{"status":"error","errorType":"bad_data","error":"%s is unknown"}`, tenant[strings.LastIndex(tenant, "|")+1:])
+		}
+	}))
+	defer server.Close()
+	for text, want := range map[string]string{
+		"X-Scope-OrgID: hunter2": "has no sample",
+		"\ufeff# Mimir\r\n\r\nX-Other: x\r\n x-scope-orgid :hunter2\t\r\n": "has no sample",
+		"X-Scope-OrgID: hunt|hunter2":                                      "(REDACTED is unknown)",
+		"X-Other: hunter2":                                                 "X-Scope-OrgID",
+		"hunter2":                                                          "line 1: expected a header",
+		"\nX-Scope-OrgID=hunter2":                                          "line 2: expected a header",
+		`X-Scope-OrgID: "hunter2"`:                                         "without quotes",
+		"X-Scope-OrgID: hunter2 # ours":                                    "or a comment",
+		"authorization: Bearer hunter2":                                    "already sets this header",
+	} {
+		wantErrorWithHeaders(t, server.URL, file(t, text), Access{Login: file(t, "me:password")}, want)
+	}
+	wantError(t, server.URL, Access{}, "PROMETHEUS_HEADERS file with the line X-Scope-OrgID")
+	wantErrorWithHeaders(t, server.URL, "X-Scope-OrgID: hunter2", Access{}, "PROMETHEUS_HEADERS: no such file")
+}
+
+// These responses never end, so a client that counted afterwards would report the limit on bytes.
+func TestResponsesAreCountedAsTheyArrive(t *testing.T) {
+	const result = `{"status":"success","data":{"resultType":"matrix","result":[`
+	for _, c := range []struct{ start, repeated, want string }{
+		{result, "{},", "over 10000 series"},
+		{result, "null,", "over 10000 series"},
+		{result + `{"values":[`, `[1,"1"],`, "over 1000000 values"},
+		{result + `{"metric":{`, `"a":"",`, "over 500000 labels"},
+		{`{"warnings":[`, `"",`, "over 1000000 values"},
+		{result, "[", "does not serve Prometheus' API"},
+	} {
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			for _, err := io.WriteString(w, c.start); err == nil; {
+				_, err = io.WriteString(w, strings.Repeat(c.repeated, 1000))
+			}
+		}))
+		wantError(t, server.URL, Access{}, c.want)
+		server.Close()
+	}
+}
+
+func FuzzLabelsAreNotCountedAsStructure(f *testing.F) {
+	f.Add(`"},{[:\`)
+	f.Fuzz(func(t *testing.T, label string) {
+		quoted, _ := json.Marshal(label)
+		text := fmt.Sprintf(`{"data":{"result":[{"metric":{"a":%s,"b":%[1]s}},{}]}}`, quoted)
+		b := &countingBody{ReadCloser: io.NopCloser(iotest.OneByteReader(strings.NewReader(text)))}
+		if got, err := io.ReadAll(b); string(got) != text || err != nil || b.depth != 0 || b.seriesCommas != 1 || b.commas != 1 || b.colons != 5 {
+			t.Errorf("%s: %+v, %v", got, b, err)
+		}
+	})
+}
+
+func TestScrapeBetweenTwoQueriesIsLeftOut(t *testing.T) {
+	all := scrapesByTime{}
+	all.add(Series{Name: []byte("has_leader")}, []model.SamplePair{{Timestamp: 1}}, true)
+	all.add(Series{Name: []byte("puts")}, []model.SamplePair{{Timestamp: 1}, {Timestamp: 2}}, false)
+	if len(all) != 1 || len(all[1].page) != 2 {
+		t.Errorf("%d scrapes, the first with %v", len(all), all[1].page)
+	}
 }

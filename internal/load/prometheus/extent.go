@@ -34,8 +34,8 @@ func (s *search) findExtent(ctx context.Context) error {
 		all := s.raw(ctx, s.product.HasLeader+"{"+s.targets.selector()+"}", clip(past.Period{From: from, To: to}, s.Requested))
 		return slices.DeleteFunc(all, func(x *model.SampleStream) bool { return s.targets.of(x) == nil })
 	}
-	oldest := answers(s.coarse.end(first-1), s.coarse.end(first).Add(2*longestInterval))
-	newest := answers(s.coarse.end(last-1).Add(-2*longestInterval), s.coarse.end(last))
+	oldest := answers(s.coarse.part(first).From, s.coarse.part(first).To.Add(2*longestInterval))
+	newest := answers(s.coarse.part(last).From.Add(-2*longestInterval), s.coarse.part(last).To)
 	if s.interval = s.intervalOf(slices.Concat(oldest, newest)); s.err != nil {
 		return s.err
 	} else if s.interval == 0 || len(oldest) == 0 || len(newest) == 0 {
@@ -57,11 +57,15 @@ func (s *search) findExtent(ctx context.Context) error {
 		s.downBefore = s.allDown(ctx, past.Period{From: s.Requested.From, To: s.answered.From.Add(-time.Millisecond)})
 	}
 	after := past.Period{From: s.answered.To.Add(time.Millisecond), To: s.Requested.To}
-	if s.downAfter = s.allDown(ctx, after); s.downAfter || after.Length() > 2*s.interval {
+	settled, long := after, after.Length() > 2*s.interval+ingestionDelay
+	if long { // VictoriaMetrics moves a query of the last 30 s back, to when the members still answered
+		settled.To = after.To.Add(-ingestionDelay)
+	}
+	if s.downAfter = s.allDown(ctx, settled); s.downAfter || after.Length() > 2*s.interval {
 		ends = slices.DeleteFunc(ends, func(t time.Time) bool { return s.answered.To.Sub(t) > near })
 		s.Searched.To = slices.MinFunc(ends, time.Time.Compare).Add(-time.Second) // a leader hands over before it stops
 	}
-	if !s.downAfter && after.Length() > 2*s.interval+ingestionDelay {
+	if !s.downAfter && long {
 		s.Gaps = append(s.Gaps, after)
 	}
 	if s.err == nil && s.Searched.Length() < (minReadings-1)*s.interval {

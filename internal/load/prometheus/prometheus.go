@@ -4,7 +4,7 @@
 // A search selects the cluster, finds the extent of its samples, has the server scan that for
 // symptoms, and then reads the raw samples of one window.
 //
-// It makes about 30 queries. The window has 40 to 120 scrapes; of a longer period, it has the onset. A
+// It makes 100 to 300 queries. The window has 40 to 120 scrapes; of a longer period, it has the onset. A
 // member that is scraped twice, or changes its address, counts once by its ID.
 //
 // # The worst period
@@ -15,7 +15,7 @@
 //
 // # Limits
 //
-// Each query is limited to 2 minutes, 10,000 series and 48 MiB, and all together to 5 minutes.
+// Each query is limited to 2 minutes, 10,000 series, a million values and 48 MiB, and all together to 5 minutes.
 package prometheus
 
 import (
@@ -31,8 +31,6 @@ import (
 	"raftrig/loadgen"
 	"raftrig/record"
 )
-
-const maxSince = 365 * 24 * time.Hour
 
 // Product says what a product's metrics mean.
 type Product struct {
@@ -64,8 +62,10 @@ type Series struct {
 
 // Reader turns metrics pages into signals.
 type Reader interface {
-	// Read is given the pages of all nodes in the order of their times, and must not keep them.
-	Read(node int, page []Series) []signals.Sample
+	// Add is given every page before the first Read, so that a later page can explain an earlier one.
+	Add(node int, page []Series)
+	// Read returns the signals of a node's next page. Both are called in the order of the pages' times.
+	Read(node int) []signals.Sample
 	// Complete adds what the pages have said about the nodes.
 	Complete(*record.Cluster)
 }
@@ -94,14 +94,12 @@ func Diagnose(ctx context.Context, p Product, a Access, q past.Query) (*record.R
 	match, err := past.ParseMatch(q.Match)
 	if err != nil {
 		return nil, nil, loadgen.Usagef("MATCH: %v", err)
-	} else if q.Since > maxSince {
-		return nil, nil, loadgen.Usagef("SINCE: expected at most %dd", maxSince/(24*time.Hour))
-	} else if q.Until < 0 || q.Since-q.Until < time.Second {
-		return nil, nil, loadgen.Usagef("SINCE=%v must be at least 1s longer than UNTIL=%v: both count back from now", q.Since, q.Until)
 	}
 	s := &search{product: p, now: time.Now().Truncate(time.Second), medians: map[Latency][]float64{}}
-	s.Requested = past.Period{From: s.now.Add(-q.Since), To: s.now.Add(-q.Until)}
-	if s.client, err = connect(q.URL, a); err != nil {
+	if s.Requested, err = q.Period(s.now); err != nil {
+		return nil, nil, loadgen.Usagef("%v", err)
+	}
+	if s.client, err = connect(q, a); err != nil {
 		return nil, nil, err
 	}
 	defer s.transport.CloseIdleConnections()

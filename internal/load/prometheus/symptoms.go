@@ -94,6 +94,8 @@ func (s *search) scan(ctx context.Context, p past.Period) *scanner {
 	if earliest := s.Searched.From.Add(x.reach - x.resolution); p.From.Before(earliest) {
 		p.From = earliest
 	}
+	// A subquery is evaluated at the multiples of its resolution, and each step must have one.
+	p = past.Period{From: roundDown(p.From, x.resolution), To: roundDown(p.To, x.resolution)}
 	x.grid = gridOf(p, x.resolution*(1+p.Length()/x.resolution/scanSteps))
 	x.found = make([]step, x.steps)
 	x.presence(ctx)
@@ -116,13 +118,16 @@ func (s *search) scan(ctx context.Context, p past.Period) *scanner {
 // worst returns the highest value of an expression by member and step, or NaN. merge combines
 // those of a member's targets.
 func (x *scanner) worst(ctx context.Context, expr string, merge func(a, b float64) float64) [][]float64 {
-	expr = fmt.Sprintf("max $by(max_over_time((%s)[%s:%s]))", expr, span(x.step), span(x.resolution))
 	expr = strings.NewReplacer("$targets", x.targets.selector(), "$by", x.targets.by(), "$range", span(x.reach)).Replace(expr)
+	highest := func(length time.Duration) string {
+		// Before Prometheus 3, a range includes its start, which belongs to the previous step.
+		return fmt.Sprintf("max %s(max_over_time((%s)[%s:%s]))", x.targets.by(), expr, span(length-time.Millisecond), span(x.resolution))
+	}
 	all := make([][]float64, len(x.members))
 	for m := range all {
 		all[m] = slices.Repeat([]float64{math.NaN()}, x.steps)
 	}
-	for _, series := range x.over(ctx, expr, x.grid) {
+	for _, series := range x.over(ctx, x.grid, highest) {
 		if m := x.memberOf(series); m >= 0 {
 			for i, v := range x.values(series) {
 				if !math.IsNaN(all[m][i]) {
@@ -188,7 +193,7 @@ func (x *scanner) latency(ctx context.Context, l Latency) {
 
 // period returns the time in which the events of some steps happened.
 func (x *scanner) period(first, last int) past.Period {
-	p := past.Period{From: x.end(first - 1).Add(-x.interval), To: x.end(last).Add(-x.interval)}
+	p := past.Period{From: x.part(first).From.Add(-x.interval), To: x.part(last).To.Add(-x.interval)}
 	return clip(p, x.Searched)
 }
 
@@ -200,7 +205,7 @@ func (x *scanner) gaps() (all []past.Period) {
 			i++
 		}
 		if i > first {
-			all = append(all, clip(past.Period{From: x.end(first).Add(-x.step - x.reach + x.resolution), To: x.end(i - 1)}, x.Searched))
+			all = append(all, clip(past.Period{From: x.part(first).From.Add(x.resolution - x.reach), To: x.part(i - 1).To}, x.Searched))
 		}
 	}
 	return all

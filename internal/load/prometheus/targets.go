@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/prometheus/common/model"
 
@@ -119,9 +120,11 @@ func (ts targets) by() string {
 // survey finds the targets that have served the product's metrics.
 func (s *search) survey(ctx context.Context, match string) ([]*target, error) {
 	p, whole := s.Requested, span(s.Requested.Length())
-	s.coarse = gridOf(p, p.Length()/surveySteps)
+	s.coarse = gridOf(p, max(time.Second, (p.Length()/surveySteps).Round(time.Second)))
 	inSteps := func(metric, matchers string) model.Matrix {
-		return s.over(ctx, fmt.Sprintf("max_over_time(%s{%s}[%s])", metric, matchers, span(s.coarse.step)), s.coarse)
+		return s.over(ctx, s.coarse, func(length time.Duration) string {
+			return fmt.Sprintf("max_over_time(%s{%s}[%s])", metric, matchers, span(length))
+		})
 	}
 	var all []*target
 	led := map[*target]bool{}

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -22,6 +21,10 @@ const (
 	maxNodes = 16
 	// maxSamples bounds the window of all targets together. Seven members have about two million.
 	maxSamples = 5_000_000
+	// targetsPerQuery keeps the largest metric well within the limits of a response.
+	targetsPerQuery = 3
+
+	upMetric, tookMetric = "up", "scrape_duration_seconds"
 )
 
 // scrape is one attempt to read a member.
@@ -33,33 +36,63 @@ type scrape struct {
 	tookS float64
 }
 
-// scrapesOf returns those of a target within the window, in order.
-func (s *search) scrapesOf(ctx context.Context, t *target) (all []*scrape, samples int) {
-	const up, took = "up", "scrape_duration_seconds"
-	names := []string{up, took}
-	for _, name := range append([]string{s.product.HasLeader}, s.product.Metrics...) {
-		names = append(names, regexp.QuoteMeta(name))
+// scrapesByTime are those of one target.
+type scrapesByTime map[model.Time]*scrape
+
+// add puts a series on the pages. Only one that marks scrapes adds pages: a scrape that is stored
+// between two queries would otherwise have half a page.
+func (all scrapesByTime) add(line Series, samples []model.SamplePair, marks bool) {
+	for _, sample := range samples {
+		if marks && all[sample.Timestamp] == nil {
+			all[sample.Timestamp] = &scrape{at: sample.Timestamp.Time(), tookS: -1}
+		}
+		line.Value = float64(sample.Value)
+		switch x := all[sample.Timestamp]; {
+		case x == nil || string(line.Name) == upMetric:
+		case string(line.Name) == tookMetric:
+			x.tookS = line.Value
+		default:
+			x.page = append(x.page, line)
+		}
 	}
-	selector := fmt.Sprintf("{__name__=~%q,%s}", strings.Join(names, "|"), matchers(t.labels, s.targets.names))
-	byTime := map[model.Time]*scrape{}
-	for _, series := range s.raw(ctx, selector, s.Diagnosed) {
-		name := string(series.Metric[model.MetricNameLabel])
-		line := Series{Name: []byte(name), Labels: s.ownLabels(series.Metric)}
-		for _, sample := range series.Values {
-			x := byTime[sample.Timestamp]
-			if x == nil {
-				x = &scrape{at: sample.Timestamp.Time(), tookS: -1}
-				byTime[sample.Timestamp] = x
+}
+
+// readScrapes returns those within the window. It asks for one metric at a time, because Google's
+// managed service refuses a pattern on metric names.
+func (s *search) readScrapes(ctx context.Context) (map[*target]scrapesByTime, error) {
+	markers := []string{upMetric, s.product.HasLeader}
+	names := slices.Clone(markers)
+	for _, name := range append([]string{tookMetric}, s.product.Metrics...) {
+		if !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	all, total := map[*target]scrapesByTime{}, 0
+	for _, t := range s.targets.all {
+		all[t] = scrapesByTime{}
+	}
+	for batch := range slices.Chunk(s.targets.all, targetsPerQuery) {
+		selector, before := index(batch).selector(), total
+		for i, name := range names {
+			if i == len(markers) && total == before {
+				break // these targets belong to another time
 			}
-			if line.Value = float64(sample.Value); name == took {
-				x.tookS = line.Value
-			} else if name != up {
-				x.page = append(x.page, line)
+			for _, series := range s.raw(ctx, name+"{"+selector+"}", s.Diagnosed) {
+				if t := s.targets.of(series); slices.Contains(batch, t) {
+					all[t].add(Series{Name: []byte(name), Labels: s.ownLabels(series.Metric)}, series.Values, i < len(markers))
+					total += len(series.Values)
+				}
+			}
+			if total > maxSamples {
+				return nil, s.tooMany()
 			}
 		}
-		samples += len(series.Values)
 	}
-	return slices.SortedFunc(maps.Values(byTime), compareTimes), samples
+	return all, s.err
+}
+
+func (s *search) tooMany() error {
+	return fmt.Errorf("PROMETHEUS=%s has too many samples for one cluster: select one job with MATCH", s.url)
 }
 
 func compareTimes(a, b *scrape) int { return a.at.Compare(b.at) }
@@ -98,15 +131,18 @@ func merge(targets [][]*scrape, interval time.Duration) (all []*scrape) {
 
 // readMembers numbers the members that were scraped in the window, and returns their scrapes in order.
 func (s *search) readMembers(ctx context.Context) (all []*scrape, nodes []record.Node, numbers map[string]int, err error) {
+	byTarget, err := s.readScrapes(ctx)
+	if err != nil {
+		return nil, nil, nil, err
+	}
 	numbers = map[string]int{}
-	total := 0
 	for _, member := range s.members {
 		node, latest := record.Node{ID: len(nodes) + 1}, time.Time{}
 		var targets [][]*scrape
 		for _, t := range member {
-			scrapes, samples := s.scrapesOf(ctx, t)
-			if total += samples; total > maxSamples || len(nodes) == maxNodes && samples > 0 {
-				return nil, nil, nil, fmt.Errorf("PROMETHEUS=%s has too many samples for one cluster: select one job with MATCH", s.url)
+			scrapes := slices.SortedFunc(maps.Values(byTarget[t]), compareTimes)
+			if len(nodes) == maxNodes && len(scrapes) > 0 {
+				return nil, nil, nil, s.tooMany()
 			}
 			for _, x := range scrapes {
 				if x.node = node.ID; node.Addr == "" || x.page != nil && x.at.Sub(latest) > s.interval {
@@ -125,7 +161,7 @@ func (s *search) readMembers(ctx context.Context) (all []*scrape, nodes []record
 		}
 	}
 	slices.SortStableFunc(all, compareTimes)
-	return all, nodes, numbers, s.err
+	return all, nodes, numbers, nil
 }
 
 // readWindow makes a record of the raw samples of the diagnosed period.
@@ -140,9 +176,14 @@ func (s *search) readWindow(ctx context.Context) (*record.Run, error) {
 	run.Cluster = record.Cluster{Topology: "existing", Foreign: true, Nodes: nodes}
 	reader, stored := s.product.NewReader(numbers), observe.NewStored()
 	for _, x := range scrapes {
+		if x.page != nil {
+			reader.Add(x.node, x.page)
+		}
+	}
+	for _, x := range scrapes {
 		samples := []signals.Sample{{Name: signals.Up, Node: x.node, Value: signals.OneIf(x.page != nil)}}
 		if x.page != nil {
-			samples = append(samples, reader.Read(x.node, x.page)...)
+			samples = append(samples, reader.Read(x.node)...)
 		}
 		// Like a status request, a scrape needs neither the disk nor a quorum.
 		if x.tookS >= 0 {

@@ -11,10 +11,12 @@ import (
 	"time"
 )
 
-// Query is what the user asks for. Since and Until are times before now.
+// Query is what the user asks for. Period interprets Since and Until.
 type Query struct {
 	URL, Match   string
-	Since, Until time.Duration
+	Since, Until string
+	// Headers names a file with headers for every request.
+	Headers string
 }
 
 // Period is a range of time.
