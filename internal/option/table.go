@@ -68,8 +68,10 @@ var Products = &Group{Title: "Single products", Options: []Option{
 		Help: "where an existing cluster serves its metrics; one port for all members, such as 2381 or https://:2381, or each member's [https://]host:port, with commas"},
 	{Name: "PROMETHEUS", Type: prometheusURL, Commands: on("diagnose"), Products: some,
 		Help: "URL of a Prometheus that has scraped the cluster; diagnose finds the worst period there, and does not contact the cluster"},
-	{Name: "SINCE", Type: Duration, Default: "1h", Commands: on("diagnose"), Products: some, Help: "how far back PROMETHEUS is searched, such as 2h or 7d"},
-	{Name: "UNTIL", Type: Duration, Commands: on("diagnose"), Products: some, Help: "how long ago the search of PROMETHEUS ends; by default now"},
+	{Name: "PROMETHEUS_HEADERS", Type: Path, Commands: on("diagnose"), Products: some, Help: "file with a header for PROMETHEUS on each line, such as X-Scope-OrgID: tenant"},
+	{Name: "SINCE", Type: Text, Default: "1h", Commands: on("diagnose"), Products: some,
+		Help: "when the search of PROMETHEUS begins, such as 2h, 1w, 03:00, yesterday or 2026-05-17T03:00:00Z"},
+	{Name: "UNTIL", Type: Text, Commands: on("diagnose"), Products: some, Help: "when the search of PROMETHEUS ends, written like SINCE; by default now"},
 	{Name: "MATCH", Type: checked(Text.Name, past.ParseMatch), Commands: on("diagnose"), Products: some,
 		Help: `labels that select one cluster in PROMETHEUS, such as 'job="etcd",namespace="prod"'`},
 }}

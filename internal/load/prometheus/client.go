@@ -47,7 +47,6 @@ type client struct {
 	api       v1.API
 	transport *http.Transport
 	headers   http.Header
-	secrets   []string
 	warnings  []string
 	err       error
 }
@@ -66,7 +65,6 @@ func connect(q past.Query, a Access) (c *client, err error) {
 	if err := cmp.Or(c.readLogin(a.Login), c.readHeaders(q.Headers)); err != nil {
 		return nil, err
 	}
-	slices.SortFunc(c.secrets, func(a, b string) int { return len(b) - len(a) }) // one may contain another
 	c.transport = &http.Transport{
 		Proxy: http.ProxyFromEnvironment, DialContext: (&net.Dialer{Timeout: dialTimeout}).DialContext,
 		TLSClientConfig: config, TLSHandshakeTimeout: dialTimeout, MaxResponseHeaderBytes: 64 << 10,
@@ -90,9 +88,10 @@ func (c *client) readLogin(file string) error {
 	case login == "" || basic && password == "" || strings.ContainsFunc(login, func(r rune) bool { return r < ' ' }):
 		return loadgen.Usagef("LOGIN=%s: the file must hold one line: name:password, or a bearer token", file)
 	case basic:
-		c.headers["Authorization"], c.secrets = []string{"Basic " + encoded}, []string{encoded, password}
+		c.headers.Set("Authorization", "Basic "+encoded)
+		secret.Learn(encoded)
 	default:
-		c.headers["Authorization"], c.secrets = []string{"Bearer " + login}, []string{login}
+		c.headers.Set("Authorization", "Bearer "+login)
 	}
 	return nil
 }
@@ -169,7 +168,7 @@ func (c *client) ask(ctx context.Context, query func(context.Context) (model.Val
 		return nil
 	}
 	for _, text := range warnings {
-		if text = c.quote(text); len(c.warnings) < maxWarnings && !slices.Contains(c.warnings, text) {
+		if text = quote(text); len(c.warnings) < maxWarnings && !slices.Contains(c.warnings, text) {
 			c.warnings = append(c.warnings, text)
 		}
 	}
@@ -198,7 +197,7 @@ func (c *client) explain(err error) string {
 	case answer != nil && (answer.Type == v1.ErrBadResponse || answer.Type == v1.ErrClient):
 		return notPrometheus
 	case answer != nil:
-		return fmt.Sprintf("it refused a query (%s): %s", c.quote(answer.Msg), narrow)
+		return fmt.Sprintf("it refused a query (%s): %s", quote(answer.Msg), narrow)
 	case tooLarge && excess.limit == maxDepth:
 		return notPrometheus
 	case tooLarge:
@@ -216,17 +215,14 @@ func (c *client) explain(err error) string {
 	case errors.Is(err, context.DeadlineExceeded):
 		return "no answer in time: " + narrow
 	case errors.Unwrap(err) != nil: // without the URL, which may have a whole query
-		return c.quote(errors.Unwrap(err).Error()) + ": " + notPrometheus
+		return quote(errors.Unwrap(err).Error()) + ": " + notPrometheus
 	}
-	return c.quote(err.Error())
+	return quote(err.Error())
 }
 
 // quote makes one short line of a server's text, which may repeat the login or a header.
-func (c *client) quote(text string) string {
-	for _, s := range c.secrets {
-		text = strings.ReplaceAll(text, s, secret.Mask)
-	}
-	return fmt.Sprintf("%.200s", strings.Join(strings.Fields(text), " "))
+func quote(text string) string {
+	return fmt.Sprintf("%.200s", strings.Join(strings.Fields(secret.Quoted(text)), " "))
 }
 
 // span is a duration in PromQL.

@@ -7,6 +7,7 @@ import (
 
 	"golang.org/x/net/http/httpguts"
 
+	"raftrig/internal/text/secret"
 	"raftrig/internal/text/textfile"
 	"raftrig/loadgen"
 )
@@ -40,8 +41,7 @@ func (c *client) readHeaders(file string) error {
 			return loadgen.Usagef("PROMETHEUS_HEADERS: line %d: LOGIN or an earlier line already sets this header: remove one of them", i+1)
 		}
 		c.headers.Set(name, value)
-		// A server may repeat only a part: a token without its scheme, one cookie or one tenant.
-		c.secrets = append(c.secrets, strings.FieldsFunc(value, func(r rune) bool { return strings.ContainsRune(" \t;,=|\"", r) })...)
+		secret.Learn(append(secret.OfHeader(name, value), value)...)
 	}
 	return nil
 }
