@@ -116,7 +116,10 @@ func (s *Samples) stages(r *record.Run) *record.Stages {
 		}
 		return bar
 	}
-	out := &record.Stages{Sampled: len(s.All), P50: bar(45, 55), P99: bar(98.5, 99.5)}
+	out := &record.Stages{Sampled: len(s.All), P50: bar(45, 55)}
+	if all >= record.RequestsFor(99) {
+		out.P99 = bar(98.5, 99.5)
+	}
 	if out.P50 == nil {
 		return nil
 	}

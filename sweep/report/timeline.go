@@ -23,7 +23,8 @@ type Moment struct {
 	Offered  float64 `json:"offered"`
 	Answered float64 `json:"answered"`
 	Errors   float64 `json:"errors"`
-	// P50US and P99US of the latency; 0 for none.
+	// P50US and P99US of the acknowledged requests. One is 0 if it falls among the failed or
+	// overdue requests, or if the whole run has too few requests for it.
 	P50US float64 `json:"p50_us"`
 	P99US float64 `json:"p99_us"`
 	// Marks are what was done to the cluster, and what it did to itself.
@@ -48,6 +49,7 @@ func Timeline(run *record.Run, fine bool) []Moment {
 	}
 	var moments []Moment
 	for _, s := range seconds {
+		s = results.ShownSecond(s, run.Knobs.Burst)
 		moments = append(moments, Moment{
 			AtS: float64(s.Second), Phase: s.Phase, Offered: float64(s.Offered), Answered: float64(s.OK),
 			Errors: float64(s.Failed + s.Lost + s.Dropped), P50US: s.P50US, P99US: s.P99US,
@@ -55,12 +57,20 @@ func Timeline(run *record.Run, fine bool) []Moment {
 	}
 	if fine && len(run.Tenths) > 0 {
 		moments = nil
-		for i, t := range run.Tenths[:min(len(run.Tenths), 10*len(seconds))] {
-			s := seconds[i/10]
+		for i := range min(len(run.Tenths), 10*len(seconds)) {
+			s, t := seconds[i/10], results.ShownTenth(run, i)
 			moments = append(moments, Moment{
 				AtS: float64(i) / 10, Phase: s.Phase, Offered: float64(s.Offered), Answered: 10 * float64(t.OK),
 				Errors: 10 * float64(t.Errors), P50US: t.P50US, P99US: t.P99US,
 			})
+		}
+	}
+	for i := range moments {
+		if results.Withheld(run.Latency, 50) {
+			moments[i].P50US = 0
+		}
+		if results.Withheld(run.Latency, 99) {
+			moments[i].P99US = 0
 		}
 	}
 	mark := func(at float64, text string) {

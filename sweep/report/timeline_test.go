@@ -88,3 +88,35 @@ func TestTimelinePicture(t *testing.T) {
 	}
 	TimelineSVG(&record.Run{}) // of a run that ended before its first second
 }
+
+func TestTimelineWithholdsPercentiles(t *testing.T) {
+	for name, c := range map[string]struct {
+		second   record.Second
+		burst    int
+		requests int64
+		p50, p99 float64
+	}{
+		"healthy":                {record.Second{OK: 997, InFlight: 3}, 1, 5000, 500, 3500},
+		"a burst under way":      {record.Second{OK: 700, InFlight: 300}, 300, 5000, 500, 3500},
+		"stalled":                {record.Second{OK: 9, InFlight: 991}, 1, 5000, 0, 0},
+		"stalled near its end":   {record.Second{OK: 900, InFlight: 100}, 1, 5000, 500, 0},
+		"one in a hundred fails": {record.Second{OK: 990, Failed: 10}, 1, 5000, 500, 3500},
+		"more fail":              {record.Second{OK: 989, Failed: 4, Lost: 4, Dropped: 3}, 1, 5000, 500, 0},
+		"a short run":            {record.Second{OK: 999}, 1, 999, 500, 0},
+	} {
+		c.second.Offered, c.second.P50US, c.second.P99US = 1000, 500, 3500
+		run := &record.Run{Knobs: record.Knobs{Burst: c.burst}, Series: []record.Second{c.second}}
+		run.Latency = record.Distribution{Count: c.requests, Percentiles: []record.Percentile{{Rank: 50}, {Rank: 99}}}
+		if m := Timeline(run, false)[0]; m.P50US != c.p50 || m.P99US != c.p99 {
+			t.Errorf("%s: %+v", name, m)
+		}
+	}
+	run := &record.Run{Series: []record.Second{{Offered: 1000}}, Tenths: []record.Tenth{
+		{OK: 90, P99US: 900}, {OK: 9, P99US: 800}, {}, {OK: 300, P99US: 2e5}, {OK: 50, Errors: 50, P99US: 700},
+	}}
+	for i, want := range []float64{900, 0, 0, 2e5, 0} {
+		if m := Timeline(run, true)[i]; m.P99US != want {
+			t.Errorf("tenth %d: %+v", i, m)
+		}
+	}
+}

@@ -14,6 +14,9 @@ import (
 // maxTypes bounds an account's request types. It keeps the slowest.
 const maxTypes = 12
 
+// The figures of a watch's tail. Both are lower bounds.
+const longestDelay, slowestWrite = "longest delay", "slowest write"
+
 // account divides a latency. Each stage gets at most what the earlier ones have left.
 type account struct{ *record.Account }
 
@@ -66,13 +69,17 @@ func (v *view) accounts() (median, tail *record.Account) {
 		m.Figure = "the slow part's usual"
 	} else if !v.loaded {
 		m.Figure = "usual write"
+	} else if v.fewForP50 {
+		m = newAccount("mean", v.mean)
 	}
 	if longest := longestOf(v.spells); !v.loaded && longest.unseen {
-		t = newAccount("longest delay", max(v.p50, v.worst, v.usual+longest.excess))
+		t = newAccount(longestDelay, max(v.p50, v.worst, v.usual+longest.excess-longest.estimated))
 	} else if !v.loaded {
-		t = newAccount("slowest write", max(v.p50, v.worst))
+		t = newAccount(slowestWrite, max(v.p50, v.worst))
 	} else if v.unserved > 0.01 {
 		t = newAccount("slowest served", max(v.p50, v.worst))
+	} else if v.fewForP99 {
+		t = newAccount("slowest request", max(v.p50, v.worst))
 	}
 	v.medianStages(m)
 	v.tailStages(t)
@@ -102,7 +109,7 @@ func (v *view) medianStages(a account) {
 
 // tailStages otherwise divides the excess over the median as the slow periods are divided.
 func (v *view) tailStages(a account) {
-	if len(v.tailTimes) > 0 && v.unserved <= 0.01 {
+	if len(v.tailTimes) > 0 && v.unserved <= 0.01 && !v.fewForP99 {
 		a.timed(v.tailTimes)
 		return
 	}
@@ -174,7 +181,11 @@ func accountText(a *record.Account) string {
 		return strings.Join(results.Map(parts, func(p record.Part) string { return fmt.Sprintf("%.40s %s", p.Name, duration(p.US/1e6)) }), separator)
 	}
 	stages := append(slowestFirst(a.Stages), record.Part{Name: "unexplained", US: a.UnexplainedUS})
-	text := fmt.Sprintf("%s %s: %s", a.Figure, duration(a.US/1e6), list(results.Where(stages, func(p record.Part) bool { return p.US >= a.US/20 }), " + "))
+	figure := a.Figure
+	if figure == longestDelay || figure == slowestWrite {
+		figure += " at least"
+	}
+	text := fmt.Sprintf("%s %s: %s", figure, duration(a.US/1e6), list(results.Where(stages, func(p record.Part) bool { return p.US >= a.US/20 }), " + "))
 	for _, parts := range [][]record.Part{slowestFirst(a.Members), a.Types} {
 		if len(parts) > 1 {
 			text += "; " + list(parts[:min(len(parts), 3)], ", ")

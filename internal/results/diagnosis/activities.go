@@ -112,7 +112,7 @@ func (v *view) explainByActivity() {
 			}
 			for _, i := range during {
 				s := &v.spells[i]
-				s.by = interruption{s.period, a.mechanism, n, s.excess, false}
+				s.by = interruption{s.period, a.mechanism, n, s.excess - s.estimated, false}
 			}
 		}
 	}

@@ -244,7 +244,7 @@ func (v *view) latencyText() string {
 		what = fmt.Sprintf("the servers' usual %s from %.0f s to %.0f s", duration(v.p50), v.focus.from, v.focus.to)
 	case v.focus != period{0, v.window}:
 		what = typicalSecond + fmt.Sprintf("%s from %.0f s to %.0f s", duration(v.p50), v.focus.from, v.focus.to)
-	case v.unserved > 0.25:
+	case v.unserved > 0.25 || v.fewForP50:
 		what = "the served requests' mean of " + duration(v.mean)
 	}
 	if v.slow() {

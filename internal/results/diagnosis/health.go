@@ -247,7 +247,11 @@ func noSaturation(v *view) outcome {
 		}))
 	if v.loaded {
 		tail := cmp.Or(v.p99, v.worst)
-		return passedIf(read || tail <= v.justified, "what raises p99 to "+duration(tail))
+		what := "what raises p99 to " + duration(tail)
+		if v.fewForP99 || v.unserved > 0.01 {
+			what = "what delayed a request by " + duration(v.worst)
+		}
+		return passedIf(read || tail <= v.justified, what)
 	}
 	read = read && v.read(v.throughout, leader, signals.Pending, signals.LateHeartbeats, signals.Committed, signals.Applied, signals.Applies, signals.ApplyTime)
 	return passedIf(read && v.queuesRead(), "CPU and queues")

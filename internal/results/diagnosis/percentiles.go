@@ -26,6 +26,16 @@ func (v *view) tailText() string {
 		return "the mean latency of a reading reaches " + duration(v.p99)
 	case v.unserved > 0.01:
 		return "p99 is among the unserved requests"
+	case v.fewForP99:
+		return "the slowest request took " + duration(v.worst)
 	}
 	return "p99 is " + duration(v.p99)
+}
+
+// shownTail is the latency that tailText states.
+func (v *view) shownTail() float64 {
+	if v.fewForP99 {
+		return v.worst
+	}
+	return v.p99
 }

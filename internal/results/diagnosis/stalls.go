@@ -145,6 +145,16 @@ func (v *view) pauses(node int) (all []interruption) {
 			all = extend(all, interruption{p, m, node, paused, false})
 		}
 	}
+	for _, s := range timed { // the totals lack the readings that a pause fills only in part
+		for i, o := range slices.Backward(all) {
+			if covered(s, all[i:i+1]) {
+				if s.lasted > o.lasted {
+					all[i].lasted, all[i].to = s.lasted, max(o.to, s.to)
+				}
+				break
+			}
+		}
+	}
 	return append(all, results.Where(timed, func(s interruption) bool { return !covered(s, all) })...)
 }
 

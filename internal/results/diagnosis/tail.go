@@ -27,6 +27,8 @@ const (
 type spell struct {
 	period
 	excess float64
+	// estimated is the part of excess that is not proven.
+	estimated float64
 	// node is the member that was slow, in a watch.
 	node int
 	// unseen means that the latencies of the seconds do not show it.
@@ -80,7 +82,7 @@ func longestSpells(all []spell) []spell {
 // unseenSpells are the delays that the seconds may not show.
 func (v *view) unseenSpells() (all []spell) {
 	if v.loaded {
-		if v.offered*v.silence > 10 { // otherwise no request may have been waiting
+		if v.offered*v.silence > 10*float64(max(1, v.burst)) { // otherwise no request may have been waiting
 			all = append(all, spell{period: period{v.silenceAt, v.silenceAt + v.silence}, excess: v.silence - v.usual})
 		}
 		if len(v.seconds) > 0 && worstOf(v.seconds) < v.worst/2 { // it ended after the window
@@ -96,7 +98,8 @@ func (v *view) unseenSpells() (all []spell) {
 			lostPacket := s.mechanism == silent && silences == 1 && s.lasted < retransmission+stall
 			timedAsWrite := v.p50 > 0 && (s.mechanism == longCommit || s.mechanism == longApply)
 			if !lostPacket && !timedAsWrite {
-				all = append(all, spell{period: s.period, excess: s.lasted, node: n})
+				proven, _ := v.provenLength(s)
+				all = append(all, spell{period: s.period, excess: s.lasted, estimated: s.lasted - proven, node: n})
 			}
 		}
 	}
@@ -233,20 +236,23 @@ func (v *view) tailFinding(m *mechanism, own []spell) finding {
 	if m == withoutCore {
 		return v.hostFinding(v.hostOf(longest.by.node), fmt.Sprintf("in %s, a thread waited up to %s for a core", when, duration(longest.by.lasted)))
 	}
-	lasted := longest.by.lasted
-	if v.loaded { // a sampled pause may be overestimated
-		lasted = min(lasted, max(v.slowest(longest.by.period), lasted/2))
-	}
-	f := found(m.cause, 0, nodes, "%s for up to %s on %s", longest.by.description(), duration(lasted), named(nodes))
+	causes := results.Map(own, func(s spell) interruption {
+		// A sampled pause may be overestimated. Requests wait for all of it, unless another node serves them.
+		if v.loaded && m == stopped && s.by.node == v.leader && len(v.reigns) < 2 {
+			s.by.lasted = min(s.by.lasted, max(v.slowest(s.by.period), s.by.lasted/2))
+		}
+		return s.by
+	})
+	f := found(m.cause, 0, nodes, "%s for %s on %s", longest.by.description(), v.longestText(causes...), named(nodes))
 	if a, ok := v.activities[m]; ok && a.describe != nil {
 		f.Summary, f.source = a.describe(nodes), true
 	}
 	f = f.because("it coincides with %s; the longest was on %s, at about %.0f s", when, named([]int{longest.by.node}), min(longest.to, longest.by.to, v.window))
 	if worst := v.slowest(longest.by.period); worst >= longest.by.lasted/3 {
-		f.Evidence[0] += ", when requests took up to " + duration(worst)
+		f.Evidence[0] += ", when requests " + v.delayText("took", worst)
 	}
 	f.Nodes, f.topic = slices.DeleteFunc(slices.Clone(nodes), func(n int) bool { return n == 0 }), m.topic
-	return f
+	return v.withSyncTotal(f, longest.by)
 }
 
 // constantStalls finds a leader that is interrupted so often that the backlog never drains. No
@@ -254,12 +260,12 @@ func (v *view) tailFinding(m *mechanism, own []spell) finding {
 func (v *view) constantStalls() (all []finding) {
 	for _, m := range []*mechanism{stopped, silent, collection, longSync} {
 		own := results.Where(v.stalls, func(s interruption) bool { return s.mechanism == m && s.node == v.leader && s.lasted >= stall })
-		var total, longest float64
+		total := 0.0
 		for _, s := range own {
-			total, longest = total+s.lasted, max(longest, s.lasted)
+			total += s.lasted
 		}
 		if v.loaded && v.slow() && total > v.window/4 {
-			f := found(m.cause, v.mean-v.normal, []int{v.leader}, "%s for up to %s on node %d", own[0].description(), duration(longest), v.leader)
+			f := found(m.cause, v.mean-v.normal, []int{v.leader}, "%s for %s on node %d", own[0].description(), v.longestText(own...), v.leader)
 			f.topic = m.topic
 			all = append(all, f.because("that took %s of the time", percent(min(1, total/v.window))))
 		}
@@ -292,12 +298,17 @@ func (v *view) stalled() bool { return v.p99 > 2*v.normal+stall || v.worst > 2*v
 
 // findingOf describes one interruption, or the activity that has caused it.
 func (v *view) findingOf(o interruption) finding {
+	lasted, atLeast := v.provenLength(o)
+	length := duration(lasted)
+	if atLeast {
+		length = "at least " + length
+	}
 	for _, s := range v.spells {
 		if _, caused := v.activities[s.by.mechanism]; caused && !o.root && s.by.node == o.node && s.overlaps(o.period) && s.excess >= o.lasted/3 {
 			o.mechanism = s.by.mechanism
 		}
 	}
-	f := found(o.cause, 0, []int{o.node}, "%s for %s on node %d", o.description(), duration(o.lasted), o.node)
+	f := found(o.cause, 0, []int{o.node}, "%s for %s on node %d", o.description(), length, o.node)
 	f.topic = o.topic
 	return f
 }

@@ -116,10 +116,10 @@ func (v *view) unexplainedTail() finding {
 	}
 	open := v.openSpells()
 	if longest := longestOf(open).excess + v.usual; !v.tailHigh() || longest > 5*v.p99 && longest > 5*stall {
-		return v.unknown(v.tailCost(open), nil, "some requests take up to %s", duration(longest))
+		return v.unknown(v.tailCost(open), nil, "some requests %s", v.delayText("take", longest-longestOf(open).estimated))
 	}
 	if ratio(v.all.p99, v.all.p50) > 1.5*ratio(v.p99, v.p50) {
 		return v.unknown(v.tailCost(open), nil, "p99 of reads and writes is %s, %s times the median", duration(v.all.p99), multiple(v.all.p99, v.all.p50))
 	}
-	return v.unknown(v.tailCost(open), v.tailTimes, "%s, %s times the median", v.tailText(), multiple(v.p99, v.p50))
+	return v.unknown(v.tailCost(open), v.tailTimes, "%s, %s times the median", v.tailText(), multiple(v.shownTail(), v.p50))
 }

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"raftrig/internal/results"
 	"raftrig/internal/results/limit"
 	"raftrig/internal/results/signals"
 	"raftrig/record"
@@ -25,7 +26,9 @@ type view struct {
 	window, interval float64
 	// scraped means that the readings are a monitoring system's.
 	scraped bool
-	signals map[key]series
+	// exactMaxima means that the servers time their longest sync and apply. Others have histograms.
+	exactMaxima bool
+	signals     map[key]series
 	// parts has the signals that are about a part of a node, by name. earlier is what counters held before the window.
 	parts                map[string][]part
 	earlier              map[key]float64
@@ -75,9 +78,11 @@ type load struct {
 	// unserved and capped are shares of the offered requests; the latter were dropped at MAX_INFLIGHT.
 	unserved, capped      float64
 	p50, mean, p99, worst float64
-	silence               float64
-	silenceAt             float64
-	seconds               []second
+	// fewForP50 and fewForP99 mean that the summary withholds that percentile, so no text may state it.
+	fewForP50, fewForP99 bool
+	// silence is the longest time in which requests were due and none was served.
+	silence, silenceAt float64
+	seconds            []second
 	// stages are those of the median, and tailTimes those of p99.
 	stages, tailTimes map[string]float64
 	types             []requestType
@@ -132,6 +137,7 @@ func viewOf(r *record.Run) *view {
 		before: reign{0, c.LeaderBefore, float64(c.TermBefore)}, after: reign{r.MeasuredS, c.LeaderAfter, float64(c.TermAfter)},
 		settings: map[string]string{}, signals: map[key]series{}, parts: map[string][]part{}, earlier: map[key]float64{}, idleSync: map[int]float64{}, load: loadOf(r),
 		interval: 1, activities: map[*mechanism]activity{}, began: float64(r.Started.Unix()), aborted: r.Rig.Fault != "",
+		exactMaxima: r.Frontend() == record.Common,
 	}
 	if o := r.Observed; o != nil {
 		v.missing, v.windowWrites, v.windowSettings = o.Missing, float64(o.WindowWrites), o.WindowSettings
@@ -226,6 +232,11 @@ func loadOf(r *record.Run) load {
 	} else if l.p99 = min(l.p99, l.worst); l.unserved > 0.25 {
 		l.p50 = l.mean
 	}
+	l.fewForP50, l.fewForP99 = results.Withheld(latency, 50), results.Withheld(latency, 99)
+	// The part of a gap between replies that no slow or unserved request accounts for is the schedule's.
+	if idle := l.silence - max(l.worst, r.Latency.MaxUS/1e6) - l.unserved*r.MeasuredS; idle > 0 && !l.closed {
+		l.silence, l.silenceAt = l.silence-idle, l.silenceAt+idle
+	}
 	ownLag := 0.0
 	if 100*r.Rig.Waited <= m.Offered {
 		ownLag = 1
@@ -315,7 +326,7 @@ func Changed(before, after []*record.Run) []Change {
 }
 
 func totalsOf(r *record.Run, leader int) totals {
-	lag, ok := r.Lag.At(99)
+	lag, ok := r.Lag.Figure(99)
 	t := totals{stages: map[[2]string]float64{}, lateSends: observedIf(ok, lag.US/1e6), compiling: observedIf(false, 0)}
 	if r.JIT != nil {
 		t.compiling = r.JIT.BusyShare
