@@ -39,7 +39,7 @@ func ReadCSV(path string) (Ladder, error) {
 // Settings that are numbers.
 var (
 	wholeSettings = []string{"burst", "size", "keys", "lanes", "conns", "max_inflight"}
-	realSettings  = []string{"warmup_s", "reads"}
+	realSettings  = []string{"warmup_s", "reads", "nodes", "clients", "history"} // these may also be text
 )
 
 // parseCSV returns at least one row, or an error.
@@ -121,12 +121,13 @@ func (p *rowParser) row(fields []string) (Row, error) {
 		}
 	}
 	row := p.current
-	row.Product, row.Mode, row.SLO = p.label("product"), strings.ToLower(row.Mode), strings.ToLower(row.SLO)
+	row.Product, row.Mode, row.SLO = p.label("product"), p.keywords("mode"), p.keywords("slo")
+	row.Verdict = plainSpaces(row.Verdict)
 	if word, _, _ := strings.Cut(row.Verdict, " "); strings.EqualFold(word, "VALID") || strings.EqualFold(word, "INVALID") {
 		row.Verdict = strings.ToUpper(word) + row.Verdict[len(word):]
 	}
 	row.Verdict = secret.Hide(row.Verdict) // it may quote a log
-	row.Settings, row.JIT, row.Bounds = p.settings(), p.text("jit"), p.text("bounds")
+	row.Settings, row.JIT, row.Bounds = p.settings(), p.keywords("jit"), p.keywords("bounds")
 	row.SyncsPerWrite, row.ClientCPUUS = p.real("syncs_per_write"), p.real("client_cpu_us")
 	if row.Mode == "open" && p.text("offered") == "" {
 		p.err = cmp.Or(p.err, errors.New("offered is empty: expected the request rate of the open-loop run"))
@@ -185,6 +186,25 @@ func (p *rowParser) text(name string) string {
 	return cell.FromCSV(strings.TrimSpace(p.fields[i]))
 }
 
+// keywords is text that raftrig interprets, whatever its case and spacing.
+func (p *rowParser) keywords(name string) string {
+	s := strings.ToLower(p.text(name))
+	if strings.ContainsFunc(s, unicode.IsSpace) {
+		return strings.Join(strings.Fields(s), " ")
+	}
+	return s
+}
+
+// plainSpaces replaces no-break spaces and the like.
+func plainSpaces(s string) string {
+	return strings.Map(func(r rune) rune {
+		if unicode.Is(unicode.Zs, r) {
+			return ' '
+		}
+		return r
+	}, s)
+}
+
 // label is text that is compared between rows. Differences in Unicode normalization
 // and in spaces, which cannot be seen, do not count.
 func (p *rowParser) label(name string) string {
@@ -197,12 +217,7 @@ func (p *rowParser) label(name string) string {
 	}
 	key := [2]string{name, norm.NFC.String(strings.Join(strings.Fields(s), " "))}
 	if _, seen := p.spellings[key]; !seen {
-		p.spellings[key] = strings.Map(func(r rune) rune {
-			if unicode.Is(unicode.Zs, r) { // such as a no-break space
-				return ' '
-			}
-			return r
-		}, s)
+		p.spellings[key] = plainSpaces(s)
 	}
 	return p.spellings[key]
 }

@@ -96,6 +96,22 @@ func TestInvisibleDifferences(t *testing.T) {
 }
 
 // A verdict in lower case must not pass as VALID.
+func TestEditedKeywordsAndCounts(t *testing.T) {
+	const head = "product,mode,offered,achieved,p50_us,p99_us,dropped,measure_s,bounds,verdict,jit,nodes,clients\np,open,1000,1000,5,9,0,10,"
+	for cells, nodes := range map[string]string{
+		"p99\u00a0at\u00a0most,INVALID\u00a0lag,cold,3.0,2.0":       "3",
+		"P99  AT MOST,invalid lag,Cold,3 voting and 1 non-voting,2": "3 voting and 1 non-voting",
+	} {
+		l, err := ladder.ReadCSV(write(t, head+cells+"\n"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if r := l.Rows[0]; r.Bounds != "p99 at most" || r.Verdict != "INVALID lag" || !r.Cold() || r.Settings["nodes"] != nodes || r.Settings["clients"] != "2" {
+			t.Errorf("%q: %+v", cells, r)
+		}
+	}
+}
+
 func TestVerdictCase(t *testing.T) {
 	l, err := ladder.ReadCSV(write(t, replace(header+first, "burst\n", "burst,verdict,slo\n", "10\n", "10,Invalid lag,Missed\n")))
 	if err != nil || fmt.Sprint(l.Rows[0].Invalid()) != "[lag]" || l.Rows[0].SLO != "missed" {
