@@ -26,6 +26,8 @@ func TestConditionsAreRefusedEarly(t *testing.T) {
 		"env hashiraft up client SYNC_LATENCY=1ms TOPOLOGY=netns": ".*conditions have a fleet of their own",
 		"clean compare RTT=2ms":                                   "RTT=2ms: .* run raftrig clean in a separate command",
 		"predict DISK=gp3":                                        "DISK does not apply to predict",
+		"compare CLUSTER=1,3,5":                                   "CLUSTER=1,3,5: expected 1, 3, 5 or 7",
+		"operations CLIENTS=9":                                    "CLIENTS=9: expected 1 to 8",
 		"compare DISK=gp3 DURABLE=written":                        "DISK=gp3 limits only what is synced",
 		"choose DISK=500":                                         "DISK=500: 500: expected gp3",
 		"power SYNC_LATENCY=1ms":                                  "SYNC_LATENCY does not apply to power",

@@ -21,6 +21,7 @@ type Brief struct {
 	Reasons []string `json:"reasons,omitempty"`
 	Record  string   `json:"record"`
 	Version string   `json:"version,omitempty"`
+	Voters  int      `json:"voters,omitempty"`
 }
 
 // BriefOf summarizes a run.
@@ -34,7 +35,7 @@ func BriefOf(row ladder.Row) Brief {
 	b := Brief{
 		Mode: row.Mode, Rate: row.Offered, Threads: row.Threads, Achieved: row.Achieved, P50US: known(row.P50US), P99US: known(row.P99US),
 		Bounds: row.Bounds, Dropped: row.Dropped, SLO: row.SLO, Valid: row.Invalid() == nil, Cold: row.Cold(), Reasons: row.Invalid(), Record: row.Record,
-		Version: versionOf(row),
+		Version: versionOf(row), Voters: votersOf(row),
 	}
 	if row.Line > 0 { // a CSV file names it from its own folder
 		b.Record = row.RecordPath()

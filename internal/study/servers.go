@@ -2,6 +2,7 @@ package study
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 
 	"raftrig/sweep/ladder"
@@ -20,13 +21,46 @@ func versionOf(row ladder.Row) string { return row.Settings["version"] }
 // ServerLine names the version that a run measured. It is empty if that is unknown.
 func ServerLine(row ladder.Row) string { return serversLine(versionOf(row)) }
 
-// ServersLine is ServerLine for all runs of the subjects, followed by any caveat about their disks.
+// ServersLine is ServerLine for all runs of the subjects, followed by lines with the size of their
+// clusters and any caveat about their disks.
 func ServersLine(subjects ...*Subject) string {
 	var versions []string
 	for _, s := range subjects {
 		versions = append(versions, s.Version())
 	}
-	return serversLine(versions...) + syncLine(subjects)
+	return serversLine(versions...) + nodesLine(subjects) + syncLine(subjects)
+}
+
+// Voters returns the size of the subject's cluster, or 0 if it has no run.
+func (s *Subject) Voters() int {
+	if len(s.Results) == 0 {
+		return 0
+	}
+	return votersOf(s.Results[0].Row)
+}
+
+// votersOf reads the setting "nodes", which begins with their number.
+func votersOf(row ladder.Row) int {
+	count, _, _ := strings.Cut(row.Settings["nodes"], " ")
+	n, _ := strconv.Atoi(count)
+	return n
+}
+
+func nodesLine(subjects []*Subject) string {
+	var sizes, named []string
+	for _, s := range subjects {
+		if s.Voters() > 0 {
+			size := s.Results[0].Row.Settings["nodes"]
+			sizes, named = append(sizes, size), append(named, s.Name+" "+size)
+		}
+	}
+	switch len(slices.Compact(sizes)) {
+	case 0:
+		return ""
+	case 1:
+		return "nodes: " + sizes[0] + "\n"
+	}
+	return "nodes: " + strings.Join(named, "; ") + "\n"
 }
 
 func serversLine(versions ...string) string {

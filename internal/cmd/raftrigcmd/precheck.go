@@ -15,6 +15,9 @@ import (
 // precheck refuses a command line before it builds or starts anything in vain. With emulated,
 // the line runs again on other hosts, and is checked against those there.
 func (s *session) precheck(goals []goal, emulated bool) error {
+	if err := s.precheckSizes(goals); err != nil {
+		return err
+	}
 	if emulated {
 		if err := s.precheckComparisons(goals); err != nil {
 			return err
@@ -45,6 +48,28 @@ func (s *session) precheck(goals []goal, emulated bool) error {
 			if err := g.product.PrecheckClient(s.ctx, s.aside(), g.command, s.byMake); err != nil {
 				return s.reworded(g, err)
 			}
+		}
+	}
+	return nil
+}
+
+// precheckSizes refuses the counts that fleet would, which some commands reach only after a build.
+func (s *session) precheckSizes(goals []goal) error {
+	for _, size := range []struct {
+		name  string
+		parse func(string) (int, error)
+	}{{"CLUSTER", fleet.ParseSize}, {"NON_VOTERS", fleet.ParseNonVoters}, {"SPARES", fleet.ParseSpares}, {"CLIENTS", fleet.ParseClients}} {
+		o := option.Lookup(size.name)
+		_, given := last(s.given, size.name)
+		reads := func(g goal) bool { // another command may never reach fleet, and so ignore the environment
+			return o.AppliesTo(g.command) && !option.Deploys(g.command) && (given || option.ComparisonNamed(g.command) != nil)
+		}
+		value, err := o.Parse(s.value(size.name))
+		if err != nil || value == "" || !slices.ContainsFunc(goals, reads) {
+			continue
+		}
+		if _, err := size.parse(value); err != nil {
+			return usagef("%s=%s: %v", size.name, value, err)
 		}
 	}
 	return nil

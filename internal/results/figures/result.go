@@ -34,6 +34,7 @@ type Result struct {
 	StockCrashes    CrashResult      `json:"stock_crashes,omitzero"`
 	StockThroughput ThroughputResult `json:"stock_throughput,omitzero"`
 	Version         string           `json:"version"`
+	Voters          int              `json:"voters,omitempty"`
 	// Runs is the number of runs of all kinds.
 	Runs int `json:"runs"`
 	// Cold is set if a run was measured before its JIT compilers had settled.

@@ -121,6 +121,7 @@ func (c *Strategy) Add(s study.Result) bool {
 	}
 	p.native = p.native || s.Stored && run.Frontend() == record.Native && p.subject.Knob("FRONTEND") == record.Common
 	p.Runs++
+	p.Voters = len(run.Cluster.Voters())
 	p.Version = cmp.Or(run.Cluster.Versions[run.Product], p.Version)
 	if c.Figures != "" && run.Profile() == record.Stock && !k.stock && p.Broken == "" {
 		p.subject.End(errors.New("the servers run with the stock profile: remove PROFILE and STOCK from .env"))

@@ -127,6 +127,7 @@ type abResult struct {
 	B           string              `json:"b"`
 	VersionA    string              `json:"a_version,omitempty"`
 	VersionB    string              `json:"b_version,omitempty"`
+	Voters      int                 `json:"voters,omitempty"`
 	Pairs       int                 `json:"pairs"`
 	Differences []stats.Difference  `json:"differences"`
 	Changed     []record.Difference `json:"changed"`
@@ -153,7 +154,7 @@ func (t *abTest) Report() (err error) {
 		return study.ErrUnreported
 	}
 	r := abResult{A: cmp.Or(secret.Hide(t.a.Variant), "current build"), B: cmp.Or(secret.Hide(t.b.Variant), "current build"), Failures: compare.Failures(t.runs)}
-	r.VersionA, r.VersionB = t.a.Version(), t.b.Version()
+	r.VersionA, r.VersionB, r.Voters = t.a.Version(), t.b.Version(), t.a.Voters()
 	sides := map[bool][]ladder.Row{}
 	for _, run := range t.runs {
 		sides[run.B] = append(sides[run.B], run.Row)

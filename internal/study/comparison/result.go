@@ -29,12 +29,14 @@ func (c *command) withFooter(p *study.Plan) *study.Plan {
 	return p
 }
 
-func writeFooter(w io.Writer, format, line string) {
-	if line = strings.TrimSpace(line); format == "md" {
-		line = cell.Markdown(line)
-	}
-	if line != "" && (format == "text" || format == "md") {
-		fmt.Fprintf(record.Printable(w), "\n%s\n", line)
+func writeFooter(w io.Writer, format, lines string) {
+	switch lines = strings.TrimSpace(lines); {
+	case format == "md":
+		for line := range strings.Lines(lines) {
+			fmt.Fprintf(record.Printable(w), "\n%s\n", cell.Markdown(strings.TrimSpace(line)))
+		}
+	case format == "text" && lines != "":
+		fmt.Fprintf(record.Printable(w), "\n%s\n", lines)
 	}
 }
 

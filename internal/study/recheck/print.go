@@ -42,7 +42,7 @@ func Write(w io.Writer, format string, figures []*Figure) error {
 	for _, name := range slices.Sorted(maps.Keys(shares)) {
 		notes = append(notes, fmt.Sprintf("the host's share of %s: %s", name, strings.Join(shares[name], ", ")))
 	}
-	notes = slices.Concat(notes, hostNotes(figures), orderNotes(figures))
+	notes = slices.Concat(notes, loadNotes(figures), hostNotes(figures), orderNotes(figures))
 	if n := count(figures, inconclusive); n > 0 {
 		notes = append(notes, fmt.Sprintf("inconclusive: %d, which count as not measured, because they leave room for the published figures", n))
 	}
@@ -64,6 +64,20 @@ func Write(w io.Writer, format string, figures []*Figure) error {
 	measured := agreed + count(figures, disagrees)
 	_, err := fmt.Fprintf(w, "%d of %d measured figures agree; %d were not measured.\n", agreed, measured, len(figures)-measured)
 	return err
+}
+
+// loadNotes state the load of the latencies, which differs between releases.
+func loadNotes(figures []*Figure) (notes []string) {
+	byRate := map[int64][]string{}
+	for _, f := range figures {
+		if f.Rate > 0 && !slices.Contains(byRate[f.Rate], f.Product) {
+			byRate[f.Rate] = append(byRate[f.Rate], f.Product)
+		}
+	}
+	for _, rate := range slices.Sorted(maps.Keys(byRate)) {
+		notes = append(notes, fmt.Sprintf("p50 is at %d writes/s: %s", rate, strings.Join(byRate[rate], ", ")))
+	}
+	return notes
 }
 
 func (f *Figure) name() string {

@@ -172,3 +172,16 @@ func TestPublishedToleranceIsStated(t *testing.T) {
 		t.Errorf("%v, %v", kinds, err)
 	}
 }
+
+func TestOutputsStateTheLoad(t *testing.T) {
+	published, err := Published("../../../figures", Filter{Products: []string{"etcd"}, Presets: conditions.PresetNames(), Kinds: []string{latency}, NoLoopback: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for format, want := range map[string]string{"json": `"rate": 200,`, "text": "at 200 writes/s: etcd", "md": "at 200 writes/s: etcd"} {
+		var out strings.Builder
+		if err := Write(&out, format, published); err != nil || !strings.Contains(out.String(), want) {
+			t.Errorf("%s lacks %q (%v):\n%s", format, want, err, &out)
+		}
+	}
+}

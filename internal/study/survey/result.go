@@ -15,6 +15,7 @@ import (
 type Result struct {
 	Product string `json:"product"`
 	Version string `json:"version,omitempty"`
+	Voters  int    `json:"voters,omitempty"`
 	// Frontend is common for a library, and native for a product with its own protocol.
 	Frontend   string             `json:"frontend,omitempty"`
 	Conditions *record.Conditions `json:"conditions,omitempty"`
@@ -107,7 +108,7 @@ func medianOf(all []study.Result, kind string) *Measurement {
 }
 
 func resultOf(s *study.Subject) Result {
-	result := Result{Product: s.Name}
+	result := Result{Product: s.Name, Voters: s.Voters()}
 	if s.Problems != nil {
 		result.Error = study.OneLine(s.Problems[0])
 	}
