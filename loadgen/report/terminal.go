@@ -19,7 +19,7 @@ func LiveFigures(s record.Second, errors int64) []string {
 		return duration(us)
 	}
 	figures := []string{fmt.Sprintf("%d req/s", s.OK), "p50 " + percentile(s.P50US), "p99 " + percentile(s.P99US)}
-	if s.P50US == 0 && s.OK > 0 { // the warm-up has no histogram
+	if s.P50US == 0 && s.OK > 0 && s.Phase != "measure" { // the warm-up has no histogram
 		figures[1], figures[2] = "mean "+duration(s.MeanUS), "max "+duration(s.MaxUS)
 	} else if s.P99US > 0 && s.OK < 100 { // no request is beyond it
 		figures[2] = "max " + duration(max(s.P99US, s.MaxUS))

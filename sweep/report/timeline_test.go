@@ -82,6 +82,7 @@ func TestTimelinePicture(t *testing.T) {
 	}
 	// A second alone between two without answers is a dot.
 	run.Series[20].P50US = 0
+	run.Series[21].OK, run.Series[21].Dropped = 100, 0
 	run.Series[21].P50US, run.Series[22].P50US = 700, 0
 	if !strings.Contains(string(TimelineSVG(run)), "h0") {
 		t.Error("a point alone is not seen")

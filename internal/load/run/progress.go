@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"raftrig/internal/load/knobs"
+	"raftrig/internal/results"
 	"raftrig/internal/text/terminal"
 	"raftrig/loadgen/report"
 	"raftrig/record"
@@ -29,6 +30,7 @@ func (r *Run) showProgress(context.Context) (observer, error) {
 	k := r.knobs
 	p := &progress{console: r.console, knobs: knobs.Offered(k.Config)}
 	p.knobs.Mode, p.knobs.Threads, p.knobs.WarmupS, p.knobs.MeasureS = k.Mode.String(), k.Threads, k.Warmup.Seconds(), k.Measure.Seconds()
+	p.knobs.Burst = k.Burst
 	if s := r.script; s != nil {
 		p.knobs.MeasureS, p.estimateS = 0, max(s.minWindow, s.steps.Usual()).Seconds()
 		if terminal.Live() {
@@ -56,7 +58,7 @@ func (p *progress) second(s record.Second) {
 	}
 	hasBar := terminal.Live()
 	if hasBar && !p.draining {
-		terminal.Show(p.status(float64(s.Second+1), report.LiveFigures(s, p.errors)))
+		terminal.Show(p.status(float64(s.Second+1), report.LiveFigures(results.ShownSecond(s, p.knobs.Burst), p.errors)))
 	}
 	if p.console.json {
 		p.console.progress(record.Progress{Line: line, Second: &s})

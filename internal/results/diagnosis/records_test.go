@@ -24,7 +24,7 @@ func TestRecords(t *testing.T) {
 		"follower-reads":    "round-trip.*reads on a follower.*READ_FROM",
 		"distant-non-voter": "replication-window.*to node 4.*MaxAppendEntries.*lagging-replica.*growing",
 		"elections":         ".*1 to 2: node-down.*2 to 1: pauses.*timeout of 4.1 s.*1 to 2: node-down.*2 to 3: none",
-		"light-load":        "unknown: p99 is 63.8 ms.*is normal.*p99 63.8 ms: pauses",
+		"light-load":        "unknown: the slowest request took 82.4 ms.*is normal.*slowest request 82.4 ms: pauses",
 		"healthy-stream":    "none.*not observed: .*write latency",
 		"healthy-run":       "server-cpu: the host is to blame: other processes[^\n]*\n  advice.*is normal",
 		"crowded-watch":     "server-cpu.*is high",

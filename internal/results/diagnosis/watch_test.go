@@ -204,7 +204,7 @@ var watchScenarios = []scenario{
 		f.set(signals.Up, during(0, 5, 1, 0), 3)
 	}},
 	{"failed writes beside a short stall", "unknown disk-stalls", "failed 50", func(f fixture) { f.timed(6 * ms); f.longSync(1, 4, 0.2); f.set(signals.FailedWrites, rising(5), 1) }},
-	{"one very slow write", "unknown", "up to 512 ms", func(f fixture) { f.timed(6 * ms); f.set(signals.WriteLongest, in(0.512, 3), 1) }},
+	{"one very slow write", "unknown", "at least 512 ms", func(f fixture) { f.timed(6 * ms); f.set(signals.WriteLongest, in(0.512, 3), 1) }},
 	{"the slowest write of each minute", "none", "", func(f fixture) {
 		f.timed(6 * ms)
 		f.set(signals.WriteLongest, level(64*ms), everyNode...)
