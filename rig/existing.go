@@ -6,7 +6,8 @@ import (
 )
 
 // diagnose has the client watch the cluster. FOREIGN, RATE and SIZE in .env or the environment are
-// meant for benchmarks, and must neither add a load nor turn the light one into a heavy one.
+// meant for benchmarks, and must neither add a load nor turn the light one into a heavy one. A
+// script may expect a load from such a FOREIGN, so it is refused rather than ignored.
 func (c *call) diagnose() error {
 	if c.recalls() {
 		return c.recall()
@@ -16,8 +17,7 @@ func (c *call) diagnose() error {
 		return err
 	}
 	if _, given := c.explicit("FOREIGN"); foreign && !given {
-		foreign = false
-		c.note("diagnose adds a load only with FOREIGN=1 on its command line, not in .env or the environment")
+		return usagef("FOREIGN is set in .env or the environment, but diagnose adds a load only with FOREIGN=1 on its command line: add that, or FOREIGN=0 to only watch")
 	}
 	if c, err = c.withToolVariables(foreign); err != nil {
 		return err

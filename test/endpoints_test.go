@@ -52,11 +52,13 @@ func TestDiagnoseWritesOnlyOnRequest(t *testing.T) {
 	c.Local.Grace = time.Millisecond
 	endpoint := "ENDPOINTS=" + c.Hosts[1]
 	for _, from := range []struct{ file, environment string }{{"FOREIGN=1\n", ""}, {"", "1"}} {
-		const want = "only with FOREIGN=1 on its command line\nwrote nothing"
+		const want = "only with FOREIGN=1 on its command line: add that, or FOREIGN=0"
 		r.write(".env", from.file, 0o600)
 		r.env = append(r.env, "FOREIGN="+from.environment)
-		r.make(true, want, "etcd.diagnose", endpoint, "MEASURE=1s")
-		r.raftrig(0, want, "etcd", "diagnose", endpoint, "MEASURE=1s")
+		r.make(false, want, "etcd.diagnose", endpoint, "MEASURE=1s")
+		r.raftrig(2, want, "etcd", "diagnose", endpoint, "MEASURE=1s")
+		r.make(true, "wrote nothing", "etcd.diagnose", endpoint, "MEASURE=1s", "FOREIGN=0")
+		r.raftrig(0, "wrote nothing", "etcd", "diagnose", endpoint, "MEASURE=1s", "FOREIGN=0")
 	}
 	if count := c.Agreed().Count; count != 0 {
 		t.Errorf("the watches made %d writes", count)

@@ -80,7 +80,9 @@ func UnknownDashed(flag string) error {
 
 // otherFlags are the pairs of flag and option of the commands that are not comparisons.
 var otherFlags = on("pause", "PAUSE", "settle", "SETTLE", "repeats", "REPEATS", "products", "PRODUCTS", "rounds", "ROUNDS",
-	"ms", "MS", "to", "TO", "rules", "RULES", "record", "RECORD", "want-durable", "DURABLE")
+	"ms", "MS", "to", "TO", "rules", "RULES", "record", "RECORD", "want-durable", "DURABLE",
+	"endpoints", "ENDPOINTS", "cacert", "CACERT", "cert", "CERT", "key", "KEY", "login", "LOGIN", "monitor-at", "MONITOR_AT",
+	"prometheus", "PROMETHEUS", "since", "SINCE", "until", "UNTIL", "match", "MATCH", "port", "PORT", "mtu", "MTU", "term-length", "TERM_LENGTH")
 
 // OfFlags returns the options that a command passes to its programs, by the name of the flag.
 func OfFlags(command string) map[string]string {

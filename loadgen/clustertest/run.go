@@ -224,7 +224,7 @@ func testRunAndVerify(t *testing.T, p Product) {
 	}
 	for _, args := range runs {
 		if movable {
-			c.Transfer(2) // it repeats a transfer that times out, which a run does not
+			c.Transfer(2) // it repeats a transfer that times out more often than a run does
 		}
 		term := c.Term()
 		r, stdout := served(t, c, 250*time.Millisecond, append(args, "-warmup", "50ms", "-leader", "2")...)

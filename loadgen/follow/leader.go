@@ -259,7 +259,7 @@ func (c *Client) end(l *Link) {
 		}
 	case !c.opened && c.target == n:
 		c.w.Event(record.Event{Kind: record.Refused, Node: n.id,
-			Text: fmt.Sprintf("connection %d of %d: %v: use fewer (-conns) if the node limits them", l.conn+1, c.conns, err)})
+			Text: fmt.Sprintf("connection %d of %d: %v: use fewer (CONNS) if the node limits them", l.conn+1, c.conns, err)})
 	case refused:
 		n.barred = c.at + BarTime
 	}

@@ -66,19 +66,23 @@ func conformance(args []string, stdout, stderr io.Writer) error {
 		return err
 	}
 	o.Version = new(string)
-	if !*asJSON {
-		if err = conform.Run(ctx, addrs, o, record.Printable(stdout)); *o.Version != "" {
-			fmt.Fprintln(record.Printable(stdout), "server:", *o.Version)
-		}
-		return err
-	}
 	var rules []conform.Outcome
 	o.Tested = func(x conform.Outcome) { rules = append(rules, x) }
-	if err = conform.Run(ctx, addrs, o, record.Printable(stderr)); rules == nil {
+	text := stdout
+	if *asJSON {
+		text = stderr
+	}
+	err = conform.Run(ctx, addrs, o, record.Printable(text))
+	if err == nil && !slices.ContainsFunc(rules, func(x conform.Outcome) bool { return x.Result != "n/a" }) {
+		err = loadgen.Usagef("RULES=%s: no selected rule applies to this cluster, so nothing was checked: provide what it requires, or select another", *only)
+	}
+	if !*asJSON && *o.Version != "" {
+		fmt.Fprintln(record.Printable(stdout), "server:", *o.Version)
+	}
+	if !*asJSON || rules == nil {
 		return err
 	}
-	tested := slices.ContainsFunc(rules, func(x conform.Outcome) bool { return x.Result != "n/a" })
-	return cmp.Or(err, cell.WriteJSON(record.Printable(stdout), map[string]any{"passed": err == nil && tested, "rules": rules, "version": *o.Version}))
+	return cmp.Or(err, cell.WriteJSON(record.Printable(stdout), map[string]any{"passed": err == nil, "rules": rules, "version": *o.Version}))
 }
 
 // emulation returns what fleet emulates for the cluster, or why it could not; otherwise nil.

@@ -191,11 +191,11 @@ func status(e env, f *flag.FlagSet, err error) int {
 		f.PrintDefaults()
 		return 0
 	}
-	program := f.Name()
-	if program == "sweep inject" { // users know it only as faults; scripts may match the other prefixes
-		program = terminal.Command(program)
+	lines := []string{terminal.Error(e.stderr, f.Name(), err.Error())}
+	if f.Name() == "sweep inject" { // releases differ in this prefix, and a script may match either at the start of a line
+		lines = slices.Compact(append(lines, terminal.Error(e.stderr, terminal.Command(f.Name()), err.Error())))
 	}
-	fmt.Fprintln(record.Printable(e.stderr), terminal.Error(e.stderr, program, err.Error()))
+	fmt.Fprintln(record.Printable(e.stderr), strings.Join(lines, "\n"))
 	if errors.Is(err, engine.ErrInterrupted) {
 		return exitInterrupted
 	}

@@ -32,20 +32,40 @@ func (r *Run) awaitLeader(ctx context.Context) (err error) {
 	if k.Leader == 0 || leader == k.Leader || loadgen.StatusOf(r.nodes, k.Leader).Err != nil {
 		return nil
 	}
-	switch _, err := r.cluster.Transfer(ctx, k.Leader); {
+	switch err := transferWithRetries(ctx, r.cluster, k.Leader); {
 	case errors.Is(err, errors.ErrUnsupported):
 		r.cannotTransfer.Do(func() {
 			r.console.note(fmt.Sprintf("node %d leads instead of node %d, because this cluster cannot transfer its leadership", leader, k.Leader))
 		})
 		return nil
 	case err != nil:
-		return fmt.Errorf("%w (-leader 0 accepts any leader)", err)
+		return fmt.Errorf("%w (LEADER=0 accepts any leader)", err)
 	}
 	var ok bool
 	if r.nodes, ok = r.cluster.Await(ctx, cluster.ChangeTimeout, cluster.HasLeader); !ok {
 		return fmt.Errorf("no node leads %v after the transfer: see the servers' logs", cluster.ChangeTimeout)
 	}
 	return nil
+}
+
+// transferAttempts allows for a slow disk, on which a transfer can outlast the servers' own timeout.
+const transferAttempts = 3
+
+func transferWithRetries(ctx context.Context, c *cluster.Cluster, node int) error {
+	for attempt := 1; ; attempt++ {
+		_, err := c.Transfer(ctx, node)
+		if err == nil || attempt == transferAttempts || errors.Is(err, errors.ErrUnsupported) || errors.As(err, new(*loadgen.AccessError)) {
+			return err
+		}
+		// The attempt may have started an election, which the node may yet win.
+		nodes, ok := c.Await(ctx, cluster.ChangeTimeout, cluster.LeaderAgreed)
+		if !ok {
+			return err
+		}
+		if loadgen.Leading(nodes).Node == node {
+			return nil
+		}
+	}
 }
 
 // awaitAnyLeader returns the status once some node leads. All must answer, unless the run is degraded.

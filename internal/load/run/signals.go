@@ -98,7 +98,7 @@ func (r *Run) productSource() signals.Source {
 func (r *Run) recordSignals(ctx context.Context, run *record.Run) {
 	o := r.signals
 	if run.Observed = o.watch.Stop(); o.sources == nil {
-		run.Observed.Missing = []string{"all signals: run without -observe=false and -untimed"}
+		run.Observed.Missing = []string{"all signals: run without UNTIMED=1 and FLAGS=-observe=false"}
 	} else {
 		observe.AddProbed(run)
 	}

@@ -33,8 +33,15 @@ func TestReword(t *testing.T) {
 
 func TestPipesKeepTheirErrors(t *testing.T) {
 	t.Setenv(wordsEnv, "")
-	Words{Options: map[string]string{"pairs": "PAIRS"}}.Export()
-	if got := Error(new(strings.Builder), "sweep ab", "-pairs 2: no"); got != "sweep ab: -pairs 2: no" {
-		t.Error(got)
+	Words{Options: map[string]string{"pairs": "PAIRS", "limit": "TIME_LIMIT"}}.Export()
+	for message, added := range map[string]string{
+		"-pairs 2: no":                     " (option PAIRS)",
+		"-pairs 2: no (option PAIRS)":      "",
+		"-pairs 9: lower -pairs or -limit": " (options PAIRS, TIME_LIMIT)",
+		`-other "a -pairs 2": no`:          "",
+	} {
+		if got := Error(new(strings.Builder), "sweep ab", message); got != "sweep ab: "+message+added {
+			t.Error(got)
+		}
 	}
 }

@@ -42,13 +42,32 @@ func Exported() (w Words, ok bool) {
 	return w, ok
 }
 
-// Error returns a program's error line for stderr, without a newline.
+// Error returns a program's error line for stderr, without a newline. Scripts may match what a
+// pipe receives, so there the flags stay, and their options follow.
 func Error(stderr io.Writer, program, message string) string {
 	message = secret.Message(message)
-	if w, ok := Exported(); ok && Is(stderr) {
+	w, ok := Exported()
+	if ok && Is(stderr) {
 		return "raftrig: " + w.Reword(message)
 	}
-	return program + ": " + message
+	return program + ": " + message + w.optionsOf(message)
+}
+
+// optionsOf returns a remark with the options that a message names only by their flags, or "".
+func (w Words) optionsOf(message string) string {
+	var names []string
+	for _, m := range flagRE.FindAllStringSubmatch(message, -1) {
+		if name := w.Options[m[2]]; name != "" && !strings.Contains(message, name) && !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	switch len(names) {
+	case 0:
+		return ""
+	case 1:
+		return " (option " + names[0] + ")"
+	}
+	return " (options " + strings.Join(names, ", ") + ")"
 }
 
 // Command returns the user's command, such as "raftrig faults", for a program that carries it out.
