@@ -97,7 +97,7 @@ func TestInvisibleDifferences(t *testing.T) {
 
 // A verdict in lower case must not pass as VALID.
 func TestEditedKeywordsAndCounts(t *testing.T) {
-	const head = "product,mode,offered,achieved,p50_us,p99_us,dropped,measure_s,bounds,verdict,jit,nodes,clients\np,open,1000,1000,5,9,0,10,"
+	const head = "product,mode,offered,achieved,p50_us,p99_us,dropped,measure_s,burst,bounds,verdict,jit,nodes,clients\np,open,1000,1000,5,9,0,10,1,"
 	for cells, nodes := range map[string]string{
 		"p99\u00a0at\u00a0most,INVALID\u00a0lag,cold,3.0,2.0":       "3",
 		"P99  AT MOST,invalid lag,Cold,3 voting and 1 non-voting,2": "3 voting and 1 non-voting",

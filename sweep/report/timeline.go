@@ -24,7 +24,7 @@ type Moment struct {
 	Answered float64 `json:"answered"`
 	Errors   float64 `json:"errors"`
 	// P50US and P99US of the acknowledged requests. One is 0 if it falls among the failed or
-	// overdue requests, or if the whole run has too few requests for it.
+	// overdue requests and shows no spike, or if the whole run has too few requests for it.
 	P50US float64 `json:"p50_us"`
 	P99US float64 `json:"p99_us"`
 	// Marks are what was done to the cluster, and what it did to itself.

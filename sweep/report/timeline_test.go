@@ -113,7 +113,7 @@ func TestTimelineWithholdsPercentiles(t *testing.T) {
 		}
 	}
 	run := &record.Run{Series: []record.Second{{Offered: 1000}}, Tenths: []record.Tenth{
-		{OK: 90, P99US: 900}, {OK: 9, P99US: 800}, {}, {OK: 300, P99US: 2e5}, {OK: 50, Errors: 50, P99US: 700},
+		{OK: 90, P99US: 900}, {OK: 9, P99US: 800}, {}, {OK: 300, Errors: 50, P99US: 2e5}, {OK: 50, Errors: 50, P99US: 700},
 	}}
 	for i, want := range []float64{900, 0, 0, 2e5, 0} {
 		if m := Timeline(run, true)[i]; m.P99US != want {
