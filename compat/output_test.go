@@ -56,6 +56,14 @@ var corrections = map[string][]string{
 	"d9af7b7/predict-json": {`"ceiling": 85590`, `"ceiling": 71970`, `"ceiling": 203000`, `"ceiling": 148200`, `"ceiling": 7670`, `"ceiling": 6606`,
 		"\"p50\": 0.04,\n        \"p99\": 0.139,\n        \"ceiling\": 0.053", "", ",\n        \"ceiling\": 0.051", "",
 		"\"p50\": 0.037,\n        \"p99\": 0.204,\n        \"ceiling\": 0.175", ""},
+	// These seconds' percentiles fall among their failed requests.
+	"3391215/timeline":       {"372     3895", "0.0     0.0 "},
+	"d9af7b7/timeline":       {"655     2236", "0.0     0.0 ", "467     3283", "467     0.0 "},
+	"aefe450/timeline":       {"4952    12083", "0.0     0.0  ", "3465    12583", "0.0     0.0  "},
+	"1ecc5123/timeline":      {"3103    16720", "0.0     0.0  ", "5153    34734", "5153    0.0  "},
+	"d9af7b7/timeline-json":  {"654.847", "null", "2236.415", "null", "3282.943", "null"},
+	"aefe450/timeline-json":  {"4952.063", "null", "12083.199", "null", "3465.215", "null", "12582.911", "null"},
+	"1ecc5123/timeline-json": {"3102.719", "null", "16719.871", "null", "34734.079", "null"},
 	// That p99 is an upper bound.
 	"d9af7b7/record-show": {"3.47 at p99", "<= 3.47 at\n        p99"},
 	// Runs of 200 requests have no p99, and those of 2,000 no p99.9; their summaries withhold them.
