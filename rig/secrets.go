@@ -4,20 +4,19 @@ import (
 	"cmp"
 	"maps"
 	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 
 	"raftrig/internal/load/httpapi"
 	"raftrig/internal/option"
+	"raftrig/internal/text/makefile"
 	"raftrig/internal/text/secret"
 	"raftrig/internal/text/textfile"
 )
 
 var (
-	makeAssignmentRE = regexp.MustCompile(`(?m)^[ \t]*(?:(?:export|override) +)*([\w.-]+)[ \t]*[:?+!]*=[ \t]*((?:\\\n|.)*)`)
-	makeReferenceRE  = regexp.MustCompile(`\$[({]([\w.-]+)[)}:]`)
+	makeReferenceRE = regexp.MustCompile(`\$[({]([\w.-]+)[)}:]`)
 	// nodeValueRE matches the placeholders whose values only a node's host knows.
 	nodeValueRE = regexp.MustCompile(`\{(id|addr|data|dir|memory|root|home)(:\d+)?\}`)
 )
@@ -29,7 +28,8 @@ func (c *call) learnSecrets(config map[string]string) []string {
 	if c.hasConfig() {
 		text = regularFile(c.configFile()) // not c.template, which would keep a file that the build may yet change
 	}
-	assigned := makeAssignments(regularFile(filepath.Join(c.Folder, "Makefile")))
+	_, makefiles := ownMakefiles(c.Folder)
+	assigned := makefile.Parse(strings.Join(makefiles, "\n")).Assignments()
 	variables := c.ownVariables(assigned, text)
 	text = configOptionRE.ReplaceAllStringFunc(text, func(placeholder string) string {
 		if placeholder[0] != '{' {
@@ -74,15 +74,6 @@ func regularFile(path string) string {
 	}
 	text, _ := textfile.Read(path, 1<<20)
 	return string(text)
-}
-
-// makeAssignments returns the right-hand sides of each variable as they are written.
-func makeAssignments(makefile string) map[string]string {
-	assigned := map[string]string{}
-	for _, m := range makeAssignmentRE.FindAllStringSubmatch(commentRE.ReplaceAllString(makefile, "$1"), -1) {
-		assigned[m[1]] = strings.TrimSpace(assigned[m[1]] + " " + m[2])
-	}
-	return assigned
 }
 
 // headerVariables returns the variables that secret headers are made of. A function of make may have
