@@ -8,12 +8,14 @@ import (
 )
 
 // newJoining has a server that requires an init, joins, an environment and a working directory.
-func newJoining(t *testing.T, overSSH bool) described {
+// Tests share bin/, so each requires its own product name.
+func newJoining(t *testing.T, product string, overSSH bool) described {
 	d := described{newEmptyFleet(t, 3, overSSH), "./example/joining"}
 	capability.Require(t, capability.Debian("python3", "python3"))
 	if err := os.CopyFS(d.path(d.folder), os.DirFS("test/testdata/joining")); err != nil {
 		t.Fatal(err)
 	}
+	d.set("PRODUCT", product)
 	d.cleanAtEnd("-C", d.folder, "clean")
 	return d
 }
@@ -22,7 +24,7 @@ var briefLoad = []string{"client", "MODE=open", "RATE=20", "WARMUP=0", "MEASURE=
 
 func TestClusterIsFormedWithoutAScript(t *testing.T) {
 	t.Parallel()
-	d := newJoining(t, true)
+	d := newJoining(t, "joining", true)
 	d.run(0, "^HTTP_INIT for node 1 \n^JOIN_CMD for node 3 succeeded\n^ok +same cluster, node 3: returns", "up", "conformance")
 	d.run(0, "", append(briefLoad, "FAULTS=0.1s kill 3 for 0.1s")...)
 	d.run(0, "resumed in .*/node3/data/work$", "logs", "NODES=3")
@@ -39,7 +41,7 @@ func TestClusterIsFormedWithoutAScript(t *testing.T) {
 
 func TestNodesThatNeverJoinedAreNotMeasured(t *testing.T) {
 	t.Parallel()
-	d := newJoining(t, false)
+	d := newJoining(t, "unjoined", false)
 	d.set("JOIN_CMD", "")
 	// Without a read that the other nodes answer, nothing shows it.
 	undo := d.set("HTTP_READ.local", "")
