@@ -90,6 +90,9 @@ func (r *Run) awaitAnyLeader(ctx context.Context) ([]loadgen.NodeStatus, error) 
 	if err := cluster.FirstError(nodes); err != nil && r.target.Endpoints != "" {
 		return nil, fmt.Errorf("no member that is reachable from here leads (%w): add a reachable address of each running member to ENDPOINTS", err)
 	}
+	if r.target.Product.Form != nil && cluster.AllAnswer(nodes) && !r.target.IsExisting(nodes) {
+		return nil, fmt.Errorf("no node leads after %v: form the cluster with up, which start does not do, or see the servers' logs", cluster.ChangeTimeout)
+	}
 	return nil, fmt.Errorf("no node leads after %v: a majority must be running; see the servers' logs", cluster.ChangeTimeout)
 }
 
