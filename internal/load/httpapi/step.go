@@ -66,6 +66,10 @@ func onlyResemblesStep(name, near string) bool {
 	return (step == "INIT" || step == "JOIN") && typed.Nearest(strings.TrimPrefix(strings.ToUpper(name), "HTTP_"), []string{step}) == ""
 }
 
+// paddedPortRE matches a port with spaces at the end of a JSON string. make keeps those that precede
+// a comment on the port's line, and a server may store such an address for good.
+var paddedPortRE = regexp.MustCompile(`(:\d+)\s+"`)
+
 // Request returns the request and its recipient. That is the leader, unless there is none yet or
 // the request names it.
 func (s *Step) Request(in Scope) (r *Request, to Node, err error) {
@@ -74,7 +78,7 @@ func (s *Step) Request(in Scope) (r *Request, to Node, err error) {
 	}
 	text, err := s.Text(in)
 	if err == nil {
-		r, err = parseRequest(text, s.headers, nil)
+		r, err = parseRequest(paddedPortRE.ReplaceAllString(text, `$1"`), s.headers, nil)
 	}
 	return r, to, err
 }

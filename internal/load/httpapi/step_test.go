@@ -11,6 +11,7 @@ func TestSteps(t *testing.T) {
 		`HTTP_INIT=POST /init [{each:[%,{"a":"@:9"}]}]`: `2: POST /init [[1,{"a":"127.0.0.1:9"}],[2,{"a":"127.0.0.11:9"}]]`,
 		`HTTP_INIT=PUT /a%20b?{peers}&{each:n%}`:        `2: PUT /a%20b?127.0.0.1,127.0.0.11&n1,n2`,
 		`HTTP_JOIN=POST /add {"id":{id},"a":"{addr}"}`:  `1: POST /add {"id":2,"a":"127.0.0.11"}`,
+		`HTTP_JOIN=POST /add {"a":"{addr}:9  "}`:        `1: POST /add {"a":"127.0.0.11:9"}`,
 		`HTTP_JOIN=POST /follow/{leader}`:               `2: POST /follow/127.0.0.1`,
 		`JOIN_CMD=${HOME}/ctl {leader} add {id}@{addr}`: `${HOME}/ctl 127.0.0.1 add 2@127.0.0.11`,
 	} {

@@ -53,6 +53,8 @@ func (s *System) initHint() string {
 	switch {
 	case !s.started():
 		return ""
+	case s.api.Init == nil && s.api.Join != nil:
+		return "; also check the address in " + s.api.Join.Variable + ", and whether they require HTTP_INIT or INIT_CMD"
 	case s.api.Init == nil:
 		return "; if they wait for a request or a command, set HTTP_INIT or INIT_CMD"
 	}
