@@ -35,7 +35,7 @@ func TestStatusOfAFaultScript(t *testing.T) {
 		"busy:": 3, "busy: -- UNTIMED=0": 3, "busy: -- UNTIMED=1": 0, "waits: -- UNTIMED=1 FAULTS=@ROOT/wait": 0,
 		"busy lost: -- UNTIMED=1": 1, "busy stale: -- UNTIMED=1": 1, "busy outage: -- UNTIMED=1": 1, "outage:": 0,
 		"unchecked: -- UNTIMED=1": 3, "unmade: -- UNTIMED=1": 3, "stray: -- UNTIMED=1": 3, "skipped: -- UNTIMED=1": 3,
-		"stale:": 1, "stale: -fail-on history": 1, "stale: -fail-on writes": 0,
+		"stale:": 1, "stale: -fail-on history": 1, "stale: -fail-on writes": 0, "stale: -fail-on recovers": 1,
 		"busy stale: -fail-on writes": 3, "busy stale: -fail-on writes -- UNTIMED=1": 0,
 		"lost: -fail-on recovers": 1, "suspected:": 3, "suspected: -fail-on recovers": 3,
 	} {

@@ -24,7 +24,7 @@ func TestPrintsVersionAndChecks(t *testing.T) {
 server: p v1.2.3
 safety check: 1 passed, 1 not checked
 safety, acknowledged writes present: 1 passed, 1 not checked (no list)
-  run 1: 3 of 7 keys were read back
+  run 1: 3 of 7 keys were read back; a caveat
 safety, replicas equal: passed
 safety, history linearizable: passed
 liveness, majority serves: 1 failed, 1 passed

@@ -68,13 +68,12 @@ type Property struct {
 // Name returns the name under which the property is printed.
 func (p Property) Name() string { return names[p.Key] }
 
-// Share returns how many of the keys a pass by reading them back covers, or "" for another result.
+// Share returns how many of the keys a pass by reading them back covers, with its caveats, or "" for another result.
 func (p Property) Share() string {
 	if p.Code != ReadBack {
 		return ""
 	}
-	share, _, _ := strings.Cut(p.Text, "; ") // caveats follow
-	return share
+	return p.Text
 }
 
 func property(key string, stored record.Property) Property {

@@ -20,9 +20,10 @@ func (s *faultRuns) Add(r study.Result) bool {
 	return true
 }
 
-// Tolerates implements study.Gate. FAIL_ON can omit any violation but lost writes.
+// Tolerates implements study.Gate. A FAIL_ON that names some safety properties omits the others,
+// except lost writes. One that names only liveness properties adds them to all of safety.
 func (s *faultRuns) Tolerates(r study.Result) bool {
-	return s.failOn != nil && r.Run != nil && !proof.LostWrites(r.Run) && search.Violation(r.Run, s.failOn) == nil
+	return search.NamesSafety(s.failOn) && r.Run != nil && !proof.LostWrites(r.Run) && search.Violation(r.Run, s.failOn) == nil
 }
 
 // Invalid implements study.Gate.

@@ -41,7 +41,7 @@ func (f files) floorChart(path string, d distances) {
 	p := conditions.Presets[slices.Index(conditions.PresetNames(), floorPreset)]
 	caption := fmt.Sprintf(
 		"Median latency at %s writes/s above the floor of %d ms:\none round trip of %d ms and one sync of %d ms.\nThe lines are the ranges of the runs. The releases are:",
-		figures.Rate(float64(d.rates()[0])), (p.RTT+p.Sync).Milliseconds(), p.RTT.Milliseconds(), p.Sync.Milliseconds())
+		figures.Rate(float64(d.rates()[0])), (p.RTT + p.Sync).Milliseconds(), p.RTT.Milliseconds(), p.Sync.Milliseconds())
 	for pair := range slices.Chunk(results.Map(bars, func(b report.Bar) string { return d.release(b.Label) }), 2) {
 		caption += "\n" + strings.Join(pair, ", ")
 	}

@@ -47,6 +47,9 @@ func PropertiesOf(names []string) []string {
 	return among(properties, whole)
 }
 
+// NamesSafety reports whether such a list has a safety property.
+func NamesSafety(names []string) bool { return len(among(safety, PropertiesOf(names))) > 0 }
+
 // verdicts returns what a run says of each property.
 func verdicts(run *record.Run) proof.Checks {
 	if corrupted(run) { // a node is right to stop when it finds a damaged file
