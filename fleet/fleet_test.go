@@ -158,7 +158,7 @@ func TestStartTellsOfAnEarlyEnd(t *testing.T) {
 	if !errors.As(err, &end) {
 		t.Fatalf("%v, want an ExitError", err)
 	}
-	if !strings.Contains(end.How, "exit status 7") || strings.Join(end.Log, "|") != "first line|cannot [31mgo on" {
+	if !strings.Contains(end.How, "exit status 7") || strings.Join(end.Log, "|") != "first line|cannot go on" {
 		t.Fatalf("%q, log %q", end.How, end.Log)
 	}
 	if text := err.Error(); !strings.HasPrefix(text, "node 2: ") || !strings.Contains(text, "node2.log") {

@@ -58,9 +58,10 @@ func TestChoosePublishes(t *testing.T) {
 // A part replaces its own figures and records. One that failed and all others stay, also in
 // an old file, whose rate becomes a candidate.
 func TestChooseKeepsOtherParts(t *testing.T) {
+	const old = `{"schema": 2, "product": "old` // ours by its beginning, but unreadable
 	l := newLab(t)
 	for _, name := range []string{"memory-1", "memory-9", "long-1", "search-1", "crash-1"} {
-		l.write("kept/slow/"+name+".json", "old")
+		l.write("kept/slow/"+name+".json", old)
 	}
 	l.write("kept/slow.json", `{"product":"slow","version":"fake ","rate":5000,"outages_s":[1,2,3],"memory":{"rates":[1]},"slo":"p99<20ms","measured":"2020-01-02T00:00:00Z"}`)
 	l.before = func(_ string, job study.Job) error {
@@ -71,7 +72,7 @@ func TestChooseKeepsOtherParts(t *testing.T) {
 	}
 	l.sweep(choose + "-products slow -figures ROOT/kept -only throughput,crashes").expect(exitFailure)
 	crash, _ := os.ReadFile(l.path("kept/slow/crash-1.json"))
-	if _, err := record.Read(l.path("kept/slow/memory-1.json")); err != nil || l.exists("kept/slow/memory-9.json") || !l.exists("kept/slow/search-1.json") || string(crash) != "old" {
+	if _, err := record.Read(l.path("kept/slow/memory-1.json")); err != nil || l.exists("kept/slow/memory-9.json") || !l.exists("kept/slow/search-1.json") || string(crash) != old {
 		t.Errorf("%v, crash record %.20q", err, crash)
 	}
 	l.sweep("table -detail ROOT/kept").expect(0, `\| not confirmed \|`, `\| too few crashes \(3 of 9\) \|`, `\| memory \| 1k/s `)
