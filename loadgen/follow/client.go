@@ -474,7 +474,7 @@ func enoughFiles(connections int) error {
 		return os.NewSyscallError("getrlimit", err)
 	}
 	if uint64(connections+spareFiles) > limit.Cur {
-		return fmt.Errorf("%d connections, and this process may have %d files open: use fewer (-conns), or raise the hard limit (ulimit -Hn)", connections, limit.Cur)
+		return fmt.Errorf("%d connections, and this process may have %d files open: use fewer (CONNS), or raise the hard limit (ulimit -Hn)", connections, limit.Cur)
 	}
 	return nil
 }

@@ -331,7 +331,7 @@ func TestConnectionLimit(t *testing.T) {
 	c := newCluster(t, 1)
 	c.do(func() { c.nodes[0].limit = 5 })
 	r := newRig(t, c, 10, 10, follow.Options{})
-	r.WantEvent("node 1 refuses: connection ", " of 10: ", "use fewer (-conns)")
+	r.WantEvent("node 1 refuses: connection ", " of 10: ", "use fewer (CONNS)")
 	if r.Client.Ready() {
 		t.Error("ready")
 	}

@@ -222,7 +222,7 @@ func (c *Client) end(l *Link) {
 	c.close(l)
 	l.err, l.said = nil, false
 	if own(err) {
-		c.w.Fail(fmt.Errorf("connection to node %d at %s: %w: use fewer (-conns) or allow more (ulimit -n, net.ipv4.ip_local_port_range)", l.Node, l.Addr, err))
+		c.w.Fail(fmt.Errorf("connection to node %d at %s: %w: use fewer (CONNS) or allow more (ulimit -n, net.ipv4.ip_local_port_range)", l.Node, l.Addr, err))
 	}
 	var why string
 	if held > 0 {
