@@ -33,7 +33,7 @@ func TestProvisionOnlyRaises(t *testing.T) {
 	t.Parallel()
 	r := newDryRoot(t, "TRANSPORT=ssh\nNODE1=a\nCLIENT=b\n")
 	// The script is the last argument. It runs here, with this folder for /etc/sysctl.d.
-	r.write("bin/fleet", "#!/bin/sh\nfor script; do :; done\necho \"$script\" | sed 's|/etc/sysctl.d|"+r.dir+"|' | sh\n", 0o755)
+	r.write("bin/fleet", "#!/bin/sh\nfor script; do :; done\necho \"$script\" | sed 's|/etc/sysctl.d|"+r.dir+"|' | sh\n"+asBuilt, 0o755)
 	r.write("path/sysctl", "#!/bin/sh\ncase $1$2 in -n*rmem*) echo 16777216;; -n*) echo 212992;; *) echo \"set $3\";; esac\n", 0o755)
 	if out := r.make(true, "^set net.core.wmem_max=4194304$", "-C", "aeron", "provision"); strings.Contains(out, "rmem") {
 		t.Error(out)

@@ -122,6 +122,9 @@ var slowResults = []string{
 	"power PRODUCTS=hashiraft", "choose SLO=p99<5ms", "compare", "operations", "reproduce", "node-rtt", "plan",
 }
 
+// asBuilt ends a script that stands in for a program of ours, with the line by which builds recognize those.
+const asBuilt = "exit\nmod\traftrig\t\n"
+
 func TestEveryResultIsAskedForAsJSON(t *testing.T) {
 	t.Parallel()
 	r := newCluster(t, "TRANSPORT=ssh\nNODE1=127.0.0.1\nCLIENT=127.0.0.1\n") // compare then emulates nothing
@@ -132,7 +135,7 @@ func TestEveryResultIsAskedForAsJSON(t *testing.T) {
 	for _, name := range []string{"sweep", "power", "deploy", "fleet"} {
 		r.write("bin/"+name, `#!/bin/sh
 case "$*" in alone*) shift 2; exec "$@";; *"-format json"*|*-json*) echo '{"asked": true}';; *) echo text;; esac
-`, 0o755)
+`+asBuilt, 0o755)
 	}
 	for _, name := range []string{"raftrig", "hashiraft-client", "hashiraft-server", "common-client"} {
 		if err := os.Symlink(filepath.Join(programs, name), r.path("bin/"+name)); err != nil {

@@ -21,7 +21,7 @@ func newDryRoot(t *testing.T, inventory string) *root {
 	}
 	r.link()
 	for _, name := range []string{"fleet", "sweep", "deploy", "record"} {
-		r.write("bin/"+name, "#!/bin/sh\nprintf "+name+"; printf ' [%s]' \"$@\"; echo\n", 0o755)
+		r.write("bin/"+name, "#!/bin/sh\nprintf "+name+"; printf ' [%s]' \"$@\"; echo\n"+asBuilt, 0o755)
 	}
 	r.write("scripts/built.sh", "#!/bin/sh\n", 0o755) // it would take these for the user's
 	err = os.Symlink(filepath.Join(here, "bin/raftrig"), r.path("bin/raftrig"))

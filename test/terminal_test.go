@@ -182,7 +182,7 @@ func TestFaultsTableOnce(t *testing.T) {
 func TestQuickInEnvIsOnlyForChooseAndReproduce(t *testing.T) {
 	t.Parallel()
 	r := newDryRoot(t, "QUICK=1\n")
-	r.write("bin/power", "#!/bin/sh\nprintf '[%s] ' \"$@\"\n", 0o755)
+	r.write("bin/power", "#!/bin/sh\nprintf '[%s] ' \"$@\"\n"+asBuilt, 0o755)
 	r.write("results/hashiraft/faults.csv", "", 0o644)
 	r.raftrig(0, `^sweep \[faults\] \[results/hashiraft/faults.csv`, "faults", "PRODUCTS=hashiraft")
 	r.raftrig(0, `\[-quick\]`, "choose", "SLO=p99<5ms")
