@@ -17,8 +17,8 @@ import (
 func registerQuery(f *flag.FlagSet, q *past.Query) {
 	f.StringVar(&q.URL, "prometheus", "", "`URL` of a Prometheus in which the worst period is diagnosed, without contacting the cluster")
 	f.StringVar(&q.Headers, "prometheus-headers", "", "with -prometheus: `file` with a header on each line, such as X-Scope-OrgID: tenant")
-	f.StringVar(&q.Since, "since", "1h", "with -prometheus: `time` at which the search begins, such as 2h, 03:00 or 2026-05-17T03:00:00Z")
-	f.StringVar(&q.Until, "until", "", "with -prometheus: `time` at which the search ends; by default now")
+	f.StringVar(&q.SinceText, "since", "1h", "with -prometheus: `time` at which the search begins, such as 2h, 03:00 or 2026-05-17T03:00:00Z")
+	f.StringVar(&q.UntilText, "until", "", "with -prometheus: `time` at which the search ends; by default now")
 	f.StringVar(&q.Match, "match", "", "with -prometheus: `labels` that select one cluster, such as job=\"x\"")
 }
 

@@ -37,7 +37,7 @@ func wantError(t *testing.T, url string, a Access, want string) {
 
 func wantErrorWithHeaders(t *testing.T, url, headers string, a Access, want string) {
 	t.Helper()
-	_, _, err := Diagnose(t.Context(), Product{Name: "store", HasLeader: "has_leader"}, a, past.Query{URL: url, Since: "1h", Headers: headers})
+	_, _, err := Diagnose(t.Context(), Product{Name: "store", HasLeader: "has_leader"}, a, past.Query{URL: url, SinceText: "1h", Headers: headers})
 	if text := fmt.Sprint(err); !strings.Contains(text, want) || strings.Contains(text, "hunter2") || strings.Contains(text, "\n") {
 		t.Errorf("%s, want one line with %q and no password", text, want)
 	}

@@ -11,10 +11,12 @@ import (
 	"time"
 )
 
-// Query is what the user asks for. Period interprets Since and Until.
+// Query is what the user asks for. Since and Until are times before now.
 type Query struct {
 	URL, Match   string
-	Since, Until string
+	Since, Until time.Duration
+	// SinceText and UntilText replace those with times as the user typed them.
+	SinceText, UntilText string
 	// Headers names a file with headers for every request.
 	Headers string
 }

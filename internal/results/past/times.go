@@ -31,9 +31,9 @@ var (
 )
 
 // Period returns the range that Since and Until select. It ends no later than now, whose zone
-// applies to times without one. Since may also be a whole period, as Period.String gives it.
+// applies to times without one. SinceText may also be a whole period, as Period.String gives it.
 func (q Query) Period(now time.Time) (p Period, err error) {
-	since, until := strings.Join(strings.Fields(q.Since), " "), strings.Join(strings.Fields(q.Until), " ")
+	since, until := timeText(q.SinceText, q.Since), timeText(q.UntilText, q.Until)
 	sinceOption, untilOption := "SINCE="+since, "UNTIL="+until
 	if from, to, whole := strings.Cut(since, " to "); whole {
 		if until != "" {
@@ -177,4 +177,12 @@ func parseZone(name string, local time.Time) (*time.Location, error) {
 		}
 	}
 	return nil, fmt.Errorf("%s is not this host's time zone: write UTC or an offset, such as +02:00", name)
+}
+
+// timeText returns a typed time with single spaces, or else the duration before now.
+func timeText(text string, ago time.Duration) string {
+	if text == "" && ago != 0 {
+		return ago.String()
+	}
+	return strings.Join(strings.Fields(text), " ")
 }

@@ -44,7 +44,7 @@ func TestPeriod(t *testing.T) {
 		{"03:00 to 04:00", "now", "remove UNTIL"},
 	} {
 		for since := range strings.SplitSeq(c.since, "|") {
-			p, err := Query{Since: since, Until: c.until}.Period(now)
+			p, err := Query{SinceText: since, UntilText: c.until}.Period(now)
 			if err == nil && p.String() != c.want || err != nil && !strings.Contains(err.Error(), c.want) {
 				t.Errorf("%q until %q: %v, %v; want %s", since, c.until, p, err, c.want)
 			}
@@ -62,7 +62,7 @@ func TestPrintedPeriodsAreRead(t *testing.T) {
 		for range 500 {
 			to := before(now)
 			want := Period{before(to), to}
-			for _, q := range []Query{{Since: want.String()}, {Since: Clock(want.From), Until: Clock(to)}, {Since: want.From.Format(time.RFC3339), Until: to.Format(time.RFC3339)}} {
+			for _, q := range []Query{{SinceText: want.String()}, {SinceText: Clock(want.From), UntilText: Clock(to)}, {SinceText: want.From.Format(time.RFC3339), UntilText: to.Format(time.RFC3339)}} {
 				if got, err := q.Period(now); err != nil || !got.From.Equal(want.From) || !got.To.Equal(to) {
 					t.Fatalf("%s: %+v: %v, %v", zone, q, got, err)
 				}
@@ -76,9 +76,17 @@ func FuzzPeriod(f *testing.F) {
 	f.Add("now-1w2d", "yesterday 3:00+02")
 	now := nowIn(f, "Europe/Berlin")
 	f.Fuzz(func(t *testing.T, since, until string) {
-		p, err := Query{Since: since, Until: until}.Period(now)
+		p, err := Query{SinceText: since, UntilText: until}.Period(now)
 		if err == nil && (p.Length() < time.Second || p.Length() > longest || p.To.After(now)) || err != nil && strings.Contains(err.Error(), "\n") {
 			t.Errorf("%v, %v", p, err)
 		}
 	})
+}
+
+func TestQueryOfDurations(t *testing.T) {
+	now := time.Date(2026, 5, 17, 12, 0, 0, 0, time.UTC)
+	p, err := Query{Since: 2 * time.Hour, Until: time.Minute}.Period(now)
+	if err != nil || now.Sub(p.From) != 2*time.Hour || now.Sub(p.To) != time.Minute {
+		t.Errorf("%v, %v", p, err)
+	}
 }
