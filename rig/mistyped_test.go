@@ -7,9 +7,12 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"raftrig/internal/testutil/short"
 )
 
 func TestTypedDescriptions(t *testing.T) {
+	short.Skip(t, "runs make")
 	home, _ := filepath.Abs("..")
 	t.Setenv("HOME", folderWith(t, map[string]string{"server": "#!/bin/sh\n"}))
 	valid := `PRODUCT := store
@@ -57,6 +60,7 @@ include ` + home + "/common.mk\n"
 }
 
 func TestExamplesHaveNoMistypedLine(t *testing.T) {
+	short.Skip(t, "runs make")
 	home, _ := filepath.Abs("..")
 	entries, err := os.ReadDir("../example")
 	checked := 0
