@@ -40,7 +40,7 @@ func TestClients(t *testing.T) {
 	t.Parallel()
 	inventory, nodes := onThisHost(3)
 	r := newCluster(t, inventory)
-	r.make(false, "^raftrig: CLIENTS=9: expected 1 to 8 clients$", "hashiraft.up", "CLIENTS=9")
+	r.make(false, "^fleet: CLIENTS=9: expected 1 to 8 clients$", "hashiraft.up", "CLIENTS=9")
 	r.make(true, "", "hashiraft.up")
 	run := func(variables ...string) []string {
 		return append([]string{"hashiraft.client", "CLIENTS=4", "MODE=open", "RATE=400", "WARMUP=1s", "FLAGS=" + lenient + " -max-lag-p50 1 -max-lag-p99 1 -pace park"}, variables...)

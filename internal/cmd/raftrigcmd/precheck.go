@@ -53,7 +53,8 @@ func (s *session) precheck(goals []goal, emulated bool) error {
 	return nil
 }
 
-// precheckSizes refuses the counts that fleet would, which some commands reach only after a build.
+// precheckSizes refuses the counts that fleet would, for the commands that would take fleet's
+// refusal for a failure of the product. Otherwise fleet reports them.
 func (s *session) precheckSizes(goals []goal) error {
 	for _, size := range []struct {
 		name  string
@@ -62,7 +63,8 @@ func (s *session) precheckSizes(goals []goal) error {
 		o := option.Lookup(size.name)
 		_, given := last(s.given, size.name)
 		reads := func(g goal) bool { // another command may never reach fleet, and so ignore the environment
-			return o.AppliesTo(g.command) && !option.Deploys(g.command) && (given || option.ComparisonNamed(g.command) != nil)
+			several := g.product == nil && slices.Contains(ownCluster, g.command)
+			return o.AppliesTo(g.command) && (given && several || option.ComparisonNamed(g.command) != nil)
 		}
 		value, err := o.Parse(s.value(size.name))
 		if err != nil || value == "" || !slices.ContainsFunc(goals, reads) {
