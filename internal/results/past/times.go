@@ -24,7 +24,8 @@ var (
 	calendarRE = regexp.MustCompile(`^(\d{4}-\d\d-\d\d|TODAY|YESTERDAY)?(?:(?:^|[T ])(\d\d?:\d\d)(:\d\d(?:\.\d+)?)? ?(Z|[A-Z]{3,5}|[+-]\d\d(?::?\d\d)?)?)?$`)
 	unixRE     = regexp.MustCompile(`^1\d{9}(\d{3})?$`)
 	// compactRE matches the numbers that resemble a time of day or a date, such as 0300 and 20260517.
-	compactRE  = regexp.MustCompile(`^(0\d+|(1\d|2[0-3])[0-5]\d|20\d{6,})$`)
+	// Others, such as 1800, are seconds, as in every duration.
+	compactRE  = regexp.MustCompile(`^(0\d+|20\d{6,})$`)
 	monthsRE   = regexp.MustCompile(`^[\d.]+ ?M$`)
 	relativeRE = regexp.MustCompile(`(?i)^now ?- ?| ago$`)
 	weeksRE    = regexp.MustCompile(`(?i)^(\d{1,3}(?:\.\d+)?) ?w(?:eeks?)? ?(\d.*\pL)?$`)
