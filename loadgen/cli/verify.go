@@ -17,6 +17,7 @@ import (
 	"raftrig/internal/load/knobs"
 	"raftrig/internal/load/run"
 	"raftrig/internal/load/safety"
+	"raftrig/internal/results/proof"
 	"raftrig/loadgen"
 	"raftrig/loadgen/report"
 	"raftrig/record"
@@ -171,6 +172,8 @@ func (c *command) verifyWithoutCounts(result *verification, checked safety.Resul
 		return fmt.Errorf("verify FAILED for %s: %s", result.Record, p.Text)
 	case p.Writes.Result != record.Passed:
 		return fmt.Errorf("cannot verify: %s", p.Writes.Text)
+	case p.Replicas.Code == proof.Suspected:
+		return fmt.Errorf("cannot verify: %s", p.Replicas.Text)
 	}
 	_, err := fmt.Fprintf(c.stdout, "verify: OK: %s\n", p.Text)
 	return cmp.Or(c.writeResult(result.conclude(nil, nil)), err)

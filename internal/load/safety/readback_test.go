@@ -250,3 +250,20 @@ func TestProbeThatSentNothing(t *testing.T) {
 		})
 	}
 }
+
+func TestDifferenceStaysSuspectedIfReadsThenFail(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := &unmodified{began: time.Now(), values: map[uint64]uint64{}, read: func(node int, at time.Duration) (uint64, error) {
+			switch {
+			case node != 3:
+				return 109, nil
+			case at < 5*time.Second:
+				return 105, nil
+			}
+			return 0, errors.New("down")
+		}}
+		if r := Check(t.Context(), s, writes(), newRun(), Options{Levels: bothLevels}); r.Replicas.Code != proof.Suspected {
+			t.Errorf("%+v", r)
+		}
+	})
+}

@@ -48,7 +48,13 @@ func (c *checker) readReplicas(ctx context.Context, keys []uint32, m members, be
 	for began := time.Now(); err == nil && len(differ) > 0; {
 		var index uint64
 		var lasts bool
-		if differ, index, lasts, err = c.watchDifference(ctx, all, differ); err != nil || len(differ) == 0 {
+		was := differ
+		differ, index, lasts, err = c.watchDifference(ctx, all, was)
+		if err != nil && !misconfigured(err) && ctx.Err() == nil {
+			c.outdated = slices.AppendSeq(c.outdated, maps.Keys(was))
+			return suspected(all.describe(was) + ", and could not be read again: " + err.Error()), err
+		}
+		if err != nil || len(differ) == 0 {
 			break
 		}
 		if !lasts && time.Since(began) <= recoveryTimeout {
@@ -90,7 +96,7 @@ func (c *checker) watchDifference(ctx context.Context, all replicas, was map[uin
 		sleep(ctx, recheckAfter)
 		var compared int
 		if now, compared, err = all.compare(ctx, slices.Sorted(maps.Keys(was)), longBudget); err == nil && compared < len(was) {
-			err = errors.New(all.describe(was) + ", which could not all be read again in time")
+			err = errors.New("the reads took too long")
 		}
 		if err != nil || !maps.EqualFunc(was, now, slices.Equal) {
 			return now, 0, false, err
