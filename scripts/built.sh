@@ -13,8 +13,13 @@ is_build() {
   case $name in
   *.jar) has 'raftrig/(gateway|aeron)/' ;;
   *-jvm) has '^# Usage: [A-Za-z]+-jvm JAVA' ;;
-  *) has "^(mod|dep)${tab}raftrig$tab" || is_other_go_build || has 'raftrig (openraft|raftrs) |N7raftrig|raftrig\.gateway\.NullServer' ;;
+  *) has "^(mod|dep)${tab}raftrig$tab" || is_other_go_build || has_front_end ;;
   esac
+}
+
+# The last two texts are in every server that is built on gateway/rust, also in a user's.
+has_front_end() {
+  has 'raftrig (openraft|raftrs) |N7raftrig|raftrig\.gateway\.NullServer|a command is an 8-byte key|gateway/rust/src/'
 }
 
 # With raftrig's flags: an unmodified release, a product's client/ or server/, or a variant of ab.

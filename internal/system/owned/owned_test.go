@@ -177,6 +177,9 @@ func TestBuilds(t *testing.T) {
 		must(t, err)
 		run(t, true, plant(t, t.TempDir(), "a-jvm", string(text)), script(t, "built.sh"), "a-jvm")
 	}
+	frontEnd, err := os.ReadFile(filepath.Join(repository, "gateway/rust/src/front/connection.rs"))
+	must(t, err)
+	run(t, true, plant(t, t.TempDir(), "mylib-server", string(frontEnd)), script(t, "built.sh"), "mylib-server")
 }
 
 func TestLinksToPrograms(t *testing.T) {
