@@ -38,10 +38,12 @@ func (c *call) learnSecrets(config map[string]string) []string {
 		name := strings.Trim(placeholder, "{}")
 		return cmp.Or(config[name], variables[name], "\x00")
 	})
-	env, _ := splitCommand(c.fields["server"])
+	// The working directory's variable looks like that of a password.
+	server := slices.DeleteFunc(slices.Clone(c.fields["server"]), func(word string) bool { return strings.HasPrefix(word, workdirPrefix) })
+	env, _ := splitCommand(server)
 	text += "\n" + strings.Join(env, "\n")
 	described, _ := httpapi.SplitArgs(c.fields["client-flags"])
-	values := slices.Concat(httpapi.Secrets(described), secret.OfArgs(c.fields["server"]...), secret.OfConfig(nodeValueRE.ReplaceAllString(text, "\x00")))
+	values := slices.Concat(httpapi.Secrets(described), secret.OfArgs(server...), secret.OfConfig(nodeValueRE.ReplaceAllString(text, "\x00")))
 	if file, _ := option.Lookup("LOGIN").Parse(c.value("LOGIN")); file != "" {
 		values = append(values, secret.OfLogin(regularFile(c.fromRoot(file)))...)
 	}

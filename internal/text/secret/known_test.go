@@ -141,3 +141,11 @@ func FuzzLearnedValues(f *testing.F) {
 		}
 	})
 }
+
+func TestGroupedDigitsAreNoSetting(t *testing.T) {
+	for value, want := range map[string]bool{"4821-9937-1204-5561": false, "4821.9937.1204": false, "10.0.0.1:2379": true, "v1.47.4": true, "1.5s": true} {
+		if isSetting(value) != want {
+			t.Errorf("%s: want %t", value, want)
+		}
+	}
+}

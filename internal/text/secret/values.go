@@ -20,7 +20,7 @@ const (
 var (
 	wordsRE = regexp.MustCompile(`^[A-Za-z][a-z]{0,13}([-_/ ][a-z]{1,14})?$`)
 	// numberRE also matches durations, sizes, versions, dates and IPv4 addresses.
-	numberRE = regexp.MustCompile(`^v?\d{1,5}([-.:]\d{1,5})*(|[mun]?s|[mh]|[kKMG]i?B?)$`)
+	numberRE = regexp.MustCompile(`^v?\d{1,5}((\.\d{1,3}){0,3}(:\d{1,5})?|([-:]\d\d?){1,2})(|[mun]?s|[mh]|[kKMG]i?B?)$`)
 	pathRE   = regexp.MustCompile(`^[.~]*/([a-z0-9_./-]+|[\w./-]+\.[a-z]+)$`)
 	// publicHeaderRE matches the headers that describe a request instead of its sender.
 	publicHeaderRE = regexp.MustCompile(`^(accept(-.*)?|content-.*|user-agent|connection|keep-alive|cache-control|pragma|prefer)$`)
