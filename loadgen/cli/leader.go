@@ -97,7 +97,7 @@ func (c *command) form(ctx context.Context, args []string) error {
 		// Followers learn of the leader a moment after its election, and the next command may ask them.
 		cl.Await(bounded, cluster.ChangeTimeout, cluster.LeaderAgreed)
 		deadline, _ := bounded.Deadline()
-		if err = c.checkMembership(ctx, cl, time.Until(deadline)); err == nil {
+		if err = c.checkMembership(ctx, cl, max(time.Until(deadline), min(*wait, cluster.ChangeTimeout))); err == nil {
 			_, err = fmt.Fprintln(c.stdout, text)
 		}
 	case ctx.Err() != nil:

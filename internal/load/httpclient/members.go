@@ -88,6 +88,10 @@ func (p *memberProbe) judge(ctx context.Context, n httpapi.Node, answers survey)
 		p.showStatus(&p.shown[n.ID-1], p.nodes[p.leader-1], leader)
 		return membership.Outsider, "is not among STATUS_VOTERS"
 	}
+	if before := p.before[n.ID-1]; before.Err == nil && slices.Contains(leader.Voters, n.ID) && before.Applied < own.Applied && own.Applied <= p.before[p.leader-1].Applied {
+		p.showStatus(&p.shown[n.ID-1], n, own)
+		return membership.Member, "is among the leader's voters, and is catching up"
+	}
 	standing, evidence := p.byRead(ctx, n, loadgen.Local)
 	if standing == membership.Unknown {
 		standing, evidence = p.byStatus(n, own, leader)

@@ -26,6 +26,7 @@ type replicas struct {
 	follows [3]int // 0 before a node has joined
 	values  [3]map[string]string
 	applied [3]int
+	behind  int // a node that applies older entries
 	steps   []string
 }
 
@@ -73,7 +74,9 @@ func (c *replicas) serve(i int, w http.ResponseWriter, r *http.Request) {
 	case r.Method == "PUT":
 		for j, leader := range c.follows {
 			if leader == i+1 {
-				c.values[j][path] = string(body)
+				if j+1 != c.behind {
+					c.values[j][path] = string(body)
+				}
 				c.applied[j]++
 			}
 		}
@@ -135,6 +138,19 @@ func TestOldDataIsNoEvidence(t *testing.T) {
 		c.mu.Unlock()
 		if after := verdict(t, s, false); before != passed || !strings.HasPrefix(after, refused) {
 			t.Errorf("%q: first %s, and then %s", change, before, after)
+		}
+	}
+}
+
+func TestVoterThatCatchesUpIsAMember(t *testing.T) {
+	const described = "HTTP_READ.local=GET /kv/{key}\nSTATUS_APPLIED=.applied\n"
+	for change, want := range map[string]string{described + "STATUS_VOTERS=.voters": passed, described: refused} {
+		c := newReplicas(t, [3]int{1, 1, 1})
+		c.mu.Lock()
+		c.applied, c.behind = [3]int{100, 5, 100}, 2
+		c.mu.Unlock()
+		if got := verdict(t, open(t, c.hosts, change), false); !strings.HasPrefix(got, want) {
+			t.Errorf("%q: %s", change, got)
 		}
 	}
 }
