@@ -11,12 +11,10 @@ import (
 // own, and takes about 200 bytes of stack per level.
 const maxNesting = 1000
 
-var errNesting = fmt.Errorf("its reply has JSON that is nested more than %d levels deep", maxNesting)
-
 // CheckNesting returns an error if the body is nested so deeply that no JSON path selects anything.
 func (r Reply) CheckNesting() error {
 	if nestedTooDeeply(r.Body) {
-		return errNesting
+		return fmt.Errorf("its reply has JSON that is nested more than %d levels deep", maxNesting)
 	}
 	return nil
 }

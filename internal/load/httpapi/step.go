@@ -68,7 +68,7 @@ func onlyResemblesStep(name, near string) bool {
 
 // paddedPortRE matches a port with spaces at the end of a JSON string. make keeps those that precede
 // a comment on the port's line, and a server may store such an address for good.
-var paddedPortRE = regexp.MustCompile(`(:\d+)\s+"`)
+const paddedPortRE = `(:\d+)\s+"`
 
 // Request returns the request and its recipient. That is the leader, unless there is none yet or
 // the request names it.
@@ -78,7 +78,7 @@ func (s *Step) Request(in Scope) (r *Request, to Node, err error) {
 	}
 	text, err := s.Text(in)
 	if err == nil {
-		r, err = parseRequest(paddedPortRE.ReplaceAllString(text, `$1"`), s.headers, nil)
+		r, err = parseRequest(regexp.MustCompile(paddedPortRE).ReplaceAllString(text, `$1"`), s.headers, nil)
 	}
 	return r, to, err
 }
@@ -87,7 +87,7 @@ func (s *Step) Request(in Scope) (r *Request, to Node, err error) {
 func (s *Step) Accepts(r Reply) bool { return s.ok.Matches(r) || s.ok == nil && r.Successful() }
 
 // stepPlaceholderRE also matches the shell's ${name}, which stays as it is.
-var stepPlaceholderRE = regexp.MustCompile(`\$?\{([A-Za-z]+(:\d+)?\}|(members|first|rest|repeat):)`)
+const stepPlaceholderRE = `\$?\{([A-Za-z]+(:\d+)?\}|(members|first|rest|repeat):)`
 
 // Text fills in the placeholders. Their values are numbers and IP addresses, and need no quoting.
 func (s *Step) Text(in Scope) (string, error) {
@@ -97,7 +97,7 @@ func (s *Step) Text(in Scope) (string, error) {
 	if in.Leader.ID != 0 {
 		values["{leader}"], offered = in.Leader.Addr.Addr().String(), "{leader}, "+offered
 	}
-	text = stepPlaceholderRE.ReplaceAllStringFunc(text, func(name string) string {
+	text = regexp.MustCompile(stepPlaceholderRE).ReplaceAllStringFunc(text, func(name string) string {
 		if name[0] == '$' {
 			return name
 		}
