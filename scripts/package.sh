@@ -89,7 +89,8 @@ if [ -n "${FLEET_ARCH:-}" ]; then
   multicall "$FLEET_ARCH" "$lib/bin/$FLEET_ARCH" "${socket_clients[@]}"
 fi
 
-sources | tar -c --null -T - | tar -x --no-same-owner -C "$lib"
+# The files of earlier releases are only for tests, which require a checkout.
+sources | grep -zv ^compat/testdata/ | tar -c --null -T - | tar -x --no-same-owner -C "$lib"
 echo "$version" >"$lib/VERSION"
 ln -s ../lib/raftrig/bin/raftrig "$stage/$name/bin/raftrig"
 chmod -R u+w,go-w,a+rX "$stage/$name"
