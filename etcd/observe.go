@@ -20,6 +20,8 @@ const (
 	// take slowSync, raftrig's own cluster is scraped only this often, and when the term changes.
 	benchmarkEvery = 10 * time.Second
 	slowSync       = 5 * time.Millisecond // where they become a cause, and above those of CONDITIONS
+	// pageStagger separates the members' pages. Written at once, they would delay every quorum.
+	pageStagger = 25 * time.Millisecond
 )
 
 // observation is what Observe knows of a node.
@@ -124,7 +126,8 @@ func (s *system) observePage(ctx context.Context, node int, m member) {
 	o, r := &s.observed[node-1], reuse{age: 100 * time.Millisecond, times: 2}
 	closing := signals.IsClosing(ctx)
 	benchmark := !s.discovered && !signals.IsPassive(ctx) && !s.knownAs(m.member).status.Foreign
-	bounded, cancel := context.WithTimeout(ctx, pageWait)
+	turn := time.Duration(node-1) * pageStagger
+	bounded, cancel := context.WithTimeout(ctx, turn+pageWait)
 	defer cancel()
 	switch {
 	case closing:
@@ -133,6 +136,8 @@ func (s *system) observePage(ctx context.Context, node int, m member) {
 		defer cancel()
 	case benchmark && m.term == o.member.term && time.Since(o.scraped) < benchmarkEvery && !o.page.syncsSlowly():
 		return
+	default:
+		time.Sleep(turn)
 	}
 	switch p, err := s.metrics(bounded, node, m.member, r); {
 	case err == nil:
