@@ -56,7 +56,7 @@ func TestFrozenFollower(t *testing.T) {
 		l.stop()
 		(&Run{polls: l}).recordPolls(t.Context(), run)
 		notes := loadgen.Judge(run, loadgen.DefaultLimits()).Notes
-		if len(notes) != 1 || !strings.HasPrefix(notes[0], "node 3 did not respond for 2.5 to 3.5 s, first seen 2.0 s into the run") {
+		if len(notes) != 1 || !strings.HasPrefix(notes[0], "node 3 did not respond for 2.3 to 3.5 s, first seen 2.1 s into the run") {
 			t.Errorf("%q", notes)
 		}
 	})

@@ -52,6 +52,8 @@ func (m *Monitor) Note(began, ended time.Time, nodes []loadgen.NodeStatus) {
 	if ended.Sub(began) > cluster.PollTimeout*3/2 || !slices.ContainsFunc(nodes, responds) {
 		return // the client itself was probably stalled
 	}
+	// The node may have been well while the request or the reply was under way.
+	transit := min(slowPoll, ended.Sub(began)/2)
 	var ahead uint64
 	for i := range m.nodes {
 		x := &m.nodes[i]
@@ -64,7 +66,7 @@ func (m *Monitor) Note(began, ended time.Time, nodes []loadgen.NodeStatus) {
 		switch {
 		case x.down:
 		case n.Err != nil:
-			seen = stall{kind: record.Unresponsive, earliest: m.polls[0], from: began, until: ended}
+			seen = stall{kind: record.Unresponsive, earliest: m.polls[0], from: began.Add(transit), until: ended.Add(-transit)}
 		case x.last.Err == nil && n.Applied == x.last.Applied && n.Applied > 0 && n.Applied < m.ahead:
 			seen = stall{kind: record.NotApplying, earliest: m.polls[1], from: m.polls[0], until: began}
 		}
@@ -75,7 +77,7 @@ func (m *Monitor) Note(began, ended time.Time, nodes []loadgen.NodeStatus) {
 			x.stalls = append(x.stalls, seen)
 		case open != nil:
 			if took := ended.Sub(began); x.last.Err != nil && took > slowPoll && took < cluster.PollTimeout {
-				open.until = ended // the poll returned when the node woke up
+				open.until = ended.Add(-transit) // the poll returned when the node woke up
 			}
 			open.latest = ended
 		}

@@ -49,3 +49,20 @@ func TestMonitor(t *testing.T) {
 		}
 	}
 }
+
+// The node freezes just after a poll was sent, and its first reply is slow to arrive.
+func TestBoundsOfAStallExcludeThePollsTransit(t *testing.T) {
+	const freezes, wakes, replyArrives = 1010, 4110, 4140
+	origin := time.Now()
+	at := func(ms int) time.Time { return origin.Add(time.Duration(ms) * time.Millisecond) }
+	up := []loadgen.NodeStatus{{Node: 1}, {Node: 2}}
+	m := NewMonitor(origin, up)
+	for ms := 1000; ms < 4000; ms += 1000 {
+		m.Note(at(ms), at(ms+1000), []loadgen.NodeStatus{{Node: 1}, {Node: 2, Err: errors.New("timeout")}})
+	}
+	m.Note(at(4000), at(replyArrives), up)
+	s, lasted := m.Stalls(2, origin, at(5000))[0], (wakes-freezes)/1e3
+	if s.MinS > lasted || s.MinS < lasted-2*slowPoll.Seconds() || s.MaxS < lasted {
+		t.Errorf("a stall of %v s: %+v", lasted, s)
+	}
+}
