@@ -15,6 +15,8 @@
 // named the right node. An INVALID verdict for CPU contention is neither a detection nor a false
 // alarm, and a run whose faults could not be injected is repeated up to three times.
 //
+// Two trials keep a core busy. With more of them, a bug whose window is short may not trigger.
+//
 // The bugs reproduce a report's behavior or symptom, not its code path. For three of them a race
 // is made wider.
 //
@@ -26,7 +28,7 @@
 // because faults misses it when a snapshot precedes each restart.
 //
 // A run of faults takes about 6 minutes and up to about 1 GB of memory, so at most one per 2 GiB
-// runs at a time. The published table is from bin/detect -only faults,soak,power, with up to 8
+// runs at a time. The published table is from bin/detect -only faults,soak,power, with up to 12
 // trials at a time and -rounds 2 for soak.
 //
 // # Outside trials of the search

@@ -57,7 +57,7 @@ func run(args []string, stdout, stderr io.Writer) int {
 	f := flag.NewFlagSet("detect", flag.ContinueOnError)
 	f.SetOutput(stderr)
 	f.IntVar(&o.rounds, "rounds", 10, fmt.Sprintf("`number` of rounds; a round has one run per bug, %d on correct clusters, and one of each command on a correct cluster", detect.CorrectPerRound))
-	f.IntVar(&o.jobs, "jobs", min(5*runtime.NumCPU(), 24), "`number` of concurrent clusters")
+	f.IntVar(&o.jobs, "jobs", min(2*runtime.NumCPU(), 24), "`number` of concurrent clusters")
 	f.StringVar(&o.only, "only", "", "comma-separated `names` of the bugs to run, or "+detect.Correct+"; COMMAND/MUTANT, or COMMAND for all of its runs; or causes for the trial of the diagnosis, and causes/WORD for some of its cases")
 	f.Uint64Var(&o.seed, "seed", 1, "with -only causes: `number` that decides the magnitudes")
 	f.BoolVar(&o.rescore, "rescore", false, "with -only causes: diagnose the saved records with the current rules, and run nothing")
