@@ -47,15 +47,7 @@ func timelineVerb(e env, f *flag.FlagSet, args []string) error {
 	rows := [][]string{{"at_s", "phase", "offered", "answered", "errors", "p50_us", "p99_us", "marks"}}
 	for _, m := range moments {
 		rows = append(rows, []string{strconv.FormatFloat(m.AtS, 'f', -1, 64), m.Phase, fmt.Sprint(m.Offered), fmt.Sprint(m.Answered),
-			fmt.Sprint(m.Errors), percentileCell(m, m.P50US), percentileCell(m, m.P99US), strings.Join(m.Marks, "; ")})
+			fmt.Sprint(m.Errors), ladder.FormatUS(m.P50US), ladder.FormatUS(m.P99US), strings.Join(m.Marks, "; ")})
 	}
 	return cell.WriteTable(e.stdout, format, rows)
-}
-
-// percentileCell is a dash for a percentile that is withheld although there were replies.
-func percentileCell(m report.Moment, us float64) string {
-	if us == 0 && m.Answered > 0 {
-		return "-"
-	}
-	return ladder.FormatUS(us)
 }
