@@ -65,7 +65,4 @@ func (d *description) reroot(alias, root string) {
 			words[i] = strings.ReplaceAll(word, alias, root)
 		}
 	}
-	for name, value := range d.values {
-		d.values[name] = strings.ReplaceAll(value, alias, root)
-	}
 }

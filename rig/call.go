@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"raftrig/internal/option"
-	"raftrig/internal/text/typed"
+	"raftrig/internal/text/terminal"
 )
 
 // call is one command of a product under way.
@@ -17,86 +17,42 @@ type call struct {
 	*Product
 	*description
 	Streams
-	ctx context.Context
+	ctx     context.Context
+	options option.Set
 }
 
 func (p *Product) call(ctx context.Context, s Streams) (*call, error) {
 	d, err := p.describe(ctx)
-	return &call{p, d, s, ctx}, err
-}
-
-// explicit returns an option that the caller has set.
-func (p *Product) explicit(name string) (string, bool) {
-	if i := slices.IndexFunc(p.vars, func(v option.Var) bool { return v.Name == name }); i >= 0 {
-		return p.vars[i].Value, true
-	}
-	return "", false
-}
-
-// value returns an option as make would: from the caller, then .env or the Makefile,
-// then the environment.
-func (c *call) value(name string) string {
-	value, ok := c.explicit(name)
-	if name == "QUICK" { // elsewhere it is meant for choose and reproduce
-		return value
-	}
-	if !ok {
-		value, ok = c.values[name]
-	}
-	if !ok {
-		value = c.getenv(name)
-	}
-	if name == "CHECK_READS" && slices.Contains(c.uses, name) && !strings.EqualFold(value, "linearizable") {
-		return "" // an older Makefile has the name for something else
-	}
-	return value
-}
-
-// getenv returns the product's part of an option in the environment.
-func (p *Product) getenv(name string) string {
-	if name == option.ServerFlags {
-		return option.FlagsOf(p.Name, option.Getenv(name))
-	}
-	return option.Getenv(name)
-}
-
-// on returns a boolean option.
-func (c *call) on(name string) (bool, error) {
-	on, err := typed.Bool(cmp.Or(c.value(name), "0"))
 	if err != nil {
-		return false, usagef("%s=%s: %v", name, c.value(name), err)
+		return nil, err
 	}
-	return on, nil
+	return &call{p, d, s, ctx, p.optionsWith(d)}, nil
 }
 
-// flags turns pairs of flag and option into arguments, for the options that are set.
-func (c *call) flags(pairs ...string) []string { return Flags(c.value, pairs...) }
-
-// Flags turns pairs of flag and option name into arguments, for the options that have
-// a value.
-func Flags(value func(name string) string, pairs ...string) []string {
-	var args []string
-	for pair := range slices.Chunk(pairs, 2) {
-		if v := value(pair[1]); v != "" {
-			args = append(args, "-"+pair[0], v)
-		}
+// callFor is call with the options as a command reads them.
+func (p *Product) callFor(ctx context.Context, s Streams, command string) (*call, error) {
+	c, err := p.call(ctx, s)
+	if err == nil {
+		c.options = c.options.For(command)
 	}
-	return args
+	return c, err
 }
 
-func (c *call) out() string { return cmp.Or(c.value("OUT"), "results/"+c.Name) }
-
-// options are the caller's, resolved.
-func (p *Product) options() []string {
-	var all []string
-	for _, v := range p.vars {
-		all = append(all, v.String())
+// with returns the same command with further options.
+func (c *call) with(options ...string) (*call, error) {
+	p, err := c.With(options...)
+	if err != nil {
+		return nil, err
 	}
-	return all
+	return p.callFor(c.ctx, c.Streams, c.options.Command())
 }
+
+func (c *call) out() string { return cmp.Or(c.options.Text(option.OUT), "results/"+c.Name) }
 
 // env passes the options to a program, and that this product needs no further build.
-func (c *call) env() []string { return append(bequeath(c.options()), builtEnv+"="+c.Folder) }
+func (c *call) env() []string {
+	return slices.Concat(option.Export(option.Strings(c.vars)), terminal.FurtherOrigins(c.makefileOrigins()), []string{builtEnv + "=" + c.Folder})
+}
 
 // slowVerbs of fleet may be silent for seconds, and show no progress of their own.
 var slowVerbs = map[string]string{"push": "copying the programs of", "start": "starting", "stop": "stopping"}
@@ -115,7 +71,7 @@ func (c *call) fleet(s Streams, args ...string) error {
 
 // nodes runs a verb of fleet on the selected nodes.
 func (c *call) nodes(s Streams, verb string, args ...string) error {
-	return c.fleet(s, slices.Concat([]string{verb, "-product", c.Name}, c.flags("nodes", "NODES"), args)...)
+	return c.fleet(s, slices.Concat([]string{verb, "-product", c.Name}, c.options.Args(option.NODES), args)...)
 }
 
 // everywhere runs a program on every node.
@@ -189,7 +145,7 @@ func (c *call) build(target string) error {
 }
 
 // existing reports whether the cluster is not raftrig's, so that no server is needed.
-func (c *call) existing() bool { return c.value("ENDPOINTS") != "" }
+func (c *call) existing() bool { return c.options.Has(option.ENDPOINTS) }
 
 // delegate leaves a command to the Makefile.
 func (c *call) delegate(target string) error {
@@ -221,22 +177,23 @@ func (c *call) knobNames() ([]string, error) {
 
 // knobs returns those that are set, as NAME=value, without the excepted ones. A knob
 // that was given explicitly and that the client lacks is an error.
-func (c *call) knobs(except ...string) ([]string, error) {
+func (c *call) knobs(except ...option.Key) ([]string, error) {
 	names, err := c.knobNames()
 	if err != nil {
 		return nil, err
 	}
 	for _, v := range c.vars {
-		if v.Value != "" && v.String() != "READS=0" && !slices.Contains(names, v.Name) && !slices.Contains(c.uses, v.Name) && option.IsKnob(v.Name) {
+		if v.Value != "" && v.String() != option.READS.Is(0) && !slices.Contains(names, v.Name) && !slices.Contains(c.uses, v.Name) && option.IsKnob(v.Name) {
 			return nil, usagef("%s: the client of %s does not support this option", v.Name, c.Name)
 		}
 	}
 	var knobs []string
 	for _, name := range names {
-		if o := option.Lookup(name); o != nil && o.Of(c.Name) && !o.ForValue(c.value(name)).Of(c.Name) {
+		value := c.options.From().Text(option.Named(name)) // a client's own knob may have any name
+		if o := option.Lookup(name); o != nil && o.Of(c.Name) && !o.ForValue(value).Of(c.Name) {
 			continue // the value is for another product
 		}
-		if value := c.value(name); value != "" && !slices.Contains(except, name) {
+		if value != "" && !option.In(name, except...) {
 			knobs = append(knobs, name+"="+value)
 		}
 	}
@@ -245,7 +202,7 @@ func (c *call) knobs(except ...string) ([]string, error) {
 
 // known refuses options that nothing would read.
 func (c *call) known() error {
-	problems, err := option.Selection{Products: []option.Product{{Name: c.Name, Uses: c.uses}}}.Check(c.given)
+	problems, err := option.Selection{Products: []option.Product{c.selected()}}.Check(c.given)
 	if err != nil {
 		return UsageError{err}
 	}

@@ -6,11 +6,13 @@ import (
 	"os"
 	"slices"
 	"strings"
+
+	"raftrig/internal/option"
 )
 
 // push copies the programs to the hosts that lack them.
 func (c *call) push() error {
-	if err := c.pushTo(c.aside(), cmp.Or(c.value("NODES"), "all"), c.fields["server-files"]...); err != nil {
+	if err := c.pushTo(c.aside(), c.options.OrDefault(option.NODES), c.fields["server-files"]...); err != nil {
 		return err
 	}
 	return c.pushTo(c.aside(), "client", c.fields["client-files"]...)
@@ -21,7 +23,7 @@ func (c *call) pushTo(s Streams, nodes string, files ...string) error {
 		return err
 	}
 	args := append([]string{"push", "-product", c.Name, "-nodes", nodes}, files...)
-	_, err := c.once(strings.Join(append(args, c.value("CLUSTER"), c.value("CLIENTS")), "\x00"), func() (string, error) { return "", c.fleet(s, args...) })
+	_, err := c.once(strings.Join(append(args, c.options.Text(option.CLUSTER), c.options.Text(option.CLIENTS)), "\x00"), func() (string, error) { return "", c.fleet(s, args...) })
 	return err
 }
 
@@ -36,7 +38,7 @@ func (c *call) start() error {
 		return err
 	}
 	return c.withNonVoters(func(s Streams) error {
-		return c.startThen(s, slices.Concat([]string{"leader"}, c.fields["cluster-flags"], c.flags("nodes", "NODES"), []string{"-wait", "60s"})...)
+		return c.startThen(s, slices.Concat([]string{"leader"}, c.fields["cluster-flags"], c.options.Args(option.NODES), []string{"-wait", "60s"})...)
 	})
 }
 
@@ -58,7 +60,7 @@ func (c *call) startThen(s Streams, ready ...string) error {
 	if err := c.refuseUntaken(); err != nil {
 		return err
 	}
-	if spares, _ := c.explicit("SPARES"); spares != "" && spares != "0" {
+	if c.line().Int(option.SPARES) != 0 {
 		if err := c.changesMembers(); err != nil {
 			return err
 		}
@@ -104,7 +106,7 @@ func (c *call) startThen(s Streams, ready ...string) error {
 	if data != "" {
 		args = slices.Concat(args, []string{"-data", data})
 	}
-	if data := c.word("data"); c.lists(ifMarked+data) && c.value(fresh) == "" {
+	if data := c.word("data"); c.lists(ifMarked+data) && !c.options.Has(fresh) {
 		args = slices.Concat(args, []string{"-claim", data})
 	}
 	args = slices.Concat(args, []string{"-options", c.serverOptions(), "--"}, server)
@@ -116,7 +118,7 @@ func (c *call) startThen(s Streams, ready ...string) error {
 
 // dataOf returns the data folder in a server's command, or "" if its log is in memory.
 func (c *call) dataOf(server []string) string {
-	suffix, _ := c.explicit(fresh)
+	suffix := c.line().Text(fresh)
 	data := c.word("data") + suffix
 	if c.managedData() == data || slices.ContainsFunc(server, func(word string) bool { return word == data || strings.HasSuffix(word, "="+data) }) {
 		return data
@@ -126,17 +128,17 @@ func (c *call) dataOf(server []string) string {
 
 func (c *call) stop() error {
 	var args []string
-	if c.value(again) != "" {
+	if c.options.Has(again) {
 		args = []string{"-again"}
 	} else if c.disposable() {
 		args = []string{"-timeout", "1s"}
 	}
 	err := c.nodes(c.aside(), "stop", args...)
-	if c.value("NODES") == "" { // otherwise the remaining nodes need it
+	if !c.options.Has(option.NODES) { // otherwise the remaining nodes need it
 		err = cmp.Or(err, c.stopBeside())
 	}
 	if after := c.fields["after-stop"]; err == nil && after != nil {
-		err = c.fleet(c.aside(), append([]string{"exec", "-product", c.Name, "-nodes", cmp.Or(c.value("NODES"), "all"), "--"}, after...)...)
+		err = c.fleet(c.aside(), append([]string{"exec", "-product", c.Name, "-nodes", c.options.OrDefault(option.NODES), "--"}, after...)...)
 	}
 	return err
 }
@@ -145,8 +147,8 @@ func (c *call) stop() error {
 // leave is removed next. An etcd leader would try for seconds to hand over to nodes that have ended.
 // A user's own server may have more to clean up.
 func (c *call) disposable() bool {
-	suffix, _ := c.explicit(fresh)
-	return suffix != "" && c.value("NODES") == "" && c.uses == nil && c.fields["left"] == nil
+	suffix := c.line().Text(fresh)
+	return suffix != "" && !c.options.Has(option.NODES) && c.uses == nil && c.fields["left"] == nil
 }
 
 // stopAll ignores NODES.
@@ -178,28 +180,23 @@ func (c *call) logsBeside() error {
 	if name := c.word("beside"); name != "" {
 		c.printf("%s:\n", name)
 	}
-	return c.beside(c.aside(), "logs", c.flags("n", "N")...)
+	return c.beside(c.aside(), "logs", c.options.Args(option.N)...)
 }
 
 func (c *call) logs() error {
-	if c.value("NODES") == "" {
+	if !c.options.Has(option.NODES) {
 		if err := c.logsBeside(); err != nil {
 			return err
 		}
 	}
-	return c.nodes(c.Streams, "logs", c.flags("n", "N")...)
+	return c.nodes(c.Streams, "logs", c.options.Args(option.N)...)
 }
 
 func (c *call) status() error {
-	asJSON, err := c.on("JSON")
-	foreign, err2 := c.on("FOREIGN")
-	if err = cmp.Or(err, err2); err != nil {
-		return err
-	}
-	if asJSON || c.Result != nil {
+	if c.options.On(option.JSON) || c.Result != nil {
 		return c.answer("status", "-json")
 	}
-	if !foreign && !c.existing() {
+	if !c.options.On(option.FOREIGN) && !c.existing() {
 		if err := c.pushTo(c.quiet(), "all", c.Bin("fleet")); err != nil {
 			return err
 		}

@@ -16,10 +16,7 @@ func comparisonStep(x *option.Comparison) step {
 }
 
 func (c *call) compare(x *option.Comparison) error {
-	flags, err := x.Args(c.value)
-	if err != nil {
-		return UsageError{err}
-	}
+	flags := c.options.Flags()
 	if err := c.checkLogin(); err != nil {
 		return err
 	}
@@ -45,9 +42,9 @@ func (c *call) compare(x *option.Comparison) error {
 		}
 	}
 	if x.Scope != option.FreshClusters {
-		return c.plan(x.Verb, flags, ofPoint...)
+		return c.plan(x.Verb, flags, option.PerRun()...)
 	}
-	knobs, err := c.runKnobs("OUT")
+	knobs, err := c.runKnobs(option.OUT)
 	if err != nil {
 		return err
 	}
@@ -57,8 +54,8 @@ func (c *call) compare(x *option.Comparison) error {
 		}
 	}
 	// A variant that is given as flags adds them to these.
-	if _, given := c.explicit("SERVER_FLAGS"); !given && c.value("SERVER_FLAGS") != "" {
-		knobs = append(knobs, "SERVER_FLAGS="+c.value("SERVER_FLAGS"))
+	if !c.options.Given(option.SERVER_FLAGS) && c.options.Has(option.SERVER_FLAGS) {
+		knobs = append(knobs, "SERVER_FLAGS="+c.options.Text(option.SERVER_FLAGS))
 	}
 	return c.engine("sweep", []string{x.Verb}, flags, knobs)
 }

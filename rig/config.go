@@ -33,15 +33,15 @@ func (d *description) hasConfig() bool { return strings.Contains(d.word("server"
 // configFile finds SERVER_CONFIG. A relative path counts from where it was written, and if it is
 // not there from the product's folder, which has the samples.
 func (c *call) configFile() string {
-	v, _ := option.Var{Name: option.ServerConfig, Value: strings.TrimSpace(c.word("config"))}.For(c.Name)
+	v, _ := option.Var{Name: option.SERVER_CONFIG.String(), Value: strings.TrimSpace(c.word("config"))}.For(c.Name)
 	if v.Value == "" || filepath.IsAbs(v.Value) {
 		return v.Value
 	}
-	from := c.Folder
-	file, _, _ := option.Product{Name: c.Name, Uses: c.uses}.ReadEnv(c.EnvFiles()...) // make has reported a bad file
-	if _, set := c.values[v.Name]; !set {
-		from = option.Workdir()
-	} else if slices.ContainsFunc(file, func(x option.Var) bool { x, _ = x.For(c.Name); return x == v }) {
+	from := option.Workdir()
+	switch c.options.Get(option.SERVER_CONFIG).Origin.Source {
+	case option.ProductMakefile:
+		from = c.Folder
+	case option.EnvFile:
 		from = c.Root
 	}
 	if !exists(filepath.Join(from, v.Value)) && exists(filepath.Join(c.Folder, v.Value)) {

@@ -67,21 +67,12 @@ func (c *call) setup() (*launch.Setup, error) {
 }
 
 func (c *call) checkConfigUsed() error {
-	file, named := c.word("config"), slices.Index(c.uses, option.ServerConfig)
-	ownUse := strings.Contains(c.word("server"), file) || slices.Contains(c.uses[named+1:], option.ServerConfig)
+	file, named := c.word("config"), slices.Index(c.uses, option.SERVER_CONFIG.String())
+	ownUse := strings.Contains(c.word("server"), file) || slices.Contains(c.uses[named+1:], option.SERVER_CONFIG.String())
 	if file == "" || named < 0 || c.hasConfig() || ownUse && !c.unmodified() {
 		return nil
 	}
 	return usagef("%s sets SERVER_CONFIG, but its servers do not get the file: pass {config} in SERVER_CMD", c.Name)
-}
-
-// userSets reports whether the command line, .env or the environment sets a variable for this product.
-func (c *call) userSets(name string) bool {
-	file, _, _ := option.Product{Name: c.Name, Uses: c.uses}.ReadEnv(c.EnvFiles()...) // make has reported a bad file
-	return slices.ContainsFunc(slices.Concat(c.vars, file, []option.Var{{Name: name, Value: os.Getenv(name)}}), func(v option.Var) bool {
-		v, applies := v.For(c.Name)
-		return applies && v.Name == name && v.Value != ""
-	})
 }
 
 func (c *call) declareElections(s *launch.Setup) error {
@@ -90,7 +81,7 @@ func (c *call) declareElections(s *launch.Setup) error {
 		if err != nil || d <= 0 || strings.Trim(text, "0123456789.") == "" {
 			return usagef("SERVER_ELECTION_TIMEOUT=%s: expected the servers' election timeout with its unit, such as 1s or 500ms", text)
 		}
-		if s.File == "" || !c.userSets(option.ServerConfig) || c.userSets("SERVER_ELECTION_TIMEOUT") {
+		if s.File == "" || !c.byUser().Has(option.SERVER_CONFIG) || c.byUser().Has(option.Named("SERVER_ELECTION_TIMEOUT")) {
 			s.Settings[record.ElectionTimeout] = d.String()
 		} else if c.Stderr != nil {
 			fmt.Fprintln(c.Stderr, "warning: the election timeout of", c.Name, "is unknown with another SERVER_CONFIG: also give SERVER_ELECTION_TIMEOUT")
@@ -138,7 +129,7 @@ func (c *call) commandSettings() map[string]string {
 	}
 	text = regexp.MustCompile(`\b`+regexp.QuoteMeta(c.word("declared-port"))+`\b`).ReplaceAllString(text, "")
 	settings := map[string]string{"command-hash": hashOf(text)}
-	if flags := c.value(option.ServerFlags); flags != "" && !secret.Possible(flags) && !c.ignores(option.ServerFlags) {
+	if flags := c.options.Text(option.SERVER_FLAGS); flags != "" && !secret.Possible(flags) && !c.ignores(option.SERVER_FLAGS.String()) {
 		settings["flags"] = flags
 	}
 	return settings
@@ -151,7 +142,7 @@ func (c *call) programHash() string {
 	if program := c.word("declared-program"); strings.Contains(c.word("server"), program) && !slices.Contains(files, program) {
 		files = append(files, program)
 	}
-	if _, server := splitCommand(c.fields["server"]); len(files) == 0 && len(server) > 0 && !strings.EqualFold(c.value("TRANSPORT"), "ssh") {
+	if _, server := splitCommand(c.fields["server"]); len(files) == 0 && len(server) > 0 && !c.overSSH() {
 		if file, err := exec.LookPath(server[0]); err == nil {
 			files = []string{file}
 		}

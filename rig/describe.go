@@ -16,9 +16,9 @@ import (
 type description struct {
 	// fields are lists of words, named as in the rig-describe recipe of common.mk.
 	fields map[string][]string
-	// values are the options that the Makefile or .env sets.
-	values map[string]string
-	rules  map[string]rule
+	// settings are the options of all sources but the command line, as they were when make ran.
+	settings option.Set
+	rules    map[string]rule
 	// defaultDurable is the durability that was chosen for lack of DURABLE, if any.
 	defaultDurable string
 	// err is why there are no fields. The Makefile then handles all commands itself.
@@ -40,8 +40,8 @@ func (p *Product) askMakefile(ctx context.Context) (*description, error) {
 	}
 	vars := slices.DeleteFunc(slices.Clone(p.vars), func(v option.Var) bool {
 		o := option.Lookup(v.Name)
-		perCall := o != nil && o.Group.PerCall || strings.HasPrefix(v.Name, "RAFTRIG_") || v.Name == "KINDS"
-		return perCall && !slices.Contains(p.uses, v.Name) && v.String() != "CLUSTER=1" // which may be UNSUPPORTED
+		perCall := o != nil && o.Group.PerCall || strings.HasPrefix(v.Name, "RAFTRIG_") || v.Name == option.KINDS.String()
+		return perCall && !slices.Contains(p.uses, v.Name) && v.String() != option.CLUSTER.Is(1) // which may be UNSUPPORTED
 	})
 	args := assignments(vars)
 	slices.Sort(args)
@@ -56,12 +56,13 @@ func (p *Product) askMakefile(ctx context.Context) (*description, error) {
 		return nil, err
 	}
 	args = append(args, "-p", "-r", "rig-describe", "RAFTRIG_ROOT="+root, "RAFTRIG_NAMES="+strings.Join(option.Names(), " "))
-	env := []string{"LC_ALL=C"}
-	if flags := os.Getenv(option.ServerFlags); flags != "" {
-		env = append(env, option.ServerFlags+"="+option.FlagsOf(p.Name, flags))
-	}
-	if _, applies := (option.Var{Name: option.ServerConfig, Value: os.Getenv(option.ServerConfig)}).For(p.Name); !applies {
-		args = append(args, "--eval=undefine "+option.ServerConfig) // another product's file must not replace the Makefile's
+	stored, env := p.stored(), []string{"LC_ALL=C"}
+	for _, v := range stored.Written(option.Environment) { // make gets only this product's part
+		if own, applies := v.For(p.Name); !applies {
+			args = append(args, "--eval=undefine "+v.Name)
+		} else if own != v {
+			env = append(env, own.String())
+		}
 	}
 	out, err := output(ctx, command{argv: makeArgs(p.Folder, args...), dir: p.Root, env: env})
 	if ctx.Err() != nil {
@@ -72,6 +73,7 @@ func (p *Product) askMakefile(ctx context.Context) (*description, error) {
 	if err != nil || d.word("product") == "" {
 		d = &description{err: err}
 	}
+	d.settings = stored.Add(option.ProductMakefile, option.ParseVars(d.fields["value"])...)
 	p.cache.descriptions[key] = d
 	return d, nil
 }
@@ -93,16 +95,12 @@ var (
 // parseDescription reads the output of make -p rig-describe: pairs of field and word, each
 // ended by NUL, within make's database.
 func parseDescription(out string) *description {
-	d := &description{fields: map[string][]string{}, values: map[string]string{}, rules: map[string]rule{}}
+	d := &description{fields: map[string][]string{}, rules: map[string]rule{}}
 	parts := strings.Split(out, "\x00")
 	for i := 1; i+2 < len(parts); i += 2 {
 		d.fields[parts[i]] = append(d.fields[parts[i]], parts[i+1])
 	}
 	d.prependEnvironment()
-	for _, s := range d.fields["value"] {
-		v, _ := option.ParseVar(s)
-		d.values[v.Name] = v.Value
-	}
 	_, files, _ := strings.Cut(parts[len(parts)-1], "\n# Files\n")
 	target := ""
 	for line := range strings.SplitSeq(files, "\n") {
@@ -179,7 +177,7 @@ func readMakefile(folder string) (name string, uses []string, err error) {
 	_, texts := ownMakefiles(folder)
 	uses = variableRE.FindAllString(commentRE.ReplaceAllString(strings.Join(texts, "\n"), "$1"), -1)
 	if slices.Contains(uses, "HTTP_WRITE") { // http.mk reads these
-		uses = append(uses, "ENDPOINTS", "PORT", "HTTP_CONNECTIONS")
+		uses = append(uses, option.ENDPOINTS.String(), option.PORT.String(), "HTTP_CONNECTIONS")
 	}
 	return name, uses, nil
 }

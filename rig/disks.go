@@ -10,6 +10,7 @@ import (
 
 	"raftrig/fault"
 	"raftrig/internal/emulation/outage"
+	"raftrig/internal/option"
 )
 
 // faultDisks returns the flags of fleet alone, and the default of DURABLE, that FAULTS requires.
@@ -19,7 +20,7 @@ func (c *call) faultDisks() (flags []string, durable string, err error) {
 		if script.Has(kind) && c.movesData() {
 			return nil, "", usagef("FAULTS: %s requires a log on the temporary disks of local nodes: remove the servers' own data directory or configuration file", kind)
 		}
-		if script.Has(kind) && (c.value("DATA_DIR") != "" || c.value("DURABLE") == "memory") {
+		if script.Has(kind) && (c.options.Has(option.DATA_DIR) || c.options.Text(option.DURABLE) == "memory") {
 			return nil, "", usagef("FAULTS: %s requires a log on the temporary disks of local nodes: remove DATA_DIR and DURABLE=memory", kind)
 		}
 	}
@@ -27,7 +28,7 @@ func (c *call) faultDisks() (flags []string, durable string, err error) {
 		return []string{"-power-disks"}, "synced", nil
 	}
 	// Otherwise a single node keeps the host's disk, whose syncs are real.
-	if c.searches() || c.value("FAIL_ON") != "" {
+	if c.searches() || c.options.Has(option.FAIL_ON) {
 		flags = []string{"-single"}
 	}
 	return flags, "written", nil

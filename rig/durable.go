@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"raftrig/internal/catalog"
+	"raftrig/internal/option"
 	"raftrig/record"
 )
 
@@ -19,14 +20,12 @@ func (p *Product) builtIn() bool { return catalog.Find(p.Name).Class != "" }
 // described with the first durability that it offers.
 func (p *Product) describe(ctx context.Context) (*description, error) {
 	d, err := p.askMakefile(ctx)
-	if err == nil {
-		(&call{Product: p, description: d, ctx: ctx}).learnSecretsOnce()
+	if err != nil {
+		return nil, err
 	}
-	if err != nil || p.builtIn() || d.word("durabilities")+d.word("unsupported") == "" {
-		return d, err
-	}
-	c := &call{Product: p, description: d, ctx: ctx}
-	if c.value("DURABLE") != "" {
+	c := &call{Product: p, description: d, ctx: ctx, options: p.optionsWith(d)}
+	c.learnSecretsOnce()
+	if p.builtIn() || d.word("durabilities")+d.word("unsupported") == "" || c.options.Has(option.DURABLE) {
 		return d, nil
 	}
 	for _, durable := range c.candidates() {
@@ -61,12 +60,12 @@ func (c *call) describeWith(durable string) *description {
 }
 
 // durable returns the durability that new nodes get, or "" if nothing selects one.
-func (c *call) durable() string { return cmp.Or(strings.ToLower(c.value("DURABLE")), c.defaultDurable) }
+func (c *call) durable() string { return cmp.Or(c.options.Text(option.DURABLE), c.defaultDurable) }
 
 // offered returns the values that DURABLE may have. A built-in product explains its exceptions
 // when it starts.
 func (c *call) offered() []string {
-	if c.fields == nil || !c.Takes(c.ctx, "DURABLE") {
+	if c.fields == nil || !c.Takes(c.ctx, option.DURABLE.String()) {
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(c.candidates()), func(durable string) bool {
@@ -82,7 +81,7 @@ func (p *Product) Durabilities(ctx context.Context) []string {
 		return nil
 	}
 	offered := c.offered()
-	if offered != nil && c.value("DURABLE") != "" {
+	if offered != nil && c.options.Has(option.DURABLE) {
 		return []string{c.durable()}
 	}
 	return offered
@@ -93,7 +92,7 @@ func (p *Product) Durabilities(ctx context.Context) []string {
 func (c *call) faultDurability(preferred string) string {
 	offered := c.offered()
 	varies := c.searches() && slices.Contains(offered, record.Written) && slices.Contains(offered, record.Synced)
-	if c.value("DURABLE") != "" || varies {
+	if c.options.Has(option.DURABLE) || varies {
 		return ""
 	}
 	for _, durable := range []string{preferred, record.Synced, record.Written, record.Memory} {
@@ -109,7 +108,7 @@ func (c *call) checkDurability() error {
 	if c.word("needs-durabilities") != "" && c.fields["durabilities"] == nil {
 		return usagef("%s/Makefile: DURABILITIES must say what the server does before it acknowledges a write: set it to synced (fsync), written (no fsync) or memory", c.Folder)
 	}
-	if c.value("DURABLE") == "" || c.word("unsupported") == "" && slices.Contains(c.candidates(), c.durable()) {
+	if !c.options.Has(option.DURABLE) || c.word("unsupported") == "" && slices.Contains(c.candidates(), c.durable()) {
 		return nil
 	}
 	offered := c.offered()

@@ -2,7 +2,8 @@ package rig
 
 import (
 	"slices"
-	"strings"
+
+	"raftrig/internal/option"
 )
 
 // diagnose has the client watch the cluster. FOREIGN, RATE and SIZE in .env or the environment are
@@ -12,22 +13,16 @@ func (c *call) diagnose() error {
 	if c.recalls() {
 		return c.recall()
 	}
-	foreign, err := c.on("FOREIGN")
+	foreign := c.options.On(option.FOREIGN)
+	if anywhere := c.options.From(); anywhere.On(option.FOREIGN) && !foreign {
+		return usagef("FOREIGN is set in %s, but diagnose adds a load only with FOREIGN=1 on its command line: add that, or FOREIGN=0 to only watch", anywhere.Get(option.FOREIGN).Origin)
+	}
+	c, err := c.withToolVariables(foreign)
 	if err != nil {
 		return err
 	}
-	if _, given := c.explicit("FOREIGN"); foreign && !given {
-		return usagef("FOREIGN is set in .env or the environment, but diagnose adds a load only with FOREIGN=1 on its command line: add that, or FOREIGN=0 to only watch")
-	}
-	if c, err = c.withToolVariables(foreign); err != nil {
-		return err
-	}
-	args := slices.Concat([]string{"diagnose"}, c.fields["cluster-flags"], []string{"-machines", "{machines}"}, c.flags("measure", "MEASURE"), c.IfJSON(resultFlag))
-	for _, name := range []string{"RATE", "SIZE"} {
-		if value, _ := c.explicit(name); value != "" {
-			args = append(args, "-"+strings.ToLower(name), value)
-		}
-	}
+	args := slices.Concat([]string{"diagnose"}, c.fields["cluster-flags"], []string{"-machines", "{machines}"}, c.options.Args(option.MEASURE), c.IfJSON(resultFlag))
+	args = append(args, c.options.Args(option.RATE, option.SIZE)...)
 	if !foreign {
 		return c.onClient(nil, args)
 	}
@@ -36,14 +31,7 @@ func (c *call) diagnose() error {
 
 // cleanup has the client remove what runs have written.
 func (c *call) cleanup() error {
-	foreign, err := c.on("FOREIGN")
-	if err != nil {
-		return err
-	}
-	if foreign {
-		return c.query("cleanup", "-foreign")
-	}
-	return c.query("cleanup")
+	return c.query("cleanup", c.options.Args(option.FOREIGN)...)
 }
 
 // adopt prepares an existing cluster for a plan, which asks for a leader before its first run.
@@ -51,10 +39,8 @@ func (c *call) adopt() error {
 	if !c.existing() {
 		return nil
 	}
-	switch foreign, err := c.on("FOREIGN"); {
-	case err != nil:
-		return err
-	case !foreign:
+	switch {
+	case !c.options.On(option.FOREIGN):
 		return usagef("ENDPOINTS names an existing cluster: FOREIGN=1 allows the runs to write there")
 	case c.word("form") == "":
 		return nil

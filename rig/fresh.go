@@ -9,10 +9,12 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"raftrig/internal/option"
 )
 
 // fresh is set to a suffix for the data folders of a cluster that Fresh has started.
-const fresh = "RAFTRIG_FRESH"
+var fresh = option.Named("RAFTRIG_FRESH")
 
 // Fresh starts a cluster on empty data of its own, calls use with it, and then stops it
 // and removes that data, whatever happens: also if this process is killed or loses its
@@ -39,7 +41,7 @@ func (p *Product) freshInTurn(ctx context.Context, s Streams, t *turn, use func(
 			}
 			defer t.close()
 		}
-		if p, err = p.With(fresh + "=.fresh-" + strings.ToLower(rand.Text()[:10])); err != nil {
+		if p, err = p.With(fresh.Is(".fresh-" + strings.ToLower(rand.Text()[:10]))); err != nil {
 			return err
 		}
 		if p.held, err = p.leaseFresh(ctx, s, t); err != nil {
@@ -148,7 +150,7 @@ func (c *call) managedData() string {
 	if !c.unmodified() || !config.uses("data") && !strings.Contains(server, "{data}") && !c.dataRE().MatchString(server) {
 		return ""
 	}
-	suffix, _ := c.explicit(fresh)
+	suffix := c.line().Text(fresh)
 	return cmp.Or(c.word("config-data"), c.word("data")+suffix)
 }
 
@@ -156,7 +158,7 @@ func (c *call) managedData() string {
 // the new folders. A server whose data is in {dir} itself gets a subfolder, unless a
 // hook may have prepared {dir} for it.
 func (c *call) freshCommand() (server, folders []string) {
-	suffix, _ := c.explicit(fresh)
+	suffix := c.line().Text(fresh)
 	server = slices.Clone(c.fields["server"])
 	if data := c.managedData(); suffix != "" && strings.HasSuffix(data, suffix) {
 		for i, word := range server {
@@ -189,8 +191,8 @@ func (c *call) prepareData() ([]string, error) {
 	server, folders := c.freshCommand()
 	data := c.word("data")
 	managed := strings.HasPrefix(c.managedData(), data)
-	if c.value("DATA_DIR") != "" && (managed || cmp.Or(c.durable(), "memory") != "memory") {
-		suffix, _ := c.explicit(fresh)
+	if c.options.Has(option.DATA_DIR) && (managed || cmp.Or(c.durable(), "memory") != "memory") {
+		suffix := c.line().Text(fresh)
 		line := data + suffix
 		if suffix == "" && !c.lists(data) {
 			line = ifMarked + data

@@ -17,7 +17,7 @@ func (c *call) checkConformance() error {
 	switch described := c.describesHTTP(); {
 	case !described && !c.common():
 		return errNotCommon
-	case described && c.value("RULES") != "":
+	case described && c.options.Has(option.RULES):
 		return usagef("RULES applies to the common front end only: omit it")
 	case described && c.existing():
 		return usagef("conformance writes, so it tests only a cluster that up has started: omit ENDPOINTS")
@@ -31,7 +31,7 @@ func (c *call) conformance() error {
 	if err := c.checkConformance(); err != nil {
 		return err
 	}
-	return c.onClient(nil, slices.Concat([]string{"conformance", "-hosts", "{peers}"}, c.flags("rules", "RULES"), c.IfJSON(resultFlag), c.fields["client-flags"]))
+	return c.onClient(nil, slices.Concat([]string{"conformance", "-hosts", "{peers}"}, c.options.Args(option.RULES), c.IfJSON(resultFlag), c.fields["client-flags"]))
 }
 
 // connecting commands use the running cluster's client port.
@@ -46,7 +46,7 @@ func (c *call) frontendMarker() string {
 // It precedes the command, which may replace this process.
 func (c *call) trackFrontend(command string) error {
 	marker := c.frontendMarker()
-	starts, whole := command == "start" || command == "up", c.value("NODES") == ""
+	starts, whole := command == "start" || command == "up", !c.options.Has(option.NODES)
 	switch {
 	case starts && c.common():
 		if err := os.MkdirAll(filepath.Dir(marker), 0o755); err != nil {

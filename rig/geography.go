@@ -20,14 +20,14 @@ func (p *Product) SupportsGeography(ctx context.Context) error {
 	if err != nil || c.fields == nil { // the client refuses them then
 		return err
 	}
-	if v := c.value("WORKLOAD"); strings.EqualFold(v, workload.Kubernetes) && !option.Lookup("WORKLOAD").ForValue(v).Of(p.Name) && !slices.Contains(p.uses, "WORKLOAD") {
+	if v := c.options.Text(option.WORKLOAD); strings.EqualFold(v, workload.Kubernetes) && !option.WORKLOAD.Row().ForValue(v).Of(p.Name) && !slices.Contains(p.uses, option.WORKLOAD.String()) {
 		return UsageError{UnsupportedError{p.Name, "it has no Kubernetes workload: omit WORKLOAD"}}
 	}
 	if c.wantsNonVoters() && c.word("no-learners")+c.word("fixed-members") != "" {
 		return UsageError{UnsupportedError{p.Name, "it has no non-voting members: omit NON_VOTERS"}}
 	}
-	from, served := strings.ToLower(c.value("READ_FROM")), c.fields["follower-reads"]
-	level := strings.ToLower(cmp.Or(c.value("CONSISTENCY"), c.word("default-reads"), "linearizable"))
+	from, served := strings.ToLower(c.options.Text(option.READ_FROM)), c.fields["follower-reads"]
+	level := strings.ToLower(cmp.Or(c.options.Text(option.CONSISTENCY), c.word("default-reads"), "linearizable"))
 	why := ""
 	switch {
 	case from != "nearest" && from != "all" || slices.Contains(served, level):
@@ -42,13 +42,13 @@ func (p *Product) SupportsGeography(ctx context.Context) error {
 	return UsageError{UnsupportedError{p.Name, why}}
 }
 
-func (c *call) wantsNonVoters() bool { return strings.Trim(c.value("NON_VOTERS"), "0") != "" }
+func (c *call) wantsNonVoters() bool { return c.options.Int(option.NON_VOTERS) != 0 }
 
 // withNonVoters calls form, which leaves the voters as a cluster, and then adds the non-voters
 // that it lacks. If that fails, it stops the nodes.
 func (c *call) withNonVoters(form func(Streams) error) error {
 	dir := filepath.Join(c.Root, "run", c.Name)
-	if kept, _, _ := fleet.NonVotersOf(dir); kept == 0 && !c.wantsNonVoters() || cmp.Or(c.value("NODES"), "all") != "all" {
+	if kept, _, _ := fleet.NonVotersOf(dir); kept == 0 && !c.wantsNonVoters() || c.options.OrDefault(option.NODES) != "all" {
 		return form(c.Streams)
 	}
 	rest := *c

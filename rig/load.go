@@ -1,23 +1,21 @@
 package rig
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
 	"raftrig/fault"
+	"raftrig/internal/option"
 )
 
 func (c *call) client() error {
 	knobs, err := c.knobs()
-	asJSON, err2 := c.on("JSON")
-	details, err3 := c.on("DETAILS")
-	untimed, err4 := c.on("UNTIMED")
-	if err = cmp.Or(err, err2, err3, err4); err != nil {
+	if err != nil {
 		return err
 	}
+	asJSON := c.options.On(option.JSON)
 	var files []string
-	if script, ok := strings.CutPrefix(c.value("FAULTS"), "@"); ok {
+	if script, ok := strings.CutPrefix(c.options.Text(option.FAULTS), "@"); ok {
 		files = append(files, script)
 	}
 	pushing := c.aside()
@@ -28,31 +26,32 @@ func (c *call) client() error {
 		return err
 	}
 	_ = c.current() // it only warns: a single run may well be of the old build
-	if c.value("REPEATS") != "" {
-		flags := c.flags("repeats", "REPEATS")
+	if c.options.Has(option.REPEATS) {
+		flags := c.options.Flags()
 		if asJSON && c.Result == nil {
 			flags = append(flags, "-json")
 		}
-		return c.plan("repeat", flags, "OUT")
+		return c.plan("repeat", flags, option.OUT)
 	}
 	args := slices.Concat(c.fields["cluster-flags"], c.fields["window-flags"], []string{"-machines", "{machines}", "-clients", "{clients}"})
 	if asJSON {
 		args = append(args, "-json")
 	}
-	if untimed && c.value("FAULTS") != "" {
+	if c.options.On(option.UNTIMED) && c.options.Has(option.FAULTS) {
 		args = append(args, "-untimed")
 	}
-	if details {
+	if c.options.On(option.DETAILS) {
 		args = append(args, "-full-summary")
 	}
-	if durable := c.value("DURABLE"); durable != "" {
-		args = append(args, "-want-durable", strings.ToLower(durable))
+	args = append(args, c.options.Args(option.DURABLE)...)
+	pull := []string{"-pull", c.out()}
+	if prefix := c.options.Text(option.HDR_OUT); prefix != "" {
+		pull = append(pull, "-pull", prefix)
 	}
-	pull := append([]string{"-pull", c.out()}, c.flags("pull", "HDR_OUT")...)
-	if c.value(fresh) != "" {
+	if c.options.Has(fresh) {
 		pull = append(pull, "-leased")
 	}
-	return c.onClient(pull, slices.Concat(args, c.IfJSON(resultFlag), strings.Fields(c.value("FLAGS")), knobs))
+	return c.onClient(pull, slices.Concat(args, c.IfJSON(resultFlag), strings.Fields(c.options.Text(option.FLAGS)), knobs))
 }
 
 // current fails if a node runs a program that has been rebuilt since its start.
@@ -64,15 +63,15 @@ func (c *call) current() error {
 }
 
 func (c *call) verify() error {
-	args := append([]string{"-uptime", "{uptime}", "-out", c.out()}, c.flags("record", "RECORD")...)
-	if v := c.value("INSPECT"); v != "" {
+	args := append([]string{"-uptime", "{uptime}", "-out", c.out()}, c.options.Args(option.RECORD)...)
+	if v := c.options.Text(option.INSPECT); v != "" {
 		args = append(args, "-inspect="+v)
 	}
 	return c.answer("verify", args...)
 }
 
 func (c *call) lacks() error {
-	kinds := strings.Fields(c.value("KINDS"))
+	kinds := strings.Fields(c.options.Text(option.KINDS))
 	if i := slices.Index(kinds, string(fault.Transfer)); i >= 0 { // no host takes part in it
 		if kinds = slices.Delete(kinds, i, i+1); c.word("no-transfer") != "" {
 			c.printf("%s: a product that can transfer its leadership\n", fault.Transfer)

@@ -10,11 +10,11 @@ import (
 // checkLogin refuses a login in ENDPOINTS or in place of LOGIN's file, before a plan retries it
 // or a message quotes it.
 func (c *call) checkLogin() error {
-	if !option.Lookup("LOGIN").Of(c.Name) {
+	if !option.LOGIN.Row().Of(c.Name) {
 		return nil
 	}
-	err := secret.CheckEndpoints(c.value("ENDPOINTS"))
-	if file, _ := option.Lookup("LOGIN").Parse(c.value("LOGIN")); file != "" {
+	err := secret.CheckEndpoints(c.options.Text(option.ENDPOINTS))
+	if file := c.options.Text(option.LOGIN); file != "" {
 		err = cmp.Or(err, secret.CheckLogin(c.fromRoot(file)))
 	}
 	if err != nil {

@@ -1,11 +1,11 @@
 package rig
 
 import (
-	"fmt"
 	"path/filepath"
 	"strings"
 
 	"raftrig/fault"
+	"raftrig/internal/option"
 )
 
 // changesMembers returns an error if the product's members are known to be static.
@@ -21,7 +21,7 @@ func (c *call) forbidsReturn() bool { return c.word("no-return")+c.word("fixed-m
 
 // script returns the steps of FAULTS. The client reports a script that is malformed.
 func (c *call) script() fault.Script {
-	text := c.value("FAULTS")
+	text := c.options.Text(option.FAULTS)
 	if file, ok := strings.CutPrefix(text, "@"); ok && !filepath.IsAbs(file) && !strings.HasPrefix(file, "~/") {
 		text = "@" + filepath.Join(c.Root, file)
 	}
@@ -38,12 +38,8 @@ func (c *call) withSpares() (*call, error) {
 	if script.Has(fault.Return) && c.word("no-return") != "" {
 		return nil, usagef("%s does not allow a removed node to start again: remove the return step", c.Name)
 	}
-	if err := c.changesMembers(); err != nil || c.value("SPARES") != "" {
+	if err := c.changesMembers(); err != nil || c.options.Has(option.SPARES) {
 		return c, err
 	}
-	p, err := c.With(fmt.Sprint("SPARES=", script.Spares()))
-	if err != nil {
-		return nil, err
-	}
-	return p.call(c.ctx, c.Streams)
+	return c.with(option.SPARES.Is(script.Spares()))
 }

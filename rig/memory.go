@@ -16,7 +16,7 @@ import (
 // what to do, or returns "". It does not check hosts that are reached over ssh.
 func (p *Product) LacksMemory(ctx context.Context) string {
 	c, err := p.call(ctx, Streams{})
-	if err != nil || strings.EqualFold(c.value("TRANSPORT"), "ssh") || c.lacksMemory(fleet.MaxNodes) == "" {
+	if err != nil || c.overSSH() || c.lacksMemory(fleet.MaxNodes) == "" {
 		return ""
 	}
 	nodes, _ := c.processes()                // none before fleet is built

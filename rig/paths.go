@@ -5,11 +5,11 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
 	"syscall"
 
 	"golang.org/x/sys/unix"
 
+	"raftrig/internal/option"
 	"raftrig/internal/system/owned"
 	"raftrig/record"
 )
@@ -19,10 +19,10 @@ func readsRecord(command string) bool { return command == "verify" || command ==
 // checkPaths refuses a record that is missing, and a folder that cannot take a run's files.
 // The files of a client that is reached over ssh are on its host, and are not checked.
 func (c *call) checkPaths(command string) error {
-	if strings.EqualFold(c.value("TRANSPORT"), "ssh") {
+	if c.overSSH() {
 		return nil
 	}
-	if file := c.value("RECORD"); file != "" && readsRecord(command) {
+	if file := c.options.Text(option.RECORD); file != "" && readsRecord(command) {
 		if _, err := record.Read(c.fromRoot(file)); errors.Is(err, fs.ErrNotExist) {
 			return usagef("RECORD=%s: no such file: name a run's record, or omit it to use the latest", file)
 		}
@@ -33,7 +33,7 @@ func (c *call) checkPaths(command string) error {
 	if err := writable(c.fromRoot(c.out())); err != nil {
 		return usagef("OUT=%s: %v: name a folder that you can write to", c.out(), err)
 	}
-	if prefix := c.value("HDR_OUT"); prefix != "" {
+	if prefix := c.options.Text(option.HDR_OUT); prefix != "" {
 		if err := writable(c.fromRoot(filepath.Dir(prefix))); err != nil {
 			return usagef("HDR_OUT=%s: %v: name a file in a folder that you can write to", prefix, err)
 		}

@@ -3,24 +3,23 @@ package rig
 import (
 	"cmp"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"raftrig/fault"
+	"raftrig/internal/option"
 	"raftrig/internal/text/cell"
 	"raftrig/internal/text/textfile"
 	"raftrig/internal/text/typed"
 	"raftrig/record"
 )
 
-// ofPoint are the knobs that a plan sets for each of its runs.
-var ofPoint = []string{"MODE", "RATE", "THREADS", "OUT", "HDR_OUT", "SEED"}
-
 // tool builds a program of bin/ that this command needs.
 func (c *call) tool(name string) error {
 	_, err := c.once("bin/"+name, func() (string, error) {
-		if c.value(builtEnv) == c.Folder && exists(c.Bin(name)) {
+		if os.Getenv(builtEnv) == c.Folder && exists(c.Bin(name)) {
 			return "", nil
 		}
 		return "", Workspace{c.Root, cmp.Or(c.installation(), c.word("rig"))}.Build(c.ctx, c.Streams, name)
@@ -45,20 +44,20 @@ func (c *call) engine(program string, verb, flags, knobs []string) error {
 }
 
 func (c *call) engineFlags() []string {
-	return append([]string{"-product", c.Name, "-folder", c.Folder, "-out", c.out()}, c.flags("pause", "PAUSE", "settle", "SETTLE")...)
+	return []string{"-product", c.Name, "-folder", c.Folder, "-out", c.out()}
 }
 
 // runKnobs are the knobs and FLAGS, which go to every run of a plan.
-func (c *call) runKnobs(except ...string) ([]string, error) {
+func (c *call) runKnobs(except ...option.Key) ([]string, error) {
 	knobs, err := c.knobs(except...)
-	if flags := c.value("FLAGS"); flags != "" {
+	if flags := c.options.Text(option.FLAGS); flags != "" {
 		knobs = append(knobs, "FLAGS="+flags)
 	}
 	return knobs, err
 }
 
 // plan runs a verb of bin/sweep.
-func (c *call) plan(verb string, flags []string, except ...string) error {
+func (c *call) plan(verb string, flags []string, except ...option.Key) error {
 	knobs, err := c.runKnobs(except...)
 	if err != nil {
 		return err
@@ -66,23 +65,16 @@ func (c *call) plan(verb string, flags []string, except ...string) error {
 	return c.engine("sweep", []string{verb}, flags, knobs)
 }
 
-// planHere is a plan on the running cluster, which must be of the current build.
-func (c *call) planHere(verb string, pairs ...string) error {
+// checkModes runs agree or stall on the running cluster, which must be of the current build.
+func (c *call) checkModes() error {
 	if err := c.current(); err != nil {
 		return err
 	}
 	if err := c.adopt(); err != nil {
 		return err
 	}
-	return c.plan(verb, c.flags(pairs...), ofPoint...)
+	return c.plan(c.options.Command(), c.options.Flags(), option.PerRun()...)
 }
-
-// modeChecks are the pairs of flag and option of agree and stall.
-var modeChecks = map[string][]string{"agree": {"threads", "THREADS"}, "stall": {"ms", "MS", "rate", "RATE", "threads", "THREADS"}}
-
-func (c *call) agree() error { return c.planHere("agree", modeChecks["agree"]...) }
-
-func (c *call) stall() error { return c.planHere("stall", modeChecks["stall"]...) }
 
 // faultLogSeconds of load are kept in the log, or twice as much, so that a follower
 // that is down for 10 s catches up from the log, and one that is down for 30 s from a
@@ -91,9 +83,9 @@ const faultLogSeconds = 12
 
 // faults runs inject; locally in namespaces of its own, beside whatever runs there.
 func (c *call) faults() error {
-	rate, err := typed.Rate(cmp.Or(c.value("RATE"), "500"))
+	rate, err := typed.Rate(c.options.OrDefault(option.RATE))
 	if err != nil {
-		return usagef("RATE=%s: %v", c.value("RATE"), err)
+		return usagef("RATE=%s: %v", c.options.Text(option.RATE), err)
 	}
 	if err := c.tool("sweep"); err != nil {
 		return err
@@ -111,16 +103,16 @@ func (c *call) faults() error {
 	if err := c.checkDurability(); err != nil {
 		return err
 	}
-	options := c.options()
-	if own := c.word("faults-rate"); own != "" && c.value("RATE") == "" && !c.searches() {
+	options := option.Strings(c.vars)
+	if own := c.word("faults-rate"); own != "" && !c.options.Has(option.RATE) && !c.searches() {
 		if rate, err = c.FaultsRate(c.ctx); err != nil {
 			return err
 		}
 		options = append(options, "RATE="+own)
 	}
 	// Other Makefiles may read it in an included file.
-	snapshots := c.has("SNAPSHOT_EVERY") || c.word("durabilities") == "" || c.Library()
-	if c.value("SNAPSHOT_EVERY") == "" && snapshots && !c.searches() { // a search comes here again for each round
+	snapshots := c.has(option.SNAPSHOT_EVERY) || c.word("durabilities") == "" || c.Library()
+	if !c.options.Has(option.SNAPSHOT_EVERY) && snapshots && !c.searches() { // a search comes here again for each round
 		options = append(options, fmt.Sprintf("SNAPSHOT_EVERY=%d", faultLogSeconds*rate))
 	}
 	if durable = c.faultDurability(durable); durable != "" {
@@ -142,21 +134,15 @@ func (c *call) power() error {
 	if offered := c.offered(); slices.Contains(offered, record.Synced) && !slices.Contains(offered, record.Written) {
 		return UnsupportedError{c.Name, "power requires DURABLE=written as its control: use faults FAULTS=random ONLY=power-off"}
 	}
-	knobs, err := c.runKnobs("OUT", "SEED")
+	knobs, err := c.runKnobs(option.OUT, option.SEED)
 	if err != nil {
 		return err
 	}
-	flags := c.flags("rounds", "ROUNDS", "seed", "SEED")
-	if quick, err := c.on("QUICK"); err != nil {
-		return err
-	} else if quick {
-		flags = append(flags, "-quick")
-	}
-	return c.engine("power", nil, flags, knobs)
+	return c.engine("power", nil, c.options.Flags(), knobs)
 }
 
 func (c *call) timeline() error {
-	file := c.value("RECORD")
+	file := c.options.Text(option.RECORD)
 	if file == "" {
 		out := c.fromRoot(c.out())
 		files, _ := filepath.Glob(filepath.Join(out, "2*.json*"))

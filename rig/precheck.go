@@ -10,17 +10,19 @@ import (
 
 	"raftrig/internal/load/knobs"
 	"raftrig/internal/option"
-	"raftrig/internal/text/typed"
 	"raftrig/internal/workload"
 	"raftrig/record"
 )
 
 // required is the option without which a command cannot run, with an example.
-var required = map[string]option.Var{"signal": {Name: "SIG", Value: "STOP"}, "transfer-leader": {Name: "TO", Value: "2"}}
+var required = map[string]struct {
+	key     option.Key
+	example string
+}{"signal": {option.SIG, "STOP"}, "transfer-leader": {option.TO, "2"}}
 
 // checkable returns the call of a command, or nil if the Makefile decides what it accepts.
 func (p *Product) checkable(ctx context.Context, s Streams, command string) (*call, error) {
-	c, err := p.call(ctx, s)
+	c, err := p.callFor(ctx, s, command)
 	if err != nil || c.fields == nil || c.hooked(command) {
 		return nil, err
 	}
@@ -39,8 +41,8 @@ func (p *Product) Precheck(ctx context.Context, command string) error {
 	switch {
 	case c == nil:
 		return cmp.Or(err, p.checkLines(ctx))
-	case needs && c.value(need.Name) == "":
-		return usagef("%s is missing: %s requires it, as in %s", need.Name, command, need)
+	case needs && !c.options.Has(need.key):
+		return usagef("%s is missing: %s requires it, as in %s", need.key, command, need.key.Is(need.example))
 	case command == "conformance":
 		err = c.checkConformance()
 	}
@@ -54,7 +56,7 @@ func (p *Product) Precheck(ctx context.Context, command string) error {
 	}) {
 		return nil
 	}
-	return PrecheckLoad(command, c.value)
+	return c.located(refusedLoad(c.options, knobs.Check))
 }
 
 // PrecheckCommand returns a usage error if a word is neither a command nor a target of the Makefile.
@@ -75,7 +77,11 @@ func (p *Product) PrecheckCommand(ctx context.Context, name string) error {
 // PrecheckLoad returns the usage error with which every product would refuse a command's runs.
 // value returns its options.
 func PrecheckLoad(command string, value func(name string) string) error {
-	return refusedLoad(command, value, knobs.Check)
+	var given []option.Var
+	for _, name := range option.Names() {
+		given = append(given, option.Var{Name: name, Value: value(name)})
+	}
+	return refusedLoad(option.Set{}.Add(option.CommandLine, given...).For(command), knobs.Check)
 }
 
 func makesRuns(command string) bool {
@@ -84,40 +90,42 @@ func makesRuns(command string) bool {
 
 // refusedLoad checks the client's arguments. Most plans choose their rates themselves, so only
 // what is wrong at a low and at a high rate is refused.
-func refusedLoad(command string, value func(name string) string, check func(args []string) error) error {
+func refusedLoad(options option.Set, check func(args []string) error) error {
+	command := options.Command()
 	if !makesRuns(command) {
 		return nil
 	}
 	x := option.ComparisonNamed(command)
-	searches := option.IsSearch(value("FAULTS"))
+	searches := option.IsSearch(options.Text(option.FAULTS))
 	if searches && command != "faults" && command != "inject" {
 		return usagef("FAULTS=random: %s requires a script: use the command faults for a search", command)
 	}
-	except, loads := ofPoint, [][]string{{"MODE=open", "RATE=1"}, {"MODE=open", "RATE=1000"}, {"MODE=open", "RATE=100000"}}
+	except, loads := option.PerRun(), [][]string{{"MODE=open", "RATE=1"}, {"MODE=open", "RATE=1000"}, {"MODE=open", "RATE=100000"}}
 	if command == "client" || command == "power" || x != nil && x.Scope == option.FreshClusters {
 		except, loads = nil, [][]string{nil}
 	}
-	knobs := slices.DeleteFunc(loadKnobs(value, except), func(knob string) bool {
-		name, _, _ := strings.Cut(knob, "=")
-		return name == "FAULTS" && searches || x != nil && (x.Takes(name) || slices.Contains(x.Refuses, name))
-	})
-	if slo, _ := record.ParseSLO(value("SLO")); except != nil && len(slo.Rates()) > 0 { // the plan checks those against its rates
-		if knobs = slices.DeleteFunc(knobs, func(knob string) bool { return strings.HasPrefix(knob, "SLO=") }); len(slo.Latencies()) > 0 {
-			knobs = append(knobs, "SLO="+slo.Latencies().String())
-		}
+	if searches {
+		options = options.With(option.FAULTS.Is(""))
 	}
+	if slo, _ := record.ParseSLO(options.Text(option.SLO)); except != nil && len(slo.Rates()) > 0 { // the plan checks those against its rates
+		options = options.With(option.SLO.Is(slo.Latencies()))
+	}
+	knobs := slices.DeleteFunc(loadKnobs(options, except), func(knob string) bool {
+		name, _, _ := strings.Cut(knob, "=")
+		return x != nil && (x.Takes(name) || slices.Contains(x.Refuses, name))
+	})
 	var flags []string
-	if untimed, _ := typed.Bool(value("UNTIMED")); untimed && value("FAULTS") != "" && !searches { // it allows a script that only waits
+	if options.On(option.UNTIMED) && options.Has(option.FAULTS) { // it allows a script that only waits
 		flags = []string{"-untimed"}
 	}
 	var err error
 	for _, load := range loads {
-		if err = check(slices.Concat(flags, strings.Fields(value("FLAGS")), knobs, load)); err == nil {
+		if err = check(slices.Concat(flags, strings.Fields(options.Text(option.FLAGS)), knobs, load)); err == nil {
 			break
 		}
 	}
 	if err == nil && (command == "demo" || command == "calm") { // their first run is a closed loop
-		err = check(slices.Concat(strings.Fields(value("FLAGS")), knobs, []string{"MODE=closed"}))
+		err = check(slices.Concat(strings.Fields(options.Text(option.FLAGS)), knobs, []string{"MODE=closed"}))
 	}
 	if err != nil {
 		return UsageError{err}
@@ -126,13 +134,13 @@ func refusedLoad(command string, value func(name string) string, check func(args
 }
 
 // loadKnobs returns the knobs that are set, as far as all clients have them.
-func loadKnobs(value func(name string) string, except []string) (knobs []string) {
+func loadKnobs(options option.Set, except []option.Key) (knobs []string) {
 	for _, o := range option.Load.Options {
-		if v := value(o.Name); v != "" && option.IsKnob(o.Name) && !slices.Contains(except, o.Name) {
+		if v := options.Text(option.Named(o.Name)); v != "" && option.IsKnob(o.Name) && !option.In(o.Name, except...) {
 			knobs = append(knobs, o.Name+"="+v)
 		}
 	}
-	if strings.EqualFold(value("WORKLOAD"), workload.Kubernetes) { // it decides which others are valid
+	if strings.EqualFold(options.Text(option.WORKLOAD), workload.Kubernetes) { // it decides which others are valid
 		knobs = append(knobs, "WORKLOAD="+workload.Kubernetes)
 	}
 	return knobs
@@ -145,44 +153,45 @@ func (p *Product) PlanArguments(ctx context.Context, command string) ([]string, 
 		command = "inject"
 	}
 	x := option.ComparisonNamed(command)
-	if x == nil && modeChecks[command] == nil && command != "client" {
+	if x == nil && command != "agree" && command != "stall" && command != "client" {
 		return nil, nil
 	}
 	c, err := p.checkable(ctx, Streams{}, command)
 	if c == nil {
 		return nil, err
 	}
-	verb, flags := command, c.flags(modeChecks[command]...)
+	if err := c.options.CheckBooleans(); err != nil {
+		return nil, UsageError{err}
+	}
+	verb, flags := command, c.options.Flags()
 	if x != nil {
 		verb = x.Verb
-		if flags, err = x.Args(c.value); err != nil {
-			return nil, UsageError{err}
-		}
 		if timeout, err := time.ParseDuration(c.word("declared-timeout")); err == nil && x.Scope == option.AnyCluster {
 			flags = append(flags, "-election-timeout", timeout.String())
 		}
 	} else if command == "client" {
-		if verb, flags = "repeat", c.flags("repeats", "REPEATS"); flags == nil {
+		if verb = "repeat"; !c.options.Has(option.REPEATS) {
 			return nil, nil
 		}
 	}
-	return slices.Concat([]string{verb, "-root", c.Root}, c.engineFlags(), flags, []string{"--"}, loadKnobs(c.value, ofPoint)), nil
+	return slices.Concat([]string{verb, "-root", c.Root}, c.engineFlags(), flags, []string{"--"}, loadKnobs(c.options, option.PerRun())), nil
 }
 
 // ofProduct are the options whose values depend on the product or on the cluster's size.
-var ofProduct = []string{"FLAGS", "SIZE", "KEYS", "KEY_DIST", "PRELOAD", "READS", "CONSISTENCY", "CHECK_READS", "READ_FROM", "CONNS", "LEADER", "FAULTS", "TO"}
+var ofProduct = []option.Key{option.FLAGS, option.SIZE, option.KEYS, option.KEY_DIST, option.PRELOAD, option.READS,
+	option.CONSISTENCY, option.CHECK_READS, option.READ_FROM, option.CONNS, option.LEADER, option.FAULTS, option.TO}
 
 // PrecheckClient has the product's client check a command's options, if some of them depend
 // on the product or the size of its cluster. That builds the client, unless built is set, and
 // starts no node. A remote client is not asked, because it may not have been pushed yet.
 func (p *Product) PrecheckClient(ctx context.Context, s Streams, command string, built bool) error {
 	if !makesRuns(command) && command != "transfer-leader" || !slices.ContainsFunc(p.vars, func(v option.Var) bool {
-		return v.Value != "" && slices.Contains(ofProduct, v.Name)
+		return v.Value != "" && option.In(v.Name, ofProduct...)
 	}) {
 		return nil
 	}
 	c, err := p.checkable(ctx, s, command)
-	if c == nil || c.existing() || strings.EqualFold(c.value("TRANSPORT"), "ssh") {
+	if c == nil || c.existing() || c.overSSH() {
 		return err
 	}
 	if !built {
@@ -191,7 +200,7 @@ func (p *Product) PrecheckClient(ctx context.Context, s Streams, command string,
 		}
 	}
 	if command == "transfer-leader" {
-		if err := c.askCheck(c.flags("to", "TO")); err != nil {
+		if err := c.askCheck(c.options.Args(option.TO)); err != nil {
 			return UsageError{err}
 		}
 		return nil
@@ -203,13 +212,14 @@ func (p *Product) PrecheckClient(ctx context.Context, s Streams, command string,
 	if err != nil {
 		return err
 	}
-	return refusedLoad(command, func(name string) string {
+	options := c.options
+	for _, v := range option.ParseVars(loadKnobs(options, nil)) {
 		// faults adds spares for its script, and checks it against them.
-		if name != "FLAGS" && name != "UNTIMED" && !slices.Contains(names, name) || name == "FAULTS" && command == "faults" {
-			return ""
+		if !slices.Contains(names, v.Name) || option.In(v.Name, option.FAULTS) && command == "faults" {
+			options = options.With(v.Name + "=")
 		}
-		return c.value(name)
-	}, c.askCheck)
+	}
+	return refusedLoad(options, c.askCheck)
 }
 
 // askCheck returns the client's refusal of arguments. Other failures are left to the command

@@ -3,7 +3,6 @@ package rig
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -243,16 +242,3 @@ func (l *Lines) Write(b []byte) (int, error) {
 // builtEnv names, for the programs that a command runs, the folder of a product that is
 // up to date.
 const builtEnv = "RAFTRIG_BUILT"
-
-// bequeath returns the environment that passes options on.
-func bequeath(options []string) []string {
-	text, _ := json.Marshal(options)
-	return append(slices.Clone(options), option.InheritedEnv+"="+string(text))
-}
-
-// Inherited returns the options of the raftrig command that started this program.
-func Inherited() []string {
-	var options []string
-	_ = json.Unmarshal([]byte(os.Getenv(option.InheritedEnv)), &options) // without a parent there are none
-	return options
-}

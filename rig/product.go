@@ -22,7 +22,7 @@ type Product struct {
 	Name, Folder string
 
 	given []option.Var // as written
-	vars  []option.Var // resolved
+	vars  []option.Var // canonical
 	uses  []string
 	cache *cache
 	held  *lease // on the cluster that Fresh has started
@@ -71,7 +71,7 @@ func (p *Product) With(options ...string) (*Product, error) {
 		q.given = append(slices.DeleteFunc(q.given, func(x option.Var) bool { return x.Name == v.Name }), v)
 	}
 	var err error
-	if q.vars, err = option.Resolve(option.Product{Name: p.Name, Uses: p.uses}, q.given); err != nil {
+	if q.vars, err = option.Canonical(p.selected(), q.given); err != nil {
 		return nil, UsageError{err}
 	}
 	return &q, nil
@@ -105,12 +105,10 @@ func (p *Product) folderOption() []string {
 func (p *Product) Uses() []string { return p.uses }
 
 // Library reports whether the product has the common front end.
-func (p *Product) Library() bool { return option.Product{Name: p.Name, Uses: p.uses}.IsLibrary() }
+func (p *Product) Library() bool { return p.selected().IsLibrary() }
 
 // Profiles reports whether the product has a stock and a tuned profile.
-func (p *Product) Profiles() bool {
-	return option.Lookup("PROFILE").Of(p.Name) || slices.Contains(p.uses, "PROFILE")
-}
+func (p *Product) Profiles() bool { return p.has(option.PROFILE) }
 
 // UnsupportedError means that a product cannot run with its options, such as a profile
 // with a durability. Comparisons report such a run as n/a, not as a failure.
@@ -222,7 +220,7 @@ func (p *Product) Do(ctx context.Context, s Streams, name string) error {
 		return c.delegate(name)
 	}
 	if name == "restart" {
-		if p, err = p.With(again + "=1"); err != nil {
+		if p, err = p.With(again.Is(1)); err != nil {
 			return err
 		}
 	}
@@ -246,12 +244,15 @@ func (p *Product) Step(ctx context.Context, s Streams, name string) error {
 	if step.run == nil {
 		return nil
 	}
-	c, err := p.call(ctx, s)
+	c, err := p.callFor(ctx, s, name)
 	if err != nil {
 		return err
 	}
 	if c.fields == nil {
 		return errors.Join(fmt.Errorf("%s/Makefile does not describe a product", p.Folder), c.err)
+	}
+	if err := c.options.CheckBooleans(); err != nil {
+		return UsageError{err}
 	}
 	if name == "push" || name == "stop" { // push precedes every start, and stop every clean
 		if err := c.checkRunFolder(); err != nil {
@@ -265,12 +266,12 @@ func (p *Product) Step(ctx context.Context, s Streams, name string) error {
 	if err := c.checkRelease(name); err != nil {
 		return err
 	}
-	return step.run(c)
+	return c.located(step.run(c))
 }
 
 // Check fails if an option applies to none of the commands.
 func (p *Product) Check(commands []string) error {
-	problems, err := option.Selection{Commands: commands, Products: []option.Product{{Name: p.Name, Uses: p.uses}}}.Check(p.given)
+	problems, err := option.Selection{Commands: commands, Products: []option.Product{p.selected()}}.Check(p.given)
 	if err == nil && problems != nil {
 		err = problems[0]
 	}

@@ -2,32 +2,26 @@ package rig
 
 import (
 	"slices"
-	"strings"
 
 	"raftrig/internal/option"
 )
 
-// recallOptions go to the client, which refuses those of a running cluster.
-var recallOptions = []string{"PROMETHEUS", "PROMETHEUS_HEADERS", "SINCE", "UNTIL", "MATCH", "CACERT", "CERT", "KEY", "LOGIN", "ENDPOINTS", "MONITOR_AT", "MEASURE", "RATE", "SIZE"}
+// searchOptions select a search of Prometheus.
+var searchOptions = []option.Key{option.PROMETHEUS, option.PROMETHEUS_HEADERS, option.SINCE, option.UNTIL, option.MATCH}
 
-// recalls reports whether diagnose was given an option of a search of Prometheus.
+// recalls reports whether diagnose was given one of them.
 func (c *call) recalls() bool {
-	return option.Lookup("PROMETHEUS").Of(c.Name) && slices.ContainsFunc(recallOptions[:5], func(name string) bool {
-		value, _ := c.explicit(name)
-		return value != ""
-	})
+	return option.PROMETHEUS.Row().Of(c.Name) && slices.ContainsFunc(searchOptions, c.options.Has)
 }
 
 // recall has the client search Prometheus from this host. It takes options only from the command
 // line: the LOGIN and the certificates in .env are the cluster's, and must not go to another server.
 func (c *call) recall() error {
-	argv := append([]string{c.word("client"), "diagnose"}, c.IfJSON(resultFlag)...)
-	for _, name := range recallOptions {
-		if value, _ := c.explicit(name); value != "" {
-			argv = append(argv, "-"+strings.ReplaceAll(strings.ToLower(name), "_", "-"), value)
-		}
-	}
-	if value, _ := c.explicit("FOREIGN"); value != "" {
+	line := c.line()
+	argv := slices.Concat([]string{c.word("client"), "diagnose"}, c.IfJSON(resultFlag), line.Args(searchOptions...),
+		line.Args(option.CACERT, option.CERT, option.KEY, option.LOGIN),
+		line.Args(option.ENDPOINTS, option.MONITOR_AT, option.MEASURE, option.RATE, option.SIZE)) // which the client refuses
+	if value := line.Text(option.FOREIGN); value != "" {
 		argv = append(argv, "-foreign="+value)
 	}
 	return c.ToResult().run(c.ctx, command{argv: argv, dir: c.Root})

@@ -12,9 +12,9 @@ import (
 
 // checkRelease refuses to measure a running cluster that has another version than SERVER_VERSION.
 func (c *call) checkRelease(name string) error {
-	version, _ := option.Release(c.Name, c.value(option.ServerVersion)) // the build reports a bad one
+	version, _ := option.Release(c.Name, c.options.Text(option.SERVER_VERSION)) // the build reports a bad one
 	measures := slices.Contains(append([]string{"client", "agree", "stall", "conformance"}, option.OnRunningCluster...), name)
-	if version == "" || !measures || c.existing() || c.value(fresh) != "" {
+	if version == "" || !measures || c.existing() || c.options.Has(fresh) {
 		return nil
 	}
 	var said Capture
@@ -24,7 +24,7 @@ func (c *call) checkRelease(name string) error {
 	want := c.serverFile(c.fields["server"])
 	for _, n := range nodes {
 		if runs := c.serverFile(n.Argv); n.Alive() && runs != want {
-			return usagef("%s=%s: node %d runs another build: stop the cluster, and give the option to up", option.ServerVersion, version, n.Node)
+			return usagef("%s: node %d runs another build: stop the cluster, and give the option to up", option.SERVER_VERSION.Is(version), n.Node)
 		}
 	}
 	return nil

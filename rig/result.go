@@ -30,7 +30,7 @@ func (c *call) answer(verb string, args ...string) error {
 // formatThroughMake returns the streams and the further options for a target that is left to the
 // Makefile. FORMAT=json is meant for the user's command, not for those that a plan runs for it.
 func (c *call) formatThroughMake(target string) (Streams, []string) {
-	switch format, _ := c.explicit("FORMAT"); {
+	switch format := c.line().Text(option.FORMAT); {
 	case !option.HasResult(target):
 	case c.Result != nil:
 		return c.ToResult(), []string{"FORMAT=json"}

@@ -1,7 +1,6 @@
 package rig
 
 import (
-	"cmp"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -11,14 +10,14 @@ import (
 )
 
 // searches reports whether faults is to generate its scripts.
-func (c *call) searches() bool { return option.IsSearch(c.value("FAULTS")) }
+func (c *call) searches() bool { return option.IsSearch(c.options.Text(option.FAULTS)) }
 
 // sharedByRounds returns what keeps the rounds of a search from running at once, or "".
 func (c *call) sharedByRounds() string {
 	switch {
 	case !exists(filepath.Join(c.Root, fleet.AloneEnv)):
 		return "the hosts, which are not private namespaces"
-	case c.value("DATA_DIR") != "" || c.movesData():
+	case c.options.Has(option.DATA_DIR) || c.movesData():
 		return "the nodes' data directories"
 	}
 	return ""
@@ -31,35 +30,33 @@ func (c *call) variable() (names []string, err error) {
 	if err != nil {
 		return nil, err
 	}
-	given, err := c.knobs(append([]string{"FAULTS"}, ofPoint...)...)
+	given, err := c.knobs(append(option.PerRun(), option.FAULTS)...)
 	if err != nil {
 		return nil, err
 	}
-	file, _, _ := option.Product{Name: c.Name, Uses: c.uses}.ReadEnv(filepath.Join(c.Root, ".env")) // make has reported a bad file
-	hosts, _, _ := option.Product{Name: c.Name, Uses: c.uses}.ReadEnv(c.EnvFiles()...)
-	emulated := slices.ContainsFunc(hosts, func(v option.Var) bool { return v.Name == "EMULATION" })
-	unset := func(name string) bool {
-		value, _ := c.explicit(name)
-		if option.IsKnob(name) { // a Makefile may set one too
-			value = c.value(name)
+	emulated := c.options.From(option.PrivateFleet, option.EnvFile).Has(option.EMULATION)
+	unset := func(k option.Key) bool {
+		if option.IsKnob(k.String()) && c.options.Has(k) { // a Makefile may set one too
+			return false
 		}
-		return value+option.Getenv(name) == "" && !slices.ContainsFunc(file, func(v option.Var) bool { return v.Name == name })
+		return !c.options.From(option.CommandLine, option.EnvFile, option.Environment).Has(k)
 	}
-	for _, name := range []string{"RATE", "BURST", "MAX_INFLIGHT", "WARMUP", "WARM_JIT", "MEASURE", "DRAIN_TIMEOUT", "LEADER", "PACE", "IDLE"} {
-		if unset(name) && slices.Contains(knobs, name) {
-			names = append(names, name)
+	for _, k := range []option.Key{option.RATE, option.BURST, option.MAX_INFLIGHT, option.WARMUP, option.WARM_JIT, option.MEASURE, option.DRAIN_TIMEOUT, option.LEADER, option.PACE, option.IDLE} {
+		if unset(k) && slices.Contains(knobs, k.String()) {
+			names = append(names, k.String())
 		}
 	}
 	for _, sample := range [][]string{{"KEYS=10"}, {"SIZE=4096"}, {"READS=0.5"}, {"READ_FROM=all", "READS=0.5"}, {"WORKLOAD=kubernetes"}} {
 		name, _, _ := strings.Cut(sample[0], "=")
-		if unset(name) && option.Lookup(name).Of(c.Name) && c.loadsWith(sample, knobs, given) {
+		if unset(option.Named(name)) && option.Lookup(name).Of(c.Name) && c.loadsWith(sample, knobs, given) {
 			names = append(names, name)
 		}
 	}
+	// These fix the servers' timing, or require a timeout that suits the distance.
+	fixedTiming := c.options.Text(option.PROFILE) == "stock" || emulated || c.options.Has(option.HEARTBEAT)
 	for _, samples := range [][2]string{{"DURABLE=written", "DURABLE=synced"}, {"ELECTION_TIMEOUT=500ms", "ELECTION_TIMEOUT=2s"}, {"SNAPSHOT_EVERY=50", "SNAPSHOT_EVERY=300"}} {
 		name, _, _ := strings.Cut(samples[0], "=")
-		// These fix the servers' timing, or require a timeout that suits the distance.
-		if stock, _ := c.on("STOCK"); !unset(name) || stock || c.ignores(name) || name == "ELECTION_TIMEOUT" && (c.value("PROFILE") == "stock" || emulated || c.value("HEARTBEAT") != "") {
+		if !unset(option.Named(name)) || c.options.On(option.STOCK) || c.ignores(name) || fixedTiming && option.In(name, option.ELECTION_TIMEOUT) {
 			continue
 		}
 		if a, b := c.supported(samples[0]), c.supported(samples[1]); a != nil && b != nil && a.word("server") != b.word("server") {
@@ -68,23 +65,19 @@ func (c *call) variable() (names []string, err error) {
 	}
 	// A client that was built against an older release has neither this option nor the newer steps.
 	if c.pushTo(c.quiet(), "client", c.fields["client-files"]...) == nil && c.askCheck([]string{"-untimed", "MODE=open", "RATE=100", "FAULTS=1s wait"}) == nil {
-		names = append(names, "UNTIMED")
+		names = append(names, option.UNTIMED.String())
 	}
 	// Conditions may be given per node.
-	if unset("CLUSTER") && unset("SPARES") && !c.wantsNonVoters() && !emulated && cmp.Or(c.value("LEADER"), "0") <= "1" {
-		names = append(names, "CLUSTER")
+	if unset(option.CLUSTER) && unset(option.SPARES) && !c.wantsNonVoters() && !emulated && c.options.Int(option.LEADER) <= 1 {
+		names = append(names, option.CLUSTER.String())
 	}
 	return names, nil
 }
 
 // supported returns the call with further options, or nil if the product refuses them.
 func (c *call) supported(options ...string) *call {
-	p, err := c.With(options...)
-	if err != nil || p.Supports(c.ctx) != nil {
-		return nil
-	}
-	with, err := p.call(c.ctx, c.Streams)
-	if err != nil || with.fields == nil {
+	with, err := c.with(options...)
+	if err != nil || with.fields == nil || with.Supports(c.ctx) != nil {
 		return nil
 	}
 	return with
@@ -103,5 +96,5 @@ func (c *call) loadsWith(options, knobs, given []string) bool {
 		options = nil // the Makefile passes it on
 	}
 	return c.pushTo(c.quiet(), "client", c.fields["client-files"]...) == nil &&
-		with.askCheck(slices.Concat(strings.Fields(c.value("FLAGS")), options, given, []string{"MODE=open", "RATE=100"})) == nil
+		with.askCheck(slices.Concat(strings.Fields(c.options.Text(option.FLAGS)), options, given, []string{"MODE=open", "RATE=100"})) == nil
 }

@@ -44,7 +44,7 @@ func (c *call) learnSecrets(config map[string]string) []string {
 	text += "\n" + strings.Join(env, "\n")
 	described, _ := httpapi.SplitArgs(c.fields["client-flags"])
 	values := slices.Concat(httpapi.Secrets(described), secret.OfArgs(server...), secret.OfConfig(nodeValueRE.ReplaceAllString(text, "\x00")))
-	if file, _ := option.Lookup("LOGIN").Parse(c.value("LOGIN")); file != "" {
+	if file, _ := option.LOGIN.Row().Parse(c.options.Text(option.LOGIN)); file != "" {
 		values = append(values, secret.OfLogin(regularFile(c.fromRoot(file)))...)
 	}
 	values = slices.DeleteFunc(values, func(v string) bool { return v == c.Name })
@@ -62,7 +62,7 @@ func (c *call) learnSecrets(config map[string]string) []string {
 
 // learnSecretsOnce precedes every use of a description.
 func (c *call) learnSecretsOnce() {
-	_, _ = c.once("secrets\x00"+strings.Join(c.options(), "\x00"), func() (string, error) {
+	_, _ = c.once("secrets\x00"+strings.Join(option.Strings(c.vars), "\x00"), func() (string, error) {
 		c.learnSecrets(nil)
 		return "", nil
 	})
@@ -107,12 +107,11 @@ func (c *call) ownVariables(assigned map[string]string, config string) map[strin
 		names = append(names, m[1])
 	}
 	for _, name := range names {
-		if variables[name] = os.Getenv(name); variables[name] == "" && !strings.Contains(assigned[name], "$") {
+		if variables[name] = c.options.From(option.Environment).Text(option.Named(name)); variables[name] == "" && !strings.Contains(assigned[name], "$") {
 			variables[name] = assigned[name]
 		}
 	}
-	file, _, _ := option.Product{Name: c.Name, Uses: c.uses}.ReadEnv(c.EnvFiles()...) // make has reported a bad file
-	for _, v := range slices.Concat(file, c.vars) {
+	for _, v := range c.options.Written(option.EnvFile, option.PrivateFleet, option.CommandLine) {
 		variables[v.Name] = v.Value
 	}
 	maps.DeleteFunc(variables, func(name, value string) bool { return value == "" || option.Lookup(name) != nil })

@@ -25,7 +25,7 @@ func (p *Product) Side(ctx context.Context, side string) ([]string, error) {
 	switch {
 	case executable && program != "":
 		return c.programSide(program, path)
-	case isFile && !executable && c.has("SERVER_CONFIG"):
+	case isFile && !executable && c.has(option.SERVER_CONFIG):
 		return []string{"SERVER_CONFIG=" + path}, nil
 	case c.rules["variant"].recipeFrom != "" || len(c.rules["variant"].prerequisites) > 0 || option.VariantTarget(c.Name, side) != "variant":
 		return nil, nil
@@ -38,16 +38,15 @@ func (p *Product) Side(ctx context.Context, side string) ([]string, error) {
 }
 
 // has reports whether the product has an option that only some have.
-func (p *Product) has(name string) bool {
-	o := option.Lookup(name)
-	return slices.Contains(p.uses, name) || o != nil && slices.Contains(o.Products, p.Name)
+func (p *Product) has(k option.Key) bool {
+	return slices.Contains(p.uses, k.String()) || slices.Contains(k.Row().Products, p.Name)
 }
 
 // programSide makes a program ready to be pushed. name is the option that selects it.
 func (c *call) programSide(name, path string) ([]string, error) {
 	options := []string{name + "=" + path}
 	if c.builtIn() {
-		return append(options, option.ServerVersion+"="), nil
+		return append(options, option.SERVER_VERSION.Is("")), nil
 	}
 	// Both sides would run the same program if the command did not depend on it.
 	if a, b := c.supported(options...), c.supported(name+"="+os.DevNull); a != nil && b != nil && a.word("server") == b.word("server") {

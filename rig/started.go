@@ -11,23 +11,34 @@ import (
 // serverOptions returns record.Cluster.Options as JSON. The Makefile's defaults are not among them,
 // nor are options without effect.
 func (c *call) serverOptions() string {
-	file, _, _ := option.Product{Name: c.Name, Uses: c.uses}.ReadEnv(c.EnvFiles()...) // make has reported a bad file
 	options := []string{}
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(slices.Concat(option.Names(), c.uses, []string{"SERVER_BIN", "SERVER_CMD"})))) {
-		o, v := option.Lookup(name), option.Var{Name: name, Value: c.value(name)}
-		_, given := c.explicit(name)
-		set := given || slices.ContainsFunc(file, func(x option.Var) bool { return x.Name == name }) || o != nil && !o.Group.Hidden && c.getenv(name) == v.Value
-		if v.Value == "" || !set || c.ignores(name) || o != nil && !(!o.Group.PerCall && o.AppliesTo("up") && (o.Of(c.Name) || given || slices.Contains(c.uses, name))) {
+		key := option.Named(name)
+		v := c.options.Get(key)
+		if v.Value == "" || v.Value != c.byUser().Text(key) || !c.startsServers(v) || c.ignores(name) {
 			continue
 		}
-		if slices.Contains([]string{"DURABLE", "DATA_DIR", "ELECTION_TIMEOUT"}, name) && !c.Takes(c.ctx, name) {
-			continue
-		}
-		if secret.Possible(v.String()) || o == nil && !given { // records are published
+		if secret.Possible(v.String()) || key.Row() == nil && !c.options.Given(key) { // records are published
 			v.Value = ""
 		}
 		options = append(options, v.String())
 	}
 	text, _ := json.Marshal(append(options, c.folderOption()...))
 	return string(text)
+}
+
+// startsServers reports whether a value that the user has set affects the servers' start.
+func (c *call) startsServers(v option.Value) bool {
+	o, given, used := option.Lookup(v.Name), v.Origin.Source == option.CommandLine, slices.Contains(c.uses, v.Name)
+	switch {
+	case o == nil: // the environment has many variables that a Makefile merely mentions
+		return v.Origin.Source != option.Environment
+	case o.Group.Hidden:
+		return given
+	case o.Group == option.Aliases && !used: // the options for which it stands are listed
+		return false
+	case option.In(v.Name, option.DURABLE, option.DATA_DIR, option.ELECTION_TIMEOUT):
+		return c.Takes(c.ctx, v.Name)
+	}
+	return !o.Group.PerCall && o.AppliesTo("up") && (o.Of(c.Name) || given || used)
 }

@@ -17,7 +17,6 @@ func TestServerOptions(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(root, ".env"), []byte("# raftrig\nDURABLE=Written\nDSN=user:pw\n"), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	d := &description{values: map[string]string{"DURABLE": "written", "PORT": "8410", "DSN": "user:pw"}}
 	for _, c := range []struct {
 		product     string
 		uses, given []string
@@ -32,7 +31,8 @@ func TestServerOptions(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := (&call{Product: p, description: d}).serverOptions(); got != c.want {
+		d := &description{settings: p.stored().Add(option.ProductMakefile, option.ParseVars([]string{"DURABLE=written", "PORT=8410"})...)}
+		if got := (&call{Product: p, description: d, options: p.optionsWith(d)}).serverOptions(); got != c.want {
 			t.Errorf("%s: got %s, want %s", c.product, got, c.want)
 		}
 	}

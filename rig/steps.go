@@ -17,7 +17,7 @@ type step struct {
 var buildTargets = []string{"build", "buildable", "measurer", "programs", "known", "asker", "rig-tools", "lacking"}
 
 // again is set during a restart, in which stop keeps the size of the cluster.
-const again = "RAFTRIG_AGAIN"
+var again = option.Named("RAFTRIG_AGAIN")
 
 var steps map[string]step
 
@@ -36,8 +36,8 @@ func init() {
 		"beside-logs":     {build: "rig-tools", run: (*call).logsBeside},
 		"status":          {build: "asker", run: (*call).status},
 		"leader":          {build: "asker", run: func(c *call) error { return c.answer("leader") }},
-		"transfer-leader": {build: "asker", run: func(c *call) error { return c.answer("transfer", "-to", c.value("TO")) }},
-		"signal":          {build: "rig-tools", run: func(c *call) error { return c.nodes(c.Streams, "signal", c.value("SIG")) }},
+		"transfer-leader": {build: "asker", run: func(c *call) error { return c.answer("transfer", "-to", c.options.Text(option.TO)) }},
+		"signal":          {build: "rig-tools", run: func(c *call) error { return c.nodes(c.Streams, "signal", c.options.Text(option.SIG)) }},
 		"logs":            {build: "rig-tools", run: (*call).logs},
 		"client":          {build: "measurer", run: (*call).client},
 		"diagnose":        {build: "programs", run: (*call).diagnose},
@@ -46,8 +46,8 @@ func init() {
 		"cleanup":         {build: "asker", run: (*call).cleanup},
 		"pull":            {build: "rig-tools", run: func(c *call) error { return c.fleet(c.Streams, "pull", c.out()) }},
 		"lacks":           {build: "asker", run: (*call).lacks},
-		"agree":           {build: "measurer", run: (*call).agree},
-		"stall":           {build: "build", run: (*call).stall},
+		"agree":           {build: "measurer", run: (*call).checkModes},
+		"stall":           {build: "build", run: (*call).checkModes},
 		"faults":          {build: "build", run: (*call).faults},
 		"power":           {build: "buildable", run: (*call).power},
 		"timeline":        {build: "rig-tools", run: (*call).timeline},

@@ -11,7 +11,7 @@ import (
 // Takes reports whether the product's servers can be given DURABLE, DATA_DIR,
 // ELECTION_TIMEOUT or SERVER_FLAGS.
 func (p *Product) Takes(ctx context.Context, name string) bool {
-	if name == option.ServerFlags {
+	if name == option.SERVER_FLAGS.String() {
 		return p.takesFlags(ctx)
 	}
 	if p.builtIn() || slices.Contains(p.uses, "NODE_FLAGS") || slices.Contains(p.uses, name) {
@@ -24,26 +24,29 @@ func (p *Product) Takes(ctx context.Context, name string) bool {
 	switch config, _ := c.template(); { // a start reports its error
 	case config.uses(name) || slices.Contains(c.fields["server"], "--durable"):
 		return true
-	case name == "DATA_DIR":
+	case name == option.DATA_DIR.String():
 		return strings.Contains(c.word("server"), c.word("data")) || c.managedData() != ""
 	}
-	return name == "DURABLE" && c.word("durabilities")+c.word("needs-durabilities") != ""
+	return name == option.DURABLE.String() && c.word("durabilities")+c.word("needs-durabilities") != ""
 }
 
 // refuseUntaken fails if the caller has set an option that would not reach the servers.
 func (c *call) refuseUntaken() error {
-	for _, o := range []struct{ name, remedy string }{
-		{"DURABLE", "declare what it offers in its Makefile, as in DURABILITIES := synced"},
-		{"DATA_DIR", "name its data folder as $(data) in SERVER_CMD, or as {data} in SERVER_CONFIG"},
-		{"ELECTION_TIMEOUT", "omit it, or pass $(ELECTION_TIMEOUT) to the server in SERVER_CMD"},
+	for _, o := range []struct {
+		key    option.Key
+		remedy string
+	}{
+		{option.DURABLE, "declare what it offers in its Makefile, as in DURABILITIES := synced"},
+		{option.DATA_DIR, "name its data folder as $(data) in SERVER_CMD, or as {data} in SERVER_CONFIG"},
+		{option.ELECTION_TIMEOUT, "omit it, or pass $(ELECTION_TIMEOUT) to the server in SERVER_CMD"},
 	} {
-		if value, _ := c.explicit(o.name); value == "" || c.Takes(c.ctx, o.name) {
+		if !c.line().Has(o.key) || c.Takes(c.ctx, o.key.String()) {
 			continue
 		}
 		if c.Library() { // its server was written for raftrig
 			o.remedy = "add $(NODE_FLAGS) to SERVER_CMD in its Makefile"
 		}
-		return usagef("%s does not take %s: %s", c.Name, o.name, o.remedy)
+		return usagef("%s does not take %s: %s", c.Name, o.key, o.remedy)
 	}
 	return nil
 }

@@ -14,6 +14,7 @@ import (
 	"syscall"
 
 	"raftrig/fleet"
+	"raftrig/internal/option"
 	"raftrig/record"
 )
 
@@ -72,9 +73,9 @@ func (c *call) onTemporary(turn *turn, use func(*Product, Streams) error) error 
 // notef tells the user what the command does. With JSON=1, the standard error has JSON lines.
 func (c *call) notef(format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
-	switch asJSON, _ := c.on("JSON"); {
+	switch {
 	case c.Stderr == nil:
-	case asJSON:
+	case c.options.On(option.JSON):
 		_ = json.NewEncoder(c.Stderr).Encode(record.Progress{Line: text})
 	default:
 		fmt.Fprintln(c.Stderr, "raftrig:", text)
@@ -83,10 +84,10 @@ func (c *call) notef(format string, args ...any) {
 
 // claimUnstarted returns the turn if a cluster is to be started, and otherwise nil.
 func (c *call) claimUnstarted() (*turn, error) {
-	if foreign, _ := c.on("FOREIGN"); foreign || c.existing() || c.fields["server"] == nil || c.ownsClient() {
+	if c.options.On(option.FOREIGN) || c.existing() || c.fields["server"] == nil || c.ownsClient() {
 		return nil, nil
 	}
-	if c.value(fresh) != "" { // a hook runs this client for the command that has the turn
+	if c.options.Has(fresh) { // a hook runs this client for the command that has the turn
 		return nil, nil
 	}
 	if err := c.build("measurer"); err != nil {

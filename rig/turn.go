@@ -147,7 +147,7 @@ func (c *call) hasTemporary() bool {
 // removeAbandoned removes a temporary cluster whose command and lease have both ended, as they
 // do with their container. It leaves one that is in use.
 func (c *call) removeAbandoned() {
-	if c.value(fresh) == "" && !c.existing() && c.hasTemporary() {
+	if !c.options.Has(fresh) && !c.existing() && c.hasTemporary() {
 		t, _ := c.takeTurn(false) // the caller meets the same failure, and reports it
 		t.close()
 	}
@@ -166,7 +166,7 @@ func (c *call) removeLeft(t *turn) error {
 		return err
 	}
 	left := *c
-	left.Product = p
+	left.Product, left.options = p, p.optionsWith(c.description)
 	// Another checkout may have started these since, or .env may now name other hosts.
 	if live := left.liveNodes(); len(live) > 0 && !slices.ContainsFunc(live, aborted.has) {
 		return nil

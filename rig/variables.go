@@ -17,7 +17,7 @@ import (
 // own command-line tool. They often name a production cluster, so only diagnose may use them, and
 // they never replace a cluster that raftrig knows otherwise. writes is set if the call adds a load.
 func (c *call) withToolVariables(writes bool) (*call, error) {
-	if c.value("PROMETHEUS") != "" { // no cluster is reached
+	if c.options.From().Has(option.PROMETHEUS) { // no cluster is meant
 		return c, nil
 	}
 	address, set := c.toolVariables()
@@ -39,7 +39,7 @@ func (c *call) withToolVariables(writes bool) (*call, error) {
 		}
 	}
 	c.note("using %s from the environment", namesOf(set))
-	return p.call(c.ctx, c.Streams)
+	return p.callFor(c.ctx, c.Streams, c.options.Command())
 }
 
 // toolVariables returns the variable for ENDPOINTS, if it is set, and all that are set and that no
@@ -49,17 +49,17 @@ func (c *call) toolVariables() (address catalog.Variable, set []catalog.Variable
 		if os.Getenv(v.Name) == "" {
 			continue
 		}
-		if v.Option == "ENDPOINTS" {
+		if v.Option == option.ENDPOINTS.String() {
 			address = v
 		}
 		if v.Option == "" {
 			c.note("ignoring %s: %s", v.Name, v.Instead)
-		} else if _, given := c.explicit(v.Option); !given && c.value(v.Option) == "" {
+		} else if k := option.Named(v.Option); !c.options.Given(k) && !c.options.Has(k) {
 			set = append(set, v)
 		}
 	}
 	// An http:// URL turns TLS off for the tool, whereas CACERT would turn it on here.
-	if used, _ := endpoint.Parse(cmp.Or(c.value("ENDPOINTS"), os.Getenv(address.Name))); hasScheme(used, "http") && !hasScheme(used, "https") {
+	if used, _ := endpoint.Parse(cmp.Or(c.options.Text(option.ENDPOINTS), os.Getenv(address.Name))); hasScheme(used, "http") && !hasScheme(used, "https") {
 		set = slices.DeleteFunc(set, func(v catalog.Variable) bool { return v != address })
 	}
 	return address, set
@@ -77,15 +77,15 @@ func namesOf(variables []catalog.Variable) string {
 // if so. address is the one for ENDPOINTS, if it is set.
 func (c *call) againstToolVariables(address catalog.Variable) (why string) {
 	ofTool, _ := endpoint.Parse(os.Getenv(address.Name)) // the option reports what is wrong
-	given, _ := endpoint.Parse(c.value("ENDPOINTS"))
-	_, unset := c.explicit("ENDPOINTS")
+	given, _ := endpoint.Parse(c.options.Text(option.ENDPOINTS))
+	unset := c.options.Given(option.ENDPOINTS)
 	name := ": to use them, add ENDPOINTS=$" + address.Name
 	switch {
-	case strings.EqualFold(c.value("TRANSPORT"), "ssh"):
+	case c.overSSH():
 		return "the client runs on a fleet's host: give ENDPOINTS, and CACERT, CERT and KEY to have those files copied there"
 	case !c.existing() && (address.Name == "" || unset):
 		return "no existing cluster is named: to watch one, add ENDPOINTS=https://host:port"
-	case !c.existing() && c.value("NODE1") != "":
+	case !c.existing() && c.options.Has(option.NODE1):
 		return "NODE1 names a fleet" + name
 	case !c.existing() && len(c.liveNodes()) > 0:
 		return "a cluster that raftrig has started is running" + name

@@ -9,6 +9,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+
+	"raftrig/internal/option"
 )
 
 // Workspace is where raftrig works.
@@ -187,5 +189,5 @@ func (w Workspace) Make(ctx context.Context, s Streams, args ...string) error {
 // Exec runs a program of bin/ in the root. It gets the options in its environment, and
 // passes them on to the products that it opens.
 func (w Workspace) Exec(ctx context.Context, s Streams, options []string, program string, args ...string) error {
-	return s.run(ctx, command{argv: append([]string{w.Bin(program)}, args...), dir: w.Root, env: bequeath(options), cleansUp: true})
+	return s.run(ctx, command{argv: append([]string{w.Bin(program)}, args...), dir: w.Root, env: option.Export(options), cleansUp: true})
 }

@@ -123,7 +123,7 @@ func TestEveryCommandIsSearchedForSecrets(t *testing.T) {
 		}
 	}
 	for _, name := range withoutServers {
-		if option.Lookup(option.ServerFlags).AppliesTo(name) {
+		if option.Lookup("SERVER_FLAGS").AppliesTo(name) {
 			t.Errorf("move %s to secretSteps", name)
 		}
 	}

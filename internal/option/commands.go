@@ -66,8 +66,12 @@ var ProductCommands = slices.Concat([]Command{
 
 // Sets of commands, for the table.
 var (
+	comparisons      = comparing(func(*Comparison) bool { return true })
+	ofSeveral        = comparing((*Comparison).Several)
+	onCommonFrontend = comparing(func(c *Comparison) bool { return c.Scope == AllProducts })
+	withTables       = comparing(func(c *Comparison) bool { return c.Formats != nil })
 	// planning commands make several runs.
-	planning = comparing(func(*Comparison) bool { return true }, "client", "agree", "stall", "faults", "power", "figures", "calibrate")
+	planning = with(comparisons, "client", "agree", "stall", "faults", "power", "figures", "calibrate")
 	// loading commands run the client.
 	loading = with(planning, "demo", "calm")
 	// starting commands start servers.
@@ -84,6 +88,8 @@ var (
 
 // OnRunningCluster are the comparisons that use the cluster that is up.
 var OnRunningCluster = comparing(func(c *Comparison) bool { return c.Scope == RunningCluster })
+
+func on(names ...string) []string { return names }
 
 func with(set []string, more ...string) []string { return slices.Concat(set, more) }
 

@@ -3,7 +3,6 @@ package option
 import (
 	"fmt"
 	"regexp"
-	"slices"
 	"strings"
 
 	"raftrig/internal/load/knobs"
@@ -76,39 +75,4 @@ func suggestDashed(name string) string {
 // UnknownDashed is the error for an unknown option that was spelled as a flag.
 func UnknownDashed(flag string) error {
 	return fmt.Errorf("%s: unknown option: %s", flag, suggestDashed(ParseDashed(flag)))
-}
-
-// otherFlags are the pairs of flag and option of the commands that are not comparisons.
-var otherFlags = on("pause", "PAUSE", "settle", "SETTLE", "repeats", "REPEATS", "products", "PRODUCTS", "rounds", "ROUNDS",
-	"ms", "MS", "to", "TO", "rules", "RULES", "record", "RECORD", "want-durable", "DURABLE",
-	"endpoints", "ENDPOINTS", "cacert", "CACERT", "cert", "CERT", "key", "KEY", "login", "LOGIN", "monitor-at", "MONITOR_AT",
-	"prometheus", "PROMETHEUS", "since", "SINCE", "until", "UNTIL", "match", "MATCH", "port", "PORT", "mtu", "MTU", "term-length", "TERM_LENGTH")
-
-// OfFlags returns the options that a command passes to its programs, by the name of the flag.
-func OfFlags(command string) map[string]string {
-	pairs := slices.Clone(otherFlags)
-	switch command {
-	case "faults":
-		command = "inject"
-	case "figures":
-		command = "choose"
-	case "partition", "heal":
-		pairs = append(pairs, "nodes", "NODE")
-	}
-	if Lookup("NODES").AppliesTo(command) {
-		pairs = append(pairs, "nodes", "NODES")
-	}
-	for _, o := range Load.Options {
-		if IsKnob(o.Name) {
-			pairs = append(pairs, knobs.Flag(o.Name), o.Name)
-		}
-	}
-	if c := ComparisonNamed(command); c != nil {
-		pairs = append(pairs, c.pairs()...)
-	}
-	names := map[string]string{}
-	for pair := range slices.Chunk(pairs, 2) {
-		names[pair[0]] = pair[1]
-	}
-	return names
 }

@@ -43,8 +43,8 @@ func TestDefaultsAndChoicesAreValues(t *testing.T) {
 	for _, name := range Names() {
 		o := Lookup(name)
 		values := append(o.Choices(""), o.Default)
-		for _, d := range otherDefaults[name] {
-			values = append(values, d.value)
+		for _, d := range o.Defaults {
+			values = append(values, d.Value)
 		}
 		for _, value := range values {
 			_, err := o.Parse(value)

@@ -99,7 +99,7 @@ func (f *envFile) doubt() string {
 }
 
 // read returns the variables for a product whose Makefile uses those names.
-func (f *envFile) read(uses []string) (vars []Var, warnings []string, err error) {
+func (f *envFile) read(uses []string) (vars []Value, warnings []string, err error) {
 	foreign := f.foreign()
 	for _, p := range f.problems {
 		o := Lookup(p.Key)
@@ -121,34 +121,11 @@ func (f *envFile) read(uses []string) (vars []Var, warnings []string, err error)
 			warnings = append(warnings, fmt.Sprintf("%s:%d: %s is not an option: did you mean %s?", f.path, e.Line, e.Key, nearest(e.Key)))
 		}
 		if !foreign || o == nil && slices.Contains(uses, e.Key) {
-			vars = append(vars, Var{e.Key, e.Value})
+			vars = append(vars, Value{Var: Var{e.Key, e.Value}, Origin: Origin{Source: EnvFile, Line: e.Line}})
 		}
 	}
 	if doubt := f.doubt(); doubt != "" {
 		warnings = append(warnings, doubt)
-	}
-	return vars, warnings, nil
-}
-
-// ReadEnv reads .env files, later ones overriding earlier ones, and validates their
-// values. Keys that are not in the table are the user's own; those that resemble an
-// option produce a warning. Another application's file sets no option.
-func ReadEnv(paths ...string) (vars []Var, warnings []string, err error) {
-	return Product{}.ReadEnv(paths...)
-}
-
-// ReadEnv also takes the product's own variables from another application's file.
-func (p Product) ReadEnv(paths ...string) (vars []Var, warnings []string, err error) {
-	for _, path := range paths {
-		f, err := openEnv(path, p.Uses...)
-		if err != nil {
-			return nil, nil, err
-		}
-		more, notes, err := f.read(p.Uses)
-		if err != nil {
-			return nil, nil, err
-		}
-		vars, warnings = append(vars, more...), append(warnings, notes...)
 	}
 	return vars, warnings, nil
 }

@@ -48,8 +48,8 @@ func TestWhoseEnv(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		vars, warnings, err := Product{Uses: []string{"MY_BATCH", "PORT"}}.ReadEnv(path)
-		got, says := fmt.Sprint(vars), strings.Join(warnings, "\n")
+		set, warnings, err := Read(Product{Uses: []string{"MY_BATCH", "PORT"}}, path)
+		got, says := fmt.Sprint(set.Written(EnvFile)), strings.Join(warnings, "\n")
 		if err != nil {
 			got, says = "error", err.Error()
 		}
@@ -67,7 +67,7 @@ func TestEnvDirectory(t *testing.T) {
 	if err := os.Mkdir(path, 0o755); err != nil {
 		t.Fatal(err)
 	}
-	if vars, warnings, err := ReadEnv(path); vars != nil || warnings != nil || err != nil || !ForeignEnv(path) || CheckEnvWritable(path) == nil {
-		t.Errorf("%v, %v, %v", vars, warnings, err)
+	if set, warnings, err := Read(Product{}, path); set.Written(EnvFile) != nil || warnings != nil || err != nil || !ForeignEnv(path) || CheckEnvWritable(path) == nil {
+		t.Errorf("%v, %v, %v", set.Written(EnvFile), warnings, err)
 	}
 }

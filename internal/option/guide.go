@@ -79,16 +79,3 @@ func (o *Option) Choices(command string) []string {
 	}
 	return nil
 }
-
-// otherDefault is an option's default with some commands.
-type otherDefault struct {
-	value    string
-	commands []string
-}
-
-var otherDefaults = map[string][]otherDefault{
-	"FRONTEND":   {{"common", comparing(func(c *Comparison) bool { return c.Scope == AllProducts }, "figures")}},
-	"CONDITIONS": {{"cross-region", on("compare", "predict")}},
-	"WINDOW":     {{"10s", on("compare")}, {"", on("edge")}},
-	"RATE":       {{"2k", on("compare", "predict")}, {"500", on("faults")}, {"50", on("diagnose")}},
-}

@@ -48,11 +48,10 @@ func WriteSection(w io.Writer, title, command string, names []string) {
 // with returns the option as a command has it. For no command, its help names the other defaults.
 func (o *Option) with(command string) *Option {
 	x := *o
-	for _, d := range otherDefaults[o.Name] {
-		if slices.Contains(d.commands, command) {
-			x.Default = d.value
-		} else if command == "" && d.value != "" {
-			x.Help += fmt.Sprintf("; by default %s with %s", d.value, list(d.commands))
+	x.Default = o.DefaultFor(command)
+	for _, d := range o.Defaults {
+		if command == "" && d.Value != "" {
+			x.Help += fmt.Sprintf("; by default %s with %s", d.Value, list(d.Commands))
 		}
 	}
 	if formats := Formats(command); o.Name == "FORMAT" && formats != nil {
@@ -119,11 +118,35 @@ func WriteReference(w io.Writer) {
 		fmt.Fprintf(w, "## %s\n\n", g.Title)
 		for _, o := range g.Options {
 			o := o.with("")
-			fmt.Fprintf(w, "- `%s`%s: %s\n", o.head(), o.scope(), escape(o.helpWithChoices()))
+			fmt.Fprintf(w, "- `%s`%s: %s%s\n", o.head(), o.scope(), escape(o.helpWithChoices()), o.sourcesNote())
 		}
 		fmt.Fprintln(w)
 	}
 	fmt.Fprintln(w, "`raftrig help options` prints the same descriptions.")
+}
+
+// sourcesNote lists the option's sources, unless they are the usual ones.
+func (o *Option) sourcesNote() string {
+	var notes []string
+	for _, from := range slices.Backward(o.From) {
+		var names []string
+		for _, source := range from.Order {
+			if name := map[Source]string{CommandLine: "command line", EnvFile: "`.env`", Environment: "environment"}[source]; name != "" {
+				names = append(names, name)
+			}
+		}
+		note := strings.Join(names, ", ")
+		if slices.Equal(from.Commands, deploying) {
+			note = "with the EC2 commands: " + note
+		} else if from.Commands != nil {
+			note = "with " + list(from.Commands) + ": " + note
+		}
+		notes = append(notes, note)
+	}
+	if notes == nil {
+		return ""
+	}
+	return " *[" + strings.Join(notes, "; ") + "]*"
 }
 
 // scope names the products that have the option, or else its commands if they are few.

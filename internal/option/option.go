@@ -1,28 +1,32 @@
 package option
 
 import (
-	"flag"
 	"fmt"
-	"io"
 	"regexp"
 	"slices"
 	"strings"
 	"sync"
 
 	"raftrig/internal/catalog"
-	"raftrig/internal/load/knobs"
 	"raftrig/internal/text/secret"
-	"raftrig/internal/text/typed/typedflag"
 )
 
-// Option is one NAME=value setting.
+// Option is a row of the table: one NAME=value setting.
 type Option struct {
 	Name    string
 	Type    Type
 	Default string
 	Help    string
-	// Commands that read it; nil means all.
+	// Commands that read it; nil means all. A row may omit those that its Flags name.
 	Commands []string
+	// Flags pass it to the programs that carry out commands.
+	Flags []Flag
+	// Defaults replace Default for some commands.
+	Defaults []Default
+	// From lists where commands read it, unless that is everywhere. The first entry that applies counts.
+	From []From
+	// PerRun means that most plans set it for each of their runs.
+	PerRun bool
 	// Products are the built-in products that have it; nil means all. Any other product
 	// has it if its Makefile uses the name.
 	Products []string
@@ -30,6 +34,22 @@ type Option struct {
 	Group *Group
 	// variants are the declarations of an option that several products have, each with its own choices.
 	variants []Option
+}
+
+// Default is an option's default with some commands.
+type Default struct {
+	Value    string
+	Commands []string
+}
+
+// DefaultFor returns the option's default with a command.
+func (o *Option) DefaultFor(command string) string {
+	for _, d := range o.Defaults {
+		if slices.Contains(d.Commands, command) {
+			return d.Value
+		}
+	}
+	return o.Default
 }
 
 // Group is a section of the table.
@@ -56,14 +76,31 @@ func ParseVar(s string) (Var, bool) {
 	return Var{name, value}, varRE.MatchString(s)
 }
 
+// ParseVars splits each NAME=value.
+func ParseVars(options []string) (vars []Var) {
+	for _, s := range options {
+		v, _ := ParseVar(s)
+		vars = append(vars, v)
+	}
+	return vars
+}
+
+// Strings returns each variable as NAME=value.
+func Strings(vars []Var) (options []string) {
+	for _, v := range vars {
+		options = append(options, v.String())
+	}
+	return options
+}
+
 // Groups returns the whole table.
 var Groups = sync.OnceValue(func() []*Group {
-	Load.Options = append(knobOptions(), Load.Options...)
+	Load.Options = withKnobs(Load.Options)
 	all := []*Group{Load, Server, Conditions, Plans, Control, Products, Fleet, EC2, Build, Aliases, Makefile}
 	catalog.Check(declare(all, catalog.Products))
 	for _, g := range all {
 		for i := range g.Options {
-			g.Options[i].Group = g
+			g.Options[i].Group, g.Options[i].Commands = g, g.Options[i].readers()
 		}
 	}
 	return all
@@ -107,43 +144,6 @@ func Names() []string {
 		}
 	}
 	return names
-}
-
-// IsKnob reports whether the option is a flag of the products' clients.
-func IsKnob(name string) bool { return knobs.Flags().Lookup(knobs.Flag(name)) != nil }
-
-// knobOptions are declared once, as flags of the client, which also parses them.
-func knobOptions() []Option {
-	var all []Option
-	knobs.Flags().VisitAll(func(f *flag.Flag) {
-		kind, help := flag.UnquoteUsage(f)
-		o := Option{Name: strings.ToUpper(strings.ReplaceAll(f.Name, "-", "_")), Help: help, Commands: loading}
-		if !slices.Contains([]string{"0", "0s", "false"}, f.DefValue) {
-			o.Default = f.DefValue
-		}
-		if commands, ok := knobCommands[o.Name]; ok {
-			o.Commands = commands
-		}
-		o.Type = Type{knobType(kind), func(value string) (string, error) {
-			set := knobs.Flags()
-			set.SetOutput(io.Discard) // the client warns of ambiguous values
-			return value, typedflag.Set(set, f.Name, o.Name, value)
-		}}
-		all = append(all, o)
-	})
-	return all
-}
-
-func knobType(placeholder string) string {
-	switch placeholder {
-	case "":
-		return Boolean.Name
-	case "int", "uint", "keys", "node":
-		return Number.Name
-	case "string", "value":
-		return Text.Name
-	}
-	return strings.ToLower(placeholder)
 }
 
 // Parse validates a value and returns it in the form that Makefiles and programs

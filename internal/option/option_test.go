@@ -63,7 +63,7 @@ func TestOwnNames(t *testing.T) {
 	if problems, err := (Selection{Commands: []string{"client"}, Products: []Product{mine}}).Check(given); problems != nil || err != nil {
 		t.Error(problems, err)
 	}
-	if got, err := Resolve(mine, given); err != nil || len(got) != 2 || got[0] != given[0] || got[1] != given[1] {
+	if got, err := Canonical(mine, given); err != nil || len(got) != 2 || got[0] != given[0] || got[1] != given[1] {
 		t.Error(got, err)
 	}
 }
@@ -75,11 +75,11 @@ func FuzzResolve(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, s string) {
 		v, ok := ParseVar(s)
-		once, err := Resolve(Product{Name: "hashiraft"}, []Var{v})
+		once, err := Canonical(Product{Name: "hashiraft"}, []Var{v})
 		if !ok || err != nil {
 			return
 		}
-		twice, err := Resolve(Product{Name: "hashiraft"}, once)
+		twice, err := Canonical(Product{Name: "hashiraft"}, once)
 		if err != nil || len(once) != len(twice) || len(once) > 0 && once[0] != twice[0] {
 			t.Errorf("%q: %v, then %v (%v)", s, once, twice, err)
 		}

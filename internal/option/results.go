@@ -3,7 +3,7 @@ package option
 import "slices"
 
 // Results are the commands that have a result, which FORMAT=json prints as one document.
-var Results = comparing(func(*Comparison) bool { return true },
+var Results = with(comparisons,
 	"client", "diagnose", "verify", "status", "leader", "transfer-leader", "conformance", "agree", "stall", "faults", "power", "timeline",
 	"demo", "calm", "predict", "recheck", "submit", "doctor", "plan", "node-rtt", "version")
 

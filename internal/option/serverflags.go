@@ -1,7 +1,6 @@
 package option
 
 import (
-	"cmp"
 	"fmt"
 	"os"
 	"regexp"
@@ -9,16 +8,13 @@ import (
 	"strings"
 )
 
-// ServerFlags is the option that adds flags to a server's command.
-const ServerFlags = "SERVER_FLAGS"
-
 // flagsOfRE matches PRODUCT@ with the dash of its first flag.
 var flagsOfRE = regexp.MustCompile(`(?:^\s*|,\s*|\s+)([a-z0-9][a-z0-9_-]*)@\s*(-)`)
 
 // byProduct splits a value such as "etcd@--log-level info nats@-D". A value that does not
 // begin with a product is for all, and gives nil.
 func (v Var) byProduct() (parts []Var) {
-	value, mark := v.Value, map[string]*regexp.Regexp{ServerFlags: flagsOfRE, ServerConfig: configOfRE}[v.Name]
+	value, mark := v.Value, map[string]*regexp.Regexp{SERVER_FLAGS.name: flagsOfRE, SERVER_CONFIG.name: configOfRE}[v.Name]
 	if mark == nil {
 		return nil
 	}
@@ -38,7 +34,7 @@ func (v Var) byProduct() (parts []Var) {
 
 // FlagsOf returns a product's part of a value of SERVER_FLAGS.
 func FlagsOf(product, value string) string {
-	parts := Var{ServerFlags, value}.byProduct()
+	parts := Var{SERVER_FLAGS.name, value}.byProduct()
 	if parts == nil {
 		return value
 	}
@@ -56,7 +52,7 @@ func (s Selection) strayFlags(v Var) (problems []Problem) {
 	if s.Products == nil {
 		return nil
 	}
-	what := map[string]string{ServerFlags: "flags", ServerConfig: "a file"}[v.Name]
+	what := map[string]string{SERVER_FLAGS.name: "flags", SERVER_CONFIG.name: "a file"}[v.Name]
 	for _, part := range v.byProduct() {
 		if !slices.ContainsFunc(s.Products, func(p Product) bool { return p.Name == part.Name }) {
 			problems = append(problems, Problem{Var: v, Foreign: true, Text: fmt.Sprintf("%s has %s for %s, which is not selected: correct the name, or remove that part", v.Name, what, part.Name)})
@@ -65,16 +61,13 @@ func (s Selection) strayFlags(v Var) (problems []Problem) {
 	return problems
 }
 
-// ServerConfig is the option that names a template of the servers' configuration file.
-const ServerConfig = "SERVER_CONFIG"
-
 // configOfRE matches PRODUCT@ with the first character of its file.
 var configOfRE = regexp.MustCompile(`(?:^\s*|,\s*|\s+)([a-z0-9][a-z0-9_-]*)@\s*(\S)`)
 
 // For returns a product's part of an option that may have one per product. If SERVER_CONFIG has
 // none, it reports false, and the product keeps the file that its Makefile names.
 func (v Var) For(product string) (Var, bool) {
-	if v.Name == ServerFlags {
+	if v.Name == SERVER_FLAGS.name {
 		return Var{v.Name, FlagsOf(product, v.Value)}, true
 	}
 	parts := v.byProduct()
@@ -84,13 +77,4 @@ func (v Var) For(product string) (Var, bool) {
 		}
 	}
 	return v, parts == nil
-}
-
-// WorkdirEnv passes Workdir to the programs that raftrig runs, which work in other folders.
-const WorkdirEnv = "RAFTRIG_WORKDIR"
-
-// Workdir returns the folder in which the user has given the command.
-func Workdir() string {
-	here, _ := os.Getwd()
-	return cmp.Or(os.Getenv(WorkdirEnv), here)
 }

@@ -14,9 +14,9 @@ func TestServerFlagsByProduct(t *testing.T) {
 		{"--name etcd@-1", "--name etcd@-1", "--name etcd@-1", 0},
 		{"me@host", "me@host", "me@host", 0},
 	} {
-		given := []Var{{ServerFlags, c.value}}
+		given := []Var{{SERVER_FLAGS.name, c.value}}
 		for i, want := range []string{c.etcd, c.nats} {
-			if got, err := Resolve(both.Products[i], given); err != nil || got[0].Value != want {
+			if got, err := Canonical(both.Products[i], given); err != nil || got[0].Value != want {
 				t.Errorf("%q for %s: %q, %v", c.value, both.Products[i].Name, got, err)
 			}
 		}

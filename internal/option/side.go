@@ -19,7 +19,7 @@ var side = Type{Text.Name, func(value string) (string, error) {
 		switch name := strings.ToUpper(m[1]); {
 		case name == "PROFILE":
 			return typed.Choice(m[2], record.Stock, record.Tuned)
-		case name == ServerVersion && !strings.ContainsAny(m[2], "@= "), name == "SERVER_FLAGS" && strings.HasPrefix(m[2], "-"):
+		case name == "SERVER_VERSION" && !strings.ContainsAny(m[2], "@= "), name == "SERVER_FLAGS" && strings.HasPrefix(m[2], "-"):
 			value = m[2]
 		default:
 			return "", errors.New("a side sets no options: give a version, a source folder, server flags with their dashes, stock or tuned")

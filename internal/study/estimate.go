@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"raftrig/fault"
+	"raftrig/internal/option"
 	"raftrig/internal/results"
 	"raftrig/internal/text/typed"
 )
@@ -49,8 +50,8 @@ type Timing struct {
 	Pause, Cold time.Duration
 	// JIT is the product's usual first JIT warm-up, or 0 if it declares none.
 	JIT time.Duration
-	// Option returns the value of one of the user's options, or "".
-	Option func(name string) string
+	// Options are the user's.
+	Options option.Set
 
 	// window is that of the user's MEASURE and FAULTS.
 	window time.Duration
@@ -67,8 +68,8 @@ type Timing struct {
 // Of returns the time of the runs, with their clusters' starts and their warm-ups.
 func (t *Timing) Of(work ...Work) (total time.Duration) {
 	if t.window == 0 {
-		t.window = t.duration("MEASURE", ClientWindow)
-		if steps, err := fault.Read(t.Option("FAULTS"), fault.AnyNode); err == nil && len(steps) > 0 {
+		t.window = t.Options.Duration(option.MEASURE, ClientWindow)
+		if steps, err := fault.Read(t.Options.Text(option.FAULTS), fault.AnyNode); err == nil && len(steps) > 0 {
 			t.window = max(t.window, steps.Usual())
 		}
 	}
@@ -108,27 +109,20 @@ func (t *Timing) planned(w Work, used bool) time.Duration {
 	} else if t.Cluster != Running {
 		before = usualCluster
 	}
-	warmup := t.duration("WARMUP", max(clientWarmup, t.Cold))
+	warmup := t.Options.Duration(option.WARMUP, max(clientWarmup, t.Cold))
 	if w.Warmup > 0 {
-		if warmup = w.Warmup; t.Cold > time.Second && t.Option("WARMUP") == "" {
+		if warmup = w.Warmup; t.Cold > time.Second && !t.Options.Has(option.WARMUP) {
 			warmup = max(warmup, cold)
 		}
 	}
 	return before + warmup + cmp.Or(w.Length, t.window) + usualChecks
 }
 
-func (t *Timing) duration(name string, otherwise time.Duration) time.Duration {
-	if d, err := typed.Duration(t.Option(name)); err == nil {
-		return d
-	}
-	return otherwise
-}
-
 // compiling is the time of a run's JIT warm-up. Until a run has shown it, a product that declares
 // COLD counts as a JVM.
 func (t *Timing) compiling(used bool) time.Duration {
-	waits := t.Option("WARMUP") == ""
-	if on, err := typed.Bool(t.Option("WARM_JIT")); err == nil && t.Option("WARM_JIT") != "" {
+	waits := !t.Options.Has(option.WARMUP)
+	if on, err := typed.Bool(t.Options.Text(option.WARM_JIT)); err == nil && t.Options.Has(option.WARM_JIT) {
 		waits = on
 	}
 	if waits = waits && t.Cold > time.Second; t.jit[!used] != nil {
@@ -231,6 +225,6 @@ func (s *Subject) Left(runs int, each time.Duration) time.Duration {
 //
 // Deprecated: use PlanEnds.
 func (s *Subject) Ends(runs int, length time.Duration) string {
-	length = cmp.Or(length, s.Seconds("WARMUP", clientWarmup)+s.Seconds("MEASURE", ClientWindow))
+	length = cmp.Or(length, Options(s).Duration(option.WARMUP, clientWarmup)+Options(s).Duration(option.MEASURE, ClientWindow))
 	return Ends(s.Left(runs, length+5*time.Second))
 }

@@ -143,14 +143,14 @@ func TestSoFarHasOnlyFiguresAndWarnings(t *testing.T) {
 }
 
 func TestEstimateOfAnotherCluster(t *testing.T) {
-	timing := Timing{Cluster: Shared, Cold: 6 * time.Second, Option: func(string) string { return "" }}
+	timing := Timing{Cluster: Shared, Cold: 6 * time.Second}
 	if one, both := timing.Of(Work{Runs: 1}), timing.Of(Work{Runs: 1}, Work{Runs: 1, Fresh: true}); both != 2*one {
 		t.Errorf("%v for one cold JVM, and %v for two", one, both)
 	}
 }
 
 func TestEstimateOfRepeatsOnAJVM(t *testing.T) {
-	timing := Timing{Cluster: Shared, Cold: 6 * time.Second, JIT: 70 * time.Second, Option: func(string) string { return "" }}
+	timing := Timing{Cluster: Shared, Cold: 6 * time.Second, JIT: 70 * time.Second}
 	work := Work{Runs: 3, Warmup: time.Second, Length: 5 * time.Second}
 	waiting := timing.Of(work)
 	work.Repeats = 2

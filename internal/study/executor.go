@@ -42,9 +42,9 @@ type Executor interface {
 // OnFleet returns the Executor of real clusters.
 func OnFleet(eng *engine.Engine) Executor { return fleetExecutor{eng} }
 
-// NewSubject returns the subject for an engine's product.
-func NewSubject(eng *engine.Engine, x Executor) *Subject {
-	return &Subject{Executor: x, Name: eng.Product, Product: eng.Product, Knobs: eng.Knobs}
+// NewSubject returns a command's subject for an engine's product.
+func NewSubject(command string, eng *engine.Engine, x Executor) *Subject {
+	return &Subject{Executor: x, Name: eng.Product, Product: eng.Product, Knobs: eng.Knobs, options: new(EngineOptions(eng).For(command))}
 }
 
 // ClosedLoop is the load that finds a product's throughput.

@@ -2,8 +2,8 @@ package study
 
 import (
 	"fmt"
-	"strings"
 
+	"raftrig/internal/option"
 	"raftrig/internal/text/typed"
 	"raftrig/internal/workload"
 	"raftrig/record"
@@ -26,7 +26,7 @@ func FloorOf(slo record.SLO, s *Subject) (Floor, error) {
 		return Floor{}, nil
 	}
 	reads := s.Reads()
-	if err := slo.AppliesTo(s.workload(), reads); err != nil {
+	if err := slo.AppliesTo(Workload(Options(s)), reads); err != nil {
 		return Floor{}, Usagef("SLO: %w", err)
 	}
 	return Floor{slo.Rates(), slo.Floor(reads)}, nil
@@ -34,30 +34,18 @@ func FloorOf(slo record.SLO, s *Subject) (Floor, error) {
 
 // Reads returns the share of reads in the subject's runs, wherever READS was set.
 func (s *Subject) Reads() (share float64) {
-	if s.workload() == workload.Kubernetes {
+	options := Options(s)
+	if Workload(options) == workload.Kubernetes {
 		return workload.Reads
 	}
-	for _, setting := range s.Settings(true) {
-		if text, ok := strings.CutPrefix(setting, "READS="); ok {
-			share, _ = typed.Share(text) // the client reports a bad value
-		}
-	}
+	share, _ = typed.Share(options.Text(option.READS)) // the client reports a bad value
 	return share
 }
 
-func (s *Subject) workload() (name string) {
-	for _, setting := range s.Settings(true) {
-		if text, ok := strings.CutPrefix(setting, "WORKLOAD="); ok {
-			name = strings.ToLower(strings.TrimSpace(text))
-		}
-	}
-	return name
-}
-
 // Reachable returns a usage error if the highest rate that an option allows is too low.
-func (f Floor) Reachable(option string, highest int64) error {
+func (f Floor) Reachable(limit option.Key, highest int64) error {
 	if len(f.Bounds) > 0 && float64(highest) <= f.Rate {
-		return Usagef("SLO: %s requires more than %.0f req/s, but %s ends at %d: raise it, or lower that bound", f.Bounds, f.Rate, option, highest)
+		return Usagef("SLO: %s requires more than %.0f req/s, but %s ends at %d: raise it, or lower that bound", f.Bounds, f.Rate, limit, highest)
 	}
 	return nil
 }

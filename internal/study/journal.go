@@ -41,6 +41,8 @@ type entry struct {
 	Paused   int     `json:"paused,omitempty"`
 	PausedS  float64 `json:"paused_s,omitempty"`
 	Violated bool    `json:"violated,omitempty"`
+	// AllSources is absent from the runs of an olderPlan.
+	AllSources bool `json:"all_sources,omitempty"`
 
 	// Older journals have B for the subject of ab, and Operation or Step for the kind.
 	B         *bool           `json:"b,omitempty"`
@@ -64,6 +66,12 @@ func (j *Journal) open(p *Plan, settings []string) ([]Result, error) {
 		return nil, Usagef("%w", err)
 	}
 	j.file = file
+	if len(entries) > 0 && !entries[0].AllSources {
+		older := &olderPlan{p, map[string]bool{}}
+		for _, s := range p.Subjects {
+			s.older = older
+		}
+	}
 	results, err := j.read(p, entries)
 	if err != nil {
 		return nil, errors.Join(err, file.Close())
@@ -171,6 +179,7 @@ func (p *Plan) noteOlder(path string) {
 func (j *Journal) add(r Result) error {
 	return j.file.Add(entry{
 		Subject: r.Subject.Name, Kind: r.Kind, Record: r.Row.Record, TookS: r.Took.Seconds(), Paused: r.Paused, PausedS: r.PausedS, Violated: Violation(r.Result) != nil,
+		AllSources: r.Subject.older == nil,
 	})
 }
 

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"strings"
 
 	"raftrig/internal/catalog"
 	"raftrig/internal/text/terminal"
@@ -15,7 +14,7 @@ import (
 // announce prepares the estimates, and prints what precedes the first run.
 func (p *Plan) announce(ctx context.Context) {
 	for _, s := range p.Subjects {
-		s.plan, s.timing = p, Timing{Cluster: p.Cluster, Pause: p.Pause, JIT: catalog.Find(s.Product).JITWarmup, Option: s.options()}
+		s.plan, s.timing = p, Timing{Cluster: p.Cluster, Pause: p.Pause, JIT: catalog.Find(s.Product).JITWarmup, Options: Options(s)}
 	}
 	for _, s := range p.Subjects {
 		if _, pending := p.nextOf(s); pending {
@@ -27,16 +26,6 @@ func (p *Plan) announce(ctx context.Context) {
 		fmt.Fprintln(p.Notes, "estimate:", Ends(left))
 	}
 	_, _ = io.WriteString(p.Progress, text)
-}
-
-// options returns a lookup of the user's options, wherever they were set.
-func (s *Subject) options() func(name string) string {
-	values := map[string]string{}
-	for _, setting := range s.Settings(true) {
-		name, value, _ := strings.Cut(setting, "=")
-		values[name] = value
-	}
-	return func(name string) string { return values[name] }
 }
 
 // show puts the plan's results so far, its time and its next job on the terminal.

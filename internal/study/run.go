@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"raftrig/internal/option"
 	"raftrig/internal/text/secret"
 	"raftrig/internal/text/terminal"
 	"raftrig/record"
@@ -203,7 +204,7 @@ func (p *Plan) session(ctx context.Context, s *Subject, job Job) error {
 // measure makes one run on the current cluster.
 func (p *Plan) measure(ctx context.Context, s *Subject, job Job) (Result, error) {
 	// All runs keep the first one's pacing, which otherwise depends on the host's load.
-	if len(s.Results) > 0 && s.Knob("PACE") == "" {
+	if len(s.Results) > 0 && !Options(s).Given(option.PACE) {
 		job.Load = append([]string{"PACE=" + s.Results[0].Row.Settings["pace"]}, job.Load...)
 	}
 	r, err := s.Measure(ctx, job, func(nodes []engine.Node) error {

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"raftrig/internal/option"
 	"raftrig/record"
 	"raftrig/sweep/engine"
 )
@@ -37,6 +38,8 @@ type Subject struct {
 	violated bool
 	plan     *Plan // once it runs
 	timing   Timing
+	options  *option.Set // nil without an engine
+	older    *olderPlan
 	servers  []string                   // the options that select its Variant
 	first    map[string]record.Identity // by scope
 }

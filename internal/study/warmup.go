@@ -7,13 +7,14 @@ import (
 	"strings"
 	"time"
 
+	"raftrig/internal/option"
 	"raftrig/record"
 )
 
 // clientWarmup is the client's default.
 const clientWarmup = 10 * time.Second
 
-func isWarmup(option string) bool { return strings.HasPrefix(option, "WARMUP=") }
+func isWarmup(knob string) bool { return strings.HasPrefix(knob, option.WARMUP.Is("")) }
 
 // maxRelapses is how often a job is repeated because compilation resumed in its window.
 const maxRelapses = 2
@@ -53,7 +54,7 @@ func (s *Subject) loadOf(ctx context.Context, job Job, previous *record.Run) []s
 // measured client does the warming, because a new connection can invalidate compiled code:
 // a run on a fresh cluster gets the product's COLD, and a later one half of it.
 func (s *Subject) warmed(ctx context.Context, job Job, fresh bool) []string {
-	if job.ExactWarmup || s.Knob("WARMUP") != "" {
+	if job.ExactWarmup || Chosen(s, option.WARMUP) != "" {
 		return job.Load
 	}
 	cold, err := s.Cold(ctx)
@@ -65,14 +66,14 @@ func (s *Subject) warmed(ctx context.Context, job Job, fresh bool) []string {
 		if !fresh {
 			cold = max(time.Second, (cold / 2).Truncate(time.Second))
 		}
-		if own, err := time.ParseDuration(strings.TrimPrefix(load[i], "WARMUP=")); err == nil && own < cold {
+		if own := (option.Set{}).With(load[i]).Duration(option.WARMUP, cold); own < cold {
 			load[i] = "WARMUP=" + cold.String()
 		}
 		return load
 	}
 	// The job leaves the warm-up to the user, so all runs have the same, including stored ones.
 	switch {
-	case cold <= clientWarmup || slices.ContainsFunc(s.Settings(true), isWarmup):
+	case cold <= clientWarmup || Options(s).From().Has(option.WARMUP):
 		return load
 	case len(s.Results) > 0 && s.Results[0].Row.Settings["warmup_s"] != "":
 		return append(load, "WARMUP="+s.Results[0].Row.Settings["warmup_s"]+"s")
@@ -83,28 +84,19 @@ func (s *Subject) warmed(ctx context.Context, job Job, fresh bool) []string {
 // awaitJIT keeps the client from taking a WARMUP that the plan chose for the user's, which
 // would turn off its wait for the JIT compiler.
 func (s *Subject) awaitJIT(ctx context.Context, load []string) []string {
-	if !slices.ContainsFunc(load, isWarmup) || s.Knob("WARMUP") != "" {
+	if !slices.ContainsFunc(load, isWarmup) || Chosen(s, option.WARMUP) != "" {
 		return load
 	}
 	if cold, err := s.Cold(ctx); err != nil || cold <= time.Second {
 		return load
 	}
-	if given := s.given("WARM_JIT"); given != "" && !strings.EqualFold(given, "auto") {
+	if given := Options(s).Text(option.WARM_JIT); given != "" && !strings.EqualFold(given, "auto") {
 		return load
 	}
 	return append(slices.Clone(load), "WARM_JIT=1")
 }
 
-// given returns an option of the command line, or else of .env or the environment.
-func (s *Subject) given(name string) string {
-	given := s.Knob(name)
-	for _, setting := range s.Settings(true) {
-		if value, ok := strings.CutPrefix(setting, name+"="); ok && given == "" {
-			given = value
-		}
-	}
-	return given
-}
-
 // WithFlag returns the option that adds a flag of the client to the user's.
-func (s *Subject) WithFlag(flag string) string { return "FLAGS=" + s.given("FLAGS") + " " + flag }
+func (s *Subject) WithFlag(flag string) string {
+	return "FLAGS=" + Options(s).Text(option.FLAGS) + " " + flag
+}

@@ -14,12 +14,10 @@ import (
 type coldExecutor struct {
 	Executor
 	cold     time.Duration
-	knob     string
 	settings []string
 }
 
 func (x coldExecutor) Cold(context.Context) (time.Duration, error) { return x.cold, nil }
-func (x coldExecutor) Knob(string) string                          { return x.knob }
 func (x coldExecutor) Settings(bool) []string                      { return x.settings }
 
 func TestWarmup(t *testing.T) {
@@ -38,7 +36,7 @@ func TestWarmup(t *testing.T) {
 		"no JIT":             {subject: Subject{Executor: coldExecutor{cold: time.Second}}, job: Job{Load: []string{"WARMUP=0s"}}, want: "WARMUP=0s"},
 		"long enough":        {subject: Subject{Executor: jvm}, job: Job{Load: []string{"WARMUP=1m"}}, want: "WARMUP=1m"},
 		"exact":              {subject: Subject{Executor: jvm}, job: Job{Load: own.Load, ExactWarmup: true}, want: "WARMUP=1s MEASURE=5s"},
-		"given":              {subject: Subject{Executor: coldExecutor{cold: jvm.cold, knob: "1s"}}, job: own, want: "WARMUP=1s MEASURE=5s"},
+		"given":              {subject: Subject{Executor: jvm, Knobs: []string{"WARMUP=1s"}}, job: own, want: "WARMUP=1s MEASURE=5s"},
 		"sweep":              {subject: Subject{Executor: jvm}, used: true, want: "WARMUP=30s"},
 		"default suffices":   {subject: Subject{Executor: coldExecutor{cold: 3 * time.Second}}},
 		"set in .env":        {subject: Subject{Executor: coldExecutor{cold: jvm.cold, settings: []string{"WARMUP=2s"}}}},
@@ -58,7 +56,7 @@ func TestPlansAwaitTheJIT(t *testing.T) {
 	}{
 		"the plan's WARMUP": {coldExecutor{cold: time.Minute}, true},
 		"auto":              {coldExecutor{cold: time.Minute, settings: []string{"WARM_JIT=auto"}}, true},
-		"the user's WARMUP": {coldExecutor{cold: time.Minute, knob: "1s"}, false},
+		"the user's WARMUP": {coldExecutor{cold: time.Minute, settings: []string{"WARMUP=1s"}}, false},
 		"turned off":        {coldExecutor{cold: time.Minute, settings: []string{"WARM_JIT=0"}}, false},
 		"no JIT":            {coldExecutor{cold: time.Second}, false},
 	} {

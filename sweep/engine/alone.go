@@ -33,15 +33,15 @@ func (e *Engine) Of(product string, knobs []string) (*Engine, error) {
 }
 
 // Compared is like Of, for a comparison of products: a library runs on the common front
-// end unless the knobs select another, and a whole system keeps its own protocol.
+// end unless the knobs or .env select another, and a whole system keeps its own protocol.
 func (e *Engine) Compared(product string, knobs []string) (*Engine, error) {
-	others := slices.DeleteFunc(slices.Clone(knobs), func(k string) bool { return strings.HasPrefix(k, "FRONTEND=") })
+	others := slices.DeleteFunc(slices.Clone(knobs), func(k string) bool { return strings.HasPrefix(k, option.FRONTEND.Is("")) })
 	one, err := e.Of(product, others)
 	if err != nil || !one.Library() {
 		return one, err
 	}
 	if len(others) == len(knobs) {
-		return e.Of(product, append(others, "FRONTEND="+record.Common))
+		return e.Of(product, append(others, option.FRONTEND.Is(one.options().For("compare").OrDefault(option.FRONTEND))))
 	}
 	return e.Of(product, slices.Clone(knobs))
 }
@@ -66,7 +66,7 @@ func (e *Engine) Missing(ctx context.Context) string {
 func (e *Engine) Unknown(ctx context.Context) string {
 	if p, err := e.with(); err == nil {
 		supports := p.SupportsGeography
-		if e.Uses("DURABILITIES") && e.Knob("DURABLE") != "" {
+		if e.Uses("DURABILITIES") && e.options().Has(option.DURABLE) {
 			supports = p.Supports
 		}
 		if unsupported, ok := errors.AsType[rig.UnsupportedError](supports(ctx)); ok {
@@ -105,10 +105,10 @@ func (e *Engine) Variant(ctx context.Context, side, as string) ([]string, error)
 		return nil, nil
 	}
 	if strings.HasPrefix(side, "-") {
-		if !e.product.Takes(ctx, option.ServerFlags) { // both sides would be the same
+		if !e.product.Takes(ctx, option.SERVER_FLAGS.String()) { // both sides would be the same
 			return nil, fmt.Errorf("%s ignores flags: add $(call split,$(SERVER_FLAGS)) to SERVER_CMD in its Makefile", e.Product)
 		}
-		return []string{"SERVER_FLAGS=" + strings.TrimSpace(option.FlagsOf(e.Product, e.Knob("SERVER_FLAGS"))+" "+side)}, nil
+		return []string{"SERVER_FLAGS=" + strings.TrimSpace(e.options().Text(option.SERVER_FLAGS)+" "+side)}, nil
 	}
 	if s, err := os.Stat(side); err == nil && s.IsDir() {
 		side, _ = filepath.Abs(side)
@@ -127,7 +127,7 @@ func (e *Engine) Variant(ctx context.Context, side, as string) ([]string, error)
 		return options, err
 	}
 	target := option.VariantTarget(e.Product, side)
-	if e.Knob("SERVER_BIN")+e.Knob("SERVER_JAR") != "" { // the side has to override it
+	if line := e.options().From(option.CommandLine); line.Has(option.SERVER_BIN) || line.Has(option.SERVER_JAR) { // the side has to override it
 		target = "variant"
 	}
 	stdout, err := e.do(ctx, target, "OF="+side, "AS="+as)
@@ -161,7 +161,7 @@ func (e *Engine) Build(ctx context.Context) error {
 // that has no DURABLE ignores DURABLE=memory and DURABLE=written in vars.
 func (e *Engine) Fresh(ctx context.Context, use func() error, vars ...string) error {
 	e.Started = slices.DeleteFunc(slices.Clone(vars), func(v string) bool {
-		return (v == "DURABLE=memory" || v == "DURABLE=written") && !e.product.Takes(ctx, "DURABLE")
+		return (v == option.DURABLE.Is(record.Memory) || v == option.DURABLE.Is(record.Written)) && !e.product.Takes(ctx, option.DURABLE.String())
 	})
 	defer func(p *rig.Product) { e.product, e.Started = p, nil }(e.product)
 	p, err := e.with()
@@ -229,6 +229,9 @@ func (e *Engine) Durabilities(ctx context.Context) []string {
 	}
 	return p.Durabilities(ctx)
 }
+
+// Variables is [rig.Product.Uses].
+func (e *Engine) Variables() []string { return e.product.Uses() }
 
 // Uses reports whether the Makefile of a product that is not built in refers to a variable.
 func (e *Engine) Uses(name string) bool { return slices.Contains(e.product.Uses(), name) }

@@ -18,6 +18,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"raftrig/internal/option"
 	"raftrig/internal/text/terminal"
 	"raftrig/internal/text/typed"
 	"raftrig/loadgen/report"
@@ -51,8 +52,10 @@ type Engine struct {
 	// interrupted; it may be nil.
 	Again <-chan struct{}
 
-	product       *rig.Product
-	root, folder  string
+	product      *rig.Product
+	root, folder string
+	// stored are the options of the environment, .env and the command that started this program.
+	stored        option.Set
 	settle, pause time.Duration
 	// pace of the first run, which the others keep: what a host has to spare just
 	// then must not decide between them.
@@ -126,9 +129,12 @@ func (e *Engine) Open(knobs []string) error {
 		e.Out = filepath.Join(e.root, e.Out)
 	}
 	e.Knobs = knobs
+	// The product's first command reports a bad file.
+	e.stored, _, _ = option.Read(option.Product{Name: e.Product, Uses: e.Variables()}, e.product.EnvFiles()...)
+	e.stored = e.stored.With(option.Inherited()...)
 	taken := reserved
 	if !e.Load {
-		taken = slices.Concat(reserved, load)
+		taken = slices.Concat(reserved, option.PerRun())
 	}
 	if err := checkKnobs(knobs, taken); err != nil {
 		return err
@@ -137,13 +143,16 @@ func (e *Engine) Open(knobs []string) error {
 	return err
 }
 
+// options returns those of all runs, from all sources.
+func (e *Engine) options() option.Set { return e.stored.With(e.Knobs...) }
+
 // open a product with the options of the raftrig command that started this program.
 func (e *Engine) open(product string) (*rig.Product, error) {
 	w, err := rig.At(e.root)
 	if err != nil {
 		return nil, err
 	}
-	return w.Product(product, rig.Inherited()...)
+	return w.Product(product, option.Inherited()...)
 }
 
 // Run points in turns. next judges what has come out so far, and says what comes
@@ -225,7 +234,7 @@ func (e *Engine) one(ctx context.Context, p *Point) (Result, error) {
 
 // Ends says when so many further runs do, by the time that those before took.
 func (e *Engine) Ends(runs int) string {
-	each := cmp.Or(e.Each, e.Seconds("WARMUP", 10*time.Second)+e.Seconds("MEASURE", 30*time.Second)) + 5*time.Second
+	each := cmp.Or(e.Each, e.options().Duration(option.WARMUP, 10*time.Second)+e.options().Duration(option.MEASURE, 30*time.Second)) + 5*time.Second
 	if e.done > 0 {
 		each = time.Since(e.began) / time.Duration(e.done)
 	}
@@ -244,7 +253,7 @@ func (e *Engine) show(line string) {
 	fmt.Fprintf(f, "\r\x1b[K%s", report.Fit(line, int(size.Col)))
 }
 
-// Knob is the value of a knob, empty when it is not set.
+// Knob is the value of one of Knobs, empty when it is not set. It ignores .env and the environment.
 func (e *Engine) Knob(name string) string {
 	for _, k := range e.Knobs {
 		if value, ok := strings.CutPrefix(k, name+"="); ok {

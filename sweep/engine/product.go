@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"raftrig/internal/load/cluster"
+	"raftrig/internal/option"
 	"raftrig/internal/text/secret"
-	"raftrig/internal/text/typed"
 	"raftrig/loadgen"
 	"raftrig/record"
 	"raftrig/rig"
@@ -24,21 +24,18 @@ import (
 // knobRE is what a variable of make is called.
 var knobRE = regexp.MustCompile(`^[A-Z][A-Z0-9_]*=`)
 
-// Knobs that the engine sets itself, and those of a load, which most commands do.
-var (
-	reserved = []string{"OUT", "JSON", "SIG", "NODES", "REPEATS"}
-	load     = []string{"MODE", "RATE", "THREADS", "HDR_OUT", "SEED"}
-)
+// reserved are the options that the engine sets itself.
+var reserved = []option.Key{option.OUT, option.JSON, option.SIG, option.NODES, option.REPEATS}
 
 // checkKnobs says which of them cannot be handed on.
-func checkKnobs(knobs, reserved []string) error {
+func checkKnobs(knobs []string, reserved []option.Key) error {
 	seen := map[string]bool{}
 	for _, k := range knobs {
 		name, value, _ := strings.Cut(k, "=")
 		switch {
 		case !knobRE.MatchString(k):
 			return fmt.Errorf("%q: expected a client knob, NAME=value", k)
-		case slices.Contains(reserved, name):
+		case option.In(name, reserved...):
 			return fmt.Errorf("%s: this command sets it itself", name)
 		case seen[name]:
 			return fmt.Errorf("%s is given twice", name)
@@ -68,7 +65,7 @@ func (e *Engine) do(ctx context.Context, command string, vars ...string) (stdout
 	}
 	var said rig.Capture
 	streams := said.Streams(e.Again)
-	if slices.Contains(vars, "FORMAT=json") {
+	if slices.Contains(vars, option.FORMAT.Is("json")) {
 		streams.Result, streams.Stdout = streams.Stdout, io.Discard
 	}
 	err = p.Do(ctx, streams, command)
@@ -100,7 +97,7 @@ func (e *Engine) client(ctx context.Context, knobs []string, progress func(recor
 	}
 	// Empty: what the outer command was given is not meant for each run. The last of
 	// two counts.
-	all := []string{"RATE=", "THREADS=", "SEED=", "HDR_OUT=", "OUT=" + to, "PACE=" + e.pace}
+	all := []string{"RATE=", "THREADS=", "SEED=", "HDR_OUT=", "OUT=" + to, option.PACE.Is(cmp.Or(e.pace, e.options().Text(option.PACE)))}
 	p, err := e.with(slices.Concat(all, e.Knobs, knobs, e.Started)...)
 	if err != nil {
 		return nil, "", err
@@ -240,7 +237,7 @@ func (e *Engine) settled(ctx context.Context) ([]Node, error) {
 		why := ""
 		if err != nil {
 			why = err.Error()
-		} else if why = unsettled(e.upTo(nodes, reached), e.degraded()); why == "" {
+		} else if why = unsettled(e.upTo(nodes, reached), e.options().On(option.DEGRADED)); why == "" {
 			return nodes, nil
 		}
 		reached = 0
@@ -264,12 +261,6 @@ func (e *Engine) upTo(nodes []Node, reached uint64) []Node {
 		nodes[i].Applied = min(nodes[i].Applied, reached)
 	}
 	return nodes
-}
-
-// degraded reports whether runs may go on without a node that is down.
-func (e *Engine) degraded() bool {
-	on, _ := typed.Bool(e.Knob("DEGRADED"))
-	return on
 }
 
 // Halt a node for a while. It always goes on, also when ctx ends.

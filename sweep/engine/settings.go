@@ -5,19 +5,17 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 
 	"raftrig/internal/option"
 	"raftrig/record"
-	"raftrig/rig"
 )
 
 // Settings returns the options on which the results of runs depend, as sorted NAME=value,
 // wherever they were set. They are the knobs and the cluster's location, and with servers
 // also all that applies to starting and loading it. Builds are left to the records, except
-// for SERVER_VERSION.
+// for SERVER_VERSION. Stored plans are compared with this list, so its form must not change.
 func (e *Engine) Settings(servers bool) []string {
 	values := map[string]string{}
 	set := func(name, value string) {
@@ -26,7 +24,7 @@ func (e *Engine) Settings(servers bool) []string {
 				value = canonical
 			}
 		}
-		if name == option.ServerFlags && option.FlagsOf(e.Product, value) != value {
+		if name == option.SERVER_FLAGS.String() && option.FlagsOf(e.Product, value) != value {
 			if value = option.FlagsOf(e.Product, value); value != "" {
 				value = e.Product + "@" + value // a plan pools the settings of its products
 			}
@@ -34,17 +32,14 @@ func (e *Engine) Settings(servers bool) []string {
 		values[name] = value
 	}
 	// fleet reads these only from .env; elsewhere they are options for creating a fleet.
-	stored := func(name string) bool { return name == "TOPOLOGY" || name == "RTT" || name == "DELAY" }
-	for _, entry := range os.Environ() {
-		v, _ := option.ParseVar(entry)
+	stored := func(name string) bool { return option.In(name, option.TOPOLOGY, option.RTT) || name == "DELAY" }
+	for _, v := range e.stored.Written(option.Environment) {
 		if o := option.Lookup(v.Name); o != nil && !o.Group.Hidden && !stored(v.Name) && e.affects(v.Name, servers) {
 			set(v.Name, v.Value)
 		}
 	}
-	// The product's first command reports a bad file.
-	file, _, _ := option.Product{Name: e.Product, Uses: e.product.Uses()}.ReadEnv(e.product.EnvFiles()...)
-	for _, v := range file {
-		if c := new(record.Conditions); v.Name == "EMULATION" && json.Unmarshal([]byte(v.Value), c) == nil {
+	for _, v := range e.stored.Written(option.EnvFile, option.PrivateFleet) {
+		if c := new(record.Conditions); v.Name == option.EMULATION.String() && json.Unmarshal([]byte(v.Value), c) == nil {
 			for _, requested := range c.Options() { // and not what was measured
 				v, _ := option.ParseVar(requested)
 				set(v.Name, v.Value)
@@ -58,14 +53,13 @@ func (e *Engine) Settings(servers bool) []string {
 			set(v.Name, v.Value)
 		}
 	}
-	for _, given := range rig.Inherited() {
-		if v, _ := option.ParseVar(given); !stored(v.Name) && e.affects(v.Name, servers) {
+	for _, v := range e.stored.Written(option.CommandLine) {
+		if !stored(v.Name) && e.affects(v.Name, servers) {
 			set(v.Name, v.Value)
 		}
 	}
-	for _, knob := range e.Knobs {
-		v, _ := option.ParseVar(knob)
-		if o := option.Lookup(v.Name); o == nil || o.Group != option.Build || v.Name == option.ServerVersion {
+	for _, v := range option.ParseVars(e.Knobs) {
+		if o := option.Lookup(v.Name); o == nil || o.Group != option.Build || v.Name == option.SERVER_VERSION.String() {
 			set(v.Name, v.Value)
 		}
 	}
@@ -82,16 +76,16 @@ func (e *Engine) Settings(servers bool) []string {
 func (e *Engine) affects(name string, servers bool) bool {
 	o := option.Lookup(name)
 	switch {
-	case strings.HasPrefix(name, "SSH_") || strings.HasPrefix(name, "RAFTRIG_") || slices.Contains([]string{"REMOTE_DIR", "NETNS", "NODE_RTT"}, name):
+	case strings.HasPrefix(name, "SSH_") || strings.HasPrefix(name, "RAFTRIG_") || option.In(name, option.REMOTE_DIR, option.NETNS, option.NODE_RTT):
 		return false
-	case name == "CLUSTER" || name == "NON_VOTERS" || name == "SPARES": // a running cluster keeps them
+	case option.In(name, option.CLUSTER, option.NON_VOTERS, option.SPARES): // a running cluster keeps them
 		return servers
-	case name == "ENDPOINTS" || name == "DELAY" || name == "RTT" || o != nil && o.Group == option.Fleet:
+	case option.In(name, option.ENDPOINTS, option.RTT) || name == "DELAY" || o != nil && o.Group == option.Fleet:
 		return true
-	case !servers || slices.Contains(load, name) || slices.Contains(reserved, name):
+	case !servers || o != nil && o.PerRun || option.In(name, reserved...):
 		return false
 	case o == nil || !o.Of(e.Product):
 		return slices.Contains(e.product.Uses(), name)
 	}
-	return name == option.ServerVersion || slices.Contains([]*option.Group{option.Load, option.Server, option.Products, option.Aliases, option.Makefile}, o.Group)
+	return name == option.SERVER_VERSION.String() || slices.Contains([]*option.Group{option.Load, option.Server, option.Products, option.Aliases, option.Makefile}, o.Group)
 }

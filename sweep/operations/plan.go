@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"raftrig/internal/option"
 	"raftrig/internal/study"
 	"raftrig/internal/text/textfile"
 	"raftrig/record"
@@ -55,7 +56,7 @@ func (p *Plan) Add(eng *engine.Engine) error {
 	if p.find(eng.Product) != nil {
 		return fmt.Errorf("%s is listed twice", eng.Product)
 	}
-	p.add(study.NewSubject(eng, study.OnFleet(eng)))
+	p.add(study.NewSubject("operations", eng, study.OnFleet(eng)))
 	return nil
 }
 
@@ -155,7 +156,7 @@ func (s strategy) Next(subject *study.Subject) (study.Job, bool) {
 	}
 	o := todo[0]
 	job := study.Job{Kind: string(o), Order: []int{slices.Index(s.Operations, o)}, Progress: fmt.Sprintf("%s %s ", x.Name, o)}
-	if x.Knob("DURABLE") == "" {
+	if study.Chosen(x.Subject, option.DURABLE) == "" {
 		job.Servers = append(job.Servers, "DURABLE="+record.Written)
 	}
 	// The throughput run has the spare too, so that a missing one is refused before any load.
@@ -168,7 +169,8 @@ func (s strategy) Next(subject *study.Subject) (study.Job, bool) {
 	}
 	// The user's own windows take precedence.
 	job.Load = append(job.Load, fmt.Sprint("SIZE=", s.Size),
-		"WARMUP="+cmp.Or(x.Knob("WARMUP"), max(2*time.Second, x.cold).String()), "MEASURE="+cmp.Or(x.Knob("MEASURE"), window.String()))
+		"WARMUP="+cmp.Or(study.Chosen(x.Subject, option.WARMUP), max(2*time.Second, x.cold).String()),
+		"MEASURE="+cmp.Or(study.Chosen(x.Subject, option.MEASURE), window.String()))
 	if x.preload {
 		job.Load = append(job.Load, "PRELOAD=1", fmt.Sprint("KEYS=", max(1, s.State/s.Size)))
 	}
@@ -183,11 +185,11 @@ func (s strategy) Ahead(subject *study.Subject) (work []study.Work) {
 		filling = time.Duration(s.State/bytesPerSecond) * time.Second
 	}
 	lengths := map[Operation]time.Duration{
-		throughput: x.Seconds("MEASURE", 10*time.Second), ReplaceFollower: 20*time.Second + filling, ReplaceLeader: 20*time.Second + filling,
+		throughput: study.Options(x.Subject).Duration(option.MEASURE, 10*time.Second), ReplaceFollower: 20*time.Second + filling, ReplaceLeader: 20*time.Second + filling,
 		RollingRestart: 40*time.Second + filling, ColdStart: 20*time.Second + filling/2, Spike: 35 * time.Second,
 	}
 	for _, o := range s.todo(x) {
-		work = append(work, study.Work{Kind: string(o), Runs: 1, Warmup: x.Seconds("WARMUP", 2*time.Second), Length: filling + lengths[o]})
+		work = append(work, study.Work{Kind: string(o), Runs: 1, Warmup: study.Options(x.Subject).Duration(option.WARMUP, 2*time.Second), Length: filling + lengths[o]})
 	}
 	return work
 }

@@ -106,14 +106,8 @@ func (b builder) setting(name string) string {
 	if option.Lookup(name) == nil {
 		return ""
 	}
-	value := os.Getenv(name)
-	vars, _, _ := option.ReadEnv(b.EnvFiles()...) // Missing has reported a bad file
-	for _, v := range vars {
-		if v.Name == name {
-			value = v.Value
-		}
-	}
-	return value
+	options, _, _ := option.Read(option.Product{}, b.EnvFiles()...) // Missing has reported a bad file
+	return options.ByName(name)
 }
 
 func glibcMinor(version string) (minor int) {

@@ -426,7 +426,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 		return err
 	}
 	if os.Getenv(option.InheritedEnv) == "" { // otherwise raftrig has warned
-		_, warnings, _ := option.ReadEnv(o.env)
+		_, warnings, _ := option.Read(option.Product{}, o.env)
 		for _, w := range warnings {
 			fmt.Fprintln(stderr, "fleet: warning:", w)
 		}

@@ -15,12 +15,12 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
-	"strings"
 	"syscall"
 
 	"golang.org/x/sys/unix"
 
 	"raftrig/internal/emulation/outage"
+	"raftrig/internal/option"
 	"raftrig/internal/results/quick"
 	"raftrig/internal/text/terminal"
 	"raftrig/power"
@@ -82,7 +82,9 @@ func run(args []string, stdout, stderr io.Writer) int {
 	if err == nil {
 		t.runDir, err = filepath.Abs(filepath.Join(f.Lookup("root").Value.String(), "run"))
 	}
-	t.addsOneNode = os.Getenv("CLUSTER")+os.Getenv("NON_VOTERS") == "" && !slices.ContainsFunc(f.Args(), selectsNodes)
+	t.options, _, _ = option.Read(option.Product{}) // no .env, because the fleet is always this host
+	t.options = t.options.With(f.Args()...)
+	t.addsOneNode = !slices.ContainsFunc(needSeveralNodes, t.options.Has)
 	roundsGiven := false
 	f.Visit(func(given *flag.Flag) { roundsGiven = roundsGiven || given.Name == "rounds" })
 	if t.addsOneNode = t.addsOneNode && !roundsGiven; *shortened {
@@ -126,12 +128,13 @@ func run(args []string, stdout, stderr io.Writer) int {
 
 // trial of a product.
 type trial struct {
-	stdout io.Writer
-	stderr io.Writer
-	eng    *engine.Engine
-	runDir string
-	rounds int
-	seed   uint64
+	stdout  io.Writer
+	stderr  io.Writer
+	eng     *engine.Engine
+	options option.Set
+	runDir  string
+	rounds  int
+	seed    uint64
 
 	random *rand.Rand
 	nodes  []string // variables of make, by which nodes are started
@@ -160,11 +163,8 @@ func (t *trial) shorten(roundsGiven bool) {
 	t.note = quick.New("a loss depends on timing, so few power failures can miss an early acknowledgement", leftOut...)
 }
 
-// selectsNodes reports whether a knob may require several nodes.
-func selectsNodes(knob string) bool {
-	name, _, _ := strings.Cut(knob, "=")
-	return name == "LEADER" || name == "READ_FROM" || name == "FAULTS"
-}
+// needSeveralNodes are the options that may not work with a cluster of one node.
+var needSeveralNodes = []option.Key{option.CLUSTER, option.NON_VOTERS, option.LEADER, option.READ_FROM, option.FAULTS}
 
 func (t *trial) run(ctx context.Context) error {
 	t.eng.Out = filepath.Join(t.eng.Out, "power") // they are no results
@@ -182,7 +182,7 @@ func (t *trial) run(ctx context.Context) error {
 	if err == nil {
 		err = os.Setenv("TMPDIR", t.runDir) // nothing is measured: it need not wait for who does
 	}
-	size, sizeErr := strconv.Atoi(os.Getenv("CLUSTER"))
+	size, sizeErr := strconv.Atoi(t.options.Text(option.CLUSTER))
 	if sizeErr != nil {
 		size = 3
 	}

@@ -13,6 +13,7 @@ import (
 	"raftrig/internal/check"
 	"raftrig/internal/emulation/outage"
 	"raftrig/internal/load/safety"
+	"raftrig/internal/option"
 	"raftrig/internal/results/proof"
 	"raftrig/internal/system/nodelog"
 	"raftrig/power"
@@ -96,7 +97,7 @@ func (s *series) prepare() error {
 		s.disks = append(s.disks, d)
 	}
 	s.nodes = []string{"DURABLE=" + s.durable, "DATA_DIR=" + dir}
-	if s.durable == record.Synced && os.Getenv("SNAPSHOT_EVERY") == "" {
+	if s.durable == record.Synced && !s.options.Has(option.SNAPSHOT_EVERY) {
 		s.nodes = append(s.nodes, "SNAPSHOT_EVERY="+snapshotEvery)
 	}
 	if s.extraOneNode {

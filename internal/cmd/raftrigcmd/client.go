@@ -54,10 +54,10 @@ func (s *session) checkClient(g goal, temporary bool) error {
 // fetchStranded fetches the records that a lost connection has left on the client's host, before a
 // command that uses the fleet or the records. deploy and destroy fetch all records themselves.
 func (s *session) fetchStranded(g goal) {
-	uses := option.Lookup("TRANSPORT").AppliesTo(g.command) || slices.Contains([]string{"extend", "report", "timeline"}, g.command)
+	uses := option.TRANSPORT.Row().AppliesTo(g.command) || slices.Contains([]string{"extend", "report", "timeline"}, g.command)
 	if !uses || slices.Contains([]string{"build", "doctor"}, g.command) || !fleet.HasStranded(s.Root) {
 		return
 	}
 	// fleet reports a failure, which is not this command's.
-	_ = s.Exec(s.ctx, rig.Streams{Stderr: s.Stderr}, s.options(), "fleet", "pull", "-stranded")
+	_ = s.Exec(s.ctx, rig.Streams{Stderr: s.Stderr}, s.passed(), "fleet", "pull", "-stranded")
 }

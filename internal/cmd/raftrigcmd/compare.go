@@ -14,14 +14,8 @@ import (
 	"raftrig/rig"
 )
 
-// long reports LONG, from the command line only: environments have a LONG of their own.
-func (s *session) long() bool {
-	_, given := last(s.given, "LONG")
-	return given && s.value("LONG") == "1"
-}
-
 // compare runs a comparison of products.
-func (s *session) compare(c *option.Comparison, defaults []string, except ...string) error {
+func (s *session) compare(c *option.Comparison, defaults []string, except ...option.Key) error {
 	args, err := s.compareArgs(c, defaults, except...)
 	if err == nil {
 		err = s.Build(s.ctx, s.Streams, "sweep")
@@ -34,36 +28,21 @@ func (s *session) compare(c *option.Comparison, defaults []string, except ...str
 
 // compareArgs are those of bin/sweep. Options override the default flags, and those that are
 // neither the comparison's own nor excepted go on to the servers and the runs.
-func (s *session) compareArgs(c *option.Comparison, defaults []string, except ...string) ([]string, error) {
-	flags, err := c.Args(func(name string) string {
-		if _, given := last(s.given, name); name == "LONG" && !s.long() || !given && onlyGiven(c.Name, name) {
-			return ""
-		}
-		return s.value(name)
-	})
-	if err != nil {
-		return nil, rig.UsageError{Err: err}
-	}
-	if given, _ := last(slices.Concat(s.file, s.given), "PRODUCTS"); given != "" || c.Scope == option.AllProducts {
+func (s *session) compareArgs(c *option.Comparison, defaults []string, except ...option.Key) ([]string, error) {
+	flags := s.options.For(c.Name).Flags()
+	if s.options.Has(option.PRODUCTS) || c.Scope == option.AllProducts {
 		names, err := s.productNames()
 		if err != nil {
 			return nil, err
 		}
 		flags = append(flags, "-products", strings.Join(names, " "))
 	}
-	for _, v := range s.given {
+	for _, v := range s.given() {
 		if c.Takes(v.Name) {
-			except = append(except, v.Name)
+			except = append(except, option.Named(v.Name))
 		}
 	}
-	knobs := s.options(except...)
-	// The comparison's own default would override a FRONTEND from .env.
-	if _, given := last(s.given, "FRONTEND"); !given && c.Scope == option.AllProducts {
-		if frontend, _ := last(s.file, "FRONTEND"); frontend != "" {
-			knobs = append(knobs, "FRONTEND="+frontend)
-		}
-	}
-	return slices.Concat([]string{c.Verb}, defaults, flags, []string{"--"}, knobs), nil
+	return slices.Concat([]string{c.Verb}, defaults, flags, []string{"--"}, s.passed(except...)), nil
 }
 
 // figures measures what figures/ holds and rewrites the tables.
@@ -73,17 +52,12 @@ func (s *session) figures() error {
 	}
 	s.Last = false
 	var matrixErr error
-	name, ofFaults := "figures", []string(nil)
-	if s.long() {
-		name, ofFaults = "figures-long", []string{"FAULTS", "RATE", "REPEATS"}
+	name, ofFaults := "figures", []option.Key(nil)
+	if s.options.On(option.LONG) {
+		name, ofFaults = "figures-long", []option.Key{option.FAULTS, option.RATE, option.REPEATS}
 		matrix := *s
-		matrix.given = append(slices.DeleteFunc(slices.Clone(s.given), func(v option.Var) bool { return v.Name == "SLO" }),
-			option.Var{Name: "NAME", Value: "figures-" + record.Commit},
-			option.Var{Name: "REPEATS", Value: cmp.Or(s.value("REPEATS"), "1")},
-			option.Var{Name: "FIGURES", Value: "figures"})
-		if s.quick() { // it is meant for choose
-			matrix.given = append(matrix.given, option.Var{Name: "QUICK", Value: "0"})
-		}
+		matrix.options = s.options.For("faults").Without(option.SLO, option.QUICK) // they are meant for choose
+		matrix.options = matrix.options.With(option.NAME.Is("figures-"+record.Commit), option.REPEATS.Is(cmp.Or(s.options.Text(option.REPEATS), "1")), option.FIGURES.Is("figures"))
 		if matrixErr = matrix.faults(); matrixErr != nil && !isResult(matrixErr) {
 			return matrixErr
 		}
@@ -97,17 +71,17 @@ func (s *session) figures() error {
 
 // faults measures each product, also after one has failed, and prints them side by side.
 func (s *session) faults() error {
-	if option.IsSearch(s.value("FAULTS")) {
+	if option.IsSearch(s.options.Text(option.FAULTS)) {
 		return s.collect(s.search)
 	}
-	name, args := cmp.Or(s.value("NAME"), "faults"), append([]string{"faults"}, s.flags("figures", "FIGURES")...)
-	if s.quick() {
-		if s.value("FIGURES") != "" {
+	name, args := cmp.Or(s.options.Text(option.NAME), "faults"), append([]string{"faults"}, s.options.Args(option.FIGURES)...)
+	if s.options.On(option.QUICK) {
+		if s.options.Has(option.FIGURES) {
 			return usagef("FIGURES: a quick run has too few samples to publish: remove FIGURES or QUICK")
 		}
 		name, args = name+option.QuickSuffix, append(args, "-quick")
 	}
-	products, err := s.products(s.options("PRODUCTS", "FIGURES")...)
+	products, err := s.products(s.passed(option.PRODUCTS, option.FIGURES)...)
 	if err != nil {
 		return err
 	}
@@ -138,7 +112,7 @@ func (s *session) faults() error {
 				continue
 			}
 		}
-		file := filepath.Join(cmp.Or(s.value("OUT"), filepath.Join("results", p.Name)), name+".csv")
+		file := filepath.Join(cmp.Or(s.options.Text(option.OUT), filepath.Join("results", p.Name)), name+".csv")
 		if _, err := os.Stat(s.path(file)); err == nil && !slices.Contains(files, file) {
 			files = append(files, file)
 		}
@@ -150,7 +124,7 @@ func (s *session) faults() error {
 	if shown {
 		args = append(args, "-brief")
 	}
-	if s.value("FAIL_ON") != "" && (failed == nil || isResult(failed)) { // it omits whatever violations the runs have
+	if s.options.Has(option.FAIL_ON) && (failed == nil || isResult(failed)) { // it omits whatever violations the runs have
 		args = append(args, "-tolerate")
 	}
 	return cmp.Or(s.resultOf("sweep", slices.Concat(args, s.IfJSON("-format", "json"), files)...), failed)
@@ -162,16 +136,4 @@ func (s *session) path(file string) string {
 		return file
 	}
 	return filepath.Join(s.Root, file)
-}
-
-// onlyGiven reports whether a comparison reads an option only from its command line. Releases
-// ignored it in .env and the environment, and their stored plans must still resume.
-func onlyGiven(comparison, name string) bool {
-	return name == "QUICK" && comparison != "choose" && comparison != "reproduce" || name == "REPEATS" && comparison == "compare"
-}
-
-// quick reports whether the command line turns QUICK on.
-func (s *session) quick() bool {
-	_, given := last(s.given, "QUICK")
-	return given && s.value("QUICK") == "1"
 }

@@ -92,7 +92,7 @@ func values(l line, name, prefix, current string) []option.Command {
 	switch {
 	case o == nil:
 		return nil
-	case name == "PRODUCTS":
+	case name == option.PRODUCTS.String():
 		return candidatesOf(current[:max(len(prefix), strings.LastIndex(current, ",")+1)], builtIn())
 	}
 	return candidatesOf(prefix, o.Choices(command))

@@ -1,7 +1,6 @@
 package raftrigcmd
 
 import (
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -18,40 +17,30 @@ import (
 	"raftrig/rig"
 )
 
-// comparePreset is what compare emulates if it is given neither a preset nor an RTT.
-const comparePreset = "cross-region"
-
 // conditions returns what the command line asks to have emulated, or nil. They are not read
 // from .env, whose RTT describes a fleet that exists.
 func (s *session) conditions(goals []goal) (*record.Conditions, error) {
-	emulating := func(g goal) bool { return option.Lookup("EMULATE").AppliesTo(g.command) }
+	emulating := func(g goal) bool { return option.EMULATE.Row().AppliesTo(g.command) }
 	if !slices.ContainsFunc(goals, emulating) {
 		return nil, nil
 	}
-	nodes, err := strconv.Atoi(cmp.Or(s.value("CLUSTER"), "3"))
+	nodes, err := strconv.Atoi(s.options.OrDefault(option.CLUSTER))
 	if err != nil {
 		return nil, nil // fleet reports it
 	}
-	if nonVoters, err := strconv.Atoi(s.value("NON_VOTERS")); err == nil && nonVoters > 0 {
-		nodes += nonVoters
-	}
-	given := map[string]string{}
-	for _, v := range s.given {
-		given[v.Name] = v.Value
-	}
+	given := s.options.From(option.CommandLine)
 	if slices.ContainsFunc(goals, writesEnv) { // RTT is then that of the fleet to create
-		delete(given, "RTT")
+		given = given.Without(option.RTT)
 	}
-	local := cmp.Or(strings.ToLower(s.value("TRANSPORT")), "local") == "local"
 	compares := slices.ContainsFunc(goals, func(g goal) bool { return g.command == "compare" })
-	if compares && given["CONDITIONS"]+given["RTT"] == "" && (local && s.value("TOPOLOGY") != netns || s.value("EMULATE") == "1") {
+	if compares && !givesDistance(given) && (!s.remote() && !s.onNetns() || s.options.On(option.EMULATE)) {
 		if why := capability.PrivateFleet(); why != "" {
 			s.say("comparing on loopback, which shows only CPU cost, because conditions cannot be emulated: %s", why)
 		} else {
-			given["CONDITIONS"] = comparePreset
+			given = given.With(option.CONDITIONS.Is(given.For("compare").OrDefault(option.CONDITIONS)))
 		}
 	}
-	c, err := conditions.Parse(func(name string) string { return given[name] }, nodes)
+	c, err := conditions.Parse(given.ByName, nodes+max(0, s.options.Int(option.NON_VOTERS)))
 	switch {
 	case err != nil:
 		return nil, rig.UsageError{Err: err}
@@ -63,22 +52,36 @@ func (s *session) conditions(goals []goal) (*record.Conditions, error) {
 		return nil, usagef("%s: predict emulates nothing: run it in a separate command", c)
 	case slices.Contains(goals, goal{command: "clean"}) && s.Root == s.Home && !s.Installed(): // it would remove the mounted run/
 		return nil, usagef("%s: conditions have a fleet of their own, which leaves no data: run raftrig clean in a separate command", c)
-	case s.value("ENDPOINTS") != "" || s.value("FOREIGN") == "1":
+	case s.options.Has(option.ENDPOINTS) || s.options.On(option.FOREIGN):
 		return nil, usagef("%s: an existing cluster has its own network and disks: remove the conditions", c)
-	case c.Disk != nil && strings.EqualFold(given["DURABLE"], record.Written):
-		return nil, usagef("DISK=%s limits only what is synced: remove DURABLE=written, or use a real disk with DATA_DIR", given["DISK"])
-	case !local && s.value("EMULATE") != "1":
+	case c.Disk != nil && given.Text(option.DURABLE) == record.Written:
+		return nil, usagef("DISK=%s limits only what is synced: remove DURABLE=written, or use a real disk with DATA_DIR", given.Text(option.DISK))
+	case s.remote() && !s.options.On(option.EMULATE):
 		return nil, usagef("%s: .env describes a real fleet: remove the conditions, or add EMULATE=1 to run on this host instead", c)
 	}
 	return c, selfContained(goals)
 }
 
+func givesDistance(options option.Set) bool {
+	return options.Has(option.CONDITIONS) || options.Has(option.RTT)
+}
+
+// choosesDurability reports whether the user's DURABLE overrides the one that an emulated disk
+// implies. A disk on the command line overrides .env, but that of a default preset does not.
+func (s *session) choosesDurability() bool {
+	if slices.ContainsFunc(s.given(), func(v option.Var) bool {
+		return option.In(v.Name, option.DURABLE, option.DATA, option.SYNC, option.FSYNC, option.KEEP, option.ARCHIVE_DIR)
+	}) {
+		return true
+	}
+	return s.options.Has(option.DURABLE) && !slices.ContainsFunc([]option.Key{option.CONDITIONS, option.SYNC_LATENCY, option.DISK}, s.options.Has)
+}
+
 // describesFleet reports whether the conditions only repeat the RTT with which make env created
 // the namespaces, as scripts do that give every command the same options.
 func (s *session) describesFleet(c *record.Conditions) bool {
-	topology, _ := last(s.file, "TOPOLOGY")
-	rtt, _ := last(s.file, "RTT")
-	return strings.EqualFold(topology, netns) && slices.Equal(c.Options(), []string{"RTT=" + rtt})
+	file := s.inFile()
+	return strings.EqualFold(file.Text(option.TOPOLOGY), netns) && slices.Equal(c.Options(), []string{option.RTT.Is(file.Text(option.RTT))})
 }
 
 // selfContained refuses goals that need a cluster from before, or leave one for later. The
@@ -91,8 +94,8 @@ func selfContained(goals []goal) error {
 		}
 		name := g.product.Name
 		starts := slices.Contains([]string{"up", "start", "restart"}, g.command)
-		ownCluster := g.command == "client" || option.Lookup("DATA_DIR").AppliesTo(g.command)
-		needsCluster := option.Lookup("CONDITIONS").AppliesTo(g.command) && !ownCluster
+		ownCluster := g.command == "client" || option.DATA_DIR.Row().AppliesTo(g.command)
+		needsCluster := option.CONDITIONS.Row().AppliesTo(g.command) && !ownCluster
 		if up[name] = up[name] || starts; needsCluster && !up[name] || starts && i == len(goals)-1 {
 			return usagef("conditions last for one command line: start, load and stop together, as in raftrig %s up client stop RTT=20ms", g.product.Argument())
 		}
@@ -103,9 +106,10 @@ func selfContained(goals []goal) error {
 // emulate runs a command line again, in a private fleet with the conditions.
 func (s *session) emulate(c *record.Conditions, goals []goal, words []string) error {
 	s.exportWords(goals[0])
+	emulated := []option.Key{option.EMULATE}
 	for _, name := range conditions.Names {
-		value, _ := last(s.given, name)
-		if warning := conditions.Warning(name, value); warning != "" {
+		emulated = append(emulated, option.Named(name))
+		if warning := conditions.Warning(name, s.options.ByName(name)); warning != "" {
 			s.say("warning: %s", warning)
 		}
 	}
@@ -115,11 +119,8 @@ func (s *session) emulate(c *record.Conditions, goals []goal, words []string) er
 	if err := s.buildFor(goals); err != nil {
 		return err
 	}
-	options := s.options(append([]string{"EMULATE"}, conditions.Names...)...)
-	durable := func(v option.Var) bool {
-		return slices.Contains([]string{"DURABLE", "DATA", "SYNC", "FSYNC", "KEEP", "ARCHIVE_DIR"}, v.Name)
-	}
-	if len(c.SyncUS) > 0 && !slices.ContainsFunc(s.given, durable) && s.impliesSynced(goals) {
+	options := s.passed(emulated...)
+	if len(c.SyncUS) > 0 && !s.choosesDurability() && s.impliesSynced(goals) {
 		options = append(options, "DURABLE="+record.Synced)
 	}
 	document, err := json.Marshal(c)
@@ -131,9 +132,9 @@ func (s *session) emulate(c *record.Conditions, goals []goal, words []string) er
 		return err
 	}
 	var size []string
-	for _, name := range []string{"CLUSTER", "NON_VOTERS", "SPARES", "CLIENTS"} {
-		if value := s.value(name); value != "" {
-			size = append(size, name+"="+value)
+	for _, k := range []option.Key{option.CLUSTER, option.NON_VOTERS, option.SPARES, option.CLIENTS} {
+		if value := s.options.Text(k); value != "" {
+			size = append(size, k.Is(value))
 		}
 	}
 	args := []string{"alone", "-conditions", string(document), "--", "env", "-C", here, "RAFTRIG_ROOT=" + s.Root, s.Bin("raftrig")}
@@ -148,7 +149,7 @@ func (s *session) buildFor(goals []goal) error {
 		}
 	}
 	var versions []string
-	for _, v := range s.given {
+	for _, v := range s.given() {
 		if o := option.Lookup(v.Name); o != nil && o.Group == option.Build {
 			versions = append(versions, v.String())
 		}
@@ -177,8 +178,8 @@ func (s *session) buildFor(goals []goal) error {
 }
 
 func (s *session) buildSides(p *rig.Product, streams rig.Streams) error {
-	for _, side := range []string{"A", "B"} {
-		of := s.value(side)
+	for _, side := range []option.Key{option.A, option.B} {
+		of := s.options.Text(side)
 		if of == "" || strings.HasPrefix(of, "-") || isFile(s.path(of)) {
 			continue
 		}
@@ -187,7 +188,7 @@ func (s *session) buildSides(p *rig.Product, streams rig.Streams) error {
 		} else if of == record.Stock || of == record.Tuned {
 			continue // a profile needs no build
 		}
-		variant, err := s.Product(p.Folder, append(s.options(), "OF="+of, "AS="+side)...)
+		variant, err := s.Product(p.Folder, append(s.passed(), "OF="+of, "AS="+side.String())...)
 		if err == nil {
 			if _, err = variant.Side(s.ctx, of); err != nil {
 				return fmt.Errorf("%s=%s: %w", side, of, err)

@@ -7,9 +7,9 @@ import (
 	"strconv"
 	"strings"
 
+	"raftrig/internal/option"
 	"raftrig/internal/results/quick"
 	"raftrig/internal/text/terminal"
-	"raftrig/internal/text/typed"
 	"raftrig/loadgen/report"
 	"raftrig/record"
 	"raftrig/rig"
@@ -27,8 +27,8 @@ var demoClosed = []string{"MODE=closed", "THREADS=100"}
 // demoOpen allows schedule lag of half the p99 instead of a third: on a shared host,
 // what delays the servers delays the client too.
 func (s *session) demoOpen(rate int) []string {
-	load := []string{"MODE=open", "RATE=" + strconv.Itoa(rate), "FLAGS=-max-lag-p99 0.5 " + s.value("FLAGS")}
-	if slo, _ := record.ParseSLO(s.value("SLO")); len(slo.Rates()) > 0 { // the rate is the demo's choice
+	load := []string{"MODE=open", "RATE=" + strconv.Itoa(rate), "FLAGS=-max-lag-p99 0.5 " + s.options.Text(option.FLAGS)}
+	if slo, _ := record.ParseSLO(s.options.Text(option.SLO)); len(slo.Rates()) > 0 { // the rate is the demo's choice
 		load = append(load, "SLO="+slo.Latencies().String())
 	}
 	return load
@@ -36,8 +36,9 @@ func (s *session) demoOpen(rate int) []string {
 
 // onDemoCluster calls use with a cluster that is started for it and stopped afterwards.
 func (s *session) onDemoCluster(use func(*rig.Product) error) error {
-	blank := []string{"RATE=", "THREADS=", "REPEATS=", "JSON=", "WARMUP=3s", "MEASURE=15s"}
-	p, err := s.Product(demoProduct, slices.Concat(blank, s.options())...)
+	blank := []string{"RATE=", "THREADS=", "REPEATS=", "JSON=",
+		option.WARMUP.Is(s.options.OrDefault(option.WARMUP)), option.MEASURE.Is(s.options.OrDefault(option.MEASURE))}
+	p, err := s.Product(demoProduct, slices.Concat(blank, s.passed())...)
 	if err == nil {
 		err = p.Do(s.ctx, s.aside(), "build")
 	}
@@ -65,8 +66,7 @@ func (s *session) demoRun(p *rig.Product, load []string) (*record.Run, string, e
 		text += line + "\n"
 	}}
 	// The client writes to a pipe here, so the short summary comes from its record.
-	details, _ := typed.Bool(s.value("DETAILS"))
-	streams, short := s.tee(lines), terminal.Is(s.Stdout) && !details
+	streams, short := s.tee(lines), terminal.Is(s.Stdout) && !s.options.On(option.DETAILS)
 	if short {
 		streams.Stdout = lines
 		defer func() { s.printf("%s", text) }()
@@ -146,13 +146,13 @@ func sloStatus(runs ...*record.Run) (status int) {
 // that is INVALID then is a false alarm; one in twenty is allowed.
 func (s *session) calm() error {
 	const fullRuns, quickRuns = 20, 4
-	usual, shortened := fullRuns, s.quick()
+	usual, shortened := fullRuns, s.options.On(option.QUICK)
 	if shortened {
 		usual = quickRuns
 	}
-	runs, err := strconv.Atoi(cmp.Or(s.value("RUNS"), strconv.Itoa(usual)))
+	runs, err := strconv.Atoi(cmp.Or(s.options.Text(option.RUNS), strconv.Itoa(usual)))
 	if err != nil || runs < 1 || runs > 9999 {
-		return usagef("RUNS=%s: expected a number from 1 to 9999", s.value("RUNS"))
+		return usagef("RUNS=%s: expected a number from 1 to 9999", s.options.Text(option.RUNS))
 	}
 	s.Last = false
 	valid, files, version := 0, []string(nil), ""

@@ -34,7 +34,7 @@ func (v *validator) make(c doctest.Command) error {
 	if err != nil {
 		return err
 	}
-	s.given = append(s.given, given...)
+	s.options = s.options.Add(option.CommandLine, given...)
 	var goals []goal
 	for _, word := range words {
 		dir, g := filepath.Join(v.root, c.Dir), goal{command: word}
@@ -48,7 +48,7 @@ func (v *validator) make(c doctest.Command) error {
 			dir = v.root
 		}
 		if _, err = v.rule(dir, g.command); err == nil && dir != v.root {
-			g.product, err = s.Product(dir, s.options()...)
+			g.product, err = s.Product(dir, s.passed()...)
 		}
 		if err != nil {
 			return err
@@ -61,7 +61,7 @@ func (v *validator) make(c doctest.Command) error {
 // makeVariables validates those of the targets that only the root Makefile has. A target takes
 // the variables that its recipe or its help names.
 func (v *validator) makeVariables(s *session, goals []goal) error {
-	for _, x := range s.given {
+	for _, x := range s.given() {
 		names := regexp.MustCompile(`\b` + regexp.QuoteMeta(x.Name) + `\b`).MatchString
 		if !slices.ContainsFunc(goals, func(g goal) bool {
 			rule, _ := v.rule(v.root, g.command) // a missing one names nothing

@@ -18,7 +18,6 @@ import (
 	"raftrig/fault"
 	"raftrig/fleet"
 	"raftrig/internal/cmd/commoncmd"
-	"raftrig/internal/emulation/conditions"
 	"raftrig/internal/option"
 	"raftrig/internal/results/predict"
 	"raftrig/internal/testutil/doctest"
@@ -40,11 +39,11 @@ func (v *validator) session(c doctest.Command) (*session, error) {
 	s := &session{ctx: v.ctx, Workspace: rig.Workspace{Root: v.root, Home: v.root}, Streams: rig.Streams{Stdout: io.Discard, Stderr: io.Discard}}
 	for _, word := range c.Env {
 		x, _ := option.ParseVar(word)
-		if slices.Contains(conditions.Names, x.Name) || slices.Contains([]string{"PRODUCTS", "LONG", "FORMAT"}, x.Name) {
+		if o := option.Lookup(x.Name); o != nil && !slices.Contains(o.SourcesFor(""), option.Environment) {
 			return nil, fmt.Errorf("%s takes effect only on the command line", x.Name)
 		}
 		if !slices.Contains(otherEnv, x.Name) {
-			s.given = append(s.given, x)
+			s.options = s.options.With(word)
 		}
 	}
 	return s, os.Chdir(filepath.Join(v.root, c.Dir))
@@ -91,11 +90,11 @@ func (v *validator) goals(s *session, goals []goal, mayName bool) error {
 			return err
 		}
 	}
-	if mayName && len(goals) <= 1 && s.given == nil {
+	if mayName && len(goals) <= 1 && s.given() == nil {
 		return nil
 	}
-	if slices.Contains(goals, goal{command: "compare"}) && s.value("CONDITIONS")+s.value("RTT") == "" {
-		s.given = append(s.given, option.Var{Name: "CONDITIONS", Value: comparePreset}) // instead of probing this host
+	if slices.Contains(goals, goal{command: "compare"}) && s.options.Text(option.CONDITIONS)+s.options.Text(option.RTT) == "" {
+		s.options = s.options.With("CONDITIONS=cross-region") // instead of probing this host
 	}
 	if _, err := s.conditions(goals); err != nil {
 		return err
@@ -113,7 +112,8 @@ func (v *validator) goals(s *session, goals []goal, mayName bool) error {
 
 func (v *validator) goal(s *session, g goal) error {
 	// precheck leaves a first goal to validate itself, and builds no client for an emulated line.
-	err := cmp.Or(s.precheck([]goal{{command: "version"}, g}, true), rig.PrecheckLoad(g.command, s.value))
+	s.options = s.options.For(g.command)
+	err := cmp.Or(s.precheck([]goal{{command: "version"}, g}, true), rig.PrecheckLoad(g.command, s.options.ByName))
 	switch {
 	case err != nil:
 	case g.command == "predict":
@@ -123,7 +123,7 @@ func (v *validator) goal(s *session, g goal) error {
 		_, err = s.recheckFilter()
 	case g == goal{command: "faults"}, g == goal{command: "power"}:
 		var products []*rig.Product
-		products, err = s.products(s.options("PRODUCTS", "FIGURES")...)
+		products, err = s.products(s.passed(option.PRODUCTS, option.FIGURES)...)
 		for _, p := range products {
 			err = cmp.Or(err, v.goal(s, goal{p, g.command}))
 		}
@@ -138,14 +138,14 @@ func checkInventory(s *session, goals []goal) error {
 	for name, parse := range map[string]func(string) (int, error){
 		"CLUSTER": fleet.ParseSize, "CLIENTS": fleet.ParseClients, "SPARES": fleet.ParseSpares, "NON_VOTERS": fleet.ParseNonVoters,
 	} {
-		if _, err := parse(s.value(name)); err != nil && s.value(name) != "" {
+		if _, err := parse(s.options.ByName(name)); err != nil && s.options.ByName(name) != "" {
 			return fmt.Errorf("%s: %w", name, err)
 		}
 	}
-	if topology := s.value("TOPOLOGY"); !slices.Contains([]string{"", netns, deploy.SingleAZ, deploy.MultiAZ}, topology) {
+	if topology := s.options.Text(option.TOPOLOGY); !slices.Contains([]string{"", netns, deploy.SingleAZ, deploy.MultiAZ}, topology) {
 		return fmt.Errorf("TOPOLOGY=%s: no command creates such a fleet", topology)
 	}
-	if rtt := s.value("RTT"); rtt != "" && slices.ContainsFunc(goals, writesEnv) {
+	if rtt := s.options.Text(option.RTT); rtt != "" && slices.ContainsFunc(goals, writesEnv) {
 		_, err := time.ParseDuration(rtt)
 		return err
 	}
@@ -157,9 +157,9 @@ var libraryReadsRE = regexp.MustCompile(`(?m)^LIBRARY_READS :?= (.+)`)
 // client validates what PrecheckClient would build the product's client for. The common client
 // stands in for it, with a library's read levels.
 func (v *validator) client(s *session, g goal) error {
-	flags := append(strings.Fields(s.value("FLAGS")), s.flags("reads", "READS", "consistency", "CONSISTENCY", "leader", "LEADER", "to", "TO")...)
-	if g.command != "faults" || !option.IsSearch(s.value("FAULTS")) { // a search gives the client its own scripts
-		flags = append(flags, s.flags("faults", "FAULTS")...)
+	flags := append(strings.Fields(s.options.Text(option.FLAGS)), s.flags("reads", "READS", "consistency", "CONSISTENCY", "leader", "LEADER", "to", "TO")...)
+	if g.command != "faults" || !option.IsSearch(s.options.Text(option.FAULTS)) { // a search gives the client its own scripts
+		flags = append(flags, s.options.Args(option.FAULTS)...)
 	}
 	if len(flags) == 0 {
 		return nil
@@ -173,8 +173,8 @@ func (v *validator) client(s *session, g goal) error {
 			flags = append(flags, "-levels", m[1])
 		}
 	}
-	count := func(name string) int { n, _ := strconv.Atoi(s.value(name)); return n }
-	script, _ := fault.Read(s.value("FAULTS"), fault.AnyNode) // the client reports an error
+	count := func(name string) int { n, _ := strconv.Atoi(s.options.ByName(name)); return n }
+	script, _ := fault.Read(s.options.Text(option.FAULTS), fault.AnyNode) // the client reports an error
 	var hosts []string
 	for i := range cmp.Or(count("CLUSTER"), 3) + count("NON_VOTERS") + cmp.Or(count("SPARES"), script.Spares()) {
 		hosts = append(hosts, fmt.Sprint("127.0.0.", i+1))

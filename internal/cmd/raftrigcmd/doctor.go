@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"raftrig/internal/option"
 	"raftrig/internal/system/capability"
 	"raftrig/rig"
 )
@@ -48,7 +49,7 @@ func (s *session) doctor() error {
 	if result.Required = s.diagnosis("all commands", capability.Self.Missing(basics...)...); len(result.Required) > 0 {
 		return cmp.Or(s.writeResult(result), error(rig.ExitError(exitFailure)))
 	}
-	products, err := s.products(s.options("PRODUCTS")...)
+	products, err := s.products(s.passed(option.PRODUCTS)...)
 	if err != nil {
 		return err
 	}

@@ -43,7 +43,7 @@ func (s *session) help(l line) error {
 		s.printf("\nCommands:\n")
 		option.WriteCommands(s.Stdout, slices.Concat(option.ProductCommands, targets(l.product.Folder)))
 		option.WriteOptions(s.Stdout, "", func(o *option.Option) bool {
-			general := o.Group == option.Load || o.Group == option.Server || o.Name == "CLUSTER" || o.Name == "CLIENTS"
+			general := o.Group == option.Load || o.Group == option.Server || option.In(o.Name, option.CLUSTER, option.CLIENTS)
 			return o.Of(l.product.Name) && (general || o.Products != nil) && !slices.Contains(main, o.Name)
 		})
 		s.printf("\nraftrig %s help COMMAND lists all options of a command.\n", l.product.Name)
@@ -123,11 +123,11 @@ func relevant(o *option.Option, p *rig.Product, command string) bool {
 	case !o.AppliesTo(command) && (command != "client" || !o.StartsCluster()), o.Group == option.Aliases, c != nil && slices.Contains(c.Refuses, o.Name):
 		return false
 	case o.Group == option.Fleet:
-		return o.Name == "CLUSTER" || o.Name == "CLIENTS" || option.Deploys(command)
+		return option.In(o.Name, option.CLUSTER, option.CLIENTS) || option.Deploys(command)
 	case p == nil:
 		return o.Products == nil || o.Group == option.Server
 	}
-	return o.Of(p.Name) && o.Name != "PRODUCTS"
+	return o.Of(p.Name) && o.Name != option.PRODUCTS.String()
 }
 
 var targetRE = regexp.MustCompile(`(?m)^([a-z-]+):.*## (.*)$`)

@@ -56,7 +56,7 @@ func (s *session) parse(args []string) (l line, err error) {
 	var words []string
 	for _, arg := range args {
 		if v, ok := option.ParseVar(arg); ok {
-			s.given = append(s.given, s.anchored(v))
+			s.options = s.options.Add(option.CommandLine, s.anchored(v))
 		} else if slices.Contains([]string{"help", "-h", "-help", "--help"}, arg) {
 			l.help = true
 		} else {
@@ -66,7 +66,7 @@ func (s *session) parse(args []string) (l line, err error) {
 	opened := map[string]*rig.Product{}
 	open := func(folder string) (err error) {
 		if opened[folder] == nil {
-			opened[folder], err = s.Product(folder, s.options()...)
+			opened[folder], err = s.Product(folder, s.passed()...)
 		}
 		l.product = opened[folder]
 		return err

@@ -52,8 +52,8 @@ type session struct {
 	ctx context.Context
 	rig.Streams
 	rig.Workspace
-	given []option.Var // on the command line
-	file  []option.Var // in .env
+	// options has only the command line until check has read the other sources.
+	options option.Set
 	// dashed are the spellings of the options that were given as --name.
 	dashed map[string]string
 	byMake bool
@@ -93,7 +93,7 @@ func (s *session) run(args []string) (err error) {
 	}
 	if line.help {
 		// An unknown flag may have taken the only command as its value.
-		for _, v := range s.given {
+		for _, v := range s.given() {
 			if flag := s.dashed[v.Name]; flag != "" && line.goals == nil && option.Lookup(v.Name) == nil {
 				return rig.UsageError{Err: option.UnknownDashed(flag)}
 			}
@@ -166,6 +166,7 @@ func isResult(err error) bool {
 }
 
 func (s *session) do(g goal) error {
+	s.options = s.options.For(g.command)
 	s.exportWords(g)
 	if g.cleansUp() {
 		s.shieldOutput()
@@ -175,12 +176,15 @@ func (s *session) do(g goal) error {
 		return s.doProduct(g)
 	}
 	if run, ok := rootCommands[g.command]; ok {
+		if err := s.options.CheckBooleans(); err != nil {
+			return rig.UsageError{Err: err}
+		}
 		return run(s)
 	}
 	if s.Installed() {
 		return usagef("%s requires a checkout of raftrig", g.command)
 	}
-	return s.Make(s.ctx, s.Streams, append(s.options(), g.command)...)
+	return s.Make(s.ctx, s.Streams, append(s.passed(), g.command)...)
 }
 
 // status reports an error, unless a program has done so, and returns the exit status.
@@ -195,7 +199,8 @@ func (s *session) status(err error) int {
 		s.say("interrupted")
 		return exitInterrupted
 	}
-	s.say("%s", terminal.Words{Dashed: s.dashed}.Spell(err.Error()))
+	words := s.words(goal{})
+	s.say("%s%s", words.Spell(err.Error()), words.OriginsOf(err.Error()))
 	if errors.As(err, new(rig.UsageError)) && !hosterror.Is(err) {
 		return exitUsage
 	}

@@ -13,6 +13,7 @@ import (
 	"raftrig/internal/system/elfstrip"
 	"raftrig/internal/system/parent"
 	"raftrig/internal/text/secret"
+	"raftrig/internal/text/terminal"
 	"raftrig/rig"
 )
 
@@ -51,7 +52,7 @@ func (s *session) fromMake(args []string) error {
 	}
 	for _, arg := range f.Args()[1:] {
 		v, _ := option.ParseVar(arg)
-		s.given = append(s.given, v)
+		s.options = s.options.With(arg)
 		if o := option.Lookup(v.Name); o == nil || !o.Group.Hidden {
 			os.Unsetenv(v.Name) // make exported it; it is passed on where it applies
 		}
@@ -63,7 +64,7 @@ func (s *session) fromMake(args []string) error {
 	}
 	this := goal{command: command}
 	if *folder != "" {
-		if this.product, err = s.Product(*folder, s.options()...); err != nil {
+		if this.product, err = s.Product(*folder, s.passed()...); err != nil {
 			return err
 		}
 	}
@@ -147,14 +148,14 @@ func (s *session) makeGoals(words string, this goal) []goal {
 func (s *session) makePolicy(goals []goal, this goal, direct bool) policy {
 	p := policy{warns: len(goals) > 0 && goals[0] == this}
 	p.refuses = func(x option.Problem) bool {
-		_, inFile := last(s.file, x.Name)
+		inFile := s.inFile().Get(option.Named(x.Name)).Origin.Source != option.Unset
 		switch {
 		case inFile && x.Unknown:
 			return false
 		case this.product != nil:
 			return this.command == "known" && (x.Unknown || x.Foreign && direct && !inFile)
 		case option.Deploys(this.command):
-			return s.value("TOPOLOGY") != netns
+			return !s.onNetns()
 		}
 		return x.Unknown && slices.Contains(ownCluster, this.command)
 	}
@@ -166,12 +167,14 @@ func (s *session) makePolicy(goals []goal, this goal, direct bool) policy {
 func (s *session) dotenv(p *rig.Product) error {
 	escape := strings.NewReplacer("$", "$$", "#", "$(rig-hash)").Replace
 	product := option.Product{Name: p.Name, Uses: p.Uses()}
-	vars, _, err := product.ReadEnv(s.EnvFiles()...)
+	stored, _, err := option.Read(product, s.EnvFiles()...)
+	var vars []option.Var
 	if err == nil {
-		vars, err = option.Resolve(product, vars)
+		vars, err = option.Canonical(product, stored.Written(option.EnvFile, option.PrivateFleet))
 	}
 	if err != nil {
-		s.printf("rig-env-error = %s$()\x1f", escape(secret.Hide(err.Error())))
+		where := terminal.Words{Origins: stored.Origins(option.EnvFile)}.OriginsOf(err.Error())
+		s.printf("rig-env-error = %s$()\x1f", escape(secret.Hide(err.Error())+where))
 		return nil
 	}
 	for _, v := range vars {

@@ -1,7 +1,6 @@
 package raftrigcmd
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
@@ -11,64 +10,36 @@ import (
 	"raftrig/rig"
 )
 
-// options returns those of the command line, except the named ones.
-func (s *session) options(except ...string) []string {
-	var all []string
-	for _, v := range s.given {
-		if !slices.Contains(except, v.Name) {
-			all = append(all, v.String())
-		}
-	}
-	return all
+// given returns the options of the command line, as they were written.
+func (s *session) given() []option.Var { return s.options.Written(option.CommandLine) }
+
+// passed returns them as NAME=value, for another program or a product.
+func (s *session) passed(except ...option.Key) []string {
+	return option.Strings(s.options.Without(except...).Written(option.CommandLine))
 }
 
-func last(vars []option.Var, name string) (string, bool) {
-	for _, v := range slices.Backward(vars) {
-		if v.Name == name {
-			return v.Value, true
-		}
-	}
-	return "", false
+// inFile returns the options of .env, whether or not the command reads them there.
+func (s *session) inFile() option.Set { return s.options.From(option.PrivateFleet, option.EnvFile) }
+
+// read adds the environment and the files to the command line's options. uses are the variables of
+// the selected products.
+func (s *session) read(uses []string, files ...string) (warnings []string, err error) {
+	stored, warnings, err := option.Read(option.Product{Uses: uses}, files...)
+	s.options = stored.Add(option.CommandLine, s.given()...)
+	return warnings, err
 }
 
-// value returns an option from the command line, then .env, then the environment.
-func (s *session) value(name string) string {
-	value, ok := last(slices.Concat(s.file, s.given), name)
-	if !ok {
-		value = option.Getenv(name)
-	}
-	if name == "TOPOLOGY" && strings.EqualFold(value, netns) {
-		return netns
-	}
-	if o := option.Lookup(name); o != nil {
-		if parsed, err := o.Parse(value); err == nil {
-			return parsed
-		}
-	}
-	return value
+// onNetns reports whether the fleet consists of network namespaces.
+func (s *session) onNetns() bool {
+	return strings.EqualFold(s.options.From().Text(option.TOPOLOGY), netns)
 }
 
-func (s *session) flags(pairs ...string) []string { return rig.Flags(s.value, pairs...) }
+// remote reports whether the fleet's hosts are other machines.
+func (s *session) remote() bool { return s.options.OrDefault(option.TRANSPORT) != "local" }
 
-// switches turns pairs of flag and boolean option into arguments, for those that are on.
-func (s *session) switches(pairs ...string) ([]string, error) {
-	var args []string
-	for pair := range slices.Chunk(pairs, 2) {
-		on, err := typed.Bool(cmp.Or(s.value(pair[1]), "0"))
-		if err != nil {
-			return nil, usagef("%s=%s: %v", pair[1], s.value(pair[1]), err)
-		}
-		if on {
-			args = append(args, "-"+pair[0])
-		}
-	}
-	return args, nil
-}
-
-// productNames returns PRODUCTS. The environment is not consulted: the name is too common.
+// productNames returns PRODUCTS, or else all.
 func (s *session) productNames() ([]string, error) {
-	names, _ := last(slices.Concat(s.file, s.given), "PRODUCTS")
-	if all := typed.List(names); len(all) > 0 {
+	if all := typed.List(s.options.Text(option.PRODUCTS)); len(all) > 0 {
 		return all, nil
 	}
 	return s.Products(s.ctx)
@@ -107,7 +78,7 @@ func (s *session) check(goals []goal, p policy) error {
 	var warnings []string
 	var err error
 	if slices.ContainsFunc(goals, func(g goal) bool { return g.command != "version" }) {
-		s.file, warnings, err = option.ReadEnv(s.EnvFiles()...)
+		warnings, err = s.read(nil, s.EnvFiles()...)
 	}
 	if err == nil && slices.ContainsFunc(goals, writesEnv) {
 		err = option.CheckEnvWritable(s.EnvFiles()[0])
@@ -120,25 +91,25 @@ func (s *session) check(goals []goal, p policy) error {
 		return err
 	}
 	// The file may select the products, whose own variables may show that it is raftrig's.
-	var selected option.Product
+	var uses []string
 	for _, product := range selection.Products {
-		selected.Uses = append(selected.Uses, product.Uses...)
+		uses = append(uses, product.Uses...)
 	}
-	if selected.Uses != nil {
-		if s.file, warnings, err = selected.ReadEnv(s.EnvFiles()...); err != nil {
+	if uses != nil {
+		if warnings, err = s.read(uses, s.EnvFiles()...); err != nil {
 			return rig.UsageError{Err: err}
 		}
 	}
-	problems, err := selection.Check(s.given)
+	problems, err := selection.Check(s.given())
 	if err == nil {
-		err = selection.CheckRelease(s.value(option.ServerVersion))
+		err = selection.CheckRelease(s.options.Text(option.SERVER_VERSION))
 	}
 	if err != nil {
 		return rig.UsageError{Err: err}
 	}
-	release, _ := last(s.given, option.ServerVersion)
+	release := s.options.From(option.CommandLine).Text(option.SERVER_VERSION)
 	problems = append(problems, selection.UnusedRelease(release)...)
-	warnings = append(warnings, option.Ambiguities(slices.Concat(s.file, s.given))...)
+	warnings = append(warnings, option.Ambiguities(s.options.Written(option.EnvFile, option.CommandLine))...)
 	for _, problem := range problems {
 		if flag := s.dashed[problem.Name]; flag != "" && problem.Unknown {
 			return rig.UsageError{Err: option.UnknownDashed(flag)}
@@ -172,7 +143,7 @@ func (s *session) productsOf(g goal) ([]*rig.Product, error) {
 	case g.command == "demo" || g.command == "calm":
 		p, err := s.Product(demoProduct)
 		return []*rig.Product{p}, err
-	case option.Lookup("PRODUCTS").AppliesTo(g.command):
+	case option.PRODUCTS.Row().AppliesTo(g.command):
 		return s.products()
 	}
 	return nil, nil
@@ -196,7 +167,7 @@ func (s *session) selection(goals []goal) (option.Selection, error) {
 // impliesSynced reports whether an emulated disk selects DURABLE=synced. That of a preset does
 // not if a product cannot sync.
 func (s *session) impliesSynced(goals []goal) bool {
-	if slices.ContainsFunc(s.given, func(v option.Var) bool { return v.Name == "SYNC_LATENCY" || v.Name == "DISK" }) {
+	if s.options.Given(option.SYNC_LATENCY) || s.options.Given(option.DISK) {
 		return true
 	}
 	for _, g := range goals {

@@ -21,11 +21,11 @@ func (s *session) anchored(v option.Var) option.Var {
 	here, err := os.Getwd()
 	switch {
 	case err != nil:
-	case v.Name == "SERVER_PROGRAM" && strings.Contains(v.Value, "/"), (v.Name == "A" || v.Name == "B") && here != s.Root:
+	case v.Name == "SERVER_PROGRAM" && strings.Contains(v.Value, "/"), option.In(v.Name, option.A, option.B) && here != s.Root:
 		if isFile(v.Value) {
 			v.Value, _ = filepath.Abs(v.Value)
 		}
-	case v.Name == "PRODUCTS":
+	case v.Name == option.PRODUCTS.String():
 		names := typed.List(v.Value)
 		for i, name := range names {
 			if strings.Contains(name, "/") && rig.IsProduct(name) && !rig.IsProduct(s.path(name)) {

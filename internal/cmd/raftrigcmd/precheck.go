@@ -33,7 +33,7 @@ func (s *session) precheck(goals []goal, emulated bool) error {
 		if err == nil && loads(i, g) && g.product != nil {
 			err = g.product.Precheck(s.ctx, g.command)
 		} else if err == nil && loads(i, g) {
-			err = rig.PrecheckLoad(g.command, s.value)
+			err = rig.PrecheckLoad(g.command, s.options.For(g.command).ByName)
 		}
 		if err != nil {
 			return s.reworded(g, err)
@@ -57,21 +57,20 @@ func (s *session) precheck(goals []goal, emulated bool) error {
 // refusal for a failure of the product. Otherwise fleet reports them.
 func (s *session) precheckSizes(goals []goal) error {
 	for _, size := range []struct {
-		name  string
+		key   option.Key
 		parse func(string) (int, error)
-	}{{"CLUSTER", fleet.ParseSize}, {"NON_VOTERS", fleet.ParseNonVoters}, {"SPARES", fleet.ParseSpares}, {"CLIENTS", fleet.ParseClients}} {
-		o := option.Lookup(size.name)
-		_, given := last(s.given, size.name)
+	}{{option.CLUSTER, fleet.ParseSize}, {option.NON_VOTERS, fleet.ParseNonVoters}, {option.SPARES, fleet.ParseSpares}, {option.CLIENTS, fleet.ParseClients}} {
+		o, given := size.key.Row(), s.options.Given(size.key)
 		reads := func(g goal) bool { // another command may never reach fleet, and so ignore the environment
 			several := g.product == nil && slices.Contains(ownCluster, g.command)
 			return o.AppliesTo(g.command) && (given && several || option.ComparisonNamed(g.command) != nil)
 		}
-		value, err := o.Parse(s.value(size.name))
-		if err != nil || value == "" || !slices.ContainsFunc(goals, reads) {
+		v := s.options.Get(size.key)
+		if v.Err != nil || v.Value == "" || !slices.ContainsFunc(goals, reads) {
 			continue
 		}
-		if _, err := size.parse(value); err != nil {
-			return usagef("%s=%s: %v", size.name, value, err)
+		if _, err := size.parse(v.Value); err != nil {
+			return usagef("%s: %v", v, err)
 		}
 	}
 	return nil
@@ -86,8 +85,8 @@ func (s *session) precheckCommand(g goal) (err error) {
 			return err
 		}
 	case g.product == nil:
-	case g.command == "signal" && s.value("SIG") != "":
-		if _, err := fleet.ParseSignal(s.value("SIG")); err != nil {
+	case g.command == "signal" && s.options.Has(option.SIG):
+		if _, err := fleet.ParseSignal(s.options.Text(option.SIG)); err != nil {
 			return usagef("SIG: %v", err)
 		}
 	default:
@@ -107,7 +106,8 @@ func (s *session) precheckCommand(g goal) (err error) {
 // reworded returns a usage error in the words of the command line.
 func (s *session) reworded(g goal, err error) error {
 	if errors.As(err, new(rig.UsageError)) {
-		return usagef("%s", s.words(g).Reword(err.Error()))
+		words := s.words(g)
+		return usagef("%s%s", words.Reword(err.Error()), words.OriginsOf(err.Error()))
 	}
 	return err
 }
@@ -120,7 +120,7 @@ func (s *session) precheckComparisons(goals []goal) error {
 		if c == nil {
 			continue
 		}
-		for _, v := range s.given {
+		for _, v := range s.given() {
 			if slices.Contains(c.Refuses, v.Name) && v.Value != "" {
 				return usagef("%s: %s sets this itself: raftrig help %[2]s lists its options", v, c.Name)
 			}
@@ -132,11 +132,12 @@ func (s *session) precheckComparisons(goals []goal) error {
 // words relate a goal's flags to the command line.
 func (s *session) words(g goal) terminal.Words {
 	w := terminal.Words{Make: s.byMake, Dashed: s.dashed, Options: option.OfFlags(g.command)}
+	w.Origins = s.options.For(g.command).Origins(option.EnvFile, option.Environment)
 	if g.product != nil {
 		w.Product = g.product.Argument()
 	}
 	// What FLAGS holds was typed as flags.
-	for word := range strings.FieldsSeq(s.value("FLAGS")) {
+	for word := range strings.FieldsSeq(s.options.Text(option.FLAGS)) {
 		if flag, _, _ := strings.Cut(word, "="); strings.HasPrefix(flag, "-") {
 			delete(w.Options, strings.TrimLeft(flag, "-"))
 		}
@@ -151,7 +152,7 @@ func (s *session) exportWords(g goal) {
 		w.Command = g.command // what another target of make runs is not raftrig's to name
 	}
 	if outer := s.outer; outer != nil { // this command line is a rewritten one
-		w.Make, w.Dashed = outer.Make, outer.Dashed
+		w.Make, w.Dashed, w.Origins = outer.Make, outer.Dashed, outer.Origins
 	}
 	w.Export()
 }

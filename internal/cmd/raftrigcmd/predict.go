@@ -16,17 +16,15 @@ import (
 
 	"raftrig/fleet"
 	"raftrig/internal/emulation/conditions"
+	"raftrig/internal/option"
 	"raftrig/internal/results/predict"
 	"raftrig/internal/text/typed"
 	"raftrig/record"
 	"raftrig/rig"
 )
 
-// predictRate is the default RATE, as in compare.
-const predictRate = "2000"
-
 func (s *session) predict() error {
-	q := predict.Question{Format: cmp.Or(s.value("FORMAT"), "text")}
+	q := predict.Question{Format: cmp.Or(s.options.Text(option.FORMAT), "text")}
 	if q.Format == "csv" {
 		return usagef("FORMAT=csv: predict writes text, md or json")
 	}
@@ -34,7 +32,7 @@ func (s *session) predict() error {
 	if err != nil {
 		return err
 	}
-	if names, _ := last(slices.Concat(s.file, s.given), "PRODUCTS"); len(typed.List(names)) > 0 {
+	if names := s.options.Text(option.PRODUCTS); len(typed.List(names)) > 0 {
 		products, err := s.products()
 		if err != nil {
 			return err
@@ -44,7 +42,7 @@ func (s *session) predict() error {
 		}
 	}
 	var fits []*predict.Fit
-	if q.Source = s.value("RECORDS"); q.Source != "" {
+	if q.Source = s.options.Text(option.RECORDS); q.Source != "" {
 		fits, err = s.refit(q.Source)
 	} else {
 		q.Source = "raftrig's published records"
@@ -64,45 +62,40 @@ func (s *session) predict() error {
 // predictConditions reads the conditions as compare does: those of the command line, or else the
 // fleet's, or else the default.
 func (s *session) predictConditions(q *predict.Question) error {
-	given := map[string]string{}
-	for _, name := range []string{"CONDITIONS", "RTT", "SYNC_LATENCY", "CLIENT_AT"} {
-		given[name], _ = last(s.given, name)
-	}
-	implied := given["CONDITIONS"]+given["RTT"] == ""
+	given, implied := s.options.Without(option.DISK, option.JITTER, option.LOSS, option.BANDWIDTH), !givesDistance(s.options)
 	if implied {
-		given["CONDITIONS"] = comparePreset
+		given = given.With(option.CONDITIONS.Is(given.OrDefault(option.CONDITIONS)))
 	}
-	c, err := conditions.Parse(func(name string) string { return given[name] }, 3)
+	c, err := conditions.Parse(given.ByName, 3)
 	if err != nil {
 		return rig.UsageError{Err: err}
 	}
-	for _, name := range []string{"RTT", "SYNC_LATENCY"} {
-		if len(typed.Values(given[name])) > 1 {
-			return usagef("%s=%s: predict takes one value: give that of the leader's nearest quorum", name, given[name])
+	for _, k := range []option.Key{option.RTT, option.SYNC_LATENCY} {
+		if len(typed.Values(given.Text(k))) > 1 {
+			return usagef("%s: predict takes one value: give that of the leader's nearest quorum", given.Get(k))
 		}
 	}
 	q.RTTMS, q.SyncMS, q.ClientAt = float64(c.RTT(1, 2))/1e6, float64(c.Sync(1))/1e6, c.ClientAt
-	remote := cmp.Or(strings.ToLower(s.value("TRANSPORT")), "local") != "local"
-	if implied && (remote || s.value("TOPOLOGY") == netns) {
-		err = s.fleetConditions(q, given["SYNC_LATENCY"] != "")
+	if implied && (s.remote() || s.onNetns()) {
+		err = s.fleetConditions(q, given.Has(option.SYNC_LATENCY))
 	}
-	q.Emulate = remote && !q.OnFleet
+	q.Emulate = s.remote() && !q.OnFleet
 	return err
 }
 
 // fleetConditions replaces the default conditions with what has been measured on the fleet.
 func (s *session) fleetConditions(q *predict.Question, keepSync bool) error {
 	c := s.lastCluster()
-	if text := s.value("NODE_RTT"); text != "" && json.Unmarshal([]byte(text), &c.RTT) != nil {
+	if text := s.options.Text(option.NODE_RTT); text != "" && json.Unmarshal([]byte(text), &c.RTT) != nil {
 		return usagef("NODE_RTT: not what node-rtt wrote: run raftrig node-rtt again")
 	}
-	nodes, _ := strconv.Atoi(cmp.Or(s.value("CLUSTER"), "3"))
+	nodes, _ := strconv.Atoi(s.options.OrDefault(option.CLUSTER))
 	trips := []float64{0}
 	for node := 2; node <= min(nodes, fleet.MaxNodes); node++ {
 		trips = append(trips, c.RoundTripUS(1, node))
 	}
 	if slices.Contains(trips[1:], 0) {
-		q.Notes = append(q.Notes, "RTT is that of "+comparePreset+", not the fleet's: run raftrig node-rtt to predict for the fleet.")
+		q.Notes = append(q.Notes, "RTT is that of "+s.options.OrDefault(option.CONDITIONS)+", not the fleet's: run raftrig node-rtt to predict for the fleet.")
 		return nil
 	}
 	slices.Sort(trips)
@@ -125,11 +118,11 @@ func (s *session) lastCluster() (c record.Cluster) {
 	elsewhere := func(n record.Node) bool {
 		host, _, _ := net.SplitHostPort(n.Addr)
 		key := fmt.Sprint("NODE", n.ID)
-		return host != cmp.Or(s.value(key+"_PRIVATE"), s.value(key))
+		return host != cmp.Or(s.options.ByName(key+"_PRIVATE"), s.options.ByName(key))
 	}
 	for _, file := range files[:min(len(files), searched)] {
 		switch r, err := record.Read(filepath.Join(s.Root, file)); {
-		case err != nil || r.Emulation != nil || r.Cluster.Topology != cmp.Or(s.value("TOPOLOGY"), "local") || slices.ContainsFunc(r.Cluster.Nodes, elsewhere):
+		case err != nil || r.Emulation != nil || !strings.EqualFold(r.Cluster.Topology, s.options.OrDefault(option.TOPOLOGY)) || slices.ContainsFunc(r.Cluster.Nodes, elsewhere):
 		case r.Cluster.Disk() != nil:
 			return r.Cluster
 		case c.Nodes == nil:
@@ -141,15 +134,15 @@ func (s *session) lastCluster() (c record.Cluster) {
 
 // predictLoad reads RATE, or THREADS=1 for one closed-loop client.
 func (s *session) predictLoad(q *predict.Question) error {
-	if threads, _ := last(s.given, "THREADS"); threads != "" {
-		if rate, _ := last(s.given, "RATE"); threads != "1" || rate != "" {
+	if threads := s.options.Text(option.THREADS); threads != "" {
+		if threads != "1" || s.options.From(option.CommandLine).Has(option.RATE) {
 			return usagef("THREADS=%s: predict takes either THREADS=1, for one closed-loop client, or RATE", threads)
 		}
 		return nil
 	}
-	rate, err := typed.Rate(cmp.Or(s.value("RATE"), predictRate))
+	rate, err := typed.Rate(s.options.OrDefault(option.RATE))
 	if err != nil {
-		return usagef("RATE=%s: %v", s.value("RATE"), err)
+		return usagef("RATE=%s: %v", s.options.Text(option.RATE), err)
 	}
 	q.Rate = float64(rate)
 	return nil

@@ -20,12 +20,12 @@ import (
 )
 
 func (s *session) recheck() error {
-	format := cmp.Or(s.value("FORMAT"), "text")
+	format := cmp.Or(s.options.Text(option.FORMAT), "text")
 	if format == "csv" {
 		return usagef("FORMAT=csv: recheck writes text, md or json")
 	}
-	for _, v := range s.file {
-		if o := option.Lookup(v.Name); o != nil && o.AppliesTo("compare") && o.Group != option.Build && v.Name != "PRODUCTS" && !onlyGiven("compare", v.Name) {
+	for _, v := range s.options.Written(option.EnvFile, option.PrivateFleet) {
+		if o := option.Lookup(v.Name); o != nil && o.AppliesTo("compare") && o.Group != option.Build && !option.In(v.Name, option.PRODUCTS, option.QUICK, option.REPEATS) {
 			return usagef(".env sets %s, and the published figures have the defaults on one host: run recheck without that file", v.Name)
 		}
 	}
@@ -33,17 +33,17 @@ func (s *session) recheck() error {
 	if err != nil {
 		return err
 	}
-	folder, options := filepath.Join(s.Home, "figures"), s.options("PRODUCTS", "CONDITIONS", "ONLY", "FORMAT", "QUICK")
+	folder, options := filepath.Join(s.Home, "figures"), s.passed(option.PRODUCTS, option.CONDITIONS, option.ONLY, option.FORMAT, option.QUICK)
 	if slices.Equal(filter.Kinds, []string{recheck.OnlyHost}) {
 		return recheck.WriteHost(s.ctx, s.ToResult().Stdout, format, folder)
 	}
 	figures, err := recheck.Published(folder, filter)
 	var note *quick.Note
-	if all := figures; err == nil && s.quick() {
+	if all := figures; err == nil && s.options.On(option.QUICK) {
 		figures, err = recheck.Published(folder, filter.Quick())
 		note = recheck.QuickNote(figures, all)
 	}
-	if s.quick() { // each figure keeps its method
+	if s.options.On(option.QUICK) { // each figure keeps its method
 		options = append(options, "QUICK=0")
 	}
 	if err != nil {
@@ -77,14 +77,14 @@ func (s *session) recheck() error {
 
 // recheckFilter selects the figures by ONLY, CONDITIONS and PRODUCTS.
 func (s *session) recheckFilter() (recheck.Filter, error) {
-	filter := recheck.Filter{Kinds: typed.List(s.value("ONLY"))}
+	filter := recheck.Filter{Kinds: typed.List(s.options.Text(option.ONLY))}
 	for _, kind := range filter.Kinds {
 		if !slices.Contains(recheck.Kinds, kind) && (kind != recheck.OnlyHost || len(filter.Kinds) > 1) {
-			return filter, usagef("ONLY=%s: recheck has the parts %s, or host alone", s.value("ONLY"), strings.Join(recheck.Kinds, ", "))
+			return filter, usagef("ONLY=%s: recheck has the parts %s, or host alone", s.options.Text(option.ONLY), strings.Join(recheck.Kinds, ", "))
 		}
 	}
 	filter.Presets = conditions.PresetNames()
-	if preset, _ := last(s.given, "CONDITIONS"); preset != "" {
+	if preset := s.options.Text(option.CONDITIONS); preset != "" {
 		filter.Presets, filter.NoLoopback = []string{preset}, true
 	}
 	var err error

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"io"
 
+	"raftrig/internal/option"
 	"raftrig/internal/text/cell"
 	"raftrig/record"
 	"raftrig/rig"
@@ -14,7 +15,7 @@ import (
 // separateResults reserves the standard output for results if the command line has FORMAT=json.
 // Whatever is not written as a result then goes to the standard error.
 func (s *session) separateResults() {
-	if _, given := last(s.given, "FORMAT"); given && s.value("FORMAT") == "json" && s.Result == nil {
+	if s.options.Given(option.FORMAT) && s.options.Text(option.FORMAT) == "json" && s.Result == nil {
 		s.Result, s.Stdout = s.Stdout, s.Stderr
 	}
 }

@@ -35,9 +35,9 @@ func init() {
 		"node-rtt": func(s *session) error {
 			return s.resultOf("fleet", append([]string{"rtt", "-save"}, s.IfJSON("-json")...)...)
 		},
-		"partition": func(s *session) error { return s.tool("fleet", "partition", "-nodes", s.value("NODE")) },
+		"partition": func(s *session) error { return s.tool("fleet", "partition", "-nodes", s.options.Text(option.NODE)) },
 		"heal": func(s *session) error {
-			return s.tool("fleet", append([]string{"heal"}, s.flags("nodes", "NODE")...)...)
+			return s.tool("fleet", append([]string{"heal"}, s.options.Args(option.NODE)...)...)
 		},
 	}
 	for _, c := range option.Comparisons {
@@ -60,12 +60,12 @@ func (s *session) toolTo(streams rig.Streams, program string, args ...string) er
 	if err := s.Build(s.ctx, s.Streams, program); err != nil {
 		return err
 	}
-	return s.Exec(s.ctx, streams, s.options(), program, args...)
+	return s.Exec(s.ctx, streams, s.passed(), program, args...)
 }
 
 // each runs a command of every product, also after one has failed.
 func (s *session) each(streams rig.Streams, command string) error {
-	products, err := s.products(s.options("PRODUCTS")...)
+	products, err := s.products(s.passed(option.PRODUCTS)...)
 	if err != nil {
 		return err
 	}
@@ -100,7 +100,7 @@ func (s *session) clean() error {
 		names = append(names, "example")
 	}
 	for _, name := range names {
-		p, err := s.Product(name, s.options("PRODUCTS")...)
+		p, err := s.Product(name, s.passed(option.PRODUCTS)...)
 		if name == "example" && err != nil {
 			continue // not installed
 		}
@@ -145,18 +145,18 @@ func (s *session) compareAndReport() error {
 }
 
 func (s *session) report() error {
-	private, err := s.switches("private", "PRIVATE")
-	if err == nil {
-		err = os.MkdirAll(filepath.Join(s.Root, "results"), 0o755)
+	if err := s.options.For("report").CheckBooleans(); err != nil {
+		return rig.UsageError{Err: err}
 	}
+	err := os.MkdirAll(filepath.Join(s.Root, "results"), 0o755)
 	if err != nil {
 		return err
 	}
 	args := []string{"report", "-o", reportFile}
-	if site := s.value("SITE"); site != "" {
+	if site := s.options.Text(option.SITE); site != "" {
 		args = []string{"report", "-site", site}
 	}
-	args = append(args, private...)
+	args = append(args, s.options.Args(option.PRIVATE)...)
 	if folder := s.shipped("figures"); folder != "" {
 		args = append(args, "-published", folder)
 	}
@@ -181,7 +181,7 @@ func (s *session) shipped(name string) string {
 }
 
 func (s *session) submit() error {
-	file := s.value("RECORD")
+	file := s.options.Text(option.RECORD)
 	if file == "" {
 		return usagef("submit requires a record: submit RECORD=FILE")
 	}

@@ -4,15 +4,16 @@ import (
 	"errors"
 	"strings"
 
+	"raftrig/internal/option"
 	"raftrig/rig"
 )
 
 // search runs faults with FAULTS=random on each product, also after one has failed.
 func (s *session) search(streams rig.Streams) error {
-	if s.value("FIGURES") != "" {
+	if s.options.Has(option.FIGURES) {
 		return usagef("FIGURES: a search has no figures to publish: remove it")
 	}
-	products, err := s.products(s.options("PRODUCTS")...)
+	products, err := s.products(s.passed(option.PRODUCTS)...)
 	if err != nil {
 		return err
 	}

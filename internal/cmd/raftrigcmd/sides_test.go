@@ -9,7 +9,7 @@ import (
 
 // Under conditions, ab builds its sides in advance. A profile is not a version to fetch.
 func TestProfilesAreNotBuilt(t *testing.T) {
-	s := &session{ctx: t.Context(), Workspace: rig.Workspace{Root: t.TempDir()}, given: []option.Var{{Name: "A", Value: "stock"}, {Name: "B", Value: "tuned"}}}
+	s := &session{ctx: t.Context(), Workspace: rig.Workspace{Root: t.TempDir()}, options: option.Set{}.With("A=stock", "B=tuned")}
 	if err := s.buildSides(&rig.Product{Folder: s.Root}, rig.Streams{}); err != nil {
 		t.Error(err)
 	}

@@ -8,6 +8,7 @@ import (
 	"math"
 	"strconv"
 
+	"raftrig/internal/option"
 	"raftrig/internal/study"
 	"raftrig/internal/study/comparison"
 	"raftrig/internal/study/modecheck"
@@ -44,7 +45,7 @@ func agreeVerb(e env, f *flag.FlagSet, args []string) error {
 			return nil, errors.New("the closed-loop run completed no requests, so there is nothing to compare")
 		}
 		load := []string{"MODE=open", fmt.Sprintf("RATE=%.0f", row.Achieved)}
-		if slo, _ := record.ParseSLO(eng.Knob("SLO")); len(slo.Rates()) > 0 { // the closed loop has decided those
+		if slo, _ := record.ParseSLO(study.EngineOptions(eng).Text(option.SLO)); len(slo.Rates()) > 0 { // the closed loop has decided those
 			load = append(load, "SLO="+slo.Latencies().String())
 		}
 		return &engine.Point{Knobs: load}, nil

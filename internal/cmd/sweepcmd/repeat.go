@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 
+	"raftrig/internal/option"
 	"raftrig/internal/results"
 	"raftrig/internal/results/explain"
 	"raftrig/internal/results/swept"
@@ -37,7 +38,7 @@ func repeatVerb(e env, f *flag.FlagSet, args []string) error {
 	if e.check {
 		return nil
 	}
-	s := &repeats{subject: study.NewSubject(eng, e.executor(eng)), runs: *runs, out: e.stdout, records: io.Discard}
+	s := &repeats{subject: study.NewSubject("client", eng, e.executor(eng)), runs: *runs, out: e.stdout, records: io.Discard}
 	if *asJSON {
 		s.records, s.out = e.stdout, record.Printable(e.stderr)
 	}
@@ -65,7 +66,7 @@ type repeats struct {
 func (s *repeats) Next(*study.Subject) (study.Job, bool) {
 	n := len(s.subject.Results)
 	job := study.Job{Progress: fmt.Sprintf("run %d of %d  ", n+1, s.runs)}
-	if prefix := s.subject.Knob("HDR_OUT"); prefix != "" {
+	if prefix := study.Options(s.subject).Text(option.HDR_OUT); prefix != "" {
 		job.Load = []string{fmt.Sprintf("HDR_OUT=%s-%d", prefix, n+1)}
 	}
 	return job, n < s.runs

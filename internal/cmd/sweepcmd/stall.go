@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"raftrig/internal/option"
 	"raftrig/internal/study"
 	"raftrig/internal/study/comparison"
 	"raftrig/internal/study/modecheck"
@@ -40,10 +41,10 @@ func stallVerb(e env, f *flag.FlagSet, args []string) error {
 		return study.Usagef("-ms %d, -threads %d: expected 1 to 60000, and 1 or more", *ms, *threads)
 	}
 	stall := time.Duration(*ms) * time.Millisecond
-	if least := stall + modecheck.Margin; eng.Seconds("MEASURE", 30*time.Second) < least {
-		return study.Usagef("MEASURE=%s: expected at least %v, with some seconds before and after the stall", eng.Knob("MEASURE"), least)
+	if least := stall + modecheck.Margin; study.EngineOptions(eng).Duration(option.MEASURE, 30*time.Second) < least {
+		return study.Usagef("MEASURE=%s: expected at least %v, with some seconds before and after the stall", study.EngineOptions(eng).Text(option.MEASURE), least)
 	}
-	if stall > time.Second && eng.Knob("MAX_INFLIGHT") == "" {
+	if stall > time.Second && !study.EngineOptions(eng).Has(option.MAX_INFLIGHT) {
 		// What falls due in the stall has to be sent. The client's own cap has room for
 		// a second; here is some for twice the stall.
 		eng.Knobs = append(eng.Knobs, "MAX_INFLIGHT="+strconv.FormatInt(max(1000, rate/10, 2*int64(float64(rate)*(stall.Seconds()+1))), 10))

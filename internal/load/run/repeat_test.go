@@ -50,7 +50,7 @@ func recordOf(t *testing.T, words []string) *record.Run {
 		product.Name = "etcd"
 	}
 	problems, err := option.Selection{Commands: []string{"up", "client", "stop"}, Products: []option.Product{product}}.Check(given)
-	vars, errResolve := option.Resolve(product, given)
+	vars, errResolve := option.Canonical(product, given)
 	if problems != nil || err != nil || errResolve != nil {
 		t.Fatal(words, problems, err, errResolve)
 	}

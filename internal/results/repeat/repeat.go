@@ -47,7 +47,7 @@ func Command(r *record.Run) (line string, lacks []string) {
 		lacks = append(lacks, "a node that is down, and DEGRADED=1")
 	}
 	if version := Release(r); version != "" {
-		options = append(options, option.ServerVersion+"="+version)
+		options = append(options, option.SERVER_VERSION.Is(version))
 	}
 	var flags []string
 	defaults := loadgen.DefaultLimits().Map()
@@ -97,7 +97,7 @@ func Release(r *record.Run) string {
 	reported, own := r.Cluster.Versions[r.Product], strings.ToUpper(r.Product)
 	selected := slices.ContainsFunc(r.Cluster.Options, func(s string) bool {
 		v, _ := option.ParseVar(s)
-		return slices.Contains([]string{option.ServerVersion, "SERVER_BIN", "SERVER_CMD", own + "_SERVER", own + "_VERSION"}, v.Name)
+		return slices.Contains([]string{option.SERVER_VERSION.String(), "SERVER_BIN", "SERVER_CMD", own + "_SERVER", own + "_VERSION"}, v.Name)
 	})
 	if selected || r.Cluster.Foreign || strings.Contains(reported, " replaced by ") {
 		return ""

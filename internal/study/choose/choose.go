@@ -12,12 +12,12 @@ import (
 	"strings"
 	"time"
 
+	"raftrig/internal/option"
 	"raftrig/internal/results/figures"
 	"raftrig/internal/study"
 	"raftrig/internal/text/cell"
 	"raftrig/internal/text/typed"
 	"raftrig/record"
-	"raftrig/sweep/engine"
 	"raftrig/sweep/search"
 )
 
@@ -131,11 +131,11 @@ func (c *Strategy) selectParts(knobs []string) error {
 
 // givenProfile returns the profile that the knobs select, or "" if they select none.
 func givenProfile(knobs []string) string {
-	given := engine.Engine{Knobs: knobs}
-	if stock, _ := typed.Bool(given.Knob("STOCK")); stock {
+	given := option.Set{}.With(knobs...)
+	if given.On(option.STOCK) {
 		return record.Stock
 	}
-	return given.Knob("PROFILE")
+	return given.Text(option.PROFILE)
 }
 
 func (c *Strategy) measures(part string) bool { return slices.Contains(c.parts, part) }

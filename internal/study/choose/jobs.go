@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"raftrig/internal/option"
 	"raftrig/internal/results/figures"
 	"raftrig/internal/study"
 	"raftrig/record"
@@ -142,7 +143,7 @@ func (p *product) crashScript(kind string, nodes, crashes int) string {
 		}
 	}
 	step := "calm kill leader until served"
-	if nodes < 3 || p.subject.Knob("APPOINTED_LEADER") != "" { // there can be no successor
+	if o := study.Options(p.subject); nodes < 3 || o.Applies(option.APPOINTED_LEADER) && o.Has(option.APPOINTED_LEADER) { // there can be no successor
 		step = "calm kill leader for 5s"
 	}
 	return strings.Join(slices.Repeat([]string{step}, crashes), "; ")
@@ -151,7 +152,7 @@ func (p *product) crashScript(kind string, nodes, crashes int) string {
 // servers returns the options of the cluster for a kind of run.
 func (p *product) servers(k kind) (options []string) {
 	durable := k.durable
-	if k.onDisk && p.subject.Knob("DURABLE") == "" {
+	if k.onDisk && study.Chosen(p.subject, option.DURABLE) == "" {
 		if durable = record.Written; k.stock && p.stockSyncs {
 			durable = record.Synced
 		}

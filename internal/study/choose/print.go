@@ -5,9 +5,11 @@ import (
 	"fmt"
 	"strings"
 
+	"raftrig/internal/option"
 	"raftrig/internal/results"
 	"raftrig/internal/results/explain"
 	"raftrig/internal/results/figures"
+	"raftrig/internal/study"
 	"raftrig/internal/text/cell"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
@@ -50,7 +52,7 @@ func (c *Strategy) print(format string) error {
 		}
 	}
 	fmt.Fprintln(c.Out, "\n\"Faster than\" lists only statistically significant differences within a table. Cores (leader,\neach follower) and memory are measured at half the rate.")
-	if c.measures(figures.PartCrashes) && c.products[0].subject.Knob("DURABLE") == "" {
+	if c.measures(figures.PartCrashes) && study.Chosen(c.products[0].subject, option.DURABLE) == "" {
 		fmt.Fprintln(c.Out, "Failover is measured with the log on disk (DURABLE=written).")
 	}
 	return nil

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"raftrig/internal/catalog"
+	"raftrig/internal/option"
 	"raftrig/internal/results"
 	"raftrig/internal/results/explain"
 	"raftrig/internal/results/figures"
@@ -92,7 +93,7 @@ func (p *product) crashed(name string) *figures.CrashResult {
 // skip marks a kind of run as n/a, and reports whether its part can do without it.
 func (p *product) skip(name, why string) bool {
 	switch {
-	case name == stepStockCrash && !p.stockSyncs && p.subject.Knob("DURABLE") == "":
+	case name == stepStockCrash && !p.stockSyncs && study.Chosen(p.subject, option.DURABLE) == "":
 		p.stockSyncs = true
 		return true
 	case name == stepStockCrash:
@@ -119,7 +120,7 @@ func (c *Strategy) Add(s study.Result) bool {
 	if !known || k.part == figures.PartRate && s.Kind != stepClosed && p.search == nil || s.Kind == stepCurve && p.count(stepPeak) == 0 {
 		return p.Broken != ""
 	}
-	p.native = p.native || s.Stored && run.Frontend() == record.Native && p.subject.Knob("FRONTEND") == record.Common
+	p.native = p.native || s.Stored && run.Frontend() == record.Native && study.Options(p.subject).From(option.CommandLine).Text(option.FRONTEND) == record.Common
 	p.Runs++
 	p.Voters = len(run.Cluster.Voters())
 	p.Version = cmp.Or(run.Cluster.Versions[run.Product], p.Version)
@@ -161,7 +162,7 @@ func (c *Strategy) Add(s study.Result) bool {
 		counted, invalid := results.FaultRuns(p.crashes[s.Kind])
 		r, o := p.crashed(s.Kind), results.Failover(counted...)
 		r.Outages, r.Elected, r.OutageOpen, r.OutagesInvalid = o.Samples, o.Election.Samples, o.Bound == results.AtLeast, invalid && o.Known()
-		r.CrashSynced = run.Cluster.Durable == record.Synced && p.subject.Knob("DURABLE") == ""
+		r.CrashSynced = run.Cluster.Durable == record.Synced && study.Chosen(p.subject, option.DURABLE) == ""
 		for _, f := range run.Faults {
 			r.Crash = cmp.Or(f.Err, r.Crash)
 		}

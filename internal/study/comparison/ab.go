@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"raftrig/internal/option"
 	"raftrig/internal/results/effect"
 	"raftrig/internal/results/quick"
 	"raftrig/internal/results/swept"
@@ -85,7 +86,7 @@ func (t *abTest) Next(s *study.Subject) (study.Job, bool) {
 	if bNext := t.bFirst != (n%2 == 1); bNext == (s == &t.b) {
 		job.Order[0] = 0
 	}
-	if n > 0 && s.Knob("PACE") == "" { // both sides keep the first run's
+	if n > 0 && !study.Options(s).Given(option.PACE) { // both sides keep the first run's
 		job.Load = []string{"PACE=" + t.runs[0].Settings["pace"]}
 	}
 	return job, !t.done && !t.a.Ended() && !t.b.Ended()

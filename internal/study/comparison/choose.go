@@ -35,7 +35,7 @@ func defineChoose(f *flag.FlagSet) planner {
 			return nil, study.Usagef("-slo %s: the search requires a bound of latency too, as in SLO='p99<5ms,%[1]s'", slo)
 		case len(s.SLO) == 0:
 			return nil, study.Usagef("-slo is missing: give a latency objective, as in SLO='p99<5ms'")
-		case c.given(c.refuses...) != "":
+		case c.refused() != "":
 			return nil, study.Usagef("WARMUP and MEASURE: choose sets them itself; WINDOW sets the length of a confirmation run")
 		}
 		q.on = q.on && s.Figures == "" // published figures keep their method

@@ -25,7 +25,7 @@ func defineCompare(f *flag.FlagSet) planner {
 	return func(c *command) (*study.Plan, error) {
 		q.apply(c)
 		s.Out, s.Format = c.Stdout, c.format
-		switch own := c.given(c.refuses...); {
+		switch own := c.refused(); {
 		case own != "":
 			return nil, study.Usagef("%s: compare sets its own loads; RATE and WINDOW change them", own)
 		case s.Window < time.Second || s.Window > time.Hour:

@@ -41,8 +41,7 @@ type Env struct {
 type command struct {
 	Env
 	ctx                    context.Context
-	scope                  option.Scope
-	refuses                []string
+	comparison             *option.Comparison
 	eng                    *engine.Engine
 	name, format, products string
 	knobs                  []string
@@ -61,7 +60,7 @@ var definitions = map[string]func(*flag.FlagSet) planner{}
 
 // Run defines a comparison's flags, calls parse to read them and the knobs, and runs it.
 func Run(ctx context.Context, env Env, x *option.Comparison, f *flag.FlagSet, parse func() (knobs []string, err error)) (err error) {
-	c := &command{Env: env, ctx: ctx, scope: x.Scope, refuses: x.Refuses, eng: &engine.Engine{Load: x.Scope == option.FreshClusters, Screen: env.Stderr, Again: env.Again}}
+	c := &command{Env: env, ctx: ctx, comparison: x, eng: &engine.Engine{Load: x.Scope == option.FreshClusters, Screen: env.Stderr, Again: env.Again}}
 	c.Stderr = record.Printable(c.Stderr)
 	c.eng.Flags(f)
 	f.StringVar(&c.name, "name", x.Plan, "`name` of the plan; the same command with the same name resumes it")
@@ -80,7 +79,7 @@ func Run(ctx context.Context, env Env, x *option.Comparison, f *flag.FlagSet, pa
 	case !slices.Contains(formats, c.format):
 		return study.Usagef("-format %q: use %s or %s", c.format, strings.Join(formats[:len(formats)-1], ", "), formats[len(formats)-1])
 	case x.Several() && len(c.slo().Rates()) > 0: // choose has a flag instead of the knob
-		return study.Usagef("%s: %s sets its own rates: remove %s", c.given("SLO"), x.Name, c.slo().Rates())
+		return study.Usagef("%s: %s sets its own rates: remove %s", c.line().Get(option.SLO), x.Name, c.slo().Rates())
 	}
 	p, err := planner(c)
 	switch {
@@ -119,13 +118,13 @@ func (c *command) subject() (*study.Subject, error) {
 	if err := c.eng.Open(c.knobs); err != nil {
 		return nil, study.Usagef("%w", err)
 	}
-	return study.NewSubject(c.eng, c.Executor(c.eng)), nil
+	return study.NewSubject(c.comparison.Name, c.eng, c.Executor(c.eng)), nil
 }
 
 // subjects opens the command's products, and returns all and those that are not skipped.
 func (c *command) subjects() (all, available []*study.Subject, err error) {
 	open := c.eng.Compared
-	if c.scope == option.OwnProducts {
+	if c.comparison.Scope == option.OwnProducts {
 		open = c.eng.Of
 	}
 	engines := map[*study.Subject]*engine.Engine{}
@@ -137,7 +136,7 @@ func (c *command) subjects() (all, available []*study.Subject, err error) {
 		if slices.ContainsFunc(all, func(s *study.Subject) bool { return s.Name == eng.Product }) {
 			return nil, nil, study.Usagef("-products: %s is listed twice", eng.Product)
 		}
-		all = append(all, study.NewSubject(eng, c.Executor(eng)))
+		all = append(all, study.NewSubject(c.comparison.Name, eng, c.Executor(eng)))
 		engines[all[len(all)-1]] = eng
 	}
 	if all == nil {
@@ -157,10 +156,13 @@ func (c *command) results(folder string) string {
 	return filepath.Join(c.eng.Root(), "results", folder, c.name)
 }
 
-// given returns the first of the named knobs that the user gave, as NAME=value, or "".
-func (c *command) given(names ...string) string {
+// line returns the knobs that the user has given.
+func (c *command) line() option.Set { return option.Set{}.With(c.knobs...) }
+
+// refused returns the first of them that the comparison sets itself, as NAME=value, or "".
+func (c *command) refused(further ...option.Key) string {
 	for _, knob := range c.knobs {
-		if name, _, _ := strings.Cut(knob, "="); slices.Contains(names, name) {
+		if name, _, _ := strings.Cut(knob, "="); slices.Contains(c.comparison.Refuses, name) || option.In(name, further...) {
 			return knob
 		}
 	}

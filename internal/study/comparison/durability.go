@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"raftrig/internal/catalog"
+	"raftrig/internal/option"
 	"raftrig/internal/study"
 	"raftrig/record"
 	"raftrig/sweep/engine"
@@ -61,7 +62,7 @@ func (c *command) durabilities(s *study.Subject) []string {
 // shareDurability gives all subjects the same DURABLE, unless the user has selected one.
 func (c *command) shareDurability(subjects []*study.Subject, engines map[*study.Subject]*engine.Engine) error {
 	outside := func(s *study.Subject) bool { return catalog.Find(s.Product).Class == "" }
-	if !slices.ContainsFunc(subjects, outside) || valueOf(subjects[0].Settings(true), "DURABLE") != "" {
+	if !slices.ContainsFunc(subjects, outside) || study.Options(subjects[0]).Has(option.DURABLE) {
 		return nil
 	}
 	var offers []offer
@@ -77,7 +78,7 @@ func (c *command) shareDurability(subjects []*study.Subject, engines map[*study.
 	}
 	fmt.Fprintf(c.Stderr, "note: measuring with DURABLE=%s, because %s\n", durable, why)
 	for _, s := range known {
-		s.Knobs = append(slices.DeleteFunc(s.Knobs, func(k string) bool { return k == "DURABLE=" }), "DURABLE="+durable)
+		s.Knobs = append(slices.DeleteFunc(s.Knobs, func(k string) bool { return k == option.DURABLE.Is("") }), "DURABLE="+durable)
 		engines[s].Knobs = s.Knobs
 	}
 	return nil

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"raftrig/internal/option"
 	"raftrig/internal/results/explain"
 	"raftrig/internal/results/quick"
 	"raftrig/internal/study"
@@ -37,11 +38,11 @@ func defineEdge(f *flag.FlagSet) planner {
 		if s.subject, s.floor, err = c.searched(); err != nil {
 			return nil, err
 		}
-		if err := s.floor.Reachable("MAX_RATE", s.Max); err != nil {
+		if err := s.floor.Reachable(option.MAX_RATE, s.Max); err != nil {
 			return nil, err
 		}
 		if s.quick = q.on; q.on { // only the search is shortened
-			s.window = cmp.Or(s.window, s.subject.Seconds("MEASURE", search.MinWindow))
+			s.window = cmp.Or(s.window, study.Options(s.subject).Duration(option.MEASURE, search.MinWindow))
 		}
 		q.shorten(c, s.subject, 2*time.Second, 5*time.Second)
 		s.writeResult = c.writeResult

@@ -29,8 +29,9 @@ func init() { definitions["inject"] = defineFaults }
 
 func defineFaults(f *flag.FlagSet) planner {
 	sheet := &study.Sheet{NeedsRecords: true}
-	sheet.Rates = []int64{500}
-	RateFlag(f, &sheet.Rates[0], "rate", "`rate` of the open loop (default 500)")
+	rate, _ := typed.Rate(option.RATE.Row().DefaultFor("faults"))
+	sheet.Rates = []int64{rate}
+	RateFlag(f, &sheet.Rates[0], "rate", fmt.Sprintf("`rate` of the open loop (default %d)", rate))
 	f.IntVar(&sheet.Repeats, "repeats", fullFaultRuns, "runs to make")
 	f.Uint64Var(&sheet.Seed, "seed", 0, "seed of the runs; 0 draws one and prints it")
 	failOn := f.String("fail-on", "", "`properties` whose violation ends the command, separated by commas")
@@ -38,7 +39,7 @@ func defineFaults(f *flag.FlagSet) planner {
 	quick := defineQuick(f, "repeats", "1")
 	searching := defineSearch(f)
 	return func(c *command) (*study.Plan, error) {
-		searches := option.IsSearch(valueOf(c.knobs, "FAULTS"))
+		searches := option.IsSearch(c.line().Text(option.FAULTS))
 		if !searches {
 			quick.apply(c)
 		}
@@ -50,7 +51,7 @@ func defineFaults(f *flag.FlagSet) planner {
 		if err != nil {
 			return nil, study.Usagef("FAIL_ON: %v", err)
 		}
-		if !c.Check && !checkable(search.PropertiesOf(properties), subject, searches && slices.Contains(typed.List(searching.varies), "WORKLOAD")) {
+		if !c.Check && !checkable(search.PropertiesOf(properties), subject, searches && slices.Contains(typed.List(searching.varies), option.WORKLOAD.String())) {
 			return nil, study.Usagef("FAIL_ON=%s: only etcd's WORKLOAD=%s has watches and leases: use that, or select other properties", *failOn, workload.Kubernetes)
 		}
 		if searches {
@@ -63,9 +64,9 @@ func defineFaults(f *flag.FlagSet) planner {
 			fmt.Fprintf(c.Stderr, "note: faults reads %s only with FAULTS=random\n", name)
 		}
 		quick.shorten(c, subject, quickFaultWarmup, study.ClientWindow)
-		subject.Executor = logKeeper{subject.Executor, c.eng, c.Stderr}
+		subject.Executor = logKeeper{subject.Executor, c.eng, c.Stderr, study.Options(subject)}
 		s := &faultRuns{schedule: c.scheduled(sheet, subject), notes: c.Stderr, quick: quick.on}
-		s.untimed, _ = typed.Bool(valueOf(subject.Settings(true), "UNTIMED")) // unset is off
+		s.untimed = study.Options(subject).On(option.UNTIMED)
 		if *failOn != "" || s.untimed {
 			s.failOn = properties
 		}
@@ -83,7 +84,7 @@ func defineFaults(f *flag.FlagSet) planner {
 		}
 		running := slices.ContainsFunc(nodes, func(n engine.Node) bool { return n.Err == "" })
 		var steps fault.Script
-		if text := subject.Knob("FAULTS"); text == "" {
+		if text := study.Options(subject).Text(option.FAULTS); text == "" {
 			if steps, err = s.defaultScript(c, running, s.durability(nodes)); err != nil {
 				return nil, err
 			}
@@ -102,7 +103,7 @@ func defineFaults(f *flag.FlagSet) planner {
 		}
 		s.load = []string{"FAULTS=" + steps.String()}
 		s.length = scriptWindow(subject, steps)
-		sheet.Knobs = append(slices.DeleteFunc(slices.Clone(sheet.Knobs), func(k string) bool { return strings.HasPrefix(k, "FAULTS=") }), s.load...)
+		sheet.Knobs = append(slices.DeleteFunc(slices.Clone(sheet.Knobs), func(k string) bool { return strings.HasPrefix(k, option.FAULTS.Is("")) }), s.load...)
 		p := s.plan(s)
 		switch {
 		case running && steps.ChangesMembers() && sheet.Repeats > 1:
@@ -119,8 +120,8 @@ func checkable(properties []string, subject *study.Subject, workloadVaries bool)
 	if workloadVaries || slices.ContainsFunc(properties, func(p string) bool { return p != "watches" && p != "leases" }) {
 		return true
 	}
-	settings := subject.Settings(true)
-	return valueOf(settings, "WORKLOAD") == workload.Kubernetes || strings.Contains(valueOf(settings, "FLAGS"), "-workload")
+	options := study.Options(subject)
+	return study.Workload(options) == workload.Kubernetes || strings.Contains(options.Text(option.FLAGS), "-workload")
 }
 
 // faultRuns repeats a fault script, and reports what each step cost.
@@ -171,7 +172,7 @@ func (s *faultRuns) defaultScript(c *command, running bool, durable string) (fau
 		return err
 	}
 	// Disk faults depend on the nodes' files, and remote hosts get their programs with a start.
-	needsNodes := steps.Has(fault.FillDisk) || c.eng.Uses("SERVER_ELECTION_TIMEOUT") || valueOf(s.subject.Settings(false), "TRANSPORT") == "ssh"
+	needsNodes := steps.Has(fault.FillDisk) || c.eng.Uses("SERVER_ELECTION_TIMEOUT") || study.Options(s.subject).Text(option.TRANSPORT) == "ssh"
 	var err error
 	if running || !needsNodes {
 		err = ask()
@@ -212,7 +213,7 @@ func (s *faultRuns) durability(nodes []engine.Node) string {
 			return n.Durable
 		}
 	}
-	return valueOf(s.subject.Settings(true), "DURABLE")
+	return study.Options(s.subject).Text(option.DURABLE)
 }
 
 // promised returns the steps that stay within a durability, as a search does, and names the others.
@@ -243,7 +244,7 @@ func (s *faultRuns) Progress(last *study.Result) string {
 		if len(s.Left()) > 0 {
 			ends = ", " + s.subject.PlanEnds()
 		}
-		length := s.subject.Seconds("WARMUP", 10*time.Second) + s.length
+		length := study.Options(s.subject).Duration(option.WARMUP, 10*time.Second) + s.length
 		return fmt.Sprintf("%s: %d runs of about %v, %d done, seed %d%s\n", s.CSV(), s.Repeats, length.Round(10*time.Second), len(s.subject.Results), s.Seed, ends)
 	}
 	path := textfile.Stem(last.Row.Record) + ".svg"
@@ -288,7 +289,7 @@ func (s *faultRuns) Report() error {
 		err = nil // it is among the subject's problems, unless it is tolerated
 	}
 	err = cmp.Or(err, s.writeResult(all))
-	if note := safety.Unreached(runs...); note != "" && s.subject.Knob("FAULTS") == "" {
+	if note := safety.Unreached(runs...); note != "" && !study.Options(s.subject).Has(option.FAULTS) {
 		fmt.Fprintln(s.notes, note)
 	}
 	if s.subject.Problems != nil { // the error would repeat them

@@ -24,8 +24,9 @@ import (
 // vanish with a private fleet. With FAIL_ON, it also saves the data of a cluster that failed.
 type logKeeper struct {
 	study.Executor
-	eng   *engine.Engine
-	notes io.Writer
+	eng     *engine.Engine
+	notes   io.Writer
+	options option.Set
 }
 
 func (k logKeeper) Measure(ctx context.Context, job study.Job, ready func([]engine.Node) error) (study.Result, error) {
@@ -34,7 +35,7 @@ func (k logKeeper) Measure(ctx context.Context, job study.Job, ready func([]engi
 		if err := k.save(context.WithoutCancel(ctx), textfile.Stem(r.Row.Record)+".logs"); err != nil {
 			fmt.Fprintf(k.notes, "note: the nodes' logs were not saved: %v\n", err)
 		}
-		if option.Getenv("FAIL_ON") != "" && valueOf(k.Settings(false), "TRANSPORT") != "ssh" && broken(r.Run) {
+		if k.options.Has(option.FAIL_ON) && k.options.Text(option.TRANSPORT) != "ssh" && broken(r.Run) {
 			if err := nodelog.SaveData(ctx, k.runDir(), textfile.Stem(r.Row.Record)+".data"); err != nil {
 				fmt.Fprintf(k.notes, "note: not all of the nodes' data was saved: %v\n", err)
 			}
@@ -52,7 +53,7 @@ func broken(run *record.Run) bool {
 func (k logKeeper) runDir() string { return filepath.Join(k.eng.Root(), "run", k.eng.Product) }
 
 func (k logKeeper) save(ctx context.Context, dir string) error {
-	if valueOf(k.Settings(false), "TRANSPORT") == "ssh" {
+	if k.options.Text(option.TRANSPORT) == "ssh" {
 		text, _ := k.eng.Output(ctx, "logs", "N=50000", "NODES=") // an unused spare has none
 		return errors.Join(os.MkdirAll(dir, 0o755), os.WriteFile(filepath.Join(dir, "nodes.log"), []byte(text), 0o644))
 	}

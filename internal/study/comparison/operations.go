@@ -6,6 +6,7 @@ import (
 	"io"
 	"slices"
 
+	"raftrig/internal/option"
 	"raftrig/internal/results/figures"
 	"raftrig/internal/results/quick"
 	"raftrig/internal/study"
@@ -14,6 +15,8 @@ import (
 )
 
 func init() { definitions["operations"] = defineOperations }
+
+var errNoLog = study.Usagef("DURABLE=memory: a restarted node needs its log; use written or synced")
 
 func defineOperations(f *flag.FlagSet) planner {
 	o := &operations.Plan{State: operations.DefaultState, Size: operations.DefaultSize}
@@ -25,14 +28,14 @@ func defineOperations(f *flag.FlagSet) planner {
 	q := defineQuick(f, "state", "16M", "only", "replace-follower,cold-start,spike")
 	return func(c *command) (_ *study.Plan, err error) {
 		q.apply(c)
-		own := c.given(append([]string{"SIZE"}, c.refuses...)...) // the size has a flag
+		own := c.refused(option.SIZE) // the size has a flag
 		switch o.Operations, err = operations.Parse(*only); {
 		case err != nil:
 			return nil, study.Usagef("ONLY: %v", err)
 		case own != "":
 			return nil, study.Usagef("%s: operations sets this itself; STATE selects the size of the state", own)
-		case c.given("DURABLE") == "DURABLE="+record.Memory:
-			return nil, study.Usagef("DURABLE=memory: a restarted node needs its log; use written or synced")
+		case c.line().Text(option.DURABLE) == record.Memory:
+			return nil, errNoLog
 		case q.on && *folder != "":
 			return nil, study.Usagef("FIGURES: quick runs are not published: omit QUICK")
 		case o.State > 1<<30:
@@ -41,6 +44,12 @@ func defineOperations(f *flag.FlagSet) planner {
 		_, subjects, err := c.subjects()
 		if err != nil {
 			return nil, err
+		}
+		if slices.ContainsFunc(subjects, func(s *study.Subject) bool {
+			durable := study.Options(s).Get(option.DURABLE)
+			return durable.Value == record.Memory && durable.Origin.Source != option.CommandLine
+		}) {
+			return nil, errNoLog
 		}
 		o.Progress = c.Stderr
 		var note *quick.Note

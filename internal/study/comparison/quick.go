@@ -58,10 +58,10 @@ func (q *quickMode) shorten(c *command, s *study.Subject, warmup, measure time.D
 	if !q.on || c.Check && c.Estimate == nil {
 		return
 	}
-	if cold, err := s.Cold(c.ctx); s.Knob("WARMUP") == "" && (err != nil || cold <= time.Second) { // a Makefile need not declare COLD
+	if cold, err := s.Cold(c.ctx); !study.Options(s).Has(option.WARMUP) && (err != nil || cold <= time.Second) { // a Makefile need not declare COLD
 		c.eng.Knobs = append(c.eng.Knobs, "WARMUP="+warmup.String())
 	}
-	if s.Knob("MEASURE") == "" {
+	if !study.Options(s).Has(option.MEASURE) {
 		c.eng.Knobs = append(c.eng.Knobs, "MEASURE="+measure.String())
 	}
 	s.Knobs = c.eng.Knobs
@@ -69,7 +69,7 @@ func (q *quickMode) shorten(c *command, s *study.Subject, warmup, measure time.D
 
 // shorterWindow says what a subject's runs leave out of the default window, or returns "".
 func shorterWindow(s *study.Subject, run string) string {
-	window := s.Seconds("MEASURE", study.ClientWindow)
+	window := study.Options(s).Duration(option.MEASURE, study.ClientWindow)
 	if window >= study.ClientWindow {
 		return ""
 	}

@@ -130,9 +130,9 @@ func studyKnobs(s *reproduce.Study, knobs []string) (err error) {
 		name, value, _ := strings.Cut(knob, "=")
 		switch o := option.Lookup(name); {
 		case value == "":
-		case name == "WARMUP":
+		case name == option.WARMUP.String():
 			s.Warmup, err = typed.Duration(value)
-		case name == "MEASURE":
+		case name == option.MEASURE.String():
 			s.Measure, err = typed.Duration(value)
 		case slices.Contains(option.ComparisonNamed("reproduce").Refuses, name):
 			err = errors.New("the study does not allow this option")

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"raftrig/internal/option"
 	"raftrig/internal/results/explain"
 	"raftrig/internal/results/quick"
 	"raftrig/internal/study"
@@ -50,7 +51,7 @@ func (c *command) writeResult(v any) error {
 
 // slo returns the SLO among the knobs, or nil. The client reports one that is malformed.
 func (c *command) slo() record.SLO {
-	slo, _ := record.ParseSLO(strings.TrimPrefix(c.given("SLO"), "SLO="))
+	slo, _ := record.ParseSLO(c.line().Text(option.SLO))
 	return slo
 }
 
@@ -58,7 +59,7 @@ func (c *command) slo() record.SLO {
 func (c *command) searched() (*study.Subject, study.Floor, error) {
 	slo := c.slo()
 	if len(slo.Rates()) > 0 {
-		c.knobs[slices.Index(c.knobs, c.given("SLO"))] = "SLO=" + slo.Latencies().String()
+		c.knobs[slices.Index(c.knobs, c.line().Get(option.SLO).String())] = "SLO=" + slo.Latencies().String()
 	}
 	subject, err := c.subject()
 	if err != nil {

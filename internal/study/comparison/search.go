@@ -24,7 +24,6 @@ import (
 	"raftrig/internal/text/typed"
 	"raftrig/internal/workload"
 	"raftrig/record"
-	"raftrig/rig"
 	"raftrig/sweep/engine"
 )
 
@@ -55,11 +54,11 @@ func defineSearch(f *flag.FlagSet) *searchFlags {
 	return s
 }
 
-// given returns the first of the named options whose flag is set, or "".
-func (f *searchFlags) given(names ...string) (first string) {
+// given returns the first of the options whose flag is set, or "".
+func (f *searchFlags) given(keys ...option.Key) (first string) {
 	options := option.OfFlags("faults")
 	f.Visit(func(x *flag.Flag) {
-		if slices.Contains(names, options[x.Name]) {
+		if option.In(options[x.Name], keys...) {
 			first = cmp.Or(first, options[x.Name])
 		}
 	})
@@ -69,8 +68,8 @@ func (f *searchFlags) given(names ...string) (first string) {
 // prepare validates the command line, and makes the search the command's action.
 func (f *searchFlags) prepare(c *command, subject *study.Subject, sheet *study.Sheet, failOn []string) error {
 	kinds, err := search.ParseKinds(f.only)
-	limit := f.given("TIME_LIMIT", "ROUNDS", "FAULT_LIMIT")
-	history, notBool := typed.Bool(cmp.Or(subject.Knob("HISTORY"), "1"))
+	limit := f.given(option.TIME_LIMIT, option.ROUNDS, option.FAULT_LIMIT)
+	history, notBool := typed.Bool(cmp.Or(study.Options(subject).Text(option.HISTORY), "1"))
 	capacity, badCapacity := f.capacity(subject, c.Check)
 	switch l := f.limits; {
 	case badCapacity != nil:
@@ -81,9 +80,9 @@ func (f *searchFlags) prepare(c *command, subject *study.Subject, sheet *study.S
 		return study.Usagef("%s: expected a limit above 0", limit)
 	case f.reduce < 0:
 		return study.Usagef("REDUCE: expected a duration, or 0 for no reduction")
-	case f.given("REPEATS") != "":
+	case f.given(option.REPEATS) != "":
 		return study.Usagef("REPEATS: a search runs each script once: use ROUNDS or TIME_LIMIT")
-	case subject.Knob("SLO") != "":
+	case study.Options(subject).Has(option.SLO):
 		return study.Usagef("SLO: a search judges no latency: remove it")
 	case notBool == nil && !history:
 		return study.Usagef("HISTORY=0: a search requires the safety check: remove it")
@@ -91,7 +90,7 @@ func (f *searchFlags) prepare(c *command, subject *study.Subject, sheet *study.S
 		return errChecked
 	}
 	f.limits.Time = searchTime(f, isQuick(f.FlagSet))
-	if isQuick(f.FlagSet) && f.given("REDUCE") == "" {
+	if isQuick(f.FlagSet) && f.given(option.REDUCE) == "" {
 		f.reduce = 0
 	}
 	s := &search.Search{Product: subject.Product, Seed: cmp.Or(sheet.Seed, 1+rand.Uint64N(1e9)), Limits: f.limits, FailOn: failOn, Reduce: f.reduce,
@@ -102,10 +101,10 @@ func (f *searchFlags) prepare(c *command, subject *study.Subject, sheet *study.S
 		if f.parallel+f.shared == "" {
 			fmt.Fprintln(c.Stderr, "note: PARALLEL_ROUNDS=auto searches several times as fast, if the nodes write only to their own folders")
 		}
-	} else if settings := subject.Settings(true); valueOf(settings, "PROFILE") != "stock" && valueOf(settings, "STOCK") != "1" {
+	} else if options := study.Options(subject); options.Text(option.PROFILE) != "stock" && !stock(options) {
 		s.Untried = []string{"the stock settings (PROFILE=stock)"}
 	}
-	if f.given("RATE") != "" {
+	if f.given(option.RATE) != "" {
 		runner.Given = append(runner.Given, fmt.Sprint("RATE=", sheet.Rates[0]))
 	}
 	s.Runner, s.Space.Varies, s.Space.MinNodes, s.Space.MaxNodes = runner, typed.List(f.varies), f.minNodes, f.maxNodes
@@ -133,6 +132,8 @@ func (f *searchFlags) prepare(c *command, subject *study.Subject, sheet *study.S
 	}
 	return nil
 }
+
+func stock(options option.Set) bool { return options.Applies(option.STOCK) && options.On(option.STOCK) }
 
 // quickNote returns nil for a full search.
 func (f *searchFlags) quickNote() *quick.Note {
@@ -176,13 +177,13 @@ func newFolder(name string) (string, error) {
 
 // probe starts a cluster to learn what the product and the hosts allow, and completes the Space.
 func (c *command) probe(s *search.Search, subject *study.Subject, kinds []fault.Kind) error {
-	settings := subject.Settings(true)
+	options := study.Options(subject)
 	var names, servers []string
 	for _, kind := range kinds {
 		names = append(names, string(kind))
 	}
 	offered := c.durabilities(subject)
-	if valueOf(settings, "DURABLE") == "" && valueOf(settings, "STOCK") != "1" && len(offered) != 1 { // as faults does
+	if !options.Has(option.DURABLE) && !stock(options) && len(offered) != 1 { // as faults does
 		servers = []string{"DURABLE=" + record.Written}
 	}
 	var nodes []engine.Node
@@ -202,20 +203,20 @@ func (c *command) probe(s *search.Search, subject *study.Subject, kinds []fault.
 		return err
 	}
 	node := nodes[max(0, slices.IndexFunc(nodes, func(n engine.Node) bool { return n.Leads }))]
-	nonVoters, _ := strconv.Atoi(valueOf(settings, "NON_VOTERS"))
+	nonVoters := options.Int(option.NON_VOTERS)
 	space := &s.Space
-	space.Nodes, space.Durable, space.Flags, space.Hosts = len(nodes)-nonVoters, node.Durable, subject.Knob("FLAGS"), fleet.MaxNodes-nonVoters
+	space.Nodes, space.Durable, space.Flags, space.Hosts = len(nodes)-nonVoters, node.Durable, study.Options(subject).Text(option.FLAGS), fleet.MaxNodes-nonVoters
 	if len(offered) == 1 { // the nodes need not report it
 		space.Durable = cmp.Or(space.Durable, offered[0])
 	}
-	if spares, err := strconv.Atoi(valueOf(settings, "SPARES")); err == nil || valueOf(settings, "TRANSPORT") == fleet.TransportSSH {
+	if spares, err := strconv.Atoi(options.Text(option.SPARES)); err == nil || options.Text(option.TRANSPORT) == fleet.TransportSSH {
 		space.Hosts = space.Nodes + spares
 	}
-	space.Watches = valueOf(settings, "WORKLOAD") == workload.Kubernetes
+	space.Watches = study.Workload(options) == workload.Kubernetes
 	if space.Election = electionTimeout(nodes); space.Election <= 0 {
-		space.Election, _ = time.ParseDuration(cmp.Or(valueOf(settings, "ELECTION_TIMEOUT"), "2s"))
+		space.Election, _ = time.ParseDuration(options.OrDefault(option.ELECTION_TIMEOUT))
 	}
-	for _, part := range typed.List(subject.Knob("SIZE")) {
+	for _, part := range typed.List(study.Options(subject).Text(option.SIZE)) {
 		text, _, _ := strings.Cut(part, ":")
 		size, _ := typed.Size(text) // the client has checked it
 		space.ValueBytes = max(space.ValueBytes, int(size))
@@ -265,39 +266,19 @@ func electionTimeout(nodes []engine.Node) (timeout time.Duration) {
 
 // repeated returns the user's options that a round depends on, apart from the fleet's hosts.
 func repeated(subject *study.Subject) (options []string) {
-	settings := subject.Settings(true)
-	for _, s := range settings {
+	for _, s := range subject.Settings(true) {
 		v, _ := option.ParseVar(s)
 		o := option.Lookup(v.Name)
-		ofHosts := o != nil && o.Group == option.Fleet && !slices.Contains([]string{"CLUSTER", "NON_VOTERS", "SPARES"}, v.Name)
+		ofHosts := o != nil && o.Group == option.Fleet && !option.In(v.Name, option.CLUSTER, option.NON_VOTERS, option.SPARES)
 		if !ofHosts && v.Name != "DELAY" && !slices.Contains([]string{"RTT=0", "RTT=0s"}, s) && !strings.HasPrefix(v.Value, "sha256:") {
 			options = append(options, s)
 		}
 	}
-	file, _, _ := option.Product{Name: subject.Product}.ReadEnv(".env")
+	stored := study.Options(subject)
 	for _, o := range option.Build.Options {
-		value := option.Getenv(o.Name) // raftrig exports those of its command line
-		for _, v := range file {
-			if v.Name == o.Name && valueOf(rig.Inherited(), o.Name) == "" {
-				value = v.Value
-			}
-		}
-		if o.Name == option.ServerVersion && (option.Selection{Products: []option.Product{{Name: subject.Product}}}).UnusedRelease(value) != nil {
-			continue // it is for other products of the search
-		}
-		if value != "" && o.Of(subject.Product) {
+		if value := stored.ByName(o.Name); value != "" && o.Of(subject.Product) {
 			options = append(options, o.Name+"="+value)
 		}
 	}
 	return options
-}
-
-// valueOf returns the last value of an option in a list of NAME=value.
-func valueOf(options []string, name string) (value string) {
-	for _, s := range options {
-		if v, ok := strings.CutPrefix(s, name+"="); ok {
-			value = v
-		}
-	}
-	return value
 }

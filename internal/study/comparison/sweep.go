@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"raftrig/internal/option"
 	"raftrig/internal/results/quick"
 	"raftrig/internal/study"
 	"raftrig/internal/text/typed"
@@ -42,7 +43,7 @@ func defineSweep(f *flag.FlagSet) planner {
 			}
 		}
 		if sheet.Rates != nil {
-			if err := floor.Reachable("RATES", slices.Max(sheet.Rates)); err != nil {
+			if err := floor.Reachable(option.RATES, slices.Max(sheet.Rates)); err != nil {
 				return nil, err
 			}
 		}

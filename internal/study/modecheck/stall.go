@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"raftrig/internal/option"
 	"raftrig/record"
 	"raftrig/sweep/engine"
 )
@@ -80,8 +81,8 @@ type Pause struct {
 
 // Point returns the run. It pauses the node that LEADER names, or else the current leader.
 func (p *Pause) Point(ctx context.Context, eng *engine.Engine, length time.Duration, knobs []string) *engine.Point {
-	named, measured := cmp.Or(eng.Knob("LEADER"), "0"), 0
-	length += min(length, untilNextSend(slices.Concat(knobs, eng.Knobs)))
+	named, measured := cmp.Or(option.Set{}.With(eng.Knobs...).Text(option.LEADER), "0"), 0
+	length += min(length, untilNextSend(slices.Concat(eng.Knobs, knobs)))
 	return &engine.Point{
 		Knobs: append(slices.Clone(knobs), "LEADER="+named),
 		Ready: func(nodes []engine.Node) (err error) {
@@ -103,17 +104,16 @@ func (p *Pause) Point(ctx context.Context, eng *engine.Engine, length time.Durat
 }
 
 // untilNextSend is how long a paused leader may go without a request. A pause is that much longer,
-// because otherwise no request would wait for all of its length. The first of two knobs counts.
+// because otherwise no request would wait for all of its length. The last of two knobs counts.
 func untilNextSend(knobs []string) time.Duration {
 	const lag = 2 * time.Millisecond
-	load := engine.Engine{Knobs: knobs}
-	rate, _ := strconv.Atoi(load.Knob("RATE"))
+	load := option.Set{}.With(knobs...)
+	rate, _ := strconv.Atoi(load.Text(option.RATE))
 	if rate <= 0 {
 		return lag
 	}
-	burst, _ := strconv.Atoi(load.Knob("BURST"))
-	gap := time.Duration(max(1, burst)) * time.Second / time.Duration(rate)
-	if strings.EqualFold(load.Knob("ARRIVAL"), "poisson") {
+	gap := time.Duration(max(1, load.Int(option.BURST))) * time.Second / time.Duration(rate)
+	if strings.EqualFold(load.Text(option.ARRIVAL), "poisson") {
 		gap *= 10 // one gap in 22,000 is longer
 	}
 	return gap + lag

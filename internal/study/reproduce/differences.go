@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"raftrig/internal/option"
+	"raftrig/internal/study"
 	"raftrig/internal/text/secret"
 	"raftrig/record"
 	"raftrig/sweep/zone"
@@ -84,7 +86,13 @@ func (s *Study) differencesOf(p *product, x step) (all []difference) {
 	if x.Part == partSweep && s.Points > 0 {
 		add("rates per sweep", fmt.Sprintf("at most %d", s.Points), "11 to 16")
 	}
-	add("options", cmp.Or(strings.Join(secret.Args(s.Given), " "), "none"), "none")
+	options, given := study.Options(p.Subject), slices.Clone(s.Given)
+	for _, reference := range option.ParseVars(append([]string{option.MAX_INFLIGHT.Is("")}, p.ref.options...)) {
+		if k := option.Named(reference.Name); !options.Given(k) && p.overrides(reference.String()) && options.Text(k) != reference.Value {
+			given = append(given, options.Get(k).String()) // from .env or the environment
+		}
+	}
+	add("options", cmp.Or(strings.Join(secret.Args(given), " "), "none"), "none")
 	return all
 }
 

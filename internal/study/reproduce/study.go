@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"raftrig/internal/option"
 	"raftrig/internal/study"
 	"raftrig/record"
 )
@@ -89,9 +90,14 @@ func (s *Study) Next(subject *study.Subject) (study.Job, bool) {
 }
 
 // overrides reports whether the user has given an option, also as empty.
-func (p *product) overrides(option string) bool {
-	name, _, _ := strings.Cut(option, "=")
-	return slices.ContainsFunc(p.Knobs, func(k string) bool { return strings.HasPrefix(k, name+"=") })
+func (p *product) overrides(knob string) bool {
+	name, _, _ := strings.Cut(knob, "=")
+	k := option.Named(name)
+	if study.Options(p.Subject).Given(k) {
+		return true
+	}
+	value := study.Chosen(p.Subject, k)
+	return value != "" && k.Row().ForValue(value).Of(p.Product) // .env may have another product's WORKLOAD
 }
 
 // Add implements study.Strategy.

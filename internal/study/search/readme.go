@@ -53,7 +53,7 @@ type report struct {
 func (s *Search) describe(f *Finding) error {
 	options := []string{"REPEATS=10", "FAIL_ON=" + f.name()}
 	if f.release != "" {
-		options = append(options, option.ServerVersion+"="+f.release)
+		options = append(options, option.SERVER_VERSION.Is(f.release))
 	}
 	a := f.reduced
 	f.Script, f.Command = a.Script.String(), s.Runner.Command(a.Round, options...)

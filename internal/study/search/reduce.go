@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"raftrig/fault"
+	"raftrig/internal/option"
 )
 
 // fruitlessPasses ends a reduction. One is not enough, because a script that can fail may pass.
@@ -26,7 +27,7 @@ func (s Space) reduce(best Round, proceed func() bool, fails func(Round) bool) R
 		if best.steps() > 0 && s.canWait() {
 			adopt(best, fault.Script{newStep(best.Script.Longest(0, 0), "wait")})
 		}
-		for nodes := max(1, s.MinNodes); nodes < best.nodes && s.varies("CLUSTER"); nodes += 2 {
+		for nodes := max(1, s.MinNodes); nodes < best.nodes && s.varies(option.CLUSTER); nodes += 2 {
 			adopt(best.resized(nodes), best.Script)
 		}
 		for size := (len(best.Script) + 1) / 2; size > 0; size = min(size-1, (size+1)/2) {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"raftrig/fault"
+	"raftrig/internal/option"
 	"raftrig/internal/workload"
 	"raftrig/record"
 )
@@ -102,19 +103,19 @@ type draft struct {
 	compacts bool // compactions accompany its faults
 }
 
-func (d *draft) set(option string, value any) {
-	if d.varies(option) {
-		d.Options = append(d.Options, fmt.Sprint(option, "=", value))
+func (d *draft) set(k option.Key, value any) {
+	if d.varies(k) {
+		d.Options = append(d.Options, k.Is(value))
 	}
 }
 
 // vary deals an option's value, or returns fixed if the option does not vary.
-func vary[T any](d *draft, option string, fixed T, cards ...T) T {
-	if !d.varies(option) {
+func vary[T any](d *draft, k option.Key, fixed T, cards ...T) T {
+	if !d.varies(k) {
 		return fixed
 	}
-	value := deal(d.dice, option+string(d.style), cards...)
-	d.set(option, value)
+	value := deal(d.dice, k.String()+string(d.style), cards...)
+	d.set(k, value)
 	return value
 }
 
@@ -192,13 +193,13 @@ func (d *draft) chooseCluster() {
 			sizes[i] -= 2
 		}
 	}
-	d.nodes = vary(d, "CLUSTER", d.Nodes, sizes...)
+	d.nodes = vary(d, option.CLUSTER, d.Nodes, sizes...)
 
 	durabilities := []string{record.Written, record.Written, record.Synced}
 	if slices.ContainsFunc(d.kinds, needsSync) {
 		durabilities = []string{record.Synced}
 	}
-	durable := vary(d, "DURABLE", d.Durable, durabilities...)
+	durable := vary(d, option.DURABLE, d.Durable, durabilities...)
 	if durable == record.Synced { // local disks are in memory
 		d.Options = append(d.Options, "FLAGS="+strings.TrimSpace("-min-sync 0 "+d.Flags))
 	}
@@ -215,7 +216,7 @@ func (d *draft) chooseCluster() {
 	} else if d.style == handover || d.style == changing { // they have many elections
 		timeouts = []time.Duration{500 * time.Millisecond, 500 * time.Millisecond, time.Second}
 	}
-	d.election = vary(d, "ELECTION_TIMEOUT", d.Election, timeouts...)
+	d.election = vary(d, option.ELECTION_TIMEOUT, d.Election, timeouts...)
 }
 
 // noSnapshots is more entries than a round writes.
@@ -226,7 +227,7 @@ const peakBytes = 8 << 20
 
 func (d *draft) chooseLoad() {
 	peaks := map[style][]int{crashing: {0, 0, 10_000, 100_000}, swarm: {0, 0, 0, 30_000}}[d.style]
-	if peaks != nil && d.varies("RATE") {
+	if peaks != nil && d.varies(option.RATE) {
 		d.peak = deal(d.dice, "peak", peaks...)
 	}
 	// Few keys make stale reads visible, and many keep a lost write from being overwritten.
@@ -238,7 +239,7 @@ func (d *draft) chooseLoad() {
 		snapshots = []int{50, noSnapshots, noSnapshots}
 	case d.peak > 0:
 		keys, sizes, snapshots = []int{1000, 10_000}, []int{64, 512}, []int{2000, 20_000, noSnapshots}
-		d.set("MAX_INFLIGHT", 1000)
+		d.set(option.MAX_INFLIGHT, 1000)
 	}
 	rates, workloads := []int{100, 200, 200, 500}, []bool{false, true}
 	switch d.style {
@@ -247,36 +248,35 @@ func (d *draft) chooseLoad() {
 	case outage: // leases are among the timers that it outlasts
 		workloads = []bool{true}
 	}
-	vary(d, "RATE", 0, rates...)
-	if d.varies("MAX_INFLIGHT") { // it must hold a burst
-		vary(d, "BURST", 0, 1, 5, 10, 10)
+	vary(d, option.RATE, 0, rates...)
+	if d.varies(option.MAX_INFLIGHT) { // it must hold a burst
+		vary(d, option.BURST, 0, 1, 5, 10, 10)
 	}
-	if vary(d, "SNAPSHOT_EVERY", 0, snapshots...) != noSnapshots && d.style != failover && d.style != changing {
+	if vary(d, option.SNAPSHOT_EVERY, 0, snapshots...) != noSnapshots && d.style != failover && d.style != changing {
 		d.restarts = d.restarts && deal(d.dice, "restart", true, false, false)
 	}
 	watched := d.Watches
-	if d.peak == 0 && d.style != deposing && d.varies("WORKLOAD") && deal(d.dice, "workload"+string(d.style), workloads...) {
-		d.set("WORKLOAD", workload.Kubernetes)
+	if d.peak == 0 && d.style != deposing && d.varies(option.WORKLOAD) && deal(d.dice, "workload"+string(d.style), workloads...) {
+		d.set(option.WORKLOAD, workload.Kubernetes)
 		watched = true
 	}
 	if watched { // it has its own reads, and preloads its keys
 		keys = []int{20, 200}
 	} else if d.peak > 0 {
-		vary(d, "READS", 0, 0, 0.1)
+		vary(d, option.READS, 0, 0, 0.1)
 	} else {
-		vary(d, "READS", 0, 0.1, 0.5, 0.5, 0.8)
-		vary(d, "READ_FROM", "", "leader", "leader", "all")
+		vary(d, option.READS, 0, 0.1, 0.5, 0.5, 0.8)
+		vary(d, option.READ_FROM, "", "leader", "leader", "all")
 	}
 	d.compacts = watched && d.style != minority && slices.Contains(d.Kinds, fault.Compact) && deal(d.dice, "compact", true, true, false)
-	vary(d, "KEYS", 0, keys...)
-	size := vary(d, "SIZE", d.ValueBytes, sizes...)
+	vary(d, option.KEYS, 0, keys...)
+	size := vary(d, option.SIZE, d.ValueBytes, sizes...)
 	if d.peak = min(d.peak, peakBytes/max(1, size)); d.peak <= 500 {
 		d.peak = 0
 	}
 	// Nothing is timed, so a round needs no warm-up and no spinning core.
-	for _, option := range []string{"UNTIMED=1", "WARMUP=0s", "WARM_JIT=0", "MEASURE=1s", "DRAIN_TIMEOUT=1s", "LEADER=0", "PACE=park", "IDLE=kernel"} {
-		name, value, _ := strings.Cut(option, "=")
-		d.set(name, value)
+	for _, v := range option.ParseVars([]string{"UNTIMED=1", "WARMUP=0s", "WARM_JIT=0", "MEASURE=1s", "DRAIN_TIMEOUT=1s", "LEADER=0", "PACE=park", "IDLE=kernel"}) {
+		d.set(option.Named(v.Name), v.Value)
 	}
 	d.Options = append(d.Options, fmt.Sprint("SEED=", 1+d.IntN(1e6)))
 }

@@ -40,8 +40,8 @@ func (c Commands) Run(ctx context.Context, r Round, dir string) (*record.Run, er
 		"FAIL_ON=all",     // which gives even a single node a private fleet
 		"TMPDIR=/dev/shm", // that fleet's own, so that rounds share no temporary file
 	})
-	for _, name := range option.SearchOptions {
-		options = append(options, name+"=")
+	for _, k := range option.SearchOptions {
+		options = append(options, k.Is(""))
 	}
 	err := c.Make(ctx, "faults", options...) // it also fails if the run is only INVALID
 	files, _ := os.ReadDir(dir)

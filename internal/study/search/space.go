@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"raftrig/fault"
+	"raftrig/internal/option"
 	"raftrig/internal/text/typed"
 	"raftrig/record"
 )
@@ -76,20 +77,20 @@ type Space struct {
 	Flags string
 }
 
-func (s Space) varies(option string) bool { return slices.Contains(s.Varies, option) }
+func (s Space) varies(k option.Key) bool { return slices.Contains(s.Varies, k.String()) }
 
 // canWait reports whether the client has the steps wait and return, which are as old as UNTIMED.
-func (s Space) canWait() bool { return s.varies("UNTIMED") }
+func (s Space) canWait() bool { return s.varies(option.UNTIMED) }
 
 func (s Space) tooLarge(nodes int) bool { return s.MaxNodes > 0 && nodes > s.MaxNodes }
 
 // Excludes returns why no round can have a kind of fault, or "".
 func (s Space) Excludes(kind fault.Kind) string {
 	nodes, durable := s.Nodes, s.Durable
-	if s.varies("CLUSTER") && s.Hosts >= 3 {
+	if s.varies(option.CLUSTER) && s.Hosts >= 3 {
 		nodes = 3
 	}
-	if s.varies("DURABLE") {
+	if s.varies(option.DURABLE) {
 		durable = record.Synced
 	}
 	return s.excludes(kind, nodes, durable)

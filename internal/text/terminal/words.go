@@ -28,6 +28,8 @@ type Words struct {
 	Options map[string]string
 	// Dashed are the options that were typed as --name, by NAME.
 	Dashed map[string]string
+	// Origins say where the options that were not typed are set, such as .env:3, by NAME.
+	Origins map[string]string
 }
 
 // Export passes the words to the programs that this process runs.
@@ -48,9 +50,9 @@ func Error(stderr io.Writer, program, message string) string {
 	message = secret.Message(message)
 	w, ok := Exported()
 	if ok && Is(stderr) {
-		return "raftrig: " + w.Reword(message)
+		return "raftrig: " + w.Reword(message) + w.OriginsOf(message)
 	}
-	return program + ": " + message + w.optionsOf(message)
+	return program + ": " + message + cmp.Or(w.OriginsOf(message), w.optionsOf(message))
 }
 
 // optionsOf returns a remark with the options that a message names only by their flags, or "".

@@ -12,9 +12,6 @@ import (
 	"raftrig/internal/text/typed"
 )
 
-// ServerVersion is the option that selects a release.
-const ServerVersion = "SERVER_VERSION"
-
 // releases is one version, or PRODUCT@VERSION for any number of products. The canonical form has no v.
 var releases = Type{"version", func(value string) (string, error) {
 	entries, seen := typed.List(value), map[string]bool{}
@@ -61,13 +58,13 @@ func supports(product, version string) error {
 
 // Release returns the version that a value of SERVER_VERSION selects for a product, or "".
 func Release(product, value string) (string, error) {
-	parsed, err := Lookup(ServerVersion).Parse(value)
+	parsed, err := Lookup(SERVER_VERSION.name).Parse(value)
 	if err != nil || parsed == "" {
 		return "", err
 	}
 	if !strings.Contains(parsed, "@") {
 		if err := supports(product, parsed); err != nil {
-			return "", fmt.Errorf("%s=%s: %w", ServerVersion, value, err)
+			return "", fmt.Errorf("%s=%s: %w", SERVER_VERSION.name, value, err)
 		}
 		return parsed, nil
 	}
@@ -79,14 +76,11 @@ func Release(product, value string) (string, error) {
 	return "", nil
 }
 
-// resolveRelease narrows SERVER_VERSION to the product, and refuses an option that contradicts it.
-func resolveRelease(p Product, vars []Var) (err error) {
-	i := slices.IndexFunc(vars, func(v Var) bool { return v.Name == ServerVersion })
-	if i < 0 || slices.Contains(p.Uses, ServerVersion) {
+// checkServerChoice refuses an option that contradicts SERVER_VERSION.
+func checkServerChoice(p Product, vars []Var) error {
+	i := slices.IndexFunc(vars, func(v Var) bool { return v.Name == SERVER_VERSION.name && v.Value != "" })
+	if i < 0 || slices.Contains(p.Uses, SERVER_VERSION.name) {
 		return nil
-	}
-	if vars[i].Value, err = Release(p.Name, vars[i].Value); vars[i].Value == "" {
-		return err
 	}
 	own := strings.ToUpper(p.Name)
 	for _, v := range vars {
@@ -101,11 +95,11 @@ func resolveRelease(p Product, vars []Var) (err error) {
 func (s Selection) CheckRelease(value string) error {
 	var names []string
 	for _, p := range s.Products {
-		if !slices.Contains(p.Uses, ServerVersion) && !slices.Contains(names, p.Name) {
+		if !slices.Contains(p.Uses, SERVER_VERSION.name) && !slices.Contains(names, p.Name) {
 			names = append(names, p.Name)
 		}
 	}
-	if value == "" || names == nil || !s.hasCommand(Lookup(ServerVersion)) {
+	if value == "" || names == nil || !s.hasCommand(Lookup(SERVER_VERSION.name)) {
 		return nil
 	}
 	if len(names) == 1 || strings.Contains(value, "@") {
@@ -116,7 +110,7 @@ func (s Selection) CheckRelease(value string) error {
 	if i := slices.IndexFunc(names, func(name string) bool { return supports(name, value) == nil }); i >= 0 {
 		example = names[i]
 	}
-	return fmt.Errorf("%s=%s: several products are selected: name the one that it is for, as in %[1]s=%[3]s@%[2]s", ServerVersion, value, example)
+	return fmt.Errorf("%s=%s: several products are selected: name the one that it is for, as in %[1]s=%[3]s@%[2]s", SERVER_VERSION.name, value, example)
 }
 
 // UnusedRelease returns a problem if a value of SERVER_VERSION names only products that are not
@@ -124,7 +118,7 @@ func (s Selection) CheckRelease(value string) error {
 func (s Selection) UnusedRelease(value string) []Problem {
 	var names []string
 	for _, p := range s.Products {
-		if version, err := Release(p.Name, value); version != "" || err != nil || slices.Contains(p.Uses, ServerVersion) {
+		if version, err := Release(p.Name, value); version != "" || err != nil || slices.Contains(p.Uses, SERVER_VERSION.name) {
 			return nil
 		}
 		names = append(names, p.Name)
@@ -132,7 +126,7 @@ func (s Selection) UnusedRelease(value string) []Problem {
 	if names == nil || !strings.Contains(value, "@") {
 		return nil
 	}
-	v := Var{ServerVersion, value}
+	v := Var{SERVER_VERSION.name, value}
 	return []Problem{{Var: v, Foreign: true, Text: fmt.Sprintf("%s has no effect on %s: name a selected product, or remove the option", v, list(slices.Compact(names)))}}
 }
 

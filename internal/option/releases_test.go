@@ -33,17 +33,17 @@ func TestResolveRelease(t *testing.T) {
 		"braft 1.1.2":                     "set BRAFT_PREFIX",
 	} {
 		words := strings.Fields(line)
-		given := []Var{{ServerVersion, words[1]}}
+		given := []Var{{SERVER_VERSION.name, words[1]}}
 		for _, word := range words[2:] {
 			v, _ := ParseVar(word)
 			given = append(given, v)
 		}
-		if got := fmt.Sprint(Resolve(Product{Name: words[0]}, given)); !strings.Contains(got, want) {
+		if got := fmt.Sprint(Canonical(Product{Name: words[0]}, given)); !strings.Contains(got, want) {
 			t.Errorf("%s: %s, want %s", line, got, want)
 		}
 	}
-	own := Product{Name: "mine", Uses: []string{ServerVersion}}
-	if got, err := Resolve(own, []Var{{ServerVersion, "vNext"}}); err != nil || got[0].Value != "vNext" {
+	own := Product{Name: "mine", Uses: []string{SERVER_VERSION.name}}
+	if got, err := Canonical(own, []Var{{SERVER_VERSION.name, "vNext"}}); err != nil || got[0].Value != "vNext" {
 		t.Errorf("a product's own variable: %v, %v", got, err)
 	}
 }

@@ -1,0 +1,89 @@
+package option
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"raftrig/internal/catalog"
+)
+
+// redefines reports whether the product's Makefile has its own meaning for an option's name.
+func (p Product) redefines(o *Option) bool { return !o.Common() && slices.Contains(p.Uses, o.Name) }
+
+func (p Product) isAlias(name string) bool {
+	o := Lookup(name)
+	return o != nil && o.Group == Aliases && !p.redefines(o)
+}
+
+// canonical returns the values of one source in the form that Makefiles and programs expect, and
+// adds the options for which its aliases stand. Of two with one name the last counts.
+func (p Product) canonical(written []Value) (values []Value) {
+	aliases, origin := map[string]string{}, Origin{}
+	for _, v := range written {
+		v, applies := p.parse(v)
+		if !applies {
+			continue
+		}
+		if p.isAlias(v.Name) && slices.Contains(Lookup(v.Name).SourcesFor(""), v.Origin.Source) {
+			aliases[v.Name], origin = v.Value, v.Origin
+		}
+		values = append(slices.DeleteFunc(values, func(x Value) bool { return x.Name == v.Name }), v)
+	}
+	for _, v := range translateAliases(p.Name, aliases) {
+		v.Value, _ = Lookup(v.Name).Parse(v.Value)
+		if !slices.ContainsFunc(values, func(x Value) bool { return x.Name == v.Name }) { // the current name wins
+			values = append(values, Value{Var: v, Origin: origin})
+		}
+	}
+	return values
+}
+
+// parse returns the product's part of a value, or false if all of it is for other products. A
+// Product without a name stands for all.
+func (p Product) parse(v Value) (_ Value, applies bool) {
+	o := Lookup(v.Name)
+	if o == nil {
+		return v, true
+	}
+	parsed := v.Value
+	switch {
+	case p.redefines(o):
+	case p.Name != "" && v.Name == SERVER_VERSION.name:
+		parsed, v.Err = Release(p.Name, v.Value)
+	case p.Name == "" || o.Of(p.Name):
+		parsed, v.Err = o.parseFor(v.Value, p)
+	}
+	if v.Err != nil {
+		return v, true
+	}
+	if v.Value = parsed; p.Name == "" {
+		return v, true
+	}
+	v.Var, applies = v.For(p.Name)
+	return v, applies
+}
+
+// Canonical prepares options for a product's Makefile: it validates them, puts their values into
+// the canonical form, and replaces aliases. Of two options with one name the last counts.
+func Canonical(p Product, given []Var) (vars []Var, err error) {
+	var written []Value
+	for _, v := range given {
+		written = append(written, Value{Var: v, Origin: Origin{Source: CommandLine}})
+	}
+	for _, v := range p.canonical(written) {
+		if v.Err != nil {
+			return nil, v.Err
+		}
+		if !p.isAlias(v.Name) {
+			vars = append(vars, v.Var)
+		}
+	}
+	if slices.Contains(vars, Var{FRONTEND.name, "common"}) && !p.IsLibrary() && !slices.Contains(p.Uses, FRONTEND.name) {
+		return nil, fmt.Errorf("FRONTEND=common: %s has only its own protocol: omit FRONTEND, or select a library (%s)", p.Name, strings.Join(catalog.Names(catalog.Product.IsLibrary), ", "))
+	}
+	if err := checkServerChoice(p, vars); err != nil {
+		return nil, err
+	}
+	return vars, nil
+}

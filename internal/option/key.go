@@ -1,0 +1,75 @@
+package option
+
+import "fmt"
+
+// Key names an option. The table has one for each row, spelled as the user spells the option. Its
+// type decides which methods of a [Set] accept it.
+type Key interface {
+	// String returns the option's name.
+	String() string
+	// Is returns NAME=value.
+	Is(value any) string
+	// Row returns the option's row, or nil for a variable that the table lacks.
+	Row() *Option
+}
+
+// The types of keys.
+type (
+	TextKey     struct{ name string }
+	BoolKey     struct{ TextKey }
+	NumberKey   struct{ TextKey }
+	DurationKey struct{ TextKey }
+)
+
+// Named returns the key of a name that the table does not declare, or that is known only at run time.
+func Named(name string) TextKey { return TextKey{name} }
+
+func (k TextKey) String() string      { return k.name }
+func (k TextKey) Is(value any) string { return fmt.Sprint(k.name, "=", value) }
+func (k TextKey) Row() *Option        { return Lookup(k.name) }
+
+// In reports whether one of the keys has that name.
+func In(name string, keys ...Key) bool {
+	for _, k := range keys {
+		if k.String() == name {
+			return true
+		}
+	}
+	return false
+}
+
+// PerRun returns the knobs that most plans set for each of their runs.
+func PerRun() (keys []Key) {
+	for o := range rows {
+		if o.PerRun {
+			keys = append(keys, Named(o.Name))
+		}
+	}
+	return keys
+}
+
+// rows yields the whole table.
+func rows(yield func(*Option) bool) {
+	for _, g := range Groups() {
+		for i := range g.Options {
+			if !yield(&g.Options[i]) {
+				return
+			}
+		}
+	}
+}
+
+// These add a row to the group, and return its key.
+
+func (g *Group) text(o Option) TextKey         { return g.add(o, Text) }
+func (g *Group) boolean(o Option) BoolKey      { return BoolKey{g.add(o, Boolean)} }
+func (g *Group) number(o Option) NumberKey     { return NumberKey{g.add(o, Number)} }
+func (g *Group) duration(o Option) DurationKey { return DurationKey{g.add(o, Duration)} }
+
+func (g *Group) add(o Option, usual Type) TextKey {
+	if o.Type.Name == "" {
+		o.Type = usual
+	}
+	g.Options = append(g.Options, o)
+	return TextKey{o.Name}
+}

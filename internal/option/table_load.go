@@ -1,0 +1,101 @@
+package option
+
+import (
+	"flag"
+	"io"
+	"slices"
+	"strings"
+
+	"raftrig/internal/load/knobs"
+	"raftrig/internal/text/typed/typedflag"
+)
+
+// Load has the client's knobs and FLAGS. A knob is a flag of the client, which gives it its type,
+// default and help. It requires a row only if Go reads it, or if not every run does.
+var (
+	Load = &Group{Title: "Load", PerCall: true}
+
+	// ownWindows are the commands whose runs have windows of their own.
+	ownWindows = on("demo", "calm", "compare", "choose", "figures", "reproduce")
+
+	MODE = Load.text(Option{Name: "MODE", PerRun: true, Commands: on("ab", "client", "power", "calibrate")})
+	// A RATE, SIZE or FOREIGN that was stored for benchmarks must not load a cluster that diagnose watches.
+	RATE = Load.text(Option{Name: "RATE", PerRun: true, Commands: on("ab", "predict", "client", "diagnose", "faults", "power", "figures", "calibrate"),
+		Flags: passed("rate", "inject", "compare", "operations", "stall"), From: lineOnly("diagnose"),
+		Defaults: []Default{{"2k", on("compare", "predict")}, {"500", on("faults")}, {"50", on("diagnose")}}})
+	SIZE    = Load.text(Option{Name: "SIZE", Commands: with(loading, "java-client", "diagnose"), Flags: passed("size", "operations"), From: lineOnly("diagnose")})
+	FOREIGN = Load.boolean(Option{Name: "FOREIGN", Commands: with(loading, "status", "cleanup", "diagnose"), From: lineOnly("diagnose")})
+	THREADS = Load.number(Option{Name: "THREADS", PerRun: true, Commands: on("ab", "predict", "client", "power", "calibrate", "java-client"),
+		Flags: passed("threads", "agree", "stall"), From: lineOnly("predict")})
+	SEED    = Load.text(Option{Name: "SEED", PerRun: true, Commands: on("ab", "client", "faults", "calibrate"), Flags: passed("seed", "sweep", "inject", "power")})
+	HDR_OUT = Load.text(Option{Name: "HDR_OUT", PerRun: true, Commands: on("ab", "client", "power", "calibrate")})
+	OUT     = Load.text(Option{Name: "OUT", PerRun: true,
+		Commands: on("sweep", "edge", "ab", "inject", "client", "diagnose", "agree", "stall", "faults", "power", "calibrate", "verify", "pull", "timeline")})
+	WARMUP  = Load.duration(Option{Name: "WARMUP", From: lineOnly(ownWindows...), Defaults: []Default{{"3s", on("demo", "calm")}}})
+	MEASURE = Load.duration(Option{Name: "MEASURE", Commands: with(loading, "diagnose"), From: lineOnly(ownWindows...), Defaults: []Default{{"15s", on("demo", "calm")}}})
+	INSPECT = Load.boolean(Option{Name: "INSPECT", Commands: with(loading, "verify")})
+	SLO     = Load.text(Option{Name: "SLO", Flags: passed("slo", "choose")})
+
+	ARRIVAL       = Load.text(Option{Name: "ARRIVAL"})
+	CHECK_READS   = Load.text(Option{Name: "CHECK_READS"})
+	CONSISTENCY   = Load.text(Option{Name: "CONSISTENCY"})
+	FAULTS        = Load.text(Option{Name: "FAULTS"})
+	HISTORY       = Load.text(Option{Name: "HISTORY"})
+	IDLE          = Load.text(Option{Name: "IDLE"})
+	KEY_DIST      = Load.text(Option{Name: "KEY_DIST"})
+	PACE          = Load.text(Option{Name: "PACE"})
+	READ_FROM     = Load.text(Option{Name: "READ_FROM"})
+	READS         = Load.text(Option{Name: "READS"})
+	WARM_JIT      = Load.text(Option{Name: "WARM_JIT"})
+	BURST         = Load.number(Option{Name: "BURST"})
+	CONNS         = Load.number(Option{Name: "CONNS"})
+	KEYS          = Load.number(Option{Name: "KEYS"})
+	LEADER        = Load.number(Option{Name: "LEADER"})
+	MAX_INFLIGHT  = Load.number(Option{Name: "MAX_INFLIGHT"})
+	DEGRADED      = Load.boolean(Option{Name: "DEGRADED"})
+	PRELOAD       = Load.boolean(Option{Name: "PRELOAD"})
+	DRAIN_TIMEOUT = Load.duration(Option{Name: "DRAIN_TIMEOUT"})
+
+	FLAGS = Load.text(Option{Name: "FLAGS", Commands: loading,
+		Help: "further client flags, such as the verdict's limits: '-max-lag-p99 0.2'; split at spaces"})
+)
+
+// IsKnob reports whether the option is a flag of the products' clients.
+func IsKnob(name string) bool { return knobs.Flags().Lookup(knobs.Flag(name)) != nil }
+
+// withKnobs returns a row for each flag of the client, which also parses its values, and then the other rows.
+func withKnobs(rows []Option) (all []Option) {
+	knobs.Flags().VisitAll(func(f *flag.Flag) {
+		o := Option{Name: strings.ToUpper(strings.ReplaceAll(f.Name, "-", "_"))}
+		if i := slices.IndexFunc(rows, func(row Option) bool { return row.Name == o.Name }); i >= 0 {
+			o = rows[i]
+			rows = slices.Delete(rows, i, i+1)
+		}
+		if o.Commands == nil {
+			o.Commands = loading
+		}
+		if !slices.Contains([]string{"0", "0s", "false"}, f.DefValue) {
+			o.Default = f.DefValue
+		}
+		kind, help := flag.UnquoteUsage(f)
+		o.Help, o.Type = help, Type{knobType(kind), func(value string) (string, error) {
+			set := knobs.Flags()
+			set.SetOutput(io.Discard) // the client warns of ambiguous values
+			return value, typedflag.Set(set, f.Name, o.Name, value)
+		}}
+		all = append(all, o)
+	})
+	return append(all, rows...)
+}
+
+func knobType(placeholder string) string {
+	switch placeholder {
+	case "":
+		return Boolean.Name
+	case "int", "uint", "keys", "node":
+		return Number.Name
+	case "string", "value":
+		return Text.Name
+	}
+	return strings.ToLower(placeholder)
+}

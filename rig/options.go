@@ -1,0 +1,73 @@
+package rig
+
+import (
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+
+	"raftrig/internal/option"
+	"raftrig/internal/text/terminal"
+)
+
+func (p *Product) selected() option.Product { return option.Product{Name: p.Name, Uses: p.uses} }
+
+// stored reads the sources other than the command line, except for the Makefile.
+func (p *Product) stored() option.Set {
+	options, _, _ := option.Read(p.selected(), p.EnvFiles()...) // make reports a bad file
+	return options
+}
+
+// optionsWith adds the caller's options to those of a description.
+func (p *Product) optionsWith(d *description) option.Set {
+	options := d.settings.Add(option.CommandLine, p.vars...)
+	if slices.Contains(p.uses, option.CHECK_READS.String()) && !strings.EqualFold(options.Text(option.CHECK_READS), "linearizable") {
+		return options.With(option.CHECK_READS.Is("")) // an older Makefile has the name for something else
+	}
+	return options
+}
+
+// line returns the options that the caller has set.
+func (c *call) line() option.Set { return c.options.From(option.CommandLine) }
+
+// byUser returns the options without those of the Makefile.
+func (c *call) byUser() option.Set {
+	return c.options.From(option.CommandLine, option.PrivateFleet, option.EnvFile, option.Environment)
+}
+
+// overSSH reports whether the nodes and the client are on other hosts.
+func (c *call) overSSH() bool { return c.options.Text(option.TRANSPORT) == "ssh" }
+
+// makefileOrigins lists the options that a user's own Makefile sets.
+func (c *call) makefileOrigins() map[string]string {
+	origins := c.options.Origins(option.ProductMakefile)
+	maps.DeleteFunc(origins, func(name, _ string) bool { return !slices.Contains(c.uses, name) || !option.Lookup(name).Group.PerCall })
+	return origins
+}
+
+// located adds to a usage error where the options that it names were set.
+func (c *call) located(err error) error {
+	origins := c.options.Origins(option.EnvFile, option.Environment)
+	maps.Copy(origins, c.makefileOrigins())
+	if errors.As(err, new(UsageError)) {
+		if remark := (terminal.Words{Options: option.OfFlags(c.options.Command()), Origins: origins}).OriginsOf(err.Error()); remark != "" {
+			return usagef("%w%s", err, remark)
+		}
+	}
+	return err
+}
+
+// Flags turns pairs of flag and option name into arguments, for the options that have
+// a value.
+func Flags(value func(name string) string, pairs ...string) []string {
+	var args []string
+	for pair := range slices.Chunk(pairs, 2) {
+		if v := value(pair[1]); v != "" {
+			args = append(args, "-"+pair[0], v)
+		}
+	}
+	return args
+}
+
+// Inherited returns the options of the raftrig command that started this program.
+func Inherited() []string { return option.Inherited() }
