@@ -8,6 +8,7 @@ import (
 
 	"raftrig/internal/catalog"
 	"raftrig/internal/option"
+	"raftrig/internal/text/terminal"
 )
 
 // takesFlags reports whether the Makefile uses SERVER_FLAGS, itself or in a file that it includes.
@@ -43,7 +44,7 @@ func (c *call) movesData() bool {
 func (c *call) warnOfIgnored() {
 	warn := func(applies bool, text string) {
 		if applies && c.Stderr != nil {
-			fmt.Fprintln(c.Stderr, "warning:", c.Name, text)
+			fmt.Fprintln(c.Stderr, terminal.WarningLabel(c.Name)+text)
 		}
 	}
 	replaced := slices.DeleteFunc(c.replacedByConfig(), func(name string) bool { return !c.options.Has(option.Named(name)) })

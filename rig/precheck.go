@@ -225,11 +225,13 @@ func (p *Product) PrecheckClient(ctx context.Context, s Streams, command string,
 // askCheck returns the client's refusal of arguments. Other failures are left to the command
 // itself, and a client of an older release checks nothing.
 func (c *call) askCheck(args []string) error {
+	check := []string{"client", "-product", c.Name, "--", c.word("client"), "check"}
 	var said Capture
-	err := c.fleet(said.Streams(nil), slices.Concat([]string{"client", "-product", c.Name, "--", c.word("client"), "check"}, c.fields["cluster-flags"], args)...)
-	_, message, ofClient := strings.Cut(said.Message, "-client: ")
-	if !errors.Is(err, ExitError(2)) || !ofClient || strings.HasPrefix(message, "unknown command") {
+	err := c.fleet(said.Streams(nil), slices.Concat(check, c.fields["cluster-flags"], args)...)
+	// If even its help fails, the refusal is fleet's, or that of a client without this command.
+	if !errors.Is(err, ExitError(2)) || c.fleet(Streams{}, append(check, "-help")...) != nil {
 		return nil
 	}
-	return errors.New(message)
+	_, reason, _ := strings.Cut(said.Message, ": ") // after the program's name
+	return errors.New(cmp.Or(reason, said.Message))
 }

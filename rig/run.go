@@ -160,8 +160,8 @@ func (p *Product) Watch(ctx context.Context, again <-chan struct{}, progress fun
 	err = p.Do(ctx, said.Streams(again), "client")
 	if lost := p.held.lost(); lost != nil { // the product is not to blame for nodes that were stopped
 		p.held.reported.Store(true)
-		if _, where, ok := strings.Cut(said.Message, "; the run's record is"); ok {
-			lost = fmt.Errorf("%w; the run's record is%s", lost, where)
+		if fleet.HasStranded(p.Root) && said.Message != "" { // fleet has said where the record is
+			lost = fmt.Errorf("%w; %s", lost, said.Message)
 		}
 		return nil, "", lost
 	}

@@ -12,20 +12,39 @@ import (
 )
 
 var (
-	// messageRE matches the fields that hold our messages for people.
-	messageRE = regexp.MustCompile(`\.(Err|Text|Failure|Absent|Behind)$`)
+	// messageRE matches the fields and variables that hold messages for people, and the text of an error.
+	messageRE = regexp.MustCompile(`(\.(Err|Text|Failure|Absent|Behind|Message|Error\(\))|^message)\)?$`)
 	matcherRE = regexp.MustCompile(`^strings\.(Has|Contains$|Cut|Index$)|\.(MatchString|FindString\w*)$`)
 	// exemptRE matches the files that read what released programs have stored, and those that test messages.
-	exemptRE = regexp.MustCompile(`(legacy|released)\.go$|^loadgen/clustertest/`)
+	exemptRE = regexp.MustCompile(`(legacy|released)\.go$|^(loadgen/clustertest|gateway/gatewaytest|internal/testutil)/`)
+	// borrowedRE matches a search for the text of another error, which follows any rewording of it.
+	borrowedRE = regexp.MustCompile(`, .*\.Error\(\)\)$`)
 )
 
 // harmlessMatches are the calls whose result does not depend on how we word a message.
 var harmlessMatches = []string{
-	`strings.Contains(a.Err, syscall.ECONNREFUSED.Error())`, // the standard library's words
-	`strings.Contains(r.always.Text, "{log}")`,              // a template
-	`strings.Cut(s.Text, " ")`,                              // a step of a fault script
-	`strings.Contains(e.Text, text)`,                        // a server's words
-	`strings.Contains(p.Text, f)`,                           // avoids printing a text twice
+	`strings.Contains(r.always.Text, "{log}")`,        // a template
+	`strings.Cut(s.Text, " ")`,                        // a step of a fault script
+	`strings.Contains(e.Text, text)`,                  // a server's words
+	`strings.Contains(p.Text, f)`,                     // avoids printing a text twice
+	`strings.Contains(message, name)`,                 // likewise
+	`strings.Contains(message, name + " is set in ")`, // likewise
+	`strings.Cut(said.Message, ": ")`,                 // removes a program's name
+
+	// The words of etcd, gRPC, terraform, nft, the YAML parser and the standard library.
+	`strings.Contains(err.Error(), "permission denied")`,
+	`strings.Contains(err.Error(), "etcdserver")`,
+	`strings.Contains(err.Error(), "not supported for learner")`,
+	`strings.Contains(err.Error(), "has been compacted")`,
+	`strings.HasPrefix(e.Error(), code)`,
+	`notGRPC.MatchString(err.Error())`,
+	`strings.HasPrefix(m.Message, "data.")`,
+	`strings.Contains(err.Error(), "No such file")`,
+	`syntaxRE.FindStringSubmatch(err.Error())`,
+	`strings.Contains(err.Error(), "malformed HTTP")`,
+	`strings.CutPrefix(err.Error(), "flag provided but not defined: -")`,
+	`strings.HasPrefix(err.Error(), "unexpected end")`,
+	`strings.HasSuffix(err.Error(), "after top-level value")`,
 }
 
 // matchedMessages returns the calls that search a message field for some text.
@@ -45,8 +64,10 @@ func matchedMessages(t *testing.T, name string, source []byte) (calls []string) 
 
 func TestNoDecisionDependsOnWording(t *testing.T) {
 	readsRepository(t)
-	if calls := matchedMessages(t, "example", []byte(`package p; var made = !strings.HasPrefix(f.Err, "not made")`)); len(calls) != 1 {
-		t.Errorf("found %q in the example", calls)
+	for _, text := range []string{"f.Err", "said.Message", "err.Error()", "strings.ToLower(err.Error())"} {
+		if calls := matchedMessages(t, "example", []byte(`package p; var made = !strings.HasPrefix(`+text+`, "not made")`)); len(calls) != 1 {
+			t.Errorf("found %q in the example with %s", calls, text)
+		}
 	}
 	for _, name := range sourceFiles(t) {
 		if exemptRE.MatchString(name) {
@@ -57,7 +78,7 @@ func TestNoDecisionDependsOnWording(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, call := range matchedMessages(t, name, source) {
-			if !slices.Contains(harmlessMatches, call) {
+			if !slices.Contains(harmlessMatches, call) && !borrowedRE.MatchString(call) {
 				t.Errorf("%s: %s depends on a message's wording: store a kind beside the message, as record.Fault.Status does", name, call)
 			}
 		}

@@ -72,7 +72,7 @@ func (c *command) printRun(result *record.Run, files run.Files, writeErr error) 
 		}
 	}
 	line(files.Record != "" && c.flags.Name() == "", "single run; use REPEATS=5 to measure run-to-run variation") // not within diagnose
-	line(files.Record != "", "record:  "+files.Record)
+	line(files.Record != "", terminal.RecordLabel+files.Record)
 	line(files.Diagram != "", "linearizability violation diagram: "+files.Diagram)
 	line(files.Evidence != "", "evidence: "+files.Evidence)
 	err = cmp.Or(c.writeResult(result), err)

@@ -8,12 +8,12 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"raftrig/internal/option"
+	"raftrig/internal/text/terminal"
 	"raftrig/record"
 	"raftrig/rig"
 )
@@ -180,24 +180,20 @@ func (e *Engine) Fresh(ctx context.Context, use func() error, vars ...string) er
 	if err != nil && ctx.Err() != nil && !errors.As(err, new(rig.LeftError)) {
 		return ErrInterrupted
 	}
-	if m := refusedRE.FindStringSubmatch(said.Message); m != nil && errors.As(err, new(rig.ExitError)) && !errors.As(err, new(rig.LeftError)) {
-		return rig.UnsupportedError{Product: e.Product, Reason: m[1]}
+	if why := refusedProfile(said.Message); why != "" && errors.As(err, new(rig.ExitError)) && !errors.As(err, new(rig.LeftError)) {
+		return rig.UnsupportedError{Product: e.Product, Reason: why}
 	}
 	return errors.Join(used, said.Explain(err))
 }
 
 // passWarning shows a warning about the product's servers the first time that a start prints it.
 func (e *Engine) passWarning(line string) {
-	if strings.HasPrefix(line, "warning: "+e.Product+" ") && e.Screen != nil && !slices.Contains(e.warned, line) {
+	if strings.HasPrefix(line, terminal.WarningLabel(e.Product)) && e.Screen != nil && !slices.Contains(e.warned, line) {
 		e.warned = append(e.warned, line)
 		e.show("")
 		fmt.Fprintln(record.Printable(e.Screen), line)
 	}
 }
-
-// refusedRE matches the last line of a server that declares serve.Stock.Unsupported, for a
-// product whose Makefile lacks UNSUPPORTED.
-var refusedRE = regexp.MustCompile(`^\S+-server: -profile stock(?: with -durable \w+)?: n/a: (.+)$`)
 
 // Alone runs a point on a cluster that Fresh starts for it.
 func (e *Engine) Alone(ctx context.Context, p *Point, vars ...string) (r Result, err error) {

@@ -60,7 +60,7 @@ func (s *session) demoRun(p *rig.Product, load []string) (*record.Run, string, e
 	}
 	path, text := "", ""
 	lines := &rig.Lines{Line: func(line string) {
-		if rest, ok := strings.CutPrefix(line, "record:"); ok {
+		if rest, ok := strings.CutPrefix(line, terminal.RecordLabel); ok {
 			path = strings.TrimSpace(rest)
 		}
 		text += line + "\n"
@@ -81,7 +81,7 @@ func (s *session) demoRun(p *rig.Product, load []string) (*record.Run, string, e
 	run, err := record.Read(s.path(path))
 	if short && err == nil {
 		err = report.ShortSummary(record.Printable(s.Stdout), run)
-		text = text[strings.LastIndex(text, "\nrecord:")+1:]
+		text = text[strings.LastIndex(text, "\n"+terminal.RecordLabel)+1:]
 	}
 	return run, path, err
 }

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"raftrig/internal/option"
+	"raftrig/internal/text/terminal"
 	"raftrig/record"
 	"raftrig/rig"
 )
@@ -59,7 +60,7 @@ func (c *cluster) watch(ctx context.Context) error {
 		cmd := c.remote(ctx, append(c.foreignClient("diagnose"), "-measure", window.String(), "-json-result")...)
 		begin, wait := background(func() error { return c.disturb(ctx, window, nil) })
 		cmd.Stdout, cmd.Stderr = &document, io.MultiWriter(os.Stderr, &rig.Lines{Line: func(line string) {
-			if strings.Contains(line, "watching for") {
+			if strings.Contains(line, terminal.WatchingLabel) {
 				begin()
 			}
 		}})

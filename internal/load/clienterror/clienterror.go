@@ -2,10 +2,7 @@
 // so that the program need not interpret the message.
 package clienterror
 
-import (
-	"errors"
-	"strings"
-)
+import "errors"
 
 // ErrNoSpace refuses a run whose requests would fill /dev/shm. Restarting the cluster frees it.
 var ErrNoSpace = errors.New("not enough room in /dev/shm")
@@ -26,9 +23,8 @@ func Code(err error) string {
 // New returns the error of a client that has reported a code, which may be "", and a message.
 func New(code, message string) error {
 	kind := kinds[code]
-	// Released clients report no code. The words are theirs, so they stay when ErrNoSpace is reworded.
-	if code == "" && strings.Contains(message, "not enough room in /dev/shm") {
-		kind = ErrNoSpace
+	if code == "" {
+		kind = legacyKind(message)
 	}
 	return &reported{kind, message}
 }

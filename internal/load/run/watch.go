@@ -74,7 +74,7 @@ func (r *Run) requireAnyAnswer() error {
 // countDown shows the progress of a watch, and returns how long it lasted.
 func (r *Run) countDown(ctx context.Context, window time.Duration) time.Duration {
 	if !terminal.Live() {
-		r.console.note(fmt.Sprintf("watching for %v; Ctrl-C answers early", window))
+		r.console.note(fmt.Sprintf("%s %v; Ctrl-C answers early", terminal.WatchingLabel, window))
 	}
 	ctx, cancel := context.WithTimeout(ctx, window)
 	defer cancel()
