@@ -19,21 +19,24 @@ func (p Product) isAlias(name string) bool {
 // canonical returns the values of one source in the form that Makefiles and programs expect, and
 // adds the options for which its aliases stand. Of two with one name the last counts.
 func (p Product) canonical(written []Value) (values []Value) {
-	aliases, origin := map[string]string{}, Origin{}
+	aliases, origins := map[string]string{}, map[string]Origin{}
 	for _, v := range written {
 		v, applies := p.parse(v)
 		if !applies {
 			continue
 		}
 		if p.isAlias(v.Name) && slices.Contains(Lookup(v.Name).SourcesFor(""), v.Origin.Source) {
-			aliases[v.Name], origin = v.Value, v.Origin
+			aliases[v.Name] = v.Value
+			for _, current := range translateAliases(p.Name, map[string]string{v.Name: v.Value}) {
+				origins[current.Name] = v.Origin
+			}
 		}
 		values = append(slices.DeleteFunc(values, func(x Value) bool { return x.Name == v.Name }), v)
 	}
 	for _, v := range translateAliases(p.Name, aliases) {
 		v.Value, _ = Lookup(v.Name).Parse(v.Value)
 		if !slices.ContainsFunc(values, func(x Value) bool { return x.Name == v.Name }) { // the current name wins
-			values = append(values, Value{Var: v, Origin: origin})
+			values = append(values, Value{Var: v, Origin: origins[v.Name]})
 		}
 	}
 	return values

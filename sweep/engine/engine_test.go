@@ -7,10 +7,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"raftrig/internal/option"
 	"raftrig/internal/testutil/short"
 	"raftrig/record"
-	"time"
 )
 
 func TestUnsettled(t *testing.T) {
@@ -58,11 +59,11 @@ func TestComplaint(t *testing.T) {
 }
 
 func TestCheckKnobs(t *testing.T) {
-	if err := checkKnobs([]string{"BURST=10", "FLAGS=-max-lag-p99 0.5", "X1_Y="}, load); err != nil {
+	if err := checkKnobs([]string{"BURST=10", "FLAGS=-max-lag-p99 0.5", "X1_Y="}, option.PerRun()); err != nil {
 		t.Error(err)
 	}
 	for _, bad := range [][]string{{"BURST"}, {"burst=1"}, {"=1"}, {"MODE=open"}, {"OUT=x"}, {"BURST=1", "BURST=2"}, {"X=a\nb"}, {"-f=x"}, {"--eval=X=1"}} {
-		if checkKnobs(bad, slices.Concat(reserved, load)) == nil {
+		if checkKnobs(bad, slices.Concat(reserved, option.PerRun())) == nil {
 			t.Errorf("%q was taken", bad)
 		}
 	}

@@ -107,7 +107,7 @@ func (p *Plan) plan(path string, report func() error) *study.Plan {
 		plan.Subjects = append(plan.Subjects, x.Subject)
 		journal.Legacy += fmt.Sprint(" ", x.Product, " ", x.Place(), x.Knobs)
 	}
-	plan.Settings = study.Settings("PRODUCTS", study.Names(plan.Subjects), "ONLY", p.Operations, "STATE", p.State, "SIZE", p.Size, "RATE", p.Rate)
+	plan.Settings = study.Settings(option.PRODUCTS, study.Names(plan.Subjects), option.ONLY, p.Operations, option.STATE, p.State, option.SIZE, p.Size, option.RATE, p.Rate)
 	return plan
 }
 

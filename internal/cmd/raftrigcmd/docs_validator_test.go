@@ -157,7 +157,7 @@ var libraryReadsRE = regexp.MustCompile(`(?m)^LIBRARY_READS :?= (.+)`)
 // client validates what PrecheckClient would build the product's client for. The common client
 // stands in for it, with a library's read levels.
 func (v *validator) client(s *session, g goal) error {
-	flags := append(strings.Fields(s.options.Text(option.FLAGS)), s.flags("reads", "READS", "consistency", "CONSISTENCY", "leader", "LEADER", "to", "TO")...)
+	flags := append(strings.Fields(s.options.Text(option.FLAGS)), s.options.Args(option.READS, option.CONSISTENCY, option.LEADER, option.TO)...)
 	if g.command != "faults" || !option.IsSearch(s.options.Text(option.FAULTS)) { // a search gives the client its own scripts
 		flags = append(flags, s.options.Args(option.FAULTS)...)
 	}

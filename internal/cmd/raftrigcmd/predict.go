@@ -117,7 +117,7 @@ func (s *session) lastCluster() (c record.Cluster) {
 	slices.SortFunc(files, func(a, b string) int { return cmp.Compare(filepath.Base(b), filepath.Base(a)) })
 	elsewhere := func(n record.Node) bool {
 		host, _, _ := net.SplitHostPort(n.Addr)
-		key := fmt.Sprint("NODE", n.ID)
+		key := fmt.Sprintf("NODE%d", n.ID)
 		return host != cmp.Or(s.options.ByName(key+"_PRIVATE"), s.options.ByName(key))
 	}
 	for _, file := range files[:min(len(files), searched)] {

@@ -313,10 +313,13 @@ func TestOlderJournalNamesTheChange(t *testing.T) {
 func TestRegistrationsAreComplete(t *testing.T) {
 	forEachComparison(t, func(t *testing.T, fresh func() example) {
 		e := fresh()
-		args, err := e.Args(func(string) string { return "1" })
-		if err != nil {
-			t.Fatal(err)
+		all := option.Set{}.For(e.Name)
+		for _, name := range option.Names() {
+			if e.Takes(name) {
+				all = all.With(name + "=1")
+			}
 		}
+		args := all.Flags()
 		help := e.sweep(e.Verb + " -help")
 		for _, arg := range args {
 			if arg[0] == '-' {

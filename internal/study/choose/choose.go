@@ -80,8 +80,8 @@ func (c *Strategy) Plan(ctx context.Context, subjects []*study.Subject, knobs []
 	plan := &study.Plan{
 		Strategy: c, Subjects: subjects, Cluster: study.PerRun, Log: &study.Journal{Path: journal, Legacy: legacy},
 		Servers: func(name string) string { return kinds[name].servers() }, Auxiliary: auxiliary,
-		Settings: study.Settings("PRODUCTS", study.Names(subjects), "ONLY", strings.Join(slices.Sorted(slices.Values(c.parts)), ","),
-			"TURNS", c.Turns, "CONFIRM", c.Runs, "WINDOW", c.Window, "FIGURES", c.Figures),
+		Settings: study.Settings(option.PRODUCTS, study.Names(subjects), option.ONLY, strings.Join(slices.Sorted(slices.Values(c.parts)), ","),
+			option.TURNS, c.Turns, option.CONFIRM, c.Runs, option.WINDOW, c.Window, option.FIGURES, c.Figures),
 	}
 	if c.Quick {
 		plan.Cluster, plan.Settings = study.Shared, append(plan.Settings, "QUICK=1")

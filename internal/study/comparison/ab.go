@@ -57,7 +57,7 @@ func defineAB(f *flag.FlagSet) planner {
 		t.out, t.format, t.a, t.b = c.Stdout, c.format, *product, *product
 		t.a.Name, t.a.Variant, t.b.Name, t.b.Variant = "A", *a, "B", *b
 		return c.withFooter(&study.Plan{
-			Strategy: t, Subjects: []*study.Subject{&t.a, &t.b}, Cluster: study.PerRun, Settings: study.Settings("A", *a, "B", *b, "PAIRS", t.Pairs),
+			Strategy: t, Subjects: []*study.Subject{&t.a, &t.b}, Cluster: study.PerRun, Settings: study.Settings(option.A, *a, option.B, *b, option.PAIRS, t.Pairs),
 			Log: &study.Journal{
 				Path:   filepath.Join(c.eng.Out, c.name+".journal"),
 				Legacy: strings.Join(append([]string{product.Product, fmt.Sprint(t.Pairs), *a, *b}, product.Knobs...), " | "),

@@ -47,7 +47,7 @@ func defineEdge(f *flag.FlagSet) planner {
 		q.shorten(c, s.subject, 2*time.Second, 5*time.Second)
 		s.writeResult = c.writeResult
 		p = &study.Plan{Strategy: s, Subjects: []*study.Subject{s.subject}, Auxiliary: []string{edgeClosed}, Settings: study.Settings(
-			"START", s.Start, "MAX_RATE", s.Max, "RESOLUTION", s.Resolution, "REPEATS", s.Repeats, "RUNS", s.Runs, "WINDOW", s.window,
+			option.START, s.Start, option.MAX_RATE, s.Max, option.RESOLUTION, s.Resolution, option.REPEATS, s.Repeats, option.RUNS, s.Runs, option.WINDOW, s.window,
 			"-ratio", limits.Ratio, "-achieved", limits.Achieved, "-drops", limits.Drops)}
 		if c.name != "" {
 			p.Log = &study.Journal{Path: filepath.Join(c.eng.Out, c.name+".edge.journal")}

@@ -69,8 +69,8 @@ func defineReproduce(f *flag.FlagSet) planner {
 		journal := &study.Journal{Path: prefix + ".journal", Legacy: strings.Join(legacy, " ")}
 		plan := &study.Plan{
 			Strategy: r, Subjects: subjects, Cluster: study.Shared, Log: journal,
-			Settings: study.Settings("PRODUCTS", study.Names(subjects), "ONLY", strings.Join(s.Parts, ","), "SCALE", s.Scale, "POINTS", s.Points,
-				"WARMUP", s.Warmup, "MEASURE", s.Measure),
+			Settings: study.Settings(option.PRODUCTS, study.Names(subjects), option.ONLY, strings.Join(s.Parts, ","), option.SCALE, s.Scale, option.POINTS, s.Points,
+				option.WARMUP, s.Warmup, option.MEASURE, s.Measure),
 		}
 		if *scaled && !study.Resumes(plan) { // up to release aefe450, it had the full plan's name
 			journal.Path = prefix + option.QuickSuffix + ".journal"

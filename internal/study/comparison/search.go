@@ -45,7 +45,7 @@ func defineSearch(f *flag.FlagSet) *searchFlags {
 	f.IntVar(&s.limits.Faults, "fault-limit", 0, "with FAULTS=random: end after this many faults have taken effect")
 	f.DurationVar(&s.reduce, "reduce", 5*time.Minute, "with FAULTS=random: `time` for reducing and repeating a violation")
 	f.StringVar(&s.only, "only", "", "with FAULTS=random: `kinds` of faults, separated by commas")
-	f.StringVar(&s.varies, "vary", "RATE", "with FAULTS=random: `options` that the rounds may set, separated by commas")
+	f.StringVar(&s.varies, "vary", option.RATE.String(), "with FAULTS=random: `options` that the rounds may set, separated by commas")
 	f.IntVar(&s.minNodes, "min-nodes", 1, "with FAULTS=random: the smallest cluster that the product supports")
 	f.IntVar(&s.maxNodes, "max-nodes", 0, "with FAULTS=random: the largest cluster that the product supports; 0 for any")
 	f.BoolVar(&s.keepGoing, "keep-going", false, "with FAULTS=random: continue past violations")

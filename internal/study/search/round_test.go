@@ -11,6 +11,7 @@ import (
 
 	"raftrig/fault"
 	"raftrig/internal/load/knobs"
+	"raftrig/internal/option"
 	"raftrig/record"
 )
 
@@ -72,7 +73,7 @@ func checkRound(space Space, r Round) error {
 	args := []string{"MODE=open", "RATE=500", "FAULTS=" + r.Script.String()}
 	for _, o := range r.Options {
 		name, _, _ := strings.Cut(o, "=")
-		if !space.varies(name) && name != "SEED" && name != "FLAGS" {
+		if !space.varies(option.Named(name)) && name != "SEED" && name != "FLAGS" {
 			return fmt.Errorf("%s overrides the user's option", o)
 		}
 		if !slices.Contains(strings.Fields("CLUSTER DURABLE ELECTION_TIMEOUT SNAPSHOT_EVERY FLAGS WORKLOAD UNTIMED"), name) {
@@ -101,7 +102,7 @@ func checkRound(space Space, r Round) error {
 		switch kind, durable := s.Fault.Kind, r.option("DURABLE", space.Durable); {
 		case !space.canWait() && (kind == fault.Wait || kind == fault.Return):
 			return fmt.Errorf("the client has no step %s", kind)
-		case kind == fault.Spike && space.varies("RATE"), kind == fault.Wait:
+		case kind == fault.Spike && space.varies(option.RATE), kind == fault.Wait:
 		case !slices.Contains(space.Kinds, kind):
 			return fmt.Errorf("%s was not selected", kind)
 		case kind == fault.PowerOff && durable != record.Synced, (kind.Kills() || kind == fault.Return) && durable == record.Memory:

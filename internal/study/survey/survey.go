@@ -17,6 +17,7 @@ import (
 	"strings"
 	"time"
 
+	"raftrig/internal/option"
 	"raftrig/internal/results"
 	"raftrig/internal/results/figures"
 	"raftrig/internal/study"
@@ -57,7 +58,7 @@ type Strategy struct {
 // Plan returns the plan for the subjects, which resumes from a journal at path.
 func (y *Strategy) Plan(subjects []*study.Subject, path string) *study.Plan {
 	y.subjects = subjects
-	settings := study.Settings("PRODUCTS", study.Names(subjects), "ONLY", strings.Join(y.Only, ","), "RATE", y.Rate, "WINDOW", y.Window)
+	settings := study.Settings(option.PRODUCTS, study.Names(subjects), option.ONLY, strings.Join(y.Only, ","), option.RATE, y.Rate, option.WINDOW, y.Window)
 	if y.Repeats = max(1, y.Repeats); y.Repeats > 1 { // older journals lack it
 		settings = append(settings, fmt.Sprint("REPEATS=", y.Repeats))
 	}
