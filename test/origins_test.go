@@ -10,7 +10,7 @@ func TestErrorsNameTheOrigin(t *testing.T) {
 	r.raftrig(2, `^[^(]*-pairs 3: [^(]*\(PAIRS is set in \.env:2\)$`, "hashiraft", "ab", "B=stock")
 	r.raftrig(2, `^[^(]*PAIRS=3: [^(]*\(PAIRS is set in \.env:2\)$`, "hashiraft", "stop", "ab", "B=stock")
 	r.raftrig(2, `-pairs 4: [^(]*\(option PAIRS\)$`, "hashiraft", "ab", "B=stock", "PAIRS=4")
-	r.raftrig(2, `DURABLE=memory: .*\(DURABLE is set in \.env:3\)$`, "operations", "PRODUCTS=hashiraft")
+	r.raftrig(1, `DURABLE=written instead of memory from \.env:3`, "operations", "PRODUCTS=hashiraft")
 	r.make(false, `PIPELINE=deep: .*\(PIPELINE is set in \.env:4\)`, "-C", "braft", "up")
 
 	r.write("mine/Makefile", "PRODUCT := mine\nTHREADS = 0\nSERVER_CMD = $(SERVER_BIN)\ninclude ../common.mk\n", 0o644)

@@ -155,7 +155,7 @@ func (s Set) Duration(k DurationKey, otherwise time.Duration) time.Duration {
 // values go on to the programs that use them, and are refused there.
 func (s Set) CheckBooleans() error {
 	for o := range rows {
-		if o.IsBoolean() && o.Common() && o.AppliesTo(s.command) {
+		if o.IsBoolean() && o.Common() && o.Group != Conditions && o.AppliesTo(s.command) {
 			if v := s.Get(Named(o.Name)); v.Err != nil {
 				return fmt.Errorf("%w (%s is set in %s)", v.Err, v.Name, v.Origin)
 			}

@@ -8,7 +8,7 @@ import (
 
 var (
 	// environmentFirst is how bin/fleet reads its inventory.
-	environmentFirst = From{Order: []Source{CommandLine, Environment, ProductMakefile, PrivateFleet, EnvFile}}
+	environmentFirst = From{Order: []Source{CommandLine, PrivateFleet, Environment, ProductMakefile, EnvFile}}
 	// For the shape of a fleet, the terraform state is authoritative and .env is not.
 	withoutFile = From{[]Source{CommandLine, Environment}, deploying}
 	fleetSize   = []From{withoutFile, environmentFirst}

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"raftrig/internal/option"
+	"raftrig/record"
 	"raftrig/rig"
 	"raftrig/sweep/engine"
 )
@@ -40,6 +41,15 @@ func Chosen(s *Subject, k option.Key) string {
 		return v.Value
 	}
 	s.older.ignores(v)
+	return ""
+}
+
+// ChosenForRestarts returns the user's DURABLE for runs that restart nodes, or "". These require a
+// log, so memory counts only on the command line: elsewhere it is meant for other commands.
+func ChosenForRestarts(s *Subject) string {
+	if durable := Chosen(s, option.DURABLE); durable != record.Memory || Options(s).Given(option.DURABLE) {
+		return durable
+	}
 	return ""
 }
 

@@ -206,6 +206,8 @@ func (p *Plan) measure(ctx context.Context, s *Subject, job Job) (Result, error)
 	// All runs keep the first one's pacing, which otherwise depends on the host's load.
 	if len(s.Results) > 0 && !Options(s).Given(option.PACE) {
 		job.Load = append([]string{"PACE=" + s.Results[0].Row.Settings["pace"]}, job.Load...)
+	} else if Options(s).Has(option.PACE) && Chosen(s, option.PACE) == "" {
+		job.Load = append([]string{option.PACE.Is("")}, job.Load...)
 	}
 	r, err := s.Measure(ctx, job, func(nodes []engine.Node) error {
 		if p.Cluster == PerRun { // its record is checked, and a failure there costs one run

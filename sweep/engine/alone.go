@@ -41,7 +41,8 @@ func (e *Engine) Compared(product string, knobs []string) (*Engine, error) {
 		return one, err
 	}
 	if len(others) == len(knobs) {
-		return e.Of(product, append(others, option.FRONTEND.Is(one.options().For("compare").OrDefault(option.FRONTEND))))
+		options := one.options().For("compare").From(option.FRONTEND.Row().SourcesFor("compare")...) // also if its Makefile uses the name
+		return e.Of(product, append(others, option.FRONTEND.Is(options.OrDefault(option.FRONTEND))))
 	}
 	return e.Of(product, slices.Clone(knobs))
 }

@@ -156,7 +156,7 @@ func (s strategy) Next(subject *study.Subject) (study.Job, bool) {
 	}
 	o := todo[0]
 	job := study.Job{Kind: string(o), Order: []int{slices.Index(s.Operations, o)}, Progress: fmt.Sprintf("%s %s ", x.Name, o)}
-	if study.Chosen(x.Subject, option.DURABLE) == "" {
+	if study.ChosenForRestarts(x.Subject) == "" {
 		job.Servers = append(job.Servers, "DURABLE="+record.Written)
 	}
 	// The throughput run has the spare too, so that a missing one is refused before any load.

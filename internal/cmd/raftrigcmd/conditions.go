@@ -74,7 +74,8 @@ func (s *session) choosesDurability() bool {
 	}) {
 		return true
 	}
-	return s.options.Has(option.DURABLE) && !slices.ContainsFunc([]option.Key{option.CONDITIONS, option.SYNC_LATENCY, option.DISK}, s.options.Has)
+	stored := s.options.Get(option.DURABLE)
+	return stored.Value != "" && stored.Err == nil && !slices.ContainsFunc([]option.Key{option.CONDITIONS, option.SYNC_LATENCY, option.DISK}, s.options.Has)
 }
 
 // describesFleet reports whether the conditions only repeat the RTT with which make env created

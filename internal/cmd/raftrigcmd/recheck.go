@@ -54,12 +54,13 @@ func (s *session) recheck() error {
 	if err := s.Build(s.ctx, s.Streams, "raftrig"); err != nil {
 		return err
 	}
+	defaults := []string{option.DURABLE.Is(""), option.PACE.Is("")} // instead of the environment's
 	recheck.Run(s.ctx, figures, func(args []string) ([]byte, error) {
 		var out bytes.Buffer
 		streams := s.aside()
 		streams.Stdout = &out
 		s.say("%s", strings.Join(args, " "))
-		err := s.Exec(s.ctx, streams, nil, "raftrig", append(args, options...)...)
+		err := s.Exec(s.ctx, streams, defaults, "raftrig", append(args, options...)...)
 		return out.Bytes(), err
 	}, hostspeed.Measure)
 	err = note.Attach(s.ToResult().Stdout, format, func(w io.Writer) error { return recheck.Write(w, format, figures) })

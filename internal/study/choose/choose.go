@@ -75,6 +75,7 @@ func (c *Strategy) Plan(ctx context.Context, subjects []*study.Subject, knobs []
 			s.Unfinished = true
 			s.End(err)
 		}
+		p.published = c.Figures != ""
 		c.products = append(c.products, p)
 	}
 	plan := &study.Plan{

@@ -149,10 +149,16 @@ func (p *product) crashScript(kind string, nodes, crashes int) string {
 	return strings.Join(slices.Repeat([]string{step}, crashes), "; ")
 }
 
+// usualCrashes reports whether the crashes have their own durability instead of the user's. The
+// published ones keep theirs unless the command line has another.
+func (p *product) usualCrashes() bool {
+	return p.published && !study.Options(p.subject).Given(option.DURABLE) || study.ChosenForRestarts(p.subject) == ""
+}
+
 // servers returns the options of the cluster for a kind of run.
 func (p *product) servers(k kind) (options []string) {
 	durable := k.durable
-	if k.onDisk && study.Chosen(p.subject, option.DURABLE) == "" {
+	if k.onDisk && p.usualCrashes() {
 		if durable = record.Written; k.stock && p.stockSyncs {
 			durable = record.Synced
 		}

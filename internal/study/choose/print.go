@@ -5,11 +5,9 @@ import (
 	"fmt"
 	"strings"
 
-	"raftrig/internal/option"
 	"raftrig/internal/results"
 	"raftrig/internal/results/explain"
 	"raftrig/internal/results/figures"
-	"raftrig/internal/study"
 	"raftrig/internal/text/cell"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
@@ -52,7 +50,7 @@ func (c *Strategy) print(format string) error {
 		}
 	}
 	fmt.Fprintln(c.Out, "\n\"Faster than\" lists only statistically significant differences within a table. Cores (leader,\neach follower) and memory are measured at half the rate.")
-	if c.measures(figures.PartCrashes) && study.Chosen(c.products[0].subject, option.DURABLE) == "" {
+	if c.measures(figures.PartCrashes) && c.products[0].usualCrashes() {
 		fmt.Fprintln(c.Out, "Failover is measured with the log on disk (DURABLE=written).")
 	}
 	return nil

@@ -46,6 +46,8 @@ type product struct {
 	failed      map[string]bool          // by part
 	unsupported map[string]bool          // by kind
 	outOfTime   bool
+	// published means that its results go into the figures.
+	published bool
 }
 
 func newProduct(s *study.Subject) *product {
@@ -93,7 +95,7 @@ func (p *product) crashed(name string) *figures.CrashResult {
 // skip marks a kind of run as n/a, and reports whether its part can do without it.
 func (p *product) skip(name, why string) bool {
 	switch {
-	case name == stepStockCrash && !p.stockSyncs && study.Chosen(p.subject, option.DURABLE) == "":
+	case name == stepStockCrash && !p.stockSyncs && p.usualCrashes():
 		p.stockSyncs = true
 		return true
 	case name == stepStockCrash:
@@ -162,7 +164,7 @@ func (c *Strategy) Add(s study.Result) bool {
 		counted, invalid := results.FaultRuns(p.crashes[s.Kind])
 		r, o := p.crashed(s.Kind), results.Failover(counted...)
 		r.Outages, r.Elected, r.OutageOpen, r.OutagesInvalid = o.Samples, o.Election.Samples, o.Bound == results.AtLeast, invalid && o.Known()
-		r.CrashSynced = run.Cluster.Durable == record.Synced && study.Chosen(p.subject, option.DURABLE) == ""
+		r.CrashSynced = run.Cluster.Durable == record.Synced && p.usualCrashes()
 		for _, f := range run.Faults {
 			r.Crash = cmp.Or(f.Err, r.Crash)
 		}

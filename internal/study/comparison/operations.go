@@ -3,6 +3,7 @@ package comparison
 import (
 	"errors"
 	"flag"
+	"fmt"
 	"io"
 	"slices"
 
@@ -15,8 +16,6 @@ import (
 )
 
 func init() { definitions["operations"] = defineOperations }
-
-var errNoLog = study.Usagef("DURABLE=memory: a restarted node needs its log; use written or synced")
 
 func defineOperations(f *flag.FlagSet) planner {
 	o := &operations.Plan{State: operations.DefaultState, Size: operations.DefaultSize}
@@ -35,7 +34,7 @@ func defineOperations(f *flag.FlagSet) planner {
 		case own != "":
 			return nil, study.Usagef("%s: operations sets this itself; STATE selects the size of the state", own)
 		case c.line().Text(option.DURABLE) == record.Memory:
-			return nil, errNoLog
+			return nil, study.Usagef("DURABLE=memory: a restarted node needs its log; use written or synced")
 		case q.on && *folder != "":
 			return nil, study.Usagef("FIGURES: quick runs are not published: omit QUICK")
 		case o.State > 1<<30:
@@ -45,11 +44,8 @@ func defineOperations(f *flag.FlagSet) planner {
 		if err != nil {
 			return nil, err
 		}
-		if slices.ContainsFunc(subjects, func(s *study.Subject) bool {
-			durable := study.Options(s).Get(option.DURABLE)
-			return durable.Value == record.Memory && durable.Origin.Source != option.CommandLine
-		}) {
-			return nil, errNoLog
+		if v := study.Options(subjects[0]).Get(option.DURABLE); v.Value == record.Memory && v.Origin.Source != option.CommandLine {
+			fmt.Fprintf(c.Stderr, "note: measuring with DURABLE=written instead of %s from %s, because a restarted node needs its log\n", v.Value, v.Origin)
 		}
 		o.Progress = c.Stderr
 		var note *quick.Note

@@ -266,15 +266,18 @@ func electionTimeout(nodes []engine.Node) (timeout time.Duration) {
 
 // repeated returns the user's options that a round depends on, apart from the fleet's hosts.
 func repeated(subject *study.Subject) (options []string) {
+	stored := study.Options(subject)
 	for _, s := range subject.Settings(true) {
 		v, _ := option.ParseVar(s)
 		o := option.Lookup(v.Name)
-		ofHosts := o != nil && o.Group == option.Fleet && !option.In(v.Name, option.CLUSTER, option.NON_VOTERS, option.SPARES)
+		ofHosts := o != nil && o.Group == option.Fleet
+		if option.In(v.Name, option.CLUSTER, option.NON_VOTERS, option.SPARES) {
+			s, ofHosts = stored.Get(option.Named(v.Name)).String(), false
+		}
 		if !ofHosts && v.Name != "DELAY" && !slices.Contains([]string{"RTT=0", "RTT=0s"}, s) && !strings.HasPrefix(v.Value, "sha256:") {
 			options = append(options, s)
 		}
 	}
-	stored := study.Options(subject)
 	for _, o := range option.Build.Options {
 		if value := stored.ByName(o.Name); value != "" && o.Of(subject.Product) {
 			options = append(options, o.Name+"="+value)
