@@ -12,8 +12,12 @@ import (
 // bound once half of them give one: a lower bound among unacknowledged requests, and an upper
 // bound with a saturated host or a saturated or stalled client.
 func Latency(rank float64, runs ...*record.Run) Value {
+	return pooledLatency(runs, func(r *record.Run) (record.Percentile, bool) { return r.Latency.Figure(rank) })
+}
+
+func pooledLatency(runs []*record.Run, figure func(*record.Run) (record.Percentile, bool)) Value {
 	return Pool(runs, func(r *record.Run) Sample {
-		p, ok := r.Latency.Figure(rank)
+		p, ok := figure(r)
 		if !ok {
 			return Sample{}
 		}

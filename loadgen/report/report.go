@@ -9,6 +9,7 @@ import (
 	"io"
 	"strings"
 
+	"raftrig/internal/results"
 	"raftrig/internal/results/explain"
 	"raftrig/record"
 )
@@ -39,6 +40,7 @@ func Summary(out io.Writer, r *record.Run) error {
 	catchUps(w, r)
 	exits(w, r.Exits)
 	objective(w, r.Objective())
+	sloPercentiles(w, r)
 	safety(w, r, true)
 	fmt.Fprintln(w)
 	causes(w, explain.Run(r), false)
@@ -219,6 +221,19 @@ func objective(w io.Writer, o *record.Objective) {
 		fmt.Fprintf(w, "; ended early, after %s s", trim(o.EndedAtS))
 	}
 	fmt.Fprintln(w)
+}
+
+// sloPercentiles has a line of its own, because scripts match the one that begins with "SLO".
+func sloPercentiles(w io.Writer, r *record.Run) {
+	texts := results.Map(results.SLOPercentiles(r), func(s results.SLOPercentile) string {
+		if p, ok := s.Figure(r); ok {
+			return fmt.Sprintf("%s %s%s", s, p.Bound(), duration(p.US))
+		}
+		return s.String() + " -"
+	})
+	if texts != nil {
+		fmt.Fprintf(w, "    measured: %s\n", strings.Join(texts, ", "))
+	}
 }
 
 func verdict(w io.Writer, v record.Verdict) {

@@ -37,6 +37,7 @@ func ShortSummary(out io.Writer, r *record.Run) error {
 		compilation(w, r)
 	}
 	objective(w, r.Objective())
+	sloPercentiles(w, r)
 	causes(w, d, true)
 	shortSafety(w, r)
 	v := r.Verdict

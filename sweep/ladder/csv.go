@@ -128,6 +128,7 @@ func (p *rowParser) row(fields []string) (Row, error) {
 	}
 	row.Verdict = secret.Hide(row.Verdict) // it may quote a log
 	row.Settings, row.JIT, row.Bounds = p.settings(), p.keywords("jit"), p.keywords("bounds")
+	row.sloCells = p.sloCells()
 	row.SyncsPerWrite, row.ClientCPUUS = p.real("syncs_per_write"), p.real("client_cpu_us")
 	if row.Mode == "open" && p.text("offered") == "" {
 		p.err = cmp.Or(p.err, errors.New("offered is empty: expected the request rate of the open-loop run"))

@@ -5,6 +5,10 @@
 // requests per second. Times are in microseconds if the name ends in _us and in seconds
 // if it ends in _s. The fraction of drops is dropped / (offered * measure_s).
 //
+// slo_percentile names the percentiles of the run's SLO, and slo_us has their measured values in
+// the same order, with semicolons between several. A withheld value is empty. slo_bounds lists
+// those that are not exact, as in "write.p99.5 at most".
+//
 // Files are accepted as spreadsheets save them, up to 64 MiB, 500,000 rows and 16,384
 // columns:
 //

@@ -121,7 +121,7 @@ func FromRun(run *record.Run) Row {
 		row.ClientCPUUS = math.Round(us*1e3) / 1e3
 	}
 	if o := run.Objective(); o != nil {
-		row.SLO = o.Word()
+		row.SLO, row.sloCells = o.Word(), sloCellsOf(run)
 	}
 	for _, rank := range []float64{50, 99, 99.9} {
 		if v := results.Latency(rank, run); v.Bound != results.Exact {

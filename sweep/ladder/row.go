@@ -56,6 +56,8 @@ type Row struct {
 	SyncsPerWrite, ClientCPUUS float64
 	// SLO is met or missed; empty when there was none.
 	SLO string
+	// sloCells has the measured percentiles of the SLO, or is nil.
+	sloCells *sloCells
 	// Verdict is empty when nobody judged the run, VALID, or INVALID with the
 	// codes of its reasons behind.
 	Verdict string

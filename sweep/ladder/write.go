@@ -2,6 +2,7 @@ package ladder
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -57,8 +58,10 @@ func (r Row) fields() (names, fields []string) {
 	if !math.IsNaN(r.SyncsPerWrite) { // large batches need more than three decimals
 		syncs = strconv.FormatFloat(r.SyncsPerWrite, 'f', -1, 64)
 	}
+	slo := cmp.Or(r.sloCells, new(sloCells))
 	// These are last, so that the older columns keep their positions.
-	return append(names, "jit", "bounds", "syncs_per_write", "client_cpu_us"), append(fields, r.JIT, r.Bounds, syncs, number(r.ClientCPUUS))
+	return append(names, "jit", "bounds", "syncs_per_write", "client_cpu_us", "slo_percentile", "slo_us", "slo_bounds"),
+		append(fields, r.JIT, r.Bounds, syncs, number(r.ClientCPUUS), slo.percentiles, slo.us, slo.bounds)
 }
 
 // Append adds a row to the CSV file of a plan, creating the file if necessary. The row

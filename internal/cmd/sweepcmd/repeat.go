@@ -122,8 +122,24 @@ func (s *repeats) Report() error {
 		fmt.Fprintln(s.out, "bounds:", bounds)
 	}
 	runs := results.Map(s.subject.Results, func(r study.Result) *record.Run { return r.Run })
+	printSLOPercentiles(s.out, runs)
 	for _, line := range explain.Repeats(runs, func(r *record.Run) bool { return r.Verdict.Valid }, false) {
 		fmt.Fprintln(s.out, line)
 	}
 	return comparison.MissedSLO(s.subject.Results)
+}
+
+// printSLOPercentiles uses the same runs as the table above it: the VALID ones, or else all.
+func printSLOPercentiles(w io.Writer, runs []*record.Run) {
+	if valid := results.Valid(runs); len(valid) > 0 {
+		runs = valid
+	}
+	for _, p := range results.SLOPercentiles(runs[0]) {
+		text := "- (too few requests)"
+		if v := p.Latency(runs...); v.Known() {
+			spread := compare.Spread(v.Samples)
+			text = fmt.Sprintf("median %s us (%s)", v.Mark(spread[0]), spread[1])
+		}
+		fmt.Fprintf(w, "%s of the SLO: %s\n", p, text)
+	}
 }

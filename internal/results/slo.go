@@ -1,0 +1,67 @@
+package results
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"raftrig/internal/hdr"
+	"raftrig/record"
+)
+
+// SLOPercentile is a percentile that an SLO bounds. Its fields are those of record.Bound.
+type SLOPercentile struct {
+	Of   string
+	Rank float64
+}
+
+// SLOPercentiles returns those of a run's SLO, in its order.
+func SLOPercentiles(r *record.Run) []SLOPercentile {
+	if r.SLO == nil {
+		return nil
+	}
+	slo, _ := record.ParseSLO(r.SLO.SLO) // one that cannot be read has none
+	return Map(slo.Latencies(), func(b record.Bound) SLOPercentile { return SLOPercentile{b.Of, b.Rank} })
+}
+
+// String returns the name that it has in an SLO, such as write.p99.5.
+func (s SLOPercentile) String() string {
+	return strings.TrimPrefix(fmt.Sprintf("%s.p%g", s.Of, s.Rank), ".")
+}
+
+// Latency is [Latency] for this percentile.
+func (s SLOPercentile) Latency(runs ...*record.Run) Value { return pooledLatency(runs, s.Figure) }
+
+// Figure is record.Distribution.Figure for this percentile, whose rank the record need not list.
+func (s SLOPercentile) Figure(r *record.Run) (record.Percentile, bool) {
+	d := r.KindOf(record.Bound{Of: s.Of}).Latency
+	if _, listed := d.At(s.Rank); !listed {
+		p, ok := fromHistogram(d, s.Rank)
+		if !ok {
+			return p, false
+		}
+		d.Percentiles = []record.Percentile{p}
+	}
+	return d.Figure(s.Rank)
+}
+
+// fromHistogram computes a percentile as record.NewDistribution does. The histogram does not show
+// the client's stalls, so the result is an upper bound if one of its listed neighbors is.
+func fromHistogram(d record.Distribution, rank float64) (record.Percentile, bool) {
+	p := record.Percentile{Rank: rank}
+	above := slices.IndexFunc(d.Percentiles, func(listed record.Percentile) bool { return listed.Rank > rank })
+	h, err := d.Decode()
+	if above < 1 || err != nil {
+		return p, false
+	}
+	left := int64(math.Ceil(math.Round(rank*1e3) * float64(d.Count+d.Beyond) / 1e5))
+	for bar := range hdr.Buckets(h) {
+		if left -= bar.Count; left <= 0 {
+			p.US, p.AtMost = min(float64(bar.To)/1e3, d.MaxUS), d.Percentiles[above-1].AtMost || d.Percentiles[above].AtMost
+			return p, true
+		}
+	}
+	p.US, p.AtLeast = d.BeyondUS, true
+	return p, true
+}
