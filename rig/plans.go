@@ -159,5 +159,5 @@ func (c *call) timeline() error {
 	if err != nil || c.Result == nil {
 		return err
 	}
-	return c.Exec(c.ctx, c.ToResult(), nil, "sweep", "timeline", "-format", "json", file)
+	return c.Exec(c.ctx, c.ToResult(), nil, "sweep", "timeline", "-format", c.resultFormat("timeline"), file)
 }

@@ -22,6 +22,14 @@ func (s Streams) IfJSON(flags ...string) []string {
 	return flags
 }
 
+// resultFormat is the format in which a command writes to Streams.Result.
+func (c *call) resultFormat(command string) string {
+	if command == "timeline" && c.line().Text(option.FORMAT) == "csv" {
+		return "csv"
+	}
+	return "json"
+}
+
 // answer is query for a verb that prints the command's result.
 func (c *call) answer(verb string, args ...string) error {
 	return c.query(verb, append(args, c.IfJSON(resultFlag)...)...)
@@ -33,7 +41,7 @@ func (c *call) formatThroughMake(target string) (Streams, []string) {
 	switch format := c.line().Text(option.FORMAT); {
 	case !option.HasResult(target):
 	case c.Result != nil:
-		return c.ToResult(), []string{"FORMAT=json"}
+		return c.ToResult(), []string{option.FORMAT.Is(c.resultFormat(target))}
 	case format == "json" && option.ComparisonNamed(target) == nil:
 		return c.Streams, []string{"FORMAT="}
 	}

@@ -55,7 +55,7 @@ var ProductCommands = slices.Concat([]Command{
 	{"stall", "check that a paused leader shows in open-loop latency"},
 	{"faults", "measure what failures cost, on a cluster of its own"},
 	{"power", "check that acknowledged writes survive a power failure of all nodes"},
-	{"timeline", "draw the latest run over time as SVG"},
+	{"timeline", "draw the latest run over time as SVG, or list it as CSV"},
 	{"transfer-leader", "transfer the leadership"},
 	{"signal", "send a signal to nodes"},
 	{"logs", "print the end of each node's log"},

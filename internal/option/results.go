@@ -25,6 +25,9 @@ func ownFormats(command string) []string {
 
 // Formats returns the values of FORMAT that a command accepts, the default first.
 func Formats(command string) []string {
+	if command == "timeline" {
+		return on("text", "json", "csv")
+	}
 	if formats := ownFormats(command); formats != nil || !HasResult(command) {
 		return formats
 	}
@@ -34,5 +37,7 @@ func Formats(command string) []string {
 // lacksFormat reports whether a format is for tables, and none of the commands prints any.
 func (s Selection) lacksFormat(format string) bool {
 	return (format == "md" || format == "csv") && s.Commands != nil &&
-		!slices.ContainsFunc(s.Commands, func(c string) bool { return ownFormats(c) != nil || !IsCommand(c) })
+		!slices.ContainsFunc(s.Commands, func(c string) bool {
+			return ownFormats(c) != nil || slices.Contains(Formats(c), format) || !IsCommand(c)
+		})
 }

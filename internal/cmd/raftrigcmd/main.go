@@ -149,6 +149,7 @@ func (s *session) carryOut(goals []goal) error {
 			}
 			one.ctx = context.WithoutCancel(s.ctx)
 		}
+		one.separateCSV(goals, g)
 		err := one.do(g)
 		failed = failed || s.ctx.Err() != nil || err != nil && !isResult(err)
 		if err != nil && i < len(goals)-1 {

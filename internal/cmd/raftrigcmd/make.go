@@ -79,6 +79,7 @@ func (s *session) fromMake(args []string) error {
 	}
 	if outer == "none" && !ofFleet(command) {
 		s.separateResults()
+		s.separateCSV([]goal{this}, this)
 		return this.product.Step(s.ctx, s.Streams, command)
 	}
 	if slices.Contains(ownCluster, command) || command == "ab" {
@@ -116,6 +117,7 @@ func (s *session) fromMake(args []string) error {
 		parent.Follow()
 		return s.emulate(c, goals, strings.Fields(outer))
 	}
+	s.separateCSV(goals, this)
 	return s.do(this)
 }
 

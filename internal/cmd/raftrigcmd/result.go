@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"io"
+	"slices"
 
 	"raftrig/internal/option"
 	"raftrig/internal/text/cell"
@@ -17,6 +18,19 @@ import (
 func (s *session) separateResults() {
 	if s.options.Given(option.FORMAT) && s.options.Text(option.FORMAT) == "json" && s.Result == nil {
 		s.Result, s.Stdout = s.Stdout, s.Stderr
+	}
+}
+
+// separateCSV reserves the standard output for the timeline, if that is among the goals and the
+// command line has FORMAT=csv. It prepares the session for one of the goals.
+func (s *session) separateCSV(goals []goal, this goal) {
+	isTimeline := func(g goal) bool { return g.command == "timeline" }
+	switch {
+	case s.options.For("timeline").Text(option.FORMAT) != "csv" || !slices.ContainsFunc(goals, isTimeline):
+	case isTimeline(this):
+		s.Result, s.Stdout = s.Stdout, s.Stderr
+	case !slices.Contains(option.Formats(this.command), "csv"):
+		s.Stdout, s.Last = s.Stderr, false
 	}
 }
 

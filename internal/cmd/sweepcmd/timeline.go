@@ -44,10 +44,16 @@ func timelineVerb(e env, f *flag.FlagSet, args []string) error {
 	if format == "json" {
 		return cell.WriteJSON(e.stdout, moments)
 	}
+	latency := func(us float64) string {
+		if us == 0 && format == "csv" { // it is withheld, and a chart would show 0 as the best value
+			return ""
+		}
+		return ladder.FormatUS(us)
+	}
 	rows := [][]string{{"at_s", "phase", "offered", "answered", "errors", "p50_us", "p99_us", "marks"}}
 	for _, m := range moments {
 		rows = append(rows, []string{strconv.FormatFloat(m.AtS, 'f', -1, 64), m.Phase, fmt.Sprint(m.Offered), fmt.Sprint(m.Answered),
-			fmt.Sprint(m.Errors), ladder.FormatUS(m.P50US), ladder.FormatUS(m.P99US), strings.Join(m.Marks, "; ")})
+			fmt.Sprint(m.Errors), latency(m.P50US), latency(m.P99US), strings.Join(m.Marks, "; ")})
 	}
 	return cell.WriteTable(e.stdout, format, rows)
 }
