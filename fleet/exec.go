@@ -20,6 +20,7 @@ import (
 	"raftrig/fault"
 	"raftrig/fleet/internal/output"
 	"raftrig/fleet/internal/wire"
+	"raftrig/internal/runname"
 	"raftrig/internal/text/terminal"
 )
 
@@ -129,6 +130,7 @@ func (f *Fleet) RunClient(ctx context.Context, c ClientRun) (exit int, err error
 		defer owed.file.Close()
 	}
 	defer f.keep(ctx)()
+	req.Command.Env = append(req.Command.Env, runname.Environ()...)
 	if c.Stdout == os.Stdout && c.Stderr == os.Stderr {
 		req.Command.Env = append(req.Command.Env, terminal.Remote()...)
 	}

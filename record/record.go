@@ -26,6 +26,8 @@ const Schema = 2
 type Run struct {
 	Schema  int    `json:"schema"`
 	Product string `json:"product"`
+	// Name is the label that the user gave the run, or empty. It is no part of the identity.
+	Name string `json:"name,omitempty"`
 	// Started is the wall-clock time of the first scheduled instant.
 	Started time.Time `json:"started"`
 	Knobs   Knobs     `json:"knobs"`

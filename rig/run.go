@@ -62,6 +62,9 @@ func Run(ctx context.Context, cfg Config) (run *record.Run, err error) {
 	if err := p.Check([]string{"up", "client"}); err != nil {
 		return nil, err
 	}
+	if p, err = p.With(option.Set{}.With(options...).RunName(p.uses)...); err != nil {
+		return nil, err
+	}
 	if err := p.Free(ctx); err != nil {
 		return nil, err
 	}

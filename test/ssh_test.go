@@ -46,14 +46,14 @@ func TestOverSSH(t *testing.T) {
 		^node \d leads, term \d+$`, "hashiraft.up", "CLUSTER=3")
 	r.make(true, `^3 +127.0.31.13 +running
 		^3 +127.0.31.13:8400 +(leader|follower)`, "hashiraft.status")
-	r.load("HDR_OUT=results/hdr")
+	r.load("HDR_OUT=results/hdr", "NAME=over ssh")
 	for _, pattern := range []string{"results/hashiraft/*-closed-4.json", "results/hashiraft/*-closed-4.bench", "results/hdr.hgrm"} {
 		if got, _ := filepath.Glob(r.path(pattern)); len(got) != 1 {
 			t.Errorf("%s did not come back", pattern)
 		}
 	}
 	records, _ := filepath.Glob(r.path("results/hashiraft/*-closed-4.json"))
-	if run, err := record.Read(records[0]); err != nil || len(run.Cluster.Nodes) != 3 {
+	if run, err := record.Read(records[0]); err != nil || len(run.Cluster.Nodes) != 3 || run.Name != "over ssh" {
 		t.Errorf("%v, nodes %+v", err, run)
 	} else {
 		for _, n := range run.Cluster.Nodes {

@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"os"
 	"slices"
+
+	"raftrig/internal/runname"
 )
 
 // These variables pass a command's context to the programs that it runs.
@@ -26,6 +28,15 @@ func Export(options []string) []string {
 func Inherited() (options []string) {
 	_ = json.Unmarshal([]byte(os.Getenv(InheritedEnv)), &options) // without a parent there are none
 	return options
+}
+
+// RunName returns the further options of a client command that the user has given, and not a plan.
+// uses are the variables of the product's Makefile, which may have a NAME of its own.
+func (s Set) RunName(uses []string) []string {
+	if s = s.For("client"); !s.Has(NAME) || slices.Contains(uses, NAME.name) {
+		return nil
+	}
+	return []string{Named(runname.Env).Is(runname.Clean(s.Text(NAME)))}
 }
 
 // Environ returns the environment with server options in their canonical form, as

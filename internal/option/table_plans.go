@@ -6,8 +6,8 @@ var (
 
 	PRODUCTS = Plans.text(Option{Name: "PRODUCTS", Commands: with(ofSeveral, "predict", "recheck", "faults", "power", "figures", "build", "clean", "doctor"), Flags: passed("products"), From: notEnvironment(),
 		Help: "product names, or folders such as ../mystore, with commas; by default all"})
-	NAME = Plans.text(Option{Name: "NAME", Commands: on("faults"), Flags: passed("name", comparisons...),
-		Help: "name of the plan and its files; the same command with the same name resumes it"})
+	NAME = Plans.text(Option{Name: "NAME", Commands: on("faults", "client"), Flags: passed("name", comparisons...), From: lineOnly("client"),
+		Help: "name of the plan and its files; the same command with the same name resumes it. With client, a label for the run in reports and tables"})
 	REPEATS = Plans.number(Option{Name: "REPEATS", Commands: on("faults", "figures", "calibrate"), Flags: passed("repeats", "sweep", "edge", "inject", "compare", "client"), From: lineOnly("compare"),
 		Help: "number of runs of each load; by default 3 per rate with sweep, 2 at the final rates with edge, 5 with faults, and 1 with client and compare"})
 	RATES = Plans.text(Option{Name: "RATES", Flags: passed("rates", "sweep"),

@@ -11,6 +11,7 @@ import (
 
 	"raftrig/internal/results"
 	"raftrig/internal/results/explain"
+	"raftrig/internal/runname"
 	"raftrig/record"
 )
 
@@ -54,6 +55,9 @@ func Summary(out io.Writer, r *record.Run) error {
 func settings(w io.Writer, r *record.Run) {
 	p := func(format string, args ...any) { fmt.Fprintf(w, format, args...) }
 	k := r.Knobs
+	if r.Name != "" {
+		p("name: %s\n", runname.Clean(r.Name))
+	}
 	p("%s  %s  %s", r.Product, k.Mode, Target(k))
 	if k.Mode == "open" {
 		p(" %s, burst %d", k.Arrival, k.Burst)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 
+	"raftrig/internal/runname"
 	"raftrig/internal/text/cell"
 	"raftrig/record"
 )
@@ -75,7 +76,13 @@ func Costs(out io.Writer, runs []*record.Run) error {
 	return w.Flush()
 }
 
-func name(r *record.Run) string { return cmp.Or(r.Cluster.Versions[r.Product], r.Product) }
+func name(r *record.Run) string {
+	product := cmp.Or(r.Cluster.Versions[r.Product], r.Product)
+	if r.Name == "" {
+		return product
+	}
+	return fmt.Sprintf("%s (%s)", product, runname.Clean(r.Name))
+}
 
 // percentile of the latency in microseconds.
 func percentile(r *record.Run, rank float64) string {

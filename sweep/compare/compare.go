@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"fmt"
 	"iter"
+	"maps"
 	"path/filepath"
 	"slices"
 	"sort"
@@ -13,6 +14,7 @@ import (
 	"raftrig/internal/results"
 	"raftrig/internal/results/effect"
 	"raftrig/internal/results/swept"
+	"raftrig/internal/runname"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
 	"raftrig/sweep/stats"
@@ -49,8 +51,9 @@ func Files(a, b string, allow []string, invalid bool) (*Report, error) {
 	}
 	report, paths := new(Report), []string{a, b}
 	var sides sets
+	names := [2]runNames{{}, {}}
 	for i, path := range paths {
-		rows, notes, err := readSet(path, invalid)
+		rows, notes, err := readSet(path, invalid, names[i])
 		if err != nil {
 			return nil, err
 		}
@@ -64,7 +67,10 @@ func Files(a, b string, allow []string, invalid bool) (*Report, error) {
 	for _, d := range differences {
 		report.Differences = append(report.Differences, []string{d.Name, cmp.Or(d.A, "unknown"), cmp.Or(d.B, "unknown")})
 	}
-	if len(differences) == 0 {
+	if a, b := names[0].String(), names[1].String(); a != b {
+		report.Differences = slices.Insert(report.Differences, 1, []string{"name", a, b})
+	}
+	if len(report.Differences) == 1 {
 		report.Differences = append(report.Differences, []string{"nothing recorded"})
 	}
 	first, last := sides[0][0].Settings, sides[1][len(sides[1])-1].Settings
@@ -104,8 +110,18 @@ func (s sets) runs(yield func(stats.Run) bool) {
 	}
 }
 
-// readSet reads one side, a file or a pattern, and returns notes about its runs.
-func readSet(path string, invalid bool) (rows []ladder.Row, notes []string, err error) {
+// runNames are the names of one side's runs.
+type runNames map[string]bool
+
+const unnamed = "unnamed"
+
+func (n runNames) String() string {
+	return cmp.Or(runname.Clean(strings.Join(slices.Sorted(maps.Keys(n)), ", ")), unnamed)
+}
+
+// readSet reads one side, a file or a pattern, and returns notes about its runs. It adds
+// their names to names.
+func readSet(path string, invalid bool, names runNames) (rows []ladder.Row, notes []string, err error) {
 	var left, remote int
 	files := []string{path}
 	if strings.ContainsAny(path, "*?[") {
@@ -125,6 +141,9 @@ func readSet(path string, invalid bool) (rows []ladder.Row, notes []string, err 
 				continue
 			} else if err == nil && run.Cluster.RemoteLeader() != nil {
 				remote++
+			}
+			if err == nil && (invalid || run.Verdict.Valid) {
+				names[cmp.Or(runname.Clean(run.Name), unnamed)] = true
 			}
 		} else if l, err = ladder.ReadFigures(file); err == nil {
 			err = ladder.Check(l.Rows)

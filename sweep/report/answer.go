@@ -216,7 +216,7 @@ func (g *group) Strips(at int) (all []strip) {
 			}
 			st.Dots = append(st.Dots, dot{
 				At: percentAt(g.rates, float64(one.Offered)), Figures: strings.Join(figures, ","), Class: class,
-				Tip: fmt.Sprintf("run %d, %s: p50 %s, p99 %s", one.Number, one.LoadText(), one.Took(50), one.Took(99)),
+				Tip: fmt.Sprintf("run %s, %s: p50 %s, p99 %s", one.Caption(), one.LoadText(), one.Took(50), one.Took(99)),
 			})
 		}
 		all = append(all, st)

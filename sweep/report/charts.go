@@ -123,7 +123,7 @@ func (r *Report) Distributions() *overlay {
 			continue
 		}
 		if p := percentiles(h, one.Rec.Latency); len(p) > 1 {
-			kind := one.Label + " " + one.LoadText()
+			kind := one.Label + " " + one.LoadText() + " " + one.givenName()
 			on := slices.Contains(first, one) && !shown[kind] && len(shown) < mostPicked
 			if chosen {
 				on = one.chosen

@@ -120,11 +120,9 @@ func Open(ctx context.Context, paths []string, o Options) (*Report, error) {
 		}
 		return cmp.Or(cmp.Compare(b.Started, a.Started), cmp.Compare(a.Product, b.Product), cmp.Compare(a.Offered, b.Offered))
 	})
-	ids, own := map[string]int{}, len(r.Own())
-	for i, one := range r.Runs {
-		if one.Number = own - i; one.Number < 1 { // the oldest is 1, and others' follow the newest
-			one.Number = i + 1
-		}
+	numberRuns(r.Runs)
+	ids := map[string]int{}
+	for _, one := range r.Runs {
 		if one.Rec != nil {
 			id := fileName(one.Product + " " + record.FileName(one.Rec))
 			if ids[id]++; ids[id] > 1 {

@@ -20,6 +20,7 @@ import (
 	"raftrig/internal/results/proof"
 	"raftrig/internal/results/rank"
 	"raftrig/internal/results/swept"
+	"raftrig/internal/runname"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
 	"raftrig/sweep/zone"
@@ -124,6 +125,33 @@ func files(paths []string) (all []string) {
 // escaped takes the meaning of a pattern from a path.
 func escaped(path string) string {
 	return strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`).Replace(path)
+}
+
+// Caption identifies the run on the page: its number, and the name that the user gave it.
+func (r *run) Caption() string {
+	if r.givenName() == "" {
+		return strconv.Itoa(r.Number)
+	}
+	return fmt.Sprintf("%d (%s)", r.Number, r.givenName())
+}
+
+func (r *run) givenName() string {
+	if r.Rec == nil {
+		return ""
+	}
+	return runname.Clean(r.Rec.Name)
+}
+
+// numberRuns takes runs with the newest first. The user's count from 1, the oldest first, so that a
+// new run changes none of their numbers. The published ones follow, and then those that nobody judged.
+func numberRuns(runs []*run) {
+	ordered := slices.Concat(
+		where(runs, func(x *run) bool { return x.Judged() && x.Published }),
+		where(runs, func(x *run) bool { return x.Judged() && !x.Published }))
+	slices.Reverse(ordered)
+	for i, one := range append(ordered, where(runs, func(x *run) bool { return !x.Judged() })...) {
+		one.Number = i + 1
+	}
 }
 
 // Judged says whether anybody has said if the run can be trusted.

@@ -23,7 +23,11 @@ func (s *session) doProduct(g goal) error {
 	if s.byMake {
 		g.product.AssumeBuilt()
 	}
-	return g.product.OnCluster(s.ctx, s.Streams, func(temporary bool) error { return s.checkClient(g, temporary) }, run)
+	named, err := g.product.With(s.options.RunName(g.product.Uses())...)
+	if err != nil {
+		return err
+	}
+	return named.OnCluster(s.ctx, s.Streams, func(temporary bool) error { return s.checkClient(g, temporary) }, run)
 }
 
 // checkClient refuses a wrong load before a cluster is started for it, and server options if none is.

@@ -25,6 +25,7 @@ import (
 	"raftrig/internal/load/safety"
 	"raftrig/internal/load/slo"
 	"raftrig/internal/load/target"
+	"raftrig/internal/runname"
 	"raftrig/loadgen"
 	"raftrig/loadgen/faults"
 	"raftrig/loadgen/metrics"
@@ -128,7 +129,7 @@ func (r *Run) assemble(res *loadgen.Result) *record.Run {
 	defer r.mu.Unlock()
 	run, base := res.Run, &r.base
 	run.Product, run.Cluster, run.Environment, run.AppliedBefore = base.Product, base.Cluster, base.Environment, base.AppliedBefore
-	run.Conditions, run.Script = base.Conditions, base.Script
+	run.Name, run.Conditions, run.Script = runname.Get(), base.Conditions, base.Script
 	run.Knobs.Product, run.Knobs.PaceReason, run.Knobs.Idle = base.Knobs.Product, base.Knobs.PaceReason, base.Knobs.Idle
 	run.Knobs.Preload = r.knobs.WantPreload
 	if r.knobs.Leader > 1 {
