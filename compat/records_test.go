@@ -227,9 +227,13 @@ func TestHistoriesOpenWhole(t *testing.T) {
 	}
 }
 
-// variablePart matches what differs between runs in a key's path: an index, a module's name, or
-// what a watch happened to see. TestJSONKeys pins the optional keys of the latter.
-var variablePart = regexp.MustCompile(`\[\d+\]|(\.[Bb]uild|^\.observed|^\.diagnosis)\..*`)
+// variablePart matches what differs between runs in a key's path: an index, or a module's name.
+var variablePart = regexp.MustCompile(`\[\d+\]|(\.[Bb]uild)\..*`)
+
+// occasionalKeys depend on what a watch happens to see, so only TestJSONKeys pins them. A signal has
+// a peer only if a reading coincides with an open connection. A busy host may get another cause,
+// and not every cause has evidence beside its summary.
+var occasionalKeys = []string{".observed.signals[].peer", ".diagnosis.causes[].evidence[]"}
 
 // hasKeys fails unless a command's JSON has every key that the release printed.
 func hasKeys(t *testing.T, fixture, document string) {
@@ -243,7 +247,7 @@ func hasKeys(t *testing.T, fixture, document string) {
 	}
 	got := keys([]byte(document))
 	for path := range keys(contents(filepath.Join("testdata", fixture))) {
-		if !got[path] {
+		if !got[path] && !slices.Contains(occasionalKeys, path) {
 			t.Errorf("%s: the key %s is gone", fixture, path)
 		}
 	}
