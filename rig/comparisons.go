@@ -1,6 +1,7 @@
 package rig
 
 import (
+	"slices"
 	"strings"
 
 	"raftrig/internal/option"
@@ -49,7 +50,9 @@ func (c *call) compare(x *option.Comparison) error {
 		return err
 	}
 	for _, v := range c.given {
-		if o := option.Lookup(v.Name); v.Value != "" && v.Name != "RAFTRIG_ROOT" && (o == nil || !o.Group.PerCall || o.Group == option.Fleet) {
+		o := option.Lookup(v.Name)
+		own := o == nil || o.Shared && slices.Contains(c.uses, v.Name)
+		if v.Value != "" && v.Name != "RAFTRIG_ROOT" && (own || !o.Group.PerCall || o.Group == option.Fleet) {
 			knobs = append(knobs, v.String())
 		}
 	}

@@ -79,7 +79,7 @@ func newLoggingRoot(t *testing.T) *root {
 	r.write("path/make", `#!/bin/sh
 case "$*" in *rig-describe* | *" products") PATH=${PATH#*:} exec make "$@" ;; esac
 `, 0o755) // it builds nothing
-	r.write("mine/Makefile", "PRODUCT := mine\nTHREADS ?= 3\nKEYS = 4\nSERVER_CMD = $(SERVER_BIN) -size=$(CACHE_SIZE) -own=$(CHECK_READS)$(DATA) $(NODE_FLAGS)\ninclude ../common.mk\n", 0o644)
+	r.write("mine/Makefile", "PRODUCT := mine\nTHREADS ?= 3\nKEYS = 4\nSERVER_CMD = $(SERVER_BIN) -size=$(CACHE_SIZE) -own=$(CHECK_READS)$(DATA)$(THRESHOLD) $(NODE_FLAGS)\ninclude ../common.mk\n", 0o644)
 	for name, text := range map[string]string{"script": "1s kill leader for 1s", "a.login": "a:secret-a", "b.login": "b:secret-b", "a.conf": "a: {data}", "b.conf": "b: {data}"} {
 		r.write(name, text+"\n", 0o644)
 	}

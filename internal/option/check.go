@@ -92,7 +92,7 @@ func Ambiguities(vars []Var) (warnings []string) {
 // Common reports whether the option means the same for every product. A product
 // that is not built in may use any other name for a purpose of its own.
 func (o *Option) Common() bool {
-	return o.Products == nil && o.Group != Aliases && o.Name != "CHECK_READS"
+	return o.Products == nil && o.Group != Aliases && !o.Shared && o.Name != "CHECK_READS"
 }
 
 // AppliesTo reports whether a command reads the option.

@@ -61,8 +61,8 @@ func openEnv(path string, uses ...string) (*envFile, error) {
 	note := func(key, value string) {
 		switch {
 		case key == "":
-		case Lookup(key) == nil:
-			if !slices.Contains(uses, key) && nearest(key) == "" {
+		case Reserved(key) == nil:
+			if !slices.Contains(uses, key) && misspelt(key) == "" {
 				f.unknown = append(f.unknown, key)
 			}
 		case !sharedName.MatchString(key) || ownSetting.MatchString(key+"="+value):
@@ -78,6 +78,14 @@ func openEnv(path string, uses ...string) (*envFile, error) {
 		note(p.Key, "")
 	}
 	return f, nil
+}
+
+// misspelt returns the option that an unknown key of the file resembles, or "".
+func misspelt(key string) string {
+	if name := nearest(key); Reserved(name) != nil {
+		return name
+	}
+	return ""
 }
 
 // foreign reports whether the file is taken to be another application's.
@@ -102,7 +110,7 @@ func (f *envFile) doubt() string {
 func (f *envFile) read(uses []string) (vars []Value, warnings []string, err error) {
 	foreign := f.foreign()
 	for _, p := range f.problems {
-		o := Lookup(p.Key)
+		o := Reserved(p.Key)
 		switch {
 		case o == nil && slices.Contains(uses, p.Key), !foreign && (o != nil || p.Key == ""):
 			return nil, nil, p.Err
@@ -111,14 +119,14 @@ func (f *envFile) read(uses []string) (vars []Value, warnings []string, err erro
 		}
 	}
 	for _, e := range f.entries {
-		o := Lookup(e.Key)
+		o := Reserved(e.Key)
 		switch {
 		case o != nil && o.Common() && !foreign:
 			if _, err := o.Parse(e.Value); err != nil {
 				return nil, nil, fmt.Errorf("%s:%d: %w", f.path, e.Line, err)
 			}
-		case o == nil && !foreign && nearest(e.Key) != "":
-			warnings = append(warnings, fmt.Sprintf("%s:%d: %s is not an option: did you mean %s?", f.path, e.Line, e.Key, nearest(e.Key)))
+		case o == nil && !foreign && misspelt(e.Key) != "":
+			warnings = append(warnings, fmt.Sprintf("%s:%d: %s is not an option: did you mean %s?", f.path, e.Line, e.Key, misspelt(e.Key)))
 		}
 		if !foreign || o == nil && slices.Contains(uses, e.Key) {
 			vars = append(vars, Value{Var: Var{e.Key, e.Value}, Origin: Origin{Source: EnvFile, Line: e.Line}})

@@ -67,6 +67,7 @@ func (s Set) Args(keys ...Key) (args []string) {
 
 func (s Set) argument(o *Option, flag string) []string {
 	switch k := Named(o.Name); {
+	case o.Shared && s.product.redefines(o):
 	case o.IsBoolean() && s.On(BoolKey{k}):
 		return strings.Fields("-" + flag)
 	case !o.IsBoolean() && s.Has(k):

@@ -56,6 +56,8 @@ var (
 		Help: "the side that is compared with A; it accepts the same values"})
 	PAIRS = Plans.number(Option{Name: "PAIRS", Default: "16", Flags: passed("pairs", "ab"),
 		Help: "number of pairs of runs, each with one run per side; at least 7; QUICK lowers the default to 12"})
+	THRESHOLD = Plans.text(Option{Name: "THRESHOLD", Shared: true, Flags: passed("threshold", "ab"), From: lineOnly(),
+		Help: "tolerated slowdown of B, such as 10%; the exit status is 4 only if a whole confidence interval lies beyond it"})
 	MS = Plans.number(Option{Name: "MS", Default: "500", Flags: passed("ms", "stall"),
 		Help: "time for which the leader is paused, in milliseconds"})
 	ROUNDS = Plans.number(Option{Name: "ROUNDS", Commands: on("faults"), Flags: passed("rounds", "inject", "power"),

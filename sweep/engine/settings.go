@@ -19,7 +19,7 @@ import (
 func (e *Engine) Settings(servers bool) []string {
 	values := map[string]string{}
 	set := func(name, value string) {
-		if o := option.Lookup(name); o != nil {
+		if o := option.Reserved(name); o != nil {
 			if canonical, err := o.Parse(value); err == nil {
 				value = canonical
 			}
@@ -34,7 +34,7 @@ func (e *Engine) Settings(servers bool) []string {
 	// fleet reads these only from .env; elsewhere they are options for creating a fleet.
 	stored := func(name string) bool { return option.In(name, option.TOPOLOGY, option.RTT) || name == "DELAY" }
 	for _, v := range e.stored.Written(option.Environment) {
-		if o := option.Lookup(v.Name); o != nil && !o.Group.Hidden && !stored(v.Name) && e.affects(v.Name, servers) {
+		if o := option.Reserved(v.Name); o != nil && !o.Group.Hidden && !stored(v.Name) && e.affects(v.Name, servers) {
 			set(v.Name, v.Value)
 		}
 	}
@@ -46,7 +46,7 @@ func (e *Engine) Settings(servers bool) []string {
 			}
 			continue
 		}
-		if option.Lookup(v.Name) == nil && !stored(v.Name) { // the user's own, which may be a secret
+		if option.Reserved(v.Name) == nil && !stored(v.Name) { // the user's own, which may be a secret
 			v.Value = fmt.Sprintf("sha256:%.4x", sha256.Sum256([]byte(v.Value)))
 		}
 		if e.affects(v.Name, servers) {
@@ -59,7 +59,7 @@ func (e *Engine) Settings(servers bool) []string {
 		}
 	}
 	for _, v := range option.ParseVars(e.Knobs) {
-		if o := option.Lookup(v.Name); o == nil || o.Group != option.Build || v.Name == option.SERVER_VERSION.String() {
+		if o := option.Reserved(v.Name); o == nil || o.Group != option.Build || v.Name == option.SERVER_VERSION.String() {
 			set(v.Name, v.Value)
 		}
 	}
@@ -74,7 +74,7 @@ func (e *Engine) Settings(servers bool) []string {
 
 // affects reports whether an option that is not a knob belongs to Settings.
 func (e *Engine) affects(name string, servers bool) bool {
-	o := option.Lookup(name)
+	o := option.Reserved(name)
 	switch {
 	case strings.HasPrefix(name, "SSH_") || strings.HasPrefix(name, "RAFTRIG_") || option.In(name, option.REMOTE_DIR, option.NETNS, option.NODE_RTT):
 		return false

@@ -40,6 +40,7 @@ func defineAB(f *flag.FlagSet) planner {
 	a := f.String("a", "", "a version of the library (v1.7.0, or `MODULE@VERSION`), a folder that holds it, a server program or configuration file, server flags ('-max-inflight 64'), a profile (stock or tuned), or empty for the current build")
 	b := f.String("b", "", "like -a")
 	f.IntVar(&t.Pairs, "pairs", fullPairs, "runs per side; a clear difference in speed ends the comparison halfway")
+	tolerated := f.String("threshold", "", "tolerated slowdown of B as a `percentage`, such as 10%")
 	q := defineQuick(f, "pairs", strconv.Itoa(quickPairs))
 	return func(c *command) (*study.Plan, error) {
 		product, err := c.subject()
@@ -51,16 +52,24 @@ func defineAB(f *flag.FlagSet) planner {
 		case t.Pairs < stats.MinPairs || t.Pairs > 1000:
 			return nil, study.Usagef("-pairs %d: use %d to 1000", t.Pairs, stats.MinPairs)
 		}
+		var optional []string // a plan without them has the settings of earlier releases
+		if *tolerated != "" {
+			if t.threshold, err = parseThreshold(*tolerated); err != nil {
+				return nil, study.Usagef("-threshold %q: %v", *tolerated, err)
+			}
+			optional = study.Settings(option.THRESHOLD, t.threshold)
+		}
 		q.apply(c)
 		q.shorten(c, product, time.Second, 4*time.Second)
 		t.quick = q.on
 		t.out, t.format, t.a, t.b = c.Stdout, c.format, *product, *product
 		t.a.Name, t.a.Variant, t.b.Name, t.b.Variant = "A", *a, "B", *b
 		return c.withFooter(&study.Plan{
-			Strategy: t, Subjects: []*study.Subject{&t.a, &t.b}, Cluster: study.PerRun, Settings: study.Settings(option.A, *a, option.B, *b, option.PAIRS, t.Pairs),
+			Strategy: t, Subjects: []*study.Subject{&t.a, &t.b}, Cluster: study.PerRun,
+			Settings: append(study.Settings(option.A, *a, option.B, *b, option.PAIRS, t.Pairs), optional...),
 			Log: &study.Journal{
 				Path:   filepath.Join(c.eng.Out, c.name+".journal"),
-				Legacy: strings.Join(append([]string{product.Product, fmt.Sprint(t.Pairs), *a, *b}, product.Knobs...), " | "),
+				Legacy: strings.Join(slices.Concat([]string{product.Product, fmt.Sprint(t.Pairs), *a, *b}, product.Knobs, optional), " | "),
 			},
 		}), nil
 	}
@@ -74,6 +83,8 @@ type abTest struct {
 	out    io.Writer
 	format string
 	quick  bool
+	// threshold is nil if any significant slowdown fails the comparison.
+	threshold *threshold
 
 	runs   []stats.Run
 	bFirst bool // in the current pair
@@ -101,9 +112,16 @@ func (t *abTest) Add(r study.Result) bool {
 		t.runs = t.runs[:n-1]
 	}
 	if t.runs, t.bFirst = append(t.runs, stats.Run{Row: r.Row, B: b}), b; len(t.runs)%2 == 0 {
-		t.done, t.bFirst = t.Done(t.runs), rand.IntN(2) == 1
+		t.done, t.bFirst = t.finished(), rand.IntN(2) == 1
 	}
 	return true
+}
+
+func (t *abTest) finished() bool {
+	if t.threshold != nil {
+		return t.threshold.done(t.Sequential, t.runs)
+	}
+	return t.Done(t.runs)
 }
 
 // Ahead assumes that the comparison does not end halfway.
@@ -133,6 +151,8 @@ type abResult struct {
 	Differences []stats.Difference  `json:"differences"`
 	Changed     []record.Difference `json:"changed"`
 	Slower      bool                `json:"slower"`
+	// Threshold, if there is one, decides the exit status instead of Slower.
+	Threshold *thresholdResult `json:"threshold,omitempty"`
 	// Figures has the Differences and the costs, with their values.
 	Figures  effect.Figures `json:"figures"`
 	Costlier bool           `json:"costlier"`
@@ -173,6 +193,9 @@ func (t *abTest) Report() (err error) {
 	}
 	r.Differences, r.Pairs, _ = stats.Compare(t.runs, t.Alpha())
 	r.Slower = slices.ContainsFunc(r.Differences, stats.Difference.Worse)
+	if t.threshold != nil {
+		r.Threshold = t.threshold.judge(r.Differences)
+	}
 	r.Figures = effect.Of(t.runs, t.Alpha())
 	r.Costlier = r.Figures.Costlier()
 	if r.Changed, err = compare.Alike([]string{r.A, r.B}, t.runs, nil); err != nil {
@@ -199,7 +222,7 @@ func (t *abTest) Report() (err error) {
 			err = errors.Join(err, cell.WriteTable(t.out, t.format, rows))
 			fmt.Fprintln(t.out)
 		}
-		for _, note := range slices.Concat(r.Figures.Conclusion(), r.Failures, r.Bounds) {
+		for _, note := range slices.Concat(r.Figures.Conclusion(), r.Threshold.conclusion(), r.Failures, r.Bounds) {
 			fmt.Fprintf(t.out, "%s.\n", note)
 		}
 		if r.Cold > 0 {
@@ -210,8 +233,12 @@ func (t *abTest) Report() (err error) {
 		}
 		r.Quick.Write(t.out, t.format)
 	}
-	if err == nil && r.Slower {
+	switch {
+	case err != nil:
+	case r.Threshold == nil && r.Slower:
 		return study.Negative("side B is slower")
+	case r.Threshold != nil && r.Threshold.Result == exceeded:
+		return study.Negative(fmt.Sprint("side B is slower by more than ", t.threshold))
 	}
 	return err
 }

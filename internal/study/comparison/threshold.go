@@ -1,0 +1,102 @@
+package comparison
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"strings"
+
+	"raftrig/internal/text/typed"
+	"raftrig/sweep/stats"
+)
+
+// threshold is the slowdown that ab tolerates, in percent: a fall of throughput, or a rise of latency.
+//
+// It is compared with the confidence intervals and not with the estimates, which exceed it half of
+// the time if the true slowdown equals it. That amounts to the signed-rank test with its null
+// hypothesis moved to the threshold, so the comparison's false-positive rate still holds.
+type threshold float64
+
+func parseThreshold(text string) (*threshold, error) {
+	share, err := typed.Share(text)
+	if err != nil || share == 1 { // 100% would pass a build that serves nothing
+		return nil, errors.New("expected a percentage below 100%, such as 10%")
+	}
+	return new(threshold(math.Round(share*1e8) / 1e6)), nil
+}
+
+func (t threshold) String() string { return fmt.Sprintf("%g%%", float64(t)) }
+
+// The results of a comparison with a threshold.
+const (
+	exceeded  = "exceeded"
+	within    = "within"
+	undecided = "undecided"
+)
+
+// thresholdResult has the result of all figures together, and the figures by their own results.
+type thresholdResult struct {
+	Percent   threshold `json:"percent"`
+	Result    string    `json:"result"`
+	Exceeded  []string  `json:"exceeded,omitempty"`
+	Within    []string  `json:"within,omitempty"`
+	Undecided []string  `json:"undecided,omitempty"`
+}
+
+func (t threshold) judge(differences []stats.Difference) *thresholdResult {
+	figures := map[string][]string{}
+	for _, m := range stats.Tested() {
+		result := undecided // if too few runs have the figure
+		for _, d := range differences {
+			if d.Figure == m.Name {
+				result = t.judgeFigure(d)
+			}
+		}
+		figures[result] = append(figures[result], m.Name)
+	}
+	r := &thresholdResult{t, within, figures[exceeded], figures[within], figures[undecided]}
+	if r.Exceeded != nil {
+		r.Result = exceeded
+	} else if r.Undecided != nil {
+		r.Result = undecided
+	}
+	return r
+}
+
+func (t threshold) judgeFigure(d stats.Difference) string {
+	least, most := d.From, d.To
+	if isThroughput := d.Figure == stats.Metrics[0].Name; isThroughput {
+		least, most = -d.To, -d.From
+	}
+	const rounding = 1e-9 // of the logarithms
+	switch limit := float64(t) + rounding; {
+	case least > limit:
+		return exceeded
+	case most <= limit:
+		return within
+	}
+	return undecided
+}
+
+// done replaces stats.Sequential.Done. Halfway, a significant difference is not enough to end the
+// comparison: the threshold must be decided.
+func (t threshold) done(plan stats.Sequential, runs []stats.Run) bool {
+	if hasInterim := plan.Alpha() < stats.Alpha; hasInterim && len(runs) == 2*((plan.Pairs+1)/2) {
+		differences, _, _ := stats.Compare(runs, plan.Alpha())
+		return t.judge(differences).Result != undecided
+	}
+	return len(runs) >= 2*plan.Pairs
+}
+
+// conclusion states the result with its rule. Without a threshold there is none.
+func (r *thresholdResult) conclusion() []string {
+	switch {
+	case r == nil:
+		return nil
+	case r.Result == exceeded:
+		return []string{fmt.Sprintf("B exceeds the threshold of %v: the whole confidence interval lies beyond it for %s", r.Percent, strings.Join(r.Exceeded, ", "))}
+	case r.Result == within:
+		return []string{fmt.Sprintf("B is within the threshold of %v: the confidence intervals of throughput, p50 and p99 exclude a larger slowdown", r.Percent)}
+	}
+	return []string{fmt.Sprintf("The threshold of %v is undecided: the confidence interval spans it or is missing for %s; use more PAIRS or a longer MEASURE", r.Percent, strings.Join(r.Undecided, ", "))}
+}

@@ -1,0 +1,77 @@
+package comparison
+
+import (
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"testing"
+
+	"raftrig/internal/study"
+	"raftrig/sweep/engine"
+	"raftrig/sweep/ladder"
+	"raftrig/sweep/stats"
+)
+
+// simulateThreshold makes a comparison in which each figure of B is worse by slowdown, with noise
+// of its own. The host drifts, the second run of a pair is slower, and one run in 50 has a stall.
+func simulateThreshold(seed uint64, slowdown float64) (result string, early bool) {
+	random, drift := rand.New(rand.NewPCG(seed, 1)), 0.0
+	test := &abTest{Sequential: stats.Sequential{Pairs: fullPairs}, threshold: new(threshold(10))}
+	for !test.done {
+		for position, side := range random.Perm(2) {
+			drift += 0.005 * random.NormFloat64()
+			speed, loss := drift-0.01*float64(position), float64(side)*slowdown
+			if random.IntN(50) == 0 {
+				speed -= 0.3 * random.Float64()
+			}
+			figure := func(ln float64) float64 { return 1000 * math.Exp(ln+0.02*random.NormFloat64()) }
+			row := ladder.Row{Started: fmt.Sprintf("%03d", len(test.runs)), Achieved: (1 - loss) * figure(speed), P50US: (1 + loss) * figure(-speed), P99US: (1 + loss) * figure(-speed)}
+			test.Add(study.Result{Result: engine.Result{Row: row}, Subject: []*study.Subject{&test.a, &test.b}[side]})
+		}
+	}
+	differences, pairs, _ := stats.Compare(test.runs, test.Alpha())
+	return test.threshold.judge(differences).Result, pairs < fullPairs
+}
+
+func TestThresholdErrorRates(t *testing.T) {
+	const comparisons = 2000
+	for slowdown, want := range map[float64]string{0: within, 0.1: undecided, 0.2: exceeded} {
+		count, stopped := map[string]int{}, 0
+		for seed := range uint64(comparisons) {
+			result, early := simulateThreshold(seed, slowdown)
+			if count[result]++; early && result == undecided {
+				t.Fatalf("slowdown %g, seed %d: stopped halfway without a decision", slowdown, seed)
+			} else if early {
+				stopped++
+			}
+		}
+		t.Logf("slowdown %g: %v, %d stopped halfway", slowdown, count, stopped)
+		if count[want] < (1-stats.Alpha)*comparisons || want != undecided && stopped < comparisons/2 {
+			t.Errorf("slowdown %g: want 95%% %s, and most decisions halfway", slowdown, want)
+		}
+	}
+}
+
+func TestThresholdRequiresEvidence(t *testing.T) {
+	for _, c := range []struct {
+		intervals [][2]float64 // of throughput, p50 and p99
+		want      string
+	}{
+		{[][2]float64{{-9, -1}, {1, 9}, {1, 10}}, within},
+		{[][2]float64{{20, 30}, {-30, -20}, {-30, -20}}, within},
+		{[][2]float64{{-1, 1}, {-1, 1}}, undecided},
+		{[][2]float64{{-1, 1}, {-1, 1}, {9, 90}}, undecided},
+		{[][2]float64{{-11, 1}, {-1, 1}, {-1, 1}}, undecided},
+		{[][2]float64{{-100, -100}}, exceeded},
+		{[][2]float64{{20, 30}, {-1, 20}, {11, 12}}, exceeded},
+		{nil, undecided},
+	} {
+		var differences []stats.Difference
+		for i, x := range c.intervals {
+			differences = append(differences, stats.Difference{Figure: stats.Metrics[i].Name, From: x[0], To: x[1]})
+		}
+		if got := threshold(10).judge(differences); got.Result != c.want {
+			t.Errorf("%v: %+v, want %s", c.intervals, got, c.want)
+		}
+	}
+}
