@@ -39,6 +39,7 @@ func sampleRun(t testing.TB) *Run {
 	return &Run{
 		Schema:  Schema,
 		Product: "hashiraft",
+		Name:    "before",
 		Started: time.Date(2026, 1, 1, 12, 0, 0, 250_000_000, time.UTC),
 		Knobs: Knobs{
 			Mode: "open", Threads: 100, Rate: 1000, RampTo: 1010, Burst: 10, Arrival: "uniform", MaxInflight: 1000,
