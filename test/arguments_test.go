@@ -90,7 +90,7 @@ case "$*" in *rig-describe* | *" products") PATH=${PATH#*:} exec make "$@" ;; es
 type calls map[string][]string
 
 var (
-	randomName = regexp.MustCompile(`(fresh|setup)-\w+`)
+	randomName = regexp.MustCompile(`(fresh|setup)-\w+|hmac:\w+:\w+`)
 	// clientVerb finds what tells the calls of fleet client and fleet start apart.
 	clientVerb = regexp.MustCompile(`^client\t.*-client\t([a-z-]+)\t-hosts|^start\t-product\t\w+-(driver)|^(?:sweep|deploy|netns)\t(\w+)`)
 )
