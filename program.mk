@@ -6,8 +6,17 @@
 #   FAULTS_RATE     the default RATE of a fault script, if it does not sustain the usual one
 #   NO_TRANSFER     1 if it cannot transfer its leadership
 
-rig-makefile-words := $(subst $() :,:,$(foreach f,$(filter-out %common.mk %words.mk %versions.mk $(RIG)/http.mk $(RIG)/program.mk,$(MAKEFILE_LIST)),$(file <$(f))))
+# The rules below depend on the text of the product's own Makefiles, because make cannot be asked
+# whether a target has a rule, and raftrig may not be built yet.
+rig-shared-makefiles := %common.mk %words.mk %versions.mk $(RIG)/http.mk $(RIG)/program.mk $(RIG)/mk/%.mk
+rig-own-makefiles := $(filter-out $(rig-shared-makefiles),$(MAKEFILE_LIST))
+rig-makefile-words := $(subst $() :,:,$(foreach f,$(rig-own-makefiles),$(file <$(f))))
 rig-builds-server := $(findstring $(rig-newline)server:,$(rig-makefile-words))
+
+# rig-unread,PATTERNS is rig-declared without the variables that the Makefile reads itself: it may
+# be older than our use of the name.
+rig-unread = $(foreach v,$(rig-declared),$(if $(call rig-reads,$(v)),,$(v)))
+rig-reads = $(findstring $$($(1)),$(rig-makefile-words))$(findstring $${$(1)},$(rig-makefile-words))
 
 # An older Makefile may use these names for something else. DURABILITIES then has other words, and
 # SERVER_PROGRAM is built or started by the Makefile itself.

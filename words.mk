@@ -28,13 +28,6 @@ one-of = $(if $(word 2,$(1)),,$(if $(filter $(2),$(1)),$(3)))
 # on,VARIABLE is not empty when a boolean variable is true.
 on = $(filter 1,$(call boolean,$(1)))
 
-# rig-largest,KEY,JSON is the largest number that a key has, alone or in a list, rounded down.
-rig-largest = $(or $(if $(2),$(shell printf %s $(call quote,$(2)) | grep -o '"$(1)": *[[0-9][0-9.,]*' | cut -d: -f2 | tr -d '[ ' | tr , '\n' | cut -d. -f1 | sort -n | tail -n 1)),0)
-# The fleet's longest round trip between nodes, emulated or as node-rtt measured it, and its
-# longest emulated sync, in microseconds. They are 0 if unknown.
-rig-rtt-us = $(if $(EMULATION),$(call rig-largest,rtt_us,$(EMULATION)),$(call rig-largest,p50_us,$(NODE_RTT)))
-rig-sync-us = $(if $(filter synced,$(DURABLE)),$(call rig-largest,sync_us,$(EMULATION)),0)
-
 # GIVEN are the variables of the command line, and OPTIONS_GIVEN the same as NAME=value.
 GIVEN = $(foreach v,$(.VARIABLES),$(if $(findstring command line,$(origin $(v))),$(v)))
 OPTIONS_GIVEN = $(foreach v,$(GIVEN),$(call quote,$(v)=$($(v))))

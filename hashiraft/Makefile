@@ -1,12 +1,14 @@
-# hashicorp/raft. The variables; ../gateway/gateway.mk has those that the products
-# behind the gateway share, ../common.mk the verbs.
+# hashicorp/raft: a server and a client in Go. ../gateway/gateway.mk builds and starts the server.
+# ../common.mk explains the variables and has the commands, such as up, client and stop.
 
 PRODUCT := hashiraft
 LIBRARY := github.com/hashicorp/raft
 LIBRARY_READS := linearizable verify-leader local
 PORT ?= 8400
 RAFT_PORT ?= 8401
-WINDOW_WRITES = $(if $(filter stock,$(rig-profile)),128)
+
+# With PROFILE=stock, a leader has two appends of 64 entries in flight.
+WINDOW_WRITES = $(if $(rig-stock),128)
 WINDOW_SETTINGS := MaxAppendEntries (-max-append, 64) or MaxRPCsInFlight (-max-rpcs-in-flight, 2)
 
 include ../gateway/gateway.mk

@@ -7,20 +7,9 @@ RAFT_PORT ?= 8901
 LIBRARY_READS := linearizable verify-leader lease local
 FOLLOWER_READS := verify-leader lease local
 
-stock = $(filter stock,$(rig-profile))
-distant = $(EMULATION)$(NODE_RTT)
-# A leader sends one append per millisecond. From a round trip of 2 ms, the tuned window holds
-# a round trip and two syncs of them.
-window = $(if $(stock),,$(if $(distant),$(shell \
-	rtt=$(rig-rtt-us); [ $$rtt -lt 2000 ] || echo $$((8 + (rtt + 2 * $(rig-sync-us)) / 1000)))))
-window-flags = $(foreach n,$(window),--set raft.grpc.server.leader.outstanding.appends.max=$(n))
-# Ratis takes no snapshots by default. 400,000 is its threshold once they are enabled.
-SERVER_FLAGS_OWN = $(window-flags) $(if $(stock),$(if $(SNAPSHOT_EVERY),,--snapshot-threshold 400000))
-WINDOW_WRITES = $(if $(stock),4096,16384)
-WINDOW_SETTINGS := raft.server.write.element-limit (--set)
-
-UNSUPPORTED = $(if $(and $(stock),$(distant)),$(if $(ELECTION_TIMEOUT)$(findstring timeout,$(SERVER_FLAGS)),,$(shell [ $(rig-rtt-us) -lt 150000 ] || \
-	echo 'the round trip exceeds raft.server.rpc.timeout.min, 150 ms; set ELECTION_TIMEOUT')))
+# rules/rules.go has the limits, and replaces {derived} with the flags that follow the profile and the round trip.
+rig-rules := ratis
+SERVER_FLAGS_OWN = {derived}
 
 # The leader sleeps between appends, and timer slack would lengthen every commit.
 java-flags := -Draftrig.exactTimers

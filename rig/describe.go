@@ -9,12 +9,13 @@ import (
 	"strings"
 
 	"raftrig/internal/catalog"
+	"raftrig/internal/derive"
 	"raftrig/internal/option"
 )
 
 // description is what a product's Makefile says for one configuration.
 type description struct {
-	// fields are lists of words, named as in the rig-describe recipe of common.mk.
+	// fields are lists of words, named as in mk/describe.mk.
 	fields map[string][]string
 	// settings are the options of all sources but the command line, as they were when make ran.
 	settings option.Set
@@ -64,6 +65,9 @@ func (p *Product) askMakefile(ctx context.Context) (*description, error) {
 			env = append(env, own.String())
 		}
 	}
+	if delays, known := derive.ReadDelays(stored.Add(option.CommandLine, vars...)); known {
+		args = append(args, "rig-delays="+delays.String())
+	}
 	out, err := output(ctx, command{argv: makeArgs(p.Folder, args...), dir: p.Root, env: env})
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
@@ -74,8 +78,20 @@ func (p *Product) askMakefile(ctx context.Context) (*description, error) {
 		d = &description{err: err}
 	}
 	d.settings = stored.Add(option.ProductMakefile, option.ParseVars(d.fields["value"])...)
+	options := d.settings.Add(option.CommandLine, vars...).From()
+	if err := p.applyRules(ctx, d, options); err != nil {
+		return nil, err
+	}
+	d.addWindowFlags(options)
 	p.cache.descriptions[key] = d
 	return d, nil
+}
+
+// addWindowFlags tells the client the replication window, unless SERVER_FLAGS may have changed it.
+func (d *description) addWindowFlags(options option.Set) {
+	if d.word("window-writes") != "" && !options.Has(option.SERVER_FLAGS) {
+		d.fields["window-flags"] = Flags(d.word, "window-writes", "window-writes", "window-settings", "window-settings")
+	}
 }
 
 // assignments are options as arguments of make.

@@ -41,6 +41,9 @@ func (o importOrder) layer(dir string) string {
 	if slices.Contains(strings.Split(dir, "/"), "cmd") {
 		return o.layerOf["cmd"]
 	}
+	if isRules, _ := path.Match("*/rules", dir); isRules {
+		return o.layerOf["*/rules"]
+	}
 	for at := dir; at != "." || dir == "."; at = path.Dir(at) {
 		if layer, ok := o.layerOf[at]; ok || dir == "." {
 			return layer
@@ -72,6 +75,7 @@ func TestImportOrder(t *testing.T) {
 		{"sweep/engine", "internal/study"}, {"sweep/report", "internal/study/survey"}, {"internal/text/typed", "record"}, {"sweep", "internal/cmd/sweepcmd"},
 		{"internal/results/effect", "sweep/zone"}, {"internal/results/predict", "sweep/zone"}, {"sweep/stats", "sweep/zone"},
 		{"internal/results/faultcost", "loadgen/report"}, {"internal/results/figures", "sweep/search"}, {"internal/results/rank", "internal/option"},
+		{"rig", "braft"}, {"braft/rules", "braft"},
 		{"fleet/internal/inject", "loadgen/host"}, {"loadgen", "internal/results/diagnosis"}, {"loadgen", "internal/results/diagnosis/limit"},
 	} {
 		if o.allows(pair[0], pair[1]) {
@@ -79,8 +83,8 @@ func TestImportOrder(t *testing.T) {
 		}
 	}
 	for folder := range o.layerOf {
-		if _, err := os.Stat(folder); err != nil {
-			t.Errorf("the table lists %v", err)
+		if found, _ := filepath.Glob(folder); found == nil {
+			t.Errorf("the table lists %s, which does not exist", folder)
 		}
 	}
 	imports := 0

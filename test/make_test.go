@@ -39,7 +39,7 @@ func newRoot(t *testing.T, inventory string) *root {
 	}
 	r := &root{t: t, dir: t.TempDir()}
 	t.Cleanup(keep.Files(t))
-	for _, pattern := range []string{"Makefile", "*.mk", "scripts/*.sh", "docs/results.md", "*/Makefile", "*/*.mk", "gateway/java/*.mk"} {
+	for _, pattern := range []string{"Makefile", "*.mk", "scripts/*.sh", "aeron/*.sh", "docs/results.md", "*/Makefile", "*/*.mk", "gateway/java/*.mk"} {
 		files, err := filepath.Glob(pattern)
 		if err != nil || len(files) == 0 {
 			t.Fatal(pattern, err)

@@ -23,7 +23,7 @@ SERVER_CMD = $(JVM) -jar $(SERVER_JAR) --id {id} --addr {addr} --port $(call quo
 	$(call long-flag,profile,rig-profile) $(call long-flag,snapshot-threshold,SNAPSHOT_EVERY) \
 	$(if $(call on,UNTIMED),$(if $(call rig-has-flag,log-level),,--log-level info)) $(SERVER_FLAGS_OWN) $(call split,$(SERVER_FLAGS))
 
-java-lacks = $(if $(shell command -v $(call quote,$(1)) 2>/dev/null),,$(1) is not on the PATH: install Debian's $(2))
+java-lacks = $(call rig-need-command,$(1),Debian's $(2))
 MISSING = $(or $(call java-lacks,$(JAVA),openjdk-17-jdk-headless),$(call java-lacks,javac,openjdk-17-jdk-headless),$(call java-lacks,mvn,maven))
 
 include $(java-dir)/../../common.mk
@@ -38,14 +38,13 @@ java-package = $(call MVN,$(call quote,$(1))) $(if $(2),$(call quote,-Dlibrary.v
 java-quick := -XX:TieredStopAtLevel=1 -XX:+UseSerialGC
 export MAVEN_OPTS ?= $(java-quick) -Djansi.noreset=true
 
-# Maven takes seconds to find that there is nothing to do, so make decides, and find again after
-# waiting for another build. The jar is moved into place, because a JVM that runs from it must not see it change.
+# Make checks the sources, because Maven takes seconds to find that there is nothing to do.
 server: $(java-jar) $(java-launcher)
 $(java-launcher): $(java-dir)/jvm.sh
-	@$(call rig-ours,$@) && mkdir -p $(BIN) && cp $< $@.$$$$ && chmod +x $@.$$$$ && mv $@.$$$$ $@
+	@$(rig-install-script)
 $(java-jar): server/pom.xml $(java-dir)/pom.xml $(java-shared) $(shell find server/src/main -type f) | lacking
-	@$(call rig-lock,$(BIN)/$(PRODUCT)-build$(rig-suffix)) && if [ -n "$$(find $^ -newer $@ 2>&1)" ]; then $(call rig-ours,$@) && $(BUILDING) && \
-	$(call java-package,build$(rig-suffix),$(rig-version)) && mv $(BIN)/$(PRODUCT)-build$(rig-suffix)/server.jar $@; fi
+	@$(rig-build-server) jar $@ $(BIN)/$(PRODUCT)-build$(rig-suffix)/server.jar $^ \
+	  -- $(call java-package,build$(rig-suffix),$(rig-version))
 
 # variant builds the server with another version of the library, and prints the variable that selects it.
 # Classes from an earlier build would have that version's constants.

@@ -40,7 +40,7 @@ func checkout(t *testing.T) rig.Workspace {
 		t.Skip("make is not on the PATH")
 	}
 	dir := t.TempDir()
-	err := os.CopyFS(dir, os.DirFS("testdata"))
+	err := errors.Join(os.CopyFS(dir, os.DirFS("testdata")), os.CopyFS(filepath.Join(dir, "mk"), os.DirFS(filepath.Join(repository, "mk"))))
 	for _, name := range []string{"Makefile", "common.mk", "program.mk", "versions.mk", "words.mk"} {
 		text, unread := os.ReadFile(filepath.Join(repository, name))
 		err = errors.Join(err, unread, os.WriteFile(filepath.Join(dir, name), text, 0o644))

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"raftrig/internal/derive"
 	"raftrig/internal/option"
 	"raftrig/internal/system/elfstrip"
 	"raftrig/internal/system/parent"
@@ -47,6 +48,10 @@ func (s *session) fromMake(args []string) error {
 	switch command {
 	case "program-id":
 		return s.programID(f.Arg(1))
+	case "delays":
+		delays, _ := derive.ReadDelays(option.Set{}.With(f.Args()[1:]...))
+		s.printf("%s\n", delays)
+		return nil
 	case "link":
 		return s.Link()
 	}

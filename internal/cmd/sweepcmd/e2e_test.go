@@ -43,6 +43,9 @@ func startCluster(t *testing.T) *cluster {
 		}
 		c.write(name, string(data))
 	}
+	if err := os.CopyFS(filepath.Join(c.root, "mk"), os.DirFS("../../../mk")); err != nil {
+		t.Fatal(err)
+	}
 	// The programs are built once, not by make.
 	c.write("Makefile", "%: ;\n")
 	net := fmt.Sprintf("127.%d.%d", 100+rand.IntN(100), rand.IntN(256))

@@ -1,0 +1,26 @@
+# How a product's Makefile builds and calls raftrig's own programs. common.mk includes this.
+
+# Only an installation has the file VERSION. Make may be the first to run in a new root, which
+# then has no links to the installed programs yet.
+ifneq ($(wildcard $(RIG)/VERSION),)
+$(if $(realpath $(RAFTRIG)),,$(shell $(RIG)/bin/raftrig make -root $(ROOT) link))
+endif
+# INSTALLED is the installation whose prebuilt programs BIN links to, if any.
+INSTALLED := $(patsubst %/VERSION,%,$(realpath $(dir $(realpath $(RAFTRIG)))../VERSION))
+
+# go-programs,TARGETS has the root's Makefile build those that are not prebuilt: raftrig's own
+# programs, and what is in this folder's client/ and server/. Only go knows what is up to date.
+go-programs = $(if $(rig-unbuilt),$(rig-root-make) $(rig-unbuilt),:)
+rig-unbuilt = $(filter-out $(patsubst $(INSTALLED)/%,%,$(rig-prebuilt)),$(1))
+rig-prebuilt = $(if $(INSTALLED),$(wildcard $(addprefix $(INSTALLED)/,$(1))))
+rig-root-make = $(MAKE) --no-print-directory -s -C $(RIG) FROM=$(CURDIR) INTO=$(ROOT)/ \
+	FLEET_ARCH=$(call quote,$(FLEET_ARCH))
+
+TO_RAFTRIG = $(RAFTRIG) make -root $(ROOT) -folder $(CURDIR)
+
+# rig-step,COMMAND[,OPTIONS] is a recipe. No shell stays between make and raftrig: a signal to
+# make has to reach it, so that it stops what it has started.
+rig-step = exec $(TO_RAFTRIG) -goals $(call quote,$(MAKECMDGOALS)) $(1) $(OPTIONS_GIVEN) $(2)
+
+# rig-ask,ARGUMENTS is what raftrig prints. In a fresh clone it builds raftrig first.
+rig-ask = $(shell [ -x $(RAFTRIG) ] || MAKEFLAGS= $(call go-programs,bin/raftrig) >&2; $(TO_RAFTRIG) $(1))

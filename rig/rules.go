@@ -1,0 +1,68 @@
+package rig
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	aeron "raftrig/aeron/rules"
+	braft "raftrig/braft/rules"
+	"raftrig/internal/derive"
+	"raftrig/internal/option"
+	openraft "raftrig/openraft/rules"
+	ratis "raftrig/ratis/rules"
+	"raftrig/record"
+)
+
+// productRules are what a Makefile can name in rig-rules. They do not follow PRODUCT, so that a
+// renamed copy of a Makefile keeps them, and an older copy keeps its own.
+var productRules = map[string]derive.Rules{
+	"aeron":    aeron.Derive,
+	"braft":    braft.Derive,
+	"openraft": openraft.Derive,
+	"ratis":    ratis.Derive,
+}
+
+// applyRules completes a description with the settings that the product derives in Go.
+func (p *Product) applyRules(ctx context.Context, d *description, options option.Set) error {
+	name := d.word("rules")
+	if name == "" {
+		return nil
+	}
+	rules := productRules[name]
+	if rules == nil {
+		return usagef("%s/Makefile: rig-rules names %s, which this raftrig lacks: list it in rig/rules.go, and run make bin/raftrig", p.Folder, name)
+	}
+	cluster := derive.NewCluster(options)
+	// The rules must agree with the flags that the Makefile has chosen.
+	cluster.Stock, cluster.Version = d.word("profile") == record.Stock, d.word("version")
+	if options.Given(option.SERVER_BIN) {
+		cluster.Accepts = func(flag string) bool {
+			help, err := output(ctx, command{argv: []string{options.Text(option.SERVER_BIN), "--help"}, dir: p.Folder})
+			return err != nil || strings.Contains(help, flag) // a start reports a server that does not run
+		}
+	}
+	settings := rules(cluster)
+	d.insertDerived("server", settings.ServerFlags)
+	d.insertDerived("beside-cmd", settings.BesideFlags)
+	for variable, value := range settings.Variables() {
+		d.setDefault(options.Get(option.Named(variable)), value)
+	}
+	return ctx.Err()
+}
+
+func (d *description) insertDerived(field string, flags []string) {
+	if i := slices.Index(d.fields[field], derive.Placeholder); i >= 0 {
+		d.fields[field] = slices.Replace(d.fields[field], i, i+1, flags...)
+	}
+}
+
+// setDefault sets a variable's field, such as shm-mib for SHM_MIB, unless the Makefile or the user
+// has. Like an assignment in the Makefile, it overrides the environment.
+func (d *description) setDefault(variable option.Value, value string) {
+	field := strings.ToLower(strings.ReplaceAll(variable.Name, "_", "-"))
+	unset := variable.Origin.Source == option.Unset && d.word(field) == ""
+	if value != "" && (unset || variable.Origin.Source == option.Environment) {
+		d.fields[field] = []string{value}
+	}
+}
