@@ -35,9 +35,9 @@ OPTIONS_GIVEN = $(foreach v,$(GIVEN),$(call quote,$(v)=$($(v))))
 # A relative SERVER_CONFIG counts from where the user is, also with make -C.
 export RAFTRIG_WORKDIR := $(or $(value RAFTRIG_WORKDIR),$(value PWD))
 
-# With FORMAT=json, the standard output is for results. Before version 4.4, make -C names the
+# With FORMAT=json or csv, the standard output is for results. Before version 4.4, make -C names the
 # directory there whatever a Makefile sets, so it also requires -s on the command line.
-rig-json = $(and $(findstring command line,$(origin FORMAT)),$(filter json JSON,$(FORMAT)))
+rig-json = $(and $(findstring command line,$(origin FORMAT)),$(filter json JSON csv CSV,$(FORMAT)))
 ifneq ($(rig-json),)
 MAKEFLAGS += --silent --no-print-directory
 endif
