@@ -23,6 +23,8 @@
 //
 //	PAIRS = Plans.number(Option{Name: "PAIRS", Default: "16", Flags: passed("pairs", "ab"), Help: "..."})
 //
+// Mark it Shared if users' Makefiles or .env files may already have a variable of that name.
+//
 // A server option is a row in this package or in the product's builtin.mk. It enters a run's identity
 // through the settings that the server reports.
 //
