@@ -194,7 +194,7 @@ func (t *abTest) Report() (err error) {
 	r.Differences, r.Pairs, _ = stats.Compare(t.runs, t.Alpha())
 	r.Slower = slices.ContainsFunc(r.Differences, stats.Difference.Worse)
 	if t.threshold != nil {
-		r.Threshold = t.threshold.judge(r.Differences)
+		r.Threshold = t.threshold.judge(r.Differences, t.runs...)
 	}
 	r.Figures = effect.Of(t.runs, t.Alpha())
 	r.Costlier = r.Figures.Costlier()

@@ -4,9 +4,13 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 
+	"raftrig/internal/results"
+	"raftrig/internal/results/swept"
 	"raftrig/internal/text/typed"
+	"raftrig/sweep/ladder"
 	"raftrig/sweep/stats"
 )
 
@@ -43,7 +47,7 @@ type thresholdResult struct {
 	Undecided []string  `json:"undecided,omitempty"`
 }
 
-func (t threshold) judge(differences []stats.Difference) *thresholdResult {
+func (t threshold) judge(differences []stats.Difference, runs ...stats.Run) *thresholdResult {
 	figures := map[string][]string{}
 	for _, m := range stats.Tested() {
 		result := undecided // if too few runs have the figure
@@ -51,6 +55,9 @@ func (t threshold) judge(differences []stats.Difference) *thresholdResult {
 			if d.Figure == m.Name {
 				result = t.judgeFigure(d)
 			}
+		}
+		if result == within && understated(m, runs) {
+			result = undecided
 		}
 		figures[result] = append(figures[result], m.Name)
 	}
@@ -61,6 +68,15 @@ func (t threshold) judge(differences []stats.Difference) *thresholdResult {
 		r.Result = undecided
 	}
 	return r
+}
+
+// understated reports whether B's true latency may be any higher than a run has measured.
+func understated(m stats.Metric, runs []stats.Run) bool {
+	rank := m.Of(ladder.Row{P50US: 50, P99US: 99}) // 0 for the throughput
+	return rank > 0 && slices.ContainsFunc(runs, func(r stats.Run) bool {
+		bound := swept.Latency(rank, r.Row).Bound
+		return r.B && bound != results.Exact && bound != results.AtMost
+	})
 }
 
 func (t threshold) judgeFigure(d stats.Difference) string {
@@ -83,7 +99,7 @@ func (t threshold) judgeFigure(d stats.Difference) string {
 func (t threshold) done(plan stats.Sequential, runs []stats.Run) bool {
 	if hasInterim := plan.Alpha() < stats.Alpha; hasInterim && len(runs) == 2*((plan.Pairs+1)/2) {
 		differences, _, _ := stats.Compare(runs, plan.Alpha())
-		return t.judge(differences).Result != undecided
+		return t.judge(differences, runs...).Result != undecided
 	}
 	return len(runs) >= 2*plan.Pairs
 }
@@ -98,5 +114,5 @@ func (r *thresholdResult) conclusion() []string {
 	case r.Result == within:
 		return []string{fmt.Sprintf("B is within the threshold of %v: the confidence intervals of throughput, p50 and p99 exclude a larger slowdown", r.Percent)}
 	}
-	return []string{fmt.Sprintf("The threshold of %v is undecided: the confidence interval spans it or is missing for %s; use more PAIRS or a longer MEASURE", r.Percent, strings.Join(r.Undecided, ", "))}
+	return []string{fmt.Sprintf("The threshold of %v is undecided: the confidence interval spans it, or the figure is missing or only a lower bound, for %s; use more PAIRS or a longer MEASURE", r.Percent, strings.Join(r.Undecided, ", "))}
 }

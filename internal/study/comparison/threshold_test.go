@@ -75,3 +75,18 @@ func TestThresholdRequiresEvidence(t *testing.T) {
 		}
 	}
 }
+
+// Two overloaded sides have similar lower bounds, however much slower B is.
+func TestALowerBoundIsNotWithinTheThreshold(t *testing.T) {
+	var equal []stats.Difference
+	for _, m := range stats.Tested() {
+		equal = append(equal, stats.Difference{Figure: m.Name})
+	}
+	for bounds, want := range map[string]string{"": within, "p99 at most": within, "p99 at least": undecided} {
+		b := stats.Run{B: true}
+		b.P50US, b.P99US, b.Bounds = 1000, 5000, bounds
+		if got := threshold(10).judge(equal, b); got.Result != want {
+			t.Errorf("%q: %+v", bounds, got)
+		}
+	}
+}
