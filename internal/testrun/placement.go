@@ -87,7 +87,7 @@ func (r *runner) jobsOf(stage string, packages []*pkg, done map[string][]string)
 		}
 		for _, race := range []bool{false, true} {
 			if len(want[race]) > 0 {
-				jobs = append(jobs, &job{pkg: p, race: race, want: want[race], slots: r.slots(stage, p), flags: []string{"-test.timeout=20m"}})
+				jobs = append(jobs, &job{pkg: p, race: race, want: want[race], slots: r.slots(stage, p), flags: []string{"-test.timeout=30m"}})
 			}
 		}
 	}

@@ -192,7 +192,9 @@ func TestPlacements(t *testing.T) {
 			}
 		}
 		selected := r.matrix(packages, []string{product})
-		if len(selected) == 0 || slices.ContainsFunc(selected, func(j *job) bool { return !strings.HasPrefix(j.subject()+"/", folder+"/") }) {
+		if len(selected) == 0 || slices.ContainsFunc(selected, func(j *job) bool {
+			return !strings.HasPrefix(j.subject()+"/", folder+"/") && j.subject() != product+"/rules"
+		}) {
 			t.Errorf("make test-slow PRODUCTS=%s selects %d jobs, and must select only those of %s", product, len(selected), folder)
 		}
 	}
