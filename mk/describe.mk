@@ -3,7 +3,12 @@
 
 .PHONY: rig-describe
 rig-describe:
-	@printf '\0'; $(rig-fields)
+	@$(if $(rig-older-caller),$(rig-describe-derived),printf '\0'; $(rig-fields))
+
+# A program of release 1ecc5123 or older cannot derive settings, so the current raftrig does it.
+rig-older-caller = $(if $(rig-derives),,$(and $(RAFTRIG_NAMES),$(rig-rules)$(WINDOW_WRITES)))
+rig-describe-derived = MAKEFLAGS= $(call go-programs,bin/raftrig) >&2 && \
+	RAFTRIG_GOALS=none $(TO_RAFTRIG) rig-derived $(OPTIONS_GIVEN)
 
 # rig-field,NAME,WORDS prints the words as the shell splits them, and rig-line,NAME,TEXT one word.
 rig-field = $(if $(strip $(2)),printf '$(1)\0%s\0' $(2);)

@@ -5,23 +5,11 @@ import (
 	"slices"
 	"strings"
 
-	aeron "raftrig/aeron/rules"
-	braft "raftrig/braft/rules"
 	"raftrig/internal/derive"
+	"raftrig/internal/derive/linked"
 	"raftrig/internal/option"
-	openraft "raftrig/openraft/rules"
-	ratis "raftrig/ratis/rules"
 	"raftrig/record"
 )
-
-// productRules are what a Makefile can name in rig-rules. They do not follow PRODUCT, so that a
-// renamed copy of a Makefile keeps them, and an older copy keeps its own.
-var productRules = map[string]derive.Rules{
-	"aeron":    aeron.Derive,
-	"braft":    braft.Derive,
-	"openraft": openraft.Derive,
-	"ratis":    ratis.Derive,
-}
 
 // applyRules completes a description with the settings that the product derives in Go.
 func (p *Product) applyRules(ctx context.Context, d *description, options option.Set) error {
@@ -29,9 +17,9 @@ func (p *Product) applyRules(ctx context.Context, d *description, options option
 	if name == "" {
 		return nil
 	}
-	rules := productRules[name]
+	rules := linked.Rules[name]
 	if rules == nil {
-		return usagef("%s/Makefile: rig-rules names %s, which this raftrig lacks: list it in rig/rules.go, and run make bin/raftrig", p.Folder, name)
+		return usagef("%s/Makefile: rig-rules names %s, which this raftrig lacks: list it in internal/derive/linked, and run make bin/raftrig", p.Folder, name)
 	}
 	cluster := derive.NewCluster(options)
 	// The rules must agree with the flags that the Makefile has chosen.

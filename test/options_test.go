@@ -291,3 +291,15 @@ func TestHelp(t *testing.T) {
 	r.raftrig(0, `^raftrig \S+ go\S+ linux/`, "version")
 	r.raftrig(0, `^sweep \[zone\] \[a.csv\]$`, "sweep", "zone", "a.csv")
 }
+
+// A program of an older release asks the Makefile without rig-derives, and knows no {derived}.
+func TestOlderCallerGetsDerivedSettings(t *testing.T) {
+	t.Parallel()
+	r := newDryRoot(t, "")
+	for product, want := range map[string]string{"openraft": "server --shared server {shared} ", "hashiraft": "window-flags -window-writes window-flags 128 "} {
+		out := r.make(true, "", "-s", "-C", product, "rig-describe", "RAFTRIG_NAMES=PORT", "PROFILE=stock")
+		if out = strings.ReplaceAll(out, "\x00", " "); !strings.Contains(out, want) || strings.Contains(out, "{derived}") {
+			t.Errorf("%s: %s", product, out)
+		}
+	}
+}

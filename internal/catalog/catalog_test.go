@@ -186,6 +186,7 @@ var aboutProducts = []string{
 	"internal/detect/planted",      // the sources of published bugs
 	"internal/detect/blind",        // the products of the blind trial
 	"internal/testutil/advicetest", // the tools in docs/procedures.md
+	"internal/derive/linked",       // the imports of the rules that Makefiles declare
 }
 
 // Shared code may mention one product, as an example or a default, but it lists none.

@@ -5,7 +5,7 @@
 //
 //  1. Write a function of type [Rules] in the package PRODUCT/rules. It is linked into raftrig, so
 //     it must not import the product's client.
-//  2. List it in rig/rules.go.
+//  2. List it in internal/derive/linked.
 //  3. Set "rig-rules := PRODUCT" in the Makefile, and put the word {derived} where the flags belong.
 package derive
 
