@@ -83,6 +83,7 @@ func (h *hosts) read() {
 	stolenS := h.stolenS()
 	if h.out.add(signals.Stolen, 0, stolenS); h.servers != nil {
 		h.servers.read(&h.out, stolenS)
+		h.sockets.udp.read(&h.out)
 		h.cluster.limitCores(h.out)
 	}
 }

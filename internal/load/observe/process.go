@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -48,6 +49,11 @@ type thread struct {
 	counter
 	markS  float64 // the count when server.waited last read it
 	active bool    // it ran between the last two readings; a stall's look skips the others
+
+	ranS  float64       // its time on a core, as of ranAt
+	ranAt time.Duration // by clock
+	busy  bool
+	name  string // read when it is first busy
 }
 
 // usage is that of a process since its previous reading, or of a node in total.
@@ -98,6 +104,7 @@ func (p *process) queued(count float64, buf []byte) (s float64) {
 	}
 	for id, t := range p.threads {
 		text := t.read(buf)
+		t.noteRunTime(column(text, 0)/1e9, clock())
 		grown := advance(&t.last, column(text, 1)/1e9)
 		if !t.active {
 			t.markS = t.last

@@ -90,8 +90,9 @@ func ReadEdge(product string) Edge {
 	missing := conns.find(processes)
 	nodes.adopt(processes)
 	nodes.read(&out, 0)
+	conns.udp.read(&out)
 	out = slices.DeleteFunc(out, func(s signals.Sample) bool { // only a sampler measures these
-		return s.Name == signals.Paused || s.Name == signals.PauseLongest || s.Name == signals.Stolen
+		return s.Name == signals.Paused || s.Name == signals.PauseLongest || s.Name == signals.Stolen || s.Name == signals.BusyThreads
 	})
 	slices.SortFunc(conns.all, func(a, b socket) int { return cmp.Compare(b.SentBytes, a.SentBytes) })
 	return Edge{host.Read(product), reading{out, conns.all[:min(len(conns.all), maxEdgeSockets)], missing}}

@@ -101,6 +101,7 @@ func (s *servers) read(out *batch, stolenS float64) {
 		out.add(signals.StartTime, id, startS)
 		if threads > 0 {
 			out.add(signals.RunQueueTime, id, n.queuedS)
+			addBusyThreads(out, id, n.processes)
 		}
 		if threads > 0 && s.timesStalls {
 			out.add(signals.StallWait, id, n.stallWaitS)

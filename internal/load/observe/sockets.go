@@ -30,6 +30,7 @@ type sockets struct {
 	all     []socket
 	tables  map[string]*tcpinfo.Table // by network namespace
 	folders []descriptors
+	udp     datagrams
 	turn    int
 	lost    bool // a connection between nodes has closed since find
 }
@@ -68,6 +69,7 @@ func (s *sockets) find(processes []host.Process) (missing []string) {
 		}
 		s.folders = append(s.folders, descriptors{path: "/proc/" + strconv.Itoa(p.PID) + "/fd"})
 	}
+	s.udp.find(processes, owners)
 	for _, table := range s.tables {
 		if err := table.List(func(c tcpinfo.Conn) {
 			if node, ok := owners[c.Inode]; ok {

@@ -161,7 +161,10 @@ const (
 // Process, per node.
 const (
 	CPUTime           = "cpu_s_total"
-	Cores             = "cores" // that the process may use, by affinity, quota and runtime
+	Cores             = "cores"                   // that the process may use, by affinity, quota and runtime
+	BusyThreads       = "busy_threads"            // that ran for 90% of the time since the previous reading
+	BusyThread        = "busy_thread"             // 1 in each reading in which the thread that Of names is among them
+	DroppedDatagrams  = "dropped_datagrams_total" // by its UDP sockets, if it has any
 	RunQueueTime      = "run_queue_s_total"
 	Throttled         = "throttled_s_total"
 	Paused            = "paused_s_total"   // stopped, frozen, or in a stop-the-world collection
