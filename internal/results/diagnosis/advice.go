@@ -40,6 +40,8 @@ const (
 	adviceStarved       = "starved"
 	adviceSteal         = "cpu-steal"
 	adviceSharedHost    = "shared-host"
+	adviceOneThread     = "one-thread"
+	adviceDatagrams     = "datagrams"
 )
 
 // remedy is the advice for any product. A product's own follows always, and replaces otherwise.
@@ -105,6 +107,8 @@ var remedies = map[string]remedy{
 	adviceStarved:       {always: inspect("on its host, check nr_throttled in the cgroup's cpu.stat, which shows a CPU quota or container limit, and then the host's load and CPU steal")},
 	adviceSteal:         {always: change("use a host with dedicated cores", "", "its price")},
 	adviceSharedHost:    {always: change("use a host with more cores, or one for each server", "", "their price")},
+	adviceOneThread:     {otherwise: change("send requests in larger batches, or use faster cores; more cores do not help one thread", "BURST", "requests wait for their batch, or the cores' price")},
+	adviceDatagrams:     {otherwise: change("raise net.core.rmem_max and the server's receive buffer; if drops remain, its receiving thread is saturated", "", "memory per socket")},
 	adviceQuota:         {always: change("raise the CPU quota, which is cpu.max or the container's CPU limit", "", "less CPU for the host's other processes")},
 	adviceNeighbors:     {always: change("move the host's other processes elsewhere, or give the servers dedicated cores", "", "more hosts or cores")},
 	adviceSocketBuffers: {always: change("raise {buffers}, and any socket buffer size that the server sets", "", "memory per connection")},

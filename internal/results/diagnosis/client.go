@@ -22,7 +22,7 @@ func loadGenerator(v *view) []finding {
 	switch {
 	case v.clientBusy != "" && !bystander && (v.pressed() || v.lag > v.mean/2 || v.rate < 0.95*v.offered):
 		return []finding{found(LoadGenerator, direct*v.queue(), nil, "the client is saturated: %s", v.clientBusy).fix("%s", v.clientAdvice)}
-	case v.clientStalled():
+	case v.clientStalled() && !v.incidental(v.away):
 		return []finding{found(LoadGenerator, max(min(v.lag, v.longestAway), v.away/v.window*v.longestAway/2)+tailWeight*v.longestAway, nil, "the client itself stalled for %s", duration(v.away)).
 			because("its longest stall took %s, and the slowest request %s", duration(v.longestAway), duration(v.worst)).fix(spareCore)}
 	case v.slow() && v.lag > v.mean/2 && v.silence < stall && !crowded:

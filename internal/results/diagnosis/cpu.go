@@ -1,6 +1,9 @@
 package diagnosis
 
 import (
+	"slices"
+	"strings"
+
 	"raftrig/internal/results"
 	"raftrig/internal/results/signals"
 )
@@ -20,6 +23,9 @@ func (v *view) starved(node int) bool {
 func (v *view) shortOfCPU(node int) bool { return v.throttled(node) || v.starved(node) }
 
 func (v *view) outOfCores(node int) bool {
+	if v.polls() && v.of(signals.RunQueueTime, node).rate() < 0.1 { // each spinning thread has its core
+		return false
+	}
 	return ratio(v.cpu(node), v.of(signals.Cores, node).median()) >= saturated
 }
 
@@ -49,4 +55,32 @@ func serverCPU(v *view) []finding {
 		return []finding{f.because("node %d uses %.2f of its %.3g cores", n, v.cpu(n), v.of(signals.Cores, n).median())}
 	}
 	return nil
+}
+
+// busyThreads names a node's threads that were busy in most readings.
+func (v *view) busyThreads(node int) []string {
+	readings := len(v.of(signals.BusyThreads, node).at)
+	return results.Map(results.Where(v.parts[signals.BusyThread], func(p part) bool {
+		return p.node == node && 2*len(p.within(v.focus).at) >= readings
+	}), func(p part) string { return p.of })
+}
+
+// saturatedThread explains a queue at a leader with cores to spare. CPU time cannot tell work from
+// spinning, so it is a fallback, and suspects first the threads that sleep on the followers.
+func saturatedThread(v *view) []finding {
+	count := v.of(signals.BusyThreads, v.leader).median()
+	if !v.slow() || count == 0 {
+		return nil
+	}
+	names := v.busyThreads(v.leader)
+	if own := results.Where(names, func(name string) bool {
+		return !slices.ContainsFunc(v.followers(), func(n int) bool { return slices.Contains(v.busyThreads(n), name) })
+	}); len(own) > 0 {
+		names = own
+	}
+	f := found(ServerCPU, circumstantial*v.queue(), []int{v.leader}, "probably one saturated thread on the leader")
+	if f.topic = adviceOneThread; len(names) > 0 {
+		f.Summary += ": " + strings.Join(names, " or ")
+	}
+	return []finding{f.because("node %d uses %.2f of its %.3g cores; threads that never sleep: %.0f", v.leader, v.cpu(v.leader), v.of(signals.Cores, v.leader).median(), count)}
 }

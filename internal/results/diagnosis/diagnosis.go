@@ -101,7 +101,7 @@ var rules = []rule{
 }
 
 // fallbacks rest on elimination. Each is tried only while nothing explains the clients' symptom.
-var fallbacks = []rule{largeWrites, longerPath, busyDevice, busyHost, inferredWindow, concurrency, unexplained}
+var fallbacks = []rule{largeWrites, longerPath, busyDevice, droppedDatagrams, busyHost, inferredWindow, saturatedThread, concurrency, unexplained}
 
 func (v *view) diagnose() *record.Diagnosis {
 	d := &record.Diagnosis{

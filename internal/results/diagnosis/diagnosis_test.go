@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"reflect"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -202,7 +203,7 @@ var scenarios = append([]scenario{
 		f.Started, f.Cluster.Foreign = time.Unix(110, 0), false
 	}},
 	{"settled probes", "round-trip", "", func(f fixture) { f.trips(13*ms, 13*ms, 13*ms); f.watch() }},
-}, append(tailScenarios, watchScenarios...)...)
+}, slices.Concat(tailScenarios, watchScenarios, cpuScenarios)...)
 
 type scenario struct {
 	name, causes, text string

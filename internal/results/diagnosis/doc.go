@@ -25,9 +25,13 @@
 //
 // # The median
 //
-// The median is normal up to the client's round trip + 2 quorum round trips + 6 syncs + 5 ms, with an
-// allowance for large values and bursts. A round trip or sync that was not observed counts as 0 for
-// "normal", and as 2 ms for "high". If only part of the window was slow, for three readings or more,
+// The median is normal up to the client's round trip + 2 quorum round trips + 6 syncs + an allowance,
+// with more for large values and bursts. The allowance is 5 ms where servers share a host, or may do so.
+// On hosts of their own it is 1.5 floors (at least 0.5 ms) plus a request's CPU time, up to those 5 ms.
+// Servers that spin need no wakeups, and get only what raises their second round trip to 0.25 ms.
+//
+// A round trip or sync that was not observed counts as 0 for "normal", and as 2 ms for "high".
+// If only part of the window was slow, for three readings or more,
 // that part is diagnosed, and so is a member whose clients alone are slow.
 //
 // A node counts only if it serves the slow requests or the fastest quorum needs it. A saturated
@@ -42,14 +46,15 @@
 //     three minutes count only if the client's own round trips support them.
 //   - placement: another leader would save a step and 30%, or the client is a step from the leader.
 //   - tcp-window: data waits 5 ms in the socket at an unchanged round trip, or retransmissions come
-//     with a high p99.
+//     with a high p99. UDP sockets count if they drop datagrams in most seconds while latency is high.
 //   - bandwidth: data waits and the round trip has grown by 30%, or it waits 250 ms in a server's own
 //     queue. Large writes count if they hold up the link, or cannot cross it within an append timeout.
 //   - replication-window: writes per round trip match the product's declared window, or writes queue at
 //     a distance while nothing is saturated. A leader also counts if it sends twice the bytes that the
 //     load needs while TCP loses nothing, as braft does without its append cache.
 //   - server-cpu: a node is throttled 5% of the time, uses 80% of its cores, or answers most pings 5 ms
-//     late. A busy host counts only if nothing else explains the symptom.
+//     late. A busy host, and then a thread of the leader that runs 90% of the time, count only if
+//     nothing else explains the symptom.
 //   - slow-apply: the state machine is 70% busy, or applying takes 5 ms and a large part of the
 //     latency.
 //   - load-generator: the client is 95% busy, stalled for 100 ms, or causes half of the latency by
@@ -74,6 +79,9 @@
 //   - snapshots: one batch of a compaction blocked writes.
 //   - disk-stalls: a sync took three times the usual, or a commit of the database was long.
 //   - slow-apply: one apply was long.
+//
+// If most seconds of an open loop fall behind, occasional stalls are no cause unless their time
+// accounts for a third of the shortfall.
 //
 // An activity that coincides with the spells, or with half of a slow median's time, replaces its
 // effects:

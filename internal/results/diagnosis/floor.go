@@ -65,7 +65,7 @@ func (v *view) deriveFloor() {
 	if commit := v.quorum(v.ack); commit > 0 && v.leader != 0 {
 		v.floor = v.clientTrip() + commit
 	}
-	v.justified = v.clientTrip() + slowStep + perByte*v.size + perRequest*float64(v.burst)
+	v.justified = v.clientTrip() + v.allowance() + perByte*v.size
 	if v.normal = v.justified + normalTrips*cmp.Or(trip, assumedStep); v.synced {
 		v.normal += normalSyncs * cmp.Or(sync, assumedStep)
 	}
@@ -81,7 +81,11 @@ func (v *view) deriveFloor() {
 func (v *view) focusOnSlowPart() {
 	v.focus = period{0, v.window}
 	p50 := func(s second) float64 { return s.p50 }
-	slow := 3*quantile(results.Map(results.Where(v.seconds, func(s second) bool { return s.ok > 0 }), p50), 0.2) + slowStep
+	margin := slowStep
+	if v.ownHosts() {
+		margin = wakeups
+	}
+	slow := 3*quantile(results.Map(results.Where(v.seconds, func(s second) bool { return s.ok > 0 }), p50), 0.2) + margin
 	var part []second
 	from := 0
 	for i, s := range v.seconds {

@@ -1,11 +1,14 @@
 package diagnosis
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"raftrig/internal/results"
 	"raftrig/internal/results/signals"
+	"raftrig/internal/text/plural"
 	"raftrig/record"
 )
 
@@ -39,28 +42,83 @@ func (v *view) fullHost() (record.HostShare, bool) {
 	return v.neededHost(func(h record.HostShare) bool { return h.Idle < 1-saturated })
 }
 
-// hostFinding blames a host in one line, for the largest part of what took its cores.
+// hostFinding says in one line what took a host's cores. It blames the host only for CPU time that
+// the run did not get.
 func (v *view) hostFinding(h record.HostShare, evidence string) finding {
 	nodes := results.Where(v.nodes, func(n int) bool { return slices.Contains(h.Members, n) })
-	why, topic := fmt.Sprintf("its %d cores are %s busy", h.Cores, percent(1-h.Idle)), ServerCPU
-	switch {
-	case h.Cores == 0:
-		why = "it is short of cores"
-	case h.Stolen >= stolenShare && (h.Blind || h.Stolen >= h.Others):
-		why, topic = "CPU steal took "+percent(h.Stolen)+" of its time", adviceSteal
-	case !h.Blind && h.Others >= max(stolenShare, h.Run/2):
-		why, topic = "other processes used "+percent(h.Others)+" of its CPU", adviceNeighbors
-	case h.Idle >= 1-saturated && len(h.Members) > 1:
-		why, topic = fmt.Sprintf("%d processes share its %d cores", len(h.Members), h.Cores), adviceSharedHost
-	}
-	f := found(ServerCPU, 0, nodes, "the host is to blame: %s", joinPresent(why, evidence))
+	host, topic, why := "the host", ServerCPU, ""
 	if len(nodes) > 0 && len(nodes) < len(v.nodes) {
-		f.Summary = fmt.Sprintf("the host of %s is to blame: %s", named(nodes), joinPresent(why, evidence))
+		host += " of " + named(nodes)
+	}
+	if h.Idle >= 1-saturated && len(h.Members) > 1 {
+		topic = adviceSharedHost
+	}
+	// A small loss does not explain a large shortfall.
+	least := stolenShare
+	if v.outpaced && h.Idle < 1-saturated {
+		least = max(least, (1-ratio(v.rate, v.offered))/3)
+	}
+	switch cores := plural.Count(h.Cores, "core"); {
+	case h.Cores == 0:
+		why = "cores are scarce, and their use was not measured"
+	case h.Stolen >= least && (h.Blind || h.Stolen >= h.Others):
+		why, topic = host+" is to blame: CPU steal took "+percent(h.Stolen)+" of its time", adviceSteal
+	case h.Throttled >= least:
+		why, topic = host+" is to blame: a quota withheld "+percent(h.Throttled)+" of its CPU", adviceQuota
+	case h.Blind:
+		why = fmt.Sprintf("the servers and other processes use %s of %s on %s, and the client %s", percent(h.Others), cores, host, percent(h.Run))
+	case h.Others >= max(least, h.Run/2):
+		why, topic = host+" is to blame: other processes used "+percent(h.Others)+" of its CPU", adviceNeighbors
+	default:
+		why = fmt.Sprintf("the run itself uses %s of %s on %s%s", percent(h.Run+h.Kernel), cores, host, v.cpuUsers(h, nodes))
+		if lost := h.Others + h.Stolen; lost >= stolenShare {
+			why += ", and loses " + percent(lost) + " to other processes or CPU steal"
+		}
+	}
+	f := found(ServerCPU, 0, nodes, "%s", joinPresent(why, evidence))
+	if dropping := results.Where(nodes, v.dropsDatagrams); len(dropping) > 0 {
+		f = f.because("%s", v.dropsText(v.culprit(dropping)))
 	}
 	if f.topic = topic; v.cold != "" {
 		f = f.because("%s", v.cold)
 	}
 	return f
+}
+
+// cpuUsers lists the run's processes on a host in parentheses, by their shares of its CPU.
+func (v *view) cpuUsers(h record.HostShare, nodes []int) string {
+	type user struct {
+		name  string
+		cores float64
+	}
+	leader, followers := user{name: "leader"}, user{name: "followers"}
+	if v.leader == 0 || len(v.reigns) > 1 {
+		followers.name = "servers"
+	}
+	for _, n := range nodes {
+		if cores := v.whole(signals.CPUTime, n).rate(); n == v.leader && len(v.reigns) <= 1 {
+			leader.cores = cores
+		} else {
+			followers.cores += cores
+		}
+	}
+	all := []user{leader, followers, {"kernel", h.Kernel * float64(h.Cores)}}
+	if slices.Contains(h.Members, 0) {
+		all = append(all, user{"client", v.clientCores}, user{"emulator", v.emulatorCores})
+	}
+	rest := user{"its other processes", (h.Run + h.Kernel) * float64(h.Cores)} // such as a client's media driver
+	for _, u := range all {
+		rest.cores -= u.cores
+	}
+	if leader.cores+followers.cores > 0 {
+		all = append(all, rest)
+	}
+	all = results.Where(all, func(u user) bool { return u.cores > (h.Run+h.Kernel)*float64(h.Cores)/20 })
+	if len(all) == 0 {
+		return ""
+	}
+	slices.SortStableFunc(all, func(a, b user) int { return cmp.Compare(b.cores, a.cores) })
+	return " (" + strings.Join(results.Map(all, func(u user) string { return u.name + " " + percent(u.cores/float64(h.Cores)) }), ", ") + ")"
 }
 
 // busyHost explains a high median. It is a fallback, because a host can be busy without delaying anything.

@@ -1,6 +1,7 @@
 package diagnosis
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
@@ -167,6 +168,29 @@ func packetLoss(v *view) []finding {
 	cost := min(likely*v.queue()+tailWeight*(v.p99-v.p50), waited+20*v.loss(v.leader, n)*(retransmission+v.floor))
 	return []finding{found(TCPWindow, cost, nodes, "packets are lost: %.2f%% of the bytes to node %d were retransmitted", 100*v.loss(v.leader, n), n).
 		because("%s; the connection sends %s/s with a congestion window of %s", v.tailText(), size(rate), size(v.link(signals.CwndBytes, v.leader, n).median()))}
+}
+
+// dropsDatagrams requires drops in most readings, because any stall overflows a buffer once.
+func (v *view) dropsDatagrams(node int) bool {
+	return v.of(signals.DroppedDatagrams, node).usualRate() > 0
+}
+
+func (v *view) dropsText(node int) string {
+	return fmt.Sprintf("the UDP sockets of node %d drop %.0f datagrams per second", node, v.of(signals.DroppedDatagrams, node).rate())
+}
+
+// droppedDatagrams finds receive buffers that overflow although their readers have cores.
+func droppedDatagrams(v *view) []finding {
+	nodes := results.Where(v.voters, v.dropsDatagrams)
+	_, full := v.fullHost()
+	starved := full && slices.ContainsFunc(nodes, func(n int) bool { return v.of(signals.RunQueueTime, n).rate() >= 0.1 })
+	cost := v.reaches(nodes, likely*v.queue()+tailWeight*max(0, v.p99-v.p50))
+	if starved || cost == 0 || !v.slow() && !v.tailHigh() {
+		return nil
+	}
+	f := found(TCPWindow, cost, nodes, "packets are lost: %s", v.dropsText(v.culprit(nodes))).because("%s", v.tailText())
+	f.topic = adviceDatagrams
+	return []finding{f}
 }
 
 // appendTimeout finds appends that cannot finish within the heartbeat, in a product that then abandons them.

@@ -58,6 +58,7 @@ var quantities = []quantity{
 	{"round trip", "", toQuorum(signals.RTT), inSeconds, 0.005, 0},
 	{"unsent data", "", toQuorum(signals.UnsentBytes), inBytes, 16e3, 0},
 	{"TCP retransmissions", "", (*view).retransmittedShare, asShare, 0.001, 0},
+	{"dropped UDP datagrams/s", "", onAnyVoter(signals.DroppedDatagrams, series.rate), asCount, 1, 0},
 	{"leader's bytes sent per request", "traffic", perServed((*view).leaderTraffic), inBytes, 8, 0},
 	{"leader's packets per request", "traffic", perServed(func(v *view) float64 { return positive(v.totals.sentPackets) }), asCount, 0.01, 0},
 	{"leader CPU", "cpu", onLeader(signals.CPUTime, series.rate), asShare, 0.1, proportional},

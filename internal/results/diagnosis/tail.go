@@ -212,9 +212,21 @@ func (v *view) isNamed(m *mechanism) bool {
 	return share >= noticed && (len(own) > 1 || share >= 0.5) || longestOf(own).excess >= max(stall, longestOf(v.spells).excess/2)
 }
 
+// incidental reports whether a run falls behind between its stalls too, by far more than they cost.
+func (v *view) incidental(stalled float64) bool {
+	return v.outpaced && v.slow() && stalled/v.window < (1-ratio(v.rate, v.offered))/3
+}
+
 func tailCauses(v *view) (all []finding) {
 	for _, m := range results.Where(v.mechanisms(), v.isNamed) {
 		own := v.spellsBy(m)
+		lasted := 0.0
+		for _, s := range own {
+			lasted += s.by.lasted
+		}
+		if float64(len(own))*v.interval < v.window/2 && v.incidental(lasted) {
+			continue
+		}
 		f := v.tailFinding(m, own)
 		f.cost, f.delay = v.tailCost(own), longestOf(own).excess
 		f.source = f.source || m.cause == DiskStalls && f.delay >= stall && 2*excessOf(own) > excessOf(v.spells)

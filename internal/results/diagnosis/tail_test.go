@@ -59,7 +59,7 @@ var tailScenarios = []scenario{
 		f.without(signals.SyncLongest)
 		f.Observed.Signals = append(f.Observed.Signals, record.Signal{Name: signals.ApplyLongest, Node: 1, AtS: []float64{0, 10}, Values: []float64{0, 10 * ms}})
 	}},
-	{"a sync that waits for a core", "server-cpu", "^cause: server-cpu: the host is to blame: 4 processes share its 4 cores[^\n]*\n  advice", shortStalls(func(f fixture) {
+	{"a sync that waits for a core", "server-cpu", "^cause: server-cpu: the run itself uses [^\n]* of 4 cores[^\n]*\n  advice", shortStalls(func(f fixture) {
 		f.set(signals.SyncLongest, in(10*ms, 1, 4, 7), 1)
 		f.set(signals.StallWait, in(9*ms, 1, 4, 7), 1)
 	})},

@@ -109,7 +109,7 @@ func unexplained(v *view) []finding {
 	return []finding{f}
 }
 
-// unexplainedTail blames the host for a tail that nothing else explains, or else states it.
+// unexplainedTail gives a tail that nothing else explains to a lack of cores, or else states it.
 func (v *view) unexplainedTail() finding {
 	if f, ok := v.hostTail(); ok {
 		return f

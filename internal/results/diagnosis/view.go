@@ -14,6 +14,23 @@ import (
 // Of diagnoses a run, or a watch without load. It accepts records of every release.
 func Of(r *record.Run) *record.Diagnosis { return viewOf(r).diagnose() }
 
+// Slow reports whether a run's usual served request took longer than its floor justifies.
+func Slow(r *record.Run) bool { return viewOf(r).slow() }
+
+// ShareBehind is the share of a window's seconds in which the system answered, but less than it was offered.
+func ShareBehind(r *record.Run) float64 {
+	seconds := results.Where(r.Series, func(s record.Second) bool { return s.Phase == "measure" })
+	behind := results.Where(seconds, func(s record.Second) bool { return s.OK > 0 && 200*(s.Offered-s.OK) > s.Offered })
+	return ratio(float64(len(behind)), float64(len(seconds)))
+}
+
+// Stored returns a record's own diagnosis, without the wrong wording of earlier releases.
+func Stored(r *record.Run) *record.Diagnosis {
+	d := Relabelled(*r.Diagnosis)
+	d.Causes = withFoundedBlame(d.Causes, func() *view { return viewOf(r) })
+	return d
+}
+
 // view is all that the rules know. This file alone reads the record.
 type view struct {
 	product          string
@@ -45,6 +62,10 @@ type view struct {
 	hosts    []record.HostShare
 	cold     string
 	events   []record.Event
+	// clientCores and emulatorCores are the CPU time per second of those processes.
+	clientCores, emulatorCores float64
+	// leaderNearClient means that both are known to be in one zone.
+	leaderNearClient bool
 	load
 	// totals are known only where runs are compared.
 	totals totals
@@ -78,6 +99,8 @@ type load struct {
 	// unserved and capped are shares of the offered requests; the latter were dropped at MAX_INFLIGHT.
 	unserved, capped      float64
 	p50, mean, p99, worst float64
+	// outpaced means that most seconds of an open loop answered less than they were offered.
+	outpaced bool
 	// fewForP50 and fewForP99 mean that the summary withholds that percentile, so no text may state it.
 	fewForP50, fewForP99 bool
 	// silence is the longest time in which requests were due and none was served.
@@ -137,7 +160,10 @@ func viewOf(r *record.Run) *view {
 		before: reign{0, c.LeaderBefore, float64(c.TermBefore)}, after: reign{r.MeasuredS, c.LeaderAfter, float64(c.TermAfter)},
 		settings: map[string]string{}, signals: map[key]series{}, parts: map[string][]part{}, earlier: map[key]float64{}, idleSync: map[int]float64{}, load: loadOf(r),
 		interval: 1, activities: map[*mechanism]activity{}, began: float64(r.Started.Unix()), aborted: r.Rig.Fault != "",
-		exactMaxima: r.Frontend() == record.Common,
+		exactMaxima: r.Frontend() == record.Common, clientCores: r.Rig.CPUShare,
+	}
+	if n := c.Node(c.LeaderBefore); n != nil {
+		v.leaderNearClient = n.Zone != "" && c.RemoteLeader() == nil
 	}
 	if o := r.Observed; o != nil {
 		v.missing, v.windowWrites, v.windowSettings = o.Missing, float64(o.WindowWrites), o.WindowSettings
@@ -162,6 +188,7 @@ func viewOf(r *record.Run) *view {
 		v.addNode(c, n, probed)
 	}
 	if e := r.Emulation; e != nil {
+		v.emulatorCores = e.Cores
 		for i, s := range e.Syncs {
 			if s.Count > 0 {
 				v.idleSync[i+1] = s.MeanUS / 1e6
@@ -264,6 +291,7 @@ func loadOf(r *record.Run) load {
 			l.tailTimes[s.Name] = s.US / 1e6
 		}
 	}
+	l.outpaced = !l.closed && ShareBehind(r) > 0.5
 	l.judge(r)
 	l.types = typesOf(r)
 	for _, c := range append([]record.Client{{Rig: r.Rig, Pace: k.Pace}}, r.Clients...) {

@@ -1,0 +1,23 @@
+package diagnosis
+
+import (
+	"regexp"
+	"slices"
+
+	"raftrig/record"
+)
+
+// unfoundedBlame matches where releases up to 1ecc5123 blamed a host for the run's own CPU use.
+var unfoundedBlame = regexp.MustCompile(`the host (of nodes? [\d, ]+ )?is to blame: (its \d+ cores are \d+% busy|it is short of cores|\d+ processes share its \d+ cores)`)
+
+// withFoundedBlame says in stored causes who used the CPU.
+func withFoundedBlame(causes []record.Cause, view func() *view) []record.Cause {
+	causes = slices.Clone(causes)
+	for i, c := range causes {
+		causes[i].Summary = unfoundedBlame.ReplaceAllStringFunc(c.Summary, func(string) string {
+			v := view()
+			return v.hostFinding(v.hostOf(slices.Concat(c.Nodes, []int{0})[0]), "").Summary
+		})
+	}
+	return causes
+}
