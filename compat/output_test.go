@@ -64,6 +64,8 @@ var corrections = map[string][]string{
 	"d9af7b7/timeline-json":  {"654.847", "null", "2236.415", "null", "3282.943", "null"},
 	"aefe450/timeline-json":  {"4952.063", "null", "12083.199", "null", "3465.215", "null", "12582.911", "null"},
 	"1ecc5123/timeline-json": {"3102.719", "null", "16719.871", "null", "34734.079", "null"},
+	// Nothing showed that anything but the run had used the CPU.
+	"1ecc5123/choose": unfoundedBlame, "1ecc5123/choose-json": unfoundedBlame, "1ecc5123/record-show": unfoundedBlame,
 	// That p99 is an upper bound.
 	"d9af7b7/record-show": {"3.47 at p99", "<= 3.47 at\n        p99"},
 	// Runs of 200 requests have no p99, and those of 2,000 no p99.9; their summaries withhold them.
@@ -83,6 +85,8 @@ var corrections = map[string][]string{
 	"3391215/reproduce":    {"hashiraft  100   634        -   ", "hashiraft  >=2k  620        3539"},
 	"3391215/reproduce-md": {"| hashiraft | 100 | 634 | - |", "| hashiraft | >=2k | 620 | 3539 |"},
 }
+
+var unfoundedBlame = []string{"the host is to blame: it is short of cores", "cores are scarce, and their use was not measured"}
 
 // adviceText matches a diagnosis's advice, with its wrapped lines, in text or JSON. Its wording is
 // not pinned, because stored advice is replaced by the current one.

@@ -39,7 +39,8 @@ func judgeLag(run *record.Run, c record.Client, of string, l Limits, fail func(c
 			if c.Pace == Spin.String() && c.Rig.LaneCPUShare < 1 {
 				todo += ", or use PACE=park"
 			}
-			if n := c.Rig.Waited; float64(n) >= (1-x.rank/100)*float64(c.Measured.Offered) {
+			// Dropped requests have no lag.
+			if n := c.Rig.Waited; n > 0 && float64(n) >= (1-x.rank/100)*float64(c.Measured.Offered-c.Measured.Dropped()) {
 				code, todo = "back-pressure", fmt.Sprintf("%d requests waited for the servers to accept them: check for a stalled node, or lower RATE", n)
 			}
 			if code == "back-pressure" && !run.Steady() {

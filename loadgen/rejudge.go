@@ -63,6 +63,11 @@ func Rejudge(run *record.Run) (v record.Verdict, doubts []string) {
 		*d = new
 	}
 	again("latency", &r.Latency, m.OK, m.Offered-m.OK)
+	if r.Served != nil {
+		d := *r.Served
+		d.Histogram = r.Latency.Histogram
+		again("latency of the served requests", &d, m.OK, 0)
+	}
 	again("service time", &r.Service, m.OK, m.Offered-m.OK)
 	again("lag", &r.Lag, r.Lag.Count, 0)
 	for _, x := range r.Operations {

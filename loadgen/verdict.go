@@ -146,6 +146,7 @@ func Judge(run *record.Run, l Limits) record.Verdict {
 	for _, c := range clientsOf(run) {
 		judgeClient(run, c, l, fail)
 	}
+	judgeBacklog(run, l, v.Reasons, fail)
 	judgeObjective(run, fail)
 	judgeSteps(run, fail)
 	judgeRamp(run, l, fail)

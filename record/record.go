@@ -72,6 +72,9 @@ type Run struct {
 	Latency Distribution `json:"latency"`
 	Service Distribution `json:"service"`
 	Lag     Distribution `json:"lag"`
+	// Served is Latency without the unacknowledged requests, and without a histogram. Nothing is
+	// judged by it. It is nil if all or none were acknowledged, and in older records.
+	Served *Distribution `json:"served,omitempty"`
 
 	// Kinds are "reads" and "writes" apart, where a run had both.
 	Kinds map[string]Kind `json:"kinds,omitempty"`

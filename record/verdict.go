@@ -16,7 +16,8 @@ type Verdict struct {
 type Reason struct {
 	// Code names the check: achieved, overload, dropped, errors, lag,
 	// back-pressure, little, leader, node, spare-core, gc, interrupted, client, fault,
-	// stray, accounting, others, stolen, throttled, away, violated, undecided, unmade, rerouted.
+	// stray, accounting, others, stolen, throttled, away, violated, undecided, unmade, rerouted,
+	// backlog.
 	Code string `json:"code"`
 	// Text is the line printed: the figure, its limit, and what to do.
 	Text  string  `json:"text"`

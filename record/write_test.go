@@ -80,6 +80,7 @@ func sampleRun(t testing.TB) *Run {
 		Measured:       Counters{Offered: 2010, OK: 1999, Failed: 1, Unanswered: 4, NoReply: 3, Lost: 1, DroppedCap: 4, DroppedNoLeader: 2},
 		BacklogAtStart: 1, CarriedOver: 1, AckedTotal: 2999, AppliedBefore: 12, Lacked: []string{"Hasher"},
 		Latency: distribution(300_000, 11), Service: distribution(290_000, 11), Lag: distribution(10_000, 0),
+		Served: new(distribution(300_000, 0)),
 		Stages: &Stages{Sampled: 1998, P50: []Stage{{"client", 2}, {"wire", 98.5}}, P99: []Stage{{"client", 20}, {"wire", 985.25}}},
 		Kinds: map[string]Kind{"reads": {OK: 999, Unserved: 3, Latency: distribution(100_000, 3), Service: distribution(100_000, 3)},
 			"writes": {OK: 1000, Unserved: 2, Latency: distribution(500_000, 2), Service: distribution(500_000, 2)}},

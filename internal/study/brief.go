@@ -22,6 +22,9 @@ type Brief struct {
 	Record  string   `json:"record"`
 	Version string   `json:"version,omitempty"`
 	Voters  int      `json:"voters,omitempty"`
+	// These leave out the unacknowledged requests, and are absent if there were none.
+	ServedP50US float64 `json:"served_p50_us,omitempty"`
+	ServedP99US float64 `json:"served_p99_us,omitempty"`
 }
 
 // BriefOf summarizes a run.
@@ -35,7 +38,7 @@ func BriefOf(row ladder.Row) Brief {
 	b := Brief{
 		Mode: row.Mode, Rate: row.Offered, Threads: row.Threads, Achieved: row.Achieved, P50US: known(row.P50US), P99US: known(row.P99US),
 		Bounds: row.Bounds, Dropped: row.Dropped, SLO: row.SLO, Valid: row.Invalid() == nil, Cold: row.Cold(), Reasons: row.Invalid(), Record: row.Record,
-		Version: versionOf(row), Voters: votersOf(row),
+		Version: versionOf(row), Voters: votersOf(row), ServedP50US: row.ServedP50US, ServedP99US: row.ServedP99US,
 	}
 	if row.Line > 0 { // a CSV file names it from its own folder
 		b.Record = row.RecordPath()

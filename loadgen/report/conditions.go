@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"raftrig/internal/results"
+	"raftrig/internal/results/diagnosis"
+	"raftrig/internal/results/explain"
 	"raftrig/record"
 )
 
@@ -171,6 +173,8 @@ func perWrite(r *record.Run) string {
 func limit(w io.Writer, r *record.Run) {
 	switch limit := results.LimitOf(r); {
 	case limit == results.ByUnknown:
+	case r.Measured.DroppedCap > 0 && explain.Cause(r).Name == diagnosis.Concurrency:
+		fmt.Fprintf(w, "  limited by MAX_INFLIGHT: the product sustains at least %s req/s\n", perSecond(r.Throughput()))
 	case limit == results.ByLink:
 		fmt.Fprintln(w, "  limited by BANDWIDTH: a link was full")
 	case limit == results.ByClient:

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"raftrig/internal/results/served"
 	"raftrig/record"
 )
 
@@ -27,6 +28,9 @@ func latencies(w io.Writer, r *record.Run) {
 		latency, lag = "from the scheduled time", "scheduled to sent"
 	}
 	table(w, "latency", r.Latency, latency)
+	if d := served.Of(r); d != nil {
+		table(w, "served", *d, "answered requests only")
+	}
 	table(w, "service", r.Service, "from the send")
 	table(w, "lag", r.Lag, lag)
 	var counted int64

@@ -19,6 +19,7 @@ import (
 func Summary(out io.Writer, r *record.Run) error {
 	r = explain.Current(r)
 	w := new(bytes.Buffer)
+	d, v := answer(r, false)
 	headline(w, r)
 	overload(w, r)
 	knee(w, r)
@@ -44,9 +45,9 @@ func Summary(out io.Writer, r *record.Run) error {
 	sloPercentiles(w, r)
 	safety(w, r, true)
 	fmt.Fprintln(w)
-	causes(w, explain.Run(r), false)
+	causes(w, d, false)
 	fmt.Fprintln(w)
-	verdict(w, r.Verdict)
+	verdict(w, v)
 	_, err := io.WriteString(out, wrap(w.String()))
 	return err
 }

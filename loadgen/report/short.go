@@ -8,19 +8,17 @@ import (
 	"strings"
 
 	"raftrig/internal/results"
-	"raftrig/internal/results/diagnosis"
-	"raftrig/internal/results/explain"
+	"raftrig/internal/results/served"
 	"raftrig/record"
 )
 
 // ShortSummary is what a run ends with on a terminal: its result, cause, safety and verdict. It
 // omits measurements, but nothing that qualifies the result. The screen wraps its lines.
 func ShortSummary(out io.Writer, r *record.Run) error {
-	w, d := new(strings.Builder), explain.Run(r)
+	w := new(strings.Builder)
+	d, v := answer(r, true)
 	headline(w, r)
-	if !explain.BelowCapacity(d.Causes[0]) {
-		overload(w, r)
-	}
+	overload(w, r)
 	knee(w, r)
 	spikes(w, r)
 	shortSettings(w, r)
@@ -40,10 +38,6 @@ func ShortSummary(out io.Writer, r *record.Run) error {
 	sloPercentiles(w, r)
 	causes(w, d, true)
 	shortSafety(w, r)
-	v := r.Verdict
-	if c := d.Causes[0]; c.Name != diagnosis.Unknown && c.Advice != "" {
-		v.Reasons = explain.WithoutLoadAdvice(v.Reasons)
-	}
 	verdict(w, v)
 	fmt.Fprintln(w, "full summary: add DETAILS=1, or give the record to raftrig record show")
 	_, err := io.WriteString(out, leadWithFailover(w.String(), r))
@@ -106,6 +100,11 @@ func shortLatencies(w io.Writer, r *record.Run) {
 		}
 	}
 	row("tail", r.Latency, 90, 99.9, 100)
+	if p99, _ := r.Latency.At(99); p99.AtLeast && r.Script == "" {
+		if d := served.Of(r); d != nil {
+			row("served requests only", *d, 50, 99, 100)
+		}
+	}
 	kinds := slices.Sorted(maps.Keys(r.Kinds))
 	if r.Operations != nil {
 		kinds = nil

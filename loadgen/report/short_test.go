@@ -61,14 +61,27 @@ func TestShortSummaryHidesNoWarning(t *testing.T) {
 	}
 }
 
-// Only the short summary omits advice that the cause contradicts. A pipe keeps its lines.
+// Neither summary gives advice that the cause contradicts.
 func TestAdviceFollowsTheCause(t *testing.T) {
-	for name, c := range map[string]struct{ capacity, advice string }{"unknown": {"", ""}, "tcp-window": {"", "!"}, "concurrency": {"!", "!"}, "pauses": {"!", "!"}} {
-		r := runWithCause(name)
-		r.Series = []record.Second{{Phase: "measure", Offered: 1000, OK: 800}}
-		r.Verdict = record.Verdict{Reasons: []record.Reason{{Code: "overload", Text: "the queue grew: lower RATE"}}}
-		expect(t, ShortSummary, r, "the queue grew", c.advice+"lower RATE", c.capacity+"^overloaded: ")
-		expect(t, Summary, r, "the queue grew", "lower RATE", "^overloaded: ")
+	behind := func(cause string) *record.Run {
+		r := runWithCause(cause)
+		r.Series, r.CarriedOver = []record.Second{{Phase: "measure", Offered: 1000, OK: 800}}, 2000
+		r.Verdict = record.Verdict{Reasons: []record.Reason{{Code: "overload", Text: "the queue grew: lower RATE"}, {Code: "others", Text: "stop them"}}}
+		return r
+	}
+	for name, want := range map[string][]string{
+		"unknown":     {"^overloaded: ", "advice: try RATE=640", "!the remedy"},
+		"tcp-window":  {"^overloaded: ", "advice: to sustain the offered rate instead, the remedy"},
+		"concurrency": {"!RATE", "advice: the remedy"},
+		"pauses":      {"!RATE", "advice: the remedy"},
+	} {
+		expect(t, ShortSummary, behind(name), append(want, "^  overload: ", "others: stop them")...)
+		expect(t, Summary, behind(name), append(want, "overload: the queue grew")...)
+	}
+	for others, want := range map[float64]string{0.1: "^overloaded: ", 0.5: "!RATE"} {
+		r := behind("server-cpu")
+		r.Hosts = []record.HostShare{{Members: []int{0, 1}, Cores: 2, Run: 1 - others, Others: others}}
+		expect(t, Summary, r, want)
 	}
 	r := runWithCause("server-cpu")
 	r.Knobs.Mode, r.Hosts = "closed", []record.HostShare{{Cores: 8, Idle: 0.8}}

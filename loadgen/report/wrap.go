@@ -14,7 +14,7 @@ const (
 )
 
 // labels begin the lines that scripts select by their first field.
-var labels = []string{"offered", "answered", "failed", "unanswered", "dropped", "latency", "service", "lag", "reads", "writes",
+var labels = []string{"offered", "answered", "failed", "unanswered", "dropped", "latency", "served", "service", "lag", "reads", "writes",
 	"client", "servers:", "host", "host:", "SLO", "proven:", "VIOLATED:", "verdict:", "note:", "record:", "cause:"}
 
 // wrap breaks lines that exceed the width at spaces. No continuation line begins with a label,

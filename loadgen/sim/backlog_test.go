@@ -82,3 +82,65 @@ func TestIntendedQueue(t *testing.T) {
 		}
 	}
 }
+
+// behind is a server that has work for a while at some time, and catches up by a share of the time after it.
+func behind(at, work int64, headroom float64, trip int64) sim.Script {
+	return sim.Script{Latency: func(_ int, sent int64) int64 {
+		if sent < at {
+			return trip
+		}
+		return trip + max(0, work-int64(headroom*float64(sent-at)))
+	}}
+}
+
+func TestInheritedBacklog(t *testing.T) {
+	for name, x := range map[string]struct {
+		warmup, measure int64
+		script          sim.Script
+		want            bool
+	}{
+		"6% above the offered rate, at 400 ms": {s, 5 * s, behind(0, 600*ms, 0.058, ms), true},
+		"an earlier run, and no warm-up":       {0, 10 * s, behind(0, 2*s, 0.25, ms), true},
+		"no reply until the window":            {s, 10 * s, behind(0, 8*s, 0.9, ms), true},
+		"from the warm-up":                     {2 * s, 30 * s, behind(s, s, 0.04, ms), true},
+		"at a distance":                        {2 * s, 10 * s, behind(s, s, 0.1, 200*ms), true},
+		"a window of a second":                 {s, s, behind(0, 800*ms, 0.3, ms), true},
+
+		"drained in the warm-up":     {5 * s, 10 * s, behind(0, 2*s, 0.5, ms), false},
+		"drained early":              {s, 10 * s, behind(0, 2*s, 0.5, ms), false},
+		"a stall within the window":  {s, 10 * s, behind(2*s, 2*s, 0.25, ms), false},
+		"the same without a warm-up": {0, 10 * s, behind(300*ms, 2*s, 0.25, ms), false},
+		"a slight speedup":           {s, 2 * s, behind(0, 30*ms, 0.01, ms), false},
+		"a long round trip":          {4 * s, 2 * s, sim.Script{Latency: always(3 * s)}, false},
+		"a stall across the opening": {2 * s, 3 * s, sim.Script{Latency: always(ms), Stalls: []sim.Span{{s, 3 * s}}}, false},
+	} {
+		for _, arrival := range []loadgen.Arrival{loadgen.Uniform, loadgen.Poisson} {
+			cfg := base(loadgen.Open)
+			cfg.Warmup, cfg.Measure, cfg.Arrival = time.Duration(x.warmup), time.Duration(x.measure), arrival
+			cfg.Rate, cfg.MaxInflight, cfg.DrainTimeout = 2000, 20_000, 10*time.Second
+			if o := play(t, "", cfg, x.script); slices.Equal(codes(o.Verdict), []string{"backlog"}) != x.want || o.Verdict.Valid == x.want {
+				t.Errorf("%s, %v:\n%s", name, arrival, o.text)
+			}
+		}
+	}
+}
+
+// A backlog that fills the connection is still no reason to lower the rate.
+func TestBacklogWithBackPressure(t *testing.T) {
+	cfg := base(loadgen.Open)
+	cfg.MaxInflight, cfg.DrainTimeout = 20_000, 10*time.Second
+	o := play(t, "", cfg, sim.Script{Capacity: 1250, Full: []sim.Span{{500 * ms, 3*s + 500*ms}}, Latency: behind(0, s, 0.1, ms).Latency})
+	if !slices.Equal(codes(o.Verdict), []string{"back-pressure", "backlog"}) || strings.Contains(o.text, "RATE") || strings.Contains(o.text, "advice:") {
+		t.Error(o.text)
+	}
+}
+
+func TestClosedLoopBehindABacklog(t *testing.T) {
+	cfg := base(loadgen.Closed)
+	cfg.Warmup = 0
+	for work, want := range map[int64]bool{7 * s: true, 2 * s: false} {
+		if o := play(t, "", cfg, behind(0, work, 1, 10*ms)); slices.Contains(codes(o.Verdict), "backlog") != want {
+			t.Error(o.text)
+		}
+	}
+}

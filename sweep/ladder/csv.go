@@ -129,6 +129,12 @@ func (p *rowParser) row(fields []string) (Row, error) {
 	row.Verdict = secret.Hide(row.Verdict) // it may quote a log
 	row.Settings, row.JIT, row.Bounds = p.settings(), p.keywords("jit"), p.keywords("bounds")
 	row.sloCells = p.sloCells()
+	if us := p.real("served_p50_us"); us > 0 {
+		row.ServedP50US = us
+	}
+	if us := p.real("served_p99_us"); us > 0 {
+		row.ServedP99US = us
+	}
 	row.SyncsPerWrite, row.ClientCPUUS = p.real("syncs_per_write"), p.real("client_cpu_us")
 	if row.Mode == "open" && p.text("offered") == "" {
 		p.err = cmp.Or(p.err, errors.New("offered is empty: expected the request rate of the open-loop run"))

@@ -9,6 +9,9 @@
 // the same order, with semicolons between several. A withheld value is empty. slo_bounds lists
 // those that are not exact, as in "write.p99.5 at most".
 //
+// served_p50_us and served_p99_us are those of the acknowledged requests alone, and are empty if
+// there were no others.
+//
 // Files are accepted as spreadsheets save them, up to 64 MiB, 500,000 rows and 16,384
 // columns:
 //

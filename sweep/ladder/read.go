@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"raftrig/internal/results"
+	"raftrig/internal/results/served"
 	"raftrig/record"
 )
 
@@ -106,6 +107,7 @@ func FromRun(run *record.Run) Row {
 		Failed: m.Failed, Unanswered: m.Unanswered, Verdict: verdict(run.Verdict),
 		Settings: run.Identity(),
 	}
+	row.ServedP50US, row.ServedP99US = served.Percentiles(run)
 	row.LeaderCPUUS, row.OtherCPUUS, row.DiskB, row.NodesB, row.MemoryMB = math.NaN(), math.NaN(), math.NaN(), math.NaN(), math.NaN()
 	if leader, other, written, sent, ok := run.Cost(); ok {
 		most, _ := run.Memory()

@@ -65,6 +65,9 @@ type Row struct {
 	JIT string
 	// Bounds lists the percentiles that are not exact, as in "p50 at most; p99 at least".
 	Bounds string
+	// ServedP50US and ServedP99US leave out the unacknowledged requests, and are only for display.
+	// They are 0 if there were no such requests, or if they are not known.
+	ServedP50US, ServedP99US float64
 	// Started is the time of the first request, in UTC and so that texts are in the
 	// order of their times; empty when not known.
 	Started string

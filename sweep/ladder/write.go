@@ -60,8 +60,9 @@ func (r Row) fields() (names, fields []string) {
 	}
 	slo := cmp.Or(r.sloCells, new(sloCells))
 	// These are last, so that the older columns keep their positions.
-	return append(names, "jit", "bounds", "syncs_per_write", "client_cpu_us", "slo_percentile", "slo_us", "slo_bounds"),
-		append(fields, r.JIT, r.Bounds, syncs, number(r.ClientCPUUS), slo.percentiles, slo.us, slo.bounds)
+	return append(names, "jit", "bounds", "syncs_per_write", "client_cpu_us", "slo_percentile", "slo_us", "slo_bounds", "served_p50_us", "served_p99_us"),
+		append(fields, r.JIT, r.Bounds, syncs, number(r.ClientCPUUS), slo.percentiles, slo.us, slo.bounds,
+			number(cmp.Or(r.ServedP50US, math.NaN())), number(cmp.Or(r.ServedP99US, math.NaN())))
 }
 
 // Append adds a row to the CSV file of a plan, creating the file if necessary. The row

@@ -6,6 +6,7 @@ import (
 
 	"raftrig/internal/results/diagnosis"
 	"raftrig/internal/results/explain"
+	"raftrig/internal/results/served"
 	"raftrig/record"
 )
 
@@ -45,6 +46,9 @@ func diagnose(one *run) diagnosed {
 	var text strings.Builder
 	fmt.Fprint(record.Printable(&text), strings.Join(diagnosis.Lines(explain.Run(r), false), "\n"))
 	d := diagnosed{run: one, Text: text.String()}
+	if only := served.Of(r); only != nil {
+		d.Facts = append(d.Facts, fact{"served requests only", tailText(*only)})
+	}
 	for _, op := range r.Operations {
 		text := tailText(op.Latency)
 		if op.Conflicts > 0 {

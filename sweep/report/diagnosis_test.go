@@ -15,6 +15,7 @@ func TestPagesShowTheDiagnosis(t *testing.T) {
 	r.Sizes = []record.SizeLatency{{Bytes: 4096, Latency: r.Latency}}
 	r.Operations = []record.Operation{{Name: "watch", Missing: 7, Latency: r.Service}, {Name: markup}}
 	r.Proof.Staleness = &record.Staleness{Reads: 6000, Age: r.Lag}
+	r.Latency.Beyond = max(1, r.Latency.Beyond)
 	older := syntheticRun("etcd", 500, 1000, 1)
 	older.Diagnosis = &record.Diagnosis{Causes: []record.Cause{{Name: markup}}}
 	dir := t.TempDir()
@@ -25,7 +26,7 @@ func TestPagesShowTheDiagnosis(t *testing.T) {
 		t.Fatal(err)
 	}
 	for i, page := range []string{html(t, report), string(own)} {
-		for _, want := range []string{"found &lt;img", "change &lt;img", "reads from node 2</dt><dd>" + tailText(r.Service),
+		for _, want := range []string{"found &lt;img", "change &lt;img", "served requests only</dt><dd>p50 ", "reads from node 2</dt><dd>" + tailText(r.Service),
 			"watch latency</dt><dd>" + tailText(r.Service) + "; no event for 7 ",
 			"writes of 4096\u00a0B</dt><dd>p50 ", "5000 of 6000 checked", "age of stale reads</dt><dd>" + tailText(r.Lag)} {
 			if !strings.Contains(page, want) {

@@ -233,7 +233,7 @@ func TestApart(t *testing.T) {
 	for _, one := range r.Apart() {
 		why = append(why, one.Apart)
 	}
-	want := []string{"safety not checked: node 2 does not tell", "INVALID: others took 40 %", "INVALID: dropped 8.3 % of the offered, limit 0.1 %: lower RATE or raise MAX_INFLIGHT"}
+	want := []string{"safety not checked: node 2 does not tell", "INVALID: others took 40 %", "INVALID: dropped 8.3 % of the offered, limit 0.1 %: raise MAX_INFLIGHT"}
 	if !slices.Equal(why, want) {
 		t.Errorf("%q, want %q", why, want)
 	}

@@ -511,6 +511,14 @@ func (r *run) latency(rank float64) results.Value {
 // Took is the latency at a rank as it is printed.
 func (r *run) Took(rank float64) string { return r.latency(rank).Format(formatUS) }
 
+// Served is p50 or p99 of the served requests alone, if the run's p99 falls among the others.
+func (r *run) Served(rank float64) string {
+	if us := map[float64]float64{50: r.ServedP50US, 99: r.ServedP99US}[rank]; us > 0 && swept.Served(r.Row) != "" {
+		return formatUS(us)
+	}
+	return ""
+}
+
 // LoadText is what was asked for: 5k/s, or 100 outstanding.
 func (r *run) LoadText() string {
 	if r.Mode == "closed" {

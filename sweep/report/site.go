@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strings"
 
-	"raftrig/internal/results/explain"
 	"raftrig/internal/results/repeat"
 	"raftrig/internal/system/owned"
 	loadreport "raftrig/loadgen/report"
@@ -104,9 +103,7 @@ func (r *Report) WriteSite(dir string) error {
 func pageOf(one *run) runPage {
 	p := runPage{run: one, Diagnosis: diagnose(one), Timeline: timelineHTML(one.Rec), Stages: breakdowns([]*run{one})}
 	var summary strings.Builder
-	shown := *one.Rec
-	shown.Verdict.Reasons = explain.Reasons(one.Rec)
-	if err := loadreport.Summary(record.Printable(&summary), &shown); err == nil {
+	if err := loadreport.Summary(record.Printable(&summary), one.Rec); err == nil {
 		p.Summary = summary.String()
 	}
 	p.Command, p.Lacks = repeat.Command(one.Rec)

@@ -142,7 +142,11 @@ func (c *Confirmation) repeat(t Trial) {
 		}
 	}
 	if c.repeats++; c.repeats > maxRepeats {
-		c.stop(fmt.Sprintf("%d runs were INVALID (last run: %s); use a quieter host", c.repeats, t.describe()))
+		todo := "use a quieter host"
+		if t.Reason == "backlog" {
+			todo = "raise WARMUP"
+		}
+		c.stop(fmt.Sprintf("%d runs were INVALID (last run: %s); %s", c.repeats, t.describe(), todo))
 	}
 }
 

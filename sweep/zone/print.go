@@ -75,6 +75,9 @@ func (z Zone) Print(w io.Writer) {
 		if p.Bounds != "" {
 			line("bounds", "%s: %s", ladder.FormatRate(p.Rate), p.Bounds)
 		}
+		if text := swept.Served(p.Rows...); text != "" {
+			line("served only", "%s: %s", ladder.FormatRate(p.Rate), text)
+		}
 		if p.Noise {
 			line("noise", "%s: %s; ignored because it is a single run between two passing rates", ladder.FormatRate(p.Rate), p.Why())
 		}

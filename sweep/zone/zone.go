@@ -95,6 +95,7 @@ func (p Point) MarshalJSON() ([]byte, error) {
 var notCarried = map[string]string{
 	"slo":           "the SLO is missed",
 	"overload":      "the queue grows",
+	"backlog":       "the window drains an earlier backlog",
 	"back-pressure": "the servers apply back-pressure",
 	"errors":        "requests fail or stay unanswered",
 }

@@ -139,7 +139,12 @@ func TestOutputsAgree(t *testing.T) {
 			compared := l.sweep("compare " + sweep.CSV + " " + sweep.CSV).expect(0)
 			l.text(compared.stdout+compared.stderr, nil).expect(0, want)
 			l.records = []string{strings.Replace(sweep.CSV, "ROOT", l.root, 1)}
-			l.page().expect(0, `\d `+c.bound+"500 µs "+c.bound+"500 µs")
+			figure := c.bound + "500 µs"
+			if name == "unacknowledged" {
+				figure += " served only: 500 µs"
+				l.sweep("zone "+sweep.CSV).expect(0, "served only +500: p50 500 us, p99 500 us")
+			}
+			l.page().expect(0, `\d `+figure+" "+figure)
 		})
 	}
 

@@ -121,6 +121,9 @@ func (s *repeats) Report() error {
 	if bounds := swept.Bounds(valid.Rows...); bounds != "" {
 		fmt.Fprintln(s.out, "bounds:", bounds)
 	}
+	if served := swept.Served(valid.Rows...); served != "" {
+		fmt.Fprintln(s.out, "served only:", served)
+	}
 	runs := results.Map(s.subject.Results, func(r study.Result) *record.Run { return r.Run })
 	printSLOPercentiles(s.out, runs)
 	for _, line := range explain.Repeats(runs, func(r *record.Run) bool { return r.Verdict.Valid }, false) {

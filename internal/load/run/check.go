@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"raftrig/internal/results/redact"
+	"raftrig/internal/results/served"
 	"raftrig/loadgen"
 	"raftrig/record"
 )
@@ -19,6 +20,7 @@ var checks = []func(*Run, context.Context, *record.Run){
 	(*Run).recordPolls, // after recordSignals, whose last readings count as polls
 	(*Run).recordMembers,
 	(*Run).recordOtherWrites,
+	(*Run).recordServed,
 
 	// Whether the cluster behaved correctly.
 	(*Run).checkSafety,
@@ -56,3 +58,6 @@ func (r *Run) judgeValidity(_ context.Context, run *record.Run) {
 		run.Verdict.Notes = append(run.Verdict.Notes, note)
 	}
 }
+
+// recordServed stores the served requests' percentiles, for readers that decode no histogram.
+func (r *Run) recordServed(_ context.Context, run *record.Run) { run.Served = served.Of(run) }

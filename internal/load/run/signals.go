@@ -113,6 +113,7 @@ func (r *Run) recordSignals(ctx context.Context, run *record.Run) {
 // diagnose explains a run that has its verdict.
 func (r *Run) diagnose(_ context.Context, run *record.Run) {
 	run.Diagnosis = explain.Run(run)
+	run.Verdict.Reasons = explain.Reasons(run)
 	run.Verdict.Notes = append(run.Verdict.Notes, lagNotes(run)...)
 }
 

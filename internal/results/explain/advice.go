@@ -1,7 +1,6 @@
 package explain
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
@@ -27,7 +26,7 @@ func Current(r *record.Run) *record.Run {
 		shown.Observed = &observed
 	}
 	if r.Diagnosis != nil {
-		shown.Diagnosis = withCurrentAdvice(r.Diagnosis, r)
+		shown.Diagnosis = withCurrentAdvice(guarded(diagnosis.Stored, r), r)
 	}
 	shown.Verdict.Reasons = slices.Clone(r.Verdict.Reasons)
 	for i, why := range shown.Verdict.Reasons {
@@ -66,38 +65,4 @@ func withCurrentAdvice(stored *record.Diagnosis, r *record.Run) *record.Diagnosi
 func withoutAdvice(c record.Cause) record.Cause {
 	c.Advice, c.Evidence = "", results.Map(c.Evidence, withdrawn.Replace)
 	return c
-}
-
-// BelowCapacity reports whether a cause makes a run fall behind although the system could
-// sustain its rate. The achieved rate is then no capacity, and a lower RATE no remedy.
-func BelowCapacity(c record.Cause) bool {
-	return slices.Contains([]string{"load-generator", "concurrency", "pauses", "disk-stalls", "snapshots"}, c.Name)
-}
-
-// loadAdvice matches what the verdict advises for any run that fell behind.
-var loadAdvice = regexp.MustCompile(`: (check for a stalled node, or )?lower RATE( or raise MAX_INFLIGHT|, or check the server logs)?$`)
-
-// Reasons returns the reasons of a run's verdict, without advice that its diagnosis contradicts.
-func Reasons(r *record.Run) []record.Reason {
-	if len(r.Verdict.Reasons) == 0 {
-		return r.Verdict.Reasons
-	}
-	c := Cause(r)
-	reasons := WithoutLoadAdvice(r.Verdict.Reasons)
-	for i, why := range r.Verdict.Reasons {
-		// Drops already advise a higher MAX_INFLIGHT.
-		if !BelowCapacity(c) || c.Name == "concurrency" && why.Code == "dropped" {
-			reasons[i] = why
-		}
-	}
-	return reasons
-}
-
-// WithoutLoadAdvice returns a copy of the reasons that leaves the remedy for an overload to the diagnosis.
-func WithoutLoadAdvice(reasons []record.Reason) []record.Reason {
-	reasons = slices.Clone(reasons)
-	for i, why := range reasons {
-		reasons[i].Text = loadAdvice.ReplaceAllString(why.Text, "")
-	}
-	return reasons
 }

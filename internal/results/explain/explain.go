@@ -17,7 +17,7 @@ import (
 // Run returns the diagnosis that a run printed, with current advice, or makes one for a record that has none.
 func Run(r *record.Run) *record.Diagnosis {
 	if d := r.Diagnosis; d != nil && len(d.Causes) > 0 {
-		return withCurrentAdvice(diagnosis.Relabelled(*d), r)
+		return withCurrentAdvice(guarded(diagnosis.Stored, r), r)
 	}
 	return guarded(diagnosis.Of, r)
 }

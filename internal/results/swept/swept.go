@@ -29,3 +29,24 @@ func Bounds(all ...ladder.Row) string {
 	}
 	return strings.Join(texts, ", ")
 }
+
+// Served states the medians of the served requests' percentiles, over the rows whose own p99 falls
+// among the other requests. It is "" without such a row.
+func Served(all ...ladder.Row) string {
+	var p50, p99 []float64
+	for _, r := range all {
+		if r.ServedP50US > 0 && Latency(99, r).Bound == results.AtLeast {
+			if p50 = append(p50, r.ServedP50US); r.ServedP99US > 0 {
+				p99 = append(p99, r.ServedP99US)
+			}
+		}
+	}
+	if p50 == nil {
+		return ""
+	}
+	text := "p50 " + ladder.FormatUS(results.Median(p50)) + " us"
+	if p99 != nil {
+		text += ", p99 " + ladder.FormatUS(results.Median(p99)) + " us"
+	}
+	return text
+}

@@ -17,6 +17,7 @@ import (
 	"unicode"
 
 	"raftrig/internal/option"
+	"raftrig/internal/results/swept"
 	"raftrig/internal/study"
 	"raftrig/record"
 	"raftrig/sweep/engine"
@@ -174,6 +175,9 @@ func Describe(row ladder.Row) string {
 	text := fmt.Sprintf("%-7s achieved %.1f/s, p50 %s us, p99 %s us", row.Load(), row.Achieved, ladder.FormatUS(row.P50US), ladder.FormatUS(row.P99US))
 	if row.Mode == "open" {
 		text += fmt.Sprintf(", drops %s, lag p99 %s us", zone.Percent(row.DropShare()), ladder.FormatUS(row.LagP99US))
+	}
+	if served := swept.Served(row); served != "" {
+		text += ", served only: " + served
 	}
 	if row.SLO != "" {
 		text += ", SLO " + row.SLO
