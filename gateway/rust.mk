@@ -8,28 +8,32 @@
 cargo-into = --quiet --target-dir $(call quote,$(or $(realpath $(BIN)),$(BIN)))/$(1) \
 	--config $(call quote,build.rustflags=["--remap-path-prefix=$(or $(CARGO_HOME),$(HOME)/.cargo)=cargo"])
 cargo-flags = --locked $(call cargo-into,$(PRODUCT)-build)
-CARGO_FLAGS = $(cargo-flags) --manifest-path server/Cargo.toml
+CARGO_FLAGS = $(cargo-flags) --manifest-path $(call cargo-crate,$(rig-version))/Cargo.toml
 cargo-built = $(BIN)/$(PRODUCT)-build$(if $(rig-version),$(rig-suffix)/target)/release/$(PRODUCT)-server
-cargo-sources = server/src server/Cargo.toml server/Cargo.lock $(wildcard $(addprefix $(RIG)/gateway/rust/,src Cargo.toml describe.rs))
+cargo-sources = server/src server/Cargo.toml server/Cargo.lock $(wildcard server/[0-9]*/Cargo.* $(addprefix $(RIG)/gateway/rust/,src Cargo.toml describe.rs))
 
-# cargo-copy,FOLDER,VERSION[,FLAGS] builds a copy of the sources in that folder of BIN, with that
-# version of LIBRARY if one is given. The copy is kept while the sources are the same. It gets its
+# cargo-crate,VERSION is the folder with the manifest for that version of LIBRARY. A series with
+# another API has its own, such as server/0.9.
+cargo-crate = $(or $(filter server/$(basename $(1)),$(wildcard server/[0-9]*)),server)
+
+# cargo-copy,FOLDER,CRATE,VERSION[,FLAGS] builds a copy of the sources in that folder of BIN, with
+# that version of LIBRARY if one is given. The copy is kept while the sources are the same. It gets its
 # own package version, because in a shared build-dir it would otherwise share the output of
 # describe.rs with the original, and one of them would report the other's library.
-cargo-copy = copy=$(call quote,$(BIN)/$(1)) && manifest=$$copy/$(PRODUCT)/server/Cargo.toml && \
-	sum=$$({ echo $(call quote,$(2) $(3)); find $(cargo-sources) -type f -exec cat {} +; } | cksum | tr ' ' -) && \
+cargo-copy = copy=$(call quote,$(BIN)/$(1)) && manifest=$$copy/$(PRODUCT)/$(2)/Cargo.toml && \
+	sum=$$({ echo $(call quote,$(3) $(4)); find $(cargo-sources) -type f -exec cat {} +; } | cksum | tr ' ' -) && \
 	{ [ -e "$$copy/$(PRODUCT)/$$sum" ] || { \
 	  rm -rf "$$copy/$(PRODUCT)" "$$copy/gateway" && mkdir -p "$$copy/$(PRODUCT)" "$$copy/gateway" && \
 	  cp -r server "$$copy/$(PRODUCT)" && cp -r $(RIG)/gateway/rust "$$copy/gateway" && chmod -R u+w "$$copy" && \
 	  sed -i "0,/^version = .*/s//version = \"1.0.0-$$sum\"/" "$$manifest" && \
-	  $(if $(2),$(call quote,$(CARGO)) add --quiet --manifest-path "$$manifest" $(call quote,$(LIBRARY)@=$(2)) &&) \
+	  $(if $(3),$(call quote,$(CARGO)) add --quiet --manifest-path "$$manifest" $(call quote,$(LIBRARY)@=$(3)) &&) \
 	  touch "$$copy/$(PRODUCT)/$$sum"; }; } && \
-	$(call quote,$(CARGO)) build --release $(call cargo-into,$(call quote,$(1))/target) --manifest-path "$$manifest" $(3)
+	$(call quote,$(CARGO)) build --release $(call cargo-into,$(call quote,$(1))/target) --manifest-path "$$manifest" $(4)
 
 server: | lacking ## build the server alone
 	@$(call newer,$(cargo-built),$(cargo-sources))
 	@$(call rig-lock,$(BIN)/$(PRODUCT)-build$(rig-suffix)) && \
-	$(if $(rig-version),$(call cargo-copy,$(PRODUCT)-build$(rig-suffix),$(rig-version)),$(call quote,$(CARGO)) build --release $(CARGO_FLAGS)) && \
+	$(if $(rig-version),$(call cargo-copy,$(PRODUCT)-build$(rig-suffix),$(call cargo-crate,$(rig-version)),$(rig-version)),$(call quote,$(CARGO)) build --release $(CARGO_FLAGS)) && \
 	$(call rig-install,$(cargo-built),$(BIN)/$(PRODUCT)-server$(rig-suffix))
 
 check: | lacking ## the server's own tests
@@ -42,7 +46,7 @@ rig-prebuild: lint rig-build-tests
 # With --release, clippy reuses the build scripts and macros that the server was built with. Tests
 # always unwind, so with panic = "abort" it would check every dependency twice.
 lint: | lacking ## rustfmt and clippy, on the server and the common crate
-	@for crate in server $(RIG)/gateway/rust; do \
+	@for crate in $(call cargo-crate,$(rig-version)) $(RIG)/gateway/rust; do \
 	  $(call quote,$(CARGO)) fmt --check --manifest-path $$crate/Cargo.toml && \
 	  $(call quote,$(CARGO)) clippy --release --config 'profile.release.panic="unwind"' --all-targets $(cargo-flags) \
 	    --manifest-path $$crate/Cargo.toml -- -D warnings || exit; \
@@ -51,10 +55,13 @@ lint: | lacking ## rustfmt and clippy, on the server and the common crate
 # variant builds the server with another version of LIBRARY, OF=VERSION or a folder that holds it,
 # and says by which variable nodes are started with it.
 VARIANT = $(call quote,$(BIN)/$(PRODUCT)-variant-$(AS))
+cargo-folder-version = $(shell $(call quote,$(CARGO)) metadata --no-deps --format-version 1 --manifest-path $(call quote,$(OF)/Cargo.toml) \
+	2>/dev/null | sed -n 's/.*{"name":"$(LIBRARY)","version":"\([^"]*\)".*/\1/p')
+cargo-variant-crate = $(call cargo-crate,$(or $(cargo-folder-version),$(OF:v%=%)))
 variant: programs | lacking
 	@exec >&2; rm -rf $(VARIANT) && if [ -d $(call quote,$(OF)) ]; \
-	then $(call cargo-copy,$(PRODUCT)-variant-$(AS),,--config $(call quote,patch.crates-io.$(LIBRARY).path="$(OF)")); \
-	else $(call cargo-copy,$(PRODUCT)-variant-$(AS),$(OF:v%=%)); fi
-	@! grep -qsF '[[patch.unused]]' $(VARIANT)/$(PRODUCT)/server/Cargo.lock || \
-	{ echo $(call quote,$(OF): Cargo ignored this folder; give its $(LIBRARY) the version that $(PRODUCT)/server/Cargo.toml names) >&2; exit 1; }
+	then $(call cargo-copy,$(PRODUCT)-variant-$(AS),$(cargo-variant-crate),,--config $(call quote,patch.crates-io.$(LIBRARY).path="$(OF)")); \
+	else $(call cargo-copy,$(PRODUCT)-variant-$(AS),$(cargo-variant-crate),$(OF:v%=%)); fi
+	@! grep -qsF '[[patch.unused]]' $(VARIANT)/$(PRODUCT)/$(cargo-variant-crate)/Cargo.lock || \
+	{ echo $(call quote,$(OF): Cargo ignored this folder; give its $(LIBRARY) the version that $(PRODUCT)/$(cargo-variant-crate)/Cargo.toml names) >&2; exit 1; }
 	@echo SERVER_BIN=$(VARIANT)/target/release/$(PRODUCT)-server

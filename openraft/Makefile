@@ -6,7 +6,7 @@ PRODUCT := openraft
 PORT ?= 21001
 RAFT_PORT ?= 22001
 FORM := init-cluster
-LIBRARY_READS := linearizable local
+LIBRARY_READS := linearizable lease local
 # rules/rules.go has the limits, and replaces {derived} with the flags that only newer servers accept.
 rig-rules := openraft
 
@@ -37,6 +37,10 @@ CHECK_FLAGS := --package openraft-server --package gateway
 
 include ../common.mk
 include ../gateway/rust.mk
+
+ifneq ($(filter 0.9.%,$(rig-version)),)
+LIBRARY_READS := linearizable local
+endif
 
 .PHONY: init-cluster knobs debug-server null
 

@@ -1,19 +1,19 @@
 # Declares openraft as a built-in product; see ../docs/adding-a-product.md.
 class := library
 order := 30
-versions := 0.9.17 to 0.9
-default-version := 0.9.26
+versions := 0.9.17 to 0.9, 0.10.2 to 0.10
+default-version := 0.10.2
 takes := PROFILE SNAPSHOT_EVERY PORT RAFT_PORT
 
 option.WORKERS := number | @starting | | threads per server; by default one per physical core
 option.HEARTBEAT := number | @starting | | heartbeat interval in milliseconds; by default a tenth of the election timeout
 build.CARGO := text | @clustered | cargo | the cargo command that builds the server
 
-advice.append-timeout := raise heartbeat_interval, after which an append times out, to {ms} ms, and keep both election timeouts above twice that | HEARTBEAT={ms}, and ELECTION_TIMEOUT at least 6 times that | cost: slower failover
-advice.disk-latency := put several writes into one entry, because 0.9 awaits each entry's sync | cost: the application must batch them
-advice.election := raise election_timeout_min and election_timeout_max in proportion, until their sum is {ms} ms | ELECTION_TIMEOUT={ms}ms | cost: slower failover
-advice.lagging-replica := raise max_payload_entries if it is distant, and max_in_snapshot_log_to_keep so that it needs no snapshot | --max-payload and --keep in SERVER_FLAGS | cost: a longer log, and an append fails if it outlasts heartbeat_interval
-advice.replication-window := raise max_payload_entries | --max-payload in SERVER_FLAGS | cost: an append fails if it outlasts heartbeat_interval
+advice.append-timeout := raise heartbeat_interval, after which an append of 0.9 times out, to {ms} ms, and keep both election timeouts above twice that | HEARTBEAT={ms}, and ELECTION_TIMEOUT at least 6 times that | cost: slower failover
+advice.disk-latency := return from RaftLogStorage::append before the sync, so that appends share one; this requires 0.10 | cost: the log store needs a thread that syncs
+advice.election := raise election_timeout_min and election_timeout_max in proportion, until their sum is {ms} ms | ELECTION_TIMEOUT={ms}ms | cost: slower failover, and lease reads are unsafe until all nodes have the same values
+advice.lagging-replica := raise max_payload_entries if it is distant, and max_in_snapshot_log_to_keep so that it needs no snapshot | --max-payload and --keep in SERVER_FLAGS | cost: a longer log, and with 0.9 an append fails if it outlasts heartbeat_interval
+advice.replication-window := raise max_payload_entries, and with 0.10 pipeline the appends in stream_append | --max-payload in SERVER_FLAGS | cost: with 0.9, an append fails if it outlasts heartbeat_interval
 advice.server-cpu := raise Tokio's worker_threads to match | WORKERS | cost: a restart of each node
 advice.slow-apply := profile RaftStateMachine::apply | cost: none
 advice.snapshots := raise LogsSinceLast in snapshot_policy | SNAPSHOT_EVERY | cost: a longer log, and slower restarts

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"net/netip"
 	"slices"
 
@@ -109,6 +110,8 @@ func (p *protocol) Read(l *follow.Link, in []byte) (used int, err error) {
 			return 0, p.violated(l, err)
 		case n == 0 || len(body) < min(h.Length, maxPrefix):
 			return 0, nil
+		case a.reads && p.w.Consistency == loadgen.Lease && (h.Status == http.StatusNotImplemented || h.Status == http.StatusNotFound):
+			return 0, p.violated(l, errors.New("it has no lease reads: they require raftrig's server on openraft 0.10"))
 		default:
 			rest := body
 			body = body[:min(len(body), h.Length)]

@@ -46,7 +46,7 @@ func newWrite(hosts []string, size int) *request {
 
 // newRead makes the one that reads.
 func newRead(hosts []string, how loadgen.Consistency) *request {
-	return newRequest(hosts, map[loadgen.Consistency]string{loadgen.Linearizable: "/consistent_read", loadgen.Local: "/read"}[how], `"`, `"`)
+	return newRequest(hosts, map[loadgen.Consistency]string{loadgen.Linearizable: "/consistent_read", loadgen.Lease: "/lease_read", loadgen.Local: "/read"}[how], `"`, `"`)
 }
 
 // newRequest has a key between before and behind.

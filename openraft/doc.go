@@ -21,7 +21,7 @@
 //
 // Who leads is asked by GET /metrics, over a connection of its own.
 //
-// # The library's limits
+// # The limits of openraft 0.9
 //
 // The core of openraft 0.9 awaits each flush, and takes up to 5,000 queued writes before it
 // handles any response or timer. Without group commit, a leader that receives more than one
@@ -34,7 +34,7 @@
 // trip and a sync, and a heartbeat for a round trip. At a round trip of 20 ms, Poisson arrivals
 // at 20 per second find it busy almost half of the time, so the median varies between short runs.
 //
-// # Group commit
+// # Group commit with 0.9
 //
 // The store reports a flush early. The leader then waits for the flush before it sends an entry, a
 // follower before it responds, and the state machine before it applies.

@@ -1,7 +1,6 @@
 package openraft
 
 import (
-	"errors"
 	"strings"
 	"testing"
 
@@ -46,7 +45,7 @@ func form(c *clustertest.Cluster) string {
 func TestProduct(t *testing.T) { clustertest.Run(t, product(t)) }
 
 func common(p clustertest.Product) clustertest.Product {
-	return commontest.Product(p, defaultPort, Product().Reads...)
+	return commontest.Product(p, defaultPort, p.Client().Reads...)
 }
 
 func TestCommonFrontend(t *testing.T) { commontest.Run(t, common(product(t))) }
@@ -71,11 +70,10 @@ func TestInitRealCluster(t *testing.T) {
 	if text := form(c); strings.Count(text, "\n") != 1 || !strings.Contains(text, "nodes 1,2,3 vote") {
 		t.Errorf("the second time: %s", text)
 	}
-	if err := c.Sys.TransferLeader(t.Context(), 1); err != nil {
-		t.Error(err)
-	}
-	if err := c.Sys.TransferLeader(t.Context(), 2); !errors.Is(err, errors.ErrUnsupported) {
-		t.Errorf("%v", err)
+	for _, to := range []int{1, 2, 1} {
+		if err := c.Sys.TransferLeader(t.Context(), to); err != nil || c.Leader() != to {
+			t.Errorf("transfer to node %d: %v", to, err)
+		}
 	}
 	c.Kill(3)
 	c.StartNode(3)

@@ -174,7 +174,7 @@ func TestClientReads(t *testing.T) {
 func TestReadsRefused(t *testing.T) {
 	for _, x := range [][3]string{
 		{"-size", "15", "values of at least 16 bytes"},
-		{"-consistency", "lease", "openraft supports linearizable, local"},
+		{"-consistency", "verify-leader", "openraft supports linearizable, lease, local"},
 	} {
 		var out, errs bytes.Buffer
 		status := cli.Main(Product(), []string{"-hosts", "127.0.0.1", "-reads", "0.5", x[0], x[1]}, &out, &errs)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"net/http"
 	"net/netip"
 	"sync/atomic"
 
@@ -29,7 +30,7 @@ func Product() loadgen.Product {
 		MaxInflight: maxInflight,
 		OneRequest:  true,
 		NumberLen:   textvalue.NumberLen,
-		Reads:       []loadgen.Consistency{loadgen.Linearizable, loadgen.Local},
+		Reads:       []loadgen.Consistency{loadgen.Linearizable, loadgen.Lease, loadgen.Local},
 		Flags: func(f *flag.FlagSet) {
 			f.IntVar(&port, "port", port, "the HTTP API's `port` on every node")
 		},
@@ -74,13 +75,28 @@ func (s *system) Status(ctx context.Context) []loadgen.NodeStatus {
 	})
 }
 
-// TransferLeader implements loadgen.System: it does nothing when node leads,
-// and cannot do more.
+// TransferLeader implements loadgen.System.
 func (s *system) TransferLeader(ctx context.Context, node int) error {
-	if leader, err := loadgen.HandsOver(s.Status(ctx), node); leader == 0 {
+	search, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
+	leader, err := loadgen.HandsOver(s.Status(search), node)
+	if leader == 0 {
 		return err
 	}
-	return fmt.Errorf("openraft 0.9 has no leader transfer (%w): the node that initialises the cluster leads, until it fails", errors.ErrUnsupported)
+	return s.RequestTransfer(ctx, leader, node)
+}
+
+// RequestTransfer implements optional.Transferrer.
+func (s *system) RequestTransfer(ctx context.Context, leader, node int) error {
+	err := nodehttp.Post(ctx, s.addrs[leader-1], "/transfer-leader", node, nil)
+	var refused *nodehttp.StatusError
+	if errors.As(err, &refused) && (refused.Code == http.StatusNotImplemented || refused.Code == http.StatusNotFound) {
+		return fmt.Errorf("this server has no leader transfer (%w): it requires raftrig's server on openraft 0.10", errors.ErrUnsupported)
+	}
+	if err != nil {
+		return fmt.Errorf("leader %d: transfer to node %d: %w", leader, node, err)
+	}
+	return nil
 }
 
 // Close implements loadgen.System.

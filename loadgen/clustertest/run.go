@@ -404,6 +404,8 @@ func testTransfers(t *testing.T, p Product) {
 		since := time.Now()
 		c.Transfer(1 + round%Nodes)
 		longest = max(longest, time.Since(since))
+		// Without this, one request could meet more transfers than follow.MaxTries allows.
+		c.Reaches(1+round%Nodes, c.leading().Count+100)
 	}
 	said := end()
 	// Requests wait so long for a leader.

@@ -8,11 +8,29 @@ import (
 	"raftrig/internal/option"
 )
 
-func with(options string) derive.Settings {
-	return Derive(derive.NewCluster(option.Set{}.With(strings.Fields(options)...)))
+func with(version, options string) derive.Settings {
+	c := derive.NewCluster(option.Set{}.With(strings.Fields(options)...))
+	c.Version = version
+	return Derive(c)
 }
 
-// A profile is n/a where the round trip and a sync take as long as the append timeout.
+// Streamed appends have no timeout, so only the lease limits the distance.
+func TestLeaseLimitsTheDistance(t *testing.T) {
+	for options, unsupported := range map[string]bool{
+		`EMULATION={"rtt_us":[149000]} PROFILE=stock`:                      false,
+		`EMULATION={"rtt_us":[150000]} PROFILE=stock`:                      true,
+		`EMULATION={"rtt_us":[150000]} PROFILE=stock ELECTION_TIMEOUT=1s`:  false,
+		`EMULATION={"rtt_us":[250000]}`:                                    false,
+		`EMULATION={"rtt_us":[700000]}`:                                    true,
+		`EMULATION={"rtt_us":[700000]} SERVER_FLAGS=--election-timeout=9s`: false,
+	} {
+		if got := with("0.10.2", options).Unsupported; (got != "") != unsupported {
+			t.Errorf("%s: %q", options, got)
+		}
+	}
+}
+
+// With 0.9, a profile is n/a where the round trip and a sync take as long as the append timeout.
 func TestUnsupportedAtADistance(t *testing.T) {
 	const continental = `EMULATION={"preset":"continental","rtt_us":[60000],"sync_us":[2000],"measured_rtt_us":[999000]} DURABLE=synced `
 	for options, want := range map[string]string{
@@ -32,7 +50,7 @@ func TestUnsupportedAtADistance(t *testing.T) {
 		`NODE_RTT={"pairs":[{"p50_us":900.5,"p99_us":99000},{"p50_us":55000.2,"p99_us":99000}]} PROFILE=stock`: "takes 55 ms",
 		"PROFILE=stock": "",
 	} {
-		if got := with(options).Unsupported; !strings.Contains(got, want) || want == "" && got != "" {
+		if got := with("0.9.26", options).Unsupported; !strings.Contains(got, want) || want == "" && got != "" {
 			t.Errorf("%s: %q, want %q", options, got, want)
 		}
 	}

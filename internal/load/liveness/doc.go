@@ -30,7 +30,7 @@
 //     their nodes count as a majority, and an absent one as a member, only if the reported voters
 //     confirm that.
 //
-// A server without pre-vote by design is exempt from "leader kept". NATS and openraft are exempt.
-// So are the stock profiles of dragonboat and raftrs, and etcd 3.4 with PROFILE=stock or UNTIMED=1.
+// A server without pre-vote by design is exempt from "leader kept". NATS and openraft 0.9 are exempt.
+// So are the stock profiles of dragonboat, openraft and raftrs, and etcd 3.4 with PROFILE=stock or UNTIMED=1.
 // No release of hashicorp/raft is exempt, so 1.6.1 fails.
 package liveness

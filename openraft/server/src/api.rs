@@ -2,6 +2,7 @@
 
 // POST /write              {"Set":{"key":"k","value":"v"}}; ../../doc.go explains the answers
 // POST /consistent_read    "k"; answers {"Ok":"v"}, or null for a missing key
+// POST /lease_read         the same, trusting the leader's lease; status 501 with 0.9
 // POST /read               the same, without a confirmation of leadership
 // POST /values             ["k","l"]; answers with local values, up to 256 KiB plus one
 // POST /writes             [1,9]; answers with the applied write numbers in that range
@@ -9,6 +10,7 @@
 // POST /add-learner        [2,"h:21001"]; answers with the log entry
 // POST /change-membership  [1,2,3]; answers with the log entry
 // POST /change-member      ["join",4], or "promote" or "remove"; answers {"Ok":null} when committed
+// POST /transfer-leader    2; answers {"Ok":null} when that node leads; status 501 with 0.9
 // GET  /metrics, /status   openraft's metrics, and the rig's status
 //
 // Membership calls are idempotent, and forming a cluster requires all initial voters. The Raft
@@ -23,14 +25,15 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use gateway::identity::Identity;
 use gateway::status::Status;
-use openraft::error::RaftError;
 use serde::{Deserialize, Serialize};
 
+use crate::front::Failure;
 use crate::http::{put_error, put_string, Alarm, Handler, Request};
 use crate::members::{RaftResult, Refusal};
 use crate::node::{Node, VERSION};
 use crate::reads::{put_values, put_writes};
-use crate::types::LogId;
+use crate::release::{self, WatchReceiver};
+use crate::types::{Error, LeaderId, LogId};
 use crate::write::Write;
 
 #[derive(Deserialize)]
@@ -48,6 +51,7 @@ enum Command<'a> {
 enum Route {
     Write,
     ConsistentRead,
+    LeaseRead,
     Read,
     Values,
     Writes,
@@ -55,6 +59,7 @@ enum Route {
     AddLearner,
     ChangeMembership,
     ChangeMember,
+    TransferLeader,
     Metrics,
     Status,
 }
@@ -63,6 +68,7 @@ fn route(request: &Request) -> Result<Route, Refusal> {
     let (method, route) = match request.path {
         "/write" => ("POST", Route::Write),
         "/consistent_read" => ("POST", Route::ConsistentRead),
+        "/lease_read" => ("POST", Route::LeaseRead),
         "/read" => ("POST", Route::Read),
         "/values" => ("POST", Route::Values),
         "/writes" => ("POST", Route::Writes),
@@ -70,11 +76,12 @@ fn route(request: &Request) -> Result<Route, Refusal> {
         "/add-learner" => ("POST", Route::AddLearner),
         "/change-membership" => ("POST", Route::ChangeMembership),
         "/change-member" => ("POST", Route::ChangeMember),
+        "/transfer-leader" => ("POST", Route::TransferLeader),
         "/metrics" => ("GET", Route::Metrics),
         "/status" => ("GET", Route::Status),
         path => {
-            let routes = "/write /consistent_read /read /values /writes /init /add-learner \
-                          /change-membership /change-member /metrics /status";
+            let routes = "/write /consistent_read /lease_read /read /values /writes /init /add-learner \
+                          /change-membership /change-member /transfer-leader /metrics /status";
             return Err(Refusal(404, format!("no route {path}; there are {routes}")));
         }
     };
@@ -82,6 +89,10 @@ fn route(request: &Request) -> Result<Route, Refusal> {
         return Err(Refusal(405, format!("{} takes {method}, not {}", request.path, request.method)));
     }
     Ok(route)
+}
+
+fn unsupported(what: &str) -> Refusal {
+    Refusal(501, format!("{} has no {what}", release::LIBRARY))
 }
 
 fn parse<'a, T: Deserialize<'a>>(body: &'a [u8], want: &str) -> Result<T, Refusal> {
@@ -122,7 +133,9 @@ impl Handler for Node {
     async fn handle(&self, request: Request<'_>, body: &mut Vec<u8>, alarm: &mut Alarm) -> u16 {
         let result = match route(&request) {
             Ok(Route::Write) => self.write(request.body, body, alarm).await,
-            Ok(Route::ConsistentRead) => self.consistent_read(request.body, body, alarm).await,
+            Ok(Route::ConsistentRead) => self.confirmed_read(false, request.body, body, alarm).await,
+            Ok(Route::LeaseRead) if !release::LEASE_READS => Err(unsupported("lease reads")),
+            Ok(Route::LeaseRead) => self.confirmed_read(true, request.body, body, alarm).await,
             Ok(Route::Read) => parse_key(request.body).map(|key| self.read(&key, body)),
             Ok(Route::Values) => parse(request.body, r#"a list of keys, as ["k"]"#).map(|keys: Vec<_>| {
                 put_values(body, &self.machine.state(), &keys);
@@ -138,8 +151,9 @@ impl Handler for Node {
             Ok(Route::AddLearner) => self.add_learner(request.body, body).await,
             Ok(Route::ChangeMembership) => self.change_membership(request.body, body).await,
             Ok(Route::ChangeMember) => self.change_member(request.body, body).await,
+            Ok(Route::TransferLeader) => self.transfer_leader(request.body, body).await,
             Ok(Route::Metrics) => {
-                put_json(body, &Ok::<_, ()>(&*self.raft.metrics().borrow()));
+                put_json(body, &Ok::<_, ()>(&*self.raft.metrics().borrow_watched()));
                 Ok(200)
             }
             Ok(Route::Status) => {
@@ -168,16 +182,18 @@ impl Node {
             put_failure(body, "Unknown", why);
             Ok(503)
         };
-        let answer = match self.raft.client_write_ff(write.clone()).await {
-            Ok(answer) => answer,
-            Err(e) => return unknown(body, &format!("the node has stopped: {e}")),
-        };
+        if !self.leadership.borrow().leads() {
+            // /metrics names a leader before it accepts writes.
+            self.await_leadership(|now| now.leads() || !self.is_elected()).await;
+        }
+        let before = *self.leadership.borrow();
+        let answer = release::submit(&self.raft, write.clone()).await;
         match alarm.within(self.write_timeout, answer).await {
             Some(Ok(Ok(response))) => {
                 put_written(body, &response.log_id, &write);
                 Ok(200)
             }
-            // The library says the same of a write that it did not take, and of
+            // 0.9 says the same of a write that it did not take, and of
             // one that it took and had to cut from its log as another node came
             // to lead. The latter may be in a third node's log, and be applied
             // in the end.
@@ -185,7 +201,11 @@ impl Node {
                 unknown(body, "the node stepped down with the write in its log")
             }
             Some(Ok(Err(e))) => {
-                put_json(body, &RaftResult::Err(RaftError::APIError(e)));
+                // During a transfer, a client that is redirected at once finds no other leader.
+                if before.leads() && matches!(release::classify(&e), Failure::Deposed) {
+                    self.await_leadership(|now| now != before).await;
+                }
+                put_json(body, &RaftResult::Err(Error::APIError(e)));
                 Ok(200)
             }
             Some(Err(_)) => unknown(body, "the node has stopped"),
@@ -199,15 +219,16 @@ impl Node {
         200
     }
 
-    async fn consistent_read(
+    async fn confirmed_read(
         &self,
+        lease: bool,
         input: &[u8],
         body: &mut Vec<u8>,
         alarm: &mut Alarm,
     ) -> Result<u16, Refusal> {
         let key = parse_key(input)?;
-        match alarm.within(self.write_timeout, self.confirmations.join()).await.and_then(Result::ok).flatten()
-        {
+        let round = self.confirmations[usize::from(lease)].join();
+        match alarm.within(self.write_timeout, round).await.and_then(Result::ok).flatten() {
             Some(Ok(_)) => Ok(self.read(&key, body)),
             Some(Err(e)) => {
                 put_json(body, &Err::<(), _>(e));
@@ -239,6 +260,12 @@ impl Node {
         Ok(200)
     }
 
+    async fn transfer_leader(&self, input: &[u8], body: &mut Vec<u8>) -> Result<u16, Refusal> {
+        let result = self.transfer(parse(input, "a node, as 2")?).await;
+        put_json(body, &Ok::<_, ()>(result.ok_or_else(|| unsupported("leader transfer"))??));
+        Ok(200)
+    }
+
     async fn change_member(&self, input: &[u8], body: &mut Vec<u8>) -> Result<u16, Refusal> {
         let (change, id) = parse(input, r#""join", "promote" or "remove" and a node, as ["join",4]"#)?;
         put_json(body, &Ok::<_, ()>(self.change(change, id).await?));
@@ -264,7 +291,7 @@ impl Handler for AnswerOnly {
         let result = match route(&request) {
             Ok(Route::Write) => parse_write(request.body).map(|write| {
                 let index = self.count.fetch_add(1, Ordering::Relaxed) + 1;
-                let leader_id = openraft::CommittedLeaderId::new(1, self.id);
+                let leader_id = LeaderId { term: 1, node_id: self.id };
                 put_written(body, &LogId::new(leader_id, index), &write);
             }),
             Ok(Route::Metrics) => {

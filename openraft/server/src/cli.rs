@@ -6,7 +6,35 @@ use std::time::Duration;
 
 use gateway::cli::{self, Common, Durable, Error, Flag, Profile, Request};
 
-pub const HELP: &str = "\
+use crate::release::{LIBRARY, PIPELINE};
+
+const V09: bool = cfg!(feature = "v09");
+
+#[cfg(not(feature = "v09"))]
+macro_rules! release_flags {
+    () => {
+        "  --max-payload N         entries in one append, of 4 MiB at most (300)
+  --max-inflight N        unanswered appends per follower, at most 1024 (1024)
+  --pre-vote BOOL         hold a pre-vote before each election (true)
+  --group-commit BOOL, --tuned-transport BOOL
+                          workarounds for openraft 0.9, without effect here
+"
+    };
+}
+
+#[cfg(feature = "v09")]
+macro_rules! release_flags {
+    () => {
+        "  --max-payload N         entries in one append, of 4 MiB at most (16384)
+  --group-commit BOOL     report appends as flushed early, so that they share a sync (true)
+  --tuned-transport BOOL  do not wait for the answer to a commit notice, and use the late
+                          answer to an append that timed out (true)
+"
+    };
+}
+
+pub const HELP: &str = concat!(
+    "\
 openraft-server: one node of a replicated key-value store on openraft
 
   openraft-server --id N --addr HOST [flags]
@@ -25,16 +53,14 @@ openraft-server: one node of a replicated key-value store on openraft
   --data DIR              folder of log and snapshots, with written and synced
   --election-timeout T    silence after which a follower stands for election at the
                           earliest, as 2s or 500ms (2s)
-  --heartbeat T           how often a leader is heard of, and the time-out of an append: a
+  --heartbeat T           the heartbeat interval, and with 0.9 the timeout of an append: a
                           sixth of --election-timeout at most (a tenth)
-  --max-payload N         entries in one append, of 4 MiB at most (16384)
   --snapshot-every N      entries between snapshots (20000 in memory, 500000 on disk)
   --keep N                entries kept behind a snapshot for followers that lag (100000)
   --log-mib N             memory for entries, in MiB; beyond it fewer are kept (256)
-  --group-commit BOOL     report appends as flushed early, so that they share a sync (true)
-  --tuned-transport BOOL  do not wait for the answer to a commit notice, and use the late
-                          answer to an append that timed out (true)
-  --write-timeout-ms N    a write without a quorum is answered with an error (2000)
+",
+    release_flags!(),
+    "  --write-timeout-ms N    a write without a quorum is answered with an error (2000)
   --max-connections N     connections to the API (4096, or what the file limit allows)
   --workers N             threads (1)
   --shared BOOL           other nodes run on this host: allow timers to be 1 ms late (false)
@@ -44,7 +70,8 @@ openraft-server: one node of a replicated key-value store on openraft
   --version, --help
 
 Under the name openraft-null, it implies --id 1 --frontend common --answer-only.
-";
+"
+);
 
 /// The client protocol, which also selects the state machine.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
@@ -69,6 +96,8 @@ struct Given {
     election_timeout: Option<Duration>,
     heartbeat: Option<Duration>,
     max_payload: Option<u64>,
+    max_inflight: Option<u64>,
+    pre_vote: Option<bool>,
     snapshot_every: Option<u64>,
     keep: Option<u64>,
     log_mib: Option<u64>,
@@ -91,6 +120,12 @@ impl Given {
             "snapshot-every" => self.snapshot_every = Some(flag.number(1, MANY)?),
             "keep" => self.keep = Some(flag.number(0, MANY)?),
             "log-mib" => self.log_mib = Some(flag.number(1, 1 << 20)?),
+            "max-inflight" if !V09 => self.max_inflight = Some(flag.number(1, PIPELINE as u64)?),
+            "pre-vote" if !V09 => self.pre_vote = Some(flag.boolean()?),
+            "group-commit" | "tuned-transport" if !V09 => {
+                flag.boolean()?;
+                eprintln!("--{} has no effect with {LIBRARY}", flag.name);
+            }
             "group-commit" => self.group_commit = Some(flag.boolean()?),
             "tuned-transport" => self.tuned_transport = Some(flag.boolean()?),
             "write-timeout-ms" => self.write_timeout_ms = Some(flag.number(1, HOUR_MS)?),
@@ -122,12 +157,18 @@ impl Given {
                 true => Duration::from_millis(library.heartbeat_interval).min(election_timeout / 6),
                 false => election_timeout / 10,
             }),
-            max_payload: self.max_payload.unwrap_or(by_profile(library.max_payload_entries, 16_384)),
+            max_payload: self.max_payload.unwrap_or(if V09 && !stock {
+                16_384
+            } else {
+                library.max_payload_entries
+            }),
+            max_inflight: self.max_inflight.map_or(PIPELINE, |n| n as usize),
+            pre_vote: self.pre_vote.unwrap_or(!V09 && !stock),
             snapshot_every: self.snapshot_every.unwrap_or(by_profile(entries, tuned)),
             keep: self.keep.unwrap_or(by_profile(library.max_in_snapshot_log_to_keep, 100_000)),
             log_bytes: (self.log_mib.unwrap_or(256) as usize) << 20,
-            group_commit: self.group_commit.unwrap_or(!stock),
-            tuned_transport: self.tuned_transport.unwrap_or(!stock),
+            group_commit: self.group_commit.unwrap_or(V09 && !stock),
+            tuned_transport: self.tuned_transport.unwrap_or(V09 && !stock),
             write_timeout: Duration::from_millis(self.write_timeout_ms.unwrap_or(2000)),
             answer_only: self.answer_only,
             apply: self.apply,
@@ -145,6 +186,8 @@ pub struct Options {
     pub election_timeout: Duration,
     pub heartbeat: Duration,
     pub max_payload: u64,
+    pub max_inflight: usize,
+    pub pre_vote: bool,
     pub snapshot_every: u64,
     pub keep: u64,
     pub log_bytes: usize,
@@ -178,6 +221,8 @@ impl Options {
             election_timeout,
             heartbeat,
             max_payload,
+            max_inflight,
+            pre_vote,
             snapshot_every,
             keep,
             log_bytes,
@@ -187,8 +232,8 @@ impl Options {
         let mut settings = common.settings();
         settings.extend([
             ("frontend", frontend.word().to_owned()),
-            ("group-commit", group_commit.to_string()),
-            ("tuned-transport", tuned_transport.to_string()),
+            // Without it, the liveness check allows a returning node to cause an election.
+            ("pre-vote", pre_vote.to_string()),
             ("election-timeout", format!("{election_timeout:?}")),
             ("heartbeat", format!("{heartbeat:?}")),
             ("max-payload", max_payload.to_string()),
@@ -198,6 +243,12 @@ impl Options {
             ("write-timeout-ms", write_timeout.as_millis().to_string()),
             ("answer-only", answer_only.to_string()),
         ]);
+        if V09 {
+            settings.insert("group-commit", group_commit.to_string());
+            settings.insert("tuned-transport", tuned_transport.to_string());
+        } else {
+            settings.insert("max-inflight", max_inflight.to_string());
+        }
         settings.extend(answer_only.then(|| ("apply", apply.to_string())));
         settings
     }

@@ -4,10 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 pub use gateway::codec::{put_bytes, put_number, put_text, Input, Malformed};
 use gateway::kv::{self, Command};
-use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse, VoteRequest, VoteResponse};
-use openraft::{CommittedLeaderId, EntryPayload, LeaderId, LogIdOptionExt};
+use openraft::raft::AppendEntriesRequest;
+use openraft::{EntryPayload, LogIdOptionExt};
 
-use crate::types::{Entry, LogId, Member, Membership, SnapshotMeta, StoredMembership, Types, Vote};
+use crate::release;
+use crate::types::{
+    Entry, LeaderId, LogId, Member, Membership, SnapshotMeta, StoredMembership, Types, Vote, VoteRequest,
+    VoteResponse,
+};
 use crate::write::{Write, MAX_TEXT};
 
 type Result<T> = std::result::Result<T, Malformed>;
@@ -19,7 +23,7 @@ pub fn put_log_id(out: &mut Vec<u8>, id: &LogId) {
 }
 
 pub fn log_id(input: &mut Input) -> Result<LogId> {
-    let leader = CommittedLeaderId::new(input.number()?, input.number()?);
+    let leader = LeaderId { term: input.number()?, node_id: input.number()? };
     let index = input.number()?;
     // The library computes index + 1.
     if index > u64::MAX / 2 {
@@ -46,7 +50,7 @@ pub fn put_vote(out: &mut Vec<u8>, vote: &Vote) {
 }
 
 pub fn vote(input: &mut Input) -> Result<Vote> {
-    let leader_id = LeaderId::new(input.number()?, input.number()?);
+    let leader_id = LeaderId { term: input.number()?, node_id: input.number()? };
     Ok(Vote { leader_id, committed: input.bool()? })
 }
 
@@ -99,7 +103,7 @@ fn membership(input: &mut Input) -> Result<Membership> {
         let addr = input.text()?.to_owned();
         nodes.insert(id, Member { addr, incarnation: input.number()?, cluster: input.number()? });
     }
-    Ok(Membership::new(configs, nodes))
+    release::membership(configs, nodes).ok_or(Malformed("a voter has no address"))
 }
 
 pub fn put_meta(out: &mut Vec<u8>, meta: &SnapshotMeta) {
@@ -111,7 +115,7 @@ pub fn put_meta(out: &mut Vec<u8>, meta: &SnapshotMeta) {
 pub fn meta(input: &mut Input) -> Result<SnapshotMeta> {
     let last_log_id = log_id_option(input)?;
     let last_membership = StoredMembership::new(log_id_option(input)?, membership(input)?);
-    Ok(SnapshotMeta { last_log_id, last_membership, snapshot_id: snapshot_id(&last_log_id) })
+    Ok(release::snapshot_meta(last_log_id, last_membership))
 }
 
 /// A snapshot is named after the entry that it ends with.
@@ -180,51 +184,67 @@ pub fn append(input: &mut Input) -> Result<AppendEntriesRequest<Types>> {
     Ok(AppendEntriesRequest { vote, prev_log_id, entries, leader_commit })
 }
 
-pub fn put_append_answer(out: &mut Vec<u8>, answer: &AppendEntriesResponse<u64>) {
+/// A follower's answer to an append.
+#[derive(Debug, PartialEq)]
+pub enum Appended {
+    Success,
+    PartialSuccess(Option<LogId>),
+    /// With samples of the follower's log, if the library offers any.
+    Conflict(Option<Vec<LogId>>),
+    HigherVote(Vote),
+}
+
+pub fn put_append_answer(out: &mut Vec<u8>, answer: &Appended) {
     match answer {
-        AppendEntriesResponse::Success => out.push(0),
-        AppendEntriesResponse::PartialSuccess(id) => {
+        Appended::Success => out.push(0),
+        Appended::PartialSuccess(id) => {
             out.push(1);
             put_log_id_option(out, id);
         }
-        AppendEntriesResponse::Conflict => out.push(2),
-        AppendEntriesResponse::HigherVote(vote) => {
+        Appended::Conflict(None) => out.push(2),
+        Appended::Conflict(Some(samples)) => {
+            out.push(4);
+            put_number(out, samples.len() as u64);
+            samples.iter().for_each(|id| put_log_id(out, id));
+        }
+        Appended::HigherVote(vote) => {
             out.push(3);
             put_vote(out, vote);
         }
     }
 }
 
-pub fn append_answer(input: &mut Input) -> Result<AppendEntriesResponse<u64>> {
+pub fn append_answer(input: &mut Input) -> Result<Appended> {
     let answer = match input.byte()? {
-        0 => AppendEntriesResponse::Success,
-        1 => AppendEntriesResponse::PartialSuccess(log_id_option(input)?),
-        2 => AppendEntriesResponse::Conflict,
-        3 => AppendEntriesResponse::HigherVote(vote(input)?),
+        0 => Appended::Success,
+        1 => Appended::PartialSuccess(log_id_option(input)?),
+        2 => Appended::Conflict(None),
+        3 => Appended::HigherVote(vote(input)?),
+        4 => Appended::Conflict(Some((0..input.count()?).map(|_| log_id(input)).collect::<Result<_>>()?)),
         _ => return Err(Malformed("an answer of unknown kind")),
     };
     input.end()?;
     Ok(answer)
 }
 
-pub fn put_vote_request(out: &mut Vec<u8>, request: &VoteRequest<u64>) {
+pub fn put_vote_request(out: &mut Vec<u8>, request: &VoteRequest) {
     put_vote(out, &request.vote);
     put_log_id_option(out, &request.last_log_id);
 }
 
-pub fn vote_request(input: &mut Input) -> Result<VoteRequest<u64>> {
-    let request = VoteRequest { vote: vote(input)?, last_log_id: log_id_option(input)? };
+pub fn vote_request(input: &mut Input) -> Result<VoteRequest> {
+    let request = VoteRequest::new(vote(input)?, log_id_option(input)?);
     input.end()?;
     Ok(request)
 }
 
-pub fn put_vote_answer(out: &mut Vec<u8>, answer: &VoteResponse<u64>) {
+pub fn put_vote_answer(out: &mut Vec<u8>, answer: &VoteResponse) {
     put_vote(out, &answer.vote);
     out.push(u8::from(answer.vote_granted));
     put_log_id_option(out, &answer.last_log_id);
 }
 
-pub fn vote_answer(input: &mut Input) -> Result<VoteResponse<u64>> {
+pub fn vote_answer(input: &mut Input) -> Result<VoteResponse> {
     let answer =
         VoteResponse { vote: vote(input)?, vote_granted: input.bool()?, last_log_id: log_id_option(input)? };
     input.end()?;
@@ -242,7 +262,7 @@ mod tests {
         let nodes = (1..=3).map(|n| {
             (n, Member { addr: format!("127.0.0.1{n}:21001"), incarnation: u64::MAX - n, cluster: n << 40 })
         });
-        Membership::new(vec![[1, 2].into(), [1, 2, 3].into()], nodes.collect::<BTreeMap<_, _>>())
+        release::membership(vec![[1, 2].into(), [1, 2, 3].into()], nodes.collect()).unwrap()
     }
 
     fn request() -> AppendEntriesRequest<Types> {
@@ -262,15 +282,16 @@ mod tests {
 
     /// Every kind of message, in bytes.
     fn messages() -> Vec<Vec<u8>> {
-        let mut all = vec![Vec::new(); 6];
+        let mut all = vec![Vec::new(); 7];
         put_append(&mut all[0], &request());
-        put_append_answer(&mut all[1], &AppendEntriesResponse::PartialSuccess(Some(id(3, 9))));
-        put_append_answer(&mut all[2], &AppendEntriesResponse::HigherVote(Vote::new(9, 2)));
+        put_append_answer(&mut all[1], &Appended::PartialSuccess(Some(id(3, 9))));
+        put_append_answer(&mut all[2], &Appended::HigherVote(Vote::new(9, 2)));
         put_vote_request(&mut all[3], &VoteRequest::new(Vote::new(2, 1), Some(id(1, 300))));
         put_vote_answer(&mut all[4], &VoteResponse::new(Vote::new(2, 1), None, true));
         let mut state = State::new(Frontend::Native);
         state.apply(Entry { log_id: id(1, 0), payload: EntryPayload::Membership(members()) });
         state.put_head(&mut all[5]);
+        put_append_answer(&mut all[6], &Appended::Conflict(Some(vec![id(1, 4), id(3, 9)])));
         all
     }
 
@@ -295,9 +316,11 @@ mod tests {
         let read = append(&mut Input(&all[0])).unwrap();
         assert_eq!(format!("{:?}", read), format!("{:?}", request()));
         let answer = append_answer(&mut Input(&all[1])).unwrap();
-        assert_eq!(answer, AppendEntriesResponse::PartialSuccess(Some(id(3, 9))));
+        assert_eq!(answer, Appended::PartialSuccess(Some(id(3, 9))));
         let answer = append_answer(&mut Input(&all[2])).unwrap();
-        assert_eq!(answer, AppendEntriesResponse::HigherVote(Vote::new(9, 2)));
+        assert_eq!(answer, Appended::HigherVote(Vote::new(9, 2)));
+        let answer = append_answer(&mut Input(&all[6])).unwrap();
+        assert_eq!(answer, Appended::Conflict(Some(vec![id(1, 4), id(3, 9)])));
         let read = vote_request(&mut Input(&all[3])).unwrap();
         assert_eq!(read, VoteRequest::new(Vote::new(2, 1), Some(id(1, 300))));
         let read = vote_answer(&mut Input(&all[4])).unwrap();

@@ -54,9 +54,11 @@ impl Storage {
         let state = state.map(|(meta, contents)| State::restored(meta, contents));
         let saved = state.as_ref().and_then(|state| state.applied);
         let (mut found, wal) = Wal::open(&dir.join("log"), incarnation, saved, sync)?;
-        // A leader would go on in its old term. Where its log has lost entries that
+        // A leader of 0.9 would go on in its old term. Where its log has lost entries that
         // others have, it would give their places to new ones of the same term.
-        if let Some(vote) = found.vote.as_mut().filter(|vote| vote.leader_id.node_id == id) {
+        if let Some(vote) =
+            found.vote.as_mut().filter(|vote| cfg!(feature = "v09") && vote.leader_id.node_id == id)
+        {
             vote.committed = false;
         }
         Ok(Self {
@@ -74,11 +76,11 @@ mod tests {
     use std::sync::Arc;
 
     use openraft::storage::{RaftLogStorage, RaftLogStorageExt, RaftStateMachine};
-    use openraft::testing::{StoreBuilder, Suite};
     use openraft::{RaftLogReader, RaftSnapshotBuilder};
 
     use super::*;
     use crate::cli::Frontend::{Common, Native};
+    use crate::release::{test_storage, StoreBuilder};
     use crate::testing::{log_id, write_entry, TempDir};
     use crate::types::{StorageError, Types, Vote};
 
@@ -103,12 +105,12 @@ mod tests {
 
     #[test]
     fn the_library_accepts_the_log_in_memory() {
-        Suite::test_all(InMemory).unwrap();
+        test_storage(InMemory);
     }
 
     #[test]
     fn the_library_accepts_the_log_on_disk() {
-        Suite::test_all(OnDisk).unwrap();
+        test_storage(OnDisk);
     }
 
     #[test]
@@ -145,11 +147,11 @@ mod tests {
             let mut storage = Storage::open(dir.path(), 1, true, Native).unwrap();
             let entries: Vec<_> = (0..10).map(|n| write_entry(1, n, "key", &n.to_string())).collect();
             storage.log.blocking_append(entries).await.unwrap();
-            storage.log.truncate(log_id(1, 8)).await.unwrap();
+            storage.log.remove_from(8).await;
             storage.log.blocking_append([write_entry(2, 8, "key", "later")]).await.unwrap();
             storage.log.save_committed(Some(log_id(1, 5))).await.unwrap();
             let applied = storage.log.try_get_log_entries(0..6).await.unwrap();
-            storage.machine.apply(applied).await.unwrap();
+            applied.into_iter().for_each(|entry| storage.machine.state().apply(entry));
             storage.machine.get_snapshot_builder().await.build_snapshot().await.unwrap();
             storage.log.purge(log_id(1, 3)).await.unwrap();
             // A vote is synced, and all that came before it.
@@ -167,6 +169,7 @@ mod tests {
     }
 
     #[tokio::test]
+    #[cfg(feature = "v09")]
     async fn only_who_led_forgets_that_a_term_has_a_leader() {
         for (leader, after) in [(1, Vote::new(7, 1)), (2, Vote::new_committed(7, 2))] {
             let dir = TempDir::new();
@@ -181,11 +184,15 @@ mod tests {
     #[tokio::test]
     async fn without_group_commit_an_append_waits_for_its_sync() {
         let dir = TempDir::new();
-        let log = Storage::open(dir.path(), 1, true, Native).unwrap().log;
+        let mut log = Storage::open(dir.path(), 1, true, Native).unwrap().log;
         let stalled = dir.path().join("stalled");
         fs::write(&stalled, "").unwrap();
-        log.clone().blocking_append([write_entry(1, 0, "k", "v")]).await.unwrap();
-        let mut log = log.group_commit(false);
+        #[cfg(feature = "v09")]
+        {
+            log.group_commit = true;
+            log.blocking_append([write_entry(1, 0, "k", "v")]).await.unwrap();
+            log.group_commit = false;
+        }
         let append = tokio::spawn(async move { log.blocking_append([write_entry(1, 1, "k", "v")]).await });
         tokio::time::sleep(std::time::Duration::from_millis(50)).await;
         assert!(!append.is_finished());
@@ -214,7 +221,6 @@ mod tests {
         {
             let mut storage = Storage::open(dir.path(), 1, true, Native).unwrap();
             storage.log.blocking_append((0..3).map(|n| write_entry(1, n, "k", "v"))).await.unwrap();
-            storage.log.kept(Some(log_id(1, 2))).await;
         }
         let whole = fs::read(&segment).unwrap();
         fs::write(&segment, &whole[..whole.len() - 1]).unwrap();
@@ -222,7 +228,6 @@ mod tests {
             let mut storage = Storage::open(dir.path(), 1, true, Native).unwrap();
             assert_eq!(storage.log.get_log_state().await.unwrap().last_log_id, Some(log_id(1, 1)));
             storage.log.blocking_append([write_entry(1, 2, "k", "w")]).await.unwrap();
-            storage.log.kept(Some(log_id(1, 2))).await;
         }
         assert!(fs::metadata(&segment).unwrap().len() < whole.len() as u64 - 1);
         let mut bytes = fs::read(&segment).unwrap();
@@ -236,7 +241,7 @@ mod tests {
         let dir = TempDir::new();
         {
             let mut storage = Storage::open(dir.path(), 1, true, Native).unwrap();
-            storage.machine.apply([write_entry(1, 0, "key", "value")]).await.unwrap();
+            storage.machine.state().apply(write_entry(1, 0, "key", "value"));
             storage.machine.get_snapshot_builder().await.build_snapshot().await.unwrap();
         }
         let path = dir.path().join("snapshot");

@@ -1,6 +1,6 @@
 //! The common front end's view of a Raft node.
 
-use std::task::{Context, Poll};
+use std::task::{ready, Context, Poll};
 use std::{future::Future, pin::Pin};
 
 use gateway::front::{Backend, Outcome, Pending};
@@ -13,31 +13,62 @@ use tokio::sync::watch;
 
 use crate::members::Refusal;
 use crate::node::Node;
+use crate::release;
 use crate::state::Map;
-use crate::types::{Member, Types};
+use crate::types::{Error, ReadError, Types};
 use crate::write::Write;
 
-pub struct Answer(oneshot::Receiver<ClientWriteResult<Types>>);
+/// What the library's error says about a write.
+#[cfg_attr(feature = "v09", allow(dead_code))]
+pub enum Failure {
+    Unknown,
+    /// Not logged. The node may go on leading.
+    NoQuorum,
+    /// Not logged. The node's leadership has ended, or is being transferred.
+    Deposed,
+}
 
-/// Every error means unknown, because the library also returns ForwardToLeader for a write
-/// that it has truncated from its log and that another node may commit.
-fn outcome<E>(answer: Result<ClientWriteResult<Types>, E>) -> Outcome {
-    match answer {
-        Ok(Ok(_)) => Outcome::Applied,
-        _ => Outcome::Unknown,
+pub enum Answer {
+    Awaited(oneshot::Receiver<ClientWriteResult<Types>>),
+    /// A leader's rejection is final, so this one waits until the change of leadership is
+    /// reported. The client then sends the write to the successor.
+    Deposed,
+}
+
+impl Answer {
+    fn settle<E>(&mut self, answer: Result<ClientWriteResult<Types>, E>) -> Option<Outcome> {
+        match answer.map(|result| result.map_err(|e| release::classify(&e))) {
+            Ok(Ok(_)) => Some(Outcome::Applied),
+            Ok(Err(Failure::NoQuorum)) => Some(Outcome::Rejected),
+            Ok(Err(Failure::Unknown)) | Err(_) => Some(Outcome::Unknown),
+            Ok(Err(Failure::Deposed)) => {
+                *self = Self::Deposed;
+                None
+            }
+        }
     }
 }
 
 impl Pending for Answer {
     fn try_outcome(&mut self) -> Option<Outcome> {
-        match self.0.try_recv() {
+        let Self::Awaited(receiver) = self else { return None };
+        match receiver.try_recv() {
             Err(TryRecvError::Empty) => None,
-            answer => Some(outcome(answer)),
+            answer => self.settle(answer),
         }
     }
 
     fn poll_outcome(&mut self, cx: &mut Context) -> Poll<Outcome> {
-        Pin::new(&mut self.0).poll(cx).map(outcome)
+        let Self::Awaited(receiver) = self else { return Poll::Pending };
+        let answer = ready!(Pin::new(receiver).poll(cx));
+        self.settle(answer).map_or(Poll::Pending, Poll::Ready)
+    }
+
+    fn abandon(&mut self) -> Outcome {
+        match (self.try_outcome(), self) {
+            (_, Self::Deposed) => Outcome::Rejected,
+            (outcome, _) => outcome.unwrap_or(Outcome::Unknown),
+        }
     }
 }
 
@@ -45,7 +76,8 @@ impl Backend for Node {
     type Pending = Answer;
     type Map = Map;
 
-    const LIBRARY: &'static str = "openraft 0.9";
+    const LIBRARY: &'static str = release::LIBRARY;
+    const CHECKS_LEASE: bool = release::LEASE_READS;
     const ABANDONS_WRITES: bool = true;
 
     fn leadership(&self) -> watch::Receiver<Leadership> {
@@ -61,15 +93,32 @@ impl Backend for Node {
     }
 
     async fn propose(&self, command: &[u8]) -> Answer {
-        // If Raft has stopped, the receiver of a dropped sender reports an unknown outcome.
-        Answer(self.raft.client_write_ff(Write::copy(command)).await.unwrap_or_else(|_| oneshot::channel().1))
+        Answer::Awaited(release::submit(&self.raft, Write::copy(command)).await)
     }
 
     async fn confirm(&self) -> Result<(), String> {
+        self.confirm_read(false).await
+    }
+
+    async fn check_lease(&self) -> Result<(), String> {
+        self.confirm_read(true).await
+    }
+
+    async fn transfer(&self, node: u64) -> Option<Result<(), String>> {
+        Some(self.transfer(node).await?.map_err(|Refusal(_, why)| why))
+    }
+
+    async fn change(&self, change: Change, node: u64) -> Option<Result<(), String>> {
+        Some(self.change(change, node).await.map_err(|Refusal(_, why)| why))
+    }
+}
+
+impl Node {
+    async fn confirm_read(&self, lease: bool) -> Result<(), String> {
         let mut leadership = self.leadership.subscribe();
         let confirm = async {
-            let Err(e) = self.raft.ensure_linearizable().await else { return Ok(()) };
-            if e.forward_to_leader::<Member>().is_some() {
+            let Err(e) = release::confirm(&self.raft, lease).await else { return Ok(()) };
+            if matches!(e, Error::APIError(ReadError::ForwardToLeader(_))) {
                 // The client must learn of the lost leadership before the rejection.
                 let _ = leadership.wait_for(|leadership| !leadership.leads()).await;
             }
@@ -77,9 +126,5 @@ impl Backend for Node {
         };
         let result = tokio::time::timeout(self.write_timeout, confirm).await;
         result.unwrap_or_else(|_| Err(format!("no quorum within {} s", self.write_timeout.as_secs_f64())))
-    }
-
-    async fn change(&self, change: Change, node: u64) -> Option<Result<(), String>> {
-        Some(self.change(change, node).await.map_err(|Refusal(_, why)| why))
     }
 }

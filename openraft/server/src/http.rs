@@ -358,6 +358,7 @@ fn put_response(out: &mut Vec<u8>, status: u16, body: &[u8], close: bool) {
         411 => b"HTTP/1.1 411 Length Required",
         413 => b"HTTP/1.1 413 Content Too Large",
         431 => b"HTTP/1.1 431 Request Header Fields Too Large",
+        501 => b"HTTP/1.1 501 Not Implemented",
         503 => b"HTTP/1.1 503 Service Unavailable",
         505 => b"HTTP/1.1 505 HTTP Version Not Supported",
         _ => b"HTTP/1.1 500 Internal Server Error",

@@ -1,14 +1,13 @@
 //! The log: a ring in memory, and behind it, unless all is in memory, a log on disk.
 
 use std::collections::VecDeque;
-use std::fmt::Debug;
 use std::ops::{Bound, RangeBounds};
 use std::sync::{Arc, Mutex, MutexGuard};
 
-use openraft::storage::{LogFlushed, LogState, RaftLogStorage};
-use openraft::{EntryPayload, LogIdOptionExt, OptionalSend, RaftLogReader};
+use openraft::storage::LogState;
+use openraft::{EntryPayload, LogIdOptionExt};
 
-use crate::types::{entry_bytes, Entry, LogId, StorageError, Types, Vote};
+use crate::types::{entry_bytes, Entry, LogId, Types, Vote};
 use crate::wal::{Recovered, Wal};
 
 /// Bytes of entries in one append, about: a frame on the Raft port is bounded.
@@ -20,9 +19,10 @@ const FREED_AT_ONCE: usize = 100;
 #[derive(Clone)]
 pub struct LogStore {
     ring: Arc<Mutex<Ring>>,
-    wal: Option<Wal>,
-    /// Reports an append as flushed before it is; see `wal`.
-    group_commit: bool,
+    pub wal: Option<Wal>,
+    /// Reports an append as flushed before it is; see `v09/storage.rs`.
+    #[cfg(feature = "v09")]
+    pub group_commit: bool,
 }
 
 /// What is known of the log without asking the disk: all of it.
@@ -58,13 +58,12 @@ impl LogStore {
             bytes: entries.iter().map(entry_bytes).sum(),
             entries,
         };
-        Self { ring: Arc::new(Mutex::new(ring)), wal, group_commit: true }
-    }
-
-    /// Without group commit, an append is reported as flushed only when it is, as the
-    /// library's storage contract requires.
-    pub fn group_commit(self, group_commit: bool) -> Self {
-        Self { group_commit, ..self }
+        Self {
+            ring: Arc::new(Mutex::new(ring)),
+            wal,
+            #[cfg(feature = "v09")]
+            group_commit: false,
+        }
     }
 
     /// Starts writing the records that nobody has waited for yet.
@@ -84,13 +83,6 @@ impl LogStore {
             return (0, kept);
         }
         (ring.bytes, ring.first + ring.entries.len() as u64 / 2)
-    }
-
-    /// Returns when the entries up to an index are as safe as this log makes them.
-    pub async fn kept(&self, upto: Option<LogId>) {
-        if let (Some(wal), Some(id)) = (&self.wal, upto) {
-            wal.kept(id.index).await;
-        }
     }
 
     fn lock(&self) -> MutexGuard<'_, Ring> {
@@ -155,11 +147,9 @@ impl Ring {
     }
 }
 
-impl RaftLogReader<Types> for LogStore {
-    async fn try_get_log_entries<RB: RangeBounds<u64> + Clone + Debug + OptionalSend>(
-        &mut self,
-        range: RB,
-    ) -> Result<Vec<Entry>, StorageError> {
+/// What the library's storage traits call.
+impl LogStore {
+    pub fn entries(&self, range: impl RangeBounds<u64>) -> Vec<Entry> {
         let from = match range.start_bound() {
             Bound::Included(&index) => index,
             Bound::Excluded(&index) => index + 1,
@@ -170,92 +160,72 @@ impl RaftLogReader<Types> for LogStore {
             Bound::Excluded(&index) => index,
             Bound::Unbounded => u64::MAX,
         };
-        Ok(self.lock().copy(from, to, usize::MAX))
+        self.lock().copy(from, to, usize::MAX)
     }
 
-    async fn limited_get_log_entries(&mut self, start: u64, end: u64) -> Result<Vec<Entry>, StorageError> {
-        Ok(self.lock().copy(start, end, READ_BYTES))
+    /// As many of these entries as fit into one append.
+    pub fn payload(&self, start: u64, end: u64) -> Vec<Entry> {
+        self.lock().copy(start, end, READ_BYTES)
     }
-}
 
-impl RaftLogStorage<Types> for LogStore {
-    type LogReader = Self;
-
-    async fn get_log_state(&mut self) -> Result<LogState<Types>, StorageError> {
+    pub fn bounds(&self) -> LogState<Types> {
         let ring = self.lock();
-        Ok(LogState {
+        LogState {
             last_purged_log_id: ring.purged,
             last_log_id: ring.entries.back().map(|entry| entry.log_id).or(ring.purged),
-        })
-    }
-
-    async fn get_log_reader(&mut self) -> Self {
-        self.clone()
-    }
-
-    async fn save_vote(&mut self, vote: &Vote) -> Result<(), StorageError> {
-        if let Some(wal) = &self.wal {
-            wal.vote(*vote).await;
         }
-        self.lock().vote = Some(*vote);
-        Ok(())
     }
 
-    async fn read_vote(&mut self) -> Result<Option<Vote>, StorageError> {
-        Ok(self.lock().vote)
+    pub async fn set_vote(&self, vote: Vote) {
+        if let Some(wal) = &self.wal {
+            wal.vote(vote).await;
+        }
+        self.lock().vote = Some(vote);
     }
 
-    async fn save_committed(&mut self, committed: Option<LogId>) -> Result<(), StorageError> {
+    pub fn vote(&self) -> Option<Vote> {
+        self.lock().vote
+    }
+
+    pub fn set_committed(&self, committed: Option<LogId>) {
         if let (Some(wal), Some(id)) = (&self.wal, committed) {
             wal.committed(id);
         }
         self.lock().committed = committed;
-        Ok(())
     }
 
-    async fn read_committed(&mut self) -> Result<Option<LogId>, StorageError> {
-        Ok(self.lock().committed)
+    pub fn committed(&self) -> Option<LogId> {
+        self.lock().committed
     }
 
-    async fn append<I>(&mut self, entries: I, flushed: LogFlushed<Types>) -> Result<(), StorageError>
-    where
-        I: IntoIterator<Item = Entry> + OptionalSend,
-        I::IntoIter: OptionalSend,
-    {
+    /// Makes the entries readable and queues their records. Returns the id of the last one.
+    pub fn push(&self, entries: impl IntoIterator<Item = Entry>) -> Option<LogId> {
         let mut last = None;
-        {
-            let mut records = self.wal.as_ref().map(Wal::records);
-            let mut ring = self.lock();
-            for entry in entries {
-                if let EntryPayload::Normal(write) = &entry.payload {
-                    write.set_logged();
-                }
-                if let Some(records) = &mut records {
-                    records.push(&entry);
-                }
-                last = Some(entry.log_id);
-                ring.push(entry);
+        let mut records = self.wal.as_ref().map(Wal::records);
+        let mut ring = self.lock();
+        for entry in entries {
+            if let EntryPayload::Normal(write) = &entry.payload {
+                write.set_logged();
             }
+            if let Some(records) = &mut records {
+                records.push(&entry);
+            }
+            last = Some(entry.log_id);
+            ring.push(entry);
         }
-        // With group commit, whoever counts on them waits for `kept`.
-        if !self.group_commit {
-            self.kept(last).await;
-        }
-        flushed.log_io_completed(Ok(()));
-        Ok(())
+        last
     }
 
-    async fn truncate(&mut self, since: LogId) -> Result<(), StorageError> {
+    pub async fn remove_from(&self, index: u64) {
         // On disk it comes before the entries that replace these. If neither
         // gets there, the node is as it was, and is told again.
         if let Some(wal) = &self.wal {
-            wal.truncate(since.index).await;
+            wal.truncate(index).await;
         }
-        self.lock().truncate(since.index);
-        Ok(())
+        self.lock().truncate(index);
     }
 
-    async fn purge(&mut self, upto: LogId) -> Result<(), StorageError> {
+    pub fn remove_upto(&self, upto: LogId) {
         if let Some(wal) = &self.wal {
             wal.purge(upto);
         }
@@ -263,7 +233,7 @@ impl RaftLogStorage<Types> for LogStore {
         ring.purged = Some(upto);
         if ring.end() <= upto.index + 1 {
             ring.free(usize::MAX); // a snapshot has taken the place of the log
-            return Ok(());
+            return;
         }
         drop(ring);
         // Freeing hundreds of thousands of entries at once would stall the core, and
@@ -274,6 +244,5 @@ impl RaftLogStorage<Types> for LogStore {
                 tokio::task::yield_now().await;
             }
         });
-        Ok(())
     }
 }

@@ -4,17 +4,17 @@
 //! itself, copied at the moment when somebody asks for it. With a log on disk a
 //! snapshot is a file, because the log before it is removed.
 
+use std::io;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use gateway::snapshot::SnapshotFile;
-use openraft::storage::RaftStateMachine;
-use openraft::{OptionalSend, RaftSnapshotBuilder, StorageIOError};
 
 use crate::cli::Frontend;
 use crate::codec;
+use crate::release::snapshot_of;
 use crate::state::State;
-use crate::types::{Entry, LogId, Snapshot, SnapshotMeta, StorageError, StoredMembership, Types};
+use crate::types::Snapshot;
 use crate::wal::Wal;
 
 /// A handle on a node's state machine. Its clones share the state.
@@ -57,10 +57,6 @@ impl Machine {
     }
 }
 
-fn snapshot_of(state: State) -> Snapshot {
-    Snapshot { meta: state.meta(), snapshot: Box::new(state) }
-}
-
 /// Frees a state elsewhere: a million keys take a while.
 fn free(state: State) {
     tokio::task::spawn_blocking(move || drop(state));
@@ -72,9 +68,8 @@ impl Disk {
     }
 
     /// Writes a state to the file, unless a newer one is there.
-    async fn save(&self, state: State) -> Result<(), StorageError> {
+    async fn save(&self, state: State) -> io::Result<()> {
         let disk = self.clone();
-        let meta = state.meta();
         let saving = tokio::task::spawn_blocking(move || {
             let file = disk.file.lock().expect("the snapshot's lock is held by one that panicked");
             if disk.saved().as_ref().is_some_and(|old| old.applied >= state.applied) {
@@ -90,8 +85,7 @@ impl Disk {
             drop(old); // without the lock
             Ok(())
         });
-        let result: std::io::Result<()> = saving.await.unwrap_or_else(|e| Err(std::io::Error::other(e)));
-        result.map_err(|e| StorageIOError::write_snapshot(Some(meta.signature()), &e).into())
+        saving.await.map_err(io::Error::other)?
     }
 }
 
@@ -100,8 +94,8 @@ pub struct SnapshotBuilder {
     disk: Option<Disk>,
 }
 
-impl RaftSnapshotBuilder<Types> for SnapshotBuilder {
-    async fn build_snapshot(&mut self) -> Result<Snapshot, StorageError> {
+impl SnapshotBuilder {
+    pub async fn build(&self) -> io::Result<Snapshot> {
         if let Some(disk) = &self.disk {
             disk.save(self.state.clone()).await?;
         }
@@ -109,50 +103,32 @@ impl RaftSnapshotBuilder<Types> for SnapshotBuilder {
     }
 }
 
-impl RaftStateMachine<Types> for Machine {
-    type SnapshotBuilder = SnapshotBuilder;
-
-    async fn applied_state(&mut self) -> Result<(Option<LogId>, StoredMembership), StorageError> {
-        let state = self.state();
-        Ok((state.applied, state.membership.clone()))
+/// What the library's state machine trait calls.
+impl Machine {
+    #[cfg(feature = "v09")]
+    pub fn wal(&self) -> Option<&Wal> {
+        self.disk.as_ref().map(|disk| &disk.wal)
     }
 
-    async fn apply<I>(&mut self, entries: I) -> Result<Vec<()>, StorageError>
-    where
-        I: IntoIterator<Item = Entry> + OptionalSend,
-        I::IntoIter: OptionalSend,
-    {
-        let entries: Vec<_> = entries.into_iter().collect();
-        if let (Some(disk), Some(last)) = (&self.disk, entries.last()) {
-            disk.wal.kept(last.log_id.index).await;
-        }
-        let mut state = self.state();
-        Ok(entries.into_iter().map(|entry| state.apply(entry)).collect())
-    }
-
-    async fn get_snapshot_builder(&mut self) -> SnapshotBuilder {
+    pub fn snapshot_builder(&self) -> SnapshotBuilder {
         SnapshotBuilder { state: self.state().clone(), disk: self.disk.clone() }
     }
 
-    async fn begin_receiving_snapshot(&mut self) -> Result<Box<State>, StorageError> {
-        Ok(Box::new(State::new(self.state().frontend())))
-    }
-
-    async fn install_snapshot(&mut self, _: &SnapshotMeta, snapshot: Box<State>) -> Result<(), StorageError> {
+    pub async fn install(&self, snapshot: State) -> io::Result<()> {
         if let Some(disk) = &self.disk {
-            disk.save((*snapshot).clone()).await?;
+            disk.save(snapshot.clone()).await?;
         }
-        let old = std::mem::replace(&mut *self.state(), *snapshot);
+        let old = std::mem::replace(&mut *self.state(), snapshot);
         free(old);
         self.installed.fetch_add(1, Ordering::Relaxed);
         Ok(())
     }
 
-    async fn get_current_snapshot(&mut self) -> Result<Option<Snapshot>, StorageError> {
+    pub fn snapshot(&self) -> Option<Snapshot> {
         let state = match &self.disk {
             None => Some(self.state().clone()).filter(|state| state.applied.is_some()),
             Some(disk) => disk.saved().clone(),
         };
-        Ok(state.map(snapshot_of))
+        state.map(snapshot_of)
     }
 }

@@ -14,6 +14,10 @@ mod members;
 mod node;
 mod peer;
 mod reads;
+/// What differs between openraft's releases. Both folders offer the same names.
+#[cfg_attr(feature = "v09", path = "v09/mod.rs")]
+#[cfg_attr(not(feature = "v09"), path = "v010/mod.rs")]
+mod release;
 mod retention;
 mod state;
 #[cfg(test)]
@@ -79,7 +83,7 @@ async fn serve(mut options: Options) -> Result<(), String> {
         let raft_listener = listen(&options.addr, options.raft_port).await?;
         let storage = open_storage(&options)?;
         let node = Node::start(&options, &storage).await?;
-        let peers = Peers::new(node.local.clone(), node.raft.clone(), node.log.clone());
+        let peers = Peers::new(node.clone());
         tokio::spawn(Arc::new(peers).serve(raft_listener));
         tokio::spawn(node.clone().supervise());
         match options.frontend {
@@ -93,7 +97,10 @@ async fn serve(mut options: Options) -> Result<(), String> {
     }
     process::announce(&PROGRAM, &options)?;
     match &raft {
-        Some((node, _)) => Err(node.follow_leader().await),
+        // In a task, because waking this thread at each change of the metrics costs a system call.
+        Some((node, _)) => {
+            Err(tokio::spawn(node.clone().follow_leader()).await.map_err(|e| e.to_string())?)
+        }
         None => std::future::pending().await,
     }
 }

@@ -11,13 +11,15 @@ use std::time::Duration;
 
 use gateway::data::random;
 use gateway::status::Change;
-use openraft::error::{ClientWriteError, ForwardToLeader, InitializeError, RaftError};
 use openraft::raft::ClientWriteResponse;
 use openraft::{ChangeMembers, ServerState};
 
 use crate::node::Node;
 use crate::peer;
-use crate::types::{Member, Membership, StoredMembership, Types};
+use crate::release::{self, WatchReceiver};
+use crate::types::{
+    Error, ForwardToLeader, InitError, Member, Membership, StoredMembership, Types, WriteError,
+};
 
 /// How long one membership change may take. It does not wait for a snapshot transfer.
 const CHANGE_TIMEOUT: Duration = Duration::from_secs(10);
@@ -29,8 +31,8 @@ const SPARE_TIMEOUT: Duration = Duration::from_millis(500);
 const RETRY: Duration = Duration::from_millis(50);
 const READMIT_ATTEMPTS: usize = 20;
 
-pub type RaftResult = Result<ClientWriteResponse<Types>, RaftError<u64, ClientWriteError<u64, Member>>>;
-type InitResult = Result<(), RaftError<u64, InitializeError<u64, Member>>>;
+pub type RaftResult = Result<ClientWriteResponse<Types>, Error<WriteError>>;
+type InitResult = Result<(), Error<InitError>>;
 
 /// An error that is not the library's: an HTTP status and one line.
 pub struct Refusal(pub u16, pub String);
@@ -180,6 +182,18 @@ impl Node {
         })
     }
 
+    /// Returns when node `to` leads; `None` if the library has no leadership transfer.
+    pub async fn transfer(&self, to: u64) -> Option<Result<(), Refusal>> {
+        let transfer = release::transfer(&self.raft, to)?;
+        Some(match self.forward() {
+            Some(forward) => committed(forward),
+            None if to == self.local.id => Ok(()),
+            // The library would make a learner the leader, and stop serving for an unknown node.
+            None if !self.is_voter(to) => Err(Refusal(400, format!("node {to} is not a voter"))),
+            None => within("the transfer", transfer).await.and_then(|r| r.map_err(|why| Refusal(503, why))),
+        })
+    }
+
     async fn remove(&self, id: u64) -> Result<RaftResult, Refusal> {
         let ids = BTreeSet::from([id]);
         let voter = self.is_voter(id);
@@ -245,7 +259,7 @@ impl Node {
     }
 
     fn membership(&self) -> Arc<StoredMembership> {
-        self.metrics.borrow().membership_config.clone()
+        self.metrics.borrow_watched().membership_config.clone()
     }
 
     fn is_voter(&self, id: u64) -> bool {
@@ -254,27 +268,28 @@ impl Node {
 
     /// The library's error for a node that does not lead; `None` on the leader.
     fn forward(&self) -> Option<RaftResult> {
-        let metrics = self.metrics.borrow();
+        let metrics = self.metrics.borrow_watched();
         if metrics.state == ServerState::Leader {
             return None;
         }
         let leader_id = metrics.current_leader;
         let membership = metrics.membership_config.membership();
         let leader_node = leader_id.and_then(|id| membership.get_node(&id).cloned());
-        let forward = ForwardToLeader { leader_id, leader_node };
-        Some(Err(RaftError::APIError(ClientWriteError::ForwardToLeader(forward))))
+        let mut forward = ForwardToLeader::empty();
+        (forward.leader_id, forward.leader_node) = (leader_id, leader_node);
+        Some(Err(Error::APIError(WriteError::ForwardToLeader(forward))))
     }
 }
 
 fn unchanged(known: &StoredMembership) -> ClientWriteResponse<Types> {
-    let log_id = known.log_id().unwrap_or_default();
+    let log_id = known.log_id().expect("a leader has a membership");
     ClientWriteResponse { log_id, data: (), membership: Some(known.membership().clone()) }
 }
 
 fn committed(result: RaftResult) -> Result<(), Refusal> {
-    result.map(drop).map_err(|e| match e.forward_to_leader::<Member>() {
-        Some(_) => Refusal(503, "this node is not the leader".into()),
-        None => Refusal(503, e.to_string()),
+    result.map(drop).map_err(|e| match e {
+        Error::APIError(WriteError::ForwardToLeader(_)) => Refusal(503, "this node is not the leader".into()),
+        _ => Refusal(503, e.to_string()),
     })
 }
 

@@ -9,7 +9,6 @@ use gateway::cli::{Durable, Profile};
 use gateway::identity::Identity;
 use gateway::rounds::Rounds;
 use gateway::status::{Leadership, Status};
-use openraft::metrics::RaftServerMetrics;
 use openraft::{Config, LogIdOptionExt, ServerState, SnapshotPolicy};
 use tokio::sync::watch;
 
@@ -17,10 +16,11 @@ use crate::cli::{Frontend, Options};
 use crate::data::Storage;
 use crate::log::LogStore;
 use crate::machine::Machine;
-use crate::peer::{Local, Network};
+use crate::peer::Local;
 use crate::reads::Confirmed;
+use crate::release::{self, WatchReceiver};
 use crate::retention::{self, Holds, Retention};
-use crate::types::{Member, Raft};
+use crate::types::{Raft, ServerMetrics};
 
 pub const VERSION: &str = concat!("openraft ", env!("VERSION_OF_openraft"));
 const TUNED_PURGE_BATCH: u64 = 1024;
@@ -30,7 +30,7 @@ pub struct Node {
     pub log: LogStore,
     pub machine: Machine,
     pub local: Arc<Local>,
-    pub metrics: watch::Receiver<RaftServerMetrics<u64, Member>>,
+    pub metrics: ServerMetrics,
     pub leadership: watch::Sender<Leadership>,
     /// The Raft addresses of all nodes, including spares.
     pub peers: Vec<String>,
@@ -39,8 +39,8 @@ pub struct Node {
     pub write_timeout: Duration,
     /// Set while this node leads but hears from no majority.
     pub cut_off: AtomicBool,
-    /// The native front end's confirmations of leadership; `None` is a timeout.
-    pub confirmations: Arc<Rounds<Option<Confirmed>>>,
+    /// The native front end's confirmations of leadership, by a quorum and by lease; `None` is a timeout.
+    pub confirmations: [Arc<Rounds<Option<Confirmed>>>; 2],
     durable: Durable,
     identity: Identity,
     retention: Arc<Retention>,
@@ -67,8 +67,6 @@ impl Node {
         let config = config(options)?;
         let mut settings = options.settings();
         settings.extend([
-            // The library has none, so the liveness check must allow a returning node to cause an election.
-            ("pre-vote", false.to_string()),
             ("replication_lag_threshold", config.replication_lag_threshold.to_string()),
             ("purge_batch_size", config.purge_batch_size.to_string()),
             ("install_snapshot_timeout", config.install_snapshot_timeout.to_string()),
@@ -81,13 +79,9 @@ impl Node {
             snapshot_every: options.snapshot_every,
             head_start: if stock { 0.0 } else { options.snapshot_head_start() },
             holds: Holds::default(),
+            overdue: AtomicU64::new(0),
         });
-        let (log, machine) =
-            (storage.log.clone().group_commit(options.group_commit), storage.machine.clone());
-        let network = Network::new(local.clone(), log.clone(), retention.clone(), options);
-        let raft = Raft::new(options.id, Arc::new(config), network, log.clone(), machine.clone())
-            .await
-            .map_err(|e| e.to_string())?;
+        let raft = release::start(config, options, storage, local.clone(), retention.clone()).await?;
         let metrics = raft.server_metrics();
         // The metrics are empty until the library's task has run.
         let cluster = raft
@@ -103,15 +97,17 @@ impl Node {
             .await
             .map_err(|e| e.to_string())?;
         local.cluster.store(cluster.unwrap_or(0), Ordering::Release);
-        let (reader, limit) = (raft.clone(), options.write_timeout);
-        let confirmations = Rounds::start(move || {
-            let raft = reader.clone();
-            async move { tokio::time::timeout(limit, raft.ensure_linearizable()).await.ok() }
+        let confirmations = [false, true].map(|lease| {
+            let (raft, limit) = (raft.clone(), options.write_timeout);
+            Rounds::start(move || {
+                let raft = raft.clone();
+                async move { tokio::time::timeout(limit, release::confirm(&raft, lease)).await.ok() }
+            })
         });
         Ok(Arc::new(Self {
             raft,
-            log,
-            machine,
+            log: storage.log.clone(),
+            machine: storage.machine.clone(),
             local,
             metrics,
             leadership: watch::Sender::new(Leadership { node: options.id, ..Leadership::default() }),
@@ -130,23 +126,44 @@ impl Node {
     pub fn publish_leadership(&self) -> Leadership {
         let mut now = Leadership::default();
         self.leadership.send_if_modified(|published| {
-            let (metrics, node) = (self.metrics.borrow(), self.local.id);
+            let (metrics, node) = (self.metrics.borrow_watched(), self.local.id);
             // The library goes on naming a removed leader, and one without a quorum.
-            let leads = metrics.state == ServerState::Leader && !self.cut_off.load(Ordering::Relaxed);
-            let leader = metrics.current_leader.filter(|&leader| leader != node || leads).unwrap_or(0);
+            let leads = metrics.state == ServerState::Leader
+                && !self.cut_off.load(Ordering::Relaxed)
+                && release::is_established(&self.raft, &metrics.vote);
+            // The vote is the flushed one, so it may still be that of the previous term.
+            let elected = metrics.current_leader.filter(|&leader| leader == metrics.vote.leader_id.node_id);
+            let leader = elected.filter(|&leader| leader != node || leads).unwrap_or(0);
             now = Leadership { leader, term: metrics.vote.leader_id.term, node };
             std::mem::replace(published, now) != now
         });
         now
     }
 
+    pub fn is_elected(&self) -> bool {
+        self.metrics.borrow_watched().state == ServerState::Leader
+    }
+
+    /// Waits for a condition on `leadership`, for at most the write timeout.
+    pub async fn await_leadership(&self, holds: impl Fn(Leadership) -> bool) {
+        let mut leadership = self.leadership.subscribe();
+        let deadline = tokio::time::Instant::now() + self.write_timeout;
+        while !holds(self.publish_leadership()) {
+            if tokio::time::timeout_at(deadline, leadership.changed()).await.is_err() {
+                return;
+            }
+        }
+    }
+
     pub fn status(&self) -> Status<'_> {
         let leadership = self.publish_leadership();
-        let membership = self.metrics.borrow().membership_config.clone();
-        let learners: Vec<u64> = membership.membership().learner_ids().collect();
+        let membership = self.metrics.borrow_watched().membership_config.clone();
+        let voters: Vec<u64> = membership.voter_ids().collect();
+        let learners: Vec<u64> =
+            membership.nodes().map(|(&id, _)| id).filter(|id| !voters.contains(id)).collect();
         let (snapshot, purged) = {
             let data = self.raft.data_metrics();
-            let data = data.borrow();
+            let data = data.borrow_watched();
             (data.snapshot.index(), data.purged.index())
         };
         let state = self.machine.state();
@@ -164,7 +181,7 @@ impl Node {
             durable: self.durable.word(),
             log: ["in memory", "on disk, written", "on disk, synced"][self.durable as usize],
             learner: learners.contains(&leadership.node),
-            voters: membership.voter_ids().collect(),
+            voters,
             learners,
             snapshots_installed: self.machine.snapshots_installed(),
             identity: Some(&self.identity),
@@ -172,10 +189,19 @@ impl Node {
     }
 
     /// Publishes and logs leader changes. Returns the reason when Raft has stopped.
-    pub async fn follow_leader(&self) -> String {
-        let mut metrics = self.metrics.clone();
-        let mut last = (0, 0);
-        while metrics.changed().await.is_ok() {
+    pub async fn follow_leader(self: Arc<Self>) -> String {
+        let (mut metrics, mut data) = (self.metrics.clone(), self.raft.data_metrics());
+        let (mut last, mut established) = ((0, 0), false);
+        loop {
+            let changed = tokio::select! {
+                changed = metrics.changed() => changed,
+                changed = data.changed(), if !established => changed,
+            };
+            if changed.is_err() {
+                break;
+            }
+            let vote = metrics.borrow_watched().vote;
+            established = release::is_established(&self.raft, &vote);
             let Leadership { leader, term, node } = self.publish_leadership();
             if std::mem::replace(&mut last, (leader, term)) != (leader, term) {
                 match leader {
@@ -185,7 +211,7 @@ impl Node {
                 }
             }
         }
-        match &self.raft.metrics().borrow().running_state {
+        match &self.raft.metrics().borrow_watched().running_state {
             Err(e) => format!("the node stops: {e}"),
             Ok(()) => "the node stops: Raft has ended".into(),
         }
@@ -214,10 +240,12 @@ impl Node {
     }
 
     fn check_quorum(&self, leads_since: &mut Option<Instant>) {
-        let leads = self.metrics.borrow().state == ServerState::Leader;
+        let leads = self.is_elected();
         *leads_since = leads.then(|| leads_since.unwrap_or_else(Instant::now));
         let silent = leads_since.map(|since| {
-            let acknowledged = self.raft.data_metrics().borrow().millis_since_quorum_ack;
+            // Its successor in 0.10 does not cover a leader that is the only voter.
+            #[allow(deprecated)]
+            let acknowledged = self.raft.data_metrics().borrow_watched().millis_since_quorum_ack;
             acknowledged.map_or_else(|| since.elapsed(), Duration::from_millis)
         });
         let cut_off = silent.is_some_and(|silent| silent > self.write_timeout);
@@ -233,7 +261,7 @@ impl Node {
     fn describe_log(&self, last_before: u64) -> retention::Log {
         let (bytes, middle) = self.log.size();
         let state_bytes = self.machine.state().size().bytes;
-        let data = self.raft.data_metrics().borrow().clone();
+        let data = self.raft.data_metrics().borrow_watched().clone();
         let matched: BTreeMap<_, _> =
             data.replication.iter().flatten().map(|(&node, id)| (node, id.index())).collect();
         retention::Log {
@@ -276,7 +304,7 @@ fn config(options: &Options) -> Result<Config, String> {
             ..stock
         },
     };
-    config.validate().map_err(|e| e.to_string())
+    release::configure(config, options).validate().map_err(|e| e.to_string())
 }
 
 #[cfg(test)]

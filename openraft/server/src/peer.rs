@@ -10,32 +10,32 @@
 //! After that the caller sends requests, which are answered in order. A snapshot is a
 //! frame with its head, frames with chunks, and one that ends it; only the last is answered.
 
-mod client;
-mod link;
+mod answers;
+pub mod link;
+pub mod route;
 
 use std::collections::{BTreeSet, HashMap};
 use std::io;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use gateway::net::{put_frame, Frames};
 use gateway::places::{Place, Places};
-use openraft::raft::{AppendEntriesRequest, SnapshotResponse};
 use tokio::io::AsyncWriteExt;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::Notify;
 use tokio::time::timeout;
 
-pub use self::client::Network;
+use self::answers::Answers;
+pub use self::answers::{answer_frame, Answer};
 use crate::cli::Frontend;
 use crate::codec::{self, Input, Malformed};
-use crate::log::LogStore;
+use crate::node::Node;
+use crate::release::{self, SnapshotReceiver, PROTOCOLS};
 use crate::state::Incoming;
-use crate::types::{LogId, Member, Raft, Snapshot, Types, Vote};
+use crate::types::{Member, Snapshot, Vote};
 
-/// Hello's first body byte, by front end; another one is another protocol.
-const PROTOCOLS: [u8; 2] = [2, 3];
 /// Connections on the Raft port that have not said Hello. One more closes the
 /// oldest; those of peers are not counted.
 const MAX_STRANGERS: usize = 64;
@@ -45,10 +45,9 @@ const HELLO_TIMEOUT: Duration = Duration::from_secs(3);
 const SNAPSHOT_STALL: Duration = Duration::from_secs(30);
 /// Installing may take longer by the time to write the snapshot at this rate, in bytes per second.
 const SLOW_DISK: usize = 4 << 20;
-/// How often the receiver of a snapshot renews the sender's lease.
-const LEASE_RENEWAL: Duration = Duration::from_millis(20);
 
-mod kind {
+/// `v010/server.rs` has further kinds.
+pub mod kind {
     pub const HELLO: u8 = 0;
     pub const APPEND: u8 = 1;
     pub const VOTE: u8 = 2;
@@ -159,7 +158,7 @@ impl Hello {
 
     fn parse(input: &mut Input, frontend: Frontend) -> Result<Self, Malformed> {
         if input.byte()? != PROTOCOLS[frontend as usize] {
-            return Err(Malformed("the caller speaks another protocol, or has another front end"));
+            return Err(Malformed("the caller has another protocol, release series or front end"));
         }
         let hello = Self {
             caller: input.number()?,
@@ -199,7 +198,7 @@ pub struct Welcome {
     pub cluster: u64,
 }
 
-struct Connection {
+pub struct Connection {
     stream: TcpStream,
     frames: Frames,
 }
@@ -251,11 +250,7 @@ pub async fn ask_raft(local: &Local, addr: &str, limit: Duration) -> Result<Welc
     }
 }
 
-async fn stream_snapshot(
-    mut connection: Connection,
-    vote: Vote,
-    snapshot: Snapshot,
-) -> io::Result<SnapshotResponse<u64>> {
+async fn stream_snapshot(mut connection: Connection, vote: Vote, snapshot: Snapshot) -> io::Result<Vote> {
     let mut out = Vec::new();
     put_frame(&mut out, kind::SNAPSHOT_HEAD, |out| {
         codec::put_vote(out, &vote);
@@ -275,26 +270,19 @@ async fn stream_snapshot(
     let vote = codec::vote(&mut answer)?;
     drop(chunks);
     tokio::task::spawn_blocking(move || drop(snapshot));
-    Ok(SnapshotResponse { vote })
-}
-
-/// Where the log ends that the leader and a follower who agrees have in common.
-fn last_log_id(request: &AppendEntriesRequest<Types>) -> Option<LogId> {
-    request.entries.last().map(|entry| entry.log_id).or(request.prev_log_id)
+    Ok(vote)
 }
 
 /// Takes the connections of peers.
 pub struct Peers {
-    local: Arc<Local>,
-    raft: Raft,
-    log: LogStore,
+    node: Arc<Node>,
     /// The last refusal that was logged.
     refused: Mutex<String>,
 }
 
 impl Peers {
-    pub fn new(local: Arc<Local>, raft: Raft, log: LogStore) -> Self {
-        Self { local, raft, log, refused: Mutex::default() }
+    pub fn new(node: Arc<Node>) -> Self {
+        Self { node, refused: Mutex::default() }
     }
 
     pub async fn serve(self: Arc<Self>, listener: TcpListener) {
@@ -323,69 +311,41 @@ impl Peers {
         if !timeout(HELLO_TIMEOUT, self.greet(&mut stream, &mut frames, &mut out)).await?? || !place.leave() {
             return Ok(());
         }
-        let raft = &self.raft;
-        let mut incoming: Option<(Vote, Incoming)> = None;
-        let mut renewed = Instant::now();
-        while let Some(frame) = frames.next(&mut stream).await? {
-            let frame = &frames.buffer[frame];
-            let mut body = Input(&frame[1..]);
+        let mut incoming: Option<(SnapshotReceiver, Incoming)> = None;
+        let mut answers = Answers::new(release::PIPELINE);
+        loop {
             out.clear();
+            let frame = tokio::select! {
+                biased;
+                () = answers.take_ready(&mut out) => {
+                    stream.write_all(&out).await?;
+                    continue;
+                }
+                frame = frames.next(&mut stream), if answers.has_room() => frame?,
+            };
+            let Some(frame) = frame.map(|range| &frames.buffer[range]) else { return Ok(()) };
+            let mut body = Input(&frame[1..]);
             match frame[0] {
-                kind::APPEND => {
-                    let request = codec::append(&mut body)?;
-                    let last = last_log_id(&request);
-                    let answer = raft.append_entries(request).await;
-                    self.log.kept(last).await;
-                    put_answer(&mut out, answer, |out, answer| codec::put_append_answer(out, &answer));
-                }
-                kind::VOTE => {
-                    let answer = raft.vote(codec::vote_request(&mut body)?).await;
-                    put_answer(&mut out, answer, |out, answer| codec::put_vote_answer(out, &answer));
-                }
                 kind::SNAPSHOT_HEAD => {
-                    incoming =
-                        Some((codec::vote(&mut body)?, Incoming::new(&mut body, self.local.frontend)?));
+                    let receiver = SnapshotReceiver::new(&self.node.raft, codec::vote(&mut body)?);
+                    incoming = Some((receiver, Incoming::new(&mut body, self.node.local.frontend)?));
                 }
                 kind::SNAPSHOT_CHUNK => {
-                    let (vote, incoming) =
+                    let (receiver, incoming) =
                         incoming.as_mut().ok_or(Malformed("a chunk without a snapshot"))?;
                     incoming.chunk(&mut body)?;
-                    if renewed.elapsed() >= LEASE_RENEWAL {
-                        self.renew_lease(*vote).await;
-                        renewed = Instant::now();
-                    }
+                    receiver.after_chunk().await;
                 }
                 kind::SNAPSHOT_END => {
-                    let (vote, incoming) = incoming.take().ok_or(Malformed("the end of no snapshot"))?;
+                    let (receiver, incoming) = incoming.take().ok_or(Malformed("the end of no snapshot"))?;
                     let state = incoming.finish()?;
                     eprintln!("received the snapshot {}", codec::snapshot_id(&state.applied));
-                    let snapshot = Snapshot { meta: state.meta(), snapshot: Box::new(state) };
-                    let renewals = async {
-                        loop {
-                            tokio::time::sleep(LEASE_RENEWAL).await;
-                            self.renew_lease(vote).await;
-                        }
-                    };
-                    let answer = tokio::select! {
-                        answer = raft.install_full_snapshot(vote, snapshot) => answer,
-                        never = renewals => never,
-                    };
-                    put_answer(&mut out, answer, |out, answer| codec::put_vote(out, &answer.vote));
+                    let vote = receiver.install(release::snapshot_of(state)).await;
+                    stream.write_all(&answer_frame(vote, codec::put_vote)).await?;
                 }
-                _ => return Err(Malformed("a request of unknown kind").into()),
+                kind => answers.push(frame.len(), release::serve(&self.node, kind, &mut body)?),
             }
-            stream.write_all(&out).await?;
         }
-        Ok(())
-    }
-
-    /// Treats a snapshot's progress as a heartbeat. An idle leader sends none during a transfer,
-    /// so the receiver would start an election, and then reject the snapshot for its old term.
-    async fn renew_lease(&self, vote: Vote) {
-        let heartbeat =
-            AppendEntriesRequest { vote, prev_log_id: None, entries: Vec::new(), leader_commit: None };
-        // The library renews the lease at once, but responds only after an installation.
-        let _ = timeout(LEASE_RENEWAL, self.raft.append_entries(heartbeat)).await;
     }
 
     /// Answers Hello; true when requests may follow.
@@ -400,17 +360,17 @@ impl Peers {
         if frame[0] != kind::HELLO {
             return Err(Malformed("a connection does not begin with Hello").into());
         }
-        let hello = Hello::parse(&mut Input(&frame[1..]), self.local.frontend)?;
-        let refusal = hello.refusal(&self.local);
+        let hello = Hello::parse(&mut Input(&frame[1..]), self.node.local.frontend)?;
+        let refusal = hello.refusal(&self.node.local);
         match &refusal {
             Some(why) => {
                 self.log_refusal(hello.caller, why);
                 put_frame(out, kind::REFUSED, |out| codec::put_text(out, why));
             }
             None => put_frame(out, kind::OK, |out| {
-                codec::put_number(out, self.local.id);
-                codec::put_number(out, self.local.incarnation);
-                codec::put_number(out, self.local.cluster.load(Ordering::Acquire));
+                codec::put_number(out, self.node.local.id);
+                codec::put_number(out, self.node.local.incarnation);
+                codec::put_number(out, self.node.local.cluster.load(Ordering::Acquire));
             }),
         }
         stream.write_all(out).await?;
@@ -425,17 +385,6 @@ impl Peers {
             eprintln!("{line}");
             *refused = line;
         }
-    }
-}
-
-fn put_answer<T, E: std::fmt::Display>(
-    out: &mut Vec<u8>,
-    answer: Result<T, E>,
-    body: impl FnOnce(&mut Vec<u8>, T),
-) {
-    match answer {
-        Ok(answer) => put_frame(out, kind::OK, |out| body(out, answer)),
-        Err(e) => put_frame(out, kind::REFUSED, |out| codec::put_text(out, &e.to_string())),
     }
 }
 

@@ -5,16 +5,15 @@ use std::io::Write;
 use std::sync::MutexGuard;
 
 use gateway::requests::Requests;
-use openraft::error::{CheckIsLeaderError, RaftError};
 
 use crate::api::put_json;
 use crate::state::State;
-use crate::types::{LogId, Member};
+use crate::types::{Error, ReadError};
 
 /// Bytes of values, or of numbers, in an answer; one more may go beyond it.
 const PAGE: usize = 256 << 10;
 
-pub type Confirmed = Result<Option<LogId>, RaftError<u64, CheckIsLeaderError<u64, Member>>>;
+pub type Confirmed = Result<(), Error<ReadError>>;
 
 /// Appends what the state holds of the first of the keys, as many as fit.
 pub fn put_values(body: &mut Vec<u8>, state: &State, keys: &[Cow<str>]) {

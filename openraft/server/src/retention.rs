@@ -9,6 +9,7 @@
 // snapshot's receiver, the purges keep up to 1.25 times the larger of the two.
 
 use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, MutexGuard};
 
 /// The rules. `Default` is for tests.
@@ -26,6 +27,8 @@ pub struct Retention {
     /// The share of an interval by which the first snapshot comes early.
     pub head_start: f64,
     pub holds: Holds,
+    /// The entries below this index must go because the log is too large.
+    pub overdue: AtomicU64,
 }
 
 /// For each follower that was sent a snapshot and has not caught up, the last index that
@@ -61,6 +64,12 @@ impl Retention {
         self.holds().insert(node, index);
     }
 
+    /// Whether keeping this entry for a follower would exceed the bound in bytes.
+    #[cfg(not(feature = "v09"))]
+    pub fn is_overdue(&self, index: u64) -> bool {
+        index < self.overdue.load(Ordering::Relaxed)
+    }
+
     pub fn plan(&self, log: &Log) -> Plan {
         let floor = self.floor(log).unwrap_or(u64::MAX);
         let by_count = self.keep.and_then(|keep| log.snapshot?.checked_sub(keep));
@@ -73,10 +82,9 @@ impl Retention {
             share < 1.0 && log.snapshot.is_none() && log.last as f64 >= share * self.snapshot_every as f64;
         let by_size = (log.bytes > limit).then_some(log.middle);
         let wanted = by_count.max(by_size).map(|upto| upto.min(floor));
-        Plan {
-            snapshot: early || wanted > log.snapshot,
-            purge: wanted.min(log.snapshot).filter(|&upto| upto >= log.first),
-        }
+        let purge = wanted.min(log.snapshot).filter(|&upto| upto >= log.first);
+        self.overdue.store(by_size.and(purge).unwrap_or(0), Ordering::Relaxed);
+        Plan { snapshot: early || wanted > log.snapshot, purge }
     }
 
     /// Releases the holds that have ended, and returns the lowest remaining one.

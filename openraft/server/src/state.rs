@@ -170,11 +170,7 @@ impl State {
 
     /// The state as a snapshot names it.
     pub fn meta(&self) -> SnapshotMeta {
-        SnapshotMeta {
-            last_log_id: self.applied,
-            last_membership: self.membership.clone(),
-            snapshot_id: codec::snapshot_id(&self.applied),
-        }
+        crate::release::snapshot_meta(self.applied, self.membership.clone())
     }
 
     /// Writes what precedes the chunks of a snapshot.

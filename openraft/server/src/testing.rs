@@ -3,14 +3,14 @@
 use gateway::cli::Request;
 use gateway::kv::Command;
 pub use gateway::testing::{Random, TempDir};
-use openraft::{CommittedLeaderId, EntryPayload};
+use openraft::EntryPayload;
 
 use crate::cli::{self, Options};
-use crate::types::{Entry, LogId};
+use crate::types::{Entry, LeaderId, LogId};
 use crate::write::Write;
 
 pub fn log_id(term: u64, index: u64) -> LogId {
-    LogId::new(CommittedLeaderId::new(term, 1), index)
+    LogId::new(LeaderId { term, node_id: 1 }, index)
 }
 
 pub fn write_entry(term: u64, index: u64, key: &str, value: &str) -> Entry {

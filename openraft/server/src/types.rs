@@ -3,27 +3,7 @@
 use gateway::kv::Command;
 use serde::{Deserialize, Serialize};
 
-use crate::state::State;
-use crate::write::Write;
-
-openraft::declare_raft_types!(
-    pub Types:
-        D = Write,
-        R = (),
-        NodeId = u64,
-        Node = Member,
-        SnapshotData = State,
-);
-
-pub type Raft = openraft::Raft<Types>;
-pub type LogId = openraft::LogId<u64>;
-pub type Vote = openraft::Vote<u64>;
-pub type Entry = openraft::Entry<Types>;
-pub type Membership = openraft::Membership<u64, Member>;
-pub type StoredMembership = openraft::StoredMembership<u64, Member>;
-pub type SnapshotMeta = openraft::SnapshotMeta<u64, Member>;
-pub type Snapshot = openraft::Snapshot<Types>;
-pub type StorageError = openraft::StorageError<u64>;
+pub use crate::release::types::*;
 
 /// A member of the cluster, as the membership keeps it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

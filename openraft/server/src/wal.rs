@@ -8,17 +8,9 @@
 //! soon as their entries are purged. A purge waits until a snapshot that covers
 //! it is on disk: the library asks for it before that.
 //!
-//! The library would wait for each append and sync entries one by one. So it is
-//! told at once that they are there, and whoever counts on this node's copy waits
-//! for it (`kept`): the leader before it sends entries, a follower before it answers
-//! for them, and the state machine before it applies them, which alone holds back a
-//! node without followers. All that queued up in the meantime shares a sync.
+//! All records that queue up during a sync share the next one.
 //!
-//! The leader does not send while it syncs. Others would have entries that it may
-//! forget, and it could give their places to new ones.
-//!
-//! An error ends the process: what a failed write has left nobody knows, and the
-//! library takes the entries for safe.
+//! An error ends the process, because nobody knows what a failed write has left.
 
 use std::collections::VecDeque;
 use std::fs::{self, File, OpenOptions};
@@ -49,10 +41,13 @@ const COMMITTED: u8 = 3;
 const TRUNCATE: u8 = 4;
 const PURGE: u8 = 5;
 
+/// What the thread calls after a flush.
+type Done = Box<dyn FnOnce() + Send>;
+
 enum Job {
     Append(Records),
     /// Waits for the entries up to an index, or for everything.
-    Flush(Option<u64>, oneshot::Sender<()>),
+    Flush(Option<u64>, Done),
     Vote(Vote),
     Truncate(u64),
     Purge(LogId),
@@ -153,7 +148,7 @@ impl Wal {
         Ok((found, Self { jobs, records: Arc::default(), first_not_kept }))
     }
 
-    /// The records to be written next. `kept` waits for them.
+    /// The records to be written next. `when_kept` writes them.
     pub fn records(&self) -> MutexGuard<'_, Records> {
         self.records.lock().expect("the lock is not poisoned")
     }
@@ -169,16 +164,24 @@ impl Wal {
 
     /// Returns when the entries up to an index are synced, or written where that is
     /// all that this log does. They have been appended before.
+    #[cfg(any(test, feature = "v09"))]
     pub async fn kept(&self, upto: u64) {
         if self.first_not_kept.load(Ordering::Acquire) <= upto {
             self.flush(Some(upto)).await;
         }
     }
 
-    /// Returns when all that came before is kept, or at least the entries up to an index.
+    /// Calls `done` when all that came before is kept, or at least the entries up to an index.
+    pub fn when_kept(&self, upto: Option<u64>, done: impl FnOnce() + Send + 'static) {
+        match upto {
+            Some(upto) if upto < self.first_not_kept.load(Ordering::Acquire) => done(),
+            _ => self.send(Job::Flush(upto, Box::new(done))),
+        }
+    }
+
     async fn flush(&self, upto: Option<u64>) {
         let (done, flushed) = oneshot::channel();
-        self.send(Job::Flush(upto, done));
+        self.when_kept(upto, move || _ = done.send(()));
         if flushed.await.is_err() {
             std::future::pending().await // the process ends
         }
@@ -384,12 +387,12 @@ impl Writer {
                 std::process::exit(gateway::process::FAILURE.into());
             }
             for done in waiting {
-                let _ = done.send(());
+                done();
             }
         }
     }
 
-    fn encode(&mut self, job: Job, out: &mut Vec<u8>) -> Option<oneshot::Sender<()>> {
+    fn encode(&mut self, job: Job, out: &mut Vec<u8>) -> Option<Done> {
         match job {
             Job::Append(Records { bytes, last_index, committed }) => {
                 if out.is_empty() {
@@ -408,7 +411,7 @@ impl Writer {
             }
             // The sync that was in progress when it asked has covered its entries.
             Job::Flush(Some(upto), done) if upto < self.first_not_kept.load(Ordering::Relaxed) => {
-                let _ = done.send(());
+                done();
             }
             Job::Flush(_, done) => return Some(done),
             Job::Vote(vote) => {

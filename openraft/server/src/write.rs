@@ -82,6 +82,12 @@ impl Write {
     }
 }
 
+impl std::fmt::Display for Write {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "a write of {} bytes", self.bytes().len())
+    }
+}
+
 impl Command for Write {
     fn copy(command: &[u8]) -> Self {
         Self::of(command, COMMAND)

@@ -8,6 +8,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 const SERVER: &str = env!("CARGO_BIN_EXE_openraft-server");
+const V09: bool = cfg!(feature = "v09");
 
 /// One cluster at a time: a busy machine holds elections.
 static TURN: Mutex<()> = Mutex::new(());
@@ -210,7 +211,7 @@ fn eventually(what: &str, mut holds: impl FnMut() -> bool) {
 fn a_cluster_serves_and_refuses_what_it_cannot() {
     let cluster = Cluster::new("memory", "");
     let alone = cluster.write(1, "k", "v");
-    assert!(alone.contains(r#"{"ForwardToLeader":{"leader_id":null,"leader_node":null}}"#), "{alone}");
+    assert!(alone.contains(r#"{"ForwardToLeader":{"leader_id":null,"leader_node":null"#), "{alone}");
     cluster.form();
 
     let written = cluster.write(1, "k", "v \\\" \\n");
@@ -224,7 +225,8 @@ fn a_cluster_serves_and_refuses_what_it_cannot() {
     for path in ["/read", "/consistent_read"] {
         assert_eq!(cluster.call(1, "POST", path, r#""no such key""#), r#"{"Ok":null}"#);
     }
-    let leader = format!(r#"{{"leader_id":1,"leader_node":{{"addr":"{}"}}}}"#, cluster.addr(1));
+    let reason = if V09 { "" } else { r#","reason":"NotLeader""# };
+    let leader = format!(r#"{{"leader_id":1,"leader_node":{{"addr":"{}"}}{reason}}}"#, cluster.addr(1));
     for (path, body) in [
         ("/write", r#"{"Set":{"key":"k","value":"v"}}"#),
         ("/consistent_read", r#""k""#),
@@ -392,16 +394,16 @@ fn a_leader_without_followers_answers_with_an_error() {
     assert_eq!(cluster.write(1, "k", "v"), r#"{"Err":{"Unknown":"no quorum within 0.5 s"}}"#);
     eventually("the leader notices", || cluster.status(1)["leads"] == false);
     let read = cluster.call(1, "POST", "/consistent_read", r#""k""#);
-    assert!(read.starts_with(r#"{"Err":{"APIError":{"QuorumNotEnough":"#), "{read}");
+    let why = if V09 { r#"{"Err":{"APIError":{"QuorumNotEnough":"# } else { r#"{"Err":"no quorum"# };
+    assert!(read.starts_with(why), "{read}");
     let refused = cluster.write(1, "k", "w");
     assert!(refused.starts_with(r#"{"Err":{"NoQuorum":"#), "{refused}");
     cluster.signal(2, "-CONT");
     cluster.signal(3, "-CONT");
-    let leader = cluster.leader();
-    eventually("writes go on", || cluster.write(leader, "k", "x").starts_with(r#"{"Ok":"#));
+    eventually("writes go on", || cluster.write(cluster.leader(), "k", "x").starts_with(r#"{"Ok":"#));
     cluster.all_agree();
     // The write of unknown fate was applied, the refused one was not.
-    assert_eq!(cluster.call(leader, "POST", "/read", r#""k""#), r#"{"Ok":"x"}"#);
+    assert_eq!(cluster.call(1, "POST", "/read", r#""k""#), r#"{"Ok":"x"}"#);
 }
 
 #[test]
@@ -436,7 +438,6 @@ fn an_acknowledged_write_outlives_the_death_of_all_nodes() {
     assert_eq!(cluster.status(3)["count"], acknowledged);
 }
 
-/// The library takes entries for safe that are only in memory.
 #[test]
 fn nobody_counts_on_what_is_not_synced() {
     let cluster = Cluster::new("synced", "");
@@ -446,7 +447,13 @@ fn nobody_counts_on_what_is_not_synced() {
     cluster.join(1, 2);
     cluster.join(1, 3);
     cluster.all_agree();
-    cluster.write_stalled(&[1], &[1]);
+    // 0.10 replicates while the leader syncs.
+    if V09 {
+        cluster.write_stalled(&[1], &[1]);
+    } else {
+        cluster.write_stalled(&[1, 2], &[1, 2, 3]);
+    }
+    cluster.all_agree();
     cluster.write_stalled(&[2, 3], &[1, 2, 3]);
     cluster.all_agree();
 }
@@ -498,6 +505,65 @@ fn a_write_that_is_cut_from_the_log_is_of_unknown_fate() {
     assert!(cluster.write(1, "k", "w").contains("ForwardToLeader"));
     cluster.all_agree();
     assert_eq!(cluster.call(leader, "POST", "/read", r#""k""#), r#"{"Ok":"kept"}"#);
+}
+
+#[test]
+#[cfg(not(feature = "v09"))]
+fn appends_are_streamed_up_to_the_window() {
+    // No link times out.
+    let cluster = Cluster::new("synced", "--max-inflight 8 --election-timeout 1m");
+    cluster.form();
+    let stalled = [1, 2, 3].map(|id| cluster.dir.join(format!("node{id}/stalled")));
+    stalled.iter().for_each(|file| std::fs::write(file, "").unwrap());
+    let before = cluster.last_index(1);
+    std::thread::scope(|threads| {
+        for n in 1..=12 {
+            threads.spawn(|| assert!(cluster.write(1, "k", "v").starts_with(r#"{"Ok":"#)));
+            eventually("the leader has the write", || cluster.last_index(1) == before + n);
+            eventually("a follower has the window", || cluster.last_index(2) == before + n.min(8));
+        }
+        assert_eq!(cluster.status(1)["count"], 0);
+        // The followers are a quorum without the leader's disk.
+        stalled[1..].iter().for_each(|file| std::fs::remove_file(file).unwrap());
+    });
+}
+
+#[test]
+#[cfg(not(feature = "v09"))]
+fn a_lease_serves_reads_without_followers_and_ends_with_a_transfer() {
+    // The lease lasts 40 s, so only a transfer changes the leader.
+    let cluster = Cluster::new("memory", "--election-timeout 1m");
+    cluster.form();
+    assert!(cluster.write(1, "k", "v").starts_with(r#"{"Ok":"#));
+    let read = |id| cluster.call(id, "POST", "/lease_read", r#""k""#);
+    (2..=3).for_each(|id| cluster.signal(id, "-STOP"));
+    assert_eq!(read(1), r#"{"Ok":"v"}"#);
+    (2..=3).for_each(|id| cluster.signal(id, "-CONT"));
+
+    let transfer = |id, to| cluster.call(id, "POST", "/transfer-leader", to);
+    assert!(transfer(1, "9").contains("not a voter") && transfer(2, "3").contains("not the leader"));
+    assert_eq!(transfer(1, "2"), r#"{"Ok":null}"#);
+    assert!(cluster.write(2, "k", "w").starts_with(r#"{"Ok":"#));
+    assert!(read(1).contains("ForwardToLeader"));
+    assert_eq!(read(2), r#"{"Ok":"w"}"#);
+}
+
+#[test]
+#[cfg(not(feature = "v09"))]
+fn an_isolated_node_raises_its_term_only_without_pre_vote() {
+    let mut cluster = Cluster::new("written", "");
+    cluster.form();
+    (2..=3).for_each(|id| cluster.kill(id));
+    let term = cluster.status(1)["term"].as_u64();
+    cluster.kill(1);
+    cluster.flags.push("--election-timeout=100ms".into());
+    cluster.start(1);
+    std::thread::sleep(Duration::from_millis(500));
+    assert_eq!(cluster.status(1)["term"].as_u64(), term);
+    cluster.kill(1);
+    cluster.flags.push("--pre-vote=false".into());
+    cluster.start(1);
+    eventually("the term rises", || cluster.status(1)["term"].as_u64() > term);
 }
 
 /// Forwards connections with a round trip of `RTT`, which also passes for the handshake.
@@ -562,7 +628,7 @@ fn distant_pair(flags: &str) -> (Cluster, Distance) {
     (cluster, distance)
 }
 
-/// Without the tuned transport, whose use of late answers would hide a slow connect.
+/// Without 0.9's tuned transport, whose use of late answers would hide a slow connect.
 #[test]
 fn replication_reconnects_when_connecting_takes_longer_than_an_append_may() {
     let (cluster, distance) =
@@ -581,4 +647,20 @@ fn an_append_that_outlasts_its_timeout_commits() {
     let (cluster, _distance) = distant_pair("--election-timeout 30s --heartbeat 200ms");
     let answer = cluster.write(1, "k", &"v".repeat(128 << 10));
     assert!(answer.starts_with(r#"{"Ok":"#), "{answer}");
+}
+
+/// The learner answers every append, but would need 75 s for all of them.
+#[test]
+#[cfg(not(feature = "v09"))]
+fn a_slow_follower_does_not_keep_the_log_from_being_purged() {
+    let cluster =
+        Cluster::new("memory", "--log-mib 1 --max-payload 1 --max-inflight 1 --election-timeout 1m");
+    let proxy = format!("{}.9", cluster.net);
+    let _distance = Distance::new(&format!("{proxy}:22001"), format!("{}.2:22001", cluster.net));
+    cluster.call(1, "POST", "/init", "[]");
+    cluster.call(cluster.leader(), "POST", "/add-learner", &format!(r#"[2,"{proxy}:21001"]"#));
+    for _ in 0..750 {
+        assert!(cluster.write(1, "k", &"v".repeat(4000)).starts_with(r#"{"Ok":"#));
+    }
+    eventually("the learner gets a snapshot", || cluster.status(2)["SnapshotsInstalled"].as_u64() > Some(0));
 }

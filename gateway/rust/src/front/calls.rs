@@ -18,7 +18,9 @@ pub async fn answer<B: Backend>(
     match call {
         kind::STATUS => {
             wire::numbers(message)?;
-            put_frame(out, call, |out| wire::put_status(out, &backend.status(), backend.confirms_by_lease()));
+            put_frame(out, call, |out| {
+                wire::put_status(out, &backend.status(), super::confirmed_levels(backend).0)
+            });
         }
         kind::TRANSFER_LEADER => {
             let [to, _] = wire::numbers(message)?;

@@ -6,7 +6,7 @@ use std::future::{poll_fn, Future};
 use std::io;
 use std::pin::Pin;
 use std::sync::Arc;
-use std::task::{ready, Context, Poll};
+use std::task::{Context, Poll};
 use std::time::Duration;
 
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -14,7 +14,7 @@ use tokio::net::TcpStream;
 use tokio::sync::watch;
 
 use super::wire::{self, kind, read, Proposal, Response, HEADER};
-use super::{calls, Backend, Outcome, Pending};
+use super::{calls, confirmed_levels, Backend, Outcome, Pending};
 use crate::codec::Input;
 use crate::kv::split_command;
 use crate::places::Place;
@@ -39,19 +39,25 @@ type Confirmed = Result<(), String>;
 struct Connection<B: Backend> {
     stream: TcpStream,
     backend: Arc<B>,
-    rounds: Arc<Rounds<Confirmed>>,
     leadership: watch::Receiver<Leadership>,
     /// What the client was last told; `None` before its first `ProposeRequest`.
     reported: Option<Leadership>,
     writes: VecDeque<Submitted<B::Pending>>,
     write_bytes: usize,
-    /// The ids and keys of the linearizable reads that have no confirmation yet.
-    waiting: Vec<(u32, u64)>,
-    confirmations: VecDeque<Confirmation>,
-    /// The number of reads in `confirmations`.
+    /// In the order of `confirmed_levels`.
+    levels: [Level; 2],
+    /// The number of reads in their `confirmations`.
     confirming: usize,
     response: Response,
     output: Vec<u8>,
+}
+
+/// The outstanding reads of one level.
+struct Level {
+    rounds: Arc<Rounds<Confirmed>>,
+    /// The ids and keys of those that have no confirmation yet.
+    waiting: Vec<(u32, u64)>,
+    confirmations: VecDeque<Confirmation>,
 }
 
 struct Submitted<P> {
@@ -69,8 +75,8 @@ struct Confirmation {
 enum Event {
     /// The outcome of the oldest write.
     Write(Outcome),
-    /// The outcome of the oldest confirmation.
-    Confirmation(Confirmed),
+    /// The outcome of the oldest confirmation at this index of `levels`.
+    Confirmation(usize, Confirmed),
     Leadership,
     Input(usize),
 }
@@ -78,7 +84,7 @@ enum Event {
 pub async fn run<B: Backend>(
     stream: TcpStream,
     backend: Arc<B>,
-    rounds: Arc<Rounds<Confirmed>>,
+    rounds: [Arc<Rounds<Confirmed>>; 2],
     place: &Place,
 ) -> io::Result<()> {
     stream.set_nodelay(true)?;
@@ -86,19 +92,17 @@ pub async fn run<B: Backend>(
         stream,
         leadership: backend.leadership(),
         backend,
-        rounds,
         reported: None,
         writes: VecDeque::new(),
         write_bytes: 0,
-        waiting: Vec::new(),
-        confirmations: VecDeque::new(),
+        levels: rounds.map(|rounds| Level { rounds, waiting: Vec::new(), confirmations: VecDeque::new() }),
         confirming: 0,
         response: Response::default(),
         output: Vec::new(),
     };
     let mut input = Vec::with_capacity(READ_BYTES);
     loop {
-        if connection.writes.is_empty() && connection.confirmations.is_empty() {
+        if connection.writes.is_empty() && connection.confirming == 0 {
             place.wait();
         }
         let event = connection.next_event(&mut input).await?;
@@ -113,15 +117,20 @@ impl<B: Backend> Connection<B> {
     async fn next_event(&mut self, input: &mut Vec<u8>) -> io::Result<Event> {
         let outstanding = self.writes.len() + self.confirming;
         let room = outstanding < MAX_OUTSTANDING && self.write_bytes < MAX_OUTSTANDING_BYTES;
-        let Self { stream, leadership, reported, writes, confirmations, .. } = self;
+        let Self { stream, leadership, reported, writes, levels, .. } = self;
         let completion = |cx: &mut Context| {
             if let Some(Poll::Ready(outcome)) = writes.front_mut().map(|write| write.pending.poll_outcome(cx))
             {
                 return Poll::Ready(Event::Write(outcome));
             }
-            let Some(confirmation) = confirmations.front_mut() else { return Poll::Pending };
-            let result = ready!(Pin::new(&mut confirmation.ticket.result).poll(cx));
-            Poll::Ready(Event::Confirmation(result.unwrap_or_else(|e| Err(e.to_string()))))
+            for (index, level) in levels.iter_mut().enumerate() {
+                let Some(oldest) = level.confirmations.front_mut() else { continue };
+                if let Poll::Ready(result) = Pin::new(&mut oldest.ticket.result).poll(cx) {
+                    let result = result.unwrap_or_else(|e| Err(e.to_string()));
+                    return Poll::Ready(Event::Confirmation(index, result));
+                }
+            }
+            Poll::Pending
         };
         Ok(tokio::select! {
             biased;
@@ -141,7 +150,7 @@ impl<B: Backend> Connection<B> {
             self.report_leadership().await?;
         }
         match event {
-            Event::Confirmation(result) => self.complete_reads(result).await?,
+            Event::Confirmation(level, result) => self.complete_reads(level, result).await?,
             Event::Input(_) => self.take_frames(input).await?,
             Event::Write(_) | Event::Leadership => {}
         }
@@ -151,13 +160,13 @@ impl<B: Backend> Connection<B> {
                 self.send().await?;
             }
         }
-        if !self.waiting.is_empty() {
-            self.confirming += self.waiting.len();
-            match self.confirmations.back_mut() {
-                Some(last) if !self.rounds.has_begun(&last.ticket) => last.reads.append(&mut self.waiting),
+        for level in self.levels.iter_mut().filter(|level| !level.waiting.is_empty()) {
+            self.confirming += level.waiting.len();
+            match level.confirmations.back_mut() {
+                Some(last) if !level.rounds.has_begun(&last.ticket) => last.reads.append(&mut level.waiting),
                 _ => {
-                    let reads = std::mem::take(&mut self.waiting);
-                    self.confirmations.push_back(Confirmation { reads, ticket: self.rounds.ticket() });
+                    let reads = std::mem::take(&mut level.waiting);
+                    level.confirmations.push_back(Confirmation { reads, ticket: level.rounds.ticket() });
                 }
             }
         }
@@ -177,8 +186,8 @@ impl<B: Backend> Connection<B> {
     /// Reports a change of leadership, and ends the writes that the library may never answer.
     async fn report_leadership(&mut self) -> io::Result<()> {
         if self.note_leadership() && B::ABANDONS_WRITES {
-            while let Some(outcome) = self.writes.front_mut().map(|write| write.pending.try_outcome()) {
-                self.complete_oldest(outcome.unwrap_or(Outcome::Unknown));
+            while let Some(outcome) = self.writes.front_mut().map(|write| write.pending.abandon()) {
+                self.complete_oldest(outcome);
                 if self.full() {
                     self.send().await?;
                 }
@@ -200,8 +209,10 @@ impl<B: Backend> Connection<B> {
         }
     }
 
-    async fn complete_reads(&mut self, confirmed: Confirmed) -> io::Result<()> {
-        let Some(Confirmation { reads, .. }) = self.confirmations.pop_front() else { return Ok(()) };
+    async fn complete_reads(&mut self, level: usize, confirmed: Confirmed) -> io::Result<()> {
+        let Some(Confirmation { reads, .. }) = self.levels[level].confirmations.pop_front() else {
+            return Ok(());
+        };
         self.confirming -= reads.len();
         for (id, key) in reads {
             match &confirmed {
@@ -244,7 +255,7 @@ impl<B: Backend> Connection<B> {
             self.report_leadership().await?;
         }
         let leads = self.reported.is_some_and(|leadership| leadership.leads());
-        let (confirmed, level) = read::confirmed(self.backend.confirms_by_lease());
+        let (confirmed, names) = confirmed_levels(&*self.backend);
         let mut request = Input(message);
         while let Some(Proposal { id, command, read }) = wire::next_proposal(&mut request)? {
             match (read, split_command(command)) {
@@ -258,11 +269,13 @@ impl<B: Backend> Connection<B> {
                     continue;
                 }
                 (read::NONE, _) => self.response.rejected(id, NOT_LEADER),
-                _ if read != confirmed && read != read::LOCAL => self
+                _ if !confirmed.contains(&read) && read != read::LOCAL => self
                     .response
-                    .rejected(id, &format!("{} supports only {level} and local reads", B::LIBRARY)),
+                    .rejected(id, &format!("{} supports only {names} and local reads", B::LIBRARY)),
                 (read::LOCAL, Some((key, []))) => self.read(id, key),
-                (_, Some((key, []))) if leads || B::FOLLOWER_READS => self.waiting.push((id, key)),
+                (_, Some((key, []))) if leads || B::FOLLOWER_READS => {
+                    self.levels[usize::from(read != confirmed[0])].waiting.push((id, key))
+                }
                 (_, Some((_, []))) => self.response.rejected(id, NOT_LEADER),
                 _ => self.response.rejected(id, "a read has only a key"),
             }
@@ -310,7 +323,7 @@ mod tests {
     use crate::status::Status;
 
     /// A backend whose writes and confirmations complete when the test says so.
-    struct Scripted<const ABANDONS: bool> {
+    struct Scripted<const ABANDONS: bool, const LEASE: bool = false> {
         leadership: watch::Sender<Leadership>,
         state: State<KvMap<Bytes>>,
         writes: Mutex<Vec<oneshot::Sender<Outcome>>>,
@@ -319,12 +332,13 @@ mod tests {
         by_lease: Mutex<bool>,
     }
 
-    impl<const ABANDONS: bool> Backend for Scripted<ABANDONS> {
+    impl<const ABANDONS: bool, const LEASE: bool> Backend for Scripted<ABANDONS, LEASE> {
         type Pending = oneshot::Receiver<Outcome>;
         type Map = KvMap<Bytes>;
 
         const LIBRARY: &'static str = "a script";
         const ABANDONS_WRITES: bool = ABANDONS;
+        const CHECKS_LEASE: bool = LEASE;
 
         fn leadership(&self) -> watch::Receiver<Leadership> {
             self.leadership.subscribe()
@@ -348,6 +362,10 @@ mod tests {
             *self.by_lease.lock().unwrap()
         }
 
+        async fn check_lease(&self) -> Result<(), String> {
+            Ok(())
+        }
+
         async fn confirm(&self) -> Result<(), String> {
             self.begun.add_permits(1);
             self.confirmations.acquire().await.unwrap().forget();
@@ -362,6 +380,11 @@ mod tests {
     const READ: u64 = 6;
 
     async fn connect<const ABANDONS: bool>() -> (Arc<Scripted<ABANDONS>>, TcpStream) {
+        connect_to().await
+    }
+
+    async fn connect_to<const ABANDONS: bool, const LEASE: bool>(
+    ) -> (Arc<Scripted<ABANDONS, LEASE>>, TcpStream) {
         let backend = Arc::new(Scripted {
             leadership: watch::Sender::new(Leadership { leader: 1, term: 1, node: 1 }),
             state: State::default(),
@@ -413,6 +436,17 @@ mod tests {
         send(&mut stream, &[(4, read::NONE), (5, read::LINEARIZABLE)]).await;
         assert_eq!(receive(&mut stream).await, [(REJECTED, vec![4, 5])]);
         assert_eq!(backend.writes.lock().unwrap().len(), 1, "a rejected write was submitted");
+    }
+
+    #[tokio::test]
+    async fn a_lease_neither_waits_for_a_linearizable_read_nor_serves_it() {
+        let (backend, mut stream) = connect_to::<true, true>().await;
+        send(&mut stream, &[(1, read::LINEARIZABLE), (2, read::LEASE)]).await;
+        assert_eq!(receive(&mut stream).await, [(READ, vec![2])]);
+        send(&mut stream, &[(3, read::LEASE)]).await;
+        assert_eq!(receive(&mut stream).await, [(READ, vec![3])]);
+        backend.confirmations.add_permits(1);
+        assert_eq!(receive(&mut stream).await, [(READ, vec![1])]);
     }
 
     #[tokio::test]

@@ -36,6 +36,8 @@ pub trait Backend: Send + Sync + 'static {
     /// Whether writes may get no outcome after a change of leadership. The front end then
     /// reports them as unknown.
     const ABANDONS_WRITES: bool = false;
+    /// Whether `check_lease` serves lease reads, beside the linearizable reads of `confirm`.
+    const CHECKS_LEASE: bool = false;
 
     fn leadership(&self) -> watch::Receiver<Leadership>;
 
@@ -53,6 +55,11 @@ pub trait Backend: Send + Sync + 'static {
     /// Whether `confirm` trusts a lease. The front end then serves lease reads instead of linearizable ones.
     fn confirms_by_lease(&self) -> bool {
         false
+    }
+
+    /// Like `confirm`, but may trust a lease.
+    fn check_lease(&self) -> impl Future<Output = Result<(), String>> + Send {
+        self.confirm()
     }
 
     /// Returns `None` if the backend has no membership.
@@ -79,6 +86,11 @@ pub trait Pending: Send {
     fn try_outcome(&mut self) -> Option<Outcome>;
 
     fn poll_outcome(&mut self, cx: &mut Context) -> Poll<Outcome>;
+
+    /// The outcome to report after a change of leadership; see `Backend::ABANDONS_WRITES`.
+    fn abandon(&mut self) -> Outcome {
+        self.try_outcome().unwrap_or(Outcome::Unknown)
+    }
 }
 
 /// A dropped sender means unknown.
@@ -95,13 +107,30 @@ impl Pending for oneshot::Receiver<Outcome> {
     }
 }
 
+/// The levels of the reads that a confirmation precedes, that of `Backend::confirm` first, and their names.
+fn confirmed_levels<B: Backend>(backend: &B) -> (&'static [u64], &'static str) {
+    use wire::read::{LEASE, LINEARIZABLE};
+    match (backend.confirms_by_lease(), B::CHECKS_LEASE) {
+        (true, _) => (&[LEASE], "lease"),
+        (false, true) => (&[LINEARIZABLE, LEASE], "linearizable, lease"),
+        (false, false) => (&[LINEARIZABLE], "linearizable"),
+    }
+}
+
 /// Serves up to `max_connections`. A further one replaces the connection that has been idle
 /// longest, or is closed if none is idle.
 pub async fn serve(listener: TcpListener, max_connections: usize, backend: Arc<impl Backend>) {
-    let confirmer = backend.clone();
-    let rounds = Rounds::start(move || {
-        let backend = confirmer.clone();
-        async move { backend.confirm().await }
+    let rounds = [false, true].map(|lease| {
+        let backend = backend.clone();
+        Rounds::start(move || {
+            let backend = backend.clone();
+            async move {
+                match lease {
+                    true => backend.check_lease().await,
+                    false => backend.confirm().await,
+                }
+            }
+        })
     });
     let mut places = Places::new(max_connections, IDLE);
     loop {

@@ -24,15 +24,6 @@ pub mod read {
     pub const LINEARIZABLE: u64 = 1;
     pub const LEASE: u64 = 2;
     pub const LOCAL: u64 = 3;
-
-    /// The level of the reads that `Backend::confirm` precedes, and its name.
-    pub fn confirmed(by_lease: bool) -> (u64, &'static str) {
-        if by_lease {
-            (LEASE, "lease")
-        } else {
-            (LINEARIZABLE, "linearizable")
-        }
-    }
 }
 
 type Result<T> = std::result::Result<T, Malformed>;
@@ -168,7 +159,7 @@ pub fn put_error(out: &mut Vec<u8>, message: &str, unsupported: bool) {
     });
 }
 
-pub fn put_status(out: &mut Vec<u8>, status: &Status, by_lease: bool) {
+pub fn put_status(out: &mut Vec<u8>, status: &Status, confirmed: &[u64]) {
     let Status { node, leader, term, applied, count, snapshot, first, snapshots_installed, .. } = *status;
     for (field, value) in [(1, node), (3, leader), (4, term), (5, applied), (6, count)] {
         put_number_field(out, field, value);
@@ -190,8 +181,8 @@ pub fn put_status(out: &mut Vec<u8>, status: &Status, by_lease: bool) {
             });
         }
     }
-    let reads = [read::confirmed(by_lease).0, read::LOCAL];
-    for (field, list) in [(15, &*status.voters), (16, &*status.learners), (18, &reads)] {
+    let reads = [confirmed, &[read::LOCAL]].concat();
+    for (field, list) in [(15, &*status.voters), (16, &*status.learners), (18, &*reads)] {
         put_message_field(out, field, |out| list.iter().for_each(|&n| put_number(out, n)));
     }
 }

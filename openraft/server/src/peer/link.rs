@@ -1,6 +1,6 @@
 //! An outgoing connection that a task of its own opens and serves.
 //!
-//! The library drops a call at its timeout, which for an append is one heartbeat interval.
+//! openraft 0.9 drops a call at its timeout, which for an append is one heartbeat interval.
 //! Connecting takes two more round trips than a call, so the connection must outlive the call.
 //! Requests are pipelined, and the peer answers them in order.
 
@@ -18,7 +18,7 @@ use super::{answer_body, Connection, Frames};
 
 /// The maximum number of requests that wait to be sent, and that wait for their answers.
 const MAX_UNSENT: usize = 8;
-const MAX_UNANSWERED: usize = 1024;
+pub const MAX_UNANSWERED: usize = 1024;
 /// An answer may take longer by the time to send its request at this rate, in bytes per second.
 const SLOW_NETWORK: f64 = (256 << 10) as f64;
 

@@ -9,10 +9,9 @@
 //! - The library repeats an append that timed out, and one that is too large for the network
 //!   would time out for ever. The repeated call waits for the first one's answer instead.
 
-use std::collections::HashMap;
 use std::future::Future;
 use std::io;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use gateway::cli::Profile;
@@ -25,52 +24,37 @@ use openraft::raft::{
 };
 use openraft::OptionalSend;
 use tokio::task::JoinHandle;
-use tokio::time::timeout;
 
-use super::link::{Answer, Link};
-use super::{kind, last_log_id, lock, put_frame, stream_snapshot, Connection, Hello, Local, HELLO_TIMEOUT};
+use super::{from_wire, last_log_id};
 use crate::cli::Options;
 use crate::codec::{self, Input};
 use crate::log::LogStore;
+use crate::peer::link::Answer;
+use crate::peer::route::{append_frame, frame, Lane, Pool, Route};
+use crate::peer::{kind, Local};
 use crate::retention::Retention;
 use crate::types::{LogId, Member, Snapshot, Types, Vote};
 
 /// How long a commit notice waits for entries that make it needless.
 const NOTICE_DELAY: Duration = Duration::from_millis(2);
-const MIN_PATIENCE: Duration = Duration::from_millis(500);
 
-/// Each peer has two links, so that votes and read confirmations do not wait for its syncs.
-#[derive(Clone, Copy, PartialEq, Eq, Hash)]
-enum Lane {
-    Entries,
-    Control,
-}
-
-/// The links by node and lane, and the member that each was opened for.
-type Links = HashMap<(u64, Lane), (Member, Link)>;
-
-/// Makes the library's clients. It makes a new one for every vote and every read, so the links
-/// are kept here.
+/// Makes the library's clients.
 #[derive(Clone)]
 pub struct Network {
-    local: Arc<Local>,
+    pool: Arc<Pool>,
     log: LogStore,
-    retention: Arc<Retention>,
     /// The pause after a peer was unreachable.
     backoff: Duration,
-    /// See `Link::open`. It covers two round trips of any length at which the library works.
-    patience: Duration,
     tuned: bool,
-    links: Arc<Mutex<Links>>,
 }
 
 impl Network {
     pub fn new(local: Arc<Local>, log: LogStore, retention: Arc<Retention>, options: &Options) -> Self {
         // 500 ms is the default of `RaftNetwork::backoff`.
         let backoff = Duration::from_millis(if options.profile == Profile::Stock { 500 } else { 200 });
-        let patience = MIN_PATIENCE.max(2 * options.heartbeat);
+        let pool = Pool::new(local, retention, 2 * options.heartbeat);
         let tuned = options.tuned_transport;
-        Self { local, log, retention, backoff, patience, tuned, links: Arc::default() }
+        Self { pool, log, backoff, tuned }
     }
 }
 
@@ -78,16 +62,15 @@ impl RaftNetworkFactory<Types> for Network {
     type Network = Client;
 
     async fn new_client(&mut self, target: u64, member: &Member) -> Client {
-        let (network, member) = (self.clone(), member.clone());
-        Client { network, target, member, told: None, notice: None, pending: None }
+        let route = Route { pool: self.pool.clone(), target, member: member.clone() };
+        Client { network: self.clone(), route, told: None, notice: None, pending: None }
     }
 }
 
 /// The library's way to one member. All of its appends have the same vote.
 pub struct Client {
     network: Network,
-    target: u64,
-    member: Member,
+    route: Route,
     /// The commit index of the previous call, unless that failed. A read's client makes only one
     /// call, so a read confirmation is never taken for a commit notice.
     told: Option<Option<LogId>>,
@@ -105,59 +88,13 @@ struct Span {
 
 type RpcResult<T> = Result<T, RPCError<u64, Member, RaftError<u64>>>;
 
-async fn connect(local: Arc<Local>, target: u64, member: Member) -> io::Result<Connection> {
-    let addr = local.raft_addr(&member.addr).map_err(io::Error::other)?;
-    let hello = Hello {
-        caller: local.id,
-        target,
-        incarnation: local.expected_incarnation(target, &member),
-        cluster: member.cluster,
-    };
-    let (connection, welcome) = Connection::open(&addr, &hello, local.frontend).await.inspect_err(|e| {
-        // Only a refusal has this kind.
-        if e.kind() == io::ErrorKind::Other {
-            lock(&local.contacts.refusing).insert(target);
-            local.contacts.refused.notify_one();
-        }
-    })?;
-    if hello.incarnation == 0 {
-        lock(&local.contacts.first_seen).insert(target, welcome.incarnation);
-    }
-    Ok(connection)
-}
-
-fn frame(kind: u8, body: impl FnOnce(&mut Vec<u8>)) -> Arc<Vec<u8>> {
-    let mut out = Vec::with_capacity(256);
-    put_frame(&mut out, kind, body);
-    Arc::new(out)
-}
-
-fn append_frame(request: &AppendEntriesRequest<Types>) -> Arc<Vec<u8>> {
-    frame(kind::APPEND, |out| codec::put_append(out, request))
-}
-
 impl Client {
-    /// Returns the lane's link, and whether this call has opened it.
-    fn link(&self, lane: Lane, failed: Option<&Link>) -> (Link, bool) {
-        let Self { network, target, member, .. } = self;
-        let mut links = lock(&network.links);
-        match links.get(&(*target, lane)) {
-            Some((known, link)) if known == member && link.usable(failed) => (link.clone(), false),
-            _ => {
-                let connect = connect(network.local.clone(), *target, member.clone());
-                let link = Link::open(connect, network.patience);
-                links.insert((*target, lane), (member.clone(), link.clone()));
-                (link, true)
-            }
-        }
-    }
-
-    /// Sends a request and returns the body of its answer. If a link from an earlier call fails,
+    /// Sends entries and returns the body of its answer. If a link from an earlier call fails,
     /// the request is sent again. With `span`, the answer outlives a call that times out.
-    async fn call(&mut self, lane: Lane, frame: Arc<Vec<u8>>, span: Option<Span>) -> io::Result<Vec<u8>> {
+    async fn call(&mut self, frame: Arc<Vec<u8>>, span: Option<Span>) -> io::Result<Vec<u8>> {
         let mut failed = None;
         loop {
-            let (link, opened) = self.link(lane, failed.as_ref());
+            let (link, opened) = self.route.link(Lane::Entries, failed.as_ref());
             let answer = link.request(frame.clone()).await;
             let body = match span {
                 Some(span) => {
@@ -185,9 +122,9 @@ impl Client {
         request: &AppendEntriesRequest<Types>,
     ) -> io::Result<AppendEntriesResponse<u64>> {
         let span = Span { prev: request.prev_log_id, last: last_log_id(request) };
-        let decode = |body: Vec<u8>| io::Result::Ok(codec::append_answer(&mut Input(&body))?);
+        let decode = |body: Vec<u8>| io::Result::Ok(from_wire(codec::append_answer(&mut Input(&body))?));
         if request.entries.is_empty() {
-            return decode(self.call(Lane::Control, append_frame(request), None).await?);
+            return decode(self.route.call(append_frame(request)).await?);
         }
         let earlier = self.pending.as_ref().map(|(earlier, _)| *earlier);
         if let Some(earlier) = earlier.filter(|e| e.prev == span.prev && e.last <= span.last) {
@@ -201,28 +138,15 @@ impl Client {
             }
         }
         self.network.log.kept(span.last).await;
-        decode(self.call(Lane::Entries, append_frame(request), self.network.tuned.then_some(span)).await?)
+        decode(self.call(append_frame(request), self.network.tuned.then_some(span)).await?)
     }
 
     fn notify_later(&mut self, request: AppendEntriesRequest<Types>) {
-        let (link, _) = self.link(Lane::Control, None);
+        let (link, _) = self.route.link(Lane::Control, None);
         self.notice = Some(tokio::spawn(async move {
             tokio::time::sleep(NOTICE_DELAY).await;
             let _ = link.request(append_frame(&request)).await.await;
         }));
-    }
-
-    async fn send_snapshot(&self, vote: Vote, snapshot: Snapshot) -> io::Result<SnapshotResponse<u64>> {
-        let connect = connect(self.network.local.clone(), self.target, self.member.clone());
-        let connection = timeout(HELLO_TIMEOUT, connect).await??;
-        self.network.retention.hold(self.target, snapshot.meta.last_log_id.map_or(0, |id| id.index));
-        let (id, target) = (snapshot.meta.snapshot_id.clone(), self.target);
-        eprintln!("sending the snapshot {id} to node {target}");
-        let result = stream_snapshot(connection, vote, snapshot).await;
-        if let Err(e) = &result {
-            eprintln!("the snapshot {id} did not reach node {target}: {e}");
-        }
-        result
     }
 }
 
@@ -254,7 +178,7 @@ impl RaftNetwork<Types> for Client {
 
     async fn vote(&mut self, request: VoteRequest<u64>, _: RPCOption) -> RpcResult<VoteResponse<u64>> {
         let frame = frame(kind::VOTE, |out| codec::put_vote_request(out, &request));
-        let body = self.call(Lane::Control, frame, None).await.map_err(unreachable)?;
+        let body = self.route.call(frame).await.map_err(unreachable)?;
         codec::vote_answer(&mut Input(&body)).map_err(unreachable)
     }
 
@@ -267,8 +191,8 @@ impl RaftNetwork<Types> for Client {
     ) -> Result<SnapshotResponse<u64>, StreamingError<Types, Fatal<u64>>> {
         tokio::select! {
             closed = cancel => Err(closed.into()),
-            result = self.send_snapshot(vote, snapshot) => {
-                result.map_err(|e| StreamingError::Unreachable(Unreachable::new(&e)))
+            result = self.route.send_snapshot(vote, snapshot) => {
+                result.map(SnapshotResponse::new).map_err(|e| StreamingError::Unreachable(Unreachable::new(&e)))
             }
         }
     }
@@ -282,11 +206,12 @@ impl RaftNetwork<Types> for Client {
 mod tests {
     use std::ops::Range;
 
+    use gateway::net::Frames;
     use tokio::io::AsyncWriteExt;
     use tokio::net::TcpListener;
     use tokio::sync::{mpsc, oneshot};
 
-    use super::super::Frames;
+    use super::super::to_wire;
     use super::*;
     use crate::testing::{log_id, options, write_entry};
 
@@ -319,7 +244,7 @@ mod tests {
                                     .send((codec::append(&mut Input(&request[1..])).unwrap(), script))
                                     .ok()?;
                                 let answer = answer.await.ok()?;
-                                frame(kind::OK, |out| codec::put_append_answer(out, &answer))
+                                frame(kind::OK, |out| codec::put_append_answer(out, &to_wire(answer)))
                             };
                             stream.write_all(&answer).await.ok()?;
                         }
