@@ -2,6 +2,7 @@ package host
 
 import (
 	"maps"
+	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -47,8 +48,18 @@ func restrictions(nodes map[int]*allowance, online int) (all []record.CPURestric
 	return all
 }
 
-// affinity is the set of cores that any thread of a process may use.
+// initialAffinity is what this process was given, before a client divides it among its threads.
+var initialAffinity = func() (cores unix.CPUSet) {
+	_ = unix.SchedGetaffinity(0, &cores)
+	return cores
+}()
+
+// affinity is the set of cores that any thread of a process may use. For this process, it includes
+// those that pinning has reserved for lanes.
 func affinity(process string) (cores unix.CPUSet) {
+	if filepath.Base(process) == strconv.Itoa(os.Getpid()) {
+		cores = initialAffinity
+	}
 	threads, _ := filepath.Glob(process + "/task/*")
 	for _, thread := range threads {
 		var set unix.CPUSet
