@@ -116,3 +116,24 @@ func TestRoundOf(t *testing.T) {
 		}
 	}
 }
+
+// A host of the reference has room for 62 million of Aeron's requests, and a run takes 40 s.
+func TestWithin(t *testing.T) {
+	for rate, first := range map[int64]int64{100_000: 100_000, 640_000: 160_000} {
+		room := 62e6 - 40*float64(rate)
+		for loaded := time.Duration(0); loaded < 5*time.Minute; loaded += Round {
+			round := Within(loadgen.Config{Mode: loadgen.Open, Rate: rate}, func(requests float64) error {
+				if requests > room {
+					return errors.New("full")
+				}
+				return nil
+			})
+			if room -= round.Scheduled(0, Round); room < 0 || loaded == 0 && round.Rate != first {
+				t.Fatalf("%d req/s: after %v, a round at %d leaves room for %.0f", rate, loaded, round.Rate, room)
+			}
+		}
+	}
+	if c := Within(loadgen.Config{Mode: loadgen.Open, Rate: 640_000}, func(float64) error { return errors.New("full") }); c.Rate != 40_000 {
+		t.Errorf("%d req/s without any room", c.Rate)
+	}
+}

@@ -27,6 +27,8 @@ const (
 	primingLimit = 90 * time.Second
 	// Priming keeps at most so many requests and bytes of values outstanding.
 	primingRequests, primingBytes = 2048, 128 << 10
+	// A round leaves room in the log for so long at its rate, which may fall to 1/maxSlowdown for that.
+	roomAhead, maxSlowdown = 2 * time.Minute, 16
 )
 
 // Warmup loads a cluster until compilation has settled.
@@ -94,6 +96,16 @@ func RoundOf(c loadgen.Config) loadgen.Config {
 		c.Rate = max(c.Rate, int64(min(minRate, minRateBytes/(c.MeanSize()+1))))
 	}
 	return c
+}
+
+// Within lowers the rate of an open loop's round until the log has room for a whole warm-up. The
+// compilers need time more than requests. fits checks a number of further requests.
+func Within(round loadgen.Config, fits func(requests float64) error) loadgen.Config {
+	lowest := max(minRate, round.Rate/maxSlowdown)
+	for round.Mode == loadgen.Open && round.Rate/2 >= lowest && fits(round.Scheduled(0, roomAhead)) != nil {
+		round.Rate /= 2
+	}
+	return round
 }
 
 // PrimingOf turns a round into one that offers so many requests, and drops those that the cluster

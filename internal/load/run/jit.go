@@ -48,16 +48,23 @@ func (r *Run) warmCompilers(ctx context.Context) (err error) {
 		}
 	}
 	note(" until compilation settles, which can take minutes; WARM_JIT=0 measures cold")
+	roundAfter := func(answered int64) loadgen.Config {
+		return jit.Within(jit.RoundOf(k.Config), func(requests float64) error {
+			return fits(float64(answered) + requests + k.Scheduled(0, k.Warmup+k.Measure))
+		})
+	}
+	round := roundAfter(0)
 	var full error
 	r.jit.result, err = jit.Warmup{
 		Priming: r.primingRequests(),
-		Load:    func(priming bool) (int64, error) { return r.warmUpRound(ctx, priming) },
+		Load:    func(priming bool) (int64, error) { return r.warmUpRound(ctx, round, priming) },
 		Status:  func() []loadgen.NodeStatus { return r.cluster.Ask(ctx) },
 		Room: func(answered, last int64) error {
 			ahead := jit.Round + k.Warmup + k.Measure
 			planned := 1.5 * float64(last) * float64(ahead) / float64(jit.Round) // a closed loop is still speeding up
 			if k.Mode == loadgen.Open {
-				planned = k.Scheduled(0, ahead)
+				round = roundAfter(answered)
+				planned = round.Scheduled(0, jit.Round) + k.Scheduled(0, k.Warmup+k.Measure)
 			}
 			full = fits(float64(answered) + planned)
 			return full
@@ -89,13 +96,12 @@ func (r *Run) primingRequests() int64 {
 }
 
 // warmUpRound applies a load that is not recorded, and returns how many requests were answered.
-func (r *Run) warmUpRound(ctx context.Context, priming bool) (int64, error) {
+func (r *Run) warmUpRound(ctx context.Context, load loadgen.Config, priming bool) (int64, error) {
 	// After an election, the node that will lead the run must still warm up as the leader.
 	want := r.knobs.Leader
 	if now, _ := cluster.Leader(r.cluster.Ask(ctx)); now != want && loadgen.StatusOf(r.jit.members, want).Leads {
 		_, _ = r.cluster.Transfer(ctx, want) // awaitLeader reports a lasting failure
 	}
-	load := jit.RoundOf(r.knobs.Config)
 	if priming {
 		load = jit.PrimingOf(load, r.primingRequests(), cmp.Or(r.emulation.conditions, new(record.Conditions)).BitsPerS)
 	}
