@@ -55,13 +55,12 @@ mount_data() {
   chmod 1777 "$DATA"
 }
 
-# tune_network lets sockets have large buffers and poll, and has the interface
+# tune_network lets sockets have large buffers, and has the interface
 # interrupt at once. What a kernel or a driver does not offer stays as it is, and
 # says so in the journal. It prints what it has set beside the kernel's settings.
 tune_network() {
   local dev
-  sysctl -q -w net.core.rmem_max=16777216 net.core.wmem_max=16777216 \
-    net.core.busy_read=50 net.core.busy_poll=50 || true
+  sysctl -q -w net.core.rmem_max=16777216 net.core.wmem_max=16777216 || true
   dev=$(ip -o route show default | awk '{ for (i = 1; i < NF; i++) if ($i == "dev") { print $(i + 1); exit } }')
   if [ -n "$dev" ]; then
     if ethtool -C "$dev" adaptive-rx off rx-usecs 0 tx-usecs 0; then echo rx-usecs=0; fi

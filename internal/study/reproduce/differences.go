@@ -16,6 +16,14 @@ import (
 // difference is a setting whose value here is not the reference's.
 type difference struct{ name, here, reference string }
 
+// unstated is tuning that the reference does not mention, by its key in a run's identity.
+var unstated = []struct{ name, key, off string }{
+	{"net.core.busy_poll", "host.busy_poll", "0"},
+	{"net.core.busy_read", "host.busy_read", "0"},
+	{"interrupt moderation (rx-usecs)", "host.rx-usecs", ""},
+	{"CPUs of pinned threads", "server.pin-cpus", "none"},
+}
+
 // differences lists how the fleet and the settings differ from the reference's. It reads
 // the records, so it also finds what .env or the environment has changed.
 func (s *Study) differences() Table {
@@ -79,6 +87,11 @@ func (s *Study) differencesOf(p *product, x step) (all []difference) {
 	if p.ref.spins {
 		add("SPIN_IDLE", id["server.spin"], 1)
 		add("THREADING", id["server.threading"], "dedicated")
+	}
+	for _, tuning := range unstated {
+		if value := id[tuning.key]; value != "" && value != tuning.off {
+			add(tuning.name, value, "not stated")
+		}
 	}
 	add("warm-up", s.Warmup, full.Warmup)
 	add("window", s.Measure, full.Measure)

@@ -6,14 +6,16 @@
 //   - braft: BURST=10 in the sweep, MAX_INFLIGHT=2000, WORKLOAD=compare-exchange, CACHE=1,
 //     PIPELINE=4 and MAX_ENTRIES_SIZE=1024.
 //   - openraft: BURST=1 in the sweep (assumed), and MAX_INFLIGHT=400.
-//   - Aeron: BURST=10 in the sweep, APPOINTED_LEADER=1, and a MAX_INFLIGHT of a tenth of the
-//     rate, but at least 1,000 (assumed).
+//   - Aeron: BURST=10 in the sweep, and APPOINTED_LEADER=1. MAX_INFLIGHT is assumed: 1,000 in the
+//     sweep, as the published latencies past the knee imply, and otherwise the reference's default
+//     of a tenth of the rate, but at least 1,000.
 //
 // The client has the reference's single lane (LANES=1). On an EC2 fleet it spins (PACE=spin),
 // and elsewhere only if it has a core to itself.
 //
 // On the reference's hosts, Aeron selects spinning, dedicated threads and the JVM options of its
-// own benchmarks. The report lists any other SPIN_IDLE or THREADING as a difference.
+// own benchmarks. The report lists any other SPIN_IDLE or THREADING as a difference. It also lists
+// tuning that the reference does not mention: pinned threads, busy polling and interrupt moderation.
 //
 // # Parts
 //

@@ -164,5 +164,8 @@ func (s Settings) load(p *product, x step) (Load, bool) {
 	if l.Rate > 0 && l.Pause == 0 && p.ref.inflight != nil {
 		l.MaxInflight = p.ref.inflight(l.Rate)
 	}
+	if x.Part == partSweep && p.ref.sweepInflight > 0 {
+		l.MaxInflight = p.ref.sweepInflight
+	}
 	return l, true
 }

@@ -49,6 +49,8 @@ type reference struct {
 	fixedSize, spins bool
 	// inflight is the in-flight cap at a rate; nil leaves the client's default.
 	inflight func(rate int64) int64
+	// sweepInflight replaces it in the sweep, unless it is 0.
+	sweepInflight int64
 	// Sweep rates from twiceFrom to twiceTo ran twice.
 	twiceFrom, twiceTo int64
 	stallRate          int64
@@ -93,6 +95,8 @@ var references = map[string]reference{
 	"aeron": {
 		options: []string{"APPOINTED_LEADER=1"}, spins: true,
 		burst: largeBurst, inflight: func(rate int64) int64 { return max(1000, rate/10) }, stallRate: 200,
+		// The reference says that its cap bounded the latency at 640k: 626k/s x 1.4 ms are about 900 requests.
+		sweepInflight: 1000,
 
 		closed:      figures{Achieved: 186_755, P50US: 534, P99US: 659, P9999US: 1005, MaxUS: 3241},
 		agreeClosed: figures{Achieved: 56_840, P50US: 491},

@@ -179,7 +179,7 @@ func TestFullPlanHasTheReferenceSettings(t *testing.T) {
 		^aeron burst RATE=100k BURST=1 cap=10000
 		^braft sweep RATE=160k BURST=10 cap=2000 10s\+30s pause=0s #2
 		^openraft sweep RATE=140k BURST=1 cap=400
-		^aeron sweep RATE=640k BURST=10 cap=64000`)
+		^aeron sweep RATE=640k BURST=10 cap=1000 10s`)
 	// 42 rates, five of them twice; 8 burst runs; 5 further runs per product.
 	var d time.Duration
 	for _, p := range s.products {

@@ -21,3 +21,18 @@ func TestThreadingIsCompared(t *testing.T) {
 		}
 	}
 }
+
+func TestUnstatedTuningIsListed(t *testing.T) {
+	settings := Settings{Parts: []string{partClosed}, Scale: 0.01, Measure: time.Second}
+	got := carryOut(t.Context(), t, t.TempDir()+"/journal", settings, &simulated{name: "aeron", capacity: 1200, after: func(r *record.Run) {
+		r.Environment.Tuned = map[string]string{"busy_poll": "50", "busy_read": "0", "rx-usecs": "0"}
+		for i := range r.Cluster.Nodes {
+			r.Cluster.Nodes[i].Settings = map[string]string{"pin-cpus": "7,6,5,4,0,1"}
+		}
+	}})
+	for row, listed := range map[string]bool{"busy_poll|50|not stated": true, "busy_read": false, "(rx-usecs)|0|": true, "threads|7,6,5,4,0,1|": true} {
+		if got.err != nil || strings.Contains(got.report, row) != listed {
+			t.Errorf("%s: %v\n%s", row, got.err, got.report)
+		}
+	}
+}
