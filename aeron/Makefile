@@ -6,23 +6,30 @@ FIXED_MEMBERS := 1
 PROGRAMS := bin/aeron-model
 # The client waits for the JIT compiler itself. This is the warm-up of the connection that it then measures.
 COLD = 6s
-# rules/rules.go has the limits, and replaces {derived} with the default of DRIVER_PROFILE.
+# rules/rules.go has the limits, and replaces {derived} with the defaults of DRIVER_PROFILE and PIN_CPUS.
 rig-rules := aeron
 
 # --- Options ---
 
 # Node i has the 100 ports from BASE_PORT + 100 x (i-1) on its own address.
 BASE_PORT ?= 9000
-# 0: threads without work sleep 50 us. 1: every thread spins, on a core of its own.
+# 0: threads without work sleep for IDLE_NS. 1: every thread spins, on a core of its own.
 # By default a node spins if it has four physical cores or more.
 SPIN_IDLE ?=
 # The only node that may lead, from 1. It removes failover.
 APPOINTED_LEADER ?=
 # Bytes: the largest datagram, and a term of the log (by default 16m; stock 64m).
-MTU ?= 1408
+# Only loopback is known to carry more than an Ethernet frame.
+MTU ?= $(if $(rig-stock)$(EMULATION)$(filter-out local,$(TRANSPORT) $(TOPOLOGY)),1408,$(loopback-mtu))
+loopback-mtu := 8192
 TERM_LENGTH ?=
-# shared, shared-network or dedicated; by default what suits SPIN_IDLE.
+# invoker, shared, shared-network or dedicated; by default what suits SPIN_IDLE.
 THREADING ?=
+# Nanoseconds that an idle thread sleeps at first and at most, in a node and in the client's driver.
+IDLE_NS ?=
+MAX_IDLE_NS ?=
+# none, auto or six CPUs for the spinning threads.
+PIN_CPUS ?=
 # Room for the recorded log that a node wants free at start.
 LOG_SPACE ?= 512m
 JAVA ?= java
@@ -41,14 +48,18 @@ LEFT := $(MEMORY)/node{id}
 JVM = $(if $(filter auto,$(JAVA_OPTS)),$(LAUNCHER)) \
 	$(call quote,$(JAVA)) $(call split,$(filter-out auto,$(JAVA_OPTS)))
 
+thread-flags = $(call long-flag,idle-ns,IDLE_NS) $(call long-flag,max-idle-ns,MAX_IDLE_NS) \
+	$(call long-flag,pin-cpus,PIN_CPUS)
+
 SERVER_CMD = $(JVM) -jar $(SERVER_JAR) --id {id} --addr {addr} --peers {peers} --dir $(LEFT) \
 	$(call long-flag,base-port,BASE_PORT) \
-	--cores {cores} \
+	--cores {cores} {derived} \
 	$(if $(SPIN_IDLE),--spin $(call boolean,SPIN_IDLE)) \
 	$(call long-flag,appointed-leader,APPOINTED_LEADER) \
 	$(call long-flag,mtu,MTU) \
 	$(call long-flag,term-length,TERM_LENGTH) \
 	$(call long-flag,threading,THREADING) \
+	$(thread-flags) \
 	$(call long-flag,log-space,LOG_SPACE) \
 	$(if $(rig-stock),--profile stock) \
 	$(NODE_FLAGS) $(call split,$(SERVER_FLAGS))
@@ -65,6 +76,7 @@ BESIDE := aeron-driver
 BESIDE_LEFT = {root}/run/$(BESIDE) $(DRIVER_DIR)
 BESIDE_CMD = $(JVM) -jar $(SERVER_JAR) driver --dir $(DRIVER_DIR) --cores {cores} {derived} \
 	$(call long-flag,profile,DRIVER_PROFILE) \
+	$(thread-flags) \
 	--mtu $(call quote,$(MTU)) \
 	-- $(wait-for-driver)
 wait-for-driver = timeout 20 sh -c 'until grep -q "aeron driver ready" "$$0"; do sleep 0.1; done' {dir}.log
@@ -117,11 +129,13 @@ java-client: server ## run the Java reference client; THREADS=100 SIZE=64, BENCH
 	  $(call long-flag,outstanding,THREADS) $(call long-flag,size,SIZE) $(call split,$(BENCH_FLAGS))
 
 # calibrate starts its own cluster, because it first measures the hosts while they are idle.
+# The model's default is a network's MTU.
+calibrate: loopback-mtu := 1408
 calibrate: push ## measure S and C of the capacity model on the nodes' hosts, for bin/aeron-model; REPEATS=5, and knobs of start and client
 	@$(FLEET) push -product $(PRODUCT) -nodes all $(BIN)/aeron-model
 	@cd $(ROOT) && exec $(BIN)/aeron-model calibrate $(SWEEP_FLAGS) \
 	  -base-port $(call quote,$(BASE_PORT)) -mtu $(call quote,$(MTU)) \
-	  $(call flag,runs,REPEATS) -- $(call knobs,$(filter-out OUT MEASURE WARMUP,$(RUN_KNOBS)) FLAGS)
+	  $(call flag,runs,REPEATS) -- $(call knobs,$(filter-out OUT MEASURE WARMUP,$(RUN_KNOBS)) FLAGS MTU)
 
 driver: build ## start the client's media driver, unless it runs
 	@$(call rig-step,beside-start)

@@ -7,11 +7,14 @@ jit-warmup := 125s
 takes := PROFILE
 
 option.BASE_PORT := number | @clustered | 9000 | node i uses 100 ports from BASE_PORT + 100(i-1)
-option.MTU := text | @clustered | 1408 | largest datagram in bytes
-option.SPIN_IDLE := boolean | @starting | | idle threads spin, each on its own core, instead of sleeping 50 us; by default with 4 physical cores per node or more
+option.MTU := text | @clustered | | largest datagram in bytes; by default 8192 on loopback, and 1408 on a network or with PROFILE=stock
+option.SPIN_IDLE := boolean | @starting | | idle threads spin, each on its own core, instead of sleeping; by default with 4 physical cores per node or more
 option.APPOINTED_LEADER := number | @starting | | the only node that may lead; disables failover
 option.TERM_LENGTH := text | @starting | 16m | size of a log term; 64m with PROFILE=stock
-option.THREADING := text | @starting | | shared, shared-network or dedicated; by default it follows SPIN_IDLE
+option.THREADING := text | @starting | | invoker, shared, shared-network or dedicated; by default it follows SPIN_IDLE
+option.IDLE_NS := number | @starting | | nanoseconds that an idle thread of a node or of the client's driver sleeps, by default 50000; 0 is Aeron's backoff, as with PROFILE=stock
+option.MAX_IDLE_NS := number | @starting | | that sleep doubles up to this; by default 300000 with THREADING=invoker and in the client's driver, unless IDLE_NS is set
+option.PIN_CPUS := text | @starting | | CPUs of dedicated, spinning threads: none, auto or a list of six; by default auto on EC2
 option.LOG_SPACE := text | @starting | 512m | free space that a node requires for its log at start
 option.DRIVER_PROFILE := text | @starting | | the client's media driver: stock, laptop, shared-spin or low-latency
 option.JAVA := text | @clustered | java | the java command that runs the servers

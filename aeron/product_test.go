@@ -1,10 +1,12 @@
 package aeron
 
 import (
+	"context"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -21,6 +23,12 @@ import (
 var java = []string{"java", "-Xms64m", "-Xmx256m", "-XX:+UseSerialGC", "-XX:-UsePerfData", "-XX:TieredStopAtLevel=1",
 	"-Daeron.client.liveness.timeout=30s", "-Daeron.publication.unblock.timeout=40s", "-jar"}
 
+// jvm is java, but with the second compiler for a benchmark.
+func jvm(tb testing.TB) []string {
+	_, measures := tb.(*testing.B)
+	return slices.DeleteFunc(slices.Clone(java), func(arg string) bool { return measures && arg == "-XX:TieredStopAtLevel=1" })
+}
+
 // shm is a folder in memory for a test's drivers and logs.
 func shm(tb testing.TB) string {
 	tb.Helper()
@@ -33,7 +41,7 @@ func shm(tb testing.TB) string {
 }
 
 // lazy has threads without work sleep longer, so that nodes which have nothing to do leave the
-// cores to the rest: with the default three idle ones take most of two. Benchmarks measure that.
+// cores to the rest. Benchmarks measure the default.
 func lazy(tb testing.TB) []string {
 	if _, measures := tb.(*testing.B); measures {
 		return nil
@@ -50,7 +58,7 @@ type mediaDriver struct {
 func startDriver(tb testing.TB, jar string) *mediaDriver {
 	tb.Helper()
 	d := &mediaDriver{dir: filepath.Join(shm(tb), "client")}
-	d.local = fleet.Local{Dir: tb.TempDir(), Hosts: []string{"127.0.0.1"}, Argv: append(append([]string{}, java...), jar, "driver", "--dir", d.dir)}
+	d.local = fleet.Local{Dir: tb.TempDir(), Hosts: []string{"127.0.0.1"}, Argv: append(jvm(tb), jar, "driver", "--dir", d.dir)}
 	d.local.Argv = append(d.local.Argv, lazy(tb)...)
 	tb.Cleanup(func() {
 		if err := d.local.StopAll(); err != nil {
@@ -92,7 +100,7 @@ func cluster(tb testing.TB) (clustertest.Product, *mediaDriver) {
 	d := startDriver(tb, jar)
 	return clustertest.Product{
 		Client: Product,
-		Argv: slices.Concat(java, []string{jar, "--id", "{id}", "--addr", "{addr}", "--peers", "{peers}",
+		Argv: slices.Concat(jvm(tb), []string{jar, "--id", "{id}", "--addr", "{addr}", "--peers", "{peers}",
 			"--dir", shm(tb) + "/node{id}"}, lazy(tb)),
 		// A busy machine may need longer than the default.
 		Flags:          []string{"-aeron-dir", d.dir, "-connect-timeout", "20s"},
@@ -171,11 +179,23 @@ func dial(tb testing.TB, sys loadgen.System) (loadgen.Client, error) {
 	return c, err
 }
 
+// endsOnSIGTERM guards against Aeron's own signal handler, which would keep a node running.
+func endsOnSIGTERM(t *testing.T, c *clustertest.Cluster) {
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	c.Signal(1, syscall.SIGTERM)
+	if err := c.Local.Exited(ctx, 1); err != nil {
+		t.Error("after SIGTERM: ", err)
+	}
+}
+
 // More sessions than the cluster takes.
 func TestSessionLimit(t *testing.T) {
 	p, _ := cluster(t)
 	p.Argv = append(p.Argv, "--max-sessions", "1")
-	sys := clustertest.Start(t, p).Sys
+	c := clustertest.Start(t, p)
+	defer endsOnSIGTERM(t, c)
+	sys := c.Sys
 	first, err := dial(t, sys)
 	if err != nil {
 		t.Fatal(err)

@@ -13,6 +13,7 @@ import (
 var (
 	spinIdle      = option.BoolKey{TextKey: option.Named("SPIN_IDLE")}
 	driverProfile = option.Named("DRIVER_PROFILE")
+	pinCPUs       = option.Named("PIN_CPUS")
 	termLength    = option.Named("TERM_LENGTH")
 	logSpace      = option.Named("LOG_SPACE")
 )
@@ -36,7 +37,17 @@ func Derive(c derive.Cluster) derive.Settings {
 	if profile := defaultDriverProfile(c); profile != "" && c.Options.Get(driverProfile).Origin.Source == option.Unset {
 		s.BesideFlags = []string{"--profile", profile}
 	}
+	if !c.Stock && !c.Options.Has(pinCPUs) && onEC2(c) {
+		s.ServerFlags = []string{"--pin-cpus", "auto"}
+		s.BesideFlags = append(s.BesideFlags, s.ServerFlags...)
+	}
 	return s
+}
+
+// onEC2 reports that each host is a machine of its own. Other hosts may be containers on the same CPUs.
+func onEC2(c derive.Cluster) bool {
+	topology := c.Options.From(option.EnvFile).Text(option.TOPOLOGY)
+	return topology == "multi_az" || topology == "single_az"
 }
 
 // defaultDriverProfile makes the client's media driver idle as the nodes do. With "", the driver

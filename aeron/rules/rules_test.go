@@ -37,3 +37,15 @@ func TestDriverProfile(t *testing.T) {
 		}
 	}
 }
+
+func TestPinning(t *testing.T) {
+	for file, want := range map[string]string{
+		"TOPOLOGY=multi_az": "--pin-cpus auto", "TOPOLOGY=netns": "", "TRANSPORT=ssh": "",
+		"TOPOLOGY=multi_az PIN_CPUS=none": "", "TOPOLOGY=multi_az PROFILE=stock DRIVER_PROFILE=stock": "",
+	} {
+		s := Derive(derive.NewCluster(option.Set{}.Add(option.EnvFile, option.ParseVars(strings.Fields(file))...)))
+		if strings.Join(s.ServerFlags, " ") != want || strings.Join(s.BesideFlags, " ") != want {
+			t.Errorf("%s: %q and %q, want %q", file, s.ServerFlags, s.BesideFlags, want)
+		}
+	}
+}

@@ -5,6 +5,10 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 
 /** Chooses idle strategies and threading for a process's share of the CPUs: every spinning thread needs its own. */
 final class Cores {
@@ -12,6 +16,7 @@ final class Cores {
     private static final int SHARED = 4;
     /** Hardware threads. Dedicated threading gives driver and archive three threads each. */
     private static final int DEDICATED = 8;
+    private static final String CPU = "/sys/devices/system/cpu/cpu";
     private static final Path SMT = Path.of("/sys/devices/system/cpu/smt/active");
 
     private Cores() {}
@@ -23,6 +28,19 @@ final class Cores {
         } catch (IOException e) {
             return 1; // the kernel has no support for SMT
         }
+    }
+
+    /** The CPUs of each physical core of this host; none if that is unknown. */
+    static List<List<Integer>> ofHost() {
+        Map<String, List<Integer>> cores = new LinkedHashMap<>();
+        for (int cpu = 0; Files.exists(Path.of(CPU + cpu)); cpu++) {
+            try (BufferedReader in = Files.newBufferedReader(Path.of(CPU + cpu, "topology/thread_siblings_list"))) {
+                cores.computeIfAbsent(in.readLine(), siblings -> new ArrayList<>()).add(cpu);
+            } catch (IOException e) {
+                // The CPU is offline.
+            }
+        }
+        return List.copyOf(cores.values());
     }
 
     /** Whether a node spins. That also requires large socket buffers. */

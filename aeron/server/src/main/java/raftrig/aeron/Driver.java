@@ -5,9 +5,10 @@ import io.aeron.driver.ThreadingMode;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.Supplier;
 import org.agrona.concurrent.BusySpinIdleStrategy;
+import org.agrona.concurrent.IdleStrategy;
 import org.agrona.concurrent.NoOpIdleStrategy;
-import org.agrona.concurrent.SleepingIdleStrategy;
 
 /** The media driver beside the client, in a process of its own, so that its end does not end the client. */
 final class Driver {
@@ -36,8 +37,10 @@ final class Driver {
             .flag("profile", "", "stock (Aeron's defaults), laptop (one thread, sleeps), shared-spin (one thread, spins)"
                 + " or low-latency (three threads that spin); by default chosen from --cores")
             .flag("cores", "1", "physical cores of the driver and its client")
+            .flag("pin-cpus", "none", Pins.HELP + "; low-latency uses the first three")
             .flag("mtu", "1408", "largest datagram in bytes: a multiple of 32; above 8192 on channels that set mtu=")
-            .flag("idle-ns", "50000", "laptop: sleep when there is no work, in ns");
+            .flag("idle-ns", "50000", "laptop: sleep when there is no work, in ns; 0 for Aeron's backoff")
+            .flag("max-idle-ns", "", "laptop: that sleep doubles up to this; by default 300000 without --idle-ns");
     }
 
     /**
@@ -51,7 +54,9 @@ final class Driver {
         Profile profile = f.isSet("profile") ? f.oneOf("profile", Profile.class)
             : Cores.profile(f.number("cores", 1, 1 << 16), Cores.threadsPerCore(), SocketBuffers.large());
         int mtu = Mtu.of(f, TERM_LENGTH);
-        long idleNs = f.number("idle-ns", 1, 100_000_000);
+        long idleNs = f.number("idle-ns", 0, Idle.LIMIT_NS);
+        Supplier<IdleStrategy> sleep = Idle.of(false, idleNs, Idle.maxNs(f, idleNs, true));
+        Pins pins = new Pins(Pins.parse(f, Pins.DRIVER, profile == Profile.LOW_LATENCY));
         if (profile == Profile.SHARED_SPIN || profile == Profile.LOW_LATENCY) {
             SocketBuffers.check(SocketBuffers.allowed());
         }
@@ -60,12 +65,13 @@ final class Driver {
             try {
                 home.empty();
                 Space.check(dir, SPACE, "buffers of the client's driver");
-                MediaDriver.Context context = context(profile, mtu, idleNs, say)
+                MediaDriver.Context context = context(profile, mtu, sleep, say)
                     .aeronDirectoryName(dir.toString())
                     .warnIfDirectoryExists(false)
                     .errorHandler(say)
                     .terminationHook(() -> stop.fail("a client terminated the driver"));
-                try (MediaDriver driver = MediaDriver.launch(context)) {
+                try (MediaDriver driver = MediaDriver.launch(pins.with(context))) {
+                    pins.apply();
                     say.info("aeron driver ready in %s (%s, mtu %d)", driver.aeronDirectoryName(),
                         profile.name().toLowerCase(Locale.ROOT).replace('_', '-'), context.mtuLength());
                     stop.await();
@@ -81,7 +87,7 @@ final class Driver {
         return 0;
     }
 
-    static MediaDriver.Context context(Profile profile, int mtu, long idleNs, Say say) {
+    static MediaDriver.Context context(Profile profile, int mtu, Supplier<IdleStrategy> sleep, Say say) {
         MediaDriver.Context context = new MediaDriver.Context()
             .publicationTermBufferLength(TERM_LENGTH)
             .ipcTermBufferLength(TERM_LENGTH)
@@ -93,7 +99,7 @@ final class Driver {
             case STOCK -> context;
             case LAPTOP -> context
                 .threadingMode(ThreadingMode.SHARED)
-                .sharedIdleStrategy(new SleepingIdleStrategy(idleNs));
+                .sharedIdleStrategy(sleep == null ? null : sleep.get());
             case SHARED_SPIN, LOW_LATENCY -> context
                 .threadingMode(profile == Profile.SHARED_SPIN ? ThreadingMode.SHARED : ThreadingMode.DEDICATED)
                 .sharedIdleStrategy(BusySpinIdleStrategy.INSTANCE)

@@ -23,6 +23,7 @@ import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.agrona.CloseHelper;
+import org.agrona.concurrent.BackoffIdleStrategy;
 import org.agrona.concurrent.IdleStrategy;
 import org.agrona.concurrent.NoOpLock;
 import raftrig.gateway.Jit;
@@ -60,8 +61,7 @@ final class Node implements AutoCloseable {
     /** The end of the status, which stays the same. */
     private final String identity;
     private final ConsensusModule.Context consensus;
-    private final ClusteredMediaDriver cluster;
-    private final ClusteredServiceContainer container;
+    private final AutoCloseable agents;
     private final StatusServer status;
 
     /**
@@ -73,6 +73,9 @@ final class Node implements AutoCloseable {
         if (s.spin()) {
             SocketBuffers.check(SocketBuffers.allowed());
         }
+        if (s.threading() == ThreadingMode.INVOKER) {
+            Composed.setDefaults();
+        }
         Ports.check(s.host(), s.basePort(), s.node());
         boolean onDisk = s.durable() != NodeSettings.Durable.MEMORY;
         try (Home home = Home.hold(s.dir()); Home data = onDisk ? Home.hold(s.data()) : null) {
@@ -80,7 +83,9 @@ final class Node implements AutoCloseable {
             stop.onSignal(remove);
             try {
                 prepare(s, home, data);
-                try (Node node = new Node(s, say, stop)) {
+                Pins pins = new Pins(s.pinCpus());
+                try (Node node = new Node(s, say, stop, pins)) {
+                    pins.apply();
                     say.info("node %d runs on %s, ports %d to %d; %s; status http://%s/status", s.node(), s.host(),
                         s.port(Ports.ARCHIVE), s.port(Ports.CATCHUP), node.log,
                         Ports.endpoint(s.host(), s.port(Ports.STATUS)));
@@ -155,7 +160,7 @@ final class Node implements AutoCloseable {
         }
     }
 
-    private Node(NodeSettings s, Say say, Stop stop) {
+    private Node(NodeSettings s, Say say, Stop stop, Pins pins) {
         settings = s;
         this.say = say;
         service = new EchoService(say, progress, requests);
@@ -163,7 +168,7 @@ final class Node implements AutoCloseable {
             syncLevel(s) == 0 ? "not synced" : "synced");
         String driverDir = s.dir().resolve("driver").toString();
         File clusterDir = s.data().resolve("cluster").toFile();
-        Supplier<IdleStrategy> idle = Idle.of(s.spin(), s.idleNs());
+        Supplier<IdleStrategy> idle = Idle.of(s.spin(), s.idleNs(), s.maxIdleNs());
         AeronArchive.Context toArchive = new AeronArchive.Context()
             .aeronDirectoryName(driverDir)
             .lock(NoOpLock.INSTANCE)
@@ -176,11 +181,9 @@ final class Node implements AutoCloseable {
             + ",\"build\":" + Identity.json(Identity.build());
 
         status = new StatusServer(s.host(), s.port(Ports.STATUS), this::answer);
-        ClusteredMediaDriver launched = null;
         try {
-            launched = ClusteredMediaDriver.launch(
-                driver, archive(s, say, driverDir, idle), consensus);
-            container = ClusteredServiceContainer.launch(new ClusteredServiceContainer.Context()
+            Archive.Context archive = archive(s, say, driverDir, idle);
+            ClusteredServiceContainer.Context container = new ClusteredServiceContainer.Context()
                 .aeronDirectoryName(driverDir)
                 .archiveContext(toArchive.clone())
                 .clusterDir(clusterDir)
@@ -188,12 +191,31 @@ final class Node implements AutoCloseable {
                 .clusteredService(service)
                 .idleStrategySupplier(idle)
                 .errorHandler(say)
-                .terminationHook(() -> stop.fail("the service exited unexpectedly")));
+                .terminationHook(() -> stop.fail("the service exited unexpectedly"));
+            agents = s.threading() == ThreadingMode.INVOKER
+                ? new Composed(driver, archive, consensus, container, idle == null ? new BackoffIdleStrategy() : idle.get())
+                : launch(pins.with(driver), archive.recorderThreadFactory(pins.factory(Pins.Role.RECORDER)),
+                    consensus.threadFactory(pins.factory(Pins.Role.CONSENSUS)),
+                    container.threadFactory(pins.factory(Pins.Role.SERVICE)));
         } catch (RuntimeException e) {
-            CloseHelper.quietCloseAll(status, launched);
+            CloseHelper.quietClose(status);
             throw e;
         }
-        cluster = launched;
+    }
+
+    /** Launches each part on its own threads, and returns what closes them. */
+    private static AutoCloseable launch(MediaDriver.Context driver, Archive.Context archive,
+        ConsensusModule.Context consensus, ClusteredServiceContainer.Context service) {
+        ClusteredMediaDriver cluster = ClusteredMediaDriver.launch(driver, archive, consensus);
+        try {
+            ClusteredServiceContainer container = ClusteredServiceContainer.launch(service);
+            // The consensus module first: the service then leaves whatever it is in, as a reply to a client that is
+            // gone. The other way round each may wait for the other.
+            return () -> CloseHelper.quietCloseAll(cluster.consensusModule(), container, cluster);
+        } catch (RuntimeException e) {
+            CloseHelper.quietClose(cluster);
+            throw e;
+        }
     }
 
     /** Aeron's: 1 syncs data, and what it takes to read them, of recording, catalog, terms and votes. */
@@ -240,8 +262,10 @@ final class Node implements AutoCloseable {
         int segment = Math.max(s.termLength(),
             s.profile() == NodeSettings.Profile.STOCK ? Archive.Configuration.segmentFileLength() : SEGMENT_LENGTH);
         boolean dedicated = s.threading() == ThreadingMode.DEDICATED;
+        // A write to a disk may block, and must not hold up replication or heartbeats.
+        boolean invoked = s.threading() == ThreadingMode.INVOKER && s.durable() == NodeSettings.Durable.MEMORY;
         // Only the recorder is on the commit path. Eight spinning threads would leave none of 8 vCPUs for interrupts.
-        Supplier<IdleStrategy> aside = dedicated && s.spin() ? Idle.of(false, s.idleNs()) : idle;
+        Supplier<IdleStrategy> aside = dedicated && s.spin() ? Idle.of(false, s.idleNs(), s.maxIdleNs()) : idle;
         return new Archive.Context()
             .aeronDirectoryName(driverDir)
             .archiveDir(s.data().resolve("archive").toFile())
@@ -254,7 +278,8 @@ final class Node implements AutoCloseable {
             .lowStorageSpaceThreshold(segment)
             .fileSyncLevel(syncLevel(s))
             .catalogFileSyncLevel(syncLevel(s))
-            .threadingMode(dedicated ? ArchiveThreadingMode.DEDICATED : ArchiveThreadingMode.SHARED)
+            .threadingMode(dedicated ? ArchiveThreadingMode.DEDICATED
+                : invoked ? ArchiveThreadingMode.INVOKER : ArchiveThreadingMode.SHARED)
             .idleStrategySupplier(aside)
             .replayerIdleStrategySupplier(aside)
             .recorderIdleStrategySupplier(idle)
@@ -330,8 +355,6 @@ final class Node implements AutoCloseable {
     @Override
     public void close() {
         say.ending();
-        // The consensus module first: the service then leaves whatever it is in, as a reply to a client that is gone.
-        // The other way round each may wait for the other.
-        CloseHelper.quietCloseAll(status, cluster.consensusModule(), container, cluster);
+        CloseHelper.quietCloseAll(status, agents);
     }
 }

@@ -21,16 +21,18 @@ import java.util.stream.Collectors;
  * @param profile         whether settings that no flag names are Aeron's defaults
  * @param spin            whether every thread spins
  * @param idleNs          sleep of a thread that finds no work, in nanoseconds; Idle.BACKOFF for Aeron's default
+ * @param maxIdleNs       up to which that sleep doubles
  * @param appointedLeader the only node that may lead; 0 for an election
  * @param mtu             bytes, of log and ingress
  * @param termLength      bytes, of the log
  * @param logSpace        bytes for the recorded log that have to be free at start
  * @param threading       threads of the media driver, and of the archive
+ * @param pinCpus         the CPU of each Pins.Role; empty if no thread is pinned
  * @param electionTimeoutNs silence of the leader after which a follower stands for election at the earliest
  */
 record NodeSettings(int node, List<String> hosts, int basePort, Path dir, Durable durable, Path data,
-    Profile profile, boolean spin, long idleNs, int appointedLeader, int mtu, int termLength, long logSpace,
-    ThreadingMode threading, long electionTimeoutNs, long sessionTimeoutNs, int maxSessions) {
+    Profile profile, boolean spin, long idleNs, long maxIdleNs, int appointedLeader, int mtu, int termLength, long logSpace,
+    ThreadingMode threading, List<Integer> pinCpus, long electionTimeoutNs, long sessionTimeoutNs, int maxSessions) {
 
     /** What acknowledged requests survive: nothing, the end of all processes, a loss of power. */
     enum Durable { MEMORY, WRITTEN, SYNCED }
@@ -59,9 +61,12 @@ record NodeSettings(int node, List<String> hosts, int basePort, Path dir, Durabl
             .toggle("spin", "1 makes every thread spin, which requires a core for each")
             .flag("cores", "1", "physical cores of this node; without --spin, 4 or more spin, with dedicated threads"
                 + " if they have 8 hardware threads")
-            .flag("idle-ns", "50000", "sleep of a thread that finds no work, in ns")
-            .flag("threading", "", "threads of driver and archive: shared, shared-network, dedicated; by default"
-                + " shared, with --spin 1 dedicated")
+            .flag("idle-ns", "50000", "sleep of a thread that finds no work, in ns; 0 for Aeron's backoff")
+            .flag("max-idle-ns", "", "that sleep doubles up to this; by default 300000 with invoker threading and"
+                + " without --idle-ns")
+            .flag("threading", "", "threads of driver and archive: invoker (the consensus module's), shared,"
+                + " shared-network, dedicated; by default invoker, with --spin 1 dedicated")
+            .flag("pin-cpus", "none", Pins.HELP)
             .flag("mtu", "1408", "largest datagram of log and ingress, in bytes: a multiple of 32")
             .flag("term-length", "16m", "term of the log, a power of two from 64k to 512m")
             .flag("log-space", "512m", "free space required for the recorded log at start")
@@ -110,20 +115,19 @@ record NodeSettings(int node, List<String> hosts, int basePort, Path dir, Durabl
         long cores = f.number("cores", 1, 1 << 16);
         boolean spin = f.isSet("spin") ? f.toggled("spin") : !stock && Cores.spin(cores, SocketBuffers.large());
         ThreadingMode threading = spin || stock && !f.isSet("spin")
-            ? ThreadingMode.DEDICATED : ThreadingMode.SHARED;
+            ? ThreadingMode.DEDICATED : ThreadingMode.INVOKER;
         if (spin && !f.isSet("spin")) {
             threading = Cores.threading(cores, Cores.threadsPerCore());
         }
         if (f.isSet("threading")) {
             threading = f.oneOf("threading", ThreadingMode.class);
-            if (threading == ThreadingMode.INVOKER) {
-                throw new UsageException("--threading invoker: expected shared, shared-network or dedicated");
-            }
         }
-        long idleNs = stock && !f.isSet("spin") && !f.isSet("idle-ns") ? Idle.BACKOFF : f.number("idle-ns", 1, 100_000_000);
+        long idleNs = stock && !f.isSet("spin") && !f.isSet("idle-ns") ? Idle.BACKOFF : f.number("idle-ns", 0, Idle.LIMIT_NS);
         return new NodeSettings(node, hosts, basePort, dir, durable, data, profile, spin,
-            idleNs, (int) f.number("appointed-leader", 0, hosts.size()), Mtu.of(f, term),
+            idleNs, Idle.maxNs(f, idleNs, threading == ThreadingMode.INVOKER),
+            (int) f.number("appointed-leader", 0, hosts.size()), Mtu.of(f, term),
             (int) term, f.bytes("log-space", 0, 1L << 50), threading,
+            Pins.parse(f, Pins.NODE, spin && threading == ThreadingMode.DEDICATED),
             f.time("election-timeout", 100, 60_000),
             ms(f, "session-timeout-ms", 100, 3_600_000), (int) f.number("max-sessions", 1, 1000));
     }
@@ -138,7 +142,9 @@ record NodeSettings(int node, List<String> hosts, int basePort, Path dir, Durabl
             Map.entry("spin", spin ? 1 : 0),
             Map.entry("profile", profile.name().toLowerCase(Locale.ROOT)),
             Map.entry("idle-ns", idleNs == Idle.BACKOFF ? "backoff" : idleNs),
+            Map.entry("max-idle-ns", idleNs == Idle.BACKOFF ? "backoff" : maxIdleNs),
             Map.entry("threading", threading.name().toLowerCase(Locale.ROOT).replace('_', '-')),
+            Map.entry("pin-cpus", Pins.text(pinCpus)),
             Map.entry("mtu", mtu),
             Map.entry("term-length", Flags.size(termLength)),
             Map.entry("appointed-leader", appointedLeader),

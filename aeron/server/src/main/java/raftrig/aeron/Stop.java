@@ -3,6 +3,7 @@ package raftrig.aeron;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import org.agrona.concurrent.ShutdownSignalBarrier;
 
 /**
  * Waits for SIGTERM or SIGINT, or for a part that ended by itself, and then gives the process a bounded time to close.
@@ -36,6 +37,24 @@ final class Stop {
             // The JVM's own status after a signal would be 143, or 130.
             Runtime.getRuntime().halt(failure.get() == null ? status : 1);
         }, "stop"));
+        forwardSignals();
+    }
+
+    /**
+     * The barrier that Aeron's contexts create takes SIGTERM and SIGINT from the JVM, so that no shutdown hook runs. In
+     * the releases where it can be closed, it leaves them alone.
+     */
+    private static void forwardSignals() {
+        if (AutoCloseable.class.isAssignableFrom(ShutdownSignalBarrier.class)) {
+            return;
+        }
+        ShutdownSignalBarrier barrier = new ShutdownSignalBarrier();
+        Thread forwarder = new Thread(() -> {
+            barrier.await();
+            System.exit(0);
+        }, "signals");
+        forwarder.setDaemon(true);
+        forwarder.start();
     }
 
     /** Ends the process, which has failed; the first reason counts. */

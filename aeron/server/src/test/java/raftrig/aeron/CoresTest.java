@@ -32,6 +32,6 @@ class CoresTest {
         assertEquals(auto.spin() && Cores.threadsPerCore() == 2, auto.threading() == ThreadingMode.DEDICATED);
         NodeSettings off = NodeSettings.parse(List.of("--id", "1", "--peers", "a", "--cores", "32", "--spin", "0"));
         assertFalse(off.spin());
-        assertEquals(ThreadingMode.SHARED, off.threading());
+        assertEquals(ThreadingMode.INVOKER, off.threading());
     }
 }

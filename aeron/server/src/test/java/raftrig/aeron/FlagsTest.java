@@ -27,10 +27,18 @@ class FlagsTest {
         assertEquals("127.0.0.12", s.host());
         assertEquals(9102, s.port(Ports.INGRESS));
         assertEquals("/dev/shm/raftrig-aeron/node2", s.dir().toString());
-        assertEquals(ThreadingMode.SHARED, s.threading());
+        assertEquals(ThreadingMode.INVOKER, s.threading());
         assertEquals(1408, s.mtu());
         assertEquals(16 << 20, s.termLength());
         assertEquals(0, s.appointedLeader());
+    }
+
+    @Test
+    void onlyTheDefaultSleepGrowsUnasked() {
+        assertEquals(300_000, parse().maxIdleNs());
+        assertEquals(50_000, parse("--threading", "shared").maxIdleNs());
+        assertEquals(20_000, parse("--idle-ns", "20000").maxIdleNs());
+        assertEquals(90_000, parse("--idle-ns", "20000", "--max-idle-ns", "90000").maxIdleNs());
     }
 
     @Test
@@ -85,11 +93,13 @@ class FlagsTest {
         "--data | /disk | none with memory",
         "--election-timeout | 2 | such as 2s or 500ms",
         "--election-timeout | 99ms | from 100ms to 60s",
-        "--threading | invoker | expected shared",
+        "--threading | one | expected one of",
+        "--pin-cpus | 1,2 | six CPUs",
+        "--pin-cpus | 1,2,3,4,5,6 | requires --spin 1",
         "--threading | many | expected one of",
         "--spin | 2 | from 0 to 1",
         "--appointed-leader | 4 | from 0 to 3",
-        "--idle-ns | -5 | from 1",
+        "--idle-ns | -5 | from 0",
         "--addr | 127.0.0.99 | --peers has 127.0.0.12 for node 2",
         "--base-port | 65500 | from 1 to",
         "--nothing | 1 | no such flag",

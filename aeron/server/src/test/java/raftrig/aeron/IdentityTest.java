@@ -43,7 +43,7 @@ class IdentityTest {
 
     @Test
     void whatSeveralWordsMeanIsSaidInOne() {
-        assertEquals(parse().inForce(), parse("--mtu", "1408", "--term-length", "16384k", "--threading", "SHARED").inForce());
+        assertEquals(parse().inForce(), parse("--mtu", "1408", "--term-length", "16384k", "--threading", "INVOKER").inForce());
         assertEquals("dedicated", parse("--spin").inForce().get("threading"));
     }
 
@@ -59,7 +59,7 @@ class IdentityTest {
         assertEquals(shipped.startupCanvassTimeoutNs(), ours.startupCanvassTimeoutNs());
         assertEquals(shipped.logChannel(), "aeron:udp?term-length=" + stock.inForce().get("term-length"));
         assertEquals(Configuration.threadingMode(), stock.threading());
-        assertNull(Idle.of(stock.spin(), stock.idleNs()));
+        assertNull(Idle.of(stock.spin(), stock.idleNs(), stock.idleNs()));
         assertEquals("stock", stock.inForce().get("profile"));
         assertEquals("tuned", parse().inForce().get("profile"));
     }

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.aeron.archive.Archive;
+import io.aeron.archive.ArchiveThreadingMode;
 import io.aeron.driver.Configuration;
 import io.aeron.driver.MediaDriver;
 import java.io.ByteArrayOutputStream;
@@ -25,6 +26,15 @@ class WindowTest {
         return NodeSettings.parse(List.of(("--id 1 --peers a " + flags).split(" ")));
     }
 
+    /** Otherwise a sync would hold up replication. */
+    @ParameterizedTest
+    @ValueSource(strings = {"written", "synced"})
+    void anArchiveOnADiskHasItsOwnThread(String durable) {
+        assertEquals(ArchiveThreadingMode.INVOKER, Node.archive(node("--durable memory"), say, "dir", null).threadingMode());
+        assertEquals(ArchiveThreadingMode.SHARED,
+            Node.archive(node("--data /disk --durable " + durable), say, "dir", null).threadingMode());
+    }
+
     @ParameterizedTest
     @ValueSource(ints = {1, 4, 32})
     void theWindowDoesNotDependOnTheCores(int cores) {
@@ -39,7 +49,7 @@ class WindowTest {
     void theClientsDriverHasTheSameWindow() {
         for (Driver.Profile profile : Driver.Profile.values()) {
             assertEquals(profile == Driver.Profile.STOCK ? Configuration.INITIAL_WINDOW_LENGTH_DEFAULT : SocketBuffers.allowed(),
-                Driver.context(profile, 1408, 1000, say).initialWindowLength());
+                Driver.context(profile, 1408, null, say).initialWindowLength());
         }
     }
 
@@ -66,10 +76,10 @@ class WindowTest {
 
     @Test
     void onlyTheRecorderOfADedicatedArchiveSpins() {
-        Archive.Context dedicated = Node.archive(node("--spin 1"), say, "dir", Idle.of(true, 1));
+        Archive.Context dedicated = Node.archive(node("--spin 1"), say, "dir", Idle.of(true, 1, 1));
         assertInstanceOf(BusySpinIdleStrategy.class, dedicated.recorderIdleStrategy());
         assertInstanceOf(SleepingIdleStrategy.class, dedicated.replayerIdleStrategy());
         assertInstanceOf(BusySpinIdleStrategy.class,
-            Node.archive(node("--spin 1 --threading shared"), say, "dir", Idle.of(true, 1)).idleStrategy());
+            Node.archive(node("--spin 1 --threading shared"), say, "dir", Idle.of(true, 1, 1)).idleStrategy());
     }
 }
