@@ -49,6 +49,9 @@ func (c chained) Dial(w loadgen.Wiring) (loadgen.Client, error) {
 	return follow.New(w, c.group.addrs, p, options)
 }
 
+// IgnoresKeys implements optional.KeyIgnorer.
+func (chained) IgnoresKeys() {}
+
 // chain is the sequence of compare-exchange requests of one slot, on a counter of its
 // own. Each expects the value that the previous one returned and sets its own number.
 type chain struct {

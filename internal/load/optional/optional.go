@@ -24,6 +24,7 @@ type Interfaces struct {
 	Hasher            loadgen.Hasher    // compares replicas by the data that Inspector has downloaded
 	Archiver          Archiver
 	WorkloadInspector WorkloadInspector
+	KeyIgnorer        KeyIgnorer
 	Auditor           Auditor
 	SelfTester        SelfTester
 
@@ -82,6 +83,11 @@ type Archiver interface {
 type WorkloadInspector interface {
 	// InspectWorkload describes the run whose keys Values will be asked for.
 	InspectWorkload(name string, keys int64)
+}
+
+// KeyIgnorer has a workload whose writes choose their own keys, although the product is not Keyless.
+type KeyIgnorer interface {
+	IgnoresKeys()
 }
 
 // Auditor checks its own guarantees for watches and leases.

@@ -37,9 +37,11 @@ func (r *Run) startAudit(context.Context) (_ observer, err error) {
 
 // wantsProbe reports whether the run includes the per-node probe, if the product's client allows it.
 func (r *Run) wantsProbe() bool {
-	p := r.target.Product
-	return r.knobs.Faults != "" && len(p.Reads) > 0 && !p.Keyless && r.knobs.History != loadgen.NoHistory
+	return r.knobs.Faults != "" && len(r.target.Product.Reads) > 0 && !r.keyless() && r.knobs.History != loadgen.NoHistory
 }
+
+// keyless reports whether the writes ignore the keys of their operations.
+func (r *Run) keyless() bool { return r.target.Product.Keyless || r.optional.KeyIgnorer != nil }
 
 func (r *Run) startProbe(context.Context) (_ observer, err error) {
 	if !r.wantsProbe() {
@@ -65,7 +67,7 @@ func (r *Run) finishHistory(context.Context, *record.Run) {
 	if h == nil {
 		return
 	}
-	if h.Preloaded = r.knobs.WantPreload; r.target.Product.Keyless {
+	if h.Preloaded = r.knobs.WantPreload; r.keyless() {
 		h.Keys = 0 // -keys only sized the preload
 	}
 }

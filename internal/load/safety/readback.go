@@ -35,7 +35,8 @@ func misconfigured(err error) bool { return errors.As(err, new(*loadgen.UsageErr
 
 // readsBack reports whether the product's client has to stand in for an Inspector.
 func (c *checker) readsBack() bool {
-	return c.optional.Inspector == nil && c.h != nil && len(c.levels) > 0 && (c.inspect || !c.run.Cluster.Foreign)
+	return c.optional.Inspector == nil && c.optional.KeyIgnorer == nil && c.h != nil && len(c.levels) > 0 &&
+		(c.inspect || !c.run.Cluster.Foreign)
 }
 
 // mayBeStale reports whether even the strongest read is allowed to miss a write.
