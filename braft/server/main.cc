@@ -28,6 +28,7 @@
 #include "kv_machine.h"
 #include "kv_replica.h"
 #include "machine.h"
+#include "memory_log.h"
 #include "messages.h"
 #include "options.h"
 #include "service.h"
@@ -100,7 +101,7 @@ braft::NodeOptions NodeOptions(const Options& o, Member* machine) {
   n.snapshot_interval_s = o.stock ? o.snapshot_interval_s : 0;  // see Compactor
   n.fsm = machine;
   n.node_owns_fsm = false;
-  n.log_uri = (o.memory_log ? "memory://" : "local://") + o.data + "/log";
+  n.log_uri = o.memory_log ? MemoryLog::Uri() : "local://" + o.data + "/log";
   n.raft_meta_uri = "local://" + o.data + "/raft_meta";
   n.snapshot_uri = "local://" + o.data + "/snapshot";
   return n;

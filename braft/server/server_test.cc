@@ -20,6 +20,7 @@
 #include "expect.h"
 #include "files.h"
 #include "machine.h"
+#include "memory_log.h"
 #include "messages.h"
 #include "options.h"
 #include "requests.h"
@@ -296,6 +297,44 @@ void TestSyncsInPieces() {
   unlink(path);
 }
 
+// MemoryLog must look like braft's own store, and still free what is compacted.
+void TestMemoryLog() {
+  MemoryLog log;
+  braft::MemoryLogStorage model;
+  std::mt19937_64 random(1);
+  const auto append = [&](int64_t entries) {
+    while (entries-- > 0) {
+      const scoped_refptr<braft::LogEntry> entry(new braft::LogEntry);
+      entry->id = braft::LogId(model.last_log_index() + 1, 1 + random() % 1000);
+      EXPECT(log.append_entries({entry.get()}, nullptr) == model.append_entries({entry.get()}, nullptr));
+    }
+  };
+  const auto oldest = [&] { return log.MemoryLogStorage::first_log_index(); };
+  append(1000);
+  EXPECT(log.truncate_prefix(900) == model.truncate_prefix(900));
+  append(100);
+  EXPECT(oldest() > 100 && oldest() < 300);
+  append(400);
+  EXPECT(oldest() == 900);
+
+  for (int step = 0; step < 2000; ++step) {
+    append(random() % 50);
+    const int64_t first = model.first_log_index();
+    const int64_t index = first + random() % (model.last_log_index() - first + 10);
+    if (const auto kind = random() % 8; kind == 0) {
+      EXPECT(log.reset(index) == model.reset(index));
+    } else if (kind == 1 && index <= model.last_log_index()) {
+      EXPECT(log.truncate_suffix(index - 1) == model.truncate_suffix(index - 1));
+    } else {
+      EXPECT(log.truncate_prefix(index) == model.truncate_prefix(index) && oldest() >= first);
+    }
+    EXPECT(log.first_log_index() == model.first_log_index() && log.last_log_index() == model.last_log_index());
+    for (int64_t i = model.first_log_index(); i <= model.last_log_index(); ++i) {
+      EXPECT(log.get_term(i) == model.get_term(i));
+    }
+  }
+}
+
 void TestSnapshotDue() {
   constexpr uint64_t kMiB = 1 << 20;
   EXPECT(SnapshotDue({1000, 1000, true}));
@@ -421,6 +460,7 @@ int main() {
   raftrig::TestProfiles();  // before TestSettings, which leaves flags set
   raftrig::TestSyncsInPieces();
   raftrig::TestSnapshotDue();
+  raftrig::TestMemoryLog();
   raftrig::TestSettings();
   raftrig::TestUsage();
   raftrig::TestCode();
