@@ -42,6 +42,9 @@ type chained struct {
 	group *system
 }
 
+// AnyThread implements optional.ThreadAgnostic.
+func (chained) AnyThread() bool { return true }
+
 // Dial implements loadgen.System.
 func (c chained) Dial(w loadgen.Wiring) (loadgen.Client, error) {
 	p := newProtocol(w, c.group.addrs, c.group.group)

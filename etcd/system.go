@@ -120,6 +120,9 @@ type system struct {
 	tap func(lane int) laneTap
 }
 
+// AnyThread implements optional.ThreadAgnostic.
+func (s *system) AnyThread() bool { return s.secure == nil }
+
 // Dial implements loadgen.System.
 func (s *system) Dial(w loadgen.Wiring) (loadgen.Client, error) {
 	for i := range s.addrs {

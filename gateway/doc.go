@@ -24,9 +24,8 @@
 // servers meet it with BURST=10, but not reliably with one request at a time. Samples and
 // scheduler traces from perf, matched with the slowest 1% of the requests, show three causes:
 //
-//   - The client's real-time thread takes most of a core. A follower on that core falls
-//     behind, and any delay of the other follower then stalls the quorum. The client cannot
-//     wait in order to batch, because its schedule lag would make runs INVALID.
+//   - The client's lane takes a third of a core. A follower on that core falls behind, and
+//     any delay of the other follower then stalls the quorum.
 //   - The garbage collector is slow to mark a log that has an object per entry, as the
 //     libraries' own stores do. The tuned hashiraft and etcdraft use serve.PackedLog instead.
 //   - With one processor, Go's scheduler runs the background sweeper before it polls the

@@ -65,6 +65,9 @@ type remote struct {
 	metering []metering                       // by node; only Observe uses it
 }
 
+// AnyThread implements optional.ThreadAgnostic.
+func (*remote) AnyThread() bool { return true }
+
 // Dial implements loadgen.System.
 func (c *remote) Dial(w loadgen.Wiring) (loadgen.Client, error) { return c.dial(w, c) }
 

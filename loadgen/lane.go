@@ -4,6 +4,7 @@ import (
 	"math"
 	"sync/atomic"
 
+	"raftrig/internal/load/lanethread"
 	"raftrig/internal/text/secret"
 	"raftrig/internal/workload"
 	"raftrig/record"
@@ -19,7 +20,9 @@ const (
 	// to go with. Each write costs the host some 10 us, whatever is in it, and each time
 	// the lane wakes a server loses its core. It waits for a 16th of the usual service time
 	// at most, so that this is small in what it measures.
-	gather = int64(100e3)
+	gather = int64(400e3)
+	// sparse is a gap between two writes that leaves the servers time to run.
+	sparse = int64(200e3)
 	// most requests go together, before replies are read.
 	most = 100
 	// longestSend bounds how long a lane sends a backlog before it reads replies. A thousand
@@ -101,6 +104,7 @@ type lane struct {
 	client Client
 	halt   *halt
 	rec    *recorder
+	thread lanethread.Thread
 
 	origin  int64    // the run's first instant
 	from    int64    // the measured window opens
@@ -222,6 +226,7 @@ func (l *lane) tick(now int64) {
 		l.back(now)
 	}
 	l.lookBy = now + awayAfter
+	l.thread.Tick(now)
 	if l.spareFrom > 0 {
 		l.spare += now - l.spareFrom
 		l.spareFrom = 0
@@ -270,7 +275,7 @@ func (l *lane) open(s *schedule) {
 			polled = true
 			continue // reading replies takes time, which is the burst's lag
 		}
-		if l.inflight() == 0 || now-wrote > 2*gather { // a lane with such gaps starves no server
+		if l.inflight() == 0 || now-wrote > sparse {
 			l.oldest = now
 		}
 		wrote = now

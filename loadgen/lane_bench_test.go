@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"golang.org/x/sys/unix"
+	"raftrig/internal/load/lanethread"
 )
 
 // null is a client whose system answers at the next poll.
@@ -147,9 +147,10 @@ func BenchmarkFloor(b *testing.B) {
 // time on the clock.
 func threadCPU(b *testing.B) func(*testing.B) {
 	runtime.LockOSThread()
-	before := usageOf(unix.RUSAGE_THREAD)
+	thread := lanethread.Current()
+	before := thread.CPU()
 	return func(b *testing.B) {
-		b.ReportMetric(float64(usageOf(unix.RUSAGE_THREAD).cpu-before.cpu)/float64(b.N), "cpu-ns/op")
+		b.ReportMetric(float64(thread.CPU()-before)/float64(b.N), "cpu-ns/op")
 		runtime.UnlockOSThread()
 	}
 }

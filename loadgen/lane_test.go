@@ -57,7 +57,8 @@ func TestRequestsGoTogether(t *testing.T) {
 		writes, lag int64 // a second, and in ns, at most
 	}{
 		{"seldom: on the dot", Park, 1000, time.Millisecond, 1000, 100},
-		{"often: as many as fall due in 100 us", Park, 50_000, 5 * time.Millisecond, 10_000, 110e3},
+		{"often: as many as fall due in a 16th of the service time", Park, 50_000, 1600 * time.Microsecond, 10_000, 115e3},
+		{"answered late: in 400 us", Park, 50_000, 50 * time.Millisecond, 2500, 410e3},
 		{"soon answered: in less", Park, 50_000, 160 * time.Microsecond, 50_000, 30e3},
 		{"more than single writes can send", Spin, 200_000, time.Millisecond, 100_000, 30e3},
 	} {

@@ -21,6 +21,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"raftrig/internal/load/lanethread"
 	"raftrig/record"
 	"raftrig/record/history"
 )
@@ -234,16 +235,17 @@ func (r *Rig) real() (*Result, error) {
 				_ = l.client.Close()
 				return
 			}
+			l.thread = lanethread.Current()
 			var before usage
 			l.onOpen = func() {
-				before = usageOf(unix.RUSAGE_THREAD)
+				before = l.usage()
 				opened.Done()
 			}
 			l.onClose = func() {
 				if !l.opened {
 					// Stopped within the warm-up.
 					opened.Done()
-				} else if after := usageOf(unix.RUSAGE_THREAD); after.wall > before.wall {
+				} else if after := l.usage(); after.wall > before.wall {
 					wall := float64(after.wall - before.wall)
 					r.threadShare[i] = float64(after.cpu-before.cpu) / wall
 					if r.cfg.Pace == Spin {
@@ -292,10 +294,10 @@ func (r *Rig) real() (*Result, error) {
 			r.opt.BeforeMeasure()
 		}
 		opened.Wait()
-		r.usage[0] = usageOf(unix.RUSAGE_SELF)
+		r.usage[0] = processUsage()
 		debug.ReadGCStats(&r.gc[0])
 		closed.Wait()
-		r.usage[1] = usageOf(unix.RUSAGE_SELF)
+		r.usage[1] = processUsage()
 		debug.ReadGCStats(&r.gc[1])
 		if r.opt.AfterMeasure != nil {
 			r.opt.AfterMeasure()
@@ -552,10 +554,12 @@ func (c Config) readsAmong(n int64) int64 { return int64(c.Reads*float64(n) + 0.
 // usage is CPU time and the moment it was read at, in nanoseconds.
 type usage struct{ cpu, wall int64 }
 
-func usageOf(who int) usage {
+func (l *lane) usage() usage { return usage{l.thread.CPU().Nanoseconds(), time.Now().UnixNano()} }
+
+func processUsage() usage {
 	var ru unix.Rusage
 	now := time.Now()
-	if unix.Getrusage(who, &ru) != nil {
+	if unix.Getrusage(unix.RUSAGE_SELF, &ru) != nil {
 		return usage{}
 	}
 	return usage{ru.Utime.Nano() + ru.Stime.Nano(), now.UnixNano()}

@@ -155,6 +155,9 @@ func newSystem(a *access, addrs []netip.AddrPort) *system {
 		stored: make([]atomic.Bool, len(addrs)), observer: newObserver(a, stream, addrs)}
 }
 
+// AnyThread implements optional.ThreadAgnostic.
+func (s *system) AnyThread() bool { return s.secure == nil }
+
 // Dial implements loadgen.System.
 func (s *system) Dial(w loadgen.Wiring) (loadgen.Client, error) {
 	p := newProtocol(w, s.access, len(s.addrs))

@@ -19,6 +19,9 @@ type client struct {
 	answerAt int64
 }
 
+// AnyThread implements optional.ThreadAgnostic.
+func (*System) AnyThread() bool { return true }
+
 // Dial implements loadgen.System.
 func (s *System) Dial(w loadgen.Wiring) (loadgen.Client, error) {
 	p := newProtocol(s, w)

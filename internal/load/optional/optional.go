@@ -45,6 +45,9 @@ type Interfaces struct {
 	Reserver  loadgen.Reserver  // checks the run against the cluster's quota
 	LogGrower loadgen.LogGrower // declares what each request adds in /dev/shm
 
+	// Pacing.
+	ThreadAgnostic ThreadAgnostic
+
 	// The JIT warm-up.
 	Primer Primer
 
@@ -104,6 +107,13 @@ type SelfTester interface {
 	// FailedWriteRead is called if the value of a failed write was read. It returns a usage error
 	// if the user, rather than the server, has claimed that such a write is not applied.
 	FailedWriteRead() error
+}
+
+// ThreadAgnostic can waive the promise that a lane's Client is always called on the same thread.
+// Package lanethread explains why that makes the lane more punctual.
+type ThreadAgnostic interface {
+	// AnyThread must be false for a client with thread-local state, such as a TLS handshake of package sock.
+	AnyThread() bool
 }
 
 // Primer has code that runs only once in many requests, such as for a full buffer. A JIT compiler

@@ -26,6 +26,8 @@ type Placement struct {
 	Pace loadgen.Pace
 	// Reason explains Pace, for the record.
 	Reason string
+	// Warning is set if the lanes were told to spin on cores that others need.
+	Warning string
 
 	cores    []int        // one for each lane; empty if they are not pinned
 	physical []cores.Core // of this host
@@ -55,11 +57,19 @@ func Choose(want string, urgent bool, lanes, servers int, beside join.Beside) *P
 // bulkSize is the mean size of requests, in bytes, from which a closed loop's bursts have megabytes.
 const bulkSize = 1024
 
-// IsUrgent reports whether a run is disturbed if its lanes wait for a core. An open loop has a
-// schedule to keep. A closed loop has none, but the emulator forwards a burst of large requests
+// denseRate is the number of bursts per second and lane above which real-time priority costs the
+// servers more latency than it saves the lane. docs/load.md has the measurement.
+const denseRate = 5000
+
+// IsUrgent reports whether a run is disturbed more if its lanes wait for a core than if they preempt
+// the servers. That holds for a sparse schedule, and for any schedule that has to be kept beside the
+// emulator or faults. A closed loop has none, but the emulator forwards a burst of large requests
 // at real-time priority, which keeps an ordinary thread on the same core waiting for 10 to 30 ms.
-func IsUrgent(k loadgen.Config, emulated bool) bool {
-	return k.Mode == loadgen.Open || emulated && k.MeanSize() >= bulkSize
+func IsUrgent(k loadgen.Config, emulated, faults bool) bool {
+	if k.Mode == loadgen.Open {
+		return emulated || faults || k.PeakRate() <= denseRate*int64(k.Burst)*int64(k.Lanes)
+	}
+	return emulated && k.MeanSize() >= bulkSize
 }
 
 // firstThreads names each physical core by its first CPU, so that no two lanes
@@ -117,6 +127,8 @@ func decide(want string, lanes int, physical []cores.Core, servers int, busy flo
 	}
 	if spare && p.Pace == loadgen.Spin {
 		p.cores = firstThreads(physical[len(rest):])
+	} else if p.Pace == loadgen.Spin {
+		p.Warning = "PACE=spin had no core of its own (" + why + "), which can add milliseconds to the latency: use PACE=park, or more cores"
 	}
 	return p
 }

@@ -89,6 +89,38 @@ func TestPlacingByHostSize(t *testing.T) {
 	}
 }
 
+func TestSpinningWithoutASpareCoreGetsAWarning(t *testing.T) {
+	for _, c := range []struct {
+		pace           string
+		cores, servers int
+		busy           float64
+		warns          bool
+	}{{"spin", 2, 1, 0, true}, {"spin", 8, 0, 7, true}, {"spin", 2, 0, 0, false}, {"spin", 8, 3, 0, false}, {"auto", 2, 3, 0, false}, {"park", 2, 3, 0, false}} {
+		if p := decide(c.pace, 1, withoutSMT(c.cores), c.servers, c.busy); (p.Warning != "") != c.warns {
+			t.Errorf("%+v: %q", c, p.Warning)
+		}
+	}
+}
+
+func TestADenseScheduleIsNotUrgent(t *testing.T) {
+	for _, c := range []struct {
+		rate                   int64
+		burst, lanes           int
+		emulated, faults, want bool
+	}{
+		{5000, 1, 1, false, false, true},
+		{40_000, 1, 1, false, false, false},
+		{40_000, 10, 1, false, false, true},
+		{40_000, 1, 8, false, false, true},
+		{40_000, 1, 1, true, false, true},
+		{40_000, 1, 1, false, true, true},
+	} {
+		if got := IsUrgent(loadgen.Config{Mode: loadgen.Open, Rate: c.rate, Burst: c.burst, Lanes: c.lanes}, c.emulated, c.faults); got != c.want {
+			t.Errorf("%+v: got %t", c, got)
+		}
+	}
+}
+
 func TestUrgentRuns(t *testing.T) {
 	for _, c := range []struct {
 		mode           loadgen.Mode
@@ -100,7 +132,7 @@ func TestUrgentRuns(t *testing.T) {
 		{loadgen.Closed, 4096, false, false},
 		{loadgen.Closed, 4096, true, true},
 	} {
-		if got := IsUrgent(loadgen.Config{Mode: c.mode, Size: c.size}, c.emulated); got != c.want {
+		if got := IsUrgent(loadgen.Config{Mode: c.mode, Size: c.size}, c.emulated, false); got != c.want {
 			t.Errorf("%+v: got %t", c, got)
 		}
 	}

@@ -33,6 +33,7 @@ var checks = []func(*Run, context.Context, *record.Run){
 	(*Run).judgeCompilers,
 	(*Run).judgeSLO,
 	(*Run).judgeValidity,
+	(*Run).noteSharedCore,
 	(*Run).noteMembership,
 	(*Run).noteConnectionQueue,
 	(*Run).diagnose,

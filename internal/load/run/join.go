@@ -66,7 +66,7 @@ func (r *Run) measureJoined(ctx context.Context, joined *join.Joined, clock load
 	var here localHost
 	read := func(end int) func() { return func() { ending.Counters[end] = here.read(r.product, end) } }
 	rig, err := loadgen.New(r.knobs.Config, r.cluster.System.Dial, loadgen.Options{
-		Setup: r.placement.SetUpLane, Clock: clock, Origin: joined.Origin, Hand: joined.Hand,
+		Setup: r.setUpLane, Clock: clock, Origin: joined.Origin, Hand: joined.Hand,
 		BeforeMeasure: read(opening), AfterMeasure: read(closing),
 	})
 	if err != nil {

@@ -103,7 +103,7 @@ func (r *Run) Measure(ctx context.Context) (err error) {
 // rigOptions passes the rig's events on to the observers.
 func (r *Run) rigOptions() loadgen.Options {
 	o := loadgen.Options{
-		Setup: r.placement.SetUpLane,
+		Setup: r.setUpLane,
 		Begin: func(t time.Time) { notify(r.observers, t, func(o observer) func(time.Time) { return o.begin }) },
 		Second: func(s record.Second) {
 			notify(r.observers, s, func(o observer) func(record.Second) { return o.second })

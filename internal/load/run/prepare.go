@@ -216,7 +216,7 @@ func firstWrite(now time.Time) uint64 {
 // placeLanes chooses the lanes' cores and pacing, and sets the CPUs' idle policy.
 func (r *Run) placeLanes(context.Context) error {
 	k := r.knobs
-	urgent := placement.IsUrgent(k.Config, r.emulation.conditions != nil)
+	urgent := placement.IsUrgent(k.Config, r.emulation.conditions != nil, k.Faults != "")
 	r.placement = placement.Choose(k.WantPace, urgent, k.Lanes/max(1, k.Clients), r.target.ServersHere(r.hosts), r.clients.beside)
 	k.Pace, r.base.Knobs.PaceReason = r.placement.Pace, r.placement.Reason
 	policy, release, err := placement.SetIdle(k.WantIdle, r.base.Environment.Virtual())

@@ -1,0 +1,89 @@
+// Package lanethread keeps the Go scheduler from putting a lane to sleep.
+//
+// Go preempts a goroutine that has run for 10 ms. One that is locked to its thread then sleeps until
+// a second thread has run the scheduler for it (golang/go#36122). That takes two wakeups, and
+// milliseconds if the second thread has to wait for a core.
+//
+// A lane therefore unlocks its thread more often than that, and passes through the scheduler itself.
+// Rarely, another thread picks it up meanwhile. The two threads then exchange their cores and
+// priorities, so this suits only a client that keeps no state in its thread.
+package lanethread
+
+import (
+	"runtime"
+	"sync"
+	"time"
+	_ "unsafe" // for go:linkname
+
+	"golang.org/x/sys/unix"
+)
+
+// goyield is runtime.Gosched without the wakeup of another thread, which would often take the
+// goroutine. The runtime keeps it for callers like this one (golang/go#67401).
+//
+//go:linkname goyield runtime.goyield
+func goyield()
+
+// interval between two yields leaves room for a second attempt within Go's time slice.
+const interval = int64(4 * time.Millisecond)
+
+var (
+	// movable has the threads that have called AllowMoves, until they call Current.
+	movable sync.Map
+	// yielding admits one lane at a time, so that none can move to the thread of another.
+	yielding sync.Mutex
+)
+
+// AllowMoves declares that the lane of the calling thread, which must be locked, can continue on another.
+func AllowMoves() { movable.Store(unix.Gettid(), nil) }
+
+// Thread is the locked thread of one lane. The zero value never yields.
+type Thread struct {
+	id      int
+	movable bool
+	yieldAt int64
+	// offset is the lane's CPU time on its earlier threads, less what this one had used before.
+	offset time.Duration
+}
+
+// Current returns the calling thread, which must be locked.
+func Current() Thread {
+	t := Thread{id: unix.Gettid()}
+	_, t.movable = movable.LoadAndDelete(t.id)
+	return t
+}
+
+// CPU returns the lane's CPU time, on all threads that it has had.
+func (t *Thread) CPU() time.Duration {
+	var used unix.Timespec
+	_ = unix.ClockGettime(unix.CLOCK_THREAD_CPUTIME_ID, &used) // cannot fail for this clock
+	return t.offset + time.Duration(used.Nano())
+}
+
+// Tick starts a new time slice if one is due at now, in nanoseconds.
+func (t *Thread) Tick(now int64) {
+	if t.movable && now >= t.yieldAt {
+		t.yield(now)
+	}
+}
+
+func (t *Thread) yield(now int64) {
+	if !yielding.TryLock() {
+		return
+	}
+	defer yielding.Unlock()
+	t.yieldAt = now + interval
+	own, used := currentSettings(), t.CPU()
+
+	runtime.UnlockOSThread()
+	goyield()
+	runtime.LockOSThread()
+
+	if id := unix.Gettid(); id != t.id {
+		currentSettings().applyTo(t.id)
+		own.applyTo(id)
+		_ = unix.Prctl(unix.PR_SET_TIMERSLACK, own.timerSlack, 0, 0, 0)
+		t.id = id
+		t.offset += used - t.CPU()
+	}
+}
