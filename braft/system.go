@@ -22,6 +22,9 @@ const (
 	// apart by their first bytes.
 	defaultPort  = 8300
 	defaultGroup = "Atomic"
+	// maxInflight is the highest default cap. brpc has no back-pressure, and our server rejects
+	// requests beyond kMaxPending. The margin is for those that it has answered but still counts.
+	maxInflight = 100_000
 
 	statusPath   = "/raftrig/status"
 	valuesPath   = "/raftrig/values"
@@ -36,10 +39,11 @@ func Product() loadgen.Product {
 	port, group := defaultPort, defaultGroup
 	var load workload
 	return loadgen.Product{
-		Name:   "braft",
-		Size:   loadgen.NumberLen, // what a counter holds
-		Reads:  []loadgen.Consistency{loadgen.Linearizable, loadgen.Lease, loadgen.Local},
-		Writes: fmt.Sprintf("counters from %d on", int64(firstCounter)),
+		Name:        "braft",
+		MaxInflight: maxInflight,
+		Size:        loadgen.NumberLen, // what a counter holds
+		Reads:       []loadgen.Consistency{loadgen.Linearizable, loadgen.Lease, loadgen.Local},
+		Writes:      fmt.Sprintf("counters from %d on", int64(firstCounter)),
 		Flags: func(f *flag.FlagSet) {
 			f.IntVar(&port, "port", port, "the `port` of every node")
 			f.StringVar(&group, "group", group, "`name` of the Raft group")
@@ -80,6 +84,9 @@ func open(ctx context.Context, hosts []string, port int, group string) (*system,
 	}
 	return &system{addrs: addrs, group: group}, nil
 }
+
+// AnyThread implements optional.ThreadAgnostic.
+func (*system) AnyThread() bool { return true }
 
 // Dial implements loadgen.System.
 func (s *system) Dial(w loadgen.Wiring) (loadgen.Client, error) {

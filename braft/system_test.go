@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
+	"os"
 	"reflect"
 	"strings"
 	"testing"
@@ -185,5 +186,18 @@ func TestOpenRejects(t *testing.T) {
 		if _, err := open(context.Background(), test.hosts, test.port, test.group); err == nil || !strings.Contains(err.Error(), test.want) {
 			t.Errorf("%v, want %q", err, test.want)
 		}
+	}
+}
+
+func TestDefaultCapStaysBelowTheServersLimit(t *testing.T) {
+	source, err := os.ReadFile("server/main.cc")
+	_, rest, _ := strings.Cut(string(source), "kMaxPending = 1 <<")
+	var bits int
+	if _, scanErr := fmt.Sscan(rest, &bits); err != nil || scanErr != nil {
+		t.Fatal(err, scanErr)
+	}
+	p := Product()
+	if n := loadgen.DefaultMaxInflight(loadgen.MaxRate, 10, p.Size, p.MaxInflight); n > 1<<bits*9/10 {
+		t.Errorf("the cap is %d, and the server rejects requests from %d", n, 1<<bits)
 	}
 }
