@@ -71,6 +71,9 @@ func TestNull(t *testing.T) {
 		t.Errorf("digest %s, want %s", got, want)
 	}
 
+	mustRun(t, buildBare(t), port, "1000", "10", "0", "1") // the floor of BenchmarkPrecision
+	awaitCount(t, sys, 1500)
+
 	commontest.Conform(t, node.Hosts, ports[0], conform.Options{})
 }
 

@@ -22,6 +22,7 @@ echo "== the common front ends with no Raft, beside a bare socket echo"
 scripts/bench-frontend.sh
 bench "a lane with a client that costs nothing, beside the least it could do" -bench 'Lane|Floor' -benchmem ./loadgen
 bench "how late a lane sends, and what waiting costs it" -bench Pace -benchtime 3x ./loadgen
+bench "how often the Go scheduler puts a spinning lane to sleep" -bench Sleeps ./internal/load/lanethread
 bench "the emulator's error and packet rate, by the kernel's clock (as root)" -bench Delay -benchtime 3000x ./internal/emulation/emulator
 bench "the gateway's client, beside a bare socket and grpc-go's client, against one server" -bench 'Client/' -benchtime 200000x ./gateway
 bench "braft's client, beside a bare socket" -bench 'Client/' -benchtime 200000x ./braft
@@ -29,6 +30,8 @@ bench "braft's client, beside a bare socket" -bench 'Client/' -benchtime 200000x
 bench "the NATS client, beside nats.go, against a server that answers at once" -bench 'Client/' -benchtime 200000x ./nats
 # These go in rounds of their own, and take the medians themselves.
 count=1
+bench "a spinning lane and a bare C loop, interleaved on a server with no Raft (as root)" -bench Precision -benchtime 10x ./braft
+bench "lanes that place the reference's highest rates, against responders that do no work" -bench HighestRate -benchtime 1x -p 1 ./braft ./openraft ./aeron
 bench "etcd: raftrig and etcd's benchmark put, interleaved on one cluster" -bench CrossCheck -benchtime 6x ./etcd
 bench "NATS: raftrig and nats bench, interleaved on one cluster" -bench CrossCheck -benchtime 6x ./nats
 bench "the HTTP client, vegeta and wrk as processes, interleaved on a no-op server" -bench Peers -benchtime 6x ./internal/cmd/httpcmd
