@@ -35,7 +35,27 @@ var (
 )
 
 // AllowMoves declares that the lane of the calling thread, which must be locked, can continue on another.
-func AllowMoves() { movable.Store(unix.Gettid(), nil) }
+func AllowMoves() {
+	movable.Store(unix.Gettid(), nil)
+	startSpareThreads()
+}
+
+// startSpareThreads leaves the runtime some idle threads. If it had to start one from a lane's
+// unlocked thread, the new one would inherit the lane's core.
+func startSpareThreads() {
+	const spares = 8
+	var locked, done sync.WaitGroup
+	locked.Add(spares)
+	for range spares {
+		done.Go(func() {
+			runtime.LockOSThread()
+			defer runtime.UnlockOSThread()
+			locked.Done()
+			locked.Wait()
+		})
+	}
+	done.Wait()
+}
 
 // Thread is the locked thread of one lane. The zero value never yields.
 type Thread struct {
