@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strconv"
 
+	"raftrig/internal/results/explain"
 	"raftrig/internal/text/plural"
 )
 
@@ -59,13 +60,4 @@ func perSecond(rate float64) string {
 	return strconv.FormatFloat(rate, 'f', 0, 64)
 }
 
-// shortRate formats a rate with three digits as RATE accepts it: 950, 12.5k, 2M.
-func shortRate(rate float64) string {
-	switch {
-	case rate >= 999.5e3:
-		return fmt.Sprintf("%.3gM", rate/1e6)
-	case rate >= 9999.5:
-		return fmt.Sprintf("%.3gk", rate/1e3)
-	}
-	return fmt.Sprintf("%.0f", rate)
-}
+var shortRate = explain.ShortRate

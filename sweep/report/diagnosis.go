@@ -44,7 +44,7 @@ func (d diagnosed) CauseName() string { return explain.Cause(d.Rec).Name }
 func diagnose(one *run) diagnosed {
 	r := one.Rec
 	var text strings.Builder
-	fmt.Fprint(record.Printable(&text), strings.Join(diagnosis.Lines(explain.Run(r), false), "\n"))
+	fmt.Fprint(record.Printable(&text), strings.Join(diagnosis.Lines(explain.Answer(r), false), "\n"))
 	d := diagnosed{run: one, Text: text.String()}
 	if only := served.Of(r); only != nil {
 		d.Facts = append(d.Facts, fact{"served requests only", tailText(*only)})

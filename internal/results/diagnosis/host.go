@@ -63,7 +63,7 @@ func (v *view) hostFinding(h record.HostShare, evidence string) finding {
 		why = "cores are scarce, and their use was not measured"
 	case h.Stolen >= least && (h.Blind || h.Stolen >= h.Others):
 		why, topic = host+" is to blame: CPU steal took "+percent(h.Stolen)+" of its time", adviceSteal
-	case h.Throttled >= least:
+	case h.Throttled >= least && (h.Blind || h.Throttled >= h.Others):
 		why, topic = host+" is to blame: a quota withheld "+percent(h.Throttled)+" of its CPU", adviceQuota
 	case h.Blind:
 		why = fmt.Sprintf("the servers and other processes use %s of %s on %s, and the client %s", percent(h.Others), cores, host, percent(h.Run))

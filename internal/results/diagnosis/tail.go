@@ -218,12 +218,14 @@ func (v *view) incidental(stalled float64) bool {
 }
 
 func tailCauses(v *view) (all []finding) {
-	for _, m := range results.Where(v.mechanisms(), v.isNamed) {
-		own := v.spellsBy(m)
-		lasted := 0.0
-		for _, s := range own {
+	named, lasted := results.Where(v.mechanisms(), v.isNamed), 0.0
+	for _, m := range named {
+		for _, s := range v.spellsBy(m) {
 			lasted += s.by.lasted
 		}
+	}
+	for _, m := range named {
+		own := v.spellsBy(m)
 		if float64(len(own))*v.interval < v.window/2 && v.incidental(lasted) {
 			continue
 		}

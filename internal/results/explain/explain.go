@@ -64,7 +64,7 @@ func Repeats(runs []*record.Run, counts func(*record.Run) bool, brief bool) (lin
 	}
 	slices.SortStableFunc(tallies, func(a, b tally) int { return cmp.Compare(b.runs, a.runs) })
 	for i, t := range tallies {
-		lines = append(lines, diagnosis.Lines(Run(runs[t.latest]), brief || i > 0)...)
+		lines = append(lines, diagnosis.Lines(Answer(runs[t.latest]), brief || i > 0)...)
 		if len(runs) > 1 {
 			lines = append(lines, fmt.Sprintf("This was the cause in %d of %d counted runs; the measurements are from run %d.", t.runs, total, t.latest+1))
 		}
