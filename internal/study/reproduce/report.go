@@ -15,6 +15,7 @@ import (
 
 	"raftrig/internal/results"
 	"raftrig/internal/results/proof"
+	"raftrig/internal/results/served"
 	"raftrig/internal/study"
 	"raftrig/internal/study/modecheck"
 	"raftrig/internal/text/cell"
@@ -151,6 +152,15 @@ func remarks(results ...study.Result) string {
 	return cmp.Or(strings.Join(all, "; "), "VALID")
 }
 
+// servedRemark has the percentiles that the reference publishes where ours are lower bounds.
+func servedRemark(run *record.Run) string {
+	p50, p99 := served.Percentiles(run)
+	if p99 == 0 || results.Latency(99, run).Bound != results.AtLeast {
+		return ""
+	}
+	return fmt.Sprintf("; served requests only: p50 %s, p99 %s", whole(p50), whole(p99))
+}
+
 // swept returns the finished steps of the sweep, and whether those are all.
 func (p *product) swept() (done []step, complete bool) {
 	all := slices.DeleteFunc(slices.Clone(p.steps), func(x step) bool { return x.Part != partSweep })
@@ -166,7 +176,7 @@ func (p *product) sweepTable() Table {
 		t.Rows = append(t.Rows, []string{
 			p.both(ladder.FormatRate(r.Knobs.Rate), ladder.FormatRate(x.Rate)), beside(whole(r.Throughput()), was.Achieved),
 			beside(latency(r.Run, 50), was.P50US), beside(latency(r.Run, 99), was.P99US),
-			p.both(zone.Percent(r.Row.DropShare()), zone.Percent(was.DropShare())), remarks(r),
+			p.both(zone.Percent(r.Row.DropShare()), zone.Percent(was.DropShare())), remarks(r) + servedRemark(r.Run),
 		})
 	}
 	return t
@@ -239,7 +249,7 @@ func (s *Study) burstTable() Table {
 		add := func(rate int64, burst int, was figures) {
 			if r, ok := p.results[burstStep(rate, burst)]; ok {
 				t.Rows = append(t.Rows, []string{p.Name, p.both(ladder.FormatRate(r.Knobs.Rate), ladder.FormatRate(rate)), fmt.Sprint(burst),
-					beside(latency(r.Run, 50), was.P50US), beside(latency(r.Run, 99), was.P99US), remarks(r)})
+					beside(latency(r.Run, 50), was.P50US), beside(latency(r.Run, 99), was.P99US), remarks(r) + servedRemark(r.Run)})
 			}
 		}
 		for _, pair := range p.ref.bursts {
