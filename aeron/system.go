@@ -137,6 +137,9 @@ func (s *system) fits(payload int) error {
 	return nil
 }
 
+// AnyThread implements optional.ThreadAgnostic.
+func (*system) AnyThread() bool { return true }
+
 // Dial implements loadgen.System. Each client has its own connection to the
 // media driver, which has to run by now. Dial waits for the first session, for
 // -connect-timeout at most, so that the reason for none is told in full.
