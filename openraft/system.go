@@ -64,6 +64,9 @@ type system struct {
 // Dial implements loadgen.System.
 func (s *system) Dial(w loadgen.Wiring) (loadgen.Client, error) { return dial(w, s.addrs) }
 
+// AnyThread implements optional.ThreadAgnostic.
+func (*system) AnyThread() bool { return true }
+
 // Status implements loadgen.System. A server that is not raftrig's has openraft's
 // metrics alone.
 func (s *system) Status(ctx context.Context) []loadgen.NodeStatus {
