@@ -204,7 +204,8 @@ func appendTimeout(v *view) []finding {
 	}
 	transfer, commit := ratio(v.largest, rate), v.quorum(v.ack)
 	advice := v.adviceWithTime(adviceAppendTimeout, timeoutAbove(2*(transfer+commit)))
-	if advice == "" || heartbeat <= 0 || v.unserved < 0.1 || transfer+commit < heartbeat.Seconds() {
+	streamed := v.setting("max-inflight") != "" // such appends do not time out with the heartbeat
+	if advice == "" || streamed || heartbeat <= 0 || v.unserved < 0.1 || transfer+commit < heartbeat.Seconds() {
 		return nil
 	}
 	name := RoundTrip
