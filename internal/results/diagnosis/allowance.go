@@ -19,6 +19,13 @@ func (v *view) ownHosts() bool {
 		every(v.voters, func(n int) bool { return slices.Equal(v.hostOf(n).Members, []int{n}) })
 }
 
+// hostsUnknown reports that the voters may have hosts of their own: none was read, and they are
+// farther apart than on loopback.
+func (v *view) hostsUnknown() bool {
+	const loopback = 30e-6
+	return v.loaded && !v.existing && len(v.hosts) == 0 && v.quorumTrip(v.leader) > loopback
+}
+
 // polls reports whether the servers spin: even the followers have several threads that never sleep.
 func (v *view) polls() bool {
 	return len(v.voters) > 1 && every(v.voters, func(n int) bool { return v.of(signals.BusyThreads, n).median() >= 2 })
@@ -26,9 +33,9 @@ func (v *view) polls() bool {
 
 // allowance is the time that a healthy write may spend in the servers, beside round trips and syncs.
 // Where they may share cores, that is the scheduler's time slices, whatever the floor is.
-func (v *view) allowance() float64 {
+func (v *view) allowance(ownHosts bool) float64 {
 	burst := perRequest * float64(v.burst)
-	if !v.ownHosts() {
+	if !ownHosts {
 		return slowStep + burst
 	}
 	trip := v.quorumTrip(v.leader)

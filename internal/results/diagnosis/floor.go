@@ -65,8 +65,9 @@ func (v *view) deriveFloor() {
 	if commit := v.quorum(v.ack); commit > 0 && v.leader != 0 {
 		v.floor = v.clientTrip() + commit
 	}
-	v.justified = v.clientTrip() + v.allowance() + perByte*v.size
-	if v.normal = v.justified + normalTrips*cmp.Or(trip, assumedStep); v.synced {
+	transit := v.clientTrip() + perByte*v.size
+	v.justified = transit + v.allowance(v.ownHosts() || v.hostsUnknown())
+	if v.normal = transit + v.allowance(v.ownHosts()) + normalTrips*cmp.Or(trip, assumedStep); v.synced {
 		v.normal += normalSyncs * cmp.Or(sync, assumedStep)
 	}
 	// Beside a saturated disk, the leader's own syncs may include a queue that was not observed.
