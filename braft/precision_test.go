@@ -13,10 +13,10 @@ import (
 
 	"raftrig/fleet"
 	"raftrig/internal/results"
+	"raftrig/internal/testutil/crosscheck"
 	"raftrig/internal/testutil/precision"
 	"raftrig/loadgen"
 	"raftrig/loadgen/clustertest"
-	"raftrig/record"
 )
 
 // BenchmarkHighestRate offers the highest rate of the reference's sweep.
@@ -119,14 +119,7 @@ func clientLatency(b *testing.B, cores precision.Cores, port, rate string) [2]fl
 	dir := b.TempDir()
 	out := runPinned(b, cores, clustertest.Bin(b, "common-client"), "-hosts", "127.0.0.1", "-port", port, "-out", dir,
 		"-mode", "open", "-rate", rate, "-burst", "10", "-pace", "spin", "-idle", "kernel", "-warmup", "2s", "-measure", "5s")
-	files, _ := filepath.Glob(filepath.Join(dir, "*.json"))
-	if len(files) != 1 {
-		b.Fatalf("no record:\n%s", out)
-	}
-	run, err := record.Read(files[0])
-	if err != nil || run.Measured.OK != run.Measured.Offered {
-		b.Fatalf("%v\n%s", err, out)
-	}
+	run := crosscheck.CompleteRun(b, dir, out)
 	p50, _ := run.Latency.At(50)
 	p99, _ := run.Latency.At(99)
 	return [2]float64{p50.US, p99.US}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 
+	"raftrig/internal/results/explain"
 	"raftrig/record"
 )
 
@@ -14,11 +15,11 @@ const settledS = 2
 func knee(w io.Writer, r *record.Run) {
 	switch kept, saturated := r.Knee(); {
 	case kept > 0 && saturated > 0:
-		fmt.Fprintf(w, "ramp: kept up with %s req/s, saturated at %s req/s (single-run estimate)\n", shortRate(kept), shortRate(saturated))
+		fmt.Fprintf(w, "ramp: kept up with %s req/s, saturated at %s req/s (single-run estimate)\n", explain.ShortRate(kept), explain.ShortRate(saturated))
 	case kept > 0:
-		fmt.Fprintf(w, "ramp: kept up with every rate, up to %s req/s (single-run estimate)\n", shortRate(kept))
+		fmt.Fprintf(w, "ramp: kept up with every rate, up to %s req/s (single-run estimate)\n", explain.ShortRate(kept))
 	case saturated > 0:
-		fmt.Fprintf(w, "ramp: saturated at every rate, from %s req/s (single-run estimate)\n", shortRate(saturated))
+		fmt.Fprintf(w, "ramp: saturated at every rate, from %s req/s (single-run estimate)\n", explain.ShortRate(saturated))
 	}
 }
 
@@ -51,7 +52,7 @@ func optionalCell(p *record.Percentile) string {
 // spikes prints how long latency took to return to normal after each spike.
 func spikes(w io.Writer, r *record.Run) {
 	for _, s := range r.Spikes {
-		fmt.Fprintf(w, "spike to %s req/s at %s s for %s s: %s\n", shortRate(float64(s.Rate)), trim(s.AtS-r.Knobs.WarmupS), trim(s.ForS), recovery(s))
+		fmt.Fprintf(w, "spike to %s req/s at %s s for %s s: %s\n", explain.ShortRate(float64(s.Rate)), trim(s.AtS-r.Knobs.WarmupS), trim(s.ForS), recovery(s))
 		if s.P99 == nil {
 			continue
 		}

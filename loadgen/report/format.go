@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"strconv"
 
-	"raftrig/internal/results/explain"
 	"raftrig/internal/text/plural"
 )
 
@@ -59,5 +58,3 @@ func perSecond(rate float64) string {
 	}
 	return strconv.FormatFloat(rate, 'f', 0, 64)
 }
-
-var shortRate = explain.ShortRate

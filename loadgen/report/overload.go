@@ -15,7 +15,7 @@ import (
 func overload(w io.Writer, r *record.Run) {
 	if explain.Overloaded(r) {
 		fmt.Fprintf(w, "overloaded: the offered %s req/s exceeds capacity (about %s req/s); %s\n",
-			shortRate(float64(r.Knobs.Rate)), shortRate(r.Throughput()), explain.LowerRate(r))
+			explain.ShortRate(float64(r.Knobs.Rate)), explain.ShortRate(r.Throughput()), explain.LowerRate(r))
 	}
 }
 

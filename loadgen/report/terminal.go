@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"raftrig/internal/results"
+	"raftrig/internal/results/explain"
 	"raftrig/record"
 )
 
@@ -25,7 +26,7 @@ func LiveFigures(s record.Second, errors int64) []string {
 		figures[2] = "max " + duration(max(s.P99US, s.MaxUS))
 	}
 	if errors > 0 {
-		figures = append(figures, shortRate(float64(errors))+" errors")
+		figures = append(figures, explain.ShortRate(float64(errors))+" errors")
 	}
 	return figures
 }

@@ -4,10 +4,8 @@ package placement
 
 import (
 	"fmt"
-	"os"
 	"runtime"
 	"slices"
-	"strconv"
 	"sync/atomic"
 	"time"
 
@@ -153,15 +151,8 @@ func (p *Placement) ConfineProcess() {
 	for _, c := range p.spareThreads() {
 		rest.Set(c)
 	}
-	if rest.Count() == 0 {
-		return
-	}
-	// A thread inherits its creator's set, so later threads stay off those cores too.
-	tasks, _ := os.ReadDir("/proc/self/task")
-	for _, t := range tasks {
-		if tid, err := strconv.Atoi(t.Name()); err == nil {
-			_ = unix.SchedSetaffinity(tid, &rest)
-		}
+	if rest.Count() > 0 {
+		cores.Confine(rest)
 	}
 }
 

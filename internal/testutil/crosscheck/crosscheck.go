@@ -174,14 +174,21 @@ func runClient(b *testing.B, c Setup, product, operation string, args []string) 
 	cmd := c.command(clustertest.Bin(b, product+"-client"), append([]string{"-hosts", strings.Join(c.Hosts, ","), "-out", dir,
 		"-leader", "0", "-warmup", "0", "-history", "0", "-pace", "park", "-idle", "kernel"}, args...)...)
 	out, err := cmd.CombinedOutput() // an INVALID run counts too: the tools have no verdict
+	run := CompleteRun(b, dir, fmt.Sprintf("%s: %v\n%s", cmd, err, out))
+	p50, _ := run.KindOf(record.Bound{Of: operation}).Latency.At(50)
+	return result{run.Throughput(), p50.US, cpuUS(cmd), run.Measured.OK}
+}
+
+// CompleteRun returns the only record in dir. It fails with the client's output unless every
+// request was acknowledged.
+func CompleteRun(b *testing.B, dir, output string) *record.Run {
 	files, _ := filepath.Glob(filepath.Join(dir, "*.json"))
 	if len(files) != 1 {
-		b.Fatalf("%s: %v\n%s", cmd, err, out)
+		b.Fatalf("no record: %s", output)
 	}
 	run, err := record.Read(files[0])
 	if err != nil || run.Measured.OK == 0 || run.Measured.OK != run.Measured.Offered {
-		b.Fatalf("%s: %v\n%s", cmd, err, out)
+		b.Fatalf("%v: %s", err, output)
 	}
-	p50, _ := run.KindOf(record.Bound{Of: operation}).Latency.At(50)
-	return result{run.Throughput(), p50.US, cpuUS(cmd), run.Measured.OK}
+	return run
 }

@@ -7,7 +7,6 @@ import (
 	"os"
 	"runtime"
 	"slices"
-	"strconv"
 	"testing"
 
 	"golang.org/x/sys/unix"
@@ -26,11 +25,11 @@ func Divide(b *testing.B) (c Cores) {
 	}
 	last := len(all) - 1
 	c = Cores{Lane: setOf(all[last][:1]), Rest: setOf(slices.Concat(all[:last]...))}
-	confine(os.Getpid(), c.Rest)
+	cores.Confine(c.Rest)
 	processors := runtime.GOMAXPROCS(runtime.NumCPU() + 3) // as a client has
 	b.Cleanup(func() {
 		runtime.GOMAXPROCS(processors)
-		confine(os.Getpid(), setOf(slices.Concat(all...)))
+		cores.Confine(setOf(slices.Concat(all...)))
 	})
 	return c
 }
@@ -38,7 +37,7 @@ func Divide(b *testing.B) (c Cores) {
 // PinBusiest moves the thread of a process that has used most CPU time to the lane's core.
 func (c Cores) PinBusiest(pid int) error {
 	busiest, most := 0, int64(0)
-	for _, id := range threads(pid) {
+	for _, id := range cores.Threads(pid) {
 		var used int64
 		stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/task/%d/schedstat", pid, id))
 		if _, err := fmt.Sscan(string(stat), &used); err == nil && used > most {
@@ -56,20 +55,4 @@ func setOf(cpus []int) (set unix.CPUSet) {
 		set.Set(cpu)
 	}
 	return set
-}
-
-func confine(pid int, cpus unix.CPUSet) {
-	for _, id := range threads(pid) {
-		_ = unix.SchedSetaffinity(id, &cpus) // the thread may have ended
-	}
-}
-
-func threads(pid int) (ids []int) {
-	tasks, _ := os.ReadDir(fmt.Sprintf("/proc/%d/task", pid))
-	for _, task := range tasks {
-		if id, err := strconv.Atoi(task.Name()); err == nil {
-			ids = append(ids, id)
-		}
-	}
-	return ids
 }
