@@ -35,6 +35,7 @@ func Command(r *record.Run) (line string, lacks []string) {
 		o := option.Lookup(v.Name)
 		return o == nil || c.Options != nil && o.Group == option.Server || c.Foreign && o.Group != option.Load && o.Group != option.Products
 	}), c.Options...)
+	options = withFormerThreading(options, c.Nodes)
 	if c.Foreign {
 		commands, lacks = " client FOREIGN=1", []string{"ENDPOINTS and the credentials of the existing cluster"}
 	} else if c.Options == nil {
@@ -56,7 +57,7 @@ func Command(r *record.Run) (line string, lacks []string) {
 			value, o := values[name], option.Lookup(strings.ToUpper(strings.ReplaceAll(name, "-", "_")))
 			switch {
 			case value == defaults[name]:
-			case o != nil && o.Group == option.Products && o.Of(r.Product):
+			case o != nil && o.Group == option.Products && o.Of(r.Product) && o.AppliesTo("client"):
 				options = append(options, o.Name+"="+value)
 			case !strings.Contains(value, " "): // FLAGS is split at spaces, so the Makefile set any other
 				flags = append(flags, "-"+name+"="+value)

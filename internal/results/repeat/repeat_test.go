@@ -41,3 +41,19 @@ func TestCommand(t *testing.T) {
 		}
 	}
 }
+
+// The client's -term-length is not the servers' TERM_LENGTH.
+func TestCommandRepeatsAeronsFormerDefaults(t *testing.T) {
+	for _, c := range []struct{ longestSleep, given, want string }{
+		{"", "DURABLE=memory", " DURABLE=memory THREADING=shared IDLE_NS=50000 MTU=1408 FLAGS=-term-length=4m"},
+		{"", "THREADING=shared", " THREADING=shared IDLE_NS=50000 MTU=1408 FLAGS=-term-length=4m"},
+		{"50000", "THREADING=shared", " THREADING=shared MTU=1408 FLAGS=-term-length=4m"},
+	} {
+		node := record.Node{Settings: map[string]string{"threading": "shared", "spin": "0", "idle-ns": "50000", "max-idle-ns": c.longestSleep}}
+		r := &record.Run{Product: "aeron", Knobs: record.Knobs{Product: map[string]string{"mtu": "1408", "term-length": "4m"}},
+			Cluster: record.Cluster{Topology: "local", Options: []string{c.given}, Nodes: []record.Node{node, node}}}
+		if line, _ := Command(r); !strings.HasSuffix(line, c.want) {
+			t.Errorf("got %s, want it to end with%s", line, c.want)
+		}
+	}
+}
