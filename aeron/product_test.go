@@ -200,6 +200,7 @@ func TestSessionLimit(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	checkSendsFromOwnAddress(t, c)
 	if _, err := dial(t, sys); err == nil || !strings.Contains(err.Error(), `refused a session (error): "concurrent session limit"`) {
 		t.Errorf("a second session: %v", err)
 	}

@@ -24,19 +24,15 @@ func ControlRate(from netip.Addr, ports []int, runs int, each time.Duration) (Ra
 		return Rates{}, fmt.Errorf("%v, %d ports, %d runs of %v: expected an IPv4 address, 1 to 100 ports, 1 run or more, of more than 0", from, len(ports), runs, each)
 	}
 	skip := uint8(len(ports)) // from the last check to the refusal
-	address, unbound := from.As4(), from.As4()
-	if from.IsLoopback() { // Aeron 1.47 does not bind its sending sockets
-		unbound = [4]byte{127, 0, 0, 1}
-	}
+	address := from.As4()
 	program := []bpf.Instruction{
 		bpf.LoadExtension{Num: bpf.ExtType},
-		bpf.JumpIf{Cond: bpf.JumpNotEqual, Val: outgoing, SkipTrue: skip + 9},
+		bpf.JumpIf{Cond: bpf.JumpNotEqual, Val: outgoing, SkipTrue: skip + 8},
 		bpf.LoadExtension{Num: bpf.ExtProto},
-		bpf.JumpIf{Cond: bpf.JumpNotEqual, Val: unix.ETH_P_IP, SkipTrue: skip + 7},
+		bpf.JumpIf{Cond: bpf.JumpNotEqual, Val: unix.ETH_P_IP, SkipTrue: skip + 6},
 		bpf.LoadAbsolute{Off: 9, Size: 1},
-		bpf.JumpIf{Cond: bpf.JumpNotEqual, Val: unix.IPPROTO_UDP, SkipTrue: skip + 5},
+		bpf.JumpIf{Cond: bpf.JumpNotEqual, Val: unix.IPPROTO_UDP, SkipTrue: skip + 4},
 		bpf.LoadAbsolute{Off: 12, Size: 4},
-		bpf.JumpIf{Cond: bpf.JumpEqual, Val: binary.BigEndian.Uint32(unbound[:]), SkipTrue: 1},
 		bpf.JumpIf{Cond: bpf.JumpNotEqual, Val: binary.BigEndian.Uint32(address[:]), SkipTrue: skip + 2},
 		bpf.LoadMemShift{Off: 0},
 		bpf.LoadIndirect{Off: 2, Size: 2},

@@ -41,14 +41,14 @@ func TestControlRate(t *testing.T) {
 			case <-tick:
 			}
 			sent.Add(2)
-			send("127.0.0.77", 9163, 1)
-			send("127.0.0.1", 9263, 1)
+			send("127.0.0.77", 9103, 1)
+			send("127.0.0.77", 9203, 1)
 			send("127.0.0.77", 9204, 5)
-			send("127.0.0.79", 9163, 5)
+			send("127.0.0.79", 9103, 5)
 		}
 	})
 	began := time.Now()
-	r, err := ControlRate(from, []int{9163, 9263}, 1, 2*time.Second)
+	r, err := ControlRate(from, []int{9103, 9203}, 1, 2*time.Second)
 	took, all := time.Since(began).Seconds(), float64(sent.Load())
 	close(over)
 	sender.Wait()
@@ -58,7 +58,7 @@ func TestControlRate(t *testing.T) {
 	if rate := float64(r.Median); err != nil || rate > all/2 || rate < 0.8*all/took {
 		t.Errorf("%+v, %v; %v were sent in %v s", r, err, all, took)
 	}
-	if _, err := ControlRate(netip.MustParseAddr("::1"), []int{9163}, 1, time.Second); err == nil {
+	if _, err := ControlRate(netip.MustParseAddr("::1"), []int{9103}, 1, time.Second); err == nil {
 		t.Error("IPv6 is counted")
 	}
 }

@@ -244,6 +244,7 @@ final class Node implements AutoCloseable {
             .termBufferSparseFile(true)
             .errorHandler(say)
             .terminationHook(() -> stop.fail("the media driver exited unexpectedly"));
+        driver.senderPortManager(new OwnAddress(s.host(), driver.senderWildcardPortRange()));
         if (idle != null) {
             driver.conductorIdleStrategy(idle.get())
                 .senderIdleStrategy(idle.get())
