@@ -20,6 +20,10 @@ SPIN_IDLE ?=
 APPOINTED_LEADER ?=
 # Bytes: the largest datagram, and a term of the log (by default 16m; stock 64m).
 # Only loopback is known to carry more than an Ethernet frame.
+# Without MTU, a client uses that of the nodes, which may have been started with another profile.
+ifeq ($(origin MTU),undefined)
+client-mtu = $(MTU:$(loopback-mtu)=auto)
+endif
 MTU ?= $(if $(rig-stock)$(EMULATION)$(filter-out local,$(TRANSPORT) $(TOPOLOGY)),1408,$(loopback-mtu))
 loopback-mtu := 8192
 TERM_LENGTH ?=
@@ -70,7 +74,7 @@ START_NOTE = $(if $(APPOINTED_LEADER),APPOINTED_LEADER=$(APPOINTED_LEADER): no o
 
 DRIVER_DIR := $(MEMORY)/{client}
 CLIENT_FILES = $(CLIENT_BIN) $(SERVER_FILES)
-CLIENT_FLAGS = -base-port $(call quote,$(BASE_PORT)) -aeron-dir $(DRIVER_DIR) -mtu $(call quote,$(MTU))
+CLIENT_FLAGS = -base-port $(call quote,$(BASE_PORT)) -aeron-dir $(DRIVER_DIR) -mtu $(call quote,$(or $(client-mtu),$(MTU)))
 
 BESIDE := aeron-driver
 BESIDE_LEFT = {root}/run/$(BESIDE) $(DRIVER_DIR)

@@ -90,7 +90,8 @@ func TestTermOf(t *testing.T) {
 		{defaultTerm, defaultMTU, 1, 4 << 20}, {defaultTerm, defaultMTU, 2, 2 << 20}, {defaultTerm, defaultMTU, 100, 64 << 10},
 		{minTerm, defaultMTU, 100, minTerm}, {defaultTerm, maxMTU, 100, 512 << 10},
 	} {
-		s := &system{term: size(x.term), mtu: x.mtu}
+		s := &system{term: size(x.term), mtu: newMTU()}
+		s.mtu.bytes.Store(int64(x.mtu))
 		if got := s.termOf(x.sessions); got != x.want {
 			t.Errorf("%+v: %v", x, &got)
 		}

@@ -49,7 +49,7 @@ type system struct {
 	basePort int
 	dir      string
 	address  string
-	mtu      int
+	mtu      *mtu
 	term     size
 	connect  time.Duration
 
@@ -60,7 +60,7 @@ type system struct {
 
 // Product is Aeron Cluster as the rig takes it.
 func Product() loadgen.Product {
-	set := system{term: defaultTerm}
+	set := system{mtu: newMTU(), term: defaultTerm}
 	return loadgen.Product{
 		Name:    "aeron",
 		Keyless: true, // the service sends back what it gets
@@ -70,7 +70,7 @@ func Product() loadgen.Product {
 			f.IntVar(&set.basePort, "base-port", defaultBasePort, "the first `port` of node 1; node i uses 100 ports from this + 100*(i-1)")
 			f.StringVar(&set.dir, "aeron-dir", defaultDir, "the `folder` of the media driver beside the client")
 			f.StringVar(&set.address, "client-addr", "", "the `address` that replies are sent to; by default the one this host reaches node 1 from")
-			f.IntVar(&set.mtu, "mtu", defaultMTU, "the largest datagram in `bytes`, of requests and replies; a request has 64 bytes fewer")
+			f.Var(set.mtu, "mtu", "the largest datagram in `bytes`, of requests and replies, or auto for that of the nodes, up to 8192; a request has 64 bytes fewer")
 			f.DurationVar(&set.connect, "connect-timeout", defaultConnect, "the `time` that the first session may take")
 			f.Var(&set.term, "term-length", "`bytes` of a term of the requests' log; half of it may be in flight (64k to 512m)")
 		},
@@ -83,7 +83,7 @@ func Product() loadgen.Product {
 
 // open a cluster with the flags that s has.
 func (s system) open(ctx context.Context, hosts []string) (*system, error) {
-	last := portsPerNode*(len(hosts)-1) + statusOffset
+	last, mtu := portsPerNode*(len(hosts)-1)+statusOffset, s.mtu.get()
 	switch {
 	case len(hosts) == 0 || len(hosts) > maxNodes:
 		return nil, loadgen.Usagef("%d hosts: expected 1 to %d", len(hosts), maxNodes)
@@ -91,9 +91,9 @@ func (s system) open(ctx context.Context, hosts []string) (*system, error) {
 		return nil, loadgen.Usagef("-base-port %d: expected 1 to %d with %d nodes", s.basePort, 65535-last, len(hosts))
 	case s.term < minTerm || s.term > maxTerm || s.term&(s.term-1) != 0:
 		return nil, loadgen.Usagef("-term-length %v: expected a power of two from 64k to 512m", &s.term)
-	case s.mtu < 2*frameHeaderLen+messageHeaderLen || s.mtu > min(maxMTU, int(s.term)/8) || s.mtu%32 != 0:
+	case mtu < 2*frameHeaderLen+messageHeaderLen || mtu > min(maxMTU, int(s.term)/8) || mtu%32 != 0:
 		return nil, loadgen.Usagef("-mtu %d: expected a multiple of 32 from %d to %d (at most an eighth of -term-length)",
-			s.mtu, 2*frameHeaderLen+messageHeaderLen, min(maxMTU, int(s.term)/8))
+			mtu, 2*frameHeaderLen+messageHeaderLen, min(maxMTU, int(s.term)/8))
 	case s.connect <= 0:
 		return nil, loadgen.Usagef("-connect-timeout %v: expected more than 0", s.connect)
 	}
@@ -131,8 +131,8 @@ func ownAddress(ctx context.Context, given string, node netip.AddrPort) (netip.A
 
 // fits refuses a payload that is too short for its correlation ID, or too long for one datagram.
 func (s *system) fits(payload int) error {
-	if most := s.mtu - frameHeaderLen - messageHeaderLen; payload < correlationLen || payload > most {
-		return loadgen.Usagef("SIZE %d: expected %d to %d bytes with -mtu %d: change SIZE or MTU", payload, correlationLen, most, s.mtu)
+	if most := s.mtu.get() - frameHeaderLen - messageHeaderLen; payload < correlationLen || payload > most {
+		return loadgen.Usagef("SIZE %d: expected %d to %d bytes with -mtu %v: change SIZE or MTU", payload, correlationLen, most, s.mtu)
 	}
 	return nil
 }
@@ -150,7 +150,7 @@ func (s *system) Dial(w loadgen.Wiring) (loadgen.Client, error) {
 	n := max(w.Conns, 1)
 	// Both directions have the MTU, or a reply might come in parts.
 	channel := func(endpoint string) string {
-		return fmt.Sprintf("aeron:udp?endpoint=%s|mtu=%d|term-length=%d", endpoint, s.mtu, s.termOf(n))
+		return fmt.Sprintf("aeron:udp?endpoint=%s|mtu=%v|term-length=%d", endpoint, s.mtu, s.termOf(n))
 	}
 	d, err := openDriver(s.dir, channel(netip.AddrPortFrom(s.egress, 0).String()), channel)
 	if err != nil {
@@ -182,7 +182,7 @@ func (s *system) Dial(w loadgen.Wiring) (loadgen.Client, error) {
 // so that many sessions need no more memory than one.
 func (s *system) termOf(n int) size {
 	term := s.term
-	for ; n > 1 && term/2 >= max(minTerm, 8*size(s.mtu)); n = (n + 1) / 2 {
+	for ; n > 1 && term/2 >= max(minTerm, 8*size(s.mtu.get())); n = (n + 1) / 2 {
 		term /= 2
 	}
 	return term
@@ -190,7 +190,9 @@ func (s *system) termOf(n int) size {
 
 // Status implements loadgen.System.
 func (s *system) Status(ctx context.Context) []loadgen.NodeStatus {
-	return nodehttp.Status(ctx, s.status, statusPath, nil)
+	nodes := nodehttp.Status(ctx, s.status, statusPath, nil)
+	s.mtu.follow(nodes)
+	return nodes
 }
 
 // TransferLeader implements loadgen.System.

@@ -104,7 +104,7 @@ func TestDialRefuses(t *testing.T) {
 
 // The random search asks this check which sizes it may draw.
 func TestSizeIsCheckedWithoutACluster(t *testing.T) {
-	for args, want := range map[string]int{"SIZE=1344": 0, "SIZE=4096": 2, "-mtu 8192 SIZE=4096": 0} {
+	for args, want := range map[string]int{"SIZE=1344": 0, "SIZE=4096": 2, "-mtu 8192 SIZE=4096": 0, "-mtu auto SIZE=4096": 0, "-mtu auto SIZE=16k": 2} {
 		var said strings.Builder
 		if got := cli.Main(Product(), strings.Fields("check "+args), io.Discard, &said); got != want {
 			t.Errorf("%s: exit status %d, want %d: %s", args, got, want, &said)
