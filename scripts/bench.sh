@@ -31,7 +31,7 @@ bench "the NATS client, beside nats.go, against a server that answers at once" -
 # These go in rounds of their own, and take the medians themselves.
 count=1
 bench "a spinning lane and a bare C loop, interleaved on a server with no Raft (as root)" -bench Precision -benchtime 10x ./braft
-bench "lanes that place the reference's highest rates, against responders that do no work" -bench HighestRate -benchtime 1x -p 1 ./braft ./openraft
+bench "lanes that place the reference's highest rates, against responders that do no work" -bench HighestRate -benchtime 1x -p 1 ./braft ./openraft ./aeron
 bench "etcd: raftrig and etcd's benchmark put, interleaved on one cluster" -bench CrossCheck -benchtime 6x ./etcd
 bench "NATS: raftrig and nats bench, interleaved on one cluster" -bench CrossCheck -benchtime 6x ./nats
 bench "the HTTP client, vegeta and wrk as processes, interleaved on a no-op server" -bench Peers -benchtime 6x ./internal/cmd/httpcmd

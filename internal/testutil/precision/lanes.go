@@ -45,6 +45,12 @@ func (c Cores) LanesFor(b *testing.B, load loadgen.Config, dial func(loadgen.Wir
 	b.Logf("%d lanes did not place %d req/s", maxLanes, load.Rate)
 }
 
+// Warm offers a tenth of the load, so that a JVM on the way has compiled its code.
+func (c Cores) Warm(b *testing.B, load loadgen.Config, dial func(loadgen.Wiring) (loadgen.Client, error)) {
+	load.Rate /= 10
+	c.place(b, load, window/2, dial)
+}
+
 func (c Cores) place(b *testing.B, load loadgen.Config, length time.Duration, dial func(loadgen.Wiring) (loadgen.Client, error)) (*record.Run, bool) {
 	load.Mode, load.Pace, load.Lanes, load.Keys = loadgen.Open, loadgen.Spin, 1, loadgen.DefaultKeys
 	load.Warmup, load.Measure, load.DrainTimeout = time.Second, length, 5*time.Second
