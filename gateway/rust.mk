@@ -45,8 +45,8 @@ rig-prebuild: lint rig-build-tests
 
 # With --release, clippy reuses the build scripts and macros that the server was built with. Tests
 # always unwind, so with panic = "abort" it would check every dependency twice.
-lint: | lacking ## rustfmt and clippy, on the server and the common crate
-	@for crate in $(call cargo-crate,$(rig-version)) $(RIG)/gateway/rust; do \
+lint: | lacking ## rustfmt and clippy, on the server of each release series and the common crate
+	@for crate in server $(wildcard server/[0-9]*) $(RIG)/gateway/rust; do \
 	  $(call quote,$(CARGO)) fmt --check --manifest-path $$crate/Cargo.toml && \
 	  $(call quote,$(CARGO)) clippy --release --config 'profile.release.panic="unwind"' --all-targets $(cargo-flags) \
 	    --manifest-path $$crate/Cargo.toml -- -D warnings || exit; \

@@ -36,7 +36,7 @@ func product09(t *testing.T) clustertest.Product {
 	return p
 }
 
-func Test09Server(t *testing.T) { make09(t, "lint", "check") }
+func Test09Server(t *testing.T) { make09(t, "check") }
 
 func Test09Product(t *testing.T) { clustertest.Run(t, product09(t)) }
 
