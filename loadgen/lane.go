@@ -265,6 +265,9 @@ func (l *lane) open(s *schedule) {
 		now := l.clock.Now()
 		l.tick(now)
 		if t := max(next, wrote+l.gathers(now)); now < t {
+			if l.inflight() == 0 && t-now > lanethread.YieldTime {
+				l.thread.Idle(now)
+			}
 			l.submitPending(now, never)
 			l.rest(now, t)
 			polled = true

@@ -27,6 +27,9 @@ func goyield()
 // interval between two yields leaves room for a second attempt within Go's time slice.
 const interval = int64(4 * time.Millisecond)
 
+// YieldTime is about how long a yield takes with cold caches, in nanoseconds.
+const YieldTime = int64(15 * time.Microsecond)
+
 var (
 	// movable has the threads that have called AllowMoves, until they call Current.
 	movable sync.Map
@@ -62,27 +65,34 @@ type Thread struct {
 	id      int
 	movable bool
 	yieldAt int64
+	// timerSlack is kept here because a thread can read only its own.
+	timerSlack uintptr
 	// offset is the lane's CPU time on its earlier threads, less what this one had used before.
 	offset time.Duration
 }
 
 // Current returns the calling thread, which must be locked.
 func Current() Thread {
-	t := Thread{id: unix.Gettid()}
+	t := Thread{id: unix.Gettid(), timerSlack: ownTimerSlack()}
 	_, t.movable = movable.LoadAndDelete(t.id)
 	return t
 }
 
 // CPU returns the lane's CPU time, on all threads that it has had.
 func (t *Thread) CPU() time.Duration {
-	var used unix.Timespec
-	_ = unix.ClockGettime(unix.CLOCK_THREAD_CPUTIME_ID, &used) // cannot fail for this clock
-	return t.offset + time.Duration(used.Nano())
+	return t.offset + cpuOf(t.id)
 }
 
 // Tick starts a new time slice if one is due at now, in nanoseconds.
 func (t *Thread) Tick(now int64) {
 	if t.movable && now >= t.yieldAt {
+		t.yield(now)
+	}
+}
+
+// Idle starts the next time slice early, at a moment when that delays no request.
+func (t *Thread) Idle(now int64) {
+	if t.movable && now >= t.yieldAt-interval/4 {
 		t.yield(now)
 	}
 }
@@ -93,17 +103,23 @@ func (t *Thread) yield(now int64) {
 	}
 	defer yielding.Unlock()
 	t.yieldAt = now + interval
-	own, used := currentSettings(), t.CPU()
 
 	runtime.UnlockOSThread()
 	goyield()
 	runtime.LockOSThread()
 
 	if id := unix.Gettid(); id != t.id {
-		currentSettings().applyTo(t.id)
-		own.applyTo(id)
-		_ = unix.Prctl(unix.PR_SET_TIMERSLACK, own.timerSlack, 0, 0, 0)
-		t.id = id
-		t.offset += used - t.CPU()
+		t.move(id)
 	}
+}
+
+// move continues on the calling thread. It reads the former one's state only now, because those
+// system calls would delay a request at every yield.
+func (t *Thread) move(id int) {
+	own := settingsOf(t.id)
+	settingsOf(id).applyTo(t.id)
+	own.applyTo(id)
+	_ = unix.Prctl(unix.PR_SET_TIMERSLACK, t.timerSlack, 0, 0, 0)
+	t.offset += cpuOf(t.id) - cpuOf(id)
+	t.id = id
 }

@@ -16,7 +16,7 @@ func onLanes(t *testing.T, n int, movable bool, f func(*Thread)) {
 	for i := range n {
 		lanes.Go(func() {
 			runtime.LockOSThread()
-			s := currentSettings()
+			s := settingsOf(0)
 			for cpu := 0; s.cpus.Count() > 1; cpu++ {
 				s.cpus.Clear(cpu)
 			}
@@ -42,13 +42,13 @@ func displace(thread *Thread) {
 
 func TestAMovedLaneKeepsItsSettingsAndItsCPUTime(t *testing.T) {
 	onLanes(t, 2, true, func(thread *Thread) {
-		want, began, first := currentSettings(), time.Now(), thread.CPU()
+		want, slack, began, first := settingsOf(0), ownTimerSlack(), time.Now(), thread.CPU()
 		for moves := 0; moves < 20; time.Sleep(time.Millisecond) {
 			from, before := thread.id, thread.CPU()
 			if displace(thread); thread.id != from {
 				moves++
 			}
-			if got := currentSettings(); got != want || thread.id != unix.Gettid() {
+			if got := settingsOf(0); got != want || ownTimerSlack() != slack || thread.id != unix.Gettid() {
 				t.Errorf("after %d moves: %+v, want %+v", moves, got, want)
 				return
 			}
@@ -62,7 +62,7 @@ func TestAMovedLaneKeepsItsSettingsAndItsCPUTime(t *testing.T) {
 
 // A thread that kept the lane's core would run other goroutines there.
 func TestTheLaneKeepsItsCoreToItself(t *testing.T) {
-	ordinary := currentSettings().cpus
+	ordinary := settingsOf(0).cpus
 	onLanes(t, 1, true, func(thread *Thread) {
 		for range 20 {
 			from := thread.id
@@ -74,6 +74,18 @@ func TestTheLaneKeepsItsCoreToItself(t *testing.T) {
 			if err := unix.SchedGetaffinity(from, &left); err != nil || left != ordinary {
 				t.Errorf("the thread that was left has CPUs %x, want %x: %v", left[0], ordinary[0], err)
 			}
+		}
+	})
+}
+
+func TestAnIdleLaneYieldsEarly(t *testing.T) {
+	onLanes(t, 1, true, func(thread *Thread) {
+		thread.Tick(0)
+		if thread.Idle(interval / 2); thread.yieldAt != interval {
+			t.Error("it yielded in the middle of its time slice")
+		}
+		if thread.Idle(interval - 1); thread.yieldAt != 2*interval-1 {
+			t.Error("it did not yield shortly before the end")
 		}
 	})
 }
