@@ -48,6 +48,9 @@ func (c *command) verify(ctx context.Context, args []string) error {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
+	if h != nil && h.Keys == 0 && !c.product.Keyless { // an optional.KeyIgnorer wrote it, so only counts can be compared
+		h = nil
+	}
 	options := safety.Options{Inspect: *inspect, Levels: safety.Levels(c.product), Thorough: true}
 	nodes := cl.Ask(ctx)
 	if n := loadgen.Foreign(nodes); n != nil && !*inspect {
