@@ -45,3 +45,23 @@ func TestQuickABErrorRates(t *testing.T) {
 		}
 	}
 }
+
+type noSettings struct{ study.Executor }
+
+func (noSettings) Settings(bool) []string { return nil }
+
+// The confidence intervals assume that no side always runs first.
+func TestABDrawsTheOrderOfEachPair(t *testing.T) {
+	side := study.Subject{Executor: noSettings{}}
+	test, bFirst := &abTest{Sequential: stats.Sequential{Pairs: 200}, a: side, b: side}, 0
+	for n := 0; !test.done; n++ {
+		next := &test.a
+		if job, _ := test.Next(&test.b); job.Order[0] == 0 {
+			next, bFirst = &test.b, bFirst+1-n%2
+		}
+		test.Add(study.Result{Result: engine.Result{Row: ladder.Row{Started: fmt.Sprintf("%03d", n), Achieved: 1000}}, Subject: next})
+	}
+	if len(test.runs) != 400 || bFirst < 50 || bFirst > 150 {
+		t.Errorf("B ran first in %d pairs of %d runs", bFirst, len(test.runs))
+	}
+}
