@@ -56,7 +56,7 @@ func Choose(want string, urgent bool, lanes, servers int, beside join.Beside) *P
 const bulkSize = 1024
 
 // denseRate is the number of bursts per second and lane above which real-time priority costs the
-// servers more latency than it saves the lane.
+// servers as much latency as it saves the lane, or more.
 const denseRate = 5000
 
 // IsUrgent reports whether a run is disturbed more if its lanes wait for a core than if they preempt
