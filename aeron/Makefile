@@ -20,7 +20,7 @@ SPIN_IDLE ?=
 APPOINTED_LEADER ?=
 # Bytes: the largest datagram, and a term of the log (by default 16m; stock 64m).
 # Only loopback is known to carry more than an Ethernet frame.
-# Without MTU, a client uses that of the nodes, which may have been started with another profile.
+# In place of loopback's default, a client uses the MTU of the nodes, which may have another profile.
 ifeq ($(origin MTU),undefined)
 client-mtu = $(MTU:$(loopback-mtu)=auto)
 endif

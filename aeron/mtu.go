@@ -16,6 +16,8 @@ const loopbackMTU = 8192
 type mtu struct {
 	bytes atomic.Int64
 	auto  bool
+	// asked is set once the nodes have been asked for theirs.
+	asked atomic.Bool
 }
 
 func newMTU() *mtu {
@@ -27,6 +29,7 @@ func newMTU() *mtu {
 func (m *mtu) get() int { return int(m.bytes.Load()) }
 
 func (m *mtu) follow(nodes []loadgen.NodeStatus) {
+	m.asked.Store(true)
 	for _, n := range nodes {
 		if reported, err := strconv.Atoi(n.Settings["mtu"]); err == nil && m.auto && reported < m.get() {
 			m.bytes.Store(int64(reported))

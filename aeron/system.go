@@ -144,6 +144,11 @@ func (*system) AnyThread() bool { return true }
 // media driver, which has to run by now. Dial waits for the first session, for
 // -connect-timeout at most, so that the reason for none is told in full.
 func (s *system) Dial(w loadgen.Wiring) (loadgen.Client, error) {
+	if s.mtu.auto && !s.mtu.asked.Load() { // a run's further clients have read no status
+		ctx, cancel := context.WithTimeout(context.Background(), s.connect)
+		defer cancel()
+		s.Status(ctx)
+	}
 	if err := s.fits(w.Size); err != nil {
 		return nil, err
 	}
