@@ -7,8 +7,8 @@ import (
 	"raftrig/record"
 )
 
-// withFormerThreading adds the threading of an Aeron run of a release up to 1ecc5123, whose default
-// on shared cores was another. Its nodes report a sleep, but no longest sleep.
+// withFormerThreading adds the threading of an Aeron run of a release up to 1ecc5123, which had a
+// different default on shared cores. Its nodes report a sleep, but no longest sleep.
 func withFormerThreading(options []string, nodes []record.Node) []string {
 	for _, n := range nodes {
 		if s := n.Settings; s["idle-ns"] != "" && s["max-idle-ns"] == "" && s["spin"] == "0" && s["idle-ns"] != "backoff" {
