@@ -74,7 +74,8 @@ START_NOTE = $(if $(APPOINTED_LEADER),APPOINTED_LEADER=$(APPOINTED_LEADER): no o
 
 DRIVER_DIR := $(MEMORY)/{client}
 CLIENT_FILES = $(CLIENT_BIN) $(SERVER_FILES)
-CLIENT_FLAGS = -base-port $(call quote,$(BASE_PORT)) -aeron-dir $(DRIVER_DIR) -mtu $(call quote,$(or $(client-mtu),$(MTU)))
+CLIENT_FLAGS = -base-port $(call quote,$(BASE_PORT)) -aeron-dir $(DRIVER_DIR) \
+	-mtu $(call quote,$(or $(client-mtu),$(MTU)))
 
 BESIDE := aeron-driver
 BESIDE_LEFT = {root}/run/$(BESIDE) $(DRIVER_DIR)
