@@ -16,7 +16,6 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -225,7 +224,7 @@ func newCluster(tb testing.TB, p Product, spares int, args []string) *Cluster {
 		p.Form = func(*Cluster) {}
 	}
 	c := &Cluster{TB: tb, product: p, argv: slices.Concat(p.Argv, args), lockDir: tb.TempDir()}
-	prefix := fmt.Sprintf("127.%d.%d", 1+rand.IntN(250), rand.IntN(256))
+	prefix := claimNetwork(tb)
 	for id := 1; id <= Nodes+spares; id++ {
 		c.Hosts = append(c.Hosts, fmt.Sprintf("%s.%d", prefix, 10+id))
 	}
