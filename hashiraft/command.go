@@ -20,6 +20,10 @@ type settings struct {
 	// inFlight is how many append requests a follower may have at a time. A leader sends one
 	// per sync, so the window has to hold a round trip of syncs.
 	inFlight int
+	// batchApply lets the library buffer proposals, and commitTimeout is how long entries beyond
+	// maxAppend wait for an append if no further proposal comes.
+	batchApply    bool
+	commitTimeout time.Duration
 	// snapshotInterval is the least time between two snapshots.
 	snapshotInterval time.Duration
 }
@@ -40,10 +44,14 @@ func (s *settings) program() serve.Program {
 			record.ElectionTimeout: raft.DefaultConfig().HeartbeatTimeout.String(),
 			"max-append":           strconv.Itoa(raft.DefaultConfig().MaxAppendEntries),
 			"max-rpcs-in-flight":   strconv.Itoa(raft.DefaultMaxRPCsInFlight),
+			"batch-apply":          strconv.FormatBool(raft.DefaultConfig().BatchApplyCh),
+			"commit-timeout":       raft.DefaultConfig().CommitTimeout.String(),
 		}},
 		Flags: func(fs *flag.FlagSet) {
 			serve.Ranged(fs, &s.maxAppend, "max-append", 512, 1, 1024, strconv.Atoi, "maximum entries per batch")
 			serve.Ranged(fs, &s.inFlight, "max-rpcs-in-flight", 128, 1, 1024, strconv.Atoi, "maximum append requests in flight per follower")
+			fs.BoolVar(&s.batchApply, "batch-apply", true, "buffer proposals during writes (BatchApplyCh), instead of blocking a goroutine for each")
+			serve.Ranged(fs, &s.commitTimeout, "commit-timeout", 10*time.Millisecond, time.Millisecond, time.Second, time.ParseDuration, "`time` without proposals after which the leader sends an append (CommitTimeout)")
 			serve.Ranged(fs, &s.snapshotInterval, "snapshot-interval", 0, 0, time.Minute, time.ParseDuration, "minimum `time` between snapshots")
 		},
 		Start: func(o serve.Options) (gateway.Replica, error) { return start(o, *s) },

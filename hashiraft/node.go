@@ -59,7 +59,7 @@ type node struct {
 // configuration, which is the same on all of them. A spare waits for the leader.
 func start(o serve.Options, s settings) (_ *node, err error) {
 	n := &node{settings: s, queue: newQueue(), limit: o.LogLimit(), stop: make(chan struct{})}
-	if o.IsStock() {
+	if !s.batchApply {
 		n.queue = newCallers()
 	}
 	logger := hclog.New(&hclog.LoggerOptions{Name: "raft", Level: hclog.Error, Output: o.LogOutput})
@@ -142,9 +142,9 @@ func config(o serve.Options, s settings, logger hclog.Logger) *raft.Config {
 		HeartbeatTimeout:   o.ElectionTimeout, // a follower stands for election after it, up to three times that
 		ElectionTimeout:    o.ElectionTimeout, // a candidate waits for votes so long, up to twice that
 		LeaderLeaseTimeout: o.ElectionTimeout,
-		CommitTimeout:      10 * time.Millisecond, // a queue behind which nothing more comes drains a batch at a time
+		CommitTimeout:      s.commitTimeout,
 		MaxAppendEntries:   s.maxAppend,
-		BatchApplyCh:       true,
+		BatchApplyCh:       s.batchApply,
 		TrailingLogs:       1,              // compact says how many
 		SnapshotInterval:   time.Hour,      // and when
 		SnapshotThreshold:  math.MaxUint64, // not the library
@@ -152,7 +152,6 @@ func config(o serve.Options, s settings, logger hclog.Logger) *raft.Config {
 	}
 	disableLegacyTelemetry(conf)
 	if stock := raft.DefaultConfig(); o.IsStock() {
-		conf.CommitTimeout, conf.BatchApplyCh = stock.CommitTimeout, stock.BatchApplyCh
 		conf.LeaderLeaseTimeout = o.ElectionTimeout / (stock.HeartbeatTimeout / stock.LeaderLeaseTimeout)
 	}
 	return conf
