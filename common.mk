@@ -29,6 +29,7 @@
 #   NO_LEARNERS  1 if it can, but has no non-voting members
 #   WINDOW_WRITES the most writes that it replicates per round trip with the given options
 #   WINDOW_SETTINGS the settings behind that; a run that fills the window names them
+#   TUNABLE      the settings that tune tries by default, written as in TRY
 #   SHM_MIB      the free MiB of /dev/shm that a start needs, as terms to add: 256 or 128/node
 #   START_FLAGS  further flags of fleet start
 #   START_NOTE   a line to print at each start
@@ -173,7 +174,7 @@ cold:
 
 # Each command is one call of raftrig. The prerequisites are those of rig/steps.go; a product may add its own.
 STEPS := help known push start up stop clean clean-memory status leader transfer-leader signal logs \
-	client diagnose verify conformance pull lacks sweep edge ab agree stall faults inject power timeline
+	client diagnose verify conformance pull lacks sweep edge ab tune agree stall faults inject power timeline
 .PHONY: $(STEPS) restart
 known conformance diagnose: programs
 push stall faults: build
@@ -183,7 +184,7 @@ restart: again = RAFTRIG_AGAIN=1
 restart: stop start
 help stop clean clean-memory signal logs pull timeline: rig-tools
 status leader transfer-leader verify lacks: asker
-client sweep edge ab agree: measurer
+client sweep edge ab tune agree: measurer
 power: known buildable
 $(STEPS):
 	@$(call rig-step,$@,$(again))

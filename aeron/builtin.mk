@@ -21,6 +21,10 @@ option.JAVA := text | @clustered | java | the java command that runs the servers
 option.JAVA_OPTS := text | @starting java-client | | JVM options; the word auto stands for those that suit the host
 option.BENCH_FLAGS := text | java-client | | flags of the Java reference client
 
+tune.aeron.threading.mode := THREADING=shared,invoker | SHARED,INVOKER
+tune.idleStrategy := IDLE_NS=0,50000,200000,500000 | backoff,sleep-ns 50000,sleep-ns 200000,sleep-ns 500000
+tune.aeron.mtu.length := MTU=1408,4096,8192
+
 advice.election := raise aeron.cluster.leader.heartbeat.timeout to {ms}ms | ELECTION_TIMEOUT={ms}ms | cost: slower failover
 advice.lagging-replica := if it is distant, raise net.core.rmem_max, aeron.socket.so_rcvbuf and aeron.rcv.initial.window.length, each to at most the one before | JAVA_OPTS | cost: memory for socket buffers
 advice.log := aeron.archive.dir

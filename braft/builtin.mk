@@ -17,6 +17,11 @@ build.BRAFT_SERVER := path | @clustered | | a server binary to run instead of bu
 build.BRAFT_VERSION := text | @clustered | | braft's version, for the record
 build.CMAKE_TOOLCHAIN_FILE := path | @clustered | | toolchain file for the CMake build of the server
 
+tune.raft_max_parallel_append_entries_rpc_num := PIPELINE=1,4,16,32
+tune.raft_enable_append_entries_cache := CACHE=0,1 | false,true
+tune.raft_max_entries_size := MAX_ENTRIES_SIZE=1024,8192,32768
+tune.raft_apply_batch := APPLY_BATCH=32,256
+
 advice.disk-latency := raise raft_max_append_buffer_size if a sync carries that many bytes, 256 KiB by default | cost: longer syncs
 advice.election := raise election_timeout_ms to {ms} | ELECTION_TIMEOUT={ms}ms | cost: slower failover, and lease reads are unsafe until all nodes have the same value
 advice.lagging-replica := if it is distant, raise raft_max_entries_size, and raft_max_parallel_append_entries_rpc_num with raft_enable_append_entries_cache | MAX_ENTRIES_SIZE, PIPELINE and CACHE | cost: memory

@@ -7,6 +7,10 @@ takes := PROFILE SNAPSHOT_EVERY PORT RAFT_PORT
 
 option.SHM := text | @clustered | /dev/shm | tmpfs folder for the log in memory
 
+tune.SnapshotEntries := -snapshot-threshold=32768,131072,524288
+tune.GOGC := GOGC=400
+tune.GOMAXPROCS := GOMAXPROCS=1,2,4
+
 advice.bandwidth := set EntryCompressionType to Snappy if the values compress | cost: CPU
 advice.disk-throughput := set EntryCompressionType to Snappy if the values compress | cost: CPU
 advice.election := raise ElectionRTT until it lasts {ms} ms | ELECTION_TIMEOUT={ms}ms | cost: slower failover

@@ -48,9 +48,10 @@ all-flags = --initial-cluster $(call quote,{members:n%=http://@:$(PEER_PORT)}) \
 # What the nodes were built from, which etcd does not tell: the version of Go and a hash.
 token = raftrig-$(shell [ ! -x $(RAFTRIG) ] || $(TO_RAFTRIG) program-id $(call quote,$(SERVER)))
 # The client reads the settings from the command line, and must know which of them it cannot trust.
-from-environment = $(subst $() ,,$(foreach v,CONFIG_FILE WAL_DIR UNSAFE_NO_FSYNC SNAPSHOT_COUNT QUOTA_BACKEND_BYTES LOG_LEVEL PRE_VOTE,$(if $(filter environment,$(origin ETCD_$(v))),$(if $(ETCD_$(v)),~$(v)$(call boolean-value,$(v))))))
+from-environment = $(subst $() ,,$(foreach v,CONFIG_FILE WAL_DIR UNSAFE_NO_FSYNC SNAPSHOT_COUNT QUOTA_BACKEND_BYTES LOG_LEVEL PRE_VOTE,$(if $(call env-value,$(v)),~$(v)$(call boolean-value,$(v)))))
+env-value = $(or $(SERVER_ENV.ETCD_$(1)),$(if $(filter environment,$(origin ETCD_$(1))),$(ETCD_$(1))))
 # Only local nodes inherit this environment.
-boolean-value = $(if $(filter ssh SSH,$(TRANSPORT)),,$(if $(filter UNSAFE_NO_FSYNC PRE_VOTE,$(1)),=$(ETCD_$(1))))
+boolean-value = $(if $(filter ssh SSH,$(TRANSPORT)),,$(if $(filter UNSAFE_NO_FSYNC PRE_VOTE,$(1)),=$(call env-value,$(1))))
 # With a configuration file, etcd ignores all flags.
 rig-ignored = $(if $(rig-config),,$(if $(call rig-has-flag,config-file)$(findstring ~CONFIG_FILE,$(from-environment)),DURABLE DATA_DIR ELECTION_TIMEOUT PROFILE STOCK SNAPSHOT_EVERY))
 rig-moved-data = $(rig-ignored)$(call rig-has-flag,data-dir wal-dir)$(findstring ~WAL_DIR,$(from-environment))

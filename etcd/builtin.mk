@@ -20,6 +20,11 @@ option.WORKLOAD := plain, kubernetes | @loading | plain | kubernetes sends condi
 build.ETCD_VERSION := text | @clustered | | like SERVER_VERSION, but also accepts an unsupported release or a commit
 build.ETCD_SERVER := path | @clustered | | a server binary to run instead of building one
 
+tune.backend-batch-limit := --backend-batch-limit=1000,10000,100000
+tune.backend-batch-interval := --backend-batch-interval=20ms,100ms,500ms
+tune.GOGC := GOGC=400
+tune.GOMAXPROCS := GOMAXPROCS=1,2,4
+
 advice.election := raise --election-timeout to {ms} on one member at a time | ELECTION_TIMEOUT={ms}ms | cost: a failed or frozen leader blocks writes for up to twice that, and the shortest lease lasts 1.5 times that | steps: restart-the-members
 advice.lagging-replica := if the leader keeps logging "sending merged snapshot", raise --snapshot-catchup-entries, which is --experimental-snapshot-catchup-entries in 3.5, from 3.5.14 | SNAPSHOT_EVERY | cost: memory for that many entries, and a rolling restart | steps: restart-the-members
 advice.log := --wal-dir or --data-dir | steps: move-the-log

@@ -5,6 +5,13 @@ versions := 1.6.0 or later
 default-version := 1.7.2
 takes := PROFILE SNAPSHOT_EVERY PORT RAFT_PORT
 
+tune.MaxAppendEntries := -max-append=64,256,1024
+tune.MaxRPCsInFlight := -max-rpcs-in-flight=2,16,128
+tune.BatchApplyCh := -batch-apply=false,true
+tune.CommitTimeout := -commit-timeout=10ms,50ms
+tune.GOGC := GOGC=400
+tune.GOMAXPROCS := GOMAXPROCS=1,2,4
+
 advice.disk-latency := set BatchApplyCh and raise MaxAppendEntries, to at most 1024, so that more writes share a sync | PROFILE=tuned, or -max-append in SERVER_FLAGS | cost: Apply can exceed its timeout
 advice.election := raise HeartbeatTimeout, ElectionTimeout and LeaderLeaseTimeout to {ms} ms | ELECTION_TIMEOUT={ms}ms | cost: slower failover, and possibly elections until all nodes have the same value
 advice.lagging-replica := raise MaxAppendEntries, to at most 1024, if it is distant, and TrailingLogs if it receives snapshots | -max-append and -snapshot-trailing in SERVER_FLAGS | cost: memory, and a longer log

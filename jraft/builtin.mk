@@ -6,6 +6,11 @@ default-version := 1.4.1
 jit-warmup := 75s
 takes := PROFILE SNAPSHOT_EVERY PORT RAFT_PORT JAVA JAVA_OPTS
 
+tune.applyBatch := --apply-batch 32,256,1024
+tune.maxEntriesSize := --max-entries 1024,4096
+tune.maxReplicatorInflightMsgs := --max-inflight 16,256,1024
+tune.JVM := JAVA_OPTS+="-XX:-UseG1GC -XX:+UseSerialGC","-XX:-UseG1GC -XX:+UseParallelGC" | -XX:+UseSerialGC,-XX:+UseParallelGC
+
 advice.disk-latency := raise maxAppendBufferSize if a sync carries that many bytes, 256 KiB by default | --append-buffer-kib in SERVER_FLAGS | cost: longer syncs
 advice.election := raise electionTimeoutMs to {ms} | ELECTION_TIMEOUT={ms}ms | cost: slower failover, and lease reads are unsafe until all nodes have the same value
 advice.lagging-replica := raise maxReplicatorInflightMsgs and maxEntriesSize if it is distant | --max-inflight and --max-entries in SERVER_FLAGS | cost: memory on the leader

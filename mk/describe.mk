@@ -65,6 +65,7 @@ rig-fields += $(call rig-field,default-reads,$(firstword $(LIBRARY_READS)))
 rig-fields += $(call rig-field,shm-mib,$(call split,$(SHM_MIB)))
 rig-fields += $(call rig-line,window-writes,$(WINDOW_WRITES))
 rig-fields += $(call rig-line,window-settings,$(WINDOW_SETTINGS))
+rig-fields += $(call rig-line,tunable,$(call rig-own-value,TUNABLE))
 
 # SERVER_FLAGS may put the nodes' data elsewhere, or replace the effect of the options in rig-ignored.
 rig-moved-data ?= $(call rig-has-flag,data)

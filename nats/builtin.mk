@@ -10,6 +10,9 @@ option.STREAM := text | diagnose | | stream to watch on an existing cluster; by 
 build.NATS_VERSION := text | @clustered | | like SERVER_VERSION, but also accepts an unsupported release or a commit
 build.NATS_SERVER := path | @clustered | | a server binary to run instead of building one
 
+tune.GOGC := GOGC=400
+tune.GOMAXPROCS := GOMAXPROCS=1,2,4
+
 advice.bandwidth := if the messages compress, set compression: s2_fast in the cluster block of one server at a time | cost: CPU, and a rolling restart | steps: restart-the-members
 advice.delivery-limit := nats consumer info shows its outstanding acks; a message with a delayed NAK counts until it is acknowledged | cost: none
 advice.election := NATS fixes its election timeout at 4 to 9 s, so only removing the cause helps | cost: none

@@ -295,8 +295,9 @@ func (s *system) lookAt(ctx context.Context, addr netip.AddrPort, x *server) (n 
 	if err := nodehttp.Get(ctx, addr, "/varz", x); err != nil {
 		return n, err
 	}
-	// Only a start with the user's configuration is declared, and that need not have the tag.
-	_, custom := started.Find(slices.Index(s.pages, addr)+1, addr.String())
+	// The user's configuration need not have the tag.
+	start, own := started.Find(slices.Index(s.pages, addr)+1, addr.String())
+	custom := own && !start.OnlyEnv
 	if n.Foreign = !custom && !slices.Contains(x.Tags, tag); n.Foreign {
 		s.existing.Store(true)
 	}

@@ -9,6 +9,10 @@ option.WORKERS := number | @starting | | threads per server; by default one per 
 option.HEARTBEAT := number | @starting | | heartbeat interval in milliseconds; by default a tenth of the election timeout
 build.CARGO := text | @clustered | cargo | the cargo command that builds the server
 
+tune.max_payload_entries := --max-payload 300,1024,4096
+tune.snapshot_policy := --snapshot-every 20000,100000,500000 | LogsSinceLast(20000),LogsSinceLast(100000),LogsSinceLast(500000)
+tune.worker_threads := WORKERS=1,2,4
+
 advice.append-timeout := raise heartbeat_interval, after which an append of 0.9 times out, to {ms} ms, and keep both election timeouts above twice that | HEARTBEAT={ms}, and ELECTION_TIMEOUT at least 6 times that | cost: slower failover
 advice.disk-latency := return from RaftLogStorage::append before the sync, so that appends share one; this requires 0.10 | cost: the log store needs a thread that syncs
 advice.election := raise election_timeout_min and election_timeout_max in proportion, until their sum is {ms} ms | ELECTION_TIMEOUT={ms}ms | cost: slower failover, and lease reads are unsafe until all nodes have the same values

@@ -6,6 +6,11 @@ default-version := 3.3.0
 jit-warmup := 145s
 takes := PROFILE SNAPSHOT_EVERY PORT RAFT_PORT JAVA JAVA_OPTS
 
+tune.raft.grpc.server.leader.outstanding.appends.max := --set raft.grpc.server.leader.outstanding.appends.max=2,8,128
+tune.raft.server.log.appender.wait-time.min := --set raft.server.log.appender.wait-time.min=0ms,1ms,5ms
+tune.raft.server.log.force.sync.num := --set raft.server.log.force.sync.num=128,4096
+tune.JVM := JAVA_OPTS+="-XX:-UseG1GC -XX:+UseSerialGC","-XX:-UseG1GC -XX:+UseParallelGC" | -XX:+UseSerialGC,-XX:+UseParallelGC
+
 advice.disk-latency := raise raft.server.log.force.sync.num if a sync carries that many entries, 128 by default | --set in SERVER_FLAGS | cost: longer syncs
 advice.election := raise raft.server.rpc.timeout.min to {ms} ms, and raft.server.rpc.timeout.max above that | ELECTION_TIMEOUT={ms}ms | cost: slower failover, and possibly elections and unsafe lease reads until all nodes have the same value
 advice.lagging-replica := raise raft.grpc.server.leader.outstanding.appends.max if it is distant | --set in SERVER_FLAGS | cost: memory on the leader

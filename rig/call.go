@@ -206,7 +206,7 @@ func (c *call) known() error {
 	if err != nil {
 		return UsageError{err}
 	}
-	if i := slices.IndexFunc(problems, func(p option.Problem) bool { return p.Unknown }); i >= 0 {
+	if i := slices.IndexFunc(problems, func(p option.Problem) bool { return p.Unknown && !c.inConfig(c.ctx, p.Name) }); i >= 0 {
 		return UsageError{problems[i]}
 	}
 	_, err = c.knobs()

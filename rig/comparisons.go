@@ -17,7 +17,7 @@ func comparisonStep(x *option.Comparison) step {
 }
 
 func (c *call) compare(x *option.Comparison) error {
-	flags := c.options.Flags()
+	flags := c.planFlags()
 	if err := c.checkLogin(); err != nil {
 		return err
 	}
@@ -45,6 +45,11 @@ func (c *call) compare(x *option.Comparison) error {
 	if x.Scope != option.FreshClusters {
 		return c.plan(x.Verb, flags, option.PerRun()...)
 	}
+	if x.Name == "tune" {
+		if err := c.checkTuning(); err != nil {
+			return err
+		}
+	}
 	knobs, err := c.runKnobs(option.OUT)
 	if err != nil {
 		return err
@@ -56,9 +61,10 @@ func (c *call) compare(x *option.Comparison) error {
 			knobs = append(knobs, v.String())
 		}
 	}
-	// A variant that is given as flags adds them to these.
-	if !c.options.Given(option.SERVER_FLAGS) && c.options.Has(option.SERVER_FLAGS) {
-		knobs = append(knobs, "SERVER_FLAGS="+c.options.Text(option.SERVER_FLAGS))
+	for _, k := range c.extended() {
+		if !c.options.Given(k) && c.options.Has(k) {
+			knobs = append(knobs, k.Is(c.options.Text(k)))
+		}
 	}
 	return c.engine("sweep", []string{x.Verb}, flags, knobs)
 }

@@ -38,20 +38,23 @@ func (c *call) setup() (*launch.Setup, error) {
 		return nil, err
 	}
 	builtIn := c.builtIn()
-	if builtIn && !c.unmodified() && c.fields["ignored"] == nil {
+	usual := builtIn && !c.unmodified() && c.fields["ignored"] == nil
+	if usual && c.fields["server-env"] == nil {
 		return nil, nil
 	}
 	t, err := c.template()
 	if err != nil {
 		return nil, err
 	}
-	s := &launch.Setup{File: t.file, Template: t.text, Data: c.managedData(), ServesPort: c.describesHTTP() || builtIn}
+	s := &launch.Setup{File: t.file, Template: t.text, Data: c.managedData(), ServesPort: c.describesHTTP() || builtIn && !usual}
+	s.OnlyEnv = usual
 	s.Port, _ = strconv.Atoi(c.word("declared-port"))
 	if s.Options, err = c.optionsIn(t); err != nil {
 		return nil, err
 	}
 	s.Secrets = c.learnSecrets(s.Options)
 	if c.declareConfig(s, t); builtIn {
+		c.declareEnvironment(s)
 		return s, nil
 	}
 	s.Durable, s.Program, s.Command = c.word("declared-durable"), c.programHash(), c.commandSettings()
@@ -114,6 +117,16 @@ func (c *call) declareConfig(s *launch.Setup, t template) {
 		s.Settings["config-options-hash"] = hashOf(options...)
 	}
 	s.Folders, s.Entries = c.fields["config-folders"], c.fields["config-entries"]
+}
+
+// declareEnvironment puts SERVER_ENV into the identity of a built-in product, whose command has no hash there.
+func (c *call) declareEnvironment(s *launch.Setup) {
+	for _, word := range c.fields["server-env"] {
+		if v, ok := option.ParseVar(strings.TrimSpace(word)); ok && v.Value != "" && strings.HasPrefix(v.Name, option.ServerEnv) {
+			name := strings.TrimPrefix(v.Name, option.ServerEnv)
+			s.Settings[name] = secret.Filter{}.Setting(name, v.Value)
+		}
+	}
 }
 
 // hashOf is for texts without their secrets, which could be guessed from a published hash.

@@ -12,7 +12,7 @@ import (
 
 // declarations are the variables of a description that are not about its API.
 var declarations = []string{"PRODUCT", "SERVER_CMD", "SERVER_PROGRAM", option.SERVER_CONFIG.String(), "SERVER_WORKDIR", "DURABILITIES",
-	"SERVER_ELECTION_TIMEOUT", "PRE_VOTE", "FAULTS_RATE", "NO_TRANSFER", "UNSUPPORTED"}
+	"SERVER_ELECTION_TIMEOUT", "PRE_VOTE", "FAULTS_RATE", "NO_TRANSFER", "UNSUPPORTED", "TUNABLE"}
 
 // checkLines refuses a description with a mistyped line, also one that make cannot read. Other
 // Makefiles may have their own meaning for these names.

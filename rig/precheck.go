@@ -45,6 +45,8 @@ func (p *Product) Precheck(ctx context.Context, command string) error {
 		return usagef("%s is missing: %s requires it, as in %s", need.key, command, need.key.Is(need.example))
 	case command == "conformance":
 		err = c.checkConformance()
+	case command == "tune":
+		err = c.checkTuning()
 	}
 	if err := cmp.Or(err, c.checkCommand(), c.checkDescription(), c.checkPaths(command)); err != nil {
 		return err
@@ -163,7 +165,7 @@ func (p *Product) PlanArguments(ctx context.Context, command string) ([]string, 
 	if err := c.options.CheckBooleans(); err != nil {
 		return nil, UsageError{err}
 	}
-	verb, flags := command, c.options.Flags()
+	verb, flags := command, c.planFlags()
 	if x != nil {
 		verb = x.Verb
 		if timeout, err := time.ParseDuration(c.word("declared-timeout")); err == nil && x.Scope == option.AnyCluster {

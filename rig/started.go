@@ -12,7 +12,11 @@ import (
 // nor are options without effect.
 func (c *call) serverOptions() string {
 	options := []string{}
-	for _, name := range slices.Compact(slices.Sorted(slices.Values(slices.Concat(option.Names(), c.uses, []string{"SERVER_BIN", "SERVER_CMD"})))) {
+	names := slices.Concat(option.Names(), c.uses, []string{"SERVER_BIN", "SERVER_CMD"})
+	for _, v := range slices.Concat(option.ParseVars(c.fields["server-env"]), c.vars) { // and the placeholders of SERVER_CONFIG
+		names = append(names, v.Name)
+	}
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
 		key := option.Named(name)
 		v := c.options.Get(key)
 		if v.Value == "" || v.Value != c.byUser().Text(key) || !c.startsServers(v) || c.ignores(name) {

@@ -9,8 +9,11 @@ import (
 )
 
 // Takes reports whether the product's servers can be given DURABLE, DATA_DIR,
-// ELECTION_TIMEOUT or SERVER_FLAGS.
+// ELECTION_TIMEOUT or SERVER_FLAGS, or a variable that is no option.
 func (p *Product) Takes(ctx context.Context, name string) bool {
+	if option.Lookup(name) == nil {
+		return slices.Contains(p.uses, name) || p.inConfig(ctx, name)
+	}
 	if name == option.SERVER_FLAGS.String() {
 		return p.takesFlags(ctx)
 	}
@@ -28,6 +31,16 @@ func (p *Product) Takes(ctx context.Context, name string) bool {
 		return strings.Contains(c.word("server"), c.word("data")) || c.managedData() != ""
 	}
 	return name == option.DURABLE.String() && c.word("durabilities")+c.word("needs-durabilities") != ""
+}
+
+// inConfig reports whether SERVER_CONFIG has a placeholder of that name.
+func (p *Product) inConfig(ctx context.Context, name string) bool {
+	c, err := p.call(ctx, Streams{})
+	if err != nil || c.fields == nil {
+		return false
+	}
+	config, _ := c.template() // a start reports its error
+	return config.uses(name)
 }
 
 // refuseUntaken fails if the caller has set an option that would not reach the servers.

@@ -41,6 +41,8 @@ type Product struct {
 	JITWarmup time.Duration
 	// Advice names the settings that bear on a cause of a diagnosis, or on another topic.
 	Advice map[string]Advice
+	// Tunables are the settings that tune tries by default.
+	Tunables []Tunable
 	// Bugs are those that a search recognizes.
 	Bugs []Bug
 	// Variables are those of the product's own command-line tool.
@@ -51,6 +53,10 @@ type Product struct {
 // Variable is an environment variable from which diagnose takes an Option. If raftrig cannot
 // follow it, Instead says what to do.
 type Variable struct{ Name, Option, Instead string }
+
+// Tunable is a setting with its values, as in TRY. Library is its name in the library, and Values
+// are the library's for those of Try, with commas, if they differ.
+type Tunable struct{ Library, Try, Values string }
 
 // Option is an option as written. Build is set if it selects the server's build.
 type Option struct {
@@ -129,7 +135,7 @@ func Read(checkout fs.FS) ([]Product, error) {
 
 // The root Makefile reads the same lines, so they must mean the same to make: no $, # or \.
 var lineRE = regexp.MustCompile(`^(class := (gateway|library|system)|order := \d\d|data := written|jit-warmup := \d+s|versions := ` + span + `(, ` + span + `)*|default-version := ` + release +
-	`|takes := [A-Z0-9_ ]+|variable\.[A-Z][A-Z0-9_]* := (ENDPOINTS|CACERT|CERT|KEY)|((option|build|unread)\.[A-Z][A-Z0-9_]*|advice\.[a-z-]+|bug\.[a-z0-9-]+) := [^$#\\]+)$`)
+	`|takes := [A-Z0-9_ ]+|variable\.[A-Z][A-Z0-9_]* := (ENDPOINTS|CACERT|CERT|KEY)|((option|build|unread)\.[A-Z][A-Z0-9_]*|advice\.[a-z-]+|bug\.[a-z0-9-]+|tune\.[\w.-]+) := [^$#\\]+)$`)
 
 func (p *Product) set(line string) bool {
 	if !lineRE.MatchString(line) {
@@ -159,6 +165,9 @@ func (p *Product) set(line string) bool {
 		bug, ok := parseBug(name, value)
 		p.Bugs = append(p.Bugs, bug)
 		return ok
+	case "tune":
+		try, values, _ := strings.Cut(value, " | ")
+		p.Tunables = append(p.Tunables, Tunable{name, try, values})
 	case "advice":
 		if p.Advice == nil {
 			p.Advice = map[string]Advice{}

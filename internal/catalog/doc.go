@@ -29,6 +29,9 @@
 //   - option.NAME is an option of its own, as "type | commands | default | help". The default is only
 //     for help; the Makefile applies it. Products may declare the same name with different choices.
 //   - build.NAME is the same for an option that selects the server's build.
+//   - tune.NAME is a setting that tune tries, by the library's name for it. Its value is written as in
+//     TRY, from the lowest value to the highest. The library's own values follow after " | " if they
+//     differ. It must not weaken durability, consistency or failover.
 //   - variable.NAME is an environment variable of the product's own tool. Its value is the option that
 //     diagnose takes from it: ENDPOINTS, CACERT, CERT or KEY.
 //   - unread.NAME is such a variable that raftrig ignores. Its value is the note to print.

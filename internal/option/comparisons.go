@@ -48,6 +48,11 @@ var Comparisons = []*Comparison{{
 	Verb: "ab", Summary: "test whether build B is faster than build A",
 	Scope: FreshClusters, Plan: "ab", Formats: on("md", "text", "json"),
 }, {
+	Name: "tune", Help: "find the best settings for a load, and confirm their gain",
+	Verb: "tune", Summary: "find the best settings for a load",
+	Scope: FreshClusters, Plan: "tune", Formats: on("text", "md", "json"),
+	Refuses: on("FAULTS"),
+}, {
 	Name: "inject", // the command faults runs it in namespaces of its own
 	Verb: "inject", Summary: "repeat a fault script and report the cost of each fault",
 	Scope: AnyCluster, Plan: "faults",
@@ -91,6 +96,12 @@ func (c *Comparison) Several() bool { return c.Scope == AllProducts || c.Scope =
 func (c *Comparison) Takes(name string) bool {
 	o := Lookup(name)
 	return o != nil && o.flagsFor(c.Name) != nil || name == PRODUCTS.name && c.Several()
+}
+
+// HasOwnLoad reports whether a command is a comparison that starts clusters of one product for the user's load.
+func HasOwnLoad(command string) bool {
+	c := ComparisonNamed(command)
+	return c != nil && c.Scope == FreshClusters
 }
 
 // comparing returns the names of the comparisons for which keep is true, and then others.

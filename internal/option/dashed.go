@@ -10,13 +10,24 @@ import (
 )
 
 // Dashed returns an option's name as a long flag: --max-inflight for MAX_INFLIGHT.
-func Dashed(name string) string { return "--" + knobs.Flag(name) }
+func Dashed(name string) string {
+	if variable, ok := strings.CutPrefix(name, ServerEnv); ok {
+		return dashedEnv + variable
+	}
+	return "--" + knobs.Flag(name)
+}
+
+// dashedEnv is ServerEnv as a flag. The variable's name after it keeps its case.
+const dashedEnv = "--server-env."
 
 var dashedRE = regexp.MustCompile(`^--[A-Za-z][A-Za-z0-9_-]*$`)
 
 // ParseDashed returns the NAME for a word such as --rate or --rate=1000, or "" for any other.
 func ParseDashed(word string) string {
 	flag, _, _ := strings.Cut(word, "=")
+	if variable, ok := strings.CutPrefix(flag, dashedEnv); ok {
+		return ServerEnv + variable
+	}
 	if !dashedRE.MatchString(flag) || word == "--help" || word == "--version" {
 		return ""
 	}

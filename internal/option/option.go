@@ -127,6 +127,8 @@ func Lookup(name string) *Option {
 		name = "NODE1" + m[3]
 	case m != nil:
 		name = "CLIENT" + m[3]
+	case strings.HasPrefix(name, ServerEnv):
+		name = ServerEnv + "NAME"
 	case strings.HasPrefix(name, "AWS_"):
 		name = "AWS_PROFILE"
 	case strings.HasPrefix(name, "TF_"):

@@ -12,6 +12,7 @@ var questions = []struct{ text, product, command string }{
 	{"Which product is fastest?", "", "compare CONDITIONS=cross-region"},
 	{"What rate meets my SLO?", "", "choose SLO='p99<20ms' QUICK=1"},
 	{"Did my change help?", "PRODUCT", "ab B=../my-raft QUICK=1"},
+	{"Which settings are best?", "PRODUCT", "tune QUICK=1"},
 	{"What do failures cost or lose?", "PRODUCT", "faults QUICK=1"},
 	{"Why is my cluster slow?", "PRODUCT", "diagnose ENDPOINTS=10.0.0.1"},
 	{"What were the results?", "", "report"},

@@ -7,6 +7,9 @@ import (
 	"raftrig/internal/results/past"
 )
 
+// ServerEnv begins the options that set the servers' environment.
+const ServerEnv = "SERVER_ENV."
+
 // Server options are read when nodes start.
 var (
 	Server = &Group{Title: "Servers"}
@@ -30,6 +33,8 @@ var (
 		Help: "configuration file of the servers, whose placeholders are filled in for each node. With several products, write PRODUCT@ before the file of each"})
 	SERVER_FLAGS = Server.text(Option{Name: "SERVER_FLAGS", Commands: starting,
 		Help: "further server flags; split at spaces. With several products, write PRODUCT@ before the flags of each, as in 'etcd@--log-level info'"})
+	_ = Server.text(Option{Name: ServerEnv + "NAME", Commands: starting,
+		Help: "a variable of each node's environment, as in SERVER_ENV.GOGC=400"})
 )
 
 // Control options select nodes, records and output.

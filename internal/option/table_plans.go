@@ -34,7 +34,7 @@ var (
 	WINDOW = Plans.duration(Option{Name: "WINDOW", Default: "30s", Commands: on("figures"), Flags: passed("window", "edge", "compare", "choose"),
 		Defaults: []Default{{"10s", on("compare")}, {"", on("edge")}},
 		Help:     "measurement window of a confirmation run, or of a latency run of compare"})
-	TIME_LIMIT = Plans.duration(Option{Name: "TIME_LIMIT", Commands: on("figures", "faults"), Flags: passed("limit", "inject", "choose"),
+	TIME_LIMIT = Plans.duration(Option{Name: "TIME_LIMIT", Commands: on("figures", "faults"), Flags: passed("limit", "inject", "choose", "tune"),
 		Help: "time limit per product; by default none, or 2m45s for choose with QUICK, or 10m for FAULTS=random without another limit"})
 	ONLY = Plans.text(Option{Name: "ONLY", Commands: on("figures", "recheck", "faults"), Flags: passed("only", "inject", "compare", "choose", "operations", "reproduce"),
 		Help: "parts to measure, or kinds of faults for FAULTS=random, with commas; the command's page lists them"})
@@ -48,14 +48,16 @@ var (
 		Help: "highest rate that the search may try; by default 10M"})
 	RESOLUTION = Plans.text(Option{Name: "RESOLUTION", Type: Fraction, Default: "0.05", Flags: passed("resolution", "edge"),
 		Help: "largest gap between the passing and the failing rate, as a fraction; the bisection ends below it"})
-	RUNS = Plans.number(Option{Name: "RUNS", Commands: on("calm"), Flags: passed("runs", "edge"),
-		Help: "number of runs; edge makes at most this many search runs (10), and calm exactly this many (20)"})
+	RUNS = Plans.number(Option{Name: "RUNS", Commands: on("calm"), Flags: passed("runs", "edge", "tune"),
+		Help: "number of runs; edge makes at most this many search runs (10), the race of tune at most this many (60, or 28 with QUICK), and calm exactly this many (20)"})
 	A = Plans.text(Option{Name: "A", Type: side, Flags: passed("a", "ab"),
 		Help: "the baseline: a library version, a source folder, server flags, stock or tuned; by default the current build"})
 	B = Plans.text(Option{Name: "B", Type: side, Flags: passed("b", "ab"),
 		Help: "the side that is compared with A; it accepts the same values"})
-	PAIRS = Plans.number(Option{Name: "PAIRS", Default: "16", Flags: passed("pairs", "ab"),
-		Help: "number of pairs of runs, each with one run per side; at least 7; QUICK lowers the default to 12"})
+	PAIRS = Plans.number(Option{Name: "PAIRS", Default: "16", Flags: passed("pairs", "ab", "tune"),
+		Help: "number of pairs of runs, each with one run per side; at least 7; QUICK lowers the default to 12, or to 8 with tune"})
+	TRY = Plans.text(Option{Name: "TRY", Shared: true, Flags: passed("try", "tune"), From: lineOnly(),
+		Help: "settings to try with their values, such as 'PIPELINE=1,4,16 -max-append=64,512 GOGC=100,400'; by default those that the product declares"})
 	THRESHOLD = Plans.text(Option{Name: "THRESHOLD", Shared: true, Flags: passed("threshold", "ab"), From: lineOnly(),
 		Help: "tolerated slowdown of B, such as 10%; the exit status is 4 only if a whole confidence interval lies beyond it"})
 	MS = Plans.number(Option{Name: "MS", Default: "500", Flags: passed("ms", "stall"),

@@ -30,6 +30,8 @@ type Declared struct {
 	// Config has the entries of SERVER_CONFIG that the product's client interprets. An older
 	// release left a value empty if it could not read it.
 	Config map[string]string `json:",omitempty"`
+	// OnlyEnv is set for a built-in product whose start is as usual, except for SERVER_ENV.
+	OnlyEnv bool `json:",omitempty"`
 }
 
 // Setup is what a node's start requires beside its command.

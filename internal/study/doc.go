@@ -8,7 +8,7 @@
 //   - A safety violation, or a build that changes between runs, ends that subject.
 //   - A subject without a VALID run, or with a fault step that was not made, is no success.
 //
-// sweep, edge, ab, faults, compare, choose, operations and reproduce are strategies. A [Subject] is
+// sweep, edge, ab, tune, faults, compare, choose, operations and reproduce are strategies. A [Subject] is
 // one thing that is compared: a product, or a side of ab. Logs, identities and failures are kept per
 // subject, so a further dimension of a comparison is a field of Subject that becomes part of its name.
 //

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"raftrig/internal/option"
 	"raftrig/internal/results/proof"
 	"raftrig/internal/study/modecheck"
 	"raftrig/record"
@@ -52,6 +53,15 @@ func ClosedLoop() []string { return []string{"MODE=closed", "THREADS=100"} }
 
 // OpenLoop is the load at a rate.
 func OpenLoop(rate int64) []string { return []string{"MODE=open", fmt.Sprint("RATE=", rate)} }
+
+// LeaderCrash is a step that keeps the killed leader down until its successor serves, because a node
+// that returns before the election takes part in it.
+func LeaderCrash(s *Subject, nodes int) string {
+	if o := Options(s); nodes < 3 || o.Applies(option.APPOINTED_LEADER) && o.Has(option.APPOINTED_LEADER) { // there can be no successor
+		return "calm kill leader for 5s"
+	}
+	return "calm kill leader until served"
+}
 
 type fleetExecutor struct{ *engine.Engine }
 

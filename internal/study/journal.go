@@ -41,6 +41,7 @@ type entry struct {
 	Paused   int     `json:"paused,omitempty"`
 	PausedS  float64 `json:"paused_s,omitempty"`
 	Violated bool    `json:"violated,omitempty"`
+	Failure  string  `json:"failure,omitempty"`
 	// AllSources is absent from the runs of an olderPlan.
 	AllSources bool `json:"all_sources,omitempty"`
 
@@ -139,7 +140,11 @@ func (j *Journal) read(p *Plan, entries []entry) (results []Result, err error) {
 		if i < 0 {
 			return nil, Usagef("%s lists a run of %q, which is not in this plan: %s", j.Path, e.Subject, otherName)
 		}
-		s := p.Subjects[i]
+		s, took := p.Subjects[i], time.Duration(e.TookS*float64(time.Second))
+		if e.Failure != "" {
+			results = append(results, Result{Subject: s, Kind: e.Kind, Took: took, Failure: e.Failure})
+			continue
+		}
 		e.Record = textfile.Locate(e.Record)
 		run, err := record.Read(e.Record)
 		if err != nil && e.Violated {
@@ -155,7 +160,7 @@ func (j *Journal) read(p *Plan, entries []entry) (results []Result, err error) {
 		row.Record = e.Record
 		results = append(results, Result{
 			Result: engine.Result{Run: run, Row: row}, Subject: s, Kind: cmp.Or(e.Kind, e.Operation, string(e.Step)),
-			Took: time.Duration(e.TookS * float64(time.Second)), Paused: e.Paused, PausedS: e.PausedS,
+			Took: took, Paused: e.Paused, PausedS: e.PausedS,
 		})
 	}
 	return results, nil
@@ -179,7 +184,7 @@ func (p *Plan) noteOlder(path string) {
 func (j *Journal) add(r Result) error {
 	return j.file.Add(entry{
 		Subject: r.Subject.Name, Kind: r.Kind, Record: r.Row.Record, TookS: r.Took.Seconds(), Paused: r.Paused, PausedS: r.PausedS, Violated: Violation(r.Result) != nil,
-		AllSources: r.Subject.older == nil,
+		AllSources: r.Subject.older == nil, Failure: r.Failure,
 	})
 }
 

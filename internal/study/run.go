@@ -50,7 +50,7 @@ func (p *Plan) Open() error {
 	}
 	stored, err := p.Log.open(p, p.settings())
 	for _, r := range stored {
-		if r.Stored = true; !r.Subject.Ended() && p.admit(r) {
+		if r.Stored = true; !r.Subject.Ended() && (r.Failure != "" || p.admit(r)) {
 			p.add(r)
 		}
 	}
@@ -189,6 +189,8 @@ func (p *Plan) session(ctx context.Context, s *Subject, job Job) error {
 		return p.interrupted(err)
 	case errors.As(err, new(changeError)):
 		p.refuse(s, err)
+	case job.Optional && outstanding && !errors.As(err, new(rig.LeftError)):
+		p.takeFailure(Result{Subject: s, Kind: job.Kind, Took: time.Since(began), Failure: secret.Hide(OneLine(err))})
 	default:
 		recoverer, ok := p.Strategy.(Recoverer)
 		goesOn := ok && outstanding && !errors.As(err, new(rig.LeftError)) && recoverer.Recover(s, job, err)
@@ -222,7 +224,7 @@ func (p *Plan) measure(ctx context.Context, s *Subject, job Job) (Result, error)
 	if p.violation(r) != nil {
 		err = nil // nothing may hide it
 	}
-	r.Subject, r.Kind = s, job.Kind
+	r.Subject, r.Kind, r.rough = s, job.Kind, job.Rough
 	return r, err
 }
 
@@ -232,18 +234,28 @@ func (p *Plan) take(r Result, began time.Time) (err error) {
 		return nil
 	}
 	r.Subject.timing.learn(r, p.ahead(r.Subject))
-	if p.Log != nil {
-		err = p.Log.add(r)
+	for _, unlogged := range append(p.failures, r) {
+		if p.Log != nil && err == nil {
+			err = p.Log.add(unlogged)
+		}
 	}
-	if err != nil {
+	if p.failures = nil; err != nil {
 		return errors.Join(Violation(r.Result), err)
 	}
 	p.add(r)
 	_, _ = io.WriteString(p.Progress, p.Strategy.Progress(&r))
-	if r.Run != nil && r.Run.Cold() != "" {
+	if r.Run != nil && r.Run.Cold() != "" && !r.rough {
 		fmt.Fprintf(p.Notes, "%s: cold: %s\n", r.Subject.Name, r.Run.Cold())
 	}
 	return nil
+}
+
+// takeFailure passes on the failure of an optional job. It is logged only with the next run, which
+// shows that the hosts still work: otherwise the same command tries that job again.
+func (p *Plan) takeFailure(r Result) {
+	p.failures = append(p.failures, r)
+	p.add(r)
+	_, _ = io.WriteString(p.Progress, p.Strategy.Progress(&r))
 }
 
 // add passes a result to the strategy.
@@ -252,7 +264,7 @@ func (p *Plan) add(r Result) {
 	if violation != nil {
 		s.violated, s.cause, s.Problems = true, violation, slices.Insert(s.Problems, 0, violation)
 	}
-	if !p.Strategy.Add(r) {
+	if !p.Strategy.Add(r) || r.Failure != "" {
 		return
 	}
 	s.Results = append(s.Results, r)

@@ -84,3 +84,23 @@ func (p *Plan) evidence() error {
 	}
 	return unmade
 }
+
+// MissedSLO returns an error if some run of one load missed its SLO and no VALID run met it.
+func MissedSLO(results []Result) error {
+	missed := 0
+	for _, r := range results {
+		if o := r.Objective(); o != nil && o.Met && r.Verdict.Valid {
+			return nil
+		}
+		if r.Missed() {
+			missed++
+		}
+	}
+	switch missed {
+	case 0:
+		return nil
+	case len(results):
+		return Negative("each run missed its SLO")
+	}
+	return Negative(fmt.Sprintf("%d of %d runs missed the SLO, and no VALID run met it", missed, len(results)))
+}

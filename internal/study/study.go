@@ -55,6 +55,10 @@ type Job struct {
 	Script func(nodes int) string
 	// ExactWarmup keeps the runner from lengthening the warm-up for servers that start slowly.
 	ExactWarmup bool
+	// Rough runs keep their warm-up too, and do not wait for JIT compilers either.
+	Rough bool
+	// Optional means that a failure is a result with a Failure, and no problem of the plan.
+	Optional bool
 	// Repeat says that the subject's previous job had the same open loop and no faults. If that run was
 	// warm and on the same cluster, this one needs no JIT warm-up.
 	Repeat bool
@@ -78,6 +82,10 @@ type Result struct {
 	PausedS float64
 	// Stored is set for a run of an earlier command.
 	Stored bool
+	// Failure is the error of an Optional job. Such a result has no run, and only the strategy gets it.
+	Failure string
+
+	rough bool
 }
 
 // Cluster says which cluster a run uses.
@@ -114,6 +122,9 @@ type Plan struct {
 	Progress, Notes io.Writer
 	// Footer receives the versions of the servers after the report. It may be nil.
 	Footer func(line string)
+
+	// failures are not in the log yet.
+	failures []Result
 }
 
 // Log stores the finished runs of a plan. It is a [Journal] or a [Sheet].

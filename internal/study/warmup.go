@@ -44,6 +44,9 @@ func onlyRelapsed(r Result) bool {
 
 // loadOf returns a job's load with the warm-up that it needs. previous is the cluster's last run, or nil.
 func (s *Subject) loadOf(ctx context.Context, job Job, previous *record.Run) []string {
+	if job.Rough {
+		return append(slices.Clone(job.Load), option.WARM_JIT.Is(0))
+	}
 	if job.Repeat && previous != nil && previous.JIT != nil && previous.Cold() == "" {
 		return append(slices.Clone(s.awaitJIT(ctx, job.Load)), s.WithFlag("-still-warm"))
 	}

@@ -22,7 +22,7 @@ import (
 )
 
 // knobRE is what a variable of make is called.
-var knobRE = regexp.MustCompile(`^[A-Z][A-Z0-9_]*=`)
+var knobRE = regexp.MustCompile(`^([A-Z][A-Z0-9_]*|SERVER_ENV\.\w+)=`)
 
 // reserved are the options that the engine sets itself.
 var reserved = []option.Key{option.OUT, option.JSON, option.SIG, option.NODES, option.REPEATS}

@@ -87,7 +87,7 @@ func (s *session) fromMake(args []string) error {
 		s.separateCSV([]goal{this}, this)
 		return this.product.Step(s.ctx, s.Streams, command)
 	}
-	if slices.Contains(ownCluster, command) || command == "ab" {
+	if slices.Contains(ownCluster, command) || option.HasOwnLoad(command) {
 		parent.Follow() // a killed make passes no signal on
 	}
 	goals := s.makeGoals(outer, this)

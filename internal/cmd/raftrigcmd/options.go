@@ -111,6 +111,9 @@ func (s *session) check(goals []goal, p policy) error {
 	problems = append(problems, selection.UnusedRelease(release)...)
 	warnings = append(warnings, option.Ambiguities(s.options.Written(option.EnvFile, option.CommandLine))...)
 	for _, problem := range problems {
+		if problem.Unknown && slices.ContainsFunc(goals, func(g goal) bool { return g.product != nil && g.product.Takes(s.ctx, problem.Name) }) {
+			continue
+		}
 		if flag := s.dashed[problem.Name]; flag != "" && problem.Unknown {
 			return rig.UsageError{Err: option.UnknownDashed(flag)}
 		}

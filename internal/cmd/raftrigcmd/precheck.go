@@ -24,7 +24,9 @@ func (s *session) precheck(goals []goal, emulated bool) error {
 		}
 	}
 	// A first goal validates itself, but it would find a wrong load only on its own cluster.
-	loads := func(i int, g goal) bool { return i > 0 || g.command == "ab" || slices.Contains(ownCluster, g.command) }
+	loads := func(i int, g goal) bool {
+		return i > 0 || option.HasOwnLoad(g.command) || slices.Contains(ownCluster, g.command)
+	}
 	for i, g := range goals {
 		var err error
 		if i > 0 || emulated {

@@ -20,6 +20,7 @@ var examples = map[string]string{
 	"sweep":      "-product slow -rates 200,400,2k -repeats 2 -seed 7 --",
 	"edge":       "-product slow -window 30s --",
 	"ab":         "-product slow -b P50=550 -a P50=600 -pairs 13 -- MODE=closed",
+	"tune":       "-product slow -try LIMIT=500,2000 -pairs 7 -- MODE=closed",
 	"inject":     "-product slow -repeats 3 -seed 7 --",
 	"compare":    "-products slow,fast -rate 500 --",
 	"choose":     "-products slow,fast -slo p99<5ms -turns 8 --",

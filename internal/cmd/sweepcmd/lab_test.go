@@ -178,6 +178,10 @@ func (x *fakeExecutor) Measure(ctx context.Context, job study.Job, ready func([]
 	r.Run = fakeRun(knobs)
 	r.Product, r.Started = x.Product, time.Unix(1e9+60*int64(len(l.made)), 0)
 	r.Cluster.Nodes[0].Settings = nodes[0].Settings
+	if strings.HasPrefix(job.Kind, "crash ") { // tune requires a safety check that has passed
+		passed := record.Property{Result: record.Passed}
+		r.Proof = record.Proof{State: record.Held, Writes: passed, Replicas: passed, History: passed}
+	}
 	if r.Paused = int(job.Pause.Seconds() * 6); l.edit != nil {
 		l.edit(job, r.Run)
 	}

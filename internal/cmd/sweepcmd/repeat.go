@@ -129,7 +129,7 @@ func (s *repeats) Report() error {
 	for _, line := range explain.Repeats(runs, func(r *record.Run) bool { return r.Verdict.Valid }, false) {
 		fmt.Fprintln(s.out, line)
 	}
-	return comparison.MissedSLO(s.subject.Results)
+	return study.MissedSLO(s.subject.Results)
 }
 
 // printSLOPercentiles uses the same runs as the table above it: the VALID ones, or else all.

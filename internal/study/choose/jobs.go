@@ -134,19 +134,13 @@ func (c *Strategy) Next(s *study.Subject) (study.Job, bool) {
 	return job, true
 }
 
-// crashScript keeps each killed leader down until its successor serves, because a node that
-// returns before the election takes part in it.
 func (p *product) crashScript(kind string, nodes, crashes int) string {
 	for _, r := range p.subject.Results {
 		if r.Kind == kind && r.Script != "" { // a plan that an older release began keeps its script
 			return r.Script
 		}
 	}
-	step := "calm kill leader until served"
-	if o := study.Options(p.subject); nodes < 3 || o.Applies(option.APPOINTED_LEADER) && o.Has(option.APPOINTED_LEADER) { // there can be no successor
-		step = "calm kill leader for 5s"
-	}
-	return strings.Join(slices.Repeat([]string{step}, crashes), "; ")
+	return strings.Join(slices.Repeat([]string{study.LeaderCrash(p.subject, nodes)}, crashes), "; ")
 }
 
 // usualCrashes reports whether the crashes have their own durability instead of the user's. The

@@ -298,5 +298,5 @@ func (s *faultRuns) Report() error {
 	if slices.ContainsFunc(runs, proof.Violated) {
 		fmt.Fprintln(s.notes, "note: FAIL_ON omits the safety violations above, so they do not affect the exit status")
 	}
-	return cmp.Or(err, s.undecided(runs), MissedSLO(s.subject.Results))
+	return cmp.Or(err, s.undecided(runs), study.MissedSLO(s.subject.Results))
 }

@@ -9,26 +9,6 @@ import (
 	"raftrig/sweep/ladder"
 )
 
-// MissedSLO returns an error if some run of one load missed its SLO and no VALID run met it.
-func MissedSLO(results []study.Result) error {
-	missed := 0
-	for _, r := range results {
-		if o := r.Objective(); o != nil && o.Met && r.Verdict.Valid {
-			return nil
-		}
-		if r.Missed() {
-			missed++
-		}
-	}
-	switch missed {
-	case 0:
-		return nil
-	case len(results):
-		return study.Negative("each run missed its SLO")
-	}
-	return study.Negative(fmt.Sprintf("%d of %d runs missed the SLO, and no VALID run met it", missed, len(results)))
-}
-
 // undecidedRate returns an error for the lowest rate that was too short for its SLO in every
 // run. That rate needs the longest window.
 func undecidedRate(rates []int64, results []study.Result) error {

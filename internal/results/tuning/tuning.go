@@ -1,0 +1,133 @@
+// Package tuning has the result of tune, as it is printed, stored and shown on the report page.
+package tuning
+
+import (
+	"encoding/json"
+	"fmt"
+	"time"
+
+	"raftrig/internal/results/quick"
+	"raftrig/internal/text/textfile"
+)
+
+// A search keeps its result as JSON in a file with Suffix, and its records in a folder with RunsSuffix.
+// Readers of records skip both, because those runs are short and have settings that nobody chose.
+const (
+	Suffix     = ".tuning"
+	RunsSuffix = ".runs"
+)
+
+// Throughput is the Goal of a closed loop. That of an open loop is a percentile, such as p99.
+const Throughput = "throughput"
+
+// Outcomes of a search.
+const (
+	// Better settings were confirmed.
+	Better = "better"
+	// None were.
+	None = "none"
+	// Overloaded means that the starting point did not serve the load, and no candidate was confirmed to.
+	Overloaded = "overloaded"
+	// Rejected settings were faster, but did not pass the leader crash.
+	Rejected = "rejected"
+)
+
+// Result is that of one search.
+type Result struct {
+	Product string    `json:"product"`
+	Version string    `json:"version,omitempty"`
+	Started time.Time `json:"started"`
+	// Options state the load and the starting point, as the user gave them.
+	Options []string `json:"options"`
+	Goal    string   `json:"goal"`
+	Outcome string   `json:"outcome"`
+
+	// The following are set only with a confirmed gain.
+	Changes []Change `json:"changes,omitempty"`
+	Gain    *Figure  `json:"gain,omitempty"`
+	Costs   []Figure `json:"costs,omitempty"`
+	Crash   *Crash   `json:"crash,omitempty"`
+	// Relieves is set if the starting point did not serve the load. The goal's figure may then be worse.
+	Relieves bool `json:"relieves,omitempty"`
+	// Unproven says what the gain lacks to be relied on.
+	Unproven string `json:"unproven,omitempty"`
+	// Command runs the load with the changes. It is empty if they were rejected.
+	Command string `json:"command,omitempty"`
+
+	// Detectable is the change of the goal, in percent, that a search without a gain would have found.
+	Detectable float64 `json:"detectable,omitempty"`
+	// Race has every candidate by its number of changes, so the starting point comes first.
+	Race []Candidate `json:"race"`
+	// Runs are those of the race, and Pairs those of the confirmation.
+	Runs    int         `json:"runs"`
+	Pairs   int         `json:"pairs"`
+	TookS   float64     `json:"took_s"`
+	Notes   []string    `json:"notes,omitempty"`
+	Records string      `json:"records"`
+	Quick   *quick.Note `json:"quick,omitempty"`
+}
+
+// Change is a setting with its new value.
+type Change struct {
+	Setting string `json:"setting"`
+	// From is the starting value, and Library the change in the library's own terms. Either may be unknown.
+	From    string `json:"from,omitempty"`
+	Library string `json:"library,omitempty"`
+	// Declared is set if the product declares this value.
+	Declared bool `json:"declared"`
+}
+
+// Figure compares the winner with the starting point, on runs that the race has not seen.
+type Figure struct {
+	Name string `json:"name"`
+	// Start and Winner are medians, and Percent is estimated from the pairs.
+	Start   float64 `json:"start"`
+	Winner  float64 `json:"winner"`
+	Percent float64 `json:"percent"`
+	// Interval bounds Percent with a confidence of at least 95%. It is absent with too few pairs.
+	Interval *[2]float64 `json:"interval,omitempty"`
+}
+
+// Crash is the result of killing the winner's leader. Safety and Recovery are passed, failed or not checked.
+type Crash struct {
+	Safety   string  `json:"safety"`
+	Recovery string  `json:"recovery"`
+	OutageS  float64 `json:"outage_s,omitempty"`
+	// Reason explains a check that did not pass.
+	Reason string `json:"reason,omitempty"`
+}
+
+// Candidate is a combination of changes with its runs in the race.
+type Candidate struct {
+	Changes []string `json:"changes"`
+	// Figures are the goal's, in requests per second or in milliseconds, of the runs that served the load.
+	Figures []float64 `json:"figures"`
+	// Overloaded counts the other runs.
+	Overloaded int `json:"overloaded,omitempty"`
+	// Failure says why it was skipped.
+	Failure string `json:"failure,omitempty"`
+}
+
+// Unit returns that of the goal.
+func (r *Result) Unit() string {
+	if r.Goal == Throughput {
+		return "req/s"
+	}
+	return "ms"
+}
+
+// maxBytes is far above any result.
+const maxBytes = 4 << 20
+
+// Read reads a stored result.
+func Read(path string) (*Result, error) {
+	data, err := textfile.Read(path, maxBytes)
+	if err != nil {
+		return nil, err
+	}
+	r := new(Result)
+	if json.Unmarshal(data, r) != nil || r.Product == "" || len(r.Race) == 0 {
+		return nil, fmt.Errorf("%s: not a result of tune: remove it, or run tune again", path)
+	}
+	return r, nil
+}

@@ -1,0 +1,90 @@
+package tune
+
+import (
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"raftrig/internal/option"
+	"raftrig/internal/results"
+	"raftrig/internal/results/tuning"
+	"raftrig/internal/study"
+	"raftrig/record"
+)
+
+// goal is what the load asks for: the most throughput in a closed loop, or the lowest percentile in an open one.
+type goal struct {
+	// rate is 0 in a closed loop.
+	rate       int64
+	percentile results.SLOPercentile
+	// window has enough requests for the percentile, and for the SLO.
+	window time.Duration
+}
+
+func goalOf(s *study.Subject) (g goal, err error) {
+	options := study.Options(s)
+	if !strings.EqualFold(options.Text(option.MODE), "open") {
+		return g, nil
+	}
+	if g.rate, err = record.ParseRate(options.Text(option.RATE)); err != nil {
+		return g, study.Usagef("%s: tune requires one steady rate with MODE=open, such as RATE=5k", options.Get(option.RATE))
+	}
+	slo, _ := record.ParseSLO(options.Text(option.SLO)) // the client reports a bad one
+	if slo = slo.Latencies(); len(slo) == 0 {
+		slo = record.SLO{{Rank: 99}}
+	}
+	g.percentile = results.SLOPercentile{Of: slo[0].Of, Rank: slo[0].Rank}
+	g.window = record.WindowFor(slo.RequestsOfAll(s.Reads()), float64(g.rate), false, options.Int(option.BURST))
+	if options.Duration(option.MEASURE, g.window) < g.window {
+		return g, study.Usagef("%s has too few requests for %v at this rate: use at least %v", options.Get(option.MEASURE), g.percentile, g.window)
+	}
+	return g, nil
+}
+
+func (g goal) String() string {
+	if g.rate == 0 {
+		return tuning.Throughput
+	}
+	return g.percentile.String()
+}
+
+// figure is in requests per second or in milliseconds. It is 0 if the run lacks it.
+func (g goal) figure(run *record.Run) float64 {
+	if g.rate == 0 {
+		return run.Throughput()
+	}
+	p, _ := g.percentile.Figure(run) // a few requests less than planned do not matter
+	return p.US / 1e3
+}
+
+// serves reports whether a run served its load. It also counts the requests itself, because the
+// user may have relaxed the verdict's limits.
+func (g goal) serves(run *record.Run) bool {
+	m := run.Measured
+	return g.figure(run) > 0 && 1000*(m.Offered-m.OK) < m.Offered &&
+		!slices.ContainsFunc(run.Verdict.Reasons, func(why record.Reason) bool { return record.ByLoad(why.Code) })
+}
+
+// unserved is far below the score of any run that serves its load.
+const unserved = -50
+
+// score is higher for a better run. Runs that do not serve the load rank last, by their throughput,
+// so that the race can still climb out of an overload.
+func (g goal) score(run *record.Run) float64 {
+	switch {
+	case !g.serves(run):
+		return unserved + math.Log(max(1, run.Throughput()))
+	case g.rate == 0:
+		return math.Log(g.figure(run))
+	}
+	return -math.Log(g.figure(run))
+}
+
+// percent converts a difference of scores to the change of the figure.
+func (g goal) percent(gain float64) float64 {
+	if g.rate > 0 {
+		gain = -gain
+	}
+	return 100 * math.Expm1(gain)
+}

@@ -1,0 +1,142 @@
+package tune
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"raftrig/internal/catalog"
+	"raftrig/internal/option"
+	"raftrig/internal/study"
+	"raftrig/internal/study/race"
+	"raftrig/record"
+)
+
+// size is how long a search measures.
+type size struct {
+	runs, lightPairs int
+	warmup           time.Duration
+	// The windows of the race, and of the confirmation.
+	race, confirm time.Duration
+}
+
+var (
+	fullSize  = size{runs: 60, lightPairs: 3, warmup: time.Second, race: 4 * time.Second, confirm: 8 * time.Second}
+	quickSize = size{runs: 28, lightPairs: 2, warmup: time.Second, race: 2 * time.Second, confirm: 2 * time.Second}
+)
+
+// The default numbers of pairs.
+const (
+	FullPairs  = 16
+	QuickPairs = 8
+)
+
+const (
+	// roughWarmup replaces the JIT warm-up in a quick race. The confirmation always waits for the compilers.
+	roughWarmup = 15 * time.Second
+	lightRate   = 200
+	lightWindow = 2 * time.Second
+	crashRate   = 500
+	// usualCrash is the time from one steady state to the next, with a leader crash between them.
+	usualCrash = 12 * time.Second
+)
+
+// Plan returns the plan for a subject whose servers offer these durabilities, or a usage error.
+func (y *Strategy) Plan(ctx context.Context, s *study.Subject, durabilities []string) (_ *study.Plan, err error) {
+	if y.subject, y.size = s, fullSize; y.Quick {
+		y.size = quickSize
+	}
+	if y.goal, err = goalOf(s); err != nil {
+		return nil, err
+	}
+	for _, setting := range y.Settings {
+		if y.goal.rate == 0 && option.In(setting.Name(), option.BURST, option.MAX_INFLIGHT) {
+			return nil, study.Usagef("TRY: %s applies only to an open loop: add MODE=open and a RATE", setting.Name())
+		}
+	}
+	least := y.firstRound()
+	if y.Runs = cmp.Or(y.Runs, max(y.size.runs, least*4/3)); y.Runs < least {
+		return nil, study.Usagef("-runs %d: trying each value once takes %d runs: raise it, or try fewer values", y.Runs, least)
+	}
+	if cold, err := s.Cold(ctx); err == nil && cold > time.Second { // a Makefile need not declare COLD
+		y.jit = cmp.Or(catalog.Find(s.Product).JITWarmup, cold)
+	}
+	y.crashRate, _ = s.FaultsRate(ctx) // nor FAULTS_RATE
+	for _, durable := range []string{record.Synced, record.Written} {
+		if slices.Contains(durabilities, durable) {
+			y.onDisk = durable
+		}
+	}
+	if err := y.checkLimit(ctx); err != nil {
+		return nil, err
+	}
+	var tried []string
+	for _, setting := range y.Settings {
+		for _, value := range setting.Values {
+			tried = append(tried, setting.Prefix+value)
+		}
+	}
+	return &study.Plan{
+		Strategy: y, Subjects: []*study.Subject{s}, Cluster: study.PerRun, Servers: serversOf, Log: &study.Journal{Path: y.Path + ".journal"},
+		Settings: study.Settings(option.TRY, tried, option.RUNS, y.Runs, option.PAIRS, y.Pairs, option.TIME_LIMIT, y.Limit),
+	}, nil
+}
+
+// firstRound is the most runs that the race's first round can have.
+func (y *Strategy) firstRound() int { return len(race.Opening(y.values(nil))) + 2 }
+
+// work describes runs of a phase. A warm-up or a window that the user has chosen replaces the usual one.
+func (y *Strategy) work(phase string, runs int) study.Work {
+	options := study.Options(y.subject)
+	w := study.Work{Runs: runs, Warmup: y.size.warmup, Length: max(y.size.confirm, y.goal.window)}
+	switch phase {
+	case racing:
+		w.Length = max(y.size.race, y.goal.window)
+		if w.Rough = y.Quick && y.jit > 0 && !options.Has(option.WARMUP) && !options.On(option.BoolKey{TextKey: option.WARM_JIT}); w.Rough {
+			w.Warmup = roughWarmup
+		}
+	case light:
+		w.Length = lightWindow
+	case crashing:
+		w.Length = usualCrash
+	}
+	if w.Warmup = options.Duration(option.WARMUP, w.Warmup); phase == racing || phase == confirming {
+		w.Length = options.Duration(option.MEASURE, w.Length)
+	}
+	return w
+}
+
+func (y *Strategy) job(s step) study.Job {
+	w := y.work(s.phase, 1)
+	job := study.Job{Kind: s.String(), Rough: w.Rough, Progress: y.stage(s) + "  "}
+	// Whatever fails later has worked before, so the same command tries it again.
+	if job.Optional = s.phase == racing && s.candidate != y.start(); !job.Optional {
+		job.Name = y.stage(s) + ": " + y.label(s.candidate)
+	}
+	servers, load := y.options(s.candidate)
+	// What describes the user's load does not suit another.
+	other := []string{"THREADS=", "BURST=", "MAX_INFLIGHT=", "SLO="}
+	switch s.phase {
+	case light:
+		job.Load = slices.Concat(other, study.OpenLoop(y.lightRate()), []string{"ARRIVAL=poisson"})
+	case crashing:
+		// A tried MAX_INFLIGHT could not hold the requests of an outage.
+		job.Load, load, w.Length = slices.Concat(other, study.OpenLoop(cmp.Or(y.crashRate, min(crashRate, 5*y.lightRate())))), nil, 5*time.Second
+		job.Script = func(nodes int) string { return study.LeaderCrash(y.subject, nodes) }
+		if y.trials[0].Cluster.Durable == record.Memory && y.onDisk != "" { // a node requires its log to return
+			servers = append(servers, option.DURABLE.Is(y.onDisk))
+		}
+	}
+	job.Servers, job.Load = servers, slices.Concat(job.Load, load, []string{option.WARMUP.Is(w.Warmup), option.MEASURE.Is(w.Length)})
+	return job
+}
+
+// lightRate is lower for a product of which the usual rate would take over a tenth. Its window has
+// enough requests for a median.
+func (y *Strategy) lightRate() int64 {
+	if y.trials[0].Throughput() < 10*lightRate {
+		return lightRate / 4
+	}
+	return lightRate
+}
