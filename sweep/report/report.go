@@ -54,6 +54,8 @@ type Report struct {
 	Filters []*filter
 	// Rankings has the same rates, in tables of rows that may be compared.
 	Rankings []ranking
+	// Searches are the results of tune.
+	Searches []tuned
 	// Notes name the files that could not be read.
 	Notes []string
 	// Site says that each run has a page.
@@ -94,6 +96,8 @@ func Open(ctx context.Context, paths []string, o Options) (*Report, error) {
 	}
 	runs, notes := read(ctx, slices.Concat(paths, o.Distributions), seen)
 	r.Runs, r.Notes = append(r.Runs, runs...), append(r.Notes, notes...)
+	r.Searches, notes = readSearches(paths, o.Private)
+	r.Notes = append(r.Notes, notes...)
 	for _, one := range r.Runs {
 		if err := ctx.Err(); err != nil {
 			return nil, err

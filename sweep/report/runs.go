@@ -20,6 +20,7 @@ import (
 	"raftrig/internal/results/proof"
 	"raftrig/internal/results/rank"
 	"raftrig/internal/results/swept"
+	"raftrig/internal/results/tuning"
 	"raftrig/internal/runname"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
@@ -83,6 +84,9 @@ func read(ctx context.Context, paths []string, seen map[string]bool) (runs []*ru
 	}
 	var tables []string
 	for _, path := range files(paths) {
+		if isSearch(path) {
+			continue
+		}
 		if filepath.Ext(path) == ".csv" {
 			tables = append(tables, path)
 		} else if !one(path) {
@@ -107,7 +111,7 @@ func read(ctx context.Context, paths []string, seen map[string]bool) (runs []*ru
 	return runs, notes
 }
 
-// files that are meant by paths. Those of runs that are under way are not.
+// files that are meant by paths. Those of runs that are under way are not, nor those of a search of tune.
 func files(paths []string) (all []string) {
 	for _, path := range paths {
 		if info, err := os.Stat(path); err != nil || !info.IsDir() {
@@ -116,7 +120,10 @@ func files(paths []string) (all []string) {
 		}
 		for _, pattern := range []string{"*.json", "*.json.gz", "*.csv", "*/*.json", "*/*.json.gz", "*/*.csv"} {
 			found, _ := filepath.Glob(filepath.Join(escaped(path), pattern))
-			all = append(all, slices.DeleteFunc(found, func(f string) bool { return strings.HasSuffix(f, ".partial.json") })...)
+			all = append(all, slices.DeleteFunc(found, func(f string) bool {
+				ofSearch := filepath.Dir(f) != filepath.Clean(path) && strings.HasSuffix(filepath.Dir(f), tuning.RunsSuffix)
+				return ofSearch || strings.HasSuffix(f, ".partial.json")
+			})...)
 		}
 	}
 	return all
