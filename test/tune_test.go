@@ -29,6 +29,10 @@ func TestTune(t *testing.T) {
 			d.run(0, `"max-append": "512"
 				"GOGC": "400"
 				"SERVER_ENV.GOGC=400"`, append(strings.Fields(command[1]), "SERVER_FLAGS="+command[2], "SERVER_ENV.GOGC=400", "FORMAT=json")...)
+			// The starting point of a search has the same command as a candidate that only sets a variable.
+			if out := d.run(0, `"max-append": "512"`, append(strings.Fields(command[1]), "SERVER_FLAGS="+command[2], "FORMAT=json")...); strings.Contains(out, `"GOGC"`) {
+				t.Error("the servers have the environment of an earlier cluster")
+			}
 		})
 	}
 }

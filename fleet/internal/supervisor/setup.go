@@ -61,10 +61,16 @@ func resolve(x inventory.Expander, argv []string) (a applied, err error) {
 	return a, err
 }
 
-// setUp writes a node's configuration file, and creates its folders. A restart has no Setup, and
-// finds the file, the environment and the working directory as they were.
+// setUp writes a node's configuration file, and creates its folders. A restart after a fault has no
+// Setup, and finds the file, the environment and the working directory as they were. Any other start
+// inherits none of them, even if it has the same command.
 func (l *Host) setUp(req wire.Request, argv []string) (applied, error) {
 	x := l.expander(req)
+	if x.Setup == nil && req.Again.PID == 0 {
+		if err := os.Remove(l.File(req.Node, ".setup")); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return applied{}, err
+		}
+	}
 	if x.Setup == nil {
 		a := l.applied(req.Node, argv)
 		_ = a.makeFolders(x.Dir) // on a full disk, the server's own reaction is under test
@@ -99,7 +105,7 @@ func writeConfig(x inventory.Expander) error {
 func (l *Host) setupDiffers(req wire.Request, argv []string) string {
 	x := l.expander(req)
 	if x.Setup == nil {
-		return ""
+		x.Setup = new(started.Setup)
 	}
 	if x.Setup.File != "" {
 		want, _ := x.Config()
