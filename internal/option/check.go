@@ -103,6 +103,11 @@ func (o *Option) AppliesTo(command string) bool {
 // StartsCluster reports whether the start of a whole cluster reads the option.
 func (o *Option) StartsCluster() bool { return o.AppliesTo("up") && o.Name != "NODES" }
 
+// IsSetting reports whether the option changes how the servers work, but neither their build nor what a run asks of them.
+func (o *Option) IsSetting() bool {
+	return (o.Group == Server || o.Group == Products) && o.StartsCluster() && !In(o.Name, DURABLE, STOCK, FRONTEND)
+}
+
 // Of reports whether a built-in product has the option.
 func (o *Option) Of(product string) bool {
 	return o.Products == nil || slices.Contains(o.Products, product)

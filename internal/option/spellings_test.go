@@ -7,7 +7,7 @@ import (
 
 func TestSpellings(t *testing.T) {
 	for given, want := range map[string]string{
-		"A=PROFILE=Stock": "stock", "B=SERVER_VERSION=v1.7.0": "v1.7.0", "B=SERVER_FLAGS=-a=1 -b": "-a=1 -b",
+		"B=PIPELINE=16 SERVER_ENV.GOGC=400": "PIPELINE=16 SERVER_ENV.GOGC=400", "A=PROFILE=Stock": "stock", "B=SERVER_VERSION=v1.7.0": "v1.7.0", "B=SERVER_FLAGS=-a=1 -b": "-a=1 -b",
 		"A=-a=1": "-a=1", "A=../x=y": "../x=y", "A=v1.7.1-0.20250101000000-abcdef123456": "v1.7.1-0.20250101000000-abcdef123456",
 		"WORKLOAD=k8s": "kubernetes", "TIME_LIMIT=1d": "24h0m0s", "ENDPOINTS=http://a:1/\nb:2": "http://a:1/ b:2", "MONITOR_AT=a:1\rb:2": "a:1 b:2",
 	} {

@@ -51,7 +51,7 @@ var (
 	RUNS = Plans.number(Option{Name: "RUNS", Commands: on("calm"), Flags: passed("runs", "edge", "tune"),
 		Help: "number of runs; edge makes at most this many search runs (10), the race of tune at most this many (60, or 28 with QUICK), and calm exactly this many (20)"})
 	A = Plans.text(Option{Name: "A", Type: side, Flags: passed("a", "ab"),
-		Help: "the baseline: a library version, a source folder, server flags, stock or tuned; by default the current build"})
+		Help: "the baseline: a library version, a source folder, server flags or settings, stock or tuned; by default the current build"})
 	B = Plans.text(Option{Name: "B", Type: side, Flags: passed("b", "ab"),
 		Help: "the side that is compared with A; it accepts the same values"})
 	PAIRS = Plans.number(Option{Name: "PAIRS", Default: "16", Flags: passed("pairs", "ab", "tune"),

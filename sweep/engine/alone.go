@@ -99,7 +99,7 @@ func (e *Engine) Cold(ctx context.Context) (time.Duration, error) {
 	return cold, nil
 }
 
-// Variant gives the variables of make that start a side's servers: their flags, a profile, a file, or
+// Variant gives the variables of make that start a side's servers: their flags or settings, a profile, a file, or
 // a build of their own with another version or folder of the library; as names the build.
 func (e *Engine) Variant(ctx context.Context, side, as string) ([]string, error) {
 	if side == "" {
@@ -110,6 +110,13 @@ func (e *Engine) Variant(ctx context.Context, side, as string) ([]string, error)
 			return nil, fmt.Errorf("%s ignores flags: add $(call split,$(SERVER_FLAGS)) to SERVER_CMD in its Makefile", e.Product)
 		}
 		return []string{"SERVER_FLAGS=" + strings.TrimSpace(e.options().Text(option.SERVER_FLAGS)+" "+side)}, nil
+	}
+	if settings := option.SideSettings(side); settings != nil {
+		problems, err := option.Selection{Products: []option.Product{{Name: e.Product, Uses: e.Variables()}}}.Check(settings)
+		if len(problems) > 0 { // both sides would be the same
+			err = problems[0]
+		}
+		return option.Strings(settings), err
 	}
 	if s, err := os.Stat(side); err == nil && s.IsDir() {
 		side, _ = filepath.Abs(side)

@@ -181,7 +181,7 @@ func (s *session) buildFor(goals []goal) error {
 func (s *session) buildSides(p *rig.Product, streams rig.Streams) error {
 	for _, side := range []option.Key{option.A, option.B} {
 		of := s.options.Text(side)
-		if of == "" || strings.HasPrefix(of, "-") || isFile(s.path(of)) {
+		if of == "" || strings.HasPrefix(of, "-") || option.SideSettings(of) != nil || isFile(s.path(of)) {
 			continue
 		}
 		if info, err := os.Stat(s.path(of)); err == nil && info.IsDir() {

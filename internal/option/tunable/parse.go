@@ -156,8 +156,7 @@ func (s Setting) checkOption() error {
 		return nil
 	case o.Group == option.Build:
 		return fmt.Errorf("%s selects a build: compare builds with ab", s.Name())
-	case s.IsLoad():
-	case o.Group == option.Aliases || o.Group.PerCall || !o.StartsCluster() || option.In(o.Name, option.DURABLE, option.STOCK, option.FRONTEND):
+	case !s.IsLoad() && !o.IsSetting():
 		return fmt.Errorf("%s is part of the question, not a setting: run tune once for each value", s.Name())
 	}
 	for _, value := range s.Values {
