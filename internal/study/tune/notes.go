@@ -72,7 +72,8 @@ func (y *Strategy) quickNote(r *tuning.Result) *quick.Note {
 }
 
 // commandLine returns the options of a client command with a candidate's changes, without secrets.
-func (y *Strategy) commandLine(c race.Candidate) (line []string) {
+func (y *Strategy) commandLine(c race.Candidate) []string {
+	line := []string{}
 	var conditions []string
 	if emulated := y.trials[0].Conditions; emulated != nil {
 		conditions = emulated.Options()
