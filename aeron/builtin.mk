@@ -3,7 +3,7 @@ class := system
 order := 60
 versions := 1.46.7 to 1.51
 default-version := 1.47.4
-jit-warmup := 125s
+jit-warmup := 45s
 takes := PROFILE
 
 option.BASE_PORT := number | @clustered | 9000 | node i uses 100 ports from BASE_PORT + 100(i-1)
