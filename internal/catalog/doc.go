@@ -65,8 +65,8 @@
 //
 // # Changing a profile
 //
-// A setting joins the tuned profile if it is significantly faster in one case and slower in none,
-// suits production use, and keeps the durability level and the safety check intact. A stock setting
+// A setting joins the tuned profile by the procedure of docs/rules.md. It must also suit production
+// use, and keep the durability level and the safety check intact. A stock setting
 // changes only if it was not the library's default. A tuned profile must not be significantly
 // slower than stock under any preset, which ab tests with A=stock B=tuned.
 package catalog
