@@ -73,6 +73,9 @@ var quickSteps = []quickStep{
 	{"raftrig hashiraft up", "%s RATE=200 WARMUP=0 MEASURE=0.5s" + evenIfInvalid, 0, "^hashiraft  open  200/s\n^node 3 stopped$"},
 	// This user has no Go. TestPullRequest in sweepcmd runs ab with a folder from a checkout.
 	{"raftrig hashiraft ab", "%s", 1, "go is not on the PATH"},
+	// TestTune runs a whole search.
+	{"raftrig hashiraft tune", `%s >tune.log 2>&1 & until grep -qs '^round 1: start' tune.log; do kill -0 $!; sleep 0.2; done; kill $!; wait $! || :; cat tune.log; rm tune.log`,
+		0, "^goal: throughput; settings: -max-append\nrun the same command to resume"},
 	{"raftrig etcd diagnose", "raftrig etcd up; trap 'raftrig etcd stop' EXIT; %s MEASURE=1s", 0, "^etcd v.* wrote nothing\n^cause: "},
 	{"raftrig etcd client", "raftrig etcd up; trap 'raftrig etcd stop' EXIT; %s THREADS=2 WARMUP=0 MEASURE=0.5s" + evenIfInvalid, 0, "^etcd  closed\n^verdict: "},
 	{"raftrig doctor", "%s", 0, "^  etcd +ok$\n^  nats +ok$"},

@@ -90,6 +90,7 @@ var secretSteps = map[string][]secretStep{
 	},
 	"search":      {{"./example faults FAULTS=random ROUNDS=1 REDUCE=0 ONLY=pause SEED=1 SERVER_BIN=./example-server|SERVER_FLAGS=-lose 20 password=" + marked, `original/.*\.log\nlogging in with REDACTED`}},
 	"ab":          {{"etcd ab PAIRS=7 THREADS=2 PAUSE=0 B=--discovery-user=root:" + marked + shortLoad + etcdSecret, "asked for.*REDACTED"}},
+	"tune":        {{"etcd tune QUICK=1 PAIRS=7 RUNS=3 THREADS=2 TRY=--discovery-user=root:" + marked + shortLoad + etcdSecret, "round 1: --discovery-user=.*REDACTED"}},
 	"compare":     {{untilRecord + "compare PRODUCTS=etcd,hashiraft|SERVER_FLAGS=etcd@--discovery-password " + marked + " hashiraft@-max-append 7", "etcd@--discovery-password REDACTED hmac:.*hashiraft@-max-append 7"}},
 	"choose":      {{untilRecord + "choose PRODUCTS=etcd SLO=p99<1s" + etcdSecret, maskedSetting}},
 	"figures":     {{untilRecord + "figures PRODUCTS=etcd ONLY=throughput" + etcdSecret, maskedSetting}},

@@ -70,7 +70,7 @@ func (e example) stopAfter(n int, knobs ...string) outcome {
 }
 
 // progressRE matches the lines that describe one command's share of the runs, or chance.
-var progressRE = regexp.MustCompile(`(?m)^(\d+ done|.* done, seed |order: |timelines:|  ROOT.*svg|one side ran first).*\n`)
+var progressRE = regexp.MustCompile(`(?m)^(\d+ done|.* done, seed |order: |timelines:|  ROOT.*svg|one side ran first|\d+ runs of \d+ candidates).*\n`)
 
 // result is what the comparison has printed and written, without what depends on the time.
 func (e example) result(o outcome) string {
