@@ -121,7 +121,7 @@ func (r *Result) remarks() (lines []string) {
 	for _, note := range r.Notes {
 		lines = append(lines, "note: "+note)
 	}
-	return append(lines, r.Method()+"; raftrig report charts the settings")
+	return append(lines, r.Method()+"; for a chart, run raftrig report")
 }
 
 // Method says what the result rests on.
