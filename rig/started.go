@@ -3,6 +3,7 @@ package rig
 import (
 	"encoding/json"
 	"slices"
+	"strings"
 
 	"raftrig/internal/option"
 	"raftrig/internal/text/secret"
@@ -13,8 +14,11 @@ import (
 func (c *call) serverOptions() string {
 	options := []string{}
 	names := slices.Concat(option.Names(), c.uses, []string{"SERVER_BIN", "SERVER_CMD"})
-	for _, v := range slices.Concat(option.ParseVars(c.fields["server-env"]), c.vars) { // and the placeholders of SERVER_CONFIG
-		names = append(names, v.Name)
+	config, _ := c.template() // the start has reported its error
+	for _, v := range slices.Concat(option.ParseVars(c.fields["server-env"]), c.vars) {
+		if strings.HasPrefix(v.Name, option.ServerEnv) || config.uses(v.Name) {
+			names = append(names, v.Name)
+		}
 	}
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
 		key := option.Named(name)

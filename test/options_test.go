@@ -110,7 +110,7 @@ func TestBooleanOptions(t *testing.T) {
 func TestOptionsWithoutEffect(t *testing.T) {
 	t.Parallel()
 	r := newDryRoot(t, "")
-	if out := r.raftrig(2, "^raftrig: PAIRS does not apply to up and client: it is an option of ab$", "hashiraft", "up", "client", "PAIRS=8"); strings.Contains(out, "fleet") {
+	if out := r.raftrig(2, "^raftrig: PAIRS does not apply to up and client: it is an option of ab and tune$", "hashiraft", "up", "client", "PAIRS=8"); strings.Contains(out, "fleet") {
 		t.Errorf("something ran: %s", out)
 	}
 	r.raftrig(2, "^raftrig: STOCK applies to etcd and nats only$", "hashiraft", "up", "STOCK=1")
@@ -122,7 +122,7 @@ func TestOptionsWithoutEffect(t *testing.T) {
 	// A word in a comment of a Makefile is not an option.
 	r.dry(false, "raftrig: README: unknown option", "-C hashiraft start", "README=1")
 
-	out := r.dry(true, "raftrig: warning: PAIRS does not apply to client: it is an option of ab; it is ignored", "hashiraft.client", "PAIRS=8")
+	out := r.dry(true, "raftrig: warning: PAIRS does not apply to client: it is an option of ab and tune; it is ignored", "hashiraft.client", "PAIRS=8")
 	if strings.Count(out, "warning") != 1 || !strings.Contains(out, "fleet [client]") {
 		t.Error(out)
 	}
