@@ -121,7 +121,7 @@ func (r *Result) remarks() (lines []string) {
 	for _, note := range r.Notes {
 		lines = append(lines, "note: "+note)
 	}
-	return append(lines, r.Method()+"; for a chart, run raftrig report")
+	return append(lines, r.Method()+"; the report page has a chart")
 }
 
 // Method says what the result rests on.
