@@ -118,7 +118,7 @@ func TestJSONThroughMake(t *testing.T) {
 // slowResults take minutes, and the programs that measure them are tested in their own packages.
 // Here those programs are scripts that print JSON only if they are asked to.
 var slowResults = []string{
-	"hashiraft edge", "hashiraft ab B=-x", "hashiraft agree", "hashiraft stall", "hashiraft faults", "hashiraft power",
+	"hashiraft edge", "hashiraft ab B=-x", "hashiraft tune", "hashiraft agree", "hashiraft stall", "hashiraft faults", "hashiraft power",
 	"power PRODUCTS=hashiraft", "choose SLO=p99<5ms", "compare", "operations", "reproduce", "node-rtt", "plan",
 }
 
