@@ -79,7 +79,7 @@ func (c *call) checkReaches(s tunable.Setting) error {
 			return problems[0]
 		}
 	}
-	reaches := false
+	start, reaches := c.launch(), false
 	for _, value := range s.Values {
 		options, _ := tunable.Options(c.options, tunable.Change{Setting: s, Value: value})
 		with, err := c.with(options...)
@@ -89,7 +89,7 @@ func (c *call) checkReaches(s tunable.Setting) error {
 		if _, err := with.template(); err != nil {
 			return err
 		}
-		reaches = reaches || with.launch() != c.launch()
+		reaches = reaches || with.launch() != start
 	}
 	switch {
 	case reaches:

@@ -157,7 +157,7 @@ func (c Change) String() string { return c.Text(c.Value) }
 
 // Options returns the options of the servers and of the client that make the changes to a starting point.
 func Options(start option.Set, changes ...Change) (servers, load []string) {
-	flags := start.Text(option.SERVER_FLAGS)
+	flags, replaced := start.Text(option.SERVER_FLAGS), false
 	var added []Change
 	for _, c := range changes {
 		if c.Appends() {
@@ -169,7 +169,7 @@ func Options(start option.Set, changes ...Change) (servers, load []string) {
 		case c.IsLoad():
 			load = append(load, c.Prefix+c.Value)
 		case option.In(c.Name(), option.SERVER_FLAGS):
-			flags, added = c.Value, append(added, Change{})
+			flags, replaced = c.Value, true
 		default:
 			servers = append(servers, c.Prefix+c.Value)
 		}
@@ -177,7 +177,7 @@ func Options(start option.Set, changes ...Change) (servers, load []string) {
 	for _, c := range added {
 		flags = strings.TrimSpace(c.removeFrom(flags) + " " + c.Prefix + c.Value)
 	}
-	if added != nil {
+	if replaced || added != nil {
 		servers = append(servers, option.SERVER_FLAGS.Is(flags))
 	}
 	return servers, load
@@ -185,9 +185,6 @@ func Options(start option.Set, changes ...Change) (servers, load []string) {
 
 // removeFrom returns flags without this one, because a server may refuse to get a flag twice.
 func (s Setting) removeFrom(flags string) string {
-	if s.Prefix == "" {
-		return flags
-	}
 	name := strings.ReplaceAll(regexp.QuoteMeta(strings.TrimLeft(s.Name(), "-")), " ", `[= ]+`)
 	value := `(=\S*| +([^-\s]|-\d)\S*)?`
 	if s.IsSwitch() {

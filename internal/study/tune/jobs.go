@@ -59,7 +59,8 @@ func (y *Strategy) Plan(ctx context.Context, s *study.Subject, durabilities []st
 	if y.Runs = cmp.Or(y.Runs, max(y.size.runs, least*4/3)); y.Runs < least {
 		return nil, study.Usagef("-runs %d: trying each value once takes %d runs: raise it, or try fewer values", y.Runs, least)
 	}
-	if cold, err := s.Cold(ctx); err == nil && cold > time.Second { // a Makefile need not declare COLD
+	cold, _ := s.Cold(ctx) // a Makefile need not declare COLD
+	if cold > time.Second {
 		y.jit = cmp.Or(catalog.Find(s.Product).JITWarmup, cold)
 	}
 	y.crashRate, _ = s.FaultsRate(ctx) // nor FAULTS_RATE
@@ -68,7 +69,7 @@ func (y *Strategy) Plan(ctx context.Context, s *study.Subject, durabilities []st
 			y.onDisk = durable
 		}
 	}
-	if err := y.checkLimit(ctx); err != nil {
+	if err := y.checkLimit(cold); err != nil {
 		return nil, err
 	}
 	var tried []string

@@ -1,7 +1,6 @@
 package tune
 
 import (
-	"context"
 	"time"
 
 	"raftrig/internal/results"
@@ -13,8 +12,7 @@ import (
 // interrupts the first round or the confirmation. These decisions use only the logged times, so a resumed plan repeats them.
 
 // checkLimit refuses a limit that leaves no time to try each value and to confirm one.
-func (y *Strategy) checkLimit(ctx context.Context) error {
-	cold, _ := y.subject.Cold(ctx) // a Makefile need not declare it
+func (y *Strategy) checkLimit(cold time.Duration) error {
 	timing := study.Timing{Cluster: study.PerRun, Cold: cold, JIT: y.jit, Options: study.Options(y.subject)}
 	least := timing.Of(append(y.afterRace(stats.MinPairs), y.work(racing, y.firstRound()))...)
 	if y.Limit > 0 && y.Limit < least {
