@@ -3,7 +3,7 @@ class := system
 order := 65
 versions := 3.4.0 to 3.4.45, 3.5.0 to 3.7
 default-version := 3.7.5
-takes := PROFILE SERVER_CONFIG SNAPSHOT_EVERY PORT PEER_PORT STOCK ENDPOINTS CACERT CERT KEY LOGIN MONITOR_AT PROMETHEUS PROMETHEUS_HEADERS SINCE UNTIL MATCH
+takes := PROFILE SERVER_CONFIG SNAPSHOT_EVERY PORT PEER_PORT STOCK ENDPOINTS CACERT CERT KEY LOGIN MONITOR_AT LOGS PROMETHEUS PROMETHEUS_HEADERS SINCE UNTIL MATCH
 
 variable.ETCDCTL_ENDPOINTS := ENDPOINTS
 variable.ETCDCTL_CACERT := CACERT
@@ -47,6 +47,13 @@ advice.watch-fanout := find the clients of that member that watch the same keys,
 advice.lease-expiry := find the clients whose leases expire together, and whether they failed to renew them: each expiry is a write, which blocks others until all of the lease's keys are gone | cost: none
 advice.restarts := keep its data directory, and find why it ends: read the end of its previous log for a panic or a signal, and look for the OOM killer or a failing liveness probe | cost: none
 advice.partition := check the firewall, routes and certificates between the members' peer URLs (port 2380 by default); etcd logs the peer and the error as "prober detected unhealthy status" | cost: none
+
+log.start := ^starting an etcd server|^(etcdmain: )?etcd Version:
+log.shutdown := received signal; shutting down|received [a-z]+ signal, shutting down
+log.election := (?:elected leader|changed leader from [0-9a-f]+ to) ([0-9a-f]+) at term (?P<term>[0-9]+)
+log.disk-stalls := ^slow fdatasync|sync duration of
+log.writes-refused.no-space := database space exceeded|exceed(s|ed) backend quota|alarm NOSPACE raised
+log.writes-refused.corrupt := etcdserver: corrupt cluster|alarm CORRUPT raised
 
 bug.etcd-13766 := a crash under load makes a replica skip entries | in: 3.5.0 to 3.5.2 | violates: writes:lost, replicas | nodes: 3, 5 | after: kill, power-off | see: https://github.com/etcd-io/etcd/issues/13766
 bug.etcd-14370 := a single node loses an acknowledged write | in: 3.4.0 to 3.4.20, 3.5.0 to 3.5.4 | violates: writes:lost, history, watches:increasing-revisions, watches:same-event | nodes: 1 | after: kill, power-off | see: https://github.com/etcd-io/etcd/issues/14370

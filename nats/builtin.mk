@@ -3,7 +3,7 @@ class := system
 order := 70
 versions := 2.10.0 or later
 default-version := 2.15.3
-takes := PROFILE SERVER_CONFIG PORT PEER_PORT STOCK ENDPOINTS CACERT CERT KEY LOGIN MONITOR_AT
+takes := PROFILE SERVER_CONFIG PORT PEER_PORT STOCK ENDPOINTS CACERT CERT KEY LOGIN MONITOR_AT LOGS SINCE UNTIL
 
 option.MONITOR_PORT := number | @clustered | 8222 | port for HTTP monitoring on each server
 option.STREAM := text | diagnose | | stream to watch on an existing cluster; by default the busiest replicated one
@@ -28,6 +28,16 @@ advice.server-cpu := raise GOMAXPROCS to match, if it is set | cost: a rolling r
 advice.slow-apply := check whether the disk of store_dir is saturated, with iostat -x | cost: none
 advice.slow-clients := the log calls them "Slow Consumer", and /connz?state=closed lists them | cost: none
 advice.snapshots := NATS has no setting for their interval: check whether the disk of store_dir is saturated, with iostat -x | cost: none
+
+log.start := ^Starting nats-server
+log.shutdown := ^Initiating Shutdown|^Entering lame duck mode
+log.election := new (?:JetStream cluster )?(metadata) leader|new stream leader for (.*)
+log.slow-clients := cid:.*Slow Consumer Detected
+log.writes-refused.full := JetStream out of .*resources|resource limits exceeded for (server|account)|maximum (bytes|messages) exceeded
+log.limit-reached.connection-limit := maximum (account active )?(connections|subscriptions) exceeded
+log.requests-rejected := maximum payload exceeded
+log.api-failing.api-queue := JetStream API queue limit reached
+log.no-quorum := has NO quorum, stalled
 
 bug.nats-6188 := a stream is deleted after a power failure | in: 2.10.0 to 2.10.22 | violates: writes, recovers, serves | after: power-off | text: Detected orphaned stream | see: https://github.com/nats-io/nats-server/issues/6188
 bug.nats-slow-repair := a deposed leader discards its uncommitted entries at one per second | in: 2.12.1 to 2.15.4 | violates: recovers:stuck, serves | text: Expected first catchup entry to be a snapshot | see: docs/bugs.md

@@ -10,6 +10,12 @@ import (
 // meant for benchmarks, and must neither add a load nor turn the light one into a heavy one. A
 // script may expect a load from such a FOREIGN, so it is refused rather than ignored.
 func (c *call) diagnose() error {
+	if c.line().Has(option.LOGS) && option.LOGS.Row().Of(c.Name) {
+		return c.diagnoseLogs()
+	}
+	if !option.PROMETHEUS.Row().Of(c.Name) && option.SINCE.Row().Of(c.Name) && (c.line().Has(option.SINCE) || c.line().Has(option.UNTIL)) {
+		return usagef("SINCE and UNTIL select a part of saved logs: add LOGS=FILES")
+	}
 	if c.recalls() {
 		return c.recall()
 	}

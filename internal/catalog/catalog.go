@@ -45,6 +45,8 @@ type Product struct {
 	Tunables []Tunable
 	// Bugs are those that a search recognizes.
 	Bugs []Bug
+	// LogLines are the lines of its servers that diagnose knows.
+	LogLines []LogLine
 	// Variables are those of the product's own command-line tool.
 	Variables []Variable
 	order     string
@@ -57,6 +59,9 @@ type Variable struct{ Name, Option, Instead string }
 // Tunable is a setting with its values, as in TRY. Library is its name in the library, and Values
 // are the library's for those of Try, with commas, if they differ.
 type Tunable struct{ Library, Try, Values string }
+
+// LogLine is a regular expression for the lines of an event or a cause.
+type LogLine struct{ Topic, Pattern string }
 
 // Option is an option as written. Build is set if it selects the server's build.
 type Option struct {
@@ -135,7 +140,7 @@ func Read(checkout fs.FS) ([]Product, error) {
 
 // The root Makefile reads the same lines, so they must mean the same to make: no $, # or \.
 var lineRE = regexp.MustCompile(`^(class := (gateway|library|system)|order := \d\d|data := written|jit-warmup := \d+s|versions := ` + span + `(, ` + span + `)*|default-version := ` + release +
-	`|takes := [A-Z0-9_ ]+|variable\.[A-Z][A-Z0-9_]* := (ENDPOINTS|CACERT|CERT|KEY)|((option|build|unread)\.[A-Z][A-Z0-9_]*|advice\.[a-z-]+|bug\.[a-z0-9-]+|tune\.[\w.-]+) := [^$#\\]+)$`)
+	`|takes := [A-Z0-9_ ]+|variable\.[A-Z][A-Z0-9_]* := (ENDPOINTS|CACERT|CERT|KEY)|((option|build|unread)\.[A-Z][A-Z0-9_]*|advice\.[a-z-]+|bug\.[a-z0-9-]+|(tune|log)\.[\w.-]+) := [^$#\\]+)$`)
 
 func (p *Product) set(line string) bool {
 	if !lineRE.MatchString(line) {
@@ -168,6 +173,8 @@ func (p *Product) set(line string) bool {
 	case "tune":
 		try, values, _ := strings.Cut(value, " | ")
 		p.Tunables = append(p.Tunables, Tunable{name, try, values})
+	case "log":
+		p.LogLines = append(p.LogLines, LogLine{name, value})
 	case "advice":
 		if p.Advice == nil {
 			p.Advice = map[string]Advice{}

@@ -47,7 +47,7 @@ var Guides = map[string]Guide{
 	"up":     guide("CLUSTER DURABLE ELECTION_TIMEOUT", "PRODUCT up", "PRODUCT up --cluster 5 --durable synced"),
 	"client": guide("MODE RATE THREADS MEASURE SIZE SLO",
 		"PRODUCT client --threads 100", "PRODUCT client --mode open --rate 20k --slo 'p99<5ms'"),
-	"diagnose": guide("ENDPOINTS MEASURE FOREIGN PROMETHEUS MONITOR_AT FORMAT",
+	"diagnose": guide("ENDPOINTS MEASURE FOREIGN LOGS PROMETHEUS MONITOR_AT FORMAT",
 		append(existingExamples("diagnose"), "PRODUCT diagnose", "PRODUCT diagnose --measure 10s --foreign")...),
 	"sweep":           guide("RATES REPEATS QUICK NAME", "PRODUCT up sweep stop --rates 10k,25k,50k"),
 	"edge":            guide("START MAX_RATE QUICK WINDOW", "PRODUCT up edge stop --start 10k"),

@@ -91,14 +91,16 @@ var (
 		Help: "file containing name:password; for NATS also a token, an NKey seed or user credentials"})
 	MONITOR_AT = Products.text(Option{Name: "MONITOR_AT", Type: monitorAddresses, Commands: clustered, Products: some,
 		Help: "where an existing cluster serves its metrics; one port for all members, such as 2381 or https://:2381, or each member's [https://]host:port, with commas"})
+	LOGS = Products.text(Option{Name: "LOGS", Commands: on("diagnose"), Products: some, From: lineOnly(), Shared: true,
+		Help: "saved logs of the servers, which diagnose reads instead of a cluster; files, folders or patterns such as 'member*.log', with commas, or - for the standard input"})
 	PROMETHEUS = Products.text(Option{Name: "PROMETHEUS", Type: prometheusURL, Commands: on("diagnose"), Products: some, From: lineOnly(),
 		Help: "URL of a Prometheus that has scraped the cluster; diagnose finds the worst period there, and does not contact the cluster"})
 	PROMETHEUS_HEADERS = Products.text(Option{Name: "PROMETHEUS_HEADERS", Type: Path, Commands: on("diagnose"), Products: some, From: lineOnly(),
 		Help: "file with a header for PROMETHEUS on each line, such as X-Scope-OrgID: tenant"})
 	SINCE = Products.text(Option{Name: "SINCE", Default: "1h", Commands: on("diagnose"), Products: some, From: lineOnly(),
-		Help: "when the search of PROMETHEUS begins, such as 2h, 1w, 03:00, yesterday or 2026-05-17T03:00:00Z"})
+		Help: "when the search of PROMETHEUS or LOGS begins, such as 2h, 1w, 03:00, yesterday or 2026-05-17T03:00:00Z"})
 	UNTIL = Products.text(Option{Name: "UNTIL", Commands: on("diagnose"), Products: some, From: lineOnly(),
-		Help: "when the search of PROMETHEUS ends, written like SINCE; by default now"})
+		Help: "when that search ends, written like SINCE; by default now"})
 	MATCH = Products.text(Option{Name: "MATCH", Type: checked(Text.Name, past.ParseMatch), Commands: on("diagnose"), Products: some, From: lineOnly(),
 		Help: `labels that select one cluster in PROMETHEUS, such as 'job="etcd",namespace="prod"'`})
 )

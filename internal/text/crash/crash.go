@@ -45,6 +45,9 @@ var (
 
 func anyOf(patterns ...string) *regexp.Regexp { return regexp.MustCompile(strings.Join(patterns, "|")) }
 
+// IsFatal reports whether a runtime or a logging library ends the process with this line.
+func IsFatal(line string) bool { return fatalRE.MatchString(line) }
+
 // StartFailure returns why a process failed to start, or "" if no line stands out. A usage text or
 // a stack trace often follows that line.
 func StartFailure(log []string) string {

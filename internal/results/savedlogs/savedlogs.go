@@ -1,0 +1,176 @@
+// Package savedlogs diagnoses a cluster from its servers' logs alone. Package logs finds the worst period
+// and ranks the lines. A product's builtin.mk says which lines are events, and which state a cause.
+package savedlogs
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"raftrig/internal/catalog"
+	"raftrig/internal/results"
+	"raftrig/internal/results/diagnosis"
+	"raftrig/internal/results/logs"
+	"raftrig/internal/results/past"
+	"raftrig/internal/text/logline"
+	"raftrig/record"
+)
+
+const (
+	// shownLines is how many templates are ranked.
+	shownLines = 8
+	// leadIn is how long before a period's first warning its trigger may be logged.
+	leadIn = 5 * time.Second
+)
+
+// Query is what the user asks for.
+type Query struct {
+	Product string
+	Files   []string
+	Stdin   io.Reader
+	// Within limits the search, unless it is zero.
+	Within past.Period
+	// Now gives the zone of the result, and the zone and year of times that lack them.
+	Now time.Time
+}
+
+// Result is the answer. docs/logs.md describes its keys.
+type Result struct {
+	Product string `json:"product"`
+	Logs    []Log  `json:"logs"`
+	// Span is nil if no line has a time, and Worst if no period stands out.
+	Span      *past.Period      `json:"span"`
+	Worst     *past.Period      `json:"worst"`
+	Diagnosis *record.Diagnosis `json:"diagnosis"`
+	Events    []Event           `json:"events"`
+	Lines     []Line            `json:"lines"`
+	Notes     []string          `json:"notes,omitempty"`
+
+	zone *time.Location
+	// sources names those of the digest.
+	sources []string
+}
+
+// Log is a file that was read.
+type Log struct {
+	Name  string `json:"name"`
+	Lines int    `json:"lines"`
+}
+
+// Line stands for the lines of one template.
+type Line struct {
+	First   time.Time `json:"first,omitzero"`
+	Last    time.Time `json:"last,omitzero"`
+	Count   int       `json:"count"`
+	Nodes   []string  `json:"nodes"`
+	Level   string    `json:"level"`
+	Novelty string    `json:"novelty,omitempty"`
+	Text    string    `json:"text"`
+}
+
+// Diagnose reads the logs.
+func Diagnose(q Query) (*Result, error) {
+	r := &Result{Product: q.Product, Lines: []Line{}, zone: q.Now.Location()}
+	d := &logs.Digest{Topics: topicsOf(q.Product), Now: q.Now}
+	var total logs.Counts
+	for i, name := range shortNames(q.Files) {
+		n, err := r.read(d, q.Files[i], name, q.Stdin)
+		if err != nil {
+			return nil, err
+		}
+		total = logs.Counts{Lines: total.Lines + n.Lines, Unzoned: total.Unzoned + n.Unzoned, Undated: total.Undated + n.Undated}
+	}
+	switch {
+	case total.Lines == 0:
+		return nil, InputError{errors.New("the logs are empty: servers log to their standard error, so save it with 2>&1")}
+	case !q.Within.To.IsZero() && (d.Span.To.IsZero() || !logs.Overlap(q.Within, d.Span)):
+		return nil, InputError{fmt.Errorf("no line is from %v: remove SINCE and UNTIL, or correct them", q.Within)}
+	}
+	r.Span, r.sources = r.period(d.Span), sourceNames(d.Sources)
+	r.noteTimes(total)
+	scope := logs.Scope{Within: q.Within, Routine: routine(d)}
+	worst, found := d.Worst(scope)
+	if r.Worst, r.Events = r.period(worst), r.events(d, q.Within); found {
+		worst.From = worst.From.Add(-leadIn)
+	}
+	best, stating := d.Rank(cmp.Or(worst, q.Within), scope, shownLines)
+	for _, x := range best {
+		r.Lines = append(r.Lines, r.line(x))
+	}
+	r.Diagnosis = &record.Diagnosis{Causes: r.causes(best, stating), AdviceRevision: diagnosis.AdviceRevision}
+	return r, nil
+}
+
+func topicsOf(product string) []logs.Topic {
+	return results.Map(catalog.Find(product).LogLines, func(l catalog.LogLine) logs.Topic {
+		return logs.Topic{Name: l.Topic, Pattern: regexp.MustCompile(l.Pattern), Listed: slices.Contains([]string{start, shutdown, election}, l.Topic)}
+	})
+}
+
+func (r *Result) noteTimes(total logs.Counts) {
+	if r.Span != nil && 10*total.Unzoned > total.Lines {
+		r.Notes = append(r.Notes, "times without a zone were read as "+r.Span.From.Format("MST")+"; TZ selects another")
+	}
+	if 2*total.Undated > total.Lines {
+		r.Notes = append(r.Notes, "the lines have no year, so the latest possible one is shown")
+	}
+}
+
+func (r *Result) period(p past.Period) *past.Period {
+	if p.To.IsZero() {
+		return nil
+	}
+	return &past.Period{From: p.From.In(r.zone), To: p.To.In(r.zone)}
+}
+
+// sourceNames calls a source by its file, unless that has several.
+func sourceNames(all []logs.Source) []string {
+	return results.Map(all, func(s logs.Source) string {
+		others := results.Where(all, func(o logs.Source) bool { return o.Log == s.Log && o.Prefix != s.Prefix && o.Prefix != "" })
+		if s.Prefix != "" && (len(others) > 0 || s.Log == "stdin") {
+			return fmt.Sprintf("%.60s", s.Prefix)
+		}
+		return s.Log
+	})
+}
+
+func (r *Result) line(x logs.Ranked) Line {
+	nodes := slices.Compact(slices.Sorted(slices.Values(results.Map(x.Sources, func(i int) string { return r.sources[i] }))))
+	return Line{x.From.In(r.zone), x.To.In(r.zone), x.Count, nodes, x.Level.String(), string(x.Novelty), x.Text}
+}
+
+// causes returns those that a server states within the worst period. A line that was as frequent
+// before does not explain that period.
+func (r *Result) causes(best, stating []logs.Ranked) (causes []record.Cause) {
+	add := func(x logs.Ranked, name, topic, says string) {
+		if x.Novelty.Explains() && !slices.ContainsFunc(causes, func(c record.Cause) bool { return c.Name == name }) {
+			causes = append(causes, record.Cause{
+				Name: name, Summary: says + " in " + strings.Join(r.line(x).Nodes, ", "), Evidence: []string{x.Text}, Advice: diagnosis.Advice(r.Product, topic, true),
+			})
+		}
+	}
+	for _, x := range stating {
+		name, topic, _ := strings.Cut(x.Topic.Name, ".")
+		add(x, name, cmp.Or(topic, name), "the server states it")
+	}
+	for _, x := range best {
+		if x.Level == logline.Fatal {
+			add(x, diagnosis.NodeDown, "", "a fatal error")
+		}
+	}
+	switch {
+	case causes != nil:
+		return causes
+	case r.Worst == nil && !slices.ContainsFunc(best, func(x logs.Ranked) bool { return x.Level >= logline.Warning && x.Novelty != logs.Routine }):
+		return []record.Cause{{
+			Name: diagnosis.Unknown, Summary: "the logs have no warning or error outside starts and shutdowns, which does not show that the cluster was healthy",
+			Advice: "check that they cover the incident and every member; while it lasts, diagnose with ENDPOINTS",
+		}}
+	}
+	return []record.Cause{{Name: diagnosis.Unknown, Summary: "no line states a cause that raftrig knows; read the lines below"}}
+}

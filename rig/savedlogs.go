@@ -1,0 +1,55 @@
+package rig
+
+import (
+	"cmp"
+	"errors"
+	"io"
+	"os"
+	"time"
+
+	"raftrig/internal/option"
+	"raftrig/internal/results/past"
+	"raftrig/internal/results/savedlogs"
+	"raftrig/internal/text/cell"
+)
+
+// diagnoseLogs reads the files of LOGS on this host, and contacts nothing.
+func (c *call) diagnoseLogs() (err error) {
+	line := c.line()
+	for _, k := range []option.Key{option.PROMETHEUS, option.PROMETHEUS_HEADERS, option.MATCH, option.ENDPOINTS, option.MONITOR_AT, option.MEASURE, option.FOREIGN, option.RATE, option.SIZE} {
+		if line.Has(k) {
+			return usagef("%s does not apply to LOGS, with which diagnose only reads files: remove one of them", k)
+		}
+	}
+	q := savedlogs.Query{Product: c.Name, Stdin: os.Stdin, Now: time.Now()}
+	if line.Has(option.SINCE) || line.Has(option.UNTIL) {
+		if q.Within, err = (past.Query{SinceText: cmp.Or(line.Text(option.SINCE), "364d"), UntilText: line.Text(option.UNTIL)}).Period(q.Now); err != nil {
+			return UsageError{err}
+		}
+	}
+	if q.Files, err = savedlogs.Files(line.Text(option.LOGS), c.Root); err != nil {
+		return usagef("LOGS: %v", err)
+	}
+	var result *savedlogs.Result
+	done := make(chan error, 1)
+	go func() { // an interrupt must not wait for a pipe
+		var err error
+		result, err = savedlogs.Diagnose(q)
+		done <- err
+	}()
+	_, end := c.waiting("reading the logs")
+	select {
+	case err = <-done:
+	case <-c.ctx.Done():
+		err = c.ctx.Err()
+	}
+	if end(); errors.As(err, new(savedlogs.InputError)) {
+		return usagef("LOGS: %v", err)
+	} else if err != nil {
+		return err
+	}
+	if err := result.Write(cmp.Or(c.Stdout, io.Discard)); err != nil || c.Result == nil {
+		return err
+	}
+	return cell.WriteJSON(c.Result, result)
+}
