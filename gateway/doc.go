@@ -20,9 +20,8 @@
 //
 // # Tail latency on a small host
 //
-// The goal is a p99 under 20 ms at half of the closed-loop throughput. On two cores, the
-// servers meet it with BURST=10, but not reliably with one request at a time. Samples and
-// scheduler traces from perf, matched with the slowest 1% of the requests, show three causes:
+// On two cores, p99 is higher with one request at a time than with BURST=10. The slowest requests
+// have three causes:
 //
 //   - The client's lane takes a third of a core. A follower on that core falls behind, and
 //     any delay of the other follower then stalls the quorum.

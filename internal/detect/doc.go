@@ -28,55 +28,5 @@
 // because faults misses it when a snapshot precedes each restart.
 //
 // A run of faults takes about 6 minutes and up to about 1 GB of memory, so at most one per 2 GiB
-// runs at a time. The published table is from bin/detect -only faults,soak,power, with up to 12
-// trials at a time and -rounds 2 for soak.
-//
-// # Outside trials of the search
-//
-// This package does not run these trials; docs/detection.md has their scores, which are
-// model-labelled.
-//
-// At release aefe450, five releases with a published bug each were chosen before any run. The
-// random search ran on each for its default 10 minutes, on two overloaded cores. It found the
-// target in 1 of 5, missed the other four again on a quiet host, and reported no false violation.
-// The finding is attributed by symptom and release. Some cases are not named, so that they can test
-// later searches.
-//
-// The bugs of the second trial were chosen after the generator was frozen at 54629e1f, by a model
-// that had not seen it. It also fixed the symptoms in advance. Except for the first, it inferred
-// from the fix that the release is affected. Each release gets one search with the command of
-// docs/bugs.md and seed 11, on two cores. Each search also had other violations, of which the two
-// in NATS are not traced. #18810 requires a full or failing disk, which a default search lacks.
-//
-// etcd #13466 (https://github.com/etcd-io/etcd/issues/13466) in 3.5.0 counts as found if a
-// restarted node panics with "unexpected removal of unknown remote peer". It was found after 6:40.
-//
-// etcd #18810 (https://github.com/etcd-io/etcd/issues/18810) in 3.5.6 counts as found if a node
-// dies of a nil pointer after a defragmentation that failed on the disk. It was missed.
-//
-// etcd #20271 (https://github.com/etcd-io/etcd/issues/20271) in 3.5.6 counts as found if a node's
-// database is damaged after a defragmentation during an incoming snapshot. It was missed.
-//
-// etcd #15090 (https://github.com/etcd-io/etcd/issues/15090) in 3.5.6 counts as found if a node
-// with a torn last record cannot start: "wal: max entry size limit exceeded". It was missed.
-//
-// NATS #6943 (https://github.com/nats-io/nats-server/pull/6943) in 2.11.4 counts as found if a
-// replica without disk faults diverges or stays behind, and logs "last sequence mismatch" after a
-// catch-up across a change of leader. It was missed.
-//
-// In the second trial, the searches of etcd 3.5.0, etcd 3.5.6 and NATS 2.11.4 injected 407, 794 and
-// 340 faults.
-//
-// # The outside trial of descriptions
-//
-// With the format frozen at d88b47f2, a model that had only the manual described Nomad 1.11.3. The
-// conformance test, a run and a fault script passed at the first attempt. Of the mistakes planted
-// in its Makefile, three got a misleading error and one got none. The search ended undecided,
-// because Nomad could not restart after an early power failure.
-//
-// # Read levels
-//
-// For the stale reads in docs/safety.md, each level of each product had one run that partitions or
-// pauses the leader, usually twice each. braft had LEASE=1 for its lease reads. The verify-leader
-// reads of hashiraft were stale only with delayed replies.
+// runs at a time.
 package detect

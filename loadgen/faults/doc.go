@@ -43,8 +43,7 @@
 // A sample is discarded if the fault began during an earlier outage, or if the client stalled
 // during it.
 //
-// Status polls are 5 to 100 ms apart. The client found the new leader within 0.15 s in 30 of 32
-// pauses and partitions of the leader; that is not measured for ratis, jraft and raftrs.
+// Status polls are 5 to 100 ms apart.
 //
 // # Nodes that do not recover
 //

@@ -11,7 +11,6 @@
 // processes. Short bursts of other processes inflate the tail but barely change the average, so
 // each client also samples its host's cgroups; see bursts.go.
 //
-// The verdict's limits for these shares are calibrated on one 2-core virtual machine. Averages over
-// the window reject 63 of 68 disturbed runs there; the others have only short bursts. They reject
-// none of 17 quiet runs under IDLE=poll, but 29 of 34 under IDLE=kernel, for CPU steal.
+// The verdict's limits for these shares are calibrated on one 2-core virtual machine; see
+// docs/verdict.md.
 package host

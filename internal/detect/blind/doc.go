@@ -71,45 +71,4 @@
 // If etcdctl is on the PATH, four etcd cases run again under etcdctl check perf: a healthy cluster,
 // slow syncs, distance and pauses. That command tests whether a cluster sustains 150 writes/s, and
 // does not claim to find causes.
-//
-// # Public incidents
-//
-// This package does not run the outside trial of docs/detection.md. The cases of its second round
-// are listed here because a later blind trial must choose others. They ran on etcd 3.7.5 and NATS
-// 2.15.3, while an independent client measured the symptom. The grades are model-labelled.
-//
-//   - https://github.com/etcd-io/etcd/issues/9427: syncs of 40 ms. The answer was: disk-latency.
-//     Grade: right.
-//   - https://github.com/etcd-io/etcd/issues/5609: a firewall isolates a member. The answer was:
-//     partition. Grade: right.
-//   - https://github.com/kubernetes/kubernetes/issues/96836: leases with many keys expire. The
-//     answer was: expensive-requests, of type LeaseRevoke. Grade: right.
-//   - https://github.com/nats-io/nats-server/issues/2599: a stream fills max_file_store. The answer
-//     was: writes-refused. Grade: right.
-//   - https://github.com/nats-io/nats.net/issues/244: AckWait is below the processing time. The
-//     answer was: consumer-stalled, with repeated deliveries. Grade: right.
-//   - https://github.com/etcd-io/etcd/issues/19064: 4,500 watchers of one prefix. The answer was:
-//     watchers, but one that is behind. Grade: right area.
-//   - https://github.com/numaproj/numaflow/issues/220: 5,000 key-value watchers. The answer was:
-//     pauses, and server-cpu second. Grade: right area.
-//   - https://github.com/nats-io/nats-server/issues/1114: leaked connections fill every server. The
-//     answer was: an error that names max_connections. Grade: right area.
-//   - https://github.com/etcd-io/etcd/issues/12232: members are 60 ms apart. The answer was:
-//     unknown, with distance among the likeliest. Grade: unknown.
-//   - https://github.com/etcd-io/etcd/issues/2928: leaked connections use up a member's
-//     descriptors. The answer was: not reachable from here. Grade: unknown.
-//   - https://github.com/nats-io/nats-server/issues/4695: the routes are too narrow. The answer
-//     was: slow-clients. Grade: wrong.
-//   - https://github.com/etcd-io/etcd/issues/11826: each request logs in. The answer was: an error,
-//     because the member did not answer in time. Grade: no answer.
-//
-// One report was replaced by a reserve, because NATS 2.15.3 recovers from it. The key-value
-// watchers ran twice, because the default limit on consumers prevented the symptom at first. Both
-// were decided before the answers were read. The healthy clusters had heavy reads, 5,000 quiet
-// watchers, a learner, failed logins, bursts with a compaction, etcd 3.4, a busy work queue,
-// key-value watchers, full streams with a mirror, and 300 streams. All ten got none.
-//
-// The first round had twelve other reports, which release aefe450 watched for 30 s each. It got 2
-// right and 4 in the right area, and answered unknown for 3 and none for 3. It blamed none of 6
-// healthy clusters.
 package blind

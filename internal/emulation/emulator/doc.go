@@ -14,8 +14,8 @@
 // A packet's delay and its error count from the kernel's timestamp. The error of a sync counts from
 // when the emulator reads its notification, and omits the wakeups before and after. The round trips
 // that a run reports as measured come from a TCP echo before the run, and include waking a process
-// at each end. In the published runs they therefore exceed an RTT of 1 ms by 0.17 ms, and one of 60
-// ms by 0.6 ms. Package loadgen judges the errors in verdict_emulation.go.
+// at each end, so they exceed the requested RTT. Package loadgen judges the errors in
+// verdict_emulation.go.
 //
 // # Disks
 //
@@ -40,15 +40,12 @@
 // synced less than half of what a majority must store. Without DISK, the diagnosis gets an
 // estimate: no write is intercepted, and each file is measured at most every 50 ms.
 //
-// Two tests of make test-slow check the model. These results are from two busy cores of an AMD
-// EPYC:
+// Two tests of make test-slow check the model. The first compares what fio achieves with the IOPS
+// and throughput limits. The second, which requires make build, compares the synced bytes with
+// those of the FUSE disk of package power, which knows its dirty pages:
 //
-//   - Of 11 jobs of fio 3.33, ten are within 1% of the IOPS or throughput limit. A single writer
-//     whose latency equals the spacing of the operations is 5% below it (go test -v
-//     ./internal/emulation/emulator -run Fio).
-//   - The FUSE disk of package power knows its dirty pages. The synced bytes of ten products agree
-//     with it within 0.3%, and braft was not checked (go test -v ./power -run SyncedBytes, after
-//     make build).
+//	go test -v ./internal/emulation/emulator -run Fio
+//	go test -v ./power -run SyncedBytes
 //
 // # Sources of the presets
 //

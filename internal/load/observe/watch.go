@@ -7,21 +7,6 @@
 // at most 2% of a core. A watch and a run that observe one cluster may each miss a long sync that the
 // other has read.
 //
-// # Cost
-//
-// These are the changes in p50 with observation, and their 95% confidence intervals. They come from
-// interleaved pairs of runs with and without FLAGS=-observe=false, on two idle cores of an AMD EPYC:
-// 12 pairs of 4 s under cross-zone, and 14 pairs of 2 s on loopback.
-//
-//	etcdraft, cross-zone, 2,000 writes/s   -0.6%   -2.1 to +1.0%
-//	etcd, cross-zone, 500 writes/s         -1.7%   -6.0 to +2.8%
-//	etcdraft, loopback, 5,000 writes/s     +3.5%   -2.2 to +9.5%
-//	etcd, loopback, 500 writes/s           +3.0%   -3.8 to +10.3%
-//
-// The figures are of release aefe450, which reads fewer signals. The further ones left the client's
-// median CPU time per request at 97 us, in 8 interleaved pairs of 3 s on a 2.0 GHz Xeon (etcdraft,
-// loopback, 2,000 writes/s).
-//
 // # The record
 //
 // The record holds the signals under observed, and observed.missing says what could not be read. A

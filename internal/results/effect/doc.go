@@ -30,10 +30,6 @@
 //     show that in 4%.
 //   - If B uses 20% less CPU on the followers, 2.5% call the leader worse.
 //
-// With a patch to hashicorp/raft 1.8.0 that adds 10% to the leader's CPU time relative to a
-// follower's, 9 of 10 real comparisons call the leader's CPU worse (two idle cores, WARMUP=1s
-// MEASURE=2s ELECTION_TIMEOUT=300ms).
-//
 // # Why ratios
 //
 // On a shared host, CPU time per request varies by 10% or more between runs, because the host's
