@@ -20,8 +20,8 @@
 //
 // # Tail latency on a small host
 //
-// On two cores, p99 is higher with one request at a time than with BURST=10. The slowest requests
-// have three causes:
+// On two cores, the servers keep p99 low with BURST=10, but not reliably with one request at a
+// time. The slowest requests have three causes:
 //
 //   - The client's lane takes a third of a core. A follower on that core falls behind, and
 //     any delay of the other follower then stalls the quorum.

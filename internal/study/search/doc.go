@@ -32,6 +32,6 @@
 //
 // # Parallel rounds
 //
-// With PARALLEL_ROUNDS=auto, a round of a built-in JVM product counts as two cores, because cold
-// JVMs on an overloaded host leave rounds in doubt.
+// With PARALLEL_ROUNDS=auto, a round of a built-in JVM product counts as two cores. On an
+// overloaded host, cold JVMs leave rounds in doubt.
 package search
