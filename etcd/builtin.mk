@@ -53,7 +53,7 @@ log.shutdown := received signal; shutting down|received [a-z]+ signal, shutting 
 log.election := (?:elected leader|changed leader from [0-9a-f]+ to) ([0-9a-f]+) at term (?P<term>[0-9]+)
 log.disk-stalls := ^slow fdatasync|sync duration of
 log.writes-refused.no-space := database space exceeded|exceed(s|ed) backend quota|alarm NOSPACE raised
-log.writes-refused.corrupt := etcdserver: corrupt cluster|alarm CORRUPT raised
+log.writes-refused.corrupt := etcdserver: corrupt cluster|alarm CORRUPT raised|found hash mismatch|Detected compaction hash mismatch
 
 bug.etcd-13766 := a crash under load makes a replica skip entries | in: 3.5.0 to 3.5.2 | violates: writes:lost, replicas | nodes: 3, 5 | after: kill, power-off | see: https://github.com/etcd-io/etcd/issues/13766
 bug.etcd-14370 := a single node loses an acknowledged write | in: 3.4.0 to 3.4.20, 3.5.0 to 3.5.4 | violates: writes:lost, history, watches:increasing-revisions, watches:same-event | nodes: 1 | after: kill, power-off | see: https://github.com/etcd-io/etcd/issues/14370

@@ -31,12 +31,12 @@ advice.snapshots := NATS has no setting for their interval: check whether the di
 
 log.start := ^Starting nats-server
 log.shutdown := ^Initiating Shutdown|^Entering lame duck mode
-log.election := new (?:JetStream cluster )?(metadata) leader|new stream leader for (.*)
+log.election := new metadata leader: (.*)|Self is new JetStream cluster metadata leader|new stream leader for
 log.slow-clients := cid:.*Slow Consumer Detected
-log.writes-refused.full := JetStream out of .*resources|resource limits exceeded for (server|account)|maximum (bytes|messages) exceeded
+log.writes-refused.full := JetStream out of (space|.*resources)|resource limits exceeded for (server|account)|maximum (bytes|messages) exceeded
 log.limit-reached.connection-limit := maximum (account active )?(connections|subscriptions) exceeded
 log.requests-rejected := maximum payload exceeded
-log.api-failing.api-queue := JetStream API queue limit reached
+log.api-failing.api-queue := JetStream API (info )?queue limit reached
 log.no-quorum := has NO quorum, stalled
 
 bug.nats-6188 := a stream is deleted after a power failure | in: 2.10.0 to 2.10.22 | violates: writes, recovers, serves | after: power-off | text: Detected orphaned stream | see: https://github.com/nats-io/nats-server/issues/6188

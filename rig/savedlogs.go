@@ -23,7 +23,8 @@ func (c *call) diagnoseLogs() (err error) {
 	}
 	q := savedlogs.Query{Product: c.Name, Stdin: os.Stdin, Now: time.Now()}
 	if line.Has(option.SINCE) || line.Has(option.UNTIL) {
-		if q.Within, err = (past.Query{SinceText: cmp.Or(line.Text(option.SINCE), "364d"), UntilText: line.Text(option.UNTIL)}).Period(q.Now); err != nil {
+		times := past.Query{SinceText: cmp.Or(line.Text(option.SINCE), "36500d"), UntilText: line.Text(option.UNTIL), Unlimited: true}
+		if q.Within, err = times.Period(q.Now); err != nil {
 			return UsageError{err}
 		}
 	}

@@ -41,8 +41,8 @@
 //     tests also ask for the cost, which is "none" if nothing changes.
 //   - log.TOPIC is a regular expression for lines of the servers' logs, if the product takes LOGS. It must
 //     not depend on numbers or quoted text. TOPIC is start, shutdown, election, or a cause that such a line
-//     states, as CAUSE or CAUSE.ADVICE. Lines whose groups are equal report the same election if they are
-//     close in time, or if one group is named term.
+//     states, as CAUSE or CAUSE.ADVICE. An election's groups name its winner. Lines of different
+//     servers with equal groups count once if they are close in time, or if a group is named term.
 //   - bug.NAME is a known bug that a search names, as
 //     "title | in: releases | violates: properties | see: address". The fields "nodes: sizes",
 //     "after: kinds of faults" and "text: part of a log or an error" narrow it.

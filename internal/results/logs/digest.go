@@ -23,7 +23,7 @@ const (
 type Topic struct {
 	Name    string
 	Pattern *regexp.Regexp
-	// Listed makes each such line an Event.
+	// Listed makes each such line an Event. The lines of other topics state a cause, and are never routine.
 	Listed bool
 }
 
@@ -93,18 +93,20 @@ func (d *Digest) Read(name string, r io.Reader) (n Counts, err error) {
 func (d *Digest) add(log string, l logline.Line) (crashed bool) {
 	i, at := d.source(log, l.Source), past.Period{From: l.Time, To: l.Time}
 	s := &d.Sources[i]
-	if !l.Own && s.fatal != nil && l.Time.Sub(*s.fatal) <= time.Second {
-		return true
-	}
-	if !l.Own && (l.Message[0] == ' ' || l.Message[0] == '\t' || strings.HasPrefix(l.Message, "-- ")) { // a continuation, or a remark of journalctl
+	if !l.Own && strings.HasPrefix(l.Message, "-- ") { // a remark of journalctl
 		return false
 	}
-	s.Period, d.Span, s.fatal = spanning(s.Period, at), spanning(d.Span, at), nil
 	t := d.templates.of(l, d.Topics)
-	if t.level == logline.Fatal {
-		s.fatal = new(l.Time)
+	inTrace := s.fatal != nil && l.Time.Sub(*s.fatal) <= time.Second
+	if !l.Own && !t.isListed() && (inTrace || l.Indented && t.level != logline.Fatal) {
+		return inTrace
 	}
-	if t.level == logline.Fatal || t.topic != nil && t.topic.Listed {
+	s.Period, d.Span, s.fatal = spanning(s.Period, at), spanning(d.Span, at), nil
+	switch {
+	case t.level == logline.Fatal:
+		s.fatal = new(l.Time)
+		d.list(Event{l.Time, nil, i, kept(l)})
+	case t.isListed():
 		d.list(Event{l.Time, t.topic, i, kept(l)})
 	}
 	c, one := t.at(l.Time), cell{Period: at, count: 1, sources: 1 << i}

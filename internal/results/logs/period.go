@@ -26,7 +26,7 @@ type Scope struct {
 func (s Scope) excuses(t *template, c *cell) bool {
 	periods := s.Routine[max(t.level, logline.Warning)]
 	i, _ := slices.BinarySearchFunc(periods, c.To, func(p past.Period, at time.Time) int { return p.To.Compare(at) })
-	return i < len(periods) && !c.From.Before(periods[i].From)
+	return !t.statesCause() && i < len(periods) && !c.From.Before(periods[i].From)
 }
 
 // weight is how much a template's lines show that something is wrong.

@@ -52,11 +52,11 @@ type scored struct {
 var levelScores = [...]float64{logline.Debug: -1, logline.Warning: 2, logline.Error: 2.75, logline.Fatal: 6}
 
 // Rank returns the n templates that are most likely to explain a period, which may be zero for the
-// whole log. Those of a topic that is not listed follow, so that a caller sees them whatever their rank.
-func (d *Digest) Rank(period past.Period, s Scope, n int) (best, ofTopics []Ranked) {
+// whole log. Those that state a cause follow, whatever their rank.
+func (d *Digest) Rank(period past.Period, s Scope, n int) (best, stating []Ranked) {
 	var all []*scored
 	for _, t := range d.templates.all {
-		if x := d.score(t, period, s); x.score > 0 && (t.topic == nil || !t.topic.Listed || t.level >= logline.Warning) {
+		if x := d.score(t, period, s); x.score > 0 && (!t.isListed() || t.level >= logline.Warning) {
 			all = append(all, x)
 		}
 	}
@@ -64,8 +64,8 @@ func (d *Digest) Rank(period past.Period, s Scope, n int) (best, ofTopics []Rank
 	byScore := func(a, b *scored) int { return cmp.Compare(b.score, a.score) }
 	slices.SortStableFunc(all, byScore)
 	for _, x := range all {
-		if x.topic != nil && !x.topic.Listed {
-			ofTopics = append(ofTopics, x.ranked())
+		if x.statesCause() {
+			stating = append(stating, x.ranked())
 		}
 	}
 	for len(best) < n && len(all) > 0 && all[0].score > 0 {
@@ -78,7 +78,7 @@ func (d *Digest) Rank(period past.Period, s Scope, n int) (best, ofTopics []Rank
 		}
 		slices.SortStableFunc(all, byScore)
 	}
-	return best, ofTopics
+	return best, stating
 }
 
 func (d *Digest) score(t *template, period past.Period, s Scope) *scored {
@@ -166,7 +166,7 @@ func (x *scored) ranked() Ranked {
 const quotedRunes = 300
 
 func quoted(text string) string {
-	text = strings.Join(strings.Fields(strings.ToValidUTF8(secret.Quoted(text), "?")), " ")
+	text = strings.Join(strings.Fields(strings.ToValidUTF8(secret.LogLine(text), "?")), " ")
 	if short := fmt.Sprintf("%.*s", quotedRunes, text); short != text {
 		return short + "..."
 	}

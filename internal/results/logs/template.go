@@ -2,6 +2,7 @@ package logs
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/coroot/logparser"
@@ -60,25 +61,28 @@ func (ts *templates) of(l logline.Line, topics []Topic) *template {
 	return t
 }
 
+// quotedRE matches what may be a client's data.
+var quotedRE = regexp.MustCompile(`"(\\.|[^"\\])*"?`)
+
 func kindOf(level logline.Level, message string, topics []Topic) kind {
-	k := kind{level: level, trouble: troubleRE.MatchString(message)}
-	switch {
+	k, own := kind{level: level}, quotedRE.ReplaceAllString(message, "")
+	if i := slices.IndexFunc(topics, func(t Topic) bool { return t.Pattern.MatchString(own) }); i >= 0 && level != logline.Debug {
+		k.topic = &topics[i]
+	}
+	switch k.trouble = k.statesCause() || troubleRE.MatchString(own); {
 	case level != logline.Unknown:
-	case crash.IsFatal(message):
+	case crash.IsPanic(message):
 		k.level = logline.Fatal
 	case k.trouble:
 		k.level = logline.Warning
 	default:
 		k.level = logline.Info
 	}
-	for i := range topics {
-		if topics[i].Pattern.MatchString(message) {
-			k.topic = &topics[i]
-			break
-		}
-	}
 	return k
 }
+
+func (k kind) isListed() bool    { return k.topic != nil && k.topic.Listed }
+func (k kind) statesCause() bool { return k.topic != nil && !k.topic.Listed }
 
 func (ts *templates) find(k kind, message string) *template {
 	pattern := logparser.NewPattern(message)

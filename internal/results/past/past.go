@@ -17,6 +17,8 @@ type Query struct {
 	Since, Until time.Duration
 	// SinceText and UntilText replace those with times as the user typed them.
 	SinceText, UntilText string
+	// Unlimited allows a period that began over a year ago.
+	Unlimited bool
 	// Headers names a file with headers for every request.
 	Headers string
 }

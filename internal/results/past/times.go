@@ -67,11 +67,11 @@ func (q Query) Period(now time.Time) (p Period, err error) {
 	if err != nil {
 		return p, fmt.Errorf("%s: %w", untilOption, err)
 	}
-	return p.limited(now)
+	return p.limited(now, q.Unlimited)
 }
 
 // limited ends a requested period by now, and refuses one that cannot be searched.
-func (p Period) limited(now time.Time) (Period, error) {
+func (p Period) limited(now time.Time, anyAge bool) (Period, error) {
 	if p.To.After(now) {
 		p.To = now
 	}
@@ -80,7 +80,7 @@ func (p Period) limited(now time.Time) (Period, error) {
 		return p, fmt.Errorf("SINCE is %s, which is in the future: check its date and time zone", Clock(p.From))
 	case p.Length() < time.Second:
 		return p, fmt.Errorf("SINCE (%s) must be at least 1s before UNTIL (%s)", Clock(p.From), Clock(p.To))
-	case now.Sub(p.From) > longest:
+	case now.Sub(p.From) > longest && !anyAge:
 		return p, fmt.Errorf("SINCE: expected at most %dd ago", longest/day)
 	}
 	return p, nil

@@ -18,7 +18,7 @@ const (
 	election = "election"
 	restart  = "restart"
 	// abruptRestart follows neither a shutdown nor a fatal line.
-	abruptRestart = "restart without a shutdown"
+	abruptRestart = "restart with no shutdown logged"
 	crash         = "crash"
 )
 
@@ -27,6 +27,8 @@ const (
 	settling = 5 * time.Second
 	// closing is how long a shutdown takes if it waits in vain for its peers.
 	closing = 10 * time.Second
+	// preamble is how long a wrapper, such as k3s, may log before a server's first start.
+	preamble = time.Minute
 	// lineDelay is how far a server may be into its start or shutdown when it logs that.
 	lineDelay = 100 * time.Millisecond
 )
@@ -43,36 +45,64 @@ func inOrder(d *logs.Digest) []logs.Event {
 	return slices.SortedStableFunc(slices.Values(d.Events), func(a, b logs.Event) int { return a.Time.Compare(b.Time) })
 }
 
-// routine excuses the warnings around a start, and also the errors after a shutdown.
+// routine excuses the warnings after a start, and also the errors after a shutdown until that server starts again.
 func routine(d *logs.Digest) map[logline.Level][]past.Period {
-	all := map[logline.Level][]past.Period{}
-	add := func(level logline.Level, p past.Period) {
-		if last := len(all[level]) - 1; last >= 0 && logs.Overlap(all[level][last], p) {
-			if p.To.After(all[level][last].To) {
-				all[level][last].To = p.To
-			}
-			return
-		}
-		all[level] = append(all[level], p)
-	}
-	for _, e := range inOrder(d) {
+	all, nextStart := map[logline.Level][]past.Period{}, map[int]time.Time{}
+	for _, e := range slices.Backward(inOrder(d)) {
 		if e.Topic == nil || e.Topic.Name == election || e.Time.IsZero() {
 			continue
 		}
 		p := past.Period{From: e.Time.Add(-lineDelay), To: e.Time.Add(settling)}
-		if e.Topic.Name == shutdown {
-			p.To = e.Time.Add(closing)
-			add(logline.Error, p)
+		if e.Topic.Name == start {
+			nextStart[e.Source] = e.Time
+		} else {
+			if p.To = e.Time.Add(closing); !nextStart[e.Source].IsZero() {
+				p.To = slices.MinFunc([]time.Time{p.To, nextStart[e.Source]}, time.Time.Compare)
+			}
+			all[logline.Error] = append(all[logline.Error], p)
 		}
-		add(logline.Warning, p)
+		all[logline.Warning] = append(all[logline.Warning], p)
+	}
+	for level, periods := range all {
+		all[level] = joined(periods)
 	}
 	return all
+}
+
+// joined orders periods that come from the last to the first, and merges those that overlap.
+func joined(periods []past.Period) (all []past.Period) {
+	for _, p := range slices.Backward(periods) {
+		if last := len(all) - 1; last < 0 || !logs.Overlap(all[last], p) {
+			all = append(all, p)
+		} else if p.To.After(all[last].To) {
+			all[last].To = p.To
+		}
+	}
+	return all
+}
+
+// elections has the latest line that has named each winner.
+type elections map[string]logs.Event
+
+// repeats reports whether a line is of an election that is listed already. fresh means that its
+// server has just started, and so learns of an old one.
+func (seen elections) repeats(e logs.Event, fresh bool) bool {
+	groups := e.Topic.Pattern.FindStringSubmatch(e.Text())
+	winner := strings.TrimSpace(strings.Join(groups[min(1, len(groups)):], " "))
+	earlier, known := seen[winner]
+	if known && (fresh || e.Topic.Pattern.SubexpIndex("term") >= 0 || e.Source != earlier.Source && e.Time.Sub(earlier.Time) < settling) {
+		return true
+	}
+	if winner != "" {
+		seen[winner] = e
+	}
+	return false
 }
 
 // events lists an election once, although every member logs it.
 func (r *Result) events(d *logs.Digest, within past.Period) []Event {
 	all := []Event{}
-	latest, elected := map[int]Event{}, map[string]time.Time{}
+	latest, elected := map[int]Event{}, elections{}
 	for _, logged := range inOrder(d) {
 		e := Event{logged.Time.In(r.zone), crash, r.sources[logged.Source], logged.Text()}
 		if logged.Topic != nil {
@@ -81,21 +111,15 @@ func (r *Result) events(d *logs.Digest, within past.Period) []Event {
 		before, known := latest[logged.Source]
 		switch {
 		case e.Kind == election:
-			result := e.Text
-			if m := logged.Topic.Pattern.FindStringSubmatch(e.Text); len(m) > 1 {
-				result = strings.Join(m[1:], " ")
-			}
-			unique, catchesUp := logged.Topic.Pattern.SubexpIndex("term") >= 0, known && e.Time.Sub(before.Time) < time.Second && before.Kind != shutdown
-			if at, repeated := elected[result]; repeated && (unique || catchesUp || e.Time.Sub(at) < settling) {
+			if elected.repeats(logged, known && before.Kind != shutdown && e.Time.Sub(before.Time) < time.Second) {
 				continue
 			}
-			elected[result] = e.Time
 		case known && before.Kind == e.Kind && e.Kind != start && e.Time.Sub(before.Time) < time.Second:
 			continue // a further line of the same end
 		case e.Kind != start:
 		case before.Kind == shutdown || before.Kind == crash:
 			e.Kind = restart
-		case known || e.Time.Sub(d.Sources[logged.Source].From) > time.Second:
+		case known || e.Time.Sub(d.Sources[logged.Source].From) > preamble:
 			e.Kind = abruptRestart
 		}
 		if e.Kind != election {

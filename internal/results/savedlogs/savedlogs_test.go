@@ -61,9 +61,9 @@ func firstThree(line string) string { return `most notable:\n(.*\n.*\n){0,2}.*\n
 // The logs are of etcd 3.7.5 and NATS 2.15.3 with PROFILE=stock, whose first node had a slow disk or was killed.
 func TestRealLogs(t *testing.T) {
 	for name, want := range map[string][]string{
-		"etcd-disk": {`^cause: disk-stalls: .* in node1.log.gz\n  evidence: slow fdatasync took=1.5.*\n  advice: move`, `!at term 2(?s:.*)at term 2`, `!: restart`},
-		"etcd-kill": {`^worst period: 2027-01-02 13:09:32`, `^cause: unknown`, `at term 3\n.* node1.log.gz: restart without a shutdown$`, firstThree("lost TCP streaming connection")},
-		"nats-kill": {`^worst period: 2027-01-02 13:10:08`, `^cause: unknown`, `node1.log.gz: restart without a shutdown\n.*new stream leader`, firstThree("Error trying to connect to route")},
+		"etcd-disk": {`^cause: disk-stalls: .* in node1.log.gz\n  evidence: slow fdatasync took=1.5.*\n  advice: move`, `!: election(?s:.*): election`, `!: restart`},
+		"etcd-kill": {`^worst period: 2027-01-02 13:09:32`, `^cause: unknown`, `at term 3\n.* node1.log.gz: restart with no shutdown logged$`, firstThree("lost TCP streaming connection")},
+		"nats-kill": {`^worst period: 2027-01-02 13:10:08`, `^cause: unknown`, `node1.log.gz: restart with no shutdown logged\n.*new stream leader`, firstThree("Error trying to connect to route")},
 	} {
 		product, _, _ := strings.Cut(name, "-")
 		got, err := diagnosed(t, product, name+"/node*", nil)
@@ -79,7 +79,7 @@ func TestOneStreamOfSeveralPods(t *testing.T) {
 		}
 	}
 	got, err := diagnosed(t, "etcd", "-", strings.NewReader(all.String()))
-	expect(t, "pods", got, err, `^worst period: 2027-01-02 13:09:32`, `etcd-1: restart without a shutdown$`, `!etcd-[23]: restart`)
+	expect(t, "pods", got, err, `^worst period: 2027-01-02 13:09:32`, `etcd-1: restart with no shutdown logged$`, `!etcd-[23]: restart`)
 }
 
 func TestExcerpts(t *testing.T) {
@@ -115,9 +115,32 @@ func TestExcerpts(t *testing.T) {
 	}
 }
 
+// Each of these once gave an answer that looked right.
+func TestMisleadingLogs(t *testing.T) {
+	const nats, journal = "[1] 2027/01/02 10:00:0", "Jan 02 10:00:00 db1 etcd[1]: "
+	for _, c := range []struct {
+		product, log string
+		want         []string
+	}{
+		{"nats", nats + "0 [INF] Initiating Shutdown...\n" + nats + "1 [INF] Starting nats-server\n" + nats + "2 [ERR] JetStream out of File resources", []string{"^cause: writes-refused"}},
+		{"nats", nats + "0 [INF] Initiating Shutdown...\n" + nats + "1 [INF] Starting nats-server\n" + nats + "2 [ERR] Bad store", []string{"^worst period"}},
+		{"nats", nats + `0 [TRC] MSG_PAYLOAD: [maximum connections exceeded]`, []string{"^cause: unknown"}},
+		{"nats", nats + "0 [INF] JetStream cluster new metadata leader: n1\n" + nats + "1 [INF] JetStream cluster new metadata leader: n2", []string{"election.*n1\n.*election.*n2"}},
+		{"etcd", journal + `read-only range request "key:\"database space exceeded\"" took too long`, []string{"^cause: unknown"}},
+		{"etcd", journal + "sync duration of 2.1s, expected less than 1s", []string{"^cause: disk-stalls"}},
+		{"etcd", journal + "panic: boom\n" + journal + "main.failed()\n" + journal + "etcd Version: 3.3.0", []string{"db1: crash.*\n.*db1: restart$", "!main.failed"}},
+		{"etcd", journal + "Starting etcd...\nJan 02 10:00:09 db1 etcd[1]: etcd Version: 3.3.0", []string{"db1: start$"}},
+		{"etcd", "2027-01-02 10:00:00 I | up\n    2027-01-02 10:00:01 C | corrupt cluster", []string{"^cause: node-down"}},
+		{"etcd", `{"level":"warn","msg":"slow","password":"hunter2 hunter2","request":"<name:root simple_token:hunter2> password:\"hunter2\""}`, []string{"name:root", "!hunter2"}},
+	} {
+		got, err := diagnosed(t, c.product, "-", strings.NewReader(c.log))
+		expect(t, c.log, got, err, c.want...)
+	}
+}
+
 func TestBadInput(t *testing.T) {
 	for text, want := range map[string]string{
-		"": "empty", "name: etcd\ndata-dir: /var/lib/etcd\n": "not a log", "\x7fELF\x02\x01\x00\x00\n\x00\x03": "not a log", "LPKSHHRH\x00": "journalctl --file", "\x1f\x8bxx": "EOF",
+		"": "empty", "| A | B | C | D |\n|---|\n": "not a log", "name: etcd\ndata-dir: /var/lib/etcd\n": "not a log", "\x7fELF\x02\x01\x00\x00\n\x00\x03": "not a log", "LPKSHHRH\x00": "journalctl --file", "\x1f\x8bxx": "EOF",
 		"# HELP etcd_server_has_leader\netcd_server_has_leader 1\n": "not a log", `{"schema":2,"product":"etcd"}`: "not a log",
 	} {
 		if _, err := diagnosed(t, "etcd", "-", strings.NewReader(text)); !errors.As(err, new(InputError)) || !strings.Contains(err.Error(), want) {

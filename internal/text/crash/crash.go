@@ -15,9 +15,11 @@ import (
 const ratisExit = "Terminating with exit status"
 
 var (
-	// fatalRE matches the line with which a runtime or a logging library ends a process.
+	// goRE matches the line with which Go's runtime ends a process.
+	goRE = anyOf(`^(panic|fatal error): `, `^SIGSEGV: `)
+	// fatalRE matches that of any runtime or logging library.
 	fatalRE = anyOf(
-		`^(panic|fatal error): `, `^SIGSEGV: `, // Go
+		goRE.String(),
 		`"level":"(panic|fatal)"`, ` C \| `, `\[FTL\]`, `^F\d{4} `, // zap, capnslog, NATS and glog
 		`panicked at `,                                           // Rust
 		`^Exception in thread "main"`, `^# +SIGSEGV `, ratisExit, // Java, the JVM and Ratis
@@ -45,8 +47,8 @@ var (
 
 func anyOf(patterns ...string) *regexp.Regexp { return regexp.MustCompile(strings.Join(patterns, "|")) }
 
-// IsFatal reports whether a runtime or a logging library ends the process with this line.
-func IsFatal(line string) bool { return fatalRE.MatchString(line) }
+// IsPanic reports whether Go's runtime ends the process with this line.
+func IsPanic(line string) bool { return goRE.MatchString(line) }
 
 // StartFailure returns why a process failed to start, or "" if no line stands out. A usage text or
 // a stack trace often follows that line.

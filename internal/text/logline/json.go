@@ -82,8 +82,12 @@ func unixTime(n float64) stamp {
 func fieldsText(object string) string {
 	var b strings.Builder
 	gjson.Parse(object).ForEach(func(key, value gjson.Result) bool {
-		if roleOf(key.Str) == field && value.String() != "" {
-			b.WriteString(" " + key.Str + "=" + value.String())
+		text := value.String()
+		if value.Type == gjson.String && strings.Contains(text, " ") && !strings.Contains(text, `"`) { // so that a secret is masked whole
+			text = `"` + text + `"`
+		}
+		if roleOf(key.Str) == field && text != "" {
+			b.WriteString(" " + key.Str + "=" + text)
 		}
 		return true
 	})

@@ -53,7 +53,13 @@ func cutLevel(text string) (Level, string) {
 		word, named := strings.CutPrefix(rest[:end], "level=")
 		bare := strings.Trim(word, `[]:"`)
 		if level := levelOf(bare); level != Unknown && (named || word[0] == '[' || rest[end] == '\t' || bare[0] <= 'Z') {
-			return level, strings.TrimLeft(rest[end:], " \t|")
+			rest = strings.TrimLeft(rest[end:], " \t|")
+			if before, message, ok := strings.Cut(rest, ".go:"); ok && !strings.Contains(before, " ") { // zap's caller
+				if line, message, ok := strings.Cut(message, "\t"); ok && number(line) > 0 {
+					rest = message
+				}
+			}
+			return level, rest
 		}
 		if isLetter(rest[0]) { // a thread is in brackets, and anything else begins the message
 			break

@@ -22,6 +22,8 @@ type Line struct {
 	Message string
 	// Own is set if the server itself wrote a time or a level, which the lines of a stack trace lack.
 	Own bool
+	// Indented is set if spaces preceded the message.
+	Indented bool
 	// object is the whole of a line in JSON.
 	object string
 }
@@ -40,6 +42,8 @@ type Parser struct {
 	Now time.Time
 	// offset is the server's clock less that of its prefix, which often lacks the year and the zone.
 	offset time.Duration
+	// dated is the latest time that had a year.
+	dated time.Time
 }
 
 // maxLayers bounds the prefixes and wrappers of a line.
@@ -58,6 +62,7 @@ func cleaned(text string) string {
 // Parse splits one line.
 func (p *Parser) Parse(text string) (l Line) {
 	text = cleaned(text)
+	l.Indented, text = isIndented(text), strings.TrimLeft(text, " \t")
 	var outer, inner stamp
 	for range maxLayers {
 		var found stamp
@@ -65,16 +70,16 @@ func (p *Parser) Parse(text string) (l Line) {
 		length := len(text)
 		if rest, source := cutSource(text); source != "" {
 			text, l.Source = rest, cmp.Or(l.Source, source)
-		} else if strings.HasPrefix(text, `{"`) {
+		} else if isObject(text) {
 			text, found, wrapped = p.parseObject(text, &l)
 		} else if inner.IsZero() {
-			text, found, wrapped = p.cutHeader(text, &l)
+			text, found, wrapped = p.cutHeader(cutName(text, &l), &l)
 		}
 		switch {
 		case found.IsZero():
 		case wrapped:
 			outer = found
-		case strings.HasPrefix(text, `{"`) || p.beginsWithTime(text): // as with --timestamps
+		case isObject(text) || p.beginsWithTime(text): // as with --timestamps
 			outer = found
 		default:
 			inner = found
@@ -85,16 +90,39 @@ func (p *Parser) Parse(text string) (l Line) {
 	}
 	if l.object == "" {
 		level, message := cutLevel(text)
-		l.Level, l.Message = cmp.Or(l.Level, level), unquoted(message)
+		l.Level, l.Message, l.Indented = cmp.Or(l.Level, level), unquoted(strings.TrimLeft(message, " \t")), l.Indented || isIndented(message)
 	}
 	at := p.reconcile(outer, inner)
 	l.Time, l.Zoned, l.Dated, l.Own = at.Time, at.zoned, at.dated, l.Level != Unknown || !inner.IsZero()
 	return l
 }
 
+func isIndented(text string) bool {
+	return strings.HasPrefix(text, " ") || strings.HasPrefix(text, "\t")
+}
+
+func isObject(text string) bool {
+	return strings.HasPrefix(text, `{"`) || strings.HasPrefix(text, `{ "`)
+}
+
+// cutName removes what grep or stern put before a line in JSON: a file, or a pod and its container.
+func cutName(text string, l *Line) string {
+	name, _, ok := strings.Cut(text[:min(len(text), longestPrefix)], `{"level"`)
+	if words := strings.Fields(name); ok && len(words) > 0 && len(words) <= 2 && !strings.Contains(strings.TrimRight(name, ": "), ":") {
+		l.Source = cmp.Or(l.Source, strings.TrimSuffix(words[0], ":"))
+		return text[len(name):]
+	}
+	return text
+}
+
 // reconcile prefers the server's own time, unless only its prefix has a zone.
 func (p *Parser) reconcile(outer, inner stamp) stamp {
-	switch {
+	for _, at := range [...]stamp{outer, inner} {
+		if at.dated {
+			p.dated = at.Time
+		}
+	}
+	switch outer, inner = p.withYear(outer), p.withYear(inner); {
 	case outer.IsZero():
 		return inner
 	case inner.IsZero():
@@ -123,8 +151,8 @@ func cutSource(text string) (rest, source string) {
 // cutHeader removes a time with what surrounds it. wrapped is set if a collector wrote those.
 func (p *Parser) cutHeader(text string, l *Line) (rest string, at stamp, wrapped bool) {
 	before, at, rest := p.findTime(text)
-	if at.IsZero() {
-		return text, at, false
+	if at.IsZero() || isObject(text) {
+		return text, stamp{}, false
 	}
 	if at.level != Unknown { // glog continues with a thread and a file
 		if _, message, ok := strings.Cut(rest, "] "); ok {

@@ -31,6 +31,8 @@ var servers = []string{
 	`{"level":"warn","ts":1798884000.25,"msg":"disk is slow"}`,
 	`{"@level":"warn","@message":"disk is slow","@timestamp":"2027-01-02T12:00:00.250000+02:00"}`,
 	"2027-01-02T05:00:00.250-0500\twarn\tdisk is slow",
+	"2027-01-02T10:00:00.250Z\twarn\traft\twal/wal.go:886\tdisk is slow",
+	`{ "level": "warn", "ts": "2027-01-02T10:00:00.25Z", "msg": "disk is slow" }`,
 	"2027-01-02 10:00:00.250000 W | disk is slow",
 	"[17] 2027/01/02 10:00:00.250000 [WRN] disk is slow",
 	"[17] 2027/01/02 10:00:00.250000 [\x1b[0;93mWRN\x1b[0m] disk is slow",
@@ -44,6 +46,7 @@ var servers = []string{
 
 // collectors put their prefix before a line, or wrap it.
 var collectors = map[string]func(string) string{
+	"|indented":      func(s string) string { return "    " + s },
 	"|plain":         func(s string) string { return s },
 	"|CRLF":          func(s string) string { return s + "\r" },
 	"db1|short":      func(s string) string { return "Jan 02 10:00:00 db1 etcd[17]: " + s },
@@ -83,6 +86,9 @@ func TestLines(t *testing.T) {
 		"2027-01-02 10:00:00 I | the certificate expires 2030-01-01 00:00:00":                                           "|2027-01-02 10:00:00|info|the certificate expires 2030-01-01 00:00:00",
 		"panic: boom\n\n2027-01-02 10:00:00 I | up":                                                                     "|2027-01-02 10:00:00|unknown|panic: boom",
 		"2027-13-02 10:00:00 no such month":                                                                             "|0001-01-01 00:00:00|unknown|2027-13-02 10:00:00 no such month",
+		"a.log:" + servers[0]:                                                                                           "a.log|2027-01-02 10:00:00.25|warning|disk is slow",
+		"db-0 etcd " + servers[0]:                                                                                       "db-0|2027-01-02 10:00:00.25|warning|disk is slow",
+		"E1231 23:59:59.5 1 a.go:1] no year\n2024-01-01 00:00:00 I | a year":                                            "|2023-12-31 23:59:59.5|error|no year",
 		// The line of systemd has only the journal's time, in another zone and without a year.
 		"Jan 02 11:59:58 db1 systemd[1]: Started etcd\n" + `Jan 02 12:00:00 db1 etcd[1]: {"ts":"2025-01-02T10:00:00.5Z","msg":"up"}`: "db1|2025-01-02 09:59:58|unknown|Started etcd",
 	} {

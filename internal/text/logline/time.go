@@ -13,9 +13,11 @@ type stamp struct {
 	level Level
 }
 
+// longestPrefix is how far into a line its time or its JSON may begin.
+const longestPrefix = 64
+
 // findTime finds a time that begins in the first word of a text, or with its second.
 func (p *Parser) findTime(text string) (before string, at stamp, rest string) {
-	const longestPrefix = 64
 	for i, second := 0, false; i < min(len(text), longestPrefix); i++ {
 		if c := text[i]; i == 0 || isDigit(c) && !isDigit(text[i-1]) || isLetter(c) && !isLetter(text[i-1]) {
 			if at, rest = p.cutTime(text[i:]); !at.IsZero() {
@@ -61,13 +63,30 @@ func (p *Parser) cutTime(text string) (at stamp, rest string) {
 		zone = time.UTC
 	}
 	if !at.dated {
-		year = p.Now.Year()
+		year = leapYear
 	}
 	at.Time = time.Date(year, time.Month(month), day, hour, minute, second, nanoseconds, zone).Add(-offset)
-	if !at.dated && at.Sub(p.Now) > 48*time.Hour {
-		at.Time = at.AddDate(-1, 0, 0)
-	}
 	return at, rest
+}
+
+// leapYear stands for a missing year.
+const leapYear = 2000
+
+// withYear gives a time the year that is nearest to the log's other times, or else the latest that is not in the future.
+func (p *Parser) withYear(at stamp) stamp {
+	if at.dated || at.IsZero() {
+		return at
+	}
+	latest := p.Now.AddDate(0, 0, 2)
+	if !p.dated.IsZero() {
+		latest = p.dated.AddDate(0, 6, 0)
+	}
+	years := latest.Year() - at.Year()
+	if at.AddDate(years, 0, 0).After(latest) {
+		years--
+	}
+	at.Time = at.AddDate(years, 0, 0)
+	return at
 }
 
 func monthOf(name string) int {

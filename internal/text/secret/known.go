@@ -3,6 +3,7 @@ package secret
 import (
 	"encoding/base64"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -75,6 +76,12 @@ func Known() Filter { return current().distinctive }
 
 // Quoted masks every learned secret in what a server has sent.
 func Quoted(text string) string { return current().all.Hide(text) }
+
+// protobufRE matches a secret in a request that a server logs in protobuf's text format.
+var protobufRE = regexp.MustCompile(`(?i)((?:token|password|secret):)(\\?"[^"]*"?|[^\s>"]+)`)
+
+// LogLine is Quoted for a line of a log, which may also show other clients' requests.
+func LogLine(text string) string { return Quoted(protobufRE.ReplaceAllString(text, "${1}"+Mask)) }
 
 // Head is like Quoted for the first n bytes of a text. It also masks a secret that begins in them.
 func Head(text string, n int) string {
