@@ -160,7 +160,7 @@ func (r *Result) causes(best, stating []logs.Ranked) (causes []record.Cause) {
 	}
 	for _, x := range best {
 		if x.Level == logline.Fatal {
-			add(x, diagnosis.NodeDown, "", "a fatal error")
+			add(x, diagnosis.NodeDown, "restarts", "a fatal error")
 		}
 	}
 	switch {

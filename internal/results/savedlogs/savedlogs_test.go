@@ -122,7 +122,7 @@ func TestMisleadingLogs(t *testing.T) {
 		product, log string
 		want         []string
 	}{
-		{"nats", nats + "0 [INF] Initiating Shutdown...\n" + nats + "1 [INF] Starting nats-server\n" + nats + "2 [ERR] JetStream out of File resources", []string{"^cause: writes-refused"}},
+		{"nats", nats + "0 [INF] Initiating Shutdown...\n" + nats + "1 [INF] Starting nats-server\n" + nats + "2 [ERR] JetStream out of File resources", []string{"^cause: writes-refused", "advice: .*disk", "!raise"}},
 		{"nats", nats + "0 [INF] Initiating Shutdown...\n" + nats + "1 [INF] Starting nats-server\n" + nats + "2 [ERR] Bad store", []string{"^worst period"}},
 		{"nats", nats + `0 [TRC] MSG_PAYLOAD: [maximum connections exceeded]`, []string{"^cause: unknown"}},
 		{"nats", nats + "0 [INF] JetStream cluster new metadata leader: n1\n" + nats + "1 [INF] JetStream cluster new metadata leader: n2", []string{"election.*n1\n.*election.*n2"}},
@@ -130,7 +130,7 @@ func TestMisleadingLogs(t *testing.T) {
 		{"etcd", journal + "sync duration of 2.1s, expected less than 1s", []string{"^cause: disk-stalls"}},
 		{"etcd", journal + "panic: boom\n" + journal + "main.failed()\n" + journal + "etcd Version: 3.3.0", []string{"db1: crash.*\n.*db1: restart$", "!main.failed"}},
 		{"etcd", journal + "Starting etcd...\nJan 02 10:00:09 db1 etcd[1]: etcd Version: 3.3.0", []string{"db1: start$"}},
-		{"etcd", "2027-01-02 10:00:00 I | up\n    2027-01-02 10:00:01 C | corrupt cluster", []string{"^cause: node-down"}},
+		{"etcd", "2027-01-02 10:00:00 I | up\n    2027-01-02 10:00:01 C | corrupt cluster", []string{"^cause: node-down", "advice: keep its data"}},
 		{"etcd", `{"level":"warn","msg":"slow","password":"hunter2 hunter2","request":"<name:root simple_token:hunter2> password:\"hunter2\""}`, []string{"name:root", "!hunter2"}},
 	} {
 		got, err := diagnosed(t, c.product, "-", strings.NewReader(c.log))
