@@ -24,9 +24,13 @@ UNSUPPORTED = $(if $(and $(filter written,$(DURABLE)),$(always-syncs)),etcd befo
 
 # STOCK=1 is PROFILE=stock, and also fixes DURABLE and ELECTION_TIMEOUT at etcd's defaults.
 stock = $(call on,STOCK)$(if $(rig-config),,$(filter stock,$(rig-profile)))
-# UNTIMED keeps the release's own log level and pre-vote.
+# UNTIMED keeps the release's own log level, pre-vote, commit interval and garbage collector.
 timed = $(if $(call on,UNTIMED),,$(1))
-TUNED = --quota-backend-bytes 8589934592 $(call timed,--log-level error) $(if $(filter 3.4.%,$(version)),--logger zap $(call timed,--pre-vote)) $(if $(SNAPSHOT_EVERY),,--snapshot-count 100000)
+TUNED = --quota-backend-bytes 8589934592 $(call timed,--log-level error $(commits)) \
+	$(if $(filter 3.4.%,$(version)),--logger zap $(call timed,--pre-vote)) \
+	$(if $(SNAPSHOT_EVERY),,--snapshot-count 100000)
+# etcd refuses a flag that its environment has too.
+commits = $(if $(call env-value,BACKEND_BATCH_INTERVAL),,--backend-batch-interval 500ms)
 snapshots = $(if $(SNAPSHOT_EVERY),--snapshot-count $(call quote,$(SNAPSHOT_EVERY)) $(if $(catch-up),$(catch-up) $(call quote,$(SNAPSHOT_EVERY))))
 # etcd takes ms, and wants five heartbeats or more in that time: it has ten.
 ms = $(or $(patsubst %ms,%,$(filter %ms,$(1))),$(patsubst %s,%000,$(1)))
@@ -77,6 +81,10 @@ include ../common.mk
 ifneq ($(call on,STOCK),)
 DURABLE = synced
 ELECTION_TIMEOUT = 1s
+endif
+# A local node inherits the user's own value.
+ifeq ($(stock)$(rig-config)$(rig-ignored)$(call on,UNTIMED),)
+SERVER_ENV.GOGC ?= $(or $(if $(filter ssh SSH,$(TRANSPORT)),,$(GOGC)),400)
 endif
 
 # module,VERSION and module-version,VERSION are a release as Go knows it.

@@ -22,7 +22,7 @@ build.ETCD_SERVER := path | @clustered | | a server binary to run instead of bui
 
 tune.backend-batch-limit := --backend-batch-limit=1000,10000,100000
 tune.backend-batch-interval := --backend-batch-interval=20ms,100ms,500ms
-tune.GOGC := GOGC=400
+tune.GOGC := GOGC=100,400
 tune.GOMAXPROCS := GOMAXPROCS=1,2,4
 
 advice.election := raise --election-timeout to {ms} on one member at a time | ELECTION_TIMEOUT={ms}ms | cost: a failed or frozen leader blocks writes for up to twice that, and the shortest lease lasts 1.5 times that | steps: restart-the-members

@@ -1,6 +1,11 @@
 package test
 
-import "testing"
+import (
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+)
 
 // PROFILE=stock selects each whole system's defaults, and leaves DURABLE alone.
 func TestStockSystems(t *testing.T) {
@@ -18,5 +23,22 @@ func TestStockSystems(t *testing.T) {
 		{"aeron start", "[--profile] [stock] [--voters] [{voters}] [--durable] [memory] [--]"},
 	} {
 		r.dry(true, c.want, "-C "+c.command, "PROFILE=stock")
+	}
+}
+
+// etcd's runtime is tuned only where raftrig chooses the settings, and never against the user's choice.
+func TestEtcdRuntime(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ environment, option, want string }{
+		{"GOGC=", "PROFILE=tuned", "400"}, {"GOGC=50", "PROFILE=tuned", "50"}, {"GOGC=50", "SERVER_ENV.GOGC=70", "70"},
+		{"GOGC=", "PROFILE=stock", ""}, {"GOGC=", "STOCK=1", ""}, {"GOGC=", "UNTIMED=1", ""}, {"GOGC=", "SERVER_CONFIG=sample.yml", ""},
+	} {
+		cmd := exec.Command("make", "-s", "-C", "etcd", "rig-describe", c.option)
+		cmd.Env = append(os.Environ(), c.environment)
+		out, err := cmd.Output()
+		_, rest, _ := strings.Cut(string(out), "server-env\x00SERVER_ENV.GOGC=")
+		if got, _, _ := strings.Cut(rest, "\x00"); err != nil || got != c.want {
+			t.Errorf("%s %s: GOGC is %q, want %q: %v", c.environment, c.option, got, c.want, err)
+		}
 	}
 }

@@ -57,3 +57,17 @@ func TestCommandRepeatsAeronsFormerDefaults(t *testing.T) {
 		}
 	}
 }
+
+func TestCommandRepeatsEtcdsFormerDefaults(t *testing.T) {
+	for _, c := range []struct{ gogc, given, want string }{
+		{"", "DURABLE=memory", " DURABLE=memory SERVER_FLAGS=--backend-batch-interval=100ms SERVER_ENV.GOGC=100"},
+		{"", "SERVER_FLAGS=--pre-vote", "--backend-batch-interval=100ms --pre-vote' SERVER_ENV.GOGC=100"},
+		{"400", "DURABLE=memory", " DURABLE=memory"},
+	} {
+		node := record.Node{Settings: map[string]string{record.Profile: record.Tuned, "log-level": "error", "GOGC": c.gogc}}
+		r := &record.Run{Product: "etcd", Cluster: record.Cluster{Topology: "local", Options: []string{c.given}, Nodes: []record.Node{node}}}
+		if line, _ := Command(r); !strings.HasSuffix(line, c.want) {
+			t.Errorf("got %s, want it to end with%s", line, c.want)
+		}
+	}
+}
