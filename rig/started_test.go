@@ -21,7 +21,8 @@ func TestEnvironmentFromEnvFileStaysOutOfRecords(t *testing.T) {
 		t.Fatal(err)
 	}
 	d := &description{settings: p.stored(), fields: map[string][]string{"server-env": {"SERVER_ENV.OWNER=acme", "SERVER_ENV.GOGC=50"}}}
-	c, setup := &call{Product: p, description: d, options: p.optionsWith(d)}, &launch.Setup{Settings: map[string]string{}}
+	c, setup := &call{Product: p, description: d, options: p.optionsWith(d)}, new(launch.Setup)
+	setup.Settings = map[string]string{}
 	if got := c.serverOptions(); !strings.Contains(got, `"SERVER_ENV.GOGC=50","SERVER_ENV.OWNER="`) {
 		t.Errorf("options %s", got)
 	}
