@@ -125,9 +125,6 @@ func (c *call) declareEnvironment(s *launch.Setup) {
 		if v, ok := option.ParseVar(strings.TrimSpace(word)); ok && v.Value != "" && strings.HasPrefix(v.Name, option.ServerEnv) {
 			name := strings.TrimPrefix(v.Name, option.ServerEnv)
 			s.Settings[name] = secret.Filter{}.Setting(name, v.Value)
-			if c.byUser().Get(option.Named(v.Name)).Origin.Source == option.EnvFile { // records are published
-				s.Settings[name] = "sha256:" + hashOf(s.Settings[name])
-			}
 		}
 	}
 }

@@ -26,7 +26,7 @@ func (c *call) serverOptions() string {
 		if v.Value == "" || v.Value != c.byUser().Text(key) || !c.startsServers(v) || c.ignores(name) {
 			continue
 		}
-		if secret.Possible(v.String()) || option.IsOwn(name) && !c.options.Given(key) { // records are published
+		if secret.Possible(v.String()) || option.Reserved(name) == nil && !c.options.Given(key) { // records are published
 			v.Value = ""
 		}
 		options = append(options, v.String())

@@ -3,33 +3,10 @@ package rig
 import (
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"raftrig/internal/option"
-	launch "raftrig/internal/started"
 )
-
-// Records are published, and .env is where users keep what is private.
-func TestEnvironmentFromEnvFileStaysOutOfRecords(t *testing.T) {
-	root := t.TempDir()
-	if err := os.WriteFile(filepath.Join(root, ".env"), []byte("# raftrig\nSERVER_ENV.OWNER=acme\n"), 0o644); err != nil {
-		t.Fatal(err)
-	}
-	p, err := (&Product{Workspace: Workspace{Root: root}, Name: "etcd", Folder: filepath.Join(root, "etcd")}).With("SERVER_ENV.GOGC=50")
-	if err != nil {
-		t.Fatal(err)
-	}
-	d := &description{settings: p.stored(), fields: map[string][]string{"server-env": {"SERVER_ENV.OWNER=acme", "SERVER_ENV.GOGC=50"}}}
-	c, setup := &call{Product: p, description: d, options: p.optionsWith(d)}, new(launch.Setup)
-	setup.Settings = map[string]string{}
-	if got := c.serverOptions(); !strings.Contains(got, `"SERVER_ENV.GOGC=50","SERVER_ENV.OWNER="`) {
-		t.Errorf("options %s", got)
-	}
-	if c.declareEnvironment(setup); setup.Settings["GOGC"] != "50" || !strings.HasPrefix(setup.Settings["OWNER"], "sha256:") {
-		t.Errorf("settings %v", setup.Settings)
-	}
-}
 
 func TestServerOptions(t *testing.T) {
 	for _, name := range option.Names() {

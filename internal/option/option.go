@@ -47,9 +47,6 @@ func Reserved(name string) *Option {
 	return nil
 }
 
-// IsOwn reports whether the user has chosen a variable's name, so that its value may be any secret.
-func IsOwn(name string) bool { return Reserved(name) == nil || strings.HasPrefix(name, ServerEnv) }
-
 // Default is an option's default with some commands.
 type Default struct {
 	Value    string

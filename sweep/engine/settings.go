@@ -34,7 +34,7 @@ func (e *Engine) Settings(servers bool) []string {
 	// fleet reads these only from .env; elsewhere they are options for creating a fleet.
 	stored := func(name string) bool { return option.In(name, option.TOPOLOGY, option.RTT) || name == "DELAY" }
 	for _, v := range e.stored.Written(option.Environment) {
-		if !option.IsOwn(v.Name) && !option.Reserved(v.Name).Group.Hidden && !stored(v.Name) && e.affects(v.Name, servers) {
+		if o := option.Reserved(v.Name); o != nil && !o.Group.Hidden && !stored(v.Name) && e.affects(v.Name, servers) {
 			set(v.Name, v.Value)
 		}
 	}
@@ -46,10 +46,7 @@ func (e *Engine) Settings(servers bool) []string {
 			}
 			continue
 		}
-		if strings.HasPrefix(v.Name, option.ServerEnv) && !slices.Contains(e.product.Uses(), v.Name) {
-			continue // stored plans lack it
-		}
-		if option.IsOwn(v.Name) && !stored(v.Name) {
+		if option.Reserved(v.Name) == nil && !stored(v.Name) { // the user's own, which may be a secret
 			v.Value = fmt.Sprintf("sha256:%.4x", sha256.Sum256([]byte(v.Value)))
 		}
 		if e.affects(v.Name, servers) {
