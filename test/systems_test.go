@@ -5,6 +5,8 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+
+	"raftrig/internal/testutil/short"
 )
 
 // PROFILE=stock selects each whole system's defaults, and leaves DURABLE alone.
@@ -28,6 +30,7 @@ func TestStockSystems(t *testing.T) {
 
 // etcd's runtime is tuned only where raftrig chooses the settings, and never against the user's choice.
 func TestEtcdRuntime(t *testing.T) {
+	short.Skip(t, "make")
 	t.Parallel()
 	for _, c := range []struct{ environment, option, want string }{
 		{"GOGC=", "PROFILE=tuned", "400"}, {"GOGC=50", "PROFILE=tuned", "50"}, {"GOGC=50", "SERVER_ENV.GOGC=70", "70"},

@@ -54,8 +54,8 @@ func cutLevel(text string) (Level, string) {
 		bare := strings.Trim(word, `[]:"`)
 		if level := levelOf(bare); level != Unknown && (named || word[0] == '[' || rest[end] == '\t' || bare[0] <= 'Z') {
 			rest = strings.TrimLeft(rest[end:], " \t|")
-			if before, message, ok := strings.Cut(rest, ".go:"); ok && !strings.Contains(before, " ") { // zap's caller
-				if line, message, ok := strings.Cut(message, "\t"); ok && number(line) > 0 {
+			if before, after, ok := strings.Cut(rest, ".go:"); ok && !strings.Contains(before, " ") { // zap's caller
+				if line, message, ok := strings.Cut(after, "\t"); ok && number(line) > 0 {
 					rest = message
 				}
 			}
