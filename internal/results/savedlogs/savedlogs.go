@@ -172,5 +172,5 @@ func (r *Result) causes(best, stating []logs.Ranked) (causes []record.Cause) {
 			Advice: "check that they cover the incident and every member; while it lasts, diagnose with ENDPOINTS",
 		}}
 	}
-	return []record.Cause{{Name: diagnosis.Unknown, Summary: "no line states a cause that raftrig knows; read the lines below"}}
+	return []record.Cause{{Name: diagnosis.Unknown, Summary: "no line states a known cause; read the lines below"}}
 }
