@@ -52,7 +52,9 @@ const maxLayers = 5
 var colorRE = regexp.MustCompile("\x1b\\[[0-9;]*[A-Za-z]")
 
 // cleaned removes colors, the line ending, and the zeros that a power failure leaves in a file.
+// A log that was copied from a web page may have no-break spaces.
 func cleaned(text string) string {
+	text = strings.ReplaceAll(text, "\u00a0", " ")
 	if text = strings.Trim(text, "\x00\r\n"); strings.IndexByte(text, '\x1b') >= 0 {
 		return colorRE.ReplaceAllString(text, "")
 	}

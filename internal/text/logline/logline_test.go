@@ -110,6 +110,9 @@ func TestEncodings(t *testing.T) {
 			t.Errorf("%s: %.100q", name, got)
 		}
 	}
+	if got := scanned(t, servers[0]+"\r"+strings.ReplaceAll(servers[8], " ", "\u00a0")+"\r"); len(got) != 2 || got[0] != got[1] {
+		t.Errorf("CR and no-break spaces: %q", got)
+	}
 	if err := Scan(strings.NewReader(packed.String()[:packed.Len()-9]), now, func(Line) {}); err == nil {
 		t.Error("a truncated file is read without an error")
 	}
@@ -136,7 +139,7 @@ func FuzzScan(f *testing.F) {
 				t.Errorf("%+v", l)
 			}
 		})
-		if !strings.HasPrefix(log, "\x1f\x8b") && lines > 1+strings.Count(log, "\n") {
+		if !strings.HasPrefix(log, "\x1f\x8b") && lines > 1+strings.Count(log, "\n")+strings.Count(log, "\r") {
 			t.Errorf("%d lines", lines)
 		}
 	})

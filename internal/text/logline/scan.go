@@ -32,13 +32,18 @@ func Scan(r io.Reader, now time.Time, each func(Line)) error {
 	if err != nil {
 		return err
 	}
-	p, last := primed(in, now)
+	head, _ := in.Peek(maxLine) // a later read returns the error
+	ending := byte('\n')
+	if bytes.IndexByte(head, '\n') < 0 && bytes.IndexByte(head, '\r') >= 0 {
+		ending = '\r'
+	}
+	p, last := primed(strings.Split(string(head), string(ending)), now)
 	for err == nil {
 		var line []byte
-		line, err = in.ReadSlice('\n')
+		line, err = in.ReadSlice(ending)
 		text := string(line)
 		for errors.Is(err, bufio.ErrBufferFull) {
-			_, err = in.ReadSlice('\n')
+			_, err = in.ReadSlice(ending)
 		}
 		l := p.Parse(text)
 		if l.Time.IsZero() {
@@ -55,15 +60,14 @@ func Scan(r io.Reader, now time.Time, each func(Line)) error {
 }
 
 // primed returns a parser that knows the offset of the log's prefixes, and the first line with a time.
-func primed(in *bufio.Reader, now time.Time) (*Parser, Line) {
-	head, _ := in.Peek(maxLine) // a later read returns the error
+func primed(head []string, now time.Time) (*Parser, Line) {
 	p := &Parser{Now: now}
-	for text := range strings.Lines(string(head)) {
+	for _, text := range head {
 		if p.Parse(text); p.offset != 0 {
 			break
 		}
 	}
-	for text := range strings.Lines(string(head)) {
+	for _, text := range head {
 		if l := p.Parse(text); !l.Time.IsZero() && !strings.HasPrefix(text, "--") { // journalctl's heading has the journal's start
 			return p, l
 		}
