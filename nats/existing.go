@@ -42,7 +42,7 @@ func (a *access) greet(ctx context.Context, addr netip.AddrPort) (greeting, erro
 // of each that has a replica. An endpoint takes precedence over the addresses that its
 // server advertises.
 func (a *access) discover(ctx context.Context, endpoints []string, port int, note func(string)) ([]string, error) {
-	byName, firstAddr, err := a.servers(ctx, endpoints, port, func(err error) { note(fmt.Sprintf("%v: it is left out", err)) })
+	byName, firstAddr, err := a.servers(ctx, endpoints, port, nil, func(err error) { note(fmt.Sprintf("%v: it is left out", err)) })
 	if err != nil {
 		return nil, err
 	}
@@ -60,7 +60,8 @@ func (a *access) discover(ctx context.Context, endpoints []string, port int, not
 }
 
 // servers returns the host of each JetStream server that answers, and the first endpoint that does.
-func (a *access) servers(ctx context.Context, endpoints []string, port int, failed func(error)) (byName map[string]string, firstAddr netip.AddrPort, _ error) {
+// The servers without JetStream go to others, unless that is nil.
+func (a *access) servers(ctx context.Context, endpoints []string, port int, others map[string]string, failed func(error)) (byName map[string]string, firstAddr netip.AddrPort, _ error) {
 	var queue []string
 	for _, endpoint := range endpoints {
 		queue = append(queue, strings.TrimSuffix(strings.TrimPrefix(strings.TrimPrefix(endpoint, "nats://"), "tls://"), "/"))
@@ -99,12 +100,14 @@ func (a *access) servers(ctx context.Context, endpoints []string, port int, fail
 		}
 		if g.JetStream && byName[g.Name] == "" {
 			byName[g.Name] = queue[i]
+		} else if !g.JetStream && others != nil {
+			others[g.Name] = queue[i]
 		}
 	}
 	if first == nil {
 		return nil, firstAddr, failures[0]
 	}
-	if len(byName) == 0 {
+	if len(byName)+len(others) == 0 {
 		return nil, firstAddr, errors.New("no server of this cluster has JetStream enabled")
 	}
 	for _, err := range failures {

@@ -51,6 +51,7 @@ type member struct {
 	ping  query[pong]
 	probe entry // for Ping, which runs beside the readings
 	totals
+	wasDisabled bool // it has answered without JetStream
 
 	// Of the latest reading:
 	pong    pong

@@ -109,6 +109,9 @@ func (o *observer) sampleLiveness(s sampler, m *member, r reading) {
 		return
 	}
 	s.flag(signals.Up, err == nil)
+	if m.wasDisabled = m.wasDisabled || m.answered() && !m.pong.greeting.JetStream; m.wasDisabled && m.answered() {
+		*s.all = append(*s.all, signals.Sample{Name: signals.Disabled, Node: s.node, Of: "JetStream of server " + quoted(m.name), Value: signals.OneIf(!m.pong.greeting.JetStream)})
+	}
 	switch {
 	case err == errTimeout:
 		s.add(signals.ReplyTime, time.Since(m.ping.began).Seconds())

@@ -30,6 +30,8 @@ const (
 	electionWait = 15 * time.Second
 )
 
+var errDisabled = errors.New("no server has JetStream enabled")
+
 // target is the stream of a watch. It has no name if the streams cannot be listed.
 type target struct {
 	stream replica
@@ -46,14 +48,17 @@ func (a *access) discoverTarget(ctx context.Context, endpoints []string, port in
 	if name != "" && !isStreamName(name) {
 		return nil, nil, loadgen.Usagef("STREAM=%.60q: expected the name of one stream, without spaces, dots or wildcards", name)
 	}
-	byName, first, err := a.servers(ctx, endpoints, port, func(err error) { note(err.Error()) })
+	disabled := map[string]string{}
+	byName, first, err := a.servers(ctx, endpoints, port, disabled, func(err error) { note(err.Error()) })
 	if err != nil {
 		return nil, nil, err
 	}
 	servers, why := slices.Sorted(maps.Keys(byName)), ""
 	t := new(target)
 	var listed []replica
-	if name == "" {
+	if len(byName) == 0 {
+		servers, err = slices.Sorted(maps.Keys(disabled)), errDisabled
+	} else if name == "" {
 		t.stream, listed, why, err = a.busiest(ctx, first)
 	} else {
 		t.stream, listed, err = a.named(ctx, first, name)
@@ -62,12 +67,17 @@ func (a *access) discoverTarget(ctx context.Context, endpoints []string, port in
 	switch {
 	case refusedWith(err, noStream):
 		return nil, nil, loadgen.Usagef("STREAM=%.60q: the account has no such stream; leave STREAM out to watch the busiest", name)
-	case unavailable(err):
+	case unavailable(err) || err == errDisabled:
 		t.stream, peers, about = replica{}, servers, fmt.Sprintf("no stream is followed (%v)", err)
 	case err != nil:
 		return nil, nil, err
 	case len(peers) == 0: // the server is not clustered
 		peers = servers[:1]
+	}
+	for _, peer := range peers { // other servers may never have had JetStream
+		if host := disabled[peer]; host != "" {
+			byName[peer] = host
+		}
 	}
 	hosts, numbered := t.place(peers, byName, listed)
 	note(about + "; servers: " + numbered)

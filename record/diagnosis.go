@@ -1,5 +1,7 @@
 package record
 
+import "time"
+
 // Observed is what was measured of the servers and their hosts during the window. It holds
 // nothing that was merely requested. Package internal/results/signals lists the signals.
 //
@@ -44,7 +46,7 @@ type Diagnosis struct {
 	// healthy has the cause "none". An unexplained symptom or a lack of evidence has "unknown".
 	Causes []Cause `json:"causes"`
 	// FloorUS is the least latency of a write that the observed round trips and syncs allow; 0 if
-	// unknown. Latency says whether the observed latency is normal for it.
+	// unknown. Latency says whether the observed latency is normal for it, if the floor shows that.
 	FloorUS   float64    `json:"floor_us,omitempty"`
 	Latency   string     `json:"latency,omitempty"`
 	Elections []Election `json:"elections,omitempty"`
@@ -59,6 +61,9 @@ type Diagnosis struct {
 	// Grew lists what grew while the run slowed down.
 	Grew     []string     `json:"grew,omitempty"`
 	Replicas []ReplicaLag `json:"replicas,omitempty"`
+	// Log has up to three lines that the servers logged while the run was slow or failed, the most
+	// notable first. [Run.Public] removes them.
+	Log []LogLine `json:"log,omitempty"`
 	// AdviceRevision rises with each release that withdraws advice. Do not follow that of an earlier one.
 	AdviceRevision int `json:"advice_revision,omitempty"`
 }
@@ -71,6 +76,16 @@ type Cause struct {
 	Summary  string   `json:"summary"`
 	Evidence []string `json:"evidence,omitempty"`
 	Advice   string   `json:"advice,omitempty"`
+}
+
+// LogLine stands for the lines of the servers' logs that have the same words, apart from numbers and quoted text.
+type LogLine struct {
+	Nodes []int `json:"nodes"`
+	// First is zero if the lines have no time.
+	First time.Time `json:"first,omitzero"`
+	Count int       `json:"count"`
+	Level string    `json:"level"`
+	Text  string    `json:"text"`
 }
 
 // Account divides a latency in several ways, each as far as it was observed.

@@ -58,6 +58,9 @@ func (r *Run) Public() (*Run, error) {
 			}
 		}
 	}
+	if p.Diagnosis != nil { // no pattern finds all the names and data in a log
+		p.Diagnosis.Log = nil
+	}
 	p.numberParts(names)
 	hidden := hider(names)
 	clean(reflect.ValueOf(p).Elem(), hidden)

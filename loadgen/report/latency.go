@@ -16,7 +16,7 @@ import (
 var columns = []float64{50, 90, 99, 99.9, 99.99}
 
 // latencies prints the percentile table and what qualifies it.
-func latencies(w io.Writer, r *record.Run) {
+func latencies(w io.Writer, r *record.Run, withStages bool) {
 	open := r.Knobs.Mode == "open"
 	fmt.Fprintf(w, "  %-8s", "")
 	for _, c := range columns {
@@ -61,7 +61,7 @@ func latencies(w io.Writer, r *record.Run) {
 	if slices.ContainsFunc(all, func(p record.Percentile) bool { return p.AtMost }) {
 		fmt.Fprintln(w, "  <= upper bound: includes load-generator stalls")
 	}
-	if s := r.Stages; s != nil {
+	if s := r.Stages; s != nil && withStages {
 		stages(w, "p50", s.P50)
 		stages(w, "p99", s.P99)
 	}

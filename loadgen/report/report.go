@@ -16,7 +16,10 @@ import (
 )
 
 // Summary of a run, at most 100 columns wide. The result comes first, the verdict's reasons last.
-func Summary(out io.Writer, r *record.Run) error {
+func Summary(out io.Writer, r *record.Run) error { return summary(out, r, true) }
+
+// summary can omit the stages of p50 and p99, which the diagnosis repeats.
+func summary(out io.Writer, r *record.Run, withStages bool) error {
 	r = explain.Current(r)
 	w := new(bytes.Buffer)
 	d, v := answer(r, false)
@@ -29,7 +32,7 @@ func Summary(out io.Writer, r *record.Run) error {
 	fmt.Fprintln(w)
 	counts(w, r)
 	fmt.Fprintln(w)
-	latencies(w, r)
+	latencies(w, r, withStages || d.Median == nil)
 	fmt.Fprintln(w)
 	ramp(w, r.Ramp)
 	warmup(w, r)

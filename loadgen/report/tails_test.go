@@ -16,7 +16,7 @@ func TestTailsAndStaleness(t *testing.T) {
 		Readers: []record.Reader{{Node: 1}, {Node: 2, Served: 2000, Latency: of(2000)}},
 		Sizes:   []record.SizeLatency{{Bytes: 64, Latency: *of(1900)}, {Bytes: 1 << 20, Latency: *of(100)}},
 		Proof:   record.Proof{Staleness: &record.Staleness{Reads: 900, Age: *of(500)}},
-	})
+	}, true)
 	for _, want := range []string{
 		"node 2 1.00ms - 50.0ms - - 2.00s of 2000 answered reads",
 		"64B 1.00ms - 50.0ms - - 2.00s of 1900 writes",

@@ -48,11 +48,11 @@ func Failover(r *record.Run) string {
 // TerminalSummary is Summary for a person. The result of a crash run is its failover time, so
 // the first line begins with that and omits a missed SLO. The SLO keeps its own line.
 func TerminalSummary(out io.Writer, r *record.Run) error {
-	var summary strings.Builder
-	if err := Summary(&summary, r); err != nil {
+	var text strings.Builder
+	if err := summary(&text, r, false); err != nil {
 		return err
 	}
-	_, err := io.WriteString(out, leadWithFailover(summary.String(), r))
+	_, err := io.WriteString(out, leadWithFailover(text.String(), r))
 	return err
 }
 

@@ -12,8 +12,10 @@ import (
 
 // absence ranks such a finding. It comes first unless it is of a run's own cluster, whose members a script may stop.
 func (v *view) absence(f finding) []finding {
-	f.aside, f.failure = true, !v.loaded || v.existing
-	return []finding{f}
+	if v.loaded && !v.existing {
+		return []finding{f.as(aside)}
+	}
+	return []finding{f.as(failure)}
 }
 
 func (v *view) restartsOf(node int) (at []float64) {
@@ -77,17 +79,27 @@ func absences(v *view) []finding {
 
 // answering returns the nodes that answered at a time.
 func (v *view) answering(nodes []int, at float64) []int {
-	return results.Where(nodes, func(n int) bool { return v.whole(signals.Up, n).value(at) > 0.5 })
+	return results.Where(nodes, func(n int) bool { return v.whole(signals.Up, n).value(at) > 0.5 && !v.disabled(n, at) })
 }
 
-// pastOutage finds a time without a quorum that ended within the window.
+// pastOutage finds a time without a quorum that ended within the window. A silent majority may only
+// have lost the observer, so the others must have had no leader, or its members must have restarted.
 func pastOutage(v *view) []finding {
+	leaderless := func(nodes []int, at float64) bool {
+		return len(nodes) > 0 && every(nodes, func(n int) bool {
+			has := v.whole(signals.HasLeader, n)
+			return has.known() && has.value(at) == 0
+		})
+	}
+	restarting := func(n int, at float64) bool {
+		up := v.whole(signals.Up, n)
+		back := results.Where(up.at, func(then float64) bool { return then > at && up.value(then) > 0 })
+		return up.value(at) == 0 && len(back) > 0 && slices.ContainsFunc(v.restartsOf(n), func(then float64) bool { return then > at && then <= back[0]+v.missed() })
+	}
 	lost := results.Where(v.readings(), func(p period) bool {
 		left := v.answering(v.voters, p.to)
-		return len(left) > 0 && 2*len(left) <= len(v.voters) && every(left, func(n int) bool {
-			has := v.whole(signals.HasLeader, n)
-			return has.known() && has.value(p.to) == 0
-		})
+		return 2*len(left) <= len(v.voters) && len(left) < len(v.voters) &&
+			(leaderless(left, p.to) || 2*len(results.Where(v.voters, func(n int) bool { return restarting(n, p.to) })) >= len(v.voters))
 	})
 	if len(lost) == 0 || lost[len(lost)-1].to > v.end().from {
 		return nil
@@ -95,7 +107,12 @@ func pastOutage(v *view) []finding {
 	left := v.answering(v.nodes, lost[0].to)
 	nodes := results.Where(v.nodes, func(n int) bool { return !slices.Contains(left, n) })
 	f := found(NodeDown, v.window, nodes, "no quorum from about %.0f s to %.0f s: %s did not answer", lost[0].from, lost[len(lost)-1].to, named(nodes))
-	f.failure = !v.loaded
+	if !v.loaded {
+		f.standing = failure
+	}
+	if !leaderless(v.answering(v.voters, lost[0].to), lost[0].to) {
+		return []finding{f.because("they came back as new processes").fix("%s", v.advice(adviceRestarts))}
+	}
 	return []finding{f.because("the others reported that they had no leader").fix(checkNode)}
 }
 

@@ -37,12 +37,15 @@ func (a account) stage(name string, time float64) {
 	}
 }
 
-// timed adds the stages that the leader has timed. They are means of the requests near the
-// percentile, and so are scaled to it.
+// timed adds the stages that the leader has timed. They are means of the writes near a percentile,
+// so an account of that percentile becomes one of those writes, and has the summary's numbers.
 func (a account) timed(stages map[string]float64) {
 	sum := 0.0
 	for _, name := range record.StageNames {
 		sum += stages[name]
+	}
+	if sum > 0 && (a.Figure == "p50" || a.Figure == "p99") {
+		*a.Account = *newAccount("writes near "+a.Figure, sum).Account
 	}
 	for _, name := range record.StageNames {
 		a.stage(name, ratio(stages[name], sum)*a.US/1e6)

@@ -194,7 +194,7 @@ func (v *view) workloadDuring(node int, p period) (finding, bool) {
 		})
 		if len(nodes) > 0 {
 			f := found(w.cause, 0, nodes, "%s", a.describe(nodes))
-			f.topic, f.source = w.topic, true
+			f.topic, f.standing = w.topic, source
 			return f, true
 		}
 	}

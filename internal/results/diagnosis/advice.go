@@ -36,6 +36,7 @@ const (
 	adviceLeases        = "lease-expiry"
 	adviceRestarts      = "restarts"
 	adviceDatabase      = "database"
+	adviceHung          = "hung-disk"
 	adviceSpareCore     = "spare-core"
 	adviceStarved       = "starved"
 	adviceSteal         = "cpu-steal"
@@ -103,6 +104,7 @@ var remedies = map[string]remedy{
 	adviceLeases:        {otherwise: inspect("find the clients whose leases expire together")},
 	adviceRestarts:      {otherwise: inspect("find why the process ends: read the end of its previous log, and look for the OOM killer or a failing liveness probe")},
 	adviceDatabase:      {always: inspect("check the latency of the disk under the database with iostat -x, and what else uses it")},
+	adviceHung:          {always: inspect("check the storage under the log with iostat -x and in the kernel's log: look for a detached volume or a mount that no longer answers")},
 	adviceSpareCore:     {always: inspect(spareCore)},
 	adviceStarved:       {always: inspect("on its host, check nr_throttled in the cgroup's cpu.stat, which shows a CPU quota or container limit, and then the host's load and CPU steal")},
 	adviceSteal:         {always: change("use a host with dedicated cores", "", "its price")},

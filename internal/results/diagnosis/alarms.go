@@ -25,6 +25,7 @@ const (
 	adviceCreation    = "creation-limit"
 	adviceLeaderless  = "leaderless"
 	adviceOffline     = "offline"
+	adviceDisabled    = "disabled"
 	adviceSource      = "source"
 	adviceRepeats     = "redeliveries"
 	adviceAPIQueue    = "api-queue"
@@ -34,6 +35,7 @@ var failureRemedies = map[string]remedy{
 	NoQuorum:          {always: change("bring the offline servers back with their data; afterwards, give what has fewer than three replicas a third", "", "storage and traffic for each new replica")},
 	adviceLeaderless:  {always: inspect("check that the servers of its replicas are up and reach each other, and read their logs")},
 	adviceOffline:     {always: inspect("check that server's log, its disk and the network to it")},
+	adviceDisabled:    {always: inspect("find in that server's log whether a reloaded configuration or an error of its storage has disabled it")},
 	adviceFull:        {always: change("check that the consumers keep up, or raise that limit if the disks and the memory have room", "", "that much more storage on each replica")},
 	adviceDelivery:    {always: change("find why its clients acknowledge late or never; if they merely need more messages at once, raise that limit", "", "more messages to deliver again after a client fails")},
 	adviceConnections: {always: change("look for a client that leaks connections, subscriptions or requests, or raise that limit", "", "memory and open files on the server")},

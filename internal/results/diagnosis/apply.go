@@ -46,7 +46,7 @@ func slowApply(v *view) []finding {
 	if stage := v.stages["apply"]; stage >= max(least, v.p50/3) {
 		f = f.because("the median write spends %s being applied", duration(stage))
 	}
-	if f.effect = true; f.Evidence == nil {
+	if f.standing = effect; f.Evidence == nil {
 		return nil
 	}
 	return []finding{f}

@@ -12,7 +12,7 @@ func (v *view) provenLength(o interruption) (lasted float64, atLeast bool) {
 		return min(o.lasted, v.whole(signals.SyncLongest, o.node).value(o.to)), !v.exactMaxima
 	case longCommit, longApply, compacting:
 		return o.lasted, !v.exactMaxima
-	case silent: // it began before the request that it delayed
+	case silent, hungSync, hungApply: // it began before the request or the reading that shows it
 		return o.lasted, true
 	case stopped, defragmenting: // a long one may extend beyond the window
 		return o.lasted, o.lasted >= stall && (o.from <= 0 || o.to > v.window-v.interval/2)

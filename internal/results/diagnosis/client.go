@@ -54,6 +54,6 @@ func concurrency(v *view) []finding {
 	case v.threads > 1 && v.p50 < 2*v.floor:
 		f.cost = 1.1 * v.quorumTrip(v.leader)
 	}
-	f.floor = true
+	f.standing = floor
 	return []finding{f.fix("for more throughput, raise THREADS to %d", 4*v.threads)}
 }

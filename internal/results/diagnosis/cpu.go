@@ -43,15 +43,17 @@ func serverCPU(v *view) []finding {
 		n := v.culprit(nodes)
 		f := found(ServerCPU, cost, nodes, "probably a CPU quota or a busy host starves %s", named(nodes)).
 			because("node %d uses %.2f cores, yet usually takes %s to answer a ping, which needs only a core", n, v.cpu(n), duration(v.of(signals.UsualReplyTime, n).median()))
-		f.topic, f.aside, f.effect = adviceStarved, cost == 0, true
+		f.topic, f.standing = adviceStarved, effect
+		if _, caused := v.workloadDuring(n, v.focus); cost == 0 && !(caused && v.slow()) {
+			f.standing = aside
+		}
 		return []finding{f}
 	}
 	// Threads that poll use their cores at any load, so direct evidence of another limit goes first.
 	nodes = results.Where(v.voters, v.outOfCores)
 	if cost := v.reaches(nodes, likely*v.queue()); cost > 0 && v.pressed() {
 		n := v.culprit(nodes)
-		f := found(ServerCPU, cost, nodes, "the CPU is saturated on %s", named(nodes))
-		f.effect = true
+		f := found(ServerCPU, cost, nodes, "the CPU is saturated on %s", named(nodes)).as(effect)
 		return []finding{f.because("node %d uses %.2f of its %.3g cores", n, v.cpu(n), v.of(signals.Cores, n).median())}
 	}
 	return nil

@@ -59,18 +59,30 @@ const (
 	circumstantial = 0.4
 )
 
+// standing orders the findings. It alone decides which of them hides which; their costs decide
+// only among those that remain.
+type standing int
+
+const (
+	// failure means that a part of the cluster does not work. It precedes all others.
+	failure standing = iota - 2
+	// source is a cause that can produce the effects, and hides them.
+	source
+	ordinary
+	effect
+	// floor accounts for normal latency only, and aside for none that the clients see. Neither explains
+	// a symptom, so neither is omitted for explaining too little.
+	floor
+	aside
+)
+
 type finding struct {
 	record.Cause
+	standing standing
 	// cost is the latency that it explains.
 	cost float64
-	// floor means that it accounts for normal latency only, and aside for none of the clients'.
-	floor, aside bool
-	// failure means that a part of the cluster does not work.
-	failure bool
 	// delay is the longest that it explains, if it is a cause of the tail.
 	delay float64
-	// source means that it can cause the findings that are marked as a possible effect.
-	source, effect bool
 	// topic selects advice other than its cause's.
 	topic string
 }
@@ -86,6 +98,11 @@ func (f finding) because(format string, args ...any) finding {
 
 func (f finding) fix(format string, args ...any) finding {
 	f.Advice = fmt.Sprintf(format, args...)
+	return f
+}
+
+func (f finding) as(s standing) finding {
+	f.standing = s
 	return f
 }
 
@@ -114,8 +131,8 @@ func (v *view) diagnose() *record.Diagnosis {
 	for _, r := range rules {
 		all = append(all, r(v)...)
 	}
-	if slices.ContainsFunc(all, func(f finding) bool { return f.source }) {
-		all = results.Where(all, func(f finding) bool { return !f.effect })
+	if slices.ContainsFunc(all, func(f finding) bool { return f.standing == source }) {
+		all = results.Where(all, func(f finding) bool { return f.standing != effect })
 	}
 	// An alarm precedes every cause of latency, and leaves nothing to guess.
 	for _, f := range v.failures() {
@@ -137,12 +154,12 @@ func ranked(all []finding) []finding {
 	slices.SortStableFunc(all, func(a, b finding) int { return cmp.Compare(b.cost, a.cost) })
 	most := 0.0 // of the latency that clients see
 	for _, f := range all {
-		if !f.aside {
+		if f.standing != aside {
 			most = max(most, f.cost)
 		}
 	}
-	return slices.Concat(results.Where(all, func(f finding) bool { return f.failure }), results.Where(all, func(f finding) bool {
-		return !f.failure && (f.floor || f.aside || f.cost >= minor*most)
+	return slices.Concat(results.Where(all, func(f finding) bool { return f.standing == failure }), results.Where(all, func(f finding) bool {
+		return f.standing >= floor || f.standing != failure && f.cost >= minor*most
 	}))
 }
 
@@ -154,7 +171,9 @@ func (v *view) completed(all []finding) []finding {
 		}
 	}
 	// A queue, an election or a lost member has a tail of its own.
-	tail := v.tailUnexplained() && every(all, func(f finding) bool { return f.floor || f.delay > 0 || f.aside && !f.failure && len(v.reigns) < 2 })
+	tail := v.tailUnexplained() && every(all, func(f finding) bool {
+		return f.standing == floor || f.delay > 0 || f.standing == aside && len(v.reigns) < 2
+	})
 	// Only a symptom's cause, or a member that is lost, can account for a malfunction. A run's own
 	// limits can turn a stall into failures, but other clients wait for longer.
 	harmless := stall
@@ -162,7 +181,7 @@ func (v *view) completed(all []finding) []finding {
 		harmless = 10 * stall
 	}
 	if every(all, func(f finding) bool {
-		return f.floor || f.within(harmless) || f.aside && f.Name != NodeDown && f.Name != Partition
+		return f.within(harmless) || (f.standing >= floor || f.standing == failure) && f.Name != NodeDown && f.Name != Partition
 	}) {
 		all = append(all, v.malfunction()...)
 	}
@@ -171,10 +190,8 @@ func (v *view) completed(all []finding) []finding {
 			all = append(all, f)
 		}
 	}
-	if v.sloMissed != "" && every(all, func(f finding) bool { return f.aside || f.floor && v.floor < v.sloLimit }) {
-		f := v.unknown(0, v.stages, "the SLO %s was missed", v.sloMissed)
-		f.aside = true
-		all = append(all, f)
+	if v.sloMissed != "" && every(all, func(f finding) bool { return f.standing == aside || f.standing == floor && v.floor < v.sloLimit }) {
+		all = append(all, v.unknown(0, "the SLO %s was missed", v.sloMissed).as(aside))
 	}
 	if len(all) == 0 {
 		all = append(all, v.withoutFinding())
@@ -186,7 +203,7 @@ func (v *view) completed(all []finding) []finding {
 func (v *view) explained(all []finding) bool {
 	sum := 0.0
 	for _, f := range all {
-		if !f.floor && !f.aside && !(f.within(stall) && (v.slow() || v.closed || v.unserved > 0.01)) {
+		if f.standing < floor && !(f.within(stall) && (v.slow() || v.closed || v.unserved > 0.01)) {
 			sum += f.cost
 		}
 	}

@@ -154,7 +154,7 @@ var scenarios = append([]scenario{
 	{"a short pause", "pauses", "", func(f fixture) { f.hiccup(3, 0.2); f.set(signals.Paused, spent(3, 0.2), 1) }},
 	{"a quota that reaches only the tail", "server-cpu", "", func(f fixture) { f.serve(1000, 15*ms); f.set(signals.Throttled, rising(0.1), 1) }},
 	{"writes too fast for a slow disk", "none", "not observed: sync latency", func(f fixture) { f.serve(1000, 2*ms); f.without(signals.Syncs, signals.SyncTime) }},
-	{"an assumed sync justifies nothing", "unknown", "15 ms cannot be judged", func(f fixture) { f.serve(1000, 15*ms); f.without(signals.Syncs, signals.SyncTime) }},
+	{"an assumed sync justifies nothing", "unknown", "not observed: what takes 15 ms", func(f fixture) { f.serve(1000, 15*ms); f.without(signals.Syncs, signals.SyncTime) }},
 	{"a server without an index", "unknown", "not observed: replica lag", func(f fixture) { f.set(signals.Applied, level(0), everyNode...) }},
 	{"undiscovered replicas", "unknown", "2 of the 5 replicas", func(f fixture) { f.Cluster.Nodes[0].Settings = map[string]string{record.Replicas: "5"} }},
 	{"one failed request", "unknown", "1 of 10000 requests", func(f fixture) { f.Measured.OK-- }},
@@ -203,7 +203,7 @@ var scenarios = append([]scenario{
 		f.Started, f.Cluster.Foreign = time.Unix(110, 0), false
 	}},
 	{"settled probes", "round-trip", "", func(f fixture) { f.trips(13*ms, 13*ms, 13*ms); f.watch() }},
-}, slices.Concat(tailScenarios, watchScenarios, cpuScenarios)...)
+}, slices.Concat(tailScenarios, watchScenarios, cpuScenarios, hangScenarios)...)
 
 type scenario struct {
 	name, causes, text string

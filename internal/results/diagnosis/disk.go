@@ -144,9 +144,9 @@ func diskLatency(v *view) []finding {
 	case v.slow() && v.diskBusy(n) >= saturated && sync > trip:
 		f.cost = max(f.cost, circumstantial*v.queue())
 	case v.p50 > 0:
-		f.cost, f.floor = min(normalSyncs*sync, max(sync, v.p50-trip-v.clientTrip())), true
+		f.cost, f.standing = min(normalSyncs*sync, max(sync, v.p50-trip-v.clientTrip())), floor
 	default:
-		f.floor = true
+		f.standing = floor
 	}
 	return []finding{f}
 }
@@ -170,7 +170,7 @@ func slowDatabase(v *view) []finding {
 	n := v.culprit(nodes)
 	f := found(DiskLatency, cost, nodes, "commits of the database take %s on %s", duration(v.commitTime(n)), named(nodes)).
 		because("they block applies for %s of the time, although the log's syncs take %s", percent(v.of(signals.StateTime, n).rate()), duration(v.sync(n)))
-	f.topic, f.source = adviceDatabase, true
+	f.topic, f.standing = adviceDatabase, source
 	return []finding{f}
 }
 

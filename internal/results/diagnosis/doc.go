@@ -3,7 +3,7 @@
 // It asks three questions. Whether the cluster works is for the failures, which come first. Where
 // the time goes is for the accounts. Why is for the rules of the median, each of which recognizes
 // one lasting condition, and for the spells of the tail, each of which gets what coincides with it.
-// The latency that a finding explains ranks it.
+// A finding's standing decides which others it hides, and the latency that it explains ranks it.
 //
 // Rules see only a view, which lacks the requested conditions and the fault script.
 // That no rule applies shows nothing: "none" has requirements, each of which needs evidence.
@@ -16,7 +16,7 @@
 // # Failures
 //
 //   - node-down: on an existing cluster, "no quorum" requires that the members that answer report no
-//     leader, or too few peers.
+//     leader or too few peers, or that the silent ones come back as new processes.
 //   - partition: for three readings, every member answers but one lacks a peer.
 //   - requests-rejected: at least 10 requests, and 2% as many as were served, had one client error.
 //   - api-failing: 60% of JetStream's API requests fail, or 500 are waiting.
@@ -45,8 +45,8 @@
 //   - round-trip: the quorum is a step from even the best leader. The estimates of a server's first
 //     three minutes count only if the client's own round trips support them.
 //   - placement: another leader would save a step and 30%, or the client is a step from the leader.
-//   - tcp-window: data waits 5 ms in the socket at an unchanged round trip, or retransmissions come
-//     with a high p99. UDP sockets count if they drop datagrams in most seconds while latency is high.
+//   - tcp-window: data waits 5 ms in the socket at an unchanged round trip, or five requests'
+//     worth of retransmissions come with a high p99. UDP sockets count if they drop datagrams in most seconds while latency is high.
 //   - bandwidth: data waits and the round trip has grown by 30%, or it waits 250 ms in a server's own
 //     queue. Large writes count if they hold up the link, or cannot cross it within an append timeout.
 //   - replication-window: writes per round trip match the product's declared window, or writes queue at
@@ -73,7 +73,10 @@
 //
 //   - defragmentation: etcd defragmented its database.
 //   - pauses: the process was stopped or frozen.
-//   - server-cpu: a quota stopped the process, or one of its threads waited for a core.
+//   - server-cpu: a quota stopped the process.
+//   - disk-stalls, slow-apply: a leader that got new proposals finished no sync, or a node with committed
+//     entries applied none, for the window's last 2.5 readings or longer.
+//   - server-cpu: one of the process's threads waited for a core.
 //   - pauses: the process collected garbage, or answered a ping late while the observer was punctual. A
 //     watch requires two such replies, or 300 ms.
 //   - snapshots: one batch of a compaction blocked writes.
@@ -91,7 +94,8 @@
 //   - watchers: a watcher is behind, or each write has 20 events and there are 5,000 per second.
 //   - expensive-requests: reads return 5 MB/s in replies of 200 kB, or take 30% of the time. It also
 //     applies if leases expire at 100 per second, large writes arrive at 2 MB/s, one type of request
-//     takes ten times as long as the commonest, or there are 2,000 reads per second and ten per write.
+//     takes ten times as long as the commonest, requests that neither read nor write come with 5 ms of
+//     CPU time each beyond the other members', or there are 2,000 reads per second and ten per write.
 //
 // # The requirements of "none"
 //

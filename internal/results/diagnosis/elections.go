@@ -118,7 +118,7 @@ func (v *view) elections() (all []record.Election, causes []finding) {
 		case None:
 			continue
 		case Unknown:
-			f.cost, f.aside = 0, true
+			f.cost, f.standing = 0, aside
 		}
 		causes = append(causes, f.because("node %d was elected at %.0f s", e.To, e.AtS))
 	}

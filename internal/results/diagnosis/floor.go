@@ -226,6 +226,7 @@ func (v *view) queue() float64 {
 	return max(v.mean-v.floor, v.p50-v.floor, v.p50/10)
 }
 
+// latencyText is "" unless the floor shows something about the median.
 func (v *view) latencyText() string {
 	if v.floor == 0 || v.readOnly {
 		return ""
@@ -252,11 +253,13 @@ func (v *view) latencyText() string {
 	case v.unserved > 0.25 || v.fewForP50:
 		what = "the served requests' mean of " + duration(v.mean)
 	}
-	if v.slow() {
+	_, stolen := v.neededHost(func(h record.HostShare) bool { return h.Stolen >= stolenShare })
+	switch {
+	case v.slow():
 		return what + " is high for " + floor
+	case v.p50 < v.floor || v.p50 > normalSyncs*v.floor, stolen && v.p50 > comfort*v.floor+assumedStep:
+	case normalLatency(v).Result == check.Passed && writesAreAccepted(v).Result == check.Passed:
+		return what + " is normal for " + floor
 	}
-	if _, stolen := v.neededHost(func(h record.HostShare) bool { return h.Stolen >= stolenShare }); stolen && v.p50 > comfort*v.floor+assumedStep || v.p50 < v.floor || normalLatency(v).Result != check.Passed || writesAreAccepted(v).Result != check.Passed {
-		return what + " cannot be judged by " + floor
-	}
-	return what + " is normal for " + floor
+	return ""
 }

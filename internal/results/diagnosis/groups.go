@@ -31,6 +31,9 @@ type partRule struct {
 }
 
 var partRules = []partRule{
+	{signals.Disabled, NodeDown, adviceDisabled, func(_ *view, p part) string {
+		return textIf(p.last() > 0, "%s is disabled, although the server answers", p.of)
+	}},
 	{signals.Backlog, ConsumerStalled, ConsumerStalled, func(v *view, p part) string {
 		if c := v.consumer(p.of); c.stopped() && always(c.readers) && !c.atLimit {
 			return fmt.Sprintf("%s has readers, but %s", p.of, c.progress())

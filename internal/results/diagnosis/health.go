@@ -50,11 +50,13 @@ func (v *view) malfunction() []finding {
 	for _, o := range v.outcomes(working) {
 		if o.Result == check.Violated {
 			f := found(Unknown, 0, nil, "%s", o.text).fix("%s", o.advice)
-			if f.aside = true; v.unserved > 0.01 || !v.loaded && v.failedWrites() > 0.01*v.rate*v.window {
+			if v.aborted || !v.loaded && (v.failedWrites() > 0 || len(v.errorsOf(signals.FailedRequests)) > 0) {
+				return []finding{f.as(failure)}
+			}
+			if v.unserved > 0.01 {
 				f.cost = v.window
 			}
-			f.failure = v.aborted || !v.loaded && (v.failedWrites() > 0 || len(v.errorsOf(signals.FailedRequests)) > 0)
-			return []finding{f}
+			return []finding{f.as(aside)}
 		}
 	}
 	return nil
@@ -76,7 +78,7 @@ func (v *view) withoutFinding() (f finding) {
 			f = f.because("%s, without a visible effect on commits", why.Summary)
 		}
 	}
-	blind := v.blindNames()
+	blind := v.blindSpots()
 	if !v.loaded {
 		if v.p50 == 0 {
 			blind = append(blind, "write latency")
@@ -86,6 +88,7 @@ func (v *view) withoutFinding() (f finding) {
 		}) {
 			blind = append(blind, "read latency")
 		}
+		blind = append(blind, "requests that wait in a proxy or an HTTP gateway")
 	}
 	if f.Name == None && len(blind) > 0 {
 		f = f.because("not observed: %s", strings.Join(blind, ", "))

@@ -17,10 +17,15 @@ const (
 // end is the window's last two readings.
 func (v *view) end() period { return period{v.window - 2*v.interval, v.window} }
 
-// gone reports whether a node was silent at the window's end, without being paused.
+// disabled reports whether a node answered without taking part.
+func (v *view) disabled(node int, at float64) bool {
+	return slices.ContainsFunc(v.parts[signals.Disabled], func(p part) bool { return p.node == node && p.value(at) > 0 })
+}
+
+// gone reports whether a node was disabled, or silent at the window's end without being paused.
 func (v *view) gone(node int) bool {
 	up := v.whole(signals.Up, node).within(v.end())
-	return up.known() && up.peak() == 0 && v.whole(signals.Paused, node).gain(v.end()) < stall
+	return v.disabled(node, v.window) || up.known() && up.peak() == 0 && v.whole(signals.Paused, node).gain(v.end()) < stall
 }
 
 // withoutLeader reports whether the nodes themselves said at the end that they had no leader.
@@ -80,7 +85,7 @@ func downNodes(v *view) []finding {
 			if quorum == check.Violated {
 				f.Summary = "no quorum: " + f.Summary
 			}
-			if f.cost, f.aside = v.window, false; v.existing {
+			if f.cost, f.standing = v.window, min(f.standing, ordinary); v.existing {
 				f = f.fix(checkMembers)
 			}
 			return []finding{f}
@@ -110,6 +115,6 @@ func unaddressedNodes(v *view) []finding {
 func notReachable(nodes []int, evidence ...string) finding {
 	f := found(Unknown, 0, nodes, "not reachable from here: %s", named(nodes)).
 		fix("%s; if its address is right, read its log, because it may accept no more connections", addEndpoints)
-	f.Evidence, f.aside = evidence, true
+	f.Evidence, f.standing = evidence, aside
 	return f
 }

@@ -12,6 +12,9 @@ import (
 // retransmission is Linux's least timeout for a lost packet.
 const retransmission = 0.2
 
+// fewLosses are needed for a rate of loss, in requests. TCP also resends the last packet before a pause.
+const fewLosses = 5
+
 // distance splits the round trips into what a better placement would save, and the rest.
 func distance(v *view) (all []finding) {
 	trip, client := v.quorumTrip(v.leader), v.clientTrip()
@@ -39,7 +42,7 @@ func distance(v *view) (all []finding) {
 		all = append(all, v.withFollowerReads(found(RoundTrip, least, nil, "the round trip to a quorum takes %s", duration(trip))))
 	}
 	for i := range all {
-		if all[i].floor = true; trip > 0 {
+		if all[i].standing = floor; trip > 0 {
 			all[i] = all[i].because("round trips from the leader: %s", byNode(v.nodes, func(n int) float64 { return v.trip(v.leader, n) }))
 			if v.existing {
 				all[i] = all[i].because("these are the servers' own estimates, which can be off by a factor of two")
@@ -157,7 +160,8 @@ func packetLoss(v *view) []finding {
 		if v.trip(v.leader, n) >= slowStep {
 			least = 0.0005
 		}
-		return f.Name != Bandwidth && v.loss(v.leader, n) >= least
+		loss := v.loss(v.leader, n)
+		return f.Name != Bandwidth && loss >= least && (!v.loaded || loss*v.rate*v.focus.length() >= fewLosses)
 	})
 	if v.p99 <= v.normal || v.reaches(nodes, v.queue()) == 0 {
 		return nil

@@ -41,7 +41,7 @@ func slowReads(v *view) (all []finding) {
 		if n == 0 && len(v.reads) > 1 || r.p50 <= normal && r.p99 <= 2*normal+stall+v.worst {
 			continue
 		}
-		f := v.unknown(0, nil, "reads are slow although writes are not")
+		f := v.unknown(0, "reads are slow although writes are not")
 		if why, ok := v.handicap(n); ok && n > 0 {
 			f = why
 		}

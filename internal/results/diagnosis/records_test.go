@@ -26,8 +26,11 @@ func TestRecords(t *testing.T) {
 		"elections":         ".*1 to 2: node-down.*2 to 1: pauses.*timeout of 4.1 s.*1 to 2: node-down.*2 to 3: none",
 		"light-load":        "unknown: the slowest request took 82.4 ms.*is normal.*slowest request 82.4 ms: pauses",
 		"healthy-stream":    "none.*not observed: .*write latency",
-		"healthy-run":       "server-cpu: the host is to blame: other processes[^\n]*\n  advice.*is normal",
+		"healthy-run":       "server-cpu: the host is to blame: other processes[^\n]*\n  advice",
 		"crowded-watch":     "server-cpu.*is high",
+		"short-pauses":      "(pauses|server-cpu)",
+		"aeron-tail":        "(server-cpu|unknown)",
+		"cpu-steal":         "server-cpu: .*CPU steal",
 		"healthy-watch":     "unknown.*not observed: alarms", // its release read none
 	} {
 		r := readTrimmed(t, "testdata/"+name+".json.gz")
@@ -40,6 +43,23 @@ func TestRecords(t *testing.T) {
 		r.Emulation = nil
 		if got := Of(r); got.Causes[0].Name != first {
 			t.Errorf("%s without the emulator's counters: want %s, got\n%s", name, first, fullText(got))
+		}
+	}
+}
+
+// These are watches of clusters in which the causes of public reports were induced. No further cause may be named.
+func TestInducedIncidents(t *testing.T) {
+	for name, want := range map[string]struct{ causes, text string }{
+		"slow-syncs-with-reads": {"disk-latency", "syncs take 301 ms"},
+		"hung-storage":          {"disk-stalls", "a sync has not returned for at least 10.1 s"},
+		"full-gateway":          {"none", "not observed: .*HTTP gateway"},
+		"logins":                {"expensive-requests", `node 1: \d+ of type "Authenticate"(?s).*reuse their tokens`},
+		"jetstream-off-on-one":  {"node-down", `"n3" is disabled`},
+		"jetstream-off":         {"node-down", `"n1" is disabled(?s).*"n2".*"n3"`},
+		"two-servers-down":      {"node-down", "no quorum from about 2 s to 5 s: nodes 2, 3"},
+	} {
+		if d := Of(readTrimmed(t, "testdata/"+name+".json.gz")); causeNames(d) != want.causes || !regexp.MustCompile(want.text).MatchString(fullText(d)) {
+			t.Errorf("%s: want %s and %q, got\n%s", name, want.causes, want.text, fullText(d))
 		}
 	}
 }

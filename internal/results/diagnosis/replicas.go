@@ -66,7 +66,7 @@ func laggingReplicas(v *view) (all []finding) {
 			continue
 		}
 		f := found(LaggingReplica, tailWeight*max(1, behind), []int{n}, "%s", lagText(r))
-		if f.aside = true; v.slow() && v.queue() > stall { // the clients' own trouble comes first
+		if f.standing = aside; v.slow() && v.queue() > stall { // the clients' own trouble comes first
 			f.cost = min(f.cost, circumstantial*v.queue()/2)
 		}
 		rate := v.of(signals.Applied, n).rate()
@@ -74,7 +74,7 @@ func laggingReplicas(v *view) (all []finding) {
 			f = f.because("%s", why.Summary).fix("%s", v.advised(why).Advice)
 		} else if w, ok := v.fullWindow(rate, v.trip(v.leader, n), v.ack(n)); ok && r.GrowthPerS > 0 {
 			w.Summary += fmt.Sprintf(" of %.0f to node %d", rate+r.GrowthPerS, n)
-			w.cost, w.Nodes, w.aside = f.cost, f.Nodes, true
+			w.cost, w.Nodes, w.standing = f.cost, f.Nodes, aside
 			all = append(all, w)
 		} else if trip := v.trip(v.leader, n); trip >= slowStep {
 			f = f.because("it applies %.0f entries per round trip of %s", rate*trip, duration(trip))

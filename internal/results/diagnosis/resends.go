@@ -33,6 +33,6 @@ func resentAppends(v *view) []finding {
 	n := nodes[0]
 	f := found(ReplicationWindow, direct*v.queue()+tailWeight*v.worst, nodes, "the leader sends the same entries repeatedly, probably because followers reject appends that arrive out of order").
 		because("it sends node %d %s/s where the load needs about %s/s, and TCP retransmits only %.2f%%", n, size(sent(v.leader, n)), size(needed), 100*v.loss(v.leader, n))
-	f.source, f.topic = true, adviceResends
+	f.standing, f.topic = source, adviceResends
 	return []finding{f}
 }

@@ -22,6 +22,8 @@ var (
 	stopped       = &mechanism{Pauses, "", "the process paused", true}
 	overQuota     = &mechanism{ServerCPU, adviceQuota, "a CPU quota stopped the process", true}
 	lateClient    = &mechanism{LoadGenerator, adviceSpareCore, "requests were sent late", true}
+	hungSync      = &mechanism{DiskStalls, adviceHung, "a sync has not returned", true}
+	hungApply     = &mechanism{SlowApply, "", "an apply has not returned", false}
 	withoutCore   = &mechanism{ServerCPU, adviceSharedHost, "a thread waited for a core", false}
 	collection    = &mechanism{Pauses, adviceCollections, "the process paused for garbage collection", false}
 	compacting    = &mechanism{Snapshots, adviceCompaction, "a compaction blocked writes", false}
@@ -54,9 +56,9 @@ func (v *view) findInterruptions() (all []interruption) {
 	for _, n := range v.nodes {
 		var own []interruption
 		for _, next := range [][]interruption{
-			v.defragmentations(n), v.pauses(n), v.throttles(n), v.maxima(n, signals.StallWait, withoutCore),
+			v.defragmentations(n), v.pauses(n), v.throttles(n), v.hangs(n), v.maxima(n, signals.StallWait, withoutCore),
 			v.maxima(n, signals.CollectionLongest, collection), v.maxima(n, signals.CompactionPause, compacting), v.silences(n),
-			v.longSyncs(n), v.maxima(n, signals.StateSyncLongest, longCommit), v.maxima(n, signals.ApplyLongest, longApply),
+			v.longSyncs(n), v.beyondSyncs(v.maxima(n, signals.StateSyncLongest, longCommit)), v.beyondSyncs(v.maxima(n, signals.ApplyLongest, longApply)),
 		} {
 			own = append(own, results.Where(next, func(s interruption) bool { return !covered(s, own) })...)
 		}
@@ -66,6 +68,11 @@ func (v *view) findInterruptions() (all []interruption) {
 		all = append(all, withoutMissedPauses(own)...)
 	}
 	return append(all, v.clientDelays()...)
+}
+
+// beyondSyncs omits the work that a few of its node's usual syncs account for.
+func (v *view) beyondSyncs(all []interruption) []interruption {
+	return results.Where(all, func(s interruption) bool { return s.lasted >= 3*v.sync(s.node) })
 }
 
 func covered(s interruption, by []interruption) bool {

@@ -231,7 +231,9 @@ func tailCauses(v *view) (all []finding) {
 		}
 		f := v.tailFinding(m, own)
 		f.cost, f.delay = v.tailCost(own), longestOf(own).excess
-		f.source = f.source || m.cause == DiskStalls && f.delay >= stall && 2*excessOf(own) > excessOf(v.spells)
+		if m.cause == DiskStalls && f.delay >= stall && 2*excessOf(own) > excessOf(v.spells) {
+			f.standing = source
+		}
 		all = append(all, f)
 	}
 	return append(all, v.constantStalls()...)
@@ -259,7 +261,7 @@ func (v *view) tailFinding(m *mechanism, own []spell) finding {
 	})
 	f := found(m.cause, 0, nodes, "%s for %s on %s", longest.by.description(), v.longestText(causes...), named(nodes))
 	if a, ok := v.activities[m]; ok && a.describe != nil {
-		f.Summary, f.source = a.describe(nodes), true
+		f.Summary, f.standing = a.describe(nodes), source
 	}
 	f = f.because("it coincides with %s; the longest was on %s, at about %.0f s", when, named([]int{longest.by.node}), min(longest.to, longest.by.to, v.window))
 	if worst := v.slowest(longest.by.period); worst >= longest.by.lasted/3 {

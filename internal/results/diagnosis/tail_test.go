@@ -47,7 +47,7 @@ var tailScenarios = []scenario{
 	{"short stalls of the disk", "disk-stalls", "", shortStalls(func(f fixture) { f.set(signals.SyncLongest, in(10*ms, 1, 4, 7), 1) })},
 	{"short collections", "pauses", "garbage collection", shortStalls(func(f fixture) { f.set(signals.CollectionLongest, in(10*ms, 1, 4, 7), 1) })},
 	{"short stalls of both followers", "disk-stalls", "", shortStalls(func(f fixture) { f.set(signals.SyncLongest, in(10*ms, 1, 4, 7), 2, 3) })},
-	{"a tail without a trace", "unknown", "24 times the median; likeliest: (?s).*unexplained 9.2 ms", shortStalls(func(fixture) {})},
+	{"a tail without a trace", "unknown", "24 times the median\n(?s).*unexplained 9.2 ms", shortStalls(func(fixture) {})},
 	{"pauses in other seconds", "unknown", "", func(f fixture) { f.fast(); f.tail(12*ms, 2, 6); f.set(signals.PauseLongest, in(10*ms, 4, 8), 1) }},
 	{"pauses that are too short", "unknown", "", shortStalls(func(f fixture) { f.set(signals.PauseLongest, in(2*ms, 1, 4, 7), 1) })},
 	{"pauses of a minority", "unknown", "", shortStalls(func(f fixture) { f.set(signals.PauseLongest, in(10*ms, 1, 4, 7), 3) })},
@@ -82,7 +82,7 @@ var tailScenarios = []scenario{
 		f.Hosts[0].Stolen = 0.1
 		f.set(signals.Stolen, spent(6, 4), 1)
 	}},
-	{"the tail's stage", "unknown", "likeliest: a timer or window in the replication(?s).*tail: p99 9.6 ms: followers 8.64 ms", shortStalls(func(f fixture) {
+	{"the tail's stage", "unknown", "tail: writes near p99 10 ms: followers 9 ms", shortStalls(func(f fixture) {
 		f.Stages = &record.Stages{P99: []record.Stage{{Name: "wire", US: 1e3}, {Name: "followers", US: 9e3}}}
 	})},
 	{"a late client on an idle host", "load-generator", "", shortStalls(func(f fixture) {

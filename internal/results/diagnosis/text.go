@@ -50,7 +50,7 @@ func Fitted(d *record.Diagnosis, fits func([]string) bool) (lines []string, whol
 
 func textOf(lines []line) []string { return results.Map(lines, func(l line) string { return l.text }) }
 
-func linesOf(d *record.Diagnosis, oneElection bool) (lines []line) {
+func linesOf(d *record.Diagnosis, brief bool) (lines []line) {
 	if d == nil {
 		return nil
 	}
@@ -81,11 +81,14 @@ func linesOf(d *record.Diagnosis, oneElection bool) (lines []line) {
 	add(accounts, "median", accountText(d.Median))
 	add(accounts, "tail", accountText(d.Tail))
 	for i, e := range d.Elections {
-		if oneElection && i == 1 || i == maxElections {
+		if brief && i == 1 || i == maxElections {
 			lines[len(lines)-1].text += fmt.Sprintf(" (and %d more)", len(d.Elections)-i)
 			break
 		}
-		add(essential, "election", electionText(e, oneElection))
+		add(essential, "election", electionText(e, brief))
+	}
+	for _, l := range d.Log {
+		add(essential, "log", LogText(l, brief))
 	}
 	add(essential, "grew", strings.Join(d.Grew, ", "))
 	add(minutiae, "replicas", strings.Join(results.Map(d.Replicas, lagText), "; "))
@@ -112,6 +115,22 @@ func electionText(e record.Election, brief bool) string {
 		}
 	}
 	return text
+}
+
+// LogText quotes a line with its nodes, time and count. The brief form cuts it to about a row of the screen.
+func LogText(l record.LogLine, brief bool) string {
+	const briefRunes = 100
+	text := named(l.Nodes)
+	if !l.First.IsZero() {
+		text += l.First.Format(" at 15:04:05.000")
+	}
+	if l.Count > 1 {
+		text += fmt.Sprintf(", %d times", l.Count)
+	}
+	if short := fmt.Sprintf("%.*s", briefRunes, l.Text); brief && short != l.Text {
+		l.Text = short + "..."
+	}
+	return text + ": " + l.Text
 }
 
 func lagText(r record.ReplicaLag) string {

@@ -17,6 +17,12 @@ func Of(r *record.Run) *record.Diagnosis { return viewOf(r).diagnose() }
 // Slow reports whether a run's usual served request took longer than its floor justifies.
 func Slow(r *record.Run) bool { return viewOf(r).slow() }
 
+// BadPeriod returns when a run's requests were slow or failed, in seconds of its window, and false if none were.
+func BadPeriod(r *record.Run) (from, to float64, ok bool) {
+	p, ok := viewOf(r).badPeriod()
+	return p.from, p.to, ok
+}
+
 // ShareBehind is the share of a window's seconds in which the system answered, but less than it was offered.
 func ShareBehind(r *record.Run) float64 {
 	seconds := results.Where(r.Series, func(s record.Second) bool { return s.Phase == "measure" })

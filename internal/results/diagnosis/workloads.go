@@ -1,10 +1,13 @@
 package diagnosis
 
 import (
+	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"sort"
 
+	"raftrig/internal/results"
 	"raftrig/internal/results/signals"
 )
 
@@ -20,6 +23,7 @@ var workloads = []struct {
 	{&mechanism{ExpensiveRequests, adviceLeases, "many leases expire", false}, expiringLeases},
 	{&mechanism{ExpensiveRequests, adviceLargeWrites, "large writes", false}, largeValues},
 	{&mechanism{ExpensiveRequests, "", "expensive requests", false}, expensiveType},
+	{&mechanism{ExpensiveRequests, "", "probably expensive requests", false}, costlyType},
 	{&mechanism{ExpensiveRequests, "", "a flood of reads", false}, manyReads},
 }
 
@@ -75,8 +79,10 @@ func expensiveReads(v *view, node int, p period) string {
 		})
 	}
 	large := sent >= 5e6*p.length() && sent >= 200e3*reads
-	busy := time >= 0.3*p.length() && time >= slowStep*reads && v.sync(node) < ratio(time, reads)/3 && !waited(stall, DiskStalls, Defragmentation, Snapshots)
-	long := longest >= longStall && !waited(longest/3, DiskStalls, Defragmentation, Snapshots, Pauses)
+	// A read waits for the disk too.
+	disk := 3 * max(v.sync(node), v.commitTime(node))
+	busy := time >= 0.3*p.length() && time >= slowStep*reads && ratio(time, reads) > disk && !waited(stall, DiskStalls, Defragmentation, Snapshots)
+	long := longest >= max(longStall, disk) && !waited(longest/3, DiskStalls, Defragmentation, Snapshots, Pauses)
 	if reads < 0.5 || !large && (!busy && !long || v.shortOfCPU(node) && v.cpu(node) < 0.5) {
 		return ""
 	}
@@ -141,6 +147,26 @@ func expensiveType(v *view, node int, p period) string {
 		}
 	}
 	return ""
+}
+
+// costlyType gives the CPU time that a node uses beyond the other members to its requests that
+// neither read nor write, if those are too few to account for it. Their latency shows nothing,
+// because all requests wait for the same cores.
+func costlyType(v *view, node int, p period) string {
+	const perAccess = 0.001 // more CPU time than an ordinary read or write takes
+	peers := results.Where(v.nodes, func(n int) bool { return n != node && v.whole(signals.CPUTime, n).known() })
+	surplus := v.gain(signals.CPUTime, node, p) - quantile(results.Map(peers, func(n int) float64 { return v.gain(signals.CPUTime, n, p) }), 1)
+	types := results.Where(v.parts[signals.Requests], func(x part) bool { return x.node == node && x.gain(p) > 0 })
+	others := -v.gain(signals.Writes, node, p) - v.gain(signals.Reads, node, p)
+	for _, t := range types {
+		others += t.gain(p)
+	}
+	unaccounted := surplus - perAccess*(v.written(p)+v.gain(signals.Reads, node, p))
+	if len(peers) == 0 || v.p50 == 0 || others < 3*p.length() || unaccounted < max(0.3*p.length(), slowStep*others) {
+		return ""
+	}
+	t := slices.MinFunc(types, func(a, b part) int { return cmp.Compare(math.Abs(a.gain(p)-others), math.Abs(b.gain(p)-others)) })
+	return fmt.Sprintf("%.0f of type %.40q came with %s of CPU time each", t.gain(p), t.of, duration(surplus/others))
 }
 
 func manyReads(v *view, node int, p period) string {

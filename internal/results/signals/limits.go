@@ -59,6 +59,7 @@ const (
 
 // Servers, or an account.
 const (
+	Disabled         = "disabled"             // 1 while a server answers, but has turned off the service that Raft replicates
 	SlowConsumers    = "slow_consumers_total" // connections that did not take their data in time
 	StaleConnections = "stale_connections_total"
 	APIRequests      = "api_requests_total"
