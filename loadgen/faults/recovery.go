@@ -28,6 +28,7 @@ type service struct {
 	outAt   time.Duration // when it was last out of service
 	why     string        // the reason then
 	stable  time.Duration // when it had last been in service for settled
+	seenAt  time.Duration // when it was last in service
 	revived bool          // it was restarted and has not answered since
 	exited  bool          // it has exited and has not answered since
 	joining bool          // it is a new member that has not responded yet
@@ -57,7 +58,7 @@ func (r *Run) observe(at time.Duration, nodes []loadgen.NodeStatus) {
 		err := r.inService(nodes[i], leader, target)
 		if s.serving = err == nil; err != nil {
 			s.outAt, s.why, s.leaderless = at, err.Error(), errors.Is(err, cluster.ErrNoLeader)
-		} else if at-s.outAt >= settled {
+		} else if s.seenAt = at; at-s.outAt >= settled {
 			s.stable = at
 		}
 	}
@@ -233,13 +234,16 @@ func (r *Run) culprits(failed []int) []int {
 	return failed
 }
 
-// blame records each failed node with the last fault that hit it, or else with last.
+// blame records each failed node with the first fault after which it was never in service, or else
+// with the last that hit it, or else with last.
 func (r *Run) blame(ctx context.Context, failed []int, last *made) {
 	for _, id := range r.culprits(failed) {
 		cause, failure := last, record.NodeFailure{Node: id, Reason: r.service[id-1].why}
 		for _, m := range r.made {
 			if m.finished() && slices.Contains(m.Nodes, id) {
-				cause = m
+				if cause = m; m.since > r.service[id-1].seenAt {
+					break
+				}
 			}
 		}
 		for _, m := range r.made {

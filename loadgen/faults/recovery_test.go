@@ -168,3 +168,20 @@ func TestStuckNodeIsWatchedUntilItCanBeJudged(t *testing.T) {
 		})
 	}
 }
+
+// A node that fails every start is not blamed on the last of several steps, unless it served until then.
+func TestBlameGoesToTheFirstStepWithoutAReturn(t *testing.T) {
+	for broken, step := range map[time.Duration]int{time.Second: 0, 11 * time.Second: 1} {
+		_, all, _ := carry(t, "1s kill 2 for 1s; 11s kill 2 for 1s; 21s kill 2 for 1s", func(o *Options, _ func()) {
+			c := o.System.(*simulated)
+			c.alter = func(n *loadgen.NodeStatus) {
+				if n.Node == 2 && time.Since(c.began) > broken {
+					refuse(n)
+				}
+			}
+		})
+		if got := slices.IndexFunc(all, func(f record.Fault) bool { return f.Unrecovered != nil }); got != step {
+			t.Errorf("broken from %v: step %d is blamed, want %d", broken, got, step)
+		}
+	}
+}
