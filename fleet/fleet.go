@@ -263,12 +263,17 @@ func (f *Fleet) Logs(ctx context.Context, tail int, follow bool, w io.Writer) er
 
 // log writes one node's log without secrets.
 func (f *Fleet) log(ctx context.Context, n Node, tail int, follow bool, w io.Writer) error {
+	return f.printLog(ctx, n, tailOf(tail, follow), follow, w)
+}
+
+// printLog runs a command that prints a node's log, and masks its secrets.
+func (f *Fleet) printLog(ctx context.Context, n Node, argv []string, follow bool, w io.Writer) error {
 	_, launch, _ := f.inv.Reload() // without it, secrets are recognized by their names
 	if launch.Setup != nil {
 		secret.Learn(launch.Setup.Secrets...)
 	}
 	filtered := secret.WithEnvironment(slices.Concat(launch.Env, launch.Argv)...).Writer(w)
-	r, err := f.do(ctx, n, wire.Request{Verb: "run", Command: Command{Argv: tailOf(tail, follow)}, Stdout: filtered})
+	r, err := f.do(ctx, n, wire.Request{Verb: "run", Command: Command{Argv: argv}, Stdout: filtered})
 	err = cmp.Or(err, filtered.Close())
 	switch {
 	case follow && ctx.Err() != nil:

@@ -14,6 +14,7 @@ import (
 	"raftrig/internal/load/membership"
 	"raftrig/internal/results/signals"
 	"raftrig/loadgen"
+	"raftrig/record/history"
 )
 
 // Interfaces are the optional interfaces of a System. A field is nil if the system does not
@@ -27,6 +28,7 @@ type Interfaces struct {
 	KeyIgnorer        KeyIgnorer
 	Auditor           Auditor
 	SelfTester        SelfTester
+	Transcriber       Transcriber
 
 	// The check that the nodes are one cluster.
 	Prober membership.Prober
@@ -157,4 +159,11 @@ type Compacter interface {
 // Defragmenter can rewrite a node's database to release unused space.
 type Defragmenter interface {
 	Defragment(ctx context.Context, node int) error
+}
+
+// Transcriber is a System that can show its requests in a bug report.
+type Transcriber interface {
+	// Transcribe returns an operation's request as it was sent, without headers, and the value that it
+	// wrote or read. level is that of a read, and size that of the value.
+	Transcribe(op history.Op, level loadgen.Consistency, size int) (request, value string)
 }

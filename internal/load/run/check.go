@@ -37,6 +37,7 @@ var checks = []func(*Run, context.Context, *record.Run){
 	(*Run).noteMembership,
 	(*Run).noteConnectionQueue,
 	(*Run).diagnose,
+	(*Run).quoteLogs,
 	(*Run).publishMetrics,
 }
 

@@ -53,11 +53,8 @@ func (r *Run) recordDeadNodes(_ context.Context, run *record.Run) {
 			absent = append(absent, n.ID)
 		}
 	}
-	if absent == nil || run.Cluster.Foreign || r.script != nil && r.script.injector != nil {
+	if absent == nil || run.Cluster.Foreign || r.script != nil && r.script.injector != nil || !r.ownsFleet() {
 		return
-	}
-	if r.options.LockDir != "" {
-		return // runs overlap in this process, and the stream in its environment is for the one with a script
 	}
 	fleet, err := r.fleet()
 	if err != nil {

@@ -23,7 +23,7 @@ import (
 type Files struct {
 	Record   string
 	Diagram  string // of a linearizability violation
-	Evidence string // of violated watch and lease guarantees
+	Evidence string // the operations or events that violate a guarantee
 }
 
 // Write stores the record, the files beside it and the HdrHistogram files. If the record's folder
@@ -57,23 +57,33 @@ func (r *Run) Write(run *record.Run) (files Files, err error) {
 func (r *Run) writeBeside(files *Files, run *record.Run) error {
 	base := strings.TrimSuffix(files.Record, ".json")
 	err := writeFile(base+".bench", func(w io.Writer) error { return record.WriteBench(w, run) })
-	if evidence := r.output.evidence; evidence != "" {
+	h, v, evidence := r.result.History, r.violation(run), r.output.evidence
+	if v != nil {
+		transcript := safety.Transcript{Run: run, History: h, Config: r.knobs.Config, Levels: safety.Levels(r.target.Product), Has: r.optional}
+		evidence = strings.TrimSuffix(transcript.Text(v)+"\n"+evidence, "\n")
+	}
+	if evidence != "" {
 		files.Evidence = base + safety.EvidenceExtension
 		err = cmp.Or(err, os.WriteFile(files.Evidence, []byte(evidence), 0o644))
 	}
-	h := r.result.History
 	if h == nil {
 		return err
 	}
 	err = cmp.Or(err, writeFile(base+history.Extension, h.Encode))
-	if !proof.Violated(run) { // an excused violation gets no diagram
-		return err
-	}
-	if _, v := h.Check(); v != nil {
+	if v != nil {
 		files.Diagram = base + ".html"
 		err = cmp.Or(err, writeFile(files.Diagram, func(w io.Writer) error { return h.Draw(w, v.Key) }))
 	}
 	return err
+}
+
+// violation returns the operations that are not linearizable, unless that is excused.
+func (r *Run) violation(run *record.Run) *history.Violation {
+	if r.result.History == nil || !proof.Violated(run) {
+		return nil
+	}
+	_, v := r.result.History.Check()
+	return v
 }
 
 // writeHDR writes the percentile table and completes the interval log.

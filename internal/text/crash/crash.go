@@ -15,15 +15,17 @@ import (
 const ratisExit = "Terminating with exit status"
 
 var (
-	// goRE matches the line with which Go's runtime ends a process.
-	goRE = anyOf(`^(panic|fatal error): `, `^SIGSEGV: `)
+	// runtimeRE matches the line with which a runtime ends a process.
+	runtimeRE = anyOf(
+		`^(panic|fatal error): `, `^SIGSEGV: `, // Go
+		`panicked at `,                                // Rust
+		`^Exception in thread "main"`, `^# +SIGSEGV `, // Java and the JVM
+		`^terminate called`, `Assertion .* failed`, // C++
+	)
 	// fatalRE matches that of any runtime or logging library.
 	fatalRE = anyOf(
-		goRE.String(),
+		runtimeRE.String(), ratisExit,
 		`"level":"(panic|fatal)"`, ` C \| `, `\[FTL\]`, `^F\d{4} `, // zap, capnslog, NATS and glog
-		`panicked at `,                                           // Rust
-		`^Exception in thread "main"`, `^# +SIGSEGV `, ratisExit, // Java, the JVM and Ratis
-		`^terminate called`, `Assertion .* failed`, // C++
 	)
 	// alarmRE matches a line that reports a crash, unless it is part of a usage text or concerns
 	// only one thread. A failed start usually has a better explanation.
@@ -47,8 +49,8 @@ var (
 
 func anyOf(patterns ...string) *regexp.Regexp { return regexp.MustCompile(strings.Join(patterns, "|")) }
 
-// IsPanic reports whether Go's runtime ends the process with this line.
-func IsPanic(line string) bool { return goRE.MatchString(line) }
+// IsPanic reports whether a runtime ends the process with this line.
+func IsPanic(line string) bool { return runtimeRE.MatchString(line) }
 
 // StartFailure returns why a process failed to start, or "" if no line stands out. A usage text or
 // a stack trace often follows that line.
