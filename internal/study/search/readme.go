@@ -5,14 +5,19 @@ import (
 	_ "embed"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"text/template"
+	"time"
 
 	"raftrig/fault"
+	safe "raftrig/internal/load/safety"
 	"raftrig/internal/option"
+	"raftrig/internal/results"
+	"raftrig/internal/results/diagnosis"
 	"raftrig/internal/workload"
 	"raftrig/record"
 )
@@ -43,10 +48,15 @@ type report struct {
 	Subject, Title, Meaning, Workload, RunFolder            string
 	OriginalSteps, OriginalCommand, Reproducibility, Commit string
 	Observed, Lines, Restarts, Errors                       []string
+	// Portable runs in the finding's folder. Evidence, Timeline and Log have the client's clock times.
+	Portable                string
+	Evidence, Timeline, Log []string
 
 	Seed    uint64
 	Steps   int
 	Reduced bool
+	// Copied means that the folder has some of the user's files.
+	Copied bool
 }
 
 // describe writes a finding's README, command and scripts.
@@ -63,8 +73,23 @@ func (s *Search) describe(f *Finding) error {
 	if r.Reduced = r.Command != r.OriginalCommand; r.Reduced {
 		r.RunFolder = "reduced"
 	}
+	script := []string{f.Command}
+	r.Portable, r.Evidence, r.Log = f.Command, evidence(filepath.Join(f.Folder, r.RunFolder)), logLines(a.run)
+	if c, ok := s.Runner.(Commands); ok {
+		c, original, err := c.portable(f.Folder)
+		if err != nil {
+			return err
+		}
+		if r.Copied = original != ""; r.Copied {
+			r.Portable, r.OriginalCommand = c.Command(a.Round, options...), c.Command(f.original, options...)
+			script = replayScript(original, f.Command, r.Portable)
+		}
+	}
 	r.Observed = strings.Split(a.symptoms[slices.IndexFunc(a.symptoms, f.alike)].Text, "; ")
 	for _, step := range a.run.Faults {
+		if len(step.Nodes) > 0 && step.Status() != record.FaultNotInjected {
+			r.Timeline = append(r.Timeline, a.run.Started.Add(time.Duration(step.BegunAtS[0]*1e9)).Format("2006-01-02 15:04:05.000 MST  ")+safe.StepText(a.run, step))
+		}
 		if step.Died() != "" {
 			r.Restarts = append(r.Restarts, fmt.Sprintf("after %q: %s", step.Line, step.Died()))
 		}
@@ -79,8 +104,31 @@ func (s *Search) describe(f *Finding) error {
 	write := func(name string, lines ...string) error {
 		return record.WriteFile(filepath.Join(f.Folder, name), []byte(strings.Join(lines, "\n")+"\n"))
 	}
-	return errors.Join(write("README.md", strings.TrimSpace(text.String())), write("command.sh", "#!/bin/sh", f.Command), os.Chmod(filepath.Join(f.Folder, "command.sh"), 0o755),
+	return errors.Join(write("README.md", strings.TrimSpace(text.String())), write("command.sh", append([]string{"#!/bin/sh"}, script...)...), os.Chmod(filepath.Join(f.Folder, "command.sh"), 0o755),
 		write("original.faults", lines(f.original.Script)...), write("reduced.faults", r.Lines...))
+}
+
+// evidence returns the start of the file that has the operations or events behind a run's violation.
+func evidence(dir string) []string {
+	const maxLines = 40
+	names, _ := fs.Glob(os.DirFS(dir), "*"+safe.EvidenceExtension) // the pattern is valid
+	if names == nil {
+		return nil
+	}
+	text, _ := os.ReadFile(filepath.Join(dir, names[0])) // the README can do without it
+	all := strings.Split(strings.TrimSpace(string(text)), "\n")
+	if len(all) > maxLines {
+		return append(all[:maxLines], "... "+names[0]+" has the rest")
+	}
+	return all
+}
+
+// logLines returns what a run has quoted from its servers' logs.
+func logLines(run *record.Run) []string {
+	if run == nil || run.Diagnosis == nil {
+		return nil
+	}
+	return results.Map(run.Diagnosis.Log, func(l record.LogLine) string { return diagnosis.LogText(l, false) })
 }
 
 // describeLoad says what the cluster was asked to do.

@@ -239,6 +239,9 @@ func (r *Result) String() string {
 		for _, bug := range f.Resembles {
 			row("resembles", "%s: %s (%s)", bug.Name, bug.Title, bug.See)
 		}
+		if logged := logLines(f.reduced.run); logged != nil {
+			row("logged", "%s", logged[0])
+		}
 		row("found", "in round %d, after %v; %s in all", f.Round, seconds(f.DetectedS), plural(f.Rounds, "round"))
 		row("script", "has %d of %s, and %s", f.reduced.steps(), plural(len(f.original.Script), "step"), f.reproducibility())
 		if f.Script != f.OriginalScript {
