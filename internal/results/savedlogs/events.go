@@ -41,14 +41,10 @@ type Event struct {
 	Text string    `json:"text"`
 }
 
-func inOrder(d *logs.Digest) []logs.Event {
-	return slices.SortedStableFunc(slices.Values(d.Events), func(a, b logs.Event) int { return a.Time.Compare(b.Time) })
-}
-
 // routine excuses the warnings after a start, and also the errors after a shutdown until that server starts again.
-func routine(d *logs.Digest) map[logline.Level][]past.Period {
+func routine(events []logs.Event) map[logline.Level][]past.Period {
 	all, nextStart := map[logline.Level][]past.Period{}, map[int]time.Time{}
-	for _, e := range slices.Backward(inOrder(d)) {
+	for _, e := range slices.Backward(events) {
 		if e.Topic == nil || e.Topic.Name == election || e.Time.IsZero() {
 			continue
 		}
@@ -86,8 +82,8 @@ type elections map[string]logs.Event
 
 // repeats reports whether a line is of an election that is listed already. fresh means that its
 // server has just started, and so learns of an old one.
-func (seen elections) repeats(e logs.Event, fresh bool) bool {
-	groups := e.Topic.Pattern.FindStringSubmatch(e.Text())
+func (seen elections) repeats(e logs.Event, text string, fresh bool) bool {
+	groups := e.Topic.Pattern.FindStringSubmatch(text)
 	winner := strings.TrimSpace(strings.Join(groups[min(1, len(groups)):], " "))
 	earlier, known := seen[winner]
 	if known && (fresh || e.Topic.Pattern.SubexpIndex("term") >= 0 || e.Source != earlier.Source && e.Time.Sub(earlier.Time) < settling) {
@@ -103,7 +99,7 @@ func (seen elections) repeats(e logs.Event, fresh bool) bool {
 func (r *Result) events(d *logs.Digest, within past.Period) []Event {
 	all := []Event{}
 	latest, elected := map[int]Event{}, elections{}
-	for _, logged := range inOrder(d) {
+	for _, logged := range d.Events {
 		e := Event{logged.Time.In(r.zone), crash, r.sources[logged.Source], logged.Text()}
 		if logged.Topic != nil {
 			e.Kind = logged.Topic.Name
@@ -111,7 +107,7 @@ func (r *Result) events(d *logs.Digest, within past.Period) []Event {
 		before, known := latest[logged.Source]
 		switch {
 		case e.Kind == election:
-			if elected.repeats(logged, known && before.Kind != shutdown && e.Time.Sub(before.Time) < time.Second) {
+			if elected.repeats(logged, e.Text, known && before.Kind != shutdown && e.Time.Sub(before.Time) < time.Second) {
 				continue
 			}
 		case known && before.Kind == e.Kind && e.Kind != start && e.Time.Sub(before.Time) < time.Second:

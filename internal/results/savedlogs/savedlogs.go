@@ -93,7 +93,8 @@ func Diagnose(q Query) (*Result, error) {
 	}
 	r.Span, r.sources = r.period(d.Span), sourceNames(d.Sources)
 	r.noteTimes(total)
-	scope := logs.Scope{Within: q.Within, Routine: routine(d)}
+	slices.SortStableFunc(d.Events, func(a, b logs.Event) int { return a.Time.Compare(b.Time) })
+	scope := logs.Scope{Within: q.Within, Routine: routine(d.Events)}
 	worst, found := d.Worst(scope)
 	if r.Worst, r.Events = r.period(worst), r.events(d, q.Within); found {
 		worst.From = worst.From.Add(-leadIn)

@@ -110,7 +110,10 @@ func isObject(text string) bool {
 // cutName removes what grep or stern put before a line in JSON: a file, or a pod and its container.
 func cutName(text string, l *Line) string {
 	name, _, ok := strings.Cut(text[:min(len(text), longestPrefix)], `{"level"`)
-	if words := strings.Fields(name); ok && len(words) > 0 && len(words) <= 2 && !strings.Contains(strings.TrimRight(name, ": "), ":") {
+	if !ok {
+		return text
+	}
+	if words := strings.Fields(name); len(words) > 0 && len(words) <= 2 && !strings.Contains(strings.TrimRight(name, ": "), ":") {
 		l.Source = cmp.Or(l.Source, strings.TrimSuffix(words[0], ":"))
 		return text[len(name):]
 	}
@@ -152,8 +155,11 @@ func cutSource(text string) (rest, source string) {
 
 // cutHeader removes a time with what surrounds it. wrapped is set if a collector wrote those.
 func (p *Parser) cutHeader(text string, l *Line) (rest string, at stamp, wrapped bool) {
+	if isObject(text) {
+		return text, stamp{}, false
+	}
 	before, at, rest := p.findTime(text)
-	if at.IsZero() || isObject(text) {
+	if at.IsZero() {
 		return text, stamp{}, false
 	}
 	if at.level != Unknown { // glog continues with a thread and a file

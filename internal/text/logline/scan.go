@@ -82,7 +82,7 @@ func decoded(r io.Reader) (*bufio.Reader, error) {
 		if err != nil {
 			return nil, err
 		}
-		in = bufio.NewReaderSize(text, maxLine)
+		in = bufio.NewReaderSize(sticky{text, new(error)}, maxLine)
 	}
 	for magic, what := range otherFormats {
 		if begins(in, magic) {
