@@ -24,7 +24,7 @@ const repeatInterval = 10 * time.Second
 
 const timeFormat = "2006-01-02T15:04:05.000Z"
 
-// logbook writes messages of level error to the output of the node that was
+// logbook writes warnings and errors to the output of the node that was
 // started last, in lines.
 type logbook struct {
 	mu      sync.Mutex
@@ -57,7 +57,10 @@ func (l *logbook) output() io.Writer {
 	return l.nodes[len(l.nodes)-1].options.LogOutput
 }
 
-func (l *logbook) error(format string, args ...any) {
+func (l *logbook) error(format string, args ...any) { l.limited("ERROR", format, args) }
+
+// limited writes a kind of message once per repeatInterval.
+func (l *logbook) limited(level, format string, args []any) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	now := time.Now()
@@ -68,16 +71,18 @@ func (l *logbook) error(format string, args ...any) {
 		l.written = make(map[string]time.Time)
 	}
 	l.written[format] = now
-	fmt.Fprintf(l.output(), "%s %s\n", now.UTC().Format(timeFormat), line(format, args))
+	fmt.Fprintf(l.output(), "%s [%s] %s\n", now.UTC().Format(timeFormat), level, line(format, args))
 }
 
-// detail writes a message below level error, if the node is verbose.
-func (l *logbook) detail(level, format string, args []any) {
+// detail writes a message below level error, and reports true, if the node is verbose.
+func (l *logbook) detail(level, format string, args []any) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if n := len(l.nodes); n > 0 && l.nodes[n-1].options.Verbose {
 		fmt.Fprintf(l.output(), "%s [%s] %s\n", time.Now().UTC().Format(timeFormat), level, line(format, args))
+		return true
 	}
+	return false
 }
 
 // fatal ends the process. The library calls it where it cannot go on, from
@@ -119,9 +124,14 @@ func line(format string, args []any) string {
 // libraryLogger is the library's view.
 type libraryLogger struct{ *logbook }
 
-func (libraryLogger) SetLevel(logger.LogLevel)      {}
-func (libraryLogger) Debugf(string, ...any)         {}
-func (l libraryLogger) Infof(f string, a ...any)    { l.detail("INFO", f, a) }
-func (l libraryLogger) Warningf(f string, a ...any) { l.detail("WARN", f, a) }
-func (l libraryLogger) Errorf(f string, a ...any)   { l.error(f, a...) }
-func (l libraryLogger) Panicf(f string, a ...any)   { l.fatal(f, a...) }
+func (libraryLogger) SetLevel(logger.LogLevel)    {}
+func (libraryLogger) Debugf(string, ...any)       {}
+func (l libraryLogger) Infof(f string, a ...any)  { l.detail("INFO", f, a) }
+func (l libraryLogger) Errorf(f string, a ...any) { l.error(f, a...) }
+func (l libraryLogger) Panicf(f string, a ...any) { l.fatal(f, a...) }
+
+func (l libraryLogger) Warningf(f string, a ...any) {
+	if !l.detail("WARN", f, a) {
+		l.limited("WARN", f, a)
+	}
+}

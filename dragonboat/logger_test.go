@@ -57,7 +57,7 @@ func TestErrorsRepeatSeldom(t *testing.T) {
 	}
 	library.Errorf("something else: %+v", traced{errors.New("why")})
 	lines := strings.Split(out.String(), "\n")
-	if len(lines) != 3 || !strings.HasSuffix(lines[0], "Z no connection to 0") || !strings.HasSuffix(lines[1], "Z something else: why") {
+	if len(lines) != 4 || !strings.HasSuffix(lines[0], "Z [ERROR] no connection to 0") || !strings.HasSuffix(lines[1], "Z [WARN] warning") || !strings.HasSuffix(lines[2], "Z [ERROR] something else: why") {
 		t.Errorf("said %q", &out)
 	}
 }

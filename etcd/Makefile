@@ -26,7 +26,7 @@ UNSUPPORTED = $(if $(and $(filter written,$(DURABLE)),$(always-syncs)),etcd befo
 stock = $(call on,STOCK)$(if $(rig-config),,$(filter stock,$(rig-profile)))
 # UNTIMED keeps the release's own log level, pre-vote, commit interval and garbage collector.
 timed = $(if $(call on,UNTIMED),,$(1))
-TUNED = --quota-backend-bytes 8589934592 $(call timed,--log-level error $(commits)) \
+TUNED = --quota-backend-bytes 8589934592 $(call timed,--log-level warn $(commits)) \
 	$(if $(filter 3.4.%,$(version)),--logger zap $(call timed,--pre-vote)) \
 	$(if $(SNAPSHOT_EVERY),,--snapshot-count 100000)
 # etcd refuses a flag that its environment has too.

@@ -11,7 +11,7 @@ import (
 	"go.etcd.io/raft/v3"
 )
 
-// logger writes lines of level error, or if it is verbose from level info.
+// logger writes warnings and errors, or if it is verbose from level info.
 type logger struct {
 	// fail ends the process: the library calls Panic and Fatal where it cannot go on.
 	fail    func(error)
@@ -24,10 +24,10 @@ type logger struct {
 
 var _ raft.Logger = (*logger)(nil)
 
-func (l *logger) line(text string) {
+func (l *logger) line(level, text string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	fmt.Fprintf(l.out, "etcdraft: %s\n", strings.TrimSpace(text))
+	fmt.Fprintf(l.out, "%s [%s] etcdraft: %s\n", time.Now().UTC().Format("2006-01-02T15:04:05.000Z"), level, strings.TrimSpace(text))
 }
 
 // maxComplaints bounds what strangers can make a node say.
@@ -45,12 +45,12 @@ func (l *logger) once(text string) {
 	}
 	l.mu.Unlock()
 	if !known {
-		l.line(text)
+		l.line("ERROR", text)
 	}
 }
 
-func (l *logger) Error(v ...any)                 { l.line(fmt.Sprint(v...)) }
-func (l *logger) Errorf(format string, v ...any) { l.line(fmt.Sprintf(format, v...)) }
+func (l *logger) Error(v ...any)                 { l.line("ERROR", fmt.Sprint(v...)) }
+func (l *logger) Errorf(format string, v ...any) { l.line("ERROR", fmt.Sprintf(format, v...)) }
 
 func (l *logger) Panic(v ...any)                 { l.fail(errors.New(fmt.Sprint(v...))) }
 func (l *logger) Panicf(format string, v ...any) { l.fail(fmt.Errorf(format, v...)) }
@@ -60,13 +60,13 @@ func (l *logger) Fatalf(format string, v ...any) { l.fail(fmt.Errorf(format, v..
 func (l *logger) Debug(...any)          {}
 func (l *logger) Debugf(string, ...any) {}
 
-func (l *logger) Info(v ...any)                    { l.Infof("%s", fmt.Sprint(v...)) }
-func (l *logger) Infof(format string, v ...any)    { l.detail("INFO", format, v...) }
-func (l *logger) Warning(v ...any)                 { l.Warningf("%s", fmt.Sprint(v...)) }
-func (l *logger) Warningf(format string, v ...any) { l.detail("WARN", format, v...) }
+func (l *logger) Warning(v ...any)                 { l.line("WARN", fmt.Sprint(v...)) }
+func (l *logger) Warningf(format string, v ...any) { l.line("WARN", fmt.Sprintf(format, v...)) }
 
-func (l *logger) detail(level, format string, v ...any) {
+func (l *logger) Info(v ...any) { l.Infof("%s", fmt.Sprint(v...)) }
+
+func (l *logger) Infof(format string, v ...any) {
 	if l.verbose {
-		l.line(fmt.Sprintf("%s [%s] %s", time.Now().UTC().Format("2006-01-02T15:04:05.000Z"), level, fmt.Sprintf(format, v...)))
+		l.line("INFO", fmt.Sprintf(format, v...))
 	}
 }

@@ -62,7 +62,7 @@ func start(o serve.Options, s settings) (_ *node, err error) {
 	if !s.batchApply {
 		n.queue = newCallers()
 	}
-	logger := hclog.New(&hclog.LoggerOptions{Name: "raft", Level: hclog.Error, Output: o.LogOutput})
+	logger := hclog.New(&hclog.LoggerOptions{Name: "raft", Level: hclog.Warn, Output: o.LogOutput})
 	if o.Verbose {
 		logger.SetLevel(hclog.Info)
 	}

@@ -51,7 +51,7 @@ func parse(p Program, args []string, stdout io.Writer) (*command, error) {
 	fs.StringVar(&c.frontend, record.Frontend, record.Native, "`protocol` on -port: native (gRPC) or common (docs/frontend.md)")
 	c.LogFlags(fs)
 	fs.BoolVar(&c.shared, "shared", false, "other nodes run on this host: use at most half of its cores (unless GOMAXPROCS is set) and a timer slack of 1 ms")
-	fs.BoolVar(&c.Verbose, "verbose", false, "log the library's messages from level info, instead of only its errors")
+	fs.BoolVar(&c.Verbose, "verbose", false, "log the library's messages from level info, instead of only its warnings and errors")
 	fs.StringVar(&c.cpuProfile, "cpuprofile", "", "write a CPU profile for go tool pprof to `file` when the node stops")
 	fs.StringVar(&c.memProfile, "memprofile", "", "keep a heap profile of the largest live heap since the start in `file`")
 	fs.StringVar(&c.trace, "trace", "", "write an execution trace for go tool trace to `file`; it grows by megabytes per second")

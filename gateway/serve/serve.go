@@ -76,7 +76,7 @@ type Options struct {
 	// Stamps take when entries of the log come to the stages of a write. An adapter that
 	// does not tell has runs without them.
 	Stamps *gateway.Stamps
-	// LogOutput takes the library's own messages of level error, or with Verbose from level info.
+	// LogOutput takes the library's own warnings and errors, or with Verbose from level info.
 	LogOutput io.Writer
 	Verbose   bool
 	// Fail ends the process, with the reason in one line: for a node that cannot go on, as

@@ -23,19 +23,29 @@ func withFormerThreading(options []string, nodes []record.Node) []string {
 	return options
 }
 
-// withFormerRuntime adds etcd's own garbage collection and commit interval to a run of a release up
-// to 1ecc5123, whose tuned profile kept them.
+// withFormerRuntime adds the defaults of a run of a release up to 1ecc5123. etcd's tuned profile and
+// the Java libraries logged only errors, and etcd kept its own garbage collection and commit interval.
 func withFormerRuntime(options []string, r *record.Run) []string {
-	c := r.Cluster
-	if r.Product != "etcd" || c.Setting(record.Profile) != record.Tuned || c.Setting("log-level") != "error" || c.Setting("GOGC") != "" {
+	c, former := r.Cluster, "--log-level=error"
+	switch {
+	case c.Setting("log-level") != "error":
 		return options
+	case r.Product == "etcd" && c.Setting(record.Profile) == record.Tuned && c.Setting("GOGC") == "":
+		return append(withFlags(options, former+" --backend-batch-interval=100ms"), "SERVER_ENV.GOGC=100")
+	case r.Product == "jraft" || r.Product == "ratis":
+		return withFlags(options, former)
 	}
-	const flags, interval = "SERVER_FLAGS=", "--backend-batch-interval=100ms"
+	return options
+}
+
+// withFlags puts flags before those that a run was given, which then override them.
+func withFlags(options []string, former string) []string {
+	const flags = "SERVER_FLAGS="
 	switch i := slices.IndexFunc(options, func(o string) bool { return strings.HasPrefix(o, flags) }); {
 	case i < 0:
-		options = append(options, flags+interval)
+		options = append(options, flags+former)
 	case options[i] != flags: // an empty one stands for a secret
-		options[i] = flags + interval + " " + strings.TrimPrefix(options[i], flags)
+		options[i] = flags + former + " " + strings.TrimPrefix(options[i], flags)
 	}
-	return append(options, "SERVER_ENV.GOGC=100")
+	return options
 }

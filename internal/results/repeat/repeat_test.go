@@ -60,7 +60,7 @@ func TestCommandRepeatsAeronsFormerDefaults(t *testing.T) {
 
 func TestCommandRepeatsEtcdsFormerDefaults(t *testing.T) {
 	for _, c := range []struct{ gogc, given, want string }{
-		{"", "DURABLE=memory", " DURABLE=memory SERVER_FLAGS=--backend-batch-interval=100ms SERVER_ENV.GOGC=100"},
+		{"", "DURABLE=memory", " DURABLE=memory SERVER_FLAGS='--log-level=error --backend-batch-interval=100ms' SERVER_ENV.GOGC=100"},
 		{"", "SERVER_FLAGS=--pre-vote", "--backend-batch-interval=100ms --pre-vote' SERVER_ENV.GOGC=100"},
 		{"400", "DURABLE=memory", " DURABLE=memory"},
 	} {

@@ -63,7 +63,7 @@ public final class Node {
             "entries between snapshots; grows in proportion above 262144 keys; 0 leaves snapshots to the library");
         Flag<Integer> logMiB = f.number("log-mib", 128, 128, 1, 1 << 16,
             "MiB of entries (or the size of the state, if larger) after which a snapshot is due before --snapshot-threshold");
-        Flag<String> level = f.choice("log-level", "error", "error", List.of("off", "error", "warn", "info", "debug"), "of the library's messages");
+        Flag<String> level = f.choice("log-level", "warn", "warn", List.of("off", "error", "warn", "info", "debug"), "of the library's messages");
         f.choice("frontend", "common", "common", List.of("common"), "the protocol on --port");
         f.bool("shared", false, false, "other nodes run on this host; the launcher reads it");
         f.number("cores", 0, 0, 0, 1 << 16, "this node's physical cores; the launcher reads it");

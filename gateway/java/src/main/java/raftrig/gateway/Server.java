@@ -57,7 +57,7 @@ public final class Server {
         }
         System.setProperty("org.slf4j.simpleLogger.defaultLogLevel", node.logLevel());
         System.setProperty("org.slf4j.simpleLogger.showDateTime", "true");
-        System.setProperty("org.slf4j.simpleLogger.dateTimeFormat", "HH:mm:ss.SSS");
+        System.setProperty("org.slf4j.simpleLogger.dateTimeFormat", "yyyy-MM-dd'T'HH:mm:ss.SSSXXX");
         node.setting("jvm", Build.jvmOptions());
         serve(library, node);
     }
