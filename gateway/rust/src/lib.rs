@@ -26,3 +26,4 @@ pub mod state;
 pub mod status;
 mod syncing;
 pub mod testing;
+pub mod warnings;

@@ -25,6 +25,7 @@ mod testing;
 mod textmap;
 mod types;
 mod wal;
+mod warnings;
 mod write;
 
 use std::path::Path;
@@ -52,6 +53,7 @@ fn main() -> ExitCode {
     let null = args.next().is_some_and(|program| Path::new(&program).ends_with("openraft-null"));
     let implied = ["--id", "1", "--frontend", "common", "--answer-only"].into_iter().filter(|_| null);
     let args = implied.map(Into::into).chain(args);
+    warnings::install();
     process::run(&PROGRAM, cli::parse(args), serve)
 }
 

@@ -105,7 +105,7 @@ impl Driver {
         };
         let (applied, vote) = (log.applied, (log.hard.term, log.hard.vote));
         let config = raft::Config { applied, ..options.tuning.raft.clone() };
-        let logger = slog::Logger::root(slog::Discard, slog::o!());
+        let logger = crate::warnings::logger();
         let (sender, events) = mpsc::channel(MAX_EVENTS);
         let retention = Retention::new(options.snapshot_head_start());
         let node = Arc::new(Node::new(options, state, sender));

@@ -9,6 +9,7 @@ mod node;
 mod peer;
 mod reads;
 mod retention;
+mod warnings;
 
 use std::process::ExitCode;
 
