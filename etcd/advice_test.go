@@ -34,7 +34,7 @@ var adviceCases = []advicetest.Case[*advised]{
 	{Topic: "defragmentation", Says: "etcd never defragments by itself: find the job or operator that does, and check that it takes one member at a time, outside busy hours and only when much space is free"},
 	{Topic: "expensive-reads", Says: `find the clients that list without a limit: etcd logs a request of over 300 ms as "request stats", with the client's address, the key range and the response size`},
 	{Topic: "large-writes", Says: `find the clients that write these values: etcd logs a request of over 300 ms as "request stats", with the client's address, the key and the request size`},
-	{Topic: "expensive-requests", Says: `find these requests in etcd's log: "took too long" shows what took over 100 ms to execute, and "request stats" has the client's address from 300 ms`},
+	{Topic: "expensive-requests", Says: `find these requests in etcd's log: "took too long" shows what took over 100 ms to execute, and "request stats" has the client's address from 300 ms; each Authenticate checks a password hash, so clients should reuse their tokens`},
 	{Topic: "slow-watcher", Says: `find the client of that member whose watch starts at an old revision or reads too slowly: etcd blocks writes while it rereads the history, so the writes that it logs as "took too long" are victims`},
 	{Topic: "watch-fanout", Says: "find the clients of that member that watch the same keys, and whether they can share a watch, because etcd sends each event to every watcher separately"},
 	{Topic: "lease-expiry", Says: "find the clients whose leases expire together, and whether they failed to renew them: each expiry is a write, which blocks others until all of the lease's keys are gone"},

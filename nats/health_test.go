@@ -97,3 +97,15 @@ func TestDiagnoseLostQuorum(t *testing.T) {
 	o.cluster.Kill((leader+1)%3 + 1)
 	o.watchShows(o.cluster.Hosts[leader-1], stream, "cause: (no-quorum|node-down.*no quorum)", "cause: none|has a quorum, because")
 }
+
+func TestDiagnoseDisabledJetStream(t *testing.T) {
+	p := product(t)
+	t.Parallel()
+	p.Argv, p.Form = append(p.Argv, "-c", tempFile(t, "max_payload: 1MB")), nil
+	c := clustertest.New(t, p)
+	if err := c.Local.StartAll(); err != nil {
+		t.Fatal(err)
+	}
+	awaitRoutes(c, c.Hosts, "8222")
+	owner{T: t, cluster: c}.watchShows(c.Hosts[0], stream, `cause: node-down: JetStream of server "n1" is disabled.*"n3".*advice: `, "cause: none|did not answer|partition")
+}

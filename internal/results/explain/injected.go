@@ -25,7 +25,6 @@ var producedBy = map[string]string{
 	diagnosis.RoundTrip:       "delay",
 	diagnosis.Placement:       "delay",
 	diagnosis.TCPWindow:       "cut lose delay",
-	diagnosis.Bandwidth:       "delay",
 	diagnosis.Snapshots:       "compact",
 	diagnosis.Defragmentation: "defragment",
 }

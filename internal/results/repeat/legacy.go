@@ -32,7 +32,7 @@ func withFormerRuntime(options []string, r *record.Run) []string {
 		return options
 	case r.Product == "etcd" && c.Setting(record.Profile) == record.Tuned && c.Setting("GOGC") == "":
 		return append(withFlags(options, former+" --backend-batch-interval=100ms"), "SERVER_ENV.GOGC=100")
-	case r.Product == "jraft" || r.Product == "ratis":
+	case c.Setting("jvm") != "":
 		return withFlags(options, former)
 	}
 	return options
