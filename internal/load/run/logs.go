@@ -24,8 +24,11 @@ func (r *Run) quoteLogs(ctx context.Context, run *record.Run) {
 	if err != nil {
 		return // only fleet knows where the logs are
 	}
-	// The margin is for logs with whole seconds, and for the clocks of other hosts.
-	period.From, period.To = period.From.Add(-time.Second), period.To.Add(time.Second)
+	// The margin is for logs with whole seconds, and for the clocks of other hosts. It must not
+	// include the preparation, whose leadership transfer causes warnings.
+	if period.From, period.To = period.From.Add(-time.Second), period.To.Add(time.Second); period.From.Before(run.Started) {
+		period.From = run.Started
+	}
 	exited := results.Map(run.Exits, func(e record.Exit) int { return e.Node })
 	for _, f := range run.Faults {
 		exited = append(exited, results.Map(f.Unrecovered, func(n record.NodeFailure) int { return n.Node })...)
