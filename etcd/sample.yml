@@ -17,4 +17,4 @@ heartbeat-interval: {HEARTBEAT_MS}
 # Your own settings:
 snapshot-count: 100000
 quota-backend-bytes: 8589934592
-log-level: error
+log-level: warn
