@@ -34,3 +34,19 @@ func TestCrashRunLeadsWithFailover(t *testing.T) {
 		t.Errorf("no leader crashed, but %s", Failover(run))
 	}
 }
+
+func TestTerminalShowsTheStagesOnce(t *testing.T) {
+	stages := []record.Stage{{Name: "wire", US: 300}, {Name: "disk", US: 800}}
+	r := &record.Run{
+		MeasuredS: 1, Measured: record.Counters{Offered: 1000, OK: 1000}, Stages: &record.Stages{P50: stages},
+		Latency: record.Distribution{Count: 1000, Percentiles: []record.Percentile{{Rank: 50, US: 1000}}},
+	}
+	var piped, shown strings.Builder
+	if Summary(&piped, r) != nil || TerminalSummary(&shown, r) != nil {
+		t.Fatal("a Builder failed")
+	}
+	const row, account = "of p50: wire 300, disk 800 us", "writes near p50 1.1 ms: disk 800 us + wire 300 us"
+	if !strings.Contains(piped.String(), row) || !strings.Contains(piped.String(), account) || strings.Contains(shown.String(), row) || !strings.Contains(shown.String(), account) {
+		t.Errorf("piped:\n%s\non a terminal:\n%s", &piped, &shown)
+	}
+}
