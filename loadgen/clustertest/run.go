@@ -368,6 +368,9 @@ func testLeaderKilledInMidRun(t *testing.T, p Product) {
 		t.Errorf("%+v", r.Proof)
 	}
 	f := r.Faults[0]
+	if f.Status() == record.FaultDuringOutage && r.Rig.AwayLongestS >= 0.1 {
+		noise.Fatalf(t, "the host stalled the client, and the servers just before the kill: %s", stdout)
+	}
 	busy := f.Status() == record.FaultClientStalled // this host, and not what is tested
 	if f.Err != "" && !busy || len(f.Nodes) != 1 || f.UndoneAtS == nil || f.ElectedS == nil || f.CaughtUpS == nil || f.BackS == nil {
 		t.Fatalf("%+v: %s", f, stdout)
