@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# measure.sh [STEP...]: measure the published figures on an idle host; internal/study/publish/doc.go
-# describes the steps. It resumes: what has been measured at this commit stays in results/measure-COMMIT and
+# measure.sh [STEP...]: measure the published figures on an idle host. docs/recheck.md has the steps and
+# their times. It resumes: what has been measured at this commit stays in results/measure-COMMIT and
 # is not repeated. PRODUCTS selects products, and the others keep their figures. REPEAT selects the
-# numbers of the repeats, for replacing INVALID ones, and PARTS the fitted runs of model. The
-# further steps run only if they are named.
+# searches on the small volume, and PARTS the fitted runs of model. The further steps run only if
+# they are named.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 steps=(presets model repeats cpu failover curves stock disk faults pack)
@@ -23,9 +23,8 @@ out=results/measure-$(git log -1 --format=%h -- . ':!figures' ':!*.md')
 # Every fresh JVM takes minutes to warm up, so those products get fewer clusters.
 names=${PRODUCTS:-$(make -s products)}
 jvms=() compiled=()
-for name in ${names//,/ }; do
-  if grep -qs '^jit-warmup' "$name/builtin.mk"; then jvms+=("$name"); else compiled+=("$name"); fi
-done
+select_product() { if grep -qs '^jit-warmup' "$1/builtin.mk"; then jvms+=("$1"); else compiled+=("$1"); fi; }
+for name in ${names//,/ }; do select_product "$name"; done
 
 # of_compiled COMMAND... runs a command for all products without a JVM, and of_each_jvm for one JVM at a time.
 of_compiled() { [ ${#compiled[@]} = 0 ] || PRODUCTS=${compiled[*]} "$@"; }
@@ -52,6 +51,21 @@ compare() {
   [ -e "$archive/began" ] || touch "$archive/began"
   once "$1-$2" compare NAME="${out##*/}-$1-$2" "${@:3}"
   rm "$archive/began"
+}
+
+# count PATTERN FILE... prints how many of the records have a line that matches.
+count() { { grep -ls "$1" "${@:2}" || :; } | wc -l; }
+
+# repeat PRESET NUMBER measures the light load once more, for the products that lack three VALID runs of it.
+repeat() {
+  local name compiled=() jvms=() mark=$out/finished/repeat-$1-$2-${PRODUCTS:-all}
+  [ ! -e "$mark" ] || return 0
+  for name in ${names//,/ }; do
+    [ "$(count '^    "valid": true' "$out/fit/$1"-*/"$name"/*-open-200.json)" -ge 3 ] || select_product "$name"
+  done
+  of_compiled preset "$1" "$2" ONLY=light
+  of_each_jvm preset "$1" "$2" ONLY=light REPEATS=3
+  touch "$mark"
 }
 
 # preset NAME NUMBER OPTION... makes a comparison for the latencies, and calibrates the host after it.
@@ -106,9 +120,9 @@ for step; do
   case $step in
   presets)
     for name in "${presets[@]}"; do of_compiled preset "$name" 1; done
-    of_each_jvm preset cross-region 1 REPEATS=5
-    of_each_jvm preset continental 1 REPEATS=5 ONLY=light
-    of_each_jvm preset cross-zone 1 REPEATS=5 ONLY=light
+    of_each_jvm preset cross-region 1 REPEATS=4
+    of_each_jvm preset continental 1 REPEATS=4 ONLY=light
+    of_each_jvm preset cross-zone 1 REPEATS=4 ONLY=light
     ;;
   model)
     slow=(fit slow-disk RTT=10ms SYNC_LATENCY=6ms WINDOW=4s)
@@ -121,11 +135,8 @@ for step; do
     of_each_jvm compare "${slow[@]}" RATE=500 ONLY=moderate REPEATS=3
     ;;
   repeats)
-    for n in ${REPEAT:-2 3 4 5}; do
-      for name in "${presets[@]}"; do
-        of_compiled preset "$name" "$n" ONLY=light
-        [ -z "${REPEAT:-}" ] || of_each_jvm preset "$name" "$n" ONLY=light REPEATS=5
-      done
+    for n in 2 3 4 5 6 7; do
+      for name in "${presets[@]}"; do repeat "$name" "$n"; done
     done
     ;;
   one-core)
