@@ -114,14 +114,17 @@ type lane struct {
 	gather  int64    // and lets requests wait for others that long at most
 	usual   [2]int64 // about the median of the service times, by Kind
 	opened  bool     // the measured window has opened
+	over    bool     // it has closed
 	closing bool     // the drain has ended
 	heard   int64    // the last reply; at first, the run's first instant
 	oldest  int64    // in an open loop, since when requests have been outstanding and writes dense
 	// ackedBefore is how many requests were acknowledged when the window opened.
 	ackedBefore int64
-	lookBy      int64 // a lane that reads the clock later has been away
-	unfinished  bool  // submitPending has more to send, so rest must not wait
-	held        int   // requests that were outstanding when it last polled or waited
+	// ackedInWindow is how many more were when it closed.
+	ackedInWindow int64
+	lookBy        int64 // a lane that reads the clock later has been away
+	unfinished    bool  // submitPending has more to send, so rest must not wait
+	held          int   // requests that were outstanding when it last polled or waited
 	// spare is how long polls took in the measured window that brought no reply, with
 	// nothing sent before; spareFrom is when such a one began, until the clock is read
 	// again, else 0.
@@ -200,18 +203,26 @@ func (l *lane) run(origin int64) (drained int64) {
 	} else {
 		l.closed()
 	}
+	l.closeWindow()
+	l.silent(l.end())
+	drained = l.drain()
+	l.rec.carriedOver = l.rec.windows[measure].OK - l.ackedInWindow
+	return drained
+}
+
+// closeWindow ends the measured window, once.
+func (l *lane) closeWindow() {
+	if l.over {
+		return
+	}
+	l.over = true
 	if l.onClose != nil {
 		l.onClose()
 	}
-	inWindow := int64(0)
 	if l.opened {
-		inWindow = l.acked() - l.ackedBefore
+		l.ackedInWindow = l.acked() - l.ackedBefore
 	}
 	l.opened = true // a window that Stop came before does not open in the drain
-	l.silent(l.end())
-	drained = l.drain()
-	l.rec.carriedOver = l.rec.windows[measure].OK - inWindow
-	return drained
 }
 
 // acked is how many requests were acknowledged so far, whichever window they are of.
@@ -264,6 +275,9 @@ func (l *lane) open(s *schedule) {
 		}
 		now := l.clock.Now()
 		l.tick(now)
+		if now >= end {
+			l.closeWindow() // the lane still sends what it owes, but later replies are no throughput
+		}
 		if t := max(next, wrote+l.gathers(now)); now < t {
 			if l.inflight() == 0 && t-now > lanethread.YieldTime {
 				l.thread.Idle(now)

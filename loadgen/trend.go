@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"raftrig/internal/results/limit"
 	"raftrig/record"
 )
 
@@ -87,7 +88,7 @@ func backlog(run *record.Run) float64 {
 	// The mean as well, because the median of reads and writes can jump between the two.
 	waitedUS := min(p50.US, run.Latency.MeanUS) - bestUS
 	const chance = 10 // requests
-	if !ok || grown < chance || perUS*waitedUS < grown/4 {
+	if !ok || grown < chance || perUS*waitedUS < grown/4 || limit.SentLate(run) {
 		return 0
 	}
 	return grown

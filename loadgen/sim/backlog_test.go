@@ -144,3 +144,15 @@ func TestClosedLoopBehindABacklog(t *testing.T) {
 		}
 	}
 }
+
+// A client that is behind at the end of the window goes on sending. The replies to that are no
+// throughput, and its own queue is no overload of the system.
+func TestLateClientsThroughput(t *testing.T) {
+	o := play(t, "", base(loadgen.Open), sim.Script{Latency: always(ms), Tick: 2 * ms})
+	if got := o.Throughput(); got < 100 || got > 500 || o.Measured.OK != o.Measured.Offered {
+		t.Errorf("%.0f/s from a client that sends under 500/s: %+v", got, o.Measured)
+	}
+	if got := codes(o.Verdict); !slices.Contains(got, "lag") || slices.Contains(got, "overload") {
+		t.Errorf("%+v", o.Verdict.Reasons)
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"raftrig/internal/results"
+	"raftrig/internal/results/limit"
 	"raftrig/internal/results/proof"
 	"raftrig/record"
 )
@@ -136,7 +137,7 @@ func beganBehind(run *record.Run) bool {
 func fellBehind(run *record.Run) bool {
 	backlogS := float64(run.CarriedOver) / float64(max(1, run.Knobs.Rate))
 	median, ok := run.Latency.Figure(50)
-	return ok && backlogS > 0.01*run.MeasuredS && median.US-float64(run.Floor().Microseconds()) >= 0.4e6*backlogS
+	return ok && !limit.SentLate(run) && backlogS > 0.01*run.MeasuredS && median.US-float64(run.Floor().Microseconds()) >= 0.4e6*backlogS
 }
 
 // saturated reports whether the system fell behind the schedule. A run that ends early is

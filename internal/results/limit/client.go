@@ -96,3 +96,11 @@ func lanesThatFit(host record.HostShare, lanes int, spinning bool) int {
 	}
 	return min(most, 2*lanes, MaxLanes)
 }
+
+// SentLate reports whether the typical request spent most of its latency unsent, although the
+// servers accepted every request. A queue is then the client's own.
+func SentLate(run *record.Run) bool {
+	lag, _ := run.Lag.Figure(50)
+	latency, ok := run.Latency.Figure(50)
+	return ok && run.Rig.Waited == 0 && 2*lag.US > latency.US
+}
