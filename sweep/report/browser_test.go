@@ -276,7 +276,7 @@ func TestBrowserMedia(t *testing.T) {
 	if got := background(); got != "rgb(21, 24, 28)" {
 		t.Errorf("dark: background %s", got)
 	}
-	if got := evaluate[string](t, ctx, `getComputedStyle(document.querySelector("#estimate .in-p2.solid")).stroke`); got != "rgb(121, 215, 182)" {
+	if got := evaluate[string](t, ctx, `getComputedStyle(document.querySelector("#estimate .in-p8.solid")).stroke`); got != "rgb(188, 130, 196)" {
 		t.Errorf("dark: aeron is %s", got)
 	}
 	do(t, ctx, media("screen", "light"))

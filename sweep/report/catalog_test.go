@@ -66,6 +66,14 @@ func TestOutsideSystemIsRanked(t *testing.T) {
 
 // Built-in products look different, also when there are more of them than colours.
 func TestLook(t *testing.T) {
+	own := map[string]bool{}
+	for _, p := range catalog.Products {
+		colour, _ := look(p.Name)
+		own[colour] = true
+	}
+	if len(own) != min(colours, len(catalog.Products)) {
+		t.Errorf("%d products share %d colours", len(catalog.Products), len(own))
+	}
 	withProducts(t, catalog.Product{Name: "a"}, catalog.Product{Name: "b"}, catalog.Product{Name: "c"})
 	seen := map[string]string{}
 	for _, p := range catalog.Products {

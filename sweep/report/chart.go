@@ -99,20 +99,18 @@ var markers = []string{
 }
 
 // colours are p0 and so on in chart.css.
-const colours = 8
+const colours = 11
 
 // look returns a product's colour and marker. They do not depend on the runs, so they are
-// the same on every page. Built-in products that share a colour differ in their marker.
+// the same on every page. Built-in products take the colours in turn, and others one by their name.
 func look(product string) (colour string, marker int) {
-	slot := slotOf(product)
-	same := catalog.Names(func(p catalog.Product) bool { return slotOf(p.Name) == slot })
-	return fmt.Sprintf("p%d", slot), 1 + (slot+max(0, slices.Index(same, product)))%(len(markers)-1)
-}
-
-func slotOf(product string) int {
-	h := fnv.New32a()
-	io.WriteString(h, "49"+product)
-	return int(h.Sum32() >> 8 % colours)
+	slot := slices.IndexFunc(catalog.Products, func(p catalog.Product) bool { return p.Name == product })
+	if slot < 0 {
+		h := fnv.New32a()
+		io.WriteString(h, product)
+		slot = int(h.Sum32() >> 8)
+	}
+	return fmt.Sprintf("p%d", slot%colours), 1 + slot%(len(markers)-1)
 }
 
 // scale maps values to pixels.

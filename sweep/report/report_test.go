@@ -618,7 +618,7 @@ func TestColourBlind(t *testing.T) {
 	}
 	for i, scheme := range strings.Split(chartCSS, ":root")[1:] {
 		palette := map[string]colour{}
-		for _, c := range regexp.MustCompile(`--(p\d|bad):#(\w\w)(\w\w)(\w\w)`).FindAllStringSubmatch(scheme, -1) {
+		for _, c := range regexp.MustCompile(`--(p\d+|bad):#(\w\w)(\w\w)(\w\w)`).FindAllStringSubmatch(scheme, -1) {
 			var rgb colour
 			for j, hex := range c[2:] {
 				v, _ := strconv.ParseUint(hex, 16, 8)
