@@ -39,16 +39,20 @@ once() {
   local mark=$out/finished/$1-${PRODUCTS:-all}
   [ ! -e "$mark" ] || return 0
   "${pin[@]}" bin/raftrig "${@:2}" PAUSE=0s ${PRODUCTS:+PRODUCTS="$PRODUCTS"} || [ $? = 3 ] || exit 1
-  [ -z "${archive:-}" ] || (cd results && find . -maxdepth 2 -name '2*.json' ! -name '*.partial.json' \
-    -newer "../$archive/began" -exec cp --parents -t "../$archive" {} +)
+  [ -z "${archive:-}" ] || collect
   touch "$mark"
+}
+
+# begin and collect enclose runs whose records go to the folder $archive, even across an interruption.
+begin() { mkdir -p "$archive" && { [ -e "$archive/began" ] || touch "$archive/began"; }; }
+collect() {
+  (cd results && find . -maxdepth 2 -name '2*.json' ! -name '*.partial.json' -newer "../$archive/began" -exec cp --parents -t "../$archive" {} +)
 }
 
 # compare ARCHIVE NAME OPTION... makes one comparison, and collects its records for that archive.
 compare() {
   local archive=$out/$1/$2
-  mkdir -p "$archive"
-  [ -e "$archive/began" ] || touch "$archive/began"
+  begin
   once "$1-$2" compare NAME="${out##*/}-$1-$2" "${@:3}"
   rm "$archive/began"
 }
@@ -73,6 +77,33 @@ preset() {
   [ ! -e "$out/finished/fit-$1-$2-$PRODUCTS" ] || return 0
   compare fit "$1-$2" CONDITIONS="$1" WINDOW=6s "${@:3}"
   bin/raftrig recheck ONLY=host FORMAT=json >>"$out/host.jsonl"
+}
+
+# lacking PRODUCT SET lists the rates of that set with fewer than three runs that the host did not
+# disturb. The rates end two steps above the knee on two cores; on a larger host, set RATES.
+lacking() {
+  local rate rates=${RATES:-20 35 50 65 80 100 125 160 200 250 320} files
+  [[ -n ${RATES:-} || $1 != braft ]] || rates=${rates% 250*}
+  # The second set only has to find the knee.
+  [ "$2" = first ] || rates=$(tr ' ' '\n' <<<"$rates" | tail -5)
+  for rate in $rates; do
+    files=("$out/curves/$2"-*/"$1"/*-open-"$rate"000.json)
+    [ $(($(count '^  "verdict"' "${files[@]}") - $(count '"code": "\(stolen\|others\)"\|^    "cold"' "${files[@]}"))) -ge 3 ] || printf %s "${rate}k,"
+  done
+}
+
+# sweep PRODUCT SET ROUND runs each of those rates once, on a fresh cluster in a workspace of its own.
+sweep() {
+  local archive=$out/curves/$2-$3 mark=$out/finished/curves-$1-$2-$3 rates
+  local options=(DURABLE=memory BURST=10 'SLO=p99<100ms' WARMUP=2s MEASURE=4s WARM_JIT=1 PAUSE=0s REPEATS=1 "NAME=${out##*/}-$2-$3")
+  rates=$(lacking "$1" "$2")
+  [[ -n $rates && ! -e $mark ]] || return 0
+  grep -qs '^class := system' "$1/builtin.mk" || options+=(FRONTEND=common)
+  mkdir -p "$out/root" && ln -sfn "$PWD/bin" "$out/root/bin"
+  begin
+  RAFTRIG_ROOT=$PWD/$out/root bin/raftrig "$1" clean up sweep clean RATES="${rates%,}" "${options[@]}" || [[ $? = [34] ]] || exit 1
+  collect
+  touch "$mark" && rm "$archive/began"
 }
 
 # disk measures the small volume with PRODUCTS. The searches have a state of 4 MiB, so that the
@@ -165,8 +196,10 @@ for step; do
     of_each_jvm once "$step" figures ONLY=cpu
     ;;
   curves)
-    for name in braft openraft aeron; do
-      [[ $names != *$name* ]] || PRODUCTS=$name once "$step" figures ONLY=curve
+    for set in first second; do
+      for n in 1 2 3 4 5 6; do
+        for name in braft openraft aeron; do [[ $names != *$name* ]] || sweep "$name" "$set" "$n"; done
+      done
     done
     ;;
   failover) once "$step" figures ONLY=crashes ;;
@@ -176,7 +209,7 @@ for step; do
   faults) once "$step" faults NAME="${out##*/}" FIGURES=figures REPEATS=1 ;;
   long) once "$step" figures LONG=1 ;;
   pack)
-    for name in fit one-core holdout stock disk; do pack "$name"; done
+    for name in fit one-core holdout stock disk curves; do pack "$name"; done
     # The calibration belongs to all products' latencies, so measuring only some keeps it.
     [ ! -s "$out/host.jsonl" ] || [ -n "${PRODUCTS:-}" ] || cp "$out/host.jsonl" figures/conditions/
     find figures -mindepth 2 -name '*.json' -exec gzip -9nf {} +
