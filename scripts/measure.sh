@@ -196,8 +196,9 @@ for step; do
     of_each_jvm once "$step" figures ONLY=cpu
     ;;
   curves)
-    for set in first second; do
-      for n in 1 2 3 4 5 6; do
+    # A shared host's speed drifts over tens of minutes, so the sets alternate.
+    for n in 1 2 3 4 5 6; do
+      for set in first second; do
         for name in braft openraft aeron; do [[ $names != *$name* ]] || sweep "$name" "$set" "$n"; done
       done
     done
