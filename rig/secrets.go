@@ -16,7 +16,6 @@ import (
 )
 
 var (
-	makeReferenceRE = regexp.MustCompile(`\$[({]([\w.-]+)[)}:]`)
 	// nodeValueRE matches the placeholders whose values only a node's host knows.
 	nodeValueRE = regexp.MustCompile(`\{(id|addr|data|dir|memory|root|home)(:\d+)?\}`)
 )
@@ -50,7 +49,7 @@ func (c *call) learnSecrets(config map[string]string) []string {
 	values = slices.DeleteFunc(values, func(v string) bool { return v == c.Name })
 	secret.Learn(values...)
 
-	inHeaders, whole := headerVariables(assigned), strings.Join(values, "\n")
+	inHeaders, whole := secret.HeaderVariables(assigned), strings.Join(values, "\n")
 	for name, value := range variables {
 		if value != c.Name && (inHeaders[name] || strings.Contains(whole, value)) && secret.LearnVariable(name, value) {
 			values = append(values, value)
@@ -76,27 +75,6 @@ func regularFile(path string) string {
 	}
 	text, _ := textfile.Read(path, 1<<20)
 	return string(text)
-}
-
-// headerVariables returns the variables that secret headers are made of. A function of make may have
-// changed their values beyond recognition.
-func headerVariables(assigned map[string]string) map[string]bool {
-	found := map[string]bool{}
-	var follow func(name string)
-	follow = func(name string) {
-		for _, m := range makeReferenceRE.FindAllStringSubmatch(assigned[name], -1) {
-			if !found[m[1]] {
-				found[m[1]] = true
-				follow(m[1])
-			}
-		}
-	}
-	for name := range assigned {
-		if header, ok := strings.CutPrefix(name, "HTTP_HEADER."); ok && !secret.IsPublicHeader(header) {
-			follow(name)
-		}
-	}
-	return found
 }
 
 // ownVariables returns the variables that are set for the Makefile or the configuration, except raftrig's options.

@@ -31,19 +31,18 @@ func masked(text string) string {
 // maskedMakefile masks only the values of assignments, so that make can still read it. A header, and
 // each variable in one, is secret unless its name is known to be public.
 func maskedMakefile(text string) string {
-	inHeaders := ""
+	assigned := map[string]string{}
 	for _, m := range assignmentRE.FindAllStringSubmatch(text, -1) {
-		if isSecretHeader(m[2]) {
-			inHeaders += m[3]
-		}
+		assigned[m[2]] += " " + m[3]
 	}
+	inHeaders := secret.HeaderVariables(assigned)
 	var b strings.Builder
 	from := 0
 	for _, at := range assignmentRE.FindAllStringSubmatchIndex(text, -1) {
 		name, value := text[at[4]:at[5]], text[at[6]:at[7]]
 		switch {
 		case schemeRE.MatchString(referenceRE.ReplaceAllString(value, "")):
-		case isSecretHeader(name) || strings.Contains(inHeaders, "("+name+")") || strings.Contains(inHeaders, "{"+name+"}"):
+		case secret.IsHeaderVariable(name) || inHeaders[name]:
 			value = secret.Mask
 		case referenceRE.MatchString(value):
 			value = masked(value)
@@ -54,9 +53,4 @@ func maskedMakefile(text string) string {
 		from = at[1]
 	}
 	return b.String() + masked(text[from:])
-}
-
-func isSecretHeader(variable string) bool {
-	header, ok := strings.CutPrefix(variable, "HTTP_HEADER.")
-	return ok && !secret.IsPublicHeader(header)
 }

@@ -56,6 +56,7 @@ func TestMaskedMakefile(t *testing.T) {
 		"PASSWORD ?= swordfish\n":                                      "PASSWORD ?= REDACTED\n",
 		"export TOKEN ?= swordfish\n":                                  "export TOKEN ?= REDACTED\n",
 		"WORD = swordfish\nHTTP_HEADER.X-Mine = Bearer $(WORD)\n":      "WORD = REDACTED\nHTTP_HEADER.X-Mine = Bearer $(WORD)\n",
+		"A = swordfish\nB = $(A)\nHTTP_HEADER.X-Mine = $(B)\n":         "A = REDACTED\nB = $(A)\nHTTP_HEADER.X-Mine = $(B)\n",
 		"HTTP_HEADER.X-Mine = $(shell printf me:swordfish | base64)\n": "HTTP_HEADER.X-Mine = REDACTED\n",
 		"SERVER_CMD = store --password=swordfish --id {id}\n":          "SERVER_CMD = store --password=REDACTED --id {id}\n",
 	} {
