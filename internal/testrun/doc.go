@@ -21,6 +21,8 @@
 //
 //	go run ./internal/testrun -p 2 -packages './fleet/... ./test' slow
 //
+// The stage verdict comes last, in CI and in make test-slow, so that its tests have the host to themselves.
+//
 // Only make test-slow runs these:
 //
 //   - each product's oldest supported release, which it downloads;

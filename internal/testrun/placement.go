@@ -18,6 +18,7 @@ const (
 	endToEnd   = "e2e"       // the default for all others
 	compiles   = "toolchain" // tests that compile, and therefore run beside no other cluster
 	racing     = "race"      // in place of all the unit tests of a package
+	alone      = "verdict"   // tests that need an idle host, in CI and in make test-slow
 	slowOnly   = "slow"      // only in make test-slow
 )
 
@@ -98,7 +99,7 @@ func (r *runner) jobsOf(stage string, packages []*pkg, done map[string][]string)
 func (r *runner) slots(stage string, p *pkg) int {
 	_, noJVM := os.Stat(filepath.Join(p.Dir, "server/pom.xml"))
 	switch name := p.folder(); {
-	case name == "test" && stage == compiles, name == libraries && stage == slowOnly:
+	case stage == alone, name == "test" && stage == compiles, name == libraries && stage == slowOnly:
 		return r.parallel
 	case name == libraries, noJVM == nil: // JVMs that share a core elect no leader in time
 		return r.parallel/2 + 1

@@ -164,7 +164,7 @@ func TestPlacements(t *testing.T) {
 	}
 	for folder, all := range placements {
 		for _, at := range all {
-			if !slices.Contains([]string{quick, perProduct, endToEnd, compiles, racing, slowOnly}, at.stage) || len(at.tests) == 0 {
+			if !slices.Contains([]string{quick, perProduct, endToEnd, compiles, racing, alone, slowOnly}, at.stage) || len(at.tests) == 0 {
 				t.Errorf("%s: unknown stage, or no test: %v", folder, at)
 			}
 			for _, name := range at.tests {

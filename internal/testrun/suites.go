@@ -93,6 +93,7 @@ func (r *runner) ci(ctx context.Context, names []string) error {
 		r.jobStage(endToEnd, "commands, fleets, the report page and releases", ahead(makeAhead(allProducts(), "rig-prebuild"), others)...),
 		r.jobStage("servers", "all lint, and the Rust, Java and C++ tests", append([]*job{shell("lint", "make -s lint")}, serverTests(allProducts())...)...),
 		r.raceStage(concurrent, placed),
+		r.aloneStage(packages),
 	}
 	var known []string
 	for _, s := range stages {
@@ -133,12 +134,18 @@ func (r *runner) slow(ctx context.Context, names []string) error {
 		return err
 	}
 	jobs := r.matrix(packages, names)
+	var last []stage
 	if len(names) == 0 {
-		names = allProducts()
+		names, last = allProducts(), []stage{r.aloneStage(packages)}
 	}
-	return r.runStages(ctx, "", r.buildStage(names, jobs),
+	return r.runStages(ctx, "", append([]stage{r.buildStage(names, jobs),
 		r.jobStage("servers", "the Rust, Java and C++ tests", serverTests(names)...),
-		r.jobStage("matrix", "every scenario, with the race detector", jobs...))
+		r.jobStage("matrix", "every scenario, with the race detector", jobs...)}, last...)...)
+}
+
+// aloneStage runs the tests that need an idle host, after everything else has ended.
+func (r *runner) aloneStage(packages []*pkg) stage {
+	return r.jobStage(alone, "a run that must be VALID", r.jobsOf(alone, packages, nil)...)
 }
 
 // matrix returns jobs for all tests of the named products, or for all tests if none is named.
@@ -146,6 +153,11 @@ func (r *runner) matrix(packages []*pkg, names []string) (jobs []*job) {
 	var last []*job
 	for _, p := range packages {
 		j := &job{pkg: p, race: p.race(), slots: r.slots(slowOnly, p), flags: []string{"-test.timeout=2h"}}
+		for _, at := range placements[p.folder()] {
+			if at.stage == alone {
+				j.flags = append(j.flags, "-test.skip="+exactly(at.tests...))
+			}
+		}
 		switch {
 		case p.folder() == libraries:
 			for _, name := range names {
