@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # measure.sh [STEP...]: measure the published figures on an idle host. docs/recheck.md has the steps and
 # their times. It resumes: what has been measured at this commit stays in results/measure-COMMIT and
-# is not repeated. PRODUCTS selects products, and the others keep their figures. REPEAT selects the
-# searches on the small volume, and PARTS the fitted runs of model. The further steps run only if
-# they are named.
+# is not repeated. PRODUCTS selects products, but a published table should come from one commit.
+# REPEAT selects the searches on the small volume, and PARTS the fitted runs of model. The further
+# steps run only if they are named.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 steps=(presets model repeats cpu failover curves stock disk faults pack)
@@ -60,12 +60,23 @@ compare() {
 # count PATTERN FILE... prints how many of the records have a line that matches.
 count() { { grep -ls "$1" "${@:2}" || :; } | wc -l; }
 
+# has_three PRESET PRODUCT succeeds if three warm runs of the light load are VALID.
+has_three() {
+  local file n=0
+  for file in "$out/fit/$1"-*/"$2"/*-open-200.json; do
+    if grep -qs '^    "valid": true' "$file" && ! grep -q '^    "cold"' "$file"; then n=$((n + 1)); fi
+  done
+  [ $n -ge 3 ]
+}
+
+too_few() { echo "$0: $1 has under three usable runs for $2: wait for a quieter host, remove $out, and run this again" >&2 && exit 3; }
+
 # repeat PRESET NUMBER measures the light load once more, for the products that lack three VALID runs of it.
 repeat() {
   local name compiled=() jvms=() mark=$out/finished/repeat-$1-$2-${PRODUCTS:-all}
   [ ! -e "$mark" ] || return 0
   for name in ${names//,/ }; do
-    [ "$(count '^    "valid": true' "$out/fit/$1"-*/"$name"/*-open-200.json)" -ge 3 ] || select_product "$name"
+    has_three "$1" "$name" || select_product "$name"
   done
   of_compiled preset "$1" "$2" ONLY=light
   of_each_jvm preset "$1" "$2" ONLY=light REPEATS=3
@@ -88,20 +99,22 @@ lacking() {
   [ "$2" = first ] || rates=$(tr ' ' '\n' <<<"$rates" | tail -5)
   for rate in $rates; do
     files=("$out/curves/$2"-*/"$1"/*-open-"$rate"000.json)
-    [ $(($(count '^  "verdict"' "${files[@]}") - $(count '"code": "\(stolen\|others\)"\|^    "cold"' "${files[@]}"))) -ge 3 ] || printf %s "${rate}k,"
+    [ $(($(count '^  "verdict"' "${files[@]}") - $(count '"code": "\(stolen\|others\|throttled\)"\|^    "cold"' "${files[@]}"))) -ge 3 ] || printf %s "${rate}k,"
   done
 }
 
-# sweep PRODUCT SET ROUND runs each of those rates once, on a fresh cluster in a workspace of its own.
+# sweep PRODUCT SET ROUND runs each of those rates once, on a fresh cluster.
 sweep() {
   local archive=$out/curves/$2-$3 mark=$out/finished/curves-$1-$2-$3 rates
   local options=(DURABLE=memory BURST=10 'SLO=p99<100ms' WARMUP=2s MEASURE=4s WARM_JIT=1 PAUSE=0s REPEATS=1 "NAME=${out##*/}-$2-$3")
   rates=$(lacking "$1" "$2")
   [[ -n $rates && ! -e $mark ]] || return 0
   grep -qs '^class := system' "$1/builtin.mk" || options+=(FRONTEND=common)
-  mkdir -p "$out/root" && ln -sfn "$PWD/bin" "$out/root/bin"
+  if bin/raftrig "$1" leader >/dev/null 2>&1; then
+    echo "$0: a cluster of $1 is running, and the curves need a fresh one: run raftrig $1 stop" >&2 && exit 1
+  fi
   begin
-  RAFTRIG_ROOT=$PWD/$out/root bin/raftrig "$1" clean up sweep clean RATES="${rates%,}" "${options[@]}" || [[ $? = [34] ]] || exit 1
+  bin/raftrig "$1" up sweep stop RATES="${rates%,}" "${options[@]}" || [[ $? = [34] ]] || exit 1
   collect
   touch "$mark" && rm "$archive/began"
 }
@@ -136,8 +149,8 @@ pack() {
     rm -rf "${merged:?}/${part%%-*}"*/"$(basename "$product")"
   done
   cp -r "$out/$1"/. "$merged"
-  # A plan repeats a run in which compilation resumed.
-  find "$merged" -name '2*.json' -exec grep -q '^    "relapsed": true' {} \; -delete
+  # A cold run has been replaced by another.
+  find "$merged" -name '2*.json' -exec grep -q '^    "cold"' {} \; -delete
   # No figure needs the observed series, and their diagnosis stays.
   find "$merged" -name '2*.json' -exec sed -i '/^  "observed": {$/,/^  },$/d; s/"BRAFT_PREFIX=[^"]*"/"BRAFT_PREFIX=DIR"/; s/^ *//' {} +
   (cd "$merged" && find . -name '2*.json' | sort -t/ -k3 | tar -cT - --owner 0 --group 0 --mtime @0) | gzip -9n >"$file.new"
@@ -168,6 +181,9 @@ for step; do
   repeats)
     for n in 2 3 4 5 6 7; do
       for name in "${presets[@]}"; do repeat "$name" "$n"; done
+    done
+    for preset in "${presets[@]}"; do
+      for name in ${names//,/ }; do has_three "$preset" "$name" || too_few "$name" "$preset"; done
     done
     ;;
   one-core)
@@ -201,6 +217,9 @@ for step; do
       for set in first second; do
         for name in braft openraft aeron; do [[ $names != *$name* ]] || sweep "$name" "$set" "$n"; done
       done
+    done
+    for name in braft openraft aeron; do
+      [[ $names != *$name* || -z $(lacking "$name" first)$(lacking "$name" second) ]] || too_few "$name" "rates of its curve"
     done
     ;;
   failover) once "$step" figures ONLY=crashes ;;

@@ -1,0 +1,66 @@
+package test
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"raftrig/internal/testutil/short"
+)
+
+// scriptedRaftrig logs its calls and writes a record of a light load for each product. The call
+// whose number is in the file "fail" fails, and the first run of etcd is INVALID.
+const scriptedRaftrig = `#!/bin/bash
+[ "$1" = compare ] || exit 0
+echo "$*" >>calls
+n=$(wc -l <calls)
+[ "$n" != "$(cat fail)" ] || exit 1
+for word; do [[ $word != PRODUCTS=* ]] || products=${word#*=}; done
+sleep 0.02 # a record must be newer than the start of its comparison
+for product in $products; do
+  valid=true
+  [ "$product$n" != etcd1 ] || valid=false
+  mkdir -p "results/$product"
+  printf '    "valid": %s\n' $valid >"results/$product/2$n-open-200.json"
+done
+sleep 0.02
+`
+
+// scripts/measure.sh continues where it failed, and repeats a run only until three are VALID.
+func TestMeasureResumes(t *testing.T) {
+	short.Skip(t, "runs make")
+	t.Parallel()
+	script, err := os.ReadFile("scripts/measure.sh")
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := &root{t: t, dir: t.TempDir()}
+	r.write("scripts/measure.sh", string(script), 0o755)
+	r.write("bin/raftrig", scriptedRaftrig, 0o755)
+	r.write("fail", "5\n", 0o644)
+	run := func(command string) ([]byte, error) {
+		cmd := exec.Command("bash", "-c", command)
+		cmd.Dir, cmd.Env = r.dir, append(os.Environ(), "PRODUCTS=etcd nats", "MAKEFLAGS=")
+		return cmd.CombinedOutput()
+	}
+	if out, err := run("git init -q && git add scripts && git -c user.name=test -c user.email=test@example.com -c commit.gpgsign=false commit -qm test"); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	for i, succeeds := range []bool{false, true, true} {
+		if out, err := run("scripts/measure.sh presets repeats"); (err == nil) != succeeds {
+			t.Fatalf("invocation %d: %v: %s", i+1, err, out)
+		}
+	}
+	text, _ := os.ReadFile(r.path("calls"))
+	calls := strings.Split(strings.TrimSpace(string(text)), "\n")
+	// Three presets have three comparisons each. One is added for the failure, and one for the INVALID run.
+	if len(calls) != 11 || calls[4] != calls[5] || len(slices.Compact(slices.Sorted(slices.Values(calls)))) != 10 || !strings.HasSuffix(calls[10], " PRODUCTS=etcd") {
+		t.Errorf("%s", text)
+	}
+	if kept, _ := filepath.Glob(r.path("results/measure-*/fit/*/*/2*.json")); len(kept) != 19 {
+		t.Errorf("%d records are kept: %q", len(kept), kept)
+	}
+}
