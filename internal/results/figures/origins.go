@@ -12,23 +12,24 @@ import (
 	"raftrig/record"
 )
 
-// Origins has the products of a table by the date and the commit of their figures.
+// Origins has the products of a table by the date and the host of their figures.
 type Origins map[string][]string
 
 // OriginsOf returns those of runs.
 func OriginsOf(runs []*record.Run) (o Origins) {
 	for _, r := range runs {
-		o.add(dated(r.Started.UTC(), r.Environment.Commit), r.Product)
+		o.add(Origin{Measured: r.Started, CPU: r.Environment.CPU, Cores: r.Environment.Cores}, r.Product)
 	}
 	return o
 }
 
-func (o *Origins) add(origin, product string) {
+func (o *Origins) add(origin Origin, product string) {
 	if *o == nil {
 		*o = Origins{}
 	}
-	if i, found := slices.BinarySearch((*o)[origin], product); !found {
-		(*o)[origin] = slices.Insert((*o)[origin], i, product)
+	key := origin.Measured.UTC().Format(time.DateOnly) + " on " + origin.host()
+	if i, found := slices.BinarySearch((*o)[key], product); !found {
+		(*o)[key] = slices.Insert((*o)[key], i, product)
 	}
 }
 
@@ -44,8 +45,20 @@ func (o Origins) Write(w io.Writer) error {
 	if texts == nil {
 		return nil
 	}
-	_, err := fmt.Fprintf(w, "\nDate and commit: %s.\n", cell.Markdown(strings.Join(texts, "; ")))
+	_, err := fmt.Fprintf(w, "\nMeasured %s.\n", cell.Markdown(strings.Join(texts, "; ")))
 	return err
+}
+
+// originsOfParts returns those of some parts of the products.
+func originsOfParts(all []*Product, parts ...string) (o Origins) {
+	for _, k := range all {
+		for _, part := range parts {
+			if origin, ok := k.Parts[part]; ok {
+				o.add(origin, k.Product)
+			}
+		}
+	}
+	return o
 }
 
 func dated(at time.Time, commit string) string {

@@ -52,7 +52,13 @@ func writeDetail(w io.Writer, all []*Product, page bool) error {
 		header = append(header, "100 connections", "CPU")
 	}
 	fmt.Fprint(w, "### Throughput\n\n")
-	if err := writeClasses(w, all, "../", header, (*Product).throughputRows); err != nil {
+	origins := func(parts ...string) error {
+		if !page {
+			return nil
+		}
+		return originsOfParts(all, parts...).Write(w)
+	}
+	if err := cmp.Or(writeClasses(w, all, "../", header, (*Product).throughputRows), origins(PartThroughput, PartStockThroughput)); err != nil {
 		return err
 	}
 	slo, several := commonSLO(all)
@@ -68,16 +74,10 @@ func writeDetail(w io.Writer, all []*Product, page bool) error {
 		title, first = "Failover", 1
 	}
 	fmt.Fprintf(w, "\n### %s\n\n", title)
-	var origins Origins
 	err := writeClasses(w, all, "../", append([]string{"product"}, header[first:]...), func(k *Product) [][]string {
-		measured := k.measuredCell(len(hosts) > 1)
-		origins.add(measured, k.Product)
-		return [][]string{[]string{k.rateCell(several), k.FailoverCell(), k.StockCrashes.FailoverCell(), measured}[first:]}
+		return [][]string{[]string{k.rateCell(several), k.FailoverCell(), k.StockCrashes.FailoverCell(), k.measuredCell(len(hosts) > 1)}[first:]}
 	})
-	if page && err == nil {
-		err = origins.Write(w)
-	}
-	return err
+	return cmp.Or(err, origins(PartRate, PartCrashes, PartStockCrashes))
 }
 
 func (k *Product) hasBothShapes() bool {

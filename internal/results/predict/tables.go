@@ -6,7 +6,6 @@ import (
 	"io"
 	"math"
 	"slices"
-	"strconv"
 	"strings"
 
 	"raftrig/internal/results"
@@ -19,13 +18,13 @@ const targetP50, targetCeiling = 0.10, 0.20
 
 // WriteFormulas writes the fits as a Markdown table.
 func WriteFormulas(w io.Writer, fits []*Fit) error {
-	rows := [][]string{{"product", "p50", "p99", "ceiling", "runs", "p50 residual", "error when left out"}}
+	rows := [][]string{{"product", "p50", "p99", "ceiling", "error when left out"}}
 	ignored := map[string]int{}
 	var fitted []observation
 	for _, f := range fits {
-		row := []string{cmp.Or(figures.ShortVersion(f.Setup.Version), f.Product), "-", "-", "-", strconv.Itoa(f.Used), "-", f.LeftOut.String()}
+		row := []string{cmp.Or(figures.ShortVersion(f.Setup.Version), f.Product), "-", "-", "-", f.LeftOut.String()}
 		if f.P50 != nil {
-			row[1], row[5] = f.P50.Formula.String(), fmt.Sprintf("%.0f%%", 100*f.P50.Residual)
+			row[1] = f.P50.Formula.String()
 			fitted = append(fitted, observation{Point: f.P50.Range.Min}, observation{Point: f.P50.Range.Max})
 		}
 		if f.P99 != nil {
@@ -39,7 +38,7 @@ func WriteFormulas(w io.Writer, fits []*Fit) error {
 			if c.Bound != nil {
 				parts = append(parts, fmt.Sprintf("about %s (%s)", c.Bound.rateString(), c.BoundBy))
 			}
-			row[3] = strings.Join(append(parts, "highest run "+perSecond(c.highest(Point{}))), "; ")
+			row[3] = cmp.Or(strings.Join(parts, "; "), "-")
 		}
 		for reason, n := range f.Ignored {
 			ignored[reason] += n

@@ -6,19 +6,19 @@
 //
 // scripts/measure.sh fills that folder. Without arguments, it runs these steps:
 //
-//   - presets and repeats: compare under each preset, and four more clusters at 200 writes/s. A JVM
-//     gets one cluster per preset for all five runs, and the heavier loads only under cross-region.
+//   - presets and repeats: compare under each preset, and further clusters at 200 writes/s until three
+//     runs are VALID. A JVM gets one cluster per preset for four runs, and the heavier loads only under cross-region.
 //     A calibration of the host follows each comparison, and goes to conditions/host.jsonl.
 //   - model: two further conditions for the fits of predict, and the held-out one. A JVM gets
 //     the slow disk and the held-out condition, with three runs at 500 writes/s each.
-//   - curves: latency against the rate on loopback, for the reference harness's three products.
+//   - curves: two sets of rate sweeps on loopback, for the reference harness's three products. RATES
+//     replaces their rates, in thousands per second with spaces between them.
 //   - cpu, failover and faults: CPU time per write, nine leader crashes, and the default fault
 //     script, on loopback.
 //   - stock: the ceilings of stock braft and hashicorp/raft.
 //   - disk: the small volume of docs/recheck.md.
 //   - pack: it replaces the measured products' records in figures/, and runs make table. The
-//     steps presets, repeats and model share an archive, so run all three before it. Afterwards,
-//     remove the INVALID records in the products' folders, except the overloads of the curves.
+//     steps presets, repeats and model share an archive, so run all three before it.
 //
 // The steps one-core, stock-failover, throughput, operations and long run only if they are named. They
 // measure unpublished figures: latency on a single core, stock failover, both client shapes and

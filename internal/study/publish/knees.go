@@ -2,53 +2,118 @@ package publish
 
 import (
 	"cmp"
+	"fmt"
 	"io"
 	"maps"
+	"path/filepath"
+	"regexp"
 	"slices"
 
 	"raftrig/internal/results"
-	"raftrig/internal/results/explain"
+	"raftrig/internal/results/archive"
 	"raftrig/internal/results/figures"
 	"raftrig/internal/text/cell"
 	"raftrig/record"
+	"raftrig/sweep/ladder"
+	"raftrig/sweep/report"
+	"raftrig/sweep/zone"
 )
 
-// knees writes where each curve stops sustaining its rate. The charts mark where the SLO is first
-// missed, which one pause of the host can decide.
+// A sweep is one product's runs in one set, and their comfort zone.
+type sweep struct {
+	zone.Zone
+	runs []*record.Run
+}
+
+// sweeps are by product. The chart shows the first set, and the second checks its knees.
+type sweeps struct{ first, second map[string]*sweep }
+
+var secondSetRE = regexp.MustCompile(`\bsecond-\d+/`)
+
+func byHost(why record.Reason) bool {
+	return why.Code == "stolen" || why.Code == "others" || why.Code == "throttled"
+}
+
+// readSweeps reads the archive of the rate sweeps. It omits the runs that the host disturbed, which
+// could pass for an overload.
+func readSweeps(path string) (sweeps, error) {
+	all := sweeps{map[string]*sweep{}, map[string]*sweep{}}
+	err := archive.Records(path, func(name string, run *record.Run, err error) error {
+		if err != nil || slices.ContainsFunc(run.Verdict.Reasons, byHost) {
+			return err
+		}
+		set := all.first
+		if secondSetRE.MatchString(name) {
+			set = all.second
+		}
+		set[run.Product] = cmp.Or(set[run.Product], new(sweep))
+		set[run.Product].runs = append(set[run.Product].runs, run)
+		return nil
+	})
+	for _, s := range all.list() {
+		if err == nil {
+			s.Zone, err = zone.Of(ladder.Ladder{Name: path, Product: s.runs[0].Product, Rows: results.Map(s.runs, ladder.FromRun)}, zone.DefaultLimits())
+		}
+	}
+	return all, err
+}
+
+func (all sweeps) list() []*sweep {
+	return slices.AppendSeq(slices.Collect(maps.Values(all.first)), maps.Values(all.second))
+}
+
+// knees writes the chart of the rate sweeps and their table, if dir has them.
 func (f files) knees(dir, page string) error {
-	runs, err := read(records(dir, "*", "curve-*"))
-	if err != nil || runs == nil {
+	path := filepath.Join(dir, "conditions/curves.tar.gz")
+	if absent(path) {
+		return nil
+	}
+	all, err := readSweeps(path)
+	if err != nil || len(all.first) == 0 {
 		return err
 	}
-	curves := map[string][]*record.Run{}
-	for _, r := range runs {
-		curves[r.Product] = append(curves[r.Product], r)
+	var runs []*record.Run
+	for _, s := range all.list() {
+		runs = append(runs, s.runs...)
 	}
-	header := []string{"product", "sustained", "p50 there, ms", "overloaded", "diagnosis of the overload"}
-	described := func(product string) record.Identity { return curves[product][0].Identity() }
+	host := runs[0].Environment
+	zones := results.Map(slices.Sorted(maps.Keys(all.first)), func(product string) zone.Zone { return all.first[product].Zone })
+	f[filepath.Join(dir, "knees.svg")] = report.KneesSVG(fmt.Sprintf("Three nodes and the client, on %d cores of %s", host.Cores, host.CPU), zones)
+
+	header := []string{"product", "knee", "in the second set", "share of the CPU at the knee"}
+	described := func(product string) record.Identity { return all.first[product].runs[0].Identity() }
 	return f.table(page, "knees", func(w io.Writer) error {
-		return cmp.Or(writeProducts(w, header, maps.Keys(curves), described, func(product string) []string {
-			return append([]string{cell.Markdown(release(product, curves[product]))}, kneeCells(curves[product])...)
+		return cmp.Or(writeProducts(w, header, maps.Keys(all.first), described, func(product string) []string {
+			s := all.first[product]
+			return []string{cell.Markdown(release(product, s.runs)), s.kneeCell(), all.second[product].kneeCell(), s.cpuCell()}
 		}), figures.OriginsOf(runs).Write(w))
 	})
 }
 
-// kneeCells describes the lowest overloaded rate, and the highest VALID one below it.
-func kneeCells(curve []*record.Run) []string {
-	byRate := func(a, b *record.Run) int { return cmp.Compare(a.Knobs.Rate, b.Knobs.Rate) }
-	rate := func(r *record.Run) string { return figures.Rate(float64(r.Knobs.Rate)) + "/s" }
-	good, bad := []string{"none", "-"}, []string{"not reached", "-"}
-	overloaded := results.Where(curve, func(r *record.Run) bool {
-		return slices.ContainsFunc(r.Verdict.Reasons, func(why record.Reason) bool { return record.ByLoad(why.Code) })
-	})
-	if len(overloaded) > 0 {
-		first := slices.MinFunc(overloaded, byRate)
-		bad = []string{rate(first), cell.Markdown(explain.Cause(first).Summary)}
-		curve = results.Where(curve, func(r *record.Run) bool { return byRate(r, first) < 0 })
+func (s *sweep) at(rate int64) []*record.Run {
+	return results.Where(s.runs, func(r *record.Run) bool { return r.Knobs.Rate == rate })
+}
+
+func (s *sweep) kneeCell() string {
+	switch {
+	case s == nil:
+		return "not checked"
+	case s.Knee.Rate == nil:
+		return "not reached"
 	}
-	if valid := results.Valid(curve); len(valid) > 0 {
-		last := slices.MaxFunc(valid, byRate)
-		good = []string{rate(last), results.Latency(50, last).Format(figures.Milliseconds)}
+	return ladder.FormatRate(*s.Knee.Rate) + "/s"
+}
+
+// cpuCell has the median share of the first host's CPU time that the runs at the knee used.
+func (s *sweep) cpuCell() string {
+	if s.Knee.Rate == nil {
+		return "-"
 	}
-	return append(good, bad...)
+	var shares []float64
+	for _, r := range s.at(*s.Knee.Rate) {
+		if len(r.Hosts) > 0 {
+			shares = append(shares, r.Hosts[0].Run)
+		}
+	}
+	return fmt.Sprintf("%.0f%%", 100*results.Median(shares))
 }

@@ -1,28 +1,76 @@
 package publish
 
 import (
+	"bytes"
+	"path/filepath"
+	"slices"
 	"testing"
 
+	"raftrig/internal/results"
 	"raftrig/record"
+	"raftrig/sweep/zone"
 )
 
-func TestKneeCells(t *testing.T) {
-	for want, codes := range map[[2]string][]string{
-		{"3k/s", "4k/s"}:        {"", "stolen", "", "overload"}, // a disturbed run is no knee
-		{"1k/s", "3k/s"}:        {"", "away", "dropped", ""},    // nor is it sustained
-		{"2k/s", "not reached"}: {"", "", "stolen"},
-		{"none", "1k/s"}:        {"overload", ""},
-	} {
-		var curve []*record.Run
-		for i, code := range codes {
-			r := &record.Run{Knobs: record.Knobs{Mode: "open", Rate: int64(1000 * (i + 1))}, Verdict: record.Verdict{Valid: code == ""}}
-			if code != "" {
-				r.Verdict.Reasons = []record.Reason{{Code: code}}
+func publishedSweeps(t *testing.T) sweeps {
+	t.Helper()
+	all, err := readSweeps(filepath.Join(repository, "figures/conditions/curves.tar.gz"))
+	if err != nil || len(all.first) < 3 {
+		t.Fatalf("%d products (%v)", len(all.first), err)
+	}
+	return all
+}
+
+// A published curve has three runs per rate and six VALID rates below its knee, and the second set
+// finds that knee within one step. The pages must state a miss of that target.
+func TestPublishedKnees(t *testing.T) {
+	all := publishedSweeps(t)
+	for product, first := range all.first {
+		second := all.second[product]
+		if second == nil || first.Knee.Rate == nil || second.Knee.Rate == nil {
+			t.Errorf("%s has the knees %s and %s", product, first.kneeCell(), second.kneeCell())
+			continue
+		}
+		step := func(rate int64) int {
+			return slices.IndexFunc(first.Points, func(p zone.Point) bool { return p.Rate == rate })
+		}
+		knee := step(*first.Knee.Rate)
+		for _, page := range []string{"README.md", "docs/results.md"} {
+			off := knee - step(*second.Knee.Rate)
+			if stated := bytes.Contains(get(t, repository, page), []byte(product+"'s knee does not repeat")); stated != (off < -1 || off > 1) {
+				t.Errorf("%s misstates that %s has the knees %s and %s", page, product, first.kneeCell(), second.kneeCell())
 			}
-			curve = append(curve, r)
 		}
-		if got := kneeCells(curve); [2]string{got[0], got[2]} != want {
-			t.Errorf("%q: %q, want %q", codes, got, want)
+		valid := results.Where(first.Points[:knee], func(p zone.Point) bool { return 2*len(results.Valid(first.at(p.Rate))) > p.Runs })
+		if len(valid) < 6 {
+			t.Errorf("%s has %d VALID rates below its knee", product, len(valid))
 		}
+		for _, p := range slices.Concat(first.Points, second.Points) {
+			if p.Runs < 3 {
+				t.Errorf("%s has %d runs at %d/s", product, p.Runs, p.Rate)
+			}
+		}
+	}
+}
+
+// Runs that the host disturbed would move the knee to their rate.
+func TestDisturbedRunsAreNoKnee(t *testing.T) {
+	for product, s := range publishedSweeps(t).first {
+		dir := t.TempDir()
+		runs := slices.Clone(s.runs)
+		for range 5 {
+			disturbed := *s.at(s.Points[1].Rate)[0]
+			disturbed.CarriedOver, disturbed.Verdict = disturbed.Measured.OK/2, record.Verdict{Reasons: []record.Reason{{Code: "overload"}, {Code: "stolen"}}}
+			runs = append(runs, &disturbed)
+		}
+		for i, run := range runs {
+			if err := record.Write(filepath.Join(dir, string(rune('a'+i/26))+string(rune('a'+i%26))+".json"), run); err != nil {
+				t.Fatal(err)
+			}
+		}
+		got, err := readSweeps(dir)
+		if err != nil || got.first[product].kneeCell() != s.kneeCell() || got.second[product].kneeCell() != "not checked" {
+			t.Errorf("%s: %+v (%v), want the knee at %s", product, got.first[product].Knee, err, s.kneeCell())
+		}
+		break // one product shows it
 	}
 }

@@ -9,6 +9,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"raftrig/internal/results/archive"
+	"raftrig/record"
 )
 
 const repository = "../../.."
@@ -39,7 +42,7 @@ func get(t *testing.T, root, name string) []byte {
 // them, so a part that is no longer generated fails too.
 func TestPublishedIsCurrent(t *testing.T) {
 	root, generated := t.TempDir(), []string{"README.md", "docs/results.md"}
-	tables := regexp.MustCompile(`(?s)(<!-- (?:table|disk|faults|operations|long|conditions|ceilings) -->\n).*?(<!-- \w+ end -->)`)
+	tables := regexp.MustCompile(`(?s)(<!-- (?:table|disk|faults|operations|long|conditions|ceilings|knees) -->\n).*?(<!-- \w+ end -->)`)
 	for _, page := range generated {
 		put(t, root, map[string]string{page: string(tables.ReplaceAll(get(t, repository, page), []byte("$1$2")))})
 	}
@@ -65,6 +68,28 @@ func TestPublishedIsCurrent(t *testing.T) {
 	for _, name := range generated {
 		if !bytes.Equal(get(t, root, name), get(t, repository, name)) {
 			t.Errorf("%s is out of date: run make table", name)
+		}
+	}
+}
+
+// Each of these tables has one build of raftrig and one CPU model. The others name their origins by product.
+func TestTablesWithOneOrigin(t *testing.T) {
+	for _, pattern := range []string{"conditions/curves.tar.gz", "conditions/stock.tar.gz", "*/memory-*.json.gz"} {
+		origins := map[string]bool{}
+		paths, _ := filepath.Glob(filepath.Join(repository, "figures", pattern))
+		for _, path := range paths {
+			err := archive.Records(path, func(_ string, run *record.Run, err error) error {
+				if err == nil {
+					origins[run.Environment.Commit+" on "+run.Environment.CPU] = true
+				}
+				return err
+			})
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
+		if len(origins) != 1 {
+			t.Errorf("%s: %v", pattern, origins)
 		}
 	}
 }
