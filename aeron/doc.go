@@ -57,6 +57,9 @@
 // "raftrig aeron java-client" runs the same closed loop with Aeron's Java client, as a
 // cross-check. It accepts THREADS, SIZE and BENCH_FLAGS='--warmup 5 --measure 10 --idle spin'.
 //
+// Aeron's own benchmarks also isolate their cores, pin eight threads, idle without a pause instruction,
+// use 64 MiB log terms and an echo without a digest, and offer the C media driver.
+//
 // # A node's status
 //
 // The TCP port at offset 9 of a node's ports serves GET /status, in which "applied" is the

@@ -49,6 +49,10 @@
 // A round trip is the lower edge of the lower quartile of etcd's histogram. It is lower
 // still in a member's first minutes, and a busy host adds a millisecond or two.
 //
+// A round trip covers the member's lifetime, so a recent change does not show. etcd times an
+// operation when it ends, so one that outlasts the observation is missed. Before 3.7, requests are
+// timed only with --metrics=extensive, and a read-only Txn counts as a write.
+//
 // A page is limited to 8 MiB and 5 s, and is matched to its member by etcd_server_id. A
 // member whose name does not resolve counts as down, and a load requires its address. Runs
 // on raftrig's own cluster scrape less often (see benchmarkEvery). With CLIENT_AT, the pages

@@ -98,19 +98,9 @@ func Wrap(head, text string, indent int) string {
 	return done + line + "\n"
 }
 
-// WriteReference describes every command and option in Markdown.
+// WriteReference describes every option in Markdown.
 func WriteReference(w io.Writer) {
 	escape := strings.NewReplacer("<", `\<`).Replace
-	for _, part := range []struct {
-		title    string
-		commands []Command
-	}{{"raftrig COMMAND", RootCommands}, {"raftrig PRODUCT COMMAND", ProductCommands}} {
-		fmt.Fprintf(w, "## %s\n\n", part.title)
-		for _, c := range part.commands {
-			fmt.Fprintf(w, "- `%s`: %s\n", c.Name, escape(c.Help))
-		}
-		fmt.Fprintln(w)
-	}
 	for _, g := range Groups() {
 		if g.Hidden {
 			continue

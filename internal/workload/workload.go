@@ -14,7 +14,7 @@
 //
 // The measured requests use raftrig's client, because etcd's allocates about 60 KiB per request of
 // this mix, and its garbage collections would show in the tail. The first command measures that,
-// and the second repeats the cross-check of docs/results.md with etcd's benchmark tool:
+// and the second repeats the cross-check of figures/trials/rig-costs.jsonl with etcd's benchmark tool:
 //
 //	go test -run '^$' -bench Kubernetes -benchtime 1x ./etcd/bench
 //	go test -run '^$' -bench Kubernetes -benchtime 6x ./etcd

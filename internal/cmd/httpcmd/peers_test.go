@@ -48,7 +48,7 @@ func noOp(b *testing.B) (addr string, writes *atomic.Int64) {
 //
 // The target is half of vegeta's time. raftrig runs with HISTORY=0 PACE=park, and vegeta writes its
 // results to /dev/null. The times vary by a third from one hour to the next, but the ratios to
-// vegeta repeat. docs/results.md has the result of -benchtime 5x.
+// vegeta repeat. figures/trials/rig-costs.jsonl has the result of -benchtime 5x.
 func BenchmarkPeers(b *testing.B) {
 	if _, err := exec.LookPath("wrk"); err != nil {
 		b.Skip("wrk is not on the PATH: apt install wrk")

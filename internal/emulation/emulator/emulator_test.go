@@ -272,7 +272,7 @@ func TestAbsentEmulator(t *testing.T) {
 //
 // The target is a median error under 50 us or 2% of the delay, and 200,000 packets per second on
 // one core. The emulator is one thread, and shares the host with the sender and the receiver.
-// docs/results.md has the medians of three runs with -benchtime 2000x. Its delay of 0.5 ms misses
+// figures/trials/rig-costs.jsonl has the medians of three runs with -benchtime 2000x. Its delay of 0.5 ms misses
 // the target at 250,000 packets per second.
 func BenchmarkDelay(b *testing.B) {
 	for _, rtt := range []time.Duration{time.Millisecond, 20 * time.Millisecond, 60 * time.Millisecond} {

@@ -1,8 +1,12 @@
 // Package optional lists everything that a product can do beyond [loadgen.System], and finds out
 // which of it a given system does. No other code asserts a System's type.
 //
-// The table "Optional interfaces" in docs/adding-a-product.md has a row for each field of
-// [Interfaces], which says what happens without it.
+// Auditor, Prober and Source use internal types, so only a product in raftrig's tree can implement them.
+//
+// A lane's Client has three optional interfaces of its own. Without [loadgen.Pinner], a fault run has no
+// probe per node, so a deposed leader's stale reads can go unseen. Without [loadgen.Connector], all
+// connections must be up within 5 s. Without [loadgen.Library], the record says that the lanes poll
+// their own sockets.
 package optional
 
 import (
@@ -18,49 +22,46 @@ import (
 )
 
 // Interfaces are the optional interfaces of a System. A field is nil if the system does not
-// implement it. The interfaces in package loadgen are released; the others may change.
+// implement it, and its comment says what happens then. The interfaces in package loadgen are
+// released; the others may change.
 type Interfaces struct {
-	// The safety check. A lane's Client has a part in it too, as a [loadgen.Pinner].
-	Inspector         loadgen.Inspector // lists the writes and values that a node holds
-	Hasher            loadgen.Hasher    // compares replicas by the data that Inspector has downloaded
-	Archiver          Archiver
-	WorkloadInspector WorkloadInspector
-	KeyIgnorer        KeyIgnorer
-	Auditor           Auditor
-	SelfTester        SelfTester
-	Transcriber       Transcriber
+	// The safety check.
+	Inspector         loadgen.Inspector // the keys are read back, which covers only the last write of each
+	Hasher            loadgen.Hasher    // replicas are compared by the digests in their status, or else by local reads
+	Archiver          Archiver          // the nodes are expected to remember all of a run's writes
+	WorkloadInspector WorkloadInspector // keys are expected to have the same names in every workload
+	KeyIgnorer        KeyIgnorer        // a write is expected under the key of its operation, unless the product is Keyless
+	Auditor           Auditor           // watches and leases are not checked
+	SelfTester        SelfTester        // a run does not test the client before its load
+	Transcriber       Transcriber       // a violation's evidence has the numbers of keys and writes instead of the requests
 
-	// The check that the nodes are one cluster.
-	Prober membership.Prober
-
-	// The liveness check.
-	PreVoter PreVoter
+	// The checks of membership and liveness.
+	Prober   membership.Prober // the nodes count as one cluster by the Leader, Voters and Learners of their status
+	PreVoter PreVoter          // pre-vote is assumed, unless the nodes' settings deny it
 
 	// Observation, for the diagnosis.
-	Source         signals.Source // reports the servers' own metrics
-	StatusObserver StatusObserver
-	Poller         loadgen.Poller // has a cheaper request than Status
-	Pinger         Pinger
-	Surveyor       signals.Surveyor // reads all streams and limits, outside the window
+	Source         signals.Source   // the diagnosis has the status and the hosts, but none of the servers' own metrics
+	StatusObserver StatusObserver   // the status is polled in addition to Observe
+	Poller         loadgen.Poller   // a run polls with Status
+	Pinger         Pinger           // pauses of an existing cluster show only in the status polls
+	Surveyor       signals.Surveyor // diagnose covers only the Raft group that it watches
 
 	// Guards against a run that would fill the nodes' storage.
-	Reserver  loadgen.Reserver  // checks the run against the cluster's quota
-	LogGrower loadgen.LogGrower // declares what each request adds in /dev/shm
+	Reserver  loadgen.Reserver  // nothing keeps a run from filling the cluster's quota
+	LogGrower loadgen.LogGrower // a run is not checked against the room in /dev/shm
 
-	// Pacing.
-	ThreadAgnostic ThreadAgnostic
-
-	// The JIT warm-up.
-	Primer Primer
+	// Pacing and the JIT warm-up.
+	ThreadAgnostic ThreadAgnostic // a lane stays on one thread, which the Go scheduler puts to sleep about 50 times per second
+	Primer         Primer         // the JIT warm-up has only the run's own load
 
 	// Steps of a fault script, and clusters with spares or non-voters.
-	Reconfigurer   loadgen.Reconfigurer   // adds and removes members
-	VoterLimiter   loadgen.VoterLimiter   // declares the most voters that it supports
-	MemberSetter   loadgen.MemberSetter   // is told which hosts are members
-	NonVoterSetter loadgen.NonVoterSetter // is told which members must not be promoted
-	Transferrer    Transferrer
-	Compacter      Compacter
-	Defragmenter   Defragmenter
+	Reconfigurer   loadgen.Reconfigurer   // non-voters and the steps add, remove and replace are refused
+	VoterLimiter   loadgen.VoterLimiter   // a script may add any number of voters
+	MemberSetter   loadgen.MemberSetter   // the client is not told which hosts are spares
+	NonVoterSetter loadgen.NonVoterSetter // the client is not told which learners must not be promoted
+	Transferrer    Transferrer            // a transfer step counts only if it succeeds
+	Compacter      Compacter              // the step compact is refused
+	Defragmenter   Defragmenter           // the step defragment is refused
 }
 
 // Of returns the optional interfaces that system implements. It may be nil, and then has none.

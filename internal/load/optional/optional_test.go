@@ -2,7 +2,6 @@ package optional
 
 import (
 	"context"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -10,8 +9,6 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-
-	"raftrig/loadgen"
 )
 
 type compacts struct{}
@@ -30,35 +27,23 @@ func TestOf(t *testing.T) {
 	}
 }
 
-// The manual has a row for each interface, with its methods, and no other rows.
-func TestManualListsEveryInterface(t *testing.T) {
-	text, err := os.ReadFile("../../../docs/adding-a-product.md")
+// The manual refers to the fields for what happens without each interface.
+func TestEveryInterfaceIsExplained(t *testing.T) {
+	text, err := os.ReadFile("optional.go")
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, section, _ := strings.Cut(string(text), "\n## Optional interfaces\n")
-	section, _, _ = strings.Cut(section, "\n## ")
-	all := []reflect.Type{reflect.TypeFor[loadgen.Pinner](), reflect.TypeFor[loadgen.Connector](), reflect.TypeFor[loadgen.Library]()}
 	for field := range reflect.TypeFor[Interfaces]().Fields() {
-		if all = append(all, field.Type); field.Name != field.Type.Name() {
+		if field.Name != field.Type.Name() {
 			t.Errorf("field %s has the type %v", field.Name, field.Type)
 		}
-	}
-	for _, typ := range all {
-		var methods []string
-		for m := range typ.Methods() {
-			methods = append(methods, "`"+m.Name+"`")
+		if !regexp.MustCompile(`\n\t` + field.Name + ` +\S+ +// \w`).Match(text) {
+			t.Errorf("field %s has no comment", field.Name)
 		}
-		if row := fmt.Sprintf("\n| `%v` | %s |", typ, strings.Join(methods, ", ")); !strings.Contains(section, row) {
-			t.Errorf("the manual lacks the row %s", row)
-		}
-	}
-	if rows := strings.Count(section, "\n| `"); rows != len(all) {
-		t.Errorf("the manual has %d rows for %d interfaces", rows, len(all))
 	}
 }
 
-// An assertion elsewhere would be a capability that neither Interfaces nor the manual shows.
+// An assertion elsewhere would be a capability that Interfaces does not show.
 func TestNoOtherCodeAssertsASystem(t *testing.T) {
 	assertion, files := regexp.MustCompile(`(?i)\b(sys|system)\.\(`), 0
 	for _, root := range []string{"..", "../../../loadgen"} {

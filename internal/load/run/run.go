@@ -8,6 +8,14 @@
 // Each of the first three is an ordered list: preparation in prepare.go, observers in measure.go
 // and checks in check.go. The order affects measurements and verdicts, and the comments in the
 // lists say where. TestOrderOfARun in loadgen/cli pins it.
+//
+// # Adding a check
+//
+// Write a method of [Run] that takes a context and the record, and add it to checks, after the entries
+// whose results it reads. One that adds a note belongs after judgeValidity, which sets the verdict. If
+// it needs data from the load, add an entry to observers too, whose annotate function puts that data
+// into the record. A new field of the record needs a description in docs/record.schema.json. A new safety
+// or liveness property is also a key in package proof, from which every output and FAIL_ON take it.
 package run
 
 import (

@@ -130,4 +130,8 @@
 //
 // Round trips are the shortest that TCP has seen, so under jitter they and the observed floor are
 // below the mean.
+//
+// A link near its capacity drops bursts, which shrinks TCP's window. Unless its queue persists, that
+// reads as tcp-window instead of bandwidth. UDP drops are not read on the client's side. A partition is
+// identified only if the servers report their peers, and have noticed it.
 package diagnosis

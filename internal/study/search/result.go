@@ -74,6 +74,8 @@ type Coverage struct {
 }
 
 // neverTried is what no round has.
+//
+// Membership changes also never follow a permanent loss of quorum, demote a voter or reuse a node's ID.
 var neverTried = []string{"clock faults", "disk errors", "upgrades and mixed versions", "restores and forced recovery",
 	"overlapping membership changes", "power failures with unsynced logs", "requests outside the workload"}
 
