@@ -90,7 +90,8 @@ if [ -n "${FLEET_ARCH:-}" ]; then
 fi
 
 # The files of earlier releases are only for tests, which require a checkout.
-sources | grep -zv ^compat/testdata/ | tar -c --null -T - | tar -x --no-same-owner -C "$lib"
+# The records of the curves take over 3 MB, and their chart and table are installed.
+sources | grep -zv -e ^compat/testdata/ -e '^figures/conditions/curves\.' | tar -c --null -T - | tar -x --no-same-owner -C "$lib"
 echo "$version" >"$lib/VERSION"
 ln -s ../lib/raftrig/bin/raftrig "$stage/$name/bin/raftrig"
 chmod -R u+w,go-w,a+rX "$stage/$name"
