@@ -31,7 +31,7 @@ func TestRunIsValid(t *testing.T) {
 			rejected++ // a pause of the host that is too short for those reasons can still cause lag
 		}
 		switch {
-		case err == nil && reasons == nil && regexp.MustCompile(`(?ms)^safety check: passed.*^verdict: VALID`).Match(out):
+		case err == nil && reasons == nil && regexp.MustCompile(`(?ms)^ *safety check: passed.*^verdict: VALID`).Match(out):
 			return
 		case reasons == nil || len(defects(record.Verdict{Reasons: reasons})) > 0 || rejected == 5:
 			t.Fatalf("%v\n%s", err, out)
