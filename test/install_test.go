@@ -65,7 +65,7 @@ func TestInstall(t *testing.T) {
 		mkdir unpacked; tar -C unpacked --strip-components 1 -xf clone/dist/raftrig-*-linux-*.tar.gz
 		lib=unpacked/lib/raftrig
 		set -x
-		rm -r clone/compat/testdata # the only files that are not installed
+		rm -r clone/compat/testdata clone/figures/conditions/curves.tar.gz # the only files that are not installed
 		diff -rq -x .git -x bin -x dist -x run -x results -x VERSION -x private.key -x terraform.tfstate clone $lib
 		[ ! -e $lib/private.key -a ! -e $lib/deploy/terraform.tfstate ]
 		[ prefix/.local/lib/raftrig/bin/fleet -ef prefix/.local/bin/raftrig ]
