@@ -68,3 +68,8 @@ func FollowerCPU(runs ...*record.Run) Value {
 
 // ClientBusy is [limit.ClientBusy].
 func ClientBusy(run *record.Run) bool { return limit.ClientBusy(run) }
+
+// Contended reports whether a reason for INVALID is that the host withheld CPU time from the run.
+func Contended(why record.Reason) bool {
+	return why.Code == "stolen" || why.Code == "others" || why.Code == "throttled"
+}

@@ -16,7 +16,6 @@ import (
 	"os/signal"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -26,6 +25,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"raftrig/aeron/model"
+	"raftrig/internal/results"
 	"raftrig/internal/system/owned"
 	"raftrig/loadgen"
 	"raftrig/record"
@@ -273,7 +273,7 @@ func (c *command) calibrate() (any, error) {
 	m.Load = run.Row.Achieved
 	line(fmt.Sprintf("C of node %d", m.Leader), m.C)
 	for _, r := range run.Verdict.Reasons {
-		if slices.Contains([]string{"others", "stolen", "throttled"}, r.Code) {
+		if results.Contended(r) {
 			m.Busy = append(m.Busy, r.Text)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"regexp"
 	"slices"
 
+	"raftrig/internal/results"
 	"raftrig/internal/results/diagnosis"
 	"raftrig/record"
 )
@@ -50,7 +51,7 @@ func queued(r *record.Run) bool {
 
 // lostToHost reports whether the CPU time that a host did not give the run accounts for its shortfall.
 func lostToHost(r *record.Run) bool {
-	return hasReason(r, "others", "stolen", "throttled") && slices.ContainsFunc(r.Hosts, func(h record.HostShare) bool {
+	return slices.ContainsFunc(r.Verdict.Reasons, results.Contended) && slices.ContainsFunc(r.Hosts, func(h record.HostShare) bool {
 		lost := h.Stolen + h.Throttled
 		if !h.Blind {
 			lost += h.Others

@@ -30,16 +30,12 @@ type sweeps struct{ first, second map[string]*sweep }
 
 var secondSetRE = regexp.MustCompile(`\bsecond-\d+/`)
 
-func byHost(why record.Reason) bool {
-	return why.Code == "stolen" || why.Code == "others" || why.Code == "throttled"
-}
-
 // readSweeps reads the archive of the rate sweeps. It omits the runs that the host disturbed, which
 // could pass for an overload.
 func readSweeps(path string) (sweeps, error) {
 	all := sweeps{map[string]*sweep{}, map[string]*sweep{}}
 	err := archive.Records(path, func(name string, run *record.Run, err error) error {
-		if err != nil || slices.ContainsFunc(run.Verdict.Reasons, byHost) {
+		if err != nil || slices.ContainsFunc(run.Verdict.Reasons, results.Contended) {
 			return err
 		}
 		set := all.first
@@ -62,11 +58,11 @@ func (all sweeps) list() []*sweep {
 	return slices.AppendSeq(slices.Collect(maps.Values(all.first)), maps.Values(all.second))
 }
 
-// knees writes the chart of the rate sweeps and their table, if dir has them.
+// knees writes the chart of the rate sweeps and their table, if dir has them, and otherwise the overloads.
 func (f files) knees(dir, page string) error {
 	path := filepath.Join(dir, "conditions/curves.tar.gz")
 	if absent(path) {
-		return nil
+		return f.overloads(dir, page)
 	}
 	all, err := readSweeps(path)
 	if err != nil || len(all.first) == 0 {
