@@ -2,8 +2,8 @@
 # measure.sh [STEP...]: measure the published figures on an idle host. docs/recheck.md has the steps and
 # their times. It resumes: what has been measured at this commit stays in results/measure-COMMIT and
 # is not repeated. PRODUCTS selects products, but a published table should come from one commit.
-# REPEAT selects the searches on the small volume, and PARTS the fitted runs of model. The further
-# steps run only if they are named.
+# REPEAT selects the numbers of the repeats and the searches on the small volume, and PARTS the fitted
+# runs of model. The further steps run only if they are named.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 steps=(presets model repeats cpu failover curves stock disk faults pack)
@@ -72,11 +72,12 @@ has_three() {
 too_few() { echo "$0: $1 has under three usable runs for $2: wait for a quieter host, remove $out, and run this again" >&2 && exit 3; }
 
 # repeat PRESET NUMBER measures the light load once more, for the products that lack three VALID runs of it.
+# With REPEAT, it does so for all.
 repeat() {
   local name compiled=() jvms=() mark=$out/finished/repeat-$1-$2-${PRODUCTS:-all}
   [ ! -e "$mark" ] || return 0
   for name in ${names//,/ }; do
-    has_three "$1" "$name" || select_product "$name"
+    if [ -n "${REPEAT:-}" ] || ! has_three "$1" "$name"; then select_product "$name"; fi
   done
   of_compiled preset "$1" "$2" ONLY=light
   of_each_jvm preset "$1" "$2" ONLY=light REPEATS=3
@@ -91,7 +92,7 @@ preset() {
 }
 
 # lacking PRODUCT SET lists the rates of that set with fewer than three runs that the host did not
-# disturb. The rates end two steps above the knee on two cores; on a larger host, set RATES.
+# disturb. The rates reach the knees on two cores; on a larger host, set RATES.
 lacking() {
   local rate rates=${RATES:-20 35 50 65 80 100 125 160 200 250 320} files
   [[ -n ${RATES:-} || $1 != braft ]] || rates=${rates% 250*}
@@ -179,9 +180,10 @@ for step; do
     of_each_jvm compare "${slow[@]}" RATE=500 ONLY=moderate REPEATS=3
     ;;
   repeats)
-    for n in 2 3 4 5 6 7; do
+    for n in ${REPEAT:-2 3 4 5 6 7}; do
       for name in "${presets[@]}"; do repeat "$name" "$n"; done
     done
+    [ -z "${REPEAT:-}" ] || continue
     for preset in "${presets[@]}"; do
       for name in ${names//,/ }; do has_three "$preset" "$name" || too_few "$name" "$preset"; done
     done
