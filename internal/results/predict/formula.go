@@ -121,19 +121,6 @@ func (f Formula) String() string {
 	return strings.Join(terms, " + ")
 }
 
-// rateString writes the reciprocal of a time per write: as writes over a time in ms, or as a rate.
-func (f Formula) rateString() string {
-	lead := cmp.Or(f.RTTs, f.Syncs)
-	if lead == 0 {
-		return perSecond(1e3 / f.FixedMS)
-	}
-	divisor := Formula{}.plus(1/lead, f).String()
-	if strings.Contains(divisor, "+") {
-		divisor = "(" + divisor + ")"
-	}
-	return digits(1/lead) + " / " + divisor
-}
-
 func significant(v float64, digits int) float64 {
 	v, _ = strconv.ParseFloat(strconv.FormatFloat(v, 'e', digits-1, 64), 64)
 	return v

@@ -106,8 +106,8 @@ func near(t *testing.T, what string, got, want, tolerance float64) {
 
 func TestKnownCoefficientsAreRecovered(t *testing.T) {
 	f := windowed.fit()
-	if f.P50.Formula != law || f.P99.Formula != law.plus(2, Formula{Syncs: 1}) || f.Ceiling.Product.rateString() != "1020 / (R + F)" {
-		t.Errorf("p50 %v, p99 %v, ceiling %v", f.P50.Formula, f.P99.Formula, f.Ceiling.Product.rateString())
+	if f.P50.Formula != law || f.P99.Formula != law.plus(2, Formula{Syncs: 1}) || *f.Ceiling.Product != (Formula{}).plus(1.0/1024, Formula{RTTs: 1, Syncs: 1}) {
+		t.Errorf("p50 %v, p99 %v, ceiling %v", f.P50.Formula, f.P99.Formula, f.Ceiling.Product)
 	}
 	if got, want := law.String(), "R + 2 F + 0.5 R busy(LR/4) + 1.5 F busy(LF) + 0.4"; got != want {
 		t.Error(got)
@@ -338,5 +338,17 @@ func TestColdRunsAreLabelledAndNeverMixedWithWarmOnes(t *testing.T) {
 		if e := f.Predict(unseen); e.Cold != (s == &old) || math.Abs(e.P50MS/s.p50(unseen)-1) > 0.02 || e.Cold == (f.Ignored["a cold JVM"] > 0) {
 			t.Errorf("cold %t, p50 %v ms, want %v; ignored %v", e.Cold, e.P50MS, s.p50(unseen), f.Ignored)
 		}
+	}
+}
+
+// An error counts by its size, whatever its sign and its product.
+func TestWorstLatencies(t *testing.T) {
+	p50 := func(predicted float64) Check {
+		return Check{Point: Point{Rate: 500}, Figure: figureP50, Predicted: predicted, Measured: 10}
+	}
+	fits := []*Fit{{Product: "a", EC2: []Check{p50(12)}}, {Product: "b", EC2: []Check{p50(11), p50(5), {Figure: figureCeiling, Predicted: 9, Measured: 1}}}}
+	var text strings.Builder
+	if err := WriteEC2(&text, fits); err != nil || text.String() != "- The worst prediction of p50 is for b at 500/s: 5 ms instead of 10 ms.\n" {
+		t.Errorf("%q, %v", &text, err)
 	}
 }

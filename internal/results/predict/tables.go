@@ -16,29 +16,16 @@ import (
 // Targets of the error on held-out conditions.
 const targetP50, targetCeiling = 0.10, 0.20
 
-// WriteFormulas writes the fits as a Markdown table.
+// WriteFormulas writes the fits of p50 as a Markdown table.
 func WriteFormulas(w io.Writer, fits []*Fit) error {
-	rows := [][]string{{"product", "p50", "p99", "ceiling", "error when left out"}}
+	rows := [][]string{{"product", "p50", "error when left out"}}
 	ignored := map[string]int{}
 	var fitted []observation
 	for _, f := range fits {
-		row := []string{cmp.Or(figures.ShortVersion(f.Setup.Version), f.Product), "-", "-", "-", f.LeftOut.String()}
+		row := []string{cmp.Or(figures.ShortVersion(f.Setup.Version), f.Product), "-", f.LeftOut.String()}
 		if f.P50 != nil {
 			row[1] = f.P50.Formula.String()
 			fitted = append(fitted, observation{Point: f.P50.Range.Min}, observation{Point: f.P50.Range.Max})
-		}
-		if f.P99 != nil {
-			row[2] = strings.TrimSuffix("p50 + "+f.P99.Formula.plus(-1, f.P50.Formula).String(), " + ")
-		}
-		if c := f.Ceiling; c != nil {
-			var parts []string
-			if c.Product != nil {
-				parts = append(parts, c.Product.rateString())
-			}
-			if c.Bound != nil {
-				parts = append(parts, fmt.Sprintf("about %s (%s)", c.Bound.rateString(), c.BoundBy))
-			}
-			row[3] = cmp.Or(strings.Join(parts, "; "), "-")
 		}
 		for reason, n := range f.Ignored {
 			ignored[reason] += n
@@ -54,10 +41,6 @@ func WriteFormulas(w io.Writer, fits []*Fit) error {
 	if len(ignored) > 0 {
 		text += " Ignored runs: " + reasons(ignored) + "."
 	}
-	return writeTable(w, rows, text)
-}
-
-func writeTable(w io.Writer, rows [][]string, text string) error {
 	if err := cell.WriteTable(w, "md", rows); err != nil {
 		return err
 	}
@@ -65,7 +48,7 @@ func writeTable(w io.Writer, rows [][]string, text string) error {
 	return err
 }
 
-// WriteHeldOut writes the checks against held-out runs, and how many meet the targets.
+// WriteHeldOut writes how many checks against held-out runs meet the targets, and the worst ones.
 func WriteHeldOut(w io.Writer, fits []*Fit) error {
 	var all []Check
 	var unchecked []string
@@ -91,54 +74,32 @@ func WriteHeldOut(w io.Writer, fits []*Fit) error {
 	if unchecked != nil {
 		text += " There is no VALID held-out run of " + strings.Join(unchecked, ", ") + "."
 	}
-	return writeTable(w, heldOutRows(fits), text)
+	_, err := fmt.Fprintf(w, "%s\n\n%s", cell.Markdown(text), worstLatencies(fits, func(f *Fit) []Check { return f.HeldOut }))
+	return err
 }
 
-// heldOutRows has each product's worst prediction of each figure.
-func heldOutRows(fits []*Fit) [][]string {
-	rows := [][]string{{"product", "worst median", "predicted", "measured", "error", "worst p99 error", "ceiling"}}
-	miss := func(c Check) float64 {
-		if c.reached() {
-			return 0
-		}
-		return math.Abs(c.relative())
-	}
-	for _, f := range fits {
-		worst := func(figure string) []string {
-			checks := results.Where(f.HeldOut, func(c Check) bool { return c.Figure == figure })
-			if len(checks) == 0 {
-				return []string{"-", "-", "-", "-"}
-			}
-			return slices.MaxFunc(checks, func(a, b Check) int { return cmp.Compare(miss(a), miss(b)) }).cells()
-		}
-		if ceiling := worst(figureCeiling); f.HeldOut != nil {
-			rows = append(rows, slices.Concat([]string{f.Product}, worst(figureP50), []string{worst(figureP99)[3], strings.TrimSuffix(ceiling[1]+": "+ceiling[3], ": -")}))
-		}
-	}
-	return rows
-}
-
-// WriteEC2 writes the checks against the reference harness's figures.
+// WriteEC2 writes the worst checks against the reference harness's figures.
 func WriteEC2(w io.Writer, fits []*Fit) error {
-	rows := [][]string{{"product", "figure", "predicted", "measured", "error"}}
-	for _, f := range fits {
-		for _, c := range f.EC2 {
-			rows = append(rows, append([]string{f.Product}, c.cells()...))
-		}
-	}
-	return cell.WriteTable(w, "md", rows)
+	_, err := io.WriteString(w, worstLatencies(fits, func(f *Fit) []Check { return f.EC2 }))
+	return err
 }
 
-// cells are the figure's name, the predicted and the measured value, and the error.
-func (c Check) cells() []string {
-	row := []string{c.Figure + " at " + perSecond(c.Rate), latencyText(c.Predicted, saturates), latencyText(c.Measured, saturates), fmt.Sprintf("%+.1f%%", 100*c.relative())}
-	if c.Figure == figureCeiling {
-		row[0], row[1], row[2] = c.Figure, ceilingText(c.Predicted, c.PredictedAtLeast), ceilingText(c.Measured, c.MeasuredAtLeast)
-	} else if (c.Predicted == 0) != (c.Measured == 0) {
-		row[3] = "wrong"
+// worstLatencies lists the checks of p50 and of p99 that have the largest errors.
+func worstLatencies(fits []*Fit, checks func(*Fit) []Check) (list string) {
+	for _, figure := range []string{figureP50, figureP99} {
+		var worst Check
+		product := ""
+		for _, f := range fits {
+			for _, c := range checks(f) {
+				if c.Figure == figure && (product == "" || math.Abs(c.relative()) > math.Abs(worst.relative())) {
+					product, worst = f.Product, c
+				}
+			}
+		}
+		if product != "" {
+			list += fmt.Sprintf("- The worst prediction of %s is for %s at %s: %s instead of %s.\n", figure, cell.Markdown(product),
+				perSecond(worst.Rate), latencyText(worst.Predicted, saturates), latencyText(worst.Measured, saturates))
+		}
 	}
-	if c.reached() {
-		row[3] = "reached"
-	}
-	return row
+	return list
 }

@@ -62,7 +62,7 @@ func TestPredictionsFromArchives(t *testing.T) {
 	if err := Write(t.Context(), filepath.Join(root, "figures")); err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{`\| braft \| R \+ 2.5 F \|`, `\| p50 at 2k/s \| 40 ms \| 40 ms \| \+0.0% \|`, `\| p50 at 10k/s \| 0.39 ms \| 0.62 ms \| -37.1% \|`} {
+	for _, want := range []string{`\| braft \| R \+ 2.5 F \|`, `braft at 2k/s: 40 ms instead of 40 ms`, `braft at 10k/s: 0.39 ms instead of 0.62 ms`} {
 		if page := get(t, root, "docs/predict.md"); !regexp.MustCompile(want).Match(page) {
 			t.Errorf("no %s in:\n%s", want, page)
 		}
