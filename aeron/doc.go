@@ -44,6 +44,11 @@
 // commit position and applied the entries, which takes two round trips and a sync.
 // Records have the window as aeron.rcv.initial.window.length.
 //
+// # Pinning
+//
+// With PIN_CPUS=auto on 8 vCPUs, sender and receiver each get a physical core, and the other
+// four threads share two. The client's driver takes the first half of its host's cores, and lanes the last.
+//
 // # Failover
 //
 // Failover takes ELECTION_TIMEOUT plus 1 to 1.5 election steps. Sessions survive if a

@@ -67,6 +67,10 @@
 // The check compares the order and revisions of the run's writes, and HashKV up to 500,000
 // revisions. A put sent after another was acknowledged must have a higher revision.
 //
+// The compact step first notes the writes that it will discard. After any other compaction, writes
+// are only counted, but final values and replicas are still compared. A later verify has only
+// the counts and HashKV.
+//
 // # Logins
 //
 // A request whose token has expired is resent after a new login, which counts as latency.

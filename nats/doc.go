@@ -30,6 +30,10 @@
 // Through the client port, a survey takes one request per 256 streams, and one per stream
 // that has consumers. A page of /jsz may have 32 MiB. Benchmark runs make no survey.
 //
+// A survey is limited to 30 s and 100,000 streams and consumers. It omits limits that discard
+// old messages, and has an account's connection limit only if that refuses raftrig's login.
+// The servers time the round trips, so hosts that are short of CPU inflate them.
+//
 // # The followed stream
 //
 // By default it is the replicated stream that gains the most messages in one second, among

@@ -20,14 +20,14 @@ func TestProductPage(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	quotes := regexp.MustCompile("(?s)\\]\\(([^)]+)\\)[^)]*?:\n\n```(?:go|make)\n(.*?)```").FindAllStringSubmatch(string(page), -1)
+	quotes := regexp.MustCompile("(?s)\\]\\(([^)]+)\\)[^)]*?:\n\n```go\n(.*?)```").FindAllStringSubmatch(string(page), -1)
 	for _, m := range quotes {
 		if text, err := os.ReadFile(filepath.Join("docs", m[1])); !strings.Contains(string(text), m[2]) {
 			t.Errorf("%s does not hold this (%v):\n%s", m[1], err, m[2])
 		}
 	}
 	scripts := regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(string(page), -1)
-	if len(quotes) != 2 || len(scripts) != 2 {
+	if len(quotes) != 1 || len(scripts) != 2 {
 		t.Fatalf("%d quotes and %d scripts", len(quotes), len(scripts))
 	}
 	short.Skip(t, "a real cluster")

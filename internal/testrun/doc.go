@@ -13,6 +13,17 @@
 //
 // # What runs where
 //
+//	lint       gofmt, go mod tidy -diff, vet and staticcheck
+//	unit       go test -short
+//	cluster    a verified run of each Go library, apidiff, and the manual's commands
+//	build      all programs, servers and test binaries
+//	toolchain  the README's quick start, both installations, and other tests that compile
+//	products   real clusters of each product
+//	e2e        commands, ssh, emulated EC2, the report page, and the releases' programs and files
+//	servers    the other linters, and the servers' own tests in Rust, Java and C++
+//	race       the unit tests of concurrent packages, with the race detector
+//	verdict    one command that must be VALID
+//
 // CI runs all scenarios of TestProduct for etcdraft. For the other products it runs at least
 // conformance, a verified run and crash recovery. test/libraries does the same, through their
 // Makefiles, for the libraries that have no Go package. The stages unit and race repeat only the

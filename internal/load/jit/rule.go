@@ -20,6 +20,9 @@
 // 1 MiB/s. The client reconnects every 5 s, because the first new connection can invalidate compiled
 // code. A product whose servers start slowly declares that time as COLD in its Makefile. Unless
 // WARMUP is set, a comparison's fixed warm-up on a fresh cluster is at least that long.
+//
+// The warm-up gives up after an hour, after a minute of load without an answer from the cluster or
+// from one node, or when Aeron's log would leave no room in /dev/shm for the run.
 package jit
 
 import (

@@ -1,4 +1,7 @@
 //! openraft 0.9. `v010` documents the names that both releases have.
+//!
+//! With a round trip R and a sync F, a cycle of one append takes C = R + 2F. A lone write takes C, or
+//! 2R + F in the stock profile. The ceiling is 16,384 / C, or in stock the smaller of 1 / F and 300 / C.
 
 mod network;
 mod server;
