@@ -75,7 +75,7 @@ too_few() { echo "$0: $1 has under three usable runs for $2: wait for a quieter 
 # With REPEAT, it does so for all.
 repeat() {
   local name compiled=() jvms=() mark=$out/finished/repeat-$1-$2-${PRODUCTS:-all}
-  [ ! -e "$mark" ] || return 0
+  [[ -n ${REPEAT:-} || ! -e $mark ]] || return 0
   for name in ${names//,/ }; do
     if [ -n "${REPEAT:-}" ] || ! has_three "$1" "$name"; then select_product "$name"; fi
   done

@@ -39,7 +39,8 @@ func overloadCells(curve []*record.Run) []string {
 	rate := func(r *record.Run) string { return figures.Rate(float64(r.Knobs.Rate)) + "/s" }
 	good, bad := []string{"none", "-"}, []string{"not reached", "-"}
 	overloaded := results.Where(curve, func(r *record.Run) bool {
-		return slices.ContainsFunc(r.Verdict.Reasons, func(why record.Reason) bool { return record.ByLoad(why.Code) })
+		byLoad := slices.ContainsFunc(r.Verdict.Reasons, func(why record.Reason) bool { return record.ByLoad(why.Code) })
+		return byLoad && !slices.ContainsFunc(r.Verdict.Reasons, results.Contended)
 	})
 	if len(overloaded) > 0 {
 		first := slices.MinFunc(overloaded, byRate)

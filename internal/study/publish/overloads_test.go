@@ -10,7 +10,7 @@ import (
 
 func TestOverloadCells(t *testing.T) {
 	for want, codes := range map[[2]string][]string{
-		{"3k/s", "4k/s"}:        {"", "stolen", "", "overload"}, // a disturbed run is no knee
+		{"3k/s", "4k/s"}:        {"", "stolen overload", "", "overload"}, // a disturbed run is no knee
 		{"1k/s", "3k/s"}:        {"", "away", "dropped", ""},    // nor is it sustained
 		{"2k/s", "not reached"}: {"", "", "stolen"},
 		{"none", "1k/s"}:        {"overload", ""},
@@ -18,8 +18,8 @@ func TestOverloadCells(t *testing.T) {
 		var curve []*record.Run
 		for i, code := range codes {
 			r := &record.Run{Knobs: record.Knobs{Mode: "open", Rate: int64(1000 * (i + 1))}, Verdict: record.Verdict{Valid: code == ""}}
-			if code != "" {
-				r.Verdict.Reasons = []record.Reason{{Code: code}}
+			for code := range strings.FieldsSeq(code) {
+				r.Verdict.Reasons = append(r.Verdict.Reasons, record.Reason{Code: code})
 			}
 			curve = append(curve, r)
 		}
