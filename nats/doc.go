@@ -9,6 +9,11 @@
 // A message in the stream is a write. There is no read: a JetStream server answers
 // one from its own replica, whoever leads.
 //
+// # The commit path
+//
+// The leader stores an append in its log, and with sync_interval: always syncs it, before it
+// sends it (sendAppendEntryLocked in the server's raft.go). A follower's sync then follows.
+//
 // # The survey
 //
 // The diagnosis reports these causes from its two surveys:
