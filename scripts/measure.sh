@@ -228,7 +228,13 @@ for step; do
   stock-failover) once "$step" figures ONLY=stock-crashes ;;
   throughput) once "$step" figures ONLY=throughput,stock-throughput ;;
   operations) once "$step" operations FIGURES=figures ;;
-  faults) once "$step" faults NAME="${out##*/}" FIGURES=figures REPEATS=1 ;;
+  faults)
+    for name in ${names//,/ }; do
+      script=()
+      [[ $name != ratis && $name != nats ]] || script=(FAULTS=@scripts/short.faults)
+      PRODUCTS=$name once "$step" faults NAME="${out##*/}" FIGURES=figures REPEATS=1 "${script[@]}"
+    done
+    ;;
   long) once "$step" figures LONG=1 ;;
   pack)
     for name in fit one-core holdout stock disk curves; do pack "$name"; done

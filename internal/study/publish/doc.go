@@ -14,7 +14,7 @@
 //   - curves: two sets of rate sweeps on loopback, for the reference harness's three products. RATES
 //     replaces their rates, in thousands per second with spaces between them.
 //   - cpu, failover and faults: CPU time per write, nine leader crashes, and the default fault
-//     script, on loopback.
+//     script, on loopback. Ratis and NATS get scripts/short.faults instead.
 //   - stock: the ceilings of stock braft and hashicorp/raft.
 //   - disk: the small volume of docs/recheck.md.
 //   - pack: it replaces the measured products' records in figures/, and runs make table. The
