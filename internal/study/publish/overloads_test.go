@@ -11,7 +11,7 @@ import (
 func TestOverloadCells(t *testing.T) {
 	for want, codes := range map[[2]string][]string{
 		{"3k/s", "4k/s"}:        {"", "stolen overload", "", "overload"}, // a disturbed run is no knee
-		{"1k/s", "3k/s"}:        {"", "away", "dropped", ""},    // nor is it sustained
+		{"1k/s", "3k/s"}:        {"", "away", "dropped", ""},             // nor is it sustained
 		{"2k/s", "not reached"}: {"", "", "stolen"},
 		{"none", "1k/s"}:        {"overload", ""},
 	} {
