@@ -11,9 +11,9 @@ import (
 	"raftrig/internal/results/faultcost"
 )
 
-// Every product without a JVM has each fault: made, or with the reason.
+// Every product has each fault: made, or with the reason.
 func TestPublishedFaults(t *testing.T) {
-	for _, product := range catalog.Names(func(p catalog.Product) bool { return p.JITWarmup == 0 }) {
+	for _, product := range catalog.Names(func(catalog.Product) bool { return true }) {
 		dir := "../../../figures/" + product
 		files, _ := filepath.Glob(dir + "/faults-*.json.gz")
 		all, err := faultcost.Read(files)
