@@ -47,6 +47,13 @@ func stepTable(steps []record.Fault, series []record.Second) [][]string {
 		if j := slices.IndexFunc(steps[i:], follows); end == nil && j >= 0 {
 			end = &steps[i+j].BegunAtS[0]
 		}
+		// The last step can begin before this one is undone, and then has the steady state after both.
+		settles := func(next record.Fault) bool {
+			return f.UndoneAtS != nil && next.CalmAtS != nil && *next.CalmAtS >= f.UndoneAtS[1]
+		}
+		if j := slices.IndexFunc(steps[i:], settles); end == nil && j >= 0 {
+			end = steps[i+j].CalmAtS
+		}
 		if f.Err != "" {
 			table = append(table, []string{f.Name(), "no figures", "-", "-"})
 		} else if end != nil {
