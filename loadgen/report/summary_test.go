@@ -62,7 +62,8 @@ func TestSummaryOfStoredRecords(t *testing.T) {
 			t.Errorf("%s: valid %v:\n%s", file, r.Verdict.Valid, &b)
 		}
 		for line := range strings.Lines(b.String()) {
-			if utf8.RuneCountInString(line) > width+1 {
+			// A word of a quoted log line is not broken.
+			if utf8.RuneCountInString(line) > width+1 && len(strings.Fields(line)) > 1 {
 				t.Errorf("%s: too wide: %q", file, line)
 			}
 		}
