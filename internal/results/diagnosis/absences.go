@@ -106,7 +106,7 @@ func pastOutage(v *view) []finding {
 	}
 	left := v.answering(v.nodes, lost[0].to)
 	nodes := results.Where(v.nodes, func(n int) bool { return !slices.Contains(left, n) })
-	f := found(NodeDown, v.window, nodes, "no quorum from about %.0f s to %.0f s: %s did not answer", lost[0].from, lost[len(lost)-1].to, named(nodes))
+	f := found(NodeDown, v.window, nodes, "no quorum %s: %s did not answer", timesOf(lost), named(nodes))
 	if !v.loaded {
 		f.standing = failure
 	}
@@ -133,7 +133,7 @@ func partitions(v *view) []finding {
 	n := slices.MinFunc(nodes, func(a, b int) int { return int(fewest(a) - fewest(b)) })
 	nodes = results.Where(nodes, func(o int) bool { return fewest(o) == fewest(n) })
 	f := found(Partition, 0, nodes, "every member answers, but %s reached only %.0f of %d peers", named(nodes), fewest(n), len(v.nodes)-1).
-		because("that lasted from about %.0f s to %.0f s", cut(n)[0].from, cut(n)[len(cut(n))-1].to)
+		because("that lasted %s", timesOf(cut(n)))
 	if has := v.whole(signals.HasLeader, n); has.known() && has.least() == 0 {
 		f = f.because("node %d had no leader meanwhile, and so could not serve its clients", n)
 	}

@@ -61,6 +61,23 @@ func (v *view) readings() (all []period) {
 	return all
 }
 
+// timesOf says when a state held, given its readings in order. A gap separates two occurrences.
+func timesOf(readings []period) string {
+	first, count := readings[0], 1
+	for i, p := range readings[1:] {
+		if p.from > readings[i].to {
+			count++
+		} else if count == 1 {
+			first.to = p.to
+		}
+	}
+	text := fmt.Sprintf("from about %.0f s to %.0f s", first.from, first.to)
+	if count > 1 {
+		text += fmt.Sprintf(" (the first of %d times until %.0f s)", count, readings[len(readings)-1].to)
+	}
+	return text
+}
+
 // whenCounted returns the periods in which a counter rose, with some of the time before.
 func (v *view) whenCounted(name string, node int) (all []period) {
 	for p, count := range v.whole(name, node).steps {

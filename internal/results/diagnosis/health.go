@@ -178,7 +178,7 @@ func hasLeader(v *view) outcome {
 		})
 	})
 	if len(lost) > 0 && !v.loaded {
-		return violated(checkMembers, "no member had a leader from about %.0f s to %.0f s", lost[0].from, lost[len(lost)-1].to)
+		return violated(checkMembers, "no member had a leader %s", timesOf(lost))
 	}
 	sameTerm := v.before.term > 0 && v.before.term == v.after.term
 	return passedIf(v.before.leader != 0 && v.after.leader != 0 && (sameTerm || v.read(v.throughout, v.nodes, signals.Leads)), "leadership")

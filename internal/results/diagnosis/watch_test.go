@@ -158,6 +158,12 @@ var watchScenarios = []scenario{
 		f.set(signals.Up, during(3, 6, 0, 1), 2, 3)
 		f.set(signals.HasLeader, during(4, 6, 0, 1), 1)
 	}},
+	{"a quorum that was lost twice", "node-down", `no quorum from about 1 s to 3 s \(the first of 2 times until 7 s\)`, func(f fixture) {
+		f.watch()
+		twice := func(at float64) float64 { return during(2, 3, 0, 1)(at) * during(6, 7, 0, 1)(at) }
+		f.set(signals.Up, twice, 2, 3)
+		f.set(signals.HasLeader, twice, 1)
+	}},
 	{"a time without a leader", "unknown", "no member had a leader from about 45 s to 90 s", func(f fixture) {
 		f.timed(6 * ms)
 		f.set(signals.HasLeader, during(3, 6, 0, 1), everyNode...)
