@@ -45,6 +45,13 @@ const (
 // ClientWindow is the client's default MEASURE.
 const ClientWindow = 30 * time.Second
 
+// ScriptTime is how long a script usually takes. jit is as in Timing: a killed JVM restarts cold,
+// and returns to steady state after about a quarter of that time.
+func ScriptTime(steps fault.Script, jit time.Duration) time.Duration {
+	kills := results.Where(steps, func(s fault.Step) bool { return s.Fault.Kind.Kills() })
+	return steps.Usual() + time.Duration(len(kills))*jit/4
+}
+
 // Timing estimates the time of one subject's runs.
 type Timing struct {
 	Cluster Cluster
@@ -72,7 +79,7 @@ func (t *Timing) Of(work ...Work) (total time.Duration) {
 	if t.window == 0 {
 		t.window = t.Options.Duration(option.MEASURE, ClientWindow)
 		if steps, err := fault.Read(t.Options.Text(option.FAULTS), fault.AnyNode); err == nil && len(steps) > 0 {
-			t.window = max(t.window, steps.Usual())
+			t.window = max(t.window, ScriptTime(steps, t.JIT))
 		}
 	}
 	used := t.used

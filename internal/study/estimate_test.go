@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"raftrig/fault"
+	"raftrig/internal/catalog"
 	"raftrig/record"
 	"raftrig/sweep/engine"
 	"raftrig/sweep/ladder"
@@ -33,12 +34,11 @@ func TestEstimateOfPublishedFaultRuns(t *testing.T) {
 		}
 		steps, _ := fault.Parse(run.Script, fault.AnyNode)
 		actual := time.Duration(run.MeasuredS * 1e9)
-		// The estimate omits that a restarted JVM is cold.
-		slowJVM := run.JIT != nil && steps.Usual() < actual && actual < 2*steps.Usual()
-		if !near(steps.Usual(), actual) && !slowJVM {
-			t.Errorf("%s: estimated %v for %v", file, steps.Usual(), actual)
+		estimate := ScriptTime(steps, catalog.Find(run.Product).JITWarmup)
+		if !near(estimate, actual) {
+			t.Errorf("%s: estimated %v for %v", file, estimate, actual)
 		} else {
-			t.Logf("%s: estimated %v for %v", file, steps.Usual(), actual)
+			t.Logf("%s: estimated %v for %v", file, estimate, actual)
 		}
 	}
 }

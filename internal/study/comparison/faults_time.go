@@ -13,7 +13,7 @@ import (
 
 // scriptWindow is the usual measured window of a run with these steps.
 func scriptWindow(subject *study.Subject, steps fault.Script) time.Duration {
-	return max(study.Options(subject).Duration(option.MEASURE, study.ClientWindow), steps.Usual())
+	return max(study.Options(subject).Duration(option.MEASURE, study.ClientWindow), study.ScriptTime(steps, catalog.Find(subject.Product).JITWarmup))
 }
 
 // forecast estimates the runs that are left, without a build or a cluster. It is 0 for a bad script.
