@@ -74,7 +74,10 @@ func TestPublishedIsCurrent(t *testing.T) {
 
 // Each of these tables has one build of raftrig and one CPU model. The others name their origins by product.
 func TestTablesWithOneOrigin(t *testing.T) {
-	for _, pattern := range []string{"conditions/curves.tar.gz", "conditions/stock.tar.gz", "*/memory-*.json.gz", "*/faults-*.json.gz"} {
+	for _, pattern := range []string{
+		"conditions/fit.tar.gz", "conditions/holdout.tar.gz", "conditions/curves.tar.gz", "conditions/stock.tar.gz",
+		"*/memory-*.json.gz", "*/faults-*.json.gz",
+	} {
 		origins := map[string]bool{}
 		paths, _ := filepath.Glob(filepath.Join(repository, "figures", pattern))
 		for _, path := range paths {
