@@ -33,20 +33,6 @@ func latencyAt(rank float64, rate int64, runs []*record.Run) results.Value {
 	return results.Latency(rank, results.Valid(at(rate, runs))...)
 }
 
-// tailAt is p99. CPU steal for 1% of a window can set it, although the run is VALID. Such runs count
-// only if there are no others, and then give an upper bound.
-func tailAt(rate int64, runs []*record.Run) results.Value {
-	quiet := results.Where(runs, func(r *record.Run) bool {
-		return !slices.ContainsFunc(r.Hosts, func(h record.HostShare) bool { return h.Stolen*float64(h.Cores) >= 0.01 })
-	})
-	if v := latencyAt(99, rate, quiet); v.Known() {
-		return v
-	}
-	v := latencyAt(99, rate, runs)
-	v.Bound = cmp.Or(v.Bound, results.AtMost.If(v.Known()))
-	return v
-}
-
 // P50 is that at Rate.
 func (r Repeats) P50() results.Value { return latencyAt(50, r.Rate(), r.All) }
 
@@ -86,12 +72,10 @@ func (r Repeats) Cells() []string {
 	} else if !pinned.Known() && len(r.OneCore) > 0 {
 		oneCore = "**INVALID**"
 	}
-	ms := func(rate int64) []string {
-		return results.Map([]results.Value{latencyAt(50, rate, r.All), tailAt(rate, r.All)}, func(v results.Value) string {
-			return orRejected(v.Format(figures.Milliseconds), at(rate, r.All))
-		})
+	ms := func(rank float64, rate int64) string {
+		return orRejected(latencyAt(rank, rate, r.All).Format(figures.Milliseconds), at(rate, r.All))
 	}
-	return slices.Concat(ms(figures.LightRate), []string{spread, oneCore}, ms(DefaultRate), []string{r.Ceiling()})
+	return []string{ms(50, figures.LightRate), ms(99, figures.LightRate), spread, oneCore, ms(50, DefaultRate), ms(99, DefaultRate), r.Ceiling()}
 }
 
 // Latency formats P50 in milliseconds.

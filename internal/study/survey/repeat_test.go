@@ -18,7 +18,6 @@ type made struct {
 	threads int
 	value   float64
 	idle    float64
-	stolen  float64
 	invalid bool
 }
 
@@ -27,7 +26,7 @@ func replayed(all ...made) []*record.Run {
 	for i, m := range all {
 		run := &record.Run{
 			Product: "a", Started: time.Unix(int64(i), 0), MeasuredS: 1, Knobs: record.Knobs{Mode: "closed", Threads: m.threads},
-			Measured: record.Counters{OK: int64(m.value)}, Hosts: []record.HostShare{{Cores: 2, Idle: cmp.Or(m.idle, 0.5), Stolen: m.stolen}}, Verdict: record.Verdict{Valid: !m.invalid},
+			Measured: record.Counters{OK: int64(m.value)}, Hosts: []record.HostShare{{Cores: 2, Idle: cmp.Or(m.idle, 0.5)}}, Verdict: record.Verdict{Valid: !m.invalid},
 		}
 		if m.rate > 0 {
 			h, latency := hdrhistogram.New(1, int64(time.Minute), 4), int64(m.value*1e6)
@@ -55,9 +54,6 @@ func TestRepeats(t *testing.T) {
 		"an older release's repeats": {[]made{{rate: 200, value: 22}, {rate: 2000, value: 25}, {rate: 2000, value: 25}}, nil, "22|22|+0.0%, n=2|-|25|25|-"},
 		"an upper bound":             {[]made{{rate: 2000, value: 25, idle: 0.1}}, nil, "-|-|-|-|at most 25|at most 25|-"},
 		"once by the CPU":            {slices.Concat(full(25, 5000, 0.5), full(25, 5000, 0.1)), nil, "25|25|+0.0%, n=2|-|29|29|at least 5k/s"},
-		"CPU steal sets no p99": {
-			[]made{{rate: 200, value: 23, stolen: 0.008}, {rate: 2000, value: 25, stolen: 0.004}, {rate: 2000, value: 90, stolen: 0.008}, {rate: 2000, value: 90, stolen: 0.012}},
-			nil, "23|at most 23|**-72.2%**, n=3|-|90|25|-"},
 		"INVALID runs and other rates do not count": {
 			[]made{{rate: 2000, value: 25}, {rate: 2000, value: 90, invalid: true}, {rate: 5000, value: 90}, {rate: 2000, value: 25}},
 			[]made{{rate: 2000, value: 25, invalid: true}}, "-|-|+0.0%, 2 of 3 VALID|**INVALID**|25|25|-"},
