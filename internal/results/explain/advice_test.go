@@ -9,12 +9,12 @@ import (
 	"raftrig/record"
 )
 
-// Release aefe450 made these records.
+// Release aefe450 made these records on a small volume, one per product.
 func TestPublishedAdviceIsReplaced(t *testing.T) {
 	harmful := regexp.MustCompile(`max_bytes or max_msgs|put [^"]* on a disk|NVMe|--group-commit`)
 	harms := func(values ...any) bool { text, _ := json.Marshal(values); return harmful.Match(text) }
 	stored, replaced := 0, 0
-	err := archive.Records("../../../figures/conditions/disk.tar.gz", func(name string, r *record.Run, err error) error {
+	err := archive.Records("testdata/advice.tar.gz", func(name string, r *record.Run, err error) error {
 		if err != nil || !harms(r.Diagnosis) {
 			return err
 		}
