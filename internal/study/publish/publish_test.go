@@ -72,11 +72,11 @@ func TestPublishedIsCurrent(t *testing.T) {
 	}
 }
 
-// Each of these tables has one build of raftrig and one CPU model. The others name their origins by product.
+// Each table has one build of raftrig and one CPU model.
 func TestTablesWithOneOrigin(t *testing.T) {
 	for _, pattern := range []string{
 		"conditions/fit.tar.gz", "conditions/holdout.tar.gz", "conditions/curves.tar.gz", "conditions/stock.tar.gz",
-		"*/memory-*.json.gz", "*/faults-*.json.gz",
+		"conditions/disk.tar.gz", "*/crash-*.json.gz", "*/memory-*.json.gz", "*/faults-*.json.gz",
 	} {
 		origins := map[string]bool{}
 		paths, _ := filepath.Glob(filepath.Join(repository, "figures", pattern))
