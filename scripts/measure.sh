@@ -154,6 +154,8 @@ pack() {
   find "$merged" -name '2*.json' -exec grep -q '^    "cold"' {} \; -delete
   # No figure needs the observed series, and their diagnosis stays.
   find "$merged" -name '2*.json' -exec sed -i '/^  "observed": {$/,/^  },$/d; s/"BRAFT_PREFIX=[^"]*"/"BRAFT_PREFIX=DIR"/; s/^ *//' {} +
+  # The servers' logs name files in this checkout.
+  find "$merged" -name '2*.json' -exec sed -i "s|$PWD/||g" {} +
   (cd "$merged" && find . -name '2*.json' | sort -t/ -k3 | tar -cT - --owner 0 --group 0 --mtime @0) | gzip -9n >"$file.new"
   mv "$file.new" "$file"
 }

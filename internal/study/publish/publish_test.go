@@ -2,6 +2,7 @@ package publish
 
 import (
 	"bytes"
+	"encoding/json"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -94,6 +95,31 @@ func TestTablesWithOneOrigin(t *testing.T) {
 		if len(origins) != 1 {
 			t.Errorf("%s: %v", pattern, origins)
 		}
+	}
+}
+
+// A server's log can name its data folder, and with it the checkout that measured the figures.
+func TestArchivesHaveNoLocalPaths(t *testing.T) {
+	local := regexp.MustCompile(`[^ "]*/run/\w+/node\d`)
+	paths, _ := filepath.Glob(filepath.Join(repository, "figures/conditions/*.tar.gz"))
+	checked := 0
+	for _, path := range paths {
+		err := archive.Records(path, func(name string, run *record.Run, err error) error {
+			if err != nil {
+				return err
+			}
+			text, err := json.Marshal(run)
+			if checked++; bytes.Contains(text, []byte("/run/")) && local.Match(text) {
+				t.Errorf("%s: %s has %s", path, name, local.Find(text))
+			}
+			return err
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	if checked == 0 {
+		t.Error("there are no records")
 	}
 }
 
