@@ -226,7 +226,12 @@ for step; do
       [[ $names != *$name* || -z $(lacking "$name" first)$(lacking "$name" second) ]] || too_few "$name" "rates of its curve"
     done
     ;;
-  failover) once "$step" figures ONLY=crashes ;;
+  failover)
+    others=${names//,/ } && others=${others/ratis/}
+    [[ $others != *[a-z]* ]] || PRODUCTS=$others once "$step" figures ONLY=crashes
+    # On two cores, a cold Ratis takes about a minute to replay its usual log, and a run waits no longer.
+    [[ $names != *ratis* ]] || SNAPSHOT_EVERY=10000 PRODUCTS=ratis once "$step" figures ONLY=crashes
+    ;;
   stock-failover) once "$step" figures ONLY=stock-crashes ;;
   throughput) once "$step" figures ONLY=throughput,stock-throughput ;;
   operations) once "$step" operations FIGURES=figures ;;

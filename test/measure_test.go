@@ -29,18 +29,16 @@ done
 sleep 0.02
 `
 
-// scripts/measure.sh continues where it failed, and repeats a run only until three are VALID.
-func TestMeasureResumes(t *testing.T) {
-	short.Skip(t, "runs make")
-	t.Parallel()
+// measuring returns a checkout with scripts/measure.sh and this bin/raftrig, and a function that runs commands in it.
+func measuring(t *testing.T, raftrig string) (*root, func(command string) ([]byte, error)) {
+	t.Helper()
 	script, err := os.ReadFile("scripts/measure.sh")
 	if err != nil {
 		t.Fatal(err)
 	}
 	r := &root{t: t, dir: t.TempDir()}
 	r.write("scripts/measure.sh", string(script), 0o755)
-	r.write("bin/raftrig", scriptedRaftrig, 0o755)
-	r.write("fail", "5\n", 0o644)
+	r.write("bin/raftrig", raftrig, 0o755)
 	run := func(command string) ([]byte, error) {
 		cmd := exec.Command("bash", "-c", command)
 		cmd.Dir, cmd.Env = r.dir, append(os.Environ(), "PRODUCTS=etcd nats", "MAKEFLAGS=")
@@ -49,6 +47,15 @@ func TestMeasureResumes(t *testing.T) {
 	if out, err := run("git init -q && git add scripts && git -c user.name=test -c user.email=test@example.com -c commit.gpgsign=false commit -qm test"); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
+	return r, run
+}
+
+// scripts/measure.sh continues where it failed, and repeats a run only until three are VALID.
+func TestMeasureResumes(t *testing.T) {
+	short.Skip(t, "runs make")
+	t.Parallel()
+	r, run := measuring(t, scriptedRaftrig)
+	r.write("fail", "5\n", 0o644)
 	for i, succeeds := range []bool{false, true, true} {
 		if out, err := run("scripts/measure.sh presets repeats"); (err == nil) != succeeds {
 			t.Fatalf("invocation %d: %v: %s", i+1, err, out)
@@ -62,5 +69,24 @@ func TestMeasureResumes(t *testing.T) {
 	}
 	if kept, _ := filepath.Glob(r.path("results/measure-*/fit/*/*/2*.json")); len(kept) != 19 {
 		t.Errorf("%d records are kept: %q", len(kept), kept)
+	}
+}
+
+func TestMeasureShortensOnlyRatissLog(t *testing.T) {
+	short.Skip(t, "runs make")
+	t.Parallel()
+	for products, want := range map[string]string{
+		"ratis":           "10000 PRODUCTS=ratis",
+		"etcd":            "default PRODUCTS=etcd",
+		"etcd,ratis,nats": "default PRODUCTS=etcd nats 10000 PRODUCTS=ratis",
+	} {
+		r, run := measuring(t, "#!/bin/bash\n"+`echo "${SNAPSHOT_EVERY:-default}" "${@: -1}" >>calls`)
+		if out, err := run("PRODUCTS=" + products + " scripts/measure.sh failover"); err != nil {
+			t.Fatalf("%s: %v: %s", products, err, out)
+		}
+		calls, _ := os.ReadFile(r.path("calls"))
+		if got := strings.Join(strings.Fields(string(calls)), " "); got != want {
+			t.Errorf("%s: got %q, want %q", products, got, want)
+		}
 	}
 }
