@@ -88,7 +88,10 @@ func TestPageAgreesWithTables(t *testing.T) {
 				}
 			}
 		}
-		if seconds, _, ok := strings.Cut(p.FailoverCell(), " s ("); ok && tuned[p.Product][openingPreset].All != nil {
+		if seconds, spread, ok := strings.Cut(p.FailoverCell(), " s ("); ok && tuned[p.Product][openingPreset].All != nil {
+			if strings.Contains(spread, " or more") { // the table marks a bound in its range
+				seconds = "at least " + seconds
+			}
 			check(openingPreset, record.Tuned, record.Synced, p.Product, "failover on loopback", seconds)
 		}
 	}
