@@ -67,10 +67,15 @@ func (s *system) Observe(ctx context.Context) (samples []signals.Sample, missing
 			if o.fresh && o.blocked {
 				samples = o.page.appendSamples(samples, o.previous, n.Node, answered)
 			}
-		case o.fresh:
-			samples = o.page.appendSamples(samples, o.previous, n.Node, answered)
 		case o.failed:
 			unread, why = append(unread, strconv.Itoa(n.Node)), cmp.Or(why, o.err)
+		default:
+			if o.fresh {
+				samples = o.page.appendSamples(samples, o.previous, n.Node, answered)
+			}
+			if signals.IsClosing(ctx) && o.previous == nil {
+				missing = append(missing, fmt.Sprintf("the counters of node %d (%v): they need two metrics pages, so raise MEASURE", n.Node, errPending))
+			}
 		}
 	}
 	if why != nil {

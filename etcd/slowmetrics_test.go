@@ -5,16 +5,21 @@ import (
 	"context"
 	"io"
 	"net"
+	"slices"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
+	"raftrig/internal/results/signals"
+	"raftrig/internal/testutil/noise"
+	"raftrig/loadgen"
 	"raftrig/loadgen/clustertest"
 )
 
-// A node whose metrics page does not come has answered all the same, and is not asked for
-// the page with every poll.
-func TestSlowMetricsPage(t *testing.T) {
+// withSlowMetrics connects to one node of a new cluster, and holds each request for the metrics
+// page until release is closed. It counts those requests.
+func withSlowMetrics(t *testing.T, release <-chan struct{}) (loadgen.System, *atomic.Int32) {
 	p := product(t)
 	t.Parallel() // it waits for the page
 	c := clustertest.Start(t, p)
@@ -23,15 +28,20 @@ func TestSlowMetricsPage(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer proxy.Close()
-	var asked atomic.Int32
+	t.Cleanup(func() { proxy.Close() })
+	asked := new(atomic.Int32)
 	forward := func(client net.Conn) {
 		defer client.Close()
 		in := bufio.NewReader(client)
 		if head, _ := in.Peek(len("GET /metrics")); string(head) == "GET /metrics" {
 			asked.Add(1)
-			io.Copy(io.Discard, in)
-		} else if node, err := net.Dial("tcp", c.Hosts[0]+":2379"); err == nil {
+			select {
+			case <-release:
+			case <-t.Context().Done():
+				return
+			}
+		}
+		if node, err := net.Dial("tcp", c.Hosts[0]+":2379"); err == nil {
 			defer node.Close()
 			go io.Copy(client, node)
 			io.Copy(node, in)
@@ -46,7 +56,14 @@ func TestSlowMetricsPage(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer sys.Close()
+	t.Cleanup(func() { sys.Close() })
+	return sys, asked
+}
+
+// A node whose metrics page does not come has answered all the same, and is not asked for
+// the page with every poll.
+func TestSlowMetricsPage(t *testing.T) {
+	sys, asked := withSlowMetrics(t, nil)
 	for range 2 {
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 		n := sys.Status(ctx)[0]
@@ -56,5 +73,28 @@ func TestSlowMetricsPage(t *testing.T) {
 	}
 	if n := asked.Load(); n != 1 {
 		t.Errorf("the page was requested %d times, want 1", n)
+	}
+}
+
+// One page makes no series of a counter, so the last reading must report the counters as missing.
+func TestFirstMetricsPageComesLast(t *testing.T) {
+	release := make(chan struct{})
+	sys, _ := withSlowMetrics(t, release)
+	read := func(ctx context.Context, wantPage bool) string {
+		samples, missing := sys.(signals.Source).Observe(ctx)
+		if slices.ContainsFunc(samples, func(x signals.Sample) bool { return x.Name == signals.CPUTime }) != wantPage {
+			noise.Fatalf(t, "want a page: %v; missing: %q", wantPage, missing)
+		}
+		return strings.Join(missing, "; ")
+	}
+	if missing := read(t.Context(), false); missing != "" {
+		t.Errorf("while the page may still come: %s", missing)
+	}
+	close(release)
+	if missing := read(signals.Closing(t.Context()), true); !strings.HasPrefix(missing, "the counters of node 1 (no answer in time)") {
+		t.Errorf("after one page: %q", missing)
+	}
+	if missing := read(signals.Closing(t.Context()), true); missing != "" {
+		t.Errorf("after two pages: %s", missing)
 	}
 }
