@@ -214,12 +214,13 @@ func TestAccountIsNotFilled(t *testing.T) {
 		}
 	})
 	// The owner's stream grows after the check, and the run meets the account's limit.
+	// Its messages are the larger ones. Smaller ones could fit into what the owner's leave free.
 	in("overtaken", func(o owner) {
 		o.run("03", "at most 16 MiB", "-mode", "open", "-rate", "50")
 		o.create("ORDERS", map[string]any{})
 		stop := o.meanwhile("orders", quarterMiB, 4*36)
 		defer stop()
-		if run := o.run("1", "out of storage.*10002", "-mode", "open", "-rate", "20", "-size", "128k", "-measure", "60s"); run.AckedTotal == 0 {
+		if run := o.run("1", "out of storage.*10002", "-mode", "open", "-rate", "10", "-size", "256k", "-measure", "60s"); run.AckedTotal == 0 {
 			o.Error("nothing was recorded")
 		}
 		if held := o.info().State.Bytes; held != 0 {
