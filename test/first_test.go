@@ -249,8 +249,9 @@ func (f *emptyFleet) data() []string {
 	return append(found, marker...)
 }
 
+// eventually waits for minutes, because make test-slow can slow the first push to a fleet that much.
 func eventually(condition func() bool) bool {
-	for deadline := time.Now().Add(90 * time.Second); time.Now().Before(deadline); time.Sleep(50 * time.Millisecond) {
+	for deadline := time.Now().Add(10 * time.Minute); time.Now().Before(deadline); time.Sleep(50 * time.Millisecond) {
 		if condition() {
 			return true
 		}
