@@ -27,7 +27,7 @@ is_other_go_build() {
   has "^build$tab-trimpath=true" && has "^build${tab}CGO_ENABLED=0" && ! has "^build${tab}vcs=" || return
   case $name in
   *-server-[AB]) ;;
-  *) has "^mod$tab.*${tab}h1:|^path$tab.*/(client|server)\$" ;;
+  *) has "^mod$tab.*${tab}h1:|path$tab.*/(client|server)\$" ;; # no newline precedes path
   esac
 }
 

@@ -182,6 +182,16 @@ func TestBuilds(t *testing.T) {
 	run(t, true, plant(t, t.TempDir(), "mylib-server", string(frontEnd)), script(t, "built.sh"), "mylib-server")
 }
 
+// A user's server that imports nothing of raftrig must be recognized, or its second build is refused.
+func TestServerOfAnotherModule(t *testing.T) {
+	const main = "package main\n\nfunc main() {}\n"
+	dir := plant(t, t.TempDir(), "go.mod", "module mystore\n", "server/main.go", main, "tool/main.go", main)
+	for folder, ours := range map[string]bool{"server": true, "tool": false} {
+		run(t, true, dir, "env", "CGO_ENABLED=0", "go", "build", "-trimpath", "-buildvcs=false", "-o", "bin/"+folder, "./"+folder)
+		run(t, ours, dir, script(t, "built.sh"), "bin/"+folder)
+	}
+}
+
 func TestLinksToPrograms(t *testing.T) {
 	dir := t.TempDir()
 	program := dir + "/program"
