@@ -40,14 +40,14 @@ type replies struct {
 }
 
 func (r *replies) Observe(ctx context.Context) ([]signals.Sample, []string) {
+	r.mu.Lock() // before the first pings, so that the first reading has none of them
+	defer r.mu.Unlock()
 	if r.stop == nil {
 		ctx, r.stop = context.WithCancel(context.WithoutCancel(ctx))
 		for _, node := range r.nodes {
 			r.pinging.Go(func() { r.ping(ctx, node) })
 		}
 	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
 	r.out = r.out[:0]
 	for node, took := range r.took {
 		if len(took) > 0 {
