@@ -17,8 +17,12 @@ const (
 	RunsSuffix = ".runs"
 )
 
-// Throughput is the Goal of a closed loop. That of an open loop is a percentile, such as p99.
-const Throughput = "throughput"
+// The Goal of a closed loop, and of an open loop with leader crashes. That of another open loop is a
+// percentile, such as p99.
+const (
+	Throughput = "throughput"
+	Failover   = "failover"
+)
 
 // Outcomes of a search.
 const (

@@ -28,8 +28,6 @@ func defineTune(f *flag.FlagSet) planner {
 		switch {
 		case err != nil:
 			return nil, err
-		case study.Options(s).Has(option.FAULTS):
-			return nil, study.Usagef("FAULTS: tune measures a steady load, and kills the winner's leader itself: remove it")
 		case y.Pairs < stats.MinPairs || y.Pairs > 100:
 			return nil, study.Usagef("-pairs %d: use %d to 100", y.Pairs, stats.MinPairs)
 		case y.Runs < 0 || y.Runs > 1000:

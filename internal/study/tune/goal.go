@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"raftrig/fault"
 	"raftrig/internal/option"
 	"raftrig/internal/results"
 	"raftrig/internal/results/tuning"
@@ -13,22 +14,34 @@ import (
 	"raftrig/record"
 )
 
-// goal is what the load asks for: the most throughput in a closed loop, or the lowest percentile in an open one.
+// goal is what the load asks for: the most throughput in a closed loop, the lowest percentile in an
+// open one, or the shortest failover in one with leader crashes.
 type goal struct {
 	// rate is 0 in a closed loop.
 	rate       int64
 	percentile results.SLOPercentile
 	// window has enough requests for the percentile, and for the SLO.
 	window time.Duration
+	// crashes is the user's script, which replaces the percentile.
+	crashes fault.Script
 }
 
 func goalOf(s *study.Subject) (g goal, err error) {
 	options := study.Options(s)
+	if g.crashes, err = leaderCrashes(options.Text(option.FAULTS)); err != nil {
+		return g, err
+	}
 	if !strings.EqualFold(options.Text(option.MODE), "open") {
+		if g.isFailover() {
+			return g, study.Usagef("FAULTS applies only to an open loop: add MODE=open and a RATE")
+		}
 		return g, nil
 	}
 	if g.rate, err = record.ParseRate(options.Text(option.RATE)); err != nil {
 		return g, study.Usagef("%s: tune requires one steady rate with MODE=open, such as RATE=5k", options.Get(option.RATE))
+	}
+	if g.isFailover() {
+		return g, nil
 	}
 	slo, _ := record.ParseSLO(options.Text(option.SLO)) // the client reports a bad one
 	if slo = slo.Latencies(); len(slo) == 0 {
@@ -42,27 +55,60 @@ func goalOf(s *study.Subject) (g goal, err error) {
 	return g, nil
 }
 
+// leaderCrashes reads a script, and refuses one whose outages are not all failovers.
+func leaderCrashes(text string) (fault.Script, error) {
+	if text == "" {
+		return nil, nil
+	}
+	script, err := fault.Read(text, fault.AnyNode)
+	if err != nil {
+		return nil, study.Usagef("FAULTS: %w", err)
+	}
+	for _, step := range script {
+		for _, leader := range []int{1, 2} { // a fixed node is at most one of them
+			if f, err := step.On(3, leader); err != nil || f.Kind != fault.Kill || !slices.Equal(f.Nodes, []int{leader}) {
+				return nil, study.Usagef("FAULTS: %q: tune compares only leader crashes: use steps such as 'calm kill leader until served'", step.Text)
+			}
+		}
+	}
+	return script, nil
+}
+
+func (g goal) isFailover() bool { return len(g.crashes) > 0 }
+
 func (g goal) String() string {
-	if g.rate == 0 {
+	switch {
+	case g.rate == 0:
 		return tuning.Throughput
+	case g.isFailover():
+		return tuning.Failover
 	}
 	return g.percentile.String()
 }
 
 // figure is in requests per second or in milliseconds. It is 0 if the run lacks it.
 func (g goal) figure(run *record.Run) float64 {
-	if g.rate == 0 {
+	switch {
+	case g.rate == 0:
 		return run.Throughput()
+	case g.isFailover():
+		return 1e3 * results.Failover(run).Median()
 	}
 	p, _ := g.percentile.Figure(run) // a few requests less than planned do not matter
 	return p.US / 1e3
 }
 
 // serves reports whether a run served its load. It also counts the requests itself, because the
-// user may have relaxed the verdict's limits.
+// user may have relaxed the verdict's limits. Crashes lose requests, so such a run must instead have
+// recovered from every one.
 func (g goal) serves(run *record.Run) bool {
 	m := run.Measured
-	return g.figure(run) > 0 && 1000*(m.Offered-m.OK) < m.Offered &&
+	whole := 1000*(m.Offered-m.OK) < m.Offered
+	if g.isFailover() {
+		whole = run.Unrecovered() == nil &&
+			!slices.ContainsFunc(run.Faults, func(f record.Fault) bool { return f.Status() != record.FaultInjected || f.OutageOpen })
+	}
+	return g.figure(run) > 0 && whole &&
 		!slices.ContainsFunc(run.Verdict.Reasons, func(why record.Reason) bool { return record.ByLoad(why.Code) })
 }
 

@@ -40,6 +40,8 @@ const (
 	crashRate   = 500
 	// usualCrash is the time from one steady state to the next, with a leader crash between them.
 	usualCrash = 12 * time.Second
+	// crashWindow is the least window of a run with crashes, which lasts until its script ends.
+	crashWindow = 5 * time.Second
 )
 
 // Plan returns the plan for a subject whose servers offer these durabilities, or a usage error.
@@ -103,7 +105,7 @@ func (y *Strategy) work(phase string, runs int) study.Work {
 		w.Length = usualCrash
 	}
 	if w.Warmup = options.Duration(option.WARMUP, w.Warmup); phase == racing || phase == confirming {
-		w.Length = options.Duration(option.MEASURE, w.Length)
+		w.Length = max(options.Duration(option.MEASURE, w.Length), time.Duration(len(y.goal.crashes))*usualCrash)
 	}
 	return w
 }
@@ -118,12 +120,19 @@ func (y *Strategy) job(s step) study.Job {
 	servers, load := y.options(s.candidate)
 	// What describes the user's load does not suit another.
 	other := []string{"THREADS=", "BURST=", "MAX_INFLIGHT=", "SLO="}
+	if y.goal.isFailover() {
+		other = append(other, "FAULTS=")
+	}
 	switch s.phase {
+	case racing, confirming:
+		if y.goal.isFailover() {
+			w.Length = study.Options(y.subject).Duration(option.MEASURE, crashWindow)
+		}
 	case light:
 		job.Load = slices.Concat(other, study.OpenLoop(y.lightRate()), []string{"ARRIVAL=poisson"})
 	case crashing:
 		// A tried MAX_INFLIGHT could not hold the requests of an outage.
-		job.Load, load, w.Length = slices.Concat(other, study.OpenLoop(cmp.Or(y.crashRate, min(crashRate, 5*y.lightRate())))), nil, 5*time.Second
+		job.Load, load, w.Length = slices.Concat(other, study.OpenLoop(cmp.Or(y.crashRate, min(crashRate, 5*y.lightRate())))), nil, crashWindow
 		job.Script = func(nodes int) string { return study.LeaderCrash(y.subject, nodes) }
 		if y.trials[0].Cluster.Durable == record.Memory && y.onDisk != "" { // a node requires its log to return
 			servers = append(servers, option.DURABLE.Is(y.onDisk))

@@ -42,7 +42,8 @@ func (y *Strategy) notes(r *tuning.Result) (notes []string) {
 	add(invalid > 0, "%d of %d confirming runs are INVALID; the alternating order favors neither side", invalid, len(all))
 	cold := count(all, func(x study.Result) bool { return x.Cold() != "" })
 	add(cold > 0, "%d of %d confirming runs are cold: JIT compilation had not settled", cold, len(all))
-	if y.goal.rate > 0 {
+	add(y.goal.isFailover(), "a shorter election timeout wins this search, but can cause elections under load: run the winner at your highest rate")
+	if y.goal.rate > 0 && !y.goal.isFailover() {
 		latency := y.goal.percentile.Latency(results.Map(winners, func(x study.Result) *record.Run { return x.Run })...)
 		add(latency.Bound == results.AtMost, "the winner's %v is an upper bound: it includes a saturated host or load-generator stalls", y.goal)
 	}
