@@ -457,6 +457,15 @@ func TestStartGivenUpLeavesNothing(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantState(t, l, 1, Down)
+
+	// The node may already have written to its folder in memory.
+	memory := inventory.MemoryDir(filepath.Join(l.Dir, "node1"))
+	if err := errors.Join(os.Mkdir(memory, 0o755), l.StopAll()); err != nil {
+		t.Fatal(err)
+	}
+	if os.Remove(memory) == nil {
+		t.Errorf("a stop left %s", memory)
+	}
 }
 
 func TestClusterDiesWithItsProgram(t *testing.T) {

@@ -227,9 +227,10 @@ func (l *Host) Stop(ctx context.Context, n inventory.Node, grace time.Duration) 
 	if err := l.recover(n); err != nil {
 		return proc.StopResult{}, err
 	}
+	memory := inventory.MemoryDir(l.File(n, ""))
 	pf, err := proc.ReadPIDFile(l.File(n, ".pid"))
-	if errors.Is(err, fs.ErrNotExist) {
-		return proc.StopResult{}, nil
+	if errors.Is(err, fs.ErrNotExist) { // as after a canceled start
+		return proc.StopResult{}, os.RemoveAll(memory)
 	}
 	if err != nil {
 		return proc.StopResult{}, err
@@ -238,7 +239,7 @@ func (l *Host) Stop(ctx context.Context, n inventory.Node, grace time.Duration) 
 	if err != nil {
 		return r, err
 	}
-	return r, errors.Join(os.RemoveAll(inventory.MemoryDir(l.File(n, ""))), os.Remove(l.File(n, ".pid")))
+	return r, errors.Join(os.RemoveAll(memory), os.Remove(l.File(n, ".pid")))
 }
 
 func (l *Host) Status(n inventory.Node) (wire.Status, error) {
