@@ -54,7 +54,8 @@ func during(c *clustertest.Cluster, foreign bool, first uint64, f func()) *loadg
 		c.TB.Fatal(err)
 	}
 	config.First += 1 << 24
-	rig, done := must(loadgen.New(config, c.Sys.Dial, loadgen.Options{ReadyTimeout: clustertest.Patience})), make(chan error, 1)
+	begun, done := make(chan struct{}), make(chan error, 1)
+	rig := must(loadgen.New(config, c.Sys.Dial, loadgen.Options{ReadyTimeout: clustertest.Patience, BeforeMeasure: func() { close(begun) }}))
 	defer rig.Abort()
 	var res *loadgen.Result
 	go func() {
@@ -62,6 +63,11 @@ func during(c *clustertest.Cluster, foreign bool, first uint64, f func()) *loadg
 		res, err = rig.Run()
 		done <- err
 	}()
+	select { // a client compacts from when it is dialed, so f could otherwise return before the load has begun
+	case <-begun:
+	case err := <-done:
+		c.TB.Fatal(err)
+	}
 	f()
 	rig.Finish()
 	if err := <-done; err != nil {
