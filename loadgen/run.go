@@ -364,7 +364,9 @@ func (r *Rig) prepare(i int, l *lane) error {
 		}
 		if now >= limit || now >= r.halt.stop.Load() {
 			err := fmt.Errorf("%w within %v", ErrNoLeader, r.opt.ReadyTimeout)
-			if 0 < up && up < want {
+			if now < limit {
+				err = fmt.Errorf("%w when the run was stopped", ErrNoLeader)
+			} else if 0 < up && up < want {
 				err = incomplete{up, want, r.opt.ReadyTimeout}
 			}
 			if n := len(l.rec.events); n > 0 {

@@ -327,6 +327,17 @@ func (c *mourner) Wait(int64) int {
 	return 0
 }
 
+func TestEarlyStopClaimsNoTimeout(t *testing.T) {
+	rig, err := New(short(Open, 1), func(w Wiring) (Client, error) { return &leaderless{null{w: w}}, nil }, Options{ReadyTimeout: time.Hour})
+	if err != nil {
+		t.Fatal(err)
+	}
+	rig.Stop()
+	if _, err := rig.Run(); !errors.Is(err, ErrNoLeader) || err.Error() != "no leader known when the run was stopped" {
+		t.Error(err)
+	}
+}
+
 func TestNoLeaderSaysWhy(t *testing.T) {
 	for fault, want := range map[bool]string{
 		false: "no leader known within 10ms: node 1 is down: connection refused",
