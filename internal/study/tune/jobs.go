@@ -105,7 +105,9 @@ func (y *Strategy) work(phase string, runs int) study.Work {
 		w.Length = usualCrash
 	}
 	if w.Warmup = options.Duration(option.WARMUP, w.Warmup); phase == racing || phase == confirming {
-		w.Length = max(options.Duration(option.MEASURE, w.Length), time.Duration(len(y.goal.crashes))*usualCrash)
+		if w.Length = options.Duration(option.MEASURE, w.Length); y.goal.isFailover() {
+			w.Length = max(w.Length, study.ScriptTime(y.goal.crashes, y.jit))
+		}
 	}
 	return w
 }
