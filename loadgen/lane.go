@@ -23,7 +23,7 @@ const (
 	gather = int64(400e3)
 	// sparse is a gap between two writes that leaves the servers time to run.
 	sparse = int64(200e3)
-	// most requests go together, before replies are read.
+	// most requests go together, before replies are read, unless more fall due within gather.
 	most = 100
 	// longestSend bounds how long a lane sends a backlog before it reads replies. A thousand
 	// large requests take long enough to delay those, and to count as a stall.
@@ -278,7 +278,8 @@ func (l *lane) open(s *schedule) {
 		if now >= end {
 			l.closeWindow() // the lane still sends what it owes, but later replies are no throughput
 		}
-		if t := max(next, wrote+l.gathers(now)); now < t {
+		// What the last write left behind has been waiting since it was due.
+		if t := max(next, min(wrote, next)+l.gathers(now)); now < t {
 			if l.inflight() == 0 && t-now > lanethread.YieldTime {
 				l.thread.Idle(now)
 			}
@@ -296,7 +297,8 @@ func (l *lane) open(s *schedule) {
 			l.oldest = now
 		}
 		wrote = now
-		for n := 0; next <= now && next < end && n < most; n += l.cfg.Burst {
+		gathered := next + l.gather
+		for n := 0; next <= now && next < end && (n < most || next < gathered); n += l.cfg.Burst {
 			l.issue(next, now)
 			next = l.origin + s.next()
 			now = l.clock.Now()

@@ -14,6 +14,7 @@ type wire struct {
 	waiting []uint32
 	due     []int64
 	writes  int
+	wrote   int64 // when the last write ended
 }
 
 func (w *wire) Now() int64                         { w.now += 30; return w.now }
@@ -23,6 +24,7 @@ func (w *wire) Submit(id uint32, _ Operation) bool { w.waiting = append(w.waitin
 func (w *wire) Flush() {
 	w.writes++
 	w.now += 10e3
+	w.wrote = w.now
 	for range len(w.waiting) - len(w.due) {
 		w.due = append(w.due, w.now+w.takes)
 	}
@@ -59,6 +61,7 @@ func TestRequestsGoTogether(t *testing.T) {
 		{"seldom: on the dot", Park, 1000, time.Millisecond, 1000, 100},
 		{"often: as many as fall due in a 16th of the service time", Park, 50_000, 1600 * time.Microsecond, 10_000, 115e3},
 		{"answered late: in 400 us", Park, 50_000, 50 * time.Millisecond, 2500, 410e3},
+		{"more than 100 in 400 us: still one write", Park, 1_000_000, 8 * time.Millisecond, 2500, 450e3},
 		{"soon answered: in less", Park, 50_000, 160 * time.Microsecond, 50_000, 30e3},
 		{"more than single writes can send", Spin, 200_000, time.Millisecond, 100_000, 30e3},
 	} {
@@ -78,6 +81,24 @@ func TestRequestsGoTogether(t *testing.T) {
 				t.Errorf("%d writes a second, want %d at most; up to %d ns late, want %d", n, x.writes, l.rec.lagMax, x.lag)
 			}
 		})
+	}
+}
+
+// A lane that waited after each write of its backlog would limit the rate itself, and only against
+// a slow system, which would get the blame.
+func TestALateLaneDoesNotWaitForMoreRequests(t *testing.T) {
+	const stall = 100 * time.Millisecond
+	for _, rate := range []int64{20_000, 240_000, 1_000_000} {
+		cfg := Config{Mode: Open, Pace: Park, Rate: rate, Burst: 10, Lanes: 1, MaxInflight: 200_000,
+			Warmup: 200 * time.Millisecond, Measure: 2 * stall, DrainTimeout: time.Second, Keys: DefaultKeys}
+		w := &wire{takes: 10e6}
+		l := newLane(cfg, 0, w, newHalt(nil))
+		l.client, w.l = w, l
+		l.onOpen = func() { w.now += stall.Nanoseconds() }
+		l.run(0)
+		if late := time.Duration(w.wrote - l.to); late > time.Millisecond {
+			t.Errorf("at %d/s, the last request was still %v of virtual time late", rate, late)
+		}
 	}
 }
 
