@@ -31,10 +31,13 @@ func TestOverSSH(t *testing.T) {
 	r := newCluster(t, inventory)
 	r.env = append(r.env, "DURABLE=synced")
 	t.Cleanup(func() {
-		cmd := exec.Command("bin/fleet", "disconnect")
-		cmd.Dir, cmd.Env = r.dir, append(os.Environ(), r.env...)
-		if out, err := cmd.CombinedOutput(); err != nil {
-			t.Errorf("%v: %s", err, out)
+		// The rounds of a search keep their control sockets in a TMPDIR of their own.
+		for _, env := range [][]string{nil, {"TMPDIR=/dev/shm"}} {
+			cmd := exec.Command("bin/fleet", "disconnect")
+			cmd.Dir, cmd.Env = r.dir, slices.Concat(os.Environ(), r.env, env)
+			if out, err := cmd.CombinedOutput(); err != nil {
+				t.Errorf("%v: %s", err, out)
+			}
 		}
 	})
 	// On empty hosts, status brings what it needs and reports that the nodes are down.
