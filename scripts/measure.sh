@@ -92,6 +92,7 @@ preset() {
 }
 
 curve_load=(BURST=10 'SLO=p99<100ms' WARMUP=2s MEASURE=4s WARM_JIT=1)
+disturbed='"code": "\(stolen\|others\|throttled\)"'
 
 # fresh PRODUCT sets the caller's array cluster to the options of its curve, and refuses a running cluster.
 fresh() {
@@ -130,7 +131,7 @@ lacking() {
   [ "$2" = first ] || rates=$(tr ' ' '\n' <<<"$rates" | tail -5)
   for rate in $rates; do
     files=("$out/curves/$2"-*/"$1"/*-open-"$rate"000.json)
-    [ $(($(count '^  "verdict"' "${files[@]}") - $(count '"code": "\(stolen\|others\|throttled\)"\|^    "cold"' "${files[@]}"))) -ge 3 ] || printf %s "${rate}k,"
+    [ $(($(count '^  "verdict"' "${files[@]}") - $(count "$disturbed"'\|^    "cold"' "${files[@]}"))) -ge 3 ] || printf %s "${rate}k,"
   done
 }
 
@@ -176,8 +177,9 @@ pack() {
     rm -rf "${merged:?}/${part%%-*}"*/"$(basename "$product")"
   done
   cp -r "$out/$1"/. "$merged"
-  # A cold run has been replaced by another.
+  # A cold run has been replaced by another, and so has a disturbed one of a curve.
   find "$merged" -name '2*.json' -exec grep -q '^    "cold"' {} \; -delete
+  [ "$1" != curves ] || find "$merged" -name '2*.json' -exec grep -q "$disturbed" {} \; -delete
   # No figure needs the observed series, and their diagnosis stays.
   find "$merged" -name '2*.json' -exec sed -i '/^  "observed": {$/,/^  },$/d; s/"BRAFT_PREFIX=[^"]*"/"BRAFT_PREFIX=DIR"/; s/^ *//' {} +
   # The servers' logs name files in this checkout.
@@ -244,7 +246,7 @@ for step; do
   curves)
     for name in braft openraft aeron; do [[ $names != *$name* ]] || pilot "$name"; done
     # A shared host's speed drifts over tens of minutes, so the sets alternate.
-    for n in 1 2 3 4 5 6; do
+    for n in {1..9}; do
       for set in first second; do
         for name in braft openraft aeron; do [[ $names != *$name* ]] || sweep "$name" "$set" "$n"; done
       done

@@ -118,14 +118,28 @@ func TestMeasureFitsTheRatesToTheHost(t *testing.T) {
 	}
 	calls, _ := os.ReadFile(r.path("calls"))
 	for call, want := range map[string]int{
-		"braft up sweep stop RATES=80k,100k,125k,160k,200k,250k,320k,400k,500k,630k,800k\n": 6,
-		"braft up sweep stop RATES=320k,400k,500k,630k,800k\n":                              6,
-		"openraft up sweep stop RATES=15k,20k,25k,35k,50k,65k,80k,100k,125k\n":              6,
+		"braft up sweep stop RATES=80k,100k,125k,160k,200k,250k,320k,400k,500k,630k,800k\n": 9,
+		"braft up sweep stop RATES=320k,400k,500k,630k,800k\n":                              9,
+		"openraft up sweep stop RATES=15k,20k,25k,35k,50k,65k,80k,100k,125k\n":              9,
 		"braft client RATE=800k ": 1,
 		"aeron stop\n":            1,
 	} {
 		if got := strings.Count(string(calls), call); got != want {
 			t.Errorf("%d calls of %q, want %d, in\n%s", got, call, want, calls)
 		}
+	}
+}
+
+// The other archives keep a disturbed run, because no further run replaces it.
+func TestMeasurePacksNoDisturbedRunOfACurve(t *testing.T) {
+	short.Skip(t, "runs make")
+	t.Parallel()
+	r, run := measuring(t, "")
+	r.write("Makefile", "table:\n", 0o644)
+	out, err := run(`for dir in results/measure-$(git log -1 --format=%h)/{curves,fit}/1/etcd; do
+		mkdir -p $dir && for code in lag stolen; do echo "\"code\": \"$code\"" >$dir/2-$code.json; done
+	done && scripts/measure.sh pack && for name in curves fit; do tar -tzf figures/conditions/$name.tar.gz; done`)
+	if want := "./1/etcd/2-lag.json\n./1/etcd/2-lag.json\n./1/etcd/2-stolen.json\n"; err != nil || string(out) != want {
+		t.Errorf("%v: got\n%swant\n%s", err, out, want)
 	}
 }
