@@ -53,12 +53,13 @@ func searchStore(t *testing.T, limit time.Duration, flags ...string) (r search.R
 }
 
 func TestSearchFindsKnownCapacity(t *testing.T) {
-	r, noisy := searchStore(t, time.Minute)
+	// Under a time limit, slow cluster starts would make the search settle for a lower rate.
+	r, noisy := searchStore(t, 0)
 	if r.Rate > capacity {
 		t.Errorf("confirmed above the capacity of %d: %+v", capacity, r)
 	}
 	// The servers are never late below their capacity. If they were, the host was.
-	if !noisy && !r.OutOfTime && r.Rate < capacity*85/100 {
+	if !noisy && r.Rate < capacity*85/100 {
 		t.Errorf("more than 15%% below the capacity of %d: %+v", capacity, r)
 	}
 }
