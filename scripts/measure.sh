@@ -92,7 +92,11 @@ preset() {
 }
 
 curve_load=(BURST=10 'SLO=p99<100ms' WARMUP=2s MEASURE=4s WARM_JIT=1)
-disturbed='"code": "\(stolen\|others\|throttled\)"'
+# CPU steal of 1% is within the verdict's limit, but it can set the p99 of a short run.
+disturbed='"code": "\(stolen\|others\|throttled\)"\|"stolen": 0\.0\?[1-9]'
+
+# settle PRODUCT waits after Aeron has stopped. On a virtual machine, the next product can suffer CPU steal for 40 s.
+settle() { [ "$1" != aeron ] || sleep 60; }
 
 # fresh PRODUCT sets the caller's array cluster to the options of its curve, and refuses a running cluster.
 fresh() {
@@ -122,6 +126,7 @@ pilot() {
   bin/raftrig "$1" stop
   [ $missed = 2 ] || { echo "$0: the pilot of $1 ended at ${rate}k/s before it passed a knee: run this again, or set RATES" >&2 && exit 1; }
   echo "${ladder[*]:first}" >"$out/rates-$1"
+  settle "$1"
 }
 
 # lacking PRODUCT SET lists the rates of that set with fewer than three runs that the host did not disturb.
@@ -145,6 +150,7 @@ sweep() {
   bin/raftrig "$1" up sweep stop RATES="${rates%,}" "${cluster[@]}" "${curve_load[@]}" PAUSE=0s REPEATS=1 NAME="${out##*/}-$2-$3" || [[ $? = [34] ]] || exit 1
   collect
   touch "$mark" && rm "$archive/began"
+  settle "$1"
 }
 
 # disk measures the small volume with PRODUCTS. The searches have a state of 4 MiB, so that the

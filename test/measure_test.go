@@ -137,9 +137,9 @@ func TestMeasurePacksNoDisturbedRunOfACurve(t *testing.T) {
 	r, run := measuring(t, "")
 	r.write("Makefile", "table:\n", 0o644)
 	out, err := run(`for dir in results/measure-$(git log -1 --format=%h)/{curves,fit}/1/etcd; do
-		mkdir -p $dir && for code in lag stolen; do echo "\"code\": \"$code\"" >$dir/2-$code.json; done
-	done && scripts/measure.sh pack && for name in curves fit; do tar -tzf figures/conditions/$name.tar.gz; done`)
-	if want := "./1/etcd/2-lag.json\n./1/etcd/2-lag.json\n./1/etcd/2-stolen.json\n"; err != nil || string(out) != want {
+		mkdir -p $dir && echo '"code": "others"' >$dir/2a.json && echo '"stolen": 0.01' >$dir/2b.json && echo '"stolen": 0.009' >$dir/2c.json
+	done && scripts/measure.sh pack && for name in curves fit; do echo $(tar -tzf figures/conditions/$name.tar.gz | cut -d/ -f4); done`)
+	if want := "2c.json\n2a.json 2b.json 2c.json\n"; err != nil || string(out) != want {
 		t.Errorf("%v: got\n%swant\n%s", err, out, want)
 	}
 }
