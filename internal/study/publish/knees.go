@@ -30,12 +30,19 @@ type sweeps struct{ first, second map[string]*sweep }
 
 var secondSetRE = regexp.MustCompile(`\bsecond-\d+/`)
 
+// disturbed reports whether the host withheld CPU time from a run of a sweep. CPU steal of 1% is within the
+// verdict's limit, but it can set the p99 of a short run. scripts/measure.sh replaces the same runs.
+func disturbed(run *record.Run) bool {
+	return slices.ContainsFunc(run.Verdict.Reasons, results.Contended) ||
+		slices.ContainsFunc(run.Hosts, func(h record.HostShare) bool { return h.Stolen >= 0.01 })
+}
+
 // readSweeps reads the archive of the rate sweeps. It omits the runs that the host disturbed, which
 // could pass for an overload.
 func readSweeps(path string) (sweeps, error) {
 	all := sweeps{map[string]*sweep{}, map[string]*sweep{}}
 	err := archive.Records(path, func(name string, run *record.Run, err error) error {
-		if err != nil || slices.ContainsFunc(run.Verdict.Reasons, results.Contended) {
+		if err != nil || disturbed(run) {
 			return err
 		}
 		set := all.first

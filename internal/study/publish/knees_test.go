@@ -2,8 +2,11 @@ package publish
 
 import (
 	"bytes"
+	"fmt"
 	"path/filepath"
+	"regexp"
 	"slices"
+	"strings"
 	"testing"
 
 	"raftrig/internal/results"
@@ -72,5 +75,41 @@ func TestDisturbedRunsAreNoKnee(t *testing.T) {
 			t.Errorf("%s: %+v (%v), want the knee at %s", product, got.first[product].Knee, err, s.kneeCell())
 		}
 		break // one product shows it
+	}
+}
+
+// If the script kept a run that the chart omits, a rate would have fewer than three runs.
+func TestScriptReplacesTheDisturbedRuns(t *testing.T) {
+	pattern := regexp.MustCompile(`(?m)^disturbed='(.*)'$`).FindSubmatch(get(t, repository, "scripts/measure.sh"))
+	if pattern == nil {
+		t.Fatal("scripts/measure.sh has no pattern for a disturbed run")
+	}
+	script := regexp.MustCompile(strings.NewReplacer(`\(`, "(", `\)`, ")", `\|`, "|", `\?`, "?").Replace(string(pattern[1])))
+	braft := publishedSweeps(t).first["braft"]
+	run, dir := *braft.runs[0], t.TempDir()
+	for _, p := range braft.Points[:2] { // a sweep has two rates
+		if err := record.Write(filepath.Join(dir, fmt.Sprint(p.Rate, ".json")), braft.at(p.Rate)[0]); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, c := range []struct {
+		code   string
+		stolen float64
+		want   bool
+	}{
+		{"overload", 0, false}, {"overload", 0.0099, false}, {"overload", 0.01, true}, {"overload", 0.04, true},
+		{"overload", 0.2, true}, {"stolen", 0, true}, {"others", 0, true}, {"throttled", 0, true},
+	} {
+		run.Verdict, run.Hosts = record.Verdict{Reasons: []record.Reason{{Code: c.code}}}, []record.HostShare{{Stolen: c.stolen}}
+		if err := record.Write(filepath.Join(dir, "run.json"), &run); err != nil {
+			t.Fatal(err)
+		}
+		read, err := readSweeps(dir)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if omitted, replaced := len(read.first["braft"].runs) == 2, script.Match(get(t, dir, "run.json")); omitted != c.want || replaced != c.want {
+			t.Errorf("%+v: omitted %t, replaced %t", c, omitted, replaced)
+		}
 	}
 }
