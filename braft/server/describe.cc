@@ -2,11 +2,13 @@
 
 #include <algorithm>
 
+#include "turn.h"
+
 namespace raftrig {
 
 front::Leadership Describer::Leader() const {
   braft::NodeStatus status;
-  node_->get_status(&status);
+  InTurn([&] { node_->get_status(&status); });
   const auto self = static_cast<uint32_t>(options_.id);
   uint32_t leader = options_.Number(status.leader_id.addr);
   // The state machine learns of a change after the node, so both have to agree.
@@ -17,7 +19,7 @@ front::Leadership Describer::Leader() const {
 
 void Describer::Describe(front::Status* status) const {
   braft::NodeStatus node;
-  node_->get_status(&node);
+  InTurn([&] { node_->get_status(&node); });
   status->first = static_cast<uint64_t>(node.first_index);
   status->snapshot = static_cast<uint64_t>(member_->Snapshot());
   status->snapshots_installed = member_->SnapshotsInstalled();

@@ -1,18 +1,21 @@
 // The parts of the server that need no cluster. Prints what fails, and exits 1.
 
 #include <algorithm>
+#include <atomic>
 #include <cerrno>
 #include <cstddef>
 #include <cstdio>
 #include <fstream>
 #include <iterator>
 #include <map>
+#include <mutex>
 #include <random>
 #include <sstream>
 #include <string>
 #include <unistd.h>
 #include <vector>
 
+#include <bthread/bthread.h>
 #include <gflags/gflags.h>
 
 #include "build.h"
@@ -26,6 +29,7 @@
 #include "requests.h"
 #include "state.h"
 #include "status.pb.h"
+#include "turn.h"
 
 // These replace the C library's syncs. They record the file's position, and can fail.
 static std::vector<size_t> synced_at;
@@ -445,6 +449,25 @@ void TestCode() {
   }
 }
 
+// More requests than there are workers wait for a node's mutex. Its holder must still get a worker.
+void TestQueriesLeaveWorkers() {
+  static std::mutex node;
+  static std::atomic<int> waiting{0};
+  const auto query = [](void*) -> void* {
+    ++waiting;
+    InTurn([] { const std::lock_guard<std::mutex> lock(node); });
+    return nullptr;
+  };
+  std::vector<bthread_t> queries(4 * static_cast<size_t>(bthread_getconcurrency()));
+  const int all = static_cast<int>(queries.size());
+  node.lock();
+  for (bthread_t& id : queries) EXPECT(bthread_start_background(&id, nullptr, query, nullptr) == 0);
+  for (int i = 0; i < 3000 && waiting < all; ++i) usleep(10 * 1000);
+  EXPECT(waiting == all);
+  node.unlock();
+  for (const bthread_t id : queries) bthread_join(id, nullptr);
+}
+
 }  // namespace
 }  // namespace raftrig
 
@@ -464,6 +487,7 @@ int main() {
   raftrig::TestSettings();
   raftrig::TestUsage();
   raftrig::TestCode();
+  raftrig::TestQueriesLeaveWorkers();
   if (raftrig::failures == 0) std::puts("ok: braft/server");
   return raftrig::failures == 0 ? 0 : 1;
 }

@@ -11,6 +11,7 @@
 #include <butil/string_printf.h>
 
 #include "front/replica.h"
+#include "turn.h"
 
 namespace raftrig {
 namespace {
@@ -19,7 +20,7 @@ namespace {
 // has just been elected or is handing over, does not send anybody to itself.
 void Redirect(braft::Node* node, example::AtomicResponse* response) {
   response->set_success(false);
-  const braft::PeerId leader = node->leader_id();
+  const braft::PeerId leader = InTurn([&] { return node->leader_id(); });
   if (!leader.is_empty() && leader != node->node_id().peer_id) {
     response->set_redirect(leader.to_string());
   }
@@ -124,7 +125,7 @@ void AtomicServiceImpl::lease_get(google::protobuf::RpcController* controller,
                                   google::protobuf::Closure* done) {
   brpc::ClosureGuard done_guard(done);
   braft::LeaderLeaseStatus lease;
-  node_->get_leader_lease_status(&lease);
+  InTurn([&] { node_->get_leader_lease_status(&lease); });
   if (lease.state == braft::LEASE_DISABLED) {
     static_cast<brpc::Controller*>(controller)
         ->SetFailed(brpc::ENOMETHOD,
