@@ -7,7 +7,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -212,17 +211,10 @@ func newEmptyFleet(t *testing.T, nodes int, overSSH bool) *emptyFleet {
 	}
 	f.link("bin", "sweep/published")
 	t.Cleanup(func() {
-		verbs := [][]string{{"disconnect"}}
 		if t.Failed() {
-			verbs = slices.Insert(verbs, 0, []string{"stop", "-product", "hashiraft"})
+			f.fleet(nil, "stop", "-product", "hashiraft")
 		}
-		for _, verb := range verbs {
-			cmd := exec.Command("bin/fleet", verb...)
-			cmd.Dir, cmd.Env = f.dir, append(os.Environ(), f.env...)
-			if out, err := cmd.CombinedOutput(); err != nil {
-				t.Errorf("%v: %s", err, out)
-			}
-		}
+		f.disconnect()
 	})
 	return f
 }

@@ -15,6 +15,21 @@ import (
 	"raftrig/record"
 )
 
+// fleet runs bin/fleet with further environment variables. It must succeed.
+func (r *root) fleet(env []string, args ...string) {
+	cmd := exec.Command("bin/fleet", args...)
+	cmd.Dir, cmd.Env = r.dir, slices.Concat(os.Environ(), r.env, env)
+	if out, err := cmd.CombinedOutput(); err != nil {
+		r.t.Errorf("%v: %s", err, out)
+	}
+}
+
+// disconnect closes the shared ssh connections. The rounds of a search keep theirs in a TMPDIR of their own.
+func (r *root) disconnect() {
+	r.fleet(nil, "disconnect")
+	r.fleet([]string{"TMPDIR=/dev/shm"}, "disconnect")
+}
+
 // The whole way of a product over ssh, on hosts that have nothing in common: on
 // three of the five that there are, with two clients.
 func TestOverSSH(t *testing.T) {
@@ -30,16 +45,7 @@ func TestOverSSH(t *testing.T) {
 	inventory := strings.Replace(s.Env(), "NODE6", "CLIENT2", 1)
 	r := newCluster(t, inventory)
 	r.env = append(r.env, "DURABLE=synced")
-	t.Cleanup(func() {
-		// The rounds of a search keep their control sockets in a TMPDIR of their own.
-		for _, env := range [][]string{nil, {"TMPDIR=/dev/shm"}} {
-			cmd := exec.Command("bin/fleet", "disconnect")
-			cmd.Dir, cmd.Env = r.dir, slices.Concat(os.Environ(), r.env, env)
-			if out, err := cmd.CombinedOutput(); err != nil {
-				t.Errorf("%v: %s", err, out)
-			}
-		}
-	})
+	t.Cleanup(r.disconnect)
 	// On empty hosts, status brings what it needs and reports that the nodes are down.
 	r.make(false, `^3 +127.0.31.13 +down
 		^1 +127.0.31.11:8400 `, "hashiraft.status", "CLUSTER=3")
