@@ -38,12 +38,10 @@ func newStore(t *testing.T) *store {
 	for node := int64(1); node <= 3; node++ {
 		server := httptest.NewUnstartedServer(s.handler(node))
 		var open atomic.Int64
-		var full atomic.Bool // it stays full, because it may notice late that earlier connections have ended
 		server.Config.ConnState = func(c net.Conn, state http.ConnState) {
 			if limit := s.maxConns.Load(); state == http.StateClosed {
 				open.Add(-1)
-			} else if state == http.StateNew && (open.Add(1) > limit && limit > 0 || full.Load()) {
-				full.Store(true)
+			} else if state == http.StateNew && open.Add(1) > limit && limit > 0 {
 				c.Close()
 			}
 		}
