@@ -52,7 +52,7 @@ var Guides = map[string]Guide{
 	"sweep":           guide("RATES REPEATS QUICK NAME", "PRODUCT up sweep stop --rates 10k,25k,50k"),
 	"edge":            guide("START MAX_RATE QUICK WINDOW", "PRODUCT up edge stop --start 10k"),
 	"ab":              guide("A B QUICK PAIRS FORMAT", "PRODUCT ab --b ../my-raft --pairs 16"),
-	"tune":            guide("TRY QUICK TIME_LIMIT MODE RATE THREADS FORMAT", "PRODUCT tune --quick", "PRODUCT tune --mode open --rate 5k --try GOGC=100,400"),
+	"tune":            guide("TRY GOAL QUICK TIME_LIMIT MODE RATE THREADS FORMAT", "PRODUCT tune --quick", "PRODUCT tune --mode open --rate 5k --try GOGC=100,400"),
 	"signal":          guide("SIG NODES", "PRODUCT signal --sig STOP --nodes 2"),
 	"transfer-leader": guide("TO", "PRODUCT transfer-leader --to 2"),
 	"deploy":          guide("TOPOLOGY SSH_KEY SSH_CIDR TTL", "deploy --topology multi_az --ssh-key ~/.ssh/id_ed25519 --ttl 2h"),

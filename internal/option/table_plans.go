@@ -58,6 +58,8 @@ var (
 		Help: "number of pairs of runs, each with one run per side; at least 7; QUICK lowers the default to 12, or to 8 with tune"})
 	TRY = Plans.text(Option{Name: "TRY", Shared: true, Flags: passed("try", "tune"), From: lineOnly(),
 		Help: "settings to try with their values, such as 'PIPELINE=1,4,16 -max-append=64,512 GOGC=100,400'; by default those that the product declares"})
+	GOAL = Plans.text(Option{Name: "GOAL", Shared: true, Flags: passed("goal", "tune"), From: lineOnly(),
+		Help: "cost to minimize: cpu or disk"})
 	THRESHOLD = Plans.text(Option{Name: "THRESHOLD", Shared: true, Flags: passed("threshold", "ab"), From: lineOnly(),
 		Help: "tolerated slowdown of B, such as 10%; the exit status is 4 only if a whole confidence interval lies beyond it"})
 	MS = Plans.number(Option{Name: "MS", Default: "500", Flags: passed("ms", "stall"),

@@ -221,6 +221,9 @@ func (p *Plan) measure(ctx context.Context, s *Subject, job Job) (Result, error)
 		r.Run.Quick = true
 		err = cmp.Or(err, record.Write(r.Row.Record, r.Run))
 	}
+	if err == nil && job.Check != nil {
+		err = job.Check(r.Run)
+	}
 	if p.violation(r) != nil {
 		err = nil // nothing may hide it
 	}

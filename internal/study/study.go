@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"raftrig/record"
 	"raftrig/rig"
 	"raftrig/sweep/engine"
 )
@@ -57,6 +58,8 @@ type Job struct {
 	ExactWarmup bool
 	// Rough runs keep their warm-up too, and do not wait for JIT compilers either.
 	Rough bool
+	// Check fails a run that the strategy cannot use. It may be nil.
+	Check func(*record.Run) error
 	// Optional means that a failure is a result with a Failure, and no problem of the plan.
 	Optional bool
 	// Repeat says that the subject's previous job had the same open loop and no faults. If that run was

@@ -65,6 +65,7 @@ func TestTuneRefusesOtherFaults(t *testing.T) {
 		l.sweep(tuneFailover).expect(exitUsage, "tune compares only leader crashes")
 	}
 	l.write("crashes", "calm kill leader for 1s")
+	l.sweep(strings.Replace(tuneFailover, "tune ", "tune -goal cpu ", 1)).expect(exitUsage, "remove it or FAULTS")
 	l.sweep(tuneClosed+"-- MODE=closed FAULTS=@ROOT/crashes").expect(exitUsage, "add MODE=open")
 	if l.starts > 0 {
 		t.Errorf("%d starts", l.starts)

@@ -24,6 +24,12 @@ const (
 	Failover   = "failover"
 )
 
+// The Goal of a search that minimizes a cost.
+const (
+	CPU  = "CPU time"
+	Disk = "disk bytes"
+)
+
 // Outcomes of a search.
 const (
 	// Better settings were confirmed.
@@ -104,7 +110,7 @@ type Crash struct {
 // Candidate is a combination of changes with its runs in the race.
 type Candidate struct {
 	Changes []string `json:"changes"`
-	// Figures are the goal's, in requests per second or in milliseconds, of the runs that served the load.
+	// Figures are the goal's, in its Unit, of the runs that served the load.
 	Figures []float64 `json:"figures"`
 	// Overloaded counts the other runs.
 	Overloaded int `json:"overloaded,omitempty"`
@@ -113,9 +119,17 @@ type Candidate struct {
 }
 
 // Unit returns that of the goal.
-func (r *Result) Unit() string {
-	if r.Goal == Throughput {
+func (r *Result) Unit() string { return Unit(r.Goal) }
+
+// Unit returns that of a goal.
+func Unit(goal string) string {
+	switch goal {
+	case Throughput:
 		return "req/s"
+	case CPU:
+		return "us/request"
+	case Disk:
+		return "B/B"
 	}
 	return "ms"
 }

@@ -18,6 +18,7 @@ func init() { definitions["tune"] = defineTune }
 func defineTune(f *flag.FlagSet) planner {
 	y := new(tune.Strategy)
 	try := f.String("try", "", "`settings` with their values, such as 'PIPELINE=1,4 -max-append=64,512 GOGC=100,400' (default those that the product declares)")
+	f.StringVar(&y.Goal, "goal", "", "`cost` per request to minimize: cpu or disk (default the load's speed)")
 	f.IntVar(&y.Runs, "runs", 0, "most runs of the race (default 60, or 28 with -quick, or more for many values)")
 	f.IntVar(&y.Pairs, "pairs", tune.FullPairs, "most pairs of runs that confirm the gain")
 	f.DurationVar(&y.Limit, "limit", 0, "time limit, which shortens the race and the confirmation")
@@ -32,6 +33,8 @@ func defineTune(f *flag.FlagSet) planner {
 			return nil, study.Usagef("-pairs %d: use %d to 100", y.Pairs, stats.MinPairs)
 		case y.Runs < 0 || y.Runs > 1000:
 			return nil, study.Usagef("-runs %d: use at most 1000", y.Runs)
+		case !tune.IsGoal(y.Goal):
+			return nil, study.Usagef("-goal %q: use cpu or disk", y.Goal)
 		case y.Limit < 0:
 			return nil, study.Usagef("-limit %v: use a time such as 15m", y.Limit)
 		}

@@ -15,7 +15,7 @@ import (
 )
 
 // goal is what the load asks for: the most throughput in a closed loop, the lowest percentile in an
-// open one, or the shortest failover in one with leader crashes.
+// open one, or the shortest failover in one with leader crashes. A cost replaces the first two.
 type goal struct {
 	// rate is 0 in a closed loop.
 	rate       int64
@@ -24,12 +24,17 @@ type goal struct {
 	window time.Duration
 	// crashes is the user's script, which replaces the percentile.
 	crashes fault.Script
+	// cost is nil without GOAL.
+	cost *cost
 }
 
-func goalOf(s *study.Subject) (g goal, err error) {
+func goalOf(s *study.Subject, c *cost) (g goal, err error) {
 	options := study.Options(s)
 	if g.crashes, err = leaderCrashes(options.Text(option.FAULTS)); err != nil {
 		return g, err
+	}
+	if g.cost = c; c != nil && g.isFailover() {
+		return g, study.Usagef("GOAL applies only to a steady load: remove it or FAULTS")
 	}
 	if !strings.EqualFold(options.Text(option.MODE), "open") {
 		if g.isFailover() {
@@ -76,8 +81,22 @@ func leaderCrashes(text string) (fault.Script, error) {
 
 func (g goal) isFailover() bool { return len(g.crashes) > 0 }
 
+// speed is the goal that the load has without a cost.
+func (g goal) speed() goal {
+	g.cost = nil
+	return g
+}
+
+// maximizes is false if a lower figure is better.
+func (g goal) maximizes() bool { return g.rate == 0 && g.cost == nil }
+
+// heading names the figure with its unit.
+func (g goal) heading() string { return g.String() + ", " + tuning.Unit(g.String()) }
+
 func (g goal) String() string {
 	switch {
+	case g.cost != nil:
+		return g.cost.goal
 	case g.rate == 0:
 		return tuning.Throughput
 	case g.isFailover():
@@ -86,9 +105,11 @@ func (g goal) String() string {
 	return g.percentile.String()
 }
 
-// figure is in requests per second or in milliseconds. It is 0 if the run lacks it.
+// figure has the unit of tuning.Unit. It is 0 if the run lacks it.
 func (g goal) figure(run *record.Run) float64 {
 	switch {
+	case g.cost != nil:
+		return g.cost.of(run)
 	case g.rate == 0:
 		return run.Throughput()
 	case g.isFailover():
@@ -121,7 +142,7 @@ func (g goal) score(run *record.Run) float64 {
 	switch {
 	case !g.serves(run):
 		return unserved + math.Log(max(1, run.Throughput()))
-	case g.rate == 0:
+	case g.maximizes():
 		return math.Log(g.figure(run))
 	}
 	return -math.Log(g.figure(run))
@@ -129,7 +150,7 @@ func (g goal) score(run *record.Run) float64 {
 
 // percent converts a difference of scores to the change of the figure.
 func (g goal) percent(gain float64) float64 {
-	if g.rate > 0 {
+	if !g.maximizes() {
 		gain = -gain
 	}
 	return 100 * math.Expm1(gain)

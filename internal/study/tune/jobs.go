@@ -49,7 +49,7 @@ func (y *Strategy) Plan(ctx context.Context, s *study.Subject, durabilities []st
 	if y.subject, y.size = s, fullSize; y.Quick {
 		y.size = quickSize
 	}
-	if y.goal, err = goalOf(s); err != nil {
+	if y.goal, err = goalOf(s, costs[y.Goal]); err != nil {
 		return nil, err
 	}
 	for _, setting := range y.Settings {
@@ -80,9 +80,13 @@ func (y *Strategy) Plan(ctx context.Context, s *study.Subject, durabilities []st
 			tried = append(tried, setting.Prefix+value)
 		}
 	}
+	settings := study.Settings(option.TRY, tried, option.RUNS, y.Runs, option.PAIRS, y.Pairs, option.TIME_LIMIT, y.Limit)
+	if y.Goal != "" { // a plan without it has the settings of earlier releases
+		settings = append(settings, option.GOAL.Is(y.Goal))
+	}
 	return &study.Plan{
 		Strategy: y, Subjects: []*study.Subject{s}, Cluster: study.PerRun, Servers: serversOf, Log: &study.Journal{Path: y.Path + ".journal"},
-		Settings: study.Settings(option.TRY, tried, option.RUNS, y.Runs, option.PAIRS, y.Pairs, option.TIME_LIMIT, y.Limit),
+		Settings: settings,
 	}, nil
 }
 
@@ -127,7 +131,7 @@ func (y *Strategy) job(s step) study.Job {
 	}
 	switch s.phase {
 	case racing, confirming:
-		if y.goal.isFailover() {
+		if job.Check = y.goal.checkCost; y.goal.isFailover() {
 			w.Length = study.Options(y.subject).Duration(option.MEASURE, crashWindow)
 		}
 	case light:

@@ -45,7 +45,7 @@ func (y *Strategy) notes(r *tuning.Result) (notes []string) {
 	add(y.goal.isFailover(), "a shorter election timeout wins this search, but can cause elections under load: run the winner at your highest rate")
 	if y.goal.rate > 0 && !y.goal.isFailover() {
 		latency := y.goal.percentile.Latency(results.Map(winners, func(x study.Result) *record.Run { return x.Run })...)
-		add(latency.Bound == results.AtMost, "the winner's %v is an upper bound: it includes a saturated host or load-generator stalls", y.goal)
+		add(latency.Bound == results.AtMost, "the winner's %v is an upper bound: it includes a saturated host or load-generator stalls", y.goal.speed())
 	}
 	changes := y.changes(y.race.Leader())
 	add(slices.ContainsFunc(changes, tunable.Change.IsLoad), "the winner changes the client's load, so yours must change too")
@@ -85,7 +85,8 @@ func (y *Strategy) commandLine(c race.Candidate) []string {
 		o := option.Reserved(v.Name)
 		replaced := slices.ContainsFunc(all[i+1:], func(later option.Var) bool { return later.Name == v.Name })
 		ofRuns := o == nil || (o.AppliesTo("client") || o.StartsCluster()) && o.Group != option.Plans && o.Group != option.Control
-		if ofRuns && !replaced && v.Value != "" && !strings.HasPrefix(v.Name, "RAFTRIG_") && !option.In(v.Name, option.OUT, option.TRY) {
+		ofSearch := option.In(v.Name, option.OUT, option.TRY) || y.Goal != "" && option.In(v.Name, option.GOAL)
+		if ofRuns && !replaced && v.Value != "" && !strings.HasPrefix(v.Name, "RAFTRIG_") && !ofSearch {
 			line = append(line, v.Name+"="+shell.Arg(secret.Setting(v.Name, v.Value)))
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"raftrig/internal/option"
 	"raftrig/internal/results"
 	"raftrig/internal/results/effect"
+	"raftrig/internal/results/tuning"
 	"raftrig/internal/study"
 )
 
@@ -64,8 +65,8 @@ func (y *Strategy) SoFar() [][]string {
 }
 
 func (y *Strategy) format(figure float64) string {
-	if y.goal.rate == 0 {
+	if y.goal.maximizes() {
 		return effect.Number(figure) + " req/s"
 	}
-	return fmt.Sprintf("%v %s ms", y.goal, effect.Number(figure))
+	return fmt.Sprintf("%v %s %s", y.goal, effect.Number(figure), tuning.Unit(y.goal.String()))
 }

@@ -99,15 +99,19 @@ func (y *Strategy) addWinner(r *tuning.Result, winner race.Candidate) {
 		}
 		r.Changes = append(r.Changes, change)
 	}
-	r.Gain = y.compare(confirming, r.Goal+", "+r.Unit(), func(x study.Result) float64 { return y.goal.figure(x.Run) })
+	r.Gain = y.compareBy(y.goal)
 	r.Relieves = results.Median(y.confirmation.Gains) == race.Won
-	for _, f := range []*tuning.Figure{
-		y.compare(confirming, "servers' CPU per request, us", func(x study.Result) float64 {
-			return x.Row.LeaderCPUUS + float64(len(x.Cluster.Nodes)-1)*x.Row.OtherCPUUS
-		}),
+	var others []*tuning.Figure
+	if y.goal.cost != nil { // a server can be cheap because it is slow
+		others = append(others, y.compareBy(y.goal.speed()))
+	}
+	if r.Goal != tuning.CPU {
+		others = append(others, y.compare(confirming, "servers' CPU per request, us", func(x study.Result) float64 { return serversCPU(x.Run) }))
+	}
+	for _, f := range append(others,
 		y.compare(confirming, "largest node's memory, MB", func(x study.Result) float64 { return x.Row.MemoryMB }),
 		y.compare(light, fmt.Sprintf("p50 at %d req/s, ms", y.lightRate()), func(x study.Result) float64 { return x.Row.P50US / 1e3 }),
-	} {
+	) {
 		if f.Start > 0 && f.Winner > 0 {
 			r.Costs = append(r.Costs, *f)
 		}
@@ -116,6 +120,10 @@ func (y *Strategy) addWinner(r *tuning.Result, winner race.Candidate) {
 	if failed := check.Violated.String(); r.Crash.Recovery != failed && r.Crash.Safety != failed {
 		r.Outcome, r.Command = tuning.Better, y.command(winner)
 	}
+}
+
+func (y *Strategy) compareBy(g goal) *tuning.Figure {
+	return y.compare(confirming, g.heading(), func(x study.Result) float64 { return g.figure(x.Run) })
 }
 
 // compare estimates the change of a figure from the pairs of a phase that have it.

@@ -34,6 +34,8 @@ const (
 // Strategy searches the settings of one product.
 type Strategy struct {
 	Settings tunable.Settings
+	// Goal names a cost to minimize. If it is empty, the load states the goal.
+	Goal string
 	// Runs bounds the race; 0 selects a default. Pairs bounds the confirmation.
 	Runs, Pairs int
 	// Limit shortens both, unless it is 0.
