@@ -46,6 +46,9 @@ $(1).%: FORCE
 	@RAFTRIG_GOALS=$$(call quote,$$(MAKECMDGOALS)) $$(MAKE) --no-print-directory -C $(1) $$(call quote,$$*)
 endef
 $(foreach p,$(GATEWAY) $(NATIVE) example,$(eval $(call product-verbs,$(p))))
+# For make hashiraft start, the built-in rules would ask the rule above for hashiraft.o.
+$(foreach p,$(filter $(GATEWAY) $(NATIVE) example,$(MAKECMDGOALS)),$(error \
+	$(p) is a product, not a target: use make -C $(p) COMMAND))
 
 # program,ARGUMENTS builds a static program, and again in bin/FLEET_ARCH/ for hosts of another
 # architecture. Without go's cache, the first build of a program takes a minute or more.

@@ -37,3 +37,18 @@ func TestHelpFitsOneScreen(t *testing.T) {
 	r.raftrig(2, "all is not a command", "all")
 	r.make(false, "No rule to make target", "all")
 }
+
+// The words of a raftrig command line, given to make, are refused before any goal runs.
+func TestProductAsMakeGoal(t *testing.T) {
+	t.Parallel()
+	r := newDryRoot(t, "")
+	for line, product := range map[string]string{
+		"etcd": "etcd", "hashiraft up client": "hashiraft", "example up": "example", "version nats": "nats", "help braft etcd": "braft",
+	} {
+		out := r.make(false, product+" is a product, not a target: use make -C "+product+" COMMAND", strings.Fields(line)...)
+		if strings.Count(out, "\n") != 1 {
+			t.Errorf("make %s printed more than one line:\n%s", line, out)
+		}
+	}
+	r.make(true, "^raftrig etcd|^  start ", "etcd.help")
+}
