@@ -269,15 +269,15 @@ func TestPullRequest(t *testing.T) {
 		steps++
 		cmd := exec.Command("bash", "-e", "-c", command)
 		cmd.Dir = dir
-		cmd.Env = append(os.Environ(), "TMPDIR="+dir, "PRODUCT=hashiraft", "PAIRS=7", "KNOBS=THREADS=5 MEASURE=1s WARMUP=0s", "GITHUB_STEP_SUMMARY="+summary)
+		cmd.Env = append(os.Environ(), "TMPDIR="+dir, "PRODUCT=hashiraft", "PAIRS=7", "THRESHOLD=10%", "KNOBS=THREADS=5 MEASURE=1s WARMUP=0s", "GITHUB_STEP_SUMMARY="+summary)
 		out, err := cmd.CombinedOutput()
-		// One in twenty finds a difference of equals; then it may be the slower one.
-		if failed(string(out), err) && !strings.Contains(string(out), "B is slower") {
+		// So few pairs seldom decide, and one comparison in twenty finds a difference of equals.
+		if failed(string(out), err) && !strings.Contains(string(out), "B is slower") && !strings.Contains(string(out), "is undecided") {
 			t.Fatalf("%s: %v: %s", command, err, out)
 		}
 	}
 	text, err := os.ReadFile(summary)
-	if err != nil || steps != 2 || !strings.Contains(string(text), "| of 7 pairs |") {
+	if err != nil || steps != 2 || !strings.Contains(string(text), "| of 7 pairs |") || !strings.Contains(string(text), "threshold of 10%") {
 		t.Errorf("%d steps, %v: %s", steps, err, text)
 	}
 }

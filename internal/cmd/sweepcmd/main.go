@@ -51,8 +51,9 @@ product form one sweep. KNOB is a variable of make client, such as BURST=10.
 sweep COMMAND -help lists the flags.
 
 exit status: 0 success, 1 failure (including a failed agree or stall), 2 usage error
-or bad input, 3 not decided (INVALID runs, too few requests for the SLO, or steps of a
-fault script that were not made), 4 the SLO is missed or build B is slower, 130 interrupted
+or bad input, 3 not decided (INVALID runs, too few requests for the SLO, too few pairs for
+the threshold of ab, or steps of a fault script that were not made), 4 the SLO is missed or
+build B is slower, 130 interrupted
 `
 
 // Exit statuses.

@@ -1,6 +1,7 @@
 package sweepcmd
 
 import (
+	"regexp"
 	"testing"
 
 	"raftrig/internal/study"
@@ -29,4 +30,26 @@ func TestABThreshold(t *testing.T) {
 	for _, bad := range []string{"10", "1", "100%", "-5%", "NaN", "much"} {
 		ab("-threshold="+bad).expect(exitUsage, "such as 10%")
 	}
+}
+
+// On a noisy runner every run is INVALID. The tests alone decide the exit status.
+func TestABOnANoisyRunner(t *testing.T) {
+	l, noisy := newLab(t), true
+	l.edit = func(_ study.Job, run *record.Run) {
+		invalidate(run, "others")
+		if noisy {
+			run.CarriedOver = run.Measured.OK * int64(len(l.made)*7%11) / 40
+		}
+	}
+	ab := func(flags string) outcome { return l.sweep("ab -product slow -pairs 7 " + flags + " -- MODE=closed") }
+	o := ab("-b IDLE=kernel -threshold 10%").expect(exitInvalid, `^The threshold of 10% is undecided for achieved /s; `, `^sweep ab: the threshold of 10% is undecided; (about|over) \d+ pairs would `)
+	if progress := regexp.MustCompile(`(?m)^pair [1-7] of 7, [AB]: .* INVALID others$`); len(progress.FindAllString(o.stderr, -1)) != 14 || progress.MatchString(o.stdout) {
+		t.Errorf("progress:\n%s", o.stderr)
+	}
+	noisy = false
+	ab("-b LIMIT=2000").expect(0, "B differs", "14 of 14 runs are INVALID")
+	ab("-b LIMIT=2000 -threshold 10%").expect(0, "B is within the threshold")
+	ab("-b LIMIT=500 -threshold 10%").expect(exitNo)
+	l.edit = func(_ study.Job, run *record.Run) { run.Latency = record.Distribution{} }
+	ab("-b LIMIT=2000 -threshold 10% -format json").expect(exitInvalid, "no number of pairs would decide it while p50 us or p99 us is missing", "!pairs_needed")
 }

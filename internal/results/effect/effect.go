@@ -74,14 +74,20 @@ type pairs [][2]ladder.Row
 // finite bounds the logarithm of a ratio with zero on one side.
 func finite(ln float64) float64 { return max(-100, min(ln, 100)) }
 
-// change estimates ln(B/A).
-func (p pairs) change(of measure) estimate {
+// logRatios returns ln(B/A) of the pairs that have it.
+func (p pairs) logRatios(of measure) []float64 {
 	d := make([]float64, 0, len(p))
 	for _, x := range p {
 		if ln := math.Log(of(x[1]) / of(x[0])); !math.IsNaN(ln) {
 			d = append(d, finite(ln))
 		}
 	}
+	return d
+}
+
+// change estimates ln(B/A).
+func (p pairs) change(of measure) estimate {
+	d := p.logRatios(of)
 	if len(d) < stats.MinPairs {
 		return estimate{}
 	}

@@ -14,12 +14,14 @@ import (
 	"time"
 
 	"raftrig/internal/option"
+	"raftrig/internal/results"
 	"raftrig/internal/results/effect"
 	"raftrig/internal/results/quick"
 	"raftrig/internal/results/swept"
 	"raftrig/internal/study"
 	"raftrig/internal/text/cell"
 	"raftrig/internal/text/secret"
+	"raftrig/internal/text/terminal"
 	"raftrig/record"
 	"raftrig/sweep/compare"
 	"raftrig/sweep/ladder"
@@ -138,7 +140,22 @@ func (t *abTest) Ahead(s *study.Subject) []study.Work {
 	return []study.Work{{Runs: left}}
 }
 
-func (t *abTest) Progress(*study.Result) string { return "" }
+// Progress has a line per run for a pipe, such as the log of a CI job. A terminal has a live panel.
+func (t *abTest) Progress(last *study.Result) string {
+	if last == nil || terminal.Live() {
+		return ""
+	}
+	return fmt.Sprintf("pair %d of %d, %s: %s\n", (len(t.runs)+1)/2, t.Pairs, last.Subject.Name, Describe(last.Row))
+}
+
+// Tolerates implements study.Gate.
+func (t *abTest) Tolerates(study.Result) bool { return false }
+
+// Invalid implements study.Gate. An INVALID run counts, because the random order lets a disturbance
+// favor neither side, unless it has omitted faults that it was to measure.
+func (t *abTest) Invalid(r study.Result) []string {
+	return results.Where(r.Row.Invalid(), func(code string) bool { return code == "unmade" })
+}
 
 // abResult is the result in JSON.
 type abResult struct {
@@ -194,7 +211,9 @@ func (t *abTest) Report() (err error) {
 	r.Differences, r.Pairs, _ = stats.Compare(t.runs, t.Alpha())
 	r.Slower = slices.ContainsFunc(r.Differences, stats.Difference.Worse)
 	if t.threshold != nil {
-		r.Threshold = t.threshold.judge(r.Differences, t.runs...)
+		if r.Threshold = t.threshold.judge(r.Differences, t.runs...); r.Threshold.Result == undecided {
+			r.Threshold.advise(r.Differences, t.runs)
+		}
 	}
 	r.Figures = effect.Of(t.runs, t.Alpha())
 	r.Costlier = r.Figures.Costlier()
@@ -233,14 +252,23 @@ func (t *abTest) Report() (err error) {
 		}
 		r.Quick.Write(t.out, t.format)
 	}
-	switch {
-	case err != nil:
-	case r.Threshold == nil && r.Slower:
+	return cmp.Or(err, r.status())
+}
+
+// status depends only on the tests, and not on the verdicts of the runs.
+func (r *abResult) status() error {
+	hasMedian := slices.ContainsFunc(r.Differences, func(d stats.Difference) bool { return d.Figure == stats.Metrics[1].Name })
+	switch t := r.Threshold; {
+	case t != nil && t.Result == exceeded:
+		return study.Negative(fmt.Sprint("side B is slower by more than ", t.Percent))
+	case t != nil && t.Result == undecided:
+		return study.Unproven(fmt.Sprintf("the threshold of %v is undecided; %s", t.Percent, t.remedy))
+	case t == nil && r.Slower:
 		return study.Negative("side B is slower")
-	case r.Threshold != nil && r.Threshold.Result == exceeded:
-		return study.Negative(fmt.Sprint("side B is slower by more than ", t.threshold))
+	case !hasMedian:
+		return study.Unproven("the comparison is undecided, because too few runs acknowledged enough requests: use a longer MEASURE, or check each side with client")
 	}
-	return err
+	return nil
 }
 
 // undetected says which changes a comparison may have missed.

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"raftrig/internal/results"
+	"raftrig/internal/results/effect"
 	"raftrig/internal/results/swept"
 	"raftrig/internal/text/typed"
 	"raftrig/sweep/ladder"
@@ -45,6 +46,10 @@ type thresholdResult struct {
 	Exceeded  []string  `json:"exceeded,omitempty"`
 	Within    []string  `json:"within,omitempty"`
 	Undecided []string  `json:"undecided,omitempty"`
+	// PairsNeeded estimates the pairs that would decide it. It is absent if no number of pairs would.
+	PairsNeeded int `json:"pairs_needed,omitempty"`
+
+	remedy string
 }
 
 func (t threshold) judge(differences []stats.Difference, runs ...stats.Run) *thresholdResult {
@@ -61,13 +66,45 @@ func (t threshold) judge(differences []stats.Difference, runs ...stats.Run) *thr
 		}
 		figures[result] = append(figures[result], m.Name)
 	}
-	r := &thresholdResult{t, within, figures[exceeded], figures[within], figures[undecided]}
+	r := &thresholdResult{Percent: t, Result: within, Exceeded: figures[exceeded], Within: figures[within], Undecided: figures[undecided]}
 	if r.Exceeded != nil {
 		r.Result = exceeded
 	} else if r.Undecided != nil {
 		r.Result = undecided
 	}
 	return r
+}
+
+// advise says what would decide an undecided result. One figure is enough to exceed the threshold,
+// but all must be within it.
+func (r *thresholdResult) advise(differences []stats.Difference, runs []stats.Run) {
+	const never = stats.MaxPairs + 1
+	toExceed, toPass, lacking := never, 0, []string(nil)
+	for i, m := range stats.Tested() {
+		j := slices.IndexFunc(differences, func(d stats.Difference) bool { return d.Figure == m.Name })
+		if j < 0 || understated(m, runs) {
+			toPass, lacking = never, append(lacking, m.Name)
+		}
+		if j < 0 {
+			continue
+		}
+		worse := 1.0
+		if isThroughput := i == 0; isThroughput {
+			worse = -1
+		}
+		needed := effect.PairsToExclude(worse*float64(r.Percent), m, differences[j], runs)
+		if toPass = max(toPass, needed); worse*differences[j].Percent > float64(r.Percent) {
+			toExceed, toPass = min(toExceed, needed), never
+		}
+	}
+	switch needed := min(toExceed, toPass); {
+	case needed < never:
+		r.PairsNeeded, r.remedy = needed, fmt.Sprintf("about %d pairs would decide it: use PAIRS=%[1]d", needed)
+	case lacking != nil:
+		r.remedy = fmt.Sprintf("no number of pairs would decide it while %s is missing or only a lower bound: use a longer MEASURE, or a load that both sides sustain", strings.Join(lacking, " or "))
+	default:
+		r.remedy = fmt.Sprintf("over %d pairs would be needed, because the change is too close to it for this noise: use a quieter host, a longer MEASURE or another THRESHOLD", stats.MaxPairs)
+	}
 }
 
 // understated reports whether B's true latency may be any higher than a run has measured.
@@ -114,5 +151,5 @@ func (r *thresholdResult) conclusion() []string {
 	case r.Result == within:
 		return []string{fmt.Sprintf("B is within the threshold of %v: the confidence intervals of throughput, p50 and p99 exclude a larger slowdown", r.Percent)}
 	}
-	return []string{fmt.Sprintf("The threshold of %v is undecided: the confidence interval spans it, or the figure is missing or only a lower bound, for %s; use more PAIRS or a longer MEASURE", r.Percent, strings.Join(r.Undecided, ", "))}
+	return []string{fmt.Sprintf("The threshold of %v is undecided for %s; %s", r.Percent, strings.Join(r.Undecided, ", "), r.remedy)}
 }

@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"raftrig/internal/results"
 	"raftrig/internal/study"
 	"raftrig/sweep/engine"
 	"raftrig/sweep/ladder"
@@ -14,9 +15,9 @@ import (
 
 // simulateThreshold makes a comparison in which each figure of B is worse by slowdown, with noise
 // of its own. The host drifts, the second run of a pair is slower, and one run in 50 has a stall.
-func simulateThreshold(seed uint64, slowdown float64) (result string, early bool) {
+func simulateThreshold(seed uint64, pairs int, noise, slowdown float64) (result *thresholdResult, early bool) {
 	random, drift := rand.New(rand.NewPCG(seed, 1)), 0.0
-	test := &abTest{Sequential: stats.Sequential{Pairs: fullPairs}, threshold: new(threshold(10))}
+	test := &abTest{Sequential: stats.Sequential{Pairs: pairs}, threshold: new(threshold(10))}
 	for !test.done {
 		for position, side := range random.Perm(2) {
 			drift += 0.005 * random.NormFloat64()
@@ -24,13 +25,43 @@ func simulateThreshold(seed uint64, slowdown float64) (result string, early bool
 			if random.IntN(50) == 0 {
 				speed -= 0.3 * random.Float64()
 			}
-			figure := func(ln float64) float64 { return 1000 * math.Exp(ln+0.02*random.NormFloat64()) }
-			row := ladder.Row{Started: fmt.Sprintf("%03d", len(test.runs)), Achieved: (1 - loss) * figure(speed), P50US: (1 + loss) * figure(-speed), P99US: (1 + loss) * figure(-speed)}
+			figure := func(ln float64) float64 { return 1000 * math.Exp(ln+noise*random.NormFloat64()) }
+			row := ladder.Row{Started: fmt.Sprintf("%04d", len(test.runs)), Achieved: (1 - loss) * figure(speed), P50US: (1 + loss) * figure(-speed), P99US: (1 + loss) * figure(-speed)}
 			test.Add(study.Result{Result: engine.Result{Row: row}, Subject: []*study.Subject{&test.a, &test.b}[side]})
 		}
 	}
-	differences, pairs, _ := stats.Compare(test.runs, test.Alpha())
-	return test.threshold.judge(differences).Result, pairs < fullPairs
+	differences, made, _ := stats.Compare(test.runs, test.Alpha())
+	if result = test.threshold.judge(differences); result.Result == undecided {
+		result.advise(differences, test.runs)
+	}
+	return result, made < pairs
+}
+
+// A second comparison with the advised number of pairs usually decides, and one with a quarter of them often does not.
+func TestAdvisedPairsDecide(t *testing.T) {
+	for _, c := range []struct {
+		pairs           int
+		noise, slowdown float64
+	}{{7, 0.05, 0}, {16, 0.08, 0}, {16, 0.04, 0.05}, {7, 0.1, 0.25}, {7, 0.5, 0.66}} {
+		var advice []float64
+		var decided [2]float64
+		for seed := uint64(0); len(advice) < 100; seed += 2 {
+			first, _ := simulateThreshold(seed, c.pairs, c.noise, c.slowdown)
+			if first.PairsNeeded == 0 || first.PairsNeeded > 200 { // longer ones are slow to simulate
+				continue
+			}
+			advice = append(advice, float64(first.PairsNeeded))
+			for i, pairs := range []int{first.PairsNeeded, max(stats.MinPairs, first.PairsNeeded/4)} {
+				if second, _ := simulateThreshold(seed+1, pairs, c.noise, c.slowdown); second.Result != undecided {
+					decided[i]++
+				}
+			}
+		}
+		t.Logf("%+v: median advice %g pairs, which decide %g%%; a quarter decides %g%%", c, results.Median(advice), decided[0], decided[1])
+		if hasQuarter := results.Median(advice) >= 4*stats.MinPairs; decided[0] < 80 || hasQuarter && decided[1] > 50 {
+			t.Errorf("%+v: the advice is too low or too high", c)
+		}
+	}
 }
 
 func TestThresholdErrorRates(t *testing.T) {
@@ -38,8 +69,8 @@ func TestThresholdErrorRates(t *testing.T) {
 	for slowdown, want := range map[float64]string{0: within, 0.1: undecided, 0.2: exceeded} {
 		count, stopped := map[string]int{}, 0
 		for seed := range uint64(comparisons) {
-			result, early := simulateThreshold(seed, slowdown)
-			if count[result]++; early && result == undecided {
+			r, early := simulateThreshold(seed, fullPairs, 0.02, slowdown)
+			if count[r.Result]++; early && r.Result == undecided {
 				t.Fatalf("slowdown %g, seed %d: stopped halfway without a decision", slowdown, seed)
 			} else if early {
 				stopped++
