@@ -9,6 +9,7 @@ GATEWAY := $(call of-class,gateway)
 NATIVE := $(sort $(call of-class,library)) $(call of-class,system)
 PRODUCTS := $(GATEWAY) $(NATIVE)
 include words.mk
+include mk/help.mk
 # New figures and their tables change no program, so a measurement in parts keeps a clean commit.
 COMMIT = $(shell c=$$(git describe --always --abbrev=12 2>/dev/null) || { echo unknown; exit; }; \
 	git diff --quiet HEAD -- . ':!figures' ':!*.md' || c=$$c-dirty; echo "$$c")
@@ -29,12 +30,6 @@ $(COMMANDS): bin/raftrig
 	@[ -x bin/raftrig ] || $(MAKE) --no-print-directory -s bin/raftrig # after clean
 	@exec bin/raftrig make -root $(CURDIR) -goals $(call quote,$(MAKECMDGOALS)) $@ $(OPTIONS_GIVEN)
 
-# all is a topic of help, and otherwise no target.
-ifneq ($(filter help,$(MAKECMDGOALS)),)
-all: FORCE
-	@:
-endif
-
 products:
 	@echo $(GATEWAY) $(NATIVE)
 
@@ -47,7 +42,7 @@ $(1).%: FORCE
 endef
 $(foreach p,$(GATEWAY) $(NATIVE) example,$(eval $(call product-verbs,$(p))))
 # For make hashiraft start, the built-in rules would ask the rule above for hashiraft.o.
-$(foreach p,$(filter $(GATEWAY) $(NATIVE) example,$(MAKECMDGOALS)),$(error \
+$(foreach p,$(filter $(GATEWAY) $(NATIVE) example,$(if $(rig-help-goals),,$(MAKECMDGOALS))),$(error \
 	$(p) is a product, not a target: use make -C $(p) COMMAND))
 
 # program,ARGUMENTS builds a static program, and again in bin/FLEET_ARCH/ for hosts of another

@@ -66,6 +66,7 @@ BIN := $(ROOT)/bin
 RAFTRIG := $(BIN)/raftrig
 
 include $(RIG)/mk/raftrig.mk   # building and calling raftrig
+include $(RIG)/mk/help.mk      # make help COMMAND
 include $(RIG)/mk/options.mk   # .env, the profile and the round trip
 include $(RIG)/versions.mk     # the release that SERVER_VERSION selects
 include $(RIG)/mk/recipes.mk   # macros for a product's own rules

@@ -15,6 +15,8 @@ var errNotCommon = usagef("conformance tests the common front end of a library: 
 
 func (c *call) checkConformance() error {
 	switch described := c.describesHTTP(); {
+	case !described && c.word("default-reads") == "":
+		return usagef("conformance does not apply to %s, which has a client of its own: it tests only the common front end and HTTP descriptions", c.Name)
 	case !described && !c.common():
 		return errNotCommon
 	case described && c.options.Has(option.RULES):

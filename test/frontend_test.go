@@ -39,6 +39,7 @@ func TestFrontendOption(t *testing.T) {
 	r.dry(false, "the hashiraft cluster runs with FRONTEND=common", "-C hashiraft start", "NODES=2")
 	r.dry(true, "/bin/hashiraft-client] [leader]", "-C hashiraft restart")
 	r.dry(false, "give FRONTEND=common", "-C hashiraft conformance")
+	r.raftrig(2, `\Araftrig: conformance does not apply to etcd, .*\n\z`, "etcd", "up", "conformance")
 	r.dry(true, "/bin/etcd-client] [leader]", "-C etcd start", "FRONTEND=native")
 	for _, system := range []string{"etcd", "nats", "aeron"} {
 		r.raftrig(2, `\Araftrig: FRONTEND=common: `+system+` has only its own protocol: .*\n\z`, system, "up", "FRONTEND=common")

@@ -1,6 +1,7 @@
 package test
 
 import (
+	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -43,7 +44,7 @@ func TestProductAsMakeGoal(t *testing.T) {
 	t.Parallel()
 	r := newDryRoot(t, "")
 	for line, product := range map[string]string{
-		"etcd": "etcd", "hashiraft up client": "hashiraft", "example up": "example", "version nats": "nats", "help braft etcd": "braft",
+		"etcd": "etcd", "hashiraft up client": "hashiraft", "example up": "example", "version nats": "nats",
 	} {
 		out := r.make(false, product+" is a product, not a target: use make -C "+product+" COMMAND", strings.Fields(line)...)
 		if strings.Count(out, "\n") != 1 {
@@ -51,4 +52,45 @@ func TestProductAsMakeGoal(t *testing.T) {
 		}
 	}
 	r.make(true, "^raftrig etcd|^  start ", "etcd.help")
+}
+
+// With help among the goals, make and raftrig print the same help and run nothing else.
+func TestHelpRunsNothing(t *testing.T) {
+	t.Parallel()
+	r := newDryRoot(t, "")
+	r.write("mine/Makefile", "PRODUCT := mine\nwipe: first ## wipe the data\n\ttouch ../ran\ninclude ../common.mk\n"+
+		"clean: first\nfirst:\n\t+touch ../ran\n", 0o644)
+	for _, name := range []string{"fleet", "sweep", "deploy", "record"} {
+		r.write("bin/"+name, "#!/bin/sh\ntouch "+r.path("ran")+"\n", 0o755)
+	}
+	for line, same := range map[string]string{
+		"help destroy":                   "help destroy",
+		"destroy help YES=1":             "help destroy",
+		"-j4 deploy faults clean help":   "help deploy faults clean",
+		"help tune":                      "help tune",
+		"help options":                   "help options",
+		"help test":                      "help test",
+		"help etcd":                      "help etcd",
+		"help hashiraft.clean":           "hashiraft help clean",
+		"hashiraft.clean hashiraft.help": "hashiraft.clean hashiraft.help",
+		"-C hashiraft help clean":        "hashiraft help clean",
+		"-C hashiraft up client help":    "hashiraft help up client",
+		"-C mine clean wipe help":        "mine help clean wipe",
+	} {
+		if got, want := r.make(true, "", strings.Fields(line)...), r.raftrig(0, "raftrig|Load", strings.Fields(same)...); got != want {
+			t.Errorf("make %s printed:\n%s\nwant:\n%s", line, got, want)
+		}
+		if os.Remove(r.path("ran")) == nil {
+			t.Errorf("make %s or raftrig %s ran a command", line, same)
+		}
+	}
+	r.make(true, "^raftrig.* destroy:", "-C", "hashiraft", "help", "destroy")
+	r.make(false, "did you mean clean", "help", "claen", "destroy")
+	if os.Remove(r.path("ran")) == nil {
+		t.Error("a command ran")
+	}
+	r.make(true, "", "-C", "mine", "wipe")
+	if os.Remove(r.path("ran")) != nil {
+		t.Error("without help, the goal did not run")
+	}
 }

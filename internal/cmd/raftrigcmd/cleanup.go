@@ -1,6 +1,7 @@
 package raftrigcmd
 
 import (
+	"context"
 	"io"
 	"io/fs"
 	"os"
@@ -9,6 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"raftrig/internal/text/terminal"
+	"raftrig/rig"
 )
 
 // cleansUp reports whether a goal has to finish even if nobody reads its output.
@@ -27,6 +29,32 @@ func (s *session) afterFailure(g goal) (_ goal, runs bool) {
 		return g, true
 	}
 	return goal{g.product, "stop"}, g.product != nil
+}
+
+// doForMake runs the goal of one recipe. If that fails, make skips the later goals, so their
+// clean-up is done here.
+func (s *session) doForMake(goals []goal, this goal) error {
+	at := slices.Index(goals, this)
+	if at < 0 { // it is a prerequisite, as start is of up
+		at = slices.IndexFunc(goals, func(g goal) bool { return !g.cleansUp() })
+	}
+	if at < 0 || !slices.ContainsFunc(goals[at+1:], goal.cleansUp) {
+		return s.do(this)
+	}
+	s.Last = false
+	after := *s
+	err := s.do(this)
+	if err == nil {
+		return nil
+	}
+	err = rig.ExitError(s.status(err)) // reported now, before the clean-up's output
+	after.ctx, after.byMake = context.WithoutCancel(s.ctx), false
+	for _, g := range goals[at+1:] {
+		if g, runs := s.afterFailure(g); runs && g.product != nil {
+			s.status(after.do(g))
+		}
+	}
+	return err
 }
 
 // outputClosed reports whether the standard output or error has lost its reader.

@@ -59,6 +59,8 @@ func (s *session) parse(args []string) (l line, err error) {
 			s.options = s.options.Add(option.CommandLine, s.anchored(v))
 		} else if slices.Contains([]string{"help", "-h", "-help", "--help"}, arg) {
 			l.help = true
+		} else if product, ok := strings.CutSuffix(arg, ".help"); ok && s.folder(product) != "" {
+			l.help, words = true, append(words, product)
 		} else {
 			words = append(words, strings.Replace(arg, "--version", "version", 1))
 		}

@@ -73,14 +73,14 @@ func (s *session) fromMake(args []string) error {
 			return err
 		}
 	}
+	if outer == "" {
+		outer = *words
+	}
 	switch command {
 	case "dotenv":
 		return s.dotenv(this.product)
 	case "help":
-		return s.help(line{product: this.product, all: slices.Contains(strings.Fields(*words), "all")})
-	}
-	if outer == "" {
-		outer = *words
+		return s.makeHelp(strings.Fields(outer), this.product)
 	}
 	if outer == "none" && !ofFleet(command) {
 		s.separateResults()
@@ -123,7 +123,19 @@ func (s *session) fromMake(args []string) error {
 		return s.emulate(c, goals, strings.Fields(outer))
 	}
 	s.separateCSV(goals, this)
-	return s.do(this)
+	return s.doForMake(goals, this)
+}
+
+// makeHelp prints the help for make's other goals, whose recipes mk/help.mk disables.
+func (s *session) makeHelp(words []string, product *rig.Product) error {
+	l, err := s.parse(words)
+	switch {
+	case !l.help: // help is a prerequisite of another goal
+		l = line{product: product}
+	case err != nil:
+		return err
+	}
+	return s.help(l)
 }
 
 // ofFleet reports whether a root command is also a target in a product's folder.
