@@ -52,6 +52,7 @@ type protocol struct {
 	value   []byte   // with room for the end of its line
 	head    []byte   // of the publish that is being encoded
 	frame   frame
+	highest uint64 // sequence that has been acknowledged
 	refusal string // the last that Event was told of
 	// full returns the error that ends the run after a refusal for lack of storage, or nil.
 	full func(*apiError) error
@@ -269,14 +270,31 @@ var (
 	noResponders = []byte("NATS/1.0 503")
 )
 
+// sequence returns the place in the stream that an answer acknowledges, or 0 for any other answer.
+func sequence(answer []byte) uint64 {
+	rest, isAck := bytes.CutPrefix(answer, ackHead)
+	_, place, _ := bytes.Cut(rest, ackSeq)
+	seq, ok := digits(bytes.TrimSuffix(place, []byte("}")))
+	if !isAck || !ok {
+		return 0
+	}
+	return seq
+}
+
 // acknowledged acts on the answer to a publish.
 func (p *protocol) acknowledged(l *follow.Link, f *frame) error {
 	rest := f.subject[min(l.Own.(*session).prefix, len(f.subject)):]
 	dot := max(bytes.IndexByte(rest, '.'), 0)
 	slot, ok := digits(rest[:dot])
 	use, whole := digits(rest[min(dot+1, len(rest)):])
-	id := uint32(slot)
-	if !ok || !whole || slot >= uint64(len(p.used)) || !l.Holds(id) || uint64(p.used[id]) != use {
+	id, seq := uint32(slot), sequence(f.payload)
+	ours := ok && whole && slot < uint64(len(p.used))
+	if !ours || !l.Holds(id) || uint64(p.used[id]) != use {
+		// Each leader acknowledges what it applies, so a successor can repeat an acknowledgement.
+		// A message that was stored twice has a new sequence instead.
+		if ours && seq > 0 && seq <= p.highest {
+			return nil
+		}
 		return l.Stray(fmt.Errorf("an answer to %.40q, which is not outstanding on the connection", f.subject))
 	}
 	if bytes.HasPrefix(f.headers, noResponders) {
@@ -286,12 +304,10 @@ func (p *protocol) acknowledged(l *follow.Link, f *frame) error {
 		l.Again(id)
 		return err
 	}
-	if rest, ok := bytes.CutPrefix(f.payload, ackHead); ok {
-		_, place, _ := bytes.Cut(rest, ackSeq)
-		if seq, ok := digits(bytes.TrimSuffix(place, []byte("}"))); ok && seq > 0 {
-			l.Done(id, loadgen.Completion{Order: seq})
-			return nil
-		}
+	if seq > 0 {
+		p.highest = max(p.highest, seq)
+		l.Done(id, loadgen.Completion{Order: seq})
+		return nil
 	}
 	how, text := loadgen.Unknown, fmt.Sprintf("%q", secret.Head(string(f.payload), 200))
 	var says struct {

@@ -124,32 +124,39 @@ func TestStaleLeaderAnswers(t *testing.T) {
 	}
 }
 
-// An answer too many is no other request's.
+// An answer too many is no other request's. A new leader may repeat an acknowledgement, but one
+// with a new sequence means that the message was stored twice.
 func TestAnsweredTwice(t *testing.T) {
-	d, addrs := newDouble(t, 1)
-	r := newRig(t, addrs, 1)
-	r.Ready()
-	var again string
-	d.answers(func(seq int) string {
-		text := fmt.Sprintf(`{"stream":"RAFTRIG","seq":%d}`, seq)
-		if seq == 1 {
-			for p := range d.nodes[0].conns {
-				in, _, _ := strings.Cut(p.subs[0], ".")
-				again = in + ".0.1"
+	const ack = `{"stream":"RAFTRIG","seq":%d}`
+	for name, second := range map[string]int{"repeated": 1, "stored twice": 2} {
+		t.Run(name, func(t *testing.T) {
+			d, addrs := newDouble(t, 1)
+			r := newRig(t, addrs, 1)
+			r.Ready()
+			var again string
+			d.answers(func(seq int) string {
+				for p := range d.nodes[0].conns {
+					if seq == 1 {
+						in, _, _ := strings.Cut(p.subs[0], ".")
+						again = in + ".0.1"
+					} else {
+						p.tell(again, "", fmt.Sprintf(ack, second))
+					}
+				}
+				return fmt.Sprintf(ack, seq)
+			})
+			r.All()
+			r.Idle()
+			r.All()
+			r.Idle()
+			if name == "repeated" {
+				r.WantEnds(2, 0, 0) // a stray answer would have ended the connection
+				return
 			}
-		} else {
-			for p := range d.nodes[0].conns {
-				p.tell(again, "", text)
-			}
-		}
-		return text
-	})
-	r.All()
-	r.Idle()
-	r.All()
-	r.Idle()
-	r.WantEnds(1, 0, 1)
-	r.WantEvent("node 1", "which is not outstanding")
+			r.WantEnds(1, 0, 1)
+			r.WantEvent("node 1", "which is not outstanding")
+		})
+	}
 }
 
 func TestOthersThanNATS(t *testing.T) {

@@ -66,7 +66,8 @@
 // follower" between "Switching to leader" and "new stream leader".
 //
 // Whichever node leads when it applies an entry acknowledges it, so a publish can get two
-// replies. A fault run never creates a stream again that the nodes had stored on disk. It
+// replies; the client ignores the second unless it has a new sequence.
+// A fault run never creates a stream again that the nodes had stored on disk. It
 // reports that the stream has vanished, which is a safety violation if no node has it.
 //
 // # Large state and replacement
