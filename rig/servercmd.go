@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"raftrig/internal/option"
 	launch "raftrig/internal/started"
 )
 
@@ -86,6 +87,11 @@ func (d *description) commandMistake() string {
 	for _, assignment := range assignments {
 		if dir, ok := strings.CutPrefix(assignment, workdirPrefix); ok && strings.IndexAny(dir, "/~{") != 0 {
 			return "SERVER_WORKDIR: expected {data}, a folder in it or an absolute path, as in SERVER_WORKDIR = {data}"
+		}
+		if name, value, _ := strings.Cut(assignment, "="); option.IsRuntimeVariable(name) {
+			if _, err := option.Lookup(option.ServerEnv + name).Parse(value); err != nil {
+				return err.Error()
+			}
 		}
 	}
 	return ""

@@ -67,6 +67,8 @@ func TestCommandMistakesNameTheirCause(t *testing.T) {
 		"LOG=info":                      "SERVER_CMD: it names no program",
 		"kv\nSERVER_WORKDIR := $(data)": "SERVER_WORKDIR: expected",
 		"kv\nSERVER_WORKDIR = data":     "SERVER_WORKDIR: expected",
+		"kv\nSERVER_ENV.GOGC = '400'":   "GOGC='400': expected",
+		"GOMAXPROCS=two kv":             "GOMAXPROCS=two: expected",
 		"kv\nSERVER_ENV. = A=1":         "SERVER_ENV.: ",
 	} {
 		err := describedBy(t, "SERVER_CMD = "+lines).checkCommand()

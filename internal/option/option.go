@@ -128,7 +128,7 @@ func Lookup(name string) *Option {
 	case m != nil:
 		name = "CLIENT" + m[3]
 	case strings.HasPrefix(name, ServerEnv):
-		name = ServerEnv + "NAME"
+		return serverVariable(name)
 	case strings.HasPrefix(name, "AWS_"):
 		name = "AWS_PROFILE"
 	case strings.HasPrefix(name, "TF_"):

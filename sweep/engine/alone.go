@@ -105,13 +105,17 @@ func (e *Engine) Variant(ctx context.Context, side, as string) ([]string, error)
 	if side == "" {
 		return nil, nil
 	}
-	if strings.HasPrefix(side, "-") {
+	flags, settings, err := option.ParseSide(side)
+	if err != nil {
+		return nil, err
+	}
+	if flags != "" {
 		if !e.product.Takes(ctx, option.SERVER_FLAGS.String()) { // both sides would be the same
 			return nil, fmt.Errorf("%s ignores flags: add $(call split,$(SERVER_FLAGS)) to SERVER_CMD in its Makefile", e.Product)
 		}
-		return []string{"SERVER_FLAGS=" + strings.TrimSpace(e.options().Text(option.SERVER_FLAGS)+" "+side)}, nil
+		return []string{"SERVER_FLAGS=" + strings.TrimSpace(e.options().Text(option.SERVER_FLAGS)+" "+flags)}, nil
 	}
-	if settings := option.SideSettings(side); settings != nil {
+	if settings != nil {
 		problems, err := option.Selection{Products: []option.Product{{Name: e.Product, Uses: e.Variables()}}}.Check(settings)
 		if len(problems) > 0 { // both sides would be the same
 			err = problems[0]

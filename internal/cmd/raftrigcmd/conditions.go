@@ -181,7 +181,8 @@ func (s *session) buildFor(goals []goal) error {
 func (s *session) buildSides(p *rig.Product, streams rig.Streams) error {
 	for _, side := range []option.Key{option.A, option.B} {
 		of := s.options.Text(side)
-		if of == "" || strings.HasPrefix(of, "-") || option.SideSettings(of) != nil || isFile(s.path(of)) {
+		flags, settings, _ := option.ParseSide(of) // the option's type has checked it
+		if of == "" || flags != "" || settings != nil || isFile(s.path(of)) {
 			continue
 		}
 		if info, err := os.Stat(s.path(of)); err == nil && info.IsDir() {

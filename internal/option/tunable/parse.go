@@ -1,14 +1,13 @@
 package tunable
 
 import (
-	"errors"
 	"fmt"
 	"regexp"
 	"slices"
 	"strings"
-	"unicode"
 
 	"raftrig/internal/option"
+	"raftrig/internal/text/quoted"
 )
 
 // These bound a search, whose first round has a run for every value.
@@ -21,12 +20,9 @@ var (
 	thousandsRE  = regexp.MustCompile(`^0\d\d$`)
 )
 
-// runtimeVariables may be written without SERVER_ENV, because no option has such a name.
-var runtimeVariables = []string{"GOGC", "GOMAXPROCS", "GOMEMLIMIT", "GODEBUG", "MALLOC_ARENA_MAX", "LD_PRELOAD"}
-
 // Parse reads a value of TRY. It checks the form, and the values of options.
 func Parse(text string) (all Settings, err error) {
-	words, err := split(text)
+	words, err := quoted.Split(text)
 	for err == nil && len(words) > 0 {
 		var s Setting
 		if s, words, err = next(words); err == nil {
@@ -43,83 +39,28 @@ func Parse(text string) (all Settings, err error) {
 	return all, nil
 }
 
-// word is a list with commas, without its quotes. head is the length of its first item before any quote.
-type word struct {
-	items []string
-	head  int
-}
-
-// split separates words at spaces and their items at commas, except within quotes.
-func split(text string) (words []word, err error) {
-	var quote rune
-	ended := true
-	for _, r := range strings.TrimSpace(text) {
-		if unicode.IsControl(r) && (quote != 0 || !unicode.IsSpace(r)) {
-			return nil, errors.New("it contains a control character: remove it")
-		}
-		if quote == 0 && unicode.IsSpace(r) {
-			items := words[len(words)-1].items
-			ended = len(items) == 1 || items[len(items)-1] != "" // a list goes on after "1, "
-			continue
-		}
-		if ended && (r != ',' || words == nil) {
-			words = append(words, word{[]string{""}, -1})
-		}
-		w := &words[len(words)-1]
-		switch ended = false; {
-		case r == quote:
-			quote = 0
-		case quote == 0 && (r == '"' || r == '\''):
-			if quote = r; w.head < 0 {
-				w.head = len(w.items[0])
-			}
-		case quote == 0 && r == ',':
-			w.items = append(w.items, "")
-		default:
-			w.items[len(w.items)-1] += string(r)
-		}
-	}
-	if quote != 0 {
-		return nil, fmt.Errorf("a %c is not closed: add one after the value", quote)
-	}
-	return words, nil
-}
-
-// unquoted returns the part of the first item in which an equals sign separates.
-func (w word) unquoted() string {
-	if w.head < 0 {
-		return w.items[0]
-	}
-	return w.items[0][:w.head]
-}
-
-// cut returns the first n bytes of a word, and the values after them.
-func (w word) cut(n int) (string, []string) {
-	return w.items[0][:n], append([]string{w.items[0][n:]}, w.items[1:]...)
-}
-
 // next reads one setting, which may take two words.
-func next(words []word) (s Setting, rest []word, err error) {
+func next(words []quoted.Word) (s Setting, rest []quoted.Word, err error) {
 	first, rest := words[0], words[1:]
-	text := first.unquoted()
+	text := first.Unquoted()
 	switch {
 	case !flagRE.MatchString(text):
 		name, _, found := strings.Cut(text, "=")
 		if !found || !nameRE.MatchString(name) {
-			return s, nil, fmt.Errorf("%q: expected a setting with its values, such as NAME=1,2 or --flag=1,2", strings.Join(first.items, ","))
+			return s, nil, fmt.Errorf("%q: expected a setting with its values, such as NAME=1,2 or --flag=1,2", first)
 		}
-		if s.Prefix, s.Values = first.cut(len(name) + 1); slices.Contains(runtimeVariables, name) {
+		if s.Prefix, s.Values = first.Cut(len(name) + 1); option.IsRuntimeVariable(name) {
 			s.Prefix = option.ServerEnv + s.Prefix
 		}
 	case strings.Contains(text, "="):
-		s.Prefix, s.Values = first.cut(strings.LastIndexByte(text, '=') + 1)
-	case len(first.items) > 1:
-		return s, nil, fmt.Errorf("%q: separate settings with spaces, and put = or a space before a flag's values", strings.Join(first.items, ","))
-	case len(rest) == 0 || flagRE.MatchString(rest[0].unquoted()) || assignmentRE.MatchString(rest[0].unquoted()):
-		s.Prefix, s.Values = first.items[0], []string{""}
+		s.Prefix, s.Values = first.Cut(strings.LastIndexByte(text, '=') + 1)
+	case len(first.Items) > 1:
+		return s, nil, fmt.Errorf("%q: separate settings with spaces, and put = or a space before a flag's values", first)
+	case len(rest) == 0 || flagRE.MatchString(rest[0].Unquoted()) || assignmentRE.MatchString(rest[0].Unquoted()):
+		s.Prefix, s.Values = first.Items[0], []string{""}
 	default:
-		key, values := rest[0].cut(strings.LastIndexByte(rest[0].unquoted(), '=') + 1)
-		s.Prefix, s.Values, rest = first.items[0]+" "+key, values, rest[1:]
+		key, values := rest[0].Cut(strings.LastIndexByte(rest[0].Unquoted(), '=') + 1)
+		s.Prefix, s.Values, rest = first.Items[0]+" "+key, values, rest[1:]
 	}
 	return s, rest, nil
 }
