@@ -167,10 +167,6 @@ func serveIn(netns string, config emulator.Config, stdout io.Writer) error {
 	return emulator.Serve(config, stdout)
 }
 
-// tcpSettings would otherwise come from the host, or make latency depend on idle periods. The
-// buffer sizes are the kernel's defaults.
-var tcpSettings = map[string]string{"tcp_slow_start_after_idle": "0", "tcp_rmem": "4096 131072 6291456", "tcp_wmem": "4096 16384 4194304"}
-
 // pinTCP gives all hosts the same TCP on every machine, and returns its congestion control. A
 // route selects that, because a namespace may not make CUBIC its default where the host has another.
 func (n *Netns) pinTCP(ctx context.Context) (congestion string, err error) {
@@ -183,12 +179,8 @@ func (n *Netns) pinTCP(ctx context.Context) (congestion string, err error) {
 			break
 		}
 	}
-	return congestion, cmp.Or(err, n.onEachHost(func() (err error) {
-		for name, value := range tcpSettings {
-			err = cmp.Or(err, os.WriteFile("/proc/sys/net/ipv4/"+name, []byte(value), 0))
-		}
-		return err
-	}))
+	// Otherwise latency would depend on idle periods.
+	return congestion, cmp.Or(err, n.onEachHost(func() error { return setTCP("tcp_slow_start_after_idle", "0") }))
 }
 
 // medianRTT measures the round trip between two nodes, in microseconds, for about budget.

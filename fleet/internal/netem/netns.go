@@ -186,6 +186,11 @@ func (n *Netns) Up(ctx context.Context) (up NetnsUp, err error) {
 	if err := RunScript(ctx, create+inHosts+inNet); err != nil {
 		return up, err
 	}
+	if n.Conditions != nil || n.RTT > 0 {
+		if err := n.sizeBuffers(); err != nil {
+			return up, err
+		}
+	}
 	up.Delay = DelayNone
 	if n.Conditions != nil {
 		err = n.applyConditions(ctx, &up)
