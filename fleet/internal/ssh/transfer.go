@@ -148,7 +148,7 @@ func (r *Transport) Push(ctx context.Context, n inventory.Node, names []string) 
 			continue
 		}
 		if err == nil {
-			err = r.put(ctx, n, rel, file)
+			err = r.put(ctx, n, rel, file, sum)
 		}
 		if err != nil {
 			return sent, fmt.Errorf("push %s: %w", rel, err)
@@ -176,7 +176,7 @@ func parseSums(out string) (host Platform, sums map[string]string) {
 }
 
 // put replaces one file there, also one that is in use.
-func (r *Transport) put(ctx context.Context, n inventory.Node, rel, file string) error {
+func (r *Transport) put(ctx context.Context, n inventory.Node, rel, file, sum string) error {
 	src, err := os.Open(file)
 	if err != nil {
 		return err
@@ -193,8 +193,8 @@ func (r *Transport) put(ctx context.Context, n inventory.Node, rel, file string)
 		unpacked.CloseWithError(errors.Join(err, z.Close()))
 	}()
 	defer packed.Close()
-	line := fmt.Sprintf("cd %s && %s && mkdir -p %s && t=%s.$$ && if gzip -dc >\"$t\" && chmod %o \"$t\" && mv -f \"$t\" %s; then :; else rm -f \"$t\"; exit 1; fi",
-		ShellWords(r.inv.RemoteDir), owned.ClaimPushed(ShellWords(rel)), ShellWords(path.Dir(rel)), ShellWords(rel), 0o644|info.Mode()&0o111, ShellWords(rel))
+	line := fmt.Sprintf("cd %s && %s && mkdir -p %s && t=%s.raftrig-$$ && if gzip -dc >\"$t\" && chmod %o \"$t\" && mv -f \"$t\" %s; then :; else rm -f \"$t\"; exit 1; fi",
+		ShellWords(r.inv.RemoteDir), owned.ClaimPushed(ShellWords(rel), sum), ShellWords(path.Dir(rel)), ShellWords(rel), 0o644|info.Mode()&0o111, ShellWords(rel))
 	_, err = r.shell(ctx, n, line, packed)
 	return err
 }

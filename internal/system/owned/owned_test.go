@@ -2,6 +2,8 @@ package owned
 
 import (
 	"bytes"
+	"crypto/sha256"
+	"fmt"
 	"io/fs"
 	"os"
 	"os/exec"
@@ -151,16 +153,38 @@ func TestDataFolders(t *testing.T) {
 
 func TestPushedFiles(t *testing.T) {
 	dir := plant(t, t.TempDir(), "bin/etcd-server", mine)
-	push := func(succeeds bool, name string) { run(t, succeeds, dir, "sh", "-c", ClaimPushed(name)) }
-	push(true, "bin/fleet")
-	plant(t, dir, "bin/fleet", "raftrig/fleet")
-	push(true, "bin/fleet")
-	push(false, "bin/etcd-server")
+	push := func(succeeds bool, name, text string) {
+		t.Helper()
+		run(t, succeeds, dir, "sh", "-c", ClaimPushed(name, fmt.Sprintf("%x", sha256.Sum256([]byte(text))))+" && printf %s \"$0\" >new && mv new "+name, text)
+	}
+	kept := func(name string) {
+		t.Helper()
+		if text, err := os.ReadFile(filepath.Join(dir, name)); string(text) != mine {
+			t.Errorf("%s has %q, %v", name, text, err)
+		}
+	}
+	push(true, "bin/fleet", "raftrig/fleet 1")
+	push(true, "bin/fleet", "raftrig/fleet 2")
+	push(false, "bin/etcd-server", "ours")
+	wantFiles(t, dir, ".raftrig-pushed bin/etcd-server bin/fleet")
+	plant(t, dir, "bin/fleet", mine)
+	push(true, "bin/fleet", "raftrig/fleet 3")
+	kept("bin/fleet.1")
 
-	dir = plant(t, t.TempDir(), "bin/fleet", "raftrig/fleet", "bin/etcd-server", "from an earlier release")
-	push(true, "bin/etcd-server")
-	plant(t, dir, "bin/nats-server", mine)
-	push(false, "bin/nats-server")
+	// An earlier release has pushed to these folders, and its list proves nothing.
+	for _, evidence := range [][2]string{{"bin/fleet", "raftrig/fleet"}, {".raftrig-pushed", "bin/etcd-server\n"}} {
+		dir = plant(t, t.TempDir(), evidence[0], evidence[1], "bin/etcd-server", mine, "bin/etcd-server.1", mine)
+		push(true, "bin/etcd-server", "ours 1")
+		push(true, "bin/etcd-server", "ours 2")
+		plant(t, dir, "bin/nats-server", mine)
+		push(false, "bin/nats-server", "ours")
+		for _, name := range []string{"etcd-server.1", "etcd-server.2", "nats-server"} {
+			kept("bin/" + name)
+		}
+		if _, err := os.Stat(filepath.Join(dir, "bin/etcd-server.3")); err == nil {
+			t.Error("raftrig's own file was kept")
+		}
+	}
 }
 
 func TestBuilds(t *testing.T) {
