@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"raftrig/internal/text/secret"
@@ -54,8 +55,9 @@ type protocol struct {
 	frame   frame
 	highest uint64 // sequence that has been acknowledged
 	refusal string // the last that Event was told of
-	// full returns the error that ends the run after a refusal for lack of storage, or nil.
-	full func(*apiError) error
+	// full is told of a refusal for lack of storage, and shortage then has any error that ends the run.
+	full     func(error)
+	shortage *atomic.Pointer[error]
 }
 
 // session is what belongs to one connection.
@@ -94,7 +96,7 @@ func newProtocol(w loadgen.Wiring, a *access, nodes int) *protocol {
 	p := &protocol{
 		w: w, access: a, servers: make([]string, nodes), used: make([]uint16, w.Slots),
 		value: make([]byte, w.Size+2), head: make([]byte, 0, maxPublish),
-		full: func(*apiError) error { return nil },
+		full: func(error) {}, shortage: new(atomic.Pointer[error]),
 	}
 	loadgen.FillValue(p.value[:w.Size])
 	return p
@@ -159,6 +161,7 @@ func (p *protocol) Send(l *follow.Link, id uint32, op loadgen.Operation) bool {
 
 // Read implements follow.Protocol.
 func (p *protocol) Read(l *follow.Link, in []byte) (used int, err error) {
+	defer p.endOnShortage()
 	for used < len(in) {
 		n, err := p.frame.decode(in[used:], maxLine)
 		if err == nil && n > 0 {
@@ -169,6 +172,12 @@ func (p *protocol) Read(l *follow.Link, in []byte) (used int, err error) {
 		}
 	}
 	return used, nil
+}
+
+func (p *protocol) endOnShortage() {
+	if err := p.shortage.Load(); err != nil {
+		p.w.Fail(*err)
+	}
 }
 
 // take what a server has said.
@@ -318,9 +327,7 @@ func (p *protocol) acknowledged(l *follow.Link, f *frame) error {
 			how = loadgen.Failed
 		}
 		if code := says.Error.ErrCode; code == accountFull || code == serverFull {
-			if err := p.full(says.Error); err != nil {
-				p.w.Fail(err)
-			}
+			p.full(says.Error)
 		}
 	}
 	if text != p.refusal {

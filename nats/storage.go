@@ -8,7 +8,6 @@ import (
 	"math"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"raftrig/loadgen"
@@ -63,37 +62,55 @@ type space struct {
 	perStream  float64 // the account's limit for one stream on disk, or +Inf
 }
 
-// space asks the account. The servers check a new stream only against the reservations of
-// the others, but each message against the real usage, so both are subtracted here.
-func (t *talk) space(storage string, replicas int) (space, error) {
+// quota is an account's limit and usage that apply to a stream, in bytes of all replicas.
+type quota struct {
+	limit, used float64 // a negative limit is none
+	perStream   float64 // the limit for one stream on disk, or +Inf
+	tiered      bool    // it covers only the streams with as many replicas
+}
+
+func (t *talk) quota(storage string, replicas int) (quota, error) {
 	var account struct {
 		tier
 		Tiers map[string]tier `json:"tiers"`
 	}
 	if err := t.ask("$JS.API.INFO", nil, &account); err != nil {
-		return space{}, fmt.Errorf("the account's storage: %w", err)
+		return quota{}, fmt.Errorf("the account's storage: %w", err)
 	}
-	in, tiered := account.tier, len(account.Tiers) > 0
-	if tiered {
+	in, q := account.tier, quota{perStream: math.Inf(1), tiered: len(account.Tiers) > 0}
+	if q.tiered {
 		var ok bool
 		if in, ok = account.Tiers[fmt.Sprintf("R%d", replicas)]; !ok {
-			return space{}, &apiError{ErrCode: noTier, Description: fmt.Sprintf("the account has no tier for %d replicas", replicas)}
+			return quota{}, &apiError{ErrCode: noTier, Description: fmt.Sprintf("the account has no tier for %d replicas", replicas)}
 		}
 	}
-	limit, used := in.Limits.File, in.File
+	q.limit, q.used = in.Limits.File, in.File
 	if storage == "memory" {
-		limit, used = in.Limits.Memory, in.Memory
+		q.limit, q.used = in.Limits.Memory, in.Memory
 	}
-	sp := space{free: math.Inf(1), perStream: math.Inf(1)}
+	if q.tiered { // a tier's limit is per replica
+		q.limit *= float64(replicas)
+	}
 	if in.Limits.FileStream > 0 {
-		sp.perStream = in.Limits.FileStream
+		q.perStream = in.Limits.FileStream
 	}
-	if limit < 0 && t.greeting.Cluster != "" {
+	return q, nil
+}
+
+// space asks the account. The servers check a new stream only against the reservations of
+// the others, but each message against the real usage, so both are subtracted here.
+func (t *talk) space(storage string, replicas int) (space, error) {
+	q, err := t.quota(storage, replicas)
+	if err != nil {
+		return space{}, err
+	}
+	sp := space{free: math.Inf(1), perStream: q.perStream}
+	if q.limit < 0 && t.greeting.Cluster != "" {
 		return sp, nil
 	}
 	var own, listed, promised float64 // of all replicas
 	complete, err := t.streams(math.MaxInt, func(r replica) {
-		if r.Config.Storage != storage || tiered && r.Config.Replicas != replicas {
+		if r.Config.Storage != storage || q.tiered && r.Config.Replicas != replicas {
 			return
 		}
 		copies, held := float64(r.Config.Replicas), float64(r.State.Bytes)
@@ -108,14 +125,11 @@ func (t *talk) space(storage string, replicas int) (space, error) {
 		}
 		listed += copies * held
 	})
-	if tiered { // a tier's limit is per replica
-		limit *= float64(replicas)
-	}
 	if !complete { // otherwise the list is better, because the total lags behind in a cluster
-		listed = max(listed, used-own)
+		listed = max(listed, q.used-own)
 	}
-	if limit >= 0 {
-		sp.free = max(0, limit-listed-promised) / float64(replicas)
+	if q.limit >= 0 {
+		sp.free = max(0, q.limit-listed-promised) / float64(replicas)
 	}
 	return sp, err
 }
@@ -259,8 +273,15 @@ func (s *system) Reserve(ctx context.Context, c loadgen.Config) (estimate string
 	if err != nil {
 		return "", err
 	}
-	s.relief.armed = true
-	return r.plan(c, sp.free)
+	if estimate, err = r.plan(c, sp.free); err != nil {
+		return "", err
+	}
+	reserve := 0.0
+	if !math.IsInf(sp.free, 1) { // the largest message must fit, and the run itself leaves twice the share
+		reserve = max(float64(t.greeting.MaxPayload), sp.free*(1-maxShare)/2)
+	}
+	s.arm(c.Client == 0, leader.Node, r, reserve)
+	return estimate, nil
 }
 
 // plan refuses a run that could let the stream grow beyond maxShare of free bytes.
@@ -297,48 +318,3 @@ func (r *replica) plan(c loadgen.Config, free float64) (string, error) {
 }
 
 func mebibytes(n float64) string { return fmt.Sprintf("%.1f MiB", n/(1<<20)) }
-
-// relief frees the stream's storage when a server or the account has run out nonetheless,
-// which other streams can cause at any time.
-type relief struct {
-	armed  bool // on an existing cluster, before Dial
-	once   sync.Once
-	needed bool
-	first  sync.WaitGroup
-}
-
-// outOfStorage is called by a lane whose publish was refused for lack of storage. It
-// returns the error that ends the run, or nil on raftrig's own cluster.
-func (s *system) outOfStorage(refusal *apiError) error {
-	if !s.relief.armed {
-		return nil
-	}
-	s.relief.once.Do(func() {
-		s.relief.needed = true
-		s.relief.first.Go(s.release)
-	})
-	return fmt.Errorf("JetStream is out of storage (%v), so the run's messages are purged: run cleanup, and the next run creates a stream that fits", refusal)
-}
-
-// release purges the stream. It retries, because a full server gives up its leadership.
-func (s *system) release() {
-	ctx, cancel := context.WithTimeout(context.Background(), settleTimeout)
-	defer cancel()
-	for ctx.Err() == nil {
-		attempt, cancel := context.WithTimeout(ctx, requestTimeout)
-		err := s.purge(attempt)
-		if cancel(); err == nil {
-			return
-		}
-		time.Sleep(pollEvery)
-	}
-}
-
-// finishRelief also purges the messages that were in flight during the first purge.
-func (s *system) finishRelief() {
-	s.relief.once.Do(func() {})
-	if s.relief.first.Wait(); s.relief.needed {
-		s.relief.needed = false
-		s.release()
-	}
-}

@@ -142,7 +142,7 @@ func TestAccountIsNotFilled(t *testing.T) {
 			small { jetstream: enabled, limits: {max_payload: 1KB}, users: [{user: small, password: pw}] }
 			mapped { jetstream: enabled, users: [{user: mapped, password: pw, permissions: { publish: [raftrig, "$JS.API.>"], subscribe: "_INBOX.>" }}] }
 		`
-	for _, name := range []string{"used", "reserved", "grown", "interrupted", "custom", "overtaken", "shared"} {
+	for _, name := range []string{"used", "reserved", "grown", "interrupted", "custom", "overtaken", "crowded", "shared"} {
 		conf += fmt.Sprintf("%s { jetstream: {max_file: 40MB, max_mem: 10MB}, users: [{user: %[1]s, password: pw}] }\n", name)
 	}
 	server := startSingle(t, conf+"}\n")
@@ -220,13 +220,31 @@ func TestAccountIsNotFilled(t *testing.T) {
 		o.create("ORDERS", map[string]any{})
 		stop := o.meanwhile("orders", quarterMiB, 4*36)
 		defer stop()
-		if run := o.run("1", "out of storage.*10002", "-mode", "open", "-rate", "10", "-size", "256k", "-measure", "60s"); run.AckedTotal == 0 {
+		if run := o.run("1", "out of storage.*(10002|left per replica)", "-mode", "open", "-rate", "10", "-size", "256k", "-measure", "60s"); run.AckedTotal == 0 {
 			o.Error("nothing was recorded")
 		}
 		if held := o.info().State.Bytes; held != 0 {
 			o.Errorf("the stream still holds %d bytes", held)
 		}
 		o.publish("orders", 3)
+	})
+	// The run's messages still fit where the owner's are refused.
+	in("crowded", func(o owner) {
+		o.run("03", "at most 16 MiB", "-mode", "open", "-rate", "50")
+		if state := o.info().State; state.Last == 0 || state.Bytes != 0 {
+			o.Errorf("after a run, the stream has %+v", state)
+		}
+		o.create("ORDERS", map[string]any{})
+		stop := o.meanwhile("orders", quarterMiB, 4*39)
+		defer stop()
+		o.run("1", "out of storage.*left per replica", "-mode", "open", "-rate", "20", "-preload", "-keys", "20000", "-measure", "60s")
+		o.cluster.Until("room for the owner's messages", func() string {
+			var r replica
+			if err := o.ask("$JS.API.STREAM.INFO.ORDERS", nil, &r); err != nil || r.State.Messages < 4*39 {
+				return fmt.Sprintf("%d messages, %v", r.State.Messages, err)
+			}
+			return ""
+		})
 	})
 	in("shared", func(o owner) {
 		if run := o.run("03", "", "-mode", "open", "-rate", "100", "-warmup", "100ms"); run.Cluster.OtherWrites != 0 {

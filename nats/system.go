@@ -161,18 +161,18 @@ func (s *system) AnyThread() bool { return s.secure == nil }
 // Dial implements loadgen.System.
 func (s *system) Dial(w loadgen.Wiring) (loadgen.Client, error) {
 	p := newProtocol(w, s.access, len(s.addrs))
-	p.full = s.outOfStorage
+	p.full, p.shortage = s.outOfStorage, &s.relief.shortage
 	return follow.New(w, s.addrs, p, follow.Options{Request: maxPublish + w.Size, Forgetful: true})
 }
 
 // Close implements loadgen.System.
 func (s *system) Close() error {
-	s.finishRelief()
+	err := s.finishRelief()
 	s.observer.close()
 	for i := range s.kept {
 		s.kept[i].close()
 	}
-	return nil
+	return err
 }
 
 // server is what a node's pages say.
