@@ -29,8 +29,9 @@ timed = $(if $(call on,UNTIMED),,$(1))
 TUNED = --quota-backend-bytes 8589934592 $(call timed,--log-level warn $(commits)) \
 	$(if $(filter 3.4.%,$(version)),--logger zap $(call timed,--pre-vote)) \
 	$(if $(SNAPSHOT_EVERY),,--snapshot-count 100000)
-# etcd refuses a flag that its environment has too.
-commits = $(if $(call env-value,BACKEND_BATCH_INTERVAL),,--backend-batch-interval 500ms)
+# etcd refuses a flag that its environment has too. With syncs, a larger commit of the database delays the log.
+syncs = $(filter synced,$(DURABLE))$(always-syncs)
+commits = $(if $(syncs)$(call env-value,BACKEND_BATCH_INTERVAL),,--backend-batch-interval 500ms)
 snapshots = $(if $(SNAPSHOT_EVERY),--snapshot-count $(call quote,$(SNAPSHOT_EVERY)) $(if $(catch-up),$(catch-up) $(call quote,$(SNAPSHOT_EVERY))))
 # etcd takes ms, and wants five heartbeats or more in that time: it has ten.
 ms = $(or $(patsubst %ms,%,$(filter %ms,$(1))),$(patsubst %s,%000,$(1)))
@@ -46,7 +47,7 @@ all-flags = --initial-cluster $(call quote,{members:n%=http://@:$(PEER_PORT)}) \
 	--listen-client-urls $(call quote,$(call url,$(PORT))) --advertise-client-urls $(call quote,$(call url,$(PORT))) \
 	--listen-peer-urls $(call quote,$(call url,$(PEER_PORT))) --initial-advertise-peer-urls $(call quote,$(call url,$(PEER_PORT))) \
 	--initial-cluster-state {state} $(if $(before-3.6),,--max-learners {learners}) --initial-cluster-token $(call quote,$(token)$(if $(stock),-stock)$(from-environment)) \
-	--data-dir $(if $(filter-out memory,$(DURABLE)),$(call quote,$(data)),{memory}) $(if $(filter synced,$(DURABLE))$(always-syncs),,--unsafe-no-fsync) \
+	--data-dir $(if $(filter-out memory,$(DURABLE)),$(call quote,$(data)),{memory}) $(if $(syncs),,--unsafe-no-fsync) \
 	--election-timeout $(call quote,$(election)) --heartbeat-interval $(call quote,$(heartbeat)) \
 	$(if $(stock),,$(TUNED)) $(if $(call on,STOCK),,$(snapshots)) $(call split,$(SERVER_FLAGS))
 # What the nodes were built from, which etcd does not tell: the version of Go and a hash.

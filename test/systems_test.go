@@ -45,3 +45,15 @@ func TestEtcdRuntime(t *testing.T) {
 		}
 	}
 }
+
+// Rare commits of the database would delay the syncs of the log, so only a node without syncs gets them.
+func TestEtcdCommitInterval(t *testing.T) {
+	short.Skip(t, "make")
+	t.Parallel()
+	for durable, rare := range map[string]bool{"memory": true, "written": true, "synced": false} {
+		out, err := exec.Command("make", "-s", "-C", "etcd", "rig-describe", "DURABLE="+durable).Output()
+		if err != nil || strings.Contains(string(out), "--backend-batch-interval") != rare {
+			t.Errorf("DURABLE=%s: %v\n%q", durable, err, out)
+		}
+	}
+}

@@ -38,6 +38,17 @@ func withFormerRuntime(options []string, r *record.Run) []string {
 	return options
 }
 
+// withFormerCommits adds the commit interval that etcd's tuned profile had with syncs in ff81f9e2.
+func withFormerCommits(options []string, r *record.Run) []string {
+	const interval = "backend-batch-interval"
+	c := r.Cluster
+	given := slices.ContainsFunc(options, func(o string) bool { return strings.Contains(o, interval) })
+	if r.Product != "etcd" || given || c.Setting(record.Profile) != record.Tuned || c.Setting(interval) != "500ms" || !slices.Contains(options, "DURABLE=synced") {
+		return options
+	}
+	return withFlags(options, "--"+interval+"=500ms")
+}
+
 // withFlags puts flags before those that a run was given, which then override them.
 func withFlags(options []string, former string) []string {
 	const flags = "SERVER_FLAGS="

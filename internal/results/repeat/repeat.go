@@ -35,7 +35,7 @@ func Command(r *record.Run) (line string, lacks []string) {
 		o := option.Lookup(v.Name)
 		return o == nil || c.Options != nil && o.Group == option.Server || c.Foreign && o.Group != option.Load && o.Group != option.Products
 	}), c.Options...)
-	options = withFormerRuntime(withFormerThreading(options, c.Nodes), r)
+	options = withFormerCommits(withFormerRuntime(withFormerThreading(options, c.Nodes), r), r)
 	if c.Foreign {
 		commands, lacks = " client FOREIGN=1", []string{"ENDPOINTS and the credentials of the existing cluster"}
 	} else if c.Options == nil {

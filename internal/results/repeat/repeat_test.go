@@ -71,3 +71,17 @@ func TestCommandRepeatsEtcdsFormerDefaults(t *testing.T) {
 		}
 	}
 }
+
+func TestCommandRepeatsEtcdsFormerCommitInterval(t *testing.T) {
+	for _, c := range []struct{ interval, given, want string }{
+		{"500ms", "DURABLE=synced", " DURABLE=synced SERVER_FLAGS=--backend-batch-interval=500ms"},
+		{"100ms", "DURABLE=synced", " DURABLE=synced"},
+		{"500ms", "DURABLE=memory", " DURABLE=memory"},
+	} {
+		node := record.Node{Settings: map[string]string{record.Profile: record.Tuned, "backend-batch-interval": c.interval}}
+		r := &record.Run{Product: "etcd", Cluster: record.Cluster{Topology: "local", Options: []string{c.given}, Nodes: []record.Node{node}}}
+		if line, _ := Command(r); !strings.HasSuffix(line, c.want) {
+			t.Errorf("got %s, want it to end with%s", line, c.want)
+		}
+	}
+}
