@@ -75,9 +75,9 @@ func (r *Run) calmLimit() time.Duration {
 		return min(r.limit(), startTime+3*r.Phase+2*settled)
 	}
 	if r.Untimed && r.now()-r.since() >= r.limit() && r.now()-r.unacked < lingering { // an outage can only be judged under load
-		return min(max(r.limit(), r.timing().Allowance(r.since(), r.now())), r.limit()+maxExtension)
+		return min(max(r.limit()+r.postponed, r.timing().Allowance(r.since(), r.now())), r.limit()+maxExtension)
 	}
-	return r.limit()
+	return r.limit() + r.postponed
 }
 
 func without(nodes, these []int) []int {

@@ -47,7 +47,8 @@
 //
 // # Nodes that do not recover
 //
-// A node that does not respond for half of the limit for its return is restarted. With UNTIMED=1,
-// as in a search, a node that is starved or still catching up gets up to 3 more minutes, and the
+// A node that does not respond for half of the limit for its return is restarted, but not before the
+// liveness check can judge its silence. The script waits up to 3 more minutes for that. With UNTIMED=1,
+// as in a search, a node that is starved or still catching up gets those minutes too, and the
 // run records no signals for the diagnosis.
 package faults

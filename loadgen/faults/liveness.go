@@ -3,6 +3,7 @@ package faults
 import (
 	"errors"
 	"fmt"
+	"net"
 	"slices"
 	"strings"
 	"syscall"
@@ -40,8 +41,10 @@ func (r *Run) CheckLiveness(run *record.Run, res *loadgen.Result) {
 // note keeps the result of a poll for the liveness check.
 func (s *service) note(asked, answered time.Duration, n loadgen.NodeStatus) {
 	if s.revived && s.revivedAt == 0 {
-		s.revivedAt = asked
+		s.revivedAt, s.hung = asked, s.hangs
 	}
+	timeout, ok := errors.AsType[net.Error](n.Err)
+	s.hangs = ok && timeout.Timeout()
 	if setting := n.Settings[record.ElectionTimeout]; setting != "" && s.electionTimeout == 0 {
 		s.electionTimeout = liveness.ElectionTimeout(setting)
 	}
@@ -122,6 +125,9 @@ func (r *Run) evidence(run *record.Run, res *loadgen.Result) *liveness.Evidence 
 	for _, m := range r.made {
 		for _, id := range m.Restarted {
 			text := fmt.Sprintf("node %d did not respond after %q until it was restarted", id, m.Name())
+			if r.service[id-1].hung {
+				text = fmt.Sprintf("node %d hung after %q: it neither answered nor refused connections until it was restarted", id, m.Name())
+			}
 			e.Absences = append(e.Absences, liveness.Absence{Node: id, At: r.service[id-1].revivedAt, Text: text})
 		}
 		for _, n := range m.Unrecovered {

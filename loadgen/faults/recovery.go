@@ -36,11 +36,13 @@ type service struct {
 
 	serving    bool // it was in service at the last poll
 	refusing   bool // it refused the connection then
+	hangs      bool // it neither answered nor refused then
 	leaderless bool // it was last out of service only because no node led
 
 	polls           liveness.Polls
 	electionTimeout time.Duration // as it reports it
 	revivedAt       time.Duration // when it was first restarted
+	hung            bool          // it hung until then
 }
 
 // observe updates each node's service with the answers given at a time.
@@ -58,6 +60,9 @@ func (r *Run) observe(at time.Duration, nodes []loadgen.NodeStatus) {
 		err := r.inService(nodes[i], leader, target)
 		if s.serving = err == nil; err != nil {
 			s.outAt, s.why, s.leaderless = at, err.Error(), errors.Is(err, cluster.ErrNoLeader)
+			if s.hangs {
+				s.why = "it hung, and neither answered nor refused connections: " + s.why
+			}
 		} else if s.seenAt = at; at-s.outAt >= settled {
 			s.stable = at
 		}

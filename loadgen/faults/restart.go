@@ -43,11 +43,22 @@ func (r *Run) toRestart(nodes []int, silentSince func(id int) time.Duration, now
 		if r.Untimed && r.next == len(r.Script) && r.Durable && !r.timing().Damaged(r.Roster.Members()) {
 			break
 		}
+		if late := now - since - r.patience(); late < maxExtension && r.undecided(id, since, now) {
+			r.postponed = max(r.postponed, late)
+			continue
+		}
 		if r.service[id-1].revived, due = true, append(due, id); !r.Durable {
 			break
 		}
 	}
 	return due
+}
+
+// undecided reports whether the liveness check must watch a silent node for longer. A restart
+// before then would excuse a hang.
+func (r *Run) undecided(node int, since, now time.Duration) bool {
+	e := r.timing()
+	return now-since < e.Allowance(since, now) && !e.Damaged([]int{node})
 }
 
 // restart restarts nodes together, and returns those for which that succeeded.

@@ -37,7 +37,7 @@ func TestWaitAfterScript(t *testing.T) {
 		"starved":             {false, s * 95 / 100, silentUntil(150 * s), "passed ", 160 * s},
 		"starved for good":    {false, s, silentUntil(time.Hour), "not checked too-early", 260 * s},
 		"all lost their data": {false, 0, vanished, "failed vanished", 70 * s},
-		"restarted together":  {true, 0, vanished, "failed vanished", 110 * s},
+		"restarted together":  {true, 0, vanished, "failed vanished", 120 * s},
 		"catches up slowly": {false, 0, func(at time.Duration, n *loadgen.NodeStatus) {
 			if n.Node == 3 && at < 100*s {
 				n.Applied = uint64(at / s)

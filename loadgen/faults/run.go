@@ -126,8 +126,9 @@ type Run struct {
 	why        string
 	well       []time.Duration // when each node was of use last
 	reviving   bool
-	service    []service // by node
-	final      uint64    // the leader's index after an untimed load, which every node must reach
+	postponed  time.Duration // by how much a restart since the last step has waited for the liveness check
+	service    []service     // by node
+	final      uint64        // the leader's index after an untimed load, which every node must reach
 	lastLeader int
 	leaderless bool          // according to the last answers
 	unserved   time.Duration // until then requests were not served as before
@@ -484,7 +485,7 @@ func (r *Run) unsteady() string {
 func (r *Run) begin(step fault.Step) {
 	m := newMade(step)
 	r.made = append(r.made, m)
-	r.next, r.begins, r.wake = r.next+1, 0, 0
+	r.next, r.begins, r.wake, r.postponed = r.next+1, 0, 0, 0
 	if step.Fault.Kind == fault.Spike { // the schedule carries it out, and later steps wait for its end
 		m.BegunAtS[1] = r.now().Seconds()
 		m.undo, m.ends = func(context.Context) error { return nil }, r.opens+step.At+step.For
@@ -733,6 +734,7 @@ func (r *Run) notice(m *made, nodes []loadgen.NodeStatus) {
 			if n.Err == nil { // until then it is starting, or an earlier fault keeps it down
 				m.back = append(m.back, n.Node)
 			}
+		case r.reviving || s.revived: // the run has stopped it
 		case errors.Is(n.Err, syscall.ECONNREFUSED) && !r.heldBeside(m, n.Node):
 			r.exited(m, n.Node)
 		}
