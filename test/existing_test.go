@@ -69,7 +69,7 @@ func TestForeignCluster(t *testing.T) {
 	// The second run finds the counters as the first has left them.
 	for range 2 {
 		r.make(true, `leader node 2 term \d+, existing cluster: version, log and settings unknown$
-			safety check: 1 passed, 2 not checked$
+			safety check: partly checked \(missing: acknowledged writes present, replicas equal\)$
 			history linearizable: passed: \d+ operations on \d+ of \d+ keys, linearizable$
 			^verdict: VALID$`, "-C", "braft", "client", "FOREIGN=1", "READS=0.5", "THREADS=20", "WARMUP=0", "MEASURE=0.5s",
 			"FLAGS="+lenient)

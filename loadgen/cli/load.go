@@ -11,6 +11,7 @@ import (
 
 	"raftrig/internal/load/knobs"
 	"raftrig/internal/load/run"
+	"raftrig/internal/results/proof"
 	"raftrig/internal/text/terminal"
 	"raftrig/loadgen/join"
 	"raftrig/loadgen/report"
@@ -93,7 +94,7 @@ func outcome(result *record.Run) error {
 	if result.Rig.Fault != "" {
 		return errors.New(result.Rig.Fault)
 	}
-	if err := result.Unrecovered(); err != nil {
+	if err := cmp.Or(result.Unrecovered(), proof.LivenessViolation(result)); err != nil {
 		return err
 	}
 	switch {

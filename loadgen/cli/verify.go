@@ -149,7 +149,7 @@ func (c *command) printCoverage(v *verification) {
 		fmt.Fprintln(c.stdout, "server:", v.Version)
 	}
 	if checks := v.checks(); checks.Result() == check.NotChecked {
-		fmt.Fprintf(c.stdout, "safety check: %s: %s\n", checks.Tally(), checks.Reason())
+		fmt.Fprintf(c.stdout, "safety check: %s: %s\n", checks.Summary(), checks.Reason())
 	}
 }
 

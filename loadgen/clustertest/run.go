@@ -103,7 +103,7 @@ func beginUntil(t *testing.T, c *Cluster, args ...string) (end func() (r *record
 		}
 		if starved(r) {
 			noise.Fatalf(t, "the client stalled for %.0f s, and its script timed out: %s%s", r.Rig.AwayS, stdout, stderr)
-		} else if status != 0 && status != invalid {
+		} else if status != 0 && status != invalid && !onlyLivenessFailed(r) {
 			t.Fatalf("exit status %d: %s%s", status, stdout, stderr)
 		}
 		return r, records[0], stdout
@@ -133,6 +133,11 @@ func (c *Cluster) underWay(before uint64, over <-chan struct{}) bool {
 	return c.during(over, "the run's first requests", func(nodes []loadgen.NodeStatus) bool {
 		return slices.ContainsFunc(nodes, func(n loadgen.NodeStatus) bool { return n.Count >= before+100 })
 	})
+}
+
+// onlyLivenessFailed reports whether that explains a client's failure. The caller judges the properties.
+func onlyLivenessFailed(r *record.Run) bool {
+	return r.Rig.Fault == "" && r.Unrecovered() == nil && proof.LivenessViolation(r) != nil
 }
 
 // during waits until f accepts the nodes' status. It returns false if the run is over first.

@@ -20,7 +20,7 @@ func safety(w io.Writer, r *record.Run, withPassed bool) {
 		}
 	}
 	checks := proof.Safety(r)
-	head, detail := "safety check: "+checks.Tally().String(), ""
+	head, detail := "safety check: "+checks.Summary(), ""
 	if checks.Result() == check.Violated {
 		head, detail = "VIOLATED", ": the safety check failed"
 	}

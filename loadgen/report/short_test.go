@@ -43,14 +43,14 @@ func TestShortSummaryHidesNoWarning(t *testing.T) {
 		`^VIOLATED: .*\n  history linearizable: failed: a stale read`: func(r *record.Run) {
 			r.Proof.State, r.Proof.History = record.Violated, record.Property{Result: "failed", Text: "a stale read"}
 		},
-		`2 passed, 1 not checked\n.*no digest`: func(r *record.Run) { r.Proof.Replicas = record.Property{Text: "no digest"} },
-		`SLO p99<5ms: missed`:                  func(r *record.Run) { r.SLO = &record.Objective{SLO: "p99<5ms", Late: 30} },
-		`cold: still compiling`:                func(r *record.Run) { r.JIT = &record.JIT{Cold: "still compiling"} },
-		`1 failed, 0 unanswered`:               func(r *record.Run) { r.Measured.OK, r.Measured.Failed = 9999, 1 },
-		`no answer for 3 s`:                    func(r *record.Run) { r.Silence.S = 3 },
-		`host CPU was saturated`:               func(r *record.Run) { r.Hosts = []record.HostShare{{Cores: 2, Idle: 0.01}} },
-		`node 2 exited`:                        func(r *record.Run) { r.Exits = []record.Exit{{Node: 2, Log: []string{"panic"}}} },
-		`DOES NOT COUNT: no effect`:            func(r *record.Run) { r.Faults = []record.Fault{{Err: "no effect"}} },
+		`partly checked \(missing: replicas equal\)\n.*no digest`: func(r *record.Run) { r.Proof.Replicas = record.Property{Text: "no digest"} },
+		`SLO p99<5ms: missed`:       func(r *record.Run) { r.SLO = &record.Objective{SLO: "p99<5ms", Late: 30} },
+		`cold: still compiling`:     func(r *record.Run) { r.JIT = &record.JIT{Cold: "still compiling"} },
+		`1 failed, 0 unanswered`:    func(r *record.Run) { r.Measured.OK, r.Measured.Failed = 9999, 1 },
+		`no answer for 3 s`:         func(r *record.Run) { r.Silence.S = 3 },
+		`host CPU was saturated`:    func(r *record.Run) { r.Hosts = []record.HostShare{{Cores: 2, Idle: 0.01}} },
+		`node 2 exited`:             func(r *record.Run) { r.Exits = []record.Exit{{Node: 2, Log: []string{"panic"}}} },
+		`DOES NOT COUNT: no effect`: func(r *record.Run) { r.Faults = []record.Fault{{Err: "no effect"}} },
 		`(?s)\Ax: failover >=2.40 s.*unavailable for >= 2.40 s.*1.00 s when undone`: func(r *record.Run) {
 			r.Faults = []record.Fault{{Line: "calm kill leader until served", OutageS: 2.4, OutageOpen: true, ElectedS: new(2.0), BackS: new(1.0)}}
 		},

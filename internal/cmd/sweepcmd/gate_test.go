@@ -27,13 +27,18 @@ func TestStatusOfAFaultScript(t *testing.T) {
 		"outage": func(r *record.Run) { r.Proof.Serves = failed },
 		"stale":  func(r *record.Run) { r.Proof.History = failed },
 		"lost":   func(r *record.Run) { r.Proof.Writes, r.Proof.Lost = failed, 1 },
+		"partly": func(r *record.Run) {
+			r.Proof.Replicas = record.Property{Result: record.NotChecked, Code: proof.Unobservable, Text: "no digest"}
+		},
 		"suspected": func(r *record.Run) {
 			r.Proof.Writes = record.Property{Result: record.NotChecked, Code: proof.Suspected, Text: "why"}
 		},
 	}
 	for line, want := range map[string]int{
 		"busy:": 3, "busy: -- UNTIMED=0": 3, "busy: -- UNTIMED=1": 0, "waits: -- UNTIMED=1 FAULTS=@ROOT/wait": 0,
-		"busy lost: -- UNTIMED=1": 1, "busy stale: -- UNTIMED=1": 1, "busy outage: -- UNTIMED=1": 1, "outage:": 0,
+		"busy lost: -- UNTIMED=1": 1, "busy stale: -- UNTIMED=1": 1, "busy outage: -- UNTIMED=1": 1,
+		"outage:": 1, "busy outage:": 1, "outage: -fail-on safety": 0,
+		"partly: -- UNTIMED=1": 3, "partly: -fail-on safety": 3, "partly: -fail-on writes,history,liveness -- UNTIMED=1": 0,
 		"unchecked: -- UNTIMED=1": 3, "unmade: -- UNTIMED=1": 3, "stray: -- UNTIMED=1": 3, "skipped: -- UNTIMED=1": 3,
 		"stale:": 1, "stale: -fail-on history": 1, "stale: -fail-on writes": 0, "stale: -fail-on recovers": 1,
 		"busy stale: -fail-on writes": 3, "busy stale: -fail-on writes -- UNTIMED=1": 0,

@@ -1,8 +1,10 @@
 package faultcost
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"raftrig/internal/check"
 	"raftrig/internal/results/proof"
@@ -17,13 +19,31 @@ func (d *Product) safety() (t check.Tally) {
 	return t
 }
 
+// safetySummary names the result of the runs' safety checks, and counts the runs if they differ.
+func (d *Product) safetySummary() string {
+	var names []string
+	runs := map[string]int{}
+	for _, run := range d.all {
+		name := proof.Safety(run).Summary()
+		if runs[name]++; runs[name] == 1 {
+			names = append(names, name)
+		}
+	}
+	if len(names) > 1 {
+		for i, name := range names {
+			names[i] = fmt.Sprint(runs[name], " ", name)
+		}
+	}
+	return cmp.Or(strings.Join(names, ", "), check.NotChecked.String())
+}
+
 // checks returns the lines with the server's version and the results of the safety and liveness
 // checks. Where runs differ, they are counted.
 func (d *Product) checks() (lines []string) {
 	if d.Version != "" {
 		lines = append(lines, "server: "+d.Version)
 	}
-	lines = append(lines, "safety check: "+d.safety().String())
+	lines = append(lines, "safety check: "+d.safetySummary())
 	lines = append(lines, d.properties("safety", proof.Safety)...)
 	lines = append(lines, d.properties("liveness", proof.Liveness)...)
 	if slices.ContainsFunc(d.all, func(r *record.Run) bool { return r.Proof.Staleness != nil }) {

@@ -22,7 +22,7 @@ func TestPrintsVersionAndChecks(t *testing.T) {
 	d.add("2.json", &second)
 	const want = `
 server: p v1.2.3
-safety check: 1 passed, 1 not checked
+safety check: 1 passed, 1 partly checked (missing: acknowledged writes present)
 safety, acknowledged writes present: 1 passed, 1 not checked (no list)
   run 1: 3 of 7 keys were read back; a caveat
 safety, replicas equal: passed

@@ -5,6 +5,7 @@ package proof
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -155,6 +156,14 @@ func Liveness(r *record.Run) Checks {
 	return Checks{property(Serves, p.Serves), property(KeepsLeader, p.KeepsLeader), property(Recovers, p.Recovers)}
 }
 
+// LivenessViolation returns an error with the first liveness property that a run violates, or nil.
+func LivenessViolation(r *record.Run) error {
+	for _, p := range Liveness(r).With(check.Violated) {
+		return fmt.Errorf("liveness violation (%s): %s", p.Key, p.Text)
+	}
+	return nil
+}
+
 // Get returns a property, which is not checked if c lacks it.
 func (c Checks) Get(key string) Property {
 	if i := slices.IndexFunc(c, func(p Property) bool { return p.Key == key }); i >= 0 {
@@ -220,13 +229,23 @@ func (c Checks) Corroborated() bool {
 	return c.Result() != check.Violated && len(c.Among([]string{Writes, History}).With(check.Passed)) > 0
 }
 
+// Summary is the name that every output gives to the Result of a safety check. One that is
+// Corroborated but no pass is "partly checked", with the properties that it lacks.
+func (c Checks) Summary() string {
+	if c.Result() != check.NotChecked || !c.Corroborated() {
+		return c.Result().String()
+	}
+	var missing []string
+	for _, p := range c.With(check.NotChecked) {
+		missing = append(missing, p.Name())
+	}
+	return "partly checked (missing: " + strings.Join(missing, ", ") + ")"
+}
+
 // Caveat is the label for a run whose safety check neither passed nor failed, and otherwise "".
 func Caveat(r *record.Run) string {
-	switch c := Safety(r); {
-	case c.Result() != check.NotChecked:
-		return ""
-	case c.Corroborated():
-		return "safety partly checked"
+	if c := Safety(r); c.Result() == check.NotChecked {
+		return "safety " + c.Summary()
 	}
-	return "safety not checked"
+	return ""
 }

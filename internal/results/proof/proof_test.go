@@ -46,6 +46,21 @@ func TestSafety(t *testing.T) {
 	}
 }
 
+func TestSummaryNamesWhatIsMissing(t *testing.T) {
+	ok, not := record.Property{Result: record.Passed}, record.Property{Result: record.NotChecked, Code: Unobservable}
+	for want, p := range map[string]record.Proof{
+		"passed": {State: record.Held, Writes: ok, Replicas: record.Property{Result: record.NotChecked, Inapplicable: true}, History: ok},
+		"partly checked (missing: replicas equal)":                       {State: record.Unchecked, Writes: ok, Replicas: not, History: ok},
+		"partly checked (missing: replicas equal, history linearizable)": {State: record.Held, Writes: ok, Replicas: not, History: not},
+		"not checked": {Writes: not, Replicas: ok, History: not},
+		"failed":      {Writes: ok, Replicas: not, History: record.Property{Result: record.Failed}},
+	} {
+		if got := Safety(&record.Run{Proof: p}).Summary(); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
 // An output that read the stored state would have its own rule for a pass.
 func TestNoOtherSourceJudgesTheState(t *testing.T) {
 	judges, root, files := regexp.MustCompile(`record\.(Held|Unchecked)\b|Proof\.State [!=]=`), os.DirFS("../../.."), 0

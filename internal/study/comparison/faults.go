@@ -292,6 +292,7 @@ func (s *faultRuns) Report() error {
 	if note := safety.Unreached(runs...); note != "" && !study.Options(s.subject).Has(option.FAULTS) {
 		fmt.Fprintln(s.notes, note)
 	}
+	s.failOnLiveness()
 	if s.subject.Problems != nil { // the error would repeat them
 		return nil
 	}

@@ -1,9 +1,12 @@
 package comparison
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
+	"raftrig/internal/check"
 	"raftrig/internal/results/proof"
 	"raftrig/internal/study"
 	"raftrig/internal/study/search"
@@ -51,5 +54,32 @@ func (s *faultRuns) undecided(runs []*record.Run) error {
 	case s.untimed && steps != nil && !slices.ContainsFunc(steps, search.TookEffect):
 		return study.Unproven("no fault took effect")
 	}
-	return search.Undecided(runs, s.failOn)
+	return cmp.Or(search.Undecided(runs, s.failOn), s.unobserved(runs))
+}
+
+// unobserved returns an error if FAIL_ON names a property that the product offers no way to check.
+// A search lists those as not covered, but a gate has only its status.
+func (s *faultRuns) unobserved(runs []*record.Run) error {
+	named := search.PropertiesOf(s.failOn)
+	for _, run := range runs {
+		safety := proof.Safety(run)
+		if lacking := safety.Among(named).With(check.NotChecked); len(lacking) > 0 {
+			rest := safety.Among(named).With(check.Passed).Keys()
+			if len(proof.Liveness(run).Among(named)) > 0 {
+				rest = append(rest, "liveness")
+			}
+			return study.Unproven(fmt.Sprintf("safety %s: %s: use FAIL_ON=%s to require only the others", safety.Summary(), lacking.Reason(), strings.Join(rest, ",")))
+		}
+	}
+	return nil
+}
+
+// failOnLiveness makes the first liveness violation a failure, unless FAIL_ON decides what fails. That
+// waits for the end of the plan, because the further runs still measure what the faults cost.
+func (s *faultRuns) failOnLiveness() {
+	for _, r := range s.subject.Results {
+		if err := proof.LivenessViolation(r.Run); err != nil && s.failOn == nil && s.subject.Problems == nil {
+			s.subject.Fail(fmt.Errorf("%w (%s)", err, r.Row.Record))
+		}
+	}
 }
