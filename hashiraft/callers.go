@@ -36,10 +36,7 @@ func (c *callers) submit(batch []gateway.Proposal, sink gateway.Sink, apply appl
 		go func() {
 			err := apply(p.Command, 0).Error()
 			<-c.room
-			if err == nil {
-				return // applied has ended it
-			}
-			if e, ok := c.take(&p.Command[0]); ok {
+			if e, ok := c.take(&p.Command[0]); ok { // otherwise applied has ended it
 				e.sink.Done(e.id, endOf(err), err)
 			}
 		}()

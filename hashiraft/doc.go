@@ -15,7 +15,8 @@
 // log, so the state machine finds the proposal that a command belongs to at the
 // head of the queue, known by the address of its first byte, and ends a whole
 // batch under one lock. Futures are asked for what the state machine does not
-// see, failures: a sweep every few milliseconds looks whether the head of the
+// see, failures, and for all that it applies after the node has lost its
+// leadership: a sweep every few milliseconds looks whether the head of the
 // queue stands still and, if so, waits for its future. The stock profile has no
 // buffer in front of the library, and uses a goroutine per proposal (type callers).
 //

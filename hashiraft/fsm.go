@@ -2,6 +2,7 @@ package hashiraft
 
 import (
 	"io"
+	"slices"
 	"sync/atomic"
 
 	"github.com/hashicorp/raft"
@@ -18,6 +19,8 @@ type fsm struct {
 	queue   submitter
 	limit   *serve.LogLimit
 	stamps  *gateway.Stamps
+	// leading returns the term in which the node leads, or 0. It is called only while there are proposals.
+	leading func() uint64
 
 	restored atomic.Uint64 // snapshots
 	applied  atomic.Uint64 // the last entry's index
@@ -44,11 +47,24 @@ func (f *fsm) ApplyBatch(logs []*raft.Log) []any {
 	f.limit.Applied(f.indexes, f.cmds)
 	clear(f.cmds)
 	f.applied.Store(logs[len(logs)-1].Index)
-	f.queue.applied(logs)
+	f.acknowledge(logs)
 	if len(f.responses) < len(logs) {
 		f.responses = make([]any, len(logs))
 	}
 	return f.responses[:len(logs)]
+}
+
+// acknowledge ends the proposals of the entries that the node has committed as their leader. It
+// leaves all others to their futures, which may have failed: a deposed leader can apply an entry
+// that no other node has (hashicorp/raft#695), and the library does not call that a success.
+func (f *fsm) acknowledge(logs []*raft.Log) {
+	if f.queue.empty() {
+		return
+	}
+	term := f.leading()
+	if i := slices.IndexFunc(logs, func(log *raft.Log) bool { return log.Term == term }); i >= 0 {
+		f.queue.applied(logs[i:])
+	}
 }
 
 // Apply implements raft.FSM.

@@ -78,7 +78,7 @@ func start(o serve.Options, s settings) (_ *node, err error) {
 		}
 	}()
 
-	n.fsm = &fsm{machine: o.State, queue: n.queue, limit: n.limit, stamps: o.Stamps}
+	n.fsm = &fsm{machine: o.State, queue: n.queue, limit: n.limit, stamps: o.Stamps, leading: n.leading}
 	var stable raft.StableStore
 	var snapshots raft.SnapshotStore
 	if o.DataDir == "" {
@@ -226,6 +226,14 @@ func (n *node) Log() (snapshot, first uint64) {
 	snapshot, _ = strconv.ParseUint(n.raft.Stats()["last_snapshot_index"], 10, 64)
 	first, _ = n.log.FirstIndex()
 	return snapshot, first
+}
+
+// leading returns the term in which the node leads, or 0.
+func (n *node) leading() uint64 {
+	if term := n.term(); n.raft.State() == raft.Leader && n.term() == term {
+		return term
+	}
+	return 0
 }
 
 // leadership is leader and term of one moment.
