@@ -23,6 +23,8 @@ const (
 	settleTimeout = 10 * time.Second
 	// recoveryTimeout bounds the retries on a cluster that is recovering from a fault.
 	recoveryTimeout = 3 * settleTimeout
+	// catchUpTimeout bounds the wait for a node that is fast enough to catch up by then.
+	catchUpTimeout = 3 * time.Minute
 )
 
 // Options of a Check.

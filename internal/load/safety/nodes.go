@@ -44,6 +44,7 @@ type members struct {
 	current []loadgen.NodeStatus // at the leader's index or beyond
 	behind  []loadgen.NodeStatus
 	silent  []loadgen.NodeStatus // expected to respond, but has not for settleTimeout
+	lags    lags
 }
 
 // examine checks the acknowledged writes and the replicas, and appends the nodes' final
@@ -63,7 +64,7 @@ func (c *checker) examine(ctx context.Context) (f findings, err error) {
 	}
 	f.term, f.degraded = m.leader.Term, len(m.current) < len(m.all)
 	for _, n := range m.behind {
-		f.behind[n.Node] = fmt.Sprintf("node %d is stuck at index %d while the leader is at %d", n.Node, n.Applied, m.leader.Applied)
+		f.behind[n.Node] = m.lags.describe(n, m.leader.Applied)
 	}
 	if 2*len(m.current) <= len(m.all) {
 		return f, errors.New("no majority reached the leader's index" + m.missing(f.behind))
@@ -110,15 +111,16 @@ func (c *checker) expected(n loadgen.NodeStatus) bool {
 }
 
 // settle waits until every node that responds is at the leader's index. It waits beyond
-// settleTimeout only while a lagging node makes progress. An expected node is asked again
+// settleTimeout only while a lagging node makes progress, and beyond recoveryTimeout only if
+// one will catch up within catchUpTimeout. An expected node is asked again
 // until it has been silent for settleTimeout.
 func (c *checker) settle(ctx context.Context) (members, error) {
 	var first loadgen.NodeStatus // the leader, when it was first seen in its term
 	var lagged uint64            // the sum of the lagging nodes' indexes
-	began := time.Now()
+	began, progress := time.Now(), lags{}
 	heard := map[int]time.Duration{} // when each node last responded, since began
 	for deadline := began.Add(settleTimeout); ; {
-		m := members{all: c.cluster.Ask(ctx)}
+		m := members{all: c.cluster.Ask(ctx), lags: progress}
 		awaited := false
 		for _, n := range m.all {
 			switch now := time.Since(began); {
@@ -141,6 +143,7 @@ func (c *checker) settle(ctx context.Context) (members, error) {
 			// Other clients may keep writing to an existing cluster, and an unmodified server to its own log.
 			moving := (c.run.Cluster.Foreign || !Counts(c.cluster.System, c.run, m.all)) && leader.Applied > first.Applied
 			m.current, m.behind, settled = cluster.Converged(m.all, *leader, first.Applied, moving)
+			progress.note(m.behind)
 			var sum uint64
 			for _, n := range m.behind {
 				sum += n.Applied
@@ -149,7 +152,9 @@ func (c *checker) settle(ctx context.Context) (members, error) {
 				lagged, deadline = sum, time.Now().Add(settleTimeout)
 			}
 		}
-		if !awaited && (settled || time.Now().After(deadline)) || time.Since(began) > recoveryTimeout || !sleep(ctx, settlePoll) {
+		late := time.Since(began) > recoveryTimeout &&
+			(c.run.Rig.Interrupted || !progress.anyReaches(m.behind, m.leader.Applied, began.Add(catchUpTimeout)))
+		if !awaited && (settled || time.Now().After(deadline)) || late || !sleep(ctx, settlePoll) {
 			if leader == nil {
 				return m, errors.New("no node leads")
 			}
