@@ -28,7 +28,7 @@ var (
 	SNAPSHOT_EVERY = Server.number(Option{Name: "SNAPSHOT_EVERY", Commands: starting, Products: some,
 		Help: "number of log entries between snapshots, and of entries kept after compaction"})
 	UNTIMED = Server.boolean(Option{Name: "UNTIMED", Commands: on("faults", "client", "start", "up", "restart"),
-		Help: "make a fault run look only for violations, as a round of the search does; faults ignores INVALID timings, and the run shares the host with others, waits longer for a slow node, and has servers log at info level"})
+		Help: "make a fault run look only for violations, as a round of the search does; faults ignores INVALID timings, and the run shares the host with other untimed runs, waits longer for a slow node, and has servers log at info level"})
 	SERVER_CONFIG = Server.text(Option{Name: "SERVER_CONFIG", Type: Path, Commands: starting, Products: some,
 		Help: "configuration file of the servers, whose placeholders are filled in for each node. A product of your own takes it too, if its Makefile sets it. With several products, write PRODUCT@ before the file of each"})
 	SERVER_FLAGS = Server.text(Option{Name: "SERVER_FLAGS", Commands: starting,

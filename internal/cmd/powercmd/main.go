@@ -20,6 +20,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"raftrig/internal/emulation/outage"
+	"raftrig/internal/load/hostlock"
 	"raftrig/internal/option"
 	"raftrig/internal/results/quick"
 	"raftrig/internal/text/terminal"
@@ -171,8 +172,13 @@ func (t *trial) run(ctx context.Context) error {
 	t.eng.Knobs = slices.Concat(load, t.eng.Knobs)
 	t.seed = cmp.Or(t.seed, rand.Uint64())
 	t.random = rand.New(rand.NewPCG(t.seed, 0))
+	unlock, err := hostlock.TakeUntimed(ctx, "", func(note string) { fmt.Fprintln(t.stdout, note) })
+	if err != nil {
+		return err
+	}
+	defer unlock()
 	// The fleet is this host's, whatever .env says, and its run directory is new.
-	err := os.MkdirAll(t.runDir, 0o755)
+	err = os.MkdirAll(t.runDir, 0o755)
 	if err == nil {
 		err = power.Cover(t.runDir)
 	}
@@ -180,7 +186,7 @@ func (t *trial) run(ctx context.Context) error {
 		err = hideEnv(filepath.Join(t.runDir, "../.env"))
 	}
 	if err == nil {
-		err = os.Setenv("TMPDIR", t.runDir) // nothing is measured: it need not wait for who does
+		err = os.Setenv("TMPDIR", t.runDir) // its clients must not wait for the lock above
 	}
 	size, sizeErr := strconv.Atoi(t.options.Text(option.CLUSTER))
 	if sizeErr != nil {

@@ -1,4 +1,4 @@
-// Package hostlock allows one run per user on a host, because concurrent runs distort each other.
+// Package hostlock allows one measurement per user on a host, because concurrent runs distort each other.
 // The kernel releases the lock when the process ends, however it does.
 //
 // The lock's file is in a directory dir, or in the temporary directory if dir is empty.
@@ -23,16 +23,26 @@ type lockFile struct{ f *os.File }
 // Take takes the lock for a run's first client. If it must wait, it first calls note with the
 // reason. A client waits only here, where it holds no lock, so waiting runs cannot deadlock.
 func Take(ctx context.Context, dir string, note func(string)) (unlock func(), err error) {
+	return await(ctx, dir, unix.LOCK_EX, note)
+}
+
+// TakeUntimed is Take for work that loads the host but measures nothing, such as a search for
+// bugs. It and a measurement wait for each other, but several of its kind may run at once.
+func TakeUntimed(ctx context.Context, dir string, note func(string)) (unlock func(), err error) {
+	return await(ctx, dir, unix.LOCK_SH, note)
+}
+
+func await(ctx context.Context, dir string, how int, note func(string)) (unlock func(), err error) {
 	l, err := open(dir)
 	if err != nil {
 		return nil, err
 	}
-	if err = l.take(unix.LOCK_EX | unix.LOCK_NB); errors.Is(err, unix.EWOULDBLOCK) {
+	if err = l.take(how | unix.LOCK_NB); errors.Is(err, unix.EWOULDBLOCK) {
 		note("waiting for another run on this host" + l.holder() + " to end: concurrent runs distort each other")
 		defer terminal.Begin("waiting for another run")()
 		// A blocking flock uses no CPU beside the other run, but cannot be canceled.
 		taken := make(chan error, 1)
-		go func() { taken <- l.take(unix.LOCK_EX) }()
+		go func() { taken <- l.take(how) }()
 		select {
 		case err = <-taken:
 		case <-ctx.Done():

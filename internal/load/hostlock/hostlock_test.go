@@ -54,6 +54,29 @@ func TestLockWaitsForEveryJoinedClient(t *testing.T) {
 	}
 }
 
+func TestUntimedWorkAndMeasurementsWaitForEachOther(t *testing.T) {
+	dir := t.TempDir()
+	endMeasurement, err := Take(t.Context(), dir, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	waited := false
+	endFirst, err := TakeUntimed(t.Context(), dir, func(string) { waited = true; endMeasurement() })
+	if err != nil || !waited {
+		t.Fatalf("waited %t: %v", waited, err)
+	}
+	endSecond, err := TakeUntimed(t.Context(), dir, func(note string) { t.Fatal(note) })
+	if err != nil {
+		t.Fatal(err)
+	}
+	endFirst()
+	done := waitingRun(t.Context(), t, dir)
+	endSecond()
+	if err := <-done; err != nil {
+		t.Error(err)
+	}
+}
+
 func TestLockInterruptedWaitHoldsNothing(t *testing.T) {
 	dir := t.TempDir()
 	unlock, err := Take(t.Context(), dir, nil)

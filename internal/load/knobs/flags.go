@@ -73,7 +73,7 @@ func (k *Knobs) registerControls() {
 	f.Bool(FullSummaryFlag, false, "print the full summary on a terminal too")
 	f.BoolVar(&k.StillWarm, "still-warm", false, "set by comparisons: the JVMs were warm in their previous run, which had this load")
 	f.BoolVar(&k.EndMissed, "end-missed", false, "open loop: end the run as soon as the SLO can no longer be met")
-	f.BoolVar(&k.Untimed, "untimed", false, "with -faults: do not wait for other runs on this host, and wait longer for a slow node")
+	f.BoolVar(&k.Untimed, "untimed", false, "with -faults: share this host with other untimed runs, and wait longer for a slow node")
 	f.BoolVar(&k.Observe, "observe", true, "record the signals of servers and hosts for the diagnosis")
 	f.IntVar(&k.Window.Writes, "window-writes", 0, "the most `writes` that the servers replicate per round trip; a run that reaches it says so")
 	f.StringVar(&k.Window.Settings, "window-settings", "the servers' limit", "the server `settings` behind -window-writes")

@@ -92,10 +92,11 @@ func (r *Run) findHosts(ctx context.Context) (err error) {
 }
 
 func (r *Run) lockHost(ctx context.Context) error {
+	take := hostlock.Take
 	if r.knobs.Untimed && !r.target.OnFleet() { // on a fleet, another run would use the same nodes
-		return nil
+		take = hostlock.TakeUntimed
 	}
-	unlock, err := hostlock.Take(ctx, r.options.LockDir, r.console.noteWait)
+	unlock, err := take(ctx, r.options.LockDir, r.console.noteWait)
 	if err == nil {
 		r.onClose(unlock)
 	}
@@ -108,8 +109,8 @@ func (r *Run) connect(ctx context.Context) (err error) {
 	}
 	r.optional = optional.Of(r.cluster.System)
 	r.onClose(func() {
-		// Only a workload leaves something behind if that fails.
-		if err := r.cluster.System.Close(); err != nil && r.knobs.Workload != "" {
+		// Only a workload, or a run on an existing cluster, leaves something behind if that fails.
+		if err := r.cluster.System.Close(); err != nil && (r.knobs.Workload != "" || r.knobs.Foreign) {
 			r.console.note(err.Error())
 		}
 	})

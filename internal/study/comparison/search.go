@@ -16,6 +16,7 @@ import (
 	"raftrig/fault"
 	"raftrig/fleet"
 	"raftrig/internal/catalog"
+	"raftrig/internal/load/hostlock"
 	"raftrig/internal/load/liveness"
 	"raftrig/internal/option"
 	"raftrig/internal/results/quick"
@@ -120,6 +121,11 @@ func (f *searchFlags) prepare(c *command, subject *study.Subject, sheet *study.S
 		return err
 	}
 	c.action = func() error {
+		unlock, err := c.lockHost(subject)
+		if err != nil {
+			return err
+		}
+		defer unlock()
 		fmt.Fprintf(c.text(), "%s: searching with SEED=%d in %s\n", s.Product, s.Seed, s.Folder)
 		result, err := s.Run(c.ctx)
 		fmt.Fprintf(c.text(), "\n%s", result)
@@ -131,6 +137,19 @@ func (f *searchFlags) prepare(c *command, subject *study.Subject, sheet *study.S
 		}{result, note}))
 	}
 	return nil
+}
+
+// lockHost keeps a search and the host's measurements apart, which its rounds cannot: each has a
+// temporary directory of its own. Over ssh, the rounds lock the client's host.
+func (c *command) lockHost(subject *study.Subject) (unlock func(), err error) {
+	if study.Options(subject).Text(option.TRANSPORT) == fleet.TransportSSH {
+		return func() {}, nil
+	}
+	unlock, err = hostlock.TakeUntimed(c.ctx, "", func(note string) { fmt.Fprintln(c.Stderr, note) })
+	if err != nil && c.ctx.Err() != nil {
+		err = engine.ErrInterrupted
+	}
+	return unlock, err
 }
 
 func stock(options option.Set) bool { return options.Applies(option.STOCK) && options.On(option.STOCK) }
