@@ -63,7 +63,16 @@ calm heal
 
 // quickScript is what faults QUICK=1 runs. The restart comes last, so that the nodes have
 // snapshots by then, and the safety check sees what they have kept of all earlier writes.
+//
+// Clients still reach the partitioned leader, so whatever it acknowledges without a quorum is
+// lost. After a kill, that is at most the few writes in flight, which the load may overwrite.
 const quickScript = `calm kill leader for 10s
+calm cut leader from nodes for 8s
+calm kill leader for 10s
+calm kill nodes for 1s`
+
+// formerQuickScript is that of older plans and records.
+const formerQuickScript = `calm kill leader for 10s
 calm cut leader for 8s
 calm kill leader for 10s
 calm kill nodes for 1s`

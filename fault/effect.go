@@ -62,7 +62,7 @@ func (s Step) hitsNothing(members, leaders []int) (err error) {
 // that a host or a durability rules out, and perhaps stretched. That script is for every product and
 // cluster size, so its steps that do not apply to one are skipped.
 func (s Script) IsDefault() bool {
-	return (s.Has(Kill) || s.Has(Pause)) && slices.ContainsFunc([]string{DefaultScript, withoutDelay, EveryKind, quickScript}, func(text string) bool {
+	return (s.Has(Kill) || s.Has(Pause)) && slices.ContainsFunc([]string{DefaultScript, withoutDelay, EveryKind, quickScript, formerQuickScript}, func(text string) bool {
 		all, _ := Parse(text, AnyNode)
 		all = slices.DeleteFunc(all, func(x Step) bool { return !s.Has(x.Fault.Kind) })
 		i := slices.IndexFunc(all, func(x Step) bool { return x.For > 2*usualElection }) // the first that is stretched

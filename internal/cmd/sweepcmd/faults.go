@@ -1,9 +1,7 @@
 package sweepcmd
 
 import (
-	"errors"
 	"flag"
-	"io"
 
 	"raftrig/internal/results/faultcost"
 	"raftrig/internal/results/figures"
@@ -16,7 +14,7 @@ func faultsVerb(e env, f *flag.FlagSet, args []string) error {
 	folder := f.String("figures", "", "`folder` of figures that keeps the records")
 	brief := f.Bool("brief", false, "print only the table that compares several products")
 	quick := f.Bool("quick", false, "say what the runs lack, compared with a plan without QUICK")
-	tolerate := f.Bool("tolerate", false, "print safety violations without failing")
+	tolerate := f.Bool("tolerate", false, "print violations without failing")
 	files, format, err := formatted(f, args)
 	if err != nil {
 		return err
@@ -35,13 +33,13 @@ func faultsVerb(e env, f *flag.FlagSet, args []string) error {
 			}
 		}
 	}
-	if !*brief || format != "text" && format != "md" {
-		err = faultcost.Print(e.stdout, format, all)
-	} else if err = faultcost.PrintSideBySide(e.stdout, format, all); err == nil {
-		err = faultcost.Print(io.Discard, format, all) // its error is the verdict
+	if *brief && (format == "text" || format == "md") {
+		err = faultcost.PrintSideBySide(e.stdout, format, all)
+	} else {
+		err = faultcost.Write(e.stdout, format, all)
 	}
-	if *tolerate && errors.Is(err, faultcost.ErrViolated) {
-		return nil
+	if err != nil || *tolerate {
+		return err
 	}
-	return err
+	return faultcost.Failure(all)
 }

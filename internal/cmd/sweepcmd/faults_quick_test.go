@@ -12,7 +12,7 @@ import (
 
 func TestQuickFaults(t *testing.T) {
 	l := newLab(t)
-	l.sweep("inject -product slow -quick --").expect(0, "faults-quick.csv: 1 runs of about 1m0s", "^kill leader for 10s +2 ", "^cut leader ", "^kill nodes ", "!^pause",
+	l.sweep("inject -product slow -quick --").expect(0, "faults-quick.csv: 1 runs of about 1m0s", "^kill leader for 10s +2 ", "^cut leader from nodes ", "^kill nodes ", "!^pause",
 		"^quick: left out: 4 of 5 runs; follower crashes, .*; a restart after a reported snapshot$", "^quick: uncertainty: at most 2 samples ")
 	if l.starts != 1 {
 		t.Errorf("%d clusters for one run", l.starts)
@@ -26,6 +26,13 @@ func TestQuickFaults(t *testing.T) {
 
 	l.edit = func(_ study.Job, run *record.Run) { violate(run) }
 	l.sweep("inject -product fast -quick --").expect(exitFailure, "^VIOLATED", "^sweep inject: ")
+}
+
+func TestQuickPlanKeepsItsFormerScript(t *testing.T) {
+	l := newLab(t)
+	l.write("former", "calm kill leader for 10s; calm cut leader for 8s; calm kill leader for 10s; calm kill nodes for 1s")
+	l.sweep("inject -product slow -quick -- FAULTS=@ROOT/former").expect(0)
+	l.sweep("inject -product slow -quick --").expect(0, "^cut leader for 8s ", "!from nodes")
 }
 
 func TestEstimateWithoutACluster(t *testing.T) {

@@ -1,6 +1,7 @@
 package faultcost
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -61,29 +62,37 @@ func (c Cost) worst() string {
 	return record.Percentile{AtLeast: c.Open}.Bound() + seconds(slices.Max(c.OutageS))
 }
 
-// Print writes the tables as text, md, csv or json. It fails if a run found a safety
-// violation or left a node out of service.
+// Print is Write, but fails like Failure.
 func Print(w io.Writer, format string, all []*Product) error {
-	var err error
+	return cmp.Or(Write(w, format, all), Failure(all))
+}
+
+// Write writes the tables as text, md, csv or json.
+func Write(w io.Writer, format string, all []*Product) error {
 	switch format {
 	case "json":
-		err = cell.WriteJSON(w, all)
+		return cell.WriteJSON(w, all)
 	case "csv":
-		err = cell.WriteTable(w, format, csvRows(all))
-	default:
-		err = printText(w, format, all)
+		return cell.WriteTable(w, format, csvRows(all))
 	}
+	return printText(w, format, all)
+}
+
+// Failure returns the first safety violation, or else node that stayed out of service, or else liveness violation.
+func Failure(all []*Product) error {
+	var violated, unrecovered, unlive []Note
 	for _, d := range all {
-		if len(d.Violated) > 0 && err == nil {
-			err = fmt.Errorf("%w: %s: %s", ErrViolated, d.Violated[0].Record, d.Violated[0].Text)
-		}
+		violated, unrecovered, unlive = append(violated, d.Violated...), append(unrecovered, d.Unrecovered...), append(unlive, d.LivenessFailures...)
 	}
-	for _, d := range all {
-		if len(d.Unrecovered) > 0 && err == nil {
-			err = errors.New(d.Unrecovered[0].Record + ": " + d.Unrecovered[0].Text)
-		}
+	switch {
+	case violated != nil:
+		return fmt.Errorf("%w: %s: %s", ErrViolated, violated[0].Record, violated[0].Text)
+	case unrecovered != nil:
+		return errors.New(unrecovered[0].Record + ": " + unrecovered[0].Text)
+	case unlive != nil:
+		return fmt.Errorf("liveness violation: %s: %s", unlive[0].Record, unlive[0].Text)
 	}
-	return err
+	return nil
 }
 
 func printText(w io.Writer, format string, all []*Product) error {
@@ -118,6 +127,9 @@ func printText(w io.Writer, format string, all []*Product) error {
 		head := fmt.Sprintf("%s: %s at %s/s on %d nodes", d.Product, plural.Count(d.Runs, "run"), ladder.FormatRate(d.Rate), d.Nodes)
 		if d.Durable != "" {
 			head += ", log " + d.Durable
+		}
+		if len(d.all) > 0 && d.all[0].Cluster.SyncsInMemory {
+			head += " to memory"
 		}
 		if d.TimeS > 0 {
 			head += fmt.Sprintf(", election timeout T = %gs", d.TimeS)

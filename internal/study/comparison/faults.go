@@ -2,7 +2,6 @@ package comparison
 
 import (
 	"cmp"
-	"errors"
 	"flag"
 	"fmt"
 	"io"
@@ -197,6 +196,9 @@ func (s *faultRuns) defaultScript(c *command, running bool, durable string) (fau
 			return steps[:n], nil
 		}
 	}
+	if former := storedQuickScript(stored.Knobs); s.quick && former != nil {
+		return former, nil
+	}
 	if slices.Contains(stored.Knobs, "FAULTS="+steps.String()) { // older versions ignored the durability
 		return steps, nil
 	}
@@ -285,10 +287,7 @@ func (s *faultRuns) Report() error {
 		MarkQuick(all)
 	}
 	fmt.Fprintln(s.out)
-	if err = faultcost.Print(s.out, "text", all); errors.Is(err, faultcost.ErrViolated) {
-		err = nil // it is among the subject's problems, unless it is tolerated
-	}
-	err = cmp.Or(err, s.writeResult(all))
+	err = cmp.Or(faultcost.Write(s.out, "text", all), s.writeResult(all))
 	if note := safety.Unreached(runs...); note != "" && !study.Options(s.subject).Has(option.FAULTS) {
 		fmt.Fprintln(s.notes, note)
 	}
