@@ -161,7 +161,7 @@ func TestErrorsOnTerminal(t *testing.T) {
 			t.Errorf("%s: %q", line, screen)
 		}
 	}
-	r.raftrig(2, "^sweep choose: -slo is missing: ", "choose")
+	r.raftrig(2, "^raftrig choose: -slo is missing: ", "choose")
 }
 
 func TestFaultsTableOnce(t *testing.T) {

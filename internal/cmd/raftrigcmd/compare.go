@@ -101,7 +101,7 @@ func (s *session) faults() error {
 			return s.ctx.Err()
 		}
 		if err != nil {
-			if status := rig.ExitError(s.status(err)); failed == nil || isResult(failed) {
+			if status := rig.ExitError(s.status(err)); failed == nil || isResult(failed) || status == exitFailure {
 				failed = status
 			}
 			if !isResult(err) {
@@ -124,9 +124,7 @@ func (s *session) faults() error {
 	if shown {
 		args = append(args, "-brief")
 	}
-	if s.options.Has(option.FAIL_ON) && (failed == nil || isResult(failed)) { // it omits whatever violations the runs have
-		args = append(args, "-tolerate")
-	}
+	args = append(args, "-tolerate") // each product's command has judged its runs, and printed its error
 	return cmp.Or(s.resultOf("sweep", slices.Concat(args, s.IfJSON("-format", "json"), files)...), failed)
 }
 
