@@ -41,14 +41,10 @@ func realServer(t *testing.T, program string) string {
 	return server
 }
 
-// spareWorkers avoids braft's deadlock in a step-down (docs/bugs.md). After a pause, the calls that
-// braft answers itself can occupy the default nine workers. A flood of requests can occupy any number.
-const spareWorkers = "-threads=32"
-
 func realGroup(server string) clustertest.Product {
 	return clustertest.Product{
 		Client:         Product,
-		Argv:           []string{server, "-id", "{id}", "-addr", "{addr}", "-port", "8300", "-peers", "{peers:8300}", "-memory", "{dir}/memory", "-lease", spareWorkers},
+		Argv:           []string{server, "-id", "{id}", "-addr", "{addr}", "-port", "8300", "-peers", "{peers:8300}", "-memory", "{dir}/memory", "-lease"},
 		QuickElections: []string{"-election-timeout", "1s"},
 		Cannot:         map[string]string{"FollowerComesBackToIdleCluster": "a leader sends a follower that lost its log nothing before the next request"},
 		Knob:           []string{"-append_entries_cache=0", "-raft_apply_batch=64", "-raft_leader_batch=512"},

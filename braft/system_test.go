@@ -39,7 +39,7 @@ func (n *httpNode) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case "/raftrig/status":
 		json.NewEncoder(w).Encode(map[string]any{
 			"node": n.self, "leads": n.self == n.leader, "leader": n.leader, "term": 3, "applied": 10, "count": 7,
-			"digest": "d", "version": "scripted 1", "log": "in memory",
+			"digest": "d", "version": "scripted 1", "log": "in memory", "committed_index": 12,
 		})
 	case "/braft.CliService/transfer_leader":
 		var m map[string]string
@@ -53,6 +53,8 @@ func (n *httpNode) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}
 		n.transfers = append(n.transfers, m)
 		// As brpc answers with a message that has no fields: nothing.
+	case "/raft_stat/Atomic": // our servers are not to be asked for it
+		io.WriteString(w, "last_committed_index: 99\r\n")
 	default:
 		http.NotFound(w, r)
 	}
@@ -190,7 +192,7 @@ func TestOpenRejects(t *testing.T) {
 }
 
 func TestDefaultCapStaysBelowTheServersLimit(t *testing.T) {
-	source, err := os.ReadFile("server/main.cc")
+	source, err := os.ReadFile("server/options.h")
 	_, rest, _ := strings.Cut(string(source), "kMaxPending = 1 <<")
 	var bits int
 	if _, scanErr := fmt.Sscan(rest, &bits); err != nil || scanErr != nil {

@@ -55,9 +55,9 @@ set(protos ${CMAKE_CURRENT_SOURCE_DIR}/atomic.proto ${CMAKE_CURRENT_SOURCE_DIR}/
 protobuf_generate_cpp(proto_sources proto_headers ${protos})
 add_library(parts STATIC
   batch.cc build.cc compactor.cc connections.cc datadir.cc describe.cc files.cc kv_machine.cc
-  kv_replica.cc machine.cc member.cc memory_log.cc messages.cc options.cc requests.cc service.cc
-  state.cc front/calls.cc front/connection.cc front/listener.cc front/protocol.cc front/server.cc
-  front/store.cc front/table.cc
+  kv_replica.cc machine.cc member.cc memory_log.cc messages.cc options.cc port.cc requests.cc
+  service.cc state.cc front/calls.cc front/connection.cc front/listener.cc
+  front/protocol.cc front/server.cc front/store.cc front/table.cc
   ${proto_sources} ${proto_headers})
 target_compile_definitions(parts PRIVATE BRAFT_VERSION="${BRAFT_VERSION}")
 target_compile_options(parts PUBLIC -Wall -Wextra)

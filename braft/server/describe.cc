@@ -6,9 +6,14 @@
 
 namespace raftrig {
 
-front::Leadership Describer::Leader() const {
+braft::NodeStatus Describer::Node() const {
   braft::NodeStatus status;
   InTurn([&] { node_->get_status(&status); });
+  return status;
+}
+
+front::Leadership Describer::Leader() const {
+  const braft::NodeStatus status = Node();
   const auto self = static_cast<uint32_t>(options_.id);
   uint32_t leader = options_.Number(status.leader_id.addr);
   // The state machine learns of a change after the node, so both have to agree.
@@ -18,9 +23,7 @@ front::Leadership Describer::Leader() const {
 }
 
 void Describer::Describe(front::Status* status) const {
-  braft::NodeStatus node;
-  InTurn([&] { node_->get_status(&node); });
-  status->first = static_cast<uint64_t>(node.first_index);
+  status->first = static_cast<uint64_t>(Node().first_index);
   status->snapshot = static_cast<uint64_t>(member_->Snapshot());
   status->snapshots_installed = member_->SnapshotsInstalled();
   // A member that is not among the peers gets a number above theirs.

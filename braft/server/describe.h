@@ -20,6 +20,8 @@ class Describer {
   Describer(const Options& options, const std::string& log, braft::Node* node, const Member* member)
       : options_(options), log_(log), node_(node), member_(member) {}
 
+  braft::NodeStatus Node() const;
+
   // Leader names this node only while it takes requests.
   front::Leadership Leader() const;
 

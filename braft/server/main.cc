@@ -29,16 +29,12 @@
 #include "kv_replica.h"
 #include "machine.h"
 #include "memory_log.h"
-#include "messages.h"
 #include "options.h"
+#include "port.h"
 #include "service.h"
 
 namespace raftrig {
 namespace {
-
-// kMaxPending bounds the requests that are not yet answered; brpc rejects more
-// (ELIMIT), before they reach the log.
-constexpr int kMaxPending = 1 << 17;
 
 constexpr char kStatusPaths[] =
     "/raftrig/status => status, /raftrig/values => values, /raftrig/writes => writes";
@@ -113,9 +109,7 @@ constexpr char kSeeAbove[] = "; the preceding lines have the reason";
 // started once the node can take requests.
 std::string Run(const Options& o, const std::string& log, braft::Node* node, Member* machine,
                 brpc::Server* server, StopEvent* stop, const std::function<void()>& started) {
-  if (braft::add_service(server, o.address) != 0) {
-    return std::string("brpc rejected braft's services") + kSeeAbove;
-  }
+  Port port(o.address, machine, server);
   // The node comes first, for a request must not meet it before init has made
   // its parts. What peers send in between is refused, and they try again.
   const std::string address = butil::endpoint2str(o.address).c_str();
@@ -125,11 +119,7 @@ std::string Run(const Options& o, const std::string& log, braft::Node* node, Mem
       throw std::runtime_error("braft failed to start in " + o.data + kSeeAbove);
     }
     machine->Started();
-    brpc::ServerOptions server_options;
-    server_options.rpc_pb_message_factory = new MessageFactory;  // the server deletes it
-    if (server->Start(o.address, &server_options) != 0) {
-      throw std::runtime_error("brpc failed to start on " + address + kSeeAbove);
-    }
+    if (!port.Start()) throw std::runtime_error("brpc failed to start on " + address + kSeeAbove);
     started();
     std::optional<Compactor> compactor;
     if (!o.stock && o.snapshot_interval_s > 0) compactor.emplace(o, node, machine);

@@ -28,6 +28,19 @@ std::vector<braft::PeerId> Member::Voters() const {
   return voters_;
 }
 
+braft::PeerId Member::Followed() const {
+  std::lock_guard<std::mutex> lock(mutex_);
+  return followed_;
+}
+
+void Member::Follow(const braft::PeerId& leader) {
+  {
+    std::lock_guard<std::mutex> lock(mutex_);
+    followed_ = leader;
+  }
+  hooks_.leadership_changed();
+}
+
 void* Member::Save(void* arg) {
   // The captured state is released before done runs, which allows the next snapshot.
   brpc::ClosureGuard done_guard(static_cast<SaveTask*>(arg)->done);
@@ -78,9 +91,9 @@ void Member::on_leader_stop(const butil::Status&) {
   hooks_.leadership_changed();
 }
 
-void Member::on_start_following(const braft::LeaderChangeContext&) { hooks_.leadership_changed(); }
+void Member::on_start_following(const braft::LeaderChangeContext& change) { Follow(change.leader_id()); }
 
-void Member::on_stop_following(const braft::LeaderChangeContext&) { hooks_.leadership_changed(); }
+void Member::on_stop_following(const braft::LeaderChangeContext&) { Follow(braft::PeerId()); }
 
 void Member::on_error(const braft::Error& error) {
   leader_term_.store(-1, std::memory_order_release);

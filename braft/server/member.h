@@ -31,6 +31,9 @@ class Member : public braft::StateMachine {
   // LeaderTerm is the term in which this node leads and takes requests, or -1.
   int64_t LeaderTerm() const { return leader_term_.load(std::memory_order_acquire); }
 
+  // Followed is the leader that this node follows; it is empty if there is none.
+  braft::PeerId Followed() const;
+
   // Snapshot is the last entry that the newest snapshot has; 0 for none.
   int64_t Snapshot() const { return snapshot_.load(); }
 
@@ -74,6 +77,7 @@ class Member : public braft::StateMachine {
  private:
   struct SaveTask;
   static void* Save(void* task);
+  void Follow(const braft::PeerId& leader);
 
   const char* const file_;
   const bool sync_;
@@ -84,6 +88,7 @@ class Member : public braft::StateMachine {
   std::atomic<bool> started_{false};
   mutable std::mutex mutex_;
   std::vector<braft::PeerId> voters_;
+  braft::PeerId followed_;
 };
 
 }  // namespace raftrig

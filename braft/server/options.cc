@@ -13,6 +13,7 @@
 #include <gflags/gflags.h>
 
 #include "build.h"
+#include "turn.h"
 
 DEFINE_int32(id, 0, "this node's number, from 1");
 DEFINE_string(addr, "", "this node's own IPv4 address; nothing else is listened on");
@@ -46,7 +47,7 @@ DEFINE_bool(append_entries_cache, true,
             "followers cache append requests that arrive out of order");
 DEFINE_bool(lease, false,
             "the leader has a lease, for lease_get; on all nodes or on none");
-DEFINE_int32(threads, 0, "worker threads of brpc; 0 is one per core, at least 9");
+DEFINE_int32(threads, 0, "worker threads of brpc; 0 is one per core, at least 9 or voters + 6");
 
 namespace raftrig {
 namespace {
@@ -63,7 +64,7 @@ constexpr const char* kPlaceFlags[] = {"id",     "addr",  "port",    "peers",   
                                        "memory", "group", "durable", "raft_port", "voters"};
 
 // Own flags and those of brpc and braft that they stand for. Either may be
-// given; the latter has the value in force, for brpc's page of flags may change it.
+// given; the latter has the value in force.
 constexpr const char* kUpstreamFlags[][2] = {
     {"pipeline", "raft_max_parallel_append_entries_rpc_num"},
     {"max_entries_size", "raft_max_entries_size"},
@@ -204,6 +205,9 @@ void ApplyProfile(Options* o) {
   const auto fill = [](const char* flag, const std::string& value) {
     if (!Given(flag)) SetUpstream(flag, value);
   };
+  // A worker whose run queue is full sleeps, even while it holds the node's mutex (baidu/braft#323).
+  // A step-down queues a bthread for each pending write, beside the requests that have been read.
+  fill("task_group_runqueue_capacity", std::to_string(2 * kMaxPending));
   o->clock_drift_ms = o->election_timeout_ms / 10;
   if (o->stock) {
     const braft::NodeOptions stock;
@@ -354,16 +358,10 @@ bool ParseOptions(int argc, char** argv, std::ostream& out, Options* options) {
   FLAGS_election_timeout = TimeText(o.election_timeout_ms);
   o.snapshot_interval_s = FLAGS_snapshot_interval;
 
-  // braft's node has a lock of the kind that blocks its thread, and may hold it
-  // while its bthread waits. When everybody who wants the lock then has a worker
-  // and the holder none, nothing moves any more: seen at every second transfer
-  // with 4 workers. Upstream's number has room.
-  constexpr int kLeastWorkers = 9;
-  constexpr auto workers = [](int vcpus, bool shared) { return std::max(shared ? vcpus / 2 : vcpus, int{kLeastWorkers}); };
-  static_assert(workers(2, false) == 9 && workers(8, false) == 9 && workers(64, false) == 64);
-  static_assert(workers(2, true) == 9 && workers(8, true) == 9 && workers(64, true) == 32);
-  const int cores = static_cast<int>(std::thread::hardware_concurrency());
-  if (FLAGS_threads == 0) FLAGS_threads = workers(cores, o.shared);
+  if (FLAGS_threads == 0) {
+    const int cores = static_cast<int>(std::thread::hardware_concurrency());
+    FLAGS_threads = std::max(o.shared ? cores / 2 : cores, LeastWorkers(std::max(o.voters, 3)));
+  }
   for (const auto& [own, upstream] : kUpstreamFlags) SetUpstream(upstream, Value(own));
   const char* const synced = o.durable == "synced" ? "true" : "false";
   SetUpstream("raft_sync", synced);

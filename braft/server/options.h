@@ -12,6 +12,10 @@
 
 namespace raftrig {
 
+// kMaxPending bounds the requests that are not yet answered; brpc rejects more
+// (ELIMIT), before they reach the log.
+constexpr int kMaxPending = 1 << 17;
+
 // UsageError is an error in the command line.
 struct UsageError : std::runtime_error {
   using std::runtime_error::runtime_error;

@@ -249,7 +249,7 @@ void TestProfiles() {
       {"max_entries_size", "1024"}, {"apply_batch", "32"},
       {"threads", "9"},             {"snapshot_interval", "3600"},
       {"lease", "false"},           {"shared", "false"},
-      {"raft_sync", "false"}};
+      {"raft_sync", "false"},       {"task_group_runqueue_capacity", "262144"}};
   EXPECT(settings == stock && o.election_timeout_ms == 2000 && o.clock_drift_ms == 1000);
 
   // A flag wins, even with the value that is its tuned default.
@@ -268,6 +268,10 @@ void TestProfiles() {
   std::tie(o, settings) = Parse({"-frontend=common", "-port=1", "-raft-port=8300"});
   EXPECT(o.memory_log && settings["frontend"] == "common" && settings["profile"] == "tuned");
   EXPECT(!Parse({}).first.memory_log);
+
+  // Each follower's replicator can occupy a worker.
+  settings = Parse({"-peers=10.0.0.1:8300,10.0.0.2:8300,10.0.0.3:8300,10.0.0.4:8300,10.0.0.5:8300"}).second;
+  EXPECT(std::stoi(settings["threads"]) >= 11);
   EXPECT(!Parse({"-frontend=common", "-port=1", "-raft-port=8300", "-profile=stock"}).first.memory_log);
 }
 
@@ -377,7 +381,6 @@ void TestSettings() {
   for (const char* name : {"id", "addr", "peers", "data", "durable", "raft_leader_batch"}) {
     EXPECT(settings.count(name) == 0);
   }
-  // As brpc's page of flags does.
   gflags::SetCommandLineOption("raft_max_entries_size", "77");
   gflags::SetCommandLineOption("raft_leader_batch", "512");
   // As brpc does by itself.

@@ -16,21 +16,19 @@
 namespace raftrig {
 namespace {
 
-// Redirect tells who leads. A leader that does not take requests, as one that
-// has just been elected or is handing over, does not send anybody to itself.
-void Redirect(braft::Node* node, example::AtomicResponse* response) {
+// Redirect tells who leads. It does not ask the node, because after a step-down all outstanding
+// requests would wait for their turn, each on a stack of its own.
+void Redirect(const Member* member, example::AtomicResponse* response) {
   response->set_success(false);
-  const braft::PeerId leader = InTurn([&] { return node->leader_id(); });
-  if (!leader.is_empty() && leader != node->node_id().peer_id) {
-    response->set_redirect(leader.to_string());
-  }
+  const braft::PeerId leader = member->Followed();
+  if (!leader.is_empty()) response->set_redirect(leader.to_string());
 }
 
 class Call : public Pending {
  public:
-  Call(const Command& command, braft::Node* node, google::protobuf::RpcController* controller,
+  Call(const Command& command, const Member* member, google::protobuf::RpcController* controller,
        example::AtomicResponse* response, google::protobuf::Closure* done)
-      : Pending(command), node_(node), controller_(controller), response_(response), done_(done) {}
+      : Pending(command), member_(member), controller_(controller), response_(response), done_(done) {}
 
   void Run() override {
     std::unique_ptr<Call> self(this);
@@ -41,7 +39,7 @@ class Call : public Pending {
       response_->set_new_value(result().new_value);
       response_->set_old_value(result().old_value);
     } else if (NeverAppended(status())) {
-      Redirect(node_, response_);
+      Redirect(member_, response_);
     } else {
       static_cast<brpc::Controller*>(controller_)
           ->SetFailed(kOutcomeUnknown, "outcome unknown: %s", status().error_cstr());
@@ -49,7 +47,7 @@ class Call : public Pending {
   }
 
  private:
-  braft::Node* const node_;
+  const Member* const member_;
   google::protobuf::RpcController* const controller_;
   example::AtomicResponse* const response_;
   google::protobuf::Closure* const done_;
@@ -69,7 +67,7 @@ class AtomicServiceImpl::Confirmation : public Pending {
       service_->Answer(reads_);
     } else {
       // Whatever became of the entry, nothing has been changed.
-      for (const Read& read : reads_) Redirect(service_->node_, read.response);
+      for (const Read& read : reads_) Redirect(service_->machine_, read.response);
     }
     std::unique_lock<std::mutex> lock(service_->mutex_);
     --service_->confirming_;
@@ -86,7 +84,7 @@ void AtomicServiceImpl::get(google::protobuf::RpcController*, const example::Get
                             example::AtomicResponse* response, google::protobuf::Closure* done) {
   if (machine_->LeaderTerm() < 0) {
     brpc::ClosureGuard done_guard(done);
-    return Redirect(node_, response);
+    return Redirect(machine_, response);
   }
   std::unique_lock<std::mutex> lock(mutex_);
   waiting_.push_back({request->id(), response, done});
@@ -124,6 +122,7 @@ void AtomicServiceImpl::lease_get(google::protobuf::RpcController* controller,
                                   example::AtomicResponse* response,
                                   google::protobuf::Closure* done) {
   brpc::ClosureGuard done_guard(done);
+  if (machine_->LeaderTerm() < 0) return Redirect(machine_, response);
   braft::LeaderLeaseStatus lease;
   InTurn([&] { node_->get_leader_lease_status(&lease); });
   if (lease.state == braft::LEASE_DISABLED) {
@@ -131,7 +130,7 @@ void AtomicServiceImpl::lease_get(google::protobuf::RpcController* controller,
         ->SetFailed(brpc::ENOMETHOD,
                     "leaders have no leases here: start all nodes with LEASE=1 (-lease)");
   } else if (lease.state != braft::LEASE_VALID) {
-    Redirect(node_, response);
+    Redirect(machine_, response);
   } else {
     Answer({{request->id(), response, done}});
   }
@@ -149,7 +148,7 @@ void AtomicServiceImpl::exchange(google::protobuf::RpcController* controller,
                                  const example::ExchangeRequest* request,
                                  example::AtomicResponse* response,
                                  google::protobuf::Closure* done) {
-  Propose(new Call({Command::kExchange, request->id(), 0, request->value()}, node_, controller,
+  Propose(new Call({Command::kExchange, request->id(), 0, request->value()}, machine_, controller,
                    response, done));
 }
 
@@ -159,7 +158,7 @@ void AtomicServiceImpl::compare_exchange(google::protobuf::RpcController* contro
                                          google::protobuf::Closure* done) {
   Propose(new Call({Command::kCompareExchange, request->id(), request->expected_value(),
                     request->new_value()},
-                   node_, controller, response, done));
+                   machine_, controller, response, done));
 }
 
 void AtomicServiceImpl::Propose(Pending* pending) {
@@ -187,6 +186,9 @@ void StatusServiceImpl::status(google::protobuf::RpcController*, const StatusReq
     reply->set_count(state.Count());
     reply->set_digest(butil::string_printf("%016" PRIx64, state.Digest()));
   });
+  const braft::NodeStatus node = describer_->Node();
+  reply->set_committed_index(node.committed_index);
+  if (node.state == braft::STATE_LEADER) reply->set_pending_queue_size(node.pending_queue_size);
   const front::Leadership leadership = describer_->Leader();
   reply->set_node(leadership.self);
   reply->set_leads(leadership.leader == leadership.self);

@@ -1,28 +1,40 @@
 #ifndef RAFTRIG_BRAFT_TURN_H_
 #define RAFTRIG_BRAFT_TURN_H_
 
+#include <array>
 #include <mutex>
 
 #include <bthread/mutex.h>
 
 namespace raftrig {
 
-inline bthread::Mutex& Turn() {
-  static auto* const turn = new bthread::Mutex;  // workers outlive the static destructors
-  return *turn;
+// The mutex of braft's node blocks its thread, and a leader that steps down may lose its worker
+// while it holds that mutex. If all workers then wait for the mutex, none is left to release it
+// (baidu/braft#456). A node that resumes after a pause finds enough requests for that.
+//
+// Requests therefore take turns, and one that waits for its turn frees its worker. Each kind has
+// its own turn, because a vote may wait for the disk, which must not delay the others.
+enum Turn { kQueryTurn, kVoteTurn, kAppendTurn, kTurns };
+
+inline bthread::Mutex& MutexOf(Turn turn) {
+  // Workers outlive the static destructors.
+  static auto* const mutexes = new std::array<bthread::Mutex, kTurns>;
+  return (*mutexes)[turn];
 }
 
-// InTurn runs one query of the node at a time. A request that runs on a worker of brpc must use it
-// for every method of braft::Node that can take the node's mutex.
-//
-// That mutex blocks its thread, and a leader that steps down may lose its worker while it holds
-// the mutex. If all workers then wait for the mutex, none is left to release it (baidu/braft#456).
-// A request that waits for its turn frees its worker instead.
-template <typename Query>
-auto InTurn(const Query& query) {
-  const std::lock_guard<bthread::Mutex> lock(Turn());
-  return query();
+// InTurn runs one call of a kind at a time. A request that runs on a worker of brpc must use it
+// for every method of braft::Node that can take the node's mutex. Other threads need not, because
+// they occupy no worker.
+template <typename Call>
+auto InTurn(const Call& call, Turn turn = kQueryTurn) {
+  const std::lock_guard<bthread::Mutex> lock(MutexOf(turn));
+  return call();
 }
+
+// LeastWorkers leaves a worker for the mutex's holder. Two workers can be in epoll. Those that can
+// want the mutex, the holder among them, are one per turn, the queue of proposals, the step-down
+// timer, and a replicator per follower. For three voters, the sum is brpc's default of 9.
+constexpr int LeastWorkers(int voters) { return 2 + kTurns + 2 + (voters - 1); }
 
 }  // namespace raftrig
 
