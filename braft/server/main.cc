@@ -32,6 +32,7 @@
 #include "options.h"
 #include "port.h"
 #include "service.h"
+#include "synced_log.h"
 
 namespace raftrig {
 namespace {
@@ -84,6 +85,12 @@ void CheckListen(const Options& o) {
                                               o.common ? "-raft_port" : "-port"));
 }
 
+std::string LogUri(const Options& o) {
+  if (o.memory_log) return MemoryLog::Uri();
+  const std::string dir = o.data + "/log";
+  return o.durable == "synced" ? SyncedLog::Uri(dir) : "local://" + dir;
+}
+
 braft::NodeOptions NodeOptions(const Options& o, Member* machine) {
   braft::NodeOptions n;
   // A spare has no configuration, so it starts no election until a leader has added it.
@@ -97,7 +104,7 @@ braft::NodeOptions NodeOptions(const Options& o, Member* machine) {
   n.snapshot_interval_s = o.stock ? o.snapshot_interval_s : 0;  // see Compactor
   n.fsm = machine;
   n.node_owns_fsm = false;
-  n.log_uri = o.memory_log ? MemoryLog::Uri() : "local://" + o.data + "/log";
+  n.log_uri = LogUri(o);
   n.raft_meta_uri = "local://" + o.data + "/raft_meta";
   n.snapshot_uri = "local://" + o.data + "/snapshot";
   return n;

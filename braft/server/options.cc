@@ -368,9 +368,6 @@ bool ParseOptions(int argc, char** argv, std::ostream& out, Options* options) {
   // Without it the end of a full segment is not synced when its last entries came
   // together with the first of the next.
   SetUpstream("raft_sync_segments", synced);
-  // A file's length may outlive the power where its last entries, not yet synced, do
-  // not: braft took the zeros there for damage, and did not start.
-  SetUpstream("raft_recover_log_from_corrupt", synced);
   SetUpstream("raft_sync_policy", "0");  // 1 acknowledges before the sync
   if (o.durable == "synced") SetUpstream("raft_sync_meta", "true");
   o.sync_snapshots = Value("raft_sync_meta") == "true";

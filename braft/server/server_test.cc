@@ -472,6 +472,9 @@ void TestQueriesLeaveWorkers() {
 }
 
 }  // namespace
+
+void TestSyncedLog();
+
 }  // namespace raftrig
 
 int main() {
@@ -491,6 +494,7 @@ int main() {
   raftrig::TestUsage();
   raftrig::TestCode();
   raftrig::TestQueriesLeaveWorkers();
+  raftrig::TestSyncedLog();
   if (raftrig::failures == 0) std::puts("ok: braft/server");
   return raftrig::failures == 0 ? 0 : 1;
 }
