@@ -19,8 +19,8 @@ set(CMAKE_FIND_LIBRARY_SUFFIXES .a .so)
 # All that is missing goes into one message.
 find_package(Threads REQUIRED)
 find_package(Protobuf QUIET)
-find_package(OpenSSL QUIET)
 find_package(ZLIB QUIET)
+include(openssl.cmake)
 set(missing "")
 if(NOT Protobuf_FOUND OR NOT Protobuf_PROTOC_EXECUTABLE)
   list(APPEND missing "protobuf and protoc (Debian: libprotobuf-dev protobuf-compiler)")
@@ -42,10 +42,31 @@ function(library name header hint)
 endfunction()
 library(GFLAGS gflags/gflags.h "gflags (Debian: libgflags-dev)" gflags)
 library(LEVELDB leveldb/db.h "leveldb (Debian: libleveldb-dev)" leveldb)
-library(SNAPPY snappy.h "snappy, for leveldb (Debian: libsnappy-dev)" snappy)
-set(hint "(install it as its own documents say, and set BRAFT_PREFIX)")
-library(BRPC brpc/server.h "brpc 1.11.0 to 1.15.0 ${hint}" brpc)
+if(NOT VCPKG_TOOLCHAIN)  # whose leveldb has snappy only on request
+  library(SNAPPY snappy.h "snappy, for leveldb (Debian: libsnappy-dev)" snappy)
+endif()
+set(hint "(see Building in braft/README.md)")
+library(BRPC brpc/server.h "brpc 1.11.0 or later ${hint}" brpc)
 library(BRAFT braft/raft.h "braft ${hint}" braft)
+
+# These are linked if they exist, because brpc or leveldb may have been built with them.
+set(optional thrift snappy crc32c)
+if(BRPC_INCLUDE)
+  file(STRINGS ${BRPC_INCLUDE}/butil/config.h with_glog REGEX "^#define BRPC_WITH_GLOG 1")
+endif()
+if(with_glog)
+  library(GLOG glog/logging.h "glog, with which brpc was built (Debian: libgoogle-glog-dev)" glog)
+  add_compile_definitions(GLOG_USE_GLOG_EXPORT GLOG_USE_GFLAGS)  # glog 0.7 requires them
+  list(APPEND optional unwind lzma)
+endif()
+set(optional_libraries "")
+foreach(name ${optional})
+  find_library(optional_${name} ${name})
+  if(optional_${name})
+    list(APPEND optional_libraries ${optional_${name}})
+  endif()
+endforeach()
+
 if(missing)
   list(JOIN missing ", " text)
   message(FATAL_ERROR "braft-server: missing: ${text}")
@@ -59,7 +80,9 @@ add_library(parts STATIC
   service.cc state.cc synced_log.cc front/calls.cc front/connection.cc front/listener.cc
   front/protocol.cc front/server.cc front/store.cc front/table.cc
   ${proto_sources} ${proto_headers})
-target_compile_definitions(parts PRIVATE BRAFT_VERSION="${BRAFT_VERSION}")
+include(headers.cmake)
+set_source_files_properties(build.cc PROPERTIES
+  COMPILE_DEFINITIONS "BRAFT_VERSION=\"${BRAFT_VERSION}\";BRAFT_HEADERS=\"${BRAFT_HEADERS}\"")
 target_compile_options(parts PUBLIC -Wall -Wextra)
 # The same code makes the same program, wherever it is built.
 foreach(folder ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR} ${BRPC_INCLUDE} ${BRAFT_INCLUDE})
@@ -67,12 +90,14 @@ foreach(folder ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR} ${BRPC_INCLUDE} ${BRAFT_I
 endforeach()
 target_include_directories(parts PUBLIC ${CMAKE_CURRENT_BINARY_DIR})
 target_include_directories(parts SYSTEM PUBLIC
-  ${BRAFT_INCLUDE} ${BRPC_INCLUDE} ${LEVELDB_INCLUDE} ${GFLAGS_INCLUDE} ${Protobuf_INCLUDE_DIRS})
+  ${BRAFT_INCLUDE} ${BRPC_INCLUDE} ${LEVELDB_INCLUDE} ${GFLAGS_INCLUDE} ${GLOG_INCLUDE}
+  ${OPENSSL_INCLUDE_DIR} ${Protobuf_INCLUDE_DIRS})
 target_link_libraries(parts PUBLIC
-  ${BRAFT_LIBRARY} ${BRPC_LIBRARY} ${LEVELDB_LIBRARY} ${SNAPPY_LIBRARY} ${GFLAGS_LIBRARY} protobuf::libprotobuf
-  OpenSSL::SSL OpenSSL::Crypto ZLIB::ZLIB Threads::Threads ${CMAKE_DL_LIBS} rt)
+  ${BRAFT_LIBRARY} ${BRPC_LIBRARY} ${LEVELDB_LIBRARY} ${GLOG_LIBRARY} ${optional_libraries}
+  ${GFLAGS_LIBRARY} protobuf::libprotobuf ${OPENSSL_LIBRARIES} ZLIB::ZLIB Threads::Threads
+  ${CMAKE_DL_LIBS} rt)
 # Without --gc-sections, code of libstdc++'s that nothing calls wants the newest glibc.
-target_link_options(parts PUBLIC -static-libstdc++ -static-libgcc -Wl,--gc-sections
+target_link_options(parts PUBLIC -static-libstdc++ -static-libgcc -Wl,--gc-sections -Wl,--as-needed
   -Wl,--strip-debug)  # that of the libraries is 100 MB
 
 add_executable(braft-server main.cc)

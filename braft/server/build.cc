@@ -20,15 +20,7 @@ std::string Exposed(const char* variable) {
   return text == "undefined" ? "" : text;
 }
 
-// Braft is the version that whoever built this has named, and the commit, which
-// is all that braft itself knows.
-std::string Braft() {
-  std::string text = BRAFT_VERSION;
-  const std::string commit = Exposed("raft_revision");
-  if (!text.empty() && !commit.empty()) text += " ";
-  text += commit;
-  return text.empty() ? "(version unknown)" : text;
-}
+std::string Braft() { return BraftName(BRAFT_VERSION, Exposed("raft_revision"), BRAFT_HEADERS); }
 
 // Files hold this program's code, braft's and brpc's.
 std::vector<std::string> Files() {
@@ -47,6 +39,15 @@ std::vector<std::string> Files() {
 }
 
 }  // namespace
+
+std::string BraftName(const std::string& given, const std::string& commit, const std::string& headers) {
+  std::string name = given + (given.empty() || commit.empty() ? "" : " ") + commit;
+  const bool hash = headers.find(':') != std::string::npos;
+  const bool agree = hash || !given.empty() || commit.rfind(headers, 0) == 0;
+  if (!name.empty() && agree) return name;
+  // Neighbouring commits share their headers, so these do not prove a commit.
+  return name + (name.empty() ? "" : " ") + "with headers " + headers;
+}
 
 std::string Version() {
   const std::string brpc = Exposed("rpc_revision");  // with branch, commit and date behind a |

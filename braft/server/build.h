@@ -6,6 +6,10 @@
 
 namespace raftrig {
 
+// BraftName combines the version that the user gave, the commit that braft's build recorded, and
+// what its headers show (headers.cmake). The first two can be empty.
+std::string BraftName(const std::string& given, const std::string& commit, const std::string& headers);
+
 // Version names braft and brpc and their versions, as far as these tell.
 std::string Version();
 

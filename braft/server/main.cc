@@ -196,11 +196,21 @@ void Serve(const Options& o) {
   if (!o.Kept()) dir.Remove();
 }
 
+// At level warning braft writes a line for every append request that comes
+// out of order, some thousands a second.
+void LogOnlyErrors() {
+#if BRPC_WITH_GLOG
+  FLAGS_minloglevel = google::GLOG_ERROR;
+  FLAGS_logtostderr = true;  // not to files in /tmp
+  google::InitGoogleLogging("braft-server");
+#else
+  logging::SetMinLogLevel(logging::BLOG_ERROR);
+#endif
+}
+
 int Main(int argc, char** argv) {
   try {
-    // At level warning braft writes a line for every append request that comes
-    // out of order, some thousands a second.
-    logging::SetMinLogLevel(logging::BLOG_ERROR);
+    LogOnlyErrors();
     Options options;
     if (ParseOptions(argc, argv, std::cout, &options)) Serve(options);
     return 0;

@@ -452,6 +452,15 @@ void TestCode() {
   }
 }
 
+void TestBraftName() {
+  EXPECT(BraftName("", "ab0017f0", "ab0017f") == "ab0017f0");
+  EXPECT(BraftName("", "", "ab0017f") == "with headers ab0017f");
+  EXPECT(BraftName("", "", "sha256:01") == "with headers sha256:01");
+  EXPECT(BraftName("", "1234567", "sha256:01") == "1234567");
+  EXPECT(BraftName("", "1234567", "8d0128e") == "1234567 with headers 8d0128e");  // another repository's commit
+  EXPECT(BraftName("v2", "", "ab0017f") == "v2" && BraftName("v2", "1234567", "ab0017f") == "v2 1234567");
+}
+
 // More requests than there are workers wait for a node's mutex. Its holder must still get a worker.
 void TestQueriesLeaveWorkers() {
   static std::mutex node;
@@ -493,6 +502,7 @@ int main() {
   raftrig::TestSettings();
   raftrig::TestUsage();
   raftrig::TestCode();
+  raftrig::TestBraftName();
   raftrig::TestQueriesLeaveWorkers();
   raftrig::TestSyncedLog();
   if (raftrig::failures == 0) std::puts("ok: braft/server");
