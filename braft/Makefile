@@ -115,9 +115,8 @@ check-front: $(front-dir)/front_test ## test the common front end
 
 # --- Further commands ---
 
+# Each node's own host fetches the page, because a fleet admits only ssh from outside.
 stats: $(FLEET) ## print each node's brpc Raft status page
-	@for node in $$($(FLEET) hosts $(FLEET_FLAGS) -port $(call quote,$(peer-port)) | tr , ' '); do \
-	  echo "http://$$node/raft_stat"; \
-	  if command -v curl >/dev/null; then curl -sS --max-time 5 "http://$$node/raft_stat"; fi; done
+	@$(FLEET) exec -nodes all $(FLEET_FLAGS) -- curl -sS --max-time 5 $(call quote,http://{addr:$(peer-port)}/raft_stat)
 
 knobs: help
