@@ -26,8 +26,9 @@
 //
 // brpc before 1.11.0 lacks a message factory that the server needs, and braft does not
 // compile with brpc after 1.15.0 (https://github.com/baidu/braft/issues/524). Nodes need
-// only the build host's glibc. "make -C braft null check-front" builds and tests the common
-// front end alone, which requires only a compiler.
+// only the build host's glibc, and OpenSSL if its archives do not link by themselves.
+// "make -C braft null check-front" builds and tests the common front end alone, which
+// requires only a compiler.
 //
 // # braft's own example
 //
