@@ -192,11 +192,7 @@ func status(e env, f *flag.FlagSet, err error) int {
 		f.PrintDefaults()
 		return 0
 	}
-	lines := []string{terminal.Error(e.stderr, f.Name(), err.Error())}
-	if f.Name() == "sweep inject" { // releases differ in this prefix, and a script may match either at the start of a line
-		lines = slices.Compact(append(lines, terminal.Error(e.stderr, terminal.Command(f.Name()), err.Error())))
-	}
-	fmt.Fprintln(record.Printable(e.stderr), strings.Join(lines, "\n"))
+	fmt.Fprintln(record.Printable(e.stderr), terminal.Error(e.stderr, terminal.Command(f.Name()), err.Error()))
 	if errors.Is(err, engine.ErrInterrupted) {
 		return exitInterrupted
 	}
