@@ -18,17 +18,9 @@ type operations struct {
 	keys   uint64
 	reads  uint64 // of 2^64 operations so many read
 	rng    *rand.PCG
-	ring   []uint32 // keys to take in turn, drawn ahead, where a draw is dear
-	at     int
-	verbs  bool // of a workload
+	zipf   *zipf // nil for uniform keys
+	verbs  bool  // of a workload
 }
-
-const (
-	// zipfExponent of KEY_DIST=zipf: key k is used in proportion to 1/(k+1)^1.01, so
-	// that one in ten requests goes to the first of 10,000 keys.
-	zipfExponent = 1.01
-	zipfRing     = 1 << 18
-)
 
 func newOperations(c Config, lane int) *operations {
 	o := &operations{
@@ -39,11 +31,8 @@ func newOperations(c Config, lane int) *operations {
 		o.reads = uint64(math.Min(c.Reads*(1<<32), 1<<32-1)) << 32
 	}
 	if c.KeyDist == Zipf && c.Keys > 1 {
-		o.ring = make([]uint32, zipfRing)
-		zipf := rand.NewZipf(rand.New(o.rng), zipfExponent, 1, o.keys-1)
-		for i := range o.ring {
-			o.ring[i] = uint32(zipf.Uint64())
-		}
+		// A stream of its own, because Poisson arrivals use the same numbers as lane 0's rng.
+		o.zipf = newZipf(o.keys, *rand.NewPCG(c.Seed, ^uint64(lane)))
 	}
 	o.advance()
 	return o
@@ -53,9 +42,8 @@ func newOperations(c Config, lane int) *operations {
 func (o *operations) advance() {
 	draw := o.rng.Uint64()
 	switch {
-	case o.ring != nil:
-		o.next.Key = uint64(o.ring[o.at])
-		o.at = (o.at + 1) % len(o.ring)
+	case o.zipf != nil:
+		o.next.Key = o.zipf.key()
 	case o.keys > 0:
 		o.next.Key, _ = bits.Mul64(draw<<32|draw>>32, o.keys)
 	}
