@@ -123,7 +123,7 @@ func (v *view) cpuUsers(h record.HostShare, nodes []int) string {
 
 // busyHost explains a high median. It is a fallback, because a host can be busy without delaying anything.
 func busyHost(v *view) []finding {
-	if !v.pressed() || !v.slow() && v.p50 < 2*v.floor {
+	if !v.pressed() || !v.slow() && (v.p50 < 2*v.floor || v.coresRuledOut) {
 		return nil
 	}
 	h, full := v.fullHost()
@@ -166,7 +166,9 @@ func (v *view) hostTail() (finding, bool) {
 	}
 	f := v.hostFinding(h, v.tailText())
 	if neverIdle {
-		f.Summary += fmt.Sprintf(", and the leader runs for %s of the time and waits for a core for %s", percent(v.cpu(v.leader)/cores), percent(waits.rate()/cores))
+		// Several threads can wait for one core, so the sum of their waits can exceed the time.
+		runs := min(1, v.cpu(v.leader)/cores)
+		f.Summary += fmt.Sprintf(", and the leader runs for %s of the time and waits for a core for %s", percent(runs), percent(min(waits.rate()/cores, 1-runs)))
 	}
 	f.Summary, f.cost = "probably "+f.Summary, v.tailCost(fitting)
 	return f, true

@@ -75,6 +75,12 @@ var tailScenarios = []scenario{
 		f.set(signals.CPUTime, rising(0.6), 1)
 		f.set(signals.RunQueueTime, rising(0.4), 1)
 	})},
+	{"a leader whose threads wait together", "server-cpu", "runs for 60% of the time and waits for a core for 40%", shortStalls(func(f fixture) {
+		f.Hosts[0].Idle = 0
+		f.set(signals.Cores, level(1), 1)
+		f.set(signals.CPUTime, rising(0.6), 1)
+		f.set(signals.RunQueueTime, rising(0.45), 1)
+	})},
 	{"CPU steal", "server-cpu", "CPU steal took 30%", shortStalls(func(f fixture) { f.Hosts[0].Stolen = 0.3 })},
 	{"CPU steal in other seconds", "unknown", "", func(f fixture) {
 		f.fast()

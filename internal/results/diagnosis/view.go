@@ -70,6 +70,8 @@ type view struct {
 	events   []record.Event
 	// clientCores and emulatorCores are the CPU time per second of those processes.
 	clientCores, emulatorCores float64
+	// coresRuledOut is limit.CoresRuledOut.
+	coresRuledOut bool
 	// leaderNearClient means that both are known to be in one zone.
 	leaderNearClient bool
 	load
@@ -166,7 +168,7 @@ func viewOf(r *record.Run) *view {
 		before: reign{0, c.LeaderBefore, float64(c.TermBefore)}, after: reign{r.MeasuredS, c.LeaderAfter, float64(c.TermAfter)},
 		settings: map[string]string{}, signals: map[key]series{}, parts: map[string][]part{}, earlier: map[key]float64{}, idleSync: map[int]float64{}, load: loadOf(r),
 		interval: 1, activities: map[*mechanism]activity{}, began: float64(r.Started.Unix()), aborted: r.Rig.Fault != "",
-		exactMaxima: r.Frontend() == record.Common, clientCores: r.Rig.CPUShare,
+		exactMaxima: r.Frontend() == record.Common, clientCores: r.Rig.CPUShare, coresRuledOut: limit.CoresRuledOut(r),
 	}
 	if n := c.Node(c.LeaderBefore); n != nil {
 		v.leaderNearClient = n.Zone != "" && c.RemoteLeader() == nil

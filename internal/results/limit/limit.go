@@ -1,5 +1,5 @@
 // Package limit decides whether a throughput is the product's or the test setup's. Verdicts and
-// stored figures depend on its answers, so it uses only what records of every release hold.
+// stored figures depend on its answers, so it requires only what records of every release hold.
 package limit
 
 import (
@@ -14,6 +14,7 @@ const (
 	ByClient  = "client"
 	ByHost    = "host CPU"
 	ByLink    = "bandwidth"
+	ByBuffers = "socket buffers"
 	ByUnknown = "unknown"
 )
 
@@ -26,7 +27,9 @@ func Of(r *record.Run) string {
 		return ByClient
 	case DisksFull(r): // more CPU would not help, and the product decides how much it writes
 		return ByProduct
-	case limited:
+	case buffersFull(r):
+		return ByBuffers
+	case limited && !CoresRuledOut(r):
 		return ByHost
 	case !known:
 		return ByUnknown
