@@ -132,7 +132,7 @@ type Election struct {
 type ReplicaLag struct {
 	Node    int     `json:"node"`
 	Entries float64 `json:"entries"`
-	BehindS float64 `json:"behind_s"`
+	BehindS float64 `json:"behind_s"` // 0 if unknown
 	// GrowthPerS is in entries per second; 0 unless the lag grew steadily.
 	GrowthPerS float64 `json:"growth_per_s,omitempty"`
 }

@@ -35,7 +35,8 @@ func (v *view) replicas() (all []record.ReplicaLag) {
 		if n == leader || !v.current(lag) || v.gone(n) {
 			continue
 		}
-		r := record.ReplicaLag{Node: n, Entries: math.Round(lag.last()), BehindS: ratio(math.Round(lag.last()), rate)}
+		r := record.ReplicaLag{Node: n, Entries: math.Round(lag.last())}
+		r.BehindS = v.lagTime(r, leader, rate)
 		if up := v.whole(signals.Up, n); r.Entries == 0 && up.known() && up.last() == 0 {
 			continue // it was up to date before it fell silent
 		}
@@ -51,6 +52,24 @@ func (v *view) replicas() (all []record.ReplicaLag) {
 		all = append(all, r)
 	}
 	return all
+}
+
+// lagTime estimates how long ago the leader applied the first entry that a node lacks, or returns 0.
+// For a few entries, the time that they take at the leader's rate is only the gap between writes.
+// After a burst that time is too long as well, so the last reading in which the leader had not yet
+// applied the entry bounds it.
+func (v *view) lagTime(r record.ReplicaLag, leader int, rate float64) float64 {
+	if r.Entries < fewEntries {
+		return 0
+	}
+	behind := ratio(r.Entries, rate)
+	own, ahead := v.whole(signals.Applied, r.Node), v.whole(signals.Applied, leader)
+	for i, applied := range ahead.values {
+		if own.known() && applied > 0 && applied <= own.last() && ahead.at[i] < own.at[len(own.at)-1] {
+			behind = min(behind, own.at[len(own.at)-1]-ahead.at[i])
+		}
+	}
+	return behind
 }
 
 // fewEntries may separate two nodes merely because they were not read at the same instant.

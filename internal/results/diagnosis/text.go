@@ -141,7 +141,7 @@ func lagText(r record.ReplicaLag) string {
 	case 1:
 		text = fmt.Sprintf("node %d is 1 entry behind", r.Node)
 	}
-	if r.BehindS > 0 {
+	if r.BehindS > 0 && r.Entries >= fewEntries { // older records have a time for fewer
 		text += " (" + duration(r.BehindS) + ")"
 	}
 	if r.GrowthPerS > 0 {
