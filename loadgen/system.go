@@ -144,7 +144,8 @@ type NodeStatus struct {
 	Addr string
 	// Leads says whether the node is the leader.
 	Leads bool
-	// Leader is the node it follows or is; 0 when it knows none.
+	// Leader is the node it follows or is; 0 when it knows none. If a server cannot tell, leave
+	// it 0 on all nodes: they are then taken to follow the one that Leads.
 	Leader int
 	Term   uint64
 	// Applied is the index of the last entry that its state machine holds.

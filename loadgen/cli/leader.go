@@ -38,7 +38,10 @@ func (c *command) leader(ctx context.Context, args []string) error {
 		if err := missing(nodes); err != nil {
 			return fmt.Errorf("no settled leader: %w", err)
 		}
-		return errors.New("no settled leader: the nodes do not agree on one; see the servers' logs")
+		if l != nil {
+			return fmt.Errorf("no settled leader: node %d leads, but not every node names it in its status (NodeStatus.Leader); see the servers' logs", l.Node)
+		}
+		return errors.New("no settled leader: no node says that it leads (NodeStatus.Leads); see the servers' logs")
 	}
 	fmt.Fprintf(c.stdout, "node %d leads, term %d\n", l.Node, l.Term)
 	return c.writeResult(leadership{l.Node, l.Term, l.Version})

@@ -23,3 +23,20 @@ func TestDeclarationsFillOnlyGaps(t *testing.T) {
 		}
 	}
 }
+
+func TestStatusNeedsOnlyLeads(t *testing.T) {
+	type nodes = []loadgen.NodeStatus
+	for name, x := range map[string]struct {
+		reported nodes
+		agreed   bool
+	}{
+		"only Leads":                 {nodes{{Node: 1}, {Node: 2, Leads: true}, {Node: 3}}, true},
+		"two lead":                   {nodes{{Node: 1, Leads: true}, {Node: 2, Leads: true}, {Node: 3}}, false},
+		"another term":               {nodes{{Node: 1, Term: 1}, {Node: 2, Term: 2, Leads: true}}, false},
+		"a follower that knows none": {nodes{{Node: 1}, {Node: 2, Leads: true, Leader: 2}}, false},
+	} {
+		if all := withDeclared(func(context.Context) nodes { return x.reported })(t.Context()); LeaderAgreed(all) != x.agreed {
+			t.Errorf("%s: %+v", name, all)
+		}
+	}
+}
