@@ -25,14 +25,20 @@ func Fit(line string, columns int) string {
 }
 
 // LiveLine is the report of one second: completions, and the mean latency of
-// those answered, in microseconds. What matters most comes first, for Fit.
+// those answered, in microseconds, or a dash without any. What matters most comes first, for Fit.
 func LiveLine(product string, k record.Knobs, s record.Second) string {
 	var b strings.Builder
 	target := Target(k)
 	if k.Mode != "open" {
 		target = fmt.Sprintf("threads=%d", k.Threads)
 	}
-	fmt.Fprintf(&b, "%s %s %s at qps=%d latency=%.0f", product, k.Mode, target, s.OK, s.MeanUS)
+	ofReplies := func(us float64) string {
+		if s.OK == 0 {
+			return "-"
+		}
+		return fmt.Sprintf("%.0f", us)
+	}
+	fmt.Fprintf(&b, "%s %s %s at qps=%d latency=%s", product, k.Mode, target, s.OK, ofReplies(s.MeanUS))
 	if left := int(k.WarmupS+k.MeasureS) - s.Second - 1; k.MeasureS > 0 && left >= 0 {
 		fmt.Fprintf(&b, " left=%ds", left)
 	}
@@ -44,6 +50,6 @@ func LiveLine(product string, k record.Knobs, s record.Second) string {
 			fmt.Fprintf(&b, " %s=%d", x.name, x.n)
 		}
 	}
-	fmt.Fprintf(&b, " max=%.0f lag_max=%.0f sent=%d in_flight=%d t=%ds %s", s.MaxUS, s.LagMaxUS, s.Sent, s.InFlight, s.Second+1, s.Phase)
+	fmt.Fprintf(&b, " max=%s lag_max=%.0f sent=%d in_flight=%d t=%ds %s", ofReplies(s.MaxUS), s.LagMaxUS, s.Sent, s.InFlight, s.Second+1, s.Phase)
 	return b.String()
 }

@@ -78,7 +78,11 @@ func stallVerb(e env, f *flag.FlagSet, args []string) error {
 				if x.Second == second {
 					mark = "  <- paused"
 				}
-				fmt.Fprintf(e.stdout, "  %6d %8d %11d %8.0f%s\n", x.Second, x.Sent, x.OK, x.MaxUS, mark)
+				longest := "-"
+				if x.OK > 0 {
+					longest = fmt.Sprintf("%.0f", x.MaxUS)
+				}
+				fmt.Fprintf(e.stdout, "  %6d %8d %11d %8s%s\n", x.Second, x.Sent, x.OK, longest, mark)
 			}
 			fmt.Fprintln(e.stdout)
 		}

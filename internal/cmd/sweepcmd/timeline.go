@@ -45,10 +45,13 @@ func timelineVerb(e env, f *flag.FlagSet, args []string) error {
 		return cell.WriteJSON(e.stdout, moments)
 	}
 	latency := func(us float64) string {
-		if us == 0 && format == "csv" { // it is withheld, and a chart would show 0 as the best value
+		switch {
+		case us > 0:
+			return ladder.FormatUS(us)
+		case format == "csv":
 			return ""
 		}
-		return ladder.FormatUS(us)
+		return "-"
 	}
 	rows := [][]string{{"at_s", "phase", "offered", "answered", "errors", "p50_us", "p99_us", "marks"}}
 	for _, m := range moments {
