@@ -74,3 +74,12 @@ type Rig struct {
 	// Misconfigured means that Fault is a usage error, so that the run says nothing about the servers.
 	Misconfigured bool `json:"misconfigured,omitempty"`
 }
+
+// Connections returns the number of connections to the leader, or 0 if it is unknown. With a
+// client library, Knobs.Conns counts the library's clients, each of which may have a pool.
+func (r *Run) Connections() int {
+	if r.Rig.Library {
+		return 0
+	}
+	return r.Knobs.Conns
+}

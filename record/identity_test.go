@@ -22,7 +22,7 @@ func TestColumnsHoldAll(t *testing.T) {
 	if got, want := id["client.odd"], "a, b=c d"; got != want {
 		t.Errorf("%q, want %q", got, want)
 	}
-	if unknown := id.Unknown(); len(unknown) > 0 {
+	if unknown := id.Unknown(); !slices.Equal(unknown, []string{"conns"}) { // it has used a client library
 		t.Errorf("a record with every field says nothing of %v", unknown)
 	}
 }
@@ -39,7 +39,7 @@ func TestDifferences(t *testing.T) {
 		"nodes":             func(r *Run) { r.Cluster.Nodes = append(r.Cluster.Nodes, Node{ID: 3, Err: "down"}) },
 		"client.batch":      func(r *Run) { r.Knobs.Product = map[string]string{"batch": "1"} },
 		"client.faults":     func(r *Run) { r.Script = "10s kill leader for 10s" },
-		"client.requests":   func(r *Run) { r.Rig.Library = false },
+		"client.requests":   func(r *Run) { r.Rig.Library, r.Knobs.Conns = false, 0 },
 		"host.cpu":          func(r *Run) { r.Cluster.Nodes[1].Host.CPU = "another" },
 		"host.busy_poll":    func(r *Run) { r.Environment.Tuned = nil },
 		"host.boot":         func(r *Run) { r.Environment.KernelCmdline += " mitigations=off" },
@@ -66,5 +66,15 @@ func TestDifferences(t *testing.T) {
 	}
 	if !slices.Equal((Identity{}).Unknown(), Columns) {
 		t.Error("nothing is not unknown")
+	}
+}
+
+// CONNS counts a library's clients, each of which may have a pool of connections.
+func TestConnectionsOfAClientLibraryAreUnknown(t *testing.T) {
+	for library, want := range map[bool]string{true: "", false: "10"} {
+		r := sampleRun(t)
+		if r.Rig.Library = library; r.Identity()["conns"] != want || !slices.Contains(r.Options(), "CONNS=10") {
+			t.Errorf("library %v: conns is %q, and the options are %v", library, r.Identity()["conns"], r.Options())
+		}
 	}
 }

@@ -64,7 +64,7 @@ var settings = []setting{
 	{"CHECK_READS", "client.check_reads", SplitsRepeats, func(r *Run) any { return r.Knobs.CheckReads }, nil},
 	{"LANES", "lanes", SplitsCharts, func(r *Run) any { return fmt.Sprint(r.Knobs.Lanes) }, func(r *Run) any { return r.Knobs.Lanes / max(1, r.Knobs.Clients) }},
 	{"CLIENTS", "clients", SplitsTables, func(r *Run) any { return r.Knobs.Clients }, func(r *Run) any { return max(1, r.Knobs.Clients) }},
-	{"CONNS", "conns", FollowsLoad, func(r *Run) any { return r.Knobs.Conns }, nil},
+	{"CONNS", "conns", FollowsLoad, func(r *Run) any { return r.Connections() }, func(r *Run) any { return r.Knobs.Conns }},
 	// Only conditions put the nodes at different distances. LEADER=0 accepts any node.
 	{"LEADER", leaderName, SplitsRows, func(r *Run) any { return when(r.Conditions != nil, r.Knobs.Leader) }, func(r *Run) any {
 		return when(max(r.Knobs.Leader, r.Cluster.LeaderBefore) > 1, fmt.Sprint(r.Knobs.Leader))

@@ -30,7 +30,7 @@ type ClosedRuns struct {
 
 // Add counts a finished run.
 func (a *ClosedRuns) Add(run *record.Run) {
-	a.Conns, a.RemoteLeader = run.Knobs.Conns, a.RemoteLeader || run.Cluster.RemoteLeader() != nil
+	a.Conns, a.RemoteLeader = run.Connections(), a.RemoteLeader || run.Cluster.RemoteLeader() != nil
 	if !run.Verdict.Valid {
 		a.Invalid = append(a.Invalid, run.Throughput())
 		return
