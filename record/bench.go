@@ -36,10 +36,6 @@ var inName = []string{"burst", "arrival", "size", "lanes"}
 // are set side by side by their programs: benchstat -col program -ignore build.
 func WriteBench(w io.Writer, r *Run) error {
 	goos, goarch := platform(r.Environment.GoVersion)
-	verdict := "INVALID"
-	if r.Verdict.Valid {
-		verdict = "VALID"
-	}
 	var b strings.Builder
 	// An empty value takes back what a block before it said.
 	line := func(key, value string) { fmt.Fprintf(&b, "%s: %s\n", key, oneLine(value)) }
@@ -47,7 +43,7 @@ func WriteBench(w io.Writer, r *Run) error {
 	line("goarch", goarch)
 	line("pkg", "raftrig/"+r.Product)
 	line("cpu", r.Environment.CPU)
-	line("verdict", verdict)
+	line("verdict", r.Verdict.Word())
 	line("jit", settingText(when(r.Cold() != "", "cold")))
 	id := r.Identity()
 	for _, column := range Columns {

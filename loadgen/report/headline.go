@@ -25,7 +25,7 @@ func headline(w io.Writer, r *record.Run) {
 	case proof.Violated(r):
 		fmt.Fprint(w, "   VIOLATED")
 	case r.Verdict.Valid:
-		fmt.Fprint(w, "   VALID")
+		fmt.Fprint(w, "   ", r.Verdict.Word())
 	case len(codes) == 0:
 		fmt.Fprint(w, "   INVALID")
 	case len(codes) > 3:

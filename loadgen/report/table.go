@@ -25,8 +25,8 @@ func Table(out io.Writer, runs []*record.Run) error {
 				load += fmt.Sprintf(", burst %d", r.Knobs.Burst)
 			}
 		}
-		if r.Knobs.Conns > 0 {
-			load += ", " + Plural(r.Knobs.Conns, "connection")
+		if n := r.Connections(); n > 0 {
+			load += ", " + Plural(n, "connection")
 		}
 		if n := len(r.Spikes); n > 0 {
 			load += ", " + Plural(n, "spike")
@@ -96,9 +96,9 @@ func percentile(r *record.Run, rank float64) string {
 // judged is the verdict, with the reasons' codes.
 func judged(r *record.Run) string {
 	if r.Verdict.Valid && r.Cold() != "" {
-		return "VALID cold"
+		return r.Verdict.Word() + " cold"
 	} else if r.Verdict.Valid {
-		return "VALID"
+		return r.Verdict.Word()
 	}
 	text := "INVALID:"
 	for i, reason := range r.Verdict.Reasons {

@@ -58,7 +58,7 @@ func (r Result) MarshalJSON() ([]byte, error) {
 
 // Summarize reduces the record of an operation.
 func Summarize(o Operation, run *record.Run) Result {
-	r := Result{Operation: o, Product: run.Product, Rate: run.Knobs.Rate, PeakMemoryBytes: run.PeakMemory(), Verdict: "VALID", Cold: run.Cold() != ""}
+	r := Result{Operation: o, Product: run.Product, Rate: run.Knobs.Rate, PeakMemoryBytes: run.PeakMemory(), Verdict: run.Verdict.Word(), Cold: run.Cold() != ""}
 	r.Version = run.Cluster.Versions[run.Product]
 	if run.Knobs.Preload {
 		r.StateBytes = run.Cluster.StateBytes
@@ -82,7 +82,6 @@ func Summarize(o Operation, run *record.Run) Result {
 	if proof.Violated(run) {
 		r.Verdict, r.Error = "VIOLATED", "safety violation: "+run.Proof.Text
 	} else if !run.Verdict.Valid {
-		r.Verdict = "INVALID"
 		for _, reason := range run.Verdict.Reasons {
 			r.Notes = append(r.Notes, "INVALID: "+cmp.Or(reason.Text, reason.Code))
 		}

@@ -86,13 +86,6 @@ func (s *session) demoRun(p *rig.Product, load []string) (*record.Run, string, e
 	return run, path, err
 }
 
-func verdict(run *record.Run) string {
-	if run.Verdict.Valid {
-		return "VALID"
-	}
-	return "INVALID"
-}
-
 func (s *session) demo() error {
 	var closed, open *record.Run
 	err := s.onDemoCluster(func(p *rig.Product) (err error) {
@@ -111,7 +104,7 @@ func (s *session) demo() error {
 	if err != nil {
 		return err
 	}
-	s.printf("\ndemo: closed loop %s, open loop %s, verified; the records are in results/%s\n", verdict(closed), verdict(open), demoProduct)
+	s.printf("\ndemo: closed loop %s, open loop %s, verified; the records are in results/%s\n", closed.Verdict.Word(), open.Verdict.Word(), demoProduct)
 	quiet := *s
 	quiet.Streams = rig.Streams{Stderr: s.Stderr, Again: s.Again}
 	if err := quiet.report(); err != nil {

@@ -149,6 +149,9 @@ func remarks(results ...study.Result) string {
 	if remote {
 		all = append(all, "leader outside the client's zone")
 	}
+	if i := slices.IndexFunc(results, func(r study.Result) bool { return r.Run.Verdict.Relaxed() != nil }); i >= 0 && reasons == nil {
+		all = append(all, results[i].Run.Verdict.Word())
+	}
 	return cmp.Or(strings.Join(all, "; "), "VALID")
 }
 
