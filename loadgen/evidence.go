@@ -6,14 +6,18 @@ import (
 	"raftrig/record"
 )
 
-// judgeObjective rejects a run that is too short to decide its SLO, and names a window that
-// would decide it.
+// judgeObjective rejects a run that cannot decide its SLO, and names a load that would decide it.
 func judgeObjective(run *record.Run, fail func(code string, value, limit float64, format string, args ...any)) {
 	o := run.Objective()
 	if o == nil || !o.Undecided {
 		return
 	}
 	slo, _ := record.ParseSLO(o.SLO)
+	if o.Stalled > 0 {
+		fail("undecided", o.Stalled, slo.Share(), "the closed loop waited beyond the bound of %s for %s of the window, and sent nothing meanwhile: use MODE=open to measure the requests that it omitted",
+			o.SLO, percent(o.Stalled))
+		return
+	}
 	k, offered := run.Knobs, run.Measured.Offered
 	rate, even := float64(offered)/run.MeasuredS, false
 	if k.Mode == Open.String() && k.RampTo == 0 && len(run.Spikes) == 0 {

@@ -525,6 +525,7 @@ func (l *lane) drain() (took int64) {
 		for l.pending.len() > 0 {
 			id := l.pending.front()
 			l.pending.pop()
+			l.waited(&l.slots[id], never)
 			l.release(id)
 		}
 	}
@@ -641,10 +642,13 @@ func (l *lane) completed(id uint32, c Completion) {
 		l.silent(c.At)
 		l.heard, l.oldest = c.At, max(l.oldest, s.sent)
 	}
-	if l.cfg.Mode == Closed && !l.closing && c.At < l.end() {
-		s.state, s.due = waiting, c.At
-		l.pending.push(id)
-		return
+	if l.cfg.Mode == Closed {
+		l.waited(s, c.At)
+		if !l.closing && c.At < l.end() {
+			s.state, s.due = waiting, c.At
+			l.pending.push(id)
+			return
+		}
 	}
 	l.release(id)
 }
@@ -672,8 +676,6 @@ func (l *lane) unserved(s *slot, c Completion) {
 		l.rec.row.lost++
 	}
 	if s.window == measure {
-		// What waited may have been sent after the window.
-		l.rec.unserved += max(0, min(c.At, l.end())-s.sent)
 		if s.kind == Read {
 			l.rec.unservedReads++
 		} else if l.sizes != nil {

@@ -81,9 +81,7 @@ type tally struct {
 	verbs         verbTally
 
 	carriedOver int64 // see record.Run
-	// unserved is for how long the window's requests that were not acknowledged
-	// were outstanding in it; closed mode.
-	unserved int64
+	waits       waits // closed mode
 
 	latencyMax, serviceMax, lagMax int64 // exact, of the measured window
 
@@ -363,7 +361,7 @@ func sum(tallies []tally) (t tally) {
 		}
 		t.backlog += x.backlog
 		t.carriedOver += x.carriedOver
-		t.unserved += x.unserved
+		t.waits.merge(&x.waits)
 		t.latencyMax = max(t.latencyMax, x.latencyMax)
 		t.serviceMax = max(t.serviceMax, x.serviceMax)
 		t.lagMax = max(t.lagMax, x.lagMax)

@@ -104,9 +104,15 @@ func Rejudge(run *record.Run) (v record.Verdict, doubts []string) {
 		doubt(math.Abs(r.Latency.MeanUS-sum) > 0.01*sum+1, "the mean latency is %s, but service time and lag add up to %s", human(r.Latency.MeanUS), human(sum))
 	}
 	if !open && r.MeasuredS > 0 && k.Threads > 0 {
-		// What was outstanding without an answer is in Little's ratio, and not in the histogram.
+		// Little's ratio leaves out the drain. Unlike the histogram, it includes unanswered requests,
+		// and each thread's last request of the warm-up.
 		little := r.Latency.MeanUS / 1e6 * float64(m.OK) / r.MeasuredS / float64(k.Threads)
-		doubt(r.Little < little-0.01 || m.OK == m.Offered && r.Little > little+0.01, "Little's ratio is %.3f, but its figures give %.3f", r.Little, little)
+		slowestS := 0.0
+		for _, s := range r.Series {
+			slowestS = max(slowestS, s.MaxUS/1e6)
+		}
+		edge, answered := 0.01+slowestS/r.MeasuredS, m.OK == m.Offered && r.Warmup.OK == r.Warmup.Offered
+		doubt(r.Little < little-edge || answered && r.Little > little+edge, "Little's ratio is %.3f, but its figures give %.3f", r.Little, little)
 	}
 	// It would excuse errors, drops, queues and new leaders.
 	doubt(r.Script != "" && (len(r.Tenths) == 0 || len(r.Faults)+len(r.Spikes) == 0), "it has a fault script but no fault results")

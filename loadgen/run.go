@@ -94,6 +94,8 @@ type Result struct {
 	// away in the measured window; with Config.Endings, and not before the end.
 	Endings []Ending
 	Aways   []Away
+
+	waits waits
 }
 
 // Library is a Client that hands requests to a client library, as those of package
@@ -451,7 +453,7 @@ func (r *Rig) sofar() *Result {
 		measured = max(0, stop-opens)
 	}
 	interrupted := early && !r.finished.Load()
-	res := &Result{Histograms: r.coll.total}
+	res := &Result{Histograms: r.coll.total, waits: t.waits}
 	run := &res.Run
 	*run = record.Run{
 		Schema:  record.Schema,
@@ -498,9 +500,7 @@ func (r *Rig) sofar() *Result {
 		run.Rig.Interrupted = true
 		run.Rig.InterruptedAtS = float64(max(0, stop-r.origin)) / 1e9
 	}
-	if h := r.coll.total.Latency; c.Mode == Closed && measured > 0 {
-		run.Little = (h.Mean()*float64(h.TotalCount()) + float64(t.unserved)) / float64(measured) / float64(c.Threads)
-	}
+	run.Little = res.shareOfThreads(t.waits.outstanding)
 	// Law 7: what was offered and not acknowledged counts as longer than all that
 	// was, and as the drain's time-out at least, unless that was cut short.
 	beyond, at := run.Measured.Offered-run.Measured.OK, t.latencyMax

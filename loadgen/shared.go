@@ -47,7 +47,7 @@ func (c Config) emptyPart() *Part {
 // numbers of a tally that are sums and maxima, for Part's encoding.
 func (t *tally) numbers() []*int64 {
 	all := []*int64{
-		&t.ackedReads, &t.unservedReads, &t.missedReads, &t.backlog, &t.carriedOver, &t.unserved,
+		&t.ackedReads, &t.unservedReads, &t.missedReads, &t.backlog, &t.carriedOver,
 		&t.latencyMax, &t.serviceMax, &t.lagMax,
 		&t.away.total, &t.away.longest, &t.away.held, &t.away.due,
 		&t.silentFrom, &t.silentTo, &t.backpressure, &t.waited, &t.outOfRange, &t.violations, &t.eventsLeftOff,
@@ -62,7 +62,7 @@ func (t *tally) numbers() []*int64 {
 	for i := range t.unservedSizes {
 		all = append(all, &t.unservedSizes[i])
 	}
-	return append(all, t.verbs.numbers()...)
+	return t.waits.appendNumbers(append(all, t.verbs.numbers()...))
 }
 
 func (r *row) numbers() []*int64 {

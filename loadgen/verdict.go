@@ -152,12 +152,15 @@ func Judge(run *record.Run, l Limits) record.Verdict {
 	judgeRamp(run, l, fail)
 	judgeTogether(run, l, fail)
 	if off := run.Little - 1; !open && (off > l.Little || -off > l.Little) {
-		fail("little", run.Little, l.Little, "Little's ratio %.3f is more than %s from 1: the number of outstanding requests was not constant; check lag, errors and the client's CPU",
-			run.Little, percent(l.Little))
+		todo := "check lag, errors and the client's CPU"
+		if leaderChange(run.Cluster) != "" || run.Rig.Backpressure > 0 {
+			todo = "threads waited for a leader to accept their requests: check the server logs"
+		}
+		fail("little", run.Little, l.Little, "Little's ratio %.3f is more than %s from 1: the number of outstanding requests was not constant; %s",
+			run.Little, percent(l.Little), todo)
 	}
-	if c := run.Cluster; run.Script == "" && (c.TermBefore != c.TermAfter || c.LeaderBefore != c.LeaderAfter) {
-		fail("leader", float64(c.TermAfter), float64(c.TermBefore), "the leader changed in the measured window: %s before, %s after: check the server logs",
-			reign(c.LeaderBefore, c.TermBefore), reign(c.LeaderAfter, c.TermAfter))
+	if c := run.Cluster; run.Script == "" && leaderChange(c) != "" {
+		fail("leader", float64(c.TermAfter), float64(c.TermBefore), "%s: check the server logs", leaderChange(c))
 	}
 	for _, n := range run.Cluster.Nodes {
 		if !injected && n.Absent != "" {
@@ -172,14 +175,28 @@ func Judge(run *record.Run, l Limits) record.Verdict {
 	hitNotes := judgeHits(run, fail)
 	judgeHosts(run, l, fail)
 	judgeEmulation(run, l, fail)
-	v.Notes = slices.Concat(notes(run, open), run.ClusterNotes(), stallNotes(run), memberNotes, hitNotes, crowded(run), hostNotes(run, v.Reasons), clocks(run, l), limitedBy(run, v.Reasons))
+	v.Notes = slices.Concat(notes(run, open), run.ClusterNotes(), stallNotes(run), memberNotes, hitNotes, crowded(run), hostNotes(run, l, v.Reasons), clocks(run, l), limitedBy(run, v.Reasons))
 	v.Valid = len(v.Reasons) == 0
 	return v
 }
 
+// leaderChange says how the leadership differed at the two ends of the window, or returns "".
+func leaderChange(c record.Cluster) string {
+	before, after := reign(c.LeaderBefore, c.TermBefore), reign(c.LeaderAfter, c.TermAfter)
+	switch {
+	case before == after:
+		return ""
+	case c.LeaderBefore > 0 && c.LeaderAfter == 0:
+		return fmt.Sprintf("no node answered as the leader when the measured window closed; %s led when it opened", before)
+	case c.LeaderBefore == 0 && c.LeaderAfter > 0:
+		return fmt.Sprintf("no node answered as the leader when the measured window opened; %s led when it closed", after)
+	}
+	return fmt.Sprintf("the leader changed in the measured window: %s before, %s after", before, after)
+}
+
 // reign names a leader, with its term if it reports one.
 func reign(node int, term uint64) string {
-	if node > 0 && term == 0 {
+	if term == 0 {
 		return fmt.Sprintf("node %d", node)
 	}
 	return fmt.Sprintf("node %d term %d", node, term)
@@ -197,10 +214,10 @@ func notes(run *record.Run, open bool) (notes []string) {
 	}
 	var values []float64
 	for _, s := range whole(run) {
-		if open {
-			values = append(values, s.MeanUS)
-		} else {
+		if !open {
 			values = append(values, float64(s.OK))
+		} else if s.OK > 0 { // a second without replies has no latency
+			values = append(values, s.MeanUS)
 		}
 	}
 	first, second, drifts := drift(values)
@@ -219,7 +236,7 @@ func notes(run *record.Run, open bool) (notes []string) {
 func crowded(run *record.Run) []string {
 	for _, h := range run.Hosts {
 		servers := slices.ContainsFunc(h.Members, func(m int) bool { return m > 0 })
-		if took := run.Rig.CPUShare / float64(max(1, h.Cores)); servers && slices.Contains(h.Members, 0) && h.Idle < 0.1 && took > 0.25 {
+		if took := run.Rig.CPUShare / float64(max(1, h.Cores)); servers && slices.Contains(h.Members, 0) && h.Cores > 0 && h.Idle < 0.1 && took > 0.25 {
 			return []string{fmt.Sprintf("the client used %s of a saturated host's CPU: dedicated servers would sustain more", percent(took))}
 		}
 	}

@@ -206,3 +206,19 @@ func TestCrowded(t *testing.T) {
 		}
 	}
 }
+
+// If no node answers as the leader, the record has node 0. Threads that wait for a leader are not
+// the client's fault.
+func TestLostLeaderIsNamedAsSuch(t *testing.T) {
+	r := good(Closed)
+	r.Little = 0.7
+	r.Cluster.LeaderBefore, r.Cluster.TermBefore, r.Cluster.LeaderAfter, r.Cluster.TermAfter = 1, 3, 0, 0
+	var text string
+	for _, reason := range Judge(r, DefaultLimits()).Reasons {
+		text += reason.Text + "\n"
+	}
+	if !strings.Contains(text, "no node answered as the leader when the measured window closed; node 1 term 3 led") ||
+		!strings.Contains(text, "waited for a leader") || strings.Contains(text, "node 0") || strings.Contains(text, "client") {
+		t.Error(text)
+	}
+}

@@ -2,6 +2,7 @@ package record
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -11,7 +12,7 @@ type HostShare struct {
 	// Members of the run that are there: nodes by number, 0 for the client, and -2, -3 and
 	// so on for further ones.
 	Members []int `json:"members"`
-	Cores   int   `json:"cores"` // 0: the host did not tell
+	Cores   int   `json:"cores"` // 0: Run, Kernel, Others and Idle are unknown
 	// SpanS is the time between the two readings, by the host's own clock.
 	SpanS float64 `json:"span_s"`
 	// Run is the share of the client and the servers, Kernel that of its own threads
@@ -67,6 +68,11 @@ type CPURestriction struct {
 	// QuotaCores is the tightest quota of its cgroups, whether or not it was reached.
 	QuotaCores float64 `json:"quota_cores,omitempty"`
 	Nice       int     `json:"nice,omitempty"`
+}
+
+// HasClient reports whether a client ran there, which then has set the host's idle policy.
+func (h HostShare) HasClient() bool {
+	return slices.ContainsFunc(h.Members, func(m int) bool { return m <= 0 })
 }
 
 // Title names the host by who is there: "client, node 1, node 2".

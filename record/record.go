@@ -95,7 +95,8 @@ type Run struct {
 	// and with too few samples.
 	Stages *Stages `json:"stages,omitempty"`
 
-	// Little is throughput x mean latency / outstanding; closed mode only.
+	// Little is the mean number of requests that were outstanding within the window, which is
+	// throughput x mean latency, divided by the threads; closed mode only.
 	Little float64  `json:"little,omitempty"`
 	Rig    Rig      `json:"rig"`
 	Series []Second `json:"series"`

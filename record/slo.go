@@ -97,11 +97,13 @@ type Objective struct {
 	// SLO as text, as ParseSLO takes it.
 	SLO string `json:"slo"`
 	Met bool   `json:"met"`
-	// Undecided means that the run had too few requests to meet or miss the SLO.
+	// Undecided means that the run had too few requests to meet or miss the SLO, or was Stalled.
 	Undecided bool `json:"undecided,omitempty"`
+	// Stalled is the Tally.Stalled that has left the SLO undecided; else 0.
+	Stalled float64 `json:"stalled,omitempty"`
 	// Late is how many requests took longer than a bound or were not acknowledged, as a
 	// share of those that may, which are 1 in 100 with p99: the bound where it is largest.
-	// From 1 on the SLO is missed. A bound of throughput does not count here.
+	// It includes Tally.Stalled. From 1 on the SLO is not met. A bound of throughput does not count here.
 	Late float64 `json:"late"`
 	// Missed lists the bounds that were missed, in the syntax of SLO. Older records lack it.
 	Missed string `json:"missed,omitempty"`
@@ -168,6 +170,9 @@ type Tally struct {
 	Offered, Late int64
 	// Rate is how many were acknowledged per second.
 	Rate float64
+	// Stalled is the share of the window in which a closed loop sent nothing, because its threads
+	// had been waiting for longer than the bound.
+	Stalled float64
 }
 
 // Judge is JudgeBy for a Plain SLO: of so many offered requests, over says how many took longer
@@ -181,6 +186,9 @@ func (s SLO) Judge(offered int64, over func(time.Duration) int64) Objective {
 
 // JudgeBy evaluates each bound on its tally. As in Distribution.Figure, a percentile is decided
 // only if ten requests rank beyond it, or ten are late. One missed bound decides the SLO.
+//
+// The requests that a stalled closed loop did not send use up the error budget too. They were not
+// measured, so they can keep a bound from being met, but cannot miss it.
 func (s SLO) JudgeBy(tally func(Bound) Tally) Objective {
 	o := Objective{SLO: s.String()}
 	var missed []string
@@ -188,11 +196,15 @@ func (s SLO) JudgeBy(tally func(Bound) Tally) Objective {
 		t := tally(b)
 		misses := b.Rate > 0 && !(t.Rate > float64(b.Rate))
 		if b.Rate == 0 {
+			used := t.Stalled / b.share()
 			if may := b.share() * float64(t.Offered); may > 0 {
-				o.Late = max(o.Late, float64(t.Late)/may)
+				used += float64(t.Late) / may * (1 - t.Stalled)
 				misses = float64(t.Late) >= max(may, fewest)
 			}
-			o.Undecided = o.Undecided || t.Offered < RequestsFor(b.Rank)
+			if o.Late = max(o.Late, used); used >= 1 {
+				o.Stalled = max(o.Stalled, t.Stalled)
+			}
+			o.Undecided = o.Undecided || o.Stalled > 0 || t.Offered < RequestsFor(b.Rank)
 		}
 		if misses {
 			missed = append(missed, b.String())
@@ -200,6 +212,9 @@ func (s SLO) JudgeBy(tally func(Bound) Tally) Objective {
 	}
 	o.Missed, o.Undecided = strings.Join(missed, ","), o.Undecided && missed == nil
 	o.Met = missed == nil && !o.Undecided
+	if !o.Undecided {
+		o.Stalled = 0
+	}
 	return o
 }
 

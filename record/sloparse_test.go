@@ -81,7 +81,7 @@ func TestSLOProperties(t *testing.T) {
 		tally := func(b Bound) Tally { return tallies[b] }
 		for _, b := range s {
 			offered := r.Int64N(1 << r.IntN(20))
-			tallies[b] = Tally{offered, r.Int64N(1 + offered>>r.IntN(12)), float64(b.Rate + r.Int64N(8) - 1)}
+			tallies[b] = Tally{offered, r.Int64N(1 + offered>>r.IntN(12)), float64(b.Rate + r.Int64N(8) - 1), 0}
 			word := SLO{b}.JudgeBy(tally).Word()
 			alone[word] = append(alone[word], b.String())
 		}

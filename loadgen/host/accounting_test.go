@@ -224,3 +224,18 @@ func TestSamplerOnThisHost(t *testing.T) {
 		t.Errorf("other processes used %.3f s, but one alone used 0.2 s", got)
 	}
 }
+
+// Without an exact source, 22 % of sampled idle time would make 47 % of other work out of 4 %.
+func TestSampledSharesAreWithheld(t *testing.T) {
+	sampled := share(window(t, func(*Counters, float64, float64) {}, 0.28, 0.02, 0.04, 0.01, 0.22))
+	exact := share(window(t, sources["cgroup v2"], 0.28, 0.02, 0.04, 0.01, 0.22))
+	hosts := []record.HostShare{sampled, exact, sampled}
+	hosts[0].Members, hosts[1].Members, hosts[2].Members = []int{0, 1}, []int{-2}, []int{2}
+	WithholdSampled(hosts)
+	if h := hosts[0]; h.Cores != 0 || h.Others != 0 || h.Idle != 0 || h.Stolen != sampled.Stolen {
+		t.Errorf("a client's host: %+v", h)
+	}
+	if hosts[1].Others != exact.Others || hosts[2].Others != sampled.Others {
+		t.Errorf("an exact host, and one that does not poll: %+v", hosts[1:])
+	}
+}

@@ -70,6 +70,17 @@ func Shares(members []int, before, after []Counters) []record.HostShare {
 	return all
 }
 
+// WithholdSampled is for a run whose clients had their hosts' idle CPUs poll. The kernel then samples
+// idle time by its tick, so that a division of the CPU time that rests on it can be wrong by any
+// amount. Steal and throttling are counted exactly, and are kept.
+func WithholdSampled(hosts []record.HostShare) {
+	for i := range hosts {
+		if h := &hosts[i]; h.Accounting == record.ByIdleTime && h.HasClient() {
+			h.Cores, h.Run, h.Kernel, h.Others, h.Idle, h.Bursts = 0, 0, 0, 0, 0, nil
+		}
+	}
+}
+
 // share divides the CPU time between two readings of one host. The shares add up to 1.
 func share(before, after Counters) record.HostShare {
 	if after.Boot == "" || after.Boot != before.Boot {

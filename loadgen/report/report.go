@@ -69,8 +69,8 @@ func settings(w io.Writer, r *record.Run) {
 			p(", seed %d", k.Seed)
 		}
 	}
-	if k.Conns > 0 {
-		p(", %s", Plural(k.Conns, "connection"))
+	if n := r.Connections(); n > 0 {
+		p(", %s", Plural(n, "connection"))
 	}
 	if k.SizeMix != "" {
 		p("   sizes %s, mean %d B\n", k.SizeMix, k.MeanSize())
@@ -210,7 +210,11 @@ func objective(w io.Writer, o *record.Objective) {
 		return
 	}
 	if o.Undecided {
-		fmt.Fprintf(w, "  SLO %s: %s (too few requests)\n", o.SLO, o.Word())
+		why := "too few requests"
+		if o.Stalled > 0 {
+			why = "the closed loop stalled"
+		}
+		fmt.Fprintf(w, "  SLO %s: %s (%s)\n", o.SLO, o.Word(), why)
 		return
 	}
 	slo, _ := record.ParseSLO(o.SLO)
@@ -249,6 +253,9 @@ func verdict(w io.Writer, v record.Verdict) {
 		fmt.Fprintln(w, "verdict: VALID")
 	} else {
 		fmt.Fprintln(w, "verdict: INVALID")
+	}
+	if relaxed := v.Relaxed(); relaxed != nil { // scripts match the whole line above
+		fmt.Fprintf(w, "  relaxed limits: %s\n", strings.Join(relaxed, " "))
 	}
 	for _, r := range v.Reasons {
 		fmt.Fprintf(w, "  %s: %s\n", r.Code, r.Text)

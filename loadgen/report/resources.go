@@ -93,6 +93,8 @@ func hostLine(h record.HostShare, several bool) string {
 		name += " of " + h.Title()
 	}
 	switch {
+	case h.Cores == 0 && h.Accounting != "":
+		return fmt.Sprintf("%s: steal %.0f %%; other CPU time is unknown, because IDLE=poll leaves this host no exact counter", name, 100*h.Stolen)
 	case h.Cores == 0 && h.SpanS > 0:
 		return name + ": the window was too short for CPU accounting"
 	case h.Cores == 0:

@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"raftrig/fault"
+	"raftrig/internal/load/placement"
 	"raftrig/loadgen/host"
 	"raftrig/record"
 )
@@ -139,4 +140,7 @@ func (r *Run) recordHostUsage(_ context.Context, run *record.Run) {
 		}
 	}
 	run.Hosts = host.Shares(members, inOrder[opening], inOrder[closing])
+	if run.Knobs.Idle == placement.IdlePoll {
+		host.WithholdSampled(run.Hosts)
+	}
 }

@@ -24,5 +24,5 @@ func (r *Run) trackSLO(context.Context) (observer, error) {
 }
 
 func (r *Run) judgeSLO(_ context.Context, run *record.Run) {
-	run.SLO = r.slo.Judge(run, r.result.Latency, r.result.Histograms.Reads())
+	run.SLO = r.slo.Judge(run, r.result.Latency, r.result.Histograms.Reads(), r.result.Stalled)
 }

@@ -4,6 +4,7 @@ package slo
 
 import (
 	"math"
+	"time"
 
 	"raftrig/internal/hdr"
 	"raftrig/loadgen"
@@ -84,8 +85,9 @@ func (t *Tracker) bestCase(b record.Bound) record.Tally {
 	return tally
 }
 
-// Judge returns the result of a finished run, or nil without an SLO.
-func (t *Tracker) Judge(run *record.Run, all, reads *loadgen.Histogram) *record.Objective {
+// Judge returns the result of a finished run, or nil without an SLO. stalled is
+// loadgen.Result.Stalled.
+func (t *Tracker) Judge(run *record.Run, all, reads *loadgen.Histogram, stalled func(time.Duration) float64) *record.Objective {
 	if len(t.slo) == 0 {
 		return nil
 	}
@@ -101,7 +103,7 @@ func (t *Tracker) Judge(run *record.Run, all, reads *loadgen.Histogram) *record.
 	}
 	result := t.slo.JudgeBy(func(b record.Bound) record.Tally {
 		k := run.KindOf(b)
-		return record.Tally{Offered: k.OK + k.Unserved + k.Dropped, Late: slow[b] + k.Unserved + k.Dropped, Rate: run.RateOf(b)}
+		return record.Tally{Offered: k.OK + k.Unserved + k.Dropped, Late: slow[b] + k.Unserved + k.Dropped, Rate: run.RateOf(b), Stalled: stalled(b.Under)}
 	})
 	return &result
 }

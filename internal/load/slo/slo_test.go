@@ -44,7 +44,7 @@ func TestEachBoundIsJudgedOnItsOwnRequests(t *testing.T) {
 		"write.rate>199":           "met",
 		"read.rate>1798":           "missed",
 	} {
-		if o := trackerOf(t, slo).Judge(run, histogram(19_880, 100), histogram(17_980, 0)); o.Word() != want {
+		if o := trackerOf(t, slo).Judge(run, histogram(19_880, 100), histogram(17_980, 0), new(loadgen.Result).Stalled); o.Word() != want {
 			t.Errorf("%s: %+v, want %s", slo, o, want)
 		}
 	}
@@ -86,7 +86,7 @@ func TestSLOOfOperations(t *testing.T) {
 	for slo, want := range map[string]string{
 		"list.p90<10ms": "met", "list.p99<10ms": "missed", "list.p99.9<1s": "not decided", "watch.p97<10ms": "met", "watch.p99<1m": "missed",
 	} {
-		run.SLO = trackerOf(t, slo).Judge(run, histogram(0, 9000), histogram(0, 3000))
+		run.SLO = trackerOf(t, slo).Judge(run, histogram(0, 9000), histogram(0, 3000), new(loadgen.Result).Stalled)
 		if got := run.SLO.Word(); got != want || run.Missed() != (want == "missed") {
 			t.Errorf("%s: %s, want %s", slo, got, want)
 		}

@@ -17,7 +17,7 @@ func loadGenerator(v *view) []finding {
 	_, crowded := v.fullHost()
 	// Other processes can fill the client's host without delaying it.
 	bystander := v.lag < v.queue()/4 && slices.ContainsFunc(v.hosts, func(h record.HostShare) bool {
-		return slices.Contains(h.Members, 0) && h.Idle < 1-saturated && h.Run*float64(h.Cores) < saturated
+		return slices.Contains(h.Members, 0) && h.Cores > 0 && h.Idle < 1-saturated && h.Run*float64(h.Cores) < saturated
 	})
 	switch {
 	case v.clientBusy != "" && !bystander && (v.pressed() || v.lag > v.mean/2 || v.rate < 0.95*v.offered):

@@ -223,7 +223,7 @@ func (v *view) silences(node int) (all []interruption) {
 // clientDelays are the client's own. Short ones on a busy host with the servers are the host's.
 func (v *view) clientDelays() []interruption {
 	m := lateClient
-	if h := v.hostOf(0); v.sameHost(0, v.leader) && (h.Idle < 0.5 || h.Stolen >= stolenShare) && !v.clientStalled() {
+	if h := v.hostOf(0); v.sameHost(0, v.leader) && (h.Cores > 0 && h.Idle < 0.5 || h.Stolen >= stolenShare) && !v.clientStalled() {
 		m = withoutCore
 	}
 	all := v.maxima(0, signals.StallWait, m)
