@@ -27,16 +27,22 @@ const crossZoneCost = "cross-zone traffic costs an extra 0.02 $ per GB: about 2.
 // Builder is the machine that builds the hosts' programs.
 type Builder interface {
 	// Check returns, by product, why it cannot be built here and run on such hosts, or nil.
-	// It builds nothing.
+	// It builds the servers that link the user's libraries, and reports a failure as a BuildError.
 	Check(ctx context.Context, hosts fleet.Platform) (map[string]error, error)
 	// CrossCompile builds bin/fleet for another architecture.
 	CrossCompile(ctx context.Context, arch string) error
 }
 
+// BuildError means that a server fails to build, although this machine has what it requires.
+type BuildError struct{ Err error }
+
+func (e BuildError) Error() string { return e.Err.Error() }
+
 // findings are the result of preflight.
 type findings struct {
 	hosts  fleet.Platform
 	unfit  bool // a server in bin/ cannot run on them
+	broken bool // a server fails to build
 	warned bool
 }
 
@@ -49,10 +55,12 @@ func (r *Rig) approve(ctx context.Context, p *plan, file string, h *hosts, key s
 	}
 	switch {
 	case err != nil:
+	case found.broken && (r.Yes || !r.interactive()):
+		err = errors.New("a server fails to build: fix that, or run make deploy on a terminal and without YES=1 to deploy without it")
 	case len(p.losses()) > 0:
 		err = r.agree(ctx, "these hosts' processes and data will be lost. Continue?")
-	case len(h.list) > 0:
-	case found.unfit:
+	case len(h.list) > 0 && !found.broken:
+	case found.unfit || found.broken:
 		err = r.agree(ctx, "deploy without these servers?")
 	case found.warned && r.interactive():
 		err = r.agree(ctx, "deploy despite these warnings?")
@@ -83,12 +91,18 @@ func (r *Rig) preflight(ctx context.Context, plan string, h *hosts, key string) 
 		fmt.Fprintf(r.Stderr, "deploy: the nodes change from %s to %s\n", h.nodeType, to)
 	}
 	hosts := shown.Planned.Outputs.Platform.Value
-	unfit, err := checkPrograms(r.root(), hosts)
 	warnings := r.checkLogin(ctx, key)
-	if r.Builder != nil && hosts.Arch != "" {
-		var obstacles []error
-		obstacles, err = r.checkProducts(ctx, hosts) // approve builds the bin/fleet that may be missing
+	builds := r.Builder != nil && hosts.Arch != ""
+	if builds {
+		obstacles, err := r.checkProducts(ctx, hosts)
+		if err != nil {
+			return findings{}, err
+		}
 		warnings = append(warnings, obstacles...)
+	}
+	unfit, err := checkPrograms(r.root(), hosts)
+	if builds { // approve builds the bin/fleet that may be missing
+		err = nil
 	}
 	for _, e := range unfit {
 		if !slices.ContainsFunc(warnings, func(w error) bool { return strings.HasSuffix(w.Error(), e.Error()) }) {
@@ -96,7 +110,7 @@ func (r *Rig) preflight(ctx context.Context, plan string, h *hosts, key string) 
 		}
 	}
 	r.warn(warnings)
-	return findings{hosts, len(unfit) > 0, len(warnings) > 0}, err
+	return findings{hosts: hosts, unfit: len(unfit) > 0, broken: errors.As(errors.Join(warnings...), new(BuildError)), warned: len(warnings) > 0}, err
 }
 
 // checkProducts prints the products that can run, and returns why the others cannot.

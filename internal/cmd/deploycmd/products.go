@@ -1,7 +1,6 @@
 package deploycmd
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +11,7 @@ import (
 	"runtime"
 	"strings"
 
+	"raftrig/deploy"
 	"raftrig/fleet"
 	"raftrig/internal/option"
 	"raftrig/rig"
@@ -71,34 +71,20 @@ func (b builder) obstacle(ctx context.Context, name string, here, hosts fleet.Pl
 	switch {
 	case !cmake && !exists(p.Folder, "server/Cargo.toml"): // Go is cross-compiled, and Java is portable
 		return nil
+	case cmake && (here.Arch == hosts.Arch || b.setting("CMAKE_TOOLCHAIN_FILE") != ""):
+		// Only the linker shows that the user's libraries are complete.
+		if err := p.Do(ctx, rig.Streams{Stdout: b.stderr, Stderr: b.stderr}, "server"); err != nil {
+			return deploy.BuildError{Err: fmt.Errorf("its server fails to build: %w", err)}
+		}
+		return checkServer(hosts, b.Root, server)
 	case exists(b.Root, server):
 		return checkServer(hosts, b.Root, server)
-	case cmake && b.setting("CMAKE_TOOLCHAIN_FILE") != "":
-		return fmt.Errorf("the target of CMAKE_TOOLCHAIN_FILE is unknown until the server is built: run make %s.build first", name)
 	case here.Arch != hosts.Arch:
 		return fmt.Errorf("its server would be built for %s, but the hosts are %s: choose another NODE_TYPE, or deploy from an %[2]s machine", here.Arch, hosts.Arch)
 	case hosts.Glibc != "" && glibcMinor(here.Glibc) > glibcMinor(hosts.Glibc):
 		return fmt.Errorf("its server would be built with glibc %s and may not start with %s: set a newer ubuntu in terraform.tfvars, or run make %s.build first to find out", here.Glibc, hosts.Glibc, name)
-	case cmake:
-		return findLibraries(ctx, p.Folder, b.setting(strings.ToUpper(name)+"_PREFIX"))
 	}
 	return nil
-}
-
-// findLibraries configures a server's build without compiling it. A Makefile looks only for headers.
-func findLibraries(ctx context.Context, folder, prefix string) error {
-	dir, err := os.MkdirTemp("", "raftrig-cmake-")
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(dir)
-	cmd := exec.CommandContext(ctx, "cmake", "-S", "server", "-B", dir, "--log-level=ERROR", "-DCMAKE_PREFIX_PATH="+prefix)
-	cmd.Dir = folder
-	_, err = cmd.Output()
-	if exit := (*exec.ExitError)(nil); errors.As(err, &exit) {
-		return fmt.Errorf("%.600s", strings.Join(strings.Fields(string(exit.Stderr)), " "))
-	}
-	return cmp.Or(err, checkConfigured(dir))
 }
 
 // setting returns an option as a product's commands will see it.

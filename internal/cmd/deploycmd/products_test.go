@@ -44,27 +44,33 @@ func TestObstacles(t *testing.T) {
 	t.Setenv("CMAKE_TOOLCHAIN_FILE", "")
 	here := fleet.Platform{Arch: runtime.GOARCH, Glibc: "2.39"}
 	older, foreign := fleet.Platform{Arch: here.Arch, Glibc: "2.4"}, fleet.Platform{Arch: "riscv64"}
+	var said strings.Builder
 	expect := func(product string, hosts fleet.Platform, want string) {
 		t.Helper()
-		err := builder{Workspace: rig.Workspace{Root: root, Home: home}}.obstacle(t.Context(), product, here, hosts)
+		err := builder{Workspace: rig.Workspace{Root: root, Home: home}, stderr: &said}.obstacle(t.Context(), product, here, hosts)
 		if !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("%s on %v: %v, want %s", product, hosts, err, want)
 		}
 	}
 	expect("hashiraft", foreign, "<nil>")
-	for _, product := range []string{"braft", "openraft"} {
-		expect(product, here, "<nil>")
-		expect(product, older, "built with glibc 2.39 and may not start with 2.4")
-		expect(product, foreign, "but the hosts are riscv64")
-	}
+	expect("openraft", here, "<nil>")
+	expect("openraft", older, "built with glibc 2.39 and may not start with 2.4")
+	expect("openraft", foreign, "but the hosts are riscv64")
+	expect("braft", foreign, "but the hosts are riscv64")
 	add("bin/openraft-server", "")
 	expect("openraft", older, "<nil>")
-	add("path/cmake", `printf 'missing:\n  leveldb\n' >&2; exit 1`)
-	expect("braft", here, "missing: leveldb")
-	add("path/cmake", `printf 'X_LIBRARY:FILEPATH=/lib/%s\n' libbrpc.a libgflags.so libz.so >"$4/CMakeCache.txt"`)
-	expect("braft", here, "needs libgflags.so, which the hosts may lack")
+	// CMake succeeds each time, and only the link decides.
+	links := func(recipe string) { add("path/cmake", `printf 'braft-server:\n\t%s\n' '`+recipe+`' >"$4/Makefile"`) }
+	links("echo N7raftrig >../braft-server")
+	expect("braft", here, "<nil>")
+	links("echo undefined reference to ZSTD_compress; false")
+	expect("braft", here, "its server fails to build")
+	if !strings.Contains(said.String(), "ZSTD_compress") {
+		t.Errorf("the linker's error is not shown: %s", &said)
+	}
+	links("true")
 	if sh, _ := os.ReadFile("/bin/sh"); bytes.Contains(sh, []byte("libc.so.6")) {
-		if err := os.WriteFile(root+"/bin/braft-server", bytes.ReplaceAll(sh, []byte("libc.so.6"), []byte("libx.so.6")), 0o755); err != nil {
+		if err := os.WriteFile(root+"/bin/braft-server", append(bytes.ReplaceAll(sh, []byte("libc.so.6"), []byte("libx.so.6")), "N7raftrig"...), 0o755); err != nil {
 			t.Fatal(err)
 		}
 		expect("braft", fleet.Platform{Arch: here.Arch}, "libx.so.6")
