@@ -61,6 +61,8 @@ mount_data() {
 tune_network() {
   local dev
   sysctl -q -w net.core.rmem_max=16777216 net.core.wmem_max=16777216 || true
+  # TCP's automatic sizing has limits of its own. These allow 10 Gbit/s at a round trip of 13 ms.
+  sysctl -q -w net.ipv4.tcp_rmem='4096 131072 33554432' net.ipv4.tcp_wmem='4096 16384 33554432' || true
   dev=$(ip -o route show default | awk '{ for (i = 1; i < NF; i++) if ($i == "dev") { print $(i + 1); exit } }')
   if [ -n "$dev" ]; then
     if ethtool -C "$dev" adaptive-rx off rx-usecs 0 tx-usecs 0; then echo rx-usecs=0; fi

@@ -99,7 +99,11 @@ func (r *Rig) plan(ctx context.Context, public string) (p *plan, file string, er
 	}
 	f.Close()
 	p = &plan{hosts: make(map[string][]string)}
-	if err := r.run(ctx, p.heed, "plan", append(r.arguments(public), "-out="+f.Name())...); err != nil {
+	args := append(r.arguments(public), "-out="+f.Name())
+	if r.Replace != "" {
+		args = append(args, fmt.Sprintf("-replace=aws_instance.host[%q]", r.Replace))
+	}
+	if err := r.run(ctx, p.heed, "plan", args...); err != nil {
 		os.Remove(f.Name())
 		return nil, "", err
 	}
@@ -179,11 +183,16 @@ func (r *Rig) Deploy(ctx context.Context) error {
 	if applyErr != nil && r.earlier == nil && !isFile(filepath.Join(r.Dir, "terraform.tfstate")) { // terraform never began
 		return errors.Join(applyErr, r.store(nil))
 	}
+	if applyErr == nil {
+		if st, err = r.resumeClient(ctx, st, public); err != nil {
+			return err
+		}
+	}
 	before := h.list
 	h = st.hosts()
 	r.forget(slices.DeleteFunc(slices.Clone(h.list), func(x host) bool { return slices.Contains(before, x) }))
 	if applyErr != nil {
-		return errors.Join(applyErr, errors.New("the fleet is incomplete: make deploy resumes, make destroy removes it"))
+		return r.incomplete(ctx, applyErr, st, len(before) == 0)
 	}
 	if err := h.complete(); err != nil {
 		return err
@@ -271,9 +280,6 @@ func (r *Rig) arguments(public string) []string {
 		if *value != "" {
 			args = append(args, "-var="+name+"="+*value)
 		}
-	}
-	if r.Replace != "" {
-		args = append(args, fmt.Sprintf("-replace=aws_instance.host[%q]", r.Replace))
 	}
 	return args
 }

@@ -78,14 +78,24 @@ func (r *Rig) destroy(ctx context.Context, st *state) error {
 	if err != nil {
 		return err
 	}
-	// Terraform wants the variables that have no default; nothing is made of them.
-	err = r.apply(ctx, "-destroy", "-var-file="+MultiAZ+".tfvars", "-var=nodes=3", "-var=clients=1",
-		"-var=ssh_public_key=ssh-ed25519 none", "-var=ssh_ingress_cidr=192.0.2.0/24")
+	if err = r.removeAll(ctx, st); err == nil {
+		fmt.Fprintln(r.Stdout, "destroyed")
+	} else if after, stateErr := r.state(); stateErr == nil && after.made() >= st.made() && env != "" { // the fleet is still usable
+		err = errors.Join(err, fleet.WriteEnv(r.env(), env))
+	}
+	return err
+}
+
+// placeholders set the variables without a default, for a command that creates nothing from them.
+var placeholders = []string{"-var-file=" + MultiAZ + ".tfvars", "-var=nodes=3", "-var=clients=1",
+	"-var=ssh_public_key=ssh-ed25519 none", "-var=ssh_ingress_cidr=192.0.2.0/24"}
+
+// removeAll has terraform remove the resources of a state, and fails if any remains.
+func (r *Rig) removeAll(ctx context.Context, st *state) error {
+	err := r.apply(ctx, append([]string{"-destroy"}, placeholders...)...)
 	after, stateErr := r.state()
 	if stateErr != nil || after.made() < st.made() {
-		r.forget(hosts)
-	} else if env != "" { // the fleet is still usable
-		err = errors.Join(err, fleet.WriteEnv(r.env(), env))
+		r.forget(st.hosts().list)
 	}
 	switch {
 	case errors.Is(err, errElsewhere):
@@ -93,7 +103,6 @@ func (r *Rig) destroy(ctx context.Context, st *state) error {
 	case err != nil || stateErr != nil || after.made() > 0:
 		return errors.Join(err, stateErr, errors.New("some resources remain and may cost money: run make destroy again"))
 	}
-	fmt.Fprintln(r.Stdout, "destroyed")
 	return nil
 }
 

@@ -12,8 +12,8 @@
 //
 // The image is Canonical's newest in the region's partition, unless ami_id names one. The glibc of such
 // an image is unknown, so it is checked when a server is copied. An upgrade of raftrig replaces no
-// host: a fleet keeps its Ubuntu release, and a host keeps the scripts of its first boot until REPLACE
-// recreates it. The AWS account and region must be those of the state, because terraform would
+// host: a fleet keeps its Ubuntu release and its names, and a host keeps the scripts and the shutdown
+// behavior of its first boot until REPLACE recreates it. The AWS account and region must be those of the state, because terraform would
 // otherwise forget the hosts.
 //
 // The tests require root. They run terraform against moto, whose instances are local namespaces with a
@@ -31,5 +31,5 @@
 //
 // user_data.sh and boot.sh set up the hosts. Records use zone IDs such as use1-az4, because names
 // differ between accounts. Before spending anything, Deploy checks the credentials, the ssh key,
-// and whether the servers suit the hosts' architecture and glibc.
+// that braft's server links, and whether the servers suit the hosts' architecture and glibc.
 package deploy

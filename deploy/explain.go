@@ -18,6 +18,19 @@ type diagnostic struct {
 // apiErrorRE is what the AWS library puts around the words of an API.
 var apiErrorRE = regexp.MustCompile(`operation error .*?, (?:.*api error )?`)
 
+// refusal is an error of the AWS account, which no retry overcomes.
+type refusal struct{ error }
+
+// refusals has the advice for each, by a part of AWS's message.
+var refusals = []struct{ says, advice string }{
+	{"VcpuLimitExceeded", `in Service Quotas, raise "Running On-Demand Standard instances" by the fleet's vCPUs (32 by default), or choose a smaller NODE_TYPE and CLIENT_TYPE`},
+	{"InstanceLimitExceeded", "raise the account's limit on instances in Service Quotas"},
+	{"not eligible for Free Tier", "upgrade the account from the free plan to the paid plan, in the Billing console"},
+	{"PendingVerification", "deploy again when AWS has verified the account"},
+	{"OptInRequired", "complete the account's sign-up for EC2, or subscribe to the image"},
+	{"UnauthorizedOperation", "set an AWS_PROFILE that may use EC2"},
+}
+
 // explain makes one line of a diagnostic, in the words of AWS and terraform.
 func (d diagnostic) explain() error {
 	switch d.Summary {
@@ -30,6 +43,11 @@ func (d diagnostic) explain() error {
 	line := apiErrorRE.ReplaceAllString(d.Summary, "")
 	if first := firstParagraph(d.Detail); first != "" {
 		line += ": " + first
+	}
+	for _, known := range refusals {
+		if strings.Contains(line, known.says) { // without the address, so that it is printed once for all hosts
+			return refusal{fmt.Errorf("%s: %s", strings.TrimSuffix(oneLine(line), "."), known.advice)}
+		}
 	}
 	if d.Address != "" {
 		line = d.Address + ": " + line

@@ -185,7 +185,7 @@ func TestFleet(t *testing.T) {
 	step("anew, in one zone", func(t *testing.T) {
 		topology, clients = SingleAZ, 1
 		r := l.succeeds(deploy("TOPOLOGY="+SingleAZ, "CLUSTER=3", "CLIENTS=1"))
-		says(r, "plan: 4 to add, ")
+		says(r, "plan: 3 to add, ") // the client's host has only stopped
 		l.inventory(SingleAZ, 3, 1)
 		says(l.succeeds(l.make("plan", login...)), "\nplan: 0 to add, 0 to change, 0 to destroy\n")
 	})

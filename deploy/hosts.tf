@@ -63,19 +63,26 @@ data "aws_ec2_instance_type_offerings" "zones" {
 locals {
   # Without the comment, which says nothing to a host.
   public_key = join(" ", slice(split(" ", trimspace(var.ssh_public_key)), 0, 2))
+
+  # These names must be unique in the account's region, so they end with the VPC's ID. Those of
+  # earlier releases stay, because another name replaces the hosts.
+  names = {
+    for kind, name in { key = substr(sha256(local.public_key), 0, 8), group = local.first_zone } :
+    kind => contains(var.names, "${var.name}-${name}") ? "${var.name}-${name}" : "${var.name}-${name}-${aws_vpc.fleet.id}"
+  }
 }
 
 # Hosts take their key at their first boot: another key is another name, and
 # replaces them.
 resource "aws_key_pair" "fleet" {
-  key_name   = "${var.name}-${substr(sha256(local.public_key), 0, 8)}"
+  key_name   = local.names.key
   public_key = local.public_key
 }
 
 # A cluster placement group lies in one zone: it holds the hosts of the first,
 # which are all in single_az. Another first zone has another group.
 resource "aws_placement_group" "first_zone" {
-  name     = "${var.name}-${local.first_zone}"
+  name     = local.names.group
   strategy = "cluster"
 }
 
@@ -99,8 +106,8 @@ resource "aws_instance" "host" {
   "@ttl.sh@", trimspace(file("${path.module}/ttl.sh")))
   user_data_replace_on_change = true
 
-  # ttl.sh ends a host by a shutdown.
-  instance_initiated_shutdown_behavior = "terminate"
+  # ttl.sh ends a host by a shutdown. The first client's disk may have unfetched records, so it stays.
+  instance_initiated_shutdown_behavior = each.key == "client" ? "stop" : "terminate"
 
   metadata_options {
     http_endpoint = "enabled"
@@ -113,8 +120,8 @@ resource "aws_instance" "host" {
   }
 
   lifecycle {
-    # An upgrade of raftrig is no reason to replace a host.
-    ignore_changes = [user_data]
+    # An upgrade of raftrig is no reason to touch a host. Nor is a stop, which releases its address.
+    ignore_changes = [user_data, instance_initiated_shutdown_behavior, associate_public_ip_address]
 
     precondition {
       condition     = can(regex(local.graviton, local.client_type)) == (local.architecture == "arm64")

@@ -15,16 +15,16 @@ const finishTime = 2 * time.Minute
 // leave the fleet that .env names, for what follows makes it untrue: the records that only
 // the client's host has come home before. Where that does not answer and will be lost, it
 // asks.
-func (r *Rig) leave(ctx context.Context, lost bool) (err error) {
+func (r *Rig) leave(ctx context.Context, lost bool) error {
+	st, err := r.state()
+	if err != nil {
+		return err
+	}
+	named := r.envIsDeployed() && !r.envNamesOthers(st.hosts().list)
 	if r.envIsDeployed() {
-		err = r.fetch(ctx, lost, func() (*fleet.Fleet, error) {
-			inv, err := fleet.Load(r.env())
-			if err != nil {
-				return nil, err
-			}
-			return fleet.Open(inv, r.root(), "run/deploy")
-		})
-	} else if lost {
+		err = r.fetch(ctx, lost && named, func() (fleet.Inventory, error) { return fleet.Load(r.env()) })
+	}
+	if err == nil && lost && !named {
 		err = r.fetchStranded(ctx)
 	}
 	if err != nil {
@@ -39,41 +39,49 @@ func (r *Rig) fetchStranded(ctx context.Context) error {
 	if err != nil || len(st.hosts().list) == 0 || !fleet.HasStranded(r.root()) {
 		return err
 	}
-	return r.fetch(ctx, true, func() (*fleet.Fleet, error) {
+	return r.fetch(ctx, true, func() (fleet.Inventory, error) {
 		h := st.hosts()
 		key, _, err := r.keyPair(h.key)
 		if err := errors.Join(h.complete(), err); err != nil {
-			return nil, err
+			return fleet.Inventory{}, err
 		}
-		return r.open(h, key)
+		return r.parse(h, key)
 	})
 }
 
-func (r *Rig) fetch(ctx context.Context, lost bool, open func() (*fleet.Fleet, error)) error {
-	f, err := open()
+func (r *Rig) fetch(ctx context.Context, lost bool, inventory func() (fleet.Inventory, error)) error {
+	var f *fleet.Fleet
+	inv, err := inventory()
+	if err == nil {
+		f, err = r.reachClient(ctx, inv)
+	}
 	if err == nil {
 		defer f.Disconnect(context.WithoutCancel(ctx))
-		_, err = f.Only(0).Push(ctx, nil) // an older bin/fleet there would not understand
-	}
-	if err != nil {
-		err = fmt.Errorf("%w; if your address has changed, first run make deploy SSH_CIDR=ADDRESS", err)
-	} else {
 		err = r.awaitStranded(ctx, f, lost)
 		got, pullErr := f.Pull(ctx, []string{"results"})
 		if r.tellFetched(got); pullErr != nil && ctx.Err() == nil {
-			return fmt.Errorf("nothing was changed, because records on the client's host would be lost: %w; remove .env and run/unfetched-* to discard them", pullErr)
+			return wouldLose(pullErr)
 		}
 	}
 	if ctx.Err() != nil { // with .env it can be done again
 		return errors.New("interrupted")
 	}
-	if err != nil {
-		fmt.Fprintf(r.Stderr, "deploy: records on the client's host could not be fetched: %v\n", err)
-		if lost {
-			return r.agree(ctx, "continue without them?")
-		}
+	if err == nil {
+		return nil
+	}
+	terminated := errors.Is(err, errTerminated)
+	if lost && !terminated && r.Yes && fleet.HasStranded(r.root()) { // YES=1 is no consent to a known loss
+		return wouldLose(err)
+	}
+	fmt.Fprintf(r.Stderr, "deploy: records on the client's host could not be fetched: %v\n", err)
+	if lost && !terminated {
+		return r.agree(ctx, "continue without them?")
 	}
 	return nil
+}
+
+func wouldLose(cause error) error {
+	return fmt.Errorf("nothing was changed, because records on the client's host would be lost: %w; remove .env and run/unfetched-* to discard them", cause)
 }
 
 // awaitStranded fetches the records of disconnected runs. If the host will be lost, it lets them finish.

@@ -63,14 +63,15 @@ resource "aws_vpc_security_group_ingress_rule" "inside" {
   ip_protocol                  = "-1"
 }
 
-# A product with a port of its own needs a variable and a line here.
+# The servers have no authentication, and raftrig requires only ssh. A product's port is opened only
+# if the user sets its variable.
 resource "aws_vpc_security_group_ingress_rule" "outside" {
-  for_each = {
+  for_each = { for name, port in {
     ssh       = 22
     braft     = var.raft_port
     openraft  = var.openraft_api_port
     hashiraft = var.hashiraft_port
-  }
+  } : name => port if port != null }
 
   security_group_id = aws_security_group.fleet.id
   description       = each.key

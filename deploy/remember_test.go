@@ -40,7 +40,7 @@ case $* in
 plan*) echo '{"type":"planned_change","change":{"resource":{"resource_type":"aws_instance","resource_key":"node1"},"action":"create"}}' ;;
 show*) echo '{"planned_values":{"outputs":{"platform":{"value":{"arch":"'$DESK_ARCH'","glibc":"2.39"}}}}}' ;;
 *-destroy*) [ -z "$DESK_STATUS" ] || exit "$DESK_STATUS"; echo '{"version":4}' >terraform.tfstate ;;
-apply*) cp "$DESK/state" terraform.tfstate; exit "${DESK_STATUS:-0}" ;;
+apply*) cp "$DESK/state" terraform.tfstate; ! cat "$DESK/refusal" 2>/dev/null || exit 1; exit "${DESK_STATUS:-0}" ;;
 esac
 `)
 	for _, name := range append(append(declaredVariables(), "AWS_PROFILE", "AWS_ACCESS_KEY_ID", "SSH_AUTH_SOCK"), knobs...) {

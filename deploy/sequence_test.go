@@ -94,7 +94,7 @@ func TestSequence(t *testing.T) {
 			t.Errorf("instances %v run", on)
 		}
 		for _, rule := range l.state().instances("aws_vpc_security_group_ingress_rule") {
-			if rule.Index != nil && rule.Attributes.CIDR != "192.0.2.7/32" {
+			if rule.Index != nil && (rule.Index != "ssh" || rule.Attributes.CIDR != "192.0.2.7/32") {
 				t.Errorf("%v is open to %s", rule.Index, rule.Attributes.CIDR)
 			}
 		}
@@ -127,6 +127,12 @@ func TestSequence(t *testing.T) {
 		if run.Cluster.Topology != MultiAZ || len(run.Cluster.Nodes) != 3 || run.Knobs.Rate != 150000 || run.Knobs.Burst != 10 || run.Measured.OK == 0 {
 			t.Errorf("the record has %+v, %+v, %+v", run.Cluster, run.Knobs, run.Measured)
 		}
+	})
+	l.step(t, "stats", func(t *testing.T) { // only ssh reaches the hosts
+		if product != "braft" {
+			t.Skip("only braft has such pages")
+		}
+		inFolder("make up stats stop").succeeds("state: LEADER", "state: FOLLOWER")
 	})
 	l.step(t, "interrupted node-rtt", func(t *testing.T) {
 		h.write(t, "bin/ping", "#!/bin/sh\nwhile sleep 0.1; do :; done\n", 0o755)

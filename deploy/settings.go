@@ -180,19 +180,25 @@ func publicHalf(file string) (string, error) {
 
 // open gives the hosts as the fleet's commands will have them.
 func (s *Settings) open(h *hosts, key string) (*fleet.Fleet, error) {
+	inv, err := s.parse(h, key)
+	if err != nil {
+		return nil, err
+	}
+	return fleet.Open(inv, s.root(), "run/deploy")
+}
+
+// parse returns the inventory of all hosts, after it has checked them together with the user's lines of .env.
+func (s *Settings) parse(h *hosts, key string) (fleet.Inventory, error) {
 	old, err := envfile.Text(s.env())
 	if err == nil {
 		_, err = envfile.Parse(s.env(), old) // for the user's line numbers
 	}
 	if err != nil {
-		return nil, err
+		return fleet.Inventory{}, err
 	}
 	inv, err := fleet.Parse(s.env(), fleet.MergeEnv(s.inventory(h, key), old))
 	if err == nil { // whatever the user's CLUSTER and CLIENTS select, all hosts count here
 		inv, err = fleet.Parse(s.env(), fmt.Sprintf("%sSPARES=%d\n", s.inventory(h, key), h.spares))
 	}
-	if err != nil {
-		return nil, err
-	}
-	return fleet.Open(inv, s.root(), "run/deploy")
+	return inv, err
 }

@@ -45,17 +45,19 @@ type instance struct {
 	Index      any    `json:"index_key"` // a string with for_each
 	Status     string `json:"status"`    // may be tainted
 	Attributes struct {
-		ARN              string `json:"arn"`
-		Name             string `json:"name"`
-		AMI              string `json:"ami"`
-		CIDR             string `json:"cidr_ipv4"`
-		InstanceType     string `json:"instance_type"`
-		PlacementGroup   string `json:"placement_group"`
-		PublicIP         string `json:"public_ip"`
-		PrivateIP        string `json:"private_ip"`
-		PublicKey        string `json:"public_key"`
-		AvailabilityZone string `json:"availability_zone"`
-		ZoneID           string `json:"availability_zone_id"`
+		ID               string   `json:"id"` // the name of a key pair or a placement group
+		ARN              string   `json:"arn"`
+		Name             string   `json:"name"`
+		AMI              string   `json:"ami"`
+		CIDR             string   `json:"cidr_ipv4"`
+		InstanceType     string   `json:"instance_type"`
+		PlacementGroup   string   `json:"placement_group"`
+		PublicIP         string   `json:"public_ip"`
+		PublicIPs        []string `json:"public_ips"`
+		PrivateIP        string   `json:"private_ip"`
+		PublicKey        string   `json:"public_key"`
+		AvailabilityZone string   `json:"availability_zone"`
+		ZoneID           string   `json:"availability_zone_id"`
 	} `json:"attributes"`
 }
 

@@ -81,9 +81,10 @@ func (r *Rig) init(ctx context.Context) error {
 }
 
 // state reads the state; without one it is empty.
-func (r *Rig) state() (*state, error) {
+func (r *Rig) state() (*state, error) { return readState(filepath.Join(r.Dir, "terraform.tfstate")) }
+
+func readState(file string) (*state, error) {
 	st := &state{Version: stateVersion}
-	file := filepath.Join(r.Dir, "terraform.tfstate")
 	text, err := os.ReadFile(file)
 	if errors.Is(err, os.ErrNotExist) || err == nil && len(text) == 0 {
 		return st, nil
@@ -133,7 +134,7 @@ func (r *Rig) run(ctx context.Context, heed func(*message), verb string, args ..
 		return err
 	}
 	env := r.terraformEnv(st)
-	if verb == "plan" || slices.Contains(args, "-destroy") { // a saved plan has its variables
+	if verb == "plan" || slices.Contains(args, "-destroy") || slices.Contains(args, "-refresh-only") { // a saved plan has its variables
 		args = append(args, st.location().arguments()...)
 	} else {
 		env = slices.DeleteFunc(env, func(v string) bool { return strings.HasPrefix(v, "TF_VAR_") })

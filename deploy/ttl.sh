@@ -6,8 +6,9 @@
 #                          how many records here were not brought home
 #   raftrig-ttl SECONDS    gives it so many from now on
 #   raftrig-ttl +SECONDS   so many at least
-#   raftrig-ttl watch      ends it when they are over, by a shutdown, which EC2 takes for
-#                          the end of the instance; unfetched records postpone that by GRACE
+#   raftrig-ttl watch      ends it when they are over, by a shutdown, which terminates the
+#                          instance, or stops the first client's; unfetched records postpone
+#                          that by GRACE
 #
 # bin/fleet writes down when it was used here last, and which records it has brought
 # home. The variables of the environment are for the tests.
@@ -19,6 +20,7 @@ DEFAULT=28800                  # for a host that was told nothing
 UNUSED=${RAFTRIG_UNUSED:-3600} # and so long after its last use
 GRACE=${RAFTRIG_GRACE:-86400}  # and so much longer with unfetched records
 TICK=${RAFTRIG_TICK:-300}      # how late an end may be
+BOOTED=${RAFTRIG_BOOTED:-3600} # the least after a boot, so that its records can be fetched
 
 # Seconds count from the boot: the clock of day may jump. Each file has them with the
 # boot's name, for after another one they say nothing.
@@ -69,7 +71,8 @@ watch() {
   if [ "$(second ends)" = 0 ]; then
     if [ -e "$STATE/ends" ]; then read -r _ _ ttl <"$STATE/ends" || true; fi
     if [[ ! $ttl =~ ^[0-9]{1,10}$ ]]; then ttl=$DEFAULT; fi
-    give "$((10#$ttl))" || unwritten=$(($(now) + 10#$ttl)) # the disk may be full
+    ttl=$((10#$ttl > BOOTED ? 10#$ttl : BOOTED))
+    give "$ttl" || unwritten=$(($(now) + ttl)) # the disk may be full
   fi
   while :; do
     n=$(left)

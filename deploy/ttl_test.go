@@ -104,7 +104,7 @@ func TestTTL(t *testing.T) {
 
 	// A new host has its time, and one that was booted has it anew. That the watcher has
 	// written it down shows in the file.
-	for before, want := range map[string]int{"": 28800, "5 " + other + " 7200": 7200, "5 " + other + " x": 28800} {
+	for before, want := range map[string]int{"": 28800, "5 " + other + " 7200": 7200, "5 " + other + " 1": 3600, "5 " + other + " x": 28800} {
 		h := newTTLHost(t)
 		if before != "" {
 			put(t, h.path("state/ends"), before)
@@ -167,6 +167,7 @@ func TestTTLKeepsRecords(t *testing.T) {
 }
 
 func TestTTLAfterRebootWithFullDisk(t *testing.T) {
+	t.Setenv("RAFTRIG_BOOTED", "1")
 	h := newTTLHost(t)
 	put(t, h.path("state/ends"), "1 another-boot 1\n")
 	put(t, h.path("bin/mktemp"), "#!/bin/sh\nexit 1\n")

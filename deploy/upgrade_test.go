@@ -7,21 +7,28 @@ import (
 	"testing"
 )
 
-// TestUpgrade changes the default image, the user data and the newest AMI under a fleet.
+// TestUpgrade changes the default image, the user data, the names, the open ports and the newest AMI under a fleet.
 func TestUpgrade(t *testing.T) {
 	h, l := startLab(t)
 	current := map[string]string{}
-	for name, older := range map[string][2]string{
+	for name, older := range map[string][]string{
 		"variables.tf": {`default     = "24.04"`, `default     = "22.04"`},
-		"hosts.tf":     {"-server-*", "-server-20260105"},
+		"hosts.tf":     {"-server-*", "-server-20260105", "-${aws_vpc.fleet.id}", "", `? "stop" :`, `? "terminate" :`},
 		"outputs.tf":   {`output "images"`, `output "unknown"`},
 		"ttl.sh":       {"86400", "9999999"},
+		"network.tf":   {"var.raft_port", "8300"},
 	} {
 		text, err := os.ReadFile(name)
-		if current[name] = string(text); err != nil || !strings.Contains(current[name], older[0]) {
-			t.Fatal(name, err)
+		if err != nil {
+			t.Fatal(err)
 		}
-		l.write("deploy/"+name, strings.Replace(current[name], older[0], older[1], 1))
+		current[name] = string(text)
+		for i := 0; i < len(older); i += 2 {
+			if !strings.Contains(current[name], older[i]) {
+				t.Fatalf("%s lacks %s", name, older[i])
+			}
+		}
+		l.write("deploy/"+name, strings.NewReplacer(older...).Replace(current[name]))
 	}
 	l.write("deploy/terraform.tfvars", "")
 	l.succeeds(l.make("deploy", append(h.variables(t), "SSH_CIDR=192.0.2.7", "NODE_TYPE=c6id.2xlarge", "CLIENT_TYPE=c6i.large", "YES=1")...))
@@ -38,9 +45,9 @@ func TestUpgrade(t *testing.T) {
 			t.Fatalf("want success=%v and %q", ok, want)
 		}
 	}
-	deploy(true, "plan: 1 to add, 0 to change, 0 to destroy\n", "CLIENTS=2")
+	deploy(true, "plan: 1 to add, 0 to change, 1 to destroy\n", "CLIENTS=2") // it closes braft's port
 	l.hasAMIs(map[string]int{"ami-00000000000000001": 4, "ami-00000000000000002": 1})
-	if changes := l.changes("SSH_CIDR=192.0.2.8"); len(changes) != 4 || changes[`aws_vpc_security_group_ingress_rule.outside["ssh"]`] == nil {
+	if changes := l.changes("SSH_CIDR=192.0.2.8"); len(changes) != 1 || changes[`aws_vpc_security_group_ingress_rule.outside["ssh"]`] == nil {
 		t.Errorf("a new address changes %v", changes)
 	}
 	deploy(false, "the nodes change from c6id.2xlarge to c6i.2xlarge", "NODE_TYPE=c6i.2xlarge")

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -77,6 +78,12 @@ func (st *state) variables() map[string]string {
 	}
 	text, _ := json.Marshal(booted) // strings
 	all["booted"] = string(text)
+	names := []string{}
+	for _, x := range slices.Concat(st.instances("aws_key_pair"), st.instances("aws_placement_group")) {
+		names = append(names, x.Attributes.ID)
+	}
+	text, _ = json.Marshal(names)
+	all["names"] = string(text)
 	maps.DeleteFunc(all, func(_, value string) bool { return value == "" })
 	return all
 }

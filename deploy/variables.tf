@@ -115,7 +115,7 @@ variable "ssh_public_key" {
 }
 
 variable "ssh_ingress_cidr" {
-  description = "From where ssh and the products' ports can be reached: your own address, as 203.0.113.7/32."
+  description = "From where ssh can be reached: your own address, as 203.0.113.7/32."
   type        = string
   default     = ""
 
@@ -131,37 +131,37 @@ variable "ssh_ingress_cidr" {
   }
 }
 
-# Ports that a product serves HTTP or gRPC on, reachable from ssh_ingress_cidr.
-# Inside the fleet every port is open.
+# Ports to open to ssh_ingress_cidr; by default none. Whoever reaches one can read and write
+# without authentication. Inside the fleet every port is open.
 variable "raft_port" {
-  description = "braft: RPC and the built-in pages."
+  description = "braft: RPC and the built-in pages, usually 8300."
   type        = number
-  default     = 8300
+  default     = null
 
   validation {
-    condition     = var.raft_port >= 1024 && var.raft_port <= 65535
+    condition     = var.raft_port == null ? true : var.raft_port >= 1024 && var.raft_port <= 65535
     error_message = "raft_port is 1024 to 65535."
   }
 }
 
 variable "openraft_api_port" {
-  description = "openraft: the HTTP API."
+  description = "openraft: the HTTP API, usually 21001."
   type        = number
-  default     = 21001
+  default     = null
 
   validation {
-    condition     = var.openraft_api_port >= 1024 && var.openraft_api_port <= 65535
+    condition     = var.openraft_api_port == null ? true : var.openraft_api_port >= 1024 && var.openraft_api_port <= 65535
     error_message = "openraft_api_port is 1024 to 65535."
   }
 }
 
 variable "hashiraft_port" {
-  description = "hashiraft: the gateway."
+  description = "hashiraft: the gateway, usually 8400."
   type        = number
-  default     = 8400
+  default     = null
 
   validation {
-    condition     = var.hashiraft_port >= 1024 && var.hashiraft_port <= 65535
+    condition     = var.hashiraft_port == null ? true : var.hashiraft_port >= 1024 && var.hashiraft_port <= 65535
     error_message = "hashiraft_port is 1024 to 65535."
   }
 }
@@ -182,4 +182,16 @@ variable "booted" {
   description = "AMI of each host in the state, and the image that it was chosen for. The deploy command sets it."
   type        = map(object({ ami = string, image = string }))
   default     = {}
+}
+
+variable "names" {
+  description = "Names of the key pair and the placement group in the state. The deploy command sets it."
+  type        = list(string)
+  default     = []
+}
+
+variable "wake" {
+  description = "ID of an instance to start; see wake.tf. The deploy command sets it."
+  type        = string
+  default     = ""
 }

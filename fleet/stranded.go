@@ -26,7 +26,7 @@ type receipt struct {
 	Host  string    `json:"host"`
 	Paths []string  `json:"paths"`
 	Since time.Time `json:"since"` // by that host's clock
-	// Deadline is the earliest time at which the host terminates itself; zero if it never does.
+	// Deadline is the earliest time at which the host shuts itself down; zero if it never does.
 	Deadline time.Time `json:"deadline,omitzero"`
 
 	file *os.File
@@ -62,7 +62,7 @@ func (r *receipt) explain(cause error, remoteDir string) error {
 	}
 	deadline := "that host has no TTL"
 	if !r.Deadline.IsZero() {
-		deadline = "the deadline is " + r.Deadline.UTC().Format("2006-01-02 15:04 UTC") + ", after which that host may terminate"
+		deadline = "the deadline is " + r.Deadline.UTC().Format("2006-01-02 15:04 UTC") + ", after which that host may stop, and only make deploy or make destroy fetches it"
 	}
 	return fmt.Errorf("%w; the run's record is on %s in %s: make pull or the next command fetches it; %s", cause, r.Host, strings.Join(places, " and "), deadline)
 }

@@ -193,7 +193,23 @@ def terminate(self):
     return terminate_of_moto(self)
 
 
-Instance.terminate = terminate
+def stop(self):
+    HOSTS.end(self)
+    self.former_ip = self.public_ip
+    return stop_of_moto(self)
+
+
+def start(self):
+    """The host has another public address, and the same files."""
+    state = start_of_moto(self)
+    if HOSTS.login:
+        os.symlink(f"home-{self.former_ip}", os.path.join(os.path.dirname(HOSTS.login), f"home-{self.public_ip}"))
+    HOSTS.boot(self)
+    return state
+
+
+stop_of_moto, start_of_moto = Instance.stop, Instance.start
+Instance.terminate, Instance.stop, Instance.start = terminate, stop, start
 PLACEMENT = PlacementGroups()
 run_instances_of_moto = EC2Response.run_instances
 modify_instance_attribute_of_moto = EC2Response.modify_instance_attribute
