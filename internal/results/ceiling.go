@@ -15,6 +15,7 @@ const (
 	ByClient  = limit.ByClient
 	ByHost    = limit.ByHost
 	ByLink    = limit.ByLink
+	ByBuffers = limit.ByBuffers
 	ByUnknown = limit.ByUnknown
 )
 
