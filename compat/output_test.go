@@ -46,6 +46,9 @@ func releasedResults(t *testing.T, release string) *checkout {
 	return c
 }
 
+// replay makes a finished sweep report its stored runs, instead of measuring again.
+const replay = "RAFTRIG_REPLAY=1"
+
 // corrections replace text that the release printed wrongly, by transcript. Each has its reason.
 var corrections = map[string][]string{
 	// Held-out runs missed the fitted lower bounds. Neither a bound nor an extrapolated figure has a known error.
@@ -57,10 +60,10 @@ var corrections = map[string][]string{
 		"\"p50\": 0.04,\n        \"p99\": 0.139,\n        \"ceiling\": 0.053", "", ",\n        \"ceiling\": 0.051", "",
 		"\"p50\": 0.037,\n        \"p99\": 0.204,\n        \"ceiling\": 0.175", ""},
 	// These seconds' percentiles fall among their failed requests.
-	"3391215/timeline":       {"372     3895", "0.0     0.0 "},
-	"d9af7b7/timeline":       {"655     2236", "0.0     0.0 ", "467     3283", "467     0.0 "},
-	"aefe450/timeline":       {"4952    12083", "0.0     0.0  ", "3465    12583", "0.0     0.0  "},
-	"1ecc5123/timeline":      {"3103    16720", "0.0     0.0  ", "5153    34734", "5153    0.0  "},
+	"3391215/timeline":       {"372     3895", "-       -   "},
+	"d9af7b7/timeline":       {"655     2236", "-       -   ", "467     3283", "467     -   "},
+	"aefe450/timeline":       {"4952    12083", "-       -    ", "3465    12583", "-       -    "},
+	"1ecc5123/timeline":      {"3103    16720", "-       -    ", "5153    34734", "5153    -    "},
 	"d9af7b7/timeline-json":  {"654.847", "null", "2236.415", "null", "3282.943", "null"},
 	"aefe450/timeline-json":  {"4952.063", "null", "12083.199", "null", "3465.215", "null", "12582.911", "null"},
 	"1ecc5123/timeline-json": {"3102.719", "null", "16719.871", "null", "34734.079", "null"},
@@ -103,7 +106,7 @@ func TestPipedOutput(t *testing.T) {
 			was.require(t)
 			c.unpack(release + "/figures.tar.gz")
 			cmd, stderr := c.command(was.Argv...), new(strings.Builder)
-			cmd.Stderr = stderr
+			cmd.Stderr, cmd.Env = stderr, append(cmd.Env, replay)
 			out, _ := cmd.Output()
 			if exit := cmd.ProcessState.ExitCode(); exit != was.Exit {
 				t.Errorf("exit status %d, released as %d: %s", exit, was.Exit, stderr)

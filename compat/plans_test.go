@@ -14,17 +14,22 @@ import (
 	"raftrig/internal/testutil/keep"
 )
 
-// A finished plan is recognised by the command that wrote it, which then runs nothing.
+// A finished plan is recognised by the command that wrote it, which keeps it when it starts over.
 func TestFinishedPlans(t *testing.T) {
 	t.Parallel()
 	c := newCheckout(t)
 	c.copy("results/hashiraft", "5c05397/hashiraft")
 	c.copy("old", "88d88e6")
-	sweep := []string{"make", "-s", "hashiraft.sweep", "RATES=200,400", "REPEATS=1", "WARMUP=0s", "MEASURE=1s"}
+	sweep := []string{"env", replay, "make", "-s", "hashiraft.sweep", "RATES=200,400", "REPEATS=1", "WARMUP=0s", "MEASURE=1s"}
 	// Both runs of this one are INVALID, which the release wrongly passed.
 	said, _ := c.command(append(sweep, "KEYS=10", "READS=0.5")...).CombinedOutput()
 	contains(t, string(said), "2 done, seed 4222972966", "done: sweep zone", "no run is VALID")
 	contains(t, c.run(append(sweep, "NAME=old", "OUT=old")...), "2 done, seed 3117895780")
+	rows := c.read("old/old.csv")
+	said, _ = c.command(append(sweep[2:], "NAME=old", "OUT=old", "SETTLE=0")...).CombinedOutput() // it fails without a cluster
+	if contains(t, string(said), "2 runs, 0 done"); c.read("old/old.1.csv") != rows {
+		t.Errorf("the earlier rows were not kept:\n%s", said)
+	}
 }
 
 // An interrupted plan continues after the runs that it has.
@@ -37,7 +42,7 @@ func TestPlansResume(t *testing.T) {
 	t.Cleanup(keep.Files(t))
 
 	// This plan is read, and then refused because the server is another build.
-	said, _ := c.command("make", "-s", "hashiraft.faults", "REPEATS=1", "RATE=100", "WARMUP=0s", "MEASURE=1s", "ELECTION_TIMEOUT=500ms", "KEYS=10",
+	said, _ := c.command("env", replay, "make", "-s", "hashiraft.faults", "REPEATS=1", "RATE=100", "WARMUP=0s", "MEASURE=1s", "ELECTION_TIMEOUT=500ms", "KEYS=10",
 		"FAULTS=1s kill leader for 1s").CombinedOutput()
 	contains(t, string(said), "1 done, seed 2710976392")
 

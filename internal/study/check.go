@@ -22,7 +22,7 @@ func (p *Plan) Check() error {
 	}
 	var stored Schedule
 	data, _ := textfile.Read(s.planPath(), maxPlanBytes) // Open reports a bad file
-	if l, err := ladder.ReadFigures(s.CSV()); err != nil || len(l.Rows) == 0 || json.Unmarshal(data, &stored) != nil {
+	if l, err := ladder.ReadFigures(s.CSV()); err != nil || len(l.Rows) == 0 || json.Unmarshal(data, &stored) != nil || s.startsOver(stored) {
 		return nil
 	}
 	now := s.Schedule

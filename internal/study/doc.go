@@ -3,7 +3,8 @@
 //
 //   - Subjects are built before the first run, and their runs are interleaved.
 //   - Servers that start slowly are warmed up by the client that measures them.
-//   - Each finished run is logged, so the same command resumes. Other settings are refused.
+//   - Each finished run is logged, so the same command resumes. Other settings or builds are refused.
+//   - Once a plan has reported all of its results, the same command starts over.
 //   - A run whose stored result is gone is made again, unless it found a safety violation.
 //   - A safety violation, or a build that changes between runs, ends that subject.
 //   - A subject without a VALID run, or with a fault step that was not made, is no success.

@@ -22,6 +22,11 @@ func (e changeError) Error() string {
 	return fmt.Sprintf("the build or its settings changed between runs (%s)", e.Difference)
 }
 
+// keptForBuild adds the remedy to a changeError.
+func keptForBuild(changed error, log string) error {
+	return Usagef("%w: to resume %s, restore that build, which an upgrade of raftrig may also change; to start over, %s", changed, log, otherName)
+}
+
 // serverScope names the runs that have the same servers as those of a kind.
 func (p *Plan) serverScope(kind string) string {
 	if p.Servers == nil {
@@ -68,6 +73,57 @@ func (p *Plan) checkNodes(s *Subject, kind string, nodes []engine.Node) error {
 		}
 	}
 	return nil
+}
+
+// errProbed keeps a probe from becoming a run.
+var errProbed = errors.New("the nodes are unchanged")
+
+// checkResumed refuses a plan before its next run if any subject's servers have changed since its stored
+// runs. Otherwise another subject's run would enter the log first, perhaps of a new build too, and then
+// neither build could resume. On a running cluster, the one subject's next run makes this check itself.
+func (p *Plan) checkResumed(ctx context.Context) error {
+	for _, s := range p.Subjects {
+		if p.Cluster == Running || s.Results == nil || s.Ended() || s.Skipped != "" {
+			continue
+		}
+		job, pending := p.nextOf(s)
+		probe := Job{Servers: job.Servers, Progress: s.Name + ": checking the build  "}
+		p.show(probe)
+		err := p.onCluster(ctx, s, probe, func() error {
+			_, err := s.Measure(ctx, probe, func(nodes []engine.Node) error {
+				if first := s.first[p.serverScope(job.Kind)]; pending && first != nil {
+					return probed(first, nodes, record.OfServers)
+				}
+				return probed(s.first["build"], nodes, record.OfSubject) // no stored run has had these settings
+			})
+			if errors.Is(err, errProbed) {
+				return nil
+			}
+			return err
+		})
+		switch {
+		case ctx.Err() != nil:
+			return p.interrupted(err)
+		case errors.As(err, new(changeError)):
+			p.refuse(s, err)
+		case err != nil && !pending && !errors.As(err, new(rig.UnsupportedError)): // else the next run meets the same failure
+			p.fail(s, Job{}, err, false)
+		}
+	}
+	if slices.ContainsFunc(p.Subjects, (*Subject).Changed) {
+		return p.problems()
+	}
+	return nil
+}
+
+// probed returns the first change of the nodes' build or settings within a scope, or else errProbed.
+func probed(first record.Identity, nodes []engine.Node, scope record.Scope) error {
+	for _, d := range engine.Differences(first, nodes) {
+		if record.Tested(d.Column()) && record.ScopeOf(d.Name)&scope != 0 {
+			return changeError{d}
+		}
+	}
+	return errProbed
 }
 
 // checkStored keeps a finished plan from presenting its runs as those of other servers.

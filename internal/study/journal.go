@@ -188,8 +188,6 @@ func (j *Journal) add(r Result) error {
 	})
 }
 
-func (j *Journal) refuse(changed error) error {
-	return fmt.Errorf("%w: %s keeps the earlier runs for their build: %s", changed, j.Path, otherName)
-}
+func (j *Journal) refuse(changed error) error { return keptForBuild(changed, j.Path) }
 
 func (j *Journal) close(reported, unfinished bool) error { return j.file.Finish(reported, unfinished) }

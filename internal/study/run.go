@@ -70,7 +70,7 @@ func (p *Plan) Close(reported bool) error {
 func (s *Subject) retryable() bool { return s.Unfinished && !s.violated }
 
 // Run makes the remaining runs. A failure ends at most its subject, and is in its Problems.
-// The error is an interruption, a cluster that is in the way, or a failure of the log.
+// The error is an interruption, a cluster that is in the way, a build that keeps it from resuming, or a failure of the log.
 func (p *Plan) Run(ctx context.Context) error {
 	if err := p.prepare(ctx); err != nil {
 		return err
@@ -81,7 +81,12 @@ func (p *Plan) Run(ctx context.Context) error {
 	if _, permanent := p.Log.(*Sheet); s == nil && permanent {
 		return p.checkStored(ctx)
 	}
-	for ; s != nil; s, job = p.next() {
+	if s != nil {
+		if err := p.checkResumed(ctx); err != nil {
+			return err
+		}
+	}
+	for s, job = p.next(); s != nil; s, job = p.next() {
 		if err := p.session(ctx, s, job); err != nil {
 			return err
 		}
@@ -89,7 +94,7 @@ func (p *Plan) Run(ctx context.Context) error {
 	return nil
 }
 
-// prepare builds every subject that has runs left, so that no build falls between two runs.
+// prepare builds every subject that has runs left or stored runs to check, so that no build falls between two runs.
 func (p *Plan) prepare(ctx context.Context) error {
 	if s, _ := p.next(); s == nil || p.Cluster == Running {
 		return nil
@@ -102,7 +107,7 @@ func (p *Plan) prepare(ctx context.Context) error {
 		if errors.As(err, new(rig.RunningError)) {
 			return err
 		}
-		if _, pending := p.nextOf(s); !pending {
+		if _, pending := p.nextOf(s); !pending && (s.Results == nil || s.Ended()) {
 			continue
 		}
 		if err == nil {
@@ -189,7 +194,7 @@ func (p *Plan) session(ctx context.Context, s *Subject, job Job) error {
 		return p.interrupted(err)
 	case errors.As(err, new(changeError)):
 		p.refuse(s, err)
-	case job.Optional && outstanding && !errors.As(err, new(rig.LeftError)):
+	case job.Optional && outstanding && !errors.As(err, new(rig.LeftError)) && !errors.As(err, new(rig.RunningError)):
 		p.takeFailure(Result{Subject: s, Kind: job.Kind, Took: time.Since(began), Failure: secret.Hide(OneLine(err))})
 	default:
 		recoverer, ok := p.Strategy.(Recoverer)

@@ -36,6 +36,8 @@ type Schedule struct {
 	Knobs []string `json:"knobs"`
 	// Settings are the plan's other options, such as the fleet. Older files lack them.
 	Settings []string `json:"settings"`
+	// Ended marks a plan that has reported its result with runs left, as after a safety violation.
+	Ended bool `json:"ended,omitempty"`
 }
 
 // Slot is one run of a Schedule.
@@ -89,7 +91,8 @@ func (s Schedule) options() []string {
 }
 
 // Sheet is the Log of one subject's Schedule. It has a row for each run in Dir/Name.csv,
-// which is the plan's result and is never removed.
+// which is the plan's result and is never removed. A finished plan is renamed, so that the same
+// command measures again.
 type Sheet struct {
 	Schedule
 	Dir, Name string
@@ -106,10 +109,10 @@ func (s *Sheet) CSV() string { return filepath.Join(s.Dir, s.Name+".csv") }
 // Left returns the runs that have no row yet, in order.
 func (s *Sheet) Left() []Slot { return s.left }
 
-// Begun returns the stored plan if runs of it have been made.
+// Begun returns the stored plan if runs of it have been made, and the command will resume it.
 func (s *Sheet) Begun() (stored Schedule) {
 	data, _ := textfile.Read(s.planPath(), maxPlanBytes) // open reports a bad file
-	if _, err := os.Stat(s.CSV()); err != nil || json.Unmarshal(data, &stored) != nil {
+	if _, err := os.Stat(s.CSV()); err != nil || json.Unmarshal(data, &stored) != nil || s.startsOver(stored) {
 		return Schedule{}
 	}
 	return stored
@@ -133,7 +136,9 @@ func (s *Sheet) open(p *Plan, settings []string) (results []Result, err error) {
 			filelock.Close(s.file)
 		}
 	}()
-	if err == nil && stored != nil {
+	if err == nil && stored != nil && s.startsOver(*stored) {
+		err = s.archive(p.Notes)
+	} else if err == nil && stored != nil {
 		s.Seed = cmp.Or(s.Seed, stored.Seed)
 		results, err = s.resume(p, *stored)
 	}
@@ -144,13 +149,18 @@ func (s *Sheet) open(p *Plan, settings []string) (results []Result, err error) {
 		s.Seed = rand.Uint64() >> 32 // short enough to type again
 	}
 	s.left = s.slots()
+	return nil, s.store()
+}
+
+// store writes NAME.plan.
+func (s *Sheet) store() error {
 	public := s.Schedule
 	public.Knobs, public.Settings = sealed(s.Knobs), sealed(s.Settings)
 	data, err := json.Marshal(public)
 	if err = cmp.Or(err, s.file.Truncate(0)); err == nil {
 		_, err = s.file.WriteAt(append(data, '\n'), 0)
 	}
-	return nil, errors.Join(err, s.file.Sync())
+	return errors.Join(err, s.file.Sync())
 }
 
 // lock opens NAME.plan for this process alone, and returns its schedule, if it has one.
@@ -318,8 +328,11 @@ func (s *Sheet) add(r Result) error {
 	return err
 }
 
-func (s *Sheet) refuse(changed error) error {
-	return Usagef("%s: %w: %s", s.CSV(), changed, otherName)
-}
+func (s *Sheet) refuse(changed error) error { return keptForBuild(changed, s.CSV()) }
 
-func (s *Sheet) close(bool, bool) error { return filelock.Close(s.file) }
+func (s *Sheet) close(reported, unfinished bool) (err error) {
+	if s.Ended = reported && !unfinished && len(s.left) > 0; s.Ended {
+		err = s.store()
+	}
+	return errors.Join(err, filelock.Close(s.file))
+}

@@ -22,7 +22,7 @@ func (p *Plan) problems() error {
 				}
 			}
 			retry = retry || s.retryable() && p.Log != nil
-			usage = usage && s.Changed() && errors.As(s.Problems[0], new(rig.UsageError))
+			usage = usage && s.Changed() && len(s.Problems) == 1 && errors.As(s.Problems[0], new(rig.UsageError))
 		}
 	}
 	switch {

@@ -146,7 +146,7 @@ func TestUnmadeStepsAreNoSuccess(t *testing.T) {
 	}
 }
 
-// A violation ends its product, also after a resume, and deleting the record does not hide it.
+// A violation ends its product, also after an interruption, and deleting the record does not hide it.
 func TestViolationEndsTheProduct(t *testing.T) {
 	forEachComparison(t, func(t *testing.T, fresh func() example) {
 		e := fresh()
@@ -172,9 +172,9 @@ func TestViolationEndsTheProduct(t *testing.T) {
 		if o.expect(exitFailure, `: safety violation: node 2 lost a write \(ROOT/.*json\)`, "!^done: ", "!^edge: "); e.count("^slow") != 2 || e.Several() && e.count("^fast") < 3 {
 			t.Errorf("runs: %q", e.made)
 		}
-		if e.exists("results/slow/x.csv") {
-			_ = os.Remove(e.records[1])
-			e.run().expect(exitFailure, "safety violation")
+		if e.exists("results/slow/x.csv") { // the violation was its result, so a repaired build is measured
+			e.program = "b"
+			e.run().expect(0, "earlier results are now in ROOT/results/slow/x.1.csv")
 		}
 	})
 }
@@ -215,18 +215,14 @@ func TestDeletedRecordIsMadeAgain(t *testing.T) {
 func TestChangedBuildIsRefused(t *testing.T) {
 	forEachComparison(t, func(t *testing.T, fresh func() example) {
 		e := fresh()
-		e.stopAfter(2)
+		e.stopAfter(1) // another subject may have no run yet, and so nothing to differ from
 		e.program = "b"
-		const changed = `the build or its settings changed between runs \(program is b, not a\): `
-		if o := e.run(); e.exists("results/slow/x.plan") {
-			o.expect(exitUsage, changed+`choose another name \(NAME=...\)$`, "!^done: ")
-			e.named("y").expect(0)
-			e.program = "c" // also where no run is left
-			e.named("y").expect(exitUsage, `program is c, not b`, "!^done: ", "!^Medians")
-		} else {
-			o.expect(exitFailure, changed+`.*journal keeps the earlier runs for their build: choose another name \(NAME=...\)`, "!slow sustains", "!^edge: ")
-			e.named("y").expect(0)
+		e.run().expect(exitUsage, `changed between runs \(program is b, not a\): to resume ROOT/\S+, restore that build, .*choose another name \(NAME=...\)$`,
+			"!^done: ", "!slow sustains", "!^edge: ")
+		if len(e.made) != 1 {
+			t.Errorf("runs: %q", e.made)
 		}
+		e.named("y").expect(0)
 	})
 }
 

@@ -51,6 +51,7 @@ func TestSweepWithAnUndecidedRate(t *testing.T) {
 	}
 	const line = "run -product slow -repeats 2 -name x -rates 100,500 --"
 	l.sweep(line).expect(exitInvalid, "^done: ", "not decided at rate 100: use MEASURE=100s")
+	t.Setenv("RAFTRIG_REPLAY", "1")
 	l.sweep(line).expect(exitInvalid, "use MEASURE=100s")
 	for _, path := range l.records {
 		if err := os.Remove(path); err != nil {

@@ -40,6 +40,7 @@ func TestKneeIsExplained(t *testing.T) {
 	for _, path := range records {
 		os.Remove(path)
 	}
+	t.Setenv("RAFTRIG_REPLAY", "1")
 	l.sweep(line).expect(0, want[0], "no record of a run at 2k", "!changed:", "!cause:")
 
 	kneeLab(t).sweep("edge -product slow -start 500").expect(0, `last good rate (1k|\d{3}), first bad rate 1\S+`, changed, "cause: server-cpu")

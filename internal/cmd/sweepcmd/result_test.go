@@ -18,7 +18,7 @@ func TestEveryComparisonPrintsJSON(t *testing.T) {
 			e := fresh()
 			e.edit = edit
 			o := e.sweep(e.Verb + " -name x -format json " + examples[e.Comparison.Name])
-			if !json.Valid([]byte(o.stdout)) || len(o.stdout) < 100 || (o.status == exitInvalid) != (edit != nil) {
+			if !json.Valid([]byte(o.stdout)) || len(o.stdout) < 100 || (o.status == exitInvalid) != (edit != nil && e.Verb != "ab") { // ab counts INVALID runs
 				t.Errorf("exit status %d:\n%.2000s\n%s", o.status, o.stdout, o.stderr)
 			}
 		}

@@ -23,7 +23,7 @@ func undecidedRate(rates []int64, results []study.Result) error {
 				remedy = run.Verdict.Reasons[i].Text
 			}
 		}
-		return study.Unproven(fmt.Sprintf("the SLO is not decided at rate %s: %s, with another NAME", ladder.FormatRate(rate), remedy))
+		return study.Unproven(fmt.Sprintf("the SLO is not decided at rate %s: %s", ladder.FormatRate(rate), remedy))
 	}
 	return nil
 }

@@ -1,0 +1,48 @@
+package study
+
+import (
+	"cmp"
+	"context"
+	"os"
+	"slices"
+
+	"raftrig/sweep/engine"
+)
+
+// Series is a command that executes the Sheet of one product after another, each in a process of its own.
+// After an interruption, it keeps the products that had finished from measuring again.
+type Series struct {
+	journal *engine.Journal
+	done    []string
+}
+
+// OpenSeries starts or resumes a series. The journal has no options, because each Sheet checks its own.
+func OpenSeries(path string) (*Series, error) {
+	done, journal, err := engine.OpenJournal[string](path, "series")
+	if err != nil {
+		return nil, Usagef("%w", err)
+	}
+	return &Series{journal, done}, nil
+}
+
+// Do executes a product's plan, whose rows are in csv. It reports whether that file now has runs of this series,
+// which it has not if the plan failed before its first run.
+func (s *Series) Do(ctx context.Context, product, csv string, execute func() error) (current bool, err error) {
+	part := product + " " + csv
+	if slices.Contains(s.done, part) {
+		defer os.Unsetenv(replayEnv)
+		err = cmp.Or(os.Setenv(replayEnv, "1"), execute())
+		return exists(csv), err
+	}
+	before, _ := os.Stat(csv) // nil without the file
+	err = execute()
+	after, _ := os.Stat(csv)
+	current = after != nil && (err == nil || before == nil || !os.SameFile(before, after) || before.Size() != after.Size())
+	if current && ctx.Err() == nil {
+		err = cmp.Or(s.journal.Add(part), err)
+	}
+	return current, err
+}
+
+// Close keeps the journal only after an interruption.
+func (s *Series) Close(ctx context.Context) error { return s.journal.Finish(ctx.Err() == nil, false) }
