@@ -102,7 +102,7 @@ func (p *Product) Free(ctx context.Context) error {
 	}
 	for _, n := range nodes {
 		if n.Err == "" {
-			return RunningError{p.Name, n.Node, p.Argument()}
+			return RunningError{p.Name, n.Node, p.Argument(), c.temporaryOwner()}
 		}
 	}
 	return nil
@@ -115,7 +115,7 @@ func (c *call) vacant() error {
 		return nil
 	}
 	if live := c.liveNodes(); len(live) > 0 {
-		return RunningError{c.Name, live[0].Node, c.Argument()}
+		return RunningError{c.Name, live[0].Node, c.Argument(), c.temporaryOwner()}
 	}
 	return nil
 }
@@ -222,9 +222,14 @@ type RunningError struct {
 	Node    int
 
 	argument string
+	// owner is the command that uses the node, if it is part of a temporary cluster.
+	owner string
 }
 
 func (e RunningError) Error() string {
+	if e.owner != "" {
+		return fmt.Sprintf("node %d of %s is in use by %s, and this command starts a cluster of its own: wait for that command to finish", e.Node, e.Product, e.owner)
+	}
 	return fmt.Sprintf("node %d of %s is running, and this command starts a cluster of its own: run raftrig %s stop", e.Node, e.Product, cmp.Or(e.argument, e.Product))
 }
 

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"raftrig/fleet"
+	"raftrig/internal/text/terminal"
 )
 
 // turn is the right to run a temporary cluster of a product. The kernel releases it when
@@ -33,6 +34,8 @@ type temporary struct {
 	Folders []string `json:"folders"`
 	// Nodes are its first processes, once all have started.
 	Nodes []string `json:"nodes"`
+	// Owner names the command that has started it.
+	Owner string `json:"owner,omitempty"`
 }
 
 func processName(n fleet.Status) string { return fmt.Sprintf("%s %d", n.Host, n.PID) }
@@ -106,7 +109,7 @@ func (c *call) turnName() string {
 
 // begin records that a cluster is about to start in these folders.
 func (t *turn) begin(folders []string) error {
-	t.cluster = temporary{Folders: folders}
+	t.cluster = temporary{Folders: folders, Owner: fmt.Sprintf("%s (process %d)", terminal.Command(filepath.Base(os.Args[0])), os.Getpid())}
 	return t.save()
 }
 
@@ -142,6 +145,20 @@ func (t *turn) close() {
 func (c *call) hasTemporary() bool {
 	info, err := os.Stat(c.turnFile())
 	return err == nil && info.Size() > 0
+}
+
+// temporaryOwner names the running command that has a temporary cluster, or returns "".
+func (c *call) temporaryOwner() string {
+	file, err := os.Open(c.turnFile())
+	if err != nil {
+		return ""
+	}
+	defer file.Close()
+	var cluster temporary
+	if json.NewDecoder(file).Decode(&cluster) != nil || syscall.Flock(int(file.Fd()), syscall.LOCK_SH|syscall.LOCK_NB) != syscall.EWOULDBLOCK {
+		return ""
+	}
+	return cmp.Or(cluster.Owner, "another command")
 }
 
 // removeAbandoned removes a temporary cluster whose command and lease have both ended, as they

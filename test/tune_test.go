@@ -17,7 +17,7 @@ func TestTune(t *testing.T) {
 			d.cleanAtEnd("hashiraft.clean")
 			out := d.run(0, `^hashiraft: throughput \+\d+% with 1 change
 				^-max-append=512 +1 +MaxAppendEntries=512$
-				^p50 at \d+ req/s
+				^p50 at \d+ req/s|runs at the light load are INVALID
 				^leader crash: safety check passed, recovery passed
 				^skipped -max-append=0: .*max-append`,
 				"tune", "QUICK=1", "TRY=-max-append=0,1,512", "SERVER_FLAGS=-max-append 1 -max-rpcs-in-flight 1", "FRONTEND=common", "THREADS=500",

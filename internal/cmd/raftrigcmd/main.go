@@ -196,7 +196,7 @@ func (s *session) status(err error) int {
 		return 0
 	case errors.As(err, &exit):
 		return int(exit)
-	case errors.Is(err, context.Canceled):
+	case errors.Is(err, context.Canceled), s.ctx.Err() != nil && errors.As(err, new(rig.UsageError)): // a check that was cut short
 		s.say("interrupted")
 		return exitInterrupted
 	}

@@ -12,6 +12,7 @@ import (
 	"raftrig/internal/results/tuning"
 	"raftrig/internal/study"
 	"raftrig/record"
+	"raftrig/rig"
 	"raftrig/sweep/engine"
 )
 
@@ -179,7 +180,7 @@ func TestTuneRecommendsNoWinnerThatFailsTheCrash(t *testing.T) {
 	}
 	l := newLab(t)
 	l.edit = func(_ study.Job, run *record.Run) { run.Proof = record.Proof{} }
-	l.sweep(tuneClosed+"-- MODE=closed").expect(exitInvalid, "^slow: not proven: ", "safety check not checked, recovery passed")
+	l.sweep(tuneClosed+"-- MODE=closed").expect(exitInvalid, "^slow: not proven: throughput .*, but the winner's leader crash is not checked$", "safety check not checked, recovery passed")
 	l.edit = func(_ study.Job, run *record.Run) { run.Faults = nil }
 	l.sweep(tuneClosed+"-- MODE=closed").expect(exitInvalid, "recovery not checked: no leader was killed", "leader crash is not checked")
 }
@@ -226,5 +227,32 @@ func TestTuneRefusesBeforeAnyRun(t *testing.T) {
 	}
 	if l.starts > 0 {
 		t.Errorf("%d starts", l.starts)
+	}
+}
+
+func TestTuneWithoutCandidatesComparesNothing(t *testing.T) {
+	l, failure := newLab(t), errors.New("node 1 was stopped")
+	l.before = func(_ string, job study.Job) error {
+		if job.Servers != nil {
+			return failure
+		}
+		return nil
+	}
+	l.sweep(tuneClosed+"-- MODE=closed").expect(exitInvalid, "^slow: nothing was compared", "every candidate was skipped", "!no better setting")
+	l.sweep("tune -product slow -quick -try LIMIT=1000 -- MODE=closed LIMIT=1000").expect(exitInvalid, "^slow: nothing was compared", "starting point's own")
+	failure = rig.RunningError{Product: "slow", Node: 1} // another command's cluster is no fault of the candidate
+	l.sweep(tuneClosed+"-- MODE=closed").expect(exitFailure, "the same command retries", "!skipped")
+}
+
+func TestTuneOmitsInvalidLightRuns(t *testing.T) {
+	for disturbed, want := range map[string]string{"light 2": `^p50 at 50 req/s, ms +0.50\d* +0.50\d* `, "light": "!^p50 at"} {
+		l := newLab(t)
+		l.edit = func(job study.Job, run *record.Run) {
+			if strings.HasPrefix(job.Kind, disturbed) && job.Servers == nil {
+				run.Latency = fakeRun(knobsOf([]string{"MODE=open", "RATE=50", "LIMIT=1000", "P50=900000"})).Latency
+				invalidate(run, "backlog")
+			}
+		}
+		l.sweep(tuneClosed+"-- MODE=closed").expect(0, want, "of 4 runs at the light load are INVALID")
 	}
 }

@@ -19,6 +19,8 @@ func (r *Result) Headline() string {
 	switch {
 	case r.Outcome == Overloaded:
 		return "no candidate reliably served the load without losing or queueing requests"
+	case r.Outcome == Uncompared:
+		return "nothing was compared, because no candidate but the starting point was measured"
 	case r.Outcome == Rejected:
 		return "the fastest settings did not pass a leader crash, and are not recommended"
 	case r.Gain != nil:
@@ -27,7 +29,8 @@ func (r *Result) Headline() string {
 			text = "no longer overloaded, and " + text
 		}
 		if r.Unproven != "" {
-			text = "not proven: " + text
+			reason, _, _ := strings.Cut(r.Unproven, ": ") // the remedy follows
+			text = "not proven: " + text + ", but " + reason
 		}
 		return text
 	case r.Detectable == 0:
@@ -95,7 +98,7 @@ func (r *Result) tables() [][][]string {
 
 // String leaves out the reason, which may name a host.
 func (c *Crash) String() string {
-	line := fmt.Sprintf("leader crash: safety check %s, recovery %s", c.Safety, c.Recovery)
+	line := fmt.Sprintf("leader crash: safety check %s, recovery %s", cmp.Or(c.SafetySummary, c.Safety), c.Recovery)
 	if c.OutageS > 0 {
 		line += fmt.Sprintf(", unavailable for %.1f s", c.OutageS)
 	}

@@ -36,6 +36,8 @@ const (
 	Better = "better"
 	// None were.
 	None = "none"
+	// Uncompared means that no candidate but the starting point could be measured.
+	Uncompared = "uncompared"
 	// Overloaded means that the starting point did not serve the load, and no candidate was confirmed to.
 	Overloaded = "overloaded"
 	// Rejected settings were faster, but did not pass the leader crash.
@@ -103,6 +105,8 @@ type Crash struct {
 	Safety   string  `json:"safety"`
 	Recovery string  `json:"recovery"`
 	OutageS  float64 `json:"outage_s,omitempty"`
+	// SafetySummary is as in proof.Checks.Summary. Safety leaves out what the product offers no way to check.
+	SafetySummary string `json:"safety_summary,omitempty"`
 	// Reason explains a check that did not pass.
 	Reason string `json:"reason,omitempty"`
 }

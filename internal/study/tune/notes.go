@@ -25,7 +25,6 @@ func (y *Strategy) notes(r *tuning.Result) (notes []string) {
 			notes = append(notes, fmt.Sprintf(format, args...))
 		}
 	}
-	add(len(r.Race) == 1 && r.Runs > 1, "every value is the starting point's own: give others in TRY")
 	lost := len(results.Where(y.confirmation.Gains, func(gain float64) bool { return gain == race.Lost }))
 	add(lost > 0, "the race's best did not serve the load in %d of %d pairs, which count against it", lost, r.Pairs)
 	if r.Gain == nil {
@@ -40,6 +39,8 @@ func (y *Strategy) notes(r *tuning.Result) (notes []string) {
 		count(starts, unserved), len(starts), results.Median(results.Map(starts, func(x study.Result) float64 { return x.Throughput() })))
 	invalid := count(all, func(x study.Result) bool { return !isValid(x) && !unserved(x) })
 	add(invalid > 0, "%d of %d confirming runs are INVALID; the alternating order favors neither side", invalid, len(all))
+	disturbed := len(results.Where(y.in(light), func(t trial) bool { return !isValid(t.Result) }))
+	add(disturbed > 0, "%d of %d runs at the light load are INVALID, so their pairs are omitted", disturbed, len(y.in(light)))
 	cold := count(all, func(x study.Result) bool { return x.Cold() != "" })
 	add(cold > 0, "%d of %d confirming runs are cold: JIT compilation had not settled", cold, len(all))
 	add(y.goal.isFailover(), "a shorter election timeout wins this search, but can cause elections under load: run the winner at your highest rate")

@@ -58,6 +58,10 @@ func (y *Strategy) status(r *tuning.Result) error {
 	switch {
 	case r.Outcome == tuning.Overloaded:
 		return study.Unproven("no candidate reliably served the load: lower RATE or THREADS, or tune a closed loop first")
+	case r.Outcome == tuning.Uncompared && len(r.Race) > 1:
+		return study.Unproven("nothing was compared, because every candidate was skipped: remove the cause, or give other values in TRY")
+	case r.Outcome == tuning.Uncompared:
+		return study.Unproven("nothing was compared, because every value is the starting point's own: give others in TRY")
 	case r.Outcome == tuning.Rejected:
 		return nil
 	case !slices.ContainsFunc(y.subject.Results, isValid):
@@ -86,6 +90,8 @@ func (y *Strategy) result() *tuning.Result {
 		r.Outcome = tuning.Overloaded
 	case len(results.Where(r.Race, func(c tuning.Candidate) bool { return c.Failure == "" })) > 1:
 		r.Detectable = y.goal.percent(y.race.Detectable(y.confirmation))
+	default:
+		r.Outcome = tuning.Uncompared
 	}
 	r.Notes, r.Quick = y.notes(r), y.quickNote(r)
 	return r
@@ -110,7 +116,7 @@ func (y *Strategy) addWinner(r *tuning.Result, winner race.Candidate) {
 	}
 	for _, f := range append(others,
 		y.compare(confirming, "largest node's memory, MB", func(x study.Result) float64 { return x.Row.MemoryMB }),
-		y.compare(light, fmt.Sprintf("p50 at %d req/s, ms", y.lightRate()), func(x study.Result) float64 { return x.Row.P50US / 1e3 }),
+		y.compare(light, fmt.Sprintf("p50 at %d req/s, ms", y.lightRate()), lightP50),
 	) {
 		if f.Start > 0 && f.Winner > 0 {
 			r.Costs = append(r.Costs, *f)
@@ -120,6 +126,14 @@ func (y *Strategy) addWinner(r *tuning.Result, winner race.Candidate) {
 	if failed := check.Violated.String(); r.Crash.Recovery != failed && r.Crash.Safety != failed {
 		r.Outcome, r.Command = tuning.Better, y.command(winner)
 	}
+}
+
+// lightP50 omits an INVALID run, because so few pairs cannot outweigh a disturbance.
+func lightP50(r study.Result) float64 {
+	if !isValid(r) {
+		return 0
+	}
+	return r.Row.P50US / 1e3
 }
 
 func (y *Strategy) compareBy(g goal) *tuning.Figure {
@@ -170,6 +184,9 @@ func (y *Strategy) crash() *tuning.Crash {
 		c.Recovery, c.Reason = check.Passed.String(), cmp.Or(c.Reason, "only the failover, because the node had no log to return with")
 	default:
 		c.Recovery = check.Passed.String()
+	}
+	if c.Safety == safety.Result().String() { // otherwise no leader was killed
+		c.SafetySummary = proof.Safety(run).Summary()
 	}
 	return c
 }
