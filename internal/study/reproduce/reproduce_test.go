@@ -55,7 +55,10 @@ func (b *simulated) Fresh(_ context.Context, use func() error, _ ...string) erro
 	return use()
 }
 
-func (b *simulated) Measure(ctx context.Context, job study.Job, _ func([]engine.Node) error) (study.Result, error) {
+func (b *simulated) Measure(ctx context.Context, job study.Job, ready func([]engine.Node) error) (study.Result, error) {
+	if err := ready(nil); err != nil {
+		return study.Result{}, err
+	}
 	knobs := engine.Engine{Knobs: job.Load}
 	number := func(name string) int64 {
 		n, _ := strconv.ParseInt(knobs.Knob(name), 10, 64)
