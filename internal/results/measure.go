@@ -8,7 +8,8 @@ import (
 	"raftrig/record"
 )
 
-// Latency is a percentile in microseconds, from the runs with enough requests for it. It is a
+// Latency is a percentile in microseconds. It is unknown unless every run has enough requests for it,
+// because a median over fewer runs could lie below that of a lower percentile. It is a
 // bound once half of them give one: a lower bound among unacknowledged requests, and an upper
 // bound with a saturated host or a saturated or stalled client.
 func Latency(rank float64, runs ...*record.Run) Value {
@@ -36,11 +37,13 @@ type Sample struct {
 func Pool[T any](runs []T, sample func(T) Sample) (v Value) {
 	count := map[Bound]int{}
 	for _, r := range runs {
-		if s := sample(r); s.US > 0 {
-			count[cmp.Or(AtLeast.If(s.AtLeast), AtMost.If(s.AtMost))]++
-			v.Samples, v.FloorUS = append(v.Samples, s.US), max(v.FloorUS, s.FloorUS)
-			v.Remote, v.Cold = v.Remote || s.Remote, v.Cold || s.Cold
+		s := sample(r)
+		if known := s.US > 0; !known { // also for NaN
+			return Value{}
 		}
+		count[cmp.Or(AtLeast.If(s.AtLeast), AtMost.If(s.AtMost))]++
+		v.Samples, v.FloorUS = append(v.Samples, s.US), max(v.FloorUS, s.FloorUS)
+		v.Remote, v.Cold = v.Remote || s.Remote, v.Cold || s.Cold
 	}
 	slices.Sort(v.Samples)
 	half := max(1, (len(v.Samples)+1)/2)

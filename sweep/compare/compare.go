@@ -266,7 +266,11 @@ func medians(paths []string, rest sets) (rows, costs [][]string, notes []string)
 				notes = append(notes, load+" in "+paths[i]+": "+bounds)
 			}
 		}
-		rows = append(rows, medianRows(load, sides, stats.Metrics, ladder.FormatUS)...)
+		// Medians over different runs could put a percentile below a lower one.
+		complete := results.Where(stats.Metrics, func(m stats.Metric) bool {
+			return len(sides[0].Values(m.Of))+len(sides[1].Values(m.Of)) == len(sides[0].Rows)+len(sides[1].Rows)
+		})
+		rows = append(rows, medianRows(load, sides, complete, ladder.FormatUS)...)
 		used := slices.DeleteFunc(slices.Clone(effect.Costs), func(m stats.Metric) bool {
 			uses := func(r ladder.Row) bool { return m.Of(r) > 0 }
 			return !slices.ContainsFunc(sides[0].Rows, uses) && !slices.ContainsFunc(sides[1].Rows, uses)

@@ -133,7 +133,8 @@ func (d Difference) Worse() bool {
 const extreme = 100
 
 // Compare tests throughput, p50 and p99, with a false-positive rate of at most alpha for
-// the three together. It omits a metric that too few pairs have on both sides. The error explains why the runs allow no test.
+// the three together. It omits a metric that too few pairs have on both sides, and p99 unless
+// all pairs with a p50 have it. The error explains why the runs allow no test.
 func Compare(runs []Run, alpha float64) (found []Difference, pairs int, err error) {
 	p := Pairs(runs)
 	switch {
@@ -146,6 +147,7 @@ func Compare(runs []Run, alpha float64) (found []Difference, pairs int, err erro
 	case len(p) < MinPairs:
 		return nil, len(p), fmt.Errorf("%d interleaved pairs: significance requires at least %d, and 16 detect a 10%% difference on a quiet host", len(p), MinPairs)
 	}
+	withMedian := 0
 	for _, m := range Tested() {
 		var d []float64
 		for _, x := range p {
@@ -153,7 +155,11 @@ func Compare(runs []Run, alpha float64) (found []Difference, pairs int, err erro
 				d = append(d, max(-extreme, min(ln, extreme)))
 			}
 		}
-		if len(d) < MinPairs {
+		if isMedian := m.Name == Metrics[1].Name; isMedian {
+			withMedian = len(d)
+		}
+		// The slowest runs lack a higher percentile first, so the other pairs would understate it.
+		if len(d) < MinPairs || len(d) < withMedian {
 			continue
 		}
 		low, center, high := Interval(d, alpha*(1-CostShare)/tested)

@@ -195,13 +195,8 @@ func Judge(rate int64, rows []ladder.Row, l Limits) Point {
 	return p
 }
 
-// percentile is the median over the runs, or 0 if most of them withhold it.
-func (p Point) percentile(rank float64) float64 {
-	if v := swept.Latency(rank, p.Rows...); 2*len(v.Samples) >= len(p.Rows) {
-		return v.Median()
-	}
-	return 0
-}
+// percentile is the median over the runs, or 0 if any of them withholds it.
+func (p Point) percentile(rank float64) float64 { return swept.Latency(rank, p.Rows...).Median() }
 
 // Baseline returns the lowest rate that has a p99, for Against; the zero Point if none has.
 func Baseline(rungs []ladder.Rung, l Limits) Point {

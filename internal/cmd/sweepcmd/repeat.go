@@ -104,13 +104,15 @@ func (s *repeats) Report() error {
 	if all.Rows == nil {
 		return nil
 	}
-	head := fmt.Sprintf("%d VALID runs of %d", len(valid.Rows), len(all.Rows))
+	head := fmt.Sprintf("%d INVALID runs", len(all.Rows))
 	if valid.Rows == nil {
-		valid, head = all, fmt.Sprintf("%d INVALID runs", len(all.Rows))
+		valid = all
+	} else { // the word says whether the limits were relaxed
+		head = fmt.Sprintf("%d %s runs of %d", len(valid.Rows), valid.Rows[0].Verdict, len(all.Rows))
 	}
 	rows := [][]string{{head, "median", "from..to"}}
 	for _, c := range stats.Metrics {
-		if v := valid.Values(c.Of); len(v) > 0 {
+		if v := valid.Values(c.Of); len(v) == len(valid.Rows) {
 			rows = append(rows, append([]string{c.Name}, compare.Spread(v)...))
 		}
 	}

@@ -85,13 +85,8 @@ func sideOf(rows []ladder.Row) *Side {
 	return s
 }
 
-// latency is unknown if most of the runs withhold it, as it is for the comfort zone.
-func (s *Side) latency(rank float64) results.Value {
-	if v := swept.Latency(rank, s.rows...); 2*len(v.Samples) >= len(s.rows) {
-		return v
-	}
-	return results.Value{}
-}
+// latency is unknown if any of the runs withholds it, as it is for the comfort zone.
+func (s *Side) latency(rank float64) results.Value { return swept.Latency(rank, s.rows...) }
 
 func (s *Side) read(recordOf func(ladder.Row) *record.Run) {
 	s.records = results.Where(results.Map(s.rows, recordOf), func(r *record.Run) bool { return r != nil })

@@ -45,7 +45,7 @@ func Served(all ...ladder.Row) string {
 		return ""
 	}
 	text := "p50 " + ladder.FormatUS(results.Median(p50)) + " us"
-	if p99 != nil {
+	if len(p99) == len(p50) {
 		text += ", p99 " + ladder.FormatUS(results.Median(p99)) + " us"
 	}
 	return text
