@@ -169,7 +169,7 @@ func (s *Search) count(a attempt) (outcome string, err error) {
 	}
 	if r.keptUnchecked++; r.keptUnchecked <= keptUnchecked {
 		r.NotCovered = append(r.NotCovered, fmt.Sprintf("round %d: %s", a.Number, why))
-		err = os.Rename(a.dir, filepath.Join(s.Folder, fmt.Sprint("unchecked-", a.Number)))
+		err = a.copyTo(filepath.Join(s.Folder, fmt.Sprint("unchecked-", a.Number)))
 	}
 	return "not checked: " + why, err
 }
