@@ -40,6 +40,14 @@ func TestCheckEffect(t *testing.T) {
 	}
 }
 
+func TestDefaultScriptHasEveryQuickStep(t *testing.T) {
+	for _, step := range Quick() {
+		if _, action, _ := strings.Cut(step.Text, " "); !strings.Contains(DefaultScript, " "+action+"\n") {
+			t.Errorf("only the quick script has %q", step.Text)
+		}
+	}
+}
+
 // Only the default script may have steps that do not apply.
 func TestIsDefault(t *testing.T) {
 	all, err := Parse(DefaultScript, 1)

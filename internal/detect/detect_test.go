@@ -15,9 +15,36 @@ import (
 	"raftrig/record"
 )
 
+// flagsEnv has further flags for the client of a trial, separated by "|".
+const flagsEnv = "RAFTRIG_TEST_CLIENT_FLAGS"
+
 func TestMain(m *testing.M) {
+	clientFlags = append(clientFlags, strings.FieldsFunc(os.Getenv(flagsEnv), func(r rune) bool { return r == '|' })...)
 	Child()
 	os.Exit(m.Run())
+}
+
+// Hot keys soon overwrite a lost write, so on a server that cannot list its writes only the
+// history shows it. The other steps of the quick script are omitted for their time.
+func TestQuickScriptFindsAnEarlyAcknowledgement(t *testing.T) {
+	short.Skip(t, "runs a cluster")
+	if lacks := Lacks(t.Context()); lacks != "" {
+		t.Skip(lacks)
+	}
+	script := slices.DeleteFunc(fault.Quick(), func(s fault.Step) bool { return s.Fault.Kind != fault.Cut })
+	script[0].Text = strings.Replace(script[0].Text, "calm", "1s", 1) // a busy host may have no steady state
+	t.Setenv(flagsEnv, "-rate=500|-size=1024|-reads=0.7|-key-dist=zipf|-keys=200|-faults="+script.String())
+	var history record.Property
+	for attempt := 1; attempt <= 3 && history.Result != record.Failed; attempt++ { // as in TestRound
+		o, err := trial(t.Context(), "early-ack", t.TempDir())
+		if err != nil || o.Run.Script != script.String() {
+			t.Fatalf("%v: %+v", err, o)
+		}
+		history = o.Run.Proof.History
+	}
+	if history.Result != record.Failed {
+		t.Errorf("%+v", history)
+	}
 }
 
 // One round. A miss is repeated, because a busy host can keep a fault from meeting the

@@ -228,7 +228,7 @@ func client(name string, maker fault.Maker) (exit int, err error) {
 	args := append([]string{"-out", "record"}, clientFlags...)
 	// Stalls are intended in a fault run, and only reported in others.
 	if bug, _ := planted.Find(name); bug.Symptom != planted.Stall {
-		args = append(args, "-faults", Script)
+		args = append([]string{"-faults", Script}, args...)
 	}
 	server := etcdraft.Server()
 	return cli.Main(gateway.Product(server.Name, server.Port, loadgen.Linearizable), args, log, log), nil
