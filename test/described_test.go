@@ -117,7 +117,7 @@ func TestDescribed(t *testing.T) {
 		d.write(d.folder+"/Makefile", strings.Replace(string(text), "HTTP_READ.lease", "HTTP_READ.local", 1), 0o644)
 		d.write("forgetful", "#!/bin/sh\nrm -rf data*/*\nexec dqlite-demo \"$@\"\n", 0o755)
 		crash := append(shortFaults("1s kill nodes for 0.2s"), "UNTIMED=1")
-		d.run(0, "writes present: passed\nrun 1: .* keys were read back .local", append(crash, "NAME=intact")...)
+		d.run(3, "^safety check: partly checked .missing: .*history\nwrites present: passed\nrun 1: .* keys were read back .local", append(crash, "NAME=intact")...)
 		d.run(1, "VIOLATED: .* shows a write that was sent after the load", append(crash, "SERVER_PROGRAM=./forgetful")...)
 	})
 	t.Run("consul-stale", func(t *testing.T) {
@@ -148,7 +148,7 @@ func TestMistakesInADescription(t *testing.T) {
 	r.raftrig(2, "save it with Unix line endings", "./example/mine", "up")
 	r.write("example/mine/Makefile", strings.ReplaceAll(text, "\n", " # a comment\n"), 0o644)
 	r.raftrig(0, `/dqlite-server\] \[--api\] \[{addr}:8001\].*@:9001}\]`, "./example/mine", "up")
-	r.raftrig(0, `\[inject\].*\[RATE=100\]`, "./example/mine", "faults")
+	r.raftrig(0, `\[inject\].*\[RATE=100\]`, "./example/mine", "faults", "UNTIMED=1")
 }
 
 func shortFaults(script string) []string {

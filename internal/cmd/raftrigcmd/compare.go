@@ -124,8 +124,9 @@ func (s *session) faults() error {
 	if shown {
 		args = append(args, "-brief")
 	}
-	args = append(args, "-tolerate") // each product's command has judged its runs, and printed its error
-	return cmp.Or(s.resultOf("sweep", slices.Concat(args, s.IfJSON("-format", "json"), files)...), failed)
+	// Each product's command has judged its runs, and printed its error.
+	args = slices.Concat(args, s.IfJSON("-format", "json"), files, []string{"-tolerate"})
+	return cmp.Or(s.resultOf("sweep", args...), failed)
 }
 
 // path counts a relative one from the root.
