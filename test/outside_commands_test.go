@@ -26,7 +26,7 @@ func TestOfferedDurabilities(t *testing.T) {
 		r.raftrig(1, "n/a: .*: use DURABLE=synced$", "mine", "faults", "DURABLE=written")
 		r.raftrig(0, `\[inject\].*\[DURABLE=synced\]`, "mine", "faults", "FAULTS=random")
 	}
-	if out := r.raftrig(0, `\[inject\].*\[DURABLE=synced\]`, "mine", "faults"); strings.Contains(out, "SNAPSHOT_EVERY") {
+	if out := r.raftrig(0, `\[inject\].*\[DURABLE=synced\]`, "mine", "faults", "UNTIMED=1"); strings.Contains(out, "SNAPSHOT_EVERY") {
 		t.Errorf("the server takes no SNAPSHOT_EVERY: %s", out)
 	}
 	r.raftrig(1, "n/a: .*: use DURABLE=synced$", "mine", "up", "DURABLE=memory")
@@ -34,8 +34,27 @@ func TestOfferedDurabilities(t *testing.T) {
 
 	r.outsideMakefile("DURABILITIES := memory synced\nNO_TRANSFER := 1"+command, "")
 	r.raftrig(0, `\[-log=memory\]`, "mine", "up")
-	r.raftrig(0, `\[DURABLE=synced\]`, "mine", "faults")
-	r.raftrig(2, "cannot transfer its leadership", "mine", "faults", "FAULTS=1s transfer")
+	r.raftrig(0, `\[DURABLE=synced\]`, "mine", "faults", "UNTIMED=1")
+	r.raftrig(2, "cannot transfer its leadership", "mine", "faults", "FAULTS=1s transfer", "UNTIMED=1")
+}
+
+// A private fleet keeps the nodes' files in memory, where a sync would take no time.
+func TestSyncedLogsGetADisk(t *testing.T) {
+	t.Parallel()
+	if why := capability.PrivateFleet(); why != "" {
+		t.Skip(why)
+	}
+	r := newDryRoot(t, "")
+	r.outsideMakefile("DURABILITIES := synced written\nSERVER_CMD = store -log=$(DURABLE) -dir $(data)", "")
+	for line, emulated := range map[string]bool{
+		"mine faults DURABLE=synced": true, "mine client RTT=5ms": true, "hashiraft client RTT=5ms DURABLE=synced": true,
+		"mine faults": false, "hashiraft client RTT=5ms": false, "mine client RTT=5ms DATA_DIR=/disk": false,
+		"mine faults DURABLE=synced UNTIMED=1": false,
+	} {
+		if out := r.raftrig(0, `\[alone\]`, strings.Fields(line)...); strings.Contains(out, `"sync_us":[2000`) != emulated {
+			t.Errorf("%s: %s", line, out)
+		}
+	}
 }
 
 func TestServerProgram(t *testing.T) {
@@ -87,7 +106,7 @@ func TestOutsideCommands(t *testing.T) {
 			})
 		}
 		with("faults", func(_ *testing.T, d described) {
-			d.run(0, "log synced\nwrites present: passed\nsyncs took no time", lightLoad("faults", "REPEATS=1", "FAULTS=1s kill follower for 1s")...)
+			d.run(0, "log synced[,;]\n^conditions: SYNC_LATENCY=2ms$\nwrites present: passed", lightLoad("faults", "REPEATS=1", "FAULTS=1s kill follower for 1s")...)
 		})
 		with("search", func(_ *testing.T, d described) {
 			want := "^round 1, .*kill\ntransfer: the product cannot transfer"
@@ -98,9 +117,8 @@ func TestOutsideCommands(t *testing.T) {
 		})
 		with("compare", func(t *testing.T, d described) {
 			args := []string{"compare", "PRODUCTS=hashiraft " + d.folder, "ONLY=moderate", "RATE=20", "WINDOW=2s"}
-			d.run(0, "measuring with DURABLE=synced\nsyncs took no time", append(args, "RTT=10ms")...)
 			// dqlite writes its log with AIO, which the emulator cannot delay.
-			if out := d.run(0, "", append(args, "NAME=disk")...); strings.Contains(out, name+" did not wait for the emulated disk") != (name == "dqlite") {
+			if out := d.run(0, "SYNC_LATENCY=2ms", append(args, "RTT=10ms")...); strings.Contains(out, name+" did not wait for the emulated disk") != (name == "dqlite") {
 				t.Error(out)
 			}
 		})

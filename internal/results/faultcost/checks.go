@@ -43,6 +43,9 @@ func (d *Product) checks() (lines []string) {
 	if d.Version != "" {
 		lines = append(lines, "server: "+d.Version)
 	}
+	if len(d.all) > 0 && d.all[0].Conditions != nil {
+		lines = append(lines, "conditions: "+d.all[0].Conditions.String())
+	}
 	lines = append(lines, "safety check: "+d.safetySummary())
 	lines = append(lines, d.properties("safety", proof.Safety)...)
 	lines = append(lines, d.properties("liveness", proof.Liveness)...)
