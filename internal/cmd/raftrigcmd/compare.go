@@ -3,12 +3,12 @@ package raftrigcmd
 import (
 	"cmp"
 	"errors"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"raftrig/internal/option"
+	"raftrig/internal/study"
 	"raftrig/internal/text/terminal"
 	"raftrig/record"
 	"raftrig/rig"
@@ -46,7 +46,7 @@ func (s *session) compareArgs(c *option.Comparison, defaults []string, except ..
 }
 
 // figures measures what figures/ holds and rewrites the tables.
-func (s *session) figures() error {
+func (s *session) figures() (err error) {
 	if s.Installed() {
 		return usagef("figures requires a checkout of raftrig")
 	}
@@ -58,28 +58,56 @@ func (s *session) figures() error {
 		matrix := *s
 		matrix.options = s.options.For("faults").Without(option.SLO, option.QUICK) // they are meant for choose
 		matrix.options = matrix.options.With(option.NAME.Is("figures-"+record.Commit), option.REPEATS.Is(cmp.Or(s.options.Text(option.REPEATS), "1")), option.FIGURES.Is("figures"))
-		if matrixErr = matrix.faults(); matrixErr != nil && !isResult(matrixErr) {
+		series, opened := matrix.faultSeries() // it also outlasts an interruption of choose
+		if opened != nil {
+			return opened
+		}
+		defer func() { err = cmp.Or(err, series.Close(s.ctx)) }()
+		if matrixErr = matrix.faultsIn(series); matrixErr != nil && !isResult(matrixErr) {
 			return matrixErr
 		}
 	}
-	err := s.compare(option.ComparisonNamed("choose"), []string{"-name", name, "-figures", "figures", "-slo", "p99<20ms", "-turns", "12"}, ofFaults...)
+	err = s.compare(option.ComparisonNamed("choose"), []string{"-name", name, "-figures", "figures", "-slo", "p99<20ms", "-turns", "12"}, ofFaults...)
 	if err != nil && !isResult(err) { // the tables mark what is INVALID
 		return err
 	}
 	return cmp.Or(s.Make(s.ctx, s.Streams, "table"), err, matrixErr)
 }
 
-// faults measures each product, also after one has failed, and prints them side by side.
 func (s *session) faults() error {
 	if option.IsSearch(s.options.Text(option.FAULTS)) {
 		return s.collect(s.search)
 	}
-	name, args := cmp.Or(s.options.Text(option.NAME), "faults"), append([]string{"faults"}, s.options.Args(option.FIGURES)...)
+	series, err := s.faultSeries()
+	if err != nil {
+		return err
+	}
+	s.Last = false // the series must be closed
+	err = s.faultsIn(series)
+	return cmp.Or(err, series.Close(s.ctx))
+}
+
+// faultsName is that of each product's plan.
+func (s *session) faultsName() string {
+	name := cmp.Or(s.options.Text(option.NAME), "faults")
+	if s.options.On(option.QUICK) {
+		name += option.QuickSuffix
+	}
+	return name
+}
+
+func (s *session) faultSeries() (*study.Series, error) {
+	return study.OpenSeries(filepath.Join(s.Root, "results", "faults", filepath.Base(s.faultsName())+".journal"))
+}
+
+// faultsIn measures each product, also after one has failed, and prints them side by side.
+func (s *session) faultsIn(series *study.Series) error {
+	args := append([]string{"faults"}, s.options.Args(option.FIGURES)...)
 	if s.options.On(option.QUICK) {
 		if s.options.Has(option.FIGURES) {
 			return usagef("FIGURES: a quick run has too few samples to publish: remove FIGURES or QUICK")
 		}
-		name, args = name+option.QuickSuffix, append(args, "-quick")
+		args = append(args, "-quick")
 	}
 	products, err := s.products(s.passed(option.PRODUCTS, option.FIGURES)...)
 	if err != nil {
@@ -94,8 +122,10 @@ func (s *session) faults() error {
 			s.printf("SKIP %s: %s\n", p.Name, missing)
 			continue
 		}
+		file := filepath.Join(cmp.Or(s.options.Text(option.OUT), filepath.Join("results", p.Name)), s.faultsName()+".csv")
+		current := false
 		if err == nil {
-			err = p.Do(s.ctx, s.aside(), "faults")
+			current, err = series.Do(s.ctx, p.Name, s.path(file), func() error { return p.Do(s.ctx, s.aside(), "faults") })
 		}
 		if s.ctx.Err() != nil {
 			return s.ctx.Err()
@@ -112,15 +142,13 @@ func (s *session) faults() error {
 				continue
 			}
 		}
-		file := filepath.Join(cmp.Or(s.options.Text(option.OUT), filepath.Join("results", p.Name)), name+".csv")
-		if _, err := os.Stat(s.path(file)); err == nil && !slices.Contains(files, file) {
+		if current && !slices.Contains(files, file) {
 			files = append(files, file)
 		}
 	}
 	if files == nil {
 		return cmp.Or(failed, errors.New("faults: no product could be measured: raftrig doctor lists what is missing"))
 	}
-	s.Last = s.Last && failed == nil
 	if shown {
 		args = append(args, "-brief")
 	}

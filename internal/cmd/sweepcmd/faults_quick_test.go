@@ -17,7 +17,7 @@ func TestQuickFaults(t *testing.T) {
 	if l.starts != 1 {
 		t.Errorf("%d clusters for one run", l.starts)
 	}
-	l.sweep("inject -product slow -quick -format json --").expect(0, " 1 done", `"left_out": \[`, `"uncertainty": "at most`)
+	l.sweep("inject -product slow -quick -format json --").expect(0, ", 0 done", `"left_out": \[`, `"uncertainty": "at most`)
 	l.sweep("inject -product slow -repeats 2 --").expect(0, "faults.csv: 2 runs .* 0 done", "^pause", "!quick")
 
 	l.write("script", "calm pause leader for 1s")
@@ -29,6 +29,7 @@ func TestQuickFaults(t *testing.T) {
 }
 
 func TestQuickPlanKeepsItsFormerScript(t *testing.T) {
+	t.Setenv("RAFTRIG_REPLAY", "1") // a finished plan then resumes, as an interrupted one does
 	l := newLab(t)
 	l.write("former", "calm kill leader for 10s; calm cut leader for 8s; calm kill leader for 10s; calm kill nodes for 1s")
 	l.sweep("inject -product slow -quick -- FAULTS=@ROOT/former").expect(0)
@@ -40,7 +41,7 @@ func TestEstimateWithoutACluster(t *testing.T) {
 	l := newLab(t)
 	l.sweep("inject -product slow -name done -repeats 1 --").expect(0)
 	for args, minutes := range map[string]float64{
-		"--": 25, "-quick --": 1, "-quick -election-timeout 3s -repeats 2 --": 3, "-name done -repeats 1 --": 0, "-repeats 0 --": 0,
+		"--": 25, "-quick --": 1, "-quick -election-timeout 3s -repeats 2 --": 3, "-name done -repeats 1 --": 5, "-repeats 0 --": 0,
 		"-- FAULTS=random": 11, "-quick -- FAULTS=random": 3, "-quick -limit 40s -- FAULTS=random": 1, "-limit 15s -- FAULTS=random": 1, "-rounds 3 -- FAULTS=random": 0,
 	} {
 		got := Estimate(t.Context(), append([]string{"inject", "-root", l.root, "-product", "slow"}, strings.Fields(args)...))

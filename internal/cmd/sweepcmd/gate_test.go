@@ -57,7 +57,8 @@ func TestStatusOfAFaultScript(t *testing.T) {
 					r.Verdict = record.Verdict{Reasons: append(r.Verdict.Reasons, record.Reason{Code: record.Violated})}
 				}
 			}
-			for range 2 { // the second command finds the stored runs
+			for _, replay := range []string{"", "1"} { // the second command finds the stored runs
+				t.Setenv("RAFTRIG_REPLAY", replay)
 				l.sweep("inject -product slow -repeats 2" + args).expect(want)
 			}
 			if want == 0 && len(l.made) != 2 {
@@ -68,6 +69,7 @@ func TestStatusOfAFaultScript(t *testing.T) {
 }
 
 func TestDefaultScriptsKeepToTheDurability(t *testing.T) {
+	t.Setenv("RAFTRIG_REPLAY", "1") // a finished plan then resumes, as an interrupted one does
 	for args, kills := range map[string]bool{
 		"-- DURABLE=memory": false, "-quick -- DURABLE=memory": false, "-- DURABLE=written": true, "-quick": true,
 		"-- DURABLE=memory FAULTS=@ROOT/mine": true,

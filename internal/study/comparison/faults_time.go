@@ -27,7 +27,10 @@ func (s *faultRuns) forecast(c *command, election, pause time.Duration) time.Dur
 	}
 	t := study.Timing{Cluster: s.ownCluster(steps), Pause: pause, JIT: catalog.Find(s.subject.Product).JITWarmup, Options: study.Options(s.subject)}
 	t.Cold, _ = s.subject.Cold(c.ctx)
-	stored, _ := ladder.ReadFigures(s.CSV()) // a new plan has none
+	var stored ladder.Ladder
+	if s.Begun().Repeats > 0 { // a finished plan starts over
+		stored, _ = ladder.ReadFigures(s.CSV()) // the plan reports a bad file
+	}
 	return t.Of(study.Work{Runs: s.Repeats - len(stored.Rows), Length: scriptWindow(s.subject, steps)})
 }
 
