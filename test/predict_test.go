@@ -7,7 +7,8 @@ import (
 )
 
 const etcdFit = `{"product":"etcd","used":1,"workload":{"durable":"synced","profile":"tuned","nodes":3,"size":64},` +
-	`"p50":{"formula":{"rtts":1,"syncs":2},"range":{"max":{"rtt_ms":60,"sync_ms":6,"rate":8000}}}}` + "\n"
+	`"p50":{"formula":{"rtts":1,"syncs":2},"range":{"max":{"rtt_ms":60,"sync_ms":6,"rate":8000}}},` +
+	`"accuracy":{"p50":[{"error":0.1},{"rtt_ms":60,"sync_ms":6,"rate":8000,"error":0.2}]}}` + "\n"
 
 // predict runs nothing, although it has the options of conditions.
 func TestPredict(t *testing.T) {
@@ -15,21 +16,22 @@ func TestPredict(t *testing.T) {
 	r := newDryRoot(t, "")
 	r.raftrig(1, "^raftrig: no fit in raftrig's published records: run ", "predict")
 	r.write("figures/conditions/fits.jsonl", etcdFit, 0o644)
-	r.raftrig(0, `^Predicted for RTT=20ms SYNC_LATENCY=2ms RATE=2000:$`+"\n^etcd +24 ms \n^There is no published fit for .*ratis", "predict")
+	r.raftrig(0, `^Predicted for RTT=20ms SYNC_LATENCY=2ms RATE=2000:$`+"\n^etcd +24 ms .* 20% / - / -$\n^There is no published fit for .*ratis", "predict")
 	r.raftrig(0, "^etcd +1.8 ms .* 556/s ", "predict", "RTT=300us", "SYNC_LATENCY=600us", "THREADS=1", "CLIENT_AT=2")
+	r.raftrig(0, "^etcd +floor 72 ms ", "predict", "RTT=70ms", "SYNC_LATENCY=2ms")
 	r.raftrig(2, "predict takes one value", "predict", "RTT=2ms 60ms 60ms")
 	r.raftrig(0, `"p50_ms": 64,`, "predict", "CONDITIONS=continental", "FORMAT=json", "PRODUCTS=etcd")
 	if out := r.dry(true, " 38 ms ", "predict", "RTT=35ms", "SYNC_LATENCY=1.5ms", "RATE=5k"); strings.Contains(out, "fleet [") {
 		t.Error(out)
 	}
 
-	for _, ms := range []int{10, 40} {
+	for _, ms := range []int{10, 30, 40} {
 		r.write(fmt.Sprintf("my results/hashiraft/%d.json", ms), fmt.Sprintf(`{"schema":2,"product":"hashiraft","verdict":{"valid":true},
 			"knobs":{"mode":"open","arrival":"poisson","rate":2000,"size":64},"conditions":{"rtt_us":[%d],"sync_us":[2000]},
 			"cluster":{"durable":"synced","nodes":[{"id":1},{"id":2},{"id":3}]},"latency":{"count":100,"percentiles":[{"rank":50,"us":%d}]}}`, 1000*ms, 2000*ms+2000), 0o644)
 	}
 	r.write("my results/other.json", "{}", 0o644)
-	r.raftrig(0, "^hashiraft +native +42 ms +- \n^Fitted to 2 runs in my results: \nwarning: .*other.json", "predict", "RECORDS=my results")
+	r.raftrig(0, "^hashiraft +native +42 ms +- \n^Fitted to 3 runs in my results: \nwarning: .*other.json", "predict", "RECORDS=my results")
 	r.raftrig(0, `my results/hashiraft/10.json"`, "predict", "RECORDS=my results", "FORMAT=json")
 
 	for line, want := range map[string]string{

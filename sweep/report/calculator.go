@@ -25,11 +25,11 @@ type calculator struct {
 
 // calculatorFit is what the page needs of a predict.Fit.
 type calculatorFit struct {
-	Product string           `json:"product"`
-	P50     *predict.Latency `json:"p50"`
-	P99     *predict.Latency `json:"p99"`
-	Ceiling *predict.Ceiling `json:"ceiling"`
-	Errors  string           `json:"errors"`
+	Product  string           `json:"product"`
+	P50      *predict.Latency `json:"p50"`
+	P99      *predict.Latency `json:"p99"`
+	Ceiling  *predict.Ceiling `json:"ceiling"`
+	Accuracy predict.Accuracy `json:"accuracy"`
 
 	Class           rank.Class `json:"-"`
 	Version, Colour string     `json:"-"`
@@ -53,13 +53,17 @@ func newCalculator(dir string) (*calculator, error) {
 		Workload: fits[0].Workload, Notes: predict.Unpublished(fits),
 	}
 	var all []calculatorFit
+	var builds []string
 	for _, f := range fits {
 		colour, _ := look(f.Product)
-		c.Runs += f.Used
+		c.Runs, builds = c.Runs+f.Used, append(builds, f.Builds...)
 		all = append(all, calculatorFit{
 			Product: f.Product, P50: f.P50, P99: f.P99, Ceiling: f.Ceiling, Class: rank.Class{Frontend: f.Setup.Frontend},
-			Version: shortVersion(f.Setup.Version), Colour: colour, Errors: f.Errors().String(),
+			Version: shortVersion(f.Setup.Version), Colour: colour, Accuracy: f.Accuracy,
 		})
+	}
+	if builds != nil {
+		c.Notes = append(c.Notes, "The runs were measured"+figures.ByBuilds(builds...)+".")
 	}
 	c.Classes = rank.Tables(all, func(f calculatorFit) rank.Class { return f.Class })
 	return c, nil

@@ -37,6 +37,14 @@ func testFits() (fits []*predict.Fit) {
 		{P50: halves},
 	} {
 		f.Product, f.Used, f.Setup.Frontend = fmt.Sprint("fit", i), 1, []string{record.Common, record.Native}[i%2]
+		f.Accuracy = predict.Accuracy{}
+		for _, corner := range []predict.Point{fitted.Min, fitted.Max, narrow.Min} {
+			for _, figure := range []string{"p50", "p99"} {
+				f.Accuracy[figure] = append(f.Accuracy[figure], predict.PointError{Point: corner, Error: corner.SyncMS * float64(i) / 20})
+			}
+			corner.Rate = 0
+			f.Accuracy["ceiling"] = append(f.Accuracy["ceiling"], predict.PointError{Point: corner, Error: corner.SyncMS * float64(i) / 20})
+		}
 		fits = append(fits, &f)
 	}
 	return fits
@@ -83,9 +91,9 @@ func TestBrowserCalculator(t *testing.T) {
 	ctx := browse(t, html(t, withPublished(t, figures, own)))
 
 	var points []predict.Point
-	for _, rtt := range []float64{0, 0.39, 1, 20, 60, 150} {
-		for _, sync := range []float64{0, 0.5, 2, 10} {
-			for _, rate := range []float64{100, 2000, 5000, 60_000, 200_000} {
+	for _, rtt := range []float64{0, 0.39, 1, 10, 20, 35, 60, 150} {
+		for _, sync := range []float64{0, 0.5, 2, 6, 10} {
+			for _, rate := range []float64{100, 2000, 3000, 5000, 60_000, 200_000} {
 				points = append(points, predict.Point{RTTMS: rtt, SyncMS: sync, Rate: rate})
 			}
 		}
@@ -105,7 +113,7 @@ func TestBrowserCalculator(t *testing.T) {
 			line = strings.TrimSpace(line)
 			if cells := columns.Split(line, -1); len(cells) == 8 && cells[0] != "product" {
 				want = append(want, strings.Join(slices.Delete(cells, 1, 2), "|"))
-			} else if strings.HasPrefix(line, "(!)") || strings.HasPrefix(line, "Near or above") {
+			} else if strings.HasPrefix(line, "Outside the") || strings.HasPrefix(line, "A figure is withheld") {
 				want = append(want, line)
 			}
 		}
@@ -114,7 +122,7 @@ func TestBrowserCalculator(t *testing.T) {
 			t.Fatalf("%+v: the page has\n%s\npredict has\n%s", p, got, strings.Join(want, "\n"))
 		}
 	}
-	for _, word := range []string{"|window|", "|syncs|", "|product|", "|host CPU|", "|saturates|", "|may saturate|", "|near the ceiling|", "ms (!)", "|floor ", "|- / - / -", "% / -", "RTT only 20 ms"} {
+	for _, word := range []string{"|window|", "|syncs|", "|product|", "|host CPU|", "|saturates|", "|may saturate|", "|near the ceiling|", "% / 10%", "|unknown|", "|floor ", "|- / - / -", "% / -", "RTT only 20 ms"} {
 		if !strings.Contains(seen, word) {
 			t.Errorf("no point gave %q", word)
 		}

@@ -1,4 +1,12 @@
 "use strict";
+// follow reveals a form and shows its state. After Back, the browser restores the controls without
+// an event of their own, and only once the scripts have run.
+const follow = (form, show) => {
+  form.hidden = false;
+  addEventListener("pageshow", show);
+  show();
+};
+
 // Filters. An element's data-when lists, for each filter, the options that show it: "shape:0:2 durable:1".
 (() => {
   const form = document.getElementById("filters");
@@ -18,8 +26,7 @@
     if (mixed) mixed.hidden = new Set([...document.querySelectorAll(".rates tbody tr:not([hidden])")].map(r => r.dataset.client)).size < 2;
   };
   form.addEventListener("change", show);
-  form.hidden = false;
-  show();
+  follow(form, show);
 })();
 
 // The comparison: a radio button selects the conditions, and a list the settings under them.
@@ -32,8 +39,8 @@
     panel.querySelectorAll(".board").forEach((board, j) => { board.hidden = j !== (select ? select.selectedIndex : 0); });
   });
   document.getElementById("compare").addEventListener("change", show);
-  document.querySelectorAll("#conditions,.settings").forEach(e => { e.hidden = false; });
-  show();
+  document.querySelectorAll(".settings").forEach(e => { e.hidden = false; });
+  follow(form, show);
 })();
 
 // Sorting, within each body of a table. Rows without a value come last in either direction.
@@ -93,6 +100,5 @@ document.querySelectorAll("thead button").forEach(button => button.addEventListe
 
   form.addEventListener("input", show);
   form.addEventListener("submit", e => e.preventDefault());
-  form.hidden = false;
-  show();
+  follow(form, show);
 })();

@@ -4,7 +4,7 @@
   const form = document.getElementById("point");
   if (!form) return;
   const classes = JSON.parse(document.getElementById("fits").textContent);
-  const knee = 0.7, plateau = 1.1;
+  const knee = 0.7, plateau = 1.1, maxError = 0.5, unbounded = 10, leastErrors = {p50: 0.05, p99: 0.05, ceiling: 0.1};
 
   // Go rounds an exact half to the even digit, and toPrecision rounds it up.
   const significant = (v, n) => {
@@ -40,7 +40,17 @@
     return v >= least && v <= most ? [] : [option + " " + (least === most ? "only " + format(least) : format(least) + " to " + format(most))];
   });
 
-  const far = ({min, max}, p) => p.rate > 2 * (max.rate || 0) || 2 * (p.rtt_ms + p.sync_ms) < min.rtt_ms + min.sync_ms || p.rtt_ms > 4 * max.rtt_ms || p.sync_ms > 4 * max.sync_ms;
+  // The largest error among the measured points that enclose p.
+  const errorAt = (fit, figure, p) => {
+    const axes = ["rtt_ms", "sync_ms", "rate"];
+    const distance = e => axes.reduce((sum, axis) => sum + (Math.log1p(e[axis] || 0) - Math.log1p(p[axis] || 0)) ** 2, 0);
+    return Math.max(leastErrors[figure], ...axes.flatMap(axis => [-1, 1].flatMap(sign => {
+      const side = (fit.accuracy?.[figure] || []).filter(e => sign * ((e[axis] || 0) - (p[axis] || 0)) >= 0);
+      const nearest = Math.min(...side.map(distance));
+      return side.length ? side.filter(e => distance(e) <= nearest + 1e-9).map(e => e.error) : [unbounded];
+    })));
+  };
+  const roundUp = error => Math.ceil(100 * error - 1e-6) / 100;
 
   const assured = (reached, p) => {
     const excess = (v, limit) => v <= limit ? 1 : v / limit;
@@ -49,27 +59,37 @@
   };
 
   const predict = (fit, p) => {
-    const e = {fit, ms: Infinity, p50: "-", p99: "-", ceiling: "-", limit: "-", load: "unknown", outside: {}};
-    const supported = (figure, at) => {
-      e.outside[figure] = outside(fit[figure].range, at);
-      e.withheld ||= far(fit[figure].range, at);
-      return !far(fit[figure].range, at);
-    };
-    const conditions = {rtt_ms: p.rtt_ms, sync_ms: p.sync_ms};
-    if (fit.ceiling && supported("ceiling", conditions)) {
+    const e = {fit, ms: Infinity, p50: "-", p99: "-", ceiling: "-", limit: "-", load: "unknown", outside: {}}, errors = {};
+    const inside = (figure, at) => (e.outside[figure] = outside(fit[figure].range, at)).length === 0;
+    if (fit.ceiling) {
+      const conditions = {rtt_ms: p.rtt_ms, sync_ms: p.sync_ms};
       const [estimate, limit] = ceilingAt(fit.ceiling, conditions), atLeast = limit === "host CPU" || limit === "unknown";
-      const rate = atLeast ? Math.min(estimate, assured(fit.ceiling.reached || [], p)) : estimate;
-      e.ceiling = (atLeast ? "at least " : "") + perSecond(significant(rate, 4));
-      e.limit = limit;
-      e.load = p.rate > rate ? (atLeast ? "may saturate" : "saturates") : limit !== "unknown" && p.rate > knee * estimate ? "near the ceiling" : "sustains";
+      const rate = significant(atLeast ? Math.min(estimate, assured(fit.ceiling.reached || [], p)) : estimate, 4);
+      const error = atLeast ? undefined : roundUp(errorAt(fit, "ceiling", conditions));
+      if (!inside("ceiling", conditions) || error > maxError) {
+        e.withheld = true;
+      } else {
+        [e.ceiling, e.limit, errors.ceiling] = [(atLeast ? "at least " : "") + perSecond(rate), limit, error];
+        e.load = !atLeast && p.rate > rate * (1 + error) ? "saturates" : p.rate > rate ? "may saturate" : p.rate > knee * rate ? "near the ceiling" : "sustains";
+      }
     }
-    for (const figure of ["p99", "p50"]) {
+    let supported = e.load === "sustains" || e.load === "unknown";
+    for (const figure of ["p50", "p99"]) {
       if (!fit[figure] || e.load === "saturates") continue;
-      const ms = significant(time(fit[figure].formula, p), 4);
-      if (supported(figure, p)) [e.ms, e[figure]] = [ms, milliseconds(ms)];
-      else if (figure === "p50") [e.ms, e.p50] = [Infinity, "floor " + milliseconds(significant(p.rtt_ms + p.sync_ms, 4))];
+      const {formula, range} = fit[figure], measured = {...p, rate: Math.max(p.rate, range.min.rate || 0)};
+      const error = roundUp((1 + errorAt(fit, figure, measured)) * time(formula, measured) / time(formula, p) - 1);
+      supported = inside(figure, measured) && error <= maxError && supported;
+      e.withheld ||= !supported;
+      if (supported) {
+        const ms = significant(time(formula, p), 4);
+        [e[figure], errors[figure]] = [milliseconds(ms), error];
+        if (figure === "p50") e.ms = ms;
+      } else if (figure === "p50") {
+        e.p50 = "floor " + milliseconds(significant(p.rtt_ms + p.sync_ms, 4));
+        if (e.load === "sustains" && e.outside.p50.length === 0) e.load = "unknown";
+      }
     }
-    e.errors = ["p50", "p99", "ceiling"].map((figure, i) => e.outside[figure]?.length === 0 && !e[figure].startsWith("at least") ? fit.errors.split(" / ")[i] : "-").join(" / ");
+    e.errors = ["p50", "p99", "ceiling"].map(figure => errors[figure] ? Math.round(100 * errors[figure]) + "%" : "-").join(" / ");
     return e;
   };
 
@@ -87,11 +107,10 @@
     }
     const sentences = [...products.keys()].sort().map(text => {
       const names = products.get(text);
-      return `(!) Outside the fitted range of ${text}${names.length < all.length ? " for " + names.join(", ") : ""}.`;
+      return `Outside the fitted range of ${text}${names.length < all.length ? " for " + names.join(", ") : ""}.`;
     });
-    if (all.some(e => e.withheld)) sentences.push("(!) Far outside that range only the floor is known: the round trips and one sync.");
-    if (all.some(e => e.load === "near the ceiling" || e.load === "may saturate")) {
-      sentences.push("Near or above a ceiling, expect higher latencies: the formulas have no term for its queue.");
+    if (all.some(e => e.withheld)) {
+      sentences.push("A figure is withheld outside the fitted range, near a ceiling, and if its error exceeds 50%. The floor is the round trips plus one sync.");
     }
     return sentences;
   };
@@ -99,19 +118,21 @@
   const section = document.getElementById("predict"), bodies = section.querySelector("table").tBodies;
   classes.forEach((fits, i) => fits.forEach((fit, j) => { fit.row = bodies[i].rows[1 + j]; }));
 
+  // The inputs are text, because a number input drops the letters of 5k or 300us as they are typed.
+  const read = input => {
+    const value = Number(input.value.trim().replace(/k$/i, "e3").replace(/M$/, "e6"));
+    input.setCustomValidity(value >= input.dataset.min && value <= input.dataset.max ? "" : input.dataset.expects);
+    return [input.name, value];
+  };
+
   const show = () => {
-    const invalid = form.querySelector("input:invalid");
-    const p = Object.fromEntries([...form.querySelectorAll("input")].map(input => [input.name, input.valueAsNumber]));
+    const p = Object.fromEntries([...form.querySelectorAll("input")].map(read)), invalid = form.querySelector("input:invalid");
     let sentences = invalid && [invalid.dataset.expects];
     if (!invalid) {
       sentences = warnings(classes.flatMap((fits, i) => {
         const all = fits.map(fit => predict(fit, p)).sort((a, b) => a.ms === b.ms ? 0 : a.ms - b.ms);
         for (const e of all) {
-          for (const cell of e.fit.row.querySelectorAll("[data-figure]")) {
-            const figure = cell.dataset.figure, extrapolated = e.outside[figure]?.length > 0 && e[figure] !== "-";
-            cell.textContent = e[figure] + (extrapolated ? " (!)" : "");
-            if (figure !== "limit") cell.closest("td").classList.toggle("behind", extrapolated);
-          }
+          for (const cell of e.fit.row.querySelectorAll("[data-figure]")) cell.textContent = e[cell.dataset.figure];
           e.fit.row.querySelector(".aside").textContent = e.errors;
           bodies[i].append(e.fit.row);
         }
@@ -125,6 +146,5 @@
 
   form.addEventListener("input", show);
   form.addEventListener("submit", e => e.preventDefault());
-  form.hidden = false;
-  show();
+  follow(form, show);
 })();

@@ -95,7 +95,7 @@ func figuresOf(t *testing.T, dir string) map[string]string {
 	}
 	open, _ := filepath.Glob(dir + "/open*.json")
 	compared, _, _ := strings.Cut(analyze(t, "compare", "-invalid", pattern, pattern).expect(0).stdout, "note: ")
-	e := fitted.Fit()[0].Predict(predict.Point{RTTMS: 0.4, Rate: 500})
+	e := fitted.Fit()[0].Evaluate(predict.Point{RTTMS: 0.4, Rate: 500})
 	return map[string]string{
 		"zone":    analyze(t, append([]string{"zone"}, open...)...).expect(0).stdout,
 		"compare": compared,

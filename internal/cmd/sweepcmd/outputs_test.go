@@ -89,7 +89,7 @@ func TestOutputsAgree(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if e := fitted.Fit()[0].Predict(predict.Point{RTTMS: 0.4, Rate: 500}); e.P50MS != 0.5 || e.Ceiling != 1000 || e.AtLeast != (c.pace != "") {
+			if e := fitted.Fit()[0].Evaluate(predict.Point{RTTMS: 0.4, Rate: 500}); e.P50MS != 0.5 || e.Ceiling != 1000 || e.AtLeast != (c.pace != "") {
 				t.Errorf("predict: %+v", e)
 			}
 		})

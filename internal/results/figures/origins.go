@@ -12,13 +12,13 @@ import (
 	"raftrig/record"
 )
 
-// Origins has the products of a table by the date and the host of their figures.
+// Origins has the products of a table by the date, the build and the host of their figures.
 type Origins map[string][]string
 
 // OriginsOf returns those of runs.
 func OriginsOf(runs []*record.Run) (o Origins) {
 	for _, r := range runs {
-		o.add(Origin{Measured: r.Started, CPU: r.Environment.CPU, Cores: r.Environment.Cores}, r.Product)
+		o.add(Origin{Measured: r.Started, CPU: r.Environment.CPU, Cores: r.Environment.Cores, Commit: r.Environment.Commit}, r.Product)
 	}
 	return o
 }
@@ -27,7 +27,7 @@ func (o *Origins) add(origin Origin, product string) {
 	if *o == nil {
 		*o = Origins{}
 	}
-	key := origin.Measured.UTC().Format(time.DateOnly) + " on " + origin.host()
+	key := origin.Measured.UTC().Format(time.DateOnly) + ByBuilds(origin.Commit) + " on " + origin.host()
 	if i, found := slices.BinarySearch((*o)[key], product); !found {
 		(*o)[key] = slices.Insert((*o)[key], i, product)
 	}
@@ -61,13 +61,27 @@ func originsOfParts(all []*Product, parts ...string) (o Origins) {
 	return o
 }
 
-func dated(at time.Time, commit string) string {
-	text := at.Format(time.DateOnly)
-	if commit != "" {
-		text += ", " + commit[:min(7, len(commit))]
+// ByBuilds continues "Measured" with the commits of raftrig, which decide the default settings.
+func ByBuilds(commits ...string) string {
+	var names []string
+	for _, commit := range commits {
+		if name := shortCommit(commit); name != "" && !slices.Contains(names, name) {
+			names = append(names, name)
+		}
 	}
+	if names == nil {
+		return ""
+	}
+	return " by raftrig " + strings.Join(slices.Sorted(slices.Values(names)), " and ")
+}
+
+func shortCommit(commit string) string {
 	if strings.HasSuffix(commit, "-dirty") {
-		text += "-dirty"
+		return commit[:min(7, len(commit))] + "-dirty"
 	}
-	return text
+	return commit[:min(7, len(commit))]
+}
+
+func dated(at time.Time, commit string) string {
+	return strings.TrimSuffix(at.Format(time.DateOnly)+", "+shortCommit(commit), ", ")
 }

@@ -2,7 +2,6 @@ package predict
 
 import (
 	"fmt"
-	"math"
 	"slices"
 
 	"raftrig/internal/results"
@@ -45,23 +44,11 @@ func (c Check) relative() float64 {
 // reached reports whether the prediction was a lower bound that the runs confirmed.
 func (c Check) reached() bool { return c.PredictedAtLeast && c.Measured >= c.Predicted }
 
-// Errors are the largest relative errors of some checks; nil where there was none.
+// Errors are relative to the predictions; nil where there is none.
 type Errors struct {
 	P50     *float64 `json:"p50,omitempty"`
 	P99     *float64 `json:"p99,omitempty"`
 	Ceiling *float64 `json:"ceiling,omitempty"`
-}
-
-func errorsOf(checks []Check) Errors {
-	worst := func(figure string) (largest *float64) {
-		for _, c := range checks {
-			if e := math.Round(1e3*math.Abs(c.relative())) / 1e3; c.Figure == figure && !c.reached() && (largest == nil || e > *largest) {
-				largest = &e
-			}
-		}
-		return largest
-	}
-	return Errors{worst(figureP50), worst(figureP99), worst(figureCeiling)}
 }
 
 // check compares the fit with runs. An overloaded run counts, because leaving it out would hide
@@ -87,7 +74,7 @@ func (f *Fit) check(runs []run) (checks []Check) {
 }
 
 func (f *Fit) checkLatency(p Point, p50MS, p99MS float64) (checks []Check) {
-	e := f.evaluate(p)
+	e := f.Evaluate(p)
 	if f.P50 != nil {
 		checks = append(checks, Check{Point: p, Figure: figureP50, Predicted: e.P50MS, Measured: significant(p50MS, 4)})
 	}
@@ -101,21 +88,11 @@ func (f *Fit) checkCeiling(p Point, rate float64, atLeast bool) []Check {
 	if f.Ceiling == nil {
 		return nil
 	}
-	e := f.evaluate(p)
+	e := f.Evaluate(p)
 	return []Check{{p, figureCeiling, e.Ceiling, significant(rate, 4), e.AtLeast, atLeast}}
 }
 
-// leaveOut checks the runs under each condition against a fit of all the others.
-func leaveOut(runs []run) Errors {
-	var checks []Check
-	for _, same := range groups(runs, run.conditions) {
-		others := results.Where(runs, func(r run) bool { return r.conditions() != same[0].conditions() })
-		checks = append(checks, fitRuns(others).check(same)...)
-	}
-	return errorsOf(checks)
-}
-
-// HoldOut sets HeldOut of the fits that rs.Fit has made. It refuses conditions that are in
+// HoldOut sets HeldOut of the fits that rs.Fit has made, and adds to their Accuracy. It refuses conditions that are in
 // the fit, and runs that cannot be compared with it.
 func (rs *Runs) HoldOut(fits []*Fit, held *Runs) error {
 	for _, h := range held.all {
@@ -129,6 +106,7 @@ func (rs *Runs) HoldOut(fits []*Fit, held *Runs) error {
 			return fmt.Errorf("no held-out run of %s is like the fitted ones (%s): measure both alike", f.Product, reasons(ignored))
 		}
 		f.HeldOut = f.check(runs)
+		f.Accuracy.compare(f, runs)
 	}
 	return nil
 }

@@ -25,10 +25,6 @@
 // allows no negative coefficient, and keeps a term only if it lowers the root mean square error by
 // 0.3 percentage points.
 //
-// A point is far outside the fitted range above twice the highest rate, below half the sum of the
-// shortest round trip and sync, or above four times the longest of either. Its figures are then
-// withheld, and the JSON has withheld and floor_ms.
-//
 // # Ceilings
 //
 // A condition gives the product's ceiling if twice the outstanding requests gained less than 10%
@@ -50,7 +46,12 @@
 //
 // # Errors
 //
-// Without held-out runs, the stated error comes from leaving out each condition in turn. In both
-// checks, a run that was INVALID only from overload counts as saturated, and a wrong answer about
-// saturation as an error of 100%. figures/conditions/fits.jsonl has every published check.
+// Each measured point has an error per figure: the distance of its farthest run from the prediction,
+// as a share of the prediction. It is the larger of that by the fit of all runs, and that by a fit
+// without the point's conditions. A run that was INVALID only from overload makes it unbounded.
+//
+// The error of a prediction is the largest among the points that enclose it (see Accuracy.at), and at
+// least the difference within which measurements tie. A figure is withheld if that exceeds 50%, outside
+// the fitted range, and, if it is a latency, above 70% of the ceiling. The JSON then has withheld and floor_ms.
+// figures/conditions/fits.jsonl has the published errors.
 package predict

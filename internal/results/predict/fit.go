@@ -29,8 +29,11 @@ type Fit struct {
 	Ignored map[string]int `json:"ignored,omitempty"`
 	// Files names the records of the used runs. It is not stored.
 	Files []string `json:"-"`
-	// LeftOut compares each condition with a fit of the others.
-	LeftOut Errors `json:"left_out"`
+	// Builds are the commits of raftrig that measured them.
+	Builds []string `json:"builds,omitempty"`
+	// Accuracy includes the held-out runs, and LeftOut has its largest errors without them.
+	Accuracy Accuracy `json:"accuracy,omitempty"`
+	LeftOut  Errors   `json:"left_out"`
 	// HeldOut and EC2 compare the fit with runs that had no part in it.
 	HeldOut []Check `json:"held_out,omitempty"`
 	EC2     []Check `json:"ec2,omitempty"`
@@ -42,6 +45,14 @@ type Latency struct {
 	Range   Range   `json:"range"`
 	// Residual is the largest relative error at a fitted point.
 	Residual float64 `json:"residual"`
+}
+
+// at is 0 without a formula.
+func (l *Latency) at(p Point) float64 {
+	if l == nil {
+		return 0
+	}
+	return significant(l.Formula.at(p), 4)
 }
 
 // knee is the share of the ceiling above which queues decide the latency.
@@ -59,7 +70,8 @@ func (rs *Runs) Fit() (fits []*Fit) {
 	for _, product := range rs.products() {
 		runs, ignored := rs.of(product, w, Setup{})
 		f := fitRuns(runs)
-		f.Product, f.Workload, f.Ignored, f.LeftOut = product, w, ignored, leaveOut(runs)
+		f.Product, f.Workload, f.Ignored, f.Accuracy = product, w, ignored, accuracyOf(f, runs)
+		f.LeftOut = f.Accuracy.worst()
 		for _, r := range runs {
 			f.Setup = r.setup
 			switch {
@@ -69,6 +81,9 @@ func (rs *Runs) Fit() (fits []*Fit) {
 				f.Ignored["near the ceiling"]++
 			default:
 				f.Used, f.Files, f.Cold = f.Used+1, append(f.Files, r.file), r.cold
+				if r.build != "" && !slices.Contains(f.Builds, r.build) {
+					f.Builds = append(f.Builds, r.build)
+				}
 			}
 		}
 		fits = append(fits, f)

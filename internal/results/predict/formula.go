@@ -48,10 +48,10 @@ func (r Range) outside(p Point) (options []string) {
 	return options
 }
 
-// far reports whether the runs say nothing about a point. At higher rates and shorter delays the
-// measuring host's CPU dominates a formula. Longer delays extrapolate further.
-func (r Range) far(p Point) bool {
-	return p.Rate > 2*r.Max.Rate || 2*(p.RTTMS+p.SyncMS) < r.Min.RTTMS+r.Min.SyncMS || p.RTTMS > 4*r.Max.RTTMS || p.SyncMS > 4*r.Max.SyncMS
+// lightest raises the rate of a point to the lowest in the range.
+func (r Range) lightest(p Point) Point {
+	p.Rate = max(p.Rate, r.Min.Rate)
+	return p
 }
 
 // excess is the factor by which v exceeds a limit, and at least 1.

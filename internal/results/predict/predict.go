@@ -33,16 +33,15 @@ type Prediction struct {
 	// Cold is that of the fit.
 	Cold bool `json:"cold,omitempty"`
 	// Load is "sustains", "near the ceiling", "saturates", "may saturate" (the rate exceeds a lower
-	// bound) or "unknown".
+	// bound, or the ceiling by less than its error) or "unknown".
 	Load string `json:"load"`
-	// Outside has, for each figure that is extrapolated, the fitted ranges that the point is not in.
+	// Outside has, for each figure that would be extrapolated, the fitted ranges that the point is not in.
 	Outside map[string][]string `json:"outside,omitempty"`
-	// Withheld names the figures that are 0 because the point is far outside their range.
+	// Withheld names the figures that are 0 because their error is unknown or too large.
 	Withheld []string `json:"withheld,omitempty"`
 	// Throughput is that of one closed-loop client, if the question was about one.
 	Throughput float64 `json:"throughput,omitempty"`
-	// Errors are those on held-out conditions, or without such, on those left out in turn. An
-	// extrapolated figure and a lower bound have none.
+	// Errors are those at this point. Each figure has one, except a lower bound.
 	Errors  Errors `json:"errors"`
 	Command string `json:"command"`
 	Fit     *Fit   `json:"fit"`
@@ -50,48 +49,53 @@ type Prediction struct {
 	Records []string `json:"records,omitempty"`
 }
 
-// Errors are those of the figures inside the fitted range.
-func (f *Fit) Errors() Errors {
-	if f.HeldOut != nil {
-		return errorsOf(f.HeldOut)
-	}
-	return f.LeftOut
-}
-
-// Predict evaluates the fit, and withholds what its runs do not support.
+// Predict evaluates the fit. It withholds each figure whose error is unknown or above maxError.
 func (f *Fit) Predict(p Point) Prediction {
-	e := f.evaluate(p)
-	e.Errors, e.Outside = f.Errors(), map[string][]string{}
-	qualify := func(figure string, r Range, p Point, value *float64, stated **float64) {
+	e := f.Evaluate(p)
+	e.Outside = map[string][]string{}
+	outside := func(figure string, r Range, p Point) bool {
 		if ranges := r.outside(p); ranges != nil {
-			e.Outside[figure], *stated = ranges, nil
+			e.Outside[figure] = ranges
 		}
-		if r.far(p) {
-			e.Withheld, *value = append(e.Withheld, figure), 0
-		}
+		return e.Outside[figure] != nil
 	}
 	if f.Ceiling != nil {
-		if qualify(figureCeiling, f.Ceiling.Range, p.conditions(), &e.Ceiling, &e.Errors.Ceiling); e.Ceiling == 0 {
-			e.AtLeast, e.LimitedBy, e.Load = false, "", unknownState
-		} else if e.AtLeast {
-			e.Errors.Ceiling = nil
+		if !e.AtLeast {
+			e.Errors.Ceiling = stated(f.Accuracy.at(figureCeiling, p.conditions()))
+		}
+		if outside(figureCeiling, f.Ceiling.Range, p.conditions()) || !e.AtLeast && e.Errors.Ceiling == nil {
+			e.Withheld, e.Ceiling, e.AtLeast, e.LimitedBy, e.Load, e.Errors.Ceiling = []string{figureCeiling}, 0, false, "", unknownState, nil
+		} else if e.Load == saturates && p.Rate <= e.Ceiling*(1+*e.Errors.Ceiling) {
+			e.Load = maySaturate
 		}
 	}
 	if e.Load == saturates {
-		e.Errors.P50, e.Errors.P99 = nil, nil
 		return e
 	}
-	if f.P50 != nil {
-		qualify(figureP50, f.P50.Range, p, &e.P50MS, &e.Errors.P50)
+	// The formulas have no term for the queue near a ceiling.
+	supported := e.Load == sustains || e.Load == unknownState
+	latency := func(figure string, l *Latency) (ms float64, relative *float64) {
+		if l == nil {
+			return 0, nil
+		}
+		relative = stated(f.Accuracy.latencyError(figure, l, p))
+		if outside(figure, l.Range, l.Range.lightest(p)) || relative == nil || !supported {
+			e.Withheld, supported = append(e.Withheld, figure), false // and no p99 without a p50
+			return 0, nil
+		}
+		return l.at(p), relative
 	}
-	if f.P99 != nil {
-		qualify(figureP99, f.P99.Range, p, &e.P99MS, &e.Errors.P99)
+	e.P50MS, e.Errors.P50 = latency(figureP50, f.P50)
+	e.P99MS, e.Errors.P99 = latency(figureP99, f.P99)
+	// A closed loop can reach a rate at which an open one has built a queue.
+	if e.Load == sustains && f.P50 != nil && e.P50MS == 0 && e.Outside[figureP50] == nil {
+		e.Load = unknownState
 	}
 	return e
 }
 
-// evaluate applies the formulas at any point.
-func (f *Fit) evaluate(p Point) Prediction {
+// Evaluate applies the formulas at any point, whatever their error.
+func (f *Fit) Evaluate(p Point) Prediction {
 	e := Prediction{Product: f.Product, Cold: f.Cold, Load: unknownState, Fit: f, Records: f.Files}
 	if f.Ceiling != nil {
 		ceiling, limit := f.Ceiling.at(p)
@@ -100,23 +104,18 @@ func (f *Fit) evaluate(p Point) Prediction {
 		}
 		e.Ceiling, e.LimitedBy, e.AtLeast = significant(ceiling, 4), limit, lowerBound(limit)
 		switch {
-		case p.Rate > ceiling && e.AtLeast:
+		case p.Rate > e.Ceiling && e.AtLeast:
 			e.Load = maySaturate
-		case p.Rate > ceiling:
+		case p.Rate > e.Ceiling:
 			e.Load = saturates
 			return e
-		case f.pastKnee(p):
+		case p.Rate > knee*e.Ceiling:
 			e.Load = nearCeiling
 		default:
 			e.Load = sustains
 		}
 	}
-	if f.P50 != nil {
-		e.P50MS = significant(f.P50.Formula.at(p), 4)
-	}
-	if f.P99 != nil {
-		e.P99MS = significant(f.P99.Formula.at(p), 4)
-	}
+	e.P50MS, e.P99MS = f.P50.at(p), f.P99.at(p)
 	return e
 }
 

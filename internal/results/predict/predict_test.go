@@ -181,7 +181,7 @@ func TestBoundsRespectMeasurements(t *testing.T) {
 	}
 	f := rs.Fit()[0]
 	for rtt, want := range map[float64]string{40: "at least 10k/s", 60: "16.5k/s", 100: "10k/s"} {
-		if e := f.Predict(Point{rtt, 2, 2000}); ceilingText(e.Ceiling, e.AtLeast) != want {
+		if e := f.Evaluate(Point{rtt, 2, 2000}); ceilingText(e.Ceiling, e.AtLeast) != want {
 			t.Errorf("RTT %v ms: %+v", rtt, e)
 		}
 	}
@@ -233,7 +233,7 @@ func TestHeldOutErrors(t *testing.T) {
 	if err := rs.HoldOut(fits, slower.once(unseen)); err != nil || *fits[0].P50 != before {
 		t.Fatal(err)
 	}
-	if got := fits[0].Predict(unseen).Errors.String(); got != "20% / 19% / 0%" {
+	if got := fits[0].Predict(unseen).Errors.String(); got != "25% / 24% / 10%" {
 		t.Error(got)
 	}
 	var table strings.Builder
@@ -243,7 +243,7 @@ func TestHeldOutErrors(t *testing.T) {
 
 	// A run that saturates is INVALID, but not left out.
 	slower.own = func(Point) float64 { return 4000 }
-	if err := rs.HoldOut(fits, slower.once(unseen)); err != nil || *errorsOf(fits[0].HeldOut).P50 != 1 {
+	if err := rs.HoldOut(fits, slower.once(unseen)); err != nil || fits[0].HeldOut[2].relative() != -1 || fits[0].Predict(unseen).P50MS != 0 {
 		t.Errorf("%v: %+v", err, fits[0].HeldOut)
 	}
 	if err := rs.HoldOut(fits, windowed.once(Point{20, 2, 5000})); err == nil || !strings.Contains(err.Error(), "also among the fitted") {
@@ -262,8 +262,21 @@ func TestLeftOutErrors(t *testing.T) {
 	if lawful, odd := windowed.fit().LeftOut, s.fit().LeftOut; *lawful.P50 > 0.05 || *odd.P50 < 0.45 {
 		t.Errorf("%v and %v", lawful, odd)
 	}
-	if f := windowed.once(unseen).Fit()[0]; f.LeftOut != (Errors{}) || f.Predict(Point{70, 1.5, 5000}).Outside[figureP50] == nil {
+	if f := windowed.once(unseen).Fit()[0]; f.Predict(unseen).P50MS != 0 || f.Predict(Point{70, 1.5, 5000}).Outside[figureP50] == nil {
 		t.Errorf("one condition: %+v", f)
+	}
+}
+
+// A product's queue grows only on the slow disk. That must not be hidden by, nor spoil, the other points.
+func TestErrorsAreLocal(t *testing.T) {
+	s := windowed
+	s.p50 = func(p Point) float64 { return law.at(p) * map[bool]float64{true: 6, false: 1}[p == Point{10, 6, 8000}] }
+	f := s.fit()
+	for p, given := range map[Point]bool{{10, 6, 8000}: false, {12, 5, 6000}: false, {60, 2, 200}: true} {
+		e := f.Predict(p)
+		if given != (e.P50MS > 0) || given != (e.Load == sustains) || given && math.Abs(s.p50(p)/e.P50MS-1) > *e.Errors.P50 {
+			t.Errorf("%+v: %+v", p, e)
+		}
 	}
 }
 
@@ -298,12 +311,15 @@ func TestAnswer(t *testing.T) {
 		return out.String()
 	}
 	answer(Question{Point: unseen, Format: "text"}, `^windowed +native +58.1 ms +61.1 ms +28.1k/s +window +sustains `, `!Outside`,
-		`no fit for spoiled \(INVALID: \d+\)`, `braft 0.911 ms instead of 0.62 ms`,
+		`no fit for spoiled \(INVALID: \d+\)`,
 		`^  raftrig compare PRODUCTS=braft RTT=35ms SYNC_LATENCY=1.5ms RATE=5000 FRONTEND=native$`, `^  raftrig compare PRODUCTS='spoiled windowed' RTT`)
 	answer(Question{Point: Point{200, 2, 8000}, Format: "md", Products: []Product{{"windowed", "../my store"}}},
-		`^\| windowed \| native \| - \| - \| 5.07k/s \(!\) \| window \| saturates `, `Outside the fitted range of ceiling: RTT 1 ms to 60 ms\.`, `PRODUCTS='\.\./my store'`, `!braft`)
-	// The light runs are too short for a p99.
-	answer(Question{Point: Point{1, 2, 200}, Format: "text"}, ` ms +[\d.]+ ms \(!\) +at least 100k/s +host CPU`, `range of p99: RATE 800/s to 8k/s\.`)
+		`^\| windowed \| native \| floor 202 ms \| - \| - \| - \| unknown `, `Outside the fitted range of p50, p99, ceiling: RTT 1 ms to 60 ms\.`, `PRODUCTS='\.\./my store'`, `!braft`)
+	// The ceiling is 16.5k/s, with an error of 10%.
+	answer(Question{Point: Point{60, 2, 17_000}, Format: "text"}, `native +floor 62 ms +- +16.5k/s +window +may saturate +- / - / 10%`)
+	answer(Question{Point: Point{60, 2, 19_000}, Format: "text"}, `native +- +- +16.5k/s +window +saturates +- / - / 10%`)
+	// The light runs are too short for a p99, so it gets a wider error than at the lowest rate that has one.
+	answer(Question{Point: Point{1, 2, 200}, Format: "text"}, `10.4 ms +at least 100k/s +host CPU +sustains +5% / 20% / -`)
 	answer(Question{Point: Point{1, 0, 200}, Format: "text"}, `SYNC_LATENCY=0ms RATE=200 DURABLE=synced`)
 	answer(Question{Point: unseen, Source: "here", Products: []Product{{"other", "other"}}}, `\Ano fit in here for other \(no runs\): run raftrig compare`)
 	var document struct{ Predictions []Prediction }
@@ -311,12 +327,12 @@ func TestAnswer(t *testing.T) {
 		t.Errorf("%v: %+v", err, document)
 	}
 	for _, format := range []string{"text", "md"} {
-		answer(Question{Point: Point{70, 2, 2000}, Format: format}, `\d ms \(!\).* - / - / -`, `!%`, `!floor`)
-		answer(Question{Point: Point{0.1, 0.1, 1.25e6}, Format: format}, `native[ |]+floor 0.2 ms \(!\)[ |-]+unknown[ |]+- / - / -`, `Far outside`)
+		answer(Question{Point: Point{70, 2, 2000}, Format: format}, `native[ |]+floor 72 ms[ |-]+unknown[ |]+- / - / -`)
+		answer(Question{Point: Point{0.1, 0.1, 1.25e6}, Format: format}, `native[ |]+floor 0.2 ms[ |-]+unknown[ |]+- / - / -`, `A figure is withheld`)
 	}
-	// 0.3 + 2 x 0.6 + 0.4, and 0.3 for the client.
-	answer(Question{Point: Point{0.3, 0.6, 0}, ClientAt: 2, Format: "text"}, `^windowed +native +2.2 ms .* 454/s +- / - / -`,
-		`^  raftrig windowed up client stop MODE=closed RTT=0.3ms SYNC_LATENCY=0.6ms THREADS=1 CLIENT_AT=2$`)
+	// 5 + 2 x 0.6 + 0.4, and 5 for the client.
+	answer(Question{Point: Point{5, 0.6, 0}, ClientAt: 2, Format: "text"}, `^windowed +native +11.6 ms .* 86.2/s +\d+% / `,
+		`^  raftrig windowed up client stop MODE=closed RTT=5ms SYNC_LATENCY=0.6ms THREADS=1 CLIENT_AT=2$`)
 	fits = nil
 	answer(Question{Point: unseen, Source: "here"}, `\Ano fit in here: run`)
 }

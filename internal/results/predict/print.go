@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"raftrig/internal/results"
+	"raftrig/internal/results/figures"
 	"raftrig/internal/text/cell"
 )
 
@@ -121,9 +122,6 @@ func (q Question) rows(all []Prediction) [][]string {
 			if slices.Contains(e.Withheld, figure) && figure == figureP50 {
 				text = "floor " + milliseconds(q.floorMS())
 			}
-			if e.Outside[figure] != nil && text != "-" {
-				return text + " (!)"
-			}
 			return text
 		}
 		if q.Rate == 0 {
@@ -142,31 +140,25 @@ func (q Question) rows(all []Prediction) [][]string {
 // notes say how far the predictions can be trusted.
 func notes(all []Prediction, source string) (sentences []string) {
 	outside, ignored, used := map[string][]string{}, map[string]int{}, 0
-	var ec2, inTurn, versions []string
+	var versions, builds []string
 	for _, e := range all {
 		if v := e.Fit.Setup.Version; v != "" {
 			versions = append(versions, v)
 		}
-		figures := map[string][]string{}
+		byRange := map[string][]string{}
 		for _, figure := range []string{figureP50, figureP99, figureCeiling} {
 			for _, r := range e.Outside[figure] {
-				figures[r] = append(figures[r], figure)
+				byRange[r] = append(byRange[r], figure)
 			}
 		}
-		for r, names := range figures {
+		for r, names := range byRange {
 			text := strings.Join(names, ", ") + ": " + r
 			outside[text] = append(outside[text], e.Product)
 		}
 		for reason, n := range e.Fit.Ignored {
 			ignored[reason] += n
 		}
-		used += e.Fit.Used
-		for _, c := range results.Where(e.Fit.EC2, func(c Check) bool { return c.Figure == figureP50 }) {
-			ec2 = append(ec2, fmt.Sprintf("%s %s instead of %s", e.Product, latencyText(c.Predicted, saturates), milliseconds(c.Measured)))
-		}
-		if e.Fit.HeldOut == nil {
-			inTurn = append(inTurn, e.Product)
-		}
+		used, builds = used+e.Fit.Used, append(builds, e.Fit.Builds...)
 	}
 	some := func(products []string) string {
 		if len(products) == len(all) {
@@ -175,31 +167,21 @@ func notes(all []Prediction, source string) (sentences []string) {
 		return " for " + strings.Join(products, ", ")
 	}
 	for _, r := range slices.Sorted(maps.Keys(outside)) {
-		sentences = append(sentences, fmt.Sprintf("(!) Outside the fitted range of %s%s.", r, some(outside[r])))
+		sentences = append(sentences, fmt.Sprintf("Outside the fitted range of %s%s.", r, some(outside[r])))
 	}
 	if slices.ContainsFunc(all, func(e Prediction) bool { return e.Withheld != nil }) {
-		sentences = append(sentences, "(!) Far outside that range only the floor is known: the round trips and one sync.")
+		sentences = append(sentences, "A figure is withheld outside the fitted range, near a ceiling, and if its error exceeds 50%. The floor is the round trips plus one sync.")
 	}
-	if slices.ContainsFunc(all, func(e Prediction) bool { return e.Load == nearCeiling || e.Load == maySaturate }) {
-		sentences = append(sentences, "Near or above a ceiling, expect higher latencies: the formulas have no term for its queue.")
-	}
-	how := "conditions that were held out of the fit"
-	if len(inTurn) == len(all) {
-		how = "each condition when it is left out of the fit"
-	} else if inTurn != nil {
-		how += ", or" + some(inTurn) + " on each condition when it is left out"
-	}
-	sentences = append(sentences, "The error is the largest of p50 / p99 / ceiling on "+how+".",
-		"No error is known outside the fitted range, and a lower bound has none.",
+	sentences = append(sentences, "The error of p50 / p99 / ceiling is the largest at the nearest measured points, each predicted without its own runs. A lower bound has none.",
 		fmt.Sprintf("Fitted to %d runs in %s: %v.", used, source, all[0].Fit.Workload))
 	if versions != nil {
 		sentences = append(sentences, "Servers: "+strings.Join(versions, "; ")+".")
 	}
+	if builds != nil {
+		sentences = append(sentences, "The runs were measured"+figures.ByBuilds(builds...)+".")
+	}
 	if len(ignored) > 0 {
 		sentences = append(sentences, "Ignored runs: "+reasons(ignored)+".")
-	}
-	if ec2 != nil {
-		sentences = append(sentences, "The runs were emulated. For the reference harness's EC2 runs, the p50 formulas give: "+strings.Join(ec2, "; ")+".")
 	}
 	return sentences
 }

@@ -22,9 +22,14 @@ type Workload struct {
 	Nodes   int    `json:"nodes"`
 	Size    int    `json:"size"`
 	Host    string `json:"host"`
+	// Modified means that the servers departed from the profile.
+	Modified bool `json:"modified,omitempty"`
 }
 
 func (w Workload) String() string {
+	if w.Modified {
+		w.Profile += " with changed settings"
+	}
 	return fmt.Sprintf("%d nodes, PROFILE=%s, DURABLE=%s, %d B writes, on %s", w.Nodes, w.Profile, w.Durable, w.Size, w.Host)
 }
 
@@ -39,10 +44,10 @@ type Setup struct {
 // run is what the model needs of a record.
 type run struct {
 	Point
-	product, file string
-	started       time.Time
-	workload      Workload
-	setup         Setup
+	product, file, build string
+	started              time.Time
+	workload             Workload
+	setup                Setup
 	// table is the same for all runs of all products.
 	table string
 	// settings may depend on the conditions, but not differ between runs under the same ones.
@@ -126,8 +131,8 @@ func (rs *Runs) add(file string, r *record.Run) {
 	}
 	id := r.Identity()
 	x := run{
-		product: r.Product, file: file, started: r.Started, valid: r.Verdict.Valid, cold: r.Cold() != "",
-		workload: Workload{r.Cluster.Durable, id.Profile(), len(r.Cluster.Nodes), r.Knobs.Size, hostOf(r)},
+		product: r.Product, file: file, build: r.Environment.Commit, started: r.Started, valid: r.Verdict.Valid, cold: r.Cold() != "",
+		workload: Workload{r.Cluster.Durable, id.Profile(), len(r.Cluster.Nodes), r.Knobs.Size, hostOf(r), rank.Departures(r.Cluster) != nil},
 		setup:    Setup{id["version"], id.Frontend(), clientOf(r.Knobs)},
 		table:    rank.Key(id.In(rank.SameTable), "topology"),
 		settings: rank.Key(id.In(rank.SameMedian&^rank.SameChart), "arrival", "burst"), // closed loops have neither

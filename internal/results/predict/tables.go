@@ -18,11 +18,12 @@ const targetP50, targetCeiling = 0.10, 0.20
 
 // WriteFormulas writes the fits of p50 as a Markdown table.
 func WriteFormulas(w io.Writer, fits []*Fit) error {
-	rows := [][]string{{"product", "p50", "error when left out"}}
+	rows := [][]string{{"product", "p50"}}
 	ignored := map[string]int{}
 	var fitted []observation
+	var builds []string
 	for _, f := range fits {
-		row := []string{cmp.Or(figures.ShortVersion(f.Setup.Version), f.Product), "-", f.LeftOut.String()}
+		row := []string{cmp.Or(figures.ShortVersion(f.Setup.Version), f.Product), "-"}
 		if f.P50 != nil {
 			row[1] = f.P50.Formula.String()
 			fitted = append(fitted, observation{Point: f.P50.Range.Min}, observation{Point: f.P50.Range.Max})
@@ -30,13 +31,13 @@ func WriteFormulas(w io.Writer, fits []*Fit) error {
 		for reason, n := range f.Ignored {
 			ignored[reason] += n
 		}
-		rows = append(rows, row)
+		rows, builds = append(rows, row), append(builds, f.Builds...)
 	}
 	if fitted == nil {
 		return fmt.Errorf("no run has a latency to fit (%s)", reasons(ignored))
 	}
 	r := rangeOf(fitted)
-	text := fmt.Sprintf("The runs have %v. They cover RTT %s, SYNC_LATENCY %s and RATE %s.", fits[0].Workload,
+	text := fmt.Sprintf("The runs have %v, and were measured%s. They cover RTT %s, SYNC_LATENCY %s and RATE %s.", fits[0].Workload, figures.ByBuilds(builds...),
 		span(r.Min.RTTMS, r.Max.RTTMS, milliseconds), span(r.Min.SyncMS, r.Max.SyncMS, milliseconds), span(r.Min.Rate, r.Max.Rate, perSecond))
 	if len(ignored) > 0 {
 		text += " Ignored runs: " + reasons(ignored) + "."
