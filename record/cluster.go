@@ -160,6 +160,7 @@ type Cost struct {
 
 // Cost of a request: CPU in microseconds of the leader and, on average, of each other
 // node, and the bytes that all nodes together wrote to disks and sent to each other.
+// DiskBytes says whether the former is known.
 // False where the leader's is not known or nothing was answered.
 func (r *Run) Cost() (leaderUS, otherUS, written, sent float64, ok bool) {
 	done, others := r.completed(), 0.0
@@ -167,7 +168,6 @@ func (r *Run) Cost() (leaderUS, otherUS, written, sent float64, ok bool) {
 		if n.Cost == nil || done == 0 {
 			continue
 		}
-		written += float64(n.Cost.WrittenBytes) / done
 		sent += float64(n.Cost.SentBytes) / done
 		if n.ID == r.Cluster.LeaderAfter {
 			leaderUS, ok = 1e6*n.Cost.CPUS/done, true
@@ -176,7 +176,32 @@ func (r *Run) Cost() (leaderUS, otherUS, written, sent float64, ok bool) {
 			others++
 		}
 	}
+	written, _ = r.DiskBytes()
 	return leaderUS, otherUS / max(1, others), written, sent, ok
+}
+
+// DiskBytes is what all nodes together wrote to their disks per request: the emulator's count
+// with DISK, and otherwise that of the hosts' devices. A count of 0 is known only for a log in
+// memory, because a log in files may be on a tmpfs, or still in the page cache.
+func (r *Run) DiskBytes() (perRequest float64, known bool) {
+	var bytes int64
+	requests := r.completed()
+	if disks := r.emulatedDisks(); disks == nil {
+		for _, n := range r.Cluster.All() {
+			if n.Cost != nil {
+				bytes += n.Cost.WrittenBytes
+			}
+		}
+	} else if r.DiskUncounted() == "" {
+		requests = r.accounted(requests)
+		for _, d := range disks {
+			bytes += d.Bytes
+		}
+	}
+	if requests <= 0 {
+		return 0, false
+	}
+	return float64(bytes) / requests, bytes > 0 || r.Cluster.Durable == Memory
 }
 
 // Memory is the most that a node held at the end of the window, and the most that one had

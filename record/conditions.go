@@ -218,42 +218,62 @@ func (r *Run) completedWrites() float64 {
 
 // AccountedWrites estimates the acknowledged writes in the time that Emulation covers, by which
 // its counts are divided. It is 0 without an account.
-func (r *Run) AccountedWrites() float64 {
+func (r *Run) AccountedWrites() float64 { return r.accounted(r.completedWrites()) }
+
+// accounted scales a count of the measured window to the time that Emulation covers.
+func (r *Run) accounted(count float64) float64 {
 	if e := r.Emulation; e == nil || e.Err != "" {
 		return 0
 	} else if e.Seconds > 0 && r.MeasuredS > 0 {
-		return r.completedWrites() * e.Seconds / r.MeasuredS
+		return count * e.Seconds / r.MeasuredS
 	}
-	return r.completedWrites()
+	return count
 }
 
-// WriteCost is what all nodes together did per write. A count of 0 is unknown.
+// WriteCost is what all nodes together did per write, or per request. A count of 0 is unknown.
 type WriteCost struct {
 	// LeaderSyncs are the leader's part of Syncs.
 	Syncs, LeaderSyncs float64
 	Packets, Bytes     float64
 }
 
-// PerWrite divides the emulator's counts by the writes. On a fleet without an emulator it uses the
+// PerWrite is PerRequest for a run without reads. With reads it is unknown, because no counter
+// tells their packets and syncs from those of the writes.
+func (r *Run) PerWrite() WriteCost {
+	if r.Knobs.Reads > 0 {
+		return WriteCost{}
+	}
+	return r.PerRequest()
+}
+
+// CostUnit names what PerRequest divides by: "write", or "request" if some were reads.
+func (r *Run) CostUnit() string {
+	if r.Knobs.Reads > 0 {
+		return "request"
+	}
+	return "write"
+}
+
+// PerRequest divides the emulator's counts by the requests. On a fleet without an emulator it uses the
 // hosts' counters: the disks' cache flushes, and the TCP segments and payload between the nodes.
-func (r *Run) PerWrite() (w WriteCost) {
+func (r *Run) PerRequest() (w WriteCost) {
 	addSyncs := func(node int, syncs float64) {
 		if w.Syncs += syncs; node == r.Cluster.LeaderAfter {
 			w.LeaderSyncs = syncs
 		}
 	}
-	if e, n := r.Emulation, r.AccountedWrites(); n > 0 {
+	if e, n := r.Emulation, r.accounted(r.completed()); n > 0 {
 		w.Packets, w.Bytes = float64(e.Packets)/n, float64(e.Bytes)/n
 		// Much of a backlog may have been sent when the window closes. Once it has drained, all has.
 		if m := r.Measured; r.completed() < float64(m.OK) && e.DrainBytes > 0 && m.Unanswered+m.Failed == 0 {
-			all := n + float64(r.CarriedOver+r.BacklogAtStart)*r.completedWrites()/r.completed()
+			all := n + float64(r.CarriedOver+r.BacklogAtStart)
 			w.Packets, w.Bytes = float64(e.Packets+e.DrainPackets)/all, float64(e.Bytes+e.DrainBytes)/all
 		}
 		for i, s := range e.Syncs {
 			addSyncs(i+1, float64(s.Count)/n)
 		}
 	}
-	nodes, n := r.Cluster.Nodes, r.completedWrites()
+	nodes, n := r.Cluster.Nodes, r.completed()
 	if r.Emulation != nil || !r.Cluster.distributed() || n <= 0 || slices.ContainsFunc(nodes, func(n Node) bool { return n.Cost == nil }) {
 		return w
 	}

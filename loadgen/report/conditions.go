@@ -26,8 +26,8 @@ func conditions(w io.Writer, r *record.Run) {
 		roundTripNote(w, r)
 	}
 	floor(w, r)
-	if text := perWrite(r); text != "" {
-		fmt.Fprintf(w, "  per write: %s\n", text)
+	if text := unitCosts(r); text != "" {
+		fmt.Fprintf(w, "  per %s: %s\n", r.CostUnit(), text)
 	}
 	if c == nil || e == nil || e.Err != "" {
 		return
@@ -153,9 +153,9 @@ func measured(c *record.Conditions, e *record.Emulation) (text string) {
 	return "\n  measured: " + strings.Join(parts, "; ")
 }
 
-func perWrite(r *record.Run) string {
+func unitCosts(r *record.Run) string {
 	var parts []string
-	cost, emulated := r.PerWrite(), r.Conditions != nil && r.AccountedWrites() > 0
+	cost, emulated := r.PerRequest(), r.Conditions != nil && r.Emulation != nil && r.Emulation.Err == "" && r.Measured.OK > 0
 	syncs, between := "syncs", "between sites"
 	if !emulated {
 		syncs, between = "disk flushes", "of TCP payload between nodes"

@@ -42,8 +42,12 @@ func TestConditions(t *testing.T) {
 		"older record":          {func(r *record.Run) { overloaded(r); r.Emulation.LinkUse = 0 }, "used 98%|limited by BANDWIDTH"},
 		"drops on an idle link": {func(r *record.Run) { overloaded(r); r.Emulation.LinkUse, r.Emulation.Congested = 0.21, 240 }, "used 21%|!limited by BANDWIDTH"},
 		"fleet":                 {fleet, "fleet: leader node 1 in a; its round trips 480 us, 900 us; syncs 1.00 ms|floor 1.48 ms|0.5 disk flushes on the leader, 0.5 per follower; 3 packets and 300 B"},
-		"counters read early":   {func(r *record.Run) { fleet(r); r.Hosts[0].Members, r.Hosts[0].SpanS = []int{1, 2, 3}, 5 }, "2.4 packets and 240 B"},
-		"remote leader":         {func(r *record.Run) { fleet(r); r.Cluster.LeaderBefore, r.Cluster.LeaderAfter = 3, 3 }, "node 3 in c|floor 2.60 ms|client's round trip"},
+		"reads": {func(r *record.Run) {
+			fleet(r)
+			r.Knobs.Reads, r.Kinds = 0.75, map[string]record.Kind{"writes": {OK: 120, Latency: r.Latency}}
+		}, "per request: 0.5 disk flushes on the leader, 0.5 per follower; 3 packets|!per write"},
+		"counters read early": {func(r *record.Run) { fleet(r); r.Hosts[0].Members, r.Hosts[0].SpanS = []int{1, 2, 3}, 5 }, "2.4 packets and 240 B"},
+		"remote leader":       {func(r *record.Run) { fleet(r); r.Cluster.LeaderBefore, r.Cluster.LeaderAfter = 3, 3 }, "node 3 in c|floor 2.60 ms|client's round trip"},
 		"before node-rtt": {func(r *record.Run) {
 			fleet(r)
 			r.Cluster.RTT, r.Cluster.Nodes[0].MinRTTUS = nil, []float64{0, 800, 400}

@@ -109,10 +109,13 @@ func FromRun(run *record.Run) Row {
 	}
 	row.ServedP50US, row.ServedP99US = served.Percentiles(run)
 	row.LeaderCPUUS, row.OtherCPUUS, row.DiskB, row.NodesB, row.MemoryMB = math.NaN(), math.NaN(), math.NaN(), math.NaN(), math.NaN()
-	if leader, other, written, sent, ok := run.Cost(); ok {
+	if leader, other, _, sent, ok := run.Cost(); ok {
 		most, _ := run.Memory()
 		short := func(v float64) float64 { return math.Round(v*1e3) / 1e3 }
-		row.LeaderCPUUS, row.OtherCPUUS, row.DiskB, row.MemoryMB = short(leader), short(other), short(written), short(float64(most)/1e6)
+		row.LeaderCPUUS, row.OtherCPUUS, row.MemoryMB = short(leader), short(other), short(float64(most)/1e6)
+		if written, known := run.DiskBytes(); known {
+			row.DiskB = short(written)
+		}
 		if sent > 0 { // else it is not known
 			row.NodesB = short(sent)
 		}
@@ -145,10 +148,12 @@ func FromRun(run *record.Run) Row {
 }
 
 // syncsPerWrite is NaN if none were counted. For nodes that share a disk, only the sum of their
-// cache flushes is known.
+// cache flushes is known. It divides by the writes even among reads, as stored CSV files do, so
+// whatever prints it for such a run converts it to syncs per request.
 func syncsPerWrite(run *record.Run) float64 {
-	if syncs := run.PerWrite().Syncs; syncs > 0 {
-		return syncs
+	_, writes := run.Writes()
+	if syncs := run.PerRequest().Syncs; syncs > 0 && writes > 0 {
+		return syncs * float64(run.Measured.OK) / float64(writes)
 	}
 	var flushes int64
 	for _, n := range run.Cluster.Nodes {
@@ -156,7 +161,7 @@ func syncsPerWrite(run *record.Run) float64 {
 			flushes += n.Cost.Flushes
 		}
 	}
-	if _, writes := run.Writes(); run.Cluster.Durable == record.Synced && flushes > 0 && writes > 0 {
+	if run.Cluster.Durable == record.Synced && flushes > 0 && writes > 0 {
 		return float64(flushes) / float64(writes)
 	}
 	return math.NaN()

@@ -30,10 +30,10 @@ type distanceClass struct {
 const half = 540
 
 // family returns all that the board must share with one at another round trip, or "" if it has
-// no latency at a single emulated one.
+// no latency at a single emulated one. A median that includes reads has no floor.
 func (b *board) family() string {
 	c := b.runs[0].Rec.Conditions
-	if c == nil || len(c.RTTUS) != 1 || b.p50 == nil {
+	if c == nil || len(c.RTTUS) != 1 || b.p50 == nil || b.hasReads() {
 		return ""
 	}
 	return fmt.Sprint(rank.Key(b.place, "topology"), b.runs[0].profile(), b.rate, c.Options()[1:], c.Zones, c.Congestion, c.Disk != nil && c.Disk.Interleaved)

@@ -147,7 +147,8 @@ func costs(runs []*run) table {
 	}
 	emulated := slices.ContainsFunc(runs, func(r *run) bool { return r.Rec != nil && r.Rec.Emulation != nil })
 	if emulated {
-		t.Head = append(t.Head, "syncs per write", "packets per write", "frame bytes per write")
+		unit := records(where(runs, func(r *run) bool { return r.Rec != nil }))[0].CostUnit() // a group has one share of reads
+		t.Head = append(t.Head, "syncs per "+unit, "packets per "+unit, "frame bytes per "+unit)
 	}
 	for _, runs := range sortedBy(runs, func(r *run) string { return r.Name }) {
 		var rows zone.Point
@@ -163,20 +164,20 @@ func costs(runs []*run) table {
 			size("MB", func(r ladder.Row) float64 { return r.MemoryMB }), cellOf(results.Throughput(records(runs)...), whole("")),
 		}})
 		if row := &t.Rows[len(t.Rows)-1]; emulated {
-			row.Cells = append(row.Cells, writeCosts(records(runs))...)
+			row.Cells = append(row.Cells, emulatedCosts(records(runs))...)
 		}
 	}
 	t.classify(runs[0].class(), func(column int) int { return max(1, column) }) // one scale for both kinds of CPU time
 	return t
 }
 
-// writeCosts are the emulator's counts per write, for all nodes together.
-func writeCosts(runs []*record.Run) []cell {
+// emulatedCosts are the emulator's counts per request, for all nodes together.
+func emulatedCosts(runs []*record.Run) []cell {
 	hundredths := func(v float64) string { return fmt.Sprintf("%.2f", v) }
 	return []cell{
-		cellOf(results.Of(runs, func(r *record.Run) float64 { return r.PerWrite().Syncs }), hundredths),
-		cellOf(results.Of(runs, func(r *record.Run) float64 { return r.PerWrite().Packets }), hundredths),
-		cellOf(results.Of(runs, func(r *record.Run) float64 { return r.PerWrite().Bytes }), whole("\u00a0B")),
+		cellOf(results.Of(runs, func(r *record.Run) float64 { return r.PerRequest().Syncs }), hundredths),
+		cellOf(results.Of(runs, func(r *record.Run) float64 { return r.PerRequest().Packets }), hundredths),
+		cellOf(results.Of(runs, func(r *record.Run) float64 { return r.PerRequest().Bytes }), whole("\u00a0B")),
 	}
 }
 

@@ -21,21 +21,35 @@ func positive(v float64) float64 {
 	return math.NaN()
 }
 
-func perWrite(r ladder.Row, perRequest float64) float64 {
-	if text := r.Settings["reads"]; text != "" {
-		reads, _ := strconv.ParseFloat(text, 64)
-		return perRequest / positive(1-reads)
+func diskBytes(r ladder.Row) float64    { return r.DiskB }
+func networkBytes(r ladder.Row) float64 { return r.NodesB }
+
+func syncsPerRequest(r ladder.Row) float64 {
+	reads, _ := strconv.ParseFloat(r.Settings["reads"], 64)
+	return r.SyncsPerWrite * (1 - reads)
+}
+
+// withReads limits a measure to the runs with reads, or to those without. The cost of a write
+// is unknown among reads.
+func withReads(reads bool, of measure) measure {
+	return func(r ladder.Row) float64 {
+		if (r.Settings["reads"] != "") != reads {
+			return math.NaN()
+		}
+		return of(r)
 	}
-	return perRequest
 }
 
 // Costs are what the servers use. Lower is better.
 var Costs = []stats.Metric{
 	{Name: "leader CPU us/request", Of: leaderCPU},
 	{Name: "follower CPU us/request", Of: followerCPU},
-	{Name: "syncs/write", Of: func(r ladder.Row) float64 { return r.SyncsPerWrite }},
-	{Name: "disk B/write", Of: func(r ladder.Row) float64 { return perWrite(r, r.DiskB) }},
-	{Name: "network B/write", Of: func(r ladder.Row) float64 { return perWrite(r, r.NodesB) }},
+	{Name: "syncs/write", Of: withReads(false, func(r ladder.Row) float64 { return r.SyncsPerWrite })},
+	{Name: "disk B/write", Of: withReads(false, diskBytes)},
+	{Name: "network B/write", Of: withReads(false, networkBytes)},
+	{Name: "syncs/request", Of: withReads(true, syncsPerRequest)},
+	{Name: "disk B/request", Of: withReads(true, diskBytes)},
+	{Name: "network B/request", Of: withReads(true, networkBytes)},
 }
 
 // cost is a tested metric.

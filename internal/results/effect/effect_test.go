@@ -110,10 +110,20 @@ func TestPower(t *testing.T) {
 	}
 }
 
+func TestCostsAmongReadsArePerRequest(t *testing.T) {
+	row := ladder.Row{DiskB: 30, NodesB: 70, SyncsPerWrite: 2, Settings: map[string]string{"reads": "0.75"}}
+	want := map[string]float64{"syncs/request": 0.5, "disk B/request": 30, "network B/request": 70}
+	for _, c := range Costs {
+		if got := positive(c.Of(row)); got != want[c.Name] && !(math.IsNaN(got) && want[c.Name] == 0) {
+			t.Errorf("%s is %v, want %v", c.Name, got, want[c.Name])
+		}
+	}
+}
+
 func TestTable(t *testing.T) {
 	all := host{}.compare(1, 7, func(r *ladder.Row) {
 		r.Achieved, r.P50US, r.DiskB, r.SyncsPerWrite = 23*r.Achieved, 2*r.P50US, 0, math.NaN()
-		r.Settings = map[string]string{"reads": "0.75"}
+		r.NodesB *= 4
 	})
 	text, _ := json.Marshal([]any{all.Table(), all.Conclusion()})
 	for _, want := range []string{

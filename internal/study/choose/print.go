@@ -21,6 +21,9 @@ func (c *Strategy) print(format string) error {
 	if format == "md" {
 		indent = ""
 	}
+	if c.Reads > 0 {
+		fmt.Fprintf(c.Out, "%.3g%% of the requests are reads. Rates and latencies are those of all requests.\n\n", 100*c.Reads)
+	}
 	for _, p := range c.products {
 		lines := p.summary(c.SLO)
 		if format == "md" {

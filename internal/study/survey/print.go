@@ -33,6 +33,11 @@ func (y *Strategy) Report() error {
 		fmt.Fprintln(&b, text)
 	}
 	line(setting(products))
+	median, unit := "p50", "write"
+	if r := products[0]; r.Reads > 0 {
+		median, unit = "the writes' p50", "request"
+		line(fmt.Sprintf("%.3g%% of the requests are %s reads, which can be faster than the floor. Latencies are those of all requests.", 100*r.Reads, r.Consistency))
+	}
 	for _, class := range []struct{ frontend, title string }{{record.Common, "Libraries on the common front end"}, {record.Native, "Products with their own protocols"}} {
 		members := slices.DeleteFunc(slices.Clone(products), func(r Result) bool { return r.Frontend != class.frontend })
 		if len(members) == 0 {
@@ -44,7 +49,7 @@ func (y *Strategy) Report() error {
 			return err
 		}
 		fmt.Fprintln(&b)
-		for _, text := range slices.Concat(y.findings(members), windows(members), rejections(members), causes(members)) {
+		for _, text := range slices.Concat(y.findings(members), departures(members), windows(members), rejections(members), causes(members)) {
 			line(text)
 		}
 	}
@@ -53,8 +58,8 @@ func (y *Strategy) Report() error {
 	if y.Repeats > 1 {
 		runs = fmt.Sprintf("They are those of the median of %d runs on one cluster, without INVALID or cold ones.", y.Repeats)
 	}
-	line("Latencies are p50 / p99 in ms, and in parentheses p50 over the floor. " + runs)
-	line("Syncs (of all nodes), packets and bytes are per write at the higher rate.")
+	line("Latencies are p50 / p99 in ms, and in parentheses " + median + " over the floor. " + runs)
+	line("Syncs (of all nodes), packets and bytes are per " + unit + " at the higher rate.")
 	if products[0].hasDisk() {
 		line("Disk B/B is the bytes that a node wrote to its disk per byte of value, at the highest load.")
 	}
@@ -103,8 +108,9 @@ func (y *Strategy) rows(products []Result) [][]string {
 		if r.Ceiling != nil && !r.Ceiling.valid() {
 			highest = "INVALID"
 		}
-		rows = append(rows, []string{name, latency(r.Light), latency(r.Moderate), highest, cmp.Or(r.LimitedBy, "-"),
-			figures.Digits(m.SyncsPerWrite), figures.Digits(m.PacketsPerWrite), figures.Digits(m.BytesPerWrite)})
+		rows = append(rows, []string{name, r.latency(r.Light), r.latency(r.Moderate), highest, cmp.Or(r.LimitedBy, "-"),
+			figures.Digits(cmp.Or(m.SyncsPerWrite, m.SyncsPerRequest)), figures.Digits(cmp.Or(m.PacketsPerWrite, m.PacketsPerRequest)),
+			figures.Digits(cmp.Or(m.BytesPerWrite, m.BytesPerRequest))})
 	}
 	if products[0].hasDisk() {
 		rows[0] = append(rows[0], "disk B/B")
@@ -115,7 +121,7 @@ func (y *Strategy) rows(products []Result) [][]string {
 	return rows
 }
 
-func latency(m *Measurement) string {
+func (r Result) latency(m *Measurement) string {
 	switch {
 	case m == nil:
 		return "-"
@@ -125,7 +131,9 @@ func latency(m *Measurement) string {
 	// A saturated host has a sentence of its own.
 	text := m.P50Bound.If(!m.CPULimited || m.P50Bound == results.AtLeast).Mark(figures.Milliseconds(m.P50US)) + " / " +
 		m.P99Bound.If(!m.CPULimited || m.P99Bound == results.AtLeast).Mark(figures.Milliseconds(m.P99US))
-	if m.FloorUS > 0 && m.P50US > 0 {
+	if m.FloorUS > 0 && m.WritesP50US > 0 {
+		text += fmt.Sprintf(" (writes %.2f)", m.WritesP50US/m.FloorUS)
+	} else if m.FloorUS > 0 && m.P50US > 0 && r.Reads == 0 {
 		text += fmt.Sprintf(" (%.2f)", m.P50US/m.FloorUS)
 	}
 	if m.Cold {
@@ -174,6 +182,15 @@ func (y *Strategy) findings(products []Result) (sentences []string) {
 	}
 	if open = slices.DeleteFunc(open, func(r Result) bool { return r.Window != "" }); len(open) > 0 {
 		sentences = append(sentences, fmt.Sprintf("This host did not reach the ceiling of %s; a lower bound is no ranking.", names(open)))
+	}
+	return sentences
+}
+
+func departures(products []Result) (sentences []string) {
+	for _, r := range products {
+		if r.Departures != nil {
+			sentences = append(sentences, r.Product+" departs from its profile: "+strings.Join(r.Departures, " ")+".")
+		}
 	}
 	return sentences
 }

@@ -6,6 +6,7 @@ import (
 
 	"raftrig/internal/results"
 	"raftrig/internal/results/explain"
+	"raftrig/internal/results/rank"
 	"raftrig/internal/study"
 	"raftrig/loadgen/report"
 	"raftrig/record"
@@ -21,8 +22,13 @@ type Result struct {
 	Conditions *record.Conditions `json:"conditions,omitempty"`
 	Topology   string             `json:"topology,omitempty"`
 	Durable    string             `json:"durable,omitempty"`
-	Light      *Measurement       `json:"light,omitempty"`
-	Moderate   *Measurement       `json:"moderate,omitempty"`
+	// Departures are the options by which the servers depart from their profile.
+	Departures []string `json:"departures,omitempty"`
+	// Reads is the share of reads among the requests, and Consistency is theirs.
+	Reads       float64      `json:"reads,omitempty"`
+	Consistency string       `json:"consistency,omitempty"`
+	Light       *Measurement `json:"light,omitempty"`
+	Moderate    *Measurement `json:"moderate,omitempty"`
 	// Ceiling is the fastest VALID closed-loop run, or the fastest if none is VALID.
 	Ceiling *Measurement `json:"ceiling,omitempty"`
 	// LimitedBy is "product", "client", "host CPU", "bandwidth" or "unknown". Only with the first is Ceiling more
@@ -45,12 +51,18 @@ type Measurement struct {
 	P50Bound   results.Bound `json:"p50_bound,omitempty"`
 	P99Bound   results.Bound `json:"p99_bound,omitempty"`
 	FloorUS    float64       `json:"floor_us,omitempty"`
+	// WritesP50US is set if some requests were reads, to which the floor does not apply.
+	WritesP50US float64 `json:"writes_p50_us,omitempty"`
 	// RepeatsP50US has the medians of the runs from which this one was selected, with REPEATS.
 	RepeatsP50US []float64 `json:"repeats_p50_us,omitempty"`
 	// SyncsPerWrite is that of all nodes together.
 	SyncsPerWrite   float64 `json:"syncs_per_write,omitempty"`
 	PacketsPerWrite float64 `json:"packets_per_write,omitempty"`
 	BytesPerWrite   float64 `json:"bytes_per_write,omitempty"`
+	// With reads, the costs per request replace those per write.
+	SyncsPerRequest   float64 `json:"syncs_per_request,omitempty"`
+	PacketsPerRequest float64 `json:"packets_per_request,omitempty"`
+	BytesPerRequest   float64 `json:"bytes_per_request,omitempty"`
 	// WriteAmplification is the disk bytes per node and byte of value written, with DISK.
 	WriteAmplification float64 `json:"write_amplification,omitempty"`
 	CPULimited         bool    `json:"cpu_limited,omitempty"`
@@ -83,12 +95,21 @@ func (r Result) Highest() results.Value {
 func measurementOf(r study.Result) *Measurement {
 	p50, p99, cost := results.Latency(50, r.Run), results.Latency(99, r.Run), r.PerWrite()
 	limited, _ := r.CPULimited()
-	return &Measurement{
+	m := &Measurement{
 		Throughput: r.Throughput(), P50US: p50.Median(), P99US: p99.Median(), P50Bound: p50.Bound, P99Bound: p99.Bound,
 		FloorUS: float64(r.Floor()) / 1e3, SyncsPerWrite: cost.Syncs, PacketsPerWrite: cost.Packets, BytesPerWrite: cost.Bytes,
 		CPULimited: limited, RemoteLeader: r.Cluster.RemoteLeader() != nil, Cold: r.Run.Cold() != "", Invalid: r.Row.Invalid(), Record: r.Row.Record,
 		WriteAmplification: r.WriteAmplification(), Diagnosis: explain.Run(r.Run),
 	}
+	if r.Knobs.Reads > 0 {
+		writes, _ := r.Writes()
+		if p50, ok := writes.Figure(50); ok {
+			m.WritesP50US = p50.US
+		}
+		cost = r.PerRequest()
+		m.SyncsPerRequest, m.PacketsPerRequest, m.BytesPerRequest = cost.Syncs, cost.Packets, cost.Bytes
+	}
+	return m
 }
 
 // medianOf returns the warm VALID run of a kind that has the median p50, and of two the slower.
@@ -120,7 +141,8 @@ func resultOf(s *study.Subject) Result {
 	for _, r := range s.Results {
 		result.Version, result.Frontend = r.Row.Settings["version"], r.Run.Frontend()
 		result.Conditions, result.Topology, result.Durable = r.Conditions, r.Cluster.Topology, r.Cluster.Durable
-		result.SyncsInMemory = r.Cluster.SyncsInMemory
+		result.Reads, result.Consistency = r.Knobs.Reads, r.Knobs.Consistency
+		result.SyncsInMemory, result.Departures = r.Cluster.SyncsInMemory, rank.Departures(r.Cluster)
 		result.Window = cmp.Or(report.FullWindow(r.Run), result.Window)
 		if r.Kind != light && r.Kind != moderate {
 			ceilings = append(ceilings, r)
