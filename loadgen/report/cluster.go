@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"raftrig/internal/results/rank"
 	"raftrig/record"
 )
 
@@ -84,8 +85,8 @@ func servers(c record.Cluster) string {
 	if f := id.Frontend(); f != record.Native {
 		parts = append(parts, f+" front end")
 	}
-	if p := id.Profile(); p != record.Tuned {
-		parts = append(parts, p+" profile")
+	if id.Profile() != record.Tuned {
+		parts = append(parts, rank.Profile(c)+" profile")
 	}
 	return strings.Join(parts, ", ")
 }

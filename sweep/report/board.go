@@ -110,6 +110,8 @@ func (r *Report) compare() *comparison {
 
 func (b *board) published() bool { return b.runs[0].Published }
 
+func (b *board) hasReads() bool { return b.place["reads"] != "" }
+
 // figures counts the entries that have a value.
 func (b *board) figures() (n int) {
 	for _, class := range b.Classes {
@@ -137,7 +139,8 @@ func (b *board) fill(violated map[string]bool) {
 		for i, c := range b.Columns {
 			entries := results.Map(class.Rows, func(row *boardRow) *entry { return row.Entries[i] })
 			if class.Ranked() {
-				setPlaces(c.Scoring, entries)
+				// A failover time is from separate runs, which may have departed from the profile.
+				setPlaces(c.Scoring, results.Where(entries, func(e *entry) bool { return e.from == nil || e.from.profile() == b.runs[0].profile() }))
 			}
 			c.Ranked = c.Ranked || slices.ContainsFunc(entries, func(e *entry) bool { return e.Place > 0 })
 		}
@@ -182,6 +185,7 @@ func (b *board) row(runs []*run, violated map[string]bool) *boardRow {
 	for i, e := range row.Entries {
 		if e.from != nil {
 			e.noteIf(e.from.version() != row.Version, e.from.version())
+			e.noteIf(e.from.departures() != nil, strings.Join(e.from.departures(), " "))
 		}
 		for _, note := range e.notes {
 			if heads[note] == nil {
@@ -208,14 +212,14 @@ func (b *board) nameOf(c *boardColumn) string {
 func (b *board) describe() {
 	title, host := placeText(b.place)
 	b.Caption = fmt.Sprintf("%s, %s profile; %s.", title, b.runs[0].profile(), host)
-	var days []string
+	var days, builds []string
 	var timed []*results.Score
 	floor := math.Inf(1)
 	for _, class := range b.Classes {
 		for _, row := range class.Rows {
 			for _, e := range row.Entries {
 				if e.from != nil && e.from.When() != "" {
-					days = append(days, e.from.Started[:10])
+					days, builds = append(days, e.from.Started[:10]), append(builds, e.from.Rec.Environment.Commit)
 				}
 				if e.FloorUS > 0 {
 					timed, floor = append(timed, e.score()), min(floor, e.FloorUS)
@@ -224,10 +228,13 @@ func (b *board) describe() {
 		}
 	}
 	if days != nil {
-		b.Caption += " Measured " + strings.Join(slices.Compact([]string{slices.Min(days), slices.Max(days)}), " to ") + "."
+		b.Caption += " Measured " + strings.Join(slices.Compact([]string{slices.Min(days), slices.Max(days)}), " to ") + figures.ByBuilds(builds...) + "."
 	}
 	if timed != nil && results.SameFloor(timed) {
 		b.Caption += " No write can commit faster than the floor of " + figures.Milliseconds(floor) + "\u00a0ms."
+		if b.hasReads() {
+			b.Caption += " The latencies include the reads, which can be faster."
+		}
 	} else if timed != nil {
 		b.Caption += " The leaders were at different distances from a quorum, and latencies from different distances are not ranked."
 	}

@@ -273,12 +273,13 @@ func (b *board) addFailover(all []crashSet) {
 	for _, topology := range []string{first.Settings["topology"], loopback} {
 		sets := slices.DeleteFunc(slices.Clone(all), func(s crashSet) bool {
 			// Timeouts decide a failover, so the published ones are claimed for any CPU.
-			return s.Settings["topology"] != topology || s.hosts() != first.hosts() && !(s.Published && first.Published) || s.profile() != first.profile() ||
+			return s.Settings["topology"] != topology || s.hosts() != first.hosts() && !(s.Published && first.Published) || strings.TrimPrefix(s.profile(), rank.Modified) != first.profile() && s.profile() != first.profile() ||
 				!slices.ContainsFunc(b.runs, s.isOf)
 		})
 		if len(sets) == 0 {
 			continue
 		}
+		slices.SortStableFunc(sets, func(a, b crashSet) int { return cmp.Compare(b.profile(), a.profile()) }) // a plain profile before a modified one
 		usual := slices.MaxFunc(rank.GroupBy(sets, crashSet.durability), func(a, b []crashSet) int { return cmp.Compare(len(a), len(b)) })[0]
 		b.failoverText = fmt.Sprintf(" Failover is from separate runs (%s, %s).", usual.conditionsName(), usual.durability())
 		c := &boardColumn{Head: "failover", Load: "leader crash", Scoring: results.Scoring{Tie: results.LatencyTie}, entry: func(runs []*run) *entry {

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"raftrig/internal/results/rank"
+	"raftrig/record"
 )
 
 // filter is a selector on the page.
@@ -50,6 +51,22 @@ func (r *run) shapes() []string {
 }
 
 func (r *run) profile() string { return r.Settings.Profile() }
+
+// departures are the options by which the run departs from its profile, as far as they are known.
+func (r *run) departures() []string {
+	if r.Rec == nil {
+		return nil
+	}
+	return rank.Departures(r.Rec.Cluster)
+}
+
+// markModified gives a run with changed settings a profile of its own, so that no table, rank or
+// filter takes it for the plain one.
+func (r *run) markModified() {
+	if r.departures() != nil {
+		r.Settings["server."+record.Profile] = rank.Profile(r.Rec.Cluster)
+	}
+}
 
 // frontEnds returns nothing for a whole system, which has no choice and is always shown.
 func (r *run) frontEnds() []string {

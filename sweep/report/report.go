@@ -115,6 +115,7 @@ func Open(ctx context.Context, paths []string, o Options) (*Report, error) {
 			row.File, row.Record = one.File, one.Record
 			one.Rec, one.Row = rec, row
 		}
+		one.markModified()
 		one.Apart = apart(one)
 		one.Colour, one.marker = look(one.Product)
 	}
