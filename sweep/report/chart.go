@@ -24,6 +24,8 @@ type chart struct {
 	// spans lie behind the curves of all panels, and their notes below these.
 	spans    []span
 	callouts []callout
+	// caption has the paragraphs at the bottom.
+	caption []string
 	// gutter is the width on the right in which curves are named, instead of in a legend.
 	gutter float64
 }
@@ -335,6 +337,12 @@ func (c chart) draw(width float64) (string, float64) {
 	height := d.notes(bottom+44, c.spans)
 	if c.callouts != nil {
 		height = d.callouts(height, c.callouts, x.scale, panels[0].y)
+	}
+	for _, paragraph := range c.caption {
+		for _, line := range wrap(paragraph, int(width/(letter*12))) {
+			height += rowHeight
+			d.text("", "muted", 0, height-4, "start", line)
+		}
 	}
 	return d.String(), height
 }

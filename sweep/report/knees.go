@@ -12,9 +12,12 @@ import (
 )
 
 // KneesSVG draws p50 above p99 against the rate, as an SVG file. Each sweep has one line per
-// panel, which ends at its knee.
-func KneesSVG(title string, sweeps []zone.Zone) []byte {
-	c := chart{title: title, x: axis{title: "offered rate, requests/s (log)", format: formatRate}}
+// panel, and a dotted one at its knee.
+func KneesSVG(title string, sweeps []zone.Zone) []byte { return CaptionedKneesSVG(title, nil, sweeps) }
+
+// CaptionedKneesSVG is KneesSVG with paragraphs below the chart.
+func CaptionedKneesSVG(title string, caption []string, sweeps []zone.Zone) []byte {
+	c := chart{title: title, caption: caption, x: axis{title: "offered rate, requests/s (log)", format: formatRate}}
 	var rates []point
 	var names []string
 	for _, rank := range []float64{50, 99} {
@@ -34,28 +37,26 @@ func KneesSVG(title string, sweeps []zone.Zone) []byte {
 			if knee := z.Knee.Rate; knee != nil {
 				ends := []point{{x: float64(*knee), y: p.y.min}, {x: float64(*knee), y: p.y.max}}
 				p.curves = append(p.curves, curve{look: "limit", colour: p.curves[i].colour, points: ends})
+				rates = append(rates, point{y: float64(*knee)})
 			}
 		}
-		c.panels, rates = append(c.panels, p), results.Map(all, func(p point) point { return point{y: p.x} })
+		c.panels, rates = append(c.panels, p), append(rates, results.Map(all, func(p point) point { return point{y: p.x} })...)
 	}
 	c.x.scale, c.desc = around(rates), "p50 and p99 against the offered rate. "+strings.Join(names, "; ")+"."
 	return []byte(c.file())
 }
 
-// lineToKnee has the median and the range of each rate's VALID runs. A rate that is outside the
-// comfort zone, or whose runs are mostly INVALID, gets a hollow point from all of its runs.
+// lineToKnee has the median and the range of each rate's VALID runs, and is hollow outside the
+// comfort zone. A rate has no point unless most of its runs are VALID, because the few that escaped
+// an overload would understate it.
 func lineToKnee(z zone.Zone, rank float64) curve {
 	line := curve{name: z.Product + ": no knee", look: "solid"}
 	line.colour, line.marker = look(z.Product)
 	for _, p := range z.Points {
 		rows := slices.DeleteFunc(slices.Clone(p.Rows), func(r ladder.Row) bool { return len(r.Invalid()) > 0 })
-		hollow := !p.InZone || 2*len(rows) <= len(p.Rows)
-		if hollow {
-			rows = p.Rows
-		}
-		if v := swept.Latency(rank, rows...); v.Known() {
+		if v := swept.Latency(rank, rows...); v.Known() && 2*len(rows) > len(p.Rows) {
 			tip := fmt.Sprintf("%s at %s/s: p%.0f %s, %s", z.Product, ladder.FormatRate(p.Rate), rank, v.Format(formatUS), plural(len(rows), "run"))
-			line.points = append(line.points, point{x: float64(p.Rate), y: v.Median(), low: v.Low(), high: v.High(), out: hollow, tip: tip})
+			line.points = append(line.points, point{x: float64(p.Rate), y: v.Median(), low: v.Low(), high: v.High(), out: !p.InZone, tip: tip})
 		}
 		if knee := z.Knee.Rate; knee != nil && p.Rate == *knee {
 			line.name = fmt.Sprintf("%s: knee at %s/s", z.Product, ladder.FormatRate(*knee))

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 
 	"raftrig/internal/results"
 	"raftrig/internal/results/archive"
@@ -81,7 +82,7 @@ func (f files) knees(dir, page string) error {
 	}
 	host := runs[0].Environment
 	zones := results.Map(slices.Sorted(maps.Keys(all.first)), func(product string) zone.Zone { return all.first[product].Zone })
-	f[filepath.Join(dir, "knees.svg")] = report.KneesSVG(fmt.Sprintf("Three nodes and the client, on %d cores of %s", host.Cores, host.CPU), zones)
+	f[filepath.Join(dir, "knees.svg")] = report.CaptionedKneesSVG(fmt.Sprintf("Three nodes and the client, on %d cores of %s", host.Cores, host.CPU), all.caption(), zones)
 
 	header := []string{"product", "knee", "in the second set", "share of the CPU at the knee"}
 	described := func(product string) record.Identity { return all.first[product].runs[0].Identity() }
@@ -91,6 +92,30 @@ func (f files) knees(dir, page string) error {
 			return []string{cell.Markdown(release(product, s.runs)), s.kneeCell(), all.second[product].kneeCell(), s.cpuCell()}
 		}), figures.OriginsOf(runs).Write(w))
 	})
+}
+
+// hindsight has what was decided after seeing the sweeps of a commit, from figures/trials/knees.jsonl.
+var hindsight = map[string]string{
+	"3ab98857fe1f": "Runs with 1% of CPU steal were replaced. That limit was chosen after the data were seen, and moved braft's knee " +
+		"from 500k/s to 400k/s. In two earlier attempts on another host, not all knees repeated.",
+}
+
+// caption says how the chart's runs were made and selected, so that a copy of the chart says it too.
+func (all sweeps) caption() []string {
+	var frontEnds, commits []string
+	for _, product := range slices.Sorted(maps.Keys(all.first)) {
+		run := all.first[product].runs[0]
+		frontEnd := "its own protocol"
+		if run.Frontend() == record.Common {
+			frontEnd = "raftrig's common front end"
+		}
+		frontEnds, commits = append(frontEnds, product+": "+frontEnd), append(commits, run.Environment.Commit)
+	}
+	return []string{
+		strings.Join(frontEnds, "; ") + ".",
+		"Measured" + figures.ByBuilds(commits...) + ". Dotted lines are the knees. A point is the median of its VALID runs; a rate with mostly INVALID runs has none.",
+		hindsight[commits[0]],
+	}
 }
 
 func (s *sweep) at(rate int64) []*record.Run {

@@ -11,6 +11,7 @@ import (
 
 	"raftrig/internal/results"
 	"raftrig/record"
+	"raftrig/sweep/ladder"
 	"raftrig/sweep/zone"
 )
 
@@ -51,6 +52,34 @@ func TestPublishedKnees(t *testing.T) {
 			if p.Runs < 3 {
 				t.Errorf("%s has %d runs at %d/s", product, p.Runs, p.Rate)
 			}
+		}
+	}
+}
+
+// The README's chart has no figure from an INVALID run, and says how its runs were made and selected.
+func TestKneesChart(t *testing.T) {
+	chart := string(get(t, repository, "figures/knees.svg"))
+	omitted := 0
+	for product, s := range publishedSweeps(t).first {
+		for _, p := range s.Points {
+			valid := len(results.Valid(s.at(p.Rate)))
+			tip := regexp.MustCompile(fmt.Sprintf(`>%s at %s/s: p99 [^<]*, (\d+) runs?<`, product, ladder.FormatRate(p.Rate))).FindStringSubmatch(chart)
+			if drawn := p.Rate <= *s.Knee.Rate && 2*valid > p.Runs; drawn != (tip != nil) || drawn && tip[1] != fmt.Sprint(valid) {
+				t.Errorf("%s has %d VALID runs of %d at %d/s, and the point %q", product, valid, p.Runs, p.Rate, tip)
+			} else if !drawn && p.Rate <= *s.Knee.Rate {
+				omitted++
+			}
+		}
+		if !strings.Contains(chart, product+": knee at "+s.kneeCell()) {
+			t.Errorf("the chart lacks the knee of %s", product)
+		}
+	}
+	if omitted == 0 {
+		t.Error("no published rate has mostly INVALID runs, so this test needs runs of its own")
+	}
+	for _, want := range []string{"common front end", "own protocol", "after the data were seen"} {
+		if !strings.Contains(chart, want) {
+			t.Errorf("the chart does not say %q", want)
 		}
 	}
 }
