@@ -171,6 +171,7 @@ func unitCosts(r *record.Run) string {
 
 // limit says whether the result is the product's or a host's.
 func limit(w io.Writer, r *record.Run) {
+	busy, _ := r.CPULimited()
 	switch limit := results.LimitOf(r); {
 	case limit == results.ByUnknown:
 	case r.Measured.DroppedCap > 0 && explain.Cause(r).Name == diagnosis.Concurrency:
@@ -181,6 +182,8 @@ func limit(w io.Writer, r *record.Run) {
 		fmt.Fprintf(w, "  limited by the client: the product sustains at least %s req/s\n", perSecond(r.Throughput()))
 	case limit == results.ByHost:
 		fmt.Fprintf(w, "  limited by the host's CPU: the product sustains at least %s req/s\n", perSecond(r.Throughput()))
+	case r.Knobs.Mode == "closed" && busy:
+		fmt.Fprintln(w, "  limited by the product at this number of outstanding requests: the host was busy, but added little to the latency")
 	case r.Knobs.Mode == "closed":
 		fmt.Fprintln(w, "  limited by the product at this number of outstanding requests: the host had CPU to spare")
 	default:

@@ -170,7 +170,7 @@ func syncsPerWrite(run *record.Run) float64 {
 // verdict with the code of each reason, each once.
 func verdict(v record.Verdict) string {
 	if v.Valid {
-		return "VALID"
+		return v.Word()
 	}
 	words := []string{"INVALID"}
 	for _, r := range v.Reasons {

@@ -568,7 +568,7 @@ func (r *run) Word() string {
 	case r.Invalid() != nil:
 		return r.Verdict
 	case r.caveat() != "":
-		return "VALID, " + r.caveat()
+		return r.Verdict + ", " + r.caveat()
 	}
 	return r.Verdict
 }
