@@ -180,6 +180,8 @@ func limit(w io.Writer, r *record.Run) {
 		fmt.Fprintln(w, "  limited by BANDWIDTH: a link was full")
 	case limit == results.ByClient:
 		fmt.Fprintf(w, "  limited by the client: the product sustains at least %s req/s\n", perSecond(r.Throughput()))
+	case limit == results.ByBuffers:
+		fmt.Fprintf(w, "  limited by socket buffers: the product sustains at least %s req/s\n", perSecond(r.Throughput()))
 	case limit == results.ByHost:
 		fmt.Fprintf(w, "  limited by the host's CPU: the product sustains at least %s req/s\n", perSecond(r.Throughput()))
 	case r.Knobs.Mode == "closed" && busy:

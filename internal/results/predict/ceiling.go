@@ -16,7 +16,7 @@ const (
 )
 
 func lowerBound(limit string) bool {
-	return limit == byHost || limit == byUnknown || limit == results.ByClient
+	return limit == byHost || limit == byUnknown || limit == results.ByClient || limit == results.ByBuffers
 }
 
 // plateau is the gain below which more load has found the ceiling, as in raftrig compare.

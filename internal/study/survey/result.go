@@ -31,7 +31,7 @@ type Result struct {
 	Moderate    *Measurement `json:"moderate,omitempty"`
 	// Ceiling is the fastest VALID closed-loop run, or the fastest if none is VALID.
 	Ceiling *Measurement `json:"ceiling,omitempty"`
-	// LimitedBy is "product", "client", "host CPU", "bandwidth" or "unknown". Only with the first is Ceiling more
+	// LimitedBy is "product", "client", "host CPU", "bandwidth", "socket buffers" or "unknown". Only with the first is Ceiling more
 	// than a lower bound.
 	LimitedBy string `json:"limited_by,omitempty"`
 	// Limit has the causes of the ceiling.
