@@ -4,14 +4,14 @@ import (
 	"slices"
 	"testing"
 
-	"raftrig/internal/results/rank"
+	"raftrig/internal/results/profile"
 	"raftrig/record"
 )
 
-// Package rank cannot import the table, so this ties its list to it.
+// Package profile cannot import the table, so this ties its list to it.
 func TestOptionsThatDepartFromAProfile(t *testing.T) {
-	profileWith := func(profile, option string) string {
-		return rank.Profile(record.Cluster{Options: []string{option}, Nodes: []record.Node{{Settings: map[string]string{record.Profile: profile}}}})
+	profileWith := func(name, option string) string {
+		return profile.Name(record.Cluster{Options: []string{option}, Nodes: []record.Node{{Settings: map[string]string{record.Profile: name}}}})
 	}
 	usualTimeout := ELECTION_TIMEOUT.Is(Lookup("ELECTION_TIMEOUT").Default)
 	neutral := []string{usualTimeout, "DURABLE=synced", "DATA_DIR=/d", "FRONTEND=common", "PROFILE=tuned", "PORT=1", "BASE_PORT=1", "PRODUCTS=./mine"}

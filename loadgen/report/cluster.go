@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"raftrig/internal/results/rank"
+	"raftrig/internal/results/profile"
 	"raftrig/record"
 )
 
@@ -86,7 +86,7 @@ func servers(c record.Cluster) string {
 		parts = append(parts, f+" front end")
 	}
 	if id.Profile() != record.Tuned {
-		parts = append(parts, rank.Profile(c)+" profile")
+		parts = append(parts, profile.Name(c)+" profile")
 	}
 	return strings.Join(parts, ", ")
 }

@@ -8,6 +8,7 @@ import (
 
 	"raftrig/internal/results"
 	"raftrig/internal/results/figures"
+	"raftrig/internal/results/profile"
 	"raftrig/internal/results/rank"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
@@ -273,7 +274,7 @@ func (b *board) addFailover(all []crashSet) {
 	for _, topology := range []string{first.Settings["topology"], loopback} {
 		sets := slices.DeleteFunc(slices.Clone(all), func(s crashSet) bool {
 			// Timeouts decide a failover, so the published ones are claimed for any CPU.
-			return s.Settings["topology"] != topology || s.hosts() != first.hosts() && !(s.Published && first.Published) || strings.TrimPrefix(s.profile(), rank.Modified) != first.profile() && s.profile() != first.profile() ||
+			return s.Settings["topology"] != topology || s.hosts() != first.hosts() && !(s.Published && first.Published) || strings.TrimPrefix(s.profile(), profile.Modified) != first.profile() && s.profile() != first.profile() ||
 				!slices.ContainsFunc(b.runs, s.isOf)
 		})
 		if len(sets) == 0 {

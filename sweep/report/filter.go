@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"raftrig/internal/results/profile"
 	"raftrig/internal/results/rank"
 	"raftrig/record"
 )
@@ -57,14 +58,14 @@ func (r *run) departures() []string {
 	if r.Rec == nil {
 		return nil
 	}
-	return rank.Departures(r.Rec.Cluster)
+	return profile.Departures(r.Rec.Cluster)
 }
 
 // markModified gives a run with changed settings a profile of its own, so that no table, rank or
 // filter takes it for the plain one.
 func (r *run) markModified() {
 	if r.departures() != nil {
-		r.Settings["server."+record.Profile] = rank.Profile(r.Rec.Cluster)
+		r.Settings["server."+record.Profile] = profile.Name(r.Rec.Cluster)
 	}
 }
 

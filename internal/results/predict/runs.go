@@ -11,6 +11,7 @@ import (
 	"raftrig/internal/catalog"
 	"raftrig/internal/results"
 	"raftrig/internal/results/archive"
+	"raftrig/internal/results/profile"
 	"raftrig/internal/results/rank"
 	"raftrig/record"
 )
@@ -132,7 +133,7 @@ func (rs *Runs) add(file string, r *record.Run) {
 	id := r.Identity()
 	x := run{
 		product: r.Product, file: file, build: r.Environment.Commit, started: r.Started, valid: r.Verdict.Valid, cold: r.Cold() != "",
-		workload: Workload{r.Cluster.Durable, id.Profile(), len(r.Cluster.Nodes), r.Knobs.Size, hostOf(r), rank.Departures(r.Cluster) != nil},
+		workload: Workload{r.Cluster.Durable, id.Profile(), len(r.Cluster.Nodes), r.Knobs.Size, hostOf(r), profile.Departures(r.Cluster) != nil},
 		setup:    Setup{id["version"], id.Frontend(), clientOf(r.Knobs)},
 		table:    rank.Key(id.In(rank.SameTable), "topology"),
 		settings: rank.Key(id.In(rank.SameMedian&^rank.SameChart), "arrival", "burst"), // closed loops have neither

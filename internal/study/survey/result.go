@@ -6,7 +6,7 @@ import (
 
 	"raftrig/internal/results"
 	"raftrig/internal/results/explain"
-	"raftrig/internal/results/rank"
+	"raftrig/internal/results/profile"
 	"raftrig/internal/study"
 	"raftrig/loadgen/report"
 	"raftrig/record"
@@ -142,7 +142,7 @@ func resultOf(s *study.Subject) Result {
 		result.Version, result.Frontend = r.Row.Settings["version"], r.Run.Frontend()
 		result.Conditions, result.Topology, result.Durable = r.Conditions, r.Cluster.Topology, r.Cluster.Durable
 		result.Reads, result.Consistency = r.Knobs.Reads, r.Knobs.Consistency
-		result.SyncsInMemory, result.Departures = r.Cluster.SyncsInMemory, rank.Departures(r.Cluster)
+		result.SyncsInMemory, result.Departures = r.Cluster.SyncsInMemory, profile.Departures(r.Cluster)
 		result.Window = cmp.Or(report.FullWindow(r.Run), result.Window)
 		if r.Kind != light && r.Kind != moderate {
 			ceilings = append(ceilings, r)

@@ -1,4 +1,5 @@
-package rank
+// Package profile finds the options by which a run departs from the stock or tuned profile.
+package profile
 
 import (
 	"slices"
@@ -37,8 +38,8 @@ func selectsBuild(name string) bool {
 // Modified begins the name of a profile from which a cluster departs.
 const Modified = "modified "
 
-// Profile names the settings of a cluster, such as "stock" or "modified stock".
-func Profile(c record.Cluster) string {
+// Name describes the settings of a cluster, such as "stock" or "modified stock".
+func Name(c record.Cluster) string {
 	profile := (&record.Run{Cluster: c}).Profile()
 	if profile != record.Custom && Departures(c) != nil {
 		return Modified + profile
