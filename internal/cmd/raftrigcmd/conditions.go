@@ -40,7 +40,7 @@ func (s *session) conditions(goals []goal) (*record.Conditions, error) {
 			given = given.With(option.CONDITIONS.Is(given.For("compare").OrDefault(option.CONDITIONS)))
 		}
 	}
-	c, err := conditions.Parse(given.ByName, nodes+max(0, s.options.Int(option.NON_VOTERS)))
+	c, err := conditions.Parse(s.withDisk(given, goals, nodes).ByName, nodes+max(0, s.options.Int(option.NON_VOTERS)))
 	switch {
 	case err != nil:
 		return nil, rig.UsageError{Err: err}
