@@ -51,14 +51,6 @@ const replay = "RAFTRIG_REPLAY=1"
 
 // corrections replace text that the release printed wrongly, by transcript. Each has its reason.
 var corrections = map[string][]string{
-	// Held-out runs missed the fitted lower bounds. Neither a bound nor an extrapolated figure has a known error.
-	"d9af7b7/predict":         {"203k/s", "148k/s", "85.6k/s", "72k/s  ", "7.67k/s", "6.61k/s", "2% / 5%", "2% / -", "4% / 14% / 5%", "- / - / -", "4% / 20% / 18%", "- / - / -"},
-	"d9af7b7/predict-md":      {"203k/s", "148k/s", "85.6k/s", "72k/s", "7.67k/s", "6.61k/s", "2% / 5%", "2% / -", "4% / 14% / 5%", "- / - / -", "4% / 20% / 18%", "- / - / -"},
-	"d9af7b7/predict-archive": {"95.7k/s", "81.9k/s", "9% / 22% / 47%", "- / - / -"},
-	"d9af7b7/predict-dashed":  {"limited by", " limited by", "134k/s", "76.6k/s", "12%", "-"},
-	"d9af7b7/predict-json": {`"ceiling": 85590`, `"ceiling": 71970`, `"ceiling": 203000`, `"ceiling": 148200`, `"ceiling": 7670`, `"ceiling": 6606`,
-		"\"p50\": 0.04,\n        \"p99\": 0.139,\n        \"ceiling\": 0.053", "", ",\n        \"ceiling\": 0.051", "",
-		"\"p50\": 0.037,\n        \"p99\": 0.204,\n        \"ceiling\": 0.175", ""},
 	// These seconds' percentiles fall among their failed requests.
 	"3391215/timeline":       {"372     3895", "-       -   "},
 	"d9af7b7/timeline":       {"655     2236", "-       -   ", "467     3283", "467     -   "},
