@@ -106,7 +106,7 @@ func (p *Plan) checkResumed(ctx context.Context) error {
 			return p.interrupted(err)
 		case errors.As(err, new(changeError)):
 			p.refuse(s, err)
-		case err != nil && !pending && !errors.As(err, new(rig.UnsupportedError)): // else the next run meets the same failure
+		case errors.As(err, new(rig.LeftError)): // the subject's next run, if it has one, meets any other failure
 			p.fail(s, Job{}, err, false)
 		}
 	}
@@ -117,9 +117,10 @@ func (p *Plan) checkResumed(ctx context.Context) error {
 }
 
 // probed returns the first change of the nodes' build or settings within a scope, or else errProbed.
+// What their status does not report is left to admit.
 func probed(first record.Identity, nodes []engine.Node, scope record.Scope) error {
 	for _, d := range engine.Differences(first, nodes) {
-		if record.Tested(d.Column()) && record.ScopeOf(d.Name)&scope != 0 {
+		if d.B != "" && record.Tested(d.Column()) && record.ScopeOf(d.Name)&scope != 0 {
 			return changeError{d}
 		}
 	}
