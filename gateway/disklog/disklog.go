@@ -24,6 +24,8 @@ import (
 type Log struct {
 	*wal.WAL
 	rotation *rotation
+	mark     *mark
+	syncs    bool
 
 	// From OpenData:
 	Snapshots raft.SnapshotStore
@@ -35,7 +37,7 @@ const snapshotsKept = 2
 
 // OpenData opens what a node has in its data directory, which is locked until Close:
 //
-//	wal/           log, term and vote
+//	wal/           log, term and vote, and how far the log is synced
 //	snapshots/     the last two snapshots
 func OpenData(o serve.Options) (l *Log, err error) {
 	data, err := o.OpenDataDir()
@@ -70,7 +72,7 @@ func OpenData(o serve.Options) (l *Log, err error) {
 
 // Close implements io.Closer.
 func (l *Log) Close() error {
-	err := l.WAL.Close()
+	err := errors.Join(l.WAL.Close(), l.mark.file.Close())
 	if l.data != nil {
 		err = errors.Join(err, l.data.Close())
 	}
@@ -83,14 +85,20 @@ func Open(dir, durable string) (*Log, error) {
 	if err := serve.MakeDir(dir); err != nil {
 		return nil, err
 	}
-	l := &Log{rotation: &rotation{Logger: hclog.NewNullLogger()}}
+	l := &Log{rotation: &rotation{Logger: hclog.NewNullLogger()}, syncs: durable != record.Written}
 	var files types.VFS = fs.New()
-	if durable == record.Written {
+	if !l.syncs {
 		files = unsynced{files}
 	}
 	var err error
-	if l.WAL, err = wal.Open(dir, wal.WithLogger(l.rotation), wal.WithSegmentFiler(segment.NewFiler(dir, files))); err != nil {
+	if l.mark, err = openMark(filepath.Join(dir, "synced")); err != nil {
 		return nil, err
+	}
+	if l.WAL, err = wal.Open(dir, wal.WithLogger(l.rotation), wal.WithSegmentFiler(segment.NewFiler(dir, files))); err != nil {
+		return nil, errors.Join(err, l.mark.file.Close())
+	}
+	if err := l.verify(dir); err != nil {
+		return nil, errors.Join(err, l.Close())
 	}
 	return l, nil
 }
@@ -117,10 +125,29 @@ func (l *Log) StoreLogs(logs []*raft.Log) error {
 	if errors.Is(err, wal.ErrSealed) && l.rotation.err != nil {
 		err = l.rotation.err
 	}
+	if err == nil && l.syncs && len(logs) > 0 {
+		err = l.mark.raise(logs[len(logs)-1].Index)
+	}
 	if err != nil {
 		return fmt.Errorf("append to the log: %w", err)
 	}
 	return nil
+}
+
+// DeleteRange implements raft.LogStore.
+func (l *Log) DeleteRange(from, to uint64) error {
+	first, err := l.FirstIndex()
+	if err != nil {
+		return err
+	}
+	kept := from - 1
+	if from <= first {
+		kept = 0 // an empty log has no last index
+	}
+	if err := l.mark.lower(kept, to); err != nil {
+		return err
+	}
+	return l.WAL.DeleteRange(from, to)
 }
 
 // unsynced are files that are written, and left to the kernel.
