@@ -10,6 +10,7 @@ WINDOW_SETTINGS := disruptorBufferSize (--queue, 16384)
 
 include ../gateway/java/jvm-common.mk
 
-check: check-front ## the server's own tests
+check: check-front server ## the server's own tests
+	@$(call java-test,raftrig.jraft.LogStoreTest)
 null: ## build bin/jraft-null, the common front end without Raft
 provision: ## install a JVM on a fleet's hosts

@@ -65,6 +65,11 @@ null: $(java-classes)/built $(java-launcher)
 check-front: $(java-classes)/built
 	@$(call quote,$(JAVA)) $(java-quick) -XX:-UsePerfData -cp $(java-classes) raftrig.gateway.Tests
 
+# java-test,CLASSES compiles the product's server/tests against its server, and runs those classes.
+java-test = javac $(addprefix -J,$(java-quick)) --release 17 -proc:none -Xlint:all -Werror -cp $(SERVER_JAR) -d $(BIN)/$(PRODUCT)-check server/tests/*.java \
+	$(foreach class,$(1),&& $(call quote,$(JAVA)) $(java-quick) -XX:-UsePerfData -Dorg.slf4j.simpleLogger.defaultLogLevel=error \
+	-cp $(SERVER_JAR):$(BIN)/$(PRODUCT)-check $(class))
+
 PROVISION = command -v java >/dev/null || { apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq openjdk-17-jre-headless; }
 provision: $(FLEET)
 ifeq ($(or $(TRANSPORT),local),local)

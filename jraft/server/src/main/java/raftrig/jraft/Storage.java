@@ -1,7 +1,6 @@
 package raftrig.jraft;
 
 import com.alipay.sofa.jraft.core.DefaultJRaftServiceFactory;
-import com.alipay.sofa.jraft.option.LogStorageOptions;
 import com.alipay.sofa.jraft.option.NodeOptions;
 import com.alipay.sofa.jraft.option.RaftOptions;
 import com.alipay.sofa.jraft.storage.LogStorage;
@@ -15,13 +14,16 @@ import java.nio.file.Path;
 import org.rocksdb.NativeLibraryLoader;
 import raftrig.gateway.DataDir;
 import raftrig.gateway.Node;
+import raftrig.gateway.SyncedMark;
 
 /** The library's default stores, observed for the node's status. */
 final class Storage extends DefaultJRaftServiceFactory {
+    private final SyncedMark mark;
     private LocalSnapshotStorage snapshots;
-    private volatile long firstIndex;
+    private LogStore log;
 
     Storage(Node node, NodeOptions options, long walBytes) throws IOException {
+        mark = new SyncedMark(node.directory());
         loadRocksDb();
         StorageOptionsFactory.registerRocksDBOptions(RocksDBLogStorage.class, StorageOptionsFactory.getDefaultRocksDBOptions()
             .setMaxTotalWalSize(walBytes)
@@ -50,7 +52,7 @@ final class Storage extends DefaultJRaftServiceFactory {
     }
 
     long firstIndex() {
-        return firstIndex;
+        return log.firstIndex();
     }
 
     long snapshotIndex() {
@@ -63,31 +65,9 @@ final class Storage extends DefaultJRaftServiceFactory {
         return snapshots;
     }
 
-    /** getFirstLogIndex may write to the store, so only the log's own thread calls it. */
     @Override
     public LogStorage createLogStorage(String uri, RaftOptions options) {
-        return new RocksDBLogStorage(uri, options) {
-            @Override
-            public boolean init(LogStorageOptions opts) {
-                return observe(super.init(opts));
-            }
-
-            @Override
-            public boolean truncatePrefix(long firstIndexKept) {
-                return observe(super.truncatePrefix(firstIndexKept));
-            }
-
-            @Override
-            public boolean reset(long nextLogIndex) {
-                return observe(super.reset(nextLogIndex));
-            }
-
-            private boolean observe(boolean succeeded) {
-                if (succeeded) {
-                    firstIndex = getFirstLogIndex();
-                }
-                return succeeded;
-            }
-        };
+        log = new LogStore(uri, options, mark);
+        return log;
     }
 }
