@@ -24,6 +24,5 @@ findings: server ## reproduce the stale ReadIndex and the dropped listener with 
 	  -cp $(SERVER_JAR):$(BIN)/ratis-findings$(rig-suffix) $$finding || exit; done
 
 check: server findings ## the server's own tests
-	@javac $(addprefix -J,$(java-quick)) --release 17 -proc:none -Xlint:all -Werror -cp $(SERVER_JAR) -d $(BIN)/ratis-check server/tests/*.java
-	@$(call quote,$(JAVA)) $(java-quick) -XX:-UsePerfData -cp $(SERVER_JAR):$(BIN)/ratis-check raftrig.ratis.SnapshotFilesTest
+	@$(call java-test,raftrig.ratis.SnapshotFilesTest raftrig.ratis.DamagedLogTest)
 provision: ## install a JVM on a fleet's hosts

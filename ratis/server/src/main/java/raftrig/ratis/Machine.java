@@ -26,6 +26,7 @@ import org.apache.ratis.util.LifeCycle;
 import raftrig.gateway.DataDir;
 import raftrig.gateway.Node;
 import raftrig.gateway.Server;
+import raftrig.gateway.SyncedMark;
 import raftrig.gateway.Store;
 
 /**
@@ -40,6 +41,7 @@ final class Machine extends BaseStateMachine {
     private static final CompletableFuture<Message> DONE = CompletableFuture.completedFuture(Message.EMPTY);
 
     private final Node node;
+    private final SyncedMark mark;
     private final SnapshotFiles files = new SnapshotFiles();
     private final AtomicLong installed = new AtomicLong();
     /** Is held while a snapshot is written. */
@@ -54,8 +56,9 @@ final class Machine extends BaseStateMachine {
     private volatile Set<Integer> invited = Set.of();
     private long bytesSinceSnapshot;
 
-    Machine(Node node) {
+    Machine(Node node, SyncedMark mark) {
         this.node = node;
+        this.mark = mark;
     }
 
     static ByteString invitation(int number, boolean valid) {
@@ -84,6 +87,9 @@ final class Machine extends BaseStateMachine {
         super.initialize(server, group, storage);
         files.init(storage);
         load();
+        // Ratis opens its log after this. It starts at entry 0, which a mark of 0 does not claim.
+        long last = Segments.lastIntact(storage.getStorageDir().getCurrentDir().toPath(), getLastAppliedTermIndex().getIndex());
+        mark.check(Math.max(0, last));
     }
 
     @Override

@@ -21,6 +21,7 @@ import raftrig.gateway.Read;
 import raftrig.gateway.Replica;
 import raftrig.gateway.Server;
 import raftrig.gateway.Sink;
+import raftrig.gateway.SyncedMark;
 
 /** One RaftServer with one group. Requests enter it within the process, as in Ozone and IoTDB. */
 final class RatisReplica implements Replica {
@@ -41,7 +42,7 @@ final class RatisReplica implements Replica {
     private volatile boolean closing;
 
     private interface Loop {
-        void run() throws InterruptedException;
+        void run() throws InterruptedException, IOException;
     }
 
     private RatisReplica(Node node, Group group, RaftServer server, Machine machine) throws IOException {
@@ -58,7 +59,8 @@ final class RatisReplica implements Replica {
     static RatisReplica start(Node node, RaftProperties properties) throws IOException {
         Server.listen(new InetSocketAddress(node.self().host(), node.self().port())).close(); // Ratis would print a stack trace
         Group group = new Group(node);
-        Machine machine = new Machine(node);
+        SyncedMark mark = new SyncedMark(node.directory());
+        Machine machine = new Machine(node, mark);
         RaftServer server = RaftServer.newBuilder()
             .setServerId(group.self).setGroup(group.initial()).setStateMachine(machine)
             .setProperties(properties).setOption(RaftStorage.StartupOption.RECOVER).build();
@@ -66,6 +68,9 @@ final class RatisReplica implements Replica {
         RatisReplica replica = new RatisReplica(node, group, server, machine);
         replica.startThread("submitter", replica.submitter::run);
         replica.startThread("watcher", replica::watch);
+        if (node.durable() == Node.Durable.SYNCED) {
+            replica.startThread("synced mark", () -> replica.markCommits(mark));
+        }
         return replica;
     }
 
@@ -73,10 +78,17 @@ final class RatisReplica implements Replica {
         Server.daemon(name, () -> {
             try {
                 loop.run();
-            } catch (InterruptedException | RuntimeException e) {
+            } catch (InterruptedException | IOException | RuntimeException e) {
                 node.fail(name, e);
             }
         }).start();
+    }
+
+    /** Ratis reports no syncs, but a node's commit index never passes what it has synced, and those entries are never removed. */
+    private void markCommits(SyncedMark mark) throws InterruptedException, IOException {
+        for (; info.isAlive(); Thread.sleep(WATCH_MS)) {
+            mark.raise(division.getRaftLog().getLastCommittedIndex());
+        }
     }
 
     /** Admits invited nodes. Ratis closes a server after an error or a long pause, and the process must then exit. */

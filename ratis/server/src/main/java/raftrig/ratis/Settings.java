@@ -73,6 +73,7 @@ final class Settings {
         p.put(Rpc.TIMEOUT_MIN_KEY, electionMs + "ms");
         p.put(Rpc.TIMEOUT_MAX_KEY, 2 * electionMs + "ms");
         p.put(RaftServerConfigKeys.Read.OPTION_KEY, RaftServerConfigKeys.Read.Option.LINEARIZABLE);
+        // Otherwise a torn tail would prevent a restart. Machine.initialize refuses other damage first.
         p.put(Log.CORRUPTION_POLICY_KEY, Log.CorruptionPolicy.WARN_AND_RETURN);
         p.put(Log.PURGE_GAP_KEY, 1);
         // Ratis purges whole segments, so frequent snapshots need small ones.
