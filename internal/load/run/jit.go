@@ -111,8 +111,9 @@ func (r *Run) warmUpRound(ctx context.Context, load loadgen.Config, priming bool
 		return 0, err
 	}
 	defer context.AfterFunc(ctx, rig.Abort)()
+	watch := r.watchSpace(ctx, rig.Stop)
 	res, err := rig.Run()
-	if err != nil {
+	if err = cmp.Or(err, watch.end()); err != nil {
 		return 0, err
 	}
 	if fault := res.Run.Rig.Fault; fault != "" {

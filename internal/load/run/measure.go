@@ -33,6 +33,7 @@ var observers = []func(*Run, context.Context) (observer, error){
 	(*Run).startScript,
 	(*Run).observeSignals, // after the hosts, so that the nodes' cost excludes its last reading
 	(*Run).showProgress,
+	(*Run).guardLogSpace,
 
 	(*Run).observeStatusAtClosing,
 	(*Run).observeCompilers,

@@ -16,7 +16,7 @@ import (
 const shmReserve = 128 << 20
 
 // checkLogSpace refuses a run whose requests would fill /dev/shm on a node's host. The rate of a
-// closed loop is not known in advance.
+// closed loop is not known in advance; see guardLogSpace.
 func (r *Run) checkLogSpace(context.Context) error {
 	k := r.knobs
 	if k.Mode != loadgen.Open {
