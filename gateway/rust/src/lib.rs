@@ -24,6 +24,7 @@ pub mod rounds;
 pub mod snapshot;
 pub mod state;
 pub mod status;
+pub mod synced;
 mod syncing;
 pub mod testing;
 pub mod warnings;

@@ -53,7 +53,7 @@ impl Storage {
         let state = file.load(codec::meta, Map::new(frontend))?;
         let state = state.map(|(meta, contents)| State::restored(meta, contents));
         let saved = state.as_ref().and_then(|state| state.applied);
-        let (mut found, wal) = Wal::open(&dir.join("log"), incarnation, saved, sync)?;
+        let (mut found, wal) = Wal::open(dir, incarnation, saved, sync)?;
         // A leader of 0.9 would go on in its old term. Where its log has lost entries that
         // others have, it would give their places to new ones of the same term.
         if let Some(vote) =
@@ -223,6 +223,7 @@ mod tests {
             storage.log.blocking_append((0..3).map(|n| write_entry(1, n, "k", "v"))).await.unwrap();
         }
         let whole = fs::read(&segment).unwrap();
+        fs::remove_file(dir.path().join("synced")).unwrap(); // as if the sync had not ended
         fs::write(&segment, &whole[..whole.len() - 1]).unwrap();
         {
             let mut storage = Storage::open(dir.path(), 1, true, Native).unwrap();
@@ -234,6 +235,29 @@ mod tests {
         *bytes.last_mut().unwrap() ^= 1;
         fs::write(&segment, bytes).unwrap();
         assert!(Storage::open(dir.path(), 1, true, Native).err().unwrap().contains("damaged at byte"));
+    }
+
+    #[tokio::test]
+    async fn damage_to_synced_entries_of_the_last_segment_is_refused() {
+        let dir = TempDir::new();
+        let segment = dir.path().join("log/00000000000000000001.log");
+        {
+            let mut storage = Storage::open(dir.path(), 1, true, Native).unwrap();
+            storage.log.blocking_append((0..30).map(|n| write_entry(1, n, "k", "v"))).await.unwrap();
+        }
+        let whole = fs::read(&segment).unwrap();
+        let mut flipped = whole.clone();
+        flipped[whole.len() / 2] ^= 1;
+        for damaged in [&flipped, &whole[..whole.len() / 2], &vec![0; whole.len()], &[]] {
+            fs::write(&segment, damaged).unwrap();
+            let why = Storage::open(dir.path(), 1, true, Native).err().expect("entries were dropped");
+            assert!(why.contains("ends before its last sync"), "{why}");
+            assert_eq!(fs::read(&segment).unwrap(), damaged, "the evidence remains");
+        }
+        fs::remove_file(&segment).unwrap();
+        assert!(Storage::open(dir.path(), 1, true, Native).is_err());
+        fs::write(&segment, whole).unwrap();
+        assert!(Storage::open(dir.path(), 1, true, Native).is_ok());
     }
 
     #[tokio::test]

@@ -21,6 +21,7 @@ use std::sync::mpsc::{Receiver, Sender};
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use gateway::data::{make_dir, sync_dir};
+use gateway::synced::Mark;
 use openraft::LogIdOptionExt;
 use tokio::sync::oneshot;
 
@@ -89,15 +90,17 @@ impl Records {
 }
 
 impl Wal {
-    /// Reads the log in a folder and continues it. `owner` marks its segments;
+    /// Reads the log of a data directory and continues it. `owner` marks its segments;
     /// those with another mark are refused. `saved` is where the snapshot on
     /// disk ends. Without `sync` entries are kept as soon as they are written.
     pub fn open(
-        dir: &Path,
+        data: &Path,
         owner: u64,
         saved: Option<LogId>,
         sync: bool,
     ) -> Result<(Recovered, Self), String> {
+        let mark = Mark::open(data).map_err(|e| at(data, e))?;
+        let dir = &data.join("log");
         make_dir(dir).map_err(|e| at(dir, e))?;
         let mut numbers = Vec::new();
         for file in fs::read_dir(dir).map_err(|e| at(dir, e))? {
@@ -111,10 +114,21 @@ impl Wal {
         numbers.sort_unstable();
         let mut found = Recovered::default();
         let mut closed = Vec::new();
+        let mut intact = 0;
         for (i, &number) in numbers.iter().enumerate() {
             let path = segment_path(dir, number);
-            let last_index = read_segment(&path, owner, i + 1 == numbers.len(), &mut found)?;
-            closed.extend(last_index.map(|last_index| Segment { path, last_index }));
+            let last_index;
+            (last_index, intact) = read_segment(&path, owner, i + 1 == numbers.len(), &mut found)?;
+            closed.push(Segment { path, last_index });
+        }
+        let end = position(numbers.last().copied().unwrap_or(0), intact);
+        mark.check(end).map_err(|what| format!("{}: {what}", dir.display()))?;
+        if let Some(empty) = closed.pop_if(|_| intact == 0) {
+            fs::remove_file(&empty.path).map_err(|e| at(&empty.path, e))?;
+        } else if let Some(Segment { path, .. }) = closed.last() {
+            // The rest is torn. What remains is synced, because it may only have been written.
+            let file = OpenOptions::new().write(true).open(path).map_err(|e| at(path, e))?;
+            file.set_len(intact).and_then(|()| file.sync_all()).map_err(|e| at(path, e))?;
         }
         found.check(saved).map_err(|what| format!("{}: {what}", dir.display()))?;
 
@@ -125,6 +139,7 @@ impl Wal {
             dir: dir.to_owned(),
             owner,
             sync,
+            mark,
             dirty: false,
             end: first_not_kept.load(Ordering::Relaxed),
             first_not_kept: first_not_kept.clone(),
@@ -270,15 +285,12 @@ impl Recovered {
     }
 }
 
-/// Replays a segment and returns the highest index of its entries. The last
-/// segment may end within a record: such a record was never acknowledged, and
-/// is cut off. If not even its header is there, it goes: then the answer is None.
-/// What else it holds is synced, for it may only have been written.
-fn read_segment(path: &Path, owner: u64, last: bool, found: &mut Recovered) -> Result<Option<u64>, String> {
+/// Replays a segment, and returns the highest index of its entries and how many of its bytes are
+/// intact. Only the last segment may have others, or lack its header.
+fn read_segment(path: &Path, owner: u64, last: bool, found: &mut Recovered) -> Result<(u64, u64), String> {
     let data = fs::read(path).map_err(|e| at(path, e))?;
     if last && (data.len() < HEADER_BYTES || data.iter().all(|&byte| byte == 0)) {
-        fs::remove_file(path).map_err(|e| at(path, e))?;
-        return Ok(None);
+        return Ok((0, 0));
     }
     if data.len() < HEADER_BYTES || data[..8] != MAGIC[..] {
         return Err(format!("{}: not a segment of a log", path.display()));
@@ -301,11 +313,12 @@ fn read_segment(path: &Path, owner: u64, last: bool, found: &mut Recovered) -> R
         highest = highest.max(index.unwrap_or(0));
         offset = next;
     }
-    if last {
-        let file = OpenOptions::new().write(true).open(path).map_err(|e| at(path, e))?;
-        file.set_len(offset as u64).and_then(|()| file.sync_all()).map_err(|e| at(path, e))?;
-    }
-    Ok(Some(highest))
+    Ok((highest, offset as u64))
+}
+
+/// Orders the bytes of all segments, each of which is far shorter than 4 GiB.
+fn position(segment: u64, offset: u64) -> u64 {
+    (segment << 32) + offset
 }
 
 /// Kind and body of the record at offset, and where the next one begins; None
@@ -352,6 +365,7 @@ struct Writer {
     owner: u64,
     /// Whether entries are kept only when they are synced.
     sync: bool,
+    mark: Mark,
     /// Whether something was written since the last sync.
     dirty: bool,
     /// Index of the next entry.
@@ -453,6 +467,7 @@ impl Writer {
             #[cfg(debug_assertions)]
             crate::faults::stall(&self.dir);
             file.sync_data()?;
+            self.mark.raise(position(self.number, self.size))?;
             self.dirty = false;
         }
         if !self.dirty {
@@ -487,6 +502,7 @@ impl Writer {
         file.sync_all()?;
         sync_dir(&self.dir)?;
         self.size = bytes.len() as u64;
+        self.mark.raise(position(self.number, self.size))?;
         self.last_index = 0;
         self.file = Some(file);
         let purged = |segment: &Segment| self.purged.is_some_and(|upto| segment.last_index <= upto.index);
