@@ -20,6 +20,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
+use futures_util::stream::{FuturesUnordered, StreamExt};
 use gateway::net::{put_frame, Frames};
 use gateway::places::{Place, Places};
 use tokio::io::AsyncWriteExt;
@@ -40,6 +41,10 @@ use crate::types::{Member, Snapshot, Vote};
 /// oldest; those of peers are not counted.
 const MAX_STRANGERS: usize = 64;
 const HELLO_TIMEOUT: Duration = Duration::from_secs(3);
+/// A connection is tried again this often, as for the other libraries. TCP itself retries a lost
+/// attempt only after a second, so that many are open at most.
+const REDIAL: Duration = Duration::from_millis(100);
+const MAX_DIALS: usize = 10;
 /// How long a peer may take to read or write one frame of a snapshot, and to
 /// install it in the end.
 const SNAPSHOT_STALL: Duration = Duration::from_secs(30);
@@ -206,7 +211,7 @@ pub struct Connection {
 impl Connection {
     /// Connects and is welcomed.
     async fn open(addr: &str, hello: &Hello, frontend: Frontend) -> io::Result<(Self, Welcome)> {
-        let stream = TcpStream::connect(addr).await?;
+        let stream = dial(addr).await?;
         stream.set_nodelay(true)?;
         let mut connection = Self { stream, frames: Frames::default() };
         let mut out = Vec::new();
@@ -221,6 +226,19 @@ impl Connection {
         self.stream.write_all(request).await?;
         let frame = self.frames.next(&mut self.stream).await?.ok_or(io::ErrorKind::UnexpectedEof)?;
         answer_body(&self.frames.buffer[frame])
+    }
+}
+
+/// Earlier attempts go on, because a distant peer answers later than `REDIAL`.
+async fn dial(addr: &str) -> io::Result<TcpStream> {
+    let mut attempts = FuturesUnordered::new();
+    loop {
+        if attempts.len() < MAX_DIALS {
+            attempts.push(TcpStream::connect(addr));
+        }
+        if let Ok(Some(result)) = timeout(REDIAL, attempts.next()).await {
+            return result;
+        }
     }
 }
 
@@ -425,6 +443,28 @@ mod tests {
             assert!(Hello::parse(&mut Input(&bytes[..n]), Frontend::Native).is_err());
         }
         assert!(Hello::parse(&mut Input(&bytes), Frontend::Common).is_err());
+    }
+
+    /// A full backlog drops connection attempts, as a partition does.
+    #[tokio::test]
+    async fn a_lost_connection_attempt_is_repeated() {
+        let socket = tokio::net::TcpSocket::new_v4().unwrap();
+        socket.bind(([127, 0, 0, 1], 0).into()).unwrap();
+        let listener = socket.listen(0).unwrap();
+        let addr = listener.local_addr().unwrap().to_string();
+        let _queued = TcpStream::connect(&addr).await.unwrap();
+        let mut dialing = std::pin::pin!(dial(&addr));
+        assert!(timeout(REDIAL / 2, &mut dialing).await.is_err(), "the backlog is not full");
+        assert!(timeout(3 * REDIAL, &mut dialing).await.is_err());
+        assert!(syn_sent(&addr) >= 2);
+        let _room = listener.accept().await.unwrap();
+        dialing.await.unwrap();
+    }
+
+    /// Counts the unanswered connection attempts to a port of 127.0.0.1.
+    fn syn_sent(addr: &str) -> usize {
+        let port: u16 = addr.rsplit(':').next().unwrap().parse().unwrap();
+        std::fs::read_to_string("/proc/net/tcp").unwrap().matches(&format!("0100007F:{port:04X} 02")).count()
     }
 
     #[test]

@@ -4,6 +4,7 @@ use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{Shutdown, TcpListener, TcpStream};
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -569,6 +570,8 @@ fn an_isolated_node_raises_its_term_only_without_pre_vote() {
 /// Forwards connections with a round trip of `RTT`, which also passes for the handshake.
 struct Distance {
     open: Arc<Mutex<Vec<TcpStream>>>,
+    /// This many of the first connections forward nothing, as if TCP were backing off after a partition.
+    stuck: Arc<AtomicUsize>,
 }
 
 impl Distance {
@@ -577,26 +580,35 @@ impl Distance {
 
     fn new(from: &str, to: String) -> Self {
         let (listener, open) = (TcpListener::bind(from).unwrap(), Arc::new(Mutex::new(Vec::new())));
-        let distance = Self { open: open.clone() };
+        let distance = Self { open: open.clone(), stuck: Arc::default() };
+        let stuck = distance.stuck.clone();
         std::thread::spawn(move || {
-            for near in listener.incoming().flatten() {
+            for (number, near) in listener.incoming().flatten().enumerate() {
                 let Ok(far) = TcpStream::connect(&to) else { return };
                 let clone = |stream: &TcpStream| stream.try_clone().unwrap();
                 open.lock().unwrap().push(clone(&near));
-                Self::forward(clone(&near), clone(&far), Self::RTT);
-                Self::forward(far, near, Duration::ZERO);
+                let stuck = stuck.clone();
+                Self::forward(clone(&near), clone(&far), Self::RTT, move || {
+                    number < stuck.load(Ordering::Relaxed)
+                });
+                Self::forward(far, near, Duration::ZERO, || false);
             }
         });
         distance
     }
 
-    fn forward(mut from: TcpStream, mut to: TcpStream, handshake: Duration) {
+    fn forward(
+        mut from: TcpStream,
+        mut to: TcpStream,
+        handshake: Duration,
+        stuck: impl Fn() -> bool + Send + 'static,
+    ) {
         std::thread::spawn(move || {
             std::thread::sleep(handshake);
             let mut buffer = [0; 16 << 10];
             while let Ok(n @ 1..) = from.read(&mut buffer) {
                 std::thread::sleep(Self::RTT / 2);
-                if to.write_all(&buffer[..n]).is_err() {
+                if !stuck() && to.write_all(&buffer[..n]).is_err() {
                     break;
                 }
             }
@@ -639,6 +651,21 @@ fn replication_reconnects_when_connecting_takes_longer_than_an_append_may() {
     eventually("a read is confirmed", || {
         cluster.call(1, "POST", "/consistent_read", r#""k""#) == r#"{"Ok":"v"}"#
     });
+}
+
+/// The old connections would time out only after the read has. Every heartbeat outlasts its soft_ttl of 15 ms.
+#[test]
+#[cfg(not(feature = "v09"))]
+fn heartbeats_leave_a_stuck_connection_but_not_a_slow_one() {
+    let (cluster, distance) = distant_pair("--election-timeout 1m --heartbeat 20ms");
+    let read = || cluster.call(1, "POST", "/consistent_read", r#""k""#);
+    let connections = || distance.open.lock().unwrap().len();
+    eventually("heartbeats keep their connection", || {
+        let before = connections();
+        (0..5).all(|_| read() == r#"{"Ok":null}"#) && connections() == before
+    });
+    distance.stuck.store(connections(), Ordering::Relaxed);
+    assert_eq!(read(), r#"{"Ok":null}"#);
 }
 
 /// The proxy forwards 16 KiB per 50 ms, so this append takes twice its timeout.

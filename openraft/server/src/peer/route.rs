@@ -57,12 +57,36 @@ impl Route {
         match links.get(&(*target, lane)) {
             Some((known, link)) if known == member && link.usable(failed) => (link.clone(), false),
             _ => {
-                let connect = connect(pool.local.clone(), *target, member.clone());
-                let link = Link::open(connect, pool.patience);
+                let link = self.open();
                 links.insert((*target, lane), (member.clone(), link.clone()));
                 (link, true)
             }
         }
+    }
+
+    fn open(&self) -> Link {
+        Link::open(connect(self.pool.local.clone(), self.target, self.member.clone()), self.pool.patience)
+    }
+
+    /// Sends a request that may be repeated on the control lane. If it is unanswered after `soft_ttl`,
+    /// it is also sent on a new connection, which replaces the old one if it answers first. The old
+    /// one is not given up, because the peer may only be distant or busy.
+    #[cfg(not(feature = "v09"))]
+    pub async fn hedged_call(&self, frame: Arc<Vec<u8>>, soft_ttl: Duration) -> io::Result<Vec<u8>> {
+        let (link, opened) = self.link(Lane::Control, None);
+        let again = async {
+            tokio::time::sleep(soft_ttl).await;
+            let spare = self.open();
+            let body = spare.request(frame.clone()).await.await?;
+            lock(&self.pool.links).insert((self.target, Lane::Control), (self.member.clone(), spare));
+            Ok(body)
+        };
+        let answer = tokio::select! {
+            biased;
+            answer = async { link.request(frame.clone()).await.await } => answer,
+            answer = again, if !opened => answer,
+        };
+        answer.map_err(|_| io::ErrorKind::NotConnected.into())
     }
 
     /// Sends a request on the control lane and returns the body of its answer. If a link from an

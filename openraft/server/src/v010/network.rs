@@ -6,6 +6,7 @@ use std::future::Future;
 use std::io;
 use std::sync::Arc;
 use std::task::{ready, Context, Poll};
+use std::time::{Duration, Instant};
 
 use futures_util::future::{BoxFuture, FutureExt};
 use futures_util::stream::{self, BoxStream, Fuse, Stream, StreamExt};
@@ -44,7 +45,7 @@ impl RaftNetworkFactory<Types> for Network {
 
     async fn new_client(&mut self, target: u64, member: &Member) -> Client {
         let route = Route { pool: self.pool.clone(), target, member: member.clone() };
-        Client { route, lane: Lane::Entries, max_inflight: self.max_inflight }
+        Client { route, lane: Lane::Entries, max_inflight: self.max_inflight, round_trip: Duration::ZERO }
     }
 
     async fn new_heartbeat_client(&mut self, target: u64, member: &Member) -> Client {
@@ -57,16 +58,21 @@ pub struct Client {
     /// The lane of its appends.
     lane: Lane,
     max_inflight: usize,
+    /// How long the last heartbeat took.
+    round_trip: Duration,
 }
 
 /// An append of the entries after `prev`, up to `last`.
 struct Sent {
     prev: Option<LogId>,
     last: Option<LogId>,
-    answer: Answer,
 }
 
 impl Sent {
+    fn of(request: &AppendEntriesRequest<Types>) -> Self {
+        Self { prev: request.prev_log_id, last: request.last_log_id() }
+    }
+
     fn result(&self, body: &[u8], retention: &Retention) -> io::Result<AppendResult<Types>> {
         Ok(match codec::append_answer(&mut Input(body))? {
             // The library purges nothing that an open stream still needs, however far it lags.
@@ -88,8 +94,8 @@ impl Sent {
 struct Window<'a> {
     client: &'a Client,
     /// Sends the next append when it is polled.
-    send: Fuse<BoxStream<'static, Sent>>,
-    unanswered: VecDeque<Sent>,
+    send: Fuse<BoxStream<'static, (Sent, Answer)>>,
+    unanswered: VecDeque<(Sent, Answer)>,
 }
 
 impl Window<'_> {
@@ -98,13 +104,28 @@ impl Window<'_> {
             let Poll::Ready(Some(sent)) = self.send.poll_next_unpin(cx) else { break };
             self.unanswered.push_back(sent);
         }
-        let Some(oldest) = self.unanswered.front_mut() else {
+        let Some((oldest, answer)) = self.unanswered.front_mut() else {
             return if self.send.is_done() { Poll::Ready(None) } else { Poll::Pending };
         };
-        let body = ready!(oldest.answer.poll_unpin(cx)).map_err(|_| io::ErrorKind::NotConnected.into());
+        let body = ready!(answer.poll_unpin(cx)).map_err(|_| io::ErrorKind::NotConnected.into());
         let result = body.and_then(|body| oldest.result(&body, &self.client.route.pool.retention));
         self.unanswered.pop_front();
         Poll::Ready(Some(result.map_err(unreachable)))
+    }
+}
+
+impl Client {
+    /// The library sends no further heartbeat until this one ends, and its lease runs out meanwhile.
+    async fn heartbeat(
+        &mut self,
+        request: AppendEntriesRequest<Types>,
+        soft_ttl: Duration,
+    ) -> io::Result<AppendResult<Types>> {
+        let began = Instant::now();
+        // A distant follower would otherwise get a second connection for every heartbeat.
+        let body = self.route.hedged_call(append_frame(&request), soft_ttl.max(2 * self.round_trip)).await?;
+        self.round_trip = began.elapsed();
+        Sent::of(&request).result(&body, &self.route.pool.retention)
     }
 }
 
@@ -112,17 +133,26 @@ impl NetStreamAppend<Types> for Client {
     fn stream_append<'s, S>(
         &'s mut self,
         requests: S,
-        _: RPCOption,
+        option: RPCOption,
     ) -> BoxFuture<'s, RpcResult<BoxStream<'s, RpcResult<AppendResult<Types>>>>>
     where
         S: Stream<Item = AppendEntriesRequest<Types>> + Send + Unpin + 'static,
     {
-        // A stream keeps to one connection, so that no append overtakes another.
+        if self.lane == Lane::Control {
+            let soft_ttl = option.soft_ttl();
+            let results = stream::unfold((self, requests), move |(client, mut requests)| async move {
+                let result = client.heartbeat(requests.next().await?, soft_ttl).await;
+                Some((result.map_err(unreachable), (client, requests)))
+            });
+            return std::future::ready(Ok(results.boxed())).boxed();
+        }
+        // A stream keeps to one connection, so that no append overtakes another. Its answers wait
+        // for the follower's syncs, so only the link's longer timeout applies.
         let (link, _) = self.route.link(self.lane, None);
         let send = requests.then(move |request| {
             let (link, frame) = (link.clone(), append_frame(&request));
-            let (prev, last) = (request.prev_log_id, request.last_log_id());
-            async move { Sent { prev, last, answer: link.request(frame).await } }
+            let sent = Sent::of(&request);
+            async move { (sent, link.request(frame).await) }
         });
         let mut window = Window { client: self, send: send.boxed().fuse(), unanswered: VecDeque::new() };
         std::future::ready(Ok(stream::poll_fn(move |cx| window.poll_result(cx)).boxed())).boxed()
@@ -130,26 +160,31 @@ impl NetStreamAppend<Types> for Client {
 }
 
 impl Client {
-    async fn request_vote(&self, kind: u8, request: VoteRequest) -> RpcResult<VoteResponse> {
+    async fn request_vote(
+        &self,
+        kind: u8,
+        request: VoteRequest,
+        option: RPCOption,
+    ) -> RpcResult<VoteResponse> {
         let frame = frame(kind, |out| {
             out.push(u8::from(request.leadership_transfer_from.is_some()));
             request.leadership_transfer_from.iter().for_each(|from| codec::put_vote(out, from));
             codec::put_vote_request(out, &request);
         });
-        let body = self.route.call(frame).await.map_err(unreachable)?;
+        let body = self.route.hedged_call(frame, option.soft_ttl()).await.map_err(unreachable)?;
         codec::vote_answer(&mut Input(&body)).map_err(unreachable)
     }
 }
 
 impl NetVote<Types> for Client {
-    async fn vote(&mut self, request: VoteRequest, _: RPCOption) -> RpcResult<VoteResponse> {
+    async fn vote(&mut self, request: VoteRequest, option: RPCOption) -> RpcResult<VoteResponse> {
         // Connecting during the election saves the new leader a round trip.
         self.route.link(Lane::Entries, None);
-        self.request_vote(kind::VOTE, request).await
+        self.request_vote(kind::VOTE, request, option).await
     }
 
-    async fn pre_vote(&mut self, request: VoteRequest, _: RPCOption) -> RpcResult<VoteResponse> {
-        self.request_vote(PRE_VOTE, request).await
+    async fn pre_vote(&mut self, request: VoteRequest, option: RPCOption) -> RpcResult<VoteResponse> {
+        self.request_vote(PRE_VOTE, request, option).await
     }
 }
 
