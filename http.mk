@@ -17,5 +17,6 @@ $(foreach v,PRODUCT $(call rig-declared,%PORT) SERVER_PROGRAM SERVER_CONFIG SERV
 	$(if $(filter file,$(origin $(v))),$(if $(findstring $$,$(value $(v))),,$(eval $(v) := $$(strip $$($(v)))))))
 
 .PHONY: init-cluster
+init-cluster: export RAFTRIG_ARGS_DESCRIBED = $(CLIENT_FLAGS)
 init-cluster: measurer ## form the cluster, wait for a leader, and send HTTP_SETUP
-	@$(CLIENT) init-cluster -hosts {peers} $(CLIENT_FLAGS)
+	@$(CLIENT) init-cluster -hosts {peers} @RAFTRIG_ARGS_DESCRIBED

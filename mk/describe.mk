@@ -1,9 +1,11 @@
 # make rig-describe prints a product's variables for rig/describe.go. common.mk includes this.
 # Each word follows the name of its field, and both end in NUL. Other files add to rig-fields.
 
+# The values reach the shell in its environment, because other users can read its arguments.
 .PHONY: rig-describe
+rig-describe: export RAFTRIG_FIELDS = $(if $(rig-older-caller),,$(rig-fields))
 rig-describe:
-	@$(if $(rig-older-caller),$(rig-describe-derived),printf '\0'; $(rig-fields))
+	@$(if $(rig-older-caller),$(rig-describe-derived),printf '\0'; eval "$$RAFTRIG_FIELDS")
 
 # A program of release 1ecc5123 or older cannot derive settings, so the current raftrig does it.
 rig-older-caller = $(if $(rig-derives),,$(and $(RAFTRIG_NAMES),$(rig-rules)$(WINDOW_WRITES)))

@@ -20,7 +20,15 @@ TO_RAFTRIG = $(RAFTRIG) make -root $(ROOT) -folder $(CURDIR)
 
 # rig-step,COMMAND[,OPTIONS] is a recipe. No shell stays between make and raftrig: a signal to
 # make has to reach it, so that it stops what it has started.
-rig-step = exec $(TO_RAFTRIG) -goals $(call quote,$(MAKECMDGOALS)) $(1) $(OPTIONS_GIVEN) $(2)
+rig-step = exec $(TO_RAFTRIG) -goals $(call quote,$(MAKECMDGOALS)) $(1) $(rig-given) $(2)
+
+# If raftrig has called make, it has kept the options out of make's arguments, and so do the recipes.
+ifeq ($(origin RAFTRIG_ARGS),undefined)
+rig-given = $(OPTIONS_GIVEN)
+else
+rig-given = @RAFTRIG_ARGS
+export RAFTRIG_ARGS = $(OPTIONS_GIVEN)
+endif
 
 # rig-ask,ARGUMENTS is what raftrig prints. In a fresh clone it builds raftrig first.
 rig-ask = $(shell [ -x $(RAFTRIG) ] || MAKEFLAGS= $(call go-programs,bin/raftrig) >&2; $(TO_RAFTRIG) $(1))

@@ -10,6 +10,7 @@ import (
 
 	"raftrig/fleet"
 	"raftrig/internal/system/capability"
+	"raftrig/internal/system/envargs"
 )
 
 // inside is set for a program that Alone has started.
@@ -26,6 +27,7 @@ func Alone() (status int, done bool, err error) {
 	cmd := exec.Command("/proc/self/exe", os.Args[1:]...)
 	cmd.Args[0] = os.Args[0]
 	cmd.Env = append(os.Environ(), inside+"=1")
+	envargs.HideIn(cmd)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
 	if status, err = fleet.InNamespaces(cmd); status < 0 {
 		status = 1 // by a signal

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"raftrig/internal/option"
+	"raftrig/internal/system/envargs"
 	"raftrig/internal/system/parent"
 	"raftrig/internal/text/secret"
 	"raftrig/internal/text/terminal"
@@ -94,8 +95,14 @@ func (s Streams) run(ctx context.Context, c command) error {
 	if err != nil {
 		return err
 	}
+	env := slices.Concat(option.Environ(), secret.Environ(), c.env, []string{"PWD=" + c.dir})
+	if c.argv[0] == "make" {
+		shown, flags := hideAssignments(c.argv)
+		c.argv, env = shown, append(env, flags...)
+	}
+	c.argv, env = envargs.Hide(c.argv, env)
 	cmd := exec.Command(path, c.argv[1:]...)
-	cmd.Dir, cmd.Env = c.dir, slices.Concat(option.Environ(), secret.Environ(), c.env, []string{"PWD=" + c.dir})
+	cmd.Dir, cmd.Env = c.dir, env
 	if s.Last && s.Result == nil && ctx.Err() == nil && !terminal.Owned() {
 		if err := os.Chdir(c.dir); err != nil {
 			return err

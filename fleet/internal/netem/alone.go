@@ -19,6 +19,7 @@ import (
 
 	"raftrig/fleet/internal/inventory"
 	"raftrig/fleet/internal/proc"
+	"raftrig/internal/system/envargs"
 )
 
 // AloneEnv is the inventory, below the root, that stands before .env. Only a command
@@ -54,6 +55,7 @@ func (a *Alone) Run() (exit int, err error) {
 	}
 	defer said.Close()
 	cmd := exec.Command(a.Inside[0], append(a.Inside[1:], string(text))...)
+	envargs.HideIn(cmd)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
 	cmd.ExtraFiles = []*os.File{say}
 	why := make(chan []byte, 1)
@@ -122,6 +124,7 @@ func AloneInside(text string) {
 	}
 	say.Close()
 	cmd := exec.Command(a.Argv[0], a.Argv[1:]...)
+	envargs.HideIn(cmd)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
 	if err := cmd.Start(); err != nil {
 		fmt.Fprintln(os.Stderr, "fleet: alone:", err)

@@ -21,6 +21,7 @@ import (
 	"raftrig/fleet/internal/wire"
 	"raftrig/internal/emulation/emulator"
 	"raftrig/internal/started"
+	"raftrig/internal/system/envargs"
 	"raftrig/internal/system/parent"
 	"raftrig/internal/text/secret"
 )
@@ -43,7 +44,8 @@ func (l *Host) Become(req wire.Request) error {
 	if err := proc.EnterNetns(inventory.Namespace(l.Namespaces, req.Node)); err != nil {
 		return err
 	}
-	return fmt.Errorf("exec %s: %w", path, parent.Exec(path, argv, l.environ(req)))
+	argv, env := envargs.Hide(argv, l.environ(req))
+	return fmt.Errorf("exec %s: %w", path, parent.Exec(path, argv, env))
 }
 
 // environ is this process's environment, with the members and the conditions of the request's cluster.
@@ -68,6 +70,7 @@ func (l *Host) Run(ctx context.Context, req wire.Request, r *wire.Reply) error {
 	cmd := exec.Command(argv[0], argv[1:]...)
 	cmd.Dir = l.Root
 	cmd.Env = l.environ(req)
+	envargs.HideIn(cmd)
 	cmd.Stdout, cmd.Stderr = req.Stdout, req.Stderr
 	// A child that keeps its output open does not hold up its parent's end.
 	cmd.WaitDelay = 5 * time.Second

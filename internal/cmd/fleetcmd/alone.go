@@ -10,6 +10,7 @@ import (
 
 	"raftrig/fleet"
 	"raftrig/internal/system/capability"
+	"raftrig/internal/system/envargs"
 	"raftrig/internal/system/parent"
 	"raftrig/power"
 )
@@ -75,5 +76,6 @@ func alone(ctx context.Context, c *call) error {
 	if err != nil {
 		return err
 	}
-	return fmt.Errorf("exec %s: %w", path, parent.Exec(path, c.args, os.Environ()))
+	argv, env := envargs.Hide(c.args, os.Environ())
+	return fmt.Errorf("exec %s: %w", path, parent.Exec(path, argv, env))
 }

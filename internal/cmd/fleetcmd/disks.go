@@ -10,6 +10,7 @@ import (
 
 	"raftrig/fleet"
 	"raftrig/internal/emulation/outage"
+	"raftrig/internal/system/envargs"
 	"raftrig/power"
 )
 
@@ -39,7 +40,8 @@ func withDisks(ctx context.Context, args []string) error {
 	if err != nil {
 		return err
 	}
-	return syscall.Exec(path, args[1:], os.Environ())
+	argv, env := envargs.Hide(args[1:], os.Environ())
+	return syscall.Exec(path, argv, env)
 }
 
 func serveDisks(args []string) error {

@@ -3,6 +3,7 @@ package fleetcmd
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"os"
 	"path/filepath"
 
@@ -10,6 +11,7 @@ import (
 
 	"raftrig/fault"
 	"raftrig/fleet"
+	"raftrig/internal/system/envargs"
 )
 
 // offerFaults tells a client on this host how to ask for faults and further clients: this
@@ -26,11 +28,12 @@ func (c *call) offerFaults() error {
 	if err != nil {
 		return err
 	}
-	argv, err := json.Marshal(append([]string{exe, "faults", "-env", env, "-dir", c.kept, "--"}, c.args...))
+	const client = envargs.Env + "_OF_CLIENT"
+	argv, err := json.Marshal([]string{exe, "faults", "-env", env, "-dir", c.kept, "--", "@" + client})
 	if err != nil {
 		return err
 	}
-	return os.Setenv(fault.Env, string(argv))
+	return errors.Join(os.Setenv(client, envargs.Value(c.args)), os.Setenv(fault.Env, string(argv)))
 }
 
 // faults makes them for a client, which asks on stdin, until that is closed, and starts

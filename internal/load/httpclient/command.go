@@ -19,7 +19,8 @@ type commandError struct{ error }
 // text, with nothing filled in but numbers and IP addresses.
 func runCommand(ctx context.Context, name, line string) (httpapi.Reply, error) {
 	var stdout, stderr boundedBuffer
-	cmd := exec.CommandContext(ctx, "/bin/sh", "-c", line)
+	cmd := exec.CommandContext(ctx, "/bin/sh", "-c", `eval "$RAFTRIG_COMMAND"`) // other users can read a shell's arguments
+	cmd.Env = append(cmd.Environ(), "RAFTRIG_COMMAND="+line)
 	cmd.Stdout, cmd.Stderr, cmd.WaitDelay = &stdout, &stderr, 100*time.Millisecond
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
