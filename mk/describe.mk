@@ -5,7 +5,10 @@
 .PHONY: rig-describe
 rig-describe: export RAFTRIG_FIELDS = $(if $(rig-older-caller),,$(rig-fields))
 rig-describe:
-	@$(if $(rig-older-caller),$(rig-describe-derived),printf '\0'; eval "$$RAFTRIG_FIELDS")
+	@$(if $(rig-older-caller),$(rig-describe-derived),printf '\0'; $(rig-print-fields))
+
+# make -n shows the command itself.
+rig-print-fields = $(if $(findstring n,$(firstword -$(MAKEFLAGS))),$(rig-fields),eval "$$RAFTRIG_FIELDS")
 
 # A program of release 1ecc5123 or older cannot derive settings, so the current raftrig does it.
 rig-older-caller = $(if $(rig-derives),,$(and $(RAFTRIG_NAMES),$(rig-rules)$(WINDOW_WRITES)))
