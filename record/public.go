@@ -14,7 +14,7 @@ import (
 )
 
 // Public is a copy of the run for others: without the names and addresses of its hosts, the names
-// of streams, consumers and accounts, and without addresses and paths in any of its texts.
+// of streams, consumers and accounts, what other programs have said, and addresses and paths in any text.
 func (r *Run) Public() (*Run, error) {
 	var data bytes.Buffer
 	if err := json.NewEncoder(&data).Encode(r); err != nil {
@@ -62,6 +62,8 @@ func (r *Run) Public() (*Run, error) {
 		p.Diagnosis.Log = nil
 	}
 	p.numberParts(names)
+	p.nameFurtherHosts(names)
+	p.withholdQuotes(names)
 	hidden := hider(names)
 	clean(reflect.ValueOf(p).Elem(), hidden)
 	clean(reflect.ValueOf(p.Knobs.Product), hidden) // of flags, and no product's name

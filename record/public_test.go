@@ -1,6 +1,7 @@
 package record
 
 import (
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -92,5 +93,26 @@ func TestPublicHidesTheNamesOfParts(t *testing.T) {
 	data, _ := encode(p)
 	if text := string(data); strings.Contains(text, "secret") || strings.Count(text, "consumer #1 of stream #2") != 4 || p.Observed.Signals[1].Of != "Put" {
 		t.Errorf("%+v, %+v", p.Observed, p.Diagnosis)
+	}
+}
+
+func TestPublicOmitsHostsThatOnlyTextsName(t *testing.T) {
+	const refusal, crash = "HTTP_WRITE got 503: not leader, ask zeus", "panic: hera is gone"
+	r := sampleRun(t)
+	r.Errors, r.Events = []RequestError{{Text: refusal, Count: 1}}, []Event{{Kind: Error, Text: refusal}}
+	r.Exits, r.Proof.Text = []Exit{{Node: 1, Log: []string{crash}}}, "node 1 exited: "+crash
+	r.Cluster.Nodes[0].Err = "lookup apollo: no such host"
+	r.Cluster.Options = []string{"SERVER_FLAGS=--trace=ares:4317 --seeds hermes.corp,eos.corp --store=wal"}
+	r.Cluster.Foreign, r.Cluster.Nodes[1].Settings = true, map[string]string{"name": "athena", "peer": "https://athena:2380"}
+	p, err := r.Public()
+	if err != nil {
+		t.Fatal(err)
+	}
+	data, _ := encode(p)
+	if found := regexp.MustCompile(`\b(zeus|hera|apollo|ares|hermes|eos|athena)\b`).FindAllString(string(data), -1); found != nil {
+		t.Errorf("it still has %q", found)
+	}
+	if p.Errors[0].Text != "got 503, not leader" || p.Proof.Text != "node 1 exited: panic" || !strings.HasSuffix(p.Cluster.Options[0], " --store=wal") {
+		t.Errorf("%+v, %s, %q", p.Errors, p.Proof.Text, p.Cluster.Options)
 	}
 }
