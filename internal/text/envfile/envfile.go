@@ -4,6 +4,7 @@
 // subset of make, the shell and dotenv:
 //
 //   - "export" before the key, and spaces around key and value, are ignored.
+//   - A key may begin with "SERVER_ENV.", although a shell refuses that.
 //   - := and ::= mean =. ?= sets a key that the file has not set yet, and +=
 //     appends to it.
 //   - Outside quotes, # starts a comment anywhere in the line, as in make;
@@ -102,7 +103,7 @@ func Scan(name, text string) (entries []Entry, problems []Problem) {
 	return entries, problems
 }
 
-var assignmentRE = regexp.MustCompile(`(?s)^(?:export[\s\pZ]+)?([A-Za-z_][A-Za-z0-9_]*)[\s\pZ]*(=|::?=|\?=|\+=)(.*)$`)
+var assignmentRE = regexp.MustCompile(`(?s)^(?:export[\s\pZ]+)?((?:SERVER_ENV\.)?[A-Za-z_][A-Za-z0-9_]*)[\s\pZ]*(=|::?=|\?=|\+=)(.*)$`)
 
 // parseLine returns an empty key for a blank line or a comment.
 func parseLine(line string) (key, op, value string, err error) {
