@@ -44,6 +44,7 @@ func (f *Fleet) ports(ctx context.Context) ports {
 func (p ports) env() []string {
 	if p.Setup != nil {
 		secret.Learn(p.Secrets...)
+		secret.LearnGiven(p.Given...)
 	}
 	if !slices.ContainsFunc(p.nodes, func(n *wire.Ports) bool { return n != nil && n.Alive }) {
 		return secret.Environ()

@@ -52,7 +52,7 @@ func (c *call) setup() (*launch.Setup, error) {
 	if s.Options, err = c.optionsIn(t); err != nil {
 		return nil, err
 	}
-	s.Secrets = c.learnSecrets(s.Options)
+	s.Secrets, s.Given = c.learnSecrets(s.Options)
 	if c.declareConfig(s, t); builtIn {
 		c.declareEnvironment(s)
 		return s, nil
@@ -125,13 +125,16 @@ func (c *call) declareEnvironment(s *launch.Setup) {
 		if v, ok := option.ParseVar(strings.TrimSpace(word)); ok && v.Value != "" && strings.HasPrefix(v.Name, option.ServerEnv) {
 			name := strings.TrimPrefix(v.Name, option.ServerEnv)
 			s.Settings[name] = secret.Filter{}.Setting(name, v.Value)
+			if s.Settings[name] != secret.Mask && !secret.Plain(v.Value) {
+				s.Settings[name] = secret.Digest(s.Settings[name])
+			}
 		}
 	}
 }
 
-// hashOf is for texts without their secrets, which could be guessed from a published hash.
+// hashOf identifies texts that may hold a secret. The inner hash is what older records have.
 func hashOf(texts ...string) string {
-	return fmt.Sprintf("%.8x", sha256.Sum256([]byte(strings.Join(texts, "\x00"))))
+	return secret.Digest(fmt.Sprintf("%.8x", sha256.Sum256([]byte(strings.Join(texts, "\x00")))))
 }
 
 // commandSettings tell commands apart, whatever their folders, their PORT and the name of their program.
@@ -142,7 +145,7 @@ func (c *call) commandSettings() map[string]string {
 	}
 	text = regexp.MustCompile(`\b`+regexp.QuoteMeta(c.word("declared-port"))+`\b`).ReplaceAllString(text, "")
 	settings := map[string]string{"command-hash": hashOf(text)}
-	if flags := c.options.Text(option.SERVER_FLAGS); flags != "" && !secret.Possible(flags) && !c.ignores(option.SERVER_FLAGS.String()) {
+	if flags := c.options.Text(option.SERVER_FLAGS); flags != "" && secret.Plain(flags) && !secret.Possible(flags) && !c.ignores(option.SERVER_FLAGS.String()) {
 		settings["flags"] = flags
 	}
 	return settings

@@ -18,11 +18,14 @@ import (
 var (
 	// nodeValueRE matches the placeholders whose values only a node's host knows.
 	nodeValueRE = regexp.MustCompile(`\{(id|addr|data|dir|memory|root|home)(:\d+)?\}`)
+	// sentRE matches the variables of a description that are requests or commands.
+	sentRE = regexp.MustCompile(`^(HTTP_(WRITE|READ\..*|SETUP|INIT|JOIN|STATUS)|\w+_CMD)$`)
 )
 
 // learnSecrets has this process, and the programs that it runs, mask the product's secrets. It
-// also returns them. config has the values of SERVER_CONFIG's placeholders, if make was asked for them.
-func (c *call) learnSecrets(config map[string]string) []string {
+// also returns them, and the other values that the servers get. config has the values of
+// SERVER_CONFIG's placeholders, if make was asked for them.
+func (c *call) learnSecrets(config map[string]string) (secrets, given []string) {
 	text := ""
 	if c.hasConfig() {
 		text = regularFile(c.configFile()) // not c.template, which would keep a file that the build may yet change
@@ -40,8 +43,10 @@ func (c *call) learnSecrets(config map[string]string) []string {
 	// The working directory's variable looks like that of a password.
 	server := slices.DeleteFunc(slices.Clone(c.fields["server"]), func(word string) bool { return strings.HasPrefix(word, workdirPrefix) })
 	env, _ := splitCommand(server)
-	text += "\n" + strings.Join(env, "\n")
 	described, _ := httpapi.SplitArgs(c.fields["client-flags"])
+	given = c.givenValues(server, text, described)
+	secret.LearnGiven(given...)
+	text += "\n" + strings.Join(env, "\n")
 	values := slices.Concat(httpapi.Secrets(described), secret.OfArgs(server...), secret.OfConfig(nodeValueRE.ReplaceAllString(text, "\x00")))
 	if file, _ := option.LOGIN.Row().Parse(c.options.Text(option.LOGIN)); file != "" {
 		values = append(values, secret.OfLogin(regularFile(c.fromRoot(file)))...)
@@ -49,14 +54,35 @@ func (c *call) learnSecrets(config map[string]string) []string {
 	values = slices.DeleteFunc(values, func(v string) bool { return v == c.Name })
 	secret.Learn(values...)
 
-	inHeaders, whole := secret.HeaderVariables(assigned), strings.Join(values, "\n")
+	whole := strings.Join(values, "\n")
 	for name, value := range variables {
-		if value != c.Name && (inHeaders[name] || strings.Contains(whole, value)) && secret.LearnVariable(name, value) {
+		inSecret := slices.Contains(values, value) || len(value) > 3 && !secret.Plain(value) && strings.Contains(whole, value)
+		if value != c.Name && inSecret && secret.LearnVariable(name, value) {
 			values = append(values, value)
 		}
 	}
 	slices.Sort(values)
-	return slices.Compact(values)
+	return slices.Compact(values), given
+}
+
+// givenValues returns the values of the user's own that reach the servers, in any place and under any name.
+func (c *call) givenValues(server []string, config string, described map[string]string) []string {
+	if c.builtIn() { // its flags are the product's, whose names show what they hold
+		server = c.fields["server-env"]
+	}
+	values := secret.ConfigValues(config)
+	for _, word := range server {
+		if !strings.HasPrefix(word, c.Root+"/") && !strings.HasPrefix(word, c.Folder+"/") {
+			values = append(values, secret.Values(strings.ReplaceAll(word, c.word("data"), ""))...)
+		}
+	}
+	for name, text := range described {
+		if sentRE.MatchString(name) {
+			values = append(values, secret.RequestValues(text)...)
+		}
+	}
+	slices.Sort(values)
+	return slices.DeleteFunc(slices.Compact(values), func(v string) bool { return v == c.Name })
 }
 
 // learnSecretsOnce precedes every use of a description.

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"raftrig/internal/option"
-	"raftrig/internal/text/secret"
 )
 
 // serverOptions returns record.Cluster.Options as JSON. The Makefile's defaults are not among them,
@@ -26,7 +25,7 @@ func (c *call) serverOptions() string {
 		if v.Value == "" || v.Value != c.byUser().Text(key) || !c.startsServers(v) || c.ignores(name) {
 			continue
 		}
-		if secret.Possible(v.String()) || option.Reserved(name) == nil && !c.options.Given(key) { // records are published
+		if !v.Shareable() || option.Reserved(name) == nil && !c.options.Given(key) { // records are published
 			v.Value = ""
 		}
 		options = append(options, v.String())

@@ -20,8 +20,8 @@ exec $dir/bin/hashiraft-server "$@"
 `, 0o755)
 	r.raftrig(1, `panic: planted`, "hashiraft", "faults", "FAULTS=1s kill 2 for 100ms", "UNTIMED=1", "FAIL_ON=recovers", "SERVER_BIN=./panics", "SERVER_FLAGS=-verbose",
 		"REPEATS=1", "RATE=50", "WARMUP=0", "MEASURE=1s", "ELECTION_TIMEOUT=500ms", "LEADER=0", "PACE=park", "IDLE=kernel")
-	data, _ := filepath.Glob(r.path("results/hashiraft/*.data/node*.tar.gz"))
-	logs, _ := filepath.Glob(r.path("results/hashiraft/*.logs/node1.log"))
+	data, _ := filepath.Glob(r.path("results.private/hashiraft/*.data/node*.tar.gz"))
+	logs, _ := filepath.Glob(r.path("results.private/hashiraft/*.logs/node1.log"))
 	if len(data) != 3 || len(logs) != 1 {
 		t.Fatalf("data %v, logs %v", data, logs)
 	}

@@ -159,6 +159,7 @@ func TestQuotedSecrets(t *testing.T) {
 	t.Run("plan", func(t *testing.T) {
 		t.Parallel()
 		q := newQuoter(t, false)
+		q.env = append(q.env, "RAFTRIG_REPLAY=1") // a finished plan is compared with the stored one, as an interrupted one is
 		faults := "./old faults REPEATS=1 RATE=100" + shortLoad + all + "|FAULTS=0.2s pause leader for 100ms"
 		q.run(faults, "SESSION=REDACTED hmac:\n"+refusal)
 		before := len(q.finishedRecords())
@@ -175,7 +176,6 @@ func TestQuotedSecrets(t *testing.T) {
 		script := regexp.MustCompile(`\S+/command\.sh`).FindString(strings.Join(q.outputFiles(), " "))
 		cmd, out := q.command()
 		cmd.Path, cmd.Args, cmd.Dir = "/bin/sh", []string{"sh", "-c", `PATH=$PWD/bin:$PATH sh "$0"`, script}, q.dir
-		cmd.Env = append(cmd.Env, quoterSecrets...)
 		if err := cmd.Run(); err == nil || !strings.Contains(out.String(), "VIOLATED") || strings.Contains(out.String()+q.written(), marked) {
 			t.Errorf("the replay: %v\n%s", err, out)
 		}

@@ -21,6 +21,7 @@ import (
 
 	"raftrig/internal/option"
 	"raftrig/internal/system/capability"
+	"raftrig/internal/system/private"
 	"raftrig/internal/text/secret"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
@@ -162,6 +163,8 @@ func TestSecrets(t *testing.T) {
 			switch name {
 			case "old":
 				r.writeOldFiles()
+			case "faults":
+				r.env = append(r.env, "RAFTRIG_REPLAY=1") // a finished plan is compared with the stored one, as an interrupted one is
 			case "reproduce":
 				if err := os.CopyFS(r.path("sweep/published"), os.DirFS("sweep/published")); err != nil {
 					t.Fatal(err)
@@ -243,11 +246,15 @@ func (r *root) runLine(line string) string {
 	}
 }
 
-// outputFiles lists the root's files, except for the test's inputs and run/, which has the nodes' commands.
+// outputFiles lists the root's files, except for the test's inputs, run/, which has the nodes' commands,
+// and the private ones that are not filtered.
 func (r *root) outputFiles() (files []string) {
 	_ = fs.WalkDir(os.DirFS(r.dir), ".", func(name string, d fs.DirEntry, err error) error {
 		if name == "run" || name == "old" {
 			return fs.SkipDir
+		}
+		if strings.HasPrefix(name, private.Folder) && !strings.HasSuffix(name, ".log") {
+			return nil
 		}
 		if err == nil && d.Type().IsRegular() && !strings.HasSuffix(name, "-server") { // a running command may remove a file
 			files = append(files, r.path(name))

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"raftrig/internal/text/secret"
 	"raftrig/record"
 )
 
@@ -33,7 +34,8 @@ func TestServerConfig(t *testing.T) {
 	matches(t, f.runLine(up), "with another SERVER_CONFIG")
 
 	c := f.recorded("etcd client THREADS=1"+shortLoad, "").Cluster
-	want := fmt.Sprintf("map[config-hash:%.8x election-timeout:700ms pre-vote:true profile:custom]", sha256.Sum256([]byte(text+"REDACTED")))
+	hash := secret.Digest(fmt.Sprintf("%.8x", sha256.Sum256([]byte(text+"REDACTED"))))
+	want := "map[config-hash:" + hash + " election-timeout:700ms pre-vote:true profile:custom]"
 	if fmt.Sprint(c.Nodes[0].Settings) != want || c.Durable != record.Synced || c.Nodes[0].Disk == nil ||
 		slices.Contains(c.Options, "ELECTION_TIMEOUT=3s") || !slices.Contains(c.Options, "SERVER_CONFIG=my.yml") {
 		t.Errorf("%+v, want %s", c, want)

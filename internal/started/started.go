@@ -55,6 +55,8 @@ type Setup struct {
 	Folders, Entries []string `json:",omitempty"`
 	// Secrets are masked in what the nodes log and reply, also by later commands.
 	Secrets []string `json:",omitempty"`
+	// Given are the further values that a record does not quote, because they may be secret.
+	Given []string `json:",omitempty"`
 }
 
 // UsageError is a mistake in the Makefile that the client has found on the started nodes.

@@ -6,13 +6,15 @@ import (
 	"slices"
 	"strings"
 
+	"raftrig/internal/option"
 	"raftrig/internal/text/secret"
 )
 
 // private reports whether a log must not hold a setting. That includes the plain hash that
 // stands for a variable of the user's own, from which a weak password could be guessed.
 func private(setting string) bool {
-	return secret.Possible(setting) || secret.IsSealed(setting) || strings.Contains(setting, "=sha256:")
+	v, isOption := option.ParseVar(setting)
+	return isOption && !v.Shareable() || secret.Possible(setting) || secret.IsSealed(setting) || strings.Contains(setting, "=sha256:")
 }
 
 // sealed returns settings as a log stores them.
@@ -35,7 +37,7 @@ func unsealed(stored, now []string, notes io.Writer) []string {
 		}
 		key := secret.UserKey()
 		for j, current := range now {
-			if matches, certain := key.Matches(s, current); matches && private(current) {
+			if matches, certain := key.Matches(s, current); matches && (certain || private(current)) {
 				if !certain {
 					fmt.Fprintf(notes, "note: the plan's hashes have another key, so the hidden part of %s cannot be checked against it\n", secret.Shown(s))
 				}

@@ -16,6 +16,7 @@ import (
 	"raftrig/internal/option"
 	"raftrig/internal/results/proof"
 	"raftrig/internal/system/nodelog"
+	"raftrig/internal/system/private"
 	"raftrig/power"
 	"raftrig/record"
 	"raftrig/sweep/engine"
@@ -197,7 +198,10 @@ func (s *series) judge(ctx context.Context, r engine.Result) error {
 
 // withLogs saves the nodes' logs, and adds their place and the failed round to err.
 func (s *series) withLogs(err error) error {
-	logs := filepath.Join(s.eng.Out, time.Now().Format("20060102-150405")+"-nodes")
-	err = errors.Join(err, nodelog.Save(filepath.Join(s.runDir, s.eng.Product), logs))
+	logs, unsaved := private.Make(filepath.Join(s.eng.Out, time.Now().Format("20060102-150405")+"-nodes"))
+	if unsaved == nil {
+		unsaved = nodelog.Save(filepath.Join(s.runDir, s.eng.Product), logs)
+	}
+	err = errors.Join(err, unsaved)
 	return fmt.Errorf("DURABLE=%s, power failure %d (-seed %d): %w; the nodes' logs: %s", s.durable, s.total.PowerFailures+1, s.seed, err, logs)
 }

@@ -8,6 +8,7 @@ import (
 
 	"raftrig/fault"
 	"raftrig/internal/study"
+	"raftrig/internal/system/private"
 	"raftrig/record"
 )
 
@@ -50,7 +51,7 @@ func TestFailOnEndsScript(t *testing.T) {
 	if len(l.made) != 2 || l.starts != 3 { // one selects the default script
 		t.Fatalf("runs %v on %d clusters", l.made, l.starts)
 	}
-	if log, err := os.ReadFile(strings.TrimSuffix(l.records[1], ".json") + ".logs/node1.log"); string(log) != "before\nafter\n" {
+	if log, err := os.ReadFile(private.Of(strings.TrimSuffix(l.records[1], ".json") + ".logs/node1.log")); string(log) != "before\nafter\n" {
 		t.Errorf("log %q, %v", log, err)
 	}
 	l.sweep("inject -product slow -name unchecked -fail-on recovers").expect(3, "no run checked recovers")

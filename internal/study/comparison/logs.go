@@ -2,7 +2,6 @@ package comparison
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -15,12 +14,13 @@ import (
 	"raftrig/internal/study"
 	"raftrig/internal/study/search"
 	"raftrig/internal/system/nodelog"
+	"raftrig/internal/system/private"
 	"raftrig/internal/text/textfile"
 	"raftrig/record"
 	"raftrig/sweep/engine"
 )
 
-// logKeeper saves the nodes' logs beside the record of a run that was not clean, because they
+// logKeeper saves the nodes' logs of a run that was not clean in the private folder, because they
 // vanish with a private fleet. With FAIL_ON, it also saves the data of a cluster that failed.
 type logKeeper struct {
 	study.Executor
@@ -36,7 +36,7 @@ func (k logKeeper) Measure(ctx context.Context, job study.Job, ready func([]engi
 			fmt.Fprintf(k.notes, "note: the nodes' logs were not saved: %v\n", err)
 		}
 		if k.options.Has(option.FAIL_ON) && k.options.Text(option.TRANSPORT) != "ssh" && broken(r.Run) {
-			if err := nodelog.SaveData(ctx, k.runDir(), textfile.Stem(r.Row.Record)+".data"); err != nil {
+			if err := nodelog.SaveData(ctx, k.runDir(), private.Of(textfile.Stem(r.Row.Record)+".data")); err != nil {
 				fmt.Fprintf(k.notes, "note: not all of the nodes' data was saved: %v\n", err)
 			}
 		}
@@ -53,9 +53,13 @@ func broken(run *record.Run) bool {
 func (k logKeeper) runDir() string { return filepath.Join(k.eng.Root(), "run", k.eng.Product) }
 
 func (k logKeeper) save(ctx context.Context, dir string) error {
+	dir, err := private.Make(dir)
+	if err != nil {
+		return err
+	}
 	if k.options.Text(option.TRANSPORT) == "ssh" {
 		text, _ := k.eng.Output(ctx, "logs", "N=50000", "NODES=") // an unused spare has none
-		return errors.Join(os.MkdirAll(dir, 0o755), os.WriteFile(filepath.Join(dir, "nodes.log"), []byte(text), 0o644))
+		return os.WriteFile(filepath.Join(dir, "nodes.log"), []byte(text), 0o600)
 	}
 	return nodelog.Save(k.runDir(), dir)
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"raftrig/internal/study"
+	"raftrig/internal/system/private"
 	"raftrig/internal/text/terminal"
 	"raftrig/record"
 )
@@ -30,11 +31,11 @@ type attempt struct {
 // try makes a run. Rounds with different numbers can be tried at once.
 func (s *Search) try(ctx context.Context, r Round) attempt {
 	a, began := attempt{Round: r, dir: filepath.Join(s.scratch(), fmt.Sprint(r.Number))}, s.Now()
-	if a.err = errors.Join(os.RemoveAll(a.dir), os.MkdirAll(a.dir, 0o755)); a.err == nil {
+	if a.err = errors.Join(remove(a.dir), os.MkdirAll(a.dir, 0o755)); a.err == nil {
 		a.run, a.err = s.Runner.Run(ctx, r, a.dir)
 	}
 	a.took, a.cut = s.Now().Sub(began), ctx.Err() != nil
-	a.symptoms = withoutConsequences(recognize(a.run, a.dir, s.Known), s.FailOn)
+	a.symptoms = withoutConsequences(recognize(a.run, private.Of(a.dir), s.Known), s.FailOn)
 	a.symptoms = slices.DeleteFunc(a.symptoms, func(x Symptom) bool { return a.cut && !x.in(safety) })
 	return a
 }
@@ -56,6 +57,7 @@ func (s *Search) explore(ctx context.Context) error {
 		return err
 	}
 	defer log.Close()
+	defer remove(s.scratch())
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	ticker := time.NewTicker(tick)
@@ -115,7 +117,7 @@ func (s *Search) conclude(a attempt, log io.Writer) error {
 	line := fmt.Sprintf("round %d, %v: %s: %s\n", a.Number, s.elapsed(), a.describe(), outcome)
 	s.printf("%s", line)
 	_, logErr := fmt.Fprintf(log, "# %s%s\n", line, s.Runner.Command(a.Round, "REPEATS=1", "FAIL_ON=all"))
-	err = errors.Join(err, logErr, s.saveFindings(a), os.RemoveAll(a.dir))
+	err = errors.Join(err, logErr, s.saveFindings(a), remove(a.dir))
 	if s.barren++; s.result.Covered.faults() > before {
 		s.barren = 0
 	} else if s.barren >= maxBarren+s.result.Parallel-1 && err == nil {

@@ -61,9 +61,6 @@ func TestViolationKeepsItsOwnFilesAndAccusesNoInterruptedRound(t *testing.T) {
 			t.Fatalf("%v:\n%v", err, r)
 		}
 		expectFile(t, s.Folder+"/history/original/run", r.Findings[0].Script)
-		if info, err := os.Stat(s.Folder + "/history/original/run"); err != nil || info.Mode().Perm() != 0o600 {
-			t.Errorf("a private file became %v: %v", info, err)
-		}
 	})
 }
 

@@ -4,14 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"raftrig/internal/results/repeat"
+	"raftrig/internal/system/private"
 	"raftrig/internal/text/terminal"
 )
 
@@ -88,18 +87,20 @@ func (s *Search) saveFindings(a attempt) (err error) {
 // keep copies a run's files to a subfolder.
 func (f *Finding) keep(a attempt, name string) error {
 	dir := filepath.Join(f.Folder, name)
-	return errors.Join(os.RemoveAll(dir), a.copyTo(dir))
+	return errors.Join(remove(dir), a.copyTo(dir))
 }
 
-// copyTo copies a run's files with their permissions, because the nodes' data is private.
+// copyTo copies what a run has generated to dir, and its nodes' logs and data to the private counterpart.
 func (a attempt) copyTo(dir string) error {
-	return errors.Join(os.CopyFS(dir, os.DirFS(a.dir)), filepath.Walk(a.dir, func(path string, info fs.FileInfo, err error) error {
-		if err != nil {
-			return err
-		}
-		return os.Chmod(dir+strings.TrimPrefix(path, a.dir), info.Mode().Perm())
-	}))
+	err := os.CopyFS(dir, os.DirFS(a.dir))
+	if _, missing := os.Stat(private.Of(a.dir)); missing == nil {
+		err = errors.Join(err, os.CopyFS(private.Of(dir), os.DirFS(private.Of(a.dir))))
+	}
+	return err
 }
+
+// remove deletes a folder and its private counterpart.
+func remove(dir string) error { return errors.Join(os.RemoveAll(dir), os.RemoveAll(private.Of(dir))) }
 
 // failing returns the findings that FailOn names.
 func (s *Search) failing() []*Finding {
@@ -121,6 +122,7 @@ func (s *Search) investigate(ctx context.Context, f *Finding) (err error) {
 	if s.Reduce == 0 || ctx.Err() != nil {
 		return nil
 	}
+	defer remove(s.scratch())
 	s.printf("reducing %s for up to %v; Ctrl-C keeps the shortest script so far\n", plural(len(f.original.Script), "step"), s.Reduce)
 	began := s.Now()
 	within := func(share float64) bool {

@@ -18,6 +18,7 @@ import (
 	"raftrig/internal/option"
 	"raftrig/internal/results"
 	"raftrig/internal/results/diagnosis"
+	"raftrig/internal/system/private"
 	"raftrig/internal/workload"
 	"raftrig/record"
 )
@@ -48,15 +49,15 @@ type report struct {
 	Subject, Title, Meaning, Workload, RunFolder            string
 	OriginalSteps, OriginalCommand, Reproducibility, Commit string
 	Observed, Lines, Restarts, Errors                       []string
-	// Portable runs in the finding's folder. Evidence, Timeline and Log have the client's clock times.
-	Portable                string
+	// Evidence, Timeline and Log have the client's clock times.
 	Evidence, Timeline, Log []string
 
 	Seed    uint64
 	Steps   int
 	Reduced bool
-	// Copied means that the folder has some of the user's files.
-	Copied bool
+	// NeedsOwner means that the command requires files or values that the folder omits.
+	NeedsOwner bool
+	Private    string
 }
 
 // describe writes a finding's README, command and scripts.
@@ -73,17 +74,14 @@ func (s *Search) describe(f *Finding) error {
 	if r.Reduced = r.Command != r.OriginalCommand; r.Reduced {
 		r.RunFolder = "reduced"
 	}
-	script := []string{f.Command}
-	r.Portable, r.Evidence, r.Log = f.Command, evidence(filepath.Join(f.Folder, r.RunFolder)), logLines(a.run)
-	if c, ok := s.Runner.(Commands); ok {
-		c, original, err := c.portable(f.Folder)
+	script := []string{"#!/bin/sh", f.Command}
+	r.Private, r.Evidence, r.Log = private.Folder, evidence(filepath.Join(f.Folder, r.RunFolder)), logLines(a.run)
+	if c, ok := s.Runner.(Commands); ok && c.needsOwner() {
+		own, err := c.saveOwnScript(f.Folder, a.Round, options...)
 		if err != nil {
 			return err
 		}
-		if r.Copied = original != ""; r.Copied {
-			r.Portable, r.OriginalCommand = c.Command(a.Round, options...), c.Command(f.original, options...)
-			script = replayScript(original, f.Command, r.Portable)
-		}
+		r.NeedsOwner, script = true, slices.Insert(script, 1, own...)
 	}
 	r.Observed = strings.Split(a.symptoms[slices.IndexFunc(a.symptoms, f.alike)].Text, "; ")
 	for _, step := range a.run.Faults {
@@ -104,7 +102,7 @@ func (s *Search) describe(f *Finding) error {
 	write := func(name string, lines ...string) error {
 		return record.WriteFile(filepath.Join(f.Folder, name), []byte(strings.Join(lines, "\n")+"\n"))
 	}
-	return errors.Join(write("README.md", strings.TrimSpace(text.String())), write("command.sh", append([]string{"#!/bin/sh"}, script...)...), os.Chmod(filepath.Join(f.Folder, "command.sh"), 0o755),
+	return errors.Join(write("README.md", strings.TrimSpace(text.String())), write(scriptName, script...), os.Chmod(filepath.Join(f.Folder, scriptName), 0o755),
 		write("original.faults", lines(f.original.Script)...), write("reduced.faults", r.Lines...))
 }
 

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -13,8 +12,6 @@ import (
 
 	"raftrig/internal/option"
 	"raftrig/internal/study"
-	"raftrig/internal/text/secret"
-	"raftrig/internal/text/shell"
 	"raftrig/internal/text/terminal"
 	"raftrig/record"
 )
@@ -54,21 +51,4 @@ func (c Commands) Run(ctx context.Context, r Round, dir string) (*record.Run, er
 	}
 	why := cmp.Or(err, errors.New("the run left no readable record")).Error()
 	return nil, errors.New(strings.TrimSuffix(strings.TrimPrefix(why, terminal.Command("sweep inject")+": "), "; the same command retries what failed"))
-}
-
-// Command implements Runner. Its NAME is new each time, because a finished plan is not run again.
-func (c Commands) Command(r Round, options ...string) string {
-	all := slices.Concat(c.Given, r.Options, options, []string{"FAULTS=" + r.Script.String()})
-	line := "raftrig " + shell.Arg(c.Product) + ` faults NAME="replay-$(date +%s%N)"`
-	for i, s := range all {
-		name, value, _ := strings.Cut(s, "=")
-		switch {
-		case slices.ContainsFunc(all[i+1:], func(later string) bool { return strings.HasPrefix(later, name+"=") }):
-		case secret.Possible(s): // the folder is meant to be passed on
-			line += fmt.Sprintf(` %s="${%[1]s?}"`, name)
-		default:
-			line += " " + name + "=" + shell.Arg(value)
-		}
-	}
-	return line
 }

@@ -66,7 +66,7 @@ func saveData(data, archive string, limit int64) error {
 		return err
 	}
 	defer root.Close()
-	if err := os.MkdirAll(filepath.Dir(archive), 0o755); err != nil {
+	if err := os.MkdirAll(filepath.Dir(archive), 0o700); err != nil {
 		return err
 	}
 	file, err := os.OpenFile(archive, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600) // secrets in it are not masked

@@ -1,4 +1,4 @@
-// Package nodelog saves the logs and the data of local nodes for others to read.
+// Package nodelog saves the logs and the data of local nodes.
 package nodelog
 
 import (
@@ -13,7 +13,7 @@ import (
 	"raftrig/internal/text/secret"
 )
 
-// Save copies the logs in a product's run directory to dir, without secrets.
+// Save copies the logs in a product's run directory to dir, without the known secrets.
 func Save(run, dir string) error {
 	// fleet keeps the nodes' command and their secrets in these files.
 	var launch struct{ Argv, Secrets []string }

@@ -15,9 +15,12 @@ type form struct {
 	length  int
 	anchor  string // is in every match, and spares most texts the pattern
 	pattern func() *regexp.Regexp
+	whole   bool // it does not match within a longer word
 }
 
 const (
+	// minPart is the length below which a value would match within too many other words.
+	minPart = 4
 	// minEncoded is the length below which base64 would match other text.
 	minEncoded = 6
 	// maxEscaped is the most bytes that one byte takes in a match.
@@ -49,7 +52,7 @@ func mayBeEscaped(r rune) bool {
 }
 
 func newForm(text string) form {
-	f := form{length: len(text)}
+	f := form{length: len(text), whole: len(text) < minPart}
 	for run := range strings.FieldsFuncSeq(text, mayBeEscaped) {
 		if len(run) > len(f.anchor) {
 			f.anchor = run
@@ -88,8 +91,14 @@ func spellings(r rune) string {
 func (f form) find(text string) (found []span) {
 	if strings.Contains(text, f.anchor) {
 		for _, m := range f.pattern().FindAllStringIndex(text, -1) {
-			found = append(found, span{from: m[0], to: m[1]})
+			if !f.whole || !continuesWord(text, m[0]-1) && !continuesWord(text, m[1]) {
+				found = append(found, span{from: m[0], to: m[1]})
+			}
 		}
 	}
 	return found
+}
+
+func continuesWord(text string, at int) bool {
+	return at >= 0 && at < len(text) && isAlphanumeric(rune(text[at]))
 }

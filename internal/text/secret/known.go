@@ -16,11 +16,17 @@ const Env = "RAFTRIG_SECRETS"
 // maxEnvBytes is below the kernel's limit for one variable.
 const maxEnvBytes = 96 << 10
 
+// givenMark is the line of Env after which the values of LearnGiven follow.
+const givenMark = "\t"
+
 // knowledge is what a process has learned. It does not change once it is stored.
 type knowledge struct {
 	values, variables []string
 	// distinctive lacks the values that could also be a word or number of raftrig's own.
 	all, distinctive Filter
+	// given are the values of LearnGiven. unusualGiven lacks those that could be a word of raftrig's own.
+	given                  []string
+	anyGiven, unusualGiven Filter
 }
 
 var (
@@ -63,7 +69,7 @@ func Learn(values ...string) { learn(values, nil) }
 // LearnVariable is Learn for a user's variable that a secret is made of. Its name then counts as
 // that of a secret too. It reports false, and learns nothing, for a harmless value such as 1.
 func LearnVariable(name, value string) bool {
-	if usable([]string{value}) == nil || isSetting(value) {
+	if usable([]string{value}) == nil {
 		return false
 	}
 	learn([]string{value}, []string{name})
@@ -80,23 +86,25 @@ func Quoted(text string) string { return current().all.Hide(text) }
 // protobufRE matches a secret in a request that a server logs in protobuf's text format.
 var protobufRE = regexp.MustCompile(`(?i)((?:token|password|secret):)(\\?"[^"]*"?|[^\s>"]+)`)
 
-// LogLine is Quoted for a line of a log, which may also show other clients' requests.
-func LogLine(text string) string { return Quoted(protobufRE.ReplaceAllString(text, "${1}"+Mask)) }
+// LogLine applies InQuotes to a line of a log, which may also show other clients' requests.
+func LogLine(text string) string {
+	return InQuotes().Hide(protobufRE.ReplaceAllString(text, "${1}"+Mask))
+}
 
-// Head is like Quoted for the first n bytes of a text. It also masks a secret that begins in them.
+// Head applies InQuotes to the first n bytes of a text. It also masks a secret that begins in them.
 func Head(text string, n int) string {
-	head, _ := current().all.cut(text, n)
+	head, _ := InQuotes().cut(text, n)
 	return head
 }
 
 // Environ returns the entry for a program's environment, or nil if nothing was learned.
 func Environ() []string {
 	k := current()
-	if k.values == nil {
+	if k.values == nil && k.given == nil {
 		return nil
 	}
 	text := strings.Join(k.variables, " ")
-	for _, value := range k.values {
+	for _, value := range slices.Concat(k.values, []string{givenMark}, k.given) {
 		if base64.RawURLEncoding.EncodedLen(len(text)+1+len(value)) <= maxEnvBytes {
 			text += "\n" + value
 		}
@@ -106,6 +114,7 @@ func Environ() []string {
 
 func decode(encoded string) *knowledge {
 	text, _ := base64.RawURLEncoding.DecodeString(encoded)
-	lines := strings.Split(string(text), "\n")
-	return knowledge{}.with(lines[1:], strings.Fields(lines[0]))
+	secrets, given, _ := strings.Cut(string(text), "\n"+givenMark)
+	lines := strings.Split(secrets, "\n")
+	return knowledge{}.with(lines[1:], strings.Fields(lines[0])).withGiven(strings.Split(given, "\n"))
 }

@@ -11,28 +11,54 @@ import (
 	"strings"
 )
 
-// Key makes the hashes by which a plan recognizes a secret. Anyone could test guesses against
+// Key makes the hashes by which plans and records recognize a secret. Anyone could test guesses against
 // a plain or salted hash, so the key is kept apart from the results.
 type Key []byte
 
 // UserKey returns this user's key, which it creates on first use. If that cannot be stored, each
 // call returns another.
 func UserKey() Key {
+	key, _ := storedKey()
+	return key
+}
+
+func storedKey() (_ Key, stored bool) {
 	fresh := Key(rand.Text())
 	dir, err := os.UserConfigDir()
 	if err != nil {
-		return fresh
+		return fresh, false
 	}
 	path := filepath.Join(dir, "raftrig", "plan-key")
-	_ = os.MkdirAll(filepath.Dir(path), 0o700)
-	if f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600); err == nil {
-		_, _ = f.Write(fresh) // the length is checked below
-		f.Close()
+	key, err := os.ReadFile(path)
+	if err != nil && os.MkdirAll(filepath.Dir(path), 0o700) == nil {
+		// A link appears complete, so commands that start at once get the same key.
+		draft := path + "." + rand.Text()
+		if os.WriteFile(draft, fresh, 0o600) == nil {
+			_ = os.Link(draft, path)
+		}
+		os.Remove(draft)
+		key, _ = os.ReadFile(path)
 	}
-	if stored, _ := os.ReadFile(path); len(stored) == len(fresh) {
-		return stored
+	if len(key) != len(fresh) {
+		return fresh, false
 	}
-	return fresh
+	return key, true
+}
+
+var (
+	// hashedSettings were plain hashes in older records. Setting turns those into what a start records
+	// now, so that they still compare equal, and are not published.
+	hashedSettings = []string{"command-hash", "config-hash", "config-options-hash"}
+	plainHashRE    = regexp.MustCompile(`^[0-9a-f]{16}$`)
+)
+
+// Digest tells texts apart, but nobody without the user's key can test guesses against it.
+// It is Mask if no key can be stored.
+func Digest(text string) string {
+	if key, stored := storedKey(); stored {
+		return "hmac-" + key.hash(text)
+	}
+	return Mask
 }
 
 func (k Key) hash(text string) string {
@@ -67,7 +93,7 @@ func Shown(option string) string {
 		return sealRE.ReplaceAllString(option, "")
 	}
 	name, value, _ := strings.Cut(option, "=")
-	if hidden := current().all.Setting(name, value); hidden != value {
+	if hidden := InQuotes().Setting(name, value); hidden != value {
 		return name + "=" + hidden
 	}
 	return name + "=" + Mask

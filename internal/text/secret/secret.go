@@ -159,6 +159,9 @@ func (f Filter) Setting(name, value string) string {
 	if holds(name, value) || slices.Contains(f.variables, name) {
 		return Mask
 	}
+	if slices.Contains(hashedSettings, name) && plainHashRE.MatchString(value) {
+		return Digest(value)
+	}
 	return f.hideLine(value)
 }
 
@@ -202,8 +205,8 @@ func flagAt(args []string, i int) (name, value string) {
 // does. Files that are passed on omit its value.
 func Possible(option string) bool {
 	f := Known()
-	if flagRE.MatchString(option) { // among a server's flags, an ordinary word may be the password
-		f = current().all
+	if flagRE.MatchString(option) || strings.HasPrefix(option, "SERVER_FLAGS=") { // among a server's flags, an ordinary word may be the password
+		f = InQuotes()
 	}
 	return possibleRE.MatchString(option) || f.find(option) != nil
 }

@@ -10,12 +10,8 @@ import (
 	"unicode/utf8"
 )
 
-const (
-	// minKnown is the length below which a value would match too much other text.
-	minKnown = 4
-	// maxKnown is the length of the parts in which a longer value is matched.
-	maxKnown = 4096
-)
+// maxKnown is the length of the parts in which a longer value is matched.
+const maxKnown = 4096
 
 var (
 	wordsRE = regexp.MustCompile(`^[A-Za-z][a-z]{0,13}([-_/ ][a-z]{1,14})?$`)
@@ -39,11 +35,14 @@ func isOrdinary(value string) bool {
 	return len(value) < 6 || wordsRE.MatchString(value) || isSetting(value) || len(value) < 12 && strings.Trim(value, "0123456789") == ""
 }
 
-// usable returns the lines of values that are long enough to be masked, because logs are filtered by line.
+// noSecretRE matches a count or a bracket, which every text has.
+var noSecretRE = regexp.MustCompile(`^(\d{0,2}|\W{1,3})$`)
+
+// usable returns the lines of values, because logs are filtered by line.
 func usable(values []string) (lines []string) {
 	for _, value := range values {
 		for line := range strings.FieldsFuncSeq(value, unicode.IsControl) {
-			for line = strings.TrimSpace(line); len(line) >= minKnown && !strings.Contains(Mask, line); {
+			for line = strings.TrimSpace(line); !noSecretRE.MatchString(line) && !strings.Contains(Mask, line); {
 				end := min(len(line), maxKnown)
 				lines, line = append(lines, line[:end]), line[end:]
 			}
