@@ -63,6 +63,7 @@ func TestFailOnEndsScript(t *testing.T) {
 
 // Release d9af7b7 stored plans in today's format, with a default script that had no delay.
 func TestPlanKeepsItsDefaultScript(t *testing.T) {
+	t.Setenv("RAFTRIG_REPLAY", "1") // a finished plan then resumes, as an interrupted one does
 	l := newLab(t)
 	released, _, _ := strings.Cut(fault.DefaultScript, "\ncalm heal\n+0s delay")
 	path := filepath.Join(t.TempDir(), "released.faults")

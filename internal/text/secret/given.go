@@ -34,7 +34,9 @@ func (f Filter) withWord(value string) Filter {
 }
 
 func (f Filter) and(other Filter) Filter {
-	f.forms = slices.Concat(f.forms, other.forms)
+	if other.forms != nil {
+		f.forms = slices.Concat(f.forms, other.forms)
+	}
 	return f
 }
 

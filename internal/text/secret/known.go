@@ -80,18 +80,18 @@ func LearnVariable(name, value string) bool {
 // as "memory" must not change the meaning.
 func Known() Filter { return current().distinctive }
 
-// Quoted masks every learned secret in what a server has sent.
-func Quoted(text string) string { return current().all.Hide(text) }
+// Quoted applies InQuotes to what a server has sent or received.
+func Quoted(text string) string { return InQuotes().Hide(text) }
 
 // protobufRE matches a secret in a request that a server logs in protobuf's text format.
 var protobufRE = regexp.MustCompile(`(?i)((?:token|password|secret):)(\\?"[^"]*"?|[^\s>"]+)`)
 
-// LogLine applies InQuotes to a line of a log, which may also show other clients' requests.
+// LogLine is Quoted for a line of a log, which may also show other clients' requests.
 func LogLine(text string) string {
-	return InQuotes().Hide(protobufRE.ReplaceAllString(text, "${1}"+Mask))
+	return Quoted(protobufRE.ReplaceAllString(text, "${1}"+Mask))
 }
 
-// Head applies InQuotes to the first n bytes of a text. It also masks a secret that begins in them.
+// Head is like Quoted for the first n bytes of a text. It also masks a secret that begins in them.
 func Head(text string, n int) string {
 	head, _ := InQuotes().cut(text, n)
 	return head

@@ -13,8 +13,8 @@ var (
 	wordRE = regexp.MustCompile(`[^\s\pC"'=,;:&?@/\\|{}\[\]()<>]+`)
 	// namedRE matches what follows a name that has a value.
 	namedRE = regexp.MustCompile(`^["']:|^["']?\s*(=\s*[^=\s"']|=\s*["'][^\s,]|:(\s|$|["{\[])|\{)`)
-	// alphabeticRE matches the words of which sentences are made.
-	alphabeticRE = regexp.MustCompile(`^([A-Za-z][a-z]*|[A-Z]+)$`)
+	// alphabeticRE matches the words of which sentences and paths are made.
+	alphabeticRE = regexp.MustCompile(`^([A-Za-z][a-z]*([_-][a-z]+)?|[A-Z]+)$`)
 	// placeholderRE matches one such as {id} or {addr:80}.
 	placeholderRE = regexp.MustCompile(`\{\w+(:\w+)?\}`)
 	commentRE     = regexp.MustCompile(`(?m)(^|[ \t])(#|//).*`)
