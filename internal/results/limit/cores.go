@@ -14,11 +14,10 @@ const realPart = 0.25
 // latency, however busy the hosts were: either the disk and the network account for the latency, or the
 // servers hardly waited.
 //
-// A closed loop's rate follows from its latency. An open loop's does not, and a run that itself uses
-// most of a host is near the host's limit at any latency.
+// A run that itself uses most of a host is near that host's limit, whatever its latency.
 func CoresRuledOut(r *record.Run) bool {
 	fills := func(h record.HostShare) bool { return h.Run+h.Kernel > 0.5 }
-	if r.Measured.OK == 0 || r.Knobs.Mode != "closed" && slices.ContainsFunc(r.Hosts, fills) {
+	if r.Measured.OK == 0 || slices.ContainsFunc(r.Hosts, fills) {
 		return false
 	}
 	latencyS := r.Latency.MeanUS / 1e6

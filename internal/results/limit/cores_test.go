@@ -52,8 +52,8 @@ func TestBusyHostIsTheLimitOnlyIfRequestsWaitForIt(t *testing.T) {
 			count(r, signals.RunQueueTime, 0.01)
 		}, ByHost},
 		"no evidence": {func(r *record.Run) { r.Emulation, r.Observed = nil, nil }, ByHost},
-		"an open loop that fills the host": {func(r *record.Run) {
-			r.Knobs.Mode, r.Hosts[0].Run, r.Hosts[0].Others = "open", 0.99, 0
+		"a run that fills the host itself": {func(r *record.Run) {
+			r.Hosts[0].Run, r.Hosts[0].Others = 0.99, 0
 		}, ByHost},
 	} {
 		r := diskBound()
