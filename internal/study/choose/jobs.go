@@ -120,6 +120,8 @@ func (c *Strategy) Next(s *study.Subject) (study.Job, bool) {
 	}
 	if l.rate > 0 {
 		job.Load = study.OpenLoop(l.rate)
+	} else { // only its throughput counts, and a stall would make it INVALID by leaving the SLO undecided
+		job.Load = append(job.Load, "SLO=")
 	}
 	job.Load = append(job.Load, "WARMUP="+p.cold.String(), "MEASURE="+l.window.String())
 	if k.spread {
