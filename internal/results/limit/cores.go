@@ -16,7 +16,13 @@ const realPart = 0.25
 //
 // A run that itself uses most of a host is near that host's limit, whatever its latency.
 func CoresRuledOut(r *record.Run) bool {
-	fills := func(h record.HostShare) bool { return h.Run+h.Kernel > 0.5 }
+	fills := func(h record.HostShare) bool {
+		used := 1 - h.Idle - h.Stolen
+		if !h.Blind { // otherwise Others includes the servers
+			used -= h.Others
+		}
+		return h.Cores > 0 && used > 0.5
+	}
 	if r.Measured.OK == 0 || slices.ContainsFunc(r.Hosts, fills) {
 		return false
 	}
