@@ -254,7 +254,7 @@ func verdict(w io.Writer, v record.Verdict) {
 	} else {
 		fmt.Fprintln(w, "verdict: INVALID")
 	}
-	if relaxed := v.Relaxed(); relaxed != nil { // scripts match the whole line above
+	if relaxed := v.Relaxed(); v.Valid && relaxed != nil { // scripts match the whole line above
 		fmt.Fprintf(w, "  relaxed limits: %s\n", strings.Join(relaxed, " "))
 	}
 	for _, r := range v.Reasons {
