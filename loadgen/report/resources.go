@@ -20,15 +20,19 @@ func resources(w io.Writer, r *record.Run) {
 	for _, c := range r.Clients {
 		p("  %s\n", clientLine(c, r.Measured.Offered))
 	}
-	if leader, other, written, sent, ok := r.Cost(); ok {
+	if leader, other, _, sent, ok := r.Cost(); ok {
 		most, grown := r.Memory()
 		between := fmt.Sprintf("%.0f B", sent)
 		if sent < 1 { // there always are some
 			between = "unknown"
 		}
+		disk := "unknown"
+		if written, known := r.DiskBytes(); known {
+			disk = fmt.Sprintf("%.0f B", written)
+		}
 		p("  servers: CPU per request %s on the leader, %s per follower; ", duration(leader), duration(other))
-		p("I/O per request: disk %.0f B, replication %s; memory up to %.0f MB per node (%+.0f MB)\n",
-			written, between, float64(most)/1e6, float64(grown)/1e6)
+		p("I/O per request: disk %s, replication %s; memory up to %.0f MB per node (%+.0f MB)\n",
+			disk, between, float64(most)/1e6, float64(grown)/1e6)
 	}
 	for _, h := range r.Hosts {
 		p("  %s\n", hostLine(h, len(r.Hosts) > 1))

@@ -28,6 +28,9 @@ func Table(out io.Writer, runs []*record.Run) error {
 		if n := r.Connections(); n > 0 {
 			load += ", " + Plural(n, "connection")
 		}
+		if r.Knobs.Reads > 0 {
+			load += fmt.Sprintf(", %.3g%% reads", 100*r.Knobs.Reads)
+		}
 		if n := len(r.Spikes); n > 0 {
 			load += ", " + Plural(n, "spike")
 		}
@@ -61,13 +64,17 @@ func Costs(out io.Writer, runs []*record.Run) error {
 		if u.during != "" {
 			snapshots = u.during + ", " + u.otherwise + u.scope
 		}
-		if leader, other, written, sent, ok := r.Cost(); ok {
+		if leader, other, _, sent, ok := r.Cost(); ok {
 			most, grown := r.Memory()
 			between := fmt.Sprintf("%.0f", sent)
 			if sent < 1 { // there always are some
 				between = "-"
 			}
-			cpu, bytes = fmt.Sprintf("%.0f, %.0f", leader, other), fmt.Sprintf("%.0f, %s", written, between)
+			disk := "-"
+			if written, known := r.DiskBytes(); known {
+				disk = fmt.Sprintf("%.0f", written)
+			}
+			cpu, bytes = fmt.Sprintf("%.0f, %.0f", leader, other), disk+", "+between
 			memory = fmt.Sprintf("%.0f, %+.0f", float64(most)/1e6, float64(grown)/1e6)
 		}
 		fmt.Fprintf(w, "| %s | %s | %.0f | %s, %s, %s | %d | %s | %s | %s | %s | %s |\n", cell.Markdown(name(r)), cell.Markdown(r.Cluster.Durable), r.Throughput(),
