@@ -34,26 +34,7 @@ func withDeclared(ask request) request {
 				n.Build = withDefaults(n.Build, map[string]string{"program": d.Program})
 			}
 		}
-		inferLeader(nodes)
 		return nodes
-	}
-}
-
-// inferLeader completes a status that only says which node leads. If even the leader names no
-// leader, the nodes of its term are taken to follow it.
-func inferLeader(nodes []loadgen.NodeStatus) {
-	leader := loadgen.Leading(nodes)
-	if leader == nil || leader.Leader != 0 {
-		return
-	}
-	for i := range nodes {
-		switch n := &nodes[i]; {
-		case n.Err != nil || n.Leader != 0:
-		case n.Leads:
-			n.Leader = n.Node
-		case n.Term == leader.Term:
-			n.Leader = leader.Node
-		}
 	}
 }
 

@@ -35,8 +35,10 @@ func TestStatusNeedsOnlyLeads(t *testing.T) {
 		"another term":               {nodes{{Node: 1, Term: 1}, {Node: 2, Term: 2, Leads: true}}, false},
 		"a follower that knows none": {nodes{{Node: 1}, {Node: 2, Leads: true, Leader: 2}}, false},
 	} {
-		if all := withDeclared(func(context.Context) nodes { return x.reported })(t.Context()); LeaderAgreed(all) != x.agreed {
-			t.Errorf("%s: %+v", name, all)
+		all, leader := x.reported, loadgen.Leading(x.reported)
+		ready, steady := ReadyForLoad(all, leader.Node, false), SteadyState(all, leader, 0)
+		if LeaderAgreed(all) != x.agreed || (ready == nil) != x.agreed || (steady == nil) != x.agreed {
+			t.Errorf("%s: agreed %v, ready: %v, steady: %v", name, LeaderAgreed(all), ready, steady)
 		}
 	}
 }

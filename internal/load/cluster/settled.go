@@ -32,7 +32,7 @@ var ErrNoLeader = errors.New("the cluster has no leader")
 func LeaderAgreed(nodes []loadgen.NodeStatus) bool {
 	l := loadgen.Leading(nodes)
 	return l != nil && !slices.ContainsFunc(nodes, func(n loadgen.NodeStatus) bool {
-		return n.Err == nil && (n.Leader != l.Node || n.Leads && n.Node != l.Node)
+		return n.Err == nil && (!names(n, l) || n.Leads && n.Node != l.Node)
 	})
 }
 
@@ -45,6 +45,7 @@ func CaughtUpTo(nodes []loadgen.NodeStatus, index uint64) bool {
 // reason. leader is 0 if there is none. With degraded, nodes that do not answer are ignored.
 func ReadyForLoad(nodes []loadgen.NodeStatus, leader int, degraded bool) error {
 	var first *loadgen.NodeStatus
+	leading := loadgen.Leading(nodes)
 	for i, n := range nodes {
 		switch {
 		case n.Err != nil && degraded:
@@ -55,7 +56,7 @@ func ReadyForLoad(nodes []loadgen.NodeStatus, leader int, degraded bool) error {
 		if leader == 0 {
 			break
 		}
-		if n.Leader != leader {
+		if n.Leader != leader && (leading == nil || leading.Node != leader || !names(n, leading)) {
 			return fmt.Errorf("node %d does not follow the leader, node %d", n.Node, leader)
 		}
 		first = cmp.Or(first, &nodes[i])
@@ -156,5 +157,12 @@ func ReportsState(n loadgen.NodeStatus) bool { return n.Count > 0 || n.Digest !=
 func Progress(n loadgen.NodeStatus) uint64 { return cmp.Or(n.Count, n.Applied) }
 
 func follows(n loadgen.NodeStatus, leader *loadgen.NodeStatus) bool {
-	return n.Leader == leader.Node && n.Term == leader.Term && n.Leads == (n.Node == leader.Node)
+	return names(n, leader) && n.Term == leader.Term && n.Leads == (n.Node == leader.Node)
+}
+
+// names reports whether a node names the leader. If not even the leader does, the status only says
+// which node leads, and the other nodes of its term count as its followers.
+func names(n loadgen.NodeStatus, leader *loadgen.NodeStatus) bool {
+	unreported := leader.Leads && leader.Leader == 0 && n.Leader == 0
+	return n.Leader == leader.Node || unreported && n.Term == leader.Term && n.Leads == (n.Node == leader.Node)
 }
