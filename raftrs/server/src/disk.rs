@@ -2,12 +2,14 @@
 
 use std::fs::File;
 use std::path::PathBuf;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{mpsc, Arc, Mutex};
 
 use gateway::cli::Durable;
 use gateway::codec::{put_bytes, Input, Malformed};
 use gateway::data::{self, Claim};
 use gateway::snapshot::SnapshotFile;
+use gateway::synced::Mark;
 use protobuf::Message as _;
 use raft::eraftpb::{Entry, HardState, SnapshotMetadata};
 use raft_engine::{Command, Engine, LogBatch, MessageExt, ReadableSize};
@@ -21,9 +23,11 @@ const FORMAT: &str = "raftrig raftrs data 1";
 /// The engine's group for the log and the hard state. A snapshot from the leader empties it.
 const RAFT: u64 = 1;
 const HARD_STATE: &[u8] = b"hard state";
-/// The engine's group for what never changes.
+/// The engine's group for what outlasts a snapshot.
 const CLUSTER: u64 = 2;
 const FOUNDERS: &[u8] = b"founders";
+/// The number of synced batches, which the `Mark` repeats.
+const SYNCS: &[u8] = b"syncs";
 /// The engine frees files above this size. Its default, 10 GiB, is meant for thousands of groups.
 const PURGE_THRESHOLD: ReadableSize = ReadableSize::mb(256);
 
@@ -45,6 +49,8 @@ pub struct Disk {
     /// The file and the index of the snapshot in it.
     snapshot: Mutex<(SnapshotFile, u64)>,
     sync_entries: bool,
+    syncs: AtomicU64,
+    mark: Mark,
     _lock: File,
 }
 
@@ -76,13 +82,16 @@ impl Disk {
                 ..raft_engine::Config::default()
             })?;
             data::sync_dir(&log_dir)?;
+            let syncs = engine.get(CLUSTER, SYNCS).map_or(Ok([0; 8]), |bytes| bytes[..].try_into())?;
+            let (syncs, mark) = (u64::from_le_bytes(syncs), Mark::open(dir)?);
+            mark.check(syncs)?;
             let log = recover(&engine, &snapshot, &options.peers[..options.voters].join(","))?;
-            Ok((engine, log))
+            Ok((engine, log, syncs.into(), mark))
         };
-        let (engine, log) = open().map_err(|e| format!("{}: {e}", dir.display()))?;
+        let (engine, log, syncs, mark) = open().map_err(|e| format!("{}: {e}", dir.display()))?;
         let (snapshot, sync_entries) =
             (Mutex::new((file, snapshot.index)), options.durable == Durable::Synced);
-        Ok((Self { dir: dir.clone(), engine, snapshot, sync_entries, _lock: lock }, log, state))
+        Ok((Self { dir: dir.clone(), engine, snapshot, sync_entries, syncs, mark, _lock: lock }, log, state))
     }
 
     /// Saves a snapshot of this node's own state, and frees the log before it.
@@ -119,8 +128,13 @@ impl Disk {
             batch.add_entries::<Entries>(RAFT, &write.entries)?;
         }
         batch.put_message(RAFT, HARD_STATE.to_vec(), &last.hard)?;
-        self.engine.write(batch, self.sync_entries || writes.iter().any(|write| write.vital))?;
-        Ok(())
+        if !self.sync_entries && !writes.iter().any(|write| write.vital) {
+            return Ok(self.engine.write(batch, false).map(drop)?);
+        }
+        let syncs = self.syncs.fetch_add(1, Ordering::Relaxed) + 1;
+        batch.put(CLUSTER, SYNCS.to_vec(), syncs.to_le_bytes().into())?;
+        self.engine.write(batch, true)?;
+        Ok(self.mark.raise(syncs)?)
     }
 }
 
@@ -240,6 +254,29 @@ mod tests {
             drop(disk);
             let (_, log, _) = open(&dir, "").unwrap();
             assert_eq!((log.last(), log.term(last + 1)), (last + 1, Ok(3)));
+        }
+    }
+
+    #[test]
+    fn a_torn_tail_is_dropped_but_the_loss_of_synced_entries_is_refused() {
+        for torn in [true, false] {
+            let dir = TempDir::new();
+            let (file, mark) = (dir.path().join("log/0000000000000001.raftlog"), dir.path().join("synced"));
+            let (disk, ..) = open(&dir, "--durable synced").unwrap();
+            write(&disk, 1, entries(1, 1..=2));
+            let before_second_sync = std::fs::read(&mark).unwrap();
+            write(&disk, 1, entries(1, 3..=5));
+            drop(disk);
+            let mut bytes = std::fs::read(&file).unwrap();
+            *bytes.last_mut().unwrap() ^= 1;
+            std::fs::write(&file, bytes).unwrap();
+            if torn {
+                std::fs::write(mark, before_second_sync).unwrap();
+            }
+            match open(&dir, "--durable synced") {
+                Ok((_, log, _)) => assert!(torn && log.last() == 2, "it ends at {}", log.last()),
+                Err(why) => assert!(!torn && why.contains("ends before its last sync"), "{why}"),
+            }
         }
     }
 
