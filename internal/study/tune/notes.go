@@ -12,7 +12,6 @@ import (
 	"raftrig/internal/results/tuning"
 	"raftrig/internal/study"
 	"raftrig/internal/study/race"
-	"raftrig/internal/text/secret"
 	"raftrig/internal/text/shell"
 	"raftrig/internal/text/terminal"
 	"raftrig/record"
@@ -88,7 +87,7 @@ func (y *Strategy) commandLine(c race.Candidate) []string {
 		ofRuns := o == nil || (o.AppliesTo("client") || o.StartsCluster()) && o.Group != option.Plans && o.Group != option.Control
 		ofSearch := option.In(v.Name, option.OUT, option.TRY) || y.Goal != "" && option.In(v.Name, option.GOAL)
 		if ofRuns && !replaced && v.Value != "" && !strings.HasPrefix(v.Name, "RAFTRIG_") && !ofSearch {
-			line = append(line, v.Name+"="+shell.Arg(secret.Setting(v.Name, v.Value)))
+			line = append(line, v.Name+"="+shell.Arg(v.Shown(fmt.Sprint(y.changes(c)))))
 		}
 	}
 	return line
