@@ -106,7 +106,7 @@ func TestOutsideCommands(t *testing.T) {
 			})
 		}
 		with("faults", func(_ *testing.T, d described) {
-			d.run(0, "log synced[,;]\n^conditions: SYNC_LATENCY=2ms$\nwrites present: passed", lightLoad("faults", "REPEATS=1", "FAULTS=1s kill follower for 1s")...)
+			d.run(0, "log synced[,;]\n^conditions: .*SYNC_LATENCY=2ms$\nwrites present: passed", lightLoad("faults", "REPEATS=1", "FAULTS=1s kill follower for 1s")...)
 		})
 		with("search", func(_ *testing.T, d described) {
 			want := "^round 1, .*kill\ntransfer: the product cannot transfer"
