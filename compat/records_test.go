@@ -17,6 +17,7 @@ import (
 	"raftrig/internal/results/archive"
 	"raftrig/internal/results/predict"
 	"raftrig/internal/study/hostspeed"
+	"raftrig/internal/text/secret"
 	"raftrig/record"
 	"raftrig/record/history"
 	"raftrig/sweep/ladder"
@@ -73,6 +74,16 @@ func unpacked(t *testing.T, archive string, patterns ...string) []string {
 	return matching(t, c.dir, patterns...)
 }
 
+var commandHashRE = regexp.MustCompile(`(command-hash(?:=|": ?"))([0-9a-f]{16})`)
+
+// keyed returns a stored file with the hashes that a run with the same command records today.
+func keyed(stored []byte) []byte {
+	return commandHashRE.ReplaceAllFunc(stored, func(setting []byte) []byte {
+		m := commandHashRE.FindSubmatch(setting)
+		return []byte(string(m[1]) + secret.Digest(string(m[2])))
+	})
+}
+
 // keepsValues fails unless what was read from a document, written again, has every value under its key.
 func keepsValues(t *testing.T, name string, document []byte, read any) {
 	t.Helper()
@@ -96,7 +107,7 @@ func TestRecordsOpenWhole(t *testing.T) {
 			t.Error(err)
 			continue
 		}
-		keepsValues(t, file, contents(file), run)
+		keepsValues(t, file, keyed(contents(file)), run)
 	}
 }
 
@@ -177,7 +188,7 @@ func TestCSVOpensWhole(t *testing.T) {
 		unpacked(t, "3391215/results.tar.gz", sheets...), unpacked(t, "d9af7b7/results.tar.gz", sheets...),
 		unpacked(t, "aefe450/results.tar.gz", append(sheets, finding+"original/round.csv")...),
 		unpacked(t, "1ecc5123/results.tar.gz", append(sheets, finding+"original/round.csv")...)) {
-		cells := must(csv.NewReader(bytes.NewReader(must(os.ReadFile(file)))).ReadAll())
+		cells := must(csv.NewReader(bytes.NewReader(keyed(must(os.ReadFile(file))))).ReadAll())
 		l, err := ladder.ReadCSV(file)
 		if err != nil || len(l.Rows) != len(cells)-1 {
 			t.Errorf("%s: %d rows, %v", file, len(l.Rows), err)
