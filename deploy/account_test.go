@@ -72,7 +72,7 @@ func TestAccount(t *testing.T) {
 	first.step(t, "destroy after the TTL", func(t *testing.T) {
 		defer forget(t, "elsewhere/b.json")()
 		first.fail(t, fault{Action: "StartInstances", Code: "InsufficientInstanceCapacity", Message: "Insufficient capacity."})
-		first.fails(first.make("destroy", "YES=1"), "records on the client's host would be lost")
+		first.fails(first.make("destroy", "YES=1"), "records on the client's host would be lost", "Insufficient capacity.; try again")
 		first.fail(t)
 		if r := first.succeeds(first.make("destroy", "YES=1")); strings.Contains(r.stdout, "Creating") {
 			t.Error("destroy has created something")

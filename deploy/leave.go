@@ -81,7 +81,7 @@ func (r *Rig) fetch(ctx context.Context, lost bool, inventory func() (fleet.Inve
 }
 
 func wouldLose(cause error) error {
-	return fmt.Errorf("nothing was changed, because records on the client's host would be lost: %w; remove .env and run/unfetched-* to discard them", cause)
+	return fmt.Errorf("nothing was changed, because records on the client's host would be lost: %w; try again, or remove .env and run/unfetched-* to discard them", cause)
 }
 
 // awaitStranded fetches the records of disconnected runs. If the host will be lost, it lets them finish.

@@ -56,6 +56,9 @@ func complained(text string) error {
 		return fmt.Errorf("terraform failed: %s", oneLine(text))
 	}
 	summary, detail, _ := strings.Cut(found, "\n")
+	if detail = strings.TrimSpace(detail); strings.HasPrefix(detail, "with ") { // the place in terraform's files
+		_, detail, _ = strings.Cut(detail, "\n\n")
+	}
 	return diagnostic{Summary: summary, Detail: detail}.explain()
 }
 
