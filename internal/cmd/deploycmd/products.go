@@ -61,11 +61,14 @@ func (b builder) obstacle(ctx context.Context, name string, here, hosts fleet.Pl
 		return errors.New(strings.TrimPrefix(missing, "no "+name+" server: "))
 	}
 	if server := b.setting(strings.ToUpper(name) + "_SERVER"); server != "" {
-		root := b.Root
+		inside := server
 		if filepath.IsAbs(server) {
-			root = ""
+			inside, _ = filepath.Rel(b.Root, server) // both are absolute
 		}
-		return checkServer(hosts, root, server)
+		if !filepath.IsLocal(inside) {
+			return fmt.Errorf("%s is not below %s: only files in that folder can be copied to the hosts", server, b.Root)
+		}
+		return checkServer(hosts, b.Root, inside)
 	}
 	cmake, server := exists(p.Folder, "server/CMakeLists.txt"), "bin/"+name+"-server"
 	switch {

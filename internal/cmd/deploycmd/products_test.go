@@ -78,7 +78,12 @@ func TestObstacles(t *testing.T) {
 	t.Setenv("BRAFT_SERVER", "absent")
 	expect("braft", here, "no such file")
 	t.Setenv("BRAFT_SERVER", "/bin/sh")
-	expect("braft", foreign, "/bin/sh is built for")
+	expect("braft", here, "only files in that folder can be copied")
+	if err := os.Symlink("/bin/sh", root+"/sh"); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("BRAFT_SERVER", root+"/sh")
+	expect("braft", foreign, "sh is built for")
 }
 
 func TestOnlyOnLinux(t *testing.T) {
