@@ -128,7 +128,7 @@ func (r *Run) evidence(run *record.Run, res *loadgen.Result) *liveness.Evidence 
 			if r.service[id-1].hung {
 				text = fmt.Sprintf("node %d hung after %q: it neither answered nor refused connections until it was restarted", id, m.Name())
 			}
-			e.Absences = append(e.Absences, liveness.Absence{Node: id, At: r.service[id-1].revivedAt, Text: text})
+			e.Absences = append(e.Absences, liveness.Absence{Node: id, At: r.service[id-1].revivedAt, Text: text, Hung: r.service[id-1].hung})
 		}
 		for _, n := range m.Unrecovered {
 			e.Absences = append(e.Absences, liveness.Absence{Node: n.Node, At: r.lastPoll(), Text: n.Describe(m.Fault), Log: n.Log})

@@ -28,7 +28,7 @@
 //     kept" also requires terms. Outages under 10 s still pass, and a panic still fails.
 //   - The servers cannot list their writes, and so may have removed members by themselves. Some of
 //     their nodes count as a majority, and an absent one as a member, only if the reported voters
-//     confirm that.
+//     confirm that. A hang that a restart cures fails regardless.
 //
 // A server without pre-vote by design is exempt from "leader kept". NATS and openraft 0.9 are exempt.
 // So are the stock profiles of dragonboat, openraft and raftrs, and etcd 3.4 with PROFILE=stock or UNTIMED=1.

@@ -116,6 +116,8 @@ type Absence struct {
 	At   time.Duration
 	Text string
 	Log  []string
+	// Hung means that it neither answered nor refused connections until it was restarted.
+	Hung bool
 }
 
 // Poll is a node's reply to a status request. The state is of some instant in its Span.

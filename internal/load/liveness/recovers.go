@@ -260,8 +260,13 @@ func (e *Evidence) silence(a Absence, span Span) record.Property {
 			return violation
 		}
 	}
-	// A status request may fail for as long as the node knows no leader.
-	if why := cmp.Or(e.unknownTimeout(), e.unknownMember(a.Node, span)); why != "" {
+	// A status request may fail for as long as the node knows no leader, as after its removal. That
+	// does not explain a hang which a restart has cured.
+	removed := e.unknownMember(a.Node, span)
+	if a.Hung && len(e.Polls[a.Node].within(Span{a.At, Forever}).replies()) > 0 {
+		removed = ""
+	}
+	if why := cmp.Or(e.unknownTimeout(), removed); why != "" {
 		return notChecked("%s: %s", why, a.Text)
 	}
 	life := Span{0, a.At}

@@ -29,11 +29,14 @@ func TestUnmodifiedServers(t *testing.T) {
 		{"no term", "not checked: the nodes report no term", with(unmodified, long, noTerm)},
 	})
 	absent := func(s *scene) { stuck(10, 100, 2)(s); s.Absences = []Absence{{Node: 2, At: s.End}} }
+	hung := func(s *scene) { s.Absences = []Absence{{Node: 2, At: 80 * time.Second, Hung: true}} }
 	expect(t, (*Evidence).recovers, []testCase{
 		{"exit after an error", "not checked: node 2 exited with no known fatal message; its last error was: [ERROR] no ID", with(func(s *scene) {
 			s.Exits = []record.Exit{{Node: 2, Log: []string{" [ERROR] no ID", "bye"}}}
 		})},
 		{"a voter is stuck", "failed", with(unmodified, short, absent, voters(1, 2, 3))},
+		{"a restart cures a hang", "failed", with(unmodified, short, hung, silent(30, 85, 2))},
+		{"a restart cures nothing", "not checked: node 1 reported no voters", with(unmodified, short, hung, silent(30, 100, 2))},
 		{"a removed node is", "not checked", with(unmodified, short, absent, voters(1, 3))},
 		{"no index", "passed: no node crashed, and each answers again; catching up is not covered", with(unmodified, short, noIndex)},
 	})
