@@ -16,6 +16,9 @@ rig-fields += $(call rig-field,early-command,$(filter simple,$(flavor SERVER_CMD
 $(foreach v,PRODUCT $(call rig-declared,%PORT) SERVER_PROGRAM SERVER_CONFIG SERVER_ELECTION_TIMEOUT PRE_VOTE,\
 	$(if $(filter file,$(origin $(v))),$(if $(findstring $$,$(value $(v))),,$(eval $(v) := $$(strip $$($(v)))))))
 
+# The description passes through raftrig, fleet and the client, so they are built together.
+asker: programs
+
 .PHONY: init-cluster
 init-cluster: export RAFTRIG_ARGS_DESCRIBED = $(CLIENT_FLAGS)
 init-cluster: measurer ## form the cluster, wait for a leader, and send HTTP_SETUP
