@@ -62,11 +62,12 @@ func (r *Run) Public() (*Run, error) {
 		p.Diagnosis.Log = nil
 	}
 	p.numberParts(names)
-	p.nameFurtherHosts(names)
+	inFlags := p.flagValues()
 	p.withholdQuotes(names)
 	hidden := hider(names)
 	clean(reflect.ValueOf(p).Elem(), hidden)
 	clean(reflect.ValueOf(p.Knobs.Product), hidden) // of flags, and no product's name
+	p.withholdSettings(inFlags)
 	return p, nil
 }
 

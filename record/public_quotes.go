@@ -2,15 +2,17 @@ package record
 
 import (
 	"cmp"
-	"maps"
 	"regexp"
 	"slices"
 	"strings"
+
+	"raftrig/internal/text/secret"
 )
 
 // knownPhraseRE is the allowlist for the text of an error or a log line. No pattern tells a host's
 // name from another word, so a public record keeps only these phrases.
 var knownPhraseRE = regexp.MustCompile(`(?i)\b(` + strings.Join([]string{
+	`^not made|there is no follower left|unsupported operation`, // parseLegacyFault reads these
 	`no reply by the end of the run|no reason was given|no reply|got [1-5]\d\d|exit status \d+`,
 	`connection (refused|reset|closed|lost)|broken pipe|no route to host|no such host|network is unreachable|EOF`,
 	`timed out|timeout|deadline exceeded|canceled|unavailable|too many requests|overloaded`,
@@ -30,6 +32,13 @@ func (r *Run) withholdQuotes(names map[string]string) {
 			names[*text] = public
 		}
 		*text = public
+	}
+	// reduceCause is for a sentence of raftrig's that may end with such a text.
+	reduceCause := func(text *string) {
+		if own, cause, ok := strings.Cut(*text, ": "); ok {
+			reduce(&cause)
+			*text = own + ": " + cause
+		}
 	}
 	for i := range r.Errors {
 		reduce(&r.Errors[i].Text)
@@ -51,8 +60,17 @@ func (r *Run) withholdQuotes(names map[string]string) {
 	for _, e := range r.Exits {
 		logs = append(logs, e.Log)
 	}
-	for _, f := range r.Faults {
-		for _, n := range f.Unrecovered {
+	for i := range r.Faults {
+		f := &r.Faults[i]
+		if status := f.Status(); !f.Skipped && (status == FaultNotInjected || status == FaultNotUndone) { // otherwise no program is quoted
+			reduce(&f.Err)
+		}
+		reduce(&f.Abandoned)
+		if f.Membership != nil {
+			reduceCause(&f.Membership.Failure)
+		}
+		for j, n := range f.Unrecovered {
+			reduceCause(&f.Unrecovered[j].Reason)
 			logs = append(logs, n.Log)
 		}
 	}
@@ -65,23 +83,54 @@ func (r *Run) withholdQuotes(names map[string]string) {
 
 const withheld = "(text withheld)"
 
-// hostRE matches a name in a setting that has a domain or a port.
-var hostRE = regexp.MustCompile(`(?:^|[=@]|//)([A-Za-z][\w-]*(?:\.[\w-]+)*\.[a-z]{2,}|[A-Za-z][\w.-]*:\d{2,5})(?:$|[:/])`)
+// flagValues returns the words in the servers' flags that are not plain. Any may be a host's name.
+func (r *Run) flagValues() (words []string) {
+	for _, option := range r.Cluster.Options {
+		if flags, ok := strings.CutPrefix(option, serverFlags); ok {
+			// A name before a colon or an equals sign may be a host's too, unless it is a flag.
+			words = append(words, secret.Values(strings.NewReplacer(":", " ", "=", " ").Replace(flags))...)
+		}
+	}
+	return words
+}
 
-// nameFurtherHosts adds those to names that the user has given to the servers, or that an existing cluster reports.
-func (r *Run) nameFurtherHosts(names map[string]string) {
-	values := slices.DeleteFunc(slices.Clone(r.Cluster.Options), func(s string) bool {
-		return !strings.HasPrefix(s, "SERVER_FLAGS=") && !strings.HasPrefix(s, "-")
-	})
-	if r.Cluster.Foreign {
-		for _, n := range r.Cluster.Nodes {
-			values = slices.AppendSeq(values, maps.Values(n.Settings))
+const serverFlags = "SERVER_FLAGS="
+
+// withholdSettings replaces those words in the flags and in the settings that the servers report,
+// and all that is not plain in those of an existing cluster.
+func (r *Run) withholdSettings(words []string) {
+	hide := func(text string) string {
+		for _, word := range words {
+			if strings.Contains(text, word) {
+				text = replaceWord(text, word, standIn(word))
+			}
+		}
+		return text
+	}
+	for i, option := range r.Cluster.Options {
+		if flags, ok := strings.CutPrefix(option, serverFlags); ok {
+			r.Cluster.Options[i] = serverFlags + hide(flags)
 		}
 	}
-	for word := range strings.FieldsSeq(strings.ReplaceAll(strings.Join(values, " "), ",", " ")) {
-		if m := hostRE.FindStringSubmatch(word); m != nil {
-			host, _, _ := strings.Cut(m[1], ":")
-			names[host] = cmp.Or(names[host], "an address")
+	for _, n := range slices.Concat(r.Cluster.Nodes, r.Cluster.Joined) {
+		for name, value := range n.Settings {
+			if r.Cluster.Foreign && !secret.Plain(value) && !slices.Contains(placeholders, value) {
+				n.Settings[name] = standIn(value)
+			} else {
+				n.Settings[name] = hide(value)
+			}
 		}
 	}
+}
+
+// placeholders are what Public has put in place of a whole value.
+var placeholders = []string{"an address", "a path", "a folder", "a node", "a node's host", "the client's host"}
+
+// standIn differs for each text, so that runs with different settings are not pooled.
+func standIn(text string) string {
+	if strings.HasPrefix(text, secret.Mask) {
+		return text
+	}
+	digest := secret.Digest(text)
+	return secret.Mask + "-" + digest[len(digest)-8:]
 }

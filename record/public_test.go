@@ -102,17 +102,27 @@ func TestPublicOmitsHostsThatOnlyTextsName(t *testing.T) {
 	r.Errors, r.Events = []RequestError{{Text: refusal, Count: 1}}, []Event{{Kind: Error, Text: refusal}}
 	r.Exits, r.Proof.Text = []Exit{{Node: 1, Log: []string{crash}}}, "node 1 exited: "+crash
 	r.Cluster.Nodes[0].Err = "lookup apollo: no such host"
-	r.Cluster.Options = []string{"SERVER_FLAGS=--trace=ares:4317 --seeds hermes.corp,eos.corp --store=wal"}
+	r.Cluster.Options = []string{"SERVER_FLAGS=--trace=ares:4317 --seeds hermes.corp,eos --level=info"}
+	r.Cluster.Nodes[0].Settings = map[string]string{"seeds": "eos"}
+	r.Faults = []Fault{{Line: "1s kill 1", Err: "not made: ssh: hades: connection refused"}, {Line: "2s transfer", Abandoned: "hades is behind"}}
 	r.Cluster.Foreign, r.Cluster.Nodes[1].Settings = true, map[string]string{"name": "athena", "peer": "https://athena:2380"}
 	p, err := r.Public()
 	if err != nil {
 		t.Fatal(err)
 	}
 	data, _ := encode(p)
-	if found := regexp.MustCompile(`\b(zeus|hera|apollo|ares|hermes|eos|athena)\b`).FindAllString(string(data), -1); found != nil {
+	if found := regexp.MustCompile(`\b(zeus|hera|apollo|ares|hermes|eos|athena|hades)\b`).FindAllString(string(data), -1); found != nil {
 		t.Errorf("it still has %q", found)
 	}
-	if p.Errors[0].Text != "got 503, not leader" || p.Proof.Text != "node 1 exited: panic" || !strings.HasSuffix(p.Cluster.Options[0], " --store=wal") {
+	if p.Errors[0].Text != "got 503, not leader" || p.Proof.Text != "node 1 exited: panic" || !strings.HasSuffix(p.Cluster.Options[0], " --level=info") ||
+		p.Faults[0].Status() != FaultNotInjected {
 		t.Errorf("%+v, %s, %q", p.Errors, p.Proof.Text, p.Cluster.Options)
+	}
+	r.Cluster.Foreign = false
+	own, _ := r.Public()
+	r.Cluster.Options[0], r.Cluster.Nodes[0].Settings["seeds"] = "SERVER_FLAGS=--seeds nyx", "nyx"
+	other, _ := r.Public()
+	if a, b := own.Cluster.Nodes[0].Settings["seeds"], other.Cluster.Nodes[0].Settings["seeds"]; a == b || a == "eos" || b == "nyx" {
+		t.Errorf("two settings became %q and %q", a, b)
 	}
 }

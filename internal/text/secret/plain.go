@@ -20,7 +20,8 @@ var (
 	commentRE     = regexp.MustCompile(`(?m)(^|[ \t])(#|//).*`)
 
 	plainWords = strings.Fields("on off yes no trace debug info warn warning error " +
-		"run start serve server agent client node cluster data log http https tcp localhost")
+		"run start serve server agent client node cluster data log http https tcp localhost " +
+		"stock tuned custom native common always never")
 )
 
 // Plain is the allowlist for values of unknown meaning. It reports whether a value has nothing but
