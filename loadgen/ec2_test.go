@@ -16,7 +16,7 @@ func TestNetworkThrottlingInVerdict(t *testing.T) {
 		judgeHosts(run, DefaultLimits(), func(code string, _, _ float64, _ string, _ ...any) {
 			codes, reasons = append(codes, code), append(reasons, record.Reason{Code: code})
 		})
-		if got := fmt.Sprint(codes, len(hostNotes(run, DefaultLimits(), reasons))); got != want {
+		if got := fmt.Sprint(codes, len(hostNotes(run, reasons))); got != want {
 			t.Errorf("%v throttled: reasons and notes are %s, want %s", throttled, got, want)
 		}
 	}
@@ -25,7 +25,7 @@ func TestNetworkThrottlingInVerdict(t *testing.T) {
 func TestRemoteLeaderIsNoted(t *testing.T) {
 	nodes := []record.Node{{ID: 1, Zone: "a"}, {ID: 2, Zone: "b"}, {ID: 3, Zone: "a"}}
 	for leader, want := range []bool{false, false, true, false} {
-		notes := hostNotes(&record.Run{Cluster: record.Cluster{Nodes: nodes, LeaderBefore: leader}}, DefaultLimits(), nil)
+		notes := hostNotes(&record.Run{Cluster: record.Cluster{Nodes: nodes, LeaderBefore: leader}}, nil)
 		if got := strings.Contains(fmt.Sprint(notes), "node 2, was in b"); got != want || len(notes) > 1 {
 			t.Errorf("leader %d: %q", leader, notes)
 		}

@@ -28,8 +28,12 @@ func judgeHosts(run *record.Run, l Limits, fail func(code string, value, limit f
 			fail("others", b.S/h.SpanS, l.Others, "%s, %s of the window (limit %s): stop them and run again",
 				describeBursts(b, where), percent(b.S/h.SpanS), percent(l.Others))
 		}
-		if h.Stolen > l.Stolen && !sleeps(run, h) {
-			fail("stolen", h.Stolen, l.Stolen, "CPU steal was %s%s (limit %s): use a less busy machine", percent(h.Stolen), where, percent(l.Stolen))
+		if h.Stolen > l.Stolen {
+			todo := "use a less busy machine"
+			if slices.Contains(h.Members, 0) && run.Knobs.Idle != "poll" {
+				todo = "use IDLE=poll (requires root) or a less busy machine"
+			}
+			fail("stolen", h.Stolen, l.Stolen, "CPU steal was %s%s (limit %s): %s", percent(h.Stolen), where, percent(l.Stolen), todo)
 		}
 		if h.Throttled > l.Throttled {
 			fail("throttled", h.Throttled, l.Throttled, "a CPU quota withheld %s of the CPU%s (limit %s): raise the cgroup's quota",
@@ -41,13 +45,6 @@ func judgeHosts(run *record.Run, l Limits, fail func(code string, value, limit f
 				percent(h.NetworkThrottled), where, percent(l.Throttled))
 		}
 	}
-}
-
-// sleeps reports whether the CPUs of a client's host had time to sleep, and were allowed to. Each
-// wakeup then counts as steal, which therefore does not show whether the hypervisor was contended.
-func sleeps(run *record.Run, h record.HostShare) bool {
-	const saturated = 0.05 // the idle share below which CPUs hardly sleep
-	return run.Knobs.Idle == "kernel" && h.HasClient() && h.Idle >= saturated
 }
 
 // contended reports whether other processes are known apart from the run and competed with it.
@@ -76,18 +73,15 @@ func describeBursts(b *record.Bursts, where string) string {
 	return fmt.Sprintf("other processes used up to %.0f %% of the CPU%s in %s totaling %.1f s", 100*b.Peak, where, count, b.S)
 }
 
-// hostNotes reports bursts of other work and steal that did not invalidate the run, and CPU
+// hostNotes reports bursts of other work that did not invalidate the run, and CPU
 // restrictions on the servers, which may be deliberate.
-func hostNotes(run *record.Run, l Limits, reasons []record.Reason) (notes []string) {
+func hostNotes(run *record.Run, reasons []record.Reason) (notes []string) {
 	invalid := slices.ContainsFunc(reasons, func(r record.Reason) bool { return r.Code == "others" })
 	var restrictions []string
 	nodes := map[string][]string{}
 	for _, h := range run.Hosts {
 		if b := burstsOf(run, h); b != nil && !invalid {
 			notes = append(notes, describeBursts(b, onHost(run, h))+": tail latency may be inflated")
-		}
-		if h.Stolen > l.Stolen && sleeps(run, h) {
-			notes = append(notes, fmt.Sprintf("CPU steal was %s%s, including the wakeups of idle CPUs, which add to latency: IDLE=poll (requires root) avoids them", percent(h.Stolen), onHost(run, h)))
 		}
 		if h.NetworkThrottled > 0 && len(run.Hosts) > 1 && !slices.ContainsFunc(reasons, func(r record.Reason) bool { return r.Code == "network" }) {
 			notes = append(notes, fmt.Sprintf("EC2 throttled %s of the packets%s: tail latency may be inflated", percent(h.NetworkThrottled), onHost(run, h)))

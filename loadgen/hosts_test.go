@@ -29,11 +29,9 @@ func TestRecordedHosts(t *testing.T) {
 		r := good(Closed)
 		r.Knobs.Idle = idle
 		r.Rig.AwayS = away / 100 * r.MeasuredS
-		r.Hosts = []record.HostShare{{Members: []int{0, 1, 2, 3}, Cores: 2, SpanS: 8, Idle: 0.1, Stolen: stolen / 100, Others: others / 100, Throttled: throttled / 100}}
+		r.Hosts = []record.HostShare{{Members: []int{0, 1, 2, 3}, Cores: 2, SpanS: 8, Stolen: stolen / 100, Others: others / 100, Throttled: throttled / 100}}
 		v := Judge(r, DefaultLimits())
-		// Sleeping CPUs explain steal, for which alone some of these runs were once rejected.
-		onlySteal := idle == "kernel" && others < 8 && throttled == 0 && away == 0
-		if v.Valid != (2*called < runs || onlySteal) || strings.HasSuffix(lines.Text(), "quiet") && !v.Valid {
+		if v.Valid != (2*called < runs) {
 			t.Errorf("%s: %+v", lines.Text(), v.Reasons)
 		}
 		if v.Valid && strings.HasSuffix(lines.Text(), "quiet") {
@@ -56,7 +54,7 @@ func TestJudgeHosts(t *testing.T) {
 		{"others", func(_ *record.Run, h *record.HostShare) { h.Others = 0.36 }, "others: other processes used 36 % of the CPU (limit 8 %): stop them"},
 		{"servers of unknown processes", func(_ *record.Run, h *record.HostShare) { h.Others, h.Blind = 0.6, true }, ""},
 		{"many idle cores", func(_ *record.Run, h *record.HostShare) { h.Others, h.Idle, h.Cores = 0.2, 0.5, 64 }, ""},
-		{"stolen", func(_ *record.Run, h *record.HostShare) { h.Stolen = 0.21 }, "stolen: CPU steal was 21 % (limit 5 %): use a less busy machine"},
+		{"stolen", func(_ *record.Run, h *record.HostShare) { h.Stolen = 0.21 }, "stolen: CPU steal was 21 % (limit 5 %): use IDLE=poll (requires root)"},
 		{"stolen from cores that do not sleep", func(r *record.Run, h *record.HostShare) { h.Stolen, r.Knobs.Idle = 0.21, "poll" }, "(limit 5 %): use a less busy machine"},
 		{"a node's host", func(r *record.Run, h *record.HostShare) {
 			r.Hosts = append(r.Hosts, record.HostShare{Members: []int{2}, Cores: 2, Stolen: 0.1})
@@ -109,27 +107,6 @@ func TestBurstsAndRestrictions(t *testing.T) {
 		}
 		if reason != x.reason || strings.Join(v.Notes, "|") != x.note {
 			t.Errorf("%s: reason %q, notes %q", name, reason, v.Notes)
-		}
-	}
-}
-
-func TestStealCountsUnlessWakeupsExplainIt(t *testing.T) {
-	for name, x := range map[string]struct {
-		policy string
-		member int
-		idle   float64
-		valid  bool
-	}{
-		"CPUs that sleep":       {"kernel", 0, 0.3, true},
-		"CPUs that poll":        {"poll", 0, 0.3, false},
-		"no time to sleep":      {"kernel", 0, 0.01, false},
-		"a host without client": {"kernel", 1, 0.3, false},
-	} {
-		r := good(Closed)
-		r.Knobs.Idle = x.policy
-		r.Hosts = []record.HostShare{{Members: []int{x.member}, Cores: 2, SpanS: 8, Stolen: 0.2, Idle: x.idle, Run: 0.8 - x.idle}}
-		if v := Judge(r, DefaultLimits()); v.Valid != x.valid || !strings.Contains(fmt.Sprint(v), "CPU steal was 20 %") {
-			t.Errorf("%s: %+v", name, v)
 		}
 	}
 }

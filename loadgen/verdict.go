@@ -175,7 +175,7 @@ func Judge(run *record.Run, l Limits) record.Verdict {
 	hitNotes := judgeHits(run, fail)
 	judgeHosts(run, l, fail)
 	judgeEmulation(run, l, fail)
-	v.Notes = slices.Concat(notes(run, open), run.ClusterNotes(), stallNotes(run), memberNotes, hitNotes, crowded(run), hostNotes(run, l, v.Reasons), clocks(run, l), limitedBy(run, v.Reasons))
+	v.Notes = slices.Concat(notes(run, open), run.ClusterNotes(), stallNotes(run), memberNotes, hitNotes, crowded(run), hostNotes(run, v.Reasons), clocks(run, l), limitedBy(run, v.Reasons))
 	v.Valid = len(v.Reasons) == 0
 	return v
 }
