@@ -15,7 +15,7 @@ import (
 const fileHeaderLen, frameHeaderLen = 32, 8
 
 // verify refuses a log that lacks synced entries or has damaged ones. raft-wal itself checks only
-// the last batch.
+// the last batch, and so can also keep part of a torn tail, which verify removes.
 func (l *Log) verify(dir string) error {
 	last, err := l.LastIndex()
 	if err != nil {
@@ -28,6 +28,7 @@ func (l *Log) verify(dir string) error {
 	if err != nil {
 		return err
 	}
+	end, torn := last, uint64(0)
 	for _, file := range slices.Backward(files) {
 		var first, id uint64
 		if _, err := fmt.Sscanf(file.Name(), "%020d-%016x.wal", &first, &id); err != nil || first > last {
@@ -37,10 +38,17 @@ func (l *Log) verify(dir string) error {
 		if err != nil {
 			return err
 		}
-		if next := first + intactEntries(data); next <= last {
+		switch next := first + intactEntries(data); {
+		case next > last:
+		case last == end && next > l.mark.index:
+			torn = next
+		default:
 			return fmt.Errorf("the log is damaged at entry %d, in %s: replace this node", next, file.Name())
 		}
 		last = first - 1
+	}
+	if torn > 0 {
+		return l.DeleteRange(torn, end)
 	}
 	return nil
 }

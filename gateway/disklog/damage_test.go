@@ -75,11 +75,13 @@ func TestDamageToSyncedEntriesIsRefused(t *testing.T) {
 }
 
 func TestTornTailIsDropped(t *testing.T) {
-	dir := t.TempDir()
-	extend(t, dir, 1, 10, func(l *Log) error { return l.mark.write(9) }) // the last sync did not end
-	damage(t, dir, 10, flip)
-	extend(t, dir, 10, 11, nil)
-	extend(t, dir, 12, 12, nil)
+	for _, synced := range []uint64{9, 5, 0} { // without syncs, intact batches can follow a torn one
+		dir := t.TempDir()
+		extend(t, dir, 1, 10, func(l *Log) error { return l.mark.write(synced) })
+		damage(t, dir, synced+1, flip)
+		extend(t, dir, synced+1, 11, nil)
+		extend(t, dir, 12, 12, nil)
+	}
 }
 
 func TestDeletedEntriesAreNoDamage(t *testing.T) {
