@@ -51,6 +51,7 @@ library(BRAFT braft/raft.h "braft ${hint}" braft)
 
 # These are linked if they exist, because brpc or leveldb may have been built with them.
 set(optional thrift snappy crc32c)
+set(optional_libraries "")
 if(BRPC_INCLUDE)
   file(STRINGS ${BRPC_INCLUDE}/butil/config.h with_glog REGEX "^#define BRPC_WITH_GLOG 1")
 endif()
@@ -58,8 +59,9 @@ if(with_glog)
   library(GLOG glog/logging.h "glog, with which brpc was built (Debian: libgoogle-glog-dev)" glog)
   add_compile_definitions(GLOG_USE_GLOG_EXPORT GLOG_USE_GFLAGS)  # glog 0.7 requires them
   list(APPEND optional unwind lzma)
+  set(optional_libraries gcc_eh)  # first, because libunwind also defines its functions
+  add_link_options(-no-pie)  # Debian's libunwind.a is not position-independent
 endif()
-set(optional_libraries "")
 foreach(name ${optional})
   find_library(optional_${name} ${name})
   if(optional_${name})
