@@ -2,6 +2,7 @@ package braft
 
 import (
 	"errors"
+	"fmt"
 	"net/http"
 	"net/netip"
 	"os"
@@ -53,8 +54,11 @@ func TestRealPortServesOnlyStatistics(t *testing.T) {
 			path := "/braft.CliService/" + method
 			absent(path, nodehttp.Post(t.Context(), addr, path, request, nil))
 		}
-		if n := c.Agreed(); n.Settings["apply_batch"] != "32" || len(n.Voters) != clustertest.Nodes {
-			t.Errorf("the node has changed: %+v", n)
-		}
+		c.Until("the initial settings and voters", func() string { // a node reports voters once it has applied them
+			if n := c.Agreed(); n.Settings["apply_batch"] != "32" || len(n.Voters) != clustertest.Nodes {
+				return fmt.Sprintf("%+v", n)
+			}
+			return ""
+		})
 	}
 }
