@@ -77,7 +77,7 @@ func (p *Plan) Run(ctx context.Context) error {
 	}
 	p.announce(ctx)
 	defer terminal.EndPlan()
-	s, job := p.next()
+	s, _ := p.next()
 	if _, permanent := p.Log.(*Sheet); s == nil && permanent {
 		return p.checkStored(ctx)
 	}
@@ -86,7 +86,7 @@ func (p *Plan) Run(ctx context.Context) error {
 			return err
 		}
 	}
-	for s, job = p.next(); s != nil; s, job = p.next() {
+	for s, job := p.next(); s != nil; s, job = p.next() {
 		if err := p.session(ctx, s, job); err != nil {
 			return err
 		}
