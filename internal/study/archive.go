@@ -1,7 +1,6 @@
 package study
 
 import (
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -36,7 +35,7 @@ func (s *Sheet) archive(notes io.Writer) error {
 			return err
 		}
 		if err := os.Rename(s.CSV(), stem+".csv"); err != nil {
-			return errors.Join(err, os.Remove(stem+".plan"))
+			return err
 		}
 		fmt.Fprintf(notes, "note: the earlier results are now in %s.csv\n", stem)
 		return nil

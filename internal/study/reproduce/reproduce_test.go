@@ -56,7 +56,7 @@ func (b *simulated) Fresh(_ context.Context, use func() error, _ ...string) erro
 }
 
 func (b *simulated) Measure(ctx context.Context, job study.Job, ready func([]engine.Node) error) (study.Result, error) {
-	if err := ready(nil); err != nil {
+	if err := ready([]engine.Node{{Node: 1, Durable: record.Memory}, {Node: 2}, {Node: 3}}); err != nil {
 		return study.Result{}, err
 	}
 	knobs := engine.Engine{Knobs: job.Load}
