@@ -6,9 +6,11 @@ import (
 	"testing"
 
 	"raftrig/internal/option"
+	"raftrig/internal/testutil/short"
 )
 
 func TestMakeGetsOptionsUnchangedWithoutArguments(t *testing.T) {
+	short.Skip(t, "runs make")
 	dir := t.TempDir()
 	const makefile = "A.B = default\n$(info $(origin A.B):$(A.B):$(shell grep -c hunter[2] /proc/$$PPID/cmdline))\nall:;@:\n"
 	if err := os.WriteFile(filepath.Join(dir, "Makefile"), []byte(makefile), 0o644); err != nil {
