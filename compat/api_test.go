@@ -9,6 +9,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"testing"
 
@@ -63,10 +64,19 @@ func compareAPIs(t *testing.T, compare func(t *testing.T, released, current *typ
 	}
 }
 
+// acceptedBreaks are incompatible changes that were made on purpose. Each has its reason.
+var acceptedBreaks = []string{
+	// This unexported type feeds the page's script. Its one error per product was wrong at most points.
+	"raftrig_sweep_report__calculatorFit.Errors: removed",
+	"raftrig_sweep_report__calculatorFit: old is comparable, new is not",
+}
+
 func TestGoAPI(t *testing.T) {
 	compareAPIs(t, func(t *testing.T, released, current *types.Package) {
 		for _, message := range api.Breaks(released, current) {
-			t.Error(message)
+			if !slices.Contains(acceptedBreaks, message) {
+				t.Error(message)
+			}
 		}
 	})
 }
