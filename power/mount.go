@@ -50,7 +50,8 @@ func (d *Disk) mount() error {
 	defer syscall.ForkLock.RUnlock()
 	_, err := fs.Mount(d.dir, &node{disk: d, file: d.root}, &fs.Options{
 		EntryTimeout: &always, AttrTimeout: &always,
-		MountOptions: fuse.MountOptions{DirectMountStrict: true, FsName: "power", Name: "power", DisableXAttrs: true, MaxWrite: 1 << 20},
+		// A read of 1 MiB does not fit a pipe, and go-fuse would log each failed splice.
+		MountOptions: fuse.MountOptions{DisableSplice: true, DirectMountStrict: true, FsName: "power", Name: "power", DisableXAttrs: true, MaxWrite: 1 << 20},
 	})
 	if err != nil {
 		return fmt.Errorf("mount a disk on %s: %w", d.dir, err)
