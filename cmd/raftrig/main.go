@@ -1,6 +1,12 @@
 // Command raftrig load-tests Raft implementations; see raftrig help.
 package main
 
-import "raftrig/internal/cmd/raftrigcmd"
+import (
+	"raftrig/internal/cmd/raftrigcmd"
+	"raftrig/internal/system/envargs"
+)
 
-func main() { raftrigcmd.Main() }
+func main() {
+	envargs.Restore()
+	raftrigcmd.Main()
+}

@@ -23,6 +23,7 @@ import (
 	"raftrig/fleet"
 	"raftrig/internal/load/observe"
 	"raftrig/internal/option"
+	"raftrig/internal/system/envargs"
 	"raftrig/internal/system/hosterror"
 	"raftrig/internal/text/terminal"
 	"raftrig/loadgen/host"
@@ -169,6 +170,7 @@ func (e exitStatus) Error() string { return fmt.Sprintf("exit status %d", int(e)
 
 // Main runs the command with the process's arguments, and exits on failure.
 func Main() {
+	envargs.Restore()
 	// What else is open came from make or a test harness; a node would hold it
 	// open for as long as it runs.
 	unix.CloseRange(3, ^uint(0), unix.CLOSE_RANGE_CLOEXEC)

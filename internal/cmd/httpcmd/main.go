@@ -9,7 +9,6 @@ import (
 
 	"raftrig/internal/load/httpapi"
 	"raftrig/internal/load/httpclient"
-	_ "raftrig/internal/system/envargs" // the description arrives in the environment
 	"raftrig/internal/text/secret"
 	"raftrig/loadgen"
 	"raftrig/loadgen/cli"

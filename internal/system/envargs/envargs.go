@@ -2,7 +2,7 @@
 // user of a host can read a process's arguments, and any NAME=value may hold a secret.
 //
 // The argument @RAFTRIG_ARGS stands for the words in that variable, which are quoted as for a shell.
-// A program that imports this package finds them in os.Args.
+// A program that calls Restore finds them in os.Args.
 package envargs
 
 import (
@@ -19,10 +19,11 @@ import (
 // Env is the variable with the arguments, and the prefix of any further one.
 const Env = "RAFTRIG_ARGS"
 
-// readers are the programs that import this package and may be given a secret.
+// readers are the programs that may be given a secret, and so call Restore.
 var readers = []string{"raftrig", "fleet", "sweep", "power", "http-client"}
 
-func init() { os.Args = restore(os.Args) }
+// Restore puts the hidden arguments into os.Args. A program calls it first.
+func Restore() { os.Args = restore(os.Args) }
 
 func restore(args []string) (all []string) {
 	for _, arg := range args {

@@ -5,6 +5,10 @@ import (
 	"os"
 
 	"raftrig/internal/cmd/httpcmd"
+	"raftrig/internal/system/envargs"
 )
 
-func main() { os.Exit(httpcmd.Main(os.Args[1:], os.Stdout, os.Stderr)) }
+func main() {
+	envargs.Restore()
+	os.Exit(httpcmd.Main(os.Args[1:], os.Stdout, os.Stderr))
+}

@@ -2,6 +2,12 @@
 // for what was acknowledged; see power -help.
 package main
 
-import "raftrig/internal/cmd/powercmd"
+import (
+	"raftrig/internal/cmd/powercmd"
+	"raftrig/internal/system/envargs"
+)
 
-func main() { powercmd.Main() }
+func main() {
+	envargs.Restore()
+	powercmd.Main()
+}
