@@ -20,6 +20,7 @@ import io
 import itertools
 import json
 import os
+import pathlib
 import subprocess
 import sys
 import tempfile
@@ -203,7 +204,12 @@ def start(self):
     """The host has another public address, and the same files."""
     state = start_of_moto(self)
     if HOSTS.login:
-        os.symlink(f"home-{self.former_ip}", os.path.join(os.path.dirname(HOSTS.login), f"home-{self.public_ip}"))
+        home = pathlib.Path(HOSTS.login).with_name(f"home-{self.public_ip}")
+        home.symlink_to(f"home-{self.former_ip}")
+        # This machine's boot ID stays, so the files of ttl.sh get another.
+        boot = pathlib.Path("/proc/sys/kernel/random/boot_id").read_text().strip()
+        for file in home.glob("state/*"):
+            file.write_text(file.read_text().replace(boot, "earlier-boot"))
     HOSTS.boot(self)
     return state
 
