@@ -171,7 +171,7 @@ func TestRealCluster(t *testing.T) {
 	for attempt := 1; ; attempt++ {
 		out, err = c.make("stall", "MS=1000", "RATE=200", "PAUSE=0s", "WARMUP=200ms", "MEASURE=9s", "PACE=park")
 		// A failed check would precede the INVALID run in the error.
-		if err == nil && strings.Contains(out, "\npasses: ") || regexp.MustCompile(`(?m)^sweep stall: the \w+-loop run is INVALID`).MatchString(out) {
+		if err == nil && strings.Contains(out, "\npasses: ") || regexp.MustCompile(`(?m)^raftrig stall: the \w+-loop run is INVALID`).MatchString(out) {
 			break
 		}
 		t.Logf("attempt %d: %v: %s", attempt, err, out)
