@@ -43,7 +43,9 @@ func WriteBench(w io.Writer, r *Run) error {
 	line("goarch", goarch)
 	line("pkg", "raftrig/"+r.Product)
 	line("cpu", r.Environment.CPU)
-	line("verdict", r.Verdict.Word())
+	verdict, _, _ := strings.Cut(r.Verdict.Word(), " ") // scripts and benchstat filters match the whole value
+	line("verdict", verdict)
+	line("relaxed", strings.Join(r.Verdict.Relaxed(), " "))
 	line("jit", settingText(when(r.Cold() != "", "cold")))
 	id := r.Identity()
 	for _, column := range Columns {
