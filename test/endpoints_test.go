@@ -123,5 +123,5 @@ func TestEndpointsSweep(t *testing.T) {
 	r.make(false, "FOREIGN=1", sweep...)
 	r.make(true, "there is no stream", "nats.cleanup", endpoint, "LOGIN=token", "FOREIGN=1")
 	r.measure("created stream RAFTRIG\n^1 done .* achieved", append(sweep, "FOREIGN=1")...)
-	r.make(true, `^deleted stream RAFTRIG with [1-9]`, "nats.cleanup", endpoint, "LOGIN=token", "FOREIGN=1")
+	r.make(true, `^deleted stream RAFTRIG with 0 messages`, "nats.cleanup", endpoint, "LOGIN=token", "FOREIGN=1")
 }
