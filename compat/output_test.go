@@ -87,6 +87,13 @@ var unfoundedBlame = []string{"the host is to blame: it is short of cores", "cor
 // not pinned, because stored advice is replaced by the current one.
 var adviceText = regexp.MustCompile(`(?m)^([ -]*advice: ).*(?:\n {8}.*)*|("advice": ")(?:[^"\\]|\\.)*`)
 
+// The transcripts' runs had relaxed limits, which the releases did not say. relaxedNote matches that remark,
+// also after an operation's time. It widens a column, so the padding is not compared.
+var (
+	relaxedNote = regexp.MustCompile(`(?:( m?s) VALID)? \(relaxed limits\)`)
+	padding     = regexp.MustCompile(`  +`)
+)
+
 // Every released line is still printed, in order, and every JSON value is under its key.
 // Lines and keys may be added.
 func TestPipedOutput(t *testing.T) {
@@ -105,6 +112,9 @@ func TestPipedOutput(t *testing.T) {
 			}
 			got, want := strings.ReplaceAll(string(out), c.dir, "$ROOT"), strings.NewReplacer(corrections[release+"/"+name]...).Replace(was.stdout)
 			got, want = adviceText.ReplaceAllString(got, "$1$2"), adviceText.ReplaceAllString(want, "$1$2")
+			if relaxedNote.MatchString(got) && (strings.HasPrefix(name, "operations") || strings.HasPrefix(name, "reproduce") || name == "record-bench") {
+				got, want = padding.ReplaceAllString(relaxedNote.ReplaceAllString(got, "$1"), " "), padding.ReplaceAllString(want, " ")
+			}
 			if json.Valid([]byte(want)) && json.Valid([]byte(got)) {
 				values := flatten([]byte(got))
 				for path, value := range flatten([]byte(want)) {
