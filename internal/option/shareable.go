@@ -14,7 +14,7 @@ func (v Var) Shareable() bool {
 	if secret.Possible(v.String()) {
 		return false
 	}
-	if o := Reserved(v.Name); o != nil && !o.Group.Hidden && !strings.HasPrefix(v.Name, ServerEnv) || secret.Plain(v.Value) {
+	if o := Lookup(v.Name); o != nil && !o.Group.Hidden && !strings.HasPrefix(v.Name, ServerEnv) || secret.Plain(v.Value) {
 		return true
 	}
 	_, err := os.Stat(v.Value)

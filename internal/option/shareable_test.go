@@ -5,6 +5,7 @@ import "testing"
 func TestOnlyHarmlessValuesAreShown(t *testing.T) {
 	for setting, want := range map[string]string{
 		"PROFILE=stock":                "stock",
+		"THRESHOLD=10%":                "10%",
 		"SERVER_ENV.GOGC=400":          "400",
 		"SERVER_BIN=shareable_test.go": "shareable_test.go",
 		"STORE=wal":                    "wal",
