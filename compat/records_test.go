@@ -74,12 +74,12 @@ func unpacked(t *testing.T, archive string, patterns ...string) []string {
 	return matching(t, c.dir, patterns...)
 }
 
-var commandHashRE = regexp.MustCompile(`(command-hash(?:=|": ?"))([0-9a-f]{16})`)
+var plainHashRE = regexp.MustCompile(`((?:command|config|config-options)-hash(?:=|": ?"))([0-9a-f]{16})`)
 
-// keyed returns a stored file with the hashes that a run with the same command records today.
+// keyed returns a stored file with the hashes that a run with the same settings records today.
 func keyed(stored []byte) []byte {
-	return commandHashRE.ReplaceAllFunc(stored, func(setting []byte) []byte {
-		m := commandHashRE.FindSubmatch(setting)
+	return plainHashRE.ReplaceAllFunc(stored, func(setting []byte) []byte {
+		m := plainHashRE.FindSubmatch(setting)
 		return []byte(string(m[1]) + secret.Digest(string(m[2])))
 	})
 }

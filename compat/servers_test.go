@@ -12,6 +12,7 @@ import (
 
 	"raftrig/internal/system/capability"
 	"raftrig/internal/testutil/keep"
+	"raftrig/internal/text/secret"
 	"raftrig/record"
 )
 
@@ -84,7 +85,8 @@ func TestConfiguredServers(t *testing.T) {
 			c.relocate("run/*/cluster", "run/*/*setup")
 			stored := matching(t, c.dir, "results/*/*.json")[0]
 			was := must(record.Read(stored))
-			keepsValues(t, name, contents(stored), was)
+			keepsValues(t, name, keyed(contents(stored)), was)
+			c.write(".config/raftrig/plan-key", string(secret.UserKey())) // the same user makes the new runs
 
 			up := []string{bin("raftrig"), s.product, "up"}
 			args, wants := []string{"sweep", "RATES=20", "REPEATS=1", "PAUSE=0s"}, []string{"1 runs, 1 done"}
@@ -92,7 +94,7 @@ func TestConfiguredServers(t *testing.T) {
 				args, wants = append(args, "verify", "RECORD="+stored), append(wants, "verify: OK")
 			}
 			options := strings.Fields(s.options + " WARMUP=0s MEASURE=1s IDLE=kernel")
-			contains(t, c.measure(slices.Concat(up, args, options)), wants...)
+			contains(t, c.measure(slices.Concat([]string{"env", replay}, up, args, options)), wants...)
 			said := c.measure(slices.Concat(up, []string{"client", "MODE=open", "RATE=20", "OUT=new"}, options))
 			now := must(record.Read(matching(t, c.dir, "new/*.json")[0]))
 			if now.Proof.State != was.Proof.State {
