@@ -29,6 +29,7 @@ fleet/client)
   *"-client -hosts "*)
     log "$@"
     for plan in results/*/*.journal results/*/*.plan; do
+      [ "${plan%/*}" != results/faults ] || continue # it only lists the products, whose plans have the settings
       [ ! -f "$plan" ] || log plan "$plan" "$(tr -d ' \t\n' <"$plan" | sed 's/\\n/\t/g' | tr -d '"')"
     done
     exit 1
