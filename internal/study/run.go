@@ -195,7 +195,7 @@ func (p *Plan) session(ctx context.Context, s *Subject, job Job) error {
 	case errors.As(err, new(changeError)):
 		p.refuse(s, err)
 	case job.Optional && outstanding && !errors.As(err, new(rig.LeftError)) && !errors.As(err, new(rig.RunningError)):
-		p.takeFailure(Result{Subject: s, Kind: job.Kind, Took: time.Since(began), Failure: secret.Hide(OneLine(err))})
+		p.takeFailure(Result{Subject: s, Kind: job.Kind, Took: time.Since(began), Failure: secret.InSentences().Hide(OneLine(err))})
 	default:
 		recoverer, ok := p.Strategy.(Recoverer)
 		goesOn := ok && outstanding && !errors.As(err, new(rig.LeftError)) && recoverer.Recover(s, job, err)
