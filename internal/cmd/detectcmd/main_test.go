@@ -16,7 +16,7 @@ func TestUsage(t *testing.T) {
 		"-rescore":              "-rescore requires -only causes",
 		"-only causes -jobs 2":  "runs once and alone",
 		"-only causes,bit-flip": "separately",
-		"-only causes/51":       `"51" selects no case`,
+		"-only causes/101":      `"101" selects no case`,
 		"-only causes extra":    `unexpected argument "extra"`,
 	} {
 		var stdout, stderr strings.Builder

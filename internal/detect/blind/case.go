@@ -29,6 +29,8 @@ const (
 const (
 	warmup = time.Second
 	window = 5 * time.Second
+	// jvmWarmup follows the JIT warm-up, as COLD does in a comparison.
+	jvmWarmup = 6 * time.Second
 )
 
 // Case is a cluster, its load, and what is wrong with them.
@@ -41,8 +43,14 @@ type Case struct {
 	// Options are raftrig's: conditions, server options and knobs.
 	Options map[string]string
 	// Planted names the options that make the causes.
-	Planted     []string
-	Leader      int
+	Planted []string
+	// Leader is 0 if any node may lead.
+	Leader int
+	// Share of the setting's capacity is the load, if Options has none. A Probe measures a capacity.
+	Share float64 `json:",omitzero"`
+	Probe bool    `json:",omitzero"`
+	// RealDisk puts the logs on the file system of the trial's directory.
+	RealDisk    bool             `json:",omitzero"`
 	Disturbance Disturbance      `json:",omitzero"`
 	Slowness    planted.Slowness `json:",omitzero"`
 	// Election means that the cause should depose the leader.
@@ -118,6 +126,12 @@ func (c Case) options(keep func(name string) bool) (options []string) {
 // plant describes how the causes were made.
 func (c Case) plant() string {
 	parts := c.options(func(name string) bool { return slices.Contains(c.Planted, name) })
+	if c.RealDisk {
+		parts = append(parts, "on a real disk")
+	}
+	if c.Share > 0 {
+		parts = append(parts, fmt.Sprintf("at %.0f%% of its capacity", 100*c.Share))
+	}
 	if c.Disturbance.Kind != "" {
 		parts = append(parts, c.Disturbance.String())
 	}

@@ -22,9 +22,19 @@ import (
 	"raftrig/rig"
 )
 
-// knobs are common to all loads. An overloaded cluster would take long to drain and to check.
-func knobs(measure time.Duration) []string {
-	return []string{"WARMUP=" + warmup.String(), "MEASURE=" + measure.String(), "DRAIN_TIMEOUT=300ms", "HISTORY=0", "LEADER=0"}
+// knobs complete the case's options for a load whose window has that length.
+func (c Case) knobs(measure time.Duration) []string {
+	knobs := []string{"MEASURE=" + measure.String(), "LEADER=0"}
+	if !c.healthy() || c.Probe { // an overloaded cluster would take long to drain and to check
+		knobs = append(knobs, "DRAIN_TIMEOUT=300ms", "HISTORY=0")
+	}
+	if c.jitWarmup() == 0 {
+		return append(knobs, "WARMUP="+warmup.String())
+	}
+	if !c.Probe {
+		knobs = append(knobs, "WARM_JIT=1")
+	}
+	return append(knobs, "WARMUP="+jvmWarmup.String())
 }
 
 // foreignClient is the command line of the product's client for an existing cluster.
@@ -37,14 +47,17 @@ func (c *cluster) foreignClient(verb ...string) []string {
 }
 
 func (c *cluster) foreignLoad(measure time.Duration) []string {
-	return slices.Concat(c.foreignClient(), []string{"-json", "FOREIGN=1"}, c.Case.options(option.IsKnob), knobs(measure))
+	return slices.Concat(c.foreignClient(), []string{"-json", "FOREIGN=1"}, c.Case.options(option.IsKnob), c.Case.knobs(measure))
 }
 
 // measure runs the client, whose record has the diagnosis.
 func (c *cluster) measure(ctx context.Context) error {
-	p := c.product
+	p, window := c.product, window
+	if c.Case.Probe {
+		window = capacityWindow
+	}
 	recipe := []string{"make", "-root", p.Root, "-folder", p.Folder, "-goals", "none", "client", "JSON=1"}
-	cmd := exec.CommandContext(ctx, p.Bin("raftrig"), slices.Concat(recipe, c.Case.options(notCondition), knobs(window))...)
+	cmd := exec.CommandContext(ctx, p.Bin("raftrig"), slices.Concat(recipe, c.options(), c.Case.knobs(window))...)
 	if c.Case.Access == existing {
 		cmd = c.remote(ctx, c.foreignLoad(window)...)
 	}
@@ -88,7 +101,7 @@ func (c *cluster) load(cmd *exec.Cmd, file string, during func() error) error {
 	path := ""
 	begin, wait := background(during)
 	said := rig.Capture{Progress: func(p record.Progress) {
-		if path = cmp.Or(p.Record, path); p.Second != nil { // the warm-up is one second
+		if path = cmp.Or(p.Record, path); p.Second != nil { // the warm-up of a plant is one second
 			begin()
 		}
 	}}

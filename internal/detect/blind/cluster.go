@@ -9,8 +9,11 @@ import (
 	"path/filepath"
 	"slices"
 
+	"golang.org/x/sys/unix"
+
 	"raftrig/fleet"
 	"raftrig/internal/emulation/conditions"
+	"raftrig/record"
 	"raftrig/rig"
 )
 
@@ -24,6 +27,14 @@ type cluster struct {
 
 // inside runs the job in the working directory's private fleet. It returns etcdctl's answer, if any.
 func (j job) inside(ctx context.Context) (answer string, err error) {
+	if j.Case.RealDisk {
+		if err := prepareDisk(j.Data); err != nil {
+			return "", err
+		}
+	}
+	if j.Case, err = j.Case.loaded(j.Capacity); err != nil {
+		return "", err
+	}
 	c := &cluster{job: j}
 	if err := c.start(ctx); err != nil {
 		return "", fmt.Errorf("starting the cluster: %w", err)
@@ -45,6 +56,19 @@ func (j job) inside(ctx context.Context) (answer string, err error) {
 	return "", c.measure(ctx)
 }
 
+// prepareDisk makes a directory on a real disk that has nothing left to write, such as a build.
+func prepareDisk(dir string) error {
+	var fs unix.Statfs_t
+	if err := errors.Join(os.MkdirAll(dir, 0o755), unix.Statfs(dir, &fs)); err != nil {
+		return err
+	}
+	if fs.Type == unix.TMPFS_MAGIC || fs.Type == unix.RAMFS_MAGIC {
+		return lacksError("a real disk requires that -out is not in memory")
+	}
+	unix.Sync()
+	return nil
+}
+
 func notCondition(name string) bool { return !slices.Contains(conditions.Names, name) }
 
 func (c *cluster) start(ctx context.Context) error {
@@ -52,9 +76,15 @@ func (c *cluster) start(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	options := append(c.Case.options(notCondition), fmt.Sprint("TO=", c.Case.Leader))
+	if c.inventory, err = c.Case.hosts(); err != nil {
+		return err
+	}
+	options, commands := c.options(), []string{"up"}
+	if c.Case.Leader != 0 {
+		options, commands = append(options, fmt.Sprint("TO=", c.Case.Leader)), append(commands, "transfer-leader")
+	}
 	if c.Case.Access != own {
-		flags, err := disguise(c.Case.Product, root)
+		flags, err := c.Case.disguise(root)
 		if err != nil {
 			return err
 		}
@@ -63,25 +93,47 @@ func (c *cluster) start(ctx context.Context) error {
 	if c.product, err = (rig.Workspace{Root: root, Home: c.Checkout}).Product(c.Case.Product, options...); err != nil {
 		return err
 	}
-	for _, command := range []string{"up", "transfer-leader"} {
+	for _, command := range commands {
 		if err := c.product.Do(ctx, rig.Streams{Stdout: os.Stderr, Stderr: os.Stderr}, command); err != nil {
 			return fmt.Errorf("%s: %w", command, err)
 		}
-	}
-	if c.inventory, err = fleet.Load(fleet.AloneEnv); err != nil {
-		return err
 	}
 	c.nodes, err = fleet.Open(c.inventory, root, filepath.Join("run", c.Case.Product))
 	return err
 }
 
+// hosts returns the private fleet's. Without conditions, raftrig's own cluster is on the loopback
+// addresses instead, as it is for a user.
+func (c Case) hosts() (fleet.Inventory, error) {
+	if c.Access == own && len(c.options(func(name string) bool { return !notCondition(name) })) == 0 {
+		return fleet.Default(), errors.Join(os.Remove(fleet.AloneEnv), exec.Command("ip", "link", "set", "lo", "up").Run())
+	}
+	return fleet.Load(fleet.AloneEnv)
+}
+
+// options are those of the commands that start and load the cluster.
+func (j job) options() []string {
+	options := j.Case.options(notCondition)
+	if j.Case.RealDisk {
+		options = append(options, "DATA_DIR="+j.Data)
+	}
+	if j.Case.Product == braft { // the job does not know the checkout's BRAFT_PREFIX
+		options = append(options, "BRAFT_SERVER=bin/"+j.Case.server())
+	}
+	return options
+}
+
 // disguise returns server flags that remove the marks by which a client knows raftrig's own nodes.
-func disguise(product, root string) (string, error) {
-	if product == etcd {
+func (c Case) disguise(root string) (string, error) {
+	if c.Product == etcd {
 		return "--initial-cluster-token existing", nil
 	}
+	config := "jetstream: enabled\n"
+	if c.Options["DURABLE"] == record.Synced {
+		config = "jetstream { sync_interval: always }\n"
+	}
 	path := filepath.Join(root, "existing.conf")
-	return "-c " + path, os.WriteFile(path, []byte("jetstream { sync_interval: always }\n"), 0o644)
+	return "-c " + path, os.WriteFile(path, []byte(config), 0o644)
 }
 
 // endpoint is the leader's address for clients.

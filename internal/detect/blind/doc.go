@@ -6,13 +6,18 @@
 // (none for the healthy ones), or one part: cases, advice or etcdctl.
 // "bin/detect -only causes -seed 1 -rescore" applies the current rules to the saved records.
 //
+// A complete run also writes score.jsonl, with one row for the score and one for each case. Append
+// it to figures/trials/diagnosis-planted.jsonl after every attempt, whether it passed or not. Its
+// commit is that of the trial's program and of the clients that diagnosed, and names both if they
+// differ.
+//
 // # Cases
 //
-// There are 40 cases with planted causes and 10 healthy clusters, on etcd, NATS, hashiraft,
-// etcdraft and dragonboat. Four cases have two causes, and three depose the leader. The kinds of
-// case are fixed in generate.go. The seed decides the magnitudes, the leader, the arrivals, the
-// front end, and which library gets which case. Each case has a fresh cluster, 1 s of warm-up and
-// a window of 5 s. Overloaded means that the payload alone exceeds the nominal capacity by 20 to
+// There are 40 cases with planted causes, on etcd, NATS, hashiraft, etcdraft and dragonboat, and 60
+// healthy clusters. Four cases have two causes, and three depose the leader. The kinds of case are
+// fixed in generate.go and healthy.go. The seed decides the magnitudes, and for many cases the
+// leader, the arrivals, the front end and the library. Each case has a fresh cluster, 1 s of warm-up
+// and a window of 5 s. Overloaded means that the payload alone exceeds the nominal capacity by 20 to
 // 50%. The causes are planted as follows:
 //
 //   - disk-latency: syncs of 12 to 50 ms.
@@ -33,8 +38,6 @@
 //   - slow-apply: 15 to 40 ms per command, or 2 to 6 ms and overloaded.
 //   - lagging-replica: one follower with a slow state machine or disk.
 //   - load-generator: SIGSTOP to the client, for 200 to 600 ms, or for most of each 100 ms.
-//   - none: round trips and syncs of up to 2 ms, with varied rates, sizes, reads, durability,
-//     snapshots and cluster size.
 //
 // The trial injects faults itself, so no record has a fault script. With the access "own", the
 // diagnosis comes from client on a cluster that raftrig has started. With "existing" it comes from
@@ -42,21 +45,58 @@
 // writes. The last two reach only the nodes' client and monitoring ports, and get only slow or
 // stalling disks, distance, placement, pauses and a lagging replica.
 //
+// # Healthy clusters
+//
+// They have the shipped settings, and cover all built-in products and both front ends:
+//
+//   - 12 have emulated round trips and syncs of up to 2 ms and a light load, with varied sizes,
+//     reads, durability, snapshots and cluster size.
+//   - 18 are a user's first runs on loopback: 300 or 5,000 req/s in memory (etcd 2,000), or 1,000
+//     req/s synced to a real disk.
+//   - 16 run at 10 to 30% or at 40 to 45% of their capacity: in memory, on a real disk, on an
+//     emulated gp3 volume, or under CONDITIONS=cross-zone.
+//   - 10 are further existing clusters of etcd and NATS, nine of them on a real disk, at such fixed
+//     rates and shares.
+//   - 4 are JVMs, which get their usual JIT warm-up and then 6 s.
+//
+// The real disk is the one that holds the trial's directory. A capacity is the throughput of 1,000
+// outstanding requests for 2 s, on a fresh cluster with the case's settings. It is measured once
+// for the cases that differ only in their load, and kept in capacity/. That of a JVM is measured
+// cold, so it is a lower bound.
+//
+// If the host cannot build a product, hashiraft, etcdraft and dragonboat take its cases in turn, by
+// the case's number.
+//
+// # Replaced runs
+//
+// A run is replaced if its verdict rejects it for the host, which means the reason others, stolen
+// or throttled. The diagnosis plays no part in that. The same case runs again on a fresh cluster,
+// at most twice. The first run without such a reason counts, or else the third. The rule applies to
+// every case, to the runs with an advised change, and to capacities. Replaced runs are kept in
+// replaced/, and the score counts them, and also the rejected runs that it includes.
+//
+// No other reason replaces a run, because a plant or the load can cause it; that includes lag, away
+// and emulator. Neither does throttled where a CPU quota is the plant. A watch has no verdict, so
+// that of the client that writes beside it decides. With the access "existing", the verdict cannot
+// see other processes, and so rejects a run only for CPU steal or a quota.
+//
 // # Scoring
 //
 // A case is right if the first cause is the planted one, although an overloaded link or disk also
 // makes replicas lag and may depose the leader. With two planted causes either may be first, and
-// the score also says how often both are named. A run counts whatever its verdict. A case that the
-// host cannot plant is listed and not counted; the CPU quota requires root and a CPU cgroup.
+// the score also says how often both are named. A healthy cluster is blamed if any cause is named. A
+// case that the host cannot plant is listed and not counted: the CPU quota requires root and a CPU
+// cgroup, and a real disk requires a directory that is not in memory.
 //
 // The answer unknown and failed runs are misses, and are counted apart from wrong answers, which
 // include none. NATS reports no sync times, so unknown is a valid answer to its case with slow
-// disks, and still counts as a miss. The same holds for the healthy NATS cluster that is only
-// watched, whose latency is not visible.
+// disks, and still counts as a miss. The same holds for the one watched healthy NATS cluster that
+// syncs every write, whose latency is not visible.
 //
-// The command fails unless the first cause is right in 9 of 10 cases, every healthy cluster gets
-// none, and the advice removes five of these six symptoms. A case runs again with the change only
-// if its advice names it. The symptom must be present in the first run and absent in the second.
+// The command fails unless no healthy cluster is blamed, 55 of 60 get none, and the first cause is
+// right in 36 of 40 cases; a selection has to reach the same shares. The advice must also remove
+// five of these six symptoms. A case runs again with the change only if its advice names it. The
+// symptom must be present in the first run and absent in the second.
 //
 //   - disk-latency: the change is an NVMe disk, and the symptom is p50 over 10 ms.
 //   - placement: the change is the leader at the client's site, and the symptom is p50 over 20 ms.

@@ -10,15 +10,22 @@ import (
 )
 
 const (
-	etcd      = "etcd"
-	nats      = "nats"
-	hashiraft = "hashiraft"
-	etcdraft  = "etcdraft"
+	etcd       = "etcd"
+	nats       = "nats"
+	hashiraft  = "hashiraft"
+	etcdraft   = "etcdraft"
+	dragonboat = "dragonboat"
+	openraft   = "openraft"
+	raftrs     = "raftrs"
+	braft      = "braft"
+	jraft      = "jraft"
+	ratis      = "ratis"
+	aeron      = "aeron"
 	// library stands for each of libraries in turn.
 	library = ""
 )
 
-var libraries = []string{hashiraft, etcdraft, "dragonboat"}
+var libraries = []string{hashiraft, etcdraft, dragonboat}
 
 // design is a case without its magnitudes.
 type design struct {
@@ -31,7 +38,9 @@ func on(product string, access Access, steps ...func(*draft)) design {
 	return design{product, access, steps}
 }
 
-var designs = []design{
+var designs = slices.Concat(plantedDesigns, healthyDesigns)
+
+var plantedDesigns = []design{
 	on(etcd, existing, slowSyncs, followAdvice, askEtcdctl),
 	on(etcd, passive, slowSyncs),
 	on(nats, existing, slowSyncs), // which reports no sync times
@@ -72,25 +81,14 @@ var designs = []design{
 	on(etcd, existing, slowSyncs, distance),
 	on(library, own, distance, pauses),
 	on(library, own, slowSyncs, followerApply),
-
-	on(etcd, existing, varied, askEtcdctl),
-	on(etcd, passive, varied),
-	on(etcd, own, varied, reads),
-	on(nats, existing, varied),
-	on(nats, passive, varied),
-	on(nats, own, varied, inMemory),
-	on(library, own, varied, fiveNodes),
-	on(library, own, varied, reads),
-	on(library, own, varied, inMemory),
-	on(library, own, varied, smallSnapshots),
 }
 
-// Generate returns the cases of a seed.
-func Generate(seed uint64) (cases []Case) {
+// Generate returns the cases of a seed, for a host that cannot build the lacking products.
+func Generate(seed uint64, lacking ...string) (cases []Case) {
 	turn := seed
 	for i, x := range designs {
 		d := draft{Rand: rand.New(rand.NewPCG(seed, uint64(i)))}
-		d.Case = Case{Number: i + 1, Product: x.product, Access: x.access, Leader: 1 + d.IntN(3), Options: map[string]string{}}
+		d.Case = Case{Number: i + 1, Product: standIn(x.product, i+1, lacking), Access: x.access, Leader: 1 + d.IntN(3), Options: map[string]string{}}
 		if x.product == library {
 			turn++
 			d.Product = libraries[turn%uint64(len(libraries))]
@@ -98,6 +96,9 @@ func Generate(seed uint64) (cases []Case) {
 		baseline(&d)
 		for _, step := range x.steps {
 			step(&d)
+		}
+		if d.healthy() {
+			shipped(&d)
 		}
 		cases = append(cases, d.Case)
 	}

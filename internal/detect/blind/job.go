@@ -23,8 +23,8 @@ import (
 // role is the first argument with which this program runs a job inside a private fleet.
 const role = "internal-case"
 
-// jobTimeout is several times the longest job, which is etcdctl's minute.
-const jobTimeout = 3 * time.Minute
+// timeout is several times the longest job, which is etcdctl's minute or a JIT warm-up.
+func (c Case) timeout() time.Duration { return 3 * (time.Minute + c.jitWarmup()) }
 
 // Files in a job's directory. The outcome is written last, and marks the job as done.
 const (
@@ -38,6 +38,10 @@ const (
 type job struct {
 	Case          Case
 	Checkout, Dir string
+	// Data is the directory for logs on a real disk. It reaches the record, so it must not name the cause.
+	Data string
+	// Capacity is that of the case's setting, in requests per second, if its load is a share.
+	Capacity float64
 	// Etcdctl is the program to run instead of raftrig's client, if any.
 	Etcdctl string
 }
@@ -50,6 +54,8 @@ type outcome struct {
 	Lacks, Err string `json:",omitzero"`
 	// Answer is etcdctl's.
 	Answer string `json:",omitzero"`
+	// Replaced counts the earlier runs of the job.
+	Replaced int `json:",omitzero"`
 
 	// run has the diagnosis, and load what the writing client measured. They differ in a passive case.
 	run, load *record.Run
@@ -66,37 +72,35 @@ func (c Case) conditions() (*record.Conditions, error) {
 	return conditions.Parse(func(name string) string { return c.Options[name] }, voters+nonVoters)
 }
 
-// execute runs the job and saves its outcome, unless ctx ends. A failed run is an outcome, not an error.
-func (j job) execute(ctx context.Context) error {
-	if err := errors.Join(os.RemoveAll(j.Dir), os.MkdirAll(j.Dir, 0o755)); err != nil {
-		return err
+// execute runs the job once, unless ctx ends. A failed run is an outcome, not an error.
+func (j job) execute(ctx context.Context) (*outcome, error) {
+	if err := errors.Join(os.RemoveAll(j.Dir), os.RemoveAll(j.Data), os.MkdirAll(j.Dir, 0o755)); err != nil {
+		return nil, err
 	}
+	defer os.RemoveAll(j.Data)
 	// The workspace's path reaches the record, so it must not name the cause.
 	root, err := os.MkdirTemp("", "raftrig-case-")
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer os.RemoveAll(root)
 	if err := j.Case.link(j.Checkout, root); err != nil {
-		return err
+		return nil, err
 	}
-	var o outcome
+	o := new(outcome)
 	if err = j.spawn(ctx, root); err == nil {
-		err = readJSON(filepath.Join(root, outcomeFile), &o)
-	}
-	if ctx.Err() != nil {
-		return ctx.Err()
+		err = readJSON(filepath.Join(root, outcomeFile), o)
 	}
 	if err != nil {
 		o.Err = err.Error()
 	}
 	o.Case, o.Commit = j.Case, record.Commit
-	return writeJSON(filepath.Join(j.Dir, outcomeFile), o)
+	return o, ctx.Err()
 }
 
 // spawn runs this program in a private fleet with the case's conditions, as raftrig does.
 func (j job) spawn(ctx context.Context, root string) error {
-	ctx, cancel := context.WithTimeout(ctx, jobTimeout)
+	ctx, cancel := context.WithTimeout(ctx, j.Case.timeout())
 	defer cancel()
 	emulated, err := j.Case.conditions()
 	document, err2 := json.Marshal(emulated)
@@ -110,7 +114,11 @@ func (j job) spawn(ctx context.Context, root string) error {
 		return err
 	}
 	defer log.Close()
-	cmd := exec.CommandContext(ctx, filepath.Join(root, "bin/fleet"), "alone", "-conditions", string(document), "--", self, role, string(text))
+	args := []string{"alone"}
+	if emulated != nil {
+		args = append(args, "-conditions", string(document))
+	}
+	cmd := exec.CommandContext(ctx, filepath.Join(root, "bin/fleet"), append(args, "--", self, role, string(text))...)
 	// Options in the caller's environment must not reach the cluster.
 	cmd.Env = j.Case.options(func(name string) bool { return name == "CLUSTER" || name == "NON_VOTERS" })
 	cmd.Env = append(cmd.Env, "PATH="+os.Getenv("PATH")+":/usr/sbin:/sbin", "HOME="+os.Getenv("HOME"), "TMPDIR="+root,
@@ -157,15 +165,22 @@ func saved(dir string) (*outcome, error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
-	if err != nil || o.Lacks+o.Err+o.Answer != "" {
-		return o, err
+	if err != nil {
+		return nil, err
+	}
+	return o, o.readRecords(dir)
+}
+
+func (o *outcome) readRecords(dir string) error {
+	if o.Lacks+o.Err+o.Answer != "" {
+		return nil
 	}
 	o.run = new(record.Run) // a watch lacks the load that record.Read requires
-	err = readJSON(filepath.Join(dir, recordFile), o.run)
+	err := readJSON(filepath.Join(dir, recordFile), o.run)
 	if o.load = o.run; err == nil && o.Case.Access == passive {
 		o.load, err = record.Read(filepath.Join(dir, trafficFile))
 	}
-	return o, err
+	return err
 }
 
 func readJSON(path string, v any) error {

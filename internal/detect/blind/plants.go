@@ -34,35 +34,6 @@ func baseline(d *draft) {
 func followAdvice(d *draft) { d.Advice = true }
 func askEtcdctl(d *draft)   { d.Etcdctl = true }
 
-// Healthy clusters.
-
-func varied(d *draft) {
-	d.plant("RTT", d.ms(0.2, 2))
-	d.plant("SYNC_LATENCY", d.ms(0.2, 2))
-	d.plant("SIZE", d.count(64, 2000))
-	d.plant("RATE", d.count(50, 500))
-}
-
-func reads(d *draft) {
-	d.plant("READS", d.between(0.3, 0.9))
-	d.set("KEYS", 10)
-}
-
-func inMemory(d *draft) {
-	d.unset("SYNC_LATENCY")
-	d.plant("DURABLE", record.Memory)
-	d.plant("RATE", d.count(500, 1500))
-}
-
-func fiveNodes(d *draft) { d.plant("CLUSTER", 5) }
-
-func smallSnapshots(d *draft) {
-	rate := d.count(200, 500)
-	d.plant("RATE", rate)
-	d.plant("SNAPSHOT_EVERY", 2*rate)
-	d.set("KEYS", 100)
-}
-
 // overload offers 20 to 50% more than a capacity in requests per second.
 func (d *draft) overload(capacity float64) { d.plant("RATE", int(capacity*d.between(1.2, 1.5))) }
 

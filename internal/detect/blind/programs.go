@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 
 	"raftrig/internal/detect/planted"
 	"raftrig/rig"
@@ -22,6 +23,30 @@ func (c Case) server() string {
 	return c.Product + "-server"
 }
 
+// lacking returns the products that this host cannot build, among those that need more than Go.
+func lacking(ctx context.Context, checkout string, cases []Case, log io.Writer) (products []string, err error) {
+	asked := slices.Concat(libraries, []string{etcd, nats})
+	for _, c := range cases {
+		if slices.Contains(asked, c.Product) {
+			continue
+		}
+		asked = append(asked, c.Product)
+		p, err := rig.Workspace{Root: checkout, Home: checkout}.Product(c.Product)
+		if err != nil {
+			return nil, err
+		}
+		why, err := p.Missing(ctx)
+		if err != nil {
+			return nil, err
+		}
+		if why != "" {
+			products = append(products, c.Product)
+			fmt.Fprintf(log, "the Go libraries run the cases of %s: %s\n", c.Product, why)
+		}
+	}
+	return products, nil
+}
+
 // build builds the programs of the cases.
 func build(ctx context.Context, checkout string, cases []Case, log io.Writer) error {
 	if len(cases) == 0 {
@@ -33,7 +58,7 @@ func build(ctx context.Context, checkout string, cases []Case, log io.Writer) er
 	}
 	built := map[string]bool{}
 	for _, c := range cases {
-		p, err := w.Product(c.Product, "FRONTEND=native")
+		p, err := w.Product(c.Product)
 		if err == nil && !built[c.Product] {
 			err = p.Build(ctx, streams)
 		}
@@ -68,7 +93,7 @@ func buildSlow(ctx context.Context, p *rig.Product, program string) error {
 func (c Case) link(checkout, root string) error {
 	from, to := filepath.Join(checkout, "bin"), filepath.Join(root, "bin")
 	err := errors.Join(os.Mkdir(to, 0o755), os.Symlink(filepath.Join(from, c.server()), filepath.Join(to, c.Product+"-server")))
-	for _, name := range []string{"raftrig", "fleet", "common-client", c.Product + "-client", "nats-conf"} {
+	for _, name := range []string{"raftrig", "fleet", "common-client", c.Product + "-client", c.Product + "-conf", c.Product + "-server.jar", c.Product + "-jvm"} {
 		err = errors.Join(err, os.Symlink(filepath.Join(from, name), filepath.Join(to, name)))
 	}
 	return err

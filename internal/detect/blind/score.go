@@ -21,6 +21,12 @@ const (
 	notRun     grade = "not run"
 )
 
+// Targets, as shares of the cases that were run. No healthy cluster may be blamed.
+var (
+	rightTarget = tally{36, 40}
+	noneTarget  = tally{55, 60}
+)
+
 // minRemedies is for how many causes the advice must remove the symptom.
 const minRemedies = 5
 
@@ -93,14 +99,18 @@ func (t *tally) add(applies, hit bool) {
 
 func (t tally) String() string { return fmt.Sprintf("%d of %d", t.hits, t.of) }
 
+func (t tally) below(target tally) bool { return t.hits*target.of < target.hits*t.of }
+
 // score sums up the cases that were run and could be planted.
 type score struct {
 	planted, healthy                                          map[grade]int
 	first, cleared, remote, both, others, elections, remedies tally
+	replaced, rejected                                        int
 }
 
 func (t *Trial) score() score {
 	s := score{planted: map[grade]int{}, healthy: map[grade]int{}}
+	s.replaced, s.rejected = t.replacements()
 	for _, r := range t.results {
 		g := r.grade()
 		if r.healthy() {
@@ -128,13 +138,16 @@ func (t *Trial) Shortfalls() (missed []string) {
 	if n := s.planted[notRun] + s.healthy[notRun]; n > 0 {
 		missed = append(missed, fmt.Sprintf("%d of %d cases were not run", n, len(t.results)))
 	}
-	if s.planted[notPlanted] == len(t.results) {
+	if s.planted[notPlanted]+s.healthy[notPlanted] == len(t.results) {
 		missed = append(missed, "this host can plant none of the cases")
 	}
-	if 10*s.first.hits < 9*s.first.of {
+	if s.first.below(rightTarget) {
 		missed = append(missed, fmt.Sprintf("the first cause was right in only %v cases", s.first))
 	}
-	if s.cleared.hits < s.cleared.of {
+	if n := s.healthy[wrong]; n > 0 {
+		missed = append(missed, fmt.Sprintf("%d of %d healthy clusters were blamed", n, s.cleared.of))
+	}
+	if s.cleared.below(noneTarget) {
 		missed = append(missed, fmt.Sprintf("only %v healthy clusters had the cause none", s.cleared))
 	}
 	if s.remedies.hits < min(minRemedies, s.remedies.of) {

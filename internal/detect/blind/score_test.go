@@ -1,6 +1,7 @@
 package blind
 
 import (
+	"errors"
 	"io"
 	"os"
 	"path/filepath"
@@ -44,13 +45,19 @@ func TestGrade(t *testing.T) {
 func TestShortfalls(t *testing.T) {
 	hit, open := answered("pauses", "pauses"), answered("pauses", "unknown")
 	crashed, lacking := result{Case: hit.Case, first: &outcome{Err: "crash"}}, result{Case: hit.Case, first: &outcome{Lacks: "no cgroup"}}
+	healthy := func(cleared int, others string) []result {
+		return append(slices.Repeat([]result{answered("", none)}, cleared), slices.Repeat([]result{answered("", others)}, 60-cleared)...)
+	}
 	for _, c := range []struct {
 		more         []result
 		missed, text string
 	}{
 		{[]result{open, lacking}, "", "| no cgroup | not planted |"},
 		{[]result{open, crashed}, "the first cause was right in only 9 of 11 cases", "0 wrong, 1 unknown, 1 failed"},
-		{[]result{answered("", "pauses")}, "only 0 of 1 healthy clusters had the cause none", "1 blamed"},
+		{[]result{answered("", "pauses")}, "1 of 1 healthy clusters were blamed; only 0 of 1 healthy clusters had the cause none", "1 blamed"},
+		{healthy(55, unknown), "", "55 of 60 healthy clusters: 0 blamed, 5 unknown"},
+		{healthy(54, unknown), "only 54 of 60 healthy clusters had the cause none", "6 unknown"},
+		{healthy(59, "pauses"), "1 of 60 healthy clusters were blamed", "1 blamed"},
 		{[]result{answered("", "unknown")}, "only 0 of 1 healthy clusters had the cause none", "0 blamed, 1 unknown"},
 		{[]result{{Case: hit.Case}}, "1 of 10 cases were not run", "9 of 9"},
 		{[]result{answered("pauses bandwidth", "pauses")}, "", "Both causes are named in 0 of 1"},
@@ -99,13 +106,25 @@ func TestSavedOutcomes(t *testing.T) {
 		}
 	}
 	done, crashed := trial.results[0].Case, trial.results[1].Case
-	save(done, recordFile, answered("", "disk-latency").first.run)
-	save(done, outcomeFile, outcome{Case: done})
+	run := answered("", "disk-latency").first.run
+	run.Environment.Commit = "client"
+	save(done, recordFile, run)
+	save(done, outcomeFile, outcome{Case: done, Commit: "trial", Replaced: 2})
 	save(crashed, outcomeFile, outcome{Case: crashed, Err: "crash"})
 
 	// Without a checkout, any attempt to run a case fails.
 	if err := trial.Run(t.Context(), t.TempDir(), io.Discard); err != nil || trial.score().first != (tally{1, 2}) {
 		t.Errorf("resumed: %v, %v", trial.score().first, err)
+	}
+	rows, _ := os.ReadFile(filepath.Join(trial.dir, scoreFile))
+	for _, want := range []string{
+		`{"kind":"score","seed":1,"commit":"client and trial","planted":{"failed":1,"right":1},`,
+		`"replaced":2,"rejected":0,"missed":["the first cause was right in only 1 of 2 cases"]}`,
+		`{"kind":"case","seed":1,"case":"01-etcd-existing-disk-latency","answer":"disk-latency","grade":"right","replaced":2}`,
+	} {
+		if !strings.Contains(string(rows), want) {
+			t.Errorf("no %s in:\n%s", want, rows)
+		}
 	}
 	if err := trial.Rescore(); err != nil || trial.score().first != (tally{0, 2}) {
 		t.Errorf("rescored a record without observations: %v, %v", trial.score().first, err)
@@ -114,6 +133,18 @@ func TestSavedOutcomes(t *testing.T) {
 	save(done, outcomeFile, outcome{Case: done})
 	if err := trial.Run(t.Context(), t.TempDir(), io.Discard); err == nil || !strings.Contains(err.Error(), "another version") {
 		t.Errorf("resumed another case: %v", err)
+	}
+}
+
+func TestRescoreFindsAStandIn(t *testing.T) {
+	trial, err := New(1, t.TempDir(), []string{"100"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := Generate(1, ratis)[99]
+	j := job{Case: c, Dir: filepath.Join(trial.dir, c.name())}
+	if err := errors.Join(trial.settle(j, judged(t, "")), trial.Rescore()); err != nil || trial.results[0].Product != c.Product {
+		t.Errorf("%s, %v", trial.results[0].name(), err)
 	}
 }
 

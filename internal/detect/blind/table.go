@@ -1,8 +1,8 @@
 package blind
 
 import (
+	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 
 	"raftrig/internal/text/cell"
@@ -11,17 +11,15 @@ import (
 
 // Markdown returns the tables and the score.
 func (t *Trial) Markdown() string {
-	cases := [][]string{{"case", "product", "access", "planted", "how", "measured", "diagnosis", "result"}}
+	cases := [][]string{{"case", "product", "access", "planted", "how", "measured", "verdict", "diagnosis", "result"}}
 	advice := [][]string{{"case", "cause", "advised change", "symptom", "before", "after", "result"}}
 	etcdctl := [][]string{{"case", "planted", "how", "etcdctl check perf", "raftrig"}}
-	var commits []string
 	for _, r := range t.results {
 		if r.first == nil {
 			continue
 		}
-		commits = append(commits, r.first.Commit)
 		planted := strings.Join(r.expected(), ", ")
-		cases = append(cases, []string{r.id(), r.Product, string(r.Access), planted, r.plant(), r.first.measured(), r.first.answer(), string(r.grade())})
+		cases = append(cases, []string{r.id(), r.Product, string(r.Access), planted, r.plant(), r.first.measured(), r.first.verdict(), r.first.answer(), string(r.grade())})
 		if r.Advice {
 			advice = append(advice, []string{r.id(), planted, r.change(), r.remedy().symptom, r.first.measured(), r.advised.measured(), r.adviceResult()})
 		}
@@ -36,8 +34,7 @@ func (t *Trial) Markdown() string {
 			b.WriteString("\n")
 		}
 	}
-	slices.Sort(commits)
-	fmt.Fprintf(&b, "Seed %d, measured at commit %s:\n\n%v", t.seed, strings.Join(slices.Compact(commits), " and "), t.score())
+	fmt.Fprintf(&b, "Seed %d, measured at commit %s:\n\n%v", t.seed, t.commit(), t.score())
 	return b.String()
 }
 
@@ -55,7 +52,8 @@ func (s score) String() string {
 	line(s.others, "A further cause that was not planted follows in %v right answers")
 	line(s.elections, "The election has the planted cause and a timeout in %v cases")
 	line(s.remedies, "The advice removes %v symptoms")
-	if n := s.planted[notPlanted]; n > 0 {
+	fmt.Fprintf(&b, "- Runs that the verdict rejected for the host: %d replaced, %d counted.\n", s.replaced, s.rejected)
+	if n := s.planted[notPlanted] + s.healthy[notPlanted]; n > 0 {
 		fmt.Fprintf(&b, "- This host cannot plant %d of the cases, which are not counted.\n", n)
 	}
 	return b.String()
@@ -73,6 +71,24 @@ func (o *outcome) measured() string {
 	}
 	if elected(r) {
 		text += ", election"
+	}
+	return text
+}
+
+// verdict is that of the writing client, which a watch interrupts.
+func (o *outcome) verdict() string {
+	if o.load == nil {
+		return ""
+	}
+	var codes []string
+	for _, why := range o.load.Verdict.Reasons {
+		if why.Code != "interrupted" || o.Case.Access != passive {
+			codes = append(codes, why.Code)
+		}
+	}
+	text := cmp.Or(strings.Join(codes, ", "), "VALID")
+	if o.Replaced > 0 {
+		text += fmt.Sprintf(" (run %d)", o.Replaced+1)
 	}
 	return text
 }

@@ -1,6 +1,7 @@
 package blind
 
 import (
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -25,7 +26,7 @@ func TestAccess(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	trial, err := New(1, t.TempDir(), []string{"01", "02", "32"})
+	trial, err := New(1, t.TempDir(), []string{"01", "02", "32", "75"})
 	if err == nil {
 		err = trial.Run(t.Context(), checkout, t.Output())
 	}
@@ -33,8 +34,17 @@ func TestAccess(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, r := range trial.results {
+		if r.grade() == notPlanted { // the temporary directory is no real disk
+			continue
+		}
 		if r.grade() == failed {
 			t.Fatalf("%s: %s", r.name(), r.first.answer())
+		}
+		if r.Share > 0 {
+			share := float64(r.first.run.Knobs.Rate) / r.capacity.throughput()
+			if math.Abs(share-r.Share) > 0.01 || r.first.run.Conditions != nil || r.first.run.Cluster.Durable != record.Synced {
+				t.Errorf("%s: %.2f of the capacity, conditions %v, %s", r.name(), share, r.first.run.Conditions, r.first.run.Cluster.Durable)
+			}
 		}
 		seesProcesses := slices.ContainsFunc(r.first.run.Observed.Signals, func(s record.Signal) bool { return s.Node > 0 && s.Name == signals.RunQueueTime })
 		if seesProcesses != (r.Access == own) {
