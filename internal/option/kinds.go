@@ -57,6 +57,8 @@ var (
 	}}
 	// List is words with commas or spaces between them. One without words does not become unset.
 	List = Type{"text", func(s string) (string, error) { return cmp.Or(strings.Join(typed.List(s), ","), s), nil }}
+	// Words are split at spaces by make, which does not know those of pasted text, such as a no-break space.
+	Words = Type{"text", func(s string) (string, error) { return strings.Join(strings.Fields(s), " "), nil }}
 	// Path is on this host, NodePath on each node.
 	Path     = Type{"path", func(s string) (string, error) { return expandHome(s, os.Getenv("HOME")), nil }}
 	NodePath = Type{"path", func(s string) (string, error) { return expandHome(s, "{home}"), nil }}

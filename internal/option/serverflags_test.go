@@ -25,3 +25,11 @@ func TestServerFlagsByProduct(t *testing.T) {
 		}
 	}
 }
+
+func TestFlagsWithPastedSpaces(t *testing.T) {
+	for _, name := range []string{SERVER_FLAGS.name, FLAGS.name} {
+		if got, err := Canonical(Product{Name: "etcd"}, []Var{{name, "-a\u00a01\u202f-b"}}); err != nil || got[0].Value != "-a 1 -b" {
+			t.Errorf("%q, %v", got, err)
+		}
+	}
+}

@@ -31,7 +31,7 @@ var (
 		Help: "make a fault run look only for violations, as a round of the search does; faults ignores INVALID timings, and the run shares the host with other untimed runs, waits longer for a slow node, and has servers log at info level"})
 	SERVER_CONFIG = Server.text(Option{Name: "SERVER_CONFIG", Type: Path, Commands: starting, Products: some,
 		Help: "configuration file of the servers, whose placeholders are filled in for each node. A product of your own takes it too, if its Makefile sets it. With several products, write PRODUCT@ before the file of each"})
-	SERVER_FLAGS = Server.text(Option{Name: "SERVER_FLAGS", Commands: starting,
+	SERVER_FLAGS = Server.text(Option{Name: "SERVER_FLAGS", Type: Words, Commands: starting,
 		Help: "further server flags; split at spaces. With several products, write PRODUCT@ before the flags of each, as in 'etcd@--log-level info'"})
 	_ = Server.text(Option{Name: ServerEnv + "NAME", Commands: starting,
 		Help: "a variable of each node's environment, as in SERVER_ENV.GOGC=400"})

@@ -56,7 +56,7 @@ var (
 	PRELOAD       = Load.boolean(Option{Name: "PRELOAD"})
 	DRAIN_TIMEOUT = Load.duration(Option{Name: "DRAIN_TIMEOUT"})
 
-	FLAGS = Load.text(Option{Name: "FLAGS", Commands: loading,
+	FLAGS = Load.text(Option{Name: "FLAGS", Type: Words, Commands: loading,
 		Help: "further client flags, such as the verdict's limits: '-max-lag-p99 0.2'; split at spaces"})
 )
 
