@@ -49,11 +49,12 @@ advice.restarts := keep its data directory, and find why it ends: read the end o
 advice.partition := check the firewall, routes and certificates between the members' peer URLs (port 2380 by default); etcd logs the peer and the error as "prober detected unhealthy status" | cost: none
 
 log.start := ^starting an etcd server|^(etcdmain: )?etcd Version:
-log.shutdown := received signal; shutting down|received [a-z]+ signal, shutting down
+log.shutdown := received signal; shutting down|received [a-z]+ signal, shutting down|^closed etcd server
 log.election := (?:elected leader|changed leader from [0-9a-f]+ to) ([0-9a-f]+) at term (?P<term>[0-9]+)
+log.campaign := is starting a new election
 log.disk-stalls := ^slow fdatasync|sync duration of
-log.writes-refused.no-space := database space exceeded|exceed(s|ed) backend quota|alarm NOSPACE raised
-log.writes-refused.corrupt := etcdserver: corrupt cluster|alarm CORRUPT raised|found hash mismatch|Detected compaction hash mismatch
+log.writes-refused.no-space := database space exceeded|exceed(s|ed) backend quota|alarm NOSPACE raised|^alarm raised.* alarm=NOSPACE
+log.writes-refused.corrupt := etcdserver: corrupt cluster|alarm CORRUPT raised|^alarm raised.* alarm=CORRUPT|found hash mismatch|found different hash values|hashes must match|Detected compaction hash mismatch
 
 bug.etcd-13766 := a crash under load makes a replica skip entries | in: 3.5.0 to 3.5.2 | violates: writes:lost, replicas | nodes: 3, 5 | after: kill, power-off | see: https://github.com/etcd-io/etcd/issues/13766
 bug.etcd-14370 := a single node loses an acknowledged write | in: 3.4.0 to 3.4.20, 3.5.0 to 3.5.4 | violates: writes:lost, history, watches:increasing-revisions, watches:same-event | nodes: 1 | after: kill, power-off | see: https://github.com/etcd-io/etcd/issues/14370

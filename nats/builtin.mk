@@ -30,7 +30,7 @@ advice.slow-clients := the log calls them "Slow Consumer", and /connz?state=clos
 advice.snapshots := NATS has no setting for their interval: check whether the disk of store_dir is saturated, with iostat -x | cost: none
 
 log.start := ^Starting nats-server
-log.shutdown := ^Initiating Shutdown|^Entering lame duck mode
+log.shutdown := ^Initiating Shutdown|^Entering lame duck mode|^Server Exiting
 log.election := new metadata leader: (.*)|Self is new JetStream cluster metadata leader|new stream leader for
 log.slow-clients := cid:.*Slow Consumer Detected
 log.writes-refused.offline := JetStream out of (space|.*resources)

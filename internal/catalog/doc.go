@@ -40,7 +40,8 @@
 //     cluster, that section of docs/procedures.md replaces them. Only the text is required, but the
 //     tests also ask for the cost, which is "none" if nothing changes.
 //   - log.TOPIC is a regular expression for lines of the servers' logs, if the product takes LOGS. It must
-//     not depend on numbers or quoted text. TOPIC is start, shutdown, election, or a cause that such a line
+//     not depend on numbers or quoted text. Of a line in JSON it sees the message, the error, and fields such as
+//     alarm=NOSPACE whose values are constants. TOPIC is start, shutdown, election, campaign, or a cause that such a line
 //     states, as CAUSE or CAUSE.ADVICE. An election's groups name its winner. Lines of different
 //     servers with equal groups count once if they are close in time, or if a group is named term.
 //   - bug.NAME is a known bug that a search names, as

@@ -11,7 +11,9 @@ import (
 
 // cell counts lines of one template that are close in time.
 type cell struct {
+	// Period is when they were logged. began is earlier if one reports something that took time.
 	past.Period
+	began time.Time
 	count int
 	// sources has a bit for each source.
 	sources uint64
@@ -24,6 +26,9 @@ type sample struct {
 	took time.Duration
 }
 
+// covered is the time about which the lines report.
+func (c *cell) covered() past.Period { return past.Period{From: c.began, To: c.To} }
+
 func (c *cell) merge(other cell) {
 	if c.count == 0 {
 		*c = other
@@ -32,6 +37,7 @@ func (c *cell) merge(other cell) {
 	if other.sample.took > c.sample.took || other.sample.took == c.sample.took && other.From.Before(c.From) && other.sample.text != "" {
 		c.sample = other.sample
 	}
+	c.began = spanning(c.covered(), other.covered()).From
 	c.Period, c.count, c.sources = spanning(c.Period, other.Period), c.count+other.count, c.sources|other.sources
 }
 

@@ -12,9 +12,8 @@ import (
 )
 
 const (
-	maxCells   = 30_000
-	maxSources = 64 // further ones count as the last
-	maxEvents  = 20_000
+	maxCells  = 30_000
+	maxEvents = 20_000
 	// keptText is how much of a line is kept. It exceeds what is quoted, so that a secret is masked whole.
 	keptText = 1000
 )
@@ -23,22 +22,17 @@ const (
 type Topic struct {
 	Name    string
 	Pattern *regexp.Regexp
-	// Listed makes each such line an Event. The lines of other topics state a cause, and are never routine.
-	Listed bool
+	// Listed makes each such line an Event, and Counted joins a server's consecutive ones. The lines
+	// of other topics state a cause.
+	Listed, Counted bool
+	// Ordinary lines are normal at a start or shutdown. Those of other topics are never routine.
+	Ordinary bool
 }
 
-// Source is one server's part of a log.
-type Source struct {
-	// Log is the name that Read was given, and Prefix the pod, container or host within it, or "".
-	Log, Prefix string
-	past.Period
-	// fatal is the time of the line after which a stack trace is being skipped.
-	fatal *time.Time
-}
-
-// Event is a fatal line, or one of a listed topic.
+// Event is a fatal line, or one of a listed topic. Only that of a counted topic has several.
 type Event struct {
-	Time time.Time
+	past.Period
+	Count int
 	// Topic is nil for a fatal line.
 	Topic  *Topic
 	Source int
@@ -62,7 +56,6 @@ type Digest struct {
 	Further int
 
 	templates templates
-	cells     int
 }
 
 // Counts are the lines of one log.
@@ -72,11 +65,12 @@ type Counts struct {
 	Recognized, Unzoned, Undated int
 }
 
-// Read adds a log. After an error, the digest has the lines before it.
+// Read adds a log. The files of a server must be read in the order of their times. After an error,
+// the digest has the lines before it.
 func (d *Digest) Read(name string, r io.Reader) (n Counts, err error) {
 	err = logline.Scan(r, d.Now, func(l logline.Line) {
 		n.Lines++
-		if d.add(name, l) || l.Own || l.Source != "" && !l.Time.IsZero() {
+		if d.add(name, l) || l.Own || l.Collected {
 			n.Recognized++
 		}
 		if l.Own && !l.Time.IsZero() && !l.Zoned {
@@ -91,11 +85,11 @@ func (d *Digest) Read(name string, r io.Reader) (n Counts, err error) {
 
 // add reports whether the line belongs to the report of a crash.
 func (d *Digest) add(log string, l logline.Line) (crashed bool) {
-	i, at := d.source(log, l.Source), past.Period{From: l.Time, To: l.Time}
-	s := &d.Sources[i]
 	if !l.Own && strings.HasPrefix(l.Message, "-- ") { // a remark of journalctl
 		return false
 	}
+	i, at := d.source(log, l), past.Period{From: l.Time, To: l.Time}
+	s := &d.Sources[i]
 	t := d.templates.of(l, d.Topics)
 	inTrace := s.fatal != nil && l.Time.Sub(*s.fatal) <= time.Second
 	if !l.Own && !t.isListed() && (inTrace || l.Indented && t.level != logline.Fatal) {
@@ -105,46 +99,42 @@ func (d *Digest) add(log string, l logline.Line) (crashed bool) {
 	switch {
 	case t.level == logline.Fatal:
 		s.fatal = new(l.Time)
-		d.list(Event{l.Time, nil, i, kept(l)})
+		d.list(Event{at, 1, nil, i, kept(l)})
 	case t.isListed():
-		d.list(Event{l.Time, t.topic, i, kept(l)})
+		d.list(Event{at, 1, t.topic, i, kept(l)})
 	}
-	c, one := t.at(l.Time), cell{Period: at, count: 1, sources: 1 << i}
-	if t.level >= logline.Warning || t.trouble {
-		one.sample.took = l.Longest()
+	c, one := t.at(l.Time), cell{Period: at, began: l.Time, count: 1, sources: 1 << i}
+	if t.severity() >= logline.Warning {
+		var elapsed time.Duration
+		if one.sample.took, elapsed = l.Durations(); !l.Time.IsZero() {
+			one.began = l.Time.Add(-elapsed)
+		}
 	}
 	if c.count == 0 {
-		d.cells++
+		d.templates.cells++
 	}
 	if c.count == 0 || one.sample.took > c.sample.took {
 		one.sample.text = kept(l)
 	}
-	if c.merge(one); d.cells > maxCells {
-		d.cells -= slices.MaxFunc(d.templates.all, func(a, b *template) int { return len(a.byTime) - len(b.byTime) }).coarsen()
+	if c.merge(one); d.templates.cells > maxCells {
+		d.templates.cells -= slices.MaxFunc(d.templates.all, func(a, b *template) int { return len(a.byTime) - len(b.byTime) }).coarsen()
 	}
 	return t.level == logline.Fatal
 }
 
+// list adds an event, or extends the latest one of its source.
 func (d *Digest) list(e Event) {
-	if len(d.Events) == maxEvents {
+	s := &d.Sources[e.Source]
+	switch {
+	case s.events > 0 && e.Topic != nil && e.Topic.Counted && d.Events[s.events-1].Topic == e.Topic:
+		run := &d.Events[s.events-1]
+		run.Period, run.Count = spanning(run.Period, e.Period), run.Count+1
+	case len(d.Events) == maxEvents:
 		d.Further++
-		return
+	default:
+		d.Events = append(d.Events, e)
+		s.events = len(d.Events)
 	}
-	d.Events = append(d.Events, e)
-}
-
-func (d *Digest) source(log, prefix string) int {
-	for i, s := range slices.Backward(d.Sources) {
-		if s.Prefix == prefix && s.Log == log {
-			return i
-		}
-	}
-	if len(d.Sources) < maxSources-1 {
-		d.Sources = append(d.Sources, Source{Log: log, Prefix: kept(logline.Line{Message: prefix})})
-	} else if len(d.Sources) < maxSources {
-		d.Sources = append(d.Sources, Source{Log: "others"})
-	}
-	return len(d.Sources) - 1
 }
 
 // kept copies the start of a line, so that the rest can be freed.

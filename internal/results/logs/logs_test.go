@@ -57,7 +57,7 @@ func TestAnswers(t *testing.T) {
 		"a chronic error is neither the period nor its explanation": {func(s *script) {
 			s.every(0, 3600, 5, "[ERROR] handshake with 10.0.0.%d failed")
 			s.every(2000, 2010, 2, "[WARN] sync took %dms")
-		}, Scope{}, "33m20s to 33m30s; 6 new: sync took 2010ms; 3 as before: handshake with 10.0.0.2000 failed"},
+		}, Scope{}, "33m18s to 33m30s; 6 new: sync took 2010ms; 3 as before: handshake with 10.0.0.2000 failed"},
 		"a surge of a chronic warning is": {func(s *script) {
 			s.every(0, 3600, 30, "[WARN] apply was late")
 			s.every(1800, 1889, 1, "[WARN] apply was late")
@@ -89,6 +89,19 @@ func TestAnswers(t *testing.T) {
 			s.at(0, "[ERROR] grave")
 			s.at(600, "[WARN] mild")
 		}, Scope{Within: past.Period{From: origin.Add(time.Minute), To: origin.Add(time.Hour)}}, "10m0s to 10m0s; 1 new: mild"},
+		"an operation that is logged at its end covers its time": {func(s *script) {
+			s.at(0, "[INFO] up")
+			s.every(101, 105, 1, "[WARN] a read timed out")
+			s.at(160, "[WARN] the sync took 1m0s")
+		}, Scope{}, "1m40s to 2m40s; 1 new: the sync took 1m0s"},
+		"a setting covers no time": {func(s *script) {
+			s.at(0, "[INFO] up")
+			s.at(160, "[WARN] the next attempt is in 2m0s")
+		}, Scope{}, "2m40s to 2m40s"},
+		"a problem at the info level extends the period, and ranks as a warning": {func(s *script) {
+			s.at(0, "[WARN] no answer from a peer")
+			s.every(2, 6, 2, "[INFO] rejected a certificate")
+		}, Scope{}, "0s to 6s; 1 : no answer from a peer; 3 : rejected a certificate"},
 		"secrets are masked": {func(s *script) {
 			s.at(0, "[WARN] dial nats://me:hunter2@db:4222 failed, password=hunter2")
 		}, Scope{}, "0s to 0s; 1 : dial nats://REDACTED@db:4222 failed, password=REDACTED"},
@@ -97,6 +110,49 @@ func TestAnswers(t *testing.T) {
 		c.write(&s)
 		if got := answer(s.digest(t), c.scope); !strings.HasPrefix(got, c.want) || strings.Contains(got, "q.failed") {
 			t.Errorf("%s:\n got %s\nwant %s", name, got, c.want)
+		}
+	}
+}
+
+func TestTemplates(t *testing.T) {
+	const buffer = "dropped a message because the %s buffer is full"
+	for _, c := range []struct {
+		form, values string
+		want         int
+	}{
+		{buffer, "sending receiving sending", 2},
+		{buffer, "ann bob cyd dan eve ann", 1},
+		{"request failed (%s)", "refused late", 2},
+		{"can't reach it: %s", "refused late", 2},
+		{`no key "%s" in '%[1]s'`, "ann bob", 1},
+		{"no answer from %s", "node1 10.0.0.2 /run/peer", 1},
+	} {
+		var s script
+		for i, value := range strings.Fields(c.values) {
+			s.at(i/2, "[WARN] "+fmt.Sprintf(c.form, value))
+		}
+		d, lines, cells := s.digest(t), 0, 0
+		for _, template := range d.templates.all {
+			for _, c := range template.byTime {
+				lines, cells = lines+c.count, cells+1
+			}
+		}
+		if len(d.templates.all) != c.want || lines != len(s) || cells != d.templates.cells {
+			t.Errorf("%q: %d templates with %d lines; %d cells, counted as %d", s, len(d.templates.all), lines, cells, d.templates.cells)
+		}
+	}
+}
+
+func TestSeries(t *testing.T) {
+	for want, names := range map[string]string{
+		"etcd.log":   "etcd.log etcd.log.1 etcd.log.12.gz etcd.log-20270102.gz etcd-2027-01-02T03-00-00.000.log etcd.log.2027.01.02.03.00.00.000000001",
+		"etcd-1.log": "etcd-1.log etcd-1.previous.log",
+		"a.1/*.log":  "a.1/0.log a.1/17.log a.1/0.log.20270102-030000.gz",
+	} {
+		for name := range strings.FieldsSeq(names) {
+			if got := Series(name); got != want {
+				t.Errorf("%s: %s", name, got)
+			}
 		}
 	}
 }
@@ -118,8 +174,8 @@ func TestDigestIsBounded(t *testing.T) {
 			cells, lines = cells+1, lines+c.count
 		}
 	}
-	if cells != d.cells || cells > maxCells || len(d.templates.all) > maxTemplates+2 || lines != len(s) {
-		t.Errorf("%d cells, counted as %d, %d templates, %d of %d lines", cells, d.cells, len(d.templates.all), lines, len(s))
+	if cells != d.templates.cells || cells > maxCells || len(d.templates.all) > maxTemplates+2 || lines != len(s) {
+		t.Errorf("%d cells, counted as %d, %d templates, %d of %d lines", cells, d.templates.cells, len(d.templates.all), lines, len(s))
 	}
 	if got := answer(d, Scope{}); !strings.HasPrefix(got, "11h27m14s to 11h27m14s; 1 new: rare") {
 		t.Error(got)

@@ -26,7 +26,7 @@ type Scope struct {
 func (s Scope) excuses(t *template, c *cell) bool {
 	periods := s.Routine[max(t.level, logline.Warning)]
 	i, _ := slices.BinarySearchFunc(periods, c.To, func(p past.Period, at time.Time) int { return p.To.Compare(at) })
-	return !t.statesCause() && i < len(periods) && !c.From.Before(periods[i].From)
+	return (t.topic == nil || t.topic.Ordinary) && i < len(periods) && !c.began.Before(periods[i].From)
 }
 
 // weight is how much a template's lines show that something is wrong.
@@ -36,7 +36,7 @@ func (t *template) weight() float64 {
 		return 8
 	case t.level == logline.Error, t.topic != nil:
 		return 2
-	case t.level == logline.Warning:
+	case t.severity() == logline.Warning:
 		return 1
 	}
 	return 0
@@ -57,17 +57,17 @@ func (d *Digest) Worst(s Scope) (worst past.Period, ok bool) {
 			continue
 		}
 		for _, c := range d.unusual(t) {
-			if totals[t] += c.count; !c.From.IsZero() && Overlap(c.Period, s.Within) && !s.excuses(t, c) {
+			if totals[t] += c.count; !c.From.IsZero() && Overlap(c.covered(), s.Within) && !s.excuses(t, c) {
 				all = append(all, trouble{c, t})
 			}
 		}
 	}
-	slices.SortStableFunc(all, func(a, b trouble) int { return a.From.Compare(b.From) })
+	slices.SortStableFunc(all, func(a, b trouble) int { return a.began.Compare(b.began) })
 	gap, highest := min(max(d.Span.Length()/100, 15*time.Second), 5*time.Minute), 0.0
 	for len(all) > 0 {
-		n, period := 1, all[0].Period
-		for ; n < len(all) && all[n].From.Sub(period.To) <= gap; n++ {
-			period = spanning(period, all[n].Period)
+		n, period := 1, all[0].covered()
+		for ; n < len(all) && all[n].began.Sub(period.To) <= gap; n++ {
+			period = spanning(period, all[n].covered())
 		}
 		if score := badness(all[:n], totals); score > highest {
 			worst, highest = period, score

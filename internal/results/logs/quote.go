@@ -16,14 +16,14 @@ import (
 // quotes is the most that a run has. candidates are ranked, because some may be from another time.
 const quotes, candidates = 3, 20
 
-// Quote returns the lines that best explain a run's bad period. Each node has the files that it wrote
-// to during the run, in which some nodes may have exited. now gives the zone of the result, and of times that lack one.
+// Quote returns the lines that best explain a run's bad period. Each node has what it logged during
+// the run, by file. Some nodes may have exited. now gives the zone of the result, and of times that lack one.
 func Quote(files map[int][]string, exited []int, period past.Period, now time.Time) (lines []record.LogLine) {
 	d := &Digest{Now: now}
 	var nodes []int // by source
 	for _, node := range slices.Sorted(maps.Keys(files)) {
 		for _, text := range files[node] {
-			_, _ = d.Read(strconv.Itoa(node), strings.NewReader(fromFirstTime(text))) // what precedes an error counts
+			_, _ = d.Read(strconv.Itoa(node), strings.NewReader(text)) // what precedes an error counts
 		}
 		for len(nodes) < len(d.Sources) {
 			nodes = append(nodes, node)
@@ -36,21 +36,9 @@ func Quote(files map[int][]string, exited []int, period past.Period, now time.Ti
 		if x.Level == logline.Fatal && x.Novelty == Elsewhere && slices.ContainsFunc(logged, func(n int) bool { return slices.Contains(exited, n) }) {
 			x.From, x.Novelty = time.Time{}, ""
 		}
-		if len(lines) < quotes && (x.Novelty.Explains() || x.Novelty == Usual && x.Level >= logline.Warning) {
+		if len(lines) < quotes && (x.Novelty.Explains() || x.Novelty == Usual && x.Trouble) {
 			lines = append(lines, record.LogLine{Nodes: logged, First: x.From.In(now.Location()), Count: x.Count, Level: x.Level.String(), Text: x.Text})
 		}
 	}
 	return lines
-}
-
-// fromFirstTime omits what a process printed before its first line with a time, which may be far older.
-func fromFirstTime(text string) string {
-	parser, rest := new(logline.Parser), text
-	for line := range strings.Lines(text) {
-		if !parser.Parse(line).Time.IsZero() {
-			return rest
-		}
-		rest = rest[len(line):]
-	}
-	return text
 }

@@ -19,7 +19,7 @@ func TestQuote(t *testing.T) {
 		}
 		return all
 	}
-	var quiet, slow, noisy, late script
+	var quiet, slow, noisy script
 	quiet.every(0, 80, 5, "[INFO] heartbeat %d sent")
 	quiet.at(3, "[ERROR] the peer refused the connection")
 	slow = slices.Clone(quiet)
@@ -27,7 +27,6 @@ func TestQuote(t *testing.T) {
 	for i, word := range strings.Fields("alpha beta gamma delta") {
 		noisy.at(61+i, "[WARN] "+word)
 	}
-	late.at(65, "[DEBUG] nothing")
 	for name, c := range map[string]struct {
 		files map[int][]string
 		want  []string
@@ -37,7 +36,7 @@ func TestQuote(t *testing.T) {
 		"at most three":               {map[int][]string{2: {text(noisy)}}, []string{"[2] 01:01 1 alpha", "[2] 01:02 1 beta", "[2] 01:03 1 gamma"}},
 		"a crash without a time":      {map[int][]string{1: {text(quiet[:2]) + "panic: a gap\n\ngoroutine 1 [running]:\n"}}, []string{"[1] 00:00 1 panic: a gap"}},
 		"the crash of an earlier run": {map[int][]string{2: {text(quiet[:2]) + "panic: a gap\n"}}, nil},
-		"a complaint at the start":    {map[int][]string{1: {"WARNING: an option is invalid\n" + text(late)}}, nil},
+		"lines without times":         {map[int][]string{1: {"role: leader\nthe queue is too long\n"}}, []string{"[1] 00:00 1 the queue is too long"}},
 	} {
 		if got := quote(c.files); !slices.Equal(got, c.want) {
 			t.Errorf("%s: %q, want %q", name, got, c.want)

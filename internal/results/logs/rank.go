@@ -36,6 +36,8 @@ type Ranked struct {
 	Count   int
 	Sources []int
 	Level   logline.Level
+	// Trouble is set for a warning or worse, and for a line of any level whose words report a problem.
+	Trouble bool
 	Novelty Novelty
 	Topic   *Topic
 	// Text is the line that states the longest duration, or else the first. It is one line without known secrets.
@@ -82,14 +84,14 @@ func (d *Digest) Rank(period past.Period, s Scope, n int) (best, stating []Ranke
 }
 
 func (d *Digest) score(t *template, period past.Period, s Scope) *scored {
-	x := &scored{template: t, score: levelScores[t.level]}
-	if t.trouble && t.level < logline.Warning {
+	x := &scored{template: t, score: levelScores[t.severity()]}
+	if t.statesCause() {
 		x.score++
 	}
 	var routine, elsewhere cell
 	before := 0
 	for _, c := range t.inOrder() {
-		switch inside := Overlap(c.Period, period); {
+		switch inside := Overlap(c.covered(), period); {
 		case s.excuses(t, c):
 			if inside {
 				routine.merge(*c)
@@ -100,7 +102,7 @@ func (d *Digest) score(t *template, period past.Period, s Scope) *scored {
 			if c.To.Before(period.From) {
 				before += c.count
 			}
-			if Overlap(c.Period, s.Within) {
+			if Overlap(c.covered(), s.Within) {
 				elsewhere.merge(*c)
 			}
 		}
@@ -125,7 +127,7 @@ func (d *Digest) score(t *template, period past.Period, s Scope) *scored {
 
 // favorEarliest adds to the first warnings of a period, because a cause precedes its effects.
 func favorEarliest(all []*scored) {
-	warnings := results.Where(all, func(x *scored) bool { return x.level >= logline.Warning && x.novelty.Explains() })
+	warnings := results.Where(all, func(x *scored) bool { return x.severity() >= logline.Warning && x.novelty.Explains() })
 	slices.SortStableFunc(warnings, func(a, b *scored) int { return a.sum.From.Compare(b.sum.From) })
 	for i, x := range warnings {
 		x.score += 1 / (1 + float64(i)/2)
@@ -136,7 +138,7 @@ func favorEarliest(all []*scored) {
 func (d *Digest) compare(x *scored, before int, period past.Period) float64 {
 	const shortestBaseline = 10 * time.Second
 	baseline := period.From.Sub(d.Span.From)
-	if period.From.IsZero() || baseline < shortestBaseline {
+	if period.From.IsZero() || x.sum.From.IsZero() || baseline < shortestBaseline {
 		return 0
 	}
 	factor := float64(x.sum.count) / max(period.Length(), x.sum.Length(), shortestBaseline).Seconds() / (float64(before) / baseline.Seconds())
@@ -144,7 +146,7 @@ func (d *Digest) compare(x *scored, before int, period past.Period) float64 {
 	case before == 0:
 		x.novelty = New
 		return 1.5
-	case factor >= surge && (x.sum.count > 2 || x.level >= logline.Warning):
+	case factor >= surge && (x.sum.count > 2 || x.severity() >= logline.Warning):
 		x.novelty = Frequent
 		return min(1.5, math.Log10(factor))
 	}
@@ -153,7 +155,7 @@ func (d *Digest) compare(x *scored, before int, period past.Period) float64 {
 }
 
 func (x *scored) ranked() Ranked {
-	r := Ranked{Period: x.sum.Period, Count: x.sum.count, Level: x.level, Novelty: x.novelty, Topic: x.topic, Text: quoted(x.sum.sample.text)}
+	r := Ranked{Period: x.sum.Period, Count: x.sum.count, Level: x.level, Trouble: x.severity() >= logline.Warning, Novelty: x.novelty, Topic: x.topic, Text: quoted(x.sum.sample.text)}
 	for i := range maxSources {
 		if x.sum.sources&(1<<i) != 0 {
 			r.Sources = append(r.Sources, i)

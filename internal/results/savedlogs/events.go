@@ -8,14 +8,16 @@ import (
 
 	"raftrig/internal/results/logs"
 	"raftrig/internal/results/past"
-	"raftrig/internal/text/logline"
+	"raftrig/internal/text/plural"
 )
 
-// The kinds of Event. The first three are also topics of builtin.mk.
+// The kinds of Event. The first four are also topics of builtin.mk.
 const (
 	start    = "start"
 	shutdown = "shutdown"
 	election = "election"
+	// campaign is a server's attempts to be elected, up to its next other event.
+	campaign = "campaign"
 	restart  = "restart"
 	// abruptRestart follows neither a shutdown nor a fatal line.
 	abruptRestart = "restart with no shutdown logged"
@@ -27,7 +29,7 @@ const (
 	settling = 5 * time.Second
 	// closing is how long a shutdown takes if it waits in vain for its peers.
 	closing = 10 * time.Second
-	// preamble is how long a wrapper, such as k3s, may log before a server's first start.
+	// preamble is how long a wrapper, such as k3s, may log before a server's first start, and how far apart a cluster's members start.
 	preamble = time.Minute
 	// lineDelay is how far a server may be into its start or shutdown when it logs that.
 	lineDelay = 100 * time.Millisecond
@@ -41,40 +43,28 @@ type Event struct {
 	Text string    `json:"text"`
 }
 
-// routine excuses the warnings after a start, and also the errors after a shutdown until that server starts again.
-func routine(events []logs.Event) map[logline.Level][]past.Period {
-	all, nextStart := map[logline.Level][]past.Period{}, map[int]time.Time{}
-	for _, e := range slices.Backward(events) {
-		if e.Topic == nil || e.Topic.Name == election || e.Time.IsZero() {
-			continue
-		}
-		p := past.Period{From: e.Time.Add(-lineDelay), To: e.Time.Add(settling)}
-		if e.Topic.Name == start {
-			nextStart[e.Source] = e.Time
-		} else {
-			if p.To = e.Time.Add(closing); !nextStart[e.Source].IsZero() {
-				p.To = slices.MinFunc([]time.Time{p.To, nextStart[e.Source]}, time.Time.Compare)
-			}
-			all[logline.Error] = append(all[logline.Error], p)
-		}
-		all[logline.Warning] = append(all[logline.Warning], p)
+func kindOf(e logs.Event) string {
+	if e.Topic == nil {
+		return crash
 	}
-	for level, periods := range all {
-		all[level] = joined(periods)
-	}
-	return all
+	return e.Topic.Name
 }
 
-// joined orders periods that come from the last to the first, and merges those that overlap.
-func joined(periods []past.Period) (all []past.Period) {
-	for _, p := range slices.Backward(periods) {
-		if last := len(all) - 1; last < 0 || !logs.Overlap(all[last], p) {
-			all = append(all, p)
-		} else if p.To.After(all[last].To) {
-			all[last].To = p.To
+// campaigns describes the first of some events. It returns "" for a single campaign that has led to an election.
+func (r *Result) campaigns(events []logs.Event) string {
+	e, outcome := events[0], "and this server saw no leader elected"
+	next := slices.IndexFunc(events[1:], func(later logs.Event) bool { return later.Source == e.Source })
+	if next >= 0 && kindOf(events[1+next]) == election {
+		if e.Count == 1 {
+			return ""
 		}
+		outcome = "before this server saw a leader elected"
 	}
-	return all
+	text := plural.Count(e.Count, "campaign")
+	if e.To.After(e.From) {
+		text += fmt.Sprintf(" from %s to %s", strings.TrimSpace(r.clock(e.From.In(r.zone))), strings.TrimSpace(r.clock(e.To.In(r.zone))))
+	}
+	return text + ", " + outcome
 }
 
 // elections has the latest line that has named each winner.
@@ -86,7 +76,7 @@ func (seen elections) repeats(e logs.Event, text string, fresh bool) bool {
 	groups := e.Topic.Pattern.FindStringSubmatch(text)
 	winner := strings.TrimSpace(strings.Join(groups[min(1, len(groups)):], " "))
 	earlier, known := seen[winner]
-	if known && (fresh || e.Topic.Pattern.SubexpIndex("term") >= 0 || e.Source != earlier.Source && e.Time.Sub(earlier.Time) < settling) {
+	if known && (fresh || e.Topic.Pattern.SubexpIndex("term") >= 0 || e.Source != earlier.Source && e.From.Sub(earlier.From) < settling) {
 		return true
 	}
 	if winner != "" {
@@ -99,18 +89,19 @@ func (seen elections) repeats(e logs.Event, text string, fresh bool) bool {
 func (r *Result) events(d *logs.Digest, within past.Period) []Event {
 	all := []Event{}
 	latest, elected := map[int]Event{}, elections{}
-	for _, logged := range d.Events {
-		e := Event{logged.Time.In(r.zone), crash, r.sources[logged.Source], logged.Text()}
-		if logged.Topic != nil {
-			e.Kind = logged.Topic.Name
-		}
+	for i, logged := range d.Events {
+		e := Event{logged.From.In(r.zone), kindOf(logged), r.sources[logged.Source], logged.Text()}
 		before, known := latest[logged.Source]
 		switch {
 		case e.Kind == election:
 			if elected.repeats(logged, e.Text, known && before.Kind != shutdown && e.Time.Sub(before.Time) < time.Second) {
 				continue
 			}
-		case known && before.Kind == e.Kind && e.Kind != start && e.Time.Sub(before.Time) < time.Second:
+		case e.Kind == campaign:
+			if e.Text = r.campaigns(d.Events[i:]); e.Text == "" || before.Kind == shutdown {
+				continue
+			}
+		case known && before.Kind == e.Kind && (e.Kind == shutdown || e.Kind == crash && e.Time.Sub(before.Time) < time.Second):
 			continue // a further line of the same end
 		case e.Kind != start:
 		case before.Kind == shutdown || before.Kind == crash:
@@ -118,10 +109,10 @@ func (r *Result) events(d *logs.Digest, within past.Period) []Event {
 		case known || e.Time.Sub(d.Sources[logged.Source].From) > preamble:
 			e.Kind = abruptRestart
 		}
-		if e.Kind != election {
+		if e.Kind != election && e.Kind != campaign {
 			latest[logged.Source] = e
 		}
-		if logs.Overlap(past.Period{From: e.Time, To: e.Time}, within) {
+		if logs.Overlap(logged.Period, within) {
 			all = append(all, e)
 		}
 	}

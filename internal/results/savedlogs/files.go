@@ -3,21 +3,17 @@ package savedlogs
 import (
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
-
-	"raftrig/internal/results"
-	"raftrig/internal/results/logs"
 )
 
-// Stdin is the name of the standard input.
-const Stdin = "-"
+// Stdin is the path of the standard input, and stdinName its name in the result.
+const Stdin, stdinName = "-", "stdin"
 
-// Files returns the files of a list of paths, patterns and folders, which has commas or spaces between
+// Files returns the files and folders of a list of paths, patterns and folders, which has commas or spaces between
 // them. A relative one counts from the working directory or, if it is not there, from root.
 func Files(list, root string) (files []string, err error) {
 	entries := []string{list}
@@ -44,6 +40,7 @@ func Files(list, root string) (files []string, err error) {
 	return slices.Compact(files), nil
 }
 
+// matches returns the files and folders that a name stands for.
 func matches(name, root string) []string {
 	if name == Stdin {
 		return []string{Stdin}
@@ -56,61 +53,85 @@ func matches(name, root string) []string {
 		places = append(places, filepath.Join(root, name))
 	}
 	for _, place := range places {
-		paths := []string{filepath.Clean(place)}
-		if _, err := os.Stat(place); err != nil {
-			paths, _ = filepath.Glob(place) // a malformed pattern matches nothing
-		} else if isFolder(place) {
-			entries, _ := os.ReadDir(place)
-			paths = results.Map(entries, func(e fs.DirEntry) string { return filepath.Join(place, e.Name()) })
+		if _, err := os.Stat(place); err == nil {
+			return []string{filepath.Clean(place)}
 		}
-		if paths = slices.DeleteFunc(paths, isFolder); len(paths) > 0 {
+		if paths, _ := filepath.Glob(place); paths != nil { // a malformed pattern matches nothing
 			return paths
 		}
 	}
 	return nil
 }
 
-func isFolder(path string) bool {
+// maxFiles bounds the files that are open at a time, and the search of a folder that was named by mistake.
+const maxFiles = 1000
+
+// file is one that the user has named, or that lies in a folder that they have named.
+type file struct {
+	path, name string
+	// refusal is why it is not read, if that is known without opening it.
+	refusal error
+}
+
+// walker lists the files below some paths, each once.
+type walker struct {
+	files []file
+	// seen has the paths without symbolic links.
+	seen map[string]bool
+}
+
+func (w *walker) add(path string, named bool) {
 	info, err := os.Stat(path)
-	return err == nil && info.IsDir()
-}
-
-// shortNames returns the files' names, or their paths if those names are not unique.
-func shortNames(files []string) []string {
-	names := results.Map(files, filepath.Base)
-	if len(slices.Compact(slices.Sorted(slices.Values(names)))) < len(names) {
-		return files
+	target, _ := filepath.Abs(path)
+	if resolved, err := filepath.EvalSymlinks(target); err == nil { // that of a pipe leads nowhere
+		target = resolved
 	}
-	return names
-}
-
-// InputError means that a file cannot be diagnosed.
-type InputError struct{ error }
-
-// read adds a file to the digest. A log that ends early is read up to there, with a note.
-func (r *Result) read(d *logs.Digest, path, name string, stdin io.Reader) (logs.Counts, error) {
-	in := stdin
-	if path == Stdin {
-		path, name = "the standard input", "stdin"
-	} else {
-		file, err := os.Open(path)
-		if err != nil {
-			return logs.Counts{}, InputError{err}
-		}
-		defer file.Close()
-		in = file
-	}
-	n, err := d.Read(name, in)
+	again := w.seen[target]
+	w.seen[target] = true
+	var entries []fs.DirEntry
 	switch {
-	case err != nil && n.Lines == 0:
-		return n, InputError{fmt.Errorf("%s: %w", path, err)}
-	case 20*n.Recognized < n.Lines:
-		return n, InputError{fmt.Errorf("%s is not a log: only %d of its %d lines have a time or a level: give what the server wrote to its standard error", path, n.Recognized, n.Lines)}
+	case path == Stdin:
+		err = nil
 	case err != nil:
-		r.Notes = append(r.Notes, fmt.Sprintf("%s is damaged after line %d: %v", name, n.Lines, err))
-	case n.Lines == 0:
-		r.Notes = append(r.Notes, name+" is empty")
+	case again && info.IsDir(), len(w.files) > maxFiles:
+		return
+	case again:
+		err = errors.New("it is a second name of another file")
+	case info.IsDir():
+		entries, err = os.ReadDir(path)
+	case !named && !info.Mode().IsRegular(): // opening a pipe would wait for its writer
+		err = errors.New("it is not a regular file")
 	}
-	r.Logs = append(r.Logs, Log{name, n.Lines})
-	return n, nil
+	for _, e := range entries {
+		w.add(filepath.Join(path, e.Name()), false)
+	}
+	if err != nil || path == Stdin || !info.IsDir() {
+		w.files = append(w.files, file{path: path, refusal: err})
+	}
+}
+
+// filesBelow returns the files of some paths, with names that omit the folders that all of them share.
+func filesBelow(paths []string) ([]file, error) {
+	w := walker{seen: map[string]bool{}}
+	for _, path := range paths {
+		w.add(path, true)
+	}
+	switch {
+	case len(w.files) == 0:
+		return nil, fmt.Errorf("%s has no files: give the folder of the servers' logs", paths[0])
+	case len(w.files) > maxFiles:
+		return nil, fmt.Errorf("it names more than %d files: give only the servers' logs", maxFiles)
+	}
+	shared, _ := filepath.Split(w.files[0].path)
+	for _, f := range w.files {
+		for !strings.HasPrefix(f.path, shared) {
+			shared, _ = filepath.Split(strings.TrimSuffix(shared, "/"))
+		}
+	}
+	for i, f := range w.files {
+		if w.files[i].name = strings.TrimPrefix(f.path, shared); f.path == Stdin {
+			w.files[i].name = stdinName
+		}
+	}
+	return w.files, nil
 }

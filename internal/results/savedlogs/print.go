@@ -7,13 +7,14 @@ import (
 	"strings"
 	"time"
 
+	"raftrig/internal/results"
 	"raftrig/internal/results/diagnosis"
 	"raftrig/internal/text/plural"
 	"raftrig/record"
 )
 
-// shownEvents are printed. The JSON has all.
-const shownEvents = 8
+// So many events, and files of each list, are printed. The JSON has all.
+const shownEvents, shownFiles = 8, 20
 
 // Write prints the result.
 func (r *Result) Write(w io.Writer) error {
@@ -23,6 +24,9 @@ func (r *Result) Write(w io.Writer) error {
 		lines += log.Lines
 	}
 	fmt.Fprintf(&b, "%s, %s in %s", r.Product, plural.Count(lines, "line"), plural.Count(len(r.Logs), "log"))
+	if len(r.Skipped) > 0 {
+		fmt.Fprintf(&b, " (%s skipped)", plural.Count(len(r.Skipped), "file"))
+	}
 	if r.Span != nil {
 		fmt.Fprintf(&b, ", %v", r.Span)
 	}
@@ -43,11 +47,30 @@ func (r *Result) Write(w io.Writer) error {
 		what := slices.DeleteFunc([]string{l.Level, plural.Count(l.Count, "time"), l.Novelty}, func(s string) bool { return s == "" })
 		fmt.Fprintf(&b, "  %s%s: %s\n    %s\n", r.clock(l.First), strings.Join(l.Nodes, ", "), strings.Join(what, ", "), l.Text)
 	}
+	writeFiles(&b, "read", results.Map(r.Logs, Log.describe))
+	writeFiles(&b, "skipped", results.Map(r.Skipped, func(s Skipped) string { return s.Name + ": " + s.Reason }))
 	for _, note := range r.Notes {
 		fmt.Fprintf(&b, "note: %s\n", note)
 	}
 	_, err := io.WriteString(record.Printable(w), b.String())
 	return err
+}
+
+func (l Log) describe() string {
+	text := l.Name + ": " + plural.Count(l.Lines, "line")
+	if len(l.Nodes) == 0 || slices.Equal(l.Nodes, []string{l.Name}) {
+		return text
+	}
+	return text + ", from " + strings.Join(l.Nodes, ", ")
+}
+
+func writeFiles(b *strings.Builder, heading string, files []string) {
+	if len(files) > shownFiles {
+		heading, files = fmt.Sprintf("%s, %d of %d (FORMAT=json has all)", heading, shownFiles, len(files)), files[:shownFiles]
+	}
+	if len(files) > 0 {
+		fmt.Fprintf(b, "\n%s:\n  %s\n", heading, strings.Join(files, "\n  "))
+	}
 }
 
 // writeEvents begins shortly before the worst period if they do not all fit.
@@ -67,11 +90,14 @@ func (r *Result) writeEvents(b *strings.Builder) {
 	}
 	b.WriteString(":\n")
 	for _, e := range shown {
-		fmt.Fprintf(b, "  %s%s: %s", r.clock(e.Time), e.Node, e.Kind)
-		if e.Kind == election || e.Kind == crash {
-			fmt.Fprintf(b, ": %.120s", e.Text)
+		what := e.Kind
+		switch e.Kind {
+		case election, crash:
+			what += fmt.Sprintf(": %.120s", e.Text)
+		case campaign:
+			what = e.Text
 		}
-		b.WriteString("\n")
+		fmt.Fprintf(b, "  %s%s: %s\n", r.clock(e.Time), e.Node, what)
 	}
 }
 

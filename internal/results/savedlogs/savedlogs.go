@@ -4,7 +4,6 @@ package savedlogs
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"io"
 	"regexp"
@@ -41,8 +40,9 @@ type Query struct {
 
 // Result is the answer. docs/logs.md describes its keys.
 type Result struct {
-	Product string `json:"product"`
-	Logs    []Log  `json:"logs"`
+	Product string    `json:"product"`
+	Logs    []Log     `json:"logs"`
+	Skipped []Skipped `json:"skipped"`
 	// Span is nil if no line has a time, and Worst if no period stands out.
 	Span      *past.Period      `json:"span"`
 	Worst     *past.Period      `json:"worst"`
@@ -60,6 +60,14 @@ type Result struct {
 type Log struct {
 	Name  string `json:"name"`
 	Lines int    `json:"lines"`
+	// Nodes are the servers whose lines it has.
+	Nodes []string `json:"nodes"`
+}
+
+// Skipped is a file that was not read.
+type Skipped struct {
+	Name   string `json:"name"`
+	Reason string `json:"reason"`
 }
 
 // Line stands for the lines of one template.
@@ -75,26 +83,20 @@ type Line struct {
 
 // Diagnose reads the logs.
 func Diagnose(q Query) (*Result, error) {
-	r := &Result{Product: q.Product, Lines: []Line{}, zone: q.Now.Location()}
+	r := &Result{Product: q.Product, Skipped: []Skipped{}, Lines: []Line{}, zone: q.Now.Location()}
 	d := &logs.Digest{Topics: topicsOf(q.Product), Now: q.Now}
-	var total logs.Counts
-	for i, name := range shortNames(q.Files) {
-		n, err := r.read(d, q.Files[i], name, q.Stdin)
-		if err != nil {
-			return nil, err
-		}
-		total = logs.Counts{Lines: total.Lines + n.Lines, Unzoned: total.Unzoned + n.Unzoned, Undated: total.Undated + n.Undated}
-	}
+	total, err := r.read(d, q)
 	switch {
-	case total.Lines == 0:
-		return nil, InputError{errors.New("the logs are empty: servers log to their standard error, so save it with 2>&1")}
+	case err != nil:
+		return nil, err
 	case !q.Within.To.IsZero() && (d.Span.To.IsZero() || !logs.Overlap(q.Within, d.Span)):
 		return nil, InputError{fmt.Errorf("no line is from %v: remove SINCE and UNTIL, or correct them", q.Within)}
 	}
-	r.Span, r.sources = r.period(d.Span), sourceNames(d.Sources)
+	r.Span = r.period(d.Span)
+	r.nameServers(d.Sources)
 	r.noteTimes(total)
-	slices.SortStableFunc(d.Events, func(a, b logs.Event) int { return a.Time.Compare(b.Time) })
-	scope := logs.Scope{Within: q.Within, Routine: routine(d.Events)}
+	slices.SortStableFunc(d.Events, func(a, b logs.Event) int { return a.From.Compare(b.From) })
+	scope := logs.Scope{Within: q.Within, Routine: routine(d.Events, d.Span.From)}
 	worst, found := d.Worst(scope)
 	if r.Worst, r.Events = r.period(worst), r.events(d, q.Within); found {
 		worst.From = worst.From.Add(-leadIn)
@@ -109,7 +111,11 @@ func Diagnose(q Query) (*Result, error) {
 
 func topicsOf(product string) []logs.Topic {
 	return results.Map(catalog.Find(product).LogLines, func(l catalog.LogLine) logs.Topic {
-		return logs.Topic{Name: l.Topic, Pattern: regexp.MustCompile(l.Pattern), Listed: slices.Contains([]string{start, shutdown, election}, l.Topic)}
+		listed := slices.Contains([]string{start, shutdown, election, campaign}, l.Topic)
+		return logs.Topic{
+			Name: l.Topic, Pattern: regexp.MustCompile(l.Pattern), Listed: listed, Counted: l.Topic == campaign,
+			Ordinary: listed || l.Topic == diagnosis.NoQuorum, // members start and stop one by one
+		}
 	})
 }
 
@@ -129,15 +135,27 @@ func (r *Result) period(p past.Period) *past.Period {
 	return &past.Period{From: p.From.In(r.zone), To: p.To.In(r.zone)}
 }
 
-// sourceNames calls a source by its file, unless that has several.
-func sourceNames(all []logs.Source) []string {
-	return results.Map(all, func(s logs.Source) string {
-		others := results.Where(all, func(o logs.Source) bool { return o.Log == s.Log && o.Prefix != s.Prefix && o.Prefix != "" })
-		if s.Prefix != "" && (len(others) > 0 || s.Log == "stdin") {
-			return fmt.Sprintf("%.60s", s.Prefix)
+// nameServers calls a server by its prefix if its file's name would not identify it, and otherwise
+// by its file or by the name that its files share.
+func (r *Result) nameServers(all []logs.Source) {
+	for _, s := range all {
+		name := s.Logs[0]
+		shares := slices.ContainsFunc(all, func(o logs.Source) bool {
+			return o.Prefix != s.Prefix && o.Prefix != "" && slices.Contains(o.Logs, name)
+		})
+		switch {
+		case s.Prefix != "" && (shares || len(s.Logs) > 1 || name == stdinName):
+			name = fmt.Sprintf("%.60s", s.Prefix)
+		case len(s.Logs) > 1:
+			name = logs.Series(name)
 		}
-		return s.Log
-	})
+		r.sources = append(r.sources, name)
+		for i, log := range r.Logs {
+			if slices.Contains(s.Logs, log.Name) {
+				r.Logs[i].Nodes = append(log.Nodes, name)
+			}
+		}
+	}
 }
 
 func (r *Result) line(x logs.Ranked) Line {
@@ -167,7 +185,7 @@ func (r *Result) causes(best, stating []logs.Ranked) (causes []record.Cause) {
 	switch {
 	case causes != nil:
 		return causes
-	case r.Worst == nil && !slices.ContainsFunc(best, func(x logs.Ranked) bool { return x.Level >= logline.Warning && x.Novelty != logs.Routine }):
+	case r.Worst == nil && !slices.ContainsFunc(best, func(x logs.Ranked) bool { return x.Trouble && x.Novelty != logs.Routine }):
 		return []record.Cause{{
 			Name: diagnosis.Unknown, Summary: "the logs have no warning or error outside starts and shutdowns, which does not show that the cluster was healthy",
 			Advice: "check that they cover the incident and every member; while it lasts, diagnose with ENDPOINTS",

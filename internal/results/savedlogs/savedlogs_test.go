@@ -126,6 +126,11 @@ func TestMisleadingLogs(t *testing.T) {
 		{"nats", nats + "0 [INF] Initiating Shutdown...\n" + nats + "1 [INF] Starting nats-server\n" + nats + "2 [ERR] Bad store", []string{"^worst period"}},
 		{"nats", nats + `0 [TRC] MSG_PAYLOAD: [maximum connections exceeded]`, []string{"^cause: unknown"}},
 		{"nats", nats + "0 [INF] JetStream cluster new metadata leader: n1\n" + nats + "1 [INF] JetStream cluster new metadata leader: n2", []string{"election.*n1\n.*election.*n2"}},
+		{"nats", nats + `0 [DBG] JetStream failed to store a msg on stream 'a > b': maximum bytes exceeded`, []string{"^cause: writes-refused"}},
+		{"etcd", `{"level":"warn","msg":"alarm raised","from":"a1","alarm":"CORRUPT"}`, []string{"^cause: writes-refused", "advice: .*hashes"}},
+		{"etcd", `{"level":"warn","msg":"alarm raised","from":"a1","alarm":"NOSPACE"}`, []string{"^cause: writes-refused", "!advice: .*hashes"}},
+		{"etcd", `{"level":"warn","msg":"same compact revision then hashes must match"}`, []string{"^cause: writes-refused"}},
+		{"etcd", "Jan 02 10:00:00 etcd[1]: sync duration of 2.1s, expected less than 1s", []string{"^cause: disk-stalls"}},
 		{"etcd", journal + `read-only range request "key:\"database space exceeded\"" took too long`, []string{"^cause: unknown"}},
 		{"etcd", journal + "sync duration of 2.1s, expected less than 1s", []string{"^cause: disk-stalls"}},
 		{"etcd", journal + "panic: boom\n" + journal + "main.failed()\n" + journal + "etcd Version: 3.3.0", []string{"db1: crash.*\n.*db1: restart$", "!main.failed"}},
@@ -159,7 +164,7 @@ func TestFiles(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for list, want := range map[string]int{"a 1.log": 1, "a 1.log, b.log,": 2, "b.log *.log": 3, "c,[d].log": 1, root: 3, "-,b.log": 2, "b.log,z*": 0, ",": 0} {
+	for list, want := range map[string]int{"a 1.log": 1, "a 1.log, b.log,": 2, "b.log *.log": 3, "c,[d].log": 1, root: 1, "-,b.log": 2, "b.log,z*": 0, ",": 0} {
 		if files, err := Files(list, root); len(files) != want || (err != nil) != (want == 0) {
 			t.Errorf("%s: %q, %v", list, files, err)
 		}

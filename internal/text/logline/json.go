@@ -42,24 +42,40 @@ func roleOf(key string) role {
 	return field
 }
 
-// parseObject reads a line in JSON, which may be cut short. If it only wraps the server's line, that is returned.
-func (p *Parser) parseObject(text string, l *Line) (rest string, at stamp, wrapped bool) {
-	var values [unshownKey + 1]gjson.Result
+// isConstant reports whether a field's value is a name such as NOSPACE. It tells what happened, as a word of the message would.
+func isConstant(value gjson.Result) bool {
+	return len(value.Str) > 2 && !strings.ContainsFunc(value.Str, func(r rune) bool { return (r < 'A' || r > 'Z') && r != '_' })
+}
+
+// readObject returns the first value of each role, and " key=VALUE" for each field that has a constant.
+func readObject(text string) (values [unshownKey + 1]gjson.Result, constants string) {
 	gjson.Parse(text).ForEach(func(key, value gjson.Result) bool {
-		if r := roleOf(key.Str); r != field && !values[r].Exists() {
+		if r := roleOf(key.Str); r == field && isConstant(value) {
+			constants += " " + key.Str + "=" + value.Str
+		} else if r != field && !values[r].Exists() {
 			values[r] = value
 		}
 		return true
 	})
+	return values, constants
+}
+
+func withError(message, err string) string {
+	if err == "" {
+		return message
+	}
+	return message + ": " + err
+}
+
+// parseObject reads a line in JSON, which may be cut short. If it only wraps the server's line, that is returned.
+func (p *Parser) parseObject(text string, l *Line) (rest string, at stamp, wrapped bool) {
+	values, constants := readObject(text)
 	if at, _ = p.cutTime(values[timeKey].Str); at.IsZero() {
 		at = unixTime(values[timeKey].Float())
 	}
 	switch message := values[messageKey].Str; {
 	case message != "":
-		l.object, l.Level, l.Message = text, levelOf(values[levelKey].Str), message
-		if err := values[errorKey].Str; err != "" {
-			l.Message += ": " + err
-		}
+		l.object, l.Level, l.Message = text, levelOf(values[levelKey].Str), withError(message, values[errorKey].Str)+constants
 		return "", at, false
 	case values[wrapperKey].Type == gjson.String:
 		l.Source = cmp.Or(l.Source, values[hostKey].Str)
@@ -86,7 +102,7 @@ func fieldsText(object string) string {
 		if value.Type == gjson.String && strings.Contains(text, " ") && !strings.Contains(text, `"`) { // so that a secret is masked whole
 			text = `"` + text + `"`
 		}
-		if roleOf(key.Str) == field && text != "" {
+		if roleOf(key.Str) == field && text != "" && !isConstant(value) {
 			b.WriteString(" " + key.Str + "=" + text)
 		}
 		return true

@@ -18,13 +18,15 @@ type Line struct {
 	Time         time.Time
 	Zoned, Dated bool
 	Level        Level
-	// Message is the rest of the line or, of a structured line, its message and error.
+	// Message is the rest of the line or, of a structured line, its message, error and constants.
 	Message string
 	// Own is set if the server itself wrote a time or a level, which the lines of a stack trace lack.
 	Own bool
+	// Collected is set if a collector, such as journald, wrote a prefix with a time or a tag.
+	Collected bool
 	// Indented is set if spaces preceded the message.
 	Indented bool
-	// object is the whole of a line in JSON.
+	// object is the JSON of a structured line.
 	object string
 }
 
@@ -44,6 +46,8 @@ type Parser struct {
 	offset time.Duration
 	// dated is the latest time that had a year.
 	dated time.Time
+	// previous is the time of the last line that had one.
+	previous time.Time
 }
 
 // maxLayers bounds the prefixes and wrappers of a line.
@@ -74,9 +78,13 @@ func (p *Parser) Parse(text string) (l Line) {
 			text, l.Source = rest, cmp.Or(l.Source, source)
 		} else if isObject(text) {
 			text, found, wrapped = p.parseObject(text, &l)
+		} else if header, host, rest := cutTag(text); header != "" && inner.IsZero() {
+			_, found, _ = p.findTime(header)
+			text, wrapped, l.Source = rest, true, cmp.Or(l.Source, host)
 		} else if inner.IsZero() {
 			text, found, wrapped = p.cutHeader(cutName(text, &l), &l)
 		}
+		l.Collected = l.Collected || wrapped
 		switch {
 		case found.IsZero():
 		case wrapped:
@@ -93,8 +101,13 @@ func (p *Parser) Parse(text string) (l Line) {
 	if l.object == "" {
 		level, message := cutLevel(text)
 		l.Level, l.Message, l.Indented = cmp.Or(l.Level, level), unquoted(strings.TrimLeft(message, " \t")), l.Indented || isIndented(message)
+		if i := strings.Index(l.Message, "\t{\""); i > 0 { // zap's console format
+			l.object = l.Message[i+1:]
+			values, constants := readObject(l.object)
+			l.Message = withError(l.Message[:i], values[errorKey].Str) + constants
+		}
 	}
-	at := p.reconcile(outer, inner)
+	at := p.inOrder(p.reconcile(outer, inner))
 	l.Time, l.Zoned, l.Dated, l.Own = at.Time, at.zoned, at.dated, l.Level != Unknown || !inner.IsZero()
 	return l
 }
@@ -176,7 +189,7 @@ func (p *Parser) cutHeader(text string, l *Line) (rest string, at stamp, wrapped
 	switch {
 	case (first == "stdout" || first == "stderr") && len(second) == 1: // a container runtime's file
 		return message, at, true
-	case levelOf(strings.Trim(first, "[]:")) == Unknown && (strings.HasSuffix(second, "]:") || at.syslog && strings.HasSuffix(second, ":")):
+	case levelOf(strings.Trim(first, "[]:")) == Unknown && at.syslog && strings.HasSuffix(second, ":"): // a tag without a PID
 		l.Source = cmp.Or(l.Source, first)
 		return message, at, true
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 	"time"
+	_ "time/tzdata"
 
 	"golang.org/x/text/encoding/unicode"
 )
@@ -46,17 +47,22 @@ var servers = []string{
 
 // collectors put their prefix before a line, or wrap it.
 var collectors = map[string]func(string) string{
-	"|indented":      func(s string) string { return "    " + s },
-	"|plain":         func(s string) string { return s },
-	"|CRLF":          func(s string) string { return s + "\r" },
-	"db1|short":      func(s string) string { return "Jan 02 10:00:00 db1 etcd[17]: " + s },
-	"db1|syslog":     func(s string) string { return "Jan  2 10:00:00 db1 etcd: " + s },
-	"db1|short-iso":  func(s string) string { return "2027-01-02T11:00:00.25+0100 db1 etcd[17]: " + s },
-	"db1|short-full": func(s string) string { return "Sat 2027-01-02 10:00:00.25 UTC db1 etcd[17]: " + s },
-	"|timestamps":    func(s string) string { return "2027-01-02T10:00:00.250000000Z " + s },
-	"|runtime":       func(s string) string { return "2027-01-02T10:00:00.25Z stderr F " + s },
-	"db-0|kubectl":   func(s string) string { return "[pod/db-0/etcd] 2027-01-02T10:00:00.25Z " + s },
-	"db-1|compose":   func(s string) string { return "\x1b[36mdb-1   |\x1b[0m " + s },
+	"|indented":                func(s string) string { return "    " + s },
+	"|plain":                   func(s string) string { return s },
+	"|CRLF":                    func(s string) string { return s + "\r" },
+	"db1|short":                func(s string) string { return "Jan 02 10:00:00 db1 etcd[17]: " + s },
+	"db1|syslog":               func(s string) string { return "Jan  2 10:00:00 db1 etcd: " + s },
+	"db1|short-iso":            func(s string) string { return "2027-01-02T11:00:00.25+0100 db1 etcd[17]: " + s },
+	"db1|short-full":           func(s string) string { return "Sat 2027-01-02 10:00:00.25 UTC db1 etcd[17]: " + s },
+	"db1|short-full in a zone": func(s string) string { return "Sat 2027-01-02 10:00:00.25 CET db1 etcd[17]: " + s },
+	"db1|with-unit":            func(s string) string { return "Sa 2027-01-02 10:00:00.25 +03 db1 etcd.service[17]: " + s },
+	"db1|short-monotonic":      func(s string) string { return "[   12.345678] db1 etcd[17]: " + s },
+	"db1|German":               func(s string) string { return "Okt 02 10:00:00 db1 etcd[17]: " + s },
+	"|no-hostname":             func(s string) string { return "Jan 02 10:00:00 etcd[17]: " + s },
+	"|timestamps":              func(s string) string { return "2027-01-02T10:00:00.250000000Z " + s },
+	"|runtime":                 func(s string) string { return "2027-01-02T10:00:00.25Z stderr F " + s },
+	"db-0|kubectl":             func(s string) string { return "[pod/db-0/etcd] 2027-01-02T10:00:00.25Z " + s },
+	"db-1|compose":             func(s string) string { return "\x1b[36mdb-1   |\x1b[0m " + s },
 	"|docker's file": func(s string) string {
 		return `{"log":` + inJSON(s+"\n") + `,"stream":"stderr","time":"2027-01-02T10:00:00.25Z"}`
 	},
@@ -89,6 +95,10 @@ func TestLines(t *testing.T) {
 		"a.log:" + servers[0]:                                                                                           "a.log|2027-01-02 10:00:00.25|warning|disk is slow",
 		"db-0 etcd " + servers[0]:                                                                                       "db-0|2027-01-02 10:00:00.25|warning|disk is slow",
 		"E1231 23:59:59.5 1 a.go:1] no year\n2024-01-01 00:00:00 I | a year":                                            "|2023-12-31 23:59:59.5|error|no year",
+		"2027-01-02 10:00:00 WARN peer[3]: no tag":                                                                      "|2027-01-02 10:00:00|warning|peer[3]: no tag",
+		"2027-01-02 10:00:00 W | raft: peer[3]: no tag":                                                                 "|2027-01-02 10:00:00|warning|raft: peer[3]: no tag",
+		`{"level":"warn","ts":"2027-01-02T10:00:00Z","msg":"alarm","from":"a1","alarm":"NOSPACE"}`:                      "|2027-01-02 10:00:00|warning|alarm alarm=NOSPACE from=a1",
+		"2027-01-02T10:00:00Z\twarn\talarm\t" + `{"from": "a1", "alarm": "NOSPACE", "error": "EOF"}`:                    "|2027-01-02 10:00:00|warning|alarm: EOF alarm=NOSPACE from=a1",
 		// The line of systemd has only the journal's time, in another zone and without a year.
 		"Jan 02 11:59:58 db1 systemd[1]: Started etcd\n" + `Jan 02 12:00:00 db1 etcd[1]: {"ts":"2025-01-02T10:00:00.5Z","msg":"up"}`: "db1|2025-01-02 09:59:58|unknown|Started etcd",
 	} {
@@ -118,12 +128,39 @@ func TestEncodings(t *testing.T) {
 	}
 }
 
-func TestLongest(t *testing.T) {
-	for text, want := range map[string]time.Duration{
-		"took 1.5s, expected 100ms.": 1500 * time.Millisecond, `"took":"1m37.4s"`: 97400 * time.Millisecond, "k8s has 20 peers and 3keys": 0,
+func TestDurations(t *testing.T) {
+	for text, want := range map[string]string{
+		"took 1.5s, expected 100ms.": "1.5s 1.5s", `"took":"1m37.4s"`: "1m37.4s 1m37.4s", "k8s has 20 peers and 3keys": "0s 0s",
+		"took too long (2s) to execute, so the next is in 5m0s": "5m0s 2s", "the certificate expires in 720h0m0s": "720h0m0s 0s",
 	} {
-		if got := (Line{Message: text}).Longest(); got != want {
+		if got := fmt.Sprint((Line{Message: text}).Durations()); got != want {
 			t.Errorf("%s: %v", text, got)
+		}
+	}
+}
+
+// Go resolves the repeated hour to the first in one of these zones, and to the second in the other.
+func TestRepeatedHour(t *testing.T) {
+	for name, c := range map[string]struct{ day, clocks string }{
+		"America/New_York": {"2026/11/01", "00:50 01:10 01:30 01:50 01:10 01:30 01:50 02:10"},
+		"Europe/Berlin":    {"2026/10/25", "01:50 02:10 02:30 02:50 02:10 02:30 02:50 03:10"},
+	} {
+		zone, err := time.LoadLocation(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var log string
+		for clock := range strings.FieldsSeq(c.clocks) {
+			log += c.day + " " + clock + ":00 [INF] up\n"
+		}
+		var times []time.Time
+		if err := Scan(strings.NewReader(log), now.In(zone), func(l Line) { times = append(times, l.Time) }); err != nil || len(times) != 8 {
+			t.Fatal(times, err)
+		}
+		for i := range times[1:] {
+			if times[i+1].Sub(times[i]) != 20*time.Minute {
+				t.Errorf("%s: %v follows %v", name, times[i+1], times[i])
+			}
 		}
 	}
 }
@@ -135,7 +172,8 @@ func FuzzScan(f *testing.F) {
 	f.Fuzz(func(t *testing.T, log string) {
 		lines := 0
 		_ = Scan(strings.NewReader(log), now, func(l Line) {
-			if lines++; l.Longest() < 0 || strings.TrimSpace(l.Text()) == "" {
+			longest, elapsed := l.Durations()
+			if lines++; longest < elapsed || elapsed < 0 || strings.TrimSpace(l.Text()) == "" {
 				t.Errorf("%+v", l)
 			}
 		})

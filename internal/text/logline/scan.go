@@ -38,6 +38,7 @@ func Scan(r io.Reader, now time.Time, each func(Line)) error {
 		ending = '\r'
 	}
 	p, last := primed(strings.Split(string(head), string(ending)), now)
+	p.previous = time.Time{} // the lines begin again
 	for err == nil {
 		var line []byte
 		line, err = in.ReadSlice(ending)
@@ -67,6 +68,7 @@ func primed(head []string, now time.Time) (*Parser, Line) {
 			break
 		}
 	}
+	p.previous = time.Time{}
 	for _, text := range head {
 		if l := p.Parse(text); !l.Time.IsZero() && !strings.HasPrefix(text, "--") { // journalctl's heading has the journal's start
 			return p, l

@@ -89,6 +89,25 @@ func (p *Parser) withYear(at stamp) stamp {
 	return at
 }
 
+// inOrder places a time without a zone in the hour that is repeated when daylight saving time ends. It
+// is in the first unless the log has passed it there.
+func (p *Parser) inOrder(at stamp) stamp {
+	const disorder = time.Minute // of concurrent writers
+	if at.IsZero() {
+		return at
+	}
+	if !at.zoned {
+		for _, t := range [...]time.Time{at.Add(-time.Hour), at.Time, at.Add(time.Hour)} {
+			if p.previous.Sub(t) < disorder && t.Hour() == at.Hour() {
+				at.Time = t
+				break
+			}
+		}
+	}
+	p.previous = at.Time
+	return at
+}
+
 func monthOf(name string) int {
 	if i := strings.Index("JanFebMarAprMayJunJulAugSepOctNovDec", name); i%3 == 0 {
 		return i/3 + 1
@@ -146,26 +165,4 @@ func number(digits string) (n int) {
 		n = 10*n + int(digits[i]-'0')
 	}
 	return n
-}
-
-// Longest returns the longest duration that the line states, such as 1.5s, or 0.
-func (l Line) Longest() (longest time.Duration) {
-	text := l.Message
-	if l.object != "" {
-		text = l.object
-	}
-	for i := 0; i < len(text); i++ {
-		if !isDigit(text[i]) {
-			continue
-		}
-		start := i
-		for i < len(text) && (isDigit(text[i]) || isLetter(text[i]) || text[i] == '.') {
-			i++
-		}
-		if word := strings.TrimRight(text[start:i], "."); word[len(word)-1] == 's' && (start == 0 || !isLetter(text[start-1])) {
-			d, _ := time.ParseDuration(word) // 0 for another word
-			longest = max(longest, d)
-		}
-	}
-	return longest
 }
