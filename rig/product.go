@@ -194,6 +194,9 @@ func (p *Product) ask(ctx context.Context, args ...string) (string, error) {
 // Do carries out a command with everything that it depends on, such as the build.
 // A word that is no command of raftrig is a target of the product's Makefile.
 func (p *Product) Do(ctx context.Context, s Streams, name string) error {
+	if c := p.logsCall(ctx, s, name); c != nil {
+		return c.diagnoseLogs()
+	}
 	c, err := p.call(ctx, s)
 	if err != nil {
 		return err

@@ -2,6 +2,7 @@ package rig
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"io"
 	"os"
@@ -12,6 +13,16 @@ import (
 	"raftrig/internal/results/savedlogs"
 	"raftrig/internal/text/cell"
 )
+
+// logsCall returns the call of diagnose with LOGS, or nil for another command. It has no description,
+// because make and the builds would write to the root, which may be read-only.
+func (p *Product) logsCall(ctx context.Context, s Streams, command string) *call {
+	options := option.Set{}.Add(option.CommandLine, p.vars...).For(command)
+	if command != "diagnose" || !options.Has(option.LOGS) || !option.LOGS.Row().Of(p.Name) {
+		return nil
+	}
+	return &call{Product: p, Streams: s, ctx: ctx, options: options}
+}
 
 // diagnoseLogs reads the files of LOGS on this host, and contacts nothing.
 func (c *call) diagnoseLogs() (err error) {

@@ -59,7 +59,7 @@ func (s *session) checkClient(g goal, temporary bool) error {
 // command that uses the fleet or the records. deploy and destroy fetch all records themselves.
 func (s *session) fetchStranded(g goal) {
 	uses := option.TRANSPORT.Row().AppliesTo(g.command) || slices.Contains([]string{"extend", "report", "timeline"}, g.command)
-	if !uses || slices.Contains([]string{"build", "doctor"}, g.command) || !fleet.HasStranded(s.Root) {
+	if !uses || s.options.Has(option.LOGS) && g.command == "diagnose" || slices.Contains([]string{"build", "doctor"}, g.command) || !fleet.HasStranded(s.Root) {
 		return
 	}
 	// fleet reports a failure, which is not this command's.

@@ -56,7 +56,7 @@ func (s *session) parse(args []string) (l line, err error) {
 	var words []string
 	for _, arg := range args {
 		if v, ok := option.ParseVar(arg); ok {
-			s.options = s.options.Add(option.CommandLine, s.anchored(v))
+			s.options = s.options.Add(option.CommandLine, s.accumulated(s.anchored(v)))
 		} else if slices.Contains([]string{"help", "-h", "-help", "--help"}, arg) {
 			l.help = true
 		} else if product, ok := strings.CutSuffix(arg, ".help"); ok && s.folder(product) != "" {
@@ -106,6 +106,14 @@ func (s *session) parse(args []string) (l line, err error) {
 	}
 	l.help = l.help || l.goals == nil
 	return l, nil
+}
+
+// accumulated adds a LOGS to an earlier one, because a shell makes several words of LOGS={a,b}.log.
+func (s *session) accumulated(v option.Var) option.Var {
+	if option.In(v.Name, option.LOGS) && v.Value != "" && s.options.Has(option.LOGS) {
+		v.Value = s.options.Text(option.LOGS) + "," + v.Value
+	}
+	return v
 }
 
 func isProductCommand(word string) bool {
