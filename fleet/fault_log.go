@@ -3,12 +3,11 @@ package fleet
 import (
 	"context"
 	"slices"
-	"strconv"
 	"strings"
-	"time"
 
 	"raftrig/fleet/internal/inject"
 	"raftrig/fleet/internal/output"
+	"raftrig/fleet/internal/wire"
 	"raftrig/internal/text/crash"
 )
 
@@ -33,17 +32,43 @@ func (m maker) lastLines(ctx context.Context, n Node, lines int) []string {
 // recentBytes bounds what is kept of a node's logs.
 const recentBytes = 4 << 20
 
-// recentLogs prints the end of each file that has changed within $1 seconds, by its own host's
-// clock, and a form feed after it.
-const recentLogs = `since=$(($(date +%s) - $1)); shift
-for log; do
-	if [ -f "$log" ] && [ "$(stat -c %Y "$log")" -ge "$since" ]; then tail -n 20000 "$log"; printf '\n\f\n'; fi
-done`
+// markLog prints the size of the log $1 with its predecessors, its own size, and its identity.
+const markLog = `total=0
+for log in "$1.2" "$1.1" "$1"; do size=$(stat -c %s "$log" 2>/dev/null) || size=0; total=$((total + size)); done
+echo "$total $size $(stat -c %i-%W "$1" 2>/dev/null || echo none)"`
+
+// recentLogs prints the end of what each file of the log $1 has received since the mark $2, and a
+// form feed after it. A restart renames the log, and the next appends its end to the archive, which
+// then has at most the marked total of older text.
+const recentLogs = `after() (if [ -f "$1" ]; then tail -c "+$(($2 + 1))" "$1" | tail -n 20000; printf '\n\f\n'; fi)
+set -- "$1" $2
+case $4 in
+"$(stat -c %i-%W "$1" 2>/dev/null)") after "$1" "$3" ;;
+"$(stat -c %i-%W "$1.1" 2>/dev/null)") after "$1.1" "$3"; after "$1" 0 ;;
+*) after "$1.2" "$2"; after "$1.1" 0; after "$1" 0 ;;
+esac`
+
+// MarkLogs implements fault.RecentLogReader.
+func (m maker) MarkLogs(ctx context.Context) map[int]string {
+	texts, _ := each(m.inv.Nodes, func(n Node) (string, error) {
+		var text output.Tail
+		_, err := m.do(ctx, n, wire.Request{Verb: "run", Command: Command{Argv: []string{"sh", "-c", markLog, "sh", "{dir}.log"}}, Stdout: &text})
+		return strings.TrimSpace(string(text.Bytes())), err
+	})
+	marks := map[int]string{}
+	for i, text := range texts {
+		marks[m.inv.Nodes[i].ID] = text
+	}
+	return marks
+}
 
 // RecentLogs implements fault.RecentLogReader.
-func (m maker) RecentLogs(ctx context.Context, within time.Duration) map[int][]string {
-	argv := []string{"sh", "-c", recentLogs, "sh", strconv.Itoa(int(within.Seconds())), "{dir}.log.2", "{dir}.log.1", "{dir}.log"}
+func (m maker) RecentLogs(ctx context.Context, marks map[int]string) map[int][]string {
 	texts, _ := each(m.inv.Nodes, func(n Node) (string, error) {
+		if marks[n.ID] == "" {
+			return "", nil
+		}
+		argv := []string{"sh", "-c", recentLogs, "sh", "{dir}.log", marks[n.ID]}
 		var text []byte
 		_ = m.printLog(ctx, n, argv, false, output.WriterFunc(func(b []byte) (int, error) { // a part is better than nothing
 			if text = append(text, b...); len(text) > 2*recentBytes {

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"raftrig/fault"
 )
@@ -28,7 +27,7 @@ func TestLogTail(t *testing.T) {
 	}
 }
 
-// The logs of earlier processes count too, unless they are older than the run.
+// A node's lines since the mark are found after any number of restarts, and none from before it.
 func TestRecentLogs(t *testing.T) {
 	t.Parallel()
 	l := cluster(t, "echo", "node {id} --password=hunter2")
@@ -37,19 +36,28 @@ func TestRecentLogs(t *testing.T) {
 	}
 	await(t, l, "ready")
 	m, _ := l.Faults()
-	undo, err := m.Begin(t.Context(), fault.Fault{Kind: fault.Kill, Nodes: []int{2}})
-	if err == nil {
-		err = undo(t.Context())
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
 	logs := m.(fault.RecentLogReader)
-	files := logs.RecentLogs(t.Context(), time.Hour)
-	if len(files[1]) != 1 || len(files[2]) != 2 || !strings.Contains(files[2][0], "node 2") || strings.Contains(files[2][0], "hunter2") {
-		t.Errorf("%v", files)
+	restart := func() {
+		undo, err := m.Begin(t.Context(), fault.Fault{Kind: fault.Kill, Nodes: []int{2}})
+		if err == nil {
+			err = undo(t.Context())
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		await(t, l, "ready")
 	}
-	if files := logs.RecentLogs(t.Context(), -time.Hour); len(files) > 0 {
-		t.Errorf("files that did not change: %v", files)
+	restart()
+	marks := logs.MarkLogs(t.Context())
+	for restarts := range 4 {
+		files := logs.RecentLogs(t.Context(), marks)
+		text := strings.Join(files[2], "")
+		if strings.Join(files[1], "") != "" || strings.Count(text, "node 2") != restarts || strings.Contains(text, "hunter2") {
+			t.Errorf("after %d restarts: %v", restarts, files)
+		}
+		restart()
+	}
+	if files := logs.RecentLogs(t.Context(), nil); len(files) > 0 {
+		t.Errorf("without marks: %v", files)
 	}
 }

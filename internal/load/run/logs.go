@@ -13,17 +13,25 @@ import (
 	"raftrig/record"
 )
 
+// markLogs notes where the servers' logs end before the load, because their lines may have no times.
+func (r *Run) markLogs(ctx context.Context) error {
+	if r.target.IsExisting(r.nodes) || !r.ownsFleet() {
+		return nil
+	}
+	if fleet, err := r.fleet(); err == nil { // only fleet knows where the logs are
+		r.logMarks = fleet.MarkLogs(ctx)
+	}
+	return nil
+}
+
 // quoteLogs adds the servers' most notable lines to the diagnosis of a run that was slow or failed.
 func (r *Run) quoteLogs(ctx context.Context, run *record.Run) {
 	defer func() { _ = recover() }() // a rule that panics must not lose the record; the diagnosis has reported it
 	period, bad := r.badPeriod(run)
-	if !bad || ctx.Err() != nil || r.target.IsExisting(r.nodes) || !r.ownsFleet() {
+	if !bad || ctx.Err() != nil || r.logMarks == nil {
 		return
 	}
-	fleet, err := r.fleet()
-	if err != nil {
-		return // only fleet knows where the logs are
-	}
+	fleet, _ := r.fleet() // it has given the marks
 	// The margin is for logs with whole seconds, and for the clocks of other hosts. It must not
 	// include the preparation, whose leadership transfer causes warnings.
 	if period.From, period.To = period.From.Add(-time.Second), period.To.Add(time.Second); period.From.Before(run.Started) {
@@ -33,7 +41,7 @@ func (r *Run) quoteLogs(ctx context.Context, run *record.Run) {
 	for _, f := range run.Faults {
 		exited = append(exited, results.Map(f.Unrecovered, func(n record.NodeFailure) int { return n.Node })...)
 	}
-	run.Diagnosis.Log = logs.Quote(fleet.RecentLogs(ctx, time.Since(run.Started)), exited, period, time.Now())
+	run.Diagnosis.Log = logs.Quote(fleet.RecentLogs(ctx, r.logMarks), exited, period, time.Now())
 }
 
 // ownsFleet is false if runs overlap in this process, whose stream to the fleet is for the one with a script.

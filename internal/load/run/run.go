@@ -88,6 +88,7 @@ type Run struct {
 	usage     *hostUsage
 	emulation *emulation
 	placement *placement.Placement
+	logMarks  map[int]string // nil if the servers' logs cannot be read
 	// membershipNote is empty if the nodes were shown to be one cluster.
 	membershipNote string
 
