@@ -18,13 +18,13 @@ const (
 )
 
 // gaugeShows reports whether the gauge shows an alarm on page i of one member's pages. A positive
-// value is only left over if the gauge fell to it, or if a put succeeded while the gauge had it.
+// value may be left over, so it counts only if the gauge rose to it and no put has succeeded since.
 func gaugeShows(alarm string, pages []*storedPage, i int) bool {
 	value, first := pages[i].alarms[alarm], i
 	for first > 0 && pages[first-1].alarms[alarm] == value {
 		first--
 	}
-	if value == 0 || first > 0 && pages[first-1].alarms[alarm] > value {
+	if first == 0 || pages[first-1].alarms[alarm] > value {
 		return false
 	} else if first == i {
 		return true // it has just risen

@@ -178,6 +178,8 @@ func TestPrometheusFindsTheWorstPeriod(t *testing.T) {
 		job("gap", func(m *scriptedMember, ago float64) { m.unscraped = ago <= 60 && ago > 56 }),
 		job("ends", func(m *scriptedMember, ago float64) { m.unscraped = m.node == 3 && ago <= 50 }),
 		job("stopped", func(m *scriptedMember, ago float64) { slowSyncs(70, 65)(m, ago); m.down = ago <= 20 }),
+		job("unreached", func(m *scriptedMember, ago float64) { m.down = ago > 60 }),
+		job("started", func(m *scriptedMember, ago float64) { m.down, m.restarts = ago > 60, ago == 60 }),
 		job("dead", func(m *scriptedMember, ago float64) { slowSyncs(70, 65)(m, ago); m.down = m.node == 3 }),
 		job("full", func(m *scriptedMember, ago float64) {
 			if ago <= 50 && ago > 45 {
@@ -201,6 +203,10 @@ func TestPrometheusFindsTheWorstPeriod(t *testing.T) {
 		t.Errorf("the period begins long after the last sample: %+v", ends.search)
 	}
 	ask("stopped", "cause: disk-.*also: node-down: no member answered Prometheus after").wantWorst(t, now, 70, 65)
+	ask("started", "cause: node-down: no member answered Prometheus before")
+	if r := ask("unreached", "cause: unknown.*Prometheus has no samples"); strings.Contains(r.text, "node-down") {
+		t.Error("members that ran throughout are blamed for failed scrapes")
+	}
 	ask("dead", `\(slow syncs\).*no answer.*node-down: node 3`).wantWorst(t, now, 70, 65)
 	ask("full", "cause: writes-refused").wantWorst(t, now, 50, 45)
 
@@ -293,8 +299,10 @@ func TestPrometheusKnowsADisarmedAlarm(t *testing.T) {
 		})
 	}
 	url, now := serveScripted(t, alarm("busy", "NOSPACE", 85, 10, 0.5), alarm("quiet", "NOSPACE", 85, 10, 7), alarm("repaired", "CORRUPT", 85, 0, 0.5),
-		alarm("refusing", "NOSPACE", -100, 10, 0), alarm("idle", "CORRUPT", -100, 0, 0))
-	for _, name := range []string{"busy", "quiet", "repaired"} {
+		alarm("refusing", "NOSPACE", -100, 10, 0), alarm("idle", "CORRUPT", -100, 0, 0), alarm("unused", "NOSPACE", 85, 10, 0))
+	// Without writes, a gauge that was positive already is no evidence for an alarm, or against one.
+	recall(t, url, 0, "cause: unknown", "-match", "job=idle")
+	for _, name := range []string{"busy", "quiet", "repaired", "unused"} {
 		if r := recall(t, url, 0, "no period stands out", "-match", "job="+name); strings.Contains(r.text, "writes-refused") {
 			t.Errorf("%s: the disarmed alarm is reported", name)
 		}
@@ -302,7 +310,7 @@ func TestPrometheusKnowsADisarmedAlarm(t *testing.T) {
 	recall(t, url, 0, `\(an alarm\).*cause: writes-refused.*last seen`, "-match", "job=busy", "-since", "2h").wantWorst(t, now, 90, 85)
 	recall(t, url, 0, `\(an alarm\).*CORRUPT.*last seen`, "-match", "job=repaired", "-since", "2h")
 	recall(t, url, 0, "cause: writes-refused", "-match", "job=refusing")
-	recall(t, url, 0, "cause: writes-refused.*CORRUPT", "-match", "job=idle")
+	recall(t, url, 0, "cause: writes-refused.*CORRUPT", "-match", "job=idle", "-since", "2h")
 }
 
 // strictFrontend gives a Prometheus the rules of other services. Mimir requires a tenant, Google's

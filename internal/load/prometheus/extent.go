@@ -54,7 +54,10 @@ func (s *search) findExtent(ctx context.Context) error {
 	if s.answered.From.Sub(s.Requested.From) > 2*s.interval {
 		begins = slices.DeleteFunc(begins, func(t time.Time) bool { return t.Sub(s.answered.From) > near })
 		s.Searched.From = slices.MaxFunc(begins, time.Time.Compare).Add(firstElection)
-		s.downBefore = s.allDown(ctx, past.Period{From: s.Requested.From, To: s.answered.From.Add(-time.Millisecond)})
+		before := past.Period{From: s.Requested.From, To: s.answered.From.Add(-time.Millisecond)}
+		if s.downBefore = s.allDown(ctx, before); s.downBefore && s.allStartedBefore(before.From) {
+			s.downBefore, s.Gaps = false, append(s.Gaps, before) // the members ran, and Prometheus could not scrape them
+		}
 	}
 	after := past.Period{From: s.answered.To.Add(time.Millisecond), To: s.Requested.To}
 	settled, long := after, after.Length() > 2*s.interval+ingestionDelay
@@ -87,6 +90,15 @@ func (s *search) allDown(ctx context.Context, p past.Period) bool {
 		}
 	}
 	return p.Length() > 0 && 2*len(down) > len(s.members)
+}
+
+// allStartedBefore reports whether each member that has answered did so first as a process older than at.
+func (s *search) allStartedBefore(at time.Time) bool {
+	return !slices.ContainsFunc(s.members, func(member []*target) bool {
+		t := slices.MinFunc(member, func(a, b *target) int { return a.first - b.first })
+		start, known := t.starts[t.first]
+		return t.first < s.coarse.steps && (!known || start >= float64(at.Unix()))
+	})
 }
 
 // memberOf returns the index of a series' member, or -1.
