@@ -22,7 +22,8 @@ func (s *system) list(ctx context.Context, node int) ([]listed, error) {
 	if err != nil {
 		return nil, err
 	}
-	return decodeMembers(answer)
+	_, list, err := decodeMemberList(answer)
+	return list, err
 }
 
 // nodeOf identifies a member by its peer address, because it has no name before it starts.

@@ -105,6 +105,7 @@ type page struct {
 	member       uint64
 	values       map[string]float64 // by signal
 	quota        float64
+	hasLeader    float64
 	failedWrites float64 // etcd's success label misses those that an alarm refuses
 	installed    float64 // snapshots from a leader
 	collections  float64
@@ -209,6 +210,8 @@ func (p *page) add(name, labels []byte, value float64) {
 		p.values[signal] += value
 	} else if read, ok := labeled[string(name)]; ok {
 		read(p, name, labels, value)
+	} else if string(name) == hasLeaderMetric {
+		p.hasLeader = value
 	}
 }
 

@@ -31,7 +31,7 @@ type observation struct {
 	page, previous *page
 	scraped        time.Time
 	fresh, failed  bool  // the page, in the current reading
-	blocked        bool  // its last status request timed out
+	blocked        bool  // its last status request, or the login before it, timed out
 	err            error // its first failure, so that one problem gives one line
 }
 
@@ -46,7 +46,7 @@ func (s *system) Observe(ctx context.Context) (samples []signals.Sample, missing
 		o.fresh, o.failed = false, false
 		collect := s.requestPageIfBlocked(node)
 		*m, o.reply, err = s.timedMember(loadgen.Polling(ctx), node)
-		if o.blocked = err != nil && o.reply >= pageWait; err == nil {
+		if o.blocked = errors.Is(err, context.DeadlineExceeded); err == nil {
 			s.observePage(ctx, node, *m)
 			o.member = *m
 		} else {
@@ -65,6 +65,7 @@ func (s *system) Observe(ctx context.Context) (samples []signals.Sample, missing
 		case n.Err != nil:
 			missing = append(missing, fmt.Sprintf("node %d (%s): it did not answer every request", n.Node, n.Addr))
 			if o.fresh && o.blocked {
+				samples = append(samples, signals.Sample{Name: signals.HasLeader, Node: n.Node, Value: o.page.hasLeader})
 				samples = o.page.appendSamples(samples, o.previous, n.Node, answered)
 			}
 		case o.failed:
@@ -85,8 +86,8 @@ func (s *system) Observe(ctx context.Context) (samples []signals.Sample, missing
 }
 
 // requestPageIfBlocked requests the metrics of a node whose status did not come in the last reading,
-// and returns a function that takes them if they have arrived. From 3.6, a defragmentation blocks
-// the status, and only the metrics tell such a member from one that is down.
+// and returns a function that takes them if they have arrived. From 3.6, a defragmentation or hung
+// storage blocks the status, and only the metrics tell such a member from one that is down.
 func (s *system) requestPageIfBlocked(node int) (collect func()) {
 	o := &s.observed[node-1]
 	if !o.blocked {
@@ -94,7 +95,7 @@ func (s *system) requestPageIfBlocked(node int) (collect func()) {
 	}
 	id, began := o.member.member, time.Now()
 	scrapers := s.scrapersOf(node, id)
-	if id == 0 { // it has never answered, so only its own client port is known to have its page
+	if id == 0 { // its ID is unknown, so only its own client port is known to have its page
 		own := s.clientSite(node).url
 		scrapers = slices.DeleteFunc(slices.Clone(scrapers), func(x *scraper) bool { return x.url != own })
 	}

@@ -43,7 +43,7 @@ func TestStatusRequiresRoot(t *testing.T) {
 	go server.Serve(listener)
 	defer server.Stop()
 	s := &system{access: access{addrs: []netip.AddrPort{listener.Addr().(*net.TCPAddr).AddrPort()}}}
-	_, err = s.discover(t.Context(), []string{"a"}, func(string) {})
+	_, _, err = s.discover(t.Context(), []string{"a"}, func(string) {})
 	if !errors.As(err, new(*loadgen.AccessError)) || !strings.Contains(err.Error(), "root role") {
 		t.Error(err)
 	}

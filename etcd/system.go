@@ -44,6 +44,7 @@ func Product() loadgen.Product {
 	var login string
 	var metrics monitor.Addresses
 	var known *token // from discovery
+	var ids []uint64 // likewise
 	open := func(ctx context.Context, hosts []string) (s *system, err error) {
 		s = &system{snapshots: make([]snapshots, len(hosts)), observed: make([]observation, len(hosts)), discovered: discovered}
 		if err := s.resolve(ctx, hosts, port, discovered); err != nil {
@@ -72,6 +73,9 @@ func Product() loadgen.Product {
 				return nil, err
 			}
 			s.scrapeAt(metrics.URLs(s.hosts))
+			for i, id := range ids[:min(len(ids), len(hosts))] { // by which the page of a silent member is found
+				s.observed[i].member.member = id
+			}
 			return s, nil
 		},
 		Discover: func(ctx context.Context, endpoints []string, note func(string)) ([]string, error) {
@@ -88,7 +92,7 @@ func Product() loadgen.Product {
 			if err != nil {
 				return nil, err
 			}
-			hosts, err = s.discover(ctx, hosts, note)
+			hosts, ids, err = s.discover(ctx, hosts, note)
 			known = s.token.Load()
 			return hosts, err
 		},

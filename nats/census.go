@@ -3,6 +3,7 @@ package nats
 import (
 	"fmt"
 	"hash/fnv"
+	"net/netip"
 	"slices"
 	"time"
 )
@@ -19,6 +20,7 @@ type census struct {
 	streams  map[partID]*streamState
 	consumer map[partID]*consumerState
 	unread   map[string]int // by kind
+	silent   []netip.AddrPort
 	missing  []string
 }
 

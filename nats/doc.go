@@ -33,7 +33,8 @@
 //   - api-failing: 60% of the API's requests fail, or 500 are in its queue.
 //
 // Through the client port, a survey takes one request per 256 streams, and one per stream
-// that has consumers. A page of /jsz may have 32 MiB. Benchmark runs make no survey.
+// that has consumers. A page of /jsz may have 32 MiB, and must begin within 5 s. Benchmark
+// runs make no survey.
 //
 // A survey is limited to 30 s and 100,000 streams and consumers. It omits limits that discard
 // old messages, and has an account's connection limit only if that refuses raftrig's login.
@@ -41,8 +42,8 @@
 //
 // # The followed stream
 //
-// By default it is the replicated stream that gains the most messages in one second, among
-// the first 4,096. Without a meta leader the streams cannot be listed, so the diagnosis waits
+// By default it is the replicated, unsealed stream that gains the most messages in one second,
+// among the first 4,096. Without a meta leader the streams cannot be listed, so the diagnosis waits
 // 15 s for an election and then follows none. These sources are read once per second:
 //
 //   - A PING to each server shows whether it is up, and its reply time. An existing cluster

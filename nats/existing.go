@@ -11,9 +11,11 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
+	"raftrig/internal/load/cluster"
 	"raftrig/loadgen"
 	"raftrig/loadgen/sock"
 	"raftrig/record"
@@ -28,14 +30,54 @@ const endpointTimeout = 5 * time.Second
 func (a *access) greet(ctx context.Context, addr netip.AddrPort) (greeting, error) {
 	ctx, cancel := context.WithTimeout(ctx, endpointTimeout)
 	defer cancel()
+	silent := make(chan bool, 1)
+	go func() { silent <- sleep(ctx, greetingWait) && staysSilent(ctx, addr) }()
 	t, err := a.dial(ctx, addr)
-	if full := (fullError{}); errors.As(err, &full) {
+	switch full := (fullError{}); {
+	case errors.As(err, &full):
 		return full.greeting, err
-	} else if err != nil {
+	case err != nil && ctx.Err() != nil && <-silent:
+		return greeting{}, cluster.ErrSilent
+	case err != nil:
 		return greeting{}, err
 	}
 	t.close()
 	return t.greeting, nil
+}
+
+// greeted is the result of greeting one host.
+type greeted struct {
+	greeting
+	addr netip.AddrPort
+	name string // that its certificate must have
+	err  error
+}
+
+// greetAll greets the hosts at once, so that a server which hangs delays no other. via is the
+// name of the endpoint that has advertised them, if one has.
+func (a *access) greetAll(ctx context.Context, hosts []string, port int, via string) []greeted {
+	all := make([]greeted, len(hosts))
+	for i, host := range hosts {
+		g := &all[i]
+		g.name, _, _ = sock.SplitPort(host, port)
+		// Servers advertise IP addresses, which certificates rarely hold. NATS's own
+		// clients verify the name of the endpoint instead.
+		if via != "" && net.ParseIP(g.name) != nil && net.ParseIP(via) == nil {
+			g.name = via
+		}
+		addrs, err := sock.Resolve(ctx, hosts[i:i+1], port)
+		if g.err = err; err == nil {
+			g.addr, a.names[addrs[0]] = addrs[0], cmp.Or(a.names[addrs[0]], g.name)
+		}
+	}
+	var wg sync.WaitGroup
+	for i := range all {
+		if g := &all[i]; g.err == nil {
+			wg.Go(func() { g.greeting, g.err = a.greet(ctx, g.addr) })
+		}
+	}
+	wg.Wait()
+	return all
 }
 
 // discover returns the address of each JetStream server, by name, or once the stream exists,
@@ -62,27 +104,17 @@ func (a *access) discover(ctx context.Context, endpoints []string, port int, not
 // servers returns the host of each JetStream server that answers, and the first endpoint that does.
 // The servers without JetStream go to others, unless that is nil.
 func (a *access) servers(ctx context.Context, endpoints []string, port int, others map[string]string, failed func(error)) (byName map[string]string, firstAddr netip.AddrPort, _ error) {
-	var queue []string
-	for _, endpoint := range endpoints {
-		queue = append(queue, strings.TrimSuffix(strings.TrimPrefix(strings.TrimPrefix(endpoint, "nats://"), "tls://"), "/"))
-	}
+	queue := withoutSchemes(endpoints)
 	firstName := "" // of the endpoint that advertised the others
 	byName = map[string]string{}
 	var first *greeting
 	var failures []error
+	var answers []greeted
 	for i := 0; i < len(queue); i++ {
-		addrs, err := sock.Resolve(ctx, queue[i:i+1], port)
-		name, _, _ := sock.SplitPort(queue[i], port)
-		// Servers advertise IP addresses, which certificates rarely hold. NATS's own
-		// clients verify the name of the endpoint instead.
-		if i >= len(endpoints) && net.ParseIP(name) != nil && net.ParseIP(firstName) == nil {
-			name = firstName
+		if i == len(answers) {
+			answers = append(answers, a.greetAll(ctx, queue[i:], port, firstName)...)
 		}
-		var g greeting
-		if err == nil {
-			a.names[addrs[0]] = cmp.Or(a.names[addrs[0]], name)
-			g, err = a.greet(ctx, addrs[0])
-		}
+		g, err := answers[i].greeting, answers[i].err
 		if err == nil && first != nil && g.Cluster != first.Cluster {
 			return nil, firstAddr, loadgen.Usagef("ENDPOINTS: %s belongs to another cluster than the endpoints before it", queue[i])
 		}
@@ -95,7 +127,7 @@ func (a *access) servers(ctx context.Context, endpoints []string, port int, othe
 			continue
 		}
 		if first == nil {
-			first, firstName, firstAddr = &g, name, addrs[0]
+			first, firstName, firstAddr = &g, answers[i].name, answers[i].addr
 			queue = append(queue, slices.DeleteFunc(g.URLs, func(url string) bool { return slices.Contains(queue, url) })...)
 		}
 		if g.JetStream && byName[g.Name] == "" {
@@ -105,7 +137,7 @@ func (a *access) servers(ctx context.Context, endpoints []string, port int, othe
 		}
 	}
 	if first == nil {
-		return nil, firstAddr, failures[0]
+		return nil, firstAddr, cluster.Decisive(failures)
 	}
 	if len(byName)+len(others) == 0 {
 		return nil, firstAddr, errors.New("no server of this cluster has JetStream enabled")
@@ -114,6 +146,13 @@ func (a *access) servers(ctx context.Context, endpoints []string, port int, othe
 		failed(err)
 	}
 	return byName, firstAddr, nil
+}
+
+func withoutSchemes(endpoints []string) (hosts []string) {
+	for _, endpoint := range endpoints {
+		hosts = append(hosts, strings.TrimSuffix(strings.TrimPrefix(strings.TrimPrefix(endpoint, "nats://"), "tls://"), "/"))
+	}
+	return hosts
 }
 
 // withoutReplica returns the servers that are no peers of the stream. It returns none if

@@ -22,6 +22,9 @@ const (
 	maxPage, maxListing = 1 << 20, 32 << 20
 	// listEvery limits the searches for a Raft group, which cost the server more with every stream.
 	listEvery = 30 * time.Second
+	// pageTimeout bounds the wait for a page to begin. /jsz blocks while a stream's storage hangs,
+	// and must leave a survey the time to ask the API.
+	pageTimeout = 5 * time.Second
 	// globalAccount is that of clients for whom none is configured.
 	globalAccount = "$G"
 )
@@ -80,7 +83,7 @@ type monitorPort struct {
 
 func newMonitorPort(address string, secure *tls.Config) *monitorPort {
 	return &monitorPort{url: address, client: &http.Client{
-		Transport:     &http.Transport{TLSClientConfig: secure, MaxResponseHeaderBytes: 16 << 10, DisableCompression: true},
+		Transport:     &http.Transport{TLSClientConfig: secure, MaxResponseHeaderBytes: 16 << 10, DisableCompression: true, ResponseHeaderTimeout: pageTimeout},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}}
 }

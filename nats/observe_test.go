@@ -19,6 +19,8 @@ func TestChooseStream(t *testing.T) {
 		{"LARGE 3 9000 9001, BUSY 3 10 60, SINGLE 1 0 900, FIVE 5 0 2", "BUSY, the busiest"},
 		{"RECREATED 3 900 1, RETURNED 3 -1 900, BUSY 3 0 2", "BUSY, the busiest"},
 		{"RAFTRIG 3 9 9, ORDERS 3 1 1", "ORDERS, as all replicated streams are idle"},
+		{"SEALED 3 9 9, OPEN 3 1 1, RAFTRIG 3 1 1", "OPEN"},
+		{"SEALED 3 9 9, SINGLE 1 0 0", "SINGLE"},
 		{"A 1 0 1, B 1 0 2", "B, which has one replica"},
 	} {
 		var lists [2][]replica
@@ -26,6 +28,7 @@ func TestChooseStream(t *testing.T) {
 			var r replica
 			var last [2]int
 			fmt.Sscan(text, &r.Config.Name, &r.Config.Replicas, &last[0], &last[1])
+			r.Config.Sealed = r.Config.Name == "SEALED"
 			for i, n := range last {
 				if r.State.Last = uint64(n); n >= 0 {
 					lists[i] = append(lists[i], r)

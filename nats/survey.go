@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"raftrig/internal/load/cluster"
 	"raftrig/internal/results/signals"
 )
 
@@ -42,6 +43,11 @@ func (o *observer) Survey(ctx context.Context) func(context.Context) (first, las
 			nodes[m.name] = o.number(i + 1)
 		}
 		first, last = compare(before, after, o.name, nodes)
+		for _, addr := range after.silent {
+			if slices.Contains(before.silent, addr) {
+				last = append(last, signals.Sample{Name: signals.Silent, Of: addr.String(), Value: 1})
+			}
+		}
 		return first, last, append(before.missing, after.missing...)
 	}
 }
@@ -76,6 +82,9 @@ func (c *census) greet(ctx context.Context, a *access, addrs []netip.AddrPort) (
 	}
 	wg.Wait()
 	for i, g := range greetings {
+		if errs[i] == cluster.ErrSilent {
+			c.silent = append(c.silent, addrs[i])
+		}
 		if g.Name == "" || c.servers[g.Name] != nil {
 			continue
 		}

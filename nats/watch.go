@@ -12,6 +12,7 @@ import (
 	"time"
 	"unicode"
 
+	"raftrig/internal/load/cluster"
 	"raftrig/internal/results/signals"
 	"raftrig/loadgen"
 	"raftrig/record"
@@ -50,7 +51,10 @@ func (a *access) discoverTarget(ctx context.Context, endpoints []string, port in
 	}
 	disabled := map[string]string{}
 	byName, first, err := a.servers(ctx, endpoints, port, disabled, func(err error) { note(err.Error()) })
-	if err != nil {
+	if errors.Is(err, cluster.ErrSilent) { // their names are unknown
+		hosts := withoutSchemes(endpoints)
+		return &target{names: hosts, reached: len(hosts), servers: hosts}, hosts, err
+	} else if err != nil {
 		return nil, nil, err
 	}
 	servers, why := slices.Sorted(maps.Keys(byName)), ""
@@ -196,8 +200,11 @@ func (a *access) busiest(ctx context.Context, addr netip.AddrPort) (_ replica, l
 }
 
 // choose prefers a replicated stream, then the most new messages, then any to one that a run has
-// left behind, and then the latest message.
+// left behind, and then the latest message. A sealed stream refuses writes on purpose, so it is the last resort.
 func choose(before, after []replica) (best replica, why string) {
+	if open := slices.DeleteFunc(slices.Clone(after), func(r replica) bool { return r.Config.Sealed }); len(open) > 0 {
+		after = open
+	}
 	was := map[string]uint64{}
 	for _, r := range before {
 		was[r.Config.Name] = r.State.Last
@@ -215,7 +222,7 @@ func choose(before, after []replica) (best replica, why string) {
 	})
 	switch {
 	case best.Config.Replicas < 2:
-		return best, ", which has one replica, as no stream has more"
+		return best, ", which has one replica, as no writable stream has more"
 	case len(after) == 1:
 		return best, ""
 	case gained(best) == 0:
@@ -276,6 +283,9 @@ func (w watched) Status(ctx context.Context) []loadgen.NodeStatus {
 			n.Addr = m.addr.String()
 		}
 		if err := m.down(r); err != nil {
+			if err == errTimeout {
+				err = fmt.Errorf("%v: %w", err, context.DeadlineExceeded)
+			}
 			n.Err = fmt.Errorf("node %d, server %.40q: %w", n.Node, m.name, err)
 			continue
 		}

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"raftrig/internal/load/cluster"
 	"raftrig/internal/load/knobs"
 	"raftrig/internal/load/run"
 	"raftrig/internal/results/overview"
@@ -71,9 +72,12 @@ func (c *command) diagnose(ctx context.Context, args []string) error {
 	})
 	if *loads {
 		c.flags = ofRun
-		return c.diagnoseLoaded(ctx, slices.Concat(lightLoad, []string{"-measure", window.String(), "-rate", *rate}, given))
-	}
-	if given != nil {
+		err := c.diagnoseLoaded(ctx, slices.Concat(lightLoad, []string{"-measure", window.String(), "-rate", *rate}, given))
+		if !errors.Is(err, cluster.ErrSilent) {
+			return err
+		}
+		c.note(err.Error() + ", so no load is added")
+	} else if given != nil {
 		c.note("diagnose adds a load only with FOREIGN=1, and ignores " + knobs.Variable(given[0][1:]) + " without it")
 	}
 	seen, err := run.Watch(signals.Passive(ctx), c.target, c.stderr, window)

@@ -1,12 +1,12 @@
 package run
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"slices"
+	"sync"
 	"time"
 
 	"raftrig/internal/load/cluster"
@@ -15,29 +15,82 @@ import (
 	"raftrig/internal/load/target"
 	"raftrig/internal/results/diagnosis"
 	"raftrig/internal/results/redact"
+	"raftrig/internal/results/signals"
 	"raftrig/internal/text/terminal"
 	"raftrig/loadgen"
 	"raftrig/record"
 )
 
+// silentWindow is the longest watch of a cluster of which no member answers. It is enough for three
+// readings of the metrics.
+const silentWindow = 4 * time.Second
+
 // Watch observes and diagnoses a cluster without applying any load, until the window or ctx ends.
 // It takes no lock, so that it can watch another client's run.
-func Watch(ctx context.Context, t *target.Target, stderr io.Writer, window time.Duration) (_ *record.Run, err error) {
+func Watch(ctx context.Context, t *target.Target, stderr io.Writer, window time.Duration) (*record.Run, error) {
 	defer terminal.Begin("connecting")()
-	r := New(Options{Target: t, Knobs: new(knobs.Knobs), Stderr: stderr})
+	options := Options{Target: t, Knobs: new(knobs.Knobs), Stderr: stderr}
+	first := New(options)
+	run, resumed, err := first.watch(ctx, window)
+	if resumed && ctx.Err() == nil {
+		first.console.note("the cluster answered nothing for several seconds, and now answers again: starting over")
+		t.ForgetMembers()
+		run, _, err = New(options).watch(ctx, window)
+	}
+	return run, err
+}
+
+// watch also reports whether a cluster that was silent at first answers at the end. The result then
+// has too short a window, and may lack members.
+func (r *Run) watch(ctx context.Context, window time.Duration) (_ *record.Run, resumed bool, err error) {
 	defer r.Close()
-	if r.hosts, err = t.Hosts(ctx); err != nil {
-		return nil, err
+	r.hosts, err = r.target.Hosts(ctx)
+	undiscovered := errors.Is(err, cluster.ErrSilent)
+	if err != nil && !undiscovered {
+		return nil, false, err
 	}
 	if err := r.connect(ctx); err != nil {
-		return nil, err
+		return nil, false, err
 	}
 	r.nodes = r.cluster.Ask(ctx)
-	if err := cmp.Or(r.requireAnyAnswer(), r.findEmulation(ctx)); err != nil {
+	silent, surveyor := undiscovered || r.isSilent(ctx), r.optional.Surveyor
+	if silent {
+		window, surveyor = min(window, silentWindow), nil
+	} else if err := r.requireAnyAnswer(); err != nil {
+		return nil, false, err
+	}
+	run, err := r.beginWatch(ctx)
+	if err != nil {
+		return nil, false, err
+	}
+	surveyAgain := observe.Survey(ctx, surveyor)
+	run.Started = time.Now()
+	watch := observe.Start(ctx, r.sources(nil)...)
+	run.MeasuredS = r.countDown(ctx, window).Seconds()
+	watch.Close()
+	closing := loadgen.Polling(context.WithoutCancel(ctx))
+	after := r.cluster.Ask(closing)
+	run.Observed = watch.Stop()
+	run.Cluster.LeaderAfter, run.Cluster.TermAfter = cluster.Leader(after)
+	for _, n := range r.silentNodes(closing, after) {
+		run.Observed.Signals = append(run.Observed.Signals, record.Signal{Name: signals.Silent, Node: n.Node, Of: n.Addr, AtS: []float64{run.MeasuredS}, Values: []float64{1}})
+	}
+	if undiscovered {
+		run.Observed.Missing = slices.Insert(run.Observed.Missing, 0, "any other members, because no endpoint listed them: add their addresses to ENDPOINTS")
+	}
+	surveyAgain(ctx, run)
+	redact.Learned(run)
+	run.Diagnosis = diagnosis.Of(run)
+	return run, silent && anyAnswers(after), nil
+}
+
+// beginWatch describes the cluster as the watch finds it.
+func (r *Run) beginWatch(ctx context.Context) (run *record.Run, err error) {
+	if err := r.findEmulation(ctx); err != nil {
 		return nil, err
 	}
-	run := &record.Run{Product: r.product}
-	if run.Cluster, err = t.Describe(r.nodes, len(r.hosts)); err != nil {
+	run = &record.Run{Product: r.product}
+	if run.Cluster, err = r.target.Describe(r.nodes, len(r.hosts)); err != nil {
 		return nil, err
 	}
 	for i, n := range r.nodes {
@@ -45,22 +98,43 @@ func Watch(ctx context.Context, t *target.Target, stderr io.Writer, window time.
 			run.Cluster.Nodes[i].NonVoter = true
 		}
 	}
-	surveyAgain := observe.Survey(ctx, r.optional.Surveyor)
-	run.Started = time.Now()
-	watch := observe.Start(ctx, r.sources(nil)...)
-	run.MeasuredS = r.countDown(ctx, window).Seconds()
-	run.Observed = watch.Stop()
-	run.Cluster.LeaderAfter, run.Cluster.TermAfter = cluster.Leader(r.cluster.Ask(loadgen.Polling(context.WithoutCancel(ctx))))
-	surveyAgain(ctx, run)
-	redact.Learned(run)
-	run.Diagnosis = diagnosis.Of(run)
 	return run, nil
+}
+
+func anyAnswers(nodes []loadgen.NodeStatus) bool {
+	return slices.ContainsFunc(nodes, func(n loadgen.NodeStatus) bool { return n.Err == nil })
+}
+
+// isSilent reports whether no node has answered or refused the client's settings, and some are silent.
+func (r *Run) isSilent(ctx context.Context) bool {
+	refuses := func(n loadgen.NodeStatus) bool { return errors.As(n.Err, new(*loadgen.AccessError)) }
+	return !anyAnswers(r.nodes) && !slices.ContainsFunc(r.nodes, refuses) && r.silentNodes(ctx, r.nodes) != nil
+}
+
+// silentNodes returns those that accept connections but have not answered. It requires a product
+// with discovery: the binary request of another may also time out on the port of another protocol.
+func (r *Run) silentNodes(ctx context.Context, nodes []loadgen.NodeStatus) (silent []loadgen.NodeStatus) {
+	if r.target.Product.Discover == nil {
+		return nil
+	}
+	flags := make([]bool, len(nodes))
+	var wg sync.WaitGroup
+	for i, n := range nodes {
+		wg.Go(func() { flags[i] = cluster.IsSilent(ctx, n.Addr, n.Err) })
+	}
+	wg.Wait()
+	for i, n := range nodes {
+		if flags[i] {
+			silent = append(silent, n)
+		}
+	}
+	return silent
 }
 
 // requireAnyAnswer returns an error with a remedy if no node has answered.
 func (r *Run) requireAnyAnswer() error {
 	switch err := cluster.FirstError(r.nodes); {
-	case slices.ContainsFunc(r.nodes, func(n loadgen.NodeStatus) bool { return n.Err == nil }):
+	case anyAnswers(r.nodes):
 		return nil
 	case r.target.Endpoints != "" || errors.As(err, new(*loadgen.AccessError)):
 		return err

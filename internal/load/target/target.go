@@ -90,6 +90,9 @@ func (t *Target) Discover(ctx context.Context, note func(string)) (hosts []strin
 	return t.discovered, err
 }
 
+// ForgetMembers makes the next call of Hosts discover them again.
+func (t *Target) ForgetMembers() { t.discovered = nil }
+
 // Discovered reports whether Discover has found the members.
 func (t *Target) Discovered() bool { return t.discovered != nil }
 

@@ -77,6 +77,9 @@ func (v *view) troubledParts() (all []finding) {
 		blamed := results.Where(v.parts[r.signal], func(p part) bool { return r.describe(v, p) != "" })
 		if len(blamed) > 0 {
 			f := found(r.cause, 0, nil, "%s", r.describe(v, blamed[0])).fix("%s", v.advice(r.topic))
+			if r.topic == adviceOffline {
+				f = v.withSilence(f)
+			}
 			all = append(all, likewise(f, partNames(blamed)))
 		}
 	}
@@ -102,9 +105,11 @@ func (v *view) lacksMajority(group part) bool {
 
 // deadGroups leaves out a group that may merely have been in an election.
 func (v *view) deadGroups() []finding {
+	offline := partNames(results.Where(v.parts[signals.GroupsAffected], func(p part) bool { return p.last() > 0 }))
 	dead := results.Where(v.parts[signals.GroupHasLeader], func(p part) bool {
-		online := v.partLike(p, signals.GroupOnline)
-		wasDead := p.peak() == 0 || 2*online.least() <= v.partLike(p, signals.GroupReplicas).last()
+		// A listing has no replicas for a group that does not answer, also while it is elected or deleted.
+		online, replicas := v.partLike(p, signals.GroupOnline), v.partLike(p, signals.GroupReplicas).last()
+		wasDead := p.peak() == 0 || 2*online.least() <= replicas && (replicas > 0 || len(offline) > 0)
 		return v.lacksMajority(p) || len(p.at) > 1 && p.last() == 0 && wasDead
 	})
 	if len(dead) == 0 {
@@ -120,14 +125,14 @@ func (v *view) deadGroups() []finding {
 		f = found(NoQuorum, 0, nil, "%s has no quorum, with %.0f of %s online", first.of,
 			v.partLike(first, signals.GroupOnline).last(), counted(v.partLike(first, signals.GroupReplicas).last(), "replica")).fix("%s", v.advice(NoQuorum))
 	}
-	if offline := partNames(results.Where(v.parts[signals.GroupsAffected], func(p part) bool { return p.last() > 0 })); len(offline) > 0 {
+	if len(offline) > 0 {
 		f.Summary += "; offline: " + strings.Join(offline[:min(len(offline), shownParts)], ", ")
 	}
 	if len(dead) > 1 {
 		others := strings.Join(partNames(dead[1:min(len(dead), shownParts)]), ", ")
 		f = f.because("%s are unavailable, also %s", cmp.Or(v.countsOf(signals.Leaderless), "others"), others)
 	}
-	return []finding{f}
+	return []finding{v.withSilence(f)}
 }
 
 // consumer is what one did during the window.

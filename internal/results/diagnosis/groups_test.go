@@ -65,6 +65,11 @@ var surveyScenarios = []struct {
 	{"a leader that has yet to notice", NoQuorum, "1 of 3", func(f fixture) { f.group(payments, 1, 3, 1, 1) }},
 	{"replicas that elect nobody", NoQuorum, "has no leader", func(f fixture) { f.group(payments, 3, 3, 0, 0) }},
 	{"an election", Unknown, "had no leader for a time", func(f fixture) { f.group(payments, 3, 3, 1, 0) }},
+	{"a group is missing from one listing", Unknown, "had no leader for a time", func(f fixture) { f.group(worker, 0, 0, 1, 0) }},
+	{"a group has lost its only server", NoQuorum, `has no leader; offline: server "n3"`, func(f fixture) {
+		f.group(worker, 0, 0, 1, 0)
+		f.surveyed(signals.GroupsAffected, third, 1)
+	}},
 	{"a new group elects its first leader", None, "", func(f fixture) { f.group(worker, 3, 3, 0) }},
 	{"a server of other streams", NodeDown, `"n3" is offline for 12 Raft groups`, func(f fixture) { f.surveyed(signals.GroupsAffected, third, 12, 12) }},
 	{"a full account", WritesRefused, `account "A" is at its max_file \(9,990 of 10,000\)`, func(f fixture) { f.limited(signals.WriteLimit, `max_file of account "A"`, 9990, 1e4, 0, 1) }},

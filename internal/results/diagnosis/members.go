@@ -2,6 +2,7 @@ package diagnosis
 
 import (
 	"slices"
+	"strings"
 
 	"raftrig/internal/check"
 	"raftrig/internal/results"
@@ -65,18 +66,67 @@ func (v *view) hasQuorum() (_ check.Result, evidence string) {
 	return check.NotChecked, "not observed: whether the cluster has a quorum"
 }
 
-func downNodes(v *view) []finding {
+// silent reports whether a node accepted connections but answered nothing when the window closed.
+// A defragmentation does that too, and is a cause of its own.
+func (v *view) silent(node int) bool {
+	return v.gone(node) && v.whole(signals.Defragmenting, node).last() == 0 &&
+		slices.ContainsFunc(v.parts[signals.Silent], func(p part) bool { return p.node == node })
+}
+
+func silence(subject string, count int) string {
+	if count == 1 {
+		return subject + " accepts connections but answers nothing"
+	}
+	return subject + " accept connections but answer nothing"
+}
+
+// withSilence adds the silent addresses to a finding. They prove nothing by themselves, because a
+// proxy may accept connections for an address that it cannot reach.
+func (v *view) withSilence(f finding) finding {
+	addresses := slices.Compact(slices.Sorted(slices.Values(partNames(v.parts[signals.Silent]))))
+	if len(addresses) == 0 {
+		return f
+	}
+	return f.because("%s", silence(strings.Join(addresses, ", "), len(addresses)))
+}
+
+// hungStorage finds the silent nodes whose metrics show that they run and have a leader, but
+// complete no commit of their database. etcd's status waits for that commit.
+func (v *view) hungStorage() []finding {
+	nodes := results.Where(v.nodes, func(n int) bool {
+		commits := v.whole(signals.StateSyncs, n).within(v.end())
+		return v.silent(n) && v.whole(signals.HasLeader, n).last() > 0 && len(commits.at) > 1 && commits.increase() == 0
+	})
+	if len(nodes) == 0 {
+		return nil
+	}
+	return v.absence(found(DiskStalls, 0, nodes, "probably the storage of %s hangs", named(nodes)).
+		because("the metrics still answer, and show that no commit of the database completes").fix("%s", v.advice(adviceHung)))
+}
+
+func downNodes(v *view) []finding { return append(v.unansweringNodes(), v.hungStorage()...) }
+
+func (v *view) unansweringNodes() []finding {
 	// A node that uses the CPU or fills its connections may only be too busy to answer.
 	nodes := results.Where(v.nodes, func(n int) bool {
 		_, busy := v.lastingHandicap(n)
-		return v.gone(n) && (!busy && !v.heldUp(n, v.end()) || v.down(n) && v.cpu(n) == 0)
+		return v.silent(n) && !busy || v.gone(n) && (!busy && !v.heldUp(n, v.end()) || v.down(n) && v.cpu(n) == 0)
 	})
 	if len(nodes) == 0 {
 		return nil
 	}
 	f := found(NodeDown, 0, nodes, "%s did not answer", named(nodes)).fix(checkNode)
+	if every(nodes, v.silent) {
+		f.Summary = silence(named(nodes), len(nodes))
+	} else {
+		f = v.withSilence(f)
+	}
+	servesMetrics := results.Where(nodes, func(n int) bool { return v.silent(n) && v.current(v.whole(signals.HasLeader, n)) })
+	if leaderless := results.Where(servesMetrics, func(n int) bool { return v.whole(signals.HasLeader, n).last() == 0 }); len(leaderless) > 0 {
+		f = f.because("the metrics of %s still answer, and report no leader", named(leaderless))
+	}
 	f = v.absence(f)[0]
-	neverReached := v.existing && every(nodes, v.down)
+	neverReached := v.existing && every(nodes, v.down) && len(servesMetrics) == 0
 	peers := v.closing(signals.Peers)
 	running := len(peers) > 0 && slices.Max(peers) >= float64(len(v.nodes)-1)
 	if left := results.Where(v.voters, func(n int) bool { return !slices.Contains(nodes, n) }); 2*len(left) <= len(v.voters) {

@@ -78,7 +78,8 @@ const (
 
 // Raft state, per node.
 const (
-	Up                = "up" // 1 if the node answered, otherwise 0
+	Up                = "up"     // 1 if the node answered, otherwise 0
+	Silent            = "silent" // 1 if the address in Of accepts connections but answers nothing; Node is 0 if unknown
 	Leads             = "leads"
 	Term              = "term"
 	Committed         = "committed_index"
