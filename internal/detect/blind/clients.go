@@ -31,10 +31,7 @@ func (c Case) knobs(measure time.Duration) []string {
 	if c.jitWarmup() == 0 {
 		return append(knobs, "WARMUP="+warmup.String())
 	}
-	if !c.Probe {
-		knobs = append(knobs, "WARM_JIT=1")
-	}
-	return append(knobs, "WARMUP="+jvmWarmup.String())
+	return append(knobs, "WARM_JIT=1", "WARMUP="+jvmWarmup.String())
 }
 
 // foreignClient is the command line of the product's client for an existing cluster.

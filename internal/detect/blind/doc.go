@@ -55,14 +55,14 @@
 //     req/s synced to a real disk.
 //   - 16 run at 10 to 30% or at 40 to 45% of their capacity: in memory, on a real disk, on an
 //     emulated gp3 volume, or under CONDITIONS=cross-zone.
-//   - 10 are further existing clusters of etcd and NATS, nine of them on a real disk, at such fixed
+//   - 11 are further existing clusters of etcd and NATS, nine of them on a real disk, at such fixed
 //     rates and shares.
-//   - 4 are JVMs, which get their usual JIT warm-up and then 6 s.
+//   - 3 are JVMs at 1,000 to 5,000 req/s, which get their usual JIT warm-up and then 6 s.
 //
 // The real disk is the one that holds the trial's directory. A capacity is the throughput of 1,000
 // outstanding requests for 2 s, on a fresh cluster with the case's settings. It is measured once
-// for the cases that differ only in their load, and kept in capacity/. That of a JVM is measured
-// cold, so it is a lower bound.
+// for the cases that differ only in their load, and kept in capacity/. The client of an existing
+// cluster has PACE=park, because it cannot see that a spinning lane would take a core from the nodes.
 //
 // If the host cannot build a product, hashiraft, etcdraft and dragonboat take its cases in turn, by
 // the case's number.

@@ -98,7 +98,7 @@ func Generate(seed uint64, lacking ...string) (cases []Case) {
 			step(&d)
 		}
 		if d.healthy() {
-			shipped(&d)
+			undisturbed(&d)
 		}
 		cases = append(cases, d.Case)
 	}

@@ -72,19 +72,21 @@ var healthyDesigns = []design{
 	on(nats, passive, realDisk, unsynced, at(300)),
 	on(nats, passive, realDisk, unsynced, moderate),
 	on(nats, passive, realDisk, unsynced, heavy),
+	on(etcd, existing, crossZone, at(1000)),
 
-	// JVMs have few cases, because each cluster warms up for a minute or more.
+	// A JVM has one case and no capacity, because each cluster warms up for a minute or more.
 	on(aeron, own, loopback, at(5000)),
-	on(aeron, own, realDisk, at(1000)),
-	on(jraft, own, crossZone, heavy),
+	on(jraft, own, crossZone, at(2000)),
 	on(ratis, own, loopback, at(1000)),
 }
 
-// shipped takes back what the baseline sets for the sake of plants.
-func shipped(d *draft) {
+// undisturbed leaves a healthy cluster its shipped settings and its cores.
+func undisturbed(d *draft) {
 	d.unset("ELECTION_TIMEOUT")
 	if d.Access == own {
 		d.Leader = 0
+	} else { // the client cannot see that it shares the servers' cores, and would spin on one
+		d.set("PACE", "park")
 	}
 }
 
