@@ -43,7 +43,7 @@ func (t *Trial) settle(j job, run func(job) (*outcome, error)) error {
 			return err
 		}
 		o.Replaced = replaced
-		if !o.rejected() || replaced >= maxReplacements {
+		if !o.rejected() || replaced >= t.reruns {
 			return writeJSON(filepath.Join(j.Dir, outcomeFile), o)
 		}
 		// The outcome follows the move, because in its first place it would mark the job as done.

@@ -28,6 +28,8 @@ type Trial struct {
 	seed    uint64
 	dir     string
 	results []result
+	// reruns is the limit on a job's replacements.
+	reruns int
 }
 
 // result is a case and its outcomes, which are nil until they are known.
@@ -43,7 +45,7 @@ func New(seed uint64, dir string, words []string) (*Trial, error) {
 	if err != nil {
 		return nil, err
 	}
-	t, known := &Trial{seed: seed, dir: dir}, []string{casesPart, advicePart, etcdctlPart}
+	t, known := &Trial{seed: seed, dir: dir, reruns: maxReplacements}, []string{casesPart, advicePart, etcdctlPart}
 	selected := func(word string) bool { return len(words) == 0 || slices.Contains(words, word) }
 	for _, c := range Generate(seed) {
 		known = append(known, c.words()...)

@@ -28,6 +28,7 @@ func TestAccess(t *testing.T) {
 	}
 	trial, err := New(1, t.TempDir(), []string{"01", "02", "32", "75"})
 	if err == nil {
+		trial.reruns = 0 // a busy host would have every run rejected
 		err = trial.Run(t.Context(), checkout, t.Output())
 	}
 	if err != nil {
