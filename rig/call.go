@@ -128,7 +128,7 @@ func (c *call) build(target string) error {
 		s, end := c.waiting("building " + c.Name)
 		defer end()
 		if err := s.make(c.ctx, command{argv: argv, dir: c.Root}); err != nil {
-			return "", buildError(err)
+			return "", buildError(c.ctx, err)
 		}
 		c.cache.Lock()
 		defer c.cache.Unlock()

@@ -201,9 +201,12 @@ func (s Streams) make(ctx context.Context, c command) error {
 }
 
 // buildError gives a failed build the status of a failure: make, the shell and compilers exit
-// with 2, which here would mean a usage error.
-func buildError(err error) error {
-	if err == ExitError(2) {
+// with 2, which here would mean a usage error. An interrupted build has not failed.
+func buildError(ctx context.Context, err error) error {
+	switch {
+	case err != nil && ctx.Err() != nil:
+		return ctx.Err()
+	case err == ExitError(2):
 		return ExitError(1)
 	}
 	return err
@@ -218,7 +221,10 @@ func output(ctx context.Context, c command) (string, error) {
 			last = line
 		}
 	}}}.run(ctx, c)
-	if err != nil && last != "" {
+	switch {
+	case err != nil && ctx.Err() != nil:
+		err = ctx.Err()
+	case err != nil && last != "":
 		err = errors.New(last)
 	}
 	return stdout.String(), err

@@ -175,7 +175,7 @@ func (w Workspace) Build(ctx context.Context, s Streams, programs ...string) err
 	}
 	s, end := s.waiting("building " + strings.Join(programs, ", "))
 	defer end()
-	return buildError(s.aside().run(ctx, command{argv: argv, dir: w.Root}))
+	return buildError(ctx, s.aside().run(ctx, command{argv: argv, dir: w.Root}))
 }
 
 // Make runs a target of the root Makefile.

@@ -1,0 +1,23 @@
+package rig
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"testing"
+)
+
+// The command line reports the context's error as "interrupted", and make's status not at all.
+func TestInterruptedBuild(t *testing.T) {
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, "Makefile"), []byte("bin/slow:\n\t@echo begun; exec sleep 60\n"), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	streams := Streams{Stdout: &Lines{Line: func(string) { interrupt() }}}
+	if err := (Workspace{dir, dir}).Build(ctx, streams, "slow"); !errors.Is(err, context.Canceled) {
+		t.Error(err)
+	}
+}
