@@ -66,9 +66,13 @@ func (cs *cells) coarsen() (freed int) {
 	before := len(cs.byTime)
 	for 4*len(cs.byTime) > 3*before {
 		finer := cs.byTime
-		cs.byTime, cs.shift = nil, cs.shift+1
-		for _, c := range finer {
-			cs.at(c.From).merge(*c)
+		cs.byTime, cs.shift = make(map[int64]*cell, len(finer)), cs.shift+1
+		for key, c := range finer {
+			if same := cs.byTime[key>>1]; same != nil {
+				same.merge(*c)
+			} else {
+				cs.byTime[key>>1] = c
+			}
 		}
 	}
 	return before - len(cs.byTime)

@@ -90,11 +90,11 @@ func (r *Result) events(d *logs.Digest, within past.Period) []Event {
 	all := []Event{}
 	latest, elected := map[int]Event{}, elections{}
 	for i, logged := range d.Events {
-		e := Event{logged.From.In(r.zone), kindOf(logged), r.sources[logged.Source], logged.Text()}
+		e := Event{logged.From.In(r.zone), kindOf(logged), r.sources[logged.Source], ""}
 		before, known := latest[logged.Source]
 		switch {
 		case e.Kind == election:
-			if elected.repeats(logged, e.Text, known && before.Kind != shutdown && e.Time.Sub(before.Time) < time.Second) {
+			if e.Text = logged.Text(); elected.repeats(logged, e.Text, known && before.Kind != shutdown && e.Time.Sub(before.Time) < time.Second) {
 				continue
 			}
 		case e.Kind == campaign:
@@ -113,6 +113,9 @@ func (r *Result) events(d *logs.Digest, within past.Period) []Event {
 			latest[logged.Source] = e
 		}
 		if logs.Overlap(logged.Period, within) {
+			if e.Text == "" { // masking is slow, and many lines are not listed
+				e.Text = logged.Text()
+			}
 			all = append(all, e)
 		}
 	}

@@ -71,7 +71,7 @@ func (r *Result) read(d *logs.Digest, q Query) (total logs.Counts, err error) {
 	return total, nil
 }
 
-var errEmpty = errors.New("it is empty: servers log to their standard error, so save that with 2>&1")
+var errEmpty = errors.New("it is empty")
 
 // probe finds a log's first time, and fails for another kind of file.
 func (o *opened) probe(now time.Time) error {
@@ -101,6 +101,9 @@ func (r *Result) skip(name string, why error) {
 
 func (r *Result) nothingRead() error {
 	first := r.Skipped[0]
+	if first.Reason == errEmpty.Error() {
+		first.Reason += ": servers log to their standard error, so save that with 2>&1"
+	}
 	if len(r.Skipped) > 1 {
 		return InputError{fmt.Errorf("none of the %d files can be read, such as %s: %s", len(r.Skipped), first.Name, first.Reason)}
 	}

@@ -43,14 +43,19 @@ func roleOf(key string) role {
 }
 
 // isConstant reports whether a field's value is a name such as NOSPACE. It tells what happened, as a word of the message would.
-func isConstant(value gjson.Result) bool {
-	return len(value.Str) > 2 && !strings.ContainsFunc(value.Str, func(r rune) bool { return (r < 'A' || r > 'Z') && r != '_' })
+func isConstant(value string) bool {
+	for _, c := range []byte(value) {
+		if (c < 'A' || c > 'Z') && c != '_' {
+			return false
+		}
+	}
+	return len(value) > 2
 }
 
 // readObject returns the first value of each role, and " key=VALUE" for each field that has a constant.
 func readObject(text string) (values [unshownKey + 1]gjson.Result, constants string) {
 	gjson.Parse(text).ForEach(func(key, value gjson.Result) bool {
-		if r := roleOf(key.Str); r == field && isConstant(value) {
+		if r := roleOf(key.Str); r == field && isConstant(value.Str) {
 			constants += " " + key.Str + "=" + value.Str
 		} else if r != field && !values[r].Exists() {
 			values[r] = value
@@ -102,7 +107,7 @@ func fieldsText(object string) string {
 		if value.Type == gjson.String && strings.Contains(text, " ") && !strings.Contains(text, `"`) { // so that a secret is masked whole
 			text = `"` + text + `"`
 		}
-		if roleOf(key.Str) == field && text != "" && !isConstant(value) {
+		if roleOf(key.Str) == field && text != "" && !isConstant(value.Str) {
 			b.WriteString(" " + key.Str + "=" + text)
 		}
 		return true

@@ -96,7 +96,7 @@ func (p *Parser) inOrder(at stamp) stamp {
 	if at.IsZero() {
 		return at
 	}
-	if !at.zoned {
+	if step := at.Unix() - p.previous.Unix(); !at.zoned && (step < 0 || step > 60) { // most lines follow closely
 		for _, t := range [...]time.Time{at.Add(-time.Hour), at.Time, at.Add(time.Hour)} {
 			if p.previous.Sub(t) < disorder && t.Hour() == at.Hour() {
 				at.Time = t
