@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode"
 
 	"raftrig/internal/load/monitor"
 	"raftrig/internal/results/past"
@@ -58,11 +59,18 @@ var (
 	// List is words with commas or spaces between them. One without words does not become unset.
 	List = Type{"text", func(s string) (string, error) { return cmp.Or(strings.Join(typed.List(s), ","), s), nil }}
 	// Words are split at spaces by make, which does not know those of pasted text, such as a no-break space.
-	Words = Type{"text", func(s string) (string, error) { return strings.Join(strings.Fields(s), " "), nil }}
+	Words = Type{"text", func(s string) (string, error) { return strings.Map(plainSpace, s), nil }}
 	// Path is on this host, NodePath on each node.
 	Path     = Type{"path", func(s string) (string, error) { return expandHome(s, os.Getenv("HOME")), nil }}
 	NodePath = Type{"path", func(s string) (string, error) { return expandHome(s, "{home}"), nil }}
 )
+
+func plainSpace(r rune) rune {
+	if unicode.Is(unicode.Zs, r) {
+		return ' '
+	}
+	return r
+}
 
 // checked is a type whose values are passed on as they were written.
 func checked[T any](name string, parse func(string) (T, error)) Type {
