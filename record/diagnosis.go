@@ -45,6 +45,9 @@ type Diagnosis struct {
 	// Causes has the most important first. It is never empty: a cluster that was shown to be
 	// healthy has the cause "none". An unexplained symptom or a lack of evidence has "unknown".
 	Causes []Cause `json:"causes"`
+	// Healthy means that the cluster was shown to have no symptom. Its one cause is then "none", or
+	// the limit of a closed loop. Older records never have it.
+	Healthy bool `json:"healthy,omitempty"`
 	// FloorUS is the least latency of a write that the observed round trips and syncs allow; 0 if
 	// unknown. Latency says whether the observed latency is normal for it, if the floor shows that.
 	FloorUS   float64    `json:"floor_us,omitempty"`
@@ -76,6 +79,8 @@ type Cause struct {
 	Summary  string   `json:"summary"`
 	Evidence []string `json:"evidence,omitempty"`
 	Advice   string   `json:"advice,omitempty"`
+	// Limit marks the cause that limits the throughput of a closed loop.
+	Limit bool `json:"limit,omitempty"`
 }
 
 // LogLine stands for the lines of the servers' logs that have the same words, apart from numbers and quoted text.

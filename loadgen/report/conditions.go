@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"slices"
 	"strings"
 
 	"raftrig/internal/results"
@@ -169,11 +170,11 @@ func unitCosts(r *record.Run) string {
 	return strings.Join(parts, "; ")
 }
 
-// limit says whether the result is the product's or a host's.
+// limit says whether the result is the product's or a host's, unless the diagnosis of a closed loop does.
 func limit(w io.Writer, r *record.Run) {
 	busy, _ := r.CPULimited()
 	switch limit := results.LimitOf(r); {
-	case limit == results.ByUnknown:
+	case limit == results.ByUnknown, slices.ContainsFunc(explain.Run(r).Causes, func(c record.Cause) bool { return c.Limit }):
 	case r.Measured.DroppedCap > 0 && explain.Cause(r).Name == diagnosis.Concurrency:
 		fmt.Fprintf(w, "  limited by MAX_INFLIGHT: the product sustains at least %s req/s\n", perSecond(r.Throughput()))
 	case limit == results.ByLink:

@@ -104,7 +104,7 @@ func (s *series) callouts(label string) []callout {
 		return nil
 	}
 	bad := z.FirstFailing
-	k := explain.KneeOf(cmp.Or(z.AtEdge, new(zone.Point)).Rows, bad.Rows, bad.Why(), func(row ladder.Row) *record.Run {
+	k := explain.KneeOfZone(z, func(row ladder.Row) *record.Run {
 		return runs[slices.IndexFunc(runs, func(x *run) bool {
 			return x.File == row.File && x.Line == row.Line && x.Started == row.Started && x.Offered == row.Offered
 		})].Rec

@@ -84,7 +84,7 @@ func TestOutputsAgree(t *testing.T) {
 			l.text(closed.String(), nil).expect(0, "^"+ceiling)
 			var summary strings.Builder
 			err := runreport.Summary(&summary, runs[2])
-			l.text(summary.String(), err).expect(0, "limited by the "+limit)
+			l.text(summary.String(), err).expect(0, map[string]string{"product": "cause: concurrency", "client": "limited by the client"}[limit])
 			fitted, err := predict.Read(l.records...)
 			if err != nil {
 				t.Fatal(err)

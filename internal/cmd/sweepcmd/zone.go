@@ -81,7 +81,7 @@ func zoneVerb(e env, f *flag.FlagSet, args []string) error {
 		if err != nil {
 			return err
 		}
-		zones, explained = append(zones, z), append(explained, explainedZone{z, comparison.KneeBetween(z.AtEdge, z.FirstFailing, explain.Stored)})
+		zones, explained = append(zones, z), append(explained, explainedZone{z, explain.KneeOfZone(z, explain.Stored)})
 	}
 	switch format {
 	case "json":

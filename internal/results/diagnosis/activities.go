@@ -187,19 +187,10 @@ func (v *view) coincides(a activity, node int, during, open []spell) bool {
 	return 4*excessOf(during) >= 3*excessOf(open) && 2*len(stalling) > len(all) && (2*len(during) >= len(all) || v.timesUpkeep(node))
 }
 
-// heavyWorkloads explains a high median by work that goes on for most of the slow time.
-func heavyWorkloads(v *view) (all []finding) {
-	strained := slices.ContainsFunc(v.nodes, func(n int) bool {
-		return v.of(signals.SlowApplies, n).increase() > 2 || v.starved(n) || v.outOfCores(n)
-	})
-	if !v.slow() && !(v.p50 == 0 && strained) {
-		return nil
-	}
-	if f, ok := v.workloadDuring(0, v.focus); ok {
-		f.cost = (direct + likely) / 2 * v.queue()
-		return []finding{f}
-	}
-	return nil
+// heavyWorkloads explains a queue by work that goes on for most of the slow time.
+func heavyWorkloads(v *view) []finding {
+	f, ok := v.workloadDuring(0, v.focus)
+	return findingIf(f, ok && v.queued())
 }
 
 // workloadDuring returns the first that went on for half of a period, on one node or for 0 on any.
@@ -210,9 +201,7 @@ func (v *view) workloadDuring(node int, p period) (finding, bool) {
 			return (node == 0 || n == node) && 2*len(results.Where(a.periods[n], p.overlaps)) >= max(1, len(results.Where(v.readings(), p.overlaps)))
 		})
 		if len(nodes) > 0 {
-			f := found(w.cause, 0, nodes, "%s", a.describe(nodes))
-			f.topic, f.standing = w.topic, source
-			return f, true
+			return found(w.cause, 0, nodes, "%s", a.describe(nodes)).about(w.topic), true
 		}
 	}
 	return finding{}, false

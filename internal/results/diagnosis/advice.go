@@ -43,6 +43,7 @@ const (
 	adviceSharedHost    = "shared-host"
 	adviceOneThread     = "one-thread"
 	adviceDatagrams     = "datagrams"
+	adviceGroupCommit   = "group-commit"
 )
 
 // remedy is the advice for any product. A product's own follows always, and replaces otherwise.
@@ -111,6 +112,7 @@ var remedies = map[string]remedy{
 	adviceSharedHost:    {always: change("use a host with more cores, or one for each server", "", "their price")},
 	adviceOneThread:     {otherwise: change("send requests in larger batches, or use faster cores; more cores do not help one thread", "BURST", "requests wait for their batch, or the cores' price")},
 	adviceDatagrams:     {otherwise: change("raise net.core.rmem_max and the server's receive buffer; if drops remain, its receiving thread is saturated", "", "memory per socket")},
+	adviceGroupCommit:   {otherwise: change("have the server write all waiting entries with one sync (group commit)", "", "a write may wait for the sync before its own")},
 	adviceQuota:         {always: change("raise the CPU quota, which is cpu.max or the container's CPU limit", "", "less CPU for the host's other processes")},
 	adviceNeighbors:     {always: change("move the host's other processes elsewhere, or give the servers dedicated cores", "", "more hosts or cores")},
 	adviceSocketBuffers: {always: change("raise {buffers}, and any socket buffer size that the server sets", "", "memory per connection")},
@@ -170,6 +172,8 @@ func (v *view) adviceText(a catalog.Advice) string {
 		if a.Steps != "" {
 			steps = "follow " + catalog.Procedures + "#" + a.Steps
 		}
+	case v.emulatedDisks && strings.HasPrefix(a.Options, "DATA_DIR"): // which can only slow an emulated disk
+		options = "DISK, SYNC_LATENCY"
 	case v.setting(record.Profile) == record.Tuned:
 		options = strings.TrimPrefix(a.Options, "PROFILE=tuned, or ")
 	default:

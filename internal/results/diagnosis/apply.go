@@ -17,7 +17,7 @@ func (v *view) unapplied(node int) float64 {
 func slowApply(v *view) []finding {
 	n := v.leader
 	// Applying waits for the CPU too, and in some products for the log's or the store's sync.
-	if !v.pressed() || v.shortOfCPU(n) || v.diskFull(n) {
+	if v.shortOfCPU(n) || v.diskFull(n) {
 		return nil
 	}
 	least := max(slowStep, 3*v.sync(n))
@@ -25,7 +25,7 @@ func slowApply(v *view) []finding {
 	busy := v.of(signals.ApplyTime, n).usualRate()
 	per := ratio(busy, v.of(signals.Applies, n).usualRate())
 	wait := ratio(v.unapplied(n), v.of(signals.Applied, n).rate())
-	f := found(SlowApply, direct*v.queue(), []int{n}, "the state machine of node %d is slow to apply committed writes", n)
+	f := found(SlowApply, 0, []int{n}, "the state machine of node %d is slow to apply committed writes", n)
 	if v.of(signals.ApplyTime, n).known() && busy < 0.25 && per < slowStep { // entries wait for something else
 		return nil
 	}
@@ -33,21 +33,15 @@ func slowApply(v *view) []finding {
 	if crowded && per < slowStep/10 && v.of(signals.RunQueueTime, n).rate() > busy {
 		return nil
 	}
-	if crowded {
-		f.cost = circumstantial * v.queue()
-	}
-	if busy >= 0.7 && (v.sync(n) < slowStep || !v.of(signals.StateSyncs, n).known()) || per >= max(least, v.p50/4) {
-		f.cost = direct * v.queue()
+	if busy >= 0.7 && (v.sync(n) < slowStep || !v.of(signals.StateSyncs, n).known()) || per >= max(least, realShare*v.p50) {
 		f = f.because("an apply takes %s, which fills %s of the time", duration(per), percent(busy))
 	}
-	if v.unapplied(n) >= 10 && wait >= max(least, v.p50/2) {
+	// On a full host, entries wait for a core rather than for the state machine.
+	if !crowded && v.unapplied(n) >= fewEntries && wait >= max(least, v.p50/2) {
 		f = f.because("%.0f committed entries wait %s to be applied", v.unapplied(n), duration(wait))
 	}
-	if stage := v.stages["apply"]; stage >= max(least, v.p50/3) {
+	if stage := v.stages["apply"]; !crowded && stage >= max(least, v.p50/3) {
 		f = f.because("the median write spends %s being applied", duration(stage))
 	}
-	if f.standing = effect; f.Evidence == nil {
-		return nil
-	}
-	return []finding{f}
+	return findingIf(f, f.Evidence != nil)
 }

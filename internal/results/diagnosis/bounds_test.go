@@ -44,8 +44,8 @@ func TestAnswersClaimOnlyWhatWasMeasured(t *testing.T) {
 		"two syncs in the same bucket": {syncs(0.256, 0.74), "stalled for at least 256 ms", "51. ms|up to [0-9]"},
 		"a watch's slowest write": {func(f fixture) { f.timed(6 * ms); f.set(signals.WriteLongest, in(0.512, 5), 1) },
 			"take at least 512 ms.*slowest write at least 512 ms", "up to [0-9]"},
-		"too few requests for p99": {func(f fixture) { f.fast(); f.serve(5, 0.4*ms); f.tail(12*ms, 1, 4) }, "tail: slowest request 12 ms", "p99"},
-		"too few requests for p50": {func(f fixture) { f.serve(1, 6*ms) }, "mean 6 ms", "p50|p99"},
+		"too few requests for p99": {func(f fixture) { f.fast(); f.serve(5, 0.4*ms); f.tail(0.3, 1, 4); f.SLO = nil }, "tail: slowest request 300 ms", "p99"},
+		"too few requests for p50": {func(f fixture) { f.serve(1, 60*ms) }, "mean 60 ms", "p50|p99"},
 	} {
 		got := fullText(Of(edited(c.edit)))
 		if !regexp.MustCompile("(?s)"+c.want).MatchString(got) || regexp.MustCompile(c.wrong).MatchString(got) {

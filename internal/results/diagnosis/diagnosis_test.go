@@ -18,10 +18,10 @@ import (
 
 // scenarios have the causes in order, and a pattern that the text must match.
 var scenarios = append([]scenario{
-	{"group commit keeps a healthy disk busy", "none", "6 ms is normal for the observed floor of 3 ms", func(fixture) {}},
+	{"group commit keeps a healthy disk busy", "none", "^cause: none[^\n]*\n$", func(fixture) {}},
 	{"a busy host that delays nothing", "none", "", func(f fixture) { f.Hosts[0].Idle = 0.01 }},
 	{"threads that poll", "none", "", func(f fixture) { f.set(signals.CPUTime, rising(4), everyNode...) }},
-	{"a slow minority", "none", "50 ms on node 3, without a visible effect", func(f fixture) { f.disks(50*ms, 3) }},
+	{"a slow minority", "none", "", func(f fixture) { f.disks(50*ms, 3) }},
 	{"a slow minority beside another symptom", "unknown", "", func(f fixture) { f.disks(50*ms, 3); f.serve(1000, 60*ms) }},
 	{"a distant minority", "none", "", func(f fixture) { f.trips(ms, 80*ms, 80*ms) }},
 	{"a leader that commits without its disk", "none", "", func(f fixture) { f.disks(50*ms, 1) }},
@@ -33,7 +33,6 @@ var scenarios = append([]scenario{
 	{"slow syncs on both followers", "disk-latency", "nodes 2, 3", func(f fixture) { f.disks(18*ms, 2, 3); f.serve(200, 30*ms) }},
 	{"a slow disk fills the window", "disk-latency", "", func(f fixture) { f.disks(40*ms, everyNode...); f.serve(3000, 1); f.Observed.WindowWrites = 128 }},
 	{"a slow disk gets large batches", "disk-latency", "", func(f fixture) { f.disks(40*ms, everyNode...); f.serve(1000, 90*ms); f.Knobs.Size = 16e3 }},
-	{"a sync per write", "disk-latency", "not batched", func(f fixture) { f.serve(500, 1) }},
 	{"a full disk", "disk-throughput", "16 MB/s", func(f fixture) {
 		f.disks(200*ms, everyNode...)
 		f.set(signals.SyncShortest, level(ms), everyNode...)
@@ -87,9 +86,9 @@ var scenarios = append([]scenario{
 		f.serve(2000, 0.5)
 		f.Product, f.Observed.WindowWrites, f.Observed.WindowSettings = "mine", 128, "Appends"
 	}},
-	{"an undeclared window", "replication-window round-trip", "probably", func(f fixture) { f.far(); f.serve(2000, 0.5); f.closed(1000) }},
-	{"few outstanding", "concurrency round-trip", "THREADS to 260", func(f fixture) { f.far(); f.closed(65) }},
-	{"few outstanding, or a full window", "round-trip concurrency", "probably", func(f fixture) { f.far(); f.serve(2000, 128*ms); f.closed(256) }},
+	{"an undeclared window", "unknown round-trip", "124 writes commit per round trip", func(f fixture) { f.far(); f.serve(2000, 0.5); f.closed(1000) }},
+	{"few outstanding", "round-trip concurrency", "THREADS to 260", func(f fixture) { f.far(); f.closed(65) }},
+	{"few outstanding, or a full window", "round-trip concurrency", "", func(f fixture) { f.far(); f.serve(2000, 128*ms); f.closed(256) }},
 	{"one client", "round-trip concurrency", "", func(f fixture) { f.far(); f.serve(15, 65*ms); f.closed(1) }},
 	{"a saturated client", "load-generator", "LANES=2", func(f fixture) { f.closed(64); f.Rig.CPUShare, f.Rig.BusiestLaneShare = 1, 1 }},
 	{"a punctual client on a full host", "unknown", "", func(f fixture) {
@@ -141,7 +140,7 @@ var scenarios = append([]scenario{
 		f.without(signals.HasLeader)
 		f.set(signals.Leads, during(0, 6, 1, 0), 1)
 	}},
-	{"a healthy watch", "none", "latency: not measured", fixture.watch},
+	{"a healthy watch", "none", "not observed: write latency", fixture.watch},
 	{"a watch of slow syncs", "disk-latency", "", func(f fixture) { f.disks(18*ms, everyNode...); f.watch() }},
 	{"a watch of a pause", "pauses", "", func(f fixture) { f.set(signals.ReplyTime, during(4, 4, 0.5, ms), 1); f.watch() }},
 	{"one late reply", "none", "", func(f fixture) { f.set(signals.ReplyTime, during(4, 4, 0.21, ms), 1); f.watch() }},
@@ -149,12 +148,43 @@ var scenarios = append([]scenario{
 	{"an idle watch", "unknown", "idle", func(f fixture) { f.idle(); f.watch() }},
 	{"no sync latency", "unknown", "not observed: sync latency", func(f fixture) { f.serve(200, 51*ms); f.existing(); f.without(signals.Syncs, signals.SyncTime) }},
 
-	{"slightly slow syncs", "disk-latency", "", func(f fixture) { f.disks(5.5*ms, everyNode...); f.serve(1000, 6.5*ms) }},
-	{"a slight distance", "round-trip", "", func(f fixture) { f.trips(6*ms, 6*ms, 6*ms); f.serve(1000, 9*ms) }},
-	{"a short pause", "pauses", "", func(f fixture) { f.hiccup(3, 0.2); f.set(signals.Paused, spent(3, 0.2), 1) }},
-	{"a quota that reaches only the tail", "server-cpu", "", func(f fixture) { f.serve(1000, 15*ms); f.set(signals.Throttled, rising(0.1), 1) }},
-	{"writes too fast for a slow disk", "none", "not observed: sync latency", func(f fixture) { f.serve(1000, 2*ms); f.without(signals.Syncs, signals.SyncTime) }},
-	{"an assumed sync justifies nothing", "unknown", "not observed: what takes 15 ms", func(f fixture) { f.serve(1000, 15*ms); f.without(signals.Syncs, signals.SyncTime) }},
+	{"slightly slow syncs", "none", "", func(f fixture) { f.disks(5.5*ms, everyNode...); f.serve(1000, 6.5*ms) }},
+	{"a slight distance", "none", "", func(f fixture) { f.trips(6*ms, 6*ms, 6*ms); f.serve(1000, 9*ms) }},
+	{"a short pause that p99 does not show", "none", "", func(f fixture) { f.hiccup(3, 0.15); f.set(signals.Paused, spent(3, 0.15), 1) }},
+	{"a short pause that it shows", "pauses", "", func(f fixture) { f.hiccup(3, 0.2); f.p99(0.1); f.set(signals.Paused, spent(3, 0.2), 1) }},
+	{"a quota that nobody notices", "none", "", func(f fixture) { f.set(signals.Throttled, rising(0.1), 1) }},
+	{"a quota that reaches only the tail", "server-cpu", "quota", func(f fixture) { f.p99(80 * ms); f.set(signals.Throttled, rising(0.1), 1) }},
+	{"a stall beside a transfer", "unknown", "up to 1 s", func(f fixture) { f.elect(); f.hiccup(9, 1) }},
+	{"a queue that has begun to grow", "server-cpu", "from 8 s to 10 s is high", func(f fixture) {
+		f.Series[8].P50US, f.Series[9].P50US = 40e3, 80e3
+		f.set(signals.CPUTime, rising(3.9), 1)
+	}},
+	{"a sync per write on a fast disk", "disk-latency", "^cause: disk-latency: writes are not batched(?s).*group commit", func(f fixture) { f.serve(500, 1) }},
+	{"a slow emulated disk", "disk-latency", `\(DISK, SYNC_LATENCY;`, func(f fixture) {
+		f.disks(18*ms, everyNode...)
+		f.serve(200, 51*ms)
+		f.Emulation = &record.Emulation{Syncs: []record.NodeSyncs{{Count: 1, MeanUS: 18e3}}}
+	}},
+	{"the latency of writes among reads", "round-trip", "latency: for writes, p50", func(f fixture) { f.far(); f.Knobs.Reads = 0.7 }},
+	{"slow syncs of unknown reason", "disk-latency", "slow, or at its IOPS limit", func(f fixture) { f.disks(18*ms, everyNode...); f.timed(40 * ms) }},
+	{"a disk that was faster once", "disk-throughput", "a limit of 50 syncs/s, or has become slower", func(f fixture) {
+		f.disks(20*ms, everyNode...)
+		f.set(signals.SyncShortest, level(ms), everyNode...)
+		f.serve(1000, 40*ms)
+	}},
+	{"short stalls between pings", "disk-stalls", "a sync stalled or the process paused", func(f fixture) {
+		f.timed(6 * ms)
+		f.set(signals.SyncLongest, in(0.128, 1, 4, 7), 1)
+		f.set(signals.WriteLongest, in(0.128, 1, 4, 7), 1)
+	}},
+	{"a closed loop on a host that it fills", "server-cpu", "^cause: server-cpu: limited by the host's CPU: the run itself uses 99%[^\n]*sustains at least 1000 req/s[^\n]*\n$", func(f fixture) {
+		f.closed(6)
+		f.set(signals.RunQueueTime, rising(1), 1)
+		f.Hosts[0].Idle, f.Hosts[0].Run = 0.01, 0.99
+	}},
+	{"a closed loop with room", "concurrency", "^cause: concurrency: [^\n]*raise THREADS to 24\n$", func(f fixture) { f.closed(6) }},
+	{"writes too fast for a slow disk", "none", "", func(f fixture) { f.serve(1000, 2*ms); f.without(signals.Syncs, signals.SyncTime) }},
+	{"an assumed sync justifies nothing", "unknown", "not observed: sync latency .a slow disk", func(f fixture) { f.serve(1000, 15*ms); f.without(signals.Syncs, signals.SyncTime) }},
 	{"a server without an index", "unknown", "not observed: replica lag", func(f fixture) { f.set(signals.Applied, level(0), everyNode...) }},
 	{"undiscovered replicas", "unknown", "2 of the 5 replicas", func(f fixture) { f.Cluster.Nodes[0].Settings = map[string]string{record.Replicas: "5"} }},
 	{"one failed request", "unknown", "1 of 10000 requests", func(f fixture) { f.Measured.OK-- }},
@@ -162,7 +192,7 @@ var scenarios = append([]scenario{
 	{"failures at a distance", "round-trip unknown", "5 of 10000", func(f fixture) { f.far(); f.Measured.OK -= 5 }},
 	{"an aborted run", "unknown", "aborted", func(f fixture) { f.Rig.Fault = "a wrong reply" }},
 
-	{"a watch of timed writes", "none", "6 ms is normal", func(f fixture) { f.timed(6 * ms) }},
+	{"a watch of timed writes", "none", "", func(f fixture) { f.timed(6 * ms) }},
 	{"a watch of slow writes", "unknown", "is high", func(f fixture) { f.timed(60 * ms) }},
 	{"a watch of a queue", "unknown", "500 proposals", func(f fixture) { f.watch(); f.set(signals.Pending, level(500), 1) }},
 	{"a watch of failing writes", "unknown round-trip", "failed 3000", func(f fixture) { f.far(); f.watch(); f.set(signals.FailedWrites, rising(300), 2) }},
@@ -218,7 +248,10 @@ func causeNames(d *record.Diagnosis) string {
 	return strings.Join(names, " ")
 }
 
-func fullText(d *record.Diagnosis) string { return strings.Join(Lines(d, false), "\n") + "\n" }
+func fullText(d *record.Diagnosis) string {
+	lines, _ := Fitted(d, func([]string) bool { return true })
+	return strings.Join(lines, "\n") + "\n"
+}
 
 func TestScenarios(t *testing.T) {
 	for _, s := range scenarios {
@@ -246,9 +279,8 @@ func TestScenarios(t *testing.T) {
 func checkBlind(t *testing.T, name string, r *record.Run) {
 	t.Helper()
 	bare, forged := *r, *r
-	bare.Conditions, bare.Script, bare.Faults, bare.Cluster.Options, bare.Verdict = nil, "", nil, nil, record.Verdict{}
+	bare.Conditions, bare.Cluster.Options, bare.Verdict = nil, nil, record.Verdict{}
 	forged.Conditions = &record.Conditions{RTTUS: []float64{90e3}, SyncUS: []float64{70e3}, Loss: 0.1, BitsPerS: 1, ClientAt: 3}
-	forged.Script, forged.Faults = "1s pause leader for 5s", []record.Fault{{Nodes: []int{1}}}
 	forged.Cluster.Options, forged.Cluster.Topology = []string{"SYNC_LATENCY=70ms"}, "multi_az"
 	if r.Cluster.Topology == "existing" { // which says how it was reached
 		forged.Cluster.Topology = r.Cluster.Topology
@@ -267,7 +299,7 @@ func TestOnlyTheViewReadsTheRecord(t *testing.T) {
 		source, err := os.ReadFile(file)
 		forbidden := `record\.Run\b`
 		if file == "view.go" {
-			forbidden = `r\.Conditions(\.[^M]|[^. ])|\.(Script|Faults|Options|Verdict|Floor)\b|(LinkUse|DiskUse|BandwidthLimited)\b|(?m)^\t\S* *\*?record\.Run$`
+			forbidden = `r\.Conditions(\.[^M]|[^. ])|\.(Script|Options|Verdict|Floor)\b|(LinkUse|DiskUse|BandwidthLimited)\b|(?m)^\t\S* *\*?record\.Run$`
 		}
 		if use := regexp.MustCompile(forbidden).Find(source); err != nil || use != nil && !strings.HasSuffix(file, "_test.go") {
 			t.Errorf("%s uses %s (%v)", file, use, err)

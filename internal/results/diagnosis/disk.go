@@ -2,6 +2,7 @@ package diagnosis
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 
 	"raftrig/internal/results"
@@ -10,6 +11,9 @@ import (
 
 // largeIO is the most that a cloud disk counts as one operation. Below smallSync, bytes hardly matter.
 const largeIO, smallSync = 256 << 10, 32 << 10
+
+// busyWithSyncs is the share of the time in syncs from which a disk may be at a limit.
+const busyWithSyncs = 0.6
 
 // sync is a node's usual sync time within the focus, or 0 if unknown.
 func (v *view) sync(node int) float64 { return v.syncs[node] }
@@ -64,7 +68,7 @@ func (v *view) bytesPerSync(node int) float64 {
 func (v *view) diskFull(node int) bool {
 	sync, shortest := v.sync(node), v.of(signals.SyncShortest, node).last()
 	switch {
-	case sync < slowStep || v.diskBusy(node) < 0.6:
+	case sync < slowStep || v.diskBusy(node) < busyWithSyncs:
 		return false
 	case shortest > 0:
 		return sync > 3*shortest && (v.bytesPerSync(node) >= smallSync || v.paced(node))
@@ -92,33 +96,27 @@ func diskThroughput(v *view) []finding {
 		return nil
 	}
 	n := v.culprit(nodes)
-	cost := v.reaches(nodes, direct*max(v.queue(), v.sync(n)))
-	if cost == 0 || v.p50 > 0 && v.p50 < v.sync(n)/2 {
+	if v.reaches(nodes, max(v.queue(), v.sync(n))) == 0 || v.p50 > 0 && v.p50 < v.sync(n)/2 {
 		return nil
 	}
 	syncs := v.of(signals.Syncs, n).rate()
-	f := found(DiskThroughput, cost, nodes, "the disk is saturated at %.0f syncs/s and %s/s on %s", syncs, size(syncs*v.bytesPerSync(n)), named(nodes)).
+	f := found(DiskThroughput, 0, nodes, "the disk is saturated at %.0f syncs/s and %s/s on %s", syncs, size(syncs*v.bytesPerSync(n)), named(nodes)).
 		because("node %d: a sync of %s takes %s", n, size(v.bytesPerSync(n)), duration(v.sync(n)))
-	if v.bytesPerSync(n) < smallSync || v.baseSync(n) == 0 {
+	if v.baseSync(n) == 0 {
 		f.Summary = "probably " + f.Summary
+		return []finding{f}
 	}
-	if shortest := v.baseSync(n); shortest > 0 {
-		f = f.because("its fastest sync took %s", duration(shortest))
+	if v.bytesPerSync(n) < smallSync {
+		f.Summary = fmt.Sprintf("the disk is at a limit of %.0f syncs/s, or has become slower, on %s", syncs, named(nodes))
 	}
-	return []finding{f}
+	return []finding{f.because("its fastest sync took %s", duration(v.baseSync(n)))}
 }
 
-func diskLatency(v *view) []finding {
-	if v.readOnly {
-		return nil
-	}
-	// Without group commit, even a fast disk limits the rate to one write per sync.
-	unbatched := func(n int) bool {
-		return v.slow() && v.diskBusy(n) >= 0.7 && v.rate*v.writeShare < 1.5*v.of(signals.Syncs, n).rate()
-	}
-	nodes := results.Where(v.voters, func(n int) bool { return v.baseSync(n) >= v.step && !v.starved(n) || !v.diskFull(n) && unbatched(n) })
-	if len(nodes) == 0 {
-		return nil
+// slowDisks returns the voters whose syncs take at least so long, if writes wait for them.
+func (v *view) slowDisks(least float64) (f finding, ok bool) {
+	nodes := results.Where(v.voters, func(n int) bool { return v.baseSync(n) >= least && !v.starved(n) })
+	if len(nodes) == 0 || v.readOnly {
+		return f, false
 	}
 	n, trip := v.culprit(nodes), v.quorumTrip(v.leader)
 	sync := v.baseSync(n)
@@ -127,28 +125,51 @@ func diskLatency(v *view) []finding {
 	}
 	// Some leaders commit without their own disk.
 	if v.reaches(nodes, sync) == 0 || v.p50 > 0 && v.p50 < 0.7*sync {
-		return nil
+		return f, false
 	}
-	f := found(DiskLatency, 2*sync, nodes, "syncs take %s on %s", duration(v.baseSync(n)), named(nodes)).
+	f = found(DiskLatency, min(normalSyncs*sync, max(sync, v.p50-trip-v.clientTrip())), nodes, "syncs take %s on %s", duration(v.baseSync(n)), named(nodes)).
 		because("sync times: %s", byNode(v.nodes, v.sync))
-	if commit := v.commitTime(n); commit >= v.step {
+	// Only a faster sync of the same disk tells these two apart.
+	if v.diskBusy(n) >= busyWithSyncs && !v.of(signals.SyncShortest, n).known() {
+		f.Summary += ": the disk is slow, or at its IOPS limit"
+	}
+	if commit := v.commitTime(n); commit >= least {
 		f = f.because("a commit of its database takes %s on node %d", duration(commit), n)
 	}
-	switch {
-	case unbatched(n):
-		f.cost = likely * v.queue()
-		f = f.because("writes are not batched: %.0f syncs/s for %.0f writes/s", v.of(signals.Syncs, n).rate(), v.rate*v.writeShare)
-	case v.serves(n) && n != v.leader:
-		f.cost = likely * v.queue()
-		f = f.because("the writes that node %d receives wait for its own sync, and take %s", n, duration(v.p50))
-	case v.slow() && v.diskBusy(n) >= saturated && sync > trip:
-		f.cost = max(f.cost, circumstantial*v.queue())
-	case v.p50 > 0:
-		f.cost, f.standing = min(normalSyncs*sync, max(sync, v.p50-trip-v.clientTrip())), floor
-	default:
-		f.standing = floor
+	return f, true
+}
+
+// slowSyncs finds a disk that raises the floor noticeably.
+func slowSyncs(v *view) []finding { return findingIf(v.slowDisks(v.step)) }
+
+// busyDisk gives a queue to a slow disk that is never idle. Group commit keeps any disk busy, so it comes last.
+func busyDisk(v *view) []finding {
+	f, ok := v.slowDisks(max(slowStep, v.quorumTrip(v.leader)))
+	return findingIf(f, ok && v.slow() && v.diskBusy(v.culprit(f.Nodes)) >= saturated)
+}
+
+// memberDisk finds a follower whose own clients wait for its disk.
+func memberDisk(v *view) []finding {
+	f, ok := v.slowDisks(slowStep)
+	if !ok || !slices.Contains(v.slowMembers, v.culprit(f.Nodes)) {
+		return nil
 	}
-	return []finding{f}
+	return []finding{f.because("the writes that node %d receives wait for its own sync, and take %s", v.culprit(f.Nodes), duration(v.p50))}
+}
+
+// unbatchedSyncs finds servers without group commit, which even a fast disk limits to one write per sync.
+func unbatchedSyncs(v *view) []finding {
+	writes := v.rate * v.writeShare
+	nodes := results.Where(v.voters, func(n int) bool { return v.diskBusy(n) >= 0.7 && writes < 1.5*v.of(signals.Syncs, n).rate() })
+	if !v.slow() || v.readOnly || !v.needs(nodes) {
+		return nil
+	}
+	n := v.culprit(nodes)
+	f := found(DiskLatency, 0, nodes, "writes are not batched: %.0f syncs/s for %.0f writes/s on %s, and syncs take %s", v.of(signals.Syncs, n).rate(), writes, named(nodes), duration(v.sync(n)))
+	if v.sync(n) < noticeable && !v.existing { // a faster disk would gain little
+		f.topic = adviceGroupCommit
+	}
+	return []finding{f.because("syncs fill %s of the time on node %d", percent(min(1, v.diskBusy(n))), n)}
 }
 
 // commitTime is the mean time of the state machine's own syncs.
@@ -163,15 +184,13 @@ func slowDatabase(v *view) []finding {
 		return v.commitTime(n) >= max(slowCommit, normalSyncs*v.sync(n)) && v.of(signals.StateTime, n).usualRate() >= 0.15 && !v.shortOfCPU(n) &&
 			!slices.ContainsFunc(v.stalls, func(s interruption) bool { return s.node == n && s.mechanism == longSync && s.lasted >= stall })
 	})
-	cost := v.reaches(nodes, likely*v.queue())
-	if cost == 0 || !v.pressed() && len(v.spells) < 3 {
+	if !v.needs(nodes) {
 		return nil
 	}
 	n := v.culprit(nodes)
-	f := found(DiskLatency, cost, nodes, "commits of the database take %s on %s", duration(v.commitTime(n)), named(nodes)).
+	f := found(DiskLatency, 0, nodes, "commits of the database take %s on %s", duration(v.commitTime(n)), named(nodes)).
 		because("they block applies for %s of the time, although the log's syncs take %s", percent(v.of(signals.StateTime, n).rate()), duration(v.sync(n)))
-	f.topic, f.standing = adviceDatabase, source
-	return []finding{f}
+	return []finding{f.about(adviceDatabase)}
 }
 
 // busyDevice uses the kernel's counters where the server times no syncs.
@@ -180,11 +199,10 @@ func busyDevice(v *view) []finding {
 	nodes := results.Where(v.voters, func(n int) bool {
 		return !v.of(signals.Syncs, n).known() && v.of(signals.DeviceBusyTime, n).rate() >= saturated && wait(n) >= max(slowStep, 3*v.sync(n))
 	})
-	cost := v.reaches(nodes, likely*v.queue())
-	if cost == 0 || !v.slow() {
+	if !v.needs(nodes) {
 		return nil
 	}
 	n := v.culprit(nodes)
-	return []finding{found(DiskThroughput, cost, nodes, "the disk is saturated at %.0f writes/s and %s/s on %s", v.of(signals.DeviceWrites, n).rate(), size(v.of(signals.DeviceBytes, n).rate()), named(nodes)).
+	return []finding{found(DiskThroughput, 0, nodes, "the disk is saturated at %.0f writes/s and %s/s on %s", v.of(signals.DeviceWrites, n).rate(), size(v.of(signals.DeviceBytes, n).rate()), named(nodes)).
 		because("node %d: a write to the device takes %s; other processes' writes are included", n, duration(wait(n)))}
 }

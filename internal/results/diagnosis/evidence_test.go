@@ -169,7 +169,7 @@ func TestLessEvidenceIsNeverMoreFavorable(t *testing.T) {
 }
 
 func TestNoRequirementPassesOnAnEmptyRecord(t *testing.T) {
-	for i, o := range viewOf(new(record.Run)).outcomes(working, ruledOut) {
+	for i, o := range viewOf(new(record.Run)).outcomes(working, observed) {
 		if o.Result != check.NotChecked || o.text == "" {
 			t.Errorf("requirement %d: %v, %q", i, o.Result, o.text)
 		}

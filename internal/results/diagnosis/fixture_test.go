@@ -150,6 +150,10 @@ func (f fixture) read(node int, latency float64) {
 	f.Readers = append(f.Readers, record.Reader{Node: node, Latency: &d})
 }
 
+func (f fixture) p99(latency float64) {
+	f.Latency.Percentiles[1].US, f.Latency.MaxUS = 1e6*latency, max(f.Latency.MaxUS, 1e6*latency)
+}
+
 // hiccup is a stall as the client sees it.
 func (f fixture) hiccup(second int, length float64) {
 	f.Series[second].MaxUS, f.Latency.MaxUS, f.Silence = 1e6*length, 1e6*length, record.Silence{AtS: float64(second), S: length}

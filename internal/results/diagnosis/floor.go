@@ -8,22 +8,10 @@ import (
 	"raftrig/internal/check"
 	"raftrig/internal/results"
 	"raftrig/internal/results/signals"
-	"raftrig/record"
-)
-
-const (
-	// A write may wait for the previous append, and for a sync in progress at each of several steps.
-	// The products take up to 1.6 round trips and 6 syncs on a healthy cluster.
-	normalTrips, normalSyncs = 2, 6
-	// assumedStep stands in for a round trip or sync that was not observed.
-	assumedStep = 0.002
-	// perByte and perRequest allow for large values and for bursts.
-	perByte, perRequest = 30e-9, 20e-6
 )
 
 // derive computes what several rules need.
 func (v *view) derive() {
-	v.focus, v.step = period{0, v.window}, min(slowStep, cmp.Or(v.sloLimit/4, slowStep))
 	v.reigns = v.findReigns()
 	v.leader = cmp.Or(v.leaderAt(v.window/2), v.after.leader)
 	// A server times the writes that it refuses too, which says nothing about the others.
@@ -61,32 +49,18 @@ func (v *view) deriveFloor() {
 	if room := fastest - v.clientTrip() - v.quorum(v.baseSync); fastest > 0 && !v.readOnly && v.quorumTrip(v.leader) > max(room, fastest/10) {
 		v.overestimate = v.quorumTrip(v.leader) / max(room, fastest/10)
 	}
-	trip, sync := v.quorumTrip(v.leader), max(v.baseSync(v.leader), v.quorum(v.baseSync))
 	if commit := v.quorum(v.ack); commit > 0 && v.leader != 0 {
 		v.floor = v.clientTrip() + commit
 	}
-	transit := v.clientTrip() + perByte*v.size
-	v.justified = transit + v.allowance(v.ownHosts() || v.hostsUnknown())
-	if v.normal = transit + v.allowance(v.ownHosts()) + normalTrips*cmp.Or(trip, assumedStep); v.synced {
-		v.normal += normalSyncs * cmp.Or(sync, assumedStep)
-	}
-	// Beside a saturated disk, the leader's own syncs may include a queue that was not observed.
-	if slices.ContainsFunc(v.voters, v.diskFull) {
-		sync = v.quorum(v.baseSync)
-	}
-	v.justified += normalTrips*trip + normalSyncs*sync
+	v.setNormal()
 }
 
-// focusOnSlowPart narrows the focus to the longest stretch of slow seconds, if it lasts three or
-// more, spans several readings, and the rest of the window would hide it.
+// focusOnSlowPart narrows the focus to the longest stretch of slow readings, which the rest of the
+// window would hide. It must last three seconds, or still be growing as the window closes.
 func (v *view) focusOnSlowPart() {
 	v.focus = period{0, v.window}
 	p50 := func(s second) float64 { return s.p50 }
-	margin := slowStep
-	if v.ownHosts() {
-		margin = wakeups
-	}
-	slow := 3*quantile(results.Map(results.Where(v.seconds, func(s second) bool { return s.ok > 0 }), p50), 0.2) + margin
+	slow := 3*quantile(results.Map(results.Where(v.seconds, func(s second) bool { return s.ok > 0 }), p50), 0.2) + slowStep
 	var part []second
 	from := 0
 	for i, s := range v.seconds {
@@ -96,7 +70,8 @@ func (v *view) focusOnSlowPart() {
 			part = v.seconds[from : i+1]
 		}
 	}
-	if len(part) < 2 || float64(len(part))*v.interval < 3 {
+	growing := len(part) == 2 && part[1] == v.seconds[len(v.seconds)-1] && part[1].p50 > part[0].p50
+	if len(part) < 2 || float64(len(part))*v.interval < 3 && !growing {
 		return
 	}
 	if v.p50 < slow {
@@ -203,6 +178,9 @@ func (v *view) reaches(nodes []int, delay float64) float64 {
 	return loss
 }
 
+// needs reports whether the clients would wait for a queue on these nodes.
+func (v *view) needs(nodes []int) bool { return v.reaches(nodes, v.queue()) > 0 }
+
 // culprit picks the node whose figures are shown.
 func (v *view) culprit(nodes []int) int {
 	return nodes[max(0, slices.IndexFunc(nodes, v.serves))]
@@ -210,21 +188,6 @@ func (v *view) culprit(nodes []int) int {
 
 // serves reports whether the clients that are diagnosed wait for a node itself.
 func (v *view) serves(node int) bool { return node == v.leader || slices.Contains(v.slowMembers, node) }
-
-// slow reports whether the usual request takes longer than the floor justifies.
-func (v *view) slow() bool { return v.p50 > v.normal }
-
-// pressed reports whether a saturated resource would matter. A closed loop always has a limit,
-// and a watch cannot rule out that clients wait.
-func (v *view) pressed() bool { return v.slow() || v.closed && v.threads > 1 || v.p50 == 0 }
-
-// queue is the latency above the floor. Without a latency, Little's law estimates it.
-func (v *view) queue() float64 {
-	if v.p50 == 0 {
-		return max(slowStep, v.floor, ratio(v.of(signals.Pending, v.leader).median(), v.rate))
-	}
-	return max(v.mean-v.floor, v.p50-v.floor, v.p50/10)
-}
 
 // latencyText is "" unless the floor shows something about the median.
 func (v *view) latencyText() string {
@@ -253,11 +216,13 @@ func (v *view) latencyText() string {
 	case v.unserved > 0.25 || v.fewForP50:
 		what = "the served requests' mean of " + duration(v.mean)
 	}
-	_, stolen := v.neededHost(func(h record.HostShare) bool { return h.Stolen >= stolenShare })
+	if v.loaded && v.writeShare < 1 {
+		what = "for writes, " + what
+	}
 	switch {
 	case v.slow():
 		return what + " is high for " + floor
-	case v.p50 < v.floor || v.p50 > normalSyncs*v.floor, stolen && v.p50 > comfort*v.floor+assumedStep:
+	case v.p50 < v.floor || v.p50 > normalSyncs*v.floor:
 	case normalLatency(v).Result == check.Passed && writesAreAccepted(v).Result == check.Passed:
 		return what + " is normal for " + floor
 	}

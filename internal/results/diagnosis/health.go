@@ -1,7 +1,6 @@
 package diagnosis
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -25,9 +24,8 @@ type outcome struct {
 var (
 	// working are the requirements of a cluster that works, at whatever speed.
 	working = []requirement{noAlarm, requestsSucceed, writesAreAccepted, hasLeader, membersAnswer, membersConnect}
-	// ruledOut are the grounds on which the silence of the rules counts. Each passes if the signals
-	// of its rules were read, or if the client's latency leaves no room for their causes.
-	ruledOut = []requirement{normalLatency, normalTail, noSlowSyncs, noDistance, noStalls, noSaturation, noLag, allPartsWork}
+	// observed are the grounds on which the absence of a symptom counts.
+	observed = []requirement{normalLatency, noLag, allPartsWork, stallsRead, stepsRead, queuesRead}
 )
 
 func passedIf(evidence bool, missing string) outcome {
@@ -45,16 +43,20 @@ func (v *view) outcomes(of ...[]requirement) []outcome {
 	return results.Map(slices.Concat(of...), func(r requirement) outcome { return r(v) })
 }
 
-// malfunction reports the first requirement of a working cluster that is violated.
-func (v *view) malfunction() []finding {
+// malfunction reports the first requirement of a working cluster that is violated, unless a finding accounts for it.
+func (v *view) malfunction(all []finding) []finding {
+	// A run's own limits can turn a stall into failures, but other clients wait for longer.
+	delayed := v.queued() || v.loaded && v.stalling() || longestOf(v.spells).excess >= 10*stall
+	if v.unserved > manyUnserved && v.slow() && len(all) > 0 || slices.ContainsFunc(all, func(f finding) bool {
+		return f.Name == NodeDown || f.Name == Partition || f.standing == ordinary && f.Name != Unknown && (delayed || len(v.reigns) > 1)
+	}) {
+		return nil
+	}
 	for _, o := range v.outcomes(working) {
 		if o.Result == check.Violated {
 			f := found(Unknown, 0, nil, "%s", o.text).fix("%s", o.advice)
-			if v.aborted || !v.loaded && (v.failedWrites() > 0 || len(v.errorsOf(signals.FailedRequests)) > 0) {
+			if v.aborted || v.unserved > manyUnserved || !v.loaded && requestsSucceed(v).Result == check.Violated {
 				return []finding{f.as(failure)}
-			}
-			if v.unserved > 0.01 {
-				f.cost = v.window
 			}
 			return []finding{f.as(aside)}
 		}
@@ -62,43 +64,32 @@ func (v *view) malfunction() []finding {
 	return nil
 }
 
-// withoutFinding is the answer if no rule applies, and the only source of the cause "none".
-func (v *view) withoutFinding() (f finding) {
-	all := v.outcomes(working, ruledOut)
-	switch {
-	case check.All(results.Map(all, func(o outcome) check.Result { return o.Result })...) != check.Passed:
-		f = v.unproven(results.Where(all, func(o outcome) bool { return o.Result != check.Passed }))
-	case v.loaded:
-		f = found(None, 0, nil, "the cluster sustains this load at normal latency")
-	default:
-		f = found(None, 0, nil, "nothing that was observed is slow or saturated")
+// withoutSymptom is the only source of the cause "none".
+func (v *view) withoutSymptom() finding {
+	if open := results.Where(v.outcomes(working, observed), func(o outcome) bool { return o.Result != check.Passed }); len(open) > 0 {
+		return v.unproven(open)
 	}
-	for _, n := range v.nodes {
-		if why, ok := v.handicap(n); ok {
-			f = f.because("%s, without a visible effect on commits", why.Summary)
-		}
+	if v.loaded {
+		return found(None, 0, nil, "the cluster sustains this load at normal latency")
 	}
-	blind := v.blindSpots()
-	if !v.loaded {
-		if v.p50 == 0 {
-			blind = append(blind, "write latency")
-		}
-		if slices.ContainsFunc(v.nodes, func(n int) bool {
-			return v.whole(signals.Reads, n).increase() > 0 && !v.whole(signals.ReadTime, n).known()
-		}) {
-			blind = append(blind, "read latency")
-		}
-		blind = append(blind, "requests that wait in a proxy or an HTTP gateway")
+	var blind []string
+	if v.p50 == 0 {
+		blind = append(blind, "write latency")
 	}
-	if f.Name == None && len(blind) > 0 {
-		f = f.because("not observed: %s", strings.Join(blind, ", "))
+	if slices.ContainsFunc(v.nodes, func(n int) bool {
+		return v.whole(signals.Reads, n).increase() > 0 && !v.whole(signals.ReadTime, n).known()
+	}) {
+		blind = append(blind, "read latency")
 	}
-	return f
+	blind = append(blind, "requests that wait in a proxy or an HTTP gateway")
+	return found(None, 0, nil, "the servers report no symptom").because("not observed: %s", strings.Join(blind, ", "))
 }
+
+const nothingVisible = "no fault is visible"
 
 // unproven names the evidence that is missing, and how to get it.
 func (v *view) unproven(open []outcome) finding {
-	summary, advice := "no fault is visible", "repeat the run, or measure these on the servers' hosts"
+	summary, advice := nothingVisible, "repeat the run, or measure these on the servers' hosts"
 	switch {
 	case v.scraped:
 		advice = "check that Prometheus keeps these metrics of every member, or watch the cluster itself with ENDPOINTS"
@@ -206,63 +197,41 @@ func membersConnect(v *view) outcome {
 
 // normalLatency passes in a watch of servers that time no writes; the answer then says so.
 func normalLatency(v *view) outcome {
-	switch {
-	case v.p50 > v.justified:
-		return outcome{text: "what takes " + duration(v.p50)}
-	case v.loaded: // the window's median can hide a slow part
-		return passedIf(v.p50 > 0 && (v.worst < slowStep || float64(len(v.seconds)) > v.window-missedReading), "each second's latency")
+	if v.loaded { // the window's median can hide a slow part
+		return passedIf(v.p50 > 0 && (v.worst < noticeable || float64(len(v.seconds)) > v.window-missedReading), "each second's latency")
 	}
 	return passedIf(slices.Contains(v.unsupported, signals.WriteTime) || v.read(v.throughout, v.nodes, signals.Writes, signals.WriteTime, signals.WriteLongest), "write latency")
 }
 
-func normalTail(v *view) outcome {
-	if v.sloMissed != "" {
-		return outcome{text: "why the SLO " + v.sloMissed + " was missed"}
+// stallsRead covers the delays that the servers of a watch do not time. A run's client sees them all.
+func stallsRead(v *view) outcome {
+	return passedIf(v.loaded || v.read(v.throughout, v.nodes, signals.ReplyTime, signals.Paused, signals.Snapshots, signals.SnapshotTime, signals.Compactions, signals.CompactionTime) &&
+		(!v.synced || v.read(v.throughout, v.nodes, signals.Syncs, signals.SyncTime, signals.SyncLongest)), "stalls")
+}
+
+// stepsRead needs no signal if the usual write is too fast to have waited for a slow step.
+func stepsRead(v *view) outcome {
+	switch {
+	case v.p50 > 0 && (v.p50 < 0.7*noticeable || v.loaded && v.existing):
+	case !v.readOnly && !v.syncsObserved() && !(v.p50 > 0 && slices.Contains(v.unsupported, signals.Syncs)):
+		return outcome{text: "sync latency"}
+	case !v.tripsObserved():
+		return outcome{text: "round trips"}
 	}
-	return passedIf(!v.uncomfortable && (v.loaded || v.leader != 0), "what raises the tail")
+	return outcome{Result: check.Passed}
 }
 
-// quick reports whether the usual write is too fast to have waited for a slow step.
-func (v *view) quick() bool { return v.p50 > 0 && v.p50 < 0.7*slowStep }
-
-// noSlowSyncs leaves a server that times no syncs to normalLatency, which then allows for none.
-func noSlowSyncs(v *view) outcome {
-	untimed := v.p50 > 0 && slices.Contains(v.unsupported, signals.Syncs)
-	return passedIf(v.quick() || untimed || v.readOnly || v.syncsObserved(), "sync latency")
-}
-
-func noDistance(v *view) outcome { return passedIf(v.quick() || v.tripsObserved(), "round trips") }
-
-func noStalls(v *view) outcome {
-	read := v.read(v.throughout, v.nodes, signals.ReplyTime, signals.Paused, signals.Snapshots, signals.SnapshotTime, signals.Compactions, signals.CompactionTime) &&
-		(!v.synced || v.read(v.throughout, v.nodes, signals.Syncs, signals.SyncTime, signals.SyncLongest))
-	if longest := max(v.worst, v.silence); v.loaded && longest >= stall {
-		return passedIf(read, "what delayed a request by "+duration(longest))
+func queuesRead(v *view) outcome {
+	if v.p50 == 0 && slices.ContainsFunc(v.voters, v.outOfCores) {
+		return outcome{text: "whether requests wait for a saturated CPU"}
 	}
-	return passedIf(read || v.loaded && len(v.reigns) < 2, "stalls")
+	return passedIf(v.loaded || v.read(v.atBothEnds, v.voters, signals.CPUTime, signals.Cores) && v.linksRead() &&
+		v.read(v.throughout, []int{v.leader}, signals.Pending, signals.Committed, signals.Applied, signals.Applies, signals.ApplyTime), "CPU and queues")
 }
 
-func noSaturation(v *view) outcome {
-	leader := []int{v.leader}
-	read := v.read(v.atBothEnds, v.voters, signals.CPUTime, signals.Cores, signals.Throttled, signals.RunQueueTime) &&
-		(v.existing || every(v.followers(), func(n int) bool { // whose connections the client cannot see
-			return v.readTo(n, v.atBothEnds, leader, signals.RTT, signals.SentBytes, signals.ResentBytes, signals.UnsentBytes, signals.InFlightBytes, signals.CwndBytes)
-		}))
-	if v.loaded {
-		tail := cmp.Or(v.p99, v.worst)
-		what := "what raises p99 to " + duration(tail)
-		if v.fewForP99 || v.unserved > 0.01 {
-			what = "what delayed a request by " + duration(v.worst)
-		}
-		return passedIf(read || tail <= v.justified, what)
-	}
-	read = read && v.read(v.throughout, leader, signals.Pending, signals.LateHeartbeats, signals.Committed, signals.Applied, signals.Applies, signals.ApplyTime)
-	return passedIf(read && v.queuesRead(), "CPU and queues")
-}
-
-// queuesRead reports whether the queues between the members were read, if the servers report any.
+// linksRead reports whether the queues between the members were read, if the servers report any.
 // Otherwise only the client's own connections have that signal.
-func (v *view) queuesRead() bool {
+func (v *view) linksRead() bool {
 	has := func(from int) bool {
 		return slices.ContainsFunc(v.nodes, func(to int) bool { return v.signals[key{signals.UnsentBytes, from, to}].known() })
 	}

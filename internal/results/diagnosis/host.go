@@ -121,55 +121,39 @@ func (v *view) cpuUsers(h record.HostShare, nodes []int) string {
 	return " (" + strings.Join(results.Map(all, func(u user) string { return u.name + " " + percent(u.cores/float64(h.Cores)) }), ", ") + ")"
 }
 
-// busyHost explains a high median. It is a fallback, because a host can be busy without delaying anything.
+// busyHost requires that the servers wait for cores, because a host can be busy without delaying anything.
 func busyHost(v *view) []finding {
-	if !v.pressed() || !v.slow() && (v.p50 < 2*v.floor || v.coresRuledOut) {
-		return nil
-	}
 	h, full := v.fullHost()
-	waits, cpu := v.of(signals.RunQueueTime, v.leader), v.cpu(v.leader)
-	var f finding
+	waits := v.of(signals.RunQueueTime, v.leader)
 	switch {
+	case !v.slow() && (v.closed || v.p50 < 2*v.floor):
 	case full && (!waits.known() || waits.rate() >= 0.1):
-		f = v.hostFinding(h, "")
-		f.cost = likely * v.queue()
+		return []finding{v.hostFinding(h, "")}
 	case waits.rate() >= 0.5:
-		f = v.hostFinding(v.hostOf(v.leader), fmt.Sprintf("the leader's threads wait %s per second for a core", duration(waits.rate())))
-		f.cost = likely * v.queue()
-	case v.loaded && cpu > 0.9 && cpu < 1.05:
-		f = found(ServerCPU, circumstantial*v.queue(), []int{v.leader}, "probably one saturated thread: the leader uses %.2f cores", cpu)
-	default:
-		return nil
+		return []finding{v.hostFinding(v.hostOf(v.leader), fmt.Sprintf("the leader's threads wait %s per second for a core", duration(waits.rate())))}
 	}
-	return []finding{f}
+	return nil
 }
 
-// hostTail explains a tail by a host that is full or loses its cores, if the time that was lost in
-// the slow periods suffices for them.
-func (v *view) hostTail() (finding, bool) {
+// waitsForCores explains a tail by a host that is full or loses its cores, if the time that was lost
+// in the slow periods suffices for them.
+func waitsForCores(v *view) []finding {
 	h, ok := v.neededHost(func(h record.HostShare) bool { return h.Idle < 1-saturated || h.Stolen >= stolenShare })
-	open, waits, cores := v.openSpells(), v.whole(signals.RunQueueTime, v.leader), v.whole(signals.Cores, v.leader).median()
-	// A leader that either runs or waits for a core has no time to make up for the waits.
-	neverIdle := cores > 0 && waits.rate() >= 0.1 && waits.rate()+v.cpu(v.leader) >= 0.9*cores
+	open := v.openSpells()
 	fitting := results.Where(open, func(s spell) bool {
 		lost := h.Stolen * float64(h.Cores) * s.length()
 		if stolen := v.whole(signals.Stolen, v.leader); stolen.known() {
 			lost = stolen.gain(s.period)
 		}
-		if h.Idle < 1-saturated && (waits.rate() >= 0.5 || neverIdle) {
-			lost += waits.gain(s.period)
+		if h.Idle < 1-saturated {
+			lost += v.gain(signals.RunQueueTime, v.leader, s.period)
 		}
 		return lost >= s.excess
 	})
 	if !ok || len(fitting) == 0 || excessOf(fitting) < excessOf(open)/2 || longestOf(open).excess > max(5*stall, 20*v.p50) {
-		return finding{}, false
+		return nil
 	}
 	f := v.hostFinding(h, v.tailText())
-	if neverIdle {
-		// Several threads can wait for one core, so the sum of their waits can exceed the time.
-		runs := min(1, v.cpu(v.leader)/cores)
-		f.Summary += fmt.Sprintf(", and the leader runs for %s of the time and waits for a core for %s", percent(runs), percent(min(waits.rate()/cores, 1-runs)))
-	}
-	f.Summary, f.cost = "probably "+f.Summary, v.tailCost(fitting)
-	return f, true
+	f.Summary = "probably " + f.Summary
+	return []finding{f}
 }

@@ -21,3 +21,12 @@ func withFoundedBlame(causes []record.Cause, view func() *view) []record.Cause {
 	}
 	return causes
 }
+
+// mislabelled matches that figure as release aefe450 stored it.
+var mislabelled = regexp.MustCompile(`^p50 (\S+ \S+ from \d+ s to )`)
+
+// Relabelled returns a stored diagnosis with the right name for its latency.
+func Relabelled(stored record.Diagnosis) *record.Diagnosis {
+	stored.Latency = mislabelled.ReplaceAllString(stored.Latency, typicalSecond+"$1")
+	return &stored
+}

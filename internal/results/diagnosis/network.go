@@ -15,6 +15,9 @@ const retransmission = 0.2
 // fewLosses are needed for a rate of loss, in requests. TCP also resends the last packet before a pause.
 const fewLosses = 5
 
+// heldPerLoss is about how many requests wait behind each lost one.
+const heldPerLoss = 20
+
 // distance splits the round trips into what a better placement would save, and the rest.
 func distance(v *view) (all []finding) {
 	trip, client := v.quorumTrip(v.leader), v.clientTrip()
@@ -42,7 +45,7 @@ func distance(v *view) (all []finding) {
 		all = append(all, v.withFollowerReads(found(RoundTrip, least, nil, "the round trip to a quorum takes %s", duration(trip))))
 	}
 	for i := range all {
-		if all[i].standing = floor; trip > 0 {
+		if trip > 0 {
 			all[i] = all[i].because("round trips from the leader: %s", byNode(v.nodes, func(n int) float64 { return v.trip(v.leader, n) }))
 			if v.existing {
 				all[i] = all[i].because("these are the servers' own estimates, which can be off by a factor of two")
@@ -59,7 +62,7 @@ func longerPath(v *view) []finding {
 	if !v.slow() || now < 2*was+delayedACK || now < v.p50/4 {
 		return nil
 	}
-	return []finding{found(RoundTrip, now, nil, "the round trip to a quorum rose from %s to %s", duration(was), duration(now))}
+	return []finding{found(RoundTrip, 0, nil, "the round trip to a quorum rose from %s to %s", duration(was), duration(now))}
 }
 
 func (v *view) loss(from, to int) float64 {
@@ -101,21 +104,15 @@ func (v *view) followers() []int {
 	return results.Where(v.voters, func(n int) bool { return n != v.leader })
 }
 
-func fullLinks(v *view) (all []finding) {
-	if !v.pressed() {
-		return nil
-	}
-	if f, ok := v.linkLimit(0, v.leader); ok && v.clientTrip() >= slowStep/10 {
-		f.cost = likely * v.queue()
-		all = append(all, f)
-	}
+func fullLinks(v *view) []finding {
 	nodes := results.Where(v.followers(), func(n int) bool { _, ok := v.linkLimit(v.leader, n); return ok })
-	if cost := v.reaches(nodes, direct*v.queue()); cost > 0 {
+	if v.needs(nodes) {
 		f, _ := v.linkLimit(v.leader, nodes[0])
-		f.cost, f.Nodes = cost, nodes
-		all = append(all, f)
+		f.Nodes = nodes
+		return []finding{f}
 	}
-	return all
+	f, ok := v.linkLimit(0, v.leader)
+	return findingIf(f, ok && v.clientTrip() >= slowStep/10)
 }
 
 // backloggedLinks uses the servers' own queues where the kernel's are not visible. Any two members
@@ -144,10 +141,10 @@ func largeWrites(v *view) []finding {
 		}
 		return ratio(v.largest, of(signals.CwndBytes).median()) * of(signals.RTT).median()
 	})
-	if v.p99 <= v.normal || transfer < max(slowStep, 2*v.quorumTrip(v.leader), (v.p99-v.floor)/4) {
+	if v.p99 <= v.normal || transfer < max(slowStep, 2*v.quorumTrip(v.leader), realShare*(v.p99-v.floor)) {
 		return nil
 	}
-	return []finding{found(Bandwidth, likely*v.queue()+tailWeight*v.p99, nil, "probably bandwidth: a write of %s occupies the link for %s, and delays those behind it", size(v.largest), duration(transfer)).
+	return []finding{found(Bandwidth, 0, nil, "probably bandwidth: a write of %s occupies the link for %s, and delays those behind it", size(v.largest), duration(transfer)).
 		because("TCP sends it at %s/s, and %s", size(v.largest/transfer), v.tailText())}
 }
 
@@ -163,14 +160,16 @@ func packetLoss(v *view) []finding {
 		loss := v.loss(v.leader, n)
 		return f.Name != Bandwidth && loss >= least && (!v.loaded || loss*v.rate*v.focus.length() >= fewLosses)
 	})
-	if v.p99 <= v.normal || v.reaches(nodes, v.queue()) == 0 {
+	if v.p99 <= v.normal || !v.needs(nodes) {
 		return nil
 	}
 	n := nodes[0]
 	rate := v.link(signals.SentBytes, v.leader, n).rate()
 	waited := ratio(v.link(signals.UnsentBytes, v.leader, n).peak(), rate)
-	cost := min(likely*v.queue()+tailWeight*(v.p99-v.p50), waited+20*v.loss(v.leader, n)*(retransmission+v.floor))
-	return []finding{found(TCPWindow, cost, nodes, "packets are lost: %.2f%% of the bytes to node %d were retransmitted", 100*v.loss(v.leader, n), n).
+	if v.slow() && waited+heldPerLoss*v.loss(v.leader, n)*(retransmission+v.floor) < realShare*(v.mean-v.normal) {
+		return nil
+	}
+	return []finding{found(TCPWindow, 0, nodes, "packets are lost: %.2f%% of the bytes to node %d were retransmitted", 100*v.loss(v.leader, n), n).
 		because("%s; the connection sends %s/s with a congestion window of %s", v.tailText(), size(rate), size(v.link(signals.CwndBytes, v.leader, n).median()))}
 }
 
@@ -188,13 +187,11 @@ func droppedDatagrams(v *view) []finding {
 	nodes := results.Where(v.voters, v.dropsDatagrams)
 	_, full := v.fullHost()
 	starved := full && slices.ContainsFunc(nodes, func(n int) bool { return v.of(signals.RunQueueTime, n).rate() >= 0.1 })
-	cost := v.reaches(nodes, likely*v.queue()+tailWeight*max(0, v.p99-v.p50))
-	if starved || cost == 0 || !v.slow() && !v.tailHigh() {
+	if starved || !v.needs(nodes) {
 		return nil
 	}
-	f := found(TCPWindow, cost, nodes, "packets are lost: %s", v.dropsText(v.culprit(nodes))).because("%s", v.tailText())
-	f.topic = adviceDatagrams
-	return []finding{f}
+	f := found(TCPWindow, 0, nodes, "packets are lost: %s", v.dropsText(v.culprit(nodes))).because("%s", v.tailText())
+	return []finding{f.about(adviceDatagrams)}
 }
 
 // appendTimeout finds appends that cannot finish within the heartbeat, in a product that then abandons them.

@@ -33,15 +33,15 @@ func (v *view) withFollowerReads(f finding) finding {
 
 // slowReads covers what the other rules miss by judging writes.
 func slowReads(v *view) (all []finding) {
-	if v.slow() || v.stalled() {
+	if v.slow() || v.stalling() {
 		return nil
 	}
 	for _, n := range append([]int{0}, v.nodes...) {
 		r, normal := v.reads[n], v.normal+v.trip(0, n)+normalTrips*v.trip(v.leader, n)
-		if n == 0 && len(v.reads) > 1 || r.p50 <= normal && r.p99 <= 2*normal+stall+v.worst {
+		if n == 0 && len(v.reads) > 1 || r.p50 <= normal && r.p99 <= normal+stall+v.worst {
 			continue
 		}
-		f := v.unknown(0, "reads are slow although writes are not")
+		f := v.unknown("reads are slow although writes are not")
 		if why, ok := v.handicap(n); ok && n > 0 {
 			f = why
 		}

@@ -26,14 +26,15 @@ func TestRecords(t *testing.T) {
 		"elections":         ".*1 to 2: node-down.*2 to 1: pauses.*timeout of 4.1 s.*1 to 2: node-down.*2 to 3: none",
 		"light-load":        "unknown: the slowest request took 82.4 ms.*is normal.*slowest request 82.4 ms: pauses",
 		"healthy-stream":    "none.*not observed: .*write latency",
-		"healthy-run":       "server-cpu: the host is to blame: other processes[^\n]*\n  advice",
-		"crowded-watch":     "server-cpu.*is high",
+		"healthy-run":       "none",
+		"crowded-watch":     "unknown: no fault is visible",
 		"short-pauses":      "(pauses|server-cpu)",
 		"aeron-tail":        "(server-cpu|unknown)",
 		"cpu-steal":         "server-cpu: .*CPU steal",
 		"healthy-watch":     "unknown.*not observed: alarms", // its release read none
 	} {
 		r := readTrimmed(t, "testdata/"+name+".json.gz")
+		r.Faults = nil // with which some causes were induced
 		if got := fullText(Of(r)); !regexp.MustCompile("(?s)^cause: " + want).MatchString(got) {
 			t.Errorf("%s: want %q, got\n%s", name, want, got)
 		}

@@ -60,55 +60,69 @@ func (f fixture) simulate(t *testing.T, rate, capacity int64, inflight int, p50U
 	*f.Run = *r
 }
 
+// The reference's knees are below any latency that is a symptom by itself. Its sweeps show them.
 func TestReferenceKnees(t *testing.T) {
-	for _, c := range []struct {
-		product           string
+	type load struct {
 		rate, capacity    int64
-		inflight          int
 		p50, p99, leading float64
-		want              string
+	}
+	run := func(product string, l load) *record.Run {
+		return edited(func(f fixture) {
+			f.onFleet(product)
+			f.uses(l.leading, 1)
+			f.simulate(t, l.rate, l.capacity, 2000, l.p50, l.p99)
+		})
+	}
+	lighter := map[string]load{"braft": {p50: 725, p99: 975}, "aeron": {p50: 505, p99: 621}}
+	for _, c := range []struct {
+		product string
+		load
+		alone, want string
 	}{
-		{"braft", 150e3, 0, 2000, 1404, 3154, 7, "^cause: none.*is normal"},
-		{"braft", 160e3, 0, 2000, 2340, 7111, 7, "^cause: server-cpu: the CPU is saturated on node 1.*is high"},
-		{"braft", 160e3, 0, 2000, 2340, 7111, 4, "^cause: unknown: requests take 2.3.*is high"},
-		{"braft", 200e3, 175e3, 2000, 620, 918, 7, "^cause: server-cpu: the CPU is saturated on node 1.*p50 11.* ms is high"},
-		{"aeron", 400e3, 0, 1000, 537, 705, 6.5, "^cause: none.*is normal for the observed floor of 390 us\n"},
-		{"aeron", 520e3, 0, 1000, 977, 1328, 6.5, "^cause: server-cpu: probably one saturated thread on the leader: receiver or sender.*is high"},
+		{"braft", load{125e3, 0, 888, 1256, 7}, None, "^cause: none"},
+		{"braft", load{160e3, 0, 2340, 7111, 7}, None, "^cause: server-cpu: the CPU is saturated on node 1.*is high"},
+		{"braft", load{160e3, 0, 2340, 7111, 4}, None, "^cause: unknown: requests take 2.3.*is high"},
+		{"braft", load{200e3, 175e3, 620, 918, 7}, ServerCPU, "^cause: server-cpu: the CPU is saturated on node 1.*p50 11.* ms is high"},
+		{"aeron", load{520e3, 0, 977, 1328, 6.5}, None, "^cause: server-cpu: probably one saturated thread on the leader: receiver or sender.*is high"},
 	} {
-		text := fullText(Of(edited(func(f fixture) {
-			f.onFleet(c.product)
-			f.uses(c.leading, 1)
-			f.simulate(t, c.rate, c.capacity, c.inflight, c.p50, c.p99)
-		})))
-		if !regexp.MustCompile("(?s)"+c.want).MatchString(text) || strings.Contains(text, "blame") {
-			t.Errorf("%+v:\n%s", c, text)
+		r := run(c.product, c.load)
+		text := fullText(Against(r, lighter[c.product].p50, lighter[c.product].p99))
+		if causeNames(Of(r)) != c.alone || !regexp.MustCompile("(?s)"+c.want).MatchString(text) || strings.Contains(text, "blame") {
+			t.Errorf("%+v:\n%salone:\n%s", c, text, fullText(Of(r)))
 		}
 	}
 }
 
 // Aeron's median steps up one rate after its knee, at which only its drops and its p99 rise.
 func TestPublishedMedians(t *testing.T) {
-	for product, high := range map[string]int64{"braft": 160e3, "openraft": 110e3, "aeron": 520e3} {
+	for product, knee := range map[string]int64{"braft": 160e3, "openraft": 110e3, "aeron": 520e3} {
 		published, err := ladder.ReadCSV("../../../sweep/published/" + product + ".csv")
 		if err != nil {
 			t.Fatal(err)
 		}
+		var lighter []float64
 		for _, row := range published.Rows {
-			r := edited(func(f fixture) {
-				if f.onFleet(product); product == "openraft" {
-					f.Knobs.Burst = 1
-				}
-				f.serve(row.Achieved, row.P50US/1e6)
-			})
-			if d := Of(r); Slow(r) != (row.Offered >= high) || (causeNames(d) == None) == Slow(r) {
+			r := edited(func(f fixture) { f.onFleet(product); f.serve(row.Achieved, row.P50US/1e6) })
+			d := Against(r, quantile(lighter, 0.5), 0)
+			if row.Offered >= knee && d.Healthy || row.Offered <= knee/2 && !d.Healthy || row.Offered < knee && !Of(r).Healthy {
 				t.Errorf("%s at %d:\n%s", product, row.Offered, fullText(d))
+			}
+			if row.Offered < knee {
+				lighter = append(lighter, row.P50US)
 			}
 		}
 	}
 }
 
+// aeronAt misses an SLO above 1 ms.
 func aeronAt(latency float64, edit func(fixture)) func(fixture) {
-	return func(f fixture) { f.onFleet("aeron"); f.serve(400e3, latency); edit(f) }
+	return func(f fixture) {
+		f.onFleet("aeron")
+		if f.serve(400e3, latency); latency > ms {
+			f.missed("p50<1ms")
+		}
+		edit(f)
+	}
 }
 
 // overloadedHost serves a third of its load, on a host that the run fills.

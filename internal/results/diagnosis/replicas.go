@@ -84,10 +84,7 @@ func laggingReplicas(v *view) (all []finding) {
 		if r.Entries < fewEntries || !stuck && behind < 1 && (r.GrowthPerS == 0 || behind < 2*stall) {
 			continue
 		}
-		f := found(LaggingReplica, tailWeight*max(1, behind), []int{n}, "%s", lagText(r))
-		if f.standing = aside; v.slow() && v.queue() > stall { // the clients' own trouble comes first
-			f.cost = min(f.cost, circumstantial*v.queue()/2)
-		}
+		f := found(LaggingReplica, behind, []int{n}, "%s", lagText(r)).as(aside)
 		rate := v.of(signals.Applied, n).rate()
 		if why, ok := v.handicap(n); ok {
 			f = f.because("%s", why.Summary).fix("%s", v.advised(why).Advice)

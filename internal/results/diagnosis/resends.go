@@ -18,7 +18,7 @@ const (
 // although TCP loses nothing. An existing cluster may have other clients, which would explain that.
 func resentAppends(v *view) []finding {
 	needed := max(v.offered, v.rate) * (v.size + entryOverhead)
-	if v.advice(adviceResends) == "" || v.existing || needed == 0 || !v.slow() && !v.tailHigh() {
+	if v.advice(adviceResends) == "" || v.existing || needed == 0 {
 		return nil
 	}
 	sent := func(from, to int) float64 { return v.link(signals.SentBytes, from, to).rate() }
@@ -27,12 +27,11 @@ func resentAppends(v *view) []finding {
 		return replies > 0 && sent(v.leader, n)-headerPerReply*replies > 2*needed && v.loss(v.leader, n) < 0.005
 	})
 	// A single follower that gets more may be catching up.
-	if len(nodes) < 2 || v.reaches(nodes, v.queue()) == 0 {
+	if len(nodes) < 2 || !v.needs(nodes) {
 		return nil
 	}
 	n := nodes[0]
-	f := found(ReplicationWindow, direct*v.queue()+tailWeight*v.worst, nodes, "the leader sends the same entries repeatedly, probably because followers reject appends that arrive out of order").
+	f := found(ReplicationWindow, tailWeight*v.worst, nodes, "the leader sends the same entries repeatedly, probably because followers reject appends that arrive out of order").
 		because("it sends node %d %s/s where the load needs about %s/s, and TCP retransmits only %.2f%%", n, size(sent(v.leader, n)), size(needed), 100*v.loss(v.leader, n))
-	f.standing, f.topic = source, adviceResends
-	return []finding{f}
+	return []finding{f.about(adviceResends)}
 }

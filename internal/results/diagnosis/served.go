@@ -1,7 +1,6 @@
 package diagnosis
 
 import (
-	"cmp"
 	"slices"
 	"sort"
 
@@ -77,6 +76,6 @@ func (v *view) findSlowMembers() []int {
 	return results.Where(v.nodes, func(n int) bool {
 		others := results.Where(v.nodes, func(o int) bool { return o != n && usual[o] > 0 })
 		faster := len(others) == 0 || slices.ContainsFunc(others, func(o int) bool { return 2*usual[o] < usual[n] })
-		return n != v.leader && faster && usual[n] > v.normal+normalTrips*cmp.Or(v.trip(v.leader, n), assumedStep)
+		return n != v.leader && faster && usual[n] > v.normal+normalTrips*v.trip(v.leader, n)
 	})
 }

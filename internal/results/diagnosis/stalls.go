@@ -43,8 +43,14 @@ type interruption struct {
 	inferred bool
 }
 
-func (s interruption) description() string {
-	if s.inferred && s.cause == DiskStalls {
+// unpinged is the longest pause that can fall mostly between two pings of a watch.
+const unpinged = 0.3
+
+func (v *view) describe(s interruption) string {
+	switch {
+	case s.inferred && s.mechanism == longSync && (v.scraped || s.lasted < unpinged):
+		return s.text + " or the process paused"
+	case s.inferred && s.cause == DiskStalls:
 		return "probably " + s.text
 	}
 	return s.text

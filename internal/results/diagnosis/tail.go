@@ -12,16 +12,8 @@ import (
 // A cause of the tail must coincide with the slow requests. This file finds when requests were slow,
 // and gives each such spell to what happened at that time and lasted about as long.
 
-const (
-	// comfort is the comfort zone's limit for p99 over p50.
-	comfort = 3
-	// noticed is the share of the tail's time from which a cause is named, or a remainder counts as explained.
-	noticed = 0.25
-	// longStall is half of what etcdctl check perf allows for the slowest request.
-	longStall = 0.25
-	// maxSpells bounds the work for a long run. The longest are kept.
-	maxSpells = 500
-)
+// maxSpells bounds the work for a long run. The longest are kept.
+const maxSpells = 500
 
 // spell is a period in which some request took longer than usual, by excess.
 type spell struct {
@@ -35,28 +27,6 @@ type spell struct {
 	unseen bool
 	// by has no mechanism if nothing explains it.
 	by interruption
-}
-
-// tailHigh reports whether the tail breaks the comfort zone's rule, or the SLO.
-func (v *view) tailHigh() bool {
-	return v.loaded && (v.uncomfortable || v.sloLimit > v.p50 && v.worst > v.sloLimit)
-}
-
-// measureTail sets the usual latency, and the excess over it from which a request is late.
-func (v *view) measureTail() {
-	served := results.Where(v.seconds, func(s second) bool { return s.ok > 0 })
-	v.usual = min(v.p50, cmp.Or(quantile(results.Map(served, func(s second) float64 { return s.p50 }), 0.25), v.p50))
-	v.late = stall
-	switch {
-	case v.tailHigh():
-		v.late = min(stall, max(v.usual/4, (max(v.p99, v.sloLimit)-v.usual)/2))
-	case !v.loaded && v.usual > 0 && v.interval <= 2:
-		// A watch has no percentiles. Shorter delays count if a third of its readings have one.
-		often := quantile(results.Map(served, func(s second) float64 { return s.worst }), 2.0/3) - v.usual
-		if often >= max(stall/4, 5*v.usual) {
-			v.late = min(stall, often/2)
-		}
-	}
 }
 
 func (v *view) findSpells() (all []spell) {
@@ -195,11 +165,8 @@ func (v *view) tailCost(own []spell) float64 {
 	longest, share := longestOf(own).excess, ratio(excessOf(own), excessOf(v.spells))
 	cost := (min(1, excessOf(own)/v.window)/2 + tailWeight) * longest
 	// The backlog of a stall takes time to drain.
-	if share >= 0.5 && longest >= stall && !(v.slow() && longest < v.usual) {
+	if !v.closed && share >= 0.5 && longest >= stall && !(v.slow() && longest < v.usual) {
 		cost = max(cost, v.mean-v.normal)
-	}
-	if v.tailHigh() && !v.slow() && !(v.closed && v.threads > 1) {
-		cost = max(cost, share*(v.p99-v.p50)/2)
 	}
 	return cost
 }
@@ -209,7 +176,7 @@ func (v *view) isNamed(m *mechanism) bool {
 	own := v.spellsBy(m)
 	share := ratio(excessOf(own), excessOf(v.spells))
 	// A single short match among many slow periods may be chance.
-	return share >= noticed && (len(own) > 1 || share >= 0.5) || longestOf(own).excess >= max(stall, longestOf(v.spells).excess/2)
+	return share >= realShare && (len(own) > 1 || share >= 0.5) || longestOf(own).excess >= max(stall, longestOf(v.spells).excess/2)
 }
 
 // incidental reports whether a run falls behind between its stalls too, by far more than they cost.
@@ -217,7 +184,12 @@ func (v *view) incidental(stalled float64) bool {
 	return v.outpaced && v.slow() && stalled/v.window < (1-ratio(v.rate, v.offered))/3
 }
 
-func tailCauses(v *view) (all []finding) {
+// stallCauses are the interruptions and activities that coincide with the slow requests.
+func (v *view) stallCauses() (all []finding) {
+	all = append(stalledClient(v), v.constantStalls()...)
+	if !v.stalling() {
+		return all
+	}
 	named, lasted := results.Where(v.mechanisms(), v.isNamed), 0.0
 	for _, m := range named {
 		for _, s := range v.spellsBy(m) {
@@ -226,17 +198,11 @@ func tailCauses(v *view) (all []finding) {
 	}
 	for _, m := range named {
 		own := v.spellsBy(m)
-		if float64(len(own))*v.interval < v.window/2 && v.incidental(lasted) {
-			continue
+		if float64(len(own))*v.interval >= v.window/2 || !v.incidental(lasted) {
+			all = append(all, v.tailFinding(m, own).costing(v.tailCost(own)))
 		}
-		f := v.tailFinding(m, own)
-		f.cost, f.delay = v.tailCost(own), longestOf(own).excess
-		if m.cause == DiskStalls && f.delay >= stall && 2*excessOf(own) > excessOf(v.spells) {
-			f.standing = source
-		}
-		all = append(all, f)
 	}
-	return append(all, v.constantStalls()...)
+	return all
 }
 
 func (v *view) tailFinding(m *mechanism, own []spell) finding {
@@ -259,9 +225,9 @@ func (v *view) tailFinding(m *mechanism, own []spell) finding {
 		}
 		return s.by
 	})
-	f := found(m.cause, 0, nodes, "%s for %s on %s", longest.by.description(), v.longestText(causes...), named(nodes))
+	f := found(m.cause, 0, nodes, "%s for %s on %s", v.describe(longest.by), v.longestText(causes...), named(nodes))
 	if a, ok := v.activities[m]; ok && a.describe != nil {
-		f.Summary, f.standing = a.describe(nodes), source
+		f.Summary = a.describe(nodes)
 	}
 	f = f.because("it coincides with %s; the longest was on %s, at about %.0f s", when, named([]int{longest.by.node}), min(longest.to, longest.by.to, v.window))
 	if worst := v.slowest(longest.by.period); worst >= longest.by.lasted/3 {
@@ -281,7 +247,7 @@ func (v *view) constantStalls() (all []finding) {
 			total += s.lasted
 		}
 		if v.loaded && v.slow() && total > v.window/4 {
-			f := found(m.cause, v.mean-v.normal, []int{v.leader}, "%s for %s on node %d", own[0].description(), v.longestText(own...), v.leader)
+			f := found(m.cause, v.mean-v.normal, []int{v.leader}, "%s for %s on node %d", v.describe(own[0]), v.longestText(own...), v.leader)
 			f.topic = m.topic
 			all = append(all, f.because("that took %s of the time", percent(min(1, total/v.window))))
 		}
@@ -295,22 +261,12 @@ func (v *view) openSpells() []spell {
 	return results.Where(v.spells, func(s spell) bool { return !slices.Contains(named, s.by.mechanism) })
 }
 
-// tailUnexplained reports whether the tail is a symptom that the named causes do not account for.
+// tailUnexplained reports whether the named causes account for no real share of a tail, or not for its longest stall.
 func (v *view) tailUnexplained() bool {
-	open, alone := v.openSpells(), v.normal+2*longStall
-	if !v.loaded { // a histogram's bucket can be half of the true value
-		alone = longStall - v.usual
-	}
-	if longest := longestOf(open).excess; longest >= max(stall, alone) && longest > longestOf(v.spells).excess/2 {
-		return true
-	}
-	const rare = 15 // seconds between a watch's slow periods
-	symptom := v.tailHigh() || !v.loaded && (v.late < stall || float64(len(open)) > max(2, v.window/rare))
-	return symptom && excessOf(open) >= (1-noticed)*excessOf(v.spells)
+	open := v.openSpells()
+	longest := longestOf(open).excess
+	return v.stalling() && (excessOf(open) >= (1-realShare)*excessOf(v.spells) || longest >= longStall && longest > longestOf(v.spells).excess/2)
 }
-
-// stalled reports whether some requests take far longer than any queue of this cluster would.
-func (v *view) stalled() bool { return v.p99 > 2*v.normal+stall || v.worst > 2*v.normal+5*stall }
 
 // findingOf describes one interruption, or the activity that has caused it.
 func (v *view) findingOf(o interruption) finding {
@@ -324,7 +280,7 @@ func (v *view) findingOf(o interruption) finding {
 			o.mechanism = s.by.mechanism
 		}
 	}
-	f := found(o.cause, 0, []int{o.node}, "%s for %s on node %d", o.description(), length, o.node)
+	f := found(o.cause, 0, []int{o.node}, "%s for %s on node %d", v.describe(o), length, o.node)
 	f.topic = o.topic
 	return f
 }

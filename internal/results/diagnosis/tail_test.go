@@ -16,8 +16,9 @@ func (f fixture) fast() {
 	f.serve(2000, 0.4*ms)
 }
 
-// tail makes requests of that latency end in some seconds, often enough for p99.
+// tail makes requests of that latency end in some seconds, often enough for p99 and to miss an SLO.
 func (f fixture) tail(latency float64, seconds ...int) {
+	f.missed("p99<5ms")
 	f.Latency.MaxUS, f.Latency.Percentiles[1].US = 1e6*latency, 0.8e6*latency
 	for _, s := range seconds {
 		f.Series[s].MaxUS = 1e6 * latency
@@ -47,7 +48,7 @@ var tailScenarios = []scenario{
 	{"short stalls of the disk", "disk-stalls", "", shortStalls(func(f fixture) { f.set(signals.SyncLongest, in(10*ms, 1, 4, 7), 1) })},
 	{"short collections", "pauses", "garbage collection", shortStalls(func(f fixture) { f.set(signals.CollectionLongest, in(10*ms, 1, 4, 7), 1) })},
 	{"short stalls of both followers", "disk-stalls", "", shortStalls(func(f fixture) { f.set(signals.SyncLongest, in(10*ms, 1, 4, 7), 2, 3) })},
-	{"a tail without a trace", "unknown", "24 times the median\n(?s).*unexplained 9.2 ms", shortStalls(func(fixture) {})},
+	{"a tail without a trace", "unknown", "p99 is 9.6 ms, and the median 400 us\n(?s).*unexplained 9.2 ms", shortStalls(func(fixture) {})},
 	{"pauses in other seconds", "unknown", "", func(f fixture) { f.fast(); f.tail(12*ms, 2, 6); f.set(signals.PauseLongest, in(10*ms, 4, 8), 1) }},
 	{"pauses that are too short", "unknown", "", shortStalls(func(f fixture) { f.set(signals.PauseLongest, in(2*ms, 1, 4, 7), 1) })},
 	{"pauses of a minority", "unknown", "", shortStalls(func(f fixture) { f.set(signals.PauseLongest, in(10*ms, 1, 4, 7), 3) })},
@@ -69,17 +70,11 @@ var tailScenarios = []scenario{
 		f.Hosts[0].Idle = 0
 	})},
 	{"a full host on which nothing waits", "unknown", "", shortStalls(func(f fixture) { f.Hosts[0].Idle, f.Hosts[0].Others = 0, 0.7 })},
-	{"a leader that runs or waits", "server-cpu", "runs for 60% of the time and waits for a core for 40%", shortStalls(func(f fixture) {
+	{"a leader that runs or waits", "server-cpu", "probably", shortStalls(func(f fixture) {
 		f.Hosts[0].Idle = 0
 		f.set(signals.Cores, level(1), 1)
 		f.set(signals.CPUTime, rising(0.6), 1)
 		f.set(signals.RunQueueTime, rising(0.4), 1)
-	})},
-	{"a leader whose threads wait together", "server-cpu", "runs for 60% of the time and waits for a core for 40%", shortStalls(func(f fixture) {
-		f.Hosts[0].Idle = 0
-		f.set(signals.Cores, level(1), 1)
-		f.set(signals.CPUTime, rising(0.6), 1)
-		f.set(signals.RunQueueTime, rising(0.45), 1)
 	})},
 	{"CPU steal", "server-cpu", "CPU steal took 30%", shortStalls(func(f fixture) { f.Hosts[0].Stolen = 0.3 })},
 	{"CPU steal in other seconds", "unknown", "", func(f fixture) {
@@ -108,7 +103,7 @@ var tailScenarios = []scenario{
 	}},
 	{"failures beside a tail", "unknown", "5 of 20000", shortStalls(func(f fixture) { f.Measured.OK -= 5 })},
 	{"an SLO above the floor", "round-trip unknown", "SLO p50<64ms was missed", func(f fixture) { f.far(); f.missed("p50<64ms") }},
-	{"an SLO below the floor", "disk-latency round-trip", "syncs take 2 ms", func(f fixture) { f.missed("p50<3ms") }},
+	{"an SLO below the floor", "disk-latency", "syncs take 2 ms", func(f fixture) { f.missed("p50<3ms") }},
 	{"an SLO that a comfortable tail misses", "pauses", "", func(f fixture) {
 		f.tail(17*ms, 2, 5)
 		f.missed("p99<12ms")
@@ -117,21 +112,40 @@ var tailScenarios = []scenario{
 	{"an SLO for throughput", "unknown", "SLO rate>2000 was missed", func(f fixture) { f.missed("rate>2000") }},
 }
 
-func TestNoneRequiresComfortAndTheSLO(t *testing.T) {
-	random := rand.New(rand.NewPCG(*seed, 70))
-	for _, s := range scenarios {
+func TestNoneRequiresTheSLO(t *testing.T) {
+	for i, s := range scenarios {
 		f := fixture{edited(s.edit)}
 		if f.Measured.OK == 0 {
 			continue
 		}
-		if p := f.Latency.Percentiles; random.IntN(2) == 0 {
-			p[1].US = p[0].US * (3.01 + random.ExpFloat64())
-			f.Latency.MaxUS = max(f.Latency.MaxUS, p[1].US)
-		} else {
-			f.missed([]string{"p99<1ms", "p50<500us", "p99.9<10s"}[random.IntN(3)])
-		}
-		if d := Of(f.Run); d.Causes[0].Name == None {
+		f.missed([]string{"p99<1ms", "p50<500us", "p99.9<10s"}[i%3])
+		if d := Of(f.Run); d.Causes[0].Name == None || d.Healthy {
 			t.Errorf("%s:\n%s", s.name, fullText(d))
+		}
+	}
+}
+
+// Whatever the signals show, and however far p99 is above the median, these latencies are no symptom.
+func TestNoSymptomNoCause(t *testing.T) {
+	random := rand.New(rand.NewPCG(*seed, 70))
+	names := []string{
+		signals.CPUTime, signals.RunQueueTime, signals.Throttled, signals.Paused, signals.Stolen, signals.Snapshots, signals.SnapshotTime, signals.ApplyTime,
+		signals.DroppedDatagrams, signals.DeviceBusyTime, signals.StateTime,
+	}
+	maxima := []string{signals.SyncLongest, signals.StallWait, signals.PauseLongest, signals.CollectionLongest, signals.ApplyLongest}
+	for range 200 {
+		r := edited(func(f fixture) {
+			f.fast()
+			f.tail(45*ms*random.Float64()+ms, random.IntN(10), random.IntN(10))
+			f.SLO = nil
+			f.Hosts[0].Idle, f.Hosts[0].Others, f.Hosts[0].Stolen = random.Float64()/3, random.Float64()/3, random.Float64()/3
+			for range 5 {
+				f.set(names[random.IntN(len(names))], rising(4*random.Float64()), everyNode...)
+				f.set(maxima[random.IntN(len(maxima))], level(50*ms*random.Float64()), 1)
+			}
+		})
+		if d := Of(r); causeNames(d) != None || len(Lines(d, false)) != 1 {
+			t.Fatalf("%s", fullText(d))
 		}
 	}
 }

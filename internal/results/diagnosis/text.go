@@ -24,9 +24,9 @@ const (
 )
 
 // Lines returns the text of a diagnosis, which begins with "cause:". The brief form has the
-// details of only the first cause and the first election.
+// details of only the first cause and the first election. A healthy run has one line.
 func Lines(d *record.Diagnosis, brief bool) []string {
-	if brief {
+	if brief || d != nil && d.Healthy {
 		return textOf(results.Where(linesOf(d, true), func(l line) bool { return l.rank == essential }))
 	}
 	return textOf(linesOf(d, false))
@@ -34,7 +34,7 @@ func Lines(d *record.Diagnosis, brief bool) []string {
 
 // Fitted returns as much of the text as fits, but at least the brief form, and whether that is all.
 func Fitted(d *record.Diagnosis, fits func([]string) bool) (lines []string, whole bool) {
-	if lines = Lines(d, false); fits(lines) {
+	if lines = textOf(linesOf(d, false)); fits(lines) {
 		return lines, true
 	}
 	all := linesOf(d, true)
@@ -58,6 +58,11 @@ func linesOf(d *record.Diagnosis, brief bool) (lines []line) {
 		if text != "" {
 			lines = append(lines, line{label + ": " + strings.Join(strings.Fields(text), " "), rank})
 		}
+	}
+	if d.Healthy && len(d.Causes) > 0 {
+		c := d.Causes[0]
+		add(essential, "cause", joinPresent(slices.Concat([]string{c.Name + ": " + c.Summary}, c.Evidence, []string{c.Advice})...))
+		d = &record.Diagnosis{Limits: d.Limits, Covered: d.Covered, SinceStart: d.SinceStart, Log: d.Log}
 	}
 	for i, c := range d.Causes {
 		label, rank, below := "cause", essential, essential
@@ -187,12 +192,4 @@ func byNode(nodes []int, time func(int) float64) string {
 		}
 	}
 	return strings.Join(parts, ", ")
-}
-
-// multiple has a decimal only below ten.
-func multiple(of, base float64) string {
-	if x := ratio(of, base); x < 10 {
-		return fmt.Sprintf("%.1f", x)
-	}
-	return fmt.Sprintf("%.0f", ratio(of, base))
 }

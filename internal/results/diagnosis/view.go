@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"raftrig/fault"
 	"raftrig/internal/results"
 	"raftrig/internal/results/limit"
 	"raftrig/internal/results/signals"
@@ -12,7 +13,39 @@ import (
 )
 
 // Of diagnoses a run, or a watch without load. It accepts records of every release.
-func Of(r *record.Run) *record.Diagnosis { return viewOf(r).diagnose() }
+func Of(r *record.Run) *record.Diagnosis { return Against(r, 0, 0) }
+
+// Against is Of for a run of a sweep, in which a clear rise over the usual p50 or p99 of the lighter
+// loads is a symptom too. Those are in microseconds, and 0 if unknown.
+func Against(r *record.Run, p50US, p99US float64) *record.Diagnosis {
+	v := read(r)
+	// They include the reads, so only their factor carries over to the writes that the view has.
+	all := readLatencyOf(r.Latency)
+	v.lighter = readLatency{v.p50 * ratio(p50US/1e6, all.p50), v.p99 * ratio(p99US/1e6, all.p99)}
+	if injected := injectedPeriods(r); len(injected) > 0 {
+		return v.diagnoseBetween(injected)
+	}
+	v.derive()
+	return v.diagnose()
+}
+
+// injectedPeriods are those from each step of a script until the cluster was in a steady state again.
+func injectedPeriods(r *record.Run) (all []period) {
+	for i, f := range r.Faults {
+		kind := fault.Kind(f.Kind())
+		if f.Status() == record.FaultNotInjected || kind == fault.Wait {
+			continue
+		}
+		p := period{f.BegunAtS[0] - r.Knobs.WarmupS, r.MeasuredS}
+		// Of steps that overlap, only the last has that time.
+		calm := slices.IndexFunc(r.Faults[i:], func(f record.Fault) bool { return f.CalmAtS != nil })
+		if calm >= 0 && (f.UndoneAtS != nil || !kind.NeedsMaker() && !kind.ChangesMembers()) {
+			p.to = max(*r.Faults[i+calm].CalmAtS, cmp.Or(f.UndoneAtS, &f.BegunAtS)[1]) - r.Knobs.WarmupS
+		}
+		all = append(all, p)
+	}
+	return all
+}
 
 // Slow reports whether a run's usual served request took longer than its floor justifies.
 func Slow(r *record.Run) bool { return viewOf(r).slow() }
@@ -70,22 +103,22 @@ type view struct {
 	events   []record.Event
 	// clientCores and emulatorCores are the CPU time per second of those processes.
 	clientCores, emulatorCores float64
-	// coresRuledOut is limit.CoresRuledOut.
-	coresRuledOut bool
-	// leaderNearClient means that both are known to be in one zone.
-	leaderNearClient bool
+	emulatedDisks              bool
+	// limitedBy is limit.Of, with which a closed loop's diagnosis must agree.
+	limitedBy string
 	load
+	// lighter is the usual latency at the lighter loads of a sweep, or zero.
+	lighter readLatency
 	// totals are known only where runs are compared.
 	totals totals
 
 	// focus is the period that lasting causes are sought in: the window, or its slow part.
 	focus period
-	// floor is the least latency of a write, and normal the highest median that it justifies.
-	// normal assumes a time for each step that was not observed, and justified does not.
-	floor, normal, justified float64
-	syncs                    map[int]float64
-	reigns                   []reign
-	stalls                   []interruption
+	// floor is the least latency of a write. normal and normalTail are the highest p50 and p99 that are no symptom.
+	floor, normal, normalTail float64
+	syncs                     map[int]float64
+	reigns                    []reign
+	stalls                    []interruption
 	// overestimate is the factor by which the servers' estimates of round trips are refuted, or 0.
 	overestimate float64
 	// step is where a sync or a round trip becomes a cause. A missed SLO lowers it.
@@ -117,11 +150,7 @@ type load struct {
 	// stages are those of the median, and tailTimes those of p99.
 	stages, tailTimes map[string]float64
 	types             []requestType
-	// uncomfortable means that the comfort zone's rule was broken. sloMissed names the bounds that
-	// were missed, and sloLimit is the lowest latency among them.
-	uncomfortable bool
-	// all is the latency of reads and writes together.
-	all       readLatency
+	// sloMissed names the bounds that were missed, and sloLimit is the lowest latency among them.
 	sloMissed string
 	sloLimit  float64
 	// reads has their latency by the node that served them, and that of all under 0.
@@ -133,7 +162,7 @@ type load struct {
 
 // second is one of the window, from at. In a watch it lasts one interval, and ok is per second.
 type second struct {
-	at, ok, failed, p50, mean, worst, lag float64
+	at, ok, failed, p50, mean, p99, worst, lag float64
 	// node received the slowest write of a watch.
 	node int
 }
@@ -161,6 +190,12 @@ func (v *view) partLike(p part, name string) series {
 }
 
 func viewOf(r *record.Run) *view {
+	v := read(r)
+	v.derive()
+	return v
+}
+
+func read(r *record.Run) *view {
 	c := r.Cluster
 	v := &view{
 		product: r.Product, existing: c.Foreign || c.Topology == "existing", voters: c.Voters(), window: max(r.MeasuredS, 1e-3), hosts: r.Hosts, cold: r.Cold(),
@@ -168,10 +203,7 @@ func viewOf(r *record.Run) *view {
 		before: reign{0, c.LeaderBefore, float64(c.TermBefore)}, after: reign{r.MeasuredS, c.LeaderAfter, float64(c.TermAfter)},
 		settings: map[string]string{}, signals: map[key]series{}, parts: map[string][]part{}, earlier: map[key]float64{}, idleSync: map[int]float64{}, load: loadOf(r),
 		interval: 1, activities: map[*mechanism]activity{}, began: float64(r.Started.Unix()), aborted: r.Rig.Fault != "",
-		exactMaxima: r.Frontend() == record.Common, clientCores: r.Rig.CPUShare, coresRuledOut: limit.CoresRuledOut(r),
-	}
-	if n := c.Node(c.LeaderBefore); n != nil {
-		v.leaderNearClient = n.Zone != "" && c.RemoteLeader() == nil
+		exactMaxima: r.Frontend() == record.Common, clientCores: r.Rig.CPUShare, limitedBy: limit.Of(r),
 	}
 	if o := r.Observed; o != nil {
 		v.missing, v.windowWrites, v.windowSettings = o.Missing, float64(o.WindowWrites), o.WindowSettings
@@ -199,7 +231,7 @@ func viewOf(r *record.Run) *view {
 		v.emulatorCores = e.Cores
 		for i, s := range e.Syncs {
 			if s.Count > 0 {
-				v.idleSync[i+1] = s.MeanUS / 1e6
+				v.idleSync[i+1], v.emulatedDisks = s.MeanUS/1e6, true
 			}
 		}
 	}
@@ -209,7 +241,6 @@ func viewOf(r *record.Run) *view {
 			v.events = append(v.events, e)
 		}
 	}
-	v.derive()
 	return v
 }
 
@@ -282,7 +313,7 @@ func loadOf(r *record.Run) load {
 	}
 	for _, s := range r.Series {
 		if s.Phase == "measure" {
-			l.seconds = append(l.seconds, second{max(0, float64(s.Second)-k.WarmupS), float64(s.OK), float64(s.Failed + s.Lost + s.Dropped), s.P50US / 1e6, s.MeanUS / 1e6, s.MaxUS / 1e6, ownLag * s.LagMaxUS / 1e6, 0})
+			l.seconds = append(l.seconds, second{max(0, float64(s.Second)-k.WarmupS), float64(s.OK), float64(s.Failed + s.Lost + s.Dropped), s.P50US / 1e6, s.MeanUS / 1e6, s.P99US / 1e6, s.MaxUS / 1e6, ownLag * s.LagMaxUS / 1e6, 0})
 		}
 	}
 	l.reads = map[int]readLatency{0: readLatencyOf(r.Kinds["reads"].Latency)}
@@ -300,7 +331,7 @@ func loadOf(r *record.Run) load {
 		}
 	}
 	l.outpaced = !l.closed && ShareBehind(r) > 0.5
-	l.judge(r)
+	l.readSLO(r)
 	l.types = typesOf(r)
 	for _, c := range append([]record.Client{{Rig: r.Rig, Pace: k.Pace}}, r.Clients...) {
 		if why, todo := limit.SaturatedClient(r, c); why != "" {
@@ -310,10 +341,7 @@ func loadOf(r *record.Run) load {
 	return l
 }
 
-// judge applies the comfort zone's rule, to the writes and to all requests, and the run's SLO.
-func (l *load) judge(r *record.Run) {
-	l.all = readLatencyOf(r.Latency)
-	l.uncomfortable = l.p99 > comfort*l.p50 || l.all.p50 > 0 && l.all.p99 > comfort*l.all.p50
+func (l *load) readSLO(r *record.Run) {
 	if o := r.Objective(); o != nil && !o.Met && !o.Undecided {
 		l.sloMissed = cmp.Or(o.Missed, o.SLO)
 		missed, _ := record.ParseSLO(l.sloMissed)

@@ -121,7 +121,7 @@ var watchScenarios = []scenario{
 		f.set(signals.Writes, rising(10), 3)
 		f.set(signals.WriteTime, rising(0.9), 3)
 	}},
-	{"writes through a follower", "none", "7 ms is normal", func(f fixture) {
+	{"writes through a follower", "none", "", func(f fixture) {
 		f.timed(0)
 		f.set(signals.Writes, level(0), 1)
 		f.set(signals.Writes, rising(100), 2)
@@ -141,10 +141,10 @@ var watchScenarios = []scenario{
 	}},
 	{"frequent short stalls", "disk-stalls", "", func(f fixture) {
 		f.timed(6 * ms)
-		f.set(signals.WriteLongest, in(64*ms, 0, 2, 4, 6, 8), 1)
-		f.set(signals.SyncLongest, in(32*ms, 0, 2, 4, 6, 8), 1)
+		f.set(signals.WriteLongest, in(90*ms, 0, 2, 4, 6, 8), 1)
+		f.set(signals.SyncLongest, in(64*ms, 0, 2, 4, 6, 8), 1)
 	}},
-	{"a round trip that writes refute", "none", "1.7 ms is normal for the observed floor of 1.7 ms", func(f fixture) {
+	{"a round trip that writes refute", "none", "", func(f fixture) {
 		f.disks(0.1*ms, everyNode...)
 		f.trips(6*ms, 6*ms, 6*ms)
 		f.timed(1.7 * ms)
@@ -209,7 +209,7 @@ var watchScenarios = []scenario{
 		f.set(signals.StateSyncLongest, in(0.128, 1), 3)
 		f.set(signals.Up, during(0, 5, 1, 0), 3)
 	}},
-	{"failed writes beside a short stall", "unknown disk-stalls", "failed 50", func(f fixture) { f.timed(6 * ms); f.longSync(1, 4, 0.2); f.set(signals.FailedWrites, rising(5), 1) }},
+	{"failed writes beside a short stall", "unknown disk-stalls", "failed 50", func(f fixture) { f.timed(6 * ms); f.longSync(1, 4, 0.3); f.set(signals.FailedWrites, rising(5), 1) }},
 	{"one very slow write", "unknown", "at least 512 ms", func(f fixture) { f.timed(6 * ms); f.set(signals.WriteLongest, in(0.512, 3), 1) }},
 	{"the slowest write of each minute", "none", "", func(f fixture) {
 		f.timed(6 * ms)
@@ -217,7 +217,7 @@ var watchScenarios = []scenario{
 		f.set(signals.StateSyncLongest, level(32*ms), 1)
 		f.scraped(60)
 	}},
-	{"readings every 15 s", "none", "6 ms is normal", func(f fixture) { f.timed(6 * ms); f.scraped(15) }},
+	{"readings every 15 s", "none", "", func(f fixture) { f.timed(6 * ms); f.scraped(15) }},
 	{"slow scrapes", "none", "", func(f fixture) { f.timed(6 * ms); f.set(signals.ReplyTime, in(0.3, 2, 6), 1); f.scraped(15) }},
 	{"a stall between scrapes", "disk-stalls", "", func(f fixture) { f.timed(6 * ms); f.longSync(1, 4, 2); f.scraped(15) }},
 	{"a stall that slows the writes of two scrapes", "disk-stalls", "", func(f fixture) {
@@ -236,7 +236,7 @@ func TestFittedKeepsTheAnswer(t *testing.T) {
 		brief := Lines(d, true)
 		for rows := range 14 {
 			lines, whole := Fitted(d, func(lines []string) bool { return len(lines) <= rows })
-			if len(lines) > max(rows, len(brief)) || len(lines) < len(brief) || lines[0] != brief[0] || whole != (len(Lines(d, false)) <= rows) {
+			if len(lines) > max(rows, len(brief)) || len(lines) < len(brief) || lines[0] != brief[0] || whole != (strings.Count(fullText(d), "\n") <= rows) {
 				t.Fatalf("%s in %d rows: %q", s.name, rows, lines)
 			}
 		}

@@ -47,7 +47,7 @@ func withCurrentAdvice(stored *record.Diagnosis, r *record.Run) *record.Diagnosi
 		c = withoutAdvice(c)
 		if i := slices.IndexFunc(now.Causes, func(x record.Cause) bool { return x.Name == c.Name }); i >= 0 {
 			c.Advice = now.Causes[i].Advice
-		} else if r.Observed == nil || len(r.Observed.Signals) == 0 { // published records omit them
+		} else if !hasSignals(r) { // published records omit them
 			c.Advice = diagnosis.Advice(r.Product, c.Name, r.Cluster.Foreign)
 		}
 		return c

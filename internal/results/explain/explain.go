@@ -15,11 +15,17 @@ import (
 )
 
 // Run returns the diagnosis that a run printed, with current advice, or makes one for a record that has none.
+// Earlier releases diagnosed the faults of a script too, so their runs with one are diagnosed again.
 func Run(r *record.Run) *record.Diagnosis {
-	if d := r.Diagnosis; d != nil && len(d.Causes) > 0 {
+	stored := r.Diagnosis != nil && len(r.Diagnosis.Causes) > 0
+	if stored && (len(r.Faults) == 0 || strings.HasSuffix(r.Diagnosis.Causes[0].Summary, diagnosis.OutsideFaults)) {
 		return withCurrentAdvice(guarded(diagnosis.Stored, r), r)
 	}
-	return guarded(diagnosis.Of, r)
+	d := guarded(diagnosis.Of, r)
+	if stored {
+		d.Log = r.Diagnosis.Log
+	}
+	return d
 }
 
 // guarded keeps a rule that panics, or a figure that JSON cannot hold, from losing the record.
@@ -70,6 +76,19 @@ func Repeats(runs []*record.Run, counts func(*record.Run) bool, brief bool) (lin
 		}
 	}
 	return lines
+}
+
+// BesideFaults is Repeats for runs with a script. It is empty unless one has more to say than that
+// its cluster was healthy or was not diagnosed.
+func BesideFaults(runs []*record.Run, counts func(*record.Run) bool) []string {
+	notable := func(r *record.Run) bool {
+		d := Run(r)
+		return len(d.Log) > 0 || !d.Healthy && d.Causes[0].Summary != diagnosis.NotDiagnosed
+	}
+	if !slices.ContainsFunc(runs, notable) {
+		return nil
+	}
+	return Repeats(runs, counts, true)
 }
 
 // Bullet returns a line as an item of a Markdown list, nested if the line is indented.

@@ -11,6 +11,7 @@ import (
 	"raftrig/internal/results/swept"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
+	"raftrig/sweep/zone"
 )
 
 // Knee says what changed between the last good rate of a sweep or a search and its first bad one.
@@ -50,17 +51,35 @@ func Stored(row ladder.Row) *record.Run {
 	return nil
 }
 
-// KneeOf compares the runs at two rates, either of which may have none. It returns nil if both have none.
+// KneeOfZone explains the step from the edge of a comfort zone to its first failing rate.
+func KneeOfZone(z zone.Zone, recordOf func(ladder.Row) *record.Run) *Knee {
+	var good []ladder.Row
+	for _, p := range z.Points {
+		if z.AtEdge != nil && p.Rate <= z.AtEdge.Rate {
+			good = append(good, p.Rows...)
+		}
+	}
+	if z.FirstFailing == nil {
+		return KneeOf(good, nil, "", recordOf)
+	}
+	return KneeOf(good, z.FirstFailing.Rows, z.FirstFailing.Why(), recordOf)
+}
+
+// KneeOf compares the runs at the first bad rate with those at the good rates below it. Either may
+// have none. It returns nil if both have none.
 func KneeOf(good, bad []ladder.Row, why string, recordOf func(ladder.Row) *record.Run) *Knee {
 	if len(good)+len(bad) == 0 {
 		return nil
 	}
-	k := &Knee{Good: sideOf(good), Bad: sideOf(bad), Why: why, Changes: []diagnosis.Change{}}
+	highest := results.Where(good, func(row ladder.Row) bool {
+		return !slices.ContainsFunc(good, func(other ladder.Row) bool { return other.Offered > row.Offered })
+	})
+	k := &Knee{Good: sideOf(highest), Bad: sideOf(bad), Why: why, Changes: []diagnosis.Change{}}
 	if k.Bad == nil {
 		return k
 	}
 	k.Bad.read(recordOf)
-	k.findCause()
+	k.findCause(good)
 	if k.Good != nil {
 		k.Good.read(recordOf)
 		k.Changes = append(k.Changes, diagnosis.Changed(k.Good.records, k.Bad.records)...)
@@ -97,7 +116,7 @@ func (s *Side) caveats() (notes []string) {
 	switch {
 	case len(s.records) == 0:
 		notes = append(notes, "no record of a run at "+rate+" could be read")
-	case !slices.ContainsFunc(s.records, func(r *record.Run) bool { return r.Observed != nil && len(r.Observed.Signals) > 0 }):
+	case !slices.ContainsFunc(s.records, hasSignals):
 		notes = append(notes, "the records at "+rate+" have no signals from the servers, only totals")
 	}
 	var codes []string
@@ -110,15 +129,30 @@ func (s *Side) caveats() (notes []string) {
 	return notes
 }
 
-// findCause passes over repeats that were healthy, unless all were.
-func (k *Knee) findCause() {
-	runs := results.Where(k.Bad.records, func(r *record.Run) bool { return Cause(r).Name != diagnosis.None })
-	if len(runs) == 0 {
-		runs = k.Bad.records
+func hasSignals(r *record.Run) bool { return r.Observed != nil && len(r.Observed.Signals) > 0 }
+
+// findCause diagnoses the bad rate against the lighter loads. It passes over repeats that were healthy, unless all were.
+func (k *Knee) findCause(lighter []ladder.Row) {
+	usual := func(us func(ladder.Row) float64) float64 {
+		if known := results.Where(results.Map(lighter, us), func(x float64) bool { return x > 0 }); len(known) > 0 {
+			return results.Median(known)
+		}
+		return 0
+	}
+	p50, p99 := usual(func(row ladder.Row) float64 { return row.P50US }), usual(func(row ladder.Row) float64 { return row.P99US })
+	causes := results.Map(k.Bad.records, func(r *record.Run) record.Cause {
+		if !hasSignals(r) { // a published record keeps only its diagnosis
+			return Cause(r)
+		}
+		return guarded(func(r *record.Run) *record.Diagnosis { return diagnosis.Against(r, p50, p99) }, r).Causes[0]
+	})
+	if named := results.Where(causes, func(c record.Cause) bool { return c.Name != diagnosis.None }); len(named) > 0 {
+		causes = named
+	} else if len(causes) > 0 && !slices.ContainsFunc(k.Bad.records, hasSignals) { // which were not compared with the lighter loads
+		causes = results.Map(k.Bad.records, func(r *record.Run) record.Cause { return LimitOf(r, "").Causes[0] })
 	}
 	counts := map[string]int{}
-	for _, r := range runs {
-		c := LimitOf(r, "").Causes[0]
+	for _, c := range causes {
 		if counts[c.Name]++; counts[c.Name] >= k.CauseRuns {
 			k.Cause, k.CauseRuns = &c, counts[c.Name]
 		}

@@ -9,12 +9,12 @@ import (
 	"raftrig/record"
 )
 
-// Answer is [Run] with one remedy for a run that was overloaded or drained a backlog, and none for
-// the faults of its script. Outputs for people use it; a record keeps the advice of every cause.
+// Answer is [Run] with one remedy for a run that was overloaded or drained a backlog.
+// Outputs for people use it; a record keeps the advice of every cause.
 func Answer(r *record.Run) *record.Diagnosis {
 	d, overloaded := *Run(r), Overloaded(r)
 	if !overloaded && !hasReason(r, "backlog") {
-		return new(withInjected(d, r))
+		return &d
 	}
 	first := d.Causes[0]
 	d.Causes = results.Map(d.Causes, func(c record.Cause) record.Cause { c.Advice = ""; return c })

@@ -196,7 +196,7 @@ func printText(w io.Writer, format string, all []*Product) error {
 				printf("%s: %d of %d times %s", c.Fault, n, len(c.OutageS), c.Ended[0])
 			}
 		}
-		for _, line := range explain.Repeats(d.all, results.CountsFaults, true) {
+		for _, line := range explain.BesideFaults(d.all, results.CountsFaults) {
 			if format == "md" {
 				line = explain.Bullet(line)
 			}

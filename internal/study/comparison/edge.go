@@ -257,18 +257,16 @@ func (s *edgeSearch) Report() error {
 	return cmp.Or(s.writeResult(edgeResult{s.subject.Product, passing, failing, c.Publishable(), how, c, change, floor, s.subject.Briefs(), note}), study.FloorError(floor))
 }
 
-// knee compares the runs that passed at one end with those that failed at the other. If the
+// knee compares the runs that passed, up to one end, with those that failed at the other. If the
 // confirmation refuted the passing end, the highest lower rate that a run passed takes its place.
 func (s *edgeSearch) knee(passing, failing int64) *explain.Knee {
 	var good, bad []ladder.Row
-	why, highest := "", int64(0)
+	why := ""
 	for i, p := range s.points {
 		switch missed := s.trials[i].Outcome == search.Missed; {
 		case p.Rate == failing && (len(p.Failures) > 0 || missed):
 			bad = append(bad, p.Rows...)
-		case !p.Passes() || missed || p.Rate < highest || passing > 0 && p.Rate > passing || failing > 0 && p.Rate >= failing:
-		case p.Rate > highest:
-			good, highest = slices.Clone(p.Rows), p.Rate
+		case !p.Passes() || missed || passing > 0 && p.Rate > passing || failing > 0 && p.Rate >= failing:
 		default:
 			good = append(good, p.Rows...)
 		}

@@ -12,19 +12,6 @@ import (
 	"raftrig/sweep/zone"
 )
 
-// KneeBetween explains the step from one rate to another. Either may be nil.
-func KneeBetween(good, bad *zone.Point, recordOf func(ladder.Row) *record.Run) *explain.Knee {
-	var before, after []ladder.Row
-	var why string
-	if good != nil {
-		before = good.Rows
-	}
-	if bad != nil {
-		after, why = bad.Rows, bad.Why()
-	}
-	return explain.KneeOf(before, after, why, recordOf)
-}
-
 // recordsOf finds the record of a subject's run, which is nil if it was deleted.
 func recordsOf(s *study.Subject) func(ladder.Row) *record.Run {
 	return func(row ladder.Row) *record.Run {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"raftrig/internal/option"
+	"raftrig/internal/results/explain"
 	"raftrig/internal/results/quick"
 	"raftrig/internal/study"
 	"raftrig/internal/text/typed"
@@ -108,22 +109,22 @@ func (s *rateSweep) result() sweepResult {
 	if all.Rows == nil {
 		return r
 	}
-	var edge, failing *zone.Point
-	if z, err := zone.Of(all, zone.DefaultLimits()); err == nil {
-		r.Zone, edge, failing = &z, z.AtEdge, z.FirstFailing
+	z, err := zone.Of(all, zone.DefaultLimits())
+	if err == nil {
+		r.Zone = &z
 	} else if only := zone.Judge(all.Rows[0].Offered, all.Rows, zone.DefaultLimits()); only.Passes() {
-		edge = &only
+		z = zone.Zone{Points: []zone.Point{only}, AtEdge: &only}
 	} else if only.Undecided == "" {
-		failing = &only
+		z = zone.Zone{FirstFailing: &only}
 	}
-	r.Change = KneeBetween(edge, failing, recordsOf(s.subject))
+	r.Change = explain.KneeOfZone(z, recordsOf(s.subject))
 	if r.Change != nil && r.Zone != nil && r.Zone.Limits.TailUS > 0 && all.Rows[0].SLO == "" {
 		r.Change.Notes = append(r.Change.Notes, toleratedTail(r.Zone.Limits))
 	}
-	sustained, limited := 0.0, failing != nil && failing.Distrust == nil
-	if edge != nil {
-		sustained = min(edge.Achieved, float64(edge.Rate))
-		if sustained > s.floor.Rate && !slices.ContainsFunc(r.Runs, func(b study.Brief) bool { return b.Valid && float64(b.Rate) > s.floor.Rate && b.Rate <= edge.Rate }) {
+	sustained, limited := 0.0, z.FirstFailing != nil && z.FirstFailing.Distrust == nil
+	if z.AtEdge != nil {
+		sustained = min(z.AtEdge.Achieved, float64(z.AtEdge.Rate))
+		if sustained > s.floor.Rate && !slices.ContainsFunc(r.Runs, func(b study.Brief) bool { return b.Valid && float64(b.Rate) > s.floor.Rate && b.Rate <= z.AtEdge.Rate }) {
 			sustained, limited = 0, false // only INVALID runs show it
 		}
 	}

@@ -1,0 +1,99 @@
+package diagnosis
+
+import (
+	"cmp"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+
+	"raftrig/internal/results"
+	"raftrig/record"
+)
+
+// The faults of a script have no cause to find. This file diagnoses the time between them.
+
+// shortestCalm is the least time between injected faults that is diagnosed, in seconds.
+const shortestCalm = 3
+
+const (
+	// OutsideFaults ends the first cause's summary for a run with a script.
+	OutsideFaults = " outside the injected faults"
+	// NotDiagnosed is that summary if the script left too little to diagnose.
+	NotDiagnosed = "not diagnosed, because too little was observed" + OutsideFaults
+)
+
+// diagnoseBetween returns the diagnosis of the longest period outside the injected ones that has a
+// symptom, if there is one.
+func (v *view) diagnoseBetween(injected []period) *record.Diagnosis {
+	answer := &record.Diagnosis{AdviceRevision: AdviceRevision, Causes: []record.Cause{{Name: Unknown, Summary: NotDiagnosed}}}
+	calm := v.outside(injected)
+	slices.SortStableFunc(calm, func(a, b period) int { return cmp.Compare(b.length(), a.length()) })
+	for _, p := range calm {
+		d := v.cropped(p).diagnose()
+		first := &d.Causes[0]
+		first.Summary += "," + OutsideFaults
+		switch {
+		case d.Healthy && !answer.Healthy:
+			answer = d
+		case !d.Healthy && !strings.HasPrefix(first.Summary, nothingVisible):
+			first.Evidence = append(first.Evidence, "these times count from the start of the period "+timesOf([]period{p}))
+			return d
+		}
+	}
+	return answer
+}
+
+// outside returns the whole seconds of the window that no period touches. The second after one may
+// still hold its replies, and a reading from the second before it may have ended late.
+func (v *view) outside(injected []period) (calm []period) {
+	slices.SortFunc(injected, func(a, b period) int { return cmp.Compare(a.from, b.from) })
+	from := 0.0
+	for _, p := range append(injected, period{v.window + 1, v.window}) {
+		if between := (period{from, math.Floor(min(v.window, p.from-0.5))}); between.length() >= shortestCalm {
+			calm = append(calm, between)
+		}
+		from = max(from, math.Ceil(p.to)+1)
+	}
+	return calm
+}
+
+// cropped returns the view of a part of the window, as if that had been the whole run. Its
+// percentiles are those of a typical second.
+func (v *view) cropped(p period) *view {
+	c := *v
+	c.window, c.began, c.activities = p.length(), v.began+p.from, map[*mechanism]activity{}
+	crop := func(s series) series {
+		s = s.within(p)
+		return series{results.Map(s.at, func(at float64) float64 { return at - p.from }), s.values}
+	}
+	c.signals, c.parts, c.events = maps.Clone(v.signals), nil, nil
+	for k, s := range v.signals {
+		if c.signals[k] = crop(s); len(s.at) == 2 && s.increase() == 0 { // it never changed
+			c.signals[k] = series{[]float64{0, c.window}, s.values}
+		} else if len(s.at) == 2 { // a total of the whole window, which includes the faults
+			delete(c.signals, k)
+		}
+	}
+	for _, r := range v.findReigns() {
+		if r.at <= p.from {
+			c.before = reign{0, r.leader, r.term}
+		}
+		if r.at <= p.to {
+			c.after = reign{c.window, r.leader, r.term}
+		}
+	}
+
+	c.load = load{loaded: true, closed: v.closed, readOnly: v.readOnly, threads: v.threads, burst: v.burst, size: v.size, largest: v.largest, writeShare: v.writeShare, fewForP50: true, fewForP99: true}
+	for _, s := range v.seconds {
+		if s.at >= p.from && s.at < p.to {
+			s.at -= p.from
+			c.seconds, c.rate, c.offered = append(c.seconds, s), c.rate+s.ok/c.window, c.offered+(s.ok+s.failed)/c.window
+		}
+	}
+	c.unserved = ratio(c.offered-c.rate, c.offered)
+	c.p50, c.mean, c.worst = usualOf(c.seconds), meanOf(c.seconds), worstOf(c.seconds)
+	c.p99 = quantile(results.Map(c.seconds, func(s second) float64 { return s.p99 }), 0.5)
+	c.derive()
+	return &c
+}

@@ -1,0 +1,119 @@
+package diagnosis
+
+import (
+	"fmt"
+	"slices"
+
+	"raftrig/internal/results/limit"
+	"raftrig/internal/results/signals"
+)
+
+// A queue has one bottleneck, but fills everything upstream of it. These lists therefore have the
+// most specific evidence first, and the first rule that applies is the answer.
+var (
+	// fullResources are at a limit that no stall can imitate.
+	fullResources = []rule{
+		appendTimeout, saturatedClient, cpuQuota, heavyWorkloads, resentAppends, diskThroughput, fullLinks, backloggedLinks, slowDatabase, declaredWindow,
+	}
+	// busyResources are also busy while the backlog of a stall or an outage drains.
+	busyResources = []rule{
+		slowApply, unbatchedSyncs, memberDisk, starvedNodes, busyCores, packetLoss, largeWrites, longerPath, busyDevice, droppedDatagrams,
+		lateSends, busyHost, saturatedThread, busyDisk,
+	}
+	// tailConditions last, yet may delay only some requests.
+	tailConditions = []rule{cpuQuota, slowDatabase, resentAppends, packetLoss, largeWrites, droppedDatagrams, waitsForCores}
+)
+
+func (v *view) firstOf(rules []rule) (finding, bool) {
+	for _, r := range rules {
+		if all := r(v); len(all) > 0 {
+			return all[0], true
+		}
+	}
+	return finding{}, false
+}
+
+// withLatencyCauses adds the cause of each symptom of latency to what is known of the members.
+func (v *view) withLatencyCauses(all []finding) []finding {
+	// An election or a lost member has a tail of its own, as does a queue.
+	disrupted := slices.ContainsFunc(all, func(f finding) bool { return f.Name != LaggingReplica && f.Name != ReplicationWindow })
+	all = append(all, v.stallCauses()...)
+	switch {
+	case v.closed:
+		all = append(all, v.limitOfLoop()...)
+	case v.queued():
+		outage := slices.ContainsFunc(all, func(f finding) bool { return f.standing != aside && f.cost >= realShare*v.queue() })
+		all = append(all, v.bottleneck(outage)...)
+	}
+	if v.tailUnexplained() && !v.queued() && !disrupted && !v.clientStalled() {
+		f, ok := v.firstOf(tailConditions)
+		if !ok {
+			f = v.unexplainedTail()
+		}
+		all = append(all, f.costing(v.tailCost(v.openSpells())))
+	}
+	all = append(all, slowReads(v)...)
+	floor := slices.Concat(slowSyncs(v), distance(v))
+	if v.sloMissed != "" && every(all, func(f finding) bool { return f.standing == aside }) && (floor == nil || v.floor < v.sloLimit) {
+		all = append(all, v.unknown("the SLO %s was missed", v.sloMissed).as(aside))
+	}
+	if len(all)+len(floor) == 0 && !v.loaded && slices.ContainsFunc(v.nodes, func(n int) bool { return v.of(signals.SlowReadIndexes, n).increase() > 0 }) {
+		return []finding{v.unknown("linearizable reads waited long for the leader's confirmation")}
+	}
+	return append(all, floor...)
+}
+
+// bottleneck explains a queue, unless nothing is full and a stall or an outage accounts for it.
+func (v *view) bottleneck(outage bool) []finding {
+	f, ok := v.firstOf(fullResources)
+	if !ok && outage {
+		return nil
+	}
+	if !ok {
+		f, ok = v.firstOf(busyResources)
+	}
+	switch {
+	case ok:
+	case !v.slow() && v.loaded:
+		f = v.concurrency()
+	default:
+		f = v.unexplainedQueue()
+	}
+	f.cost = max(f.cost, v.queue())
+	return []finding{f}
+}
+
+// setupLimits are the parts of the test setup that make a throughput a lower bound, with their causes.
+var setupLimits = map[string]struct{ cause, name string }{
+	limit.ByHost:    {ServerCPU, "the host's CPU"},
+	limit.ByClient:  {LoadGenerator, "the client"},
+	limit.ByLink:    {Bandwidth, "BANDWIDTH"},
+	limit.ByBuffers: {TCPWindow, "socket buffers"},
+}
+
+// limitOfLoop is the one statement of what limits a closed loop, which always has a limit. Its rate
+// shows none if it spent a real share of the window waiting for a reply.
+func (v *view) limitOfLoop() []finding {
+	all := v.bottleneck(v.silence-v.p50 >= realShare*v.window)
+	if len(all) == 0 {
+		return nil
+	}
+	f := all[0]
+	setup, bound := setupLimits[v.limitedBy]
+	switch unnamed := f.Name == Concurrency || f.Name == Unknown; {
+	case bound && unnamed && setup.cause == ServerCPU:
+		f = v.hostFinding(v.hostOf(v.leader), "").costing(f.cost)
+	case bound && unnamed:
+		f = found(setup.cause, f.cost, nil, "no capacity is left")
+	case f.Name == Concurrency:
+		f.standing = aside
+	}
+	if bound && f.Name == setup.cause {
+		f.Summary = fmt.Sprintf("limited by %s: %s", setup.name, f.Summary)
+	}
+	if bound {
+		f.Summary += fmt.Sprintf("; the product sustains at least %.0f req/s", v.rate)
+	}
+	f.Limit = true
+	return []finding{f}
+}
