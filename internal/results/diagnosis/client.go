@@ -35,7 +35,7 @@ func saturatedClient(v *view) []finding {
 
 // lateSends leaves a client that waits for a full host's cores to busyHost.
 func lateSends(v *view) []finding {
-	if _, crowded := v.fullHost(); crowded || v.lag <= v.mean/2 || v.silence >= stall {
+	if _, crowded := v.fullHost(); crowded || !v.slow() || v.lag <= v.mean/2 || v.silence >= stall {
 		return nil
 	}
 	return []finding{found(LoadGenerator, 0, nil, "the client sends requests %s late", duration(v.lag)).fix(spareCore)}

@@ -187,7 +187,7 @@ func droppedDatagrams(v *view) []finding {
 	nodes := results.Where(v.voters, v.dropsDatagrams)
 	_, full := v.fullHost()
 	starved := full && slices.ContainsFunc(nodes, func(n int) bool { return v.of(signals.RunQueueTime, n).rate() >= 0.1 })
-	if starved || !v.needs(nodes) {
+	if starved || !v.needs(nodes) || !v.queued() && !v.tailHigh() {
 		return nil
 	}
 	f := found(TCPWindow, 0, nodes, "packets are lost: %s", v.dropsText(v.culprit(nodes))).because("%s", v.tailText())
