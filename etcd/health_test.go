@@ -81,5 +81,5 @@ func TestDiagnoseThroughAPortForward(t *testing.T) {
 func TestDiagnoseHealthyCluster(t *testing.T) {
 	c := clustertest.Start(t, anyRelease(t))
 	keepPutting(t, c, c.Leader()%3+1)
-	diagnoses(c, "cause: none.*not observed: .*TCP|no fault is visible; not observed: round trips\n", "writes-refused", "-measure", "2s")
+	diagnoses(c, "cause: none.*not observed: .*HTTP gateway|no fault is visible; not observed: round trips\n", "writes-refused", "-measure", "2s")
 }

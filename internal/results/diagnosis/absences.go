@@ -68,7 +68,11 @@ func absences(v *view) []finding {
 	nodes := results.Where(v.nodes, func(n int) bool {
 		away, _ := v.awayTime(n)
 		_, busy := v.lastingHandicap(n)
-		return away > 1.5*v.interval && !v.gone(n) && !v.down(n) && !busy
+		// A monitoring system can lose a member that its peers still reach.
+		reached := v.scraped && every(v.nodes, func(peer int) bool {
+			return peer == n || v.whole(signals.Peers, peer).least() >= float64(len(v.nodes)-1)
+		})
+		return away > 1.5*v.interval && !v.gone(n) && !v.down(n) && !busy && !reached
 	})
 	if len(nodes) == 0 {
 		return nil

@@ -125,9 +125,6 @@ func (v *view) quotaUse() (evidence []string) {
 
 // noAlarm needs no signal if every write of a run was acknowledged.
 func noAlarm(v *view) outcome {
-	if raised := v.refusals(); raised != nil {
-		return violated(raised[0].Advice, "%s", raised[0].Summary)
-	}
 	read := every(alarms, func(a alarm) bool { return v.read(v.throughout, []int{v.leader}, a.signal) })
 	return passedIf(read || v.loaded && !v.readOnly && v.unserved == 0, "alarms")
 }

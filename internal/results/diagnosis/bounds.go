@@ -45,14 +45,15 @@ func (v *view) delayText(verb string, longest float64) string {
 	return verb + " up to " + duration(longest)
 }
 
-// withSyncTotal adds the only upper bound of a sync that may be beyond a histogram's last bucket.
-func (v *view) withSyncTotal(f finding, o interruption) finding {
-	if lasted, atLeast := v.provenLength(o); o.mechanism == longSync && atLeast {
-		for p, total := range v.whole(signals.SyncTime, o.node).steps {
-			if p.to == o.to && total > 2*lasted {
-				return f.because("all syncs that ended in that reading took %s together", duration(total))
-			}
-		}
+// tailText states v.p99, which is a percentile only if a client's requests were served.
+func (v *view) tailText() string {
+	switch {
+	case !v.loaded:
+		return "the mean latency of a reading reaches " + duration(v.p99)
+	case v.unserved > 0.01:
+		return "p99 is among the unserved requests"
+	case v.fewForP99:
+		return "the slowest request took " + duration(v.worst)
 	}
-	return f
+	return "p99 is " + duration(v.p99)
 }

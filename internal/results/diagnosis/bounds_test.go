@@ -40,7 +40,7 @@ func TestAnswersClaimOnlyWhatWasMeasured(t *testing.T) {
 		"a stall between bursts":       {func(f fixture) { bursts(f); f.hiccup(5, 0.9) }, "^cause: unknown.*up to 900 ms", "3 s"},
 		"a pause across two readings":  {pause(3.02, 1.5), "paused for up to 1.5 s", "980 ms"},
 		"a pause beyond the window":    {pause(9.2, 1.5), "paused for at least 800 ms", "paused for up to"},
-		"a sync beyond all buckets":    {syncs(1.024, 5), "stalled for at least 1.02 s.*took 5 s together", "2.05 s|up to [0-9]"},
+		"a sync beyond all buckets":    {syncs(1.024, 5), "stalled for at least 1.02 s", "2.05 s|up to [0-9]"},
 		"two syncs in the same bucket": {syncs(0.256, 0.74), "stalled for at least 256 ms", "51. ms|up to [0-9]"},
 		"a watch's slowest write": {func(f fixture) { f.timed(6 * ms); f.set(signals.WriteLongest, in(0.512, 5), 1) },
 			"take at least 512 ms.*slowest write at least 512 ms", "up to [0-9]"},

@@ -114,6 +114,18 @@ var scenarios = append([]scenario{
 	{"an election by a pause", "pauses", "node 1 to 2: pauses.*timeout of 5 s.*5000", func(f fixture) { f.elect(); f.hiccup(5, 1.5); f.set(signals.Paused, spent(3.25, 2.5), 1) }},
 	{"an election by a sync", "disk-stalls", "node 1 to 2: disk-stalls.*timeout of 4 s", func(f fixture) { f.elect(); f.hiccup(5, 1.5); f.longSync(1, 6, 2) }},
 	{"no timeout avoids a crash", "node-down", "node 1 to 2: node-down[^;]*\n", func(f fixture) { f.elect(); f.hiccup(5, 1.5); f.set(signals.Up, during(0, 3, 1, 0), 1) }},
+	{"an election by a full link", "bandwidth round-trip", "node 1 to 2: bandwidth", func(f fixture) {
+		f.backlogged()
+		f.elect()
+		f.links(signals.RTT, level(110*ms))
+	}},
+	{"a partition leaves a backlog too", "unknown", "node 1 to 2: unknown", func(f fixture) {
+		f.elect()
+		f.hiccup(5, 1.5)
+		f.links(signals.UnsentBytes, level(500e3))
+		f.links(signals.ResentBytes, rising(500e3))
+	}},
+	{"an election by a quota", "server-cpu", "node 1 to 2: server-cpu", func(f fixture) { f.elect(); f.hiccup(5, 1.5); f.set(signals.Throttled, rising(0.9), 1) }},
 	{"a transfer", "none", "handed over", fixture.elect},
 	{"a transfer before an unrelated restart", "node-down", "node 1 to 2: none", func(f fixture) { f.elect(); f.hiccup(9, 1); f.set(signals.StartTime, during(0, 8, 100, 200), 1) }},
 	{"an election without a trace", "unknown", "node 1 to 2: unknown", func(f fixture) { f.elect(); f.watch() }},
@@ -154,6 +166,10 @@ var scenarios = append([]scenario{
 	{"a short pause that it shows", "pauses", "", func(f fixture) { f.hiccup(3, 0.2); f.p99(0.1); f.set(signals.Paused, spent(3, 0.2), 1) }},
 	{"a quota that nobody notices", "none", "", func(f fixture) { f.set(signals.Throttled, rising(0.1), 1) }},
 	{"a quota that reaches only the tail", "server-cpu", "quota", func(f fixture) { f.p99(80 * ms); f.set(signals.Throttled, rising(0.1), 1) }},
+	{"stalls whose backlog never drains", "pauses", "took 50% of the time", func(f fixture) {
+		f.serve(1000, 2)
+		f.set(signals.PauseLongest, during(1, 10, 0.5, 0), 1)
+	}},
 	{"a stall beside a transfer", "unknown", "up to 1 s", func(f fixture) { f.elect(); f.hiccup(9, 1) }},
 	{"a queue that has begun to grow", "server-cpu", "from 8 s to 10 s is high", func(f fixture) {
 		f.Series[8].P50US, f.Series[9].P50US = 40e3, 80e3

@@ -142,19 +142,11 @@ func (v *view) slowDisks(least float64) (f finding, ok bool) {
 // slowSyncs finds a disk that raises the floor noticeably.
 func slowSyncs(v *view) []finding { return findingIf(v.slowDisks(v.step)) }
 
-// busyDisk gives a queue to a slow disk that is never idle. Group commit keeps any disk busy, so it comes last.
+// busyDisk gives a queue to a slow disk that is never idle, or for which its own node's clients wait.
+// Group commit keeps any disk busy, so it comes last.
 func busyDisk(v *view) []finding {
 	f, ok := v.slowDisks(max(slowStep, v.quorumTrip(v.leader)))
-	return findingIf(f, ok && v.slow() && v.diskBusy(v.culprit(f.Nodes)) >= saturated)
-}
-
-// memberDisk finds a follower whose own clients wait for its disk.
-func memberDisk(v *view) []finding {
-	f, ok := v.slowDisks(slowStep)
-	if !ok || !slices.Contains(v.slowMembers, v.culprit(f.Nodes)) {
-		return nil
-	}
-	return []finding{f.because("the writes that node %d receives wait for its own sync, and take %s", v.culprit(f.Nodes), duration(v.p50))}
+	return findingIf(f, ok && v.slow() && (v.diskBusy(v.culprit(f.Nodes)) >= saturated || slices.Contains(v.slowMembers, v.culprit(f.Nodes))))
 }
 
 // unbatchedSyncs finds servers without group commit, which even a fast disk limits to one write per sync.

@@ -125,6 +125,9 @@ func (v *view) elections() (all []record.Election, causes []finding) {
 	return all, causes
 }
 
+// heartbeatDelays are the lasting conditions that hold up a leader's heartbeats with its writes.
+var heartbeatDelays = []rule{appendTimeout, cpuQuota, heavyWorkloads, diskThroughput, fullLinks, starvedNodes}
+
 // electionCause also returns for how long heartbeats stopped, or 0 if no timeout would have helped.
 func (v *view) electionCause(old, next reign) (f finding, gap float64) {
 	timeout, n, nodes := cmp.Or(v.electionTimeout(), 1), old.leader, []int{old.leader}
@@ -147,25 +150,20 @@ func (v *view) electionCause(old, next reign) (f finding, gap float64) {
 			return v.findingOf(longest), longest.lasted
 		}
 	}
-	if v.whole(signals.Throttled, n).gain(before) >= timeout/2 {
-		return found(ServerCPU, 0, nodes, "a CPU quota throttled the leader, node %d", n), max(timeout, v.whole(signals.ReplyTime, n).within(before).peak())
-	}
-	if f, ok := v.workloadDuring(n, before); ok && v.slowest(before) >= timeout/2 {
-		return f, 0
-	}
-	if v.starved(n) {
-		f := found(ServerCPU, 0, nodes, "probably a CPU quota or a busy host starved the leader, node %d", n)
-		f.topic = adviceStarved
-		return f, 0
-	}
-	if timedOut := appendTimeout(v); timedOut != nil {
-		return timedOut[0], 0
-	}
 	then := *v
 	then.leader, then.focus = n, period{before.from, next.at - 0.5}
 	then.measureSyncs()
-	if f, ok := then.overwhelmed(timeout); ok {
-		return f, max(timeout, v.slowest(before))
+	if f, ok := then.firstOf(heartbeatDelays); ok && v.slowest(before) >= timeout/2 {
+		if f.Advice == "" { // otherwise it has a better remedy than a longer timeout
+			gap = max(timeout, v.slowest(before))
+		}
+		return f, gap
+	}
+	if f, ok := then.slowDisks(realShare * timeout); ok {
+		return f, timeout
+	}
+	if trip := then.quorumTrip(n); trip >= timeout/2 {
+		return found(RoundTrip, 0, nil, "the round trip of %s is too long for the election timeout", duration(trip)), timeout
 	}
 	up := v.whole(signals.Up, n).within(before)
 	lost := slices.ContainsFunc(v.events, func(e record.Event) bool {
@@ -195,20 +193,4 @@ func (v *view) outage(p period) float64 {
 		return v.silence
 	}
 	return min(v.silence, v.slowest(p)+ratio(failed, v.offered))
-}
-
-// overwhelmed finds a lasting condition that holds up the leader's heartbeats.
-func (v *view) overwhelmed(timeout float64) (finding, bool) {
-	for _, peer := range v.followers() {
-		// A partition leaves a backlog too, but nothing gets through.
-		flows := v.link(signals.SentBytes, v.leader, peer).usualRate() > 0 && v.loss(v.leader, peer) < 0.2 && v.slow()
-		if f, ok := v.linkLimit(v.leader, peer); ok && flows && v.backlog(v.leader, peer) >= timeout/4 {
-			return f, true
-		}
-	}
-	if trip := v.quorumTrip(v.leader); trip >= timeout/2 {
-		return found(RoundTrip, 0, nil, "the round trip of %s is too long for the election timeout", duration(trip)), true
-	}
-	f, ok := v.handicap(v.leader)
-	return f, ok && (v.sync(v.leader) >= timeout/4 || f.Name == ServerCPU && v.slow())
 }

@@ -85,16 +85,3 @@ func (v *view) lastAdvance(name string) (last period, ok bool) {
 	}
 	return last, ok
 }
-
-// syncsObserved reports whether the voters' sync times are known, or writes wait for no sync.
-func (v *view) syncsObserved() bool {
-	return !v.synced || every(v.voters, func(n int) bool { return v.sync(n) > 0 }) && v.read(v.atBothEnds, v.voters, signals.Syncs, signals.SyncTime)
-}
-
-// tripsObserved reports whether the round trips of a write are known. On an existing cluster that
-// includes the client's, which bound the servers' estimates.
-func (v *view) tripsObserved() bool {
-	return v.leader != 0 && (!v.loaded || v.clientTrip() > 0) && every(v.voters, func(n int) bool {
-		return (n == v.leader || v.trip(v.leader, n) > 0) && (!v.existing || v.trip(0, n) > 0)
-	})
-}

@@ -43,12 +43,6 @@ func (v *view) deriveFloor() {
 	if !v.loaded {
 		v.rate = max(v.of(signals.Writes, v.leader).rate(), v.of(signals.Applied, v.leader).rate(), v.of(signals.Committed, v.leader).rate())
 	}
-	// No write is faster than the round trip to its quorum, which refutes a higher estimate.
-	v.overestimate = 0
-	fastest := quantile(results.Map(results.Where(v.seconds, func(s second) bool { return s.ok > 0 }), func(s second) float64 { return s.p50 }), 0)
-	if room := fastest - v.clientTrip() - v.quorum(v.baseSync); fastest > 0 && !v.readOnly && v.quorumTrip(v.leader) > max(room, fastest/10) {
-		v.overestimate = v.quorumTrip(v.leader) / max(room, fastest/10)
-	}
 	if commit := v.quorum(v.ack); commit > 0 && v.leader != 0 {
 		v.floor = v.clientTrip() + commit
 	}
@@ -106,7 +100,6 @@ func (v *view) trip(a, b int) float64 {
 	if !v.existing && (v.loaded || byKernel) || a == 0 || b == 0 {
 		return trip
 	}
-	trip /= max(1, v.overestimate)
 	// A server's own probe includes its scheduling delays. The detour through the client bounds
 	// it, unless the client's connections end on its own host, as those to a tunnel do.
 	const loopback = 200e-6
@@ -189,6 +182,10 @@ func (v *view) culprit(nodes []int) int {
 // serves reports whether the clients that are diagnosed wait for a node itself.
 func (v *view) serves(node int) bool { return node == v.leader || slices.Contains(v.slowMembers, node) }
 
+// typicalSecond names the latency of a part of the window, which is the median of its seconds'
+// p50s. A record has no histogram from which to take the p50 of that part's requests.
+const typicalSecond = "a typical second's p50 of "
+
 // latencyText is "" unless the floor shows something about the median.
 func (v *view) latencyText() string {
 	if v.floor == 0 || v.readOnly {
@@ -222,8 +219,7 @@ func (v *view) latencyText() string {
 	switch {
 	case v.slow():
 		return what + " is high for " + floor
-	case v.p50 < v.floor || v.p50 > normalSyncs*v.floor:
-	case normalLatency(v).Result == check.Passed && writesAreAccepted(v).Result == check.Passed:
+	case v.p50 >= v.floor && v.p50 <= normalSyncs*v.floor && normalLatency(v).Result == check.Passed && writesAreAccepted(v).Result == check.Passed:
 		return what + " is normal for " + floor
 	}
 	return ""

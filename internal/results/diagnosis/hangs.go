@@ -41,7 +41,7 @@ func syncIsDue(v *view, node int, p period) bool {
 	pending := v.whole(signals.Pending, node).within(period{p.from + v.interval, p.to})
 	return v.synced && v.whole(signals.Syncs, node).last()+v.earlier[key{signals.Syncs, node, 0}] > 0 && v.whole(signals.Leads, node).within(p).least() > 0 &&
 		v.gain(signals.Committed, node, period{p.from + v.interval, p.to}) == 0 &&
-		pending.least() > 0 && (pending.peak() > pending.values[0] || v.gain(signals.FailedProposals, node, p) > pending.values[0])
+		pending.known() && (pending.least() > 0 && pending.peak() > pending.values[0] || v.gain(signals.FailedProposals, node, p) > pending.values[0])
 }
 
 func applyIsDue(v *view, node int, p period) bool {

@@ -25,7 +25,7 @@ var (
 	// working are the requirements of a cluster that works, at whatever speed.
 	working = []requirement{noAlarm, requestsSucceed, writesAreAccepted, hasLeader, membersAnswer, membersConnect}
 	// observed are the grounds on which the absence of a symptom counts.
-	observed = []requirement{normalLatency, noLag, allPartsWork, stallsRead, stepsRead, queuesRead}
+	observed = []requirement{normalLatency, noLag, allPartsWork, stallsRead, syncsRead, tripsRead, queuesRead}
 )
 
 func passedIf(evidence bool, missing string) outcome {
@@ -180,9 +180,6 @@ func membersAnswer(v *view) outcome {
 		if up := v.whole(signals.Up, n); up.known() && up.least() == 0 {
 			return violated(checkNode, "node %d did not answer at %.0f s", n, max(0, up.at[slices.Index(up.values, 0)]))
 		}
-		if !v.loaded && v.restarted(n, period{0, v.window}) {
-			return violated(checkNode, "node %d has restarted", n)
-		}
 	}
 	if replicas, _ := strconv.Atoi(v.setting(record.Replicas)); replicas > len(v.nodes) {
 		return outcome{text: fmt.Sprintf("%d of the %d replicas (add them to ENDPOINTS)", replicas-len(v.nodes), replicas)}
@@ -209,16 +206,17 @@ func stallsRead(v *view) outcome {
 		(!v.synced || v.read(v.throughout, v.nodes, signals.Syncs, signals.SyncTime, signals.SyncLongest)), "stalls")
 }
 
-// stepsRead needs no signal if the usual write is too fast to have waited for a slow step.
-func stepsRead(v *view) outcome {
-	switch {
-	case v.p50 > 0 && (v.p50 < 0.7*noticeable || v.loaded && v.existing):
-	case !v.readOnly && !v.syncsObserved() && !(v.p50 > 0 && slices.Contains(v.unsupported, signals.Syncs)):
-		return outcome{text: "sync latency"}
-	case !v.tripsObserved():
-		return outcome{text: "round trips"}
-	}
-	return outcome{Result: check.Passed}
+// syncsRead and tripsRead need no signal if writes are timed, because a normal latency leaves no room for a slow step.
+func syncsRead(v *view) outcome {
+	timed := every(v.voters, func(n int) bool { return v.sync(n) > 0 }) && v.read(v.atBothEnds, v.voters, signals.Syncs, signals.SyncTime)
+	return passedIf(v.p50 > 0 || !v.synced || timed, "sync latency")
+}
+
+func tripsRead(v *view) outcome {
+	known := every(v.voters, func(n int) bool {
+		return (n == v.leader || v.trip(v.leader, n) > 0) && (!v.existing || v.trip(0, n) > 0)
+	})
+	return passedIf(v.p50 > 0 || v.leader != 0 && known, "round trips")
 }
 
 func queuesRead(v *view) outcome {

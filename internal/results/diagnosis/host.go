@@ -135,25 +135,12 @@ func busyHost(v *view) []finding {
 	return nil
 }
 
-// waitsForCores explains a tail by a host that is full or loses its cores, if the time that was lost
-// in the slow periods suffices for them.
-func waitsForCores(v *view) []finding {
-	h, ok := v.neededHost(func(h record.HostShare) bool { return h.Idle < 1-saturated || h.Stolen >= stolenShare })
-	open := v.openSpells()
+// stolenTime explains a tail by CPU steal, if the time that was stolen in the slow periods suffices for them.
+func stolenTime(v *view) []finding {
+	h, ok := v.neededHost(func(h record.HostShare) bool { return h.Stolen >= stolenShare })
+	open, stolen := v.openSpells(), v.whole(signals.Stolen, v.leader)
 	fitting := results.Where(open, func(s spell) bool {
-		lost := h.Stolen * float64(h.Cores) * s.length()
-		if stolen := v.whole(signals.Stolen, v.leader); stolen.known() {
-			lost = stolen.gain(s.period)
-		}
-		if h.Idle < 1-saturated {
-			lost += v.gain(signals.RunQueueTime, v.leader, s.period)
-		}
-		return lost >= s.excess
+		return stolen.gain(s.period) >= s.excess || !stolen.known() && h.Stolen*s.length() >= s.excess
 	})
-	if !ok || len(fitting) == 0 || excessOf(fitting) < excessOf(open)/2 || longestOf(open).excess > max(5*stall, 20*v.p50) {
-		return nil
-	}
-	f := v.hostFinding(h, v.tailText())
-	f.Summary = "probably " + f.Summary
-	return []finding{f}
+	return findingIf(v.hostFinding(h, v.tailText()), ok && len(fitting) > 0 && excessOf(fitting) >= excessOf(open)/2)
 }

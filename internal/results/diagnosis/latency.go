@@ -17,11 +17,11 @@ var (
 	}
 	// busyResources are also busy while the backlog of a stall or an outage drains.
 	busyResources = []rule{
-		slowApply, unbatchedSyncs, memberDisk, starvedNodes, busyCores, packetLoss, largeWrites, longerPath, busyDevice, droppedDatagrams,
+		constantStalls, slowApply, unbatchedSyncs, starvedNodes, busyCores, packetLoss, largeWrites, longerPath, busyDevice, droppedDatagrams,
 		lateSends, busyHost, saturatedThread, busyDisk,
 	}
 	// tailConditions last, yet may delay only some requests.
-	tailConditions = []rule{cpuQuota, slowDatabase, resentAppends, packetLoss, largeWrites, droppedDatagrams, waitsForCores}
+	tailConditions = []rule{cpuQuota, slowDatabase, resentAppends, packetLoss, largeWrites, droppedDatagrams, stolenTime}
 )
 
 func (v *view) firstOf(rules []rule) (finding, bool) {
@@ -35,7 +35,7 @@ func (v *view) firstOf(rules []rule) (finding, bool) {
 
 // withLatencyCauses adds the cause of each symptom of latency to what is known of the members.
 func (v *view) withLatencyCauses(all []finding) []finding {
-	// An election or a lost member has a tail of its own, as does a queue.
+	// An election or a lost member has a tail of its own, as does an open loop's queue.
 	disrupted := slices.ContainsFunc(all, func(f finding) bool { return f.Name != LaggingReplica && f.Name != ReplicationWindow })
 	all = append(all, v.stallCauses()...)
 	switch {
@@ -45,7 +45,7 @@ func (v *view) withLatencyCauses(all []finding) []finding {
 		outage := slices.ContainsFunc(all, func(f finding) bool { return f.standing != aside && f.cost >= realShare*v.queue() })
 		all = append(all, v.bottleneck(outage)...)
 	}
-	if v.tailUnexplained() && !v.queued() && !disrupted && !v.clientStalled() {
+	if v.tailUnexplained() && (v.closed || !v.queued()) && !disrupted && !v.clientStalled() {
 		f, ok := v.firstOf(tailConditions)
 		if !ok {
 			f = v.unexplainedTail()
@@ -92,9 +92,9 @@ var setupLimits = map[string]struct{ cause, name string }{
 }
 
 // limitOfLoop is the one statement of what limits a closed loop, which always has a limit. Its rate
-// shows none if it spent a real share of the window waiting for a reply.
+// shows none if it spent a real share of the window in a stall.
 func (v *view) limitOfLoop() []finding {
-	all := v.bottleneck(v.silence-v.p50 >= realShare*v.window)
+	all := v.bottleneck(max(v.silence-v.p50, v.away) >= realShare*v.window)
 	if len(all) == 0 {
 		return nil
 	}

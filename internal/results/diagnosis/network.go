@@ -84,6 +84,8 @@ func (v *view) linkLimit(from, to int) (f finding, ok bool) {
 	switch {
 	case !waits || rtt == 0 || inFlight == 0:
 		return f, false
+	case of(signals.SentBytes).usualRate() == 0 || v.loss(from, to) >= 0.2: // a partition leaves a backlog too
+		return f, false
 	case receiver > 0.3 && rate*base < of(signals.InFlightBytes).peak()/2: // the peer is not reading
 		return f, false
 	case rtt > 1.3*base+slowStep/2:

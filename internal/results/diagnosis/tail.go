@@ -186,7 +186,7 @@ func (v *view) incidental(stalled float64) bool {
 
 // stallCauses are the interruptions and activities that coincide with the slow requests.
 func (v *view) stallCauses() (all []finding) {
-	all = append(stalledClient(v), v.constantStalls()...)
+	all = stalledClient(v)
 	if !v.stalling() {
 		return all
 	}
@@ -234,25 +234,23 @@ func (v *view) tailFinding(m *mechanism, own []spell) finding {
 		f.Evidence[0] += ", when requests " + v.delayText("took", worst)
 	}
 	f.Nodes, f.topic = slices.DeleteFunc(slices.Clone(nodes), func(n int) bool { return n == 0 }), m.topic
-	return v.withSyncTotal(f, longest.by)
+	return f
 }
 
 // constantStalls finds a leader that is interrupted so often that the backlog never drains. No
 // request then stands out.
-func (v *view) constantStalls() (all []finding) {
+func constantStalls(v *view) []finding {
 	for _, m := range []*mechanism{stopped, silent, collection, longSync} {
 		own := results.Where(v.stalls, func(s interruption) bool { return s.mechanism == m && s.node == v.leader && s.lasted >= stall })
 		total := 0.0
 		for _, s := range own {
 			total += s.lasted
 		}
-		if v.loaded && v.slow() && total > v.window/4 {
-			f := found(m.cause, v.mean-v.normal, []int{v.leader}, "%s for %s on node %d", v.describe(own[0]), v.longestText(own...), v.leader)
-			f.topic = m.topic
-			all = append(all, f.because("that took %s of the time", percent(min(1, total/v.window))))
+		if total > realShare*v.window {
+			return []finding{v.findingOf(own[0]).because("such stalls took %s of the time", percent(min(1, total/v.window)))}
 		}
 	}
-	return all
+	return nil
 }
 
 // openSpells are those without a cause that is named.

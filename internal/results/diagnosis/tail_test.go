@@ -70,11 +70,9 @@ var tailScenarios = []scenario{
 		f.Hosts[0].Idle = 0
 	})},
 	{"a full host on which nothing waits", "unknown", "", shortStalls(func(f fixture) { f.Hosts[0].Idle, f.Hosts[0].Others = 0, 0.7 })},
-	{"a leader that runs or waits", "server-cpu", "probably", shortStalls(func(f fixture) {
+	{"waits for a core that no slow request shared", "unknown", "", shortStalls(func(f fixture) {
 		f.Hosts[0].Idle = 0
-		f.set(signals.Cores, level(1), 1)
-		f.set(signals.CPUTime, rising(0.6), 1)
-		f.set(signals.RunQueueTime, rising(0.4), 1)
+		f.set(signals.RunQueueTime, rising(0.6), 1)
 	})},
 	{"CPU steal", "server-cpu", "CPU steal took 30%", shortStalls(func(f fixture) { f.Hosts[0].Stolen = 0.3 })},
 	{"CPU steal in other seconds", "unknown", "", func(f fixture) {

@@ -41,7 +41,7 @@ func (v *view) withMissing(f finding) finding {
 }
 
 func (v *view) unexplainedQueue() finding {
-	f := v.unknown("requests take %s, where up to %s is normal", duration(v.p50), duration(v.normal))
+	f := v.unknown("requests take %s, and nothing that was observed explains that", duration(v.p50))
 	switch {
 	case v.unserved > manyUnserved:
 		f.Summary = percent(v.unserved) + " of the requests were not served"

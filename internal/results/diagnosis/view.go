@@ -119,8 +119,6 @@ type view struct {
 	syncs                     map[int]float64
 	reigns                    []reign
 	stalls                    []interruption
-	// overestimate is the factor by which the servers' estimates of round trips are refuted, or 0.
-	overestimate float64
 	// step is where a sync or a round trip becomes a cause. A missed SLO lowers it.
 	step float64
 	// usual is the latency of calm seconds, and late the excess over it that makes a spell.

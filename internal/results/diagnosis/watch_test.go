@@ -218,6 +218,12 @@ var watchScenarios = []scenario{
 		f.scraped(60)
 	}},
 	{"readings every 15 s", "none", "", func(f fixture) { f.timed(6 * ms); f.scraped(15) }},
+	{"failed scrapes of a member that its peers reach", "unknown", "node 3 did not answer", func(f fixture) {
+		f.timed(6 * ms)
+		f.set(signals.Peers, level(2), everyNode...)
+		f.set(signals.Up, during(3, 5, 0, 1), 3)
+		f.scraped(15)
+	}},
 	{"slow scrapes", "none", "", func(f fixture) { f.timed(6 * ms); f.set(signals.ReplyTime, in(0.3, 2, 6), 1); f.scraped(15) }},
 	{"a stall between scrapes", "disk-stalls", "", func(f fixture) { f.timed(6 * ms); f.longSync(1, 4, 2); f.scraped(15) }},
 	{"a stall that slows the writes of two scrapes", "disk-stalls", "", func(f fixture) {

@@ -66,3 +66,21 @@ func withoutAdvice(c record.Cause) record.Cause {
 	c.Advice, c.Evidence = "", results.Map(c.Evidence, withdrawn.Replace)
 	return c
 }
+
+// withoutAdviceOnFaults is for the records of earlier releases, which diagnosed the faults of a script too.
+func withoutAdviceOnFaults(d record.Diagnosis, r *record.Run) record.Diagnosis {
+	if r.Diagnosis == nil || len(r.Faults) == 0 || strings.HasSuffix(d.Causes[0].Summary, diagnosis.OutsideFaults) {
+		return d
+	}
+	d.Causes = results.Map(d.Causes, func(c record.Cause) record.Cause {
+		if c.Advice != "" {
+			c.Advice = "none, because the script injected faults"
+		}
+		return c
+	})
+	d.Elections = results.Map(d.Elections, func(e record.Election) record.Election {
+		e.Cause.Advice, e.TimeoutMS = "", 0
+		return e
+	})
+	return d
+}

@@ -15,17 +15,11 @@ import (
 )
 
 // Run returns the diagnosis that a run printed, with current advice, or makes one for a record that has none.
-// Earlier releases diagnosed the faults of a script too, so their runs with one are diagnosed again.
 func Run(r *record.Run) *record.Diagnosis {
-	stored := r.Diagnosis != nil && len(r.Diagnosis.Causes) > 0
-	if stored && (len(r.Faults) == 0 || strings.HasSuffix(r.Diagnosis.Causes[0].Summary, diagnosis.OutsideFaults)) {
+	if d := r.Diagnosis; d != nil && len(d.Causes) > 0 {
 		return withCurrentAdvice(guarded(diagnosis.Stored, r), r)
 	}
-	d := guarded(diagnosis.Of, r)
-	if stored {
-		d.Log = r.Diagnosis.Log
-	}
-	return d
+	return guarded(diagnosis.Of, r)
 }
 
 // guarded keeps a rule that panics, or a figure that JSON cannot hold, from losing the record.

@@ -14,7 +14,7 @@ import (
 func Answer(r *record.Run) *record.Diagnosis {
 	d, overloaded := *Run(r), Overloaded(r)
 	if !overloaded && !hasReason(r, "backlog") {
-		return &d
+		return new(withoutAdviceOnFaults(d, r))
 	}
 	first := d.Causes[0]
 	d.Causes = results.Map(d.Causes, func(c record.Cause) record.Cause { c.Advice = ""; return c })
