@@ -61,6 +61,14 @@ var corrections = map[string][]string{
 	"1ecc5123/timeline-json": {"3102.719", "null", "16719.871", "null", "34734.079", "null"},
 	// Nothing showed that anything but the run had used the CPU.
 	"1ecc5123/choose": unfoundedBlame, "1ecc5123/choose-json": unfoundedBlame, "1ecc5123/record-show": unfoundedBlame,
+	// That run had no symptom, so its stored cause gets no advice.
+	"aefe450/record-show": {"  advice: stop the host's other processes, or give the servers dedicated cores\nlatency: p50 8.38", "latency: p50 8.38"},
+	// These records store no diagnosis, and injected faults get none.
+	"aefe450/figures-faults": {`- cause: node-down: the leader, node 1, was down or unreachable
+  - evidence: node 2 was elected at 10 s
+  - advice: check the node's log, its host and the network to it
+- election: at 10 s, node 1 to 2: node-down (and 2 more)
+`, ""},
 	// That p99 is an upper bound.
 	"d9af7b7/record-show": {"3.47 at p99", "<= 3.47 at\n        p99"},
 	// Runs of 200 requests have no p99, and those of 2,000 no p99.9; their summaries withhold them.

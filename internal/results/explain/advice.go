@@ -41,7 +41,9 @@ func withCurrentAdvice(stored *record.Diagnosis, r *record.Run) *record.Diagnosi
 	if stored.AdviceRevision >= diagnosis.AdviceRevision {
 		return stored
 	}
-	d, now := *stored, guarded(diagnosis.Of, r)
+	whole := *r
+	whole.Faults = nil // whose periods that release diagnosed too
+	d, now := *stored, guarded(diagnosis.Of, &whole)
 	d.AdviceRevision = diagnosis.AdviceRevision
 	d.Causes = results.Map(d.Causes, func(c record.Cause) record.Cause {
 		c = withoutAdvice(c)
