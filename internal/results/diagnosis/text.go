@@ -61,7 +61,14 @@ func linesOf(d *record.Diagnosis, brief bool) (lines []line) {
 	}
 	if d.Healthy && len(d.Causes) > 0 {
 		c := d.Causes[0]
-		add(essential, "cause", joinPresent(slices.Concat([]string{c.Name + ": " + c.Summary}, c.Evidence, []string{c.Advice})...))
+		parts := []string{c.Name + ": " + c.Summary}
+		switch c.Name {
+		case None:
+			parts = append(parts, c.Evidence...)
+		case Concurrency:
+			parts = append(parts, c.Advice)
+		}
+		add(essential, "cause", joinPresent(parts...))
 		d = &record.Diagnosis{Limits: d.Limits, Covered: d.Covered, SinceStart: d.SinceStart, Log: d.Log}
 	}
 	for i, c := range d.Causes {
