@@ -58,8 +58,8 @@ var healthyDesigns = []design{
 	on(braft, own, loopback, common, heavy),
 	on(etcd, own, loopback, moderate),
 	on(etcd, own, loopback, heavy),
-	on(nats, own, crossZone, moderate),
-	on(nats, own, crossZone, heavy),
+	on(nats, own, loopback, moderate), // with syncs of 2 ms, an open loop overloads it at under half of that capacity
+	on(nats, own, loopback, heavy),
 
 	// Existing clusters.
 	on(etcd, existing, realDisk, at(1000)),
