@@ -58,8 +58,9 @@ var healthyDesigns = []design{
 	on(braft, own, loopback, common, heavy),
 	on(etcd, own, loopback, moderate),
 	on(etcd, own, loopback, heavy),
-	on(nats, own, loopback, moderate), // with syncs of 2 ms, an open loop overloads it at under half of that capacity
-	on(nats, own, loopback, heavy),
+	// In memory or with slow syncs, the queue of NATS grows at under half of what a closed loop reaches.
+	on(nats, own, realDisk, unsynced, moderate),
+	on(nats, own, realDisk, unsynced, heavy),
 
 	// Existing clusters.
 	on(etcd, existing, realDisk, at(1000)),
