@@ -56,7 +56,7 @@ func TestDiagnoseAlarms(t *testing.T) {
 	})
 	keepPutting(t, c, c.Leader())
 	const healthy = "cause: [^w]|is normal|is idle"
-	diagnoses(c, `no write was accepted.*cause: writes-refused.* its limit is 2 MB.*failed [1-9].*NOSPACE.*#recover-from-a-full-etcd-database`, healthy)
+	diagnoses(c, `no write was accepted.*cause: writes-refused.*failed [1-9].*NOSPACE.*#recover-from-a-full-etcd-database`, healthy)
 
 	const activate, member, corrupt = "\x08\x01", "\x10\x01", "\x18\x02"
 	ask(c, "Maintenance/Alarm", []byte(activate+member+corrupt))

@@ -53,7 +53,7 @@ func (m maker) MarkLogs(ctx context.Context) map[int]string {
 	texts, _ := each(m.inv.Nodes, func(n Node) (string, error) {
 		var text output.Tail
 		_, err := m.do(ctx, n, wire.Request{Verb: "run", Command: Command{Argv: []string{"sh", "-c", markLog, "sh", "{dir}.log"}}, Stdout: &text})
-		return strings.TrimSpace(string(text.Bytes())), err
+		return strings.TrimSpace(text.String()), err
 	})
 	marks := map[int]string{}
 	for i, text := range texts {

@@ -61,8 +61,8 @@ func TestDiagnoseStreams(t *testing.T) {
 		config      map[string]any
 		want, never string
 	}{
-		{"COUNT", map[string]any{"discard": "new", "max_msgs": 2}, "cause: writes-refused.*limit is 2 messages.*raise the limit", "cause: none"},
-		{"BYTES", map[string]any{"discard": "new", "max_bytes": 100}, "cause: writes-refused.*limit is 100 B", "cause: none"},
+		{"COUNT", map[string]any{"discard": "new", "max_msgs": 2}, "cause: writes-refused.*raise the limit", "cause: none"},
+		{"BYTES", map[string]any{"discard": "new", "max_bytes": 100}, "cause: writes-refused.*max_bytes", "cause: none"},
 		{"SIZE", map[string]any{"max_msg_size": 1}, "cause: unknown: .*refuses writes", "cause: none"},
 		{"RING", map[string]any{"max_msgs": 2}, "cause: none.*not observed: .*write latency", "writes-refused"},
 	} {

@@ -10,7 +10,7 @@ import (
 
 // These rules find members that were lost during the window, even if they are back at its end.
 
-// absence ranks such a finding. It comes first unless it is of a run's own cluster, whose members a script may stop.
+// absence ranks such a finding. It comes first unless it is of a run's own cluster, where an overload can silence a member.
 func (v *view) absence(f finding) []finding {
 	if v.loaded && !v.existing {
 		return []finding{f.as(aside)}

@@ -187,22 +187,16 @@ func (v *view) coincides(a activity, node int, during, open []spell) bool {
 	return 4*excessOf(during) >= 3*excessOf(open) && 2*len(stalling) > len(all) && (2*len(during) >= len(all) || v.timesUpkeep(node))
 }
 
-// heavyWorkloads explains a queue by work that goes on for most of the slow time.
+// heavyWorkloads explains a queue by the first kind of work that goes on for half of the slow time.
 func heavyWorkloads(v *view) []finding {
-	f, ok := v.workloadDuring(0, v.focus)
-	return findingIf(f, ok && v.queued())
-}
-
-// workloadDuring returns the first that went on for half of a period, on one node or for 0 on any.
-func (v *view) workloadDuring(node int, p period) (finding, bool) {
 	for _, w := range workloads {
 		a := v.activities[w.mechanism]
 		nodes := results.Where(v.nodes, func(n int) bool {
-			return (node == 0 || n == node) && 2*len(results.Where(a.periods[n], p.overlaps)) >= max(1, len(results.Where(v.readings(), p.overlaps)))
+			return 2*len(results.Where(a.periods[n], v.focus.overlaps)) >= max(1, len(results.Where(v.readings(), v.focus.overlaps)))
 		})
-		if len(nodes) > 0 {
-			return found(w.cause, 0, nodes, "%s", a.describe(nodes)).about(w.topic), true
+		if len(nodes) > 0 && v.queued() {
+			return []finding{found(w.cause, 0, nodes, "%s", a.describe(nodes)).about(w.topic)}
 		}
 	}
-	return finding{}, false
+	return nil
 }

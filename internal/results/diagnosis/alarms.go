@@ -95,32 +95,12 @@ func (v *view) refusals() (all []finding) {
 		if quantile(v.closing(a.signal), 1) == 0 {
 			f.Summary += fmt.Sprintf(" (last seen at %.0f s)", last)
 		}
-		if a.signal == signals.NoSpace {
-			f.Evidence = v.quotaUse()
-		}
 		if failed := v.failedWrites(); failed > 0 {
 			f = f.because("the servers failed %.0f of their clients' writes", failed)
 		}
 		all = append(all, f)
 	}
 	return all
-}
-
-// quotaUse describes the node that came nearest to one of its limits.
-func (v *view) quotaUse() (evidence []string) {
-	messages := func(count float64) string { return fmt.Sprintf("%.0f messages", count) }
-	highest := 0.0
-	for _, n := range v.nodes {
-		for _, q := range []struct {
-			used, limit string
-			format      func(float64) string
-		}{{signals.StateBytes, signals.QuotaBytes, size}, {signals.Messages, signals.QuotaMessages, messages}} {
-			if used, limit := v.whole(q.used, n).peak(), v.whole(q.limit, n).least(); ratio(used, limit) > highest {
-				highest, evidence = used/limit, []string{fmt.Sprintf("node %d holds %s, and its limit is %s", n, q.format(used), q.format(limit))}
-			}
-		}
-	}
-	return evidence
 }
 
 // noAlarm needs no signal if every write of a run was acknowledged.

@@ -82,7 +82,7 @@ func (v *view) busyThreads(node int) []string {
 // spinning, so it requires time above the floor, and suspects first the threads that sleep on the followers.
 func saturatedThread(v *view) []finding {
 	count := v.of(signals.BusyThreads, v.leader).median()
-	if count == 0 || !v.slow() && (v.closed || v.p50 < 2*v.floor) {
+	if count == 0 || !v.slow() && (v.closed && v.polls() || v.p50 < 2*v.floor) {
 		return nil
 	}
 	names := v.busyThreads(v.leader)

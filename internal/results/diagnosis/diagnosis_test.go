@@ -127,7 +127,7 @@ var scenarios = append([]scenario{
 	}},
 	{"an election by a quota", "server-cpu", "node 1 to 2: server-cpu", func(f fixture) { f.elect(); f.hiccup(5, 1.5); f.set(signals.Throttled, rising(0.9), 1) }},
 	{"a transfer", "none", "handed over", fixture.elect},
-	{"a transfer before an unrelated restart", "node-down", "node 1 to 2: none", func(f fixture) { f.elect(); f.hiccup(9, 1); f.set(signals.StartTime, during(0, 8, 100, 200), 1) }},
+	{"a transfer before an unrelated restart", "unknown node-down", "node 1 to 2: none", func(f fixture) { f.elect(); f.hiccup(9, 1); f.set(signals.StartTime, during(0, 8, 100, 200), 1) }},
 	{"an election without a trace", "unknown", "node 1 to 2: unknown", func(f fixture) { f.elect(); f.watch() }},
 
 	{"a busy device", "disk-throughput", "3000 writes/s", func(f fixture) {
@@ -170,6 +170,15 @@ var scenarios = append([]scenario{
 		f.serve(1000, 2)
 		f.set(signals.PauseLongest, during(1, 10, 0.5, 0), 1)
 	}},
+	{"failures beside a lost follower", "unknown node-down", "4000 of 10000", func(f fixture) { f.set(signals.Up, level(0), 3); f.Measured.OK = 6000 }},
+	{"a stall beside a lost follower", "unknown node-down", "up to 2 s", func(f fixture) { f.set(signals.Up, level(0), 3); f.hiccup(3, 2) }},
+	{"more failures than a pause explains", "unknown pauses", "2000 of 10000", func(f fixture) {
+		f.hiccup(3, 0.3)
+		f.set(signals.Paused, spent(3, 0.3), 1)
+		f.Measured.OK = 8000
+	}},
+	{"a missed p99 is not the floor's", "unknown", "p99 is 40 ms", func(f fixture) { f.p99(40 * ms); f.missed("p99<7ms") }},
+	{"a closed loop at a saturated thread", "server-cpu", "one saturated thread", func(f fixture) { f.closed(7); f.serve(1000, 7*ms); f.set(signals.BusyThreads, level(1), 1) }},
 	{"a stall beside a transfer", "unknown", "up to 1 s", func(f fixture) { f.elect(); f.hiccup(9, 1) }},
 	{"a queue that has begun to grow", "server-cpu", "from 8 s to 10 s is high", func(f fixture) {
 		f.Series[8].P50US, f.Series[9].P50US = 40e3, 80e3
@@ -193,7 +202,7 @@ var scenarios = append([]scenario{
 		f.set(signals.SyncLongest, in(0.128, 1, 4, 7), 1)
 		f.set(signals.WriteLongest, in(0.128, 1, 4, 7), 1)
 	}},
-	{"a closed loop on a host that it fills", "server-cpu", "^cause: server-cpu: limited by the host's CPU: the run itself uses 99%[^\n]*sustains at least 1000 req/s[^\n]*\n$", func(f fixture) {
+	{"a closed loop on a host that it fills", "server-cpu", "^cause: server-cpu: limited by the host's CPU, so the product sustains at least 1000 req/s: the run itself uses 99%[^\n]*\n$", func(f fixture) {
 		f.closed(6)
 		f.set(signals.RunQueueTime, rising(1), 1)
 		f.Hosts[0].Idle, f.Hosts[0].Run = 0.01, 0.99
@@ -215,7 +224,7 @@ var scenarios = append([]scenario{
 	{"the log grows without writes", "unknown", "refuses writes(?s).*not measured", func(f fixture) { f.timed(6 * ms); f.set(signals.Revision, level(7), everyNode...) }},
 	{"catching up is no write", "unknown", "idle", func(f fixture) { f.watch(); f.set(signals.Revision, level(10e3), 1, 2) }},
 	{"writes end", "unknown", "write after 3 s", func(f fixture) { f.watch(); f.set(signals.Revision, spent(0, 3), everyNode...) }},
-	{"a full database", "writes-refused disk-latency", "node 2 holds 2.1 GB, and its limit is 2 GB(?s).*not measured", func(f fixture) {
+	{"a full database", "writes-refused disk-latency", "(?s)not measured.*storage quota of node 2 at 105%", func(f fixture) {
 		f.disks(18*ms, everyNode...)
 		f.timed(40 * ms)
 		f.set(signals.NoSpace, level(1), everyNode...)

@@ -133,9 +133,6 @@ func (v *view) slowDisks(least float64) (f finding, ok bool) {
 	if v.diskBusy(n) >= busyWithSyncs && !v.of(signals.SyncShortest, n).known() {
 		f.Summary += ": the disk is slow, or at its IOPS limit"
 	}
-	if commit := v.commitTime(n); commit >= least {
-		f = f.because("a commit of its database takes %s on node %d", duration(commit), n)
-	}
 	return f, true
 }
 

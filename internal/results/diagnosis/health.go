@@ -46,13 +46,18 @@ func (v *view) outcomes(of ...[]requirement) []outcome {
 // malfunction reports the first requirement of a working cluster that is violated, unless a finding accounts for it.
 func (v *view) malfunction(all []finding) []finding {
 	// A run's own limits can turn a stall into failures, but other clients wait for longer.
-	delayed := v.queued() || v.loaded && v.stalling() || longestOf(v.spells).excess >= 10*stall
-	if v.unserved > manyUnserved && v.slow() && len(all) > 0 || slices.ContainsFunc(all, func(f finding) bool {
-		return f.Name == NodeDown || f.Name == Partition || f.standing == ordinary && f.Name != Unknown && (delayed || len(v.reigns) > 1)
-	}) {
-		return nil
+	stalled := v.loaded && v.stalling() && excessOf(v.spells) >= realShare*v.unserved*v.window || longestOf(v.spells).excess >= 10*stall
+	requirements := working
+	for _, f := range all {
+		lost := f.Name == NodeDown || f.Name == Partition
+		switch {
+		case v.queued() && v.unserved > manyUnserved, f.standing != aside && f.Name != Unknown && (lost || v.queued() || stalled || len(v.reigns) > 1):
+			return nil
+		case lost:
+			requirements = []requirement{requestsSucceed}
+		}
 	}
-	for _, o := range v.outcomes(working) {
+	for _, o := range v.outcomes(requirements) {
 		if o.Result == check.Violated {
 			f := found(Unknown, 0, nil, "%s", o.text).fix("%s", o.advice)
 			if v.aborted || v.unserved > manyUnserved || !v.loaded && requestsSucceed(v).Result == check.Violated {

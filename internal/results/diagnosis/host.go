@@ -1,10 +1,8 @@
 package diagnosis
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"raftrig/internal/results"
 	"raftrig/internal/results/signals"
@@ -70,7 +68,7 @@ func (v *view) hostFinding(h record.HostShare, evidence string) finding {
 	case h.Others >= max(least, h.Run/2):
 		why, topic = host+" is to blame: other processes used "+percent(h.Others)+" of its CPU", adviceNeighbors
 	default:
-		why = fmt.Sprintf("the run itself uses %s of %s on %s%s", percent(h.Run+h.Kernel), cores, host, v.cpuUsers(h, nodes))
+		why = fmt.Sprintf("the run itself uses %s of %s on %s", percent(h.Run+h.Kernel), cores, host)
 		if lost := h.Others + h.Stolen; lost >= stolenShare {
 			why += ", and loses " + percent(lost) + " to other processes or CPU steal"
 		}
@@ -83,42 +81,6 @@ func (v *view) hostFinding(h record.HostShare, evidence string) finding {
 		f = f.because("%s", v.cold)
 	}
 	return f
-}
-
-// cpuUsers lists the run's processes on a host in parentheses, by their shares of its CPU.
-func (v *view) cpuUsers(h record.HostShare, nodes []int) string {
-	type user struct {
-		name  string
-		cores float64
-	}
-	leader, followers := user{name: "leader"}, user{name: "followers"}
-	if v.leader == 0 || len(v.reigns) > 1 {
-		followers.name = "servers"
-	}
-	for _, n := range nodes {
-		if cores := v.whole(signals.CPUTime, n).rate(); n == v.leader && len(v.reigns) <= 1 {
-			leader.cores = cores
-		} else {
-			followers.cores += cores
-		}
-	}
-	all := []user{leader, followers, {"kernel", h.Kernel * float64(h.Cores)}}
-	if slices.Contains(h.Members, 0) {
-		all = append(all, user{"client", v.clientCores}, user{"emulator", v.emulatorCores})
-	}
-	rest := user{"its other processes", (h.Run + h.Kernel) * float64(h.Cores)} // such as a client's media driver
-	for _, u := range all {
-		rest.cores -= u.cores
-	}
-	if leader.cores+followers.cores > 0 {
-		all = append(all, rest)
-	}
-	all = results.Where(all, func(u user) bool { return u.cores > (h.Run+h.Kernel)*float64(h.Cores)/20 })
-	if len(all) == 0 {
-		return ""
-	}
-	slices.SortStableFunc(all, func(a, b user) int { return cmp.Compare(b.cores, a.cores) })
-	return " (" + strings.Join(results.Map(all, func(u user) string { return u.name + " " + percent(u.cores/float64(h.Cores)) }), ", ") + ")"
 }
 
 // busyHost requires that the servers wait for cores, because a host can be busy without delaying anything.

@@ -2,12 +2,12 @@ package diagnosis
 
 import (
 	"cmp"
-	"maps"
 	"math"
 	"slices"
 	"strings"
 
 	"raftrig/internal/results"
+	"raftrig/internal/results/signals"
 	"raftrig/record"
 )
 
@@ -23,25 +23,25 @@ const (
 	NotDiagnosed = "not diagnosed, because too little was observed" + OutsideFaults
 )
 
-// diagnoseBetween returns the diagnosis of the longest period outside the injected ones that has a
-// symptom, if there is one.
+// diagnoseBetween returns the diagnosis of the first period outside the injected ones that has a
+// symptom. The answer is "none" only if all of them are healthy, and the last fault has ended.
 func (v *view) diagnoseBetween(injected []period) *record.Diagnosis {
-	answer := &record.Diagnosis{AdviceRevision: AdviceRevision, Causes: []record.Cause{{Name: Unknown, Summary: NotDiagnosed}}}
-	calm := v.outside(injected)
-	slices.SortStableFunc(calm, func(a, b period) int { return cmp.Compare(b.length(), a.length()) })
-	for _, p := range calm {
-		d := v.cropped(p).diagnose()
-		first := &d.Causes[0]
+	var last *record.Diagnosis
+	healthy := every(injected, func(p period) bool { return p.to < v.window })
+	for _, p := range v.outside(injected) {
+		last = v.cropped(p).diagnose()
+		first := &last.Causes[0]
 		first.Summary += "," + OutsideFaults
-		switch {
-		case d.Healthy && !answer.Healthy:
-			answer = d
-		case !d.Healthy && !strings.HasPrefix(first.Summary, nothingVisible):
+		if !last.Healthy && !strings.HasPrefix(first.Summary, nothingVisible) {
 			first.Evidence = append(first.Evidence, "these times count from the start of the period "+timesOf([]period{p}))
-			return d
+			return last
 		}
+		healthy = healthy && last.Healthy
 	}
-	return answer
+	if last == nil || !healthy {
+		return &record.Diagnosis{AdviceRevision: AdviceRevision, Causes: []record.Cause{{Name: Unknown, Summary: NotDiagnosed}}}
+	}
+	return last
 }
 
 // outside returns the whole seconds of the window that no period touches. The second after one may
@@ -58,21 +58,18 @@ func (v *view) outside(injected []period) (calm []period) {
 	return calm
 }
 
-// cropped returns the view of a part of the window, as if that had been the whole run. Its
-// percentiles are those of a typical second.
+// cropped returns the view of a part of the window, as if that had been the whole run. It lacks the
+// figures that exist only for the whole run, such as the SLO, and estimates its percentiles from its seconds'.
 func (v *view) cropped(p period) *view {
 	c := *v
 	c.window, c.began, c.activities = p.length(), v.began+p.from, map[*mechanism]activity{}
-	crop := func(s series) series {
-		s = s.within(p)
-		return series{results.Map(s.at, func(at float64) float64 { return at - p.from }), s.values}
-	}
-	c.signals, c.parts, c.events = maps.Clone(v.signals), nil, nil
+	c.signals, c.parts, c.events = map[key]series{}, nil, nil
 	for k, s := range v.signals {
-		if c.signals[k] = crop(s); len(s.at) == 2 && s.increase() == 0 { // it never changed
-			c.signals[k] = series{[]float64{0, c.window}, s.values}
-		} else if len(s.at) == 2 { // a total of the whole window, which includes the faults
-			delete(c.signals, k)
+		// A signal with two readings has either never changed, or is a total that includes the faults.
+		if inside := s.within(p); len(s.at) > 2 {
+			c.signals[k] = series{results.Map(inside.at, func(at float64) float64 { return at - p.from }), inside.values}
+		} else if s.increase() == 0 && signals.KeepsOnlyEnds(k.name) {
+			c.signals[k] = series{[]float64{0, c.window}, []float64{s.last(), s.last()}}
 		}
 	}
 	for _, r := range v.findReigns() {
@@ -85,6 +82,9 @@ func (v *view) cropped(p period) *view {
 	}
 
 	c.load = load{loaded: true, closed: v.closed, readOnly: v.readOnly, threads: v.threads, burst: v.burst, size: v.size, largest: v.largest, writeShare: v.writeShare, fewForP50: true, fewForP99: true}
+	if silent := min(p.to, v.silenceAt+v.silence) - v.silenceAt; silent > 0 && v.silenceAt >= p.from {
+		c.silence, c.silenceAt = silent, v.silenceAt-p.from
+	}
 	for _, s := range v.seconds {
 		if s.at >= p.from && s.at < p.to {
 			s.at -= p.from
@@ -93,7 +93,7 @@ func (v *view) cropped(p period) *view {
 	}
 	c.unserved = ratio(c.offered-c.rate, c.offered)
 	c.p50, c.mean, c.worst = usualOf(c.seconds), meanOf(c.seconds), worstOf(c.seconds)
-	c.p99 = quantile(results.Map(c.seconds, func(s second) float64 { return s.p99 }), 0.5)
+	c.p99 = quantile(results.Map(c.seconds, func(s second) float64 { return s.p99 }), 0.75)
 	c.derive()
 	return &c
 }

@@ -36,14 +36,22 @@ func TestInjectedFaultsAreNotDiagnosed(t *testing.T) {
 		"a stall after it":        {func(f fixture) { f.Series[23].MaxUS = 0.6e6; f.longSync(1, 24, 0.6) }, "^cause: disk-stalls(?s).*at about 10 s.*from about 14 s to 30 s"},
 		"a stall without a trace": {func(f fixture) { f.Series[3].MaxUS = 0.6e6 }, "^cause: unknown: some requests take up to 600 ms"},
 		"a crash after it":        {func(f fixture) { f.set(signals.Up, during(0, 20, 1, 0), 3) }, "^cause: node-down: node 3"},
+		"no replies after it": {func(f fixture) {
+			for s := 20; s < 30; s++ {
+				f.Series[s] = record.Second{Second: s, Phase: "measure", Offered: 1000}
+			}
+			f.Measured.OK, f.Silence = 20_000, record.Silence{AtS: 20, S: 10}
+			f.set(signals.Paused, spent(20, 10), 1)
+		}, "^cause: pauses"},
+		"no recovery": {func(f fixture) { f.Faults[0].CalmAtS = nil }, "^cause: unknown: not diagnosed"},
 		"a kill that is never undone": {func(f fixture) {
-			f.Faults[0].Line, f.Faults[0].UndoneAtS = "10s kill 1", nil
-			f.set(signals.Up, during(0, 10, 1, 0), 1)
-		}, "^cause: none"},
-		"a removed member": {func(f fixture) {
-			f.Faults[0].Line, f.Faults[0].UndoneAtS = "10s remove 1", nil
-			f.set(signals.Up, during(0, 10, 1, 0), 1)
-		}, "^cause: none"},
+			f.Faults[0].Line, f.Faults[0].UndoneAtS = "10s kill 3", nil
+			f.Observed.Signals, f.Cluster.Nodes[2].Err = nil, "refused"
+		}, "^cause: unknown: not diagnosed"},
+		"a new member": {func(f fixture) {
+			f.Faults[0].Line, f.Faults[0].UndoneAtS = "10s add", nil
+			f.set(signals.Up, during(0, 10, 0, 1), 3)
+		}, "^cause: unknown: not diagnosed"},
 		"faults throughout": {func(f fixture) { f.Faults[0].BegunAtS, f.Faults[0].CalmAtS = [2]float64{1, 1}, nil }, "^cause: unknown: not diagnosed.*\n$"},
 	} {
 		text := fullText(Of(edited(func(f fixture) { paused(f); c.edit(f) })))

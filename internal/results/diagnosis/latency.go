@@ -35,8 +35,8 @@ func (v *view) firstOf(rules []rule) (finding, bool) {
 
 // withLatencyCauses adds the cause of each symptom of latency to what is known of the members.
 func (v *view) withLatencyCauses(all []finding) []finding {
-	// An election or a lost member has a tail of its own, as does an open loop's queue.
-	disrupted := slices.ContainsFunc(all, func(f finding) bool { return f.Name != LaggingReplica && f.Name != ReplicationWindow })
+	// An election or an outage has a tail of its own, as does an open loop's queue.
+	disrupted := slices.ContainsFunc(all, func(f finding) bool { return f.standing != aside || f.Name == Unknown && len(v.reigns) > 1 })
 	all = append(all, v.stallCauses()...)
 	switch {
 	case v.closed:
@@ -95,7 +95,7 @@ var setupLimits = map[string]struct{ cause, name string }{
 // shows none if it spent a real share of the window in a stall.
 func (v *view) limitOfLoop() []finding {
 	all := v.bottleneck(max(v.silence-v.p50, v.away) >= realShare*v.window)
-	if len(all) == 0 {
+	if len(all) == 0 || v.p50 == 0 {
 		return nil
 	}
 	f := all[0]
@@ -108,11 +108,8 @@ func (v *view) limitOfLoop() []finding {
 	case f.Name == Concurrency:
 		f.standing = aside
 	}
-	if bound && f.Name == setup.cause {
-		f.Summary = fmt.Sprintf("limited by %s: %s", setup.name, f.Summary)
-	}
 	if bound {
-		f.Summary += fmt.Sprintf("; the product sustains at least %.0f req/s", v.rate)
+		f.Summary = fmt.Sprintf("limited by %s, so the product sustains at least %.0f req/s: %s", setup.name, v.rate, f.Summary)
 	}
 	f.Limit = true
 	return []finding{f}

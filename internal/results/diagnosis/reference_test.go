@@ -152,7 +152,7 @@ var cpuScenarios = []scenario{
 	{"drops of a minority", "server-cpu", "", aeronAt(2*ms, func(f fixture) { f.set(signals.DroppedDatagrams, rising(90), 3) })},
 	{"drops in one second", "server-cpu", "", aeronAt(2*ms, func(f fixture) { f.set(signals.DroppedDatagrams, during(0, 4, 0, 900), 1) })},
 
-	{"the run fills its host", "server-cpu", `: the run itself uses 100% of 4 cores on the host \(leader 50%, client 40%, followers 10%\)\n`, overloadedHost(func(fixture) {})},
+	{"the run fills its host", "server-cpu", `: the run itself uses 100% of 4 cores on the host\n`, overloadedHost(func(fixture) {})},
 	{"a snapshot during an overload", "server-cpu", "", overloadedHost(func(f fixture) { f.hiccup(3, 0.3); f.set(signals.SnapshotTime, spent(3, 0.3), 1) })},
 	{"a client that stalls during an overload", "server-cpu", "", overloadedHost(func(f fixture) { f.Rig.AwayS, f.Rig.AwayLongestS = 0.2, 0.2 })},
 	{"drops during an overload", "server-cpu", "evidence: the UDP", overloadedHost(func(f fixture) { f.set(signals.DroppedDatagrams, rising(90), 1) })},

@@ -92,8 +92,6 @@ func laggingReplicas(v *view) (all []finding) {
 			w.Summary += fmt.Sprintf(" of %.0f to node %d", rate+r.GrowthPerS, n)
 			w.cost, w.Nodes, w.standing = f.cost, f.Nodes, aside
 			all = append(all, w)
-		} else if trip := v.trip(v.leader, n); trip >= slowStep {
-			f = f.because("it applies %.0f entries per round trip of %s", rate*trip, duration(trip))
 		}
 		all = append(all, f)
 	}

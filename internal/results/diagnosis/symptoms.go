@@ -39,7 +39,11 @@ func (v *view) setNormal() {
 	steps := v.clientTrip() + normalTrips*v.quorumTrip(v.leader) + normalSyncs*sync + perByte*v.size + perRequest*float64(v.burst)
 	v.normal, v.normalTail, v.step = steps+noticeable, max(steps+noticeableTail, comfort*v.p50), noticeable
 	if v.sloLimit > 0 {
-		v.normal, v.step = min(v.normal, max(steps, v.sloLimit)), min(v.step, realShare*max(v.sloLimit, v.p50))
+		missed := v.p50
+		if missed < v.sloLimit {
+			missed = max(v.p99, v.sloLimit)
+		}
+		v.normal, v.step = min(v.normal, max(steps, v.sloLimit)), min(v.step, realShare*missed)
 	}
 	if v.lighter.p50 > 0 {
 		v.normal = min(v.normal, medianRise*v.lighter.p50)

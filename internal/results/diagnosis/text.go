@@ -61,14 +61,13 @@ func linesOf(d *record.Diagnosis, brief bool) (lines []line) {
 	}
 	if d.Healthy && len(d.Causes) > 0 {
 		c := d.Causes[0]
-		parts := []string{c.Name + ": " + c.Summary}
-		switch c.Name {
-		case None:
-			parts = append(parts, c.Evidence...)
-		case Concurrency:
-			parts = append(parts, c.Advice)
+		if c.Name != None {
+			c.Evidence = nil
 		}
-		add(essential, "cause", joinPresent(parts...))
+		if c.Name == ServerCPU { // any closed loop on a small host ends there
+			c.Advice = ""
+		}
+		add(essential, "cause", joinPresent(c.Name+": "+c.Summary, joinPresent(slices.Clone(c.Evidence)...), c.Advice))
 		d = &record.Diagnosis{Limits: d.Limits, Covered: d.Covered, SinceStart: d.SinceStart, Log: d.Log}
 	}
 	for i, c := range d.Causes {

@@ -37,9 +37,12 @@ func injectedPeriods(r *record.Run) (all []period) {
 			continue
 		}
 		p := period{f.BegunAtS[0] - r.Knobs.WarmupS, r.MeasuredS}
+		if kind.ChangesMembers() { // the record does not say who was a member when
+			return []period{{0, r.MeasuredS}}
+		}
 		// Of steps that overlap, only the last has that time.
 		calm := slices.IndexFunc(r.Faults[i:], func(f record.Fault) bool { return f.CalmAtS != nil })
-		if calm >= 0 && (f.UndoneAtS != nil || !kind.NeedsMaker() && !kind.ChangesMembers()) {
+		if calm >= 0 && (f.UndoneAtS != nil || !kind.NeedsMaker()) {
 			p.to = max(*r.Faults[i+calm].CalmAtS, cmp.Or(f.UndoneAtS, &f.BegunAtS)[1]) - r.Knobs.WarmupS
 		}
 		all = append(all, p)
@@ -97,13 +100,11 @@ type view struct {
 	began   float64
 	aborted bool
 	// idleSync is what each node's syncs took before the run, or by an older record's total.
-	idleSync map[int]float64
-	hosts    []record.HostShare
-	cold     string
-	events   []record.Event
-	// clientCores and emulatorCores are the CPU time per second of those processes.
-	clientCores, emulatorCores float64
-	emulatedDisks              bool
+	idleSync      map[int]float64
+	hosts         []record.HostShare
+	cold          string
+	events        []record.Event
+	emulatedDisks bool
 	// limitedBy is limit.Of, with which a closed loop's diagnosis must agree.
 	limitedBy string
 	load
@@ -201,7 +202,7 @@ func read(r *record.Run) *view {
 		before: reign{0, c.LeaderBefore, float64(c.TermBefore)}, after: reign{r.MeasuredS, c.LeaderAfter, float64(c.TermAfter)},
 		settings: map[string]string{}, signals: map[key]series{}, parts: map[string][]part{}, earlier: map[key]float64{}, idleSync: map[int]float64{}, load: loadOf(r),
 		interval: 1, activities: map[*mechanism]activity{}, began: float64(r.Started.Unix()), aborted: r.Rig.Fault != "",
-		exactMaxima: r.Frontend() == record.Common, clientCores: r.Rig.CPUShare, limitedBy: limit.Of(r),
+		exactMaxima: r.Frontend() == record.Common, limitedBy: limit.Of(r),
 	}
 	if o := r.Observed; o != nil {
 		v.missing, v.windowWrites, v.windowSettings = o.Missing, float64(o.WindowWrites), o.WindowSettings
@@ -226,7 +227,6 @@ func read(r *record.Run) *view {
 		v.addNode(c, n, probed)
 	}
 	if e := r.Emulation; e != nil {
-		v.emulatorCores = e.Cores
 		for i, s := range e.Syncs {
 			if s.Count > 0 {
 				v.idleSync[i+1], v.emulatedDisks = s.MeanUS/1e6, true

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"sort"
 
 	"raftrig/internal/results"
 	"raftrig/internal/results/signals"
@@ -68,8 +67,6 @@ func fanOut(v *view, node int, p period) string {
 
 // expensiveReads believes their bytes. Their time counts only if nothing made them wait.
 func expensiveReads(v *view, node int, p period) string {
-	// A read is counted when it ends.
-	p.to = min(v.window, p.to+v.longReadAfter(node, p.to))
 	reads, time := v.gain(signals.Reads, node, p), v.gain(signals.ReadTime, node, p)
 	sent := v.gain(signals.ClientSentBytes, node, p) - v.gain(signals.WatchEvents, node, p)*v.bytesPerWrite(p)
 	longest := v.longestIn(signals.ReadLongest, node, p)
@@ -91,18 +88,6 @@ func expensiveReads(v *view, node int, p period) string {
 		text += fmt.Sprintf(", and took %s each", duration(time/reads))
 	}
 	return text
-}
-
-// longReadAfter returns in how much time a read ends that was already running, or 0.
-func (v *view) longReadAfter(node int, at float64) (wait float64) {
-	s := v.whole(signals.ReadLongest, node)
-	const longestRead = 60
-	for i := sort.SearchFloat64s(s.at, at); i < len(s.at) && s.at[i] < at+longestRead; i++ {
-		if ended := s.at[i]; ended-s.values[i] < at && s.values[i] > v.interval {
-			wait = ended - at
-		}
-	}
-	return wait
 }
 
 func expiringLeases(v *view, node int, p period) string {

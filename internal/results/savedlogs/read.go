@@ -38,9 +38,10 @@ func (r *Result) read(d *logs.Digest, q Query) (total logs.Counts, err error) {
 		log, err := opened{Reader: q.Stdin, name: f.name}, f.refusal
 		if err == nil && f.path != Stdin {
 			var file *os.File
-			file, err = os.Open(f.path)
-			defer file.Close() // harmless if it is nil
-			log.Reader = file
+			if file, err = os.Open(f.path); err == nil {
+				defer file.Close()
+				log.Reader = file
+			}
 		}
 		if err == nil {
 			err = log.probe(q.Now)
