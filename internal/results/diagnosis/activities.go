@@ -151,8 +151,8 @@ func (v *view) mayCause(a activity, node int, s spell) bool {
 		return false
 	case v.timesUpkeep(node) && a.mechanism == upkeep && v.whole(signals.SnapshotTime, node).gain(period{s.from - 1, s.to + 1}) < s.excess/2:
 		return false
-	case m == nil || m == withoutCore:
-		return node == v.leaderAt(s.from) || !v.loaded
+	case m == nil || m == withoutCore: // no wait of that node was measured, so the upkeep itself must be timed
+		return a.mechanism == upkeep && v.timesUpkeep(node) && (node == v.leaderAt(s.from) || !v.loaded)
 	}
 	return s.by.node == node
 }
@@ -179,10 +179,6 @@ func (v *view) coincides(a activity, node int, during, open []spell) bool {
 	})
 	if len(during) == 0 || a.describe != nil {
 		return len(during) > 0 && 4*len(stalling) >= len(all)
-	}
-	// Upkeep that never pauses leaves nothing to compare a short spell with.
-	if longestOf(during).excess < stall && 2*len(all) > len(v.readings()) && !v.timesUpkeep(node) {
-		return false
 	}
 	return 4*excessOf(during) >= 3*excessOf(open) && 2*len(stalling) > len(all) && (2*len(during) >= len(all) || v.timesUpkeep(node))
 }

@@ -43,6 +43,7 @@ var scenarios = append([]scenario{
 	{"a pause during a sync", "pauses", "", func(f fixture) { f.longSync(1, 4, 0.6); f.hiccup(3, 0.6); f.set(signals.Paused, spent(3, 0.6), 1) }},
 	{"a snapshot stalls the disk", "snapshots", "", func(f fixture) { f.longSync(1, 4, 0.6); f.hiccup(3, 0.6); f.set(signals.Snapshots, spent(3, 1), 1) }},
 	{"a stall among constant snapshots", "disk-stalls", "", func(f fixture) { f.longSync(1, 4, 0.6); f.hiccup(3, 0.6); f.set(signals.Snapshots, rising(1), 1) }},
+	{"a snapshot that merely coincides", "unknown", "how long the leader's snapshot", func(f fixture) { f.hiccup(3, 0.6); f.set(signals.Snapshots, spent(3, 1), 1) }},
 	{"a blocking snapshot", "snapshots", "", func(f fixture) { f.hiccup(3, 0.6); f.set(signals.SnapshotTime, spent(3, 0.6), 1) }},
 	{"a stall at another time", "unknown", "", func(f fixture) { f.hiccup(8, 0.6); f.longSync(1, 2, 0.6) }},
 	{"a quota looks like pauses", "server-cpu", "quota", func(f fixture) {

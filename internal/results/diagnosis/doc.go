@@ -38,6 +38,7 @@
 // quarter of the spells' time (half, with only one spell), or a long stall. Whatever is in progress
 // during an interruption is timed as long too, so findInterruptions lists them in the order in which
 // they hide each other. A snapshot or a heavy workload that coincides with the spells replaces its effects.
+// Coincidence alone is no evidence: it must be timed, strain its node, or come with a measured interruption.
 //
 // If most seconds of an open loop fall behind, occasional stalls are no cause unless their time
 // accounts for a third of the shortfall.

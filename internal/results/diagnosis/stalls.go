@@ -220,8 +220,9 @@ func (v *view) silences(node int) (all []interruption) {
 			all = extend(all, interruption{p, silent, node, lasted, true})
 		}
 	}
-	for i := range all { // a reading may be dated by its request
-		all[i].to += min(1, all[i].lasted)
+	for i := range all { // a reading may be dated by its request, or long after its reply
+		slack := min(1, all[i].lasted)
+		all[i].from, all[i].to = all[i].from-slack, all[i].to+slack
 	}
 	return all
 }

@@ -1,6 +1,7 @@
 package diagnosis
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -58,8 +59,12 @@ func (v *view) unexplainedQueue() finding {
 
 func (v *view) unexplainedTail() finding {
 	longest := longestOf(v.openSpells())
+	f := v.unknown("some requests %s", v.delayText("take", v.usual+longest.excess-longest.estimated))
 	if v.loaded && v.tailHigh() && longest.excess < max(5*v.p99, 5*stall) {
-		return v.unknown("%s, and the median %s", v.tailText(), duration(v.p50))
+		f.Summary = fmt.Sprintf("%s, and the median %s", v.tailText(), duration(v.p50))
 	}
-	return v.unknown("some requests %s", v.delayText("take", v.usual+longest.excess-longest.estimated))
+	if !v.timesUpkeep(v.leader) && slices.ContainsFunc(v.upkeep(v.leader), longest.overlaps) {
+		f = f.because("not observed: how long the leader's snapshot or compaction at that time took")
+	}
+	return f
 }

@@ -77,6 +77,18 @@ var watchScenarios = []scenario{
 		f.set(signals.Watchers, level(1400), 1)
 		f.set(signals.SlowWatchers, level(1400), 1)
 		f.set(signals.WatchEvents, rising(500e3), 1)
+		f.set(signals.CPUTime, rising(1.5), 1)
+	}},
+	{"many reads that strain nothing", "unknown", "", func(f fixture) { f.timed(60 * ms); f.set(signals.Reads, rising(20e3), 1) }},
+	{"many reads that fill a core", "expensive-requests", "flood of reads", func(f fixture) {
+		f.timed(60 * ms)
+		f.set(signals.Reads, rising(20e3), 1)
+		f.set(signals.CPUTime, rising(1.5), 1)
+	}},
+	{"a pause that is read after its election", "pauses", "node 1 to 2: pauses", func(f fixture) {
+		f.elect()
+		f.watch()
+		f.set(signals.ReplyTime, during(7, 7, 1.8, ms), 1)
 	}},
 	{"an expensive type", "expensive-requests", `"DeleteRange" took 200 ms each`, func(f fixture) {
 		f.timed(60 * ms)

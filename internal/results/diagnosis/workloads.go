@@ -28,6 +28,12 @@ var workloads = []struct {
 
 func (v *view) gain(name string, node int, p period) float64 { return v.whole(name, node).gain(p) }
 
+// strained reports whether a node's core or state machine was full. A mere count of its work requires that.
+func (v *view) strained(node int, p period) bool {
+	return v.gain(signals.CPUTime, node, p) >= saturated*p.length() || v.shortOfCPU(node) ||
+		v.gain(signals.ApplyTime, node, p) >= realShare*p.length() || v.gain(signals.SlowApplies, node, p) > 0
+}
+
 // written is the number of writes that all clients made.
 func (v *view) written(p period) (count float64) {
 	for _, n := range v.nodes {
@@ -59,7 +65,7 @@ func laggingWatchers(v *view, node int, p period) string {
 
 func fanOut(v *view, node int, p period) string {
 	events := v.gain(signals.WatchEvents, node, p)
-	if events < max(5000*p.length(), 20*v.written(p)) {
+	if events < max(5000*p.length(), 20*v.written(p)) || !v.strained(node, p) {
 		return ""
 	}
 	return fmt.Sprintf("%.0f watchers got %.0f events for %.0f writes", v.whole(signals.Watchers, node).within(p).peak(), events, v.written(p))
@@ -91,7 +97,7 @@ func expensiveReads(v *view, node int, p period) string {
 }
 
 func expiringLeases(v *view, node int, p period) string {
-	if expired := v.gain(signals.ExpiredLeases, node, p); expired >= 100*p.length() {
+	if expired := v.gain(signals.ExpiredLeases, node, p); expired >= 100*p.length() && v.strained(node, p) {
 		return fmt.Sprintf("%.0f in %s", expired, duration(p.length()))
 	}
 	return ""
@@ -100,7 +106,7 @@ func expiringLeases(v *view, node int, p period) string {
 func largeValues(v *view, node int, p period) string {
 	received, each := v.gain(signals.ClientReceivedBytes, node, p), v.bytesPerWrite(p)
 	// A run's own are what was asked for, and look larger while they queue.
-	if received < 2e6*p.length() || each < 20e3 || v.offered*v.size > received/p.length()/2 {
+	if received < 2e6*p.length() || each < 20e3 || v.offered*v.size > received/p.length()/2 || !v.strained(node, p) {
 		return ""
 	}
 	return fmt.Sprintf("it receives %s/s, and a write has %s", size(received/p.length()), size(each))
@@ -156,7 +162,7 @@ func costlyType(v *view, node int, p period) string {
 
 func manyReads(v *view, node int, p period) string {
 	reads := v.gain(signals.Reads, node, p)
-	if v.writeShare < 1 || reads < max(2000*p.length(), 10*v.written(p)) {
+	if v.writeShare < 1 || reads < max(2000*p.length(), 10*v.written(p)) || !v.strained(node, p) {
 		return ""
 	}
 	return fmt.Sprintf("%.0f per second, beside %.0f writes", reads/p.length(), v.written(p)/p.length())
