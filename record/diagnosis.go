@@ -48,6 +48,9 @@ type Diagnosis struct {
 	// Healthy means that the cluster was shown to have no symptom. Its one cause is then "none", or
 	// the limit of a closed loop. Older records never have it.
 	Healthy bool `json:"healthy,omitempty"`
+	// Scope is BetweenFaults or NotDiagnosed for a run with injected faults, and otherwise empty.
+	// Older records never have it, and diagnose such faults too.
+	Scope string `json:"scope,omitempty"`
 	// FloorUS is the least latency of a write that the observed round trips and syncs allow; 0 if
 	// unknown. Latency says whether the observed latency is normal for it, if the floor shows that.
 	FloorUS   float64    `json:"floor_us,omitempty"`
@@ -70,6 +73,12 @@ type Diagnosis struct {
 	// AdviceRevision rises with each release that withdraws advice. Do not follow that of an earlier one.
 	AdviceRevision int `json:"advice_revision,omitempty"`
 }
+
+// The values of Diagnosis.Scope.
+const (
+	BetweenFaults = "between-faults"
+	NotDiagnosed  = "not-diagnosed"
+)
 
 // Cause is one finding of a diagnosis.
 type Cause struct {

@@ -6,10 +6,13 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"raftrig/internal/testutil/short"
 )
 
 // The command line reports the context's error as "interrupted", and make's status not at all.
 func TestInterruptedBuild(t *testing.T) {
+	short.Skip(t, "runs make")
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "Makefile"), []byte("bin/slow:\n\t@echo begun; exec sleep 60\n"), 0o644); err != nil {
 		t.Fatal(err)

@@ -27,6 +27,7 @@ var harmlessMatches = []string{
 	`strings.Cut(s.Text, " ")`,                        // a step of a fault script
 	`strings.Contains(e.Text, text)`,                  // a server's words
 	`strings.HasPrefix(l.Message, "-- ")`,             // likewise
+	`strings.Index(l.Message, "\t{\"")`,               // likewise
 	`strings.Contains(p.Text, f)`,                     // avoids printing a text twice
 	`strings.Contains(message, name)`,                 // likewise
 	`strings.Contains(message, name + " is set in ")`, // likewise

@@ -104,7 +104,8 @@ func (s *series) callouts(label string) []callout {
 		return nil
 	}
 	bad := z.FirstFailing
-	k := explain.KneeOfZone(z, func(row ladder.Row) *record.Run {
+	goodRows, badRows, why := z.Sides()
+	k := explain.KneeOf(goodRows, badRows, why, func(row ladder.Row) *record.Run {
 		return runs[slices.IndexFunc(runs, func(x *run) bool {
 			return x.File == row.File && x.Line == row.Line && x.Started == row.Started && x.Offered == row.Offered
 		})].Rec

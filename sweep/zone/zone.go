@@ -275,6 +275,19 @@ type Zone struct {
 	Limits   Limits          `json:"limits"`
 }
 
+// Sides returns the runs up to the edge, those at the first failing rate, and why that rate fails.
+func (z Zone) Sides() (good, bad []ladder.Row, why string) {
+	for _, p := range z.Points {
+		if z.AtEdge != nil && p.Rate <= z.AtEdge.Rate {
+			good = append(good, p.Rows...)
+		}
+	}
+	if z.FirstFailing != nil {
+		bad, why = z.FirstFailing.Rows, z.FirstFailing.Why()
+	}
+	return good, bad, why
+}
+
 // Knee has the rate at which each signal appears, nil for one that does not.
 type Knee struct {
 	// Rate is the lowest of the three.

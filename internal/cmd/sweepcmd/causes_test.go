@@ -5,7 +5,6 @@ import (
 	"strings"
 	"testing"
 
-	"raftrig/internal/results/diagnosis"
 	"raftrig/internal/results/faultcost"
 	"raftrig/internal/study"
 	runreport "raftrig/loadgen/report"
@@ -17,7 +16,7 @@ func blame(run *record.Run, name string) {
 	run.Hosts = []record.HostShare{{Cores: 8, Idle: 0.5}}
 	run.Diagnosis = &record.Diagnosis{AdviceRevision: 1, Causes: []record.Cause{{Name: name, Summary: "found " + name, Advice: "fix " + name}}}
 	if len(run.Faults) > 0 {
-		run.Diagnosis.Causes[0].Summary += diagnosis.OutsideFaults
+		run.Diagnosis.Scope = record.BetweenFaults
 	}
 }
 

@@ -81,7 +81,8 @@ func zoneVerb(e env, f *flag.FlagSet, args []string) error {
 		if err != nil {
 			return err
 		}
-		zones, explained = append(zones, z), append(explained, explainedZone{z, explain.KneeOfZone(z, explain.Stored)})
+		good, bad, why := z.Sides()
+		zones, explained = append(zones, z), append(explained, explainedZone{z, explain.KneeOf(good, bad, why, explain.Stored)})
 	}
 	switch format {
 	case "json":

@@ -110,8 +110,9 @@ func findingIf(f finding, applies bool) []finding {
 // memberRules find members that are lost or left behind, which is a symptom in itself.
 var memberRules = []rule{pastOutage, restarts, downNodes, absences, partitions, unaddressedNodes, rejections, laggingReplicas}
 
-func (v *view) diagnose() *record.Diagnosis {
-	d := &record.Diagnosis{
+// diagnose also reports whether there is a symptom. Without one, the answer may still lack the evidence for "none".
+func (v *view) diagnose() (d *record.Diagnosis, symptom bool) {
+	d = &record.Diagnosis{
 		AdviceRevision: AdviceRevision, Limits: v.limits(), Covered: v.covered(), SinceStart: v.sinceStart(),
 		FloorUS: 1e6 * v.floor, Latency: v.latencyText(), Grew: v.grew(), Replicas: v.replicas(),
 	}
@@ -130,7 +131,9 @@ func (v *view) diagnose() *record.Diagnosis {
 	} else {
 		all = append(all, v.malfunction(all)...)
 	}
-	if len(alarms) == 0 && (len(all) == 0 || len(all) == 1 && all[0].Limit && !v.slow() && v.sloMissed == "") {
+	onlyLimit := len(all) == 1 && all[0].Limit && !v.slow() && v.sloMissed == ""
+	symptom = len(alarms) > 0 || len(all) > 0 && !onlyLimit
+	if !symptom {
 		answer := v.withoutSymptom()
 		d.Healthy = answer.Name == None && len(d.Elections) == 0
 		if len(all) == 0 {
@@ -152,5 +155,5 @@ func (v *view) diagnose() *record.Diagnosis {
 			d.Causes[i].Evidence = append(d.Causes[i].Evidence, f.Summary)
 		}
 	}
-	return d
+	return d, symptom
 }

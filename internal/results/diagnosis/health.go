@@ -90,11 +90,9 @@ func (v *view) withoutSymptom() finding {
 	return found(None, 0, nil, "the servers report no symptom").because("not observed: %s", strings.Join(blind, ", "))
 }
 
-const nothingVisible = "no fault is visible"
-
 // unproven names the evidence that is missing, and how to get it.
 func (v *view) unproven(open []outcome) finding {
-	summary, advice := nothingVisible, "repeat the run, or measure these on the servers' hosts"
+	summary, advice := "no fault is visible", "repeat the run, or measure these on the servers' hosts"
 	switch {
 	case v.scraped:
 		advice = "check that Prometheus keeps these metrics of every member, or watch the cluster itself with ENDPOINTS"

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"math"
 	"slices"
-	"strings"
 
 	"raftrig/internal/results"
 	"raftrig/internal/results/signals"
@@ -16,30 +15,25 @@ import (
 // shortestCalm is the least time between injected faults that is diagnosed, in seconds.
 const shortestCalm = 3
 
-const (
-	// OutsideFaults ends the first cause's summary for a run with a script.
-	OutsideFaults = " outside the injected faults"
-	// NotDiagnosed is that summary if the script left too little to diagnose.
-	NotDiagnosed = "not diagnosed, because too little was observed" + OutsideFaults
-)
-
 // diagnoseBetween returns the diagnosis of the first period outside the injected ones that has a
 // symptom. The answer is "none" only if all of them are healthy, and the last fault has ended.
 func (v *view) diagnoseBetween(injected []period) *record.Diagnosis {
 	var last *record.Diagnosis
 	healthy := every(injected, func(p period) bool { return p.to < v.window })
 	for _, p := range v.outside(injected) {
-		last = v.cropped(p).diagnose()
-		first := &last.Causes[0]
-		first.Summary += "," + OutsideFaults
-		if !last.Healthy && !strings.HasPrefix(first.Summary, nothingVisible) {
+		d, symptom := v.cropped(p).diagnose()
+		d.Scope = record.BetweenFaults
+		first := &d.Causes[0]
+		first.Summary += ", outside the injected faults"
+		if symptom {
 			first.Evidence = append(first.Evidence, "these times count from the start of the period "+timesOf([]period{p}))
-			return last
+			return d
 		}
-		healthy = healthy && last.Healthy
+		last, healthy = d, healthy && d.Healthy
 	}
 	if last == nil || !healthy {
-		return &record.Diagnosis{AdviceRevision: AdviceRevision, Causes: []record.Cause{{Name: Unknown, Summary: NotDiagnosed}}}
+		why := record.Cause{Name: Unknown, Summary: "not diagnosed, because too little was observed outside the injected faults"}
+		return &record.Diagnosis{AdviceRevision: AdviceRevision, Scope: record.NotDiagnosed, Causes: []record.Cause{why}}
 	}
 	return last
 }

@@ -5,7 +5,6 @@ import (
 	"maps"
 	"slices"
 
-	"raftrig/fault"
 	"raftrig/internal/results"
 	"raftrig/internal/results/limit"
 	"raftrig/internal/results/signals"
@@ -26,23 +25,23 @@ func Against(r *record.Run, p50US, p99US float64) *record.Diagnosis {
 		return v.diagnoseBetween(injected)
 	}
 	v.derive()
-	return v.diagnose()
+	d, _ := v.diagnose()
+	return d
 }
 
 // injectedPeriods are those from each step of a script until the cluster was in a steady state again.
 func injectedPeriods(r *record.Run) (all []period) {
 	for i, f := range r.Faults {
-		kind := fault.Kind(f.Kind())
-		if f.Status() == record.FaultNotInjected || kind == fault.Wait {
+		if f.Status() == record.FaultNotInjected || f.Kind() == "wait" {
 			continue
 		}
-		p := period{f.BegunAtS[0] - r.Knobs.WarmupS, r.MeasuredS}
-		if kind.ChangesMembers() { // the record does not say who was a member when
+		if slices.Contains([]string{"add", "remove", "replace"}, f.Kind()) { // the record does not say who was a member when
 			return []period{{0, r.MeasuredS}}
 		}
-		// Of steps that overlap, only the last has that time.
-		calm := slices.IndexFunc(r.Faults[i:], func(f record.Fault) bool { return f.CalmAtS != nil })
-		if calm >= 0 && (f.UndoneAtS != nil || !kind.NeedsMaker()) {
+		p := period{f.BegunAtS[0] - r.Knobs.WarmupS, r.MeasuredS}
+		ended := f.UndoneAtS != nil || slices.Contains([]string{"transfer", "compact", "defragment", "heal", "spike"}, f.Kind())
+		// Of steps that overlap, only the last has the time of the steady state.
+		if calm := slices.IndexFunc(r.Faults[i:], func(f record.Fault) bool { return f.CalmAtS != nil }); ended && calm >= 0 {
 			p.to = max(*r.Faults[i+calm].CalmAtS, cmp.Or(f.UndoneAtS, &f.BegunAtS)[1]) - r.Knobs.WarmupS
 		}
 		all = append(all, p)

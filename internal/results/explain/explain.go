@@ -77,7 +77,7 @@ func Repeats(runs []*record.Run, counts func(*record.Run) bool, brief bool) (lin
 func BesideFaults(runs []*record.Run, counts func(*record.Run) bool) []string {
 	notable := func(r *record.Run) bool {
 		d := Run(r)
-		return len(d.Log) > 0 || !d.Healthy && d.Causes[0].Summary != diagnosis.NotDiagnosed
+		return len(d.Log) > 0 || !d.Healthy && d.Scope != record.NotDiagnosed
 	}
 	if !slices.ContainsFunc(runs, notable) {
 		return nil

@@ -11,7 +11,6 @@ import (
 	"raftrig/internal/results/swept"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
-	"raftrig/sweep/zone"
 )
 
 // Knee says what changed between the last good rate of a sweep or a search and its first bad one.
@@ -49,20 +48,6 @@ func Stored(row ladder.Row) *record.Run {
 		return r
 	}
 	return nil
-}
-
-// KneeOfZone explains the step from the edge of a comfort zone to its first failing rate.
-func KneeOfZone(z zone.Zone, recordOf func(ladder.Row) *record.Run) *Knee {
-	var good []ladder.Row
-	for _, p := range z.Points {
-		if z.AtEdge != nil && p.Rate <= z.AtEdge.Rate {
-			good = append(good, p.Rows...)
-		}
-	}
-	if z.FirstFailing == nil {
-		return KneeOf(good, nil, "", recordOf)
-	}
-	return KneeOf(good, z.FirstFailing.Rows, z.FirstFailing.Why(), recordOf)
 }
 
 // KneeOf compares the runs at the first bad rate with those at the good rates below it. Either may

@@ -117,7 +117,8 @@ func (s *rateSweep) result() sweepResult {
 	} else if only.Undecided == "" {
 		z = zone.Zone{FirstFailing: &only}
 	}
-	r.Change = explain.KneeOfZone(z, recordsOf(s.subject))
+	good, bad, why := z.Sides()
+	r.Change = explain.KneeOf(good, bad, why, recordsOf(s.subject))
 	if r.Change != nil && r.Zone != nil && r.Zone.Limits.TailUS > 0 && all.Rows[0].SLO == "" {
 		r.Change.Notes = append(r.Change.Notes, toleratedTail(r.Zone.Limits))
 	}
