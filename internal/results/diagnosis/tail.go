@@ -229,7 +229,11 @@ func (v *view) tailFinding(m *mechanism, own []spell) finding {
 	if a, ok := v.activities[m]; ok && a.describe != nil {
 		f.Summary = a.describe(nodes)
 	}
-	f = f.because("it coincides with %s; the longest was on %s, at about %.0f s", when, named([]int{longest.by.node}), min(longest.to, longest.by.to, v.window))
+	at := min(longest.to, longest.by.to, v.window)
+	if m == silent { // whose period extends to both sides of its reading
+		at = min(at, (longest.by.from+longest.by.to)/2)
+	}
+	f = f.because("it coincides with %s; the longest was on %s, at about %.0f s", when, named([]int{longest.by.node}), at)
 	if worst := v.slowest(longest.by.period); worst >= longest.by.lasted/3 {
 		f.Evidence[0] += ", when requests " + v.delayText("took", worst)
 	}

@@ -85,7 +85,7 @@ var watchScenarios = []scenario{
 		f.set(signals.Reads, rising(20e3), 1)
 		f.set(signals.CPUTime, rising(1.5), 1)
 	}},
-	{"a pause that is read after its election", "pauses", "node 1 to 2: pauses", func(f fixture) {
+	{"a pause that is read after its election", "pauses", "at about 6 s(?s).*node 1 to 2: pauses", func(f fixture) {
 		f.elect()
 		f.watch()
 		f.set(signals.ReplyTime, during(7, 7, 1.8, ms), 1)
