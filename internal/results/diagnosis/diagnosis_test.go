@@ -157,7 +157,7 @@ var scenarios = append([]scenario{
 	{"a watch of slow syncs", "disk-latency", "", func(f fixture) { f.disks(18*ms, everyNode...); f.watch() }},
 	{"a watch of a pause", "pauses", "", func(f fixture) { f.set(signals.ReplyTime, during(4, 4, 0.5, ms), 1); f.watch() }},
 	{"one late reply", "none", "", func(f fixture) { f.set(signals.ReplyTime, during(4, 4, 0.21, ms), 1); f.watch() }},
-	{"the watcher stalls", "none", "", func(f fixture) { f.set(signals.ReplyTime, during(4, 4, 0.5, ms), everyNode...); f.watch() }},
+	{"the watcher or every member stalls", "unknown", "why every member answered late", func(f fixture) { f.set(signals.ReplyTime, during(4, 4, 0.5, ms), everyNode...); f.watch() }},
 	{"an idle watch", "unknown", "idle", func(f fixture) { f.idle(); f.watch() }},
 	{"no sync latency", "unknown", "not observed: sync latency", func(f fixture) { f.serve(200, 51*ms); f.existing(); f.without(signals.Syncs, signals.SyncTime) }},
 

@@ -205,6 +205,11 @@ func normalLatency(v *view) outcome {
 
 // stallsRead covers the delays that the servers of a watch do not time. A run's client sees them all.
 func stallsRead(v *view) outcome {
+	// Only the observer's own timers tell its pause from one of all members.
+	late := func(n int) bool { return v.whole(signals.ReplyTime, n).peak() >= stall }
+	if !v.loaded && !v.scraped && every(v.nodes, late) && !v.throughout(key{signals.ReplyTime, 0, 0}) {
+		return outcome{text: "why every member answered late"}
+	}
 	return passedIf(v.loaded || v.read(v.throughout, v.nodes, signals.ReplyTime, signals.Paused, signals.Snapshots, signals.SnapshotTime, signals.Compactions, signals.CompactionTime) &&
 		(!v.synced || v.read(v.throughout, v.nodes, signals.Syncs, signals.SyncTime, signals.SyncLongest)), "stalls")
 }
