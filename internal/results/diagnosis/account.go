@@ -79,7 +79,7 @@ func (v *view) accounts() (median, tail *record.Account) {
 		t = newAccount(longestDelay, max(v.p50, v.worst, v.usual+longest.excess-longest.estimated))
 	} else if !v.loaded {
 		t = newAccount(slowestWrite, max(v.p50, v.worst))
-	} else if v.unserved > 0.01 {
+	} else if v.unserved > manyUnserved {
 		t = newAccount("slowest served", max(v.p50, v.worst))
 	} else if v.fewForP99 {
 		t = newAccount("slowest request", max(v.p50, v.worst))
@@ -112,7 +112,7 @@ func (v *view) medianStages(a account) {
 
 // tailStages otherwise divides the excess over the median as the slow periods are divided.
 func (v *view) tailStages(a account) {
-	if len(v.tailTimes) > 0 && v.unserved <= 0.01 && !v.fewForP99 {
+	if len(v.tailTimes) > 0 && v.unserved <= manyUnserved && !v.fewForP99 {
 		a.timed(v.tailTimes)
 		return
 	}

@@ -50,7 +50,7 @@ func (v *view) tailText() string {
 	switch {
 	case !v.loaded:
 		return "the mean latency of a reading reaches " + duration(v.p99)
-	case v.unserved > 0.01:
+	case v.unserved > manyUnserved:
 		return "p99 is among the unserved requests"
 	case v.fewForP99:
 		return "the slowest request took " + duration(v.worst)

@@ -60,7 +60,7 @@ func (v *view) hasQuorum() (_ check.Result, evidence string) {
 		return check.Passed, "the cluster has a quorum, because it commits entries"
 	case quantile(v.closing(signals.HasLeader), 1) > 0: // which lasts only an election timeout without a quorum
 		return check.Passed, "a member that answers reports that it has a leader"
-	case !v.existing && (v.unserved >= 0.01 || slices.ContainsFunc(v.voters, stands)):
+	case !v.existing && (v.unserved >= manyUnserved || slices.ContainsFunc(v.voters, stands)):
 		return check.Violated, lost
 	}
 	return check.NotChecked, "not observed: whether the cluster has a quorum"

@@ -2,6 +2,7 @@ package diagnosis
 
 import (
 	"cmp"
+	"slices"
 
 	"raftrig/internal/results"
 	"raftrig/internal/results/signals"
@@ -62,7 +63,6 @@ func (v *view) queued() bool { return v.slow() || v.capped > manyUnserved || v.b
 // backlogText states a queue that the servers of a watch report, or is "".
 func (v *view) backlogText() string {
 	pending := v.of(signals.Pending, v.leader).median()
-	anyNode := func(holds func(n int) bool) bool { return len(results.Where(v.nodes, holds)) > 0 }
 	switch {
 	case v.loaded:
 	case pending >= fewEntries && pending > v.rate*v.normal:
@@ -70,9 +70,9 @@ func (v *view) backlogText() string {
 	case v.p50 > 0: // the servers' own latency shows the rest
 	case len(backloggedLinks(v)) > 0:
 		return "messages wait between the members"
-	case anyNode(func(n int) bool { return v.of(signals.SlowApplies, n).increase() > 2 }):
+	case slices.ContainsFunc(v.nodes, func(n int) bool { return v.of(signals.SlowApplies, n).increase() > 2 }):
 		return "the servers count slow applies"
-	case anyNode(func(n int) bool { return v.pingDelay(n) >= noticeable }):
+	case slices.ContainsFunc(v.nodes, func(n int) bool { return v.pingDelay(n) >= noticeable }):
 		return "a member answers most pings late"
 	}
 	return ""

@@ -67,7 +67,7 @@ func linesOf(d *record.Diagnosis, brief bool) (lines []line) {
 		if c.Name == ServerCPU { // any closed loop on a small host ends there
 			c.Advice = ""
 		}
-		add(essential, "cause", joinPresent(c.Name+": "+c.Summary, joinPresent(slices.Clone(c.Evidence)...), c.Advice))
+		add(essential, "cause", joinPresent(c.Name+": "+c.Summary, strings.Join(c.Evidence, "; "), c.Advice))
 		d = &record.Diagnosis{Limits: d.Limits, Covered: d.Covered, SinceStart: d.SinceStart, Log: d.Log}
 	}
 	for i, c := range d.Causes {
