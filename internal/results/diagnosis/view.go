@@ -29,6 +29,9 @@ func Against(r *record.Run, p50US, p99US float64) *record.Diagnosis {
 	return d
 }
 
+// Injected reports whether a run's script injected a fault.
+func Injected(r *record.Run) bool { return len(injectedPeriods(r)) > 0 }
+
 // injectedPeriods are those from each step of a script until the cluster was in a steady state again.
 func injectedPeriods(r *record.Run) (all []period) {
 	for i, f := range r.Faults {

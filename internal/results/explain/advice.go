@@ -71,7 +71,7 @@ func withoutAdvice(c record.Cause) record.Cause {
 
 // withoutAdviceOnFaults is for the records of earlier releases, which diagnosed the faults of a script too.
 func withoutAdviceOnFaults(d record.Diagnosis, r *record.Run) record.Diagnosis {
-	if r.Diagnosis == nil || len(r.Faults) == 0 || d.Scope != "" {
+	if r.Diagnosis == nil || !diagnosis.Injected(r) || d.Scope != "" {
 		return d
 	}
 	d.Causes = results.Map(d.Causes, func(c record.Cause) record.Cause {
