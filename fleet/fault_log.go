@@ -33,9 +33,10 @@ func (m maker) lastLines(ctx context.Context, n Node, lines int) []string {
 const recentBytes = 4 << 20
 
 // markLog prints the size of the log $1 with its predecessors, its own size, and its identity.
+// That has the fraction of its time of birth, because a later log can reuse its inode within a second.
 const markLog = `total=0
 for log in "$1.2" "$1.1" "$1"; do size=$(stat -c %s "$log" 2>/dev/null) || size=0; total=$((total + size)); done
-echo "$total $size $(stat -c %i-%W "$1" 2>/dev/null || echo none)"`
+echo "$total $size $(stat -c %i-%.9W "$1" 2>/dev/null || echo none)"`
 
 // recentLogs prints the end of what each file of the log $1 has received since the mark $2, and a
 // form feed after it. A restart renames the log, and the next appends its end to the archive, which
@@ -43,8 +44,8 @@ echo "$total $size $(stat -c %i-%W "$1" 2>/dev/null || echo none)"`
 const recentLogs = `after() (if [ -f "$1" ]; then tail -c "+$(($2 + 1))" "$1" | tail -n 20000; printf '\n\f\n'; fi)
 set -- "$1" $2
 case $4 in
-"$(stat -c %i-%W "$1" 2>/dev/null)") after "$1" "$3" ;;
-"$(stat -c %i-%W "$1.1" 2>/dev/null)") after "$1.1" "$3"; after "$1" 0 ;;
+"$(stat -c %i-%.9W "$1" 2>/dev/null)") after "$1" "$3" ;;
+"$(stat -c %i-%.9W "$1.1" 2>/dev/null)") after "$1.1" "$3"; after "$1" 0 ;;
 *) after "$1.2" "$2"; after "$1.1" 0; after "$1" 0 ;;
 esac`
 
