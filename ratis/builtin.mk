@@ -7,6 +7,7 @@ jit-warmup := 145s
 takes := PROFILE SNAPSHOT_EVERY PORT RAFT_PORT JAVA JAVA_OPTS
 
 tune.raft.grpc.server.leader.outstanding.appends.max := --set raft.grpc.server.leader.outstanding.appends.max=2,8,128
+tune.raft.server.log.appender.buffer.element-limit := --set raft.server.log.appender.buffer.element-limit=256,1024
 tune.raft.server.log.appender.wait-time.min := --set raft.server.log.appender.wait-time.min=0ms,1ms,5ms
 tune.raft.server.log.force.sync.num := --set raft.server.log.force.sync.num=128,4096
 tune.JVM := JAVA_OPTS+="-XX:-UseG1GC -XX:+UseSerialGC","-XX:-UseG1GC -XX:+UseParallelGC" | -XX:+UseSerialGC,-XX:+UseParallelGC
