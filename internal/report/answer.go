@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"raftrig/internal/analysis/figures"
+	"raftrig/internal/report/chart"
 	"raftrig/internal/results"
 	"raftrig/internal/results/rank"
 	"raftrig/internal/text/plural"
@@ -149,7 +150,7 @@ func tidyRate(rate int64) string { return figures.RoundedRate(float64(rate), 3) 
 
 // answers of a series, for each of ranks, as far as they change from one position of the
 // slider to the next.
-func (s *series) answers(x scale) (all [][]answer) {
+func (s *series) answers(x chart.Scale) (all [][]answer) {
 	for _, rank := range ranks {
 		var row []answer
 		for i, limit := range limits {
@@ -167,9 +168,8 @@ func (s *series) answers(x scale) (all [][]answer) {
 }
 
 // percentAt is where a rate lies, in percent of a strip's width.
-func percentAt(x scale, rate float64) float64 {
-	x.from, x.to = 2, 98
-	return math.Round(x.at(rate)*100) / 100
+func percentAt(x chart.Scale, rate float64) float64 {
+	return math.Round(x.Onto(2, 98).At(rate)*100) / 100
 }
 
 // dot of a run on the strip of its series.
@@ -243,9 +243,9 @@ func (g *group) Estimates(at int) (all []estimates) {
 
 func (g *group) rateTicks() (all []tick) {
 	last := -100.0
-	for _, v := range g.rates.ticks(3) {
+	for _, v := range g.rates.Ticks(3) {
 		if at := percentAt(g.rates, v); at-last >= 14 && at >= 5 && at <= 95 { // room for the text
-			all, last = append(all, tick{at, formatRate(v)}), at
+			all, last = append(all, tick{at, chart.FormatRate(v)}), at
 		}
 	}
 	return all

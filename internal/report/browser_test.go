@@ -276,7 +276,7 @@ func TestBrowserMedia(t *testing.T) {
 	if got := background(); got != "rgb(21, 24, 28)" {
 		t.Errorf("dark: background %s", got)
 	}
-	if got := evaluate[string](t, ctx, `getComputedStyle(document.querySelector("#estimate .in-p8.solid")).stroke`); got != "rgb(188, 130, 196)" {
+	if got := evaluate[string](t, ctx, `getComputedStyle(document.querySelector("#estimate path[stroke='#ab4284']")).stroke`); got != "rgb(203, 136, 168)" {
 		t.Errorf("dark: aeron is %s", got)
 	}
 	do(t, ctx, media("screen", "light"))

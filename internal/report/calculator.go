@@ -9,6 +9,7 @@ import (
 	"raftrig/internal/analysis/figures"
 	"raftrig/internal/analysis/predict"
 	"raftrig/internal/emulation/conditions"
+	"raftrig/internal/report/chart"
 	"raftrig/internal/results/rank"
 )
 
@@ -55,7 +56,7 @@ func newCalculator(dir string) (*calculator, error) {
 	var all []calculatorFit
 	var builds []string
 	for _, f := range fits {
-		colour, _ := look(f.Product)
+		colour, _ := chart.Look(f.Product)
 		c.Runs, builds = c.Runs+f.Used, append(builds, f.Builds...)
 		all = append(all, calculatorFit{
 			Product: f.Product, P50: f.P50, P99: f.P99, Ceiling: f.Ceiling, Class: rank.Class{Frontend: f.Setup.Frontend},

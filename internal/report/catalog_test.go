@@ -1,7 +1,6 @@
 package report
 
 import (
-	"fmt"
 	"slices"
 	"testing"
 
@@ -61,26 +60,5 @@ func TestOutsideSystemIsRanked(t *testing.T) {
 	}
 	if shape := connections(runs["http"]); shape != "256 connections" || !etcd.Pooled {
 		t.Errorf("the page hides the connections of HTTP: %s, %s", shape, etcd.Heading())
-	}
-}
-
-// Built-in products look different, also when there are more of them than colours.
-func TestLook(t *testing.T) {
-	own := map[string]bool{}
-	for _, p := range catalog.Products {
-		colour, _ := look(p.Name)
-		own[colour] = true
-	}
-	if len(own) != min(colours, len(catalog.Products)) {
-		t.Errorf("%d products share %d colours", len(catalog.Products), len(own))
-	}
-	withProducts(t, catalog.Product{Name: "a"}, catalog.Product{Name: "b"}, catalog.Product{Name: "c"})
-	seen := map[string]string{}
-	for _, p := range catalog.Products {
-		key := fmt.Sprint(look(p.Name))
-		if seen[key] != "" {
-			t.Errorf("%s looks like %s", p.Name, seen[key])
-		}
-		seen[key] = p.Name
 	}
 }

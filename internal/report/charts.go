@@ -12,6 +12,7 @@ import (
 
 	"raftrig/internal/analysis/swept"
 	"raftrig/internal/analysis/zone"
+	"raftrig/internal/report/chart"
 	"raftrig/internal/results"
 	"raftrig/internal/results/rank"
 	"raftrig/internal/text/plural"
@@ -20,33 +21,33 @@ import (
 )
 
 // latencyChart has p50 and p99 over the rate.
-func (g *group) latencyChart() chart {
-	p := panel{title: "latency (log)", height: 290, format: tickUS, y: g.latencies, curves: []curve{
-		{name: "p50", look: "solid", colour: "muted"}, {name: "p99", look: "dashed", colour: "muted"},
+func (g *group) latencyChart() chart.Chart {
+	p := chart.Panel{Title: "latency (log)", Height: 290, Format: chart.TickUS, Y: g.latencies, Curves: []chart.Curve{
+		{Name: "p50", Look: "solid", Colour: "muted"}, {Name: "p99", Look: "dashed", Colour: "muted"},
 	}}
 	hollow := false
 	before := map[string]int{}
-	var callouts []callout
+	var callouts []string
 	for _, s := range g.series {
 		// Several series of a product have its colour, and each a marker.
-		marker := 1 + (s.marker-1+before[s.Product])%(len(markers)-1)
+		marker := 1 + (s.marker-1+before[s.Product])%chart.Markers
 		before[s.Product]++
 		median, tail := s.curves(marker, marker)
-		median.name = s.Label
-		hollow = hollow || slices.ContainsFunc(median.points, func(p point) bool { return p.out })
-		p.curves = append(p.curves, median, tail)
-		for _, c := range s.callouts(strconv.Itoa(len(callouts) + 1)) {
-			c.lines[0] = s.Label + ": " + c.lines[0]
-			callouts = append(callouts, c)
+		median.Name = s.Label
+		hollow = hollow || slices.ContainsFunc(median.Points, func(p chart.Point) bool { return p.Hollow })
+		p.Curves = append(p.Curves, median, tail)
+		if lines := s.callouts(); lines != nil {
+			lines[0] = s.Label + ": " + lines[0]
+			callouts = append(callouts, lines...)
 		}
 	}
 	if hollow {
-		p.curves = append(p.curves, curve{name: "overloaded", colour: "muted", marker: 1, hollow: true})
+		p.Curves = append(p.Curves, chart.Curve{Name: "overloaded", Colour: "muted", Marker: 1, Hollow: true})
 	}
-	return chart{
-		title: g.Title, panels: []panel{p}, callouts: callouts,
-		x:    axis{scale: g.rates, title: "offered rate, requests/s (log)", format: formatRate},
-		desc: "Latency by offered rate, medians of the runs at a rate. The list of all runs has the figures.",
+	return chart.Chart{
+		Title: g.Title, Panels: []chart.Panel{p}, Caption: callouts,
+		X:    chart.Axis{Scale: g.rates, Title: "offered rate, requests/s (log)", Format: chart.FormatRate},
+		Desc: "Latency by offered rate, medians of the runs at a rate. The list of all runs has the figures.",
 	}
 }
 
@@ -54,20 +55,20 @@ func (g *group) latencyChart() chart {
 func (g *group) Latency() template.HTML { return g.latencyChart().HTML() }
 
 // curves returns the series' p50 and p99 by rate: medians of the runs, with their range.
-func (s *series) curves(p50Marker, p99Marker int) (p50, p99 curve) {
-	p50, p99 = curve{look: "solid", colour: s.Colour, marker: p50Marker}, curve{look: "dashed", colour: s.Colour, marker: p99Marker}
+func (s *series) curves(p50Marker, p99Marker int) (p50, p99 chart.Curve) {
+	p50, p99 = chart.Curve{Look: "solid", Colour: s.Colour, Marker: p50Marker}, chart.Curve{Look: "dashed", Colour: s.Colour, Marker: p99Marker}
 	for _, rung := range s.rungs() {
 		median, tail := swept.Latency(50, rung.Rows...), swept.Latency(99, rung.Rows...)
 		overloaded := slices.ContainsFunc(rung.Failures, func(f zone.Failure) bool { return f.Criterion != "ratio" && f.Criterion != "slo" })
-		at := func(v results.Value) point {
-			x := point{x: float64(rung.Rate), out: overloaded,
-				tip: fmt.Sprintf("%s at %s/s: p50 %s, p99 %s, %s", s.Label, ladder.FormatRate(rung.Rate), median.Format(formatUS), tail.Format(formatUS), plural.Count(rung.Runs, "run"))}
+		at := func(v results.Value) chart.Point {
+			x := chart.Point{X: float64(rung.Rate), Hollow: overloaded,
+				Tip: fmt.Sprintf("%s at %s/s: p50 %s, p99 %s, %s", s.Label, ladder.FormatRate(rung.Rate), median.Format(chart.FormatUS), tail.Format(chart.FormatUS), plural.Count(rung.Runs, "run"))}
 			if v.Known() {
-				x.y, x.low, x.high = v.Median(), v.Low(), v.High()
+				x.Y, x.Low, x.High = v.Median(), v.Low(), v.High()
 			}
 			return x
 		}
-		p50.points, p99.points = append(p50.points, at(median)), append(p99.points, at(tail))
+		p50.Points, p99.Points = append(p50.Points, at(median)), append(p99.Points, at(tail))
 	}
 	return p50, p99
 }
@@ -92,7 +93,7 @@ const mostPicked = 6
 // have in common, in the group with most runs.
 func (r *Report) Distributions() *overlay {
 	o := &overlay{Chosen: slices.ContainsFunc(r.Runs, func(one *run) bool { return one.chosen })}
-	var points [][]point
+	var points [][]chart.Point
 	shown := map[string]bool{}
 	var first []*run
 	for _, g := range r.Groups {
@@ -128,7 +129,7 @@ func (r *Report) Distributions() *overlay {
 		return nil
 	}
 	// One overloaded run would press all others to the bottom: its curve leaves the chart.
-	var usual []point
+	var usual []chart.Point
 	for i, p := range o.Picks {
 		if p.Apart == "" {
 			usual = append(usual, points[i]...)
@@ -136,11 +137,11 @@ func (r *Report) Distributions() *overlay {
 	}
 	top := math.Inf(1)
 	if len(usual) > 0 {
-		top = 2 * around(usual).max
+		top = 2 * chart.Around(results.Map(usual, func(p chart.Point) float64 { return p.Y })).Max
 	}
-	var curves []curve
+	var curves []chart.Curve
 	for i, p := range o.Picks {
-		n := slices.IndexFunc(points[i], func(p point) bool { return p.y > top })
+		n := slices.IndexFunc(points[i], func(p chart.Point) bool { return p.Y > top })
 		if n < 0 {
 			n = len(points[i])
 		}
@@ -148,7 +149,7 @@ func (r *Report) Distributions() *overlay {
 		if p.Apart != "" {
 			look = "dashed"
 		}
-		curves = append(curves, curve{look: look, colour: p.Colour, points: points[i][:n], pick: p.Number})
+		curves = append(curves, chart.Curve{Look: look, Colour: p.Colour, Points: points[i][:n], Pick: p.Number})
 	}
 	o.Chart = distributionChart("latency (log)", curves).HTML()
 	on := results.Where(o.Picks, func(p pick) bool { return p.On })
@@ -157,34 +158,34 @@ func (r *Report) Distributions() *overlay {
 }
 
 // distributionChart has nines on its axis in x.
-func distributionChart(y string, curves []curve) chart {
+func distributionChart(y string, curves []chart.Curve) chart.Chart {
 	nines := 2.0
 	for _, c := range curves {
-		if n := len(c.points); n > 0 {
-			nines = max(nines, c.points[n-1].x)
+		if n := len(c.Points); n > 0 {
+			nines = max(nines, c.Points[n-1].X)
 		}
 	}
 	marks := []float64{0, math.Log10(2)}
 	for n := 1.0; n <= nines; n++ {
 		marks = append(marks, n)
 	}
-	return chart{
-		title: "Latency by percentile", panels: []panel{{title: y, height: 270, format: tickUS, curves: curves}},
-		x: axis{scale: scale{max: nines * 1.04}, title: "percentile", marks: marks, format: func(v float64) string {
+	return chart.Chart{
+		Title: "Latency by percentile", Panels: []chart.Panel{{Title: y, Height: 270, Format: chart.TickUS, Curves: curves}},
+		X: chart.Axis{Scale: chart.Scale{Max: nines * 1.04}, Title: "percentile", Marks: marks, Format: func(v float64) string {
 			return strconv.FormatFloat(100*(1-math.Pow(10, -v)), 'f', max(0, int(math.Ceil(v))-2), 64) + " %"
 		}},
-		desc: "Latency by percentile. The table below has the figures.",
+		Desc: "Latency by percentile. The table below has the figures.",
 	}
 }
 
 // percentiles of a distribution: x counts nines (1 is 90 %, 2 is 99 %), y is in
 // microseconds. Requests without an answer rank above all others, with the least that they
 // took. The curve ends where fewer than 10 requests are left.
-func percentiles(h *hdrhistogram.Histogram, d record.Distribution) []point {
+func percentiles(h *hdrhistogram.Histogram, d record.Distribution) []chart.Point {
 	const perNine = 20
 	total := float64(h.TotalCount() + d.Beyond)
 	end := math.Log10(total / 10)
-	var points []point
+	var points []chart.Point
 	var seen int64
 	for _, bar := range append(h.Distribution(), hdrhistogram.Bar{To: int64(d.BeyondUS * 1e3), Count: d.Beyond}) {
 		if bar.Count <= 0 {
@@ -200,7 +201,7 @@ func percentiles(h *hdrhistogram.Histogram, d record.Distribution) []point {
 			covered = min(end, math.Log10(total/left))
 		}
 		for x := float64(len(points)) / perNine; x <= covered+1e-9; x = float64(len(points)) / perNine {
-			points = append(points, point{x: x, y: us})
+			points = append(points, chart.Point{X: x, Y: us})
 		}
 	}
 	return points

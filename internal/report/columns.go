@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"raftrig/internal/analysis/figures"
+	"raftrig/internal/report/chart"
 	"raftrig/internal/results"
 	"raftrig/internal/results/profile"
 	"raftrig/internal/results/rank"
@@ -257,7 +258,7 @@ func (b *board) addConfirmedRate(rates []*rateRow) {
 			if row := rates[i]; row.Rate > 0 {
 				e = &entry{from: x}
 				e.noteIf(x.quick(), "quick")
-				e.show(results.Value{Samples: []float64{float64(row.Rate)}, Bound: results.AtLeast.If(row.AtLeast != ""), Cold: row.P50.Cold}, formatRate, "/s", 1).Spread = row.Note
+				e.show(results.Value{Samples: []float64{float64(row.Rate)}, Bound: results.AtLeast.If(row.AtLeast != ""), Cold: row.P50.Cold}, chart.FormatRate, "/s", 1).Spread = row.Note
 				return e
 			}
 			e = cmp.Or(e, &entry{Text: "not confirmed", from: x})

@@ -7,6 +7,7 @@ import (
 
 	"raftrig/internal/analysis/diagnosis"
 	"raftrig/internal/analysis/explain"
+	"raftrig/internal/report/chart"
 	"raftrig/internal/results/served"
 	"raftrig/internal/text/display"
 	"raftrig/internal/text/listing"
@@ -83,6 +84,6 @@ func diagnose(one *run) diagnosed {
 
 // tailText lists the percentiles for which there are enough values, and the maximum.
 func tailText(d record.Distribution) string {
-	text := func(p record.Percentile) string { return p.Name() + " " + p.Bound() + formatUS(p.US) }
+	text := func(p record.Percentile) string { return p.Name() + " " + p.Bound() + chart.FormatUS(p.US) }
 	return cmp.Or(listing.JoinFunc(d.Figures(50, 99, 99.9, 100), ", ", text), "-")
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"raftrig/internal/analysis/figures"
+	"raftrig/internal/report/chart"
 	"raftrig/internal/results/rank"
 	"raftrig/sweep/ladder"
 )
@@ -84,8 +85,8 @@ func chartFamily(family []*board) distance {
 	title := "p50 at " + ladder.FormatRate(first.rate.rate) + "/s"
 	for _, points := range rank.Split(points, func(p distancePoint) rank.Class { return p.class }) {
 		class := distanceClass{Class: points[0].class}
-		for _, c := range []chart{distanceChart(title, points, false), distanceChart(title+", minus the floor", points, true)} {
-			class.Charts = append(class.Charts, template.HTML(c.svg("wide", half, 0, "")+c.svg("narrow", narrow, 0, "")))
+		for _, c := range []chart.Chart{distanceChart(title, points, false), distanceChart(title+", minus the floor", points, true)} {
+			class.Charts = append(class.Charts, c.Inline("wide", half)+c.Inline("narrow", chart.Narrow))
 		}
 		d.Classes = append(d.Classes, class)
 	}
@@ -94,14 +95,14 @@ func chartFamily(family []*board) distance {
 
 // distanceChart has a curve per product, from points that are sorted by product and round trip.
 // The floor is either drawn or subtracted, which separates curves that nearly coincide.
-func distanceChart(title string, points []distancePoint, aboveFloor bool) chart {
-	p := panel{title: "latency", height: 250, format: func(us float64) string { return digits(us/1e3, 2) + "\u00a0ms" }}
+func distanceChart(title string, points []distancePoint, aboveFloor bool) chart.Chart {
+	p := chart.Panel{Title: "latency", Height: 250, Format: func(us float64) string { return digits(us/1e3, 2) + "\u00a0ms" }}
 	floors := map[float64]float64{}
 	least, most := never, 0.0
 	for i, at := range points {
 		if i == 0 || at.product != points[i-1].product {
-			colour, marker := look(at.product)
-			p.curves = append(p.curves, curve{name: at.product, look: "solid", colour: colour, marker: marker})
+			colour, marker := chart.Look(at.product)
+			p.Curves = append(p.Curves, chart.Curve{Name: at.product, Look: "solid", Colour: colour, Marker: marker})
 		}
 		floors[at.rttMS] = min(at.FloorUS, cmp.Or(floors[at.rttMS], at.FloorUS))
 		base := 0.0
@@ -111,51 +112,27 @@ func distanceChart(title string, points []distancePoint, aboveFloor bool) chart 
 		// A median can be just below the floor, which is a mean. It is drawn at 0.
 		y := max(0, at.Median()-base)
 		least, most = min(least, y), max(most, y, at.FloorUS-base)
-		c := &p.curves[len(p.curves)-1]
-		c.points = append(c.points, point{
-			x: at.rttMS, y: y, low: at.Low() - base, high: at.High() - base, out: !at.IsExact(),
-			tip: fmt.Sprintf("%s at a round trip of %s ms: p50 %s (%s), floor %s ms", at.product, digits(at.rttMS, 3), at.Text, at.Spread, figures.Milliseconds(at.FloorUS)),
+		c := &p.Curves[len(p.Curves)-1]
+		c.Points = append(c.Points, chart.Point{
+			X: at.rttMS, Y: y, Low: at.Low() - base, High: at.High() - base, Hollow: !at.IsExact(),
+			Tip: fmt.Sprintf("%s at a round trip of %s ms: p50 %s (%s), floor %s ms", at.product, digits(at.rttMS, 3), at.Text, at.Spread, figures.Milliseconds(at.FloorUS)),
 		})
 	}
 	marks := slices.Sorted(maps.Keys(floors))
-	if p.y = (scale{max: max(1, 1.08*most)}); aboveFloor && least > 0 {
-		p.title, p.y = "latency above the floor (log)", scale{}
+	if p.Y = (chart.Scale{Max: max(1, 1.08*most)}); aboveFloor && least > 0 {
+		p.Title, p.Y = "latency above the floor (log)", chart.Scale{}
 	} else if aboveFloor {
-		p.title = "latency above the floor"
+		p.Title = "latency above the floor"
 	} else {
-		floor := curve{name: "floor", look: "limit", colour: "ink"}
+		floor := chart.Curve{Name: "floor", Look: "limit", Colour: "ink"}
 		for _, ms := range marks {
-			floor.points = append(floor.points, point{x: ms, y: floors[ms]})
+			floor.Points = append(floor.Points, chart.Point{X: ms, Y: floors[ms]})
 		}
-		p.curves = append(p.curves, floor)
+		p.Curves = append(p.Curves, floor)
 	}
-	return chart{
-		title: title, panels: []panel{p}, gutter: 92,
-		x:    axis{scale: scale{max: max(1e-3, 1.03*marks[len(marks)-1])}, title: "round trip, ms", marks: marks, format: func(ms float64) string { return digits(ms, 3) }},
-		desc: "Median latency against the round trip between nodes. The table at the top of the page has the figures.",
-	}
-}
-
-// endLabels names each curve to the right of the panel, as near to its last point as the other
-// names allow.
-func (d *drawing) endLabels(curves []curve, x, y scale) {
-	const gap = 14
-	end := func(c curve) point { return c.points[len(c.points)-1] }
-	curves = slices.SortedStableFunc(slices.Values(curves), func(a, b curve) int { return cmp.Compare(end(b).y, end(a).y) })
-	at := make([]float64, len(curves))
-	next := y.to
-	for i, c := range curves {
-		at[i] = max(next, y.at(end(c).y))
-		next = at[i] + gap
-	}
-	next = y.from
-	for i, c := range slices.Backward(curves) {
-		at[i] = min(next, at[i])
-		next = at[i] - gap
-		d.line("fine light", c.colour, x.at(end(c).x)+5, y.at(end(c).y), x.to+14, at[i])
-		if c.marker > 0 {
-			d.mark(x.to+19, at[i], c.marker, "in-"+c.colour, c.name)
-		}
-		d.text("", "ink", x.to+28, at[i]+4, "start", fit(c.name, 12, d.width-x.to-28))
+	return chart.Chart{
+		Title: title, Panels: []chart.Panel{p}, Gutter: true,
+		X:    chart.Axis{Scale: chart.Scale{Max: max(1e-3, 1.03*marks[len(marks)-1])}, Title: "round trip, ms", Marks: marks, Format: func(ms float64) string { return digits(ms, 3) }},
+		Desc: "Median latency against the round trip between nodes. The table at the top of the page has the figures.",
 	}
 }

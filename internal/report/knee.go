@@ -1,15 +1,13 @@
 package report
 
 import (
-	"cmp"
 	"fmt"
 	"html/template"
 	"slices"
-	"strings"
 
 	"raftrig/internal/analysis/explain"
 	"raftrig/internal/analysis/zone"
-	"raftrig/internal/text/display"
+	"raftrig/internal/report/chart"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
 )
@@ -55,44 +53,44 @@ func (r *Report) Knees() (all []knee) {
 					confirmed = append(confirmed, row)
 				}
 			}
-			all = append(all, knee{s, template.HTML(s.kneeChart(g.axes, confirmed).svg("knee", narrow, 0, ""))})
+			all = append(all, knee{s, s.kneeChart(g.axes, confirmed).Inline("knee", chart.Narrow)})
 		}
 	}
 	return all
 }
 
-func (s *series) kneeChart(a axes, confirmed []*rateRow) chart {
+func (s *series) kneeChart(a axes, confirmed []*rateRow) chart.Chart {
 	p50, p99 := s.curves(1, 2)
-	p50.name, p99.name = "p50", "p99"
-	p := panel{height: 170, format: tickUS, y: a.latencies, curves: []curve{p50, p99}}
-	short50, short99 := curve{colour: "muted", marker: 1, faint: true}, curve{colour: "muted", marker: 2, faint: true}
+	p50.Name, p99.Name = "p50", "p99"
+	p := chart.Panel{Height: 170, Format: chart.TickUS, Y: a.latencies, Curves: []chart.Curve{p50, p99}}
+	short50, short99 := chart.Curve{Colour: "muted", Marker: 1, Faint: true}, chart.Curve{Colour: "muted", Marker: 2, Faint: true}
 	for _, x := range s.runs {
 		if !x.onCurve() && !x.endedEarly() {
 			tip := fmt.Sprintf("short run at %s: p50 %s, p99 %s", x.LoadText(), x.Took(50), x.Took(99))
-			short50.points = append(short50.points, point{x: float64(x.Offered), y: x.P50US, tip: tip})
-			short99.points = append(short99.points, point{x: float64(x.Offered), y: x.P99US, tip: tip})
+			short50.Points = append(short50.Points, chart.Point{X: float64(x.Offered), Y: x.P50US, Tip: tip})
+			short99.Points = append(short99.Points, chart.Point{X: float64(x.Offered), Y: x.P99US, Tip: tip})
 		}
 	}
-	p.curves = append([]curve{short50, short99}, p.curves...)
+	p.Curves = append([]chart.Curve{short50, short99}, p.Curves...)
 	for i, row := range confirmed {
 		// A corner: along the SLO's highest bound, and down at the confirmed rate.
 		bound, rate := row.bound(), float64(row.Rate)
-		corner := curve{look: "limit", colour: "ink", points: []point{{x: a.rates.min, y: bound}, {x: rate, y: bound}, {x: rate, y: a.latencies.min}}}
+		corner := chart.Curve{Look: "limit", Colour: "ink", Points: []chart.Point{{X: a.rates.Min, Y: bound}, {X: rate, Y: bound}, {X: rate, Y: a.latencies.Min}}}
 		if i == 0 {
-			corner.name = fmt.Sprintf("%s at %s", ladder.FormatRate(row.Rate), row.slo())
+			corner.Name = fmt.Sprintf("%s at %s", ladder.FormatRate(row.Rate), row.slo())
 		}
-		p.curves = append(p.curves, corner)
+		p.Curves = append(p.Curves, corner)
 	}
-	return chart{
-		title: s.Name + ", " + s.client().Load(), panels: []panel{p}, callouts: s.callouts("1"),
-		x:    axis{scale: a.rates, title: "offered rate, req/s", format: formatRate},
-		desc: "p50 and p99 latency against offered rate, on logarithmic axes. The list of all runs has the figures.",
+	return chart.Chart{
+		Title: s.Name + ", " + s.client().Load(), Panels: []chart.Panel{p}, Caption: s.callouts(),
+		X:    chart.Axis{Scale: a.rates, Title: "offered rate, req/s", Format: chart.FormatRate},
+		Desc: "p50 and p99 latency against offered rate, on logarithmic axes. The list of all runs has the figures.",
 	}
 }
 
 // callouts explains the series' first bad rate, if the user's own records have one. Only the
 // runs with the build and the SLO of the newest are compared.
-func (s *series) callouts(label string) []callout {
+func (s *series) callouts() []string {
 	runs := where(s.runs, func(x *run) bool { return x.onCurve() && !x.Published && x.slo() == s.slo() && x.build() == s.build() })
 	if len(runs) == 0 {
 		return nil
@@ -101,7 +99,6 @@ func (s *series) callouts(label string) []callout {
 	if err != nil || z.FirstFailing == nil {
 		return nil
 	}
-	bad := z.FirstFailing
 	goodRows, badRows, why := z.Sides()
 	k := explain.KneeOf(goodRows, badRows, why, func(row ladder.Row) *record.Run {
 		return runs[slices.IndexFunc(runs, func(x *run) bool {
@@ -111,6 +108,5 @@ func (s *series) callouts(label string) []callout {
 	if k.Cause == nil {
 		return nil
 	}
-	text := strings.Map(display.Rune, strings.Join(k.Lines(true), "\n"))
-	return []callout{{float64(bad.Rate), cmp.Or(bad.P99US, bad.P50US, s.Group.latencies.max), s.Colour, label, strings.Split(text, "\n")}}
+	return k.Lines(true)
 }

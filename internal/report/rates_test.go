@@ -151,8 +151,8 @@ func TestKneeLeavesOutSearchRuns(t *testing.T) {
 		trials("a", 800, false, 6, 1, func(r *record.Run) { r.SLO.EndedAtS = 12 }))
 	knees := r.Knees()
 	p50, p99 := knees[0].curves(1, 2)
-	if chart := string(knees[0].Chart); len(knees) != 1 || len(p50.points) != 2 || len(p99.points) != 2 || !strings.Contains(chart, "short run at 700/s") || strings.Contains(chart, "800/s") {
-		t.Errorf("%d charts, %+v", len(knees), p50.points)
+	if chart := string(knees[0].Chart); len(knees) != 1 || len(p50.Points) != 2 || len(p99.Points) != 2 || !strings.Contains(chart, "short run at 700/s") || strings.Contains(chart, "800/s") {
+		t.Errorf("%d charts, %+v", len(knees), p50.Points)
 	}
 }
 

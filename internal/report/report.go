@@ -23,6 +23,7 @@ import (
 	"sync"
 
 	"raftrig/internal/analysis/explain"
+	"raftrig/internal/report/chart"
 	"raftrig/internal/results"
 	"raftrig/internal/system/owned"
 	"raftrig/internal/text/plural"
@@ -52,7 +53,7 @@ type Report struct {
 }
 
 // axes that several charts have in common.
-type axes struct{ rates, latencies scale }
+type axes struct{ rates, latencies chart.Scale }
 
 // Open reads files and folders. Once ctx is done, it and the methods that write the report
 // return ctx's error before the next file.
@@ -96,7 +97,7 @@ func Open(ctx context.Context, paths []string, o Options) (*Report, error) {
 		}
 		one.markModified()
 		one.Apart = apart(one)
-		one.Colour, one.marker = look(one.Product)
+		one.Colour, one.marker = chart.Look(one.Product)
 	}
 	slices.SortStableFunc(r.Runs, func(a, b *run) int {
 		if a.Judged() != b.Judged() {
@@ -147,22 +148,22 @@ func Open(ctx context.Context, paths []string, o Options) (*Report, error) {
 
 // together gives groups the same axes.
 func together(groups []*group) {
-	var rates, latencies []point
+	var rates, latencies []float64
 	for _, g := range groups {
 		for _, s := range g.series {
 			for _, one := range s.runs {
-				rates = append(rates, point{y: float64(one.Offered)})
+				rates = append(rates, float64(one.Offered))
 				if bound := one.bound(); bound > 0 {
-					latencies = append(latencies, point{y: bound})
+					latencies = append(latencies, bound)
 				}
 				if !one.endedEarly() {
-					latencies = append(latencies, point{y: one.P50US}, point{y: one.P99US})
+					latencies = append(latencies, one.P50US, one.P99US)
 				}
 			}
 		}
 	}
 	for _, g := range groups {
-		g.axes = axes{around(rates), around(latencies)}
+		g.axes = axes{chart.Around(rates), chart.Around(latencies)}
 	}
 }
 
@@ -214,7 +215,7 @@ func (r *Report) First() map[string]any {
 			}
 		}
 	}
-	return map[string]any{"Rank": firstRank, "Limit": at, "Last": len(limits) - 1, "Text": tickUS(limits[at])}
+	return map[string]any{"Rank": firstRank, "Limit": at, "Last": len(limits) - 1, "Text": chart.TickUS(limits[at])}
 }
 
 //go:embed page.html
@@ -222,9 +223,6 @@ var pageHTML string
 
 //go:embed run.html
 var runHTML string
-
-//go:embed chart.css
-var chartCSS string
 
 //go:embed page.css
 var pageCSS string
@@ -244,7 +242,7 @@ var predictJS string
 // pages parses the templates on first use, because an installed fleet also contains this package.
 var pages = sync.OnceValue(func() *template.Template {
 	return template.Must(template.New("page").Funcs(template.FuncMap{
-		"css": func() template.CSS { return template.CSS(chartCSS + pageCSS + boardCSS) },
+		"css": func() template.CSS { return template.CSS(chart.CSS + pageCSS + boardCSS) },
 		"js":  func() template.JS { return template.JS(pageJS + predictJS) },
 		// A page may run its own script and use its own styles, and nothing else.
 		"policy": func() string {
@@ -254,7 +252,7 @@ var pages = sync.OnceValue(func() *template.Template {
 		"diagnoses": diagnoses,
 		"plural":    plural.Count,
 		"rate":      ladder.FormatRate,
-		"latency":   func(v results.Value) string { return v.Format(formatUS) },
+		"latency":   func(v results.Value) string { return v.Format(chart.FormatUS) },
 		// A bar begins where the axis does.
 		"width": func(at float64) float64 { return max(0, at-2) },
 	}).Parse(pageHTML + boardHTML + runHTML))
@@ -312,7 +310,7 @@ func (r *Report) Charts(dir string) ([]string, error) {
 		for n := 2; slices.Contains(paths, path); n++ {
 			path = filepath.Join(dir, fmt.Sprintf("%s-%d.svg", fileName(g.Title), n))
 		}
-		if err := r.writeFile(owned.Chart, path, []byte(g.latencyChart().file())); err != nil {
+		if err := r.writeFile(owned.Chart, path, g.latencyChart().File()); err != nil {
 			return nil, err
 		}
 		paths = append(paths, path)

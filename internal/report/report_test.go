@@ -427,7 +427,7 @@ func TestEscaping(t *testing.T) {
 	}
 	for _, g := range slices.Concat(report.Groups, report.Elsewhere) {
 		if len(g.series) > 0 {
-			wellFormed(t, g.Title, strings.NewReader(g.latencyChart().file()))
+			wellFormed(t, g.Title, bytes.NewReader(g.latencyChart().File()))
 		}
 	}
 	if line, _ := repeat.Command(r); line != "" {
@@ -478,14 +478,14 @@ func TestPercentiles(t *testing.T) {
 	points := percentiles(h, record.NewDistribution(h, 1_000_000, 100, 5e9))
 	for _, p := range points {
 		want := 1000.0
-		if p.x > 1+1e-9 {
+		if p.X > 1+1e-9 {
 			want = 5e6
 		}
-		if p.y != want {
-			t.Errorf("at %v nines: %v us, want %v", p.x, p.y, want)
+		if p.Y != want {
+			t.Errorf("at %v nines: %v us, want %v", p.X, p.Y, want)
 		}
 	}
-	if last := points[len(points)-1].x; last != 2 {
+	if last := points[len(points)-1].X; last != 2 {
 		t.Errorf("ends at %v nines, want 2", last)
 	}
 	if got := percentiles(hdrhistogram.New(1, 1000, 3), record.Distribution{}); got != nil {
@@ -514,130 +514,6 @@ func wellFormed(t *testing.T, name string, r io.Reader) {
 		} else if err != nil {
 			t.Errorf("%s: %v", name, err)
 			return
-		}
-	}
-}
-
-func TestTicks(t *testing.T) {
-	for _, c := range []struct {
-		s    scale
-		n    int
-		want string
-	}{
-		{scale{min: 0, max: 145000}, 10, "[0 20000 40000 60000 80000 100000 120000 140000]"},
-		{scale{min: 295, max: 405}, 5, "[300 350 400]"},
-		{scale{min: 400, max: 14000, log: true}, 4, "[500 1000 2000 5000 10000]"},
-		{scale{min: 300, max: 31000, log: true}, 4, "[300 1000 3000 10000 30000]"},
-		{scale{min: 380, max: 1660, log: true}, 4, "[400 500 600 700 800 900 1000 1500]"},
-		{scale{min: 1e-3, max: 1e6, log: true}, 4, "[0.001 0.01 0.1 1 10 100 1000 10000 100000 1e+06]"},
-		// Too narrow for round digits.
-		{scale{min: 501, max: 549, log: true}, 4, "[520 540]"},
-	} {
-		var got []float64
-		for _, v := range c.s.ticks(c.n) {
-			got = append(got, math.Round(v*1e6)/1e6)
-		}
-		if fmt.Sprint(got) != c.want {
-			t.Errorf("%+v: %v, want %s", c.s, got, c.want)
-		}
-	}
-}
-
-// Texts have a contrast of 4.5 to the paper, and what is drawn one of 3, as WCAG
-// 2 asks, in both schemes.
-func TestContrast(t *testing.T) {
-	luminance := func(rgb uint32) float64 {
-		sum := 0.0
-		for i, weight := range []float64{0.2126, 0.7152, 0.0722} {
-			v := float64(rgb>>(16-8*i)&0xff) / 255
-			if v <= 0.04045 {
-				v /= 12.92
-			} else {
-				v = math.Pow((v+0.055)/1.055, 2.4)
-			}
-			sum += weight * v
-		}
-		return sum
-	}
-	contrast := func(a, b uint32) float64 {
-		x, y := luminance(a), luminance(b)
-		return (max(x, y) + 0.05) / (min(x, y) + 0.05)
-	}
-	// The first scheme is the light one.
-	schemes := strings.Split(chartCSS, ":root")[1:]
-	if len(schemes) != 2 {
-		t.Fatalf("%d schemes", len(schemes))
-	}
-	for i, scheme := range schemes {
-		var paper uint32
-		for _, c := range regexp.MustCompile(`--(\w+):#(\w{6})`).FindAllStringSubmatch(scheme, -1) {
-			rgb, err := strconv.ParseUint(c[2], 16, 32)
-			if err != nil {
-				t.Fatal(err)
-			}
-			least := 3.0
-			switch c[1] {
-			case "paper":
-				paper = uint32(rgb)
-				continue
-			case "ink", "muted":
-				least = 4.5
-			case "grid":
-				continue
-			}
-			if got := contrast(uint32(rgb), paper); got < least {
-				t.Errorf("scheme %d, %s: contrast %.2f, want %v", i, c[1], got, least)
-			}
-		}
-	}
-}
-
-// Products can be told apart by those who do not see red, or not green: in OKLab, as Machado,
-// Oliveira and Fernandes (2009) have what they see. What failed looks like no product.
-func TestColourBlind(t *testing.T) {
-	type colour [3]float64
-	times := func(m [3]colour, c colour) (out colour) {
-		for i, row := range m {
-			for j, v := range row {
-				out[i] += v * c[j]
-			}
-		}
-		return out
-	}
-	seen := map[string][3]colour{
-		"all":      {{1, 0, 0}, {0, 1, 0}, {0, 0, 1}},
-		"no red":   {{0.152286, 1.052583, -0.204868}, {0.114503, 0.786281, 0.099216}, {-0.003882, -0.048116, 1.051998}},
-		"no green": {{0.367322, 0.860646, -0.227968}, {0.280085, 0.672501, 0.047413}, {-0.011820, 0.042940, 0.968881}},
-	}
-	lab := func(rgb colour) colour {
-		lms := times([3]colour{{0.4122214708, 0.5363325363, 0.0514459929}, {0.2119034982, 0.6806995451, 0.1073969566}, {0.0883024619, 0.2817188376, 0.6299787005}}, rgb)
-		for i, v := range lms {
-			lms[i] = math.Cbrt(v)
-		}
-		return times([3]colour{{0.2104542553, 0.7936177850, -0.0040720468}, {1.9779984951, -2.4285922050, 0.4505937099}, {0.0259040371, 0.7827717662, -0.8086757660}}, lms)
-	}
-	for i, scheme := range strings.Split(chartCSS, ":root")[1:] {
-		palette := map[string]colour{}
-		for _, c := range regexp.MustCompile(`--(p\d+|bad):#(\w\w)(\w\w)(\w\w)`).FindAllStringSubmatch(scheme, -1) {
-			var rgb colour
-			for j, hex := range c[2:] {
-				v, _ := strconv.ParseUint(hex, 16, 8)
-				rgb[j] = math.Pow((float64(v)/255+0.055)/1.055, 2.4)
-			}
-			palette[c[1]] = rgb
-		}
-		if len(palette) != colours+1 {
-			t.Fatalf("scheme %d has %d colours", i, len(palette))
-		}
-		for who, m := range seen {
-			for a, x := range palette {
-				for b, y := range palette {
-					p, q := lab(times(m, x)), lab(times(m, y))
-					if d := math.Hypot(math.Hypot(p[0]-q[0], p[1]-q[1]), p[2]-q[2]); a < b && d < 0.065 {
-						t.Errorf("scheme %d, who sees %s: %s and %s are %.3f apart", i, who, a, b, d)
-					}
-				}
-			}
 		}
 	}
 }

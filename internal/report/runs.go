@@ -18,6 +18,7 @@ import (
 	"raftrig/internal/analysis/tuning"
 	"raftrig/internal/analysis/zone"
 	"raftrig/internal/catalog"
+	"raftrig/internal/report/chart"
 	"raftrig/internal/results"
 	"raftrig/internal/results/check"
 	"raftrig/internal/results/proof"
@@ -495,12 +496,12 @@ func (r *run) latency(rank float64) results.Value {
 }
 
 // Took is the latency at a rank as it is printed.
-func (r *run) Took(rank float64) string { return r.latency(rank).Format(formatUS) }
+func (r *run) Took(rank float64) string { return r.latency(rank).Format(chart.FormatUS) }
 
 // Served is p50 or p99 of the served requests alone, if the run's p99 falls among the others.
 func (r *run) Served(rank float64) string {
 	if us := map[float64]float64{50: r.ServedP50US, 99: r.ServedP99US}[rank]; us > 0 && swept.Served(r.Row) != "" {
-		return formatUS(us)
+		return chart.FormatUS(us)
 	}
 	return ""
 }

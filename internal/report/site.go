@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"raftrig/internal/option/repeat"
+	"raftrig/internal/report/chart"
 	loadreport "raftrig/internal/report/summary"
 	"raftrig/internal/system/owned"
 	"raftrig/record"
@@ -106,13 +107,13 @@ func pageOf(one *run) runPage {
 		p.Summary = summary.String()
 	}
 	p.Command, p.Lacks = repeat.Command(one.Rec)
-	var curves []curve
+	var curves []chart.Curve
 	for _, d := range []struct {
 		name, look string
 		of         record.Distribution
 	}{{"latency", "solid", one.Rec.Latency}, {"service time", "dashed", one.Rec.Service}, {"lag", "limit", one.Rec.Lag}} {
 		if h, err := d.of.Decode(); err == nil {
-			curves = append(curves, curve{name: d.name, look: d.look, colour: one.Colour, points: percentiles(h, d.of)})
+			curves = append(curves, chart.Curve{Name: d.name, Look: d.look, Colour: one.Colour, Points: percentiles(h, d.of)})
 		}
 	}
 	p.Distribution = distributionChart("time (log)", curves).HTML()

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"raftrig/internal/analysis/zone"
+	"raftrig/internal/report/chart"
 	"raftrig/internal/results"
 	"raftrig/internal/results/rank"
 	"raftrig/record"
@@ -101,13 +102,13 @@ func (r *Report) durability(runs []*run) (t table, ok bool) {
 				continue
 			}
 			runs = where(runs, func(r *run) bool { return r.Name == runs[0].Name })
-			c := cellOf(results.Latency(99, records(runs)...), formatUS)
+			c := cellOf(results.Latency(99, records(runs)...), chart.FormatUS)
 			if closed {
 				c = cellOf(results.Throughput(records(runs)...), whole(""))
 			}
-			c.More = "p50 " + results.Latency(50, records(runs)...).Format(formatUS)
+			c.More = "p50 " + results.Latency(50, records(runs)...).Format(chart.FormatUS)
 			if disk := runs[0].Rec.Cluster.Disk(); disk != nil {
-				c.More += ", idle fsync " + formatUS(disk.P50US)
+				c.More += ", idle fsync " + chart.FormatUS(disk.P50US)
 			}
 			row.Cells = append(row.Cells, c)
 		}
@@ -153,7 +154,7 @@ func costs(runs []*run) table {
 			return cellOf(results.Value{Samples: zone.Point{Rows: rows(runs)}.Values(of)}, whole("\u00a0"+unit))
 		}
 		t.Rows = append(t.Rows, tableRow{Label: runs[0].Name, Colour: runs[0].Colour, Tags: runs[0].Tags, Cells: []cell{
-			cellOf(results.LeaderCPU(records(runs)...), formatUS), cellOf(results.FollowerCPU(records(runs)...), formatUS),
+			cellOf(results.LeaderCPU(records(runs)...), chart.FormatUS), cellOf(results.FollowerCPU(records(runs)...), chart.FormatUS),
 			size("B", func(r ladder.Row) float64 { return r.DiskB }), size("B", func(r ladder.Row) float64 { return r.NodesB }),
 			size("MB", func(r ladder.Row) float64 { return r.MemoryMB }), cellOf(results.Throughput(records(runs)...), whole("")),
 		}})
@@ -232,14 +233,14 @@ func breakdowns(runs []*run) (all []breakdown) {
 			if total <= 0 {
 				continue
 			}
-			bar := stageBar{Name: []string{"p50", "p99"}[i], Total: formatUS(total)}
+			bar := stageBar{Name: []string{"p50", "p99"}[i], Total: chart.FormatUS(total)}
 			at := 0.0
 			for _, s := range stages {
 				if !(s.US > 0) {
 					continue
 				}
 				part := math.Round(1e4*s.US/most[i]) / 100
-				bar.Stages = append(bar.Stages, stage{s.Name, formatUS(s.US), at, part, max(0, slices.Index(record.StageNames[:], s.Name))})
+				bar.Stages = append(bar.Stages, stage{s.Name, chart.FormatUS(s.US), at, part, max(0, slices.Index(record.StageNames[:], s.Name))})
 				at = math.Round(100*(at+part)) / 100
 			}
 			b.Bars = append(b.Bars, bar)

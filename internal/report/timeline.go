@@ -9,6 +9,7 @@ import (
 	"math"
 	"slices"
 
+	"raftrig/internal/report/chart"
 	runreport "raftrig/internal/report/summary"
 	"raftrig/internal/results"
 	"raftrig/internal/text/listing"
@@ -137,14 +138,14 @@ func faultText(f record.Fault) string {
 // A ramp's latency against rate is drawn above it.
 func TimelineSVG(run *record.Run) []byte {
 	if len(run.Ramp) > 0 {
-		return []byte(stacked(rampChart(run), timelineChart(run, true)))
+		return chart.Stack(rampChart(run), timelineChart(run, true))
 	}
-	return []byte(timelineChart(run, true).file())
+	return timelineChart(run, true).File()
 }
 
 // timelineHTML has less detail where there is less room.
 func timelineHTML(run *record.Run) template.HTML {
-	return template.HTML(timelineChart(run, true).svg("wide", wide, 0, "") + timelineChart(run, false).svg("narrow", narrow, 0, ""))
+	return timelineChart(run, true).Inline("wide", chart.Wide) + timelineChart(run, false).Inline("narrow", chart.Narrow)
 }
 
 // Timelines are the newest run with faults of each product, or else the newest of all;
@@ -193,18 +194,18 @@ var nodeEvents = []struct {
 	{record.LogCut, "log compacted", "muted", 5, -0.22},
 }
 
-func timelineChart(run *record.Run, fine bool) chart {
+func timelineChart(run *record.Run, fine bool) chart.Chart {
 	moments := Timeline(run, fine && len(run.Series) <= tenthsBelow)
-	colour, _ := look(run.Product)
+	colour, _ := chart.Look(run.Product)
 	step := 1.0
 	if len(moments) > 1 {
 		step = moments[1].AtS - moments[0].AtS
 	}
 	var most float64
-	over := func(name, look, colour string, of func(Moment) float64) curve {
-		c := curve{name: name, look: look, colour: colour}
+	over := func(name, look, colour string, of func(Moment) float64) chart.Curve {
+		c := chart.Curve{Name: name, Look: look, Colour: colour}
 		for _, m := range moments {
-			c.points = append(c.points, point{x: m.AtS + step/2, y: of(m)})
+			c.Points = append(c.Points, chart.Point{X: m.AtS + step/2, Y: of(m)})
 		}
 		return c
 	}
@@ -226,76 +227,76 @@ func timelineChart(run *record.Run, fine bool) chart {
 	if n := len(moments); n > 0 {
 		end = moments[n-1].AtS + step
 	}
-	c := chart{
-		title: cmp.Or(run.Cluster.Versions[run.Product], run.Product) + " at " + loadText(run) + ", over time",
-		x: axis{scale: scale{max: end}, title: "time since the first request", format: func(s float64) string {
+	c := chart.Chart{
+		Title: cmp.Or(run.Cluster.Versions[run.Product], run.Product) + " at " + loadText(run) + ", over time",
+		X: chart.Axis{Scale: chart.Scale{Max: end}, Title: "time since the first request", Format: func(s float64) string {
 			if end <= 120 {
 				return digits(s, 3) + " s"
 			}
 			return fmt.Sprintf("%d:%02d", int(s)/60, int(s)%60)
 		}},
-		panels: []panel{
-			{title: "requests/s", height: 150, y: scale{max: 1.08 * max(most, 1)}, format: formatRate, curves: []curve{
+		Panels: []chart.Panel{
+			{Title: "requests/s", Height: 150, Y: chart.Scale{Max: 1.08 * max(most, 1)}, Format: chart.FormatRate, Curves: []chart.Curve{
 				over("offered", "limit", "ink", func(m Moment) float64 { return m.Offered }),
 				over("answered", "fine", colour, func(m Moment) float64 { return m.Answered }),
 				over("errors", "fine", "bad", func(m Moment) float64 { return m.Errors }),
 			}},
-			{title: "latency (log)", height: 190, format: tickUS, curves: []curve{
+			{Title: "latency (log)", Height: 190, Format: chart.TickUS, Curves: []chart.Curve{
 				over("p99", "fine light", colour, func(m Moment) float64 { return latency(m.P99US) }),
 				over("p50", "fine", colour, func(m Moment) float64 { return latency(m.P50US) }),
 			}},
 		},
-		desc: fmt.Sprintf("%d faults and %d events in %.0f s.", len(run.Faults), len(run.Events), end),
+		Desc: fmt.Sprintf("%d faults and %d events in %.0f s.", len(run.Faults), len(run.Events), end),
 	}
 	if minutes := math.Ceil(end / 60 / 10); end > 120 {
 		for at := 0.0; at <= end; at += 60 * minutes {
-			c.x.marks = append(c.x.marks, at)
+			c.X.Marks = append(c.X.Marks, at)
 		}
 	}
 	if w := run.Knobs.WarmupS; w > 0 {
-		c.spans = append(c.spans, span{to: min(w, end), colour: "muted"})
-		c.panels[0].curves = append(c.panels[0].curves, curve{name: "warm-up", look: "area", colour: "muted"})
+		c.Spans = append(c.Spans, chart.Span{To: min(w, end), Colour: "muted"})
+		c.Panels[0].Curves = append(c.Panels[0].Curves, chart.Curve{Name: "warm-up", Look: "area", Colour: "muted"})
 	}
 	for i, f := range run.Faults {
 		if f.Err != "" {
 			continue
 		}
-		s := span{from: f.BegunAtS[0], to: f.BegunAtS[1], colour: "bad", label: fmt.Sprint(i + 1), note: faultText(f)}
+		s := chart.Span{From: f.BegunAtS[0], To: f.BegunAtS[1], Colour: "bad", Label: fmt.Sprint(i + 1), Note: faultText(f)}
 		if f.UndoneAtS != nil {
-			s.to = f.UndoneAtS[1]
+			s.To = f.UndoneAtS[1]
 		}
-		c.spans = append(c.spans, s)
+		c.Spans = append(c.Spans, s)
 	}
 	for _, s := range run.Spikes {
 		if s.AtS < end {
-			c.spans = append(c.spans, span{from: s.AtS, to: min(s.AtS+s.ForS, end), colour: colour, label: "spike"})
+			c.Spans = append(c.Spans, chart.Span{From: s.AtS, To: min(s.AtS+s.ForS, end), Colour: colour, Label: "spike"})
 		}
 	}
-	if p := nodePanel(run); len(p.curves) > 0 {
-		c.panels = append(c.panels, p)
+	if p := nodePanel(run); len(p.Curves) > 0 {
+		c.Panels = append(c.Panels, p)
 	}
 	return c
 }
 
 // nodePanel has a row for each node, with a mark for what happened to it.
-func nodePanel(run *record.Run) panel {
+func nodePanel(run *record.Run) chart.Panel {
 	n := 0
 	for _, node := range run.Cluster.All() {
 		n = max(n+1, node.ID)
 	}
-	p := panel{title: "nodes", height: 26 * float64(n), y: scale{min: 0.5, max: float64(n) + 0.5}, format: func(v float64) string { return fmt.Sprintf("node %.0f", v) }}
+	p := chart.Panel{Title: "nodes", Height: 26 * float64(n), Y: chart.Scale{Min: 0.5, Max: float64(n) + 0.5}, Format: func(v float64) string { return fmt.Sprintf("node %.0f", v) }}
 	for i := range n {
-		p.marks = append(p.marks, float64(i+1))
+		p.Marks = append(p.Marks, float64(i+1))
 	}
 	for _, k := range nodeEvents {
-		c := curve{name: k.name, colour: k.colour, marker: k.marker}
+		c := chart.Curve{Name: k.name, Colour: k.colour, Marker: k.marker}
 		for _, e := range run.Events {
 			if e.Kind == k.kind && e.Node > 0 && e.Node <= n {
-				c.points = append(c.points, point{x: e.AtS, y: float64(e.Node) + k.above, tip: fmt.Sprintf("%.1f s: %s", e.AtS, e)})
+				c.Points = append(c.Points, chart.Point{X: e.AtS, Y: float64(e.Node) + k.above, Tip: fmt.Sprintf("%.1f s: %s", e.AtS, e)})
 			}
 		}
-		if len(c.points) > 0 {
-			p.curves = append(p.curves, c)
+		if len(c.Points) > 0 {
+			p.Curves = append(p.Curves, c)
 		}
 	}
 	return p
@@ -306,7 +307,7 @@ func loadText(run *record.Run) string {
 		return fmt.Sprintf("%d outstanding", run.Knobs.Threads)
 	}
 	if to := run.Knobs.RampTo; to > 0 {
-		return formatRate(float64(run.Knobs.Rate)) + " to " + formatRate(float64(to)) + "/s"
+		return chart.FormatRate(float64(run.Knobs.Rate)) + " to " + chart.FormatRate(float64(to)) + "/s"
 	}
-	return formatRate(float64(run.Knobs.Rate)) + "/s"
+	return chart.FormatRate(float64(run.Knobs.Rate)) + "/s"
 }

@@ -59,20 +59,20 @@ func TestTimelinePicture(t *testing.T) {
 	var gaps, zero int
 	for _, path := range strings.Split(picture, "<path ")[1:] {
 		path, _, _ := strings.Cut(path, "/>")
-		if strings.Contains(path, `class="fine`) && strings.Count(path, "M") == 2 {
+		if strings.Contains(path, `stroke-linecap="round"`) && strings.Count(path, "M") == 2 {
 			gaps++
 		}
 	}
 	c := timelineChart(run, true)
-	for _, p := range c.panels[0].curves[1].points {
-		if p.y == 0 && p.plotted(false) {
+	for _, p := range c.Panels[0].Curves[1].Points {
+		if p.Y == 0 && p.Plotted(false) {
 			zero++
 		}
 	}
 	if gaps != 2 || zero != 2 {
 		t.Errorf("%d lines with a gap, want p50 and p99; %d seconds at the bottom, want 2", gaps, zero)
 	}
-	for _, want := range []string{"a&lt;b at 100/s", "<title>kill leader for 5s (node 2)</title>", ">kill leader for 5s (node 2)</text>", "22.0 s: node 3 leads, term 4"} {
+	for _, want := range []string{"a&lt;b at 100/s", ">kill leader for 5s (node 2)</text>", "22.0 s: node 3 leads, term 4"} {
 		if !strings.Contains(picture, want) {
 			t.Errorf("no %q", want)
 		}

@@ -11,6 +11,7 @@ import (
 	"raftrig/internal/analysis/effect"
 	"raftrig/internal/analysis/tuning"
 	"raftrig/internal/option"
+	"raftrig/internal/report/chart"
 	"raftrig/internal/results"
 	"raftrig/record"
 )
@@ -76,54 +77,27 @@ func makePublic(r *tuning.Result) error {
 
 // Chart draws a row for each candidate, with a dot for each of its runs.
 func (s tuned) Chart() template.HTML {
-	c := chart{title: s.Product + ": " + s.Goal + " by setting", desc: s.Headline()}
-	svg := func(class string, width float64) string {
-		body, height := s.draw(width)
-		return c.element(class, width, height, 0, body)
-	}
-	return template.HTML(svg("wide", wide) + svg("narrow", narrow))
-}
-
-func (s tuned) draw(width float64) (body string, height float64) {
-	const effects = 76
-	d := &drawing{width: width}
-	// On a phone, a row's label stands above its dots.
-	x, labels, pitch := scale{max: 1e-9, from: 8, to: width - effects}, width-effects, 34.0
-	if width == wide {
-		x.from, labels, pitch = 470, 460, 20
-	}
-	for _, c := range s.Race {
-		x.max = max(x.max, 1.04*slices.Max(append([]float64{0}, c.Figures...)))
-	}
-	bottom := pitch*float64(len(s.Race)) + 4
-	for _, v := range x.ticks(4) {
-		d.line("", "grid", x.at(v), 0, x.at(v), bottom)
-		d.text("", "muted", x.at(v), bottom+15, "middle", s.tick(v))
-	}
-	d.text("", "ink", (x.from+x.to)/2, bottom+33, "middle", s.Goal+", "+tuning.Unit(s.Goal))
 	start := results.Median(s.Race[0].Figures)
-	if start > 0 {
-		d.line("dashed", "muted", x.at(start), 0, x.at(start), bottom)
+	c := chart.Dots{
+		Title: s.Product + ": " + s.Goal + " by setting", Desc: s.Headline(), Reference: start,
+		X: chart.Axis{Title: s.Goal + ", " + tuning.Unit(s.Goal), Format: s.tick},
 	}
+	c.Colour, _ = chart.Look(s.Product)
 	winner := results.Map(s.Changes, func(c tuning.Change) string { return c.Setting })
-	colour, _ := look(s.Product)
-	for i, c := range s.Race {
-		top, label, style := pitch*float64(i), cmp.Or(strings.Join(c.Changes, " "), "starting point"), ""
-		if s.Outcome == tuning.Better && slices.Equal(c.Changes, winner) {
-			style = "label"
-		}
-		d.text(style, "ink", 0, top+14, "start", fit(label, 11, labels))
-		d.text(style, "ink", width, top+14, "end", effectOf(c, start))
-		for _, figure := range c.Figures {
-			d.mark(x.at(max(0, figure)), top+pitch-10, 1, "in-"+colour+hollow(len(c.Changes) > 1), fmt.Sprint(label, ": ", effect.Number(figure), " ", tuning.Unit(s.Goal)))
-		}
+	for _, one := range s.Race {
+		label := cmp.Or(strings.Join(one.Changes, " "), "starting point")
+		c.Rows = append(c.Rows, chart.Row{
+			Label: label, Text: effectOf(one, start), Values: one.Figures,
+			Strong: s.Outcome == tuning.Better && slices.Equal(one.Changes, winner), Hollow: len(one.Changes) > 1,
+			Tips: results.Map(one.Figures, func(v float64) string { return fmt.Sprint(label, ": ", effect.Number(v), " ", tuning.Unit(s.Goal)) }),
+		})
 	}
-	return d.String(), bottom + 42
+	return c.HTML()
 }
 
 func (s tuned) tick(v float64) string {
 	if s.Goal == tuning.Throughput {
-		return formatRate(v)
+		return chart.FormatRate(v)
 	}
 	return digits(v, 3)
 }

@@ -9,7 +9,7 @@ import (
 
 	"raftrig/internal/analysis/figures"
 	"raftrig/internal/emulation/conditions"
-	"raftrig/internal/report"
+	"raftrig/internal/report/chart"
 	"raftrig/internal/results"
 	"raftrig/record"
 )
@@ -18,17 +18,17 @@ import (
 const floorPreset = "cross-region"
 
 // floorBars returns how far each library's median is above the floor, in microseconds, nearest first.
-func (d distances) floorBars() (bars []report.Bar) {
+func (d distances) floorBars() (bars []chart.Bar) {
 	for _, product := range slices.Sorted(maps.Keys(d)) {
 		if v := d[product][floorPreset].P50(); v.FloorUS > 0 && d.described(product).Frontend() == record.Common {
 			text := fmt.Sprintf("%+.1f ms", (v.Median()-v.FloorUS)/1e3)
 			if v.Bound == results.AtMost {
 				text = "≤ " + text
 			}
-			bars = append(bars, report.Bar{Label: product, Text: text, Value: v.Median() - v.FloorUS, Low: v.Low() - v.FloorUS, High: v.High() - v.FloorUS})
+			bars = append(bars, chart.Bar{Label: product, Text: text, Value: v.Median() - v.FloorUS, Low: v.Low() - v.FloorUS, High: v.High() - v.FloorUS})
 		}
 	}
-	slices.SortStableFunc(bars, func(a, b report.Bar) int { return cmp.Compare(a.Value, b.Value) })
+	slices.SortStableFunc(bars, func(a, b chart.Bar) int { return cmp.Compare(a.Value, b.Value) })
 	return bars
 }
 
@@ -40,10 +40,8 @@ func (f files) floorChart(path string, d distances) {
 	}
 	p := conditions.Presets[slices.Index(conditions.PresetNames(), floorPreset)]
 	caption := fmt.Sprintf(
-		"Median latency at %s writes/s above the floor of %d ms:\none round trip of %d ms and one sync of %d ms.\nThe lines are the ranges of the runs. The releases are:",
+		"Median latency at %s writes/s above the floor of %d ms: one round trip of %d ms and one sync of %d ms. The lines are the ranges of the runs. The releases are ",
 		figures.Rate(float64(d.rates()[0])), (p.RTT + p.Sync).Milliseconds(), p.RTT.Milliseconds(), p.Sync.Milliseconds())
-	for pair := range slices.Chunk(results.Map(bars, func(b report.Bar) string { return d.release(b.Label) }), 2) {
-		caption += "\n" + strings.Join(pair, ", ")
-	}
-	f[path] = report.BarsSVG("What each Raft library adds to a write", caption, bars)
+	caption += strings.Join(results.Map(bars, func(b chart.Bar) string { return d.release(b.Label) }), ", ") + "."
+	f[path] = chart.Bars("What each Raft library adds to a write", caption, bars)
 }
