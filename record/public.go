@@ -16,22 +16,67 @@ import (
 // Public is a copy of the run for others: without the names and addresses of its hosts, the names
 // of streams, consumers and accounts, what other programs have said, and addresses and paths in any text.
 func (r *Run) Public() (*Run, error) {
+	names := map[string]string{}
+	p, err := r.withoutNames(names)
+	if err != nil {
+		return nil, err
+	}
+	inFlags, hidden := p.flagValues(), hider(names)
+	clean(reflect.ValueOf(p).Elem(), hidden)
+	clean(reflect.ValueOf(p.Knobs.Product), hidden) // of flags, and no product's name
+	p.withholdSettings(inFlags)
+	return p, nil
+}
+
+// Hider returns a function that does to a text about some runs what [Run.Public] does to their own texts.
+// It also hides further hosts, and reduces further quotes of other programs to their known phrases.
+func Hider(runs []*Run, hosts, quotes []string) (func(string) string, error) {
+	names := map[string]string{}
+	for _, addr := range hosts {
+		names[addr], names[hostOf(addr)] = "a node", "a node"
+	}
+	for _, text := range quotes {
+		names[text] = knownPhrases(text)
+	}
+	for _, r := range runs {
+		if _, err := r.withoutNames(names); err != nil {
+			return nil, err
+		}
+		for _, word := range r.flagValues() {
+			names[word] = standIn(word)
+		}
+	}
+	for _, r := range runs {
+		delete(names, r.Product) // a host may be named after what it runs
+	}
+	return hider(names), nil
+}
+
+func hostOf(addr string) string {
+	if at := strings.LastIndexByte(addr, ':'); at > 0 {
+		return addr[:at]
+	}
+	return addr
+}
+
+// withoutNames returns a copy whose fields have no names or quotes, and adds these to names with
+// their replacements. Its sentences may still have them.
+func (r *Run) withoutNames(names map[string]string) (*Run, error) {
+	// The series have only numbers and phases, and would take most of the time.
+	texts := *r
+	texts.Series, texts.Tenths = nil, nil
 	var data bytes.Buffer
-	if err := json.NewEncoder(&data).Encode(r); err != nil {
+	if err := json.NewEncoder(&data).Encode(&texts); err != nil {
 		return nil, err
 	}
 	p, err := decode(data.Bytes())
 	if err != nil {
 		return nil, err
 	}
-	names := map[string]string{}
+	p.Series, p.Tenths = slices.Clone(r.Series), slices.Clone(r.Tenths)
 	// hide an address, its host, and what that host calls itself.
 	hide := func(addr *string, host *Environment, who string) {
-		name := *addr
-		if at := strings.LastIndexByte(name, ':'); at > 0 {
-			name = name[:at]
-		}
-		names[*addr], names[name] = who, who
+		names[*addr], names[hostOf(*addr)] = who, who
 		*addr = ""
 		if host != nil {
 			names[host.Hostname], host.Hostname = who+"'s host", ""
@@ -62,12 +107,7 @@ func (r *Run) Public() (*Run, error) {
 		p.Diagnosis.Log = nil
 	}
 	p.numberParts(names)
-	inFlags := p.flagValues()
 	p.withholdQuotes(names)
-	hidden := hider(names)
-	clean(reflect.ValueOf(p).Elem(), hidden)
-	clean(reflect.ValueOf(p.Knobs.Product), hidden) // of flags, and no product's name
-	p.withholdSettings(inFlags)
 	return p, nil
 }
 
@@ -146,6 +186,9 @@ func hider(names map[string]string) func(string) string {
 		for _, name := range known {
 			s = replaceWord(s, name, names[name])
 		}
+		if !strings.ContainsAny(s, "/:.") { // as most are, which saves the time of the patterns
+			return s
+		}
 		s = urlRE.ReplaceAllString(s, "an address")
 		s = ipv4RE.ReplaceAllString(s, "an address")
 		s = ipv6RE.ReplaceAllStringFunc(s, func(found string) string {
@@ -154,7 +197,12 @@ func hider(names map[string]string) func(string) string {
 			}
 			return "an address"
 		})
-		return pathRE.ReplaceAllString(s, "${1}a path")
+		return pathRE.ReplaceAllStringFunc(s, func(found string) string {
+			if found == " /s" { // a unit
+				return found
+			}
+			return pathRE.ReplaceAllString(found, "${1}a path")
+		})
 	}
 }
 

@@ -27,7 +27,7 @@ func (r *Run) withholdQuotes(names map[string]string) {
 		if *text == "" {
 			return
 		}
-		public := cmp.Or(strings.Join(slices.Compact(knownPhraseRE.FindAllString(*text, -1)), ", "), withheld)
+		public := knownPhrases(*text)
 		if strings.Contains(strings.TrimSpace(*text), " ") { // a single word may also be one of raftrig's
 			names[*text] = public
 		}
@@ -82,6 +82,10 @@ func (r *Run) withholdQuotes(names map[string]string) {
 }
 
 const withheld = "(text withheld)"
+
+func knownPhrases(text string) string {
+	return cmp.Or(strings.Join(slices.Compact(knownPhraseRE.FindAllString(text, -1)), ", "), withheld)
+}
 
 // flagValues returns the words in the servers' flags that are not plain. Any may be a host's name.
 func (r *Run) flagValues() (words []string) {

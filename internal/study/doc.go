@@ -7,6 +7,7 @@
 //   - Once a plan has reported all of its results, the same command starts over.
 //   - A run whose stored result is gone is made again, unless it found a safety violation.
 //   - A safety violation, or a build that changes between runs, ends that subject.
+//   - The result is saved for the report page, without the names of hosts.
 //   - A subject without a VALID run, or with a fault step that was not made, is no success.
 //
 // Each command is a [Func] in a folder of its own, and package commands lists them. A [Subject] is

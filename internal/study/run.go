@@ -274,6 +274,9 @@ func (p *Plan) add(r Result) {
 	if violation != nil {
 		s.violated, s.cause, s.Problems = true, violation, slices.Insert(s.Problems, 0, violation)
 	}
+	if r.Failure != "" {
+		p.skipped = append(p.skipped, r.Failure)
+	}
 	if !p.Strategy.Add(r) || r.Failure != "" {
 		return
 	}

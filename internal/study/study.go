@@ -129,6 +129,8 @@ type Plan struct {
 	open, reported bool
 	// failures are not in the log yet.
 	failures []Result
+	// skipped has the text of every failure of an optional job.
+	skipped []string
 }
 
 // Log stores the finished runs of a plan. It is a [Journal] or a [Sheet].

@@ -1,4 +1,4 @@
-// Package repeat turns a record into the command that repeats its run.
+// Package repeat writes the command that repeats a run or a plan.
 package repeat
 
 import (
@@ -37,13 +37,11 @@ func Command(r *record.Run) (line string, lacks []string) {
 	}), c.Options...)
 	options = withFormerCommits(withFormerRuntime(withFormerThreading(options, c.Nodes), r), r)
 	if c.Foreign {
-		commands, lacks = " client FOREIGN=1", []string{"ENDPOINTS and the credentials of the existing cluster"}
+		commands = " client FOREIGN=1"
 	} else if c.Options == nil {
 		lacks = []string{"any further server options, such as SERVER_FLAGS: compare the server settings below"}
 	}
-	if c.Topology != "local" && (r.Conditions == nil || r.Conditions.Zones > 0) && !c.Foreign {
-		lacks = append(lacks, "a fleet with TOPOLOGY="+c.Topology)
-	}
+	lacks = append(lacks, fleetLacks(r)...)
 	if slices.ContainsFunc(c.Nodes, func(n record.Node) bool { return n.Err != "" }) {
 		lacks = append(lacks, "a node that is down, and DEGRADED=1")
 	}
@@ -67,7 +65,6 @@ func Command(r *record.Run) (line string, lacks []string) {
 	if flags != nil {
 		options = append(options, "FLAGS="+strings.Join(flags, " "))
 	}
-	const ownFolder = "the product's folder in place of its name"
 	product := r.Product
 	if i := slices.IndexFunc(options, func(s string) bool { return strings.HasPrefix(s, "PRODUCTS=") }); i >= 0 {
 		if folder := strings.TrimPrefix(options[i], "PRODUCTS="); folderRE.MatchString(folder) && !hiddenRE.MatchString(folder) {
@@ -91,6 +88,19 @@ func Command(r *record.Run) (line string, lacks []string) {
 		}
 	}
 	return line, lacks
+}
+
+const ownFolder = "the product's folder in place of its name"
+
+// fleetLacks names the hosts that a run needs, unless they are this one.
+func fleetLacks(r *record.Run) []string {
+	switch c := r.Cluster; {
+	case c.Foreign:
+		return []string{"ENDPOINTS and the credentials of the existing cluster"}
+	case c.Topology != "local" && (r.Conditions == nil || r.Conditions.Zones > 0):
+		return []string{"a fleet with TOPOLOGY=" + c.Topology}
+	}
+	return nil
 }
 
 // Release returns the version of a run that had the default build, which a later raftrig may change.

@@ -14,7 +14,6 @@ import (
 	"raftrig/internal/results/quick"
 	"raftrig/internal/study"
 	"raftrig/internal/system/exit"
-	"raftrig/internal/text/secret"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
 )
@@ -53,7 +52,7 @@ func (t *abTest) Report() (_ render.Result, err error) {
 	case t.a.Ended() || t.b.Ended():
 		return nil, study.ErrUnreported
 	}
-	r := abResult{A: cmp.Or(secret.Hide(t.a.Variant), "current build"), B: cmp.Or(secret.Hide(t.b.Variant), "current build"), Failures: difference.Failures(slices.Values(t.runs))}
+	r := abResult{A: side(t.a.Variant), B: side(t.b.Variant), Failures: difference.Failures(slices.Values(t.runs))}
 	r.VersionA, r.VersionB, r.Voters = t.a.Version(), t.b.Version(), t.a.Voters()
 	sides := map[bool][]ladder.Row{}
 	for _, run := range t.runs {

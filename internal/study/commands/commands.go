@@ -53,7 +53,7 @@ var all = map[string]study.Func{
 
 // Run carries out the command that c.Options names, and writes its result to stdout in its FORMAT.
 func Run(ctx context.Context, c *study.Command, stdout io.Writer) error {
-	command := c.Options.Command()
+	command, asked := c.Options.Command(), c.Options
 	format, err := c.Options.Format()
 	if err != nil {
 		return err
@@ -64,6 +64,9 @@ func Run(ctx context.Context, c *study.Command, stdout io.Writer) error {
 	result, err := all[command](ctx, c)
 	if errors.Is(err, study.ErrChecked) {
 		return nil
+	}
+	if unsaved := c.Save(asked, result, err); unsaved != nil {
+		c.Notef("the report page will lack this result: %v", unsaved)
 	}
 	var unshown error
 	if result != nil {

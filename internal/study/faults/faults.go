@@ -121,6 +121,7 @@ type faultRuns struct {
 	study.Scheduled
 	notes     io.Writer
 	timelines string
+	answer    string
 	// failOn are the properties that end the plan, as lost writes always do. Without any, each safety violation does.
 	failOn  []string
 	untimed bool
@@ -168,6 +169,9 @@ func (s *faultRuns) SoFar() [][]string {
 	return faultcost.SoFar(runs)
 }
 
+// Answer implements [study.Answerer].
+func (s *faultRuns) Answer() string { return s.answer }
+
 func (s *faultRuns) Report() (render.Result, error) {
 	runs := study.Records(s.Subject.Results)
 	if runs == nil || slices.Contains(runs, nil) || s.Subject.Changed() {
@@ -180,6 +184,7 @@ func (s *faultRuns) Report() (render.Result, error) {
 	if err != nil {
 		return nil, err
 	}
+	s.answer = all[0].Answer()
 	if s.quick {
 		MarkQuick(all)
 	}

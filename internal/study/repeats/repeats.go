@@ -20,6 +20,7 @@ import (
 	"raftrig/internal/study/engine"
 	"raftrig/internal/text/display"
 	"raftrig/record"
+	"raftrig/sweep/ladder"
 )
 
 // Run implements [study.Func].
@@ -95,6 +96,18 @@ func (s *repeats) Report() (render.Result, error) {
 	runs := study.Records(all)
 	causes := explain.Repeats(runs, func(r *record.Run) bool { return r.Verdict.Valid }, false)
 	return render.With(runs, render.Document{rows, slices.Concat(lines, sloPercentiles(study.Records(counted)), causes)}), study.MissedSLO(all)
+}
+
+// Answer implements [study.Answerer].
+func (s *repeats) Answer() string {
+	all := study.Rows(s.subject.Results)
+	valid := results.Where(all, func(r ladder.Row) bool { return r.Invalid() == nil })
+	if len(valid) == 0 {
+		return fmt.Sprintf("None of %d runs of %s is VALID.", len(all), s.subject.Product)
+	}
+	achieved := results.Median(results.Map(valid, func(r ladder.Row) float64 { return r.Achieved }))
+	return fmt.Sprintf("%s served %.0f req/s with p50 %s and p99 %s, as medians of the VALID runs, which are %d of %d.",
+		s.subject.Product, achieved, swept.Text(50, valid...), swept.Text(99, valid...), len(valid), len(all))
 }
 
 // sloPercentiles has a line for each percentile that the SLO names.

@@ -1,0 +1,27 @@
+package ab
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"raftrig/internal/analysis/effect"
+	"raftrig/internal/results"
+	"raftrig/internal/text/secret"
+)
+
+// Answer implements [study.Answerer]. It names the costs only if the speed has not changed.
+func (t *abTest) Answer() string {
+	all := effect.Of(t.runs, t.Alpha())
+	speeds := results.Where(all, func(f effect.Figure) bool { return !f.Cost })
+	if slices.ContainsFunc(speeds, func(f effect.Figure) bool { return f.Differs }) {
+		all = speeds
+	}
+	if len(all) == 0 {
+		return "Too few runs have figures for a test."
+	}
+	return fmt.Sprintf("Against A (%s), %s", side(t.a.Variant), strings.Replace(strings.Join(all.Conclusion(), "; "), "B", "B ("+side(t.b.Variant)+")", 1))
+}
+
+func side(variant string) string { return cmp.Or(secret.Hide(variant), "current build") }

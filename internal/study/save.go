@@ -1,0 +1,138 @@
+package study
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"raftrig/internal/analysis/diagnosis"
+	"raftrig/internal/option"
+	"raftrig/internal/option/repeat"
+	"raftrig/internal/render"
+	"raftrig/internal/results"
+	"raftrig/internal/results/saved"
+	"raftrig/internal/study/engine"
+	"raftrig/internal/text/plural"
+	"raftrig/internal/text/secret"
+	"raftrig/record"
+)
+
+// Answerer is a Strategy whose result does not begin with its answer.
+type Answerer interface {
+	// Answer is one sentence, or "" for the result's first. It is called after Report.
+	Answer() string
+}
+
+// RateFinder is a Strategy that confirms a rate per subject, for its chart.
+type RateFinder interface{ Rates() map[string]saved.Rate }
+
+// Save keeps what the command has shown, for the report page. asked are the options as the user gave
+// them, and status is the command's error. A plan without a result keeps the medians of its runs.
+func (c *Command) Save(asked option.Set, result render.Result, status error) error {
+	p := cmp.Or(c.plan, new(Plan))
+	var runs []Result
+	for _, s := range p.Subjects {
+		runs = append(runs, results.Where(s.Results, func(r Result) bool { return r.Run != nil })...)
+	}
+	measured := runs != nil || c.plan == nil && result != nil                // a search has no plan
+	if !measured || asked.Applies(option.RATES) && asked.Has(option.RATES) { // a sweep's CSV file is its result
+		return nil
+	}
+	slices.SortStableFunc(runs, func(a, b Result) int { return a.Started.Compare(b.Started) })
+	public, err := record.Hider(Records(runs), hosts(asked), p.quotes(runs))
+	if err != nil {
+		return err
+	}
+	hide := func(text string) string { return public(secret.InSentences().Hide(text)) }
+	r := saved.Result{Command: asked.Command(), Name: hide(asked.Text(option.NAME)), Started: time.Now()}
+	plan := repeat.Plan{Command: r.Command, Options: asked, Running: c.plan != nil && p.Cluster == Running}
+	for _, run := range runs {
+		r.Runs = append(r.Runs, saved.Run{Subject: run.Subject.Name, Record: run.Row.Record})
+	}
+	if runs != nil {
+		r.Started, plan.First = runs[0].Started, runs[0].Run
+	}
+	r.Products = results.Distinct(p.Subjects, func(s *Subject) string { return s.Product })
+	dir := c.Path("results", r.Command)
+	if c.Product != nil {
+		r.Products, plan.Product = []string{c.Product.Name}, c.Product.Name
+		dir = c.Path(cmp.Or(asked.Text(option.OUT), "results/"+c.Product.Name))
+	}
+	r.Repeat, r.Lacks = plan.Line(hide)
+	if result == nil {
+		r.Answer, r.Blocks = "No result after "+plural.Count(len(runs), "run")+".", saved.Blocks(render.Table(p.medians()).Document(), hide)
+	} else {
+		r.Answer, r.Blocks = hide(p.answer(result.Document())), saved.Blocks(result.Document(), hide)
+	}
+	if finder, ok := p.Strategy.(RateFinder); ok && result != nil {
+		r.Rates = finder.Rates()
+	}
+	r.Problem = hide(p.problem(status))
+	return r.Write(dir)
+}
+
+func (p *Plan) answer(d render.Document) string {
+	if own, ok := p.Strategy.(Answerer); ok && own.Answer() != "" {
+		return own.Answer()
+	}
+	for _, block := range d {
+		if lines, ok := block.(render.Lines); ok && len(lines) > 0 {
+			return lines[0]
+		}
+	}
+	return plural.Count(len(p.Subjects), "product") + " measured."
+}
+
+// problem describes a command's error. Only those of a result's own are quoted, because any other may name a host.
+func (p *Plan) problem(status error) string {
+	violated := results.Where(p.Subjects, (*Subject).Violated)
+	switch {
+	case status == nil:
+		return ""
+	case len(violated) > 0:
+		return "safety violation in " + Names(violated)
+	case errors.Is(status, engine.ErrInterrupted):
+		return "interrupted"
+	case errors.As(status, new(Negative)), errors.Is(status, ErrInvalid), errors.Is(status, ErrUnmade):
+		return OneLine(status)
+	}
+	if failed := results.Where(p.Subjects, func(s *Subject) bool { return s.Problems != nil }); len(failed) > 0 {
+		return fmt.Sprint(Names(failed), " failed")
+	}
+	return "failed"
+}
+
+// quotes returns what other programs have said, in each form in which a result may repeat it.
+func (p *Plan) quotes(runs []Result) []string {
+	all := slices.Clone(p.skipped)
+	for _, s := range p.Subjects {
+		for _, err := range s.Problems {
+			all = append(all, err.Error(), OneLine(err))
+		}
+	}
+	for _, r := range runs {
+		for _, line := range cmp.Or(r.Diagnosis, new(record.Diagnosis)).Log {
+			all = append(all, diagnosis.LogText(line, true), diagnosis.LogText(line, false))
+		}
+	}
+	return results.Map(all, secret.InSentences().Hide)
+}
+
+var hostOptionRE = regexp.MustCompile(`^((NODE|CLIENT)\d*(_PRIVATE)?|ENDPOINTS)$`)
+
+// hosts returns the addresses in the options, which include those of products that made no record.
+func hosts(options option.Set) []string {
+	own, _ := os.Hostname()
+	all := []string{own}
+	for _, v := range options.Written(option.Environment, option.EnvFile, option.PrivateFleet, option.CommandLine) {
+		if hostOptionRE.MatchString(v.Name) {
+			all = append(all, strings.FieldsFunc(v.Value, func(r rune) bool { return r == ',' || r == ' ' })...)
+		}
+	}
+	return all
+}
