@@ -7,15 +7,14 @@ LIBRARY_READS := linearizable local
 FOLLOWER_READS := $(LIBRARY_READS)
 PORT ?= 8420
 RAFT_PORT ?= 8421
-# SHM: a directory on a tmpfs for the log in memory.
+# SHM: a directory on a tmpfs for the few files of a node in memory.
 SERVER_FLAGS_OWN = $(call flag,shm,SHM)
-SHM_MIB = $(if $(filter-out memory,$(DURABLE))$(filter-out /dev/shm,$(SHM)),,256)
 
 UNSUPPORTED = $(if $(filter stock,$(rig-profile)),$(no-stock-$(or $(DURABLE),memory)))
 no-stock-memory := dragonboat has no log store in memory; use synced
 no-stock-written := dragonboat always syncs its log; use synced
 
-# A killed node leaves its log in memory. Those that no process has locked are removed.
+# A killed node leaves its files in memory. Those that no process has locked are removed.
 LEFTOVERS = for dir in "$$0/raftrig-dragonboat-$$1"-*; do \
 	if [ -e "$$dir/lock" ] && command -v flock >/dev/null; then flock -n "$$dir/lock" rm -rf "$$dir" || :; fi; done
 AFTER_STOP = sh -c $(call quote,$(LEFTOVERS)) $(call quote,$(or $(SHM),/dev/shm)) {id}

@@ -5,7 +5,7 @@ versions := 4.0.0-20250723143628-076c7f6497dc or later
 default-version := 4.0.0-20250723143628-076c7f6497dc
 takes := PROFILE SNAPSHOT_EVERY PORT RAFT_PORT
 
-option.SHM := text | @clustered | /dev/shm | tmpfs folder for the log in memory
+option.SHM := text | @clustered | /dev/shm | tmpfs folder for the files of a node in memory
 
 tune.SnapshotEntries := -snapshot-threshold=32768,131072,524288
 tune.GOGC := GOGC=400

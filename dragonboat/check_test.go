@@ -30,7 +30,7 @@ func TestPeerCannotEndNode(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer l.Close()
-	o := serve.Options{ID: 2, Peers: peers}
+	o := serve.Options{ID: 2, Peers: peers, DataDir: "x"} // so that it sends chunks alone
 	peer := newTransport(&serve.Peers{Listener: gateway.Bound(l, 1, nil), Options: o})
 
 	message := func(change func(*raftpb.MessageBatch, *raftpb.Message)) func() error {

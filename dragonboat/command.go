@@ -31,14 +31,14 @@ func (s *settings) program() serve.Program {
 		RaftPort:  8421,
 		Library:   "dragonboat",
 		Module:    "github.com/lni/dragonboat/v4",
-		MemoryLog: "in memory (tan on tmpfs)",
+		MemoryLog: "in memory",
 		DiskLog:   "tan",
 		Stock: &serve.Stock{DiskLog: "pebble", Unsupported: map[string]string{
 			record.Memory:  "dragonboat has no log store in memory; use synced",
 			record.Written: "dragonboat always syncs its log; use synced",
 		}},
 		Flags: func(fs *flag.FlagSet) {
-			fs.StringVar(&s.shm, "shm", "/dev/shm", "`directory` on a tmpfs for the log in memory")
+			fs.StringVar(&s.shm, "shm", "/dev/shm", "`directory` on a tmpfs for the files of a node in memory")
 			serve.Ranged(fs, &s.heartbeat, "heartbeat", 0, tick, time.Minute, time.ParseDuration, "heartbeat `interval`; at most a fifth of -election-timeout (default a tenth)")
 			fs.Var(fs.Lookup("snapshot-threshold").Value, "snapshot-entries", "the library's name of -snapshot-threshold")
 		},

@@ -13,13 +13,8 @@ import (
 	"raftrig/internal/system/filelock"
 )
 
-// memoryMinBytes is the room without which a node in memory does not start: the
-// log is kept in files of 64 MiB, of which there are two or three.
-const memoryMinBytes = 256 << 20
-
 // nodeDir is where the library keeps a node's state: log, snapshots and who
-// owns them. It calls fsync and cannot be told not to, so a node in memory has
-// its directory on a tmpfs, where that does nothing.
+// owns them. A node in memory has only a few small files there, on a tmpfs.
 type nodeDir struct {
 	*serve.DataDir
 	inMemory bool // removed with the node
@@ -66,11 +61,7 @@ func checkMemoryDir(path string) error {
 		return err
 	}
 	if fs.Type != unix.TMPFS_MAGIC && fs.Type != unix.RAMFS_MAGIC {
-		return errors.New("not on a tmpfs, so the log would be synced to disk: name one that is, or keep the log on disk with DURABLE=written")
-	}
-	if free := int64(fs.Bavail) * fs.Bsize; fs.Type == unix.TMPFS_MAGIC && free < memoryMinBytes {
-		return fmt.Errorf("%d MiB are free, a node in memory requires %d: enlarge the tmpfs (docker run --shm-size=4g), or keep the log on disk with DURABLE=written",
-			free>>20, memoryMinBytes>>20)
+		return errors.New("not on a tmpfs, so snapshots would wait for the disk: name one that is, or keep the log on disk with DURABLE=written")
 	}
 	return nil
 }

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"raftrig/gateway/gatewaytest"
 	"raftrig/gateway/serve"
 )
 
@@ -47,10 +46,5 @@ func TestMemoryDirRefused(t *testing.T) {
 		if _, err := openDir(o, dir); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", dir, err, want)
 		}
-	}
-	small := gatewaytest.SmallDisk(t, 200<<20)
-	o := serve.Options{ID: 1, Peers: map[int]string{1: "h:1"}}
-	if _, err := openDir(o, small); err == nil || !strings.Contains(err.Error(), "200 MiB are free, a node in memory requires 256") {
-		t.Errorf("a small one: %v", err)
 	}
 }

@@ -15,9 +15,10 @@
 //
 // # Memory and disk
 //
-// The log calls fsync and has no switch against it. A node in memory keeps it on
-// a tmpfs, in a directory that it empties when it starts and removes when it
-// stops, and so begins from nothing each time. It has forgotten how it voted
+// A node in memory has our log store (memoryLog), and snapshots that share the state
+// machine's values (states). The library's few other files are on a tmpfs, in a directory
+// that the node empties when it starts and removes when it stops. So it
+// begins from nothing each time. It has forgotten how it voted
 // and what it acknowledged, which Raft does not allow for: one node at a time
 // may be lost and rejoin, provided it stays away longer than an election takes.
 // When a majority is lost at the same time, acknowledged writes are lost.

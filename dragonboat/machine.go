@@ -18,6 +18,7 @@ type machine struct {
 	kv     kv.Machine
 	limit  *serve.LogLimit
 	stamps *gateway.Stamps
+	states *states // nil if snapshots are kept in the library's files
 
 	restored  atomic.Uint64 // snapshots
 	compactTo atomic.Uint64 // the compaction that the library makes after the next snapshot
@@ -58,8 +59,8 @@ func (m *machine) PrepareSnapshot() (any, error) { return m.stamps.Snapshot(m.kv
 // SaveSnapshot implements statemachine.IConcurrentStateMachine.
 func (m *machine) SaveSnapshot(prepared any, w io.Writer, _ statemachine.ISnapshotFileCollection, stopped <-chan struct{}) error {
 	defer m.stamps.Saving()()
-	n, err := prepared.(*kv.Snapshot).WriteTo(stoppable{w, stopped})
-	if err != nil {
+	state := prepared.(*kv.Snapshot)
+	if err := m.save(state, stoppable{w, stopped}); err != nil {
 		return err
 	}
 	// The compaction was fixed when the snapshot was requested. If a transfer has begun
@@ -67,8 +68,23 @@ func (m *machine) SaveSnapshot(prepared any, w io.Writer, _ statemachine.ISnapsh
 	if index := m.compactTo.Load(); m.limit.Compactable(index) < index {
 		return statemachine.ErrSnapshotAborted
 	}
-	m.limit.Saved(n)
+	m.limit.Saved(int64(state.Size()))
 	return nil
+}
+
+func (m *machine) save(state *kv.Snapshot, file io.Writer) error {
+	if m.states != nil {
+		return m.states.save(state, file)
+	}
+	_, err := state.WriteTo(file)
+	return err
+}
+
+func (m *machine) restore(file io.Reader) error {
+	if m.states != nil {
+		return m.states.restore(m.kv, file)
+	}
+	return m.kv.Restore(file)
 }
 
 // stoppable is a writer that gives up when the library wants to stop.
@@ -88,7 +104,7 @@ func (s stoppable) Write(p []byte) (int, error) {
 
 // RecoverFromSnapshot implements statemachine.IConcurrentStateMachine.
 func (m *machine) RecoverFromSnapshot(r io.Reader, _ []statemachine.SnapshotFile, _ <-chan struct{}) error {
-	if err := m.kv.Restore(r); err != nil {
+	if err := m.restore(r); err != nil {
 		return err
 	}
 	m.limit.Restored(m.kv.Status().Applied)

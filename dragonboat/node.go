@@ -97,7 +97,7 @@ func start(o serve.Options, s settings) (_ *node, err error) {
 	}
 	n.transport = newTransport(peers)
 	n.limit = n.transport.limit
-	n.machine = &machine{kv: o.State, limit: n.limit, stamps: o.Stamps}
+	n.machine = &machine{kv: o.State, limit: n.limit, stamps: o.Stamps, states: n.transport.states}
 	if o.IsStock() {
 		n.transport.Close() // the library's transport listens on the same address
 	}
@@ -180,14 +180,18 @@ func (n *node) hostConfig() config.NodeHostConfig {
 	}
 	files := vfs.Default
 	if o.Durable != record.Synced {
-		// The wrapper also keeps tan from preallocating each 64 MiB log file. On a tmpfs that
-		// allocates every page at once, and all nodes stall at the same log index.
+		// The wrapper also keeps tan from preallocating each 64 MiB log file. With DATA_DIR on a
+		// tmpfs that allocates every page at once, and all nodes stall at the same log index.
 		files = unsynced{files}
+	}
+	var store config.LogDBFactory = tan.Factory
+	if n.dir.inMemory {
+		store = memoryFactory{}
 	}
 	c.MaxSendQueueSize, c.MaxReceiveQueueSize = sendQueueBytes, sendQueueBytes
 	c.Expert = config.ExpertConfig{
 		FS:               files,
-		LogDBFactory:     logFactory{tan.Factory, o.Stamps, &n.committed},
+		LogDBFactory:     logFactory{store, o.Stamps, &n.committed},
 		TransportFactory: n.transport,
 		// Buffers of 4 MiB instead of 128: tan makes sixteen, and one group
 		// uses one.

@@ -84,7 +84,7 @@ func TestMain(m *testing.M) { gatewaytest.Main(m, trusting) }
 // inMemory makes a directory for the nodes of a test.
 func inMemory(tb testing.TB) string {
 	tb.Helper()
-	capability.Require(tb, capability.SharedMemory(3*memoryMinBytes>>20))
+	capability.Require(tb, capability.SharedMemory(1))
 	dir, err := os.MkdirTemp("/dev/shm", "raftrig-dragonboat-test-")
 	if err != nil {
 		tb.Fatal(err)

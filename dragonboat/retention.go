@@ -30,7 +30,10 @@ func (n *node) compact() {
 			continue
 		}
 		select {
-		case <-r.ResultC():
+		case result := <-r.ResultC():
+			if states := n.machine.states; states != nil && result.Completed() {
+				states.replaceBy(result.SnapshotIndex())
+			}
 			r.Release()
 		case <-n.stop:
 			return

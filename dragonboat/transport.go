@@ -11,6 +11,7 @@ import (
 	"io"
 	"net"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -30,17 +31,16 @@ import (
 //	checksum    4 bytes, CRC-32C of the body
 //	body        a raftpb.MessageBatch or raftpb.Chunk
 //
-// Numbers are little-endian.
+// Numbers are little-endian. A node in memory sends a snapshot's state first; see stateConn.
 const (
 	frameSize = 8
 
 	kindMessages = 'm'
 	kindChunks   = 's'
+	kindState    = 'v' // and then chunks
 
 	// The library makes batches of up to 64 MiB, and one entry may go beyond.
 	maxFrameBytes = 80 << 20
-	// Buffers that have grown beyond this for a frame are not kept.
-	keptBufferBytes = 4 << 20
 
 	// A peer that does not take a frame in so long, and a second more for each MiB,
 	// is given up and dialled again: a busy one would else never get a large batch.
@@ -48,6 +48,10 @@ const (
 )
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
+
+// frameBuffers are shared by all connections, which hold one only during a frame. A batch of
+// large entries takes tens of MiB, which are neither allocated each time nor kept for ever.
+var frameBuffers = sync.Pool{New: func() any { return new(bytes.Buffer) }}
 
 // transport carries the library's messages over TCP. The library has one of its
 // own, which makes room for whatever length a frame's header says, dials from
@@ -57,6 +61,7 @@ type transport struct {
 	peers    *serve.Peers
 	members  map[uint64]string // and their addresses, as the library knows them
 	inMemory bool
+	states   *states                             // nil unless inMemory
 	limit    *serve.LogLimit                     // told of followers' progress
 	host     atomic.Pointer[dragonboat.NodeHost] // set when it can be asked
 	behind   chan struct{}                       // a token: a heartbeat was clamped
@@ -67,6 +72,9 @@ type transport struct {
 
 func newTransport(peers *serve.Peers) *transport {
 	t := &transport{peers: peers, members: make(map[uint64]string), inMemory: peers.DataDir == "", behind: make(chan struct{}, 1), limit: peers.LogLimit()}
+	if t.inMemory {
+		t.states = newStates()
+	}
 	for id, addr := range peers.Peers {
 		t.members[uint64(id)] = strings.ToLower(addr)
 	}
@@ -113,18 +121,22 @@ func (t *transport) serve(c net.Conn) error {
 		return err
 	}
 	in := frameReader{r: bufio.NewReaderSize(c, 64<<10)}
-	for {
-		body, err := in.next()
-		if err == nil {
+	if kind == kindState {
+		if !t.inMemory {
+			return errors.New("a snapshot from a node in memory: start all nodes with the same durability")
+		}
+		kind, err = kindChunks, t.states.receive(&in)
+	}
+	for err == nil {
+		var body []byte
+		if body, err = in.next(); err == nil {
 			err = t.take(uint64(from), kind, body)
 		}
-		if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.As(err, new(net.Error)) {
-			return nil // gone
-		}
-		if err != nil {
-			return err
-		}
 	}
+	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.As(err, new(net.Error)) {
+		return nil // gone
+	}
+	return err
 }
 
 // take hands what a frame holds to the library. That keeps nothing of the body, and
@@ -215,15 +227,16 @@ func (t *transport) GetConnection(ctx context.Context, target string) (raftio.IC
 
 // GetSnapshotConnection implements raftio.ITransport.
 func (t *transport) GetSnapshotConnection(ctx context.Context, target string) (raftio.ISnapshotConnection, error) {
+	if t.inMemory {
+		c, _, err := t.peers.Dial(ctx, target, kindState)
+		return &stateConn{frameWriter{c}, t.states, ctx}, err
+	}
 	c, _, err := t.peers.Dial(ctx, target, kindChunks)
 	return &frameWriter{conn: c}, err
 }
 
 // frameWriter is a connection that was dialled.
-type frameWriter struct {
-	conn   net.Conn
-	buffer []byte
-}
+type frameWriter struct{ conn net.Conn }
 
 // Close implements raftio.IConnection and raftio.ISnapshotConnection.
 func (w *frameWriter) Close() { w.conn.Close() }
@@ -232,13 +245,11 @@ func (w *frameWriter) Close() { w.conn.Close() }
 func (w *frameWriter) SendChunk(chunk raftpb.Chunk) error { return w.send(&chunk, chunk.Size()) }
 
 func (w *frameWriter) send(m raftpb.Marshaler, atMost int) error {
-	if cap(w.buffer) < frameSize+atMost {
-		w.buffer = make([]byte, frameSize+atMost)
-	}
-	buffer := w.buffer[:frameSize+atMost]
-	if cap(w.buffer) > keptBufferBytes {
-		w.buffer = nil
-	}
+	pooled := frameBuffers.Get().(*bytes.Buffer)
+	defer frameBuffers.Put(pooled)
+	pooled.Reset()
+	pooled.Grow(frameSize + atMost)
+	buffer := pooled.AvailableBuffer()[:frameSize+atMost]
 	n, err := m.MarshalTo(buffer[frameSize:])
 	if err != nil {
 		return err
@@ -258,12 +269,16 @@ func (w *frameWriter) send(m raftpb.Marshaler, atMost int) error {
 // a header promises.
 type frameReader struct {
 	r    io.Reader
-	body bytes.Buffer
+	body *bytes.Buffer // of frameBuffers; nil while it waits for a frame
 }
 
 // next returns the body of the next frame, which is valid until the next call.
 // The error is io.EOF at the end of a frame only.
 func (f *frameReader) next() ([]byte, error) {
+	if f.body != nil {
+		frameBuffers.Put(f.body)
+		f.body = nil
+	}
 	var head [frameSize]byte
 	if _, err := io.ReadFull(f.r, head[:]); err != nil {
 		return nil, err
@@ -272,11 +287,9 @@ func (f *frameReader) next() ([]byte, error) {
 	if n == 0 || n > maxFrameBytes {
 		return nil, fmt.Errorf("a frame of %d bytes: 1 to %d are possible", n, maxFrameBytes)
 	}
-	if f.body.Cap() > keptBufferBytes {
-		f.body = bytes.Buffer{}
-	}
+	f.body = frameBuffers.Get().(*bytes.Buffer)
 	f.body.Reset()
-	if _, err := io.CopyN(&f.body, f.r, int64(n)); err != nil {
+	if _, err := io.CopyN(f.body, f.r, int64(n)); err != nil {
 		if err == io.EOF {
 			err = io.ErrUnexpectedEOF
 		}

@@ -10,6 +10,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"reflect"
+	"runtime"
 	"testing"
 	"time"
 
@@ -106,7 +107,7 @@ func chunkOf(members map[uint64]string, id uint64, data []byte) raftpb.Chunk {
 func TestTransportCarriesMessagesAndChunks(t *testing.T) {
 	a, b := newPair(t)
 	c := a.connect(t, b)
-	for _, sizes := range [][]int{{1}, {64, 64, 64}, {keptBufferBytes + 1, 3}, {5}, {1 << 16, 1 << 16}} {
+	for _, sizes := range [][]int{{1}, {64, 64, 64}, {4<<20 + 1, 3}, {5}, {1 << 16, 1 << 16}} {
 		sent := a.batchOf(sizes...)
 		if err := c.SendMessageBatch(sent); err != nil {
 			t.Fatal(err)
@@ -247,6 +248,8 @@ func TestTransportBadInput(t *testing.T) {
 func TestFrameReaderGrowsWithContent(t *testing.T) {
 	in := binary.LittleEndian.AppendUint32(nil, maxFrameBytes)
 	in = append(in, make([]byte, 4+1000)...)
+	runtime.GC() // two collections empty the pool of the buffers of other tests
+	runtime.GC()
 	f := frameReader{r: bytes.NewReader(in)}
 	if _, err := f.next(); err != io.ErrUnexpectedEOF {
 		t.Errorf("%v", err)

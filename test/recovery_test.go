@@ -218,11 +218,11 @@ func TestSmallSharedMemory(t *testing.T) {
 	u := &user{t: t, dir: r.dir, env: append(os.Environ(), r.env...)}
 	const small = `unshare --map-root-user --mount sh -ec 'mount -t tmpfs -o size=64m none /dev/shm; bin/raftrig "$@"' sh `
 	u.run(small+"doctor PRODUCTS='hashiraft dragonboat etcd aeron'", 0, `^  hashiraft +ok$
-		^  dragonboat +/dev/shm has 64 MiB free, and 256 MiB .*DURABLE=written$
+		^  dragonboat +ok$
 		^  etcd +/dev/shm has 64 MiB free, and 369 MiB .*DURABLE=written$
 		 2352 MiB .*--shm-size=4g\)$`)
-	u.run(small+"dragonboat up", 1, advisesShm)
-	u.run(small+"dragonboat up DURABLE=written", 0, `^fleet \[start\]`)
+	u.run(small+"etcd up ETCD_SERVER=/bin/true", 1, advisesShm)
+	u.run(small+"etcd up ETCD_SERVER=/bin/true DURABLE=written", 0, `^fleet \[start\]`)
 }
 
 // Status 2 is for a wrong command line, and not for a full or read-only disk or a failed build.

@@ -120,17 +120,17 @@ const (
 // or ubuntu has to work once that is followed, and any other at once.
 var restrictedSteps = map[string]struct{ script, want, container, ubuntu string }{
 	"make compare": {"%s RATE=200 WINDOW=1s || [ $? = 2 ]", "RTT=20ms\n^hashiraft  .*(/s|INVALID) \n^etcdraft  .*(/s|INVALID) \n^dragonboat  .*(/s|INVALID) \n^wrote results/report.html",
-		"comparing on loopback.*" + advisesFlags + "\n" + advisesShm, "comparing on loopback.*" + advisesProfile},
-	// Of its packages, this one needs both mounts and room in /dev/shm.
-	"make test":      {script: "CGO_ENABLED=0 go test -trimpath -vet=off -count=1 -v -run 'MemoryDir|Product/RunAndVerify' ./dragonboat", want: "^--- SKIP: TestMemoryDirRefused\n^ok"},
-	"raftrig choose": {"%s PRODUCTS=dragonboat ONLY=rate TIME_LIMIT=1m WINDOW=1s" + evenIfInvalid + "; ls results/dragonboat", `^\d+T\d+-.*\.json$`, advisesShm, ""},
+		"comparing on loopback.*" + advisesFlags, "comparing on loopback.*" + advisesProfile},
+	// Of its packages, this one needs mounts.
+	"make test":      {script: "CGO_ENABLED=0 go test -trimpath -vet=off -count=1 -v -run 'Product/(FullDisk|RunAndVerify)' ./dragonboat", want: "^ +--- SKIP: TestProduct/FullDisk\n^ok"},
+	"raftrig choose": {"%s PRODUCTS=dragonboat ONLY=rate TIME_LIMIT=1m WINDOW=1s" + evenIfInvalid + "; ls results/dragonboat", `^\d+T\d+-.*\.json$`, "", ""},
 	"raftrig faults": {"%s REPEATS=1 RATE=100 WARMUP=1s MEASURE=1s FAULTS='1s cut follower for 500ms'" + evenIfInvalid, "^cut follower for 500ms ", advisesFlags, advisesProfile},
 	"raftrig hashiraft ab": {script: "%s PAIRS=7 PAUSE=0 CLUSTER=1 ELECTION_TIMEOUT=300ms THREADS=2 WARMUP=0 MEASURE=0.2s FLAGS='" + lenient + "' || [ $? -gt 2 ]; ls results/hashiraft/*-closed-2*.json | wc -l",
 		want: `^(1[4-9]|[2-9]\d)$`},
 	"raftrig etcd diagnose": {script: etcdOnDisk + "%s MEASURE=1s"},
 	"raftrig etcd client":   {script: etcdOnDisk + "%s THREADS=2 WARMUP=0 MEASURE=0.5s" + evenIfInvalid},
 	"raftrig doctor": {want: "^  etcd +ok$\n^  dragonboat +ok$\n^  RTT +ok$\n^  network faults +ok$",
-		container: "^  etcd +" + advisesShm + "\n^  dragonboat +" + advisesShm + "\n^  RTT .*" + advisesFlags, ubuntu: "^  RTT .*" + advisesProfile},
+		container: "^  etcd +" + advisesShm + "\n^  dragonboat +ok$\n^  RTT .*" + advisesFlags, ubuntu: "^  RTT .*" + advisesProfile},
 }
 
 // In a default container and on stock Ubuntu 24.04, each command of the README works, or names

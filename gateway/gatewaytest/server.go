@@ -65,9 +65,9 @@ func testEndsInGoodOrder(t *testing.T, p Product) {
 	}
 }
 
-// SmallDisk mounts a tmpfs that this goroutine's thread sees, and that is gone with
+// smallDisk mounts a tmpfs that this goroutine's thread sees, and that is gone with
 // it. All processes reach it by the path that is returned.
-func SmallDisk(t *testing.T, bytes int) string {
+func smallDisk(t *testing.T, bytes int) string {
 	t.Helper()
 	dir := t.TempDir()
 	runtime.LockOSThread()
@@ -98,7 +98,7 @@ func testFullDisk(t *testing.T, p Product) {
 		{"follower", 1, 66},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			disk := SmallDisk(t, tc.room<<20)
+			disk := smallDisk(t, tc.room<<20)
 			data := p.Servers().Durable(t, record.Synced, filepath.Join(disk, "data"))
 			c := clustertest.New(t, p.Servers().Bulk(t))
 			c.StartNode(1)

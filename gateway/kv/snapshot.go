@@ -36,6 +36,9 @@ type Snapshot struct {
 	shards [shards]table
 }
 
+// Applied is the index of the last command.
+func (s *Snapshot) Applied() uint64 { return s.status.Applied }
+
 // Size is how many bytes WriteTo writes.
 func (s *Snapshot) Size() int {
 	return headerSize + 4*int(s.status.Keys) + int(s.bytes) + 8 + len(s.writes[0]) + 8 + len(s.writes[1]) + 8
