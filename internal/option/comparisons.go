@@ -14,6 +14,8 @@ type Comparison struct {
 	// Refuses are options of a run or its cluster that it sets itself. Instead ends their error.
 	Refuses []string
 	Instead string
+	// WithRates are options of a run that it accepts only together with RATES.
+	WithRates []string
 }
 
 // Scope says what a comparison runs on.
@@ -45,9 +47,9 @@ var Comparisons = []*Comparison{{
 	Scope: FreshClusters, Formats: on("text", "md", "json"),
 	Own: on("FAULTS"),
 }, {
-	Name: "compare", Help: "compare the products' latency and throughput ceiling at a distance, in a minute each",
+	Name: "compare", Help: "compare the products' latency and throughput ceiling in a minute each, or their curves at the RATES that you list",
 	Scope: AllProducts, Formats: on("text", "md", "json"),
-	Own: on("RATE"), Refuses: on("WARMUP", "MEASURE", "ARRIVAL", "FAULTS", "SLO"), Instead: "RATE and WINDOW change its loads",
+	Own: on("RATE"), Refuses: on("FAULTS"), WithRates: on("WARMUP", "MEASURE", "ARRIVAL", "SLO"), Instead: "RATE and WINDOW change its loads",
 }, {
 	Name: "choose", Help: "find and confirm each product's highest rate within an SLO, on fresh clusters",
 	Scope: AllProducts, Formats: on("text", "md", "json"),

@@ -24,7 +24,7 @@ var topics = []topic{
 		{"edge", "the rate at which latency degrades"},
 	}, "demo"},
 	{"Which is fastest?", []Command{
-		{"compare", "each product's latency and ceiling"},
+		{"compare", "each one's latency and ceiling, or curve"},
 		{"choose", "each one's highest rate within an SLO"},
 	}, "operations predict"},
 	{"Can it be faster?", []Command{

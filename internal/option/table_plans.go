@@ -9,9 +9,9 @@ var (
 	NAME = Plans.text(Option{Name: "NAME", Commands: with(comparisons, "faults", "client"), LineOnly: true,
 		Help: "name of the plan and its files; the same command with the same name resumes it. With client, a label for the run in reports and tables"})
 	REPEATS = Plans.number(Option{Name: "REPEATS", Commands: on("sweep", "edge", "compare", "client", "faults", "figures", "calibrate"), OwnWith: on("compare"),
-		Help: "number of runs of each load; by default 3 per rate with sweep, 2 at the final rates with edge, 5 with faults, and 1 with client and compare"})
-	RATES = Plans.text(Option{Name: "RATES", Commands: on("sweep"),
-		Help: "offered rates of the sweep in requests per second, such as 10k,25k,50k"})
+		Help: "number of runs of each load; by default 3 per rate with RATES, 2 at the final rates with edge, 5 with faults, and otherwise 1"})
+	RATES = Plans.text(Option{Name: "RATES", Commands: on("sweep", "compare"), OwnWith: on("compare"),
+		Help: "offered rates of the sweep in requests per second, such as 10k,25k,50k; with compare, every product is swept"})
 	PAUSE = Plans.duration(Option{Name: "PAUSE", Default: "2s", Commands: planning,
 		Help: "idle time between two runs"})
 	SETTLE = Plans.duration(Option{Name: "SETTLE", Default: "30s", Commands: planning,
@@ -32,7 +32,7 @@ var (
 		Help: "number of runs that must confirm the rate; QUICK lowers the default to 3"})
 	WINDOW = Plans.duration(Option{Name: "WINDOW", Default: "30s", Commands: on("edge", "compare", "choose", "figures"),
 		Defaults: []Default{{"10s", on("compare")}, {"", on("edge")}},
-		Help:     "measurement window of a confirmation run, or of a latency run of compare"})
+		Help:     "measurement window of a confirmation run, or of a latency run of compare; QUICK halves it for compare with RATES"})
 	TIME_LIMIT = Plans.duration(Option{Name: "TIME_LIMIT", Commands: on("choose", "tune", "figures", "faults"),
 		Help: "time limit per product; by default none, or 2m45s for choose with QUICK, or 10m for FAULTS=random without another limit"})
 	ONLY = Plans.text(Option{Name: "ONLY", Commands: on("compare", "choose", "operations", "reproduce", "figures", "recheck", "faults"),

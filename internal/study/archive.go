@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"raftrig/internal/system/owned"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
 )
@@ -24,7 +25,7 @@ func (s *Sheet) archive(notes io.Writer) error {
 	}
 	for n := 1; ; n++ {
 		stem := filepath.Join(s.Dir, fmt.Sprint(s.Name, ".", n))
-		if exists(stem+".plan") || exists(stem+".csv") {
+		if exists(stem+".plan") || exists(stem+".csv") || exists(stem+".svg") {
 			continue
 		}
 		if err := record.WriteFile(stem+".plan", plan); err != nil {
@@ -34,6 +35,9 @@ func (s *Sheet) archive(notes io.Writer) error {
 			return err
 		}
 		fmt.Fprintf(notes, "note: the earlier results are now in %s.csv\n", stem)
+		if owned.Chart.At(s.Chart()) {
+			return os.Rename(s.Chart(), stem+".svg")
+		}
 		return nil
 	}
 }

@@ -32,6 +32,9 @@ func Read[T any](c *Command, k option.Key, parse func(string) (T, error), otherw
 	return value
 }
 
+// Invalid returns that error, or nil.
+func (c *Command) Invalid() error { return c.invalid }
+
 // Default returns the default of an option that has another with QUICK.
 func Default[T any](c *Command, full, quick T) T {
 	if c.Quick() {

@@ -33,11 +33,9 @@ func (s *Scheduled) Next(*Subject) (Job, bool) {
 	if len(s.Left()) == 0 {
 		return Job{}, false
 	}
-	slot := s.Left()[0]
-	done := len(s.Subject.Results)
-	progress := fmt.Sprintf("%s run %d of %d  ", s.Subject.Name, done+1, done+len(s.Left()))
-	load := append(OpenLoop(slot.Rate), fmt.Sprint("SEED=", slot.Seed))
-	return Job{Kind: slot.Kind(), Name: slot.Kind(), Load: append(load, s.Load...), Progress: progress}, true
+	job := s.Left()[0].Job(s.Subject, len(s.Subject.Results)+len(s.Left()))
+	job.Load = append(job.Load, s.Load...)
+	return job, true
 }
 
 // Add implements Strategy.

@@ -57,6 +57,12 @@ func (s Slot) Kind() string {
 	return fmt.Sprintf("rate %s, repeat %d", ladder.FormatRate(s.Rate), s.Repeat)
 }
 
+// Job returns the slot as the next of a subject's runs, of which there are that many in all.
+func (s Slot) Job(subject *Subject, runs int) Job {
+	progress := fmt.Sprintf("%s run %d of %d  ", subject.Name, len(subject.Results)+1, runs)
+	return Job{Kind: s.Kind(), Name: s.Kind(), Load: append(OpenLoop(s.Rate), fmt.Sprint("SEED=", s.Seed)), Progress: progress}
+}
+
 // Validate checks the rates and the repeats.
 func (s Schedule) Validate() error {
 	if len(s.Rates) == 0 {
@@ -68,7 +74,8 @@ func (s Schedule) Validate() error {
 	return nil
 }
 
-func (s Schedule) slots() []Slot {
+// Slots returns the runs in their order.
+func (s Schedule) Slots() []Slot {
 	random := rand.New(rand.NewPCG(s.Seed, 0))
 	var slots []Slot
 	for repeat := 1; repeat <= s.Repeats; repeat++ {
@@ -108,6 +115,9 @@ type Sheet struct {
 
 // CSV returns the path of the rows.
 func (s *Sheet) CSV() string { return filepath.Join(s.Dir, s.Name+".csv") }
+
+// Chart returns the path of their chart.
+func (s *Sheet) Chart() string { return filepath.Join(s.Dir, s.Name+".svg") }
 
 // Left returns the runs that have no row yet, in order.
 func (s *Sheet) Left() []Slot { return s.left }
@@ -155,7 +165,7 @@ func (s *Sheet) open(p *Plan, settings []string) (results []Result, err error) {
 	for s.Seed == 0 {
 		s.Seed = rand.Uint64() >> 32 // short enough to type again
 	}
-	s.left = s.slots()
+	s.left = s.Slots()
 	return nil, s.store()
 }
 
@@ -211,7 +221,7 @@ func (s *Sheet) resume(p *Plan, stored Schedule) ([]Result, error) {
 		}
 		rows = l.Rows
 	}
-	s.left = stored.slots()
+	s.left = stored.Slots()
 	var results []Result
 	var lost []int
 	for _, row := range rows {

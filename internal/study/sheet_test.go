@@ -11,13 +11,13 @@ import (
 
 func TestSchedule(t *testing.T) {
 	p := Schedule{Product: "p", Rates: []int64{1, 2, 3, 4, 5}, Repeats: 4, Seed: 9}
-	runs := p.slots()
-	if !reflect.DeepEqual(runs, p.slots()) {
+	runs := p.Slots()
+	if !reflect.DeepEqual(runs, p.Slots()) {
 		t.Error("the order is not the seed's")
 	}
 	q := p
 	q.Seed = 10
-	if reflect.DeepEqual(runs, q.slots()) {
+	if reflect.DeepEqual(runs, q.Slots()) {
 		t.Error("another seed has the same order")
 	}
 	seen, seeds := map[[2]int64]bool{}, map[uint64]bool{}

@@ -1,6 +1,8 @@
 package ladder
 
 import (
+	"slices"
+	"strconv"
 	"strings"
 
 	"raftrig/internal/results"
@@ -28,6 +30,28 @@ func sloCellsOf(run *record.Run) *sloCells {
 	}
 	join := func(texts []string) string { return strings.TrimSpace(strings.Join(texts, "; ")) }
 	return &sloCells{join(names), join(values), join(bounds)}
+}
+
+func splitCell(text string) []string { return results.Map(strings.Split(text, ";"), strings.TrimSpace) }
+
+// SLOPercentiles names the percentiles that the run's SLO bounds, such as write.p99.5.
+func (r Row) SLOPercentiles() []string {
+	if r.sloCells == nil {
+		return nil
+	}
+	return splitCell(r.sloCells.percentiles)
+}
+
+// SLOSample returns the measured value of one of them, which is 0 if it is unknown.
+func (r Row) SLOSample(name string) (s results.Sample) {
+	i := slices.Index(r.SLOPercentiles(), name)
+	if i < 0 || i >= len(splitCell(r.sloCells.us)) {
+		return s
+	}
+	s.US, _ = strconv.ParseFloat(splitCell(r.sloCells.us)[i], 64) // a withheld value is empty
+	has := func(b results.Bound) bool { return slices.Contains(splitCell(r.sloCells.bounds), name+" "+string(b)) }
+	s.AtLeast, s.AtMost, s.Cold = has(results.AtLeast), has(results.AtMost), r.Cold()
+	return s
 }
 
 func (p *rowParser) sloCells() *sloCells {

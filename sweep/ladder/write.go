@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"math"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -63,6 +64,27 @@ func (r Row) fields() (names, fields []string) {
 	return append(names, "jit", "bounds", "syncs_per_write", "client_cpu_us", "slo_percentile", "slo_us", "slo_bounds", "served_p50_us", "served_p99_us"),
 		append(fields, r.JIT, r.Bounds, syncs, number(r.ClientCPUUS), slo.percentiles, slo.us, slo.bounds,
 			number(cmp.Or(r.ServedP50US, math.NaN())), number(cmp.Or(r.ServedP99US, math.NaN())))
+}
+
+// Write replaces a CSV file with the rows of one sweep, whose records it names from the file's folder.
+func Write(path string, rows []Row) error {
+	dir, err := filepath.Abs(filepath.Dir(path))
+	if err = cmp.Or(err, Check(rows)); err != nil {
+		return fmt.Errorf("%s was not written: %w", path, err)
+	}
+	names, _ := Row{}.fields()
+	table := [][]string{names}
+	for _, row := range rows {
+		whole, _ := filepath.Abs(row.Record) // it fails only where that of dir has
+		row.Record, _ = filepath.Rel(dir, whole)
+		_, fields := row.fields()
+		table = append(table, fields)
+	}
+	var b bytes.Buffer
+	if err := cell.WriteCSV(&b, table...); err != nil {
+		return err
+	}
+	return record.WriteFile(path, b.Bytes())
 }
 
 // Append adds a row to the CSV file of a plan, creating the file if necessary. The row

@@ -159,10 +159,11 @@ func (k *Knee) Lines(brief bool) []string {
 			lines = append(lines, "  changed: "+cmp.Or(changes, "nothing that was observed, beyond what the rate explains"))
 		}
 	}
-	return slices.Concat(lines, k.causeLines(brief), notes)
+	return slices.Concat(lines, k.CauseLines(brief), notes)
 }
 
-func (k *Knee) causeLines(brief bool) []string {
+// CauseLines are those of Lines that give the cause.
+func (k *Knee) CauseLines(brief bool) []string {
 	if k.Cause == nil {
 		return nil
 	}

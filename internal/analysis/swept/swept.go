@@ -20,9 +20,31 @@ func Latency(rank float64, all ...ladder.Row) results.Value {
 	})
 }
 
+// Percentiles names p50, p99, and then the others that the rows' SLO bounds.
+func Percentiles(all ...ladder.Row) []string {
+	names := []string{"p50", "p99"}
+	for _, r := range all {
+		names = append(names, r.SLOPercentiles()...)
+	}
+	return results.Distinct(names, func(name string) string { return name })
+}
+
+// Named is Latency for one of Percentiles.
+func Named(name string, all ...ladder.Row) results.Value {
+	switch name {
+	case "p50":
+		return Latency(50, all...)
+	case "p99":
+		return Latency(99, all...)
+	}
+	return results.Pool(all, func(r ladder.Row) results.Sample { return r.SLOSample(name) })
+}
+
 // Text formats a percentile with its bound and its unit, as in ">=11.5 s". An unknown one is a dash.
-func Text(rank float64, all ...ladder.Row) string {
-	v := Latency(rank, all...)
+func Text(rank float64, all ...ladder.Row) string { return Format(Latency(rank, all...)) }
+
+// Format is Text for any latency.
+func Format(v results.Value) string {
 	if !v.Known() {
 		return "-"
 	}

@@ -2,11 +2,13 @@ package zone
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
 	"raftrig/internal/analysis/swept"
 	"raftrig/internal/render"
+	"raftrig/internal/results"
 	"raftrig/internal/text/display"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
@@ -67,20 +69,28 @@ func Curve(points []Point) render.Styled {
 	if len(points) == 0 {
 		return render.Styled{}
 	}
-	rows := render.Table{{"offered/s", "runs", "achieved/s", "median p50", "median p99", "result"}}
+	percentiles := swept.Percentiles(points[0].Rows...)
+	medians := results.Map(percentiles, func(name string) string { return "median " + name })
+	rows := render.Table{slices.Concat([]string{"offered/s", "runs", "achieved/s"}, medians, []string{"result"})}
 	for _, p := range points {
-		rows = append(rows, []string{ladder.FormatRate(p.Rate), strconv.Itoa(p.Runs), fmt.Sprintf("%.0f", p.Achieved),
-			swept.Text(50, p.Rows...), swept.Text(99, p.Rows...), p.result()})
+		row := []string{ladder.FormatRate(p.Rate), strconv.Itoa(p.Runs), fmt.Sprintf("%.0f", p.Achieved)}
+		for _, name := range percentiles {
+			row = append(row, swept.Format(swept.Named(name, p.Rows...)))
+		}
+		rows = append(rows, append(row, p.Result()))
 	}
 	return render.Styled{Rows: rows, End: len(rows[0]) - 1}
 }
 
-// result says whether the rate passes, and what qualifies its figures.
-func (p Point) result() string {
+// Result says whether the rate passes, and what qualifies its figures.
+func (p Point) Result() string {
 	text := "fails: " + p.Why()
 	switch {
 	case p.Passes():
 		text = "passes"
+		if missed := len(results.Where(p.Rows, func(r ladder.Row) bool { return r.SLO == "missed" })); missed > 0 {
+			text += fmt.Sprintf(", although %d of %d runs missed the SLO", missed, p.Runs)
+		}
 	case p.Undecided != "":
 		text = record.NotDecided + ": " + p.Undecided
 	case p.Noise:

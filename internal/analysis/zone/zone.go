@@ -161,7 +161,7 @@ func Judge(rate int64, rows []ladder.Row, l Limits) Point {
 	if p.P50US > 0 {
 		p.Ratio = p.P99US / p.P50US
 	}
-	if p.AchievedShare < l.Achieved {
+	if p.behind(l) {
 		p.Failures = append(p.Failures, Failure{"achieved", p.AchievedShare, l.Achieved})
 	}
 	if p.DropShare >= l.Drops {
@@ -206,6 +206,18 @@ func Judge(rate int64, rows []ladder.Row, l Limits) Point {
 		p.Undecided = ""
 	}
 	return p
+}
+
+// behind reports whether the throughput falls short of the rate. Poisson arrivals offer fewer requests by
+// chance, so a shortfall within four standard deviations counts only if the verdicts of the runs confirm it.
+func (p Point) behind(l Limits) bool {
+	first, chance := p.Rows[0], 0.0
+	overloaded := results.Where(p.Rows, func(r ladder.Row) bool { return slices.ContainsFunc(r.Invalid(), record.ByLoad) })
+	if first.Settings["arrival"] == "poisson" && first.Verdict != "" && 2*len(overloaded) < len(p.Rows) {
+		burst, _ := strconv.Atoi(first.Settings["burst"])
+		chance = 4 * math.Sqrt(float64(max(1, burst))/(float64(p.Rate)*first.MeasureS))
+	}
+	return p.AchievedShare < l.Achieved-chance
 }
 
 // percentile is the median over the runs, or 0 if any of them withholds it.
@@ -306,11 +318,18 @@ func Of(lad ladder.Ladder, l Limits) (Zone, error) {
 			return Zone{}, &ladder.InputError{File: r.File, Line: r.Line, Text: "a closed-loop run has no offered rate: a zone needs MODE=open"}
 		}
 	}
-	rungs := lad.Rungs()
-	if len(rungs) < 2 {
-		r := lad.Rows[0]
+	if r := lad.Rows[0]; !slices.ContainsFunc(lad.Rows, func(other ladder.Row) bool { return other.Offered != r.Offered }) {
 		return Zone{}, &ladder.InputError{File: r.File, Line: r.Line, Text: fmt.Sprintf("a sweep with one rate, %s: a zone needs at least two", ladder.FormatRate(r.Offered))}
 	}
+	return OfOpen(lad, l), nil
+}
+
+// SaturatedClient is a reason in Point.Distrust.
+const SaturatedClient = "saturated client: the product may sustain more"
+
+// OfOpen judges a ladder that has only open loops, and at least one.
+func OfOpen(lad ladder.Ladder, l Limits) Zone {
+	rungs := lad.Rungs()
 	l = l.Against(Baseline(rungs, l))
 	z := Zone{File: lad.Name, Product: lad.Product, Limits: l, Settings: lad.Rows[0].Settings}
 	for _, r := range rungs {
@@ -318,10 +337,10 @@ func Of(lad ladder.Ladder, l Limits) (Zone, error) {
 	}
 	z.judge()
 	if p := z.FirstFailing; p != nil && slices.ContainsFunc(p.Rows, clientBusy) {
-		p.Distrust = append(p.Distrust, "saturated client: the product may sustain more")
+		p.Distrust = append(p.Distrust, SaturatedClient)
 	}
 	z.Cold = slices.ContainsFunc(lad.Rows, ladder.Row.Cold)
-	return z, nil
+	return z
 }
 
 // clientBusy reports whether an INVALID run's record, if it is there, shows a saturated client.
@@ -340,6 +359,9 @@ func (z *Zone) judge() {
 		p := &z.Points[i]
 		if p.Undecided != "" {
 			continue
+		}
+		if edge >= 0 && p.P99US > 0 && p.P99US <= z.Points[edge].P99US { // its ratio has grown only because p50 fell
+			p.Failures = slices.DeleteFunc(p.Failures, func(f Failure) bool { return f.Criterion == "ratio" })
 		}
 		last := i == len(z.Points)-1
 		p.Noise = !p.Passes() && p.Runs == 1 && i > 0 && !last && z.Points[i-1].Passes() && z.Points[i+1].Passes()
@@ -390,7 +412,7 @@ func knee(points []Point, edge int, l Limits) Knee {
 		k.P50 = grown(func(p Point) float64 { return p.P50US })
 		k.Tail = grown(func(p Point) float64 { return p.P99US })
 	}
-	for i := len(above) - 1; i >= 0 && above[i].AchievedShare < l.Achieved; i-- {
+	for i := len(above) - 1; i >= 0 && above[i].behind(l); i-- {
 		k.Throughput = &above[i].Rate
 	}
 	for _, r := range []*int64{k.P50, k.Tail, k.Throughput} {

@@ -7,12 +7,11 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strings"
 
 	"raftrig/internal/analysis/figures"
 	"raftrig/internal/analysis/zone"
 	"raftrig/internal/render/cell"
-	"raftrig/internal/report"
+	"raftrig/internal/report/curves"
 	"raftrig/internal/results"
 	"raftrig/internal/results/archive"
 	"raftrig/internal/system/osfile"
@@ -22,11 +21,11 @@ import (
 
 // A sweep is one product's runs in one set, and their comfort zone.
 type sweep struct {
-	zone.Zone
+	curves.Sweep
 	runs []*record.Run
 }
 
-// sweeps are by product. The chart shows the first set, and the second checks its knees.
+// sweeps are by product. The chart shows the first set, and the second checks its highest sustained rates.
 type sweeps struct{ first, second map[string]*sweep }
 
 var secondSetRE = regexp.MustCompile(`\bsecond-\d+/`)
@@ -55,9 +54,7 @@ func readSweeps(path string) (sweeps, error) {
 		return nil
 	})
 	for _, s := range all.list() {
-		if err == nil {
-			s.Zone, err = zone.Of(ladder.Ladder{Name: path, Product: s.runs[0].Product, Rows: results.Map(s.runs, ladder.FromRun)}, zone.DefaultLimits())
-		}
+		s.Sweep = curves.OfRuns("", zone.DefaultLimits(), s.runs).Sweeps[0]
 	}
 	return all, err
 }
@@ -80,64 +77,60 @@ func (f files) knees(dir, page string) error {
 	for _, s := range all.list() {
 		runs = append(runs, s.runs...)
 	}
-	host := runs[0].Environment
-	zones := results.Map(slices.Sorted(maps.Keys(all.first)), func(product string) zone.Zone { return all.first[product].Zone })
-	f[filepath.Join(dir, "knees.svg")] = report.KneesSVG(fmt.Sprintf("Three nodes and the client, on %d cores of %s", host.Cores, host.CPU), all.caption(), zones)
+	f[filepath.Join(dir, "knees.svg")] = all.chart()
 
-	header := []string{"product", "knee", "in the second set", "share of the CPU at the knee"}
+	header := []string{"product", "highest sustained rate", "in the second set", "first rate that fails", "share of the CPU there"}
 	described := func(product string) record.Identity { return all.first[product].runs[0].Identity() }
 	row := func(product string) []string {
 		s := all.first[product]
-		return []string{cell.Markdown(release(product, s.runs)), s.kneeCell(), all.second[product].kneeCell(), s.cpuCell()}
+		return []string{cell.Markdown(release(product, s.runs)), s.highestCell(), all.second[product].highestCell(), s.failingCell(), s.cpuCell()}
 	}
 	return f.table(page, "knees", productTable(header, maps.Keys(all.first), described, row), figures.OriginsOf(runs).Lines())
 }
 
 // hindsight has what was decided after seeing the sweeps of a commit, from figures/trials/knees.jsonl.
 var hindsight = map[string]string{
-	"3ab98857fe1f": "Runs with 1% of CPU steal were replaced. That limit was chosen after the data were seen, and moved braft's knee " +
-		"from 500k/s to 400k/s. In two earlier attempts on another host, not all knees repeated.",
+	"3ab98857fe1f": "Runs with 1% of CPU steal were replaced. That limit was chosen after the data were seen, and lowered braft's knee " +
+		"by one step. In two earlier attempts on another host, not all knees repeated.",
 }
 
-// caption says how the chart's runs were made and selected, so that a copy of the chart says it too.
-func (all sweeps) caption() []string {
-	var frontEnds, commits []string
+// chart draws the first set. Its caption says how the runs were selected, so that a copy says it too.
+func (all sweeps) chart() []byte {
+	var runs []*record.Run
 	for _, product := range slices.Sorted(maps.Keys(all.first)) {
-		run := all.first[product].runs[0]
-		frontEnd := "its own protocol"
-		if run.Frontend() == record.Common {
-			frontEnd = "raftrig's common front end"
-		}
-		frontEnds, commits = append(frontEnds, product+": "+frontEnd), append(commits, run.Environment.Commit)
+		runs = append(runs, all.first[product].runs...)
 	}
-	return []string{
-		strings.Join(frontEnds, "; ") + ".",
-		"Measured" + figures.ByBuilds(commits...) + ". Dotted lines are the knees. A point is the median of its VALID runs; a rate with mostly INVALID runs has none.",
-		hindsight[commits[0]],
-	}
+	c := curves.OfRuns("", zone.DefaultLimits(), runs).Chart()
+	c.Title = "Highest sustained rate, and latency against the rate"
+	c.Caption = append(c.Caption, hindsight[runs[0].Environment.Commit])
+	return c.File()
 }
 
 func (s *sweep) at(rate int64) []*record.Run {
 	return results.Where(s.runs, func(r *record.Run) bool { return r.Knobs.Rate == rate })
 }
 
-func (s *sweep) kneeCell() string {
-	switch {
-	case s == nil:
+func (s *sweep) highestCell() string {
+	if s == nil {
 		return "not checked"
-	case s.Knee.Rate == nil:
-		return "not reached"
 	}
-	return ladder.FormatRate(*s.Knee.Rate) + "/s"
+	return s.Highest()
 }
 
-// cpuCell has the median share of the first host's CPU time that the runs at the knee used.
+func (s *sweep) failingCell() string {
+	if s.FirstFailing == nil {
+		return "not reached"
+	}
+	return ladder.FormatRate(s.FirstFailing.Rate) + "/s"
+}
+
+// cpuCell has the median share of the first host's CPU time that the runs at the first failing rate used.
 func (s *sweep) cpuCell() string {
-	if s.Knee.Rate == nil {
+	if s.FirstFailing == nil {
 		return "-"
 	}
 	var shares []float64
-	for _, r := range s.at(*s.Knee.Rate) {
+	for _, r := range s.at(s.FirstFailing.Rate) {
 		if len(r.Hosts) > 0 {
 			shares = append(shares, r.Hosts[0].Run)
 		}

@@ -31,7 +31,7 @@ func TestPublishedKnees(t *testing.T) {
 	for product, first := range all.first {
 		second := all.second[product]
 		if second == nil || first.Knee.Rate == nil || second.Knee.Rate == nil {
-			t.Errorf("%s has the knees %s and %s", product, first.kneeCell(), second.kneeCell())
+			t.Errorf("%s has the knees %s and %s", product, first.failingCell(), second.failingCell())
 			continue
 		}
 		step := func(rate int64) int {
@@ -41,7 +41,7 @@ func TestPublishedKnees(t *testing.T) {
 		for _, page := range []string{"README.md", "docs/results.md"} {
 			off := knee - step(*second.Knee.Rate)
 			if stated := bytes.Contains(get(t, repository, page), []byte(product+"'s knee does not repeat")); stated != (off < -1 || off > 1) {
-				t.Errorf("%s misstates that %s has the knees %s and %s", page, product, first.kneeCell(), second.kneeCell())
+				t.Errorf("%s misstates that %s has the knees %s and %s", page, product, first.failingCell(), second.failingCell())
 			}
 		}
 		valid := results.Where(first.Points[:knee], func(p zone.Point) bool { return 2*len(results.Valid(first.at(p.Rate))) > p.Runs })
@@ -56,26 +56,18 @@ func TestPublishedKnees(t *testing.T) {
 	}
 }
 
-// The README's chart has no figure from an INVALID run, and says how its runs were made and selected.
+// The README's chart and text give the last rate that passes, which readers take for the capacity. The
+// chart says how its runs were made and selected.
 func TestKneesChart(t *testing.T) {
-	chart := string(get(t, repository, "figures/knees.svg"))
-	omitted := 0
+	chart, readme := string(get(t, repository, "figures/knees.svg")), strings.ToLower(string(get(t, repository, "README.md")))
 	for product, s := range publishedSweeps(t).first {
-		for _, p := range s.Points {
-			valid := len(results.Valid(s.at(p.Rate)))
-			tip := regexp.MustCompile(fmt.Sprintf(`>%s at %s/s: p99 [^<]*, (\d+) runs?<`, product, ladder.FormatRate(p.Rate))).FindStringSubmatch(chart)
-			if drawn := p.Rate <= *s.Knee.Rate && 2*valid > p.Runs; drawn != (tip != nil) || drawn && tip[1] != fmt.Sprint(valid) {
-				t.Errorf("%s has %d VALID runs of %d at %d/s, and the point %q", product, valid, p.Runs, p.Rate, tip)
-			} else if !drawn && p.Rate <= *s.Knee.Rate {
-				omitted++
-			}
+		rate := ladder.FormatRate(*s.Edge)
+		if !s.AtEdge.Passes() || !strings.Contains(chart, fmt.Sprintf(">%s: %s/s, ", product, rate)) {
+			t.Errorf("the chart does not label %s with %s", product, rate)
 		}
-		if !strings.Contains(chart, product+": knee at "+s.kneeCell()) {
-			t.Errorf("the chart lacks the knee of %s", product)
+		if !regexp.MustCompile(product + ` (sustains )?` + rate).MatchString(readme) {
+			t.Errorf("README.md does not say that %s sustains %s", product, rate)
 		}
-	}
-	if omitted == 0 {
-		t.Error("no published rate has mostly INVALID runs, so this test needs runs of its own")
 	}
 	for _, want := range []string{"common front end", "own protocol", "after the data were seen"} {
 		if !strings.Contains(chart, want) {
@@ -100,8 +92,8 @@ func TestDisturbedRunsAreNoKnee(t *testing.T) {
 			}
 		}
 		got, err := readSweeps(dir)
-		if err != nil || got.first[product].kneeCell() != s.kneeCell() || got.second[product].kneeCell() != "not checked" {
-			t.Errorf("%s: %+v (%v), want the knee at %s", product, got.first[product].Knee, err, s.kneeCell())
+		if err != nil || got.first[product].highestCell() != s.highestCell() || got.second[product].highestCell() != "not checked" {
+			t.Errorf("%s: %+v (%v), want %s", product, got.first[product].Edge, err, s.highestCell())
 		}
 		break // one product shows it
 	}

@@ -10,10 +10,13 @@ import (
 	"strings"
 
 	"raftrig/internal/analysis/figures"
+	"raftrig/internal/analysis/zone"
 	"raftrig/internal/fault/faultcost"
 	"raftrig/internal/render"
 	"raftrig/internal/report"
+	"raftrig/internal/report/curves"
 	runreport "raftrig/internal/report/summary"
+	"raftrig/internal/results/rank"
 	"raftrig/record"
 )
 
@@ -40,8 +43,8 @@ func Write(ctx context.Context, dir string) error {
 		out.table(readme, "table", figures.Headlines(all)...),
 		out.volume(dir, results),
 		out.table(results, "table", figures.Measured(all)...),
-		out.chart(ctx, filepath.Join(dir, "libraries.svg"), curves(dir, all, true)),
-		out.chart(ctx, filepath.Join(dir, "systems.svg"), curves(dir, all, false)),
+		out.chart(filepath.Join(dir, "libraries.svg"), curveRecords(dir, all, true)),
+		out.chart(filepath.Join(dir, "systems.svg"), curveRecords(dir, all, false)),
 		out.knees(dir, results),
 		out.timelines(dir),
 		out.predictions(dir),
@@ -58,6 +61,7 @@ func Write(ctx context.Context, dir string) error {
 		err = cmp.Or(err, unmeasured, unread, out.table(results, "faults", render.Linked(outageRows(costs)), figures.OriginsOf(runs).Lines()))
 		failed = faultcost.Failure(costs)
 	}
+	err = cmp.Or(err, ctx.Err())
 	for path, data := range out {
 		if err == nil {
 			err = record.WriteFile(path, data)
@@ -94,30 +98,16 @@ func (f files) table(page, name string, blocks ...render.Block) (err error) {
 }
 
 // chart draws the latency curves of the records, if there are any.
-func (f files) chart(ctx context.Context, path string, records []string) error {
-	if records == nil {
-		return nil
-	}
-	r, err := report.Open(ctx, records, report.Options{})
-	if err != nil {
+func (f files) chart(path string, records []string) error {
+	runs, err := read(records)
+	if runs == nil {
 		return err
 	}
-	scratch, err := os.MkdirTemp("", "raftrig-charts-")
-	if err != nil {
-		return err
+	if n := len(rank.GroupBy(runs, func(r *record.Run) string { return rank.Key(r.Identity().In(rank.SameChart)) })); n > 1 {
+		return fmt.Errorf("%s: the curves make %d charts instead of one: measure them with equal settings (make figures ONLY=curve)", path, n)
 	}
-	defer os.RemoveAll(scratch)
-	charts, err := r.Charts(scratch)
-	switch {
-	case err != nil:
-		return err
-	case len(r.Runs) < len(records): // a report skips what it cannot read
-		return fmt.Errorf("%s: %s", path, strings.Join(r.Notes, "; "))
-	case len(charts) != 1:
-		return fmt.Errorf("%s: the curves make %d charts instead of one: measure them with equal settings (make figures ONLY=curve)", path, len(charts))
-	}
-	f[path], err = os.ReadFile(charts[0])
-	return err
+	f[path] = curves.OfRuns("", zone.DefaultLimits(), runs).Chart().File()
+	return nil
 }
 
 // timelines draws each product's first fault run and its long run.

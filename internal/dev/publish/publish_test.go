@@ -158,7 +158,7 @@ func TestCurves(t *testing.T) {
 	})
 	all, err := figures.ReadAll(dir)
 	for libraries, want := range map[bool]string{true: "a/curve-1.json", false: "b/curve-1.json"} {
-		if got := curves(dir, all, libraries); err != nil || !slices.Equal(got, []string{filepath.Join(dir, want)}) {
+		if got := curveRecords(dir, all, libraries); err != nil || !slices.Equal(got, []string{filepath.Join(dir, want)}) {
 			t.Errorf("libraries %v: %q, %v", libraries, got, err)
 		}
 	}

@@ -32,8 +32,8 @@ func (f files) operations(dir, page string) error {
 	return f.table(page, "operations", append(section, figures.OriginsOf(all).Lines())...)
 }
 
-// curves returns the records of the curves that were measured as libraries, or as systems.
-func curves(dir string, all []*figures.Product, libraries bool) (paths []string) {
+// curveRecords returns the records of the curves that were measured as libraries, or as systems.
+func curveRecords(dir string, all []*figures.Product, libraries bool) (paths []string) {
 	for _, p := range all {
 		if p.Parts[figures.PartCurve].Class.Library == libraries {
 			paths = append(paths, records(dir, p.Product, "curve-*")...)

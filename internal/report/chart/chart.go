@@ -86,7 +86,7 @@ type Curve struct {
 	Pick int
 }
 
-// Point is a measurement, unless it is a Bound or Invalid. The line to those is dotted.
+// Point is a measurement, unless it is a Bound or Invalid. The line to those is dotted, unless an arrow marks the bound.
 type Point struct {
 	X, Y float64
 	// Low and High are the range of several runs.
@@ -100,7 +100,10 @@ type Point struct {
 // Plotted says whether the point has a place on an axis.
 func (p Point) Plotted(log bool) bool { return (p.Y > 0 || !log && p.Y == 0) && !math.IsInf(p.Y, 1) }
 
-func (p Point) measured() bool { return p.Bound == results.Exact && !p.Invalid }
+// measured reports whether the line to a point is drawn in full. A marker shows a bound by itself.
+func (c Curve) measured(p Point) bool {
+	return !p.Invalid && (p.Bound == results.Exact || c.Marker > 0)
+}
 
 // HTML has the chart for a page, wide and narrow.
 func (c Chart) HTML() template.HTML { return c.figure().html() }

@@ -48,12 +48,13 @@ func (d *drawing) legend(top float64, title string, all []entry) float64 {
 		below = max(below, d.paragraph(plain, "ink", x+sample+6, top+2, d.width-sample-6, e.Name)+2)
 		x += width + gap
 	}
-	return below + 2
+	return below + 4
 }
 
-// spanLabels puts each above its span, in the first row that has room, and returns the y below the rows.
+// spanLabels puts each above its span, in the lowest row that has room, and returns the y below the rows.
 func (d *drawing) spanLabels(top float64, spans []Span, x Scale) float64 {
 	var rows [][]box
+	var labels []func(bottom float64)
 	for _, s := range spans {
 		if s.Label == "" {
 			continue
@@ -66,9 +67,15 @@ func (d *drawing) spanLabels(top float64, spans []Span, x Scale) float64 {
 			row, rows = len(rows), append(rows, nil)
 		}
 		rows[row] = append(rows[row], place)
-		d.text(strong, "ink", middle, top+float64(row)*strong.lineHeight()+strong.size, "middle", s.Label)
+		labels = append(labels, func(bottom float64) {
+			d.text(strong, "ink", middle, bottom-float64(row)*strong.lineHeight()-6, "middle", s.Label)
+		})
 	}
-	return top + float64(len(rows))*strong.lineHeight() + 2
+	bottom := top + float64(len(rows))*strong.lineHeight() + 2
+	for _, write := range labels {
+		write(bottom)
+	}
+	return bottom
 }
 
 // notes lists those of the spans, and returns the y below.

@@ -87,8 +87,8 @@ func (d *drawing) curve(c Curve, x, y Scale) {
 		defer d.WriteString("</g>")
 	}
 	if c.Look != "" {
-		d.path(c.Look, c.Colour, steps(c.Points, x, y, true))
-		d.path("limit", c.Colour, steps(c.Points, x, y, false))
+		d.path(c.Look, c.Colour, c.steps(x, y, true))
+		d.path("limit", c.Colour, c.steps(x, y, false))
 	}
 	for _, p := range c.Points {
 		if p.Plotted(y.Log) && p.High > p.Low {
@@ -105,11 +105,11 @@ func (d *drawing) curve(c Curve, x, y Scale) {
 
 // steps is the path of the stretches between measurements, or else of all other stretches. A point
 // without a neighbor is a dot.
-func steps(points []Point, x, y Scale, measured bool) string {
-	points = results.Where(points, func(p Point) bool { return math.IsNaN(p.Y) || p.Plotted(y.Log) })
+func (c Curve) steps(x, y Scale, measured bool) string {
+	points := results.Where(c.Points, func(p Point) bool { return math.IsNaN(p.Y) || p.Plotted(y.Log) })
 	present := func(i int) bool { return 0 <= i && i < len(points) && !math.IsNaN(points[i].Y) }
 	joined := func(i int) bool { // to the next
-		return present(i) && present(i+1) && (points[i].measured() && points[i+1].measured()) == measured
+		return present(i) && present(i+1) && (c.measured(points[i]) && c.measured(points[i+1])) == measured
 	}
 	var path strings.Builder
 	for i, p := range points {
@@ -174,8 +174,10 @@ func (d *drawing) ranges(y float64, all []Range, x Scale) float64 {
 		if r.To > 0 {
 			d.line("bar", r.Colour, x.At(r.From), y+5, end, y+5)
 			d.mark(end, y+5, Curve{Colour: r.Colour, Marker: r.Marker}, Point{})
-			y += 11
+		} else {
+			d.mark(x.from-markRoom, y-strong.lineHeight()/2, Curve{Colour: r.Colour, Marker: r.Marker, Hollow: true}, Point{})
 		}
+		y += 11
 	}
 	return y
 }

@@ -170,7 +170,7 @@ func TestViolationEndsTheProduct(t *testing.T) {
 			}
 			o = e.run()
 		}
-		if o.expect(exit.Failure, `: safety violation: node 2 lost a write \(ROOT/.*json\)`, "!^done: ", "!^edge: "); e.count("^slow") != 2 || e.Several() && e.count("^fast") < 3 {
+		if o.expect(exit.Failure, `: safety violation: node 2 lost a write \(ROOT/.*json\)`, "!slow sustains", "!^edge: "); e.count("^slow") != 2 || e.Several() && e.count("^fast") < 3 {
 			t.Errorf("runs: %q", e.made)
 		}
 		if e.exists("results/slow/x.csv") { // the violation was its result, so a repaired build is measured
@@ -219,7 +219,7 @@ func TestChangedBuildIsRefused(t *testing.T) {
 		e.stopAfter(1) // another subject may have no run yet, and so nothing to differ from
 		e.program = "b"
 		e.run().expect(exit.Usage, `changed between runs \(program is b, not a\): to resume ROOT/\S+, restore that build, .*choose another name \(NAME=...\)$`,
-			"!^done: ", "!slow sustains", "!^edge: ")
+			"!^chart: ", "!slow sustains", "!^edge: ")
 		if len(e.made) != 1 {
 			t.Errorf("runs: %q", e.made)
 		}

@@ -48,7 +48,7 @@ func TestSweepWithAnUndecidedRate(t *testing.T) {
 		}
 	}
 	const line = "sweep slow REPEATS=2 NAME=x RATES=100,500"
-	l.raftrig(line).expect(exit.Invalid, "^done: ", "not decided at rate 100: use MEASURE=100s")
+	l.raftrig(line).expect(exit.Invalid, "^chart: ", "not decided at rate 100: use MEASURE=100s")
 	t.Setenv("RAFTRIG_REPLAY", "1")
 	l.raftrig(line).expect(exit.Invalid, "use MEASURE=100s")
 	for _, path := range l.records {

@@ -61,7 +61,7 @@ func TestKneeCountsItsCause(t *testing.T) {
 
 func TestKneeWithoutAChange(t *testing.T) {
 	l := kneeLab(t)
-	l.raftrig("sweep slow NAME=low RATES=200,400 REPEATS=1").expect(0, "no rate was bad up to 400", "!cause:")
+	l.raftrig("sweep slow NAME=low RATES=200,400 REPEATS=1").expect(0, "sustains at least 400/s .* no higher rate was tried", "!cause:")
 	l.raftrig("sweep slow NAME=high RATES=2k,4k REPEATS=1").expect(3, "first bad rate 2k, with no good rate", "cause: server-cpu", "!changed:")
 	l.edit = func(_ study.Job, run *record.Run) {
 		if blame(run, "none"); run.Knobs.Rate > 1000 {
@@ -79,5 +79,5 @@ func TestKneeWithoutAChange(t *testing.T) {
 			}
 		}
 	}
-	l.raftrig("sweep slow NAME=tail RATES=200,400 REPEATS=1").expect(0, "no rate was bad", "p99 is already 9.00 ms at the lowest rate")
+	l.raftrig("sweep slow NAME=tail RATES=200,400 REPEATS=1").expect(0, "no higher rate was tried", "p99 is already 9.00 ms at the lowest rate")
 }

@@ -10,10 +10,14 @@ import (
 	"raftrig/internal/render"
 	"raftrig/internal/results/quick"
 	"raftrig/internal/study"
+	"raftrig/internal/study/sweep"
 )
 
 // Run implements [study.Func].
 func Run(ctx context.Context, c *study.Command) (render.Result, error) {
+	if c.Options.Has(option.RATES) {
+		return sweep.Compare(ctx, c)
+	}
 	y := &Strategy{
 		Rate:    c.Rate(option.RATE, DefaultRate),
 		Window:  c.Window(10 * time.Second),

@@ -2,12 +2,8 @@ package reproduce
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
-	"io/fs"
 	"math"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -290,20 +286,17 @@ func (s *Study) stallTable() Table {
 // WriteSweeps writes each product's sweep to PREFIX-PRODUCT.csv, for sweep zone and sweep compare.
 func (s *Study) WriteSweeps(prefix string) error {
 	for _, p := range s.products {
-		path := prefix + "-" + p.Name + ".csv"
-		if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return err
-		}
+		var rows []ladder.Row
 		for _, x := range p.finished(partSweep) {
 			row := p.results[x].Row
 			row.Repeat = x.Repeat
-			var err error
-			if row.Record, err = filepath.Rel(filepath.Dir(path), p.results[x].Row.Record); err == nil {
-				err = ladder.Append(path, row)
-			}
-			if err != nil {
-				return err
-			}
+			rows = append(rows, row)
+		}
+		if rows == nil {
+			continue
+		}
+		if err := ladder.Write(prefix+"-"+p.Name+".csv", rows); err != nil {
+			return err
 		}
 	}
 	return nil

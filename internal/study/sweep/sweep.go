@@ -1,4 +1,5 @@
-// Package sweep is the command sweep, which measures each of a list of rates several times.
+// Package sweep measures each of a list of rates several times: for one product as the command sweep, and
+// for several as compare with RATES. Package curves has their result.
 package sweep
 
 import (
@@ -8,12 +9,13 @@ import (
 	"slices"
 	"time"
 
-	"raftrig/internal/analysis/explain"
 	"raftrig/internal/analysis/zone"
 	"raftrig/internal/option"
 	"raftrig/internal/render"
+	"raftrig/internal/report/curves"
 	"raftrig/internal/results/quick"
 	"raftrig/internal/study"
+	"raftrig/internal/system/owned"
 	"raftrig/internal/text/listing"
 	"raftrig/internal/text/typed"
 	"raftrig/record"
@@ -24,11 +26,8 @@ const fullRepeats = 3
 
 // Run implements [study.Func].
 func Run(ctx context.Context, c *study.Command) (render.Result, error) {
-	sheet := &study.Sheet{Schedule: study.Schedule{
-		Rates:   study.Read(c, option.RATES, ladder.ParseRates, nil),
-		Repeats: c.Count(option.REPEATS, study.Default(c, fullRepeats, 2), 1, study.MaxRuns),
-		Seed:    c.Seed(),
-	}}
+	sheet := &study.Sheet{Schedule: scheduleOf(c)}
+	sheet.Seed = c.Seed()
 	subject, floor, err := c.Searched()
 	if err == nil && sheet.Rates != nil {
 		err = floor.Reachable(option.RATES, slices.Max(sheet.Rates))
@@ -36,18 +35,45 @@ func Run(ctx context.Context, c *study.Command) (render.Result, error) {
 	if err != nil {
 		return nil, err
 	}
+	warnAmbiguous(c)
+	c.Shorten(ctx, subject, 2*time.Second, 5*time.Second)
+	s := &rateSweep{Scheduled: c.Scheduled(sheet, subject), floor: floor, note: quickNote(c, sheet.Schedule, study.ShorterWindow(subject, "run"))}
+	if err := owned.Chart.Check(s.Chart()); err != nil {
+		return nil, usage(err)
+	}
+	return c.Execute(ctx, s.Plan(s))
+}
+
+func scheduleOf(c *study.Command) study.Schedule {
+	return study.Schedule{
+		Rates:   study.Read(c, option.RATES, ladder.ParseRates, nil),
+		Repeats: c.Count(option.REPEATS, study.Default(c, fullRepeats, 2), 1, study.MaxRuns),
+	}
+}
+
+func warnAmbiguous(c *study.Command) {
 	for _, word := range typed.Values(c.Options.Text(option.RATES)) {
 		if warning := typed.Ambiguous(word); warning != "" {
 			fmt.Fprintf(c.Progress, "warning: RATES: %s\n", warning)
 		}
 	}
-	c.Shorten(ctx, subject, 2*time.Second, 5*time.Second)
-	s := &rateSweep{Scheduled: c.Scheduled(sheet, subject), floor: floor}
-	if c.Quick() {
-		s.note = quick.New("one stall can decide a short run's p99, so the edge may be a rate higher or lower",
-			quick.Fewer(sheet.Repeats, fullRepeats, "runs per rate"), study.ShorterWindow(subject, "run"))
+}
+
+// quickNote is nil without QUICK. shorter is what the runs leave out of their window.
+func quickNote(c *study.Command, s study.Schedule, shorter string) *quick.Note {
+	if !c.Quick() {
+		return nil
 	}
-	return c.Execute(ctx, s.Plan(s))
+	return quick.New("one stall can decide a short run's p99, so the edge may be a rate higher or lower", quick.Fewer(s.Repeats, fullRepeats, "runs per rate"), shorter)
+}
+
+// closing says what was measured and where the results are. chart is empty if it was not written.
+func closing(set curves.Set, csv, chart string, subjects ...*study.Subject) render.Lines {
+	lines := append(render.Lines{set.Load()}, append(study.Servers(subjects...), "runs: "+csv)...)
+	if chart != "" {
+		lines = append(lines, "chart: "+chart)
+	}
+	return lines
 }
 
 // rateSweep measures each rate several times. Its result is the sheet.
@@ -69,69 +95,42 @@ func (s *rateSweep) Progress(last *study.Result) string {
 }
 
 func (s *rateSweep) Report() (render.Result, error) {
-	r := s.result()
-	if len(r.Runs) == 0 || s.Subject.Changed() {
+	if s.Subject.Results == nil || s.Subject.Changed() {
 		return nil, nil
 	}
-	var d render.Document
-	if !s.Subject.Ended() {
-		if r.Zone != nil {
-			d = append(d, render.Lines{r.Zone.Headline()})
-		}
-		d = append(d, render.Notes(r.Change.Lines(false)), s.note.Lines(), study.Servers(s.Subject), render.Lines{"done: raftrig sweep zone " + s.CSV()})
+	set := setOf(s.Name, s.Repeats*len(s.Rates), s.Subject)
+	r := sweepResult{productResult: resultOf(s.Subject, set.Sweeps[0], s.CSV()), Answer: set.Answer(), Seed: s.Seed, Quick: s.note}
+	r.RateSLO = s.judgeFloor(set.Sweeps[0].Zone, r.Runs)
+	undrawn := set.Draw(s.Chart())
+	if undrawn == nil {
+		r.Chart = s.Chart()
 	}
-	points := s.Subject.Points(zone.DefaultLimits())
-	if r.Zone != nil { // it knows which failures are noise
-		points = r.Zone.Points
-	}
-	result := render.With(r, append(d, study.FloorLines(r.RateSLO), zone.Curve(points)))
-	if s.Subject.Problems != nil { // a failure decides the exit status
-		return result, nil
+	d := slices.Insert(set.Document(), 1, render.Block(study.FloorLines(r.RateSLO)))
+	result := render.With(r, append(d, s.note.Lines(), closing(set, s.CSV(), r.Chart, s.Subject)))
+	if s.Subject.Problems != nil || undrawn != nil { // a failure decides the exit status
+		return result, undrawn
 	}
 	return result, cmp.Or(undecidedRate(s.Rates, s.Subject.Results), study.FloorError(r.RateSLO))
 }
 
 // sweepResult is the result of sweep.
 type sweepResult struct {
-	Product string        `json:"product"`
-	CSV     string        `json:"csv"`
-	Seed    uint64        `json:"seed"`
-	Runs    []study.Brief `json:"runs"`
-	// Zone is null with fewer than two rates.
-	Zone *zone.Zone `json:"zone"`
-	// Change is null if no rate is decided.
-	Change  *explain.Knee     `json:"change"`
+	productResult
+	Answer  string            `json:"answer"`
+	Chart   string            `json:"chart"`
+	Seed    uint64            `json:"seed"`
 	RateSLO *record.Objective `json:"rate_slo,omitempty"`
 	Quick   *quick.Note       `json:"quick,omitempty"`
 }
 
-// result holds the floor against the edge of the comfort zone.
-func (s *rateSweep) result() sweepResult {
-	r := sweepResult{Product: s.Product, CSV: s.CSV(), Seed: s.Seed, Runs: s.Subject.Briefs(), Quick: s.note}
-	all := ladder.Ladder{Name: s.CSV(), Product: s.Product, Rows: study.Rows(s.Subject.Results)}
-	if all.Rows == nil {
-		return r
-	}
-	z, err := zone.Of(all, zone.DefaultLimits())
-	if err == nil {
-		r.Zone = &z
-	} else if only := zone.Judge(all.Rows[0].Offered, all.Rows, zone.DefaultLimits()); only.Passes() {
-		z = zone.Zone{Points: []zone.Point{only}, AtEdge: &only}
-	} else if only.Undecided == "" {
-		z = zone.Zone{FirstFailing: &only}
-	}
-	good, bad, why := z.Sides()
-	r.Change = explain.KneeOf(good, bad, why, s.Subject.RecordOf)
-	if r.Change != nil && r.Zone != nil && r.Zone.Limits.TailUS > 0 && all.Rows[0].SLO == "" {
-		r.Change.Notes = append(r.Change.Notes, r.Zone.Limits.ToleratedTail())
-	}
+// judgeFloor holds the floor against the edge of the comfort zone.
+func (s *rateSweep) judgeFloor(z zone.Zone, runs []study.Brief) *record.Objective {
 	sustained, limited := 0.0, z.FirstFailing != nil && z.FirstFailing.Distrust == nil
 	if z.AtEdge != nil {
 		sustained = min(z.AtEdge.Achieved, float64(z.AtEdge.Rate))
-		if sustained > s.floor.Rate && !slices.ContainsFunc(r.Runs, func(b study.Brief) bool { return b.Valid && float64(b.Rate) > s.floor.Rate && b.Rate <= z.AtEdge.Rate }) {
+		if sustained > s.floor.Rate && !slices.ContainsFunc(runs, func(b study.Brief) bool { return b.Valid && float64(b.Rate) > s.floor.Rate && b.Rate <= z.AtEdge.Rate }) {
 			sustained, limited = 0, false // only INVALID runs show it
 		}
 	}
-	r.RateSLO = s.floor.Judge(sustained, limited)
-	return r
+	return s.floor.Judge(sustained, limited)
 }

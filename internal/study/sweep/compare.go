@@ -1,0 +1,163 @@
+package sweep
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"raftrig/internal/option"
+	"raftrig/internal/render"
+	"raftrig/internal/report/curves"
+	"raftrig/internal/results"
+	"raftrig/internal/results/quick"
+	"raftrig/internal/study"
+	"raftrig/internal/system/exit"
+	"raftrig/internal/text/listing"
+	"raftrig/internal/text/plural"
+	"raftrig/record"
+	"raftrig/sweep/ladder"
+)
+
+const (
+	fullWindow, quickWindow = 10 * time.Second, 5 * time.Second
+	// leastWarmup is lengthened by the runner until the servers have settled.
+	leastWarmup = time.Second
+	// orderSeed is fixed, because a journal resumes only the same order.
+	orderSeed = 1
+)
+
+// Compare is the command compare with RATES. It makes the runs of one sweep for each of PRODUCTS. All products
+// make a run before any makes the next, so a drift of the host affects them alike. Each run has a fresh cluster.
+func Compare(ctx context.Context, c *study.Command) (render.Result, error) {
+	y := &comparison{command: c, schedule: scheduleOf(c), window: c.Window(study.Default(c, fullWindow, quickWindow))}
+	y.schedule.Seed = orderSeed
+	if err := cmp.Or(c.Invalid(), refuseOthers(c.Options), usage(y.schedule.Validate())); err != nil {
+		return nil, err
+	}
+	y.slots, y.window = y.schedule.Slots(), c.Options.Duration(option.MEASURE, y.window)
+	var err error
+	if _, y.subjects, err = c.Subjects(ctx); err != nil {
+		return nil, err
+	}
+	warnAmbiguous(c)
+	return c.Execute(ctx, &study.Plan{
+		Strategy: y, Subjects: y.subjects, Cluster: study.PerRun, Invalid: againstTheRun,
+		Log: &study.Journal{Path: c.Path("results/compare", c.Name()+".journal")},
+		Settings: study.Settings(option.PRODUCTS, study.Names(y.subjects), option.RATES, listing.JoinFunc(y.schedule.Rates, ",", ladder.FormatRate),
+			option.REPEATS, y.schedule.Repeats, option.WINDOW, y.window),
+	})
+}
+
+func usage(err error) error {
+	if err != nil {
+		return exit.Usagef("%w", err)
+	}
+	return nil
+}
+
+// refuseOthers refuses the options that only compare without RATES has a use for.
+func refuseOthers(o option.Set) error {
+	for _, k := range []option.Key{option.RATE, option.ONLY} {
+		if o.Given(k) && o.Has(k) {
+			return exit.Usagef("%s: RATES selects the loads: remove one of the two", o.Get(k).Var)
+		}
+	}
+	if o.Given(option.WINDOW) && o.Has(option.MEASURE) {
+		return exit.Usagef("WINDOW and MEASURE both set the length of a run: remove one of the two")
+	}
+	return nil
+}
+
+// againstTheRun leaves out an overload, because that a product sustains none of the rates is a result.
+func againstTheRun(r study.Result) []string {
+	return slices.DeleteFunc(r.Row.Invalid(), record.ByLoad)
+}
+
+type comparison struct {
+	command  *study.Command
+	schedule study.Schedule
+	slots    []study.Slot
+	window   time.Duration
+	subjects []*study.Subject
+}
+
+func (y *comparison) Next(s *study.Subject) (study.Job, bool) {
+	i := slices.IndexFunc(y.slots, func(slot study.Slot) bool { return s.Count(slot.Kind()) == 0 })
+	if i < 0 {
+		return study.Job{}, false
+	}
+	job := y.slots[i].Job(s, len(y.slots))
+	job.Order = []int{i, (i + slices.Index(y.subjects, s)) % len(y.subjects)} // the products take turns to go first
+	job.Load = append(job.Load, option.MEASURE.Is(y.window))
+	if !y.command.Options.Has(option.WARMUP) {
+		job.Load = append(job.Load, option.WARMUP.Is(leastWarmup))
+	}
+	if !s.Options().Has(option.ARRIVAL) { // uniform arrivals could lock phase with a product's batches
+		job.Load = append(job.Load, option.ARRIVAL.Is("poisson"))
+	}
+	return job, true
+}
+
+func (y *comparison) Add(r study.Result) bool { return r.Subject.Count(r.Kind) == 0 }
+
+func (y *comparison) Ahead(s *study.Subject) []study.Work {
+	return []study.Work{{Runs: len(y.slots) - len(s.Results), Warmup: y.command.Options.Duration(option.WARMUP, leastWarmup), Length: y.window}}
+}
+
+func (y *comparison) Progress(last *study.Result) string {
+	if last == nil {
+		return fmt.Sprintf("%s, %s, %s of each: about %v in all\n", plural.Count(len(y.subjects), "product"),
+			plural.Count(len(y.schedule.Rates), "rate"), plural.Count(y.schedule.Repeats, "run"), y.subjects[0].TimeLeft())
+	}
+	return fmt.Sprintf("%s run %d of %d  %s\n", last.Subject.Name, len(last.Subject.Results), len(y.slots), study.Describe(last.Row))
+}
+
+// comparisonResult is the result of compare with RATES.
+type comparisonResult struct {
+	Answer string `json:"answer"`
+	Chart  string `json:"chart"`
+	// Products are in the order of the table.
+	Products []productResult `json:"products"`
+	Quick    *quick.Note     `json:"quick,omitempty"`
+}
+
+func (y *comparison) Report() (render.Result, error) {
+	c, measured := y.command, results.Where(y.subjects, func(s *study.Subject) bool { return s.Results != nil && !s.Changed() })
+	if len(measured) == 0 {
+		return nil, study.ErrUnreported
+	}
+	set := setOf(c.Name(), len(y.slots), measured...)
+	set.Path = c.Path("results/compare", set.Started.Format("20060102T150405-")+c.Name())
+	chart, err := set.Store()
+	r := comparisonResult{Answer: set.Answer(), Chart: chart, Quick: quickNote(c, y.schedule, y.shorter())}
+	for _, w := range set.Sweeps {
+		r.Products = append(r.Products, resultOf(subjectOf(measured, w.Product), w, set.CSV(w.Product)))
+	}
+	d := append(set.Document(), r.Quick.Lines(), closing(set, set.CSV("*"), chart, measured...))
+	return render.With(r, d), cmp.Or(err, y.verdict(set, measured))
+}
+
+func (y *comparison) shorter() string {
+	if y.window >= fullWindow {
+		return ""
+	}
+	return fmt.Sprintf("%v of each run's %v", fullWindow-y.window, fullWindow)
+}
+
+// verdict is nil if the SLO is decided at every rate, and some product has a good one.
+func (y *comparison) verdict(set curves.Set, measured []*study.Subject) error {
+	for _, s := range measured {
+		if err := undecidedRate(y.schedule.Rates, s.Results); err != nil {
+			return fmt.Errorf("%s: %w", s.Name, err)
+		}
+	}
+	switch {
+	case slices.ContainsFunc(set.Sweeps, func(w curves.Sweep) bool { return w.AtEdge != nil }):
+		return nil
+	case y.command.Options.Has(option.SLO) && !slices.ContainsFunc(set.Sweeps, func(w curves.Sweep) bool { return !w.Limited() }):
+		return study.Negative("no product meets the SLO at the lowest rate")
+	}
+	return study.Unproven("no product has a good rate")
+}
