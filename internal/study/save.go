@@ -35,20 +35,15 @@ type RateFinder interface{ Rates() map[string]saved.Rate }
 // them, and status is the command's error. A plan without a result keeps the medians of its runs.
 func (c *Command) Save(asked option.Set, result render.Result, status error) error {
 	p := cmp.Or(c.plan, new(Plan))
-	var runs []Result
-	for _, s := range p.Subjects {
-		runs = append(runs, results.Where(s.Results, func(r Result) bool { return r.Run != nil })...)
-	}
+	runs := p.recorded()
 	measured := runs != nil || c.plan == nil && result != nil                // a search has no plan
 	if !measured || asked.Applies(option.RATES) && asked.Has(option.RATES) { // a sweep's CSV file is its result
 		return nil
 	}
-	slices.SortStableFunc(runs, func(a, b Result) int { return a.Started.Compare(b.Started) })
-	public, err := record.Hider(Records(runs), hosts(asked), p.quotes(runs))
+	hide, err := p.hider(asked, runs)
 	if err != nil {
 		return err
 	}
-	hide := func(text string) string { return public(secret.InSentences().Hide(text)) }
 	r := saved.Result{Command: asked.Command(), Name: hide(asked.Text(option.NAME)), Started: time.Now()}
 	plan := repeat.Plan{Command: r.Command, Options: asked, Running: c.plan != nil && p.Cluster == Running}
 	for _, run := range runs {
@@ -74,6 +69,32 @@ func (c *Command) Save(asked option.Set, result render.Result, status error) err
 	}
 	r.Problem = hide(p.problem(status))
 	return r.Write(dir)
+}
+
+// recorded returns the runs that have a record, in the order of time.
+func (p *Plan) recorded() (runs []Result) {
+	for _, s := range p.Subjects {
+		runs = append(runs, results.Where(s.Results, func(r Result) bool { return r.Run != nil })...)
+	}
+	slices.SortStableFunc(runs, func(a, b Result) int { return a.Started.Compare(b.Started) })
+	return runs
+}
+
+// hider returns a function that takes hosts and secrets out of a text about the runs.
+func (p *Plan) hider(asked option.Set, runs []Result) (func(string) string, error) {
+	public, err := record.Hider(Records(runs), hosts(asked), p.quotes(runs))
+	return func(text string) string { return public(secret.InSentences().Hide(text)) }, err
+}
+
+// Repeat is [repeat.Plan.Line] for a comparison of products that has made a run.
+func (c *Command) Repeat() (line string, lacks []string, err error) {
+	runs := c.plan.recorded()
+	hide, err := c.plan.hider(c.Options, runs)
+	if err != nil {
+		return "", nil, err
+	}
+	line, lacks = repeat.Plan{Command: c.Options.Command(), Options: c.Options, First: runs[0].Run}.Line(hide)
+	return line, lacks, nil
 }
 
 func (p *Plan) answer(d render.Document) string {

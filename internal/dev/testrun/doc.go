@@ -63,7 +63,7 @@
 // # Skips and reruns
 //
 // The tests run as root and as an ordinary user. bin/test/skipped.txt lists every skip. Only tests
-// need curl, sshd, chromium, prometheus, dqlite-demo, mdadm, zsh, fish and Python's venv; raftrig
+// need curl, sshd, chromium, rsvg-convert, prometheus, dqlite-demo, mdadm, zsh, fish and Python's venv; raftrig
 // doctor reports what the features need. deploy's tests take the AWS provider from the folder
 // TF_MIRROR, if that is set. With TF_REQUIRED=1 they fail without the provider instead of skipping.
 //

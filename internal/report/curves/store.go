@@ -8,13 +8,18 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
 	"raftrig/internal/analysis/tuning"
 	"raftrig/internal/analysis/zone"
+	"raftrig/internal/option"
+	"raftrig/internal/option/repeat"
 	"raftrig/internal/system/osfile"
 	"raftrig/internal/system/owned"
+	"raftrig/internal/text/listing"
+	"raftrig/internal/text/secret"
 	"raftrig/internal/text/textfile"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
@@ -152,6 +157,7 @@ func (f *finder) sweep(path string) Set {
 	var stored schedule
 	if data, err := textfile.Read(textfile.Stem(path)+".plan", maxPlanBytes); err == nil && json.Unmarshal(data, &stored) == nil && s.Sweeps != nil {
 		s.Planned = len(stored.Rates) * stored.Repeats
+		s.Command, s.Lacks = stored.command(s)
 	}
 	return s
 }
@@ -162,3 +168,29 @@ type schedule struct {
 	Repeats int      `json:"repeats"`
 	Knobs   []string `json:"knobs"`
 }
+
+// command returns the one that repeats a sweep. It is empty without a record, which has the cluster's options.
+func (stored schedule) command(s Set) (line string, lacks []string) {
+	first := s.Sweeps[0].sample()
+	if first == nil {
+		return "", nil
+	}
+	hide, err := record.Hider([]*record.Run{first}, nil, nil)
+	if err != nil {
+		return "", nil
+	}
+	given := append([]string{option.RATES.Is(listing.JoinFunc(stored.Rates, ",", ladder.FormatRate)), option.REPEATS.Is(stored.Repeats)}, stored.Knobs...)
+	if name := renamedRE.ReplaceAllString(s.Name, ""); name != "sweep" {
+		given = append(given, option.NAME.Is(name))
+	}
+	plan := repeat.Plan{Command: "sweep", Product: first.Product, Options: option.Set{}.With(given...).For("sweep"), Running: true, First: first}
+	return plan.Line(func(text string) string {
+		if secret.IsSealed(text) {
+			return ""
+		}
+		return hide(text)
+	})
+}
+
+// renamedRE matches what the name of an earlier sweep has gained.
+var renamedRE = regexp.MustCompile(`\.\d+$`)

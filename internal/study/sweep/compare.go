@@ -130,13 +130,15 @@ func (y *comparison) Report() (render.Result, error) {
 	}
 	set := setOf(c.Name(), len(y.slots), measured...)
 	set.Path = c.Path("results/compare", set.Started.Format("20060102T150405-")+c.Name())
+	var unknown error
+	set.Command, set.Lacks, unknown = c.Repeat()
 	chart, err := set.Store()
 	r := comparisonResult{Answer: set.Answer(), Chart: chart, Quick: quickNote(c, y.schedule, y.shorter())}
 	for _, w := range set.Sweeps {
 		r.Products = append(r.Products, resultOf(subjectOf(measured, w.Product), w, set.CSV(w.Product)))
 	}
 	d := append(set.Document(), r.Quick.Lines(), closing(set, set.CSV("*"), chart, measured...))
-	return render.With(r, d), cmp.Or(err, y.verdict(set, measured))
+	return render.With(r, d), cmp.Or(err, unknown, y.verdict(set, measured))
 }
 
 func (y *comparison) shorter() string {
