@@ -94,8 +94,10 @@ type Config struct {
 	Burst   int
 	Arrival Arrival
 	// MaxInflight caps the unanswered requests of open mode.
-	MaxInflight  int
-	Warmup       time.Duration
+	MaxInflight int
+	Warmup      time.Duration
+	// SpareWarmup is the part of Warmup that [Rig.EndWarmup] may cut off.
+	SpareWarmup  time.Duration `json:",omitempty"`
 	Measure      time.Duration
 	DrainTimeout time.Duration
 	Pace         Pace

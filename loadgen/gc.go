@@ -32,13 +32,14 @@ const (
 // gcSchedule decides when a run collects the garbage of its status polls and checkpoints.
 type gcSchedule struct {
 	warmup    time.Duration
+	spare     time.Duration // as in Config
 	last      time.Duration // the previous collection, from the run's first instant
 	allocated uint64        // bytes until then
 }
 
 // due reports whether to collect at a time of the run, given all bytes allocated so far.
 func (s *gcSchedule) due(at time.Duration, allocated uint64) bool {
-	mayBeShort := at > s.warmup-gcMargin && at < s.warmup+longWindow+gcMargin
+	mayBeShort := at > s.warmup-s.spare-gcMargin && at < s.warmup+longWindow+gcMargin
 	if mayBeShort || at-s.last < longWindow || allocated-s.allocated < maxGarbage {
 		return false
 	}
@@ -48,10 +49,10 @@ func (s *gcSchedule) due(at time.Duration, allocated uint64) bool {
 
 // suspendGC turns automatic collection off until resume, because a collection stops the lanes.
 // collect follows a gcSchedule instead, unless the user has chosen a memory limit.
-func suspendGC(warmup time.Duration) (collect func(at time.Duration), resume func()) {
+func suspendGC(warmup, spare time.Duration) (collect func(at time.Duration), resume func()) {
 	percent := debug.SetGCPercent(-1)
 	runtime.GC()
-	s := gcSchedule{warmup: warmup, allocated: allocatedBytes()}
+	s := gcSchedule{warmup: warmup, spare: spare, allocated: allocatedBytes()}
 	scheduled := os.Getenv("GOMEMLIMIT") == ""
 	collect = func(at time.Duration) {
 		if scheduled && s.due(at, allocatedBytes()) {

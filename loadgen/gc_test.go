@@ -79,7 +79,7 @@ func TestGCScheduleBoundsGarbageForEightHours(t *testing.T) {
 func TestScheduledCollectionIsRecorded(t *testing.T) {
 	for limit, want := range map[string]int{"": 1, "8GiB": 0} {
 		t.Setenv("GOMEMLIMIT", limit)
-		collect, resume := suspendGC(0)
+		collect, resume := suspendGC(0, 0)
 		var before, after debug.GCStats
 		debug.ReadGCStats(&before)
 		runtime.KeepAlive(make([]byte, maxGarbage))

@@ -21,7 +21,7 @@ func (r *Rig) interval(h Histograms, last bool) {
 		return
 	}
 	iv := &r.intervals
-	from, to := max(iv.end, r.cfg.Warmup), time.Duration(len(r.coll.rows))*time.Second
+	from, to := max(iv.end, r.warmup()), time.Duration(len(r.coll.rows))*time.Second
 	if last {
 		to = max(to, from+shortestInterval)
 	}

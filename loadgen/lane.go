@@ -63,6 +63,8 @@ type halt struct {
 	stop  atomic.Int64          // nothing is sent from here on
 	abort atomic.Int64          // the drain ends here
 	fault atomic.Pointer[error] // why a client ended the run
+	// saved is by how many nanoseconds the window opens before Config.Warmup is over.
+	saved atomic.Int64
 
 	others []Other // which end with it
 }
@@ -152,6 +154,9 @@ type lane struct {
 	// met back-pressure, in closed mode every chain whose reply has come.
 	pending fifo
 
+	schedule *schedule // nil in a closed loop
+	progress laneProgress
+
 	stalls stallDetector // unused without its report
 
 	// hooks of the run; they may be nil.
@@ -199,7 +204,8 @@ func (l *lane) run(origin int64) (drained int64) {
 	l.heard, l.lookBy = origin, origin+awayAfter
 	l.rec.events = nil // of the way to here
 	if l.cfg.Mode == Open {
-		l.open(newSchedule(l.cfg, l.number))
+		l.schedule = newSchedule(l.cfg, l.number)
+		l.open(l.schedule)
 	} else {
 		l.closed()
 	}
@@ -242,14 +248,8 @@ func (l *lane) tick(now int64) {
 		l.spare += now - l.spareFrom
 		l.spareFrom = 0
 	}
-	if now >= l.from && !l.opened {
-		l.opened, l.spare = true, 0
-		l.rec.backlog = int64(l.inflight())
-		l.ackedBefore = l.acked()
-		l.samples.asked = 0
-		if l.onOpen != nil {
-			l.onOpen()
-		}
+	if !l.opened {
+		l.warm(now)
 	}
 	if now >= l.rollAt {
 		s := (now - l.origin) / second
@@ -507,7 +507,7 @@ func (l *lane) restUntil(t int64) {
 	for {
 		now := l.clock.Now()
 		l.tick(now)
-		if now >= t || now >= l.halt.stop.Load() {
+		if now >= min(t, l.end()) {
 			return
 		}
 		l.submitPending(now, never)
@@ -608,6 +608,7 @@ func (l *lane) completed(id uint32, c Completion) {
 		}
 		row.ok++
 		row.sum += latency
+		l.progress.latency += latency
 		row.max = max(row.max, latency)
 		if s.window == measure {
 			if c.Stages != nil {

@@ -56,6 +56,15 @@ func (c Config) segments() []segment {
 	return append(all, segment{never, c.Rate})
 }
 
+// advance makes segments end that many nanoseconds earlier.
+func advance(segments []segment, by int64) {
+	for i := range segments {
+		if segments[i].end != never {
+			segments[i].end -= by
+		}
+	}
+}
+
 // Scheduled is the expected number of requests of an open loop between two times, which count
 // from the run's first instant.
 func (c Config) Scheduled(from, to time.Duration) float64 {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"sync/atomic"
+	"time"
 
 	"github.com/HdrHistogram/hdrhistogram-go"
 
@@ -275,13 +276,13 @@ func (c *collector) writes(service, readService *Histogram) (_, _ *Histogram) {
 // seconds returns the rows that all lanes have completed since the last call, with the
 // percentiles of what was taken with them: several seconds share theirs where the
 // reporter came late.
-func (c *collector) seconds(taken *Histogram) []record.Second {
+func (c *collector) seconds(taken *Histogram, warmup time.Duration) []record.Second {
 	p50, p99 := us(taken.ValueAtQuantile(50)), us(taken.ValueAtQuantile(99))
 	from := len(c.rows)
 	for s := from; s < slices.Min(c.ends); s++ {
 		sum := c.row(s)
 		out := record.Second{
-			Second: s, Phase: c.phase(s),
+			Second: s, Phase: c.phase(s, warmup),
 			Offered: sum.offered, Sent: sum.sent, OK: sum.ok, Failed: sum.failed,
 			Lost: sum.lost, Dropped: sum.dropped, InFlight: sum.inflight,
 			MaxUS: us(sum.max), LagMaxUS: us(sum.lagMax),
@@ -321,12 +322,12 @@ func (c *collector) row(s int) (sum row) {
 }
 
 // phase of the second that begins at s.
-func (c *collector) phase(s int) string {
+func (c *collector) phase(s int, warmup time.Duration) string {
 	at := int64(s) * second
 	switch {
-	case at < c.cfg.Warmup.Nanoseconds():
+	case at < warmup.Nanoseconds():
 		return "warmup"
-	case at < (c.cfg.Warmup + c.cfg.Measure).Nanoseconds():
+	case at < (warmup + c.cfg.Measure).Nanoseconds():
 		return "measure"
 	}
 	return "drain"

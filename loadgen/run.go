@@ -118,6 +118,9 @@ type Rig struct {
 	library  bool // the clients are a library's
 	finished atomic.Bool
 
+	endWarmup  sync.Once
+	warmupEnds chan struct{} // closed once it is known when
+
 	started     time.Time
 	origin      int64
 	usage       [2]usage         // of the process, as the window opens and closes
@@ -135,7 +138,7 @@ func New(cfg Config, dial func(Wiring) (Client, error), opt Options) (*Rig, erro
 	if opt.ReadyTimeout == 0 {
 		opt.ReadyTimeout = 5 * time.Second
 	}
-	r := &Rig{cfg: cfg, opt: opt, dial: dial, halt: newHalt(opt.Others), clock: opt.Clock}
+	r := &Rig{cfg: cfg, opt: opt, dial: dial, halt: newHalt(opt.Others), clock: opt.Clock, warmupEnds: make(chan struct{})}
 	if r.clock == nil {
 		r.clock = NewSystemClock()
 	}
@@ -207,12 +210,13 @@ func (r *Rig) virtual() *Result {
 		drained = max(drained, l.run(0))
 		r.threadShare[i] = 1
 	}
+	r.EndWarmup(r.cfg.Warmup)
 	return r.result(drained, r.coll.last())
 }
 
 // real runs every lane on a locked thread, and the reporter beside them.
 func (r *Rig) real() (*Result, error) {
-	collect, resumeGC := suspendGC(r.cfg.Warmup)
+	collect, resumeGC := suspendGC(r.cfg.Warmup, r.cfg.SpareWarmup)
 	defer resumeGC()
 
 	n := len(r.lanes)
@@ -286,13 +290,8 @@ func (r *Rig) real() (*Result, error) {
 	watchers.Add(2)
 	go func() {
 		defer watchers.Done()
+		r.awaitNotice(ended)
 		if r.opt.BeforeMeasure != nil {
-			// What it costs should not fall into the window.
-			const early = 300 * time.Millisecond
-			select {
-			case <-time.After(time.Until(r.started.Add(r.cfg.Warmup - early))):
-			case <-ended:
-			}
 			r.opt.BeforeMeasure()
 		}
 		opened.Wait()
@@ -398,7 +397,7 @@ func (r *Rig) report() { r.tell(r.coll.take(), false) }
 
 func (r *Rig) tell(h Histograms, last bool) {
 	r.lost()
-	seconds := r.coll.seconds(h.Latency)
+	seconds := r.coll.seconds(h.Latency, r.cfg.Warmup-time.Duration(r.halt.saved.Load()))
 	if r.opt.Hand != nil {
 		r.opt.Hand(r.coll.part(h, len(seconds)))
 		return
@@ -437,14 +436,14 @@ func (r *Rig) result(drained int64, rest Histograms) *Result {
 	r.join(res)
 	markClient(run, r.coll.sum().away.withPauses(run))
 	run.Stages = res.Samples.stages(run)
-	run.Ramp = rampBands(r.cfg, run, res.Endings)
+	run.Ramp = rampBands(r.decided(), run, res.Endings)
 	return res
 }
 
 // sofar is the result of what the lanes handed over.
 func (r *Rig) sofar() *Result {
 	t := r.coll.sum()
-	c := r.cfg
+	c := r.decided()
 	measured := c.Measure.Nanoseconds()
 	stop := r.halt.stop.Load()
 	opens := r.origin + c.Warmup.Nanoseconds()

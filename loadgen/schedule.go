@@ -53,6 +53,14 @@ func (s *schedule) nextSegment() {
 	s.whole, s.part, s.mean = step/s.rate, step%s.rate, float64(s.gap)/float64(s.rate)
 }
 
+// advance makes every coming change of the rate happen that many nanoseconds earlier.
+func (s *schedule) advance(by int64) {
+	if s.end != never {
+		s.end -= by
+	}
+	advance(s.segments, by)
+}
+
 // next instant of this lane.
 func (s *schedule) next() int64 {
 	if s.rng != nil {

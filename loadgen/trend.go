@@ -20,27 +20,6 @@ func whole(run *record.Run) []record.Second {
 // fewest seconds of which trend can say that they rise.
 const fewest = 6
 
-// trend is Mann and Kendall's z: how surely values rise (above 0) or fall, in
-// standard deviations of what chance does. It looks at their order alone, so that
-// one bad second is none.
-func trend(values []float64) float64 {
-	s, n := 0.0, float64(len(values))
-	for i, a := range values {
-		for _, b := range values[i+1:] {
-			switch {
-			case b > a:
-				s++
-			case b < a:
-				s--
-			}
-		}
-	}
-	if s == 0 {
-		return 0
-	}
-	return (s - math.Copysign(1, s)) / math.Sqrt(n*(n-1)*(2*n+5)/18)
-}
-
 // queue is what was outstanding in the first and in the last third of an open
 // run's window, in requests, and by how much that grew, as a share of all that was
 // offered; 0 when it may be chance. Below capacity it does not grow, and beyond it
@@ -65,7 +44,7 @@ func queue(run *record.Run) (first, last, grown float64) {
 		// Who stands in a queue waits for its length. Requests that never have an
 		// answer are outstanding too, and make no other wait.
 		grown = 0
-	case n >= fewest && trend(open) <= 2.33: // chance does as much in 1 of 100 runs
+	case n >= fewest && results.Trend(open) <= 2.33: // chance does as much in 1 of 100 runs
 		grown = 0
 	case n < fewest && grown < oneStall:
 		grown = 0
@@ -125,7 +104,7 @@ func drift(values []float64) (first, second float64, drifts bool) {
 	}
 	first, second = results.Median(values[:n/2]), results.Median(values[n-n/2:])
 	less, more := min(first, second), max(first, second)
-	return first, second, more >= 2*less && more > 0 || more >= 1.1*less && math.Abs(trend(values)) > 2.58
+	return first, second, more >= 2*less && more > 0 || more >= 1.1*less && math.Abs(results.Trend(values)) > 2.58
 }
 
 func mean(values []float64) (m float64) {

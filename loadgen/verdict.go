@@ -147,6 +147,7 @@ func Judge(run *record.Run, l Limits) record.Verdict {
 		judgeClient(run, c, l, fail)
 	}
 	judgeBacklog(run, l, v.Reasons, fail)
+	judgeTransient(run, fail)
 	judgeObjective(run, fail)
 	judgeSteps(run, fail)
 	judgeRamp(run, l, fail)
@@ -211,6 +212,9 @@ func notes(run *record.Run, open bool) (notes []string) {
 	}
 	if !run.Steady() {
 		return notes // it was not to be steady
+	}
+	if s := run.Settling; s != nil && s.Unsettled != "" {
+		notes = append(notes, fmt.Sprintf("the warm-up reached its limit while %s: a longer WARMUP shows whether that ends", s.Unsettled))
 	}
 	var values []float64
 	for _, s := range whole(run) {

@@ -41,7 +41,7 @@ func newWitness(c Config) *witness {
 	if c.History == WholeHistory {
 		n *= 64
 	}
-	w := &witness{ops: make([]history.Op, n/c.Lanes), look: 1024, ends: (c.Warmup + c.Measure).Nanoseconds()}
+	w := &witness{ops: make([]history.Op, n/c.Lanes), look: 1024, ends: (c.Warmup - c.SpareWarmup + c.Measure).Nanoseconds()}
 	for i := 0; i < len(w.ops); i += os.Getpagesize() / int(unsafe.Sizeof(history.Op{})) {
 		w.ops[i].Key = 1 // so that the memory is there
 	}

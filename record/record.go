@@ -54,6 +54,8 @@ type Run struct {
 	Measured Counters `json:"measured"`
 	// JIT is nil if no server reported a JIT compiler, and in older records. See [Run.Cold].
 	JIT *JIT `json:"jit,omitempty"`
+	// Settling is nil in older records, and in those of a program that uses a Rig by itself.
+	Settling *Settling `json:"settling,omitempty"`
 	// BacklogAtStart is how many requests of the warm-up were outstanding when
 	// the measured window opened.
 	BacklogAtStart int64 `json:"backlog_at_start"`

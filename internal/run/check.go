@@ -32,6 +32,7 @@ var checks = []func(*Run, context.Context, *record.Run){
 	// Whether the figures can be trusted, and what they mean.
 	(*Run).recordEmulation,
 	(*Run).judgeCompilers,
+	(*Run).recordSettling,
 	(*Run).judgeSLO,
 	(*Run).judgeValidity,
 	(*Run).noteSharedCore,

@@ -2,6 +2,7 @@ package run
 
 import (
 	"context"
+	"time"
 
 	"raftrig/internal/host/cputime"
 	"raftrig/internal/run/join"
@@ -39,7 +40,7 @@ func (r *Run) gatherClients(ctx context.Context) error {
 // assignClients gives the other clients their parts of the load.
 func (r *Run) assignClients(context.Context) (err error) {
 	if c, k := &r.clients, r.knobs; c.shared != nil {
-		c.beside, err = c.shared.Assign(join.Task{Config: k.Config, Pace: k.WantPace, Idle: k.WantIdle, Boot: cputime.Boot()})
+		c.beside, err = c.shared.Assign(join.Task{Config: r.load(), Pace: k.WantPace, Idle: k.WantIdle, Boot: cputime.Boot()})
 	}
 	return err
 }
@@ -49,6 +50,13 @@ func (c *clients) share(o *loadgen.Options) {
 	o.Clock = c.clock
 	if c.shared != nil {
 		o.Origin, o.Others = c.shared.Origin, c.shared.Others()
+	}
+}
+
+// endWarmup is loadgen.Rig.EndWarmup for the other clients.
+func (c *clients) endWarmup(at time.Duration) {
+	if c.shared != nil {
+		c.shared.EndWarmup(at)
 	}
 }
 

@@ -43,7 +43,7 @@ func Simulate(t *testing.T, args []string, clients int) *record.Run {
 	}
 	k := r.knobs
 	r.nodes = []loadgen.NodeStatus{{Node: cmp.Or(k.Leader, 3), Leads: true}}
-	if r.jit = new(compilers); k.WarmJIT {
+	if r.jit = new(compilers); k.Settle {
 		r.jit.members, r.jit.result = []loadgen.NodeStatus{{JIT: new(loadgen.JITStatus)}}, record.JIT{WarmupS: 1}
 	}
 	if err := r.beginRecord(ctx); err != nil {

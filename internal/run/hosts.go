@@ -111,6 +111,21 @@ func (u *hostUsage) remoteReadings() (both [2]map[int]cputime.Counters) {
 	return both
 }
 
+// largestGrowth returns the node whose anonymous memory grew most in the window, or 0.
+func (u *hostUsage) largestGrowth() (node int, bytes int64) {
+	remote := u.remoteReadings()
+	for _, m := range u.members {
+		from, to := remote[opening][m].Servers[m], remote[closing][m].Servers[m]
+		if u.isLocal[m] {
+			from, to = u.local[opening].Servers[m], u.local[closing].Servers[m]
+		}
+		if grown := to.AnonymousBytes - from.AnonymousBytes; from.AnonymousBytes > 0 && from.Leads == to.Leads && grown > bytes {
+			node, bytes = m, grown
+		}
+	}
+	return node, bytes
+}
+
 // recordHostUsage records where each host's CPU time went in the window, and what each node cost.
 func (r *Run) recordHostUsage(_ context.Context, run *record.Run) {
 	u := r.usage

@@ -34,7 +34,7 @@ func (r *Run) warmCompilers(ctx context.Context) (err error) {
 	if l := loadgen.Leading(r.nodes); r.knobs.StillWarm && r.jit.undecided() && l != nil && l.Count > 0 {
 		r.jit.result.Continued = true
 	}
-	if !r.knobs.WarmJIT || !r.jit.undecided() {
+	if !r.knobs.Settle || !r.jit.undecided() {
 		return nil
 	}
 	const step, noteEvery = "JIT warm-up", 30 * time.Second

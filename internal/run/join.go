@@ -2,6 +2,7 @@ package run
 
 import (
 	"context"
+	"time"
 
 	"raftrig/internal/host/cputime"
 	"raftrig/internal/host/hostlock"
@@ -33,6 +34,7 @@ func Join(ctx context.Context, o Options, invitation string, usage error) error 
 // prepareJoined is the part of the preparation that every client needs.
 func (r *Run) prepareJoined(ctx context.Context, task join.Task) (err error) {
 	r.knobs.Config, r.knobs.WantPace, r.knobs.WantIdle, r.clients.beside = task.Config, task.Pace, task.Idle, task.Beside
+	r.settling.spare, r.knobs.Warmup = task.Config.SpareWarmup, task.Config.Warmup-task.Config.SpareWarmup
 	if task.Boot != cputime.Boot() { // otherwise the first client holds this host's lock
 		unlock, err := hostlock.Share(r.options.LockDir)
 		if err != nil {
@@ -65,7 +67,7 @@ func (r *Run) measureJoined(ctx context.Context, joined *join.Joined, clock load
 	ending := join.Ending{Host: r.base.Environment, Pace: r.placement.Pace.String()}
 	var here localHost
 	read := func(end int) func() { return func() { ending.Counters[end] = here.read(r.product, end) } }
-	rig, err := loadgen.New(r.knobs.Config, r.cluster.System.Dial, loadgen.Options{
+	rig, err := loadgen.New(r.load(), r.cluster.System.Dial, loadgen.Options{
 		Setup: r.setUpLane, Clock: clock, Origin: joined.Origin, Hand: joined.Hand,
 		BeforeMeasure: read(opening), AfterMeasure: read(closing),
 	})
@@ -73,6 +75,7 @@ func (r *Run) measureJoined(ctx context.Context, joined *join.Joined, clock load
 		return err
 	}
 	defer context.AfterFunc(ctx, rig.Abort)()
+	go joined.AwaitWarmup(func(at time.Duration) { rig.EndWarmup(at) })
 	go func() {
 		for abort := range joined.Stops() {
 			if abort {

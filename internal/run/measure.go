@@ -17,6 +17,8 @@ import (
 // observers follow the load. Each entry sets up one observer, and may register a cleanup with
 // onClose. Every event reaches them in this order, one after the other.
 var observers = []func(*Run, context.Context) (observer, error){
+	(*Run).watchWarmup, // first, so that windowDue always precedes windowOpens
+
 	// At both ends of the window the emulator is read first, because busy nodes are slow to
 	// answer. The hosts' counters are read between the two status requests, so that they do not
 	// include the cost of either.
@@ -48,6 +50,10 @@ type observer struct {
 	planned func(*record.Run)
 	// begin is given the run's first instant, shortly before it.
 	begin func(origin time.Time)
+	// warmupExtends is given the warm-up's new least length, and what has not settled.
+	warmupExtends func(to time.Duration, why string)
+	// windowDue is given the run's first instant and the warm-up's length, as soon as that is known.
+	windowDue func(origin time.Time, warmup time.Duration)
 	// event is given what a lane's client reports about connections and leaders. It must not block.
 	event func(record.Event)
 	// second and interval are as in loadgen.Options.
@@ -78,7 +84,7 @@ func (r *Run) Measure(ctx context.Context) (err error) {
 		}
 		r.observers = append(r.observers, o)
 	}
-	if r.rig, err = loadgen.New(r.knobs.Config, r.dial, r.rigOptions()); err != nil {
+	if r.rig, err = loadgen.New(r.load(), r.dial, r.rigOptions()); err != nil {
 		return err
 	}
 	if ctx.Err() != nil {

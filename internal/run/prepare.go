@@ -53,6 +53,7 @@ var preparation = []func(*Run, context.Context) error{
 	(*Run).measureDisks,
 	(*Run).markLogs,
 	(*Run).numberWrites,
+	(*Run).allowSettling,
 	(*Run).assignClients, // after the last change to the Config that the other clients need
 	(*Run).placeLanes,    // late, so that the servers' start no longer counts as load on the host
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"sync"
+	"time"
 
 	"raftrig/internal/option/knobs"
 	"raftrig/internal/render/terminal"
@@ -24,6 +25,8 @@ type progress struct {
 	mu       sync.Mutex
 	errors   int64 // failed, lost and dropped requests so far
 	draining bool
+	// unsettled is why the warm-up lasts longer than its minimum.
+	unsettled string
 }
 
 func (r *Run) showProgress(context.Context) (observer, error) {
@@ -39,9 +42,11 @@ func (r *Run) showProgress(context.Context) (observer, error) {
 		}
 	}
 	return observer{
-		planned:      func(*record.Run) { terminal.Show(p.status(0, nil)) },
-		second:       p.second,
-		windowCloses: p.drain,
+		planned:       func(*record.Run) { terminal.Show(p.status(0, nil)) },
+		second:        p.second,
+		warmupExtends: p.extend,
+		windowDue:     func(_ time.Time, warmup time.Duration) { p.extend(warmup, "") },
+		windowCloses:  p.drain,
 	}, nil
 }
 
@@ -49,9 +54,9 @@ func (p *progress) second(s record.Second) {
 	if s.Phase == "drain" && s.Sent+s.OK+s.Failed+s.Lost == 0 {
 		return
 	}
-	line := summary.LiveLine(p.console.product, p.knobs, s)
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	line := summary.LiveLine(p.console.product, p.knobs, s)
 	p.errors += s.Failed + s.Lost + s.Dropped
 	if p.steps != nil {
 		p.steps.second(s)
@@ -67,6 +72,12 @@ func (p *progress) second(s record.Second) {
 	}
 }
 
+func (p *progress) extend(warmup time.Duration, why string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.knobs.WarmupS, p.unsettled = warmup.Seconds(), why
+}
+
 // status describes the run after that many seconds, with the figures of the last one.
 func (p *progress) status(seconds float64, figures []string) terminal.Status {
 	k := p.knobs
@@ -74,6 +85,9 @@ func (p *progress) status(seconds float64, figures []string) terminal.Status {
 	switch {
 	case seconds <= k.WarmupS && k.WarmupS > 0:
 		s.Text, s.Done, s.Total = "warm-up", seconds, k.WarmupS
+		if p.unsettled != "" {
+			s.Figures = append(s.Figures, p.unsettled)
+		}
 	case k.MeasureS == 0:
 		s.Text, s.Total, s.Clock = "faults", max(p.estimateS, 1.1*s.Done), fmt.Sprintf("%.0fs", s.Done)
 		return s

@@ -83,6 +83,7 @@ type Run struct {
 	script    *script              // nil without -faults
 	trips     map[int]time.Duration
 	jit       *compilers
+	settling  settling
 	clients   clients
 	changes   *faultrun.MemberWatch
 	usage     *hostUsage

@@ -161,7 +161,12 @@ func (r *Run) startScript(context.Context) (observer, error) {
 			if options.CPU != nil {
 				meter.Start(metering, origin)
 			}
-			s.runner.Start(r.loading, origin, r.knobs.Warmup, r.rig.Finish)
+			s.runner.Start(r.loading, origin, r.load().Warmup, r.rig.Finish)
+		},
+		windowDue: func(_ time.Time, warmup time.Duration) {
+			if r.settling.spare > 0 {
+				s.runner.OpensAt(warmup)
+			}
 		},
 		second: func(second record.Second) {
 			s.runner.Second(second)

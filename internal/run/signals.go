@@ -38,8 +38,8 @@ func (r *Run) observeSignals(ctx context.Context) (observer, error) {
 		o.sources = r.sources(o.stalls)
 	}
 	return observer{
-		begin: func(origin time.Time) {
-			o.watch = observe.StartAt(context.Background(), origin.Add(r.knobs.Warmup), o.sources...) // an interrupted run closes its window too
+		windowDue: func(origin time.Time, warmup time.Duration) {
+			o.watch = observe.StartAt(context.Background(), origin.Add(warmup), o.sources...) // an interrupted run closes its window too
 		},
 		windowCloses: func() { o.watch.Close() },
 	}, nil

@@ -103,6 +103,7 @@ func (c *Command) Shorten(ctx context.Context, s *Subject, warmup, measure time.
 	}
 	if cold, err := s.Cold(ctx); !s.Options().Has(option.WARMUP) && (err != nil || cold <= time.Second) { // a Makefile need not declare COLD
 		s.AddKnob(option.WARMUP.Is(warmup))
+		s.shortened = true
 	}
 	if !s.Options().Has(option.MEASURE) {
 		s.AddKnob(option.MEASURE.Is(measure))

@@ -45,9 +45,11 @@ type Subject struct {
 	timing   Timing
 	rest     time.Duration // between two runs on one cluster
 	command  string
-	older    *olderPlan
-	servers  []string                   // the options that select its Variant
-	first    map[string]record.Identity // by scope
+	// shortened means that the WARMUP in Knobs is the plan's, and not the user's.
+	shortened bool
+	older     *olderPlan
+	servers   []string                   // the options that select its Variant
+	first     map[string]record.Identity // by scope
 }
 
 // Fail records a problem that leaves the subject's other runs possible.

@@ -16,30 +16,38 @@ const clientWarmup = 10 * time.Second
 
 func isWarmup(knob string) bool { return strings.HasPrefix(knob, option.WARMUP.Is("")) }
 
-// maxRelapses is how often a job is repeated because compilation resumed in its window.
+// maxRelapses is how often a job is repeated because the cluster had not settled after all.
 const maxRelapses = 2
 
-// measureWarm makes a job's run. If that reached code which the warm-up had not, it makes the run
-// again on the same cluster, where that code is compiled by then.
+// measureWarm makes a job's run. If that was still in a transient, or reached code which the warm-up
+// had not, it makes the run again on the same cluster, which is warm by then.
 func (p *Plan) measureWarm(ctx context.Context, s *Subject, job Job, previous *record.Run) (Result, error) {
 	began := time.Now()
 	for relapses := 0; ; relapses++ {
 		attempt, lost := job, time.Since(began)
 		attempt.Load = s.loadOf(ctx, job, previous)
 		r, err := p.measure(ctx, s, attempt)
-		if err != nil || !onlyRelapsed(r) || relapses == maxRelapses || p.Quick || ctx.Err() != nil {
+		why := p.relapse(r)
+		if err != nil || why == "" || relapses == maxRelapses || ctx.Err() != nil {
 			r.Waited += lost
 			return r, err
 		}
-		fmt.Fprintf(p.Progress, "%s: compilation resumed in the measured window, so the run is repeated\n", s.Name)
+		fmt.Fprintf(p.Progress, "%s: %s in the measured window, so the run is repeated\n", s.Name, why)
 		job.Repeat = false
 	}
 }
 
-// onlyRelapsed excludes failures, which a repeat would hide. An election also makes the nodes compile.
-func onlyRelapsed(r Result) bool {
-	return r.Run != nil && r.JIT != nil && r.JIT.Relapsed && Violation(r.Result) == nil && r.Unrecovered() == nil &&
-		!slices.ContainsFunc(r.Run.Verdict.Reasons, func(why record.Reason) bool { return why.Code == "leader" || why.Code == "node" })
+// relapse says why a run that waited for its cluster to settle should be repeated, or returns "". It
+// excludes failures, which a repeat would hide. An election also makes the nodes compile.
+func (p *Plan) relapse(r Result) string {
+	switch {
+	case r.Run == nil || Violation(r.Result) != nil || r.Unrecovered() != nil || r.Run.Verdict.Has("leader", "node"):
+	case r.JIT != nil && r.JIT.Relapsed && !p.Quick:
+		return "compilation resumed"
+	case r.Run.Verdict.Has("transient") && r.Settling.Awaited:
+		return "the cluster was still warming up"
+	}
+	return ""
 }
 
 // loadOf returns a job's load with the warm-up that it needs. previous is the cluster's last run, or nil.
@@ -48,9 +56,9 @@ func (s *Subject) loadOf(ctx context.Context, job Job, previous *record.Run) []s
 		return append(slices.Clone(job.Load), option.WARM_JIT.Is(0))
 	}
 	if job.Repeat && previous != nil && previous.JIT != nil && previous.Cold() == "" {
-		return append(slices.Clone(s.awaitJIT(ctx, job.Load)), s.WithFlag("-still-warm"))
+		return append(slices.Clone(s.settled(ctx, job, job.Load)), s.WithFlag("-still-warm"))
 	}
-	return s.awaitJIT(ctx, s.warmed(ctx, job, previous == nil))
+	return s.settled(ctx, job, s.warmed(ctx, job, previous == nil))
 }
 
 // warmed returns a job's load with a warm-up that suits servers with a JIT compiler. The
@@ -84,13 +92,13 @@ func (s *Subject) warmed(ctx context.Context, job Job, fresh bool) []string {
 	return append(load, "WARMUP="+cold.String())
 }
 
-// awaitJIT keeps the client from taking a WARMUP that the plan chose for the user's, which
-// would turn off its wait for the JIT compiler.
-func (s *Subject) awaitJIT(ctx context.Context, load []string) []string {
-	if !slices.ContainsFunc(load, isWarmup) || Chosen(s, option.WARMUP) != "" {
+// settled keeps the client from taking a WARMUP that the plan chose for the user's, which would
+// turn off its wait for the cluster to settle. A job's exact warm-up waits only for a JVM.
+func (s *Subject) settled(ctx context.Context, job Job, load []string) []string {
+	if !s.shortened && (!slices.ContainsFunc(load, isWarmup) || Chosen(s, option.WARMUP) != "") {
 		return load
 	}
-	if cold, err := s.Cold(ctx); err != nil || cold <= time.Second {
+	if cold, err := s.Cold(ctx); job.ExactWarmup && (err != nil || cold <= time.Second) {
 		return load
 	}
 	if given := s.Options().Text(option.WARM_JIT); given != "" && !strings.EqualFold(given, "auto") {

@@ -61,10 +61,10 @@ func TestPlansAwaitTheJIT(t *testing.T) {
 		"auto":              {coldExecutor{cold: time.Minute, settings: []string{"WARM_JIT=auto"}}, true},
 		"the user's WARMUP": {coldExecutor{cold: time.Minute, settings: []string{"WARMUP=1s"}}, false},
 		"turned off":        {coldExecutor{cold: time.Minute, settings: []string{"WARM_JIT=0"}}, false},
-		"no JIT":            {coldExecutor{cold: time.Second}, false},
+		"no JIT":            {coldExecutor{cold: time.Second}, true},
 	} {
 		s := Subject{Executor: x.product}
-		if got := s.awaitJIT(t.Context(), []string{"WARMUP=1s"}); slices.Contains(got, "WARM_JIT=1") != x.want {
+		if got := s.settled(t.Context(), Job{}, []string{"WARMUP=1s"}); slices.Contains(got, "WARM_JIT=1") != x.want {
 			t.Errorf("%s: %q", name, got)
 		}
 	}

@@ -225,6 +225,14 @@ func (r *Run) Start(ctx context.Context, started time.Time, warmup time.Duration
 	}()
 }
 
+// OpensAt replaces the warm-up that Start was given, before either has ended.
+func (r *Run) OpensAt(warmup time.Duration) {
+	select {
+	case r.news <- func() { r.opens = warmup }:
+	case <-r.ended:
+	}
+}
+
 // injects reports whether the script needs the Maker.
 func (r *Run) injects() bool {
 	return slices.ContainsFunc(r.Script, func(s fault.Step) bool { return s.Fault.Kind.NeedsMaker() })

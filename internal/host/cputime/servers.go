@@ -17,6 +17,8 @@ type Server struct {
 	Leads       int     `json:"leads"` // the process that leads its session: another one is another start
 	CPUS        float64 `json:"cpu_s"`
 	MemoryBytes int64   `json:"memory_bytes"` // resident
+	// AnonymousBytes is the part of that which maps no file.
+	AnonymousBytes int64 `json:"anonymous_bytes,omitempty"`
 	// PeakMemoryBytes is the sum of the processes' largest resident sizes.
 	PeakMemoryBytes int64 `json:"peak_memory_bytes,omitempty"`
 	// Device that its log is on, and what that has written; 0 for none.
@@ -48,6 +50,7 @@ func (s *Server) add(pid int, cpuS float64) {
 	s.CPUS += cpuS
 	dir := "/proc/" + strconv.Itoa(pid)
 	s.MemoryBytes += field(dir+"/status", "VmRSS") << 10
+	s.AnonymousBytes += field(dir+"/status", "RssAnon") << 10
 	s.PeakMemoryBytes += field(dir+"/status", "VmHWM") << 10
 }
 

@@ -25,7 +25,7 @@ type Knobs struct {
 	WantIdle    string // kernel, poll or auto
 	WantDurable string // the durability that the cluster must have; empty for any
 	WantPreload bool
-	WarmJIT     bool
+	Settle      bool
 	StillWarm   bool // the cluster's previous run had this load, and was warm
 	Leader      int  // the node that must lead; 0 for any
 	Degraded    bool // run even if a node is down

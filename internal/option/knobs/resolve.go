@@ -117,8 +117,8 @@ func (k *Knobs) resolveDefaults(set map[string]bool) error {
 	case k.Keys < 1:
 		return loadgen.Usagef("KEYS=%d: expected 1 or more", k.Keys)
 	}
-	if k.WarmJIT = k.warmJIT.on; !k.warmJIT.given {
-		k.WarmJIT = !set["warmup"]
+	if k.Settle = k.warmJIT.on; !k.warmJIT.given {
+		k.Settle = !set["warmup"]
 	}
 	if k.Untimed && !set["observe"] { // the signals cost CPU time, and explain only latencies
 		k.Observe = false

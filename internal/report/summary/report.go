@@ -93,7 +93,11 @@ func settings(w io.Writer, r *record.Run) {
 	} else if !c.Foreign && versions(c) != "" {
 		p("server: %s\n", versions(c))
 	}
-	p("warm-up %g s, measured %s s, drained %.1f s", k.WarmupS, trim(r.MeasuredS), r.DrainedS)
+	p("warm-up %g s", k.WarmupS)
+	if s := r.Settling; s != nil && s.Awaited && s.Unsettled == "" {
+		p(" (settled)")
+	}
+	p(", measured %s s, drained %.1f s", trim(r.MeasuredS), r.DrainedS)
 	if k.Mode == "open" {
 		p(", in-flight cap %d", k.MaxInflight)
 	}

@@ -91,6 +91,14 @@ func (s Span) Unsettled(members []loadgen.NodeStatus, answered int64) string {
 	return ""
 }
 
+// Relapse names a node whose compiler had a queue again during the span, or returns "".
+func (s Span) Relapse() string {
+	if node, busy, _ := s.busiest(s.From); s.share(busy) >= relapseShare {
+		return fmt.Sprintf("node %d compiled for %.0f%% of the time", node, 100*s.share(busy))
+	}
+	return ""
+}
+
 // Judge adds the measured window to the result of the warm-up. Compilation that a fault
 // script causes is part of the faults' cost.
 func Judge(j record.JIT, measured Span, scripted bool) *record.JIT {

@@ -180,6 +180,14 @@ func (r *Run) Origin() (int64, error) {
 	return r.origin, nil
 }
 
+// EndWarmup passes on a call of loadgen.Rig.EndWarmup. A client that does not get it has failed,
+// which its result reports.
+func (r *Run) EndWarmup(at time.Duration) {
+	for _, o := range r.others {
+		_ = o.conn.write(kindOpen, binary.BigEndian.AppendUint64(nil, uint64(at)))
+	}
+}
+
 // other is another client, as the first one has it. It is a loadgen.Other.
 type other struct {
 	Hello

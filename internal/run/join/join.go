@@ -103,6 +103,7 @@ type Joined struct {
 	conn  *conn
 	clock loadgen.Clock
 	begin chan int64
+	open  chan int64
 	stop  chan bool
 	lost  chan struct{}
 }
@@ -122,7 +123,7 @@ func Join(ctx context.Context, invitation, program, boot string, clock loadgen.C
 	if err != nil {
 		return nil, fmt.Errorf("the first client cannot be reached from here: %w", err)
 	}
-	j := &Joined{conn: newConn(c), clock: clock, begin: make(chan int64, 1), stop: make(chan bool, 2), lost: make(chan struct{})}
+	j := &Joined{conn: newConn(c), clock: clock, begin: make(chan int64, 1), open: make(chan int64, 1), stop: make(chan bool, 2), lost: make(chan struct{})}
 	waiting := context.AfterFunc(ctx, func() { c.Close() })
 	hello := Hello{Nonce: words[1], Program: program, Number: number, Boot: boot}
 	if cannot != nil {
@@ -149,6 +150,7 @@ func Join(ctx context.Context, invitation, program, boot string, clock loadgen.C
 func (j *Joined) serve() {
 	defer close(j.lost)
 	defer close(j.stop)
+	defer close(j.open)
 	tell := func(abort bool) {
 		select {
 		case j.stop <- abort:
@@ -168,15 +170,29 @@ func (j *Joined) serve() {
 				j.conn.Close()
 			}
 		case kindBegin:
-			if len(text) == 8 {
-				select {
-				case j.begin <- int64(binary.BigEndian.Uint64(text)):
-				default:
-				}
-			}
+			passTime(j.begin, text)
+		case kindOpen:
+			passTime(j.open, text)
 		case kindStop, kindAbort:
 			tell(k == kindAbort)
 		}
+	}
+}
+
+// passTime passes on the first well-formed frame with a time.
+func passTime(to chan<- int64, text []byte) {
+	if len(text) == 8 {
+		select {
+		case to <- int64(binary.BigEndian.Uint64(text)):
+		default:
+		}
+	}
+}
+
+// AwaitWarmup calls end with the argument of Run.EndWarmup, unless the first client goes away before.
+func (j *Joined) AwaitWarmup(end func(at time.Duration)) {
+	if at, ok := <-j.open; ok {
+		end(time.Duration(at))
 	}
 }
 

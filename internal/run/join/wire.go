@@ -30,6 +30,7 @@ const (
 	kindAbort                 // to it: wait for no replies
 	kindEnd                   // from it: Ending, and then data
 	kindData                  // of its history and endings; an empty one ends each
+	kindOpen                  // to it: when the warm-up ends, in nanoseconds from the first instant
 )
 
 const (

@@ -1,0 +1,17 @@
+package record
+
+// Settling describes how the warm-up of a run ended.
+type Settling struct {
+	// Awaited means that the warm-up was to last until the cluster had settled. Knobs.WarmupS is
+	// how long it took.
+	Awaited bool `json:"awaited,omitempty"`
+	// Unsettled is what was still changing when such a warm-up reached its limit.
+	Unsettled string `json:"unsettled,omitempty"`
+	// GrownBytes is the largest growth of a node's anonymous memory within the measured window, and
+	// Node is that node. Both are 0 if none grew, or if the servers' processes are not known.
+	GrownBytes int64 `json:"grown_bytes,omitempty"`
+	Node       int   `json:"node,omitempty"`
+	// Filling means that a fixed warm-up ended while memory was growing, and that Node compacts its
+	// log, so that it does not grow by design.
+	Filling bool `json:"filling,omitempty"`
+}
