@@ -6,7 +6,7 @@
 # runs of model. The further steps run only if they are named.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-steps=(presets model repeats cpu failover curves stock disk faults pack)
+steps=(presets model repeats cpu sizes failover curves stock disk faults pack)
 further=(one-core stock-failover throughput operations long)
 presets=(cross-region continental cross-zone)
 pin=()
@@ -60,14 +60,17 @@ compare() {
 # count PATTERN FILE... prints how many of the records have a line that matches.
 count() { { grep -ls "$1" "${@:2}" || :; } | wc -l; }
 
-# has_three PRESET PRODUCT succeeds if three warm runs of the light load are VALID.
-has_three() {
+# three_valid FILE... succeeds if three of the records are warm and VALID.
+three_valid() {
   local file n=0
-  for file in "$out/fit/$1"-*/"$2"/*-open-200.json; do
+  for file; do
     if grep -qs '^    "valid": true' "$file" && ! grep -q '^    "cold"' "$file"; then n=$((n + 1)); fi
   done
   [ $n -ge 3 ]
 }
+
+# has_three PRESET PRODUCT is that for the light load.
+has_three() { three_valid "$out/fit/$1"-*/"$2"/*-open-200.json; }
 
 too_few() { echo "$0: $1 has under three usable runs for $2: wait for a quieter host, remove $out, and run this again" >&2 && exit 3; }
 
@@ -171,6 +174,18 @@ disk() {
   done
 }
 
+# sized PRODUCT SIZE ROUND OPTION... runs the default closed loop on a fresh cluster, unless that size has three usable runs.
+# Aeron's default datagram holds no larger value.
+sized() {
+  local archive=$out/sizes/$2-$3 cluster
+  [[ $1 != aeron || $2 = 64 ]] && ! three_valid "$out/sizes/$2"-*/"$1"/*.json || return 0
+  fresh "$1"
+  begin
+  bin/raftrig "$1" client "${cluster[@]}" SIZE="$2" MEASURE=10s "${@:4}" || [ $? = 3 ] || exit 1
+  collect
+  rm "$archive/began"
+}
+
 # pack ARCHIVE replaces the records of the products that were measured. On the small volume, the
 # ceilings and the runs with snapshots are replaced separately.
 pack() {
@@ -249,6 +264,18 @@ for step; do
     of_compiled once "$step" figures ONLY=cpu
     of_each_jvm once "$step" figures ONLY=cpu
     ;;
+  sizes)
+    for n in {1..6}; do
+      for size in 64 16k; do
+        for name in "${compiled[@]}"; do sized "$name" $size "$n"; done
+      done
+    done
+    for name in "${jvms[@]}"; do
+      for n in 1 2; do
+        for size in 64 16k; do sized "$name" $size "$n" REPEATS=3 PAUSE=0s; done
+      done
+    done
+    ;;
   curves)
     for name in braft openraft aeron; do [[ $names != *$name* ]] || pilot "$name"; done
     # A shared host's speed drifts over tens of minutes, so the sets alternate.
@@ -279,7 +306,7 @@ for step; do
     ;;
   long) once "$step" figures LONG=1 ;;
   pack)
-    for name in fit one-core holdout stock disk curves; do pack "$name"; done
+    for name in fit one-core holdout stock disk curves sizes; do pack "$name"; done
     # The calibration belongs to all products' latencies, so measuring only some keeps it.
     [ ! -s "$out/host.jsonl" ] || [ -n "${PRODUCTS:-}" ] || cp "$out/host.jsonl" figures/conditions/
     find figures -mindepth 2 -name '*.json' -exec gzip -9nf {} +

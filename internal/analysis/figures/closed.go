@@ -70,8 +70,8 @@ func (a ClosedRuns) String() string {
 	return fmt.Sprintf("%s/s (%s..%s%s)", a.Bound.Mark(ShortRate(results.Median(rates))), ShortRate(slices.Min(rates)), ShortRate(slices.Max(rates)), note)
 }
 
-// cpu formats the median CPU time per request of the leader and of a follower.
-func (a ClosedRuns) cpu() string {
+// CPU formats the median CPU time per request of the leader and of a follower.
+func (a ClosedRuns) CPU() string {
 	if len(a.LeaderUS) == 0 {
 		return "-"
 	}
@@ -85,7 +85,7 @@ func (a ClosedRuns) Describe() string {
 		text += " on " + plural.Count(a.Conns, "connection")
 	}
 	if len(a.LeaderUS) > 0 {
-		text += "; CPU per request (leader, follower) " + a.cpu()
+		text += "; CPU per request (leader, follower) " + a.CPU()
 	}
 	if a.Unsupported != "" {
 		text += ": " + a.Unsupported

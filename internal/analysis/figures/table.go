@@ -138,7 +138,7 @@ func (k *Product) throughputRows() (rows [][]string) {
 		for _, durable := range []string{record.Memory, record.Synced} {
 			one, hundred := results.Of(durable, false), results.Of(durable, true)
 			if one.Runs()+hundred.Runs() > 0 || one.Unsupported != "" {
-				rows = append(rows, []string{profile, durable, one.String() + one.shape(), one.cpu(), hundred.String(), hundred.cpu()})
+				rows = append(rows, []string{profile, durable, one.String() + one.shape(), one.CPU(), hundred.String(), hundred.CPU()})
 			}
 		}
 	}

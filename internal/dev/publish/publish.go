@@ -42,6 +42,7 @@ func Write(ctx context.Context, dir string) error {
 		out.conditions(dir, readme, results),
 		out.table(readme, "table", figures.Headlines(all)...),
 		out.volume(dir, results),
+		out.sizes(dir, results),
 		out.table(results, "table", figures.Measured(all)...),
 		out.chart(filepath.Join(dir, "libraries.svg"), curveRecords(dir, all, true)),
 		out.chart(filepath.Join(dir, "systems.svg"), curveRecords(dir, all, false)),

@@ -1,0 +1,51 @@
+package publish
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"path/filepath"
+	"slices"
+
+	"raftrig/internal/analysis/figures"
+	"raftrig/internal/render/cell"
+	"raftrig/internal/results/archive"
+	"raftrig/record"
+)
+
+// sizes writes the table of throughput and CPU time by the size of the values, if dir has its runs.
+func (f files) sizes(dir, page string) error {
+	var all []*record.Run
+	byProduct, sizes := map[string][]*record.Run{}, map[int]bool{}
+	err := archive.Records(filepath.Join(dir, "conditions", "sizes.tar.gz"), func(_ string, run *record.Run, err error) error {
+		if err == nil {
+			all, byProduct[run.Product], sizes[run.Knobs.Size] = append(all, run), append(byProduct[run.Product], run), true
+		}
+		return err
+	})
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	header, columns := []string{"product"}, slices.Sorted(maps.Keys(sizes))
+	for _, size := range columns {
+		header = append(header, fmt.Sprintf("%d B", size), "CPU")
+	}
+	described := func(product string) record.Identity { return byProduct[product][0].Identity() }
+	table := productTable(header, maps.Keys(byProduct), described, func(product string) []string {
+		row := []string{cell.Markdown(release(product, byProduct[product]))}
+		for _, size := range columns {
+			var runs figures.ClosedRuns
+			for _, run := range byProduct[product] {
+				if run.Knobs.Size == size {
+					runs.Add(run)
+				}
+			}
+			row = append(row, cell.Markdown(runs.String()), runs.CPU())
+		}
+		return row
+	})
+	return f.table(page, "sizes", table, figures.OriginsOf(all).Lines())
+}
