@@ -40,6 +40,9 @@ func (s *session) demoOpen(rate int) []string {
 func (s *session) onDemoCluster(use func(*rig.Product) error) error {
 	blank := []string{"RATE=", "THREADS=", "REPEATS=",
 		option.WARMUP.Is(s.options.OrDefault(option.WARMUP)), option.MEASURE.Is(s.options.OrDefault(option.MEASURE))}
+	if !s.options.Has(option.WARMUP) {
+		blank = append(blank, option.WARM_JIT.Is(1))
+	}
 	p, err := s.Product(demoProduct, slices.Concat(blank, s.passed())...)
 	if err == nil {
 		err = p.Do(s.ctx, s.aside(), "build")
