@@ -25,12 +25,12 @@ const (
 	kindPing                  // to it
 	kindPong                  // from it: its clock, and its time of day
 	kindBegin                 // to it: the first instant, by its clock
+	kindOpen                  // to it: when the warm-up ends, in nanoseconds from the first instant
 	kindPart                  // from it, each second: a loadgen.Part
 	kindStop                  // to it: send no more
 	kindAbort                 // to it: wait for no replies
 	kindEnd                   // from it: Ending, and then data
 	kindData                  // of its history and endings; an empty one ends each
-	kindOpen                  // to it: when the warm-up ends, in nanoseconds from the first instant
 )
 
 const (
