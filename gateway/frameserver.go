@@ -142,7 +142,6 @@ func (f *frameServer) schedule(c *frameConn) {
 
 func (f *frameServer) writeAll() {
 	var conns []*frameConn
-	var known Leadership
 	for <-f.woken; !f.closed.Load(); <-f.woken {
 		f.mu.Lock()
 		conns, f.dirty = f.dirty, conns[:0]
@@ -156,10 +155,8 @@ func (f *frameServer) writeAll() {
 			c.flush(now, stopping)
 		}
 		clear(conns)
-		if now != known {
-			known = now
-			f.wakeAll() // to tell the other clients too
-		} else if !stopping && f.serving.Err() != nil {
+		f.announce(now)
+		if !stopping && f.serving.Err() != nil {
 			f.wakeAll() // Stop's own wakeup has missed the connections that were still scheduled
 		}
 	}

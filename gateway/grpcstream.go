@@ -78,7 +78,7 @@ func (st *grpcStream) send() error {
 		}
 		if st.finish(&out, st.server.node.Leadership()) {
 			if out.Leadership != nil {
-				st.server.wakeAll() // to tell the other clients too
+				st.server.announce(out.told)
 			}
 			for last := false; !last; {
 				var m *gatewaypb.ProposeResponse

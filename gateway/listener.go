@@ -47,7 +47,7 @@ func openConns() int {
 	if err := unix.Getrlimit(unix.RLIMIT_NOFILE, &files); err != nil {
 		return 512
 	}
-	return int(min(4096, files.Cur/2))
+	return int(min(16384, files.Cur/2))
 }
 
 // Start has each connection served in a goroutine of its own, and closed after

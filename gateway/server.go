@@ -50,7 +50,7 @@ type ServerOptions struct {
 	// Default 128 MiB.
 	MaxOutstandingBytes int64
 	// MaxConns bounds the connections. One more takes the place of the one that
-	// has been silent for the longest, proposals on their way aside. Default 4096, or half
+	// has been silent for the longest, proposals on their way aside. Default 16384, or half
 	// of the files that the process may have open.
 	MaxConns int
 	// LeadershipPoll is how often the node is asked who leads though it has told
@@ -99,6 +99,7 @@ type Server struct {
 	reads   [loadgen.VerifyLeader + 1]reads // by what they need confirmed
 	bytes   atomic.Int64                    // of the messages that hold proposals without an end
 
+	announced   atomic.Pointer[Leadership]
 	collections atomic.Int64 // that its signals have covered
 
 	mu      sync.Mutex
@@ -169,7 +170,7 @@ func (s *Server) Stop(ctx context.Context) {
 	s.running.Wait()
 }
 
-// pollLeadership has all streams ask the node who leads.
+// pollLeadership finds changes of leadership while no stream is active.
 func (s *Server) pollLeadership() {
 	tick := time.NewTicker(s.opts.LeadershipPoll)
 	defer tick.Stop()
@@ -180,6 +181,15 @@ func (s *Server) pollLeadership() {
 		case <-s.serving.Done():
 			return
 		}
+		s.announce(s.node.Leadership())
+	}
+}
+
+// announce has all streams tell their clients who leads, if that has changed. To wake them for
+// each new stream or each poll would take seconds with thousands of connections.
+func (s *Server) announce(now Leadership) {
+	if last := s.announced.Load(); last == nil || *last != now {
+		s.announced.Store(new(now))
 		s.wakeAll()
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -217,6 +218,22 @@ func testServerPushesLeadership(t *testing.T, node *serverScript, poll time.Dura
 	node.lead(0, 6)
 	for _, s := range []serverStream{a, b} {
 		serverWantLeadership(t, serverRecv(t, s), 0, 6, 2)
+	}
+}
+
+// Otherwise opening n connections takes n*n wakeups.
+func TestServerWakesOtherStreamsOnlyForAChange(t *testing.T) {
+	f := newServerFixture(t, new(serverScript), ServerOptions{LeadershipPoll: time.Millisecond})
+	serverRecv(t, f.open(t))
+	var wakeups atomic.Int32
+	idle := f.server.newStream("idle", func() { wakeups.Add(1) })
+	idle.begin()
+	defer idle.end()
+	for range 20 {
+		serverRecv(t, f.open(t))
+	}
+	if n := wakeups.Load(); n > 1 { // the poll's first announcement may be late
+		t.Errorf("an idle stream was woken %d times", n)
 	}
 }
 

@@ -15,7 +15,7 @@ namespace raftrig::front {
 namespace {
 
 constexpr size_t kReadSize = 256 << 10;
-constexpr long kMaxConnections = 4096;
+constexpr long kMaxConnections = 16384;
 // Above kMaxBacklog, connections with pending proposals are not read. Each request counts as
 // its size plus kOverhead.
 constexpr size_t kMaxBacklog = 128 << 20;
@@ -38,7 +38,7 @@ Server::~Server() { Stop(); }
 void Server::Start(Replica* replica) {
   replica_ = replica;
   // The log and the peers need file descriptors too.
-  max_open_ = static_cast<size_t>(std::min(kMaxConnections, sysconf(_SC_OPEN_MAX) / 4));
+  max_open_ = static_cast<size_t>(std::min(kMaxConnections, sysconf(_SC_OPEN_MAX) / 3));
   listener_.Listen();
   const itimerspec period = {{0, kTickNs}, {0, kTickNs}};
   timerfd_settime(timer_, 0, &period, nullptr);

@@ -160,7 +160,7 @@ fn read(
         voters: 0,
         durable: Durable::Memory,
         data: PathBuf::new(),
-        max_connections: 4096,
+        max_connections: 16384,
         workers: 1,
         shared: false,
     };

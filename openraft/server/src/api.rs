@@ -16,7 +16,7 @@
 // Membership calls are idempotent, and forming a cluster requires all initial voters. The Raft
 // port must have the same offset on every node. A value starts with its write number in 16
 // hexadecimal digits. The limits are 8 KiB of headers, 1 MiB of body, 10 s per request, two idle
-// minutes and 4096 connections.
+// minutes and 16384 connections.
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;

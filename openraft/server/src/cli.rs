@@ -61,7 +61,7 @@ openraft-server: one node of a replicated key-value store on openraft
 ",
     release_flags!(),
     "  --write-timeout-ms N    a write without a quorum is answered with an error (2000)
-  --max-connections N     connections to the API (4096, or what the file limit allows)
+  --max-connections N     connections to the API (16384, or what the file limit allows)
   --workers N             threads (1)
   --shared BOOL           other nodes run on this host: allow timers to be 1 ms late (false)
   --answer-only           the front end without Raft: acknowledges every write at once

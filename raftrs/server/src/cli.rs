@@ -38,7 +38,7 @@ raftrs-server: one node of a replicated key-value store on raft-rs and raft-engi
   --snapshot-every N        entries between snapshots; grows above 262144 keys (131072)
   --keep N                  entries kept for followers that lag (131072)
   --log-mib N               the limit of both in MiB of entries (128)
-  --max-connections N       client connections (4096, or what the file limit allows)
+  --max-connections N       client connections (16384, or what the file limit allows)
   --workers N               threads for connections and the library (1)
   --shared BOOL             other nodes run on this host: allow timers to be 1 ms late (false)
   --version, --help

@@ -24,7 +24,7 @@ import raftrig.gateway.Replica.Leadership;
  * connection that has answers. Where the library or the memory has no room, it stops reading.
  */
 final class FrontEnd {
-    private static final int MAX_CONNECTIONS = 4096;
+    private static final int MAX_CONNECTIONS = 16384;
     private static final int MAX_READS = 1 << 17;
     /** Bounds the buffers of large requests. Responses that clients do not read may take as much again. */
     private static final long MAX_HELD = 64 << 20;

@@ -3,7 +3,7 @@
  * {@link raftrig.gateway.Library} and {@link raftrig.gateway.Replica}, and its main method calls
  * {@link raftrig.gateway.Server#main}. The package requires only the JDK.
  *
- * <p>A node accepts 4,096 connections, and then closes the idle one that has been silent for the longest. Frames above
+ * <p>A node accepts 16,384 connections, and then closes the idle one that has been silent for the longest. Frames above
  * 16 KiB share 64 MiB, and responses that clients do not read may take another 64 MiB. When that memory is short, a
  * connection that holds some and has stalled for 5 s is closed.
  */
