@@ -1,104 +1,19 @@
 package report
 
 import (
-	"context"
 	"fmt"
 	"math"
-	"net/url"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/chromedp/cdproto/cdp"
-	"github.com/chromedp/cdproto/emulation"
-	cdpage "github.com/chromedp/cdproto/page"
 	"github.com/chromedp/chromedp"
 
 	"raftrig/internal/emulation/conditions"
-	"raftrig/internal/testkit/short"
+	"raftrig/internal/testkit/browser"
 	"raftrig/record"
 )
-
-// watch notes in the page what goes wrong there.
-const watch = `window.faults = [];
-addEventListener("error", e => faults.push("error: " + (e.message || e.target.outerHTML)), true);
-addEventListener("unhandledrejection", e => faults.push("rejection: " + e.reason));
-addEventListener("securitypolicyviolation", e => faults.push("policy: " + e.violatedDirective + " " + e.blockedURI));
-for (const name of ["error", "warn"]) console[name] = (...args) => faults.push(name + ": " + args.join(" "));`
-
-// browse opens a page from a file in headless Chromium.
-func browse(t *testing.T, html string) context.Context {
-	t.Helper()
-	short.Skip(t, "a real browser")
-	var program string
-	for _, name := range []string{"chromium", "chromium-browser", "google-chrome"} {
-		if path, err := exec.LookPath(name); err == nil {
-			program = path
-			break
-		}
-	}
-	if program == "" {
-		t.Skip("no chromium on this host")
-	}
-	dir := t.TempDir()
-	file := filepath.Join(dir, "report.html")
-	if err := os.WriteFile(file, []byte(html), 0o644); err != nil {
-		t.Fatal(err)
-	}
-	options := append(chromedp.DefaultExecAllocatorOptions[:],
-		chromedp.ExecPath(program), chromedp.UserDataDir(filepath.Join(dir, "profile")),
-		chromedp.NoSandbox, chromedp.DisableGPU, chromedp.Flag("disable-quic", true), chromedp.Flag("disable-component-update", true),
-		// Where the temporary directory is: what Chromium puts there goes too.
-		chromedp.Env("TMPDIR="+dir))
-	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
-	t.Cleanup(cancel)
-	ctx, cancel = chromedp.NewExecAllocator(ctx, options...)
-	t.Cleanup(cancel)
-	ctx, cancel = chromedp.NewContext(ctx)
-	t.Cleanup(cancel)
-	t.Cleanup(func() {
-		if err := chromedp.Cancel(ctx); err != nil {
-			t.Errorf("the browser did not end: %v", err)
-		}
-	})
-	watching := chromedp.Func(func(ctx context.Context, target *chromedp.Target) error {
-		_, err := cdp.Call(ctx, target, cdpage.AddScriptToEvaluateOnNewDocument, cdpage.AddScriptToEvaluateOnNewDocumentParams{Source: watch})
-		return err
-	})
-	address := url.URL{Scheme: "file", Path: file}
-	if err := chromedp.Do(ctx, watching, chromedp.Navigate(address.String())); err != nil {
-		t.Fatal(err)
-	}
-	return ctx
-}
-
-func evaluate[T any](t *testing.T, ctx context.Context, script string) T {
-	t.Helper()
-	v, err := chromedp.Run(ctx, chromedp.Evaluate[T](script))
-	if err != nil {
-		t.Fatalf("%s: %v", script, err)
-	}
-	return v
-}
-
-func do(t *testing.T, ctx context.Context, steps ...chromedp.Action[chromedp.Void]) {
-	t.Helper()
-	if err := chromedp.Do(ctx, steps...); err != nil {
-		t.Fatal(err)
-	}
-}
-
-func media(medium, scheme string) chromedp.Action[chromedp.Void] {
-	return chromedp.Func(func(ctx context.Context, target *chromedp.Target) error {
-		_, err := cdp.Call(ctx, target, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{
-			Media: medium, Features: []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: scheme}}})
-		return err
-	})
-}
 
 // shown is what the page shows of one series at one position of the slider.
 type shown struct {
@@ -138,15 +53,15 @@ func TestBrowserSlider(t *testing.T) {
 	dir := t.TempDir()
 	writeRuns(t, dir, syntheticRun("hashiraft", 2000, 11000, 1), syntheticRun("hashiraft", 8000, 11000, 2), syntheticRun("hashiraft", 12000, 11000, 3))
 	r := build(t, append(published, dir)...)
-	ctx := browse(t, html(t, r))
+	ctx := browser.Open(t, html(t, r))
 	byIndex := map[int]*series{}
 	for _, g := range slices.Concat(r.Groups, r.Elsewhere) {
 		for _, s := range g.series {
 			byIndex[s.Index] = s
 		}
 	}
-	evaluate[any](t, ctx, `document.querySelectorAll("details").forEach(d => { d.open = true; })`)
-	all, before := evaluate[[]shown](t, ctx, moveSlider), int64(0)
+	browser.Evaluate[any](t, ctx, `document.querySelectorAll("details").forEach(d => { d.open = true; })`)
+	all, before := browser.Evaluate[[]shown](t, ctx, moveSlider), int64(0)
 	if len(all) != len(ranks)*len(limits)*len(byIndex) {
 		t.Fatalf("%d positions of %d series seen", len(all), len(byIndex))
 	}
@@ -182,16 +97,16 @@ func TestBrowserSlider(t *testing.T) {
 
 	// A run is laid over the others by its box, and taken away.
 	visible := `[...document.querySelectorAll("svg.wide .pick")].filter(e => getComputedStyle(e).display !== "none").length`
-	if n := evaluate[int](t, ctx, `document.querySelectorAll(".picks input").forEach(e => { e.checked = true; }), `+visible); n != 3 {
+	if n := browser.Evaluate[int](t, ctx, `document.querySelectorAll(".picks input").forEach(e => { e.checked = true; }), `+visible); n != 3 {
 		t.Errorf("%d curves of 3 chosen runs", n)
 	}
-	if n := evaluate[int](t, ctx, `document.querySelector(".picks input").click(), `+visible); n != 2 {
+	if n := browser.Evaluate[int](t, ctx, `document.querySelector(".picks input").click(), `+visible); n != 2 {
 		t.Errorf("%d curves of 2 chosen runs", n)
 	}
-	if faults := evaluate[[]string](t, ctx, "faults"); len(faults) > 0 {
+	if faults := browser.Evaluate[[]string](t, ctx, "faults"); len(faults) > 0 {
 		t.Errorf("the page has faults: %q", faults)
 	}
-	if loaded := evaluate[[]string](t, ctx, `performance.getEntriesByType("resource").map(e => e.name)`); len(loaded) > 0 {
+	if loaded := browser.Evaluate[[]string](t, ctx, `performance.getEntriesByType("resource").map(e => e.name)`); len(loaded) > 0 {
 		t.Errorf("the page loads %q", loaded)
 	}
 }
@@ -199,8 +114,8 @@ func TestBrowserSlider(t *testing.T) {
 // The watch of faults and loads itself works.
 func TestBrowserSeesFaults(t *testing.T) {
 	broken := strings.Replace(html(t, build(t, published...)), "</main>", `</main><img src="http://127.0.0.1:9/x.png"><script>alert(1)</script>`, 1)
-	ctx := browse(t, broken)
-	faults := strings.Join(evaluate[[]string](t, ctx, "faults"), "\n")
+	ctx := browser.Open(t, broken)
+	faults := strings.Join(browser.Evaluate[[]string](t, ctx, "faults"), "\n")
 	for _, want := range []string{"policy: img-src", "policy: script-src"} {
 		if !strings.Contains(faults, want) {
 			t.Errorf("faults %q have no %s", faults, want)
@@ -234,35 +149,37 @@ func TestBrowserMedia(t *testing.T) {
 		}
 	}
 	writeFits(t, figures, testFits())
-	ctx := browse(t, html(t, withPublished(t, figures, append(published, dir)...)))
-	evaluate[any](t, ctx, `[...document.querySelectorAll("#conditions input")].at(-1).click()`)
+	ctx := browser.Open(t, html(t, withPublished(t, figures, append(published, dir)...)))
+	browser.Evaluate[any](t, ctx, `[...document.querySelectorAll("#conditions input")].at(-1).click()`)
 	display := func(selector string) string {
-		return evaluate[string](t, ctx, fmt.Sprintf("getComputedStyle(document.querySelector(%q)).display", selector))
+		return browser.Evaluate[string](t, ctx, fmt.Sprintf("getComputedStyle(document.querySelector(%q)).display", selector))
 	}
-	background := func() string { return evaluate[string](t, ctx, "getComputedStyle(document.body).backgroundColor") }
+	background := func() string {
+		return browser.Evaluate[string](t, ctx, "getComputedStyle(document.body).backgroundColor")
+	}
 
 	for _, width := range []int64{320, 400, 768, 1400} {
-		do(t, ctx, chromedp.EmulateViewport(width, 800, chromedp.EmulateMobile))
-		if got := evaluate[int64](t, ctx, "document.documentElement.scrollWidth"); got > width {
-			t.Errorf("%d pixels: the page is %d wide: %q", width, got, evaluate[[]string](t, ctx,
+		browser.Do(t, ctx, chromedp.EmulateViewport(width, 800, chromedp.EmulateMobile))
+		if got := browser.Evaluate[int64](t, ctx, "document.documentElement.scrollWidth"); got > width {
+			t.Errorf("%d pixels: the page is %d wide: %q", width, got, browser.Evaluate[[]string](t, ctx,
 				`[...document.querySelectorAll("main *")].filter(e => e.getBoundingClientRect().right > innerWidth).map(e => e.tagName + " " + e.textContent.slice(0, 40))`))
 		}
-		if n := evaluate[int](t, ctx, `document.querySelectorAll("details").forEach(d => { d.open = true; }), [...document.querySelectorAll(".table,.picks")].filter(e => e.scrollWidth > e.clientWidth).length`); n > 0 {
+		if n := browser.Evaluate[int](t, ctx, `document.querySelectorAll("details").forEach(d => { d.open = true; }), [...document.querySelectorAll(".table,.picks")].filter(e => e.scrollWidth > e.clientWidth).length`); n > 0 {
 			t.Errorf("%d pixels: %d tables have to be scrolled sideways", width, n)
 		}
-		if over := evaluate[[]string](t, ctx, `[...document.querySelectorAll(".scores td")].filter(e => e.scrollWidth > e.clientWidth + 1).map(e => e.textContent)`); len(over) > 0 {
+		if over := browser.Evaluate[[]string](t, ctx, `[...document.querySelectorAll(".scores td")].filter(e => e.scrollWidth > e.clientWidth + 1).map(e => e.textContent)`); len(over) > 0 {
 			t.Errorf("%d pixels: cells overflow: %q", width, over)
 		}
 		if phone := width <= 640; (display("svg.narrow") == "block") != phone || (display("svg.wide") == "none") != phone {
 			t.Errorf("%d pixels: the charts are wide %s, narrow %s", width, display("svg.wide"), display("svg.narrow"))
 		}
 		// Letters of a chart as they come out, in pixels.
-		size := evaluate[float64](t, ctx, `(() => { const s = [...document.querySelectorAll("svg.chart")].find(s => s.checkVisibility());
+		size := browser.Evaluate[float64](t, ctx, `(() => { const s = [...document.querySelectorAll("svg.chart")].find(s => s.checkVisibility());
 			return 12 * s.getBoundingClientRect().width / s.viewBox.baseVal.width; })()`)
 		if size < 9 {
 			t.Errorf("%d pixels: the charts' letters are %.1f pixels", width, size)
 		}
-		outside := evaluate[[]string](t, ctx, `[...document.querySelectorAll("svg.chart,svg.ticks")].filter(s => getComputedStyle(s).display !== "none").flatMap(s => {
+		outside := browser.Evaluate[[]string](t, ctx, `[...document.querySelectorAll("svg.chart,svg.ticks")].filter(s => getComputedStyle(s).display !== "none").flatMap(s => {
 			const b = s.getBoundingClientRect();
 			return [...s.querySelectorAll("text")].filter(e => e.getClientRects().length).filter(e => { const r = e.getBoundingClientRect(); return r.left < b.left - 1 || r.right > b.right + 1 || r.top < b.top - 1 || r.bottom > b.bottom + 1; }).map(e => e.textContent);
 		})`)
@@ -271,39 +188,39 @@ func TestBrowserMedia(t *testing.T) {
 		}
 	}
 
-	evaluate[any](t, ctx, `document.querySelectorAll("details").forEach(d => { d.open = false; })`)
-	do(t, ctx, media("screen", "dark"))
+	browser.Evaluate[any](t, ctx, `document.querySelectorAll("details").forEach(d => { d.open = false; })`)
+	browser.Do(t, ctx, browser.Media("screen", "dark"))
 	if got := background(); got != "rgb(21, 24, 28)" {
 		t.Errorf("dark: background %s", got)
 	}
-	if got := evaluate[string](t, ctx, `getComputedStyle(document.querySelector("#estimate path[stroke='#ab4284']")).stroke`); got != "rgb(203, 136, 168)" {
+	if got := browser.Evaluate[string](t, ctx, `getComputedStyle(document.querySelector("#estimate path[stroke='#ab4284']")).stroke`); got != "rgb(203, 136, 168)" {
 		t.Errorf("dark: aeron is %s", got)
 	}
-	do(t, ctx, media("screen", "light"))
+	browser.Do(t, ctx, browser.Media("screen", "light"))
 	if got := background(); got != "rgb(255, 255, 255)" {
 		t.Errorf("light: background %s", got)
 	}
 
 	// On paper: light, without the slider, wide, nothing folded.
-	do(t, ctx, chromedp.EmulateViewport(600, 800), media("print", "dark"))
+	browser.Do(t, ctx, chromedp.EmulateViewport(600, 800), browser.Media("print", "dark"))
 	if got := background(); got != "rgb(255, 255, 255)" {
 		t.Errorf("print: background %s", got)
 	}
 	if display("#slo") != "none" || display("svg.wide") == "none" || display("svg.narrow") != "none" {
 		t.Errorf("print: slider %s, charts wide %s, narrow %s", display("#slo"), display("svg.wide"), display("svg.narrow"))
 	}
-	if n := evaluate[int](t, ctx, `dispatchEvent(new Event("beforeprint")), document.querySelectorAll("details:not([open])").length`); n != 0 {
+	if n := browser.Evaluate[int](t, ctx, `dispatchEvent(new Event("beforeprint")), document.querySelectorAll("details:not([open])").length`); n != 0 {
 		t.Errorf("print: %d tables are folded", n)
 	}
 	// A4 with the browser's margins.
-	do(t, ctx, chromedp.EmulateViewport(718, 1000))
-	if got := evaluate[int64](t, ctx, "document.documentElement.scrollWidth"); got > 718 {
+	browser.Do(t, ctx, chromedp.EmulateViewport(718, 1000))
+	if got := browser.Evaluate[int64](t, ctx, "document.documentElement.scrollWidth"); got > 718 {
 		t.Errorf("print: the page is %d wide, a sheet 718", got)
 	}
-	if n := evaluate[int](t, ctx, `dispatchEvent(new Event("afterprint")), document.querySelectorAll("details[open]").length`); n != 0 {
+	if n := browser.Evaluate[int](t, ctx, `dispatchEvent(new Event("afterprint")), document.querySelectorAll("details[open]").length`); n != 0 {
 		t.Errorf("after print: %d tables are open", n)
 	}
-	if faults := evaluate[[]string](t, ctx, "faults"); len(faults) > 0 {
+	if faults := browser.Evaluate[[]string](t, ctx, "faults"); len(faults) > 0 {
 		t.Errorf("the page has faults: %q", faults)
 	}
 }

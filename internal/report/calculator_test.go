@@ -12,6 +12,7 @@ import (
 
 	"raftrig/internal/analysis/predict"
 	"raftrig/internal/emulation/conditions"
+	"raftrig/internal/testkit/browser"
 	"raftrig/internal/testkit/short"
 	"raftrig/record"
 )
@@ -88,7 +89,7 @@ func TestBrowserCalculator(t *testing.T) {
 	writeRuns(t, figures, slices.Concat(comparisonOf("a", testPreset, 1, 9e3), comparisonOf("b", testPreset, 1, 1e3),
 		comparisonOf("c", testPreset, 1, 1e3, setting("profile", "stock")), comparisonOf("d", conditions.Presets[0], 1, 1e3))...)
 	writeRuns(t, own, comparisonOf("mine", testPreset, 1, 1e3)...)
-	ctx := browse(t, html(t, withPublished(t, figures, own)))
+	ctx := browser.Open(t, html(t, withPublished(t, figures, own)))
 
 	var points []predict.Point
 	for _, rtt := range []float64{0, 0.39, 1, 10, 20, 35, 60, 150} {
@@ -102,7 +103,7 @@ func TestBrowserCalculator(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	answers, columns, seen := evaluate[[][]string](t, ctx, fmt.Sprintf("(%s)(%s)", ask, list)), regexp.MustCompile(`  +`), ""
+	answers, columns, seen := browser.Evaluate[[][]string](t, ctx, fmt.Sprintf("(%s)(%s)", ask, list)), regexp.MustCompile(`  +`), ""
 	for i, p := range points {
 		answer, err := predict.Answer(fits, predict.Question{Point: p})
 		if err != nil {
@@ -127,7 +128,7 @@ func TestBrowserCalculator(t *testing.T) {
 			t.Errorf("no point gave %q", word)
 		}
 	}
-	for _, answer := range evaluate[[][]string](t, ctx, "("+ask+")([{rtt_ms: -1, sync_ms: 2, rate: 5}, {rtt_ms: 1, rate: 5}, {rtt_ms: 1, sync_ms: 2, rate: 0.5}])") {
+	for _, answer := range browser.Evaluate[[][]string](t, ctx, "("+ask+")([{rtt_ms: -1, sync_ms: 2, rate: 5}, {rtt_ms: 1, rate: 5}, {rtt_ms: 1, sync_ms: 2, rate: 0.5}])") {
 		if len(answer) != 1 || !strings.HasPrefix(answer[0], "Enter ") {
 			t.Errorf("bad input gives %q", answer)
 		}
@@ -142,11 +143,11 @@ func TestBrowserCalculator(t *testing.T) {
 		{`document.querySelectorAll(".panel:not([hidden]) button")[1].click()`, "Published: " + testPreset.Name + " b a"},
 		{`(s => { s.selectedIndex = 1; s.dispatchEvent(new Event("change", {bubbles: true})); })(document.querySelector(".settings select"))`, "Published: " + testPreset.Name + " c"},
 	} {
-		if got := evaluate[string](t, ctx, step[0]+", "+state); got != step[1] {
+		if got := browser.Evaluate[string](t, ctx, step[0]+", "+state); got != step[1] {
 			t.Errorf("%s: %s, want %s", step[0], got, step[1])
 		}
 	}
-	if faults := evaluate[[]string](t, ctx, "faults"); len(faults) > 0 {
+	if faults := browser.Evaluate[[]string](t, ctx, "faults"); len(faults) > 0 {
 		t.Errorf("the page has faults: %q", faults)
 	}
 }

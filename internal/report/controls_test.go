@@ -13,6 +13,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"raftrig/internal/emulation/conditions"
+	"raftrig/internal/testkit/browser"
 )
 
 // browseControls opens a page that has every kind of control.
@@ -21,7 +22,7 @@ func browseControls(t *testing.T) context.Context {
 	writeFits(t, figures, testFits())
 	writeRuns(t, figures, slices.Concat(comparisonOf("a", testPreset, 1, 9e3), comparisonOf("b", testPreset, 1, 1e3, setting("profile", "stock")))...)
 	writeRuns(t, own, comparisonOf("mine", conditions.Presets[0], 1, 1e3)...)
-	return browse(t, html(t, withPublished(t, figures, own)))
+	return browser.Open(t, html(t, withPublished(t, figures, own)))
 }
 
 // await waits for a condition, also across a navigation.
@@ -45,8 +46,8 @@ func TestBrowserBack(t *testing.T) {
 	}
 	const controls = `[...document.querySelectorAll("input,select")].map(e => e.value + e.checked).join()`
 	const figures = `document.querySelector("main").innerText`
-	opening := evaluate[string](t, ctx, figures)
-	evaluate[any](t, ctx, `(() => {
+	opening := browser.Evaluate[string](t, ctx, figures)
+	browser.Evaluate[any](t, ctx, `(() => {
 		const set = (e, value) => { e.value = value; for (const name of ["input", "change"]) e.dispatchEvent(new Event(name, {bubbles: true})); };
 		[...document.querySelectorAll("#conditions input")].at(-1).click();
 		document.querySelectorAll("select").forEach(s => set(s, s.options[s.selectedIndex === s.length - 1 ? 0 : s.length - 1].value));
@@ -55,14 +56,14 @@ func TestBrowserBack(t *testing.T) {
 		window.left = true;
 		addEventListener("unload", () => {}); // keeps the page out of the back-forward cache
 	})()`)
-	wantControls, want := evaluate[string](t, ctx, controls), evaluate[string](t, ctx, figures)
-	do(t, ctx, chromedp.Navigate("file://"+other))
-	evaluate[any](t, ctx, "history.back()")
+	wantControls, want := browser.Evaluate[string](t, ctx, controls), browser.Evaluate[string](t, ctx, figures)
+	browser.Do(t, ctx, chromedp.Navigate("file://"+other))
+	browser.Evaluate[any](t, ctx, "history.back()")
 	await(t, ctx, `!window.left && document.title !== "other" && performance.getEntriesByType("navigation")[0].loadEventEnd > 0`)
-	if got := evaluate[string](t, ctx, controls); got != wantControls || want == opening {
+	if got := browser.Evaluate[string](t, ctx, controls); got != wantControls || want == opening {
 		t.Fatalf("the controls were not changed and restored: %s, want %s", got, wantControls)
 	}
-	if got := evaluate[string](t, ctx, figures); got != want {
+	if got := browser.Evaluate[string](t, ctx, figures); got != want {
 		t.Errorf("after Back, the page has other figures than its controls select (those at its opening: %t)", got == opening)
 	}
 }
@@ -75,9 +76,9 @@ func TestBrowserCalculatorUnits(t *testing.T) {
 		{"rate", "5x", "Enter writes"}, {"rate", "5,000", "Enter writes"}, {"rate", "5.000", "Enter writes"}, {"rate", "5m", "Enter writes"},
 		{"rtt_ms", "300us", "Enter a round trip"}, {"rtt_ms", "1,5", "Enter a round trip"},
 	} {
-		evaluate[any](t, ctx, fmt.Sprintf(`(form => { form.reset(); form.%[1]s.value = ""; form.%[1]s.focus(); })(document.getElementById("point"))`, c[0]))
-		do(t, ctx, chromedp.KeyEvent(c[1]))
-		if got := evaluate[string](t, ctx, `document.getElementById("predict").innerText + "\n"`); !strings.Contains(got, c[2]) || strings.Contains(got, "Enter") == strings.Contains(got, "RATE=") {
+		browser.Evaluate[any](t, ctx, fmt.Sprintf(`(form => { form.reset(); form.%[1]s.value = ""; form.%[1]s.focus(); })(document.getElementById("point"))`, c[0]))
+		browser.Do(t, ctx, chromedp.KeyEvent(c[1]))
+		if got := browser.Evaluate[string](t, ctx, `document.getElementById("predict").innerText + "\n"`); !strings.Contains(got, c[2]) || strings.Contains(got, "Enter") == strings.Contains(got, "RATE=") {
 			t.Errorf("%s: no %q in:\n%s", c[1], c[2], got)
 		}
 	}

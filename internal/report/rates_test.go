@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"raftrig/internal/option/repeat"
+	"raftrig/internal/testkit/browser"
 	"raftrig/internal/testkit/short"
 	"raftrig/record"
 )
@@ -171,7 +172,7 @@ func TestFailoverNeedsNineCrashes(t *testing.T) {
 // The selectors and column headers of the confirmed rates work.
 func TestBrowserFilters(t *testing.T) {
 	short.Skip(t, "a browser takes seconds to start")
-	ctx := browse(t, html(t, reportOf(t,
+	ctx := browser.Open(t, html(t, reportOf(t,
 		trials("a", 9000, true, 1, 3), trials("b", 20_000, true, 1, 3), trials("c", 900, true, 1, 1),
 		trials("a", 3000, true, 11, 3, func(r *record.Run) { r.Knobs.Conns = 100 }),
 		trials("a", 2000, true, 21, 3, func(r *record.Run) { r.Cluster.Durable = record.Synced }),
@@ -189,7 +190,7 @@ func TestBrowserFilters(t *testing.T) {
 		return [document.querySelector("#answer h2").textContent.split(" at ")[1], ...visible(".rates tbody tr").map(r => r.cells[0].dataset.sort + r.cells[1].dataset.sort),
 			visible(".knees figure").length + " charts", ...visible("#mixed").map(() => "mixed"), ...visible(".empty").map(() => "empty")].join(" ");
 	}; 0`
-	evaluate[int](t, ctx, helpers)
+	browser.Evaluate[int](t, ctx, helpers)
 	for _, step := range [][2]string{
 		{`0`, "p99<20ms a9000 b20000 c 3 charts"},
 		{`sortBy(1)`, "p99<20ms b20000 a9000 c 3 charts"},
@@ -203,11 +204,11 @@ func TestBrowserFilters(t *testing.T) {
 		{`pick("front", "native")`, "p99<20ms etcd8000 e7000 2 charts"},
 		{`pick("front", "common"), pick("profile", "tuned"), pick("slo", "p99<5ms")`, "p99<5ms b4000 3 charts"},
 	} {
-		if got := evaluate[string](t, ctx, step[0]+", state()"); got != step[1] {
+		if got := browser.Evaluate[string](t, ctx, step[0]+", state()"); got != step[1] {
 			t.Errorf("%s: %s, want %s", step[0], got, step[1])
 		}
 	}
-	if faults := evaluate[[]string](t, ctx, "faults"); len(faults) > 0 {
+	if faults := browser.Evaluate[[]string](t, ctx, "faults"); len(faults) > 0 {
 		t.Errorf("the page has faults: %q", faults)
 	}
 }

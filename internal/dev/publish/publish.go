@@ -18,6 +18,7 @@ import (
 	runreport "raftrig/internal/report/summary"
 	"raftrig/internal/results/rank"
 	"raftrig/record"
+	"raftrig/sweep/ladder"
 )
 
 // operationsHeading is generated with its table, so that a page without the records has neither.
@@ -47,6 +48,7 @@ func Write(ctx context.Context, dir string) error {
 		out.chart(filepath.Join(dir, "libraries.svg"), curveRecords(dir, all, true)),
 		out.chart(filepath.Join(dir, "systems.svg"), curveRecords(dir, all, false)),
 		out.knees(dir, results),
+		out.reference(filepath.Join(dir, "../sweep/published")),
 		out.timelines(dir),
 		out.predictions(dir),
 		out.operations(dir, results),
@@ -108,6 +110,19 @@ func (f files) chart(path string, records []string) error {
 		return fmt.Errorf("%s: the curves make %d charts instead of one: measure them with equal settings (make figures ONLY=curve)", path, n)
 	}
 	f[path] = curves.OfRuns("", zone.DefaultLimits(), runs).Chart().File()
+	return nil
+}
+
+// reference draws the reference harness's sweeps, if dir has them.
+func (f files) reference(dir string) error {
+	paths, _ := filepath.Glob(filepath.Join(dir, "*.csv"))
+	all, err := ladder.Read(paths)
+	if all == nil {
+		return err
+	}
+	c := curves.Of("", zone.DefaultLimits(), all...).Chart()
+	c.Subtitle = "Published by the reference harness for three EC2 nodes in three zones, without fsync. raftrig measured none of these runs."
+	f[filepath.Join(dir, "overview.svg")] = c.File()
 	return nil
 }
 

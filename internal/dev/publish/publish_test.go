@@ -124,6 +124,13 @@ func TestArchivesHaveNoLocalPaths(t *testing.T) {
 	}
 }
 
+func TestReferenceChartIsCurrent(t *testing.T) {
+	f, dir := files{}, filepath.Join(repository, "sweep/published")
+	if err := f.reference(dir); err != nil || !bytes.Equal(f[filepath.Join(dir, "overview.svg")], get(t, dir, "overview.svg")) {
+		t.Errorf("sweep/published/overview.svg is out of date: run make table (%v)", err)
+	}
+}
+
 // If one part cannot be generated, no page changes.
 func TestPagesStay(t *testing.T) {
 	const page = "<!-- table -->\n| old |\n<!-- table end -->\n<!-- long -->\n<!-- long end -->\n"

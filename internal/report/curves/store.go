@@ -120,13 +120,18 @@ func (f *finder) add(s Set) {
 	}
 }
 
+// again reports whether a path has been visited before.
+func (f *finder) again(path string) bool {
+	whole, _ := filepath.Abs(path) // without it, a file may be read twice
+	defer func() { f.seen[whole] = whole != "" }()
+	return f.seen[whole]
+}
+
 // read returns no rows for a file that is no rate sweep, or that was read before.
 func (f *finder) read(path string) ladder.Ladder {
-	whole, _ := filepath.Abs(path) // without it, a file may be read twice
-	if f.seen[whole] && whole != "" {
+	if f.again(path) {
 		return ladder.Ladder{}
 	}
-	f.seen[whole] = true
 	l, err := ladder.ReadFigures(path)
 	if err != nil {
 		f.notes = append(f.notes, err.Error())
@@ -138,6 +143,9 @@ func (f *finder) read(path string) ladder.Ladder {
 }
 
 func (f *finder) comparison(dir string, tables []string) Set {
+	if f.again(dir) {
+		return Set{}
+	}
 	var all []ladder.Ladder
 	for _, table := range tables {
 		all = append(all, f.read(table))
