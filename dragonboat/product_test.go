@@ -24,6 +24,7 @@ func product(tb testing.TB) gatewaytest.Product {
 		Product: clustertest.Product{
 			Argv:           []string{"-shm", inMemory(tb)},
 			QuickElections: []string{"-election-timeout", "500ms"},
+			Campaigns:      true,
 			Snapshots:      []string{"-snapshot-entries", "300", "-snapshot-trailing", "100"},
 			Overlap:        true,
 			FollowerReads:  []loadgen.Consistency{loadgen.Linearizable},

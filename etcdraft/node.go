@@ -182,6 +182,17 @@ func (n *node) Propose(batch []gateway.Proposal, sink gateway.Sink) {
 	}
 }
 
+// Campaign implements gateway.Campaigner.
+func (n *node) Campaign(context.Context) error {
+	if err := n.CheckNew(0); err != nil {
+		return err
+	}
+	if !n.in.call(func() error { return n.raft.Campaign() }) {
+		return errStopped
+	}
+	return nil
+}
+
 // TransferLeader implements gateway.Replica: this node has to lead. The library
 // gives a transfer up after an election timeout, and tells nobody.
 func (n *node) TransferLeader(ctx context.Context, to int) error {

@@ -13,6 +13,7 @@ var product = gatewaytest.Product{
 	Server: Server,
 	Product: clustertest.Product{
 		QuickElections: []string{"-election-timeout", "500ms"},
+		Campaigns:      true,
 		Snapshots:      []string{"-snapshot-threshold", "300", "-snapshot-trailing", "100"},
 		Overlap:        true,
 		FollowerReads:  []loadgen.Consistency{loadgen.Linearizable},

@@ -70,6 +70,8 @@ func (s *Server) parseCall(kind frame.Kind, msg []byte) boundCall {
 		return bind(msg, new(gatewaypb.WritesRequest), s.Writes)
 	case frame.ChangeMembers:
 		return bind(msg, new(gatewaypb.ChangeMembersRequest), s.ChangeMembers)
+	case frame.Campaign:
+		return bind(msg, new(gatewaypb.CampaignRequest), s.Campaign)
 	}
 	return func(context.Context) (proto.Message, error) {
 		return nil, status.Errorf(codes.Unimplemented, "unknown frame kind %d", kind)

@@ -45,6 +45,7 @@ func dialGRPC(w loadgen.Wiring, c *remote) (loadgen.Client, error) {
 var grpcMethods = map[frame.Kind]string{
 	frame.Status:         gatewaypb.Gateway_Status_FullMethodName,
 	frame.TransferLeader: gatewaypb.Gateway_TransferLeader_FullMethodName,
+	frame.Campaign:       gatewaypb.Gateway_Campaign_FullMethodName,
 	frame.Values:         gatewaypb.Gateway_Values_FullMethodName,
 	frame.Writes:         gatewaypb.Gateway_Writes_FullMethodName,
 	frame.ChangeMembers:  gatewaypb.Members_ChangeMembers_FullMethodName,

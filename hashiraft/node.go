@@ -247,6 +247,22 @@ func (n *node) leadership() gateway.Leadership {
 	}
 }
 
+// bootstrapTerm is the term of the first configuration.
+const bootstrapTerm = 1
+
+// Campaign implements gateway.Campaigner. The library has no such call, but a follower that has heard
+// of no leader campaigns as soon as its timeout is lowered. So it is raised by a nanosecond, and restored.
+func (n *node) Campaign(context.Context) error {
+	if err := n.CheckNew(bootstrapTerm); err != nil {
+		return err
+	}
+	conf := n.raft.ReloadableConfig()
+	raised := conf
+	raised.HeartbeatTimeout++
+	raised.ElectionTimeout++
+	return errors.Join(n.raft.ReloadConfig(raised), n.raft.ReloadConfig(conf))
+}
+
 // TransferLeader implements gateway.Replica: this node has to lead.
 func (n *node) TransferLeader(ctx context.Context, to int) error {
 	return n.Transfer(ctx, to, 2*n.transport.peers.ElectionTimeout, func(ctx context.Context) error {

@@ -13,6 +13,7 @@ var product = gatewaytest.Product{
 	Server: Server,
 	Product: clustertest.Product{
 		QuickElections: []string{"-election-timeout", "500ms"},
+		Campaigns:      true,
 		Snapshots:      []string{"-snapshot-interval", "100ms", "-snapshot-threshold", "300", "-snapshot-trailing", "100"},
 		SnapshotLoop:   "a deposed leader whose log extends beyond the snapshot rejects every append (TestLibraryRejectsAppendsAfterSnapshot)",
 		Overlap:        true,

@@ -37,9 +37,11 @@ func (c *call) start() error {
 		}
 		return err
 	}
-	return c.withNonVoters(func(s Streams) error {
-		return c.startThen(s, slices.Concat([]string{"leader"}, c.fields["cluster-flags"], c.options.Args(option.NODES), []string{"-wait", "60s"})...)
-	})
+	ready := slices.Concat([]string{"leader"}, c.fields["cluster-flags"], c.options.Args(option.NODES), []string{"-wait", "60s"})
+	if c.options.From().Int(option.LEADER) > 1 { // the run then needs no transfer
+		ready = append(ready, c.options.From().Args(option.LEADER)...)
+	}
+	return c.withNonVoters(func(s Streams) error { return c.startThen(s, ready...) })
 }
 
 func (c *call) up() error {
@@ -102,6 +104,10 @@ func (c *call) startThen(s Streams, ready ...string) error {
 			return err
 		}
 		s, args = s.aside(), slices.Concat(args, []string{"-setup", file})
+	}
+	// A node on empty data seldom fails once it has its port, and the wait for a leader notices that too.
+	if port := c.word("declared-port"); c.options.Has(fresh) && len(ready) > 0 && c.builtIn() && port != "" {
+		args = slices.Concat(args, []string{"-port", port})
 	}
 	if data != "" {
 		args = slices.Concat(args, []string{"-data", data})

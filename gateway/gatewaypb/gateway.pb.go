@@ -1032,6 +1032,78 @@ func (*TransferLeaderResponse) Descriptor() ([]byte, []int) {
 	return file_gateway_proto_rawDescGZIP(), []int{12}
 }
 
+type CampaignRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CampaignRequest) Reset() {
+	*x = CampaignRequest{}
+	mi := &file_gateway_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CampaignRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CampaignRequest) ProtoMessage() {}
+
+func (x *CampaignRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_gateway_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CampaignRequest.ProtoReflect.Descriptor instead.
+func (*CampaignRequest) Descriptor() ([]byte, []int) {
+	return file_gateway_proto_rawDescGZIP(), []int{13}
+}
+
+type CampaignResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CampaignResponse) Reset() {
+	*x = CampaignResponse{}
+	mi := &file_gateway_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CampaignResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CampaignResponse) ProtoMessage() {}
+
+func (x *CampaignResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_gateway_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CampaignResponse.ProtoReflect.Descriptor instead.
+func (*CampaignResponse) Descriptor() ([]byte, []int) {
+	return file_gateway_proto_rawDescGZIP(), []int{14}
+}
+
 type ValuesRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Keys          []uint64               `protobuf:"varint,1,rep,packed,name=keys,proto3" json:"keys,omitempty"`
@@ -1041,7 +1113,7 @@ type ValuesRequest struct {
 
 func (x *ValuesRequest) Reset() {
 	*x = ValuesRequest{}
-	mi := &file_gateway_proto_msgTypes[13]
+	mi := &file_gateway_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1053,7 +1125,7 @@ func (x *ValuesRequest) String() string {
 func (*ValuesRequest) ProtoMessage() {}
 
 func (x *ValuesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_gateway_proto_msgTypes[13]
+	mi := &file_gateway_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1066,7 +1138,7 @@ func (x *ValuesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ValuesRequest.ProtoReflect.Descriptor instead.
 func (*ValuesRequest) Descriptor() ([]byte, []int) {
-	return file_gateway_proto_rawDescGZIP(), []int{13}
+	return file_gateway_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ValuesRequest) GetKeys() []uint64 {
@@ -1087,7 +1159,7 @@ type ValuesResponse struct {
 
 func (x *ValuesResponse) Reset() {
 	*x = ValuesResponse{}
-	mi := &file_gateway_proto_msgTypes[14]
+	mi := &file_gateway_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1099,7 +1171,7 @@ func (x *ValuesResponse) String() string {
 func (*ValuesResponse) ProtoMessage() {}
 
 func (x *ValuesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_gateway_proto_msgTypes[14]
+	mi := &file_gateway_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1112,7 +1184,7 @@ func (x *ValuesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ValuesResponse.ProtoReflect.Descriptor instead.
 func (*ValuesResponse) Descriptor() ([]byte, []int) {
-	return file_gateway_proto_rawDescGZIP(), []int{14}
+	return file_gateway_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ValuesResponse) GetValues() [][]byte {
@@ -1139,7 +1211,7 @@ type WritesRequest struct {
 
 func (x *WritesRequest) Reset() {
 	*x = WritesRequest{}
-	mi := &file_gateway_proto_msgTypes[15]
+	mi := &file_gateway_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1151,7 +1223,7 @@ func (x *WritesRequest) String() string {
 func (*WritesRequest) ProtoMessage() {}
 
 func (x *WritesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_gateway_proto_msgTypes[15]
+	mi := &file_gateway_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1164,7 +1236,7 @@ func (x *WritesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WritesRequest.ProtoReflect.Descriptor instead.
 func (*WritesRequest) Descriptor() ([]byte, []int) {
-	return file_gateway_proto_rawDescGZIP(), []int{15}
+	return file_gateway_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *WritesRequest) GetFirst() uint64 {
@@ -1197,7 +1269,7 @@ type WritesResponse struct {
 
 func (x *WritesResponse) Reset() {
 	*x = WritesResponse{}
-	mi := &file_gateway_proto_msgTypes[16]
+	mi := &file_gateway_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1209,7 +1281,7 @@ func (x *WritesResponse) String() string {
 func (*WritesResponse) ProtoMessage() {}
 
 func (x *WritesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_gateway_proto_msgTypes[16]
+	mi := &file_gateway_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1222,7 +1294,7 @@ func (x *WritesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WritesResponse.ProtoReflect.Descriptor instead.
 func (*WritesResponse) Descriptor() ([]byte, []int) {
-	return file_gateway_proto_rawDescGZIP(), []int{16}
+	return file_gateway_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *WritesResponse) GetWrites() []byte {
@@ -1337,7 +1409,9 @@ const file_gateway_proto_rawDesc = "" +
 	"\vunsupported\x18\x02 \x01(\bR\vunsupported\"'\n" +
 	"\x15TransferLeaderRequest\x12\x0e\n" +
 	"\x02to\x18\x01 \x01(\rR\x02to\"\x18\n" +
-	"\x16TransferLeaderResponse\"#\n" +
+	"\x16TransferLeaderResponse\"\x11\n" +
+	"\x0fCampaignRequest\"\x12\n" +
+	"\x10CampaignResponse\"#\n" +
 	"\rValuesRequest\x12\x12\n" +
 	"\x04keys\x18\x01 \x03(\x04R\x04keys\"B\n" +
 	"\x0eValuesResponse\x12\x16\n" +
@@ -1363,11 +1437,12 @@ const file_gateway_proto_rawDesc = "" +
 	"\x12CHANGE_UNSPECIFIED\x10\x00\x12\x0f\n" +
 	"\vCHANGE_JOIN\x10\x01\x12\x12\n" +
 	"\x0eCHANGE_PROMOTE\x10\x02\x12\x11\n" +
-	"\rCHANGE_REMOVE\x10\x032\xbd\x03\n" +
+	"\rCHANGE_REMOVE\x10\x032\x94\x04\n" +
 	"\aGateway\x12V\n" +
 	"\aPropose\x12\".raftrig.gateway.v1.ProposeRequest\x1a#.raftrig.gateway.v1.ProposeResponse(\x010\x01\x12O\n" +
 	"\x06Status\x12!.raftrig.gateway.v1.StatusRequest\x1a\".raftrig.gateway.v1.StatusResponse\x12g\n" +
-	"\x0eTransferLeader\x12).raftrig.gateway.v1.TransferLeaderRequest\x1a*.raftrig.gateway.v1.TransferLeaderResponse\x12O\n" +
+	"\x0eTransferLeader\x12).raftrig.gateway.v1.TransferLeaderRequest\x1a*.raftrig.gateway.v1.TransferLeaderResponse\x12U\n" +
+	"\bCampaign\x12#.raftrig.gateway.v1.CampaignRequest\x1a$.raftrig.gateway.v1.CampaignResponse\x12O\n" +
 	"\x06Values\x12!.raftrig.gateway.v1.ValuesRequest\x1a\".raftrig.gateway.v1.ValuesResponse\x12O\n" +
 	"\x06Writes\x12!.raftrig.gateway.v1.WritesRequest\x1a\".raftrig.gateway.v1.WritesResponse2o\n" +
 	"\aMembers\x12d\n" +
@@ -1386,7 +1461,7 @@ func file_gateway_proto_rawDescGZIP() []byte {
 }
 
 var file_gateway_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_gateway_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
+var file_gateway_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
 var file_gateway_proto_goTypes = []any{
 	(Read)(0),                      // 0: raftrig.gateway.v1.Read
 	(Change)(0),                    // 1: raftrig.gateway.v1.Change
@@ -1403,39 +1478,43 @@ var file_gateway_proto_goTypes = []any{
 	(*Error)(nil),                  // 12: raftrig.gateway.v1.Error
 	(*TransferLeaderRequest)(nil),  // 13: raftrig.gateway.v1.TransferLeaderRequest
 	(*TransferLeaderResponse)(nil), // 14: raftrig.gateway.v1.TransferLeaderResponse
-	(*ValuesRequest)(nil),          // 15: raftrig.gateway.v1.ValuesRequest
-	(*ValuesResponse)(nil),         // 16: raftrig.gateway.v1.ValuesResponse
-	(*WritesRequest)(nil),          // 17: raftrig.gateway.v1.WritesRequest
-	(*WritesResponse)(nil),         // 18: raftrig.gateway.v1.WritesResponse
-	nil,                            // 19: raftrig.gateway.v1.StatusResponse.SettingsEntry
-	nil,                            // 20: raftrig.gateway.v1.StatusResponse.BuildEntry
-	nil,                            // 21: raftrig.gateway.v1.StatusResponse.SignalsEntry
+	(*CampaignRequest)(nil),        // 15: raftrig.gateway.v1.CampaignRequest
+	(*CampaignResponse)(nil),       // 16: raftrig.gateway.v1.CampaignResponse
+	(*ValuesRequest)(nil),          // 17: raftrig.gateway.v1.ValuesRequest
+	(*ValuesResponse)(nil),         // 18: raftrig.gateway.v1.ValuesResponse
+	(*WritesRequest)(nil),          // 19: raftrig.gateway.v1.WritesRequest
+	(*WritesResponse)(nil),         // 20: raftrig.gateway.v1.WritesResponse
+	nil,                            // 21: raftrig.gateway.v1.StatusResponse.SettingsEntry
+	nil,                            // 22: raftrig.gateway.v1.StatusResponse.BuildEntry
+	nil,                            // 23: raftrig.gateway.v1.StatusResponse.SignalsEntry
 }
 var file_gateway_proto_depIdxs = []int32{
 	3,  // 0: raftrig.gateway.v1.ProposeRequest.proposals:type_name -> raftrig.gateway.v1.Proposal
 	0,  // 1: raftrig.gateway.v1.Proposal.read:type_name -> raftrig.gateway.v1.Read
 	6,  // 2: raftrig.gateway.v1.ProposeResponse.leadership:type_name -> raftrig.gateway.v1.Leadership
 	5,  // 3: raftrig.gateway.v1.ProposeResponse.timed:type_name -> raftrig.gateway.v1.Timed
-	19, // 4: raftrig.gateway.v1.StatusResponse.settings:type_name -> raftrig.gateway.v1.StatusResponse.SettingsEntry
-	20, // 5: raftrig.gateway.v1.StatusResponse.build:type_name -> raftrig.gateway.v1.StatusResponse.BuildEntry
+	21, // 4: raftrig.gateway.v1.StatusResponse.settings:type_name -> raftrig.gateway.v1.StatusResponse.SettingsEntry
+	22, // 5: raftrig.gateway.v1.StatusResponse.build:type_name -> raftrig.gateway.v1.StatusResponse.BuildEntry
 	0,  // 6: raftrig.gateway.v1.StatusResponse.reads:type_name -> raftrig.gateway.v1.Read
 	9,  // 7: raftrig.gateway.v1.StatusResponse.jit:type_name -> raftrig.gateway.v1.Jit
-	21, // 8: raftrig.gateway.v1.StatusResponse.signals:type_name -> raftrig.gateway.v1.StatusResponse.SignalsEntry
+	23, // 8: raftrig.gateway.v1.StatusResponse.signals:type_name -> raftrig.gateway.v1.StatusResponse.SignalsEntry
 	1,  // 9: raftrig.gateway.v1.ChangeMembersRequest.change:type_name -> raftrig.gateway.v1.Change
 	2,  // 10: raftrig.gateway.v1.Gateway.Propose:input_type -> raftrig.gateway.v1.ProposeRequest
 	7,  // 11: raftrig.gateway.v1.Gateway.Status:input_type -> raftrig.gateway.v1.StatusRequest
 	13, // 12: raftrig.gateway.v1.Gateway.TransferLeader:input_type -> raftrig.gateway.v1.TransferLeaderRequest
-	15, // 13: raftrig.gateway.v1.Gateway.Values:input_type -> raftrig.gateway.v1.ValuesRequest
-	17, // 14: raftrig.gateway.v1.Gateway.Writes:input_type -> raftrig.gateway.v1.WritesRequest
-	10, // 15: raftrig.gateway.v1.Members.ChangeMembers:input_type -> raftrig.gateway.v1.ChangeMembersRequest
-	4,  // 16: raftrig.gateway.v1.Gateway.Propose:output_type -> raftrig.gateway.v1.ProposeResponse
-	8,  // 17: raftrig.gateway.v1.Gateway.Status:output_type -> raftrig.gateway.v1.StatusResponse
-	14, // 18: raftrig.gateway.v1.Gateway.TransferLeader:output_type -> raftrig.gateway.v1.TransferLeaderResponse
-	16, // 19: raftrig.gateway.v1.Gateway.Values:output_type -> raftrig.gateway.v1.ValuesResponse
-	18, // 20: raftrig.gateway.v1.Gateway.Writes:output_type -> raftrig.gateway.v1.WritesResponse
-	11, // 21: raftrig.gateway.v1.Members.ChangeMembers:output_type -> raftrig.gateway.v1.ChangeMembersResponse
-	16, // [16:22] is the sub-list for method output_type
-	10, // [10:16] is the sub-list for method input_type
+	15, // 13: raftrig.gateway.v1.Gateway.Campaign:input_type -> raftrig.gateway.v1.CampaignRequest
+	17, // 14: raftrig.gateway.v1.Gateway.Values:input_type -> raftrig.gateway.v1.ValuesRequest
+	19, // 15: raftrig.gateway.v1.Gateway.Writes:input_type -> raftrig.gateway.v1.WritesRequest
+	10, // 16: raftrig.gateway.v1.Members.ChangeMembers:input_type -> raftrig.gateway.v1.ChangeMembersRequest
+	4,  // 17: raftrig.gateway.v1.Gateway.Propose:output_type -> raftrig.gateway.v1.ProposeResponse
+	8,  // 18: raftrig.gateway.v1.Gateway.Status:output_type -> raftrig.gateway.v1.StatusResponse
+	14, // 19: raftrig.gateway.v1.Gateway.TransferLeader:output_type -> raftrig.gateway.v1.TransferLeaderResponse
+	16, // 20: raftrig.gateway.v1.Gateway.Campaign:output_type -> raftrig.gateway.v1.CampaignResponse
+	18, // 21: raftrig.gateway.v1.Gateway.Values:output_type -> raftrig.gateway.v1.ValuesResponse
+	20, // 22: raftrig.gateway.v1.Gateway.Writes:output_type -> raftrig.gateway.v1.WritesResponse
+	11, // 23: raftrig.gateway.v1.Members.ChangeMembers:output_type -> raftrig.gateway.v1.ChangeMembersResponse
+	17, // [17:24] is the sub-list for method output_type
+	10, // [10:17] is the sub-list for method input_type
 	10, // [10:10] is the sub-list for extension type_name
 	10, // [10:10] is the sub-list for extension extendee
 	0,  // [0:10] is the sub-list for field type_name
@@ -1452,7 +1531,7 @@ func file_gateway_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_gateway_proto_rawDesc), len(file_gateway_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   20,
+			NumMessages:   22,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

@@ -25,6 +25,7 @@ const (
 	Gateway_Propose_FullMethodName        = "/raftrig.gateway.v1.Gateway/Propose"
 	Gateway_Status_FullMethodName         = "/raftrig.gateway.v1.Gateway/Status"
 	Gateway_TransferLeader_FullMethodName = "/raftrig.gateway.v1.Gateway/TransferLeader"
+	Gateway_Campaign_FullMethodName       = "/raftrig.gateway.v1.Gateway/Campaign"
 	Gateway_Values_FullMethodName         = "/raftrig.gateway.v1.Gateway/Values"
 	Gateway_Writes_FullMethodName         = "/raftrig.gateway.v1.Gateway/Writes"
 )
@@ -40,6 +41,9 @@ type GatewayClient interface {
 	Status(ctx context.Context, in *StatusRequest, opts ...grpc.CallOption) (*StatusResponse, error)
 	// TransferLeader returns once the transfer has been made or has failed.
 	TransferLeader(ctx context.Context, in *TransferLeaderRequest, opts ...grpc.CallOption) (*TransferLeaderResponse, error)
+	// Campaign makes a founding voter that has seen no election start one now. Any
+	// other node refuses. It returns before the election has ended.
+	Campaign(ctx context.Context, in *CampaignRequest, opts ...grpc.CallOption) (*CampaignResponse, error)
 	// Values and Writes tell what this node's state machine holds, which may be
 	// behind the others.
 	Values(ctx context.Context, in *ValuesRequest, opts ...grpc.CallOption) (*ValuesResponse, error)
@@ -87,6 +91,16 @@ func (c *gatewayClient) TransferLeader(ctx context.Context, in *TransferLeaderRe
 	return out, nil
 }
 
+func (c *gatewayClient) Campaign(ctx context.Context, in *CampaignRequest, opts ...grpc.CallOption) (*CampaignResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(CampaignResponse)
+	err := c.cc.Invoke(ctx, Gateway_Campaign_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *gatewayClient) Values(ctx context.Context, in *ValuesRequest, opts ...grpc.CallOption) (*ValuesResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(ValuesResponse)
@@ -118,6 +132,9 @@ type GatewayServer interface {
 	Status(context.Context, *StatusRequest) (*StatusResponse, error)
 	// TransferLeader returns once the transfer has been made or has failed.
 	TransferLeader(context.Context, *TransferLeaderRequest) (*TransferLeaderResponse, error)
+	// Campaign makes a founding voter that has seen no election start one now. Any
+	// other node refuses. It returns before the election has ended.
+	Campaign(context.Context, *CampaignRequest) (*CampaignResponse, error)
 	// Values and Writes tell what this node's state machine holds, which may be
 	// behind the others.
 	Values(context.Context, *ValuesRequest) (*ValuesResponse, error)
@@ -140,6 +157,9 @@ func (UnimplementedGatewayServer) Status(context.Context, *StatusRequest) (*Stat
 }
 func (UnimplementedGatewayServer) TransferLeader(context.Context, *TransferLeaderRequest) (*TransferLeaderResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method TransferLeader not implemented")
+}
+func (UnimplementedGatewayServer) Campaign(context.Context, *CampaignRequest) (*CampaignResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method Campaign not implemented")
 }
 func (UnimplementedGatewayServer) Values(context.Context, *ValuesRequest) (*ValuesResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Values not implemented")
@@ -211,6 +231,24 @@ func _Gateway_TransferLeader_Handler(srv interface{}, ctx context.Context, dec f
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Gateway_Campaign_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(CampaignRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(GatewayServer).Campaign(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Gateway_Campaign_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(GatewayServer).Campaign(ctx, req.(*CampaignRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _Gateway_Values_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(ValuesRequest)
 	if err := dec(in); err != nil {
@@ -261,6 +299,10 @@ var Gateway_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "TransferLeader",
 			Handler:    _Gateway_TransferLeader_Handler,
+		},
+		{
+			MethodName: "Campaign",
+			Handler:    _Gateway_Campaign_Handler,
 		},
 		{
 			MethodName: "Values",

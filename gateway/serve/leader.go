@@ -14,6 +14,8 @@ import (
 var (
 	errNotLeader    = errors.New("this node does not lead")
 	errTransferring = errors.New("this node is transferring the leadership")
+	// ErrNotNew is the refusal of a gateway.Campaigner.
+	ErrNotNew = errors.New("this node is not a founder of a new cluster")
 )
 
 // Leader tells who leads, and transfers the leadership. It is the part of a
@@ -83,6 +85,15 @@ func (l *Leader) Transfer(ctx context.Context, to int, limit time.Duration, requ
 		return err
 	}
 	return Until(ctx, func() bool { return l.library().Leader == to })
+}
+
+// CheckNew returns ErrNotNew unless this node is a founder that is still in initialTerm, with which
+// the library starts an empty log.
+func (l *Leader) CheckNew(initialTerm uint64) error {
+	if now := l.library(); l.options.IsSpare() || now.Leader != 0 || now.Term > initialTerm {
+		return ErrNotNew
+	}
+	return nil
 }
 
 // mustLead returns an error that names the leader, unless that is this node.

@@ -15,8 +15,10 @@ import (
 const (
 	// AskTimeout bounds one status request to all nodes.
 	AskTimeout = 2 * time.Second
-	// RetryEvery is the pause between two requests while a condition is awaited.
+	// RetryEvery is the longest pause between two requests while a condition is awaited.
 	RetryEvery = 50 * time.Millisecond
+	// firstRetry is the shortest.
+	firstRetry = 5 * time.Millisecond
 	// ChangeTimeout bounds an election, a leadership transfer or a similar change, and the wait
 	// until the nodes report it.
 	ChangeTimeout = 10 * time.Second
@@ -54,17 +56,23 @@ func (c *Cluster) Ask(ctx context.Context) []loadgen.NodeStatus {
 // Await asks until the condition holds, the limit has passed or ctx ends. It returns the last
 // answer, and whether the condition holds for it.
 func (c *Cluster) Await(ctx context.Context, limit time.Duration, condition func([]loadgen.NodeStatus) bool) ([]loadgen.NodeStatus, bool) {
-	end := time.Now().Add(limit)
+	began := time.Now()
 	for {
 		nodes := c.Ask(ctx)
 		if condition(nodes) {
 			return nodes, true
 		}
-		if ctx.Err() != nil || time.Now().After(end) {
+		if ctx.Err() != nil || time.Since(began) > limit {
 			return nodes, false
 		}
-		wait.Sleep(ctx, RetryEvery)
+		wait.Sleep(ctx, RetryAfter(began))
 	}
+}
+
+// RetryAfter returns the pause before the next request of a wait. It adds at most a quarter to
+// all but the shortest waits.
+func RetryAfter(began time.Time) time.Duration {
+	return min(max(time.Since(began)/4, firstRetry), RetryEvery)
 }
 
 // Transfer makes a node the leader, waits until every node that answers follows it, and returns

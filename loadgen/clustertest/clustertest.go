@@ -88,6 +88,8 @@ type Product struct {
 	// FixedLeader says that no other node takes over from the leader, so that tests
 	// which kill it are skipped.
 	FixedLeader bool
+	// Campaigns says that the servers hold a new cluster's first election on request.
+	Campaigns bool
 	// Conformance is given on to the suite; the hooks are set here.
 	Conformance conformance.Target
 	// Overlap lets scenarios that mostly wait run beside others. Set it if clusters share no

@@ -54,6 +54,7 @@ func Run(t *testing.T, p Product) {
 	add("LeaderKilledInMidRun", scenario.Waiting, testLeaderKilledInMidRun)
 	add("KilledWithData", scenario.Waiting, testKilledWithData)
 	add("StallInMidRun", scenario.Waiting, testStallInMidRun)
+	add("FirstElection", scenario.Waiting, FirstElection)
 	add("NodeDown", scenario.Waiting, testNodeDown)
 	add("NobodyAnswers", scenario.Waiting, testNobodyAnswers)
 	add("Identity", scenario.Waiting, testIdentity)

@@ -21,6 +21,7 @@ const (
 	Values
 	Writes
 	ChangeMembers
+	Campaign
 )
 
 const (

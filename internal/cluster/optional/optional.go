@@ -45,6 +45,9 @@ type Interfaces struct {
 	Reserver  loadgen.Reserver
 	LogGrower loadgen.LogGrower
 
+	// The start of a new cluster.
+	Campaigner Campaigner
+
 	// Pacing and the JIT warm-up.
 	ThreadAgnostic ThreadAgnostic
 	Primer         Primer
@@ -136,6 +139,13 @@ type StatusObserver interface {
 type Pinger interface {
 	// Ping returns how long it waited for a node, without the time to connect; 0 if it could not ask.
 	Ping(ctx context.Context, node int) time.Duration
+}
+
+// Campaigner can hold a new cluster's first election without waiting for a timeout.
+type Campaigner interface {
+	// Campaign makes a node start an election, and does not wait for the result. The node must
+	// refuse if it is no founding voter, or if it has seen an election.
+	Campaign(ctx context.Context, node int) error
 }
 
 // Transferrer can aim a leadership transfer at a node that does not respond.

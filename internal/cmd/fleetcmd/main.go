@@ -112,6 +112,7 @@ flags of start, stop, restart, status, signal, logs, client, exec, push and host
 flags of single subcommands:
   start   -e KEY=VALUE  add to the environment (repeatable)
           -settle 300ms time to watch for an early exit
+          -port N       end that watch once the node listens on this port
           -data DIR     the nodes' data folder, if their membership outlives a stop
           -claim DIR    a data folder to mark for clean, unless it already has files
           -options JSON the servers' options, for the records
@@ -227,6 +228,7 @@ type options struct {
 	name, beside, data, claim, given, marker string
 	setup                                    string
 	environ, pull                            []string
+	port                                     int
 	settle, timeout, rtt, pause              time.Duration
 	json, follow, private, save, current     bool
 	again, rttSet, leased, stranded          bool
@@ -278,7 +280,7 @@ var verbs map[string]verb
 
 func init() {
 	verbs = map[string]verb{
-		"start":   {do: start, flags: "product dir e settle beside data claim options setup", needs: true, command: true, anew: true},
+		"start":   {do: start, flags: "product dir e settle port beside data claim options setup", needs: true, command: true, anew: true},
 		"stop":    {do: stop, flags: "product dir timeout again", needs: true, limit: opTimeout},
 		"lease":   {do: lease, flags: "product dir beside marker pending", needs: true, command: true, anew: true},
 		"restart": {do: restart, flags: "product dir", needs: true, limit: 2 * opTimeout},
@@ -329,6 +331,7 @@ func (o *options) values(verb string) *flag.FlagSet {
 	fs.BoolVar(&o.private, "private", false, "")
 	fs.IntVar(&o.count, "n", map[string]int{"logs": 20, "rtt": 200}[verb], "")
 	fs.DurationVar(&o.pause, "for", 0, "")
+	fs.IntVar(&o.port, "port", 0, "")
 	fs.DurationVar(&o.settle, "settle", wire.DefaultSettle, "")
 	fs.DurationVar(&o.timeout, "timeout", map[string]time.Duration{"stop": wire.DefaultGrace, "exec": opTimeout}[verb], "")
 	fs.Func("rtt", "", func(s string) (err error) {

@@ -55,7 +55,7 @@ func start(ctx context.Context, c *call) error {
 		_ = hosts.Exec(limited, owned.ClaimData(c.claim), c.stderr, c.stderr) // the start reports a host that is down
 	}
 	c.fleet.Notes = c.stderr
-	sts, err := c.fleet.Start(limited, wire.Command{Argv: argv, Env: c.environ, Settle: c.settle, Setup: launch.Setup})
+	sts, err := c.fleet.Start(limited, wire.Command{Argv: argv, Env: c.environ, Settle: c.settle, Port: c.port, Setup: launch.Setup})
 	var begun []int
 	for i, st := range sts {
 		if st.PID != 0 {

@@ -166,6 +166,12 @@ func (l *Host) Start(ctx context.Context, req wire.Request) (wire.Status, error)
 	}
 	settled, cancel := context.WithTimeout(ctx, req.Command.Settle)
 	defer cancel()
+	if port := req.Command.Port; port != 0 {
+		go func() {
+			defer cancel()
+			_ = proc.Until(settled, func() bool { return l.listens(settled, n, id.PID, port) }) // or the watch has ended
+		}()
+	}
 	select {
 	case <-ended:
 	case <-settled.Done():

@@ -3,6 +3,7 @@ package wire
 import (
 	"fmt"
 	"net/netip"
+	"slices"
 	"strings"
 	"time"
 
@@ -64,6 +65,8 @@ type Command struct {
 	Env []string
 	// Settle is how long start watches for an early end; 0 means DefaultSettle.
 	Settle time.Duration
+	// Port, unless it is 0, ends that watch as soon as the process listens on it.
+	Port int `json:",omitempty"`
 	// Setup is set by raftrig's own commands.
 	Setup *started.Setup `json:",omitempty"`
 }
@@ -122,4 +125,9 @@ func (e *ExitError) Error() string {
 var Signals = map[string]unix.Signal{
 	"STOP": unix.SIGSTOP, "CONT": unix.SIGCONT, "TERM": unix.SIGTERM,
 	"KILL": unix.SIGKILL, "INT": unix.SIGINT, "QUIT": unix.SIGQUIT, "HUP": unix.SIGHUP,
+}
+
+// Owns reports whether the node listens on a port.
+func (p *Ports) Owns(port int) bool {
+	return slices.ContainsFunc(p.Own, func(a netip.AddrPort) bool { return int(a.Port()) == port })
 }

@@ -42,11 +42,10 @@ func Choose(want string, urgent bool, lanes, servers int, beside join.Beside) *P
 	own := lanes
 	lanes *= max(1, beside.Clients)
 	physical := cores.Allowed()
-	busy := 0.0
-	if want != "park" { // parking does not depend on the host's load
-		busy = cputime.Busy(allowedCores(), 100*time.Millisecond)
+	p := decide(want, lanes, physical, servers, 0)
+	if p.Pace == loadgen.Spin { // the host's load can only take a spare core away
+		p = decide(want, lanes, physical, servers, cputime.Busy(allowedCores(), 100*time.Millisecond))
 	}
-	p := decide(want, lanes, physical, servers, busy)
 	p.urgent = urgent
 	p.cores = coresOf(p.cores, own, beside)
 	return p

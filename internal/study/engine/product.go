@@ -140,7 +140,7 @@ func (e *Engine) Lacks(ctx context.Context, kinds []fault.Kind) (map[fault.Kind]
 // applied the same. The error says what was still missing after the limit.
 func (e *Engine) settled(ctx context.Context) ([]Node, error) {
 	var reached uint64
-	for end := time.Now().Add(e.Settle); ; wait.Sleep(ctx, 200*time.Millisecond) {
+	for began := time.Now(); ; wait.Sleep(ctx, 4*cluster.RetryAfter(began)) { // each request starts processes
 		nodes, err := e.Nodes(ctx)
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
@@ -153,7 +153,7 @@ func (e *Engine) settled(ctx context.Context) ([]Node, error) {
 			return nodes, nil
 		}
 		reached = cluster.HighestIndex(nodes)
-		if time.Now().After(end) {
+		if time.Since(began) > e.Settle {
 			return nil, fmt.Errorf("the %s cluster is not healthy after %v: %v: see raftrig %s status logs", e.Name, e.Settle, err, e.Argument())
 		}
 	}

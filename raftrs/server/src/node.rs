@@ -182,6 +182,16 @@ impl Backend for Node {
         Some(self.within(3, "the change", change).await)
     }
 
+    async fn campaign(&self) -> Option<Result<(), String>> {
+        let campaign = |raft: &mut RawNode<Log>| {
+            if raft.raft.term > 0 || !raft.raft.promotable() {
+                return Err("this node is not a founder of a new cluster".into());
+            }
+            raft.campaign().map_err(|e| e.to_string())
+        };
+        Some(self.within(1, "the campaign", self.call(campaign)).await)
+    }
+
     async fn transfer(&self, to: u64) -> Option<Result<(), String>> {
         let begin = move |raft: &mut RawNode<Log>| {
             members::must_lead(raft)?;

@@ -47,6 +47,10 @@ pub async fn answer<B: Backend>(
             };
             put_result(out, call, result, "this server has no membership");
         }
+        kind::CAMPAIGN => {
+            wire::numbers(message)?;
+            put_result(out, call, backend.campaign().await, "this server does not campaign on request");
+        }
         _ => put_error(out, &format!("unknown frame kind {call}"), true),
     }
     Ok(())

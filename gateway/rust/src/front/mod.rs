@@ -67,6 +67,12 @@ pub trait Backend: Send + Sync + 'static {
         async { None }
     }
 
+    /// Starts a new cluster's first election. It fails unless this node is a founder that has seen
+    /// no election, and returns `None` if the library has no such call.
+    fn campaign(&self) -> impl Future<Output = Option<Result<(), String>>> + Send {
+        async { None }
+    }
+
     /// Returns when the node leads; `None` if the library has no leadership transfer.
     fn transfer(&self, _node: u64) -> impl Future<Output = Option<Result<(), String>>> + Send {
         async { None }

@@ -16,6 +16,7 @@ pub mod kind {
     pub const VALUES: u8 = 4;
     pub const WRITES: u8 = 5;
     pub const CHANGE_MEMBERS: u8 = 6;
+    pub const CAMPAIGN: u8 = 7;
 }
 
 /// Values of the enum `Read`.

@@ -25,6 +25,7 @@ final class Calls {
     private static final int VALUES = 4;
     private static final int WRITES = 5;
     private static final int CHANGE_MEMBERS = 6;
+    private static final int CAMPAIGN = 7;
     private static final int JOIN = 1;
     private static final int PROMOTE = 2;
     private static final int REMOVE = 3;
@@ -78,7 +79,7 @@ final class Calls {
     }
 
     private Encoder answer(int kind, byte[] request) throws Malformed, ExecutionException, InterruptedException {
-        if (kind < STATUS || kind > CHANGE_MEMBERS) {
+        if (kind < STATUS || kind > CAMPAIGN) {
             throw new UnsupportedOperationException("unknown kind of frame " + kind);
         }
         Encoder out = new Encoder().begin(kind);
@@ -88,6 +89,7 @@ final class Calls {
             case TRANSFER -> transfer(peer(fields[1]));
             case VALUES -> values(keys(request), out);
             case WRITES -> node.store().writes(fields[1], fields[2], out);
+            case CAMPAIGN -> campaign();
             default -> change(fields[1], peer(fields[2]));
         }
         return out;
@@ -176,6 +178,12 @@ final class Calls {
             stage.toCompletableFuture().get(deadlineNs - System.nanoTime(), TimeUnit.NANOSECONDS);
         } catch (TimeoutException e) {
             throw new IllegalStateException(late);
+        }
+    }
+
+    private void campaign() {
+        if (node.isSpare() || !replica.campaign()) {
+            throw new IllegalStateException("this node is not a founder of a new cluster");
         }
     }
 

@@ -54,6 +54,14 @@ public interface Replica {
     Leadership leadership();
 
     /**
+     * Starts a new cluster's first election without waiting for a timeout. It returns false, and does nothing, if this
+     * node has seen an election.
+     */
+    default boolean campaign() {
+        throw new UnsupportedOperationException("this server does not campaign on request");
+    }
+
+    /**
      * Starts a transfer from this leader to another voter. The front end then waits until that node leads, and meanwhile
      * rejects writes and reports no leader.
      */

@@ -8,8 +8,11 @@ import com.alipay.sofa.jraft.core.NodeImpl;
 import com.alipay.sofa.jraft.entity.Task;
 import com.alipay.sofa.jraft.option.NodeOptions;
 import com.alipay.sofa.jraft.option.ReadOnlyOption;
+import com.alipay.sofa.jraft.rpc.RpcRequestClosure;
+import com.alipay.sofa.jraft.rpc.RpcRequests.TimeoutNowRequest;
 import com.alipay.sofa.jraft.rpc.RpcServer;
 import com.alipay.sofa.jraft.util.BytesUtil;
+import com.google.protobuf.Message;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -32,6 +35,7 @@ final class Group implements Replica {
     private final RaftGroupService service;
     private final NodeImpl raft;
     private final long ownSnapshots;
+    private final long storedTerm;
     private volatile int promoting;
 
     Group(Node node, NodeOptions options, Storage storage) throws IOException {
@@ -49,6 +53,7 @@ final class Group implements Replica {
         service = new RaftGroupService(name, addresses.peer(self), options, server);
         raft = (NodeImpl) service.start(false);
         ownSnapshots = machine.snapshotsLoaded();
+        storedTerm = storage.term();
         Transport.connectFrom(node.self(), raft);
         server.init(null);
     }
@@ -84,7 +89,21 @@ final class Group implements Replica {
     @Override
     public Leadership leadership() {
         Leadership heard = machine.leadership();
+        if (heard.term() == 0) { // a restarted node must not look like a new one
+            return new Leadership(0, storedTerm);
+        }
         return heard.leader() == self && !raft.isLeader(false) ? new Leadership(0, heard.term()) : heard;
+    }
+
+    @Override
+    public boolean campaign() {
+        String peer = addresses.peer(self).toString();
+        // The request with which a leader hands over. The library returns a response only to refuse it, as in any other term.
+        TimeoutNowRequest request = TimeoutNowRequest.newBuilder().setGroupId(raft.getGroupId()).setServerId(peer).setPeerId(peer).setTerm(0).build();
+        return raft.handleTimeoutNowRequest(request, new RpcRequestClosure(null) {
+            @Override
+            public void sendResponse(Message accepted) {}
+        }) == null;
     }
 
     @Override

@@ -4,6 +4,7 @@ import com.alipay.sofa.jraft.core.DefaultJRaftServiceFactory;
 import com.alipay.sofa.jraft.option.NodeOptions;
 import com.alipay.sofa.jraft.option.RaftOptions;
 import com.alipay.sofa.jraft.storage.LogStorage;
+import com.alipay.sofa.jraft.storage.RaftMetaStorage;
 import com.alipay.sofa.jraft.storage.SnapshotStorage;
 import com.alipay.sofa.jraft.storage.impl.RocksDBLogStorage;
 import com.alipay.sofa.jraft.storage.snapshot.local.LocalSnapshotStorage;
@@ -21,6 +22,7 @@ final class Storage extends DefaultJRaftServiceFactory {
     private final SyncedMark mark;
     private LocalSnapshotStorage snapshots;
     private LogStore log;
+    private RaftMetaStorage meta;
 
     Storage(Node node, NodeOptions options, long walBytes) throws IOException {
         mark = new SyncedMark(node.directory());
@@ -57,6 +59,16 @@ final class Storage extends DefaultJRaftServiceFactory {
 
     long snapshotIndex() {
         return snapshots.getLastSnapshotIndex();
+    }
+
+    long term() {
+        return meta.getTerm();
+    }
+
+    @Override
+    public RaftMetaStorage createRaftMetaStorage(String uri, RaftOptions options) {
+        meta = super.createRaftMetaStorage(uri, options);
+        return meta;
     }
 
     @Override

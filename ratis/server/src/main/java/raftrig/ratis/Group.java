@@ -11,6 +11,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
+import org.apache.ratis.proto.RaftProtos.TermIndexProto;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftClientReply;
@@ -21,6 +24,7 @@ import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.protocol.SetConfigurationRequest;
 import org.apache.ratis.protocol.TransferLeadershipRequest;
+import org.apache.ratis.util.ProtoUtils;
 import raftrig.gateway.Node;
 import raftrig.gateway.Peer;
 
@@ -83,6 +87,15 @@ final class Group {
         return RaftClientRequest.newBuilder()
             .setClientId(client).setServerId(self).setGroupId(id).setCallId(calls.incrementAndGet())
             .setType(type).setMessage(message).build();
+    }
+
+    /** The request with which a leader hands over, for an empty log. */
+    StartLeaderElectionRequestProto firstElection() {
+        return StartLeaderElectionRequestProto.newBuilder()
+            .setServerRequest(RaftRpcRequestProto.newBuilder()
+                .setRequestorId(self.toByteString()).setReplyId(self.toByteString())
+                .setRaftGroupId(ProtoUtils.toRaftGroupIdProtoBuilder(id)))
+            .setLeaderLastEntry(TermIndexProto.getDefaultInstance()).build();
     }
 
     TransferLeadershipRequest transfer(int to, long timeoutMs) {

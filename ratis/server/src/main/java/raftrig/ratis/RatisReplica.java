@@ -1,6 +1,7 @@
 package raftrig.ratis;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
@@ -149,6 +150,15 @@ final class RatisReplica implements Replica {
         RaftPeerId leader = info.getLeaderId();
         boolean known = info.isAlive() && (!group.self.equals(leader) || info.isLeader() && info.isLeaderReady());
         return new Leadership(known && term == info.getCurrentTerm() ? Group.number(leader) : 0, term);
+    }
+
+    @Override
+    public boolean campaign() {
+        try {
+            return info.getCurrentTerm() == 0 && server.startLeaderElection(group.firstElection()).getServerReply().getSuccess();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     @Override

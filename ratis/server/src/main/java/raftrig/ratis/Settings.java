@@ -51,12 +51,6 @@ final class Settings {
         chosen.putAll(overrides);
         chosen.forEach(node::setting);
         chosen.putAll(fixed);
-        if (!node.isStock() && node.id() == node.founders().firstKey()) {
-            // Only one node stands early, because several that have just started would split the vote.
-            long earlyMs = Math.max(100, node.electionTimeout().toMillis() / 4);
-            chosen.putIfAbsent(Rpc.FIRST_ELECTION_TIMEOUT_MIN_KEY, earlyMs + "ms");
-            chosen.putIfAbsent(Rpc.FIRST_ELECTION_TIMEOUT_MAX_KEY, earlyMs + "ms");
-        }
         RaftProperties properties = new RaftProperties();
         chosen.forEach((key, value) -> properties.set(key, value.toString()));
         return properties;
