@@ -22,7 +22,7 @@ option.JAVA_OPTS := text | @starting java-client | | JVM options; the word auto 
 option.BENCH_FLAGS := text | java-client | | flags of the Java reference client
 
 tune.aeron.threading.mode := THREADING=shared,invoker | SHARED,INVOKER
-tune.idleStrategy := IDLE_NS=0,50000,200000,500000 | backoff,sleep-ns 50000,sleep-ns 200000,sleep-ns 500000
+tune.idleStrategy := IDLE_NS=0,50000,200000,500000 | backoff,sleep-ns 50000,sleep-ns 200000,sleep-ns 500000 | unless: spin=1
 tune.aeron.mtu.length := MTU=1408,4096,8192
 
 advice.election := raise aeron.cluster.leader.heartbeat.timeout to {ms}ms | ELECTION_TIMEOUT={ms}ms | cost: slower failover

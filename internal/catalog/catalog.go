@@ -57,8 +57,9 @@ type Product struct {
 type Variable struct{ Name, Option, Instead string }
 
 // Tunable is a setting with its values, as in TRY. Library is its name in the library, and Values
-// are the library's for those of Try, with commas, if they differ.
-type Tunable struct{ Library, Try, Values string }
+// are the library's for those of Try, with commas, if they differ. Unless is a setting of the
+// servers, as name=value, with which it has no effect.
+type Tunable struct{ Library, Try, Values, Unless string }
 
 // LogLine is a regular expression for the lines of an event or a cause.
 type LogLine struct{ Topic, Pattern string }
@@ -171,8 +172,10 @@ func (p *Product) set(line string) bool {
 		p.Bugs = append(p.Bugs, bug)
 		return ok
 	case "tune":
+		value, unless, conditional := strings.Cut(value, " | unless: ")
 		try, values, _ := strings.Cut(value, " | ")
-		p.Tunables = append(p.Tunables, Tunable{name, try, values})
+		p.Tunables = append(p.Tunables, Tunable{name, try, values, unless})
+		return !conditional || strings.Contains(unless, "=")
 	case "log":
 		p.LogLines = append(p.LogLines, LogLine{name, value})
 	case "advice":

@@ -27,6 +27,8 @@ type Setting struct {
 	Library string
 	// declared has the library's value for each that the product declares.
 	declared map[string]string
+	// Unless is a setting that the servers may report, as name=value, with which this one has no effect.
+	Unless string
 }
 
 // Settings are those of one search.
@@ -97,6 +99,12 @@ func (s Setting) Starting(run record.Identity, options option.Set) string {
 	return ""
 }
 
+// Ineffective reports whether the servers of a run ignore the setting, by the product's declaration.
+func (s Setting) Ineffective(run record.Identity) bool {
+	name, value, declared := strings.Cut(s.Unless, "=")
+	return declared && Same(value, run["server."+name])
+}
+
 // Same reports whether two values are equal as texts or as booleans.
 func Same(a, b string) bool {
 	x, errA := typed.Bool(a)
@@ -136,7 +144,7 @@ func Declared(p catalog.Product) (all Settings, err error) {
 			return nil, fmt.Errorf("%s/builtin.mk: tune.%s: %w", p.Name, d.Library, err)
 		}
 		s := one[0]
-		s.Library, s.declared = d.Library, map[string]string{}
+		s.Library, s.declared, s.Unless = d.Library, map[string]string{}, d.Unless
 		for i, value := range s.Values {
 			if s.declared[value] = value; d.Values != "" {
 				s.declared[value] = strings.Split(d.Values, ",")[i]

@@ -22,6 +22,9 @@ func (y *Strategy) notes(r *tuning.Result) (notes []string) {
 			notes = append(notes, fmt.Sprintf(format, args...))
 		}
 	}
+	for _, s := range y.Settings {
+		add(s.Ineffective(y.trials[0].Row.Settings), "%s was not tried, because the servers run with %s", s.Name(), s.Unless)
+	}
 	lost := len(results.Where(y.confirmation.Gains, func(gain float64) bool { return gain == race.Lost }))
 	add(lost > 0, "the race's best did not serve the load in %d of %d pairs, which count against it", lost, r.Pairs)
 	if r.Gain == nil {

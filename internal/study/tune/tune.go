@@ -237,13 +237,13 @@ func (y *Strategy) addToRace(t trial) {
 	y.confirmation.Pairs = y.pairsWithin(y.Limit - y.spent() - y.cost(y.afterRace(0)...))
 }
 
-// values numbers each setting's values, except for the one that the starting point has. start is
-// the identity of its run, or nil before that.
+// values numbers each setting's values, except for the one that the starting point has and those without
+// effect there. start is the identity of its run, or nil before that.
 func (y *Strategy) values(start record.Identity) [][]int {
 	all := make([][]int, len(y.Settings))
 	for i, s := range y.Settings {
 		for j, value := range s.Values {
-			if !tunable.Same(value, s.Starting(start, y.subject.Options())) {
+			if !s.Ineffective(start) && !tunable.Same(value, s.Starting(start, y.subject.Options())) {
 				all[i] = append(all[i], j+1)
 			}
 		}
