@@ -9,6 +9,8 @@ option.WORKERS := number | @starting | | threads per server; by default one per 
 option.HEARTBEAT := number | @starting | | heartbeat interval in milliseconds; by default a tenth of the election timeout
 build.CARGO := text | @clustered | cargo | the cargo command that builds the server
 
+tune.api_batch_linger_ms := --batch-linger-ms 0,1,5
+tune.broadcast_submitted_on_append := --early-broadcast false,true
 tune.max_payload_entries := --max-payload 300,1024,4096
 tune.snapshot_policy := --snapshot-every 20000,100000,500000 | LogsSinceLast(20000),LogsSinceLast(100000),LogsSinceLast(500000)
 tune.worker_threads := WORKERS=1,2,4

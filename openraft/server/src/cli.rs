@@ -15,6 +15,8 @@ macro_rules! release_flags {
     () => {
         "  --max-payload N         entries in one append, of 4 MiB at most (300)
   --max-inflight N        unanswered appends per follower, at most 1024 (1024)
+  --batch-linger-ms N     time for which the leader waits for more writes to append (0)
+  --early-broadcast BOOL  replicate each batch before the next message is handled (false)
   --pre-vote BOOL         hold a pre-vote before each election (true)
   --group-commit BOOL, --tuned-transport BOOL
                           workarounds for openraft 0.9, without effect here
@@ -97,6 +99,8 @@ struct Given {
     heartbeat: Option<Duration>,
     max_payload: Option<u64>,
     max_inflight: Option<u64>,
+    batch_linger_ms: u64,
+    early_broadcast: bool,
     pre_vote: Option<bool>,
     snapshot_every: Option<u64>,
     keep: Option<u64>,
@@ -121,6 +125,8 @@ impl Given {
             "keep" => self.keep = Some(flag.number(0, MANY)?),
             "log-mib" => self.log_mib = Some(flag.number(1, 1 << 20)?),
             "max-inflight" if !V09 => self.max_inflight = Some(flag.number(1, PIPELINE as u64)?),
+            "batch-linger-ms" if !V09 => self.batch_linger_ms = flag.number(0, 100)?,
+            "early-broadcast" if !V09 => self.early_broadcast = flag.boolean()?,
             "pre-vote" if !V09 => self.pre_vote = Some(flag.boolean()?),
             "group-commit" | "tuned-transport" if !V09 => {
                 flag.boolean()?;
@@ -163,6 +169,8 @@ impl Given {
                 library.max_payload_entries
             }),
             max_inflight: self.max_inflight.map_or(PIPELINE, |n| n as usize),
+            batch_linger_ms: self.batch_linger_ms,
+            early_broadcast: self.early_broadcast,
             pre_vote: self.pre_vote.unwrap_or(!V09 && !stock),
             snapshot_every: self.snapshot_every.unwrap_or(by_profile(entries, tuned)),
             keep: self.keep.unwrap_or(by_profile(library.max_in_snapshot_log_to_keep, 100_000)),
@@ -187,6 +195,8 @@ pub struct Options {
     pub heartbeat: Duration,
     pub max_payload: u64,
     pub max_inflight: usize,
+    pub batch_linger_ms: u64,
+    pub early_broadcast: bool,
     pub pre_vote: bool,
     pub snapshot_every: u64,
     pub keep: u64,
@@ -222,6 +232,8 @@ impl Options {
             heartbeat,
             max_payload,
             max_inflight,
+            batch_linger_ms,
+            early_broadcast,
             pre_vote,
             snapshot_every,
             keep,
@@ -248,6 +260,8 @@ impl Options {
             settings.insert("tuned-transport", tuned_transport.to_string());
         } else {
             settings.insert("max-inflight", max_inflight.to_string());
+            settings.insert("batch-linger-ms", batch_linger_ms.to_string());
+            settings.insert("early-broadcast", early_broadcast.to_string());
         }
         settings.extend(answer_only.then(|| ("apply", apply.to_string())));
         settings

@@ -34,7 +34,12 @@ pub const LEASE_READS: bool = true;
 
 /// Adds the settings that only this release has.
 pub fn configure(config: Config, options: &Options) -> Config {
-    let config = Config { enable_pre_vote: options.pre_vote.then_some(true), ..config };
+    let config = Config {
+        enable_pre_vote: options.pre_vote.then_some(true),
+        api_batch_linger_ms: Some(options.batch_linger_ms),
+        broadcast_submitted_on_append: Some(options.early_broadcast),
+        ..config
+    };
     match options.profile {
         Profile::Stock => config,
         Profile::Tuned => Config {
@@ -133,4 +138,25 @@ pub fn test_storage<G: Send + Sync>(
 ) {
     let suite = openraft::testing::log::Suite::test_all(builder);
     tokio::runtime::Runtime::new().unwrap().block_on(suite).unwrap();
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn batching_flags_reach_the_library() {
+        let settings = |flags: &str| {
+            let line = format!("--id 1 --addr h {flags}");
+            let Ok(gateway::cli::Request::Run(options)) =
+                crate::cli::parse(line.split_whitespace().map(Into::into))
+            else {
+                panic!("{line} is right");
+            };
+            let config = configure(Config::default(), &options);
+            (config.api_batch_linger_ms, config.broadcast_submitted_on_append)
+        };
+        assert_eq!(settings(""), (Some(0), Some(false)));
+        assert_eq!(settings("--batch-linger-ms 2 --early-broadcast true"), (Some(2), Some(true)));
+    }
 }
