@@ -52,7 +52,7 @@ func (c *call) client() error {
 
 // current fails if a node runs a program that has been rebuilt since its start.
 func (c *call) current() error {
-	if c.existing() {
+	if c.existing() || c.options.Has(fresh) { // a plan checks the build in each record
 		return nil
 	}
 	return c.fleet(c.aside(), "status", "-current", "-product", c.Name)

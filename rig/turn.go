@@ -98,10 +98,13 @@ func (c *call) takeTurn(wait bool) (*turn, error) {
 
 // turnName is the same for all commands whose first node has the same product and address.
 func (c *call) turnName() string {
-	var said Capture
-	_ = c.fleet(said.Streams(nil), "hosts", "-nodes", "1") // the command itself reports a bad inventory
+	first, _ := c.once("hosts", func() (string, error) { // the command itself reports a bad inventory
+		var said Capture
+		err := c.fleet(said.Streams(nil), "hosts", "-nodes", "1")
+		return said.Stdout.String(), err
+	})
 	where := c.Root
-	if words := strings.Fields(said.Stdout.String()); len(words) == 1 {
+	if words := strings.Fields(first); len(words) == 1 {
 		where = words[0]
 	}
 	return fmt.Sprintf("@raftrig-%x", sha256.Sum256([]byte(c.Name+" "+where)))

@@ -2,6 +2,7 @@ package fleet
 
 import (
 	"context"
+	"net/netip"
 	"slices"
 	"strings"
 	"time"
@@ -26,7 +27,7 @@ func (f *Fleet) hasFounder(c wire.Command) bool {
 func (f *Fleet) awaitPort(ctx context.Context, n inventory.Node, port int) {
 	for began := time.Now(); time.Since(began) < headStart; time.Sleep(50 * time.Millisecond) {
 		r, err := f.do(ctx, n, wire.Request{Verb: "ports"})
-		if err != nil || !r.Ports.Alive || r.Ports.Owns(port) {
+		if err != nil || !r.Ports.Alive || slices.ContainsFunc(r.Ports.Own, func(a netip.AddrPort) bool { return int(a.Port()) == port }) {
 			return
 		}
 	}

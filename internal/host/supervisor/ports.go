@@ -9,7 +9,6 @@ import (
 	"raftrig/internal/host/inventory"
 	"raftrig/internal/host/proc"
 	"raftrig/internal/host/wire"
-	"raftrig/internal/system/tcpinfo"
 )
 
 // Ports reports who listens at a node's address.
@@ -47,14 +46,4 @@ func (l *Host) Ports(ctx context.Context, n inventory.Node) (*wire.Ports, error)
 	slices.SortFunc(p.Own, netip.AddrPort.Compare)
 	p.Own = slices.Compact(p.Own)
 	return p, nil
-}
-
-// listens reports whether a node itself listens on a port. The host's table of sockets is slow to read,
-// so that waits until the process has one.
-func (l *Host) listens(ctx context.Context, n inventory.Node, pid, port int) bool {
-	if len(tcpinfo.Sockets(pid)) == 0 {
-		return false
-	}
-	p, err := l.Ports(ctx, n)
-	return err == nil && p.Owns(port)
 }

@@ -169,7 +169,7 @@ func (l *Host) Start(ctx context.Context, req wire.Request) (wire.Status, error)
 	if port := req.Command.Port; port != 0 {
 		go func() {
 			defer cancel()
-			_ = proc.Until(settled, func() bool { return l.listens(settled, n, id.PID, port) }) // or the watch has ended
+			_ = proc.Until(settled, func() bool { return proc.Listens(id.PID, port) }) // or the watch has ended
 		}()
 	}
 	select {

@@ -3,7 +3,6 @@ package wire
 import (
 	"fmt"
 	"net/netip"
-	"slices"
 	"strings"
 	"time"
 
@@ -125,9 +124,4 @@ func (e *ExitError) Error() string {
 var Signals = map[string]unix.Signal{
 	"STOP": unix.SIGSTOP, "CONT": unix.SIGCONT, "TERM": unix.SIGTERM,
 	"KILL": unix.SIGKILL, "INT": unix.SIGINT, "QUIT": unix.SIGQUIT, "HUP": unix.SIGHUP,
-}
-
-// Owns reports whether the node listens on a port.
-func (p *Ports) Owns(port int) bool {
-	return slices.ContainsFunc(p.Own, func(a netip.AddrPort) bool { return int(a.Port()) == port })
 }
