@@ -11,7 +11,8 @@ PRODUCTS ?= $(GATEWAY) $(NATIVE)
 include mk/words.mk
 include mk/help.mk
 # New figures and their tables change no program, so a measurement in parts keeps a clean commit.
-COMMIT = $(shell c=$$(git describe --always --abbrev=12 2>/dev/null) || { echo unknown; exit; }; \
+COMMIT = $(eval COMMIT := $(ask-commit))$(COMMIT)
+ask-commit = $(shell c=$$(git describe --always --abbrev=12 2>/dev/null) || { echo unknown; exit; }; \
 	git diff --quiet HEAD -- . ':!figures' ':!*.md' || c=$$c-dirty; echo "$$c")
 # A product may have a module or a repository of its own: its folder, and the one
 # whose bin/ gets the programs.

@@ -5,6 +5,8 @@ PRODUCT := etcd
 PORT ?= 2379
 PEER_PORT ?= 2380
 FOLLOWER_READS := linearizable local
+# A leader that is stopped first tries to transfer its leadership.
+rig-hands-over := 1
 
 # ETCD_SERVER is a program that was built elsewhere; a relative path counts from the root.
 rig-own-version := ETCD_VERSION

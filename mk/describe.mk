@@ -43,6 +43,7 @@ rig-fields += $(call rig-field,start-flags,$(START_FLAGS))
 rig-fields += $(call rig-line,start-note,$(START_NOTE))
 rig-fields += $(call rig-field,left,$(LEFT))
 rig-fields += $(call rig-field,after-stop,$(AFTER_STOP))
+rig-fields += $(call rig-line,hands-over,$(rig-hands-over))
 
 # Its client.
 rig-fields += $(call rig-field,client,$(CLIENT_BIN))

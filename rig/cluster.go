@@ -2,11 +2,14 @@ package rig
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 
+	"raftrig/internal/cluster"
 	"raftrig/internal/option"
 )
 
@@ -139,7 +142,7 @@ func (c *call) stop() error {
 	} else if c.disposable() {
 		args = []string{"-timeout", "1s"}
 	}
-	err := c.nodes(c.aside(), "stop", args...)
+	err := c.nodes(c.aside(), "stop", append(args, c.leaderLast()...)...)
 	if !c.options.Has(option.NODES) { // otherwise the remaining nodes need it
 		err = cmp.Or(err, c.stopBeside())
 	}
@@ -149,9 +152,26 @@ func (c *call) stop() error {
 	return err
 }
 
+// leaderLast returns the flag that stops the leader after its followers, if it would otherwise try for
+// seconds to hand over to nodes that are ending. A cluster that names no leader in time stops all at once.
+func (c *call) leaderLast() []string {
+	if c.word("hands-over") == "" || c.existing() || c.options.Has(option.NODES) || len(c.liveNodes()) < 2 {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(c.ctx, cluster.AskTimeout)
+	defer cancel()
+	probe := *c
+	probe.ctx = ctx
+	for _, n := range probe.answers() {
+		if n.Leads {
+			return []string{"-last", strconv.Itoa(n.Node)}
+		}
+	}
+	return nil
+}
+
 // disposable reports whether a stop need not wait for a clean shutdown, because all that the nodes
-// leave is removed next. An etcd leader would try for seconds to hand over to nodes that have ended.
-// A user's own server may have more to clean up.
+// leave is removed next. A user's own server may have more to clean up.
 func (c *call) disposable() bool {
 	suffix := c.line().Text(fresh)
 	return suffix != "" && !c.options.Has(option.NODES) && c.uses == nil && c.fields["left"] == nil

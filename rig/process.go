@@ -248,6 +248,9 @@ func (l *Lines) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// builtEnv names, for the programs that a command runs, the folder of a product that is
-// up to date.
+// builtEnv names, for the programs that a command runs, the folders of the products that are
+// up to date, one per line.
 const builtEnv = "RAFTRIG_BUILT"
+
+// BuiltEnv returns the variable with which another raftrig does not build these products again.
+func BuiltEnv(folders []string) string { return builtEnv + "=" + strings.Join(folders, "\n") }

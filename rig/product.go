@@ -57,7 +57,7 @@ func (w Workspace) Product(name string, options ...string) (*Product, error) {
 	} else if err != nil || folder == w.Home {
 		return nil, exit.Usagef("%s is not a product: use a name that raftrig help lists, or a folder with a Makefile", name)
 	}
-	if os.Getenv(builtEnv) == folder {
+	if slices.Contains(strings.Split(os.Getenv(builtEnv), "\n"), folder) {
 		p.AssumeBuilt()
 	}
 	return p.With(options...)

@@ -126,19 +126,32 @@ func started(n wire.Status) bool {
 	return n.State != wire.Down || noPort == nil
 }
 
+// answer is part of a node's status.
+type answer struct {
+	Node  int
+	Leads bool
+	Err   string
+}
+
+// answers asks the nodes. It returns none if the client lists none.
+func (c *call) answers() (all []answer) {
+	var said Capture
+	probe := *c
+	probe.Streams = said.Streams(nil)
+	_ = probe.query("status", "-json") // it fails if a node is down
+	if json.Unmarshal(said.Stdout.Bytes(), &all) != nil {
+		return nil
+	}
+	return all
+}
+
 // unstarted reports whether there is certainly no cluster. In doubt, the run reports what is wrong.
 func (c *call) unstarted() (bool, error) {
 	if nodes, ok := c.processes(); !ok || slices.ContainsFunc(nodes, started) {
 		return false, nil
 	}
 	// Servers that were started by hand have no PID file, and may be paused or require a login.
-	var said Capture
-	probe := *c
-	probe.Streams = said.Streams(nil)
-	_ = probe.query("status", "-json") // it fails if a node is down
-	type answer struct{ Err string }
-	var answers []answer
-	if json.Unmarshal(said.Stdout.Bytes(), &answers) != nil || len(answers) == 0 ||
+	if answers := c.answers(); len(answers) == 0 ||
 		slices.ContainsFunc(answers, func(a answer) bool { return !strings.Contains(a.Err, syscall.ECONNREFUSED.Error()) }) {
 		return false, nil
 	}

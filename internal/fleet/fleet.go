@@ -47,6 +47,8 @@ type Fleet struct {
 	Nodes []inventory.Node
 	// Notes, if set, is told why nodes may have failed to start, or are not ready yet.
 	Notes io.Writer
+	// Last, unless it is 0, is a node that Stop leaves running until the others have ended.
+	Last int
 
 	inv  inventory.Inventory
 	root string
@@ -199,7 +201,15 @@ func (f *Fleet) start(ctx context.Context, c wire.Command, dieWithParent bool) (
 // them (and SIGCONT, in case SIGSTOP holds them), after grace SIGKILL. It returns when all have ended. A grace of 0 means
 // DefaultGrace. A node that does not run is no error.
 func (f *Fleet) Stop(ctx context.Context, grace time.Duration) ([]proc.StopResult, error) {
+	var others sync.WaitGroup
+	others.Add(len(f.Nodes))
 	return each(f.Nodes, func(n inventory.Node) (proc.StopResult, error) {
+		if f.Last > 0 && n.ID == f.Last {
+			others.Done()
+			others.Wait()
+		} else {
+			defer others.Done()
+		}
 		r, err := f.do(ctx, n, wire.Request{Verb: "stop", Grace: cmp.Or(grace, wire.DefaultGrace)})
 		return r.Stop, err
 	})

@@ -123,6 +123,7 @@ flags of single subcommands:
           -pending FILE one to empty when all hosts have cleaned up
   stop    -timeout 10s  time between SIGTERM and SIGKILL
           -again        keep the cluster size for the next start
+          -last N       stop this node only after the others have ended
   status  -json
           -current      print nothing, and fail if a node runs a program that
                         has since been replaced
@@ -228,7 +229,7 @@ type options struct {
 	name, beside, data, claim, given, marker string
 	setup                                    string
 	environ, pull                            []string
-	port                                     int
+	port, last                               int
 	settle, timeout, rtt, pause              time.Duration
 	json, follow, private, save, current     bool
 	again, rttSet, leased, stranded          bool
@@ -281,7 +282,7 @@ var verbs map[string]verb
 func init() {
 	verbs = map[string]verb{
 		"start":   {do: start, flags: "product dir e settle port beside data claim options setup", needs: true, command: true, anew: true},
-		"stop":    {do: stop, flags: "product dir timeout again", needs: true, limit: opTimeout},
+		"stop":    {do: stop, flags: "product dir timeout again last", needs: true, limit: opTimeout},
 		"lease":   {do: lease, flags: "product dir beside marker pending", needs: true, command: true, anew: true},
 		"restart": {do: restart, flags: "product dir", needs: true, limit: 2 * opTimeout},
 		"status":  {do: status, flags: "product dir json current", needs: true, limit: opTimeout},
@@ -331,6 +332,7 @@ func (o *options) values(verb string) *flag.FlagSet {
 	fs.BoolVar(&o.private, "private", false, "")
 	fs.IntVar(&o.count, "n", map[string]int{"logs": 20, "rtt": 200}[verb], "")
 	fs.DurationVar(&o.pause, "for", 0, "")
+	fs.IntVar(&o.last, "last", 0, "")
 	fs.IntVar(&o.port, "port", 0, "")
 	fs.DurationVar(&o.settle, "settle", wire.DefaultSettle, "")
 	fs.DurationVar(&o.timeout, "timeout", map[string]time.Duration{"stop": wire.DefaultGrace, "exec": opTimeout}[verb], "")

@@ -174,6 +174,7 @@ func stop(ctx context.Context, c *call) error {
 	if len(c.ids) == 0 {
 		c.fleet = c.fleet.WithSpares()
 	}
+	c.fleet.Last = c.last
 	results, err := c.fleet.Stop(ctx, c.timeout)
 	for i, r := range results {
 		id := c.fleet.Nodes[i].ID

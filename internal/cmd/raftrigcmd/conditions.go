@@ -116,7 +116,8 @@ func (s *session) emulate(c *record.Conditions, goals []goal, words []string) er
 	if slices.Contains(goals, goal{command: "clean"}) {
 		s.say("warning: under conditions, clean sees only this command's own fleet: run it separately to clean this host")
 	}
-	if err := s.buildFor(goals); err != nil {
+	built, err := s.buildFor(goals)
+	if err != nil {
 		return err
 	}
 	options := s.passed(emulated...)
@@ -138,14 +139,15 @@ func (s *session) emulate(c *record.Conditions, goals []goal, words []string) er
 		}
 	}
 	args := []string{"alone", "-conditions", string(document), "--", "env", "-C", here, "RAFTRIG_ROOT=" + s.Root, s.Bin("raftrig")}
-	return s.Exec(s.ctx, s.ToResult(), size, "fleet", slices.Concat(args, words, options)...)
+	return s.Exec(s.ctx, s.ToResult(), append(size, rig.BuiltEnv(built)), "fleet", slices.Concat(args, words, options)...)
 }
 
-// buildFor builds what the goals need, because the private fleet cannot download anything.
-func (s *session) buildFor(goals []goal) error {
+// buildFor builds what the goals need, because the private fleet cannot download anything. It returns the
+// folders of the products that need no further build there.
+func (s *session) buildFor(goals []goal) (complete []string, err error) {
 	if s.Home != "" { // otherwise only the product's Makefile knows raftrig's folder
 		if err := s.Build(s.ctx, s.Streams, "raftrig", "fleet", "common-client"); err != nil {
-			return err
+			return nil, err
 		}
 	}
 	var versions []string
@@ -160,21 +162,31 @@ func (s *session) buildFor(goals []goal) error {
 	for _, g := range goals {
 		products, err := s.productsOf(g)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		for _, p := range products {
 			if p, err = p.With(versions...); err == nil && !built[p.Folder] {
 				built[p.Folder], err = true, p.Do(s.ctx, quiet, "buildable")
+				if err == nil && s.isComplete(p, g) {
+					complete = append(complete, p.Folder)
+				}
 			}
 			if err == nil && g.command == "ab" {
 				err = s.buildSides(p, quiet)
 			}
 			if err != nil && (g.product != nil || s.ctx.Err() != nil) { // a comparison goes on with the others
-				return err
+				return nil, err
 			}
 		}
 	}
-	return nil
+	return complete, nil
+}
+
+// isComplete reports whether a product's build was the one that a goal needs. A product of a
+// comparison was built without most options, on which a user's Makefile or the client may depend.
+func (s *session) isComplete(p *rig.Product, g goal) bool {
+	missing, err := p.Missing(s.ctx)
+	return err == nil && missing == "" && (g.product != nil || p.Uses() == nil && !s.options.Given(option.FRONTEND))
 }
 
 func (s *session) buildSides(p *rig.Product, streams rig.Streams) error {

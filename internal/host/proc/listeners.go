@@ -2,7 +2,6 @@ package proc
 
 import (
 	"fmt"
-	"iter"
 	"maps"
 	"net"
 	"net/netip"
@@ -54,49 +53,16 @@ func threadListeners() (all []Listener, err error) {
 	if err != nil {
 		return nil, err
 	}
-	for l, err := range listenersIn(thread) {
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, l)
-	}
-	return all, nil
-}
-
-// listenersIn yields those of a process's network namespace, first for IPv4.
-func listenersIn(process procfs.FS) iter.Seq2[Listener, error] {
-	return func(yield func(Listener, error) bool) {
-		//lint:ignore SA1019 the suggested sock_diag is a module that a kernel may lack, and these tables are small
-		for version, read := range []func() (procfs.NetTCP, error){process.NetTCP, process.NetTCP6} {
-			table, err := read()
-			if err != nil && version == 0 { // the second is absent without IPv6
-				yield(Listener{}, err)
-				return
-			}
-			for _, s := range table {
-				addr, _ := netip.AddrFromSlice(s.LocalAddr)
-				if s.St == unix.BPF_TCP_LISTEN && !yield(Listener{netip.AddrPortFrom(addr.Unmap(), uint16(s.LocalPort)), s.Inode}, nil) {
-					return
-				}
-			}
+	//lint:ignore SA1019 the suggested sock_diag is a module that a kernel may lack, and these tables are small
+	four, err := thread.NetTCP()
+	//lint:ignore SA1019 as above
+	six, _ := thread.NetTCP6() // absent without IPv6
+	for _, s := range append(four, six...) {
+		if addr, _ := netip.AddrFromSlice(s.LocalAddr); s.St == unix.BPF_TCP_LISTEN {
+			all = append(all, Listener{netip.AddrPortFrom(addr.Unmap(), uint16(s.LocalPort)), s.Inode})
 		}
 	}
-}
-
-// Listens reports whether a process itself listens on a port. A table of sockets takes milliseconds
-// to read, so none is read needlessly.
-func Listens(pid, port int) bool {
-	own := tcpinfo.Sockets(pid)
-	process, err := procfs.NewFS(fmt.Sprint("/proc/", pid))
-	if len(own) == 0 || err != nil {
-		return false
-	}
-	for l := range listenersIn(process) {
-		if int(l.Port()) == port && own[uint32(l.inode)] {
-			return true
-		}
-	}
-	return false
+	return all, err
 }
 
 // Owner returns a function that reports whether one of the processes is seen to have a socket open.

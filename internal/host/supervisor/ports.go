@@ -9,6 +9,7 @@ import (
 	"raftrig/internal/host/inventory"
 	"raftrig/internal/host/proc"
 	"raftrig/internal/host/wire"
+	"raftrig/internal/system/tcpinfo"
 )
 
 // Ports reports who listens at a node's address.
@@ -46,4 +47,16 @@ func (l *Host) Ports(ctx context.Context, n inventory.Node) (*wire.Ports, error)
 	slices.SortFunc(p.Own, netip.AddrPort.Compare)
 	p.Own = slices.Compact(p.Own)
 	return p, nil
+}
+
+// onceListening calls then as soon as a process itself listens on a port, unless ctx ends first.
+func onceListening(ctx context.Context, pid, port int, then func()) {
+	table, err := tcpinfo.Open(pid)
+	if err != nil { // it has exited already
+		return
+	}
+	defer table.Close()
+	if proc.Until(ctx, func() bool { return table.Listens(pid, port) }) == nil {
+		then()
+	}
 }

@@ -167,10 +167,7 @@ func (l *Host) Start(ctx context.Context, req wire.Request) (wire.Status, error)
 	settled, cancel := context.WithTimeout(ctx, req.Command.Settle)
 	defer cancel()
 	if port := req.Command.Port; port != 0 {
-		go func() {
-			defer cancel()
-			_ = proc.Until(settled, func() bool { return proc.Listens(id.PID, port) }) // or the watch has ended
-		}()
+		go onceListening(settled, id.PID, port, cancel)
 	}
 	select {
 	case <-ended:

@@ -106,9 +106,20 @@ func (t *Table) Close() { _ = unix.Close(t.fd) }
 
 // List visits every open connection. The kernel scans a hash table of the whole host for it,
 // which takes about a millisecond however few there are.
-func (t *Table) List(visit func(Conn)) error {
+func (t *Table) List(visit func(Conn)) error { return t.list(openStates, visit) }
+
+// Listens reports whether a process of the table's namespace itself listens on a port. The kernel keeps
+// such sockets apart, so it takes microseconds.
+func (t *Table) Listens(pid, port int) (listens bool) {
+	_ = t.list(1<<unix.BPF_TCP_LISTEN, func(c Conn) { // or none is known
+		listens = listens || int(c.From.Port()) == port && Sockets(pid)[c.Inode]
+	})
+	return listens
+}
+
+func (t *Table) list(states uint32, visit func(Conn)) error {
 	request := [4 + idBytes + 8]byte{3: wantInfo} // struct inet_diag_req
-	native.PutUint32(request[4+idBytes:], openStates)
+	native.PutUint32(request[4+idBytes:], states)
 	return t.query(getAllFamilies, unix.NLM_F_DUMP, request[:], visit)
 }
 
