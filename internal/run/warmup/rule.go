@@ -27,7 +27,7 @@ const (
 	// fillRate is the growth in bytes per second from which a node is filling its memory. The first
 	// touch of a page takes up to 10 us on a virtual machine, so this is up to 4% of a core.
 	fillRate = 16 << 20
-	// largestFill is the growth from which a node is taken to grow by design.
+	// largestFill is the growth of a node at which a warm-up ends unsettled. Its log may grow by design.
 	largestFill = 2 << 30
 )
 
@@ -131,16 +131,22 @@ func (t *trace) lastQuarter() (from, to Servers, length time.Duration) {
 
 func (t *trace) filling() string {
 	from, to, length := t.lastQuarter()
-	lacks := ""
-	for _, node := range slices.Backward(slices.Sorted(maps.Keys(from.Memory))) {
-		if to.Memory[node]-t.first[node] >= largestFill {
-			return ""
-		}
+	for _, node := range slices.Sorted(maps.Keys(from.Memory)) {
 		if rate := float64(to.Memory[node]-from.Memory[node]) / length.Seconds(); rate >= fillRate {
-			lacks = fmt.Sprintf("the memory of node %d grew by %.0f MiB/s", node, rate/(1<<20))
+			return fmt.Sprintf("the memory of node %d grew by %.0f MiB/s", node, rate/(1<<20))
 		}
 	}
-	return lacks
+	return ""
+}
+
+// outgrown reports that a node has grown by so much that a longer warm-up could exhaust its host.
+func (t *trace) outgrown() bool {
+	for node, bytes := range t.servers[len(t.servers)-1].value.Memory {
+		if bytes-t.first[node] >= largestFill {
+			return true
+		}
+	}
+	return false
 }
 
 func (t *trace) compiling() string {

@@ -78,7 +78,7 @@ func TestAWarmupLastsUntilTheClusterHasSettled(t *testing.T) {
 		"a pause in the filling":      {cluster{least: 5 * second, heapMB: func(s float64) float64 { return until(4, 100)(s) + until(2, 100)(max(0, s-5)) }}, 10, ""},
 		"a collector's sawtooth":      {cluster{least: 10 * second, heapMB: func(s float64) float64 { return 200 * math.Mod(s, 3) }}, 10, ""},
 		"a slowly growing log":        {cluster{least: second, heapMB: until(100, 8)}, 1, ""},
-		"a fast growing log":          {cluster{least: second, heapMB: until(100, 300)}, 8, ""},
+		"a fast growing log":          {cluster{least: second, heapMB: until(100, 300)}, 8, "node 2 grew by 300 MiB/s"},
 		"memory never settles":        {cluster{least: second, heapMB: until(100, 30)}, 31, "node 2 grew by 30 MiB/s"},
 		"storage runs out":            {cluster{least: second, heapMB: until(100, 30), room: 50_000}, 3, "node 2 grew"},
 		"speeding up":                 {cluster{least: second, rate: until(3, 8000)}, 5, ""},

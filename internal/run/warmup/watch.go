@@ -66,7 +66,7 @@ func (w Watch) Run(ctx context.Context, origin time.Time) Outcome {
 			continue
 		}
 		out.Unsettled, out.Filling = t.unsettled(), t.filling() != ""
-		if out.Unsettled == "" || out.Length >= w.Longest || !w.Room(load.OK, at) {
+		if out.Unsettled == "" || out.Length >= w.Longest || t.outgrown() || !w.Room(load.OK, at) {
 			w.postpone(&out, origin)
 			return out
 		}
