@@ -97,7 +97,7 @@ func (r *Run) endWarmup(origin time.Time, length time.Duration) {
 func (r *Run) readServers(ctx context.Context) warmup.Servers {
 	ctx, cancel := context.WithTimeout(ctx, cluster.ChangeTimeout)
 	defer cancel()
-	s := warmup.Servers{Memory: map[int]int64{}}
+	s := warmup.Servers{Memory: map[int]int64{}, Available: map[string]int64{}}
 	hosts := map[int]cputime.Counters{}
 	if r.nodeHosts != nil {
 		hosts = decodeAnswers[cputime.Counters](r.nodeHosts.Ask(ctx, "counters", r.product, "0"))
@@ -105,6 +105,7 @@ func (r *Run) readServers(ctx context.Context) warmup.Servers {
 		hosts[0] = cputime.ReadWithoutTraffic(r.product)
 	}
 	for _, host := range hosts {
+		s.Available[host.Boot] = host.AvailableBytes
 		for node, server := range host.Servers {
 			s.Memory[node] = server.AnonymousBytes
 		}
@@ -118,7 +119,7 @@ func (r *Run) readServers(ctx context.Context) warmup.Servers {
 // roomToSettle returns warmup.Watch.Room.
 func (r *Run) roomToSettle() func(answered int64, in time.Duration) bool {
 	k := r.knobs
-	if r.settling.spare == 0 || r.optional.LogGrower == nil && r.optional.Reserver == nil {
+	if r.settling.spare == 0 || r.optional.LogGrower == nil {
 		return func(int64, time.Duration) bool { return true }
 	}
 	fits := r.logSpace()

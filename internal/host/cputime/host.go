@@ -40,6 +40,8 @@ type Counters struct {
 	// ThrottledS is for how long quotas kept the run's processes from the cores.
 	ThrottledS float64 `json:"throttled_s"`
 	Network    Network `json:"network,omitzero"`
+	// AvailableBytes of memory are within the cgroup's limit; 0 if that is unknown.
+	AvailableBytes int64 `json:"available_bytes,omitempty"`
 	// ShmFreeBytes is the free space in /dev/shm; nil if it is unknown.
 	ShmFreeBytes *int64 `json:"shm_free_bytes,omitempty"`
 	// Restrictions are those of the servers here, ordered by node.
@@ -90,6 +92,7 @@ func ReadWithoutTraffic(product string, pids ...int) Counters { return read(prod
 
 func read(product string, pids []int, traffic bool) Counters {
 	c := Counters{Boot: Boot(), Own: map[string]float64{}, Servers: map[int]Server{}, pids: map[int]string{}}
+	c.AvailableBytes = availableMemory("/proc/meminfo", cgroupRoot)
 	// What runs beside the client is in a folder of its own, as aeron-driver, and so
 	// is what delays packets between namespaces.
 	files, _ := filepath.Glob("run/" + product + "*/*.pid")

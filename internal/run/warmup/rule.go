@@ -27,8 +27,6 @@ const (
 	// fillRate is the growth in bytes per second from which a node is filling its memory. The first
 	// touch of a page takes up to 10 us on a virtual machine, so this is up to 4% of a core.
 	fillRate = 16 << 20
-	// largestFill is the growth of a node at which a warm-up ends unsettled. Its log may grow by design.
-	largestFill = 2 << 30
 )
 
 // Servers is one reading of the cluster.
@@ -36,6 +34,8 @@ type Servers struct {
 	// Memory is the anonymous memory of each node whose processes are known. It omits mapped
 	// files, in which logs and databases grow by design.
 	Memory map[int]int64
+	// Available is the memory that each of their hosts has left.
+	Available map[string]int64
 	// Nodes is their status if they have JIT compilers that are meant to be warm.
 	Nodes []loadgen.NodeStatus
 }
@@ -53,7 +53,8 @@ type trace struct {
 	// In servers, Memory is each node's peak so far, because a garbage collector returns memory
 	// and takes it again in the steady state too.
 	servers []reading[Servers]
-	first   map[int]int64 // each node's memory
+	// available is each host's at its first reading.
+	available map[string]int64
 }
 
 // history bounds a trace.
@@ -77,7 +78,10 @@ func (t *trace) addServers(at time.Duration, s Servers) {
 		maps.Copy(peaks, t.servers[n-1].value.Memory)
 	}
 	for node, bytes := range s.Memory {
-		t.first[node], peaks[node] = cmp.Or(t.first[node], bytes), max(peaks[node], bytes)
+		peaks[node] = max(peaks[node], bytes)
+	}
+	for host, bytes := range s.Available {
+		t.available[host] = cmp.Or(t.available[host], bytes)
 	}
 	s.Memory = peaks
 	t.servers = append(since(t.servers, at-history), reading[Servers]{at, s})
@@ -139,10 +143,10 @@ func (t *trace) filling() string {
 	return ""
 }
 
-// outgrown reports that a node has grown by so much that a longer warm-up could exhaust its host.
+// outgrown reports that the warm-up has taken half of the memory that a host had left.
 func (t *trace) outgrown() bool {
-	for node, bytes := range t.servers[len(t.servers)-1].value.Memory {
-		if bytes-t.first[node] >= largestFill {
+	for host, bytes := range t.servers[len(t.servers)-1].value.Available {
+		if bytes < t.available[host]/2 {
 			return true
 		}
 	}

@@ -46,8 +46,9 @@ func (c cluster) watch(t *testing.T, spare time.Duration) (out Outcome, notice t
 				s := time.Since(origin).Seconds()
 				time.Sleep(c.reading)
 				return Servers{
-					Memory: map[int]int64{1: 20 << 20, 2: int64(at(c.heapMB, s, 0)+20) << 20},
-					Nodes:  []loadgen.NodeStatus{{Node: 1, JIT: &loadgen.JITStatus{CompileMS: uint64(1000 * at(c.compiledS, s, 0))}}},
+					Memory:    map[int]int64{1: 20 << 20, 2: int64(at(c.heapMB, s, 0)+20) << 20},
+					Available: map[string]int64{"host": int64(4096-at(c.heapMB, s, 0)) << 20},
+					Nodes:     []loadgen.NodeStatus{{Node: 1, JIT: &loadgen.JITStatus{CompileMS: uint64(1000 * at(c.compiledS, s, 0))}}},
 				}
 			},
 			Room:   func(answered int64, _ time.Duration) bool { return c.room == 0 || answered < c.room },
@@ -69,26 +70,26 @@ func TestAWarmupLastsUntilTheClusterHasSettled(t *testing.T) {
 		seconds   float64
 		unsettled string
 	}{
-		"steady":                      {cluster{least: second}, 1, ""},
-		"the reference's minimum":     {cluster{least: 10 * second, heapMB: until(3, 200)}, 10, ""},
-		"a long minimum":              {cluster{least: 300 * second, heapMB: until(3, 200)}, 300, ""},
-		"no minimum":                  {cluster{}, 1, ""},
-		"a fraction of a second":      {cluster{least: 1250 * time.Millisecond, heapMB: until(1, 200)}, 2.25, ""},
-		"uniformly slow, but filling": {cluster{least: second, heapMB: until(5, 110)}, 8, ""},
-		"a pause in the filling":      {cluster{least: 5 * second, heapMB: func(s float64) float64 { return until(4, 100)(s) + until(2, 100)(max(0, s-5)) }}, 10, ""},
-		"a collector's sawtooth":      {cluster{least: 10 * second, heapMB: func(s float64) float64 { return 200 * math.Mod(s, 3) }}, 10, ""},
-		"a slowly growing log":        {cluster{least: second, heapMB: until(100, 8)}, 1, ""},
-		"a fast growing log":          {cluster{least: second, heapMB: until(100, 300)}, 8, "node 2 grew by 300 MiB/s"},
-		"memory never settles":        {cluster{least: second, heapMB: until(100, 30)}, 31, "node 2 grew by 30 MiB/s"},
-		"storage runs out":            {cluster{least: second, heapMB: until(100, 30), room: 50_000}, 3, "node 2 grew"},
-		"speeding up":                 {cluster{least: second, rate: until(3, 8000)}, 5, ""},
-		"slowing down":                {cluster{least: second, rate: func(s float64) float64 { return 30_000 - until(1, 20_000)(s) }}, 2, ""},
-		"a pipeline that fills":       {cluster{least: second, rate: func(s float64) float64 { return 3000 * min(1, math.Floor(s/0.09)) }}, 1, ""},
-		"no answers":                  {cluster{least: second, rate: until(0, 0)}, 1, ""},
-		"a backlog drains":            {cluster{open: true, least: second, latencyMS: func(s float64) float64 { return 601 - until(3, 200)(s) }}, 6, ""},
-		"overload":                    {cluster{open: true, least: second, latencyMS: until(100, 300)}, 1, ""},
-		"compiling again":             {cluster{least: second, compiledS: until(4, 0.8)}, 6, ""},
-		"a slow host":                 {cluster{least: second, reading: 250 * time.Millisecond}, 2, ""},
+		"steady":                         {cluster{least: second}, 1, ""},
+		"the reference's minimum":        {cluster{least: 10 * second, heapMB: until(3, 200)}, 10, ""},
+		"a long minimum":                 {cluster{least: 300 * second, heapMB: until(3, 200)}, 300, ""},
+		"no minimum":                     {cluster{}, 1, ""},
+		"a fraction of a second":         {cluster{least: 1250 * time.Millisecond, heapMB: until(1, 200)}, 2.25, ""},
+		"uniformly slow, but filling":    {cluster{least: second, heapMB: until(5, 110)}, 8, ""},
+		"a pause in the filling":         {cluster{least: 5 * second, heapMB: func(s float64) float64 { return until(4, 100)(s) + until(2, 100)(max(0, s-5)) }}, 10, ""},
+		"a collector's sawtooth":         {cluster{least: 10 * second, heapMB: func(s float64) float64 { return 200 * math.Mod(s, 3) }}, 10, ""},
+		"a slowly growing log":           {cluster{least: second, heapMB: until(100, 8)}, 1, ""},
+		"a log that would fill the host": {cluster{least: second, heapMB: until(100, 300)}, 8, "node 2 grew by 300 MiB/s"},
+		"memory never settles":           {cluster{least: second, heapMB: until(100, 30)}, 31, "node 2 grew by 30 MiB/s"},
+		"storage runs out":               {cluster{least: second, heapMB: until(100, 30), room: 50_000}, 3, "node 2 grew"},
+		"speeding up":                    {cluster{least: second, rate: until(3, 8000)}, 5, ""},
+		"slowing down":                   {cluster{least: second, rate: func(s float64) float64 { return 30_000 - until(1, 20_000)(s) }}, 2, ""},
+		"a pipeline that fills":          {cluster{least: second, rate: func(s float64) float64 { return 3000 * min(1, math.Floor(s/0.09)) }}, 1, ""},
+		"no answers":                     {cluster{least: second, rate: until(0, 0)}, 1, ""},
+		"a backlog drains":               {cluster{open: true, least: second, latencyMS: func(s float64) float64 { return 601 - until(3, 200)(s) }}, 6, ""},
+		"overload":                       {cluster{open: true, least: second, latencyMS: until(100, 300)}, 1, ""},
+		"compiling again":                {cluster{least: second, compiledS: until(4, 0.8)}, 6, ""},
+		"a slow host":                    {cluster{least: second, reading: 250 * time.Millisecond}, 2, ""},
 	} {
 		out, notice := x.watch(t, Limit)
 		if out.Length.Seconds() != x.seconds || (out.Unsettled == "") != (x.unsettled == "") || !strings.Contains(out.Unsettled, x.unsettled) || notice < loadgen.Notice {

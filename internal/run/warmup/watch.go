@@ -45,7 +45,7 @@ type Outcome struct {
 
 // Run returns at least loadgen.Notice before the end of the warm-up, unless that is Longest or ctx has ended.
 func (w Watch) Run(ctx context.Context, origin time.Time) Outcome {
-	t := trace{open: w.Open, load: []reading[loadgen.Progress]{{}}, first: map[int]int64{}}
+	t := trace{open: w.Open, load: []reading[loadgen.Progress]{{}}, available: map[string]int64{}}
 	out := Outcome{Length: w.Least, Filling: true}
 	// The readings keep their distance from the decisions, also after a Least that is no whole second.
 	at := max(w.Least-lead-history, ((w.Least-lead)%tick+tick-1)%tick+1)
