@@ -38,15 +38,18 @@ const (
 
 // slot is the state of one outstanding request.
 type slot struct {
-	due    int64  // the scheduled instant; in closed mode, the reply before
-	sent   int64  // when it was handed to the client
-	number uint64 // of its write
-	after  uint64 // the last place in the order that had been acknowledged when it was sent
-	key    uint32
-	kind   Kind
-	verb   workload.Verb
-	window uint8
-	state  state
+	due  int64 // the scheduled instant; in closed mode, the reply before
+	sent int64 // when it was handed to the client
+	// blocked is how long a closed loop's request waited for back-pressure to end. Until it is
+	// sent, it is the lane's total of that when the request became due.
+	blocked int64
+	number  uint64 // of its write
+	after   uint64 // the last place in the order that had been acknowledged when it was sent
+	key     uint32
+	kind    Kind
+	verb    workload.Verb
+	window  uint8
+	state   state
 }
 
 type state uint8
@@ -154,7 +157,8 @@ type lane struct {
 	// met back-pressure, in closed mode every chain whose reply has come.
 	pending fifo
 
-	schedule *schedule // nil in a closed loop
+	blocking backPressure // of a closed loop
+	schedule *schedule    // nil in a closed loop
 	progress laneProgress
 
 	stalls stallDetector // unused without its report
@@ -383,7 +387,9 @@ func (l *lane) submit(id uint32, now int64) bool {
 	s := &l.slots[id]
 	due, w := s.due, s.window
 	// Before the call, for a client may complete the request within it.
-	s.sent, s.state = now, sent
+	blockedBefore := s.blocked
+	blocked := max(0, min(now-due, l.blocking.until(now)-blockedBefore))
+	s.sent, s.state, s.blocked = now, sent, blocked
 	op := l.ops.next
 	op.Timed = op.Kind == Write && l.samples.has(op.Number)
 	s.kind, s.verb, s.key, s.number = op.Kind, op.Verb, uint32(op.Key), op.Number
@@ -397,10 +403,14 @@ func (l *lane) submit(id uint32, now int64) bool {
 		taken = l.client.Submit(id, op)
 	}
 	if !taken {
-		s.state = waiting
+		s.state, s.blocked = waiting, blockedBefore
 		l.rec.backpressure++
+		if l.cfg.Mode == Closed {
+			l.blocking.begin(now)
+		}
 		return false
 	}
+	l.blocking.end(now)
 	if op.Timed {
 		l.samples.asks()
 	}
@@ -411,7 +421,7 @@ func (l *lane) submit(id uint32, now int64) bool {
 		row.offered++
 	}
 	row.sent++
-	lag := now - due
+	lag := now - due - blocked
 	row.lagMax = max(row.lagMax, lag)
 	if w == measure {
 		l.rec.record(l.rec.cur.Lag, lag, &l.rec.lagMax)
@@ -423,7 +433,11 @@ func (l *lane) submit(id uint32, now int64) bool {
 // back-pressure or longestSend has passed; in closed mode none is sent from end on.
 // now has just been read.
 func (l *lane) submitPending(now, end int64) {
-	if l.pending.len() == 0 || !l.client.Ready() {
+	if l.pending.len() == 0 {
+		return
+	}
+	if !l.client.Ready() {
+		l.blocking.end(now) // a wait for a leader is lag
 		return
 	}
 	any, began := false, now
@@ -646,7 +660,7 @@ func (l *lane) completed(id uint32, c Completion) {
 	if l.cfg.Mode == Closed {
 		l.waited(s, c.At)
 		if !l.closing && c.At < l.end() {
-			s.state, s.due = waiting, c.At
+			s.state, s.due, s.blocked = waiting, c.At, l.blocking.until(c.At)
 			l.pending.push(id)
 			return
 		}

@@ -156,9 +156,6 @@ func Judge(run *record.Run, l Limits) record.Verdict {
 		todo := "check lag, errors and the client's CPU"
 		if leaderChange(run.Cluster) != "" || run.Rig.Backpressure > 0 {
 			todo = "threads waited for a leader to accept their requests: check the server logs"
-			if accepted := int(run.Little * float64(run.Knobs.Threads)); leaderChange(run.Cluster) == "" && off < 0 && accepted > 0 {
-				todo += fmt.Sprintf(", or use more CONNS or THREADS=%d", accepted)
-			}
 		}
 		fail("little", run.Little, l.Little, "Little's ratio %.3f is more than %s from 1: the number of outstanding requests was not constant; %s",
 			run.Little, percent(l.Little), todo)

@@ -58,9 +58,29 @@ func (l *lane) waited(s *slot, until int64) {
 	}
 	l.rec.waits.add(microseconds(until - max(s.due, l.from)))
 	if s.state == sent {
-		l.rec.waits.outstanding += microseconds(until - max(s.sent, l.from))
+		l.rec.waits.outstanding += microseconds(until - max(l.began(s), l.from))
+	} else {
+		l.rec.waits.outstanding += microseconds(min(until-l.from, max(0, l.blocking.until(until)-s.blocked)))
 	}
 }
+
+// backPressure is a clock that runs while a lane's client refuses requests. That time is part of the
+// latency of every thread that waits, as it would be in a blocking write.
+type backPressure struct {
+	total, since int64
+	running      bool
+}
+
+func (b *backPressure) until(now int64) int64 {
+	if b.running {
+		return b.total + max(0, now-b.since)
+	}
+	return b.total
+}
+
+func (b *backPressure) begin(now int64) { b.total, b.since, b.running = b.until(now), now, true }
+
+func (b *backPressure) end(now int64) { b.total, b.running = b.until(now), false }
 
 // Stalled returns the share of the measured window in which a closed loop's threads had been
 // waiting for longer than bound, on average. A steady load would have sent that share of its

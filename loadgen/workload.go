@@ -42,7 +42,7 @@ func (l *lane) observer() workload.Observer {
 // began returns when the latency of a request begins.
 func (l *lane) began(s *slot) int64 {
 	if l.cfg.Mode == Closed {
-		return s.sent
+		return s.sent - s.blocked
 	}
 	return s.due
 }

@@ -26,3 +26,21 @@ func TestLittleCountsOnlyTheWindow(t *testing.T) {
 		}
 	}
 }
+
+// A thread that waits for a full connection is waiting for the servers, unlike one that waits for a leader.
+func TestAClosedLoopsLatencyIncludesBackPressure(t *testing.T) {
+	var half []sim.Span
+	for at := int64(0); at < 20*s; at += 100 * ms {
+		half = append(half, sim.Span{From: at + 50*ms, To: at + 100*ms})
+	}
+	o := play(t, "", base(loadgen.Closed), sim.Script{Latency: always(ms), Full: half})
+	if mean := o.Latency.MeanUS; math.Abs(o.Little-1) > 0.01 || !o.Verdict.Valid || mean < 1900 || mean > 2300 || o.Lag.MeanUS > 10 {
+		t.Errorf("Little's ratio is %v, the mean latency %v us and the lag %v us: %+v", o.Little, mean, o.Lag.MeanUS, o.Verdict.Reasons)
+	}
+	if _, doubts := loadgen.Rejudge(o.Run); strings.Contains(strings.Join(doubts, ";"), "Little") {
+		t.Errorf("%q", doubts)
+	}
+	if o := play(t, "", base(loadgen.Closed), sim.Script{Latency: always(ms), NoLeader: half}); !o.Verdict.Has("little") {
+		t.Errorf("without a leader, Little's ratio is %v", o.Little)
+	}
+}

@@ -18,7 +18,7 @@ const InspectUsage = "with an existing cluster, download each node's data for th
 func (k *Knobs) registerKnobs() {
 	f, p := k.flags, k.product
 	f.StringVar(&k.mode, "mode", "closed", "what triggers the next request: closed (a reply) or open (the schedule)")
-	f.IntVar(&k.Threads, "threads", 100, "closed loop: number of outstanding requests; by default only as many as hold 4 MiB of values")
+	f.IntVar(&k.Threads, "threads", 100, "closed loop: number of outstanding requests")
 	f.Var((*rate)(&k.Config), "rate", "open loop: offered `rate` in requests per second, such as 5000 or 150k, or a ramp such as 10k..100k")
 	f.IntVar(&k.Burst, "burst", 1, "open loop: number of requests scheduled at the same time")
 	f.StringVar(&k.arrival, "arrival", "uniform", "open loop: arrival process, uniform or poisson")

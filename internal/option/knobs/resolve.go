@@ -101,16 +101,9 @@ func (k *Knobs) resolveRequests(set map[string]bool) error {
 	return nil
 }
 
-// defaultOutstandingBytes is what a socket's send buffer holds by Linux's default. Further requests
-// of a closed loop would wait in the client, where their time is no part of the latency.
-const defaultOutstandingBytes = 4 << 20
-
 // resolveDefaults fills in the flags whose defaults depend on the rest.
 func (k *Knobs) resolveDefaults(set map[string]bool) error {
 	p := k.product
-	if !set["threads"] {
-		k.Threads = min(k.Threads, max(defaultOutstandingBytes/max(1, k.MeanSize()), k.Lanes, k.Conns))
-	}
 	if !set["max-inflight"] {
 		k.MaxInflight = loadgen.DefaultMaxInflight(k.PeakRate(), k.Burst, k.MeanSize(), p.MaxInflight)
 		// Every lane has to hold a burst.
