@@ -33,7 +33,7 @@ var Guides = map[string]Guide{
 		"PRODUCT up client stop --mode open --rate 20k"),
 	"demo": guide("WARMUP MEASURE", "demo", "demo --measure 5s"),
 	"compare": guide("PRODUCTS CONDITIONS RTT RATE RATES SLO WINDOW FORMAT",
-		"compare", "compare --products TWO --rtt 35ms --rate 5k", "compare --products TWO --rates 1k,2k,5k --slo 'p99<50ms'"),
+		"compare", "compare --products TWO --rtt 35ms --rate 5k", "compare --rates 1k,2k,5k --slo 'p99<50ms' --quick"),
 	"choose": guide("SLO PRODUCTS QUICK CONDITIONS DURABLE FORMAT",
 		"choose --slo 'p99<5ms' --quick", "choose --slo 'p99<50ms' --conditions cross-region --products TWO"),
 	"operations": guide("PRODUCTS STATE ONLY QUICK FORMAT", "operations --products TWO --state 64M"),

@@ -29,12 +29,12 @@ var (
 	HDR_OUT = Load.text(Option{Name: "HDR_OUT", PerRun: true, Commands: on("ab", "client", "power", "calibrate")})
 	OUT     = Load.text(Option{Name: "OUT", PerRun: true,
 		Commands: on("sweep", "edge", "ab", "tune", "client", "diagnose", "agree", "stall", "faults", "power", "calibrate", "verify", "pull", "timeline")})
-	WARMUP  = Load.duration(Option{Name: "WARMUP", OwnWith: ownWindows, Defaults: []Default{{"3s", on("demo", "calm")}}})
-	MEASURE = Load.duration(Option{Name: "MEASURE", Commands: with(loading, "diagnose"), OwnWith: ownWindows, Defaults: []Default{{"15s", on("demo", "calm")}}})
+	WARMUP  = Load.duration(Option{Name: "WARMUP", OwnWith: ownWindows, Defaults: []Default{{"3s", on("demo", "calm")}, {"1s", on("compare")}}})
+	MEASURE = Load.duration(Option{Name: "MEASURE", Commands: with(loading, "diagnose"), OwnWith: ownWindows, Defaults: []Default{{"15s", on("demo", "calm")}, {"10s", on("compare")}}})
 	INSPECT = Load.boolean(Option{Name: "INSPECT", Commands: with(loading, "verify")})
 	SLO     = Load.text(Option{Name: "SLO"})
 
-	ARRIVAL       = Load.text(Option{Name: "ARRIVAL"})
+	ARRIVAL       = Load.text(Option{Name: "ARRIVAL", Defaults: []Default{{"poisson", on("compare")}}})
 	CHECK_READS   = Load.text(Option{Name: "CHECK_READS"})
 	CONSISTENCY   = Load.text(Option{Name: "CONSISTENCY"})
 	FAULTS        = Load.text(Option{Name: "FAULTS"})

@@ -68,9 +68,13 @@ func (r Row) fields() (names, fields []string) {
 
 // Write replaces a CSV file with the rows of one sweep, whose records it names from the file's folder.
 func Write(path string, rows []Row) error {
+	rows = slices.Clone(rows)
+	for i := range rows {
+		rows[i].File, rows[i].Line = path, i+2
+	}
 	dir, err := filepath.Abs(filepath.Dir(path))
 	if err = cmp.Or(err, Check(rows)); err != nil {
-		return fmt.Errorf("%s was not written: %w", path, err)
+		return fmt.Errorf("%v; the file was not written", err) // no InputError, because the rows are not the user's
 	}
 	names, _ := Row{}.fields()
 	table := [][]string{names}

@@ -3,6 +3,7 @@ package chart
 import (
 	"encoding/xml"
 	"fmt"
+	"regexp"
 	"strings"
 	"unicode"
 
@@ -42,8 +43,12 @@ func (f font) width(text string) (ems float64) {
 	return ems * f.size
 }
 
+// unitRE matches a number and its unit, which stay on one line.
+var unitRE = regexp.MustCompile(`(\d) (s|ms|B)\b`)
+
 // wrap breaks text into lines at its spaces, and within a word that is longer than a line.
 func (f font) wrap(text string, width float64) (lines []string) {
+	text = unitRE.ReplaceAllString(text, "$1\u00a0$2")
 	line := ""
 	for word := range strings.FieldsFuncSeq(text, func(r rune) bool { return r == ' ' || r == '\n' || r == '\t' }) {
 		if line != "" && f.width(line+" "+word) <= width {

@@ -12,9 +12,9 @@ import (
 	"raftrig/internal/analysis/zone"
 	"raftrig/internal/report/chart"
 	"raftrig/internal/results"
+	"raftrig/internal/results/rank"
 	"raftrig/internal/text/listing"
 	"raftrig/internal/text/plural"
-	"raftrig/record"
 	"raftrig/sweep/ladder"
 )
 
@@ -150,12 +150,13 @@ func (s Set) caption() []string {
 	if s.hasUpperBound() {
 		method += " An upper bound includes delays of the load generator."
 	}
-	var commits, servers, warnings []string
+	recorded := results.Where(s.Sweeps, func(w Sweep) bool { return w.sample() != nil })
+	commits := results.Map(recorded, func(w Sweep) string { return w.sample().Environment.Commit })
+	servers := results.Map(rank.GroupBy(recorded, Sweep.class), func(class []Sweep) string {
+		return listing.And(results.Map(class, Sweep.release)) + " " + class[0].through()
+	})
+	var warnings []string
 	for _, w := range s.Sweeps {
-		if run := w.sample(); run != nil {
-			through := map[string]string{commonFrontEnd: " behind raftrig's common front end", ownProtocol: " with its own protocol"}[w.class()]
-			commits, servers = append(commits, run.Environment.Commit), append(servers, release(run)+through)
-		}
 		if len(w.Rows) < s.Planned {
 			warnings = append(warnings, w.Product+": the sweep is incomplete")
 		}
@@ -176,4 +177,4 @@ func (s Set) hasUpperBound() bool {
 	})
 }
 
-func release(run *record.Run) string { return cmp.Or(run.Cluster.Versions[run.Product], run.Product) }
+func (w Sweep) release() string { return cmp.Or(w.sample().Cluster.Versions[w.Product], w.Product) }

@@ -136,6 +136,11 @@ func (w Sweep) class() string {
 	return ownProtocol
 }
 
+// through names the class within a sentence.
+func (w Sweep) through() string {
+	return map[string]string{commonFrontEnd: "behind raftrig's common front end", ownProtocol: "with its own protocol"}[w.class()]
+}
+
 func (w Sweep) violated() bool {
 	return slices.ContainsFunc(w.Rows, func(r ladder.Row) bool { return slices.Contains(r.Invalid(), record.Violated) })
 }

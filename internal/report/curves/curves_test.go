@@ -81,7 +81,7 @@ func TestPercentilesOfTheSLOAreShown(t *testing.T) {
 		t.Fatalf("%d sets, notes %q", len(sets), notes)
 	}
 	// The whole system is not ranked above the library.
-	matches(t, sets[0].Document().Text(0), `within the SLO: a 1k/s \(common front end\); b at least 2k/s \(own protocol\)\.$`,
+	matches(t, sets[0].Document().Text(0), `within the SLO: behind raftrig's common front end, a 1k/s; with its own protocol, b at least 2k/s\.$`,
 		`^a .* 0.5 / 0.9 / 70 fails$`, `^b .* 0.5 / 0.9 / -$`, `are p50 / p99 / write.p99.9 in ms`)
 	matches(t, string(sets[0].Chart().File()), `>write.p99.9 \(log\)<`, "a at 2k/s: write.p99.9 70.0")
 	sets[0].Sweeps = sets[0].Sweeps[:1]

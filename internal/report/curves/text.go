@@ -34,7 +34,7 @@ func (s Set) Answer() string {
 	return "Highest good rate " + s.criterion() + ": " + listing.JoinFunc(classes, "; ", func(class []Sweep) string {
 		text := listing.JoinFunc(class, ", ", func(w Sweep) string { return w.Product + " " + w.Highest() })
 		if len(classes) > 1 {
-			text += " (" + class[0].class() + ")"
+			text = class[0].through() + ", " + text
 		}
 		return text
 	}) + "."
@@ -159,11 +159,11 @@ func (w Sweep) briefly() []string {
 	case w.FirstFailing == nil:
 		return []string{fmt.Sprintf("%s at %s is %s", w.Product, perSecond(w.Points[i].Rate), w.Points[i].Why())}
 	}
-	lines := []string{fmt.Sprintf("%s fails at %s: %s", w.Product, perSecond(w.FirstFailing.Rate), w.FirstFailing.Why())}
+	failure := w.Product + " fails at " + perSecond(w.FirstFailing.Rate)
 	if !w.Limited() { // the cause may be the host's
-		return lines
+		return []string{failure + ", but only in INVALID runs: " + w.FirstFailing.Why()}
 	}
-	return append(lines, w.Change().CauseLines(true)...)
+	return append([]string{failure + ": " + w.FirstFailing.Why()}, w.Change().CauseLines(true)...)
 }
 
 func (s Set) caveats(w Sweep) (notes []string) {

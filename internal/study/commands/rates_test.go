@@ -97,6 +97,18 @@ func TestCompareRatesAsJSON(t *testing.T) {
 	l.raftrig("sweep zone "+r.Products[1].CSV).expect(0, "^slow: comfort zone to 500$", "^  cause: ")
 }
 
+// A warm-up lasts until the cluster has settled, so the runs of one sweep differ in it.
+func TestWarmupsMayDiffer(t *testing.T) {
+	l := newLab(t)
+	l.edit = func(_ study.Job, run *record.Run) { run.Knobs.WarmupS = float64(1 + len(l.made)) }
+	l.raftrig(compareRates).expect(0)
+	l.running = true
+	l.raftrig("sweep slow RATES=400,800").expect(0)
+	if sets := l.sets(); len(sets) != 2 || len(sets[0].Sweeps[0].Rows) != 6 || len(sets[1].Sweeps[1].Rows) != 9 {
+		t.Errorf("%d sets", len(sets))
+	}
+}
+
 func TestCompareRatesResumes(t *testing.T) {
 	whole, l := newLab(t), newLab(t)
 	want := whole.raftrig(compareRates).expect(0)
