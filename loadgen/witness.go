@@ -104,10 +104,11 @@ func historyOf(c Config, lanes []*lane) *history.History {
 		h.Thin, h.Last = max(h.Thin, l.witness.thin), max(h.Last, l.ops.number)
 	}
 	for _, l := range lanes {
-		for _, op := range l.witness.ops {
-			if h.Has(uint64(op.Key)) {
-				h.Ops = append(h.Ops, op)
-			}
+		ops := slices.DeleteFunc(l.witness.ops, func(op history.Op) bool { return !h.Has(uint64(op.Key)) })
+		if h.Ops == nil {
+			h.Ops = ops // a copy into fresh memory would take seconds with HISTORY=all
+		} else {
+			h.Ops = append(h.Ops, ops...)
 		}
 		h.Acked.Merge(&l.witness.acked)
 		h.Unknown.Merge(&l.witness.unknown)

@@ -37,13 +37,6 @@ func (h *History) Verdict(keys int, v *Violation) string {
 	return text
 }
 
-// ByKey sorts the operations by key, and by call within a key.
-func (h *History) ByKey() {
-	slices.SortFunc(h.Ops, func(a, b Op) int {
-		return cmp.Or(cmp.Compare(a.Key, b.Key), cmp.Compare(a.Call, b.Call), cmp.Compare(a.Return, b.Return))
-	})
-}
-
 // Check says how many keys there were, and what is wrong with the first that is not
 // linearizable; nil when all are. It sorts the operations by key. A stale read has to
 // return what was written before the read ended.
