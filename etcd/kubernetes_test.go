@@ -50,7 +50,7 @@ func during(c *clustertest.Cluster, foreign bool, first uint64, f func()) *loadg
 		Workload: workload.Kubernetes, Reads: workload.Reads, Size: 64, Keys: 130, Foreign: foreign, First: first,
 		Threads: 8, Lanes: 2, Measure: 10 * time.Minute, DrainTimeout: clustertest.Patience,
 	}
-	if err := preload.Run(c.TB.Context(), c.Sys.Dial, config, func(int64) {}); err != nil {
+	if err := preload.Run(c.TB.Context(), c.Sys.Dial, config, preload.Gentle, func(int64) {}); err != nil {
 		c.TB.Fatal(err)
 	}
 	config.First += 1 << 24

@@ -32,7 +32,7 @@ func BenchmarkKubernetes(b *testing.B) {
 		Workload: workload.Kubernetes, Reads: workload.Reads, Size: 10 << 10, Keys: 500, History: loadgen.NoHistory,
 		Threads: 20, Lanes: 1, Warmup: 3 * time.Second, Measure: 10 * time.Second, DrainTimeout: time.Minute,
 	}
-	if err := preload.Run(b.Context(), c.Sys.Dial, config, func(int64) {}); err != nil {
+	if err := preload.Run(b.Context(), c.Sys.Dial, config, preload.Gentle, func(int64) {}); err != nil {
 		b.Fatal(err)
 	}
 	var memory [2]runtime.MemStats

@@ -14,9 +14,12 @@ const (
 	// largeState is the size from which the garbage collector's headroom is limited. It is
 	// above the largest default state.
 	largeState = 128 << 20
-	// heapPerState is the heap goal as a multiple of the keys and values. It leaves room for
+	// heapPerState is the heap goal as a multiple of the state. It leaves room for
 	// fragmentation and the runtime within three times the state.
 	heapPerState = 2.2
+	// bytesPerKey counts beside a key's command, so that the state is what docs/load.md calls so.
+	// Without it, the tables of small values take the whole headroom, and the collector half of the CPU.
+	bytesPerKey = 64 - kv.KeySize
 	// minHeadroom, in percent, bounds the collector's CPU when the live heap is near the goal.
 	minHeadroom, defaultHeadroom = 10, 100
 	// A small heap may grow by spareBytes between collections, up to maxHeadroom percent. A log
@@ -31,7 +34,10 @@ const (
 // configures the collector. By default the heap grows to twice the live data, which is
 // the state, the last snapshot and the log.
 func limitHeap(ctx context.Context, machine kv.Machine) {
-	state, ok := machine.(interface{ Bytes() int64 })
+	state, ok := machine.(interface {
+		sized
+		Bytes() int64
+	})
 	if !ok || os.Getenv("GOGC") != "" || os.Getenv("GOMEMLIMIT") != "" {
 		return
 	}
@@ -43,7 +49,8 @@ func limitHeap(ctx context.Context, machine kv.Machine) {
 		case <-ctx.Done():
 			return
 		}
-		if next := headroom(state.Bytes(), liveHeap()); next != current {
+		keys, _ := state.Size()
+		if next := headroom(keys, state.Bytes(), liveHeap()); next != current {
 			debug.SetGCPercent(next)
 			current = next
 		}
@@ -57,14 +64,15 @@ func liveHeap() uint64 {
 	return live[0].Value.Uint64()
 }
 
-// headroom returns GOGC for a state and a live heap of the given bytes.
-func headroom(state int64, live uint64) int {
+// headroom returns GOGC for keys whose commands have so many bytes, and a live heap.
+func headroom(keys uint64, commands int64, live uint64) int {
 	if live == 0 {
 		return defaultHeadroom
 	}
-	if state < largeState {
+	if commands < largeState {
 		return int(min(max(100*spareBytes/live, defaultHeadroom), maxHeadroom))
 	}
-	percent := 100 * (heapPerState*float64(state)/float64(live) - 1)
+	state := float64(commands) + float64(keys)*bytesPerKey
+	percent := 100 * (heapPerState*state/float64(live) - 1)
 	return int(min(max(percent, minHeadroom), defaultHeadroom))
 }

@@ -88,8 +88,13 @@ func TestEntryTriggerGrowsWithTheState(t *testing.T) {
 
 func TestHeadroom(t *testing.T) {
 	for _, tc := range [][3]int{{1, 10, 400}, {1, 96, 200}, {64, 400, 100}, {256, 260, 100}, {256, 448, 25}, {256, 900, 10}, {256, 0, 100}} {
-		if got := headroom(int64(tc[0])<<20, uint64(tc[1])<<20); got != tc[2] {
+		if got := headroom(0, int64(tc[0])<<20, uint64(tc[1])<<20); got != tc[2] {
 			t.Errorf("state of %d MiB, %d MiB live: GOGC=%d, want %d", tc[0], tc[1], got, tc[2])
 		}
+	}
+	// 5 million values of 64 bytes, with their tables, the last snapshot's and the log.
+	const keys, live = 5_000_000, 720 << 20
+	if got := headroom(keys, keys*72, live); got < 80 || live*(100+got)/100 > 3*keys*(64+64) {
+		t.Errorf("small values: GOGC=%d", got)
 	}
 }

@@ -1,6 +1,7 @@
 package run
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -23,6 +24,14 @@ func (r *Run) preload(ctx context.Context) error {
 	}
 	r.knobs.Preloaded = true
 	return r.reserve(ctx, r.console.note) // less room is left now
+}
+
+// preloadSlots returns how many writes of a preload may be outstanding.
+func preloadSlots(p loadgen.Product, foreign bool) int {
+	if p.OneRequest || foreign {
+		return preload.Gentle
+	}
+	return min(preload.Pipelined, cmp.Or(p.MaxInflight, preload.Pipelined))
 }
 
 func (r *Run) writeEveryKey(ctx context.Context) error {
@@ -49,7 +58,7 @@ func (r *Run) writeEveryKey(ctx context.Context) error {
 		w.Conns = min(w.Slots, r.target.Product.MaxConns)
 		return r.cluster.System.Dial(w)
 	}
-	if err := preload.Run(ctx, dial, config, report); err != nil {
+	if err := preload.Run(ctx, dial, config, preloadSlots(r.target.Product, config.Foreign), report); err != nil {
 		return err
 	}
 	report(k.Keys)

@@ -11,9 +11,13 @@ import (
 )
 
 const (
-	// At most maxSlots writes and about maxBytes are outstanding. More would add little
-	// speed and could leave a follower behind the compacted log.
-	maxSlots = 256
+	// Pipelined is how many writes are outstanding where they share a connection, which fills
+	// the libraries' batches. More would add little speed and could leave a follower behind the
+	// compacted log.
+	Pipelined = 2000
+	// Gentle is for a connection per write, and for a cluster that others use.
+	Gentle = 256
+	// At most about maxBytes are outstanding.
 	maxBytes = 8 << 20
 	// patience is how long the cluster may acknowledge nothing.
 	patience = 30 * time.Second
@@ -22,8 +26,9 @@ const (
 )
 
 // Run writes a value to each of c.Keys keys, numbering the writes from c.First+1. It
-// repeats a write until it is acknowledged, and calls progress about once a second.
-func Run(ctx context.Context, dial func(loadgen.Wiring) (loadgen.Client, error), c loadgen.Config, progress func(written int64)) error {
+// has at most maxSlots outstanding, repeats a write until it is acknowledged, and calls
+// progress about once a second.
+func Run(ctx context.Context, dial func(loadgen.Wiring) (loadgen.Client, error), c loadgen.Config, maxSlots int, progress func(written int64)) error {
 	slots := max(1, min(maxSlots, maxBytes/(c.MeanSize()+1), int(c.Keys)))
 	w := &writer{clock: loadgen.NewSystemClock(), number: c.First, keys: make([]uint64, slots)}
 	for id := range uint32(slots) {

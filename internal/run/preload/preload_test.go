@@ -61,7 +61,7 @@ func TestEveryKeyIsWritten(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			s := &store{outcome: func(n int) loadgen.Outcome { return loadgen.Outcome(n % 3) }}
 			reports := 0
-			err := Run(t.Context(), s.dial, loadgen.Config{Keys: keys, Size: 64}, func(int64) { reports++ })
+			err := Run(t.Context(), s.dial, loadgen.Config{Keys: keys, Size: 64}, Gentle, func(int64) { reports++ })
 			if err != nil || int64(len(s.acked)) != keys || keys > 1 && reports == 0 {
 				t.Fatalf("%v: %d of %d keys, %d reports", err, len(s.acked), keys, reports)
 			}
@@ -78,11 +78,11 @@ func TestFullClusterAndInterrupt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &store{outcome: func(n int) loadgen.Outcome { return loadgen.Outcome(min(n/51, 1)) }}
 		c := loadgen.Config{Keys: 1000, Size: 1 << 20}
-		if err := Run(t.Context(), s.dial, c, func(int64) {}); err == nil || !strings.Contains(err.Error(), "after 50 of 1000 keys") || s.w.Slots > 8 {
+		if err := Run(t.Context(), s.dial, c, Gentle, func(int64) {}); err == nil || !strings.Contains(err.Error(), "after 50 of 1000 keys") || s.w.Slots > 8 {
 			t.Errorf("%v, with %d slots", err, s.w.Slots)
 		}
 		ctx, cancel := context.WithCancel(t.Context())
-		if err := Run(ctx, s.dial, c, func(int64) { cancel() }); !errors.Is(err, context.Canceled) {
+		if err := Run(ctx, s.dial, c, Gentle, func(int64) { cancel() }); !errors.Is(err, context.Canceled) {
 			t.Error(err)
 		}
 		cancel()
