@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -176,15 +177,15 @@ func count(writes iter.Seq[uint64], except *requests.Set) (n, first uint64) {
 }
 
 // touchedKeys are the keys that the history has operations on.
-func (c *checker) touchedKeys() (keys []uint64) {
+func (c *checker) touchedKeys() []uint64 {
 	if c.h.Keys == 0 {
 		return nil
 	}
+	keys := make(map[uint64]struct{})
 	for _, op := range c.h.Ops {
-		keys = append(keys, uint64(op.Key))
+		keys[uint64(op.Key)] = struct{}{}
 	}
-	slices.Sort(keys)
-	return slices.Compact(keys)
+	return slices.Sorted(maps.Keys(keys))
 }
 
 // readFinalValues appends a read of each key on node to the history. began is when the
