@@ -75,3 +75,15 @@ a|b: the leader is limited by
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
 }
+
+func TestProseStaysInItsColumn(t *testing.T) {
+	table := Styled{Rows: Table{{"offered/s", "result"}, {"5k", "fails: the SLO is missed, and the queue grows"}}, End: 1, Prose: true}
+	for width, want := range map[int]string{
+		0:  "offered/s  result\n       5k  fails: the SLO is missed, and the queue grows\n",
+		40: "offered/s  result\n       5k  fails: the SLO is missed, and\n             the queue grows\n",
+	} {
+		if got := table.Document().Text(width); got != want {
+			t.Errorf("in %d columns:\n%s", width, got)
+		}
+	}
+}

@@ -32,6 +32,8 @@ type Styled struct {
 	First, End int
 	// Escaped means that the cells are Markdown already, such as the links in the manual's tables.
 	Escaped bool
+	// Prose means that the last column has sentences, which are wrapped within it.
+	Prose bool
 }
 
 // Linked returns a table whose cells are Markdown already.
@@ -45,6 +47,9 @@ func (s Styled) right(column int) bool { return s.First <= column && column < s.
 // text divides the columns into parts that fit the width. Each part repeats the first column.
 func (s Styled) text(width int) (lines []string) {
 	t := s.Rows
+	if s.Prose && len(t) > 0 {
+		t = t.wrapped(width)
+	}
 	var widths []int
 	for _, row := range t {
 		for i, text := range row {
@@ -76,6 +81,29 @@ func (s Styled) text(width int) (lines []string) {
 		}
 	}
 	return lines
+}
+
+// wrapped continues the last cell of each row in further rows, if the width leaves it enough room.
+func (t Table) wrapped(width int) (rows Table) {
+	const leastRoom = 20
+	last := len(t[0]) - 1
+	for c := range last {
+		widest := 0
+		for _, row := range t {
+			widest = max(widest, utf8.RuneCountInString(row[c]))
+		}
+		width -= widest + len(gap)
+	}
+	if width < leastRoom {
+		return t
+	}
+	for _, row := range t {
+		before := row[:last]
+		for _, line := range display.Wrap(row[last], width, 2) {
+			rows, before = append(rows, append(slices.Clone(before), line)), make([]string, last)
+		}
+	}
+	return rows
 }
 
 // parts returns the indexes of the columns of each part.

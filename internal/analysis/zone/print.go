@@ -79,7 +79,7 @@ func Curve(points []Point) render.Styled {
 		}
 		rows = append(rows, append(row, p.Result()))
 	}
-	return render.Styled{Rows: rows, End: len(rows[0]) - 1}
+	return render.Styled{Rows: rows, End: len(rows[0]) - 1, Prose: true}
 }
 
 // Result says whether the rate passes, and what qualifies its figures.

@@ -86,7 +86,8 @@ type Curve struct {
 	Pick int
 }
 
-// Point is a measurement, unless it is a Bound or Invalid. The line to those is dotted, unless an arrow marks the bound.
+// Point is a measurement, unless it is a Bound or Invalid. On a curve without markers, the line
+// to those is dotted. Otherwise that to an Invalid one is faint.
 type Point struct {
 	X, Y float64
 	// Low and High are the range of several runs.

@@ -88,7 +88,13 @@ func (d *drawing) curve(c Curve, x, y Scale) {
 	}
 	if c.Look != "" {
 		d.path(c.Look, c.Colour, c.steps(x, y, true))
-		d.path("limit", c.Colour, c.steps(x, y, false))
+	}
+	if unmeasured := c.steps(x, y, false); c.Marker == 0 && c.Look != "" {
+		d.path("limit", c.Colour, unmeasured)
+	} else if c.Look != "" && unmeasured != "" { // it keeps its look, because a cross does not say whose it is
+		d.WriteString(`<g opacity=".5">`)
+		d.path(c.Look, c.Colour, unmeasured)
+		d.WriteString("</g>")
 	}
 	for _, p := range c.Points {
 		if p.Plotted(y.Log) && p.High > p.Low {

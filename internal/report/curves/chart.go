@@ -60,7 +60,7 @@ func (w Sweep) span(from float64, colour string) []chart.Span {
 	if w.good().Rate == 0 {
 		return nil
 	}
-	return []chart.Span{{From: from, To: float64(w.good().Rate), Colour: colour, Label: "comfort zone: " + w.Highest()}}
+	return []chart.Span{{From: from, To: float64(w.good().Rate), Colour: colour, Label: "comfort zone to " + w.Highest()}}
 }
 
 // apart are the panels of several sweeps.

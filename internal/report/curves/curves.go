@@ -16,6 +16,7 @@ import (
 	"raftrig/internal/analysis/explain"
 	"raftrig/internal/analysis/swept"
 	"raftrig/internal/analysis/zone"
+	"raftrig/internal/catalog"
 	"raftrig/internal/results"
 	"raftrig/internal/results/rank"
 	"raftrig/record"
@@ -126,19 +127,26 @@ func (w Sweep) Change() *explain.Knee {
 // The classes of products, which are not ranked against each other.
 const (
 	commonFrontEnd = "common front end"
+	gateway        = "gRPC gateway"
 	ownProtocol    = "own protocol"
 )
 
 func (w Sweep) class() string {
-	if w.Settings.Frontend() == record.Common {
+	switch rank.Of(catalog.Find(w.Product).Class, w.Settings, "").Division {
+	case rank.CommonFront:
 		return commonFrontEnd
+	case rank.GatewayFront:
+		return gateway
 	}
 	return ownProtocol
 }
 
 // through names the class within a sentence.
 func (w Sweep) through() string {
-	return map[string]string{commonFrontEnd: "behind raftrig's common front end", ownProtocol: "with its own protocol"}[w.class()]
+	if w.class() == ownProtocol {
+		return "with its own protocol"
+	}
+	return "behind raftrig's " + w.class()
 }
 
 func (w Sweep) violated() bool {

@@ -67,7 +67,7 @@ a,4000,3000,900,5000000,INVALID achieved,p99 at least,,,,
 	if got := results.Map(append(all[p99-1].Points, all[p99].Points...), kind); !slices.Equal(got, want) {
 		t.Errorf("%+v", got)
 	}
-	matches(t, string(c.File()), ">comfort zone: 2k/s<", ">does not pass<", ">upper bound<", ">lower bound<", ">INVALID<")
+	matches(t, string(c.File()), ">comfort zone to 2k/s<", ">does not pass<", ">upper bound<", ">lower bound<", ">INVALID<")
 }
 
 // A rate that fails by p99.9 would otherwise look good in the table and the chart.
@@ -86,6 +86,12 @@ func TestPercentilesOfTheSLOAreShown(t *testing.T) {
 	matches(t, string(sets[0].Chart().File()), `>write.p99.9 \(log\)<`, "a at 2k/s: write.p99.9 70.0")
 	sets[0].Sweeps = sets[0].Sweeps[:1]
 	matches(t, sets[0].Document().Text(0), "median write.p99.9", `70.0 ms +fails`)
+}
+
+// A Go library has no protocol of its own.
+func TestGatewayIsNamed(t *testing.T) {
+	sets, _ := find(t, map[string]string{"sweeps.plan": "{}", "a.csv": "hashiraft,1000,1000,500,900,,,,,,\n", "b.csv": "etcd,1000,1000,500,900,,,,,,\n"})
+	matches(t, sets[0].Answer(), "behind raftrig's gRPC gateway, hashiraft at least 1k/s; with its own protocol, etcd ")
 }
 
 func TestBadFilesAreNoted(t *testing.T) {

@@ -11,6 +11,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"raftrig/internal/analysis/tuning"
 	"raftrig/internal/analysis/zone"
@@ -177,6 +178,9 @@ type schedule struct {
 	Knobs   []string `json:"knobs"`
 }
 
+// QuickWarmup is the least warm-up of a sweep with QUICK.
+const QuickWarmup = 2 * time.Second
+
 // command returns the one that repeats a sweep. It is empty without a record, which has the cluster's options.
 func (stored schedule) command(s Set) (line string, lacks []string) {
 	first := s.Sweeps[0].sample()
@@ -188,7 +192,12 @@ func (stored schedule) command(s Set) (line string, lacks []string) {
 		return "", nil
 	}
 	given := append([]string{option.RATES.Is(listing.JoinFunc(stored.Rates, ",", ladder.FormatRate)), option.REPEATS.Is(stored.Repeats)}, stored.Knobs...)
-	if name := renamedRE.ReplaceAllString(s.Name, ""); name != "sweep" {
+	name := renamedRE.ReplaceAllString(s.Name, "")
+	if full, quick := strings.CutSuffix(name, option.QuickSuffix); quick && first.Quick {
+		// As the user's, the warm-up of QUICK would no longer wait for a steady state.
+		name, given = full, append(slices.DeleteFunc(given, func(o string) bool { return o == option.WARMUP.Is(QuickWarmup) }), option.QUICK.Is(1))
+	}
+	if name != "sweep" {
 		given = append(given, option.NAME.Is(name))
 	}
 	plan := repeat.Plan{Command: "sweep", Product: first.Product, Options: option.Set{}.With(given...).For("sweep"), Running: true, First: first}

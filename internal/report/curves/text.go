@@ -56,7 +56,7 @@ func (w Sweep) answer(criterion string) string {
 	case w.violated():
 		return w.Product + " has a safety violation, so no rate counts."
 	case w.Undecided():
-		return fmt.Sprintf("%s has no rate that is known to be %s: the runs had too few requests.", w.Product, criterion)
+		return fmt.Sprintf("%s has no rate that is known to be %s: the runs at %s had too few requests.", w.Product, criterion, perSecond(w.Points[0].Rate))
 	case good.Rate == 0 && !w.Limited():
 		return fmt.Sprintf("%s has no rate that is known to be %s: the lowest, %s, fails in INVALID runs.", w.Product, criterion, perSecond(w.FirstFailing.Rate))
 	case good.Rate == 0:

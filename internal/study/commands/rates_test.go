@@ -157,6 +157,12 @@ func TestCompareRatesQualifiesItsAnswer(t *testing.T) {
 	}
 }
 
+func TestStoredRatesAreOnlyForSweep(t *testing.T) {
+	l := newLab(t)
+	l.write(".env", "RATES=1k,2k\n")
+	l.raftrig("compare PRODUCTS=fast ONLY=moderate").expect(0, "!^chart: ")
+}
+
 func TestCompareRatesRefusesBadInput(t *testing.T) {
 	l := newLab(t)
 	for options, want := range map[string]string{
@@ -189,7 +195,7 @@ func TestSweepHasItsChart(t *testing.T) {
 		t.Fatalf("%v, runs %q", err, l.made)
 	}
 	chart := l.chartOf(l.raftrig(line).expect(0, `\Aslow sustains 800/s within p99<5ms, with p50 .*; 2k/s fails\.$`))
-	for _, want := range []string{">comfort zone: 800/s<", "slow at 400/s: p50 ", "slow at 2k/s: p99 ", ">SLO: p99 &lt; 5 ms<"} {
+	for _, want := range []string{">comfort zone to 800/s<", "slow at 400/s: p50 ", "slow at 2k/s: p99 ", ">SLO: p99 &lt; 5 ms<"} {
 		if !strings.Contains(chart, want) {
 			t.Errorf("the chart lacks %s", want)
 		}
@@ -205,5 +211,10 @@ func TestSweepHasItsChart(t *testing.T) {
 		if !strings.Contains(sets[1].Command+" ", want) {
 			t.Errorf("%q lacks %q", sets[1].Command, want)
 		}
+	}
+	l.running = true
+	l.raftrig("sweep slow RATES=400 QUICK=1").expect(0)
+	if quick := l.sets()[0].Command; !strings.Contains(quick, " QUICK=1") || strings.Contains(quick, "WARMUP") || strings.Contains(quick, "NAME") {
+		t.Errorf("a quick sweep is repeated by %s", quick)
 	}
 }

@@ -36,7 +36,7 @@ func Run(ctx context.Context, c *study.Command) (render.Result, error) {
 		return nil, err
 	}
 	warnAmbiguous(c)
-	c.Shorten(ctx, subject, 2*time.Second, 5*time.Second)
+	c.Shorten(ctx, subject, curves.QuickWarmup, 5*time.Second)
 	s := &rateSweep{Scheduled: c.Scheduled(sheet, subject), floor: floor, note: quickNote(c, sheet.Schedule, study.ShorterWindow(subject, "run"))}
 	if err := owned.Chart.Check(s.Chart()); err != nil {
 		return nil, usage(err)
