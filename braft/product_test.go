@@ -46,6 +46,7 @@ func realGroup(server string) clustertest.Product {
 		Client:         Product,
 		Argv:           []string{server, "-id", "{id}", "-addr", "{addr}", "-port", "8300", "-peers", "{peers:8300}", "-memory", "{dir}/memory", "-lease"},
 		QuickElections: []string{"-election-timeout", "1s"},
+		Campaigns:      true,
 		Cannot:         map[string]string{"FollowerComesBackToIdleCluster": "a leader sends a follower that lost its log nothing before the next request"},
 		Knob:           []string{"-append_entries_cache=0", "-raft_apply_batch=64", "-raft_leader_batch=512"},
 		Settings: map[string]string{"append_entries_cache": "false", "apply_batch": "64", "raft_leader_batch": "512",

@@ -31,6 +31,7 @@ const (
 	writesPath   = "/raftrig/writes"
 	statPath     = "/raft_stat/"
 	transferPath = "/braft.CliService/transfer_leader"
+	campaignPath = "/braft.RaftService/timeout_now"
 )
 
 // Product is braft with its replicated counters. It registers -port, -group and
@@ -161,6 +162,22 @@ func (s *system) RequestTransfer(ctx context.Context, leader, node int) error {
 		return fmt.Errorf("transfer from node %d to node %d: %w", leader, node, err)
 	}
 	return nil
+}
+
+// initialTerm is that of a node that has seen no election.
+const initialTerm = 1
+
+// Campaign implements optional.Campaigner, by the request with which a leader hands over. braft
+// refuses it in any other term.
+func (s *system) Campaign(ctx context.Context, node int) error {
+	self := peerID(s.addrs[node-1])
+	request := map[string]any{"group_id": s.group, "server_id": self, "peer_id": self, "term": initialTerm}
+	var says struct{ Success bool }
+	err := nodehttp.Post(ctx, s.addrs[node-1], campaignPath, request, &says)
+	if err == nil && !says.Success {
+		err = fmt.Errorf("node %d is not a founder of a new cluster", node)
+	}
+	return err
 }
 
 // Values implements loadgen.Inspector.

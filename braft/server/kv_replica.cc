@@ -4,7 +4,9 @@
 #include <cstring>
 #include <utility>
 
+#include <braft/raft.pb.h>
 #include <braft/util.h>
+#include <brpc/channel.h>
 #include <bthread/bthread.h>
 #include <butil/time.h>
 
@@ -90,6 +92,33 @@ std::string KvReplica::AwaitLeader(uint32_t to) const {
     bthread_usleep(2000);
   } while (butil::monotonic_time_ms() < deadline_ms);
   return "no leader after the transfer";
+}
+
+// Node::vote would shorten the election timeout, so the node sends itself the request with which a
+// leader hands over. braft refuses it in any other term.
+bool KvReplica::TimeoutNow() const {
+  constexpr int64_t kInitialTerm = 1;
+  const std::string self = braft::PeerId(options_.address).to_string();
+  braft::TimeoutNowRequest request;
+  request.set_group_id(options_.group);
+  request.set_server_id(self);
+  request.set_peer_id(self);
+  request.set_term(kInitialTerm);
+  brpc::ChannelOptions once;
+  once.connection_type = "short";
+  brpc::Channel channel;
+  if (channel.Init(options_.address, &once) != 0) return false;
+  brpc::Controller call;
+  braft::TimeoutNowResponse response;
+  braft::RaftService_Stub(&channel).timeout_now(&call, &request, &response, nullptr);
+  return !call.Failed() && response.success();
+}
+
+void KvReplica::Campaign(Done done) {
+  braft::run_closure_in_bthread(new Callback([this, done](const butil::Status&) {
+    if (options_.id <= options_.voters && TimeoutNow()) return done("");
+    Replica::Campaign(done);
+  }));
 }
 
 void KvReplica::TransferLeader(uint32_t to, Done done) {

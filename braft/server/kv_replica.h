@@ -25,6 +25,7 @@ class KvReplica : public front::Replica {
   void Submit() override { machine_->Submit(node_); }
   front::Leadership Leader() override { return describer_->Leader(); }
   void Describe(front::Status* status) override;
+  void Campaign(Done done) override;
   void TransferLeader(uint32_t to, Done done) override;
   void ChangeMembers(front::Change change, uint32_t node, Done done) override;
 
@@ -33,6 +34,7 @@ class KvReplica : public front::Replica {
   // Unfit is why a call about this node cannot be served here; empty if it can.
   std::string Unfit(uint32_t node) const;
   std::string AwaitLeader(uint32_t to) const;
+  bool TimeoutNow() const;
 
   const Options& options_;
   braft::Node* const node_;

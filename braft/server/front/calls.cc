@@ -64,7 +64,7 @@ std::string Writes(const Store& store, uint64_t first, uint64_t last) {
 
 bool Call(Kind kind, std::string_view message, const Store& store, Replica* replica,
           const std::function<void(std::string)>& respond) {
-  if (kind <= Kind::kPropose || kind > Kind::kMembers) {
+  if (kind <= Kind::kPropose || kind > Kind::kCampaign) {
     respond(Error("unknown frame kind " + std::to_string(static_cast<int>(kind)), true));
     return true;
   }
@@ -87,6 +87,9 @@ bool Call(Kind kind, std::string_view message, const Store& store, Replica* repl
       break;
     case Kind::kTransfer:
       replica->TransferLeader(static_cast<uint32_t>(first), done);
+      break;
+    case Kind::kCampaign:
+      replica->Campaign(done);
       break;
     default:
       if (first < kJoin || first > kRemove) {

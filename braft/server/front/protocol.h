@@ -12,7 +12,9 @@
 
 namespace raftrig::front {
 
-enum class Kind : uint8_t { kError, kPropose, kStatus, kTransfer, kValues, kWrites, kMembers };
+enum class Kind : uint8_t {
+  kError, kPropose, kStatus, kTransfer, kValues, kWrites, kMembers, kCampaign
+};
 enum ReadLevel : uint32_t { kWrite, kLinearizable, kLease, kLocal };
 enum Change : uint32_t { kJoin = 1, kPromote, kRemove };
 

@@ -61,6 +61,9 @@ class Replica {
   // Describe fills in what does not come from Leader or the Store.
   virtual void Describe(Status* status) = 0;
 
+  // Campaign starts a new cluster's first election. Only a founder that has seen no election does.
+  virtual void Campaign(Done done) { done("this node is not a founder of a new cluster"); }
+
   virtual void TransferLeader(uint32_t to, Done done) = 0;
   virtual void ChangeMembers(Change change, uint32_t node, Done done) = 0;
 };
