@@ -22,6 +22,7 @@ import (
 	"raftrig/internal/host/wire"
 	"raftrig/internal/system/exit"
 	"raftrig/internal/system/parallel"
+	"raftrig/internal/system/wait"
 	"raftrig/internal/text/secret"
 )
 
@@ -47,7 +48,7 @@ type Fleet struct {
 	Nodes []inventory.Node
 	// Notes, if set, is told why nodes may have failed to start, or are not ready yet.
 	Notes io.Writer
-	// Last, unless it is 0, is a node that Stop leaves running until the others have ended.
+	// Last, unless it is 0, is a node that Stop signals lastDelay after the others.
 	Last int
 
 	inv  inventory.Inventory
@@ -197,18 +198,17 @@ func (f *Fleet) start(ctx context.Context, c wire.Command, dieWithParent bool) (
 	})
 }
 
+// lastDelay lets the other nodes leave the cluster. It does not last until they have ended, because
+// they may wait for the last node's connections to close.
+const lastDelay = 200 * time.Millisecond
+
 // Stop ends each node's process and what it started: SIGTERM to all of
 // them (and SIGCONT, in case SIGSTOP holds them), after grace SIGKILL. It returns when all have ended. A grace of 0 means
 // DefaultGrace. A node that does not run is no error.
 func (f *Fleet) Stop(ctx context.Context, grace time.Duration) ([]proc.StopResult, error) {
-	var others sync.WaitGroup
-	others.Add(len(f.Nodes))
 	return each(f.Nodes, func(n inventory.Node) (proc.StopResult, error) {
 		if f.Last > 0 && n.ID == f.Last {
-			others.Done()
-			others.Wait()
-		} else {
-			defer others.Done()
+			wait.Sleep(ctx, lastDelay)
 		}
 		r, err := f.do(ctx, n, wire.Request{Verb: "stop", Grace: cmp.Or(grace, wire.DefaultGrace)})
 		return r.Stop, err

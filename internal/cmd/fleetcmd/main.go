@@ -123,7 +123,7 @@ flags of single subcommands:
           -pending FILE one to empty when all hosts have cleaned up
   stop    -timeout 10s  time between SIGTERM and SIGKILL
           -again        keep the cluster size for the next start
-          -last N       stop this node only after the others have ended
+          -last N       signal this node a moment after the others
   status  -json
           -current      print nothing, and fail if a node runs a program that
                         has since been replaced
