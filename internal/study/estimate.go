@@ -34,8 +34,11 @@ type Work struct {
 
 // Typical times on two cores, which a subject's own runs replace.
 const (
-	// usualCluster is a start and a stop, and usualChecks what a client does around its load.
-	usualCluster, usualChecks = 2500 * time.Millisecond, time.Second
+	// A start and a stop take quickCluster for a library that campaigns at once and needs no JVM, and
+	// otherwise usualCluster.
+	quickCluster, usualCluster = 250 * time.Millisecond, 2500 * time.Millisecond
+	// usualChecks is what a client does around its load.
+	usualChecks = 600 * time.Millisecond
 	// A cluster's first JIT warm-up takes usualJIT, and a later one little more than its minimum.
 	usualJIT, usualLaterJIT = 130 * time.Second, 25 * time.Second
 )
@@ -57,6 +60,8 @@ type Timing struct {
 	Pause, Cold time.Duration
 	// JIT is the product's usual first JIT warm-up, or 0 if it declares none.
 	JIT time.Duration
+	// Product is the subject's.
+	Product string
 	// Options are the user's.
 	Options option.Set
 
@@ -75,7 +80,15 @@ type Timing struct {
 // Timing returns the estimates for the subject before any of its runs has been timed.
 func (s *Subject) Timing(ctx context.Context, cluster Cluster) Timing {
 	cold, _ := s.Cold(ctx) // a Makefile need not declare it
-	return Timing{Cluster: cluster, Pause: s.rest, Cold: cold, JIT: catalog.Find(s.Product).JITWarmup, Options: s.Options()}
+	return Timing{Cluster: cluster, Pause: s.rest, Cold: cold, JIT: catalog.Find(s.Product).JITWarmup, Product: s.Product, Options: s.Options()}
+}
+
+// cluster is the usual time of a start and a stop.
+func (t *Timing) cluster() time.Duration {
+	if p := catalog.Find(t.Product); p.IsLibrary() && p.JITWarmup == 0 {
+		return quickCluster
+	}
+	return usualCluster
 }
 
 // Of returns the time of the runs, with their clusters' starts and their warm-ups.
@@ -120,7 +133,7 @@ func (t *Timing) planned(w Work, used bool) time.Duration {
 	if used {
 		cold, before = cold/2, t.Pause
 	} else if t.Cluster != Running {
-		before = usualCluster
+		before = t.cluster()
 	}
 	warmup := t.Options.Duration(option.WARMUP, max(clientWarmup, t.Cold))
 	if w.Warmup > 0 {
@@ -176,7 +189,7 @@ func (t *Timing) learn(r Result, ahead []Work) {
 // started takes the time of a cluster's start, which the later runs on it do not need again.
 func (t *Timing) started(took time.Duration) {
 	if t.Cluster == Shared {
-		t.slowStart = took - usualCluster
+		t.slowStart = took - t.cluster()
 	}
 }
 

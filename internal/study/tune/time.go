@@ -14,7 +14,7 @@ import (
 
 // checkLimit refuses a limit that leaves no time to try each value and to confirm one.
 func (y *Strategy) checkLimit(cold time.Duration) error {
-	timing := study.Timing{Cluster: study.PerRun, Cold: cold, JIT: y.jit, Options: y.subject.Options()}
+	timing := study.Timing{Cluster: study.PerRun, Cold: cold, JIT: y.jit, Product: y.subject.Product, Options: y.subject.Options()}
 	least := timing.Of(append(y.afterRace(stats.MinPairs), y.work(racing, y.firstRound()))...)
 	if y.Limit > 0 && y.Limit < least {
 		remedy := "try fewer values"
@@ -98,7 +98,7 @@ func (y *Strategy) Ahead(*study.Subject) []study.Work {
 
 func (y *Strategy) runsWithinLimit(later []study.Work) int {
 	if y.trials == nil {
-		timing := study.Timing{Cluster: study.PerRun, Options: y.subject.Options()}
+		timing := study.Timing{Cluster: study.PerRun, Product: y.subject.Product, Options: y.subject.Options()}
 		return max(y.firstRound(), int((y.Limit-timing.Of(later...))/(timing.Of(y.work(racing, 1))+y.jit)))
 	}
 	return int((y.Limit - y.spent() - y.cost(later...)) / y.cost(y.work(racing, 1)))
