@@ -157,3 +157,25 @@ func TestEveryProductDeclaresSafeSettings(t *testing.T) {
 		}
 	}
 }
+
+func TestIdleTimeIsIneffectiveWhereAeronSpins(t *testing.T) {
+	ineffective := func(try string, run record.Identity) (names []string) {
+		settings, err := Of("aeron", try)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, s := range settings {
+			if s.Ineffective(run) {
+				names = append(names, s.Name())
+			}
+		}
+		return names
+	}
+	spinning, sleeping := record.Identity{"server.spin": "1"}, record.Identity{"server.spin": "0"}
+	if got := ineffective("", spinning); !slices.Equal(got, []string{"IDLE_NS"}) {
+		t.Errorf("with spinning threads: %v", got)
+	}
+	if got := slices.Concat(ineffective("", sleeping), ineffective("", nil), ineffective("IDLE_NS=0,1000", spinning)); got != nil {
+		t.Errorf("with sleeping threads, before any run, or in TRY: %v", got)
+	}
+}
