@@ -180,11 +180,14 @@ var (
 func hider(names map[string]string) func(string) string {
 	delete(names, "")
 	delete(names, unknown)
+	maps.DeleteFunc(names, func(name, by string) bool { return name == by })
 	// The longest first: an address has its host in it.
 	known := slices.SortedFunc(maps.Keys(names), func(a, b string) int { return cmp.Or(len(b)-len(a), cmp.Compare(a, b)) })
 	return func(s string) string {
 		for _, name := range known {
-			s = replaceWord(s, name, names[name])
+			if strings.Contains(s, name) {
+				s = replaceWord(s, name, names[name])
+			}
 		}
 		if !strings.ContainsAny(s, "/:.") { // as most are, which saves the time of the patterns
 			return s

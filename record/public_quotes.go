@@ -20,6 +20,10 @@ var knownPhraseRE = regexp.MustCompile(`(?i)\b(` + strings.Join([]string{
 	`permission denied|unauthorized|forbidden|certificate|no space left|out of memory|panic|fatal`,
 }, "|") + `)\b`)
 
+// phraseHints spare most lines of a log that pattern. Each of its matches has one.
+var phraseHints = strings.Split("no |not |unsupported|got |exit status|connection |broken|unreachable|eof|timed out|timeout|deadline|canceled|unavailable|"+
+	"too many|overloaded|leader changed|leadership|dropped|compacted|denied|unauthorized|forbidden|certificate|out of memory|panic|fatal", "|")
+
 // withholdQuotes reduces what servers and other programs have said to its known phrases. It adds
 // the replacements to names, because raftrig's own sentences repeat such texts.
 func (r *Run) withholdQuotes(names map[string]string) {
@@ -84,6 +88,9 @@ func (r *Run) withholdQuotes(names map[string]string) {
 const withheld = "(text withheld)"
 
 func knownPhrases(text string) string {
+	if lower := strings.ToLower(text); !slices.ContainsFunc(phraseHints, func(hint string) bool { return strings.Contains(lower, hint) }) {
+		return withheld
+	}
 	return cmp.Or(strings.Join(slices.Compact(knownPhraseRE.FindAllString(text, -1)), ", "), withheld)
 }
 

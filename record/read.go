@@ -65,29 +65,40 @@ func decode(data []byte) (*Run, error) {
 	if err != nil {
 		return nil, err
 	}
+	// The long lists are allocated once.
+	r := new(Run)
+	r.Series, r.Tenths = slices.Grow(r.Series, entries["series"]), slices.Grow(r.Tenths, entries["tenths"])
+	err = json.Unmarshal(data, r)
+	if err != nil || r.Schema < 1 || r.Schema > Schema || r.Product == "" { // only then is a second pass worth its time
+		if err := checkHead(data); err != nil {
+			return nil, err
+		}
+	}
+	if err != nil {
+		return nil, explain(err, data)
+	}
+	r.hideSecrets()
+	r.Cluster.dropIgnored()
+	return r, nil
+}
+
+// checkHead tells other JSON, and a record of a newer release, from a damaged record.
+func checkHead(data []byte) error {
 	var head struct {
 		Schema  *int    `json:"schema"`
 		Product *string `json:"product"`
 	}
 	switch err := json.Unmarshal(data, &head); {
 	case err != nil:
-		return nil, explain(err, data)
+		return explain(err, data)
 	case head.Schema == nil || head.Product == nil:
-		return nil, errors.New("not a run record: it has no schema or no product")
+		return errors.New("not a run record: it has no schema or no product")
 	case *head.Schema < 1:
-		return nil, fmt.Errorf("schema %d is unknown, schemas count from 1", *head.Schema)
+		return fmt.Errorf("schema %d is unknown, schemas count from 1", *head.Schema)
 	case *head.Schema > Schema:
-		return nil, fmt.Errorf("schema %d is newer than %d, the newest this raftrig reads: use a newer raftrig", *head.Schema, Schema)
+		return fmt.Errorf("schema %d is newer than %d, the newest this raftrig reads: use a newer raftrig", *head.Schema, Schema)
 	}
-	// The long lists are allocated once.
-	r := new(Run)
-	r.Series, r.Tenths = slices.Grow(r.Series, entries["series"]), slices.Grow(r.Tenths, entries["tenths"])
-	if err := json.Unmarshal(data, r); err != nil {
-		return nil, explain(err, data)
-	}
-	r.hideSecrets()
-	r.Cluster.dropIgnored()
-	return r, nil
+	return nil
 }
 
 // explain rewrites an error of package json in the terms of the file.

@@ -35,7 +35,7 @@ func TestPages(t *testing.T) {
 	}
 	for _, file := range []string{"results/report.html", "a site/index.html"} {
 		page, err := os.ReadFile(r.path(file))
-		if err != nil || !bytes.Contains(page, []byte("1 run of hashiraft")) {
+		if err != nil || !bytes.Contains(page, []byte("Run 1: hashiraft at 4 outstanding")) {
 			t.Errorf("%s does not have the run: %v", file, err)
 		}
 	}

@@ -17,6 +17,9 @@ type encoder struct {
 	zlib       *zlib.Writer // 800 kB
 }
 
+// outerHeader has a cookie and a length, before the compressed part.
+const outerHeader = 8
+
 // spare is the one encoder that is kept. A sync.Pool would keep one per processor.
 var spare atomic.Pointer[encoder]
 
@@ -25,7 +28,6 @@ func Encode(h *hdrhistogram.Histogram) string {
 	const (
 		varints     = 0x10 // in a cookie: the counts have variable length
 		innerHeader = hdrhistogram.ENCODING_HEADER_SIZE
-		outerHeader = 8
 	)
 	e := spare.Swap(nil)
 	if e == nil {

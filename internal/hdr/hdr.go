@@ -17,8 +17,12 @@ type Layout struct{ unit, precision int }
 
 // LayoutOf returns the layout of h.
 func LayoutOf(h *hdrhistogram.Histogram) Layout {
-	resolved := 2 * uint64(math.Pow10(int(h.SignificantFigures())))
-	return Layout{bits.Len64(uint64(h.LowestTrackableValue())) - 1, bits.Len64(resolved - 1)}
+	return layout(int(h.SignificantFigures()), uint64(h.LowestTrackableValue()))
+}
+
+func layout(digits int, lowest uint64) Layout {
+	resolved := 2 * uint64(math.Pow10(digits))
+	return Layout{bits.Len64(lowest) - 1, bits.Len64(resolved - 1)}
 }
 
 // Lowest returns the lowest value of a bucket, or -1 if it exceeds int64.

@@ -2,6 +2,7 @@ package option
 
 import (
 	"os"
+	"regexp"
 	"strings"
 
 	"raftrig/internal/text/secret"
@@ -29,4 +30,16 @@ func (v Var) Shown(compared string) string {
 		return value
 	}
 	return secret.HideValues(value, compared)
+}
+
+var hostOptionRE = regexp.MustCompile(`^((NODE|CLIENT)\d*(_PRIVATE)?|ENDPOINTS)$`)
+
+// Hosts returns the addresses that some options name.
+func Hosts(vars []Var) (all []string) {
+	for _, v := range vars {
+		if hostOptionRE.MatchString(v.Name) {
+			all = append(all, strings.FieldsFunc(v.Value, func(r rune) bool { return r == ',' || r == ' ' || r == '\'' })...)
+		}
+	}
+	return all
 }

@@ -16,13 +16,13 @@ import (
 func TestPageAgreesWithTables(t *testing.T) {
 	short.Skip(t, "it reads every published record")
 	const dir = "../../figures"
-	r, err := Open(t.Context(), nil, Options{Published: dir, Private: true}) // which saves time
+	r, err := Open(t.Context(), nil, Options{Published: dir})
 	if err != nil || r.Notes != nil {
 		t.Fatal(err, r.Notes)
 	}
 	// shown has the texts in a product's rows, by conditions, settings, product and column.
 	shown := map[string][]string{}
-	for _, c := range r.Comparison.Choices {
+	for _, c := range r.Published.Choices {
 		for _, b := range c.Boards {
 			for _, class := range b.Classes {
 				for _, row := range class.Rows {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"raftrig/internal/analysis/figures"
+	"raftrig/internal/analysis/zone"
 	"raftrig/internal/emulation/conditions"
 	"raftrig/internal/results"
 	"raftrig/internal/results/rank"
@@ -21,19 +22,25 @@ const loopback = "local"
 // openingPreset is the default of raftrig compare, at which the published runs open.
 const openingPreset = "cross-region"
 
-// comparison is the top of the page: one table at a time, under conditions that the reader selects.
+// comparison is a view of the user's runs or of the published ones: one table at a time, under conditions
+// that the reader selects.
 type comparison struct {
-	// Choices has the user's conditions, and then the published ones.
+	Title    string
 	Choices  []*choice
 	Selected int
-	// Distances are the charts of latency against round trip.
+	// Distances are the charts of latency against round trip, the fullest first.
 	Distances []distance
+	// Others are the published sweeps that nobody has judged.
+	Others []*result
+	// Alone is set if the user has no results.
+	Alone   bool
+	crashes []crashSet
 }
 
-// choice has the boards of one source under the same conditions. It opens at the first.
+// choice has the boards under the same conditions. It opens at the first.
 type choice struct {
-	Source, Name string
-	Boards       []*board
+	Name   string
+	Boards []*board
 }
 
 // board is one table. Its runs have the same source, conditions, hosts, durability and profile.
@@ -45,8 +52,10 @@ type board struct {
 	Order   *boardColumn
 	Classes []boardClass
 
-	runs  []*run // newest first
-	place record.Identity
+	runs   []*run // newest first
+	place  record.Identity
+	rates  []*rateRow
+	limits zone.Limits
 	// p50 is the column at the main rate, and failover that of the crashes; nil if there is none.
 	p50, failover *boardColumn
 	rate          load
@@ -75,38 +84,45 @@ func shortVersion(version string) string {
 
 func (r *run) version() string { return shortVersion(r.Settings["version"]) }
 
-// compare makes the boards. It returns nil if no run has a figure for one.
-func (r *Report) compare() *comparison {
+// compare makes the view of one source. It returns nil if that would be empty.
+func (r *Report) compare(published bool) *comparison {
 	var boards []*board
-	crashes, violated := r.crashSets(), r.violated()
-	steady := where(r.Own(), func(x *run) bool { return x.Rec != nil && !x.Faults() && !x.ramp() && !x.unfinished() })
+	source := where(r.Runs, func(x *run) bool { return x.Published == published })
+	violated := r.violated()
+	crashes := crashSets(source, violated)
+	steady := where(source, func(x *run) bool { return x.Rec != nil && !x.Faults() && !x.ramp() && !x.unfinished() })
 	for _, runs := range rank.GroupBy(steady, func(x *run) string { return rank.Key(x.placeIn(rank.SameTable)) + x.profile() }) {
-		b := &board{place: runs[0].placeIn(rank.SameTable), runs: runs}
+		b := &board{place: runs[0].placeIn(rank.SameTable), runs: runs, limits: r.options.limits()}
+		b.rates = results.Where(r.Rates, func(row *rateRow) bool { return slices.Contains(runs, row.run) })
 		boards = append(boards, b)
 		b.addLatencies()
 		b.addCeiling()
 		b.addThroughput()
-		b.addConfirmedRate(r.Rates)
+		b.addConfirmedRate()
 		b.addFailover(crashes)
 		b.fill(violated)
 	}
-	if boards = slices.DeleteFunc(boards, func(b *board) bool { return b.Classes == nil }); len(boards) == 0 {
+	boards = slices.DeleteFunc(boards, func(b *board) bool { return b.Classes == nil })
+	c := &comparison{Title: "Your runs side by side", crashes: crashes}
+	if published { // the user's boards stay newest first
+		slices.SortStableFunc(boards, func(a, b *board) int {
+			return cmp.Or(cmp.Compare(b.runs[0].profile(), a.runs[0].profile()), cmp.Compare(b.figures(), a.figures()), cmp.Compare(a.place["durable"], b.place["durable"]))
+		})
+		c.Title, c.Others, c.Alone = "Published results", r.others(), len(source) == len(r.Runs) && r.Entries == nil
+	}
+	if len(boards)+len(crashes)+len(c.Others) == 0 {
 		return nil
 	}
-	// The user's boards stay newest first. Of the published ones, the tuned and the fullest come first.
-	slices.SortStableFunc(boards, func(a, b *board) int {
-		if a.published() && b.published() {
-			return cmp.Or(cmp.Compare(b.runs[0].profile(), a.runs[0].profile()), cmp.Compare(b.figures(), a.figures()), cmp.Compare(a.place["durable"], b.place["durable"]))
-		}
-		return cmp.Compare(a.place[sourceSetting], b.place[sourceSetting])
-	})
-	c := &comparison{Choices: choices(boards), Distances: distances(boards)}
+	c.Choices, c.Distances = choices(boards), distances(boards)
 	c.Selected = slices.IndexFunc(c.Choices, func(o *choice) bool { return o.Boards[0] == boards[0] })
-	if i := slices.IndexFunc(c.Choices, func(o *choice) bool { return o.Name == openingPreset }); i >= 0 && boards[0].published() {
+	if i := slices.IndexFunc(c.Choices, func(o *choice) bool { return o.Name == openingPreset }); i >= 0 && published {
 		c.Selected = i
 	}
 	return c
 }
+
+// Width is the number of its table's columns.
+func (b *board) Width() int { return 1 + len(b.Columns) }
 
 func (b *board) published() bool { return b.runs[0].Published }
 
@@ -222,7 +238,7 @@ func (b *board) describe() {
 	var timed []*results.Score
 	floor := math.Inf(1)
 	for _, e := range b.entries() {
-		if e.from != nil && e.from.When() != "" {
+		if e.from != nil && e.from.Time() != "" {
 			days, builds = append(days, e.from.Started[:10]), append(builds, e.from.Rec.Environment.Commit)
 		}
 		if e.FloorUS > 0 {
@@ -243,13 +259,13 @@ func (b *board) describe() {
 	b.Caption += b.failoverText
 }
 
-// HasFailover reports whether the board has a column for leader crashes.
-func (b *board) HasFailover() bool { return b.failover != nil }
-
 // conditionsName is the preset, or else a few words for the network and the disk.
 func (r *run) conditionsName() string {
 	if c := r.Rec.Conditions; c != nil {
-		return cmp.Or(c.Preset, strings.NewReplacer("RTT=", "RTT ", "SYNC_LATENCY=", "sync ").Replace(strings.Join(c.Options(), ", ")))
+		return cmp.Or(c.Preset, conditionsText(c.Options()))
+	}
+	if r.Settings.ConditionsUnknown() {
+		return "emulated network"
 	}
 	if topology := r.Settings["topology"]; topology != loopback {
 		return cmp.Or(topology, "unknown")
@@ -263,10 +279,10 @@ func (b *board) conditionsName() string {
 	return b.runs[max(0, named)].conditionsName()
 }
 
-// choices groups boards by their source and conditions: presets first, then loopback, then the others.
+// choices groups boards by their conditions: presets first, then loopback, then the others.
 func choices(boards []*board) (all []*choice) {
-	for _, same := range rank.GroupBy(boards, func(b *board) string { return sourceName(b.published()) + b.conditionsName() }) {
-		c := &choice{sourceName(same[0].published()), same[0].conditionsName(), same}
+	for _, same := range rank.GroupBy(boards, (*board).conditionsName) {
+		c := &choice{same[0].conditionsName(), same}
 		c.nameSettings()
 		all = append(all, c)
 	}
@@ -276,8 +292,7 @@ func choices(boards []*board) (all []*choice) {
 		return cmp.Or(c.Boards[0].runs[0].Rec.Conditions, new(record.Conditions)).RTT(1, 2)
 	}
 	slices.SortStableFunc(all, func(a, b *choice) int {
-		return cmp.Or(cmp.Compare(a.Boards[0].place[sourceSetting], b.Boards[0].place[sourceSetting]),
-			cmp.Compare(position(a), position(b)), cmp.Compare(roundTrip(a), roundTrip(b)), cmp.Compare(a.Name, b.Name))
+		return cmp.Or(cmp.Compare(position(a), position(b)), cmp.Compare(roundTrip(a), roundTrip(b)), cmp.Compare(a.Name, b.Name))
 	})
 	return all
 }
@@ -294,22 +309,4 @@ func (c *choice) nameSettings() {
 		}
 		b.Settings = strings.Join(words, ", ")
 	}
-}
-
-// selector has the radio buttons of one source.
-type selector struct {
-	Source string
-	// Indexes are those of its choices.
-	Indexes []int
-}
-
-// Selectors groups the choices by their source.
-func (c *comparison) Selectors() (all []selector) {
-	for i, o := range c.Choices {
-		if i == 0 || o.Source != c.Choices[i-1].Source {
-			all = append(all, selector{Source: o.Source})
-		}
-		all[len(all)-1].Indexes = append(all[len(all)-1].Indexes, i)
-	}
-	return all
 }

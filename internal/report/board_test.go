@@ -2,6 +2,7 @@ package report
 
 import (
 	"archive/tar"
+	"cmp"
 	"compress/gzip"
 	"encoding/json"
 	"errors"
@@ -60,7 +61,10 @@ func withPublished(t *testing.T, figures string, paths ...string) *Report {
 	return r
 }
 
-func opening(r *Report) *board { return r.Comparison.Choices[r.Comparison.Selected].Boards[0] }
+func opening(r *Report) *board {
+	c := cmp.Or(r.Comparison, r.Published)
+	return c.Choices[c.Selected].Boards[0]
+}
 
 // describe lists the last column with that head, class by class.
 func describe(b *board, head string) string {
@@ -146,15 +150,15 @@ func TestBoardsPoolNothingUnlike(t *testing.T) {
 	}
 	r := withPublished(t, figures, own)
 	var names []string
-	for _, c := range r.Comparison.Choices {
-		names = append(names, c.Source+" "+c.Name)
+	for _, c := range slices.Concat(r.Comparison.Choices, r.Published.Choices) {
+		names = append(names, c.Name)
 	}
-	if want := []string{"Your runs " + testPreset.Name, "Published " + conditions.Presets[0].Name, "Published " + testPreset.Name}; !slices.Equal(names, want) || r.Notes != nil {
+	if want := []string{testPreset.Name, conditions.Presets[0].Name, testPreset.Name}; !slices.Equal(names, want) || r.Notes != nil {
 		t.Fatalf("%q, want %q; notes %q", names, want, r.Notes)
 	}
 	check(opening(r), "p50", "a 50 ms")
 	check(opening(r), "failover", "no column failover")
-	boards := r.Comparison.Choices[2].Boards
+	boards := r.Published.Choices[1].Boards
 	if len(boards) != 3 {
 		t.Fatalf("%d boards, want the main one, stock and one core", len(boards))
 	}
@@ -170,18 +174,15 @@ func TestBoardsPoolNothingUnlike(t *testing.T) {
 	if row := boards[0].Classes[0].Rows[0]; row.Version != "v1.2.3" || row.Entries[1].Spread != "24 to 30, 3 of 4 runs" {
 		t.Errorf("version %q, spread %q", row.Version, row.Entries[1].Spread)
 	}
-	if rows := r.Failovers().Rows; len(rows) != 4 || slices.ContainsFunc(rows, func(row tableRow) bool { return strings.Contains(string(row.Tags), "hidden") }) {
-		t.Errorf("a selector hides failover times: %+v", rows)
+	if rows := r.Published.Failovers().Rows; len(rows) != 4 || r.Comparison.Failovers() != nil {
+		t.Errorf("failover times: %+v", rows)
 	}
 	for _, g := range r.Groups {
-		if slices.ContainsFunc(g.runs, func(x *run) bool { return sourceName(x.Published) != g.Source }) || !strings.HasPrefix(g.setup, g.Source) {
-			t.Errorf("%s has runs of another source, or no label", g.setup)
+		if slices.ContainsFunc(g.runs, func(x *run) bool { return x.Published != g.runs[0].Published }) {
+			t.Errorf("%s has runs of both sources", g.Title)
 		}
 	}
-	if f := r.Filter(bySetup); !strings.HasPrefix(f.Options[f.Selected], "Your runs") {
-		t.Errorf("the details open at %s", f.Options[f.Selected])
-	}
-	if d := r.Comparison.Distances; len(d) != 1 || d[0].Source != "Published" || !strings.Contains(string(d[0].Classes[0].Charts[0]), "a at a round trip of 20 ms: p50 25") {
+	if d := r.Published.Distances; len(d) != 1 || r.Comparison.Distances != nil || !strings.Contains(string(d[0].Classes[0].Charts[0]), "a at a round trip of 20 ms: p50 25") {
 		t.Errorf("%d charts against the round trip, want the published runs only", len(d))
 	}
 
@@ -192,7 +193,7 @@ func TestBoardsPoolNothingUnlike(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, x := range r.Runs {
-		if _, err := os.Stat(filepath.Join(figures, x.Link)); err != nil {
+		if _, err := os.Stat(filepath.Join(figures, x.recordLink)); err != nil {
 			t.Error(err)
 		}
 	}
@@ -250,7 +251,7 @@ func TestBoardsEscape(t *testing.T) {
 	fits[0].Product, fits[0].Setup.Version, fits[0].Workload.Host = evil, evil, evil
 	writeFits(t, figures, fits)
 	r := withPublished(t, figures)
-	if page := html(t, r); strings.Contains(page, "<img") || r.Comparison.Distances == nil || r.Calculator == nil {
+	if page := html(t, r); strings.Contains(page, "<img") || r.Published.Distances == nil || r.Calculator == nil {
 		t.Error("the page has the text as markup, or lacks a part")
 	}
 }

@@ -10,8 +10,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/chromedp/chromedp"
+
 	"raftrig/internal/analysis/predict"
-	"raftrig/internal/emulation/conditions"
 	"raftrig/internal/testkit/browser"
 	"raftrig/internal/testkit/short"
 	"raftrig/record"
@@ -70,13 +71,13 @@ func writeFits(t *testing.T, figures string, fits []*predict.Fit) {
 const ask = `points => points.map(point => {
 	const form = document.getElementById("point"), all = selector => [...document.querySelectorAll(selector)];
 	for (const input of form.elements) input.value = point[input.name] ?? "";
-	form.dispatchEvent(new Event("input"));
+	shows.forEach(show => show(new URLSearchParams())); // a browser limits how often the address may change
 	const rows = all("#predictions:not([hidden]) tbody tr:not(.class)").map(row => [row.cells[0].dataset.sort,
 		...[...row.querySelectorAll("[data-figure],.aside")].map(e => e.textContent)].join("|"));
-	return [...rows, ...all("#warnings li").map(e => e.textContent)];
+	return [...rows, ...all("#warnings li, #refusal").map(e => e.textContent).filter(Boolean)];
 })`
 
-// The calculator prints what raftrig predict prints, and the selectors above it work.
+// The calculator prints what raftrig predict prints.
 func TestBrowserCalculator(t *testing.T) {
 	short.Skip(t, "a browser takes seconds to start")
 	fits, err := predict.Load(filepath.Join("../../figures", predict.File))
@@ -84,12 +85,9 @@ func TestBrowserCalculator(t *testing.T) {
 		t.Fatal(err)
 	}
 	fits = append(fits, testFits()...)
-	figures, own := t.TempDir(), t.TempDir()
+	figures := t.TempDir()
 	writeFits(t, figures, fits)
-	writeRuns(t, figures, slices.Concat(comparisonOf("a", testPreset, 1, 9e3), comparisonOf("b", testPreset, 1, 1e3),
-		comparisonOf("c", testPreset, 1, 1e3, setting("profile", "stock")), comparisonOf("d", conditions.Presets[0], 1, 1e3))...)
-	writeRuns(t, own, comparisonOf("mine", testPreset, 1, 1e3)...)
-	ctx := browser.Open(t, html(t, withPublished(t, figures, own)))
+	ctx := browser.Open(t, html(t, withPublished(t, figures)))
 
 	var points []predict.Point
 	for _, rtt := range []float64{0, 0.39, 1, 10, 20, 35, 60, 150} {
@@ -133,21 +131,25 @@ func TestBrowserCalculator(t *testing.T) {
 			t.Errorf("bad input gives %q", answer)
 		}
 	}
-
-	const state = `[...document.querySelectorAll("#compare h2, #compare .product")].filter(e => e.checkVisibility()).map(e => e.textContent).join(" ")`
-	for _, step := range [][2]string{
-		{`0`, "Your runs: " + testPreset.Name + " mine"},
-		{`document.querySelectorAll("#conditions input")[1].click()`, "Published: " + conditions.Presets[0].Name + " d"},
-		{`document.querySelectorAll("#conditions input")[2].click()`, "Published: " + testPreset.Name + " b a"},
-		{`document.querySelector(".panel:not([hidden]) button").click()`, "Published: " + testPreset.Name + " a b"},
-		{`document.querySelectorAll(".panel:not([hidden]) button")[1].click()`, "Published: " + testPreset.Name + " b a"},
-		{`(s => { s.selectedIndex = 1; s.dispatchEvent(new Event("change", {bubbles: true})); })(document.querySelector(".settings select"))`, "Published: " + testPreset.Name + " c"},
-	} {
-		if got := browser.Evaluate[string](t, ctx, step[0]+", "+state); got != step[1] {
-			t.Errorf("%s: %s, want %s", step[0], got, step[1])
-		}
-	}
 	if faults := browser.Evaluate[[]string](t, ctx, "faults"); len(faults) > 0 {
 		t.Errorf("the page has faults: %q", faults)
+	}
+}
+
+// The keys are pressed, because a browser may filter what is typed but not what a script sets.
+func TestBrowserCalculatorUnits(t *testing.T) {
+	figures := t.TempDir()
+	writeFits(t, figures, testFits())
+	ctx := browser.Open(t, html(t, withPublished(t, figures)))
+	for _, c := range [][3]string{
+		{"rate", "5k", "RATE=5000\n"}, {"rate", "1.001k", "RATE=1001\n"}, {"rate", "2M", "RATE=2000000\n"},
+		{"rate", "5x", "Enter writes"}, {"rate", "5,000", "Enter writes"}, {"rate", "5.000", "Enter writes"}, {"rate", "5m", "Enter writes"},
+		{"rtt_ms", "300us", "Enter a round trip"}, {"rtt_ms", "1,5", "Enter a round trip"},
+	} {
+		browser.Evaluate[any](t, ctx, fmt.Sprintf(`history.replaceState(null, "", "#predict?%[1]s="), route(), document.getElementById("point").%[1]s.focus()`, c[0]))
+		browser.Do(t, ctx, chromedp.KeyEvent(c[1]))
+		if got := browser.Evaluate[string](t, ctx, `document.getElementById("predict").innerText + "\n"`); !strings.Contains(got, c[2]) || strings.Contains(got, "Enter") == strings.Contains(got, "RATE=") {
+			t.Errorf("%s: no %q in:\n%s", c[1], c[2], got)
+		}
 	}
 }

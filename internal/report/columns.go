@@ -9,7 +9,6 @@ import (
 	"raftrig/internal/analysis/figures"
 	"raftrig/internal/report/chart"
 	"raftrig/internal/results"
-	"raftrig/internal/results/profile"
 	"raftrig/internal/results/rank"
 	"raftrig/internal/text/plural"
 	"raftrig/record"
@@ -78,7 +77,7 @@ func commonLoads(runs []*run, products int) (loads []load) {
 
 // addLatencies adds p50 and p99 at the commonest rate, after p50 at a second load.
 func (b *board) addLatencies() {
-	open := func(x *run) bool { return x.Mode == "open" && x.onCurve() }
+	open := func(x *run) bool { return x.Mode == "open" && x.poolable() }
 	loads := commonLoads(where(b.runs, open), len(byProduct(b.runs)))
 	if len(loads) == 0 {
 		return
@@ -237,10 +236,10 @@ func (r *run) sharesHost() bool {
 
 // addConfirmedRate adds the rates at the SLO that has the most. They have no repeats whose
 // spread could show a tie, and so are not ranked.
-func (b *board) addConfirmedRate(rates []*rateRow) {
-	slo, count := "", map[string]int{}
+func (b *board) addConfirmedRate() {
+	rates, slo, count := b.rates, "", map[string]int{}
 	for _, row := range rates {
-		if row.Rate > 0 && slices.Contains(b.runs, row.run) {
+		if row.Rate > 0 {
 			if count[row.slo()]++; count[row.slo()] > count[slo] {
 				slo = row.slo()
 			}
@@ -273,7 +272,7 @@ func (b *board) addFailover(all []crashSet) {
 	for _, topology := range []string{first.Settings["topology"], loopback} {
 		sets := slices.DeleteFunc(slices.Clone(all), func(s crashSet) bool {
 			// Timeouts decide a failover, so the published ones are claimed for any CPU.
-			return s.Settings["topology"] != topology || s.hosts() != first.hosts() && !(s.Published && first.Published) || strings.TrimPrefix(s.profile(), profile.Modified) != first.profile() && s.profile() != first.profile() ||
+			return s.Settings["topology"] != topology || s.hosts() != first.hosts() && !(s.Published && first.Published) || s.baseProfile() != first.profile() && s.profile() != first.profile() ||
 				!slices.ContainsFunc(b.runs, s.isOf)
 		})
 		if len(sets) == 0 {

@@ -14,24 +14,10 @@ import (
 	"raftrig/record"
 )
 
-// maxDiagnosed bounds the diagnoses on the main page. A site has one on each run's page.
-const maxDiagnosed = 100
-
 // diagnosed is a run with its diagnosis, and the figures that divide its latency further.
 type diagnosed struct {
-	*run
 	Text  string
 	Facts []fact
-}
-
-// diagnoses are those of the user's newest runs.
-func diagnoses(r *Report) (all []diagnosed) {
-	for _, one := range r.Runs {
-		if one.Rec != nil && !one.Published && len(all) < maxDiagnosed {
-			all = append(all, diagnose(one))
-		}
-	}
-	return all
 }
 
 // CauseName is the first cause of a run that stored one.
@@ -42,13 +28,10 @@ func (r *run) CauseName() string {
 	return explain.Cause(r.Rec).Name
 }
 
-// CauseName is the first cause.
-func (d diagnosed) CauseName() string { return explain.Cause(d.Rec).Name }
-
 func diagnose(one *run) diagnosed {
 	r := one.Rec
 	text := strings.Join(diagnosis.Lines(explain.Answer(r), false), "\n")
-	d := diagnosed{run: one, Text: strings.Map(display.Rune, text)}
+	d := diagnosed{Text: strings.Map(display.Rune, text)}
 	if only := served.Of(r); only != nil {
 		d.Facts = append(d.Facts, fact{"served requests only", tailText(*only)})
 	}

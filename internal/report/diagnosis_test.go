@@ -21,7 +21,7 @@ func TestPagesShowTheDiagnosis(t *testing.T) {
 	dir := t.TempDir()
 	writeRuns(t, dir, r, older, syntheticRun("etcd", 400, 1000, 0))
 	report := build(t, dir)
-	own, err := execute("run page", pageOf(report.Runs[0]))
+	own, err := execute("run page", viewOf(report.Runs[0]))
 	if err != nil {
 		t.Fatal(err)
 	}

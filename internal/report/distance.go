@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"html/template"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 
@@ -16,9 +17,7 @@ import (
 
 // distance has the charts of boards that differ only in their round trip.
 type distance struct {
-	Source, Caption string
-	// Main is set for a source's fullest charts. The others are folded.
-	Main    bool
+	Caption string
 	Classes []distanceClass
 }
 
@@ -48,7 +47,6 @@ func distances(boards []*board) (all []distance) {
 		}
 		d := chartFamily(family)
 		if d.Classes != nil {
-			d.Main = !slices.ContainsFunc(all, func(o distance) bool { return o.Source == d.Source })
 			all = append(all, d)
 		}
 	}
@@ -80,8 +78,11 @@ func chartFamily(family []*board) distance {
 	})
 	first := family[0]
 	_, host := placeText(first.place)
-	words := append([]string{first.runs[0].profile(), first.place["durable"], first.place["nodes"] + " nodes"}, first.runs[0].Rec.Conditions.Options()[1:]...)
-	d := distance{Source: sourceName(first.published()), Caption: strings.Join(words, ", ") + "; " + host}
+	words := []string{capital(first.runs[0].profile()) + " profile", "log " + first.place["durable"], first.place["nodes"] + " nodes"}
+	if others := conditionsText(first.runs[0].Rec.Conditions.Options()[1:]); others != "" {
+		words = append(words, others)
+	}
+	d := distance{Caption: strings.Join(words, ", ") + "; " + host}
 	title := "p50 at " + ladder.FormatRate(first.rate.rate) + "/s"
 	for _, points := range rank.Split(points, func(p distancePoint) rank.Class { return p.class }) {
 		class := distanceClass{Class: points[0].class}
@@ -98,7 +99,7 @@ func chartFamily(family []*board) distance {
 func distanceChart(title string, points []distancePoint, aboveFloor bool) chart.Chart {
 	p := chart.Panel{Title: "latency", Height: 250, Format: func(us float64) string { return digits(us/1e3, 2) + "\u00a0ms" }}
 	floors := map[float64]float64{}
-	least, most := never, 0.0
+	least, most := math.Inf(1), 0.0
 	for i, at := range points {
 		if i == 0 || at.product != points[i-1].product {
 			colour, marker := chart.Look(at.product)

@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"raftrig/internal/results"
+	"raftrig/internal/results/profile"
 	"raftrig/record"
 )
 
@@ -21,6 +23,8 @@ func (s crashSet) timeout() string { return s.Settings["server."+record.Election
 
 func (s crashSet) durability() string { return "DURABLE=" + cmp.Or(s.Settings["durable"], "unknown") }
 
+func (s crashSet) baseProfile() string { return strings.TrimPrefix(s.profile(), profile.Modified) }
+
 // isOf reports whether a run has the set's product and front end.
 func (s crashSet) isOf(x *run) bool {
 	return s.Product == x.Product && s.Settings.Frontend() == x.Settings.Frontend()
@@ -28,12 +32,11 @@ func (s crashSet) isOf(x *run) bool {
 
 // crashSets returns a set for each product, profile and front end of each group, newest first.
 // Of several builds or settings it takes the newest that has enough crashes.
-func (r *Report) crashSets() (all []crashSet) {
-	violated := r.violated()
-	runs := where(r.Runs, func(x *run) bool {
+func crashSets(runs []*run, violated map[string]bool) (all []crashSet) {
+	runs = where(runs, func(x *run) bool {
 		return x.Rec != nil && results.CountsFaults(x.Rec) && results.Failover(x.Rec).Known() && !violated[x.build()]
 	})
-	for _, alike := range repeats(runs, func(x *run) string { return fmt.Sprint(x.Product, x.Published) }) {
+	for _, alike := range repeats(runs, func(x *run) string { return x.Product }) {
 		s := crashSet{alike[0], results.Failover(records(alike)...)}
 		i := slices.IndexFunc(all, func(o crashSet) bool { return o.Group == s.Group && o.isOf(s.run) && o.profile() == s.profile() })
 		if i < 0 {
@@ -47,25 +50,24 @@ func (r *Report) crashSets() (all []crashSet) {
 
 // Failovers is a table of the time without service after a leader crash. It has every setup, so
 // it ranks nothing. Too few crashes get a row only if the product has no figure.
-func (r *Report) Failovers() *table {
-	sets := r.crashSets()
+func (c *comparison) Failovers() *table {
+	sets := slices.Clone(c.crashes)
 	if len(sets) == 0 {
 		return nil
 	}
 	slices.SortStableFunc(sets, func(a, b crashSet) int {
-		return cmp.Or(cmp.Compare(b.Group.Source, a.Group.Source), cmp.Compare(a.class().Division, b.class().Division), cmp.Compare(a.Product, b.Product), cmp.Compare(b.profile(), a.profile()))
+		return cmp.Or(cmp.Compare(a.class().Division, b.class().Division), cmp.Compare(a.Product, b.Product), cmp.Compare(b.profile(), a.profile()))
 	})
 	t := &table{Head: []string{"unavailable", "election", "crashes", "timeout"}}
 	for _, s := range sets {
 		if !s.enough() && slices.ContainsFunc(sets, func(o crashSet) bool {
-			return o.enough() && o.Published == s.Published && o.Product == s.Product && o.profile() == s.profile()
+			return o.enough() && o.Product == s.Product && o.baseProfile() == s.baseProfile()
 		}) {
 			continue
 		}
 		t.Rows = append(t.Rows, tableRow{
-			Label: s.Product + ", " + s.profile(), Colour: s.Colour, Tags: r.tags(s.run), Cells: s.cells(),
-			More: fmt.Sprintf("%s: %s, %s front end, %s, %s", sourceName(s.Published), s.version(), s.Settings.Frontend(), s.conditionsName(), s.durability()),
-			Tip:  s.Group.Title + "; " + s.Group.Host,
+			Label: s.Product + ", " + s.profile(), Colour: s.Colour, Link: s.Link, Cells: s.cells(),
+			More: fmt.Sprintf("%s, %s front end, %s, %s", s.version(), s.Settings.Frontend(), s.conditionsName(), s.durability()),
 		})
 	}
 	return t

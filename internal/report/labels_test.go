@@ -28,8 +28,8 @@ func TestModifiedProfileHasItsOwnTable(t *testing.T) {
 	if rows := plain.Classes[0].Rows; !strings.Contains(plain.Caption, ", stock profile") || len(rows) != 2 || rows[0].Product != "b" {
 		t.Errorf("%s %s", plain.Caption, describe(plain, "p50"))
 	}
-	if got := r.Filter(byProfile).Options; !slices.Equal(got, []string{"modified stock", "stock"}) {
-		t.Errorf("the profiles are %q", got)
+	if page := html(t, r); !strings.Contains(page, "modified stock profile (SERVER_FLAGS=-max-append=512)") {
+		t.Error("the run's own view does not name its changes")
 	}
 }
 
@@ -49,7 +49,7 @@ func TestCostsWithReadsAndWithoutADisk(t *testing.T) {
 	if r.Comparison.Distances != nil {
 		t.Error("a median with reads is drawn against the floor of a write")
 	}
-	costs := r.Costs()[0]
+	costs := opening(r).Costs()[0]
 	for head, want := range map[string]string{"written to disk": "-", "packets per request": "4.00"} {
 		if i := slices.Index(costs.Head, head); i < 0 || costs.Rows[0].Cells[i].Text != want {
 			t.Errorf("%s is not %s: %q %+v", head, want, costs.Head, costs.Rows[0].Cells)

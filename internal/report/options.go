@@ -1,12 +1,11 @@
 package report
 
 import (
-	"cmp"
 	"os"
 	"slices"
 
 	"raftrig/internal/analysis/zone"
-	"raftrig/record"
+	"raftrig/sweep/ladder"
 )
 
 // Options of a report. The zero value has the defaults.
@@ -19,42 +18,47 @@ type Options struct {
 	// Distributions are the records whose latency distributions are shown at first. They
 	// are added to the report if necessary.
 	Distributions []string
-	// Published is a folder of figures, such as the one that raftrig ships. Its runs are labelled
-	// and never combined with the others, and its fits make the calculator.
+	// Published is a folder of figures, such as the one that raftrig ships. Its runs have a view of
+	// their own and are never combined with the others, and its fits make the calculator.
 	Published string
+	// Reference has the CSV files, or their folders, of sweeps that others have published.
+	Reference []string
 }
 
-// apply the options to a run.
-func (o Options) apply(r *run) {
-	r.limits = cmp.Or(o.Limits, zone.DefaultLimits())
-	r.limits.Ratio = zone.DefaultLimits().Ratio
-	r.chosen = r.Rec != nil && slices.ContainsFunc(o.Distributions, func(path string) bool {
+func (o Options) check() error {
+	for _, path := range o.Distributions {
+		if _, _, err := ladder.ReadRecord(path); err != nil {
+			return err
+		}
+	}
+	if _, err := os.ReadDir(o.Published); o.Published != "" && err != nil {
+		return &ladder.InputError{File: o.Published, Text: "cannot be read: expected a folder of figures"}
+	}
+	return nil
+}
+
+func (o Options) limits() zone.Limits {
+	l := zone.DefaultLimits()
+	if o.Limits != (zone.Limits{}) {
+		l.Achieved, l.Drops = o.Limits.Achieved, o.Limits.Drops
+	}
+	return l
+}
+
+// chooses reports whether a run is one of the Distributions.
+func (o Options) chooses(r *run) bool {
+	return r.Rec != nil && slices.ContainsFunc(o.Distributions, func(path string) bool {
 		a, errA := os.Stat(path)
 		b, errB := os.Stat(r.File)
 		return errA == nil && errB == nil && os.SameFile(a, b)
 	})
 }
 
-// fellBehind reports whether the run did not sustain its offered rate.
-func (r *run) fellBehind() bool {
-	usual, codes := zone.DefaultLimits(), r.Invalid()
-	behind := false
-	if !r.Judged() || r.limits.Achieved != usual.Achieved {
-		behind = r.Achieved < r.limits.Achieved*float64(r.Offered)
-		codes = slices.DeleteFunc(codes, func(code string) bool { return code == "achieved" })
-	}
-	if !r.Judged() || r.limits.Drops != usual.Drops {
-		behind = behind || r.DropShare() >= r.limits.Drops
-		codes = slices.DeleteFunc(codes, func(code string) bool { return code == "dropped" })
-	}
-	return behind || r.overloaded() && slices.ContainsFunc(codes, record.ByLoad)
-}
-
 // Limits returns the limits of the report if they differ from the defaults, for the page.
 func (r *Report) Limits() string {
-	if len(r.Runs) == 0 || r.Runs[0].limits == zone.DefaultLimits() {
+	l := r.options.limits()
+	if l == zone.DefaultLimits() {
 		return ""
 	}
-	l := r.Runs[0].limits
 	return "A rate counts as sustained if at least " + digits(100*l.Achieved, 4) + "% of it is achieved and the rig drops less than " + digits(100*l.Drops, 4) + "%."
 }

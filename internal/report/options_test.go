@@ -6,29 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
-
-	"raftrig/internal/analysis/zone"
-	"raftrig/sweep/ladder"
 )
-
-func TestLimitsOverrideTheVerdict(t *testing.T) {
-	for _, c := range []struct {
-		verdict        string
-		achieved, want float64
-		behind         bool
-	}{
-		{"", 950, 0.99, true}, {"", 950, 0.9, false},
-		{"VALID", 995, 0.99, false}, {"VALID", 995, 0.999, true},
-		{"INVALID achieved", 950, 0.99, true}, {"INVALID achieved", 950, 0.9, false},
-		{"INVALID achieved overload", 950, 0.9, true},
-	} {
-		r := &run{Row: ladder.Row{Offered: 1000, Achieved: c.achieved, MeasureS: 1, Verdict: c.verdict}}
-		Options{Limits: zone.Limits{Achieved: c.want, Drops: 0.001}}.apply(r)
-		if r.fellBehind() != c.behind {
-			t.Errorf("%+v", c)
-		}
-	}
-}
 
 func TestChosenDistribution(t *testing.T) {
 	const chosen = "../../figures/etcd/memory-2.json.gz"
@@ -36,9 +14,12 @@ func TestChosenDistribution(t *testing.T) {
 	if err != nil || len(r.Runs) != 2 {
 		t.Fatal(err)
 	}
-	for _, p := range r.Distributions().Picks {
-		if p.On != (p.File == chosen) {
-			t.Errorf("%s: shown %v", p.File, p.On)
+	if tabs, views := r.views(r.Runs); views[0].ID != runsTab || len(tabs) < 2 {
+		t.Errorf("the page opens at %s", views[0].ID)
+	}
+	for _, x := range r.Runs {
+		if x.Chosen != (x.File == chosen) {
+			t.Errorf("%s: shown %v", x.File, x.Chosen)
 		}
 	}
 }

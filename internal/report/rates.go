@@ -2,12 +2,13 @@ package report
 
 import (
 	"cmp"
-	"html/template"
+	"fmt"
 	"math"
 	"slices"
 	"strings"
 
 	"raftrig/internal/analysis/ratesearch"
+	"raftrig/internal/report/chart"
 	"raftrig/internal/results"
 	"raftrig/internal/results/proof"
 	"raftrig/internal/results/rank"
@@ -20,10 +21,11 @@ type rateRow struct {
 	results.Confirmed
 	// Note qualifies the rate, or says why there is none.
 	Note string
+	// Doubt names a miss below LowestFailed that is not the product's own.
+	Doubt string
 	// These are of the runs at the rate, in microseconds. They are unknown if no rate is confirmed.
 	P50, P99, LeaderCPU, FollowerCPU results.Value
 	Bar                              float64 // percent of the highest rate in its table
-	Tags                             template.HTMLAttr
 }
 
 // ranking is a table of the confirmed rates of one group, SLO and class.
@@ -66,7 +68,7 @@ func (r *Report) violated() map[string]bool {
 }
 
 func (r *run) build() string {
-	return strings.Join([]string{sourceName(r.Published), r.Product, r.Settings["version"], r.Settings["program"]}, "\n")
+	return strings.Join([]string{fmt.Sprint(r.Published), r.Product, r.Settings["version"], r.Settings["program"]}, "\n")
 }
 
 // confirmedRates has a row for each product and SLO of each group, highest rate first.
@@ -98,8 +100,9 @@ func newestRate(builds [][]*run, violated map[string]bool) *rateRow {
 		slices.SortStableFunc(runs, func(a, b *run) int { return a.Rec.Started.Compare(b.Rec.Started) })
 		trials := results.Map(records(runs), ratesearch.Classify)
 		row := &rateRow{run: builds[i][0], Confirmed: ratesearch.Confirm(trials, results.MinWindow)}
+		row.Doubt = doubt(trials, row.LowestFailed)
 		if i == 0 {
-			unconfirmed.LowestFailed, unconfirmed.Note = row.LowestFailed, candidate(trials)
+			unconfirmed.LowestFailed, unconfirmed.Doubt, unconfirmed.Note = row.LowestFailed, row.Doubt, candidate(trials)
 		}
 		if row.Rate > 0 && ratesearch.Disputed(trials, row.Rate, results.MinWindow) {
 			if i == 0 {
@@ -150,22 +153,38 @@ func candidate(trials []ratesearch.Trial) string {
 	return "candidate: a run met the SLO at " + ladder.FormatRate(ratesearch.RoundDown(float64(highest)))
 }
 
-// Day is the date of the row's newest run.
-func (row *rateRow) Day() string {
-	day, _, _ := strings.Cut(row.When(), " ")
-	return day
+// doubt names the lowest rate below failed at which a run missed the SLO without counting as a failure.
+func doubt(trials []ratesearch.Trial, failed int64) string {
+	missed := results.Where(trials, func(t ratesearch.Trial) bool { return t.Late >= 1 && (failed == 0 || t.Rate < failed) })
+	if len(missed) == 0 {
+		return ""
+	}
+	lowest := slices.MinFunc(missed, func(a, b ratesearch.Trial) int { return cmp.Compare(a.Rate, b.Rate) })
+	why := "the host was disturbed"
+	if lowest.Outcome == ratesearch.Limited {
+		why = "the load generator was the limit"
+	}
+	return fmt.Sprintf("a run at %s missed, but %s", ladder.FormatRate(lowest.Rate), why)
 }
 
-// Client describes the load. Rows that differ in it are not like for like.
-func (row *rateRow) Client() string { return row.client().Load() }
-
-// Mixed reports whether the rows at which the page opens differ in their load.
-func (r *Report) Mixed() bool {
-	clients := map[string]bool{}
-	for _, row := range r.Rates {
-		if !strings.HasSuffix(string(row.Tags), " hidden") {
-			clients[row.Client()] = true
+// Rates has the board's confirmed rates, in tables of rows that may be compared.
+func (b *board) Rates() (all []table) {
+	for _, k := range rankings(b.rates) {
+		t := table{Class: k.Heading(), Title: "SLO " + k.Rows[0].slo(), Head: []string{"confirmed req/s", "failed at", "p50", "p99", "leader CPU", "follower CPU"}}
+		for _, row := range k.Rows {
+			cells := []cell{{Text: "not confirmed", More: row.Note, Bar: row.Bar}, {Text: "-", More: row.Doubt}}
+			if row.Rate > 0 {
+				cells[0].Text = results.AtLeast.If(row.AtLeast != "").Mark(ladder.FormatRate(row.Rate))
+			}
+			if row.LowestFailed > 0 {
+				cells[1].Text = ladder.FormatRate(row.LowestFailed)
+			}
+			for _, v := range []results.Value{row.P50, row.P99, row.LeaderCPU, row.FollowerCPU} {
+				cells = append(cells, cellOf(v, chart.FormatUS))
+			}
+			t.Rows = append(t.Rows, tableRow{Label: row.Name, Colour: row.Colour, More: row.Time(), Link: row.Link, Cells: cells})
 		}
+		all = append(all, t)
 	}
-	return len(clients) > 1
+	return all
 }

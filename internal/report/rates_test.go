@@ -8,8 +8,6 @@ import (
 	"testing"
 
 	"raftrig/internal/option/repeat"
-	"raftrig/internal/testkit/browser"
-	"raftrig/internal/testkit/short"
 	"raftrig/record"
 )
 
@@ -105,7 +103,7 @@ func TestOnlyLikeRowsAreRanked(t *testing.T) {
 	add("openraft", 9500, native)
 	r := reportOf(t, runs...)
 	var got []string
-	for _, table := range r.Rankings {
+	for _, table := range rankings(r.Rates) {
 		line := strings.ReplaceAll(table.Heading(), "\u00a0", " ")
 		for _, row := range table.Rows {
 			if line += fmt.Sprint("; ", row.Name, " ", row.Rate, " ", row.Bar); math.Round(row.LeaderCPU.Median()) != 8 || math.Round(row.FollowerCPU.Median()) != 2 {
@@ -126,8 +124,14 @@ func TestOnlyLikeRowsAreRanked(t *testing.T) {
 	if !slices.Equal(got, want) {
 		t.Errorf("got\n%s", strings.Join(got, "\n"))
 	}
-	if estimates, costs := r.Groups[0].Estimates(firstLimit), r.Costs(); len(estimates) != len(want) || len(costs) != len(want) {
-		t.Errorf("%d lists of estimates and %d tables of costs, want %d", len(estimates), len(costs), len(want))
+	tables := 0
+	for _, b := range r.Comparison.Choices[0].Boards {
+		if tables += len(b.Rates()); len(b.Costs()) != len(b.Rates()) {
+			t.Errorf("%s: %d tables of costs, and %d of rates", b.Settings, len(b.Costs()), len(b.Rates()))
+		}
+	}
+	if tables != len(want) {
+		t.Errorf("the page has %d tables of rates, want %d", tables, len(want))
 	}
 	if line, _ := repeat.Command(runs[4][0]); !strings.Contains(line, " FRONTEND=common PROFILE=stock") {
 		t.Errorf("the command does not repeat the run: %s", line)
@@ -137,23 +141,20 @@ func TestOnlyLikeRowsAreRanked(t *testing.T) {
 // Rates that were measured on a shared host follow its state, so nothing orders them.
 func TestSharedHostRanksNoRates(t *testing.T) {
 	r := reportOf(t, trials("a", 1000, true, 1, 3), trials("b", 9000, true, 4, 3))
-	table, estimates := r.Rankings[0], r.Groups[0].Estimates(firstLimit)[0]
-	if table.Ranked() || table.Rows[0].Name != "a" || table.Rows[1].Bar != 0 || estimates.Ranked() || estimates.Strips[0].Label != "a" {
-		t.Errorf("rates begin with %s, estimates with %s", table.Rows[0].Name, estimates.Strips[0].Label)
+	if table := rankings(r.Rates)[0]; table.Ranked() || table.Rows[0].Name != "a" || table.Rows[1].Bar != 0 {
+		t.Errorf("rates begin with %s", table.Rows[0].Name)
 	}
 	if got, want := describe(opening(r), "confirmed rate"), "a at least 1k/s; b at least 9k/s"; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}
 }
 
-// Search runs are not joined into curves, and those that stopped early are not drawn.
-func TestKneeLeavesOutSearchRuns(t *testing.T) {
-	r := reportOf(t, trials("a", 1000, true, 1, 3), trials("a", 500, true, 4, 1), trials("a", 700, true, 5, 1, shortRun),
-		trials("a", 800, false, 6, 1, func(r *record.Run) { r.SLO.EndedAtS = 12 }))
-	knees := r.Knees()
-	p50, p99 := knees[0].curves(1, 2)
-	if chart := string(knees[0].Chart); len(knees) != 1 || len(p50.Points) != 2 || len(p99.Points) != 2 || !strings.Contains(chart, "short run at 700/s") || strings.Contains(chart, "800/s") {
-		t.Errorf("%d charts, %+v", len(knees), p50.Points)
+// A run below "failed at" that missed the SLO would seem to contradict it.
+func TestMissThatIsNoFailureIsNamed(t *testing.T) {
+	late := func(r *record.Run) { r.Verdict = record.Verdict{Reasons: []record.Reason{{Code: "lag"}}} }
+	r := reportOf(t, trials("a", 1000, true, 1, 3), trials("a", 2000, false, 4, 1, late), trials("a", 4000, false, 5, 1))
+	if c := opening(r).Rates()[0].Rows[0].Cells[1]; c.Text != "4k" || c.More != "a run at 2k missed, but the load generator was the limit" {
+		t.Errorf("%+v", c)
 	}
 }
 
@@ -163,53 +164,9 @@ func TestFailoverNeedsNineCrashes(t *testing.T) {
 		r.Script = "calm kill leader for 5s"
 		r.Faults = slices.Repeat([]record.Fault{{Line: r.Script, OutageS: 2, ElectedS: &elected}}, 3)
 	}
-	table := reportOf(t, trials("a", 500, false, 1, 3, crashes), trials("b", 500, false, 1, 2, crashes), trials("b", 500, false, 1, 2, crashes)).Failovers()
+	table := reportOf(t, trials("a", 500, false, 1, 3, crashes), trials("b", 500, false, 1, 2, crashes), trials("b", 500, false, 1, 2, crashes)).Comparison.Failovers()
 	if a, b := table.Rows[0].Cells, table.Rows[1].Cells; a[0].Text != "2.0 s" || a[1].Text != "1.9 s" || b[0].Text != "too few crashes" || b[2].Text != "6" {
 		t.Errorf("%+v", table.Rows)
-	}
-}
-
-// The selectors and column headers of the confirmed rates work.
-func TestBrowserFilters(t *testing.T) {
-	short.Skip(t, "a browser takes seconds to start")
-	ctx := browser.Open(t, html(t, reportOf(t,
-		trials("a", 9000, true, 1, 3), trials("b", 20_000, true, 1, 3), trials("c", 900, true, 1, 1),
-		trials("a", 3000, true, 11, 3, func(r *record.Run) { r.Knobs.Conns = 100 }),
-		trials("a", 2000, true, 21, 3, func(r *record.Run) { r.Cluster.Durable = record.Synced }),
-		trials("b", 4000, true, 31, 3, func(r *record.Run) { r.SLO.SLO = "p99<5ms" }),
-		trials("d", 1000, true, 41, 3, setting("profile", "stock")),
-		trials("e", 7000, true, 51, 3, native, setting("profile", "stock")), trials("etcd", 8000, true, 61, 3, native, setting("profile", "stock")))))
-	const helpers = `window.pick = (id, text) => {
-		const s = document.getElementById("filters").elements[id];
-		s.value = [...s.options].find(o => o.text === text).value;
-		s.dispatchEvent(new Event("change", {bubbles: true}));
-	};
-	window.sortBy = i => document.querySelectorAll(".rates").forEach(t => t.querySelectorAll("button")[i].click());
-	window.state = () => {
-		const visible = s => [...document.querySelectorAll(s)].filter(e => e.checkVisibility());
-		return [document.querySelector("#answer h2").textContent.split(" at ")[1], ...visible(".rates tbody tr").map(r => r.cells[0].dataset.sort + r.cells[1].dataset.sort),
-			visible(".knees figure").length + " charts", ...visible("#mixed").map(() => "mixed"), ...visible(".empty").map(() => "empty")].join(" ");
-	}; 0`
-	browser.Evaluate[int](t, ctx, helpers)
-	for _, step := range [][2]string{
-		{`0`, "p99<20ms a9000 b20000 c 3 charts"},
-		{`sortBy(1)`, "p99<20ms b20000 a9000 c 3 charts"},
-		{`sortBy(1)`, "p99<20ms a9000 b20000 c 3 charts"},
-		{`sortBy(0), sortBy(0)`, "p99<20ms c b20000 a9000 3 charts"},
-		{`sortBy(1), pick("shape", "all")`, "p99<20ms b20000 a9000 c a3000 4 charts mixed"},
-		{`pick("shape", "100 connections")`, "p99<20ms a3000 1 charts"},
-		{`pick("durable", "synced")`, "p99<20ms 0 charts empty"},
-		{`pick("shape", "1 connection")`, "p99<20ms a2000 1 charts"},
-		{`pick("durable", "memory"), pick("profile", "stock")`, "p99<20ms d1000 etcd8000 2 charts"},
-		{`pick("front", "native")`, "p99<20ms etcd8000 e7000 2 charts"},
-		{`pick("front", "common"), pick("profile", "tuned"), pick("slo", "p99<5ms")`, "p99<5ms b4000 3 charts"},
-	} {
-		if got := browser.Evaluate[string](t, ctx, step[0]+", state()"); got != step[1] {
-			t.Errorf("%s: %s, want %s", step[0], got, step[1])
-		}
-	}
-	if faults := browser.Evaluate[[]string](t, ctx, "faults"); len(faults) > 0 {
-		t.Errorf("the page has faults: %q", faults)
 	}
 }
 
@@ -236,8 +193,8 @@ func TestConnectionsSeparateRates(t *testing.T) {
 
 func TestQuickRunsAreApart(t *testing.T) {
 	r := reportOf(t, trials("a", 1000, true, 1, 3), trials("a", 500, false, 4, 1, func(r *record.Run) { r.Quick = true }))
-	if len(r.Rates) != 2 || r.Rates[0].Rate != 1000 || r.Rates[1].Name != "a, quick" || len(r.Groups[0].series) != 2 {
-		t.Errorf("%d rows, the first with %d req/s, and %d series", len(r.Rates), r.Rates[0].Rate, len(r.Groups[0].series))
+	if len(r.Rates) != 2 || r.Rates[0].Rate != 1000 || r.Rates[1].Name != "a, quick" {
+		t.Errorf("%d rows, the first with %d req/s", len(r.Rates), r.Rates[0].Rate)
 	}
 	if e, runs := newestAlike(r.Runs, noneApart); e.from.quick() || len(runs) != 3 {
 		t.Errorf("the leaderboard takes %d runs", len(runs))

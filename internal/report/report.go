@@ -1,103 +1,66 @@
-// Package report renders runs as a self-contained HTML page: the products side by side under
-// each set of conditions, predictions, and the runs behind them. It writes one file, or a site
-// with a page per run. Host names and addresses are removed unless they are asked for.
+// Package report renders results as a self-contained HTML page: what the user did, newest first, each run
+// behind it, the products side by side, and the published results. It writes one file, or a site with a
+// page per run. Host names and addresses are removed unless they are asked for.
 //
-// docs/report.md has the rules for places and ties.
+// Go renders every view, and the script in web/ only selects one by the address. docs/report.md has the
+// rules for places and ties.
 package report
 
 import (
-	"bytes"
 	"cmp"
 	"context"
-	"crypto/sha256"
-	_ "embed"
-	"encoding/base64"
 	"fmt"
-	"html/template"
 	"math"
 	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 
 	"raftrig/internal/analysis/explain"
 	"raftrig/internal/report/chart"
-	"raftrig/internal/results"
 	"raftrig/internal/system/owned"
-	"raftrig/internal/text/plural"
 	"raftrig/record"
-	"raftrig/sweep/ladder"
 )
 
-// Report is made of runs by New. What is exported is the pages'.
+// Report is made by Open. What is exported is the page's.
 type Report struct {
-	// Groups of runs that may share a chart, and those that others have measured.
-	Groups, Elsewhere []*group
-	Runs              []*run
-	// Rates are the confirmed rates, and Filters the selectors that choose among them.
-	Rates   []*rateRow
-	Filters []*filter
-	// Rankings has the same rates, in tables of rows that may be compared.
-	Rankings []ranking
-	// Searches are the results of tune.
-	Searches []tuned
+	// Runs has the newest first.
+	Runs []*run
+	// Groups have the runs that may share a chart.
+	Groups []*group
+	// Entries are what the user did, newest first.
+	Entries []*result
+	// Rates are the confirmed rates.
+	Rates []*rateRow
+	// Comparison has the user's products side by side, and Published the published ones. Like the
+	// Calculator, each may be nil.
+	Comparison, Published *comparison
+	Calculator            *calculator
 	// Notes name the files that could not be read.
 	Notes []string
-	// Comparison has the tables at the top of the page, and Calculator the predictions. Either may be nil.
-	Comparison *comparison
-	Calculator *calculator
+
+	options Options
 	// interrupted returns an error once the report's context is done.
 	interrupted func() error
 }
 
-// axes that several charts have in common.
-type axes struct{ rates, latencies chart.Scale }
-
 // Open reads files and folders. Once ctx is done, it and the methods that write the report
 // return ctx's error before the next file.
 func Open(ctx context.Context, paths []string, o Options) (*Report, error) {
-	r := &Report{interrupted: ctx.Err}
-	for _, path := range o.Distributions {
-		if _, _, err := ladder.ReadRecord(path); err != nil {
-			return nil, err
-		}
+	r := &Report{options: o, interrupted: ctx.Err}
+	if err := o.check(); err != nil {
+		return nil, err
 	}
-	if o.Published != "" {
-		if _, err := os.ReadDir(o.Published); err != nil {
-			return nil, &ladder.InputError{File: o.Published, Text: "cannot be read: expected a folder of figures"}
-		}
-	}
-	seen := map[string]bool{}
-	r.Runs, r.Notes = read(ctx, publishedPaths(o.Published), seen)
+	seen, own := map[string]bool{}, files(slices.Concat(paths, o.Distributions))
+	r.Runs, r.Notes = read(ctx, append(publishedFiles(o.Published), files(o.Reference)...), seen)
 	for _, one := range r.Runs {
 		one.Published = true
 	}
-	runs, notes := read(ctx, slices.Concat(paths, o.Distributions), seen)
+	runs, notes := read(ctx, own, seen)
 	r.Runs, r.Notes = append(r.Runs, runs...), append(r.Notes, notes...)
-	r.Searches, notes = readSearches(paths, o.Private)
-	r.Notes = append(r.Notes, notes...)
-	for _, one := range r.Runs {
-		if err := ctx.Err(); err != nil {
-			return nil, err
-		}
-		o.apply(one)
-		if one.Rec != nil {
-			one.Rec = explain.Current(one.Rec)
-		}
-		if one.Rec != nil && !o.Private {
-			rec, err := one.Rec.Public()
-			if err != nil {
-				return nil, fmt.Errorf("%s: %w", one.File, err)
-			}
-			row := ladder.FromRun(rec)
-			row.File, row.Record = one.File, one.Record
-			one.Rec, one.Row = rec, row
-		}
-		one.markModified()
-		one.Apart = apart(one)
-		one.Colour, one.marker = chart.Look(one.Product)
+	if err := cmp.Or(cmp.Or(inParallel(ctx.Err, r.Runs, o.prepare)...), ctx.Err()); err != nil {
+		return nil, err
 	}
 	slices.SortStableFunc(r.Runs, func(a, b *run) int {
 		if a.Judged() != b.Judged() {
@@ -106,39 +69,14 @@ func Open(ctx context.Context, paths []string, o Options) (*Report, error) {
 		return cmp.Or(cmp.Compare(b.Started, a.Started), cmp.Compare(a.Product, b.Product), cmp.Compare(a.Offered, b.Offered))
 	})
 	numberRuns(r.Runs)
-	ids := map[string]int{}
-	for _, one := range r.Runs {
-		if one.Rec != nil {
-			id := fileName(one.Product + " " + record.FileName(one.Rec))
-			if ids[id]++; ids[id] > 1 {
-				id += "-" + strconv.Itoa(ids[id])
-			}
-			one.ID = id
-		}
+	ids := names{}
+	for _, one := range where(r.Runs, func(x *run) bool { return x.Rec != nil }) {
+		one.ID = ids.unique(one.Product + " " + record.FileName(one.Rec))
 	}
-	index := 0
-	for _, g := range grouped(r.Runs) {
-		for _, s := range g.series {
-			s.Index = index
-			index++
-		}
-		if g.Elsewhere {
-			r.Elsewhere = append(r.Elsewhere, g)
-		} else {
-			r.Groups = append(r.Groups, g)
-		}
-	}
-	for _, g := range r.Groups {
-		together([]*group{g})
-	}
-	together(r.Elsewhere)
-	labelSources(r.Groups)
-	nameSetups(r.Groups)
+	r.Groups = grouped(r.Runs)
 	r.Rates = r.confirmedRates()
-	r.newFilters()
-	r.applyFilters()
-	r.Rankings = rankings(r.Rates)
-	r.Comparison = r.compare()
+	r.findResults(paths, own)
+	r.Comparison, r.Published = r.compare(false), r.compare(true)
 	var err error
 	if r.Calculator, err = newCalculator(o.Published); err != nil {
 		r.Notes = append(r.Notes, err.Error())
@@ -146,138 +84,48 @@ func Open(ctx context.Context, paths []string, o Options) (*Report, error) {
 	return r, ctx.Err()
 }
 
-// together gives groups the same axes.
-func together(groups []*group) {
-	var rates, latencies []float64
-	for _, g := range groups {
-		for _, s := range g.series {
-			for _, one := range s.runs {
-				rates = append(rates, float64(one.Offered))
-				if bound := one.bound(); bound > 0 {
-					latencies = append(latencies, bound)
-				}
-				if !one.endedEarly() {
-					latencies = append(latencies, one.P50US, one.P99US)
-				}
-			}
+// prepare makes a run that has been read fit to show. The tables need only the figures of a published
+// one, so its texts wait for [Report.WriteSite].
+func (o Options) prepare(one *run) error {
+	one.Chosen = o.chooses(one)
+	if one.Rec != nil && !one.Published {
+		if err := o.edit(one); err != nil {
+			return err
 		}
+		one.Settings = one.Rec.Identity() // the row's only texts that may name a host
 	}
-	for _, g := range groups {
-		g.axes = axes{chart.Around(rates), chart.Around(latencies)}
+	one.markModified()
+	one.Apart = apart(one)
+	one.Colour, _ = chart.Look(one.Product)
+	return nil
+}
+
+// edit replaces a run's record by one with today's advice and, unless that is private, without its hosts.
+func (o Options) edit(one *run) error {
+	rec, err := explain.Current(one.Rec), error(nil)
+	if !o.Private {
+		rec, err = rec.Public()
 	}
-}
-
-// Carriers are the groups with something to say of an SLO.
-func (r *Report) Carriers() []*group {
-	return slices.DeleteFunc(slices.Clone(r.Groups), func(g *group) bool { return len(g.series) == 0 })
-}
-
-// Apart are the runs that no answer is drawn from.
-func (r *Report) Apart() []*run {
-	return where(r.Runs, func(one *run) bool { return one.Apart != "" })
-}
-
-// Sound counts the runs that are VALID and proven.
-func (r *Report) Sound() int {
-	return len(where(r.Runs, func(x *run) bool { return x.sound() && x.caveat() == "" }))
-}
-
-// Own are the runs that have been judged.
-func (r *Report) Own() []*run { return where(r.Runs, (*run).Judged) }
-
-// Products of these, by name.
-func (r *Report) Products() []string {
-	return results.Map(byProduct(r.Own()), func(runs []*run) string { return runs[0].Product })
-}
-
-// Answers by series, for the page's script.
-func (r *Report) Answers() any {
-	series := map[int][][]answer{}
-	for _, g := range slices.Concat(r.Groups, r.Elsewhere) {
-		for _, s := range g.series {
-			series[s.Index] = s.answers(g.rates)
-		}
+	if err != nil {
+		return fmt.Errorf("%s: %w", one.File, err)
 	}
-	return map[string]any{"series": series, "limits": limits}
+	one.Rec, one.Apart = rec, apart(&run{Row: one.Row, Rec: rec})
+	return nil
 }
 
-// Ranks that the reader chooses from.
-func (r *Report) Ranks() []float64 { return ranks }
-
-// First describes the slider. It starts at the measured SLO if it has a position for that.
-func (r *Report) First() map[string]any {
-	at := startAt(r.Groups)
-	if f := r.Filter(bySLO); f.Selected >= 0 {
-		slo, _ := record.ParseSLO(f.Options[f.Selected])
-		for _, b := range slo {
-			if i := slices.Index(limits, float64(b.Under.Microseconds())); i >= 0 && b.Of == "" && b.Rank == ranks[firstRank] {
-				at = i
-			}
-		}
-	}
-	return map[string]any{"Rank": firstRank, "Limit": at, "Last": len(limits) - 1, "Text": chart.TickUS(limits[at])}
-}
-
-//go:embed page.html
-var pageHTML string
-
-//go:embed run.html
-var runHTML string
-
-//go:embed page.css
-var pageCSS string
-
-//go:embed board.html
-var boardHTML string
-
-//go:embed board.css
-var boardCSS string
-
-//go:embed page.js
-var pageJS string
-
-//go:embed predict.js
-var predictJS string
-
-// pages parses the templates on first use, because an installed fleet also contains this package.
-var pages = sync.OnceValue(func() *template.Template {
-	return template.Must(template.New("page").Funcs(template.FuncMap{
-		"css": func() template.CSS { return template.CSS(chart.CSS + pageCSS + boardCSS) },
-		"js":  func() template.JS { return template.JS(pageJS + predictJS) },
-		// A page may run its own script and use its own styles, and nothing else.
-		"policy": func() string {
-			sum := sha256.Sum256([]byte(pageJS + predictJS))
-			return "default-src 'none'; img-src data:; style-src 'unsafe-inline'; script-src 'sha256-" + base64.StdEncoding.EncodeToString(sum[:]) + "'"
-		},
-		"diagnoses": diagnoses,
-		"plural":    plural.Count,
-		"rate":      ladder.FormatRate,
-		"latency":   func(v results.Value) string { return v.Format(chart.FormatUS) },
-		// A bar begins where the axis does.
-		"width": func(at float64) float64 { return max(0, at-2) },
-	}).Parse(pageHTML + boardHTML + runHTML))
-})
-
-func execute(name string, data any) ([]byte, error) {
-	var b bytes.Buffer
-	if err := pages().ExecuteTemplate(&b, name, data); err != nil {
-		return nil, fmt.Errorf("page: %w", err)
-	}
-	return b.Bytes(), nil
-}
-
-// Write the page to a file. Records below its folder are linked.
+// Write writes the page to a file, with a view of each of the user's runs. Records below its folder are linked.
 func (r *Report) Write(path string) error {
+	own := where(r.Runs, func(x *run) bool { return !x.Published })
 	for _, one := range r.Runs {
-		one.Link = ""
-		if one.Rec == nil || one.archived {
-			continue
-		}
-		if rel, err := filepath.Rel(filepath.Dir(path), one.RecordPath()); err == nil && filepath.IsLocal(rel) {
-			one.Link = filepath.ToSlash(rel)
+		one.Link, one.recordLink = "", ""
+	}
+	for _, one := range where(own, func(x *run) bool { return x.Rec != nil }) {
+		one.Link = "#" + one.ID
+		if rel, err := filepath.Rel(filepath.Dir(path), one.RecordPath()); err == nil && filepath.IsLocal(rel) && !one.archived {
+			one.recordLink = filepath.ToSlash(rel)
 		}
 	}
-	page, err := execute("page", r)
+	page, err := r.render(own)
 	if err != nil {
 		return err
 	}
@@ -302,15 +150,16 @@ func (r *Report) Charts(dir string) ([]string, error) {
 		return nil, err
 	}
 	var paths []string
-	for _, g := range slices.Concat(r.Groups, r.Elsewhere) {
-		if len(g.series) == 0 {
+	for _, g := range r.Groups {
+		set := sweepsOf(g.runs, r.options.limits(), 1)
+		if len(set.Sweeps) == 0 {
 			continue
 		}
 		path := filepath.Join(dir, fileName(g.Title)+".svg")
 		for n := 2; slices.Contains(paths, path); n++ {
 			path = filepath.Join(dir, fmt.Sprintf("%s-%d.svg", fileName(g.Title), n))
 		}
-		if err := r.writeFile(owned.Chart, path, g.latencyChart().File()); err != nil {
+		if err := r.writeFile(owned.Chart, path, set.Chart().File()); err != nil {
 			return nil, err
 		}
 		paths = append(paths, path)

@@ -12,7 +12,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -20,6 +19,7 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 
 	"raftrig/internal/option/repeat"
+	"raftrig/internal/results"
 	"raftrig/record"
 )
 
@@ -113,20 +113,12 @@ func with(r *record.Run, change func(*record.Run)) *record.Run {
 
 // What others have published has a place of its own, with the answers that its figures give.
 func TestPublished(t *testing.T) {
-	r := build(t, published...)
-	if len(r.Groups) != 0 || len(r.Elsewhere) != 1 || len(r.Apart()) != 0 || len(r.Notes) != 0 {
-		t.Fatalf("%d groups, %d elsewhere, %d apart, notes %q", len(r.Groups), len(r.Elsewhere), len(r.Apart()), r.Notes)
-	}
-	var got []string
-	for _, s := range r.Elsewhere[0].Strips(firstLimit) {
-		got = append(got, s.Label+" "+s.Text+" "+s.More)
-	}
-	want := []string{"aeron 400k/s missed at 460k/s; 15 runs, 1 disagreeing", "braft 150k/s missed at 160k/s; 11 runs", "openraft 85k/s missed at 92k/s; 16 runs"}
-	if !slices.Equal(got, want) {
-		t.Errorf("%q, want %q", got, want)
+	r, err := Open(t.Context(), nil, Options{Reference: published})
+	if err != nil || r.Entries != nil || r.Notes != nil || len(r.Published.Others) != 1 {
+		t.Fatalf("%v: %+v", err, r)
 	}
 	page := html(t, r)
-	for _, want := range []string{"3 nodes in three zones", "EC2 c6i.2xlarge, durability unknown", "Measured by others", `<meta name="viewport"`} {
+	for _, want := range []string{"aeron", "braft", "openraft", "EC2 c6i.2xlarge, durability unknown", "Measured by others", `<meta name="viewport"`} {
 		if !strings.Contains(page, want) {
 			t.Errorf("the page has no %q", want)
 		}
@@ -135,45 +127,6 @@ func TestPublished(t *testing.T) {
 	for _, url := range regexp.MustCompile(`(?:https?:)?//[a-z][^"' ]*`).FindAllString(page, -1) {
 		if url != "http://www.w3.org/2000/svg" {
 			t.Errorf("the page names %s", url)
-		}
-	}
-}
-
-// The answer is the rate that fewest runs speak against.
-func TestCarries(t *testing.T) {
-	for _, c := range []struct{ runs, want string }{
-		{"100:1 200:1 300:9", "200/s missed at 300/s; 3 runs"},
-		{"100:1 200:1", "≥ 200/s nothing higher was tried; 2 runs"},
-		{"100:9 200:9", "below 100/s missed at that rate; 2 runs"},
-		{"100:1 200:1 300:<9", "≥ 200/s unknown above it; 2 runs"},
-		{"100:1 200:9 300:1 400:1 500:9", "400/s missed at 500/s; 5 runs, 1 disagreeing"},
-		{"100:1 200:9", "100/s missed at 200/s; 2 runs"},
-		{"100:1 200:1 200:9", "100/s missed at 200/s; 3 runs, 1 disagreeing"}, // no more than is sure
-		{"100:1 200:9 300:1", "100/s missed at 200/s; 3 runs, 1 disagreeing"},
-		{"100:1 20000:<9 30000:9", "100/s missed at 30k/s; 2 runs"}, // the client was late: perhaps the limit was kept
-		{"100:1 20000:>1 30000:9", "100/s missed at 30k/s; 2 runs"}, // the run was ended early: perhaps it was not
-		{"100:<1 12345:>9", "100/s missed at 12.3k/s; 2 runs"},
-		{"100:", "unknown too few requests, a saturated host or a late load generator"},
-	} {
-		s := &series{}
-		for word := range strings.FieldsSeq(c.runs) {
-			rate, ms, _ := strings.Cut(word, ":")
-			one := &run{}
-			one.Mode, one.Verdict = "open", "VALID"
-			one.Offered, _ = strconv.ParseInt(rate, 10, 64)
-			d := record.Distribution{Count: 1e6}
-			if ms != "" {
-				us, _ := strconv.ParseFloat(strings.TrimLeft(ms, "<>"), 64)
-				d.Percentiles = []record.Percentile{{Rank: 99, US: us * 1e3, AtMost: ms[0] == '<'}}
-			}
-			one.Rec = &record.Run{Latency: d}
-			if strings.HasPrefix(ms, ">") {
-				one.Rec.SLO = &record.Objective{EndedAtS: 1}
-			}
-			s.runs = append(s.runs, one)
-		}
-		if _, a := s.carries(99, 5000); a.Text+" "+a.More != c.want {
-			t.Errorf("%s: %s %s, want %s", c.runs, a.Text, a.More, c.want)
 		}
 	}
 }
@@ -204,10 +157,7 @@ func TestGroups(t *testing.T) {
 	if len(r.Groups) != 6 || len(titles) != 6 {
 		t.Errorf("%d groups with %d titles: %v", len(r.Groups), len(titles), titles)
 	}
-	var labels []string
-	for _, s := range r.Groups[0].Series() {
-		labels = append(labels, s.Label)
-	}
+	labels := slices.Sorted(slices.Values(results.Distinct(r.Groups[0].runs, func(x *run) string { return x.Label })))
 	want := []string{"a, 1 connection, batch node 1 64, node 2 unknown, node 3 unknown", "a, 8 connections, batch unknown", "a, connection per request, batch unknown",
 		"a, connections unknown, batch unknown", "b, connections unknown"}
 	if !slices.Equal(labels, want) {
@@ -230,20 +180,19 @@ func TestApart(t *testing.T) {
 	)
 	r := build(t, dir)
 	var why []string
-	for _, one := range r.Apart() {
+	for _, one := range excluded(r) {
 		why = append(why, one.Apart)
 	}
 	want := []string{"safety not checked: node 2 does not tell", "INVALID: others took 40 %", "INVALID: dropped 8.3 % of the offered, limit 0.1 %: raise MAX_INFLIGHT"}
 	if !slices.Equal(why, want) {
 		t.Errorf("%q, want %q", why, want)
 	}
-	if s := r.Groups[0].Strips(firstLimit); len(s) != 1 || s[0].Text != "1k/s" || s[0].More != "missed at 12k/s; 2 runs" {
-		t.Errorf("%+v", s)
-	}
-	if r.Sound() != 1 {
-		t.Errorf("%d runs are sound, want 1", r.Sound())
+	if pooled := sweepsOf(r.Runs, r.options.limits(), 1).Sweeps; len(pooled) != 1 || len(pooled[0].Rows) != 2 {
+		t.Errorf("only the VALID and the overloaded run are on a curve: %+v", pooled)
 	}
 }
+
+func excluded(r *Report) []*run { return where(r.Runs, func(x *run) bool { return x.Apart != "" }) }
 
 // The figures of the tables are those of the records.
 func TestTables(t *testing.T) {
@@ -263,7 +212,7 @@ func TestTables(t *testing.T) {
 	}
 	writeRuns(t, dir, run("a", record.Memory, 50000, 8), run("a", record.Synced, 4000, 16), run("b", record.Memory, 25000, 10))
 	r := build(t, dir)
-	d := r.Durability()
+	d := r.Comparison.Choices[0].Durability()
 	if len(d) != 1 || !slices.Equal(d[0].Head, []string{"memory", "synced"}) || len(d[0].Rows) != 2 {
 		t.Fatalf("%+v", d)
 	}
@@ -271,8 +220,9 @@ func TestTables(t *testing.T) {
 	if a[0].Text != "50000" || a[0].Bar != 100 || a[1].Text != "4000" || a[1].Bar != 8 || !strings.HasSuffix(a[1].More, "idle fsync 150\u00a0µs") || b[0].Bar != 50 || b[1].Text != "-" {
 		t.Errorf("%+v\n%+v", a, b)
 	}
-	costs := r.Costs()
-	if len(costs) != 2 || !strings.HasPrefix(costs[0].Title, "In memory, 3 nodes on one host, 64\u00a0B writes, 100 outstanding") {
+	boards := r.Comparison.Choices[0].Boards
+	costs := boards[slices.IndexFunc(boards, func(b *board) bool { return b.place["durable"] == record.Memory })].Costs()
+	if len(costs) != 1 || !strings.HasPrefix(costs[0].Title, "In memory, 3 nodes on one host, 64\u00a0B writes, 100 outstanding") {
 		t.Fatalf("%+v", costs)
 	}
 	var cells []string
@@ -290,8 +240,8 @@ func TestStages(t *testing.T) {
 	writeRuns(t, dir, with(syntheticRun("a", 1000, 1e6, 1), func(r *record.Run) {
 		r.Stages = &record.Stages{Sampled: 1000, P50: []record.Stage{{Name: "client", US: 10}, {Name: "wire", US: 30}, {Name: "queue and disk", US: 60}}}
 	}), syntheticRun("b", 1000, 1e6, 1))
-	all := build(t, dir).Stages()
-	if len(all) != 1 || len(all[0].Bars) != 1 || all[0].Bars[0].Bars[0].Stages[2].At != 40 || all[0].Bars[0].Bars[0].Stages[2].Percent != 60 {
+	all := opening(build(t, dir)).Stages()
+	if len(all) != 1 || len(all[0]) != 1 || all[0][0].Bars[0].Stages[2].At != 40 || all[0][0].Bars[0].Stages[2].Percent != 60 {
 		t.Errorf("%+v", all)
 	}
 }
@@ -310,7 +260,7 @@ func TestNotes(t *testing.T) {
 	if len(r.Notes) != 2 || !strings.Contains(r.Notes[0], "bad.csv:1: no column") || !strings.Contains(r.Notes[1], "cut.json:1: truncated") || len(r.Runs) != 2 {
 		t.Errorf("%d runs, notes %q", len(r.Runs), r.Notes)
 	}
-	if why := r.Apart(); len(why) != 1 || why[0].Apart != "safety not checked: the record is missing" {
+	if why := excluded(r); len(why) != 1 || why[0].Apart != "safety not checked: the record is missing" {
 		t.Errorf("%+v", why)
 	}
 	if page := html(t, r); !strings.Contains(page, "2 files could not be read") || strings.Contains(page, dir) {
@@ -351,7 +301,7 @@ func TestSite(t *testing.T) {
 		if filepath.Ext(path) == ".html" {
 			pages++
 			for _, l := range links.FindAllSubmatch(data, -1) {
-				if target := string(l[1]); target != "data:," {
+				if target, _, _ := strings.Cut(string(l[1]), "#"); target != "data:," {
 					if _, err := os.Stat(filepath.Join(filepath.Dir(path), target)); err != nil {
 						t.Errorf("%s: %v", path, err)
 					}
@@ -425,10 +375,13 @@ func TestEscaping(t *testing.T) {
 	if len(pages) != 2 {
 		t.Errorf("%d pages of runs", len(pages))
 	}
-	for _, g := range slices.Concat(report.Groups, report.Elsewhere) {
-		if len(g.series) > 0 {
-			wellFormed(t, g.Title, bytes.NewReader(g.latencyChart().File()))
-		}
+	charts, err := report.Charts(t.TempDir())
+	for _, path := range charts {
+		data, _ := os.ReadFile(path)
+		wellFormed(t, path, bytes.NewReader(data))
+	}
+	if err != nil || len(charts) == 0 {
+		t.Errorf("charts %q: %v", charts, err)
 	}
 	if line, _ := repeat.Command(r); line != "" {
 		t.Errorf("a command for a product of that name: %s", line)
@@ -460,11 +413,6 @@ func FuzzPages(f *testing.F) {
 			t.Fatal(err)
 		}
 		html(t, r)
-		for _, one := range r.Runs {
-			if _, err := execute("run page", pageOf(one)); err != nil {
-				t.Fatal(err)
-			}
-		}
 	})
 }
 
@@ -475,20 +423,20 @@ func TestPercentiles(t *testing.T) {
 	for range 900 {
 		h.RecordValue(1_000_000)
 	}
-	points := percentiles(h, record.NewDistribution(h, 1_000_000, 100, 5e9))
+	points := percentiles(record.NewDistribution(h, 1_000_000, 100, 5e9))
 	for _, p := range points {
 		want := 1000.0
 		if p.X > 1+1e-9 {
 			want = 5e6
 		}
-		if p.Y != want {
+		if p.Y != want || (p.Bound == results.AtLeast) != (want == 5e6) {
 			t.Errorf("at %v nines: %v us, want %v", p.X, p.Y, want)
 		}
 	}
 	if last := points[len(points)-1].X; last != 2 {
 		t.Errorf("ends at %v nines, want 2", last)
 	}
-	if got := percentiles(hdrhistogram.New(1, 1000, 3), record.Distribution{}); got != nil {
+	if got := percentiles(record.NewDistribution(hdrhistogram.New(1, 1000, 3), 0, 0, 0)); got != nil {
 		t.Errorf("nothing answered: %v", got)
 	}
 }

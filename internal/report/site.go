@@ -2,35 +2,18 @@ package report
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
-	"html/template"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
-	"raftrig/internal/option/repeat"
-	"raftrig/internal/report/chart"
-	loadreport "raftrig/internal/report/summary"
 	"raftrig/internal/system/owned"
 	"raftrig/record"
 )
-
-// runPage is the page of one run.
-type runPage struct {
-	*run
-	Diagnosis              diagnosed
-	Summary                string
-	Command                string
-	Lacks                  []string
-	Timeline, Distribution template.HTML
-	Stages                 []breakdown
-	Identity               []fact
-}
-
-type fact struct{ Name, Value string }
 
 // folder of a site that has the pages and the records of its runs.
 const runsFolder = "runs"
@@ -47,12 +30,16 @@ func (r *Report) WriteSite(dir string) error {
 	if len(entries) > 0 && !(own && owned.Page.At(filepath.Join(dir, "index.html"))) {
 		return fmt.Errorf("%s: the folder contains other files: choose a new one, or one that holds an earlier site", dir)
 	}
-	for _, one := range r.Runs {
-		if one.Rec != nil {
+	recorded := where(r.Runs, func(x *run) bool { return x.Rec != nil })
+	if err := cmp.Or(inParallel(r.interrupted, where(recorded, func(x *run) bool { return x.Published }), r.options.edit)...); err != nil {
+		return err
+	}
+	for _, one := range recorded {
+		if one.Link, one.recordLink = "#"+one.ID, runsFolder+"/"+one.ID+".json"; one.Published {
 			one.Link = runsFolder + "/" + one.ID + ".html"
 		}
 	}
-	index, err := execute("page", r)
+	index, err := r.render(where(r.Runs, func(x *run) bool { return x.Judged() || !x.Published }))
 	if err != nil {
 		return err
 	}
@@ -65,26 +52,12 @@ func (r *Report) WriteSite(dir string) error {
 	if err := record.WriteFile(filepath.Join(dir, "index.html"), index); err != nil {
 		return err
 	}
-	written := map[string]bool{}
-	write := func(kind owned.Kind, name string, data []byte) error {
-		written[name] = true
-		return r.writeFile(kind, filepath.Join(runs, name), data)
+	if err := cmp.Or(cmp.Or(inParallel(r.interrupted, recorded, func(one *run) error { return r.writeRun(runs, one) })...), r.interrupted()); err != nil {
+		return err
 	}
-	for _, one := range r.Runs {
-		if one.Rec == nil {
-			continue
-		}
-		var data bytes.Buffer
-		if err := record.Print(&data, one.Rec); err != nil {
-			return err
-		}
-		page, err := execute("run page", pageOf(one))
-		if err != nil {
-			return err
-		}
-		if err := errors.Join(write(owned.Record, one.ID+".json", data.Bytes()), write(owned.Page, one.ID+".html", page)); err != nil {
-			return err
-		}
+	written := map[string]bool{}
+	for _, one := range recorded {
+		written[one.ID+".html"] = true
 	}
 	old, err := os.ReadDir(runs)
 	for _, e := range old {
@@ -100,28 +73,17 @@ func (r *Report) WriteSite(dir string) error {
 	return err
 }
 
-func pageOf(one *run) runPage {
-	p := runPage{run: one, Diagnosis: diagnose(one), Timeline: timelineHTML(one.Rec), Stages: breakdowns([]*run{one})}
-	var summary strings.Builder
-	if err := loadreport.Summary(record.Printable(&summary), one.Rec); err == nil {
-		p.Summary = summary.String()
+// writeRun writes a run's page and record into a folder.
+func (r *Report) writeRun(dir string, one *run) error {
+	var data bytes.Buffer
+	if err := record.Print(&data, one.Rec); err != nil {
+		return err
 	}
-	p.Command, p.Lacks = repeat.Command(one.Rec)
-	var curves []chart.Curve
-	for _, d := range []struct {
-		name, look string
-		of         record.Distribution
-	}{{"latency", "solid", one.Rec.Latency}, {"service time", "dashed", one.Rec.Service}, {"lag", "limit", one.Rec.Lag}} {
-		if h, err := d.of.Decode(); err == nil {
-			curves = append(curves, chart.Curve{Name: d.name, Look: d.look, Colour: one.Colour, Points: percentiles(h, d.of)})
-		}
+	v := viewOf(one)
+	v.Index, v.RecordLink = "../index.html", one.ID+".json"
+	page, err := execute("run page", v)
+	if err != nil {
+		return err
 	}
-	p.Distribution = distributionChart("time (log)", curves).HTML()
-	id := one.Rec.Identity()
-	for _, name := range record.Columns {
-		if value := id.Column(name); value != "" {
-			p.Identity = append(p.Identity, fact{strings.ReplaceAll(name, "_", " "), value})
-		}
-	}
-	return p
+	return errors.Join(r.writeFile(owned.Record, filepath.Join(dir, v.RecordLink), data.Bytes()), r.writeFile(owned.Page, filepath.Join(dir, one.ID+".html"), page))
 }

@@ -1,8 +1,8 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
-	"html/template"
 	"math"
 	"slices"
 
@@ -23,9 +23,8 @@ type table struct {
 
 type tableRow struct {
 	Label, Colour string
-	More, Tip     string
+	More, Link    string
 	Cells         []cell
-	Tags          template.HTMLAttr
 }
 
 type cell struct {
@@ -61,15 +60,15 @@ func (t *table) classify(c rank.Class, group func(column int) int) {
 var durables = []string{record.Memory, record.Written, record.Synced}
 
 // Durability puts runs side by side that differ in what an acknowledged write survives.
-func (r *Report) Durability() (all []table) {
+func (c *choice) Durability() (all []table) {
 	var runs []*run
-	for _, g := range r.Groups {
-		runs = append(runs, g.runs...)
+	for _, b := range c.Boards {
+		runs = append(runs, b.runs...)
 	}
-	for _, family := range rank.GroupBy(runs, func(x *run) string { return x.Group.setup }) {
+	for _, family := range rank.GroupBy(runs, func(x *run) string { return rank.Key(x.Group.place, "durable", "size") }) {
 		for _, mode := range []string{"closed", "open"} {
 			for _, runs := range rank.Split(slices.DeleteFunc(slices.Clone(family), func(r *run) bool { return r.Mode != mode }), (*run).class) {
-				if t, ok := r.durability(common(runs)); ok {
+				if t, ok := durability(common(runs)); ok {
 					all = append(all, t)
 				}
 			}
@@ -80,7 +79,7 @@ func (r *Report) Durability() (all []table) {
 
 // durability has a row per product, for runs of one class. If the runs of a
 // cell differ in other settings, the newest kind counts.
-func (r *Report) durability(runs []*run) (t table, ok bool) {
+func durability(runs []*run) (t table, ok bool) {
 	with := func(runs []*run, d string) []*run {
 		return where(runs, func(r *run) bool { return r.Settings["durable"] == d })
 	}
@@ -94,7 +93,7 @@ func (r *Report) durability(runs []*run) (t table, ok bool) {
 		t.Title = runs[0].LoadText() + ": requests/s"
 	}
 	for _, own := range byProduct(runs) {
-		row := tableRow{Label: own[0].Name, Colour: own[0].Colour, Tags: r.tags(own[0], byShape, byProfile, byFront, bySetup)}
+		row := tableRow{Label: own[0].Name, Colour: own[0].Colour}
 		for _, d := range t.Head {
 			runs := with(own, d)
 			if len(runs) == 0 {
@@ -128,9 +127,9 @@ func whole(unit string) func(float64) string {
 
 // Costs tabulates the servers' resource usage per request for each group and class, at the
 // load that most of its runs have in common.
-func (r *Report) Costs() (all []table) {
-	for _, g := range r.Groups {
-		for _, runs := range rank.Split(slices.DeleteFunc(slices.Clone(g.runs), func(r *run) bool { return math.IsNaN(r.LeaderCPUUS) }), (*run).class) {
+func (b *board) Costs() (all []table) {
+	for _, group := range b.groups() {
+		for _, runs := range rank.Split(where(group, func(r *run) bool { return !math.IsNaN(r.LeaderCPUUS) }), (*run).class) {
 			if runs = common(runs); len(runs) > 0 {
 				all = append(all, costs(runs))
 			}
@@ -153,7 +152,7 @@ func costs(runs []*run) table {
 		size := func(unit string, of func(ladder.Row) float64) cell {
 			return cellOf(results.Value{Samples: zone.Point{Rows: rows(runs)}.Values(of)}, whole("\u00a0"+unit))
 		}
-		t.Rows = append(t.Rows, tableRow{Label: runs[0].Name, Colour: runs[0].Colour, Tags: runs[0].Tags, Cells: []cell{
+		t.Rows = append(t.Rows, tableRow{Label: runs[0].Name, Colour: runs[0].Colour, Cells: []cell{
 			cellOf(results.LeaderCPU(records(runs)...), chart.FormatUS), cellOf(results.FollowerCPU(records(runs)...), chart.FormatUS),
 			size("B", func(r ladder.Row) float64 { return r.DiskB }), size("B", func(r ladder.Row) float64 { return r.NodesB }),
 			size("MB", func(r ladder.Row) float64 { return r.MemoryMB }), cellOf(results.Throughput(records(runs)...), whole("")),
@@ -193,21 +192,15 @@ type stage struct {
 	Shade       int
 }
 
-// stagesOf runs that may share a chart.
-type stagesOf struct {
-	*group
-	Bars []breakdown
-}
-
 // Stages of the load that most runs of a group have in common, of each kind the newest.
-func (r *Report) Stages() (all []stagesOf) {
-	for _, g := range r.Groups {
+func (b *board) Stages() (all [][]breakdown) {
+	for _, group := range b.groups() {
 		var newest []*run
-		for _, same := range sortedBy(common(where(g.runs, func(r *run) bool { return r.Rec != nil && r.Rec.Stages != nil })), func(r *run) string { return r.Label }) {
+		for _, same := range sortedBy(common(where(group, func(r *run) bool { return r.Rec != nil && r.Rec.Stages != nil })), func(r *run) string { return r.Label }) {
 			newest = append(newest, same[0])
 		}
 		if bars := breakdowns(newest); len(bars) > 0 {
-			all = append(all, stagesOf{g, bars})
+			all = append(all, bars)
 		}
 	}
 	return all
@@ -248,4 +241,24 @@ func breakdowns(runs []*run) (all []breakdown) {
 		all = append(all, b)
 	}
 	return all
+}
+
+// groups splits the board's runs into those that may share a chart.
+func (b *board) groups() [][]*run {
+	return rank.GroupBy(b.runs, func(x *run) *group { return x.Group })
+}
+
+// common are the sound runs of the load that most kinds of run in a group have in common,
+// the newest of each first.
+func common(runs []*run) []*run {
+	loads := rank.GroupBy(where(runs, func(r *run) bool { return r.sound() && !r.Faults() }), (*run).LoadText)
+	if loads == nil {
+		return nil
+	}
+	kinds := func(runs []*run) int {
+		return len(rank.GroupBy(runs, func(r *run) string { return r.Label + r.Settings["durable"] }))
+	}
+	return slices.MinFunc(loads, func(a, b []*run) int {
+		return cmp.Or(cmp.Compare(kinds(b), kinds(a)), cmp.Compare(len(b), len(a)), cmp.Compare(a[0].LoadText(), b[0].LoadText()))
+	})
 }

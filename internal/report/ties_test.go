@@ -21,7 +21,7 @@ func TestRank(t *testing.T) {
 		"overlapping ranges":       {latency, "10,10,16 15,20,21", "1.00 tied best; 2.00 tied best"},
 		"a tie further down":       {latency, "10 20 20.5 30", "1.00 best; 2.00 tied 2nd; 2.05 tied 2nd; 3.00 4th"},
 		"ties do not chain":        {latency, "100 104 108 112", "1.00 tied best; 1.04 tied best; 1.08 tied 3rd; 1.12 tied 3rd"},
-		"a wide range behind":      {latency, "10 12 9,14,15", "1.00 tied best; 1.20 3rd; 1.40 tied best"},
+		"a wide range behind":      {latency, "10 12 9,14,15", "1.00 best; 1.20 tied 2nd; 1.40 tied 2nd"},
 		"higher is better":         {throughput, "50 100 95", "2.00 3rd; 1.00 tied best; 1.05 tied best"},
 		"only lower bounds":        {throughput, ">50 >100", "-; -"},
 		"a bound above the best":   {throughput, "5 40 >100", "-; -; -"},

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"html/template"
-	"maps"
 	"math"
 	"slices"
 
@@ -148,37 +147,6 @@ func timelineHTML(run *record.Run) template.HTML {
 	return timelineChart(run, true).Inline("wide", chart.Wide) + timelineChart(run, false).Inline("narrow", chart.Narrow)
 }
 
-// Timelines are the newest run with faults of each product, or else the newest of all;
-// before others those that can be trusted.
-func (r *Report) Timelines() (all []timeline) {
-	var newest *run
-	faulty := map[string]*run{}
-	better := func(one, than *run) bool { return than == nil || one.sound() && !than.sound() }
-	for _, one := range r.Runs {
-		if one.Rec == nil || len(one.Rec.Series) == 0 {
-			continue
-		}
-		if better(one, newest) {
-			newest = one
-		}
-		if one.Faults() && better(one, faulty[one.Product]) {
-			faulty[one.Product] = one
-		}
-	}
-	for _, product := range slices.Sorted(maps.Keys(faulty)) {
-		all = append(all, timeline{faulty[product], timelineHTML(faulty[product].Rec)})
-	}
-	if len(all) == 0 && newest != nil {
-		all = append(all, timeline{newest, timelineHTML(newest.Rec)})
-	}
-	return all
-}
-
-type timeline struct {
-	*run
-	Chart template.HTML
-}
-
 // nodeEvents have marks in the picture, the others are in the table alone.
 var nodeEvents = []struct {
 	kind         record.EventKind
@@ -229,12 +197,7 @@ func timelineChart(run *record.Run, fine bool) chart.Chart {
 	}
 	c := chart.Chart{
 		Title: cmp.Or(run.Cluster.Versions[run.Product], run.Product) + " at " + loadText(run) + ", over time",
-		X: chart.Axis{Scale: chart.Scale{Max: end}, Title: "time since the first request", Format: func(s float64) string {
-			if end <= 120 {
-				return digits(s, 3) + " s"
-			}
-			return fmt.Sprintf("%d:%02d", int(s)/60, int(s)%60)
-		}},
+		X:     timeAxis(run.Knobs.WarmupS, end), Caption: latencyGaps(run, moments),
 		Panels: []chart.Panel{
 			{Title: "requests/s", Height: 150, Y: chart.Scale{Max: 1.08 * max(most, 1)}, Format: chart.FormatRate, Curves: []chart.Curve{
 				over("offered", "limit", "ink", func(m Moment) float64 { return m.Offered }),
@@ -247,11 +210,6 @@ func timelineChart(run *record.Run, fine bool) chart.Chart {
 			}},
 		},
 		Desc: fmt.Sprintf("%d faults and %d events in %.0f s.", len(run.Faults), len(run.Events), end),
-	}
-	if minutes := math.Ceil(end / 60 / 10); end > 120 {
-		for at := 0.0; at <= end; at += 60 * minutes {
-			c.X.Marks = append(c.X.Marks, at)
-		}
 	}
 	if w := run.Knobs.WarmupS; w > 0 {
 		c.Spans = append(c.Spans, chart.Span{To: min(w, end), Colour: "muted"})
@@ -278,6 +236,32 @@ func timelineChart(run *record.Run, fine bool) chart.Chart {
 	return c
 }
 
+// timeAxis is labeled with the clock of the diagnosis and of fault scripts, which starts with the measured window.
+func timeAxis(warmup, end float64) chart.Axis {
+	x := chart.Axis{Scale: chart.Scale{Max: end}, Title: "time since the first request", Format: func(s float64) string { return digits(s-warmup, 3) + " s" }}
+	if !(warmup > 0 && warmup < end) {
+		warmup = 0
+		return x
+	}
+	x.Title = fmt.Sprintf("time since the warm-up of %s s ended", digits(warmup, 1))
+	x.Marks = results.Map(chart.Scale{Min: -warmup, Max: end - warmup}.Ticks(10), func(s float64) float64 { return s + warmup })
+	return x
+}
+
+// latencyGaps says why a timeline lacks a percentile, or a part of one.
+func latencyGaps(run *record.Run, moments []Moment) (reasons []string) {
+	shown := func(m Moment) float64 { return m.P99US }
+	if results.Withheld(run.Latency, 50) {
+		return []string{"The run has too few requests for a percentile."}
+	} else if results.Withheld(run.Latency, 99) {
+		reasons, shown = []string{"The run has too few requests for a p99."}, func(m Moment) float64 { return m.P50US }
+	}
+	if slices.ContainsFunc(moments, func(m Moment) bool { return shown(m) == 0 && m.Phase != "drain" }) {
+		reasons = append(reasons, "A latency line has a gap where nothing was answered, or where its percentile fell among the requests that failed, were dropped or were overdue.")
+	}
+	return reasons
+}
+
 // nodePanel has a row for each node, with a mark for what happened to it.
 func nodePanel(run *record.Run) chart.Panel {
 	n := 0
@@ -292,7 +276,7 @@ func nodePanel(run *record.Run) chart.Panel {
 		c := chart.Curve{Name: k.name, Colour: k.colour, Marker: k.marker}
 		for _, e := range run.Events {
 			if e.Kind == k.kind && e.Node > 0 && e.Node <= n {
-				c.Points = append(c.Points, chart.Point{X: e.AtS, Y: float64(e.Node) + k.above, Tip: fmt.Sprintf("%.1f s: %s", e.AtS, e)})
+				c.Points = append(c.Points, chart.Point{X: e.AtS, Y: float64(e.Node) + k.above, Tip: fmt.Sprintf("%.1f s: %s", e.AtS-run.Knobs.WarmupS, e)})
 			}
 		}
 		if len(c.Points) > 0 {

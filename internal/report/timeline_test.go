@@ -72,7 +72,7 @@ func TestTimelinePicture(t *testing.T) {
 	if gaps != 2 || zero != 2 {
 		t.Errorf("%d lines with a gap, want p50 and p99; %d seconds at the bottom, want 2", gaps, zero)
 	}
-	for _, want := range []string{"a&lt;b at 100/s", ">kill leader for 5s (node 2)</text>", "22.0 s: node 3 leads, term 4"} {
+	for _, want := range []string{"a&lt;b at 100/s", ">kill leader for 5s (node 2)</text>", "12.0 s: node 3 leads, term 4"} {
 		if !strings.Contains(picture, want) {
 			t.Errorf("no %q", want)
 		}

@@ -12,8 +12,8 @@ func TestUndecidedRunKeepsItsFigures(t *testing.T) {
 		r.SLO = &record.Objective{SLO: "p99.99<20ms", Undecided: true}
 		r.Verdict = record.Verdict{Reasons: []record.Reason{{Code: "undecided", Text: "too few requests"}}}
 	}))
-	if len(r.Runs) != 3 || len(r.Apart()) > 0 {
-		t.Errorf("%d of %d runs are excluded", len(r.Apart()), len(r.Runs))
+	if len(r.Runs) != 3 || len(excluded(r)) > 0 {
+		t.Errorf("%d of %d runs are excluded", len(excluded(r)), len(r.Runs))
 	}
 	for _, row := range r.Rates {
 		if row.Rate != 0 || row.LowestFailed != 0 {

@@ -56,15 +56,18 @@ func (s Scoring) Rank(all []*Score) {
 	if s.Tie == 0 || len(ranked) < 2 || ranked[0] != all[0] || !SameFloor(all) {
 		return
 	}
-	// The best of the remaining values shares its place with all that it does not clearly beat.
+	// The best of the remaining values shares its place with those after it, up to the first that it clearly beats.
 	for place := 1; len(ranked) > 0; {
 		head := ranked[0]
-		behind := Where(ranked, func(e *Score) bool {
+		tied := slices.IndexFunc(ranked, func(e *Score) bool {
 			return (head.High() < e.Low() || e.High() < head.Low()) && s.cost(e.Median()) > s.Tie*s.cost(head.Median())
 		})
-		for _, e := range ranked {
-			e.Ratio, e.Place, e.Tied = s.cost(e.Median())/s.cost(all[0].Median()), place, len(ranked)-len(behind) > 1
+		if tied < 0 {
+			tied = len(ranked)
 		}
-		place, ranked = place+len(ranked)-len(behind), behind
+		for _, e := range ranked[:tied] {
+			e.Ratio, e.Place, e.Tied = s.cost(e.Median())/s.cost(all[0].Median()), place, tied > 1
+		}
+		place, ranked = place+tied, ranked[tied:]
 	}
 }

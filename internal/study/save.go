@@ -5,9 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"regexp"
 	"slices"
-	"strings"
 	"time"
 
 	"raftrig/internal/analysis/diagnosis"
@@ -47,7 +45,7 @@ func (c *Command) Save(asked option.Set, result render.Result, status error) err
 	r := saved.Result{Command: asked.Command(), Name: hide(asked.Text(option.NAME)), Started: time.Now()}
 	plan := repeat.Plan{Command: r.Command, Options: asked, Running: c.plan != nil && p.Cluster == Running}
 	for _, run := range runs {
-		r.Runs = append(r.Runs, saved.Run{Subject: run.Subject.Name, Record: run.Row.Record})
+		r.Runs = append(r.Runs, saved.Run{Subject: hide(run.Subject.label()), Record: run.Row.Record})
 	}
 	if runs != nil {
 		r.Started, plan.First = runs[0].Started, runs[0].Run
@@ -97,6 +95,14 @@ func (c *Command) Repeat() (line string, lacks []string, err error) {
 	return line, lacks, nil
 }
 
+// label adds what a side of ab has changed to its name.
+func (s *Subject) label() string {
+	if s.Variant == "" {
+		return s.Name
+	}
+	return s.Name + " (" + secret.Hide(s.Variant) + ")"
+}
+
 func (p *Plan) answer(d render.Document) string {
 	if own, ok := p.Strategy.(Answerer); ok && own.Answer() != "" {
 		return own.Answer()
@@ -144,16 +150,8 @@ func (p *Plan) quotes(runs []Result) []string {
 	return results.Map(all, secret.InSentences().Hide)
 }
 
-var hostOptionRE = regexp.MustCompile(`^((NODE|CLIENT)\d*(_PRIVATE)?|ENDPOINTS)$`)
-
-// hosts returns the addresses in the options, which include those of products that made no record.
+// hosts returns this one and those in the options, which include those of products that made no record.
 func hosts(options option.Set) []string {
 	own, _ := os.Hostname()
-	all := []string{own}
-	for _, v := range options.Written(option.Environment, option.EnvFile, option.PrivateFleet, option.CommandLine) {
-		if hostOptionRE.MatchString(v.Name) {
-			all = append(all, strings.FieldsFunc(v.Value, func(r rune) bool { return r == ',' || r == ' ' })...)
-		}
-	}
-	return all
+	return append(option.Hosts(options.Written(option.Environment, option.EnvFile, option.PrivateFleet, option.CommandLine)), own)
 }

@@ -107,8 +107,11 @@ func (r *Result) remarks() (lines render.Lines) {
 	for _, note := range r.Notes {
 		lines = append(lines, "note: "+note)
 	}
-	return append(lines, r.Method()+"; the report page has a chart")
+	return append(lines, r.Method()+SeePage)
 }
+
+// SeePage ends the last remark, except on that page.
+const SeePage = "; the report page has a chart"
 
 // Method says what the result rests on.
 func (r *Result) Method() string {

@@ -164,12 +164,11 @@ func (s *session) report() error {
 	}
 	files := report.Files{Page: reportFile, Site: s.options.Text(option.SITE)}
 	o := report.Options{Private: s.options.On(option.PRIVATE), Published: s.shipped("figures"), Limits: zone.DefaultLimits()}
-	inputs := []string{"results"}
 	if folder := s.shipped("sweep/published"); folder != "" {
-		inputs = append(inputs, folder)
+		o.Reference = []string{folder}
 	}
 	return s.inRoot(func() error {
-		written, err := files.Write(s.ctx, inputs, o, s.Stderr)
+		written, err := files.Write(s.ctx, []string{"results"}, o, s.Stderr)
 		return cmp.Or(err, render.Write(s.Stdout, "text", written))
 	})
 }

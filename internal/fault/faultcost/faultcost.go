@@ -129,6 +129,16 @@ func Read(files []string) ([]*Product, error) {
 	return all, nil
 }
 
+// Of summarizes runs of one product and script. names stand for their files.
+func Of(runs []*record.Run, names []string) *Product {
+	d := newProduct(runs[0])
+	for i, run := range runs {
+		d.add(names[i], run)
+	}
+	d.sum()
+	return d
+}
+
 func newProduct(run *record.Run) *Product {
 	d := &Product{Product: run.Product, Version: run.Cluster.Versions[run.Product], Rate: run.Knobs.Rate, Nodes: len(run.Cluster.Nodes), Durable: run.Cluster.Durable}
 	for _, n := range run.Cluster.Nodes {

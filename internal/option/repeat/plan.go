@@ -28,6 +28,8 @@ func (p Plan) Line(hide func(string) string) (line string, lacks []string) {
 	var cluster record.Cluster
 	if p.First != nil {
 		cluster = p.First.Cluster
+	}
+	if p.First != nil && (p.Running || cluster.Topology != "netns") { // a command that starts clusters also makes their namespaces
 		lacks = fleetLacks(p.First)
 	}
 	if p.Running && !cluster.Foreign {
@@ -47,7 +49,7 @@ func (p Plan) Line(hide func(string) string) (line string, lacks []string) {
 		o := option.Lookup(v.Name)
 		switch {
 		case slices.ContainsFunc(given[i+1:], func(later option.Var) bool { return later.Name == v.Name }):
-		case o != nil && (o.Group.Hidden || isPlace(o)), p.Product != "" && option.In(v.Name, option.PRODUCTS), option.In(v.Name, option.FORMAT, option.OUT):
+		case o != nil && o.Group.Hidden, IsPlace(v.Name), p.Product != "" && option.In(v.Name, option.PRODUCTS), option.In(v.Name, option.FORMAT, option.OUT):
 		case v.Value == "" && !slices.Contains(cluster.Options, v.String()): // a record has that in place of a secret
 		case v.Value == "" || !v.Shareable() || hide(v.Value) != v.Value:
 			lacks = append(lacks, "the value of "+v.Name)
@@ -97,7 +99,8 @@ func isSize(setting string) bool {
 	return option.In(v.Name, option.CLUSTER, option.NON_VOTERS, option.SPARES)
 }
 
-// isPlace reports whether an option says where a cluster is.
-func isPlace(o *option.Option) bool {
-	return o.Group == option.EC2 || o.Group == option.Fleet && !isSize(o.Name+"=") || o.Name == option.ENDPOINTS.String()
+// IsPlace reports whether an option says where a cluster is.
+func IsPlace(name string) bool {
+	o := option.Lookup(name)
+	return o != nil && (o.Group == option.EC2 || o.Group == option.Fleet && !isSize(name+"=") || option.In(name, option.ENDPOINTS))
 }

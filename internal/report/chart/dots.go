@@ -2,54 +2,53 @@ package chart
 
 import (
 	"html/template"
-	"slices"
+	"strings"
+
+	"raftrig/internal/results"
 )
 
 // Dots is a chart with a row for each candidate, and in it a dot for each of its runs.
 type Dots struct {
-	Title, Desc string
+	Title, Subtitle, Desc string
 	// X without a Max runs from 0 to beyond the highest value.
-	X      Axis
-	Colour string
+	X Axis
 	// Reference is the value of a dashed line, or 0 for none.
 	Reference float64
 	Rows      []Row
 }
 
-// Row has its Label on the left and its Text on the right. Tips are those of its Values.
+// Row has its Label on the left and its Text on the right. Its Points have only an X.
 type Row struct {
-	Label, Text    string
-	Strong, Hollow bool
-	Values         []float64
-	Tips           []string
+	Label, Text, Colour string
+	Strong              bool
+	Points              []Point
 }
 
 // HTML has the chart for a page, wide and narrow.
 func (c Dots) HTML() template.HTML { return figure{c.Title, c.Desc, c.draw}.html() }
-
-// File is the chart as an SVG file.
-func (c Dots) File() []byte { return figure{c.Title, c.Desc, c.draw}.file(Wide) }
 
 func (c Dots) draw(d *drawing, y float64) float64 {
 	var labels, texts float64
 	most := 1e-9
 	for _, r := range c.Rows {
 		labels, texts = max(labels, strong.width(r.Label)), max(texts, strong.width(r.Text))
-		most = max(most, slices.Max(append([]float64{0}, r.Values...)))
+		for _, p := range r.Points {
+			most = max(most, p.X)
+		}
 	}
 	if c.X.Max == 0 {
 		c.X.Max = 1.04 * most
 	}
 	// On a phone, a row's label stands above its dots.
 	beside := d.width > Narrow
-	left, right := float64(markRoom), d.width-texts-markRoom
+	left, right := float64(2*markRoom), d.width-texts-2*markRoom
 	if labels = min(labels, d.width/2); beside {
 		left += labels
 	} else {
-		labels = right
+		labels, right = right, d.width-2*markRoom
 	}
 	x := c.X.placed(left, right)
-	y = d.heading(y, c.Title, "")
+	y = d.heading(y, c.Title, c.Subtitle)
 	for _, r := range c.Rows {
 		f, top := plain, y
 		if r.Strong {
@@ -66,13 +65,39 @@ func (c Dots) draw(d *drawing, y float64) float64 {
 		if c.Reference > 0 {
 			d.line("dashed", "muted", x.within(c.Reference), top, x.within(c.Reference), y)
 		}
-		for i, v := range r.Values {
-			p := Point{Hollow: r.Hollow}
-			if i < len(r.Tips) {
-				p.Tip = r.Tips[i]
-			}
-			d.mark(x.within(v), top+markRoom, Curve{Colour: c.Colour, Marker: 1}, p)
+		for _, p := range r.Points {
+			d.dot(x.within(p.X), top+markRoom, r.Colour, p)
 		}
 	}
-	return d.axis(y, x)
+	return d.paragraph(plain, "muted", 0, d.axis(y, x), d.width, c.key())
+}
+
+var sideArrows = map[results.Bound]string{
+	results.AtLeast: "m4,0h10m-4,-3.5l4,3.5l-4,3.5",
+	results.AtMost:  "m-4,0h-10m4,-3.5l-4,3.5l4,3.5",
+}
+
+// dot is a mark whose arrow lies along the X axis.
+func (d *drawing) dot(x, y float64, colour string, p Point) {
+	if arrow := sideArrows[p.Bound]; arrow != "" {
+		d.path("fine", colour, "M"+px(x)+","+px(y)+arrow)
+	}
+	p.Bound = results.Exact
+	d.mark(x, y, Curve{Colour: colour, Marker: 1}, p)
+}
+
+// key explains the marks that are no measurements.
+func (c Dots) key() string {
+	var bound, invalid string
+	for _, r := range c.Rows {
+		for _, p := range r.Points {
+			if p.Bound != results.Exact {
+				bound = "A mark with an arrow is a bound: the true figure lies in that direction. "
+			}
+			if p.Invalid {
+				invalid = "A cross is an INVALID run."
+			}
+		}
+	}
+	return strings.TrimSpace(bound + invalid)
 }

@@ -57,7 +57,17 @@ type drawing struct {
 }
 
 // px writes a tenth of a pixel.
-func px(v float64) string { return strconv.FormatFloat(math.Round(v*10)/10, 'f', -1, 64) }
+func px(v float64) string {
+	if !(v >= 0 && v < 1e9) {
+		return strconv.FormatFloat(math.Round(v*10)/10, 'f', -1, 64)
+	}
+	tenths := int64(math.Round(v * 10)) // integers are several times faster, and a page has millions
+	text := strconv.AppendInt(make([]byte, 0, 12), tenths/10, 10)
+	if tenths%10 > 0 {
+		text = append(text, '.', '0'+byte(tenths%10))
+	}
+	return string(text)
+}
 
 func (d *drawing) path(look, colour, steps string) {
 	if steps != "" {

@@ -133,6 +133,8 @@ func Unpipelined(id record.Identity) bool { return id["server.protocol"] == "htt
 func SettingText(name, value string) string {
 	if value = cmp.Or(value, "unknown"); name == "version" {
 		return value
+	} else if name == "client.preload" {
+		return map[bool]string{true: "keys written beforehand", false: "no keys written beforehand"}[value == "1"]
 	}
 	return strings.ReplaceAll(name[strings.Index(name, ".")+1:], "_", " ") + " " + value
 }

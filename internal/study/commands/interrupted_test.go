@@ -95,6 +95,11 @@ func figuresOf(t *testing.T, dir string) map[string]string {
 	if err != nil || fitErr != nil || page.Notes != nil || len(page.Runs) != len(paths) {
 		t.Fatal(err, fitErr, page)
 	}
+	charts, err := page.Charts(t.TempDir())
+	if err != nil || len(charts) != 1 {
+		t.Fatal(charts, err)
+	}
+	curves, _ := os.ReadFile(charts[0])
 	open, _ := filepath.Glob(dir + "/open*.json")
 	compared, _, _ := strings.Cut(analyze(t, "compare", "-invalid", pattern, pattern).expect(0).stdout, "note: ")
 	e := fitted.Fit()[0].Evaluate(predict.Point{RTTMS: 0.4, Rate: 500})
@@ -102,7 +107,7 @@ func figuresOf(t *testing.T, dir string) map[string]string {
 		"zone":    analyze(t, append([]string{"zone"}, open...)...).expect(0).stdout,
 		"compare": compared,
 		"predict": fmt.Sprint(e.P50MS, e.Ceiling),
-		"slider":  fmt.Sprint(page.Answers()),
+		"curves":  string(curves),
 	}
 }
 

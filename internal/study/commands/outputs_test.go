@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -36,9 +37,14 @@ func (l *lab) text(output string, err error) outcome {
 	return outcome{T: l.T, stdout: strings.Join(strings.Fields(output), " ")}
 }
 
-// page returns the report page of the lab's records.
+func (l *lab) sweeps() []string {
+	paths, _ := filepath.Glob(l.path("results/*/sweep.csv"))
+	return paths
+}
+
+// page returns the report page of the lab's records and sweeps.
 func (l *lab) page() outcome {
-	r, err := report.Open(l.Context(), l.records, report.Options{Private: true})
+	r, err := report.Open(l.Context(), append(l.sweeps(), l.records...), report.Options{Private: true})
 	if err != nil || r.Write(l.path("page.html")) != nil {
 		l.Fatal("no page: ", err)
 	}
@@ -103,9 +109,9 @@ func TestOutputsAgree(t *testing.T) {
 		edit        func(*record.Run)
 	}{
 		"exact":              {"", "", func(*record.Run) {}},
-		"saturated host":     {"at most ", "&lt;", func(r *record.Run) { r.Hosts = []record.HostShare{{Cores: 2, Idle: 0.05}} }},
-		"one saturated lane": {"at most ", "&lt;", func(r *record.Run) { r.Rig.LaneCPUShare, r.Rig.BusiestLaneShare = 0.1, 0.99 }},
-		"unacknowledged": {"at least ", "&gt;", func(r *record.Run) {
+		"saturated host":     {"at most ", "≤", func(r *record.Run) { r.Hosts = []record.HostShare{{Cores: 2, Idle: 0.05}} }},
+		"one saturated lane": {"at most ", "≤", func(r *record.Run) { r.Rig.LaneCPUShare, r.Rig.BusiestLaneShare = 0.1, 0.99 }},
+		"unacknowledged": {"at least ", "≥", func(r *record.Run) {
 			for i := range r.Latency.Percentiles {
 				r.Latency.Beyond, r.Latency.Percentiles[i].AtLeast = r.Latency.Count+1, true
 			}
@@ -128,10 +134,7 @@ func TestOutputsAgree(t *testing.T) {
 			if err := json.Unmarshal([]byte(l.raftrig("sweep slow RATES=400,500 REPEATS=1 FORMAT=json").expect(0, want).stdout), &sweep); err != nil {
 				t.Fatal(err)
 			}
-			l.page().expect(0, "slow at 500/s: p50 "+c.bound+"500 µs", "run ., 500/s: p50 "+c.bound+"500 µs")
-			if html, _ := os.ReadFile(l.path("page.html")); !strings.Contains(string(html), `data-f="`+c.sign+"500,") {
-				t.Errorf("the slider lacks %s500", c.sign)
-			}
+			l.page().expect(0, "500 1 500 "+c.sign+"500 µs "+c.sign+"500 µs", "slow served 500 req/s with p50 "+c.bound+"500 µs")
 			for _, path := range l.records { // the CSV file must suffice
 				if err := os.Remove(path); err != nil {
 					t.Fatal(err)
@@ -142,7 +145,7 @@ func TestOutputsAgree(t *testing.T) {
 			l.raftrig("sweep zone -format md "+sweep.CSV).expect(0, `\| `+marked+` \| `+marked)
 			compared := l.raftrig("sweep compare " + sweep.CSV + " " + sweep.CSV).expect(0)
 			l.text(compared.stdout+compared.stderr, nil).expect(0, want)
-			l.records = []string{strings.Replace(sweep.CSV, "ROOT", l.root, 1)}
+			l.records = nil
 			figure := c.bound + "500 µs"
 			if name == "unacknowledged" {
 				figure += " served only: 500 µs"

@@ -14,8 +14,8 @@ import (
 // and otherwise lists their figures.
 func (y *Strategy) Answer() string {
 	products := results.Map(y.subjects, resultOf)
+	slices.SortStableFunc(products, func(a, b Result) int { return cmp.Compare(sortKey(a.Moderate), sortKey(b.Moderate)) })
 	timed := results.Where(products, func(r Result) bool { return r.Moderate.P50().Known() })
-	slices.SortStableFunc(timed, func(a, b Result) int { return cmp.Compare(sortKey(a.Moderate), sortKey(b.Moderate)) })
 	if len(timed) > 1 && len(timed) == len(products) && len(results.Distinct(timed, func(r Result) string { return r.Frontend })) == 1 {
 		if findings := y.findings(timed); len(findings) > 0 {
 			return findings[0]

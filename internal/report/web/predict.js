@@ -1,6 +1,6 @@
 
 // The calculator. It follows internal/analysis/predict, and TestBrowserCalculator compares the two.
-(() => {
+widgets.push(() => {
   const form = document.getElementById("point");
   if (!form) return;
   const classes = JSON.parse(document.getElementById("fits").textContent);
@@ -125,9 +125,9 @@
     return [input.name, value];
   };
 
-  const show = () => {
+  return () => {
     const p = Object.fromEntries([...form.querySelectorAll("input")].map(read)), invalid = form.querySelector("input:invalid");
-    let sentences = invalid && [invalid.dataset.expects];
+    let sentences = [];
     if (!invalid) {
       sentences = warnings(classes.flatMap((fits, i) => {
         const all = fits.map(fit => predict(fit, p)).sort((a, b) => a.ms === b.ms ? 0 : a.ms - b.ms);
@@ -140,11 +140,8 @@
       }));
       section.querySelector("output").textContent = `raftrig compare RTT=${p.rtt_ms}ms SYNC_LATENCY=${p.sync_ms}ms RATE=${p.rate}`;
     }
+    document.getElementById("refusal").textContent = invalid?.dataset.expects ?? "";
     document.getElementById("predictions").hidden = Boolean(invalid);
     document.getElementById("warnings").replaceChildren(...sentences.map(textContent => Object.assign(document.createElement("li"), {textContent})));
   };
-
-  form.addEventListener("input", show);
-  form.addEventListener("submit", e => e.preventDefault());
-  follow(form, show);
-})();
+});
