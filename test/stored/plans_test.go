@@ -28,7 +28,7 @@ func TestFinishedPlans(t *testing.T) {
 	sweep := []string{"env", replay, "make", "-s", "hashiraft.sweep", "RATES=200,400", "REPEATS=1", "WARMUP=0s", "MEASURE=1s"}
 	// Both runs of this one are INVALID, which the release wrongly passed.
 	said, _ := c.command(append(sweep, "KEYS=10", "READS=0.5")...).CombinedOutput()
-	contains(t, string(said), "2 done, seed 4222972966", "done: raftrig sweep zone", "no run is VALID")
+	contains(t, string(said), "2 done, seed 4222972966", "chart: results/hashiraft/", "no run is VALID")
 	said, err := c.command(append(sweep, "NAME=old", "OUT=old")...).CombinedOutput()
 	if contains(t, string(said), "2 done, seed 3117895780"); err != nil {
 		t.Errorf("%v: %s", err, said)
