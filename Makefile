@@ -50,13 +50,13 @@ $(foreach p,$(filter $(GATEWAY) $(NATIVE) example,$(if $(rig-help-goals),,$(MAKE
 # architecture. Without go's cache, the first build of a program takes a minute or more.
 go-build = CGO_ENABLED=0 go build -trimpath
 program = [ -e $(INTO)$@ ] || echo "building $@" >&2; $(call rig-ours,$(INTO)$@) && $(go-build) -o $(INTO)$@ $(1) \
-	$(if $(filter-out bin/raftrig bin/detect,$@),$(if $(FLEET_ARCH),&& $(call cross,$(1))))
+	$(if $(filter-out bin/raftrig bin/detect bin/bench,$@),$(if $(FLEET_ARCH),&& $(call cross,$(1))))
 cross = $(call rig-ours,$(INTO)bin/$(call quote,$(FLEET_ARCH))/$(@F)) && \
 	GOARCH=$(call quote,$(FLEET_ARCH)) $(go-build) -o $(INTO)bin/$(call quote,$(FLEET_ARCH))/$(@F) $(1)
 # Debug information would take half of the time to link.
 stamp = -ldflags $(call quote,-w -X raftrig/record.Commit=$(COMMIT))
 
-bin/raftrig bin/fleet bin/detect bin/http-client bin/aeron-model: FORCE | go
+bin/raftrig bin/fleet bin/detect bin/bench bin/http-client bin/aeron-model: FORCE | go
 	@$(call program,$(stamp) ./cmd/$(@F))
 # The workflow in sweep/pull-request.yml runs raftrig by this name.
 bin/sweep: bin/raftrig
@@ -95,8 +95,9 @@ test-slow: | go ## every test, with the race detector; PRODUCTS=etcd selects one
 lint: | go ## gofmt, vet, staticcheck, shellcheck, clippy, terraform validate
 	@scripts/lint.sh
 
-bench: build ## benchmark the rig's own parts against other clients and bare sockets
-	@scripts/bench.sh $(call quote,$(BENCHSTAT))
+bench: bin/bench $(if $(ONLY),,build) ## time every feature and the rig's own parts beside floors and peers; ONLY=keys selects rows of the feature table, with ROUNDS=1 of each
+	@$(if $(ONLY),,scripts/bench.sh $(call quote,$(BENCHSTAT)))
+	@exec bin/bench $(call flag,only,ONLY) $(call flag,rounds,ROUNDS)
 
 bench-frontend: | go ## server CPU per request of the common front ends with no Raft, beside a socket echo; COUNT=9 rounds
 	@scripts/bench-frontend.sh

@@ -5,8 +5,10 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 
+	"raftrig/internal/dev/bench"
 	"raftrig/internal/option"
 	"raftrig/internal/testkit/doctest"
 	"raftrig/internal/testkit/short"
@@ -36,7 +38,7 @@ func TestDocumentedCommands(t *testing.T) {
 	t.Chdir(v.root)
 	outside := filepath.Dir(v.root) // from there, bin/ and results/ are listed too
 	before := doctest.Files(t, outside, "*")
-	doctest.Run(t, repository, "raftrig", v.raftrig, map[string]string{
+	doctest.Run(t, repository, "raftrig", v.raftrig, withBenchRows(map[string]string{
 		"RATE=5k raftrig etcd up client stop --mode open": "",
 		"raftrig compaer":                                         "did you mean compare",
 		"raftrig help compaer":                                    "did you mean compare",
@@ -75,7 +77,7 @@ func TestDocumentedCommands(t *testing.T) {
 		"raftrig env TOPOLOGY=netns RTT=far":                      "far",
 		"raftrig etcd up CLUSTER=4":                               "CLUSTER",
 		"raftrig lint ROUNDS=1":                                   "ROUNDS",
-	})
+	}))
 	doctest.Run(t, repository, "make", v.make, map[string]string{
 		"cd etcd && make -s up client THREADS=2":  "",
 		"make tset":                               "no target tset",
@@ -97,6 +99,19 @@ func TestDocumentedCommands(t *testing.T) {
 	if after := doctest.Files(t, outside, "*"); !slices.Equal(before, after) {
 		t.Errorf("validation wrote files: %q", after)
 	}
+}
+
+// withBenchRows adds the command lines of make bench as cases that must be accepted.
+func withBenchRows(cases map[string]string) map[string]string {
+	rows, _ := bench.Select(nil)
+	for _, row := range rows {
+		for _, line := range row.Commands() {
+			if strings.HasPrefix(line, "raftrig ") {
+				cases[line] = ""
+			}
+		}
+	}
+	return cases
 }
 
 // copyMakefiles returns a checkout without sources, programs or .env, in which nothing can be built or started.
