@@ -115,7 +115,7 @@ func TestRefusedBeforeStarting(t *testing.T) {
 		"demo choose":                                   "SLO is missing: ",
 		"compare RTT=2ms WINDOW=1ms":                    "WINDOW=1ms: ",
 		"choose RTT=2ms":                                "SLO is missing: ",
-		"compare RTT=2ms --warmup 1s":                   "WARMUP=1s: compare sets this itself",
+		"compare RTT=2ms --warmup 1s":                   "WARMUP=1s: compare takes this only for a sweep",
 	} {
 		r.raftrig(2, `\Araftrig: `+want+`.*\n\z`, strings.Fields(line)...)
 	}
