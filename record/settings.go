@@ -44,8 +44,10 @@ var settings = []setting{
 	{"BURST", "burst", SplitsRows, func(r *Run) any { return r.Knobs.Burst }, nil},
 	{"ARRIVAL", "arrival", SplitsRows, func(r *Run) any { return r.Knobs.Arrival }, nil},
 	{"MAX_INFLIGHT", "max_inflight", FollowsLoad, func(r *Run) any { return r.Knobs.MaxInflight }, nil},
-	{"WARMUP", "warmup_s", FollowsLoad, func(r *Run) any { return fmt.Sprint(r.Knobs.WarmupS) }, func(r *Run) any { return secondsText(r.Knobs.WarmupS) }},
-	{"WARM_JIT", "", 0, func(r *Run) any { return when(r.JIT != nil && (r.JIT.WarmupS > 0 || r.JIT.Continued), 1) }, nil},
+	{"WARMUP", "warmup_s", FollowsLoad, func(r *Run) any { return fmt.Sprint(r.askedWarmupS()) }, func(r *Run) any { return secondsText(r.askedWarmupS()) }},
+	{"WARM_JIT", "", 0, func(r *Run) any {
+		return when(r.awaited() || r.JIT != nil && (r.JIT.WarmupS > 0 || r.JIT.Continued), 1)
+	}, nil},
 	{"MEASURE", "", 0, func(r *Run) any { return secondsText(r.Knobs.MeasureS) }, nil},
 	{"DRAIN_TIMEOUT", "", 0, func(r *Run) any { return secondsText(r.Knobs.DrainTimeoutS) }, nil},
 	{"PACE", "pace", SplitsCharts, func(r *Run) any { return r.Knobs.Pace }, nil},

@@ -67,7 +67,7 @@ func sampleRun(t testing.TB) *Run {
 		Conditions: &Conditions{Preset: "cross-region", RTTUS: []float64{20e3}, Zones: 3, JitterUS: 1e3, Loss: 0.001, BitsPerS: 1e9, SyncUS: []float64{2e3},
 			ClientAt: 1, Congestion: "cubic", MeasuredRTTUS: []float64{20050}},
 		JIT:      &JIT{WarmupS: 95, BusyShare: 0.4, Cold: "node 2 compiled for 40% of the measured window"},
-		Settling: &Settling{Awaited: true, Unsettled: "latency fell by 20%", GrownBytes: 1 << 20, Node: 2, Filling: true},
+		Settling: &Settling{Awaited: true, LeastS: 0.5, Unsettled: "latency fell by 20%", GrownBytes: 1 << 20, Node: 2, Filling: true},
 		Emulation: &Emulation{Cores: 0.05, RealTime: true, Packets: 1500, Bytes: 800e3, Lost: 1, Congested: 2, Overflowed: 3,
 			PacketError: DelayError{7, 84}, SyncError: DelayError{7, 68}, Syncs: []NodeSyncs{{Count: 840, MeanUS: 2010}}},
 		Environment: Environment{

@@ -136,7 +136,7 @@ func (r *Run) recordSettling(_ context.Context, run *record.Run) {
 	s := &record.Settling{Awaited: r.settling.spare > 0}
 	s.Node, s.GrownBytes = r.usage.largestGrowth()
 	if out := r.settling.outcome; s.Awaited {
-		s.Unsettled = out.Unsettled
+		s.LeastS, s.Unsettled = r.knobs.Warmup.Seconds(), out.Unsettled
 	} else {
 		before, after := loadgen.StatusOf(r.nodes, s.Node), loadgen.StatusOf(r.window.closed, s.Node)
 		s.Filling = out.Filling && (after.Snapshot > before.Snapshot || before.First > 0 && after.First > before.First)

@@ -182,7 +182,6 @@ func Check(rows []Row) error {
 			switch {
 			case d.Name == "product":
 				return r.errorf("%s as in %s: a sweep has one product", d, before.where(r))
-			case d.Name == "warmup_s": // it lasts until the cluster has settled
 			case again:
 				return r.errorf("rate %s appears twice with different settings: %s as in %s", r.Load(), d, before.where(r))
 			case !slices.Contains(rateSettings, d.Name):

@@ -100,7 +100,9 @@ func TestCompareRatesAsJSON(t *testing.T) {
 // A warm-up lasts until the cluster has settled, so the runs of one sweep differ in it.
 func TestWarmupsMayDiffer(t *testing.T) {
 	l := newLab(t)
-	l.edit = func(_ study.Job, run *record.Run) { run.Knobs.WarmupS = float64(1 + len(l.made)) }
+	l.edit = func(_ study.Job, run *record.Run) {
+		run.Knobs.WarmupS, run.Settling = float64(1+len(l.made)), &record.Settling{Awaited: true, LeastS: 1}
+	}
 	l.raftrig(compareRates).expect(0)
 	l.running = true
 	l.raftrig("sweep slow RATES=400,800").expect(0)
