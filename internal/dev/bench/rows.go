@@ -8,7 +8,7 @@ const (
 	client = "raftrig etcdraft client "
 	// brief is for rows that take a command's time, and warm for those that take a run's rate.
 	brief = " WARMUP=0s MEASURE=0.5s"
-	warm  = " WARMUP=2s MEASURE=1s"
+	warm  = " WARMUP=2s WARM_JIT=1 MEASURE=1s" // until the cluster has settled
 	// Clusters that stay up avoid the ports of a user's own.
 	ports = " PORT=18410 RAFT_PORT=18411"
 	// sceneRecord is a copy of the record of a scene's run.
