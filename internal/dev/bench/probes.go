@@ -70,7 +70,7 @@ var loadTime = probe{name: "its time under load", derived: true, take: func(_ co
 	return s, err
 }}
 
-// fillTime is the floor of a run with PRELOAD: its time under load, and a write per key at its throughput.
+// fillTime is the baseline of a run with PRELOAD: its time under load, and a write per key at its throughput.
 var fillTime = probe{name: "the load, and a write per key at its rate", derived: true, take: func(ctx context.Context, w *workspace) (sample, error) {
 	s, err := loadTime.take(ctx, w)
 	for _, run := range w.records {
@@ -119,9 +119,10 @@ func throughGo(options string) probe {
 	}})
 }
 
-// sockets is the floor of large writes to three nodes: each value crosses loopback three times.
+// sockets is the floor of large writes to three nodes: each value crosses loopback three times,
+// in batches.
 func sockets(size int) probe {
-	const hops, window = 3, 500 * time.Millisecond
+	const hops, batch, window = 3, 1 << 20, 500 * time.Millisecond
 	return probe{name: "three copies over a bare socket", take: func(context.Context, *workspace) (sample, error) {
 		listener, err := net.Listen("tcp", "127.0.0.1:0")
 		if err != nil {
@@ -139,17 +140,17 @@ func sockets(size int) probe {
 		}
 		defer receiver.Close()
 		go func() {
-			value := make([]byte, size)
+			values := make([]byte, batch)
 			for err := error(nil); err == nil; { // until it is closed
-				_, err = sender.Write(value)
+				_, err = sender.Write(values)
 			}
 		}()
-		value, copies, began := make([]byte, size), 0.0, time.Now()
-		for ; time.Since(began) < window; copies++ {
-			if _, err := io.ReadFull(receiver, value); err != nil {
+		values, bytes, began := make([]byte, batch), 0.0, time.Now()
+		for ; time.Since(began) < window; bytes += batch {
+			if _, err := io.ReadFull(receiver, values); err != nil {
 				return sample{}, err
 			}
 		}
-		return sample{value: copies / hops / time.Since(began).Seconds()}, nil
+		return sample{value: bytes / float64(size) / hops / time.Since(began).Seconds()}, nil
 	}}
 }
