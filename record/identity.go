@@ -43,7 +43,7 @@ func Tested(column string) bool {
 
 // Identity of the run.
 func (r *Run) Identity() Identity {
-	c, id := r.Cluster, Identity{}
+	c, id := r.Cluster, make(Identity, 100)
 	id.add("client", r.Knobs.Product)
 	for _, s := range settings {
 		if s.key != "" && s.read != nil {
@@ -125,14 +125,16 @@ func together(all []of) map[string]string {
 			if _, done := merged[name]; done {
 				continue
 			}
-			var values, words []string
+			value := func(y of) string { return cmp.Or(y.values[name], unknown) }
+			merged[name] = value(x)
+			if !slices.ContainsFunc(all, func(y of) bool { return value(y) != value(x) }) {
+				continue
+			}
+			var words []string
 			for _, y := range all {
-				value := cmp.Or(y.values[name], unknown)
-				values, words = append(values, value), append(words, y.who+" "+value)
+				words = append(words, y.who+" "+value(y))
 			}
-			if merged[name] = strings.Join(words, ", "); len(slices.Compact(values)) == 1 {
-				merged[name] = values[0]
-			}
+			merged[name] = strings.Join(words, ", ")
 		}
 	}
 	return merged

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"slices"
 	"strings"
@@ -44,6 +45,15 @@ func Read(path string) (*Run, error) {
 		return nil, fmt.Errorf("read record %s: %w", path, err)
 	}
 	return r, nil
+}
+
+// ReadFrom is Read for a stream that is not compressed.
+func ReadFrom(in io.Reader) (*Run, error) {
+	data, err := textfile.ReadFrom(in, maxRecordBytes)
+	if err != nil {
+		return nil, err
+	}
+	return decode(data)
 }
 
 // IsName reports whether a path ends as a record's does, in .json or .json.gz.

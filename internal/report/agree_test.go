@@ -2,6 +2,8 @@ package report
 
 import (
 	"fmt"
+	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -19,6 +21,12 @@ func TestPageAgreesWithTables(t *testing.T) {
 	r, err := Open(t.Context(), nil, Options{Published: dir})
 	if err != nil || r.Notes != nil {
 		t.Fatal(err, r.Notes)
+	}
+	if drawn, err := os.ReadFile(dir + "/knees.svg"); err != nil || r.Published.Sweeps == nil {
+		t.Fatal("no curves: ", err)
+	} else if labels := regexp.MustCompile(`>\w+: [^<]*k/s[^<]*<`).FindAllString(string(drawn), -1); labels == nil ||
+		slices.ContainsFunc(labels, func(label string) bool { return !strings.Contains(string(r.Published.Sweeps.Charts[0]), label) }) {
+		t.Errorf("the README's chart has %q, and the page: %s", labels, r.Published.Sweeps.Answer)
 	}
 	// shown has the texts in a product's rows, by conditions, settings, product and column.
 	shown := map[string][]string{}

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"raftrig/internal/analysis/figures"
-	"raftrig/internal/analysis/zone"
 	"raftrig/internal/emulation/conditions"
 	"raftrig/internal/results"
 	"raftrig/internal/results/rank"
@@ -32,6 +31,8 @@ type comparison struct {
 	Distances []distance
 	// Others are the published sweeps that nobody has judged.
 	Others []*result
+	// Sweeps are the published ones, or nil.
+	Sweeps *result
 	// Alone is set if the user has no results.
 	Alone   bool
 	crashes []crashSet
@@ -52,10 +53,9 @@ type board struct {
 	Order   *boardColumn
 	Classes []boardClass
 
-	runs   []*run // newest first
-	place  record.Identity
-	rates  []*rateRow
-	limits zone.Limits
+	runs  []*run // newest first
+	place record.Identity
+	rates []*rateRow
 	// p50 is the column at the main rate, and failover that of the crashes; nil if there is none.
 	p50, failover *boardColumn
 	rate          load
@@ -92,7 +92,7 @@ func (r *Report) compare(published bool) *comparison {
 	crashes := crashSets(source, violated)
 	steady := where(source, func(x *run) bool { return x.Rec != nil && !x.Faults() && !x.ramp() && !x.unfinished() })
 	for _, runs := range rank.GroupBy(steady, func(x *run) string { return rank.Key(x.placeIn(rank.SameTable)) + x.profile() }) {
-		b := &board{place: runs[0].placeIn(rank.SameTable), runs: runs, limits: r.options.limits()}
+		b := &board{place: runs[0].placeIn(rank.SameTable), runs: runs}
 		b.rates = results.Where(r.Rates, func(row *rateRow) bool { return slices.Contains(runs, row.run) })
 		boards = append(boards, b)
 		b.addLatencies()
@@ -108,9 +108,10 @@ func (r *Report) compare(published bool) *comparison {
 		slices.SortStableFunc(boards, func(a, b *board) int {
 			return cmp.Or(cmp.Compare(b.runs[0].profile(), a.runs[0].profile()), cmp.Compare(b.figures(), a.figures()), cmp.Compare(a.place["durable"], b.place["durable"]))
 		})
+		c.Sweeps = r.publishedSweeps()
 		c.Title, c.Others, c.Alone = "Published results", r.others(), len(source) == len(r.Runs) && r.Entries == nil
 	}
-	if len(boards)+len(crashes)+len(c.Others) == 0 {
+	if len(boards)+len(crashes)+len(c.Others) == 0 && c.Sweeps == nil {
 		return nil
 	}
 	c.Choices, c.Distances = choices(boards), distances(boards)
@@ -123,8 +124,6 @@ func (r *Report) compare(published bool) *comparison {
 
 // Width is the number of its table's columns.
 func (b *board) Width() int { return 1 + len(b.Columns) }
-
-func (b *board) published() bool { return b.runs[0].Published }
 
 func (b *board) hasReads() bool { return b.place["reads"] != "" }
 

@@ -110,6 +110,7 @@ func percentiles(d record.Distribution) (points []chart.Point) {
 	if err != nil {
 		return nil
 	}
+	points = make([]chart.Point, 0, 4*perNine)
 	total := float64(d.Count + d.Beyond)
 	end := math.Log10(total / 10)
 	var seen, next float64 // requests so far, and those below the next point

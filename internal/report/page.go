@@ -172,6 +172,7 @@ var templates = sync.OnceValue(func() *template.Template {
 			return "default-src 'none'; img-src data:; style-src 'unsafe-inline'; script-src 'sha256-" + base64.StdEncoding.EncodeToString(sum[:]) + "'"
 		},
 		"plural":   plural.Count,
+		"capital":  capital,
 		"join":     strings.Join,
 		"indented": func(line string) bool { return strings.HasPrefix(line, " ") },
 		"ranks":    func() []float64 { return []float64{50, 99, 99.9} },

@@ -88,15 +88,12 @@ func Open(ctx context.Context, paths []string, o Options) (*Report, error) {
 // one, so its texts wait for [Report.WriteSite].
 func (o Options) prepare(one *run) error {
 	one.Chosen = o.chooses(one)
+	one.Colour, _ = chart.Look(one.Product)
 	if one.Rec != nil && !one.Published {
-		if err := o.edit(one); err != nil {
-			return err
-		}
-		one.Settings = one.Rec.Identity() // the row's only texts that may name a host
+		return o.edit(one)
 	}
 	one.markModified()
 	one.Apart = apart(one)
-	one.Colour, _ = chart.Look(one.Product)
 	return nil
 }
 
@@ -109,7 +106,9 @@ func (o Options) edit(one *run) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", one.File, err)
 	}
-	one.Rec, one.Apart = rec, apart(&run{Row: one.Row, Rec: rec})
+	one.Rec, one.Settings = rec, rec.Identity() // the row's only texts that may name a host
+	one.markModified()
+	one.Apart = apart(one)
 	return nil
 }
 
@@ -151,7 +150,7 @@ func (r *Report) Charts(dir string) ([]string, error) {
 	}
 	var paths []string
 	for _, g := range r.Groups {
-		set := sweepsOf(g.runs, r.options.limits(), 1)
+		set := sweepsOf(g.runs, r.options.limits())
 		if len(set.Sweeps) == 0 {
 			continue
 		}

@@ -187,7 +187,7 @@ func TestApart(t *testing.T) {
 	if !slices.Equal(why, want) {
 		t.Errorf("%q, want %q", why, want)
 	}
-	if pooled := sweepsOf(r.Runs, r.options.limits(), 1).Sweeps; len(pooled) != 1 || len(pooled[0].Rows) != 2 {
+	if pooled := sweepsOf(r.Runs, r.options.limits()).Sweeps; len(pooled) != 1 || len(pooled[0].Rows) != 2 {
 		t.Errorf("only the VALID and the overloaded run are on a curve: %+v", pooled)
 	}
 }
@@ -436,7 +436,7 @@ func TestPercentiles(t *testing.T) {
 	if last := points[len(points)-1].X; last != 2 {
 		t.Errorf("ends at %v nines, want 2", last)
 	}
-	if got := percentiles(record.NewDistribution(hdrhistogram.New(1, 1000, 3), 0, 0, 0)); got != nil {
+	if got := percentiles(record.NewDistribution(hdrhistogram.New(1, 1000, 3), 0, 0, 0)); len(got) > 0 {
 		t.Errorf("nothing answered: %v", got)
 	}
 }

@@ -93,9 +93,8 @@ func viewOf(one *run) runView {
 	}
 	v.Repeat, v.Lacks = repeat.Command(one.Rec)
 	v.Distribution, v.Percentiles = one.distributions()
-	id := one.Rec.Identity()
 	for _, name := range record.Columns {
-		if value := id.Column(name); value != "" {
+		if value := one.Settings.Column(name); value != "" {
 			v.Identity = append(v.Identity, fact{strings.ReplaceAll(name, "_", " "), value})
 		}
 	}

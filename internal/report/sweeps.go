@@ -4,23 +4,23 @@ import (
 	"cmp"
 	"fmt"
 	"html/template"
+	"path/filepath"
+	"slices"
+	"strings"
 
 	"raftrig/internal/analysis/zone"
+	"raftrig/internal/render"
 	"raftrig/internal/report/curves"
-	"raftrig/internal/results"
-	"raftrig/internal/results/rank"
+	"raftrig/internal/results/saved"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
 )
 
-// sweepsOf pools runs of one group into a sweep for each label that has at least some rates. It is for
-// runs that no single command has made.
-func sweepsOf(runs []*run, limits zone.Limits, rates int) curves.Set {
+// sweepsOf pools runs of one group into a sweep for each label. It is for runs that no single command has made.
+func sweepsOf(runs []*run, limits zone.Limits) curves.Set {
 	var all []ladder.Ladder
 	for _, product := range byProduct(where(runs, func(x *run) bool { return x.inSeries() && x.poolable() })) {
-		kinds := results.Where(sortedBy(product, func(x *run) string { return x.Label }), func(own []*run) bool {
-			return len(results.Distinct(own, (*run).LoadText)) >= rates
-		})
+		kinds := sortedBy(product, func(x *run) string { return x.Label })
 		for _, own := range kinds {
 			l := ladder.Ladder{Product: own[0].Product, Rows: rows(own)}
 			if len(kinds) > 1 {
@@ -56,19 +56,21 @@ func (f runFiles) run(row ladder.Row) *run {
 // record returns nil for a row without one.
 func (f runFiles) record(row ladder.Row) *record.Run { return cmp.Or(f.run(row), new(run)).Rec }
 
-// curveRates is the least number of rates that make a curve. A comparison has two.
-const curveRates = 4
-
-// Curves draws latency against rate for the published runs. A sweep of the user's has its own view.
-func (b *board) Curves() (all []template.HTML) {
-	for _, group := range b.groups() {
-		for _, runs := range rank.Split(group, (*run).class) {
-			if set := sweepsOf(runs, b.limits, curveRates); b.published() && len(set.Sweeps) > 0 {
-				all = append(all, set.Chart().HTML())
-			}
-		}
+// publishedSweeps returns those that the README draws, or nil.
+func (r *Report) publishedSweeps() *result {
+	archive := filepath.Join(r.options.Published, curves.Archive) + string(filepath.Separator)
+	runs := where(r.Runs, func(x *run) bool {
+		name, inArchive := strings.CutPrefix(x.File, archive)
+		return x.Published && inArchive && !curves.InSecondSet(name) && !curves.Replaced(x.Rec)
+	})
+	if len(runs) == 0 {
+		return nil
 	}
-	return all
+	set := curves.OfRuns("", zone.DefaultLimits(), records(slices.Concat(byProduct(runs)...))).Public()
+	e := newResult(saved.Result{Answer: set.Answer(), Blocks: blocks(render.Document{set.Table(), render.Lines{"Latencies are p50 / p99 in ms."}})}, nil)
+	e.Charts = []template.HTML{set.PublishedChart().HTML()}
+	e.typesetTables()
+	return e
 }
 
 // others returns the published sweeps that nobody has judged.
@@ -77,7 +79,7 @@ func (r *Report) others() (all []*result) {
 		if !g.Elsewhere || !g.runs[0].Published {
 			continue
 		}
-		if set := sweepsOf(g.runs, r.options.limits(), 1); len(set.Sweeps) > 0 {
+		if set := sweepsOf(g.runs, r.options.limits()); len(set.Sweeps) > 0 {
 			e := sweepResult(set, filesOf(g.runs))
 			e.complete()
 			e.typesetTables()

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"path/filepath"
-	"regexp"
 	"slices"
 
 	"raftrig/internal/analysis/figures"
@@ -28,25 +27,16 @@ type sweep struct {
 // sweeps are by product. The chart shows the first set, and the second checks its highest sustained rates.
 type sweeps struct{ first, second map[string]*sweep }
 
-var secondSetRE = regexp.MustCompile(`\bsecond-\d+/`)
-
-// disturbed reports whether the host withheld CPU time from a run of a sweep. CPU steal of 1% is within the
-// verdict's limit, but it can set the p99 of a short run. scripts/measure.sh replaces the same runs.
-func disturbed(run *record.Run) bool {
-	return slices.ContainsFunc(run.Verdict.Reasons, results.Contended) ||
-		slices.ContainsFunc(run.Hosts, func(h record.HostShare) bool { return h.Stolen >= 0.01 })
-}
-
 // readSweeps reads the archive of the rate sweeps. It omits the runs that the host disturbed, which
 // could pass for an overload.
 func readSweeps(path string) (sweeps, error) {
 	all := sweeps{map[string]*sweep{}, map[string]*sweep{}}
 	err := archive.Records(path, func(name string, run *record.Run, err error) error {
-		if err != nil || disturbed(run) {
+		if err != nil || curves.Replaced(run) {
 			return err
 		}
 		set := all.first
-		if secondSetRE.MatchString(name) {
+		if curves.InSecondSet(name) {
 			set = all.second
 		}
 		set[run.Product] = cmp.Or(set[run.Product], new(sweep))
@@ -65,7 +55,7 @@ func (all sweeps) list() []*sweep {
 
 // knees writes the chart of the rate sweeps and their table, if dir has them, and otherwise the overloads.
 func (f files) knees(dir, page string) error {
-	path := filepath.Join(dir, "conditions/curves.tar.gz")
+	path := filepath.Join(dir, curves.Archive)
 	if osfile.Absent(path) {
 		return f.overloads(dir, page)
 	}
@@ -88,22 +78,13 @@ func (f files) knees(dir, page string) error {
 	return f.table(page, "knees", productTable(header, maps.Keys(all.first), described, row), figures.OriginsOf(runs).Lines())
 }
 
-// hindsight has what was decided after seeing the sweeps of a commit, from figures/trials/knees.jsonl.
-var hindsight = map[string]string{
-	"3ab98857fe1f": "Runs with 1% of CPU steal were replaced. That limit was chosen after the data were seen, and lowered braft's knee " +
-		"by one step. In two earlier attempts on another host, not all knees repeated.",
-}
-
-// chart draws the first set. Its caption says how the runs were selected, so that a copy says it too.
+// chart draws the first set.
 func (all sweeps) chart() []byte {
 	var runs []*record.Run
 	for _, product := range slices.Sorted(maps.Keys(all.first)) {
 		runs = append(runs, all.first[product].runs...)
 	}
-	c := curves.OfRuns("", zone.DefaultLimits(), runs).Chart()
-	c.Title = "Highest sustained rate, and latency against the rate"
-	c.Caption = append(c.Caption, hindsight[runs[0].Environment.Commit])
-	return c.File()
+	return curves.OfRuns("", zone.DefaultLimits(), runs).PublishedChart().File()
 }
 
 func (s *sweep) at(rate int64) []*record.Run {

@@ -50,6 +50,9 @@ func (c Dots) draw(d *drawing, y float64) float64 {
 	x := c.X.placed(left, right)
 	y = d.heading(y, c.Title, c.Subtitle)
 	for _, r := range c.Rows {
+		if !beside {
+			y += markRoom // a label belongs to the dots below it
+		}
 		f, top := plain, y
 		if r.Strong {
 			f = strong

@@ -55,6 +55,13 @@ func (f font) wrap(text string, width float64) (lines []string) {
 			line += " " + word
 			continue
 		}
+		if f.width(word) <= width {
+			if line != "" {
+				lines = append(lines, line)
+			}
+			line = word
+			continue
+		}
 		for i, r := range word {
 			if line != "" && (i == 0 || f.width(line+string(r)) > width) {
 				lines, line = append(lines, line), ""

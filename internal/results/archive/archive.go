@@ -51,8 +51,6 @@ func isRecord(name string) bool {
 	return strings.HasSuffix(name, ".json") && !strings.HasSuffix(name, ".partial.json") && !strings.HasPrefix(filepath.Base(name), ".")
 }
 
-// unpack passes each entry through a temporary file, so that record.Read applies its limits.
-// No entry's name becomes a path.
 func unpack(path string, visit Visit) error {
 	f, err := os.Open(path)
 	if err != nil {
@@ -63,11 +61,6 @@ func unpack(path string, visit Visit) error {
 	if err != nil {
 		return err
 	}
-	dir, err := os.MkdirTemp("", "raftrig-record-")
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(dir)
 	for entries := tar.NewReader(unzipped); ; {
 		h, err := entries.Next()
 		switch {
@@ -81,24 +74,24 @@ func unpack(path string, visit Visit) error {
 		case h.Size > maxEntryBytes:
 			return fmt.Errorf("%s is larger than %d MiB: unpack the archive first", h.Name, maxEntryBytes>>20)
 		}
-		name := "entry.json"
-		if strings.HasSuffix(h.Name, ".gz") {
-			name += ".gz"
-		}
-		scratch, err := os.OpenFile(filepath.Join(dir, name), os.O_WRONLY|os.O_CREATE, 0o600)
-		if err != nil {
-			return err
-		}
-		n, err := io.Copy(scratch, entries)
-		if err = errors.Join(err, scratch.Truncate(n), scratch.Close()); err != nil {
-			return err
-		}
-		run, err := record.Read(scratch.Name())
-		if err != nil {
-			err = errors.New(strings.Replace(err.Error(), scratch.Name(), h.Name, 1))
-		}
+		run, err := readEntry(entries, h.Name)
 		if err := visit(h.Name, run, err); err != nil {
 			return err
 		}
 	}
+}
+
+func readEntry(entry io.Reader, name string) (run *record.Run, err error) {
+	if strings.HasSuffix(name, ".gz") {
+		if entry, err = gzip.NewReader(entry); err != nil {
+			err = errors.New("not compressed with gzip, despite its name")
+		}
+	}
+	if err == nil {
+		run, err = record.ReadFrom(entry)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("read record %s: %w", name, err)
+	}
+	return run, nil
 }

@@ -45,7 +45,7 @@ func TestNamedRuns(t *testing.T) {
 	path := filepath.Join(dir, "page.html")
 	analyze(t, "report", "-o", path, "-published", filepath.Join(dir, "figures"), a, b).expect(0)
 	page, _ := os.ReadFile(path)
-	for part, want := range map[string]bool{"All 3 runs": true, ">1 (before)<": true, ">2 (&lt;xmp&gt;| after)<": true, "<xmp>": false} {
+	for part, want := range map[string]bool{">Run 3": false, ">Run 1 (before): ": true, ">Run 2 (&lt;xmp&gt;| after): ": true, "<xmp>": false} {
 		if strings.Contains(string(page), part) != want {
 			t.Errorf("the page has %q: want %v", part, want)
 		}

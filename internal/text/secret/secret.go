@@ -94,7 +94,7 @@ func find(text string) (found []span) {
 			}
 		}
 	}
-	if !hasHint(text, hints) {
+	if !strings.ContainsAny(text, "=:\" \t") || !hasHint(text, hints) { // a name needs one of these before its value
 		return found
 	}
 	if hasHint(text, assignedHints) {
