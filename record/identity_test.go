@@ -35,7 +35,7 @@ func TestDifferences(t *testing.T) {
 	for name, change := range map[string]func(*Run){
 		"pace":              func(r *Run) { r.Knobs.Pace = "spin" },
 		"idle":              func(r *Run) { r.Knobs.Idle = "kernel" },
-		"warmup_s":          func(r *Run) { r.Knobs.WarmupS = 0.5 },
+		"warmup_s":          func(r *Run) { r.Knobs.WarmupS, r.Settling = 0.25, nil },
 		"nodes":             func(r *Run) { r.Cluster.Nodes = append(r.Cluster.Nodes, Node{ID: 3, Err: "down"}) },
 		"client.batch":      func(r *Run) { r.Knobs.Product = map[string]string{"batch": "1"} },
 		"client.faults":     func(r *Run) { r.Script = "10s kill leader for 10s" },

@@ -183,6 +183,7 @@ var aboutProducts = []string{
 	"internal/study/reproduce",    // the products of the reference study
 	"internal/dev/detect/planted", // the sources of published bugs
 	"internal/dev/detect/blind",   // the products of the blind trial
+	"internal/dev/bench",          // the subject of the benchmark, and its peers
 	"internal/dev/advicetest",     // the tools in docs/procedures.md
 	"rig/internal/linked",         // the imports of the rules that Makefiles declare
 }
