@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 
 	"raftrig/internal/option"
 	"raftrig/internal/render"
@@ -66,13 +67,17 @@ func (s *session) checkup() (*checkup, error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, p := range products {
-		missing, err := p.Missing(s.ctx)
-		if err != nil {
-			missing = err.Error()
+	var asking sync.WaitGroup // both loops mostly wait for programs
+	defer asking.Wait()
+	asking.Go(func() {
+		for _, p := range products {
+			missing, err := p.Missing(s.ctx)
+			if err != nil {
+				missing = err.Error()
+			}
+			c.Products[p.Name] = lacking(strings.TrimPrefix(missing, "no "+p.Name+" server: "), p.LacksMemory(s.ctx))
 		}
-		c.Products[p.Name] = lacking(strings.TrimPrefix(missing, "no "+p.Name+" server: "), p.LacksMemory(s.ctx))
-	}
+	})
 	for _, f := range features {
 		c.Features[f.name] = lacking(capability.Self.Missing(f.needs...)...)
 		if capability.Ordinary.Credential() == nil {
