@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	polling "raftrig/internal/cluster"
 	"raftrig/internal/system/wait"
 	"raftrig/internal/text/listing"
 	"raftrig/loadgen"
@@ -19,8 +20,8 @@ import (
 const (
 	// askTimeout bounds one question to a node.
 	askTimeout = 2 * time.Second
-	// stepGap is between two looks at the cluster.
-	stepGap = 50 * time.Millisecond
+	// repeatAfter is how long a change may take to show before it is requested again.
+	repeatAfter = 50 * time.Millisecond
 )
 
 // initCluster makes a cluster of the members, node i at addrs[i-1], and
@@ -36,7 +37,7 @@ const (
 // An error says what was missing when ctx ended, or what cannot be mended.
 func initCluster(ctx context.Context, addrs []netip.AddrPort, members []int, did func(string), nonVoters ...int) (string, error) {
 	voters := slices.DeleteFunc(slices.Clone(members), func(n int) bool { return slices.Contains(nonVoters, n) })
-	f := forming{addrs, members, voters, did}
+	f := forming{addrs: addrs, members: members, voters: voters, did: did, doneAt: time.Now()}
 	var missing error
 	for {
 		text, err := f.step(ctx)
@@ -47,7 +48,7 @@ func initCluster(ctx context.Context, addrs []netip.AddrPort, members []int, did
 		if ctx.Err() == nil || missing == nil {
 			missing = err
 		}
-		if !wait.Sleep(ctx, stepGap) {
+		if !wait.Sleep(ctx, polling.RetryAfter(f.doneAt)) {
 			return "", missing
 		}
 	}
@@ -61,6 +62,9 @@ type forming struct {
 	members []int // in order
 	voters  []int // those of them that are to vote
 	did     func(string)
+	// done is the last request that succeeded, at doneAt.
+	done   string
+	doneAt time.Time
 }
 
 // step looks at the cluster and does the next thing. The text is not empty when
@@ -154,6 +158,10 @@ func (f *forming) look(ctx context.Context) ([]*metrics, error) {
 // do asks node to change the cluster; did is what it has then done. It returns
 // an error in any case: that it may not be done yet.
 func (f *forming) do(ctx context.Context, node int, path string, body any, did string) error {
+	request, pending := fmt.Sprint(path, body), errors.New(did+", which does not show yet")
+	if request == f.done && time.Since(f.doneAt) < repeatAfter {
+		return pending
+	}
 	var says struct{ Ok, Err json.RawMessage }
 	err := nodehttp.Post(ctx, f.addrs[node-1], path, body, &says)
 	if err == nil && says.Err != nil {
@@ -168,5 +176,6 @@ func (f *forming) do(ctx context.Context, node int, path string, body any, did s
 		return err
 	}
 	f.did(did)
-	return errors.New(did + ", which does not show yet")
+	f.done, f.doneAt = request, time.Now()
+	return pending
 }
