@@ -107,7 +107,9 @@ func (r *Run) readServers(ctx context.Context) warmup.Servers {
 	for _, host := range hosts {
 		s.Available[host.Boot] = host.AvailableBytes
 		for node, server := range host.Servers {
-			s.Memory[node] = server.AnonymousBytes
+			if _, seen := s.Memory[node]; !seen { // nodes that share a host each report all of them
+				s.Memory[node], s.CPUS = server.AnonymousBytes, s.CPUS+server.CPUS
+			}
 		}
 	}
 	if r.settling.spare > 0 && jit.Present(r.nodes) && r.jit.result.Cold == "" {

@@ -24,9 +24,10 @@ const (
 	loadChange, loadTrend = 0.10, 1.64
 	// fewestSlices is the number of intervals below which no trend is significant.
 	fewestSlices = 6
-	// fillRate is the growth in bytes per second from which a node is filling its memory. The first
-	// touch of a page takes up to 10 us on a virtual machine, so this is up to 4% of a core.
-	fillRate = 16 << 20
+	// The servers are filling their memory if they take fillPerCPU bytes per second of their CPU time. At
+	// 3 us for the first touch of a page, that is a tenth of it. Below fillRate bytes per second on every
+	// node, they are nearly idle.
+	fillPerCPU, fillRate = 128 << 20, 16 << 20
 )
 
 // Servers is one reading of the cluster.
@@ -34,6 +35,8 @@ type Servers struct {
 	// Memory is the anonymous memory of each node whose processes are known. It omits mapped
 	// files, in which logs and databases grow by design.
 	Memory map[int]int64
+	// CPUS is the CPU time that those nodes have used together.
+	CPUS float64
 	// Available is the memory that each of their hosts has left.
 	Available map[string]int64
 	// Nodes is their status if they have JIT compilers that are meant to be warm.
@@ -135,12 +138,18 @@ func (t *trace) lastQuarter() (from, to Servers, length time.Duration) {
 
 func (t *trace) filling() string {
 	from, to, length := t.lastQuarter()
+	var fastest int
+	var largest, total int64
 	for _, node := range slices.Sorted(maps.Keys(from.Memory)) {
-		if rate := float64(to.Memory[node]-from.Memory[node]) / length.Seconds(); rate >= fillRate {
-			return fmt.Sprintf("the memory of node %d grew by %.0f MiB/s", node, rate/(1<<20))
+		grown := to.Memory[node] - from.Memory[node]
+		if total += grown; grown > largest {
+			fastest, largest = node, grown
 		}
 	}
-	return ""
+	if largest == 0 || float64(largest) < fillRate*length.Seconds() || float64(total) < fillPerCPU*(to.CPUS-from.CPUS) {
+		return ""
+	}
+	return fmt.Sprintf("the memory of node %d grew by %.0f MiB/s", fastest, float64(largest)/length.Seconds()/(1<<20))
 }
 
 // outgrown reports that the warm-up has taken half of the memory that a host had left.

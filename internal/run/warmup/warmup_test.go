@@ -18,6 +18,7 @@ type cluster struct {
 	rate, latencyMS, heapMB func(s float64) float64
 	compiledS               func(s float64) float64
 	least, reading          time.Duration
+	cores                   float64 // that the servers use
 	room                    int64
 }
 
@@ -47,6 +48,7 @@ func (c cluster) watch(t *testing.T, spare time.Duration) (out Outcome, notice t
 				time.Sleep(c.reading)
 				return Servers{
 					Memory:    map[int]int64{1: 20 << 20, 2: int64(at(c.heapMB, s, 0)+20) << 20},
+					CPUS:      c.cores * s,
 					Available: map[string]int64{"host": int64(4096-at(c.heapMB, s, 0)) << 20},
 					Nodes:     []loadgen.NodeStatus{{Node: 1, JIT: &loadgen.JITStatus{CompileMS: uint64(1000 * at(c.compiledS, s, 0))}}},
 				}
@@ -78,6 +80,8 @@ func TestAWarmupLastsUntilTheClusterHasSettled(t *testing.T) {
 		"uniformly slow, but filling":    {cluster{least: second, heapMB: until(5, 110)}, 8, ""},
 		"a pause in the filling":         {cluster{least: 5 * second, heapMB: func(s float64) float64 { return until(4, 100)(s) + until(2, 100)(max(0, s-5)) }}, 10, ""},
 		"a collector's sawtooth":         {cluster{least: 10 * second, heapMB: func(s float64) float64 { return 200 * math.Mod(s, 3) }}, 10, ""},
+		"busy servers fill a small heap": {cluster{least: second, heapMB: until(5, 80), cores: 1.3}, 1, ""},
+		"busy servers fill a large heap": {cluster{least: second, heapMB: until(5, 330), cores: 1.8}, 6, ""},
 		"a slowly growing log":           {cluster{least: second, heapMB: until(100, 8)}, 1, ""},
 		"a log that would fill the host": {cluster{least: second, heapMB: until(100, 300)}, 8, "node 2 grew by 300 MiB/s"},
 		"memory never settles":           {cluster{least: second, heapMB: until(100, 30)}, 31, "node 2 grew by 30 MiB/s"},
