@@ -465,3 +465,17 @@ func wellFormed(t *testing.T, name string, r io.Reader) {
 		}
 	}
 }
+
+func TestAnOverloadIsOneReason(t *testing.T) {
+	r := syntheticRun("a", 20000, 11000, 1)
+	r.Verdict.Reasons = []record.Reason{{Code: "overload", Text: "the queue grew"}, {Code: "dropped", Text: "dropped 45 %"}, {Code: "node", Text: "node 2 exited"}}
+	r.Series, r.Diagnosis = nil, &record.Diagnosis{Causes: []record.Cause{{Name: "server-cpu"}}}
+	for s := range int(r.Knobs.WarmupS + r.MeasuredS) {
+		r.Series = append(r.Series, record.Second{Second: s, Phase: "measure", Offered: 20000, OK: 11000})
+	}
+	dir := t.TempDir()
+	writeRuns(t, dir, r)
+	if got := build(t, dir).Runs[0].Apart; !strings.HasPrefix(got, "INVALID: overloaded: the offered 20k req/s") || !strings.HasSuffix(got, "or lower; node 2 exited") {
+		t.Error(got)
+	}
+}

@@ -122,7 +122,12 @@ func apart(r *run) string {
 		return ""
 	}
 	if v := r.Rec.Verdict; !v.Valid && len(r.objections()) > 0 {
-		texts := listing.JoinFunc(explain.Reasons(r.Rec), "; ", func(why record.Reason) string { return why.Text })
+		reasons := explain.Reasons(r.Rec)
+		if explain.Overloaded(r.Rec) { // one line replaces its symptoms, as in the terminal
+			others := results.Where(reasons, func(why record.Reason) bool { return !explain.Symptom(r.Rec, why) })
+			reasons = slices.Insert(others, 0, record.Reason{Text: explain.Overload(r.Rec)})
+		}
+		texts := listing.JoinFunc(reasons, "; ", func(why record.Reason) string { return why.Text })
 		return "INVALID: " + cmp.Or(texts, "no reason is given")
 	}
 	switch checks := proof.Safety(r.Rec); {

@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"fmt"
 	"regexp"
 	"slices"
 
@@ -33,6 +34,11 @@ func Overloaded(r *record.Run) bool {
 	}
 	behind := diagnosis.ShareBehind(r)
 	return (behind > 0.5 || behind >= 1.0/3 && r.Verdict.Has("overload")) && queued(r) && !belowCapacity(Cause(r)) && !lostToHost(r)
+}
+
+// Overload describes an Overloaded run in one line, with its remedy.
+func Overload(r *record.Run) string {
+	return fmt.Sprintf("overloaded: the offered %s req/s exceeds capacity (about %s req/s); %s", ShortRate(float64(r.Knobs.Rate)), ShortRate(r.Throughput()), LowerRate(r))
 }
 
 func queued(r *record.Run) bool {

@@ -14,8 +14,7 @@ import (
 // overload suggests a rate that the system can sustain.
 func overload(w io.Writer, r *record.Run) {
 	if explain.Overloaded(r) {
-		fmt.Fprintf(w, "overloaded: the offered %s req/s exceeds capacity (about %s req/s); %s\n",
-			explain.ShortRate(float64(r.Knobs.Rate)), explain.ShortRate(r.Throughput()), explain.LowerRate(r))
+		fmt.Fprintln(w, explain.Overload(r))
 	}
 }
 
