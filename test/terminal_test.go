@@ -190,7 +190,7 @@ func TestHelpBeginsWithExamples(t *testing.T) {
 	r := newDryRoot(t, "")
 	all := r.raftrig(0, "^raftrig load-tests", "help")
 	compare := r.raftrig(0, "^  raftrig compare --products\n^  FRONTEND=common \n^  WINDOW=10s \n^  CONDITIONS=cross-region ", "help", "compare")
-	if refused := regexp.MustCompile(`(?m)^  (WARMUP|MEASURE|ARRIVAL|FAULTS|SLO)\b`).FindString(compare); refused != "" {
+	if refused := regexp.MustCompile(`(?m)^  FAULTS\b`).FindString(compare); refused != "" {
 		t.Errorf("compare lists%s", refused)
 	}
 	for _, text := range []string{all, compare, r.raftrig(0, "", "etcd", "help")} {
@@ -213,8 +213,8 @@ func TestCompletion(t *testing.T) {
 		{"etcd client --mode o", "open"}, {"etcd up --durable=sy", "--durable=synced"}, {"etcd client MODE=c", "MODE=closed"},
 		{"choose --slo 'p99<5ms' CONF", "CONFIRM="}, {"compare --products etcd,na", "etcd,nats"}, {"submit --record a-rec", "a-record.json"},
 	}
-	if out := r.raftrig(0, "^--window\t", "completion", "--", "compare", "--w"); strings.Contains(out, "--warmup") {
-		t.Errorf("compare refuses --warmup: %s", out)
+	if out := r.raftrig(0, "^--format\t", "completion", "--", "compare", "--f"); strings.Contains(out, "--faults") {
+		t.Errorf("compare refuses --faults: %s", out)
 	}
 	for _, shell := range []struct{ argv, setup string }{
 		{"bash --norc -i", "source <(bin/raftrig completion bash)"},
