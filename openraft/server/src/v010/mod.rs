@@ -37,7 +37,7 @@ pub fn configure(config: Config, options: &Options) -> Config {
     let config = Config {
         enable_pre_vote: options.pre_vote.then_some(true),
         api_batch_linger_ms: Some(options.batch_linger_ms),
-        broadcast_submitted_on_append: Some(options.early_broadcast),
+        broadcast_submitted_on_append: options.early_broadcast.then_some(true),
         ..config
     };
     match options.profile {
@@ -156,7 +156,7 @@ mod tests {
             let config = configure(Config::default(), &options);
             (config.api_batch_linger_ms, config.broadcast_submitted_on_append)
         };
-        assert_eq!(settings(""), (Some(0), Some(false)));
+        assert_eq!(settings(""), (Some(0), None));
         assert_eq!(settings("--batch-linger-ms 2 --early-broadcast true"), (Some(2), Some(true)));
     }
 }
