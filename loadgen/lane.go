@@ -459,6 +459,9 @@ func (l *lane) submitPending(now, end int64) {
 		l.pending.pop()
 		if !l.submit(id, now) {
 			l.pending.unpop()
+			if l.cfg.Mode == Closed && any { // those behind could not have been sent meanwhile either
+				l.blocking.total += now - began
+			}
 			break
 		}
 		any = true

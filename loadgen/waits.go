@@ -64,8 +64,9 @@ func (l *lane) waited(s *slot, until int64) {
 	}
 }
 
-// backPressure is a clock that runs while a lane's client refuses requests. That time is part of the
-// latency of every thread that waits, as it would be in a blocking write.
+// backPressure is a clock that runs while a lane's client refuses requests, and while the lane fills
+// the connection up to that. The time is part of the latency of every thread that waits, as it would be
+// in a blocking write.
 type backPressure struct {
 	total, since int64
 	running      bool

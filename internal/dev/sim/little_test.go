@@ -44,3 +44,16 @@ func TestAClosedLoopsLatencyIncludesBackPressure(t *testing.T) {
 		t.Errorf("without a leader, Little's ratio is %v", o.Little)
 	}
 }
+
+// Large values take the lane a while to send, during which the other threads wait for the same full connection.
+func TestFillingAConnectionIsBackPressure(t *testing.T) {
+	var full []sim.Span
+	for at := int64(0); at < 20*s; at += 10 * ms {
+		full = append(full, sim.Span{From: at + 3*ms, To: at + 10*ms})
+	}
+	cfg := base(loadgen.Closed)
+	cfg.Threads, cfg.Pace = 100, loadgen.Spin
+	if o := play(t, "", cfg, sim.Script{Latency: always(ms), Full: full, Tick: 200 * us}); math.Abs(o.Little-1) > 0.05 {
+		t.Errorf("Little's ratio is %v", o.Little)
+	}
+}
