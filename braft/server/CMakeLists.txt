@@ -77,8 +77,8 @@ endif()
 set(protos ${CMAKE_CURRENT_SOURCE_DIR}/atomic.proto ${CMAKE_CURRENT_SOURCE_DIR}/status.proto)
 protobuf_generate_cpp(proto_sources proto_headers ${protos})
 add_library(parts STATIC
-  batch.cc build.cc compactor.cc connections.cc datadir.cc describe.cc files.cc kv_machine.cc
-  kv_replica.cc machine.cc member.cc memory_log.cc messages.cc options.cc port.cc requests.cc
+  batch.cc build.cc compactor.cc connections.cc datadir.cc deferred_files.cc describe.cc files.cc
+  kv_machine.cc kv_replica.cc machine.cc member.cc memory_log.cc messages.cc options.cc port.cc requests.cc
   service.cc state.cc synced_log.cc front/calls.cc front/connection.cc front/listener.cc
   front/protocol.cc front/server.cc front/store.cc front/table.cc
   ${proto_sources} ${proto_headers})
@@ -105,7 +105,7 @@ target_link_options(parts PUBLIC -static-libstdc++ -static-libgcc -Wl,--gc-secti
 add_executable(braft-server main.cc)
 target_link_libraries(braft-server PRIVATE parts)
 
-add_executable(server_test server_test.cc synced_log_test.cc)
+add_executable(server_test server_test.cc deferred_files_test.cc synced_log_test.cc)
 # A server with a flag -fault: what a run's proof has to find.
 add_executable(faulty-server EXCLUDE_FROM_ALL state.cc $<TARGET_OBJECTS:braft-server>)
 target_compile_definitions(faulty-server PRIVATE RAFTRIG_FAULTS)

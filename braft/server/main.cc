@@ -107,6 +107,7 @@ braft::NodeOptions NodeOptions(const Options& o, Member* machine) {
   n.log_uri = LogUri(o);
   n.raft_meta_uri = "local://" + o.data + "/raft_meta";
   n.snapshot_uri = "local://" + o.data + "/snapshot";
+  if (o.memory_log) n.snapshot_file_system_adaptor = machine->DeferSnapshots();
   return n;
 }
 

@@ -23,6 +23,11 @@ struct Member::SaveTask {
 Member::Member(const char* file, bool sync, Hooks hooks)
     : file_(file), sync_(sync), hooks_(std::move(hooks)) {}
 
+scoped_refptr<braft::FileSystemAdaptor>* Member::DeferSnapshots() {
+  file_system_ = deferred_ = new DeferredFiles;
+  return &file_system_;
+}
+
 std::vector<braft::PeerId> Member::Voters() const {
   std::lock_guard<std::mutex> lock(mutex_);
   return voters_;
@@ -42,12 +47,12 @@ void Member::Follow(const braft::PeerId& leader) {
 }
 
 void* Member::Save(void* arg) {
-  // The captured state is released before done runs, which allows the next snapshot.
   brpc::ClosureGuard done_guard(static_cast<SaveTask*>(arg)->done);
   const std::unique_ptr<SaveTask> task(static_cast<SaveTask*>(arg));
   Member& m = *task->member;
   const std::string path = task->writer->get_path() + "/" + m.file_;
-  if (!WriteStream(path, m.sync_, task->write)) {
+  if (m.deferred_ != nullptr) m.deferred_->Defer(task->writer->get_path(), m.file_, task->write);
+  if (m.deferred_ == nullptr && !WriteStream(path, m.sync_, task->write)) {
     task->done->status().set_error(errno, "write %s: %s", path.c_str(), strerror(errno));
     LOG(ERROR) << task->done->status();
   } else if (task->writer->add_file(m.file_) != 0) {

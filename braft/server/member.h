@@ -13,6 +13,8 @@
 #include <braft/raft.h>
 #include <braft/storage.h>
 
+#include "deferred_files.h"
+
 namespace raftrig {
 
 // Member is what both state machines share: leadership, the configuration, and snapshot files.
@@ -27,6 +29,10 @@ class Member : public braft::StateMachine {
 
   // file is the name of a snapshot's only file. With sync, that is synced before braft is told.
   Member(const char* file, bool sync, Hooks hooks);
+
+  // DeferSnapshots leaves each snapshot unwritten until the returned file system opens it. It must
+  // precede Node::init.
+  scoped_refptr<braft::FileSystemAdaptor>* DeferSnapshots();
 
   // LeaderTerm is the term in which this node leads and takes requests, or -1.
   int64_t LeaderTerm() const { return leader_term_.load(std::memory_order_acquire); }
@@ -82,6 +88,8 @@ class Member : public braft::StateMachine {
   const char* const file_;
   const bool sync_;
   const Hooks hooks_;
+  scoped_refptr<braft::FileSystemAdaptor> file_system_;
+  DeferredFiles* deferred_ = nullptr;  // is file_system_
   int64_t index_ = 0;  // of the last entry applied
   std::atomic<int64_t> leader_term_{-1}, snapshot_{0};
   std::atomic<uint64_t> installed_{0}, log_bytes_{0};

@@ -482,6 +482,7 @@ void TestQueriesLeaveWorkers() {
 
 }  // namespace
 
+void TestDeferredFiles();
 void TestSyncedLog();
 
 }  // namespace raftrig
@@ -504,6 +505,7 @@ int main() {
   raftrig::TestCode();
   raftrig::TestBraftName();
   raftrig::TestQueriesLeaveWorkers();
+  raftrig::TestDeferredFiles();
   raftrig::TestSyncedLog();
   if (raftrig::failures == 0) std::puts("ok: braft/server");
   return raftrig::failures == 0 ? 0 : 1;

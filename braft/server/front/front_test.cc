@@ -2,6 +2,7 @@
 
 #include <arpa/inet.h>
 #include <condition_variable>
+#include <list>
 #include <map>
 #include <random>
 #include <sys/socket.h>
@@ -142,6 +143,22 @@ void TestSnapshots() {
   }
 }
 
+// Deferred snapshots overlap, and may be written after the store has installed another.
+void TestOverlappingSnapshots() {
+  Random random(3);
+  Store store, copy;
+  Model model;
+  std::list<std::pair<Model, Store::Snapshot>> taken;
+  for (uint64_t index = 1; index <= 9000; ++index) {
+    const uint64_t key = random() % 5000;
+    store.Apply(index, model[key] = Command(key, index, 8));
+    if (index % 3000 == 0) taken.emplace_back(model, &store);
+  }
+  Store::Snapshot empty(&copy);
+  EXPECT(Restore(&store, Save(&empty)) && Holds(store, {}));
+  for (auto& [then, snapshot] : taken) EXPECT(Restore(&copy, Save(&snapshot)) && Holds(copy, then));
+}
+
 void TestDamagedSnapshots() {
   Store store;
   for (uint64_t i = 1; i <= 3; ++i) store.Apply(i, Command(i, i, 4));
@@ -280,6 +297,7 @@ int main() {
   alarm(300);  // a hang fails
   raftrig::front::TestParser();
   raftrig::front::TestSnapshots();
+  raftrig::front::TestOverlappingSnapshots();
   raftrig::front::TestDamagedSnapshots();
   raftrig::front::TestServer();
   if (raftrig::failures == 0) puts("ok: braft/server/front");

@@ -86,36 +86,28 @@ Store::Summary Store::Summarize() const {
   return summary_;
 }
 
-Store::Snapshot::Snapshot(Store* store) : mutex_(store->mutex_) {
-  std::lock_guard<std::mutex> lock(mutex_);
-  state_ = store->state_;
+Store::Snapshot::Snapshot(Store* store) {
+  std::lock_guard<std::mutex> lock(store->mutex_);
+  const State& state = *store->state_;
   summary_ = store->summary_;
-  state_->table.Freeze();
-  const Requests* sets[] = {&state_->writes, &state_->twice};
+  view_ = state.table.Share();
+  const Requests* sets[] = {&state.writes, &state.twice};
   for (size_t i = 0; i < 2; ++i) {
     floors_[i] = sets[i]->Floor();
     sets[i]->Append(0, UINT64_MAX, SIZE_MAX, &numbers_[i]);
   }
 }
 
-Store::Snapshot::~Snapshot() {
-  std::lock_guard<std::mutex> lock(mutex_);
-  for (size_t i = 0; i < Table::kShards; ++i) state_->table.Thaw(i);
-}
-
 bool Store::Snapshot::Write(FILE* file) {
   BlockWriter out{file};
   out.Put(kMagic);
   out.Put(BytesOf(summary_));
-  for (size_t i = 0; i < Table::kShards && !ferror(file); ++i) {
-    std::unique_lock<std::mutex> lock(mutex_);
-    const std::vector<Table::Cell*>& cells = state_->table.Frozen(i);
-    lock.unlock();
-    for (const Table::Cell* cell : cells) {
+  for (auto& shard : view_) {
+    if (shard == nullptr || ferror(file)) continue;
+    for (const Table::Cell* cell : shard->slots) {
       if (cell != nullptr) out.Put(cell->Command());
     }
-    lock.lock();
-    state_->table.Thaw(i);
+    shard.reset();  // further writes to it need no copy
   }
   for (size_t i = 0; i < 2; ++i) {
     out.Put(BytesOf(floors_[i]));
@@ -128,9 +120,9 @@ bool Store::Snapshot::Write(FILE* file) {
 
 bool Store::Restore(FILE* file) {
   std::unique_lock<std::mutex> lock(mutex_);
-  std::shared_ptr<State> state = std::move(state_);
+  std::unique_ptr<State> state = std::move(state_);
   lock.unlock();
-  state = std::make_shared<State>();
+  state = std::make_unique<State>();
 
   BlockReader in{file};
   Summary summary;

@@ -38,12 +38,10 @@ class Store {
     }
   };
 
-  // Snapshot is the state at its construction, which copies no key or value. A Store has at
-  // most one at a time, and outlives it.
+  // Snapshot is the state at its construction, which copies no key or value.
   class Snapshot {
    public:
     explicit Snapshot(Store* store);
-    ~Snapshot();
     Snapshot(const Snapshot&) = delete;
     Snapshot& operator=(const Snapshot&) = delete;
 
@@ -51,8 +49,7 @@ class Store {
     bool Write(FILE* file);
 
    private:
-    std::mutex& mutex_;
-    std::shared_ptr<State> state_;
+    Table::View view_;
     Summary summary_;
     uint64_t floors_[2];
     std::string numbers_[2];  // writes and twice
@@ -72,12 +69,12 @@ class Store {
   }
 
   // Restore replaces the state with a snapshot. It frees the old state first, so that memory
-  // never holds both. On false the file is damaged, and only Restore or Look may follow.
+  // holds both only as far as a Snapshot shares the old one. On false the file is damaged, and only Restore or Look may follow.
   bool Restore(FILE* file);
 
  private:
   mutable std::mutex mutex_;
-  std::shared_ptr<State> state_ = std::make_shared<State>();
+  std::unique_ptr<State> state_ = std::make_unique<State>();
   Summary summary_;
 };
 

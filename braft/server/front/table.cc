@@ -1,6 +1,7 @@
 #include "table.h"
 
 #include <new>
+#include <utility>
 
 #include "hash.h"
 
@@ -19,6 +20,22 @@ uint64_t KeyOf(const Table::Cell* cell) { return Load<uint64_t>(cell->Command().
 
 }  // namespace
 
+void Table::Cell::Release() {
+  if (--owners == 0) operator delete(this);
+}
+
+Table::Shard::Shard(const Shard& from) : slots(from.slots), used(from.used) {
+  for (Cell* cell : slots) {
+    if (cell != nullptr) ++cell->owners;
+  }
+}
+
+Table::Shard::~Shard() {
+  for (Cell* cell : slots) {
+    if (cell != nullptr) cell->Release();
+  }
+}
+
 size_t Table::Shard::Slot(uint64_t key) const {
   const size_t mask = slots.size() - 1;
   size_t i = Spread(key) >> 24 & mask;
@@ -27,30 +44,32 @@ size_t Table::Shard::Slot(uint64_t key) const {
 }
 
 void Table::Shard::Grow() {
-  std::vector<Cell*> old(slots.empty() ? 8 : 2 * slots.size());
+  std::vector<Cell*> old(2 * slots.size());
   old.swap(slots);
   for (Cell* cell : old) {
     if (cell != nullptr) slots[Slot(KeyOf(cell))] = cell;
   }
 }
 
-Table::~Table() {
-  for (size_t i = 0; i < kShards; ++i) {
-    Thaw(i);
-    for (Cell* cell : shards_[i].slots) operator delete(cell);
-  }
+std::string_view Table::Find(uint64_t key) const {
+  const Shard* shard = shards_[ShardOf(key)].get();
+  const Cell* cell = shard == nullptr ? nullptr : shard->slots[shard->Slot(key)];
+  return cell == nullptr ? std::string_view() : cell->Command();
 }
 
-std::string_view Table::Find(uint64_t key) const {
-  const Shard& shard = shards_[ShardOf(key)];
-  const Cell* cell = shard.slots.empty() ? nullptr : shard.slots[shard.Slot(key)];
-  return cell == nullptr ? std::string_view() : cell->Command();
+Table::Shard& Table::Writable(uint64_t key) {
+  std::shared_ptr<Shard>& shard = shards_[ShardOf(key)];
+  if (shard.use_count() != 1) {
+    shard = shard == nullptr ? std::make_shared<Shard>() : std::make_shared<Shard>(*shard);
+  }
+  // use_count is a relaxed load, and a view's last read must precede our write.
+  std::atomic_thread_fence(std::memory_order_acquire);
+  return *shard;
 }
 
 std::optional<uint64_t> Table::Put(std::string_view command) {
   const auto key = Load<uint64_t>(command.data());
-  Shard& shard = shards_[ShardOf(key)];
-  if (shard.state == Shard::kFrozen) Frozen(ShardOf(key));
+  Shard& shard = Writable(key);
   if (shard.used >= shard.slots.size() / 4 * 3) shard.Grow();
   Cell*& cell = shard.slots[shard.Slot(key)];
   std::optional<uint64_t> replaced;
@@ -60,41 +79,14 @@ std::optional<uint64_t> Table::Put(std::string_view command) {
   } else {
     replaced = Hash(cell->Command());
     bytes_ -= cell->size;
-    if (shard.state != Shard::kThawed && cell->epoch != epoch_) {
-      shard.retired.push_back(cell);
-      cell = nullptr;
-    } else if (cell->size != command.size()) {
-      operator delete(cell);
-      cell = nullptr;
-    }
+    if (cell->owners > 1 || cell->size != command.size()) std::exchange(cell, nullptr)->Release();
   }
-  if (cell == nullptr) cell = new (operator new(sizeof(Cell) + command.size())) Cell;
-  *cell = {static_cast<uint32_t>(command.size()), epoch_};
+  if (cell == nullptr) {
+    cell = new (operator new(sizeof(Cell) + command.size())) Cell{static_cast<uint32_t>(command.size())};
+  }
   command.copy(reinterpret_cast<char*>(cell + 1), command.size());
   bytes_ += command.size();
   return replaced;
-}
-
-void Table::Freeze() {
-  ++epoch_;
-  for (Shard& shard : shards_) shard.state = Shard::kFrozen;
-}
-
-const std::vector<Table::Cell*>& Table::Frozen(size_t i) {
-  Shard& shard = shards_[i];
-  if (shard.state == Shard::kFrozen) {
-    shard.copy = shard.slots;
-    shard.state = Shard::kCopied;
-  }
-  return shard.copy;
-}
-
-void Table::Thaw(size_t i) {
-  Shard& shard = shards_[i];
-  for (Cell* cell : shard.retired) operator delete(cell);
-  std::vector<Cell*>().swap(shard.retired);
-  std::vector<Cell*>().swap(shard.copy);
-  shard.state = Shard::kThawed;
 }
 
 }  // namespace raftrig::front

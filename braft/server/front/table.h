@@ -2,8 +2,10 @@
 #define RAFTRIG_BRAFT_FRONT_TABLE_H_
 
 #include <array>
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string_view>
 #include <vector>
@@ -15,21 +17,40 @@ constexpr size_t kMaxCommand = kKeySize + (1 << 20);
 
 // Table maps each key to the last command that set it. It is not thread-safe.
 //
-// Freeze begins a copy-on-write view in constant time per shard. A frozen shard copies its
-// pointers at its first write, and keeps the cells that are replaced until Thaw.
+// A View shares the shards, and takes constant time per shard. The first write to a shared shard
+// copies its pointers, and a cell lives as long as any shard points to it.
 class Table {
  public:
   static constexpr size_t kShards = 4096;
 
   // Cell is the header of an allocation that ends with the command.
   struct Cell {
-    uint32_t size;
-    uint32_t epoch;  // the number of Freeze calls before it was written
+    const uint32_t size;
+    std::atomic<uint32_t> owners = 1;
+
     std::string_view Command() const { return {reinterpret_cast<const char*>(this + 1), size}; }
+    void Release();
   };
 
+  // Shard uses open addressing with linear probing. Keys are never deleted.
+  struct Shard {
+    std::vector<Cell*> slots;  // a power of two; some are null
+    size_t used = 0;
+
+    Shard() : slots(8) {}
+    Shard(const Shard& from);
+    Shard& operator=(const Shard&) = delete;
+    ~Shard();
+
+    size_t Slot(uint64_t key) const;
+    void Grow();
+  };
+
+  // View is the table at one moment; an empty shard is null. It may be read and released
+  // concurrently with Put, and may outlive the table.
+  using View = std::vector<std::shared_ptr<const Shard>>;
+
   Table() = default;
-  ~Table();
   Table(const Table&) = delete;
   Table& operator=(const Table&) = delete;
 
@@ -42,28 +63,13 @@ class Table {
 
   uint64_t Keys() const { return keys_; }
   uint64_t Bytes() const { return bytes_; }
-
-  // Freeze requires that every shard is thawed.
-  void Freeze();
-  // Frozen returns a shard's slots at the time of Freeze; some are null. Until Thaw, they may
-  // be read concurrently with Put.
-  const std::vector<Cell*>& Frozen(size_t shard);
-  void Thaw(size_t shard);
+  View Share() const { return View(shards_.begin(), shards_.end()); }
 
  private:
-  // Shard uses open addressing with linear probing. Keys are never deleted.
-  struct Shard {
-    std::vector<Cell*> slots;  // none, or a power of two
-    size_t used = 0;
-    enum : uint8_t { kThawed, kFrozen, kCopied } state = kThawed;
-    std::vector<Cell*> copy, retired;
+  // Writable returns the shard of a key, which no view shares.
+  Shard& Writable(uint64_t key);
 
-    size_t Slot(uint64_t key) const;
-    void Grow();
-  };
-
-  std::array<Shard, kShards> shards_;
-  uint32_t epoch_ = 0;
+  std::array<std::shared_ptr<Shard>, kShards> shards_;
   uint64_t keys_ = 0, bytes_ = 0;
 };
 
