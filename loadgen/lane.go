@@ -440,13 +440,14 @@ func (l *lane) submitPending(now, end int64) {
 		l.blocking.end(now) // a wait for a leader is lag
 		return
 	}
-	any, began := false, now
+	any, batch := false, transmission{began: now}
 	for l.pending.len() > 0 {
 		id := l.pending.front()
 		if any {
 			now = l.clock.Now()
+			l.blocking.total += batch.advance(now)
 		}
-		if l.unfinished = now-began >= longestSend; l.unfinished {
+		if l.unfinished = now-batch.began >= longestSend; l.unfinished {
 			break
 		}
 		if l.cfg.Mode == Closed {
@@ -457,12 +458,16 @@ func (l *lane) submitPending(now, end int64) {
 			l.slots[id].window = l.window(now)
 		}
 		l.pending.pop()
+		op := l.ops.next
 		if !l.submit(id, now) {
 			l.pending.unpop()
-			if l.cfg.Mode == Closed && any { // those behind could not have been sent meanwhile either
-				l.blocking.total += now - began
+			if l.cfg.Mode == Closed { // those behind could not have been sent meanwhile either
+				l.blocking.total += now - batch.began - batch.counted
 			}
 			break
+		}
+		if l.cfg.Mode == Closed && op.Kind == Write {
+			batch.add(sizeOf(l.cfg.Size, l.cfg.Sizes, op.Number))
 		}
 		any = true
 	}

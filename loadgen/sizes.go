@@ -5,11 +5,13 @@ import "raftrig/record"
 // SizeOf returns the payload of the write with that number, in bytes. With a mix it is a
 // function of the number alone, so lanes and clients share no state, and a request that is sent
 // again is the same.
-func (w *Wiring) SizeOf(number uint64) int {
-	if w.Sizes == nil {
-		return w.Size
+func (w *Wiring) SizeOf(number uint64) int { return sizeOf(w.Size, w.Sizes, number) }
+
+func sizeOf(size int, mix *record.SizeMix, number uint64) int {
+	if mix == nil {
+		return size
 	}
-	return pickSize(w.Sizes, number)
+	return pickSize(mix, number)
 }
 
 func pickSize(mix *record.SizeMix, number uint64) int { return mix.Pick(ValueMask(^number)) }

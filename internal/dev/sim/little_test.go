@@ -57,3 +57,31 @@ func TestFillingAConnectionIsBackPressure(t *testing.T) {
 		t.Errorf("Little's ratio is %v", o.Little)
 	}
 }
+
+// A server that answers in batches leaves the lane many values to send at once, over a connection that is never full.
+func TestOnlyTheTransmissionOfValuesIsLatency(t *testing.T) {
+	batched := func(_ int, sent int64) int64 { return 50*ms - sent%(50*ms) }
+	for _, c := range []struct {
+		name    string
+		size    int
+		sending int64
+		little  bool
+	}{
+		{"large values", 512 << 10, 300 * us, false},
+		{"a client that is slow with small values", 64, 300 * us, true},
+		{"a client that is slower than a network", 64 << 10, 300 * us, true},
+	} {
+		cfg := base(loadgen.Closed)
+		cfg.Threads, cfg.Size = 100, c.size
+		o := play(t, "", cfg, sim.Script{Latency: batched, Sending: c.sending})
+		if o.Verdict.Has("little") != c.little {
+			t.Errorf("%s: Little's ratio is %v", c.name, o.Little)
+		}
+		if mean := o.Latency.MeanUS; !c.little && math.Abs(mean-50_000) > 500 {
+			t.Errorf("%s: threads that wait 50 ms per request have a mean latency of %v us", c.name, mean)
+		}
+		if _, doubts := loadgen.Rejudge(o.Run); strings.Contains(strings.Join(doubts, ";"), "Little") {
+			t.Errorf("%s: %q", c.name, doubts)
+		}
+	}
+}

@@ -53,8 +53,8 @@ type Script struct {
 	Events []record.Event
 	// RigStalls: the rig itself stands still; its clock jumps over them.
 	RigStalls []Span
-	// Reading is what it costs the rig to take a reply.
-	Reading int64
+	// Sending and Reading are what it costs the rig to submit a request, and to take a reply.
+	Sending, Reading int64
 	// Tick is how far the clock moves each time it is read: what a reading
 	// costs. 0 is allowed with PACE=park only, for a spinning lane reads the
 	// clock until it is time.
@@ -126,6 +126,7 @@ func (c *client) Submit(id uint32, op loadgen.Operation) bool {
 	}
 	n := c.n
 	c.n++
+	c.clock.set(now + c.script.Sending)
 	if c.script.Lost != nil && c.script.Lost(n) {
 		c.lost = append(c.lost, id)
 		return true
