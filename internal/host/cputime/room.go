@@ -74,7 +74,7 @@ func usedBytes(dir string) (sum int64) {
 
 // availableMemory is MemAvailable, or less in a container with a cgroup v2 limit.
 func availableMemory(meminfo, cgroup string) int64 {
-	available := field(meminfo, "MemAvailable") << 10
+	available := fields(meminfo).number("MemAvailable") << 10
 	text, _ := os.ReadFile(filepath.Join(cgroup, "memory.max"))
 	limit, err := strconv.ParseInt(strings.TrimSpace(string(text)), 10, 64)
 	if err != nil {

@@ -48,10 +48,10 @@ type conn struct {
 // add a process of the node.
 func (s *Server) add(pid int, cpuS float64) {
 	s.CPUS += cpuS
-	dir := "/proc/" + strconv.Itoa(pid)
-	s.MemoryBytes += field(dir+"/status", "VmRSS") << 10
-	s.AnonymousBytes += field(dir+"/status", "RssAnon") << 10
-	s.PeakMemoryBytes += field(dir+"/status", "VmHWM") << 10
+	status := fields("/proc/" + strconv.Itoa(pid) + "/status")
+	s.MemoryBytes += status.number("VmRSS") << 10
+	s.AnonymousBytes += status.number("RssAnon") << 10
+	s.PeakMemoryBytes += status.number("VmHWM") << 10
 }
 
 // addSent sums up what the servers here have sent. A node may come to another from any
@@ -78,9 +78,17 @@ func (c *Counters) addSent() {
 	}
 }
 
-// field of a file with a name, a colon and a number in each line; 0 when it is not there.
-func field(file, name string) int64 {
+// fieldText is a file with a name, a colon and a number in each line.
+type fieldText string
+
+// fields is empty if the file cannot be read.
+func fields(file string) fieldText {
 	text, _ := os.ReadFile(file)
+	return fieldText(text)
+}
+
+// number is 0 if the field is not there.
+func (text fieldText) number(name string) int64 {
 	for line := range strings.Lines(string(text)) {
 		if value, ok := strings.CutPrefix(line, name+":"); ok {
 			n, _ := strconv.ParseInt(strings.Fields(value + " 0")[0], 10, 64)

@@ -54,7 +54,7 @@ func TestSent(t *testing.T) {
 			t.Errorf("no packets or round trip: %+v", s)
 		}
 	}
-	if n := field("/proc/self/status", "VmRSS"); n < 1000 {
+	if n := fields("/proc/self/status").number("VmRSS"); n < 1000 {
 		t.Errorf("%d kB are resident", n)
 	}
 }
