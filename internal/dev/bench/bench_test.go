@@ -19,7 +19,7 @@ var untimed = map[string]string{
 	"other hosts or an existing cluster": "plan deploy extend env destroy node-rtt partition heal push pull cleanup",
 	"part of up or restart":              "start stop",
 	"the compilers' time":                "build",
-	"minutes of fixed windows":           "choose figures recheck",
+	"choose, in a checkout":              "figures",
 }
 
 func TestEveryCommandHasRows(t *testing.T) {
