@@ -6,7 +6,7 @@
 # runs of model. The further steps run only if they are named.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-steps=(presets model repeats cpu sizes failover curves stock disk faults pack)
+steps=(presets model repeats cpu failover curves stock disk faults pack)
 further=(one-core stock-failover throughput operations long)
 presets=(cross-region continental cross-zone)
 pin=()
@@ -174,16 +174,10 @@ disk() {
   done
 }
 
-# sized PRODUCT SIZE ROUND OPTION... runs the default closed loop on a fresh cluster, unless that size has three usable runs.
-# Aeron's default datagram holds no larger value.
-sized() {
-  local archive=$out/sizes/$2-$3 cluster
-  [[ $1 != aeron || $2 = 64 ]] && ! three_valid "$out/sizes/$2"-*/"$1"/*.json || return 0
-  fresh "$1"
-  begin
-  bin/raftrig "$1" client "${cluster[@]}" SIZE="$2" MEASURE=10s "${@:4}" || [ $? = 3 ] || exit 1
-  collect
-  rm "$archive/began"
+# cpu measures PRODUCTS with the default values, and then with large ones, which Aeron's datagram does not hold.
+cpu() {
+  once cpu figures ONLY=cpu
+  [ "$PRODUCTS" = aeron ] || once cpu-16k figures ONLY=cpu SIZE=16k FIGURES="$out/sizes/16k"
 }
 
 # pack ARCHIVE replaces the records of the products that were measured. On the small volume, the
@@ -199,13 +193,13 @@ pack() {
   done
   cp -r "$out/$1"/. "$merged"
   # A cold run has been replaced by another, and so has a disturbed one of a curve.
-  find "$merged" -name '2*.json' -exec grep -q '^    "cold"' {} \; -delete
-  [ "$1" != curves ] || find "$merged" -name '2*.json' -exec grep -q "$disturbed" {} \; -delete
+  find "$merged" -name '*.json' -exec grep -q '^    "cold"' {} \; -delete
+  [ "$1" != curves ] || find "$merged" -name '*.json' -exec grep -q "$disturbed" {} \; -delete
   # No figure needs the observed series, and their diagnosis stays.
-  find "$merged" -name '2*.json' -exec sed -i '/^  "observed": {$/,/^  },$/d; s/"BRAFT_PREFIX=[^"]*"/"BRAFT_PREFIX=DIR"/; s/^ *//' {} +
+  find "$merged" -name '*.json' -exec sed -i '/^  "observed": {$/,/^  },$/d; s/"BRAFT_PREFIX=[^"]*"/"BRAFT_PREFIX=DIR"/; s/^ *//' {} +
   # The servers' logs name files in this checkout.
-  find "$merged" -name '2*.json' -exec sed -i "s|$PWD/||g" {} +
-  (cd "$merged" && find . -name '2*.json' | sort -t/ -k3 | tar -cT - --owner 0 --group 0 --mtime @0) | gzip -9n >"$file.new"
+  find "$merged" -name '*.json' -exec sed -i "s|$PWD/||g" {} +
+  (cd "$merged" && find . -mindepth 3 -name '*.json' | sort -t/ -k3 | tar -cT - --owner 0 --group 0 --mtime @0) | gzip -9n >"$file.new"
   mv "$file.new" "$file"
 }
 
@@ -261,20 +255,8 @@ for step; do
     of_each_jvm disk
     ;;
   cpu)
-    of_compiled once "$step" figures ONLY=cpu
-    of_each_jvm once "$step" figures ONLY=cpu
-    ;;
-  sizes)
-    for n in {1..6}; do
-      for size in 64 16k; do
-        for name in "${compiled[@]}"; do sized "$name" $size "$n"; done
-      done
-    done
-    for name in "${jvms[@]}"; do
-      for n in 1 2; do
-        for size in 64 16k; do sized "$name" $size "$n" REPEATS=3 PAUSE=0s; done
-      done
-    done
+    of_compiled cpu
+    of_each_jvm cpu
     ;;
   curves)
     for name in braft openraft aeron; do [[ $names != *$name* ]] || pilot "$name"; done

@@ -32,18 +32,25 @@ func Headlines(all []*Product) render.Document {
 }
 
 // Measured has all figures. It omits the columns that no product has, and gives the origins below the tables.
-func Measured(all []*Product) render.Document {
+func Measured(all []*Product) render.Document { return append(Throughputs(all), Failovers(all)...) }
+
+func section(all []*Product, title render.Heading, tables render.Document, parts ...string) render.Document {
+	return slices.Concat(render.Document{title}, tables, render.Document{originsOfParts(all, parts...).Lines()})
+}
+
+// Throughputs is the first section of [Measured].
+func Throughputs(all []*Product) render.Document {
 	header := []string{"product", "profile", "log", "1 connection", "CPU"}
 	if slices.ContainsFunc(all, (*Product).hasBothShapes) {
 		header = append(header, "100 connections", "CPU")
 	}
-	section := func(title render.Heading, tables render.Document, parts ...string) render.Document {
-		return slices.Concat(render.Document{title}, tables, render.Document{originsOfParts(all, parts...).Lines()})
-	}
-	throughput := section("Throughput", classes(all, "../", header, (*Product).throughputRows), PartThroughput, PartStockThroughput)
+	return section(all, "Throughput", classes(all, "../", header, (*Product).throughputRows), PartThroughput, PartStockThroughput)
+}
 
+// Failovers is the second section of [Measured]. It also has the confirmed rates, if there are any.
+func Failovers(all []*Product) render.Document {
 	slo, several := commonSLO(all)
-	header = []string{"confirmed rate at " + slo, "failover, tuned"}
+	header := []string{"confirmed rate at " + slo, "failover, tuned"}
 	if slices.ContainsFunc(all, func(k *Product) bool { return k.StockCrashes.FailoverCell() != "-" }) {
 		header = append(header, "failover, stock")
 	}
@@ -54,7 +61,7 @@ func Measured(all []*Product) render.Document {
 	tables := classes(all, "../", append([]string{"product"}, header[first:]...), func(k *Product) [][]string {
 		return [][]string{[]string{k.rateCell(several), k.FailoverCell(), k.StockCrashes.FailoverCell()}[first:]}
 	})
-	return append(throughput, section(title, tables, PartRate, PartCrashes, PartStockCrashes)...)
+	return section(all, title, tables, PartRate, PartCrashes, PartStockCrashes)
 }
 
 func (k *Product) hasBothShapes() bool {

@@ -14,20 +14,25 @@ import (
 	"raftrig/record"
 )
 
-// sizes writes the table of throughput and CPU time by the size of the values, if dir has its runs.
+// sizes writes the table of throughput and CPU time by the size of the values. The runs with the
+// default size are those of the products' figures, and an archive has the others.
 func (f files) sizes(dir, page string) error {
-	var all []*record.Run
-	byProduct, sizes := map[string][]*record.Run{}, map[int]bool{}
-	err := archive.Records(filepath.Join(dir, "conditions", "sizes.tar.gz"), func(_ string, run *record.Run, err error) error {
-		if err == nil {
-			all, byProduct[run.Product], sizes[run.Knobs.Size] = append(all, run), append(byProduct[run.Product], run), true
-		}
+	all, err := read(records(dir, "*", "memory-*"))
+	if err != nil {
+		return err
+	}
+	err = archive.Records(filepath.Join(dir, "conditions", "sizes.tar.gz"), func(_ string, run *record.Run, err error) error {
+		all = append(all, run)
 		return err
 	})
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	} else if err != nil {
 		return err
+	}
+	byProduct, sizes := map[string][]*record.Run{}, map[int]bool{}
+	for _, run := range all {
+		byProduct[run.Product], sizes[run.Knobs.Size] = append(byProduct[run.Product], run), true
 	}
 	header, columns := []string{"product"}, slices.Sorted(maps.Keys(sizes))
 	for _, size := range columns {

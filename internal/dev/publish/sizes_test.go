@@ -34,7 +34,8 @@ func TestSizes(t *testing.T) {
 	root := t.TempDir()
 	put(t, root, map[string]string{
 		"README.md": "", "docs/results.md": "<!-- sizes -->\n<!-- sizes end -->\n", "figures/a.json": `{"product":"a"}`,
-		"figures/conditions/sizes.tar.gz": archiveOf(t, nil, entries...),
+		"figures/conditions/sizes.tar.gz": archiveOf(t, nil, entries[:4]...),
+		"figures/a/memory-1.json":         entries[4], "figures/small/memory-1.json": entries[5],
 	})
 	if err := Write(t.Context(), filepath.Join(root, "figures")); err != nil {
 		t.Fatal(err)
