@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"raftrig/gateway/gatewaytest"
+	"raftrig/loadgen"
 	"raftrig/loadgen/clustertest"
 	"raftrig/loadgen/nodehttp"
 )
@@ -46,6 +47,19 @@ func TestCommonAppendsInBatches(t *testing.T) {
 		}
 		return ""
 	})
+}
+
+// With the log in memory, a snapshot has no file until a follower needs it, by when the state has changed.
+func TestCommonSendsADeferredSnapshot(t *testing.T) {
+	c := clustertest.Start(t, commonGroup(realServer(t, "")))
+	before, leader := c.Agreed().Count, c.Leader()
+	follower := leader%clustertest.Nodes + 1
+	c.Kill(follower)
+	end := c.Load(100, 16<<10)
+	c.Await("the leader to compact its log", func(nodes []loadgen.NodeStatus) bool { return nodes[leader-1].First > 1000 })
+	c.StartNode(follower)
+	c.Await("the follower to install a snapshot", func(nodes []loadgen.NodeStatus) bool { return nodes[follower-1].SnapshotsInstalled > 0 })
+	c.Holds(before, end())
 }
 
 // The front ends have different log entries, so neither opens the other's data.
