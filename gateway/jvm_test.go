@@ -25,6 +25,29 @@ func TestJVMIsNotHandicapped(t *testing.T) {
 	}
 }
 
+// The JVM does not start with two collectors, so a user's replaces ours.
+func TestJVMHasOneCollector(t *testing.T) {
+	const launcher, tuned = "java/jvm.sh", "-Draftrig.parallelCollector "
+	short.Input(t, launcher)
+	for _, c := range []struct{ env, args, want string }{
+		{"", tuned + "--cores 1 --shared true", "-XX:+UseParallelGC"},
+		{"", tuned + "--cores 2 --shared false", ""},
+		{"", tuned + "--cores 8 --shared true", "-XX:+UseG1GC"},
+		{"", "--cores 1 --shared true", ""},
+		{"", tuned + "-XX:+UseG1GC --cores 1 --shared true", "-XX:+UseG1GC"},
+		{"", "-XX:+UseZGC --cores 8", "-XX:+UseZGC"},
+		{"", tuned + "-XX:+UseAdaptiveSizePolicyWithSystemGC --cores 1 --shared true", "-XX:+UseParallelGC"},
+		{"-Xss1m -XX:+UseSerialGC", tuned + "--cores 1 --shared true", ""},
+	} {
+		cmd := exec.Command("sh", append([]string{launcher, "echo"}, strings.Fields(c.args)...)...)
+		cmd.Env = append(os.Environ(), "JAVA_TOOL_OPTIONS=", "JDK_JAVA_OPTIONS="+c.env)
+		out, err := cmd.CombinedOutput()
+		if got := strings.Join(regexp.MustCompile(`-XX:\+Use\w{1,10}GC`).FindAllString(string(out), -1), " "); err != nil || got != c.want {
+			t.Errorf("%+v: %v, %q", c, err, out)
+		}
+	}
+}
+
 // A fleet's hosts keep the Java of their first boot.
 func TestJVMIsTooOld(t *testing.T) {
 	const launcher = "java/jvm.sh"

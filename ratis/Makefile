@@ -11,8 +11,9 @@ FOLLOWER_READS := verify-leader lease local
 rig-rules := ratis
 SERVER_FLAGS_OWN = {derived}
 
-# The leader sleeps between appends, and timer slack would lengthen every commit.
-java-flags := -Draftrig.exactTimers
+# The leader sleeps between appends, and timer slack would lengthen every commit. On shared cores,
+# the tuned profile has the parallel collector.
+java-flags = -Draftrig.exactTimers $(if $(rig-stock),,-Draftrig.parallelCollector)
 
 include ../gateway/java/jvm-common.mk
 

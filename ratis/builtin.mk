@@ -10,7 +10,7 @@ tune.raft.grpc.server.leader.outstanding.appends.max := --set raft.grpc.server.l
 tune.raft.server.log.appender.buffer.element-limit := --set raft.server.log.appender.buffer.element-limit=256,1024
 tune.raft.server.log.appender.wait-time.min := --set raft.server.log.appender.wait-time.min=0ms,1ms,5ms
 tune.raft.server.log.force.sync.num := --set raft.server.log.force.sync.num=128,4096
-tune.JVM := JAVA_OPTS+="-XX:-UseG1GC -XX:+UseSerialGC","-XX:-UseG1GC -XX:+UseParallelGC" | -XX:+UseSerialGC,-XX:+UseParallelGC
+tune.JVM := JAVA_OPTS+=-XX:+UseG1GC,-XX:+UseSerialGC,-XX:+UseParallelGC | -XX:+UseG1GC,-XX:+UseSerialGC,-XX:+UseParallelGC
 
 advice.disk-latency := raise raft.server.log.force.sync.num if a sync carries that many entries, 128 by default | --set in SERVER_FLAGS | cost: longer syncs
 advice.election := raise raft.server.rpc.timeout.min to {ms} ms, and raft.server.rpc.timeout.max above that | ELECTION_TIMEOUT={ms}ms | cost: slower failover, and possibly elections and unsafe lease reads until all nodes have the same value

@@ -15,7 +15,7 @@ if "$java" --full-version 2>/dev/null | grep -Eq ' (1[0-9]|2[0-4])\b'; then
 	exit 1
 fi
 
-cores=1 shared='' durable='' exact='' previous=''
+cores=1 shared='' durable='' exact='' parallel='' previous=''
 for argument; do
 	case $previous in
 	--cores) cores=$argument ;;
@@ -23,15 +23,20 @@ for argument; do
 	--durable) durable=$argument ;;
 	esac
 	[ "$argument" != -Draftrig.exactTimers ] || exact=1
+	[ "$argument" != -Draftrig.parallelCollector ] || parallel=1
 	previous=$argument
 done
 
-options=-XX:InitialRAMPercentage=8
+options=-XX:InitialRAMPercentage=8 collector=''
 if [ "$cores" -lt 4 ]; then
 	options="$options -Djava.util.concurrent.ForkJoinPool.common.parallelism=2"
+	[ "$shared$parallel" != true1 ] || collector=-XX:+UseParallelGC
 else
-	options="$options -XX:+UseG1GC"
+	collector=-XX:+UseG1GC
 fi
+# The JVM refuses a second collector.
+printf '%s\n' "$@" "${JAVA_TOOL_OPTIONS:-}" "${JDK_JAVA_OPTIONS:-}" | grep -Eq -- '-XX:\+Use(G1|Parallel|Serial|Z|Shenandoah|Epsilon)GC' ||
+	options="$options $collector"
 if [ "$shared" = true ]; then
 	half=$(($(nproc) / 2))
 	options="$options -XX:ActiveProcessorCount=$((half > 2 ? half : 2))"
