@@ -83,9 +83,10 @@ func (b *backPressure) begin(now int64) { b.total, b.since, b.running = b.until(
 
 func (b *backPressure) end(now int64) { b.total, b.running = b.until(now), false }
 
-// transmissionPerKiB is what a link of 8 Gbit/s takes. A lane that sends faster delays no request
-// by more than a network would, so only the time beyond this is its lag.
-const transmissionPerKiB = int64(time.Microsecond)
+// transmissionPerKiB is what a link of 1 Gbit/s takes. A lane that sends faster delays no request
+// by more than such a network would, so only the time beyond this is its lag. A faster link would
+// leave no room for a lane that shares its core with the servers.
+const transmissionPerKiB = int64(8 * time.Microsecond)
 
 // transmission is the time for which the values that a lane sends in a row occupy the connection.
 type transmission struct {

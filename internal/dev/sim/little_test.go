@@ -68,8 +68,9 @@ func TestOnlyTheTransmissionOfValuesIsLatency(t *testing.T) {
 		little  bool
 	}{
 		{"large values", 512 << 10, 300 * us, false},
+		{"large values on a shared core", 128 << 10, 400 * us, false},
 		{"a client that is slow with small values", 64, 300 * us, true},
-		{"a client that is slower than a network", 64 << 10, 300 * us, true},
+		{"a client that is slower than a network", 8 << 10, 300 * us, true},
 	} {
 		cfg := base(loadgen.Closed)
 		cfg.Threads, cfg.Size = 100, c.size
