@@ -39,7 +39,7 @@ var (
 		Help: "parts to measure, or kinds of faults for FAULTS=random, with commas; the command's page lists them"})
 	LONG = Plans.boolean(Option{Name: "LONG", Commands: on("figures"), LineOnly: true,
 		Help: "measure ten minutes of steady state per product; figures adds the fault matrix"})
-	FIGURES = Plans.text(Option{Name: "FIGURES", Type: Path, Commands: on("operations", "faults"),
+	FIGURES = Plans.text(Option{Name: "FIGURES", Type: Path, Commands: on("operations", "faults", "figures"),
 		Help: "folder in which to keep the records for publication"})
 	START = Plans.text(Option{Name: "START", Type: Rate, Commands: on("edge"),
 		Help: "first rate of the search; by default the throughput of a closed-loop run"})

@@ -30,7 +30,7 @@ func (s *session) figures() (err error) {
 	if s.options.On(option.LONG) {
 		matrix := *s
 		matrix.options = s.options.For("faults").Without(option.SLO, option.QUICK) // they are meant for choose
-		matrix.options = matrix.options.With(option.NAME.Is("figures-"+record.Commit), option.REPEATS.Is(cmp.Or(s.options.Text(option.REPEATS), "1")), option.FIGURES.Is("figures"))
+		matrix.options = matrix.options.With(option.NAME.Is("figures-"+record.Commit), option.REPEATS.Is(cmp.Or(s.options.Text(option.REPEATS), "1")), option.FIGURES.Is(cmp.Or(s.options.Text(option.FIGURES), "figures")))
 		series, opened := matrix.faultSeries() // it also outlasts an interruption of choose
 		if opened != nil {
 			return opened

@@ -23,7 +23,7 @@ func Run(ctx context.Context, c *study.Command) (render.Result, error) {
 // Figures is Run for the command figures, which keeps the results for publication. QUICK only
 // shortens its search, because published figures keep their method.
 func Figures(ctx context.Context, c *study.Command) (render.Result, error) {
-	s, turns := &Strategy{Figures: c.Path("figures"), Long: c.Options.On(option.LONG)}, study.Default(c, 12, minTurns)
+	s, turns := &Strategy{Figures: c.Path(cmp.Or(c.Options.Text(option.FIGURES), "figures")), Long: c.Options.On(option.LONG)}, study.Default(c, 12, minTurns)
 	name := "figures"
 	if s.Long { // its fault matrix is a command of its own
 		name, c.Knobs = "figures-long", slices.DeleteFunc(c.Knobs, func(k string) bool { return strings.HasPrefix(k, option.FAULTS.Is("")) })

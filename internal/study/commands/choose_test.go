@@ -52,6 +52,11 @@ func TestChoosePublishes(t *testing.T) {
 	l.raftrig("sweep table ROOT/figures").expect(0, `\(slow/README.md\) \| 1k/s .* \| [7-9]\d0/s \(met in 5 of 5 runs\) \| 2.0 s `, "!9ms")
 	l.raftrig(figures + "PRODUCTS=slow TURNS=8 ONLY=rate").expect(0)
 	kept("slow", "!search-9 crash-3 memory-3")
+	// Other values are kept apart from the published figures.
+	l.raftrig(figures + "PRODUCTS=slow ONLY=cpu SIZE=16k FIGURES=large").expect(0)
+	if !l.exists("large/slow/memory-3.json") || !l.exists("figures/slow/synced-1.json") {
+		t.Error("FIGURES was not used")
+	}
 	l.raftrig("sweep table ROOT/nothing").expect(exit.Usage, "there are no figures")
 }
 
