@@ -44,7 +44,7 @@ func Throughputs(all []*Product) render.Document {
 	if slices.ContainsFunc(all, (*Product).hasBothShapes) {
 		header = append(header, "100 connections", "CPU")
 	}
-	return section(all, "Throughput", classes(all, "../", header, (*Product).throughputRows), PartThroughput, PartStockThroughput)
+	return section(all, "Throughput", classes(all, "../", header, (*Product).throughputRows, PartThroughput, PartStockThroughput), PartThroughput, PartStockThroughput)
 }
 
 // Failovers is the second section of [Measured]. It also has the confirmed rates, if there are any.
@@ -60,7 +60,7 @@ func Failovers(all []*Product) render.Document {
 	}
 	tables := classes(all, "../", append([]string{"product"}, header[first:]...), func(k *Product) [][]string {
 		return [][]string{[]string{k.rateCell(several), k.FailoverCell(), k.StockCrashes.FailoverCell()}[first:]}
-	})
+	}, PartRate, PartCrashes, PartStockCrashes)
 	return section(all, title, tables, PartRate, PartCrashes, PartStockCrashes)
 }
 
@@ -76,8 +76,9 @@ func Link(product, version, root string) string {
 }
 
 // classes returns a table per class, without the cells that have no header. Links to
-// the products' READMEs begin with root.
-func classes(all []*Product, root string, header []string, rowsOf func(*Product) [][]string) (d render.Document) {
+// the products' READMEs begin with root. A row has the version of the first of parts that it has,
+// because another part may have been measured with a later one.
+func classes(all []*Product, root string, header []string, rowsOf func(*Product) [][]string, parts ...string) (d render.Document) {
 	var split []*Product
 	for _, k := range all {
 		split = append(split, k.split()...)
@@ -85,7 +86,8 @@ func classes(all []*Product, root string, header []string, rowsOf func(*Product)
 	for _, class := range rank.Tables(split, func(k *Product) rank.Class { return k.Class }) {
 		rows := [][]string{header}
 		for _, k := range class {
-			name := Link(k.Product, k.Version, root)
+			versions := results.Map(parts, func(part string) string { return k.Parts[part].Version })
+			name := Link(k.Product, cmp.Or(append(versions, k.Version)...), root)
 			cells := rowsOf(k)
 			if k.Broken != "" {
 				cells = [][]string{append(slices.Repeat([]string{"-"}, len(header)-2), "safety violation: "+k.Broken)}
