@@ -78,7 +78,7 @@ func TestPublishedIsCurrent(t *testing.T) {
 func TestTablesWithOneOrigin(t *testing.T) {
 	for _, pattern := range []string{
 		"conditions/fit.tar.gz", "conditions/holdout.tar.gz", "conditions/curves.tar.gz", "conditions/stock.tar.gz",
-		"conditions/disk.tar.gz", "*/crash-*.json.gz", "*/memory-*.json.gz", "*/faults-*.json.gz",
+		"conditions/disk.tar.gz", "conditions/sizes.tar.gz", "*/crash-*.json.gz", "*/memory-*.json.gz", "*/faults-*.json.gz",
 	} {
 		origins := map[string]bool{}
 		paths, _ := filepath.Glob(filepath.Join(repository, "figures", pattern))
