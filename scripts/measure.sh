@@ -174,10 +174,13 @@ disk() {
   done
 }
 
-# cpu measures PRODUCTS with the default values, and then with large ones, which Aeron's datagram does not hold.
+# cpu measures PRODUCTS with the default values, and then with large ones. Aeron's datagram does not hold
+# those, and NATS discards them before the safety check.
 cpu() {
+  local able=${PRODUCTS/aeron/}
+  able=${able/nats/}
   once cpu figures ONLY=cpu
-  [ "$PRODUCTS" = aeron ] || once cpu-16k figures ONLY=cpu SIZE=16k FIGURES="$out/sizes/16k"
+  [[ $able != *[a-z]* ]] || PRODUCTS=$able once cpu-16k figures ONLY=cpu SIZE=16k FIGURES="$out/sizes/16k"
 }
 
 # pack ARCHIVE replaces the records of the products that were measured. On the small volume, the

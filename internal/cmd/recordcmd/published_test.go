@@ -26,16 +26,17 @@ func glob(t *testing.T, pattern string) []string {
 	return paths
 }
 
-// replaced reports whether path is an INVALID crash run that its plan made up for with three VALID ones.
+// replaced reports whether path is an INVALID run of crashes or throughput that its plan made up for with three VALID ones.
 func replaced(t *testing.T, path string) bool {
 	valid := func(path string) bool {
 		r, err := record.Read(path)
 		return err == nil && r.Verdict.Valid
 	}
-	if !strings.Contains(path, "/crash-") || valid(path) {
+	kind, _, _ := strings.Cut(filepath.Base(path), "-")
+	if kind != "crash" && kind != "memory" || valid(path) {
 		return false
 	}
-	return len(results.Where(glob(t, filepath.Base(filepath.Dir(path))+"/crash-*"), valid)) >= 3
+	return len(results.Where(glob(t, filepath.Base(filepath.Dir(path))+"/"+kind+"-*"), valid)) >= 3
 }
 
 func submitAll(t *testing.T, pattern string) {
