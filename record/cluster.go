@@ -29,7 +29,8 @@ type Cluster struct {
 	// RTT is what make node-rtt last measured between the nodes; nil when it
 	// did not.
 	RTT *RTT `json:"rtt,omitempty"`
-	// Leader and Term before the measured window and after it. 0: not known.
+	// Leader and Term before the measured window and after it. 0: not known. Several Raft groups have
+	// no leader here, and the sum of their terms.
 	LeaderBefore int    `json:"leader_before"`
 	TermBefore   uint64 `json:"term_before"`
 	LeaderAfter  int    `json:"leader_after"`
@@ -156,19 +157,23 @@ type Cost struct {
 	SentPackets int64 `json:"sent_packets,omitempty"`
 	// Flushes of the disk's cache are counted like WrittenBytes. A disk without a volatile cache has none.
 	Flushes int64 `json:"flushes,omitempty"`
+	// Threads and Files, which include sockets, were there at its end. They are 0 in older records.
+	Threads int `json:"threads,omitempty"`
+	Files   int `json:"files,omitempty"`
 }
 
 // Cost of a request: CPU in microseconds of the leader and, on average, of each other
-// node, and the bytes that all nodes together sent to each other.
+// node, and the bytes that all nodes together sent to each other. With several Raft groups, the
+// busiest node stands for the leader.
 // False where the leader's is not known or nothing was answered.
 func (r *Run) Cost() (leaderUS, otherUS, sent float64, ok bool) {
-	done, others := r.completed(), 0.0
+	done, others, leader := r.completed(), 0.0, r.costliest()
 	for _, n := range r.Cluster.All() {
 		if n.Cost == nil || done == 0 {
 			continue
 		}
 		sent += float64(n.Cost.SentBytes) / done
-		if n.ID == r.Cluster.LeaderAfter {
+		if n.ID == leader {
 			leaderUS, ok = 1e6*n.Cost.CPUS/done, true
 		} else {
 			otherUS += 1e6 * n.Cost.CPUS / done
@@ -176,6 +181,17 @@ func (r *Run) Cost() (leaderUS, otherUS, sent float64, ok bool) {
 		}
 	}
 	return leaderUS, otherUS / max(1, others), sent, ok
+}
+
+// costliest is the node that Cost reports apart from the others.
+func (r *Run) costliest() int {
+	node, most := r.Cluster.LeaderAfter, 0.0
+	for _, n := range r.Cluster.Nodes {
+		if r.Grouped() && n.Cost != nil && n.Cost.CPUS >= most {
+			node, most = n.ID, n.Cost.CPUS
+		}
+	}
+	return node
 }
 
 // DiskBytes is what all nodes together wrote to their disks per request: the emulator's count

@@ -29,6 +29,8 @@ type Fault struct {
 	// while writes were not are no answers.
 	OutageS    float64 `json:"outage_s"`
 	OutageOpen bool    `json:"outage_open,omitempty"`
+	// Groups is nil unless the cluster had several Raft groups. OutageS is then that of the worst one.
+	Groups *GroupOutages `json:"groups,omitempty"`
 	// LostS is how many of the requests due in that time were not acknowledged, as time
 	// of the offered rate.
 	LostS float64 `json:"lost_s"`

@@ -61,12 +61,27 @@ func quorumTime(acks []ack) time.Duration {
 
 // Floor is Conditions.Floor for the run's leader and voters. Round trips and syncs that were not
 // emulated count as they were measured. It is 0 on loopback, if the leader changed, and if a
-// fleet lacks a measurement.
+// fleet lacks a measurement. With several Raft groups, it is that of the best placed leader.
 func (r *Run) Floor() time.Duration {
-	c, leader := r.Cluster, r.Cluster.LeaderBefore
-	if leader == 0 || leader != c.LeaderAfter {
-		return 0
+	var floors []time.Duration
+	for _, id := range r.Cluster.Voters() {
+		if r.Grouped() {
+			floors = append(floors, r.floorAt(id))
+		}
 	}
+	switch leader := r.Cluster.LeaderBefore; {
+	case floors != nil:
+		return slices.Min(floors)
+	case leader == 0 || leader != r.Cluster.LeaderAfter:
+		return 0
+	default:
+		return r.floorAt(leader)
+	}
+}
+
+func (r *Run) floorAt(leader int) time.Duration {
+	c := r.Cluster
+	c.LeaderBefore = leader
 	if r.Conditions != nil {
 		emulated := *r.Conditions
 		if d := c.Disk(); d != nil && len(emulated.SyncUS) == 0 { // the nodes share a host

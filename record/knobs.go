@@ -38,6 +38,9 @@ type Knobs struct {
 	ReadFrom string `json:"read_from,omitempty"`
 	// Leader is the node that was asked to lead, unless that was node 1 or any node.
 	Leader int `json:"leader,omitempty"`
+	// Groups is the number of Raft groups, and 0 for one. ActiveGroups got the load; 0 for all.
+	Groups       int `json:"groups,omitempty"`
+	ActiveGroups int `json:"active_groups,omitempty"`
 	// Lanes of all Clients, which are 0 where there is one.
 	Lanes   int `json:"lanes"`
 	Clients int `json:"clients,omitempty"`

@@ -90,6 +90,8 @@ type Run struct {
 	// Readers are the nodes that could or did serve reads. It is nil without Knobs.ReadFrom.
 	Readers []Reader `json:"readers,omitempty"`
 
+	// Groups is nil unless the cluster had several Raft groups.
+	Groups *GroupsSeen `json:"groups,omitempty"`
 	// Upkeep is nil without a snapshot or compaction in a steady window, and in older records.
 	Upkeep *Upkeep `json:"upkeep,omitempty"`
 

@@ -62,6 +62,8 @@ var settings = []setting{
 	{"READS", "reads", SplitsTables, func(r *Run) any { return r.Knobs.Reads }, func(r *Run) any { return when(r.Knobs.Reads > 0 || r.Script != "", fmt.Sprint(r.Knobs.Reads)) }},
 	{"CONSISTENCY", "consistency", SplitsTables, func(r *Run) any { return r.Knobs.Consistency }, nil},
 	{"READ_FROM", readFromName, SplitsTables, func(r *Run) any { return r.Knobs.ReadFrom }, nil},
+	{"RAFT_GROUPS", "client.raft_groups", SplitsTables, func(r *Run) any { return r.Knobs.Groups }, nil},
+	{"ACTIVE_GROUPS", "client.active_groups", SplitsTables, func(r *Run) any { return r.Knobs.ActiveGroups }, nil},
 	{"HISTORY", "history", SplitsRepeats, func(r *Run) any { return r.Knobs.History }, nil},
 	{"CHECK_READS", "client.check_reads", SplitsRepeats, func(r *Run) any { return r.Knobs.CheckReads }, nil},
 	{"LANES", "lanes", SplitsCharts, func(r *Run) any { return fmt.Sprint(r.Knobs.Lanes) }, func(r *Run) any { return r.Knobs.Lanes / max(1, r.Knobs.Clients) }},
