@@ -54,7 +54,7 @@ type Connector interface {
 // it.
 type Operation struct {
 	Kind Kind
-	// Key that it is done to, below Wiring.Keys.
+	// Key that it is done to, below Wiring.Keys. It selects the Raft group, also with a product that is Keyless.
 	Key uint64
 	// Number of a write, which no other write has, nor one of another run. What a
 	// write writes begins with it, 8 bytes little-endian, where Wiring.Size has

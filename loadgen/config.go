@@ -119,6 +119,8 @@ type Config struct {
 	// product's requests have none.
 	Keys    int64
 	KeyDist KeyDist
+	// Groups is the number of Raft groups, and 0 for one. The first ActiveGroups of them get the load; 0 for all.
+	Groups, ActiveGroups int `json:",omitempty"`
 	// Reads is the share of requests that read, from 0 to 1.
 	Reads float64
 	// Consistency that reads ask for.
@@ -193,6 +195,7 @@ func (c Config) Validate() error {
 	errs := []error{
 		bound("LANES", int64(c.Lanes), 1, MaxLanes),
 		c.validateWorkload(),
+		c.validateGroups(),
 		bound("SIZE", int64(c.Size), 0, MaxSize),
 		validateSizes(c.Sizes, c.Size),
 		window("WARMUP", c.Warmup, 0),

@@ -157,6 +157,7 @@ type lane struct {
 	// met back-pressure, in closed mode every chain whose reply has come.
 	pending fifo
 
+	groups   *laneGroups  // nil with one Raft group
 	blocking backPressure // of a closed loop
 	schedule *schedule    // nil in a closed loop
 	progress laneProgress
@@ -181,6 +182,7 @@ func newLane(cfg Config, number int, clock Clock, h *halt) *lane {
 		pending: newFIFO(n),
 		turns:   cfg.Conns > cfg.Lanes && cfg.Conns < cfg.Outstanding(),
 		ops:     newOperations(cfg, number),
+		groups:  newLaneGroups(cfg, n),
 		witness: newWitness(cfg),
 		rates:   cfg.segments(),
 		endings: newEndings(cfg),
@@ -216,6 +218,9 @@ func (l *lane) run(origin int64) (drained int64) {
 	l.closeWindow()
 	l.silent(l.end())
 	drained = l.drain()
+	if l.groups != nil {
+		l.groups.findWorst(&l.rec.groups)
+	}
 	l.rec.carriedOver = l.rec.windows[measure].OK - l.ackedInWindow
 	return drained
 }
@@ -384,6 +389,10 @@ func (l *lane) take() uint32 {
 
 // submit request id; false is back-pressure.
 func (l *lane) submit(id uint32, now int64) bool {
+	if l.groups != nil && l.cfg.Mode == Open && l.shed(id, now) {
+		return true
+	}
+	steered := l.groups == nil || l.cfg.Mode == Open || l.steer()
 	s := &l.slots[id]
 	due, w := s.due, s.window
 	// Before the call, for a client may complete the request within it.
@@ -397,9 +406,15 @@ func (l *lane) submit(id uint32, now int64) bool {
 		s.after = l.witness.order
 	}
 	var taken bool
-	if op.Verb != 0 && w == measure {
+	switch {
+	case l.groups != nil:
+		l.groups.sent(op.Key, now)
+		if taken = steered && l.client.Submit(id, op); !taken {
+			l.groups.refused(op.Key)
+		}
+	case op.Verb != 0 && w == measure:
 		taken = l.submitVerb(id, op)
-	} else {
+	default:
 		taken = l.client.Submit(id, op)
 	}
 	if !taken {
@@ -613,6 +628,9 @@ func (l *lane) completed(id uint32, c Completion) {
 	s := &l.slots[id]
 	l.note(s, c)
 	l.ended(s.kind, 1, s.due, c.At, c.Outcome == OK)
+	if l.groups != nil {
+		l.groupCompleted(s, c)
+	}
 	if s.verb != 0 && s.window == measure {
 		l.completedVerb(s, c)
 	}

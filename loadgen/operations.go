@@ -20,6 +20,9 @@ type operations struct {
 	rng    *rand.PCG
 	zipf   *zipf // nil for uniform keys
 	verbs  bool  // of a workload
+	// With several Raft groups, keys counts those of the active ones, and blocks numbers the writes.
+	groups, active uint64
+	blocks         *requests.Blocks
 }
 
 func newOperations(c Config, lane int) *operations {
@@ -27,10 +30,16 @@ func newOperations(c Config, lane int) *operations {
 		number: c.First + uint64(lane)*requests.ChunkBits, skip: uint64(c.Lanes-1) * requests.ChunkBits, keys: uint64(c.Keys),
 		rng: rand.NewPCG(c.Seed, uint64(lane)), verbs: c.Workload != "",
 	}
+	if c.Groups > 1 {
+		o.groups, o.active = uint64(c.Groups), uint64(c.activeGroups())
+		o.keys = max(o.keys, o.groups) // a product without keys still gets one per group
+		o.keys = o.keys/o.groups*o.active + min(o.keys%o.groups, o.active)
+		o.blocks = requests.NewBlocks(c.Groups, o.number, o.skip)
+	}
 	if c.Reads > 0 {
 		o.reads = uint64(math.Min(c.Reads*(1<<32), 1<<32-1)) << 32
 	}
-	if c.KeyDist == Zipf && c.Keys > 1 {
+	if c.KeyDist == Zipf && o.keys > 1 {
 		// A stream of its own, because Poisson arrivals use the same numbers as lane 0's rng.
 		o.zipf = newZipf(o.keys, *rand.NewPCG(c.Seed, ^uint64(lane)))
 	}
@@ -41,12 +50,7 @@ func newOperations(c Config, lane int) *operations {
 // advance to the next operation, when the client has taken the one before.
 func (o *operations) advance() {
 	draw := o.rng.Uint64()
-	switch {
-	case o.zipf != nil:
-		o.next.Key = o.zipf.key()
-	case o.keys > 0:
-		o.next.Key, _ = bits.Mul64(draw<<32|draw>>32, o.keys)
-	}
+	o.next.Key = o.key(draw)
 	reads := draw < o.reads
 	if o.verbs {
 		o.next.Verb = workload.Pick(o.rng.Uint64())
@@ -56,8 +60,39 @@ func (o *operations) advance() {
 		o.next.Kind, o.next.Number = Read, 0
 		return
 	}
+	if o.blocks != nil {
+		o.numberInGroup()
+		return
+	}
 	if o.number++; o.number%requests.ChunkBits == 0 {
 		o.number += o.skip
 	}
 	o.next.Kind, o.next.Number = Write, o.number
+}
+
+func (o *operations) key(draw uint64) (key uint64) {
+	if o.zipf != nil {
+		key = o.zipf.key()
+	} else {
+		key, _ = bits.Mul64(draw<<32|draw>>32, o.keys)
+	}
+	if o.active < o.groups {
+		key = key/o.active*o.groups + key%o.active
+	}
+	return key
+}
+
+// numberInGroup makes the next operation a write, with a number from its group's block.
+func (o *operations) numberInGroup() {
+	o.next.Kind, o.next.Number = Write, o.blocks.Take(GroupOf(o.next.Key, int(o.groups)))
+	o.number = o.blocks.Last()
+}
+
+// redraw gives the next operation another key, because its group cannot take it.
+func (o *operations) redraw() {
+	group := GroupOf(o.next.Key, int(o.groups))
+	if o.next.Key = o.key(o.rng.Uint64()); o.next.Kind == Write {
+		o.blocks.Return(group)
+		o.numberInGroup()
+	}
 }

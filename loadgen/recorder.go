@@ -80,6 +80,7 @@ type tally struct {
 	// unservedSizes counts the window's writes that were sent and not acknowledged, by size.
 	unservedSizes [maxSizes]int64
 	verbs         verbTally
+	groups        groupTally
 
 	carriedOver int64 // see record.Run
 	waits       waits // closed mode
@@ -360,6 +361,7 @@ func sum(tallies []tally) (t tally) {
 		for n, count := range x.verbs.numbers() {
 			*t.verbs.numbers()[n] += *count
 		}
+		t.groups.merge(x.groups)
 		t.backlog += x.backlog
 		t.carriedOver += x.carriedOver
 		t.waits.merge(&x.waits)

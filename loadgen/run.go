@@ -191,6 +191,9 @@ func (r *Rig) Run() (*Result, error) {
 		}
 		l.client = c
 		_, r.library = c.(Library)
+		if l.groups != nil {
+			l.groups.router, _ = c.(GroupRouter)
+		}
 	}
 	if r.opt.Virtual != nil {
 		return r.virtual(), nil
@@ -535,6 +538,7 @@ func (r *Rig) sofar() *Result {
 		}
 	}
 	r.coll.total.breakdown.describe(run, c, &t, at)
+	t.groups.describe(run, c)
 	run.Rig.AwayS, run.Rig.AwayLongestS = float64(t.away.total)/1e9, float64(t.away.longest)/1e9
 	markClient(run, t.away)
 	return res

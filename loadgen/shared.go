@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"sync"
 
 	"raftrig/internal/hdr"
@@ -62,7 +63,7 @@ func (t *tally) numbers() []*int64 {
 	for i := range t.unservedSizes {
 		all = append(all, &t.unservedSizes[i])
 	}
-	return t.waits.appendNumbers(append(all, t.verbs.numbers()...))
+	return t.waits.appendNumbers(slices.Concat(all, t.verbs.numbers(), t.groups.numbers()))
 }
 
 func (r *row) numbers() []*int64 {

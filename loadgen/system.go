@@ -183,6 +183,9 @@ type NodeStatus struct {
 	// SnapshotsInstalled counts the snapshots that the node's process has received from a
 	// leader and installed.
 	SnapshotsInstalled uint64 `json:",omitempty"`
+	// Groups has an entry for each Raft group, if there are several. The rig then derives Leads,
+	// Leader, Term, Applied, Count and Digest from them.
+	Groups []GroupStatus `json:",omitempty"`
 	// JIT is nil unless the server compiles its code while it runs.
 	JIT *JITStatus `json:",omitempty"`
 	// Elapsed is how long the node took to answer a request that is [Polling]; 0 if unknown.

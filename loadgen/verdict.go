@@ -147,6 +147,7 @@ func Judge(run *record.Run, l Limits) record.Verdict {
 		judgeClient(run, c, l, fail)
 	}
 	judgeBacklog(run, l, v.Reasons, fail)
+	judgeGroups(run, l, v.Reasons, fail)
 	judgeTransient(run, fail)
 	judgeObjective(run, fail)
 	judgeSteps(run, fail)
@@ -160,7 +161,7 @@ func Judge(run *record.Run, l Limits) record.Verdict {
 		fail("little", run.Little, l.Little, "Little's ratio %.3f is more than %s from 1: the number of outstanding requests was not constant; %s",
 			run.Little, percent(l.Little), todo)
 	}
-	if c := run.Cluster; run.Script == "" && leaderChange(c) != "" {
+	if c := run.Cluster; run.Script == "" && !run.Grouped() && leaderChange(c) != "" {
 		fail("leader", float64(c.TermAfter), float64(c.TermBefore), "%s: check the server logs", leaderChange(c))
 	}
 	for _, n := range run.Cluster.Nodes {

@@ -28,13 +28,25 @@ const (
 // NodeClient is a Client that selects the node itself. It implements [loadgen.Pinner].
 type NodeClient struct {
 	*Client
-	status  func(context.Context) []loadgen.NodeStatus
-	start   sync.Once
+	status func(context.Context) []loadgen.NodeStatus
+	start  sync.Once
+	routes atomic.Pointer[[]route] // by Raft group
+	opened atomic.Bool             // several groups have all had a leader
+	told   int                     // the last leader that the lane has seen
+	failed atomic.Bool             // a call has, since the last question
+}
+
+// route is the way to one Raft group.
+type route struct {
 	target  atomic.Pointer[target] // nil while no leader is known
-	told    int                    // the last leader that the lane has seen
-	failed  atomic.Bool            // a call has, since the last question
+	last    *target                // only follow uses it
 	writing atomic.Int64           // outstanding writes
 	wroteAt atomic.Int64           // when one was last acknowledged, or sent with none outstanding
+}
+
+func (c *NodeClient) route(key uint64) *route {
+	routes := *c.routes.Load()
+	return &routes[loadgen.GroupOf(key, len(routes))]
 }
 
 // target is the node that gets the requests. Its context ends after another has replaced it.
@@ -50,9 +62,12 @@ type target struct {
 // and its ctx ends a second after another node has taken over. dial is called when a connection
 // first needs a node, and again if it failed. The Call must reconnect by itself.
 //
+// If the status has Groups, each request goes to the leader of its key's group.
+//
 // Unlike New, PerNode lets a fault run probe every node, and the safety check compare their local reads.
 func PerNode(w loadgen.Wiring, status func(context.Context) []loadgen.NodeStatus, dial func(ctx context.Context, node int) (Call, error)) (_ *NodeClient, err error) {
 	c := &NodeClient{status: status}
+	c.routes.Store(&[]route{{}})
 	c.Client, err = New(w, func(ctx context.Context) (Call, error) {
 		conn := &connection{dial: func(node int) (Call, error) { return dial(ctx, node) }, nodes: map[int]*dialing{}}
 		return func(_ context.Context, op loadgen.Operation, value []byte) ([]byte, error) {
@@ -71,18 +86,21 @@ func PerNode(w loadgen.Wiring, status func(context.Context) []loadgen.NodeStatus
 
 // Pin implements loadgen.Pinner.
 func (c *NodeClient) Pin(node int) {
-	c.start.Do(func() { c.target.Store(&target{node: node, ctx: c.ctx}) })
+	c.start.Do(func() { c.route(0).target.Store(&target{node: node, ctx: c.ctx}) })
 }
 
 // Ready implements loadgen.Client.
 func (c *NodeClient) Ready() bool {
 	c.start.Do(func() { go c.follow() })
-	return c.target.Load() != nil
+	return c.opened.Load() || len(*c.routes.Load()) == 1 && c.ReadyFor(0)
 }
+
+// ReadyFor implements loadgen.GroupRouter.
+func (c *NodeClient) ReadyFor(key uint64) bool { return c.route(key).target.Load() != nil }
 
 // Submit implements loadgen.Client.
 func (c *NodeClient) Submit(id uint32, op loadgen.Operation) bool {
-	if t := c.target.Load(); t != nil && t.node != c.told {
+	if t := c.route(0).target.Load(); t != nil && t.node != c.told && !c.opened.Load() {
 		if c.told != 0 {
 			c.w.Event(record.Event{Kind: record.Leads, Node: t.node, Term: t.term})
 		}
@@ -100,15 +118,16 @@ func (c *NodeClient) Wait(until int64) int {
 }
 
 func (c *NodeClient) call(conn *connection, op loadgen.Operation, value []byte) ([]byte, error) {
-	t := c.target.Load()
+	r := c.route(op.Key)
+	t := r.target.Load()
 	if t == nil {
 		return nil, fmt.Errorf("no node leads: %w", ErrNotApplied)
 	}
 	if op.Kind == loadgen.Write {
-		if c.writing.Add(1) == 1 {
-			c.wroteAt.Store(c.w.Clock.Now())
+		if r.writing.Add(1) == 1 {
+			r.wroteAt.Store(c.w.Clock.Now())
 		}
-		defer c.writing.Add(-1)
+		defer r.writing.Add(-1)
 	}
 	call, err := conn.to(t)
 	if err != nil {
@@ -116,37 +135,66 @@ func (c *NodeClient) call(conn *connection, op loadgen.Operation, value []byte) 
 	}
 	read, err := call(t.ctx, op, value)
 	if err == nil && op.Kind == loadgen.Write {
-		c.wroteAt.Store(c.w.Clock.Now())
+		r.wroteAt.Store(c.w.Clock.Now())
 	}
 	return read, err
 }
 
 // follow keeps the target up to date until the client is closed.
 func (c *NodeClient) follow() {
-	var last *target
 	var asked, found time.Time
 	for timeout := askLongest; c.ctx.Err() == nil; time.Sleep(askOften) {
-		stalled := c.writing.Load() > 0 && c.w.Clock.Now()-c.wroteAt.Load() > int64(suspectAfter)
-		if !c.failed.Swap(false) && !stalled && c.target.Load() != nil && time.Since(asked) < askRarely {
+		if !c.failed.Swap(false) && !c.suspects() && time.Since(asked) < askRarely {
 			continue
 		}
 		if asked = time.Now(); asked.Sub(found) > slowAfter {
 			timeout = askLongest
 		}
 		ctx, cancel := context.WithTimeout(loadgen.Polling(c.ctx), timeout)
-		leader := loadgen.Leading(c.status(ctx))
+		nodes := c.status(ctx)
 		cancel()
 		complete := time.Since(asked) < timeout
 		if complete {
 			timeout = min(max(suspectAfter, 2*time.Since(asked)), askLongest)
 		}
-		if leader != nil {
-			last, found = c.succeed(last, leader), time.Now()
-			c.target.Store(last)
-		} else if complete { // otherwise the leader may only be slow
-			c.target.Store(nil)
+		if c.update(nodes, complete) {
+			found = time.Now()
 		}
 	}
+}
+
+// suspects reports whether some group is stalled or has no leader.
+func (c *NodeClient) suspects() bool {
+	routes, now := *c.routes.Load(), c.w.Clock.Now()
+	for i := range routes {
+		if r := &routes[i]; r.target.Load() == nil || r.writing.Load() > 0 && now-r.wroteAt.Load() > int64(suspectAfter) {
+			return true
+		}
+	}
+	return false
+}
+
+// update takes the leaders from a status, and reports whether every group has one.
+func (c *NodeClient) update(nodes []loadgen.NodeStatus, complete bool) (led bool) {
+	routes := *c.routes.Load()
+	if groups := loadgen.GroupCount(nodes); groups > len(routes) {
+		routes = make([]route, groups)
+		c.routes.Store(&routes)
+	}
+	led = true
+	for group, view := range loadgen.ByGroup(nodes) {
+		r := &routes[group]
+		if leader := loadgen.Leading(view); leader != nil {
+			r.last = c.succeed(r.last, leader)
+			r.target.Store(r.last)
+		} else if led = false; complete { // otherwise the leader may only be slow
+			r.target.Store(nil)
+		}
+	}
+	if led && len(routes) > 1 {
+		c.opened.Store(true)
+	}
+	return led
 }
 
 // succeed returns the target for a leader. last may be nil.

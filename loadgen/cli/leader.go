@@ -13,6 +13,7 @@ import (
 	"raftrig/internal/cluster/membership"
 	"raftrig/internal/cluster/optional"
 	"raftrig/internal/option/knobs"
+	"raftrig/internal/text/listing"
 	"raftrig/loadgen"
 )
 
@@ -38,6 +39,9 @@ func (c *command) leader(ctx context.Context, args []string) error {
 	})
 	l := loadgen.Leading(nodes)
 	if l == nil || !ok {
+		if groups := cluster.Leaderless(nodes); groups != "" && missing(nodes) == nil {
+			return fmt.Errorf("%s: see the servers' logs", groups)
+		}
 		if err := missing(nodes); err != nil {
 			return fmt.Errorf("no settled leader: %w", err)
 		}
@@ -46,7 +50,11 @@ func (c *command) leader(ctx context.Context, args []string) error {
 		}
 		return errors.New("no settled leader: no node says that it leads (NodeStatus.Leads); see the servers' logs")
 	}
-	fmt.Fprintf(c.stdout, "node %d leads, term %d\n", l.Node, l.Term)
+	if cluster.Grouped(nodes) {
+		fmt.Fprintf(c.stdout, "the nodes lead %s of %d groups\n", listing.Join(cluster.Led(nodes), ", "), loadgen.GroupCount(nodes))
+	} else {
+		fmt.Fprintf(c.stdout, "node %d leads, term %d\n", l.Node, l.Term)
+	}
 	return c.writeResult(leadership{l.Node, l.Term, l.Version})
 }
 
@@ -73,6 +81,9 @@ func (c *command) transfer(ctx context.Context, args []string) error {
 		return err
 	}
 	defer cl.System.Close()
+	if cluster.Grouped(cl.Ask(ctx)) {
+		return loadgen.Usagef("transfer-leader: several Raft groups have no single leader, and each run balances theirs")
+	}
 	l, err := cl.Transfer(ctx, *to)
 	if err != nil {
 		return err

@@ -34,7 +34,7 @@ func (c *command) status(ctx context.Context, args []string) error {
 		return err
 	}
 	if !cluster.HasLeader(nodes) {
-		return errors.New("no node leads: see the servers' logs")
+		return errors.New(cmp.Or(cluster.Leaderless(nodes), "no node leads") + ": see the servers' logs")
 	}
 	return nil
 }
@@ -67,7 +67,9 @@ func statusTable(nodes []loadgen.NodeStatus) render.Table {
 			continue
 		}
 		role := "follower"
-		if n.Leads {
+		if n.Groups != nil {
+			role = fmt.Sprintf("leads %d of %d groups", cluster.Led(nodes)[n.Node-1], len(n.Groups))
+		} else if n.Leads {
 			role = "leader"
 		} else if n.Learner {
 			role = "learner"

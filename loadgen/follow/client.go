@@ -83,6 +83,8 @@ type Client struct {
 	next    int  // of the leader's connections, to be made ahead
 	dialing int
 
+	groups *groups // nil unless the nodes host several Raft groups
+
 	readers []*node // in order of preference; nil if reads go to the leader
 	turn    int     // where the search among them begins
 
@@ -123,6 +125,8 @@ type slot struct {
 // sent before and not applied, or the connection carries another.
 type line struct{ first, last uint32 }
 
+func newLines(n int) []line { return slices.Repeat([]line{{none, none}}, n) }
+
 // New starts to connect to the nodes at addrs, node i at addrs[i-1], and does not
 // wait for them.
 func New(w loadgen.Wiring, addrs []netip.AddrPort, p Protocol, o Options) (*Client, error) {
@@ -141,7 +145,7 @@ func New(w loadgen.Wiring, addrs []netip.AddrPort, p Protocol, o Options) (*Clie
 	if c.poller, err = sock.NewPoller(); err != nil {
 		return nil, err
 	}
-	c.lines = slices.Repeat([]line{{none, none}}, c.conns)
+	c.lines = newLines(c.conns)
 	c.at = w.Clock.Now()
 	c.lookAt, c.lostAt = c.at+LookEvery, c.at
 	c.timer = c.lookAt
@@ -170,7 +174,7 @@ func New(w loadgen.Wiring, addrs []netip.AddrPort, p Protocol, o Options) (*Clie
 
 // Ready implements loadgen.Client: a leader is known and, before the first
 // request, all connections to it are up.
-func (c *Client) Ready() bool { return c.target != nil && c.opened }
+func (c *Client) Ready() bool { return (c.target != nil || c.groups != nil) && c.opened }
 
 // Leader returns the node that requests go to, from 1, and its term; 0 while
 // none is known, and where the protocol has no terms.
@@ -216,6 +220,10 @@ func (c *Client) Submit(id uint32, op loadgen.Operation) bool {
 		return false
 	}
 	s.op, s.tries, s.later = op, 0, 0
+	if c.groups != nil {
+		c.route(id)
+		return true
+	}
 	if op.Kind == loadgen.Read && c.readers != nil {
 		n, turn := c.reader()
 		if !c.send(n.links[c.conn(id)], id) {
@@ -277,9 +285,20 @@ func (c *Client) stir(l *Link) {
 
 // wait puts request id in the line for its connection.
 func (c *Client) wait(id uint32) {
+	if c.groups != nil {
+		c.park(id)
+		c.groups.changed = true
+		return
+	}
+	c.enqueue(&c.lines[c.conn(id)], id)
+	if c.target != nil {
+		c.stir(c.target.links[c.conn(id)])
+	}
+}
+
+func (c *Client) enqueue(line *line, id uint32) {
 	s := &c.slots[id]
 	s.place, s.next = waiting, none
-	line := &c.lines[c.conn(id)]
 	if line.first == none {
 		line.first = id
 	} else {
@@ -289,14 +308,14 @@ func (c *Client) wait(id uint32) {
 	if c.inLine++; c.inLine == 1 {
 		c.giveUp = c.at + Grace
 	}
-	if c.target != nil {
-		c.stir(c.target.links[c.conn(id)])
-	}
 }
 
 // serve sends what is in the line for l, as far as it takes it.
 func (c *Client) serve(l *Link) (all bool) {
 	line := &c.lines[l.conn]
+	if c.groups != nil {
+		line = &c.lines[l.Node-1]
+	}
 	for line.first != none {
 		id := line.first
 		if l.held > 0 && c.options.OneRequest {
@@ -321,10 +340,13 @@ func (c *Client) serve(l *Link) (all bool) {
 
 // Flush implements loadgen.Client.
 func (c *Client) Flush() {
+	if c.groups != nil && c.groups.changed {
+		c.reroute()
+	}
 	busy := c.busy
 	c.busy = busy[:0]
 	for _, l := range busy {
-		all := l.node != c.target || l.conn == none || c.serve(l)
+		all := l.node != c.target && c.groups == nil || l.conn == none || c.serve(l)
 		if l.busy = false; l.state != down && l.err == nil {
 			l.busy = !c.protocol.Flush(l) || !all
 			if err := l.Conn.Flush(); err != nil {
@@ -452,7 +474,7 @@ func (c *Client) Close() error {
 	if c.closed {
 		return nil
 	}
-	c.closed, c.target = true, nil
+	c.closed, c.target, c.groups = true, nil, nil
 	err := c.poller.Close()
 	now := c.w.Clock.Now()
 	for id := range c.slots {

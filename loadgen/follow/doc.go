@@ -61,6 +61,12 @@
 // passed over while it is down, for 100 ms after it has rejected a read, and while it has
 // answered none for a second. A rejected read is sent to the leader.
 //
+// # Several Raft groups
+//
+// If a Protocol calls [Link.Hosts], each group has a leader of its own, which the nodes report with
+// [Link.LeadsGroup] whenever it changes. There is one connection per node. Submit then never refuses:
+// a request waits for its own node or group, and delays no other.
+//
 // # How requests end
 //
 //   - answered: as the Protocol says.

@@ -37,6 +37,9 @@ type node struct {
 	told    bool // that it is down
 	leaving bool
 
+	// With several Raft groups: when it last lost one, and when it last answered a request.
+	deposedAt, answeredAt int64
+
 	reads   bool  // it is among Client.readers
 	shunned int64 // until when it gets no reads, because it has rejected one
 
@@ -52,6 +55,12 @@ type node struct {
 func (c *Client) elect() {
 	if c.pinned != nil {
 		c.electPinned()
+		return
+	}
+	if c.groups != nil {
+		for group := range c.groups.leaders {
+			c.electGroup(group)
+		}
 		return
 	}
 	var best, leader *node
@@ -317,7 +326,10 @@ func (c *Client) tick() {
 			c.cut(n, fmt.Sprintf("it left %d requests unanswered for 1 s after another node became the leader", n.held))
 		}
 	}
-	if c.target != nil {
+	if c.groups != nil {
+		c.reroute()
+	}
+	if c.target != nil || c.groups != nil {
 		return
 	}
 	c.elect() // a node may be barred no longer

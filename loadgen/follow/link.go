@@ -179,7 +179,7 @@ func (l *Link) retry(id uint32) {
 
 func (l *Link) release(id uint32) {
 	l.client.unsend(l, id)
-	l.node.progressAt[l.client.slots[id].op.Kind] = l.client.at
+	l.node.progressAt[l.client.slots[id].op.Kind], l.node.answeredAt = l.client.at, l.client.at
 	if l.client.inLine > 0 {
 		l.client.stir(l) // for the next in its line
 	}

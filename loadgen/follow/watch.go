@@ -22,6 +22,9 @@ func (n *node) silent(kind loadgen.Kind, now, limit int64) bool {
 // is stalled, and reclaims slots from stalled former leaders when the new one needs them.
 func (c *Client) watch() {
 	c.watchAt = c.at + AskEvery
+	if c.groups != nil {
+		c.watchGroups()
+	}
 	if c.target == nil {
 		return // tick polls
 	}
