@@ -156,6 +156,16 @@ func (s *responses) take(b []byte) error {
 	if err := a.decode(b); err != nil {
 		return err
 	}
+	if says := a.leadership; says != nil && says.Groups > 0 && s.says == nil {
+		if err := l.Hosts(int(says.Groups)); err != nil {
+			return err
+		}
+	}
+	for _, g := range a.groups {
+		if err := l.LeadsGroup(int(g.Group), int(g.Leader), g.Term); err != nil {
+			return err
+		}
+	}
 	if says := a.leadership; says != nil {
 		if int(says.Self) != l.Node {
 			return fmt.Errorf("it reports that it is node %d: list the hosts in node order, and check the port", says.Self)
@@ -193,7 +203,7 @@ func (s *responses) take(b []byte) error {
 				l.Done(id, loadgen.Completion{Outcome: loadgen.OK})
 			case End(end) == Uncertain:
 				l.Unserved(id, loadgen.Unknown, a.why())
-			case s.says.Leader == s.says.Self:
+			case s.says.Leader == s.says.Self || l.ClaimsGroupOf(id):
 				l.Unserved(id, loadgen.Failed, a.why())
 			default:
 				l.Again(id)

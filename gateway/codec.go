@@ -102,10 +102,11 @@ func (c serverCodec) Unmarshal(data mem.BufferSlice, v any) error {
 // request is gatewaypb.ProposeRequest.
 type request struct {
 	maxProposals int
-	proposals    []Proposal // reused by the next message
-	reads        []Proposal // those of them that read
-	received     int64      // when, if some of them are to be timed; else 0
-	bytes        int        // length of the message, which the commands keep alive
+	proposals    []Proposal   // reused by the next message
+	reads        []Proposal   // those of them that read
+	byGroup      [][]Proposal // the writes, while they are divided among several groups
+	received     int64        // when, if some of them are to be timed; else 0
+	bytes        int          // length of the message, which the commands keep alive
 }
 
 // decode reads a message; the commands are parts of buf.
@@ -160,7 +161,8 @@ type answers struct {
 	values     [][]byte // of those, parts of the message
 	timed      []timed
 	leadership *gatewaypb.Leadership // nil when it says nothing of that
-	reason     []byte                // of one of the failures, a part of the message
+	groups     []*gatewaypb.GroupLeader
+	reason     []byte // of one of the failures, a part of the message
 	lastReason string
 }
 
@@ -211,6 +213,7 @@ func (a *answers) decode(b []byte) error {
 		a.ids[i] = a.ids[i][:0]
 	}
 	a.read, a.values, a.timed, a.leadership, a.reason = a.read[:0], a.values[:0], a.timed[:0], nil, nil
+	a.groups = a.groups[:0]
 	for len(b) > 0 {
 		f, rest, err := cut(b)
 		if err != nil {
@@ -230,6 +233,9 @@ func (a *answers) decode(b []byte) error {
 				a.leadership = new(gatewaypb.Leadership)
 			}
 			err = proto.UnmarshalOptions{Merge: true}.Unmarshal(f.value, a.leadership)
+		case f.num == 9 && f.typ == protowire.BytesType:
+			g := new(gatewaypb.GroupLeader)
+			a.groups, err = append(a.groups, g), proto.Unmarshal(f.value, g)
 		case f.num == 8 && f.typ == protowire.BytesType:
 			var t timed
 			t, err = decodeTimed(f.value)
@@ -261,7 +267,7 @@ func appendIDs(ids []uint32, list []byte) ([]uint32, error) {
 
 // appendResponse encodes a ProposeResponse, by hand if it only acknowledges writes.
 func appendResponse(b []byte, m *gatewaypb.ProposeResponse) []byte {
-	if len(m.Applied) > 0 && len(m.Applied) == endsIn(m) && m.Leadership == nil && m.Reason == "" {
+	if len(m.Applied) > 0 && len(m.Applied) == endsIn(m) && m.Leadership == nil && m.Groups == nil && m.Reason == "" {
 		size := 0
 		for _, id := range m.Applied {
 			size += protowire.SizeVarint(uint64(id))

@@ -150,7 +150,7 @@ func (f *frameServer) writeAll() {
 		for _, c := range conns {
 			c.collect()
 		}
-		now := f.node.Leadership()
+		now := f.leadership()
 		for _, c := range conns {
 			c.flush(now, stopping)
 		}

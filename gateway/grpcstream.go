@@ -76,7 +76,7 @@ func (st *grpcStream) send() error {
 		} else if outstanding == 0 && end == nil && stopping {
 			end = errStopping
 		}
-		if st.finish(&out, st.server.node.Leadership()) {
+		if st.finish(&out, st.server.leadership()) {
 			if out.Leadership != nil {
 				st.server.announce(out.told)
 			}

@@ -51,7 +51,7 @@ func (s *Server) describe(r *gatewaypb.StatusResponse) *gatewaypb.StatusResponse
 	if node, ok := s.node.(SnapshotCounter); ok {
 		r.SnapshotsInstalled = node.SnapshotsInstalled()
 	}
-	if node, ok := s.node.(Reader); ok {
+	if node, ok := s.groups[0].Replica.(Reader); ok {
 		for _, level := range node.Reads() {
 			r.Reads = append(r.Reads, gatewaypb.Read(level+1))
 		}

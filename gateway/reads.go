@@ -42,8 +42,12 @@ type question struct {
 
 // read answers a message's reads, those that need a confirmation later.
 func (s *Server) read(b *batch, asked []Proposal) {
+	type queue struct {
+		group *hosted
+		level loadgen.Consistency
+	}
 	var local []question
-	var levels [len(s.reads)]bool
+	queues := make([]queue, 0, 8) // those that the message has added to
 	for _, p := range asked {
 		if len(p.Command) != kv.KeySize || p.read < gatewaypb.Read_READ_LINEARIZABLE || p.read > gatewaypb.Read_READ_VERIFY_LEADER {
 			b.Done(p.ID, Rejected, fmt.Errorf("a read of level %d and %d bytes: expected a known level and a key of %d bytes", p.read, len(p.Command), kv.KeySize))
@@ -54,23 +58,24 @@ func (s *Server) read(b *batch, asked []Proposal) {
 			local = append(local, q)
 			continue
 		}
-		level := loadgen.Consistency(p.read - 1)
-		r := &s.reads[level]
+		to := queue{s.groupOf(q.key), loadgen.Consistency(p.read - 1)}
+		r := &to.group.reads[to.level]
 		r.mu.Lock()
 		r.waiting = append(r.waiting, q)
 		r.mu.Unlock()
-		levels[level] = true
-	}
-	for level, asked := range levels {
-		if asked {
-			s.dispatch(&s.reads[level], loadgen.Consistency(level))
+		if len(queues) == 0 || queues[len(queues)-1] != to {
+			queues = append(queues, to)
 		}
+	}
+	for _, q := range queues {
+		s.dispatch(q.group, q.level)
 	}
 	s.answer(local)
 }
 
 // dispatch begins a confirmation for the reads that wait, now or after the gap.
-func (s *Server) dispatch(r *reads, level loadgen.Consistency) {
+func (s *Server) dispatch(g *hosted, level loadgen.Consistency) {
+	r := &g.reads[level]
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	switch wait := confirmGap - time.Since(r.began); {
@@ -79,7 +84,7 @@ func (s *Server) dispatch(r *reads, level loadgen.Consistency) {
 		asked := r.waiting
 		r.waiting, r.spare, r.began = r.spare, nil, time.Now()
 		r.confirming++
-		s.running.Go(func() { s.confirm(r, level, asked) })
+		s.running.Go(func() { s.confirm(g, level, asked) })
 	case !r.pacing:
 		r.pacing = true
 		s.running.Go(func() {
@@ -87,19 +92,23 @@ func (s *Server) dispatch(r *reads, level loadgen.Consistency) {
 			r.mu.Lock()
 			r.pacing = false
 			r.mu.Unlock()
-			s.dispatch(r, level)
+			s.dispatch(g, level)
 		})
 	}
 }
 
 // confirm has one confirmation made, and answers the reads that share it.
-func (s *Server) confirm(r *reads, level loadgen.Consistency, asked []question) {
+func (s *Server) confirm(g *hosted, level loadgen.Consistency, asked []question) {
+	r := &g.reads[level]
 	ctx, cancel := context.WithTimeout(s.serving, confirmTimeout)
-	err := s.node.Confirm(ctx, level)
+	err := g.Confirm(ctx, level)
 	cancel()
 	if err == nil {
 		s.answer(asked)
 	} else {
+		if s.leaders != nil { // as in groupSink.Done
+			s.leaders.changes.Mark(loadgen.GroupOf(asked[0].key, len(s.groups)))
+		}
 		for _, q := range asked {
 			q.batch.Done(q.id, Rejected, err)
 		}
@@ -109,7 +118,7 @@ func (s *Server) confirm(r *reads, level loadgen.Consistency, asked []question) 
 	r.spare = asked[:0]
 	r.confirming--
 	r.mu.Unlock()
-	s.dispatch(r, level)
+	s.dispatch(g, level)
 }
 
 // answer questions with what the state machine holds now, all of one moment.
@@ -121,7 +130,7 @@ func (s *Server) answer(asked []question) {
 	for i, q := range asked {
 		keys[i] = q.key
 	}
-	s.opts.State.Values(keys, values)
+	s.values(keys, values)
 	for len(asked) > 0 {
 		b, n := asked[0].batch, 1
 		for n < len(asked) && asked[n].batch == b {
@@ -141,15 +150,32 @@ func (s *Server) answer(asked []question) {
 	}
 }
 
+// values is kv.Machine.Values. Several groups have no common index.
+func (s *Server) values(keys []uint64, values [][]byte) (applied uint64) {
+	if s.leaders == nil {
+		return s.opts.State.Values(keys, values)
+	}
+	for i, key := range keys {
+		s.groupOf(key).State.Values(keys[i:i+1], values[i:i+1])
+	}
+	return 0
+}
+
 // Values implements the rpc of that name.
 func (s *Server) Values(_ context.Context, req *gatewaypb.ValuesRequest) (*gatewaypb.ValuesResponse, error) {
 	r := &gatewaypb.ValuesResponse{Values: make([][]byte, len(req.Keys))}
-	r.Applied = s.opts.State.Values(req.Keys, r.Values)
+	r.Applied = s.values(req.Keys, r.Values)
+	for i := 0; s.leaders != nil && i < len(s.groups); i++ {
+		r.Applied += s.groups[i].State.Status().Applied
+	}
 	return r, nil
 }
 
 // Writes implements the rpc of that name.
 func (s *Server) Writes(_ context.Context, req *gatewaypb.WritesRequest) (*gatewaypb.WritesResponse, error) {
+	if s.leaders != nil {
+		return s.groupWrites(req.First, req.Last)
+	}
 	r := new(gatewaypb.WritesResponse)
 	r.Writes, r.Next, r.Floor, r.Twice = s.opts.State.Writes(req.First, req.Last)
 	return r, nil

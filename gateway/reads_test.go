@@ -53,7 +53,7 @@ func TestReadConfirmationsOverlap(t *testing.T) {
 		}
 	}
 	wait := func(n int) {
-		r := &f.server.reads[loadgen.Linearizable]
+		r := &f.server.groups[0].reads[loadgen.Linearizable]
 		for waiting := -1; waiting != n; time.Sleep(time.Millisecond) {
 			r.mu.Lock()
 			waiting = len(r.waiting)

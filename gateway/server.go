@@ -16,7 +16,6 @@ import (
 
 	"raftrig/gateway/gatewaypb"
 	"raftrig/gateway/kv"
-	"raftrig/loadgen"
 	"raftrig/record"
 )
 
@@ -88,16 +87,17 @@ const (
 // Server answers the gateway's clients from a Replica.
 type Server struct {
 	gatewaypb.UnimplementedGatewayServer
-	node    Replica
+	groups  []hosted
+	node    Replica  // nil with several groups
+	leaders *leaders // nil with one
 	opts    ServerOptions
 	grpc    *grpc.Server
 	serving context.Context // until Stop; then streams come to their end
 	stop    context.CancelFunc
 	open    context.Context // until Stop's deadline; then connections are closed
 	abort   context.CancelFunc
-	running sync.WaitGroup                  // goroutines that gRPC does not know of
-	reads   [loadgen.VerifyLeader + 1]reads // by what they need confirmed
-	bytes   atomic.Int64                    // of the messages that hold proposals without an end
+	running sync.WaitGroup // goroutines that gRPC does not know of
+	bytes   atomic.Int64   // of the messages that hold proposals without an end
 
 	announced   atomic.Pointer[Leadership]
 	collections atomic.Int64 // that its signals have covered
@@ -109,7 +109,17 @@ type Server struct {
 // NewServer makes a server for node; Serve or ServeCommon starts it. Stop has to be called in
 // either case.
 func NewServer(node Replica, opts ServerOptions) *Server {
-	s := &Server{node: node, opts: opts.withDefaults(), streams: make(map[*stream]struct{})}
+	s := newServer([]Group{{node, opts.State}}, opts)
+	s.node = node
+	s.running.Go(s.pollLeadership)
+	return s
+}
+
+func newServer(groups []Group, opts ServerOptions) *Server {
+	s := &Server{groups: make([]hosted, len(groups)), opts: opts.withDefaults(), streams: make(map[*stream]struct{})}
+	for i, g := range groups {
+		s.groups[i].Group = g
+	}
 	if opts.Stamps != nil {
 		opts.Stamps.synced.Store(opts.Durable == record.Synced)
 	}
@@ -129,7 +139,6 @@ func NewServer(node Replica, opts ServerOptions) *Server {
 	)
 	gatewaypb.RegisterGatewayServer(s.grpc, s)
 	gatewaypb.RegisterMembersServer(s.grpc, membersService{server: s})
-	s.running.Go(s.pollLeadership)
 	return s
 }
 
@@ -185,6 +194,15 @@ func (s *Server) pollLeadership() {
 	}
 }
 
+// leadership asks the node who leads. With several groups it updates their leaders instead.
+func (s *Server) leadership() Leadership {
+	if s.leaders == nil {
+		return s.node.Leadership()
+	}
+	s.refreshLeaders()
+	return Leadership{}
+}
+
 // announce has all streams tell their clients who leads, if that has changed. To wake them for
 // each new stream or each poll would take seconds with thousands of connections.
 func (s *Server) announce(now Leadership) {
@@ -210,23 +228,16 @@ func (s *Server) Status(_ context.Context, req *gatewaypb.StatusRequest) (*gatew
 	if req.GetSignals() {
 		return &gatewaypb.StatusResponse{Node: uint32(s.opts.Self), Signals: s.measure()}, nil
 	}
-	leadership, state := s.node.Leadership(), s.opts.State.Status()
-	snapshot, first := s.node.Log()
-	return s.describe(&gatewaypb.StatusResponse{
-		Node:     uint32(s.opts.Self),
-		Leader:   uint32(leadership.Leader),
-		Term:     leadership.Term,
-		Applied:  state.Applied,
-		Count:    state.Count,
-		Digest:   state.Digest(),
-		Version:  s.opts.Version,
-		Log:      s.opts.Log,
-		Durable:  s.opts.Durable,
-		Settings: s.opts.Settings,
-		Build:    s.opts.Build,
-		Snapshot: snapshot,
-		First:    first,
-	}), nil
+	o := &s.opts
+	r := &gatewaypb.StatusResponse{Node: uint32(o.Self), Version: o.Version, Log: o.Log, Durable: o.Durable, Settings: o.Settings, Build: o.Build}
+	if s.leaders != nil {
+		s.groupStatus(r)
+		return s.describe(r), nil
+	}
+	leadership, state := s.node.Leadership(), o.State.Status()
+	r.Leader, r.Term, r.Applied, r.Count, r.Digest = uint32(leadership.Leader), leadership.Term, state.Applied, state.Count, state.Digest()
+	r.Snapshot, r.First = s.node.Log()
+	return s.describe(r), nil
 }
 
 // TransferLeader implements the rpc of that name.
@@ -234,7 +245,10 @@ func (s *Server) TransferLeader(ctx context.Context, req *gatewaypb.TransferLead
 	if req.To == 0 || req.To > 1<<16 {
 		return nil, status.Errorf(codes.InvalidArgument, "transfer to node %d: nodes count from 1", req.To)
 	}
-	if err := s.node.TransferLeader(ctx, int(req.To)); err != nil {
+	if int(req.Group) >= len(s.groups) {
+		return nil, status.Errorf(codes.InvalidArgument, "transfer of group %d: this node has groups 0 to %d", req.Group, len(s.groups)-1)
+	}
+	if err := s.groups[req.Group].TransferLeader(ctx, int(req.To)); err != nil {
 		return nil, status.Errorf(codeOf(err), "transfer to node %d: %v", req.To, err)
 	}
 	return &gatewaypb.TransferLeaderResponse{}, nil

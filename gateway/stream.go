@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 
 	"raftrig/gateway/gatewaypb"
+	"raftrig/gateway/kv"
 )
 
 // stream is one client's proposals, on either transport: the state that its receiver, its
@@ -61,7 +62,10 @@ type batch struct {
 	stream *stream
 	left   atomic.Int64
 	bytes  int64
-	timed  bool // some of it are to be
+	// each is the part of bytes that one end frees. It is 0 with one group; several copy their
+	// commands, and one that is stalled must not hold the room of the others.
+	each  int64
+	timed bool // some of it are to be
 }
 
 // Done implements Sink. It takes a lock and appends an id; the sender does the
@@ -92,13 +96,17 @@ func (b *batch) Done(id uint32, end End, err error) {
 // is nobody left to tell.
 func (b *batch) ended(n int) bool {
 	st := b.stream
+	freed := b.each * int64(n)
 	if b.left.Add(-int64(n)) == 0 {
-		st.bytes -= b.bytes
-		st.server.bytes.Add(-b.bytes)
-		st.room.Signal()
-		if b.timed {
+		if freed = b.bytes; b.timed {
 			st.server.opts.Stamps.wanted.Add(-1)
 		}
+	}
+	if freed > 0 {
+		b.bytes -= freed
+		st.bytes -= freed
+		st.server.bytes.Add(-freed)
+		st.room.Signal()
 	}
 	return st.next != nil
 }
@@ -129,6 +137,9 @@ func (st *stream) submit(in *request) {
 	check := st.server.opts.Check
 	b := &batch{stream: st, bytes: int64(in.bytes)}
 	b.left.Store(int64(len(in.proposals)))
+	if st.server.leaders != nil {
+		b.each, check = b.bytes/int64(len(in.proposals)), kv.Check // the key selects the group
+	}
 	if in.received > 0 {
 		b.time(in.proposals, in.received)
 	}
@@ -148,7 +159,9 @@ func (st *stream) submit(in *request) {
 		return err != nil
 	})
 	st.server.read(b, in.reads)
-	if len(writes) > 0 {
+	if st.server.leaders != nil {
+		st.server.proposeByGroup(in, writes, b)
+	} else if len(writes) > 0 {
 		st.server.node.Propose(writes, b)
 	}
 	clear(in.proposals) // do not keep the commands alive
@@ -158,7 +171,8 @@ func (st *stream) submit(in *request) {
 type outbox struct {
 	*gatewaypb.ProposeResponse
 	told         Leadership
-	reads, timed int // answers of these kinds that earlier parts had
+	version      uint64 // of the groups' leaders that the client has
+	reads, timed int    // answers of these kinds that earlier parts had
 }
 
 func newOutbox() outbox {
@@ -180,12 +194,18 @@ func (st *stream) take(out *outbox) (outstanding int) {
 // node must be asked after take: it rejects as soon as it has stepped down, and a client
 // must not see such a rejection while it still believes that the node leads.
 func (st *stream) finish(out *outbox, now Leadership) bool {
+	first := out.told.Leader < 0
 	if now != out.told {
 		out.told = now
 		out.Leadership = &gatewaypb.Leadership{Leader: uint32(now.Leader), Term: now.Term, Self: uint32(st.server.opts.Self)}
 	}
+	if l := st.server.leaders; l != nil {
+		if l.tell(out); first {
+			out.Leadership.Groups = uint32(len(l.groups))
+		}
+	}
 	leaves(out.Timed)
-	return out.Leadership != nil || endsIn(out.ProposeResponse) > 0
+	return out.Leadership != nil || out.Groups != nil || endsIn(out.ProposeResponse) > 0
 }
 
 // A message has values of at most partBytes, or one value, and at most partTimed stages.
@@ -207,7 +227,7 @@ func (out *outbox) part() (m *gatewaypb.ProposeResponse, last bool) {
 	if last && out.reads+out.timed == 0 {
 		return out.ProposeResponse, true
 	}
-	m = &gatewaypb.ProposeResponse{Leadership: out.Leadership, Read: out.Read[out.reads:reads], Values: out.Values[out.reads:reads], Timed: out.Timed[out.timed:timed]}
+	m = &gatewaypb.ProposeResponse{Leadership: out.Leadership, Groups: out.Groups, Read: out.Read[out.reads:reads], Values: out.Values[out.reads:reads], Timed: out.Timed[out.timed:timed]}
 	out.reads, out.timed = reads, timed
 	if last {
 		m.Applied, m.Rejected, m.Unknown, m.Reason = out.Applied, out.Rejected, out.Unknown, out.Reason
@@ -220,7 +240,7 @@ func (st *stream) sent(out *outbox) (outstanding int) {
 	ended := endsIn(out.ProposeResponse)
 	clear(out.Values) // do not keep them alive
 	out.Applied, out.Rejected, out.Unknown, out.Read, out.Values = out.Applied[:0], out.Rejected[:0], out.Unknown[:0], out.Read[:0], out.Values[:0]
-	out.Timed, out.Leadership, out.Reason = out.Timed[:0], nil, ""
+	out.Timed, out.Leadership, out.Groups, out.Reason = out.Timed[:0], nil, nil, ""
 	out.reads, out.timed = 0, 0
 	st.mu.Lock()
 	defer st.mu.Unlock()

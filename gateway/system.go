@@ -121,6 +121,9 @@ func (c *remote) Status(ctx context.Context) []loadgen.NodeStatus {
 		if loadgen.IsPolling(ctx) {
 			n.Elapsed = time.Since(began)
 		}
+		for _, g := range r.Groups {
+			n.Groups = append(n.Groups, loadgen.GroupStatus{Leader: int(g.Leader), Term: g.Term, Applied: g.Applied, Count: g.Count, Digest: g.Digest})
+		}
 		if j := r.Jit; j != nil {
 			n.JIT = &loadgen.JITStatus{Optimizing: j.Optimizing, CompileMS: j.CompileMs, RunnableMS: j.RunnableMs}
 		}
@@ -147,9 +150,12 @@ func (c *remote) TransferLeader(ctx context.Context, node int) error {
 
 // RequestTransfer implements optional.Transferrer.
 func (c *remote) RequestTransfer(ctx context.Context, leader, node int) error {
-	request := &gatewaypb.TransferLeaderRequest{To: uint32(node)}
+	return c.requestTransfer(ctx, leader, &gatewaypb.TransferLeaderRequest{To: uint32(node)})
+}
+
+func (c *remote) requestTransfer(ctx context.Context, leader int, request *gatewaypb.TransferLeaderRequest) error {
 	if err := c.call(ctx, c.addrs[leader-1], frame.TransferLeader, request, new(gatewaypb.TransferLeaderResponse)); err != nil {
-		return fmt.Errorf("transfer from node %d to node %d: %w", leader, node, err)
+		return fmt.Errorf("transfer from node %d to node %d: %w", leader, request.To, err)
 	}
 	return nil
 }

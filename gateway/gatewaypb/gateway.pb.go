@@ -272,7 +272,10 @@ type ProposeResponse struct {
 	Read   []uint32 `protobuf:"varint,6,rep,packed,name=read,proto3" json:"read,omitempty"`
 	Values [][]byte `protobuf:"bytes,7,rep,name=values,proto3" json:"values,omitempty"`
 	// Applied too, with where this node had them.
-	Timed         []*Timed `protobuf:"bytes,8,rep,name=timed,proto3" json:"timed,omitempty"`
+	Timed []*Timed `protobuf:"bytes,8,rep,name=timed,proto3" json:"timed,omitempty"`
+	// With several Raft groups: the leaders that have changed since the last response. The
+	// first response has all that are known.
+	Groups        []*GroupLeader `protobuf:"bytes,9,rep,name=groups,proto3" json:"groups,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -363,6 +366,74 @@ func (x *ProposeResponse) GetTimed() []*Timed {
 	return nil
 }
 
+func (x *ProposeResponse) GetGroups() []*GroupLeader {
+	if x != nil {
+		return x.Groups
+	}
+	return nil
+}
+
+// GroupLeader is Leadership for one of several Raft groups, which count from 0.
+type GroupLeader struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Group         uint32                 `protobuf:"varint,1,opt,name=group,proto3" json:"group,omitempty"`
+	Leader        uint32                 `protobuf:"varint,2,opt,name=leader,proto3" json:"leader,omitempty"`
+	Term          uint64                 `protobuf:"varint,3,opt,name=term,proto3" json:"term,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GroupLeader) Reset() {
+	*x = GroupLeader{}
+	mi := &file_gateway_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GroupLeader) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GroupLeader) ProtoMessage() {}
+
+func (x *GroupLeader) ProtoReflect() protoreflect.Message {
+	mi := &file_gateway_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GroupLeader.ProtoReflect.Descriptor instead.
+func (*GroupLeader) Descriptor() ([]byte, []int) {
+	return file_gateway_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *GroupLeader) GetGroup() uint32 {
+	if x != nil {
+		return x.Group
+	}
+	return 0
+}
+
+func (x *GroupLeader) GetLeader() uint32 {
+	if x != nil {
+		return x.Leader
+	}
+	return 0
+}
+
+func (x *GroupLeader) GetTerm() uint64 {
+	if x != nil {
+		return x.Term
+	}
+	return 0
+}
+
 // Timed is for how long a leader had a write, by its own clock: loadgen.Stages. Times are
 // in nanoseconds, one after the other.
 type Timed struct {
@@ -378,7 +449,7 @@ type Timed struct {
 
 func (x *Timed) Reset() {
 	*x = Timed{}
-	mi := &file_gateway_proto_msgTypes[3]
+	mi := &file_gateway_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -390,7 +461,7 @@ func (x *Timed) String() string {
 func (*Timed) ProtoMessage() {}
 
 func (x *Timed) ProtoReflect() protoreflect.Message {
-	mi := &file_gateway_proto_msgTypes[3]
+	mi := &file_gateway_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -403,7 +474,7 @@ func (x *Timed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Timed.ProtoReflect.Descriptor instead.
 func (*Timed) Descriptor() ([]byte, []int) {
-	return file_gateway_proto_rawDescGZIP(), []int{3}
+	return file_gateway_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *Timed) GetId() uint32 {
@@ -447,14 +518,16 @@ type Leadership struct {
 	Leader uint32 `protobuf:"varint,1,opt,name=leader,proto3" json:"leader,omitempty"`
 	Term   uint64 `protobuf:"varint,2,opt,name=term,proto3" json:"term,omitempty"`
 	// The node that says so.
-	Self          uint32 `protobuf:"varint,3,opt,name=self,proto3" json:"self,omitempty"`
+	Self uint32 `protobuf:"varint,3,opt,name=self,proto3" json:"self,omitempty"`
+	// The number of Raft groups, if there are several. leader and term are then 0.
+	Groups        uint32 `protobuf:"varint,4,opt,name=groups,proto3" json:"groups,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Leadership) Reset() {
 	*x = Leadership{}
-	mi := &file_gateway_proto_msgTypes[4]
+	mi := &file_gateway_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -466,7 +539,7 @@ func (x *Leadership) String() string {
 func (*Leadership) ProtoMessage() {}
 
 func (x *Leadership) ProtoReflect() protoreflect.Message {
-	mi := &file_gateway_proto_msgTypes[4]
+	mi := &file_gateway_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -479,7 +552,7 @@ func (x *Leadership) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Leadership.ProtoReflect.Descriptor instead.
 func (*Leadership) Descriptor() ([]byte, []int) {
-	return file_gateway_proto_rawDescGZIP(), []int{4}
+	return file_gateway_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Leadership) GetLeader() uint32 {
@@ -503,6 +576,13 @@ func (x *Leadership) GetSelf() uint32 {
 	return 0
 }
 
+func (x *Leadership) GetGroups() uint32 {
+	if x != nil {
+		return x.Groups
+	}
+	return 0
+}
+
 type StatusRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Asks for node and signals alone. A server may ignore it and send its whole status.
@@ -513,7 +593,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_gateway_proto_msgTypes[5]
+	mi := &file_gateway_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -525,7 +605,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_gateway_proto_msgTypes[5]
+	mi := &file_gateway_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -538,7 +618,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_gateway_proto_rawDescGZIP(), []int{5}
+	return file_gateway_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *StatusRequest) GetSignals() bool {
@@ -581,14 +661,16 @@ type StatusResponse struct {
 	// Only from a server that compiles its code while it runs.
 	Jit *Jit `protobuf:"bytes,19,opt,name=jit,proto3" json:"jit,omitempty"`
 	// Measurements for the diagnosis, by the names in docs/frontend.md.
-	Signals       map[string]float64 `protobuf:"bytes,20,rep,name=signals,proto3" json:"signals,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"fixed64,2,opt,name=value"`
+	Signals map[string]float64 `protobuf:"bytes,20,rep,name=signals,proto3" json:"signals,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"fixed64,2,opt,name=value"`
+	// One for each Raft group, if there are several. They replace the fields of the same names.
+	Groups        []*GroupStatus `protobuf:"bytes,21,rep,name=groups,proto3" json:"groups,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *StatusResponse) Reset() {
 	*x = StatusResponse{}
-	mi := &file_gateway_proto_msgTypes[6]
+	mi := &file_gateway_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -600,7 +682,7 @@ func (x *StatusResponse) String() string {
 func (*StatusResponse) ProtoMessage() {}
 
 func (x *StatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_gateway_proto_msgTypes[6]
+	mi := &file_gateway_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -613,7 +695,7 @@ func (x *StatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusResponse.ProtoReflect.Descriptor instead.
 func (*StatusResponse) Descriptor() ([]byte, []int) {
-	return file_gateway_proto_rawDescGZIP(), []int{6}
+	return file_gateway_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *StatusResponse) GetNode() uint32 {
@@ -749,6 +831,89 @@ func (x *StatusResponse) GetSignals() map[string]float64 {
 	return nil
 }
 
+func (x *StatusResponse) GetGroups() []*GroupStatus {
+	if x != nil {
+		return x.Groups
+	}
+	return nil
+}
+
+type GroupStatus struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Leader        uint32                 `protobuf:"varint,1,opt,name=leader,proto3" json:"leader,omitempty"`
+	Term          uint64                 `protobuf:"varint,2,opt,name=term,proto3" json:"term,omitempty"`
+	Applied       uint64                 `protobuf:"varint,3,opt,name=applied,proto3" json:"applied,omitempty"`
+	Count         uint64                 `protobuf:"varint,4,opt,name=count,proto3" json:"count,omitempty"`
+	Digest        string                 `protobuf:"bytes,5,opt,name=digest,proto3" json:"digest,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GroupStatus) Reset() {
+	*x = GroupStatus{}
+	mi := &file_gateway_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GroupStatus) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GroupStatus) ProtoMessage() {}
+
+func (x *GroupStatus) ProtoReflect() protoreflect.Message {
+	mi := &file_gateway_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GroupStatus.ProtoReflect.Descriptor instead.
+func (*GroupStatus) Descriptor() ([]byte, []int) {
+	return file_gateway_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *GroupStatus) GetLeader() uint32 {
+	if x != nil {
+		return x.Leader
+	}
+	return 0
+}
+
+func (x *GroupStatus) GetTerm() uint64 {
+	if x != nil {
+		return x.Term
+	}
+	return 0
+}
+
+func (x *GroupStatus) GetApplied() uint64 {
+	if x != nil {
+		return x.Applied
+	}
+	return 0
+}
+
+func (x *GroupStatus) GetCount() uint64 {
+	if x != nil {
+		return x.Count
+	}
+	return 0
+}
+
+func (x *GroupStatus) GetDigest() string {
+	if x != nil {
+		return x.Digest
+	}
+	return ""
+}
+
 // Jit has the counters of a JIT compiler since its process started: loadgen.JITStatus.
 type Jit struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -761,7 +926,7 @@ type Jit struct {
 
 func (x *Jit) Reset() {
 	*x = Jit{}
-	mi := &file_gateway_proto_msgTypes[7]
+	mi := &file_gateway_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -773,7 +938,7 @@ func (x *Jit) String() string {
 func (*Jit) ProtoMessage() {}
 
 func (x *Jit) ProtoReflect() protoreflect.Message {
-	mi := &file_gateway_proto_msgTypes[7]
+	mi := &file_gateway_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -786,7 +951,7 @@ func (x *Jit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Jit.ProtoReflect.Descriptor instead.
 func (*Jit) Descriptor() ([]byte, []int) {
-	return file_gateway_proto_rawDescGZIP(), []int{7}
+	return file_gateway_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Jit) GetOptimizing() bool {
@@ -820,7 +985,7 @@ type ChangeMembersRequest struct {
 
 func (x *ChangeMembersRequest) Reset() {
 	*x = ChangeMembersRequest{}
-	mi := &file_gateway_proto_msgTypes[8]
+	mi := &file_gateway_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -832,7 +997,7 @@ func (x *ChangeMembersRequest) String() string {
 func (*ChangeMembersRequest) ProtoMessage() {}
 
 func (x *ChangeMembersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_gateway_proto_msgTypes[8]
+	mi := &file_gateway_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -845,7 +1010,7 @@ func (x *ChangeMembersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeMembersRequest.ProtoReflect.Descriptor instead.
 func (*ChangeMembersRequest) Descriptor() ([]byte, []int) {
-	return file_gateway_proto_rawDescGZIP(), []int{8}
+	return file_gateway_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ChangeMembersRequest) GetChange() Change {
@@ -870,7 +1035,7 @@ type ChangeMembersResponse struct {
 
 func (x *ChangeMembersResponse) Reset() {
 	*x = ChangeMembersResponse{}
-	mi := &file_gateway_proto_msgTypes[9]
+	mi := &file_gateway_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -882,7 +1047,7 @@ func (x *ChangeMembersResponse) String() string {
 func (*ChangeMembersResponse) ProtoMessage() {}
 
 func (x *ChangeMembersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_gateway_proto_msgTypes[9]
+	mi := &file_gateway_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -895,7 +1060,7 @@ func (x *ChangeMembersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeMembersResponse.ProtoReflect.Descriptor instead.
 func (*ChangeMembersResponse) Descriptor() ([]byte, []int) {
-	return file_gateway_proto_rawDescGZIP(), []int{9}
+	return file_gateway_proto_rawDescGZIP(), []int{11}
 }
 
 // Error answers a call that failed, in the common front end's framing.
@@ -910,7 +1075,7 @@ type Error struct {
 
 func (x *Error) Reset() {
 	*x = Error{}
-	mi := &file_gateway_proto_msgTypes[10]
+	mi := &file_gateway_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -922,7 +1087,7 @@ func (x *Error) String() string {
 func (*Error) ProtoMessage() {}
 
 func (x *Error) ProtoReflect() protoreflect.Message {
-	mi := &file_gateway_proto_msgTypes[10]
+	mi := &file_gateway_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -935,7 +1100,7 @@ func (x *Error) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Error.ProtoReflect.Descriptor instead.
 func (*Error) Descriptor() ([]byte, []int) {
-	return file_gateway_proto_rawDescGZIP(), []int{10}
+	return file_gateway_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Error) GetMessage() string {
@@ -953,15 +1118,17 @@ func (x *Error) GetUnsupported() bool {
 }
 
 type TransferLeaderRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	To            uint32                 `protobuf:"varint,1,opt,name=to,proto3" json:"to,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	To    uint32                 `protobuf:"varint,1,opt,name=to,proto3" json:"to,omitempty"`
+	// One of several Raft groups.
+	Group         uint32 `protobuf:"varint,2,opt,name=group,proto3" json:"group,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *TransferLeaderRequest) Reset() {
 	*x = TransferLeaderRequest{}
-	mi := &file_gateway_proto_msgTypes[11]
+	mi := &file_gateway_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -973,7 +1140,7 @@ func (x *TransferLeaderRequest) String() string {
 func (*TransferLeaderRequest) ProtoMessage() {}
 
 func (x *TransferLeaderRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_gateway_proto_msgTypes[11]
+	mi := &file_gateway_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -986,12 +1153,19 @@ func (x *TransferLeaderRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeaderRequest.ProtoReflect.Descriptor instead.
 func (*TransferLeaderRequest) Descriptor() ([]byte, []int) {
-	return file_gateway_proto_rawDescGZIP(), []int{11}
+	return file_gateway_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *TransferLeaderRequest) GetTo() uint32 {
 	if x != nil {
 		return x.To
+	}
+	return 0
+}
+
+func (x *TransferLeaderRequest) GetGroup() uint32 {
+	if x != nil {
+		return x.Group
 	}
 	return 0
 }
@@ -1004,7 +1178,7 @@ type TransferLeaderResponse struct {
 
 func (x *TransferLeaderResponse) Reset() {
 	*x = TransferLeaderResponse{}
-	mi := &file_gateway_proto_msgTypes[12]
+	mi := &file_gateway_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1016,7 +1190,7 @@ func (x *TransferLeaderResponse) String() string {
 func (*TransferLeaderResponse) ProtoMessage() {}
 
 func (x *TransferLeaderResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_gateway_proto_msgTypes[12]
+	mi := &file_gateway_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1029,7 +1203,7 @@ func (x *TransferLeaderResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeaderResponse.ProtoReflect.Descriptor instead.
 func (*TransferLeaderResponse) Descriptor() ([]byte, []int) {
-	return file_gateway_proto_rawDescGZIP(), []int{12}
+	return file_gateway_proto_rawDescGZIP(), []int{14}
 }
 
 type CampaignRequest struct {
@@ -1040,7 +1214,7 @@ type CampaignRequest struct {
 
 func (x *CampaignRequest) Reset() {
 	*x = CampaignRequest{}
-	mi := &file_gateway_proto_msgTypes[13]
+	mi := &file_gateway_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1052,7 +1226,7 @@ func (x *CampaignRequest) String() string {
 func (*CampaignRequest) ProtoMessage() {}
 
 func (x *CampaignRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_gateway_proto_msgTypes[13]
+	mi := &file_gateway_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1065,7 +1239,7 @@ func (x *CampaignRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CampaignRequest.ProtoReflect.Descriptor instead.
 func (*CampaignRequest) Descriptor() ([]byte, []int) {
-	return file_gateway_proto_rawDescGZIP(), []int{13}
+	return file_gateway_proto_rawDescGZIP(), []int{15}
 }
 
 type CampaignResponse struct {
@@ -1076,7 +1250,7 @@ type CampaignResponse struct {
 
 func (x *CampaignResponse) Reset() {
 	*x = CampaignResponse{}
-	mi := &file_gateway_proto_msgTypes[14]
+	mi := &file_gateway_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1088,7 +1262,7 @@ func (x *CampaignResponse) String() string {
 func (*CampaignResponse) ProtoMessage() {}
 
 func (x *CampaignResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_gateway_proto_msgTypes[14]
+	mi := &file_gateway_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1101,7 +1275,7 @@ func (x *CampaignResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CampaignResponse.ProtoReflect.Descriptor instead.
 func (*CampaignResponse) Descriptor() ([]byte, []int) {
-	return file_gateway_proto_rawDescGZIP(), []int{14}
+	return file_gateway_proto_rawDescGZIP(), []int{16}
 }
 
 type ValuesRequest struct {
@@ -1113,7 +1287,7 @@ type ValuesRequest struct {
 
 func (x *ValuesRequest) Reset() {
 	*x = ValuesRequest{}
-	mi := &file_gateway_proto_msgTypes[15]
+	mi := &file_gateway_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1125,7 +1299,7 @@ func (x *ValuesRequest) String() string {
 func (*ValuesRequest) ProtoMessage() {}
 
 func (x *ValuesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_gateway_proto_msgTypes[15]
+	mi := &file_gateway_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1138,7 +1312,7 @@ func (x *ValuesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ValuesRequest.ProtoReflect.Descriptor instead.
 func (*ValuesRequest) Descriptor() ([]byte, []int) {
-	return file_gateway_proto_rawDescGZIP(), []int{15}
+	return file_gateway_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ValuesRequest) GetKeys() []uint64 {
@@ -1151,15 +1325,16 @@ func (x *ValuesRequest) GetKeys() []uint64 {
 type ValuesResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// One for each key, or for as many as fit into a frame; empty for a missing key.
-	Values        [][]byte `protobuf:"bytes,1,rep,name=values,proto3" json:"values,omitempty"`
-	Applied       uint64   `protobuf:"varint,2,opt,name=applied,proto3" json:"applied,omitempty"`
+	Values [][]byte `protobuf:"bytes,1,rep,name=values,proto3" json:"values,omitempty"`
+	// With several Raft groups, the sum of their indexes.
+	Applied       uint64 `protobuf:"varint,2,opt,name=applied,proto3" json:"applied,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ValuesResponse) Reset() {
 	*x = ValuesResponse{}
-	mi := &file_gateway_proto_msgTypes[16]
+	mi := &file_gateway_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1171,7 +1346,7 @@ func (x *ValuesResponse) String() string {
 func (*ValuesResponse) ProtoMessage() {}
 
 func (x *ValuesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_gateway_proto_msgTypes[16]
+	mi := &file_gateway_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1184,7 +1359,7 @@ func (x *ValuesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ValuesResponse.ProtoReflect.Descriptor instead.
 func (*ValuesResponse) Descriptor() ([]byte, []int) {
-	return file_gateway_proto_rawDescGZIP(), []int{16}
+	return file_gateway_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ValuesResponse) GetValues() [][]byte {
@@ -1211,7 +1386,7 @@ type WritesRequest struct {
 
 func (x *WritesRequest) Reset() {
 	*x = WritesRequest{}
-	mi := &file_gateway_proto_msgTypes[17]
+	mi := &file_gateway_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1223,7 +1398,7 @@ func (x *WritesRequest) String() string {
 func (*WritesRequest) ProtoMessage() {}
 
 func (x *WritesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_gateway_proto_msgTypes[17]
+	mi := &file_gateway_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1236,7 +1411,7 @@ func (x *WritesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WritesRequest.ProtoReflect.Descriptor instead.
 func (*WritesRequest) Descriptor() ([]byte, []int) {
-	return file_gateway_proto_rawDescGZIP(), []int{17}
+	return file_gateway_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *WritesRequest) GetFirst() uint64 {
@@ -1269,7 +1444,7 @@ type WritesResponse struct {
 
 func (x *WritesResponse) Reset() {
 	*x = WritesResponse{}
-	mi := &file_gateway_proto_msgTypes[18]
+	mi := &file_gateway_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1281,7 +1456,7 @@ func (x *WritesResponse) String() string {
 func (*WritesResponse) ProtoMessage() {}
 
 func (x *WritesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_gateway_proto_msgTypes[18]
+	mi := &file_gateway_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1294,7 +1469,7 @@ func (x *WritesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WritesResponse.ProtoReflect.Descriptor instead.
 func (*WritesResponse) Descriptor() ([]byte, []int) {
-	return file_gateway_proto_rawDescGZIP(), []int{18}
+	return file_gateway_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *WritesResponse) GetWrites() []byte {
@@ -1336,7 +1511,7 @@ const file_gateway_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\rR\x02id\x12\x18\n" +
 	"\acommand\x18\x02 \x01(\fR\acommand\x12,\n" +
 	"\x04read\x18\x03 \x01(\x0e2\x18.raftrig.gateway.v1.ReadR\x04read\x12\x14\n" +
-	"\x05timed\x18\x04 \x01(\bR\x05timed\"\x96\x02\n" +
+	"\x05timed\x18\x04 \x01(\bR\x05timed\"\xcf\x02\n" +
 	"\x0fProposeResponse\x12\x18\n" +
 	"\aapplied\x18\x01 \x03(\rR\aapplied\x12\x1a\n" +
 	"\brejected\x18\x02 \x03(\rR\brejected\x12\x18\n" +
@@ -1347,20 +1522,26 @@ const file_gateway_proto_rawDesc = "" +
 	"\x06reason\x18\x05 \x01(\tR\x06reason\x12\x12\n" +
 	"\x04read\x18\x06 \x03(\rR\x04read\x12\x16\n" +
 	"\x06values\x18\a \x03(\fR\x06values\x12/\n" +
-	"\x05timed\x18\b \x03(\v2\x19.raftrig.gateway.v1.TimedR\x05timed\"u\n" +
+	"\x05timed\x18\b \x03(\v2\x19.raftrig.gateway.v1.TimedR\x05timed\x127\n" +
+	"\x06groups\x18\t \x03(\v2\x1f.raftrig.gateway.v1.GroupLeaderR\x06groups\"O\n" +
+	"\vGroupLeader\x12\x14\n" +
+	"\x05group\x18\x01 \x01(\rR\x05group\x12\x16\n" +
+	"\x06leader\x18\x02 \x01(\rR\x06leader\x12\x12\n" +
+	"\x04term\x18\x03 \x01(\x04R\x04term\"u\n" +
 	"\x05Timed\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\rR\x02id\x12\x14\n" +
 	"\x05queue\x18\x02 \x01(\x04R\x05queue\x12\x12\n" +
 	"\x04disk\x18\x03 \x01(\x04R\x04disk\x12\x1c\n" +
 	"\tfollowers\x18\x04 \x01(\x04R\tfollowers\x12\x14\n" +
-	"\x05apply\x18\x05 \x01(\x04R\x05apply\"L\n" +
+	"\x05apply\x18\x05 \x01(\x04R\x05apply\"d\n" +
 	"\n" +
 	"Leadership\x12\x16\n" +
 	"\x06leader\x18\x01 \x01(\rR\x06leader\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x12\n" +
-	"\x04self\x18\x03 \x01(\rR\x04self\")\n" +
+	"\x04self\x18\x03 \x01(\rR\x04self\x12\x16\n" +
+	"\x06groups\x18\x04 \x01(\rR\x06groups\")\n" +
 	"\rStatusRequest\x12\x18\n" +
-	"\asignals\x18\x01 \x01(\bR\asignals\"\xe7\x06\n" +
+	"\asignals\x18\x01 \x01(\bR\asignals\"\xa0\a\n" +
 	"\x0eStatusResponse\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\rR\x04node\x12\x16\n" +
 	"\x06leader\x18\x03 \x01(\rR\x06leader\x12\x12\n" +
@@ -1381,7 +1562,8 @@ const file_gateway_proto_rawDesc = "" +
 	"\x13snapshots_installed\x18\x11 \x01(\x04R\x12snapshotsInstalled\x12.\n" +
 	"\x05reads\x18\x12 \x03(\x0e2\x18.raftrig.gateway.v1.ReadR\x05reads\x12)\n" +
 	"\x03jit\x18\x13 \x01(\v2\x17.raftrig.gateway.v1.JitR\x03jit\x12I\n" +
-	"\asignals\x18\x14 \x03(\v2/.raftrig.gateway.v1.StatusResponse.SignalsEntryR\asignals\x1a;\n" +
+	"\asignals\x18\x14 \x03(\v2/.raftrig.gateway.v1.StatusResponse.SignalsEntryR\asignals\x127\n" +
+	"\x06groups\x18\x15 \x03(\v2\x1f.raftrig.gateway.v1.GroupStatusR\x06groups\x1a;\n" +
 	"\rSettingsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a8\n" +
@@ -1391,7 +1573,13 @@ const file_gateway_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a:\n" +
 	"\fSignalsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x01R\x05value:\x028\x01J\x04\b\x02\x10\x03\"e\n" +
+	"\x05value\x18\x02 \x01(\x01R\x05value:\x028\x01J\x04\b\x02\x10\x03\"\x81\x01\n" +
+	"\vGroupStatus\x12\x16\n" +
+	"\x06leader\x18\x01 \x01(\rR\x06leader\x12\x12\n" +
+	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x18\n" +
+	"\aapplied\x18\x03 \x01(\x04R\aapplied\x12\x14\n" +
+	"\x05count\x18\x04 \x01(\x04R\x05count\x12\x16\n" +
+	"\x06digest\x18\x05 \x01(\tR\x06digest\"e\n" +
 	"\x03Jit\x12\x1e\n" +
 	"\n" +
 	"optimizing\x18\x01 \x01(\bR\n" +
@@ -1406,9 +1594,10 @@ const file_gateway_proto_rawDesc = "" +
 	"\x15ChangeMembersResponse\"C\n" +
 	"\x05Error\x12\x18\n" +
 	"\amessage\x18\x01 \x01(\tR\amessage\x12 \n" +
-	"\vunsupported\x18\x02 \x01(\bR\vunsupported\"'\n" +
+	"\vunsupported\x18\x02 \x01(\bR\vunsupported\"=\n" +
 	"\x15TransferLeaderRequest\x12\x0e\n" +
-	"\x02to\x18\x01 \x01(\rR\x02to\"\x18\n" +
+	"\x02to\x18\x01 \x01(\rR\x02to\x12\x14\n" +
+	"\x05group\x18\x02 \x01(\rR\x05group\"\x18\n" +
 	"\x16TransferLeaderResponse\"\x11\n" +
 	"\x0fCampaignRequest\"\x12\n" +
 	"\x10CampaignResponse\"#\n" +
@@ -1461,63 +1650,67 @@ func file_gateway_proto_rawDescGZIP() []byte {
 }
 
 var file_gateway_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_gateway_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
+var file_gateway_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
 var file_gateway_proto_goTypes = []any{
 	(Read)(0),                      // 0: raftrig.gateway.v1.Read
 	(Change)(0),                    // 1: raftrig.gateway.v1.Change
 	(*ProposeRequest)(nil),         // 2: raftrig.gateway.v1.ProposeRequest
 	(*Proposal)(nil),               // 3: raftrig.gateway.v1.Proposal
 	(*ProposeResponse)(nil),        // 4: raftrig.gateway.v1.ProposeResponse
-	(*Timed)(nil),                  // 5: raftrig.gateway.v1.Timed
-	(*Leadership)(nil),             // 6: raftrig.gateway.v1.Leadership
-	(*StatusRequest)(nil),          // 7: raftrig.gateway.v1.StatusRequest
-	(*StatusResponse)(nil),         // 8: raftrig.gateway.v1.StatusResponse
-	(*Jit)(nil),                    // 9: raftrig.gateway.v1.Jit
-	(*ChangeMembersRequest)(nil),   // 10: raftrig.gateway.v1.ChangeMembersRequest
-	(*ChangeMembersResponse)(nil),  // 11: raftrig.gateway.v1.ChangeMembersResponse
-	(*Error)(nil),                  // 12: raftrig.gateway.v1.Error
-	(*TransferLeaderRequest)(nil),  // 13: raftrig.gateway.v1.TransferLeaderRequest
-	(*TransferLeaderResponse)(nil), // 14: raftrig.gateway.v1.TransferLeaderResponse
-	(*CampaignRequest)(nil),        // 15: raftrig.gateway.v1.CampaignRequest
-	(*CampaignResponse)(nil),       // 16: raftrig.gateway.v1.CampaignResponse
-	(*ValuesRequest)(nil),          // 17: raftrig.gateway.v1.ValuesRequest
-	(*ValuesResponse)(nil),         // 18: raftrig.gateway.v1.ValuesResponse
-	(*WritesRequest)(nil),          // 19: raftrig.gateway.v1.WritesRequest
-	(*WritesResponse)(nil),         // 20: raftrig.gateway.v1.WritesResponse
-	nil,                            // 21: raftrig.gateway.v1.StatusResponse.SettingsEntry
-	nil,                            // 22: raftrig.gateway.v1.StatusResponse.BuildEntry
-	nil,                            // 23: raftrig.gateway.v1.StatusResponse.SignalsEntry
+	(*GroupLeader)(nil),            // 5: raftrig.gateway.v1.GroupLeader
+	(*Timed)(nil),                  // 6: raftrig.gateway.v1.Timed
+	(*Leadership)(nil),             // 7: raftrig.gateway.v1.Leadership
+	(*StatusRequest)(nil),          // 8: raftrig.gateway.v1.StatusRequest
+	(*StatusResponse)(nil),         // 9: raftrig.gateway.v1.StatusResponse
+	(*GroupStatus)(nil),            // 10: raftrig.gateway.v1.GroupStatus
+	(*Jit)(nil),                    // 11: raftrig.gateway.v1.Jit
+	(*ChangeMembersRequest)(nil),   // 12: raftrig.gateway.v1.ChangeMembersRequest
+	(*ChangeMembersResponse)(nil),  // 13: raftrig.gateway.v1.ChangeMembersResponse
+	(*Error)(nil),                  // 14: raftrig.gateway.v1.Error
+	(*TransferLeaderRequest)(nil),  // 15: raftrig.gateway.v1.TransferLeaderRequest
+	(*TransferLeaderResponse)(nil), // 16: raftrig.gateway.v1.TransferLeaderResponse
+	(*CampaignRequest)(nil),        // 17: raftrig.gateway.v1.CampaignRequest
+	(*CampaignResponse)(nil),       // 18: raftrig.gateway.v1.CampaignResponse
+	(*ValuesRequest)(nil),          // 19: raftrig.gateway.v1.ValuesRequest
+	(*ValuesResponse)(nil),         // 20: raftrig.gateway.v1.ValuesResponse
+	(*WritesRequest)(nil),          // 21: raftrig.gateway.v1.WritesRequest
+	(*WritesResponse)(nil),         // 22: raftrig.gateway.v1.WritesResponse
+	nil,                            // 23: raftrig.gateway.v1.StatusResponse.SettingsEntry
+	nil,                            // 24: raftrig.gateway.v1.StatusResponse.BuildEntry
+	nil,                            // 25: raftrig.gateway.v1.StatusResponse.SignalsEntry
 }
 var file_gateway_proto_depIdxs = []int32{
 	3,  // 0: raftrig.gateway.v1.ProposeRequest.proposals:type_name -> raftrig.gateway.v1.Proposal
 	0,  // 1: raftrig.gateway.v1.Proposal.read:type_name -> raftrig.gateway.v1.Read
-	6,  // 2: raftrig.gateway.v1.ProposeResponse.leadership:type_name -> raftrig.gateway.v1.Leadership
-	5,  // 3: raftrig.gateway.v1.ProposeResponse.timed:type_name -> raftrig.gateway.v1.Timed
-	21, // 4: raftrig.gateway.v1.StatusResponse.settings:type_name -> raftrig.gateway.v1.StatusResponse.SettingsEntry
-	22, // 5: raftrig.gateway.v1.StatusResponse.build:type_name -> raftrig.gateway.v1.StatusResponse.BuildEntry
-	0,  // 6: raftrig.gateway.v1.StatusResponse.reads:type_name -> raftrig.gateway.v1.Read
-	9,  // 7: raftrig.gateway.v1.StatusResponse.jit:type_name -> raftrig.gateway.v1.Jit
-	23, // 8: raftrig.gateway.v1.StatusResponse.signals:type_name -> raftrig.gateway.v1.StatusResponse.SignalsEntry
-	1,  // 9: raftrig.gateway.v1.ChangeMembersRequest.change:type_name -> raftrig.gateway.v1.Change
-	2,  // 10: raftrig.gateway.v1.Gateway.Propose:input_type -> raftrig.gateway.v1.ProposeRequest
-	7,  // 11: raftrig.gateway.v1.Gateway.Status:input_type -> raftrig.gateway.v1.StatusRequest
-	13, // 12: raftrig.gateway.v1.Gateway.TransferLeader:input_type -> raftrig.gateway.v1.TransferLeaderRequest
-	15, // 13: raftrig.gateway.v1.Gateway.Campaign:input_type -> raftrig.gateway.v1.CampaignRequest
-	17, // 14: raftrig.gateway.v1.Gateway.Values:input_type -> raftrig.gateway.v1.ValuesRequest
-	19, // 15: raftrig.gateway.v1.Gateway.Writes:input_type -> raftrig.gateway.v1.WritesRequest
-	10, // 16: raftrig.gateway.v1.Members.ChangeMembers:input_type -> raftrig.gateway.v1.ChangeMembersRequest
-	4,  // 17: raftrig.gateway.v1.Gateway.Propose:output_type -> raftrig.gateway.v1.ProposeResponse
-	8,  // 18: raftrig.gateway.v1.Gateway.Status:output_type -> raftrig.gateway.v1.StatusResponse
-	14, // 19: raftrig.gateway.v1.Gateway.TransferLeader:output_type -> raftrig.gateway.v1.TransferLeaderResponse
-	16, // 20: raftrig.gateway.v1.Gateway.Campaign:output_type -> raftrig.gateway.v1.CampaignResponse
-	18, // 21: raftrig.gateway.v1.Gateway.Values:output_type -> raftrig.gateway.v1.ValuesResponse
-	20, // 22: raftrig.gateway.v1.Gateway.Writes:output_type -> raftrig.gateway.v1.WritesResponse
-	11, // 23: raftrig.gateway.v1.Members.ChangeMembers:output_type -> raftrig.gateway.v1.ChangeMembersResponse
-	17, // [17:24] is the sub-list for method output_type
-	10, // [10:17] is the sub-list for method input_type
-	10, // [10:10] is the sub-list for extension type_name
-	10, // [10:10] is the sub-list for extension extendee
-	0,  // [0:10] is the sub-list for field type_name
+	7,  // 2: raftrig.gateway.v1.ProposeResponse.leadership:type_name -> raftrig.gateway.v1.Leadership
+	6,  // 3: raftrig.gateway.v1.ProposeResponse.timed:type_name -> raftrig.gateway.v1.Timed
+	5,  // 4: raftrig.gateway.v1.ProposeResponse.groups:type_name -> raftrig.gateway.v1.GroupLeader
+	23, // 5: raftrig.gateway.v1.StatusResponse.settings:type_name -> raftrig.gateway.v1.StatusResponse.SettingsEntry
+	24, // 6: raftrig.gateway.v1.StatusResponse.build:type_name -> raftrig.gateway.v1.StatusResponse.BuildEntry
+	0,  // 7: raftrig.gateway.v1.StatusResponse.reads:type_name -> raftrig.gateway.v1.Read
+	11, // 8: raftrig.gateway.v1.StatusResponse.jit:type_name -> raftrig.gateway.v1.Jit
+	25, // 9: raftrig.gateway.v1.StatusResponse.signals:type_name -> raftrig.gateway.v1.StatusResponse.SignalsEntry
+	10, // 10: raftrig.gateway.v1.StatusResponse.groups:type_name -> raftrig.gateway.v1.GroupStatus
+	1,  // 11: raftrig.gateway.v1.ChangeMembersRequest.change:type_name -> raftrig.gateway.v1.Change
+	2,  // 12: raftrig.gateway.v1.Gateway.Propose:input_type -> raftrig.gateway.v1.ProposeRequest
+	8,  // 13: raftrig.gateway.v1.Gateway.Status:input_type -> raftrig.gateway.v1.StatusRequest
+	15, // 14: raftrig.gateway.v1.Gateway.TransferLeader:input_type -> raftrig.gateway.v1.TransferLeaderRequest
+	17, // 15: raftrig.gateway.v1.Gateway.Campaign:input_type -> raftrig.gateway.v1.CampaignRequest
+	19, // 16: raftrig.gateway.v1.Gateway.Values:input_type -> raftrig.gateway.v1.ValuesRequest
+	21, // 17: raftrig.gateway.v1.Gateway.Writes:input_type -> raftrig.gateway.v1.WritesRequest
+	12, // 18: raftrig.gateway.v1.Members.ChangeMembers:input_type -> raftrig.gateway.v1.ChangeMembersRequest
+	4,  // 19: raftrig.gateway.v1.Gateway.Propose:output_type -> raftrig.gateway.v1.ProposeResponse
+	9,  // 20: raftrig.gateway.v1.Gateway.Status:output_type -> raftrig.gateway.v1.StatusResponse
+	16, // 21: raftrig.gateway.v1.Gateway.TransferLeader:output_type -> raftrig.gateway.v1.TransferLeaderResponse
+	18, // 22: raftrig.gateway.v1.Gateway.Campaign:output_type -> raftrig.gateway.v1.CampaignResponse
+	20, // 23: raftrig.gateway.v1.Gateway.Values:output_type -> raftrig.gateway.v1.ValuesResponse
+	22, // 24: raftrig.gateway.v1.Gateway.Writes:output_type -> raftrig.gateway.v1.WritesResponse
+	13, // 25: raftrig.gateway.v1.Members.ChangeMembers:output_type -> raftrig.gateway.v1.ChangeMembersResponse
+	19, // [19:26] is the sub-list for method output_type
+	12, // [12:19] is the sub-list for method input_type
+	12, // [12:12] is the sub-list for extension type_name
+	12, // [12:12] is the sub-list for extension extendee
+	0,  // [0:12] is the sub-list for field type_name
 }
 
 func init() { file_gateway_proto_init() }
@@ -1531,7 +1724,7 @@ func file_gateway_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_gateway_proto_rawDesc), len(file_gateway_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   22,
+			NumMessages:   24,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

@@ -52,7 +52,7 @@ func TestStateAgainstModel(t *testing.T) {
 		t.Errorf("status %+v with %d keys in the model", st, len(model))
 	}
 	for key, want := range model {
-		if got := Value(m.shards[shardOf(key)].cmds.get(key)); string(got) != want {
+		if got := Value(m.shardOf(key).cmds.get(key)); string(got) != want {
 			t.Fatalf("key %d is %q, want %q", key, got, want)
 		}
 	}

@@ -12,22 +12,21 @@ import (
 	"raftrig/record/requests"
 )
 
-// shards is how many parts the map is split into. A snapshot shares all of
+// maxShardBits says how many parts a node's maps are split into. A snapshot shares all of
 // them and the first write to a shared one copies it, so the price of a
 // snapshot is paid in pieces of keys/shards instead of one pause.
-const shards = 1 << shardBits
-
-const shardBits = 12
+const maxShardBits = 12
 
 // Map is the state machine. Its methods are safe for concurrent use.
 type Map struct {
 	mu        sync.Mutex
-	shards    [shards]shard
+	layout    layout
+	shards    []shard
 	status    Status
 	bytes     int64  // of the commands in shards
 	lastShare uint64 // number of the last snapshot
-	writes    requests.Set
-	twice     requests.Set // those of writes that came again
+	writes    numbers
+	twice     numbers // those of writes that came again
 	// lastBytes and lastApplied are as of the last batch or restore, for readers that must not wait.
 	lastBytes   atomic.Int64
 	lastApplied atomic.Uint64
@@ -60,7 +59,7 @@ type Status struct {
 func (s Status) Digest() string { return fmt.Sprintf("%016x%016x", s.Sum, s.Chain) }
 
 // New returns an empty map, the state before the first command.
-func New() *Map { return &Map{} }
+func New() *Map { return soleLayout.empty() }
 
 // Apply applies the command at index of the log. It keeps cmd.
 func (m *Map) Apply(index uint64, cmd []byte) { m.ApplyBatch([]uint64{index}, [][]byte{cmd}) }
@@ -88,7 +87,7 @@ func (m *Map) apply(index uint64, cmd []byte) {
 		return
 	}
 	hash := xxhash.Sum64(cmd)
-	s := &m.shards[shardOf(Key(cmd))]
+	s := m.shardOf(Key(cmd))
 	if s.owned <= m.lastShare {
 		s.cmds = s.cmds.clone()
 		s.owned = m.lastShare + 1
@@ -149,24 +148,11 @@ func (m *Map) Values(keys []uint64, values [][]byte) (applied uint64) {
 	defer m.mu.Unlock()
 	for i, key := range keys {
 		values[i] = nil
-		if cmd := m.shards[shardOf(key)].cmds.get(key); cmd != nil {
+		if cmd := m.shardOf(key).cmds.get(key); cmd != nil {
 			values[i] = Value(cmd)
 		}
 	}
 	return m.status.Applied
-}
-
-// Writes are the numbers from first to last that have been applied, as requests.Set
-// encodes them; next is where to go on, 0 when these were all. Those below floor have
-// been forgotten. twice counts those of them that were applied more than once.
-func (m *Map) Writes(first, last uint64) (page []byte, next, floor, twice uint64) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	for range m.twice.Without(new(requests.Set), first, last) {
-		twice++
-	}
-	page, next = m.writes.Append(nil, first, last)
-	return page, next, m.writes.Floor(), twice
 }
 
 // Snapshot returns the state of this moment. It copies no values and no keys.
@@ -174,8 +160,8 @@ func (m *Map) Snapshot() *Snapshot {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.lastShare++
-	s := &Snapshot{status: m.status, bytes: m.bytes}
-	for i, set := range []*requests.Set{&m.writes, &m.twice} {
+	s := &Snapshot{layout: m.layout, status: m.status, bytes: m.bytes, shards: make([]table, len(m.shards))}
+	for i, set := range []numbers{m.writes, m.twice} {
 		s.writes[i], _ = set.AppendBinary(nil) // a few bytes, unless many writes are missing between others
 	}
 	for i := range m.shards {

@@ -2,6 +2,7 @@ package kv
 
 import (
 	"bufio"
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -20,20 +21,33 @@ import (
 //	length of the numbers of all writes, 8 bytes; the numbers, as requests.Set has them;
 //	the same of those that came twice
 //	checksum  xxHash64 of all before it, 8 bytes
+//
+// The map of one of several Raft groups has the numbers as requests.Spans has them. Its magic ends
+// in groupedVersion plus its shardBits.
 const (
-	magic      = "rrigkv\x00\x02"
-	headerSize = len(magic) + 6*8
+	groupedVersion = 0x80
+	magic          = "rrigkv\x00\x02"
+	headerSize     = len(magic) + 6*8
 	// maxWrites bounds the numbers in bytes.
 	maxWrites = requests.MaxParts*(requests.ChunkBits/8+16) + 64<<20
 )
 
+func (l layout) magic() []byte {
+	b := []byte(magic)
+	if l.grouped {
+		b[len(b)-1] = groupedVersion + l.shardBits
+	}
+	return b
+}
+
 // Snapshot is a state that later commands do not change. It is safe for
 // concurrent use.
 type Snapshot struct {
+	layout layout
 	status Status
 	bytes  int64     // of the commands
 	writes [2][]byte // all, and those that came twice
-	shards [shards]table
+	shards []table
 }
 
 // Applied is the index of the last command.
@@ -53,7 +67,7 @@ func (s *Snapshot) WriteTo(w io.Writer) (int64, error) {
 		written += int64(n)
 		return err
 	}
-	head, _ := binary.Append([]byte(magic), binary.LittleEndian, s.status)
+	head, _ := binary.Append(s.layout.magic(), binary.LittleEndian, s.status)
 	write(head)
 	var length [4]byte
 	for _, cmds := range s.shards {
@@ -96,14 +110,15 @@ func (m *Map) Restore(r io.Reader) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.status, m.bytes, m.writes, m.twice = fresh.status, fresh.bytes, fresh.writes, fresh.twice
-	m.shards, m.lastShare = fresh.shards, fresh.lastShare
+	m.layout, m.shards, m.lastShare = fresh.layout, fresh.shards, fresh.lastShare
 	m.publish()
 	return nil
 }
 
 // share returns the snapshot's state as a map that copies each shard before it writes to it.
 func (s *Snapshot) share() (*Map, error) {
-	m := &Map{status: s.status, bytes: s.bytes}
+	m := s.layout.empty()
+	m.status, m.bytes = s.status, s.bytes
 	for i, cmds := range s.shards {
 		m.shards[i].cmds = cmds
 	}
@@ -118,10 +133,14 @@ func read(r io.Reader) (*Map, error) {
 	if _, err := io.ReadFull(hashed, head); err != nil {
 		return nil, err
 	}
-	if string(head[:len(magic)]) != magic {
+	l := soleLayout
+	if version := head[len(magic)-1]; version >= groupedVersion {
+		l = layout{true, min(version-groupedVersion, maxShardBits)}
+	}
+	if !bytes.HasPrefix(head, l.magic()) {
 		return nil, fmt.Errorf("begins with %x, not with %x: another format or version", head[:len(magic)], magic)
 	}
-	m := New()
+	m := l.empty()
 	if _, err := binary.Decode(head[len(magic):], binary.LittleEndian, &m.status); err != nil {
 		return nil, err
 	}
@@ -140,7 +159,7 @@ func read(r io.Reader) (*Map, error) {
 		if _, err := io.ReadFull(hashed, cmd); err != nil {
 			return nil, err
 		}
-		s := &m.shards[shardOf(Key(cmd))]
+		s := m.shardOf(Key(cmd))
 		s.owned = 1
 		if s.cmds.put(cmd) != nil {
 			return nil, fmt.Errorf("key %d is there twice", Key(cmd))
@@ -148,7 +167,7 @@ func read(r io.Reader) (*Map, error) {
 		m.bytes += int64(n)
 		sum += xxhash.Sum64(cmd)
 	}
-	for _, set := range []*requests.Set{&m.writes, &m.twice} {
+	for _, set := range []numbers{m.writes, m.twice} {
 		if _, err := io.ReadFull(hashed, b[:]); err != nil {
 			return nil, err
 		}

@@ -53,7 +53,7 @@ func NewDecoder() *Decoder {
 	d := &Decoder{pipe: w, done: make(chan struct{})}
 	go func() {
 		defer close(d.done)
-		m := New()
+		m := new(Map) // Restore sets all of it
 		if d.err = m.Restore(&io.LimitedReader{R: r, N: MaxSnapshot}); d.err == nil {
 			d.snapshot = m.Snapshot()
 		}

@@ -30,9 +30,9 @@ func spread(key uint64) uint64 {
 	return (key ^ key>>32) * golden
 }
 
-func shardOf(key uint64) uint64 { return spread(key) >> (64 - shardBits) }
+func (m *Map) shardOf(key uint64) *shard { return &m.shards[spread(key)>>(64-m.layout.shardBits)] }
 
-func tagOf(key uint64) uint32 { return uint32(spread(key) >> (32 - shardBits)) }
+func tagOf(key uint64) uint32 { return uint32(spread(key) >> (32 - maxShardBits)) }
 
 // home is the slot at which the search for a tag begins. The order differs for each size of
 // the table. Otherwise a snapshot, which is in slot order, would be restored into one long cluster.

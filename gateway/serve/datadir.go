@@ -51,7 +51,7 @@ func (o Options) OpenDataDir() (_ *DataDir, err error) {
 	} else if err != nil {
 		return nil, err
 	}
-	if err := (identity{o.ID, o.Founders()}).claim(d.Path); err != nil {
+	if err := o.identity().claim(d.Path); err != nil {
 		return nil, err
 	}
 	if o.Durable == record.Synced {
@@ -77,6 +77,16 @@ func (d *DataDir) Close() error {
 type identity struct {
 	Node  int            `json:"node"`
 	Peers map[int]string `json:"peers"` // the founders
+	// Groups is 0 for one. Another number would send the stored keys to other groups.
+	Groups int `json:"groups,omitempty"`
+}
+
+func (o Options) identity() identity {
+	i := identity{Node: o.ID, Peers: o.Founders()}
+	if o.Groups > 1 {
+		i.Groups = o.Groups
+	}
+	return i
 }
 
 func (i identity) String() string {
@@ -104,6 +114,9 @@ func (i identity) claim(dir string) error {
 	}
 	if owner.Node != i.Node || !maps.Equal(owner.Peers, i.Peers) {
 		return fmt.Errorf("belongs to %v, this is %v: choose another directory or remove this one", owner, i)
+	}
+	if owner.Groups != i.Groups {
+		return fmt.Errorf("was written with RAFT_GROUPS=%d, not %d: start with that number, or run clean", max(1, owner.Groups), max(1, i.Groups))
 	}
 	return nil
 }

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"raftrig/loadgen"
 	"raftrig/loadgen/sock"
 	"raftrig/record"
 )
@@ -44,6 +45,7 @@ func parse(p Program, args []string, stdout io.Writer) (*command, error) {
 	raftPort := fs.Int("raft-port", p.RaftPort, "port of Raft, for the other nodes")
 	peers := fs.String("peers", "", "all `nodes` in order, as host,... or host:raft-port,...; 1=host,3=host,... numbers them explicitly")
 	fs.IntVar(&c.Voters, "voters", 0, "nodes 1 to `N` form the cluster; the other -peers are spares, which wait to be added (default all)")
+	Ranged(fs, &c.Groups, GroupsFlag, 1, 1, loadgen.MaxGroups, strconv.Atoi, "`number` of Raft groups, each on every node; they share the default log limits")
 	fs.StringVar(&c.Durable, "durable", record.Memory, "`durability`: memory; written (no fsync, survives a process crash); synced (fsync)")
 	fs.StringVar(&c.DataDir, "data", "", "`directory` for the log, with -durable written and synced")
 	Ranged(fs, &c.ElectionTimeout, record.ElectionTimeout, 2*time.Second, 100*time.Millisecond, time.Minute, time.ParseDuration, "minimum `time` without a heartbeat before a node starts an election")
@@ -107,6 +109,9 @@ func parse(p Program, args []string, stdout io.Writer) (*command, error) {
 		return nil, usage("-voters %d: not one of -peers %s", c.Voters, *peers)
 	}
 	if err := c.applyProfile(p); err != nil {
+		return nil, err
+	}
+	if err := c.checkGroups(p); err != nil {
 		return nil, err
 	}
 	if p.Check != nil {

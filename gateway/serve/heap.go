@@ -33,12 +33,8 @@ const (
 // limitHeap adjusts GOGC to the size of the state until ctx ends, unless the environment
 // configures the collector. By default the heap grows to twice the live data, which is
 // the state, the last snapshot and the log.
-func limitHeap(ctx context.Context, machine kv.Machine) {
-	state, ok := machine.(interface {
-		sized
-		Bytes() int64
-	})
-	if !ok || os.Getenv("GOGC") != "" || os.Getenv("GOMEMLIMIT") != "" {
+func limitHeap(ctx context.Context, all states) {
+	if _, ok := all[0].(measured); !ok || os.Getenv("GOGC") != "" || os.Getenv("GOMEMLIMIT") != "" {
 		return
 	}
 	tick := time.NewTicker(heapInterval)
@@ -49,12 +45,30 @@ func limitHeap(ctx context.Context, machine kv.Machine) {
 		case <-ctx.Done():
 			return
 		}
-		keys, _ := state.Size()
-		if next := headroom(keys, state.Bytes(), liveHeap()); next != current {
+		keys, commands := all.size()
+		if next := headroom(keys, commands, liveHeap()); next != current {
 			debug.SetGCPercent(next)
 			current = next
 		}
 	}
+}
+
+// states are the state machines of a node's groups.
+type states []kv.Machine
+
+type measured interface {
+	sized
+	Bytes() int64
+}
+
+func (all states) size() (keys uint64, commands int64) {
+	for _, machine := range all {
+		if state, ok := machine.(measured); ok {
+			n, _ := state.Size()
+			keys, commands = keys+n, commands+state.Bytes()
+		}
+	}
+	return keys, commands
 }
 
 // liveHeap returns the bytes that the last garbage collection found in use.

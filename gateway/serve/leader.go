@@ -47,7 +47,12 @@ func (l *Leader) Leadership() gateway.Leadership {
 func (l *Leader) LeadershipChanged() <-chan struct{} { return l.changed }
 
 // Changed tells that the library may have another answer.
-func (l *Leader) Changed() { gateway.Notify(l.changed) }
+func (l *Leader) Changed() {
+	if o := &l.options; o.changes != nil {
+		o.changes.Mark(o.Group)
+	}
+	gateway.Notify(l.changed)
+}
 
 // Leads returns the term in which this node leads, or why it takes no proposals.
 func (l *Leader) Leads() (term uint64, err error) {

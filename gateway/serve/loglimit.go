@@ -59,12 +59,14 @@ func (o *Options) LogFlags(fs *flag.FlagSet) {
 // LogLimit is for an empty log.
 func (o Options) LogLimit() *LogLimit {
 	l := &LogLimit{due: make(chan struct{}, 1), entries: uint64(o.snapshotEntries), trailing: uint64(o.trailingEntries),
-		budget: int64(o.logMiB) << 20, marks: make([]logEnd, 1),
+		budget: o.logBytes(), marks: make([]logEnd, 1),
 		holdFor: o.snapshotHold, holds: make(map[int]*hold), now: time.Now}
 	l.state, _ = o.State.(sized)
 	// Nodes take turns, because snapshots on a majority's disks at once would delay every commit.
-	n := max(1, len(o.Founders()))
-	turn := n - (o.ID-1)%n
+	// So do a node's groups.
+	nodes, groups := max(1, len(o.Founders())), max(1, o.Groups)
+	n := nodes * groups
+	turn := n - (o.ID-1)%nodes*groups - o.Group
 	l.next = logEnd{l.entries * uint64(turn) / uint64(n), l.budget * int64(turn) / int64(n)}
 	return l
 }

@@ -71,8 +71,11 @@ func (o Options) List() string {
 	return strings.Join(list, ",")
 }
 
-// layout is what all nodes must agree on before they talk: the peers and which are spares.
+// layout is what all nodes must agree on before they talk: the peers, and their spares or groups.
 func (o Options) layout() string {
+	if o.Groups > 1 {
+		return fmt.Sprintf("%s with -%s %d", o.List(), GroupsFlag, o.Groups)
+	}
 	if len(o.Founders()) == len(o.Peers) {
 		return o.List()
 	}

@@ -16,7 +16,7 @@ func (r *Ring[T]) Empty() bool { return r.Head == r.Tail }
 // Push appends an item.
 func (r *Ring[T]) Push(item T) {
 	if r.Tail-r.Head == uint64(len(r.items)) {
-		larger := Ring[T]{items: make([]T, max(1024, 2*len(r.items)))}
+		larger := Ring[T]{items: make([]T, max(8, 2*len(r.items)))}
 		for n := r.Head; n < r.Tail; n++ {
 			*larger.At(n) = *r.At(n)
 		}

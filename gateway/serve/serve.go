@@ -50,6 +50,11 @@ type Program struct {
 	// Start runs a node until its Close. Where its log is in memory it has to
 	// start without a state, whatever an earlier process left behind.
 	Start func(Options) (gateway.Replica, error)
+	// StartGroups is Start for -raft-groups above 1, which is refused if it is nil. It gets the
+	// node's options, without a State, and those of each group.
+	StartGroups func(node Options, groups []Options) (Groups, error)
+	// GroupState is State for one of so many groups; nil is kv.NewGroup.
+	GroupState func(groups int) kv.Machine
 }
 
 // Options are what a node has to know, whatever the library.
@@ -62,6 +67,8 @@ type Options struct {
 	// Voters is the highest number in the first configuration; the nodes above it are
 	// spares. 0 means that there are none.
 	Voters int
+	// Groups is how many Raft groups every node has, or 0 for one. Group is which these options are of, from 0.
+	Groups, Group int
 	// Durable is what an acknowledged write survives, as record.Cluster has it.
 	Durable string
 	// Profile is record.Stock or record.Tuned.
@@ -85,6 +92,7 @@ type Options struct {
 
 	logMiB, snapshotEntries, trailingEntries int // for LogLimit
 	snapshotHold                             time.Duration
+	changes                                  *gateway.Changes // nil with one group
 }
 
 // Main is the program of a product's server: it runs a node and its gateway as
@@ -122,18 +130,7 @@ func run(p Program, args []string, stdout, stderr io.Writer, fail func(error)) (
 		return err
 	}
 	defer func() { err = errors.Join(err, stopTrace()) }()
-	c.LogOutput, c.Fail, c.State, c.Stamps = stderr, fail, kv.New(), new(gateway.Stamps)
-	if p.State != nil {
-		c.State = p.State()
-	}
-	if c.IsStock() {
-		p.DiskLog = cmp.Or(p.Stock.DiskLog, p.DiskLog)
-	}
-	log := p.MemoryLog
-	if c.Durable != record.Memory {
-		log = fmt.Sprintf("on disk, %s (%s)", c.Durable, p.DiskLog)
-	}
-
+	c.LogOutput, c.Fail = stderr, fail
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
 	defer stop()
 	front, err := listen(net.JoinHostPort(c.host, strconv.Itoa(c.port)), "-port")
@@ -146,24 +143,18 @@ func run(p Program, args []string, stdout, stderr io.Writer, fail func(error)) (
 		return err
 	}
 	defer stopHeapProfile()
-	go limitHeap(ctx, c.State) // before the start, which may restore a snapshot
-	node, err := p.Start(c.Options)
+	start := c.startOne
+	if c.Groups > 1 {
+		start = c.startGroups
+	}
+	node, err := start(p, func(all states) { go limitHeap(ctx, all) })
 	if err != nil {
 		return err
 	}
-	if err := c.checkMembers(node); err != nil {
-		return errors.Join(err, node.Close())
-	}
-	reported := settings(c.flags)
-	if !c.Verbose {
-		delete(reported, "verbose") // runs stay comparable with those of servers that lack the flag
-	}
-	if n, ok := node.(interface{ PreVote() bool }); ok && !n.PreVote() {
-		reported["pre-vote"] = "false" // the liveness check then expects returning followers to cause elections
-	}
-	server := gateway.NewServer(node, gateway.ServerOptions{
+	log := c.describeLog(p, node.diskLog)
+	server := node.server(gateway.ServerOptions{
 		Self: c.ID, Check: kv.Check, State: c.State, Stamps: c.Stamps,
-		Version: p.Version(), Log: log, Durable: c.Durable, Settings: reported, Build: build(),
+		Version: p.Version(), Log: log, Durable: c.Durable, Settings: c.settings(node.first), Build: build(),
 	})
 	served := make(chan error, 1)
 	serve := server.Serve
@@ -182,7 +173,58 @@ func run(p Program, args []string, stdout, stderr io.Writer, fail func(error)) (
 	limit, cancel := context.WithTimeout(context.Background(), stopTimeout)
 	defer cancel()
 	server.Stop(limit)
-	return errors.Join(err, node.Close())
+	return errors.Join(err, node.close())
+}
+
+// running is a node that has started, with one group or several.
+type running struct {
+	first   gateway.Replica
+	diskLog string // as in Groups
+	server  func(gateway.ServerOptions) *gateway.Server
+	close   func() error
+}
+
+// startOne starts a node with one group. watchHeap is called before the start, which may restore a snapshot.
+func (c *command) startOne(p Program, watchHeap func(states)) (*running, error) {
+	c.State, c.Stamps = kv.New(), new(gateway.Stamps)
+	if p.State != nil {
+		c.State = p.State()
+	}
+	watchHeap(states{c.State})
+	node, err := p.Start(c.Options)
+	if err != nil {
+		return nil, err
+	}
+	if err := c.checkMembers(node); err != nil {
+		return nil, errors.Join(err, node.Close())
+	}
+	return &running{first: node, close: node.Close, server: func(o gateway.ServerOptions) *gateway.Server { return gateway.NewServer(node, o) }}, nil
+}
+
+func (c *command) describeLog(p Program, diskLog string) string {
+	if c.Durable == record.Memory {
+		return p.MemoryLog
+	}
+	if c.IsStock() {
+		diskLog = cmp.Or(diskLog, p.Stock.DiskLog)
+	}
+	return fmt.Sprintf("on disk, %s (%s)", c.Durable, cmp.Or(diskLog, p.DiskLog))
+}
+
+// settings are those of the node's status.
+func (c *command) settings(node gateway.Replica) map[string]string {
+	reported := settings(c.flags)
+	// Runs stay comparable with those of servers that lack these flags.
+	if !c.Verbose {
+		delete(reported, "verbose")
+	}
+	if c.Groups == 1 {
+		delete(reported, GroupsFlag)
+	}
+	if n, ok := node.(interface{ PreVote() bool }); ok && !n.PreVote() {
+		reported["pre-vote"] = "false" // the liveness check then expects returning followers to cause elections
+	}
+	return reported
 }
 
 // listen listens on one address. Flag is the one to change if that is taken.

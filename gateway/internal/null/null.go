@@ -26,6 +26,15 @@ func Program() serve.Program {
 			}
 			return New(o.State), nil
 		},
+		StartGroups: func(_ serve.Options, groups []serve.Options) (all serve.Groups, _ error) {
+			for _, o := range groups {
+				if !apply {
+					o.State = nil
+				}
+				all.Replicas = append(all.Replicas, New(o.State))
+			}
+			return all, nil
+		},
 	}
 }
 
