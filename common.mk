@@ -70,11 +70,15 @@ rig-data-base = $(if $(filter /% {home}%,$(firstword $(DATA_DIR))),,{root}/)
 rig-timeout = $(or $(ELECTION_TIMEOUT),$(rig-default-timeout))
 rig-default-timeout = $(if $(rig-stock),,2s)
 
+# rig-groups is empty with one Raft group.
+rig-groups = $(filter-out 1,$(RAFT_GROUPS))
+
 # Every server gets these flags. fleet drops --voters unless the cluster has spares.
 NODE_FLAGS = --voters {voters} \
 	--durable $(call quote,$(or $(DURABLE),memory)) \
 	$(call long-flag,election-timeout,rig-timeout) \
 	$(if $(filter-out memory,$(DURABLE)),--data $(call quote,$(data))) \
+	$(if $(rig-groups),--raft-groups $(call quote,$(rig-groups))) \
 	$(if $(rig-common),--frontend common)
 
 # --- Building ---

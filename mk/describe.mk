@@ -66,6 +66,11 @@ rig-fields += $(call rig-field,default-reads,$(firstword $(LIBRARY_READS)))
 rig-fields += $(call rig-field,shm-mib,$(call split,$(SHM_MIB)))
 rig-fields += $(call rig-line,window-writes,$(WINDOW_WRITES))
 rig-fields += $(call rig-line,window-settings,$(WINDOW_SETTINGS))
+rig-fields += $(call rig-line,max-groups,$(strip $(MAX_GROUPS)))
+rig-fields += $(call rig-line,group-kib,$(strip $(GROUP_KIB)))
+rig-fields += $(call rig-line,group-files,$(strip $(GROUP_FILES)))
+rig-fields += $(call rig-line,group-design,$(strip $(GROUP_DESIGN)))
+rig-fields += $(call rig-line,groups-by-adapter,$(GROUPS_BY_ADAPTER))
 rig-fields += $(call rig-line,tunable,$(call rig-own-value,TUNABLE))
 
 # SERVER_FLAGS may put the nodes' data elsewhere, or replace the effect of the options in rig-ignored.

@@ -76,7 +76,7 @@ func (c *call) startThen(s Streams, ready ...string) error {
 	if why := c.word("missing"); why != "" {
 		return fmt.Errorf("no %s server: %s", c.Name, why)
 	}
-	if why := c.LacksMemory(c.ctx); why != "" {
+	if why := cmp.Or(c.LacksMemory(c.ctx), c.LacksRoomForGroups(c.ctx)); why != "" {
 		return fmt.Errorf("the nodes cannot start: %s", why)
 	}
 	setup, err := c.setup()

@@ -47,7 +47,7 @@ func (c *call) faults() error {
 	// Other Makefiles may read it in an included file.
 	snapshots := c.has(option.SNAPSHOT_EVERY) || c.word("durabilities") == "" || c.Library()
 	if !c.options.Has(option.SNAPSHOT_EVERY) && snapshots && !c.searches() { // a search comes here again for each round
-		options = append(options, fmt.Sprintf("SNAPSHOT_EVERY=%d", faultLogSeconds*rate))
+		options = append(options, fmt.Sprintf("SNAPSHOT_EVERY=%d", max(1, faultLogSeconds*rate/int64(c.groups()))))
 	}
 	if durable = c.faultDurability(durable); durable != "" {
 		options = append(options, "DURABLE="+durable)

@@ -14,7 +14,7 @@ const highestInitialTerm = 1
 // mayBeNew reports whether all nodes answer and none shows a trace of an election. Their terms must be
 // equal, because a node that has lost its data differs from the others in nothing else.
 func mayBeNew(nodes []loadgen.NodeStatus) bool {
-	return len(nodes) > 0 && !slices.ContainsFunc(nodes, func(n loadgen.NodeStatus) bool {
+	return len(nodes) > 0 && !Grouped(nodes) && !slices.ContainsFunc(nodes, func(n loadgen.NodeStatus) bool {
 		return n.Err != nil || n.Foreign || n.Leads || n.Leader != 0 || n.Count > 0 || n.Term > highestInitialTerm || n.Term != nodes[0].Term
 	})
 }

@@ -16,6 +16,7 @@ type request = func(context.Context) []loadgen.NodeStatus
 func withDeclared(ask request) request {
 	return func(ctx context.Context) []loadgen.NodeStatus {
 		nodes := ask(ctx)
+		sumGroups(nodes)
 		for i := range nodes {
 			n := &nodes[i]
 			d, own := started.Find(n.Node, n.Addr)

@@ -24,12 +24,17 @@ import (
 //	Restarted     after a power failure      fails it     -              -
 //
 // * unless the plan is degraded
+//
+// With several Raft groups, all but CaughtUpTo and InService test each group; see groups.go.
 
 // ErrNoLeader is the reason of SteadyState and InService when no node leads.
 var ErrNoLeader = errors.New("the cluster has no leader")
 
 // LeaderAgreed reports whether there is a leader that every answering node follows.
 func LeaderAgreed(nodes []loadgen.NodeStatus) bool {
+	if Grouped(nodes) {
+		return everyGroup(nodes, LeaderAgreed)
+	}
 	l := loadgen.Leading(nodes)
 	return l != nil && !slices.ContainsFunc(nodes, func(n loadgen.NodeStatus) bool {
 		return n.Err == nil && (!names(n, l) || n.Leads && n.Node != l.Node)
@@ -44,6 +49,12 @@ func CaughtUpTo(nodes []loadgen.NodeStatus, index uint64) bool {
 // ReadyForLoad returns nil if all nodes follow leader and are at one index, and otherwise the
 // reason. leader is 0 if there is none. With degraded, nodes that do not answer are ignored.
 func ReadyForLoad(nodes []loadgen.NodeStatus, leader int, degraded bool) error {
+	if Grouped(nodes) && (degraded || AllAnswer(nodes)) {
+		return inEveryGroup(nodes, func(_ int, view []loadgen.NodeStatus) error {
+			own, _ := Leader(view)
+			return ReadyForLoad(view, own, degraded)
+		})
+	}
 	var first *loadgen.NodeStatus
 	leading := loadgen.Leading(nodes)
 	for i, n := range nodes {
@@ -75,6 +86,11 @@ func ReadyForLoad(nodes []loadgen.NodeStatus, leader int, degraded bool) error {
 func SteadyState(nodes []loadgen.NodeStatus, leader *loadgen.NodeStatus, slack uint64) error {
 	if leader == nil {
 		return ErrNoLeader
+	}
+	if Grouped(nodes) && AllAnswer(nodes) {
+		return inEveryGroup(nodes, func(group int, view []loadgen.NodeStatus) error {
+			return SteadyState(view, cmp.Or(loadgen.Leading(view), new(leader.InGroup(group))), slack)
+		})
 	}
 	for _, n := range nodes {
 		switch {
@@ -113,6 +129,9 @@ func InService(n loadgen.NodeStatus, leader *loadgen.NodeStatus, target, slack u
 // index when it was first seen in its term. If other clients keep writing, the index never stands
 // still, and it is enough to have reached floor.
 func Converged(nodes []loadgen.NodeStatus, leader loadgen.NodeStatus, floor uint64, othersWrite bool) (current, behind []loadgen.NodeStatus, ok bool) {
+	if Grouped(nodes) {
+		return convergedGroups(nodes)
+	}
 	ok = true
 	for _, n := range nodes {
 		switch {
@@ -128,6 +147,9 @@ func Converged(nodes []loadgen.NodeStatus, leader loadgen.NodeStatus, floor uint
 
 // SameIndex reports whether all nodes answer and have applied the log up to the same index.
 func SameIndex(nodes []loadgen.NodeStatus) bool {
+	if Grouped(nodes) {
+		return everyGroup(nodes, SameIndex)
+	}
 	return !slices.ContainsFunc(nodes, func(n loadgen.NodeStatus) bool { return n.Err != nil || n.Applied != nodes[0].Applied })
 }
 

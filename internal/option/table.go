@@ -25,6 +25,8 @@ var (
 		Help:     "protocol by which clients reach a library; native is its own, and common is the one that all libraries share, with the same client and state machine. Give it to every command on that cluster. A library without a native one always uses common"})
 	PROFILE = Server.text(Option{Name: "PROFILE", Type: choice("stock", "tuned"), Default: "tuned", Commands: starting, Products: some,
 		Help: "set of server settings; stock is the product's own defaults, including its election timeout, and tuned has the changes that the product's README lists"})
+	RAFT_GROUPS = Server.text(Option{Name: "RAFT_GROUPS", Type: groupCounts, Default: "1", Commands: slices.Concat(starting, loading), Flag: "want-groups",
+		Help: "number of Raft groups, each on every node; a key belongs to the group of its remainder. compare takes several, such as 1,16,256,1024. client refuses a cluster that has another number"})
 	SNAPSHOT_EVERY = Server.number(Option{Name: "SNAPSHOT_EVERY", Commands: starting, Products: some,
 		Help: "number of log entries between snapshots, and of entries kept after compaction"})
 	UNTIMED = Server.boolean(Option{Name: "UNTIMED", Commands: on("faults", "client", "start", "up", "restart"),
@@ -132,7 +134,7 @@ var JSON = BoolKey{Named("RAFTRIG_JSON")}
 // Makefile has the variables that Makefiles set, which may be overridden.
 var Makefile = &Group{Title: "Makefile variables", Hidden: true, Options: variables(`
 	PRODUCT SERVER_CMD CLIENT_FLAGS MISSING PROGRAMS SERVER_FILES CLIENT_FILES FORM LEFT COLD START_FLAGS START_NOTE FIXED_MEMBERS NO_TRANSFER NO_RETURN NO_LEARNERS FOLLOWER_READS UNSUPPORTED
-	WINDOW_WRITES WINDOW_SETTINGS SHM_MIB BESIDE BESIDE_CMD BESIDE_LEFT AFTER_STOP NODE_FLAGS CLUSTER_FLAGS FLEET_FLAGS SERVER_FLAGS_OWN LOG_FLAGS KNOB_FLAGS
+	MAX_GROUPS GROUP_KIB GROUP_FILES GROUP_DESIGN GROUPS_BY_ADAPTER WINDOW_WRITES WINDOW_SETTINGS SHM_MIB BESIDE BESIDE_CMD BESIDE_LEFT AFTER_STOP NODE_FLAGS CLUSTER_FLAGS FLEET_FLAGS SERVER_FLAGS_OWN LOG_FLAGS KNOB_FLAGS
 	RIG ROOT BIN FLEET SWEEP CLIENT_BIN SERVER_BIN SERVER SERVER_JAR LIBRARY LIBRARY_READS MEMORY DRIVER_DIR JVM MVN TUNED CONFIG
 	CARGO_FLAGS CARGO_HOME CMAKE_DIR CMAKE_FLAGS TOOLCHAIN VARIANT OF AS KINDS SYSCTL PROVISION
 	GATEWAY NATIVE COMMIT VERSION PREFIX DESTDIR TESTRUN GOARCH GO_BUILD FROM INTO STATICCHECK BENCHSTAT COUNT

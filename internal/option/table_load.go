@@ -45,6 +45,7 @@ var (
 	READ_FROM     = Load.text(Option{Name: "READ_FROM"})
 	READS         = Load.text(Option{Name: "READS"})
 	WARM_JIT      = Load.text(Option{Name: "WARM_JIT"})
+	ACTIVE_GROUPS = Load.number(Option{Name: "ACTIVE_GROUPS"})
 	BURST         = Load.number(Option{Name: "BURST"})
 	CONNS         = Load.number(Option{Name: "CONNS"})
 	KEYS          = Load.number(Option{Name: "KEYS"})

@@ -15,6 +15,8 @@ import (
 var checks = []func(*Run, context.Context, *record.Run){
 	// What happened during the run.
 	(*Run).finishHistory,
+	(*Run).finishGroupProbe,
+	(*Run).recordGroups,
 	(*Run).recordFaults, // returns when all faults are undone, so the checks below see a healed cluster
 	(*Run).recordDeadNodes,
 	(*Run).recordSignals,

@@ -26,6 +26,11 @@ func (r *Run) awaitLeader(ctx context.Context) (err error) {
 		}
 		return loadgen.Usagef("node %d at %s belongs to an existing cluster: FOREIGN=1 writes there, to %s", n.Node, n.Addr, writes)
 	}
+	if err := r.adoptGroups(); err != nil {
+		return err
+	} else if k.Groups > 1 {
+		return r.balanceLeaders(ctx)
+	}
 	if highest := r.nodes[len(r.nodes)-1].Node; k.Leader > highest {
 		return loadgen.Usagef("LEADER=%d: the cluster has nodes 1 to %d", k.Leader, highest)
 	}
@@ -90,6 +95,9 @@ func (r *Run) awaitAnyLeader(ctx context.Context) ([]loadgen.NodeStatus, error) 
 	}
 	if err := cluster.FirstError(nodes); err != nil && r.target.Endpoints != "" {
 		return nil, fmt.Errorf("no member that is reachable from here leads (%w): add a reachable address of each running member to ENDPOINTS", err)
+	}
+	if groups := cluster.Leaderless(nodes); groups != "" {
+		return nil, fmt.Errorf("after %v, %s: see the servers' logs", cluster.ChangeTimeout, groups)
 	}
 	if r.target.Product.Form != nil && cluster.AllAnswer(nodes) && !r.target.IsExisting(nodes) {
 		return nil, fmt.Errorf("no node leads after %v: form the cluster with up, which start does not do, or see the servers' logs", cluster.ChangeTimeout)

@@ -32,6 +32,7 @@ var observers = []func(*Run, context.Context) (observer, error){
 	(*Run).startAudit,
 	(*Run).startPolls,
 	(*Run).startProbe, // before the script, so that it sees the first fault
+	(*Run).startGroupProbe,
 	(*Run).startScript,
 	(*Run).observeSignals, // after the hosts, so that the nodes' cost excludes its last reading
 	(*Run).showProgress,

@@ -36,7 +36,11 @@ type polls struct {
 }
 
 func (r *Run) startPolls(context.Context) (observer, error) {
-	p := newPolls(r.cluster.System, r.nodes, r.knobs.Warmup+r.knobs.Measure, r.script == nil, r.changes)
+	length, findStalls := r.knobs.Warmup+r.knobs.Measure, r.script == nil
+	if r.knobs.Groups > 1 { // the status of every group would be a large part of an idle cluster's cost
+		length, findStalls = 0, false
+	}
+	p := newPolls(r.cluster.System, r.nodes, length, findStalls, r.changes)
 	r.polls = p
 	r.onClose(p.stop)
 	return observer{begin: p.begin, interval: p.interval, annotate: p.addEvents}, nil

@@ -29,6 +29,7 @@ import (
 	"raftrig/internal/cluster/optional"
 	"raftrig/internal/fault"
 	"raftrig/internal/fault/faultrun"
+	"raftrig/internal/fault/groupprobe"
 	"raftrig/internal/option/knobs"
 	"raftrig/internal/run/metrics"
 	"raftrig/internal/run/placement"
@@ -99,18 +100,19 @@ type Run struct {
 	base record.Run
 
 	// Set by Measure.
-	loading   context.Context // ends with the load, or with an interrupt
-	observers []observer
-	rig       *loadgen.Rig
-	window    struct{ opened, closed []loadgen.NodeStatus }
-	output    *output
-	metrics   *metrics.Server // nil without -metrics
-	audit     optional.Audit  // nil if the product has none for this run
-	polls     *polls
-	probe     *safety.Probe // nil if the run has none
-	signals   *observation
-	slo       *slo.Tracker
-	result    *loadgen.Result
+	loading    context.Context // ends with the load, or with an interrupt
+	observers  []observer
+	rig        *loadgen.Rig
+	window     struct{ opened, closed []loadgen.NodeStatus }
+	output     *output
+	metrics    *metrics.Server // nil without -metrics
+	audit      optional.Audit  // nil if the product has none for this run
+	polls      *polls
+	probe      *safety.Probe     // nil if the run has none
+	groupProbe *groupprobe.Probe // nil unless a fault run has several Raft groups
+	signals    *observation
+	slo        *slo.Tracker
+	result     *loadgen.Result
 }
 
 // New returns a run that has not begun. The caller must close it.

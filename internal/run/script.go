@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"raftrig/internal/cluster"
 	"raftrig/internal/cluster/optional"
 	"raftrig/internal/fault"
 	"raftrig/internal/fault/faultrun"
@@ -117,6 +118,9 @@ func checkSteps(steps fault.Script, rate int64, product string, sys loadgen.Syst
 	if steps.ChangesMembers() && loadgen.Foreign(nodes) != nil {
 		return loadgen.Usagef("FAULTS: raftrig never changes the members of an existing cluster: remove the add, remove and replace steps")
 	}
+	if cluster.Grouped(nodes) && (steps.ChangesMembers() || steps.Has(fault.Transfer) && !steps.IsDefault()) {
+		return loadgen.Usagef("FAULTS: with RAFT_GROUPS, a script cannot change the members or transfer the leadership: remove those steps")
+	}
 	has := optional.Of(sys)
 	if steps.ChangesMembers() && (has.Reconfigurer == nil || len(leader.Voters) == 0) {
 		return loadgen.Usagef("FAULTS: %s cannot change its members: remove the add, remove and replace steps", product)
@@ -181,6 +185,7 @@ func (r *Run) faultOptions() faultrun.Options {
 	s, sys, leader := r.script, r.cluster.System, loadgen.Leading(r.nodes)
 	o := faultrun.Options{
 		System: sys, Nodes: len(r.hosts), Roster: r.target.Roster, Watch: r.changes, Before: r.usage.saveServers,
+		Probe: r.groupProbe, Initial: r.nodes,
 		Script: s.steps, Maker: s.injector, Least: s.minWindow, StateBytes: s.stateBytes,
 		Rate: r.knobs.Rate, Seed: r.knobs.Seed, Phase: defaultElectionTimeout, Untimed: r.knobs.Untimed,
 		Durable: leader != nil && (leader.Durable == record.Written || leader.Durable == record.Synced),
@@ -218,6 +223,7 @@ func (r *Run) recordFaults(ctx context.Context, run *record.Run) {
 	end := time.Duration((run.Knobs.WarmupS + run.MeasuredS) * 1e9)
 	r.result.Run.Lacked = run.Lacked
 	run.Tenths = faultrun.Cost(run.Faults, r.result, r.knobs.Config, end)
+	runner.GroupCosts(run.Faults, end)
 	faultrun.Spikes(run, r.result.Endings)
 	addEvents(run, runner.Events())
 }

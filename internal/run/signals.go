@@ -63,7 +63,7 @@ func (r *Run) sources(stalls *observe.Stalls) (all []signals.Source) {
 	if r.optional.Source != nil {
 		all = append(all, observe.Members(r.productSource(), r.target.Roster.Has))
 	}
-	if r.optional.StatusObserver == nil {
+	if r.optional.StatusObserver == nil && !cluster.Grouped(r.nodes) { // several groups have no common leader or index
 		all = append(all, observe.Members(r.statusSource(), r.target.Roster.Has))
 	}
 	return all

@@ -73,7 +73,7 @@ func (r *Run) watch(ctx context.Context, window time.Duration) (_ *record.Run, r
 	closing := loadgen.Polling(context.WithoutCancel(ctx))
 	after := r.cluster.Ask(closing)
 	run.Observed = watch.Stop()
-	run.Cluster.LeaderAfter, run.Cluster.TermAfter = cluster.Leader(after)
+	run.Cluster.LeaderAfter, run.Cluster.TermAfter = cluster.Recorded(after)
 	for _, n := range r.silentNodes(closing, after) {
 		run.Observed.Signals = append(run.Observed.Signals, record.Signal{Name: signals.Silent, Node: n.Node, Of: n.Addr, AtS: []float64{run.MeasuredS}, Values: []float64{1}})
 	}
@@ -91,7 +91,7 @@ func (r *Run) beginWatch(ctx context.Context) (run *record.Run, err error) {
 	if err := r.findEmulation(ctx); err != nil {
 		return nil, err
 	}
-	run = &record.Run{Product: r.product}
+	run = &record.Run{Product: r.product, Knobs: record.Knobs{Groups: loadgen.GroupCount(r.nodes)}}
 	if run.Cluster, err = r.target.Describe(r.nodes, len(r.hosts)); err != nil {
 		return nil, err
 	}

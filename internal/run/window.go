@@ -17,7 +17,7 @@ func (r *Run) observeStatusAtOpening(context.Context) (observer, error) {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		r.window.opened = nodes
-		r.base.Cluster.LeaderBefore, r.base.Cluster.TermBefore = cluster.Leader(nodes)
+		r.base.Cluster.LeaderBefore, r.base.Cluster.TermBefore = cluster.Recorded(nodes)
 		markAbsent(&r.base.Cluster, nodes, nil)
 	}}, nil
 }
@@ -29,7 +29,7 @@ func (r *Run) observeStatusAtClosing(context.Context) (observer, error) {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		r.window.closed = nodes
-		r.base.Cluster.LeaderAfter, r.base.Cluster.TermAfter = cluster.Leader(nodes)
+		r.base.Cluster.LeaderAfter, r.base.Cluster.TermAfter = cluster.Recorded(nodes)
 		markAbsent(&r.base.Cluster, nodes, loadgen.Leading(r.window.opened))
 	}}, nil
 }

@@ -45,8 +45,9 @@ type Interfaces struct {
 	Reserver  loadgen.Reserver
 	LogGrower loadgen.LogGrower
 
-	// The start of a new cluster.
-	Campaigner Campaigner
+	// The start of a new cluster, and the placement of its leaders.
+	Campaigner       Campaigner
+	GroupTransferrer loadgen.GroupTransferrer
 
 	// Pacing and the JIT warm-up.
 	ThreadAgnostic ThreadAgnostic

@@ -56,6 +56,7 @@ func (r *Run) inject(m *made) {
 			r.synced = r.synced || leader.Durable == record.Synced
 			r.lastLeader = cmp.Or(leader.Node, r.lastLeader)
 			m.aim(f, leader, from, impatient)
+			r.aimAtGroups(m, f)
 			m.prompt = min(max(leaderTimeout, 2*(from-asked)), calmTimeout)
 			r.stir()
 		}
@@ -90,9 +91,8 @@ func (r *Run) inject(m *made) {
 func (m *made) aim(f fault.Fault, leader loadgen.NodeStatus, at time.Duration, impatient bool) {
 	m.Nodes, m.others, m.term, m.led = f.Nodes, f.Others, leader.Term, leader.Node
 	m.BegunAtS[0] = at.Seconds()
-	gone := f.Kind.Kills() || slices.Contains([]fault.Kind{fault.Transfer, fault.Pause, fault.Cut, fault.StallDisk, fault.FillDisk}, f.Kind)
 	m.leader = f.Kind == fault.Transfer || leader.Node > 0 && slices.Contains(slices.Concat(f.Nodes, f.Others), leader.Node)
-	m.elects = m.leader && gone && !slices.Equal(f.Others, []int{0})
+	m.elects = m.leader && deposes(f)
 	if f.Kind == fault.Transfer && impatient {
 		m.yields = at + transferWait
 	} else if f.Kind != fault.Transfer && f.Kind.IsRequest() {
@@ -100,9 +100,18 @@ func (m *made) aim(f fault.Fault, leader loadgen.NodeStatus, at time.Duration, i
 	}
 }
 
+// deposes reports whether a fault that hits a leader should cause an election.
+func deposes(f fault.Fault) bool {
+	gone := f.Kind.Kills() || slices.Contains([]fault.Kind{fault.Transfer, fault.Pause, fault.Cut, fault.StallDisk, fault.FillDisk}, f.Kind)
+	return gone && !slices.Equal(f.Others, []int{0})
+}
+
 // begun notes that a step is in force, or over if it has no undo.
 func (r *Run) begun(m *made, undo func(context.Context) error, at time.Duration) {
 	m.BegunAtS[1] = at.Seconds()
+	if r.Probe != nil {
+		r.Probe.Ask(m.groups.led)
+	}
 	switch m.undo = undo; {
 	case r.stopped:
 		m.ends = 0

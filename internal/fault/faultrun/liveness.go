@@ -52,6 +52,9 @@ func (s *service) note(asked, answered time.Duration, n loadgen.NodeStatus) {
 	s.refusing = n.Err != nil && strings.Contains(n.Err.Error(), syscall.ECONNREFUSED.Error())
 	state := liveness.State{Responds: n.Err == nil, Empty: errors.Is(n.Err, liveness.ErrVanished), Leads: n.Leads, Term: n.Term, Voters: liveness.SetOf(n.Voters)}
 	s.polls.Add(liveness.Poll{Span: liveness.Span{From: asked, To: answered}, State: state, Applied: cluster.Progress(n)})
+	if n.Groups != nil {
+		s.groups.note(s.polls, n)
+	}
 }
 
 // timing returns the part of the evidence that determines the check's time limits.
@@ -118,6 +121,9 @@ func (r *Run) evidence(run *record.Run, res *loadgen.Result) *liveness.Evidence 
 				return
 			}
 		}
+	}
+	if r.Probe != nil {
+		e.Groups = r.groupEvidence(run.Knobs.Groups)
 	}
 	for _, a := range res.Aways {
 		e.Stalls = append(e.Stalls, liveness.Span{From: a.From, To: a.To})

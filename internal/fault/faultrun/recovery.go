@@ -40,6 +40,7 @@ type service struct {
 	leaderless bool // it was last out of service only because no node led
 
 	polls           liveness.Polls
+	groups          groupPolls
 	electionTimeout time.Duration // as it reports it
 	revivedAt       time.Duration // when it was first restarted
 	hung            bool          // it hung until then
@@ -72,6 +73,13 @@ func (r *Run) observe(at time.Duration, nodes []loadgen.NodeStatus) {
 // inService is cluster.InService, which after an untimed load allows no slack. A node that stopped
 // late is then judged like any other, and the safety check need not wait for a slow one.
 func (r *Run) inService(n loadgen.NodeStatus, leader *loadgen.NodeStatus, target uint64) error {
+	if n.Groups != nil && leader != nil {
+		var behind error
+		if m := r.last(); m != nil {
+			behind = cluster.Reached(n, m.groups.target)
+		}
+		return cmp.Or(cluster.InService(n, leader, 0, 0), behind, cluster.Reached(n, r.groups.final))
+	}
 	if leader != nil && n.Applied < min(r.final, leader.Applied) {
 		return cluster.InService(n, leader, cluster.Progress(*leader), 0)
 	}
@@ -165,6 +173,9 @@ func (r *Run) poll(ctx context.Context) []loadgen.NodeStatus {
 		return nil
 	}
 	if leader := loadgen.Leading(nodes); leader != nil && r.Untimed {
+		if r.final == 0 && cluster.Grouped(nodes) {
+			r.groups.final = cluster.Furthest(nodes)
+		}
 		r.final = cmp.Or(r.final, leader.Applied)
 	}
 	r.observe(asked, nodes)

@@ -30,6 +30,8 @@ func (r *Run) send(f fault.Fault, leader int, impatient bool) error {
 	switch {
 	case !Supports(r.System, f.Kind):
 		return fmt.Errorf("the product cannot %s: %w", f.Kind, errors.ErrUnsupported)
+	case f.Kind == fault.Transfer && r.Probe != nil:
+		return fmt.Errorf("several groups have no single leader: %w", errors.ErrUnsupported)
 	case f.Kind == fault.Compact:
 		return optional.Of(r.System).Compacter.Compact(ctx)
 	case f.Kind == fault.Transfer && f.Nodes[0] == leader:

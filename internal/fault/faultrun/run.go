@@ -13,6 +13,7 @@ import (
 
 	"raftrig/internal/cluster"
 	"raftrig/internal/fault"
+	"raftrig/internal/fault/groupprobe"
 	"raftrig/internal/fault/liveness"
 	"raftrig/loadgen"
 	"raftrig/record"
@@ -48,6 +49,9 @@ type Options struct {
 	// Nodes is the number of hosts, and Roster which of them are members; nil is all.
 	Nodes  int
 	Roster *Roster
+	// Probe is nil unless the cluster has several Raft groups. Initial is then its status before the run.
+	Probe   *groupprobe.Probe
+	Initial []loadgen.NodeStatus
 	// Watch is given every poll; it may be nil.
 	Watch *MemberWatch
 	// StateBytes is how large the state may be. The time limits grow with it.
@@ -129,6 +133,7 @@ type Run struct {
 	postponed  time.Duration // by how much a restart since the last step has waited for the liveness check
 	service    []service     // by node
 	final      uint64        // the leader's index after an untimed load, which every node must reach
+	groups     groupsSeen
 	lastLeader int
 	leaderless bool          // according to the last answers
 	unserved   time.Duration // until then requests were not served as before
@@ -155,7 +160,8 @@ type made struct {
 	deposed time.Duration               // when it was first known to have lost that role
 	target  uint64                      // who has applied that has caught up
 	floor   uint64                      // what was applied before, and has to be again
-	unmet   bool                        // the Maker saw nothing meet it
+	groups  groupsHit
+	unmet   bool // the Maker saw nothing meet it
 }
 
 func (m *made) isFault() bool {
@@ -175,7 +181,9 @@ func New(o Options) *Run {
 		}
 		o.Roster = NewRoster(all, nil)
 	}
-	return &Run{Options: o, installs: installs{}, news: make(chan func(), 1000), ended: make(chan struct{}), well: make([]time.Duration, o.Nodes), service: make([]service, o.Nodes)}
+	r := &Run{Options: o, installs: installs{}, news: make(chan func(), 1000), ended: make(chan struct{}), well: make([]time.Duration, o.Nodes), service: make([]service, o.Nodes)}
+	r.groups.note(o.Initial)
+	return r
 }
 
 // Limit is how long a script waits for steady state, for a node to return to service, or
@@ -359,7 +367,7 @@ func (r *Run) act() (done bool) {
 	}
 	every, timeout, overlaps := askForCalm, calmTimeout, false
 	m := r.awaitingLeader()
-	if m != nil && r.timesElection() {
+	if m != nil && r.timesElection() && r.Probe == nil { // the status of many groups is too costly for that
 		switch {
 		case m.elects && m.UndoneAtS == nil:
 			every, timeout, overlaps = askForLeader, m.prompt, m.prompt > leaderTimeout
@@ -650,6 +658,9 @@ func (m *made) elected(at time.Duration, nodes []loadgen.NodeStatus) {
 // hasSuccessor reports whether a node was elected after the step began. Without terms, the former
 // leader's claim counts only once it was killed or has stepped down.
 func (m *made) hasSuccessor(at time.Duration, nodes []loadgen.NodeStatus) bool {
+	if m.groups.before != nil {
+		return m.groups.succeeded(nodes)
+	}
 	if leader := loadgen.Leading(nodes); leader != nil && (leader.Term > 0 || m.term > 0) {
 		return leader.Term > m.term
 	}
@@ -676,6 +687,7 @@ func (r *Run) answered(at time.Duration, nodes []loadgen.NodeStatus) {
 	if r.changing != nil {
 		r.why = cmp.Or(r.why, "a membership change is under way")
 	}
+	r.watchGroups(nodes)
 	away := at-r.asked > time.Second // the client was
 	if r.why != "" || away {
 		r.restless = at
@@ -706,12 +718,12 @@ func (r *Run) answered(at time.Duration, nodes []loadgen.NodeStatus) {
 	}
 	if m.UndoneAtS != nil && m.CalmAtS == nil && cluster.Progress(*leader) > 0 {
 		if m.target == 0 {
-			m.target = cluster.Progress(*leader)
+			m.target, m.groups.target = cluster.Progress(*leader), r.groups.highest
 		}
 		behind := slices.ContainsFunc(m.Nodes, func(id int) bool {
 			// After a cold start the leader is still replaying its own log.
 			n := loadgen.StatusOf(nodes, id)
-			return r.Roster.Has(id) && (n.Err != nil || cluster.Progress(n) < max(m.target, m.floor) || cluster.Progress(n)+slack < cluster.Progress(*leader))
+			return r.Roster.Has(id) && (n.Err != nil || m.groups.behind(n) != nil || cluster.Progress(n) < max(m.target, m.floor) || cluster.Progress(n)+slack < cluster.Progress(*leader))
 		})
 		if behind {
 			m.CaughtUpS = nil

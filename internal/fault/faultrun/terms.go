@@ -62,5 +62,14 @@ func (t *terms) judge(n loadgen.NodeStatus, highest uint64) {
 func (w *MemberWatch) TermAnomalies() []string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return slices.DeleteFunc([]string{w.terms.twoLeaders, w.terms.backwards}, func(s string) bool { return s == "" })
+	for group, t := range w.terms {
+		found := slices.DeleteFunc([]string{t.twoLeaders, t.backwards}, func(s string) bool { return s == "" })
+		if len(found) > 0 && len(w.terms) > 1 {
+			found[0] = fmt.Sprintf("in group %d, %s", group, found[0])
+		}
+		if len(found) > 0 {
+			return found
+		}
+	}
+	return nil
 }

@@ -23,7 +23,7 @@ type MemberWatch struct {
 	known   time.Time // when the poll behind roles returned
 	changes []record.MemberChange
 	times   []time.Time
-	terms   terms
+	terms   []terms // by Raft group
 }
 
 // Watch starts from the members' status before a run, in a cluster with so many hosts. Unless it is
@@ -59,7 +59,12 @@ func (w *MemberWatch) Note(began time.Time, nodes []loadgen.NodeStatus) {
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.terms.note(began, nodes)
+	for group, view := range loadgen.ByGroup(nodes) {
+		if group == len(w.terms) {
+			w.terms = append(w.terms, terms{})
+		}
+		w.terms[group].note(began, view)
+	}
 	leader := loadgen.Leading(nodes)
 	if leader == nil || len(leader.Voters) == 0 {
 		return

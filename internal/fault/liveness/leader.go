@@ -31,7 +31,7 @@ func (e *Evidence) keepsLeader() record.Property {
 		}
 	}
 	if returns == 0 {
-		return worse(result, notChecked("no follower returned to an undisturbed leader after %d election timeouts", campaignTimeouts))
+		return worse(result, coded(unexercised, notChecked("no follower returned to an undisturbed leader after %d election timeouts", campaignTimeouts)))
 	}
 	return worse(result, passed("no returning follower forced an election; returns checked: %d", returns))
 }

@@ -29,7 +29,8 @@ const (
 
 // Check stores the three liveness properties in p.
 func Check(e *Evidence, p *record.Proof) {
-	p.Serves, p.KeepsLeader, p.Recovers = e.serves(), e.keepsLeader(), e.recovers()
+	all := e.inEveryGroup((*Evidence).serves, (*Evidence).keepsLeader, (*Evidence).recovers)
+	p.Serves, p.KeepsLeader, p.Recovers = all[0], all[1], all[2]
 }
 
 // Skip marks the three properties as not checked.

@@ -23,7 +23,7 @@ func (e *Evidence) overload(nodes []int, stall Span) string {
 		}
 	}
 	var all, prompt int
-	for w := range e.Writes {
+	for w := range e.load() {
 		// A write that the first fault caught in flight proves nothing.
 		if w.To <= first || w.From+e.Timeout <= first {
 			if all++; w.Acknowledged && w.length() <= e.Timeout {
@@ -43,7 +43,7 @@ func (e *Evidence) overload(nodes []int, stall Span) string {
 
 // keptUp reports whether a write of a period was acknowledged promptly, so that no backlog was left.
 func (e *Evidence) keptUp(s Span) bool {
-	for w := range e.Writes {
+	for w := range e.load() {
 		if w.Acknowledged && s.From <= w.From && w.To < s.To && w.length() <= e.Timeout {
 			return true
 		}
@@ -57,7 +57,7 @@ func (e *Evidence) sustained(s Span) bool {
 	const timeouts = 3
 	var since time.Duration
 	var count int
-	for w := range e.Writes {
+	for w := range e.load() {
 		if !s.covers(w.Span) || !w.Acknowledged || w.length() > e.Timeout/2 {
 			count = 0
 		} else if count++; count == 1 {

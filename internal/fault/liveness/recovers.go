@@ -147,7 +147,7 @@ func (e *Evidence) Damaged(nodes []int) bool { return e.damage(nodes, Forever) !
 
 // Absent judges a node that is out of service at a time, and its exits.
 func (e *Evidence) Absent(node int, at time.Duration) record.Property {
-	result := e.absence(Absence{Node: node, At: at})
+	result := e.inEveryGroup(func(e *Evidence) record.Property { return e.absence(Absence{Node: node, At: at}) })[0]
 	for _, x := range e.Exits {
 		if x.Node == node {
 			result = worse(result, e.exit(x))

@@ -40,7 +40,7 @@ func (e *Evidence) serves() record.Property {
 		}
 	}
 	if served == 0 {
-		return worse(result, notChecked("no healthy majority was under load for long enough after a fault"))
+		return worse(result, coded(unexercised, notChecked("no healthy majority was under load for long enough after a fault")))
 	}
 	return worse(result, passed("within %s; periods checked: %d, with a minority down: %d", e.boundText(), served, degraded))
 }

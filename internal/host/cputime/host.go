@@ -128,7 +128,8 @@ func read(product string, pids []int, traffic bool) Counters {
 			s := c.Servers[id]
 			s.add(pid, c.Own[name])
 			if traffic {
-				s.conns = append(s.conns, conns(pid)...)
+				files, _ := os.ReadDir("/proc/" + strconv.Itoa(pid) + "/fd")
+				s.conns, s.Files = append(s.conns, conns(pid)...), s.Files+len(files)
 			}
 			s.Leads = session
 			c.Servers[id] = s

@@ -21,6 +21,8 @@ type Server struct {
 	AnonymousBytes int64 `json:"anonymous_bytes,omitempty"`
 	// PeakMemoryBytes is the sum of the processes' largest resident sizes.
 	PeakMemoryBytes int64 `json:"peak_memory_bytes,omitempty"`
+	Threads         int   `json:"threads,omitempty"`
+	Files           int   `json:"files,omitempty"`
 	// Device that its log is on, and what that has written; 0 for none.
 	Device       uint64 `json:"device"`
 	WrittenBytes int64  `json:"written_bytes"`
@@ -51,6 +53,7 @@ func (s *Server) add(pid int, cpuS float64) {
 	status := fields("/proc/" + strconv.Itoa(pid) + "/status")
 	s.MemoryBytes += status.number("VmRSS") << 10
 	s.AnonymousBytes += status.number("RssAnon") << 10
+	s.Threads += int(status.number("Threads"))
 	s.PeakMemoryBytes += status.number("VmHWM") << 10
 }
 
@@ -132,6 +135,7 @@ func Costs(nodes []record.Node, before, after map[int]Counters) {
 		}
 		c := record.Cost{
 			CPUS: a.CPUS - b.CPUS, MemoryBytes: a.MemoryBytes, GrownBytes: a.MemoryBytes - b.MemoryBytes,
+			Threads: a.Threads, Files: a.Files,
 			WrittenBytes: (a.WrittenBytes - b.WrittenBytes) / share[disk{after[n.ID].Boot, a.Device}],
 			Flushes:      (a.Flushes - b.Flushes) / share[disk{after[n.ID].Boot, a.Device}],
 		}

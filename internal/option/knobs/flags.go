@@ -42,6 +42,7 @@ func (k *Knobs) registerKnobs() {
 		f.Int64Var(&k.Keys, "keys", loadgen.DefaultKeys, "number of `keys` that -preload stands in for, with one message each")
 		f.BoolVar(&k.WantPreload, "preload", false, "replace the stored messages with -keys new ones before the warm-up")
 	}
+	f.IntVar(&k.wantActive, "active-groups", 0, "number of Raft groups that get the load, while the others stay idle (default all of RAFT_GROUPS)")
 	if len(p.Reads) > 0 {
 		f.Var((*fraction)(&k.Reads), "reads", "`fraction` of requests that are reads, such as 0.9 or 90%")
 		f.StringVar(&k.consistency, "consistency", p.Reads[0].String(), "read consistency: "+levels(p))
@@ -60,7 +61,7 @@ func (k *Knobs) registerKnobs() {
 	f.StringVar(&k.HDROut, "hdr-out", "", "write PREFIX.hgrm and PREFIX.hlog for the HdrHistogram tools (`PREFIX`)")
 	f.StringVar(&k.Out, "out", "results/"+p.Name, "`directory` for the record")
 	f.IntVar(&k.MetricsPort, "metrics", 0, "serve live Prometheus metrics on this `port` of the client's address, such as 9464")
-	f.IntVar(&k.Leader, "leader", 1, "`node` that must be the leader when the run starts; 0 accepts any node")
+	f.IntVar(&k.Leader, "leader", 1, "`node` that must be the leader when the run starts; 0 accepts any node, and leaves the leaders of several groups where they are")
 	f.BoolVar(&k.Degraded, "degraded", false, "run even if a node is down")
 	f.BoolVar(&k.Foreign, "foreign", false, "allow writes to an existing cluster that raftrig did not start; -leader then defaults to 0")
 	f.BoolVar(&k.Inspect, "inspect", false, InspectUsage)
@@ -70,6 +71,7 @@ func (k *Knobs) registerKnobs() {
 func (k *Knobs) registerControls() {
 	f := k.flags
 	f.StringVar(&k.WantDurable, "want-durable", "", "refuse to run unless the cluster has this durability: memory, written or synced")
+	f.IntVar(&k.WantGroups, "want-groups", 0, "refuse to run unless the cluster has this `number` of Raft groups")
 	f.Bool(FullSummaryFlag, false, "print the full summary on a terminal too")
 	f.BoolVar(&k.StillWarm, "still-warm", false, "set by comparisons: the JVMs were warm in their previous run, which had this load")
 	f.BoolVar(&k.EndMissed, "end-missed", false, "open loop: end the run as soon as the SLO can no longer be met")

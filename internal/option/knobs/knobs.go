@@ -24,6 +24,7 @@ type Knobs struct {
 	WantPace    string // spin, park or auto
 	WantIdle    string // kernel, poll or auto
 	WantDurable string // the durability that the cluster must have; empty for any
+	WantGroups  int    // the Raft groups that the cluster must have; 0 for any number
 	WantPreload bool
 	Settle      bool
 	StillWarm   bool // the cluster's previous run had this load, and was warm
@@ -54,6 +55,7 @@ type Knobs struct {
 	// These flags are kept as they were given, until Resolve interprets them.
 	mode, arrival, keyDist, consistency, history, readFrom string
 	checkReads                                             string
+	wantActive                                             int
 	warmJIT                                                autoBool
 	workload                                               workloadFlag
 }

@@ -16,7 +16,7 @@ import (
 // returns a usage error for a run that is not possible.
 func (k *Knobs) Resolve() error {
 	set := k.given()
-	for _, step := range []func(set map[string]bool) error{k.resolveChoices, k.resolveRequests, k.resolveDefaults} {
+	for _, step := range []func(set map[string]bool) error{k.resolveChoices, k.resolveRequests, k.resolveDefaults, k.resolveGroups} {
 		if err := step(set); err != nil {
 			return err
 		}

@@ -24,7 +24,9 @@ const (
 // barrierKey is the key of the barrier, a marker that is written after the load. The log has it
 // after every acknowledged write, so a node that shows it cannot be merely behind. No run with the
 // same KEYS uses that key, and it is not part of the history.
-func (c *checker) barrierKey() uint32 { return uint32(c.h.Keys + ProbeKeys + maxMarkers) }
+func (c *checker) barrierKey() uint32 {
+	return uint32(c.h.Keys + probeKeys(c.run.Knobs.Groups) + maxMarkers)
+}
 
 // suspect is a node that may have lost writes.
 type suspect struct {

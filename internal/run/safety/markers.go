@@ -18,7 +18,7 @@ const (
 // soon replaces what a fault has destroyed, whereas a lost marker stays lost until it is read back.
 func (p *Probe) AddMarkers(sys loadgen.System, c loadgen.Config, level loadgen.Consistency) error {
 	c.Consistency, p.h.Probe.Markers = level, 1 // the last one is yet to be written
-	if _, err := p.dial(sys, 0, c, c.Keys+ProbeKeys+maxMarkers); err != nil {
+	if _, err := p.dial(sys, 0, c, c.Keys+probeKeys(c.Groups)+maxMarkers); err != nil {
 		return fmt.Errorf("probe of the leader: %w", err)
 	}
 	return nil

@@ -66,6 +66,9 @@ func (c *checker) examine(ctx context.Context) (f findings, err error) {
 	f.term, f.degraded = m.leader.Term, len(m.current) < len(m.all)
 	for _, n := range m.behind {
 		f.behind[n.Node] = m.lags.describe(n, m.leader.Applied)
+		if group, index, trails := cluster.Trails(n, m.all); trails && n.Groups != nil {
+			f.behind[n.Node] = fmt.Sprintf("node %d did not catch up in group %d, where it is at index %d of %d", n.Node, group, n.InGroup(group).Applied, index)
+		}
 	}
 	if 2*len(m.current) <= len(m.all) {
 		return f, errors.New("no majority reached the leader's index" + m.missing(f.behind))
@@ -202,7 +205,7 @@ func (c *checker) compareDigests(ctx context.Context, m members) record.Property
 	for _, n := range nodes {
 		switch {
 		case n.Err != nil:
-		case n.Applied != at.Applied:
+		case n.Applied != at.Applied || n.Groups != nil && !cluster.SameIndex([]loadgen.NodeStatus{n, at}):
 			others = append(others, fmt.Sprintf("node %d is at index %d", n.Node, n.Applied))
 		case n.Digest != "":
 			compared++
@@ -218,7 +221,11 @@ func (c *checker) compareDigests(ctx context.Context, m members) record.Property
 	case compared < 2:
 		return notChecked("the nodes report no digest of their state")
 	}
-	text := fmt.Sprintf("%d of %d nodes have the same digest at index %d%s", compared, len(nodes), at.Applied, members{all: nodes}.missing(nil))
+	where := fmt.Sprint("at index ", at.Applied)
+	if groups := loadgen.GroupCount(nodes); groups > 0 {
+		where = fmt.Sprintf("in each of %d groups", groups)
+	}
+	text := fmt.Sprintf("%d of %d nodes have the same digest %s%s", compared, len(nodes), where, members{all: nodes}.missing(nil))
 	if len(m.silent) > 0 {
 		return notChecked(text)
 	}
@@ -247,12 +254,31 @@ func compareHashes(hasher loadgen.Hasher, m members, f *findings) {
 
 // Divergence describes the nodes whose digests differ at equal indexes.
 func Divergence(nodes []loadgen.NodeStatus) (differ []string) {
+	if cluster.Grouped(nodes) {
+		return groupDivergence(nodes)
+	}
 	nodes = slices.DeleteFunc(slices.Clone(nodes), func(n loadgen.NodeStatus) bool { return n.Err != nil || n.Digest == "" })
 	for _, n := range nodes {
 		first := nodes[slices.IndexFunc(nodes, func(o loadgen.NodeStatus) bool { return o.Applied == n.Applied })]
 		if first.Digest != n.Digest {
 			differ = append(differ, fmt.Sprintf("nodes %d and %d differ at index %d: digests %s and %s", first.Node, n.Node, n.Applied, first.Digest, n.Digest))
 		}
+	}
+	return differ
+}
+
+// groupDivergence is Divergence in the first group that has any, and counts the others.
+func groupDivergence(nodes []loadgen.NodeStatus) (differ []string) {
+	groups := 0
+	for group, view := range loadgen.ByGroup(nodes) {
+		if found := Divergence(view); found != nil {
+			if groups++; groups == 1 {
+				differ = append(differ, fmt.Sprintf("in group %d, %s", group, strings.Join(found, "; ")))
+			}
+		}
+	}
+	if groups > 1 {
+		differ = append(differ, fmt.Sprintf("%d groups differ in all", groups))
 	}
 	return differ
 }

@@ -18,6 +18,12 @@ import (
 // checked however thinly those are sampled.
 const ProbeKeys = 2
 
+// With several Raft groups, the probe has a key in each. It uses slidingKeys consecutive ones at a
+// time, whose leaders cover the nodes, and moves on by one every second.
+const slidingKeys = 6
+
+func probeKeys(groups int) int64 { return int64(max(ProbeKeys, groups)) }
+
 // ProbeConns is how many connections the probe and its markers may open to the leader, if each
 // request takes one.
 const ProbeConns = 2 * (probeSlots + 1)
@@ -49,6 +55,7 @@ type Probe struct {
 	nodes  []*probed
 	origin time.Time
 	rng    *rand.Rand
+	offset uint64 // of the sliding keys, so that short runs differ in their groups
 	err    error
 	sentTo [256]bool       // by node
 	marked bool            // a marker was acknowledged
@@ -78,9 +85,10 @@ type probed struct {
 // A nil Probe does nothing.
 func NewProbe(sys loadgen.System, nodes int, c loadgen.Config) (*Probe, error) {
 	p := &Probe{rng: rand.New(rand.NewPCG(c.Seed, probeFirst)), stop: func() {}, Abort: func() {}}
+	p.offset = c.Seed % uint64(probeKeys(c.Groups))
 	p.h.Keys, p.h.Last = c.Keys, c.First+probeFirst
 	for node := 1; node <= nodes; node++ {
-		client, err := p.dial(sys, node, c, c.Keys+ProbeKeys)
+		client, err := p.dial(sys, node, c, c.Keys+probeKeys(c.Groups))
 		if err != nil {
 			p.Close()
 			return nil, fmt.Errorf("probe of node %d: %w", node, err)
@@ -92,7 +100,7 @@ func NewProbe(sys loadgen.System, nodes int, c loadgen.Config) (*Probe, error) {
 		}
 		pinner.Pin(node)
 	}
-	p.h.Probe = history.Probe{Keys: ProbeKeys, Consistency: c.Consistency.String()}
+	p.h.Probe = history.Probe{Keys: probeKeys(c.Groups), Consistency: c.Consistency.String()}
 	return p, nil
 }
 
@@ -198,7 +206,12 @@ func (p *Probe) next(n *probed) (op loadgen.Operation, ok bool) {
 	if n.node == 0 {
 		return p.nextMarker(n)
 	}
-	op = loadgen.Operation{Kind: loadgen.Read, Key: uint64(p.h.Keys) + p.rng.Uint64N(ProbeKeys)}
+	keys := uint64(p.h.Probe.Keys)
+	key := p.rng.Uint64N(min(keys, slidingKeys))
+	if keys > slidingKeys {
+		key = (p.offset + uint64(p.now()/1e9) + key) % keys
+	}
+	op = loadgen.Operation{Kind: loadgen.Read, Key: uint64(p.h.Keys) + key}
 	if p.rng.IntN(2) == 0 && n.writes < probeWrites && p.now() >= n.writeAt {
 		op.Kind = loadgen.Write
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"raftrig/internal/cluster"
 	"raftrig/internal/text/secret"
 	"raftrig/loadgen"
 	"raftrig/record"
@@ -32,8 +33,8 @@ func (t *Target) Reported(nodes []loadgen.NodeStatus) record.Cluster {
 	slices.Sort(durable)
 	c.Durable = strings.Join(slices.Compact(durable), " and ")
 	if l := loadgen.Leading(nodes); l != nil {
-		c.LeaderBefore, c.TermBefore = l.Node, l.Term
-		c.LeaderAfter, c.TermAfter = l.Node, l.Term
+		c.LeaderBefore, c.TermBefore = cluster.Recorded(nodes)
+		c.LeaderAfter, c.TermAfter = c.LeaderBefore, c.TermBefore
 		c.Log = l.Log
 		if l.Version != "" {
 			c.Versions = map[string]string{t.Product.Name: l.Version}

@@ -1,0 +1,40 @@
+package option
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"raftrig/internal/text/listing"
+	"raftrig/internal/text/typed"
+	"raftrig/loadgen"
+)
+
+// groupCounts is the type of RAFT_GROUPS: one number or, for compare, several.
+var groupCounts = Type{"number", func(s string) (string, error) {
+	counts, err := parseGroupCounts(s)
+	return listing.Join(counts, ","), err
+}}
+
+func parseGroupCounts(text string) (counts []int, err error) {
+	for _, word := range typed.List(text) {
+		n, err := typed.Count(word)
+		if err != nil || n < 1 || n > loadgen.MaxGroups {
+			return nil, fmt.Errorf("expected 1 to %d, without a thousands separator", loadgen.MaxGroups)
+		}
+		if len(word) > 1 && word[0] == '0' { // as in 1,024
+			return nil, errors.New("commas separate the counts: write 1024 for 1,024")
+		}
+		counts = append(counts, int(n))
+	}
+	slices.Sort(counts)
+	return slices.Compact(counts), nil
+}
+
+// GroupCounts returns the values of RAFT_GROUPS in ascending order, and at least one.
+func GroupCounts(s Set) []int {
+	if counts, _ := parseGroupCounts(s.Text(RAFT_GROUPS)); counts != nil { // Check reports an error
+		return counts
+	}
+	return []int{1}
+}
