@@ -7,6 +7,9 @@ LIBRARY_READS := linearizable local
 FOLLOWER_READS := $(LIBRARY_READS)
 PORT ?= 8420
 RAFT_PORT ?= 8421
+MAX_GROUPS := 4096
+GROUP_KIB := 1300
+GROUP_DESIGN := One NodeHost with 16 workers, each of which syncs its groups together in its own pebble store. Heartbeats are per group, in shared packets.
 # SHM: a directory on a tmpfs for the few files of a node in memory.
 SERVER_FLAGS_OWN = $(call flag,shm,SHM)
 

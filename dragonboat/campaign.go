@@ -35,7 +35,7 @@ func (n *node) Campaign(ctx context.Context) error {
 		n.transport.messages(raftpb.MessageBatch{
 			DeploymentId: deployment(n.options),
 			BinVer:       raftio.TransportBinVersion,
-			Requests:     []raftpb.Message{{Type: raftpb.TimeoutNow, ShardID: shardID, To: uint64(n.options.ID)}},
+			Requests:     []raftpb.Message{{Type: raftpb.TimeoutNow, ShardID: n.shardID, To: uint64(n.options.ID)}},
 		})
 		return false
 	})

@@ -17,7 +17,7 @@ func (t *transport) check(from uint64, batch *raftpb.MessageBatch) error {
 	for i := range batch.Requests {
 		m := &batch.Requests[i]
 		err := t.checkMessage(m)
-		if m.ShardID != shardID || m.From != from || m.To != uint64(t.peers.ID) || batch.SourceAddress != t.members[from] {
+		if t.shard(m.ShardID) == nil || m.From != from || m.To != uint64(t.peers.ID) || batch.SourceAddress != t.members[from] {
 			err = fmt.Errorf("from node %d at %s to node %d of shard %d", m.From, batch.SourceAddress, m.To, m.ShardID)
 		}
 		if err != nil {
@@ -106,7 +106,7 @@ func (t *transport) located(nodes map[uint64]string) bool {
 // checkChunk is check for a piece of a snapshot, which is one file.
 func (t *transport) checkChunk(from uint64, c *raftpb.Chunk) error {
 	m := c.Membership
-	if c.ShardID != shardID || c.From != from || c.ReplicaID != uint64(t.peers.ID) ||
+	if t.shard(c.ShardID) == nil || c.From != from || c.ReplicaID != uint64(t.peers.ID) ||
 		c.Index == 0 || c.Term == 0 || max(c.Index, c.Term) > maxCounter ||
 		len(m.Addresses) == 0 || !t.located(m.Addresses) || !t.located(m.NonVotings) || len(m.Witnesses) > 0 ||
 		m.NonVotings[c.ReplicaID] != "" && !t.peers.IsSpare() ||

@@ -31,7 +31,7 @@ func TestPeerCannotEndNode(t *testing.T) {
 	}
 	defer l.Close()
 	o := serve.Options{ID: 2, Peers: peers, DataDir: "x"} // so that it sends chunks alone
-	peer := newTransport(&serve.Peers{Listener: gateway.Bound(l, 1, nil), Options: o})
+	peer := newTransport(&serve.Peers{Listener: gateway.Bound(l, 1, nil), Options: o}, []serve.Options{o})
 
 	message := func(change func(*raftpb.MessageBatch, *raftpb.Message)) func() error {
 		return func() error {
@@ -41,7 +41,7 @@ func TestPeerCannotEndNode(t *testing.T) {
 			}
 			defer conn.Close()
 			b := raftpb.MessageBatch{DeploymentId: deployment(o), SourceAddress: peers[2], BinVer: raftio.TransportBinVersion,
-				Requests: []raftpb.Message{{Type: raftpb.Replicate, ShardID: shardID, From: 2, To: 1, Term: 1 << 20, LogIndex: 3, LogTerm: 1}}}
+				Requests: []raftpb.Message{{Type: raftpb.Replicate, ShardID: firstShard, From: 2, To: 1, Term: 1 << 20, LogIndex: 3, LogTerm: 1}}}
 			change(&b, &b.Requests[0])
 			if err := conn.SendMessageBatch(b); err != nil {
 				return err
@@ -145,7 +145,7 @@ func FuzzPeer(f *testing.F) {
 	}
 	f.Cleanup(func() { replica.Close() })
 	n := replica.(*node)
-	log, err := n.host.GetLogReader(shardID)
+	log, err := n.host.GetLogReader(firstShard)
 	if err != nil {
 		f.Fatal(err)
 	}
@@ -173,7 +173,7 @@ func FuzzPeer(f *testing.F) {
 		for len(in) > 0 {
 			term := n.leader().Term
 			_, last := log.GetRange()
-			m := raftpb.Message{Type: raftpb.MessageType(next()), From: uint64(next()), To: 1, ShardID: shardID,
+			m := raftpb.Message{Type: raftpb.MessageType(next()), From: uint64(next()), To: 1, ShardID: firstShard,
 				Term: near(term), LogTerm: near(term), LogIndex: near(last), Commit: near(last),
 				Hint: uint64(next()), HintHigh: uint64(next()), Reject: next()%2 == 1}
 			for i := range uint64(next() % 4) {
@@ -188,7 +188,7 @@ func FuzzPeer(f *testing.F) {
 		}
 		// The library takes messages at the beginning of a turn.
 		for range 2 {
-			r, err := n.host.QueryRaftLog(shardID, 1, 2, 1)
+			r, err := n.host.QueryRaftLog(firstShard, 1, 2, 1)
 			if err == dragonboat.ErrSystemBusy {
 				continue
 			}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"strconv"
 	"time"
 
 	"raftrig/gateway"
@@ -19,6 +20,25 @@ type settings struct {
 	// heartbeat is how often the leader is heard of when nothing happens. Rounded up to
 	// the library's clock.
 	heartbeat time.Duration
+	quiesce   switchFlag
+}
+
+// switchFlag is a boolean flag that is no setting of a run while it is off.
+type switchFlag bool
+
+func (*switchFlag) IsBoolFlag() bool { return true }
+
+func (f *switchFlag) String() string {
+	if *f {
+		return "true"
+	}
+	return ""
+}
+
+func (f *switchFlag) Set(text string) error {
+	on, err := strconv.ParseBool(text)
+	*f = switchFlag(on)
+	return err
 }
 
 // Server is the server's program, for serve.Main.
@@ -39,7 +59,8 @@ func (s *settings) program() serve.Program {
 		}},
 		Flags: func(fs *flag.FlagSet) {
 			fs.StringVar(&s.shm, "shm", "/dev/shm", "`directory` on a tmpfs for the files of a node in memory")
-			serve.Ranged(fs, &s.heartbeat, "heartbeat", 0, tick, time.Minute, time.ParseDuration, "heartbeat `interval`; at most a fifth of -election-timeout (default a tenth)")
+			serve.Ranged(fs, &s.heartbeat, "heartbeat", 0, finestTick, time.Minute, time.ParseDuration, "heartbeat `interval`; at most a fifth of -election-timeout (default a tenth)")
+			fs.Var(&s.quiesce, "quiesce", "stop the heartbeats of a group that has been idle for 20 election timeouts (experimental in the library)")
 			fs.Var(fs.Lookup("snapshot-threshold").Value, "snapshot-entries", "the library's name of -snapshot-threshold")
 		},
 		Check: func(o serve.Options) error {
@@ -52,6 +73,7 @@ func (s *settings) program() serve.Program {
 			}
 			return nil
 		},
-		Start: func(o serve.Options) (gateway.Replica, error) { return start(o, *s) },
+		Start:       func(o serve.Options) (gateway.Replica, error) { return start(o, *s) },
+		StartGroups: func(o serve.Options, groups []serve.Options) (serve.Groups, error) { return startGroups(o, groups, *s) },
 	}
 }

@@ -28,17 +28,17 @@ const timeFormat = "2006-01-02T15:04:05.000Z"
 // started last, in lines.
 type logbook struct {
 	mu      sync.Mutex
-	nodes   []*node
+	nodes   []*process
 	written map[string]time.Time // by format; there are as many as in the source
 }
 
-func (l *logbook) join(n *node) {
+func (l *logbook) join(n *process) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.nodes = append(l.nodes, n)
 }
 
-func (l *logbook) leave(n *node) {
+func (l *logbook) leave(n *process) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for i := range l.nodes {
@@ -54,7 +54,7 @@ func (l *logbook) output() io.Writer {
 	if len(l.nodes) == 0 {
 		return io.Discard // what closing goroutines still have to say
 	}
-	return l.nodes[len(l.nodes)-1].options.LogOutput
+	return l.nodes[len(l.nodes)-1].shared.LogOutput
 }
 
 func (l *logbook) error(format string, args ...any) { l.limited("ERROR", format, args) }
@@ -78,7 +78,7 @@ func (l *logbook) limited(level, format string, args []any) {
 func (l *logbook) detail(level, format string, args []any) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if n := len(l.nodes); n > 0 && l.nodes[n-1].options.Verbose {
+	if n := len(l.nodes); n > 0 && l.nodes[n-1].shared.Verbose {
 		fmt.Fprintf(l.output(), "%s [%s] %s\n", time.Now().UTC().Format(timeFormat), level, line(format, args))
 		return true
 	}
@@ -105,7 +105,7 @@ func (l *logbook) fatal(format string, args ...any) {
 	for _, n := range l.nodes {
 		n.dir.removeMemory()
 	}
-	n.options.Fail(err)
+	n.shared.Fail(err)
 }
 
 // line is a message in one line. Errors are shown without the stack trace that

@@ -25,7 +25,7 @@ func TestFatal(t *testing.T) {
 	os.Mkdir(dir, 0o700)
 	var failed error
 	l := new(logbook)
-	n := &node{options: serve.Options{Fail: func(err error) { failed = err }}, dir: nodeDir{DataDir: &serve.DataDir{Path: dir}, inMemory: true}}
+	n := &process{shared: serve.Options{Fail: func(err error) { failed = err }}, dir: nodeDir{DataDir: &serve.DataDir{Path: dir}, inMemory: true}}
 	l.join(n)
 	l.fatal("%+v", traced{fmt.Errorf("write x: %w", syscall.ENOSPC)})
 	want := dir + ": no room for the log or a snapshot: free some, or move it, and start the node again (write x: no space left on device)"
@@ -48,7 +48,7 @@ func TestFatal(t *testing.T) {
 func TestErrorsRepeatSeldom(t *testing.T) {
 	var out bytes.Buffer
 	l := &logbook{}
-	l.join(&node{options: serve.Options{LogOutput: &out}})
+	l.join(&process{shared: serve.Options{LogOutput: &out}})
 	library := libraryLogger{l}
 	for i := range 100 {
 		library.Errorf("no connection to %d", i)

@@ -55,7 +55,7 @@ func (n *node) Members() (m gateway.Members) {
 func (n *node) readMembers(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, n.options.ElectionTimeout)
 	defer cancel()
-	read, err := n.host.SyncGetShardMembership(ctx, shardID)
+	read, err := n.host.SyncGetShardMembership(ctx, n.shardID)
 	if err != nil {
 		return err
 	}
@@ -103,11 +103,11 @@ func (n *node) ChangeMembers(ctx context.Context, change loadgen.Change, node in
 		id, addr := uint64(node), n.transport.members[uint64(node)]
 		switch change {
 		case loadgen.Join:
-			err = n.host.SyncRequestAddNonVoting(ctx, shardID, id, addr, 0)
+			err = n.host.SyncRequestAddNonVoting(ctx, n.shardID, id, addr, 0)
 		case loadgen.Promote:
-			err = n.host.SyncRequestAddReplica(ctx, shardID, id, addr, 0)
+			err = n.host.SyncRequestAddReplica(ctx, n.shardID, id, addr, 0)
 		case loadgen.Remove:
-			err = n.host.SyncRequestDeleteReplica(ctx, shardID, id, 0)
+			err = n.host.SyncRequestDeleteReplica(ctx, n.shardID, id, 0)
 		}
 		if errors.Is(err, dragonboat.ErrRejected) && change == loadgen.Join {
 			return errors.New("the library rejected it: a removed node cannot rejoin")

@@ -22,7 +22,7 @@ func (n *node) Confirm(ctx context.Context, level loadgen.Consistency) error {
 	}
 	deadline, _ := ctx.Deadline()
 	// The node user's ReadIndex would wait for the library's next tick.
-	r, err := n.host.ReadIndex(shardID, time.Until(deadline))
+	r, err := n.host.ReadIndex(n.shardID, time.Until(deadline))
 	if err != nil {
 		return err
 	}

@@ -23,7 +23,7 @@ func (n *node) compact() {
 		index := n.limit.Excess()
 		n.machine.compactTo.Store(index)
 		// After a failure the next one is due soon.
-		r, err := n.host.RequestSnapshot(shardID, dragonboat.SnapshotOption{
+		r, err := n.host.RequestSnapshot(n.shardID, dragonboat.SnapshotOption{
 			OverrideCompactionOverhead: true, CompactionIndex: max(1, index),
 		}, snapshotTimeout)
 		if err != nil {
@@ -45,40 +45,46 @@ func (n *node) compact() {
 // which the library may hold while it delivers one.
 type systemListener struct {
 	ignoredEvents
-	n *node
-	// The library may report the end of a transfer before its start. Both maps are by peer.
-	open   map[uint64]int // starts minus ends
-	failed map[uint64]bool
+	p *process
+	// The library may report the end of a transfer before its start.
+	open   map[receiver]int // starts minus ends
+	failed map[receiver]bool
 }
 
+// receiver is the replica that a snapshot is sent to.
+type receiver struct{ shard, peer uint64 }
+
 // MembershipChanged implements raftio.ISystemEventListener.
-func (l systemListener) MembershipChanged(raftio.NodeInfo) { gateway.Notify(l.n.reconfigured) }
+func (l systemListener) MembershipChanged(info raftio.NodeInfo) {
+	gateway.Notify(l.p.node(info.ShardID).reconfigured)
+}
 
 // SendSnapshotStarted implements raftio.ISystemEventListener. The event has no index, and
 // the library sends its newest snapshot.
 func (l systemListener) SendSnapshotStarted(info raftio.SnapshotInfo) {
-	peer := info.ReplicaID
-	snapshot, _ := l.n.Log()
-	l.n.limit.Sending(int(peer), snapshot)
-	if l.open[peer]++; l.open[peer] <= 0 {
-		l.n.limit.Sent(int(peer), !l.failed[peer])
+	n, to := l.p.node(info.ShardID), receiver{info.ShardID, info.ReplicaID}
+	snapshot, _ := n.Log()
+	n.limit.Sending(int(to.peer), snapshot)
+	if l.open[to]++; l.open[to] <= 0 {
+		n.limit.Sent(int(to.peer), !l.failed[to])
 	}
 }
 
 // SendSnapshotCompleted implements raftio.ISystemEventListener.
 func (l systemListener) SendSnapshotCompleted(info raftio.SnapshotInfo) {
-	l.ended(info.ReplicaID, false)
+	l.ended(info, false)
 }
 
 // SendSnapshotAborted implements raftio.ISystemEventListener.
 func (l systemListener) SendSnapshotAborted(info raftio.SnapshotInfo) {
-	l.ended(info.ReplicaID, true)
+	l.ended(info, true)
 }
 
-func (l systemListener) ended(peer uint64, failed bool) {
-	l.open[peer]--
-	l.failed[peer] = failed
-	l.n.limit.Sent(int(peer), !failed)
+func (l systemListener) ended(info raftio.SnapshotInfo, failed bool) {
+	to := receiver{info.ShardID, info.ReplicaID}
+	l.open[to]--
+	l.failed[to] = failed
+	l.p.node(to.shard).limit.Sent(int(to.peer), !failed)
 }
 
 type ignoredEvents struct{}

@@ -96,19 +96,19 @@ func (s *states) restore(machine kv.Machine, file io.Reader) error {
 	return nil
 }
 
-// stateConn sends a snapshot's state ahead of the library's file: its size in one frame, and
-// then its encoding in any number of them.
+// stateConn sends a snapshot's state ahead of the library's file: its size in one frame, with
+// its shard unless that is the first, and then its encoding in any number of them.
 type stateConn struct {
 	frameWriter
-	states *states
-	ctx    context.Context // ends when the library stops, which it checks only between chunks
+	transport *transport
+	ctx       context.Context // ends when the library stops, which it checks only between chunks
 }
 
 // SendChunk implements raftio.ISnapshotConnection.
 func (c *stateConn) SendChunk(chunk raftpb.Chunk) error {
 	defer context.AfterFunc(c.ctx, c.Close)()
 	if chunk.ChunkId == 0 {
-		if err := c.sendState(chunk.Index); err != nil {
+		if err := c.sendState(chunk.ShardID, chunk.Index); err != nil {
 			return err
 		}
 	}
@@ -129,12 +129,16 @@ func (c *stateConn) awaitPeer() error {
 	return err
 }
 
-func (c *stateConn) sendState(index uint64) error {
-	state := c.states.at(index)
+func (c *stateConn) sendState(shard, index uint64) error {
+	state := c.transport.shard(shard).states.at(index)
 	if state == nil {
 		return fmt.Errorf("snapshot %d has been replaced by a newer one", index)
 	}
-	if _, err := c.Write(binary.LittleEndian.AppendUint64(nil, uint64(state.Size()))); err != nil {
+	head := binary.LittleEndian.AppendUint64(nil, uint64(state.Size()))
+	if shard != firstShard {
+		head = binary.LittleEndian.AppendUint64(head, shard)
+	}
+	if _, err := c.Write(head); err != nil {
 		return err
 	}
 	_, err := state.WriteTo(c)
@@ -155,14 +159,18 @@ type verbatim []byte
 func (v verbatim) Marshal() ([]byte, error)        { return v, nil }
 func (v verbatim) MarshalTo(b []byte) (int, error) { return copy(b, v), nil }
 
-// receive reads and keeps what sendState sends.
-func (s *states) receive(in *frameReader) error {
+// receiveState reads and keeps what sendState sends.
+func (t *transport) receiveState(in *frameReader) error {
 	head, err := in.next()
 	if err != nil {
 		return err
 	}
-	if len(head) != 8 {
-		return errors.New("a state without its size")
+	shard := t.shard(firstShard)
+	if len(head) == 16 {
+		shard = t.shard(binary.LittleEndian.Uint64(head[8:]))
+	}
+	if len(head) != 8 && len(head) != 16 || shard == nil {
+		return errors.New("a state without its size, or of an unknown shard")
 	}
 	decoder := kv.NewDecoder()
 	for size, got := binary.LittleEndian.Uint64(head), uint64(0); got < size; {
@@ -178,7 +186,7 @@ func (s *states) receive(in *frameReader) error {
 	}
 	state, err := decoder.Finish()
 	if err == nil {
-		s.add(state)
+		shard.states.add(state)
 	}
 	return err
 }

@@ -37,11 +37,11 @@ func TestStateArrivesBeforeItsFile(t *testing.T) {
 	follower.start(t)
 	want, got := stateAt(170, 100<<10), kv.New()
 	var file bytes.Buffer
-	if err := leader.states.save(want.Snapshot(), &file); err != nil || file.Len() != referenceSize {
+	if err := leader.shards[0].states.save(want.Snapshot(), &file); err != nil || file.Len() != referenceSize {
 		t.Fatalf("a file of %d bytes: %v", file.Len(), err)
 	}
-	follower.states.add(stateAt(100, 8).Snapshot())
-	if err := follower.states.restore(got, bytes.NewReader(file.Bytes())); err == nil || !strings.Contains(err.Error(), "has not arrived") {
+	follower.shards[0].states.add(stateAt(100, 8).Snapshot())
+	if err := follower.shards[0].states.restore(got, bytes.NewReader(file.Bytes())); err == nil || !strings.Contains(err.Error(), "has not arrived") {
 		t.Errorf("before the transfer: %v", err)
 	}
 
@@ -53,11 +53,11 @@ func TestStateArrivesBeforeItsFile(t *testing.T) {
 	if err := conn.SendChunk(chunkOf(leader.members, 0, file.Bytes())); err != nil {
 		t.Fatal(err)
 	}
-	if err := follower.states.restore(got, bytes.NewReader(receive(t, follower.pieces).Data)); err != nil || got.Status() != want.Status() {
+	if err := follower.shards[0].states.restore(got, bytes.NewReader(receive(t, follower.pieces).Data)); err != nil || got.Status() != want.Status() {
 		t.Errorf("restored %+v, want %+v: %v", got.Status(), want.Status(), err)
 	}
-	if len(follower.states.held) != 1 || follower.states.at(171) == nil {
-		t.Errorf("the follower cannot pass on just this snapshot: %v", follower.states.held)
+	if len(follower.shards[0].states.held) != 1 || follower.shards[0].states.at(171) == nil {
+		t.Errorf("the follower cannot pass on just this snapshot: %v", follower.shards[0].states.held)
 	}
 }
 

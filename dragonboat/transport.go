@@ -61,19 +61,36 @@ type transport struct {
 	peers    *serve.Peers
 	members  map[uint64]string // and their addresses, as the library knows them
 	inMemory bool
-	states   *states                             // nil unless inMemory
-	limit    *serve.LogLimit                     // told of followers' progress
+	shards   []shard                             // by group
 	host     atomic.Pointer[dragonboat.NodeHost] // set when it can be asked
-	behind   chan struct{}                       // a token: a heartbeat was clamped
 
 	messages raftio.MessageHandler
 	chunks   raftio.ChunkHandler
 }
 
-func newTransport(peers *serve.Peers) *transport {
-	t := &transport{peers: peers, members: make(map[uint64]string), inMemory: peers.DataDir == "", behind: make(chan struct{}, 1), limit: peers.LogLimit()}
-	if t.inMemory {
-		t.states = newStates()
+// shard is what the transport shares with the replica of one group.
+type shard struct {
+	states *states         // nil unless inMemory
+	limit  *serve.LogLimit // told of followers' progress
+	behind chan struct{}   // a token: a heartbeat was clamped
+}
+
+// shard returns nil for one that the node does not have.
+func (t *transport) shard(id uint64) *shard {
+	if id-firstShard >= uint64(len(t.shards)) {
+		return nil
+	}
+	return &t.shards[id-firstShard]
+}
+
+func newTransport(peers *serve.Peers, groups []serve.Options) *transport {
+	t := &transport{peers: peers, members: make(map[uint64]string), inMemory: peers.DataDir == ""}
+	for _, o := range groups {
+		s := shard{behind: make(chan struct{}, 1), limit: o.LogLimit()}
+		if t.inMemory {
+			s.states = newStates()
+		}
+		t.shards = append(t.shards, s)
 	}
 	for id, addr := range peers.Peers {
 		t.members[uint64(id)] = strings.ToLower(addr)
@@ -125,7 +142,7 @@ func (t *transport) serve(c net.Conn) error {
 		if !t.inMemory {
 			return errors.New("a snapshot from a node in memory: start all nodes with the same durability")
 		}
-		kind, err = kindChunks, t.states.receive(&in)
+		kind, err = kindChunks, t.receiveState(&in)
 	}
 	for err == nil {
 		var body []byte
@@ -172,7 +189,7 @@ func (t *transport) take(from, kind uint64, body []byte) (err error) {
 	}
 	for i := range batch.Requests {
 		if m := &batch.Requests[i]; m.Type == raftpb.ReplicateResp && !m.Reject {
-			t.limit.Replicated(int(from), m.LogIndex)
+			t.shard(m.ShardID).limit.Replicated(int(from), m.LogIndex)
 		}
 	}
 	ready, err := t.clamp(batch.Requests)
@@ -200,15 +217,16 @@ func (t *transport) clamp(messages []raftpb.Message) (ready bool, err error) {
 			continue
 		}
 		log, err := host.GetLogReader(m.ShardID)
-		if err != nil {
-			return false, nil
+		if err != nil { // it may start before the library gets the message
+			m.Commit = 0
+			continue
 		}
 		_, last := log.GetRange()
 		switch {
 		case m.Commit <= last:
 		case t.inMemory:
 			m.Commit = last
-			gateway.Notify(t.behind)
+			gateway.Notify(t.shard(m.ShardID).behind)
 		default:
 			return false, fmt.Errorf("heartbeat from node %d refused: it commits entry %d, the log ends at %d", m.From, m.Commit, last)
 		}
@@ -229,7 +247,7 @@ func (t *transport) GetConnection(ctx context.Context, target string) (raftio.IC
 func (t *transport) GetSnapshotConnection(ctx context.Context, target string) (raftio.ISnapshotConnection, error) {
 	if t.inMemory {
 		c, _, err := t.peers.Dial(ctx, target, kindState)
-		return &stateConn{frameWriter{c}, t.states, ctx}, err
+		return &stateConn{frameWriter{c}, t, ctx}, err
 	}
 	c, _, err := t.peers.Dial(ctx, target, kindChunks)
 	return &frameWriter{conn: c}, err

@@ -45,7 +45,7 @@ func newEndpoint(t *testing.T, id int, peers map[int]string) *endpoint {
 
 func (e *endpoint) start(t *testing.T) {
 	t.Helper()
-	e.transport = newTransport(e.peers)
+	e.transport = newTransport(e.peers, []serve.Options{e.peers.Options})
 	e.host.Store(new(dragonboat.NodeHost))
 	e.Create(config.NodeHostConfig{}, func(b raftpb.MessageBatch) { e.batches <- b },
 		func(c raftpb.Chunk) bool { e.pieces <- c; return c.ChunkId < 9 })
@@ -90,7 +90,7 @@ func (e *endpoint) connect(t *testing.T, to *endpoint) raftio.IConnection {
 }
 
 func (e *endpoint) batchOf(sizes ...int) raftpb.MessageBatch {
-	m := raftpb.Message{Type: raftpb.Replicate, To: 1, From: 2, ShardID: shardID, Term: 7, Commit: 5}
+	m := raftpb.Message{Type: raftpb.Replicate, To: 1, From: 2, ShardID: firstShard, Term: 7, Commit: 5}
 	for i, n := range sizes {
 		m.Entries = append(m.Entries, raftpb.Entry{Term: 7, Index: uint64(i + 1), Type: raftpb.EncodedEntry,
 			Key: rand.Uint64(), ClientID: 3, Cmd: append([]byte{0}, bytes.Repeat([]byte{byte(i + 1)}, n)...)})
@@ -99,7 +99,7 @@ func (e *endpoint) batchOf(sizes ...int) raftpb.MessageBatch {
 }
 
 func chunkOf(members map[uint64]string, id uint64, data []byte) raftpb.Chunk {
-	return raftpb.Chunk{ShardID: shardID, ReplicaID: 1, From: 2, ChunkId: id, FileChunkId: id, ChunkCount: 10, FileChunkCount: 10,
+	return raftpb.Chunk{ShardID: firstShard, ReplicaID: 1, From: 2, ChunkId: id, FileChunkId: id, ChunkCount: 10, FileChunkCount: 10,
 		Index: 171, Term: 7, Filepath: "/a/snapshot-00000000000000AB.gbsnap", Data: data,
 		Membership: raftpb.Membership{Addresses: members}}
 }

@@ -22,6 +22,8 @@ import (
 const (
 	// connsPerPeer is more than any library has open to a peer.
 	connsPerPeer = 16
+	// groupConnsPerPeer allows for the snapshots of many groups, each on its own connection.
+	groupConnsPerPeer = 256
 
 	dialTimeout     = 5 * time.Second
 	greetingTimeout = 5 * time.Second
@@ -59,7 +61,11 @@ func (o Options) ListenRaft() (*Peers, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Peers{gateway.Bound(l, connsPerPeer*len(o.Peers), nil), o}, nil
+	each := connsPerPeer
+	if o.Groups > 1 {
+		each = groupConnsPerPeer
+	}
+	return &Peers{gateway.Bound(l, each*len(o.Peers), nil), o}, nil
 }
 
 // List is all nodes as text, the same on each of them.
