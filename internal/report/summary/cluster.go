@@ -15,7 +15,8 @@ import (
 )
 
 // cluster in a few words: where, who leads, where the log is.
-func cluster(c record.Cluster) string {
+func cluster(r *record.Run) string {
+	c := r.Cluster
 	var parts []string
 	if n := len(c.Nodes); n > 0 {
 		part := plural.Count(n, "node")
@@ -27,7 +28,9 @@ func cluster(c record.Cluster) string {
 		}
 		parts = append(parts, part)
 	}
-	if c.LeaderBefore > 0 && c.TermBefore == 0 && !c.Foreign {
+	if r.Grouped() {
+		parts = append(parts, groups(r))
+	} else if c.LeaderBefore > 0 && c.TermBefore == 0 && !c.Foreign {
 		parts = append(parts, fmt.Sprintf("leader node %d", c.LeaderBefore))
 	} else if c.LeaderBefore > 0 {
 		parts = append(parts, fmt.Sprintf("leader node %d term %d", c.LeaderBefore, c.TermBefore))

@@ -85,7 +85,7 @@ func settings(w io.Writer, r *record.Run) {
 	if k.Workload != "" {
 		p("WORKLOAD=%s on %s\n", k.Workload, plural.Count(int(k.Keys), "object"))
 	}
-	if c := cluster(r.Cluster); c != "" {
+	if c := cluster(r); c != "" {
 		p("%s\n", c)
 	}
 	if c := r.Cluster; c.Foreign && !strings.Contains(known(c), versions(c)) {

@@ -25,7 +25,11 @@ func resources(w io.Writer, r *record.Run) {
 	if leader, other, sent, ok := r.Cost(); ok {
 		most, grown := r.Memory()
 		disk, between := bytesPerRequest(r, sent, "unknown")
-		p("  servers: CPU per request %s on the leader, %s per follower; ", display.Latency(leader), display.Latency(other))
+		costs := "  servers: CPU per request %s on the leader, %s per follower; "
+		if r.Grouped() {
+			costs = "  servers: CPU per request %s on the busiest node, %s per other node; "
+		}
+		p(costs, display.Latency(leader), display.Latency(other))
 		p("I/O per request: disk %s, replication %s; memory up to %.0f MB per node (%+.0f MB)\n",
 			disk, between, float64(most)/1e6, float64(grown)/1e6)
 	}
