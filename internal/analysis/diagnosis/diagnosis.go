@@ -113,7 +113,7 @@ func findingIf(f finding, applies bool) []finding {
 }
 
 // memberRules find members that are lost or left behind, which is a symptom in itself.
-var memberRules = []rule{pastOutage, restarts, downNodes, absences, partitions, unaddressedNodes, rejections, laggingReplicas}
+var memberRules = []rule{pastOutage, restarts, downNodes, absences, partitions, unaddressedNodes, rejections, ofOneLeader(laggingReplicas), groupElections}
 
 // diagnose also reports whether there is a symptom. Without one, the answer may still lack the evidence for "none".
 func (v *view) diagnose() (d *record.Diagnosis, symptom bool) {

@@ -13,15 +13,15 @@ import (
 var (
 	// fullResources are at a limit that no stall can imitate.
 	fullResources = []rule{
-		appendTimeout, saturatedClient, cpuQuota, heavyWorkloads, resentAppends, diskThroughput, fullLinks, backloggedLinks, slowDatabase, declaredWindow,
+		ofOneLeader(appendTimeout), saturatedClient, cpuQuota, heavyWorkloads, ofOneLeader(resentAppends), diskThroughput, fullLinks, backloggedLinks, slowDatabase, ofOneLeader(declaredWindow),
 	}
 	// busyResources are also busy while the backlog of a stall or an outage drains.
 	busyResources = []rule{
-		constantStalls, slowApply, unbatchedSyncs, starvedNodes, busyCores, packetLoss, largeWrites, longerPath, busyDevice, droppedDatagrams,
-		lateSends, busyHost, saturatedThread, busyDisk,
+		constantStalls, ofOneLeader(slowApply), ofOneLeader(unbatchedSyncs), starvedNodes, busyCores, packetLoss, largeWrites, ofOneLeader(longerPath), busyDevice, droppedDatagrams,
+		lateSends, busyHost, ofOneLeader(saturatedThread), busyDisk,
 	}
 	// tailConditions last, yet may delay only some requests.
-	tailConditions = []rule{cpuQuota, slowDatabase, resentAppends, packetLoss, largeWrites, droppedDatagrams, stolenTime}
+	tailConditions = []rule{cpuQuota, slowDatabase, ofOneLeader(resentAppends), packetLoss, largeWrites, droppedDatagrams, stolenTime}
 )
 
 func (v *view) firstOf(rules []rule) (finding, bool) {
@@ -52,8 +52,8 @@ func (v *view) withLatencyCauses(all []finding) []finding {
 		}
 		all = append(all, f.costing(v.tailCost(v.openSpells())))
 	}
-	all = append(all, slowReads(v)...)
-	floor := slices.Concat(slowSyncs(v), distance(v))
+	all = append(all, ofOneLeader(slowReads)(v)...)
+	floor := slices.Concat(slowSyncs(v), ofOneLeader(distance)(v))
 	if v.sloMissed != "" && every(all, func(f finding) bool { return f.standing == aside }) && (floor == nil || v.floor < v.sloLimit) {
 		all = append(all, v.unknown("the SLO %s was missed", v.sloMissed).as(aside))
 	}

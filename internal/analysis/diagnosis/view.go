@@ -77,6 +77,9 @@ func Stored(r *record.Run) *record.Diagnosis {
 
 // view is all that the rules know. This file alone reads the record.
 type view struct {
+	// raftGroups is 0 for one; see raftgroups.go.
+	raftGroups, groupElections int
+
 	product          string
 	existing, synced bool
 	settings         map[string]string
@@ -205,6 +208,12 @@ func read(r *record.Run) *view {
 		settings: map[string]string{}, signals: map[key]series{}, parts: map[string][]part{}, earlier: map[key]float64{}, idleSync: map[int]float64{}, load: loadOf(r),
 		interval: 1, activities: map[*mechanism]activity{}, began: float64(r.Started.Unix()), aborted: r.Rig.Fault != "",
 		exactMaxima: r.Frontend() == record.Common, limitedBy: limit.Of(r),
+	}
+	if v.raftGroups = r.Knobs.Groups; r.Grouped() && len(v.voters) > 0 {
+		v.before, v.after = reign{0, v.voters[0], 0}, reign{r.MeasuredS, v.voters[0], 0}
+		if r.Groups != nil && r.Script == "" { // faults are meant to cause them
+			v.groupElections = r.Groups.Elections
+		}
 	}
 	if o := r.Observed; o != nil {
 		v.missing, v.windowWrites, v.windowSettings = o.Missing, float64(o.WindowWrites), o.WindowSettings
