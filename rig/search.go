@@ -77,7 +77,7 @@ func (c *call) variable() (names []string, err error) {
 	}
 	for _, sample := range [][]string{{"KEYS=10"}, {"SIZE=4096"}, {"READS=0.5"}, {"READ_FROM=all", "READS=0.5"}, {"WORKLOAD=kubernetes"}} {
 		name, _, _ := strings.Cut(sample[0], "=")
-		if unset(option.Named(name)) && option.Lookup(name).Of(c.Name) && c.loadsWith(sample, knobs, given) {
+		if unset(option.Named(name)) && option.Lookup(name).Of(c.Name) && (c.groups() == 1 || !option.In(name, option.READ_FROM)) && c.loadsWith(sample, knobs, given) {
 			names = append(names, name)
 		}
 	}

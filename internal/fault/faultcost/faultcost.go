@@ -72,6 +72,8 @@ type Cost struct {
 	CaughtUpS  []float64 `json:"caught_up_s"`
 	// Open says that the longest outages went on for longer than was looked.
 	Open bool `json:"outage_open,omitempty"`
+	// Groups has an entry per sample, if the cluster had several Raft groups.
+	Groups []record.GroupOutages `json:"groups,omitempty"`
 	// NotMade is why it was not made or had no effect, each time that it was so.
 	NotMade []string `json:"not_made,omitempty"`
 	// Ended are which nodes ended by themselves after it, each time that some did.
@@ -194,6 +196,9 @@ func (c *Cost) add(run *record.Run, f record.Fault) {
 			i, _ := slices.BinarySearch(*to, *v)
 			*to = slices.Insert(*to, i, *v)
 		}
+	}
+	if f.Groups != nil {
+		c.Groups = append(c.Groups, *f.Groups)
 	}
 	c.note(f)
 	c.noteMedians(f)

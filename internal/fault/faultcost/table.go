@@ -104,6 +104,9 @@ func (d *Product) failures() (blocks render.Document) {
 
 func (d *Product) document() render.Document {
 	head := fmt.Sprintf("%s: %s at %s/s on %d nodes", d.Product, plural.Count(d.Runs, "run"), ladder.FormatRate(d.Rate), d.Nodes)
+	if len(d.all) > 0 && d.all[0].Grouped() {
+		head += fmt.Sprintf(" with %d groups", d.all[0].Knobs.Groups)
+	}
 	if d.Durable != "" {
 		head += ", log " + d.Durable
 	}
@@ -119,7 +122,7 @@ func (d *Product) document() render.Document {
 	}
 	costs := render.Table{{"fault", "n", "outage", "elected", "in T", "worst", "lost", "recovered", "at return", "caught up", "all outages"}}
 	return render.Document{
-		title, append(costs, results.Map(d.Faults, d.row)...), render.Table(d.catchUpRows()), render.Table(d.latencyRows()),
+		title, append(costs, results.Map(d.Faults, d.row)...), render.Table(d.groupRows()), render.Table(d.catchUpRows()), render.Table(d.latencyRows()),
 		slices.Concat(checks, d.samples(), explain.BesideFaults(d.all, results.CountsFaults)), d.Quick.Lines(),
 	}
 }

@@ -45,6 +45,11 @@ func faults(out *page, all []record.Fault) {
   elected: until a new leader; recovered: until errors and latency were back to normal;
   back: outage after the fault was undone; caught: until the node had caught up
 `)
+	for _, f := range all {
+		if f.Groups != nil {
+			fmt.Fprintf(out, "  %s: %s\n", f.Name(), groupOutages(*f.Groups))
+		}
+	}
 	unrecovered(out, all)
 }
 

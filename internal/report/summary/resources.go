@@ -22,6 +22,9 @@ func resources(w io.Writer, r *record.Run) {
 	for _, c := range r.Clients {
 		p("  %s\n", clientLine(c, r.Measured.Offered))
 	}
+	if r.Groups != nil && r.Measured.OK > 0 {
+		p("  %s\n", slowestGroup(r))
+	}
 	if leader, other, sent, ok := r.Cost(); ok {
 		most, grown := r.Memory()
 		disk, between := bytesPerRequest(r, sent, "unknown")

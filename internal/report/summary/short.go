@@ -154,6 +154,9 @@ func shortFaults(w io.Writer, all []record.Fault) {
 				fmt.Fprintf(w, format, *s)
 			}
 		}
+		if f.Groups != nil {
+			fmt.Fprintf(w, " (%s)", groupOutages(*f.Groups))
+		}
 		add(", elected in %.2f s", f.ElectedS)
 		if len(f.Unrecovered) == 0 {
 			add(", recovered in %.2f s", f.RecoveredS)

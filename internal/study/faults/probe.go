@@ -75,6 +75,8 @@ func probe(ctx context.Context, s *search.Search, subject *study.Subject, kinds 
 			s.Excluded[kind] = "the product cannot transfer its leadership"
 		case kind.ChangesMembers() && (subject.FixedMembers(ctx) || node.Leads && len(node.Voters) == 0):
 			s.Excluded[kind] = "the product cannot change its members"
+		case node.Groups != nil && (kind.ChangesMembers() || kind == fault.Transfer || kind == fault.Return):
+			s.Excluded[kind] = "requires one Raft group"
 		case space.Excludes(kind) != "":
 			s.Excluded[kind] = space.Excludes(kind)
 		default:

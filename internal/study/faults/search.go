@@ -71,6 +71,7 @@ func runSearch(ctx context.Context, c *study.Command) (render.Result, error) {
 		return nil, err
 	}
 	s.Product, s.FailOn, s.Known = subject.Product, properties, catalog.Find(subject.Product).Bugs
+	s.Space.Groups = slices.Max(option.GroupCounts(subject.Options()))
 	s.Space.Varies, s.Space.MinNodes, s.Space.MaxNodes = space.Varies, space.MinNodes, space.MaxNodes
 	runner := search.Commands{Executor: subject.Executor, Product: subject.Product, Given: repeated(subject)}
 	if catalog.Find(subject.Product).Class == "" {

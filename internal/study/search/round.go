@@ -9,6 +9,7 @@ import (
 
 	"raftrig/internal/fault"
 	"raftrig/internal/option"
+	"raftrig/internal/results"
 	"raftrig/internal/workload"
 	"raftrig/record"
 )
@@ -225,6 +226,12 @@ const noSnapshots = 1_000_000
 // peakBytes limits the bytes per second of a spike, so that the nodes' disks do not fill.
 const peakBytes = 8 << 20
 
+// keysOfAllGroups gives every Raft group a few keys, or at least one of many.
+func (d *draft) keysOfAllGroups(keys int) int {
+	const few = 10
+	return max(keys, min(keys, few)*d.Groups)
+}
+
 func (d *draft) chooseLoad() {
 	peaks := map[style][]int{crashing: {0, 0, 10_000, 100_000}, swarm: {0, 0, 0, 30_000}}[d.style]
 	if peaks != nil && d.varies(option.RATE) {
@@ -269,7 +276,7 @@ func (d *draft) chooseLoad() {
 		vary(d, option.READ_FROM, "", "leader", "leader", "all")
 	}
 	d.compacts = watched && d.style != minority && slices.Contains(d.Kinds, fault.Compact) && deal(d.dice, "compact", true, true, false)
-	vary(d, option.KEYS, 0, keys...)
+	vary(d, option.KEYS, 0, results.Map(keys, d.keysOfAllGroups)...)
 	size := vary(d, option.SIZE, d.ValueBytes, sizes...)
 	if d.peak = min(d.peak, peakBytes/max(1, size)); d.peak <= 500 {
 		d.peak = 0

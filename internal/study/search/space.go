@@ -67,6 +67,8 @@ type Space struct {
 	Election time.Duration
 	// MinNodes and Hosts limit the nodes of a round. Hosts includes its spares.
 	MinNodes, Hosts int
+	// Groups is the number of Raft groups; 0 is one.
+	Groups int
 	// MaxNodes is the largest cluster that the product supports, or 0 for any.
 	MaxNodes int
 	// ValueBytes is the size of the largest value if SIZE does not vary.
