@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -114,6 +115,9 @@ func refusedLoad(options option.Set, check func(args []string) error) error {
 	var flags []string
 	if options.On(option.UNTIMED) && options.Has(option.FAULTS) { // it allows a script that only waits
 		flags = []string{"-untimed"}
+	}
+	if options.Has(option.RAFT_GROUPS) {
+		flags = append(flags, fmt.Sprint("-want-groups=", slices.Max(option.GroupCounts(options))))
 	}
 	var err error
 	for _, load := range loads {

@@ -38,3 +38,23 @@ func GroupCounts(s Set) []int {
 	}
 	return []int{1}
 }
+
+// ComparesGroups reports whether compare measures how costs grow with the number of groups.
+func ComparesGroups(s Set) bool { return slices.Max(GroupCounts(s)) > 1 && !s.Has(RATES) }
+
+// CheckGroups refuses several counts for a command that takes one, and groups where they cannot apply.
+func CheckGroups(s Set) error {
+	switch counts, command := GroupCounts(s), s.Command(); {
+	case len(counts) > 1 && (command != "compare" || s.Has(RATES)):
+		return fmt.Errorf("%s: only compare without RATES takes several counts: give one, without a thousands separator", s.Get(RAFT_GROUPS).Var)
+	case slices.Max(counts) == 1:
+	case s.Has(ENDPOINTS):
+		return errors.New("RAFT_GROUPS: an existing cluster is measured with one group: omit RAFT_GROUPS")
+	case slices.Contains(oneGroupOnly, command):
+		return fmt.Errorf("RAFT_GROUPS: %s measures one group: omit RAFT_GROUPS, or use compare or faults", command)
+	}
+	return nil
+}
+
+// oneGroupOnly are the commands that depend on a single leader, or change the members.
+var oneGroupOnly = []string{"operations", "reproduce", "figures", "predict", "recheck", "stall", "calibrate", "power", "transfer-leader"}

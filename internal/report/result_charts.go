@@ -9,6 +9,7 @@ import (
 
 	"raftrig/internal/analysis/figures"
 	"raftrig/internal/report/chart"
+	"raftrig/internal/report/scaling"
 	"raftrig/internal/results"
 
 	"raftrig/record"
@@ -18,6 +19,10 @@ import (
 // drawRuns sets the charts that suit the result's runs.
 func (e *result) drawRuns() {
 	runs := where(e.Runs, func(x *run) bool { return x.Rec != nil && !x.unfinished() })
+	if records := results.Map(runs, func(x *run) *record.Run { return x.Rec }); e.Command == "compare" && slices.ContainsFunc(records, (*record.Run).Grouped) {
+		e.Charts = append(e.Charts, scaling.Cells(records).Chart("").HTML())
+		return
+	}
 	faulty := where(runs, func(x *run) bool { return len(x.Rec.Faults) > 0 })
 	open := where(runs, func(x *run) bool { return x.Mode == "open" && len(x.Rec.Faults) == 0 })
 	closed := where(runs, func(x *run) bool { return x.Mode == "closed" && len(x.Rec.Faults) == 0 })

@@ -35,7 +35,11 @@ func (s *session) conditions(goals []goal) (*record.Conditions, error) {
 		given = given.Without(option.RTT)
 	}
 	compares := slices.ContainsFunc(goals, func(g goal) bool { return g.command == "compare" })
-	if compares && !givesDistance(given) && (!s.remote() && !s.onNetns() || s.options.On(option.EMULATE)) {
+	here := !s.remote() && !s.onNetns() || s.options.On(option.EMULATE)
+	if compares && here && option.ComparesGroups(s.options.For("compare")) && capability.PrivateFleet() == "" {
+		given = s.forGroups(given)
+	}
+	if compares && !givesDistance(given) && here {
 		if why := capability.PrivateFleet(); why != "" {
 			s.say("comparing on loopback, which shows only CPU cost, because conditions cannot be emulated: %s", why)
 		} else {
@@ -62,6 +66,19 @@ func (s *session) conditions(goals []goal) (*record.Conditions, error) {
 		return nil, exit.Usagef("%s: .env describes a real fleet: remove the conditions, or add EMULATE=1 to run on this host instead", c)
 	}
 	return c, selfContained(goals)
+}
+
+// forGroups adds the conditions under which designs for many groups differ. A long round trip would
+// hide their costs, and without a queue at the disk a log per group costs no more than a shared one.
+func (s *session) forGroups(given option.Set) option.Set {
+	if !givesDistance(given) {
+		given = given.With(option.CONDITIONS.Is("cross-zone"))
+	}
+	ownDisk := slices.ContainsFunc([]option.Key{option.DISK, option.SYNC_LATENCY, option.DATA_DIR}, s.options.Has)
+	if durable := s.options.Text(option.DURABLE); !ownDisk && (durable == "" || durable == record.Synced) {
+		given = given.With(option.DISK.Is("gp3"))
+	}
+	return given
 }
 
 func givesDistance(options option.Set) bool {

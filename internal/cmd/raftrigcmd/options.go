@@ -1,6 +1,7 @@
 package raftrigcmd
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"slices"
@@ -100,6 +101,9 @@ func (s *session) check(goals []goal, quiet bool) error {
 	problems, err := selection.Check(s.given())
 	if err == nil {
 		err = selection.CheckRelease(s.options.Text(option.SERVER_VERSION))
+	}
+	for _, g := range goals {
+		err = cmp.Or(err, option.CheckGroups(s.options.For(g.command)))
 	}
 	if err != nil {
 		return rig.UsageError{Err: err}

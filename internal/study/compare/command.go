@@ -10,6 +10,7 @@ import (
 	"raftrig/internal/render"
 	"raftrig/internal/results/quick"
 	"raftrig/internal/study"
+	"raftrig/internal/study/groups"
 	"raftrig/internal/study/sweep"
 )
 
@@ -17,6 +18,9 @@ import (
 func Run(ctx context.Context, c *study.Command) (render.Result, error) {
 	if c.Options.Has(option.RATES) {
 		return sweep.Compare(ctx, c)
+	}
+	if option.ComparesGroups(c.Options) {
+		return groups.Compare(ctx, c)
 	}
 	y := &Strategy{
 		Rate:    c.Rate(option.RATE, DefaultRate),

@@ -186,3 +186,15 @@ func (e *Engine) FaultsRate(ctx context.Context) (int64, error) {
 	}
 	return p.FaultsRate(ctx)
 }
+
+// CannotHold says why the product or the hosts cannot run so many Raft groups, or returns "".
+func (e *Engine) CannotHold(ctx context.Context, groups int) string {
+	p, err := e.with(option.RAFT_GROUPS.Is(groups))
+	if err != nil {
+		return err.Error()
+	}
+	if unsupported, ok := errors.AsType[rig.UnsupportedError](p.SupportsGeography(ctx)); ok {
+		return unsupported.Reason
+	}
+	return p.LacksRoomForGroups(ctx)
+}

@@ -1,0 +1,160 @@
+// Package scaling shows how costs and outages grow with the number of Raft groups: the figures,
+// tables and charts of compare with RAFT_GROUPS.
+package scaling
+
+import (
+	"cmp"
+	"slices"
+
+	"raftrig/internal/results"
+	"raftrig/internal/results/limit"
+	"raftrig/record"
+)
+
+// Part is one kind of run.
+type Part string
+
+// The parts, in the order in which a cluster gets them. Every product has had the same writes when
+// it restarts, and the ceiling, which may overwhelm it, comes last.
+const (
+	Idle     Part = "idle"
+	Active   Part = "active"
+	Failover Part = "failover"
+	Restart  Part = "restart"
+	Ceiling  Part = "ceiling"
+)
+
+// Parts lists them all.
+var Parts = []Part{Idle, Active, Failover, Restart, Ceiling}
+
+// IdleRate is the load of an idle run, in requests per second to one group. It shows that the cluster serves.
+const IdleRate = 20
+
+// Class says whose code runs a product's groups. Only products of one class are listed together.
+type Class string
+
+// The classes.
+const (
+	ByLibrary Class = "library"
+	ByAdapter Class = "adapter"
+	BySystem  Class = "system"
+)
+
+// Cell is what one cluster of a product with so many groups has shown.
+type Cell struct {
+	Product string `json:"product"`
+	Version string `json:"version,omitempty"`
+	Groups  int    `json:"groups"`
+	Class   Class  `json:"class,omitempty"`
+	Design  string `json:"design,omitempty"`
+	// Figures has those that are known, by Figure.Key.
+	Figures map[string]Sample `json:"figures"`
+	// Failures say why a part has no run.
+	Failures map[Part]string `json:"failures,omitempty"`
+}
+
+// Sample is a figure of one run.
+type Sample struct {
+	Value float64       `json:"value"`
+	Bound results.Bound `json:"bound,omitempty"`
+	// Invalid has the codes of an INVALID verdict.
+	Invalid []string `json:"invalid,omitempty"`
+}
+
+// partOf tells a run's part from its record.
+func partOf(r *record.Run) Part {
+	switch {
+	case len(r.Faults) > 0 && len(r.Faults[0].Nodes) > 1:
+		return Restart
+	case r.Script != "":
+		return Failover
+	case r.Knobs.Mode == "closed":
+		return Ceiling
+	case r.Knobs.Rate == IdleRate && (r.Knobs.ActiveGroups == 1 || !r.Grouped()):
+		return Idle
+	}
+	return Active
+}
+
+// CellOf takes the figures from the runs of one cluster, in the order of time.
+func CellOf(product string, groups int, runs []*record.Run) Cell {
+	c := Cell{Product: product, Groups: groups, Figures: map[string]Sample{}}
+	byPart := map[Part]*record.Run{}
+	for _, r := range runs {
+		byPart[partOf(r)], c.Version = r, cmp.Or(r.Cluster.Versions[r.Product], c.Version)
+	}
+	limitedBy := limit.ByProduct
+	if closed := results.Where(runs, func(r *record.Run) bool { return partOf(r) == Ceiling }); len(closed) > 0 {
+		var best int
+		best, limitedBy = results.Search(results.Map(closed, results.StepOf)).Best()
+		byPart[Ceiling] = closed[best]
+	}
+	for _, f := range Figures {
+		r := byPart[f.Part]
+		if r == nil {
+			continue
+		}
+		s, known := f.of(r)
+		if f.Part == Ceiling && limitedBy != limit.ByProduct {
+			s.Bound = results.AtLeast
+		}
+		if s.Invalid = results.Distinct(r.Verdict.Reasons, func(why record.Reason) string { return why.Code }); known {
+			c.Figures[f.Key] = s
+		}
+	}
+	return c
+}
+
+// Cells is CellOf for the runs of a whole comparison.
+func Cells(runs []*record.Run) (all Set) {
+	for _, product := range results.Distinct(runs, func(r *record.Run) string { return r.Product }) {
+		own := results.Where(runs, func(r *record.Run) bool { return r.Product == product })
+		count := func(r *record.Run) int { return max(1, r.Knobs.Groups) }
+		for _, groups := range slices.Compact(slices.Sorted(slices.Values(results.Map(own, count)))) {
+			all = append(all, CellOf(product, groups, results.Where(own, func(r *record.Run) bool { return count(r) == groups })))
+		}
+	}
+	return all
+}
+
+// Set is the cells of one comparison, or of several that repeat it.
+type Set []Cell
+
+func (s Set) products() []string {
+	return results.Distinct(s, func(c Cell) string { return c.Product })
+}
+
+func (s Set) of(product string) Set {
+	return results.Where(s, func(c Cell) bool { return c.Product == product })
+}
+
+func (s Set) at(groups int) Set {
+	return results.Where(s, func(c Cell) bool { return c.Groups == groups })
+}
+
+func (s Set) counts() []int {
+	return slices.Compact(slices.Sorted(slices.Values(results.Map(s, func(c Cell) int { return c.Groups }))))
+}
+
+// samples returns those of a figure, in the order of the cells.
+func (s Set) samples(f Figure) (all []Sample) {
+	for _, c := range s {
+		if sample, known := c.Figures[f.Key]; known {
+			all = append(all, sample)
+		}
+	}
+	return all
+}
+
+// value pools a figure's VALID samples, or else all of them.
+func (s Set) value(f Figure) (v results.Value, valid bool) {
+	samples := s.samples(f)
+	if good := results.Where(samples, func(x Sample) bool { return x.Invalid == nil }); len(good) > 0 {
+		samples, valid = good, true
+	}
+	for _, x := range samples {
+		v.Samples, v.Bound = append(v.Samples, x.Value), cmp.Or(v.Bound, x.Bound)
+	}
+	slices.Sort(v.Samples)
+	return v, valid
+}

@@ -1,0 +1,142 @@
+// Package groups is the strategy of raftrig compare with RAFT_GROUPS. Each product gets a fresh
+// cluster for each number of groups, which makes one run per scaling.Part and a search for the ceiling.
+//
+// A run that fails is a result, because it shows where a product's limit is.
+package groups
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"raftrig/internal/analysis/figures"
+	"raftrig/internal/option"
+	"raftrig/internal/render"
+	"raftrig/internal/report/scaling"
+	"raftrig/internal/results"
+	"raftrig/internal/results/quick"
+	"raftrig/internal/study"
+	"raftrig/internal/system/exit"
+	"raftrig/internal/system/owned"
+	"raftrig/record"
+)
+
+// Compare implements [study.Func].
+func Compare(ctx context.Context, c *study.Command) (render.Result, error) {
+	only := study.Only(c, scaling.Parts, study.Default(c, scaling.Parts, []scaling.Part{scaling.Idle, scaling.Active, scaling.Failover}))
+	y := &strategy{
+		command: c, counts: option.GroupCounts(c.Options), rate: c.Rate(option.RATE, figures.ModerateRate), window: c.Window(10 * time.Second),
+		parts: results.Where(scaling.Parts, func(p scaling.Part) bool { return slices.Contains(only, p) }), failures: map[cluster]map[scaling.Part]string{},
+	}
+	switch {
+	case c.Options.Given(option.REPEATS):
+		return nil, exit.Usagef("REPEATS: with RAFT_GROUPS, each figure is one run: repeat the command instead")
+	case c.Options.Given(option.DURABLE) && c.Options.Text(option.DURABLE) == record.Memory && slices.Contains(y.parts, scaling.Restart):
+		return nil, exit.Usagef("DURABLE=memory: a restarted cluster needs its log: use written or synced, or leave restart out of ONLY")
+	}
+	// A product is skipped only if it has no groups at all.
+	c.Knobs = append(c.Knobs, option.RAFT_GROUPS.Is(slices.Min(results.Where(y.counts, func(n int) bool { return n > 1 }))))
+	var err error
+	if _, y.subjects, err = c.Subjects(ctx); err != nil {
+		return nil, err
+	}
+	for _, s := range y.subjects {
+		y.describe(ctx, s)
+	}
+	return c.Execute(ctx, &study.Plan{
+		Strategy: y, Subjects: y.subjects, Cluster: study.Shared, Servers: func(kind string) string { return strings.Fields(kind)[0] },
+		Log:      &study.Journal{Path: c.Path("results/compare", c.Name()+"-groups.journal")},
+		Settings: study.Settings(option.PRODUCTS, study.Names(y.subjects), "counts", y.counts, option.ONLY, y.parts, option.RATE, y.rate, option.WINDOW, y.window),
+	})
+}
+
+// describe notes a product's design, and the counts that it or the hosts cannot hold.
+func (y *strategy) describe(ctx context.Context, s *study.Subject) {
+	cell := scaling.Cell{Class: scaling.BySystem}
+	var native bool
+	if cell.Design, native = s.Engine.GroupDesign(ctx); !native {
+		cell.Class = scaling.ByAdapter
+	} else if s.Library() {
+		cell.Class = scaling.ByLibrary
+	}
+	y.designs = append(y.designs, cell)
+	for _, groups := range y.counts {
+		if why := s.Engine.CannotHold(ctx, groups); why != "" {
+			fmt.Fprintf(y.command.Progress, "SKIP %s with %d groups: %s\n", s.Name, groups, why)
+			y.failures[cluster{s, groups}] = map[scaling.Part]string{y.parts[0]: why}
+		}
+	}
+}
+
+// result is the JSON of the command.
+type result struct {
+	Setting string      `json:"setting"`
+	Cells   scaling.Set `json:"cells"`
+	Chart   string      `json:"chart,omitempty"`
+	// Runs are each product's, in order.
+	Runs map[string][]study.Brief `json:"runs"`
+}
+
+// Report implements study.Strategy.
+func (y *strategy) Report() (render.Result, error) {
+	r := result{Setting: y.setting(), Cells: y.cells(), Runs: map[string][]study.Brief{}}
+	var started time.Time
+	for _, s := range y.subjects {
+		if r.Runs[s.Name] = s.Briefs(); started.IsZero() && len(s.Results) > 0 {
+			started = s.Results[0].Started
+		}
+	}
+	var err error
+	document := slices.Concat(r.Cells.Document(), render.Document{render.Notes{r.Setting}, study.Servers(y.subjects...)})
+	if !started.IsZero() {
+		r.Chart = y.command.Path("results/compare", started.UTC().Format("20060102-150405-")+y.command.Name()+".svg")
+		if err = owned.Chart.Check(r.Chart); err == nil {
+			err = record.WriteFile(r.Chart, r.Cells.Chart(r.Setting).File())
+		}
+		document = append(document, render.Lines{"chart: " + r.Chart})
+	}
+	return y.quickNote().Add(render.With(r, document)), err
+}
+
+// Answer implements study.Answerer.
+func (y *strategy) Answer() string { return y.cells().Answer() }
+
+func (y *strategy) cells() (all scaling.Set) {
+	for i, s := range y.subjects {
+		for _, groups := range y.counts {
+			var runs []*record.Run
+			if !s.Violated() && !s.Changed() {
+				runs = study.Records(cluster{s, groups}.results())
+			}
+			c := scaling.CellOf(s.Name, groups, runs)
+			c.Class, c.Design, c.Failures = y.designs[i].Class, y.designs[i].Design, y.failures[cluster{s, groups}]
+			all = append(all, c)
+		}
+	}
+	return all
+}
+
+// setting says what the figures were measured under.
+func (y *strategy) setting() string {
+	for _, s := range y.subjects {
+		for _, r := range s.Results {
+			where := "the fleet's own network and disks"
+			if r.Conditions != nil {
+				where = r.Conditions.String()
+			}
+			return fmt.Sprintf("%d nodes, log %s, %s. Active groups get %s requests/s in all, for %v. Faults are injected at %d requests/s, beside a probe of every group. Each figure is one run.",
+				len(r.Cluster.Nodes), r.Cluster.Durable, where, figures.Rate(float64(y.rate)), y.window, y.faultRate())
+		}
+	}
+	return "Nothing was measured."
+}
+
+func (y *strategy) quickNote() *quick.Note {
+	if !y.command.Quick() {
+		return nil
+	}
+	omitted := results.Where(scaling.Parts, func(p scaling.Part) bool { return !slices.Contains(y.parts, p) })
+	return quick.New("each figure is one run, so run-to-run variation is unknown", results.Map(omitted, func(p scaling.Part) string { return "the " + string(p) })...)
+}

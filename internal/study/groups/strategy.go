@@ -1,0 +1,156 @@
+package groups
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"raftrig/internal/analysis/figures"
+	"raftrig/internal/option"
+	"raftrig/internal/report/scaling"
+	"raftrig/internal/results"
+	"raftrig/internal/study"
+	"raftrig/record"
+)
+
+// strategy measures all products with one number of groups before the next, so that drift of the
+// host favors none of them.
+type strategy struct {
+	command *study.Command
+	counts  []int
+	parts   []scaling.Part
+	rate    int64
+	window  time.Duration
+
+	subjects []*study.Subject
+	designs  []scaling.Cell // by subject; only Class and Design are set
+	failures map[cluster]map[scaling.Part]string
+}
+
+// cluster is a product with a number of groups.
+type cluster struct {
+	*study.Subject
+	groups int
+}
+
+// kind names a run as "GROUPS PART", and that of a ceiling as "GROUPS ceiling THREADS".
+func (c cluster) kind(p scaling.Part) string { return fmt.Sprintf("%d %s", c.groups, p) }
+
+func (c cluster) results() []study.Result { return c.resultsOf("") }
+
+func (c cluster) resultsOf(p scaling.Part) []study.Result {
+	return results.Where(c.Results, func(r study.Result) bool { return strings.HasPrefix(r.Kind, c.kind(p)) })
+}
+
+// threads is the next closed loop of the search for the ceiling; 0 at its end.
+func (c cluster) threads() int {
+	return results.Search(results.Map(study.Records(c.resultsOf(scaling.Ceiling)), results.StepOf)).Next()
+}
+
+// todo returns the parts that a cluster still lacks. It has none after the failure of its first,
+// which is usually that of its start.
+func (y *strategy) todo(c cluster) []scaling.Part {
+	if y.failures[c][y.parts[0]] != "" {
+		return nil
+	}
+	return results.Where(y.parts, func(p scaling.Part) bool {
+		return y.failures[c][p] == "" && (len(c.resultsOf(p)) == 0 || p == scaling.Ceiling && c.threads() > 0)
+	})
+}
+
+// Next implements study.Strategy.
+func (y *strategy) Next(s *study.Subject) (study.Job, bool) {
+	for i, groups := range y.counts {
+		if todo := y.todo(cluster{s, groups}); len(todo) > 0 {
+			job := y.job(cluster{s, groups}, todo[0])
+			job.Order = []int{i}
+			return job, true
+		}
+	}
+	return study.Job{}, false
+}
+
+// faultRate is low, so that an outage is that of elections and not of a backlog.
+func (y *strategy) faultRate() int64 { return min(y.rate, 500) }
+
+func (y *strategy) job(c cluster, p scaling.Part) study.Job {
+	job := study.Job{Kind: c.kind(p), Servers: []string{option.RAFT_GROUPS.Is(c.groups)}, Optional: true}
+	if study.ChosenForRestarts(c.Subject) == "" {
+		job.Servers = append(job.Servers, option.DURABLE.Is(record.Synced))
+	}
+	active, window := c.groups, y.window
+	if given := c.Options().Int(option.ACTIVE_GROUPS); given > 0 {
+		active = min(given, active)
+	}
+	switch p {
+	case scaling.Idle:
+		job.Load, active = study.OpenLoop(scaling.IdleRate), 1
+	case scaling.Active:
+		job.Load = append(study.OpenLoop(y.rate), "ARRIVAL=poisson")
+	case scaling.Failover:
+		job.Load, job.Script, window = study.OpenLoop(y.faultRate()), func(int) string { return "1s kill leader until served" }, time.Second
+	case scaling.Restart:
+		job.Load, job.Script, window = study.OpenLoop(y.faultRate()), func(int) string { return "1s restart nodes" }, time.Second
+	case scaling.Ceiling:
+		threads := strconv.Itoa(c.threads())
+		job.Kind, job.Load, window = job.Kind+" "+threads, []string{"MODE=closed", "THREADS=" + threads}, window/2
+	}
+	job.Load = append(job.Load, option.ACTIVE_GROUPS.Is(active), "WARMUP=1s", option.MEASURE.Is(window))
+	job.ExactWarmup = job.Script != nil
+	job.Name, job.Progress = string(p), fmt.Sprintf("%s %d groups %s ", c.Name, c.groups, p)
+	return job
+}
+
+// Add implements study.Strategy.
+func (y *strategy) Add(r study.Result) bool {
+	job, pending := y.Next(r.Subject)
+	if !pending || job.Kind != r.Kind {
+		return false
+	}
+	if c, part := y.parse(r); r.Failure != "" {
+		if y.failures[c] == nil {
+			y.failures[c] = map[scaling.Part]string{}
+		}
+		y.failures[c][part] = strings.TrimPrefix(r.Failure, string(part)+": ")
+	}
+	return true
+}
+
+func (y *strategy) parse(r study.Result) (cluster, scaling.Part) {
+	words := strings.Fields(r.Kind)
+	groups, _ := strconv.Atoi(words[0])
+	return cluster{r.Subject, groups}, scaling.Part(words[1])
+}
+
+// Ahead implements study.Strategy, with the times of typical runs on two cores.
+func (y *strategy) Ahead(s *study.Subject) (work []study.Work) {
+	const fault = 10 * time.Second
+	for _, groups := range y.counts {
+		c := cluster{s, groups}
+		for _, p := range y.todo(c) {
+			w := study.Work{Kind: c.kind(p), Runs: 1, Warmup: time.Second, Length: y.window}
+			if p == scaling.Ceiling {
+				w.Runs, w.Length = max(1, len(results.Loads)-len(c.resultsOf(p))), y.window/2
+			} else if slices.Contains([]scaling.Part{scaling.Failover, scaling.Restart}, p) {
+				w.Length = fault
+			}
+			work = append(work, w)
+		}
+	}
+	return work
+}
+
+// Progress implements study.Strategy.
+func (y *strategy) Progress(last *study.Result) string {
+	if last == nil {
+		return fmt.Sprintf("products: %d, with %d counts of groups each; about %v in all\n", len(y.subjects), len(y.counts), y.subjects[0].TimeLeft())
+	}
+	c, part := y.parse(*last)
+	outcome := last.Failure
+	if outcome == "" {
+		outcome = fmt.Sprintf("%s req/s, %s", figures.Rate(last.Throughput()), last.Row.Verdict)
+	}
+	return fmt.Sprintf("%s with %d groups, %s: %s\n", c.Name, c.groups, part, outcome)
+}
