@@ -392,7 +392,7 @@ func (l *lane) submit(id uint32, now int64) bool {
 	if l.groups != nil && l.cfg.Mode == Open && l.shed(id, now) {
 		return true
 	}
-	steered := l.groups == nil || l.cfg.Mode == Open || l.steer()
+	steered := l.groups == nil || l.cfg.Mode == Open || l.steer(l.slots[id].window)
 	s := &l.slots[id]
 	due, w := s.due, s.window
 	// Before the call, for a client may complete the request within it.

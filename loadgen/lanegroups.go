@@ -63,9 +63,13 @@ func (x *laneGroup) count(window uint8, served bool) {
 }
 
 // steer gives a closed loop's next operation a group that can take it, and reports whether there is one.
-func (l *lane) steer() bool {
+// A group that is passed over for want of a leader has failed that request, or the verdict would miss it.
+func (l *lane) steer(window uint8) bool {
 	for range redraws {
-		if key := l.ops.next.Key; l.groups.led(key) && l.groups.of(key).held < l.groups.chains {
+		key := l.ops.next.Key
+		if x := l.groups.of(key); !l.groups.led(key) {
+			x.count(window, false)
+		} else if x.held < l.groups.chains {
 			return true
 		}
 		l.ops.redraw()
@@ -101,7 +105,11 @@ func (l *lane) groupCompleted(s *slot, c Completion) {
 	if c.Outcome != Unknown {
 		x.heard = c.At
 	}
-	x.count(s.window, c.Outcome == OK)
+	window := s.window
+	if l.cfg.Mode == Closed && c.Outcome != OK && c.At >= l.from {
+		window = measure // a group that has held its chains since the warm-up was offered nothing else
+	}
+	x.count(window, c.Outcome == OK)
 	if t, latency := &l.rec.groups, c.At-l.began(s); c.Outcome == OK && s.window == measure && latency > t.slowestLatency {
 		t.slowest, t.slowestLatency = int64(GroupOf(uint64(s.key), len(l.groups.all))), latency
 	}
