@@ -15,7 +15,8 @@ type laneGroups struct {
 	router GroupRouter // nil if the client cannot tell who leads
 	all    []laneGroup
 	// chains is how many of a closed loop's requests one group may hold. Otherwise all of them
-	// would end up waiting for a stalled one.
+	// would end up waiting for a stalled one. With twice its share, the groups of one node of three
+	// leave some to the others, provided that there are a few per group.
 	chains int
 }
 
@@ -37,7 +38,11 @@ func newLaneGroups(c Config, slots int) *laneGroups {
 		return nil
 	}
 	fair := (slots + c.activeGroups() - 1) / c.activeGroups()
-	return &laneGroups{all: make([]laneGroup, c.Groups), chains: (slots + fair + 1) / 2}
+	chains := (slots + fair + 1) / 2
+	if c.KeyDist == UniformKeys { // Zipf's first groups require more
+		chains = min(chains, 2*fair)
+	}
+	return &laneGroups{all: make([]laneGroup, c.Groups), chains: chains}
 }
 
 func (g *laneGroups) of(key uint64) *laneGroup { return &g.all[GroupOf(key, len(g.all))] }
