@@ -35,12 +35,17 @@ func (e *Evidence) inEveryGroup(checks ...func(*Evidence) record.Property) []rec
 		}
 		return withoutUnexercised(results)
 	}
+	// What every group shows alike, such as a crash, is the node's and names no group.
+	firsts, alike := make([]record.Property, len(checks)), make([]int, len(checks))
 	for number, g := range e.Groups {
 		own := *e
 		own.Polls, own.Writes, own.whole = g.Polls, g.Writes, e
 		groups++
 		for i, check := range checks {
 			p := check(&own)
+			if firsts[i] = cmp.Or(firsts[i], p); p == firsts[i] {
+				alike[i]++
+			}
 			if p.Code == unexercised {
 				results[i] = cmp.Or(results[i], p)
 				continue
@@ -60,6 +65,8 @@ func (e *Evidence) inEveryGroup(checks ...func(*Evidence) record.Property) []rec
 	for i, p := range results {
 		if p.Result == record.Passed {
 			results[i].Text = fmt.Sprintf("in %d of %d groups: %s", exercised[i], groups, p.Text)
+		} else if alike[i] == groups {
+			results[i] = firsts[i]
 		}
 	}
 	return withoutUnexercised(results)
