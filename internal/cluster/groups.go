@@ -7,11 +7,13 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/cespare/xxhash/v2"
 
 	"raftrig/internal/cluster/optional"
+	"raftrig/internal/system/wait"
 	"raftrig/loadgen"
 )
 
@@ -187,7 +189,9 @@ func (c *Cluster) Balance(ctx context.Context) ([]loadgen.NodeStatus, error) {
 		case time.Since(moved) > ChangeTimeout || ctx.Err() != nil:
 			return nodes, fmt.Errorf("%d groups did not move to their nodes, first group %d: %w", len(moves), moves[0].group, cmp.Or(failure, errors.New("their leaders keep changing")))
 		}
-		failure = transferAll(ctx, transferrer, moves)
+		if failure = transferAll(ctx, transferrer, moves); failure != nil {
+			wait.Sleep(ctx, RetryEvery)
+		}
 	}
 }
 
@@ -203,16 +207,23 @@ func misplaced(nodes []loadgen.NodeStatus) (moves []move) {
 	return moves
 }
 
-// transferAll returns the first failure.
+// transferAll returns the first failure. After a transfer that has timed out it starts no more,
+// because a node that hangs would cost ChangeTimeout for every few groups.
 func transferAll(ctx context.Context, t loadgen.GroupTransferrer, moves []move) error {
 	errs, turns := make([]error, len(moves)), make(chan struct{}, transfersAtOnce)
 	var calls sync.WaitGroup
+	var hung atomic.Bool
 	for i, m := range moves {
-		turns <- struct{}{}
+		if turns <- struct{}{}; hung.Load() {
+			break
+		}
 		calls.Go(func() {
 			bounded, cancel := context.WithTimeout(ctx, ChangeTimeout)
 			defer cancel()
 			errs[i] = t.TransferGroup(bounded, m.group, m.from, m.to)
+			if errs[i] != nil && bounded.Err() != nil {
+				hung.Store(true)
+			}
 			<-turns
 		})
 	}
