@@ -1,5 +1,5 @@
 // Package null is the Go server with no Raft behind its front end: node 1 leads term 1
-// and acknowledges at once.
+// and acknowledges at once. Several groups are led by the nodes in turn.
 package null
 
 import (
@@ -31,7 +31,7 @@ func Program() serve.Program {
 				if !apply {
 					o.State = nil
 				}
-				all.Replicas = append(all.Replicas, New(o.State))
+				all.Replicas = append(all.Replicas, &node{state: o.State, leader: o.Group%len(o.Peers) + 1})
 			}
 			return all, nil
 		},
@@ -39,12 +39,13 @@ func Program() serve.Program {
 }
 
 // New returns a node that applies writes to state, unless that is nil.
-func New(state kv.Machine) gateway.Replica { return &node{state: state} }
+func New(state kv.Machine) gateway.Replica { return &node{state: state, leader: 1} }
 
 type node struct {
-	state kv.Machine
-	mu    sync.Mutex
-	index uint64
+	leader int
+	state  kv.Machine
+	mu     sync.Mutex
+	index  uint64
 }
 
 func (n *node) Propose(batch []gateway.Proposal, sink gateway.Sink) {
@@ -74,7 +75,7 @@ func (*node) Reads() []loadgen.Consistency {
 	return []loadgen.Consistency{loadgen.Linearizable, loadgen.Local}
 }
 
-func (*node) Leadership() gateway.Leadership            { return gateway.Leadership{Leader: 1, Term: 1} }
+func (n *node) Leadership() gateway.Leadership          { return gateway.Leadership{Leader: n.leader, Term: 1} }
 func (*node) LeadershipChanged() <-chan struct{}        { return nil }
 func (*node) TransferLeader(context.Context, int) error { return errors.ErrUnsupported }
 func (*node) Log() (snapshot, first uint64)             { return 0, 0 }
