@@ -1,5 +1,6 @@
 // Package frontbench measures the server CPU per request of the common front ends with no
-// Raft behind them, interleaved with a bare socket echo.
+// Raft behind them, interleaved with a bare socket echo. With -groups, it measures the client's
+// CPU per request with one Raft group and with many.
 package frontbench
 
 import (
@@ -17,6 +18,7 @@ import (
 
 	"raftrig/internal/render"
 	"raftrig/internal/text/typed/typedflag"
+	"raftrig/loadgen"
 )
 
 const (
@@ -38,6 +40,7 @@ func Main(args []string, stdout, stderr io.Writer) int {
 	f := flag.NewFlagSet("frontbench", flag.ContinueOnError)
 	rounds := f.Int("rounds", 9, "interleaved rounds")
 	window := f.Duration("window", 500*time.Millisecond, "measurement window per server, shape and round")
+	groups := f.Int("groups", 0, "instead, compare the client's CPU per request with one Raft group and with this `number`")
 	err := typedflag.Parse(f, args)
 	if errors.Is(err, flag.ErrHelp) {
 		fmt.Fprintln(stdout, "frontbench [flags] [NAME=PROGRAM ...]: each PROGRAM is a null server that takes --addr and --port")
@@ -56,14 +59,21 @@ func Main(args []string, stdout, stderr io.Writer) int {
 	if err == nil && (*rounds < 1 || *window <= 0) {
 		err = errors.New("-rounds and -window must be positive")
 	}
+	if err == nil && *groups != 0 && (*groups < 2 || *groups > loadgen.MaxGroups || f.NArg() > 0) {
+		err = fmt.Errorf("-groups requires 2 to %d, and no PROGRAM", loadgen.MaxGroups)
+	}
 	if err != nil {
 		fmt.Fprintf(stderr, "frontbench: %v (see -help)\n", err)
 		return 2
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	err = measure(ctx, servers, *rounds, *window)
-	report(stdout, servers)
+	if *groups > 0 {
+		err = compareGroups(ctx, stdout, *groups, *rounds, *window)
+	} else {
+		err = measure(ctx, servers, *rounds, *window)
+		report(stdout, servers)
+	}
 	if err != nil {
 		fmt.Fprintf(stderr, "frontbench: %v\n", err)
 		return 1

@@ -53,3 +53,13 @@ func TestReport(t *testing.T) {
 		}
 	}
 }
+
+func TestComparesGroups(t *testing.T) {
+	var out strings.Builder
+	if status := Main([]string{"-groups", "10", "-rounds", "1", "-window", "20ms"}, &out, &out); status != 0 {
+		t.Fatalf("exit status %d: %s", status, &out)
+	}
+	if rows := regexp.MustCompile(`(?m)^(closed|open) +[13] .*(met|MISSED)$`).FindAllString(out.String(), -1); len(rows) != 4 {
+		t.Errorf("expected four rows: %s", &out)
+	}
+}

@@ -20,7 +20,10 @@ import (
 	"raftrig/gateway/serve"
 )
 
-const host = "127.0.0.1"
+const (
+	host = "127.0.0.1"
+	self = "/proc/self/exe"
+)
 
 // patience bounds a server's start and each of its answers.
 const patience = 30 * time.Second
@@ -38,7 +41,6 @@ type server struct {
 // ownServers are this program. Go is measured as it runs beside other nodes, and as it
 // runs on a host of its own.
 func ownServers() []*server {
-	const self = "/proc/self/exe"
 	node := []string{self, "-id", "1", "-peers", host, "-frontend", "common"}
 	return []*server{
 		{name: "echo", argv: []string{self, "echo"}, echo: true},
@@ -59,16 +61,18 @@ func serveOwn(args []string, stdout, stderr io.Writer) (status int, ok bool) {
 	return 0, false
 }
 
-// start returns when the server accepts connections.
+// start returns when the server accepts connections. Unless it has a port, it gets a free one on host.
 func (s *server) start(ctx context.Context) (stop func(), err error) {
-	l, err := net.Listen("tcp", host+":0")
-	if err != nil {
-		return nil, err
+	if s.addr.Port() == 0 {
+		l, err := net.Listen("tcp", host+":0")
+		if err != nil {
+			return nil, err
+		}
+		s.addr = l.Addr().(*net.TCPAddr).AddrPort()
+		l.Close()
 	}
-	s.addr = l.Addr().(*net.TCPAddr).AddrPort()
-	l.Close()
 	var stderr strings.Builder
-	cmd := exec.Command(s.argv[0], slices.Concat(s.argv[1:], []string{"--addr", host, "--port", strconv.Itoa(int(s.addr.Port()))})...)
+	cmd := exec.Command(s.argv[0], slices.Concat(s.argv[1:], []string{"--addr", s.addr.Addr().String(), "--port", strconv.Itoa(int(s.addr.Port()))})...)
 	cmd.Stderr, cmd.SysProcAttr = &stderr, &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	if err := cmd.Start(); err != nil {
 		return nil, err
