@@ -66,6 +66,9 @@ func recordOf(t *testing.T, words []string) *record.Run {
 		n, _ := strconv.Atoi(cmp.Or(values[name], option.Lookup(name).Default, "1"))
 		return n
 	}
+	if groups := values["RAFT_GROUPS"]; groups != "" {
+		knobs = slices.Insert(knobs, 0, "-want-groups", groups) // a real run learns it from the nodes
+	}
 	r := run.Simulate(t, append(strings.Fields(values["FLAGS"]), knobs...), number("CLIENTS"))
 	nodes := number("CLUSTER") + number("NON_VOTERS")
 	for i := range nodes {
@@ -86,7 +89,7 @@ func settingsOf(r *record.Run) string {
 // Every setting survives the trip from a record through a shell and the parsers to a record.
 func TestRepeatKeepsEverySetting(t *testing.T) {
 	random, seen := rand.New(rand.NewPCG(1, 2)), map[string]bool{}
-	for i := range 62 {
+	for i := range 63 {
 		values := map[string]string{}
 		for _, name := range slices.Sorted(maps.Keys(samples)) {
 			choices := strings.Split(samples[name], "|")
@@ -103,7 +106,12 @@ func TestRepeatKeepsEverySetting(t *testing.T) {
 			}
 			values["CONDITIONS"] = "cross-region"
 		}
-		if i >= 60 {
+		if i == 62 {
+			for _, name := range strings.Fields("READ_FROM KEYS LEADER CONNS NON_VOTERS SPARES PROFILE") {
+				values[name] = ""
+			}
+			values["RAFT_GROUPS"], values["ACTIVE_GROUPS"] = "16", "4"
+		} else if i >= 60 {
 			for _, name := range strings.Fields("READS CONSISTENCY READ_FROM FRONTEND") {
 				values[name] = ""
 			}
