@@ -57,7 +57,12 @@ var bodies = sync.Pool{New: func() any { return new(bytes.Buffer) }}
 // Get asks for http://addr/path and decodes the answer into v; a *string takes it
 // as it is, and a func([]byte) borrows it for the call.
 func Get(ctx context.Context, addr netip.AddrPort, path string, v any) error {
-	return do(ctx, http.MethodGet, addr, path, nil, v)
+	return GetUpTo(ctx, addr, path, maxBody, v)
+}
+
+// GetUpTo is Get for an answer of at most limit bytes, such as one that describes every Raft group.
+func GetUpTo(ctx context.Context, addr netip.AddrPort, path string, limit int, v any) error {
+	return do(ctx, http.MethodGet, addr, path, nil, limit, v)
 }
 
 // Post sends body as JSON to http://addr/path and decodes the answer into v;
@@ -67,10 +72,10 @@ func Post(ctx context.Context, addr netip.AddrPort, path string, body, v any) er
 	if err != nil {
 		return err
 	}
-	return do(ctx, http.MethodPost, addr, path, b, v)
+	return do(ctx, http.MethodPost, addr, path, b, maxBody, v)
 }
 
-func do(ctx context.Context, method string, addr netip.AddrPort, path string, body []byte, v any) error {
+func do(ctx context.Context, method string, addr netip.AddrPort, path string, body []byte, limit int, v any) error {
 	req, err := http.NewRequestWithContext(ctx, method, "http://"+addr.String()+path, bytes.NewReader(body))
 	if err != nil {
 		return err
@@ -90,12 +95,12 @@ func do(ctx context.Context, method string, addr netip.AddrPort, path string, bo
 	buffer := bodies.Get().(*bytes.Buffer)
 	defer bodies.Put(buffer)
 	buffer.Reset()
-	if _, err := buffer.ReadFrom(io.LimitReader(resp.Body, maxBody+1)); err != nil {
+	if _, err := buffer.ReadFrom(io.LimitReader(resp.Body, int64(limit)+1)); err != nil {
 		return plain(err)
 	}
 	b := buffer.Bytes()
-	if len(b) > maxBody {
-		return fmt.Errorf("a response of more than %d bytes", maxBody)
+	if len(b) > limit {
+		return fmt.Errorf("a response of more than %d bytes", limit)
 	}
 	if resp.StatusCode != http.StatusOK {
 		line, _, _ := strings.Cut(string(b), "\n")
