@@ -8,6 +8,11 @@ PEER_PORT ?= 6222
 FORM := init-cluster
 NO_LEARNERS := 1
 NO_RETURN := 1
+# NATS's maintainers recommend at most 2,000 replicated streams and consumers per server.
+MAX_GROUPS := 2000
+GROUP_KIB := 1024
+GROUP_FILES := 4
+GROUP_DESIGN := Each group is a stream with its own log, message store, syncs, heartbeats and goroutines; all share the connections between the servers.
 
 # NATS_SERVER is a program that was built elsewhere; a relative path counts from the root.
 rig-own-version := NATS_VERSION
@@ -35,7 +40,7 @@ SERVER_FILES = $(call quote,$(SERVER)) $(patsubst server/%,$(CONF)/%,$(wildcard 
 # An existing cluster may require TLS and a login.
 CLIENT_FLAGS = -port $(call quote,$(PORT)) -monitor $(call quote,$(MONITOR_PORT)) $(call flag,endpoints,ENDPOINTS) \
 	$(call flag,cacert,CACERT) $(call flag,cert,CERT) $(call flag,key,KEY) $(call flag,login,LOGIN) \
-	$(call flag,monitor-at,MONITOR_AT) $(call flag,stream,STREAM)
+	$(call flag,monitor-at,MONITOR_AT) $(call flag,stream,STREAM) $(call flag,raft-groups,rig-groups)
 CLIENT_FILES = $(CLIENT_BIN) $(call split,$(CACERT) $(CERT) $(KEY) $(LOGIN))
 
 UNSUPPORTED = $(if $(filter 1,$(CLUSTER)),a JetStream cluster requires several servers; use CLUSTER=3,$(if $(and $(rig-config),$(rig-ignored)),-c in SERVER_FLAGS would replace SERVER_CONFIG; give only one))
@@ -58,7 +63,7 @@ server: | lacking ## build the server alone
 variant: programs | lacking
 	@$(call variant-of,github.com/nats-io/nats-server/v2,NATS_SERVER)
 
-init-cluster: measurer ## create the stream, with a replica on each node
+init-cluster: measurer ## create the streams, with a replica on each node
 	@$(CLIENT) init-cluster -hosts {peers} $(CLIENT_FLAGS)
 
 check: ## test the findings

@@ -22,7 +22,8 @@ const (
 	stream  = "RAFTRIG"
 	subject = "raftrig"
 	// advisory announces each new leader of the stream.
-	advisory = "$JS.EVENT.ADVISORY.STREAM.LEADER_ELECTED." + stream
+	advisory   = advisories + stream
+	advisories = "$JS.EVENT.ADVISORY.STREAM.LEADER_ELECTED."
 
 	// Subscriptions of a connection: the acknowledgements, the answers to who leads, and
 	// the news that somebody does.
@@ -48,7 +49,7 @@ type protocol struct {
 	w       loadgen.Wiring
 	access  *access
 	servers []string // their names, by node
-	used    []uint16 // how often each slot was, modulo uses
+	used    []uint32 // how often each slot was; with one stream, modulo uses
 	value   []byte   // with room for the end of its line
 	head    []byte   // of the publish that is being encoded
 	frame   frame
@@ -91,7 +92,7 @@ func (s *session) hear(leader int, since uint64, now int64) {
 
 func newProtocol(w loadgen.Wiring, a *access, r *relief, nodes int) *protocol {
 	p := &protocol{
-		w: w, access: a, relief: r, servers: make([]string, nodes), used: make([]uint16, w.Slots),
+		w: w, access: a, relief: r, servers: make([]string, nodes), used: make([]uint32, w.Slots),
 		value: make([]byte, w.Size+2), head: make([]byte, 0, maxPublish),
 	}
 	loadgen.FillValue(p.value[:w.Size])
@@ -109,8 +110,18 @@ func (p *protocol) Open(l *follow.Link) error {
 		publish: fmt.Appendf(nil, "PUB %s %s.", subject, in),
 		// Nobody answers when there is no leader, but the server does.
 		ask:   fmt.Appendf(nil, "PUB $JS.API.STREAM.INFO.%s %s 0\r\n\r\nPING\r\n", stream, in),
-		hello: fmt.Appendf(nil, "SUB %s.*.* %c\r\nSUB %s %c\r\nSUB %s %c\r\n", in, subAcks, in, subLeader, advisory, subNews),
+		hello: subscriptions(in, in, advisory),
 	}
+	p.logIn(l)
+	return nil
+}
+
+// subscriptions are those of a connection whose acknowledgements come to inbox.
+func subscriptions(inbox, leaders, news string) []byte {
+	return fmt.Appendf(nil, "SUB %s.*.* %c\r\nSUB %s %c\r\nSUB %s %c\r\n", inbox, subAcks, leaders, subLeader, news, subNews)
+}
+
+func (p *protocol) logIn(l *follow.Link) {
 	if config := p.access.config(l.Addr); config != nil && p.access.tlsFirst.Load() {
 		l.Secure(config)
 	} else if config != nil {
@@ -119,7 +130,6 @@ func (p *protocol) Open(l *follow.Link) error {
 	if p.access.login.key == nil { // a key must wait for the greeting's nonce
 		p.connect(l, "")
 	}
-	return nil
 }
 
 func (p *protocol) connect(l *follow.Link, nonce string) {
@@ -140,13 +150,17 @@ func (p *protocol) Ask(l *follow.Link) bool {
 
 // Send implements follow.Protocol.
 func (p *protocol) Send(l *follow.Link, id uint32, op loadgen.Operation) bool {
-	s, use := l.Own.(*session), (p.used[id]+1)%uses
-	b := append(p.head[:0], s.publish...)
-	b = strconv.AppendUint(b, uint64(id), 10)
+	use := (p.used[id] + 1) % uses
+	return p.publish(l, append(p.head[:0], l.Own.(*session).publish...), id, use, op)
+}
+
+// publish completes a head that ends before the slot's number, and writes it with its payload.
+func (p *protocol) publish(l *follow.Link, head []byte, id, use uint32, op loadgen.Operation) bool {
+	b := strconv.AppendUint(head, uint64(id), 10)
 	b = strconv.AppendUint(append(b, '.'), uint64(use), 10)
 	size := p.w.SizeOf(op.Number)
 	b = append(strconv.AppendInt(append(b, ' '), int64(size), 10), "\r\n"...)
-	if l.Room() < len(b)+size+2 || s.hello != nil {
+	if l.Room() < len(b)+size+2 || l.Own.(*session).hello != nil {
 		return false
 	}
 	l.Write(b)
@@ -158,10 +172,15 @@ func (p *protocol) Send(l *follow.Link, id uint32, op loadgen.Operation) bool {
 // Read implements follow.Protocol.
 func (p *protocol) Read(l *follow.Link, in []byte) (used int, err error) {
 	defer p.endOnShortage()
+	return p.read(l, in, p.take)
+}
+
+// read calls take for each whole frame.
+func (p *protocol) read(l *follow.Link, in []byte, take func(*follow.Link, *frame) error) (used int, err error) {
 	for used < len(in) {
 		n, err := p.frame.decode(in[used:], maxLine)
 		if err == nil && n > 0 {
-			err = p.take(l, &p.frame)
+			err = take(l, &p.frame)
 		}
 		if used += n; err != nil || n == 0 {
 			return used, err
@@ -276,8 +295,8 @@ var (
 )
 
 // sequence returns the place in the stream that an answer acknowledges, or 0 for any other answer.
-func sequence(answer []byte) uint64 {
-	rest, isAck := bytes.CutPrefix(answer, ackHead)
+func sequence(answer, head []byte) uint64 {
+	rest, isAck := bytes.CutPrefix(answer, head)
 	_, place, _ := bytes.Cut(rest, ackSeq)
 	seq, ok := digits(bytes.TrimSuffix(place, []byte("}")))
 	if !isAck || !ok {
@@ -286,21 +305,31 @@ func sequence(answer []byte) uint64 {
 	return seq
 }
 
-// acknowledged acts on the answer to a publish.
-func (p *protocol) acknowledged(l *follow.Link, f *frame) error {
+// slotOf returns the slot that an answer is addressed to, if any, and whether l still holds that request.
+func (p *protocol) slotOf(l *follow.Link, f *frame) (id uint32, ours, held bool) {
 	rest := f.subject[min(l.Own.(*session).prefix, len(f.subject)):]
 	dot := max(bytes.IndexByte(rest, '.'), 0)
 	slot, ok := digits(rest[:dot])
 	use, whole := digits(rest[min(dot+1, len(rest)):])
-	id, seq := uint32(slot), sequence(f.payload)
-	ours := ok && whole && slot < uint64(len(p.used))
-	if !ours || !l.Holds(id) || uint64(p.used[id]) != use {
+	id, ours = uint32(slot), ok && whole && slot < uint64(len(p.used))
+	return id, ours, ours && l.Holds(id) && uint64(p.used[id]) == use
+}
+
+func stray(l *follow.Link, f *frame) error {
+	return l.Stray(fmt.Errorf("an answer to %.40q, which is not outstanding on the connection", f.subject))
+}
+
+// acknowledged acts on the answer to a publish.
+func (p *protocol) acknowledged(l *follow.Link, f *frame) error {
+	id, ours, held := p.slotOf(l, f)
+	seq := sequence(f.payload, ackHead)
+	if !held {
 		// Each leader acknowledges what it applies, so a successor can repeat an acknowledgement.
 		// A message that was stored twice has a new sequence instead.
 		if ours && seq > 0 && seq <= p.highest {
 			return nil
 		}
-		return l.Stray(fmt.Errorf("an answer to %.40q, which is not outstanding on the connection", f.subject))
+		return stray(l, f)
 	}
 	if bytes.HasPrefix(f.headers, noResponders) {
 		s := l.Own.(*session)
@@ -314,6 +343,12 @@ func (p *protocol) acknowledged(l *follow.Link, f *frame) error {
 		l.Done(id, loadgen.Completion{Order: seq})
 		return nil
 	}
+	p.refused(l, id, f)
+	return nil
+}
+
+// refused ends a publish whose answer is no acknowledgement.
+func (p *protocol) refused(l *follow.Link, id uint32, f *frame) {
 	how, text := loadgen.Unknown, fmt.Sprintf("%q", secret.Head(string(f.payload), 200))
 	var says struct {
 		Error *apiError `json:"error"`
@@ -331,5 +366,4 @@ func (p *protocol) acknowledged(l *follow.Link, f *frame) error {
 		p.w.Event(record.Event{Kind: record.Refused, Node: l.Node, Text: text})
 	}
 	l.Unserved(id, how, text)
-	return nil
 }

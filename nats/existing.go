@@ -283,6 +283,9 @@ func (s *system) adopt(ctx context.Context, did func(string)) (string, error) {
 func (s *system) cleanup(ctx context.Context) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, 2*settleTimeout)
 	defer cancel()
+	if all := s.findStreams(ctx); all.grouped() {
+		return fmt.Sprintf("deleted %d streams", all), s.askEach(ctx, all, "DELETE")
+	}
 	r, _, err := s.streamAt(ctx, 1)
 	if errors.Is(err, errNoStream) {
 		return "there is no stream " + stream, nil

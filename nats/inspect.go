@@ -2,9 +2,11 @@ package nats
 
 import (
 	"context"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"sort"
+	"sync"
 	"time"
 
 	"github.com/cespare/xxhash/v2"
@@ -27,7 +29,7 @@ func (s *system) Values(context.Context, int, []uint64) ([]uint64, uint64, error
 	return nil, 0, fmt.Errorf("a stream has no keys (%w)", errors.ErrUnsupported)
 }
 
-// Writes implements loadgen.Inspector: it reads the node's replica of the stream. That
+// Writes implements loadgen.Inspector: it reads the node's replica of each stream. That
 // is what a consumer does whose one replica is there.
 func (s *system) Writes(ctx context.Context, node int, first, last uint64) (*requests.Set, uint64, error) {
 	s.hashes[node-1] = replicaHash{}
@@ -42,49 +44,87 @@ func (s *system) Writes(ctx context.Context, node int, first, last uint64) (*req
 	if err := nodes[node-1].Err; err != nil {
 		return nil, 0, err
 	}
-	t, err := s.dial(ctx, s.addrs[node-1])
+	all := s.streams()
+	found, hashes := &foundWrites{first: first, last: last}, make([]replicaHash, all)
+	err := all.each(ctx, func(group int) error {
+		t, err := s.dial(ctx, s.addrs[node-1])
+		if err != nil {
+			return err
+		}
+		defer t.close()
+		hashes[group], err = t.readReplica(all.name(group), all.subject(group), servers[node-1].Name, found)
+		return err
+	})
 	if err != nil {
 		return nil, 0, err
 	}
-	defer t.close()
-	from, to, size, err := t.span(first)
-	if err != nil || from > to {
-		return new(requests.Set), 0, err
+	s.hashes[node-1] = combine(hashes)
+	return &found.numbers, found.twice, nil
+}
+
+// foundWrites collects the writes from first to last that a node's streams hold.
+type foundWrites struct {
+	first, last uint64
+	mu          sync.Mutex
+	numbers     requests.Set
+	twice       uint64
+}
+
+func (w *foundWrites) add(number uint64) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if number >= w.first && number <= w.last && !w.numbers.Add(number) {
+		w.twice++
 	}
-	name, pending, err := t.consume(from, servers[node-1].Name)
+}
+
+// readReplica adds the run's messages in a server's replica of a stream to found.
+func (t *talk) readReplica(stream, subject, server string, found *foundWrites) (none replicaHash, err error) {
+	from, to, size, err := t.span(stream, subject, found.first)
+	if err != nil || from > to || to == 0 {
+		return none, err
+	}
+	name, pending, err := t.consume(stream, from, server)
 	if err != nil {
-		return nil, 0, err
+		return none, err
 	}
 	defer t.request("$JS.API.CONSUMER.DELETE."+stream+"."+name, nil)
-	all, twice := new(requests.Set), uint64(0)
 	batch := max(1, atOnce/(size+overhead))
 	more := func() error {
 		return t.request("$JS.API.CONSUMER.MSG.NEXT."+stream+"."+name, map[string]any{"batch": batch, "expires": 5 * time.Second})
 	}
 	if err := more(); err != nil {
-		return nil, 0, err
+		return none, err
 	}
 	hash := xxhash.New()
 	for got := range pending {
 		if got%batch == 0 { // one batch is on its way while the next is asked for
 			if err := more(); err != nil {
-				return nil, 0, err
+				return none, err
 			}
 		}
 		f, err := t.next()
 		if err != nil {
-			return nil, 0, err
+			return none, err
 		}
 		if len(f.headers) > 0 {
-			return nil, 0, fmt.Errorf("it does not give all of its %d messages: %.100q", pending, f.headers)
+			return none, fmt.Errorf("it does not give all of its %d messages: %.100q", pending, f.headers)
 		}
 		_, _ = hash.Write(f.payload)
-		if n := loadgen.ReadNumber(f.payload); n >= first && n <= last && !all.Add(n) {
-			twice++
-		}
+		found.add(loadgen.ReadNumber(f.payload))
 	}
-	s.hashes[node-1] = replicaHash{hash.Sum64(), from + uint64(pending) - 1}
-	return all, twice, nil
+	return replicaHash{hash.Sum64(), from + uint64(pending) - 1}, nil
+}
+
+// combine covers all of a node's streams. Sequence numbers only grow, so two nodes that were
+// level in each stream still are if their sums are equal.
+func combine(streams []replicaHash) replicaHash {
+	all := streams[0]
+	for _, h := range streams[1:] {
+		all.hash = xxhash.Sum64(binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint64(nil, all.hash), h.hash))
+		all.last += h.last
+	}
+	return all
 }
 
 // replicaHash covers the messages that Writes read from a node, up to sequence number last.
@@ -97,7 +137,7 @@ func (s *system) Hash(node int) (hash, position uint64) {
 
 // span is where in the stream the writes of a run lie whose first is known, and how
 // large a message is from there on. Runs come one after the other, and so do their writes.
-func (t *talk) span(first uint64) (from, to uint64, size int, err error) {
+func (t *talk) span(stream, subject string, first uint64) (from, to uint64, size int, err error) {
 	var says struct {
 		State struct {
 			First uint64 `json:"first_seq"`
@@ -137,7 +177,7 @@ func (t *talk) span(first uint64) (from, to uint64, size int, err error) {
 
 // consume makes a consumer on a server, from a place in the stream on, and says how many
 // messages there are for it. Which server gets one is drawn.
-func (t *talk) consume(from uint64, server string) (name string, pending int, err error) {
+func (t *talk) consume(stream string, from uint64, server string) (name string, pending int, err error) {
 	for range 100 {
 		var says struct {
 			Pending int `json:"num_pending"`

@@ -92,6 +92,9 @@ func (s *system) ChangeMembers(ctx context.Context, change loadgen.Change, node 
 	if s.pages == nil {
 		return existing
 	}
+	if s.streams().grouped() {
+		return fmt.Errorf("with RAFT_GROUPS, the members do not change (%w)", errors.ErrUnsupported)
+	}
 	var target uint64 // the leader's last message, at most maxLag ago
 	var targetAt time.Time
 	for {

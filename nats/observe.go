@@ -28,6 +28,7 @@ type observer struct {
 	mu      sync.Mutex
 	access  *access
 	name    string    // of the stream; "" if none could be found
+	grouped bool      // name is empty because no stream stands for the others
 	members []*member // node i is at i-1
 	numbers []int     // by which a watch calls the nodes; nil if they are the same
 	at      *monitor.Addresses
@@ -75,6 +76,12 @@ func newObserver(a *access, name string, addrs []netip.AddrPort) *observer {
 		o.relays = append(o.relays, &relay{entry: entry{addr: addr}})
 	}
 	return o
+}
+
+func (o *observer) followNoStream() {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.name, o.grouped = "", true
 }
 
 // monitorAt sets the monitoring addresses. A certificate is verified as on that host's client port.

@@ -20,6 +20,9 @@ const (
 
 // Observe implements signals.Source.
 func (s *system) Observe(ctx context.Context) ([]signals.Sample, []string) {
+	if s.streams().grouped() {
+		s.observer.followNoStream()
+	}
 	return s.observer.observe(ctx)
 }
 
@@ -279,7 +282,9 @@ func (o *observer) missing(r reading) (lines []string) {
 	if routesErr != nil {
 		lines = append(lines, fmt.Sprintf("round trips between the servers: /routez: %v", routesErr))
 	}
-	if r.infoErr != nil {
+	if o.grouped {
+		lines = append(lines, "leaders, terms and lag: with RAFT_GROUPS, no single stream is followed")
+	} else if r.infoErr != nil {
 		lines = append(lines, fmt.Sprintf("the stream's leader and lag, at least for a time: %v", r.infoErr))
 	} else if o.node(r.info.Cluster.Leader) == 0 {
 		lines = append(lines, fmt.Sprintf("the stream's leader: server %.40q was not discovered: add it to ENDPOINTS", r.info.Cluster.Leader))

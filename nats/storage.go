@@ -37,6 +37,7 @@ const (
 	serverFull   = 10023
 	noJetStream  = 10039
 	noStream     = 10059
+	overlapping  = 10065
 	notClustered = 10074
 	noTier       = 10120
 )

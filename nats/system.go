@@ -46,9 +46,9 @@ const (
 	tagStock = record.Stock
 )
 
-// Product is NATS JetStream. It registers -port, -stream and the flags for monitoring, TLS and a login.
+// Product is NATS JetStream. It registers -port, -stream, -raft-groups and the flags for monitoring, TLS and a login.
 func Product() loadgen.Product {
-	port, httpPort := defaultPort, defaultMonitor
+	port, httpPort, groups := defaultPort, defaultMonitor, 0
 	var files tlsfiles.Files
 	var monitorAt monitor.Addresses
 	var loginFile, streamName string
@@ -69,12 +69,16 @@ func Product() loadgen.Product {
 		Flags: func(f *flag.FlagSet) {
 			f.IntVar(&port, "port", port, "client `port` of every node")
 			f.IntVar(&httpPort, "monitor", httpPort, "monitoring `port` of every node")
+			f.IntVar(&groups, groupsFlag, 0, "`number` of streams that init-cluster creates (default 1); other commands ask the nodes")
 			monitorAt.Register(f)
 			f.StringVar(&streamName, "stream", "", "`name` of the stream that diagnose watches on an existing cluster (default the busiest replicated one)")
 			files.Register(f)
 			f.StringVar(&loginFile, "login", "", "`file` that holds name:password, a token, an NKey seed or user credentials")
 		},
 		Open: func(ctx context.Context, hosts []string) (loadgen.System, error) {
+			if groups < 0 || groups > maxGroups {
+				return nil, loadgen.Usagef("RAFT_GROUPS=%d: expected 1 to %d", groups, maxGroups)
+			}
 			addrs, err := sock.Resolve(ctx, hosts, port)
 			if err != nil {
 				return nil, err
@@ -105,14 +109,21 @@ func Product() loadgen.Product {
 			// Servers with ports of their own were not started by raftrig.
 			if slices.ContainsFunc(addrs, func(a netip.AddrPort) bool { return int(a.Port()) != port }) {
 				a.existing.Store(true)
+				if groups > 1 {
+					return nil, errExistingGroups
+				}
 				return s, nil
 			}
+			s.wanted = streams(groups)
 			for _, addr := range addrs {
 				s.pages = append(s.pages, netip.AddrPortFrom(addr.Addr(), uint16(httpPort)))
 			}
 			return s, nil
 		},
 		Discover: func(ctx context.Context, endpoints []string, note func(string)) (hosts []string, err error) {
+			if groups > 1 {
+				return nil, errExistingGroups
+			}
 			if endpoints, err = endpoint.Parse(strings.Join(endpoints, ","), "nats", "tls"); err != nil {
 				return nil, loadgen.Usagef("ENDPOINTS: %v", err)
 			}
@@ -147,13 +158,16 @@ type system struct {
 	catchUps []catchUps
 	members  atomic.Pointer[[]int] // nil if all nodes are
 	stored   []atomic.Bool         // the node has had the stream on its disk
+	wanted   streams               // by -raft-groups; 0 if it was not given
+	count    atomic.Int64          // of the streams, as a node last reported it; 0 before
+	readings []atomic.Pointer[groupReading]
 	relief   relief
 	observer *observer
 }
 
 func newSystem(a *access, addrs []netip.AddrPort) *system {
 	return &system{access: a, addrs: addrs, kept: make([]keptTalk, len(addrs)), hashes: make([]replicaHash, len(addrs)), catchUps: make([]catchUps, len(addrs)),
-		stored: make([]atomic.Bool, len(addrs)), observer: newObserver(a, stream, addrs)}
+		stored: make([]atomic.Bool, len(addrs)), readings: make([]atomic.Pointer[groupReading], len(addrs)), observer: newObserver(a, stream, addrs)}
 }
 
 // AnyThread implements optional.ThreadAgnostic.
@@ -162,6 +176,9 @@ func (s *system) AnyThread() bool { return s.secure == nil }
 // Dial implements loadgen.System.
 func (s *system) Dial(w loadgen.Wiring) (loadgen.Client, error) {
 	p := newProtocol(w, s.access, &s.relief, len(s.addrs))
+	if all := s.findStreams(context.Background()); all.grouped() {
+		return dialGroups(p, s.addrs, all)
+	}
 	return follow.New(w, s.addrs, p, follow.Options{Request: maxPublish + w.Size, Forgetful: true})
 }
 
@@ -177,6 +194,7 @@ func (s *system) Close() error {
 
 // server is what a node's pages say.
 type server struct {
+	ID       string   `json:"server_id"` // a restart changes it
 	Name     string   `json:"server_name"`
 	Version  string   `json:"version"`
 	Commit   string   `json:"git_commit"`
@@ -187,7 +205,43 @@ type server struct {
 	first    string   // leader of the servers themselves, who answers for consumers
 	peers    []string // Raft IDs of the other servers, as that leader reports them
 	stream   replica
-	fetching bool // it has received a snapshot, and is fetching the messages
+	listed   []bool // of several streams, those that it has
+	fetching bool   // it has received a snapshot, and is fetching the messages
+}
+
+// jsz is the page of a server's streams.
+type jsz struct {
+	Meta struct {
+		Leader   string `json:"leader"`
+		Replicas []struct{ Peer string }
+	} `json:"meta_cluster"`
+	Config struct {
+		Interval time.Duration `json:"sync_interval"`
+		Always   bool          `json:"sync_always"`
+		Dir      string        `json:"store_dir"`
+	} `json:"config"`
+	Accounts []struct {
+		Streams []replica `json:"stream_detail"`
+	} `json:"account_details"`
+}
+
+// raftz is the page of a server's Raft groups, by account and name.
+type raftz map[string]map[string]raftState
+
+type raftState struct {
+	ID     string              `json:"id"`
+	Leader string              `json:"leader"`
+	Peers  map[string]struct{} `json:"peers"`
+	Paused bool                `json:"paused"`
+	State  string              `json:"state"`
+	Term   uint64              `json:"term"`
+	WAL    struct {
+		First uint64 `json:"first_seq"`
+	} `json:"wal"`
+}
+
+func (g raftState) voters(hosts int) []int {
+	return nodesOf(append(slices.Collect(maps.Keys(g.Peers)), g.ID), hosts)
 }
 
 // catchUps counts how often a node was seen to begin fetching the messages of a snapshot.
@@ -301,54 +355,46 @@ func (s *system) lookAt(ctx context.Context, addr netip.AddrPort, x *server) (n 
 	if n.Foreign = !custom && !slices.Contains(x.Tags, tag); n.Foreign {
 		s.existing.Store(true)
 	}
-	var js struct {
-		Meta struct {
-			Leader   string `json:"leader"`
-			Replicas []struct{ Peer string }
-		} `json:"meta_cluster"`
-		Config struct {
-			Interval time.Duration `json:"sync_interval"`
-			Always   bool          `json:"sync_always"`
-			Dir      string        `json:"store_dir"`
-		} `json:"config"`
-		Accounts []struct {
-			Streams []replica `json:"stream_detail"`
-		} `json:"account_details"`
+	node, began := slices.Index(s.pages, addr)+1, time.Now()
+	last := s.readings[node-1].Load().of(x.ID)
+	if last.isFresh(began) && loadgen.IsPolling(ctx) {
+		return last.repeat(x), nil
 	}
-	if err := nodehttp.Get(ctx, addr, "/jsz?streams=1&config=1&raft=1", &js); err != nil {
+	var js jsz
+	page := "/jsz?streams=1&config=1&raft=1"
+	if last != nil { // the configurations are half of the page
+		page = "/jsz?streams=1&raft=1"
+	}
+	if err := nodehttp.GetUpTo(ctx, addr, page, maxListing, &js); err != nil {
 		return n, err
 	}
 	x.first = js.Meta.Leader
 	for _, r := range js.Meta.Replicas {
 		x.peers = append(x.peers, r.Peer)
 	}
+	if all := js.groupStreams(); all != nil && !n.Foreign {
+		now := &groupReading{at: began, replicas: all}
+		if err := s.readGroups(ctx, node, x, now, last); err != nil {
+			return n, err
+		}
+		describe(&now.status, x, &js, custom)
+		now.status.Settings[groupsFlag], now.server = strconv.Itoa(len(all)), *x
+		s.readings[node-1].Store(now)
+		return now.repeat(x), nil
+	}
+	s.readings[node-1].Store(nil)
 	var r *replica
 	for _, a := range js.Accounts {
 		if i := slices.IndexFunc(a.Streams, func(r replica) bool { return r.Name == stream }); i >= 0 {
 			r = &a.Streams[i]
 		}
 	}
-	stored := &s.stored[slices.Index(s.pages, addr)]
-	switch {
-	case r != nil:
-		stored.Store(!n.Foreign && r.Config.Storage != "memory")
-	case !stored.Load():
-		return n, errNoStream
-	case x.first == "" && len(s.addrs) > 1:
-		return n, errRecovering
-	default:
-		return n, errVanished
+	if r == nil {
+		return n, s.whyAbsent(node, x)
 	}
-	var groups map[string]map[string]struct {
-		ID     string              `json:"id"`
-		Peers  map[string]struct{} `json:"peers"`
-		Paused bool                `json:"paused"`
-		State  string              `json:"state"`
-		Term   uint64              `json:"term"`
-		WAL    struct {
-			First uint64 `json:"first_seq"`
-		} `json:"wal"`
-	}
+	s.count.Store(1)
+	s.stored[node-1].Store(!n.Foreign && r.Config.Storage != "memory")
+	var groups raftz
 	if err := nodehttp.Get(ctx, addr, "/raftz?acc=$G&group="+r.Group, &groups); err != nil && !x.lacksRaftz() {
 		return n, err
 	}
@@ -356,15 +402,33 @@ func (s *system) lookAt(ctx context.Context, addr netip.AddrPort, x *server) (n 
 		group := account[r.Group]
 		n.Term, n.Leads, n.First = group.Term, group.State == "LEADER", group.WAL.First
 		n.Snapshot = max(1, n.First) - 1 // what a snapshot has is cut off at once
-		n.Voters = nodesOf(append(slices.Collect(maps.Keys(group.Peers)), group.ID), len(s.addrs))
+		n.Voters = group.voters(len(s.addrs))
 		x.fetching = group.Paused
 	}
 	x.leader, x.stream = r.Cluster.Leader, *r
-	n.SnapshotsInstalled = s.catchUps[slices.Index(s.pages, addr)].observe(x.fetching)
-	n.Version = version(x.Version)
+	n.SnapshotsInstalled = s.catchUps[node-1].observe(x.fetching)
 	// The place of the last message counts also those that the stream has let go.
 	n.Applied, n.Count = r.State.Last, r.State.Last
 	n.Digest = digest(r)
+	describe(&n, x, &js, custom)
+	return n, nil
+}
+
+// whyAbsent returns the error of a node that lacks a stream.
+func (s *system) whyAbsent(node int, x *server) error {
+	switch {
+	case !s.stored[node-1].Load():
+		return errNoStream
+	case x.first == "" && len(s.addrs) > 1:
+		return errRecovering
+	}
+	return errVanished
+}
+
+// describe adds the version, durability and settings of a server and of x.stream.
+func describe(n *loadgen.NodeStatus, x *server, js *jsz, custom bool) {
+	r := &x.stream
+	n.Version = version(x.Version)
 	sync := js.Config.Interval.String()
 	if js.Config.Always {
 		sync = "always"
@@ -393,7 +457,6 @@ func (s *system) lookAt(ctx context.Context, addr netip.AddrPort, x *server) (n 
 		n.Settings[record.Profile] = record.Stock
 	}
 	n.Build = map[string]string{"nats-server": "v" + x.Version, "go": x.Go, "program": program(x)}
-	return n, nil
 }
 
 func version(number string) string {
@@ -423,6 +486,9 @@ func digest(r *replica) string {
 // TransferLeader implements loadgen.System.
 func (s *system) TransferLeader(ctx context.Context, node int) error {
 	nodes, servers := s.look(ctx)
+	if s.streams().grouped() {
+		return fmt.Errorf("several streams have no single leader (%w)", errors.ErrUnsupported)
+	}
 	leader, err := loadgen.HandsOver(nodes, node)
 	if leader == 0 {
 		return err
@@ -462,18 +528,22 @@ func (s *system) RequestTransfer(ctx context.Context, leader, node int) error {
 
 // stepDownFor asks the leader to prefer the node with that name as its successor.
 func (s *system) stepDownFor(ctx context.Context, leader, node int, name string) error {
-	type placement struct {
-		Preferred string `json:"preferred"`
-	}
-	to := map[string]placement{"placement": {name}}
-	if err := s.ask(ctx, s.addrs[leader-1], "$JS.API.STREAM.LEADER.STEPDOWN."+stream, to, new(struct{})); err != nil {
+	if err := s.ask(ctx, s.addrs[leader-1], "$JS.API.STREAM.LEADER.STEPDOWN."+stream, preferring(name), new(struct{})); err != nil {
 		return fmt.Errorf("transfer from node %d to node %d: %w", leader, node, err)
 	}
 	return nil
 }
 
+// preferring is the body of a step-down that names the successor.
+func preferring(server string) any {
+	return map[string]map[string]string{"placement": {"preferred": server}}
+}
+
 // purge deletes the messages of earlier runs.
 func (s *system) purge(ctx context.Context) error {
+	if all := s.findStreams(ctx); all.grouped() {
+		return s.askEach(ctx, all, "PURGE")
+	}
 	leader := loadgen.Leading(s.Status(ctx))
 	if leader == nil {
 		return errors.New("no node leads")
@@ -486,11 +556,18 @@ func (s *system) form(ctx context.Context, did func(string)) (string, error) {
 	if s.pages == nil {
 		return s.adopt(ctx, did)
 	}
-	made := false
+	// A fault run has seen the streams before, and creates as many again.
+	made, want := false, cmp.Or(s.wanted, s.streams())
 	for {
 		nodes, servers := s.look(ctx)
 		if nodes = s.current(nodes); len(nodes) > maxReplicas {
 			return "", fmt.Errorf("a stream has %d replicas at most, and there are %d nodes: CLUSTER=%d", maxReplicas, len(nodes), maxReplicas)
+		}
+		if have := streams(s.count.Load()); have != 0 && have != want {
+			return "", otherCount(strconv.Itoa(int(have)), want)
+		}
+		if want.grouped() {
+			return s.formGroups(ctx, want, did)
 		}
 		bad := slices.IndexFunc(nodes, func(n loadgen.NodeStatus) bool { return n.Err != nil })
 		leader := loadgen.Leading(nodes)
@@ -517,7 +594,9 @@ func (s *system) form(ctx context.Context, did func(string)) (string, error) {
 			at := nodes[bad].Node - 1
 			e := s.ask(attempt, s.addrs[at], "$JS.API.STREAM.CREATE."+stream, config(servers[at].Tags, len(nodes)), new(struct{}))
 			cancel()
-			if refused := (*apiError)(nil); errors.As(e, &refused) && refused.Code < 500 {
+			if refusedWith(e, overlapping) {
+				return "", otherCount("above 1", want)
+			} else if refused := (*apiError)(nil); errors.As(e, &refused) && refused.Code < 500 {
 				err = fmt.Errorf("stream %s: %w", stream, refused)
 				if refused.final() {
 					return "", err

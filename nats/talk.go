@@ -210,6 +210,11 @@ func (t *talk) ask(subject string, body, v any) error {
 	if err != nil {
 		return err
 	}
+	return f.answer(v)
+}
+
+// answer decodes the API's answer into v, or returns its refusal.
+func (f *frame) answer(v any) error {
 	if bytes.HasPrefix(f.headers, noResponders) {
 		return errNobody
 	}
