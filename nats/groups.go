@@ -43,11 +43,12 @@ func (n streams) name(group int) string {
 	return fmt.Sprintf("%s%d-of-%d", groupPrefix, group, n)
 }
 
+// subject is padded like those of nats bench --multisubject, which can then load the same streams.
 func (n streams) subject(group int) string {
 	if !n.grouped() {
 		return subject
 	}
-	return subject + "." + strconv.Itoa(group)
+	return fmt.Sprintf("%s.%0*d", subject, len(strconv.Itoa(int(n))), group)
 }
 
 // parseName is the inverse of name for several streams.
