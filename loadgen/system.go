@@ -60,6 +60,9 @@ type Product struct {
 	// its own, tells did of what it does, and returns what there is then. It may be
 	// run again at any time. It is nil with products whose nodes find each other.
 	Form func(ctx context.Context, s System, did func(string)) (string, error)
+	// FormExtra is the time that Form gets beyond -wait for what the product's flags ask of it,
+	// such as many Raft groups. It may be nil.
+	FormExtra func() time.Duration
 	// Discover returns the hosts for Open, given the endpoints of some members of an
 	// existing cluster. It may be nil; then there is no flag -endpoints.
 	Discover func(ctx context.Context, endpoints []string, note func(string)) (hosts []string, err error)

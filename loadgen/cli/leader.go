@@ -101,6 +101,9 @@ func (c *command) form(ctx context.Context, args []string) error {
 	if *wait <= 0 {
 		return loadgen.Usagef("-wait %v: expected more than 0", *wait)
 	}
+	if extra := c.product.FormExtra; extra != nil {
+		*wait += extra()
+	}
 	cl, err := c.target.Open(ctx)
 	if err != nil {
 		return err
