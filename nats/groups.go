@@ -24,6 +24,8 @@ const (
 	maxGroups = 2000
 	// streamsAtOnce lets the meta group commit several requests per round trip and sync.
 	streamsAtOnce = 32
+	// formPerStream is ample: a server creates its streams one after another, each with several syncs.
+	formPerStream = 200 * time.Millisecond
 	// groupPrefix begins the name of each of several streams.
 	groupPrefix = stream + "-"
 )

@@ -145,6 +145,7 @@ func Product() loadgen.Product {
 		Form: func(ctx context.Context, s loadgen.System, did func(string)) (string, error) {
 			return s.(*system).form(ctx, did)
 		},
+		FormExtra: func() time.Duration { return time.Duration(max(0, groups-1)) * formPerStream },
 	}
 }
 
