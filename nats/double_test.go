@@ -24,8 +24,9 @@ type double struct {
 	level  int // of the JetStream API
 	asked  int // who leads
 	// answer to a publish; nil acknowledges it, and "" is none.
-	answer func(seq int) string
-	greet  string // in place of INFO
+	answer  func(seq int) string
+	greet   string           // in place of INFO
+	streams *scriptedStreams // in place of the one stream, unless nil
 }
 
 type scripted struct {
@@ -149,6 +150,8 @@ func (n *scripted) greeting() string {
 
 func (n *scripted) published(p *peer, to, reply string) {
 	switch {
+	case n.streams != nil:
+		n.streams.published(n.id, p, to, reply)
 	case to == subject && n.leader == 0:
 		p.tell(reply, "NATS/1.0 503\r\n\r\n", "")
 	case to == subject:
