@@ -24,7 +24,9 @@ const (
 	// A node may take inspectTimeout, plus readTime per acknowledged write, to report
 	// what it holds. Some products must send all of their data for that.
 	inspectTimeout = 30 * time.Second
-	readTime       = 20 * time.Microsecond
+	// groupTime is added for each Raft group, because a product may have to open each one's data.
+	groupTime = 100 * time.Millisecond
+	readTime  = 20 * time.Microsecond
 	// One request for final values covers at most keysAtOnce keys and bytesAtOnce bytes.
 	keysAtOnce  = 1000
 	bytesAtOnce = 1 << 20
@@ -99,7 +101,7 @@ func (c *checker) identifyWrites(ctx context.Context, insp loadgen.Inspector, m 
 	var wrong, codes []string
 	compacted := 0
 	inspect := func(n loadgen.NodeStatus) error {
-		ctx, cancel := context.WithTimeout(ctx, inspectTimeout+time.Duration(acked)*readTime)
+		ctx, cancel := context.WithTimeout(ctx, inspectTimeout+time.Duration(acked)*readTime+time.Duration(len(n.Groups))*groupTime)
 		defer cancel()
 		applied, twice, err := insp.Writes(ctx, n.Node, h.First+1, h.Last)
 		if errors.Is(err, ErrCompacted) {
