@@ -114,8 +114,12 @@ func (s *system) findStreams(ctx context.Context) streams {
 	return s.streams()
 }
 
-func otherCount(have string, want streams) error {
-	return loadgen.Usagef("the nodes' data was written with RAFT_GROUPS %s, not %d: use that number, or run clean first", have, want)
+// otherCount refuses data that has another number of streams; have is 0 if that is unknown.
+func otherCount(have, want streams) error {
+	if have == 0 {
+		return loadgen.Usagef("the nodes' data was not written with RAFT_GROUPS=%d: use its number, or run clean first", want)
+	}
+	return loadgen.Usagef("the nodes' data was written with RAFT_GROUPS=%d, not %d: use that number, or run clean first", have, want)
 }
 
 // formGroups creates the streams that no node has, and waits until all have them and each has a leader.
@@ -130,7 +134,7 @@ func (s *system) formGroups(ctx context.Context, want streams, did func(string))
 		case servers[0].lacksRaftz():
 			return "", loadgen.Usagef("RAFT_GROUPS requires nats-server 2.10.17 or later, which reports its terms")
 		case s.streams() != want:
-			return "", otherCount(strconv.Itoa(int(s.streams())), want)
+			return "", otherCount(s.streams(), want)
 		case err == nil && cluster.Leaderless(nodes) == "":
 			if n := created.Load(); n > 0 {
 				did(fmt.Sprintf("made %d streams", n))
@@ -142,7 +146,7 @@ func (s *system) formGroups(ctx context.Context, want streams, did func(string))
 			at := slices.IndexFunc(nodes, func(n loadgen.NodeStatus) bool { return n.Err != nil })
 			e := s.createMissing(ctx, want, at, servers, &created)
 			if refusedWith(e, overlapping) {
-				return "", otherCount("of another number", want)
+				return "", otherCount(0, want)
 			} else if refused := (*apiError)(nil); errors.As(e, &refused) && (refused.Code < 500 && refused.final() || noRoom(e)) {
 				return "", e
 			}

@@ -140,8 +140,8 @@ func TestManyStreams(t *testing.T) {
 		}
 	}
 	expect(0, "made 5 streams", "init-cluster", "-raft-groups", "5")
-	expect(2, "RAFT_GROUPS 5, not 4", "init-cluster", "-raft-groups", "4")
-	expect(2, "RAFT_GROUPS 5, not 1", "init-cluster")
+	expect(2, "RAFT_GROUPS=5, not 4", "init-cluster", "-raft-groups", "4")
+	expect(2, "RAFT_GROUPS=5, not 1", "init-cluster")
 
 	// With no leader on node 3, its death needs no election of 4 to 9 s.
 	s := c.Sys.(*system)

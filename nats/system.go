@@ -565,7 +565,7 @@ func (s *system) form(ctx context.Context, did func(string)) (string, error) {
 			return "", fmt.Errorf("a stream has %d replicas at most, and there are %d nodes: CLUSTER=%d", maxReplicas, len(nodes), maxReplicas)
 		}
 		if have := streams(s.count.Load()); have != 0 && have != want {
-			return "", otherCount(strconv.Itoa(int(have)), want)
+			return "", otherCount(have, want)
 		}
 		if want.grouped() {
 			return s.formGroups(ctx, want, did)
@@ -596,7 +596,7 @@ func (s *system) form(ctx context.Context, did func(string)) (string, error) {
 			e := s.ask(attempt, s.addrs[at], "$JS.API.STREAM.CREATE."+stream, config(servers[at].Tags, len(nodes)), new(struct{}))
 			cancel()
 			if refusedWith(e, overlapping) {
-				return "", otherCount("above 1", want)
+				return "", otherCount(0, want)
 			} else if refused := (*apiError)(nil); errors.As(e, &refused) && refused.Code < 500 {
 				err = fmt.Errorf("stream %s: %w", stream, refused)
 				if refused.final() {
