@@ -10,7 +10,7 @@ NO_LEARNERS := 1
 NO_RETURN := 1
 # NATS's maintainers recommend at most 2,000 replicated streams and consumers per server.
 MAX_GROUPS := 2000
-GROUP_KIB := 1024
+GROUP_KIB := 512
 GROUP_FILES := 4
 GROUP_DESIGN := Each group is a stream with its own log, message store, syncs, heartbeats and goroutines; all share the connections between the servers.
 
