@@ -10,6 +10,15 @@ LEFT := /dev/shm/raftrig-braft-node{id}
 # rules/rules.go has the limits, and replaces {derived} with a pipeline that suits the round trip.
 rig-rules := braft
 
+# --- Several Raft groups, which only the common front end serves ---
+
+MAX_GROUPS := 4096
+GROUP_KIB := 256
+GROUP_FILES := 6
+GROUP_DESIGN := Groups share connections, worker threads and a store for votes; each has its own log, syncs, timers and heartbeats.
+rig-default-frontend = $(if $(filter-out 1,$(RAFT_GROUPS)),common)
+UNSUPPORTED = $(if $(rig-groups),$(if $(rig-common),,its native front end runs one Raft group: omit FRONTEND=native or RAFT_GROUPS))
+
 # --- Starting a node ---
 
 # BRAFT_SERVER is a server that was built elsewhere, possibly before the optional flags existed.
@@ -97,7 +106,7 @@ variant: programs
 # --- The common front end alone, which requires only a C++ compiler ---
 
 front-dir := $(BIN)/braft-front
-front-objects := $(patsubst %,$(front-dir)/%.o,calls connection listener protocol requests server store table)
+front-objects := $(patsubst %,$(front-dir)/%.o,calls connection leaders listener protocol requests server spans store table)
 front-cxx = $(CXX) -std=c++23 -pthread -Wall -Wextra -Werror
 vpath %.cc server/front server
 $(front-dir)/%.o: %.cc $(wildcard server/front/*.h server/requests.h server/expect.h)

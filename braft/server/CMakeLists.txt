@@ -78,9 +78,9 @@ set(protos ${CMAKE_CURRENT_SOURCE_DIR}/atomic.proto ${CMAKE_CURRENT_SOURCE_DIR}/
 protobuf_generate_cpp(proto_sources proto_headers ${protos})
 add_library(parts STATIC
   batch.cc build.cc compactor.cc connections.cc datadir.cc deferred_files.cc describe.cc files.cc
-  kv_machine.cc kv_replica.cc machine.cc member.cc memory_log.cc messages.cc options.cc port.cc requests.cc
-  service.cc state.cc synced_log.cc front/calls.cc front/connection.cc front/listener.cc
-  front/protocol.cc front/server.cc front/store.cc front/table.cc
+  kv_machine.cc kv_replica.cc machine.cc member.cc memory_log.cc merged_meta.cc messages.cc options.cc
+  port.cc requests.cc service.cc state.cc synced_log.cc front/calls.cc front/connection.cc
+  front/leaders.cc front/listener.cc front/protocol.cc front/server.cc front/spans.cc front/store.cc front/table.cc
   ${proto_sources} ${proto_headers})
 include(headers.cmake)
 set_source_files_properties(build.cc PROPERTIES

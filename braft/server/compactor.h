@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <mutex>
 #include <thread>
+#include <vector>
 
 #include <braft/raft.h>
 
@@ -20,6 +21,7 @@ struct LogState {
   bool interval_over = false;
   bool by_size = false;      // a long log does not wait for the interval
   bool needed = false;       // a responsive follower needs entries that a snapshot would compact
+  uint64_t long_log = 64 << 20;  // Options::LongLog
 };
 
 bool SnapshotDue(const LogState& log);
@@ -35,18 +37,20 @@ int64_t FirstInterval(int64_t interval, int id, int voters);
 // A snapshot is due when the log has grown by half the state's size and either the interval is
 // over or, with the common front end, the growth is 64 MiB. The leader postpones it while a
 // responsive follower needs the log, up to 1 GiB or four times the state.
+//
+// Several groups divide these sizes, and take turns, so that a node still takes one snapshot per interval.
 class Compactor {
  public:
-  Compactor(const Options& options, braft::Node* node, const Member* member);
+  Compactor(const Options& options, const std::vector<Hosted>& groups);
   ~Compactor();
 
  private:
   void Run();
-  bool Needed() const;
+  bool Due(const Hosted& group, bool interval_over) const;
+  bool Needed(const Hosted& group) const;
 
   const Options& options_;
-  braft::Node* const node_;
-  const Member* const member_;
+  const std::vector<Hosted>& groups_;
   std::mutex mutex_;
   std::condition_variable stopped_;
   bool stop_ = false;

@@ -12,6 +12,7 @@
 #include <sys/statfs.h>
 #include <system_error>
 #include <unistd.h>
+#include <vector>
 
 #include "files.h"
 
@@ -36,13 +37,24 @@ void RemoveBraftDirs(const std::string& path) {
   for (const char* name : kBraftDirs) fs::remove_all(fs::path(path) / name);
 }
 
-void Sync(const std::string& path) {
+void Sync(const std::string& path, int (*sync)(int)) {
   const int fd = open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  const bool ok = fd >= 0 && fsync(fd) == 0;
+  const bool ok = fd >= 0 && sync(fd) == 0;
   if (!ok) throw Failure(path, Errno());
   close(fd);
-  if (!fs::is_directory(path)) return;
-  for (const fs::directory_entry& entry : fs::directory_iterator(path)) Sync(entry.path());
+}
+
+// SyncTree syncs the whole file system if there are many files, such as those of many groups,
+// because a sync for each would take longer than braft's own start.
+void SyncTree(const std::string& root) {
+  constexpr size_t kMostSyncs = 256;
+  std::vector<std::string> paths = {root};
+  for (const fs::directory_entry& entry :
+       fs::recursive_directory_iterator(root, fs::directory_options::follow_directory_symlink)) {
+    if (paths.size() == kMostSyncs) return Sync(root, syncfs);
+    paths.push_back(entry.path());
+  }
+  for (const std::string& path : paths) Sync(path, fsync);
 }
 
 }  // namespace
@@ -64,7 +76,7 @@ DataDir::DataDir(const std::string& path, const std::string& owner, bool keep, b
                                                 : Errno());
     }
     Claim(owner, keep);
-    if (sync) Sync(path_);
+    if (sync) SyncTree(path_);
     struct statfs stat;
     if (statfs(path_.c_str(), &stat) != 0) throw Failure(path_, Errno());
     const uint64_t free = uint64_t{stat.f_bavail} * static_cast<uint64_t>(stat.f_bsize);

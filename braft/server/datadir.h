@@ -9,7 +9,7 @@ namespace raftrig {
 //
 //   lock       flock of the process that uses it
 //   identity   whose data it is
-//   log, raft_meta, snapshot   braft's
+//   log, raft_meta, snapshot   braft's; several groups have a folder each in log and snapshot
 class DataDir {
  public:
   // Makes the directory if it is not there, locks it, ties it to its owner

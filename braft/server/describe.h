@@ -1,12 +1,10 @@
 #ifndef RAFTRIG_BRAFT_DESCRIBE_H_
 #define RAFTRIG_BRAFT_DESCRIBE_H_
 
-#include <map>
 #include <string>
 
 #include <braft/raft.h>
 
-#include "build.h"
 #include "front/protocol.h"
 #include "member.h"
 #include "options.h"
@@ -17,8 +15,7 @@ namespace raftrig {
 class Describer {
  public:
   // log is where the log is kept.
-  Describer(const Options& options, const std::string& log, braft::Node* node, const Member* member)
-      : options_(options), log_(log), node_(node), member_(member) {}
+  Describer(const Options& options, const std::string& log, braft::Node* node, const Member* member);
 
   braft::NodeStatus Node() const;
 
@@ -28,9 +25,10 @@ class Describer {
   void Describe(front::Status* status) const;
 
  private:
+  front::Leadership GroupLeader() const;
+
   const Options& options_;
   const std::string log_;
-  const std::map<std::string, std::string> build_ = Build();
   braft::Node* const node_;
   const Member* const member_;
 };

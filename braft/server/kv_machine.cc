@@ -87,6 +87,7 @@ void KvMachine::Submit(braft::Node* node) {
 }
 
 void KvMachine::on_apply(braft::Iterator& iter) {
+  std::string scratch;  // not a member, or each group would keep its largest entry
   for (; iter.valid(); iter.next()) {
     Count(iter);
     const size_t size = iter.data().size();
@@ -100,7 +101,10 @@ void KvMachine::on_apply(braft::Iterator& iter) {
       break;
     }
     // fetch copies only an entry that spans blocks.
-    const auto* command = static_cast<const char*>(iter.data().fetch(scratch_.data(), size));
+    if (iter.data().backing_block_num() > 1 && scratch.size() < size) {
+      scratch.resize_and_overwrite(size, [](char*, size_t n) { return n; });
+    }
+    const auto* command = static_cast<const char*>(iter.data().fetch(scratch.data(), size));
     store_->Apply(static_cast<uint64_t>(iter.index()), {command, size});
     if (auto* done = static_cast<WriteDone*>(iter.done())) {
       applied_.push_back(done->ticket);

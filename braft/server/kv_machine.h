@@ -42,7 +42,6 @@ class KvMachine : public Member {
   front::Server* const server_;
   std::vector<std::pair<butil::IOBuf, braft::Closure*>> staged_;
   std::vector<front::Ticket> applied_;
-  std::vector<char> scratch_ = std::vector<char>(front::kMaxCommand);
 };
 
 }  // namespace raftrig

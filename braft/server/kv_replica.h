@@ -25,6 +25,7 @@ class KvReplica : public front::Replica {
   void Submit() override { machine_->Submit(node_); }
   front::Leadership Leader() override { return describer_->Leader(); }
   void Describe(front::Status* status) override;
+  uint64_t SnapshotsInstalled() override { return machine_->SnapshotsInstalled(); }
   void Campaign(Done done) override;
   void TransferLeader(uint32_t to, Done done) override;
   void ChangeMembers(front::Change change, uint32_t node, Done done) override;

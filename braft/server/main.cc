@@ -3,6 +3,7 @@
 
 #include <cerrno>
 #include <csignal>
+#include <deque>
 #include <functional>
 #include <iostream>
 #include <mutex>
@@ -12,6 +13,7 @@
 #include <string>
 #include <sys/prctl.h>
 #include <sys/socket.h>
+#include <vector>
 
 #include <braft/raft.h>
 #include <braft/util.h>
@@ -29,7 +31,9 @@
 #include "kv_replica.h"
 #include "machine.h"
 #include "memory_log.h"
+#include "merged_meta.h"
 #include "options.h"
+#include "parallel.h"
 #include "port.h"
 #include "service.h"
 #include "synced_log.h"
@@ -85,13 +89,19 @@ void CheckListen(const Options& o) {
                                               o.common ? "-raft_port" : "-port"));
 }
 
-std::string LogUri(const Options& o) {
+// GroupDir is a group's folder for one of braft's stores.
+std::string GroupDir(const Options& o, const char* store, size_t group) {
+  return o.data + "/" + store + (o.groups == 1 ? "" : "/" + std::to_string(group));
+}
+
+std::string LogUri(const Options& o, size_t group) {
   if (o.memory_log) return MemoryLog::Uri();
-  const std::string dir = o.data + "/log";
+  const std::string dir = GroupDir(o, "log", group);
   return o.durable == "synced" ? SyncedLog::Uri(dir) : "local://" + dir;
 }
 
-braft::NodeOptions NodeOptions(const Options& o, Member* machine) {
+// Init starts a group's node, and returns whether that has succeeded.
+bool Init(const Options& o, size_t group, braft::Node* node, Member* machine) {
   braft::NodeOptions n;
   // A spare has no configuration, so it starts no election until a leader has added it.
   for (int i = 0; i < o.voters && o.id <= o.voters; ++i) {
@@ -104,41 +114,50 @@ braft::NodeOptions NodeOptions(const Options& o, Member* machine) {
   n.snapshot_interval_s = o.stock ? o.snapshot_interval_s : 0;  // see Compactor
   n.fsm = machine;
   n.node_owns_fsm = false;
-  n.log_uri = LogUri(o);
-  n.raft_meta_uri = "local://" + o.data + "/raft_meta";
-  n.snapshot_uri = "local://" + o.data + "/snapshot";
-  if (o.memory_log) n.snapshot_file_system_adaptor = machine->DeferSnapshots();
-  return n;
+  n.log_uri = LogUri(o, group);
+  const std::string meta = o.data + "/raft_meta";
+  n.raft_meta_uri = o.groups == 1 ? "local://" + meta : MergedMeta::Uri(meta);
+  n.snapshot_uri = "local://" + GroupDir(o, "snapshot", group);
+  scoped_refptr<braft::FileSystemAdaptor> files;  // init takes a reference of its own
+  if (o.memory_log) {
+    files = machine->DeferSnapshots();
+    n.snapshot_file_system_adaptor = &files;
+  }
+  if (node->init(n) != 0) return false;
+  braft::NodeStatus status;
+  node->get_status(&status);
+  machine->Started(status.term);
+  return true;
 }
 
 constexpr char kSeeAbove[] = "; the preceding lines have the reason";
 
 // Run runs the node until it is stopped, and returns why it has failed, if it has. It calls
 // started once the node can take requests.
-std::string Run(const Options& o, const std::string& log, braft::Node* node, Member* machine,
+std::string Run(const Options& o, const std::string& log, const std::vector<Hosted>& groups,
                 brpc::Server* server, StopEvent* stop, const std::function<void()>& started) {
-  Port port(o.address, machine, server);
+  Port port(o, groups, server);
   // The node comes first, for a request must not meet it before init has made
   // its parts. What peers send in between is refused, and they try again.
   const std::string address = butil::endpoint2str(o.address).c_str();
   std::string failure;
   try {
-    if (node->init(NodeOptions(o, machine)) != 0) {
+    InParallel(groups.size(), [&](size_t i) {
+      if (Init(o, i, groups[i].node, groups[i].member)) return;
       throw std::runtime_error("braft failed to start in " + o.data + kSeeAbove);
-    }
-    machine->Started();
+    });
     if (!port.Start()) throw std::runtime_error("brpc failed to start on " + address + kSeeAbove);
     started();
     std::optional<Compactor> compactor;
-    if (!o.stock && o.snapshot_interval_s > 0) compactor.emplace(o, node, machine);
+    if (!o.stock && o.snapshot_interval_s > 0) compactor.emplace(o, groups);
     std::cout << "braft node " << o.id << " ready on " << butil::ip2str(o.address.ip).c_str() << ":"
               << o.client_port << ", " << Version() << ", log " << log << std::endl;
     failure = stop->Wait();
   } catch (const std::runtime_error& e) {
     failure = e.what();
   }
-  node->shutdown(nullptr);
-  node->join();
+  for (const Hosted& group : groups) group.node->shutdown(nullptr);
+  for (const Hosted& group : groups) group.node->join();
   server->Stop(0);
   server->Join();
   return failure;
@@ -159,22 +178,42 @@ std::string RunNative(const Options& o, const std::string& log, Member::Hooks ho
   for (const char* method : {"get", "exchange", "compare_exchange", "lease_get", "local_get"}) {
     server.MaxConcurrencyOf(&atomic, method) = kMaxPending;
   }
-  return Run(o, log, &node, &machine, &server, stop, [] {});
+  return Run(o, log, {{&node, &machine}}, &server, stop, [] {});
 }
+
+// KvGroup is one Raft group behind the common front end.
+struct KvGroup {
+  KvGroup(const Options& o, int number, const std::string& log, const Member::Hooks& hooks,
+          front::Server* clients)
+      : store(o.groups),
+        machine(o.sync_snapshots, hooks, &store, clients),
+        node(o.GroupName(number), braft::PeerId(o.address)),
+        describer(o, log, &node, &machine),
+        replica(o, &node, &machine, &describer) {}
+
+  front::Store store;
+  KvMachine machine;
+  braft::Node node;
+  const Describer describer;
+  KvReplica replica;
+};
 
 std::string RunCommon(const Options& o, const std::string& log, Member::Hooks hooks,
                       StopEvent* stop) {
-  front::Store store;
-  front::Server clients(butil::ip2str(o.address.ip).c_str(), o.client_port, &store);
-  hooks.leadership_changed = [&clients] { clients.LeadershipChanged(); };
-  KvMachine machine(o.sync_snapshots, hooks, &store, &clients);
-  braft::Node node(o.group, braft::PeerId(o.address));
-  const Describer describer(o, log, &node, &machine);
-  KvReplica replica(o, &node, &machine, &describer);
+  if (o.groups > 1) MergedMeta::StartWorkers(o.threads);
+  front::Server clients(butil::ip2str(o.address.ip).c_str(), o.client_port);
+  std::deque<KvGroup> groups;
+  std::vector<Hosted> hosted;
+  front::Groups served;
+  for (int number = 0; number < o.groups; ++number) {
+    hooks.leadership_changed = [&clients, number] { clients.LeadershipChanged(number); };
+    KvGroup& group = groups.emplace_back(o, number, log, hooks, &clients);
+    hosted.push_back({&group.node, &group.machine});
+    served.push_back({&group.store, &group.replica});
+  }
   brpc::Server peers;
-  const std::string failure =
-      Run(o, log, &node, &machine, &peers, stop, [&] { clients.Start(&replica); });
-  clients.Stop();  // after the node, whose shutdown ends the pending requests
+  const std::string failure = Run(o, log, hosted, &peers, stop, [&] { clients.Start(served); });
+  clients.Stop();  // after the nodes, whose shutdown ends the pending requests
   return failure;
 }
 
@@ -186,8 +225,9 @@ void Serve(const Options& o) {
   CheckListen(o);
   LimitConnections(o.address.port);
   // The two front ends have different log entries and snapshots.
-  const std::string owner = "node " + std::to_string(o.id) + " of " + o.PeersText() + ", group " +
-                            o.group + (o.common ? ", FRONTEND=common" : "");
+  std::string owner = "node " + std::to_string(o.id) + " of " + o.PeersText() + ", group " +
+                      o.group + (o.common ? ", FRONTEND=common" : "");
+  if (o.groups > 1) owner += ", RAFT_GROUPS=" + std::to_string(o.groups);
   DataDir dir(o.data, owner, o.Kept(), o.durable == "synced");
   const std::string log = o.memory_log ? "in memory" : dir.Kind(o.durable);
   const Member::Hooks hooks = {

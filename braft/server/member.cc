@@ -1,5 +1,6 @@
 #include "member.h"
 
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <utility>
@@ -23,9 +24,19 @@ struct Member::SaveTask {
 Member::Member(const char* file, bool sync, Hooks hooks)
     : file_(file), sync_(sync), hooks_(std::move(hooks)) {}
 
-scoped_refptr<braft::FileSystemAdaptor>* Member::DeferSnapshots() {
-  file_system_ = deferred_ = new DeferredFiles;
-  return &file_system_;
+DeferredFiles* Member::DeferSnapshots() {
+  deferred_ = new DeferredFiles;
+  return deferred_.get();
+}
+
+void Member::Started(int64_t term) {
+  Reach(term);
+  started_ = true;
+}
+
+void Member::Reach(int64_t term) {
+  std::lock_guard<std::mutex> lock(mutex_);
+  term_ = std::max(term_.load(), term);
 }
 
 std::vector<braft::PeerId> Member::Voters() const {
@@ -51,11 +62,14 @@ void* Member::Save(void* arg) {
   const std::unique_ptr<SaveTask> task(static_cast<SaveTask*>(arg));
   Member& m = *task->member;
   const std::string path = task->writer->get_path() + "/" + m.file_;
-  if (m.deferred_ != nullptr) m.deferred_->Defer(task->writer->get_path(), m.file_, task->write);
-  if (m.deferred_ == nullptr && !WriteStream(path, m.sync_, task->write)) {
+  if (m.deferred_) {
+    m.deferred_->Defer(task->writer->get_path(), m.file_, task->write);
+  } else if (!WriteStream(path, m.sync_, task->write)) {
     task->done->status().set_error(errno, "write %s: %s", path.c_str(), strerror(errno));
     LOG(ERROR) << task->done->status();
-  } else if (task->writer->add_file(m.file_) != 0) {
+    return nullptr;
+  }
+  if (task->writer->add_file(m.file_) != 0) {
     task->done->status().set_error(EIO, "%s was not taken into the snapshot", path.c_str());
   } else {
     m.snapshot_.store(task->index);
@@ -87,6 +101,7 @@ int Member::on_snapshot_load(braft::SnapshotReader* reader) {
 }
 
 void Member::on_leader_start(int64_t term) {
+  Reach(term);
   leader_term_.store(term, std::memory_order_release);
   hooks_.leadership_changed();
 }
@@ -96,7 +111,10 @@ void Member::on_leader_stop(const butil::Status&) {
   hooks_.leadership_changed();
 }
 
-void Member::on_start_following(const braft::LeaderChangeContext& change) { Follow(change.leader_id()); }
+void Member::on_start_following(const braft::LeaderChangeContext& change) {
+  Reach(change.term());
+  Follow(change.leader_id());
+}
 
 void Member::on_stop_following(const braft::LeaderChangeContext&) { Follow(braft::PeerId()); }
 

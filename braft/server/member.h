@@ -14,6 +14,7 @@
 #include <braft/storage.h>
 
 #include "deferred_files.h"
+#include "turn.h"
 
 namespace raftrig {
 
@@ -32,7 +33,9 @@ class Member : public braft::StateMachine {
 
   // DeferSnapshots leaves each snapshot unwritten until the returned file system opens it. It must
   // precede Node::init.
-  scoped_refptr<braft::FileSystemAdaptor>* DeferSnapshots();
+  DeferredFiles* DeferSnapshots();
+
+  const Turns& turns() const { return turns_; }
 
   // LeaderTerm is the term in which this node leads and takes requests, or -1.
   int64_t LeaderTerm() const { return leader_term_.load(std::memory_order_acquire); }
@@ -40,11 +43,14 @@ class Member : public braft::StateMachine {
   // Followed is the leader that this node follows; it is empty if there is none.
   braft::PeerId Followed() const;
 
+  // Term is the last term in which this node has started, led or followed.
+  int64_t Term() const { return term_.load(); }
+
   // Snapshot is the last entry that the newest snapshot has; 0 for none.
   int64_t Snapshot() const { return snapshot_.load(); }
 
-  // Started marks the end of Node::init. Snapshots loaded after it come from a leader.
-  void Started() { started_ = true; }
+  // Started marks the end of Node::init, in a term. Snapshots loaded after it come from a leader.
+  void Started(int64_t term);
   uint64_t SnapshotsInstalled() const { return installed_.load(); }
 
   // Voters is the last configuration that this node has applied.
@@ -84,19 +90,26 @@ class Member : public braft::StateMachine {
   struct SaveTask;
   static void* Save(void* task);
   void Follow(const braft::PeerId& leader);
+  void Reach(int64_t term);
 
   const char* const file_;
   const bool sync_;
   const Hooks hooks_;
-  scoped_refptr<braft::FileSystemAdaptor> file_system_;
-  DeferredFiles* deferred_ = nullptr;  // is file_system_
+  Turns turns_;
+  scoped_refptr<DeferredFiles> deferred_;
   int64_t index_ = 0;  // of the last entry applied
-  std::atomic<int64_t> leader_term_{-1}, snapshot_{0};
+  std::atomic<int64_t> leader_term_{-1}, term_{0}, snapshot_{0};
   std::atomic<uint64_t> installed_{0}, log_bytes_{0};
   std::atomic<bool> started_{false};
   mutable std::mutex mutex_;
   std::vector<braft::PeerId> voters_;
   braft::PeerId followed_;
+};
+
+// Hosted is one Raft group in this process.
+struct Hosted {
+  braft::Node* node;
+  Member* member;
 };
 
 }  // namespace raftrig

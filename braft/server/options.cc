@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <charconv>
 #include <iterator>
 #include <ostream>
 #include <sstream>
@@ -35,6 +36,7 @@ DEFINE_string(memory, "",
               "directory of the same with -durable memory, on a tmpfs: emptied at the start and "
               "removed at the end; by default /dev/shm/raftrig-braft-nodeN");
 DEFINE_string(group, "Atomic", "name of the Raft group");
+DEFINE_int32(raft_groups, 1, "number of Raft groups on every node; several require -frontend common");
 DEFINE_string(election_timeout, "2s",
               "minimum time without a heartbeat before an election, such as 2s or 500ms");
 DEFINE_int32(snapshot_interval, 10, "seconds between snapshots, which compact the log; 0 for none");
@@ -47,7 +49,9 @@ DEFINE_bool(append_entries_cache, true,
             "followers cache append requests that arrive out of order");
 DEFINE_bool(lease, false,
             "the leader has a lease, for lease_get; on all nodes or on none");
-DEFINE_int32(threads, 0, "worker threads of brpc; 0 is one per core, at least 9 or voters + 6");
+DEFINE_int32(threads, 0,
+             "worker threads of brpc; 0 is one per core, at least 9 or voters + 6, and with several "
+             "groups one more for each, up to 32");
 
 namespace raftrig {
 namespace {
@@ -57,7 +61,12 @@ constexpr const char* kOwnFlags[] = {
     "id",   "addr",  "port",    "peers", "durable", "data", "memory", "group", "election_timeout",
     "snapshot_interval", "pipeline", "max_entries_size", "apply_batch", "append_entries_cache",
     "lease", "threads", "raft_port", "frontend", "profile", "voters", "shared", "memory_log",
+    "raft_groups",
 };
+
+constexpr int kMaxGroups = 4096;
+// Each group syncs its own log, which blocks a worker. So many more keep a disk's queue filled.
+constexpr int kMaxSyncWorkers = 32;
 
 // Who and where the node is, and what its status has by itself.
 constexpr const char* kPlaceFlags[] = {"id",     "addr",  "port",    "peers",     "data",
@@ -229,6 +238,11 @@ void ApplyProfile(Options* o) {
   fill("max_body_size", "8388608");    // appends have at most 0.5 MiB and one entry
   if (o->common && !o->Kept()) fill("memory_log", "true");
   if (o->Kept()) fill("raft_sync_meta", "true");  // votes are rare
+  if (o->groups > 1) {
+    // Compaction deletes only whole segments, so each group keeps up to one more than it needs.
+    constexpr uint64_t kLeastSegment = 1 << 20, kStockSegment = 8 << 20;
+    fill("raft_max_segment_size", std::to_string(std::clamp(o->LongLog(), kLeastSegment, kStockSegment)));
+  }
 }
 
 }  // namespace
@@ -236,6 +250,25 @@ void ApplyProfile(Options* o) {
 uint32_t Options::Number(const butil::EndPoint& peer) const {
   const auto it = std::find(peers.begin(), peers.end(), peer);
   return it == peers.end() ? 0 : static_cast<uint32_t>(it - peers.begin()) + 1;
+}
+
+std::string Options::GroupName(int number) const {
+  return groups == 1 ? group : group + "_" + std::to_string(number);
+}
+
+std::optional<int> Options::GroupNumber(std::string_view name) const {
+  if (!name.starts_with(group) || !name.substr(group.size()).starts_with('_')) return std::nullopt;
+  name.remove_prefix(group.size() + 1);
+  int number = -1;
+  const char* const end = std::from_chars(name.begin(), name.end(), number).ptr;
+  if (end != name.end() || number < 0 || number >= groups) return std::nullopt;
+  return number;
+}
+
+// The groups share one limit, but each keeps a minimum, because a snapshot has a fixed cost.
+uint64_t Options::LongLog() const {
+  constexpr uint64_t kOfNode = 64 << 20, kLeast = 512 << 10;
+  return std::max(kLeast, kOfNode / static_cast<uint64_t>(groups));
 }
 
 std::string Options::PeersText() const {
@@ -259,6 +292,8 @@ std::map<std::string, std::string> Settings() {
   for (const char* flag : kPlaceFlags) settings.erase(flag);
   settings["election-timeout"] = settings["election_timeout"];  // as all products call it
   settings.erase("election_timeout");
+  if (FLAGS_raft_groups > 1) settings["raft-groups"] = settings["raft_groups"];
+  settings.erase("raft_groups");
   // Records from before these flags existed do not have them.
   if (FLAGS_frontend == "native") settings.erase("frontend");
   if (!FLAGS_memory_log) settings.erase("memory_log");
@@ -285,6 +320,7 @@ bool ParseOptions(int argc, char** argv, std::ostream& out, Options* options) {
   for (const Range& r : {
            Range{"port", FLAGS_port, 1, 65535},
            Range{"raft_port", FLAGS_raft_port, 1, 65535},
+           Range{"raft_groups", FLAGS_raft_groups, 1, kMaxGroups},
            Range{"snapshot_interval", FLAGS_snapshot_interval, 0, kMillion},
            Range{"pipeline", FLAGS_pipeline, 1, 1024},
            Range{"max_entries_size", FLAGS_max_entries_size, 1, kMillion},
@@ -352,6 +388,13 @@ bool ParseOptions(int argc, char** argv, std::ostream& out, Options* options) {
     Usage("-voters " + std::to_string(o.voters) + ": -peers has " + std::to_string(nodes) + " nodes");
   }
   o.group = FLAGS_group;
+  o.groups = FLAGS_raft_groups;
+  if (o.groups > 1 && !o.common) {
+    Usage("-raft_groups " + std::to_string(o.groups) + ": several groups require -frontend common");
+  }
+  if (o.groups > 1 && o.voters < nodes) {
+    Usage("-voters " + std::to_string(o.voters) + ": with -raft_groups, every node is a voter of every group");
+  }
   o.election_timeout_ms = ParseTime("election_timeout", FLAGS_election_timeout);
   ApplyProfile(&o);
   o.memory_log = FLAGS_memory_log;
@@ -361,7 +404,9 @@ bool ParseOptions(int argc, char** argv, std::ostream& out, Options* options) {
   if (FLAGS_threads == 0) {
     const int cores = static_cast<int>(std::thread::hardware_concurrency());
     FLAGS_threads = std::max(o.shared ? cores / 2 : cores, LeastWorkers(std::max(o.voters, 3)));
+    if (o.groups > 1) FLAGS_threads += std::min(o.groups, kMaxSyncWorkers);
   }
+  o.threads = FLAGS_threads;
   for (const auto& [own, upstream] : kUpstreamFlags) SetUpstream(upstream, Value(own));
   const char* const synced = o.durable == "synced" ? "true" : "false";
   SetUpstream("raft_sync", synced);

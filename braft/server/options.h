@@ -4,8 +4,10 @@
 #include <cstdint>
 #include <iosfwd>
 #include <map>
+#include <optional>
 #include <stdexcept>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include <butil/endpoint.h>
@@ -29,6 +31,8 @@ struct Options {
   std::string durable;                 // memory, written or synced
   std::string data;                    // directory
   std::string group;
+  int groups = 1;       // Raft groups on every node
+  int threads = 0;      // workers of brpc
   int voters = 0;       // nodes 1 to voters form the cluster; the others are spares
   int client_port = 0;
   bool common = false;  // the common front end, not brpc, serves clients
@@ -45,6 +49,13 @@ struct Options {
 
   // Number returns the number of a node, or 0 if it is not among the peers.
   uint32_t Number(const butil::EndPoint& peer) const;
+
+  // GroupName is braft's name of a group, and GroupNumber its inverse for several groups.
+  std::string GroupName(int number) const;
+  std::optional<int> GroupNumber(std::string_view name) const;
+
+  // LongLog is the size of a group's log at which it takes a snapshot before the interval is over.
+  uint64_t LongLog() const;
 
   // PeersText is all nodes as ip:port,...
   std::string PeersText() const;

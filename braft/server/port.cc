@@ -53,8 +53,9 @@ const std::map<std::string, Methods> kAllowed = {
 // Guard passes the allowed calls to a service.
 class Guard : public pb::Service {
  public:
-  Guard(pb::Service* service, const Methods* methods, const Member* member)
-      : service_(service), methods_(methods), member_(member) {}
+  Guard(pb::Service* service, const Methods* methods, const Options& options,
+        const std::vector<Hosted>& groups)
+      : service_(service), methods_(methods), options_(options), groups_(groups) {}
 
   const pb::ServiceDescriptor* GetDescriptor() override { return service_->GetDescriptor(); }
   const pb::Message& GetRequestPrototype(const pb::MethodDescriptor* method) const override {
@@ -73,38 +74,53 @@ class Guard : public pb::Service {
     }
     const auto call = [&] { service_->CallMethod(method, controller, request, response, done); };
     const std::optional<Turn> turn = allowed->second;
-    if (!turn || (turn == kAppendTurn && IsReplication(*request))) return call();
-    InTurn(call, *turn);
+    if (!turn) return call();
+    const Member& member = Addressee(*request, *turn);
+    if (turn == kAppendTurn && IsReplication(*request, member)) return call();
+    member.turns().InTurn(call, *turn);
   }
 
  private:
+  // Addressee is the group that a request names, or else the first.
+  const Member& Addressee(const pb::Message& request, Turn turn) const {
+    if (groups_.size() == 1) return *groups_[0].member;
+    const auto named = [&](const std::string& name) -> const Member& {
+      return *groups_[options_.GroupNumber(name).value_or(0)].member;
+    };
+    // Heartbeats are too frequent for reflection.
+    if (turn == kAppendTurn) return named(static_cast<const braft::AppendEntriesRequest&>(request).group_id());
+    const pb::FieldDescriptor* field = request.GetDescriptor()->FindFieldByName("group_id");
+    return named(field == nullptr ? "" : request.GetReflection()->GetString(request, field));
+  }
+
   // IsReplication selects the path that a run measures, which stays as braft has it. A node that
   // steps down gets no entries from its successor before it has answered an empty append.
-  bool IsReplication(const pb::Message& append) const {
+  static bool IsReplication(const pb::Message& append, const Member& member) {
     return static_cast<const braft::AppendEntriesRequest&>(append).entries_size() > 0 &&
-           member_->LeaderTerm() < 0;
+           member.LeaderTerm() < 0;
   }
 
   pb::Service* const service_;
   const Methods* const methods_;
-  const Member* const member_;
+  const Options& options_;
+  const std::vector<Hosted>& groups_;
 };
 
 }  // namespace
 
-Port::Port(const butil::EndPoint& address, const Member* member, brpc::Server* server)
-    : address_(address), server_(server) {
+Port::Port(const Options& options, const std::vector<Hosted>& groups, brpc::Server* server)
+    : address_(options.address), server_(server) {
   bvar::g_cmdline.hide();
   bvar::g_username.hide();
   bvar::g_work_dir.hide();
-  braft::add_service(&unlisted_, address);  // what fails here is missing below
+  braft::add_service(&unlisted_, address_);  // what fails here is missing below
   unlisted_.AddService(new brpc::VarsService, brpc::SERVER_OWNS_SERVICE);
   unlisted_.AddService(new brpc::StatusService, brpc::SERVER_OWNS_SERVICE);
   unlisted_.AddService(new brpc::GetJsService, brpc::SERVER_OWNS_SERVICE);
   for (const auto& [name, methods] : kAllowed) {
     pb::Service* const service = unlisted_.FindServiceByFullName(name);
     if (service == nullptr ||
-        server->AddService(new Guard(service, &methods, member), brpc::SERVER_OWNS_SERVICE) != 0) {
+        server->AddService(new Guard(service, &methods, options, groups), brpc::SERVER_OWNS_SERVICE) != 0) {
       throw std::runtime_error("cannot serve " + name + ": use a brpc and braft that the README names");
     }
   }

@@ -1,9 +1,12 @@
 #ifndef RAFTRIG_BRAFT_PORT_H_
 #define RAFTRIG_BRAFT_PORT_H_
 
+#include <vector>
+
 #include <brpc/server.h>
 
 #include "member.h"
+#include "options.h"
 
 namespace raftrig {
 
@@ -14,7 +17,7 @@ class Port {
  public:
   // Port adds those methods to server, which has to stop before the port ends.
   // It throws std::runtime_error.
-  Port(const butil::EndPoint& address, const Member* member, brpc::Server* server);
+  Port(const Options& options, const std::vector<Hosted>& groups, brpc::Server* server);
   ~Port();
 
   // Start starts the server, and returns whether it listens.

@@ -275,6 +275,17 @@ void TestProfiles() {
   EXPECT(!Parse({"-frontend=common", "-port=1", "-raft-port=8300", "-profile=stock"}).first.memory_log);
 }
 
+void TestGroupOptions() {
+  auto [o, settings] = Parse({"-frontend=common", "-port=1", "-raft-port=8300", "--raft-groups", "1024"});
+  EXPECT(settings["raft-groups"] == "1024" && settings["raft_max_segment_size"] == "1048576" && o.threads >= 41);
+  EXPECT(o.LongLog() == 512 << 10 && o.GroupNumber(o.GroupName(1023)) == 1023);
+  for (const char* name : {"", "Atomic", "Atomic_", "Atomic_-1", "Atomic_1024", "Atomic_1x", "Other_1"}) {
+    EXPECT(!o.GroupNumber(name));
+  }
+  o = Parse({}).first;
+  EXPECT(o.GroupName(0) == "Atomic" && o.LongLog() == 64 << 20);
+}
+
 void TestSyncsInPieces() {
   char path[] = "/tmp/raftrig-test-XXXXXX";
   close(mkstemp(path));
@@ -353,6 +364,9 @@ void TestSnapshotDue() {
   // A follower holds the log, but not without limit.
   EXPECT(!SnapshotDue({900 * kMiB, 256 * kMiB, true, true, true}));
   EXPECT(SnapshotDue({1024 * kMiB, 256 * kMiB, true, true, true}));
+  // One of several groups has a part of both limits.
+  EXPECT(SnapshotDue({kMiB, 1000, false, true, false, kMiB}));
+  EXPECT(!SnapshotDue({15 * kMiB, 1000, false, true, true, kMiB}) && SnapshotDue({16 * kMiB, 1000, false, true, true, kMiB}));
   // The nodes take turns, and a spare shares a founder's.
   EXPECT(FirstInterval(900, 1, 3) == 900 && FirstInterval(900, 2, 3) == 600);
   EXPECT(FirstInterval(900, 3, 3) == 300 && FirstInterval(900, 4, 3) == 900);
@@ -396,6 +410,8 @@ void TestUsage() {
            {{"-durable=disk"}, "memory, written or synced"},
            {{"-durable=synced"}, "-data"},
            {{"-frontend=grpc"}, "native or common"},
+           {{"-raft-groups=2"}, "require -frontend common"},
+           {{"-raft-groups=4097"}, "expected 1 to 4096"},
            {{"-profile=fast"}, "stock or tuned"},
            {{"-voters=2"}, "-peers has 1 nodes"},
            {{"-frontend=common"}, "-raft_port 8301: -peers has node 1 on"},
@@ -464,10 +480,11 @@ void TestBraftName() {
 // More requests than there are workers wait for a node's mutex. Its holder must still get a worker.
 void TestQueriesLeaveWorkers() {
   static std::mutex node;
+  static Turns turns;
   static std::atomic<int> waiting{0};
   const auto query = [](void*) -> void* {
     ++waiting;
-    InTurn([] { const std::lock_guard<std::mutex> lock(node); });
+    turns.InTurn([] { const std::lock_guard<std::mutex> lock(node); });
     return nullptr;
   };
   std::vector<bthread_t> queries(4 * static_cast<size_t>(bthread_getconcurrency()));
@@ -497,6 +514,7 @@ int main() {
   raftrig::TestNeverAppended();
   raftrig::TestMessages();
   raftrig::TestProfiles();  // before TestSettings, which leaves flags set
+  raftrig::TestGroupOptions();
   raftrig::TestSyncsInPieces();
   raftrig::TestSnapshotDue();
   raftrig::TestMemoryLog();

@@ -124,7 +124,7 @@ void AtomicServiceImpl::lease_get(google::protobuf::RpcController* controller,
   brpc::ClosureGuard done_guard(done);
   if (machine_->LeaderTerm() < 0) return Redirect(machine_, response);
   braft::LeaderLeaseStatus lease;
-  InTurn([&] { node_->get_leader_lease_status(&lease); });
+  machine_->turns().InTurn([&] { node_->get_leader_lease_status(&lease); });
   if (lease.state == braft::LEASE_DISABLED) {
     static_cast<brpc::Controller*>(controller)
         ->SetFailed(brpc::ENOMETHOD,
@@ -204,7 +204,7 @@ void StatusServiceImpl::status(google::protobuf::RpcController*, const StatusReq
   reply->mutable_settings()->insert(status.settings.begin(), status.settings.end());
   reply->mutable_build()->insert(status.build.begin(), status.build.end());
   for (const uint32_t voter : status.voters) reply->add_voters(voter);
-  reply->set_snapshotsinstalled(status.snapshots_installed);
+  reply->set_snapshotsinstalled(machine_->SnapshotsInstalled());
 }
 
 void StatusServiceImpl::values(google::protobuf::RpcController*, const ValuesRequest* request,

@@ -16,20 +16,21 @@ namespace raftrig {
 // its own turn, because a vote may wait for the disk, which must not delay the others.
 enum Turn { kQueryTurn, kVoteTurn, kAppendTurn, kTurns };
 
-inline bthread::Mutex& MutexOf(Turn turn) {
-  // Workers outlive the static destructors.
-  static auto* const mutexes = new std::array<bthread::Mutex, kTurns>;
-  return (*mutexes)[turn];
-}
+// Turns belong to one node, so that a group that waits for the disk delays no other.
+class Turns {
+ public:
+  // InTurn runs one call of a kind at a time. A request that runs on a worker of brpc must use it
+  // for every method of braft::Node that can take the node's mutex. Other threads need not, because
+  // they occupy no worker.
+  template <typename Call>
+  auto InTurn(const Call& call, Turn turn = kQueryTurn) const {
+    const std::lock_guard<bthread::Mutex> lock(mutexes_[turn]);
+    return call();
+  }
 
-// InTurn runs one call of a kind at a time. A request that runs on a worker of brpc must use it
-// for every method of braft::Node that can take the node's mutex. Other threads need not, because
-// they occupy no worker.
-template <typename Call>
-auto InTurn(const Call& call, Turn turn = kQueryTurn) {
-  const std::lock_guard<bthread::Mutex> lock(MutexOf(turn));
-  return call();
-}
+ private:
+  mutable std::array<bthread::Mutex, kTurns> mutexes_;
+};
 
 // LeastWorkers leaves a worker for the mutex's holder. Two workers can be in epoll. Those that can
 // want the mutex, the holder among them, are one per turn, the queue of proposals, the step-down

@@ -1,5 +1,7 @@
 #include "calls.h"
 
+#include <algorithm>
+
 #include "connection.h"
 #include "wire.h"
 
@@ -22,47 +24,74 @@ std::string Frame(Kind kind, const std::string& message) {
   return frame;
 }
 
-std::string Describe(const Store& store, Replica* replica) {
+std::string Describe(const Groups& groups) {
   Status status;
-  replica->Describe(&status);
-  status.leadership = replica->Leader();
-  const Store::Summary summary = store.Summarize();
-  status.applied = summary.applied;
-  status.count = summary.count;
-  status.digest = summary.Digest();
+  groups[0].replica->Describe(&status);
+  status.groups.reserve(groups.size());
+  for (const auto& [store, replica] : groups) {
+    const Leadership leadership = replica->Leader();
+    const Store::Summary summary = store->Summarize();
+    status.groups.push_back({leadership, summary.applied, summary.count, summary.Digest()});
+    status.snapshots_installed += replica->SnapshotsInstalled();
+  }
   std::string message;
   PutStatus(&message, status);
   return Frame(Kind::kStatus, message);
 }
 
-std::string Values(const Store& store, const std::vector<uint64_t>& keys) {
+std::string Values(const Groups& groups, const std::vector<uint64_t>& keys) {
   std::string message;
-  const bool served = store.Look([&](const Store::State& state, uint64_t applied) {
-    // The client asks again for the keys that do not fit.
-    for (size_t i = 0; i < keys.size() && message.size() < kMaxMessage / 2; ++i) {
-      wire::PutBytes(&message, 1, state.Value(keys[i]));
-    }
-    wire::PutNumber(&message, 2, applied);
-  });
-  return served ? Frame(Kind::kValues, message) : Error(kRestoring);
+  size_t next = 0;
+  // The client asks again for the keys that do not fit.
+  const auto more = [&] { return next < keys.size() && message.size() < kMaxMessage / 2; };
+  uint64_t applied = 0;
+  do {
+    const uint32_t group = keys.empty() ? 0 : GroupOf(keys[next], groups.size());
+    const bool served = groups[group].store->Look([&](const Store::State& state, uint64_t index) {
+      for (; more() && GroupOf(keys[next], groups.size()) == group; ++next) {
+        wire::PutBytes(&message, 1, state.Value(keys[next]));
+      }
+      applied = index;
+    });
+    if (!served) return Error(kRestoring);
+  } while (more());
+  if (groups.size() > 1) {
+    applied = 0;
+    for (const Group& group : groups) applied += group.store->Summarize().applied;
+  }
+  wire::PutNumber(&message, 2, applied);
+  return Frame(Kind::kValues, message);
 }
 
-std::string Writes(const Store& store, uint64_t first, uint64_t last) {
+std::string Writes(const Groups& groups, uint64_t first, uint64_t last) {
+  constexpr uint64_t kInChunk = Requests::kChunkBits - 1;  // chunks are sent whole
+  std::string page;
+  uint64_t next = 0, twice = 0, floor = 0;
+  Requests gathered;
+  for (const Group& group : groups) {
+    const bool served = group.store->Look([&](const Store::State& state, uint64_t) {
+      if (groups.size() == 1) {
+        next = state.writes.Sole().Append(first, last, kWritesPage, &page);
+      } else {
+        state.writes.Grouped().AddTo(&gathered, first & ~kInChunk, last | kInChunk);
+      }
+      twice += state.twice.Count(first, last);
+      floor = std::max(floor, state.writes.Floor());
+    });
+    if (!served) return Error(kRestoring);
+  }
+  if (groups.size() > 1) next = gathered.Append(first, last, kWritesPage, &page);
   std::string message;
-  const bool served = store.Look([&](const Store::State& state, uint64_t) {
-    std::string page;
-    const uint64_t next = state.writes.Append(first, last, kWritesPage, &page);
-    wire::PutBytes(&message, 1, page);
-    wire::PutNumber(&message, 2, next);
-    wire::PutNumber(&message, 3, state.twice.Count(first, last));
-    wire::PutNumber(&message, 4, state.writes.Floor());
-  });
-  return served ? Frame(Kind::kWrites, message) : Error(kRestoring);
+  wire::PutBytes(&message, 1, page);
+  wire::PutNumber(&message, 2, next);
+  wire::PutNumber(&message, 3, twice);
+  wire::PutNumber(&message, 4, std::max(floor, gathered.Floor()));
+  return Frame(Kind::kWrites, message);
 }
 
 }  // namespace
 
-bool Call(Kind kind, std::string_view message, const Store& store, Replica* replica,
+bool Call(Kind kind, std::string_view message, const Groups& groups,
           const std::function<void(std::string)>& respond) {
   if (kind <= Kind::kPropose || kind > Kind::kCampaign) {
     respond(Error("unknown frame kind " + std::to_string(static_cast<int>(kind)), true));
@@ -71,22 +100,31 @@ bool Call(Kind kind, std::string_view message, const Store& store, Replica* repl
   uint64_t first, second;
   std::vector<uint64_t> keys;
   if (!ParseNumbers(message, &first, &second)) return false;
+  if (groups.size() > 1 && (kind == Kind::kMembers || kind == Kind::kCampaign)) {
+    respond(Error("a node with several Raft groups neither changes members nor campaigns", true));
+    return true;
+  }
+  Replica* const replica = groups[0].replica;
   const auto done = [=](const std::string& error) {
     respond(error.empty() ? Frame(kind, "") : Error(error));
   };
   switch (kind) {
     case Kind::kStatus:
-      respond(Describe(store, replica));
+      respond(Describe(groups));
       break;
     case Kind::kValues:
       if (!ParseKeys(message, &keys)) return false;
-      respond(Values(store, keys));
+      respond(Values(groups, keys));
       break;
     case Kind::kWrites:
-      respond(Writes(store, first, second));
+      respond(Writes(groups, first, second));
       break;
     case Kind::kTransfer:
-      replica->TransferLeader(static_cast<uint32_t>(first), done);
+      if (second < groups.size()) {
+        groups[second].replica->TransferLeader(static_cast<uint32_t>(first), done);
+      } else {
+        done("there is no Raft group " + std::to_string(second));
+      }
       break;
     case Kind::kCampaign:
       replica->Campaign(done);

@@ -17,23 +17,26 @@ constexpr int kFramesPerFlush = 4;
 
 }  // namespace
 
-void Connection::EncodeReads(const Store& store) {
-  const bool served = store.Look([&](const Store::State& state, uint64_t) {
-    for (; !reads_.empty() && out.size() < kValueBytesPerFrame; reads_.pop_front()) {
-      wire::PutPacked(&out, 6, &reads_.front().id, 1);
-      wire::PutBytes(&out, 7, state.Value(reads_.front().key));
-    }
-  });
-  if (served) return;
-  for (const Read& read : reads_) Answer(read.id, kRejected, kRestoring);
-  reads_.clear();
+void Connection::EncodeReads(const Groups& groups) {
+  const auto more = [&] { return !reads_.empty() && out.size() < kValueBytesPerFrame; };
+  while (more()) {
+    const uint32_t group = GroupOf(reads_.front().key, groups.size());
+    const auto in_group = [&] { return more() && GroupOf(reads_.front().key, groups.size()) == group; };
+    const bool served = groups[group].store->Look([&](const Store::State& state, uint64_t) {
+      for (; in_group(); reads_.pop_front()) {
+        wire::PutPacked(&out, 6, &reads_.front().id, 1);
+        wire::PutBytes(&out, 7, state.Value(reads_.front().key));
+      }
+    });
+    for (; !served && in_group(); reads_.pop_front()) Answer(reads_.front().id, kRejected, kRestoring);
+  }
 }
 
-void Connection::Encode(const Store& store, const Leadership& leadership) {
+void Connection::Encode(const Groups& groups, const Leaders& leaders) {
   const size_t begin = BeginFrame(&out, Kind::kPropose);
-  if (inform) PutLeadership(&out, leadership);
+  if (inform) known_ = leaders.Put(&out, known_);
   inform = false;
-  if (!reads_.empty()) EncodeReads(store);
+  EncodeReads(groups);
   for (const Outcome outcome : {kApplied, kRejected, kUnknown}) {
     std::vector<uint32_t>& ids = ids_[outcome - kApplied];
     const size_t n = std::min(ids.size(), kIdsPerFrame);
@@ -45,11 +48,11 @@ void Connection::Encode(const Store& store, const Leadership& leadership) {
   EndFrame(&out, begin);
 }
 
-bool Connection::Flush(const Store& store, const Leadership& leadership) {
+bool Connection::Flush(const Groups& groups, const Leaders& leaders) {
   for (int frames = 0;; ++frames) {
     if (out.empty()) {
       if (!inform && Queued() == 0) return true;
-      Encode(store, leadership);
+      Encode(groups, leaders);
     }
     if (frames == kFramesPerFlush) return true;
     const ssize_t n = send(fd, out.data() + sent_, out.size() - sent_, MSG_NOSIGNAL);

@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
-#include "protocol.h"
+#include "group.h"
+#include "leaders.h"
 #include "replica.h"
-#include "store.h"
 
 namespace raftrig::front {
 
@@ -34,7 +34,7 @@ class Connection {
   size_t Queued() const { return ids_[0].size() + ids_[1].size() + ids_[2].size() + reads_.size(); }
 
   // Flush sends answers, and leaves out non-empty if more remain. It returns false on an error.
-  bool Flush(const Store& store, const Leadership& leadership);
+  bool Flush(const Groups& groups, const Leaders& leaders);
 
   // Trim frees the capacity of empty buffers.
   void Trim();
@@ -56,13 +56,14 @@ class Connection {
     uint64_t key;
   };
 
-  void Encode(const Store& store, const Leadership& leadership);
-  void EncodeReads(const Store& store);
+  void Encode(const Groups& groups, const Leaders& leaders);
+  void EncodeReads(const Groups& groups);
 
   std::vector<uint32_t> ids_[3];  // by Outcome
   std::deque<Read> reads_;
   const char* reason_ = nullptr;
   size_t sent_ = 0;  // of out
+  uint64_t known_ = 0;  // the last change of Leaders that the client has
 };
 
 }  // namespace raftrig::front

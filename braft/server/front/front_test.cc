@@ -2,13 +2,17 @@
 
 #include <arpa/inet.h>
 #include <condition_variable>
+#include <deque>
 #include <list>
+#include <malloc.h>
 #include <map>
 #include <random>
+#include <set>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include "../expect.h"
+#include "calls.h"
 #include "hash.h"
 #include "null.h"
 #include "wire.h"
@@ -110,9 +114,9 @@ bool Restore(Store* store, std::string bytes) {
 }
 
 // A snapshot has the state of its construction, whatever is applied before and during Write.
-void TestSnapshots() {
+void TestSnapshots(size_t groups) {
   Random random(2);
-  Store store, copy;
+  Store store(groups), copy(groups);
   Model model;
   uint64_t index = 0;
   const auto apply = [&] {
@@ -172,6 +176,33 @@ void TestDamagedSnapshots() {
   }
   EXPECT(!Restore(&copy, bytes + "x") && !copy.Look([](const Store::State&, uint64_t) {}));
   EXPECT(Restore(&copy, bytes));
+  Store grouped(2);
+  EXPECT(!Restore(&grouped, bytes));
+}
+
+void TestSpans() {
+  Random random(4);
+  Spans spans, copy;
+  std::set<uint64_t> model;
+  for (int i = 0; i < 3000; ++i) {
+    const uint64_t number = random() % 2000, first = random() % 2000, last = first + random() % 50;
+    EXPECT(spans.Add(number) == model.insert(number).second);
+    EXPECT(std::cmp_equal(spans.Count(first, last), std::distance(model.lower_bound(first), model.upper_bound(last))));
+  }
+  EXPECT(copy.Restore(0, spans.Encode()) && copy.Encode() == spans.Encode());
+  EXPECT(copy.Count(0, UINT64_MAX) == model.size());
+  for (uint64_t number = 0; number < 2000; ++number) spans.Add(number);
+  EXPECT(spans.Encode().size() == 3);  // one range
+
+  // Truncated, an empty range, adjacent ranges, and an overflow.
+  using namespace std::string_view_literals;
+  for (const auto bad : {"\1"sv, "\1\0"sv, "\1\1\0\1"sv}) EXPECT(!copy.Restore(0, bad));
+  EXPECT(!copy.Restore(UINT64_MAX - 1, "\1\1") && !copy.Restore(UINT64_MAX, "\2\1"));
+
+  Spans sparse;
+  for (uint64_t i = 0; i <= Spans::kMaxSpans; ++i) sparse.Add(2 * i);
+  EXPECT(sparse.Floor() == Spans::kMaxSpans / 2 + 1 && sparse.Add(0) && !sparse.Add(sparse.Floor() + 1));
+  EXPECT(copy.Restore(sparse.Floor(), sparse.Encode()) && copy.Count(0, UINT64_MAX) == Spans::kMaxSpans * 3 / 4);
 }
 
 // Scripted is a Replica whose results the test decides. It never calls LeadershipChanged.
@@ -208,8 +239,11 @@ class Client {
     sockaddr_in to = {AF_INET, htons(static_cast<uint16_t>(port)), {htonl(INADDR_LOOPBACK)}, {}};
     EXPECT(connect(socket_, reinterpret_cast<sockaddr*>(&to), sizeof(to)) == 0);
     Send("");
-    EXPECT(Receive().count(4) == 1);
+    hello = Receive();
+    EXPECT(hello.count(4) == 1);
   }
+
+  std::map<uint64_t, std::string> hello;
 
   void Propose(uint32_t id, std::string_view command, uint32_t read = kWrite) {
     std::string message;
@@ -244,9 +278,9 @@ class Client {
 
 void TestServer() {
   Store store;
-  Server server("127.0.0.1", 0, &store);
+  Server server("127.0.0.1", 0);
   Scripted replica(&server, &store);
-  server.Start(&replica);
+  server.Start({{&store, &replica}});
   const std::string key = Command(7, 0, 0), write = Command(7, 1, 8);
   Client client(server.Port());
 
@@ -290,16 +324,131 @@ void TestServer() {
   stopping.join();
 }
 
+// Node is a Server with several groups.
+template <typename R>
+struct Node {
+  explicit Node(size_t count) {
+    for (size_t i = 0; i < count; ++i) {
+      Store* store = &stores.emplace_back(count);
+      groups.push_back({store, &replicas.emplace_back(&server, store)});
+    }
+    server.Start(groups);
+  }
+  ~Node() { server.Stop(); }
+
+  Server server{"127.0.0.1", 0};
+  std::deque<Store> stores;
+  std::deque<R> replicas;
+  Groups groups;
+};
+
+// Ask returns the response to a call with two numbers.
+std::string Ask(const Groups& groups, Kind kind, uint64_t first, uint64_t second) {
+  std::string request, response;
+  wire::PutNumber(&request, 1, first);
+  wire::PutNumber(&request, 2, second);
+  EXPECT(Call(kind, request, groups, [&](std::string frame) { response = frame; }));
+  return response;
+}
+
+void TestGroups() {
+  Node<Scripted> node(3);
+  Client client(node.server.Port());
+  EXPECT(client.hello[4] == "\x18\1\x20\3" && client.hello[9] == "\x08\2\x10\1\x18\1");
+
+  // A rejection comes with the change of its own group's leader, and with no other.
+  client.Propose(1, Command(4, 1, 8));
+  std::vector<Ticket> tickets = node.replicas[1].Take(1);
+  node.replicas[1].leader = 2;
+  node.server.Complete(tickets.data(), 1, kRejected, nullptr);
+  auto response = client.Receive();
+  EXPECT(response[kRejected] == "\1" && response[9] == "\x08\1\x10\2\x18\1" && !response.count(4));
+  node.replicas[0].leader = 3;
+  node.server.LeadershipChanged(0);
+  EXPECT(client.Receive()[9] == "\x10\3\x18\1");
+
+  // Group 0 ends nothing. It rejects what exceeds its share, and group 2 is still served.
+  client.Propose(2, Command(0, 0, 0), kLinearizable);
+  const std::string large = Command(3, 1, 1 << 20);
+  for (int i = 0; i < 65; ++i) client.Propose(3, large);
+  EXPECT(client.Receive()[kRejected] == "\3");
+  node.stores[2].Apply(1, Command(5, 7, 1));
+  client.Propose(4, Command(5, 0, 0), kLinearizable);
+  while (node.replicas[2].confirmation == 0) usleep(1000);
+  node.server.Confirmed(node.replicas[2].confirmation, true);
+  response = client.Receive();
+  EXPECT(response[6] == "\4" && response[7] == "\7");
+
+  // Its share is free again when it has ended them.
+  tickets = node.replicas[0].Take(64);
+  node.server.Confirmed(node.replicas[0].confirmation, false);
+  node.server.Complete(tickets.data(), tickets.size(), kApplied, nullptr);
+  while (!client.Receive().count(kApplied)) {
+  }
+  client.Propose(5, large);
+  node.server.Complete(node.replicas[0].Take(1).data(), 1, kUnknown, nullptr);
+  EXPECT(client.Receive()[kUnknown] == "\5");
+}
+
+// Together, the groups list their writes as one store with the same commands does.
+void TestGroupCalls() {
+  Node<Null> grouped(5), sole(1);
+  Random random(5);
+  for (uint64_t i = 1; i <= 2000; ++i) {
+    const uint64_t key = random() % 100, number = i / 2 * 9000;
+    const std::string command = Command(key - key % 5 + number / 9000 % 5, number, 8);
+    const uint32_t group = GroupOf(Load<uint64_t>(command.data()), 5);
+    grouped.stores[group].Apply(grouped.stores[group].Summarize().applied + 1, command);
+    sole.stores[0].Apply(i, command);
+  }
+  for (const auto& [first, last] : {std::pair<uint64_t, uint64_t>{0, UINT64_MAX}, {70000, 200000}}) {
+    EXPECT(Ask(grouped.groups, Kind::kWrites, first, last) == Ask(sole.groups, Kind::kWrites, first, last));
+  }
+  for (uint64_t key = 1; key < 10; ++key) {
+    EXPECT(Ask(grouped.groups, Kind::kValues, key, 0) == Ask(sole.groups, Kind::kValues, key, 0));
+  }
+  const auto succeeds = [&](Kind kind, uint64_t first, uint64_t second) {
+    return static_cast<Kind>(Ask(grouped.groups, kind, first, second)[0]) == kind;
+  };
+  EXPECT(succeeds(Kind::kTransfer, 1, 4) && !succeeds(Kind::kTransfer, 1, 5) && !succeeds(Kind::kMembers, kJoin, 1));
+}
+
+// Each group has had a few writes, in blocks of numbers that lie far apart.
+void TestGroupMemory() {
+  const auto allocated = [] { return mallinfo2().uordblks + mallinfo2().hblkhd; };
+  const auto bytes = [&](size_t groups) {
+    const size_t before = allocated();
+    Node<Null> node(groups);
+    Client client(node.server.Port());
+    for (uint32_t i = 0; i < 4 * groups; ++i) {
+      client.Propose(i, Command(i, uint64_t{i} << 20, 8));
+      client.Receive();
+    }
+    return allocated() - before;
+  };
+  const size_t two = bytes(2);
+  for (const size_t groups : {16, 1024}) {
+    const size_t each = (bytes(groups) - two) / (groups - 2);
+    printf("front end and state of one of %zu groups: %zu bytes\n", groups, each);
+    EXPECT(each > 0 && each < 16 << 10);
+  }
+}
+
 }  // namespace
 }  // namespace raftrig::front
 
 int main() {
   alarm(300);  // a hang fails
   raftrig::front::TestParser();
-  raftrig::front::TestSnapshots();
+  raftrig::front::TestSnapshots(1);
+  raftrig::front::TestSnapshots(1024);
+  raftrig::front::TestSpans();
   raftrig::front::TestOverlappingSnapshots();
   raftrig::front::TestDamagedSnapshots();
   raftrig::front::TestServer();
+  raftrig::front::TestGroups();
+  raftrig::front::TestGroupCalls();
+  raftrig::front::TestGroupMemory();
   if (raftrig::failures == 0) puts("ok: braft/server/front");
   return raftrig::failures == 0 ? 0 : 1;
 }

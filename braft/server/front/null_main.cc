@@ -51,9 +51,9 @@ int main(int argc, char** argv) {
   try {
     using namespace raftrig::front;
     Store store;
-    Server server(addr, static_cast<int>(port), &store);
+    Server server(addr, static_cast<int>(port));
     Null replica(&server, apply ? &store : nullptr);
-    server.Start(&replica);
+    server.Start({{&store, &replica}});
     printf("braft-null ready on %s:%ld\n", addr.c_str(), port);
     fflush(stdout);
     int received;

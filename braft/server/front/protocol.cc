@@ -30,6 +30,15 @@ void PutMap(std::string* out, int field, const std::map<std::string, std::string
   }
 }
 
+// PutGroup appends five fields that StatusResponse and GroupStatus have in the same order.
+void PutGroup(std::string* out, int first_field, const GroupStatus& group) {
+  PutNumber(out, first_field, group.leadership.leader);
+  PutNumber(out, first_field + 1, group.leadership.term);
+  PutNumber(out, first_field + 2, group.applied);
+  PutNumber(out, first_field + 3, group.count);
+  PutText(out, first_field + 4, group.digest);
+}
+
 }  // namespace
 
 size_t MessageSize(const char* header) {
@@ -93,21 +102,27 @@ bool ParseNumbers(std::string_view message, uint64_t* first, uint64_t* second) {
   });
 }
 
-void PutLeadership(std::string* out, const Leadership& leadership) {
+void PutLeadership(std::string* out, const Leadership& leadership, uint32_t groups) {
   std::string message;
   PutNumber(&message, 1, leadership.leader);
   PutNumber(&message, 2, leadership.term);
   PutNumber(&message, 3, leadership.self);
+  PutNumber(&message, 4, groups);
   PutBytes(out, 4, message);
 }
 
+void PutGroupLeader(std::string* out, uint32_t group, const Leadership& leadership) {
+  std::string message;
+  PutNumber(&message, 1, group);
+  PutNumber(&message, 2, leadership.leader);
+  PutNumber(&message, 3, leadership.term);
+  PutBytes(out, 9, message);
+}
+
 void PutStatus(std::string* out, const Status& s) {
-  PutNumber(out, 1, s.leadership.self);
-  PutNumber(out, 3, s.leadership.leader);
-  PutNumber(out, 4, s.leadership.term);
-  PutNumber(out, 5, s.applied);
-  PutNumber(out, 6, s.count);
-  PutText(out, 7, s.digest);
+  const bool sole = s.groups.size() == 1;
+  PutNumber(out, 1, s.groups[0].leadership.self);
+  if (sole) PutGroup(out, 3, s.groups[0]);
   PutText(out, 8, s.version);
   PutText(out, 9, s.log);
   PutMap(out, 10, s.settings);
@@ -118,6 +133,13 @@ void PutStatus(std::string* out, const Status& s) {
   PutPacked(out, 15, s.voters.data(), s.voters.size());
   PutNumber(out, 17, s.snapshots_installed);
   PutPacked(out, 18, s.reads.data(), s.reads.size());
+  if (sole) return;
+  std::string message;
+  for (const GroupStatus& group : s.groups) {
+    message.clear();
+    PutGroup(&message, 1, group);
+    PutBytes(out, 21, message);
+  }
 }
 
 }  // namespace raftrig::front

@@ -51,18 +51,26 @@ struct Leadership {
   uint32_t self = 0;
 };
 
-// PutLeadership appends that field of a ProposeResponse.
-void PutLeadership(std::string* out, const Leadership& leadership);
+// These append a field of a ProposeResponse. groups is 0 on a node with one group.
+void PutLeadership(std::string* out, const Leadership& leadership, uint32_t groups = 0);
+void PutGroupLeader(std::string* out, uint32_t group, const Leadership& leadership);
+
+// GroupStatus is one group's part of the status.
+struct GroupStatus {
+  Leadership leadership;
+  uint64_t applied = 0, count = 0;
+  std::string digest;
+};
 
 struct Status {
-  Leadership leadership;
-  uint64_t applied = 0, count = 0, snapshot = 0, first = 0, snapshots_installed = 0;
-  std::string digest, version, log, durable;
+  std::vector<GroupStatus> groups;
+  uint64_t snapshot = 0, first = 0, snapshots_installed = 0;
+  std::string version, log, durable;
   std::map<std::string, std::string> settings, build;
   std::vector<uint32_t> voters, reads;
 };
 
-// PutStatus appends the fields of a StatusResponse.
+// PutStatus appends the fields of a StatusResponse. The status must have a group.
 void PutStatus(std::string* out, const Status& status);
 
 }  // namespace raftrig::front

@@ -23,6 +23,7 @@ struct Ticket {
   Connection* connection;
   uint32_t id;
   uint32_t size;  // of the command
+  uint32_t group;
 };
 
 struct Write {
@@ -33,7 +34,7 @@ struct Write {
 // Outcome has the values of ProposeResponse's field numbers.
 enum Outcome { kApplied = 1, kRejected, kUnknown };
 
-// Replica is the Raft node behind a Server. The Server calls it on one thread, so no method
+// Replica is one group's Raft node behind a Server. The Server calls all on one thread, so no method
 // may wait for other nodes. Results may be reported from any thread, also during the call.
 class Replica {
  public:
@@ -58,8 +59,11 @@ class Replica {
   // Leader must not name this node while that rejects writes for lack of leadership.
   virtual Leadership Leader() = 0;
 
-  // Describe fills in what does not come from Leader or the Store.
+  // Describe fills in what does not come from Leader, SnapshotsInstalled or the Store. Of several
+  // groups, only the first is asked.
   virtual void Describe(Status* status) = 0;
+
+  virtual uint64_t SnapshotsInstalled() { return 0; }
 
   // Campaign starts a new cluster's first election. Only a founder that has seen no election does.
   virtual void Campaign(Done done) { done("this node is not a founder of a new cluster"); }

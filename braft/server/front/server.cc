@@ -16,8 +16,8 @@ namespace {
 
 constexpr size_t kReadSize = 256 << 10;
 constexpr long kMaxConnections = 16384;
-// Above kMaxBacklog, connections with pending proposals are not read. Each request counts as
-// its size plus kOverhead.
+// Above kMaxBacklog, connections with pending proposals are not read; for several groups, see
+// Admit. Each request counts as its size plus kOverhead.
 constexpr size_t kMaxBacklog = 128 << 20;
 constexpr size_t kOverhead = 256;
 constexpr long kTickNs = 100'000'000;
@@ -25,9 +25,8 @@ constexpr uint64_t kIdleTicks = 10;
 
 }  // namespace
 
-Server::Server(const std::string& ip, int port, const Store* store)
-    : store_(store),
-      listener_(ip, port),
+Server::Server(const std::string& ip, int port)
+    : listener_(ip, port),
       epoll_(epoll_create1(EPOLL_CLOEXEC), "epoll_create1"),
       wake_(eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC), "eventfd"),
       timer_(timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC), "timerfd_create"),
@@ -35,8 +34,10 @@ Server::Server(const std::string& ip, int port, const Store* store)
 
 Server::~Server() { Stop(); }
 
-void Server::Start(Replica* replica) {
-  replica_ = replica;
+void Server::Start(Groups groups) {
+  groups_ = std::move(groups);
+  work_.resize(groups_.size());
+  leaders_ = Leaders(groups_.size());
   // The log and the peers need file descriptors too.
   max_open_ = static_cast<size_t>(std::min(kMaxConnections, sysconf(_SC_OPEN_MAX) / 3));
   listener_.Listen();
@@ -72,8 +73,8 @@ void Server::Confirmed(uint64_t id, bool ok) {
   Post([&] { inbox_.confirmed.emplace_back(id, ok); });
 }
 
-void Server::LeadershipChanged() {
-  Post([&] { stale_ = true; });
+void Server::LeadershipChanged(uint32_t group) {
+  Post([&] { inbox_.changed.push_back(group); });
 }
 
 void Server::Watch(int operation, int fd, uint32_t events, const void* data) {
@@ -84,7 +85,7 @@ void Server::Watch(int operation, int fd, uint32_t events, const void* data) {
 void Server::Run() {
   epoll_event events[256];
   while (!stopping_ || backlog_ > 0) {
-    const int timeout_ms = waiting_.empty() ? -1 : static_cast<int>(kConfirmationSpacing.count());
+    const int timeout_ms = busy_.empty() ? -1 : static_cast<int>(kConfirmationSpacing.count());
     const int n = epoll_wait(epoll_, events, std::size(events), timeout_ms);
     awake_ = true;
     bool tick = false;
@@ -106,10 +107,9 @@ void Server::Run() {
     }
     if (tick) Tick();
     TakeInbox();
-    if (!waiting_.empty()) Confirm();
-    replica_->Submit();
+    Submit();
     // After TakeInbox, so that a client never sees a rejection before the step-down behind it.
-    if (stale_.load() && stale_.exchange(false)) RefreshLeadership();
+    RefreshLeadership();
     for (Connection* c : dirty_) Flush(c);
     dirty_.clear();
     if (!tick && connections_.size() < 2 * max_open_) continue;
@@ -124,7 +124,7 @@ void Server::Tick() {
   uint64_t expirations;
   if (read(timer_, &expirations, sizeof(expirations)) < 0) return;
   ++tick_;
-  stale_ = true;  // the term can change without a notification
+  if (groups_.size() == 1) leaders_.Mark(0);  // its term can change without a notification
   Watch(EPOLL_CTL_MOD, listener_.fd(), EPOLLIN, &listener_);
   for (const auto& c : connections_) {
     if (tick_ - c->active == kIdleTicks) c->Trim();
@@ -198,14 +198,17 @@ void Server::Handle(Connection* c, std::string_view more) {
 bool Server::HandleFrame(Connection* c, Kind kind, std::string_view message) {
   if (kind == Kind::kPropose) {
     if (c->calls || !ParseProposals(message, &proposals_)) return false;
-    if (!c->proposes) c->proposes = c->inform = stale_ = true;
+    if (!c->proposes) {
+      c->proposes = c->inform = true;
+      leaders_.Mark(0);  // as in Tick
+    }
     HandleProposals(c);
     return true;
   }
   const auto respond = [this, c](std::string frame) {
     Post([&] { inbox_.responses.emplace_back(c, std::move(frame)); });
   };
-  if (c->proposes || !Call(kind, message, *store_, replica_, respond)) return false;
+  if (c->proposes || !Call(kind, message, groups_, respond)) return false;
   c->calls = true;
   ++c->pending;
   backlog_ += kOverhead;
@@ -213,29 +216,51 @@ bool Server::HandleFrame(Connection* c, Kind kind, std::string_view message) {
 }
 
 void Server::HandleProposals(Connection* c) {
-  writes_.clear();
-  for (const Proposal& p : proposals_) {
-    const size_t size = p.command.size();
-    if (p.read == kWrite && IsCommand(size)) {
-      writes_.push_back({{c, p.id, static_cast<uint32_t>(size)}, p.command});
-      ++c->pending;
-      backlog_ += size + kOverhead;
-    } else if (p.read == kWrite) {
-      c->Answer(p.id, kRejected, "a command is an 8-byte key and a value of at most 1 MiB");
-    } else if (size != kKeySize) {
-      c->Answer(p.id, kRejected, "a read is an 8-byte key");
-    } else if (const char* refusal = replica_->Refusal(p.read)) {
-      c->Answer(p.id, kRejected, refusal);
-      stale_ = true;
-    } else if (p.read == kLinearizable) {
-      waiting_.push_back({c, p.id, Load<uint64_t>(p.command.data())});
-      ++c->pending;
-      backlog_ += kOverhead;
-    } else {
-      c->AnswerRead(p.id, Load<uint64_t>(p.command.data()));
-    }
+  for (const Proposal& p : proposals_) HandleProposal(c, p);
+  for (const uint32_t group : writing_) {
+    groups_[group].replica->Propose(work_[group].writes);
+    work_[group].writes.clear();
   }
-  if (!writes_.empty()) replica_->Propose(writes_);
+  writing_.clear();
+}
+
+void Server::HandleProposal(Connection* c, const Proposal& p) {
+  const size_t size = p.command.size();
+  if (p.read == kWrite && !IsCommand(size)) {
+    return c->Answer(p.id, kRejected, "a command is an 8-byte key and a value of at most 1 MiB");
+  }
+  if (p.read != kWrite && size != kKeySize) return c->Answer(p.id, kRejected, "a read is an 8-byte key");
+  const auto key = Load<uint64_t>(p.command.data());
+  const uint32_t group = GroupOf(key, groups_.size());
+  Work& work = work_[group];
+  if (p.read == kWrite) {
+    if (!Admit(c, p, group, size)) return;
+    if (work.writes.empty()) writing_.push_back(group);
+    work.writes.push_back({{c, p.id, static_cast<uint32_t>(size), group}, p.command});
+  } else if (const char* refusal = groups_[group].replica->Refusal(p.read)) {
+    c->Answer(p.id, kRejected, refusal);
+    leaders_.Mark(group);
+  } else if (p.read != kLinearizable) {
+    c->AnswerRead(p.id, key);
+  } else if (Admit(c, p, group, 0)) {
+    work.waiting.push_back({c, p.id, key});
+  }
+}
+
+// Admit counts a proposal as pending, or rejects it. Several groups share a connection, which must
+// be read even if some of them stall. So a group may hold only as much of the backlog as is free:
+// one can take half, and any number of them leave a share for the others.
+bool Server::Admit(Connection* c, const Proposal& p, uint32_t group, size_t size) {
+  Work& work = work_[group];
+  if (groups_.size() > 1 && backlog_ + work.backlog >= kMaxBacklog) {
+    c->Answer(p.id, kRejected, "the group has too many pending requests");
+    return false;
+  }
+  ++c->pending;
+  backlog_ += size + kOverhead;
+  work.backlog += size + kOverhead;
+  if (!std::exchange(work.busy, true)) busy_.push_back(group);
+  return true;
 }
 
 void Server::TakeInbox() {
@@ -252,42 +277,60 @@ void Server::TakeInbox() {
   for (const auto& [ticket, outcome, reason] : taken_.completions) {
     ticket.connection->Answer(ticket.id, outcome, reason);
     end(ticket.connection, ticket.size);
-    if (outcome != kApplied) stale_ = true;
+    work_[ticket.group].backlog -= ticket.size + kOverhead;
+    if (outcome != kApplied) leaders_.Mark(ticket.group);
   }
   for (auto& [c, frame] : taken_.responses) {
     c->out = std::move(frame);
     end(c, 0);
   }
   for (const auto& [confirmation, ok] : taken_.confirmed) {
-    for (const auto& [c, id, key] : confirming_[confirmation]) {
+    const auto& [group, reads] = confirming_[confirmation];
+    for (const auto& [c, id, key] : reads) {
       if (ok) {
         c->AnswerRead(id, key);
       } else {
         c->Answer(id, kRejected, "leadership was not confirmed");
-        stale_ = true;
+        leaders_.Mark(group);
       }
       end(c, 0);
     }
+    work_[group].backlog -= reads.size() * kOverhead;
+    --work_[group].confirmations;
     confirming_.erase(confirmation);
   }
+  for (const uint32_t group : taken_.changed) leaders_.Mark(group);
   stopping_ |= taken_.stop;
   taken_.completions.clear();
   taken_.responses.clear();
   taken_.confirmed.clear();
+  taken_.changed.clear();
 }
 
-// Confirm begins a confirmation for the waiting reads, unless the last one is too recent.
-void Server::Confirm() {
+// Submit ends the round for the busy groups. Those whose reads still wait remain busy.
+void Server::Submit() {
+  std::erase_if(busy_, [this](uint32_t group) {
+    Work& work = work_[group];
+    if (!work.waiting.empty()) Confirm(group);
+    groups_[group].replica->Submit();
+    work.busy = !work.waiting.empty();
+    return !work.busy;
+  });
+}
+
+// Confirm begins a confirmation for a group's waiting reads, unless its last one is too recent.
+void Server::Confirm(uint32_t group) {
+  Work& work = work_[group];
   const auto now = std::chrono::steady_clock::now();
-  if (!confirming_.empty() && now - last_confirmation_began_ < kConfirmationSpacing) return;
-  last_confirmation_began_ = now;
-  confirming_[++last_confirmation_].swap(waiting_);
-  replica_->Confirm(last_confirmation_);
+  if (work.confirmations > 0 && now - work.last_confirmation_began < kConfirmationSpacing) return;
+  work.last_confirmation_began = now;
+  ++work.confirmations;
+  confirming_[++last_confirmation_] = {group, std::exchange(work.waiting, {})};
+  groups_[group].replica->Confirm(last_confirmation_);
 }
 
 void Server::RefreshLeadership() {
-  const Leadership was = std::exchange(leadership_, replica_->Leader());
-  if (was.leader == leadership_.leader && was.term == leadership_.term) return;
+  if (!leaders_.Refresh(groups_)) return;
   for (const auto& c : connections_) {
     c->inform = c->proposes;
     Touch(c.get());
@@ -301,12 +344,13 @@ void Server::Touch(Connection* c) {
 // Flush sends what it can, and applies back-pressure by not reading.
 void Server::Flush(Connection* c) {
   c->dirty = false;
-  if (c->fd >= 0 && !c->Flush(*store_, leadership_)) Close(c);
+  if (c->fd >= 0 && !c->Flush(groups_, leaders_)) Close(c);
   if (c->fd >= 0 && c->calls && !stopping_) Handle(c, {});
   if (c->fd < 0) return;
+  const size_t pending = groups_.size() == 1 ? c->pending : 0;  // otherwise Admit bounds it
   const bool full = c->calls ? c->in.size() >= kHeaderSize && (c->pending > 0 || !c->out.empty())
-                             : c->pending + c->Queued() >= kMaxProposals ||
-                                   (c->pending > 0 && backlog_ >= kMaxBacklog);
+                             : pending + c->Queued() >= kMaxProposals ||
+                                   (pending > 0 && backlog_ >= kMaxBacklog);
   uint32_t events = full || stopping_ ? EPOLLRDHUP : EPOLLIN;
   if (!c->out.empty()) events |= EPOLLOUT;
   if (std::exchange(c->events, events) != events) Watch(EPOLL_CTL_MOD, c->fd, events, c);

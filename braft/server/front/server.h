@@ -15,30 +15,31 @@
 #include <vector>
 
 #include "connection.h"
+#include "group.h"
+#include "leaders.h"
 #include "listener.h"
 #include "replica.h"
-#include "store.h"
 
 namespace raftrig::front {
 
 // Server is the common front end (docs/frontend.md): one epoll thread that does not use brpc.
-// Each round reads the ready sockets, takes the Replica's results, and writes once to each
+// Each round reads the ready sockets, takes the Replicas' results, and writes once to each
 // connection that has answers.
 class Server {
  public:
   // The constructor and Start throw std::runtime_error.
-  Server(const std::string& ip, int port, const Store* store);
+  Server(const std::string& ip, int port);
   ~Server();
 
-  void Start(Replica* replica);
-  // Stop stops reading, and returns when the Replica has ended everything that it was given.
+  void Start(Groups groups);
+  // Stop stops reading, and returns when the Replicas have ended everything that they were given.
   void Stop();
   int Port() const { return listener_.Port(); }
 
-  // The Replica calls these on any thread. reason must be a string literal, or null.
+  // A Replica calls these on any thread. reason must be a string literal, or null.
   void Complete(const Ticket* tickets, size_t count, Outcome outcome, const char* reason);
   void Confirmed(uint64_t id, bool ok);
-  void LeadershipChanged();
+  void LeadershipChanged(uint32_t group);
 
  private:
   struct Completion {
@@ -51,12 +52,27 @@ class Server {
     std::vector<Completion> completions;
     std::vector<std::pair<Connection*, std::string>> responses;
     std::vector<std::pair<uint64_t, bool>> confirmed;
+    std::vector<uint32_t> changed;  // groups
     bool stop = false;
   };
   struct Read {
     Connection* connection;
     uint32_t id;
     uint64_t key;
+  };
+  struct Confirmation {
+    uint32_t group;
+    std::vector<Read> reads;
+  };
+  // Work is what one group has yet to do.
+  struct Work {
+    std::vector<Write> writes;  // of the request that is being handled
+    // Linearizable reads share a confirmation, but not one that began before they arrived.
+    std::vector<Read> waiting;
+    size_t confirmations = 0;  // that are outstanding
+    std::chrono::steady_clock::time_point last_confirmation_began;
+    size_t backlog = 0;  // its part of backlog_
+    bool busy = false;   // in busy_
   };
 
   template <typename F>
@@ -69,15 +85,17 @@ class Server {
   void Handle(Connection* c, std::string_view more);
   bool HandleFrame(Connection* c, Kind kind, std::string_view message);
   void HandleProposals(Connection* c);
+  void HandleProposal(Connection* c, const Proposal& p);
+  bool Admit(Connection* c, const Proposal& p, uint32_t group, size_t size);
   void TakeInbox();
-  void Confirm();
+  void Submit();
+  void Confirm(uint32_t group);
   void RefreshLeadership();
   void Touch(Connection* c);
   void Flush(Connection* c);
   void Close(Connection* c);
 
-  const Store* const store_;
-  Replica* replica_ = nullptr;
+  Groups groups_;
   Listener listener_;
   const File epoll_, wake_, timer_;
   std::thread thread_;
@@ -85,7 +103,6 @@ class Server {
   std::mutex mutex_;
   Inbox inbox_;
   std::atomic<bool> awake_{false};  // the thread will look at inbox_ without being woken
-  std::atomic<bool> stale_{true};   // leadership_ has to be refreshed
 
   // The rest belongs to the Server's thread.
   Inbox taken_;
@@ -94,14 +111,13 @@ class Server {
   size_t open_ = 0, max_open_ = 0;
   std::vector<char> buffer_;
   std::vector<Proposal> proposals_;
-  std::vector<Write> writes_;
-  // Linearizable reads share a confirmation, but not one that began before they arrived.
-  std::vector<Read> waiting_;
-  std::map<uint64_t, std::vector<Read>> confirming_;  // by id
+  std::vector<Work> work_;         // by group
+  std::vector<uint32_t> writing_;  // the groups with Work::writes
+  std::vector<uint32_t> busy_;     // the groups with something to submit or confirm
+  std::map<uint64_t, Confirmation> confirming_;  // by id
   uint64_t last_confirmation_ = 0;
-  std::chrono::steady_clock::time_point last_confirmation_began_;
-  size_t backlog_ = 0;  // estimated memory of what waits for the Replica
-  Leadership leadership_;
+  size_t backlog_ = 0;  // estimated memory of what waits for the Replicas
+  Leaders leaders_;
   uint64_t tick_ = 0;
   bool stopping_ = false;
 };

@@ -1,5 +1,7 @@
 #include "store.h"
 
+#include <algorithm>
+#include <bit>
 #include <cinttypes>
 #include <utility>
 
@@ -9,10 +11,18 @@ namespace raftrig::front {
 namespace {
 
 // A snapshot is a sequence of blocks, each a 4-byte length and that many bytes, little-endian:
-// kMagic, the Summary, one block per command, floor and numbers of the writes and of those
+// the Magic, the Summary, one block per command, floor and numbers of the writes and of those
 // applied twice, and the Link of the hashes of all earlier blocks.
-constexpr std::string_view kMagic = "raftrig-braft-kv-1";
+std::string_view Magic(size_t groups) { return groups == 1 ? "raftrig-braft-kv-1" : "raftrig-braft-group-1"; }
+
 constexpr size_t kMaxNumbers = Requests::kMaxParts * (Requests::kChunkBits / 8 + 16) + (64 << 20);
+
+// Shards divides a sole group's shards among several, and keeps an empty one of these within 4 KiB.
+size_t Shards(size_t groups) {
+  constexpr size_t kMaxGroupShards = 256;
+  if (groups == 1) return Table::kMaxShards;
+  return std::clamp<size_t>(Table::kMaxShards / std::bit_ceil(groups), 1, kMaxGroupShards);
+}
 
 template <typename T>
 std::string_view BytesOf(const T& value) {
@@ -59,6 +69,8 @@ struct BlockReader {
 
 }  // namespace
 
+Store::State::State(size_t groups) : table(Shards(groups)), writes(groups > 1), twice(groups > 1) {}
+
 std::string Store::Summary::Digest() const {
   char text[33];
   snprintf(text, sizeof(text), "%016" PRIx64 "%016" PRIx64, sum, chain);
@@ -86,21 +98,21 @@ Store::Summary Store::Summarize() const {
   return summary_;
 }
 
-Store::Snapshot::Snapshot(Store* store) {
+Store::Snapshot::Snapshot(Store* store) : magic_(Magic(store->groups_)) {
   std::lock_guard<std::mutex> lock(store->mutex_);
   const State& state = *store->state_;
   summary_ = store->summary_;
   view_ = state.table.Share();
-  const Requests* sets[] = {&state.writes, &state.twice};
+  const Numbers* sets[] = {&state.writes, &state.twice};
   for (size_t i = 0; i < 2; ++i) {
     floors_[i] = sets[i]->Floor();
-    sets[i]->Append(0, UINT64_MAX, SIZE_MAX, &numbers_[i]);
+    numbers_[i] = sets[i]->Encode();
   }
 }
 
 bool Store::Snapshot::Write(FILE* file) {
   BlockWriter out{file};
-  out.Put(kMagic);
+  out.Put(magic_);
   out.Put(BytesOf(summary_));
   for (auto& shard : view_) {
     if (shard == nullptr || ferror(file)) continue;
@@ -122,17 +134,18 @@ bool Store::Restore(FILE* file) {
   std::unique_lock<std::mutex> lock(mutex_);
   std::unique_ptr<State> state = std::move(state_);
   lock.unlock();
-  state = std::make_unique<State>();
+  state = std::make_unique<State>(groups_);
 
   BlockReader in{file};
   Summary summary;
-  if (!in.Next(0, kMagic.size()) || in.block != kMagic || !in.Get(&summary)) return false;
+  const std::string_view magic = Magic(groups_);
+  if (!in.Next(0, magic.size()) || in.block != magic || !in.Get(&summary)) return false;
   uint64_t sum = 0;
   for (uint64_t i = 0; i < summary.keys; ++i) {
     if (!in.Next(kKeySize, kMaxCommand) || state->table.Put(in.block)) return false;
     sum += in.hash;
   }
-  for (Requests* set : {&state->writes, &state->twice}) {
+  for (Numbers* set : {&state->writes, &state->twice}) {
     uint64_t floor;
     if (!in.Get(&floor) || !in.Next(0, kMaxNumbers) || !set->Restore(floor, in.block)) return false;
   }

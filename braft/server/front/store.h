@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "../requests.h"
+#include "numbers.h"
 #include "table.h"
 
 namespace raftrig::front {
@@ -28,8 +28,10 @@ class Store {
   };
 
   struct State {
+    explicit State(size_t groups);
+
     Table table;
-    Requests writes, twice;
+    Numbers writes, twice;
 
     // Value is empty for a missing key.
     std::string_view Value(uint64_t key) const {
@@ -49,11 +51,15 @@ class Store {
     bool Write(FILE* file);
 
    private:
+    const std::string_view magic_;
     Table::View view_;
     Summary summary_;
     uint64_t floors_[2];
     std::string numbers_[2];  // writes and twice
   };
+
+  // The store is that of one of so many Raft groups on the node.
+  explicit Store(size_t groups = 1) : groups_(groups) {}
 
   // Apply copies a command that passes IsCommand.
   void Apply(uint64_t index, std::string_view command);
@@ -73,8 +79,9 @@ class Store {
   bool Restore(FILE* file);
 
  private:
+  const size_t groups_;
   mutable std::mutex mutex_;
-  std::unique_ptr<State> state_ = std::make_unique<State>();
+  std::unique_ptr<State> state_ = std::make_unique<State>(groups_);
   Summary summary_;
 };
 

@@ -13,9 +13,6 @@ uint64_t Spread(uint64_t key) {
   return (key ^ key >> 32) * kPrime2;
 }
 
-size_t ShardOf(uint64_t key) { return Spread(key) >> 52; }
-static_assert(Table::kShards == 1 << (64 - 52));
-
 uint64_t KeyOf(const Table::Cell* cell) { return Load<uint64_t>(cell->Command().data()); }
 
 }  // namespace
@@ -49,6 +46,11 @@ void Table::Shard::Grow() {
   for (Cell* cell : old) {
     if (cell != nullptr) slots[Slot(KeyOf(cell))] = cell;
   }
+}
+
+size_t Table::ShardOf(uint64_t key) const {
+  static_assert(kMaxShards == 1 << (64 - 52));
+  return Spread(key) >> 52 & (shards_.size() - 1);
 }
 
 std::string_view Table::Find(uint64_t key) const {

@@ -1,7 +1,6 @@
 #ifndef RAFTRIG_BRAFT_FRONT_TABLE_H_
 #define RAFTRIG_BRAFT_FRONT_TABLE_H_
 
-#include <array>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
@@ -21,7 +20,7 @@ constexpr size_t kMaxCommand = kKeySize + (1 << 20);
 // copies its pointers, and a cell lives as long as any shard points to it.
 class Table {
  public:
-  static constexpr size_t kShards = 4096;
+  static constexpr size_t kMaxShards = 4096;
 
   // Cell is the header of an allocation that ends with the command.
   struct Cell {
@@ -50,7 +49,8 @@ class Table {
   // concurrently with Put, and may outlive the table.
   using View = std::vector<std::shared_ptr<const Shard>>;
 
-  Table() = default;
+  // shards is a power of two, up to kMaxShards.
+  explicit Table(size_t shards) : shards_(shards) {}
   Table(const Table&) = delete;
   Table& operator=(const Table&) = delete;
 
@@ -66,10 +66,11 @@ class Table {
   View Share() const { return View(shards_.begin(), shards_.end()); }
 
  private:
+  size_t ShardOf(uint64_t key) const;
   // Writable returns the shard of a key, which no view shares.
   Shard& Writable(uint64_t key);
 
-  std::array<std::shared_ptr<Shard>, kShards> shards_;
+  std::vector<std::shared_ptr<Shard>> shards_;
   uint64_t keys_ = 0, bytes_ = 0;
 };
 
