@@ -26,7 +26,11 @@ type settings struct {
 	commitTimeout time.Duration
 	// snapshotInterval is the least time between two snapshots.
 	snapshotInterval time.Duration
+
+	flags *flag.FlagSet
 }
+
+const commitTimeoutFlag = "commit-timeout"
 
 // Server is the server's program, for serve.Main.
 func Server() serve.Program { return new(settings).program() }
@@ -45,15 +49,20 @@ func (s *settings) program() serve.Program {
 			"max-append":           strconv.Itoa(raft.DefaultConfig().MaxAppendEntries),
 			"max-rpcs-in-flight":   strconv.Itoa(raft.DefaultMaxRPCsInFlight),
 			"batch-apply":          strconv.FormatBool(raft.DefaultConfig().BatchApplyCh),
-			"commit-timeout":       raft.DefaultConfig().CommitTimeout.String(),
+			commitTimeoutFlag:      raft.DefaultConfig().CommitTimeout.String(),
 		}},
 		Flags: func(fs *flag.FlagSet) {
+			s.flags = fs
 			serve.Ranged(fs, &s.maxAppend, "max-append", 512, 1, 1024, strconv.Atoi, "maximum entries per batch")
 			serve.Ranged(fs, &s.inFlight, "max-rpcs-in-flight", 128, 1, 1024, strconv.Atoi, "maximum append requests in flight per follower")
 			fs.BoolVar(&s.batchApply, "batch-apply", true, "buffer proposals during writes (BatchApplyCh), instead of blocking a goroutine for each")
-			serve.Ranged(fs, &s.commitTimeout, "commit-timeout", 10*time.Millisecond, time.Millisecond, time.Second, time.ParseDuration, "`time` without proposals after which the leader sends an append (CommitTimeout)")
+			serve.Ranged(fs, &s.commitTimeout, commitTimeoutFlag, 10*time.Millisecond, time.Millisecond, time.Second, time.ParseDuration, "`time` without proposals after which the leader sends an append (CommitTimeout); the default grows with -raft-groups")
 			serve.Ranged(fs, &s.snapshotInterval, "snapshot-interval", 0, 0, time.Minute, time.ParseDuration, "minimum `time` between snapshots")
 		},
 		Start: func(o serve.Options) (gateway.Replica, error) { return start(o, *s) },
+		StartGroups: func(o serve.Options, groups []serve.Options) (serve.Groups, error) {
+			s.fitTo(len(groups))
+			return startGroups(o, groups, *s)
+		},
 	}
 }

@@ -2,7 +2,7 @@
 //
 // The library runs as its own users would tune it for throughput: batches
 // through its queue, to its log, over the wire and into the state machine; a deep
-// pipeline to each follower (group.go); a log store without a map. What is
+// pipeline to each follower (merge.go); a log store without a map. What is
 // measured is the library: nothing here answers a client before the state
 // machine of the leader has applied its command.
 //
@@ -19,6 +19,11 @@
 // leadership: a sweep every few milliseconds looks whether the head of the
 // queue stands still and, if so, waits for its future. The stock profile has no
 // buffer in front of the library, and uses a goroutine per proposal (type callers).
+//
+// # Many groups
+//
+// The library runs one group, and its messages name none. So a process has a node for
+// each group (groups.go), and their messages share the connections of a mux.
 //
 // # Memory and disk
 //

@@ -62,8 +62,8 @@ func (n *node) Members() (m gateway.Members) {
 // too, because Members reflects a change before it is committed.
 func (n *node) ChangeMembers(ctx context.Context, change loadgen.Change, node int) error {
 	return n.Change(ctx, change, node, n.Members, func(ctx context.Context, _ bool) error {
-		id, addr := serverID(node), raft.ServerAddress(n.transport.peers.Peers[node])
-		timeout := n.transport.peers.ElectionTimeout // for the wait in the library's queue
+		id, addr := serverID(node), raft.ServerAddress(n.options.Peers[node])
+		timeout := n.options.ElectionTimeout // for the wait in the library's queue
 		return await(ctx, func() raft.Future {
 			switch change {
 			case loadgen.Join:

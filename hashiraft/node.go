@@ -24,6 +24,8 @@ const (
 	// replication reads every entry back from the file, once per follower. Compaction
 	// empties the cache, which bounds its size in bytes.
 	cachedEntries = 4096
+	// Several groups share that size, but each has room for a default batch.
+	leastCachedEntries = 512
 
 	// sweepInterval is how late a failed proposal is found; a successful one
 	// does not wait for it.
@@ -33,16 +35,20 @@ const (
 	closeTimeout = 5 * time.Second
 )
 
-// node is a member of the cluster. It implements gateway.Replica.
+// node is a member of one Raft group. It implements gateway.Replica.
 type node struct {
 	*serve.Leader
 	settings
-	raft      *raft.Raft
+	options   serve.Options
+	config    *raft.Config
+	raft      *raft.Raft // nil before run
 	term      func() uint64
 	fsm       *fsm
-	transport *transport
+	transport network
 	queue     submitter
 	log       raft.LogStore
+	stable    raft.StableStore
+	snapshots raft.SnapshotStore
 	limit     *serve.LogLimit
 	data      *disklog.Log  // nil in memory
 	barred    atomic.Uint64 // the term whose first barrier has passed
@@ -55,67 +61,82 @@ type node struct {
 	compacting sync.WaitGroup
 }
 
-// start runs a node until Close. A founder without state bootstraps the first
-// configuration, which is the same on all of them. A spare waits for the leader.
-func start(o serve.Options, s settings) (_ *node, err error) {
-	n := &node{settings: s, queue: newQueue(), limit: o.LogLimit(), stop: make(chan struct{})}
-	if !s.batchApply {
-		n.queue = newCallers()
-	}
-	logger := hclog.New(&hclog.LoggerOptions{Name: "raft", Level: hclog.Warn, Output: o.LogOutput})
-	if o.Verbose {
-		logger.SetLevel(hclog.Info)
-	}
+// start runs a node with one group until Close.
+func start(o serve.Options, s settings) (*node, error) {
 	peers, err := o.ListenRaft()
 	if err != nil {
 		return nil, err
 	}
-	n.transport = newTransport(peers, s.inFlight, n.limit, logger)
-	defer func() {
-		if err != nil {
-			n.transport.Close()
-			err = errors.Join(err, n.closeData())
-		}
-	}()
+	n := newNode(o, s, newLogger(o))
+	n.transport = newTransport(peers, s.inFlight, n.limit, n.config.Logger)
+	if err = n.open(); err == nil {
+		err = n.run()
+	}
+	if err != nil {
+		return nil, errors.Join(err, n.Close())
+	}
+	return n, nil
+}
 
+func newLogger(o serve.Options) hclog.Logger {
+	logger := hclog.New(&hclog.LoggerOptions{Name: "raft", Level: hclog.Warn, Output: o.LogOutput})
+	if o.Verbose {
+		logger.SetLevel(hclog.Info)
+	}
+	return logger
+}
+
+// newNode returns a node that still requires a transport, open and run.
+func newNode(o serve.Options, s settings, logger hclog.Logger) *node {
+	n := &node{settings: s, options: o, config: config(o, s, logger), queue: newQueue(), limit: o.LogLimit(), stop: make(chan struct{})}
+	if !s.batchApply {
+		n.queue = newCallers()
+	}
 	n.fsm = &fsm{machine: o.State, queue: n.queue, limit: n.limit, stamps: o.Stamps, leading: n.leading}
-	var stable raft.StableStore
-	var snapshots raft.SnapshotStore
+	if o.Groups > 1 {
+		n.queue = &backlog{submitter: n.queue}
+	}
+	return n
+}
+
+// open opens the stores. A founder without state bootstraps the first configuration,
+// which is the same on all of them. A spare waits for the leader.
+func (n *node) open() error {
+	o := n.options
 	if o.DataDir == "" {
 		var log raft.LogStore = &memoryLog{applied: &n.fsm.applied}
-		if o.IsStock() {
+		if o.IsStock() || o.Groups > 1 { // memoryLog takes 96 KiB for its first entry
 			log = raft.NewInmemStore()
 		}
-		n.log, stable, snapshots = heldLog{stamped{log, o.Stamps}, n.limit}, raft.NewInmemStore(), &memorySnapshots{}
+		n.log, n.stable, n.snapshots = heldLog{stamped{log, o.Stamps}, n.limit}, raft.NewInmemStore(), &memorySnapshots{}
 	} else {
 		data, err := openData(o)
 		if err != nil {
-			return nil, err
+			return err
 		}
-		n.data, stable, snapshots = data.Log, data, &heldSnapshots{SnapshotStore: data.Snapshots, limit: n.limit}
-		cache, err := raft.NewLogCache(cachedEntries, data)
+		n.data, n.stable, n.snapshots = data.Log, data, &heldSnapshots{SnapshotStore: data.Snapshots, limit: n.limit}
+		cache, err := raft.NewLogCache(max(leastCachedEntries, cachedEntries/max(1, o.Groups)), data)
 		if err != nil {
-			return nil, err
+			return err
 		}
 		n.log = heldLog{stamped{cache, o.Stamps}, n.limit}
 	}
-	conf := config(o, s, logger)
-	known, err := raft.HasExistingState(n.log, stable, snapshots)
-	if err != nil {
-		return nil, err
+	known, err := raft.HasExistingState(n.log, n.stable, n.snapshots)
+	if err != nil || known || o.IsSpare() {
+		return err
 	}
-	if !known && !o.IsSpare() {
-		if err := raft.BootstrapCluster(conf, n.log, stable, snapshots, n.transport, configuration(o.Founders())); err != nil {
-			return nil, err
-		}
-	}
-	n.raft, err = raft.NewRaft(conf, n.fsm, n.log, stable, snapshots, n.transport)
+	return raft.BootstrapCluster(n.config, n.log, n.stable, n.snapshots, n.transport, configuration(o.Founders()))
+}
+
+// run starts the library.
+func (n *node) run() (err error) {
+	n.raft, err = raft.NewRaft(n.config, n.fsm, n.log, n.stable, n.snapshots, n.transport)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	n.term = termReader(n.raft)
 	n.fsm.restored.Store(0) // a snapshot from the node's own disk does not count
-	n.Leader = o.Leader(n.leadership)
+	n.Leader = n.options.Leader(n.leadership)
 	// The filter hears of everything right where it happens, so there is nothing
 	// to pass on.
 	n.raft.RegisterObserver(raft.NewObserver(nil, false, func(o *raft.Observation) bool {
@@ -127,11 +148,11 @@ func start(o serve.Options, s settings) (_ *node, err error) {
 	}))
 	n.Changed() // of what happened before
 	n.transport.start(n.raft)
-	if q, ok := n.queue.(*queue); ok {
+	if q, ok := n.fsm.queue.(*queue); ok {
 		n.sweeping.Go(func() { n.sweep(q) })
 	}
 	n.compacting.Go(n.compact)
-	return n, nil
+	return nil
 }
 
 // config returns the library's configuration for the node's profile.
@@ -265,13 +286,13 @@ func (n *node) Campaign(context.Context) error {
 
 // TransferLeader implements gateway.Replica: this node has to lead.
 func (n *node) TransferLeader(ctx context.Context, to int) error {
-	return n.Transfer(ctx, to, 2*n.transport.peers.ElectionTimeout, func(ctx context.Context) error {
+	return n.Transfer(ctx, to, 2*n.options.ElectionTimeout, func(ctx context.Context) error {
 		if err := serve.CheckVoter(n.Members(), to); err != nil {
 			return err
 		}
 		// The future completes when this node has stepped down.
 		return await(ctx, func() raft.Future {
-			return n.raft.LeadershipTransferToServer(serverID(to), raft.ServerAddress(n.transport.peers.Peers[to]))
+			return n.raft.LeadershipTransferToServer(serverID(to), raft.ServerAddress(n.options.Peers[to]))
 		})
 	})
 }
@@ -286,13 +307,15 @@ func (n *node) Close() error {
 	if closed {
 		return nil
 	}
+	if n.raft == nil {
+		return errors.Join(n.transport.Close(), n.closeData())
+	}
 	limit, cancel := context.WithTimeout(context.Background(), closeTimeout)
 	defer cancel()
 	ended := serve.Until(limit, n.queue.empty) == nil
 	close(n.stop)
 	n.transport.stop()
 	err := n.raft.Shutdown().Error() // closes the transport's listener
-	n.transport.CloseStreams()
 	n.compacting.Wait()
 	if ended {
 		n.sweeping.Wait()

@@ -62,9 +62,14 @@ func (s *heldSnapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, erro
 
 // InstallSnapshot implements raft.Transport.
 func (t *transport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress, req *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
-	t.limit.Sending(nodeNumber(id), req.LastLogIndex)
-	err := t.NetworkTransport.InstallSnapshot(id, target, req, resp, data)
-	t.limit.Sent(nodeNumber(id), err == nil && resp.Success)
+	return t.holdFor(id, req, resp, func() error { return t.NetworkTransport.InstallSnapshot(id, target, req, resp, data) })
+}
+
+// holdFor holds the log for a peer to which send transfers a snapshot.
+func (p *port) holdFor(id raft.ServerID, req *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, send func() error) error {
+	p.limit.Sending(nodeNumber(id), req.LastLogIndex)
+	err := send()
+	p.limit.Sent(nodeNumber(id), err == nil && resp.Success)
 	return err
 }
 

@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"net"
 	"time"
@@ -13,7 +12,6 @@ import (
 	"github.com/hashicorp/go-msgpack/v2/codec"
 	"github.com/hashicorp/raft"
 
-	"raftrig/gateway/kv"
 	"raftrig/gateway/serve"
 )
 
@@ -21,10 +19,6 @@ const (
 	// maxRequestBytes bounds a request: the largest has a whole log in it.
 	maxRequestBytes = 1 << 30
 	receiveBytes    = 256 << 10
-	// The library adds small numbers to terms and indexes; none may wrap.
-	maxCounter = 1 << 62
-	// kindAppend is the first byte of an append request.
-	kindAppend = 0
 )
 
 // transport is the library's for what goes out. What comes in is read here, in the
@@ -34,28 +28,14 @@ const (
 // the library reads them, and only the greeting is handled here.
 type transport struct {
 	*raft.NetworkTransport
-	peers     *serve.Peers
-	log       hclog.Logger
-	limit     *serve.LogLimit
-	raft      *raft.Raft
-	heartbeat func(raft.RPC)
-	requests  chan raft.RPC
-	closed    chan struct{}
-	accepted  chan net.Conn // for the library to read; nil in the tuned profile
-	// stopping ends the pipelines: see AppendEntriesPipeline.
-	stopping context.Context
-	stop     func()
+	port
+	peers    *serve.Peers
+	log      hclog.Logger
+	accepted chan net.Conn // for the library to read; nil in the tuned profile
 }
 
 func newTransport(peers *serve.Peers, inFlight int, limit *serve.LogLimit, logger hclog.Logger) *transport {
-	t := &transport{
-		peers:    peers,
-		log:      logger,
-		limit:    limit,
-		requests: make(chan raft.RPC),
-		closed:   make(chan struct{}),
-	}
-	t.stopping, t.stop = context.WithCancel(context.Background())
+	t := &transport{port: newPort(limit), peers: peers, log: logger}
 	if peers.IsStock() {
 		t.accepted = make(chan net.Conn)
 	}
@@ -69,29 +49,13 @@ func newTransport(peers *serve.Peers, inFlight int, limit *serve.LogLimit, logge
 	return t
 }
 
-// pipeline of a peer.
-type pipeline struct {
-	raft.AppendPipeline
-	done  func() bool
-	peer  int
-	limit *serve.LogLimit
-}
-
-// AppendEntriesPipeline implements raft.Transport. A leader that steps down takes no
-// answers any more, and may then wait for good until a full pipeline takes one request
-// more; the library's shutdown waits for it. So the end of the node ends its pipelines.
+// AppendEntriesPipeline implements raft.Transport.
 func (t *transport) AppendEntriesPipeline(id raft.ServerID, target raft.ServerAddress) (raft.AppendPipeline, error) {
 	p, err := t.NetworkTransport.AppendEntriesPipeline(id, target)
 	if err != nil {
 		return nil, err
 	}
-	return pipeline{p, context.AfterFunc(t.stopping, func() { p.Close() }), nodeNumber(id), t.limit}, nil
-}
-
-// Close implements raft.AppendPipeline.
-func (p pipeline) Close() error {
-	p.done()
-	return p.AppendPipeline.Close()
+	return t.adopt(id, p), nil
 }
 
 // outgoing is a raft.StreamLayer that accepts only what the transport passes on.
@@ -165,29 +129,34 @@ func (t *transport) SetHeartbeatHandler(f func(raft.RPC)) {
 	t.NetworkTransport.SetHeartbeatHandler(f)
 }
 
-// start takes requests for r, which has been made with t.
+// start implements network.
 func (t *transport) start(r *raft.Raft) {
 	t.raft = r
-	t.peers.Start(t.serve, func(err error) { t.log.Error("accept", "error", err) })
+	servePeers(t.peers, t.log, t.answerAll)
+}
+
+// servePeers has answerAll read each connection of a peer, and logs why it has ended one.
+func servePeers(peers *serve.Peers, log hclog.Logger, answerAll func(net.Conn) error) {
+	peers.Start(func(conn net.Conn) {
+		_, _, err := peers.Welcome(conn, 0)
+		if err == nil {
+			err = answerAll(conn)
+		}
+		if err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, net.ErrClosed) {
+			log.Error("connection closed", "from", conn.RemoteAddr(), "error", err)
+		}
+	}, func(err error) { log.Error("accept", "error", err) })
 }
 
 // Close implements raft.WithClose.
 func (t *transport) Close() error {
 	err := t.NetworkTransport.Close()
 	t.peers.Stop()
+	t.CloseStreams()
 	return err
 }
 
-func (t *transport) serve(conn net.Conn) {
-	if err := t.answerAll(conn); err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, net.ErrClosed) {
-		t.log.Error("connection closed", "from", conn.RemoteAddr(), "error", err)
-	}
-}
-
 func (t *transport) answerAll(conn net.Conn) error {
-	if _, _, err := t.peers.Welcome(conn, 0); err != nil {
-		return err
-	}
 	if t.accepted != nil {
 		t.lend(conn)
 		return nil
@@ -209,9 +178,12 @@ func (t *transport) answerAll(conn net.Conn) error {
 		}
 		requests := 1
 		if req, ok := command.(*raft.AppendEntriesRequest); ok && !isHeartbeat(req) {
-			requests += t.group(req, r, buffered)
+			requests += t.merge(req, r, buffered)
 		}
-		answer, err := t.answer(command, r, limit)
+		if s, ok := command.(*raft.InstallSnapshotRequest); ok {
+			limit.N = s.Size
+		}
+		answer, err := t.answer(command, r)
 		if err != nil {
 			return err
 		}
@@ -228,103 +200,4 @@ func (t *transport) answerAll(conn net.Conn) error {
 			return nil
 		}
 	}
-}
-
-// decode reads and checks a request.
-func (t *transport) decode(kind byte, dec *codec.Decoder) (command any, err error) {
-	switch kind {
-	case kindAppend:
-		command = new(raft.AppendEntriesRequest)
-	case 1:
-		command = new(raft.RequestVoteRequest)
-	case 2:
-		command = new(raft.InstallSnapshotRequest)
-	case 3:
-		command = new(raft.TimeoutNowRequest)
-	case 4:
-		command = newPreVote()
-	}
-	if command == nil {
-		return nil, fmt.Errorf("a request of kind %d: not a node", kind)
-	}
-	if err := dec.Decode(command); err != nil {
-		return nil, err
-	}
-	if err := t.check(command); err != nil {
-		return nil, fmt.Errorf("%T: %w", command, err)
-	}
-	return command, nil
-}
-
-// answer has the library answer a request.
-func (t *transport) answer(command any, r io.Reader, limit *io.LimitedReader) (none raft.RPCResponse, err error) {
-	done := make(chan raft.RPCResponse, 1)
-	rpc := raft.RPC{Command: command, RespChan: done}
-	if s, ok := command.(*raft.InstallSnapshotRequest); ok {
-		rpc.Reader = io.LimitReader(r, s.Size)
-		limit.N = s.Size
-	}
-	if isHeartbeat(command) {
-		t.heartbeat(rpc) // past the library's queue
-	} else {
-		select {
-		case t.requests <- rpc:
-		case <-t.closed:
-			return none, net.ErrClosed
-		}
-	}
-	select {
-	case answer := <-done:
-		return answer, nil
-	case <-t.closed:
-		return none, net.ErrClosed
-	}
-}
-
-func isHeartbeat(command any) bool {
-	a, ok := command.(*raft.AppendEntriesRequest)
-	return ok && len(a.Entries) == 0 && a.PrevLogEntry == 0 && a.PrevLogTerm == 0 && a.LeaderCommitIndex == 0
-}
-
-// check says what no node sends.
-func (t *transport) check(command any) error {
-	term := uint64(0)
-	switch c := command.(type) {
-	case *raft.AppendEntriesRequest:
-		term = c.Term
-		for i, e := range c.Entries {
-			due := c.PrevLogEntry + 1 + uint64(i)
-			switch {
-			case e == nil || e.Index != due || due > maxCounter:
-				return fmt.Errorf("expected entry %d", due)
-			case e.Type == raft.LogConfiguration:
-				if err := checkConfiguration(e.Data); err != nil {
-					return err
-				}
-			case e.Type != raft.LogCommand && e.Type != raft.LogNoop && e.Type != raft.LogBarrier:
-				return fmt.Errorf("an entry of type %v", e.Type)
-			}
-		}
-	case *raft.InstallSnapshotRequest:
-		term = c.Term
-		switch {
-		case c.SnapshotVersion != 1:
-			return fmt.Errorf("of version %d", c.SnapshotVersion)
-		case c.LastLogIndex < t.raft.AppliedIndex() || c.LastLogIndex > maxCounter:
-			return fmt.Errorf("of entry %d where %d have been applied", c.LastLogIndex, t.raft.AppliedIndex())
-		case c.Size < 0 || c.Size > kv.MaxSnapshot:
-			return fmt.Errorf("of %d bytes: at most %d are allowed", c.Size, int64(kv.MaxSnapshot))
-		}
-		if err := checkConfiguration(c.Configuration); err != nil {
-			return err
-		}
-	case *raft.RequestVoteRequest:
-		term = c.Term
-	default:
-		term = preVoteTerm(c)
-	}
-	if term > maxCounter {
-		return fmt.Errorf("of term %d", term)
-	}
-	return nil
 }

@@ -53,7 +53,7 @@ func quietNode(t testing.TB) *node {
 // talk sends bytes to n as a peer does, and returns what it answers.
 func (n *node) talk(t testing.TB, b []byte) string {
 	t.Helper()
-	peer := *n.transport.peers
+	peer := *n.transport.(*transport).peers
 	peer.ID = 2
 	conn, _, err := peer.Dial(context.Background(), peer.Peers[1], 0)
 	if err != nil {
@@ -92,7 +92,7 @@ func installSnapshot(n *node, set func(*raft.InstallSnapshotRequest)) (*raft.Ins
 	m.Apply(9, kv.Append(nil, 1, nil))
 	m.Snapshot().WriteTo(&state)
 	r := &raft.InstallSnapshotRequest{RPCHeader: header, SnapshotVersion: 1, Term: 2, LastLogIndex: 9, LastLogTerm: 2,
-		Configuration: raft.EncodeConfiguration(configuration(n.transport.peers.Peers)), ConfigurationIndex: 1, Size: int64(state.Len())}
+		Configuration: raft.EncodeConfiguration(configuration(n.transport.(*transport).peers.Peers)), ConfigurationIndex: 1, Size: int64(state.Len())}
 	if set != nil {
 		set(r)
 	}

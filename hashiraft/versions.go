@@ -50,3 +50,30 @@ func preVoteTerm(command any) uint64 {
 	}
 	return reflect.ValueOf(command).Elem().FieldByName("Term").Uint()
 }
+
+// preVoteMethod has the method RequestPreVote with any release: that of the library if there is one,
+// because the shallower method wins. Type inference then finds types that this package cannot name.
+type preVoteMethod struct {
+	*raft.NetworkTransport
+	olderRelease
+}
+
+type olderRelease struct{ withoutPreVote }
+
+type withoutPreVote interface {
+	RequestPreVote(raft.ServerID, raft.ServerAddress, *struct{}, *struct{}) error
+}
+
+// preVoter is a group's transport that implements raft.WithPreVote, from 1.7.0.
+type preVoter[Request, Response any] struct{ *groupTransport }
+
+// RequestPreVote implements raft.WithPreVote.
+func (t preVoter[Request, Response]) RequestPreVote(id raft.ServerID, _ raft.ServerAddress, req *Request, resp *Response) error {
+	return roundTrip(t.groupTransport, id, kindPreVote, req, resp)
+}
+
+func withPreVote(t *groupTransport) network { return newPreVoter(t, preVoteMethod.RequestPreVote) }
+
+func newPreVoter[Request, Response any](t *groupTransport, _ func(preVoteMethod, raft.ServerID, raft.ServerAddress, *Request, *Response) error) network {
+	return preVoter[Request, Response]{t}
+}

@@ -22,7 +22,7 @@ func following(t *testing.T, set func(*raft.AppendEntriesRequest)) []byte {
 	return request(t, kindAppend, r)
 }
 
-func TestGroupMergesOnlyWhatContinues(t *testing.T) {
+func TestMergeTakesOnlyWhatContinues(t *testing.T) {
 	next := following(t, nil)
 	after := func(set func(*raft.AppendEntriesRequest)) []byte {
 		return following(t, func(r *raft.AppendEntriesRequest) {
@@ -43,7 +43,7 @@ func TestGroupMergesOnlyWhatContinues(t *testing.T) {
 		r := bufio.NewReader(bytes.NewReader(slices.Concat(next, rest)))
 		arrived, _ := r.Peek(len(next))
 		req := appendEntries(nil)
-		merged := new(transport).group(req, r, codec.NewDecoderBytes(nil, &codec.MsgpackHandle{}))
+		merged := new(transport).merge(req, r, codec.NewDecoderBytes(nil, &codec.MsgpackHandle{}))
 		clear(arrived) // the buffer is reused
 		left, _ := io.ReadAll(r)
 		if merged != 1 || len(req.Entries) != 3 || string(req.Entries[2].Data) != "data" || req.LeaderCommitIndex != 8 || !bytes.Equal(left, rest) {
@@ -52,7 +52,7 @@ func TestGroupMergesOnlyWhatContinues(t *testing.T) {
 	}
 }
 
-func TestEachGroupedRequestIsAnswered(t *testing.T) {
+func TestEachMergedRequestIsAnswered(t *testing.T) {
 	n := quietNode(t)
 	defer func() { n.raft.Shutdown().Error() }()
 	answer := n.talk(t, slices.Concat(request(t, kindAppend, appendEntries(nil)), following(t, nil)))

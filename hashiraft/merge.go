@@ -8,13 +8,13 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// group merges into req the append requests that continue it and have arrived completely,
+// merge adds to req the append requests that continue it and have arrived completely,
 // and returns their number. All of them get the response to the merged request.
 //
 // The library syncs once per request, so a follower is no faster than its leader, and a deep
 // pipeline fills with requests that wait for its disk. Merged, they share a sync, and one
 // window suits every round trip. What is left in r is read, and refused, as usual.
-func (t *transport) group(req *raft.AppendEntriesRequest, r *bufio.Reader, dec *codec.Decoder) (merged int) {
+func (t *transport) merge(req *raft.AppendEntriesRequest, r *bufio.Reader, dec *codec.Decoder) (merged int) {
 	for {
 		arrived, _ := r.Peek(r.Buffered())
 		if len(arrived) < 2 || arrived[0] != kindAppend {
@@ -26,9 +26,14 @@ func (t *transport) group(req *raft.AppendEntriesRequest, r *bufio.Reader, dec *
 			return merged
 		}
 		r.Discard(1 + dec.NumBytesRead())
-		req.Entries, req.LeaderCommitIndex = append(req.Entries, next.Entries...), next.LeaderCommitIndex
+		extend(req, &next)
 		merged++
 	}
+}
+
+// extend adds a request that continues req.
+func extend(req, next *raft.AppendEntriesRequest) {
+	req.Entries, req.LeaderCommitIndex = append(req.Entries, next.Entries...), next.LeaderCommitIndex
 }
 
 // continues reports whether one leader could have sent both requests as one.
