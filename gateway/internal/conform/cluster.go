@@ -38,6 +38,9 @@ func (st *stream) rejects(commands [][]byte) error {
 }
 
 func (s *session) checkMembers() error {
+	if s.groups > 0 {
+		return notApplicable("the members of several Raft groups do not change")
+	}
 	for _, change := range []pb.Change{pb.Change_CHANGE_PROMOTE, pb.Change_CHANGE_JOIN} {
 		err := s.call(s.leader, frame.ChangeMembers, &pb.ChangeMembersRequest{Change: change, Node: uint32(s.leader)}, new(pb.ChangeMembersResponse))
 		if errors.Is(err, errors.ErrUnsupported) {
@@ -73,7 +76,7 @@ func (s *session) checkTransfer() error {
 	}
 	// A transfer may time out while the follower catches up.
 	for range attempts {
-		err = s.call(s.leader, frame.TransferLeader, &pb.TransferLeaderRequest{To: uint32(to)}, new(pb.TransferLeaderResponse))
+		err = s.call(s.leader, frame.TransferLeader, &pb.TransferLeaderRequest{To: uint32(to), Group: uint32(s.group)}, new(pb.TransferLeaderResponse))
 		if err == nil {
 			break
 		} else if errors.Is(err, errors.ErrUnsupported) {

@@ -45,7 +45,8 @@ type rule struct {
 	heavy      bool
 }
 
-// The rules run in this order; the one that moves the leader comes last.
+// The rules run in this order; the one that moves the leader comes last. With several Raft groups,
+// those that are not grouped test the last one, because a server that ignores groups would serve the first.
 var rules = []rule{
 	{name: "status", text: "each node reports its number, leader, state and settings", check: (*session).checkStatus},
 	{name: "hello", text: "a proposal connection first reports the leadership", check: (*session).checkHello},
@@ -63,8 +64,11 @@ var rules = []rule{
 	{name: "pages", text: "Writes encodes full chunks and pages long answers", check: connected((*session).checkPages), heavy: true},
 	{name: "replicas", text: "the digest follows the state, and all nodes agree", check: (*session).checkReplicas},
 	{name: "follower", text: "a follower rejects writes and does not claim to lead", check: (*session).checkFollower},
+	{name: "groups", text: "the status and the first response report each group's leader", check: grouped((*session).checkGroups)},
+	{name: "routing", text: "a key belongs to group key mod N, which only its leader serves", check: grouped((*session).checkRouting)},
+	{name: "all-groups", text: "Values and Writes cover all groups", check: grouped((*session).checkAllGroups)},
 	{name: "members", text: "repeating a membership change succeeds", check: (*session).checkMembers},
-	{name: "transfer", text: "a change of leader is pushed to every connection", check: (*session).checkTransfer},
+	{name: "transfer", text: "a change of leader is pushed to every connection", check: (*session).checkGroupTransfer},
 }
 
 // connected gives a check a proposal connection to the leader.
@@ -105,6 +109,9 @@ func Run(ctx context.Context, addrs []netip.AddrPort, o Options, out io.Writer) 
 		details, err := r.run(ctx, addrs, w, o)
 		if ctx.Err() != nil {
 			return ctx.Err()
+		}
+		if errors.Is(err, errOneGroup) && o.Only == nil {
+			continue
 		}
 		x := Outcome{Rule: r.name, Text: r.text, Result: "ok", Measurements: details}
 		switch {
@@ -165,7 +172,7 @@ func (r rule) run(ctx context.Context, addrs []netip.AddrPort, w *writes, o Opti
 			return s.details, err
 		}
 		after.cancel()
-		if after.term == s.term && after.leader == s.leader {
+		if after.term == s.term && after.leader == s.leader && slices.EqualFunc(after.initial.Groups, s.initial.Groups, sameReign) {
 			return s.details, err
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/netip"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -25,9 +26,10 @@ import (
 // group is null nodes that share one state machine and pass the leadership around.
 type group struct {
 	gateway.Replica
-	mu   sync.Mutex
-	now  gateway.Leadership
-	size int
+	mu    sync.Mutex
+	now   gateway.Leadership
+	size  int
+	moved func(to int) // may be nil
 }
 
 type member struct {
@@ -43,8 +45,11 @@ func (g *group) Leadership() gateway.Leadership {
 
 func (g *group) TransferLeader(_ context.Context, to int) error {
 	g.mu.Lock()
-	defer g.mu.Unlock()
 	g.now = gateway.Leadership{Leader: to, Term: g.now.Term + 1}
+	g.mu.Unlock()
+	if g.moved != nil {
+		g.moved(to)
+	}
 	return nil
 }
 
@@ -74,9 +79,16 @@ func listen(t *testing.T) (net.Listener, netip.AddrPort) {
 }
 
 func serve(t *testing.T, id int, node gateway.Replica, state kv.Machine) netip.AddrPort {
+	return run(t, gateway.NewServer(node, serverOptions(id, state)))
+}
+
+func serverOptions(id int, state kv.Machine) gateway.ServerOptions {
+	return gateway.ServerOptions{Self: id, Check: kv.Check, State: state, LeadershipPoll: 10 * time.Millisecond,
+		Version: "test", Durable: record.Memory, Settings: map[string]string{record.Frontend: record.Common}}
+}
+
+func run(t *testing.T, s *gateway.Server) netip.AddrPort {
 	l, addr := listen(t)
-	s := gateway.NewServer(node, gateway.ServerOptions{Self: id, Check: kv.Check, State: state, LeadershipPoll: 10 * time.Millisecond,
-		Version: "test", Durable: record.Memory, Settings: map[string]string{record.Frontend: record.Common}})
 	go s.ServeCommon(l)
 	t.Cleanup(func() { s.Stop(t.Context()) })
 	return addr
@@ -94,15 +106,16 @@ func cluster(t *testing.T) (addrs []netip.AddrPort) {
 func TestGoFrontEndConforms(t *testing.T) {
 	state := kv.New()
 	for name, c := range map[string]struct {
-		addrs   []netip.AddrPort
-		skipped int
+		addrs            []netip.AddrPort
+		omitted, skipped int
 	}{
-		"cluster": {cluster(t), 1},
-		"null":    {[]netip.AddrPort{serve(t, 1, null.New(state), state)}, 4},
+		"cluster": {cluster(t), 3, 1},
+		"groups":  {groupedCluster(t, nil), 0, 2},
+		"null":    {[]netip.AddrPort{serve(t, 1, null.New(state), state)}, 3, 4},
 	} {
 		var out strings.Builder
 		err := Run(t.Context(), c.addrs, Options{}, &out)
-		if err != nil || strings.Count(out.String(), "\n") != len(rules) || strings.Count(out.String(), "n/a ") != c.skipped {
+		if err != nil || strings.Count(out.String(), "\n") != len(rules)-c.omitted || strings.Count(out.String(), "n/a ") != c.skipped {
 			t.Errorf("%s: %v\n%s", name, err, &out)
 		}
 	}
@@ -128,6 +141,9 @@ type fault struct {
 	response func(node int, m proto.Message)
 	keepOpen bool // hide that the server closes a connection
 	oneRead  bool // expect each frame in one read
+	// grouped has the cluster run several groups, which server may break.
+	grouped bool
+	server  func([]*group)
 }
 
 func on[M proto.Message](f func(node int, m M)) func(int, proto.Message) {
@@ -245,11 +261,14 @@ var faults = []fault{
 
 func TestBrokenRulesFail(t *testing.T) {
 	broken := map[string]bool{"commit-cost": true} // in cost_test.go
-	for _, f := range faults {
+	for _, f := range slices.Concat(faults, groupFaults) {
 		broken[f.rule] = true
 		t.Run(f.rule, func(t *testing.T) {
 			t.Parallel()
 			addrs := cluster(t)
+			if f.grouped {
+				addrs = groupedCluster(t, f.server)
+			}
 			for i, addr := range addrs {
 				addrs[i] = f.proxy(t, i+1, addr)
 			}

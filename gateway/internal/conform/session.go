@@ -16,12 +16,14 @@ import (
 	"raftrig/gateway/internal/frame"
 	"raftrig/gateway/kv"
 	"raftrig/internal/system/wait"
+	"raftrig/loadgen"
 	"raftrig/record/requests"
 )
 
 // session is one attempt at a rule. Its connections close when ctx ends.
 type session struct {
 	*writes
+	view
 	ctx     context.Context
 	cancel  func()
 	addrs   []netip.AddrPort
@@ -39,7 +41,8 @@ var errNoLeader = errors.New("no leader")
 // askTimeout bounds one node's status during the search for the leader.
 const askTimeout = 5 * time.Second
 
-// open waits for a leader. It does not wait if no node speaks the protocol.
+// open waits for a leader, with several Raft groups for that of the last one. It does not wait if no
+// node speaks the protocol.
 func open(ctx context.Context, addrs []netip.AddrPort, w *writes, timeout time.Duration) (*session, error) {
 	s := &session{writes: w, addrs: addrs}
 	s.ctx, s.cancel = context.WithTimeout(ctx, timeout)
@@ -48,11 +51,15 @@ func open(ctx context.Context, addrs []netip.AddrPort, w *writes, timeout time.D
 		for node := 1; node <= len(addrs); node++ {
 			quick := *s
 			quick.ctx, quick.cancel = context.WithTimeout(s.ctx, askTimeout)
-			r, err := quick.status(node)
+			r, err := quick.wholeStatus(node)
 			quick.cancel()
 			if err != nil {
 				errs = append(errs, err)
-			} else if int(r.Leader) == node && r.Term >= s.term {
+				continue
+			}
+			v := lastGroup(r)
+			if r, _ = v.of(r); int(r.Leader) == node && r.Term >= s.term {
+				s.view = v
 				s.follow(node, r)
 			}
 		}
@@ -114,9 +121,18 @@ func (s *session) call(node int, kind frame.Kind, request, response proto.Messag
 	return nil
 }
 
-func (s *session) status(node int) (*pb.StatusResponse, error) {
+func (s *session) wholeStatus(node int) (*pb.StatusResponse, error) {
 	r := new(pb.StatusResponse)
 	return r, s.call(node, frame.Status, &pb.StatusRequest{}, r)
+}
+
+// status returns a node's status in the session's group.
+func (s *session) status(node int) (*pb.StatusResponse, error) {
+	r, err := s.wholeStatus(node)
+	if err != nil {
+		return r, err
+	}
+	return s.of(r)
 }
 
 // values returns what node holds under the keys, in as many calls as that takes.
@@ -173,9 +189,12 @@ func newWrites() *writes {
 	return &writes{key: 1<<63 | rand.Uint64N(1<<62), number: (1 + rand.Uint64N(1<<20)) << 28}
 }
 
-func (w *writes) newKey() uint64 {
-	w.key++
-	return w.key
+// newKey returns a key of the session's group.
+func (s *session) newKey() uint64 {
+	for s.key++; loadgen.GroupOf(s.key, max(1, s.groups)) != s.group; {
+		s.key++
+	}
+	return s.key
 }
 
 // newChunks returns the first number of n unused chunks of the write set.
@@ -196,9 +215,9 @@ func (w *writes) command(key uint64, size int) []byte {
 }
 
 // commands writes 64 bytes to each of n new keys.
-func (w *writes) commands(n int) (all [][]byte) {
+func (s *session) commands(n int) (all [][]byte) {
 	for range n {
-		all = append(all, w.command(w.newKey(), 64))
+		all = append(all, s.command(s.newKey(), 64))
 	}
 	return all
 }

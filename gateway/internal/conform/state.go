@@ -57,11 +57,11 @@ func (s *session) checkAcknowledged(st *stream) error {
 	return nil
 }
 
-// lists checks that the leader has exactly these numbers from first to last.
-func (s *session) lists(first, last uint64, numbers []uint64, wantTwice uint64) error {
+// lists checks that a node has exactly these numbers from first to last.
+func (s *session) lists(node int, first, last uint64, numbers []uint64, wantTwice uint64) error {
 	got, twice, err := requests.Gather(first, func(from uint64) (requests.Page, error) {
 		var r pb.WritesResponse
-		err := s.call(s.leader, frame.Writes, &pb.WritesRequest{First: from, Last: last}, &r)
+		err := s.call(node, frame.Writes, &pb.WritesRequest{First: from, Last: last}, &r)
 		return requests.Page{Writes: r.Writes, Next: r.Next, Floor: r.Floor, Twice: r.Twice}, err
 	})
 	if err != nil {
@@ -98,10 +98,10 @@ func (s *session) checkWrites(st *stream) error {
 	if err := s.writeNumbers(st, append(slices.Clone(numbers), first+9)); err != nil {
 		return err
 	}
-	if err := s.lists(first, first+3*chunk-1, numbers, 1); err != nil {
+	if err := s.lists(s.leader, first, first+3*chunk-1, numbers, 1); err != nil {
 		return err
 	}
-	return s.lists(first+10, first+2*chunk+5, numbers[3:], 0)
+	return s.lists(s.leader, first+10, first+2*chunk+5, numbers[3:], 0)
 }
 
 // checkPages fills one chunk, and starts more than fit into a frame.
@@ -118,7 +118,7 @@ func (s *session) checkPages(st *stream) error {
 	if err := s.writeNumbers(st, numbers); err != nil {
 		return err
 	}
-	return s.lists(first, first+chunks*chunk-1, numbers, 0)
+	return s.lists(s.leader, first, first+chunks*chunk-1, numbers, 0)
 }
 
 func (s *session) checkReplicas() error {

@@ -1,6 +1,7 @@
 package conform
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 
@@ -12,8 +13,11 @@ import (
 // stream is a proposal connection.
 type stream struct {
 	*frame.Conn
+	view
 	node       int
-	leadership *pb.Leadership // the latest
+	hello      *pb.Leadership
+	leadership *pb.Leadership             // the latest, of the view's group
+	leaders    map[uint32]*pb.GroupLeader // the latest of each group
 }
 
 // outcome is the field of a ProposeResponse in which an id was answered.
@@ -45,7 +49,25 @@ func (s *session) connect(node int) (*stream, error) {
 	if r.Leadership == nil {
 		return nil, fmt.Errorf("node %d: the first response has no leadership", node)
 	}
-	return &stream{c, node, r.Leadership}, nil
+	st := &stream{Conn: c, view: s.view, node: node, hello: r.Leadership, leaders: map[uint32]*pb.GroupLeader{}}
+	return st, st.learn(&r)
+}
+
+// learn takes the leaders from a response.
+func (st *stream) learn(r *pb.ProposeResponse) error {
+	if st.groups == 0 {
+		st.leadership = cmp.Or(r.Leadership, st.leadership)
+		return nil
+	}
+	for _, g := range r.Groups {
+		if int(g.Group) >= st.groups {
+			return fmt.Errorf("node %d reports a leader of group %d, and has %d groups", st.node, g.Group, st.groups)
+		}
+		st.leaders[g.Group] = g
+	}
+	g := st.leaders[uint32(st.group)]
+	st.leadership = &pb.Leadership{Self: st.hello.Self, Leader: g.GetLeader(), Term: g.GetTerm()}
+	return nil
 }
 
 // next reads one response. Its Applied includes the timed writes.
@@ -54,13 +76,10 @@ func (st *stream) next() (*pb.ProposeResponse, error) {
 	if err := st.Receive(frame.Propose, r); err != nil {
 		return nil, fmt.Errorf("node %d: %w", st.node, err)
 	}
-	if r.Leadership != nil {
-		st.leadership = r.Leadership
-	}
 	for _, t := range r.Timed {
 		r.Applied = append(r.Applied, t.Id)
 	}
-	return r, nil
+	return r, st.learn(r)
 }
 
 // collect reads until each of the proposals has its answer.
@@ -100,6 +119,11 @@ func (st *stream) expect(want outcome, proposals ...*pb.Proposal) (map[uint32]an
 	if err != nil {
 		return nil, err
 	}
+	return st.all(want, proposals, answers)
+}
+
+// all returns the answers if they have one outcome.
+func (st *stream) all(want outcome, proposals []*pb.Proposal, answers map[uint32]answer) (map[uint32]answer, error) {
 	for _, p := range proposals {
 		if a := answers[p.Id]; a.outcome != want {
 			what := fmt.Sprintf("a command of %d bytes", len(p.Command))
@@ -114,9 +138,18 @@ func (st *stream) expect(want outcome, proposals ...*pb.Proposal) (map[uint32]an
 
 // propose sends the proposals in one frame, and expects one outcome.
 func (st *stream) propose(want outcome, proposals ...*pb.Proposal) (map[uint32]answer, error) {
+	answers, err := st.exchange(proposals)
+	if err != nil {
+		return nil, err
+	}
+	return st.all(want, proposals, answers)
+}
+
+// exchange sends the proposals in one frame, and collects their answers.
+func (st *stream) exchange(proposals []*pb.Proposal) (map[uint32]answer, error) {
 	sent := make(chan error, 1) // a server may answer before it has read everything
 	go func() { sent <- st.Send(frame.Propose, &pb.ProposeRequest{Proposals: proposals}) }()
-	answers, err := st.expect(want, proposals...)
+	answers, err := st.collect(proposals)
 	if err != nil {
 		return nil, err
 	}
