@@ -57,8 +57,10 @@ func newMux(peers *serve.Peers, inFlight int, logger hclog.Logger) *mux {
 	return m
 }
 
-// maxCalls is how many calls all groups together can have open to a peer.
-func (m *mux) maxCalls() int { return m.peers.Groups * (m.inFlight + otherCalls) }
+// groupCalls bounds a group's calls in any queue. It has room for those of a pipeline that has closed.
+func (m *mux) groupCalls() int { return 2*m.inFlight + otherCalls }
+
+func (m *mux) maxCalls() int { return m.peers.Groups * m.groupCalls() }
 
 func (m *mux) dial(ctx context.Context, peer int) (net.Conn, error) {
 	conn, _, err := m.peers.Dial(ctx, m.peers.Peers[peer], 0)
@@ -68,7 +70,7 @@ func (m *mux) dial(ctx context.Context, peer int) (net.Conn, error) {
 // add returns the transport of the next group.
 func (m *mux) add(limit *serve.LogLimit) *groupTransport {
 	t := &groupTransport{port: newPort(limit), mux: m, group: uint32(len(m.groups))}
-	t.inbox = inbox{port: &t.port, room: 2 * (m.inFlight + otherCalls), merges: !m.peers.IsStock()}
+	t.inbox = inbox{port: &t.port, room: m.groupCalls(), merges: !m.peers.IsStock()}
 	m.groups = append(m.groups, t)
 	return t
 }
