@@ -12,7 +12,7 @@ WINDOW_WRITES = $(if $(rig-stock),128)
 WINDOW_SETTINGS := MaxAppendEntries (-max-append, 64) or MaxRPCsInFlight (-max-rpcs-in-flight, 2)
 
 MAX_GROUPS := 4096
-GROUP_KIB := 1024
+GROUP_KIB := 512
 GROUP_FILES := 8
 GROUP_DESIGN := Each group is a library instance with its own log, syncs, heartbeats and goroutines; only the connections are shared, by our multiplexer.
 GROUPS_BY_ADAPTER := 1

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"runtime"
 	"sync"
 	"time"
 
@@ -161,6 +162,9 @@ func (o *outbox[T]) put(item T) bool {
 // take returns all items, and reuses the slice that it has returned before.
 func (o *outbox[T]) take(done []T) []T {
 	clear(done)
+	// The writer runs right after the first group that wakes it. Yielding lets the other groups
+	// that are ready share its system call.
+	runtime.Gosched()
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	items := o.items
