@@ -12,6 +12,10 @@ import (
 // the first was already old when its transfer began.
 const loopSnapshots = 3
 
+// looping reports whether a node's snapshots in a row prove a loop. It does not say which of its
+// Raft groups installed them, and each may require its own.
+func looping(streak, groups int) bool { return streak > (loopSnapshots-1)*max(1, groups) }
+
 // installs follows the snapshots that each node installs.
 type installs map[int]*installed
 
@@ -63,7 +67,7 @@ func (r *Run) countSnapshots(at time.Duration, nodes []loadgen.NodeStatus, leade
 		s.streak += fresh
 		m.SnapshotsInstalled += fresh
 		r.events = append(r.events, record.Event{AtS: at.Seconds(), Kind: record.Snapshot, Node: n.Node, Text: "installed from the leader"})
-		if s.streak >= loopSnapshots && (m.SnapshotLoop == nil || s.streak > m.SnapshotLoop.Snapshots) {
+		if looping(s.streak, len(n.Groups)) && (m.SnapshotLoop == nil || s.streak > m.SnapshotLoop.Snapshots) {
 			m.SnapshotLoop = &record.SnapshotLoop{Node: n.Node, Snapshots: s.streak, SpanS: (at - s.first).Seconds()}
 		}
 	}
