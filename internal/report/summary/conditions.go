@@ -161,7 +161,10 @@ func unitCosts(r *record.Run) string {
 	if !emulated {
 		syncs, between = "disk flushes", "of TCP payload between nodes"
 	}
-	if emulated && len(r.Conditions.SyncUS) > 0 || !emulated && cost.Syncs > 0 {
+	switch counted := emulated && len(r.Conditions.SyncUS) > 0 || !emulated && cost.Syncs > 0; {
+	case counted && r.Grouped():
+		parts = append(parts, fmt.Sprintf("%.3g %s per node", cost.Syncs/float64(len(r.Cluster.Nodes)), syncs))
+	case counted:
 		parts = append(parts, fmt.Sprintf("%.3g %s on the leader, %.3g per follower", cost.LeaderSyncs, syncs, (cost.Syncs-cost.LeaderSyncs)/float64(max(1, len(r.Cluster.Nodes)-1))))
 	}
 	if cost.Packets > 0 {
