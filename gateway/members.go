@@ -48,8 +48,10 @@ func (s *Server) describe(r *gatewaypb.StatusResponse) *gatewaypb.StatusResponse
 			r.Learners = append(r.Learners, uint32(id))
 		}
 	}
-	if node, ok := s.node.(SnapshotCounter); ok {
-		r.SnapshotsInstalled = node.SnapshotsInstalled()
+	for i := range s.groups {
+		if node, ok := s.groups[i].Replica.(SnapshotCounter); ok {
+			r.SnapshotsInstalled += node.SnapshotsInstalled()
+		}
 	}
 	if node, ok := s.groups[0].Replica.(Reader); ok {
 		for _, level := range node.Reads() {
