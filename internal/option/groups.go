@@ -27,6 +27,9 @@ func parseGroupCounts(text string) (counts []int, err error) {
 		}
 		counts = append(counts, int(n))
 	}
+	if counts == nil {
+		return nil, fmt.Errorf("expected 1 to %d", loadgen.MaxGroups)
+	}
 	slices.Sort(counts)
 	return slices.Compact(counts), nil
 }

@@ -27,7 +27,7 @@ import (
 func Compare(ctx context.Context, c *study.Command) (render.Result, error) {
 	only := study.Only(c, scaling.Parts, study.Default(c, scaling.Parts, []scaling.Part{scaling.Idle, scaling.Active, scaling.Failover}))
 	y := &strategy{
-		command: c, counts: option.GroupCounts(c.Options), rate: c.Rate(option.RATE, figures.ModerateRate), window: c.Window(10 * time.Second),
+		command: c, counts: option.GroupCounts(c.Options), rate: c.Rate(option.RATE, figures.ModerateRate), window: c.Window(study.Default(c, 10*time.Second, 4*time.Second)),
 		parts: results.Where(scaling.Parts, func(p scaling.Part) bool { return slices.Contains(only, p) }), failures: map[cluster]map[scaling.Part]string{},
 	}
 	switch {

@@ -1,0 +1,104 @@
+package commands
+
+import (
+	"errors"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"raftrig/internal/study"
+	"raftrig/record"
+)
+
+// groupsLab has servers whose groups each take a thousandth of a core and 1 MiB.
+func groupsLab(t *testing.T) *lab {
+	l := newLab(t)
+	l.edit = func(job study.Job, run *record.Run) {
+		groups, _ := strconv.Atoi(strings.Fields(job.Kind)[0])
+		for i := range run.Cluster.Nodes {
+			run.Cluster.Nodes[i].Cost = &record.Cost{CPUS: run.MeasuredS * float64(groups) / 1000, MemoryBytes: int64(20+groups) << 20, Threads: 9, Files: 10 + 2*groups}
+		}
+		if groups > 1 {
+			run.Knobs.Groups = groups
+		}
+		if groups > 1 && slices.Contains(job.Load, "ACTIVE_GROUPS=1") {
+			run.Knobs.ActiveGroups = 1
+		}
+		if job.Script == nil {
+			return
+		}
+		f := record.Fault{Line: job.Script(3), Nodes: []int{1}, OutageS: 3.5, UndoneAtS: &[2]float64{5, 5}, CaughtUpS: new(1.5)}
+		if strings.Contains(f.Line, "restart") {
+			f.Nodes, f.CaughtUpS = []int{1, 2, 3}, new(7.5)
+		}
+		if groups > 1 {
+			f.Groups = &record.GroupOutages{Led: groups / 3, MedianS: 2.5, LongestS: 3.5, OthersS: 0.25, OtherElections: 2}
+		}
+		run.Script, run.Faults = f.Line, []record.Fault{f}
+	}
+	return l
+}
+
+func TestCompareAnswersFourQuestionsPerCount(t *testing.T) {
+	l := groupsLab(t)
+	l.raftrig("compare PRODUCTS=slow,fast RAFT_GROUPS=256,1,16 RATE=500").expect(0,
+		`^slow +256 +26 +276 +9 +522$`, `^slow +each +0.1 +1 +0 +2.00$`, `^fast +16 +0.5 .* 20k$`,
+		`^fast +1 +3.5 +3.5 +- +- +1.5 +7.5$`, `^fast +256 +2.5 +3.5 +0.25 +2 +1.5 +7.5$`, `^chart: `)
+	first := func(run string) int { return slices.Index(l.made, run) }
+	if l.starts != 6 || first("fast 1 idle") > first("slow 16 idle") || first("slow 16 restart") > first("slow 16 ceiling 256") {
+		t.Errorf("%d clusters for %q", l.starts, l.made)
+	}
+	if charts, _ := filepath.Glob(l.path("results/compare/*.svg")); len(charts) != 1 {
+		t.Errorf("charts: %v", charts)
+	}
+}
+
+func TestCompareKeepsWhatAProductCouldDoWithFewerGroups(t *testing.T) {
+	l := groupsLab(t)
+	l.before = func(product string, job study.Job) error {
+		if product == "slow" && strings.HasPrefix(job.Kind, "256 ") {
+			return errors.New("12 of 256 groups have no leader")
+		}
+		return nil
+	}
+	edit := l.edit
+	l.edit = func(job study.Job, run *record.Run) {
+		if edit(job, run); job.Kind == "256 active" {
+			invalidate(run, "leader")
+		}
+	}
+	l.raftrig("compare PRODUCTS=slow,fast RAFT_GROUPS=16,256 RATE=500 ONLY=idle,active").expect(0,
+		`^slow +16 +1.6 `, `^slow +256 +- +- `, `^slow with 256 groups, idle: 12 of 256 groups have no leader`, `!^slow with 256 groups, active`,
+		`^fast +256 +0.5! `, `fast with 256 groups is INVALID: active \(leader\)`)
+}
+
+func TestCompareResumesWithGroups(t *testing.T) {
+	l := groupsLab(t)
+	l.before = func(string, study.Job) error {
+		if len(l.made) == 3 {
+			l.interrupt()
+		}
+		return nil
+	}
+	const line = "compare PRODUCTS=slow RAFT_GROUPS=1,16 RATE=500 ONLY=idle,active,failover"
+	l.raftrig(line)
+	l.before = nil
+	if l.raftrig(line).expect(0, `^slow +1 +0.1 `, `^slow +16 +2.5 `); len(l.made) != 6 {
+		t.Errorf("runs: %q", l.made)
+	}
+}
+
+func TestActiveGroupsFitEachCount(t *testing.T) {
+	l := groupsLab(t)
+	var loads []string
+	l.before = func(_ string, job study.Job) error {
+		loads = append(loads, strings.Join(job.Load, " "))
+		return nil
+	}
+	l.raftrig("compare PRODUCTS=slow RAFT_GROUPS=16,256 ACTIVE_GROUPS=48 RATE=500 ONLY=active").expect(0)
+	if len(loads) != 2 || !strings.Contains(loads[0], "ACTIVE_GROUPS=16") || !strings.Contains(loads[1], "ACTIVE_GROUPS=48") {
+		t.Errorf("%q", loads)
+	}
+}
