@@ -26,6 +26,7 @@ type Log struct {
 	rotation *rotation
 	mark     *mark
 	syncs    bool
+	dir      string
 
 	// From OpenData:
 	Snapshots raft.SnapshotStore
@@ -85,7 +86,7 @@ func Open(dir, durable string) (*Log, error) {
 	if err := serve.MakeDir(dir); err != nil {
 		return nil, err
 	}
-	l := &Log{rotation: &rotation{Logger: hclog.NewNullLogger()}, syncs: durable != record.Written}
+	l := &Log{dir: dir, rotation: &rotation{Logger: hclog.NewNullLogger()}, syncs: durable != record.Written}
 	var files types.VFS = fs.New()
 	if !l.syncs {
 		files = unsynced{files}
@@ -132,6 +133,31 @@ func (l *Log) StoreLogs(logs []*raft.Log) error {
 		return fmt.Errorf("append to the log: %w", err)
 	}
 	return nil
+}
+
+// Sync makes the stored entries survive a power failure, if the log does not sync them anyway.
+func (l *Log) Sync() error {
+	if l.syncs {
+		return nil
+	}
+	files, err := os.ReadDir(l.dir)
+	for _, file := range files {
+		if filepath.Ext(file.Name()) == ".wal" {
+			err = errors.Join(err, syncIfThere(filepath.Join(l.dir, file.Name())))
+		}
+	}
+	return errors.Join(err, syncIfThere(l.dir))
+}
+
+// syncIfThere allows for a segment that is deleted meanwhile.
+func syncIfThere(path string) error {
+	file, err := os.Open(path)
+	if errors.Is(err, os.ErrNotExist) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	return errors.Join(file.Sync(), file.Close())
 }
 
 // DeleteRange implements raft.LogStore.
