@@ -64,6 +64,7 @@ func (s *settings) program() serve.Program {
 			}
 			return nil
 		},
-		Start: func(o serve.Options) (gateway.Replica, error) { return start(o, *s) },
+		Start:       func(o serve.Options) (gateway.Replica, error) { return start(o, *s) },
+		StartGroups: func(o serve.Options, groups []serve.Options) (serve.Groups, error) { return startGroups(o, groups, *s) },
 	}
 }

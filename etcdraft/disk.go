@@ -46,11 +46,13 @@ func openDisk(o serve.Options) (*disk, error) {
 }
 
 // error says where err has happened.
-func (d *disk) error(err error) error {
+func (d *disk) error(err error) error { return inDataDir(d.dir, err) }
+
+func inDataDir(dir string, err error) error {
 	if err == nil {
 		return nil
 	}
-	return fmt.Errorf("data directory %s: %w", d.dir, err)
+	return fmt.Errorf("data directory %s: %w", dir, err)
 }
 
 func (d *disk) close() error {
@@ -70,25 +72,35 @@ func (d *disk) load(restore func(io.Reader) error) (hard *pb.HardState, snap *pb
 	if snap, err = d.loadSnapshot(restore); err != nil {
 		return nil, nil, nil, err
 	}
-	index, term := snap.GetMetadata().GetIndex(), snap.GetMetadata().GetTerm()
+	index := snap.GetMetadata().GetIndex()
 	d.saved = index
 	hard.Commit = new(index)
 	if entries, err = d.replay(); err != nil || len(entries) == 0 {
 		return hard, snap, nil, err
 	}
-	first := entries[0].GetIndex()
-	last := first + uint64(len(entries)) - 1
-	switch {
-	case first > index+1:
-		return nil, nil, nil, fmt.Errorf("the log begins with entry %d, the snapshot ends at %d: what is between them is lost", first, index)
-	case first == index+1:
-	case last < index || entries[index-first].GetTerm() != term:
+	entries, continues, err := following(snap, entries[0].GetIndex(), entries)
+	if err != nil {
+		return nil, nil, nil, err
+	} else if !continues {
 		return hard, snap, nil, d.dropLog()
 	}
-	entries = entries[index+1-first:]
 	committed, err := d.committedChange(entries)
 	hard.Commit = new(max(index, committed))
 	return hard, snap, entries, err
+}
+
+// following returns the entries after a snapshot, of a log that begins at first. It reports
+// false if the log does not continue the snapshot, which then replaces it.
+func following(snap *pb.Snapshot, first uint64, entries []*pb.Entry) (_ []*pb.Entry, continues bool, _ error) {
+	index, term := snap.GetMetadata().GetIndex(), snap.GetMetadata().GetTerm()
+	switch {
+	case first > index+1:
+		return nil, false, fmt.Errorf("the log begins with entry %d, the snapshot ends at %d: what is between them is lost", first, index)
+	case first == index+1:
+	case first+uint64(len(entries)) <= index || entries[index-first].GetTerm() != term:
+		return nil, false, nil
+	}
+	return entries[index+1-first:], true, nil
 }
 
 // commitKey names the index of the last membership change that was applied.

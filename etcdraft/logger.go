@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"go.etcd.io/raft/v3"
+
+	"raftrig/gateway/serve"
 )
 
 // logger writes warnings and errors, or if it is verbose from level info.
@@ -16,6 +18,7 @@ type logger struct {
 	// fail ends the process: the library calls Panic and Fatal where it cannot go on.
 	fail    func(error)
 	verbose bool
+	prefix  string // names the group, if there are several
 
 	mu   sync.Mutex
 	out  io.Writer
@@ -24,10 +27,19 @@ type logger struct {
 
 var _ raft.Logger = (*logger)(nil)
 
+// ofGroup returns the logger for a group's library, whose messages name only the node.
+func (l *logger) ofGroup(o serve.Options) *logger {
+	if o.Groups <= 1 {
+		return l
+	}
+	prefix := fmt.Sprintf("group %d: ", o.Group)
+	return &logger{out: l.out, verbose: l.verbose, prefix: prefix, fail: func(err error) { l.fail(fmt.Errorf("%s%w", prefix, err)) }}
+}
+
 func (l *logger) line(level, text string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	fmt.Fprintf(l.out, "%s [%s] etcdraft: %s\n", time.Now().UTC().Format("2006-01-02T15:04:05.000Z"), level, strings.TrimSpace(text))
+	fmt.Fprintf(l.out, "%s [%s] etcdraft: %s%s\n", time.Now().UTC().Format("2006-01-02T15:04:05.000Z"), level, l.prefix, strings.TrimSpace(text))
 }
 
 // maxComplaints bounds what strangers can make a node say.

@@ -25,16 +25,10 @@ type loop struct {
 	// waiters are the proposals that this node has appended as leader, in the
 	// order of the log.
 	waiters serve.Ring[proposal]
-	// known is the process of each peer that this node deals with, by its
-	// incarnation; 0, none yet.
-	known map[int]uint64
 
 	// held are append requests that wait for release, by peer; see send.
-	held      map[int]*pb.Message
-	release   *time.Timer
-	releasing bool // the timer runs
+	held map[int]*pb.Message
 
-	ticks  uint64
 	probed map[uint64]uint64 // the tick of the last answer that may have sent entries, by peer
 
 	reading  map[uint64]*reading
@@ -48,55 +42,25 @@ type loop struct {
 	outbound map[uint64]*kv.Snapshot
 	inbound  *kv.Snapshot
 	limit    *serve.LogLimit
-
-	// Used again and again.
-	events    []event
-	proposals []proposal
-	entries   []*pb.Entry
-	indexes   []uint64
-	commands  [][]byte
-	ended     []proposal
 }
 
 // newLoop is a loop without its raft and its storage.
 func newLoop(o serve.Options) loop {
-	l := loop{
+	return loop{
 		writer:   writer{written: make(chan error, 1)},
-		known:    make(map[int]uint64),
 		held:     make(map[int]*pb.Message),
 		probed:   make(map[uint64]uint64),
 		reading:  make(map[uint64]*reading),
-		release:  time.NewTimer(0),
 		limit:    o.LogLimit(),
 		outbound: make(map[uint64]*kv.Snapshot),
 	}
-	l.release.Stop()
-	return l
 }
 
 // term is what a node must not forget.
 type term struct{ term, vote uint64 }
 
-// run is the loop. It takes together what has arrived, hands it to the library,
-// and does what the library says.
-func (n *node) run() {
-	defer close(n.stopped)
-	if err := n.runUntilStopped(); err != nil {
-		n.options.Fail(err)
-	}
-	// First of all nobody shall believe that this node leads.
-	n.view.Store(&view{Leadership: gateway.Leadership{Term: n.view.Load().Term}})
-	n.Changed()
-	for _, p := range n.in.close() {
-		p.sink.Done(p.id, gateway.Rejected, errStopped)
-	}
-	for !n.waiters.Empty() {
-		p := n.waiters.Pop()
-		p.sink.Done(p.id, gateway.Uncertain, errStopped)
-	}
-	n.transport.close()
-}
-
+// runUntilStopped is the loop of a node with one group. It takes together what has arrived,
+// hands it to the library, and does what the library says.
 func (n *node) runUntilStopped() error {
 	tick := time.NewTicker(n.heartbeat)
 	defer tick.Stop()
@@ -262,8 +226,7 @@ func (n *node) admissible(m *pb.Message) (bool, error) {
 // has not reached a majority: with him in it, no step commits what the members
 // as they are would not.
 func (n *node) relink(peer int, incarnation uint64) error {
-	known := n.known[peer]
-	if known == incarnation {
+	if n.known[peer] == incarnation {
 		return nil
 	}
 	// What was made for the former process goes out under its number.
@@ -273,10 +236,16 @@ func (n *node) relink(peer int, incarnation uint64) error {
 	if err := n.awaitWrites(); err != nil {
 		return err
 	}
-	delete(n.held, peer)
+	n.forget(peer)
 	n.known[peer] = incarnation
-	if known == 0 || n.raft.BasicStatus().RaftState != raft.StateLeader {
-		return nil // nothing is known yet, or all is forgotten by a new leader
+	return nil
+}
+
+// forget drops what this node knows of a peer's former process; see relink.
+func (n *node) forget(peer int) {
+	delete(n.held, peer)
+	if n.known[peer] == 0 || n.raft.BasicStatus().RaftState != raft.StateLeader {
+		return // nothing is known yet, or all is forgotten by a new leader
 	}
 	change := func(kind pb.ConfChangeType, id uint64) {
 		n.raft.ApplyConfChange(&pb.ConfChange{Type: kind.Enum(), NodeId: new(id)})
@@ -291,7 +260,6 @@ func (n *node) relink(peer int, incarnation uint64) error {
 		change(pb.ConfChangeRemoveNode, id)
 		change(pb.ConfChangeAddLearnerNode, id)
 	}
-	return nil
 }
 
 // standIn is no node's number. The transport drops what is sent to it.
@@ -400,7 +368,7 @@ func (n *node) send(m *pb.Message) {
 	if m.GetType() == pb.MsgReadIndexResp {
 		n.sendHeld() // the follower's read waits for that commit index
 	}
-	out := outgoing{msg: m, incarnation: n.known[peer]}
+	out := outgoing{msg: m, group: n.options.Group, incarnation: n.known[peer]}
 	if m.GetType() == pb.MsgSnap {
 		out.state = n.outbound[m.GetSnapshot().GetMetadata().GetIndex()]
 	}
@@ -411,7 +379,7 @@ func (n *node) send(m *pb.Message) {
 func (n *node) sendHeld() {
 	n.releasing = false
 	for peer, m := range n.held {
-		n.transport.send(outgoing{msg: m, incarnation: n.known[peer]})
+		n.transport.send(outgoing{msg: m, group: n.options.Group, incarnation: n.known[peer]})
 	}
 	clear(n.held)
 }
@@ -497,7 +465,7 @@ func (n *node) publish() {
 		now.Leader = 0
 	}
 	if old := n.view.Load(); old == nil || *old != now {
-		n.view.Store(&now)
+		n.view.Store(new(now))
 		n.Changed()
 	}
 }

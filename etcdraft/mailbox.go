@@ -1,6 +1,7 @@
 package etcdraft
 
 import (
+	"errors"
 	"sync"
 
 	pb "go.etcd.io/raft/v3/raftpb"
@@ -20,6 +21,8 @@ const (
 	maxUnreadBytes = 64 << 20
 )
 
+var errBusy = errors.New("too many proposals of this group are outstanding")
+
 // mailbox is how everything reaches the loop. What arrives while the loop is
 // busy is taken together: that is where batches come from.
 type mailbox struct {
@@ -36,10 +39,15 @@ type mailbox struct {
 	refusing         bool // no new proposals
 	outstanding      int  // proposals without an end
 	outstandingBytes int
+	shares           []share // by group; nil with one
 }
+
+// share is a group's part of the outstanding proposals.
+type share struct{ proposals, bytes int }
 
 // event is a message from a peer, or something else to do on the loop.
 type event struct {
+	group       int
 	msg         *pb.Message
 	state       *kv.Snapshot // of a MsgSnap
 	peer        int
@@ -53,25 +61,29 @@ type proposal struct {
 	command []byte
 	sink    gateway.Sink
 	id      uint32
+	group   uint32
 	timed   *gateway.Timed
 	term    uint64 // of its entry, once it is in the log
 	entry   uint64 // its index, once it is applied
 }
 
-func newMailbox() *mailbox {
+func newMailbox(groups int) *mailbox {
 	m := &mailbox{wake: make(chan struct{}, 1)}
+	if groups > 1 {
+		m.shares = make([]share, groups)
+	}
 	m.cond.L = &m.mu
 	return m
 }
 
-// call has something done on the loop. It is false when that has ended.
-func (m *mailbox) call(f func() error) bool {
+// call has something done on the loop for a group. It is false when that has ended.
+func (m *mailbox) call(group int, f func() error) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.closed {
 		return false
 	}
-	m.events = append(m.events, event{call: f})
+	m.events = append(m.events, event{group: group, call: f})
 	gateway.Notify(m.wake)
 	return true
 }
@@ -103,22 +115,54 @@ func (m *mailbox) propose(batch []gateway.Proposal, sink gateway.Sink) bool {
 	if m.refusing {
 		return false
 	}
-	for _, p := range batch {
-		m.proposals = append(m.proposals, proposal{command: p.Command, sink: sink, id: p.ID, timed: p.Timed})
-		m.outstandingBytes += len(p.Command)
-	}
-	m.outstanding += len(batch)
-	gateway.Notify(m.wake)
+	m.add(0, batch, sink)
 	return true
 }
 
-// ended gives back the room of proposals.
+// offer is propose for one of several groups, which must not wait. A group may have as much
+// outstanding as is still free of twice the bounds. Alone it thus gets what a single group does,
+// and stalled groups leave room for the others.
+func (m *mailbox) offer(group int, batch []gateway.Proposal, sink gateway.Sink) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	own := &m.shares[group]
+	switch {
+	case m.refusing:
+		return errStopped
+	case own.proposals >= 2*maxOutstanding-m.outstanding, own.bytes >= 2*maxOutstandingBytes-m.outstandingBytes:
+		return errBusy
+	}
+	own.bytes += m.add(group, batch, sink)
+	own.proposals += len(batch)
+	return nil
+}
+
+// add queues proposals and returns their size.
+func (m *mailbox) add(group int, batch []gateway.Proposal, sink gateway.Sink) (bytes int) {
+	for _, p := range batch {
+		m.proposals = append(m.proposals, proposal{command: p.Command, sink: sink, id: p.ID, group: uint32(group), timed: p.Timed})
+		bytes += len(p.Command)
+	}
+	m.outstanding += len(batch)
+	m.outstandingBytes += bytes
+	gateway.Notify(m.wake)
+	return bytes
+}
+
+// ended gives back the room of proposals, which are of one group.
 func (m *mailbox) ended(proposals []proposal) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.outstanding -= len(proposals)
+	bytes := 0
 	for _, p := range proposals {
-		m.outstandingBytes -= len(p.command)
+		bytes += len(p.command)
+	}
+	m.outstanding -= len(proposals)
+	m.outstandingBytes -= bytes
+	if m.shares != nil {
+		own := &m.shares[proposals[0].group]
+		own.proposals -= len(proposals)
+		own.bytes -= bytes
 	}
 	m.cond.Broadcast()
 }

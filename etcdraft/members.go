@@ -56,7 +56,7 @@ func (n *node) ChangeMembers(ctx context.Context, change loadgen.Change, node in
 	}[change]
 	return n.Change(ctx, change, node, n.Members, func(ctx context.Context, _ bool) error {
 		c := &changing{change: &pb.ConfChange{Type: kind.Enum(), NodeId: new(uint64(node))}, ended: make(chan error, 1)}
-		if !n.in.call(func() error { n.changing = c; return nil }) {
+		if !n.call(func() error { n.changing = c; return nil }) {
 			return errStopped
 		}
 		select {
@@ -65,7 +65,7 @@ func (n *node) ChangeMembers(ctx context.Context, change loadgen.Change, node in
 		case <-n.stopped:
 			return errStopped
 		case <-ctx.Done():
-			n.in.call(func() error { n.changing = nil; return nil })
+			n.call(func() error { n.changing = nil; return nil })
 			return context.Cause(ctx)
 		}
 	})

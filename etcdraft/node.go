@@ -3,9 +3,7 @@ package etcdraft
 import (
 	"context"
 	"errors"
-	"sync"
 	"sync/atomic"
-	"time"
 
 	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
@@ -15,38 +13,25 @@ import (
 	"raftrig/record"
 )
 
-// closeTimeout bounds how long Close waits for proposals on their way. A leader
-// without a quorum gives up within its election timeout.
-const closeTimeout = 5 * time.Second
-
 var (
 	errSteppedDown = errors.New("this node stepped down before the entry was committed")
 	errStopped     = errors.New("node is stopped")
 )
 
-// node is a member of the cluster. It implements gateway.Replica.
+// node is a member of one Raft group. It implements gateway.Replica.
 type node struct {
 	*serve.Leader
+	*host
 	options serve.Options
 	settings
 	loop
-	in        *mailbox
-	transport *transport
-	log       *logger
-	disk      *disk // nil in memory
+	disk *disk // nil in memory, and with several groups
 	// view is what the loop lets others see.
 	view    atomic.Pointer[view]
 	members atomic.Pointer[gateway.Members]
 	// snapshotIndex is the index of the last snapshot, and installed counts those from a leader.
 	snapshotIndex, installed atomic.Uint64
 	committed                atomic.Uint64
-
-	stop       chan struct{}
-	stopped    chan struct{}  // closed when the loop has ended
-	background sync.WaitGroup // snapshots being made, and writes
-
-	closing sync.Once
-	closed  error
 }
 
 // view is the state of the node at one moment.
@@ -56,20 +41,21 @@ type view struct {
 	leads bool
 }
 
-// newNode is a node without its raft and its state, that does not run.
+// packedGroups is the most groups whose logs grow long enough to be packed. Beyond it, a
+// memoryLog would only cost its first segment.
+const packedGroups = 32
+
+// newNode is a node on its own host, without its raft and its state, that does not run.
 func newNode(o serve.Options, s settings, peers *serve.Peers) *node {
-	n := &node{
-		options:  o,
-		settings: s,
-		in:       newMailbox(),
-		log:      &logger{out: o.LogOutput, fail: o.Fail, verbose: o.Verbose},
-		stop:     make(chan struct{}),
-		stopped:  make(chan struct{}),
-	}
+	return newHost(o, peers).add(o, s)
+}
+
+// add is newNode for the host's next group.
+func (h *host) add(o serve.Options, s settings) *node {
+	n := &node{host: h, options: o, settings: s, loop: newLoop(o)}
+	h.nodes = append(h.nodes, n)
 	n.Leader = o.Leader(func() gateway.Leadership { return n.view.Load().Leadership })
-	n.transport = newTransport(n, peers)
-	n.loop = newLoop(o)
-	if n.storage = newMemoryLog(&n.applied); o.IsStock() {
+	if n.storage = newMemoryLog(&n.applied); o.IsStock() || o.Groups > packedGroups {
 		n.storage = raft.NewMemoryStorage()
 	}
 	// Without a sync there is nothing to wait for, and the hand-off would only cost time.
@@ -105,27 +91,37 @@ func start(o serve.Options, s settings) (_ *node, err error) {
 		if hard, snap, entries, err = n.disk.load(o.State.Restore); err != nil {
 			return nil, err
 		}
+	}
+	if err := n.resume(hard, snap, entries); err != nil {
+		return nil, err
+	}
+	n.transport.start()
+	go n.run(n.runUntilStopped)
+	return n, nil
+}
+
+// resume starts the library on what was stored. The state machine has the snapshot's state.
+func (n *node) resume(hard *pb.HardState, snap *pb.Snapshot, entries []*pb.Entry) (err error) {
+	if hard != nil {
 		n.stored = term{hard.GetTerm(), hard.GetVote()}
 		n.storage.SetHardState(hard)
 	}
 	if err := n.continueFrom(snap); err != nil {
-		return nil, err
+		return err
 	}
 	if err := n.storage.Append(entries); err != nil {
-		return nil, err
+		return err
 	}
 	n.last += uint64(len(entries))
 	if n.raft, err = raft.NewRawNode(n.raftConfig()); err != nil {
-		return nil, err
+		return err
 	}
 	n.publish()
-	if err := n.process(); err != nil { // applies the membership changes since the snapshot
-		return nil, err
-	}
-	n.transport.start()
-	go n.run()
-	return n, nil
+	return n.process() // applies the membership changes since the snapshot
 }
+
+// call has something done on the loop. It is false when that has ended.
+func (n *node) call(f func() error) bool { return n.in.call(n.options.Group, f) }
 
 // electionTicks are as many as take ElectionTimeout, whenever the first of them comes.
 // A follower stands for election after them, up to twice as many. The stock profile
@@ -157,7 +153,7 @@ func (n *node) raftConfig() *raft.Config {
 		PreVote:                   true,
 		DisableProposalForwarding: true,
 		StepDownOnRemoval:         true,
-		Logger:                    n.log,
+		Logger:                    n.log.ofGroup(n.options),
 	}
 }
 
@@ -187,7 +183,7 @@ func (n *node) Campaign(context.Context) error {
 	if err := n.CheckNew(0); err != nil {
 		return err
 	}
-	if !n.in.call(func() error { return n.raft.Campaign() }) {
+	if !n.call(func() error { return n.raft.Campaign() }) {
 		return errStopped
 	}
 	return nil
@@ -200,7 +196,7 @@ func (n *node) TransferLeader(ctx context.Context, to int) error {
 		if err := serve.CheckVoter(n.Members(), to); err != nil {
 			return err
 		}
-		if !n.in.call(func() error { n.raft.TransferLeader(uint64(to)); return nil }) {
+		if !n.call(func() error { n.raft.TransferLeader(uint64(to)); return nil }) {
 			return errStopped
 		}
 		return nil
@@ -210,17 +206,10 @@ func (n *node) TransferLeader(ctx context.Context, to int) error {
 // Close ends every proposal and stops the node. Those on their way get up to
 // five seconds to end by themselves. Propose rejects from then on.
 func (n *node) Close() error {
-	n.closing.Do(func() {
-		n.in.refuse()
-		limit, cancel := context.WithTimeout(context.Background(), closeTimeout)
-		defer cancel()
-		serve.Until(limit, n.in.idle)
-		close(n.stop)
-		<-n.stopped
-		n.background.Wait()
-		if n.disk != nil {
-			n.closed = n.disk.close()
+	return n.close(func() error {
+		if n.disk == nil {
+			return nil
 		}
+		return n.disk.close()
 	})
-	return n.closed
 }

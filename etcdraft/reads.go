@@ -41,14 +41,14 @@ func (n *node) Confirm(ctx context.Context, level loadgen.Consistency) error {
 	}
 	ended := make(chan error, 1)
 	var number uint64 // the loop's
-	if !n.in.call(func() error { n.readIndex(ended); number = n.lastRead; return nil }) {
+	if !n.call(func() error { n.readIndex(ended); number = n.lastRead; return nil }) {
 		return errStopped
 	}
 	select {
 	case err := <-ended:
 		return err
 	case <-ctx.Done():
-		n.in.call(func() error { delete(n.reading, number); return nil })
+		n.call(func() error { delete(n.reading, number); return nil })
 		return ctx.Err()
 	case <-n.stopped:
 		return errStopped

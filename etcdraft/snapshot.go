@@ -83,9 +83,11 @@ func (n *node) makeSnapshot() {
 			saved := n.options.Stamps.Saving()
 			err = n.disk.saveSnapshot(snap, state)
 			saved()
+		} else if n.mux != nil {
+			err = n.mux.snapshots.save(n.options.Group, snap, state)
 		}
 		bytes := state.Size()
-		n.in.call(func() error { return n.snapshotMade(index, bytes, err) })
+		n.call(func() error { return n.snapshotMade(index, bytes, err) })
 	})
 }
 

@@ -38,6 +38,18 @@ func (w *write) add(next write) {
 	w.responses = append(w.responses, next.responses...)
 }
 
+// empty reports whether there is nothing to store.
+func (w *write) empty() bool { return w.hard == (term{}) && len(w.entries) == 0 }
+
+// size is what the write counts towards maxUnwrittenBytes.
+func (w *write) size() int {
+	bytes := writeOverhead
+	for _, e := range w.entries {
+		bytes += writeOverhead + len(e.GetData())
+	}
+	return bytes
+}
+
 // writer is the loop's state of asynchronous storage writes. One write is on the disk at a
 // time, and all that arrive meanwhile share the next sync.
 type writer struct {
@@ -61,6 +73,9 @@ func (n *node) newWrite(hard term, entries []*pb.Entry, responses []*pb.Message)
 // store stores a snapshot, if there is one, and a write, and then delivers its responses.
 // With asynchronous writes it returns before that, unless there is a snapshot.
 func (n *node) store(snap *pb.Snapshot, w write) error {
+	if n.mux != nil {
+		return n.mux.store(n.mux.groups[n.options.Group], snap, w)
+	}
 	if !raft.IsEmptySnap(snap) {
 		if err := n.awaitWrites(); err != nil {
 			return err
@@ -80,11 +95,7 @@ func (n *node) store(snap *pb.Snapshot, w write) error {
 		return n.finish(w, n.persist(w))
 	}
 	n.next.add(w)
-	n.bytes += writeOverhead
-	for _, e := range w.entries {
-		n.bytes += writeOverhead + len(e.GetData())
-	}
-	if n.bytes > maxUnwrittenBytes {
+	if n.bytes += w.size(); n.bytes > maxUnwrittenBytes {
 		return n.awaitWrites()
 	}
 	return n.startWrite()
@@ -97,7 +108,7 @@ func (n *node) startWrite() error {
 	}
 	w := n.next
 	n.next, n.bytes = write{}, 0
-	if w.hard == (term{}) && len(w.entries) == 0 {
+	if w.empty() {
 		return n.finish(w, nil)
 	}
 	n.running, n.since = &w, n.ticks

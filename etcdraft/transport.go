@@ -26,6 +26,8 @@ const (
 	// is the log's own memory. The library sends a few of them a heartbeat, and
 	// as many append requests as may be in flight.
 	maxQueued = 4096
+	// queuedPerGroup is added for each further group: all send at the same tick.
+	queuedPerGroup = 16
 	// flushBytes is how much goes out in one write at least, if there is as much.
 	flushBytes      = 256 << 10
 	readBufferBytes = 256 << 10
@@ -47,7 +49,7 @@ const (
 // successor, and what a former process of a peer has sent is told apart by the
 // loop. See node.relink.
 type transport struct {
-	n           *node
+	host        *host
 	peers       *serve.Peers
 	incarnation uint64
 	links       map[int]*link
@@ -57,16 +59,16 @@ type transport struct {
 	running sync.WaitGroup
 }
 
-func newTransport(n *node, peers *serve.Peers) *transport {
+func newTransport(h *host, peers *serve.Peers) *transport {
 	t := &transport{
-		n:           n,
+		host:        h,
 		peers:       peers,
 		incarnation: rand.Uint64() | 1, // not 0, which means unknown
 		links:       make(map[int]*link),
 	}
 	t.ctx, t.cancel = context.WithCancel(context.Background())
-	for id, addr := range n.options.Peers {
-		if id != n.options.ID {
+	for id, addr := range h.options.Peers {
+		if id != h.options.ID {
 			t.links[id] = &link{t: t, peer: id, addr: addr, wake: make(chan struct{}, 1)}
 		}
 	}
@@ -91,7 +93,7 @@ func (t *transport) close() {
 
 func (t *transport) complain(format string, args ...any) {
 	if t.ctx.Err() == nil {
-		t.n.log.once(fmt.Sprintf(format, args...))
+		t.host.log.once(fmt.Sprintf(format, args...))
 	}
 }
 
@@ -119,22 +121,22 @@ func (t *transport) receive(conn net.Conn) {
 // have arrived.
 func (t *transport) deliver(conn net.Conn, from int, incarnation uint64) error {
 	r := bufio.NewReaderSize(conn, readBufferBytes)
-	d := decoder{r: r, from: uint64(from), to: uint64(t.n.options.ID)}
+	d := decoder{r: r, from: uint64(from), to: uint64(t.host.options.ID), groups: t.host.options.Groups}
 	defer d.close()
 	var batch []event
 	bytes := 0
 	for {
 		m, state, n, err := d.next()
 		if err != nil {
-			t.n.in.deliver(batch, bytes)
+			t.host.in.deliver(batch, bytes)
 			return err
 		}
-		batch = append(batch, event{msg: m, state: state, peer: from, incarnation: incarnation})
+		batch = append(batch, event{group: d.group, msg: m, state: state, peer: from, incarnation: incarnation})
 		bytes += n
 		if r.Buffered() >= frameHeader && len(batch) < deliveredAtOnce {
 			continue
 		}
-		if !t.n.in.deliver(batch, bytes) {
+		if !t.host.in.deliver(batch, bytes) {
 			return io.EOF
 		}
 		clear(batch)
@@ -151,37 +153,72 @@ type link struct {
 
 	mu          sync.Mutex
 	queue       []outgoing
-	conn        net.Conn // nil when there is none
-	incarnation uint64   // of its other end
+	snapshots   []outgoing // with several groups, they wait apart, so that no message waits behind them
+	conn        net.Conn   // nil when there is none
+	incarnation uint64     // of its other end
 
 	// The goroutine's own.
 	buf      []byte // not written yet
+	group    int    // of the last message on the connection
 	spare    []outgoing
 	deadline time.Time
 }
 
 type outgoing struct {
+	group       int
 	msg         *pb.Message
 	state       *kv.Snapshot // of a MsgSnap
 	incarnation uint64       // the process of the peer; 0 is whichever comes first
 }
 
-// send queues a message for a peer.
+// send queues a message for a peer. With several groups it waits for flush, so that the
+// messages of all share a write.
 func (t *transport) send(o outgoing) {
 	l := t.links[int(o.msg.GetTo())]
 	if l == nil {
 		return
 	}
+	groups := len(t.host.nodes)
+	queue, room := &l.queue, maxQueued+(groups-1)*queuedPerGroup
+	if groups > 1 && o.state != nil {
+		queue, room = &l.snapshots, groups
+		l.hold(o) // the log must not pass the snapshot while that waits
+	}
 	l.mu.Lock()
-	full := len(l.queue) >= maxQueued
+	full := len(*queue) >= room
 	if !full {
-		l.queue = append(l.queue, o)
+		*queue = append(*queue, o)
 	}
 	l.mu.Unlock()
 	if full {
 		l.lost([]outgoing{o})
 	}
-	gateway.Notify(l.wake)
+	if groups == 1 {
+		gateway.Notify(l.wake)
+	}
+}
+
+// flush has the links send what is queued.
+func (t *transport) flush() {
+	for _, l := range t.links {
+		l.mu.Lock()
+		if len(l.queue)+len(l.snapshots) > 0 {
+			gateway.Notify(l.wake)
+		}
+		l.mu.Unlock()
+	}
+}
+
+// takeSnapshots returns up to so many of the snapshots that wait.
+func (l *link) takeSnapshots(most int) []outgoing {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	most = min(most, len(l.snapshots))
+	taken := slices.Clone(l.snapshots[:most])
+	if l.snapshots = slices.Delete(l.snapshots, 0, most); len(l.snapshots) > 0 {
+		gateway.Notify(l.wake)
+	}
+	return taken
 }
 
 // take returns what is queued. The slice that it was given is filled next.
@@ -196,17 +233,25 @@ func (l *link) take(spare []outgoing) []outgoing {
 
 // lost tells the library of messages that did not go out.
 func (l *link) lost(batch []outgoing) {
-	if len(batch) == 0 {
-		return
-	}
-	l.report((*raft.RawNode).ReportUnreachable)
-	if slices.ContainsFunc(batch, func(o outgoing) bool { return o.msg.GetType() == pb.MsgSnap }) {
-		l.report(func(r *raft.RawNode, peer uint64) { r.ReportSnapshot(peer, raft.SnapshotFailure) })
+	told := make(map[int]bool)
+	for _, o := range batch {
+		if !told[o.group] {
+			told[o.group] = true
+			l.report(o.group, (*raft.RawNode).ReportUnreachable)
+		}
+		if o.msg.GetType() != pb.MsgSnap {
+			continue
+		}
+		if nodes := l.t.host.nodes; len(nodes) > 1 {
+			nodes[o.group].limit.Sent(l.peer, false)
+		}
+		l.report(o.group, func(r *raft.RawNode, peer uint64) { r.ReportSnapshot(peer, raft.SnapshotFailure) })
 	}
 }
 
-func (l *link) report(tell func(*raft.RawNode, uint64)) {
-	l.t.n.in.call(func() error { tell(l.t.n.raft, uint64(l.peer)); return nil })
+func (l *link) report(group int, tell func(*raft.RawNode, uint64)) {
+	n := l.t.host.nodes[group]
+	n.call(func() error { tell(n.raft, uint64(l.peer)); return nil })
 }
 
 // kick ends the connection to the peer if its other end is another process than
@@ -231,16 +276,18 @@ func (l *link) run() {
 		conn, incarnation, err := l.t.peers.Dial(l.t.ctx, l.addr, l.t.incarnation)
 		pause := redialAfter
 		if err == nil {
-			l.t.n.in.call(func() error { return l.t.n.relink(l.peer, incarnation) })
+			l.t.host.connected(l.peer, incarnation)
 			l.serve(conn, incarnation)
-			l.report((*raft.RawNode).ReportUnreachable) // who knows what has arrived
+			for group := range l.t.host.nodes {
+				l.report(group, (*raft.RawNode).ReportUnreachable) // who knows what has arrived
+			}
 		} else if _, ok := errors.AsType[serve.Refusal](err); ok {
 			pause = refusedWait
 			l.t.complain("node %d at %s %v", l.peer, l.addr, err)
 		} else if _, ok := errors.AsType[net.Error](err); !ok && !isDisconnect(err) {
 			l.t.complain("node %d at %s: %v", l.peer, l.addr, err)
 		}
-		l.lost(l.take(nil))
+		l.lost(append(l.take(nil), l.takeSnapshots(len(l.t.host.nodes))...))
 		select {
 		case <-time.After(pause):
 		case <-l.t.ctx.Done():
@@ -256,7 +303,7 @@ func (l *link) serve(conn net.Conn, incarnation uint64) {
 		conn.Read(make([]byte, 1)) // the peer sends nothing: it is gone
 	}()
 	defer context.AfterFunc(l.t.ctx, func() { conn.Close() })()
-	l.buf, l.deadline = l.buf[:0], time.Time{}
+	l.buf, l.group, l.deadline = l.buf[:0], 0, time.Time{}
 	l.use(conn, incarnation)
 	defer func() {
 		l.use(nil, 0)
@@ -278,7 +325,7 @@ func (l *link) serve(conn net.Conn, incarnation uint64) {
 // sendQueued sends what is queued, in few writes. Whatever it fails to send is
 // reported.
 func (l *link) sendQueued() (err error) {
-	batch := l.take(l.spare)
+	batch := append(l.take(l.spare), l.takeSnapshots(1)...)
 	l.spare = batch
 	defer func() {
 		if err != nil {
@@ -292,7 +339,7 @@ func (l *link) sendQueued() (err error) {
 		case o.msg.GetType() == pb.MsgSnap:
 			err = l.writeSnapshot(o)
 		default:
-			err = l.write(o.msg)
+			err = l.write(o)
 		}
 		if err != nil {
 			return err
@@ -306,8 +353,11 @@ func (l *link) stale(o outgoing) bool {
 	return o.incarnation != 0 && o.incarnation != l.incarnation
 }
 
-func (l *link) write(m *pb.Message) error {
-	buf, err := appendMessage(l.buf, m)
+func (l *link) write(o outgoing) error {
+	if o.group != l.group {
+		l.buf, l.group = appendGroup(l.buf, o.group), o.group
+	}
+	buf, err := appendMessage(l.buf, o.msg)
 	if err != nil {
 		l.t.complain("to node %d: %v", l.peer, err)
 		return err
@@ -318,21 +368,26 @@ func (l *link) write(m *pb.Message) error {
 	return l.flush()
 }
 
+// hold keeps the entries after a snapshot in the log.
+func (l *link) hold(o outgoing) {
+	l.t.host.nodes[o.group].limit.Sending(l.peer, o.msg.GetSnapshot().GetMetadata().GetIndex())
+}
+
 // writeSnapshot sends a snapshot's state in chunks, and then its message. The log is held
 // for the peer from here until it has caught up.
 func (l *link) writeSnapshot(o outgoing) (err error) {
-	l.t.n.limit.Sending(l.peer, o.msg.GetSnapshot().GetMetadata().GetIndex())
-	defer func() { l.t.n.limit.Sent(l.peer, err == nil) }()
+	l.hold(o)
+	defer func() { l.t.host.nodes[o.group].limit.Sent(l.peer, err == nil) }()
 	if _, err := o.state.WriteTo(chunkWriter{l}); err != nil {
 		return err
 	}
-	if err := l.write(o.msg); err != nil {
+	if err := l.write(o); err != nil {
 		return err
 	}
 	if err := l.flush(); err != nil {
 		return err
 	}
-	l.report(func(r *raft.RawNode, peer uint64) { r.ReportSnapshot(peer, raft.SnapshotFinish) })
+	l.report(o.group, func(r *raft.RawNode, peer uint64) { r.ReportSnapshot(peer, raft.SnapshotFinish) })
 	return nil
 }
 
@@ -354,7 +409,7 @@ func (w chunkWriter) Write(p []byte) (int, error) {
 			case o.state != nil: // one at a time
 				l.lost([]outgoing{o})
 			default:
-				if err := l.write(o.msg); err != nil {
+				if err := l.write(o); err != nil {
 					return 0, err
 				}
 			}

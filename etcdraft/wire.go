@@ -20,11 +20,14 @@ import (
 //
 // The body of a message frame is a raftpb.Message. A snapshot's data, which may
 // be large, goes ahead of its message in chunk frames; other messages may come
-// in between.
+// in between. With several Raft groups, a group frame has the group, in 4 bytes, of the
+// messages that follow it. A connection begins in group 0.
 const (
 	frameHeader  = 4 + 1
 	frameMessage = 1
 	frameChunk   = 2
+	frameGroup   = 3
+	groupBytes   = 4
 
 	// maxFrame bounds a body. The library fills an append request up to
 	// maxMessageBytes, or with a single entry, which kv.MaxCommand bounds.
@@ -59,12 +62,21 @@ func appendChunk(b, data []byte) []byte {
 	return append(b, data...)
 }
 
+// appendGroup appends the frame that selects a group.
+func appendGroup(b []byte, group int) []byte {
+	b = append(binary.LittleEndian.AppendUint32(b, groupBytes), frameGroup)
+	return binary.LittleEndian.AppendUint32(b, uint32(group))
+}
+
 // decoder reads the frames of one connection. What it lets pass is a message
 // that an honest peer could have sent at some time: the library takes it
 // without a panic, whatever state it is in, once admissible has had its look.
 type decoder struct {
 	r        io.Reader
 	from, to uint64
+	groups   int // 0 or 1 for one
+	group    int // of the last message
+	head     [frameHeader]byte
 	body     []byte
 	snapshot *kv.Decoder // of the chunks so far; nil if there are none
 }
@@ -79,6 +91,13 @@ func (d *decoder) next() (m *pb.Message, state *kv.Snapshot, bytes int, err erro
 		}
 		if kind == frameMessage {
 			break
+		}
+		if kind == frameGroup {
+			if len(d.body) != groupBytes || binary.LittleEndian.Uint32(d.body) >= uint32(d.groups) {
+				return nil, nil, 0, fmt.Errorf("group frame %.8x: there are %d groups", d.body, d.groups)
+			}
+			d.group = int(binary.LittleEndian.Uint32(d.body))
+			continue
 		}
 		if d.snapshot == nil {
 			d.snapshot = kv.NewDecoder()
@@ -110,7 +129,7 @@ func (d *decoder) next() (m *pb.Message, state *kv.Snapshot, bytes int, err erro
 
 // frame reads a frame into d.body.
 func (d *decoder) frame() (kind byte, err error) {
-	var head [frameHeader]byte
+	head := &d.head
 	if _, err := io.ReadFull(d.r, head[:]); err != nil {
 		return 0, err
 	}
@@ -118,7 +137,7 @@ func (d *decoder) frame() (kind byte, err error) {
 	if size > maxFrame {
 		return 0, fmt.Errorf("frame of %d bytes: at most %d are allowed", size, maxFrame)
 	}
-	if kind != frameMessage && kind != frameChunk {
+	if kind != frameMessage && kind != frameChunk && (kind != frameGroup || d.groups <= 1) {
 		return 0, fmt.Errorf("frame of kind %d", kind)
 	}
 	d.body = slices.Grow(d.body[:0], size)[:size]
@@ -176,7 +195,7 @@ func (d *decoder) check(m *pb.Message) error {
 				}
 			}
 			switch {
-			case e.GetType() != pb.EntryNormal && e.GetType() != pb.EntryConfChange:
+			case e.GetType() != pb.EntryNormal && (e.GetType() != pb.EntryConfChange || d.groups > 1):
 				return fmt.Errorf("entry of type %v", e.GetType())
 			case e.GetIndex() != m.GetIndex()+1+uint64(i):
 				return fmt.Errorf("entry %d, expected entry %d", e.GetIndex(), m.GetIndex()+1+uint64(i))
