@@ -42,6 +42,12 @@
 // acknowledged, and the last snapshot in a file. A node then survives the kill of
 // its process at any moment, and with -durable synced that of its host.
 //
+// # Several groups
+//
+// Each Raft group is a node, and they share a host (host.go). A mux (groups.go) replaces the
+// node's loop (grouploop.go) and its writes (groupcommit.go). The groups have one log on disk
+// (sharedlog.go, records.go), and a snapshot file each (snapshotfiles.go).
+//
 // # Workarounds
 //
 // A leader handles one heartbeat response per tick from a follower that it probes, because each
