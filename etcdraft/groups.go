@@ -144,5 +144,8 @@ func (r replica) Propose(batch []gateway.Proposal, sink gateway.Sink) {
 // Reads implements gateway.Reader.
 func (r replica) Reads() []loadgen.Consistency { return r.node.Reads() }
 
+// SnapshotsInstalled implements gateway.SnapshotCounter.
+func (r replica) SnapshotsInstalled() uint64 { return r.node.SnapshotsInstalled() }
+
 // Close implements gateway.Replica. It stops all groups.
 func (r replica) Close() error { return r.node.close(r.node.mux.closeDisk) }

@@ -103,6 +103,7 @@ func Run(t *testing.T, p Product) {
 	add("FollowerReads", scenario.Busy, func(t *testing.T, p Product) {
 		clustertest.FollowerReads(t, CommonProduct(p.Servers(), p.Server().Port, p.Reads...))
 	})
+	add("Groups", scenario.Busy, testGroups)
 	add("Signals", scenario.Busy, testSignals)
 	add("Stages", scenario.Waiting, testStages)
 	add("OnlyTheLeaderServes", scenario.Waiting, testOnlyTheLeaderServes)

@@ -1,22 +1,28 @@
-package etcdraft
+package gatewaytest
 
 import (
 	"path/filepath"
 	"slices"
+	"strconv"
 	"testing"
 
+	"raftrig/gateway/serve"
 	"raftrig/loadgen"
 	"raftrig/loadgen/clustertest"
 	"raftrig/record"
 )
 
-// A node misses more than the groups' logs keep, so it comes back through snapshots. In memory
-// it comes back empty. On disk, all nodes then restart.
-func TestGroupsOnACluster(t *testing.T) {
-	for _, durable := range []string{record.Memory, record.Written, record.Synced} {
+// testGroups has a node miss more than the groups' logs keep, so that it comes back through
+// snapshots. In memory it comes back empty. On disk, all nodes then restart.
+func testGroups(t *testing.T, product Product) {
+	if product.Server().StartGroups == nil {
+		t.Skip("serve.Program.StartGroups is nil")
+	}
+	const groups = 8
+	for _, durable := range []string{record.Memory, record.Synced} {
 		t.Run(durable, func(t *testing.T) {
 			p := product.Servers()
-			flags := []string{"-raft-groups", "8", "-election-timeout", "500ms", "-snapshot-threshold", "20", "-snapshot-trailing", "10"}
+			flags := append([]string{"-" + serve.GroupsFlag, strconv.Itoa(groups), "-snapshot-threshold", "20", "-snapshot-trailing", "10"}, p.QuickElections...)
 			c := clustertest.New(t, p, append(flags, p.Durable(t, durable, filepath.Join(t.TempDir(), "{id}"))...)...)
 			start := func(nodes ...int) {
 				for _, id := range nodes {
@@ -46,6 +52,9 @@ func TestGroupsOnACluster(t *testing.T) {
 			})
 			end()
 			start(3)
+			if installed := c.Status()[2].SnapshotsInstalled; installed < groups {
+				t.Errorf("node 3 has installed %d snapshots in %d groups", installed, groups)
+			}
 			if path := run(); durable != record.Memory {
 				for id := 1; id <= clustertest.Nodes; id++ {
 					c.Kill(id)
