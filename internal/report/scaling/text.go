@@ -22,11 +22,11 @@ var classes = []struct {
 
 // Questions are the sections of the tables.
 var Questions = []Question{
-	{"What does an idle group cost?", idleFigures,
+	{"Idle groups", idleFigures,
 		fmt.Sprintf("Means per node, while one group gets %d requests/s. The last row of a product is the cost of one more group, between its two largest counts.", IdleRate)},
-	{"What do active groups cost?", loadFigures,
+	{"Active groups", loadFigures,
 		"CPU time and syncs are those of all nodes per request. The ceiling is the fastest closed loop, in requests/s."},
-	{"How long is the outage when a node dies, and how long is a restart?", faultFigures,
+	{"Failover and restart", faultFigures,
 		"The median and the longest outage are of the dead node's groups. Others is the longest of any other group, and elections counts those that changed their leader or term. " +
 			"A restart of one or all nodes lasts until every group has caught up."},
 }
@@ -128,6 +128,14 @@ func (s Set) designs() (lines render.Notes) {
 	return lines
 }
 
+// Name describes a product's cluster.
+func Name(product string, groups int) string {
+	if groups == 1 {
+		return product + " with 1 group"
+	}
+	return fmt.Sprintf("%s with %d groups", product, groups)
+}
+
 // caveats name the parts that failed or are INVALID.
 func (s Set) caveats() (lines render.Notes) {
 	for _, c := range s {
@@ -139,12 +147,12 @@ func (s Set) caveats() (lines render.Notes) {
 		}
 		for _, part := range Parts {
 			if why, failed := c.Failures[part]; failed {
-				lines = append(lines, fmt.Sprintf("%s with %d groups, %s: %s", c.Product, c.Groups, part, why))
+				lines = append(lines, fmt.Sprintf("%s, %s: %s", Name(c.Product, c.Groups), part, why))
 			}
 		}
 		if parts := slices.Sorted(maps.Keys(invalid)); parts != nil {
 			texts := results.Map(parts, func(p Part) string { return fmt.Sprintf("%s (%s)", p, invalid[p]) })
-			lines = append(lines, fmt.Sprintf("%s %s with %d groups is INVALID: %s", invalidMark, c.Product, c.Groups, strings.Join(texts, ", ")))
+			lines = append(lines, fmt.Sprintf("%s %s is INVALID: %s", invalidMark, Name(c.Product, c.Groups), strings.Join(texts, ", ")))
 		}
 	}
 	return lines

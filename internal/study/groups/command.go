@@ -64,7 +64,7 @@ func (y *strategy) describe(ctx context.Context, s *study.Subject) {
 	y.designs = append(y.designs, cell)
 	for _, groups := range y.counts {
 		if why := s.Engine.CannotHold(ctx, groups); why != "" {
-			fmt.Fprintf(y.command.Progress, "SKIP %s with %d groups: %s\n", s.Name, groups, why)
+			fmt.Fprintf(y.command.Progress, "SKIP %s: %s\n", scaling.Name(s.Name, groups), why)
 			y.failures[cluster{s, groups}] = map[scaling.Part]string{y.parts[0]: why}
 		}
 	}

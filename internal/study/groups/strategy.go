@@ -99,7 +99,7 @@ func (y *strategy) job(c cluster, p scaling.Part) study.Job {
 	}
 	job.Load = append(job.Load, option.ACTIVE_GROUPS.Is(active), "WARMUP=1s", option.MEASURE.Is(window))
 	job.ExactWarmup = job.Script != nil
-	job.Name, job.Progress = string(p), fmt.Sprintf("%s %d groups %s ", c.Name, c.groups, p)
+	job.Name, job.Progress = string(p), fmt.Sprintf("%s, %s ", scaling.Name(c.Name, c.groups), p)
 	return job
 }
 
@@ -152,5 +152,5 @@ func (y *strategy) Progress(last *study.Result) string {
 	if outcome == "" {
 		outcome = fmt.Sprintf("%s req/s, %s", figures.Rate(last.Throughput()), last.Row.Verdict)
 	}
-	return fmt.Sprintf("%s with %d groups, %s: %s\n", c.Name, c.groups, part, outcome)
+	return fmt.Sprintf("%s, %s: %s\n", scaling.Name(c.Name, c.groups), part, outcome)
 }
