@@ -127,6 +127,7 @@ func series() []Row {
 		commands("sweep", product+"up sweep clean RATES=700,3k REPEATS=1 PAUSE=0"+brief+ports, loads),
 		commands("edge", product+"up edge clean START=2k RUNS=2 REPEATS=1 WINDOW=1s PAUSE=0"+brief+ports, loads),
 		commands("compare", "raftrig compare RATE=300 WINDOW=1s RTT=7ms ONLY=moderate"+only, loads),
+		commands("groups", "raftrig compare RATE=300 WINDOW=1s ONLY=idle,active"+only, pair{"RAFT_GROUPS=5", "RAFT_GROUPS=300"}),
 		commands("choose", "raftrig choose 'SLO=p99<80ms' QUICK=1"+only, pair{"ONLY=crashes " + loads[0], loads[1]}),
 		commands("recheck", "raftrig recheck QUICK=1", pair{"PRODUCTS=etcdraft", "PRODUCTS=etcdraft,hashiraft,dragonboat"}),
 		commands("operations", "raftrig operations ONLY=spike RATE=300 WARMUP=0s"+only, pair{"STATE=1M", "STATE=100M"}),

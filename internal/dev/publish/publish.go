@@ -49,6 +49,7 @@ func Write(ctx context.Context, dir string) error {
 		out.chart(filepath.Join(dir, "libraries.svg"), curveRecords(dir, all, true)),
 		out.chart(filepath.Join(dir, "systems.svg"), curveRecords(dir, all, false)),
 		out.knees(dir, results),
+		out.groups(dir),
 		out.reference(filepath.Join(dir, "../sweep/published")),
 		out.timelines(dir),
 		out.predictions(dir),

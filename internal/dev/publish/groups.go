@@ -1,0 +1,48 @@
+package publish
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"raftrig/internal/report/scaling"
+)
+
+// groups publishes the comparison with many Raft groups. Its file has the cells of each set in
+// order, and a line that describes their setting.
+func (f files) groups(dir string) error {
+	path := filepath.Join(dir, "trials/groups.jsonl")
+	data, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	var cells scaling.Set
+	var setting string
+	for text := range bytes.Lines(data) {
+		var line struct {
+			Kind, Setting string
+			scaling.Cell
+		}
+		if err := json.Unmarshal(text, &line); err != nil {
+			return fmt.Errorf("%s: %w", path, err)
+		}
+		if setting = cmp.Or(line.Setting, setting); line.Kind == "cell" {
+			cells = append(cells, line.Cell)
+		}
+	}
+	if cells == nil {
+		return nil
+	}
+	f[filepath.Join(dir, "groups.svg")] = cells.Chart(setting, scaling.IdleCPU, scaling.Throughput, scaling.LongestOutage, scaling.RestartAll).File()
+	for i, q := range scaling.Questions {
+		err = cmp.Or(err, f.table(filepath.Join(dir, "../docs/groups-results.md"), fmt.Sprint("question ", i+1), cells.Tables(q)...))
+	}
+	return err
+}
