@@ -22,8 +22,8 @@ type GroupStatus struct {
 // GroupRouter is a Client that knows a leader per Raft group. Its Ready stays true once every group
 // has had one, and its Submit should not refuse a request because of another group.
 type GroupRouter interface {
-	// ReadyFor is Ready for the group of a key.
-	ReadyFor(key uint64) bool
+	// LeaderFor returns the node that gets a key's requests, or 0 while its group has no leader.
+	LeaderFor(key uint64) int
 }
 
 // GroupTransferrer is a System with several Raft groups, whose leaders the rig can balance.

@@ -47,7 +47,7 @@ func newLaneGroups(c Config, slots int) *laneGroups {
 
 func (g *laneGroups) of(key uint64) *laneGroup { return &g.all[GroupOf(key, len(g.all))] }
 
-func (g *laneGroups) led(key uint64) bool { return g.router == nil || g.router.ReadyFor(key) }
+func (g *laneGroups) led(key uint64) bool { return g.router == nil || g.router.LeaderFor(key) != 0 }
 
 // sent is called before the client gets a request, and refused if the client has not taken it.
 func (g *laneGroups) sent(key uint64, now int64) {

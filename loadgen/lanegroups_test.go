@@ -34,7 +34,12 @@ func (c *sharded) Now() int64  { return c.now }
 func (c *sharded) Ready() bool { return true }
 func (c *sharded) Flush()      {}
 
-func (c *sharded) ReadyFor(key uint64) bool { return !c.leaderless || !c.dead(GroupOf(key, c.groups)) }
+func (c *sharded) LeaderFor(key uint64) int {
+	if c.leaderless && c.dead(GroupOf(key, c.groups)) {
+		return 0
+	}
+	return 1
+}
 
 func (c *sharded) Submit(id uint32, op Operation) bool {
 	group := GroupOf(op.Key, c.groups)

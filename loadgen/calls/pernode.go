@@ -92,11 +92,16 @@ func (c *NodeClient) Pin(node int) {
 // Ready implements loadgen.Client.
 func (c *NodeClient) Ready() bool {
 	c.start.Do(func() { go c.follow() })
-	return c.opened.Load() || len(*c.routes.Load()) == 1 && c.ReadyFor(0)
+	return c.opened.Load() || len(*c.routes.Load()) == 1 && c.LeaderFor(0) != 0
 }
 
-// ReadyFor implements loadgen.GroupRouter.
-func (c *NodeClient) ReadyFor(key uint64) bool { return c.route(key).target.Load() != nil }
+// LeaderFor implements loadgen.GroupRouter.
+func (c *NodeClient) LeaderFor(key uint64) int {
+	if t := c.route(key).target.Load(); t != nil {
+		return t.node
+	}
+	return 0
+}
 
 // Submit implements loadgen.Client.
 func (c *NodeClient) Submit(id uint32, op loadgen.Operation) bool {

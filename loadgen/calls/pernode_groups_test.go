@@ -65,7 +65,7 @@ func TestPerNodeFollowsEachGroup(t *testing.T) {
 		}
 	}
 	leaders[1].Store(0)
-	until("the loss of a leader", func() bool { return !write(1) && !c.ReadyFor(1) })
+	until("the loss of a leader", func() bool { return !write(1) && c.LeaderFor(1) == 0 })
 	if !c.Ready() || !write(0) || !write(2) {
 		t.Error("a group without a leader has stopped the others")
 	}

@@ -69,9 +69,16 @@ func (l *Link) ClaimsGroupOf(id uint32) bool {
 	return c.groups != nil && c.claim(l.node, c.groups.of(c.slots[id].op.Key)).leader == l.Node
 }
 
-// ReadyFor implements loadgen.GroupRouter.
-func (c *Client) ReadyFor(key uint64) bool {
-	return c.groups == nil || c.groups.leaders[c.groups.of(key)] != nil
+// LeaderFor implements loadgen.GroupRouter.
+func (c *Client) LeaderFor(key uint64) int {
+	leader := c.target
+	if c.groups != nil {
+		leader = c.groups.leaders[c.groups.of(key)]
+	}
+	if leader == nil {
+		return 0
+	}
+	return leader.id
 }
 
 func (g *groups) of(key uint64) int { return loadgen.GroupOf(key, len(g.leaders)) }
@@ -153,7 +160,7 @@ func (c *Client) reroute() {
 	}
 	g.parked, g.spare, g.changed, c.inLine = g.spare[:0], all, false, 0
 	for _, id := range all {
-		if c.ReadyFor(c.slots[id].op.Key) || c.at < g.parkedAt[id]+Grace {
+		if c.LeaderFor(c.slots[id].op.Key) != 0 || c.at < g.parkedAt[id]+Grace {
 			c.route(id)
 			continue
 		}

@@ -1,8 +1,10 @@
 // Package groupprobe writes to every Raft group throughout a fault run, and measures each group's outage.
 //
 // The load cannot do that: at 500 requests per second, each of 1,000 groups gets one every 2 s. The
-// probe also writes to each group that rarely while it is served, but repeats a write that has failed or
-// is overdue every 100 ms. A fault step makes it ask the groups that the step's nodes lead at once.
+// probe also writes to each group that rarely while it is served, but repeats a write within 100 ms if it has
+// failed or its group's leader has changed. A fault step makes it ask the groups that the step's nodes lead at once.
+//
+// A write that is only slow is not repeated early, because that load would keep a busy cluster from recovering.
 package groupprobe
 
 import (
@@ -63,6 +65,7 @@ type group struct {
 	outstanding int
 	next        time.Duration // when the next write is due
 	lastSent    time.Duration
+	sentTo      int // the node at which the last write is outstanding, if the client tells
 	// waiting is when the first write since the last acknowledged one was due, if unserved is set.
 	waiting  time.Duration
 	unserved bool
@@ -146,14 +149,24 @@ func (p *Probe) write(i int, now time.Duration) {
 	if !g.unserved {
 		g.waiting, g.unserved = now, true
 	}
-	g.next, g.lastSent = now+Retry, now
-	if g.outstanding == slotsPerGroup || !p.client.Ready() || p.router != nil && !p.router.ReadyFor(g.key) {
+	g.next = now + Retry
+	leader, leaderless := 0, false
+	if p.router != nil {
+		leader = p.router.LeaderFor(g.key)
+		leaderless = leader == 0
+	}
+	if leader != 0 && leader == g.sentTo && now < g.lastSent+p.period {
+		return
+	}
+	g.lastSent, g.sentTo = now, 0
+	if g.outstanding == slotsPerGroup || !p.client.Ready() || leaderless {
 		g.writes = append(g.writes, liveness.Write{Span: liveness.Span{From: now, To: now}})
 		return
 	}
 	id := p.free[len(p.free)-1]
 	p.free, p.slots[id] = p.free[:len(p.free)-1], slot{i, p.numbers.Take(i), now}
 	g.outstanding++
+	g.sentTo = leader
 	p.sent++
 	if !p.client.Submit(id, loadgen.Operation{Key: g.key, Number: p.slots[id].number}) {
 		p.completed(id, loadgen.Completion{Outcome: loadgen.Failed})
@@ -165,7 +178,9 @@ func (p *Probe) completed(id uint32, how loadgen.Completion) {
 	s, now := p.slots[id], time.Since(p.origin)
 	g := &p.groups[s.group]
 	p.free = append(p.free, id)
-	g.outstanding--
+	if g.outstanding--; s.sent == g.lastSent {
+		g.sentTo = 0
+	}
 	g.writes = append(g.writes, liveness.Write{Span: liveness.Span{From: s.sent, To: now}, Acknowledged: how.Outcome == loadgen.OK})
 	switch how.Outcome {
 	case loadgen.OK:
@@ -184,7 +199,7 @@ func (p *Probe) Ask(groups []int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, i := range groups {
-		p.groups[i].next = 0
+		p.groups[i].next, p.groups[i].sentTo = 0, 0
 	}
 }
 
