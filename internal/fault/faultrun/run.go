@@ -34,6 +34,7 @@ const (
 	// not keep them busy.
 	askForLeader = 5 * time.Millisecond
 	askForCalm   = 100 * time.Millisecond
+	askPerGroup  = 250 * time.Microsecond
 	// A question waits so long for nodes that do not answer; for a new leader, longer on
 	// a slow network or host.
 	leaderTimeout = 25 * time.Millisecond
@@ -367,7 +368,9 @@ func (r *Run) act() (done bool) {
 	}
 	every, timeout, overlaps := askForCalm, calmTimeout, false
 	m := r.awaitingLeader()
-	if m != nil && r.timesElection() && r.Probe == nil { // the status of many groups is too costly for that
+	if r.Probe != nil { // the status of many groups is costly, and the probe times their outages
+		every, timeout = max(every, time.Duration(len(r.groups.reigns))*askPerGroup), longTimeout
+	} else if m != nil && r.timesElection() {
 		switch {
 		case m.elects && m.UndoneAtS == nil:
 			every, timeout, overlaps = askForLeader, m.prompt, m.prompt > leaderTimeout
