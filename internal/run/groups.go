@@ -48,8 +48,11 @@ func (r *Run) recordGroups(_ context.Context, run *record.Run) {
 	}
 	run.Groups.Led = cluster.Led(r.window.opened)
 	before, after := cluster.Reigns(r.window.opened), cluster.Reigns(r.window.closed)
+	if len(before) != run.Knobs.Groups || len(after) != run.Knobs.Groups {
+		return // no node has answered, which the verdict reports
+	}
 	for group := range run.Knobs.Groups {
-		if group >= min(len(before), len(after)) || before[group] != after[group] {
+		if before[group] != after[group] {
 			run.Groups.Elections++
 		}
 	}
