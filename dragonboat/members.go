@@ -120,4 +120,10 @@ func (n *node) ChangeMembers(ctx context.Context, change loadgen.Change, node in
 }
 
 // SnapshotsInstalled implements gateway.SnapshotCounter.
-func (n *node) SnapshotsInstalled() uint64 { return n.machine.restored.Load() }
+func (n *node) SnapshotsInstalled() uint64 {
+	restored := n.machine.restored.Load()
+	if n.resumed && restored > 0 {
+		restored--
+	}
+	return restored
+}

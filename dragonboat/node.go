@@ -66,6 +66,7 @@ type node struct {
 
 	heard   atomic.Pointer[raftio.LeaderInfo]
 	machine *machine
+	resumed bool         // the first snapshot that machine restores is the node's own
 	log     atomic.Value // a dragonboat.ReadonlyLogReader, once the replica has started
 	// membership is the last one that was read through the library; see Members.
 	membership   atomic.Pointer[dragonboat.Membership]
@@ -110,7 +111,6 @@ func (n *node) startReplica() error {
 	if err != nil {
 		return err
 	}
-	n.machine.restored.Store(0) // a snapshot from the node's own disk does not count
 	if n.user, err = n.host.GetNodeUser(n.shardID); err != nil {
 		return err
 	}
@@ -119,6 +119,8 @@ func (n *node) startReplica() error {
 		return err
 	}
 	n.log.Store(log)
+	stored, _ := n.Log()
+	n.resumed = stored > 0
 	n.session = n.host.GetNoOPSession(n.shardID)
 	return nil
 }
