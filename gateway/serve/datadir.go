@@ -56,9 +56,7 @@ func (o Options) OpenDataDir() (_ *DataDir, err error) {
 	}
 	if o.Durable == record.Synced {
 		// What was only written until now is below what is synced from now on.
-		if err := filepath.WalkDir(d.Path, func(path string, _ fs.DirEntry, err error) error {
-			return errors.Join(err, syncFile(path))
-		}); err != nil {
+		if err := syncTree(d.Path); err != nil {
 			return nil, err
 		}
 	}
@@ -170,11 +168,33 @@ func MakeDir(path string) error {
 	return err
 }
 
+// syncTree syncs the whole file system if there are many files, such as those of many groups,
+// because a sync for each would take longer than the library's own start.
+func syncTree(root string) error {
+	const mostSyncs = 256
+	var paths []string
+	err := filepath.WalkDir(root, func(path string, _ fs.DirEntry, err error) error {
+		if paths = append(paths, path); len(paths) > mostSyncs {
+			return fs.SkipAll
+		}
+		return err
+	})
+	if err == nil && len(paths) > mostSyncs {
+		return syncWith(root, func(f *os.File) error { return unix.Syncfs(int(f.Fd())) })
+	}
+	for _, path := range paths {
+		err = errors.Join(err, syncFile(path))
+	}
+	return err
+}
+
 // syncFile syncs a file, or the names in a directory. Tests replace it.
-var syncFile = func(path string) error {
+var syncFile = func(path string) error { return syncWith(path, (*os.File).Sync) }
+
+func syncWith(path string, sync func(*os.File) error) error {
 	f, err := os.Open(path)
 	if err != nil {
 		return err
 	}
-	return errors.Join(f.Sync(), f.Close())
+	return errors.Join(sync(f), f.Close())
 }
