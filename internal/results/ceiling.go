@@ -45,7 +45,13 @@ func (s Step) saturated() bool   { return s.limit != limit.ByProduct && s.limit 
 type Search []Step
 
 // Next returns the outstanding requests of the next step, or 0 if the search has ended.
-func (s Search) Next() int {
+func (s Search) Next() int { return s.next(false) }
+
+// NextInGroups is Next for a load that is divided among Raft groups. It goes on although the CPU is
+// full, because more load gives each group larger batches, which cost less per request.
+func (s Search) NextInGroups() int { return s.next(true) }
+
+func (s Search) next(beyondSaturation bool) int {
 	n := len(s)
 	if n == 0 {
 		return Loads[0]
@@ -58,7 +64,7 @@ func (s Search) Next() int {
 	case down && (gains || last.overwhelmed || s[n-2].overwhelmed):
 		return last.Threads / 4
 	// Threads that poll fill the CPU at any load, so saturation ends the search only once requests queue.
-	case down || !mayGain || last.saturated() && last.queued || n >= len(Loads):
+	case down || !mayGain || last.saturated() && last.queued && !beyondSaturation || n >= len(Loads):
 		return 0
 	}
 	return Loads[n]

@@ -28,7 +28,7 @@ var Questions = []Question{
 		"CPU time and syncs are those of all nodes per request. The ceiling is the fastest closed loop, in requests/s."},
 	{"Failover and restart", faultFigures,
 		"The median and the longest outage are of the dead node's groups. Others is the longest of any other group, and elections counts those that changed their leader or term. " +
-			"A restart of one or all nodes lasts until every group has caught up."},
+			"A restart of one or all nodes lasts until every group has caught up. < marks a run in which the host's CPU was full."},
 }
 
 // Question is a table of some figures.

@@ -23,11 +23,14 @@ import (
 	"raftrig/record"
 )
 
+// activeRate leaves room on the default disk for a product that syncs each write twice.
+const activeRate = 500
+
 // Compare implements [study.Func].
 func Compare(ctx context.Context, c *study.Command) (render.Result, error) {
 	only := study.Only(c, scaling.Parts, study.Default(c, scaling.Parts, []scaling.Part{scaling.Idle, scaling.Active, scaling.Failover}))
 	y := &strategy{
-		command: c, counts: option.GroupCounts(c.Options), rate: c.Rate(option.RATE, figures.ModerateRate), window: c.Window(study.Default(c, 10*time.Second, 4*time.Second)),
+		command: c, counts: option.GroupCounts(c.Options), rate: c.Rate(option.RATE, activeRate), window: c.Window(study.Default(c, 10*time.Second, 4*time.Second)),
 		parts: results.Where(scaling.Parts, func(p scaling.Part) bool { return slices.Contains(only, p) }), failures: map[cluster]map[scaling.Part]string{},
 	}
 	switch {

@@ -46,7 +46,7 @@ func (c cluster) resultsOf(p scaling.Part) []study.Result {
 
 // threads is the next closed loop of the search for the ceiling; 0 at its end.
 func (c cluster) threads() int {
-	return results.Search(results.Map(study.Records(c.resultsOf(scaling.Ceiling)), results.StepOf)).Next()
+	return results.Search(results.Map(study.Records(c.resultsOf(scaling.Ceiling)), results.StepOf)).NextInGroups()
 }
 
 // todo returns the parts that a cluster still lacks. It has none after the failure of its first,
@@ -73,7 +73,7 @@ func (y *strategy) Next(s *study.Subject) (study.Job, bool) {
 }
 
 // faultRate is low, so that an outage is that of elections and not of a backlog.
-func (y *strategy) faultRate() int64 { return min(y.rate, 500) }
+func (y *strategy) faultRate() int64 { return min(y.rate, 100) }
 
 func (y *strategy) job(c cluster, p scaling.Part) study.Job {
 	job := study.Job{Kind: c.kind(p), Servers: []string{option.RAFT_GROUPS.Is(c.groups)}, Optional: true}
