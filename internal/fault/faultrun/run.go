@@ -726,7 +726,9 @@ func (r *Run) answered(at time.Duration, nodes []loadgen.NodeStatus) {
 		behind := slices.ContainsFunc(m.Nodes, func(id int) bool {
 			// After a cold start the leader is still replaying its own log.
 			n := loadgen.StatusOf(nodes, id)
-			return r.Roster.Has(id) && (n.Err != nil || m.groups.behind(n) != nil || cluster.Progress(n) < max(m.target, m.floor) || cluster.Progress(n)+slack < cluster.Progress(*leader))
+			// A sum over groups says nothing of the lag, because each node is ahead in those that it leads.
+			lags := n.Groups == nil && cluster.Progress(n)+slack < cluster.Progress(*leader)
+			return r.Roster.Has(id) && (n.Err != nil || m.groups.behind(n) != nil || cluster.Progress(n) < max(m.target, m.floor) || lags)
 		})
 		if behind {
 			m.CaughtUpS = nil
