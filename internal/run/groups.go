@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"raftrig/internal/cluster"
 	"raftrig/internal/fault/groupprobe"
@@ -48,11 +49,10 @@ func (r *Run) recordGroups(_ context.Context, run *record.Run) {
 	}
 	run.Groups.Led = cluster.Led(r.window.opened)
 	before, after := cluster.Reigns(r.window.opened), cluster.Reigns(r.window.closed)
-	if len(before) != run.Knobs.Groups || len(after) != run.Knobs.Groups {
-		return // no node has answered, which the verdict reports
-	}
-	for group := range run.Knobs.Groups {
-		if before[group] != after[group] {
+	// A node that did not answer may still lead its groups. The verdict reports it in any case.
+	silent := slices.ContainsFunc(slices.Concat(r.window.opened, r.window.closed), func(n loadgen.NodeStatus) bool { return n.Err != nil })
+	for group := range min(len(before), len(after)) {
+		if unknown := silent && min(before[group].Leader, after[group].Leader) == 0; before[group] != after[group] && !unknown {
 			run.Groups.Elections++
 		}
 	}
