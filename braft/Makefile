@@ -13,8 +13,8 @@ rig-rules := braft
 # --- Several Raft groups, which only the common front end serves ---
 
 MAX_GROUPS := 4096
-GROUP_KIB := 256
-GROUP_FILES := 6
+GROUP_KIB := 128
+GROUP_FILES := 4
 GROUP_DESIGN := Groups share connections, worker threads and a store for votes; each has its own log, syncs, timers and heartbeats.
 rig-default-frontend = $(if $(filter-out 1,$(RAFT_GROUPS)),common)
 UNSUPPORTED = $(if $(rig-groups),$(if $(rig-common),,its native front end runs one Raft group: omit FRONTEND=native or RAFT_GROUPS))

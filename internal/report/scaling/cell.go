@@ -98,7 +98,7 @@ func CellOf(product string, groups int, runs []*record.Run) Cell {
 		if f.Part == Ceiling && limitedBy != limit.ByProduct {
 			s.Bound = results.AtLeast
 		}
-		if saturated, _ := r.CPULimited(); saturated && r.Script != "" {
+		if saturated, _ := r.CPULimited(); saturated && r.Script != "" && f.Key != otherElections.Key {
 			s.Bound = cmp.Or(s.Bound, results.AtMost)
 		}
 		if s.Invalid = results.Distinct(r.Verdict.Reasons, func(why record.Reason) string { return why.Code }); known {
