@@ -105,7 +105,9 @@ func (p *process) hostConfig() config.NodeHostConfig {
 	if o.Durable != record.Synced {
 		// The wrapper also keeps tan from preallocating each 64 MiB log file. With DATA_DIR on a
 		// tmpfs that allocates every page at once, and all nodes stall at the same log index.
-		files = unsynced{files}
+		if files = (unsynced{files}); p.logStore() == nil {
+			files = forPebble(files)
+		}
 	}
 	c.MaxSendQueueSize, c.MaxReceiveQueueSize = sendQueueBytes, sendQueueBytes
 	c.Expert = config.ExpertConfig{

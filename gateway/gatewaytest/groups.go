@@ -19,7 +19,7 @@ func testGroups(t *testing.T, product Product) {
 		t.Skip("serve.Program.StartGroups is nil")
 	}
 	const groups = 8
-	for _, durable := range []string{record.Memory, record.Synced} {
+	for _, durable := range []string{record.Memory, record.Written, record.Synced} {
 		t.Run(durable, func(t *testing.T) {
 			p := product.Servers()
 			flags := append([]string{"-" + serve.GroupsFlag, strconv.Itoa(groups), "-snapshot-threshold", "20", "-snapshot-trailing", "10"}, p.QuickElections...)
