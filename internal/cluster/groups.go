@@ -109,6 +109,18 @@ func Led(nodes []loadgen.NodeStatus) []int {
 	return led[1:]
 }
 
+// LeadingMost is loadgen.Leading, or with several groups the node that leads most, even if some have no leader.
+func LeadingMost(nodes []loadgen.NodeStatus) *loadgen.NodeStatus {
+	if !Grouped(nodes) {
+		return loadgen.Leading(nodes)
+	}
+	led := Led(nodes)
+	if most := slices.Max(led); most > 0 {
+		return new(loadgen.StatusOf(nodes, slices.Index(led, most)+1))
+	}
+	return nil
+}
+
 // Leaderless describes the groups without a leader, or returns "" if there are none or the nodes have one group.
 func Leaderless(nodes []loadgen.NodeStatus) string {
 	reigns := Reigns(nodes)

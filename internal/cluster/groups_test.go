@@ -102,3 +102,16 @@ func TestBalance(t *testing.T) {
 		})
 	}
 }
+
+// Among many groups, one is often between leaders. A fault must still find its node.
+func TestLeadingMostIgnoresLeaderlessGroups(t *testing.T) {
+	groups := []loadgen.GroupStatus{{Leader: 2, Term: 1}, {Term: 2}, {Leader: 1, Term: 1}, {Leader: 2, Term: 1}}
+	nodes := []loadgen.NodeStatus{{Node: 1, Groups: groups}, {Node: 2, Groups: groups}}
+	if got := LeadingMost(nodes); got == nil || got.Node != 2 {
+		t.Errorf("got %+v, want node 2", got)
+	}
+	clear(groups)
+	if got := LeadingMost(nodes); got != nil {
+		t.Errorf("got %+v without any leader", got)
+	}
+}

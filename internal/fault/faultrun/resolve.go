@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"raftrig/internal/cluster"
 	"raftrig/internal/fault"
 	"raftrig/loadgen"
 )
@@ -57,7 +58,7 @@ func (r *Run) resolve(step fault.Step, o outlook) (f fault.Fault, leader loadgen
 		ctx, cancel := context.WithTimeout(context.Background(), timeout)
 		nodes := r.status(ctx)
 		cancel()
-		if l := loadgen.Leading(nodes); l != nil {
+		if l := cluster.LeadingMost(nodes); l != nil {
 			leader = *l
 		}
 		f, err = step.Resolve(r.Roster.Members(), r.Roster.NonVoters(), leader.Node)
