@@ -39,14 +39,14 @@ func (s Set) Chart(subtitle string, shown ...Figure) chart.Chart {
 
 // curve is that of one product.
 func (s Set) curve(f Figure, line chart.Curve) chart.Curve {
-	if s[0].Class == ByAdapter {
+	if line.Name = s[0].Product; s[0].Class == ByAdapter {
 		line.Look = "dashed"
 	}
 	for _, groups := range s.counts() {
 		at := chart.Point{X: float64(groups), Y: math.NaN()}
 		if v, valid := s.at(groups).value(f); v.Known() {
 			at.Y, at.Low, at.High, at.Bound, at.Invalid = v.Median(), v.Low(), v.High(), v.Bound, !valid
-			at.Tip = fmt.Sprintf("%s with %d groups: %s", s[0].Product, groups, v.Format(f.format))
+			at.Tip = fmt.Sprintf("%s: %s", Name(s[0].Product, groups), v.Format(f.format))
 		}
 		line.Points = append(line.Points, at)
 	}
