@@ -55,11 +55,13 @@ func preVoteTerm(command any) uint64 {
 // because the shallower method wins. Type inference then finds types that this package cannot name.
 type preVoteMethod struct {
 	*raft.NetworkTransport
-	olderRelease
+	olderRelease //lint:ignore U1000 its method is used with releases before 1.7.0
 }
 
+//lint:ignore U1000 as above
 type olderRelease struct{ withoutPreVote }
 
+//lint:ignore U1000 as above
 type withoutPreVote interface {
 	RequestPreVote(raft.ServerID, raft.ServerAddress, *struct{}, *struct{}) error
 }

@@ -38,14 +38,14 @@ func TestHosts(t *testing.T) {
 
 func TestCluster(t *testing.T) {
 	c := record.Cluster{LeaderBefore: 2, TermBefore: 7, Log: "in memory", Emulated: true}
-	if got := cluster(c); got != "leader node 2 term 7, in memory, emulated network" {
+	if got := cluster(&record.Run{Cluster: c}); got != "leader node 2 term 7, in memory, emulated network" {
 		t.Error(got)
 	}
 	c = record.Cluster{Nodes: []record.Node{{Settings: map[string]string{record.Frontend: record.Common, record.Profile: record.Stock}}}}
 	if got := servers(c); got != "common front end, stock profile" {
 		t.Error(got)
 	}
-	if got := cluster(record.Cluster{}); got != "" {
+	if got := cluster(&record.Run{}); got != "" {
 		t.Error(got)
 	}
 }

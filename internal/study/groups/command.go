@@ -124,8 +124,8 @@ func (y *strategy) cells() (all scaling.Set) {
 // setting says what the figures were measured under.
 func (y *strategy) setting() string {
 	for _, s := range y.subjects {
-		for _, r := range s.Results {
-			where := "the fleet's own network and disks"
+		if len(s.Results) > 0 {
+			r, where := s.Results[0], "the fleet's own network and disks"
 			if r.Conditions != nil {
 				where = r.Conditions.String()
 			}
