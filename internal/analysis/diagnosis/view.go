@@ -211,7 +211,7 @@ func read(r *record.Run) *view {
 	}
 	if v.raftGroups = r.Knobs.Groups; r.Grouped() && len(v.voters) > 0 {
 		v.before, v.after = reign{0, v.voters[0], 0}, reign{r.MeasuredS, v.voters[0], 0}
-		if r.Groups != nil && r.Script == "" { // faults are meant to cause them
+		if r.Groups != nil && len(r.Faults) == 0 { // faults are meant to cause them
 			v.groupElections = r.Groups.Elections
 		}
 	}
