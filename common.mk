@@ -33,7 +33,8 @@ include $(RIG)/mk/describe.mk  # the target that prints the variables for raftri
 # --- The client ---
 
 # With FRONTEND=common, one client serves every library, and the nodes form the cluster themselves.
-rig-common = $(and $(LIBRARY_READS),$(filter common,$(or $(FRONTEND),$(rig-default-frontend))))
+rig-chosen-frontend = $(or $(FRONTEND),$(rig-default-frontend))
+rig-common = $(and $(LIBRARY_READS),$(filter common,$(rig-chosen-frontend)))
 rig-frontend = $(if $(rig-common),common,native)
 rig-client = bin/$(if $(rig-common),common,$(PRODUCT))-client
 rig-client-flags = $(if $(rig-common),$(rig-common-flags),$(CLIENT_FLAGS))

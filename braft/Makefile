@@ -15,9 +15,11 @@ rig-rules := braft
 MAX_GROUPS := 4096
 GROUP_KIB := 128
 GROUP_FILES := 4
-GROUP_DESIGN := Groups share connections, worker threads and a store for votes; each has its own log, syncs, timers and heartbeats.
+GROUP_DESIGN := Groups share connections, worker threads and a store for votes; \
+	each has its own log, syncs, timers and heartbeats.
 rig-default-frontend = $(if $(filter-out 1,$(RAFT_GROUPS)),common)
-UNSUPPORTED = $(if $(rig-groups),$(if $(rig-common),,its native front end runs one Raft group: omit FRONTEND=native or RAFT_GROUPS))
+no-groups = $(if $(rig-common),,its native front end runs one Raft group: omit FRONTEND=native or RAFT_GROUPS)
+UNSUPPORTED = $(if $(rig-groups),$(no-groups))
 
 # --- Starting a node ---
 
@@ -106,7 +108,8 @@ variant: programs
 # --- The common front end alone, which requires only a C++ compiler ---
 
 front-dir := $(BIN)/braft-front
-front-objects := $(patsubst %,$(front-dir)/%.o,calls connection leaders listener protocol requests server spans store table)
+front-parts := calls connection leaders listener protocol requests server spans store table
+front-objects := $(patsubst %,$(front-dir)/%.o,$(front-parts))
 front-cxx = $(CXX) -std=c++23 -pthread -Wall -Wextra -Werror
 vpath %.cc server/front server
 $(front-dir)/%.o: %.cc $(wildcard server/front/*.h server/requests.h server/expect.h)

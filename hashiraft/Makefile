@@ -14,7 +14,8 @@ WINDOW_SETTINGS := MaxAppendEntries (-max-append, 64) or MaxRPCsInFlight (-max-r
 MAX_GROUPS := 4096
 GROUP_KIB := 512
 GROUP_FILES := 8
-GROUP_DESIGN := Each group is a library instance with its own log, syncs, heartbeats and goroutines; only the connections are shared, by our multiplexer.
+GROUP_DESIGN := Each group is a library instance with its own log, syncs, heartbeats and goroutines; \
+	only the connections are shared, by our multiplexer.
 GROUPS_BY_ADAPTER := 1
 
 include ../gateway/gateway.mk
