@@ -69,6 +69,7 @@ var quickSteps = []quickStep{
 	// make demo has built from nothing. The other servers and clients need not be linked twice.
 	{"make install", `cp -Rn "$BUILT"/{*-server,*-client,etcd-build,nats-build} bin 2>/dev/null || :; %s`, 0, "^installed /.*/prefix/.local/bin/raftrig$"},
 	{"raftrig choose", "%s PRODUCTS=dragonboat ONLY=crashes ELECTION_TIMEOUT=1s FLAGS='" + lenient + "'" + evenIfInvalid, 0, `^dragonboat\b`},
+	{"raftrig compare", "%s RAFT_GROUPS=2 ONLY=idle WINDOW=1s" + evenIfInvalid, 0, `^dragonboat +2 `},
 	{"raftrig faults", "%s PRODUCTS=etcd REPEATS=1 RATE=100 WARMUP=1s MEASURE=1s FAULTS='calm pause follower for 100ms'" + evenIfInvalid, 0, "^pause follower for 100ms "},
 	{"raftrig hashiraft up", "%s RATE=200 WARMUP=0 MEASURE=0.5s" + evenIfInvalid, 0, "^hashiraft  open  200/s\n^node 3 stopped$"},
 	// This user has no Go. TestPullRequest in sweepcmd runs ab with a folder from a checkout.

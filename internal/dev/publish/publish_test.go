@@ -43,8 +43,8 @@ func get(t *testing.T, root, name string) []byte {
 // The committed tables and charts are what make table generates. The copy starts without
 // them, so a part that is no longer generated fails too.
 func TestPublishedIsCurrent(t *testing.T) {
-	root, generated := t.TempDir(), []string{"README.md", "docs/results.md"}
-	tables := regexp.MustCompile(`(?s)(<!-- (?:table|disk|faults|operations|long|conditions|ceilings|knees) -->\n).*?(<!-- \w+ end -->)`)
+	root, generated := t.TempDir(), []string{"README.md", "docs/results.md", "docs/groups-results.md"}
+	tables := regexp.MustCompile(`(?s)(<!-- (?:table|disk|faults|operations|long|conditions|ceilings|knees|question \d) -->\n).*?(<!-- [\w ]+ end -->)`)
 	for _, page := range generated {
 		put(t, root, map[string]string{page: string(tables.ReplaceAll(get(t, repository, page), []byte("$1$2")))})
 	}
