@@ -6,6 +6,7 @@ import (
 	"io"
 	"maps"
 	"math/rand/v2"
+	"net"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -82,6 +83,9 @@ func (c *elastic) start(id int, gate func()) {
 	if c.dir != "" {
 		args = append(args, "-data", filepath.Join(c.dir, strconv.Itoa(id)))
 	}
+	if c.states[id] != nil {
+		c.awaitFreePort(id)
+	}
 	c.states[id] = &gatedState{kv.New(), gate}
 	c.nodes[id] = startReplica(c.t, c.product.Server(), c.states[id], args).(reconfigurable)
 }
@@ -98,6 +102,19 @@ func (c *elastic) restart(ids ...int) {
 	for _, id := range ids {
 		c.start(id, nil)
 	}
+}
+
+// awaitFreePort is for a node that has run before. A process that a parallel test has forked holds
+// a copy of its listener until the exec.
+func (c *elastic) awaitFreePort(id int) {
+	c.until("a free port", func() string {
+		conn, err := net.Dial("tcp", net.JoinHostPort(c.hosts[id-1], strconv.Itoa(c.product.Server().RaftPort)))
+		if err != nil {
+			return ""
+		}
+		conn.Close()
+		return fmt.Sprintf("node %d still listens", id)
+	})
 }
 
 // atLeader calls f for the leader until it succeeds, and returns that leader.
