@@ -22,7 +22,7 @@ func TestRulesCompleteTheDescription(t *testing.T) {
 	}
 	const far = `EMULATION={"rtt_us":[250000],"sync_us":[2000]} `
 	root := folderWith(t, map[string]string{
-		"copy/Makefile": strings.NewReplacer("PRODUCT := braft", "PRODUCT := copy\nMAX_ENTRIES_SIZE = 9\nWINDOW_SETTINGS = own\nUNSUPPORTED = mine", "include ..", "include "+home).Replace(string(braft)),
+		"copy/Makefile": strings.NewReplacer("PRODUCT := braft", "PRODUCT := copy\nMAX_ENTRIES_SIZE = 9\nWINDOW_SETTINGS = own", "UNSUPPORTED = ", "UNSUPPORTED = mine", "include ..", "include "+home).Replace(string(braft)),
 	})
 	for name, help := range map[string]string{"old": "--port", "new": "--shared"} {
 		if err := os.WriteFile(filepath.Join(root, name), []byte("#!/bin/sh\necho "+help+"\n"), 0o755); err != nil {
