@@ -64,7 +64,7 @@ func TestTable(t *testing.T) {
 		t.Fatal(err)
 	}
 	before := map[string]string{}
-	for _, name := range []string{"README.md", "docs/results.md"} {
+	for _, name := range []string{"README.md", "docs/results.md", "docs/groups-results.md"} {
 		text, err := os.ReadFile(name)
 		if err != nil {
 			t.Fatal(err)

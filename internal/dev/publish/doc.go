@@ -1,4 +1,4 @@
-// Package publish generates the tables of README.md and docs/results.md, and their charts,
+// Package publish generates the tables of README.md and the pages of results, and their charts,
 // from a folder of figures. It refuses held-out conditions that are also in the fit. Published
 // records keep their diagnosis, but not its observed series. A rate that an older version stored
 // is shown as an unconfirmed candidate.
