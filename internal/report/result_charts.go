@@ -2,6 +2,7 @@ package report
 
 import (
 	"cmp"
+	"encoding/json/v2"
 	"fmt"
 	"html/template"
 	"math"
@@ -18,11 +19,12 @@ import (
 
 // drawRuns sets the charts that suit the result's runs.
 func (e *result) drawRuns() {
-	runs := where(e.Runs, func(x *run) bool { return x.Rec != nil && !x.unfinished() })
-	if records := results.Map(runs, func(x *run) *record.Run { return x.Rec }); e.Command == "compare" && slices.ContainsFunc(records, (*record.Run).Grouped) {
-		e.Charts = append(e.Charts, scaling.Cells(records).Chart("").HTML())
+	var cells scaling.Set
+	if json.Unmarshal(e.Cells, &cells) == nil && len(cells) > 0 {
+		e.Charts = append(e.Charts, cells.Chart("").HTML())
 		return
 	}
+	runs := where(e.Runs, func(x *run) bool { return x.Rec != nil && !x.unfinished() })
 	faulty := where(runs, func(x *run) bool { return len(x.Rec.Faults) > 0 })
 	open := where(runs, func(x *run) bool { return x.Mode == "open" && len(x.Rec.Faults) == 0 })
 	closed := where(runs, func(x *run) bool { return x.Mode == "closed" && len(x.Rec.Faults) == 0 })

@@ -2,6 +2,7 @@ package study
 
 import (
 	"cmp"
+	"encoding/json/v2"
 	"errors"
 	"fmt"
 	"os"
@@ -12,6 +13,7 @@ import (
 	"raftrig/internal/option"
 	"raftrig/internal/option/repeat"
 	"raftrig/internal/render"
+	"raftrig/internal/report/scaling"
 	"raftrig/internal/results"
 	"raftrig/internal/results/saved"
 	"raftrig/internal/study/engine"
@@ -28,6 +30,9 @@ type Answerer interface {
 
 // RateFinder is a Strategy that confirms a rate per subject, for its chart.
 type RateFinder interface{ Rates() map[string]saved.Rate }
+
+// GroupComparer is a Strategy that has figures per number of Raft groups, for its chart.
+type GroupComparer interface{ Cells() scaling.Set }
 
 // Save keeps what the command has shown, for the report page. asked are the options as the user gave
 // them, and status is the command's error. A plan without a result keeps the medians of its runs.
@@ -64,6 +69,11 @@ func (c *Command) Save(asked option.Set, result render.Result, status error) err
 	}
 	if finder, ok := p.Strategy.(RateFinder); ok && result != nil {
 		r.Rates = finder.Rates()
+	}
+	if comparer, ok := p.Strategy.(GroupComparer); ok {
+		if r.Cells, err = json.Marshal(comparer.Cells().ForChart(hide), json.Deterministic(true)); err != nil {
+			return err
+		}
 	}
 	r.Problem = hide(p.problem(status))
 	return r.Write(dir)

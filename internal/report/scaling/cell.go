@@ -61,30 +61,18 @@ type Sample struct {
 	Invalid []string `json:"invalid,omitempty"`
 }
 
-// partOf tells a run's part from its record.
-func partOf(r *record.Run) Part {
-	switch {
-	case len(r.Faults) > 0 && len(r.Faults[0].Nodes) > 1:
-		return Restart
-	case r.Script != "":
-		return Failover
-	case r.Knobs.Mode == "closed":
-		return Ceiling
-	case r.Knobs.Rate == IdleRate && (r.Knobs.ActiveGroups == 1 || !r.Grouped()):
-		return Idle
-	}
-	return Active
-}
-
-// CellOf takes the figures from the runs of one cluster, in the order of time.
-func CellOf(product string, groups int, runs []*record.Run) Cell {
+// CellOf takes the figures from the runs of one cluster. The caller names their parts, because the
+// record of an active run can equal that of an idle one.
+func CellOf(product string, groups int, runs map[Part][]*record.Run) Cell {
 	c := Cell{Product: product, Groups: groups, Figures: map[string]Sample{}}
 	byPart := map[Part]*record.Run{}
-	for _, r := range runs {
-		byPart[partOf(r)], c.Version = r, cmp.Or(r.Cluster.Versions[r.Product], c.Version)
+	for _, part := range Parts {
+		for _, r := range runs[part] {
+			byPart[part], c.Version = r, cmp.Or(r.Cluster.Versions[r.Product], c.Version)
+		}
 	}
 	limitedBy := limit.ByProduct
-	if closed := results.Where(runs, func(r *record.Run) bool { return partOf(r) == Ceiling }); len(closed) > 0 {
+	if closed := runs[Ceiling]; len(closed) > 0 {
 		var best int
 		best, limitedBy = results.Search(results.Map(closed, results.StepOf)).Best()
 		byPart[Ceiling] = closed[best]
@@ -106,18 +94,6 @@ func CellOf(product string, groups int, runs []*record.Run) Cell {
 		}
 	}
 	return c
-}
-
-// Cells is CellOf for the runs of a whole comparison.
-func Cells(runs []*record.Run) (all Set) {
-	for _, product := range results.Distinct(runs, func(r *record.Run) string { return r.Product }) {
-		own := results.Where(runs, func(r *record.Run) bool { return r.Product == product })
-		count := func(r *record.Run) int { return max(1, r.Knobs.Groups) }
-		for _, groups := range slices.Compact(slices.Sorted(slices.Values(results.Map(own, count)))) {
-			all = append(all, CellOf(product, groups, results.Where(own, func(r *record.Run) bool { return count(r) == groups })))
-		}
-	}
-	return all
 }
 
 // Set is the cells of one comparison, or of several that repeat it.

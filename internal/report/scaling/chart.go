@@ -37,6 +37,13 @@ func (s Set) Chart(subtitle string, shown ...Figure) chart.Chart {
 	return c
 }
 
+// ForChart returns what Chart needs, with each name passed through hide. The other texts may name a host.
+func (s Set) ForChart(hide func(string) string) Set {
+	return results.Map(s, func(c Cell) Cell {
+		return Cell{Product: hide(c.Product), Groups: c.Groups, Class: c.Class, Figures: c.Figures}
+	})
+}
+
 // curve is that of one product.
 func (s Set) curve(f Figure, line chart.Curve) chart.Curve {
 	if line.Name = s[0].Product; s[0].Class == ByAdapter {

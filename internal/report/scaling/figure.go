@@ -2,6 +2,7 @@ package scaling
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 
 	"raftrig/internal/analysis/figures"
@@ -57,7 +58,7 @@ var (
 	loadFigures  = []Figure{p99, cpu, syncs, Throughput}
 	faultFigures = []Figure{medianOutage, LongestOutage, othersOutage, otherElections, restartOne, RestartAll}
 	// Figures lists them all.
-	Figures = append(append(idleFigures[:len(idleFigures):len(idleFigures)], loadFigures...), faultFigures...)
+	Figures = slices.Concat(idleFigures, loadFigures, faultFigures)
 )
 
 // scaled formats a multiple of a value with two significant digits, or without a fraction.

@@ -9,6 +9,7 @@ import (
 
 	"raftrig/internal/render"
 	"raftrig/internal/results"
+	"raftrig/internal/text/plural"
 )
 
 var classes = []struct {
@@ -130,10 +131,7 @@ func (s Set) designs() (lines render.Notes) {
 
 // Name describes a product's cluster.
 func Name(product string, groups int) string {
-	if groups == 1 {
-		return product + " with 1 group"
-	}
-	return fmt.Sprintf("%s with %d groups", product, groups)
+	return product + " with " + plural.Count(groups, "group")
 }
 
 // caveats name the parts that failed or are INVALID.

@@ -40,6 +40,8 @@ type Result struct {
 	Runs   []Run    `json:"runs"`
 	// Rates are those that choose has confirmed, by product.
 	Rates map[string]Rate `json:"rates,omitempty"`
+	// Cells are the figures of compare with RAFT_GROUPS, as a scaling.Set.
+	Cells jsontext.Value `json:"cells,omitempty"`
 }
 
 // Rate is in requests per second.

@@ -2,12 +2,14 @@ package commands
 
 import (
 	"errors"
+	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 	"testing"
 
+	"raftrig/internal/report"
 	"raftrig/internal/study"
 	"raftrig/record"
 )
@@ -100,5 +102,31 @@ func TestActiveGroupsFitEachCount(t *testing.T) {
 	l.raftrig("compare PRODUCTS=slow RAFT_GROUPS=16,256 ACTIVE_GROUPS=48 RATE=500 ONLY=active").expect(0)
 	if len(loads) != 2 || !strings.Contains(loads[0], "ACTIVE_GROUPS=16") || !strings.Contains(loads[1], "ACTIVE_GROUPS=48") {
 		t.Errorf("%q", loads)
+	}
+}
+
+// The load of such an active run is that of an idle one.
+func TestActiveRunAtTheIdleRate(t *testing.T) {
+	groupsLab(t).raftrig("compare PRODUCTS=slow RAFT_GROUPS=1,16 ACTIVE_GROUPS=1 RATE=20 ONLY=active").expect(0,
+		`^Active groups`, `^slow +1 +0.5`, `^slow +16 +0.5`, `!^Idle groups`)
+}
+
+func TestPageHasTheCommandsChartOfGroups(t *testing.T) {
+	for line, want := range map[string]bool{"RAFT_GROUPS=1,16 RATE=500 ONLY=idle": true, "RAFT_GROUPS=16 RATES=200,500 REPEATS=1": false} {
+		l := groupsLab(t)
+		if !want {
+			l.edit = func(_ study.Job, run *record.Run) { run.Knobs.Groups = 16 }
+		}
+		l.raftrig("compare PRODUCTS=slow,fast " + line).expect(0)
+		r, err := report.Open(t.Context(), []string{l.path("results")}, report.Options{})
+		if err != nil || r.Write(l.path("page.html")) != nil || len(r.Entries) != 1 {
+			t.Fatal(line, err)
+		}
+		page, _ := os.ReadFile(l.path("page.html"))
+		for _, text := range []string{"Many Raft groups per node", "Dashed lines are libraries"} { // the lab's products declare no groups of their own
+			if strings.Contains(string(page), text) != want {
+				t.Errorf("%s: the page has %q: %t", line, text, !want)
+			}
+		}
 	}
 }

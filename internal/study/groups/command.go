@@ -84,7 +84,7 @@ type result struct {
 
 // Report implements study.Strategy.
 func (y *strategy) Report() (render.Result, error) {
-	r := result{Setting: y.setting(), Cells: y.cells(), Runs: map[string][]study.Brief{}}
+	r := result{Setting: y.setting(), Cells: y.Cells(), Runs: map[string][]study.Brief{}}
 	var started time.Time
 	for _, s := range y.subjects {
 		if r.Runs[s.Name] = s.Briefs(); started.IsZero() && len(s.Results) > 0 {
@@ -104,14 +104,17 @@ func (y *strategy) Report() (render.Result, error) {
 }
 
 // Answer implements study.Answerer.
-func (y *strategy) Answer() string { return y.cells().Answer() }
+func (y *strategy) Answer() string { return y.Cells().Answer() }
 
-func (y *strategy) cells() (all scaling.Set) {
+// Cells implements study.GroupComparer.
+func (y *strategy) Cells() (all scaling.Set) {
 	for i, s := range y.subjects {
 		for _, groups := range y.counts {
-			var runs []*record.Run
+			runs := map[scaling.Part][]*record.Run{}
 			if !s.Violated() && !s.Changed() {
-				runs = study.Records(cluster{s, groups}.results())
+				for _, p := range y.parts {
+					runs[p] = study.Records(cluster{s, groups}.resultsOf(p))
+				}
 			}
 			c := scaling.CellOf(s.Name, groups, runs)
 			c.Class, c.Design, c.Failures = y.designs[i].Class, y.designs[i].Design, y.failures[cluster{s, groups}]

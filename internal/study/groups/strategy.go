@@ -38,8 +38,6 @@ type cluster struct {
 // kind names a run as "GROUPS PART", and that of a ceiling as "GROUPS ceiling THREADS".
 func (c cluster) kind(p scaling.Part) string { return fmt.Sprintf("%d %s", c.groups, p) }
 
-func (c cluster) results() []study.Result { return c.resultsOf("") }
-
 func (c cluster) resultsOf(p scaling.Part) []study.Result {
 	return results.Where(c.Results, func(r study.Result) bool { return strings.HasPrefix(r.Kind, c.kind(p)) })
 }
