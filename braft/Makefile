@@ -70,7 +70,7 @@ no-header = BRAFT_PREFIX has to hold brpc 1.11.0 to 1.15.0 and the braft that wa
 
 include ../common.mk
 
-.PHONY: variant null check-front stats knobs
+.PHONY: findings variant null check-front stats knobs
 
 # --- Building the server ---
 
@@ -92,11 +92,15 @@ ifndef BRAFT_SERVER
 	@$(MAKE) --no-print-directory -s -C $(CMAKE_DIR) braft-server >&2
 endif
 
-check: server ## the server's own tests
+check: server findings ## the server's own tests
 ifeq ($(BRAFT_SERVER),)
 	@$(MAKE) --no-print-directory -s -C $(CMAKE_DIR) server_test faulty-server
 	@$(CMAKE_DIR)/server_test
 endif
+
+findings: server ## show braft's stale vote with the library alone
+	@$(MAKE) --no-print-directory -s -C $(CMAKE_DIR) stale_vote
+	@$(CMAKE_DIR)/stale_vote
 
 # For ab, variant builds with the brpc and braft in the folder OF, and prints the option that selects the result.
 VARIANT = $(call quote,$(BIN)/braft-variant-$(AS))

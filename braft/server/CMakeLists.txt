@@ -111,4 +111,7 @@ add_executable(faulty-server EXCLUDE_FROM_ALL state.cc $<TARGET_OBJECTS:braft-se
 target_compile_definitions(faulty-server PRIVATE RAFTRIG_FAULTS)
 target_link_libraries(faulty-server PRIVATE parts)
 target_link_libraries(server_test PRIVATE parts)
-set_target_properties(server_test faulty-server PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})
+# It takes only the libraries and their flags from parts.
+add_executable(stale_vote EXCLUDE_FROM_ALL ../findings/stale_vote.cc)
+target_link_libraries(stale_vote PRIVATE parts)
+set_target_properties(server_test faulty-server stale_vote PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})
