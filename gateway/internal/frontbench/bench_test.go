@@ -59,7 +59,7 @@ func TestComparesGroups(t *testing.T) {
 	if status := Main([]string{"-groups", "10", "-rounds", "1", "-window", "20ms"}, &out, &out); status != 0 {
 		t.Fatalf("exit status %d: %s", status, &out)
 	}
-	if rows := regexp.MustCompile(`(?m)^(closed|open) +[13] .*(met|MISSED)$`).FindAllString(out.String(), -1); len(rows) != 4 {
-		t.Errorf("expected four rows: %s", &out)
+	if rows := regexp.MustCompile(`(?m)^(closed|open) +[13] .*(met|MISSED)$`).FindAllString(out.String(), -1); len(rows) != 6 {
+		t.Errorf("expected six rows: %s", &out)
 	}
 }

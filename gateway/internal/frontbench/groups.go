@@ -32,13 +32,18 @@ type nullCluster struct {
 }
 
 // compareGroups measures the load generator's CPU per request with one Raft group and with many.
-// Three nodes add the cost of dividing the requests among three connections.
+// Three nodes add the cost of dividing the requests among three connections, which a baseline
+// with one group per node has too.
 func compareGroups(ctx context.Context, out io.Writer, groups, rounds int, window time.Duration) error {
 	// A server is killed when the thread that started it ends, and each run's lane ends its thread.
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	one, three := []string{host}, []string{host, "127.0.0.2", "127.0.0.3"}
-	clusters := []*nullCluster{{groups: 1, hosts: one}, {groups: groups, hosts: one}, {groups: 1, hosts: three}, {groups: groups, hosts: three}}
+	clusters := []*nullCluster{
+		{groups: 1, hosts: one}, {groups: groups, hosts: one},
+		{groups: 1, hosts: three}, {groups: groups, hosts: three},
+		{groups: len(three), hosts: three}, {groups: groups, hosts: three},
+	}
 	for _, c := range clusters {
 		for i, addr := range c.hosts {
 			s := &server{addr: netip.AddrPortFrom(netip.MustParseAddr(addr), c.port), argv: []string{
@@ -64,14 +69,14 @@ func compareGroups(ctx context.Context, out io.Writer, groups, rounds int, windo
 		}
 	}
 	fmt.Fprintf(out, "client CPU per request (user + system), %d B, %d outstanding or %d req/s; median (min-max) of %d interleaved rounds\n", size, outstanding, openRate, rounds)
-	rows := render.Table{{"loop", "nodes", "1 group, us", fmt.Sprintf("%d groups, us", groups), "ratio", fmt.Sprintf("target %g", groupsTarget)}}
+	rows := render.Table{{"loop", "nodes", "baseline's groups", "baseline, us", fmt.Sprintf("%d groups, us", groups), "ratio", fmt.Sprintf("target %g", groupsTarget)}}
 	for i := 0; i < len(clusters); i += 2 {
 		for _, mode := range modes {
 			sole, many := clusters[i].cpuUS[mode], clusters[i+1].cpuUS[mode]
 			_, soleText := spread(rounds, func(r int) float64 { return sole[r] })
 			_, manyText := spread(rounds, func(r int) float64 { return many[r] })
 			ratio, ratioText := spread(rounds, func(r int) float64 { return many[r] / sole[r] })
-			rows = append(rows, []string{mode.String(), strconv.Itoa(len(clusters[i].hosts)), soleText, manyText, ratioText, met(ratio <= groupsTarget)})
+			rows = append(rows, []string{mode.String(), strconv.Itoa(len(clusters[i].hosts)), strconv.Itoa(clusters[i].groups), soleText, manyText, ratioText, met(ratio <= groupsTarget)})
 		}
 	}
 	fmt.Fprint(out, rows.Document().Text(0))
