@@ -32,8 +32,12 @@ include $(RIG)/mk/describe.mk  # the target that prints the variables for raftri
 
 # --- The client ---
 
+# rig-apply-us is APPLY in microseconds, and empty without a cost.
+rig-apply-us = $(filter-out 0,$(patsubst %us,%,$(patsubst %ms,%000,$(APPLY))))
+
 # With FRONTEND=common, one client serves every library, and the nodes form the cluster themselves.
-rig-chosen-frontend = $(or $(FRONTEND),$(rig-default-frontend))
+rig-chosen-frontend = $(or $(FRONTEND),$(rig-default-frontend),$(rig-apply-frontend))
+rig-apply-frontend = $(if $(rig-apply-us),$(firstword $(APPLY_FRONTENDS)))
 rig-common = $(and $(LIBRARY_READS),$(filter common,$(rig-chosen-frontend)))
 rig-frontend = $(if $(rig-common),common,native)
 rig-client = bin/$(if $(rig-common),common,$(PRODUCT))-client
@@ -80,6 +84,7 @@ NODE_FLAGS = --voters {voters} \
 	$(call long-flag,election-timeout,rig-timeout) \
 	$(if $(filter-out memory,$(DURABLE)),--data $(call quote,$(data))) \
 	$(if $(rig-groups),--raft-groups $(call quote,$(rig-groups))) \
+	$(call long-flag,apply-us,rig-apply-us) \
 	$(if $(rig-common),--frontend common)
 
 # --- Building ---

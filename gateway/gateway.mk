@@ -4,6 +4,7 @@
 
 CLIENT_FLAGS = -port $(call quote,$(PORT))
 FOLLOWER_READS ?= $(filter local,$(or $(LIBRARY_READS),local))
+APPLY_FRONTENDS ?= native common
 LOG_FLAGS = $(call flag,snapshot-threshold,SNAPSHOT_EVERY) $(call flag,snapshot-trailing,SNAPSHOT_EVERY)
 SERVER_CMD = $(SERVER_BIN) -id {id} -addr {addr} \
 	-port $(call quote,$(PORT)) \

@@ -29,6 +29,8 @@ type ServerOptions struct {
 	Check func(command []byte) error
 	// State is the node's state machine, for its status.
 	State kv.Machine
+	// Cost is what the state machines of all groups pay per write; nil for none.
+	Cost *kv.Cost
 	// Version, Log, Durable, Settings and Build are part of each status, as
 	// loadgen.NodeStatus has them.
 	Version, Log, Durable string
@@ -230,6 +232,8 @@ func (s *Server) Status(_ context.Context, req *gatewaypb.StatusRequest) (*gatew
 	}
 	o := &s.opts
 	r := &gatewaypb.StatusResponse{Node: uint32(o.Self), Version: o.Version, Log: o.Log, Durable: o.Durable, Settings: o.Settings, Build: o.Build}
+	writes, cpu := o.Cost.Paid()
+	r.ApplyWrites, r.ApplyCpuNs = writes, uint64(cpu)
 	if s.leaders != nil {
 		s.groupStatus(r)
 		return s.describe(r), nil

@@ -16,6 +16,7 @@ import (
 	"raftrig/gateway/internal/frame"
 	"raftrig/loadgen"
 	"raftrig/loadgen/sock"
+	"raftrig/record"
 )
 
 // Product is a product whose servers run a gateway, on the same port of every
@@ -124,6 +125,7 @@ func (c *remote) Status(ctx context.Context) []loadgen.NodeStatus {
 		for _, g := range r.Groups {
 			n.Groups = append(n.Groups, loadgen.GroupStatus{Leader: int(g.Leader), Term: g.Term, Applied: g.Applied, Count: g.Count, Digest: g.Digest})
 		}
+		n.Apply = record.ApplyCost{Writes: r.ApplyWrites, CPUS: time.Duration(r.ApplyCpuNs).Seconds()}
 		if j := r.Jit; j != nil {
 			n.JIT = &loadgen.JITStatus{Optimizing: j.Optimizing, CompileMS: j.CompileMs, RunnableMS: j.RunnableMs}
 		}

@@ -189,6 +189,8 @@ type NodeStatus struct {
 	// Groups has an entry for each Raft group, if there are several. The rig then derives Leads,
 	// Leader, Term, Applied, Count and Digest from them.
 	Groups []GroupStatus `json:",omitempty"`
+	// Apply is the work that the node's process has done for APPLY.
+	Apply record.ApplyCost `json:",omitzero"`
 	// JIT is nil unless the server compiles its code while it runs.
 	JIT *JITStatus `json:",omitempty"`
 	// Elapsed is how long the node took to answer a request that is [Polling]; 0 if unknown.

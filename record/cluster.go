@@ -127,6 +127,8 @@ type Node struct {
 	Build    map[string]string `json:"build,omitempty"`
 	// Cost of the node in the measured window; nil where its process is not known.
 	Cost *Cost `json:"cost,omitempty"`
+	// Apply is the part of that which APPLY caused, as the node has measured it.
+	Apply ApplyCost `json:"apply,omitzero"`
 	// MinRTTUS has the shortest round trip of its TCP connections to each node, from node 1; 0 without one.
 	MinRTTUS []float64 `json:"min_rtt_us,omitempty"`
 	// PeakMemoryBytes is the largest resident size of its processes since they started.

@@ -59,7 +59,7 @@ func quorumTime(acks []ack) time.Duration {
 	return (from + time.Duration(waiting*float64(step))).Round(time.Microsecond)
 }
 
-// Floor is Conditions.Floor for the run's leader and voters. Round trips and syncs that were not
+// Floor is Conditions.Floor for the run's leader and voters, plus APPLY. Round trips and syncs that were not
 // emulated count as they were measured. It is 0 on loopback, if the leader changed, and if a
 // fleet lacks a measurement. With several Raft groups, it is that of the best placed leader.
 func (r *Run) Floor() time.Duration {
@@ -80,6 +80,14 @@ func (r *Run) Floor() time.Duration {
 }
 
 func (r *Run) floorAt(leader int) time.Duration {
+	commit := r.commitAt(leader)
+	if commit == 0 {
+		return 0
+	}
+	return commit + r.Cluster.Apply()
+}
+
+func (r *Run) commitAt(leader int) time.Duration {
 	c := r.Cluster
 	c.LeaderBefore = leader
 	if r.Conditions != nil {

@@ -32,7 +32,7 @@ const (
 
 // implied values are left out of an Identity, so that records and CSV files from before
 // these settings existed match current runs.
-var implied = map[string]string{profileName: Tuned, frontendName: Native, readFromName: "leader", leaderName: "1", workloadName: "plain"}
+var implied = map[string]string{profileName: Tuned, frontendName: Native, readFromName: "leader", leaderName: "1", workloadName: "plain", applyName: "0"}
 
 // normalize gives the profile and the front end their canonical form.
 func (id Identity) normalize() {

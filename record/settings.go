@@ -95,6 +95,7 @@ var settings = []setting{
 	{key: "server", scope: SplitsRows | OfServers},
 	{option: "FRONTEND", key: frontendName, scope: SplitsRanks | OfServers},
 	{option: "PROFILE", key: profileName, scope: SplitsRanks | OfServers},
+	{"APPLY", applyName, SplitsTables | OfServers, nil, func(r *Run) any { return when(r.Cluster.Apply() > 0, ApplyText(r.Cluster.Apply())) }},
 	{option: "ELECTION_TIMEOUT", key: "server." + ElectionTimeout, scope: SplitsRows | OfServers},
 	{key: "build", scope: SplitsRepeats | OfServers},
 }

@@ -13,13 +13,13 @@ import (
 	"raftrig/internal/workload"
 )
 
-// SupportsGeography is the part of Supports that is about NON_VOTERS, READ_FROM, RAFT_GROUPS and WORKLOAD.
+// SupportsGeography is the part of Supports that is about NON_VOTERS, READ_FROM, RAFT_GROUPS, APPLY and WORKLOAD.
 func (p *Product) SupportsGeography(ctx context.Context) error {
 	c, err := p.call(ctx, Streams{})
 	if err != nil {
 		return err
 	}
-	if err := c.supportsGroups(); err != nil {
+	if err := cmp.Or(c.supportsGroups(), c.supportsApply()); err != nil {
 		return err
 	}
 	if v := c.options.Text(option.WORKLOAD); strings.EqualFold(v, workload.Kubernetes) && !option.WORKLOAD.Row().ForValue(v).Of(p.Name) && !slices.Contains(p.uses, option.WORKLOAD.String()) {

@@ -39,7 +39,7 @@ func (c *call) client() error {
 	if c.options.On(option.DETAILS) {
 		args = append(args, "-full-summary")
 	}
-	args = slices.Concat(args, c.options.Args(option.DURABLE), c.options.Args(option.RAFT_GROUPS))
+	args = slices.Concat(args, c.options.Args(option.DURABLE, option.RAFT_GROUPS, option.APPLY))
 	pull := []string{"-pull", c.out()}
 	if prefix := c.options.Text(option.HDR_OUT); prefix != "" {
 		pull = append(pull, "-pull", prefix)

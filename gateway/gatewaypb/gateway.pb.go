@@ -663,7 +663,11 @@ type StatusResponse struct {
 	// Measurements for the diagnosis, by the names in docs/frontend.md.
 	Signals map[string]float64 `protobuf:"bytes,20,rep,name=signals,proto3" json:"signals,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"fixed64,2,opt,name=value"`
 	// One for each Raft group, if there are several. They replace the fields of the same names.
-	Groups        []*GroupStatus `protobuf:"bytes,21,rep,name=groups,proto3" json:"groups,omitempty"`
+	Groups []*GroupStatus `protobuf:"bytes,21,rep,name=groups,proto3" json:"groups,omitempty"`
+	// With --apply-us: the writes for which this process has done that work, in all groups, and
+	// the CPU time that it took. Both are of the same moment.
+	ApplyWrites   uint64 `protobuf:"varint,22,opt,name=apply_writes,json=applyWrites,proto3" json:"apply_writes,omitempty"`
+	ApplyCpuNs    uint64 `protobuf:"varint,23,opt,name=apply_cpu_ns,json=applyCpuNs,proto3" json:"apply_cpu_ns,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -836,6 +840,20 @@ func (x *StatusResponse) GetGroups() []*GroupStatus {
 		return x.Groups
 	}
 	return nil
+}
+
+func (x *StatusResponse) GetApplyWrites() uint64 {
+	if x != nil {
+		return x.ApplyWrites
+	}
+	return 0
+}
+
+func (x *StatusResponse) GetApplyCpuNs() uint64 {
+	if x != nil {
+		return x.ApplyCpuNs
+	}
+	return 0
 }
 
 type GroupStatus struct {
@@ -1541,7 +1559,7 @@ const file_gateway_proto_rawDesc = "" +
 	"\x04self\x18\x03 \x01(\rR\x04self\x12\x16\n" +
 	"\x06groups\x18\x04 \x01(\rR\x06groups\")\n" +
 	"\rStatusRequest\x12\x18\n" +
-	"\asignals\x18\x01 \x01(\bR\asignals\"\xa0\a\n" +
+	"\asignals\x18\x01 \x01(\bR\asignals\"\xe5\a\n" +
 	"\x0eStatusResponse\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\rR\x04node\x12\x16\n" +
 	"\x06leader\x18\x03 \x01(\rR\x06leader\x12\x12\n" +
@@ -1563,7 +1581,10 @@ const file_gateway_proto_rawDesc = "" +
 	"\x05reads\x18\x12 \x03(\x0e2\x18.raftrig.gateway.v1.ReadR\x05reads\x12)\n" +
 	"\x03jit\x18\x13 \x01(\v2\x17.raftrig.gateway.v1.JitR\x03jit\x12I\n" +
 	"\asignals\x18\x14 \x03(\v2/.raftrig.gateway.v1.StatusResponse.SignalsEntryR\asignals\x127\n" +
-	"\x06groups\x18\x15 \x03(\v2\x1f.raftrig.gateway.v1.GroupStatusR\x06groups\x1a;\n" +
+	"\x06groups\x18\x15 \x03(\v2\x1f.raftrig.gateway.v1.GroupStatusR\x06groups\x12!\n" +
+	"\fapply_writes\x18\x16 \x01(\x04R\vapplyWrites\x12 \n" +
+	"\fapply_cpu_ns\x18\x17 \x01(\x04R\n" +
+	"applyCpuNs\x1a;\n" +
 	"\rSettingsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a8\n" +

@@ -27,6 +27,7 @@ type Map struct {
 	lastShare uint64 // number of the last snapshot
 	writes    numbers
 	twice     numbers // those of writes that came again
+	cost      *Cost   // nil for none
 	// lastBytes and lastApplied are as of the last batch or restore, for readers that must not wait.
 	lastBytes   atomic.Int64
 	lastApplied atomic.Uint64
@@ -67,6 +68,9 @@ func (m *Map) Apply(index uint64, cmd []byte) { m.ApplyBatch([]uint64{index}, []
 // ApplyBatch applies commands in order, cmds[i] at indexes[i], so that no
 // Status or Snapshot falls in between. It keeps the commands.
 func (m *Map) ApplyBatch(indexes []uint64, cmds [][]byte) {
+	if m.cost != nil {
+		m.cost.pay(cmds) // without the lock, for which a status or a local read would wait
+	}
 	m.mu.Lock()
 	for i, cmd := range cmds {
 		m.apply(indexes[i], cmd)

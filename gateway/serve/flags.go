@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"raftrig/gateway/kv"
 	"raftrig/loadgen"
 	"raftrig/loadgen/sock"
 	"raftrig/record"
@@ -31,6 +32,8 @@ type command struct {
 	trace      string
 	shared     bool
 	frontend   string
+	applyUS    int
+	cost       *kv.Cost // nil without applyUS
 	flags      *flag.FlagSet
 }
 
@@ -46,6 +49,7 @@ func parse(p Program, args []string, stdout io.Writer) (*command, error) {
 	peers := fs.String("peers", "", "all `nodes` in order, as host,... or host:raft-port,...; 1=host,3=host,... numbers them explicitly")
 	fs.IntVar(&c.Voters, "voters", 0, "nodes 1 to `N` form the cluster; the other -peers are spares, which wait to be added (default all)")
 	Ranged(fs, &c.Groups, GroupsFlag, 1, 1, loadgen.MaxGroups, strconv.Atoi, "`number` of Raft groups, each on every node; they share the default log limits")
+	Ranged(fs, &c.applyUS, record.ApplyUS, 0, 0, int(record.MaxApply.Microseconds()), strconv.Atoi, "`microseconds` of CPU time that the state machine spends on each write")
 	fs.StringVar(&c.Durable, "durable", record.Memory, "`durability`: memory; written (no fsync, survives a process crash); synced (fsync)")
 	fs.StringVar(&c.DataDir, "data", "", "`directory` for the log, with -durable written and synced")
 	Ranged(fs, &c.ElectionTimeout, record.ElectionTimeout, 2*time.Second, 100*time.Millisecond, time.Minute, time.ParseDuration, "minimum `time` without a heartbeat before a node starts an election")

@@ -79,6 +79,9 @@ func (c *command) startGroups(p Program, watchHeap func(states)) (*running, erro
 	for i, o := range options {
 		all[i] = o.State
 	}
+	if err := c.charge(all); err != nil {
+		return nil, err
+	}
 	watchHeap(all)
 	node, err := p.StartGroups(c.Options, options)
 	if err != nil {

@@ -116,7 +116,7 @@ func run(p Program, args []string, stdout, stderr io.Writer, fail func(error)) (
 		return err
 	}
 	if c.shared {
-		if err := shareHost(args, c.Durable == record.Synced); err != nil {
+		if err := shareHost(args, c.Durable == record.Synced, c.applyUS > 0); err != nil {
 			return err
 		}
 	}
@@ -153,7 +153,7 @@ func run(p Program, args []string, stdout, stderr io.Writer, fail func(error)) (
 	}
 	log := c.describeLog(p, node.diskLog)
 	server := node.server(gateway.ServerOptions{
-		Self: c.ID, Check: kv.Check, State: c.State, Stamps: c.Stamps,
+		Self: c.ID, Check: kv.Check, State: c.State, Cost: c.cost, Stamps: c.Stamps,
 		Version: p.Version(), Log: log, Durable: c.Durable, Settings: c.settings(node.first), Build: build(),
 	})
 	served := make(chan error, 1)
@@ -190,6 +190,9 @@ func (c *command) startOne(p Program, watchHeap func(states)) (*running, error) 
 	if p.State != nil {
 		c.State = p.State()
 	}
+	if err := c.charge(states{c.State}); err != nil {
+		return nil, err
+	}
 	watchHeap(states{c.State})
 	node, err := p.Start(c.Options)
 	if err != nil {
@@ -220,6 +223,9 @@ func (c *command) settings(node gateway.Replica) map[string]string {
 	}
 	if c.Groups == 1 {
 		delete(reported, GroupsFlag)
+	}
+	if c.applyUS == 0 {
+		delete(reported, record.ApplyUS)
 	}
 	if n, ok := node.(interface{ PreVote() bool }); ok && !n.PreVote() {
 		reported["pre-vote"] = "false" // the liveness check then expects returning followers to cause elections

@@ -21,21 +21,22 @@ const sharedSlack = time.Millisecond
 //
 // A node that syncs gets a second processor and keeps its timers. A goroutine in fsync
 // holds its processor until the runtime notices, which takes a timer: with one processor
-// and coarse timers, entries went out only after the leader's sync.
-func shareHost(args []string, syncs bool) error {
+// and coarse timers, entries went out only after the leader's sync. So does a node whose
+// state machine computes, which would hold the only processor for 10 ms at a time, whatever the library.
+func shareHost(args []string, syncs, computes bool) error {
 	if !syncs {
 		if err := coarseTimers(args); err != nil {
 			return err
 		}
 	}
 	if os.Getenv("GOMAXPROCS") == "" {
-		runtime.GOMAXPROCS(sharedProcessors(runtime.GOMAXPROCS(0), syncs))
+		runtime.GOMAXPROCS(sharedProcessors(runtime.GOMAXPROCS(0), syncs || computes))
 	}
 	return nil
 }
 
-func sharedProcessors(vcpus int, syncs bool) int {
-	if syncs {
+func sharedProcessors(vcpus int, blocks bool) int {
+	if blocks {
 		return max(2, vcpus/2)
 	}
 	return max(1, vcpus/2)

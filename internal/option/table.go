@@ -14,6 +14,8 @@ const ServerEnv = "SERVER_ENV."
 var (
 	Server = &Group{Title: "Servers"}
 
+	APPLY = Server.duration(Option{Name: "APPLY", Type: applyCost, Default: "0", Commands: slices.Concat(starting, loading), Flag: "want-apply",
+		Help: "CPU time that every replica's state machine spends on each write, such as 50us; only for libraries with the common state machine. client refuses a cluster that has another cost"})
 	DURABLE = Server.text(Option{Name: "DURABLE", Type: choice("memory", "written", "synced"), Default: "memory", Commands: slices.Concat(starting, loading), Flag: "want-durable",
 		Help: "what a node does with an entry before it acknowledges it; memory, written (no fsync, survives a crash of all processes) or synced (fsync, survives a power failure). client refuses a cluster that has another durability"})
 	DATA_DIR = Server.text(Option{Name: "DATA_DIR", Type: NodePath, Default: "run/PRODUCT/nodeN/data", Commands: starting,
@@ -134,7 +136,7 @@ var JSON = BoolKey{Named("RAFTRIG_JSON")}
 // Makefile has the variables that Makefiles set, which may be overridden.
 var Makefile = &Group{Title: "Makefile variables", Hidden: true, Options: variables(`
 	PRODUCT SERVER_CMD CLIENT_FLAGS MISSING PROGRAMS SERVER_FILES CLIENT_FILES FORM LEFT COLD START_FLAGS START_NOTE FIXED_MEMBERS NO_TRANSFER NO_RETURN NO_LEARNERS FOLLOWER_READS UNSUPPORTED
-	MAX_GROUPS GROUP_KIB GROUP_FILES GROUP_DESIGN GROUPS_BY_ADAPTER WINDOW_WRITES WINDOW_SETTINGS SHM_MIB BESIDE BESIDE_CMD BESIDE_LEFT AFTER_STOP NODE_FLAGS CLUSTER_FLAGS FLEET_FLAGS SERVER_FLAGS_OWN LOG_FLAGS KNOB_FLAGS
+	APPLY_FRONTENDS MAX_GROUPS GROUP_KIB GROUP_FILES GROUP_DESIGN GROUPS_BY_ADAPTER WINDOW_WRITES WINDOW_SETTINGS SHM_MIB BESIDE BESIDE_CMD BESIDE_LEFT AFTER_STOP NODE_FLAGS CLUSTER_FLAGS FLEET_FLAGS SERVER_FLAGS_OWN LOG_FLAGS KNOB_FLAGS
 	RIG ROOT BIN FLEET SWEEP CLIENT_BIN SERVER_BIN SERVER SERVER_JAR LIBRARY LIBRARY_READS MEMORY DRIVER_DIR JVM MVN TUNED CONFIG
 	CARGO_FLAGS CARGO_HOME CMAKE_DIR CMAKE_FLAGS TOOLCHAIN VARIANT OF AS KINDS SYSCTL PROVISION
 	GATEWAY NATIVE COMMIT VERSION PREFIX DESTDIR TESTRUN GOARCH GO_BUILD FROM INTO STATICCHECK BENCHSTAT COUNT

@@ -17,6 +17,7 @@ var checks = []func(*Run, context.Context, *record.Run){
 	(*Run).finishHistory,
 	(*Run).finishGroupProbe,
 	(*Run).recordGroups,
+	(*Run).recordApply,
 	(*Run).recordFaults, // returns when all faults are undone, so the checks below see a healed cluster
 	(*Run).recordDeadNodes,
 	(*Run).recordSignals,

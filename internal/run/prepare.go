@@ -34,6 +34,7 @@ var preparation = []func(*Run, context.Context) error{
 	// The cluster.
 	(*Run).connect,
 	(*Run).awaitLeader,
+	(*Run).checkApply,
 	(*Run).checkScript,
 	(*Run).testClient,
 	(*Run).checkMembership, // after testClient, which names the mistakes of a description

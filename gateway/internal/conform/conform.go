@@ -11,6 +11,8 @@ import (
 	"net/netip"
 	"slices"
 	"time"
+
+	"raftrig/record"
 )
 
 // Options of Run.
@@ -56,6 +58,7 @@ var rules = []rule{
 	{name: "ids", text: "each id is answered exactly once, on its own connection", check: connected((*session).checkIDs)},
 	{name: "entries", text: "each write is one log entry", check: (*session).checkEntries},
 	{name: "acknowledged", text: "the leader has applied an acknowledged write", check: connected((*session).checkAcknowledged)},
+	{name: "apply", text: "every node spends APPLY on each write, and the leader before it acknowledges", check: connected((*session).checkApply)},
 	{name: "commit-cost", text: "a commit takes one round trip and one sync, which concurrent writes share", check: (*session).checkCost},
 	{name: "sizes", text: "values of 0 B to 1 MiB are accepted, other commands rejected", check: connected((*session).checkSizes)},
 	{name: "reads", text: "supported read levels return the value, others are rejected", check: connected((*session).checkReads)},
@@ -110,7 +113,7 @@ func Run(ctx context.Context, addrs []netip.AddrPort, o Options, out io.Writer) 
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
-		if errors.Is(err, errOneGroup) && o.Only == nil {
+		if (errors.Is(err, errOneGroup) || errors.Is(err, errNoApply)) && o.Only == nil {
 			continue
 		}
 		x := Outcome{Rule: r.name, Text: r.text, Result: "ok", Measurements: details}
@@ -157,6 +160,10 @@ func (r rule) run(ctx context.Context, addrs []netip.AddrPort, w *writes, o Opti
 		s, err := open(ctx, addrs, w, timeout)
 		if err != nil {
 			return nil, err
+		}
+		if r.heavy && o.Only == nil && record.ApplyOf(s.initial.Settings) > 0 {
+			s.cancel()
+			return nil, notApplicable("it can take minutes with APPLY: name it in RULES, or test without")
 		}
 		if o.Version != nil {
 			*o.Version = cmp.Or(*o.Version, s.initial.Version)

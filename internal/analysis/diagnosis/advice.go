@@ -54,6 +54,7 @@ const (
 	adviceSource        = "source"
 	adviceRepeats       = "redeliveries"
 	adviceAPIQueue      = "api-queue"
+	adviceAskedApply    = "asked-apply"
 )
 
 // remedy is the advice for any product. A product's own follows always, and replaces otherwise.
@@ -116,6 +117,7 @@ var remedies = map[string]remedy{
 	adviceRestarts:      {otherwise: inspect("find why the process ends: read the end of its previous log, and look for the OOM killer or a failing liveness probe")},
 	adviceDatabase:      {always: inspect("check the latency of the disk under the database with iostat -x, and what else uses it")},
 	adviceHung:          {always: inspect("check the storage under the log with iostat -x and in the kernel's log: look for a detached volume or a mount that no longer answers")},
+	adviceAskedApply:    {always: change("lower the cost per write, or spread the writes over more groups and cores", "APPLY, RAFT_GROUPS", "no order between the groups")},
 	adviceSpareCore:     {always: inspect(spareCore)},
 	adviceStarved:       {always: inspect("on its host, check nr_throttled in the cgroup's cpu.stat, which shows a CPU quota or container limit, and then the host's load and CPU steal")},
 	adviceSteal:         {always: change("use a host with dedicated cores", "", "its price")},
@@ -150,6 +152,9 @@ func Advice(product, cause string, existing bool) string {
 
 // advised gives a finding the advice for its topic or its cause, unless its rule has given some.
 func (v *view) advised(f finding) record.Cause {
+	if f.Name == SlowApply && v.apply > 0 { // a profile would only find that
+		f.topic = adviceAskedApply
+	}
 	if f.Advice == "" {
 		f.Advice = v.advice(cmp.Or(f.topic, f.Name))
 	}

@@ -14,6 +14,18 @@ func (v *view) unapplied(node int) float64 {
 	return results.Quantile(results.Map(committed.at, func(at float64) float64 { return committed.value(at) - applied.value(at) }), 0.5)
 }
 
+// fullApply is the share of the time from which a state machine, which applies one write after another, is a bottleneck.
+const fullApply = 0.7
+
+// askedApply finds the limit that APPLY sets. It requires no signals, which only some servers report.
+func askedApply(v *view) []finding {
+	if v.applying[v.leader] < fullApply {
+		return nil
+	}
+	f := found(SlowApply, 0, []int{v.leader}, "APPLY allows a group at most %.0f writes/s", 1/v.apply)
+	return []finding{f.because("node %d spends %s of the time on it", v.leader, percent(v.applying[v.leader]))}
+}
+
 func slowApply(v *view) []finding {
 	n := v.leader
 	// Applying waits for the CPU too, and in some products for the log's or the store's sync.
@@ -33,7 +45,7 @@ func slowApply(v *view) []finding {
 	if crowded && per < slowStep/10 && v.of(signals.RunQueueTime, n).rate() > busy {
 		return nil
 	}
-	if busy >= 0.7 && (v.sync(n) < slowStep || !v.of(signals.StateSyncs, n).known()) || per >= max(least, realShare*v.p50) {
+	if busy >= fullApply && (v.sync(n) < slowStep || !v.of(signals.StateSyncs, n).known()) || per >= max(least, realShare*v.p50) {
 		f = f.because("an apply takes %s, which fills %s of the time", duration(per), percent(busy))
 	}
 	// On a full host, entries wait for a core rather than for the state machine.

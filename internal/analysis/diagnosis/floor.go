@@ -44,7 +44,7 @@ func (v *view) deriveFloor() {
 		v.rate = max(v.of(signals.Writes, v.leader).rate(), v.of(signals.Applied, v.leader).rate(), v.of(signals.Committed, v.leader).rate())
 	}
 	if commit := v.quorum(v.ack); commit > 0 && v.leader != 0 {
-		v.floor = v.clientTrip() + commit
+		v.floor = v.clientTrip() + commit + v.apply
 	}
 	v.setNormal()
 }

@@ -13,7 +13,7 @@ import (
 var (
 	// fullResources are at a limit that no stall can imitate.
 	fullResources = []rule{
-		ofOneLeader(appendTimeout), saturatedClient, cpuQuota, heavyWorkloads, ofOneLeader(resentAppends), diskThroughput, fullLinks, backloggedLinks, slowDatabase, ofOneLeader(declaredWindow),
+		ofOneLeader(appendTimeout), saturatedClient, cpuQuota, ofOneLeader(askedApply), heavyWorkloads, ofOneLeader(resentAppends), diskThroughput, fullLinks, backloggedLinks, slowDatabase, ofOneLeader(declaredWindow),
 	}
 	// busyResources are also busy while the backlog of a stall or an outage drains.
 	busyResources = []rule{

@@ -26,6 +26,8 @@ const (
 	// A write may wait for the previous append, and for a sync in progress at each of several steps.
 	// The products take up to 1.6 round trips and 6 syncs on a healthy cluster.
 	normalTrips, normalSyncs = 2, 6
+	// With APPLY, it may wait for the write or the burst before its own.
+	normalApplies = 2
 	// perByte and perRequest allow for large values and for bursts.
 	perByte, perRequest = 30e-9, 20e-6
 	// comfort is the comfort zone's limit for p99 over p50. A lower p99 belongs to the median.
@@ -38,6 +40,7 @@ const (
 func (v *view) setNormal() {
 	sync := max(v.baseSync(v.leader), v.quorum(v.baseSync))
 	steps := v.clientTrip() + normalTrips*v.quorumTrip(v.leader) + normalSyncs*sync + perByte*v.size + perRequest*float64(v.burst)
+	steps += normalApplies * v.apply * float64(max(1, v.burst))
 	v.normal, v.normalTail, v.step = steps+noticeable, max(steps+noticeableTail, comfort*v.p50), noticeable
 	if v.sloLimit > 0 {
 		missed := v.p50

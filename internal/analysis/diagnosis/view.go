@@ -80,6 +80,10 @@ type view struct {
 	// raftGroups is 0 for one; see raftgroups.go.
 	raftGroups, groupElections int
 
+	// apply is APPLY, and applying the cores that each node spent on it.
+	apply    float64
+	applying map[int]float64
+
 	product          string
 	existing, synced bool
 	settings         map[string]string
@@ -208,6 +212,10 @@ func read(r *record.Run) *view {
 		settings: map[string]string{}, signals: map[key]series{}, parts: map[string][]part{}, earlier: map[key]float64{}, idleSync: map[int]float64{}, load: loadOf(r),
 		interval: 1, activities: map[*mechanism]activity{}, began: float64(r.Started.Unix()), aborted: r.Rig.Fault != "",
 		exactMaxima: r.Frontend() == record.Common, limitedBy: limit.Of(r),
+	}
+	v.apply, v.applying = c.Apply().Seconds(), map[int]float64{}
+	for _, n := range c.Nodes {
+		v.applying[n.ID] = n.Apply.CPUS / v.window
 	}
 	if v.raftGroups = r.Knobs.Groups; r.Grouped() && len(v.voters) > 0 {
 		v.before, v.after = reign{0, v.voters[0], 0}, reign{r.MeasuredS, v.voters[0], 0}

@@ -103,7 +103,7 @@ func (s *session) check(goals []goal, quiet bool) error {
 		err = selection.CheckRelease(s.options.Text(option.SERVER_VERSION))
 	}
 	for _, g := range goals {
-		err = cmp.Or(err, option.CheckGroups(s.options.For(g.command)))
+		err = cmp.Or(err, option.CheckGroups(s.options.For(g.command)), option.CheckApply(s.options.For(g.command)))
 	}
 	if err != nil {
 		return rig.UsageError{Err: err}

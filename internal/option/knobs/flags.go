@@ -3,6 +3,7 @@ package knobs
 import (
 	"time"
 
+	"raftrig/internal/text/typed"
 	"raftrig/loadgen"
 	"raftrig/record"
 )
@@ -72,6 +73,11 @@ func (k *Knobs) registerControls() {
 	f := k.flags
 	f.StringVar(&k.WantDurable, "want-durable", "", "refuse to run unless the cluster has this durability: memory, written or synced")
 	f.IntVar(&k.WantGroups, "want-groups", 0, "refuse to run unless the cluster has this `number` of Raft groups")
+	f.Func("want-apply", "refuse to run unless the cluster's state machine spends this `time` on each write", func(text string) error {
+		d, err := typed.Duration(text)
+		k.WantApply = &d
+		return err
+	})
 	f.Bool(FullSummaryFlag, false, "print the full summary on a terminal too")
 	f.BoolVar(&k.StillWarm, "still-warm", false, "set by comparisons: the JVMs were warm in their previous run, which had this load")
 	f.BoolVar(&k.EndMissed, "end-missed", false, "open loop: end the run as soon as the SLO can no longer be met")

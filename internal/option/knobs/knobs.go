@@ -21,10 +21,11 @@ import (
 type Knobs struct {
 	loadgen.Config
 
-	WantPace    string // spin, park or auto
-	WantIdle    string // kernel, poll or auto
-	WantDurable string // the durability that the cluster must have; empty for any
-	WantGroups  int    // the Raft groups that the cluster must have; 0 for any number
+	WantPace    string         // spin, park or auto
+	WantIdle    string         // kernel, poll or auto
+	WantDurable string         // the durability that the cluster must have; empty for any
+	WantGroups  int            // the Raft groups that the cluster must have; 0 for any number
+	WantApply   *time.Duration // the APPLY that the cluster must have; nil for any
 	WantPreload bool
 	Settle      bool
 	StillWarm   bool // the cluster's previous run had this load, and was warm

@@ -86,6 +86,9 @@ func servers(c record.Cluster) string {
 	if t := id["server."+record.ElectionTimeout]; t != "" {
 		parts = append(parts, "election timeout "+t)
 	}
+	if apply := c.Apply(); apply > 0 {
+		parts = append(parts, "APPLY="+record.ApplyText(apply))
+	}
 	if f := id.Frontend(); f != record.Native {
 		parts = append(parts, f+" front end")
 	}

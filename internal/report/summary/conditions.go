@@ -125,6 +125,9 @@ func floor(w io.Writer, r *record.Run) {
 	if r.Cluster.Durable == record.Synced {
 		parts += " plus one sync"
 	}
+	if r.Cluster.Apply() > 0 {
+		parts += " plus APPLY"
+	}
 	if c == nil && r.Cluster.RemoteLeader() != nil || c != nil && c.ClientAt > 0 && c.RTT(c.ClientAt, r.Cluster.LeaderBefore) > 0 {
 		parts += " plus the client's round trip"
 	}

@@ -36,6 +36,9 @@ func resources(w io.Writer, r *record.Run) {
 		p("I/O per request: disk %s, replication %s; memory up to %.0f MB per node (%+.0f MB)\n",
 			disk, between, float64(most)/1e6, float64(grown)/1e6)
 	}
+	if us := r.Cluster.MeasuredApplyUS(); us > 0 {
+		p("  state machine: %s of CPU per write on each node, measured for APPLY=%s\n", display.Latency(us), record.ApplyText(r.Cluster.Apply()))
+	}
 	for _, h := range r.Hosts {
 		p("  %s\n", hostLine(h, len(r.Hosts) > 1))
 	}

@@ -11,6 +11,7 @@ import (
 	"raftrig/internal/render/terminal"
 	"raftrig/internal/results/limit"
 	"raftrig/internal/results/served"
+	"raftrig/internal/text/display"
 	"raftrig/internal/text/plural"
 	"raftrig/record"
 )
@@ -66,6 +67,12 @@ func shortSettings(w io.Writer, r *record.Run) {
 		fmt.Fprint(w, ", existing cluster")
 	} else if c.Durable != "" {
 		fmt.Fprintf(w, ", DURABLE=%s", c.Durable)
+	}
+	if apply := c.Apply(); apply > 0 {
+		fmt.Fprintf(w, ", APPLY=%s", record.ApplyText(apply))
+	}
+	if us := c.MeasuredApplyUS(); us > 0 {
+		fmt.Fprintf(w, " (measured %s)", display.Latency(us))
 	}
 	if c.Emulated && r.Conditions == nil {
 		fmt.Fprint(w, ", emulated network")

@@ -43,10 +43,10 @@ func threadFull(r *record.Run) bool {
 	return limited
 }
 
-// writeWaitS is how long a write waits for the network and the disk: the floor, and before its own
+// writeWaitS is how long a write waits for the network and the disk: the floor without APPLY, and before its own
 // sync the one that is under way.
 func writeWaitS(r *record.Run) float64 {
-	floorS, leader := r.Floor().Seconds(), r.Cluster.LeaderAfter
+	floorS, leader := max(0, r.Floor()-r.Cluster.Apply()).Seconds(), r.Cluster.LeaderAfter
 	if r.Cluster.Durable != record.Synced {
 		return floorS
 	}

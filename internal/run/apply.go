@@ -1,0 +1,42 @@
+package run
+
+import (
+	"context"
+	"time"
+
+	"raftrig/internal/text/hint"
+	"raftrig/loadgen"
+	"raftrig/record"
+)
+
+// checkApply refuses nodes that run with another APPLY than was asked for, or than each other.
+func (r *Run) checkApply(context.Context) error { return sameApply(r.nodes, r.knobs.WantApply) }
+
+func sameApply(nodes []loadgen.NodeStatus, asked *time.Duration) error {
+	var want time.Duration
+	for _, n := range nodes {
+		want = max(want, record.ApplyOf(n.Settings))
+	}
+	if asked != nil {
+		want = *asked
+	}
+	for _, n := range nodes {
+		if have := record.ApplyOf(n.Settings); n.Err == nil && have != want {
+			return loadgen.Usagef("node %d runs with APPLY=%s, not %s: run %s APPLY=%[3]s", n.Node, record.ApplyText(have), record.ApplyText(want), hint.Command("stop up"))
+		}
+	}
+	return nil
+}
+
+// recordApply records the work that each node did for APPLY in the window. A restart resets a
+// node's counters, so one that shows it has no figures.
+func (r *Run) recordApply(_ context.Context, run *record.Run) {
+	for _, before := range r.window.opened {
+		for _, after := range r.window.closed {
+			n := run.Cluster.Node(before.Node)
+			if n != nil && after.Node == before.Node && before.Err == nil && after.Apply.Writes > before.Apply.Writes && after.Apply.CPUS > before.Apply.CPUS {
+				n.Apply = record.ApplyCost{Writes: after.Apply.Writes - before.Apply.Writes, CPUS: after.Apply.CPUS - before.Apply.CPUS}
+			}
+		}
+	}
+}

@@ -1,0 +1,23 @@
+package rig
+
+import (
+	"slices"
+
+	"raftrig/internal/option"
+)
+
+// supportsApply refuses APPLY for servers that would not do its work.
+func (c *call) supportsApply() error {
+	frontends, why := c.fields["apply-frontends"], ""
+	switch {
+	case c.options.Duration(option.APPLY, 0) == 0 || slices.Contains(frontends, c.word("frontend")):
+		return nil
+	case frontends != nil:
+		why = "APPLY requires its " + frontends[0] + " front end: omit APPLY, or use FRONTEND=" + frontends[0]
+	case c.builtIn():
+		why = "it has its own state machine: omit APPLY, or see docs/apply.md for the products that take it"
+	default:
+		why = "its Makefile does not declare APPLY_FRONTENDS: omit APPLY, or see docs/apply.md"
+	}
+	return UsageError{Err: UnsupportedError{c.Name, why}}
+}
