@@ -16,10 +16,14 @@ import (
 type Conditions struct {
 	// Preset is the name that the values came from, if none of them was overridden.
 	Preset string `json:"preset,omitempty"`
+	// NodeZones has the zone of each node, from node 1, as ZONES named them. The list repeats for
+	// further nodes. No delay is added inside a zone.
+	NodeZones []string `json:"node_zones,omitempty"`
 	// RTTUS is added to round trips: one value, or one per pair of nodes in the order
-	// 1-2, 1-3, ..., 2-3, ... Nodes beyond those pairs get the largest value.
+	// 1-2, 1-3, ..., 2-3, ... Nodes beyond those pairs get the largest value. With NodeZones, the
+	// pairs are those of the zones, in the order of their first nodes.
 	RTTUS []float64 `json:"rtt_us,omitempty"`
-	// Zones is the number of zones that the nodes are dealt into, without delay inside one.
+	// Zones is the number of zones that TOPOLOGY=netns deals the nodes into, without delay inside one.
 	// If it is 0, each node has a site of its own.
 	Zones int `json:"zones,omitempty"`
 	// JitterUS is how far a round trip strays, up and down.
@@ -37,8 +41,8 @@ type Conditions struct {
 	ClientAt int `json:"client_at,omitempty"`
 	// Congestion is the TCP congestion control of all hosts; empty if it is the host's default.
 	Congestion string `json:"congestion,omitempty"`
-	// MeasuredRTTUS has the median of TCP round trips for each pair of nodes, in the order of
-	// RTTUS, taken when the network was created.
+	// MeasuredRTTUS has the median of TCP round trips for each pair of nodes, in the order
+	// 1-2, 1-3, ..., 2-3, ..., taken when the network was created.
 	MeasuredRTTUS []float64 `json:"measured_rtt_us,omitempty"`
 }
 
@@ -56,9 +60,35 @@ func (c Conditions) Site(node int) int {
 	return node
 }
 
+// ZoneOf returns the zone of a node, or "" without NodeZones.
+func (c Conditions) ZoneOf(node int) string {
+	if len(c.NodeZones) == 0 || node < 1 {
+		return ""
+	}
+	return c.NodeZones[(node-1)%len(c.NodeZones)]
+}
+
+// ZoneNames returns the different NodeZones, in the order of their first nodes.
+func (c Conditions) ZoneNames() (names []string) {
+	for _, zone := range c.NodeZones {
+		if !slices.Contains(names, zone) {
+			names = append(names, zone)
+		}
+	}
+	return names
+}
+
+// place returns the number by which the pairs of RTTUS know a node, from 1.
+func (c Conditions) place(node int) int {
+	if len(c.NodeZones) > 0 {
+		return slices.Index(c.ZoneNames(), c.ZoneOf(node)) + 1
+	}
+	return c.Site(node)
+}
+
 // RTT returns the round trip that is added between two nodes.
 func (c Conditions) RTT(a, b int) time.Duration {
-	a, b = min(c.Site(a), c.Site(b)), max(c.Site(a), c.Site(b))
+	a, b = min(c.place(a), c.place(b)), max(c.place(a), c.place(b))
 	if a == b || len(c.RTTUS) == 0 {
 		return 0
 	}
@@ -99,6 +129,7 @@ func (c Conditions) Options() (options []string) {
 			options = append(options, name+"="+value)
 		}
 	}
+	add(len(c.NodeZones) > 0, "ZONES", strings.Join(c.NodeZones, ","))
 	add(true, "RTT", cmp.Or(durations(c.RTTUS...), "0s"))
 	add(c.JitterUS > 0, "JITTER", durations(c.JitterUS))
 	add(c.Loss > 0, "LOSS", strconv.FormatFloat(100*c.Loss, 'g', 6, 64)+"%")

@@ -30,6 +30,8 @@ func (s Script) CheckEffect(c Cluster, rate int64) error {
 		case kind == Heal, kind == Wait:
 		case changed || kind.ChangesMembers():
 			changed = true // the members depend on the run from here on
+		case step.zones == nil && step.namedZones() != nil: // its nodes are not known yet
+			leaders = c.Members
 		default:
 			err, leaders = step.hitsNothing(c.Members, leaders), c.Members
 		}

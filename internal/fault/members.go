@@ -71,8 +71,8 @@ func parseChange(s Step, w words, nodes int) (_ Step, err error) {
 		}
 		return s, nil
 	}
-	who := w.next()
-	if who == "" || who == "nodes" || strings.Contains(who, ",") {
+	who := w.nodeList()
+	if who == "" || who == "nodes" || strings.Contains(who, ",") || strings.HasPrefix(who, "zone") {
 		return s, fmt.Errorf("%q: expected one node per step: a number, leader or follower, as in %s follower", who, kind)
 	}
 	if s.who, err = parseWho(who, nodes, false); err == nil && len(w) > 0 {

@@ -36,6 +36,7 @@ type Step struct {
 	// Fault but for its nodes, which are looked up when it begins.
 	Fault     Fault
 	who, from []string
+	zones     map[string][]int // the nodes of those that are zones; see InZones
 	// For how long; Held is until Heal, or until the script is over.
 	For  time.Duration
 	Held bool
@@ -97,7 +98,7 @@ var decimalComma = regexp.MustCompile(`\d+,\d+(%|[mµμu]?s|m|h)`)
 //	      | "add" | ( "remove" | "replace" ) one | "return"
 //	      | "rate" ( N"x" | RATE )          the offered rate; needs a TIME and "for"
 //	who   = one { "," one }
-//	one   = NUMBER | "leader" | "follower" | "nodes", which are all (others); behind from also "client"
+//	one   = NUMBER | "zone" NAME | "leader" | "follower" | "nodes", which are all (others); behind from also "client"
 //
 // "nodes from nodes" is every link between two nodes.
 // A node that is restarted or corrupted without "for" is started again at once. Case, spaces before
@@ -253,15 +254,15 @@ func parseStep(text string, nodes int) (s Step, err error) {
 	case Transfer:
 		s.who = []string{"follower"}
 		if w.take("to") != "" {
-			s.who, err = parseWho(w.next(), nodes, false)
+			s.who, err = parseWho(w.nodeList(), nodes, false)
 		}
 	default:
-		s.who, err = parseWho(w.next(), nodes, false)
+		s.who, err = parseWho(w.nodeList(), nodes, false)
 	}
 	if err == nil && form.network {
 		s.Fault.Way = Way(w.take(string(In), string(Out)))
 		if w.take("from") != "" {
-			s.from, err = parseWho(w.next(), nodes, true)
+			s.from, err = parseWho(w.nodeList(), nodes, true)
 		}
 	}
 	if err != nil {
@@ -298,18 +299,25 @@ func parseTime(text string) (time.Duration, error) {
 // parseWho takes a list of nodes; client says that it may be among them.
 func parseWho(text string, nodes int, client bool) ([]string, error) {
 	who := strings.Split(text, ",")
+	previous := ""
 	for _, one := range who {
 		n, err := strconv.Atoi(one)
-		switch {
+		switch mistake := zoneMistake(previous, one); {
+		case mistake != nil:
+			return nil, mistake
+		case strings.HasPrefix(one, zonePrefix):
 		case err == nil && n >= 1 && n <= nodes:
 		case err == nil:
 			return nil, fmt.Errorf("%q: the cluster has nodes 1 to %d", one, nodes)
 		case one == "leader", one == "follower", one == "nodes", one == "client" && client:
 		case one == "client":
 			return nil, fmt.Errorf("%q: only allowed after from, as in cut leader from client", one)
+		case strings.HasPrefix(previous, zonePrefix) && one != "":
+			return nil, fmt.Errorf("%q: each zone requires the word zone, as in %s,zone %s", one, previous, one)
 		default:
-			return nil, fmt.Errorf("%q: expected node numbers separated by commas, leader, follower or nodes (all)%s", one, suggestion(one, "leader", "follower", "nodes"))
+			return nil, fmt.Errorf("%q: expected node numbers separated by commas, leader, follower, nodes (all) or zone NAME%s", one, suggestion(one, "leader", "follower", "nodes", "zone"))
 		}
+		previous = one
 	}
 	return who, nil
 }
@@ -325,12 +333,19 @@ var (
 func (s Step) Resolve(members, nonVoters []int, leader int) (Fault, error) {
 	f, voters := s.Fault, Without(members, nonVoters)
 	var err error
-	if f.Nodes, err = resolve(s.who, members, voters, leader, nil); err == nil {
+	if f.Nodes, err = s.resolve(s.who, members, voters, leader, nil); err == nil {
 		taken := f.Nodes
 		if len(members) > 1 && len(f.Nodes) == len(members) && slices.Contains(s.from, "nodes") {
 			taken = nil // each node from all the others
 		}
-		f.Others, err = resolve(s.from, members, voters, leader, taken)
+		from := s.from
+		if from == nil && f.Kind.OnNetwork() && s.namedZones() != nil {
+			from = []string{"nodes", "client"} // the links inside a zone stay intact
+		}
+		f.Others, err = s.resolve(from, members, voters, leader, taken)
+	}
+	if successors := Without(f.Nodes, append([]int{leader}, nonVoters...)); f.Kind == Transfer && s.namedZones() != nil && len(successors) > 0 {
+		f.Nodes = successors[:1]
 	}
 	if err == nil && (f.Kind == Transfer || f.Kind.Removes()) && len(f.Nodes) > 0 && slices.Contains(nonVoters, f.Nodes[0]) {
 		err = fmt.Errorf("node %d is %w: name one of %v", f.Nodes[0], errNonVoter, voters)
@@ -339,7 +354,7 @@ func (s Step) Resolve(members, nonVoters []int, leader int) (Fault, error) {
 }
 
 // resolve names to numbers, in order, without those that are taken.
-func resolve(names []string, members, voters []int, leader int, taken []int) (found []int, err error) {
+func (s Step) resolve(names []string, members, voters []int, leader int, taken []int) (found []int, err error) {
 	add := func(n int) bool {
 		if slices.Contains(taken, n) || slices.Contains(found, n) {
 			return false
@@ -358,6 +373,14 @@ func resolve(names []string, members, voters []int, leader int, taken []int) (fo
 			add(0)
 		case name == "nodes":
 			for _, id := range members {
+				add(id)
+			}
+		case strings.HasPrefix(name, zonePrefix):
+			inZone := Without(s.zones[name], Without(s.zones[name], members))
+			if len(inZone) == 0 {
+				return nil, fmt.Errorf("%s is %w's zone by then: the members are %v", name, errNoMember, members)
+			}
+			for _, id := range inZone {
 				add(id)
 			}
 		case !slices.Contains(voters, leader):

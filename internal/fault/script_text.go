@@ -60,6 +60,7 @@ var respellings = []struct {
 	{regexp.MustCompile(` ?(±|\+/-|\+-) ?`), "+-"},
 	{regexp.MustCompile(`^\+ `), "+"},
 	{regexp.MustCompile(` ,`), ","},
+	{regexp.MustCompile(`( |, ?)zones `), "${1}zone "},
 	{regexp.MustCompile(`(\d) %`), "$1%"},
 	{regexp.MustCompile(`\bnodes? ?(\d)`), "$1"},
 	{regexp.MustCompile(`(\d) ?(ms|msec)\b`), "${1}ms"},

@@ -92,8 +92,10 @@ var (
 	CONDITIONS = Conditions.text(Option{Name: "CONDITIONS", Type: choice(conditions.PresetNames()...), Commands: with(emulating, "predict", "recheck"), LineOnly: true,
 		Defaults: []Default{{"cross-region", on("compare", "predict")}},
 		Help:     "emulated network and disk; a preset of RTT and SYNC_LATENCY, which those options override"})
+	ZONES = Conditions.text(Option{Name: "ZONES", Commands: with(emulating, "predict"), LineOnly: true,
+		Help: "emulated zone of each node, such as a,a,b,b,c; it implies CLUSTER, and RTT=1ms between zones unless that or CONDITIONS is given"})
 	RTT = Conditions.text(Option{Name: "RTT", Commands: with(emulating, "predict", "env"), LineOnly: true,
-		Help: "emulated round-trip time between nodes; a list such as 2ms,60ms,60ms has one per pair. With env it is the round trip between the zones of TOPOLOGY=netns"})
+		Help: "emulated round-trip time between nodes, or with ZONES between zones; a list such as 2ms,60ms,60ms has one per pair. With env it is the round trip between the zones of TOPOLOGY=netns"})
 	SYNC_LATENCY = Conditions.text(Option{Name: "SYNC_LATENCY", Commands: with(emulating, "predict"), LineOnly: true,
 		Help: "emulated time of a sync, or a list with one per node; it implies DURABLE=synced"})
 	DISK = Conditions.text(Option{Name: "DISK", Commands: emulating, LineOnly: true,
@@ -105,7 +107,7 @@ var (
 	BANDWIDTH = Conditions.text(Option{Name: "BANDWIDTH", Commands: emulating, LineOnly: true,
 		Help: "bandwidth limit in each direction between two nodes, such as 100Mbit"})
 	CLIENT_AT = Conditions.text(Option{Name: "CLIENT_AT", Default: "leader", Commands: with(emulating, "predict"), LineOnly: true,
-		Help: "node at whose site the client is placed; it then has that node's round trips to the others"})
+		Help: "node or zone at whose site the client is placed; it then has that node's round trips to the others"})
 	EMULATE = Conditions.boolean(Option{Name: "EMULATE", Commands: emulating,
 		Help: "emulate the conditions on this host, although .env describes a real fleet"})
 )

@@ -12,6 +12,7 @@ import (
 	"raftrig/internal/analysis/figures"
 	"raftrig/internal/report/chart"
 	"raftrig/internal/results/rank"
+	"raftrig/record"
 	"raftrig/sweep/ladder"
 )
 
@@ -36,7 +37,11 @@ func (b *board) family() string {
 	if c == nil || len(c.RTTUS) != 1 || b.p50 == nil || b.hasReads() {
 		return ""
 	}
-	return fmt.Sprint(rank.Key(b.place, "topology"), b.runs[0].profile(), b.rate, c.Options()[1:], c.Zones, c.Congestion, c.Disk != nil && c.Disk.Interleaved)
+	return fmt.Sprint(rank.Key(b.place, "topology"), b.runs[0].profile(), b.rate, besidesRTT(c), c.Zones, c.Congestion, c.Disk != nil && c.Disk.Interleaved)
+}
+
+func besidesRTT(c *record.Conditions) []string {
+	return slices.DeleteFunc(c.Options(), func(o string) bool { return strings.HasPrefix(o, "RTT=") })
 }
 
 // distances charts the boards' own entries, wherever there are at least two round trips.
@@ -79,7 +84,7 @@ func chartFamily(family []*board) distance {
 	first := family[0]
 	_, host := placeText(first.place)
 	words := []string{capital(first.runs[0].profile()) + " profile", "log " + first.place["durable"], first.place["nodes"] + " nodes"}
-	if others := conditionsText(first.runs[0].Rec.Conditions.Options()[1:]); others != "" {
+	if others := conditionsText(besidesRTT(first.runs[0].Rec.Conditions)); others != "" {
 		words = append(words, others)
 	}
 	d := distance{Caption: strings.Join(words, ", ") + "; " + host}

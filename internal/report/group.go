@@ -159,7 +159,7 @@ func conditionsText(options []string) string {
 	for _, option := range options {
 		name, value, _ := strings.Cut(option, "=")
 		phrase := map[string]string{
-			"RTT": "round trip ", "JITTER": "jitter ", "LOSS": "packet loss ", "BANDWIDTH": "bandwidth ",
+			"ZONES": "zones ", "RTT": "round trip ", "JITTER": "jitter ", "LOSS": "packet loss ", "BANDWIDTH": "bandwidth ",
 			"SYNC_LATENCY": "sync ", "DISK": "disk ", "CLIENT_AT": "client beside node ",
 		}[name]
 		if name == "RTT" || name == "SYNC_LATENCY" {

@@ -36,7 +36,7 @@ func Simulate(t *testing.T, args []string, clients int) *record.Run {
 	r, ctx := parsed(t, p, args), t.Context()
 	defer r.Close()
 	r.options.Clients = make([]string, clients)
-	for _, step := range []func(context.Context) error{r.resolveKnobs, r.findHosts, r.readScript, r.findEmulation} {
+	for _, step := range []func(context.Context) error{r.resolveKnobs, r.findHosts, r.findEmulation, r.readScript} {
 		if err := step(ctx); err != nil {
 			t.Fatal(args, err)
 		}

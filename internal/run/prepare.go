@@ -26,9 +26,9 @@ var preparation = []func(*Run, context.Context) error{
 	(*Run).resolveKnobs,
 	(*Run).adoptExisting, // before findHosts, because it may change which servers are the nodes
 	(*Run).findHosts,
+	(*Run).findEmulation,
 	(*Run).readScript,
 	(*Run).findInjector,
-	(*Run).findEmulation,
 	(*Run).lockHost,
 
 	// The cluster.

@@ -55,6 +55,9 @@ func (r *Run) readScript(context.Context) error {
 		return loadgen.Usagef("FAULTS: requires an open loop: use MODE=open RATE=500")
 	}
 	steps, err := fault.Read(k.Faults, len(r.hosts))
+	if err == nil {
+		steps, err = steps.InZones(r.zones())
+	}
 	if err != nil {
 		return loadgen.Usagef("FAULTS: %v", err)
 	}
@@ -66,6 +69,18 @@ func (r *Run) readScript(context.Context) error {
 	}
 	r.script = s
 	return fitWindow(&k.Config, steps, faultrun.Limit(s.stateBytes))
+}
+
+// zones returns the zone of each host: the emulated one, or else the fleet's.
+func (r *Run) zones() (zones []string) {
+	c := r.emulation.conditions
+	if c == nil || c.NodeZones == nil {
+		return r.target.Zones()
+	}
+	for i := range r.hosts {
+		zones = append(zones, c.ZoneOf(i+1))
+	}
+	return zones
 }
 
 // fitWindow makes the window as long as the script can take if every wait reaches its limit.

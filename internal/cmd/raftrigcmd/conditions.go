@@ -1,6 +1,7 @@
 package raftrigcmd
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -25,6 +26,9 @@ func (s *session) conditions(goals []goal) (*record.Conditions, error) {
 	emulating := func(g goal) bool { return option.EMULATE.Row().AppliesTo(g.command) }
 	if !slices.ContainsFunc(goals, emulating) {
 		return nil, nil
+	}
+	if err := s.sizeByZones(); err != nil {
+		return nil, err
 	}
 	nodes, err := strconv.Atoi(s.options.OrDefault(option.CLUSTER))
 	if err != nil {
@@ -51,7 +55,7 @@ func (s *session) conditions(goals []goal) (*record.Conditions, error) {
 	case err != nil:
 		return nil, rig.UsageError{Err: err}
 	case c == nil || s.describesFleet(c):
-		return nil, nil
+		return nil, s.precheckZones(goals, nil)
 	case slices.ContainsFunc(goals, writesEnv):
 		return nil, exit.Usagef("%s: conditions have a fleet of their own: create or measure this one in a separate command", c)
 	case slices.Contains(goals, goal{command: "predict"}):
@@ -65,7 +69,7 @@ func (s *session) conditions(goals []goal) (*record.Conditions, error) {
 	case s.remote() && !s.options.On(option.EMULATE):
 		return nil, exit.Usagef("%s: .env describes a real fleet: remove the conditions, or add EMULATE=1 to run on this host instead", c)
 	}
-	return c, selfContained(goals)
+	return c, cmp.Or(selfContained(goals), s.precheckZones(goals, c))
 }
 
 // forGroups adds the conditions under which designs for many groups differ. A long round trip would
@@ -82,7 +86,7 @@ func (s *session) forGroups(given option.Set) option.Set {
 }
 
 func givesDistance(options option.Set) bool {
-	return options.Has(option.CONDITIONS) || options.Has(option.RTT)
+	return slices.ContainsFunc([]option.Key{option.CONDITIONS, option.ZONES, option.RTT}, options.Has)
 }
 
 // choosesDurability reports whether the user's DURABLE overrides the one that an emulated disk

@@ -16,7 +16,7 @@ import (
 )
 
 // Names are the options that Parse reads.
-var Names = []string{"CONDITIONS", "RTT", "JITTER", "LOSS", "BANDWIDTH", "SYNC_LATENCY", "DISK", "CLIENT_AT"}
+var Names = []string{"CONDITIONS", "ZONES", "RTT", "JITTER", "LOSS", "BANDWIDTH", "SYNC_LATENCY", "DISK", "CLIENT_AT"}
 
 // Preset is a named deployment. docs/conditions.md has the sources of the values.
 type Preset struct {
@@ -72,8 +72,18 @@ func Parse(value func(name string) string, nodes int) (*record.Conditions, error
 			*c = preset
 			return nil
 		},
+		"ZONES": func(s string) (err error) {
+			if c.NodeZones, err = nodeZones(s, nodes); c.RTTUS == nil {
+				c.RTTUS = []float64{us(Presets[0].RTT)}
+			}
+			return err
+		},
 		"RTT": func(s string) (err error) {
-			c.RTTUS, err = delays(s, nodes*(nodes-1)/2, "one per pair of nodes in the order 1-2, 1-3, ..., 2-3, ...")
+			places, order := nodes, "one per pair of nodes in the order 1-2, 1-3, ..., 2-3, ..."
+			if zones := c.ZoneNames(); zones != nil {
+				places, order = len(zones), "one per pair of zones in the order "+pairsText(zones)
+			}
+			c.RTTUS, err = delays(s, places*(places-1)/2, order)
 			return err
 		},
 		"SYNC_LATENCY": func(s string) (err error) {
@@ -100,10 +110,16 @@ func Parse(value func(name string) string, nodes int) (*record.Conditions, error
 			if strings.EqualFold(s, "leader") {
 				return nil
 			}
-			if c.ClientAt, err = strconv.Atoi(s); err != nil || c.ClientAt < 1 || c.ClientAt > nodes {
-				return fmt.Errorf("expected leader, or a node from 1 to %d", nodes)
+			if c.ClientAt, err = strconv.Atoi(s); err != nil {
+				c.ClientAt = slices.Index(c.NodeZones, strings.ToLower(s)) + 1
 			}
-			return nil
+			switch {
+			case c.ClientAt >= 1 && c.ClientAt <= nodes:
+				return nil
+			case c.NodeZones != nil:
+				return fmt.Errorf("expected leader, a node from 1 to %d, or one of the zones %s", nodes, strings.Join(c.ZoneNames(), ", "))
+			}
+			return fmt.Errorf("expected leader, or a node from 1 to %d", nodes)
 		},
 	}
 	for _, name := range Names {
@@ -147,6 +163,8 @@ func delays(s string, count int, order string) (all []float64, err error) {
 		return nil, fmt.Errorf("a comma separates values: write %s.%s instead of a decimal comma, or list %d values with their units", m[1], m[2], count)
 	case err != nil:
 		return nil, err
+	case len(all) != 1 && count <= 1:
+		return nil, errors.New("expected one value")
 	case len(all) != 1 && len(all) != count:
 		return nil, fmt.Errorf("expected one value, or %d: %s", count, order)
 	case slices.Max(all) == 0:

@@ -56,13 +56,20 @@ func (t *Target) Describe(nodes []loadgen.NodeStatus, hosts int) (c record.Clust
 	return c, nil
 }
 
+// Zones returns the fleet's zone of each host, or nil if none is known.
+func (t *Target) Zones() []string {
+	if t.zones == "" {
+		return nil
+	}
+	return strings.Split(t.zones, ",")
+}
+
 // DescribeNodes adds each node's role, zone and host.
 func (t *Target) DescribeNodes(nodes []record.Node, hosts int) error {
 	for i, n := range nodes {
 		nodes[i].NonVoter = slices.Contains(t.Roster.NonVoters(), n.ID)
 	}
-	if t.zones != "" {
-		zones := strings.Split(t.zones, ",")
+	if zones := t.Zones(); zones != nil {
 		if len(zones) != hosts {
 			return loadgen.Usagef("-zones %q: expected one zone per node, separated by commas", t.zones)
 		}
