@@ -62,11 +62,14 @@ func quorumTime(acks []ack) time.Duration {
 // Floor is Conditions.Floor for the run's leader and voters. Round trips and syncs that were not
 // emulated count as they were measured. It is 0 on loopback, if the leader changed, and if a
 // fleet lacks a measurement. With several Raft groups, it is that of the best placed leader.
-func (r *Run) Floor() time.Duration {
+func (r *Run) Floor() time.Duration { return r.atBestLeader(r.floorAt) }
+
+// atBestLeader returns the least floor among the run's leaders, or 0 if its only leader changed.
+func (r *Run) atBestLeader(floorAt func(leader int) time.Duration) time.Duration {
 	var floors []time.Duration
 	for _, id := range r.Cluster.Voters() {
 		if r.Grouped() {
-			floors = append(floors, r.floorAt(id))
+			floors = append(floors, floorAt(id))
 		}
 	}
 	switch leader := r.Cluster.LeaderBefore; {
@@ -75,7 +78,7 @@ func (r *Run) Floor() time.Duration {
 	case leader == 0 || leader != r.Cluster.LeaderAfter:
 		return 0
 	default:
-		return r.floorAt(leader)
+		return floorAt(leader)
 	}
 }
 
@@ -99,13 +102,10 @@ func (r *Run) floorAt(leader int) time.Duration {
 		}
 		acks = append(acks, ack{mean: microseconds(us)})
 	}
-	switch {
-	case acks == nil || !c.distributed():
+	if acks == nil || !c.distributed() {
 		return 0
-	case c.RemoteLeader() != nil:
-		return quorumTime(acks) + microseconds(c.RoundTripUS(leader, c.Nodes[0].ID))
 	}
-	return quorumTime(acks)
+	return quorumTime(acks) + r.clientTrip(leader)
 }
 
 // distributed reports whether the nodes have a network between them. A fleet of the user's

@@ -3,6 +3,7 @@ package results
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"raftrig/internal/results/limit"
 	"raftrig/record"
@@ -12,18 +13,16 @@ import (
 // because a median over fewer runs could lie below that of a lower percentile. It is a
 // bound once half of them give one: a lower bound among unacknowledged requests, and an upper
 // bound with a saturated host or a saturated or stalled client.
-func Latency(rank float64, runs ...*record.Run) Value {
-	return pooledLatency(runs, func(r *record.Run) (record.Percentile, bool) { return r.Latency.Figure(rank) })
-}
+func Latency(rank float64, runs ...*record.Run) Value { return All.Latency(rank, runs...) }
 
-func pooledLatency(runs []*record.Run, figure func(*record.Run) (record.Percentile, bool)) Value {
+func pooledLatency(runs []*record.Run, floor func(*record.Run) time.Duration, figure func(*record.Run) (record.Percentile, bool)) Value {
 	return Pool(runs, func(r *record.Run) Sample {
 		p, ok := figure(r)
 		if !ok {
 			return Sample{}
 		}
 		saturated, _ := r.CPULimited()
-		return Sample{p.US, float64(r.Floor()) / 1e3, p.AtLeast, p.AtMost || saturated || limit.ClientBusy(r), r.Cluster.RemoteLeader() != nil, r.Cold() != ""}
+		return Sample{p.US, float64(floor(r)) / 1e3, p.AtLeast, p.AtMost || saturated || limit.ClientBusy(r), r.Cluster.RemoteLeader() != nil, r.Cold() != ""}
 	})
 }
 

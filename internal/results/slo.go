@@ -31,7 +31,9 @@ func (s SLOPercentile) String() string {
 }
 
 // Latency is [Latency] for this percentile.
-func (s SLOPercentile) Latency(runs ...*record.Run) Value { return pooledLatency(runs, s.Figure) }
+func (s SLOPercentile) Latency(runs ...*record.Run) Value {
+	return pooledLatency(runs, (*record.Run).Floor, s.Figure)
+}
 
 // Figure is record.Distribution.Figure for this percentile, whose rank the record need not list.
 func (s SLOPercentile) Figure(r *record.Run) (record.Percentile, bool) {
