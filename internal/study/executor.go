@@ -64,7 +64,7 @@ func LeaderCrash(s *Subject, nodes int) string {
 type fleetExecutor struct{ *engine.Engine }
 
 func (x fleetExecutor) Measure(ctx context.Context, job Job, ready func([]engine.Node) error) (r Result, err error) {
-	point := &engine.Point{Name: job.Name, Knobs: slices.Clone(job.Load), Second: job.Second, Waited: &r.Waited}
+	point := &engine.Point{Name: job.Name, Knobs: slices.Clone(job.Load), Down: job.Down, Second: job.Second, Waited: &r.Waited}
 	point.Ready = func(nodes []engine.Node) error {
 		err := ready(nodes)
 		if job.Ready != nil {

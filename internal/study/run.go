@@ -178,7 +178,7 @@ func (p *Plan) session(ctx context.Context, s *Subject, job Job) error {
 			}
 			logged = p.take(r, began)
 			next, nextJob := p.next()
-			if logged != nil || next != s || !slices.Equal(job.Servers, nextJob.Servers) || ctx.Err() != nil {
+			if logged != nil || next != s || !job.leavesClusterFor(nextJob) || ctx.Err() != nil {
 				return nil
 			}
 			job, began, outstanding = nextJob, time.Now(), true

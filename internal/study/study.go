@@ -61,6 +61,8 @@ type Job struct {
 	// Repeat says that the subject's previous job had the same open loop and no faults. If that run was
 	// warm and on the same cluster, this one needs no JIT warm-up.
 	Repeat bool
+	// Down are nodes that are stopped before the run. Only jobs with the same ones use that cluster afterwards.
+	Down []int
 	// Pause is how long the leader is stopped during the run.
 	Pause time.Duration
 	// Ready sees the nodes before the run, and Second each of its seconds. Both may be nil.
@@ -68,6 +70,11 @@ type Job struct {
 	Second func(record.Second)
 	// Name precedes the run's error, and Progress its live line.
 	Name, Progress string
+}
+
+// leavesClusterFor reports whether the next job can use the cluster after this one.
+func (j Job) leavesClusterFor(next Job) bool {
+	return slices.Equal(j.Servers, next.Servers) && (j.Down == nil || slices.Equal(j.Down, next.Down))
 }
 
 // Result is a finished run. Its Run is nil for a row of a [Sheet] whose record is gone.

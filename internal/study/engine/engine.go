@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -54,6 +55,8 @@ type Point struct {
 	Knobs []string
 	// Name goes before what is wrong with the run.
 	Name string
+	// Down are nodes that are stopped before the run, and stay down.
+	Down []int
 	// Ready sees the nodes when the cluster is settled; its error ends all.
 	Ready func([]Node) error
 	// Second hears each second of the run as it ends.
@@ -99,15 +102,19 @@ func (e *Engine) One(ctx context.Context, p *Point) (Result, error) {
 }
 
 func (e *Engine) one(ctx context.Context, p *Point) (Result, error) {
-	nodes, err := e.settled(ctx)
+	knobs, degraded := p.Knobs, p.Down != nil || e.Options().On(option.DEGRADED)
+	nodes, err := e.settled(ctx, degraded)
 	if err == nil && p.Ready != nil {
 		err = p.Ready(nodes)
+	}
+	if err == nil && p.Down != nil {
+		knobs, err = append(slices.Clone(knobs), option.DEGRADED.Is(1)), e.failOver(ctx, p.Down)
 	}
 	if err != nil {
 		return Result{}, err
 	}
 	var waiting time.Time
-	run, path, err := e.client(ctx, p.Knobs, func(x record.Progress) {
+	run, path, err := e.client(ctx, knobs, func(x record.Progress) {
 		if x.Second == nil {
 			fmt.Fprintln(e.Notes, x.Line)
 			waiting = cmp.Or(waiting, time.Now()) // a wait may have several notices

@@ -187,7 +187,7 @@ func TestOutputAsJSON(t *testing.T) {
 func TestSettlesIfStatusOnlySaysWhichNodeLeads(t *testing.T) {
 	e := makefile(t, "status:\n\t@echo '[{\"Node\":1,\"Term\":2},{\"Node\":2,\"Term\":2,\"Leads\":true}]'\n")
 	e.Settle = 0
-	if _, err := e.settled(t.Context()); err != nil {
+	if _, err := e.settled(t.Context(), false); err != nil {
 		t.Error(err)
 	}
 }

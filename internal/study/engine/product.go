@@ -138,7 +138,7 @@ func (e *Engine) Lacks(ctx context.Context, kinds []fault.Kind) (map[fault.Kind]
 
 // settled waits until every node answers, all follow one leader and all have
 // applied the same. The error says what was still missing after the limit.
-func (e *Engine) settled(ctx context.Context) ([]Node, error) {
+func (e *Engine) settled(ctx context.Context, degraded bool) ([]Node, error) {
 	var reached uint64
 	for began := time.Now(); ; wait.Sleep(ctx, 4*cluster.RetryAfter(began)) { // each request starts processes
 		nodes, err := e.Nodes(ctx)
@@ -147,7 +147,7 @@ func (e *Engine) settled(ctx context.Context) ([]Node, error) {
 		}
 		if err == nil {
 			leader, _ := cluster.Leader(nodes)
-			err = cluster.ReadyForLoad(e.upTo(nodes, reached), leader, e.Options().On(option.DEGRADED))
+			err = cluster.ReadyForLoad(e.upTo(nodes, reached), leader, degraded)
 		}
 		if err == nil {
 			return nodes, nil
@@ -157,6 +157,15 @@ func (e *Engine) settled(ctx context.Context) ([]Node, error) {
 			return nil, fmt.Errorf("the %s cluster is not healthy after %v: %v: see raftrig %s status logs", e.Name, e.Settle, err, e.Argument())
 		}
 	}
+}
+
+// failOver stops some nodes, and waits until the others have settled without them.
+func (e *Engine) failOver(ctx context.Context, nodes []int) error {
+	if err := e.Make(ctx, "stop", option.NODES.Is(listing.Join(nodes, ","))); err != nil {
+		return err
+	}
+	_, err := e.settled(ctx, true)
+	return err
 }
 
 // upTo ignores what the nodes of an unmodified server have applied beyond the highest index of the
