@@ -51,9 +51,9 @@ var Comparisons = []*Comparison{{
 	Scope: AllProducts, Formats: on("text", "md", "json"),
 	Own: on("RATE"), Refuses: on("FAULTS"), WithRates: on("WARMUP", "MEASURE", "ARRIVAL", "SLO"), Instead: "RATE and WINDOW change its loads",
 }, {
-	Name: "choose", Help: "find and confirm each product's highest rate within an SLO, on fresh clusters",
+	Name: "choose", Help: "find and confirm each product's highest rate within an SLO, or with RATE what a node needs for that load",
 	Scope: AllProducts, Formats: on("text", "md", "json"),
-	Own: on("SLO"), Refuses: on("WARMUP", "MEASURE"), Instead: "WINDOW sets the length of a confirmation run",
+	Own: on("SLO", "RATE"), Refuses: on("WARMUP", "MEASURE"), Instead: "WINDOW sets the length of a confirmation run",
 }, {
 	Name: "operations", Help: "compare node replacement, restarts and a load spike with a large state",
 	Scope: AllProducts, Formats: on("text", "md", "csv", "json"),

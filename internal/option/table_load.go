@@ -19,8 +19,9 @@ var (
 	ownWindows = on("demo", "calm", "compare", "choose", "figures", "reproduce")
 
 	MODE = Load.text(Option{Name: "MODE", PerRun: true, Commands: on("ab", "tune", "client", "power", "calibrate")})
-	// A RATE or SIZE that was stored for benchmarks must not load a cluster that diagnose watches.
-	RATE = Load.text(Option{Name: "RATE", PerRun: true, Commands: on("compare", "operations", "stall", "ab", "tune", "predict", "client", "diagnose", "faults", "power", "figures", "calibrate"), OwnWith: on("diagnose"),
+	// A RATE or SIZE that was stored for benchmarks must not load a cluster that diagnose watches, nor
+	// change the question that choose answers.
+	RATE = Load.text(Option{Name: "RATE", PerRun: true, Commands: on("compare", "choose", "operations", "stall", "ab", "tune", "predict", "client", "diagnose", "faults", "power", "figures", "calibrate"), OwnWith: on("choose", "diagnose"),
 		Defaults: []Default{{"2k", on("compare", "predict")}, {"500", on("faults")}, {"50", on("diagnose")}}})
 	SIZE    = Load.text(Option{Name: "SIZE", Commands: with(loading, "java-client", "diagnose"), OwnWith: on("diagnose")})
 	FOREIGN = Load.boolean(Option{Name: "FOREIGN", Commands: with(loading, "status", "cleanup", "diagnose"), LineOnly: true})

@@ -22,8 +22,8 @@ var (
 		Help: "answer in minutes, from fewer and shorter runs, and say what was left out; options that you give still apply"})
 	STATE = Plans.text(Option{Name: "STATE", Default: "256M", Commands: on("operations"),
 		Help: "size in bytes of the state that is preloaded before each operation"})
-	SCALE = Plans.text(Option{Name: "SCALE", Type: Fraction, Default: "1", Commands: on("reproduce"),
-		Help: "factor for the reference harness's rates, from 0.001 to 1"})
+	SCALE = Plans.text(Option{Name: "SCALE", Type: Fraction, Default: "1", Commands: on("choose", "reproduce"), OwnWith: on("choose"),
+		Help: "factor for the reference harness's rates, or the largest share of the load that choose with RATE measures; from 0.001 to 1"})
 	POINTS = Plans.number(Option{Name: "POINTS", Commands: on("reproduce"),
 		Help: "number of rates in each sweep, evenly picked from the published ones; by default all"})
 	TURNS = Plans.number(Option{Name: "TURNS", Commands: on("choose", "figures"),
@@ -32,7 +32,7 @@ var (
 		Help: "number of runs that must confirm the rate; QUICK lowers the default to 3"})
 	WINDOW = Plans.duration(Option{Name: "WINDOW", Default: "30s", Commands: on("edge", "compare", "choose", "figures"),
 		Defaults: []Default{{"10s", on("compare")}, {"", on("edge")}},
-		Help:     "measurement window of a confirmation run, or of a latency run of compare; QUICK halves it for compare with RATES"})
+		Help:     "measurement window of a confirmation run, of a run of choose with RATE, or of a latency run of compare; QUICK halves it for compare with RATES"})
 	TIME_LIMIT = Plans.duration(Option{Name: "TIME_LIMIT", Commands: on("choose", "tune", "figures", "faults"),
 		Help: "time limit per product; by default none, or 2m45s for choose with QUICK, or 10m for FAULTS=random without another limit"})
 	ONLY = Plans.text(Option{Name: "ONLY", Commands: on("compare", "choose", "operations", "reproduce", "figures", "recheck", "faults"),
@@ -79,6 +79,9 @@ var (
 
 // RAFTRIG_REPLAY is set for a product that had finished before faults on several was interrupted.
 var RAFTRIG_REPLAY = BoolKey{Named("RAFTRIG_REPLAY")}
+
+// SizesNodes reports whether choose sizes the nodes for a given rate, instead of searching for the highest.
+func SizesNodes(s Set) bool { return s.Has(RATE) }
 
 // SearchOptions are those that faults reads only for a search.
 var SearchOptions = []Key{TIME_LIMIT, ROUNDS, FAULT_LIMIT, ONLY, REDUCE, KEEP_GOING, PARALLEL_ROUNDS}

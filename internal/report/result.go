@@ -51,6 +51,9 @@ func newResult(s saved.Result, runs []*run) *result {
 		of = plural.Count(len(s.Products), "product")
 	}
 	kind := cmp.Or(kinds[s.Command], capital(s.Command))
+	if len(s.Sizes) > 0 {
+		kind = "Sizing"
+	}
 	if s.Name != "" && s.Name != s.Command {
 		kind += " “" + s.Name + "”"
 	}

@@ -11,6 +11,7 @@ import (
 	"raftrig/internal/analysis/figures"
 	"raftrig/internal/report/chart"
 	"raftrig/internal/report/scaling"
+	"raftrig/internal/report/sizes"
 	"raftrig/internal/results"
 
 	"raftrig/record"
@@ -22,6 +23,11 @@ func (e *result) drawRuns() {
 	var cells scaling.Set
 	if json.Unmarshal(e.Cells, &cells) == nil && len(cells) > 0 {
 		e.Charts = append(e.Charts, cells.Chart("").HTML())
+		return
+	}
+	var sized sizes.Report
+	if json.Unmarshal(e.Sizes, &sized) == nil && len(sized.Products) > 0 {
+		e.Charts = append(e.Charts, sized.Chart().HTML())
 		return
 	}
 	runs := where(e.Runs, func(x *run) bool { return x.Rec != nil && !x.unfinished() })

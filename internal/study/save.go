@@ -14,6 +14,7 @@ import (
 	"raftrig/internal/option/repeat"
 	"raftrig/internal/render"
 	"raftrig/internal/report/scaling"
+	"raftrig/internal/report/sizes"
 	"raftrig/internal/results"
 	"raftrig/internal/results/saved"
 	"raftrig/internal/study/engine"
@@ -33,6 +34,9 @@ type RateFinder interface{ Rates() map[string]saved.Rate }
 
 // GroupComparer is a Strategy that has figures per number of Raft groups, for its chart.
 type GroupComparer interface{ Cells() scaling.Set }
+
+// Sizer is a Strategy that sizes the nodes for a load, for its chart.
+type Sizer interface{ Sizes() sizes.Report }
 
 // Save keeps what the command has shown, for the report page. asked are the options as the user gave
 // them, and status is the command's error. A plan without a result keeps the medians of its runs.
@@ -72,6 +76,11 @@ func (c *Command) Save(asked option.Set, result render.Result, status error) err
 	}
 	if comparer, ok := p.Strategy.(GroupComparer); ok {
 		if r.Cells, err = json.Marshal(comparer.Cells().ForChart(hide), json.Deterministic(true)); err != nil {
+			return err
+		}
+	}
+	if sizer, ok := p.Strategy.(Sizer); ok && result != nil {
+		if r.Sizes, err = json.Marshal(sizer.Sizes().ForChart(hide), json.Deterministic(true)); err != nil {
 			return err
 		}
 	}

@@ -40,7 +40,8 @@ func (s *session) conditions(goals []goal) (*record.Conditions, error) {
 	}
 	compares := slices.ContainsFunc(goals, func(g goal) bool { return g.command == "compare" })
 	here := !s.remote() && !s.onNetns() || s.options.On(option.EMULATE)
-	if compares && here && option.ComparesGroups(s.options.For("compare")) && capability.PrivateFleet() == "" {
+	sizes := slices.Contains(goals, goal{command: "choose"}) && option.SizesNodes(s.options.For("choose"))
+	if (sizes || compares && option.ComparesGroups(s.options.For("compare"))) && here && capability.PrivateFleet() == "" {
 		given = s.forGroups(given)
 	}
 	if compares && !givesDistance(given) && here {
@@ -72,7 +73,7 @@ func (s *session) conditions(goals []goal) (*record.Conditions, error) {
 	return c, cmp.Or(selfContained(goals), s.precheckZones(goals, c))
 }
 
-// forGroups adds the conditions under which designs for many groups differ. A long round trip would
+// forGroups adds the conditions under which designs for many groups differ, and nodes are sized. A long round trip would
 // hide their costs, and without a queue at the disk a log per group costs no more than a shared one.
 func (s *session) forGroups(given option.Set) option.Set {
 	if !givesDistance(given) {

@@ -42,6 +42,8 @@ type Result struct {
 	Rates map[string]Rate `json:"rates,omitempty"`
 	// Cells are the figures of compare with RAFT_GROUPS, as a scaling.Set.
 	Cells jsontext.Value `json:"cells,omitempty"`
+	// Sizes are the figures of choose with RATE, as a sizes.Report.
+	Sizes jsontext.Value `json:"sizes,omitempty"`
 }
 
 // Rate is in requests per second.

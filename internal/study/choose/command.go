@@ -11,12 +11,19 @@ import (
 	"raftrig/internal/render"
 	"raftrig/internal/results"
 	"raftrig/internal/study"
+	"raftrig/internal/study/size"
 	"raftrig/internal/system/exit"
 	"raftrig/record"
 )
 
 // Run implements [study.Func].
 func Run(ctx context.Context, c *study.Command) (render.Result, error) {
+	if option.SizesNodes(c.Options) {
+		return size.Run(ctx, c)
+	}
+	if c.Options.Has(option.SCALE) {
+		return nil, exit.Usagef("SCALE: it selects a share of RATE: add the rate to size the nodes for, or remove SCALE")
+	}
 	return run(ctx, c, new(Strategy), study.Default(c, DefaultTurns, minTurns))
 }
 

@@ -19,7 +19,6 @@ import (
 	"raftrig/internal/results/quick"
 	"raftrig/internal/study"
 	"raftrig/internal/system/exit"
-	"raftrig/internal/system/owned"
 	"raftrig/record"
 )
 
@@ -85,19 +84,12 @@ type result struct {
 // Report implements study.Strategy.
 func (y *strategy) Report() (render.Result, error) {
 	r := result{Setting: y.setting(), Cells: y.Cells(), Runs: map[string][]study.Brief{}}
-	var started time.Time
 	for _, s := range y.subjects {
-		if r.Runs[s.Name] = s.Briefs(); started.IsZero() && len(s.Results) > 0 {
-			started = s.Results[0].Started
-		}
+		r.Runs[s.Name] = s.Briefs()
 	}
 	var err error
 	document := slices.Concat(r.Cells.Document(), render.Document{render.Notes{r.Setting}, study.Servers(y.subjects...)})
-	if !started.IsZero() {
-		r.Chart = y.command.Path("results/compare", started.UTC().Format("20060102-150405-")+y.command.Name()+".svg")
-		if err = owned.Chart.Check(r.Chart); err == nil {
-			err = record.WriteFile(r.Chart, r.Cells.Chart(r.Setting).File())
-		}
+	if r.Chart, err = y.command.WriteChart(r.Cells.Chart(r.Setting)); r.Chart != "" {
 		document = append(document, render.Lines{"chart: " + r.Chart})
 	}
 	return y.quickNote().Add(render.With(r, document)), err
