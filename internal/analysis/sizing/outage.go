@@ -21,7 +21,9 @@ type outage struct {
 
 // worstOutage is the one that takes most voters, and among those leaves the slowest nodes.
 func worstOutage(r *record.Run) outage {
-	zoneOf := func(n record.Node) string { return cmp.Or(cmp.Or(r.Conditions, new(record.Conditions)).ZoneOf(n.ID), n.Zone) }
+	zoneOf := func(n record.Node) string {
+		return cmp.Or(cmp.Or(r.Conditions, new(record.Conditions)).ZoneOf(n.ID), n.Zone)
+	}
 	zoned := len(results.Distinct(r.Cluster.Nodes, zoneOf)) > 1
 	var all []outage
 	for _, n := range r.Cluster.Nodes {

@@ -1,0 +1,125 @@
+// Command sizingtrial scores the estimates of raftrig choose with RATE. For each of ten loads, it compares the
+// estimate from a quarter of the load with a run of the whole load, and appends the result to the trial's file.
+// Run it in a built checkout on an idle host:
+//
+//	go run ./internal/dev/sizingtrial
+//
+// The first line of that file has the method. -load tries the program on another load, and only prints.
+package main
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"os/signal"
+	"slices"
+	"strings"
+	"time"
+
+	"raftrig/internal/analysis/sizing"
+	"raftrig/internal/report/sizes"
+	"raftrig/internal/system/exit"
+	"raftrig/record"
+)
+
+const trialFile = "figures/trials/sizing.jsonl"
+
+// loads each begin with their product. Their groups divide by 24, so that a quarter and an eighth are exact.
+var loads = []string{
+	"dragonboat RAFT_GROUPS=24 RATE=320 SIZE=64",
+	"etcdraft RAFT_GROUPS=24 RATE=640 SIZE=64",
+	"hashiraft RAFT_GROUPS=24 RATE=400 SIZE=1k",
+	"dragonboat RAFT_GROUPS=48 RATE=480 SIZE=1k READS=0.7 APPLY=50us",
+	"etcdraft RAFT_GROUPS=96 RATE=960 SIZE=1k READS=0.7 APPLY=50us",
+	"hashiraft RAFT_GROUPS=48 RATE=640 SIZE=1k READS=0.7 APPLY=50us",
+	"dragonboat RAFT_GROUPS=96 RATE=400 SIZE=4k READS=0.5",
+	"etcdraft RAFT_GROUPS=240 RATE=400 SIZE=16k",
+	"hashiraft RAFT_GROUPS=96 RATE=400 SIZE=4k READS=0.5",
+	"etcdraft RAFT_GROUPS=48 RATE=400 SIZE=256 APPLY=300us",
+}
+
+// Both sides have the common options. No run misses this SLO, so none is repeated for that.
+const (
+	common  = "ZONES=a,b,c RTT=1ms DISK=gp3 FRONTEND=common ARRIVAL=poisson PRELOAD=1 KEYS=1920 SLO=p50<1s FORMAT=json"
+	quarter = "SCALE=0.25 ONLY=healthy QUICK=1 WINDOW=4s"
+	whole   = "MODE=open WARMUP=1s WARM_JIT=1 MEASURE=4s"
+)
+
+func main() {
+	other := flag.String("load", "", "a product and its `options`, to run instead of the ten loads")
+	flag.Parse()
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
+	err := run(ctx, strings.TrimSpace(*other))
+	if stop(); err != nil {
+		fmt.Fprintln(os.Stderr, "sizingtrial:", err)
+		os.Exit(exit.Failure)
+	}
+}
+
+func run(ctx context.Context, other string) error {
+	if other != "" {
+		return trial(ctx, []string{other}, os.Stdout)
+	}
+	f, err := os.OpenFile(trialFile, os.O_WRONLY|os.O_APPEND, 0)
+	if err != nil {
+		return fmt.Errorf("%w: run this in the root of a checkout", err)
+	}
+	return errors.Join(trial(ctx, loads, io.MultiWriter(f, os.Stdout)), f.Close())
+}
+
+// trial writes a line for each load, and then the score. A load that fails to run counts as a miss.
+func trial(ctx context.Context, loads []string, out io.Writer) error {
+	lines, began := json.NewEncoder(out), time.Now()
+	var cases []outcome
+	for i, load := range loads {
+		estimate, full, err := measure(ctx, strings.Fields(load), fmt.Sprintf("sizingtrial-%d-%d", began.Unix(), i+1))
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		c := outcome{Kind: "case", Load: load}
+		if err != nil {
+			c.Failure = err.Error()
+		} else {
+			c.compare(estimate, sizing.Busiest(full))
+			c.WholeInvalid = full.Verdict.Codes()
+		}
+		if err := lines.Encode(c); err != nil {
+			return err
+		}
+		cases = append(cases, c)
+	}
+	s := scoreOf(cases)
+	host := record.HostEnvironment()
+	s.Host, s.Commit, s.Seconds = fmt.Sprintf("%d cores of %s", host.CoresAllowed, host.CPU), host.Commit, int(time.Since(began).Seconds())
+	return lines.Encode(s)
+}
+
+// measure uses the commands as a user would. name keeps a plan from resuming that of an earlier trial.
+func measure(ctx context.Context, load []string, name string) (estimate sizing.State, full *record.Run, err error) {
+	product, options := load[0], slices.Concat(load[1:], strings.Fields(common))
+	var report sizes.Report
+	if err := raftrig(ctx, &report, []string{"choose", "PRODUCTS=" + product, "NAME=" + name}, options, strings.Fields(quarter)); err != nil {
+		return estimate, nil, err
+	}
+	full = new(record.Run)
+	return report.Products[0].States[0], full, raftrig(ctx, full, []string{product, "client"}, options, strings.Fields(whole))
+}
+
+// raftrig decodes a command's result, which an INVALID or undecided one has too.
+func raftrig(ctx context.Context, result any, args ...[]string) error {
+	var notes bytes.Buffer
+	cmd := exec.CommandContext(ctx, "bin/raftrig", slices.Concat(args...)...)
+	cmd.Stderr, cmd.Cancel = &notes, func() error { return cmd.Process.Signal(os.Interrupt) }
+	out, err := cmd.Output()
+	if json.Unmarshal(out, result) != nil {
+		_, _ = notes.WriteTo(os.Stderr)
+		return fmt.Errorf("%s has no result: %v", strings.Join(args[0][:2], " "), err)
+	}
+	return nil
+}
