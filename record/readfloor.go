@@ -19,7 +19,7 @@ func (r *Run) ReadFloor() time.Duration {
 	return r.atBestLeader(func(leader int) time.Duration {
 		var quorum time.Duration
 		if r.Knobs.Consistency == "linearizable" {
-			write := unsynced.floorAt(leader)
+			write := unsynced.commitAt(leader)
 			if write == 0 && r.Conditions == nil {
 				return 0
 			}
