@@ -19,10 +19,6 @@ func (n Need) Use() float64 {
 	return n.Value / n.Limit
 }
 
-func (n Need) times(factor float64) Need {
-	return Need{Value: n.Value * factor, Low: n.Low * factor, High: n.High * factor}
-}
-
 // noise widens both ends of an estimate's range, because two runs of one load differ.
 const noise = 0.1
 
@@ -66,6 +62,20 @@ func along(smaller, larger sample, figure func(sample) float64) float64 {
 	}
 	slope := (figure(larger) - figure(smaller)) / (larger.share - smaller.share)
 	return figure(larger) + max(0, slope)*(1-larger.share)
+}
+
+// withOutage returns an estimate for the cluster with an outage, which changed the larger share's total to down.
+// That change grows as the cost of the share's requests does, and the range moves in proportion to the total.
+func withOutage(healthy Need, larger sample, down, idle float64) Need {
+	growth, ratio := 1/larger.share, 1.0
+	if requests := larger.total - larger.idle; requests > 0 {
+		growth = max(1, min(growth, (healthy.Value-idle)/requests))
+	}
+	if larger.total > 0 {
+		ratio = down / larger.total
+	}
+	value := max(down, healthy.Value+(down-larger.total)*growth)
+	return Need{Value: value, Low: min(healthy.Low*ratio, (1-noise)*value), High: max(healthy.High*ratio, (1+noise)*value)}
 }
 
 // Parts are the terms of a need: Fixed + PerGroup x groups + PerRequest x requests per second. Both count

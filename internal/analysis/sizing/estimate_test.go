@@ -101,7 +101,8 @@ func TestAnySamplesGiveAnOrderedRange(t *testing.T) {
 	for range 20000 {
 		smaller, larger := sample{1 - random.Float64(), amount(), amount(), amount()}, sample{1 - random.Float64(), amount(), amount(), amount()}
 		n := estimate(smaller, larger, amount())
-		if ordered := 0 <= n.Low && n.Low <= n.Value && n.Value <= n.High && n.High < math.Inf(1); !ordered || n.Value < larger.total {
+		ordered := func(n Need) bool { return 0 <= n.Low && n.Low <= n.Value && n.Value <= n.High && n.High < math.Inf(1) }
+		if !ordered(n) || n.Value < larger.total || !ordered(withOutage(n, larger, amount(), amount())) {
 			t.Fatalf("%+v from %+v and %+v", n, smaller, larger)
 		}
 	}

@@ -74,8 +74,26 @@ func (s *Series) Next() (Step, bool) {
 	return Step{}, false
 }
 
-// Ahead returns the steps that are known to be left, the next one first.
-func (s *Series) Ahead() []Step { return results.Where(s.steps(), s.pending) }
+// Ahead returns the steps that are likely to be left, the next one first.
+func (s *Series) Ahead() []Step {
+	const usualDoublings = 2
+	steps, shares := results.Where(s.steps(), s.pending), s.Shares()
+	next := slices.IndexFunc(steps, func(step Step) bool { return step.Part == Healthy })
+	if next < 0 {
+		return steps
+	}
+	at := slices.Index(shares, steps[next].Load)
+	steps = steps[:next+1]
+	for _, l := range slices.Backward(shares[max(0, at-usualDoublings):at]) {
+		if s.pending(Step{Healthy, l}) {
+			steps = append(steps, Step{Healthy, l})
+		}
+	}
+	if s.WithOutage {
+		steps = append(steps, Step{Down, shares[at]})
+	}
+	return steps
+}
 
 // steps lists those that the trials so far call for. The load doubles until the hosts no longer carry it. If they
 // have then carried neither all of it nor two shares, it is halved instead.

@@ -126,7 +126,7 @@ func TestEstimateOfALinearProduct(t *testing.T) {
 	if !near(parts.Fixed, 0.1) || !near(1e3**parts.PerGroup, 1) || !near(1e4*parts.PerRequest, 1) {
 		t.Errorf("%+v", parts)
 	}
-	if n := down.Needs[Cores]; down.Down != "node 1" || n.Low > 1.396 || n.High < 1.396 || n.Value <= healthy.Needs[Cores].Value {
+	if n := down.Needs[Cores]; down.Down != "node 1" || !near(n.Value, 1.396) || n.Low >= n.Value || n.High <= n.Value {
 		t.Errorf("%+v", down)
 	}
 }

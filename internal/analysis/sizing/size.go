@@ -203,19 +203,23 @@ func (s *Series) parts(needs map[Resource]Need) map[Resource]Parts {
 	return all
 }
 
-// downState scales an estimate by what the outage did to the larger share.
+// downState measures the outage with the largest load that the healthy cluster has carried.
 func (s *Series) downState(healthy State) (state State) {
 	o, run := s.outage()
 	if !o.leavesQuorum(run) {
 		return State{Down: o.name, Verdict: Missed, Basis: Declined, Reason: "no quorum is left"}
 	}
 	state = s.state(Down, s.basis(), func(basis []Load) map[Resource]Need {
-		before, needs := s.usage(Step{Healthy, basis[0]}), measured(s.usage(Step{Down, basis[0]}))
-		for resource, need := range needs {
-			if _, known := healthy.Needs[resource]; healthy.Basis == Estimated && !known {
+		needs := measured(s.usage(Step{Down, basis[0]}))
+		if healthy.Basis == Measured {
+			return needs
+		}
+		for resource, down := range needs {
+			idle, _ := s.idleLine(resource)
+			if before, known := healthy.Needs[resource]; known {
+				needs[resource] = withOutage(before, s.sample(basis[0], resource, idle), down.Value, idle.at(s.Groups))
+			} else {
 				delete(needs, resource)
-			} else if healthy.Basis == Estimated && before[resource] > 0 {
-				needs[resource] = healthy.Needs[resource].times(need.Value / before[resource])
 			}
 		}
 		return needs

@@ -30,7 +30,7 @@ const (
 	Within   Finding = "met"
 	Beyond   Finding = "missed"
 	Mixed    Finding = "mixed"
-	HostBusy Finding = "host"
+	HostBusy Finding = "busy-host"
 	TooFew   Finding = "too-few"
 	Invalid  Finding = "invalid"
 )

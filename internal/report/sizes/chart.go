@@ -66,7 +66,8 @@ func (r Report) curves(of func(sizing.Answer, chart.Curve) []chart.Curve) (all [
 	return all
 }
 
-// latencyCurve shows a latency that the host may have caused as an upper bound.
+// latencyCurve shows a latency that the host may have caused as an upper bound. It ends before a load that
+// overwhelmed the host, which would look like the product's knee.
 func latencyCurve(a sizing.Answer, line chart.Curve, bound int) []chart.Curve {
 	for _, p := range a.Curve {
 		if bound >= len(p.Latency) || p.Latency[bound].US == 0 {
@@ -74,7 +75,9 @@ func latencyCurve(a sizing.Answer, line chart.Curve, bound int) []chart.Curve {
 		}
 		l := p.Latency[bound]
 		at := chart.Point{X: float64(p.Rate), Y: l.US, Bound: l.Bound, Invalid: l.Finding == sizing.Invalid, Tip: a.Product + ": " + latencyText(l)}
-		if l.Finding == sizing.HostBusy {
+		if l.Finding == sizing.HostBusy && p.Usage == nil && line.Points != nil {
+			break
+		} else if l.Finding == sizing.HostBusy {
 			at.Bound, at.Invalid = results.AtMost, l.Bound == results.AtLeast
 		}
 		line.Points = append(line.Points, at)

@@ -98,7 +98,10 @@ func (c column) parts(a sizing.Answer) string {
 }
 
 func percent(share float64) string {
-	return columns[0].format(100*share) + "%"
+	if share >= 0.1 {
+		return fmt.Sprintf("%.0f%%", 100*share)
+	}
+	return column{per: 0.01}.format(share) + "%"
 }
 
 // Document has the verdicts, the needs and their parts, in a table each.
@@ -266,10 +269,13 @@ func (r Report) Answer() string {
 	return fmt.Sprintf("At %s req/s, %s is %s.", figures.Rate(float64(r.Rate)), r.SLO, cmp.Or(strings.Join(clauses, "; "), "undecided"))
 }
 
-// qualified names a product, and the outage if only that decides its verdict.
+// qualified names a product, with the outage if only that decides its verdict, or else a limit that it exceeds.
 func qualified(a sizing.Answer) string {
-	if len(a.States) > 1 && a.States[0].Verdict != a.Verdict {
+	switch s := healthy(a); {
+	case len(a.States) > 1 && s.Verdict != a.Verdict:
 		return fmt.Sprintf("%s (%s)", a.Product, with(a.States[1]))
+	case s.Basis == sizing.Estimated && s.Needs[s.First].Use() > 1:
+		return fmt.Sprintf("%s (needs about %s of the %s)", a.Product, percent(s.Needs[s.First].Use()), columnOf(s.First).name)
 	}
 	return a.Product
 }

@@ -121,7 +121,7 @@ func (y *strategy) Report() (render.Result, error) {
 	}
 	var err error
 	r.Chart, err = y.command.WriteChart(r.Report.Chart())
-	document := slices.Concat(r.Document(), render.Document{y.failures(), study.Servers(y.subjects...), render.Lines{"chart: " + r.Chart}})
+	document := slices.Concat(r.Document(), render.Document{y.failures(), append(study.Servers(y.subjects...), "chart: "+r.Chart)})
 	return y.quickNote().Add(render.With(r, document)), cmp.Or(err, y.gate(r.Products))
 }
 

@@ -1,0 +1,141 @@
+package commands
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"raftrig/internal/option"
+	"raftrig/internal/report"
+	"raftrig/internal/study"
+	"raftrig/internal/study/engine"
+	"raftrig/internal/system/exit"
+	"raftrig/record"
+)
+
+const sizingLine = "choose SLO=p99<5ms "
+
+// sizingLab has three nodes with four cores each. A node takes 0.1 cores, a thousandth per group and a ten-thousandth per request.
+func sizingLab(t *testing.T) *lab {
+	l := newLab(t)
+	l.edit = func(job study.Job, run *record.Run) {
+		groups, _ := strconv.Atoi(strings.Fields(job.Kind)[0])
+		cores := 0.1 + float64(groups)/1e3 + float64(run.Knobs.Rate)/1e4
+		run.Environment.CoresAllowed, run.Cluster.Durable = 4, record.Memory
+		run.Cluster.Nodes = slices.Repeat(run.Cluster.Nodes[:1], 3)
+		for i := range run.Cluster.Nodes {
+			n := &run.Cluster.Nodes[i]
+			if n.ID, n.Cost = i+1, (&record.Cost{CPUS: run.MeasuredS * cores, MemoryBytes: int64(20+groups) << 20}); slices.Contains(job.Down, n.ID) {
+				n.Err, n.Cost, run.Cluster.LeaderAfter = "refused", nil, 2
+			}
+		}
+	}
+	return l
+}
+
+func TestChooseSizesTheNodes(t *testing.T) {
+	l := sizingLab(t)
+	l.raftrig(sizingLine+"PRODUCTS=slow,fast RATE=4k RAFT_GROUPS=96").expect(0,
+		`^At 4k req/s, p99<5ms is met by fast; missed by slow\.$`,
+		`^fast +met +0.5 met +cores 15%\n- node 1 down +met `, `^fast +100% +0.6 +120 +0 +0 +-$`, `^fast +0.1/0.1/0.1 +20/100/0 `,
+		`^slow +missed +0.5 missed at 100% |^slow +missed +\S+ missed at \d+% `, `^slow +\d+% +0.6 \(0.54-\S+\) +120 \(`, `^Needs from under 100% `)
+	if r, _ := l.onlySaved(); len(r.Runs) != len(l.made) {
+		t.Errorf("saved %v of %q", r.Runs, l.made)
+	}
+	r, err := report.Open(t.Context(), []string{l.path("results")}, report.Options{})
+	charts, _ := filepath.Glob(l.path("results/choose/*.svg"))
+	if err != nil || r.Write(l.path("page.html")) != nil || len(charts) != 1 || r.Entries[0].Title != "Sizing: slow, fast" {
+		t.Fatal(err, charts)
+	}
+	for _, file := range []string{l.path("page.html"), charts[0]} {
+		text, _ := os.ReadFile(file)
+		for _, want := range []string{"SLO 5", "limit 4", "estimate, with its range"} {
+			if !strings.Contains(string(text), want) {
+				t.Errorf("%s lacks %q", file, want)
+			}
+		}
+	}
+}
+
+func TestSizingStatus(t *testing.T) {
+	for options, want := range map[string]struct {
+		status int
+		text   string
+	}{
+		"PRODUCTS=fast RATE=400 QUICK=1":                      {0, `(?s)^fast +0.1/-/0.1 .*^quick: left out: 25s of each run's 30s`},
+		"PRODUCTS=fast RATE=400 ONLY=healthy":                 {0, `!down`},
+		"PRODUCTS=fast RATE=400 FORMAT=json":                  {0, `"runs_out_first": "cores"`},
+		"PRODUCTS=fast RATE=4k RAFT_GROUPS=96 SCALE=0.25":     {exit.Invalid, `^fast +undecided +0.5 met at 25% `},
+		"PRODUCTS=slow RATE=4k":                               {exit.Missed, `^slow is not sized: at 4000 req/s, .* a single group's costs cannot be multiplied`},
+		"PRODUCTS=fast RATE=400 VIOLATE=1":                    {exit.Failure, `safety violation`},
+		"PRODUCTS=fast RATE=400 TURNS=9":                      {exit.Usage, `TURNS: with RATE, choose searches for no rate`},
+		"PRODUCTS=fast RATE=400 ONLY=crashes":                 {exit.Usage, `parts healthy, down`},
+		"PRODUCTS=fast RATE=400 SLO=p99<5ms,rate>1k":          {exit.Usage, `RATE is the throughput`},
+		"PRODUCTS=fast RATE=400 SLO=read.p99<5ms":             {exit.Usage, `the load has none`},
+		"PRODUCTS=fast RATE=400 SCALE=0.5":                    {exit.Usage, `requires two shares`},
+		"PRODUCTS=fast RATE=400 SCALE=0.5 KEY_DIST=zipf":      {exit.Usage, `hot keys`},
+		"PRODUCTS=fast RATE=1k..2k":                           {exit.Usage, `RATE=1k..2k`},
+		"PRODUCTS=fast SCALE=0.5 RAFT_GROUPS=96 ONLY=crashes": {exit.Usage, `share of RATE`},
+	} {
+		t.Run(options, func(t *testing.T) { sizingLab(t).raftrig(sizingLine+options).expect(want.status, want.text) })
+	}
+}
+
+func TestStoredRateDoesNotSize(t *testing.T) {
+	l := newLab(t)
+	l.write(".env", "RATE=400\nSCALE=0.5\n")
+	l.raftrig(chooseLine+"PRODUCTS=slow ONLY=rate").expect(0, "^slow sustains ")
+}
+
+func TestShareHasItsPartOfTheLoad(t *testing.T) {
+	l, loads := sizingLab(t), map[string]option.Set{}
+	l.before = func(_ string, job study.Job) error {
+		loads[job.Kind] = option.Set{}.With(slices.Concat(job.Servers, job.Load)...)
+		return nil
+	}
+	l.raftrig(sizingLine + "PRODUCTS=fast RATE=4k RAFT_GROUPS=96 ACTIVE_GROUPS=48 KEYS=8000 READS=0.5 SCALE=0.25")
+	for k, want := range map[option.Key]string{
+		option.RAFT_GROUPS: "24", option.ACTIVE_GROUPS: "12", option.RATE: "1000", option.KEYS: "2000",
+		option.PRELOAD: "1", option.ARRIVAL: "poisson", option.SLO: "write.p99<5ms,read.p99<5ms",
+	} {
+		if got := loads["24 healthy"].Text(k); got != want {
+			t.Errorf("%s=%s, want %s", k, got, want)
+		}
+	}
+}
+
+func TestSizingNeedsNoClusterWithAllGroups(t *testing.T) {
+	l := sizingLab(t)
+	l.before = func(_ string, job study.Job) error {
+		if strings.HasPrefix(job.Kind, "96 ") {
+			return errors.New("too many open files")
+		}
+		return nil
+	}
+	l.raftrig(sizingLine+"PRODUCTS=fast RATE=4k RAFT_GROUPS=96").expect(exit.Invalid,
+		`^fast +50% +0.6 \(`, `^fast +0.1/0.1/0.1 `, `^fast with 96 groups, idle: too many open files`)
+}
+
+func TestSizingResumesAfterEveryRun(t *testing.T) {
+	const line = sizingLine + "PRODUCTS=slow,fast RATE=4k RAFT_GROUPS=96"
+	whole, l := sizingLab(t), sizingLab(t)
+	want, o := whole.raftrig(line), outcome{status: exit.Interrupted}
+	for runs := 1; o.status == exit.Interrupted && runs < 50; runs++ {
+		l.before = func(string, study.Job) error {
+			if len(l.made) < runs {
+				return nil
+			}
+			l.interrupt()
+			return engine.ErrInterrupted
+		}
+		o = l.raftrig(line)
+	}
+	if o.expect(0, regexp.QuoteMeta(want.stdout)); !slices.Equal(l.made, whole.made) {
+		t.Errorf("resumed: %q\nuninterrupted: %q", l.made, whole.made)
+	}
+}
