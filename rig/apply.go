@@ -2,8 +2,10 @@ package rig
 
 import (
 	"slices"
+	"time"
 
 	"raftrig/internal/option"
+	"raftrig/internal/text/typed"
 )
 
 // supportsApply refuses APPLY for servers that would not do its work.
@@ -20,4 +22,18 @@ func (c *call) supportsApply() error {
 		why = "its Makefile does not declare APPLY_FRONTENDS: omit APPLY, or see docs/apply.md"
 	}
 	return UsageError{Err: UnsupportedError{c.Name, why}}
+}
+
+// applyFaultsRate is the rate at which APPLY takes a fifth of a node's time, so that one that was down
+// catches up soon. It is 0 if the usual rate of a fault run is no higher.
+func (c *call) applyFaultsRate() int64 {
+	usual, _ := typed.Rate(option.RATE.Row().DefaultFor("faults"))
+	apply := c.options.Duration(option.APPLY, 0)
+	if apply == 0 {
+		return 0
+	}
+	if rate := max(1, int64(time.Second/5/apply)); rate < usual {
+		return rate
+	}
+	return 0
 }

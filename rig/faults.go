@@ -38,11 +38,14 @@ func (c *call) faults() error {
 		return err
 	}
 	options := option.Strings(c.vars)
-	if own := c.word("faults-rate"); own != "" && !c.options.Has(option.RATE) && !c.searches() {
-		if rate, err = c.FaultsRate(c.ctx); err != nil {
+	if !c.options.Has(option.RATE) && (!c.searches() || c.applyFaultsRate() > 0) {
+		own, err := c.FaultsRate(c.ctx)
+		if err != nil {
 			return err
 		}
-		options = append(options, "RATE="+own)
+		if own > 0 {
+			rate, options = own, append(options, option.RATE.Is(own))
+		}
 	}
 	// Other Makefiles may read it in an included file.
 	snapshots := c.has(option.SNAPSHOT_EVERY) || c.word("durabilities") == "" || c.Library()

@@ -1,6 +1,7 @@
 package rig
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -8,17 +9,22 @@ import (
 	"raftrig/internal/text/typed"
 )
 
-// FaultsRate returns the rate that the Makefile declares for runs with faults, or 0.
+// FaultsRate returns the rate that the Makefile declares for runs with faults, or a lower one that
+// APPLY requires, or 0 for the usual one.
 func (p *Product) FaultsRate(ctx context.Context) (int64, error) {
-	d, err := p.describe(ctx)
-	if err != nil || d.word("faults-rate") == "" {
+	c, err := p.call(ctx, Streams{})
+	if err != nil {
 		return 0, err
 	}
-	rate, err := typed.Rate(d.word("faults-rate"))
-	if err != nil {
-		return 0, exit.Usagef("FAULTS_RATE=%s: %v", d.word("faults-rate"), err)
+	limit := c.applyFaultsRate()
+	if c.word("faults-rate") == "" {
+		return limit, nil
 	}
-	return rate, nil
+	rate, err := typed.Rate(c.word("faults-rate"))
+	if err != nil {
+		return 0, exit.Usagef("FAULTS_RATE=%s: %v", c.word("faults-rate"), err)
+	}
+	return min(rate, cmp.Or(limit, rate)), nil
 }
 
 // DeclaredTimeout returns the election timeout that the Makefile declares, or 0.

@@ -30,6 +30,7 @@ var samples = map[string]string{
 	"CLUSTER": "|5", "NON_VOTERS": "||1", "SPARES": "|1",
 	"CONDITIONS": "|cross-region", "RTT": "|35ms|1234us", "JITTER": "||300us", "LOSS": "||0.1%", "BANDWIDTH": "||1.5Gbit", "SYNC_LATENCY": "|0|1.5ms", "CLIENT_AT": "||2",
 	"DISK":    "||gp3|500iops,20MB/s,p99=9ms,stall=1s/90s",
+	"APPLY":   "|50us|1.5ms",
 	"DURABLE": "|memory|Synced", "FRONTEND": "|common", "PROFILE": "|stock", "UNTIMED": "|1", "ELECTION_TIMEOUT": "|500ms", "SNAPSHOT_EVERY": "|10k", "DATA_DIR": "|/mnt/my disk",
 	"SERVER_FLAGS": "|-max-batch 1|-x='a' \"$HOME\" `b` $(c); \\ * ~ #!", "SERVER_ENV.NAME": "|a b",
 }

@@ -13,6 +13,9 @@ import (
 // errNoApply omits a rule, unless that was named.
 const errNoApply = notApplicable("the state machine has no cost per write: start the cluster with APPLY")
 
+// ApplyWrites is how many writes the rule apply makes.
+const ApplyWrites = 16
+
 // checkApply holds each node's counters against the writes, and the leader's against the time of their acknowledgement.
 func (s *session) checkApply(st *stream) error {
 	cost := record.ApplyOf(s.initial.Settings)
@@ -35,7 +38,7 @@ func (s *session) checkApply(st *stream) error {
 		return nil
 	}
 	var writes uint64
-	for _, batch := range []int{1, 1, 1, 10} {
+	for _, batch := range []int{1, 1, 1, ApplyWrites - 3} {
 		commands := s.commands(batch)
 		if err := st.write(commands...); err != nil {
 			return err

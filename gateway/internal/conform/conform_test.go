@@ -109,9 +109,9 @@ func TestGoFrontEndConforms(t *testing.T) {
 		addrs            []netip.AddrPort
 		omitted, skipped int
 	}{
-		"cluster": {cluster(t), 3, 1},
-		"groups":  {groupedCluster(t, nil), 0, 2},
-		"null":    {[]netip.AddrPort{serve(t, 1, null.New(state), state)}, 3, 4},
+		"cluster": {cluster(t), 4, 1},
+		"groups":  {groupedCluster(t, nil), 1, 2},
+		"null":    {[]netip.AddrPort{serve(t, 1, null.New(state), state)}, 4, 4},
 	} {
 		var out strings.Builder
 		err := Run(t.Context(), c.addrs, Options{}, &out)
@@ -260,7 +260,7 @@ var faults = []fault{
 }
 
 func TestBrokenRulesFail(t *testing.T) {
-	broken := map[string]bool{"commit-cost": true} // in cost_test.go
+	broken := map[string]bool{"commit-cost": true, "apply": true} // in cost_test.go and apply_test.go
 	for _, f := range slices.Concat(faults, groupFaults) {
 		broken[f.rule] = true
 		t.Run(f.rule, func(t *testing.T) {
