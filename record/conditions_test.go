@@ -27,6 +27,19 @@ func TestRTTByPair(t *testing.T) {
 	}
 }
 
+func TestRoundTripsFollowTheZones(t *testing.T) {
+	c := Conditions{NodeZones: []string{"b", "a", "b", "c", "a"}, RTTUS: []float64{2e3, 30e3, 60e3}}
+	between := map[string]time.Duration{"ab": 2 * ms, "bc": 30 * ms, "ac": 60 * ms}
+	const zones = "babcaba" // with two spares
+	for a := range zones {
+		for b := range zones {
+			if got, want := c.RTT(a+1, b+1), between[string([]byte{min(zones[a], zones[b]), max(zones[a], zones[b])})]; got != want {
+				t.Errorf("%d to %d: %v, want %v", a+1, b+1, got, want)
+			}
+		}
+	}
+}
+
 func TestFloor(t *testing.T) {
 	unequal := []float64{2e3, 60e3, 60e3}
 	for name, c := range map[string]struct {
@@ -42,6 +55,9 @@ func TestFloor(t *testing.T) {
 		"far leader and client": {Conditions{RTTUS: unequal, ClientAt: 1}, 3, true, 120 * ms},
 		"slow near follower":    {Conditions{RTTUS: unequal, SyncUS: []float64{1e3, 100e3, 1e3}}, 1, true, 61 * ms},
 		"slow leader":           {Conditions{RTTUS: []float64{2e3}, SyncUS: []float64{50e3, 1e3, 1e3}}, 1, true, 3 * ms},
+		"quorum in one zone":    {Conditions{NodeZones: []string{"a", "a", "b"}, RTTUS: []float64{5e3}, SyncUS: []float64{2e3}}, 2, true, 2 * ms},
+		"leader outside it":     {Conditions{NodeZones: []string{"a", "a", "b"}, RTTUS: []float64{5e3}, SyncUS: []float64{2e3}}, 3, true, 7 * ms},
+		"client in its zone":    {Conditions{NodeZones: []string{"a", "a", "b"}, RTTUS: []float64{5e3}, ClientAt: 1}, 2, true, 0},
 		"no leader":             {Conditions{RTTUS: unequal}, 0, true, 0},
 	} {
 		if got := c.Floor(c.leader, []int{1, 2, 3}, c.synced); got != c.want {
@@ -56,7 +72,8 @@ func TestConditionsInIdentity(t *testing.T) {
 		return (&Run{Cluster: Cluster{Topology: "netns", Emulated: true}, Conditions: c}).Identity()
 	}
 	all := []*Conditions{nil, {}, {RTTUS: []float64{40e3}}, {RTTUS: []float64{40e3}, Zones: 3}, {RTTUS: []float64{40e3}, JitterUS: 1}, {Loss: 1e-4},
-		{BitsPerS: 1e8}, {SyncUS: []float64{1, 2, 1}}, {SyncUS: []float64{2, 1, 1}}, {ClientAt: 2}, {Congestion: "reno"}}
+		{BitsPerS: 1e8}, {SyncUS: []float64{1, 2, 1}}, {SyncUS: []float64{2, 1, 1}}, {NodeZones: []string{"a", "a", "b"}}, {NodeZones: []string{"a", "b", "b"}},
+		{ClientAt: 2}, {Congestion: "reno"}}
 	for i, a := range all {
 		if unknown := identity(a).ConditionsUnknown(); unknown != (a == nil) {
 			t.Errorf("%v: unknown is %v", a, unknown)

@@ -19,6 +19,10 @@ func TestPredict(t *testing.T) {
 	r.raftrig(0, `^Predicted for RTT=20ms SYNC_LATENCY=2ms RATE=2000:$`+"\n^etcd +24 ms .* 20% / - / -$\n^There is no published fit for .*ratis", "predict")
 	r.raftrig(0, "^etcd +1.8 ms .* 556/s ", "predict", "RTT=300us", "SYNC_LATENCY=600us", "THREADS=1", "CLIENT_AT=2")
 	r.raftrig(0, "^etcd +floor 72 ms ", "predict", "RTT=70ms", "SYNC_LATENCY=2ms")
+	r.raftrig(0, "^Predicted for ZONES=a,b,c RTT=1ms SYNC_LATENCY=2ms \n^etcd +5 ms", "predict", "ZONES=a,b,c", "SYNC_LATENCY=2ms")
+	for at, want := range map[string]string{"2": "24", "b": "44"} {
+		r.raftrig(0, "^etcd +"+want+" ms\nanother number of nodes than 5\ncompare .* ZONES=a,a,b,b,c RTT=20ms", "predict", "ZONES=a,a,b,b,c", "CONDITIONS=cross-region", "CLIENT_AT="+at)
+	}
 	r.raftrig(2, "predict takes one value", "predict", "RTT=2ms 60ms 60ms")
 	r.raftrig(0, `"p50_ms": 64,`, "predict", "CONDITIONS=continental", "FORMAT=json", "PRODUCTS=etcd")
 	if out := r.dry(true, " 38 ms ", "predict", "RTT=35ms", "SYNC_LATENCY=1.5ms", "RATE=5k"); strings.Contains(out, "fleet [") {
@@ -37,6 +41,7 @@ func TestPredict(t *testing.T) {
 	for line, want := range map[string]string{
 		"predict RTT=35":            "RTT=35: 35 has no unit",
 		"predict RTT=1ms,2ms,3ms":   "RTT=1ms,2ms,3ms: predict takes one value",
+		"predict ZONES=a,b,a":       "ZONES=a,b,a: zone a holds a majority",
 		"predict LOSS=1%":           "LOSS does not apply to predict",
 		"predict THREADS=2":         "THREADS=2: predict takes either",
 		"predict THREADS=1 RATE=5":  "THREADS=1: predict takes either",

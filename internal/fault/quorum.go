@@ -76,7 +76,7 @@ func (r *rehearsal) take(step Step) error {
 	}
 	f, err := step.Resolve(r.Members, r.NonVoters, r.Leader)
 	switch {
-	case err != nil && (kind.ChangesMembers() || errors.Is(err, errNoMember) || errors.Is(err, errNonVoter)):
+	case err != nil && (kind.ChangesMembers() || errors.Is(err, errNoMember) || errors.Is(err, errEmptyZone) || errors.Is(err, errNonVoter)):
 		return err
 	case err != nil: // the run reports it as not made
 	case kind.ChangesMembers():

@@ -323,8 +323,9 @@ func parseWho(text string, nodes int, client bool) ([]string, error) {
 }
 
 var (
-	errNoMember = errors.New("not a member")
-	errNonVoter = errors.New("a permanent non-voter")
+	errNoMember  = errors.New("not a member")
+	errEmptyZone = errors.New("has no member")
+	errNonVoter  = errors.New("a permanent non-voter")
 )
 
 // Resolve gives the fault with its nodes, in a cluster with these members in ascending order. leader
@@ -378,7 +379,7 @@ func (s Step) resolve(names []string, members, voters []int, leader int, taken [
 		case strings.HasPrefix(name, zonePrefix):
 			inZone := Without(s.zones[name], Without(s.zones[name], members))
 			if len(inZone) == 0 {
-				return nil, fmt.Errorf("%s is %w's zone by then: the members are %v", name, errNoMember, members)
+				return nil, fmt.Errorf("%s %w by then: the members are %v", name, errEmptyZone, members)
 			}
 			for _, id := range inZone {
 				add(id)

@@ -125,6 +125,8 @@ func FuzzParse(f *testing.F) {
 	f.Add("1s add node; 2s rate 2x for 1s; calm replace follower; calm transfer; calm remove 1", 2)
 	f.Add("1s power-off nodes for 1s; 1s compact; +0s defragment leader,2; +5ms corrupt follower; calm Power Off 1 until served", 2)
 	f.Add("1s corrupt nodes for 1s; 2s defrag 1; 3s poweroff leader; 4s heal", 0)
+	f.Add("1s kill zone a for 1s; 2s cut Zone b,zone use1-az3 in from zone a,client; 3s transfer to zone c; 4s lose 1% zone a,1", 4)
+	f.Add("1s remove 2; 2s pause zones b; 3s cut zone; 4s kill zone 1,2", 2)
 	f.Fuzz(func(t *testing.T, text string, nodes int) {
 		nodes = 1 + (nodes&0xff)%7
 		s, err := Parse(text, nodes)
@@ -137,7 +139,13 @@ func FuzzParse(f *testing.F) {
 		if s.Longest(0, 0) < 0 {
 			t.Fatalf("%q takes %v", text, s.Longest(0, 0))
 		}
-		all := []int{1, 2, 3, 4, 5, 6, 7}
+		parsed, all := s, []int{1, 2, 3, 4, 5, 6, 7}
+		if s, err = s.InZones(strings.Fields("use1-az1 use1-az1 use1-az2 use1-az2 use1-az3 use1-az1 use1-az1")[:nodes]); err != nil {
+			if strings.Contains(err.Error(), "\n") {
+				t.Fatalf("%q", err)
+			}
+			return
+		}
 		if err := s.Check(Cluster{Members: all[:nodes], Spares: all[nodes:], Leader: 1}); err != nil && (!s.ChangesMembers() && !s.Has(Corrupt) || strings.Contains(err.Error(), "\n")) {
 			t.Fatalf("%q: %q", text, err)
 		}
@@ -151,7 +159,7 @@ func FuzzParse(f *testing.F) {
 				}
 			}
 		}
-		if again, err := Parse(strings.Join(lines, "; "), nodes); err != nil || !reflect.DeepEqual(again, s) {
+		if again, err := Parse(strings.Join(lines, "; "), nodes); err != nil || !reflect.DeepEqual(again, parsed) {
 			t.Fatalf("%q reads as %+v, %v", lines, again, err)
 		}
 	})

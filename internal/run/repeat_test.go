@@ -125,6 +125,10 @@ func TestRepeatKeepsEverySetting(t *testing.T) {
 		} else if values["CLUSTER"]+values["NON_VOTERS"] == "" {
 			values["RTT"] += ",60ms,2ms"
 		}
+		if i%5 == 1 {
+			voters, _ := strconv.Atoi(cmp.Or(values["CLUSTER"], "3"))
+			values["ZONES"] = "b,a,c,a,b"[:2*voters-1] + strings.Repeat(",c", len(values["NON_VOTERS"]))
+		}
 		var words []string
 		for _, name := range slices.Sorted(maps.Keys(values)) {
 			if values[name] != "" {

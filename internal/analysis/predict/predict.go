@@ -135,7 +135,7 @@ func (q Question) predict(f *Fit) Prediction {
 
 // clientMS is the client's round trip to the leader, which is node 1.
 func (q Question) clientMS() float64 {
-	if q.ClientAt > 1 {
+	if q.ClientAt > 1 && (q.Zones == nil || q.Zones[q.ClientAt-1] != q.Zones[0]) {
 		return q.RTTMS
 	}
 	return 0
@@ -146,6 +146,14 @@ func (q Question) floorMS() float64 { return significant(q.RTTMS+q.SyncMS+q.clie
 func (p Point) options() string {
 	exact := func(ms float64) string { return strconv.FormatFloat(ms, 'f', -1, 64) + "ms" }
 	return "RTT=" + exact(p.RTTMS) + " SYNC_LATENCY=" + exact(p.SyncMS)
+}
+
+// options returns those that describe the network and the disk.
+func (q Question) options() string {
+	if q.Zones == nil {
+		return q.Point.options()
+	}
+	return "ZONES=" + strings.Join(q.Zones, ",") + " " + q.Point.options()
 }
 
 // load returns the options that describe the client.
@@ -182,7 +190,9 @@ func (f *Fit) command(q Question, products ...string) string {
 	}
 	add("DURABLE", cmp.Or(w.Durable, durable), durable)
 	add("PROFILE", w.Profile, record.Tuned)
-	add("CLUSTER", w.Nodes, 3)
+	if q.Zones == nil {
+		add("CLUSTER", w.Nodes, 3)
+	}
 	add("SIZE", w.Size, 64)
 	if catalog.Find(f.Product).IsLibrary() {
 		add("FRONTEND", f.Setup.Frontend, frontend)

@@ -19,6 +19,8 @@ import (
 type Question struct {
 	// Point has no Rate for one closed-loop client, whose writes never wait for each other.
 	Point
+	// Zones are those of the nodes, if the round trip is between zones. None holds a majority.
+	Zones    []string
 	ClientAt int
 	// OnFleet means that the point is the fleet's own, and Emulate that it differs from a real fleet's.
 	OnFleet, Emulate bool
@@ -74,10 +76,15 @@ func Answer(fits []*Fit, q Question) (render.Result, error) {
 	if cold != nil {
 		q.Notes = append(q.Notes, "The runs of "+strings.Join(cold, ", ")+" are cold: they do not show that JIT compilation had settled, so a warm JVM may be much faster.")
 	}
+	if slices.ContainsFunc(all, func(e Prediction) bool {
+		return q.Zones != nil && e.Fit.Used > 0 && e.Fit.Workload.Nodes != len(q.Zones)
+	}) {
+		q.Notes = append(q.Notes, fmt.Sprintf("The fitted runs have another number of nodes than %d: the floor is the same, but a leader's work grows with its followers.", len(q.Zones)))
+	}
 	if q.Rate == 0 {
 		q.Notes = append(q.Notes, "One client's writes never wait for each other, so these are the formulas at a rate of 0.")
 	}
-	value := answer{q.Point, q.Source, all, q.floorMS(), q.ClientAt, q.Notes}
+	value := answer{q.Point, q.Source, all, q.floorMS(), q.Zones, q.ClientAt, q.Notes}
 	all = results.Where(all, func(e Prediction) bool { return e.Fit.Used > 0 })
 	slices.SortStableFunc(all, func(a, b Prediction) int {
 		return cmp.Or(cmp.Compare(a.Fit.Setup.Frontend, b.Fit.Setup.Frontend), cmp.Compare(cmp.Or(a.P50MS, 1e18), cmp.Or(b.P50MS, 1e18)))
@@ -95,6 +102,7 @@ type answer struct {
 	Source      string       `json:"source"`
 	Predictions []Prediction `json:"predictions"`
 	FloorMS     float64      `json:"floor_ms"`
+	Zones       []string     `json:"zones,omitempty"`
 	ClientAt    int          `json:"client_at,omitempty"`
 	Notes       []string     `json:"notes,omitempty"`
 }

@@ -109,7 +109,8 @@ func unsuitable(r *record.Run) string {
 		return "measured on a real fleet, whose one distance cannot determine a formula"
 	case c == nil:
 		return "no emulated conditions"
-	case len(c.RTTUS) > 1 || len(c.SyncUS) > 1 || c.Zones > 0 && c.Zones < len(r.Cluster.Nodes) || c.JitterUS > 0 || c.Loss > 0 || c.BitsPerS > 0 || c.Disk != nil || c.ClientAt > 0:
+	case len(c.RTTUS) > 1 || len(c.SyncUS) > 1 || c.Zones > 0 && c.Zones < len(r.Cluster.Nodes) || len(c.ZoneNames()) < len(c.NodeZones) ||
+		c.JitterUS > 0 || c.Loss > 0 || c.BitsPerS > 0 || c.Disk != nil || c.ClientAt > 0:
 		return "conditions other than one RTT and SYNC_LATENCY"
 	case r.Script != "" || k.RampTo > 0:
 		return "faults or a ramp"

@@ -27,8 +27,10 @@ func (s *session) conditions(goals []goal) (*record.Conditions, error) {
 	if !slices.ContainsFunc(goals, emulating) {
 		return nil, nil
 	}
-	if err := s.sizeByZones(); err != nil {
+	if voters, err := votersByZones(s.options); err != nil {
 		return nil, err
+	} else if voters > 0 {
+		s.options = s.options.Without(option.CLUSTER).With(option.CLUSTER.Is(voters))
 	}
 	nodes, err := strconv.Atoi(s.options.OrDefault(option.CLUSTER))
 	if err != nil {

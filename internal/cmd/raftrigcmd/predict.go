@@ -19,6 +19,7 @@ import (
 	"raftrig/internal/host/inventory"
 	"raftrig/internal/option"
 	"raftrig/internal/render"
+	"raftrig/internal/results"
 	"raftrig/internal/system/exit"
 	"raftrig/internal/text/typed"
 	"raftrig/record"
@@ -69,16 +70,26 @@ func (s *session) predictConditions(q *predict.Question) error {
 	if implied {
 		given = given.With(option.CONDITIONS.Is(given.OrDefault(option.CONDITIONS)))
 	}
-	c, err := conditions.Parse(given.ByName, 3)
+	nodes, err := votersByZones(given.From(option.CommandLine))
+	if err != nil {
+		return err
+	}
+	nodes = cmp.Or(nodes, inventory.DefaultNodes)
+	c, err := conditions.Parse(given.ByName, nodes)
 	if err != nil {
 		return rig.UsageError{Err: err}
+	}
+	for _, zone := range c.ZoneNames() {
+		if 2*len(results.Where(c.NodeZones, func(z string) bool { return z == zone })) > nodes {
+			return exit.Usagef("%s: zone %s holds a majority, so latency depends on the leader's zone: measure it with compare", given.Get(option.ZONES), zone)
+		}
 	}
 	for _, k := range []option.Key{option.RTT, option.SYNC_LATENCY} {
 		if len(typed.Values(given.Text(k))) > 1 {
 			return exit.Usagef("%s: predict takes one value: give that of the leader's nearest quorum", given.Get(k))
 		}
 	}
-	q.RTTMS, q.SyncMS, q.ClientAt = float64(c.RTT(1, 2))/1e6, float64(c.Sync(1))/1e6, c.ClientAt
+	q.RTTMS, q.SyncMS, q.Zones, q.ClientAt = slices.Max(append(c.RTTUS, 0))/1e3, float64(c.Sync(1))/1e6, c.NodeZones, c.ClientAt
 	if implied && (s.remote() || s.onNetns()) {
 		err = s.fleetConditions(q, given.Has(option.SYNC_LATENCY))
 	}

@@ -3,6 +3,7 @@ package raftrigcmd
 import (
 	"fmt"
 	"slices"
+	"strconv"
 
 	"raftrig/internal/emulation/conditions"
 	"raftrig/internal/host/inventory"
@@ -12,39 +13,37 @@ import (
 	"raftrig/record"
 )
 
-// sizeByZones gives the command line the CLUSTER that its ZONES imply.
-func (s *session) sizeByZones() error {
-	if !s.options.Has(option.ZONES) {
-		return nil
+// votersByZones returns the CLUSTER that ZONES implies, or 0 without that option. It overrides a
+// CLUSTER of .env, and must agree with one on the command line.
+func votersByZones(options option.Set) (int, error) {
+	given := options.Get(option.ZONES)
+	if given.Value == "" {
+		return 0, nil
 	}
-	given := s.options.Get(option.ZONES)
 	zones, err := conditions.ParseZones(given.Value)
 	if err != nil {
-		return exit.Usagef("%s: %v", given, err)
+		return 0, exit.Usagef("%s: %v", given, err)
 	}
-	nonVoters := max(0, s.options.Int(option.NON_VOTERS))
-	voters, places := fmt.Sprint(len(zones)-nonVoters), fmt.Sprintf("%s places %s", given, plural.Count(len(zones), "node"))
+	nonVoters := max(0, options.Int(option.NON_VOTERS))
+	size, places := strconv.Itoa(len(zones)-nonVoters), fmt.Sprintf("%s places %s", given, plural.Count(len(zones), "node"))
 	if nonVoters > 0 {
 		places += fmt.Sprintf(", including NON_VOTERS=%d", nonVoters)
 	}
-	size := s.options.From(option.CommandLine).Text(option.CLUSTER)
-	if size != "" && size != voters {
-		return exit.Usagef("%s, but CLUSTER=%s: give a zone per node, or remove CLUSTER", places, size)
+	if own := options.From(option.CommandLine).Text(option.CLUSTER); own != "" && own != size {
+		return 0, exit.Usagef("%s, but CLUSTER=%s: give a zone per node, or remove CLUSTER", places, own)
 	}
-	if _, err := inventory.ParseSize(voters); err != nil {
-		return exit.Usagef("%s: %v that vote, as in ZONES=a,a,b,b,c", places, err)
+	voters, err := inventory.ParseSize(size)
+	if err != nil {
+		return 0, exit.Usagef("%s: %v that vote, as in ZONES=a,a,b,b,c", places, err)
 	}
-	if size == "" {
-		s.options = s.options.With(option.CLUSTER.Is(voters))
-	}
-	return nil
+	return voters, nil
 }
 
 // precheckZones refuses a fault script that names a zone which the emulated or local nodes lack.
 // The client checks those of a fleet.
 func (s *session) precheckZones(goals []goal, c *record.Conditions) error {
 	scripted := slices.ContainsFunc(goals, func(g goal) bool { return option.FAULTS.Row().AppliesTo(g.command) })
-	if !scripted || c == nil && (s.remote() || s.onNetns() || s.options.Has(option.NODE1_ZONE)) {
+	if !scripted || c == nil && (s.remote() || s.onNetns()) {
 		return nil
 	}
 	var zones []string

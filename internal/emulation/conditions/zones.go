@@ -11,7 +11,7 @@ import (
 var zoneName = regexp.MustCompile(`^[a-z]([a-z0-9_.-]{0,30}[a-z0-9])?$`)
 
 // reservedNames mean something else in CLIENT_AT or in a fault script.
-var reservedNames = []string{"leader", "follower", "nodes", "client", "zone", "for", "from", "until"}
+var reservedNames = []string{"leader", "follower", "nodes", "client", "zone", "zones", "for", "from", "until"}
 
 // ParseZones reads ZONES, the zone of each node. Commas or spaces separate the names, and case
 // does not matter.
@@ -42,7 +42,7 @@ func nodeZones(s string, nodes int) ([]string, error) {
 		return nil, err
 	case len(zones) != nodes:
 		return nil, fmt.Errorf("expected a name for each of the %d nodes", nodes)
-	case nodes > 1 && !slices.ContainsFunc(zones, func(name string) bool { return name != zones[0] }):
+	case !slices.ContainsFunc(zones, func(name string) bool { return name != zones[0] }):
 		return nil, errors.New("all nodes are in one zone: remove ZONES, and give their round trip as RTT")
 	}
 	return zones, nil

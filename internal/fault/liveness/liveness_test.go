@@ -156,6 +156,33 @@ func TestServes(t *testing.T) {
 	})
 }
 
+// Zone a holds a majority, so Raft promises service only while that zone is up and reachable.
+func TestServesWithZones(t *testing.T) {
+	script := func(text string) edit {
+		steps, err := fault.Parse("0s "+text, 5)
+		if err == nil {
+			steps, err = steps.InZones([]string{"a", "a", "a", "b", "c"})
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		f, _ := steps[0].Resolve([]int{1, 2, 3, 4, 5}, nil, 1)
+		return func(s *scene) {
+			s.Voters = []int{1, 2, 3, 4, 5}
+			inject(f, 10, 40)(s)
+			outage(10, 40)(s)
+		}
+	}
+	var cases []testCase
+	for text, want := range map[string]string{
+		"kill zone a": "passed", "pause zone a": "passed", "cut zone a": "passed",
+		"cut zone a from nodes": "failed: nodes [1 2 3] were", "kill zone b,zone c": "failed: nodes [1 2 3] were", "cut zone b": "failed: nodes [1 2 3 5] were",
+	} {
+		cases = append(cases, testCase{text, want, with(script(text))})
+	}
+	expect(t, (*Evidence).serves, cases)
+}
+
 func TestKeepsLeader(t *testing.T) {
 	away, deposed, pause := cut(10, 16, fault.Both, 3, 1, 2), term(17, 9, 1, 2, 3), step(fault.Pause, 10, 16, 3)
 	expect(t, (*Evidence).keepsLeader, []testCase{

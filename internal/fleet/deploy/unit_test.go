@@ -6,9 +6,11 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
+	scripts "raftrig/internal/fault" // the tests have a type of that name
 	"raftrig/internal/host/inventory"
 	"raftrig/internal/system/exit"
 )
@@ -93,6 +95,31 @@ SSH_OPTS=-p 2222
 `
 	if got := s.inventory(st.hosts(), "/k"); got != want {
 		t.Errorf("got\n%s", got)
+	}
+}
+
+// A script's zones are those of the terraform state, by way of .env and the client's arguments.
+func TestScriptNamesDeployedZones(t *testing.T) {
+	var st state
+	if err := json.Unmarshal([]byte(stateText), &st); err != nil {
+		t.Fatal(err)
+	}
+	inv, err := inventory.Parse(".env", new(Settings).inventory(st.hosts(), "/k"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	zones, err := inventory.Expander{Inv: inv, Node: inv.Clients[0]}.Expand([]string{"{zones}"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, want := range map[string][]int{"a": {1}, "b": {2, 3}, "use1-az6": {2, 3}} {
+		script, _ := scripts.Parse("1s kill zone "+name, 3)
+		if script, err = script.InZones(strings.Split(zones[0], ",")); err != nil {
+			t.Fatal(err)
+		}
+		if f, err := script[0].Resolve([]int{1, 2, 3}, nil, 1); err != nil || !slices.Equal(f.Nodes, want) {
+			t.Errorf("zone %s: %v, %v", name, f.Nodes, err)
+		}
 	}
 }
 
