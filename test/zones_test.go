@@ -37,7 +37,7 @@ func TestZones(t *testing.T) {
 	cmd, out := r.command(append(strings.Fields(`-C hashiraft up client stop ZONES=a,b,c,b,a RTT=40ms,80ms,120ms DURABLE=written
 		MODE=open RATE=100 WARMUP=0s MEASURE=1s ELECTION_TIMEOUT=1s LEADER=1`), "FAULTS=500ms kill zone b for 1s")...)
 	_ = cmd.Run() // the run is INVALID on a busy host
-	r.printed(out.String(), "^  conditions: ZONES=a,b,c,b,a RTT=40ms,80ms,120ms$", cmd.Args)
+	r.printed(out.String(), "^  conditions: ZONES=a,b,c,b,a RTT=40ms,80ms,120ms$\n^  measured: round trips .* between zones, .* inside one$", cmd.Args)
 	files, _ := filepath.Glob(r.path("results/hashiraft/2*.json"))
 	if len(files) != 1 {
 		t.Fatalf("records %q:\n%s", files, out)

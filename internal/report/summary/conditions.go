@@ -143,7 +143,7 @@ func measured(c *record.Conditions, e *record.Emulation) (text string) {
 		}
 	}
 	if len(c.MeasuredRTTUS) > 0 {
-		parts = append(parts, "round trips "+listing.JoinFunc(c.MeasuredRTTUS, ", ", display.Latency))
+		parts = append(parts, "round trips "+measuredTrips(c))
 	}
 	if syncs != nil {
 		parts = append(parts, "syncs "+strings.Join(syncs, ", "))
@@ -152,6 +152,30 @@ func measured(c *record.Conditions, e *record.Emulation) (text string) {
 		return ""
 	}
 	return "\n  measured: " + strings.Join(parts, "; ")
+}
+
+// measuredTrips lists the round trips of all pairs of nodes, or their ranges between and inside zones.
+func measuredTrips(c *record.Conditions) string {
+	if c.NodeZones == nil {
+		return listing.JoinFunc(c.MeasuredRTTUS, ", ", display.Latency)
+	}
+	found, trips := record.Conditions{RTTUS: c.MeasuredRTTUS}, map[bool][]float64{}
+	for b := 2; b*(b-1)/2 <= len(found.RTTUS); b++ {
+		for a := 1; a < b; a++ {
+			inside := c.ZoneOf(a) == c.ZoneOf(b)
+			trips[inside] = append(trips[inside], float64(found.RTT(a, b))/1e3)
+		}
+	}
+	var parts []string
+	add := func(us []float64, where string) {
+		if us != nil {
+			ends := []string{display.Latency(slices.Min(us)), display.Latency(slices.Max(us))}
+			parts = append(parts, strings.Join(slices.Compact(ends), " to ")+where)
+		}
+	}
+	add(trips[false], " between zones")
+	add(trips[true], " inside one")
+	return strings.Join(parts, ", ")
 }
 
 func unitCosts(r *record.Run) string {
