@@ -127,6 +127,9 @@ func (b *board) Width() int { return 1 + len(b.Columns) }
 
 func (b *board) hasReads() bool { return b.place["reads"] != "" }
 
+// apart returns the requests that have latencies of their own.
+func (b *board) apart() []results.Requests { return results.Apart(b.runs[0].Rec.Knobs.Reads) }
+
 // entries returns those of all rows.
 func (b *board) entries() (all []*entry) {
 	for _, class := range b.Classes {
@@ -234,28 +237,35 @@ func (b *board) describe() {
 	title, host := placeText(b.place)
 	b.Caption = fmt.Sprintf("%s, %s profile; %s.", title, b.runs[0].profile(), host)
 	var days, builds []string
-	var timed []*results.Score
-	floor := math.Inf(1)
 	for _, e := range b.entries() {
 		if e.from != nil && e.from.Time() != "" {
 			days, builds = append(days, e.from.Started[:10]), append(builds, e.from.Rec.Environment.Commit)
-		}
-		if e.FloorUS > 0 {
-			timed, floor = append(timed, &e.Score), min(floor, e.FloorUS)
 		}
 	}
 	if days != nil {
 		b.Caption += " Measured " + strings.Join(slices.Compact([]string{slices.Min(days), slices.Max(days)}), " to ") + figures.ByBuilds(builds...) + "."
 	}
-	if timed != nil && results.SameFloor(timed) {
-		b.Caption += " No write can commit faster than the floor of " + figures.Milliseconds(floor) + "\u00a0ms."
-		if b.hasReads() {
-			b.Caption += " The latencies include the reads, which can be faster."
+	b.Caption += strings.Join(results.Distinct(b.apart(), b.floorText), "") + b.failoverText
+}
+
+// floorText is the caption's sentence on the floor of some requests, or empty if they have none.
+func (b *board) floorText(q results.Requests) string {
+	var timed []*results.Score
+	floor := math.Inf(1)
+	for i, e := range b.entries() {
+		if e.FloorUS > 0 && b.Columns[i%len(b.Columns)].requests == q {
+			timed, floor = append(timed, &e.Score), min(floor, e.FloorUS)
 		}
-	} else if timed != nil {
-		b.Caption += " The leaders were at different distances from a quorum, and latencies from different distances are not ranked."
 	}
-	b.Caption += b.failoverText
+	switch {
+	case timed == nil:
+		return ""
+	case !results.SameFloor(timed):
+		return " The leaders were at different distances from a quorum, and latencies from different distances are not ranked."
+	case q == results.Reads:
+		return " No read can be answered faster than the floor of " + figures.Milliseconds(floor) + "\u00a0ms."
+	}
+	return " No write can commit faster than the floor of " + figures.Milliseconds(floor) + "\u00a0ms."
 }
 
 // conditionsName is the preset, or else a few words for the network and the disk.

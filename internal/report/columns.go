@@ -21,6 +21,8 @@ type boardColumn struct {
 	results.Scoring
 	// Ranked is set if any of its entries has a place.
 	Ranked bool
+	// requests are those that a latency covers.
+	requests results.Requests
 	// entry makes the figure from a row's runs, which are newest first. It is nil if it was not measured.
 	entry func(runs []*run) *entry
 }
@@ -75,7 +77,8 @@ func commonLoads(runs []*run, products int) (loads []load) {
 	return loads
 }
 
-// addLatencies adds p50 and p99 at the commonest rate, after p50 at a second load.
+// addLatencies adds p50 and p99 at the commonest rate, after p50 at a second load. With reads, the
+// writes and the reads each have these columns.
 func (b *board) addLatencies() {
 	open := func(x *run) bool { return x.Mode == "open" && x.poolable() }
 	loads := commonLoads(where(b.runs, open), len(byProduct(b.runs)))
@@ -92,12 +95,12 @@ func (b *board) addLatencies() {
 			light = l
 		}
 	}
-	column := func(l load, rank float64, minRepeats int) *boardColumn {
+	column := func(q results.Requests, l load, rank float64, minRepeats int) *boardColumn {
 		return &boardColumn{
-			Head: fmt.Sprint("p", rank), Load: "at " + ladder.FormatRate(l.rate) + "/s", Scoring: results.Scoring{Tie: results.LatencyTie, MinRepeats: minRepeats},
+			Head: percentileHead(q, rank), requests: q, Load: "at " + ladder.FormatRate(l.rate) + "/s", Scoring: results.Scoring{Tie: results.LatencyTie, MinRepeats: minRepeats},
 			entry: func(runs []*run) *entry {
 				e, alike := newestAlike(where(runs, func(x *run) bool { return open(x) && x.load() == l }), noneApart)
-				return e.show(results.Latency(rank, results.Valid(alike)...), figures.Milliseconds, "\u00a0ms", len(alike))
+				return e.show(q.Latency(rank, results.Valid(alike)...), figures.Milliseconds, "\u00a0ms", len(alike))
 			},
 		}
 	}
@@ -110,11 +113,18 @@ func (b *board) addLatencies() {
 	if light.rate == main.rate/10 && repeated(light) && !repeated(main) { // as in the published runs
 		main, other = light, main
 	}
-	if other != main {
-		b.Columns = append(b.Columns, column(other, 50, 1))
+	for _, q := range b.apart() {
+		if other != main {
+			b.Columns = append(b.Columns, column(q, other, 50, 1))
+		}
+		p50 := column(q, main, 50, 1)
+		b.Columns, b.p50 = append(b.Columns, p50, column(q, main, 99, minTailRuns)), cmp.Or(b.p50, p50)
 	}
-	b.p50, b.rate = column(main, 50, 1), main
-	b.Columns, b.Order = append(b.Columns, b.p50, column(main, 99, minTailRuns)), b.p50
+	b.rate, b.Order = main, b.p50
+}
+
+func percentileHead(q results.Requests, rank float64) string {
+	return strings.TrimPrefix(fmt.Sprint(q, " p", rank), string(results.All)+" ")
 }
 
 // newestAlike returns the runs of the newest build and settings that have a VALID one, and an

@@ -30,7 +30,7 @@ type distanceClass struct {
 const half = 540
 
 // family returns all that the board must share with one at another round trip, or "" if it has
-// no latency at a single emulated one. A median that includes reads has no floor.
+// no latency at a single emulated one. The charts are only for loads without reads.
 func (b *board) family() string {
 	c := b.runs[0].Rec.Conditions
 	if c == nil || len(c.RTTUS) != 1 || b.p50 == nil || b.hasReads() {

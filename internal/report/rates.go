@@ -12,6 +12,7 @@ import (
 	"raftrig/internal/results"
 	"raftrig/internal/results/proof"
 	"raftrig/internal/results/rank"
+	"raftrig/record"
 	"raftrig/sweep/ladder"
 )
 
@@ -24,8 +25,9 @@ type rateRow struct {
 	// Doubt names a miss below LowestFailed that is not the product's own.
 	Doubt string
 	// These are of the runs at the rate, in microseconds. They are unknown if no rate is confirmed.
-	P50, P99, LeaderCPU, FollowerCPU results.Value
-	Bar                              float64 // percent of the highest rate in its table
+	P50, LeaderCPU, FollowerCPU results.Value
+	Bar                         float64       // percent of the highest rate in its table
+	met                         []*record.Run // the runs at the rate
 }
 
 // ranking is a table of the confirmed rates of one group, SLO and class.
@@ -120,7 +122,7 @@ func newestRate(builds [][]*run, violated map[string]bool) *rateRow {
 			}
 		}
 		met := records(at)
-		row.P50, row.P99 = results.Latency(50, met...), results.Latency(99, met...)
+		row.met, row.P50 = met, results.Latency(50, met...)
 		row.LeaderCPU, row.FollowerCPU = results.LeaderCPU(met...), results.FollowerCPU(met...)
 		notes := []string{row.Evidence()}
 		if row.AtLeast != "" {
@@ -170,7 +172,11 @@ func doubt(trials []ratesearch.Trial, failed int64) string {
 // Rates has the board's confirmed rates, in tables of rows that may be compared.
 func (b *board) Rates() (all []table) {
 	for _, k := range rankings(b.rates) {
-		t := table{Class: k.Heading(), Title: "SLO " + k.Rows[0].slo(), Head: []string{"confirmed req/s", "failed at", "p50", "p99", "leader CPU", "follower CPU"}}
+		t := table{Class: k.Heading(), Title: "SLO " + k.Rows[0].slo(), Head: []string{"confirmed req/s", "failed at"}}
+		for _, q := range b.apart() {
+			t.Head = append(t.Head, percentileHead(q, 50), percentileHead(q, 99))
+		}
+		t.Head = append(t.Head, "leader CPU", "follower CPU")
 		for _, row := range k.Rows {
 			cells := []cell{{Text: "not confirmed", More: row.Note, Bar: row.Bar}, {Text: "-", More: row.Doubt}}
 			if row.Rate > 0 {
@@ -179,7 +185,11 @@ func (b *board) Rates() (all []table) {
 			if row.LowestFailed > 0 {
 				cells[1].Text = ladder.FormatRate(row.LowestFailed)
 			}
-			for _, v := range []results.Value{row.P50, row.P99, row.LeaderCPU, row.FollowerCPU} {
+			var values []results.Value
+			for _, q := range b.apart() {
+				values = append(values, q.Latency(50, row.met...), q.Latency(99, row.met...))
+			}
+			for _, v := range append(values, row.LeaderCPU, row.FollowerCPU) {
 				cells = append(cells, cellOf(v, chart.FormatUS))
 			}
 			t.Rows = append(t.Rows, tableRow{Label: row.Name, Colour: row.Colour, More: row.Time(), Link: row.Link, Cells: cells})

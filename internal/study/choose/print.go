@@ -3,6 +3,7 @@ package choose
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"raftrig/internal/analysis/figures"
@@ -19,7 +20,7 @@ func (c *Strategy) Result() render.Result {
 	var d render.Document
 	var legend render.Notes
 	if c.Reads > 0 {
-		legend = append(legend, fmt.Sprintf("%.3g%% of the requests are reads. Rates and latencies are those of all requests.", 100*c.Reads))
+		legend = append(legend, c.readsNote())
 	}
 	if c.measures(figures.PartRate) {
 		for _, all := range c.tables() {
@@ -27,8 +28,7 @@ func (c *Strategy) Result() render.Result {
 			if all[0].Runs == 0 {
 				title = "Not measured"
 			}
-			header := render.Table{{"product", "req/s at " + c.SLO.String(), "failed at", "faster than", "p50 at half", "p99 at half", "cores", "memory", "failover", "durability"}}
-			d = append(d, title, append(header, results.Map(all, (*product).row)...))
+			d = append(d, title, c.table(all))
 		}
 		legend = append(legend, `"Faster than" lists only statistically significant differences within a table.`,
 			"Cores (leader, each follower) and memory are measured at half the rate.")
@@ -45,6 +45,53 @@ func (c *Strategy) Result() render.Result {
 		d = append(d, render.Notes(lines))
 	}
 	return render.With(c.products, d)
+}
+
+// readsNote has the share of reads, and the floors that are known.
+func (c *Strategy) readsNote() string {
+	text := fmt.Sprintf("%.3g%% of the requests are reads. Rates are those of all requests.", 100*c.Reads)
+	floors := results.Distinct(results.Apart(c.Reads), func(q results.Requests) string {
+		return q.FloorNote(results.Map(c.products, func(p *product) results.Timing { return p.Half.Of(q) }), display.Latency)
+	})
+	if floors != nil {
+		text += " In parentheses is p50 over the floor of those requests. " + strings.Join(floors, " ")
+	}
+	return text
+}
+
+// table has a row per product. With reads, its writes and its reads have rows of their own.
+func (c *Strategy) table(products []*product) render.Table {
+	header := []string{"product", "req/s at " + c.SLO.String(), "failed at", "faster than", "p50 at half", "p99 at half", "cores", "memory", "failover", "durability"}
+	p50 := slices.Index(header, "p50 at half")
+	table := render.Table{results.Labeled(header, "requests", c.Reads)}
+	for _, p := range products {
+		for i, q := range results.Rows(c.Reads) {
+			row := p.row()
+			if i > 0 && p.Half == (results.Split{}) {
+				break
+			} else if i > 0 {
+				clear(row[1:])
+			}
+			if q != results.All {
+				row[p50], row[p50+1] = p.latencies(p.Half.Of(q))
+			}
+			table = append(table, results.Labeled(row, q, c.Reads))
+		}
+	}
+	return table
+}
+
+// latencies formats those of the run at half the rate.
+func (p *product) latencies(t results.Timing) (p50, p99 string) {
+	format := func(us float64, bound results.Bound, suffix string) string {
+		if us == 0 {
+			return "-"
+		} else if p.HalfInvalid {
+			suffix += ", INVALID"
+		}
+		return bound.Relation() + display.Latency(us) + suffix
+	}
+	return format(t.P50US, t.P50Bound, t.Multiple()), format(t.P99US, t.P99Bound, "")
 }
 
 // summary returns a headline and the lines that support it.
@@ -116,7 +163,7 @@ func (p *product) summary(slo record.SLO) []string {
 }
 
 func (p *product) row() []string {
-	rate, failed, p50, p99, cores, memory := "-", "-", "-", "-", "-", "-"
+	rate, failed, cores, memory := "-", "-", "-", "-"
 	if r := p.Confirmed; r != nil {
 		if rate = zone.FormatEdge(&r.Rate, r.AtLeast != ""); p.RemoteLeader {
 			rate += figures.RemoteLeaderNote
@@ -127,16 +174,7 @@ func (p *product) row() []string {
 			failed = ladder.FormatRate(lowest)
 		}
 	}
-	if p.HalfP50US > 0 {
-		remark := ""
-		if p.HalfInvalid {
-			remark = ", INVALID"
-		}
-		p50 = p.HalfBound.Relation() + display.Latency(float64(p.HalfP50US)) + remark
-		if p.HalfP99US > 0 {
-			p99 = p.HalfBound.Relation() + display.Latency(float64(p.HalfP99US)) + remark
-		}
-	}
+	p50, p99 := p.latencies(results.Timing{P50US: float64(p.HalfP50US), P99US: float64(p.HalfP99US), P50Bound: p.HalfBound, P99Bound: p.HalfBound})
 	if p.LeaderCores > 0 {
 		cores = fmt.Sprintf("%.2f, %.2f", p.LeaderCores, p.OtherCores)
 	}

@@ -22,6 +22,8 @@ import (
 // product is one that is being measured.
 type product struct {
 	figures.Result
+	// Half has the writes and the reads of the run at half the rate, if it had reads.
+	Half results.Split `json:"half,omitzero"`
 	// RateSLO holds the SLO's bounds of throughput against the confirmed rate.
 	RateSLO *record.Objective `json:"rate_slo,omitempty"`
 	// Limit says why no higher rate was confirmed.
@@ -250,7 +252,7 @@ func (p *product) concludeRate() {
 		p.HalfP50US, p.HalfP99US = results.Optional(results.Latency(50, run).Median()), results.Optional(results.Latency(99, run).Median())
 		cores := func(us results.Value) results.Optional { return results.Optional(us.Median() * run.Throughput() / 1e6) }
 		p.LeaderCores, p.OtherCores, p.HalfInvalid = cores(results.LeaderCPU(run)), cores(results.FollowerCPU(run)), !run.Verdict.Valid
-		p.HalfBound = results.Latency(50, run).Bound
+		p.HalfBound, p.Half = results.Latency(50, run).Bound, results.SplitOf(run)
 		p.MemoryBytes, _ = run.Memory()
 	}
 }

@@ -11,13 +11,18 @@ import (
 )
 
 // Answer implements [study.Answerer]. It is the first finding if all products may be ranked together,
-// and otherwise lists their figures.
+// and otherwise lists their figures. With reads, it has a sentence for the writes and one for the reads.
 func (y *Strategy) Answer() string {
 	products := results.Map(y.subjects, resultOf)
-	slices.SortStableFunc(products, func(a, b Result) int { return cmp.Compare(sortKey(a.Moderate), sortKey(b.Moderate)) })
-	timed := results.Where(products, func(r Result) bool { return r.Moderate.P50().Known() })
+	return strings.Join(results.Distinct(apart(products), func(q results.Requests) string { return y.answer(byMedian(products, q), q) }), " ")
+}
+
+func (y *Strategy) answer(products []Result, q results.Requests) string {
+	timed := results.Where(products, func(r Result) bool { return r.Moderate.p50Of(q).Known() })
 	if len(timed) > 1 && len(timed) == len(products) && len(results.Distinct(timed, func(r Result) string { return r.Frontend })) == 1 {
-		if findings := y.findings(timed); len(findings) > 0 {
+		if text := cmp.Or(incomparable(timed), y.ranking(timed, q)); text != "" {
+			return text
+		} else if findings := y.findings(timed); len(findings) > 0 && q == results.All {
 			return findings[0]
 		}
 	}
@@ -31,11 +36,11 @@ func (y *Strategy) Answer() string {
 	}
 	switch {
 	case len(timed) > 0:
-		return fmt.Sprintf("At %s req/s, the median is %s.", figures.Rate(float64(y.Rate)), list(func(r Result) results.Value { return r.Moderate.P50() }, milliseconds))
+		return fmt.Sprintf("At %s req/s, the %s is %s.", figures.Rate(float64(y.Rate)), medianName(q), list(func(r Result) results.Value { return r.Moderate.p50Of(q) }, milliseconds))
 	case slices.ContainsFunc(products, func(r Result) bool { return r.Highest().Known() }):
 		return fmt.Sprintf("The ceiling is %s.", list(Result.Highest, perSecond))
-	case slices.ContainsFunc(products, func(r Result) bool { return r.Light.P50().Known() }):
-		return fmt.Sprintf("At the light load, the median is %s.", list(func(r Result) results.Value { return r.Light.P50() }, milliseconds))
+	case slices.ContainsFunc(products, func(r Result) bool { return r.Light.p50Of(q).Known() }):
+		return fmt.Sprintf("At the light load, the %s is %s.", medianName(q), list(func(r Result) results.Value { return r.Light.p50Of(q) }, milliseconds))
 	}
 	return "No product has a figure from a VALID run."
 }

@@ -33,7 +33,7 @@ func (y *Strategy) document(products []Result) (d render.Document) {
 		if len(members) == 0 {
 			continue
 		}
-		slices.SortStableFunc(members, func(a, b Result) int { return cmp.Compare(sortKey(a.Moderate), sortKey(b.Moderate)) })
+		members = byMedian(members, apart(members)[0])
 		d = append(d, class.title, y.rows(members))
 		notes = append(notes, y.findings(members)...)
 		for _, r := range members {
@@ -47,16 +47,16 @@ func (y *Strategy) document(products []Result) (d render.Document) {
 // legend says what the figures mean, and what they were measured under.
 func (y *Strategy) legend(products []Result) render.Notes {
 	legend := render.Notes{setting(products)}
-	median, unit := "p50", "write"
-	if r := products[0]; r.Reads > 0 {
-		median, unit = "the writes' p50", "request"
-		legend = append(legend, fmt.Sprintf("%.3g%% of the requests are %s reads, which can be faster than the floor. Latencies are those of all requests.", 100*r.Reads, r.Consistency))
+	floor, unit := "the floor", "write"
+	if products[0].Reads > 0 {
+		floor, unit = "the floor of those requests", "request"
+		legend = append(legend, readsNote(products))
 	}
 	runs := "Each figure is one run."
 	if y.Repeats > 1 {
 		runs = fmt.Sprintf("They are those of the median of %d runs on one cluster, without INVALID or cold ones.", y.Repeats)
 	}
-	legend = append(legend, "Latencies are p50 / p99 in ms, and in parentheses "+median+" over the floor. "+runs,
+	legend = append(legend, "Latencies are p50 / p99 in ms, and in parentheses p50 over "+floor+". "+runs,
 		"Syncs (of all nodes), packets and bytes are per "+unit+" at the higher rate.")
 	if products[0].hasDisk() {
 		legend = append(legend, "Disk B/B is the bytes that a node wrote to its disk per byte of value, at the highest load.")
@@ -66,7 +66,38 @@ func (y *Strategy) legend(products []Result) render.Notes {
 
 func (r Result) hasDisk() bool { return r.Conditions != nil && r.Conditions.Disk != nil }
 
-func sortKey(m *Measurement) float64 { return cmp.Or(m.P50().Median(), math.Inf(1)) }
+// apart returns the requests that have results of their own. A product without a run does not know its load.
+func apart(products []Result) []results.Requests {
+	return results.Apart(slices.Max(results.Map(products, func(r Result) float64 { return r.Reads })))
+}
+
+// byMedian returns the products in the order of their p50 at the moderate load.
+func byMedian(products []Result, q results.Requests) []Result {
+	key := func(r Result) float64 { return cmp.Or(r.Moderate.p50Of(q).Median(), math.Inf(1)) }
+	return slices.SortedStableFunc(slices.Values(products), func(a, b Result) int { return cmp.Compare(key(a), key(b)) })
+}
+
+// timings returns those of all runs in the table.
+func timings(products []Result, q results.Requests) (all []results.Timing) {
+	for _, r := range products {
+		for _, m := range []*Measurement{r.Light, r.Moderate, r.Ceiling} {
+			if m != nil {
+				all = append(all, m.timing(q))
+			}
+		}
+	}
+	return all
+}
+
+// readsNote describes the reads, and has the floors.
+func readsNote(products []Result) string {
+	levels := results.Distinct(products, func(r Result) string { return r.Consistency })
+	sentences := []string{fmt.Sprintf("%.3g%% of the requests are %s reads.", 100*products[0].Reads, strings.Join(levels, " or "))}
+	for _, q := range apart(products) {
+		sentences = append(sentences, q.FloorNote(timings(products, q), milliseconds))
+	}
+	return strings.Join(results.Where(sentences, func(s string) bool { return s != "" }), " ")
+}
 
 // setting describes what all products ran under.
 func setting(products []Result) string {
@@ -77,17 +108,15 @@ func setting(products []Result) string {
 	} else if r.Conditions == nil {
 		text = fmt.Sprintf("Topology: %s, DURABLE=%s.", cmp.Or(r.Topology, "unknown"), cmp.Or(r.Durable, "unknown"))
 	}
-	for _, r := range products {
-		for _, m := range []*Measurement{r.Light, r.Moderate, r.Ceiling} {
-			if m != nil && m.FloorUS > 0 { // a run whose leader changed has none
-				floors = append(floors, m.FloorUS)
-			}
+	for _, t := range timings(products, results.All) {
+		if t.FloorUS > 0 { // a run whose leader changed has none
+			floors = append(floors, t.FloorUS)
 		}
 	}
 	switch {
 	case floors == nil && r.Conditions == nil:
 		return text + " The floor is unknown: run raftrig node-rtt first."
-	case floors == nil:
+	case floors == nil, r.Reads > 0: // readsNote has both floors
 		return text
 	case figures.Milliseconds(slices.Min(floors)) == figures.Milliseconds(slices.Max(floors)):
 		return text + fmt.Sprintf(" Floor: %s.", milliseconds(floors[0]))
@@ -95,30 +124,46 @@ func setting(products []Result) string {
 	return text + fmt.Sprintf(" Floors: %s to %s.", figures.Milliseconds(slices.Min(floors)), milliseconds(slices.Max(floors)))
 }
 
+// rows has a row per product. With reads, its writes and its reads have rows of their own.
 func (y *Strategy) rows(products []Result) render.Table {
-	rows := [][]string{{"product", "at " + figures.Rate(float64(max(1, y.Rate/10))) + "/s", "at " + figures.Rate(float64(y.Rate)) + "/s", "ceiling", "limited by", "syncs", "packets", "bytes"}}
-	for _, r := range products {
-		m, name, highest := cmp.Or(r.Moderate, new(Measurement)), r.Product, r.Highest().Format(perSecond)
-		if slices.ContainsFunc([]*Measurement{r.Light, m, r.Ceiling}, func(m *Measurement) bool { return m != nil && m.RemoteLeader }) {
-			name += figures.RemoteLeaderNote
-		}
-		if r.Ceiling != nil && !r.Ceiling.valid() {
-			highest = "INVALID"
-		}
-		rows = append(rows, []string{name, r.latency(r.Light), r.latency(r.Moderate), highest, cmp.Or(r.LimitedBy, "-"),
-			figures.Digits(cmp.Or(m.SyncsPerWrite, m.SyncsPerRequest)), figures.Digits(cmp.Or(m.PacketsPerWrite, m.PacketsPerRequest)),
-			figures.Digits(cmp.Or(m.BytesPerWrite, m.BytesPerRequest))})
-	}
+	header := []string{"product", "at " + figures.Rate(float64(max(1, y.Rate/10))) + "/s", "at " + figures.Rate(float64(y.Rate)) + "/s", "ceiling", "limited by", "syncs", "packets", "bytes"}
 	if products[0].hasDisk() {
-		rows[0] = append(rows[0], "disk B/B")
-		for i, r := range products {
-			rows[i+1] = append(rows[i+1], figures.Digits(cmp.Or(r.Ceiling, r.Moderate, r.Light).WriteAmplification))
+		header = append(header, "disk B/B")
+	}
+	reads := products[0].Reads
+	rows := render.Table{results.Labeled(header, "requests", reads)}
+	for _, r := range products {
+		for i, q := range results.Rows(reads) {
+			row := make([]string, len(header))
+			copy(row, []string{r.name(), r.latency(r.Light, q), r.latency(r.Moderate, q)})
+			if i == 0 {
+				copy(row[3:], r.totals())
+			}
+			rows = append(rows, results.Labeled(row, q, reads))
 		}
 	}
 	return rows
 }
 
-func (r Result) latency(m *Measurement) string {
+func (r Result) name() string {
+	if slices.ContainsFunc([]*Measurement{r.Light, r.Moderate, r.Ceiling}, func(m *Measurement) bool { return m != nil && m.RemoteLeader }) {
+		return r.Product + figures.RemoteLeaderNote
+	}
+	return r.Product
+}
+
+// totals returns the cells that only all requests together have.
+func (r Result) totals() []string {
+	m, highest := cmp.Or(r.Moderate, new(Measurement)), r.Highest().Format(perSecond)
+	if r.Ceiling != nil && !r.Ceiling.valid() {
+		highest = "INVALID"
+	}
+	return []string{highest, cmp.Or(r.LimitedBy, "-"),
+		figures.Digits(cmp.Or(m.SyncsPerWrite, m.SyncsPerRequest)), figures.Digits(cmp.Or(m.PacketsPerWrite, m.PacketsPerRequest)),
+		figures.Digits(cmp.Or(m.BytesPerWrite, m.BytesPerRequest)), figures.Digits(cmp.Or(r.Ceiling, r.Moderate, r.Light).WriteAmplification)}
+}
+
+func (r Result) latency(m *Measurement, q results.Requests) string {
 	switch {
 	case m == nil:
 		return "-"
@@ -126,12 +171,11 @@ func (r Result) latency(m *Measurement) string {
 		return "INVALID"
 	}
 	// A saturated host has a sentence of its own.
-	text := m.P50Bound.If(!m.CPULimited || m.P50Bound == results.AtLeast).Mark(figures.Milliseconds(m.P50US)) + " / " +
-		m.P99Bound.If(!m.CPULimited || m.P99Bound == results.AtLeast).Mark(figures.Milliseconds(m.P99US))
-	if m.FloorUS > 0 && m.WritesP50US > 0 {
-		text += fmt.Sprintf(" (writes %.2f)", m.WritesP50US/m.FloorUS)
-	} else if m.FloorUS > 0 && m.P50US > 0 && r.Reads == 0 {
-		text += fmt.Sprintf(" (%.2f)", m.P50US/m.FloorUS)
+	t := m.timing(q)
+	text := t.P50Bound.If(!m.CPULimited || t.P50Bound == results.AtLeast).Mark(figures.Milliseconds(t.P50US)) + " / " +
+		t.P99Bound.If(!m.CPULimited || t.P99Bound == results.AtLeast).Mark(figures.Milliseconds(t.P99US))
+	if slices.Contains(results.Apart(r.Reads), q) { // a mix has no floor
+		text += t.Multiple()
 	}
 	if m.Cold {
 		text += ", cold"
@@ -139,31 +183,58 @@ func (r Result) latency(m *Measurement) string {
 	return text
 }
 
-// findings rank only exact values. The products are in the order of their medians.
-func (y *Strategy) findings(products []Result) (sentences []string) {
-	p50s := map[string]*results.Score{}
-	var scores, positions []*results.Score
-	for _, r := range products {
-		p50s[r.Product] = &results.Score{Value: r.Moderate.P50()}
-		scores, positions = append(scores, p50s[r.Product]), append(positions, &results.Score{Value: cmp.Or(r.Moderate, r.Light, r.Ceiling).P50()})
+// medianName names the p50 of some requests in a sentence.
+func medianName(q results.Requests) string {
+	return map[results.Requests]string{results.All: "median", results.Writes: "write median", results.Reads: "read median"}[q]
+}
+
+// ranking is the sentence on the exact medians of some requests, or "" if they cannot be ranked.
+func (y *Strategy) ranking(products []Result, q results.Requests) string {
+	products = byMedian(products, q)
+	if q == results.Reads && len(results.Distinct(products, func(r Result) string { return r.Consistency })) > 1 {
+		each := results.Map(products, func(r Result) string { return r.Product + " " + r.Consistency })
+		return "The reads are not ranked, because their levels differ: " + strings.Join(each, ", ") + "."
 	}
+	p50s := map[string]*results.Score{}
+	results.Scoring{Tie: results.LatencyTie}.Rank(results.Map(products, func(r Result) *results.Score {
+		p50s[r.Product] = &results.Score{Value: r.Moderate.p50Of(q)}
+		return p50s[r.Product]
+	}))
+	timed := results.Where(products, func(r Result) bool { return p50s[r.Product].Place > 0 })
+	if len(timed) == 0 {
+		return ""
+	}
+	best, last := results.Where(timed, func(r Result) bool { return p50s[r.Product].Place == 1 }), timed[len(timed)-1].Product
+	text := fmt.Sprintf("the %ss of %s are within 5%%", medianName(q), names(timed))
+	if len(best) < len(timed) {
+		text = fmt.Sprintf("the %s is lowest with %s (%s); %s takes %.2f times as long",
+			medianName(q), names(best), milliseconds(p50s[best[0].Product].Median()), last, p50s[last].Ratio)
+	}
+	return fmt.Sprintf("At %s req/s, %s.", figures.Rate(float64(y.Rate)), text)
+}
+
+// incomparable says why no figure of these products may be ranked, or is empty.
+func incomparable(products []Result) string {
 	if slices.ContainsFunc(products, func(r Result) bool { return r.Durable != products[0].Durable }) {
 		each := results.Map(products, func(r Result) string { return r.Product + " " + cmp.Or(r.Durable, "unknown") })
-		return []string{"The products are not ranked, because their durabilities differ: " + strings.Join(each, ", ") + "."}
+		return "The products are not ranked, because their durabilities differ: " + strings.Join(each, ", ") + "."
 	}
 	// Not every product can move its leader to the node that the others were measured with.
+	positions := results.Map(products, func(r Result) *results.Score {
+		return &results.Score{Value: cmp.Or(r.Moderate, r.Light, r.Ceiling).P50()}
+	})
 	if !results.SameFloor(positions) {
-		return []string{"The products are not ranked, because their leaders were at different distances from a quorum."}
+		return "The products are not ranked, because their leaders were at different distances from a quorum."
 	}
-	results.Scoring{Tie: results.LatencyTie}.Rank(scores)
-	if timed := results.Where(products, func(r Result) bool { return p50s[r.Product].Place > 0 }); len(timed) > 0 {
-		best, last := results.Where(timed, func(r Result) bool { return p50s[r.Product].Place == 1 }), timed[len(timed)-1].Product
-		text := fmt.Sprintf("the medians of %s are within 5%%", names(timed))
-		if len(best) < len(timed) {
-			text = fmt.Sprintf("the median is lowest with %s (%s); %s takes %.2f times as long", names(best), milliseconds(best[0].Moderate.P50US), last, p50s[last].Ratio)
-		}
-		sentences = append(sentences, fmt.Sprintf("At %s req/s, %s.", figures.Rate(float64(y.Rate)), text))
+	return ""
+}
+
+// findings rank only exact values.
+func (y *Strategy) findings(products []Result) (sentences []string) {
+	if why := incomparable(products); why != "" {
+		return []string{why}
 	}
+	sentences = results.Distinct(apart(products), func(q results.Requests) string { return y.ranking(products, q) })
 	limited := results.Where(products, func(r Result) bool { return r.Highest().IsExact() })
 	open := results.Where(products, func(r Result) bool { return r.Highest().Bound == results.AtLeast })
 	for _, r := range limited {

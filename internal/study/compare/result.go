@@ -46,13 +46,12 @@ type Result struct {
 
 // Measurement is one run. A figure that the run does not support is 0.
 type Measurement struct {
-	Throughput float64       `json:"throughput"`
-	P50US      float64       `json:"p50_us,omitempty"`
-	P99US      float64       `json:"p99_us,omitempty"`
-	P50Bound   results.Bound `json:"p50_bound,omitempty"`
-	P99Bound   results.Bound `json:"p99_bound,omitempty"`
-	FloorUS    float64       `json:"floor_us,omitempty"`
-	// WritesP50US is set if some requests were reads, to which the floor does not apply.
+	Throughput float64 `json:"throughput"`
+	// Timing has the latency of all requests, and the floor of a write.
+	results.Timing
+	// With REPEATS, the writes and the reads are each those of the run that has their median p50.
+	results.Split
+	// WritesP50US repeats Writes.P50US.
 	WritesP50US float64 `json:"writes_p50_us,omitempty"`
 	// RepeatsP50US has the medians of the runs from which this one was selected, with REPEATS.
 	RepeatsP50US []float64 `json:"repeats_p50_us,omitempty"`
@@ -77,12 +76,22 @@ type Measurement struct {
 
 func (m *Measurement) valid() bool { return m != nil && m.Invalid == nil }
 
-// P50 is unknown without a VALID run.
-func (m *Measurement) P50() results.Value {
-	if !m.valid() || m.P50US == 0 {
+func (m *Measurement) timing(q results.Requests) results.Timing {
+	if q == results.All {
+		return m.Timing
+	}
+	return m.Of(q)
+}
+
+// P50 is that of all requests. It is unknown without a VALID run.
+func (m *Measurement) P50() results.Value { return m.p50Of(results.All) }
+
+func (m *Measurement) p50Of(q results.Requests) results.Value {
+	if !m.valid() || m.timing(q).P50US == 0 {
 		return results.Value{}
 	}
-	return results.Value{Samples: []float64{m.P50US}, Bound: m.P50Bound, FloorUS: m.FloorUS, Remote: m.RemoteLeader, Cold: m.Cold}
+	t := m.timing(q)
+	return results.Value{Samples: []float64{t.P50US}, Bound: t.P50Bound, FloorUS: t.FloorUS, Remote: m.RemoteLeader, Cold: m.Cold}
 }
 
 // Highest is the ceiling, which is unknown without a VALID run.
@@ -94,20 +103,17 @@ func (r Result) Highest() results.Value {
 }
 
 func measurementOf(r study.Result) *Measurement {
-	p50, p99, cost := results.Latency(50, r.Run), results.Latency(99, r.Run), r.PerWrite()
+	cost := r.PerWrite()
 	limited, _ := r.CPULimited()
 	m := &Measurement{
-		Throughput: r.Throughput(), P50US: p50.Median(), P99US: p99.Median(), P50Bound: p50.Bound, P99Bound: p99.Bound,
-		FloorUS: float64(r.Floor()) / 1e3, SyncsPerWrite: cost.Syncs, PacketsPerWrite: cost.Packets, BytesPerWrite: cost.Bytes,
+		Throughput: r.Throughput(), Timing: results.All.Timing(r.Run), Split: results.SplitOf(r.Run),
+		SyncsPerWrite: cost.Syncs, PacketsPerWrite: cost.Packets, BytesPerWrite: cost.Bytes,
 		CPULimited: limited, RemoteLeader: r.Cluster.RemoteLeader() != nil, Cold: r.Run.Cold() != "", Invalid: r.Row.Invalid(), Record: r.Row.Record,
 		WriteAmplification: r.WriteAmplification(), Diagnosis: explain.Run(r.Run),
 	}
+	m.FloorUS = float64(r.Floor()) / 1e3 // also without a p50
 	if r.Knobs.Reads > 0 {
-		writes, _ := r.Writes()
-		if p50, ok := writes.Figure(50); ok {
-			m.WritesP50US = p50.US
-		}
-		cost = r.PerRequest()
+		m.WritesP50US, cost = m.Writes.P50US, r.PerRequest()
 		m.SyncsPerRequest, m.PacketsPerRequest, m.BytesPerRequest = cost.Syncs, cost.Packets, cost.Bytes
 	}
 	return m
@@ -123,9 +129,14 @@ func medianOf(all []study.Result, kind string) *Measurement {
 	} else if len(made) == 1 || len(usable) == 0 {
 		return made[len(made)-1]
 	}
-	slices.SortStableFunc(usable, func(a, b *Measurement) int { return cmp.Compare(a.P50US, b.P50US) })
-	median := usable[len(usable)/2]
-	median.RepeatsP50US = results.Map(usable, func(m *Measurement) float64 { return m.P50US })
+	middle := func(q results.Requests) *Measurement {
+		sorted := slices.SortedStableFunc(slices.Values(usable), func(a, b *Measurement) int { return cmp.Compare(a.timing(q).P50US, b.timing(q).P50US) })
+		return sorted[len(sorted)/2]
+	}
+	median := middle(results.All)
+	median.Split = results.Split{Writes: middle(results.Writes).Writes, Reads: middle(results.Reads).Reads}
+	median.WritesP50US = median.Writes.P50US
+	median.RepeatsP50US = slices.Sorted(slices.Values(results.Map(usable, func(m *Measurement) float64 { return m.P50US })))
 	return median
 }
 

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"raftrig/internal/render"
+	"raftrig/internal/results"
 	"raftrig/internal/study/compare"
 	"raftrig/internal/study/hostspeed"
 )
@@ -60,7 +61,7 @@ func TestAnAddedSyncNeverAgrees(t *testing.T) {
 			outcome := func(ms float64) string {
 				f := figure("a", latency)
 				f.Low, f.High, f.Host = 20-tolerance, 20+tolerance, &Host{Published: hostspeed.Calibration{WriteUS: 300}, CPUMS: 1}
-				f.take(result{Result: compare.Result{Light: &compare.Measurement{P50US: 1e3 * ms}}})
+				f.take(result{Result: compare.Result{Light: &compare.Measurement{Timing: results.Timing{P50US: 1e3 * ms}}}})
 				f.judge(calibrations{{WriteUS: us}})
 				return f.Outcome
 			}
