@@ -1,31 +1,55 @@
-# Is a pull request to a Raft library slower than what it goes into? A workflow for GitHub
-# Actions: copy it to .github/workflows/ of the library, and name where raftrig is.
-# The answer stands in the job's summary; the job fails if the change is slower by more than
-# THRESHOLD (exit status 4), or if PAIRS are too few to decide that (3).
+# Does a pull request make a Raft library or your own server slower? Copy this workflow to
+# .github/workflows/ of that repository, name raftrig's repository below, and set the variables.
+# raftrig's docs/ab.md explains them.
+#
+# The result is in the job's summary. The job fails if the change is slower by more than THRESHOLD
+# (exit status 4), and also if the runs cannot decide that (3).
 name: raftrig
 on: pull_request
+permissions:
+  contents: read
+concurrency:
+  group: raftrig-${{ github.ref }}
+  cancel-in-progress: true
 jobs:
   ab:
     runs-on: ubuntu-24.04
+    timeout-minutes: 60
     env:
+      # A library: the built-in product that uses it.
       PRODUCT: hashiraft
-      PAIRS: 16
-      THRESHOLD: 10%
-      KNOBS: THREADS=100 MEASURE=10s
+      # Your own server: remove that line, and set these three.
+      # PRODUCT: ./new/bench                    # the folder of its description; new/ is the pull request
+      # BUILD_COMMAND: go build -o bin/server . # runs in the root of each revision
+      # BUILT_PROGRAM: bin/server
+      THRESHOLD: 25%
+      OPTIONS: PAIRS=32 THREADS=100 WARMUP=1s MEASURE=5s
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           path: new
-      - uses: actions/checkout@v4
-        with:
-          path: old
-          ref: ${{ github.base_ref }}
-      - uses: actions/checkout@v4
+          fetch-depth: 2
+      - uses: actions/checkout@v6
         with:
           path: raftrig
           repository: OWNER/raftrig
-      - uses: actions/setup-go@v5
+          # Add ref to keep one release, and token if that repository is private.
+      - uses: actions/setup-go@v7
         with:
           go-version-file: raftrig/go.mod
-      - run: make -C raftrig bin/sweep $PRODUCT.build
-      - run: cd raftrig && bin/sweep ab -product $PRODUCT -a ../old -b ../new -pairs $PAIRS -threshold $THRESHOLD -- $KNOBS >>$GITHUB_STEP_SUMMARY
+          cache-dependency-path: raftrig/go.sum
+      - name: Build raftrig
+        run: make -C raftrig bin/raftrig
+      - name: Build both revisions
+        # new/ is a merge commit. Its first parent differs from it only by the pull request.
+        run: |
+          git -C new worktree add --detach ../old HEAD^
+          for revision in old new; do
+            (cd $revision; eval "$BUILD_COMMAND")
+          done
+      - name: Compare them
+        run: |
+          set -o pipefail # or else tee hides the exit status
+          PATH=$PWD/raftrig/bin:$PATH
+          raftrig "$PRODUCT" ab A="$PWD/old/$BUILT_PROGRAM" B="$PWD/new/$BUILT_PROGRAM" \
+            THRESHOLD="$THRESHOLD" FORMAT=md $OPTIONS | tee -a "$GITHUB_STEP_SUMMARY"

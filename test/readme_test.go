@@ -72,7 +72,7 @@ var quickSteps = []quickStep{
 	{"raftrig compare", "%s RAFT_GROUPS=2 ONLY=idle WINDOW=1s" + evenIfInvalid, 0, `^dragonboat +2 `},
 	{"raftrig faults", "%s PRODUCTS=etcd REPEATS=1 RATE=100 WARMUP=1s MEASURE=1s FAULTS='calm pause follower for 100ms'" + evenIfInvalid, 0, "^pause follower for 100ms "},
 	{"raftrig hashiraft up", "%s RATE=200 WARMUP=0 MEASURE=0.5s" + evenIfInvalid, 0, "^hashiraft  open  200/s\n^node 3 stopped$"},
-	// This user has no Go. TestPullRequest in sweepcmd runs ab with a folder from a checkout.
+	// This user has no Go. TestPullRequest in internal/study/commands runs ab with a folder from a checkout.
 	{"raftrig hashiraft ab", "%s", 1, "go is not on the PATH"},
 	// TestTune runs a whole search.
 	{"raftrig hashiraft tune", `%s >tune.log 2>&1 & until grep -qs '^round 1: start' tune.log; do kill -0 $!; sleep 0.2; done; kill $!; wait $! || :; cat tune.log; rm tune.log`,

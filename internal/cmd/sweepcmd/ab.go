@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// Expand returns the command line of raftrig for "bin/sweep ab", which the workflow in
-// sweep/pull-request.yml runs: each flag is the option of that name, and -product names the product.
+// Expand returns the command line of raftrig for "bin/sweep ab", which copies of sweep/pull-request.yml
+// from earlier releases run: each flag is the option of that name, and -product names the product.
 func Expand(args []string) []string {
 	flags, knobs := args, []string(nil)
 	if i := slices.Index(args, "--"); i >= 0 {

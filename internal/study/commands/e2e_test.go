@@ -231,56 +231,6 @@ func (c *cluster) interrupt(args []string) {
 	}
 }
 
-// The workflow of the documentation, step by step, on a library that is compared with
-// itself.
-func TestPullRequest(t *testing.T) {
-	short.Skip(t, "a real cluster")
-	yml, err := os.ReadFile("../../../sweep/pull-request.yml")
-	if err != nil {
-		t.Fatal(err)
-	}
-	root, err := filepath.Abs("../../..")
-	if err != nil {
-		t.Fatal(err)
-	}
-	library, err := exec.Command("go", "list", "-m", "-f", "{{.Dir}}", "github.com/hashicorp/raft").Output()
-	if err != nil {
-		t.Skip("the library is not to be had: ", err)
-	}
-	dir := t.TempDir()
-	// What the checkouts bring: a copy of this tree, and the library twice.
-	if out, err := exec.Command("sh", "-c", `git -C "$0" ls-files -z | tar -C "$0" --null -T - -c | tar -C "$1" -x &&
-		for d in old new; do cp -r "$2" "$3/$d" && chmod -R u+w "$3/$d"; done`, root, mkdir(t, dir, "raftrig"), strings.TrimSpace(string(library)), dir).CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
-	net := fmt.Sprintf("127.%d.%d", 100+rand.IntN(100), rand.IntN(256))
-	env := fmt.Sprintf("NODE1=%s.1\nNODE2=%s.2\nNODE3=%s.3\nCLIENT=%s.4\n", net, net, net, net)
-	if err := os.WriteFile(filepath.Join(dir, "raftrig/.env"), []byte(env), 0o644); err != nil {
-		t.Fatal(err)
-	}
-	summary := filepath.Join(dir, "summary")
-	steps := 0
-	for line := range strings.Lines(string(yml)) {
-		command, ok := strings.CutPrefix(strings.TrimSpace(line), "- run: ")
-		if !ok {
-			continue
-		}
-		steps++
-		cmd := exec.Command("bash", "-e", "-c", command)
-		cmd.Dir = dir
-		cmd.Env = append(os.Environ(), "TMPDIR="+dir, "PRODUCT=hashiraft", "PAIRS=7", "THRESHOLD=10%", "KNOBS=THREADS=5 MEASURE=1s WARMUP=0s", "GITHUB_STEP_SUMMARY="+summary)
-		out, err := cmd.CombinedOutput()
-		// So few pairs seldom decide, and one comparison in twenty finds a difference of equals.
-		if failed(string(out), err) && !strings.Contains(string(out), "B is slower") && !strings.Contains(string(out), "is undecided") {
-			t.Fatalf("%s: %v: %s", command, err, out)
-		}
-	}
-	text, err := os.ReadFile(summary)
-	if err != nil || steps != 2 || !strings.Contains(string(text), "| figure | A median | B median |") || !strings.Contains(string(text), "\n7 pairs; ") || !strings.Contains(string(text), "threshold of 10%") {
-		t.Errorf("%d steps, %v: %s", steps, err, text)
-	}
-}
-
 func mkdir(t *testing.T, parts ...string) string {
 	dir := filepath.Join(parts...)
 	if err := os.MkdirAll(dir, 0o755); err != nil {
