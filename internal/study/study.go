@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"time"
 
 	"raftrig/internal/render"
@@ -178,6 +179,13 @@ func (Unproven) Is(target error) bool { return target == ErrInvalid }
 
 // otherName is the remedy for stored runs that a command cannot use.
 const otherName = "choose another name (NAME=...)"
+
+// FirstWord is [Plan.Servers] for kinds that begin with what selects their servers. The kind is empty
+// when a resumed plan checks the build of a subject that has finished.
+func FirstWord(kind string) string {
+	word, _, _ := strings.Cut(kind, " ")
+	return word
+}
 
 // Settings formats pairs of a name and a value for [Plan.Settings].
 func Settings(pairs ...any) (settings []string) {

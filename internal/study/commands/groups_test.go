@@ -92,6 +92,18 @@ func TestCompareResumesWithGroups(t *testing.T) {
 	}
 }
 
+func TestCompareResumesAfterAProductHasFinished(t *testing.T) {
+	l := groupsLab(t)
+	l.before = func(string, study.Job) error {
+		l.interrupt()
+		return nil
+	}
+	const line = "compare PRODUCTS=slow,fast RAFT_GROUPS=16 ONLY=idle"
+	l.raftrig(line)
+	l.before = nil
+	l.raftrig(line).expect(0, `^slow +16 +1.6 `, `^fast +16 +1.6 `)
+}
+
 func TestActiveGroupsFitEachCount(t *testing.T) {
 	l := groupsLab(t)
 	var loads []string

@@ -8,7 +8,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"raftrig/internal/analysis/figures"
@@ -48,7 +47,7 @@ func Compare(ctx context.Context, c *study.Command) (render.Result, error) {
 		y.describe(ctx, s)
 	}
 	return c.Execute(ctx, &study.Plan{
-		Strategy: y, Subjects: y.subjects, Cluster: study.Shared, Servers: func(kind string) string { return strings.Fields(kind)[0] },
+		Strategy: y, Subjects: y.subjects, Cluster: study.Shared, Servers: study.FirstWord,
 		Log:      &study.Journal{Path: c.Path("results/compare", c.Name()+"-groups.journal")},
 		Settings: study.Settings(option.PRODUCTS, study.Names(y.subjects), "counts", y.counts, option.ONLY, y.parts, option.RATE, y.rate, option.WINDOW, y.window),
 	})
