@@ -139,10 +139,10 @@ func (s *Series) pending(step Step) bool {
 	if last == nil || step.Part == Idle || len(trials) >= s.Attempts {
 		return false
 	}
-	misses := func(r *record.Run) bool {
+	blamed := func(r *record.Run) bool {
 		return slices.ContainsFunc(s.SLO, func(b record.Bound) bool { return latencyIn(r, b).Finding == Beyond })
 	}
-	return disturbed(last) || misses(last) && len(results.Where(s.runs(step), misses)) == 1
+	return disturbed(last) || blamed(last) && len(results.Where(s.runs(step), blamed)) == 1
 }
 
 func (s *Series) runs(step Step) (runs []*record.Run) {

@@ -108,7 +108,7 @@ func latencyIn(r *record.Run, b record.Bound) Latency {
 		floor = r.ReadFloor()
 	}
 	l := Latency{Of: b.Of, Rank: b.Rank, UnderUS: float64(b.Under) / 1e3, US: v.Median(), Bound: v.Bound, FloorUS: float64(floor) / 1e3}
-	late := !served(r) || r.SLO != nil && slices.Contains(strings.Split(r.SLO.Missed, ","), b.String())
+	late := !served(r) || misses(r.SLO, b)
 	switch kind := r.KindOf(b); {
 	case late && floor >= b.Under: // no host could meet it
 		l.Finding = Beyond
@@ -124,6 +124,11 @@ func latencyIn(r *record.Run, b record.Bound) Latency {
 		l.Finding = Within
 	}
 	return l
+}
+
+// misses takes a miss that names no bound for one of them all.
+func misses(o *record.Objective, b record.Bound) bool {
+	return o != nil && !o.Met && !o.Undecided && (o.Missed == "" || slices.Contains(strings.Split(o.Missed, ","), b.String()))
 }
 
 // hostMayExplain reports whether a miss by excessUS may be due to nodes that share a host with each other or

@@ -43,6 +43,8 @@ type lab struct {
 	varies []string
 	// given are further options of every example.
 	given []string
+	// further are the nodes that a status lists after the first two.
+	further []engine.Node
 
 	interrupt context.CancelFunc
 	// made lists the runs of all commands, as product and kind, and records their files.
@@ -178,7 +180,7 @@ func (x *fakeExecutor) Nodes(context.Context) ([]engine.Node, error) {
 		return []engine.Node{{Node: 1, Err: errors.New("down")}, {Node: 2, Err: errors.New("down")}}, nil
 	}
 	settings := map[string]string{"max-append": "512", "election-timeout": "2s"}
-	return []engine.Node{{Node: 1, Settings: settings, Build: map[string]string{"program": x.lab.program}}, {Node: 2, Err: errors.New("not asked")}}, nil
+	return append([]engine.Node{{Node: 1, Settings: settings, Build: map[string]string{"program": x.lab.program}}, {Node: 2, Err: errors.New("not asked")}}, x.lab.further...), nil
 }
 
 func (x *fakeExecutor) Measure(ctx context.Context, job study.Job, ready func([]engine.Node) error) (r study.Result, err error) {
