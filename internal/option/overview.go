@@ -25,7 +25,7 @@ var topics = []topic{
 	}, "demo"},
 	{"Which is fastest?", []Command{
 		{"compare", "each one's latency and ceiling, or curve"},
-		{"choose", "each one's highest rate within an SLO, or its needs at a RATE"},
+		{"choose", "highest rate in an SLO, or node sizes"},
 	}, "operations predict"},
 	{"Can it be faster?", []Command{
 		{"ab", "whether one change helped"},
