@@ -110,6 +110,18 @@ func TestShareHasItsPartOfTheLoad(t *testing.T) {
 	}
 }
 
+func TestIdleRunHasRequestsWhateverTheArrivals(t *testing.T) {
+	l := sizingLab(t)
+	l.before = func(_ string, job study.Job) error {
+		load := option.Set{}.With("ARRIVAL=poisson", "BURST=10").With(job.Load...)
+		if strings.HasSuffix(job.Kind, "idle") != (load.Text(option.ARRIVAL) == "uniform" && load.Int(option.BURST) == 1) {
+			t.Errorf("%s has the load %q", job.Kind, job.Load)
+		}
+		return nil
+	}
+	l.raftrig(sizingLine + "PRODUCTS=fast RATE=400 ARRIVAL=poisson BURST=10").expect(0)
+}
+
 func TestSizingNeedsNoClusterWithAllGroups(t *testing.T) {
 	l := sizingLab(t)
 	l.before = func(_ string, job study.Job) error {

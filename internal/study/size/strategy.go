@@ -50,13 +50,18 @@ func (y *strategy) Next(s *study.Subject) (study.Job, bool) {
 	// A failure shows a limit, unless no load has run yet: the options or the product are then at fault.
 	job.Optional = step.Part == sizing.Idle && step.Load == y.question.Load && step.Groups > 1 || hasLoaded(s)
 	if job.Load = y.load(s, step); step.Part == sizing.Idle {
-		job.Load = append(study.OpenLoop(1), option.SLO.Is(""), option.PRELOAD.Is(0), option.HISTORY.Is(0))
+		job.Load = idleLoad()
 	}
 	if y.question.Groups > 1 {
 		job.Load = append(job.Load, option.ACTIVE_GROUPS.Is(step.Active))
 	}
 	job.Load = append(job.Load, option.WARMUP.Is(y.warmup(step)), option.MEASURE.Is(y.windowOf(s, step)))
 	return job, true
+}
+
+// idleLoad only shows that the cluster serves. Random arrivals or bursts could leave its window without a request.
+func idleLoad() []string {
+	return append(study.OpenLoop(1), option.ARRIVAL.Is(loadgen.Uniform), option.BURST.Is(1), option.SLO.Is(""), option.PRELOAD.Is(0), option.HISTORY.Is(0))
 }
 
 func hasLoaded(s *study.Subject) bool {
