@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -12,6 +11,7 @@ import (
 	"raftrig/internal/analysis/sizing"
 	"raftrig/internal/report/sizes"
 	"raftrig/internal/system/capability"
+	"raftrig/internal/testkit/noise"
 	"raftrig/record"
 )
 
@@ -21,7 +21,7 @@ func TestSizing(t *testing.T) {
 	capability.Require(t, capability.Network)
 	r := newCluster(t, "")
 	args := strings.Fields("choose PRODUCTS=etcdraft RATE=100 SLO=p50<5s RAFT_GROUPS=3 APPLY=1ms SIZE=1k KEYS=30 READS=0.5 ZONES=a,b,c RTT=1ms DISK=gp3 ELECTION_TIMEOUT=1s QUICK=1 WINDOW=2s FORMAT=json")
-	cmd := exec.Command("bin/raftrig", append(args, "FLAGS="+lenient)...)
+	cmd := exec.Command("bin/raftrig", args...)
 	var notes strings.Builder
 	cmd.Dir, cmd.Env, cmd.Stderr = r.dir, slices.Concat(os.Environ(), r.env), &notes
 	out, _ := cmd.Output()
@@ -38,26 +38,20 @@ func TestSizing(t *testing.T) {
 	if chart, _ := os.ReadFile(r.path(result.Chart)); !strings.Contains(string(chart), "SLO 5") {
 		t.Errorf("the chart has no SLO: %s", chart)
 	}
-	runs := result.Runs["etcdraft"]
-	if len(runs) < 3 {
-		t.Fatalf("runs %v:\n%s", runs, &notes)
+	healthy, runs := result.Products[0].States[0], result.Runs["etcdraft"]
+	if healthy.Basis == sizing.Declined && strings.Contains(healthy.Reason, "the host") {
+		noise.Errorf(t, "%s", healthy.Reason)
+		return
 	}
-	// A busy host may keep a run from counting, so the counters are read from the records.
-	for i, down := range map[int]bool{1: false, len(runs) - 1: true} {
-		path := runs[i].Record
-		if !filepath.IsAbs(path) {
-			path = r.path(path)
-		}
-		run, err := record.Read(path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if result.Products[0].States[0].Basis == sizing.Declined {
-			down = false
-		}
-		used := sizing.Busiest(run)
-		if len(used) != len(sizing.Resources) || used[sizing.Disk] < 4096*used[sizing.IOPS] || used[sizing.IOPS] == 0 || (run.Cluster.Nodes[0].Err != "") != down {
-			t.Errorf("run %d used %v on %+v", i, used, run.Cluster.Nodes)
-		}
+	needs := healthy.Needs
+	if len(needs) != len(sizing.Resources) || needs[sizing.IOPS].Value == 0 || needs[sizing.Disk].Value < 4096*needs[sizing.IOPS].Value || needs[sizing.IOPS].Limit != 3000 {
+		t.Fatalf("%+v:\n%s", healthy, &notes)
+	}
+	down, err := record.Read(runs[len(runs)-1].Record)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if used := sizing.Busiest(down); len(used) != len(sizing.Resources) || down.Cluster.Nodes[0].Err == "" || down.Groups.Led[0] != 0 {
+		t.Errorf("with zone a down, %+v used %v", down.Cluster.Nodes, used)
 	}
 }

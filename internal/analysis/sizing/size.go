@@ -224,7 +224,9 @@ func (s *Series) downState(healthy State) (state State) {
 		}
 		return needs
 	})
-	if state.Down = o.name; state.Basis == Estimated {
+	if state.Down = o.name; healthy.Basis == Declined {
+		state.Reason = "" // it is the healthy cluster's
+	} else if state.Basis == Estimated {
 		state.Invalid = slices.Compact(slices.Sorted(slices.Values(slices.Concat(state.Invalid, healthy.Invalid))))
 	}
 	return state
