@@ -199,6 +199,25 @@ func TestFullHostIsNoEvidence(t *testing.T) {
 	}
 }
 
+func TestRepeatOnAnOlderClusterIsNoGrowthWithTheLoad(t *testing.T) {
+	runs := 0
+	a, _ := world{2, func(step Step, r *record.Run) {
+		if step.Part != Healthy || step.Groups != 24 {
+			return
+		}
+		if runs++; runs == 1 {
+			object(r, "stolen")
+			return
+		}
+		for _, n := range r.Cluster.Nodes {
+			n.Cost.MemoryBytes *= 2
+		}
+	}}.size(t, question(8000, 96))
+	if n := a.States[0].Needs[Memory]; runs != 2 || !near(n.Value, 116<<20) {
+		t.Errorf("%+v after %d runs", n, runs)
+	}
+}
+
 func TestEachKindHasItsFloor(t *testing.T) {
 	a, _ := world{8, func(_ Step, r *record.Run) {
 		r.Knobs.Consistency, r.Cluster.Nodes[1].Settings = "linearizable", map[string]string{record.ApplyUS: "50"}

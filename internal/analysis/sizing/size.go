@@ -171,7 +171,8 @@ func (s *Series) sample(l Load, resource Resource, idle idleLine) sample {
 	if (resource == IOPS || resource == Disk) && writeRate(r) > 0 && r.Knobs.Reads < 1 {
 		share = writeRate(r) / (float64(s.Rate) * (1 - r.Knobs.Reads))
 	} else if resource == Memory {
-		share = l.ShareOf(s.Load)
+		// A heap grows with the cluster's age, so a repeated run is not comparable with another share's first.
+		r, share = s.runs(Step{Healthy, l})[0], l.ShareOf(s.Load)
 	}
 	return sample{share: min(1, share), total: typical(r)[resource], idle: idle.at(l.Groups), unbatched: unbatched(r)[resource]}
 }
