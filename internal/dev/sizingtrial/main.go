@@ -1,6 +1,7 @@
 // Command sizingtrial scores the estimates of raftrig choose with RATE. For each of ten loads, it compares the
 // estimate from a quarter of the load with a run of the whole load, and appends the result to the trial's file.
-// Run it in a built checkout on an idle host:
+// Run it in the root of a checkout, on an idle host. It uses the raftrig in PATH, which should be this checkout's
+// make install: a checkout's own bin/raftrig would check its builds before each of the twenty commands.
 //
 //	go run ./internal/dev/sizingtrial
 //
@@ -63,6 +64,9 @@ func main() {
 }
 
 func run(ctx context.Context, other string) error {
+	if _, err := exec.LookPath("raftrig"); err != nil {
+		return fmt.Errorf("%w: run make install", err)
+	}
 	if other != "" {
 		return trial(ctx, []string{other}, os.Stdout)
 	}
@@ -75,10 +79,16 @@ func run(ctx context.Context, other string) error {
 
 // trial writes a line for each load, and then the score. A load that fails to run counts as a miss.
 func trial(ctx context.Context, loads []string, out io.Writer) error {
+	dir, err := os.MkdirTemp("", "sizingtrial")
+	if err != nil {
+		return err
+	}
+	fmt.Fprintln(os.Stderr, "the records are kept in", dir)
 	lines, began := json.NewEncoder(out), time.Now()
+	var host record.Environment
 	var cases []outcome
 	for i, load := range loads {
-		estimate, full, err := measure(ctx, strings.Fields(load), fmt.Sprintf("sizingtrial-%d-%d", began.Unix(), i+1))
+		estimate, full, err := measure(ctx, dir, strings.Fields(load), fmt.Sprint("load-", i+1))
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
@@ -87,7 +97,7 @@ func trial(ctx context.Context, loads []string, out io.Writer) error {
 			c.Failure = err.Error()
 		} else {
 			c.compare(estimate, sizing.Busiest(full))
-			c.WholeInvalid = full.Verdict.Codes()
+			c.WholeInvalid, host = full.Verdict.Codes(), full.Environment
 		}
 		if err := lines.Encode(c); err != nil {
 			return err
@@ -95,27 +105,26 @@ func trial(ctx context.Context, loads []string, out io.Writer) error {
 		cases = append(cases, c)
 	}
 	s := scoreOf(cases)
-	host := record.HostEnvironment()
 	s.Host, s.Commit, s.Seconds = fmt.Sprintf("%d cores of %s", host.CoresAllowed, host.CPU), host.Commit, int(time.Since(began).Seconds())
 	return lines.Encode(s)
 }
 
-// measure uses the commands as a user would. name keeps a plan from resuming that of an earlier trial.
-func measure(ctx context.Context, load []string, name string) (estimate sizing.State, full *record.Run, err error) {
+// measure uses the commands as a user would. name keeps a plan apart from one that has failed.
+func measure(ctx context.Context, dir string, load []string, name string) (estimate sizing.State, full *record.Run, err error) {
 	product, options := load[0], slices.Concat(load[1:], strings.Fields(common))
 	var report sizes.Report
-	if err := raftrig(ctx, &report, []string{"choose", "PRODUCTS=" + product, "NAME=" + name}, options, strings.Fields(quarter)); err != nil {
+	if err := raftrig(ctx, dir, &report, []string{"choose", "PRODUCTS=" + product, "NAME=" + name}, options, strings.Fields(quarter)); err != nil {
 		return estimate, nil, err
 	}
 	full = new(record.Run)
-	return report.Products[0].States[0], full, raftrig(ctx, full, []string{product, "client"}, options, strings.Fields(whole))
+	return report.Products[0].States[0], full, raftrig(ctx, dir, full, []string{product, "client"}, options, strings.Fields(whole))
 }
 
 // raftrig decodes a command's result, which an INVALID or undecided one has too.
-func raftrig(ctx context.Context, result any, args ...[]string) error {
+func raftrig(ctx context.Context, dir string, result any, args ...[]string) error {
 	var notes bytes.Buffer
-	cmd := exec.CommandContext(ctx, "bin/raftrig", slices.Concat(args...)...)
-	cmd.Stderr, cmd.Cancel = &notes, func() error { return cmd.Process.Signal(os.Interrupt) }
+	cmd := exec.CommandContext(ctx, "raftrig", slices.Concat(args...)...)
+	cmd.Dir, cmd.Stderr, cmd.Cancel = dir, &notes, func() error { return cmd.Process.Signal(os.Interrupt) }
 	out, err := cmd.Output()
 	if json.Unmarshal(out, result) != nil {
 		_, _ = notes.WriteTo(os.Stderr)
