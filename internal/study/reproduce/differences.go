@@ -73,7 +73,7 @@ func (s *Study) differencesOf(p *product, x step) (all []difference) {
 	}
 	add("clients", max(1, len(run.Clients)), 1)
 	add("lanes", run.Knobs.Lanes, 1)
-	add("round trip between nodes", roundTrip(run.Cluster.RTT), fmt.Sprintf("%d us", referenceRTTUS))
+	add("round trip between nodes", roundTrip(run), fmt.Sprintf("%d us", referenceRTTUS))
 	if x.Part != partStall && run.Cluster.RemoteLeader() != nil {
 		add("leader", "outside the client's zone in some runs", "in the client's zone")
 	}
@@ -98,7 +98,8 @@ func (s *Study) differencesOf(p *product, x step) (all []difference) {
 	if x.Part == partSweep && s.Points > 0 {
 		add("rates per sweep", fmt.Sprintf("at most %d", s.Points), "11 to 16")
 	}
-	options, given := p.Subject.Options(), slices.Clone(s.Given)
+	options := p.Subject.Options()
+	given := results.Where(s.Given, func(o string) bool { return o != option.CLUSTER.Is(referenceNodes) }) // ZONES implies it
 	for _, reference := range option.ParseVars(append([]string{option.MAX_INFLIGHT.Is("")}, p.ref.options...)) {
 		if k := option.Named(reference.Name); !options.Given(k) && p.overrides(reference.String()) && options.Text(k) != reference.Value {
 			given = append(given, options.Get(k).String()) // from .env or the environment
@@ -115,10 +116,15 @@ func onReferenceMachines(run *record.Run) bool {
 }
 
 // roundTrip is the median over all pairs of nodes.
-func roundTrip(rtt *record.RTT) string {
-	if rtt == nil || len(rtt.Pairs) == 0 {
+func roundTrip(run *record.Run) string {
+	var medians []float64
+	if rtt := run.Cluster.RTT; rtt != nil {
+		medians = results.Map(rtt.Pairs, func(pair record.RTTPair) float64 { return pair.P50US })
+	} else if run.Conditions != nil {
+		medians = run.Conditions.MeasuredRTTUS
+	}
+	if len(medians) == 0 {
 		return "unknown: run node-rtt first"
 	}
-	medians := results.Map(rtt.Pairs, func(pair record.RTTPair) float64 { return pair.P50US })
 	return fmt.Sprintf("%.0f us", results.Median(medians))
 }

@@ -22,6 +22,13 @@ func TestThreadingIsCompared(t *testing.T) {
 	}
 }
 
+func TestEmulatedRoundTripIsListed(t *testing.T) {
+	run := &record.Run{Conditions: &record.Conditions{NodeZones: []string{"a", "b", "c"}, MeasuredRTTUS: []float64{450, 430, 440}}}
+	if got := roundTrip(run); got != "440 us" {
+		t.Error(got)
+	}
+}
+
 func TestUnstatedTuningIsListed(t *testing.T) {
 	settings := Settings{Parts: []string{partClosed}, Scale: 0.01, Measure: time.Second}
 	got := carryOut(t.Context(), t, t.TempDir()+"/journal", settings, &simulated{name: "aeron", capacity: 1200, after: func(r *record.Run) {
