@@ -21,7 +21,8 @@ type machine struct {
 	states *states // nil if snapshots are kept in the library's files
 
 	restored  atomic.Uint64 // snapshots
-	compactTo atomic.Uint64 // the compaction that the library makes after the next snapshot
+	planned   atomic.Pointer[compaction]
+	compacted atomic.Uint64 // the highest index up to which the library may have compacted
 
 	indexes []uint64
 	cmds    [][]byte
@@ -63,10 +64,8 @@ func (m *machine) SaveSnapshot(prepared any, w io.Writer, _ statemachine.ISnapsh
 	if err := m.save(state, stoppable{w, stopped}); err != nil {
 		return err
 	}
-	// The compaction was fixed when the snapshot was requested. If a transfer has begun
-	// since and needs those entries, the snapshot is requested again.
-	if index := m.compactTo.Load(); m.limit.Compactable(index) < index {
-		return statemachine.ErrSnapshotAborted
+	if !m.confirmCompaction() {
+		return statemachine.ErrSnapshotAborted // and requested again
 	}
 	m.limit.Saved(int64(state.Size()))
 	return nil

@@ -1,6 +1,7 @@
 package dragonboat
 
 import (
+	"math"
 	"time"
 
 	"github.com/lni/dragonboat/v4"
@@ -20,12 +21,9 @@ func (n *node) compact() {
 		case <-n.stop:
 			return
 		}
-		index := n.limit.Excess()
-		n.machine.compactTo.Store(index)
+		snapshot := func() uint64 { index, _ := n.Log(); return index }
 		// After a failure the next one is due soon.
-		r, err := n.host.RequestSnapshot(n.shardID, dragonboat.SnapshotOption{
-			OverrideCompactionOverhead: true, CompactionIndex: max(1, index),
-		}, snapshotTimeout)
+		r, err := n.host.RequestSnapshot(n.shardID, n.machine.planCompaction(snapshot), snapshotTimeout)
 		if err != nil {
 			continue
 		}
@@ -39,6 +37,44 @@ func (n *node) compact() {
 			return
 		}
 	}
+}
+
+// compaction is what the library discards after the next snapshot. Its index must never go back,
+// because pebble's store panics if a later compaction is still waiting.
+type compaction struct {
+	index    uint64 // 0 for nothing
+	restored uint64 // the machine's count when it was planned
+}
+
+// planCompaction returns the request for the next snapshot. snapshot returns the index of the
+// library's newest one. One goroutine calls it.
+func (m *machine) planCompaction(snapshot func() uint64) dragonboat.SnapshotOption {
+	next := compaction{restored: m.restored.Load()}
+	if last := m.planned.Load(); next.restored > 0 && (last == nil || last.restored != next.restored) {
+		m.compacted.Store(max(m.compacted.Load(), snapshot())) // the library compacts up to a restored snapshot
+	}
+	if excess := m.limit.Excess(); excess > m.compacted.Load() {
+		next.index = excess
+	}
+	m.planned.Store(&next)
+	if next.index == 0 {
+		return dragonboat.SnapshotOption{OverrideCompactionOverhead: true, CompactionOverhead: math.MaxUint64}
+	}
+	return dragonboat.SnapshotOption{OverrideCompactionOverhead: true, CompactionIndex: next.index}
+}
+
+// confirmCompaction reports whether the planned compaction can still follow the snapshot that was
+// just saved. A transfer that has begun since may need those entries, or a restore has gone beyond them.
+func (m *machine) confirmCompaction() bool {
+	c := m.planned.Load()
+	if c == nil || c.index == 0 {
+		return true
+	}
+	if m.limit.Compactable(c.index) < c.index || m.restored.Load() != c.restored {
+		return false
+	}
+	m.compacted.Store(c.index)
+	return true
 }
 
 // systemListener receives the library's events. It must not take the NodeHost's lock,
