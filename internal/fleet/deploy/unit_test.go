@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	scripts "raftrig/internal/fault" // the tests have a type of that name
+	faults "raftrig/internal/fault" // the tests have a type of that name
 	"raftrig/internal/host/inventory"
 	"raftrig/internal/system/exit"
 )
@@ -113,7 +113,7 @@ func TestScriptNamesDeployedZones(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, want := range map[string][]int{"a": {1}, "b": {2, 3}, "use1-az6": {2, 3}} {
-		script, _ := scripts.Parse("1s kill zone "+name, 3)
+		script, _ := faults.Parse("1s kill zone "+name, 3)
 		if script, err = script.InZones(strings.Split(zones[0], ",")); err != nil {
 			t.Fatal(err)
 		}
