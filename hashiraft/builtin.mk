@@ -25,3 +25,4 @@ bug.raft-530 := without pre-vote, a returning follower deposes the leader | in: 
 bug.raft-695 := a deposed leader logs writes in its successor's term | in: 1.6.0 to 1.8.0 | violates: writes:lost, replicas | after: pause | see: https://github.com/hashicorp/raft/issues/695
 bug.raft-696 := two timed-out transfers make a leader refuse all writes | in: 1.6.0 to 1.8.0 | violates: serves | after: transfer | text: leadership transfer in progress | see: https://github.com/hashicorp/raft/issues/696
 bug.raft-697 := a deposed leader stays in a loop of snapshots | in: 1.6.0 to 1.8.0 | violates: recovers:stuck | text: previous log term mis-match | see: https://github.com/hashicorp/raft/issues/697
+bug.raft-697-pause := a paused node stays in a loop of snapshots | in: 1.6.0 to 1.8.0 | violates: recovers:stuck | after: pause | text: failed to get previous log | see: https://github.com/hashicorp/raft/issues/697
