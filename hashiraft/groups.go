@@ -6,7 +6,6 @@ import (
 	"flag"
 	"fmt"
 	"path/filepath"
-	"sync/atomic"
 	"time"
 
 	wal "github.com/hashicorp/raft-wal"
@@ -62,7 +61,7 @@ func startGroups(o serve.Options, groups []serve.Options, s settings) (serve.Gro
 	}
 	// No election timer runs until the slow part is over for all groups.
 	if err = openAll(nodes); err == nil {
-		err = forEach(nodes, (*node).run)
+		err = parallel.Bounded(len(nodes), startingAtOnce, func(i int) error { return nodes[i].run() })
 	}
 	if err != nil {
 		return serve.Groups{}, errors.Join(err, cmp.Or(parallel.Map(nodes, (*node).Close)...), all.Close())
@@ -86,23 +85,5 @@ func openAll(nodes []*node) error {
 	single := wal.DefaultSegmentSize
 	defer func() { wal.DefaultSegmentSize = single }()
 	wal.DefaultSegmentSize = max(leastSegmentBytes, single/len(nodes))
-	return forEach(nodes, (*node).open)
-}
-
-// forEach calls f for the nodes until one call fails, and returns one error.
-func forEach(nodes []*node, f func(*node) error) error {
-	var failed atomic.Bool
-	slots := make(chan struct{}, startingAtOnce)
-	return cmp.Or(parallel.Map(nodes, func(n *node) error {
-		slots <- struct{}{}
-		defer func() { <-slots }()
-		if failed.Load() {
-			return nil
-		}
-		err := f(n)
-		if err != nil {
-			failed.Store(true)
-		}
-		return err
-	})...)
+	return parallel.Bounded(len(nodes), startingAtOnce, func(i int) error { return nodes[i].open() })
 }

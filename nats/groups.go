@@ -8,11 +8,11 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
 
 	"raftrig/internal/cluster"
+	"raftrig/internal/system/parallel"
 	"raftrig/internal/system/wait"
 	"raftrig/loadgen"
 )
@@ -84,21 +84,15 @@ func (n streams) each(ctx context.Context, f func(group int) error) error {
 	if !n.grouped() {
 		return f(0)
 	}
-	var next atomic.Int64
-	var workers sync.WaitGroup
-	failed, fail := context.WithCancelCause(ctx)
-	defer fail(nil)
-	for range min(int(n), streamsAtOnce) {
-		workers.Go(func() {
-			for group := int(next.Add(1) - 1); group < int(n) && failed.Err() == nil; group = int(next.Add(1) - 1) {
-				if err := f(group); err != nil {
-					fail(fmt.Errorf("stream %s: %w", n.name(group), err))
-				}
-			}
-		})
-	}
-	workers.Wait()
-	return context.Cause(failed)
+	return parallel.Bounded(int(n), streamsAtOnce, func(group int) error {
+		if err := context.Cause(ctx); err != nil {
+			return err
+		}
+		if err := f(group); err != nil {
+			return fmt.Errorf("stream %s: %w", n.name(group), err)
+		}
+		return nil
+	})
 }
 
 // streams returns what the nodes have reported so far.

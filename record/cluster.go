@@ -186,8 +186,11 @@ func (r *Run) Cost() (leaderUS, otherUS, sent float64, ok bool) {
 // costliest is the node that Cost reports apart from the others.
 func (r *Run) costliest() int {
 	node, most := r.Cluster.LeaderAfter, 0.0
+	if !r.Grouped() {
+		return node
+	}
 	for _, n := range r.Cluster.Nodes {
-		if r.Grouped() && n.Cost != nil && n.Cost.CPUS >= most {
+		if n.Cost != nil && n.Cost.CPUS >= most {
 			node, most = n.ID, n.Cost.CPUS
 		}
 	}

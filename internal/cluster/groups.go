@@ -6,13 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/cespare/xxhash/v2"
 
 	"raftrig/internal/cluster/optional"
+	"raftrig/internal/system/parallel"
 	"raftrig/internal/system/wait"
 	"raftrig/loadgen"
 )
@@ -26,22 +25,20 @@ func sumGroups(nodes []loadgen.NodeStatus) {
 	if loadgen.GroupCount(nodes) == 0 {
 		return
 	}
-	led, follows, complete := make([]int, len(nodes)), slices.Repeat([]bool{true}, len(nodes)), true
+	most := LeadingMost(nodes)
+	follows, complete := slices.Repeat([]bool{true}, len(nodes)), most != nil
 	for _, view := range loadgen.ByGroup(nodes) {
 		leader := loadgen.Leading(view)
 		complete = complete && leader != nil
 		for i := 0; complete && i < len(view); i++ {
-			if follows[i] = follows[i] && names(view[i], leader); view[i].Node == leader.Node {
-				led[i]++
-			}
+			follows[i] = follows[i] && names(view[i], leader)
 		}
 	}
-	most := slices.Index(led, slices.Max(led))
 	for i := range nodes {
 		n, digest := &nodes[i], xxhash.New()
-		n.Leads, n.Leader, n.Term, n.Applied, n.Count, n.Digest = complete && i == most, 0, 0, 0, 0, ""
+		n.Leads, n.Leader, n.Term, n.Applied, n.Count, n.Digest = complete && n.Node == most.Node, 0, 0, 0, 0, ""
 		if complete && follows[i] {
-			n.Leader = nodes[most].Node
+			n.Leader = most.Node
 		}
 		for _, g := range n.Groups {
 			n.Term, n.Applied, n.Count = n.Term+g.Term, n.Applied+g.Applied, n.Count+g.Count
@@ -222,23 +219,14 @@ func misplaced(nodes []loadgen.NodeStatus) (moves []move) {
 // transferAll returns the first failure. After a transfer that has timed out it starts no more,
 // because a node that hangs would cost ChangeTimeout for every few groups.
 func transferAll(ctx context.Context, t loadgen.GroupTransferrer, moves []move) error {
-	errs, turns := make([]error, len(moves)), make(chan struct{}, transfersAtOnce)
-	var calls sync.WaitGroup
-	var hung atomic.Bool
-	for i, m := range moves {
-		if turns <- struct{}{}; hung.Load() {
-			break
+	errs := make([]error, len(moves))
+	_ = parallel.Bounded(len(moves), transfersAtOnce, func(i int) error {
+		bounded, cancel := context.WithTimeout(ctx, ChangeTimeout)
+		defer cancel()
+		if errs[i] = t.TransferGroup(bounded, moves[i].group, moves[i].from, moves[i].to); errs[i] != nil {
+			return bounded.Err()
 		}
-		calls.Go(func() {
-			bounded, cancel := context.WithTimeout(ctx, ChangeTimeout)
-			defer cancel()
-			errs[i] = t.TransferGroup(bounded, m.group, m.from, m.to)
-			if errs[i] != nil && bounded.Err() != nil {
-				hung.Store(true)
-			}
-			<-turns
-		})
-	}
-	calls.Wait()
+		return nil
+	})
 	return cmp.Or(errs...)
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 	"testing/synctest"
+	"time"
 )
 
 // The first call ends last, which would be a deadlock if the calls ran one after another.
@@ -23,4 +24,28 @@ func TestTryKeepsTheOrder(t *testing.T) {
 			t.Errorf("got %v, %v", got, errs)
 		}
 	})
+}
+
+// Each call takes a second, except the one that fails, so its time shows its batch.
+func TestBounded(t *testing.T) {
+	for _, c := range []struct {
+		failing int
+		ended   []int // in seconds
+		err     error
+	}{{-1, []int{1, 1, 2, 2, 3}, nil}, {3, []int{1, 1, 2, 0, 0}, io.EOF}} {
+		synctest.Test(t, func(t *testing.T) {
+			start, ended := time.Now(), make([]int, 5)
+			err := Bounded(len(ended), 2, func(i int) error {
+				if time.Sleep(time.Second / 2); i == c.failing {
+					return io.EOF
+				}
+				time.Sleep(time.Second / 2)
+				ended[i] = int(time.Since(start).Seconds())
+				return nil
+			})
+			if err != c.err || !slices.Equal(ended, c.ended) {
+				t.Errorf("call %d fails: %v, and the calls ended at %v", c.failing, err, ended)
+			}
+		})
+	}
 }
