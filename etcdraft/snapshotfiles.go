@@ -11,6 +11,8 @@ import (
 	"sync"
 
 	pb "go.etcd.io/raft/v3/raftpb"
+
+	"raftrig/gateway/serve"
 )
 
 const (
@@ -57,34 +59,19 @@ func (s *snapshotFiles) save(group int, snap *pb.Snapshot, state io.WriterTo) er
 	s.saving <- struct{}{}
 	defer func() { <-s.saving }()
 	head := binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint64(nil, meta.GetIndex()), meta.GetTerm())
-	if err := replaceFile(s.path(group), binary.LittleEndian.AppendUint32(head, crc32.ChecksumIEEE(head)), state); err != nil {
+	// disklog removes the temporary file that a crash leaves.
+	err := serve.WriteSynced(s.path(group), func(f *os.File) error {
+		_, err := f.Write(binary.LittleEndian.AppendUint32(head, crc32.ChecksumIEEE(head)))
+		if err == nil {
+			_, err = state.WriteTo(&syncingWriter{Writer: f, sync: f.Sync})
+		}
+		return err
+	})
+	if err != nil {
 		return inDataDir(s.dataDir, fmt.Errorf("save a snapshot of group %d: %w", group, err))
 	}
 	file.index = meta.GetIndex()
 	return nil
-}
-
-// replaceFile is atomic and durable. disklog removes the temporary file that a crash leaves.
-func replaceFile(path string, head []byte, state io.WriterTo) error {
-	file, err := os.OpenFile(path+".tmp", os.O_CREATE|os.O_WRONLY|os.O_TRUNC, 0o600)
-	if err != nil {
-		return err
-	}
-	if _, err = file.Write(head); err == nil {
-		_, err = state.WriteTo(&syncingWriter{Writer: file, sync: file.Sync})
-	}
-	if err = errors.Join(err, file.Sync(), file.Close()); err == nil {
-		err = os.Rename(file.Name(), path)
-	}
-	if err != nil {
-		os.Remove(file.Name()) // a full disk needs the room
-		return err
-	}
-	dir, err := os.Open(filepath.Dir(path))
-	if err != nil {
-		return err
-	}
-	return errors.Join(dir.Sync(), dir.Close())
 }
 
 // load restores a group's state and returns its snapshot, which has index 0 if there is none.

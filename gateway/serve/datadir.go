@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
-	"net"
 	"os"
 	"path/filepath"
 
@@ -98,7 +97,10 @@ func (i identity) claim(dir string) error {
 	text, err := os.ReadFile(path)
 	if errors.Is(err, os.ErrNotExist) {
 		if text, err = json.Marshal(i); err == nil {
-			err = WriteSynced(path, text, []byte{'\n'})
+			err = WriteSynced(path, func(f *os.File) error {
+				_, err := f.Write(append(text, '\n'))
+				return err
+			})
 		}
 		return err
 	} else if err != nil {
@@ -119,16 +121,14 @@ func (i identity) claim(dir string) error {
 	return nil
 }
 
-// WriteSynced makes path appear with its whole content, the parts one after the
-// other, or not at all. It is on the disk when WriteSynced returns. In between
-// the content lies in path.new, which a crash can leave there.
-func WriteSynced(path string, parts ...[]byte) error {
-	f, err := os.OpenFile(path+".new", os.O_CREATE|os.O_WRONLY|os.O_TRUNC, 0o600)
+// WriteSynced makes path appear with all that write has written, or not at all. It is on the
+// disk when WriteSynced returns. In between the content lies in path.tmp, which a crash can leave there.
+func WriteSynced(path string, write func(*os.File) error) error {
+	f, err := os.OpenFile(path+".tmp", os.O_CREATE|os.O_WRONLY|os.O_TRUNC, 0o600)
 	if err != nil {
 		return err
 	}
-	all := net.Buffers(parts)
-	if _, err = all.WriteTo(f); err == nil {
+	if err = write(f); err == nil {
 		err = f.Sync()
 	}
 	if err := errors.Join(err, f.Close()); err != nil {
