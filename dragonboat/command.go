@@ -5,7 +5,6 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"strconv"
 	"time"
 
 	"raftrig/gateway"
@@ -20,25 +19,7 @@ type settings struct {
 	// heartbeat is how often the leader is heard of when nothing happens. Rounded up to
 	// the library's clock.
 	heartbeat time.Duration
-	quiesce   switchFlag
-}
-
-// switchFlag is a boolean flag that is no setting of a run while it is off.
-type switchFlag bool
-
-func (*switchFlag) IsBoolFlag() bool { return true }
-
-func (f *switchFlag) String() string {
-	if *f {
-		return "true"
-	}
-	return ""
-}
-
-func (f *switchFlag) Set(text string) error {
-	on, err := strconv.ParseBool(text)
-	*f = switchFlag(on)
-	return err
+	quiesce   bool
 }
 
 // Server is the server's program, for serve.Main.
@@ -60,9 +41,10 @@ func (s *settings) program() serve.Program {
 		Flags: func(fs *flag.FlagSet) {
 			fs.StringVar(&s.shm, "shm", "/dev/shm", "`directory` on a tmpfs for the files of a node in memory")
 			serve.Ranged(fs, &s.heartbeat, "heartbeat", 0, finestTick, time.Minute, time.ParseDuration, "heartbeat `interval`; at most a fifth of -election-timeout (default a tenth)")
-			fs.Var(&s.quiesce, "quiesce", "stop the heartbeats of a group that has been idle for 20 election timeouts (experimental in the library)")
+			fs.BoolVar(&s.quiesce, "quiesce", false, "stop the heartbeats of a group that has been idle for 20 election timeouts (experimental in the library)")
 			fs.Var(fs.Lookup("snapshot-threshold").Value, "snapshot-entries", "the library's name of -snapshot-threshold")
 		},
+		OptIn: []string{"quiesce"},
 		Check: func(o serve.Options) error {
 			if s.shm == "" {
 				return errors.New("-shm is empty: it names a directory on a tmpfs")

@@ -104,7 +104,7 @@ func (n *node) startReplica() error {
 		ElectionRTT:  n.ticks(o.ElectionTimeout) + 1, // the first may come at once
 		HeartbeatRTT: n.ticks(n.settings.heartbeat),
 		WaitReady:    !n.grouped(), // several groups load their states at the same time
-		Quiesce:      bool(n.settings.quiesce),
+		Quiesce:      n.settings.quiesce,
 		// Also after its promotion: the library replays the log, in which it was a learner first.
 		IsNonVoting: o.IsSpare(),
 	})

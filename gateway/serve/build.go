@@ -28,9 +28,7 @@ func settings(fs *flag.FlagSet) map[string]string {
 		}
 	}
 	fs.VisitAll(func(f *flag.Flag) {
-		// A switch that prints nothing while it is off is then no setting, so that adding one changes no record.
-		b, isSwitch := f.Value.(interface{ IsBoolFlag() bool })
-		if off := isSwitch && b.IsBoolFlag() && f.Value.String() == ""; !off && !slices.Contains(place, f.Name) {
+		if !slices.Contains(place, f.Name) {
 			values[f.Name] = f.Value.String()
 		}
 	})

@@ -12,6 +12,7 @@ import (
 	"os/signal"
 	"runtime/pprof"
 	"runtime/trace"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -42,6 +43,9 @@ type Program struct {
 	Stock *Stock
 	// Flags registers the product's own flags. It may be nil.
 	Flags func(*flag.FlagSet)
+	// OptIn names those that are no setting of a run while they have their default, so that
+	// runs stay comparable with those of a server that lacks them.
+	OptIn []string
 	// Check says what is wrong with their values, by name; that is a usage
 	// error. It may be nil.
 	Check func(Options) error
@@ -154,7 +158,7 @@ func run(p Program, args []string, stdout, stderr io.Writer, fail func(error)) (
 	log := c.describeLog(p, node.diskLog)
 	server := node.server(gateway.ServerOptions{
 		Self: c.ID, Check: kv.Check, State: c.State, Stamps: c.Stamps,
-		Version: p.Version(), Log: log, Durable: c.Durable, Settings: c.settings(node.first), Build: build(),
+		Version: p.Version(), Log: log, Durable: c.Durable, Settings: c.settings(p, node.first), Build: build(),
 	})
 	served := make(chan error, 1)
 	serve := server.Serve
@@ -211,15 +215,16 @@ func (c *command) describeLog(p Program, diskLog string) string {
 	return fmt.Sprintf("on disk, %s (%s)", c.Durable, cmp.Or(diskLog, p.DiskLog))
 }
 
+// optIn is Program.OptIn for the flags that all products have.
+var optIn = []string{"verbose", GroupsFlag}
+
 // settings are those of the node's status.
-func (c *command) settings(node gateway.Replica) map[string]string {
+func (c *command) settings(p Program, node gateway.Replica) map[string]string {
 	reported := settings(c.flags)
-	// Runs stay comparable with those of servers that lack these flags.
-	if !c.Verbose {
-		delete(reported, "verbose")
-	}
-	if c.Groups == 1 {
-		delete(reported, GroupsFlag)
+	for _, name := range slices.Concat(optIn, p.OptIn) {
+		if f := c.flags.Lookup(name); f != nil && f.Value.String() == f.DefValue {
+			delete(reported, name)
+		}
 	}
 	if n, ok := node.(interface{ PreVote() bool }); ok && !n.PreVote() {
 		reported["pre-vote"] = "false" // the liveness check then expects returning followers to cause elections
