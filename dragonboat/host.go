@@ -105,9 +105,7 @@ func (p *process) hostConfig() config.NodeHostConfig {
 	if o.Durable != record.Synced {
 		// The wrapper also keeps tan from preallocating each 64 MiB log file. With DATA_DIR on a
 		// tmpfs that allocates every page at once, and all nodes stall at the same log index.
-		if files = (unsynced{files}); p.logStore() == nil {
-			files = forPebble(files)
-		}
+		files = unsynced{files}
 	}
 	c.MaxSendQueueSize, c.MaxReceiveQueueSize = sendQueueBytes, sendQueueBytes
 	c.Expert = config.ExpertConfig{
@@ -120,14 +118,16 @@ func (p *process) hostConfig() config.NodeHostConfig {
 	return c
 }
 
-// logStore is nil for the library's default, pebble. It saves the entries of many groups with one
+// logStore is nil for the library's default, pebble. That saves the entries of many groups with one
 // sync, whereas tan has a log for each.
 func (p *process) logStore() config.LogDBFactory {
 	switch {
 	case p.grouped() && p.dir.inMemory:
 		return memoryLogs(make([]memoryLog, len(p.nodes)))
-	case p.grouped():
+	case p.grouped() && p.shared.Durable == record.Synced:
 		return nil
+	case p.grouped():
+		return unsyncedPebble{}
 	case p.dir.inMemory:
 		return logFactory{memoryFactory{}, p.shared.Stamps, &p.committed}
 	}

@@ -36,12 +36,3 @@ func (u unsynced) OpenForAppend(name string) (vfs.File, error) {
 func (u unsynced) ReuseForWrite(from, to string) (vfs.File, error) {
 	return leave(u.FS.ReuseForWrite(from, to))
 }
-
-// forPebble puts files into the library's wrapper for tests, the only one that its pebble store accepts.
-// The library then recovers from the panics of its step workers, but its logger ends the process first.
-func forPebble(files vfs.FS) vfs.FS { return vfs.Wrap(files, noErrors{}) }
-
-type noErrors struct{}
-
-// MaybeError implements vfs.Injector.
-func (noErrors) MaybeError(vfs.Op) error { return nil }
