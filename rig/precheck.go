@@ -51,6 +51,9 @@ func (p *Product) Precheck(ctx context.Context, command string) error {
 	case command == "tune":
 		err = c.checkTuning()
 	}
+	if makesRuns(command) {
+		err = cmp.Or(c.supportsGroups(), err)
+	}
 	if err := cmp.Or(err, c.checkCommand(), c.checkDescription(), c.checkPaths(command)); err != nil {
 		return err
 	}
@@ -86,6 +89,13 @@ func makesRuns(command string) bool {
 	return option.ComparisonNamed(command) != nil || slices.Contains([]string{"client", "agree", "stall", "faults", "power", "demo", "calm"}, command)
 }
 
+// knowsGroups reports whether the options alone say how many Raft groups a command's runs will find.
+func knowsGroups(options option.Set) bool {
+	x := option.ComparisonNamed(options.Command())
+	varied := strings.Contains(options.Text(option.A)+options.Text(option.B)+options.Text(option.TRY), option.RAFT_GROUPS.String())
+	return options.Has(option.RAFT_GROUPS) || x != nil && x.Scope != option.RunningCluster && !varied
+}
+
 // refusedLoad checks the client's arguments. Most plans choose their rates themselves, so only
 // what is wrong at a low and at a high rate is refused.
 func refusedLoad(options option.Set, check func(args []string) error) error {
@@ -116,7 +126,7 @@ func refusedLoad(options option.Set, check func(args []string) error) error {
 	if options.On(option.UNTIMED) && options.Has(option.FAULTS) { // it allows a script that only waits
 		flags = []string{"-untimed"}
 	}
-	if options.Has(option.RAFT_GROUPS) {
+	if knowsGroups(options) {
 		flags = append(flags, fmt.Sprint("-want-groups=", slices.Max(option.GroupCounts(options))))
 	}
 	var err error

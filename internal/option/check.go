@@ -147,5 +147,8 @@ func nearest(name string) string {
 	if host := strings.ToUpper(strings.Replace(name, "_", "", 1)); hostRE.MatchString(host) {
 		return host
 	}
+	if strings.EqualFold(name, "GROUPS") { // bash reserves that name
+		return RAFT_GROUPS.String()
+	}
 	return typed.Nearest(name, Names())
 }

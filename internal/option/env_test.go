@@ -28,6 +28,7 @@ func TestWhoseEnv(t *testing.T) {
 		{"with a value of ours", "", "CLUSTER=5\nMY_BATCH=8\n", "[CLUSTER=5 MY_BATCH=8]", "", false, true},
 		{"a fleet with own keys", "", "NODE1=a\nSSH_USER=b\nMY_BATCH=8\n", "[NODE1=a SSH_USER=b MY_BATCH=8]", "", false, true},
 		{"both in one", "", app + "DURABLE=synced\n", "[PORT=3000 DB=shop DURABLE=synced]", "applying PORT", false, true},
+		{"without its prefix", "", "GROUPS=5\n", "[GROUPS=5]", "did you mean RAFT_GROUPS?", false, true},
 		{"misspelt", "", "CLUSTR=5\n", "[CLUSTR=5]", "did you mean CLUSTER?", false, true},
 		{"shared names and a typo", "", "CACERT=ca.pem\nTHREDS=8\n", "[CACERT=ca.pem THREDS=8]", "did you mean THREADS?", false, true},
 		{"shared names and the product's variable", "", "SIZE=1k\nMY_BATCH=8\n", "[SIZE=1k MY_BATCH=8]", "applying SIZE", true, false},

@@ -83,9 +83,12 @@ func (s *Subject) Count(kind string) int {
 // skip marks and names the subjects that this host cannot build or that lack an option, and
 // returns the others.
 func skip(ctx context.Context, notes io.Writer, subjects []*Subject) ([]*Subject, error) {
+	advice := "change the options, or PRODUCTS"
 	for _, s := range subjects {
 		if s.Skipped = s.Missing(ctx); s.Skipped == "" {
 			s.Skipped = s.Unknown(ctx)
+		} else {
+			advice = "raftrig doctor lists what is missing"
 		}
 		if ctx.Err() != nil {
 			return nil, engine.ErrInterrupted
@@ -96,7 +99,7 @@ func skip(ctx context.Context, notes io.Writer, subjects []*Subject) ([]*Subject
 	}
 	left := slices.DeleteFunc(slices.Clone(subjects), func(s *Subject) bool { return s.Skipped != "" })
 	if len(left) == 0 {
-		return nil, errors.New("no product is left to measure: raftrig doctor lists what is missing")
+		return nil, errors.New("no product is left to measure: " + advice)
 	}
 	return left, nil
 }

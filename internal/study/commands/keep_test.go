@@ -105,7 +105,7 @@ func TestOlderABJournalHasNoFleet(t *testing.T) {
 
 func TestOperationsWithoutRuns(t *testing.T) {
 	l := newLab(t)
-	l.raftrig("operations PRODUCTS=none").expect(exit.Failure, "no product is left to measure")
+	l.raftrig("operations PRODUCTS=none").expect(exit.Failure, "no product is left to measure: raftrig doctor")
 	l.fixed = true
 	l.raftrig("operations PRODUCTS=slow ONLY=replace-leader").expect(exit.Invalid, "its members are fixed", ": nothing could be measured", "!no run is VALID")
 }
