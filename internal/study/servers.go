@@ -42,6 +42,11 @@ func nodesLine(subjects []*Subject) string {
 	for _, s := range subjects {
 		if s.Voters() > 0 {
 			size := s.identity()["nodes"]
+			// A comparison of several counts has them in its tables.
+			groups := slices.Compact(results.Map(s.Results, func(r Result) string { return results.RaftGroups(r.Row.Settings) }))
+			if len(groups) == 1 && groups[0] != "" {
+				size += ", with " + groups[0]
+			}
 			sizes, named = append(sizes, size), append(named, s.Name+" "+size)
 		}
 	}

@@ -39,6 +39,7 @@ func (w Sweep) facts() (all []string) {
 		}
 	}
 	add(id["nodes"] != "", strings.Replace(id["nodes"]+" ", " ", " nodes ", 1))
+	add(true, results.RaftGroups(id))
 	add(id["size"] != "", "values of "+id["size"]+" B")
 	add(id["burst"] != "" && id["burst"] != "1", "bursts of "+id["burst"])
 	add(id["arrival"] == "poisson", "Poisson arrivals")

@@ -3,6 +3,7 @@ package summary
 import (
 	"fmt"
 
+	"raftrig/internal/results"
 	"raftrig/internal/text/display"
 	"raftrig/internal/text/listing"
 	"raftrig/record"
@@ -10,10 +11,7 @@ import (
 
 // groups describes the Raft groups of a cluster with several.
 func groups(r *record.Run) string {
-	text := fmt.Sprintf("%d Raft groups", r.Knobs.Groups)
-	if r.Knobs.ActiveGroups > 0 {
-		text += fmt.Sprintf(" (%d active)", r.Knobs.ActiveGroups)
-	}
+	text := results.RaftGroups(r.Identity())
 	if g := r.Groups; g != nil && g.Led != nil {
 		text += " led " + listing.Join(g.Led, "/")
 	}

@@ -105,6 +105,19 @@ func TestActiveGroupsFitEachCount(t *testing.T) {
 	}
 }
 
+func TestResultsNameTheirGroups(t *testing.T) {
+	const groups = `8 Raft groups \(3 active\)`
+	for line, want := range map[string]string{
+		"sweep slow RATES=500 REPEATS=1": "^Measured with 2 nodes, " + groups + ", ",
+		"ab slow B=stock PAIRS=7":        "^nodes: 2, with " + groups + "$",
+	} {
+		l := newLab(t)
+		l.edit = func(_ study.Job, run *record.Run) { run.Knobs.Groups, run.Knobs.ActiveGroups = 8, 3 }
+		l.raftrig(line+" RAFT_GROUPS=8 ACTIVE_GROUPS=3").expect(0, want)
+	}
+	groupsLab(t).raftrig("compare PRODUCTS=slow RAFT_GROUPS=1,16 RATE=500 ONLY=active").expect(0, "^nodes: 2$")
+}
+
 // The load of such an active run is that of an idle one.
 func TestActiveRunAtTheIdleRate(t *testing.T) {
 	groupsLab(t).raftrig("compare PRODUCTS=slow RAFT_GROUPS=1,16 ACTIVE_GROUPS=1 RATE=20 ONLY=active").expect(0,
