@@ -3,9 +3,12 @@ package stored
 import (
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
+
+	"raftrig/record"
 )
 
 // A node starts on the snapshots and the log that the release left, and has every write
@@ -24,6 +27,7 @@ func TestNodeData(t *testing.T) {
 		"aefe450":  {"127.0.30.4", "common", "hashiraft etcdraft dragonboat"},
 		"1ecc5123": {"127.0.30.5", "common", "hashiraft etcdraft dragonboat"},
 		"ff81f9e2": {"127.0.30.6", "common", "hashiraft etcdraft dragonboat openraft"},
+		"94dcb75d": {"127.0.30.7", "common", "hashiraft etcdraft dragonboat"},
 	} {
 		for product := range strings.FieldsSeq(r.products) {
 			server, ports := product+"-server", portsOf[product]
@@ -43,6 +47,9 @@ func TestNodeData(t *testing.T) {
 				if r.frontend == "common" {
 					argv = append(argv, "--frontend", "common")
 					client, flags = bin("common-client"), append(flags, "-product", product, "-port", ports[0])
+				}
+				if groups := must(record.Read(c.path("run.json"))).Knobs.Groups; groups > 1 {
+					argv = append(argv, "--raft-groups", strconv.Itoa(groups))
 				}
 				if product == "dragonboat" { // the library ties its data to the host name
 					named := []string{"unshare", "--map-root-user", "--uts", "sh", "-c", `hostname node && exec "$@"`, "sh"}

@@ -6,6 +6,8 @@
 // release's programs, or are inputs that they accepted. Never edit one to make a test pass. The
 // tests need neither git history nor the network.
 //
+// 88d88e6 and 94dcb75d are commits between releases. The latter is the first with several Raft groups.
+//
 // The programs of 1ecc5123 were built with a later go.mod and go.sum, which select hashicorp/raft
 // 1.7.2 instead of that release's 1.8.0. Its results and node data therefore come from 1.7.2, while
 // its figures are the published ones.

@@ -17,6 +17,7 @@ import (
 	"raftrig/internal/analysis/tuning"
 	"raftrig/internal/fault"
 	"raftrig/internal/results/archive"
+	"raftrig/internal/results/saved"
 	"raftrig/internal/study/hostspeed"
 	"raftrig/internal/text/secret"
 	"raftrig/record"
@@ -103,7 +104,7 @@ func TestRecordsOpenWhole(t *testing.T) {
 		unpacked(t, "d9af7b7/results.tar.gz", "*/*/*.json"), unpacked(t, "d9af7b7/figures.tar.gz", "*/*/*.json.gz"),
 		unpacked(t, "aefe450/results.tar.gz", "*/*/*.json", finding+"original/*.json"), unpacked(t, "aefe450/figures.tar.gz", "*/*/*.json.gz"),
 		unpacked(t, "1ecc5123/results.tar.gz", "*/*/*.json", finding+"original/*.json"), unpacked(t, "1ecc5123/figures.tar.gz", "*/*/*.json.gz"),
-		unpacked(t, "ff81f9e2/results.tar.gz", "*/*/*.json", finding+"original/*.json")) {
+		unpacked(t, "ff81f9e2/results.tar.gz", "*/*/*.json", finding+"original/*.json"), unpacked(t, "94dcb75d/results.tar.gz", "*/*/*.json")) {
 		run, err := record.Read(file)
 		if err != nil {
 			t.Error(err)
@@ -183,6 +184,20 @@ func TestTuningResultsOpenWhole(t *testing.T) {
 	}
 }
 
+// A saved result keeps its values and finds its records.
+func TestSavedResultsOpenWhole(t *testing.T) {
+	for _, file := range unpacked(t, "94dcb75d/results.tar.gz", "results/*/*"+saved.Suffix) {
+		r := must(saved.Read(file))
+		for i, run := range r.Runs {
+			if _, err := record.Read(run.Record); err != nil {
+				t.Error(err)
+			}
+			r.Runs[i].Record = must(filepath.Rel(filepath.Dir(file), run.Record))
+		}
+		keepsValues(t, file, contents(file), r)
+	}
+}
+
 func TestCalibrationsOpen(t *testing.T) {
 	got, err := hostspeed.Published(unpacked(t, "1ecc5123/figures.tar.gz", "figures")[0])
 	if want := (hostspeed.Calibration{WriteUS: 380, Cores: 2}); err != nil || got != want {
@@ -196,7 +211,8 @@ func TestCSVOpensWhole(t *testing.T) {
 		unpacked(t, "3391215/results.tar.gz", sheets...), unpacked(t, "d9af7b7/results.tar.gz", sheets...),
 		unpacked(t, "aefe450/results.tar.gz", append(sheets, finding+"original/round.csv")...),
 		unpacked(t, "1ecc5123/results.tar.gz", append(sheets, finding+"original/round.csv")...),
-		unpacked(t, "ff81f9e2/results.tar.gz", append(sheets, finding+"original/round.csv")...)) {
+		unpacked(t, "ff81f9e2/results.tar.gz", append(sheets, finding+"original/round.csv")...),
+		unpacked(t, "94dcb75d/results.tar.gz", "results/etcdraft/*.csv")) {
 		cells := must(csv.NewReader(bytes.NewReader(keyed(must(os.ReadFile(file))))).ReadAll())
 		l, err := ladder.ReadCSV(file)
 		if err != nil || len(l.Rows) != len(cells)-1 {
