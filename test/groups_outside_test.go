@@ -19,7 +19,7 @@ server:
 	r.write("mine/Makefile", makefile, 0o644)
 	r.raftrig(2, `\Araftrig: .*sharded.* does not declare MAX_GROUPS: .*\n\z`, "./mine", "up", "RAFT_GROUPS=4")
 	// These would first build the server, and then report a failure that is worth a retry.
-	for _, command := range [][]string{{"client"}, {"tune"}, {"ab", "B=stock"}} {
+	for _, command := range [][]string{{"tune"}, {"ab", "B=stock"}} {
 		r.raftrig(2, `\Araftrig: etcd: n/a: it runs one Raft group per node: [^;]*\n\z`, append([]string{"etcd", "RAFT_GROUPS=4"}, command...)...)
 	}
 

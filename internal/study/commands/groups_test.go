@@ -112,6 +112,7 @@ func TestResultsNameTheirGroups(t *testing.T) {
 		"ab slow B=stock PAIRS=7":        "^nodes: 2, with " + groups + "$",
 	} {
 		l := newLab(t)
+		l.running = strings.HasPrefix(line, "sweep")
 		l.edit = func(_ study.Job, run *record.Run) { run.Knobs.Groups, run.Knobs.ActiveGroups = 8, 3 }
 		l.raftrig(line+" RAFT_GROUPS=8 ACTIVE_GROUPS=3").expect(0, want)
 	}
