@@ -52,4 +52,5 @@ jobs:
           set -o pipefail # or else tee hides the exit status
           PATH=$PWD/raftrig/bin:$PATH
           raftrig "$PRODUCT" ab A="$PWD/old/$BUILT_PROGRAM" B="$PWD/new/$BUILT_PROGRAM" \
+            ${BUILT_PROGRAM:+SERVER_PROGRAM="$PWD/new/$BUILT_PROGRAM"} \
             THRESHOLD="$THRESHOLD" FORMAT=md $OPTIONS | tee -a "$GITHUB_STEP_SUMMARY"

@@ -35,7 +35,8 @@ var repositories = map[string]repository{
 	},
 	"server": {
 		create: `mkdir bench && cp "$SOURCE"/test/testdata/joining/server.py . &&
-			sed 's|^include .*|include $(shell raftrig home)/common.mk|' "$SOURCE"/test/testdata/joining/Makefile >bench/Makefile`,
+			sed -e 's|^include .*|include $(shell raftrig home)/common.mk|' -e 's|^JOIN_CMD.*|HTTP_JOIN := POST /join {addr}:$(PORT)|' \
+				"$SOURCE"/test/testdata/joining/Makefile >bench/Makefile`,
 		plant: `sed -i 's|^\( *\)state\[path\] = body|&; threading.Event().wait(0.2)|' server.py`,
 		env:   []string{"PRODUCT=./new/bench", "BUILD_COMMAND=install -D server.py bin/server", "BUILT_PROGRAM=bin/server"},
 		needs: []capability.Need{capability.Debian("python3", "python3")},
