@@ -193,6 +193,11 @@ func (p *Product) Do(ctx context.Context, s Streams, name string) error {
 			return err
 		}
 	}
+	if option.APPLY.Row().AppliesTo(name) {
+		if err := c.supportsApply(); err != nil {
+			return err
+		}
+	}
 	if slices.Contains(buildTargets, name) && !native {
 		return c.build(name)
 	}

@@ -29,6 +29,9 @@ func (p *Product) OnCluster(ctx context.Context, s Streams, check func(temporary
 		return err
 	}
 	c, err := all.call(ctx, s.aside())
+	if err == nil {
+		err = c.supportsApply() // before the build
+	}
 	if err != nil {
 		return err
 	}

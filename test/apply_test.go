@@ -31,6 +31,8 @@ func TestApplyIsRefusedBeforeTheStart(t *testing.T) {
 	r := newCluster(t, "")
 	for want, args := range map[string][]string{
 		"etcd: n/a: it has its own state machine: omit APPLY":  {"etcd", "up"},
+		"nats: n/a: it has its own state machine: omit APPLY":  {"nats", "client"},
+		"aeron: n/a: it has its own state machine: omit APPLY": {"aeron", "faults"},
 		"braft: n/a: APPLY requires its common front end":      {"braft", "up", "FRONTEND=native"},
 		"APPLY: an existing cluster has its own state machine": {"etcd", "client", "ENDPOINTS=127.0.0.1:1"},
 		"APPLY: reproduce is about the published figures":      {"reproduce"},

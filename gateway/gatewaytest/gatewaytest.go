@@ -100,6 +100,13 @@ func Run(t *testing.T, p Product) {
 	add("CommonFrontEnd", scenario.Busy, func(t *testing.T, p Product) {
 		RunCommon(t, CommonProduct(p.Servers(), p.Server().Port, p.Reads...))
 	})
+	add("Apply", scenario.Busy, func(t *testing.T, p Product) {
+		common := CommonProduct(p.Servers(), p.Server().Port, p.Reads...)
+		t.Run("one", func(t *testing.T) { RunApply(t, common) })
+		if p.Server().StartGroups != nil {
+			t.Run("groups", func(t *testing.T) { RunApply(t, common, "-"+serve.GroupsFlag, "4") })
+		}
+	})
 	add("FollowerReads", scenario.Busy, func(t *testing.T, p Product) {
 		clustertest.FollowerReads(t, CommonProduct(p.Servers(), p.Server().Port, p.Reads...))
 	})

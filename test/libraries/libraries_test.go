@@ -15,6 +15,7 @@ import (
 
 	"raftrig/gateway/gatewaytest"
 	"raftrig/internal/catalog"
+	"raftrig/internal/host/cputime"
 	"raftrig/internal/run/safety"
 	"raftrig/internal/testkit/keep"
 	"raftrig/internal/testkit/short"
@@ -118,6 +119,20 @@ func TestConformance(t *testing.T) {
 		const port = 18800
 		open(t, name).must("up", fmt.Sprint("PORT=", port), "DURABLE=written")
 		gatewaytest.Conform(t, nodes, port, gatewaytest.ConformOptions{Quick: true})
+	})
+}
+
+func TestApply(t *testing.T) {
+	each(t, func(t *testing.T, name string) {
+		const port = 18800
+		l := open(t, name)
+		l.must("up", fmt.Sprint("PORT=", port), "APPLY="+record.ApplyText(gatewaytest.ApplyCost))
+		t.Chdir(l.root)
+		var pids []int
+		for _, p := range cputime.Processes(name) {
+			pids = append(pids, p.PID)
+		}
+		gatewaytest.PaysApply(t, nodes, port, pids)
 	})
 }
 
