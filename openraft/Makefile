@@ -7,6 +7,7 @@ PORT ?= 21001
 RAFT_PORT ?= 22001
 FORM := init-cluster
 LIBRARY_READS := linearizable lease local
+APPLY_FRONTENDS := common
 # rules/rules.go has the limits, and replaces {derived} with the flags that only newer servers accept.
 rig-rules := openraft
 

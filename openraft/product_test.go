@@ -49,6 +49,8 @@ func common(p clustertest.Product) clustertest.Product {
 
 func TestCommonFrontend(t *testing.T) { gatewaytest.RunCommon(t, common(product(t))) }
 
+func TestApply(t *testing.T) { gatewaytest.RunApply(t, common(product(t))) }
+
 func TestNull(t *testing.T) {
 	clustertest.BuildTarget(t, "openraft", "null")
 	p := common(product(t))

@@ -42,6 +42,8 @@ func Test09Product(t *testing.T) { clustertest.Run(t, product09(t)) }
 
 func Test09CommonFrontend(t *testing.T) { gatewaytest.RunCommon(t, common(product09(t))) }
 
+func Test09Apply(t *testing.T) { gatewaytest.RunApply(t, common(product09(t))) }
+
 // A cluster of 0.9 refuses what only 0.10 has. After a crash of all nodes, 0.10 continues from
 // its snapshots and logs.
 func Test09Upgrade(t *testing.T) {

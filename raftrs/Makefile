@@ -3,6 +3,7 @@
 PRODUCT := raftrs
 FRONTEND = common
 LIBRARY_READS := linearizable lease local
+APPLY_FRONTENDS := common
 FOLLOWER_READS := $(LIBRARY_READS)
 PORT ?= 8430
 RAFT_PORT ?= 8431

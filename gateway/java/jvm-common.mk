@@ -4,6 +4,7 @@
 
 java-dir := $(patsubst %/,%,$(dir $(lastword $(MAKEFILE_LIST))))
 FRONTEND = common
+APPLY_FRONTENDS ?= common
 
 JAVA ?= java
 # The word auto stands for the options that jvm.sh chooses on each host.

@@ -55,17 +55,21 @@ pub struct Common {
     pub max_connections: usize,
     pub workers: usize,
     pub shared: bool,
+    /// The CPU time that the state machine spends on each write.
+    pub apply_us: u64,
 }
 
 impl Common {
     /// The values in force, by the names of the flags that can change a figure.
     pub fn settings(&self) -> BTreeMap<&'static str, String> {
-        BTreeMap::from([
+        let mut settings = BTreeMap::from([
             ("profile", self.profile.word().to_owned()),
             ("max-connections", self.max_connections.to_string()),
             ("workers", self.workers.to_string()),
             ("shared", self.shared.to_string()),
-        ])
+        ]);
+        settings.extend((self.apply_us > 0).then(|| ("apply-us", self.apply_us.to_string())));
+        settings
     }
 
     /// The share of an interval by which this node's first snapshot comes early. Nodes take turns,
@@ -163,6 +167,7 @@ fn read(
         max_connections: 16384,
         workers: 1,
         shared: false,
+        apply_us: 0,
     };
     while let Some(arg) = parser.next()? {
         let Arg::Long(name) = arg else { return Err(arg.unexpected()) };
@@ -181,6 +186,7 @@ fn read(
             "max-connections" => options.max_connections = flag.number(1, 1 << 20)? as usize,
             "workers" => options.workers = flag.number(1, 1024)? as usize,
             "shared" => options.shared = flag.boolean()?,
+            "apply-us" => options.apply_us = flag.number(0, 1_000_000)?,
             "help" => return Ok(Request::Help),
             "version" => return Ok(Request::Version),
             _ => own(&mut flag)?,
@@ -191,6 +197,10 @@ fn read(
     }
     if options.addr.is_empty() {
         return Err("--addr is missing: the node's own address".into());
+    }
+    if options.shared && options.apply_us > 0 {
+        // As in the Go servers: with one worker, applying would stop the node, whatever the library.
+        options.workers = options.workers.max(2);
     }
     let peers = options.peers.len();
     options.voters = voters.unwrap_or(peers);

@@ -6,12 +6,14 @@
 // front                           the protocol, with one task per connection, and a null backend
 // rounds                          confirmations of leadership, which concurrent reads share
 // state, kv, requests             the copy-on-write state machine, with the Go package's digest
+// cost                            the CPU time that --apply-us adds to each write
 // snapshot, data                  the snapshot file, and the claim on a data directory
 // cli, process, identity, status  common flags, threads and signals, and what a node reports
 // net, places                     sockets, frames between nodes, and connection limits
 
 pub mod cli;
 pub mod codec;
+pub mod cost;
 pub mod data;
 pub mod front;
 pub mod identity;

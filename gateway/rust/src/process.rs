@@ -47,6 +47,7 @@ fn run_node<O: Deref<Target = Common>, F: Future<Output = Result<(), String>>>(
         // SAFETY: this only sets an attribute of the thread, which later threads inherit.
         unsafe { libc::prctl(libc::PR_SET_TIMERSLACK, SHARED_SLACK_NS) };
     }
+    crate::cost::set(options.apply_us);
     let runtime = match options.workers {
         1 => tokio::runtime::Builder::new_current_thread().enable_all().build(),
         n => tokio::runtime::Builder::new_multi_thread().worker_threads(n).enable_all().build(),

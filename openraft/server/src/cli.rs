@@ -65,6 +65,7 @@ openraft-server: one node of a replicated key-value store on openraft
     "  --write-timeout-ms N    a write without a quorum is answered with an error (2000)
   --max-connections N     connections to the API (16384, or what the file limit allows)
   --workers N             threads (1)
+  --apply-us N            CPU time per write; with --shared, at least 2 workers then run (0)
   --shared BOOL           other nodes run on this host: allow timers to be 1 ms late (false)
   --answer-only           the front end without Raft: acknowledges every write at once
   --apply                 with --answer-only and --frontend common, also apply the writes
@@ -283,6 +284,9 @@ fn check(options: Options) -> Result<Options, String> {
     if options.apply && !(common && options.answer_only) {
         return Err("--apply requires --answer-only and --frontend common".into());
     }
+    if options.apply_us > 0 && !common {
+        return Err("--apply-us requires --frontend common".into());
+    }
     if options.port == options.raft_port && !options.answer_only {
         return Err("--port and --raft-port are the same".into());
     }
@@ -339,6 +343,7 @@ mod tests {
             ("--id 2 --addr h --frontend common --peers a:1", "to list node 2"),
             ("--id 1 --addr h --voters 2 --peers a:1", "only 1"),
             ("--id 1 --addr h --apply", "--answer-only"),
+            ("--id 1 --addr h --apply-us 50", "--frontend common"),
             ("--id 1 --addr h --nonsense", "nonsense"),
             ("--id 1 --addr h more", "more"),
             ("--id", "--id"),

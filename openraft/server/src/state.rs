@@ -197,6 +197,11 @@ impl Incoming {
     }
 }
 
+/// Spends `--apply-us` on each write among the entries.
+pub fn pay<'a>(entries: impl IntoIterator<Item = &'a Entry>) {
+    gateway::cost::pay(entries.into_iter().filter(|entry| matches!(entry.payload, EntryPayload::Normal(_))));
+}
+
 #[cfg(test)]
 mod tests {
     use gateway::state::{NUMBERS, REPEATS};

@@ -40,6 +40,7 @@ raftrs-server: one node of a replicated key-value store on raft-rs and raft-engi
   --log-mib N               the limit of both in MiB of entries (128)
   --max-connections N       client connections (16384, or what the file limit allows)
   --workers N               threads for connections and the library (1)
+  --apply-us N              CPU time per write; with --shared, at least 2 workers then run (0)
   --shared BOOL             other nodes run on this host: allow timers to be 1 ms late (false)
   --version, --help
 ";

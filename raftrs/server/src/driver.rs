@@ -392,6 +392,8 @@ impl Driver {
     }
 
     fn apply(&mut self, entries: Vec<Entry>) -> Result<(), String> {
+        let is_write = |entry: &Entry| entry.entry_type == EntryType::EntryNormal && !entry.data.is_empty();
+        gateway::cost::pay(entries.iter().filter(|entry| is_write(entry)));
         let (mut machine, mut ended) = (lock(&self.node.machine), 0);
         for entry in entries {
             self.retention.unsaved_bytes += entry_bytes(&entry);
@@ -401,7 +403,7 @@ impl Driver {
             }
             if entry.entry_type != EntryType::EntryNormal {
                 members::apply(&mut self.raft, &entry)?;
-            } else if !entry.data.is_empty() {
+            } else if is_write(&entry) {
                 machine.state.apply_command(entry.index, entry.data);
             }
         }

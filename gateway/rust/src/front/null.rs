@@ -69,6 +69,7 @@ impl<C: Command> Backend for Null<C> {
 
     async fn propose(&self, command: &[u8]) -> Applied {
         if self.apply {
+            crate::cost::pay([command]);
             let mut state = self.state();
             let index = state.count + 1;
             state.apply_command(index, C::copy(command));

@@ -168,6 +168,11 @@ pub fn put_status(out: &mut Vec<u8>, status: &Status, confirmed: &[u64]) {
     for (field, value) in [(13, snapshot), (14, first), (17, snapshots_installed)] {
         put_number_field(out, field, value);
     }
+    let paid = *crate::cost::paid();
+    if paid.writes > 0 {
+        put_number_field(out, 22, paid.writes);
+        put_number_field(out, 23, paid.cpu_ns);
+    }
     for (field, text) in [(7, &*status.digest), (8, status.version), (9, status.log), (12, status.durable)] {
         put_bytes_field(out, field, text.as_bytes());
     }

@@ -97,6 +97,7 @@ impl RaftStateMachine<Types> for Machine {
         S: Stream<Item = Result<EntryResponder<Types>>> + Unpin + Send,
     {
         while let Some((entry, responder)) = entries.try_next().await? {
+            crate::state::pay([&entry]);
             self.state().apply(entry);
             if let Some(responder) = responder {
                 responder.send(());

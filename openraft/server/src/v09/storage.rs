@@ -114,6 +114,7 @@ impl RaftStateMachine<Types> for Machine {
         if let (Some(wal), Some(last)) = (self.wal(), entries.last()) {
             wal.kept(last.log_id.index).await;
         }
+        crate::state::pay(&entries);
         let mut state = self.state();
         Ok(entries.into_iter().map(|entry| state.apply(entry)).collect())
     }

@@ -151,6 +151,9 @@ final class Calls {
         members.voters().forEach(id -> out.number(15, id));
         members.learners().forEach(id -> out.number(16, id));
         replica.reads().forEach(level -> out.number(18, level.number()));
+        if (node.store().cost != null) {
+            node.store().cost.report(out);
+        }
         Jit.Counters compiler = jit.read();
         out.message(19, new Encoder().number(1, compiler.optimizing() ? 1 : 0).number(2, compiler.compileMs()).number(3, compiler.runnableMs()));
     }

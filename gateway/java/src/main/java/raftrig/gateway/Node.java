@@ -41,7 +41,7 @@ public final class Node {
     private final long logBytes;
     private final String logLevel;
     private final Path home;
-    private final Store store = new Store();
+    private final Store store;
     private final Map<String, String> settings = new ConcurrentSkipListMap<>();
     private volatile Runnable onLeadership = () -> {};
 
@@ -64,6 +64,7 @@ public final class Node {
         Flag<Integer> logMiB = f.number("log-mib", 128, 128, 1, 1 << 16,
             "MiB of entries (or the size of the state, if larger) after which a snapshot is due before --snapshot-threshold");
         Flag<String> level = f.choice("log-level", "warn", "warn", List.of("off", "error", "warn", "info", "debug"), "of the library's messages");
+        Flag<Integer> applyUs = f.number("apply-us", 0, 0, 0, 1_000_000, "microseconds of CPU time that the state machine spends on each write");
         f.choice("frontend", "common", "common", List.of("common"), "the protocol on --port");
         f.bool("shared", false, false, "other nodes run on this host; the launcher reads it");
         f.number("cores", 0, 0, 0, 1 << 16, "this node's physical cores; the launcher reads it");
@@ -98,7 +99,9 @@ public final class Node {
         snapshotEntries = snapshots.get();
         logBytes = (long) logMiB.get() << 20;
         logLevel = level.get();
+        store = new Store(applyUs.get());
         settings.putAll(f.values());
+        settings.remove("apply-us", "0");
         settings.keySet().removeAll(PLACE);
         settings.values().removeIf(String::isEmpty);
     }

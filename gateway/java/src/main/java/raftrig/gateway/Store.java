@@ -25,6 +25,8 @@ public final class Store {
     private static final int KEYS_PER_THRESHOLD = 1 << 18;
     private static final long MAGIC = 0x7272_6967_6a76_6d01L; // "rrigjvm", and the format's version
 
+    /** It is null without --apply-us. */
+    final Cost cost;
     private final CRC32 crc = new CRC32();
     private State state = new State();
     private long epoch;
@@ -111,7 +113,13 @@ public final class Store {
         }
     }
 
-    Store() {}
+    Store() {
+        this(0);
+    }
+
+    Store(int applyUs) {
+        cost = applyUs == 0 ? null : new Cost(applyUs);
+    }
 
     private static int shardOf(long key) {
         return (int) (Table.hash(key) >>> 64 - SHARD_BITS);
@@ -122,7 +130,14 @@ public final class Store {
     }
 
     /** Applies the command at an index of the log. The store keeps the array, to which nobody may write again. */
-    public synchronized void apply(long index, byte[] command) {
+    public void apply(long index, byte[] command) {
+        if (cost != null && isCommand(command.length)) {
+            cost.pay(); // without the lock, for which a status or a local read would wait
+        }
+        update(index, command);
+    }
+
+    private synchronized void update(long index, byte[] command) {
         State s = state;
         s.applied = index;
         if (!isCommand(command.length)) {
