@@ -1,12 +1,19 @@
 package rig
 
 import (
+	"context"
 	"slices"
 	"time"
 
 	"raftrig/internal/option"
 	"raftrig/internal/text/typed"
 )
+
+// LacksApply reports whether the product takes APPLY with none of its front ends.
+func (p *Product) LacksApply(ctx context.Context) bool {
+	d, err := p.describe(ctx)
+	return err == nil && d.fields["apply-frontends"] == nil
+}
 
 // supportsApply refuses APPLY for servers that would not do its work.
 func (c *call) supportsApply() error {

@@ -181,7 +181,11 @@ func (s *session) buildFor(goals []goal) (complete []string, err error) {
 		if err != nil {
 			return nil, err
 		}
+		applies := option.APPLY.Row().AppliesTo(g.command) && s.options.Duration(option.APPLY, 0) > 0
 		for _, p := range products {
+			if applies && p.LacksApply(s.ctx) { // it is refused or skipped inside
+				continue
+			}
 			if p, err = p.With(versions...); err == nil && !built[p.Folder] {
 				built[p.Folder], err = true, p.Do(s.ctx, quiet, "buildable")
 				if err == nil && s.isComplete(p, g) {
