@@ -5,6 +5,7 @@ PRODUCT := braft
 PORT ?= 8300
 RAFT_PORT ?= 8301
 LIBRARY_READS := linearizable lease local
+APPLY_FRONTENDS := common
 NO_LEARNERS := 1
 LEFT := /dev/shm/raftrig-braft-node{id}
 # rules/rules.go has the limits, and replaces {derived} with a pipeline that suits the round trip.

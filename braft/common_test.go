@@ -24,6 +24,12 @@ func commonGroup(server string) clustertest.Product {
 
 func TestCommonProduct(t *testing.T) { clustertest.Run(t, commonGroup(realServer(t, ""))) }
 
+func TestApply(t *testing.T) {
+	p := commonGroup(realServer(t, ""))
+	t.Run("one", func(t *testing.T) { gatewaytest.RunApply(t, p) })
+	t.Run("groups", func(t *testing.T) { gatewaytest.RunApply(t, p, "--raft-groups", "4") })
+}
+
 func TestCommonFrontEnd(t *testing.T) { gatewaytest.RunCommon(t, commonGroup(realServer(t, ""))) }
 
 func TestCommonStock(t *testing.T) {

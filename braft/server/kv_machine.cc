@@ -14,7 +14,8 @@ namespace {
 // kBarrier is shorter than any command.
 constexpr std::string_view kBarrier = "b";
 
-// kAnswersAtOnce bounds how long an answer waits for the rest of a long batch.
+// kAnswersAtOnce bounds how long an answer waits for the rest of a long batch. With a cost per
+// write, no answer waits.
 constexpr size_t kAnswersAtOnce = 1024;
 
 // Fewer entries than kLeastBatch do not repay the extra task of Batched.
@@ -105,11 +106,12 @@ void KvMachine::on_apply(braft::Iterator& iter) {
       scratch.resize_and_overwrite(size, [](char*, size_t n) { return n; });
     }
     const auto* command = static_cast<const char*>(iter.data().fetch(scratch.data(), size));
+    if (!cost_->Free()) cost_->Pay();
     store_->Apply(static_cast<uint64_t>(iter.index()), {command, size});
     if (auto* done = static_cast<WriteDone*>(iter.done())) {
       applied_.push_back(done->ticket);
       butil::return_object(done);
-      if (applied_.size() == kAnswersAtOnce) Acknowledge();
+      if (applied_.size() == kAnswersAtOnce || !cost_->Free()) Acknowledge();
     }
   }
   Acknowledge();

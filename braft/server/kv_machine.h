@@ -7,6 +7,7 @@
 #include <braft/raft.h>
 #include <butil/iobuf.h>
 
+#include "cost.h"
 #include "front/server.h"
 #include "front/store.h"
 #include "member.h"
@@ -16,8 +17,10 @@ namespace raftrig {
 // KvMachine applies braft's log to the common front end's Store, and answers the writes.
 class KvMachine : public Member {
  public:
-  KvMachine(bool sync, Hooks hooks, front::Store* store, front::Server* server)
-      : Member("kv", sync, std::move(hooks)), store_(store), server_(server) {}
+  KvMachine(bool sync, Hooks hooks, front::Store* store, Cost* cost, front::Server* server)
+      : Member("kv", sync, std::move(hooks)), store_(store), cost_(cost), server_(server) {}
+
+  const Cost& cost() const { return *cost_; }
 
   // Propose stages a write. One thread calls Propose, Barrier and Submit.
   void Propose(const front::Write& write);
@@ -39,6 +42,7 @@ class KvMachine : public Member {
   void Acknowledge();
 
   front::Store* const store_;
+  Cost* const cost_;
   front::Server* const server_;
   std::vector<std::pair<butil::IOBuf, braft::Closure*>> staged_;
   std::vector<front::Ticket> applied_;

@@ -67,6 +67,7 @@ const char* KvReplica::Refusal(uint32_t level) {
 
 void KvReplica::Describe(front::Status* status) {
   describer_->Describe(status);
+  machine_->cost().Describe(status);
   // Not from Lease, which makes a leader step down if its lease has expired.
   status->reads = {front::kLinearizable, front::kLocal};
   if (status->settings["lease"] == "true") {

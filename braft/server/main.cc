@@ -184,9 +184,9 @@ std::string RunNative(const Options& o, const std::string& log, Member::Hooks ho
 // KvGroup is one Raft group behind the common front end.
 struct KvGroup {
   KvGroup(const Options& o, int number, const std::string& log, const Member::Hooks& hooks,
-          front::Server* clients)
+          Cost* cost, front::Server* clients)
       : store(o.groups),
-        machine(o.sync_snapshots, hooks, &store, clients),
+        machine(o.sync_snapshots, hooks, &store, cost, clients),
         node(o.GroupName(number), braft::PeerId(o.address)),
         describer(o, log, &node, &machine),
         replica(o, &node, &machine, &describer) {}
@@ -202,12 +202,13 @@ std::string RunCommon(const Options& o, const std::string& log, Member::Hooks ho
                       StopEvent* stop) {
   if (o.groups > 1) MergedMeta::StartWorkers(o.threads);
   front::Server clients(butil::ip2str(o.address.ip).c_str(), o.client_port);
+  Cost cost{std::chrono::microseconds(o.apply_us)};
   std::deque<KvGroup> groups;
   std::vector<Hosted> hosted;
   front::Groups served;
   for (int number = 0; number < o.groups; ++number) {
     hooks.leadership_changed = [&clients, number] { clients.LeadershipChanged(number); };
-    KvGroup& group = groups.emplace_back(o, number, log, hooks, &clients);
+    KvGroup& group = groups.emplace_back(o, number, log, hooks, &cost, &clients);
     hosted.push_back({&group.node, &group.machine});
     served.push_back({&group.store, &group.replica});
   }

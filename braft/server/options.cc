@@ -37,6 +37,9 @@ DEFINE_string(memory, "",
               "removed at the end; by default /dev/shm/raftrig-braft-nodeN");
 DEFINE_string(group, "Atomic", "name of the Raft group");
 DEFINE_int32(raft_groups, 1, "number of Raft groups on every node; several require -frontend common");
+DEFINE_int32(apply_us, 0,
+             "microseconds of CPU time that the state machine spends on each write; requires "
+             "-frontend common");
 DEFINE_string(election_timeout, "2s",
               "minimum time without a heartbeat before an election, such as 2s or 500ms");
 DEFINE_int32(snapshot_interval, 10, "seconds between snapshots, which compact the log; 0 for none");
@@ -61,7 +64,7 @@ constexpr const char* kOwnFlags[] = {
     "id",   "addr",  "port",    "peers", "durable", "data", "memory", "group", "election_timeout",
     "snapshot_interval", "pipeline", "max_entries_size", "apply_batch", "append_entries_cache",
     "lease", "threads", "raft_port", "frontend", "profile", "voters", "shared", "memory_log",
-    "raft_groups",
+    "raft_groups", "apply_us",
 };
 
 constexpr int kMaxGroups = 4096;
@@ -294,6 +297,8 @@ std::map<std::string, std::string> Settings() {
   settings.erase("election_timeout");
   if (FLAGS_raft_groups > 1) settings["raft-groups"] = settings["raft_groups"];
   settings.erase("raft_groups");
+  if (FLAGS_apply_us > 0) settings["apply-us"] = settings["apply_us"];
+  settings.erase("apply_us");
   // Records from before these flags existed do not have them.
   if (FLAGS_frontend == "native") settings.erase("frontend");
   if (!FLAGS_memory_log) settings.erase("memory_log");
@@ -321,6 +326,7 @@ bool ParseOptions(int argc, char** argv, std::ostream& out, Options* options) {
            Range{"port", FLAGS_port, 1, 65535},
            Range{"raft_port", FLAGS_raft_port, 1, 65535},
            Range{"raft_groups", FLAGS_raft_groups, 1, kMaxGroups},
+           Range{"apply_us", FLAGS_apply_us, 0, kMillion},
            Range{"snapshot_interval", FLAGS_snapshot_interval, 0, kMillion},
            Range{"pipeline", FLAGS_pipeline, 1, 1024},
            Range{"max_entries_size", FLAGS_max_entries_size, 1, kMillion},
@@ -388,6 +394,10 @@ bool ParseOptions(int argc, char** argv, std::ostream& out, Options* options) {
     Usage("-voters " + std::to_string(o.voters) + ": -peers has " + std::to_string(nodes) + " nodes");
   }
   o.group = FLAGS_group;
+  o.apply_us = FLAGS_apply_us;
+  if (o.apply_us > 0 && !o.common) {
+    Usage("-apply_us " + std::to_string(o.apply_us) + ": a cost per write requires -frontend common");
+  }
   o.groups = FLAGS_raft_groups;
   if (o.groups > 1 && !o.common) {
     Usage("-raft_groups " + std::to_string(o.groups) + ": several groups require -frontend common");

@@ -31,6 +31,7 @@ struct Options {
   std::string durable;                 // memory, written or synced
   std::string data;                    // directory
   std::string group;
+  int apply_us = 0;     // CPU time that the state machine spends on each write
   int groups = 1;       // Raft groups on every node
   int threads = 0;      // workers of brpc
   int voters = 0;       // nodes 1 to voters form the cluster; the others are spares

@@ -411,6 +411,7 @@ void TestUsage() {
            {{"-durable=synced"}, "-data"},
            {{"-frontend=grpc"}, "native or common"},
            {{"-raft-groups=2"}, "require -frontend common"},
+           {{"-apply-us=50"}, "requires -frontend common"},
            {{"-raft-groups=4097"}, "expected 1 to 4096"},
            {{"-profile=fast"}, "stock or tuned"},
            {{"-voters=2"}, "-peers has 1 nodes"},

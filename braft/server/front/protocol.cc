@@ -133,6 +133,8 @@ void PutStatus(std::string* out, const Status& s) {
   PutPacked(out, 15, s.voters.data(), s.voters.size());
   PutNumber(out, 17, s.snapshots_installed);
   PutPacked(out, 18, s.reads.data(), s.reads.size());
+  PutNumber(out, 22, s.apply_writes);
+  PutNumber(out, 23, s.apply_cpu_ns);
   if (sole) return;
   std::string message;
   for (const GroupStatus& group : s.groups) {

@@ -64,7 +64,7 @@ struct GroupStatus {
 
 struct Status {
   std::vector<GroupStatus> groups;
-  uint64_t snapshot = 0, first = 0, snapshots_installed = 0;
+  uint64_t snapshot = 0, first = 0, snapshots_installed = 0, apply_writes = 0, apply_cpu_ns = 0;
   std::string version, log, durable;
   std::map<std::string, std::string> settings, build;
   std::vector<uint32_t> voters, reads;
