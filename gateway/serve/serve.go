@@ -120,7 +120,7 @@ func run(p Program, args []string, stdout, stderr io.Writer, fail func(error)) (
 		return err
 	}
 	if c.shared {
-		if err := shareHost(args, c.Durable == record.Synced); err != nil {
+		if err := shareHost(args, c.Durable == record.Synced, c.applyUS > 0); err != nil {
 			return err
 		}
 	}
@@ -157,7 +157,7 @@ func run(p Program, args []string, stdout, stderr io.Writer, fail func(error)) (
 	}
 	log := c.describeLog(p, node.diskLog)
 	server := node.server(gateway.ServerOptions{
-		Self: c.ID, Check: kv.Check, State: c.State, Stamps: c.Stamps,
+		Self: c.ID, Check: kv.Check, State: c.State, Cost: c.cost, Stamps: c.Stamps,
 		Version: p.Version(), Log: log, Durable: c.Durable, Settings: c.settings(p, node.first), Build: build(),
 	})
 	served := make(chan error, 1)
@@ -194,6 +194,9 @@ func (c *command) startOne(p Program, watchHeap func(states)) (*running, error) 
 	if p.State != nil {
 		c.State = p.State()
 	}
+	if err := c.charge(states{c.State}); err != nil {
+		return nil, err
+	}
 	watchHeap(states{c.State})
 	node, err := p.Start(c.Options)
 	if err != nil {
@@ -216,7 +219,7 @@ func (c *command) describeLog(p Program, diskLog string) string {
 }
 
 // optIn is Program.OptIn for the flags that all products have.
-var optIn = []string{"verbose", GroupsFlag}
+var optIn = []string{"verbose", GroupsFlag, record.ApplyUS}
 
 // settings are those of the node's status.
 func (c *command) settings(p Program, node gateway.Replica) map[string]string {

@@ -1,0 +1,46 @@
+package rig
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"raftrig/internal/option"
+	"raftrig/internal/text/typed"
+)
+
+// LacksApply reports whether the product takes APPLY with none of its front ends.
+func (p *Product) LacksApply(ctx context.Context) bool {
+	d, err := p.describe(ctx)
+	return err == nil && d.fields["apply-frontends"] == nil
+}
+
+// supportsApply refuses APPLY for servers that would not do its work.
+func (c *call) supportsApply() error {
+	frontends, why := c.fields["apply-frontends"], ""
+	switch {
+	case c.options.Duration(option.APPLY, 0) == 0 || slices.Contains(frontends, c.word("frontend")):
+		return nil
+	case frontends != nil:
+		why = "APPLY requires its " + frontends[0] + " front end: omit APPLY, or use FRONTEND=" + frontends[0]
+	case c.builtIn():
+		why = "it has its own state machine: omit APPLY, or see docs/apply.md for the products that take it"
+	default:
+		why = "its Makefile does not declare APPLY_FRONTENDS: omit APPLY, or see docs/apply.md"
+	}
+	return UsageError{Err: UnsupportedError{c.Name, why}}
+}
+
+// applyFaultsRate is the rate at which APPLY takes a fifth of a node's time, so that one that was down
+// catches up soon. It is 0 if the usual rate of a fault run is no higher.
+func (c *call) applyFaultsRate() int64 {
+	usual, _ := typed.Rate(option.RATE.Row().DefaultFor("faults"))
+	apply := c.options.Duration(option.APPLY, 0)
+	if apply == 0 {
+		return 0
+	}
+	if rate := max(1, int64(time.Second/5/apply)); rate < usual {
+		return rate
+	}
+	return 0
+}
