@@ -23,3 +23,11 @@ func TestApplyIsPartOfTheIdentityAndTheFloor(t *testing.T) {
 		t.Errorf("the floors are %v and %v", free.Floor(), slow.Floor())
 	}
 }
+
+func TestReadsDoNotPayApply(t *testing.T) {
+	r := &Run{Conditions: &Conditions{RTTUS: []float64{1000}}, Knobs: Knobs{Consistency: "linearizable"}, Cluster: Cluster{LeaderBefore: 1, LeaderAfter: 1}}
+	r.Cluster.Nodes = []Node{{ID: 1, Settings: map[string]string{ApplyUS: "500"}}, {ID: 2}, {ID: 3}}
+	if r.ReadFloor() != time.Millisecond || r.Floor() != 1500*time.Microsecond {
+		t.Errorf("the floor of a read is %v, and of a write %v", r.ReadFloor(), r.Floor())
+	}
+}

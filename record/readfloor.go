@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// ReadFloor is the least time in which the run's reads can be answered. It has no sync. Every read
+// ReadFloor is the least time in which the run's reads can be answered. It has no sync and no APPLY. Every read
 // needs the client's round trip to the node that serves it, and a follower also asks the leader
 // unless the read is local. Only a linearizable read must wait for a round trip to a quorum: a
 // verify-leader read may accept answers that were already on their way.
@@ -19,7 +19,7 @@ func (r *Run) ReadFloor() time.Duration {
 	return r.atBestLeader(func(leader int) time.Duration {
 		var quorum time.Duration
 		if r.Knobs.Consistency == "linearizable" {
-			write := unsynced.floorAt(leader)
+			write := unsynced.commitAt(leader)
 			if write == 0 && r.Conditions == nil {
 				return 0
 			}
