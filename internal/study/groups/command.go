@@ -8,7 +8,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"raftrig/internal/analysis/figures"
@@ -19,7 +18,6 @@ import (
 	"raftrig/internal/results/quick"
 	"raftrig/internal/study"
 	"raftrig/internal/system/exit"
-	"raftrig/internal/system/owned"
 	"raftrig/record"
 )
 
@@ -49,7 +47,7 @@ func Compare(ctx context.Context, c *study.Command) (render.Result, error) {
 		y.describe(ctx, s)
 	}
 	return c.Execute(ctx, &study.Plan{
-		Strategy: y, Subjects: y.subjects, Cluster: study.Shared, Servers: func(kind string) string { return strings.Fields(kind)[0] },
+		Strategy: y, Subjects: y.subjects, Cluster: study.Shared, Servers: study.FirstWord,
 		Log:      &study.Journal{Path: c.Path("results/compare", c.Name()+"-groups.journal")},
 		Settings: study.Settings(option.PRODUCTS, study.Names(y.subjects), "counts", y.counts, option.ONLY, y.parts, option.RATE, y.rate, option.WINDOW, y.window),
 	})
@@ -85,19 +83,12 @@ type result struct {
 // Report implements study.Strategy.
 func (y *strategy) Report() (render.Result, error) {
 	r := result{Setting: y.setting(), Cells: y.Cells(), Runs: map[string][]study.Brief{}}
-	var started time.Time
 	for _, s := range y.subjects {
-		if r.Runs[s.Name] = s.Briefs(); started.IsZero() && len(s.Results) > 0 {
-			started = s.Results[0].Started
-		}
+		r.Runs[s.Name] = s.Briefs()
 	}
 	var err error
 	document := slices.Concat(r.Cells.Document(), render.Document{render.Notes{r.Setting}, study.Servers(y.subjects...)})
-	if !started.IsZero() {
-		r.Chart = y.command.Path("results/compare", started.UTC().Format("20060102-150405-")+y.command.Name()+".svg")
-		if err = owned.Chart.Check(r.Chart); err == nil {
-			err = record.WriteFile(r.Chart, r.Cells.Chart(r.Setting).File())
-		}
+	if r.Chart, err = y.command.WriteChart(r.Cells.Chart(r.Setting)); r.Chart != "" {
 		document = append(document, render.Lines{"chart: " + r.Chart})
 	}
 	return y.quickNote().Add(render.With(r, document)), err
