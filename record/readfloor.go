@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// ReadFloor is the least time in which the run's reads can be answered. It has no sync. Every read
+// ReadFloor is the least time in which the run's reads can be answered. It has no sync and no APPLY. Every read
 // needs the client's round trip to the node that serves it, and a follower also asks the leader
 // unless the read is local. Only a linearizable read must wait for a round trip to a quorum: a
 // verify-leader read may accept answers that were already on their way.
