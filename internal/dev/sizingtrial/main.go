@@ -12,7 +12,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
 	"flag"
 	"fmt"
 	"io"
@@ -31,26 +30,13 @@ import (
 
 const trialFile = "figures/trials/sizing.jsonl"
 
-// loads each begin with their product. Their groups divide by 24, so that a quarter and an eighth are exact.
-var loads = []string{
-	"dragonboat RAFT_GROUPS=24 RATE=320 SIZE=64",
-	"etcdraft RAFT_GROUPS=24 RATE=640 SIZE=64",
-	"hashiraft RAFT_GROUPS=24 RATE=400 SIZE=1k",
-	"dragonboat RAFT_GROUPS=48 RATE=480 SIZE=1k READS=0.7 APPLY=50us",
-	"etcdraft RAFT_GROUPS=96 RATE=960 SIZE=1k READS=0.7 APPLY=50us",
-	"hashiraft RAFT_GROUPS=48 RATE=640 SIZE=1k READS=0.7 APPLY=50us",
-	"dragonboat RAFT_GROUPS=96 RATE=400 SIZE=4k READS=0.5",
-	"etcdraft RAFT_GROUPS=240 RATE=400 SIZE=16k",
-	"hashiraft RAFT_GROUPS=96 RATE=400 SIZE=4k READS=0.5",
-	"etcdraft RAFT_GROUPS=48 RATE=400 SIZE=256 APPLY=300us",
+// method is the first line of the trial's file.
+type method struct {
+	// Loads each begin with their product. Their groups divide by 24, so that a quarter and an eighth are exact.
+	Loads []string
+	// Both sides have the Common options. No run misses their SLO, so none is repeated for that.
+	Common, Quarter, Whole string
 }
-
-// Both sides have the common options. No run misses this SLO, so none is repeated for that.
-const (
-	common  = "ZONES=a,b,c RTT=1ms DISK=gp3 FRONTEND=common ARRIVAL=poisson PRELOAD=1 KEYS=1920 SLO=p50<1s FORMAT=json"
-	quarter = "SCALE=0.25 ONLY=healthy QUICK=1 WINDOW=4s"
-	whole   = "MODE=open WARMUP=1s WARM_JIT=1 MEASURE=4s"
-)
 
 func main() {
 	other := flag.String("load", "", "a product and its `options`, to run instead of the ten loads")
@@ -67,18 +53,24 @@ func run(ctx context.Context, other string) error {
 	if _, err := exec.LookPath("raftrig"); err != nil {
 		return fmt.Errorf("%w: run make install", err)
 	}
-	if other != "" {
-		return trial(ctx, []string{other}, os.Stdout)
-	}
-	f, err := os.OpenFile(trialFile, os.O_WRONLY|os.O_APPEND, 0)
+	f, err := os.OpenFile(trialFile, os.O_RDWR|os.O_APPEND, 0)
 	if err != nil {
 		return fmt.Errorf("%w: run this in the root of a checkout", err)
 	}
-	return errors.Join(trial(ctx, loads, io.MultiWriter(f, os.Stdout)), f.Close())
+	defer f.Close()
+	var m method
+	if err := json.NewDecoder(f).Decode(&m); err != nil {
+		return fmt.Errorf("%s: %w", trialFile, err)
+	}
+	out := io.MultiWriter(f, os.Stdout)
+	if other != "" {
+		m.Loads, out = []string{other}, os.Stdout
+	}
+	return m.trial(ctx, out)
 }
 
 // trial writes a line for each load, and then the score. A load that fails to run counts as a miss.
-func trial(ctx context.Context, loads []string, out io.Writer) error {
+func (m method) trial(ctx context.Context, out io.Writer) error {
 	dir, err := os.MkdirTemp("", "sizingtrial")
 	if err != nil {
 		return err
@@ -87,8 +79,8 @@ func trial(ctx context.Context, loads []string, out io.Writer) error {
 	lines, began := json.NewEncoder(out), time.Now()
 	var host record.Environment
 	var cases []outcome
-	for i, load := range loads {
-		estimate, full, err := measure(ctx, dir, strings.Fields(load), fmt.Sprint("load-", i+1))
+	for i, load := range m.Loads {
+		estimate, full, err := m.measure(ctx, dir, strings.Fields(load), fmt.Sprint("load-", i+1))
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
@@ -110,14 +102,14 @@ func trial(ctx context.Context, loads []string, out io.Writer) error {
 }
 
 // measure uses the commands as a user would. name keeps a plan apart from one that has failed.
-func measure(ctx context.Context, dir string, load []string, name string) (estimate sizing.State, full *record.Run, err error) {
-	product, options := load[0], slices.Concat(load[1:], strings.Fields(common))
+func (m method) measure(ctx context.Context, dir string, load []string, name string) (estimate sizing.State, full *record.Run, err error) {
+	product, options := load[0], slices.Concat(load[1:], strings.Fields(m.Common))
 	var report sizes.Report
-	if err := raftrig(ctx, dir, &report, []string{"choose", "PRODUCTS=" + product, "NAME=" + name}, options, strings.Fields(quarter)); err != nil {
+	if err := raftrig(ctx, dir, &report, []string{"choose", "PRODUCTS=" + product, "NAME=" + name}, options, strings.Fields(m.Quarter)); err != nil {
 		return estimate, nil, err
 	}
 	full = new(record.Run)
-	return report.Products[0].States[0], full, raftrig(ctx, dir, full, []string{product, "client"}, options, strings.Fields(whole))
+	return report.Products[0].States[0], full, raftrig(ctx, dir, full, []string{product, "client"}, options, strings.Fields(m.Whole))
 }
 
 // raftrig decodes a command's result, which an INVALID or undecided one has too.
