@@ -102,11 +102,11 @@ func (e *Engine) One(ctx context.Context, p *Point) (Result, error) {
 }
 
 func (e *Engine) one(ctx context.Context, p *Point) (Result, error) {
-	knobs, degraded := p.Knobs, p.Down != nil || e.Options().On(option.DEGRADED)
-	nodes, err := e.settled(ctx, degraded)
+	nodes, err := e.settled(ctx, p.Down != nil || e.Options().On(option.DEGRADED))
 	if err == nil && p.Ready != nil {
 		err = p.Ready(nodes)
 	}
+	knobs := p.Knobs // Ready may have added to them
 	if err == nil && p.Down != nil {
 		knobs, err = append(slices.Clone(knobs), option.DEGRADED.Is(1)), e.failOver(ctx, p.Down)
 	}
