@@ -30,10 +30,21 @@ func (p *Product) GroupDesign(ctx context.Context) (design string, native bool) 
 	return d.word("group-design"), d.word("groups-by-adapter") == ""
 }
 
+// LacksGroups reports whether the product runs only one Raft group.
+func (p *Product) LacksGroups(ctx context.Context) bool {
+	d, err := p.describe(ctx)
+	return err == nil && d.maxGroups() <= 1
+}
+
+func (d *description) maxGroups() int {
+	limit, _ := strconv.Atoi(d.word("max-groups"))
+	return limit
+}
+
 // supportsGroups refuses a number of groups that the product or the other options rule out.
 func (c *call) supportsGroups() error {
 	groups, why := c.groups(), ""
-	limit, _ := strconv.Atoi(c.word("max-groups"))
+	limit := c.maxGroups()
 	switch {
 	case groups == 1:
 		return nil

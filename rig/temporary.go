@@ -30,7 +30,7 @@ func (p *Product) OnCluster(ctx context.Context, s Streams, check func(temporary
 	}
 	c, err := all.call(ctx, s.aside())
 	if err == nil {
-		err = c.supportsApply() // before the build
+		err = cmp.Or(c.supportsApply(), c.supportsGroups()) // before the build
 	}
 	if err != nil {
 		return err

@@ -189,8 +189,9 @@ func (s *session) buildFor(goals []goal) (complete []string, err error) {
 			return nil, err
 		}
 		applies := option.APPLY.Row().AppliesTo(g.command) && s.options.Duration(option.APPLY, 0) > 0
+		grouped := option.RAFT_GROUPS.Row().AppliesTo(g.command) && slices.Min(option.GroupCounts(s.options)) > 1
 		for _, p := range products {
-			if applies && p.LacksApply(s.ctx) { // it is refused or skipped inside
+			if applies && p.LacksApply(s.ctx) || grouped && p.LacksGroups(s.ctx) { // it is refused or skipped inside
 				continue
 			}
 			if p, err = p.With(versions...); err == nil && !built[p.Folder] {
