@@ -188,10 +188,8 @@ func (s *session) buildFor(goals []goal) (complete []string, err error) {
 		if err != nil {
 			return nil, err
 		}
-		applies := option.APPLY.Row().AppliesTo(g.command) && s.options.Duration(option.APPLY, 0) > 0
-		grouped := option.RAFT_GROUPS.Row().AppliesTo(g.command) && slices.Min(option.GroupCounts(s.options)) > 1
 		for _, p := range products {
-			if applies && p.LacksApply(s.ctx) || grouped && p.LacksGroups(s.ctx) { // it is refused or skipped inside
+			if s.ruledOut(p, g.command) != "" { // it is refused or skipped inside
 				continue
 			}
 			if p, err = p.With(versions...); err == nil && !built[p.Folder] {

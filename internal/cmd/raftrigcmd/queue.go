@@ -3,9 +3,11 @@ package raftrigcmd
 import (
 	"fmt"
 	"iter"
+	"slices"
 	"strings"
 	"time"
 
+	"raftrig/internal/option"
 	"raftrig/internal/render/terminal"
 	"raftrig/internal/study"
 	"raftrig/rig"
@@ -37,6 +39,8 @@ func (s *session) inTurn(products []*rig.Product) iter.Seq[*rig.Product] {
 			terminal.Queue(strings.Join(names, ", "), left)
 			if missing, _ := p.Missing(s.ctx); missing != "" { // the product's command reports an error
 				s.printf("SKIP %s: %s\n", p.Name, missing)
+			} else if why := s.ruledOut(p, "faults"); why != "" && len(products) > 1 {
+				s.printf("SKIP %s: n/a: %s\n", p.Name, why)
 			} else if !yield(p) {
 				return
 			}
@@ -44,9 +48,20 @@ func (s *session) inTurn(products []*rig.Product) iter.Seq[*rig.Product] {
 	}
 }
 
+// ruledOut says which option of a command the product cannot take with any settings, or is empty.
+func (s *session) ruledOut(p *rig.Product, command string) string {
+	switch {
+	case option.RAFT_GROUPS.Row().AppliesTo(command) && slices.Min(option.GroupCounts(s.options)) > 1 && p.LacksGroups(s.ctx):
+		return "it does not take RAFT_GROUPS"
+	case option.APPLY.Row().AppliesTo(command) && s.options.Duration(option.APPLY, 0) > 0 && p.LacksApply(s.ctx):
+		return "it does not take APPLY"
+	}
+	return ""
+}
+
 // estimate is 0 for a product that has nothing to run, or whose command will report an error.
 func (s *session) estimate(p *rig.Product) time.Duration {
-	if missing, err := p.Missing(s.ctx); missing != "" || err != nil {
+	if missing, err := p.Missing(s.ctx); missing != "" || err != nil || s.ruledOut(p, "faults") != "" {
 		return 0
 	}
 	plan, _ := p.Planned(s.ctx, "faults")
