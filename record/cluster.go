@@ -1,6 +1,9 @@
 package record
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // Cluster is what was under test.
 type Cluster struct {
@@ -144,7 +147,7 @@ type Node struct {
 	Host *Environment `json:"host,omitempty"`
 }
 
-// Cost is what a node's processes took in the measured window.
+// Cost is what a node's processes took in the measured window, or more exactly in Run.CostSpanS.
 type Cost struct {
 	CPUS float64 `json:"cpu_s"`
 	// MemoryBytes were resident at its end, and GrownBytes more than at its beginning.
@@ -164,6 +167,25 @@ type Cost struct {
 	Files   int `json:"files,omitempty"`
 }
 
+// CostSpanS is the time that a node's Cost covers. It differs from the window, because the counters
+// are first read shortly before that, and late on a busy host.
+func (r *Run) CostSpanS(node int) float64 {
+	for _, h := range r.Hosts {
+		if slices.Contains(h.Members, node) && h.SpanS > 0 {
+			return h.SpanS
+		}
+	}
+	return r.MeasuredS
+}
+
+// InWindow scales a count of a node's Cost to the measured window.
+func (r *Run) InWindow(node int, count float64) float64 {
+	if r.MeasuredS == 0 {
+		return count
+	}
+	return count * r.MeasuredS / r.CostSpanS(node)
+}
+
 // Cost of a request: CPU in microseconds of the leader and, on average, of each other
 // node, and the bytes that all nodes together sent to each other. With several Raft groups, the
 // busiest node stands for the leader.
@@ -174,11 +196,12 @@ func (r *Run) Cost() (leaderUS, otherUS, sent float64, ok bool) {
 		if n.Cost == nil || done == 0 {
 			continue
 		}
-		sent += float64(n.Cost.SentBytes) / done
+		sent += r.InWindow(n.ID, float64(n.Cost.SentBytes)) / done
+		us := 1e6 * r.InWindow(n.ID, n.Cost.CPUS) / done
 		if n.ID == leader {
-			leaderUS, ok = 1e6*n.Cost.CPUS/done, true
+			leaderUS, ok = us, true
 		} else {
-			otherUS += 1e6 * n.Cost.CPUS / done
+			otherUS += us
 			others++
 		}
 	}
@@ -203,24 +226,24 @@ func (r *Run) costliest() int {
 // with DISK, and otherwise that of the hosts' devices. A count of 0 is known only for a log in
 // memory, because a log in files may be on a tmpfs, or still in the page cache.
 func (r *Run) DiskBytes() (perRequest float64, known bool) {
-	var bytes int64
+	var bytes float64
 	requests := r.completed()
 	if disks := r.emulatedDisks(); disks == nil {
 		for _, n := range r.Cluster.All() {
 			if n.Cost != nil {
-				bytes += n.Cost.WrittenBytes
+				bytes += r.InWindow(n.ID, float64(n.Cost.WrittenBytes))
 			}
 		}
 	} else if r.DiskUncounted() == "" {
 		requests = r.accounted(requests)
 		for _, d := range disks {
-			bytes += d.Bytes
+			bytes += float64(d.Bytes)
 		}
 	}
 	if requests <= 0 {
 		return 0, false
 	}
-	return float64(bytes) / requests, bytes > 0 || r.Cluster.Durable == Memory
+	return bytes / requests, bytes > 0 || r.Cluster.Durable == Memory
 }
 
 // Memory is the most that a node held at the end of the window, and the most that one had

@@ -308,16 +308,10 @@ func (r *Run) PerRequest() (w WriteCost) {
 	}
 	flushed := r.Cluster.Durable == Synced && !slices.ContainsFunc(nodes, func(n Node) bool { return n.Cost.Flushes == 0 })
 	for _, node := range nodes {
-		n := n
-		for _, h := range r.Hosts { // the counters are first read a little before the window
-			if slices.Contains(h.Members, node.ID) && h.SpanS > 0 && r.MeasuredS > 0 {
-				n *= h.SpanS / r.MeasuredS
-			}
-		}
-		w.Packets += float64(node.Cost.SentPackets) / n
-		w.Bytes += float64(node.Cost.SentBytes) / n
+		w.Packets += r.InWindow(node.ID, float64(node.Cost.SentPackets)) / n
+		w.Bytes += r.InWindow(node.ID, float64(node.Cost.SentBytes)) / n
 		if flushed {
-			addSyncs(node.ID, float64(node.Cost.Flushes)/n)
+			addSyncs(node.ID, r.InWindow(node.ID, float64(node.Cost.Flushes))/n)
 		}
 	}
 	if w.Bytes < 1 { // the writes were not replicated over TCP

@@ -41,3 +41,18 @@ func TestReadsHideTheCostOfAWrite(t *testing.T) {
 		t.Errorf("%+v per write, and %+v per %s", r.PerWrite(), r.PerRequest(), r.CostUnit())
 	}
 }
+
+// The nodes' counters are first read before the window opens, or on a starved host long after that.
+func TestCostsDoNotDependOnWhenTheCountersWereRead(t *testing.T) {
+	for _, spanS := range []float64{0.25, 1, 1.25} {
+		r := &Run{MeasuredS: 1, Measured: Counters{OK: 100}, Hosts: []HostShare{{Members: []int{0, 1, 2}, SpanS: spanS}}}
+		r.Cluster = Cluster{Durable: Synced, LeaderAfter: 1}
+		for id := 1; id <= 2; id++ {
+			r.Cluster.Nodes = append(r.Cluster.Nodes, Node{ID: id, Cost: &Cost{CPUS: 0.5 * spanS, SentBytes: int64(4000 * spanS), WrittenBytes: int64(8000 * spanS)}})
+		}
+		leaderUS, otherUS, sent, _ := r.Cost()
+		if written, _ := r.DiskBytes(); leaderUS != 5000 || otherUS != 5000 || sent != 80 || written != 160 {
+			t.Errorf("over %v s: %v and %v us, %v B sent and %v B written", spanS, leaderUS, otherUS, sent, written)
+		}
+	}
+}

@@ -154,14 +154,14 @@ func syncsPerWrite(run *record.Run) float64 {
 	if syncs := run.PerRequest().Syncs; syncs > 0 && writes > 0 {
 		return syncs * float64(run.Measured.OK) / float64(writes)
 	}
-	var flushes int64
+	var flushes float64
 	for _, n := range run.Cluster.Nodes {
 		if n.Cost != nil {
-			flushes += n.Cost.Flushes
+			flushes += run.InWindow(n.ID, float64(n.Cost.Flushes))
 		}
 	}
 	if run.Cluster.Durable == record.Synced && flushes > 0 && writes > 0 {
-		return float64(flushes) / float64(writes)
+		return flushes / float64(writes)
 	}
 	return math.NaN()
 }

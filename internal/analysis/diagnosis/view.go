@@ -215,7 +215,7 @@ func read(r *record.Run) *view {
 	}
 	v.apply, v.applying = c.Apply().Seconds(), map[int]float64{}
 	for _, n := range c.Nodes {
-		v.applying[n.ID] = n.Apply.CPUS / v.window
+		v.applying[n.ID] = r.InWindow(n.ID, n.Apply.CPUS) / v.window
 	}
 	if v.raftGroups = r.Knobs.Groups; r.Grouped() && len(v.voters) > 0 {
 		v.before, v.after = reign{0, v.voters[0], 0}, reign{r.MeasuredS, v.voters[0], 0}
@@ -243,7 +243,7 @@ func read(r *record.Run) *view {
 		probed.RTTUS = r.Conditions.MeasuredRTTUS
 	}
 	for _, n := range c.All() {
-		v.addNode(c, n, probed)
+		v.addNode(r, n, probed)
 	}
 	if e := r.Emulation; e != nil {
 		for i, s := range e.Syncs {
@@ -262,7 +262,8 @@ func read(r *record.Run) *view {
 }
 
 // addNode uses the record's totals where a node has no signal.
-func (v *view) addNode(c record.Cluster, n record.Node, probed record.Conditions) {
+func (v *view) addNode(r *record.Run, n record.Node, probed record.Conditions) {
+	c := r.Cluster
 	v.nodes = append(v.nodes, n.ID)
 	fill := func(k key, first, last float64) {
 		if !v.signals[k].known() {
@@ -279,7 +280,7 @@ func (v *view) addNode(c record.Cluster, n record.Node, probed record.Conditions
 		v.unaddressed = append(v.unaddressed, n.ID)
 	}
 	if n.Cost != nil {
-		fill(key{signals.CPUTime, n.ID, 0}, 0, n.Cost.CPUS)
+		fill(key{signals.CPUTime, n.ID, 0}, 0, r.InWindow(n.ID, n.Cost.CPUS))
 	}
 	if n.Disk != nil {
 		v.idleSync[n.ID] = n.Disk.P50US / 1e6
@@ -422,7 +423,7 @@ func totalsOf(r *record.Run, leader int) totals {
 	}
 	for _, n := range r.Cluster.All() {
 		if n.ID == leader && n.Cost != nil {
-			t.sentBytes, t.sentPackets = ratio(float64(n.Cost.SentBytes), r.MeasuredS), ratio(float64(n.Cost.SentPackets), r.MeasuredS)
+			t.sentBytes, t.sentPackets = ratio(float64(n.Cost.SentBytes), r.CostSpanS(n.ID)), ratio(float64(n.Cost.SentPackets), r.CostSpanS(n.ID))
 		}
 	}
 	if r.Stages != nil {

@@ -78,10 +78,10 @@ func led(r *record.Run, n record.Node) float64 {
 
 func usageOf(r *record.Run, n record.Node) Usage {
 	u := diskUsage(r, n)
-	if n.Cost == nil || span(r, n) <= 0 {
+	if n.Cost == nil || r.CostSpanS(n.ID) <= 0 {
 		return u
 	}
-	u[Cores], u[Memory] = n.Cost.CPUS/span(r, n), float64(n.Cost.MemoryBytes)
+	u[Cores], u[Memory] = n.Cost.CPUS/r.CostSpanS(n.ID), float64(n.Cost.MemoryBytes)
 	if bytes, known := traffic(r, n); known {
 		u[Network] = bytes
 	}
@@ -97,9 +97,6 @@ func hostOf(r *record.Run, n record.Node) record.HostShare {
 	return record.HostShare{}
 }
 
-// span is the time that a node's Cost covers, which begins a little before the window.
-func span(r *record.Run, n record.Node) float64 { return cmp.Or(hostOf(r, n).SpanS, r.MeasuredS) }
-
 // diskUsage is unknown for a log in files that neither the emulator nor a device of the node's own has counted.
 func diskUsage(r *record.Run, n record.Node) Usage {
 	switch e := r.Emulation; {
@@ -111,10 +108,10 @@ func diskUsage(r *record.Run, n record.Node) Usage {
 			return Usage{IOPS: float64(d.Count) / e.Seconds}
 		}
 		return Usage{IOPS: float64(d.IOs) / e.Seconds, Disk: float64(d.Bytes) / e.Seconds}
-	case n.Cost == nil || n.Cost.WrittenBytes == 0 || span(r, n) <= 0:
+	case n.Cost == nil || n.Cost.WrittenBytes == 0 || r.CostSpanS(n.ID) <= 0:
 		return Usage{}
 	}
-	u := Usage{Disk: float64(n.Cost.WrittenBytes) / span(r, n)}
+	u := Usage{Disk: float64(n.Cost.WrittenBytes) / r.CostSpanS(n.ID)}
 	sharing := results.Where(running(r), func(x record.Node) bool {
 		return x.Device == n.Device && slices.Contains(hostOf(r, n).Members, x.ID)
 	})
@@ -136,10 +133,10 @@ func traffic(r *record.Run, n record.Node) (bytesPerS float64, known bool) {
 	nodes := running(r)
 	var sent, received float64
 	for _, x := range nodes {
-		if x.Cost == nil || span(r, x) <= 0 {
+		if x.Cost == nil || r.CostSpanS(x.ID) <= 0 {
 			return 0, false
 		}
-		bytes := float64(x.Cost.SentBytes+headerBytes*x.Cost.SentPackets) / span(r, x)
+		bytes := float64(x.Cost.SentBytes+headerBytes*x.Cost.SentPackets) / r.CostSpanS(x.ID)
 		if x.ID == n.ID {
 			sent = bytes
 		} else {
