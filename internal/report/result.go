@@ -212,7 +212,7 @@ func sweepResult(set curves.Set, byFile runFiles) *result {
 	}
 	e := newResult(s, runs)
 	e.complete = func() {
-		e.Charts, e.Blocks = []template.HTML{set.Chart().HTML()}, blocks(render.Document{set.Table(), set.Notes()})
+		e.Charts, e.Blocks = []template.HTML{set.Chart().HTML()}, blocks(set.Details())
 	}
 	return e
 }

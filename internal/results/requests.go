@@ -30,11 +30,14 @@ func Apart(reads float64) []Requests {
 	return []Requests{Writes, Reads}
 }
 
+// Mixed reports whether a load with this share of reads has writes and reads.
+func Mixed(reads float64) bool { return len(Apart(reads)) > 1 }
+
 // Rows is Apart for a table that also has figures which only all requests together have, such as a
 // rate. Those belong in the first row.
 func Rows(reads float64) []Requests {
-	if apart := Apart(reads); len(apart) == 1 {
-		return apart
+	if !Mixed(reads) {
+		return Apart(reads)
 	}
 	return []Requests{All, Writes, Reads}
 }

@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"raftrig/internal/report/scaling"
 )
@@ -41,7 +42,8 @@ func (f files) groups(dir string) error {
 		return nil
 	}
 	f[filepath.Join(dir, "groups.svg")] = cells.Chart(setting, scaling.IdleCPU, scaling.Throughput, scaling.LongestOutage, scaling.RestartAll).File()
-	for i, q := range scaling.Questions {
+	answered := slices.DeleteFunc(slices.Clone(scaling.Questions), func(q scaling.Question) bool { return cells.Tables(q) == nil })
+	for i, q := range answered {
 		err = cmp.Or(err, f.table(filepath.Join(dir, "../docs/groups-results.md"), fmt.Sprint("question ", i+1), cells.Tables(q)...))
 	}
 	return err

@@ -17,9 +17,14 @@ import (
 	"raftrig/sweep/ladder"
 )
 
-// Document has the answer, the table, and what qualifies them.
+// Document has the answer and the details.
 func (s Set) Document() render.Document {
-	return render.Document{render.Lines{s.Answer()}, s.Table(), s.Notes()}
+	return append(render.Document{render.Lines{s.Answer()}}, s.Details()...)
+}
+
+// Details are the tables, and what qualifies them.
+func (s Set) Details() render.Document {
+	return append(render.Document{s.Table(), s.Notes()}, s.split()...)
 }
 
 // Answer states the highest good rates in one sentence.

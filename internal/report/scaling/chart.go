@@ -9,7 +9,7 @@ import (
 )
 
 // charted are the figures of a command's chart.
-var charted = []Figure{IdleCPU, memory, packets, p99, cpu, syncs, Throughput, LongestOutage, RestartAll}
+var charted = []Figure{IdleCPU, memory, packets, p99, writeP99, readP99, cpu, syncs, Throughput, LongestOutage, RestartAll}
 
 // Chart draws figures against the number of groups, or with none the usual ones.
 func (s Set) Chart(subtitle string, shown ...Figure) chart.Chart {

@@ -24,16 +24,22 @@ type Figure struct {
 // The figures of an idle run are the means of the nodes.
 var (
 	IdleCPU = Figure{"idle_cores", Idle, "idle CPU %", "idle: CPU per node, % of a core", scaled(100),
-		perNode(func(r *record.Run, c *record.Cost) float64 { return c.CPUS / r.MeasuredS })}
+		perNode(func(c *record.Cost, spanS float64) float64 { return c.CPUS / spanS })}
 	memory = Figure{"idle_memory_bytes", Idle, "MiB", "idle: memory per node, MiB", scaled(1.0 / (1 << 20)),
-		perNode(func(_ *record.Run, c *record.Cost) float64 { return float64(c.MemoryBytes) })}
+		perNode(func(c *record.Cost, _ float64) float64 { return float64(c.MemoryBytes) })}
 	threads = Figure{"idle_threads", Idle, "threads", "idle: threads per node", whole,
-		perNode(func(_ *record.Run, c *record.Cost) float64 { return float64(c.Threads) })}
+		perNode(func(c *record.Cost, _ float64) float64 { return float64(c.Threads) })}
 	files = Figure{"idle_files", Idle, "files", "idle: open files per node", whole,
-		perNode(func(_ *record.Run, c *record.Cost) float64 { return float64(c.Files) })}
+		perNode(func(c *record.Cost, _ float64) float64 { return float64(c.Files) })}
 	packets = Figure{"idle_packets_per_s", Idle, "packets/s", "idle: packets per second and node", rate, idlePackets}
 
-	p99   = Figure{"active_p99_us", Active, "p99 ms", "active: p99, ms", scaled(1e-3), activeP99}
+	p99 = Figure{"active_p99_us", Active, "p99 ms", "active: p99, ms", scaled(1e-3), activeP99(results.All)}
+	// A load with both has figures for its writes and for its reads, each against its own floor.
+	writeP99 = Figure{"active_write_p99_us", Active, "write p99 ms", "active: p99 of the writes, ms", scaled(1e-3), ofMix(activeP99(results.Writes))}
+	writeP50 = Figure{"active_write_p50_floors", Active, "write p50/floor", "active: p50 of the writes over their floor", scaled(1), ofMix(overFloor(results.Writes))}
+	readP99  = Figure{"active_read_p99_us", Active, "read p99 ms", "active: p99 of the reads, ms", scaled(1e-3), ofMix(activeP99(results.Reads))}
+	readP50  = Figure{"active_read_p50_floors", Active, "read p50/floor", "active: p50 of the reads over their floor", scaled(1), ofMix(overFloor(results.Reads))}
+
 	cpu   = Figure{"active_cpu_us", Active, "CPU us", "active: CPU of all nodes per request, us", scaled(1), cpuPerRequest}
 	syncs = Figure{"active_syncs", Active, "syncs", "active: syncs of all nodes per request", scaled(1),
 		func(r *record.Run) (Sample, bool) { return positive(r.PerRequest().Syncs) }}
@@ -56,9 +62,10 @@ var (
 
 	idleFigures  = []Figure{IdleCPU, memory, threads, files, packets}
 	loadFigures  = []Figure{p99, cpu, syncs, Throughput}
+	mixFigures   = []Figure{writeP99, writeP50, readP99, readP50}
 	faultFigures = []Figure{medianOutage, LongestOutage, othersOutage, otherElections, restartOne, RestartAll}
 	// Figures lists them all.
-	Figures = slices.Concat(idleFigures, loadFigures, faultFigures)
+	Figures = slices.Concat(idleFigures, loadFigures, mixFigures, faultFigures)
 )
 
 // scaled formats a multiple of a value with two significant digits, or without a fraction.
@@ -83,14 +90,14 @@ func rate(v float64) string {
 
 func positive(v float64) (Sample, bool) { return Sample{Value: v}, v > 0 }
 
-func perNode(of func(*record.Run, *record.Cost) float64) func(*record.Run) (Sample, bool) {
+func perNode(of func(c *record.Cost, spanS float64) float64) func(*record.Run) (Sample, bool) {
 	return func(r *record.Run) (Sample, bool) {
 		var sum float64
 		for _, n := range r.Cluster.Nodes {
 			if n.Cost == nil || r.MeasuredS == 0 {
 				return Sample{}, false
 			}
-			sum += of(r, n.Cost)
+			sum += of(n.Cost, r.CostSpanS(n.ID))
 		}
 		return positive(sum / float64(max(1, len(r.Cluster.Nodes))))
 	}
@@ -100,12 +107,32 @@ func idlePackets(r *record.Run) (Sample, bool) {
 	if e := r.Emulation; e != nil && e.Seconds > 0 {
 		return positive(float64(e.Packets) / e.Seconds / float64(len(r.Cluster.Nodes)))
 	}
-	return perNode(func(r *record.Run, c *record.Cost) float64 { return float64(c.SentPackets) / r.MeasuredS })(r)
+	return perNode(func(c *record.Cost, spanS float64) float64 { return float64(c.SentPackets) / spanS })(r)
 }
 
-func activeP99(r *record.Run) (Sample, bool) {
-	v := results.Latency(99, r)
-	return Sample{Value: v.Median(), Bound: v.Bound}, v.Known()
+func activeP99(q results.Requests) func(*record.Run) (Sample, bool) {
+	return func(r *record.Run) (Sample, bool) {
+		v := q.Latency(99, r)
+		return Sample{Value: v.Median(), Bound: v.Bound}, v.Known()
+	}
+}
+
+func overFloor(q results.Requests) func(*record.Run) (Sample, bool) {
+	return func(r *record.Run) (Sample, bool) {
+		t := q.Timing(r)
+		if t.P50US == 0 || t.FloorUS == 0 {
+			return Sample{}, false
+		}
+		return Sample{Value: t.P50US / t.FloorUS, Bound: t.P50Bound}, true
+	}
+}
+
+// ofMix limits a figure to loads that have writes and reads.
+func ofMix(of func(*record.Run) (Sample, bool)) func(*record.Run) (Sample, bool) {
+	return func(r *record.Run) (Sample, bool) {
+		s, known := of(r)
+		return s, known && results.Mixed(r.Knobs.Reads)
+	}
 }
 
 func cpuPerRequest(r *record.Run) (Sample, bool) {

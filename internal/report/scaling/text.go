@@ -27,6 +27,8 @@ var Questions = []Question{
 		fmt.Sprintf("Means per node, while one group gets %d requests/s. The last row of a product is the cost of one more group, between its two largest counts.", IdleRate)},
 	{"Active groups", loadFigures,
 		"CPU time and syncs are those of all nodes per request. The ceiling is the fastest closed loop, in requests/s."},
+	{"Writes and reads", mixFigures,
+		"These are of the active groups' run. Writes and reads each have their own floor."},
 	{"Failover and restart", faultFigures,
 		"The median and the longest outage are of the dead node's groups. Others is the longest of any other group, and elections counts those that changed their leader or term. " +
 			"A restart of one or all nodes lasts until every group has caught up. < marks a run in which the host's CPU was full."},
