@@ -3,7 +3,6 @@ package rig
 import (
 	"context"
 	"slices"
-	"time"
 
 	"raftrig/internal/option"
 	"raftrig/internal/text/typed"
@@ -31,15 +30,10 @@ func (c *call) supportsApply() error {
 	return UsageError{Err: UnsupportedError{c.Name, why}}
 }
 
-// applyFaultsRate is the rate at which APPLY takes a fifth of a node's time, so that one that was down
-// catches up soon. It is 0 if the usual rate of a fault run is no higher.
+// applyFaultsRate is the rate to which APPLY lowers that of a fault run, or 0.
 func (c *call) applyFaultsRate() int64 {
 	usual, _ := typed.Rate(option.RATE.Row().DefaultFor("faults"))
-	apply := c.options.Duration(option.APPLY, 0)
-	if apply == 0 {
-		return 0
-	}
-	if rate := max(1, int64(time.Second/5/apply)); rate < usual {
+	if rate := option.RateForApply(c.options, usual); rate < usual {
 		return rate
 	}
 	return 0

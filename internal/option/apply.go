@@ -31,5 +31,14 @@ func CheckApply(s Set) error {
 	return nil
 }
 
+// RateForApply lowers a default rate until APPLY takes at most a fifth of a node's time. Nodes that share
+// a host then still have CPU to spare, and one that was down catches up soon.
+func RateForApply(s Set, usual int64) int64 {
+	if apply := s.Duration(APPLY, 0); apply > 0 {
+		return min(usual, max(1, int64(time.Second/5/apply)))
+	}
+	return usual
+}
+
 // ofPublished are the commands that make or repeat the published figures.
 var ofPublished = []string{"reproduce", "figures", "predict", "recheck"}

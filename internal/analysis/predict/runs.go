@@ -116,6 +116,8 @@ func unsuitable(r *record.Run) string {
 		return "faults or a ramp"
 	case r.Cluster.NonVoters() != nil:
 		return "non-voters"
+	case r.Grouped() || r.Cluster.Apply() > 0:
+		return "RAFT_GROUPS or APPLY"
 	case k.SizeMix != "":
 		return "a mix of sizes"
 	case k.Reads > 0:

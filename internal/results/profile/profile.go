@@ -9,9 +9,9 @@ import (
 	"raftrig/record"
 )
 
-// neutral options select the profile, the build, the durability, or the place and access of the servers.
+// neutral options select the profile, the build, the durability, the load, or the place and access of the servers.
 // Any other option of a server, also one of a user's Makefile, may change its performance.
-var neutral = strings.Fields(`PROFILE STOCK FRONTEND DURABLE DATA_DIR UNTIMED PRODUCTS SERVER_VERSION SERVER_BIN SERVER_CMD JAVA SHM LOG_SPACE
+var neutral = strings.Fields(`PROFILE STOCK FRONTEND APPLY RAFT_GROUPS DURABLE DATA_DIR UNTIMED PRODUCTS SERVER_VERSION SERVER_BIN SERVER_CMD JAVA SHM LOG_SPACE
 	DATA SYNC FSYNC KEEP ARCHIVE_DIR CACERT CERT KEY LOGIN MONITOR_AT`)
 
 // Departures returns the options, as NAME=value, by which a cluster departs from its profile.

@@ -156,3 +156,22 @@ func TestPageHasTheCommandsChartOfGroups(t *testing.T) {
 		}
 	}
 }
+
+// One group serves at most 1,000 writes/s with 1 ms, so the usual rates would measure an overload or a full host.
+func TestDefaultRatesLeaveRoomForApply(t *testing.T) {
+	for line, want := range map[string]string{
+		"APPLY=1ms ONLY=moderate": "RATE=200", "APPLY=50us ONLY=moderate": "RATE=2000", "APPLY=1ms ONLY=moderate RATE=900": "RATE=900",
+		"APPLY=1ms ONLY=active RAFT_GROUPS=16": "RATE=200",
+	} {
+		l := newLab(t)
+		l.before = func(_ string, job study.Job) error {
+			if !slices.Contains(job.Load, want) {
+				t.Errorf("%s: %q", line, job.Load)
+			}
+			return nil
+		}
+		if l.raftrig("compare PRODUCTS=fast " + line).expect(0); len(l.made) != 1 {
+			t.Errorf("%s: runs %q", line, l.made)
+		}
+	}
+}

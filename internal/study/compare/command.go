@@ -23,7 +23,7 @@ func Run(ctx context.Context, c *study.Command) (render.Result, error) {
 		return groups.Compare(ctx, c)
 	}
 	y := &Strategy{
-		Rate:    c.Rate(option.RATE, DefaultRate),
+		Rate:    c.Rate(option.RATE, option.RateForApply(c.Options, DefaultRate)),
 		Window:  c.Window(10 * time.Second),
 		Repeats: c.Count(option.REPEATS, 1, 1, 100),
 		Only:    study.Only(c, Parts, study.Default(c, nil, []string{moderate, ceiling})),

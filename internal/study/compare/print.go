@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"time"
 
 	"raftrig/internal/analysis/figures"
 	"raftrig/internal/render"
@@ -102,11 +103,15 @@ func readsNote(products []Result) string {
 // setting describes what all products ran under.
 func setting(products []Result) string {
 	r, floors := products[0], []float64(nil)
-	text := fmt.Sprintf("Conditions: %v, DURABLE=%s.", r.Conditions, cmp.Or(r.Durable, "unknown"))
+	servers := "DURABLE=" + cmp.Or(r.Durable, "unknown")
+	if r.ApplyUS > 0 {
+		servers += ", APPLY=" + record.ApplyText(time.Duration(r.ApplyUS)*time.Microsecond)
+	}
+	text := fmt.Sprintf("Conditions: %v, %s.", r.Conditions, servers)
 	if r.Conditions == nil && r.Topology == "local" {
-		return fmt.Sprintf("No emulated conditions, DURABLE=%s. On loopback, the results show only CPU cost.", cmp.Or(r.Durable, "unknown"))
+		return fmt.Sprintf("No emulated conditions, %s. On loopback, the results show only CPU cost.", servers)
 	} else if r.Conditions == nil {
-		text = fmt.Sprintf("Topology: %s, DURABLE=%s.", cmp.Or(r.Topology, "unknown"), cmp.Or(r.Durable, "unknown"))
+		text = fmt.Sprintf("Topology: %s, %s.", cmp.Or(r.Topology, "unknown"), servers)
 	}
 	for _, t := range timings(products, results.All) {
 		if t.FloorUS > 0 { // a run whose leader changed has none

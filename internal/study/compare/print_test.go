@@ -66,8 +66,15 @@ func TestReadsAndWritesHaveTheirOwnFloors(t *testing.T) {
 	s := subjectOf("a", 1.86, mixed("linearizable", 16.5, 1.2))
 	expect(t, written(t, "md", s), "70% of the requests are linearizable reads. Floor of writes: 11 ms. Floor of reads: 1 ms.", "per request", "!per write")
 	expect(t, written(t, "csv", s), "product,requests,", "a,all,-,1.86 / 1.86,-,-,1,10,300\na,writes,-,16.5 / 16.5 (1.50),,,,,\na,reads,-,1.2 / 1.2 (1.20),,,,,\n")
-	expect(t, strings.Join(strings.Fields(written(t, "json", s)), ""), "!_per_write", `"writes_p50_us":16500`,
+	expect(t, strings.Join(strings.Fields(written(t, "json", s)), ""), "!_per_write",
 		`"writes":{"p50_us":16500,"p99_us":16500,"floor_us":11000}`, `"reads":{"p50_us":1200,"p99_us":1200,"floor_us":1000}`)
+}
+
+func TestApplyIsASettingAndNoDeparture(t *testing.T) {
+	applying := func(r *record.Run) {
+		r.Cluster.Options, r.Cluster.Nodes[0].Settings = []string{"APPLY=1ms"}, map[string]string{record.ApplyUS: "1000"}
+	}
+	expect(t, printed(t, 24, applying), "DURABLE=synced, APPLY=1ms. Floor: 12 ms.", "!departs")
 }
 
 // The median of the mix would call b faster, and hide that its writes are slower.

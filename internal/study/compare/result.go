@@ -23,6 +23,8 @@ type Result struct {
 	Conditions *record.Conditions `json:"conditions,omitempty"`
 	Topology   string             `json:"topology,omitempty"`
 	Durable    string             `json:"durable,omitempty"`
+	// ApplyUS is the cost per write that APPLY has set.
+	ApplyUS int64 `json:"apply_us,omitempty"`
 	// Departures are the options by which the servers depart from their profile.
 	Departures []string `json:"departures,omitempty"`
 	// Reads is the share of reads among the requests, and Consistency is theirs.
@@ -51,8 +53,6 @@ type Measurement struct {
 	results.Timing
 	// With REPEATS, the writes and the reads are each those of the run that has their median p50.
 	results.Split
-	// WritesP50US repeats Writes.P50US.
-	WritesP50US float64 `json:"writes_p50_us,omitempty"`
 	// RepeatsP50US has the medians of the runs from which this one was selected, with REPEATS.
 	RepeatsP50US []float64 `json:"repeats_p50_us,omitempty"`
 	// SyncsPerWrite is that of all nodes together.
@@ -113,7 +113,7 @@ func measurementOf(r study.Result) *Measurement {
 	}
 	m.FloorUS = float64(r.Floor()) / 1e3 // also without a p50
 	if r.Knobs.Reads > 0 {
-		m.WritesP50US, cost = m.Writes.P50US, r.PerRequest()
+		cost = r.PerRequest()
 		m.SyncsPerRequest, m.PacketsPerRequest, m.BytesPerRequest = cost.Syncs, cost.Packets, cost.Bytes
 	}
 	return m
@@ -135,7 +135,6 @@ func medianOf(all []study.Result, kind string) *Measurement {
 	}
 	median := middle(results.All)
 	median.Split = results.Split{Writes: middle(results.Writes).Writes, Reads: middle(results.Reads).Reads}
-	median.WritesP50US = median.Writes.P50US
 	median.RepeatsP50US = slices.Sorted(slices.Values(results.Map(usable, func(m *Measurement) float64 { return m.P50US })))
 	return median
 }
@@ -153,7 +152,7 @@ func resultOf(s *study.Subject) Result {
 	for _, r := range s.Results {
 		result.Version, result.Frontend = r.Row.Settings["version"], r.Run.Frontend()
 		result.Conditions, result.Topology, result.Durable = r.Conditions, r.Cluster.Topology, r.Cluster.Durable
-		result.Reads, result.Consistency = r.Knobs.Reads, r.Knobs.Consistency
+		result.Reads, result.Consistency, result.ApplyUS = r.Knobs.Reads, r.Knobs.Consistency, r.Cluster.Apply().Microseconds()
 		result.SyncsInMemory, result.Departures = r.Cluster.SyncsInMemory, profile.Departures(r.Cluster)
 		result.Window = cmp.Or(summary.FullWindow(r.Run), result.Window)
 		if r.Kind != light && r.Kind != moderate {

@@ -28,7 +28,7 @@ const activeRate = 500
 func Compare(ctx context.Context, c *study.Command) (render.Result, error) {
 	only := study.Only(c, scaling.Parts, study.Default(c, scaling.Parts, []scaling.Part{scaling.Idle, scaling.Active, scaling.Failover}))
 	y := &strategy{
-		command: c, counts: option.GroupCounts(c.Options), rate: c.Rate(option.RATE, activeRate), window: c.Window(study.Default(c, 10*time.Second, 4*time.Second)),
+		command: c, counts: option.GroupCounts(c.Options), rate: c.Rate(option.RATE, option.RateForApply(c.Options, activeRate)), window: c.Window(study.Default(c, 10*time.Second, 4*time.Second)),
 		parts: results.Where(scaling.Parts, func(p scaling.Part) bool { return slices.Contains(only, p) }), failures: map[cluster]map[scaling.Part]string{},
 	}
 	switch {
@@ -122,6 +122,9 @@ func (y *strategy) setting() string {
 			r, where := s.Results[0], "the fleet's own network and disks"
 			if r.Conditions != nil {
 				where = r.Conditions.String()
+			}
+			if apply := r.Cluster.Apply(); apply > 0 {
+				where += ", APPLY=" + record.ApplyText(apply)
 			}
 			return fmt.Sprintf("%d nodes, log %s, %s. Active groups get %s requests/s in all, for %v. Faults are injected at %d requests/s, beside a probe of every group. Each figure is one run.",
 				len(r.Cluster.Nodes), r.Cluster.Durable, where, figures.Rate(float64(y.rate)), y.window, y.faultRate())
