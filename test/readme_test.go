@@ -11,22 +11,22 @@ import (
 	"testing"
 )
 
-// firstBlocks returns the lines of each code block above the README's first section.
+// firstBlocks returns the lines of each code block above the README's limits.
 func firstBlocks(t *testing.T) (blocks [][]string) {
 	t.Helper()
 	text, err := os.ReadFile("README.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	screen, _, _ := strings.Cut(string(text), "\n## ")
-	for _, block := range fenceRE.FindAllString(screen, -1) {
+	usage, _, _ := strings.Cut(string(text), "\n## Limits")
+	for _, block := range fenceRE.FindAllString(usage, -1) {
 		lines := strings.Split(block, "\n")
 		blocks = append(blocks, lines[1:len(lines)-1])
 	}
 	return blocks
 }
 
-// quickStart returns their commands without the comments, and make test, which takes too long to be among them.
+// quickStart returns their commands without the comments.
 func quickStart(t *testing.T) (commands []string) {
 	t.Helper()
 	for _, line := range slices.Concat(firstBlocks(t)...) {
@@ -34,13 +34,13 @@ func quickStart(t *testing.T) (commands []string) {
 			commands = append(commands, strings.TrimSpace(command))
 		}
 	}
-	return append(commands, "make test")
+	return commands
 }
 
-// The first screen has two blocks. The next one is for EC2.
-func TestFirstScreenStatesTimes(t *testing.T) {
+// The first two blocks are for this host, and the next one is for EC2.
+func TestLocalCommandsStateTimes(t *testing.T) {
 	readsRepository(t)
-	timeRE := regexp.MustCompile(`# ([1-5] min|[1-9]\d? s)\b`)
+	timeRE := regexp.MustCompile(`# ([1-5] min|[1-9]\d? s)\b|^make test +# \d+ min\b`)
 	for _, line := range slices.Concat(firstBlocks(t)[:2]...) {
 		if !timeRE.MatchString(line) {
 			t.Errorf("%q: begin its comment with a time of at most 5 min, or move it further down", line)
