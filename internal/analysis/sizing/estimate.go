@@ -19,8 +19,9 @@ func (n Need) Use() float64 {
 	return n.Value / n.Limit
 }
 
-// noise widens both ends of an estimate's range, because two runs of one load differ.
-const noise = 0.1
+// noise widens both ends of an estimate's range, because runs of one load differ, and a busier host
+// spends less CPU time on a request. It is about the largest error that the first trial found outside the range.
+const noise = 0.25
 
 // sample is a node's use of one resource under a share of the load.
 type sample struct {

@@ -64,7 +64,7 @@ func TestEstimate(t *testing.T) {
 		"below idle":                             {sample{0.125, 20, 30, 0}, sample{0.25, 25, 30, 0}, 30, 30, 30, 100},
 		"nothing":                                {sample{0.125, 0, 0, 0}, sample{0.25, 0, 0, 0}, 0, 0, 0, 0},
 	} {
-		if n := estimate(c.smaller, c.larger, c.idle); !near(n.Value, c.value) || !near(n.Low, 0.9*c.low) || !near(n.High, 1.1*c.high) {
+		if n := estimate(c.smaller, c.larger, c.idle); !near(n.Value, c.value) || !near(n.Low, 0.75*c.low) || !near(n.High, 1.25*c.high) {
 			t.Errorf("%s: %+v, want %g (%g to %g) before the margin", name, n, c.value, c.low, c.high)
 		}
 	}

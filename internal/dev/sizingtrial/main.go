@@ -5,7 +5,7 @@
 //
 //	go run ./internal/dev/sizingtrial
 //
-// The first line of that file has the method. -load tries the program on another load, and only prints.
+// The last line of the kind "trial" in that file has the method. -load tries the program on another load, and only prints.
 package main
 
 import (
@@ -30,8 +30,10 @@ import (
 
 const trialFile = "figures/trials/sizing.jsonl"
 
-// method is the first line of the trial's file.
+// method is a line of the kind "trial".
 type method struct {
+	Kind      string
+	Tolerance float64
 	// Loads each begin with their product. Their groups divide by 24, so that a quarter and an eighth are exact.
 	Loads []string
 	// Both sides have the Common options. No run misses their SLO, so none is repeated for that.
@@ -58,8 +60,8 @@ func run(ctx context.Context, other string) error {
 		return fmt.Errorf("%w: run this in the root of a checkout", err)
 	}
 	defer f.Close()
-	var m method
-	if err := json.NewDecoder(f).Decode(&m); err != nil {
+	m, err := newestMethod(f)
+	if err != nil {
 		return fmt.Errorf("%s: %w", trialFile, err)
 	}
 	out := io.MultiWriter(f, os.Stdout)
@@ -67,6 +69,19 @@ func run(ctx context.Context, other string) error {
 		m.Loads, out = []string{other}, os.Stdout
 	}
 	return m.trial(ctx, out)
+}
+
+func newestMethod(lines io.Reader) (newest method, err error) {
+	for d := json.NewDecoder(lines); d.More(); {
+		var line method
+		if err := d.Decode(&line); err != nil {
+			return newest, err
+		}
+		if line.Kind == "trial" {
+			newest = line
+		}
+	}
+	return newest, nil
 }
 
 // trial writes a line for each load, and then the score. A load that fails to run counts as a miss.

@@ -1,10 +1,9 @@
 package main
 
 import (
-	"encoding/json"
+	"bytes"
 	"os"
 	"slices"
-	"strings"
 	"testing"
 
 	"raftrig/internal/analysis/sizing"
@@ -40,12 +39,8 @@ func TestProgramFollowsThePublishedMethod(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var published struct {
-		method
-		Tolerance float64
-	}
-	first, _, _ := strings.Cut(string(data), "\n")
-	if err := json.Unmarshal([]byte(first), &published); err != nil {
+	published, err := newestMethod(bytes.NewReader(data))
+	if err != nil {
 		t.Fatal(err)
 	}
 	if len(published.Loads) != 10 || slices.Contains([]string{published.Common, published.Quarter, published.Whole}, "") || published.Tolerance != tolerance {

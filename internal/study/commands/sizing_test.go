@@ -44,7 +44,7 @@ func TestChooseSizesTheNodes(t *testing.T) {
 	l.raftrig(sizingLine+"PRODUCTS=slow,fast RATE=4k RAFT_GROUPS=96").expect(0,
 		`^At 4k req/s, p99<5ms is met by fast; missed by slow\.$`,
 		`^fast +met +0.5 met +cores 15%\n- node 1 down +met `, `^fast +100% +0.6 +120 +0 +0 +-$`, `^fast +0.1/0.1/0.1 +20/100/0 `,
-		`^slow +missed +0.5 missed at 50% +cores`, `^slow +\d+% +0.6 \(0.54-\S+\) +120 \(`, `^Needs from under 100% `)
+		`^slow +missed +0.5 missed at 50% +cores`, `^slow +\d+% +0.6 \(0.45-\S+\) +120 \(`, `^Needs from under 100% `)
 	if r, _ := l.onlySaved(); len(r.Runs) != len(l.made) {
 		t.Errorf("saved %v of %q", r.Runs, l.made)
 	}
