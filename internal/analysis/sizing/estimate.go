@@ -19,6 +19,10 @@ func (n Need) Use() float64 {
 	return n.Value / n.Limit
 }
 
+func (n Need) plus(amount float64) Need {
+	return Need{Value: n.Value + amount, Low: max(0, n.Low+amount), High: n.High + amount}
+}
+
 // noise widens both ends of an estimate's range, because runs of one load differ, and a busier host
 // spends less CPU time on a request. It is about the largest error that the first trial found outside the range.
 const noise = 0.25

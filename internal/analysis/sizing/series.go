@@ -136,8 +136,11 @@ func (s *Series) pending(step Step) bool {
 		return true
 	}
 	last := trials[len(trials)-1].Run
-	if last == nil || step.Part == Idle || len(trials) >= s.Attempts {
+	if last == nil || len(trials) >= s.Attempts {
 		return false
+	}
+	if step.Part == Idle { // its few requests show nothing else
+		return contended(last)
 	}
 	blamed := func(r *record.Run) bool {
 		return slices.ContainsFunc(s.SLO, func(b record.Bound) bool { return latencyIn(r, b).Finding == Beyond })

@@ -1,6 +1,7 @@
 package sizing
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -215,6 +216,57 @@ func TestRepeatOnAnOlderClusterIsNoGrowthWithTheLoad(t *testing.T) {
 	}}.size(t, question(8000, 96))
 	if n := a.States[0].Needs[Memory]; runs != 2 || !near(n.Value, 116<<20) {
 		t.Errorf("%+v after %d runs", n, runs)
+	}
+}
+
+func TestAgeOfTheClusterIsNotMultipliedAsACostOfTheOutage(t *testing.T) {
+	a, _ := world{2, func(step Step, r *record.Run) {
+		for _, n := range running(r) {
+			if step.Part == Down {
+				n.Cost.MemoryBytes += 10 << 20
+			}
+		}
+	}}.size(t, question(8000, 96))
+	if n := a.States[1].Needs[Memory]; !near(n.Value, 126<<20) {
+		t.Errorf("%+v", n)
+	}
+}
+
+// A reader who doubles the rate must not double the state.
+func TestStateIsNoCostPerRequest(t *testing.T) {
+	for name, c := range map[string]struct {
+		Question
+		fixedMiB, perGroupMiB float64
+	}{"one group": {question(200, 1), 23, 0}, "measured": {question(400, 48), 20, 3}, "estimated": {question(8000, 96), 20, 3}} {
+		a, _ := world{2, func(step Step, r *record.Run) {
+			if step.Part != Idle {
+				r.Cluster.StateBytes = int64(2*step.Groups) << 20
+			}
+			for _, n := range running(r) {
+				n.Cost.MemoryBytes += r.Cluster.StateBytes
+			}
+		}}.size(t, c.Question)
+		p := a.Parts[Memory]
+		if perGroup := *cmp.Or(p.PerGroup, new(0.0)); !near(p.Fixed, c.fixedMiB*(1<<20)) || !near(perGroup, c.perGroupMiB*(1<<20)) || p.PerRequest > 1 {
+			t.Errorf("%s: %+v with %v per group", name, p, perGroup)
+		}
+	}
+}
+
+func TestContendedIdleRunIsRepeatedOrMarked(t *testing.T) {
+	for contended, want := range map[int][]string{1: nil, 2: {"stolen"}} {
+		runs := 0
+		a, _ := world{2, func(step Step, r *record.Run) {
+			if step.Part != Idle || step.Groups != 96 {
+				return
+			}
+			if runs++; runs <= contended {
+				object(r, "stolen")
+			}
+		}}.size(t, question(8000, 96))
+		if runs != 2 || !slices.Equal(a.States[0].Invalid, want) {
+			t.Errorf("%d of %d idle runs were contended: %v", contended, runs, a.States[0].Invalid)
+		}
 	}
 }
 

@@ -131,6 +131,11 @@ func (s *Series) state(part Part, basis []Load, derive func([]Load) map[Resource
 			state.Invalid = append(state.Invalid, objections(r)...)
 		}
 	}
+	for _, l := range s.idleLoads() {
+		if r := s.carrying(Step{Idle, l}); state.Basis == Estimated && contended(r) {
+			state.Invalid = append(state.Invalid, objections(r)...)
+		}
+	}
 	state.Invalid = slices.Compact(slices.Sorted(slices.Values(state.Invalid)))
 	available := limits(s.carrying(Step{part, basis[0]}))
 	for _, resource := range Resources {
@@ -177,9 +182,14 @@ func (s *Series) sample(l Load, resource Resource, idle idleLine) sample {
 	return sample{share: min(1, share), total: typical(r)[resource], idle: idle.at(l.Groups), unbatched: unbatched(r)[resource]}
 }
 
+// idleLoads are those whose groups the hosts have carried without requests, the largest first.
+func (s *Series) idleLoads() []Load {
+	return results.Where(slices.Compact(slices.Concat([]Load{s.Load}, s.Shares())), func(l Load) bool { return s.carrying(Step{Idle, l}) != nil })
+}
+
 // idleLine goes through the idle runs with the fewest and the most groups. counts is how many numbers of groups had one.
 func (s *Series) idleLine(resource Resource) (line idleLine, counts int) {
-	loads := results.Where(slices.Compact(slices.Concat([]Load{s.Load}, s.Shares())), func(l Load) bool {
+	loads := results.Where(s.idleLoads(), func(l Load) bool {
 		_, known := s.usage(Step{Idle, l})[resource]
 		return known
 	})
@@ -194,6 +204,12 @@ func (s *Series) parts(needs map[Resource]Need) map[Resource]Parts {
 	all := map[Resource]Parts{}
 	for resource, need := range needs {
 		idle, counts := s.idleLine(resource)
+		// An idle run has no state, which grows with the groups' keys and not with the rate.
+		if resource == Memory && counts > 1 {
+			idle.perGroup += s.stateBytes() / float64(s.Groups)
+		} else if resource == Memory {
+			idle.fixed += s.stateBytes()
+		}
 		fixed, perGroup, perRequest := idle.split(need.Value, s.Load)
 		if counts > 1 {
 			all[resource] = Parts{fixed, &perGroup, perRequest}
@@ -202,6 +218,12 @@ func (s *Series) parts(needs map[Resource]Need) map[Resource]Parts {
 		}
 	}
 	return all
+}
+
+// stateBytes is the preloaded state of the whole load. It requires a basis.
+func (s *Series) stateBytes() float64 {
+	l := s.basis()[0]
+	return float64(s.carrying(Step{Healthy, l}).Cluster.StateBytes) / l.ShareOf(s.Load)
 }
 
 // downState measures the outage with the largest load that the healthy cluster has carried.
@@ -217,10 +239,13 @@ func (s *Series) downState(healthy State) (state State) {
 		}
 		for resource, down := range needs {
 			idle, _ := s.idleLine(resource)
-			if before, known := healthy.Needs[resource]; known {
-				needs[resource] = withOutage(before, s.sample(basis[0], resource, idle), down.Value, idle.at(s.Groups))
-			} else {
+			switch before, known := healthy.Needs[resource]; {
+			case !known:
 				delete(needs, resource)
+			case resource == Memory: // the cluster may have aged since, which more load would not multiply
+				needs[resource] = before.plus(down.Value - s.sample(basis[0], resource, idle).total)
+			default:
+				needs[resource] = withOutage(before, s.sample(basis[0], resource, idle), down.Value, idle.at(s.Groups))
 			}
 		}
 		return needs
