@@ -283,7 +283,7 @@ func (b *board) addFailover(all []crashSet) {
 		sets := slices.DeleteFunc(slices.Clone(all), func(s crashSet) bool {
 			// Timeouts decide a failover, so the published ones are claimed for any CPU.
 			return s.Settings["topology"] != topology || s.hosts() != first.hosts() && !(s.Published && first.Published) || s.baseProfile() != first.profile() && s.profile() != first.profile() ||
-				!slices.ContainsFunc(b.runs, s.isOf)
+				!slices.Equal(s.service(), first.service()) || !slices.ContainsFunc(b.runs, s.isOf)
 		})
 		if len(sets) == 0 {
 			continue

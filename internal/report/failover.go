@@ -67,10 +67,26 @@ func (c *comparison) Failovers() *table {
 		}
 		t.Rows = append(t.Rows, tableRow{
 			Label: s.Product + ", " + s.profile(), Colour: s.Colour, Link: s.Link, Cells: s.cells(),
-			More: fmt.Sprintf("%s, %s front end, %s, %s", s.version(), s.Settings.Frontend(), s.conditionsName(), s.durability()),
+			More: s.setup(),
 		})
 	}
 	return t
+}
+
+// setup tells a product's rows apart.
+func (s crashSet) setup() string {
+	return strings.Join(append([]string{s.version(), s.Settings.Frontend() + " front end", s.conditionsName(), s.durability()}, s.service()...), ", ")
+}
+
+// service names the groups and the state machine's cost, which both lengthen a failover.
+func (r *run) service() (facts []string) {
+	if groups := results.RaftGroups(r.Settings); groups != "" {
+		facts = append(facts, groups)
+	}
+	if apply := r.Rec.Cluster.Apply(); apply > 0 {
+		facts = append(facts, "APPLY="+record.ApplyText(apply))
+	}
+	return facts
 }
 
 func (s crashSet) cells() []cell {

@@ -170,6 +170,27 @@ func TestFailoverNeedsNineCrashes(t *testing.T) {
 	}
 }
 
+func TestFailoverWithApplyIsKeptApart(t *testing.T) {
+	crashes := func(r *record.Run) {
+		r.Script = "calm kill leader for 5s"
+		r.Faults = slices.Repeat([]record.Fault{{Line: r.Script, OutageS: 7}}, 3)
+	}
+	applying := setting(record.ApplyUS, "1000")
+	for _, same := range []bool{false, true} {
+		steady := trials("a", 500, true, 4, 3)
+		if same {
+			steady = trials("a", 500, true, 4, 3, applying)
+		}
+		r := reportOf(t, steady, trials("a", 500, false, 1, 3, crashes, applying))
+		if row := r.Comparison.Failovers().Rows[0]; !strings.HasSuffix(row.More, ", APPLY=1ms") {
+			t.Errorf("%+v", row)
+		}
+		if b := opening(r); (b.failover != nil) != same || strings.Contains(b.Caption, "apply-us 1000") != same {
+			t.Errorf("with the same APPLY (%t): %q has the column %+v", same, b.Caption, b.failover)
+		}
+	}
+}
+
 // Runs with different CONNS confirm nothing together. One connection per request is one
 // setting, although its number follows the rate.
 func TestConnectionsSeparateRates(t *testing.T) {
