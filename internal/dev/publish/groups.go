@@ -9,7 +9,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 
 	"raftrig/internal/report/scaling"
 )
@@ -42,9 +41,10 @@ func (f files) groups(dir string) error {
 		return nil
 	}
 	f[filepath.Join(dir, "groups.svg")] = cells.Chart(setting, scaling.IdleCPU, scaling.Throughput, scaling.LongestOutage, scaling.RestartAll).File()
-	answered := slices.DeleteFunc(slices.Clone(scaling.Questions), func(q scaling.Question) bool { return cells.Tables(q) == nil })
-	for i, q := range answered {
-		err = cmp.Or(err, f.table(filepath.Join(dir, "../docs/groups-results.md"), fmt.Sprint("question ", i+1), cells.Tables(q)...))
+	for _, q := range scaling.Questions {
+		if q.Marker != "" {
+			err = cmp.Or(err, f.table(filepath.Join(dir, "../docs/groups-results.md"), q.Marker, cells.Tables(q)...))
+		}
 	}
 	return err
 }

@@ -21,16 +21,16 @@ type Figure struct {
 	of            func(*record.Run) (Sample, bool)
 }
 
-// The figures of an idle run are the means of the nodes.
+// The figures of an idle run are the means of the nodes, without the work that its few writes cause with APPLY.
 var (
 	IdleCPU = Figure{"idle_cores", Idle, "idle CPU %", "idle: CPU per node, % of a core", scaled(100),
-		perNode(func(c *record.Cost, spanS float64) float64 { return c.CPUS / spanS })}
+		perNode(func(n record.Node, spanS float64) float64 { return (n.Cost.CPUS - n.Apply.CPUS) / spanS })}
 	memory = Figure{"idle_memory_bytes", Idle, "MiB", "idle: memory per node, MiB", scaled(1.0 / (1 << 20)),
-		perNode(func(c *record.Cost, _ float64) float64 { return float64(c.MemoryBytes) })}
+		perNode(func(n record.Node, _ float64) float64 { return float64(n.Cost.MemoryBytes) })}
 	threads = Figure{"idle_threads", Idle, "threads", "idle: threads per node", whole,
-		perNode(func(c *record.Cost, _ float64) float64 { return float64(c.Threads) })}
+		perNode(func(n record.Node, _ float64) float64 { return float64(n.Cost.Threads) })}
 	files = Figure{"idle_files", Idle, "files", "idle: open files per node", whole,
-		perNode(func(c *record.Cost, _ float64) float64 { return float64(c.Files) })}
+		perNode(func(n record.Node, _ float64) float64 { return float64(n.Cost.Files) })}
 	packets = Figure{"idle_packets_per_s", Idle, "packets/s", "idle: packets per second and node", rate, idlePackets}
 
 	p99 = Figure{"active_p99_us", Active, "p99 ms", "active: p99, ms", scaled(1e-3), activeP99(results.All)}
@@ -90,14 +90,14 @@ func rate(v float64) string {
 
 func positive(v float64) (Sample, bool) { return Sample{Value: v}, v > 0 }
 
-func perNode(of func(c *record.Cost, spanS float64) float64) func(*record.Run) (Sample, bool) {
+func perNode(of func(n record.Node, spanS float64) float64) func(*record.Run) (Sample, bool) {
 	return func(r *record.Run) (Sample, bool) {
 		var sum float64
 		for _, n := range r.Cluster.Nodes {
 			if n.Cost == nil || r.MeasuredS == 0 {
 				return Sample{}, false
 			}
-			sum += of(n.Cost, r.CostSpanS(n.ID))
+			sum += of(n, r.CostSpanS(n.ID))
 		}
 		return positive(sum / float64(max(1, len(r.Cluster.Nodes))))
 	}
@@ -107,7 +107,7 @@ func idlePackets(r *record.Run) (Sample, bool) {
 	if e := r.Emulation; e != nil && e.Seconds > 0 {
 		return positive(float64(e.Packets) / e.Seconds / float64(len(r.Cluster.Nodes)))
 	}
-	return perNode(func(c *record.Cost, spanS float64) float64 { return float64(c.SentPackets) / spanS })(r)
+	return perNode(func(n record.Node, spanS float64) float64 { return float64(n.Cost.SentPackets) / spanS })(r)
 }
 
 func activeP99(q results.Requests) func(*record.Run) (Sample, bool) {

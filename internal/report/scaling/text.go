@@ -23,20 +23,22 @@ var classes = []struct {
 
 // Questions are the sections of the tables.
 var Questions = []Question{
-	{"Idle groups", idleFigures,
-		fmt.Sprintf("Means per node, while one group gets %d requests/s. The last row of a product is the cost of one more group, between its two largest counts.", IdleRate)},
-	{"Active groups", loadFigures,
+	{"Idle groups", "question 1", idleFigures,
+		fmt.Sprintf("Means per node, while one group gets at most %d requests/s. The last row of a product is the cost of one more group, between its two largest counts.", IdleRate)},
+	{"Active groups", "question 2", loadFigures,
 		"CPU time and syncs are those of all nodes per request. The ceiling is the fastest closed loop, in requests/s."},
-	{"Writes and reads", mixFigures,
+	{"Writes and reads", "", mixFigures,
 		"These are of the active groups' run. Writes and reads each have their own floor."},
-	{"Failover and restart", faultFigures,
+	{"Failover and restart", "question 3", faultFigures,
 		"The median and the longest outage are of the dead node's groups. Others is the longest of any other group, and elections counts those that changed their leader or term. " +
 			"A restart of one or all nodes lasts until every group has caught up. < marks a run in which the host's CPU was full."},
 }
 
 // Question is a table of some figures.
 type Question struct {
-	Title   string
+	Title string
+	// Marker is its place among the published results, if it has one.
+	Marker  string
 	figures []Figure
 	Legend  string
 }

@@ -157,11 +157,24 @@ func TestPageHasTheCommandsChartOfGroups(t *testing.T) {
 	}
 }
 
+func TestIdleCPUIsWithoutApply(t *testing.T) {
+	l := groupsLab(t)
+	edit := l.edit
+	l.edit = func(job study.Job, run *record.Run) {
+		edit(job, run)
+		for i := range run.Cluster.Nodes {
+			n := &run.Cluster.Nodes[i]
+			n.Apply.CPUS, n.Cost.CPUS = 2, n.Cost.CPUS+2
+		}
+	}
+	l.raftrig("compare PRODUCTS=slow RAFT_GROUPS=16 APPLY=10ms ONLY=idle").expect(0, `^slow +16 +1.6 `)
+}
+
 // One group serves at most 1,000 writes/s with 1 ms, so the usual rates would measure an overload or a full host.
 func TestDefaultRatesLeaveRoomForApply(t *testing.T) {
 	for line, want := range map[string]string{
 		"APPLY=1ms ONLY=moderate": "RATE=200", "APPLY=50us ONLY=moderate": "RATE=2000", "APPLY=1ms ONLY=moderate RATE=900": "RATE=900",
-		"APPLY=1ms ONLY=active RAFT_GROUPS=16": "RATE=200",
+		"APPLY=1ms ONLY=active RAFT_GROUPS=16": "RATE=200", "APPLY=50ms ONLY=idle RAFT_GROUPS=16": "RATE=4",
 	} {
 		l := newLab(t)
 		l.before = func(_ string, job study.Job) error {

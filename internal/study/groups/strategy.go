@@ -84,7 +84,7 @@ func (y *strategy) job(c cluster, p scaling.Part) study.Job {
 	}
 	switch p {
 	case scaling.Idle:
-		job.Load, active = study.OpenLoop(scaling.IdleRate), 1
+		job.Load, active = study.OpenLoop(option.RateForApply(c.Options(), scaling.IdleRate)), 1
 	case scaling.Active:
 		job.Load = append(study.OpenLoop(y.rate), "ARRIVAL=poisson")
 	case scaling.Failover:
