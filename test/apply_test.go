@@ -1,6 +1,12 @@
 package test
 
-import "testing"
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"raftrig/record"
+)
 
 // A Makefile around a server with the common front end is enough for APPLY.
 func TestApplyOfLibraryWithoutGo(t *testing.T) {
@@ -24,6 +30,34 @@ server:
 	r.make(true, "^costly +closed\nstate machine: 2.* ms of CPU per write on each node, measured for APPLY=2ms\n^ok +apply ",
 		"-C", "mine", "up", "client", "conformance", "APPLY=2ms", "ELECTION_TIMEOUT=1s", "RULES=apply", "THREADS=2", "WARMUP=0", "MEASURE=1s", "FLAGS="+lenient)
 	r.raftrig(2, `node 1 runs with APPLY=2ms, not 50us: run .*stop up APPLY=50us`, "./mine", "client", "APPLY=50us")
+}
+
+// A plan that lost APPLY on its way to the servers would still report plausible results.
+func TestApplyReachesAFleetInEveryPlan(t *testing.T) {
+	t.Parallel()
+	d := described{newEmptyFleet(t, 3, true), "hashiraft"}
+	d.cleanAtEnd("hashiraft.clean")
+	const load = " APPLY=200us ELECTION_TIMEOUT=1s WARMUP=0s MEASURE=500ms"
+	for _, line := range []string{
+		"up sweep stop RATES=100,200 REPEATS=1 PAUSE=0s",
+		"tune QUICK=1 TRY=-max-append=1,512 THREADS=4 RUNS=4 PAIRS=7",
+	} {
+		d.run(0, "", strings.Fields(line+load)...)
+	}
+	swept, _ := filepath.Glob(d.path("results/hashiraft/*-open-*.json"))
+	tuned, _ := filepath.Glob(d.path("results/hashiraft/tune-quick.runs/*-closed-*.json"))
+	if len(swept) < 2 || len(tuned) < 2 {
+		t.Fatalf("the records are %q and %q", swept, tuned)
+	}
+	for _, file := range append(swept, tuned...) {
+		r, err := record.Read(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if us := r.Cluster.MeasuredApplyUS(); r.Measured.OK > 0 && us < 200 {
+			t.Errorf("%s: a write cost %v us", file, us)
+		}
+	}
 }
 
 func TestApplyIsRefusedBeforeTheStart(t *testing.T) {
