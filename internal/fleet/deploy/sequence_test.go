@@ -195,7 +195,7 @@ func (l *lab) newUser(h *hostsByProxy, product string) {
 	err = errors.Join(err, os.Chmod(l.path("path/ssh"), 0o755), os.Remove(l.path("deploy/terraform.tfvars")),
 		os.Mkdir(l.path(".ssh"), 0o700), os.Link(h.key, l.path(".ssh/id_ed25519")), os.Link(h.key+".pub", l.path(".ssh/id_ed25519.pub")),
 		os.Remove(l.path("bin")), os.Mkdir(l.path("bin"), 0o755)) // braft's server is built here
-	for _, name := range []string{"bin/raftrig", "bin/fleet", "bin/hashiraft-server", "bin/" + product + "-client", "braft/server"} {
+	for _, name := range []string{"bin/raftrig", "bin/fleet", "bin/hashiraft-server", "bin/" + product + "-client", "braft/server", "braft/findings"} {
 		err = errors.Join(err, os.Symlink(filepath.Join(repository(t), name), l.path(name)))
 	}
 	if err != nil {
