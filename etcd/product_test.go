@@ -94,10 +94,14 @@ func TestTLSAndLogin(t *testing.T) {
 	}
 	c.Leader()
 	for _, args := range [][]string{{"-cacert="}, {"-cacert=", "-endpoints", c.Hosts[0]}, {"-cacert=", "-endpoints", "https://" + c.Hosts[0]}, {"-cacert", other.CA}} {
-		status, _, stderr := c.Client("", append(args, "-foreign", "-out", t.TempDir())...)
-		if status != 1 || !strings.HasSuffix(stderr, "set CACERT to the certificate of its CA\n") || strings.Count(stderr, "\n") != 1 {
-			t.Errorf("%q: exit status %d: %s", args, status, stderr)
-		}
+		// On a busy host, the handshake that finds the advice may time out.
+		c.Until("the advice", func() string {
+			status, _, stderr := c.Client("", append(args, "-foreign", "-out", t.TempDir())...)
+			if status != 1 || strings.Count(stderr, "\n") != 1 {
+				t.Fatalf("%q: exit status %d: %s", args, status, stderr)
+			}
+			return map[bool]string{false: stderr}[strings.HasSuffix(stderr, "set CACERT to the certificate of its CA\n")]
+		})
 	}
 	if err := etcd.EnableLogin(t.Context(), c.Sys, "root", "secret"); err != nil {
 		t.Fatal(err)

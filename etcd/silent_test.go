@@ -40,10 +40,11 @@ func TestDiagnoseHungStorage(t *testing.T) {
 	keepPutting(t, c, 1)
 	hang := func(node int) { hangSyncs(t, c, node, dir+"/"+strconv.Itoa(node)+"/member/snap/db") }
 	hang(2)
-	diagnoses(c, "cause: node-down: node 2 accepts connections but answers nothing.*disk-stalls: probably the storage of node 2 hangs", "storage of nodes? [13]", "-measure", "4s")
+	// A node whose other syncs are slow too, as on a busy host, is not also called down.
+	diagnoses(c, "2379  no answer .*disk-stalls: probably the storage of node 2 hangs", "storage of nodes? [13]", "-measure", "4s")
 	hang(3)
 	hang(1)
-	diagnoses(c, "no load is added.*cause: node-down: nodes 1, 2, 3 accept connections but answer nothing.*disk-stalls: probably the storage of nodes 1, 2, 3 hangs", "cause: none",
+	diagnoses(c, "no load is added.*disk-stalls: probably the storage of nodes 1, 2, 3 hangs", "cause: none",
 		"-measure", "1h", "-foreign", "-out", t.TempDir())
 }
 

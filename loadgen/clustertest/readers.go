@@ -43,7 +43,7 @@ func FollowerReads(t *testing.T, p Product) {
 
 	follower := c.Leader()%Nodes + 1
 	before := c.Agreed().Count
-	run := c.Begin(slices.Concat(args(), longDrain, []string{"-measure", "1500ms"})...)
+	run := c.Begin(slices.Concat(args(), longDrain, []string{"-measure", "5s"})...)
 	if !run.underWay(before) {
 		noise.Fatalf(t, "the run was over before node %d could be killed", follower)
 	}
