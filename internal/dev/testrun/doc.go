@@ -41,8 +41,9 @@
 //     docs/procedures.md. A unit test fails if one of their advice rows or procedures has no case there;
 //   - Consul's example, if consul is on the PATH.
 //
-// make test-slow overloads the host on purpose, because contention exposes bugs. It omits the race
-// detector only in the sequential packages internal/dev/sim, internal/analysis/ratesearch and internal/analysis/stats. Tests named
+// make test-slow overloads the host on purpose, because contention exposes bugs, but with the clusters
+// of at most two products at a time. It omits the race detector only in the sequential packages
+// internal/dev/sim, internal/analysis/ratesearch and internal/analysis/stats. Tests named
 // Alloc run again without it, because it distorts allocation counts.
 //
 // The reproductions of our findings use only their libraries, and pass while the bug exists. The
