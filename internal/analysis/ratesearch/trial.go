@@ -94,7 +94,7 @@ func ClassifyBy(run *record.Run, o record.Objective) Trial {
 			host = true
 		}
 	}
-	if !overload && fellBehind(run) {
+	if !overload && FellBehind(run) {
 		overload, codes = true, append(codes, "overload")
 	}
 	t.Reason = strings.Join(slices.Compact(codes), ", ")
@@ -130,10 +130,10 @@ func beganBehind(run *record.Run) bool {
 	return i >= 0 && run.Series[i].MeanUS >= run.Latency.MeanUS
 }
 
-// fellBehind reports whether the backlog grew by more than 1% of the window. Under a loose
+// FellBehind reports whether the backlog grew by more than 1% of the window. Under a loose
 // SLO such a run can still pass, and be too short for the verdict's overload test. Steady
 // growth raises the median above the floor by half the backlog or more; a stall at the end does not.
-func fellBehind(run *record.Run) bool {
+func FellBehind(run *record.Run) bool {
 	backlogS := float64(run.CarriedOver) / float64(max(1, run.Knobs.Rate))
 	median, ok := run.Latency.Figure(50)
 	return ok && !limit.SentLate(run) && backlogS > 0.01*run.MeasuredS && median.US-float64(run.Floor().Microseconds()) >= 0.4e6*backlogS
@@ -147,7 +147,8 @@ func saturated(run *record.Run, o record.Objective, codes []string) bool {
 		return true
 	}
 	slo, _ := record.ParseSLO(o.SLO)
-	return run.Throughput() < 0.999*float64(run.Knobs.Rate) && slices.ContainsFunc(slo.Latencies(), func(b record.Bound) bool {
+	offered := float64(run.Measured.Offered) / run.MeasuredS // random arrivals may be fewer than the rate
+	return run.Throughput() < 0.999*offered && slices.ContainsFunc(slo.Latencies(), func(b record.Bound) bool {
 		median, ok := run.KindOf(b).Latency.Figure(50)
 		return ok && 2*median.US >= float64(b.Under.Microseconds())
 	})

@@ -188,6 +188,23 @@ func TestVerdicts(t *testing.T) {
 	}
 }
 
+// Random arrivals fall short of the rate in half of the runs, and a few requests are always in flight.
+func TestProductThatIsOnlyTooSlowIsSized(t *testing.T) {
+	a, _ := world{8, func(step Step, r *record.Run) {
+		if step.Part == Idle {
+			return
+		}
+		slowWrites(r)
+		r.Measured.Offered, r.Measured.OK, r.CarriedOver = 39_000, 39_000, 50
+		writes := r.Kinds["writes"]
+		writes.Latency.Percentiles = []record.Percentile{{Rank: 50, US: 20_000}, {Rank: 99, US: 30_000}}
+		r.Kinds["writes"] = writes
+	}}.size(t, question(400, 48))
+	if s := a.States[0]; s.Verdict != Missed || s.Basis != Measured || s.Latency[1].Finding != Within {
+		t.Errorf("%+v", s)
+	}
+}
+
 // The share at which the host ran out of CPU must decide neither the verdict nor the needs.
 func TestFullHostIsNoEvidence(t *testing.T) {
 	a, _ := world{2, func(_ Step, r *record.Run) {

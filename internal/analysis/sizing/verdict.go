@@ -78,7 +78,7 @@ const (
 )
 
 func served(r *record.Run) bool {
-	return r.Measured.OK > 0 && !slices.ContainsFunc(r.Verdict.Codes(), record.ByLoad) && !ratesearch.Classify(r).Saturated
+	return r.Measured.OK > 0 && !slices.ContainsFunc(r.Verdict.Codes(), record.ByLoad) && !ratesearch.FellBehind(r)
 }
 
 // fillsHost reports whether the run itself, rather than other processes, used up a host's CPU.
