@@ -65,9 +65,14 @@ func (r *runner) packages(ctx context.Context, patterns ...string) (all []*pkg, 
 	return all, nil
 }
 
+func (p *pkg) testsAProduct() bool {
+	_, ok := p.tests["TestProduct"]
+	return ok
+}
+
 // rank is the place of p in longest. The -1 of other packages sorts last.
 func (p *pkg) rank() uint {
-	if _, ok := p.tests["TestProduct"]; ok && !slices.Contains(longest, p.folder()) {
+	if p.testsAProduct() && !slices.Contains(longest, p.folder()) {
 		return uint(slices.Index(longest, "TestProduct"))
 	}
 	return uint(slices.Index(longest, p.folder()))

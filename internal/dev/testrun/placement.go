@@ -98,13 +98,12 @@ func (r *runner) jobsOf(stage string, packages []*pkg, done map[string][]string)
 // slots returns the share of the host that a package's tests take in a stage.
 func (r *runner) slots(stage string, p *pkg) int {
 	_, noJVM := os.Stat(filepath.Join(p.Dir, "server/pom.xml"))
-	_, ofProduct := p.tests["TestProduct"]
 	switch name := p.folder(); {
 	case stage == alone, name == "test" && stage == compiles, name == libraries && stage == slowOnly:
 		return r.parallel
 	case name == libraries, noJVM == nil: // JVMs that share a core elect no leader in time
 		return r.parallel/2 + 1
-	case stage == slowOnly && ofProduct: // with the race detector, three of them starve each other's leaders
+	case stage == slowOnly && p.testsAProduct(): // with the race detector, three of them starve each other's leaders
 		return r.parallel / 2
 	}
 	return 1
