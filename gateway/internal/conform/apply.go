@@ -50,11 +50,8 @@ func (s *session) checkApply(st *stream) error {
 	}
 	if slices.Contains(s.initial.Reads, pb.Read_READ_LINEARIZABLE) { // which some libraries put into the log
 		// A leader rejects the read if its followers are too busy applying to confirm it in time.
-		err := s.eventually(func() error {
-			_, err := st.propose(read, &pb.Proposal{Command: kv.Append(nil, s.newKey(), nil), Read: pb.Read_READ_LINEARIZABLE})
-			return err
-		})
-		if err != nil {
+		missing := kv.Append(nil, s.newKey(), nil)
+		if err := s.eventually(func() error { return st.reads(pb.Read_READ_LINEARIZABLE, missing) }); err != nil {
 			return err
 		}
 	}
