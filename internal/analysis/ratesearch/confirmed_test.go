@@ -86,6 +86,17 @@ func TestSaturated(t *testing.T) {
 	}
 }
 
+func TestFewerArrivalsAreNoSaturation(t *testing.T) {
+	run := &record.Run{
+		Knobs: record.Knobs{Rate: 1000}, MeasuredS: 1, Measured: record.Counters{Offered: 970, OK: 970},
+		SLO: &record.Objective{SLO: "p99<20ms", Late: 2}, Verdict: record.Verdict{Valid: true},
+		Latency: record.Distribution{Percentiles: []record.Percentile{{Rank: 50, US: 15_000}}},
+	}
+	if got := Classify(run); got.Outcome != Missed || got.Saturated {
+		t.Errorf("%+v", got)
+	}
+}
+
 // A rate above the capacity is a miss even if a loose SLO tolerates the backlog so far.
 func TestGrowingBacklogIsAMiss(t *testing.T) {
 	for p50, want := range map[float64]Outcome{1000: Met, 80_000: Missed} {
