@@ -13,7 +13,7 @@ import (
 	"raftrig/record"
 )
 
-// Each product's oldest release builds, survives a crash, and is what the results name.
+// Each product's oldest release builds, survives a fault, and is what the results name.
 func TestOldestVersions(t *testing.T) {
 	here, err := os.Getwd()
 	if err != nil {
@@ -38,7 +38,11 @@ func TestOldestVersions(t *testing.T) {
 			}
 			r.cleanAtEnd(append(product, "clean")...)
 			named := regexp.QuoteMeta(oldest) + `\b`
-			r.measure("^server: .*"+named, append(product, "faults", "DURABLE=synced", "FLAGS=-min-sync 0", "REPEATS=1", "LEADER=0", "RATE=100", "WARMUP=1s", "MEASURE=1s", "FAULTS=+1s kill follower for 1s")...)
+			fault := "kill"
+			if name == "nats" { // that release can lose its stream by a kill: see docs/versions.md
+				fault = "pause"
+			}
+			r.measure("^server: .*"+named, append(product, "faults", "DURABLE=synced", "FLAGS=-min-sync 0", "REPEATS=1", "LEADER=0", "RATE=100", "WARMUP=1s", "MEASURE=1s", "FAULTS=+1s "+fault+" follower for 1s")...)
 			for path := range r.verdicts() {
 				run, err := record.Read(path)
 				if err != nil {
