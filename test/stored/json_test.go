@@ -1,6 +1,7 @@
 package stored
 
 import (
+	"encoding/json"
 	"maps"
 	"math"
 	"slices"
@@ -10,9 +11,16 @@ import (
 
 // A command that finds all its runs in a release's results prints every JSON key that the release
 // printed, with the same figures. Texts may be reworded, and keys may be added.
+//
+// testdata/corrected.json has the right values of the figures that the release got wrong, by command
+// and key. They all derive from a node's cost per request, whose correction the changelog describes.
 func TestJSONResults(t *testing.T) {
 	t.Parallel()
 	const release = "ff81f9e2"
+	var corrected map[string]map[string]any
+	if err := json.Unmarshal(contents("testdata/corrected.json"), &corrected); err != nil {
+		t.Fatal(err)
+	}
 	for _, name := range slices.Sorted(maps.Keys(storedCommands(release))) {
 		t.Run(name, func(t *testing.T) {
 			c := releasedResults(t, release)
@@ -22,8 +30,9 @@ func TestJSONResults(t *testing.T) {
 			if len(out) == 0 { // a result may come with any exit status
 				t.Fatalf("%v: %s", err, stderr)
 			}
-			now := flatten(out)
-			for path, was := range flatten(contents("testdata/" + release + "/json/" + name + ".json")) {
+			now, before := flatten(out), flatten(contents("testdata/"+release+"/json/"+name+".json"))
+			maps.Copy(before, corrected[name])
+			for path, was := range before {
 				if value, ok := now[path]; !ok || !sameFigure(value, was) {
 					t.Errorf("%s is %v, and was %v", path, value, was)
 				}
