@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"raftrig/gateway/kv"
+	"raftrig/internal/testkit/noise"
 	"raftrig/loadgen"
 	"raftrig/loadgen/clienttest"
 )
@@ -183,8 +184,12 @@ func TestNodeThatStopsReadingDelaysNoOtherGroups(t *testing.T) {
 			}
 			return false
 		})
+		before := len(c.Events)
 		c.All()
-		c.Until("the other nodes' groups", func() bool { return c.InFlight == slots/3 })
+		c.Until("the other nodes' groups", func() bool { return c.InFlight == slots/3 || len(c.Events) > before })
+		if len(c.Events) > before { // which would also release a client that had waited for that node
+			noise.Fatalf(t, "the stalled connection timed out before the other groups were served: %q", c.Events[before:])
+		}
 		c.WantEnds(2*slots/3, 0, 0)
 		resume()
 		c.Idle()
