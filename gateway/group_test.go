@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	"raftrig/gateway/kv"
-	"raftrig/internal/testkit/noise"
 	"raftrig/loadgen"
 	"raftrig/loadgen/clienttest"
 )
@@ -172,8 +171,19 @@ func TestGroupRejections(t *testing.T) {
 	})
 }
 
+// toGroupZero sends every request to group 0.
+type toGroupZero struct{ clienttest.Client }
+
+func (c toGroupZero) Submit(id uint32, op loadgen.Operation) bool {
+	op.Key -= op.Key % testGroups
+	return c.Client.Submit(id, op)
+}
+
+// The kernel ends the stalled connection after sock.Timeout of real time, so the other groups
+// get only one request each, behind a backlog that exceeds that connection's buffers.
 func TestNodeThatStopsReadingDelaysNoOtherGroups(t *testing.T) {
-	const slots = 1200 // a third of them exceed a connection's buffers
+	const backlog, slots = 400, 400 + testGroups
+	const others = 2 * testGroups / 3 // the groups that node 1 does not lead
 	onBothFrontEnds(t, loadgen.Wiring{Slots: slots, Size: 64 << 10}, ServerOptions{}, func(t *testing.T, c *groupCluster) {
 		resumed := make(chan struct{})
 		resume := sync.OnceFunc(func() { close(resumed) })
@@ -184,13 +194,13 @@ func TestNodeThatStopsReadingDelaysNoOtherGroups(t *testing.T) {
 			}
 			return false
 		})
-		before := len(c.Events)
-		c.All()
-		c.Until("the other nodes' groups", func() bool { return c.InFlight == slots/3 || len(c.Events) > before })
-		if len(c.Events) > before { // which would also release a client that had waited for that node
-			noise.Fatalf(t, "the stalled connection timed out before the other groups were served: %q", c.Events[before:])
-		}
-		c.WantEnds(2*slots/3, 0, 0)
+		client := c.Client
+		c.Client = toGroupZero{client}
+		c.Submit(0, backlog)
+		c.Client = client
+		c.Submit(backlog, slots)
+		c.Until("the other nodes' groups", func() bool { return c.InFlight <= slots-others })
+		c.WantEnds(others, 0, 0)
 		resume()
 		c.Idle()
 		c.WantEnds(slots, 0, 0)
