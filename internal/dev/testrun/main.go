@@ -11,6 +11,7 @@ import (
 	"syscall"
 
 	"raftrig/internal/system/exit"
+	"raftrig/internal/system/parent"
 )
 
 func main() {
@@ -27,6 +28,7 @@ func main() {
 		os.Exit(2)
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	parent.Follow() // make forwards SIGTERM to go run, which exits without forwarding it
 	err := suite(ctx, flag.Args()[1:])
 	stop()
 	if err == nil {

@@ -41,7 +41,8 @@ type runner struct {
 // goFlags are those of make build, so that all builds share one cache.
 func goFlags() string { return "GOFLAGS=" + os.Getenv("GOFLAGS") + " -trimpath" }
 
-// command runs in a process group of its own, which gets SIGTERM when ctx ends.
+// command runs in a process group of its own, which gets SIGTERM when ctx ends. Its leader also
+// gets SIGTERM if this program is killed.
 func (r *runner) command(ctx context.Context, argv ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, argv[0], argv[1:]...)
 	cmd.Dir = r.dir
@@ -52,7 +53,7 @@ func (r *runner) command(ctx context.Context, argv ...string) *exec.Cmd {
 	})
 	cmd.Env = slices.Concat(inherited, r.env, []string{"CGO_ENABLED=0", "MAKEFLAGS=", "MAKELEVEL=", noise.FileVariable + "=",
 		goFlags(), "GORACE=" + raceOptions + " " + os.Getenv("GORACE")})
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGTERM}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGTERM) }
 	cmd.WaitDelay = 10 * time.Second
 	return cmd

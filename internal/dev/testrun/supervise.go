@@ -32,15 +32,19 @@ func superviseIfAsked() {
 }
 
 // supervise runs a command and returns its exit status. It adopts the command's orphans, such
-// as nodes that fleet has started, so that their CPU time counts as the job's.
+// as nodes that fleet has started, so that their CPU time counts as the job's. It ends them
+// when the command exits, or on SIGTERM.
 //
 // The command gets its own session. With autogroup scheduling each session has an equal share
 // of the CPU, and each node is a session: in a common one, all tests and their clients together
 // would get no more than a single node.
 func supervise(argv []string, background bool) (int, error) {
-	_ = unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) // without it, only the CPU time is incomplete
-	ended := make(chan os.Signal, 1)
-	signal.Notify(ended, unix.SIGTERM)
+	if err := unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0); err != nil {
+		return 0, fmt.Errorf("cannot adopt a job's orphans: %w", err)
+	}
+	interrupted, exited := make(chan os.Signal, 1), make(chan os.Signal, 1)
+	signal.Notify(interrupted, unix.SIGTERM)
+	signal.Notify(exited, unix.SIGCHLD)
 	cmd := exec.Command(argv[0], argv[1:]...)
 	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
 	cmd.SysProcAttr = &unix.SysProcAttr{Setsid: true}
@@ -51,21 +55,28 @@ func supervise(argv []string, background bool) (int, error) {
 	if err := start(cmd); err != nil {
 		return 0, err
 	}
-	go func() {
-		<-ended
-		_ = unix.Kill(-cmd.Process.Pid, unix.SIGTERM) // it may have exited
-	}()
+	status, err := await(cmd.Process.Pid, exited, interrupted)
+	return status, errors.Join(err, endDescendants())
+}
+
+// await reaps children until the one with this ID has exited, and returns its status as a shell does.
+func await(job int, exited, interrupted <-chan os.Signal) (int, error) {
 	for {
 		var status unix.WaitStatus
-		pid, err := unix.Wait4(-1, &status, 0, nil)
+		pid, err := unix.Wait4(-1, &status, unix.WNOHANG, nil)
 		switch {
-		case err == unix.EINTR || err == nil && pid != cmd.Process.Pid:
 		case err != nil:
 			return 0, err
-		case status.Signaled():
+		case pid == job && status.Signaled():
 			return 128 + int(status.Signal()), nil
-		default:
+		case pid == job:
 			return status.ExitStatus(), nil
+		case pid == 0:
+			select {
+			case <-exited:
+			case <-interrupted:
+				return 128 + int(unix.SIGTERM), nil
+			}
 		}
 	}
 }
