@@ -352,7 +352,7 @@ func TestUsage(t *testing.T) {
 		}, Network, 0, false},
 		"counters that cover more than the window": {func(r *record.Run) { r.Hosts[0].SpanS *= 2 }, Cores, 0.163 / 2, true},
 		"a node without its process":               {func(r *record.Run) { r.Cluster.Nodes[2].Cost = nil }, Cores, 0, false},
-		"a log in memory":                          {func(r *record.Run) { r.Cluster.Durable = record.Memory }, IOPS, 0, true},
+		"a log in memory":                          {func(r *record.Run) { r.Cluster.Durable = record.Memory }, IOPS, 0, false},
 		"a log that nothing counts":                {func(r *record.Run) { r.Cluster.Durable = record.Written }, Disk, 0, false},
 		"syncs without sizes":                      {func(r *record.Run) { r.Conditions.Disk = nil }, Disk, 0, false},
 		"a device that three nodes share": {func(r *record.Run) {
@@ -367,6 +367,18 @@ func TestUsage(t *testing.T) {
 		c.edit(r)
 		if got, known := Busiest(r)[c.Resource]; known != c.known || !near(got, c.want) {
 			t.Errorf("%s: %s is %g (%t), want %g", name, c.Resource, got, known, c.want)
+		}
+	}
+}
+
+func TestBusyHostNamesOnlyAnExhaustedResource(t *testing.T) {
+	for iops, want := range map[int64]Resource{3000: "", 220: IOPS} {
+		a, _ := world{cores: 8, edit: func(_ Step, r *record.Run) {
+			slowWrites(r)
+			r.Conditions.Disk.IOPS, r.Hosts[0].Idle = iops, 0.4
+		}}.size(t, question(400, 1))
+		if s := a.States[0]; s.Latency[0].Finding != HostBusy || s.Needs == nil || s.First != want {
+			t.Errorf("with %d IOPS: %+v, want %q to run out first", iops, s, want)
 		}
 	}
 }

@@ -43,7 +43,7 @@ type State struct {
 	Reason string  `json:"reason,omitempty"`
 	// Needs lacks the resources that were not counted.
 	Needs map[Resource]Need `json:"needs,omitempty"`
-	// First is the resource with the highest use of its limit.
+	// First is the resource with the highest use of its limit. Beside a busy host, it must be nearly exhausted.
 	First Resource `json:"runs_out_first,omitempty"`
 	// Invalid has the codes of the verdicts that speak against the needs.
 	Invalid []string `json:"invalid,omitempty"`
@@ -145,6 +145,11 @@ func (s *Series) state(part Part, basis []Load, derive func([]Load) map[Resource
 				state.First = resource
 			}
 		}
+	}
+	// The limits are those of a host per node. Where the shared host ran out instead, a resource with room explains nothing.
+	hostBusy := slices.ContainsFunc(state.Latency, func(l Latency) bool { return l.Finding == HostBusy })
+	if hostBusy && state.Needs[state.First].Use() <= fullHost {
+		state.First = ""
 	}
 	return state
 }

@@ -97,11 +97,11 @@ func hostOf(r *record.Run, n record.Node) record.HostShare {
 	return record.HostShare{}
 }
 
-// diskUsage is unknown for a log in files that neither the emulator nor a device of the node's own has counted.
+// diskUsage is unknown unless the emulator or a device has counted it. Nothing counts the I/O of a node whose log is in memory.
 func diskUsage(r *record.Run, n record.Node) Usage {
 	switch e := r.Emulation; {
 	case r.Cluster.Durable == record.Memory:
-		return Usage{IOPS: 0, Disk: 0}
+		return Usage{}
 	case e != nil && e.Seconds > 0 && n.ID <= len(e.Syncs) && r.Cluster.Durable == record.Synced:
 		d := e.Syncs[n.ID-1]
 		if r.Conditions.Disk == nil || r.DiskUncounted() != "" {

@@ -25,16 +25,20 @@ type Report struct {
 	Products []sizing.Answer `json:"products"`
 }
 
-// Setting describes a load, with what any of its runs has recorded.
+// Setting describes a load, with what a run of it or of a share has recorded.
 func Setting(l sizing.Load, r *record.Run) string {
 	groups := plural.Count(l.Groups, "group")
 	if l.Active < l.Groups {
 		groups = fmt.Sprintf("%d of %s", l.Active, groups)
 	}
-	parts := []string{
-		fmt.Sprintf("%s req/s to %s", figures.Rate(float64(l.Rate)), groups), fmt.Sprintf("%.0f%% reads", 100*r.Knobs.Reads),
-		fmt.Sprintf("values of %d B", r.Knobs.MeanSize()), plural.Count(len(r.Cluster.Nodes), "node"),
+	parts := []string{fmt.Sprintf("%s req/s to %s", figures.Rate(float64(l.Rate)), groups)}
+	if r.Knobs.Arrival != "" {
+		parts = append(parts, "ARRIVAL="+r.Knobs.Arrival)
 	}
+	if r.Knobs.Burst > 1 {
+		parts = append(parts, fmt.Sprintf("BURST=%d", r.Knobs.Burst))
+	}
+	parts = append(parts, fmt.Sprintf("%.0f%% reads", 100*r.Knobs.Reads), fmt.Sprintf("values of %d B", r.Knobs.MeanSize()), plural.Count(len(r.Cluster.Nodes), "node"))
 	if apply := r.Cluster.Apply(); apply > 0 {
 		parts = append(parts, "APPLY="+record.ApplyText(apply))
 	}

@@ -43,7 +43,7 @@ func TestChooseSizesTheNodes(t *testing.T) {
 	l := sizingLab(t)
 	l.raftrig(sizingLine+"PRODUCTS=slow,fast RATE=4k RAFT_GROUPS=96").expect(0,
 		`^At 4k req/s, p99<5ms is met by fast; missed by slow\.$`,
-		`^fast +met +0.5 met +cores 15%\n- node 1 down +met `, `^fast +100% +0.6 +120 +0 +0 +-$`, `^fast +0.1/0.1/0.1 +20/100/0 `,
+		`^fast +met +0.5 met +cores 15%\n- node 1 down +met `, `^fast +100% +0.6 +120 +- +- +-$`, `^fast +0.1/0.1/0.1 +20/100/0 `,
 		`^slow +missed +0.5 missed at 50% +cores`, `^slow +\d+% +0.6 \(0.45-\S+\) +120 \(`, `^Needs from under 100% `)
 	if r, _ := l.onlySaved(); len(r.Runs) != len(l.made) {
 		t.Errorf("saved %v of %q", r.Runs, l.made)
@@ -85,6 +85,35 @@ func TestSizingStatus(t *testing.T) {
 	} {
 		t.Run(options, func(t *testing.T) { sizingLab(t).raftrig(sizingLine+options).expect(want.status, want.text) })
 	}
+}
+
+// No emulated disk implies a durability here, as on a fleet.
+func TestSizingMeasuresASyncedLog(t *testing.T) {
+	for _, c := range []struct{ env, line, want string }{
+		{"", "", record.Synced}, {"", " DURABLE=memory", record.Memory}, {"DURABLE=written\n", "", record.Written},
+	} {
+		l, got := sizingLab(t), ""
+		l.write(".env", c.env)
+		var said strings.Builder
+		status := runLine(t.Context(), l.root, strings.Fields(sizingLine+"PRODUCTS=fast RATE=400"+c.line), &said, &said, func(e *engine.Engine) study.Executor {
+			got = e.Options().Text(option.DURABLE)
+			return l.executor(e)
+		})
+		if status != 0 || got != c.want {
+			t.Errorf("%q: status %d with DURABLE=%s, want %s:\n%s", c.env+c.line, status, got, c.want, &said)
+		}
+	}
+}
+
+func TestSizingStatesItsArrivals(t *testing.T) {
+	l := sizingLab(t)
+	costs := l.edit
+	l.edit = func(job study.Job, run *record.Run) {
+		costs(job, run)
+		load := option.Set{}.With("BURST=10").With(job.Load...)
+		run.Knobs.Arrival, run.Knobs.Burst = load.Text(option.ARRIVAL), load.Int(option.BURST)
+	}
+	l.raftrig(sizingLine+"PRODUCTS=fast RATE=400 BURST=10").expect(0, `^400 req/s to 1 group, ARRIVAL=poisson, BURST=10, 0% reads`)
 }
 
 func TestStoredRateDoesNotSize(t *testing.T) {

@@ -46,6 +46,9 @@ func Run(ctx context.Context, c *study.Command) (render.Result, error) {
 	}
 	y := &strategy{command: c, window: c.Window(study.Default(c, fullWindow, quickWindow)), series: map[*study.Subject]*sizing.Series{}}
 	slo := study.Read(c, option.SLO, parseSLO, nil)
+	if !c.Options.Has(option.DURABLE) { // the products' own default, a log in memory, would size no disk
+		c.Knobs = append(c.Knobs, option.DURABLE.Is(record.Synced))
+	}
 	var err error
 	if _, y.subjects, err = c.Subjects(ctx); err != nil {
 		return nil, err
@@ -128,10 +131,14 @@ func (y *strategy) Report() (render.Result, error) {
 // Sizes implements study.Sizer. It omits the products whose runs prove nothing.
 func (y *strategy) Sizes() sizes.Report {
 	r := sizes.Report{Load: y.question.Load, SLO: y.slo.String()}
+	var runs []study.Result
 	for _, s := range y.subjects {
 		if len(s.Results) > 0 && !s.Violated() && !s.Changed() {
-			r.Products, r.Setting = append(r.Products, y.series[s].Size(s.Name)), sizes.Setting(y.question.Load, s.Results[0].Run)
+			r.Products, runs = append(r.Products, y.series[s].Size(s.Name)), append(runs, s.Results...)
 		}
+	}
+	if len(runs) > 0 { // an idle run has arrivals of its own
+		r.Setting = sizes.Setting(y.question.Load, runs[max(0, slices.IndexFunc(runs, isLoaded))].Run)
 	}
 	return r
 }

@@ -3,6 +3,7 @@ package size
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -48,7 +49,7 @@ func (y *strategy) Next(s *study.Subject) (study.Job, bool) {
 		job.Servers = []string{option.RAFT_GROUPS.Is(step.Groups)}
 	}
 	// A failure shows a limit, unless no load has run yet: the options or the product are then at fault.
-	job.Optional = step.Part == sizing.Idle && step.Load == y.question.Load && step.Groups > 1 || hasLoaded(s)
+	job.Optional = step.Part == sizing.Idle && step.Load == y.question.Load && step.Groups > 1 || slices.ContainsFunc(s.Results, isLoaded)
 	if job.Load = y.load(s, step); step.Part == sizing.Idle {
 		job.Load = idleLoad()
 	}
@@ -64,14 +65,7 @@ func idleLoad() []string {
 	return append(study.OpenLoop(1), option.ARRIVAL.Is(loadgen.Uniform), option.BURST.Is(1), option.SLO.Is(""), option.PRELOAD.Is(0), option.HISTORY.Is(0))
 }
 
-func hasLoaded(s *study.Subject) bool {
-	for _, r := range s.Results {
-		if !strings.HasSuffix(r.Kind, string(sizing.Idle)) {
-			return true
-		}
-	}
-	return false
-}
+func isLoaded(r study.Result) bool { return !strings.HasSuffix(r.Kind, string(sizing.Idle)) }
 
 // load has random arrivals and the whole state, as a service has, unless the user has selected otherwise.
 func (y *strategy) load(s *study.Subject, step sizing.Step) []string {
