@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -72,6 +73,9 @@ func Agent(stdin io.Reader, stdout io.Writer, root string) error {
 	defer Every(ctx, UseEvery(), func(context.Context) { used(root) })()
 	var rep wire.Reply
 	l, err := NewHost(root, req.Dir, "")
+	if err == nil {
+		err = checkNames(ctx, req, net.DefaultResolver.LookupHost)
+	}
 	if err == nil {
 		rep, err = l.Do(ctx, req)
 	}

@@ -177,6 +177,14 @@ func (s *SSHD) Unprivileged(t testing.TB) {
 	}
 }
 
+// OnLogin has each login run a script first, as a shell does ~/.bashrc.
+func (s *SSHD) OnLogin(t testing.TB, script string) {
+	t.Helper()
+	if err := os.WriteFile(filepath.Join(s.dir, "login"), []byte("as=\n"+script+"\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+}
+
 // Home is the folder of this host in which it runs the commands that a host is
 // given.
 func (s *SSHD) Home(host string) string { return filepath.Join(s.dir, "home", host) }

@@ -201,7 +201,8 @@ func (r *Transport) command(ctx context.Context, n inventory.Node, line string) 
 	if err := private(r.sockets); err != nil {
 		return nil, err
 	}
-	argv := append(r.argv(n), line)
+	// Readers skip the lines of a login script, whose last one may be unfinished.
+	argv := append(r.argv(n), "echo; "+line)
 	cmd := exec.CommandContext(ctx, argv[0], argv[1:]...)
 	// Ctrl-C at the terminal is for this process, which tells the other side;
 	// ssh in a group of its own does not get it.
@@ -239,8 +240,12 @@ func (r *Transport) explain(exit int, complaint string) error {
 		return fmt.Errorf("its host key has changed: if the host was recreated, remove %s; otherwise another host is using its address", where)
 	case strings.Contains(complaint, "Host key verification failed"):
 		return fmt.Errorf("its host key was not accepted: %s", last)
+	case strings.Contains(complaint, "Permission denied (") && encrypted(r.key):
+		return fmt.Errorf("it refused the login: SSH_KEY=%s is encrypted, and raftrig cannot ask for a passphrase: run ssh-add %s; if the ssh agent has the key, check SSH_USER=%s",
+			r.inv.SSHKey, shell.Arg(r.key), r.inv.SSHUser)
 	case strings.Contains(complaint, "Permission denied ("):
-		return fmt.Errorf("it refused the login: check SSH_USER=%s and SSH_KEY=%s (%s)", r.inv.SSHUser, cmp.Or(r.inv.SSHKey, "(not set)"), last)
+		key := cmp.Or(r.inv.SSHKey, "(not set; a default key with a passphrase requires ssh-add)")
+		return fmt.Errorf("it refused the login: check SSH_USER=%s and SSH_KEY=%s (%s)", r.inv.SSHUser, key, last)
 	case exit == 127:
 		return noAgentError(agent)
 	case exit == 126:

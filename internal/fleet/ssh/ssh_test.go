@@ -50,7 +50,7 @@ func TestExplain(t *testing.T) {
 		want      string
 	}{
 		{255, "ssh: connect to host 10.0.0.1 port 22: Connection timed out\r\n", "ssh: connect to host 10.0.0.1 port 22: Connection timed out"},
-		{255, "ubuntu@h: Permission denied (publickey).\r\n", "it refused the login: check SSH_USER=ubuntu and SSH_KEY=(not set) (ubuntu@h: Permission denied (publickey).)"},
+		{255, "ubuntu@h: Permission denied (publickey).\r\n", "it refused the login: check SSH_USER=ubuntu and SSH_KEY=(not set; a default key with a passphrase requires ssh-add) (ubuntu@h: Permission denied (publickey).)"},
 		{255, "@@@\n@    WARNING: REMOTE HOST IDENTIFICATION HAS CHANGED!     @\nOffending ECDSA key in /k:3\nHost key verification failed.\n", "its host key has changed: if the host was recreated, remove line 3 of /k; otherwise another host is using its address"},
 		{255, "No ED25519 host key is known for h and you have requested strict checking.\nHost key verification failed.\n", "its host key was not accepted: Host key verification failed."},
 		{127, "bash: line 1: raftrig/bin/fleet: No such file or directory\n", "raftrig/bin/fleet is missing there: run raftrig PRODUCT push"},
