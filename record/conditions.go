@@ -41,10 +41,18 @@ type Conditions struct {
 	ClientAt int `json:"client_at,omitempty"`
 	// Congestion is the TCP congestion control of all hosts; empty if it is the host's default.
 	Congestion string `json:"congestion,omitempty"`
+	// Model is the EmulatorModel that applied the conditions. It is 0 in older records, and for the
+	// plain delay of TOPOLOGY=netns.
+	Model int `json:"model,omitempty"`
 	// MeasuredRTTUS has the median of TCP round trips for each pair of nodes, in the order
 	// 1-2, 1-3, ..., 2-3, ..., taken when the network was created.
 	MeasuredRTTUS []float64 `json:"measured_rtt_us,omitempty"`
 }
+
+// EmulatorModel numbers the revisions that changed what equal conditions do to a product. Before
+// revision 2, TCP had no slow start after idle, a sync without DISK had no transfer time, and DISK
+// had no journal.
+const EmulatorModel = 2
 
 // SyncJitter is how far an emulated sync strays from its latency, up and down. Equal delays
 // would lock the nodes' loops in phase.
@@ -159,6 +167,9 @@ func (c Conditions) identity() string {
 	if c.Disk != nil && c.Disk.Interleaved {
 		words = append(words, "interleaved")
 	}
+	if c.Model > 0 {
+		words = append(words, fmt.Sprint("model ", c.Model))
+	}
 	return strings.TrimSpace(strings.Join(append(words, c.Congestion), " "))
 }
 
@@ -211,11 +222,14 @@ type NodeSyncs struct {
 	Count int64 `json:"count"`
 	// MeanUS is how long they were held.
 	MeanUS float64 `json:"mean_us"`
-	// Bytes and IOs are what they wrote. Like the fields below, they are only counted with DISK.
+	// Bytes and IOs are what they wrote. The IOs include those of the journal, and the bytes do not.
+	// Like the fields below, they are only counted with DISK.
 	Bytes int64 `json:"bytes,omitempty"`
 	IOs   int64 `json:"ios,omitempty"`
 	// Uncounted is the number of syncs whose size is a guess.
 	Uncounted int64 `json:"uncounted,omitempty"`
+	// Overlapping is the number of syncs that began while another was in progress.
+	Overlapping int64 `json:"overlapping,omitempty"`
 	// Use is the share of the time in which the disk was at its limits.
 	Use float64 `json:"use,omitempty"`
 }

@@ -20,6 +20,13 @@ type DiskLimits struct {
 	Interleaved bool `json:"interleaved,omitempty"`
 }
 
+const (
+	// MaxIOBytes is the most that one operation of an emulated disk writes, as on EBS.
+	MaxIOBytes = 256 << 10
+	// JournalIOs are the operations of a journal commit on ext4: the metadata, and then the commit block.
+	JournalIOs = 2
+)
+
 // option returns the value of DISK.
 func (d DiskLimits) option() string {
 	var items []string
@@ -88,4 +95,28 @@ func (r *Run) WriteAmplification() float64 {
 		total += float64(d.Bytes)
 	}
 	return total / values
+}
+
+// SerialIOPS returns the most operations per second that a node can issue at any load, if the run shows
+// that all its groups append to a log with one sync at a time. Otherwise it returns 0. The operations
+// of syncs larger than MaxIOBytes come on top.
+func (r *Run) SerialIOPS() (iops float64) {
+	if r.Knobs.Groups < 2 || r.Conditions == nil || r.Conditions.Model == 0 {
+		return 0
+	}
+	// With independent logs, about as large a share of the syncs overlaps as the share of the time in
+	// which one is in progress. Snapshots cause a few overlaps beside a single log.
+	const perSync, margin, significant = 1 + JournalIOs, 4, 20
+	for i, d := range r.emulatedDisks() {
+		if d.Count == 0 {
+			continue
+		}
+		expected := float64(d.Count) * min(1, float64(d.Count)*d.MeanUS/1e6/r.Emulation.Seconds)
+		scattered := d.IOs > perSync*d.Count+d.Bytes/MaxIOBytes
+		if scattered || expected < significant || margin*float64(d.Overlapping) > expected {
+			return 0
+		}
+		iops = max(iops, perSync/r.Conditions.Sync(i+1).Seconds())
+	}
+	return iops
 }

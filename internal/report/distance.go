@@ -37,7 +37,7 @@ func (b *board) family() string {
 	if c == nil || len(c.RTTUS) != 1 || b.p50 == nil || b.hasReads() {
 		return ""
 	}
-	return fmt.Sprint(rank.Key(b.place, "topology"), b.runs[0].profile(), b.rate, besidesRTT(c), c.Zones, c.Congestion, c.Disk != nil && c.Disk.Interleaved)
+	return fmt.Sprint(rank.Key(b.place, "topology"), b.runs[0].profile(), b.rate, besidesRTT(c), c.Zones, c.Model, c.Congestion, c.Disk != nil && c.Disk.Interleaved)
 }
 
 func besidesRTT(c *record.Conditions) []string {

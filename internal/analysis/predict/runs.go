@@ -138,7 +138,7 @@ func (rs *Runs) add(file string, r *record.Run) {
 		product: r.Product, file: file, build: r.Environment.Commit, started: r.Started, valid: r.Verdict.Valid, cold: r.Cold() != "",
 		workload: Workload{r.Cluster.Durable, id.Profile(), len(r.Cluster.Nodes), r.Knobs.Size, hostOf(r), profile.Departures(r.Cluster) != nil},
 		setup:    Setup{id["version"], id.Frontend(), clientOf(r.Knobs)},
-		table:    rank.Key(id.In(rank.SameTable), "topology"),
+		table:    fmt.Sprint(rank.Key(id.In(rank.SameTable), "topology"), r.Conditions.Model),
 		settings: rank.Key(id.In(rank.SameMedian&^rank.SameChart), "arrival", "burst"), // closed loops have neither
 	}
 	if x.workload.Nodes > 1 {

@@ -36,6 +36,8 @@ func (f files) conditions(dir, readme, results string) error {
 		return fmt.Errorf("%s: some latencies were repeated at %d writes/s and others at %d: measure all products alike", dir, rates[0], rates[1])
 	} else if hosts := rank.GroupBy(tuned.runs(), func(r *record.Run) string { return r.Environment.CPU }); len(hosts) > 1 && calibration.WriteUS > 0 {
 		return fmt.Errorf("%s: the latencies are from both %s and %s, but share one calibration: measure all products on one host", dir, hosts[0][0].Environment.CPU, hosts[1][0].Environment.CPU)
+	} else if models := rank.GroupBy(tuned.runs(), func(r *record.Run) string { return fmt.Sprint(r.Conditions.Model) }); len(models) > 1 {
+		return fmt.Errorf("%s: the latencies are from %d models of the emulator: measure all products alike", dir, len(models))
 	} else if len(rates) > 0 {
 		f.floorChart(filepath.Join(dir, "floor.svg"), tuned)
 		err = cmp.Or(f.table(readme, "conditions", tuned.headlines()), f.table(results, "conditions", tuned.detail(), tuned.origins()))

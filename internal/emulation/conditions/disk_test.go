@@ -55,6 +55,15 @@ func TestDiskModelIsPartOfTheIdentity(t *testing.T) {
 	}
 }
 
+func TestEmulatorModelIsPartOfTheIdentity(t *testing.T) {
+	r := record.Run{Conditions: &record.Conditions{RTTUS: []float64{1000}, Congestion: "cubic"}, Cluster: record.Cluster{Topology: "netns", Emulated: true}}
+	older := r.Identity().In(record.SplitsTables)
+	r.Conditions.Model = record.EmulatorModel
+	if older["topology"] != "netns (emulated: RTT=1ms cubic)" || len(older.Differences(r.Identity().In(record.SplitsTables))) == 0 {
+		t.Errorf("%v and %v", older, r.Identity())
+	}
+}
+
 // repeatsDisk checks that accepted options survive the trip through a repeat command.
 func repeatsDisk(t *testing.T, disk, sync string) (accepted bool) {
 	c, _ := parse("DISK="+disk, "SYNC_LATENCY="+sync)

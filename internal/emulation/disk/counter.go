@@ -26,6 +26,10 @@ var PositionalWrites = []uint32{unix.SYS_PWRITE64, unix.SYS_PWRITEV, unix.SYS_PW
 // Counter finds the pages that each sync of a node writes, which a tmpfs does not track. Its
 // methods may wait for the node's file locks, and are not safe for concurrent use.
 type Counter struct {
+	// Blind means that it is not shown the positional writes. It then cannot tell a seek from a write,
+	// and trusts only a position that keeps advancing.
+	Blind bool
+
 	began time.Time
 	// files become older when there are too many, and are forgotten unless they are used again.
 	files, older map[fileID]*file
@@ -44,6 +48,8 @@ type fileID struct {
 type file struct {
 	size, dataEnd, position int64
 	modified                unix.StatxTimestamp
+	// committed is the clock tick of the modification time that the journal has.
+	committed int64
 	// positionalEnd is the end of the farthest positional write.
 	positionalEnd int64
 	// inherited means that it predates the Counter, and has not been synced since.
@@ -67,11 +73,11 @@ func (c *Counter) Count(call Call) (w Write, isSync bool) {
 		c.write(call.Thread, fd, int64(call.Args[3]), c.vectorLength(call.Thread, call.Args[1], call.Args[2]))
 		return w, false
 	case unix.SYS_FSYNC, unix.SYS_FDATASYNC:
-		return c.sync(call.Thread, fd), true
+		return c.sync(call.Thread, fd, call.Number == unix.SYS_FSYNC), true
 	case unix.SYS_MSYNC:
 		return c.syncMapping(call.Thread, call.Args[0], call.Args[1]), true
 	}
-	return Write{Guessed: true}, true
+	return Write{Guessed: true, Commit: true}, true
 }
 
 func (c *Counter) file(st *unix.Statx_t) *file {
@@ -99,10 +105,11 @@ func (c *Counter) write(thread, fd int, offset int64, length uint64) {
 	}
 }
 
-func (c *Counter) sync(thread, fd int) Write {
+// sync with times is fsync, which unlike fdatasync also stores the modification time.
+func (c *Counter) sync(thread, fd int, times bool) Write {
 	st, ok := c.stat(thread, fd)
 	if !ok || !regular(st) {
-		return Write{Guessed: !ok}
+		return Write{Guessed: !ok, Commit: ok} // a directory is synced for its new entries
 	}
 	// Seeking in a duplicate of the descriptor would move the node's position.
 	own, ok := c.open(thread, "/fd/", fd)
@@ -115,18 +122,28 @@ func (c *Counter) sync(thread, fd int) Write {
 	if size < f.size {
 		f.dataEnd, f.position = min(f.dataEnd, size), min(f.position, size)
 	}
+	dataEnd := f.dataEnd
 	f.findAppends(own)
-	rewound := f.moveTo(min(c.position(thread, fd), size))
+	rewound := f.moveTo(min(c.position(thread, fd), size), c.Blind)
 	w := f.dirty.take()
 	if w.Bytes == 0 && size > 0 && (rewritten || rewound || size < f.size) {
 		w = Write{Bytes: PageSize, IOs: 1, Guessed: rewritten}
 	}
 	w.Guessed = (w.Guessed || rewound) && size > PageSize
 	// Otherwise, filling a hole would count the data behind it again.
-	f.dataEnd, f.positionalEnd = max(f.dataEnd, (min(f.positionalEnd, size)+PageSize-1)/PageSize*PageSize), 0
+	f.dataEnd, f.positionalEnd = max(f.dataEnd, pages(min(f.positionalEnd, size))*PageSize), 0
+	// A new size or a newly written block is metadata that even fdatasync needs to find the data.
+	grown := !f.inherited && (size != f.size || pages(f.dataEnd) > pages(dataEnd))
+	tick := (st.Mtime.Sec*1e9 + int64(st.Mtime.Nsec)) / clockTick
+	w.Commit = grown || times && tick != f.committed
+	if w.Commit {
+		f.committed = tick
+	}
 	f.size, f.modified, f.inherited = size, st.Mtime, false
 	return w
 }
+
+func pages(bytes int64) int64 { return (bytes + PageSize - 1) / PageSize }
 
 // findAppends marks what lies between the last end of the data and the next hole. Space from
 // fallocate and ftruncate is a hole until it is written, by any means.
@@ -141,7 +158,7 @@ func (f *file) findAppends(fd int) {
 
 // moveTo marks what the position has passed, which finds writes to zeroed and recycled files.
 // If it has moved back, the writes are assumed to have begun at the start.
-func (f *file) moveTo(position int64) (rewound bool) {
+func (f *file) moveTo(position int64, blind bool) (rewound bool) {
 	if position == 0 { // the descriptor was not used for plain writes
 		return false
 	}
@@ -154,8 +171,9 @@ func (f *file) moveTo(position int64) (rewound bool) {
 	if f.positionalEnd > 0 && !f.plain || position == from {
 		return false
 	}
-	if f.plain = true; !f.inherited {
+	if !f.inherited && (!blind || f.plain && !rewound) {
 		f.dirty.add(from, position)
 	}
+	f.plain = true
 	return rewound
 }

@@ -54,7 +54,7 @@ func (s *subject) writeAt(offset, n int) {
 func (s *subject) sync() Write { return s.call(unix.SYS_FDATASYNC, s.fd) }
 
 func (s *subject) expect(got Write, pages, ios int64, guessed bool) {
-	if s.Helper(); got != (Write{pages * PageSize, ios, guessed}) {
+	if s.Helper(); got != (Write{pages * PageSize, ios, guessed, got.Commit}) {
 		s.Errorf("%+v, want %d pages in %d operations, guessed %v", got, pages, ios, guessed)
 	}
 }
@@ -136,6 +136,20 @@ func TestSeekingIsNotWriting(t *testing.T) {
 			t.Errorf("the truncation to %d pages cost %+v", pages, w)
 		}
 	}
+}
+
+// Without its positional writes, that seek must not be charged as a sync of the whole file.
+func TestBlindCounterTrustsOnlyAnAdvancingPosition(t *testing.T) {
+	s := newSubject(t)
+	s.counter.Blind = true
+	s.must(s.file.WriteAt(make([]byte, 100*PageSize), 0))
+	s.expect(s.sync(), 100, 2, false)
+	s.must(s.file.Seek(0, io.SeekEnd))
+	s.expect(s.sync(), 0, 0, false)
+	s.must(s.file.Seek(10*PageSize, io.SeekStart))
+	s.expect(s.sync(), 1, 1, true)
+	s.write(5 * PageSize)
+	s.expect(s.sync(), 5, 1, false)
 }
 
 func TestOldDataIsNotWrittenAgain(t *testing.T) {

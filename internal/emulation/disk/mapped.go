@@ -43,6 +43,7 @@ func (c *Counter) syncMapping(thread int, address, length uint64) Write {
 	}
 	defer unix.Close(own)
 	f := c.file(st)
+	dataEnd, inherited := f.dataEnd, f.inherited
 	if length > maxCompared {
 		f.dirty.add(f.dataEnd-1, f.dataEnd) // an append usually begins in the last page
 		f.findAppends(own)
@@ -51,7 +52,7 @@ func (c *Counter) syncMapping(thread int, address, length uint64) Write {
 		c.findChanges(f, own, offset, offset+int64(length))
 	}
 	w := f.dirty.take()
-	w.Guessed = length > maxCompared
+	w.Guessed, w.Commit = length > maxCompared, !inherited && pages(f.dataEnd) > pages(dataEnd)
 	return w
 }
 

@@ -12,8 +12,9 @@ import (
 const (
 	// PageSize is the unit in which files are written.
 	PageSize = 4096
-	// maxIO is the most that one operation writes, as on EBS.
-	maxIO = 256 << 10
+	maxIO    = record.MaxIOBytes
+	// slowestIO is how long an operation of maxIO takes at the 125 MiB/s of gp3, in nanoseconds.
+	slowestIO = 2e6
 	// tailShare of the syncs are slow, so that their median is the p99 of all.
 	tailShare = 0.02
 	// stagger is the distance between two nodes' stalls, in periods. The golden ratio spreads
@@ -26,10 +27,13 @@ type Write struct {
 	Bytes, IOs int64
 	// Guessed means that the file was changed in a way that cannot be measured.
 	Guessed bool
+	// Commit means that the file system has to commit its journal too.
+	Commit bool
 }
 
 // Queue serves one node's syncs round-robin, one operation at a time, so that a small sync does
 // not wait for all of a large one. Without limits, none waits for another.
+// Without a throughput limit, a sync takes its latency for each maxIO, but at most slowestIO.
 //
 // Times are in nanoseconds. The queue runs on a clock that stands still during stalls.
 type Queue struct {
@@ -44,6 +48,7 @@ type Queue struct {
 	// operations. The first one's operation has been in progress since servedAt.
 	round    []pending
 	servedAt int64
+	journal  journal
 }
 
 // pending is what remains of a sync.
@@ -77,20 +82,31 @@ func NewQueue(c record.Conditions, node int, seed uint64) *Queue {
 	return q
 }
 
-// Submit returns when a sync that begins at a time completes, unless a later one delays it.
-// It calls postpone with the id and the new completion time of each sync that this one delays.
-func (q *Queue) Submit(id uint64, at int64, w Write, postpone func(id uint64, due int64)) (due int64) {
+// Submit returns when a sync that begins at a time completes, unless a later one delays it, and the
+// operations that it was charged. It calls postpone with the id and the new completion time of each
+// sync that this one delays.
+func (q *Queue) Submit(id uint64, at int64, w Write, postpone func(id uint64, due int64)) (due, charged int64) {
 	at = q.running(at)
 	q.advance(at)
 	ios := max(1, w.IOs) // a clean file still costs a flush
-	transfer := atRate(w.Bytes, q.limits.BytesPerS)
-	s := pending{id: id, ios: ios, left: q.reserve(at, transfer, atRate(ios, q.limits.IOPS))}
-	// The IOPS limit spaces operations, and so does not delay the first.
-	s.due = q.servedAt + max(q.drawLatency(), transfer, atRate(ios-1, q.limits.IOPS))
+	charged = ios
+	if w.Commit {
+		charged += q.journal.operations(at)
+	}
+	transfer, latency := atRate(w.Bytes, q.limits.BytesPerS), q.drawLatency()
+	s := pending{id: id, ios: ios, left: q.reserve(at, transfer, atRate(charged, q.limits.IOPS))}
+	if q.limits.BytesPerS == 0 && w.Bytes > maxIO {
+		transfer = int64(float64(w.Bytes) / maxIO * min(q.latency, slowestIO))
+	}
+	// The IOPS limit spaces operations, and so does not delay the first. The journal's operations delay
+	// only other syncs, because a measured latency includes them.
+	s.due = q.servedAt + max(latency, transfer, atRate(ios-1, q.limits.IOPS))
+	commitTime := latency
 	// It joins the end of the round, so each of its operations follows one of every other sync.
 	for i := range q.round {
 		other := &q.round[i]
 		s.due += other.occupies(ios)
+		commitTime += other.occupies(1)
 		if delay := s.occupies(other.ios - 1); delay > 0 {
 			other.due += delay
 			postpone(other.id, q.elapsed(other.due))
@@ -99,7 +115,10 @@ func (q *Queue) Submit(id uint64, at int64, w Write, postpone func(id uint64, du
 	if s.left > 0 {
 		q.round = append(q.round, s)
 	}
-	return q.elapsed(s.due)
+	if charged > ios {
+		q.journal.commit(at, min(commitTime, s.due-at))
+	}
+	return q.elapsed(s.due), charged
 }
 
 // reserve charges a sync to the limits, and returns how much longer the disk is now occupied.

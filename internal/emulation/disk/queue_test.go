@@ -24,7 +24,8 @@ func near(got, want int64, share float64) bool {
 
 // submit is for a sync that no later one delays.
 func submit(q *Queue, at int64, w Write) int64 {
-	return q.Submit(0, at, w, func(uint64, int64) { panic("a sync was postponed") })
+	due, _ := q.Submit(0, at, w, func(uint64, int64) { panic("a sync was postponed") })
+	return due
 }
 
 func sequential(bytes int64) Write { return Write{Bytes: bytes, IOs: (bytes + maxIO - 1) / maxIO} }
@@ -36,12 +37,13 @@ type timeline struct {
 }
 
 func (l *timeline) add(at int64, w Write) (index int) {
-	l.due = append(l.due, l.Submit(uint64(len(l.due)), at, w, func(id uint64, due int64) {
+	due, _ := l.Submit(uint64(len(l.due)), at, w, func(id uint64, due int64) {
 		if l.due[id] < at || due <= l.due[id] {
 			panic(fmt.Sprintf("at %d, a sync's completion moved from %d to %d", at, l.due[id], due))
 		}
 		l.due[id] = due
-	}))
+	})
+	l.due = append(l.due, due)
 	return len(l.due) - 1
 }
 
@@ -53,7 +55,7 @@ func TestLimits(t *testing.T) {
 			q, free, syncs := queueOf(1, &record.DiskLimits{IOPS: 500, BytesPerS: 20 << 20}), make([]int64, writers), int64(0)
 			for at := int64(0); at <= end; at = slices.Min(free) {
 				i := slices.Index(free, at)
-				free[i] = q.Submit(uint64(i), at, w, func(id uint64, due int64) { free[id] = due })
+				free[i], _ = q.Submit(uint64(i), at, w, func(id uint64, due int64) { free[id] = due })
 				if at > 0 {
 					syncs++
 				}
@@ -98,8 +100,20 @@ func TestLogInterleavesWithASnapshot(t *testing.T) {
 func TestWithoutLimitsNoSyncWaits(t *testing.T) {
 	q := queueOf(1, nil)
 	for at := range int64(10) {
-		if took := submit(q, at, sequential(16<<20)) - at; !near(took, ms, record.SyncJitter) {
+		if took := submit(q, at, sequential(maxIO)) - at; !near(took, ms, record.SyncJitter) {
 			t.Errorf("a sync took %d ns", took)
+		}
+	}
+}
+
+// A fast disk transfers faster, but a slow sync does not imply less throughput than that of gp3.
+func TestLargeSyncTakesItsTransferTime(t *testing.T) {
+	for syncUS, want := range map[float64]int64{100: 102_400_000, 2000: 2048 * ms, 50_000: 2048 * ms} {
+		for _, limits := range []*record.DiskLimits{nil, {IOPS: 1e6}} {
+			q := NewQueue(record.Conditions{SyncUS: []float64{syncUS}, Disk: limits}, 1, 1)
+			if took := submit(q, 0, sequential(256<<20)); took != want {
+				t.Errorf("at %v us with %v, 256 MiB took %d ns, want %d", syncUS, limits, took, want)
+			}
 		}
 	}
 }

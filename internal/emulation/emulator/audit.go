@@ -17,7 +17,7 @@ type audit struct {
 	realTime                           atomic.Bool
 	bytes, lost, congested, overflowed atomic.Int64
 	packetError, syncError             histogram
-	syncs, slowed, heldNS              [maxNodes]atomic.Int64
+	syncs, slowed, heldNS, overlapping [maxNodes]atomic.Int64
 	attached                           [maxNodes]atomic.Bool
 	diskBytes, diskIOs, uncounted      [maxNodes]atomic.Int64
 	// oldest is when the oldest sync in progress began, or 0. A Monitor resets longestNS.
@@ -30,7 +30,7 @@ func (a *audit) addSync(h heldSync, released instant) {
 	i, held := h.node-1, released-h.began
 	a.syncError.add(released - h.due)
 	a.diskBytes[i].Add(h.write.Bytes)
-	a.diskIOs[i].Add(max(1, h.write.IOs))
+	a.diskIOs[i].Add(h.write.IOs)
 	if h.write.Guessed {
 		a.uncounted[i].Add(1)
 	}
@@ -67,7 +67,7 @@ type Reading struct {
 	AtNS, CPUNS                        int64
 	Bytes, Lost, Congested, Overflowed int64
 	PacketError, SyncError             [buckets]int64
-	Syncs, Slowed, HeldNS              [maxNodes]int64
+	Syncs, Slowed, HeldNS, Overlapping [maxNodes]int64
 	SendingNS                          [maxNodes * maxNodes]int64
 
 	// DiskModeled means DISK. Without it, DiskBytes is an estimate that misses overwrites.
@@ -91,7 +91,7 @@ func (e *emulator) read() Reading {
 	}
 	for i := range maxNodes {
 		r.Syncs[i], r.Slowed[i], r.HeldNS[i] = a.syncs[i].Load(), a.slowed[i].Load(), a.heldNS[i].Load()
-		r.ShortestNS[i] = a.shortestNS[i].Load()
+		r.ShortestNS[i], r.Overlapping[i] = a.shortestNS[i].Load(), a.overlapping[i].Load()
 		r.Attached[i], r.DiskBytes[i], r.DiskIOs[i], r.Uncounted[i] = a.attached[i].Load(), a.diskBytes[i].Load(), a.diskIOs[i].Load(), a.uncounted[i].Load()
 	}
 	r.DiskModeled, r.BusyNS = e.disks.modeled, e.disks.busy()
@@ -114,6 +114,7 @@ func (r Reading) Since(earlier Reading, nodes int) record.Emulation {
 		e.Syncs = append(e.Syncs, record.NodeSyncs{Count: count, MeanUS: float64((r.HeldNS[i] - earlier.HeldNS[i]) / 1e3 / max(1, count))})
 		if s := &e.Syncs[i]; r.DiskModeled {
 			s.Bytes, s.IOs, s.Uncounted = r.DiskBytes[i]-earlier.DiskBytes[i], r.DiskIOs[i]-earlier.DiskIOs[i], r.Uncounted[i]-earlier.Uncounted[i]
+			s.Overlapping = r.Overlapping[i] - earlier.Overlapping[i]
 			s.Use = min(1, float64(r.BusyNS[i]-earlier.BusyNS[i])/float64(max(1, r.AtNS-earlier.AtNS)))
 		}
 	}

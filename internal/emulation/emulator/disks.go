@@ -22,6 +22,8 @@ type heldSync struct {
 	// extra is the part of due that a fault has added.
 	extra int64
 	write disk.Write
+	// descriptor has the low bits of the call's, without DISK.
+	descriptor uint8
 }
 
 // event is what another goroutine tells the loop about a listener or its sync.
@@ -33,6 +35,7 @@ type event struct {
 const (
 	attached = iota
 	counted
+	sampled
 	ended
 )
 
@@ -60,6 +63,7 @@ func newDisks(c record.Conditions, a *audit) (*disks, error) {
 	d := &disks{modeled: c.Disk != nil, audit: a, events: make(chan event, 256), bell: bell}
 	for i := range maxNodes {
 		d.queues[i], d.counters[i].Counter = disk.NewQueue(c, i+1, rand.Uint64()), disk.NewCounter(time.Now())
+		d.counters[i].Blind = !d.modeled
 	}
 	return d, err
 }
@@ -93,7 +97,6 @@ func (d *disks) receive(polled []unix.PollFd) {
 		switch l := d.listeners[i]; {
 		case p.Revents&unix.POLLIN != 0:
 			if h, call, ok := l.receive(); ok {
-				d.hold(h)
 				d.sample(h, call)
 			}
 		case p.Revents&unix.POLLHUP != 0:
@@ -111,6 +114,8 @@ func (d *disks) receive(polled []unix.PollFd) {
 			d.listeners = append(d.listeners, e.listener)
 		case counted:
 			d.hold(e.heldSync)
+		case sampled:
+			d.holdSampled(e.heldSync)
 		case ended:
 			d.detach(e.listener)
 		}
@@ -128,15 +133,22 @@ func (d *disks) hold(h heldSync) {
 	if h.extra = d.extra[h.node-1].Load(); h.extra > 0 {
 		d.audit.slowed[h.node-1].Add(1)
 	}
+	if slices.ContainsFunc(d.held, func(other heldSync) bool { return other.node == h.node }) {
+		d.audit.overlapping[h.node-1].Add(1)
+	}
 	d.mu.Lock()
-	h.due = d.queues[h.node-1].Submit(h.id, h.began, h.write, func(id uint64, due instant) {
+	h.due, h.write.IOs = d.queues[h.node-1].Submit(h.id, h.began, h.write, func(id uint64, due instant) {
 		for i := range d.held { // it is absent if its process has ended
 			if other := &d.held[i]; other.id == id && other.node == h.node {
 				other.due = due + other.extra
 			}
 		}
-	}) + h.extra
+	})
 	d.mu.Unlock()
+	h.due += h.extra
+	if !d.modeled {
+		h.write.Bytes = 0 // sample has accounted for them
+	}
 	d.held = append(d.held, h)
 }
 

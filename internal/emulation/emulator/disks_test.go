@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -19,6 +20,7 @@ import (
 	"raftrig/internal/system/capability"
 	"raftrig/internal/testkit/noise"
 	"raftrig/internal/testkit/short"
+	"raftrig/record"
 )
 
 // start returns the emulator's folder, which is on a tmpfs as the nodes' are.
@@ -58,7 +60,7 @@ func TestDiskChargesAppendsAndOverwrites(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer f.Close()
-	synced := func(_ int, err error) error { return errors.Join(err, f.Sync()) }
+	synced := func(_ int, err error) error { return errors.Join(err, unix.Fdatasync(int(f.Fd()))) }
 	// Each is a process of the same node, as after a restart.
 	if err := errors.Join(
 		<-emulatortest.AsNode(dir, 2, func() error { return synced(f.Write(make([]byte, 768<<10))) }),
@@ -71,8 +73,36 @@ func TestDiskChargesAppendsAndOverwrites(t *testing.T) {
 			v[signals.SyncShortest] > 0.024 && v[signals.SyncShortest] <= v[signals.SyncTime]/2
 	})
 	r, err := emulator.Read(dir)
-	if s := r.Since(emulator.Reading{}, 3).Syncs[1]; err != nil || s.Bytes != 1<<20 || s.IOs != 4 || s.Uncounted != 0 || s.Use == 0 {
+	if s := r.Since(emulator.Reading{}, 3).Syncs[1]; err != nil || s.Bytes != 1<<20 || s.IOs != 4+record.JournalIOs || s.Uncounted != 0 || s.Use == 0 {
 		t.Errorf("%+v, %v", s, err)
+	}
+}
+
+// Without DISK, a busy log's syncs are sampled. The bytes that those miss are charged later, and a
+// snapshot is charged at once. At 125 MiB/s, 16 MiB take 128 ms.
+func TestLargeSyncsTakeLongerWithoutDisk(t *testing.T) {
+	for name, sizes := range map[string][]int{"snapshot": {16 << 20}, "log": append(slices.Repeat([]int{64}, 12), 24<<20, 64)} {
+		dir := start(t, "SYNC_LATENCY=2ms")
+		if err := <-emulatortest.AsNode(dir, 2, func() error {
+			f, err := os.Create(dir + "/file")
+			for i := 0; i < len(sizes) && err == nil; i++ {
+				if _, err = f.Write(make([]byte, sizes[i])); i == len(sizes)-1 {
+					time.Sleep(60 * time.Millisecond) // the next sample is then due
+				}
+				err = errors.Join(err, f.Sync())
+			}
+			return errors.Join(err, f.Close())
+		}); err != nil {
+			t.Fatal(err)
+		}
+		var held float64
+		observeUntil(t, dir, func(v map[string]float64) bool {
+			held = v[signals.SyncTime]
+			return v[signals.Syncs] == float64(len(sizes))
+		})
+		if held < 0.127 {
+			t.Errorf("%s: the syncs were held for %v s", name, held)
+		}
 	}
 }
 
@@ -139,7 +169,8 @@ func TestDiskOnOneCore(t *testing.T) {
 	}
 }
 
-// fio, which knows nothing of the model, must find its limits within 10%.
+// fio, which knows nothing of the model, must find its limits within 10%. It overwrites files that it has
+// laid out before, so that the journal has no part.
 func TestFio(t *testing.T) {
 	short.Skip(t, "runs fio for a minute")
 	capability.Require(t, capability.Debian("fio", "fio"))
@@ -162,7 +193,7 @@ func TestFio(t *testing.T) {
 	} {
 		t.Run(c.disk+" "+c.job, func(t *testing.T) {
 			dir := start(t, "DISK="+c.disk)
-			fio := exec.Command("fio", strings.Fields("--output-format=json --name=job --size=16m --time_based --runtime=5 --fdatasync=1 --numjobs=4 --group_reporting "+c.job)...)
+			fio := exec.Command("fio", strings.Fields("--output-format=json --name=job --size=16m --time_based --runtime=5 --overwrite=1 --fdatasync=1 --numjobs=4 --group_reporting "+c.job)...)
 			fio.Dir, fio.Stderr = dir, os.Stderr
 			var result struct {
 				Jobs [1]struct{ Write struct{ IOPS float64 } }

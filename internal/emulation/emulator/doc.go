@@ -28,8 +28,8 @@
 //   - What syncfs writes is not found, nor are overwrites through a mapping that is synced with
 //     fsync.
 //
-// Without DISK, the diagnosis gets an estimate: no write is intercepted, and
-// each file is measured at most every 50 ms.
+// Without DISK, no write is intercepted, and a file that is synced often is measured only every 50 ms
+// while its syncs are small. That estimate serves the diagnosis, and the transfer time of large syncs.
 //
 // Two tests of make test-slow check the model. The first compares what fio achieves with the IOPS
 // and throughput limits. The second, which requires make build, compares the synced bytes with

@@ -150,6 +150,7 @@ func Emulate(netns, document string, stdout io.Writer) error {
 
 // pinTCP gives all hosts the same TCP on every machine, and returns its congestion control. A
 // route selects that, because a namespace may not make CUBIC its default where the host has another.
+// Slow start after idle stays on, as it is in every new namespace and on the EC2 fleet.
 func (n *Netns) pinTCP(ctx context.Context) (congestion string, err error) {
 	for _, congestion = range []string{"cubic", "reno"} {
 		script := ""
@@ -160,8 +161,7 @@ func (n *Netns) pinTCP(ctx context.Context) (congestion string, err error) {
 			break
 		}
 	}
-	// Otherwise latency would depend on idle periods.
-	return congestion, cmp.Or(err, n.onEachHost(func() error { return setTCP("tcp_slow_start_after_idle", "0") }))
+	return congestion, err
 }
 
 // medianRTT measures the round trip between two nodes, in microseconds, for about budget.

@@ -204,6 +204,7 @@ func (n *Netns) Up(ctx context.Context) (up NetnsUp, err error) {
 }
 
 func (n *Netns) applyConditions(ctx context.Context, up *NetnsUp) (err error) {
+	n.Conditions.Model = record.EmulatorModel
 	if n.Conditions.Congestion, err = n.pinTCP(ctx); err != nil {
 		return err
 	}

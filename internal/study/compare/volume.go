@@ -33,6 +33,7 @@ func ReadVolumes(dir string) (map[string]Volume, error) {
 		if !r.Conditions.Disk.Interleaved {
 			shared[r.Knobs.Mode] = "a disk without interleaved syncs"
 		}
+		shared["model"] = fmt.Sprint("emulator model ", r.Conditions.Model)
 		if r.Knobs.Mode == "open" {
 			shared["rate"] = fmt.Sprint("RATE=", r.Knobs.Rate)
 		}
