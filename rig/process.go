@@ -21,6 +21,7 @@ import (
 	"raftrig/internal/render/terminal"
 	"raftrig/internal/system/envargs"
 	"raftrig/internal/system/exit"
+	"raftrig/internal/system/interrupt"
 	"raftrig/internal/system/parent"
 	"raftrig/internal/text/secret"
 )
@@ -103,7 +104,7 @@ func (s Streams) run(ctx context.Context, c command) error {
 		if err := os.Chdir(c.dir); err != nil {
 			return err
 		}
-		return parent.Exec(path, c.argv, cmd.Environ())
+		return interrupt.HandOver(func() error { return parent.Exec(path, c.argv, cmd.Environ()) })
 	}
 	cmd.Stdout, cmd.Stderr = s.Stdout, s.Stderr
 	defer terminal.Relay(cmd)()

@@ -144,7 +144,7 @@ func helper(mode string, args []string) {
 	case "alone": // ROOT COMMAND...
 		os.Unsetenv(helperEnv)
 		a := netem.Alone{Root: args[0], Netns: netem.Netns{Prefix: "raftrig", Nodes: 3}, Argv: args[1:], Inside: []string{os.Args[0], "inside"}}
-		exit, err := a.Run()
+		exit, err := a.Run(context.Background())
 		if err != nil {
 			fmt.Println("none to be had:", err)
 		}

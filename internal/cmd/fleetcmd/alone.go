@@ -22,6 +22,7 @@ const spareHosts = 1
 // command on the shared hosts, but only if no cluster is running there.
 func alone(ctx context.Context, c *call) error {
 	why := errors.New("the hosts are reached over ssh")
+	disk := cmp.Or(os.Getenv("NODE_DISK"), c.inv.NodeDisk) // the inventory of an enclosing private fleet ignores the environment
 	if c.conditions != nil && c.inv.Transport != inventory.TransportLocal {
 		c.inv = inventory.Default() // conditions are emulated on this host
 	}
@@ -40,18 +41,20 @@ func alone(ctx context.Context, c *call) error {
 		if n.Nodes == 1 && (c.single || c.powerDisks || n.Conditions != nil) { // a network has at least two hosts
 			n.Nodes, n.Spares = 2, 1
 		}
-		a := netem.Alone{Root: c.root, Netns: *n, Argv: c.args, Inside: []string{n.Router[0], "inside"}}
+		a := netem.Alone{Root: c.root, Netns: *n, Disk: disk, Argv: c.args, Inside: []string{n.Router[0], "inside"}}
 		if c.powerDisks {
 			if lacks := power.Lacks(); lacks != "" {
 				return fmt.Errorf("cannot inject power-off here: %s", lacks)
 			}
 			a.Argv = append([]string{n.Router[0], "with-disks", c.root}, c.args...)
 		}
-		var exit int
-		if exit, why = a.Run(); why == nil && exit != 0 {
-			return exitStatus(exit)
-		}
-		if why == nil {
+		var status int
+		switch status, why = a.Run(ctx); {
+		case errors.Is(why, context.Canceled):
+			return why
+		case why == nil && status != 0:
+			return exitStatus(status)
+		case why == nil:
 			return nil
 		}
 		if missing := capability.PrivateFleet(); missing != "" { // unlike the failed call, it has the remedy
@@ -66,7 +69,10 @@ func alone(ctx context.Context, c *call) error {
 	}
 	limited, cancel := context.WithTimeout(ctx, opTimeout)
 	defer cancel()
-	if err := cmp.Or(fleet.Vacant(limited, c.inv, c.root), ctx.Err()); err != nil {
+	switch err := fleet.Vacant(limited, c.inv, c.root); {
+	case ctx.Err() != nil:
+		return ctx.Err()
+	case err != nil:
 		return fmt.Errorf("cannot isolate the command (%v), and %w", why, err)
 	}
 	if c.inv.Transport == inventory.TransportLocal {

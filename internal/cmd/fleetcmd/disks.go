@@ -1,6 +1,7 @@
 package fleetcmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"os"
@@ -32,14 +33,14 @@ func withDisks(ctx context.Context, args []string) error {
 	if _, err := f.Start(ctx, wire.Command{Argv: []string{os.Args[0], "serve-disks", "{root}"}, Settle: time.Millisecond}); err != nil {
 		return err
 	}
-	if proc.UntilTimeout(ctx, opTimeout, diskctl.Disks(args[0]).Served) != nil {
-		return errors.New("the simulated disks did not start")
+	if proc.UntilTimeout(ctx, opTimeout, diskctl.Disks(args[0]).Served) != nil || ctx.Err() != nil {
+		return cmp.Or(ctx.Err(), errors.New("the simulated disks did not start"))
 	}
 	return supervisor.Exec(args[1:], os.Environ())
 }
 
 // isolate gives the command power its namespaces. args are the root, and the command that runs there.
-func isolate(args []string) error {
+func isolate(ctx context.Context, args []string) error {
 	if len(args) < 2 {
 		return usagef("isolate: only raftrig power runs this command")
 	}
@@ -49,8 +50,8 @@ func isolate(args []string) error {
 	case done:
 		return exitStatus(status)
 	}
-	if err := power.Isolate(args[0]); err != nil {
-		return err
+	if err := power.Isolate(args[0]); err != nil || ctx.Err() != nil {
+		return cmp.Or(ctx.Err(), err)
 	}
 	return supervisor.Exec(args[1:], os.Environ())
 }

@@ -156,7 +156,7 @@ NON_VOTERS=1 puts further spares before those, which the client's add-non-voters
 CLIENTS=2 sets the number of clients that share a run; by default all that the inventory names.
 Locally they are processes, and netns up and alone give each a namespace.
 
-exit status: 0, 1 failure, 2 usage; client exits with its command's status
+exit status: 0, 1 failure, 2 usage, 130 interrupted; client exits with its command's status
 `
 
 // opTimeout bounds a verb that has no time-out of its own.
@@ -189,8 +189,14 @@ func Main() {
 	if status := exitStatus(0); errors.As(err, &status) {
 		os.Exit(int(status))
 	}
+	if err == context.Canceled {
+		err = errors.New("interrupted")
+	}
 	for _, line := range describe(err) {
 		fmt.Fprintln(record.Printable(os.Stderr), terminal.Error("fleet", line))
+	}
+	if ctx.Err() != nil {
+		os.Exit(exit.Interrupted)
 	}
 	if errors.As(err, new(exit.UsageError)) && !hosterror.Is(err) {
 		os.Exit(2)
@@ -401,7 +407,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	case "with-disks":
 		return withDisks(ctx, args[1:])
 	case "isolate":
-		return isolate(args[1:])
+		return isolate(ctx, args[1:])
 	case "serve-disks":
 		return serveDisks(args[1:])
 	case "inside": // the first process of alone

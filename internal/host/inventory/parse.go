@@ -66,7 +66,7 @@ func override(settings map[string]setting, getenv func(string) string) {
 		}
 		return changed
 	}
-	for _, key := range []string{"TRANSPORT", "SSH_USER", "SSH_KEY", "SSH_OPTS", "REMOTE_DIR"} {
+	for _, key := range []string{"TRANSPORT", "SSH_USER", "SSH_KEY", "SSH_OPTS", "REMOTE_DIR", "NODE_DISK"} {
 		set(key)
 	}
 	hosts := []string{"CLIENT"}

@@ -26,7 +26,7 @@ import (
 // that runs alone sees it.
 const AloneEnv = "run/.env"
 
-// aloneDisk is the size of each node's own disk, which is in memory as far as it is
+// aloneDisk is the default size of each node's own disk, which is in memory as far as it is
 // full. NATS wants a third more than the 1 GiB of its stream.
 const aloneDisk = "1536m"
 
@@ -37,14 +37,17 @@ const aloneDisk = "1536m"
 type Alone struct {
 	Root string // raftrig's folder, absolute
 	Netns
+	// Disk is NODE_DISK; empty for the default.
+	Disk string
 	Argv []string
 	// Inside is the command that has AloneInside called, with an argument more.
 	Inside []string `json:"-"`
 }
 
-// Run gives the command's exit status. An error means that this host gives no
-// namespaces, and that the command was not run.
-func (a *Alone) Run() (exit int, err error) {
+// Run gives the command's exit status. The error is context.Canceled if ctx ended or an interrupt came
+// before the command could handle it. Any other means that this host gives no namespaces, and that the
+// command was not run.
+func (a *Alone) Run(ctx context.Context) (status int, err error) {
 	text, err := json.Marshal(a)
 	if err != nil {
 		return 0, err
@@ -58,54 +61,66 @@ func (a *Alone) Run() (exit int, err error) {
 	envargs.HideIn(cmd)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
 	cmd.ExtraFiles = []*os.File{say}
-	why := make(chan []byte, 1)
-	go func() {
-		text, _ := io.ReadAll(said)
-		why <- text
-	}()
-	exit, err = InNamespaces(cmd, say)
-	if text := <-why; len(text) > 0 {
-		err = errors.New(string(text))
+	runtime.LockOSThread() // whose end would kill the namespaces
+	defer runtime.UnlockOSThread()
+	got := catch()
+	if err := startInNamespaces(cmd); err != nil {
+		return 0, err
 	}
-	return exit, err
+	// The first process ignores signals until it handles them, and has nothing to clean up until the command runs.
+	started := context.AfterFunc(ctx, func() { _ = cmd.Process.Kill() })
+	why, _ := io.ReadAll(said)
+	killed := !started()
+	go report(got, cmd.Process.Signal)
+	_ = cmd.Wait() // its state says all
+	switch status = cmd.ProcessState.ExitCode(); {
+	case killed, ctx.Err() != nil && string(why) != running, status == diedOfInterrupt:
+		return 0, context.Canceled
+	case string(why) != running:
+		return 0, errors.New(cmp.Or(string(why), "the first process of the namespaces exited unexpectedly"))
+	}
+	return status, nil
 }
 
+const (
+	// running is what the first process says once the command runs. Otherwise it says why not.
+	running = "running"
+	// diedOfInterrupt is its status if SIGINT killed the command, which then has said nothing.
+	// No command of raftrig has that status, and no signal leads to it.
+	diedOfInterrupt = 254
+)
+
 // InNamespaces runs a command with a network, mounts and processes that end with it, and
-// it with this process, by SIGKILL too. It gets the signals that this one gets, and the
-// files, which are closed here. It needs no root where the kernel lets users have
+// it with this process, by SIGKILL too. It gets the signals that this one gets, except for
+// Ctrl-C, which a terminal sends to both. It needs no root where the kernel lets users have
 // namespaces; an error says that it was not run.
-func InNamespaces(cmd *exec.Cmd, files ...*os.File) (exit int, err error) {
+func InNamespaces(cmd *exec.Cmd) (exit int, err error) {
+	runtime.LockOSThread() // whose end would be the signal's cause
+	defer runtime.UnlockOSThread()
+	if err := startInNamespaces(cmd); err != nil {
+		return 0, err
+	}
+	go passOn(catch(), cmd.Process.Signal)
+	_ = cmd.Wait() // its state says all
+	return cmd.ProcessState.ExitCode(), nil
+}
+
+// startInNamespaces closes the command's extra files here. The calling thread must be locked.
+func startInNamespaces(cmd *exec.Cmd) error {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: unix.CLONE_NEWNET | unix.CLONE_NEWNS | unix.CLONE_NEWPID, Pdeathsig: unix.SIGKILL}
 	if os.Geteuid() != 0 {
 		cmd.SysProcAttr.Cloneflags |= unix.CLONE_NEWUSER
 		cmd.SysProcAttr.UidMappings = []syscall.SysProcIDMap{{HostID: os.Geteuid(), Size: 1}}
 		cmd.SysProcAttr.GidMappings = []syscall.SysProcIDMap{{HostID: os.Getegid(), Size: 1}}
 	}
-	runtime.LockOSThread() // whose end would be the signal's cause
-	defer runtime.UnlockOSThread()
-	err = cmd.Start()
-	for _, f := range files {
+	err := cmd.Start()
+	for _, f := range cmd.ExtraFiles {
 		f.Close()
 	}
 	if err != nil {
-		return 0, fmt.Errorf("new namespaces: %w", err)
+		return fmt.Errorf("new namespaces: %w", err)
 	}
-	passOn(cmd.Process)
-	_ = cmd.Wait() // its state says all
-	return cmd.ProcessState.ExitCode(), nil
-}
-
-// passOn gives a process the signals that this one is sent. Ctrl-C a terminal sends to
-// both.
-func passOn(p *os.Process) {
-	signal.Notify(make(chan os.Signal, 1), unix.SIGINT)
-	got := make(chan os.Signal, 1)
-	signal.Notify(got, unix.SIGTERM, unix.SIGHUP)
-	go func() {
-		for sig := range got {
-			_ = p.Signal(sig)
-		}
-	}()
+	return nil
 }
 
 // AloneInside is the first process of the namespaces, whose end is that of all others.
@@ -122,15 +137,23 @@ func AloneInside(text string) {
 		fmt.Fprint(say, err)
 		os.Exit(1)
 	}
-	say.Close()
 	cmd := exec.Command(a.Argv[0], a.Argv[1:]...)
 	envargs.HideIn(cmd)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
+	early := make(chan os.Signal, 1)
+	signal.Notify(early, unix.SIGINT)
 	if err := cmd.Start(); err != nil {
+		fmt.Fprint(say, running) // the namespaces were not at fault
 		fmt.Fprintln(os.Stderr, "fleet: alone:", err)
 		os.Exit(1)
 	}
-	passOn(cmd.Process)
+	// An interrupt from before the start has missed the command, and must not count as received.
+	// Stop returns when all of those have been delivered.
+	signal.Notify(make(chan os.Signal, 1), unix.SIGINT)
+	signal.Stop(early)
+	go passOn(catch(interruptReport), cmd.Process.Signal)
+	fmt.Fprint(say, running)
+	say.Close()
 	// Orphans become this process's children.
 	for {
 		var ws unix.WaitStatus
@@ -139,6 +162,8 @@ func AloneInside(text string) {
 		case err == unix.EINTR || pid != cmd.Process.Pid && err == nil:
 		case err != nil:
 			os.Exit(1)
+		case ws.Signaled() && ws.Signal() == unix.SIGINT:
+			os.Exit(diedOfInterrupt)
 		case ws.Signaled():
 			os.Exit(128 + int(ws.Signal()))
 		default:
@@ -186,7 +211,7 @@ func (a *Alone) furnish() error {
 	if err != nil {
 		return err
 	}
-	env := a.Env(up.Delay) + "NODE_DISK=" + aloneDisk + "\n"
+	env := a.Env(up.Delay) + "NODE_DISK=" + cmp.Or(a.Disk, aloneDisk) + "\n"
 	if a.NonVoters > 0 {
 		env += fmt.Sprintf("NON_VOTERS=%d\n", a.NonVoters)
 	}
