@@ -56,7 +56,11 @@ func (c *call) onTemporary(turn *turn, use func(*Product, Streams) error) error 
 	if err := c.Supports(c.ctx); err != nil {
 		return err
 	}
-	c.notef("no %s cluster is running: starting a temporary one on empty data (up starts one that stays)", c.Name)
+	if c.options.From(option.PrivateFleet).Has(option.TOPOLOGY) { // it cannot see the clusters outside
+		c.notef("starting a temporary %s cluster on empty data, in this command's private fleet", c.Name)
+	} else {
+		c.notef("no %s cluster is running: starting a temporary one on empty data (up starts one that stays)", c.Name)
+	}
 	var used *Product
 	var result error
 	// The standard output is the run's alone, as on any other cluster.

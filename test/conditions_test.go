@@ -1,14 +1,20 @@
 package test
 
 import (
+	"bytes"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
+	"syscall"
 	"testing"
+	"time"
 
 	"raftrig/internal/system/capability"
+	"raftrig/internal/system/exit"
 	"raftrig/record"
 )
 
@@ -42,6 +48,59 @@ func TestConditionsAreRefusedEarly(t *testing.T) {
 	if out := r.dry(true, "fleet [client]", "hashiraft.client", "RTT=0.39ms"); strings.Contains(out, "alone") {
 		t.Error(out)
 	}
+	// A synced log needs an emulated disk in the private fleet of faults, which keeps the fleet's network.
+	if capability.PrivateFleet() == "" {
+		r.raftrig(0, `"node_zones":."zone-1","zone-2","zone-3".,"rtt_us":.390.,"sync_us":.2000.,"client_at":1`, "hashiraft", "faults", "DURABLE=synced")
+	}
+}
+
+// An interrupt ends the command while its fleet is being created, and once that runs the command, whether
+// it goes to the process group or to raftrig alone.
+func TestConditionsAreInterrupted(t *testing.T) {
+	capability.Require(t, capability.Network)
+	for _, c := range []struct {
+		// after is the number of processes in the chain below raftrig, which has become fleet alone.
+		after int
+		group bool
+	}{{1, true}, {1, false}, {2, true}, {2, false}} {
+		r := newCluster(t, "")
+		cmd := exec.Command("bin/raftrig", strings.Fields("hashiraft client RTT=20ms SYNC_LATENCY=4ms MODE=open RATE=100 MEASURE=10m")...)
+		var out bytes.Buffer
+		cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr = r.dir, slices.Concat(os.Environ(), r.env), &out, &out
+		cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+		if err := cmd.Start(); err != nil {
+			t.Fatal(err)
+		}
+		pid := cmd.Process.Pid
+		lost := time.AfterFunc(2*time.Minute, func() { _ = cmd.Process.Kill() })
+		for deadline := time.Now().Add(2 * time.Minute); !hasChain(pid, []string{"\x00inside\x00", "\x00client\x00"}[:c.after]) && time.Now().Before(deadline); {
+			time.Sleep(time.Millisecond)
+		}
+		if c.group {
+			pid = -pid
+		}
+		_ = syscall.Kill(pid, syscall.SIGINT)
+		_ = cmd.Wait() // its state says all
+		lost.Stop()
+		if cmd.ProcessState.ExitCode() != exit.Interrupted || !strings.Contains(out.String(), "interrupted") || strings.Contains(out.String(), "cannot be emulated") {
+			t.Errorf("%+v: %v:\n%s", c, cmd.ProcessState, &out)
+		}
+	}
+}
+
+// hasChain reports whether a child of a process has the first text in its command line, a child of that the second, and so on.
+func hasChain(pid int, texts []string) bool {
+	files, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/children", pid))
+	for i := 0; i < len(files) && len(texts) > 0; i++ {
+		children, _ := os.ReadFile(files[i])
+		for word := range strings.FieldsSeq(string(children)) {
+			child, _ := strconv.Atoi(word)
+			if line, _ := os.ReadFile("/proc/" + word + "/cmdline"); strings.Contains(string(line), texts[0]) && hasChain(child, texts[1:]) {
+				return true
+			}
+		}
+	}
+	return len(texts) == 0
 }
 
 // The same command line gets its conditions through raftrig and through make, as root and as a
@@ -91,9 +150,23 @@ func TestConditions(t *testing.T) {
 					t.Errorf("node %d: %+v", i+1, s)
 				}
 			}
-			if run.Conditions.Congestion == "" || len(run.Emulation.Syncs) != 3 || run.Emulation.Packets == 0 || strings.Contains(string(out), "bypassed") {
+			if run.Conditions.Congestion == "" || run.Conditions.Model != record.EmulatorModel || len(run.Emulation.Syncs) != 3 || run.Emulation.Packets == 0 || strings.Contains(string(out), "bypassed") {
 				t.Errorf("%+v, %+v:\n%s", run.Conditions, run.Emulation, out)
 			}
 		})
+	}
+}
+
+// The hosts of conditions have Linux's slow start after idle, as those of a netns fleet and of EC2 do, and
+// the disks that NODE_DISK asks for.
+func TestPrivateFleetKeepsTheFleetsSettings(t *testing.T) {
+	t.Parallel()
+	capability.Require(t, capability.Network)
+	r := newCluster(t, "")
+	cmd := exec.Command("bin/fleet", "alone", "-conditions", `{"rtt_us":[100]}`, "--", "sh", "-c",
+		"grep NODE_DISK run/.env && ip netns exec raftrig-1 cat /proc/sys/net/ipv4/tcp_slow_start_after_idle")
+	cmd.Dir, cmd.Env = r.dir, slices.Concat(os.Environ(), r.env, []string{"NODE_DISK=64m", "PATH=" + os.Getenv("PATH") + ":/usr/sbin:/sbin"})
+	if out, err := cmd.CombinedOutput(); err != nil || string(out) != "NODE_DISK=64m\n1\n" {
+		t.Errorf("%v:\n%s", err, out)
 	}
 }

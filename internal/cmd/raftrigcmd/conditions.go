@@ -8,8 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
-	"strings"
 
 	"raftrig/internal/emulation/conditions"
 	"raftrig/internal/option"
@@ -20,8 +18,8 @@ import (
 	"raftrig/rig"
 )
 
-// conditions returns what the command line asks to have emulated, or nil. They are not read
-// from .env, whose RTT describes a fleet that exists.
+// conditions returns what the command line asks to have emulated, or nil. The RTT of .env describes a
+// fleet that exists, so it counts only beside other conditions.
 func (s *session) conditions(goals []goal) (*record.Conditions, error) {
 	emulating := func(g goal) bool { return option.EMULATE.Row().AppliesTo(g.command) }
 	if !slices.ContainsFunc(goals, emulating) {
@@ -32,7 +30,7 @@ func (s *session) conditions(goals []goal) (*record.Conditions, error) {
 	} else if voters > 0 {
 		s.options = s.options.Without(option.CLUSTER).With(option.CLUSTER.Is(voters))
 	}
-	nodes, err := strconv.Atoi(s.options.OrDefault(option.CLUSTER))
+	nodes, err := s.voters()
 	if err != nil {
 		return nil, nil // fleet reports it
 	}
@@ -41,7 +39,7 @@ func (s *session) conditions(goals []goal) (*record.Conditions, error) {
 		given = given.Without(option.RTT)
 	}
 	compares := slices.ContainsFunc(goals, func(g goal) bool { return g.command == "compare" })
-	here := !s.remote() && !s.onNetns() || s.options.On(option.EMULATE)
+	here := !s.remote() && !s.onNetns() || s.options.On(option.EMULATE) && !s.inPrivateFleet()
 	sizes := slices.Contains(goals, goal{command: "choose"}) && option.SizesNodes(s.options.For("choose"))
 	if (sizes || compares && option.ComparesGroups(s.options.For("compare"))) && here && capability.PrivateFleet() == "" {
 		given = s.forGroups(given)
@@ -53,11 +51,17 @@ func (s *session) conditions(goals []goal) (*record.Conditions, error) {
 			given = given.With(option.CONDITIONS.Is(given.For("compare").OrDefault(option.CONDITIONS)))
 		}
 	}
-	c, err := conditions.Parse(s.withDisk(given, goals, nodes).ByName, nodes+max(0, s.options.Int(option.NON_VOTERS)))
+	if s.repeatsFleet(given) {
+		given = given.Without(option.RTT)
+	}
+	given = s.withDisk(given, goals, nodes)
+	members := nodes + max(0, s.options.Int(option.NON_VOTERS))
+	inherited := s.inherited(given, members)
+	c, err := conditions.Parse(given.With(inherited...).ByName, members)
 	switch {
 	case err != nil:
 		return nil, rig.UsageError{Err: err}
-	case c == nil || s.describesFleet(c):
+	case c == nil:
 		return nil, s.precheckZones(goals, nil)
 	case slices.ContainsFunc(goals, writesEnv):
 		return nil, exit.Usagef("%s: conditions have a fleet of their own: create or measure this one in a separate command", c)
@@ -102,13 +106,6 @@ func (s *session) choosesDurability() bool {
 	return stored.Value != "" && stored.Err == nil && !slices.ContainsFunc([]option.Key{option.CONDITIONS, option.SYNC_LATENCY, option.DISK}, s.options.Has)
 }
 
-// describesFleet reports whether the conditions only repeat the RTT with which make env created
-// the namespaces, as scripts do that give every command the same options.
-func (s *session) describesFleet(c *record.Conditions) bool {
-	file := s.inFile()
-	return strings.EqualFold(file.Text(option.TOPOLOGY), netns) && slices.Equal(c.Options(), []string{option.RTT.Is(file.Text(option.RTT))})
-}
-
 // selfContained refuses goals that need a cluster from before, or leave one for later. The
 // emulated hosts last only as long as the command line.
 func selfContained(goals []goal) error {
@@ -140,6 +137,9 @@ func (s *session) emulate(c *record.Conditions, goals []goal, words []string) er
 	if slices.Contains(goals, goal{command: "clean"}) {
 		s.say("warning: under conditions, clean sees only this command's own fleet: run it separately to clean this host")
 	}
+	if rtt, isNetns := s.netnsRTT(); isNetns && rtt > 0 {
+		s.say("the netns fleet cannot change its conditions, so this command has a private one: %s", c)
+	}
 	built, err := s.buildFor(goals)
 	if err != nil {
 		return err
@@ -157,7 +157,7 @@ func (s *session) emulate(c *record.Conditions, goals []goal, words []string) er
 		return err
 	}
 	var size []string
-	for _, k := range []option.Key{option.CLUSTER, option.NON_VOTERS, option.SPARES, option.CLIENTS} {
+	for _, k := range []option.Key{option.CLUSTER, option.NON_VOTERS, option.SPARES, option.CLIENTS, option.NODE_DISK} {
 		if value := s.options.Text(k); value != "" {
 			size = append(size, k.Is(value))
 		}

@@ -13,11 +13,10 @@ import (
 // withDisk adds the presets' sync latency to the given conditions, if the goals would otherwise
 // measure synced logs on the in-memory disks of a private fleet, where a sync takes no time.
 func (s *session) withDisk(given option.Set, goals []goal, nodes int) option.Set {
-	c, err := conditions.Parse(given.ByName, nodes+max(0, s.options.Int(option.NON_VOTERS)))
-	private := c != nil && !s.describesFleet(c) || s.isolatesFaults(goals, nodes)
+	private := len(givenConditions(given)) > 0 || s.isolatesFaults(goals, nodes)
 	ownDisk := s.options.Has(option.DATA_DIR) || slices.ContainsFunc([]option.Key{option.CONDITIONS, option.SYNC_LATENCY, option.DISK}, given.Has)
 	untimed := s.options.On(option.UNTIMED) || option.IsSearch(s.options.Text(option.FAULTS)) || option.IsAll(s.options.Text(option.FAULTS))
-	if err != nil || !private || ownDisk || untimed || !slices.ContainsFunc(goals, s.syncs) || capability.PrivateFleet() != "" {
+	if !private || ownDisk || untimed || !slices.ContainsFunc(goals, s.syncs) || capability.PrivateFleet() != "" {
 		return given
 	}
 	return given.With(option.SYNC_LATENCY.Is(conditions.Presets[0].Sync.String()))
@@ -28,7 +27,7 @@ func (s *session) withDisk(given option.Set, goals []goal, nodes int) option.Set
 func (s *session) isolatesFaults(goals []goal, nodes int) bool {
 	other := func(g goal) bool { return g.command != "faults" && g.command != "build" }
 	existing := s.options.Has(option.ENDPOINTS) || s.options.On(option.FOREIGN)
-	return !slices.ContainsFunc(goals, other) && nodes > 1 && !existing && !s.remote() && !s.onNetns()
+	return !slices.ContainsFunc(goals, other) && nodes > 1 && !existing && !s.remote() && !s.inPrivateFleet()
 }
 
 // syncs reports whether a goal gives some product DURABLE=synced.

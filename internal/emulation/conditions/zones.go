@@ -25,7 +25,7 @@ func ParseZones(s string) (zones []string, err error) {
 	}
 	for _, name := range zones {
 		if !zoneName.MatchString(name) {
-			return nil, fmt.Errorf("%q: expected a name per node, as in a,a,b,b,c: a letter, and up to 31 more letters, digits or hyphens", name)
+			return nil, fmt.Errorf("%q: expected a name per node, as in a,a,b,b,c: a letter and up to 31 more letters or digits, which -, _ or . may separate", name)
 		}
 		if slices.Contains(reservedNames, name) {
 			return nil, fmt.Errorf("%q is a word of fault scripts: choose another name, such as a", name)
