@@ -121,7 +121,13 @@ func (r *Run) checkScript(context.Context) error {
 	if r.script == nil {
 		return nil
 	}
-	return checkSteps(r.script.steps, r.knobs.Rate, r.product, r.cluster.System, r.nodes, r.target.Roster)
+	s, k := r.script, r.knobs
+	if err := checkSteps(s.steps, k.Rate, r.product, r.cluster.System, r.nodes, r.target.Roster); err != nil {
+		return err
+	}
+	// Only now are the nodes' settings known.
+	delays := faultrun.DelaysOf(r.emulation.conditions, r.target.Reported(r.nodes))
+	return fitWindow(&k.Config, s.steps, delays.Limit(s.stateBytes, k.Rate, s.steps))
 }
 
 // checkSteps refuses a script that this cluster cannot carry out. nodes are its members.
@@ -202,7 +208,8 @@ func (r *Run) faultOptions() faultrun.Options {
 		System: sys, Nodes: len(r.hosts), Roster: r.target.Roster, Watch: r.changes, Before: r.usage.saveServers,
 		Probe: r.groupProbe, Initial: r.nodes,
 		Script: s.steps, Maker: s.injector, Least: s.minWindow, StateBytes: s.stateBytes,
-		Rate: r.knobs.Rate, Seed: r.knobs.Seed, Phase: defaultElectionTimeout, Untimed: r.knobs.Untimed,
+		Delays: faultrun.DelaysOf(r.base.Conditions, r.base.Cluster),
+		Rate:   r.knobs.Rate, Seed: r.knobs.Seed, Phase: defaultElectionTimeout, Untimed: r.knobs.Untimed,
 		Durable: leader != nil && (leader.Durable == record.Written || leader.Durable == record.Synced),
 	}
 	for _, n := range r.nodes {

@@ -42,7 +42,7 @@ func (r *Run) inject(m *made) {
 			r.before()
 		}
 		r.news <- r.readExits(m)
-		ctx, cancel := context.WithTimeout(context.Background(), Making)
+		ctx, cancel := context.WithTimeout(context.Background(), r.making())
 		defer cancel()
 		asked := r.now()
 		f, leader, err := r.resolve(step, known)
@@ -57,7 +57,7 @@ func (r *Run) inject(m *made) {
 			r.lastLeader = cmp.Or(leader.Node, r.lastLeader)
 			m.aim(f, leader, from, impatient)
 			r.aimAtGroups(m, f)
-			m.prompt = min(max(leaderTimeout, 2*(from-asked)), calmTimeout)
+			m.prompt = min(max(leaderTimeout, 2*(from-asked)), r.within(calmTimeout))
 			r.stir()
 		}
 		var undo func(context.Context) error

@@ -48,9 +48,9 @@ func (r *Run) beginChange(m *made) {
 		m.BegunAtS = [2]float64{m.since.Seconds(), m.since.Seconds()}
 		return
 	}
-	down, lost, patience := r.Down, r.corrupted, attemptTimeout
+	down, lost, patience := r.Down, r.corrupted, r.within(attemptTimeout)
 	if r.dense() { // later steps wait for the plan
-		patience = longTimeout + calmTimeout
+		patience = r.within(longTimeout + calmTimeout)
 	}
 	ctx, cancel := r.changeContext()
 	r.changing, r.abort = m, cancel
@@ -192,7 +192,7 @@ func (c *change) carryOut(ctx context.Context) {
 	default:
 		c.Failure = err.Error()
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), attemptTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), c.within(attemptTimeout))
 	defer cancel()
 	if received != nil {
 		if t, err := received(ctx); err == nil {
@@ -216,7 +216,7 @@ func (c *change) join(ctx context.Context) (received func(context.Context) (faul
 		return nil, err
 	}
 	c.setMember(c.Added, true)
-	ctx, cancel := context.WithTimeout(context.Background(), Making)
+	ctx, cancel := context.WithTimeout(context.Background(), c.making())
 	defer cancel()
 	if received, err = c.Maker.StartSpare(ctx, c.Added); err != nil {
 		c.waitsFor = fmt.Sprintf("node %d could not be started: %v", c.Added, err)
@@ -301,7 +301,7 @@ func (c *change) requestRemoval(ctx context.Context) error {
 // handOver transfers the leadership away from the node that is to be removed, as an operator
 // would. If that fails, the removal causes an election.
 func (c *change) handOver(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
+	ctx, cancel := context.WithTimeout(ctx, c.within(attemptTimeout))
 	defer cancel()
 	asked := false
 	_ = c.await(ctx, func(nodes []loadgen.NodeStatus, leader loadgen.NodeStatus) string {
@@ -321,7 +321,7 @@ func (c *change) retire(node int) {
 	c.setMember(node, false)
 	c.stopping.Go(func() {
 		c.before()
-		ctx, cancel := context.WithTimeout(context.Background(), Making)
+		ctx, cancel := context.WithTimeout(context.Background(), c.making())
 		defer cancel()
 		if err := c.Maker.Retire(ctx, node); err != nil {
 			c.stopErr = fmt.Errorf("node %d could not be stopped: %w", node, err)
@@ -366,13 +366,13 @@ func (c *change) setMember(node int, member bool) {
 
 // request repeats a change until it succeeds.
 func (c *change) request(ctx context.Context, what loadgen.Change, node int) error {
-	timeout := attemptTimeout
+	timeout := c.within(attemptTimeout)
 	if what == loadgen.Promote { // it may include the catch-up
 		timeout = c.limit()
 	}
 	next := timeout
 	if c.brisk && what != loadgen.Promote { // a deposed leader may never answer
-		next = min(timeout, time.Second+3*c.Phase)
+		next = min(timeout, c.within(time.Second)+3*c.Phase)
 	}
 	lacks := fmt.Sprintf("node %d had not been %s", node, map[loadgen.Change]string{loadgen.Join: "added", loadgen.Promote: "promoted", loadgen.Remove: "removed"}[what])
 	if what == loadgen.Promote && c.CaughtUpS == nil {
@@ -401,7 +401,7 @@ func (c *change) request(ctx context.Context, what loadgen.Change, node int) err
 func (c *change) await(ctx context.Context, lacks func(nodes []loadgen.NodeStatus, leader loadgen.NodeStatus) string) error {
 	c.waitsFor = cmp.Or(c.waitsFor, "the members had not reported their status")
 	for {
-		short, cancel := context.WithTimeout(ctx, longTimeout)
+		short, cancel := context.WithTimeout(ctx, c.within(longTimeout))
 		nodes := c.status(short)
 		if cancel(); ctx.Err() != nil {
 			return ctx.Err()

@@ -46,9 +46,13 @@ func Cost(faults []record.Fault, res *loadgen.Result, c loadgen.Config, end time
 		}
 	}
 	gap := time.Duration(c.Burst) * time.Second / time.Duration(c.Rate)
+	var spacing time.Duration // the longest between two answers of a healthy cluster
+	if len(made) > 0 {
+		spacing = usualSpacing(between(due, 0, seconds(made[0].BegunAtS[0])), gap)
+	}
 	last := make([]int, len(made)) // each fault's figures cover those up to this one
 	for i, f := range made {
-		last[i] = lastOverlapping(made, i, func(at time.Duration) bool { return unavailableFor(answers, at, gap) > 0 })
+		last[i] = lastOverlapping(made, i, func(at time.Duration) bool { return unavailableFor(answers, at, spacing) > 0 })
 		from, next, calm := seconds(f.BegunAtS[0]), end, made[last[i]].CalmAtS
 		if last[i]+1 < len(made) {
 			next = min(next, seconds(made[last[i]+1].BegunAtS[0]))
@@ -101,7 +105,7 @@ func Cost(faults []record.Fault, res *loadgen.Result, c loadgen.Config, end time
 				f.RecoveredS = new((back - from).Seconds())
 			}
 		}
-		doubt(f, answers, res.Aways, gap, from, to, longest)
+		doubt(f, answers, res.Aways, spacing, from, to, longest)
 	}
 
 	// Each request that was lost belongs to one fault: the first in whose time it was
@@ -179,18 +183,30 @@ func available(endings []loadgen.Ending, end time.Duration) (answers []time.Dura
 	return answers
 }
 
-// unavailableFor returns how long an outage had lasted at a time, or 0 if there was none. gap is
-// the time between requests.
-func unavailableFor(answers []time.Duration, at, gap time.Duration) time.Duration {
-	if i, _ := slices.BinarySearch(answers, at); i > 0 && at-answers[i-1] > max(2*awayMost, 10*gap) {
+// usualSpacing returns the longest time between two answers that is no outage. gap is the time between
+// requests. A cluster that does not pipeline answers once per replication step, which even the
+// quickest of the writes before the first fault has taken.
+func usualSpacing(before []loadgen.Ending, gap time.Duration) time.Duration {
+	var step time.Duration
+	for _, e := range before {
+		if e.OK() && e.Kind() == loadgen.Write {
+			step = min(cmp.Or(step, e.Latency()), e.Latency())
+		}
+	}
+	return max(2*awayMost, 10*gap, stepsBehind*step)
+}
+
+// unavailableFor returns how long an outage had lasted at a time, or 0 if there was none.
+func unavailableFor(answers []time.Duration, at, spacing time.Duration) time.Duration {
+	if i, _ := slices.BinarySearch(answers, at); i > 0 && at-answers[i-1] > spacing {
 		return at - answers[i-1]
 	}
 	return 0
 }
 
 // doubt says of a fault why its figures are none.
-func doubt(f *record.Fault, answers []time.Duration, aways []loadgen.Away, gap, from, to, outage time.Duration) {
-	if already := unavailableFor(answers, from, gap); already > 0 {
+func doubt(f *record.Fault, answers []time.Duration, aways []loadgen.Away, spacing, from, to, outage time.Duration) {
+	if already := unavailableFor(answers, from, spacing); already > 0 {
 		f.StoredStatus = record.FaultDuringOutage
 		f.Err = fmt.Sprintf("the system had already been unavailable for %.1f s when it began", already.Seconds())
 		return

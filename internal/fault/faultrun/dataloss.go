@@ -35,9 +35,9 @@ func (r *Run) powerOff(ctx context.Context, f fault.Fault, n, leader int) (func(
 	}
 	return func(ctx context.Context) error {
 		err := undo(ctx)
-		electing, cancel := context.WithTimeout(r.running, min(startTime+3*r.Phase, Making/2))
+		electing, cancel := context.WithTimeout(r.running, min(r.within(startTime)+3*r.Phase, r.making()/2))
 		defer cancel()
-		for err == nil && wait.Sleep(electing, askForCalm) && r.leader(calmTimeout).Node == 0 {
+		for err == nil && wait.Sleep(electing, askForCalm) && r.leader(r.within(calmTimeout)).Node == 0 {
 		}
 		return errors.Join(err, undoRest(ctx))
 	}, nil
@@ -73,9 +73,9 @@ func (r *Run) excuse(nodes []int) {
 // majority is excused.
 func (r *Run) calmLimit() time.Duration {
 	if fault.CorruptsMinority(r.Roster.Voters(), r.excused) != nil {
-		return min(r.limit(), startTime+3*r.Phase+2*settled)
+		return min(r.limit(), r.within(startTime)+3*r.Phase+2*r.within(settled))
 	}
-	if r.Untimed && r.now()-r.since() >= r.limit() && r.now()-r.unacked < lingering { // an outage can only be judged under load
+	if r.Untimed && r.now()-r.since() >= r.limit() && r.now()-r.unacked < r.within(lingering) { // an outage can only be judged under load
 		return min(max(r.limit()+r.postponed, r.timing().Allowance(r.since(), r.now())), r.limit()+maxExtension)
 	}
 	return r.limit() + r.postponed

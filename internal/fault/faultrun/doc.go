@@ -20,6 +20,11 @@
 // membership change that no step made. On an existing cluster that is checked only for etcd, if it
 // permits listing its members.
 //
+// # Slow clusters
+//
+// The times on this page are those of a cluster without [Delays]. With them, each timeout, the time that
+// steady state must last and the lag that a follower may have grow by three replication steps.
+//
 // # Steady state
 //
 // If servers that cannot list their writes refused requests in most seconds before the first step, then

@@ -86,7 +86,7 @@ func (r *Run) watchGroups(nodes []loadgen.NodeStatus) {
 	if m := r.last(); m != nil && m.CalmAtS == nil && m.groups.before != nil {
 		m.groups.after = r.groups.reigns
 	}
-	if group, stalled := r.Probe.Stalled(stalledGroup); stalled {
+	if group, stalled := r.Probe.Stalled(r.within(stalledGroup)); stalled {
 		r.why = cmp.Or(r.why, fmt.Sprintf("group %d acknowledges no writes", group))
 	}
 }

@@ -59,7 +59,7 @@ func (s *service) note(asked, answered time.Duration, n loadgen.NodeStatus) {
 
 // timing returns the part of the evidence that determines the check's time limits.
 func (r *Run) timing() *liveness.Evidence {
-	e := &liveness.Evidence{Timeout: r.Phase, Transfer: r.limit() - Calm, Polls: map[int]liveness.Polls{}, CPU: r.cpu(), Voters: r.Roster.Members()}
+	e := &liveness.Evidence{Timeout: r.Phase, Transfer: r.Delays.transfer(r.StateBytes), Margin: r.margin(), Polls: map[int]liveness.Polls{}, CPU: r.cpu(), Voters: r.Roster.Members()}
 	if r.synced {
 		e.Durable = record.Synced
 	}

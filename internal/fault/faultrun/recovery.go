@@ -165,7 +165,7 @@ func (m *made) finished() bool {
 
 // poll asks the nodes once after the load has ended. It returns nil if ctx ends.
 func (r *Run) poll(ctx context.Context) []loadgen.NodeStatus {
-	short, cancel := context.WithTimeout(ctx, longTimeout)
+	short, cancel := context.WithTimeout(ctx, r.within(longTimeout))
 	defer cancel()
 	asked := r.now()
 	nodes := r.status(short)
@@ -185,7 +185,7 @@ func (r *Run) poll(ctx context.Context) []loadgen.NodeStatus {
 // converges reports whether all nodes are in service soon after the load.
 func (r *Run) converges(ctx context.Context) bool {
 	lags := func(id int) bool { return !r.service[id-1].serving }
-	for end := r.now() + leastCheck; r.now() < end; time.Sleep(askForCalm / 4) {
+	for end := r.now() + r.within(leastCheck); r.now() < end; time.Sleep(askForCalm / 4) {
 		if r.poll(ctx) == nil || !slices.ContainsFunc(fault.Without(r.Roster.Members(), r.Down), lags) {
 			return true
 		}
@@ -196,7 +196,7 @@ func (r *Run) converges(ctx context.Context) bool {
 // await polls the nodes after the load has ended, and returns those that do not recover.
 func (r *Run) await(ctx context.Context, last *made, verdict judge) (failed []int) {
 	began := r.now()
-	deadline := max(last.since+r.limit(), began+leastCheck)
+	deadline := max(last.since+r.limit(), began+r.within(leastCheck))
 	for i := range r.service {
 		r.service[i].outAt = began
 	}

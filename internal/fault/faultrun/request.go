@@ -50,16 +50,16 @@ type abandoned struct{ error }
 // tells a refusal from a failed attempt, but a refusal comes at once, whereas an attempt lasts an
 // election timeout or two.
 func (r *Run) transfer(ctx context.Context, leader, to int, impatient bool) error {
-	direct, limit := optional.Of(r.System).Transferrer, Making
+	direct, limit := optional.Of(r.System).Transferrer, r.making()
 	if leader == 0 {
 		direct = nil
 	}
 	if impatient && direct != nil {
-		limit = longTimeout + 3*r.Phase
+		limit = r.within(longTimeout) + 3*r.Phase
 	} else if impatient {
-		limit = attemptTimeout + 2*r.Phase
+		limit = r.within(attemptTimeout) + 2*r.Phase
 	}
-	ctx, cancel := context.WithTimeout(ctx, min(limit, Making))
+	ctx, cancel := context.WithTimeout(ctx, min(limit, r.making()))
 	defer cancel()
 	if direct == nil { // it may spend all its time on finding the leader
 		return r.System.TransferLeader(ctx, to)

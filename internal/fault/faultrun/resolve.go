@@ -47,7 +47,7 @@ func (o outlook) returning() ([]int, error) {
 // resolve finds the leader and a step's nodes. It waits for a slow leader, but not for nodes
 // that cannot answer.
 func (r *Run) resolve(step fault.Step, o outlook) (f fault.Fault, leader loadgen.NodeStatus, err error) {
-	timeouts := []time.Duration{2 * leaderTimeout, calmTimeout, longTimeout}
+	timeouts := []time.Duration{2 * leaderTimeout, r.within(calmTimeout), r.within(longTimeout)}
 	if o.dense {
 		timeouts = timeouts[:2]
 	} else if o.unreachable == nil {

@@ -63,7 +63,7 @@ func (r *Run) undecided(node int, since, now time.Duration) bool {
 // restart restarts nodes together, and returns those for which that succeeded.
 func (r *Run) restart(nodes []int) (restarted []int) {
 	within := func(f func(context.Context) error) error {
-		ctx, cancel := context.WithTimeout(context.Background(), Making)
+		ctx, cancel := context.WithTimeout(context.Background(), r.making())
 		defer cancel()
 		return f(ctx)
 	}

@@ -57,6 +57,8 @@ type Options struct {
 	Watch *MemberWatch
 	// StateBytes is how large the state may be. The time limits grow with it.
 	StateBytes int64
+	// Delays are those that are known before the run. The time limits grow with them too.
+	Delays Delays
 	// Durable means that the nodes keep their logs when all of them restart.
 	Durable bool
 	// Down are the nodes that were down before the run. They need not recover.
@@ -108,6 +110,10 @@ type Run struct {
 
 	synced             bool  // the nodes sync their logs
 	corrupted, excused []int // see excuse
+
+	baseline     baseline
+	measuredStep atomic.Int64 // the longer of its times, for other goroutines to read
+	emptySeconds int          // how many of the last seconds had no acknowledgement
 
 	overlaps int // the number of steps that began during a fault or an election
 	// The seconds before the first fault in which the load was sustained, and the others.
@@ -188,12 +194,13 @@ func New(o Options) *Run {
 }
 
 // Limit is how long a script waits for steady state, for a node to return to service, or
-// for a membership change, with a state of that size.
-func Limit(stateBytes int64) time.Duration {
-	return Calm + time.Duration(stateBytes/slowestTransfer)*time.Second
-}
+// for a membership change, with a state of that size and without Delays.
+func Limit(stateBytes int64) time.Duration { return Delays{}.Limit(stateBytes, 0, nil) }
 
-func (r *Run) limit() time.Duration { return Limit(r.StateBytes) }
+func (r *Run) limit() time.Duration { return r.delays().Limit(r.StateBytes, r.Rate, r.Script) }
+
+// making is Making for this cluster. It may include a node's start and an election.
+func (r *Run) making() time.Duration { return Making + stepsPerRecovery*r.delays().Step/2 }
 
 // patience with a node that does not respond after a fault.
 func (r *Run) patience() time.Duration { return r.limit() / 2 }
@@ -254,7 +261,7 @@ func (r *Run) guard() {
 	}
 	all := fault.Fault{Kind: fault.Guard, Nodes: r.Roster.Members()}
 	r.beside(func() func() {
-		ctx, cancel := context.WithTimeout(context.Background(), Making)
+		ctx, cancel := context.WithTimeout(context.Background(), r.making())
 		defer cancel()
 		undo, _ := r.Maker.Begin(ctx, all) // whatever it lacks, the first fault tells
 		return func() {
@@ -366,10 +373,10 @@ func (r *Run) act() (done bool) {
 		r.stop("")
 		return false
 	}
-	every, timeout, overlaps := askForCalm, calmTimeout, false
+	every, timeout, overlaps := r.pollPeriod(), r.within(calmTimeout), false
 	m := r.awaitingLeader()
 	if r.Probe != nil { // the status of many groups is costly, and the probe times their outages
-		every, timeout = max(every, time.Duration(len(r.groups.reigns))*askPerGroup), longTimeout
+		timeout = r.within(longTimeout)
 	} else if m != nil && r.timesElection() {
 		switch {
 		case m.elects && m.UndoneAtS == nil:
@@ -386,6 +393,11 @@ func (r *Run) act() (done bool) {
 		r.askAhead(m)
 	}
 	return false
+}
+
+// pollPeriod is the time between two polls while no election is timed.
+func (r *Run) pollPeriod() time.Duration {
+	return max(askForCalm, time.Duration(len(r.groups.reigns))*askPerGroup)
 }
 
 // stop the script and the load; what is there is undone. why is of the steps that are
@@ -471,7 +483,9 @@ func (r *Run) beginning() time.Duration {
 }
 
 // served says that requests are, and have been for a while since then.
-func (r *Run) served(since time.Duration) bool { return r.asked-max(r.unserved, since) >= settled }
+func (r *Run) served(since time.Duration) bool {
+	return r.asked-max(r.unserved, since) >= r.within(settled)
+}
 
 // servedDuring reports whether a whole second of requests has been acknowledged since a fault
 // began, by a new leader if the fault has removed the old one.
@@ -572,7 +586,7 @@ func (r *Run) end(m *made) {
 		}
 	}
 	r.beside(func() func() {
-		ctx, cancel := context.WithTimeout(context.Background(), Making)
+		ctx, cancel := context.WithTimeout(context.Background(), r.making())
 		defer cancel()
 		from := r.now()
 		err := undo(ctx)
@@ -613,7 +627,11 @@ func (r *Run) ask(timeout time.Duration) {
 	r.beside(func() func() {
 		at := r.now()
 		nodes := r.status(ctx)
+		took := r.now() - at
 		return func() {
+			if cluster.AllAnswer(nodes) {
+				r.noteBaseline(&r.baseline.status, took)
+			}
 			if !errors.Is(ctx.Err(), context.Canceled) {
 				r.answered(at, nodes)
 			}
@@ -642,11 +660,11 @@ func (m *made) overlap() time.Duration { return max(leaderTimeout, m.prompt/16) 
 
 // adapt lengthens the timeout when nodes that the fault has not hit were too slow for it:
 // the new leader would not be seen until the fault is undone.
-func (m *made) adapt(nodes []loadgen.NodeStatus) {
+func (m *made) adapt(nodes []loadgen.NodeStatus, longest time.Duration) {
 	if slices.ContainsFunc(nodes, func(n loadgen.NodeStatus) bool {
 		return errors.Is(n.Err, context.DeadlineExceeded) && !slices.Contains(m.Nodes, n.Node)
 	}) {
-		m.prompt = min(2*m.prompt, longTimeout)
+		m.prompt = min(2*m.prompt, longest)
 	}
 }
 
@@ -691,7 +709,7 @@ func (r *Run) answered(at time.Duration, nodes []loadgen.NodeStatus) {
 		r.why = cmp.Or(r.why, "a membership change is under way")
 	}
 	r.watchGroups(nodes)
-	away := at-r.asked > time.Second // the client was
+	away := at-r.asked > r.within(time.Second+r.pollPeriod()-askForCalm) // the client was
 	if r.why != "" || away {
 		r.restless = at
 	}
@@ -710,7 +728,7 @@ func (r *Run) answered(at time.Duration, nodes []loadgen.NodeStatus) {
 		return
 	}
 	for m := range r.electing {
-		m.adapt(nodes)
+		m.adapt(nodes, r.within(longTimeout))
 		m.elected(at, nodes)
 	}
 	if m.UndoneAtS != nil || m.step.Fault.Kind.ChangesMembers() {
@@ -772,21 +790,25 @@ func (r *Run) form() {
 		parent = r.running
 	}
 	r.beside(func() func() {
-		ctx, cancel := context.WithTimeout(parent, Making)
+		ctx, cancel := context.WithTimeout(parent, r.making())
 		defer cancel()
 		_ = r.Form(ctx) // or it is not calm, and says why
 		return func() {}
 	})
 }
 
-// slack is how far a node may be behind the leader, because answers are not simultaneous.
-func (r *Run) slack() uint64 { return uint64(r.Rate/10 + 10) }
-
 // Second tells of the load: it is not calm before requests are served as before the
 // first fault.
 func (r *Run) Second(s record.Second) {
 	tell := func() {
-		if s.OK == 0 {
+		r.emptySeconds++
+		if s.OK > 0 {
+			r.emptySeconds = 0
+			r.noteBaseline(&r.baseline.request, seconds(s.MeanUS/1e6))
+		}
+		// A slow cluster acknowledges in batches, which can be seconds apart.
+		silent := time.Duration(r.emptySeconds)*time.Second > r.margin()
+		if silent {
 			r.unacked = time.Duration(s.Second+1) * time.Second
 		}
 		if len(r.made) == 0 && s.OK < s.Offered*9/10 {
@@ -797,8 +819,8 @@ func (r *Run) Second(s record.Second) {
 		if len(r.made) == 0 && r.mayRefuse() {
 			r.refusals.add(s)
 		}
-		bad := s.OK == 0 || (s.Lost+s.Dropped > 0 || float64(s.Failed) > r.refusals.tolerated()*float64(s.OK+s.Failed)) && !r.saturated()
-		if !bad {
+		bad := silent || (s.Lost+s.Dropped > 0 || float64(s.Failed) > r.refusals.tolerated()*float64(s.OK+s.Failed)) && !r.saturated()
+		if !bad && s.OK > 0 {
 			r.acked = time.Duration(s.Second) * time.Second
 		}
 		if r.last() == nil && !r.spiked {

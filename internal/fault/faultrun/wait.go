@@ -20,7 +20,7 @@ func (r *Run) endWait() {
 		return
 	}
 	began := seconds(m.BegunAtS[0])
-	if (r.asked <= began || r.leaderless) && !r.due(began+min(Making, attemptTimeout+2*r.Phase)) {
+	if (r.asked <= began || r.leaderless) && !r.due(began+min(r.making(), r.within(attemptTimeout)+2*r.Phase)) {
 		return
 	}
 	m.since = r.now()

@@ -16,7 +16,9 @@ type Evidence struct {
 	// Timeout is the election timeout, and Transfer the time allowed for loading the state.
 	Timeout, Transfer time.Duration
 	NoPreVote         bool
-	Durable           string
+	// Margin is by how much long round trips, slow syncs and APPLY can delay an election or a reply.
+	Margin  time.Duration
+	Durable string
 	// AssumedTimeout means that Timeout was neither reported nor declared.
 	AssumedTimeout bool
 	// Unmodified means that the servers were not written for raftrig. They may change their voters by
@@ -181,10 +183,11 @@ func (p Polls) lastProgress() time.Duration {
 // bound is how long a running majority may take to serve, or a running node to make progress.
 // With an unknown timeout it is the least that any timeout allows, so it can only support a pass.
 func (e *Evidence) bound() time.Duration {
+	slower := e.Transfer + (boundElections * e.Margin).Truncate(time.Second)
 	if e.AssumedTimeout {
-		return minBound + e.Transfer
+		return minBound + slower
 	}
-	return max(boundTimeouts*e.Timeout, minBound) + e.Transfer
+	return max(boundTimeouts*e.Timeout, minBound) + slower
 }
 
 // retried returns when, after the steps that ended by a time, the nodes have tried to reach

@@ -20,7 +20,7 @@ var ErrVanished = errors.New("has vanished")
 
 const (
 	// boundTimeouts allows for about six elections in a row, since each takes one to two timeouts.
-	boundTimeouts = 10
+	boundTimeouts, boundElections = 10, 6
 	// minBound covers the timers that do not shrink with the election timeout, such as redialing.
 	minBound = 10 * time.Second
 	// maxBackoff limits the allowance for retries that slowed down during a fault.

@@ -181,7 +181,7 @@ func (e *Evidence) absence(a Absence) record.Property {
 	}
 	// One missed poll must not make a stuck node look silent.
 	last := polls[len(polls)-1]
-	for _, p := range polls.within(Span{a.At - 2*maxPollGap, a.At}) {
+	for _, p := range polls.within(Span{a.At - 2*(maxPollGap+e.Margin), a.At}) {
 		if p.Responds || p.Empty {
 			last = p
 		}

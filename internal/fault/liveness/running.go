@@ -64,7 +64,7 @@ func (e *Evidence) unresponsive(nodes []int, s Span) []Span {
 	for _, node := range nodes {
 		polls, known := e.Polls[node].within(s), s.From
 		for i := 1; i < len(polls); i++ {
-			if a, b := polls[i-1], polls[i]; (a.Responds || a.Empty) && (b.Responds || b.Empty) && b.From-a.From <= maxPollGap {
+			if a, b := polls[i-1], polls[i]; (a.Responds || a.Empty) && (b.Responds || b.Empty) && b.From-a.From <= maxPollGap+e.Margin {
 				unknown, known = append(unknown, Span{known, a.From}), b.From
 			}
 		}
