@@ -52,7 +52,7 @@ func (c *call) out() string { return cmp.Or(c.options.Text(option.OUT), "results
 
 // env passes the options to a program, and that this product needs no further build.
 func (c *call) env() []string {
-	return append(option.Strings(c.vars), c.origins().Env(), builtEnv+"="+c.Folder, hint.ProductEnv+"="+c.Argument())
+	return append(option.Strings(c.vars), c.origins().Env(), OwnEnv(c.own...), builtEnv+"="+c.Folder, hint.ProductEnv+"="+c.Argument())
 }
 
 // slowVerbs of fleet may be silent for seconds, and show no progress of their own.

@@ -55,6 +55,9 @@ func (c *call) faults() error {
 	if durable = c.faultDurability(durable); durable != "" {
 		options = append(options, "DURABLE="+durable)
 	}
+	if c.Product, err = c.WithOwn(options[len(c.vars):]...); err != nil {
+		return err
+	}
 	return c.inNamespaces(slices.Concat([]string{"alone"}, disks, []string{"--"}), "inject", options)
 }
 

@@ -2,6 +2,7 @@ package rig
 
 import (
 	"context"
+	"os"
 	"slices"
 	"strings"
 
@@ -39,16 +40,47 @@ func (c *call) movesData() bool {
 	return c.word("moved-data") != "" && !inside && c.takesFlags(c.ctx)
 }
 
-// warnOfIgnored says how the servers will differ from what the options suggest.
+// ownEnv has Product.own for the programs that a command runs, one option per line.
+const ownEnv = "RAFTRIG_OWN_OPTIONS"
+
+// WithOwn is With for options that a command has chosen, and not its user. No warning names them.
+func (p *Product) WithOwn(options ...string) (*Product, error) {
+	q, err := p.With(options...)
+	if err == nil {
+		q.own = slices.Concat(p.own, options)
+	}
+	return q, err
+}
+
+// OwnEnv returns the variable that tells another raftrig which of its options are those of WithOwn.
+func OwnEnv(options ...string) string {
+	return ownEnv + "=" + strings.Join(slices.Concat(inheritedOwn(), options), "\n")
+}
+
+func inheritedOwn() []string {
+	return strings.FieldsFunc(os.Getenv(ownEnv), func(r rune) bool { return r == '\n' })
+}
+
+// setByUser returns those of some options that have a value from the user.
+func (c *call) setByUser(names []string) []string {
+	own := slices.Concat(inheritedOwn(), c.own)
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool {
+		value := c.byUser().ByName(name)
+		return value == "" || slices.Contains(own, name+"="+value)
+	})
+}
+
+// warnOfIgnored says how the servers will differ from what the user's options suggest.
 func (c *call) warnOfIgnored() {
 	warn := func(applies bool, text string) {
 		if applies {
 			c.note("%s%s", terminal.WarningLabel(c.Name), text)
 		}
 	}
-	replaced := slices.DeleteFunc(c.replacedByConfig(), func(name string) bool { return !c.options.Has(option.Named(name)) })
+	replaced, ignored := c.setByUser(c.replacedByConfig()), c.setByUser(c.fields["ignored"])
+	flags := option.SERVER_FLAGS.String()
 	warn(len(replaced) > 0, "ignores "+strings.Join(replaced, ", ")+": put the settings in its SERVER_CONFIG")
-	warn(c.options.Has(option.SERVER_FLAGS) && c.ignores(option.SERVER_FLAGS.String()), "ignores SERVER_FLAGS: add $(call split,$(SERVER_FLAGS)) to SERVER_CMD in its Makefile")
-	warn(c.fields["ignored"] != nil, "has its own configuration file, and ignores "+strings.Join(c.fields["ignored"], ", "))
+	warn(len(c.setByUser([]string{flags})) > 0 && c.ignores(flags), "ignores SERVER_FLAGS: add $(call split,$(SERVER_FLAGS)) to SERVER_CMD in its Makefile")
+	warn(len(ignored) > 0, "has its own configuration file, and ignores "+strings.Join(ignored, ", "))
 	warn(c.movesData(), "has its own data directory, which clean does not know and later clusters may reuse: remove it yourself")
 }

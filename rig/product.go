@@ -28,6 +28,7 @@ type Product struct {
 
 	given []option.Var // as written
 	vars  []option.Var // canonical
+	own   []string     // those of them that a command has chosen; see WithOwn
 	uses  []string
 	cache *cache
 	held  *lease // on the cluster that Fresh has started

@@ -40,7 +40,7 @@ func TestOwnConfiguration(t *testing.T) {
 			} else {
 				r.env = append(r.env, "ETCD_CONFIG_FILE="+r.path("etcd.yml"))
 			}
-			run := r.recorded(line, "ignores DURABLE\n which clean does not know")
+			run := r.recorded(line, "ignores ELECTION_TIMEOUT\n which clean does not know")
 			c := run.Cluster
 			if c.Durable+c.Log != "" || len(c.Nodes[0].Settings) != 2 || run.Profile() != record.Custom || slices.Contains(c.Options, "ELECTION_TIMEOUT=3s") || run.Proof.KeepsLeader.Result != record.NotChecked {
 				t.Errorf("%+v\n%+v", c, run.Proof)

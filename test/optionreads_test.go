@@ -26,7 +26,7 @@ var (
 
 // readNoOption are the calls that only resemble a lookup.
 var readNoOption = []string{
-	`os.Getenv(builtEnv)`, `os.Getenv(goalsEnv)`, `os.Getenv(logsEnv)`, `os.Getenv("MAKELEVEL")`, `os.Getenv("MAKEFLAGS")`, `os.Getenv(rootEnv)`,
+	`os.Getenv(builtEnv)`, `os.Getenv(ownEnv)`, `os.Getenv(goalsEnv)`, `os.Getenv(logsEnv)`, `os.Getenv("MAKELEVEL")`, `os.Getenv("MAKEFLAGS")`, `os.Getenv(rootEnv)`,
 	`os.Getenv(v.Name)`, `os.Getenv(address.Name)`, // those of a product's own tool, such as etcdctl
 	`strings.HasPrefix(name, "NODE")`, `strings.HasPrefix(name, "CLIENT")`, // the order of a message
 	`add("SPIN_IDLE", id["server.spin"], 1)`, `add("THREADING", id["server.threading"], "dedicated")`, // labels

@@ -47,6 +47,8 @@ type Engine struct {
 	// used is set once the current cluster has had a run, after which it gets a pause.
 	used   bool
 	warned []string
+	// sides are the variables that Variant has returned, which are the user's.
+	sides []string
 }
 
 // Point is one setting of the load, run once.

@@ -70,6 +70,12 @@ func (e *Engine) Cold(ctx context.Context) (time.Duration, error) {
 // Variant gives the variables of make that start a side's servers: their flags or settings, a profile, a file, or
 // a build of their own with another version or folder of the library; as names the build.
 func (e *Engine) Variant(ctx context.Context, side, as string) ([]string, error) {
+	vars, err := e.variant(ctx, side, as)
+	e.sides = slices.Concat(e.sides, vars)
+	return vars, err
+}
+
+func (e *Engine) variant(ctx context.Context, side, as string) ([]string, error) {
 	flags, settings, err := option.ParseSide(side)
 	if err != nil {
 		return nil, err
@@ -138,6 +144,13 @@ func (e *Engine) Fresh(ctx context.Context, use func() error, vars ...string) er
 	defer func(p *rig.Product) { e.Product, e.Started = p, nil }(e.Product)
 	p, err := e.with()
 	if err != nil {
+		return err
+	}
+	own := slices.DeleteFunc(slices.Clone(e.Started), func(text string) bool {
+		v, _ := option.ParseVar(text)
+		return slices.Contains(e.sides, text) || e.Options().ByName(v.Name) == v.Value
+	})
+	if p, err = p.WithOwn(own...); err != nil {
 		return err
 	}
 	var said rig.Capture
