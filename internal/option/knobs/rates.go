@@ -2,6 +2,7 @@ package knobs
 
 import (
 	"errors"
+	"fmt"
 	"math"
 	"strings"
 
@@ -29,8 +30,11 @@ func (r *rate) Set(s string) (err error) {
 	}
 	r.Change = new(loadgen.RateChange)
 	// "10...5k" is a typing error and not a ramp to 0.5k.
-	if r.Change.RampTo, err = typed.Rate(to); err != nil || strings.HasPrefix(to, ".") || r.Change.RampTo == r.Rate {
+	r.Change.RampTo, err = typed.Rate(to)
+	if to == "" || strings.HasPrefix(to, ".") || err == nil && r.Change.RampTo == r.Rate {
 		return errors.New("expected a ramp between two different rates, such as 10k..100k")
+	} else if err != nil {
+		return fmt.Errorf("the end of the ramp: %w", err)
 	}
 	return nil
 }
