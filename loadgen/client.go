@@ -17,7 +17,8 @@ import (
 // submit it again.
 type Client interface {
 	// Ready says whether a leader is known. While it is not, open mode drops
-	// the requests that fall due and counts them; closed mode waits.
+	// the requests that fall due and counts them; closed mode waits. The reads of
+	// a LeaderlessReader go on.
 	Ready() bool
 
 	// Submit starts request id, which does op, and returns at once. False means
@@ -48,6 +49,12 @@ type Client interface {
 type Connector interface {
 	// Connections returns how many are up, and how many the client needs.
 	Connections() (up, want int)
+}
+
+// LeaderlessReader is a Client whose reads can be served while it is not Ready.
+type LeaderlessReader interface {
+	// ReadsWithoutLeader reports whether Submit would now send a read to a node that needs no leader for it.
+	ReadsWithoutLeader() bool
 }
 
 // Operation is what one request does. The rig decides it, the client encodes

@@ -346,6 +346,10 @@ func (l *lane) issue(t, now int64) {
 	count.Offered += burst
 	row.offered += burst
 	if !l.client.Ready() {
+		if l.readsWithoutLeader() {
+			l.issueReads(t, now, w)
+			return
+		}
 		count.DroppedNoLeader += burst
 		row.dropped += burst
 		l.ended(l.ops.next.Kind, burst, t, now, false)
@@ -451,12 +455,13 @@ func (l *lane) submitPending(now, end int64) {
 	if l.pending.len() == 0 {
 		return
 	}
-	if !l.client.Ready() {
+	onlyReads := !l.client.Ready()
+	if onlyReads && (l.ops.next.Kind == Write || !l.readsWithoutLeader()) {
 		l.blocking.end(now) // a wait for a leader is lag
 		return
 	}
 	any, batch := false, transmission{began: now}
-	for l.pending.len() > 0 {
+	for l.pending.len() > 0 && (!onlyReads || l.ops.next.Kind == Read) {
 		id := l.pending.front()
 		if any {
 			now = l.clock.Now()

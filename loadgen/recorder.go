@@ -75,6 +75,8 @@ type tally struct {
 	unservedReads int64 // of the measured one
 	missedReads   int64 // answered in the measured one, and found no value
 	backlog       int64
+	// droppedByKind counts those of the measured window's dropped requests that had a kind.
+	droppedByKind [2]int64
 
 	served [MaxReader]served // by node, from 1
 	// unservedSizes counts the window's writes that were sent and not acknowledged, by size.
@@ -351,6 +353,8 @@ func sum(tallies []tally) (t tally) {
 		t.ackedReads += x.ackedReads
 		t.unservedReads += x.unservedReads
 		t.missedReads += x.missedReads
+		t.droppedByKind[Write] += x.droppedByKind[Write]
+		t.droppedByKind[Read] += x.droppedByKind[Read]
 		for n, s := range x.served {
 			t.served[n].reads += s.reads
 			t.served[n].latencyUS += s.latencyUS

@@ -48,7 +48,7 @@ func (c Config) emptyPart() *Part {
 // numbers of a tally that are sums and maxima, for Part's encoding.
 func (t *tally) numbers() []*int64 {
 	all := []*int64{
-		&t.ackedReads, &t.unservedReads, &t.missedReads, &t.backlog, &t.carriedOver,
+		&t.ackedReads, &t.unservedReads, &t.missedReads, &t.backlog, &t.carriedOver, &t.droppedByKind[Write], &t.droppedByKind[Read],
 		&t.latencyMax, &t.serviceMax, &t.lagMax,
 		&t.away.total, &t.away.longest, &t.away.held, &t.away.due,
 		&t.silentFrom, &t.silentTo, &t.backpressure, &t.waited, &t.outOfRange, &t.violations, &t.eventsLeftOff,

@@ -216,7 +216,7 @@ func (c *Client) Submit(id uint32, op loadgen.Operation) bool {
 	if s.place != idle {
 		panic(fmt.Sprintf("id %d submitted while outstanding", id))
 	}
-	if !c.Ready() {
+	if !c.Ready() && (op.Kind != loadgen.Read || !c.ReadsWithoutLeader()) {
 		return false
 	}
 	s.op, s.tries, s.later = op, 0, 0

@@ -54,6 +54,12 @@ func (c *Client) reader() (n *node, turn int) {
 	return c.target, c.turn
 }
 
+// ReadsWithoutLeader implements loadgen.LeaderlessReader. A follower asks the leader for any read but a local one.
+func (c *Client) ReadsWithoutLeader() bool {
+	n, _ := c.reader()
+	return c.w.Consistency == loadgen.Local && c.opened && !c.closed && n != nil && n.reads
+}
+
 // stranded is how many requests n holds that only a leader would answer.
 func (n *node) stranded() int {
 	if n.reads && !n.leaving {

@@ -33,6 +33,10 @@ type reader struct {
 }
 
 func newReader(t *testing.T, c *cluster, from loadgen.ReadFrom, nodes ...int) *reader {
+	return newReaderAt(t, c, loadgen.Linearizable, from, nodes...)
+}
+
+func newReaderAt(t *testing.T, c *cluster, level loadgen.Consistency, from loadgen.ReadFrom, nodes ...int) *reader {
 	r := &reader{t: t, clock: clienttest.NewClock()}
 	var addrs []netip.AddrPort
 	for _, n := range c.nodes {
@@ -40,7 +44,7 @@ func newReader(t *testing.T, c *cluster, from loadgen.ReadFrom, nodes ...int) *r
 	}
 	var err error
 	r.Client, err = follow.New(loadgen.Wiring{
-		Slots: 6, Conns: 2, ReadFrom: from, Readers: loadgen.NewReaders(nodes...), Clock: r.clock,
+		Slots: 6, Conns: 2, Consistency: level, ReadFrom: from, Readers: loadgen.NewReaders(nodes...), Clock: r.clock,
 		Complete: func(_ uint32, how loadgen.Completion) { r.waiting--; r.ends[how.Node]++ },
 		Event:    func(record.Event) {},
 		Fail:     func(err error) { t.Error(err) },
@@ -132,6 +136,23 @@ func TestReadsFromNearest(t *testing.T) {
 	r.until(func() bool { return !r.Settled() })
 	r.read(0, 6)
 	r.want(0, [4]int{0, 0, 6, 0})
+}
+
+func TestOnlyLocalReadsGoOnWithoutALeader(t *testing.T) {
+	for _, level := range []loadgen.Consistency{loadgen.Local, loadgen.Linearizable} {
+		c := newCluster(t, 1)
+		r := newReaderAt(t, c, level, loadgen.FromAll, 1, 2, 3)
+		r.until(r.Settled)
+		c.nodes[0].stop()
+		r.until(func() bool { return !r.Ready() })
+		if r.ReadsWithoutLeader() != (level == loadgen.Local) || r.Submit(0, loadgen.Operation{Kind: loadgen.Write}) {
+			t.Fatalf("%v: the wrong requests are taken", level)
+		}
+		if level == loadgen.Local {
+			r.read(0, 6)
+			r.want(0, [4]int{0, 0, 3, 3})
+		}
+	}
 }
 
 func TestFollowerReadsAreOptional(t *testing.T) {
