@@ -37,6 +37,7 @@ type Step struct {
 	Fault     Fault
 	who, from []string
 	zones     map[string][]int // the nodes of those that are zones; see InZones
+	zoneOf    []string         // each node's, from node 1
 	// For how long; Held is until Heal, or until the script is over.
 	For  time.Duration
 	Held bool
@@ -98,7 +99,7 @@ var decimalComma = regexp.MustCompile(`\d+,\d+(%|[mµμu]?s|m|h)`)
 //	      | "add" | ( "remove" | "replace" ) one | "return"
 //	      | "rate" ( N"x" | RATE )          the offered rate; needs a TIME and "for"
 //	who   = one { "," one }
-//	one   = NUMBER | "zone" NAME | "leader" | "follower" | "nodes", which are all (others); behind from also "client"
+//	one   = NUMBER | "zone" ( NAME | "leader" | "follower" ) | "leader" | "follower" | "nodes", which are all (others); behind from also "client"
 //
 // "nodes from nodes" is every link between two nodes.
 // A node that is restarted or corrupted without "for" is started again at once. Case, spaces before
@@ -315,7 +316,7 @@ func parseWho(text string, nodes int, client bool) ([]string, error) {
 		case strings.HasPrefix(previous, zonePrefix) && one != "":
 			return nil, fmt.Errorf("%q: each zone requires the word zone, as in %s,zone %s", one, previous, one)
 		default:
-			return nil, fmt.Errorf("%q: expected node numbers separated by commas, leader, follower, nodes (all) or zone NAME%s", one, suggestion(one, "leader", "follower", "nodes", "zone"))
+			return nil, fmt.Errorf("%q: expected node numbers separated by commas, leader, follower, nodes (all), zone NAME or zone leader%s", one, suggestion(one, "leader", "follower", "nodes", "zone"))
 		}
 		previous = one
 	}
@@ -323,6 +324,7 @@ func parseWho(text string, nodes int, client bool) ([]string, error) {
 }
 
 var (
+	errNoLeader  = errors.New("there is no leader")
 	errNoMember  = errors.New("not a member")
 	errEmptyZone = errors.New("has no member")
 	errNonVoter  = errors.New("a permanent non-voter")
@@ -377,7 +379,11 @@ func (s Step) resolve(names []string, members, voters []int, leader int, taken [
 				add(id)
 			}
 		case strings.HasPrefix(name, zonePrefix):
-			inZone := Without(s.zones[name], Without(s.zones[name], members))
+			hosts, err := s.inZone(name, voters, leader)
+			if err != nil {
+				return nil, err
+			}
+			inZone := Without(hosts, Without(hosts, members))
 			if len(inZone) == 0 {
 				return nil, fmt.Errorf("%s %w by then: the members are %v", name, errEmptyZone, members)
 			}
@@ -385,7 +391,7 @@ func (s Step) resolve(names []string, members, voters []int, leader int, taken [
 				add(id)
 			}
 		case !slices.Contains(voters, leader):
-			return nil, errors.New("there is no leader")
+			return nil, errNoLeader
 		case name == "leader":
 			add(leader)
 		default: // the next behind the leader that is not taken yet

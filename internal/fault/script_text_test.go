@@ -44,7 +44,7 @@ func TestReadVariants(t *testing.T) {
 func TestReadNamesThePlace(t *testing.T) {
 	path := scriptFile(t, "# two steps\n1s kill 1 for 1s\n2s kill laeder\n")
 	for text, want := range map[string]string{
-		"@" + path:       `a.faults: line 3: "2s kill laeder": "laeder": expected node numbers separated by commas, leader, follower, nodes (all) or zone NAME; did you mean leader?`,
+		"@" + path:       `a.faults: line 3: "2s kill laeder": "laeder": expected node numbers separated by commas, leader, follower, nodes (all), zone NAME or zone leader; did you mean leader?`,
 		path:             "is a file: write @",
 		"1,5s kill 1":    "decimal point",
 		"1s lose 2,5% 1": "decimal point",

@@ -13,6 +13,12 @@ import (
 // zonePrefix begins the name of a zone among a step's nodes.
 const zonePrefix = "zone "
 
+// The zones that depend on who leads when a step begins. A zone that really has such a name goes first.
+const (
+	leadersZone   = zonePrefix + "leader"
+	followersZone = zonePrefix + "follower" // that of the next voter outside the leader's zone
+)
+
 var (
 	// endsInLetter matches zones that have a letter of their own, such as b and us-east-1b.
 	endsInLetter = regexp.MustCompile(`(?:^|[^a-z])([a-z])$`)
@@ -55,7 +61,7 @@ func (s Step) namedZones() (names []string) {
 func (s Script) InZones(zones []string) (Script, error) {
 	s = slices.Clone(s)
 	for i, step := range s {
-		s[i].zones = map[string][]int{}
+		s[i].zones, s[i].zoneOf = map[string][]int{}, zones
 		for _, name := range step.namedZones() {
 			nodes, err := nodesIn(name, zones)
 			if err != nil {
@@ -65,6 +71,33 @@ func (s Script) InZones(zones []string) (Script, error) {
 		}
 	}
 	return s, nil
+}
+
+// inZone returns the nodes of one of the step's zones, members or not, while a node leads.
+func (s Step) inZone(name string, voters []int, leader int) ([]int, error) {
+	if s.zones == nil || s.zones[name] != nil {
+		return s.zones[name], nil
+	}
+	at := slices.Index(voters, leader)
+	if at < 0 {
+		return nil, errNoLeader
+	}
+	beside := func(node int) (nodes []int) {
+		for i, zone := range s.zoneOf {
+			if strings.EqualFold(zone, s.zoneOf[node-1]) {
+				nodes = append(nodes, i+1)
+			}
+		}
+		return nodes
+	}
+	if name == leadersZone {
+		return beside(leader), nil
+	}
+	outside := Without(slices.Concat(voters[at:], voters[:at]), beside(leader))
+	if len(outside) == 0 {
+		return nil, errors.New("every voter is in the leader's zone")
+	}
+	return beside(outside[0]), nil
 }
 
 // nodesIn returns the nodes of a zone as a script names it: in full, or by a letter. If no zone has a
@@ -95,6 +128,8 @@ func nodesIn(name string, zones []string) ([]int, error) {
 		return nil, errNoZones
 	case nodes[name] != nil:
 		return nodes[name], nil
+	case name == leadersZone || name == followersZone:
+		return nil, nil // see inZone
 	case len(lettered) == 1:
 		return nodes[lettered[0]], nil
 	case len(lettered) > 1:

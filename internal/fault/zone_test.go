@@ -41,6 +41,11 @@ func TestZones(t *testing.T) {
 		"cut leader from zone a,client":    "[1] [0 2]",
 		"transfer to zone a":               "[2] []",
 		"transfer to zone b":               "[3] []",
+		"kill zone leader":                 "[1 2] []",
+		"kill Zone Follower for 1s":        "[3 4] []",
+		"cut zone leader from zone c":      "[1 2] [5]",
+		"transfer to zone follower":        "[3] []",
+		"kill leader's zone":               "or zone leader",
 
 		"kill zone d":            `"0s kill zone d": there is no zone d: the nodes are in zone a, zone b and zone c`,
 		"kill zone":              "expected a zone's name",
@@ -75,6 +80,9 @@ func TestZonesOfAFleet(t *testing.T) {
 		{"us-east-1a,us-west-2a,us-west-2b", "a", "write zone us-east-1a or zone us-west-2a"},
 		{"East,West,EAST", "east", "[1 3]"},
 		{"2,1,2", "2", "[1 3]"},
+		{"a,a,a", "follower", "every voter is in the leader's zone"},
+		{"a,leader,b", "leader", "[2]"},
+		{",,", "leader", "the nodes have no zones"},
 		{"a,,a", "a", "the zone of node 2 is unknown: set NODE2_ZONE"},
 		{",,", "a", "the nodes have no zones: add ZONES=a,b,c"},
 	} {
