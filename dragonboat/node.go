@@ -101,7 +101,7 @@ func (n *node) startReplica() error {
 		ShardID:      n.shardID,
 		CheckQuorum:  !o.IsStock(),
 		PreVote:      !o.IsStock(),
-		ElectionRTT:  n.ticks(o.ElectionTimeout) + 1, // the first may come at once
+		ElectionRTT:  n.electionTicks(),
 		HeartbeatRTT: n.ticks(n.settings.heartbeat),
 		WaitReady:    !n.grouped(), // several groups load their states at the same time
 		Quiesce:      n.settings.quiesce,
@@ -321,6 +321,19 @@ func (n *node) stopProposing() bool {
 	serve.Until(limit, n.queue.empty)
 	n.asking.Wait()
 	return true
+}
+
+// electionTicks has one more than the timeout, because the first may come at once.
+func (n *node) electionTicks() uint64 { return n.ticks(n.options.ElectionTimeout) + 1 }
+
+// QuiesceAfter is how long the library lets a group be idle before it stops its heartbeats; 0 is forever.
+// The node's status reports that.
+func (n *node) QuiesceAfter() time.Duration {
+	const idleTimeouts = 20 // fixed in the library's quiesceState
+	if !n.settings.quiesce {
+		return 0
+	}
+	return idleTimeouts * time.Duration(n.electionTicks()) * n.tick()
 }
 
 // PreVote is off by the library's default. The node's status then reports that.

@@ -13,6 +13,9 @@ type Fault struct {
 	// Line of the script, and the nodes that it was done to.
 	Line  string `json:"line"`
 	Nodes []int  `json:"nodes,omitempty"`
+	// LeaderNotHit is set if the step names zones or nodes by number, and the leader was not among those
+	// that it took out. The same line is then another event than in a run in which it hit the leader.
+	LeaderNotHit bool `json:"leader_not_hit,omitempty"`
 	// Older records lack these two, and StoredStatus is only set with Err: read them through
 	// Kind and Status.
 	StoredKind   string      `json:"kind,omitempty"`
@@ -29,6 +32,9 @@ type Fault struct {
 	// while writes were not are no answers.
 	OutageS    float64 `json:"outage_s"`
 	OutageOpen bool    `json:"outage_open,omitempty"`
+	// ReadOutageS is the longest time between two answered reads in the same period. It is nil unless
+	// the run's reads required no leader.
+	ReadOutageS *float64 `json:"read_outage_s,omitempty"`
 	// Groups is nil unless the cluster had several Raft groups. OutageS is then that of the worst one.
 	Groups *GroupOutages `json:"groups,omitempty"`
 	// LostS is how many of the requests due in that time were not acknowledged, as time
@@ -95,6 +101,15 @@ type Exit struct {
 func (f Fault) Name() string {
 	_, name, _ := strings.Cut(f.Line, " ")
 	return name
+}
+
+// Event is the Name, and whether the step has missed the leader. Only faults with the same Event
+// may be pooled or compared.
+func (f Fault) Event() string {
+	if f.LeaderNotHit {
+		return f.Name() + ", leader not hit"
+	}
+	return f.Name()
 }
 
 // Died says which nodes did not come back by themselves; empty when all did.

@@ -1,5 +1,9 @@
 package record
 
+// QuiesceAfter is the name of the server setting that says after how long an idle Raft group stops
+// its heartbeats. A server whose groups never do that does not report it.
+const QuiesceAfter = "quiesce-after"
+
 // GroupsSeen describes the measured window of a cluster with several Raft groups, which count from 0.
 // Knobs.Groups has their number.
 type GroupsSeen struct {
@@ -32,9 +36,13 @@ type GroupOutages struct {
 	Led      int     `json:"led"`
 	MedianS  float64 `json:"median_s"`
 	LongestS float64 `json:"longest_s"`
-	// OthersS is the longest outage of any other group, and OtherElections how many of those changed their term.
-	OthersS        float64 `json:"others_s"`
-	OtherElections int     `json:"other_elections"`
+	// OthersS is the longest outage that the probe saw in any other group. The probe visits those only
+	// now and then, so their longest outage lies between that and OthersAtMostS. That bound is 0 in
+	// older records, and if the outage of one of them had not ended.
+	OthersS       float64 `json:"others_s"`
+	OthersAtMostS float64 `json:"others_at_most_s,omitempty"`
+	// OtherElections is how many of the other groups changed their term.
+	OtherElections int `json:"other_elections"`
 	// Worst is the group with the longest outage of all.
 	Worst int `json:"worst"`
 	// Unserved counts the groups whose outage had not ended, so that their figures are lower bounds.

@@ -232,6 +232,9 @@ func (c *command) settings(p Program, node gateway.Replica) map[string]string {
 	if n, ok := node.(interface{ PreVote() bool }); ok && !n.PreVote() {
 		reported["pre-vote"] = "false" // the liveness check then expects returning followers to cause elections
 	}
+	if n, ok := node.(interface{ QuiesceAfter() time.Duration }); ok && n.QuiesceAfter() > 0 {
+		reported[record.QuiesceAfter] = n.QuiesceAfter().String() // a run with idle groups then waits that long
+	}
 	return reported
 }
 

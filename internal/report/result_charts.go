@@ -128,7 +128,7 @@ func (e *result) outageDots(runs []*run) template.HTML {
 	for _, own := range subjects {
 		for _, x := range own {
 			for _, f := range results.Where(x.Rec.Faults, func(f record.Fault) bool { return f.Err == "" }) {
-				label := f.Name()
+				label := f.Event()
 				if len(subjects) > 1 {
 					label = e.subject(x) + ": " + label
 				}

@@ -108,7 +108,7 @@ func Timeline(run *record.Run, fine bool) []Moment {
 
 // faultText has the fault and whom it was done to.
 func faultText(f record.Fault) string {
-	text := f.Name()
+	text := f.Event()
 	if len(f.Nodes) > 0 {
 		text += " (node " + listing.Join(f.Nodes, ", ") + ")"
 	}

@@ -5,10 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"raftrig/internal/cluster"
 	"raftrig/internal/fault/groupprobe"
 	"raftrig/internal/render/terminal"
+	"raftrig/internal/system/wait"
 	"raftrig/internal/text/hint"
 	"raftrig/internal/text/listing"
 	"raftrig/loadgen"
@@ -42,6 +44,32 @@ func (r *Run) balanceLeaders(ctx context.Context) error {
 	return nil
 }
 
+// awaitQuiescence lets the groups that get no load reach the state in which they would stay.
+func (r *Run) awaitQuiescence(ctx context.Context) error {
+	pause := timeToQuiesce(r.knobs.Config, r.nodes)
+	if pause == 0 {
+		return nil
+	}
+	r.console.note(fmt.Sprintf("waiting %v for the idle groups to quiesce", pause))
+	defer terminal.Begin("waiting for the idle groups to quiesce")()
+	wait.Sleep(ctx, pause)
+	return r.awaitLeader(ctx)
+}
+
+// timeToQuiesce is 0 unless a run has idle groups on nodes that suspend those.
+func timeToQuiesce(c loadgen.Config, nodes []loadgen.NodeStatus) time.Duration {
+	var longest time.Duration
+	for _, n := range nodes {
+		after, _ := time.ParseDuration(n.Settings[record.QuiesceAfter])
+		longest = max(longest, after)
+	}
+	if longest == 0 || c.ActiveGroups == 0 || c.ActiveGroups >= c.Groups {
+		return 0
+	}
+	// Libraries count that time in ticks, of which a busy node loses some.
+	return (longest + longest/10 + time.Second).Truncate(time.Second)
+}
+
 // recordGroups records where the groups' leaders were, and how many changed in the window.
 func (r *Run) recordGroups(_ context.Context, run *record.Run) {
 	if run.Groups == nil || r.window.closed == nil {
@@ -58,7 +86,7 @@ func (r *Run) recordGroups(_ context.Context, run *record.Run) {
 	}
 }
 
-// startGroupProbe makes a fault run write to every group, whatever its load does.
+// startGroupProbe makes a fault run measure the outage of every group, whatever its load does.
 func (r *Run) startGroupProbe(context.Context) (_ observer, err error) {
 	if r.script == nil || r.knobs.Groups <= 1 {
 		return observer{}, nil

@@ -45,6 +45,7 @@ var preparation = []func(*Run, context.Context) error{
 	(*Run).checkDurability,
 	(*Run).reachNodeHosts,
 	(*Run).warmCompilers,
+	(*Run).awaitQuiescence, // after the last step that writes to every group
 	(*Run).gatherClients,
 
 	// From here on, r.nodes is the status from which the run starts.

@@ -1,6 +1,7 @@
 package faultcost
 
 import (
+	"math"
 	"slices"
 	"strconv"
 
@@ -21,7 +22,7 @@ func (d *Product) groupRows() (rows [][]string) {
 			c.Fault, strconv.Itoa(int(led)),
 			middle(of(func(g record.GroupOutages) float64 { return g.MedianS })),
 			middle(of(func(g record.GroupOutages) float64 { return g.LongestS })),
-			middle(of(func(g record.GroupOutages) float64 { return g.OthersS })),
+			othersOutage(c.Groups),
 			strconv.Itoa(elections),
 		})
 	}
@@ -29,4 +30,14 @@ func (d *Product) groupRows() (rows [][]string) {
 		return nil
 	}
 	return slices.Insert(rows, 0, []string{"outages by group", "groups led", "median", "longest", "longest of others", "most elections of others"})
+}
+
+// othersOutage is the range in which the median lies, because the probe only samples those groups.
+func othersOutage(samples []record.GroupOutages) string {
+	seen := middle(results.Map(samples, func(g record.GroupOutages) float64 { return g.OthersS }))
+	bounds := results.Map(samples, func(g record.GroupOutages) float64 { return g.OthersAtMostS })
+	if slices.Contains(bounds, 0) {
+		return results.AtLeast.Relation() + seen
+	}
+	return seen + " to " + strconv.FormatFloat(math.Ceil(100*results.Median(bounds))/100, 'f', 2, 64)
 }

@@ -12,11 +12,17 @@ type medians struct {
 	P50DuringMS []float64 `json:"p50_during_ms,omitempty"`
 	// P50AtLeast means that some of P50DuringMS are lower bounds.
 	P50AtLeast bool `json:"p50_during_at_least,omitempty"`
+	// ReadOutageS has a sample for each run whose reads required no leader.
+	ReadOutageS []float64 `json:"read_outage_s,omitempty"`
 }
 
 var mediansCSV = []string{"p50_before_ms", "p50_during_ms", "p50_during_at_least"}
 
 func (m *medians) noteMedians(f record.Fault) {
+	if f.ReadOutageS != nil {
+		m.ReadOutageS = append(m.ReadOutageS, *f.ReadOutageS)
+		slices.Sort(m.ReadOutageS)
+	}
 	if f.P50BeforeUS > 0 && f.P50DuringUS > 0 {
 		m.P50BeforeMS, m.P50DuringMS = append(m.P50BeforeMS, f.P50BeforeUS/1e3), append(m.P50DuringMS, f.P50DuringUS/1e3)
 		m.P50AtLeast = m.P50AtLeast || f.P50DuringAtLeast

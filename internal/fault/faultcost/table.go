@@ -157,6 +157,9 @@ func (d *Product) samples() (lines []string) {
 		if n := len(c.NotMade); n > 0 {
 			lines = append(lines, fmt.Sprintf("%s: %d of %d without figures: %s", c.Fault, n, n+len(c.OutageS), c.NotMade[0]))
 		}
+		if len(c.ReadOutageS) > 0 {
+			lines = append(lines, fmt.Sprintf("%s: local reads were unavailable for %s s", c.Fault, middle(c.ReadOutageS)))
+		}
 		if n := len(c.Loops); n > 0 {
 			lines = append(lines, fmt.Sprintf("%s: %d of %d times a %s", c.Fault, n, len(c.OutageS), c.Loops[0]))
 		}
@@ -271,6 +274,9 @@ func Worst(run *record.Run) string {
 		}
 	}
 	text += fmt.Sprintf(", worst %s s", seconds(worst.OutageS))
+	if worst.LeaderNotHit {
+		text += ", leader not hit"
+	}
 	if worst.ElectedS != nil {
 		text += fmt.Sprintf(", elected %s s", seconds(*worst.ElectedS))
 	}

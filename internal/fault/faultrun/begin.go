@@ -52,10 +52,12 @@ func (r *Run) inject(m *made) {
 		f.For = timedByHost(step)
 		from := r.now()
 		noTarget := err != nil && (leader.Node > 0 || mayLackLeader(step))
+		missed := err == nil && leader.Node > 0 && !f.Hits(leader.Node, r.Roster.Voters())
 		r.news <- func() {
 			r.synced = r.synced || leader.Durable == record.Synced
 			r.lastLeader = cmp.Or(leader.Node, r.lastLeader)
 			m.aim(f, leader, from, impatient)
+			m.LeaderNotHit, m.elects = missed && step.ByPosition(), m.elects && !missed
 			r.aimAtGroups(m, f)
 			m.prompt = min(max(leaderTimeout, 2*(from-asked)), r.within(calmTimeout))
 			r.stir()

@@ -25,6 +25,7 @@ const attemptTimeout = 10 * time.Second
 // only the leader's configuration, not that a request has succeeded.
 type change struct {
 	*Run
+	missesLeader bool // see record.Fault.LeaderNotHit
 	record.Membership
 	began time.Duration
 	// down and lost are the Run's Down and corrupted nodes when the step began.
@@ -68,7 +69,7 @@ func (r *Run) beginChange(m *made) {
 			planned := c.Membership
 			r.news <- func() {
 				m.Nodes = slices.DeleteFunc([]int{planned.Removed, planned.Added}, func(id int) bool { return id == 0 })
-				m.BegunAtS[0], m.Membership = c.began.Seconds(), &planned
+				m.BegunAtS[0], m.Membership, m.LeaderNotHit = c.began.Seconds(), &planned, c.missesLeader
 				r.installs.restarted(planned.Added)
 				if planned.Added > 0 {
 					r.service[planned.Added-1].joining = true
@@ -154,7 +155,7 @@ func (c *change) plan(ctx context.Context, step fault.Step, patience time.Durati
 		return err
 	}
 	if f.Kind.Removes() {
-		c.Removed = f.Nodes[0]
+		c.Removed, c.missesLeader = f.Nodes[0], step.ByPosition() && f.Nodes[0] != leads
 	}
 	if spares := c.Roster.Spares(); f.Kind.Adds() && len(spares) == 0 {
 		return errors.New("no spare is left")

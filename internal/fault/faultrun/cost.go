@@ -27,6 +27,12 @@ const (
 // gives its tenths of a second.
 func Cost(faults []record.Fault, res *loadgen.Result, c loadgen.Config, end time.Duration) []record.Tenth {
 	answers, series := available(res.Endings, end), tenths(res.Endings)
+	var reads []time.Duration // when they were answered, if they require no leader
+	for _, e := range res.Endings {
+		if c.Consistency == loadgen.Local && c.ReadFrom != loadgen.FromLeader && e.Kind() == loadgen.Read && e.OK() {
+			reads = append(reads, e.At())
+		}
+	}
 	due := res.Endings // sorted in place and back, because a copy takes up to 128 MiB
 	defer slices.SortFunc(due, func(a, b loadgen.Ending) int { return cmp.Compare(a.At(), b.At()) })
 	slices.SortFunc(due, func(a, b loadgen.Ending) int { return cmp.Compare(a.Due(), b.Due()) })
@@ -86,6 +92,10 @@ func Cost(faults []record.Fault, res *loadgen.Result, c loadgen.Config, end time
 		}
 		at, longest, _ := silence(answers, from, to)
 		f.OutageS, f.OutageOpen = longest.Seconds(), calm == nil
+		if reads != nil {
+			_, unread, _ := silence(reads, from, to)
+			f.ReadOutageS = new(unread.Seconds())
+		}
 		if f.UndoneAtS != nil {
 			if undone := seconds(f.UndoneAtS[0]); undone < to {
 				if _, back, open := silence(answers, undone, to); !open || calm != nil {

@@ -62,7 +62,7 @@ func (g groupPolls) of(group int, polls liveness.Polls) liveness.Polls {
 func (r *Run) groupEvidence(groups int) iter.Seq2[int, liveness.Group] {
 	return func(yield func(int, liveness.Group) bool) {
 		for group := range groups {
-			g := liveness.Group{Polls: map[int]liveness.Polls{}, Writes: slices.Values(r.Probe.Writes(group))}
+			g := liveness.Group{Polls: map[int]liveness.Polls{}, Writes: slices.Values(r.Probe.Writes(group)), Idle: r.Probe.Rests(group)}
 			for i, s := range r.service {
 				g.Polls[i+1] = s.groups.of(group, s.polls)
 			}

@@ -59,6 +59,7 @@ func (r *Run) aimAtGroups(m *made, f fault.Fault) {
 		}
 	}
 	m.leader = g.led != nil
+	m.LeaderNotHit = m.LeaderNotHit && !slices.ContainsFunc(g.before, func(reign cluster.Reign) bool { return f.Hits(reign.Leader, r.Roster.Voters()) })
 	m.elects = m.leader && deposes(f)
 	if m.floor > 0 {
 		g.floor = r.groups.highest
@@ -109,19 +110,20 @@ func (r *Run) GroupCosts(faults []record.Fault, end time.Duration) {
 		} else if j := slices.IndexFunc(faults[i+1:], follows); j >= 0 {
 			period.To = seconds(faults[i+1+j].BegunAtS[0])
 		}
-		f.Groups = m.groups.outages(r.Probe, period)
+		f.Groups = m.groups.outages(r.Probe, period, r.margin())
 		f.OutageS = max(f.Groups.LongestS, f.Groups.OthersS)
 		f.OutageOpen = f.OutageOpen || f.Groups.Unserved > 0
 	}
 }
 
-func (g *groupsHit) outages(probe *groupprobe.Probe, period liveness.Span) *record.GroupOutages {
+func (g *groupsHit) outages(probe *groupprobe.Probe, period liveness.Span, margin time.Duration) *record.GroupOutages {
 	o := &record.GroupOutages{Led: len(g.led)}
 	var ofLed []time.Duration
 	var worst time.Duration
+	bounded := true
 	for group, before := range g.before {
 		_, hit := slices.BinarySearch(g.led, group)
-		outage, open := groupprobe.Outage(probe.Writes(group), period, hit)
+		outage, open := groupprobe.Outage(probe.Writes(group), period, hit, margin)
 		if open {
 			o.Unserved++
 		}
@@ -132,9 +134,14 @@ func (g *groupsHit) outages(probe *groupprobe.Probe, period liveness.Span) *reco
 			ofLed = append(ofLed, outage)
 			continue
 		}
+		bounded = bounded && !open
+		o.OthersAtMostS = max(o.OthersAtMostS, outage.Seconds(), groupprobe.AtMost(probe.Writes(group), period).Seconds())
 		if o.OthersS = max(o.OthersS, outage.Seconds()); g.after[group] != before {
 			o.OtherElections++
 		}
+	}
+	if !bounded {
+		o.OthersAtMostS = 0
 	}
 	if ofLed != nil {
 		o.MedianS, o.LongestS = rank(ofLed, 50).Seconds(), rank(ofLed, 100).Seconds()

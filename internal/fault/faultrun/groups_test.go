@@ -28,6 +28,8 @@ type sharded struct {
 	began  time.Time
 	killed atomic.Pointer[time.Time]
 	down   atomic.Bool
+	// writes has the times of each group's requests. Only the probe adds to it.
+	writes [shards][]time.Duration
 }
 
 func (c *sharded) group(group int) loadgen.GroupStatus {
@@ -86,7 +88,9 @@ func (c *shardedClient) Poll() (n int) {
 }
 
 func (c *shardedClient) Submit(id uint32, op loadgen.Operation) bool {
-	led := c.cluster.group(loadgen.GroupOf(op.Key, shards)).Leader != 0
+	group := loadgen.GroupOf(op.Key, shards)
+	c.cluster.writes[group] = append(c.cluster.writes[group], time.Since(c.cluster.began))
+	led := c.cluster.group(group).Leader != 0
 	if led {
 		c.taken = append(c.taken, id)
 	}
@@ -94,14 +98,19 @@ func (c *shardedClient) Submit(id uint32, op loadgen.Operation) bool {
 }
 
 // The load has no error, and two thirds of the groups answer throughout.
-func TestOutageIsTheWorstGroups(t *testing.T) {
+func TestOutageIsTheWorstGroups(t *testing.T) { killOneOfSharded(t, shards) }
+
+// Idle groups have the same outages, and get no write that would keep them from quiescing.
+func TestIdleGroupsAreLeftAlone(t *testing.T) { killOneOfSharded(t, 1) }
+
+func killOneOfSharded(t *testing.T, active int) {
 	synctest.Test(t, func(t *testing.T) {
 		c := &sharded{began: time.Now()}
 		script, err := fault.Parse("1s kill 1 for 3s", 3)
 		if err != nil {
 			t.Fatal(err)
 		}
-		probe, err := groupprobe.New(c, loadgen.Config{Groups: shards, Keys: 1000, Size: 64})
+		probe, err := groupprobe.New(c, loadgen.Config{Groups: shards, ActiveGroups: active, Keys: 1000, Size: 64})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -134,6 +143,15 @@ func TestOutageIsTheWorstGroups(t *testing.T) {
 		}
 		if f.CalmAtS == nil || *f.CalmAtS < f.BegunAtS[0]+slowElection.Seconds() {
 			t.Errorf("steady state before the last group's election: %+v", f)
+		}
+		if g.OthersAtMostS < groupprobe.Retry.Seconds() || !near(g.OthersAtMostS, groupprobe.Retry) {
+			t.Errorf("the bound must include the time between two visits: %+v", g)
+		}
+		for group, at := range c.writes {
+			first, last := at[0].Seconds(), at[len(at)-1].Seconds()
+			if alone := first >= f.BegunAtS[1] && last < *f.CalmAtS+1; alone != (group >= active) {
+				t.Errorf("group %d got writes from %v s to %v s: %+v", group, first, last, f)
+			}
 		}
 	})
 }

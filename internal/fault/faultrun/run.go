@@ -756,6 +756,9 @@ func (r *Run) answered(at time.Duration, nodes []loadgen.NodeStatus) {
 	}
 	if m.CalmAtS == nil && m.since > 0 && (!m.step.Held || m.UndoneAtS != nil) && r.calm() {
 		m.CalmAtS = new(at.Seconds())
+		if r.Probe != nil && r.active() == 0 {
+			r.Probe.Rest()
+		}
 	}
 }
 

@@ -40,9 +40,34 @@ func TestOutage(t *testing.T) {
 		"in flight, and in time":  {writes: []writes{acked(990, 1002), failing(1050, 3000), acked(3050, 3060)}, hit: true, want: 2010},
 		"cut short by the end":    {writes: []writes{acked(4000, 4005), {{Span: liveness.Span{From: 8000 * ms, To: 8000*ms + drain}}}}, want: 5},
 	} {
-		got, open := Outage(slices.Concat(c.writes...), liveness.Span{From: 1000 * ms, To: 10_000 * ms}, c.hit)
+		got, open := Outage(slices.Concat(c.writes...), liveness.Span{From: 1000 * ms, To: 10_000 * ms}, c.hit, 0)
 		if got != c.want*ms || open != c.open {
 			t.Errorf("%s: %v, open %t; want %v, open %t", name, got, open, c.want*ms, c.open)
 		}
+	}
+}
+
+// Wherever an outage falls between the probe's visits, the bound covers it.
+func TestAtMostIsABound(t *testing.T) {
+	const visits, latency, outage = 2 * time.Second, 5 * time.Millisecond, 1500 * time.Millisecond
+	period, missed := liveness.Span{From: time.Second, To: 11 * time.Second}, 0
+	for from := period.From; from+outage <= period.To; from += 70 * time.Millisecond {
+		var writes []liveness.Write
+		for at := 900 * time.Millisecond; at < period.To; at += visits {
+			w := liveness.Write{Span: liveness.Span{From: at, To: at + latency}, Acknowledged: true}
+			if from <= at && at < from+outage {
+				w.To = from + outage + latency
+			}
+			writes = append(writes, w)
+		}
+		if seen, _ := Outage(writes, period, false, 0); seen <= latency {
+			missed++
+		}
+		if bound := AtMost(writes, period); bound < outage || bound > visits+outage+latency {
+			t.Errorf("at most %v for an outage of %v from %v", bound, outage, from)
+		}
+	}
+	if missed == 0 {
+		t.Error("the probe met every outage")
 	}
 }

@@ -1,15 +1,20 @@
-// Package groupprobe writes to every Raft group throughout a fault run, and measures each group's outage.
+// Package groupprobe writes to the Raft groups of a fault run, and measures each group's outage.
 //
 // The load cannot do that: at 500 requests per second, each of 1,000 groups gets one every 2 s. The
 // probe also writes to each group that rarely while it is served, but repeats a write within 100 ms if it has
 // failed or its group's leader has changed. A fault step makes it ask the groups that the step's nodes lead at once.
 //
+// The groups that the load leaves idle get no writes until a fault is in force, and none once steady state
+// has returned. A write would end their quiescence, and so change how they fail over.
+//
 // A write that is only slow is not repeated early, because that load would keep a busy cluster from recovering.
 package groupprobe
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -57,6 +62,9 @@ type Probe struct {
 	acked, unknown requests.Set
 	sent           int
 	ended          time.Duration
+
+	active int             // the groups from this one on are idle
+	rests  []liveness.Span // when those were left alone; the last one may last Forever
 }
 
 type group struct {
@@ -69,6 +77,7 @@ type group struct {
 	// waiting is when the first write since the last acknowledged one was due, if unserved is set.
 	waiting  time.Duration
 	unserved bool
+	owed     bool // it is idle, and has not been written to since the last fault began
 }
 
 type slot struct {
@@ -83,6 +92,7 @@ func New(sys loadgen.System, c loadgen.Config) (_ *Probe, err error) {
 		period: min(max(Retry, spacing*time.Duration(c.Groups)), longestPeriod), stop: func() {},
 		groups: make([]group, c.Groups), slots: make([]slot, c.Groups*slotsPerGroup), numbers: requests.NewBlocks(c.Groups, c.First+numberOffset, 0),
 	}
+	p.active, p.rests = cmp.Or(c.ActiveGroups, c.Groups), []liveness.Span{{To: liveness.Forever}}
 	for i := range p.groups {
 		key := uint64(c.Keys + keyOffset + int64(i))
 		p.groups[loadgen.GroupOf(key, c.Groups)] = group{key: key, next: p.period * time.Duration(i) / time.Duration(c.Groups)}
@@ -135,7 +145,8 @@ func (p *Probe) step(sending bool) bool {
 	if sending {
 		p.ended = time.Since(p.origin)
 		for i := range p.groups {
-			if p.ended >= p.groups[i].next {
+			g := &p.groups[i]
+			if wanted := i < p.active || !p.resting() || g.owed || g.unserved; wanted && p.ended >= g.next {
 				p.write(i, p.ended)
 			}
 		}
@@ -149,7 +160,7 @@ func (p *Probe) write(i int, now time.Duration) {
 	if !g.unserved {
 		g.waiting, g.unserved = now, true
 	}
-	g.next = now + Retry
+	g.next, g.owed = now+Retry, false
 	leader, leaderless := 0, false
 	if p.router != nil {
 		leader = p.router.LeaderFor(g.key)
@@ -194,10 +205,44 @@ func (p *Probe) completed(id uint32, how loadgen.Completion) {
 	}
 }
 
-// Ask writes to groups now, because a fault may have hit them.
+func (p *Probe) resting() bool { return p.rests[len(p.rests)-1].To == liveness.Forever }
+
+// Resting reports whether the idle groups are left alone now.
+func (p *Probe) Resting() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.resting()
+}
+
+// Rest leaves the idle groups alone until the next Ask, each as soon as it has been served.
+func (p *Probe) Rest() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if !p.resting() {
+		p.rests = append(p.rests, liveness.Span{From: time.Since(p.origin), To: liveness.Forever})
+	}
+}
+
+// Rests returns the periods in which a group was left alone.
+func (p *Probe) Rests(group int) []liveness.Span {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if group < p.active {
+		return nil
+	}
+	return slices.Clone(p.rests)
+}
+
+// Ask writes to groups now, because a fault may have hit them. The idle groups follow within a period.
 func (p *Probe) Ask(groups []int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	if now := time.Since(p.origin); p.resting() {
+		p.rests[len(p.rests)-1].To = now
+		for i := p.active; i < len(p.groups); i++ {
+			p.groups[i].next, p.groups[i].owed = now+p.period*time.Duration(i)/time.Duration(len(p.groups)), true
+		}
+	}
 	for _, i := range groups {
 		p.groups[i].next, p.groups[i].sentTo = 0, 0
 	}

@@ -33,8 +33,9 @@ type Evidence struct {
 	Writes iter.Seq[Write]
 	End    time.Duration
 	// Groups is nil unless the cluster has several Raft groups. Each is then judged by itself.
-	Groups iter.Seq2[int, Group]
-	whole  *Evidence // of which this is one group's; see load
+	Groups      iter.Seq2[int, Group]
+	whole       *Evidence // of which this is one group's; see load
+	idlePeriods []Span    // of that group
 	// Stalls are the periods in which the client did not run.
 	Stalls []Span
 	// CPU is empty for nodes on other hosts. Only then does BusyHost matter, which means that

@@ -12,6 +12,8 @@ import (
 type Group struct {
 	Polls  map[int]Polls
 	Writes iter.Seq[Write]
+	// Idle are the periods in which the group was offered no writes on purpose.
+	Idle []Span
 }
 
 // unexercised is the code of a property that the faults gave no occasion to check.
@@ -39,7 +41,7 @@ func (e *Evidence) inEveryGroup(checks ...func(*Evidence) record.Property) []rec
 	firsts, alike := make([]record.Property, len(checks)), make([]int, len(checks))
 	for number, g := range e.Groups {
 		own := *e
-		own.Polls, own.Writes, own.whole = g.Polls, g.Writes, e
+		own.Polls, own.Writes, own.idlePeriods, own.whole = g.Polls, g.Writes, g.Idle, e
 		groups++
 		for i, check := range checks {
 			p := check(&own)

@@ -20,9 +20,17 @@ func inGroup(number int, edits ...edit) edit {
 		for _, edit := range edits {
 			edit(own)
 		}
-		groups := slices.Repeat([]Group{{s.Polls, slices.Values(s.writes)}}, 20)
-		groups[number] = Group{own.Polls, slices.Values(own.writes)}
+		groups := slices.Repeat([]Group{{Polls: s.Polls, Writes: slices.Values(s.writes)}}, 20)
+		groups[number] = Group{Polls: own.Polls, Writes: slices.Values(own.writes), Idle: own.idlePeriods}
 		s.Groups = slices.All(groups)
+	}
+}
+
+// idleFrom leaves a group without writes from a second on.
+func idleFrom(second time.Duration) edit {
+	return func(s *scene) {
+		s.idlePeriods = []Span{{second * time.Second, Forever}}
+		s.writes = slices.DeleteFunc(s.writes, func(w Write) bool { return w.From >= second*time.Second })
 	}
 }
 
@@ -37,6 +45,8 @@ func TestEveryGroupServes(t *testing.T) {
 		{"healthy", "passed: in 20 of 20 groups", with(kill, inGroup(13))},
 		{"an election", "passed: in 20 of 20 groups", with(kill, inGroup(13, outage(10, 13)))},
 		{"one stalls", "failed: group 13: nodes [1 2 3] were a connected majority", with(kill, inGroup(13, outage(10, 100)))},
+		{"one is idle but for the fault", "passed: in 20 of 20 groups", with(kill, inGroup(13, idleFrom(18)))},
+		{"one stalls before it is idle", "failed: group 13: ", with(kill, inGroup(13, outage(10, 100), idleFrom(80)))},
 		{"the last one stalls", "failed: group 19: ", with(kill, inGroup(19, outage(10, 100)))},
 	})
 }

@@ -126,17 +126,20 @@ func ExcusedOutage(p record.Proof) string {
 	return ""
 }
 
-// periods divides the load at the steps, and returns the parts that had a healthy majority.
+// periods divides the load at the steps, and returns the parts that had a healthy majority and a load.
 func (e *Evidence) periods() (all []period) {
 	edges := []time.Duration{0, e.End}
 	for _, s := range e.Steps {
 		edges = append(edges, s.From, s.To, s.Certain.From, s.Certain.To)
 	}
+	for _, idle := range e.idlePeriods {
+		edges = append(edges, idle.From, idle.To)
+	}
 	slices.Sort(edges)
 	edges = slices.Compact(edges)
 	for i := 1; i < len(edges) && edges[i] <= e.End; i++ {
 		span := Span{edges[i-1], edges[i]}
-		if majority := e.majority(span); majority != nil {
+		if majority := e.majority(span); majority != nil && !slices.ContainsFunc(e.idlePeriods, span.overlaps) {
 			all = append(all, period{span, majority})
 		}
 	}

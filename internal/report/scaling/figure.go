@@ -2,6 +2,7 @@ package scaling
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 
@@ -52,8 +53,11 @@ var (
 	// LongestOutage is that of the dead node's groups.
 	LongestOutage = Figure{"outage_longest_s", Failover, "longest s", "a node dies: longest outage of its groups, s", scaled(1),
 		outage(func(g *record.GroupOutages) float64 { return g.LongestS }, true)}
-	othersOutage = Figure{"others_longest_s", Failover, "others s", "a node dies: longest outage of the other groups, s", scaled(1),
-		outage(func(g *record.GroupOutages) float64 { return g.OthersS }, false)}
+	// The probe only samples the other groups, so their longest outage has two bounds. The table has the upper one.
+	othersSeen = Figure{"others_longest_s", Failover, "others seen s", "a node dies: longest outage seen in the other groups, s", scaled(1),
+		bounded(results.AtLeast, func(g *record.GroupOutages) float64 { return g.OthersS })}
+	othersOutage = Figure{"others_at_most_s", Failover, "others s", "a node dies: upper bound of the other groups' outages, s", roundedUp,
+		bounded(results.AtMost, func(g *record.GroupOutages) float64 { return g.OthersAtMostS })}
 	otherElections = Figure{"others_elections", Failover, "elections", "a node dies: elections in the other groups", whole,
 		outage(func(g *record.GroupOutages) float64 { return float64(g.OtherElections) }, false)}
 	restartOne = Figure{"restart_one_s", Failover, "one node s", "restart of one node until every group has caught up, s", scaled(1), caughtUp}
@@ -65,7 +69,7 @@ var (
 	mixFigures   = []Figure{writeP99, writeP50, readP99, readP50}
 	faultFigures = []Figure{medianOutage, LongestOutage, othersOutage, otherElections, restartOne, RestartAll}
 	// Figures lists them all.
-	Figures = slices.Concat(idleFigures, loadFigures, mixFigures, faultFigures)
+	Figures = slices.Concat(idleFigures, loadFigures, mixFigures, faultFigures, []Figure{othersSeen})
 )
 
 // scaled formats a multiple of a value with two significant digits, or without a fraction.
@@ -78,6 +82,9 @@ func scaled(by float64) func(float64) string {
 		return strconv.FormatFloat(rounded, 'f', -1, 64)
 	}
 }
+
+// roundedUp keeps an upper bound one.
+func roundedUp(v float64) string { return strconv.FormatFloat(math.Ceil(100*v)/100, 'f', -1, 64) }
 
 func whole(v float64) string { return fmt.Sprintf("%.0f", v) }
 
@@ -156,6 +163,14 @@ func outage(of func(*record.GroupOutages) float64, ofDeadNode bool) func(*record
 			return Sample{Value: f.OutageS, Bound: results.AtLeast.If(f.OutageOpen && f.ElectedS == nil)}, known && ofDeadNode
 		}
 		return Sample{Value: of(f.Groups), Bound: results.AtLeast.If(f.Groups.Unserved > 0)}, known
+	}
+}
+
+// bounded reads a bound of the groups' outages, which is unknown if it is 0.
+func bounded(bound results.Bound, of func(*record.GroupOutages) float64) func(*record.Run) (Sample, bool) {
+	return func(r *record.Run) (Sample, bool) {
+		s, known := outage(of, false)(r)
+		return Sample{Value: s.Value, Bound: bound}, known && s.Value > 0
 	}
 }
 

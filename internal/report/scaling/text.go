@@ -30,8 +30,8 @@ var Questions = []Question{
 	{"Writes and reads", "", mixFigures,
 		"These are of the active groups' run. Writes and reads each have their own floor."},
 	{"Failover and restart", "question 3", faultFigures,
-		"The median and the longest outage are of the dead node's groups. Others is the longest of any other group, and elections counts those that changed their leader or term. " +
-			"A restart of one or all nodes lasts until every group has caught up. < marks a run in which the host's CPU was full."},
+		"The median and the longest outage are of the dead node's groups. Others bounds that of any other group, with the time between the probe's visits, and elections counts those that changed their leader or term. " +
+			"A restart of one or all nodes lasts until every group has caught up. In the other columns, < marks a run in which the host's CPU was full."},
 }
 
 // Question is a table of some figures.

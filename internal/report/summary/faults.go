@@ -61,6 +61,12 @@ func faultTitle(f record.Fault) string {
 	} else if len(f.Nodes) > 0 {
 		what += fmt.Sprintf(" (node %s)", listing.Join(f.Nodes, ", "))
 	}
+	if f.LeaderNotHit {
+		what += "; leader not hit"
+	}
+	if f.ReadOutageS != nil && f.Err == "" {
+		what += fmt.Sprintf("; local reads unavailable for %.2f s", *f.ReadOutageS)
+	}
 	for _, damage := range f.Damage {
 		what += "; " + damage
 	}

@@ -2,6 +2,7 @@ package summary
 
 import (
 	"fmt"
+	"math"
 
 	"raftrig/internal/results"
 	"raftrig/internal/text/display"
@@ -20,7 +21,11 @@ func groups(r *record.Run) string {
 
 // groupOutages says how a fault's outage was spread over the groups.
 func groupOutages(g record.GroupOutages) string {
-	text := fmt.Sprintf("other groups waited at most %.2f s, and %d held elections", g.OthersS, g.OtherElections)
+	others := fmt.Sprintf("at least %.2f s", g.OthersS)
+	if g.OthersAtMostS > 0 {
+		others = fmt.Sprintf("%.2f to %.2f s", g.OthersS, math.Ceil(100*g.OthersAtMostS)/100)
+	}
+	text := fmt.Sprintf("longest outage of the other groups: %s, and %d held elections", others, g.OtherElections)
 	if g.Led > 0 {
 		text = fmt.Sprintf("outage of the %d groups led there: median %.2f s, longest %.2f s; %s", g.Led, g.MedianS, g.LongestS, text)
 	}

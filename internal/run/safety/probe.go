@@ -51,7 +51,10 @@ const (
 type Probe struct {
 	// Abort is called when Err is set.
 	Abort func()
+	// Resting, if set, reports whether the Raft groups that the load leaves idle must get no request now.
+	Resting func() bool
 
+	active uint64 // the number of the other groups; 0 is all
 	nodes  []*probed
 	origin time.Time
 	rng    *rand.Rand
@@ -86,6 +89,7 @@ type probed struct {
 func NewProbe(sys loadgen.System, nodes int, c loadgen.Config) (*Probe, error) {
 	p := &Probe{rng: rand.New(rand.NewPCG(c.Seed, probeFirst)), stop: func() {}, Abort: func() {}}
 	p.offset = c.Seed % uint64(probeKeys(c.Groups))
+	p.active = uint64(c.ActiveGroups)
 	p.h.Keys, p.h.Last = c.Keys, c.First+probeFirst
 	for node := 1; node <= nodes; node++ {
 		client, err := p.dial(sys, node, c, c.Keys+probeKeys(c.Groups))
@@ -210,6 +214,10 @@ func (p *Probe) next(n *probed) (op loadgen.Operation, ok bool) {
 	key := p.rng.Uint64N(min(keys, slidingKeys))
 	if keys > slidingKeys {
 		key = (p.offset + uint64(p.now()/1e9) + key) % keys
+	}
+	if p.active > 0 && p.Resting != nil && p.Resting() {
+		group := key % p.active
+		key = (group + keys - uint64(p.h.Keys)%keys) % keys // there is one key per group
 	}
 	op = loadgen.Operation{Kind: loadgen.Read, Key: uint64(p.h.Keys) + key}
 	if p.rng.IntN(2) == 0 && n.writes < probeWrites && p.now() >= n.writeAt {

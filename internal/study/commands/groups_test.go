@@ -36,7 +36,7 @@ func groupsLab(t *testing.T) *lab {
 			f.Nodes, f.CaughtUpS = []int{1, 2, 3}, new(7.5)
 		}
 		if groups > 1 {
-			f.Groups = &record.GroupOutages{Led: groups / 3, MedianS: 2.5, LongestS: 3.5, OthersS: 0.25, OtherElections: 2}
+			f.Groups = &record.GroupOutages{Led: groups / 3, MedianS: 2.5, LongestS: 3.5, OthersS: 0.25, OthersAtMostS: 0.761, OtherElections: 2}
 		}
 		run.Script, run.Faults = f.Line, []record.Fault{f}
 	}
@@ -47,7 +47,7 @@ func TestCompareAnswersFourQuestionsPerCount(t *testing.T) {
 	l := groupsLab(t)
 	l.raftrig("compare PRODUCTS=slow,fast RAFT_GROUPS=256,1,16 RATE=500").expect(0,
 		`^slow +256 +26 +276 +9 +522$`, `^slow +each +0.1 +1 +0 +2.00$`, `^fast +16 +0.5 .* >20k$`,
-		`^fast +1 +3.5 +3.5 +- +- +1.5 +7.5$`, `^fast +256 +2.5 +3.5 +0.25 +2 +1.5 +7.5$`, `^chart: `)
+		`^fast +1 +3.5 +3.5 +- +- +1.5 +7.5$`, `^fast +256 +2.5 +3.5 +<0.77 +2 +1.5 +7.5$`, `^chart: `)
 	first := func(run string) int { return slices.Index(l.made, run) }
 	if l.starts != 6 || first("fast 1 idle") > first("slow 16 idle") || first("slow 16 restart") > first("slow 16 ceiling 256") {
 		t.Errorf("%d clusters for %q", l.starts, l.made)
