@@ -144,9 +144,9 @@ func (s *session) emulate(c *record.Conditions, goals []goal, words []string) er
 	if err != nil {
 		return err
 	}
-	options := s.passed(emulated...)
+	var own []string
 	if len(c.SyncUS) > 0 && !s.choosesDurability() && s.impliesSynced(goals) {
-		options = append(options, "DURABLE="+record.Synced)
+		own = append(own, "DURABLE="+record.Synced)
 	}
 	document, err := json.Marshal(c)
 	if err != nil {
@@ -163,7 +163,7 @@ func (s *session) emulate(c *record.Conditions, goals []goal, words []string) er
 		}
 	}
 	args := []string{"alone", "-conditions", string(document), "--", "env", "-C", here, "RAFTRIG_ROOT=" + s.Root, s.Bin("raftrig")}
-	return s.Exec(s.ctx, s.ToResult(), append(size, rig.BuiltEnv(built)), "fleet", slices.Concat(args, words, options)...)
+	return s.Exec(s.ctx, s.ToResult(), append(size, rig.BuiltEnv(built), rig.OwnEnv(own...)), "fleet", slices.Concat(args, words, s.passed(emulated...), own)...)
 }
 
 // buildFor builds what the goals need, because the private fleet cannot download anything. It returns the
