@@ -54,6 +54,8 @@ type file struct {
 	positionalEnd int64
 	// inherited means that it predates the Counter, and has not been synced since.
 	inherited bool
+	// synced means that the Counter has seen a sync of it.
+	synced bool
 	// plain means that plain writes have moved its position.
 	plain bool
 	dirty extents
@@ -139,6 +141,7 @@ func (c *Counter) sync(thread, fd int, times bool) Write {
 	if w.Commit {
 		f.committed = tick
 	}
+	w.Again, f.synced = f.synced, true
 	f.size, f.modified, f.inherited = size, st.Mtime, false
 	return w
 }

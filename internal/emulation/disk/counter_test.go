@@ -54,7 +54,7 @@ func (s *subject) writeAt(offset, n int) {
 func (s *subject) sync() Write { return s.call(unix.SYS_FDATASYNC, s.fd) }
 
 func (s *subject) expect(got Write, pages, ios int64, guessed bool) {
-	if s.Helper(); got != (Write{pages * PageSize, ios, guessed, got.Commit}) {
+	if s.Helper(); got != (Write{pages * PageSize, ios, guessed, got.Commit, got.Again}) {
 		s.Errorf("%+v, want %d pages in %d operations, guessed %v", got, pages, ios, guessed)
 	}
 }

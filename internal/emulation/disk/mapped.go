@@ -53,6 +53,7 @@ func (c *Counter) syncMapping(thread int, address, length uint64) Write {
 	}
 	w := f.dirty.take()
 	w.Guessed, w.Commit = length > maxCompared, !inherited && pages(f.dataEnd) > pages(dataEnd)
+	w.Again, f.synced = f.synced, true
 	return w
 }
 

@@ -29,6 +29,8 @@ type Write struct {
 	Guessed bool
 	// Commit means that the file system has to commit its journal too.
 	Commit bool
+	// Again means that the file was synced before.
+	Again bool
 }
 
 // Queue serves one node's syncs round-robin, one operation at a time, so that a small sync does

@@ -59,11 +59,17 @@ func (d *disks) count(l listener) {
 	}
 }
 
+// logStreak is how many small syncs of a known file in a row make a descriptor that of a log.
+const logStreak = 3
+
 // sampler selects the syncs of a descriptor that are measured.
 type sampler struct {
 	// paidUntil is when the measurements so far are within the average rate.
 	paidUntil instant
 	skipped   int64
+	streak    int
+	// owed are the bytes of a sync that was held before its size was known. The next one pays for them.
+	owed int64
 }
 
 // take reports whether to measure a sync, and how many were skipped before it.
@@ -73,38 +79,64 @@ func (s *sampler) take(at instant) (skipped int64, measure bool) {
 		return 0, false
 	}
 	skipped = s.skipped
-	*s = sampler{paidUntil: max(s.paidUntil, at) + sampleEvery}
+	s.paidUntil, s.skipped = max(s.paidUntil, at)+sampleEvery, 0
 	return skipped, true
+}
+
+// isLog reports whether the next sync is probably small. It then does not wait for its measurement,
+// which can take longer than a short latency.
+func (s *sampler) isLog() bool { return s.streak >= logStreak }
+
+// note takes a measurement. While syncs are large, measuring each costs little beside writing it.
+func (s *sampler) note(w disk.Write, waited bool) {
+	s.streak++
+	if w.Bytes > record.MaxIOBytes/2 {
+		s.paidUntil, s.streak = 0, 0
+	} else if !w.Again {
+		s.streak = 0
+	}
+	if !waited {
+		s.owed += max(0, w.Bytes-record.MaxIOBytes)
+	}
 }
 
 // sample holds a sync without DISK, whose time depends on its size only if it is large. To spare the CPU,
 // a skipped sync counts as the page that it writes again, and the next measurement finds what it appended.
-// The measured sync is charged for all that the skipped ones cannot have written within their latency.
+// That one is charged for all that the skipped ones cannot have written within their latency.
 func (d *disks) sample(h heldSync, call disk.Call) {
 	c, bytes := &d.counters[h.node-1], &d.audit.diskBytes[h.node-1]
 	h.descriptor = uint8(call.Args[0])
-	skipped, measure := c.samplers[h.descriptor].take(h.began)
+	s := &c.samplers[h.descriptor]
+	skipped, measure := s.take(h.began)
+	kind := sampled
+	if !measure || s.isLog() {
+		kind = sampledLate
+		d.holdOwing(h)
+	}
 	if !measure {
 		bytes.Add(disk.PageSize)
-		d.hold(h)
 		return
 	}
-	go func(h heldSync) {
+	go func(e event, call disk.Call) {
 		c.mu.Lock()
-		w, _ := c.Count(call)
+		e.write, _ = c.Count(call)
 		c.mu.Unlock()
-		bytes.Add(w.Bytes)
-		h.write.Bytes = max(w.Bytes/(skipped+1), w.Bytes-skipped*record.MaxIOBytes)
-		d.post(event{kind: sampled, heldSync: h})
-	}(h)
+		bytes.Add(e.write.Bytes)
+		e.write.Bytes = max(e.write.Bytes/(skipped+1), e.write.Bytes-skipped*record.MaxIOBytes)
+		d.post(e)
+	}(event{kind, h}, call)
 }
 
-// holdSampled continues sample in the loop.
-func (d *disks) holdSampled(h heldSync) {
-	if h.write.Bytes > record.MaxIOBytes/4 { // measuring costs little beside writing that much
-		d.counters[h.node-1].samplers[h.descriptor].paidUntil = 0
+// takeSample continues sample in the loop.
+func (d *disks) takeSample(h heldSync, waited bool) {
+	d.counters[h.node-1].samplers[h.descriptor].note(h.write, waited)
+	if waited && slices.Contains(d.listeners, h.listener) { // otherwise the node has ended meanwhile
+		d.holdOwing(h)
 	}
-	if slices.Contains(d.listeners, h.listener) { // otherwise the node has ended meanwhile
-		d.hold(h)
-	}
+}
+
+func (d *disks) holdOwing(h heldSync) {
+	s := &d.counters[h.node-1].samplers[h.descriptor]
+	h.write, s.owed = disk.Write{Bytes: h.write.Bytes + s.owed}, 0
+	d.hold(h)
 }

@@ -36,6 +36,7 @@ const (
 	attached = iota
 	counted
 	sampled
+	sampledLate // the sync was held without waiting for it
 	ended
 )
 
@@ -114,8 +115,8 @@ func (d *disks) receive(polled []unix.PollFd) {
 			d.listeners = append(d.listeners, e.listener)
 		case counted:
 			d.hold(e.heldSync)
-		case sampled:
-			d.holdSampled(e.heldSync)
+		case sampled, sampledLate:
+			d.takeSample(e.heldSync, e.kind == sampled)
 		case ended:
 			d.detach(e.listener)
 		}

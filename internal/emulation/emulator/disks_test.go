@@ -81,13 +81,13 @@ func TestDiskChargesAppendsAndOverwrites(t *testing.T) {
 // Without DISK, a busy log's syncs are sampled. The bytes that those miss are charged later, and a
 // snapshot is charged at once. At 125 MiB/s, 16 MiB take 128 ms.
 func TestLargeSyncsTakeLongerWithoutDisk(t *testing.T) {
-	for name, sizes := range map[string][]int{"snapshot": {16 << 20}, "log": append(slices.Repeat([]int{64}, 12), 24<<20, 64)} {
+	for name, sizes := range map[string][]int{"snapshot": {16 << 20}, "log": append(slices.Repeat([]int{64}, 12), 24<<20, 64, 64, 64)} {
 		dir := start(t, "SYNC_LATENCY=2ms")
 		if err := <-emulatortest.AsNode(dir, 2, func() error {
 			f, err := os.Create(dir + "/file")
 			for i := 0; i < len(sizes) && err == nil; i++ {
-				if _, err = f.Write(make([]byte, sizes[i])); i == len(sizes)-1 {
-					time.Sleep(60 * time.Millisecond) // the next sample is then due
+				if _, err = f.Write(make([]byte, sizes[i])); i > 12 {
+					time.Sleep(60 * time.Millisecond) // the next sample is then due, and the last one complete
 				}
 				err = errors.Join(err, f.Sync())
 			}
@@ -193,7 +193,7 @@ func TestFio(t *testing.T) {
 	} {
 		t.Run(c.disk+" "+c.job, func(t *testing.T) {
 			dir := start(t, "DISK="+c.disk)
-			fio := exec.Command("fio", strings.Fields("--output-format=json --name=job --size=16m --time_based --runtime=5 --overwrite=1 --fdatasync=1 --numjobs=4 --group_reporting "+c.job)...)
+			fio := exec.Command("fio", strings.Fields("--output-format=json --name=job --size=4m --time_based --runtime=5 --overwrite=1 --fdatasync=1 --numjobs=4 --group_reporting "+c.job)...)
 			fio.Dir, fio.Stderr = dir, os.Stderr
 			var result struct {
 				Jobs [1]struct{ Write struct{ IOPS float64 } }
