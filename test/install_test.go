@@ -106,7 +106,7 @@ func TestInstall(t *testing.T) {
 		u := in(t, "unpacked", "b")
 		u.run(`ln -s "$(command -v raftrig)" other-name; ./other-name version`, 0, `^raftrig \S*[0-9a-f]{12} go`)
 		u.runFromGo()
-		u.run("raftrig demo WARMUP=0 MEASURE=0.5s", 0, "^demo: closed loop (IN)?VALID, open loop (INVALID|VALID .relaxed limits.), verified\n^open the report: "+top+"/b/results/report.html$")
+		u.run("raftrig demo WARMUP=0 MEASURE=0.5s", 0, "^demo: closed loop (IN)?VALID, open loop (IN)?VALID, verified\n^open the report: "+top+"/b/results/report.html$")
 		u.run("ls results/hashiraft/*-closed-100.json results/report.html", 0, "")
 		u.run("raftrig nats up leader stop", 0, "^node 3 stopped$")
 		u.run("raftrig etcd client THREADS=2 WARMUP=0 MEASURE=0.2s ELECTION_TIMEOUT=500ms LEADER=0 FLAGS='-max-little 0'", 3, "^raftrig: stopped the temporary etcd cluster$")

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"raftrig/internal/option"
 	"raftrig/internal/render"
@@ -21,15 +22,23 @@ import (
 
 const (
 	demoProduct = "hashiraft"
-	// demoMaxRate is far below the knee, where open loop shows what one request costs
-	// and two cores have room for the client beside the servers.
-	demoMaxRate = 1000
+	// demoMaxRate is far below the knee, so that two cores have room for the client beside the servers.
+	demoMaxRate = 5000
+	// demoBurstEvery is the time between the open loop's bursts. Single requests take about 300 us, a tenth
+	// of which is less than a virtual CPU needs to wake, and their many wakeups count as CPU steal. A burst
+	// takes milliseconds, and the next one finds the cores idle. The period does not divide a second, so that
+	// the bursts do not coincide with the observers' readings.
+	demoBurstEvery = 48 * time.Millisecond
 )
 
-// demoOpen allows schedule lag of half the p99 instead of a third: on a shared host,
-// what delays the servers delays the client too.
+// demoBurst is the user's BURST, or else the requests of demoBurstEvery.
+func (s *session) demoBurst(rate int) string {
+	return cmp.Or(s.options.Text(option.BURST), strconv.Itoa(max(1, int(float64(rate)*demoBurstEvery.Seconds()))))
+}
+
+// demoOpen returns the options of the open loop.
 func (s *session) demoOpen(rate int) []string {
-	load := []string{"MODE=open", "RATE=" + strconv.Itoa(rate), "FLAGS=-max-lag-p99 0.5 " + s.options.Text(option.FLAGS)}
+	load := []string{"MODE=open", "RATE=" + strconv.Itoa(rate), option.BURST.Is(s.demoBurst(rate))}
 	if slo, _ := record.ParseSLO(s.options.Text(option.SLO)); len(slo.Rates()) > 0 { // the rate is the demo's choice
 		load = append(load, "SLO="+slo.Latencies().String())
 	}
@@ -99,7 +108,7 @@ func (s *session) demo() error {
 			return err
 		}
 		rate := max(1, min(int(closed.Throughput())/20, demoMaxRate))
-		s.printf("\n== open loop: %d requests per second, whether or not replies arrive\n", rate)
+		s.printf("\n== open loop: %d requests per second in bursts of %s, whether or not replies arrive\n", rate, s.demoBurst(rate))
 		if open, _, err = s.demoRun(p, s.demoOpen(rate)); err != nil {
 			return err
 		}
