@@ -14,6 +14,9 @@ type Cluster struct {
 	// Foreign says that nodes are none of raftrig's servers, and do not tell what
 	// they are.
 	Foreign bool `json:"foreign,omitempty"`
+	// ID is what an existing cluster calls itself, such as etcd's cluster ID. It is empty if the
+	// nodes report none, and in older records. A public record has a pseudonym of the Fingerprint.
+	ID string `json:"id,omitempty"`
 	// OtherWrites is how many writes other clients made to an existing cluster during the
 	// run, at least.
 	OtherWrites uint64 `json:"other_writes,omitempty"`
@@ -134,7 +137,8 @@ type Node struct {
 	Apply ApplyCost `json:"apply,omitzero"`
 	// MinRTTUS has the shortest round trip of its TCP connections to each node, from node 1; 0 without one.
 	MinRTTUS []float64 `json:"min_rtt_us,omitempty"`
-	// PeakMemoryBytes is the largest resident size of its processes since they started.
+	// PeakMemoryBytes is the largest resident size of its processes since they started, plus its files
+	// on a tmpfs at an end of the window.
 	PeakMemoryBytes int64 `json:"peak_memory_bytes,omitempty"`
 	// Device is the block device under the node's log, such as nvme1n1, and DeviceModel
 	// its model. They are empty for a log in memory, and where they are unknown.
@@ -150,7 +154,9 @@ type Node struct {
 // Cost is what a node's processes took in the measured window, or more exactly in Run.CostSpanS.
 type Cost struct {
 	CPUS float64 `json:"cpu_s"`
-	// MemoryBytes were resident at its end, and GrownBytes more than at its beginning.
+	// SpanS is the time under load between the two readings; 0 in older records.
+	SpanS float64 `json:"span_s,omitempty"`
+	// MemoryBytes were resident or in the node's files on a tmpfs at its end, and GrownBytes more than at its beginning.
 	MemoryBytes int64 `json:"memory_bytes"`
 	GrownBytes  int64 `json:"grown_bytes"`
 	// WrittenBytes is what the disk under its log wrote, for whomever, divided by the nodes
@@ -170,6 +176,9 @@ type Cost struct {
 // CostSpanS is the time that a node's Cost covers. It differs from the window, because the counters
 // are first read shortly before that, and late on a busy host.
 func (r *Run) CostSpanS(node int) float64 {
+	if n := r.Cluster.Node(node); n != nil && n.Cost != nil && n.Cost.SpanS > 0 {
+		return n.Cost.SpanS
+	}
 	for _, h := range r.Hosts {
 		if slices.Contains(h.Members, node) && h.SpanS > 0 {
 			return h.SpanS

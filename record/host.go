@@ -16,6 +16,10 @@ type HostShare struct {
 	Cores   int   `json:"cores"` // 0: Run, Kernel, Others and Idle are unknown
 	// SpanS is the time between the two readings, by the host's own clock.
 	SpanS float64 `json:"span_s"`
+	// MissedS is the time of the measured window before the first reading, or all of it if a reading
+	// failed. OverrunS is the time from the window's end to the second reading.
+	MissedS  float64 `json:"missed_s,omitempty"`
+	OverrunS float64 `json:"overrun_s,omitempty"`
 	// Run is the share of the client and the servers, Kernel that of its own threads
 	// and, where it measures them, interrupts, which work for whoever writes and sends.
 	// Others is that of whatever else ran. Stolen was taken by the hypervisor.
@@ -29,6 +33,11 @@ type HostShare struct {
 	// NetworkThrottled is the share of the host's packets that EC2 queued or dropped because
 	// the instance exceeded a network allowance.
 	NetworkThrottled float64 `json:"network_throttled,omitempty"`
+	// NetworkBitsPerS is the traffic of the host's EC2 network interfaces, in the busier direction.
+	NetworkBitsPerS float64 `json:"network_bits_per_s,omitempty"`
+	// BaselineBitsPerS is the bandwidth that its EC2 instance type sustains without burst credits.
+	// It is 0 for a host that is not known to have such a limit.
+	BaselineBitsPerS float64 `json:"baseline_bits_per_s,omitempty"`
 	// Blind says that a server there is not known by its process, and that Others
 	// has its share.
 	Blind bool `json:"blind,omitempty"`

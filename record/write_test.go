@@ -61,7 +61,7 @@ func sampleRun(t testing.TB) *Run {
 				At: time.Date(2026, 1, 1, 11, 0, 0, 0, time.UTC), IntervalMS: 10,
 				Pairs: []RTTPair{{From: 1, To: 2, FromZone: "a", ToZone: "b", MinUS: 380, AvgUS: 391.5, P50US: 390, P99US: 420, N: 99, Lost: 1}},
 			},
-			LeaderBefore: 1, TermBefore: 2, LeaderAfter: 1, TermAfter: 2,
+			ID: "cdf818194e3a8c32", LeaderBefore: 1, TermBefore: 2, LeaderAfter: 1, TermAfter: 2,
 			Log: "in memory", SyncsInMemory: true, Durable: Memory, Versions: map[string]string{"hashiraft": "hashicorp/raft v1.8.0"},
 		},
 		Conditions: &Conditions{Preset: "cross-region", RTTUS: []float64{20e3}, Zones: 3, JitterUS: 1e3, Loss: 0.001, BitsPerS: 1e9, SyncUS: []float64{2e3},
