@@ -290,6 +290,15 @@ func (r *Rig) real() (*Result, error) {
 
 	ended := make(chan struct{})
 	var watchers sync.WaitGroup
+	usageRead := make(chan struct{})
+	go func() { // apart from BeforeMeasure, which may return late
+		defer close(usageRead)
+		for end, lanes := range []*sync.WaitGroup{&opened, &closed} {
+			lanes.Wait()
+			r.usage[end] = processUsage()
+			debug.ReadGCStats(&r.gc[end])
+		}
+	}()
 	watchers.Add(2)
 	go func() {
 		defer watchers.Done()
@@ -297,12 +306,7 @@ func (r *Rig) real() (*Result, error) {
 		if r.opt.BeforeMeasure != nil {
 			r.opt.BeforeMeasure()
 		}
-		opened.Wait()
-		r.usage[0] = processUsage()
-		debug.ReadGCStats(&r.gc[0])
-		closed.Wait()
-		r.usage[1] = processUsage()
-		debug.ReadGCStats(&r.gc[1])
+		<-usageRead
 		if r.opt.AfterMeasure != nil {
 			r.opt.AfterMeasure()
 		}
@@ -427,7 +431,7 @@ func (r *Rig) result(drained int64, rest Histograms) *Result {
 		}
 		run.Rig.CPUShare = float64(u.cpu-r.usage[0].cpu) / float64(u.wall-r.usage[0].wall)
 		if done := run.Measured.OK + run.Measured.Failed; done > 0 {
-			run.Rig.CPUUSPerRequest = us(u.cpu-r.usage[0].cpu) / float64(done)
+			run.Rig.CPUUSPerRequest = 1e6 * run.Rig.CPUShare * run.MeasuredS / float64(done) // a starved reader covers only part of the window
 		}
 		notePauses(&run.Rig, r.gc[0], r.gc[1])
 	}
@@ -525,12 +529,11 @@ func (r *Rig) sofar() *Result {
 		if c.Mode == Open {
 			readService = all.readService
 		}
-		// Dropped requests never got a kind. That of the outstanding ones is not known either,
-		// at a checkpoint.
+		// The kind of the outstanding requests is not known at a checkpoint.
 		m := run.Measured
 		unserved := beyond - m.Dropped()
 		unservedReads := t.unservedReads + c.readsAmong(unserved-m.Failed-m.Unanswered)
-		droppedReads := c.readsAmong(m.Dropped())
+		droppedReads := t.droppedReads(c)
 		writes, writeService := r.coll.writes(service, readService)
 		run.Kinds = map[string]record.Kind{
 			"reads":  kind(all.reads, readService, unservedReads, droppedReads, at),

@@ -119,10 +119,9 @@ func Judge(run *record.Run, l Limits) record.Verdict {
 		return v
 	}
 	rate := offered / run.MeasuredS
-	if open && healthy && 1-float64(m.OK)/offered > l.Achieved {
-		achieved := min(run.Throughput(), float64(m.OK)/run.MeasuredS)
-		fail("achieved", 1-achieved/rate, l.Achieved, "achieved %.1f/s is %s below the offered %.1f/s (limit %s): %d dropped at the in-flight cap, %d without a leader, %d failed, %d unanswered",
-			achieved, percent(1-achieved/rate), rate, percent(l.Achieved), m.DroppedCap, m.DroppedNoLeader, m.Failed, m.Unanswered)
+	if unserved := 1 - float64(m.OK)/offered; open && healthy && unserved > l.Achieved {
+		fail("achieved", unserved, l.Achieved, "%s of the offered requests were not acknowledged (limit %s): %d dropped at the in-flight cap, %d without a leader, %d failed, %d unanswered",
+			percent(unserved), percent(l.Achieved), m.DroppedCap, m.DroppedNoLeader, m.Failed, m.Unanswered)
 	}
 	if first, last, grown := queue(run); open && healthy && grown > l.Queue {
 		fail("overload", grown, l.Queue, "the queue grew steadily from %.0f to %.0f requests, by %s of those offered (limit %s); the system answered %.1f/s of %.1f/s: lower RATE",
@@ -149,6 +148,7 @@ func Judge(run *record.Run, l Limits) record.Verdict {
 	judgeBacklog(run, l, v.Reasons, fail)
 	judgeGroups(run, l, v.Reasons, fail)
 	judgeTransient(run, fail)
+	judgeCompilers(run, fail)
 	judgeObjective(run, fail)
 	judgeSteps(run, fail)
 	judgeRamp(run, l, fail)
@@ -176,6 +176,7 @@ func Judge(run *record.Run, l Limits) record.Verdict {
 	memberNotes := judgeMembers(run, fail)
 	hitNotes := judgeHits(run, fail)
 	judgeHosts(run, l, fail)
+	judgeCoverage(run, l, fail)
 	judgeEmulation(run, l, fail)
 	v.Notes = slices.Concat(notes(run, open), run.ClusterNotes(), stallNotes(run), memberNotes, hitNotes, crowded(run), hostNotes(run, v.Reasons), clocks(run, l), limitedBy(run, v.Reasons))
 	v.Valid = len(v.Reasons) == 0

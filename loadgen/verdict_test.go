@@ -46,7 +46,7 @@ func TestJudge(t *testing.T) {
 		{"below the limits", Open, func(r *record.Run) { drop(r, 49, 50); r.Lag = distribution(99) }, nil},
 		{"dropped", Open, func(r *record.Run) { drop(r, 100, 0) }, []string{"dropped", "dropped 100 requests, 0.1 % of those offered"}},
 		{"no leader", Open, func(r *record.Run) { drop(r, 20, 80) }, []string{"dropped", "why there was no leader"}},
-		{"achieved", Open, func(r *record.Run) { drop(r, 1100, 0) }, []string{"achieved", "achieved 9890.0/s is 1.1 % below the offered 10000.0/s", "dropped", ""}},
+		{"achieved", Open, func(r *record.Run) { drop(r, 1100, 0) }, []string{"achieved", "1.1 % of the offered requests were not acknowledged", "dropped", ""}},
 		{"failed", Open, func(r *record.Run) { r.Measured.OK -= 100; r.Measured.Failed = 100 }, []string{"errors", "100 failed and 0 unanswered"}},
 		{"lost", Closed, func(r *record.Run) { r.Measured.OK -= 200; r.Measured.Unanswered = 200; r.Measured.Lost = 200 }, []string{"errors", "200 unanswered"}},
 		{"lag", Open, func(r *record.Run) { r.Lag = distribution(400) }, []string{"lag", "lag p50 400.0 us is 40 % of latency p50", "lag", "lag p99"}},

@@ -21,8 +21,16 @@ const (
 	usualWarmupS = 10
 )
 
+// judgeCompilers rejects the figures of cold JVMs. A fault script restarts nodes cold anyway, and
+// its run shows outages and safety instead of speed.
+func judgeCompilers(run *record.Run, fail func(code string, value, limit float64, format string, args ...any)) {
+	if j := run.JIT; j != nil && j.Cold != "" && run.Script == "" {
+		fail("cold", j.BusyShare, 0, "the JVMs were cold: %s", j.Cold)
+	}
+}
+
 // judgeTransient rejects a window that began before the cluster had reached its steady state. A cold
-// JVM has its own label.
+// JVM has its own reason.
 func judgeTransient(run *record.Run, fail func(code string, value, limit float64, format string, args ...any)) {
 	s := run.Settling
 	if s == nil || !run.Steady() || run.Cold() != "" {

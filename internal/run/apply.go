@@ -35,7 +35,11 @@ func (r *Run) recordApply(_ context.Context, run *record.Run) {
 		for _, after := range r.window.closed {
 			n := run.Cluster.Node(before.Node)
 			if n != nil && after.Node == before.Node && before.Err == nil && after.Apply.Writes > before.Apply.Writes && after.Apply.CPUS > before.Apply.CPUS {
-				n.Apply = record.ApplyCost{Writes: after.Apply.Writes - before.Apply.Writes, CPUS: after.Apply.CPUS - before.Apply.CPUS}
+				toWindow := 1.0
+				if covered := r.window.coveredBy(n.ID, run); covered > 0 {
+					toWindow = run.MeasuredS / covered
+				}
+				n.Apply = record.ApplyCost{Writes: uint64(toWindow * float64(after.Apply.Writes-before.Apply.Writes)), CPUS: toWindow * (after.Apply.CPUS - before.Apply.CPUS)}
 			}
 		}
 	}

@@ -2,8 +2,10 @@ package run
 
 import (
 	"context"
+	"time"
 
 	"raftrig/internal/emulation/emulator"
+	"raftrig/internal/host/cputime"
 	"raftrig/internal/results/signals"
 	"raftrig/record"
 )
@@ -13,6 +15,7 @@ type emulation struct {
 	conditions *record.Conditions // nil for none
 	dir        string             // of the emulator; empty for none
 	readings   []emulator.Reading
+	taken      []time.Time // by reading
 	err        error
 }
 
@@ -36,6 +39,10 @@ func (r *Run) observeEmulator(context.Context) (observer, error) {
 
 func (r *Run) recordEmulation(_ context.Context, run *record.Run) {
 	run.Emulation = r.emulation.account(len(r.hosts))
+	if e := run.Emulation; e != nil && e.Seconds > 0 { // the time after the last reply has no traffic
+		lateS := r.emulation.taken[closing].Sub(run.Started).Seconds() - run.Knobs.WarmupS - run.MeasuredS
+		e.Seconds = max(0, e.Seconds-cputime.IdleS(run, lateS))
+	}
 }
 
 // delaysSyncs reports whether the emulator stands in for the nodes' disks.
@@ -54,7 +61,7 @@ func (e *emulation) read() {
 	if e.dir != "" && e.err == nil {
 		var r emulator.Reading
 		r, e.err = emulator.Read(e.dir)
-		e.readings = append(e.readings, r)
+		e.readings, e.taken = append(e.readings, r), append(e.taken, time.Now())
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"os"
 	"slices"
 	"sync"
+	"time"
 
 	"raftrig/internal/fault"
 	"raftrig/internal/host/cpuidle"
@@ -27,8 +28,9 @@ type hostUsage struct {
 	members []int        // this client and the nodes that answer
 	isLocal map[int]bool // by member
 
-	remote  [2]func() map[int]cputime.Counters // each waits for the fleet's answer
-	clients map[int][2]cputime.Counters        // of the further clients, by member
+	remote   [2]func() map[int]cputime.Counters // each waits for the fleet's answer
+	requests [2]cputime.Request                 // known when that has come
+	clients  map[int][2]cputime.Counters        // of the further clients, by member
 
 	mu         sync.Mutex
 	localHost  localHost
@@ -76,7 +78,12 @@ func (u *hostUsage) addNode(node int, runsHere bool) {
 func (u *hostUsage) read(end int) {
 	if u.fleet != nil {
 		answer := make(chan map[int]cputime.Counters, 1)
-		go func() { answer <- askCounters[cputime.Counters](u.fleet, u.product, 0) }()
+		go func() {
+			sent := time.Now()
+			counters := askCounters[cputime.Counters](u.fleet, u.product, 0)
+			u.requests[end] = cputime.Request{Sent: sent, Answered: time.Now()}
+			answer <- counters
+		}()
 		u.remote[end] = sync.OnceValue(func() map[int]cputime.Counters { return <-answer })
 	}
 	u.mu.Lock()
@@ -97,7 +104,7 @@ func (u *hostUsage) saveServers() {
 // notePeaks keeps the servers' peak memory, which a restart resets.
 func (u *hostUsage) notePeaks(c cputime.Counters) {
 	for id, s := range c.Servers {
-		u.peakMemory[id] = max(u.peakMemory[id], s.PeakMemoryBytes)
+		u.peakMemory[id] = max(u.peakMemory[id], s.PeakMemoryBytes+max(0, s.TmpfsBytes))
 	}
 }
 
@@ -126,18 +133,37 @@ func (u *hostUsage) largestGrowth() (node int, bytes int64) {
 	return node, bytes
 }
 
+// readings returns a member's two readings, placed in the run's window.
+func (u *hostUsage) readings(member int, run *record.Run) [2]cputime.Counters {
+	if u.isLocal[member] {
+		return placeLocal(u.local, run)
+	}
+	remote := u.remoteReadings()
+	both := [2]cputime.Counters{remote[opening][member], remote[closing][member]}
+	switch boot := both[opening].Boot; {
+	case boot != "" && boot == both[closing].Boot:
+		cputime.Place(&both, cputime.Taken(both, u.requests), run)
+	case u.fleet != nil && len(run.Faults) == 0: // its host did not answer
+		both[opening].LateS = run.MeasuredS
+	}
+	return both
+}
+
+// placeLocal places two readings of this host in a run's window.
+func placeLocal(both [2]cputime.Counters, run *record.Run) [2]cputime.Counters {
+	cputime.Place(&both, [2]time.Time{both[opening].Taken(), both[closing].Taken()}, run)
+	return both
+}
+
 // recordHostUsage records where each host's CPU time went in the window, and what each node cost.
 func (r *Run) recordHostUsage(_ context.Context, run *record.Run) {
 	u := r.usage
-	var inOrder [2][]cputime.Counters
+	members, readings := slices.Clone(u.members), maps.Clone(u.clients)
 	byMember := [2]map[int]cputime.Counters{{}, {}}
-	for end, remote := range u.remoteReadings() {
-		for _, m := range u.members {
-			c := remote[m]
-			if u.isLocal[m] {
-				c = u.local[end]
-			}
-			inOrder[end], byMember[end][m] = append(inOrder[end], c), c
+	for _, m := range u.members {
+		readings[m] = u.readings(m, run)
+		for end, c := range readings[m] {
+			byMember[end][m] = c
 			u.notePeaks(c)
 		}
 	}
@@ -147,14 +173,19 @@ func (r *Run) recordHostUsage(_ context.Context, run *record.Run) {
 		n.PeakMemoryBytes = u.peakMemory[n.ID]
 		*run.Cluster.Node(n.ID) = n
 	}
-	members := slices.Clone(u.members)
 	for _, m := range slices.Backward(slices.Sorted(maps.Keys(u.clients))) {
 		members = append(members, m)
-		for end := range inOrder {
-			inOrder[end] = append(inOrder[end], u.clients[m][end])
+	}
+	var inOrder [2][]cputime.Counters
+	for _, m := range members {
+		for end, c := range readings[m] {
+			inOrder[end] = append(inOrder[end], c)
 		}
 	}
 	run.Hosts = cputime.Shares(members, inOrder[opening], inOrder[closing])
+	for _, m := range members {
+		cputime.Cover(run, m, readings[m])
+	}
 	if run.Knobs.Idle == cpuidle.Polling {
 		cputime.WithholdSampled(run.Hosts)
 	}

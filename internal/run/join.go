@@ -91,6 +91,6 @@ func (r *Run) measureJoined(ctx context.Context, joined *join.Joined, clock load
 	if err != nil {
 		return err
 	}
-	res.Run.Rig.RealTime = r.placement.RealTime()
+	res.Run.Rig.RealTime, ending.Counters = r.placement.RealTime(), placeLocal(ending.Counters, &res.Run)
 	return joined.End(ending, res)
 }

@@ -21,7 +21,7 @@ var observers = []func(*Run, context.Context) (observer, error){
 
 	// At both ends of the window the emulator is read first, because busy nodes are slow to
 	// answer. The hosts' counters are read between the two status requests, so that they do not
-	// include the cost of either.
+	// include the cost of either, but they do not wait for a slow reply.
 	(*Run).observeEmulator,
 	(*Run).observeStatusAtOpening,
 	(*Run).observeHosts,

@@ -103,7 +103,7 @@ type Run struct {
 	loading    context.Context // ends with the load, or with an interrupt
 	observers  []observer
 	rig        *loadgen.Rig
-	window     struct{ opened, closed []loadgen.NodeStatus }
+	window     window
 	output     *output
 	metrics    *metrics.Server // nil without -metrics
 	audit      optional.Audit  // nil if the product has none for this run

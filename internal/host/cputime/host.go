@@ -22,6 +22,8 @@ type Counters struct {
 	// Boot names the kernel: hosts that have it in common are one.
 	Boot string  `json:"boot"`
 	AtS  float64 `json:"at_s"`
+	// LateS is how long after its end of the measured window the reading was taken; see Place.
+	LateS float64 `json:"late_s,omitempty"`
 	// Cores by number.
 	Cores map[int]Core `json:"cores"`
 	// Allowed are the cores that the run's processes may use; all when none is known.
@@ -87,7 +89,7 @@ func Boot() string {
 func Read(product string, pids ...int) Counters { return read(product, pids, true) }
 
 // ReadWithoutTraffic is Read for use during a run. It omits Server.SentBytes, for which the
-// kernel lists every socket.
+// kernel lists every socket, and Server.TmpfsBytes.
 func ReadWithoutTraffic(product string, pids ...int) Counters { return read(product, pids, false) }
 
 func read(product string, pids []int, traffic bool) Counters {
@@ -126,12 +128,12 @@ func read(product string, pids []int, traffic bool) Counters {
 		}
 		if id, ok := nodeOf(file); ok {
 			s := c.Servers[id]
-			s.add(pid, c.Own[name])
+			s.add(pid)
 			if traffic {
 				files, _ := os.ReadDir("/proc/" + strconv.Itoa(pid) + "/fd")
 				s.conns, s.Files = append(s.conns, conns(pid)...), s.Files+len(files)
 			}
-			s.Leads = session
+			s.Leads, s.pidFile = session, file
 			c.Servers[id] = s
 			if allowances[id] == nil {
 				allowances[id] = new(allowance)
@@ -160,6 +162,15 @@ func read(product string, pids []int, traffic bool) Counters {
 	}
 	c.AtS, c.Cores = now()
 	c.CgroupsS = topCgroups(cgroupRoot)
+	for id, s := range c.Servers {
+		for _, pid := range s.pids {
+			s.CPUS += c.Own[c.pids[pid]]
+		}
+		if traffic {
+			s.TmpfsBytes = unmappedBytes(s.pidFile, s.pids)
+		}
+		c.Servers[id] = s
+	}
 	c.Restrictions = restrictions(allowances, len(c.Cores))
 	for i := range c.Cores {
 		if allowed.IsSet(i) {

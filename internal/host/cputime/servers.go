@@ -17,7 +17,9 @@ type Server struct {
 	Leads       int     `json:"leads"` // the process that leads its session: another one is another start
 	CPUS        float64 `json:"cpu_s"`
 	MemoryBytes int64   `json:"memory_bytes"` // resident
-	// AnonymousBytes is the part of that which maps no file.
+	// TmpfsBytes is what the node's files in memory add to that; see unmappedBytes.
+	TmpfsBytes int64 `json:"tmpfs_bytes,omitempty"`
+	// AnonymousBytes is the part of MemoryBytes which maps no file.
 	AnonymousBytes int64 `json:"anonymous_bytes,omitempty"`
 	// PeakMemoryBytes is the sum of the processes' largest resident sizes.
 	PeakMemoryBytes int64 `json:"peak_memory_bytes,omitempty"`
@@ -37,7 +39,9 @@ type Server struct {
 	SentPackets map[string]uint32 `json:"sent_packets,omitempty"`
 	MinRTTUS    map[string]uint32 `json:"min_rtt_us,omitempty"`
 
-	conns []conn
+	conns   []conn
+	pids    []int
+	pidFile string
 }
 
 // conn is what a process has sent over a connection.
@@ -48,14 +52,17 @@ type conn struct {
 }
 
 // add a process of the node.
-func (s *Server) add(pid int, cpuS float64) {
-	s.CPUS += cpuS
+func (s *Server) add(pid int) {
+	s.pids = append(s.pids, pid)
 	status := fields("/proc/" + strconv.Itoa(pid) + "/status")
 	s.MemoryBytes += status.number("VmRSS") << 10
 	s.AnonymousBytes += status.number("RssAnon") << 10
 	s.Threads += int(status.number("Threads"))
 	s.PeakMemoryBytes += status.number("VmHWM") << 10
 }
+
+// heldBytes is all memory of the node, with each page counted once.
+func (s Server) heldBytes() int64 { return s.MemoryBytes + s.TmpfsBytes }
 
 // addSent sums up what the servers here have sent. A node may come to another from any
 // address of this host, so that the port tells which one it is.
@@ -134,7 +141,7 @@ func Costs(nodes []record.Node, before, after map[int]Counters) {
 			continue // it was started anew
 		}
 		c := record.Cost{
-			CPUS: a.CPUS - b.CPUS, MemoryBytes: a.MemoryBytes, GrownBytes: a.MemoryBytes - b.MemoryBytes,
+			CPUS: a.CPUS - b.CPUS, MemoryBytes: a.heldBytes(), GrownBytes: a.heldBytes() - b.heldBytes(),
 			Threads: a.Threads, Files: a.Files,
 			WrittenBytes: (a.WrittenBytes - b.WrittenBytes) / share[disk{after[n.ID].Boot, a.Device}],
 			Flushes:      (a.Flushes - b.Flushes) / share[disk{after[n.ID].Boot, a.Device}],

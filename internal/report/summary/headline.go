@@ -26,7 +26,7 @@ func headline(w io.Writer, r *record.Run) {
 	default:
 		fmt.Fprintf(w, "   INVALID (%s)", strings.Join(codes, ", "))
 	}
-	if r.Cold() != "" {
+	if r.Cold() != "" && !r.Verdict.Has("cold") {
 		fmt.Fprint(w, "   cold")
 	}
 	if o := r.Objective(); o != nil {
