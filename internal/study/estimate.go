@@ -28,8 +28,6 @@ type Work struct {
 	Fresh bool
 	// Repeats is how many of them have Job.Repeat.
 	Repeats int
-	// Rough is their Job.Rough.
-	Rough bool
 }
 
 // Typical times on two cores, which a subject's own runs replace.
@@ -121,7 +119,7 @@ func (t *Timing) expected(w Work, used, repeat bool) time.Duration {
 		excess = []float64{max(0, results.Median(all))}
 	}
 	took := max(0, t.planned(w, used)+mean(excess))
-	if !w.Rough && (!used || !repeat) {
+	if !used || !repeat {
 		took += t.compiling(used)
 	}
 	return took
@@ -174,7 +172,7 @@ func (t *Timing) learn(r Result, ahead []Work) {
 	if r.Run != nil && r.JIT != nil { // Waited also has its drains, but may have a wait for the lock
 		jit = min(max(r.JIT.WarmupS, r.Waited.Seconds()), 1.5*r.JIT.WarmupS)
 	}
-	if !r.rough && (r.Run == nil || r.JIT == nil || !r.JIT.Continued) {
+	if r.Run == nil || r.JIT == nil || !r.JIT.Continued {
 		t.jit[t.used] = append(t.jit[t.used], jit)
 	}
 	for _, kind := range []string{r.Kind, ""} {

@@ -234,7 +234,7 @@ func (p *Plan) measure(ctx context.Context, s *Subject, job Job) (Result, error)
 	if p.violation(r) != nil {
 		err = nil // nothing may hide it
 	}
-	r.Subject, r.Kind, r.rough = s, job.Kind, job.Rough
+	r.Subject, r.Kind = s, job.Kind
 	return r, err
 }
 
@@ -254,7 +254,7 @@ func (p *Plan) take(r Result, began time.Time) (err error) {
 	}
 	p.add(r)
 	_, _ = io.WriteString(p.Progress, p.Strategy.Progress(&r))
-	if r.Run != nil && r.Run.Cold() != "" && !r.rough {
+	if r.Run != nil && r.Run.Cold() != "" {
 		fmt.Fprintf(p.Progress, "%s: cold: %s\n", r.Subject.Name, r.Run.Cold())
 	}
 	return nil

@@ -53,8 +53,6 @@ type Job struct {
 	Script func(nodes int) string
 	// ExactWarmup keeps the runner from lengthening the warm-up for servers that start slowly.
 	ExactWarmup bool
-	// Rough runs keep their warm-up too, and do not wait for JIT compilers either.
-	Rough bool
 	// Check fails a run that the strategy cannot use. It may be nil.
 	Check func(*record.Run) error
 	// Optional means that a failure is a result with a Failure, and no problem of the plan.
@@ -94,8 +92,6 @@ type Result struct {
 	Stored bool
 	// Failure is the error of an Optional job. Such a result has no run, and only the strategy gets it.
 	Failure string
-
-	rough bool
 }
 
 // Cluster says which cluster a run uses.

@@ -42,7 +42,7 @@ func (p *Plan) measureWarm(ctx context.Context, s *Subject, job Job, previous *r
 func (p *Plan) relapse(r Result) string {
 	switch {
 	case r.Run == nil || Violation(r.Result) != nil || r.Unrecovered() != nil || r.Run.Verdict.Has("leader", "node"):
-	case r.JIT != nil && r.JIT.Relapsed && !p.Quick:
+	case r.JIT != nil && r.JIT.Relapsed:
 		return "compilation resumed"
 	case r.Run.Verdict.Has("transient") && r.Settling.Awaited:
 		return "the cluster was still warming up"
@@ -52,9 +52,6 @@ func (p *Plan) relapse(r Result) string {
 
 // loadOf returns a job's load with the warm-up that it needs. previous is the cluster's last run, or nil.
 func (s *Subject) loadOf(ctx context.Context, job Job, previous *record.Run) []string {
-	if job.Rough {
-		return append(slices.Clone(job.Load), option.WARM_JIT.Is(0))
-	}
 	if job.Repeat && previous != nil && previous.JIT != nil && previous.Cold() == "" {
 		return append(slices.Clone(s.settled(ctx, job, job.Load)), s.WithFlag("-still-warm"))
 	}

@@ -203,15 +203,22 @@ func TestTuneKeepsItsTimeLimit(t *testing.T) {
 	newLab(t).raftrig(line+"TIME_LIMIT=1m MODE=closed").expect(exit.Usage, "takes about .*: raise it, or add QUICK=1")
 }
 
-func TestQuickTuneConfirmsWithWarmCompilers(t *testing.T) {
+func TestQuickTuneRanksOnlyWarmCompilers(t *testing.T) {
 	l := newLab(t)
 	l.cold = 6 * time.Second
 	l.edit = func(job study.Job, _ *record.Run) {
-		if want := map[bool]string{true: "WARM_JIT=0", false: "WARM_JIT=1"}[strings.HasPrefix(job.Kind, "race")]; job.Load[len(job.Load)-1] != want {
+		if job.Load[len(job.Load)-1] != "WARM_JIT=1" {
 			t.Errorf("%s: %q", job.Kind, job.Load)
 		}
 	}
-	l.raftrig(tuneClosed+"MODE=closed").expect(0, "left out: .*the race's JIT warm-ups")
+	l.raftrig(tuneClosed+"MODE=closed").expect(0, "!JIT warm-ups")
+
+	l = newLab(t)
+	l.edit = func(_ study.Job, run *record.Run) {
+		run.JIT = &record.JIT{Cold: "the warm-up was too short"}
+		run.Verdict = record.Verdict{Reasons: []record.Reason{{Code: "cold"}}}
+	}
+	l.raftrig(tuneClosed+"MODE=closed WARMUP=1s").expect(exit.Failure, "cold JVMs cannot be ranked: the warm-up was too short")
 }
 
 func TestTuneRefusesBeforeAnyRun(t *testing.T) {

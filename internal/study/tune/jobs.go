@@ -3,6 +3,7 @@ package tune
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -34,8 +35,6 @@ const (
 )
 
 const (
-	// roughWarmup replaces the JIT warm-up in a quick race. The confirmation always waits for the compilers.
-	roughWarmup = 15 * time.Second
 	lightRate   = 200
 	lightWindow = 2 * time.Second
 	crashRate   = 500
@@ -101,9 +100,6 @@ func (y *Strategy) work(phase string, runs int) study.Work {
 	switch phase {
 	case racing:
 		w.Length = max(y.size.race, y.goal.window)
-		if w.Rough = y.Quick && y.jit > 0 && !options.Has(option.WARMUP) && !options.On(option.BoolKey{TextKey: option.WARM_JIT}); w.Rough {
-			w.Warmup = roughWarmup
-		}
 	case light:
 		w.Length = lightWindow
 	case crashing:
@@ -119,7 +115,7 @@ func (y *Strategy) work(phase string, runs int) study.Work {
 
 func (y *Strategy) job(s step) study.Job {
 	w := y.work(s.phase, 1)
-	job := study.Job{Kind: s.String(), Rough: w.Rough, Progress: y.stage(s) + "  "}
+	job := study.Job{Kind: s.String(), Progress: y.stage(s) + "  "}
 	// Whatever fails later has worked before, so the same command tries it again.
 	if job.Optional = s.phase == racing && s.candidate != y.start(); !job.Optional {
 		job.Name = y.stage(s) + ": " + y.label(s.candidate)
@@ -132,7 +128,7 @@ func (y *Strategy) job(s step) study.Job {
 	}
 	switch s.phase {
 	case racing, confirming:
-		if job.Check = y.goal.checkCost; y.goal.isFailover() {
+		if job.Check = y.check; y.goal.isFailover() {
 			w.Length = y.subject.Options().Duration(option.MEASURE, crashWindow)
 		}
 	case light:
@@ -147,6 +143,15 @@ func (y *Strategy) job(s step) study.Job {
 	}
 	job.Servers, job.Load = servers, slices.Concat(job.Load, load, []string{option.WARMUP.Is(w.Warmup), option.MEASURE.Is(w.Length)})
 	return job
+}
+
+// check fails a run that cannot be ranked. Cold JVMs differ by how soon they compile, which says little
+// about their speed when warm. A relapse after a full warm-up only makes a run INVALID.
+func (y *Strategy) check(run *record.Run) error {
+	if run.Verdict.Has("cold") && !run.JIT.Relapsed {
+		return errors.New("cold JVMs cannot be ranked: " + run.Cold())
+	}
+	return y.goal.checkCost(run)
 }
 
 // lightRate is lower for a product of which the usual rate would take over a tenth. Its window has

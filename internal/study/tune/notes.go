@@ -64,9 +64,6 @@ func (y *Strategy) quickNote(r *tuning.Result) *quick.Note {
 	if w := y.work(confirming, 1); w.Length < fullSize.confirm {
 		leftOut = append(leftOut, fmt.Sprintf("windows above %v", w.Length))
 	}
-	if y.work(racing, 1).Rough {
-		leftOut = append(leftOut, "the race's JIT warm-ups")
-	}
 	if r.Gain == nil {
 		return quick.New("a longer search detects smaller gains", leftOut...)
 	}

@@ -53,11 +53,7 @@ func (y *Strategy) cost(work ...study.Work) (total time.Duration) {
 	raced, usual := y.work(racing, 1), results.Median(results.Map(y.in(racing), trial.seconds))
 	overhead := max(0, time.Duration(usual*float64(time.Second))-raced.Warmup-raced.Length)
 	for _, w := range work {
-		each := overhead + w.Warmup + w.Length
-		if raced.Rough && !w.Rough {
-			each += y.jit
-		}
-		total += time.Duration(w.Runs) * each
+		total += time.Duration(w.Runs) * (overhead + w.Warmup + w.Length)
 	}
 	return total
 }
