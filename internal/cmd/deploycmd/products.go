@@ -1,6 +1,7 @@
 package deploycmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -44,10 +45,48 @@ func (b builder) Check(ctx context.Context, hosts ssh.Platform) (map[string]erro
 	here := ssh.Platform{Arch: runtime.GOARCH, Glibc: strings.TrimSpace(strings.TrimPrefix(string(glibc), "glibc"))}
 	all := map[string]error{}
 	for _, name := range names {
-		all[name] = b.obstacle(ctx, name, here, hosts)
+		if all[name] = b.obstacle(ctx, name, here, hosts); all[name] == nil {
+			all[name] = b.malfunction(ctx, name, here)
+		}
 	}
 	return all, ctx.Err()
 }
+
+// malfunction tries a server that links the user's libraries, if it can run here. Only load shows
+// that those were compiled correctly.
+func (b builder) malfunction(ctx context.Context, name string, here ssh.Platform) error {
+	p, err := b.Product(name)
+	if err != nil || !linksUsersLibraries(p) {
+		return err
+	}
+	server := cmp.Or(b.setting(serverOption(name)), "bin/"+name+"-server")
+	if filepath.IsAbs(server) {
+		server, _ = filepath.Rel(b.Root, server) // both are absolute
+	}
+	if _, err := here.Select(b.Root, server); err != nil {
+		fmt.Fprintf(b.stderr, "deploy: warning: %s's server is not tried, because it cannot run on this machine\n", name)
+		return nil
+	}
+	if err := p.Do(ctx, rig.Streams{Stdout: b.stderr, Stderr: b.stderr}, "measurer"); err != nil {
+		return err
+	}
+	return b.tryServer(ctx, name, server)
+}
+
+func (b builder) tryServer(ctx context.Context, name, server string) error {
+	fmt.Fprintf(b.stderr, "deploy: trying %s's server under load on this machine\n", name)
+	if err := b.trial(ctx, name, serverOption(name)+"="+filepath.Join(b.Root, server)); err != nil {
+		return deploy.BuildError{Err: fmt.Errorf("its server fails under load on this machine: %w: build its libraries with the options in %s/README.md", err, name)}
+	}
+	return nil
+}
+
+func linksUsersLibraries(p *rig.Product) bool {
+	return osfile.Exists(filepath.Join(p.Folder, "server/CMakeLists.txt"))
+}
+
+// serverOption names the option that selects a server that was built elsewhere.
+func serverOption(product string) string { return strings.ToUpper(product) + "_SERVER" }
 
 // obstacle returns why a product cannot be built here and run on the hosts.
 func (b builder) obstacle(ctx context.Context, name string, here, hosts ssh.Platform) error {
@@ -62,7 +101,7 @@ func (b builder) obstacle(ctx context.Context, name string, here, hosts ssh.Plat
 	if missing != "" {
 		return errors.New(strings.TrimPrefix(missing, "no "+name+" server: "))
 	}
-	if server := b.setting(strings.ToUpper(name) + "_SERVER"); server != "" {
+	if server := b.setting(serverOption(name)); server != "" {
 		inside := server
 		if filepath.IsAbs(server) {
 			inside, _ = filepath.Rel(b.Root, server) // both are absolute
@@ -72,7 +111,7 @@ func (b builder) obstacle(ctx context.Context, name string, here, hosts ssh.Plat
 		}
 		return checkServer(hosts, b.Root, inside)
 	}
-	cmake, server := osfile.Exists(filepath.Join(p.Folder, "server/CMakeLists.txt")), "bin/"+name+"-server"
+	cmake, server := linksUsersLibraries(p), "bin/"+name+"-server"
 	switch {
 	case !cmake && !osfile.Exists(filepath.Join(p.Folder, "server/Cargo.toml")): // Go is cross-compiled, and Java is portable
 		return nil
