@@ -11,5 +11,5 @@ var Declarations embed.FS
 
 // Terraform has the folder deploy, so that an installed program can deploy without a checkout.
 //
-//go:embed deploy/*.tf deploy/multi_az.tfvars deploy/single_az.tfvars deploy/user_data.sh deploy/boot.sh deploy/ttl.sh
+//go:embed deploy/*.tf deploy/multi_az.tfvars deploy/single_az.tfvars deploy/user_data.sh deploy/boot.sh deploy/ttl.sh deploy/terminate.sh
 var Terraform embed.FS

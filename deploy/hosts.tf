@@ -1,11 +1,11 @@
 locals {
-  first_zone = var.node_azs[0]
+  first_zone = local.zones[0]
 
   # The zone of each host, the only thing that the topology decides. The clients
   # are beside node 1, and nobody moves for another number of hosts.
   zone = merge(
     { for i in range(var.clients) : i == 0 ? "client" : "client${i + 1}" => local.first_zone },
-    { for i in range(var.nodes + var.spares) : "node${i + 1}" => var.topology == "multi_az" ? var.node_azs[i % 3] : local.first_zone },
+    { for i in range(var.nodes + var.spares) : "node${i + 1}" => var.topology == "multi_az" ? local.zones[i % 3] : local.first_zone },
   )
 }
 
@@ -31,7 +31,7 @@ locals {
   ami = var.ami_id != "" ? var.ami_id : data.aws_ami.ubuntu[0].id
 
   # Canonical has an account in each AWS partition.
-  canonical = startswith(var.region, "us-gov-") ? "513442679011" : startswith(var.region, "cn-") ? "837727238323" : "099720109477"
+  canonical = startswith(local.region, "us-gov-") ? "513442679011" : startswith(local.region, "cn-") ? "837727238323" : "099720109477"
 }
 
 data "aws_ami" "ubuntu" {
@@ -48,15 +48,6 @@ data "aws_ami" "ubuntu" {
   filter {
     name   = "virtualization-type"
     values = ["hvm"]
-  }
-}
-
-data "aws_ec2_instance_type_offerings" "zones" {
-  location_type = "availability-zone"
-
-  filter {
-    name   = "instance-type"
-    values = [var.node_instance_type]
   }
 }
 
@@ -100,13 +91,16 @@ resource "aws_instance" "host" {
   tags                        = { Name = "${var.name}-${each.key}" }
 
   # The same on all hosts. It runs only at the first boot.
-  user_data = replace(replace(replace("${file("${path.module}/user_data.sh")}${var.ami_id == "" ? local.release.setup : ""}",
+  user_data = replace(replace(replace(replace("${file("${path.module}/user_data.sh")}${var.ami_id == "" ? local.release.setup : ""}",
     "@image@", local.image),
     "@boot.sh@", trimspace(file("${path.module}/boot.sh"))),
+    "@terminate.sh@", trimspace(file("${path.module}/terminate.sh"))),
   "@ttl.sh@", trimspace(file("${path.module}/ttl.sh")))
   user_data_replace_on_change = true
 
-  # ttl.sh ends a host by a shutdown. The first client's disk may have unfetched records, so it stays.
+  # ttl.sh ends a host by a shutdown. The first client's disk may have unfetched records, so that host only stops.
+  # Without such records, it terminates itself through its role.
+  iam_instance_profile                 = each.key == "client" ? one(aws_iam_instance_profile.client[*].name) : null
   instance_initiated_shutdown_behavior = each.key == "client" ? "stop" : "terminate"
 
   metadata_options {

@@ -1,7 +1,3 @@
-data "aws_availability_zones" "available" {
-  state = "available"
-}
-
 resource "aws_vpc" "fleet" {
   cidr_block           = "10.77.0.0/16"
   enable_dns_support   = true
@@ -27,7 +23,7 @@ resource "aws_route_table" "fleet" {
 # A subnet a zone, whatever the topology: a switch moves hosts and nothing else. Its
 # addresses are by the zone's letter, so that no zone takes those of another.
 resource "aws_subnet" "zone" {
-  for_each = toset(var.node_azs)
+  for_each = toset(local.zones)
 
   vpc_id            = aws_vpc.fleet.id
   availability_zone = each.key
@@ -37,7 +33,7 @@ resource "aws_subnet" "zone" {
   lifecycle {
     precondition {
       condition     = contains(data.aws_availability_zones.available.names, each.key)
-      error_message = "${each.key} is not a zone of ${var.region} that this account can use: choose others in node_azs (${join(", ", data.aws_availability_zones.available.names)})."
+      error_message = "${each.key} is not a zone of ${local.region} that this account can use: choose others in node_azs (${join(", ", data.aws_availability_zones.available.names)})."
     }
   }
 }

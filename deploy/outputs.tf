@@ -53,6 +53,10 @@ output "platform" {
   value = { arch = local.architecture, glibc = var.ami_id == "" ? local.release.glibc : "" }
 }
 
+output "zones" {
+  value = distinct([for i in range(var.nodes) : local.zone["node${i + 1}"]])
+}
+
 output "node_type" {
   value = var.node_instance_type
 }

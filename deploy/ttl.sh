@@ -6,9 +6,8 @@
 #                          how many records here were not brought home
 #   raftrig-ttl SECONDS    gives it so many from now on
 #   raftrig-ttl +SECONDS   so many at least
-#   raftrig-ttl watch      ends it when they are over, by a shutdown, which terminates the
-#                          instance, or stops the first client's; unfetched records postpone
-#                          that by GRACE
+#   raftrig-ttl watch      terminates it when they are over; unfetched records postpone that
+#                          by GRACE, and the first client's instance then only stops
 #
 # bin/fleet writes down when it was used here last, and which records it has brought
 # home. The variables of the environment are for the tests.
@@ -60,10 +59,16 @@ give() {
 away() {
   local root='' home=/dev/null
   if [ -e "$STATE/used" ]; then read -r _ _ root <"$STATE/used" || true; fi
-  if [ -n "$root" ] && [ -d "$root/results" ]; then
+  if [ -n "$root" ]; then
     if [ -e "$root/run/home" ]; then home=$root/run/home; fi
-    find "$root/results" -type f -exec sha256sum {} + | cut -c 1-64 | { grep -vxF -f "$home" || [ $? = 1 ]; }
+    records "$root" | cut -c 1-64 | { grep -vxF -f "$home" || [ $? = 1 ]; }
   fi
+}
+
+# records ROOT prints the sums of the files in results/, and of those that runs wrote elsewhere.
+records() {
+  if [ -d "$1/results" ]; then find "$1/results" -type f -exec sha256sum {} + || return; fi
+  if [ -e "$1/run/written" ]; then cat "$1/run/written"; fi
 }
 
 watch() {
@@ -76,16 +81,20 @@ watch() {
   fi
   while :; do
     n=$(left)
-    if ((n <= -GRACE)); then
-      n=$TICK
-      poweroff
-    elif ((n <= 0)); then
-      n=$TICK
-      if ! records=$(away) || [ -n "$records" ]; then
-        echo "its time is over, but there are records that were not brought home: make pull"
-      elif (($(left) <= 0)); then # nobody has come while they were read
+    if ((n <= 0)); then
+      records=$(away) || records=unreadable
+      n=$(left) # somebody may have come while they were read
+    fi
+    if ((n <= 0)); then
+      if [ -z "$records" ]; then
+        raftrig-terminate || true # a shutdown terminates every host but the first client
         poweroff
+      elif ((n <= -GRACE)); then
+        poweroff
+      else
+        echo "its time is over, but there are records that were not brought home: make pull"
       fi
+      n=$TICK
     fi
     sleep $((n < TICK ? n : TICK))
   done

@@ -18,6 +18,9 @@ RAFTRIG
   cat >"$root/usr/local/sbin/raftrig-ttl" <<'RAFTRIG'
 @ttl.sh@
 RAFTRIG
+  cat >"$root/usr/local/sbin/raftrig-terminate" <<'RAFTRIG'
+@terminate.sh@
+RAFTRIG
   chmod 0755 "$root"/usr/local/sbin/raftrig-*
   cat >"$root/etc/systemd/system/raftrig-boot.service" <<'UNIT'
 [Unit]

@@ -40,23 +40,29 @@ variable "clients" {
 }
 
 variable "node_azs" {
-  description = "Zones of nodes 1, 2 and 3; the others follow in the same order. The clients are in the first."
+  description = "Zones of nodes 1, 2 and 3; the others follow in the same order. The clients are in the first. By default, the region's first three that offer the instance types."
   type        = list(string)
-  default     = ["us-east-1a", "us-east-1b", "us-east-1c"]
+  default     = null
 
   validation {
-    condition     = length(var.node_azs) == 3 && length(distinct(var.node_azs)) == 3
+    condition     = var.node_azs == null ? true : length(var.node_azs) == 3 && length(distinct(var.node_azs)) == 3
     error_message = "node_azs requires three different zones, as in [\"us-east-1a\", \"us-east-1b\", \"us-east-1d\"]."
   }
 
   validation {
-    condition     = alltrue([for zone in var.node_azs : can(regex("^[a-z]+(-[a-z]+)+-[0-9]+[a-z]$", zone))])
+    condition     = var.node_azs == null ? true : alltrue([for zone in var.node_azs : can(regex("^[a-z]+(-[a-z]+)+-[0-9]+[a-z]$", zone))])
     error_message = "node_azs requires availability zones, as us-east-1a: local zones have no placement groups."
   }
 }
 
 variable "region" {
-  description = "Region of every zone in node_azs."
+  description = "Region of the fleet; by default that of node_azs, or else profile_region. An existing fleet keeps its own."
+  type        = string
+  default     = null
+}
+
+variable "profile_region" {
+  description = "Region of the AWS profile or of AWS_REGION, if there is one. The deploy command sets it."
   type        = string
   default     = "us-east-1"
 }
@@ -164,6 +170,12 @@ variable "hashiraft_port" {
     condition     = var.hashiraft_port == null ? true : var.hashiraft_port >= 1024 && var.hashiraft_port <= 65535
     error_message = "hashiraft_port is 1024 to 65535."
   }
+}
+
+variable "client_role" {
+  description = "Whether the first client gets an IAM role with which it terminates itself; see role.tf. An existing fleet keeps its choice."
+  type        = bool
+  default     = true
 }
 
 variable "max_retries" {

@@ -10,12 +10,12 @@ terraform {
 }
 
 provider "aws" {
-  region = var.region
+  region = local.region
 
   # In another account or region terraform finds none of the resources, and drops
   # them from the state while they keep running. This check precedes the refresh;
   # in another region no account passes it.
-  allowed_account_ids = var.deployed == null ? null : [var.deployed.region == var.region ? var.deployed.account : "none"]
+  allowed_account_ids = var.deployed == null ? null : [var.deployed.region == local.region ? var.deployed.account : "none"]
 
   # InsufficientInstanceCapacity is retried like a throttled call, for minutes
   # with the default of 25.

@@ -2,6 +2,7 @@ package agent
 
 import (
 	"bytes"
+	"crypto/sha256"
 	"fmt"
 	"io"
 	"os"
@@ -63,5 +64,22 @@ func TestAgentRefuses(t *testing.T) {
 	}
 	if rep, err := wire.ReadFrames(&b, wire.Request{}); err != nil || rep.Err != `agent: unknown command "no"` {
 		t.Fatal(rep, err)
+	}
+}
+
+func TestFilesOutsideResultsAreMarked(t *testing.T) {
+	root := t.TempDir()
+	t.Setenv(stateEnv, t.TempDir())
+	h, err := NewHost(root, "run/p", "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	const script = `cd "$0" && sleep 0.05 && mkdir -p out results/p && echo a >out/a.json && echo b >results/p/b.json`
+	req := wire.Request{Verb: "run", Command: wire.Command{Argv: []string{"sh", "-c", script, root}}, Paths: []string{"out", "results/p"}, Stdout: io.Discard, Stderr: io.Discard}
+	if _, err := h.Do(t.Context(), req); err != nil {
+		t.Fatal(err)
+	}
+	if text, err := os.ReadFile(filepath.Join(root, writtenFile)); err != nil || string(text) != fmt.Sprintf("%x\n", sha256.Sum256([]byte("a\n"))) {
+		t.Errorf("written: %q, %v", text, err)
 	}
 }

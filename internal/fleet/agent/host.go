@@ -52,6 +52,7 @@ func (l *Host) Do(ctx context.Context, req wire.Request) (r wire.Reply, err erro
 			req.Stdout, req.Stderr = lossy{req.Stdout}, lossy{req.Stderr}
 		}
 		err = l.Run(ctx, req, &r)
+		_ = markWritten(l.Root, req.Paths, r.Started) // a failure costs no run, whose caller usually fetches the files at once
 	case "hold":
 		r.Met, err = l.Hold(ctx, req)
 	case "lease":

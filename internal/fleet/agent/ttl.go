@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -30,6 +31,8 @@ const (
 	TtlProgram = "raftrig-ttl"
 	// HomeFile has the sums of the records that were brought home, a line each; below the root.
 	HomeFile = "run/home"
+	// writtenFile has those of the files that runs wrote outside results/, where ttl.sh does not look.
+	writtenFile = "run/written"
 )
 
 // UseEvery is how often it is written down that a host is used: six times in the hour after
@@ -42,10 +45,17 @@ var UseEvery = sync.OnceValue(func() time.Duration {
 	return time.Duration(unused) * time.Second / 6
 })
 
+// ttlDir returns the folder of ttl.sh, and whether this host has one.
+func ttlDir() (string, bool) {
+	dir := cmp.Or(os.Getenv(stateEnv), stateDir)
+	info, err := os.Stat(dir)
+	return dir, err == nil && info.IsDir()
+}
+
 // used writes down that this host is used now, and where raftrig's folder is.
 func used(root string) {
-	dir := cmp.Or(os.Getenv(stateEnv), stateDir)
-	if info, err := os.Stat(dir); err != nil || !info.IsDir() {
+	dir, hasTTL := ttlDir()
+	if !hasTTL {
 		return
 	}
 	boot, err := proc.BootID()
@@ -79,7 +89,27 @@ func Every(ctx context.Context, first time.Duration, f func(context.Context)) (e
 
 // markHome keeps the sums of files that were brought home.
 func markHome(root string, sums []string) error {
-	file := filepath.Join(root, HomeFile)
+	return appendSums(filepath.Join(root, HomeFile), sums)
+}
+
+// markWritten keeps a host with a TTL from terminating before a run's files outside results/ are fetched.
+func markWritten(root string, paths []string, since time.Time) error {
+	if _, hasTTL := ttlDir(); !hasTTL || since.IsZero() {
+		return nil
+	}
+	paths = slices.DeleteFunc(slices.Clone(paths), func(p string) bool { return strings.HasPrefix(filepath.Clean(p)+"/", "results/") })
+	written, err := files.List(root, paths, since)
+	var sums []string
+	for _, f := range written {
+		sums = append(sums, f.Sum)
+	}
+	if sums == nil {
+		return err
+	}
+	return appendSums(filepath.Join(root, writtenFile), sums)
+}
+
+func appendSums(file string, sums []string) error {
 	if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
 		return err
 	}

@@ -48,7 +48,7 @@ func (l location) explain(err error) error {
 	case m == nil:
 		return err
 	case m[1] == l.Account:
-		return fmt.Errorf("%w: the fleet is in region %s: set region = %[2]q in terraform.tfvars", errElsewhere, l.Region)
+		return fmt.Errorf("%w: the fleet is in region %s: set region = %[2]q in terraform.tfvars, or remove that setting", errElsewhere, l.Region)
 	}
 	return fmt.Errorf("%w: the fleet is in AWS account %s, but the credentials are for %s: set the AWS_PROFILE that deployed it", errElsewhere, l.Account, m[1])
 }

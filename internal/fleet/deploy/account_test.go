@@ -41,8 +41,12 @@ func TestAccount(t *testing.T) {
 		}
 		running(t, 4)
 	})
-	second.step(t, "second fleet", func(t *testing.T) {
-		second.succeeds(second.make("deploy", login...))
+	second.step(t, "second fleet, without access to IAM", func(t *testing.T) {
+		second.fail(t, fault{Action: "CreateRole", Code: "AccessDenied", Message: "User: arn:aws:iam::123456789012:user/power is not authorized to perform: iam:CreateRole"})
+		defer second.fail(t)
+		if r := second.succeeds(second.make("deploy", login...)); !strings.Contains(r.stderr, "continuing without an IAM role") {
+			t.Error("the denied role is not reported")
+		}
 		running(t, 8)
 		second.succeeds(second.make("destroy", "YES=1"))
 		running(t, 4)
@@ -102,7 +106,9 @@ func TestRefusedFleetIsRemoved(t *testing.T) {
 		{"VcpuLimitExceeded: " + overQuota, "in Service Quotas, raise", false, true},
 		{"InvalidParameterCombination: " + freePlan, "upgrade the account from the free plan", false, true},
 		{"VcpuLimitExceeded: " + overQuota, "with 5 billed hosts: raftrig deploy resumes", true, false},
-		{"InsufficientInstanceCapacity: later", "with 5 billed hosts: raftrig deploy resumes", false, false},
+		{"InsufficientInstanceCapacity: later", "deploy again later", false, true},
+		{"InsufficientInstanceCapacity: later", "places all hosts anew", true, false},
+		{"ExpiredToken: later", "with 5 billed hosts: raftrig deploy resumes", false, false},
 	} {
 		d := newDesk(t)
 		if c.exists {

@@ -27,7 +27,7 @@ func userData(t *testing.T) string {
 		}
 		return strings.TrimSpace(string(text))
 	}
-	return strings.NewReplacer("@image@", "hvm-ssd-gp3/ubuntu-noble-24.04-amd64", "@boot.sh@", read("boot.sh"), "@ttl.sh@", read("ttl.sh")).Replace(read("user_data.sh") + "\n")
+	return strings.NewReplacer("@image@", "hvm-ssd-gp3/ubuntu-noble-24.04-amd64", "@boot.sh@", read("boot.sh"), "@ttl.sh@", read("ttl.sh"), "@terminate.sh@", read("terminate.sh")).Replace(read("user_data.sh") + "\n")
 }
 
 // shell runs lines after a script has been sourced, with programs of a folder

@@ -92,7 +92,7 @@ func (r *Rig) login(h *hosts) (key, public string, err error) {
 
 // plan has terraform plan what the settings ask for, into a file of its own, which the
 // caller removes: it holds what may be secret.
-func (r *Rig) plan(ctx context.Context, public string) (p *plan, file string, err error) {
+func (r *Rig) plan(ctx context.Context, public string, more ...string) (p *plan, file string, err error) {
 	if err := r.requireCIDR(ctx); err != nil {
 		return nil, "", err
 	}
@@ -105,7 +105,7 @@ func (r *Rig) plan(ctx context.Context, public string) (p *plan, file string, er
 	}
 	f.Close()
 	p = &plan{hosts: make(map[string][]string)}
-	args := append(r.arguments(public), "-out="+f.Name())
+	args := append(append(r.arguments(public), more...), "-out="+f.Name())
 	if r.Replace != "" {
 		args = append(args, fmt.Sprintf("-replace=aws_instance.host[%q]", r.Replace))
 	}
@@ -185,7 +185,7 @@ func (r *Rig) Deploy(ctx context.Context) error {
 	if err := r.remember(); err != nil {
 		return err
 	}
-	applyErr := r.apply(ctx, file)
+	applyErr := r.create(ctx, file, public)
 	st, err := r.state()
 	if err != nil {
 		return errors.Join(applyErr, err)

@@ -19,9 +19,14 @@
 // The tests require root. They run terraform against moto, whose instances are local namespaces with a
 // real sshd.
 //
+// # Region
+//
+// Terraform selects the region and the zones (zones.tf). This package passes the profile's region for a
+// new fleet, and the state's region and zones for an existing one. Both override only defaults.
+//
 // # Hosts
 //
 // user_data.sh and boot.sh set up the hosts. Records use zone IDs such as use1-az4, because names
 // differ between accounts. Before spending anything, Deploy checks the credentials, the ssh key,
-// that braft's server links, and whether the servers suit the hosts' architecture and glibc.
+// that braft's server links and outlasts a short load, and whether the servers suit the hosts' architecture and glibc.
 package deploy

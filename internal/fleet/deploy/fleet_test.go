@@ -49,7 +49,7 @@ func TestFleet(t *testing.T) {
 	})
 	step("repaired", func(t *testing.T) {
 		r := l.succeeds(deploy())
-		says(r, "plan: 1 to add, 0 to change, 0 to destroy\n")
+		says(r, "plan: 2 to add, 0 to change, 0 to destroy\n") // the node, and the policy that follows all hosts
 		says(r, "it costs about 1.74 $ an hour")
 		says(r, "cross-zone traffic costs an extra")
 		says(r, "the fleet terminates in ")
@@ -186,7 +186,7 @@ func TestFleet(t *testing.T) {
 	step("anew, in one zone", func(t *testing.T) {
 		topology, clients = SingleAZ, 1
 		r := l.succeeds(deploy("TOPOLOGY="+SingleAZ, "CLUSTER=3", "CLIENTS=1"))
-		says(r, "plan: 3 to add, ") // the client's host has only stopped
+		says(r, "plan: 4 to add, ") // the client's host has terminated too
 		l.inventory(SingleAZ, 3, 1)
 		says(l.succeeds(l.make("plan", login...)), "\nplan: 0 to add, 0 to change, 0 to destroy\n")
 	})

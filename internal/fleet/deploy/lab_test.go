@@ -263,6 +263,8 @@ mkdir -p $RAFTRIG_STATE && cd %[1]s/home-$1 && exec /bin/sh -c "$2"
 	h.write(t, "bin/cloud-init", fmt.Sprintf("#!/bin/sh\necho \"$*\" >>%[1]s/asked\nexit $(cat %[1]s/cloud-init-status 2>/dev/null || echo 0)\n", h.dir), 0o755)
 	h.write(t, "bin/mountpoint", fmt.Sprintf("#!/bin/sh\ntest ! -e %s/unmounted\n", h.dir), 0o755)
 	h.write(t, "bin/poweroff", "#!/bin/sh\nkill 1\n", 0o755)
+	// The hosts cannot reach the EC2, which finds this file when they are off.
+	h.write(t, "bin/raftrig-terminate", "#!/bin/sh\n: >$RAFTRIG_STATE/terminate\n", 0o755)
 	h.write(t, "by-id/nvme-Amazon_EC2_NVMe_Instance_Storage_AWS1", "", 0o644)
 	script, err := os.ReadFile(scripts + "ttl.sh")
 	if err != nil {

@@ -67,10 +67,10 @@ func (r *Rig) fetch(ctx context.Context, lost bool, inventory func() (inventory.
 	if ctx.Err() != nil { // with .env it can be done again
 		return errors.New("interrupted")
 	}
-	if err == nil {
+	terminated := errors.Is(err, errTerminated)
+	if err == nil || terminated && !fleet.HasStranded(r.root()) { // its TTL terminates a host only without unfetched records
 		return nil
 	}
-	terminated := errors.Is(err, errTerminated)
 	if lost && !terminated && r.Yes && fleet.HasStranded(r.root()) { // YES=1 is no consent to a known loss
 		return wouldLose(err)
 	}

@@ -28,13 +28,13 @@ const crossZoneCost = "cross-zone traffic costs an extra 0.02 $ per GB: about 2.
 // Builder is the machine that builds the hosts' programs.
 type Builder interface {
 	// Check returns, by product, why it cannot be built here and run on such hosts, or nil.
-	// It builds the servers that link the user's libraries, and reports a failure as a BuildError.
+	// It builds and loads the servers that link the user's libraries, and reports a failure as a BuildError.
 	Check(ctx context.Context, hosts ssh.Platform) (map[string]error, error)
 	// CrossCompile builds bin/fleet for another architecture.
 	CrossCompile(ctx context.Context, arch string) error
 }
 
-// BuildError means that a server fails to build, although this machine has what it requires.
+// BuildError means that a server fails to build or to run, although this machine has what it requires.
 type BuildError struct{ Err error }
 
 func (e BuildError) Error() string { return e.Err.Error() }
@@ -43,7 +43,7 @@ func (e BuildError) Error() string { return e.Err.Error() }
 type findings struct {
 	hosts  ssh.Platform
 	unfit  bool // a server in bin/ cannot run on them
-	broken bool // a server fails to build
+	broken bool // a server fails to build or to run
 	warned bool
 }
 
@@ -57,7 +57,7 @@ func (r *Rig) approve(ctx context.Context, p *plan, file string, h *hosts, key s
 	switch {
 	case err != nil:
 	case found.broken && (r.Yes || !r.interactive()):
-		err = errors.New("a server fails to build: fix that, or run raftrig deploy on a terminal and without YES=1 to deploy without it")
+		err = errors.New("a server fails to build or to run: fix that, or run raftrig deploy on a terminal and without YES=1 to deploy without it")
 	case len(p.losses()) > 0:
 		err = r.agree(ctx, "these hosts' processes and data will be lost. Continue?")
 	case len(h.list) > 0 && !found.broken:
@@ -90,6 +90,9 @@ func (r *Rig) preflight(ctx context.Context, plan string, h *hosts, key string) 
 	}
 	if to := shown.Planned.Outputs.NodeType.Value; to != "" && h.nodeType != "" && to != h.nodeType {
 		fmt.Fprintf(r.Stderr, "deploy: the nodes change from %s to %s\n", h.nodeType, to)
+	}
+	if zones := shown.Planned.Outputs.Zones.Value; len(zones) > 0 {
+		fmt.Fprintln(r.Stdout, "zones:", strings.Join(zones, ", "))
 	}
 	hosts := shown.Planned.Outputs.Platform.Value
 	warnings := r.checkLogin(ctx, key)

@@ -79,6 +79,7 @@ func testRefused(t *testing.T, prepared *lab, login []string) {
 				"instances": [{"schema_version": 1, "attributes": {"id": "vpc-1", "arn": "arn:aws:ec2:`+location+`:vpc/vpc-1"}}]}]}`)
 			return l.make("destroy", "YES=1")
 		}
+		t.Setenv("TF_VAR_region", "us-east-1")
 		for location, want := range map[string]string{
 			"eu-west-1:123456789012": `the fleet is in region eu-west-1: set region = "eu-west-1"`,
 			"us-east-1:210987654321": "the fleet is in AWS account 210987654321, but the credentials are for 123456789012",
@@ -88,7 +89,8 @@ func testRefused(t *testing.T, prepared *lab, login []string) {
 				t.Errorf("%s: a refused destroy changed the state or .env", location)
 			}
 		}
-		l.succeeds(destroy("us-east-1:123456789012"))
+		unset(t, "TF_VAR_region")
+		l.succeeds(destroy("eu-west-1:123456789012"))
 		l.noEnv()
 	})
 	t.Run("no credentials", func(t *testing.T) {
@@ -105,6 +107,12 @@ func testRefused(t *testing.T, prepared *lab, login []string) {
 	})
 	t.Run("region", func(t *testing.T) {
 		l := in(t)
+		// This region has no zone b.
+		l.write("aws-config", "[default]\nregion = ap-northeast-1\n")
+		t.Setenv("AWS_CONFIG_FILE", l.path("aws-config"))
+		if r := l.succeeds(l.make("plan", login...)); !strings.Contains(r.stdout, "\nzones: ap-northeast-1a, ap-northeast-1c, ap-northeast-1d\n") {
+			t.Error("a new fleet is not in the profile's region")
+		}
 		l.write("deploy/terraform.tfvars", "max_retries = 2\nssh_ingress_cidr = \"192.0.2.7/32\"\nregion = \"atlantis-1\"\n")
 		l.fails(l.make("plan", login...), "atlantis-1")
 		l.write("deploy/terraform.tfvars", "max_retries = 2\nssh_ingress_cidr = \"192.0.2.7/32\"\nregion = \"us-gov-west-1\"\n")

@@ -23,6 +23,7 @@ type state struct {
 		Platform outputOf[ssh.Platform]      `json:"platform"`
 		Images   outputOf[map[string]string] `json:"images"`
 		NodeType outputOf[string]            `json:"node_type"`
+		Zones    outputOf[[]string]          `json:"zones"`
 	} `json:"outputs"`
 	Resources []resource `json:"resources"`
 }
@@ -52,6 +53,7 @@ type instance struct {
 		AMI              string   `json:"ami"`
 		CIDR             string   `json:"cidr_ipv4"`
 		InstanceType     string   `json:"instance_type"`
+		InstanceProfile  string   `json:"iam_instance_profile"`
 		PlacementGroup   string   `json:"placement_group"`
 		PublicIP         string   `json:"public_ip"`
 		PublicIPs        []string `json:"public_ips"`

@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// ttlHost is a host's folder for ttl.sh, whose poweroff says "off".
+// ttlHost is a host's folder for ttl.sh, whose poweroff says "off", and whose raftrig-terminate "terminated".
 type ttlHost struct {
 	t   *testing.T
 	dir string
@@ -22,6 +22,7 @@ type ttlHost struct {
 func newTTLHost(t *testing.T) *ttlHost {
 	h := &ttlHost{t, t.TempDir()}
 	put(t, h.path("bin/poweroff"), "#!/bin/sh\necho off\n")
+	put(t, h.path("bin/raftrig-terminate"), "#!/bin/sh\necho terminated\n")
 	if err := os.Mkdir(h.path("state"), 0o777); err != nil {
 		t.Fatal(err)
 	}
@@ -132,7 +133,7 @@ func TestTTLKeepsRecords(t *testing.T) {
 		put(t, h.path("state/used"), "0 "+boot+" "+h.path("raftrig")+"\n")
 		return h
 	}
-	if said := over(t).watch(); said != "off\n" {
+	if said := over(t).watch(); said != "terminated\n" {
 		t.Errorf("a host without records says %q", said)
 	}
 	h := over(t)
@@ -150,15 +151,20 @@ func TestTTLKeepsRecords(t *testing.T) {
 		t.Errorf("it tells %q of that, %v", out, err)
 	}
 	home(fmt.Sprintf("%x\n%x\n", sha256.Sum256([]byte("a")), sha256.Sum256([]byte("b"))))
-	if said := h.watch(); said != "off\n" {
+	if said := h.watch(); said != "terminated\n" {
 		t.Errorf("a host whose records are at home says %q", said)
 	}
+	put(t, h.path("raftrig/run/written"), fmt.Sprintf("%x\n", sha256.Sum256([]byte("c"))))
+	if said := h.watch(); !strings.HasPrefix(said, "its time is over, but ") {
+		t.Errorf("a host with a record outside results/ says %q", said)
+	}
+	put(t, h.path("raftrig/run/written"), "")
 	// What cannot be read is not at home.
 	put(t, h.path("bin/sha256sum"), "#!/bin/sh\nexit 1\n")
 	if said := h.watch(); !strings.HasPrefix(said, "its time is over, but ") {
 		t.Errorf("a host whose records cannot be read says %q", said)
 	}
-	// Records postpone the end, but never prevent it.
+	// Records postpone the end, but never prevent it. The host then stops, and keeps its disk.
 	t.Setenv("RAFTRIG_GRACE", "1")
 	home("")
 	if said := h.watch(); said != "off\n" {
@@ -171,6 +177,7 @@ func TestTTLAfterRebootWithFullDisk(t *testing.T) {
 	h := newTTLHost(t)
 	put(t, h.path("state/ends"), "1 another-boot 1\n")
 	put(t, h.path("bin/mktemp"), "#!/bin/sh\nexit 1\n")
+	put(t, h.path("bin/raftrig-terminate"), "#!/bin/sh\nexit 1\n") // as without a role
 	if said := h.watch(); said != "off\n" {
 		t.Errorf("it says %q", said)
 	}

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// TestUpgrade changes the default image, the user data, the names, the open ports and the newest AMI under a fleet.
+// TestUpgrade changes the default image, the user data, the names, the open ports, the newest AMI and the profile's region under a fleet.
 func TestUpgrade(t *testing.T) {
 	h, l := startLab(t)
 	current := map[string]string{}
@@ -31,13 +31,14 @@ func TestUpgrade(t *testing.T) {
 		l.write("deploy/"+name, strings.NewReplacer(older...).Replace(current[name]))
 	}
 	l.write("deploy/terraform.tfvars", "")
-	l.succeeds(l.make("deploy", append(h.variables(t), "SSH_CIDR=192.0.2.7", "NODE_TYPE=c6id.2xlarge", "CLIENT_TYPE=c6i.large", "YES=1")...))
+	l.succeeds(l.make("deploy", append(h.variables(t), "SSH_CIDR=192.0.2.7", "NODE_TYPE=c6id.2xlarge", "CLIENT_TYPE=c6i.large", "YES=1", "TF_VAR_client_role=false")...))
 	for name, text := range current {
 		l.write("deploy/"+name, text)
 	}
 	if err := os.Remove(l.path(fleetsFile)); err != nil {
 		t.Fatal(err)
 	}
+	t.Setenv("AWS_REGION", "eu-west-1")
 
 	deploy := func(ok bool, want string, variables ...string) {
 		t.Helper()

@@ -54,6 +54,11 @@ func (st *state) variables() map[string]string {
 	if st.made() == 0 {
 		return all
 	}
+	all["region"] = st.location().Region
+	if zones := st.zones(); zones != nil {
+		text, _ := json.Marshal(zones) // strings
+		all["node_azs"] = string(text)
+	}
 	image := "" // stays empty with ami_id
 	for _, x := range st.instances("aws_ami") {
 		if m := imageRE.FindStringSubmatch(x.Attributes.Name); m != nil {
@@ -70,6 +75,9 @@ func (st *state) variables() map[string]string {
 		name, _ := x.Index.(string)
 		a := x.Attributes
 		booted[name] = map[string]string{"ami": a.AMI, "image": cmp.Or(st.Outputs.Images.Value[a.AMI], image, a.AMI)}
+		if name == "client" && a.InstanceProfile == "" {
+			all[roleVariable] = "false"
+		}
 		if strings.HasPrefix(name, "node") {
 			all["node_instance_type"] = a.InstanceType
 		} else if a.InstanceType != "c6i.2xlarge" && a.InstanceType != "c7g.2xlarge" { // a default follows the nodes' architecture
@@ -90,6 +98,9 @@ func (st *state) variables() map[string]string {
 
 // terraformEnv passes the fleet's values in the environment, where they override only defaults.
 func (r *Rig) terraformEnv(st *state) (env []string) {
+	if region := r.profileRegion(); region != "" && st.made() == 0 {
+		env = append(env, "TF_VAR_profile_region="+region)
+	}
 	for name, value := range st.variables() {
 		env = append(env, "TF_VAR_"+name+"="+value)
 	}

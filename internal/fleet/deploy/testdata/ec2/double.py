@@ -70,6 +70,7 @@ with tempfile.NamedTemporaryFile("w", suffix=".json") as catalogue:
     from moto.ec2.models.instances import Instance
     from moto.ec2.models.security_groups import SecurityGroupRule
     from moto.ec2.responses import EC2Response
+    from moto.iam import iam_backends
     from moto.moto_server.werkzeug_app import DomainDispatcherApplication, MotoRequestHandler, create_backend_app
     from werkzeug.serving import make_server
 
@@ -179,10 +180,21 @@ class Hosts:
             for instance in off:
                 del self.running[instance]
         for instance in off:
-            if instance.instance_initiated_shutdown_behavior == "terminate":
+            if instance.instance_initiated_shutdown_behavior == "terminate" or self.terminates_itself(instance):
                 instance.terminate()
             else:
                 instance.stop()
+
+    def terminates_itself(self, instance):
+        """Whether the host has asked for that, and a policy of its role allows it."""
+        asked = pathlib.Path(self.login).with_name(f"home-{instance.public_ip}") / "state/terminate"
+        if not asked.exists():
+            return False
+        asked.unlink()
+        iam, arn = iam_backends["123456789012"]["aws"], (instance.iam_instance_profile or {}).get("Arn")
+        roles = [role for profile in iam.instance_profiles.values() if profile.arn == arn for role in profile.roles]
+        statements = [x for role in roles for policy in role.policies.values() for x in json.loads(policy)["Statement"]]
+        return any(x["Action"] == "ec2:TerminateInstances" and x["Resource"].endswith("/" + instance.id) for x in statements)
 
 
 HOSTS = Hosts(sys.argv[1] if len(sys.argv) > 1 else "")
@@ -310,7 +322,7 @@ class Faults:
                 time.sleep(0.05)
             return answer
         error = f"<Error><Code>{escape(fault['code'])}</Code><Message>{escape(fault['message'])}</Message></Error>"
-        if call.get("Version") == "2011-06-15":  # STS
+        if call.get("Version") in ("2011-06-15", "2010-05-08"):  # STS and IAM
             text = f"<ErrorResponse>{error}<RequestId>double</RequestId></ErrorResponse>"
         else:
             text = f"<Response><Errors>{error}</Errors><RequestID>double</RequestID></Response>"
