@@ -22,6 +22,19 @@ func TestNetworkThrottlingInVerdict(t *testing.T) {
 	}
 }
 
+func TestBurstCreditsInVerdict(t *testing.T) {
+	for bits, want := range map[float64]bool{3e9: false, 4e9: true} {
+		run := &record.Run{
+			MeasuredS: 1, Measured: record.Counters{Offered: 1, OK: 1},
+			Hosts: []record.HostShare{{Members: []int{0}}, {Members: []int{1}, NetworkBitsPerS: bits, BaselineBitsPerS: 3.125e9}},
+		}
+		notes := fmt.Sprint(Judge(run, DefaultLimits()).Notes)
+		if strings.Contains(notes, "node 1 carried 4 Gbit/s, above its instance type's baseline of 3.125") != want || strings.Contains(notes, "burst credits") != want {
+			t.Errorf("at %g bit/s: %s", bits, notes)
+		}
+	}
+}
+
 func TestRemoteLeaderIsNoted(t *testing.T) {
 	nodes := []record.Node{{ID: 1, Zone: "a"}, {ID: 2, Zone: "b"}, {ID: 3, Zone: "a"}}
 	for leader, want := range []bool{false, false, true, false} {

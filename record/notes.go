@@ -46,7 +46,7 @@ func (r *Run) ClusterNotes() (notes []string) {
 			notes = append(notes, text)
 		}
 	}
-	return notes
+	return append(notes, r.burstNotes()...)
 }
 
 // TrafficCost estimates what EC2 charges for replicating writes of size bytes to other

@@ -382,3 +382,35 @@ func TestBusyHostNamesOnlyAnExhaustedResource(t *testing.T) {
 		}
 	}
 }
+
+func TestBurstCreditsProveNothing(t *testing.T) {
+	for bits, want := range map[float64]Verdict{0.9e6: Met, 1.1e6: Undecided} {
+		a, _ := world{cores: 8, edit: func(_ Step, r *record.Run) {
+			r.Conditions, r.Emulation = nil, nil
+			r.Hosts[0].NetworkBitsPerS, r.Hosts[0].BaselineBitsPerS = bits, 1e6
+		}}.size(t, question(400, 3))
+		s := a.States[0]
+		if a.Verdict != want || (s.Latency[0].Finding == Bursting) != (want == Undecided) || s.First != Network || s.Needs[Network].Limit != 1e6/8 {
+			t.Errorf("at %g bit/s: %+v, want %s", bits, s, want)
+		}
+	}
+}
+
+func TestSerialLogBoundsTheEstimate(t *testing.T) {
+	for _, serial := range []bool{false, true} {
+		a, _ := world{cores: 2, edit: func(_ Step, r *record.Run) {
+			r.Conditions.Model = record.EmulatorModel
+			for i := range r.Emulation.Syncs {
+				d := &r.Emulation.Syncs[i]
+				if d.MeanUS = 700; !serial {
+					d.Overlapping = d.Count
+				}
+			}
+		}}.size(t, question(16_000, 192))
+		for _, s := range a.States {
+			if need := s.Needs[IOPS]; s.Basis != Estimated || (need.High < 4500) != serial {
+				t.Errorf("serial=%t, down=%q: %+v", serial, s.Down, need)
+			}
+		}
+	}
+}

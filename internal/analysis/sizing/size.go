@@ -125,6 +125,8 @@ func (s *Series) state(part Part, basis []Load, derive func([]Load) map[Resource
 	state.Basis, state.Share, state.Needs = Estimated, basis[0].ShareOf(s.Load), derive(basis)
 	if basis[0] == s.Load {
 		state.Basis = Measured
+	} else {
+		capSerialLog(state.Needs, s.carrying(Step{Healthy, basis[0]}))
 	}
 	for _, l := range basis {
 		if r := s.carrying(Step{part, l}); r != nil {
@@ -152,6 +154,15 @@ func (s *Series) state(part Part, basis []Load, derive func([]Load) map[Resource
 		state.First = ""
 	}
 	return state
+}
+
+// capSerialLog limits the estimated IOPS of a log with one sync at a time, which writes larger batches instead.
+func capSerialLog(needs map[Resource]Need, r *record.Run) {
+	n, known := needs[IOPS]
+	if limit := r.SerialIOPS(); known && limit > 0 {
+		limit += needs[Disk].High / record.MaxIOBytes
+		needs[IOPS] = Need{Value: min(n.Value, limit), Low: min(n.Low, limit), High: min(n.High, limit)}
+	}
 }
 
 func measured(u Usage) map[Resource]Need {

@@ -97,6 +97,13 @@ func hostOf(r *record.Run, n record.Node) record.HostShare {
 	return record.HostShare{}
 }
 
+// nodeHosts omits the hosts that have only clients.
+func nodeHosts(r *record.Run) []record.HostShare {
+	return results.Where(r.Hosts, func(h record.HostShare) bool {
+		return slices.ContainsFunc(h.Members, func(m int) bool { return m > 0 })
+	})
+}
+
 // diskUsage is unknown unless the emulator or a device has counted it. Nothing counts the I/O of a node whose log is in memory.
 func diskUsage(r *record.Run, n record.Node) Usage {
 	switch e := r.Emulation; {
@@ -181,7 +188,7 @@ func unbatched(r *record.Run) Usage {
 }
 
 // limits are those of a machine for each node: the disk and bandwidth of the conditions, and the
-// cores and memory of the smallest of the nodes' hosts.
+// cores, memory and baseline bandwidth of the smallest of the nodes' hosts.
 func limits(r *record.Run) Usage {
 	u := Usage{}
 	lower := func(resource Resource, limit float64) {
@@ -196,6 +203,9 @@ func limits(r *record.Run) Usage {
 	}
 	c := r.Conditions
 	if c == nil {
+		for _, h := range nodeHosts(r) {
+			lower(Network, h.BaselineBitsPerS/8)
+		}
 		return u
 	}
 	if c.Disk != nil {

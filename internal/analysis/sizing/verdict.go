@@ -33,6 +33,7 @@ const (
 	HostBusy Finding = "busy-host"
 	TooFew   Finding = "too-few"
 	Invalid  Finding = "invalid"
+	Bursting Finding = "burst-credits"
 )
 
 // Latency is the result of one bound of the SLO.
@@ -120,6 +121,8 @@ func latencyIn(r *record.Run, b record.Bound) Latency {
 		l.Finding = Invalid
 	case kind.OK+kind.Unserved+kind.Dropped < record.RequestsFor(b.Rank):
 		l.Finding = TooFew
+	case slices.ContainsFunc(nodeHosts(r), record.HostShare.OnBurstCredits):
+		l.Finding = Bursting
 	default:
 		l.Finding = Within
 	}

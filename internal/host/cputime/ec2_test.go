@@ -65,6 +65,23 @@ echo "NIC statistics:
 	}
 }
 
+func TestBurstCredits(t *testing.T) {
+	t.Setenv("PATH", t.TempDir())
+	for kind, want := range map[string]bool{"c6i.2xlarge": true, "c6i.4xlarge": false, "c6i.8xlarge": false, "c6in.2xlarge": false, "Standard PC": false} {
+		now := readNetwork(describedSysfs(t, map[string]string{
+			"class/dmi/id/product_name":          kind + "\n",
+			"class/net/ens5/device/driver":       "->drivers/ena",
+			"class/net/ens5/statistics/rx_bytes": "4000001000\n",
+			"class/net/ens5/statistics/tx_bytes": "5000001000\n",
+		}))
+		before := Network{ReceivedBytes: 1000, SentBytes: 1000}
+		h := Shares([]int{1}, []Counters{{Boot: "b", Network: before}}, []Counters{{Boot: "b", AtS: 10, Network: now}})[0]
+		if h.NetworkBitsPerS != 4e9 || h.OnBurstCredits() != want {
+			t.Errorf("%s: %+v", kind, h)
+		}
+	}
+}
+
 func TestDescribeDevice(t *testing.T) {
 	sysfs := describedSysfs(t, map[string]string{
 		"block/nvme0n1/device/model":  "Amazon Elastic Block Store   \n",

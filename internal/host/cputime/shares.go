@@ -91,6 +91,7 @@ func share(before, after Counters) record.HostShare {
 	if s.SpanS < minSpanS {
 		return s
 	}
+	s.NetworkBitsPerS, s.BaselineBitsPerS = after.Network.bitsSince(before.Network)/s.SpanS, after.Network.BaselineBitsPerS
 	var busy, elsewhere, irq float64 // elsewhere: on cores that the run may not use
 	perCore := false
 	for i, c := range after.Cores {

@@ -204,6 +204,7 @@ var doubts = []struct {
 }{
 	{sizing.HostBusy, "late, but the shared host may be the cause"}, {sizing.Mixed, "one run met the bound and another missed it"},
 	{sizing.TooFew, "too few requests for this percentile"}, {sizing.Invalid, "the run was INVALID"},
+	{sizing.Bursting, "met, but a node exceeded its instance type's baseline bandwidth: use a type with more"},
 }
 
 func (r Report) notes() (notes render.Notes) {

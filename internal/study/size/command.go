@@ -163,7 +163,7 @@ func (y *strategy) gate(products []sizing.Answer) error {
 	case slices.Contains(verdicts, sizing.Met):
 		return nil
 	case slices.Contains(verdicts, sizing.Undecided):
-		return study.Unproven(fmt.Sprintf("%s is not decided: that requires a VALID run of the whole load, on hosts with CPU to spare", y.slo))
+		return study.Unproven(fmt.Sprintf("%s is not decided: that requires a VALID run of the whole load, on hosts with CPU and bandwidth to spare", y.slo))
 	}
 	return study.Negative(fmt.Sprintf("%s is missed by every product", y.slo))
 }
