@@ -71,6 +71,7 @@ func (l *logDB) SaveRaftState(updates []raftpb.Update, worker uint64) error {
 	for _, u := range updates { // of the only group
 		if l.committed != nil && u.Commit > 0 {
 			l.committed.Store(u.Commit)
+			l.stamps.Reached(gateway.Committed, u.Commit)
 		}
 		if n := len(u.EntriesToSave); n > 0 {
 			last = u.EntriesToSave[n-1].Index

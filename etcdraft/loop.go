@@ -101,6 +101,7 @@ func (n *node) tick() error {
 
 // turn deals with all that has arrived.
 func (n *node) turn() error {
+	n.options.Stamps.Polled()
 	n.events, n.proposals = n.in.take(n.events, n.proposals)
 	for _, e := range n.events {
 		var err error

@@ -17,4 +17,9 @@
 //   - For the commit index, it has the method CommitIndex() uint64.
 //
 // With the stock profile, dragonboat reports neither of the last two.
+//
+// # Stages
+//
+// The time after a write's commit counts as apply. An adapter reports [Committed] to [Stamps.Reached].
+// If a slow state machine can delay that report, the adapter also calls [Stamps.Queued] or [Stamps.Polled].
 package gateway

@@ -3,6 +3,7 @@ package gateway
 import (
 	"runtime"
 	"runtime/debug"
+	"slices"
 	"sync"
 	"time"
 
@@ -11,15 +12,27 @@ import (
 	"raftrig/record"
 )
 
+// clockSignal is the server's clock. An observer returns it as StatusRequest.SinceS.
+const clockSignal = "clock_s"
+
 // stopwatch sums the duration of an operation that a node does one at a time.
 type stopwatch struct {
-	mu             sync.Mutex
-	running        bool
-	since          int64
-	count          int
-	total, longest time.Duration
-	reported       time.Duration
+	mu              sync.Mutex
+	running         bool
+	since           int64
+	count           int
+	total, reported time.Duration
+	// peaks are the operations that no later one has outlasted, oldest and thus longest first.
+	peaks []peak
 }
+
+type peak struct {
+	ended int64
+	took  time.Duration
+}
+
+// maxPeaks is reached only by that many operations of which each is shorter than the last.
+const maxPeaks = 1024
 
 func (w *stopwatch) start(at int64) {
 	w.mu.Lock()
@@ -32,8 +45,22 @@ func (w *stopwatch) start(at int64) {
 func (w *stopwatch) stop(at int64, count int) {
 	w.mu.Lock()
 	took := w.elapsed(at)
-	w.running, w.count, w.total, w.longest = false, w.count+count, w.total+took, max(w.longest, took)
+	w.running, w.count, w.total = false, w.count+count, w.total+took
+	for len(w.peaks) > 0 && w.peaks[len(w.peaks)-1].took <= took {
+		w.peaks = w.peaks[:len(w.peaks)-1]
+	}
+	if len(w.peaks) == maxPeaks { // keep the longest, and the latest
+		w.peaks = slices.Delete(w.peaks, maxPeaks/2, maxPeaks/2+1)
+	}
+	w.peaks = append(w.peaks, peak{at, took})
 	w.mu.Unlock()
+}
+
+// sum is the time of the operations that have ended.
+func (w *stopwatch) sum() time.Duration {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.total
 }
 
 func (w *stopwatch) elapsed(at int64) time.Duration {
@@ -43,13 +70,17 @@ func (w *stopwatch) elapsed(at int64) time.Duration {
 	return time.Duration(max(0, at-w.since))
 }
 
-// read includes the operation in progress, so that a stall shows while it lasts. It resets longest.
-func (w *stopwatch) read(at int64) (count, total, longest float64) {
+// read includes the operation in progress, so that a stall shows while it lasts.
+// longest is among that one and those that ended after since.
+func (w *stopwatch) read(since, at int64) (count, total, longest float64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	// An operation may end just before at. The total must not fall then, or it looks like a restart.
 	w.reported = max(w.reported, w.total+w.elapsed(at))
-	longest, w.longest = max(w.longest, w.elapsed(at)).Seconds(), 0
+	longest = w.elapsed(at).Seconds()
+	if i := slices.IndexFunc(w.peaks, func(p peak) bool { return p.ended > since }); i >= 0 {
+		longest = max(longest, w.peaks[i].took.Seconds())
+	}
 	return float64(w.count), w.reported.Seconds(), longest
 }
 
@@ -93,26 +124,28 @@ func (s *Stamps) timeSync(stage Stage) {
 }
 
 // report omits what the adapter has never timed: zero would claim that it takes no time.
-func (s *Stamps) report(values map[string]float64) {
-	at := now()
-	if count, total, longest := s.applies.read(at); total > 0 {
+func (s *Stamps) report(values map[string]float64, since, at int64) {
+	if count, total, longest := s.applies.read(since, at); total > 0 {
 		values[signals.Applies], values[signals.ApplyTime], values[signals.ApplyLongest] = count, total, longest
-		snapshots, taking, _ := s.snapshots.read(at)
-		_, saving, _ := s.saves.read(at)
+		snapshots, taking, _ := s.snapshots.read(since, at)
+		_, saving, _ := s.saves.read(since, at)
 		values[signals.Snapshots], values[signals.SnapshotTime] = snapshots, taking+saving
 	}
-	if count, total, longest := s.syncs.read(at); count > 0 {
+	if count, total, longest := s.syncs.read(since, at); count > 0 {
 		values[signals.Syncs], values[signals.SyncTime], values[signals.SyncLongest] = count, total, longest
 	}
 }
 
 // measure returns the node's signals. It waits neither for the state machine nor for the disk.
-func (s *Server) measure() map[string]float64 {
-	values := map[string]float64{signals.Cores: float64(runtime.GOMAXPROCS(0)), signals.Pending: float64(s.pending())}
+// Its maxima cover the time from sinceS, by the clock of an earlier reading.
+func (s *Server) measure(sinceS float64) map[string]float64 {
+	at := now()
+	since := previousReading(sinceS, at)
+	values := map[string]float64{clockSignal: time.Duration(at).Seconds(), signals.Cores: float64(runtime.GOMAXPROCS(0)), signals.Pending: float64(s.pending())}
 	var gc debug.GCStats
 	debug.ReadGCStats(&gc)
 	values[signals.Paused] = gc.PauseTotal.Seconds()
-	values[signals.CollectionLongest] = longestPause(&gc, s.collections.Swap(gc.NumGC)).Seconds()
+	values[signals.CollectionLongest] = longestPause(&gc, time.Now().Add(time.Duration(since-now()))).Seconds()
 	if timeout, err := time.ParseDuration(s.opts.Settings[record.ElectionTimeout]); err == nil {
 		values[signals.ElectionTimeout] = timeout.Seconds()
 	}
@@ -126,15 +159,28 @@ func (s *Server) measure() map[string]float64 {
 		values[signals.Committed] = float64(node.CommitIndex())
 	}
 	if s.opts.Stamps != nil {
-		s.opts.Stamps.report(values)
+		s.opts.Stamps.report(values, since, at)
 	}
 	return values
 }
 
-// longestPause is that of the collections after the first so many.
-func longestPause(gc *debug.GCStats, after int64) (longest time.Duration) {
-	for _, pause := range gc.Pause[:min(max(0, gc.NumGC-after), int64(len(gc.Pause)))] { // the latest is first
-		longest = max(longest, pause)
+// previousReading converts StatusRequest.SinceS to this process's clock.
+func previousReading(sinceS float64, at int64) int64 {
+	switch {
+	case sinceS > time.Duration(at).Seconds(): // it was a reading of an earlier process
+		return 0
+	case sinceS > 0:
+		return int64(sinceS * 1e9)
+	}
+	return at
+}
+
+// longestPause is that of the collections that ended after a time.
+func longestPause(gc *debug.GCStats, after time.Time) (longest time.Duration) {
+	for i, ended := range gc.PauseEnd {
+		if ended.After(after) {
+			longest = max(longest, gc.Pause[i])
+		}
 	}
 	return longest
 }

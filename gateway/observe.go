@@ -34,7 +34,7 @@ const (
 // Observe implements signals.Source. A server that reports no signals is not asked again.
 func (c *remote) Observe(ctx context.Context) (samples []signals.Sample, missing []string) {
 	if c.metering == nil {
-		c.metering = make([]metering, len(c.addrs))
+		c.metering, c.readAtS = make([]metering, len(c.addrs)), make([]float64, len(c.addrs))
 	}
 	byNode := make([][]signals.Sample, len(c.addrs))
 	var wg sync.WaitGroup
@@ -56,7 +56,7 @@ func (c *remote) observe(ctx context.Context, node int) (samples []signals.Sampl
 	}
 	var r gatewaypb.StatusResponse
 	began, state := time.Now(), &c.metering[node-1]
-	err := c.call(ctx, c.addrs[node-1], frame.Status, &gatewaypb.StatusRequest{Signals: true}, &r)
+	err := c.call(ctx, c.addrs[node-1], frame.Status, &gatewaypb.StatusRequest{Signals: true, SinceS: c.readAtS[node-1]}, &r)
 	switch {
 	case err != nil && *state == unasked:
 		return nil
@@ -66,7 +66,7 @@ func (c *remote) observe(ctx context.Context, node int) (samples []signals.Sampl
 		*state = unmetered
 		return nil
 	default:
-		*state = metered
+		*state, c.readAtS[node-1] = metered, r.Signals[clockSignal]
 		add(signals.Up, 1)
 	}
 	add(signals.ReplyTime, time.Since(began).Seconds())

@@ -103,18 +103,46 @@ func TestSignalsOfOtherServers(t *testing.T) {
 
 func TestStopwatch(t *testing.T) {
 	var w stopwatch
-	want := func(at int64, values [3]float64) {
+	want := func(since, at int64, values [3]float64) {
 		t.Helper()
-		if count, total, longest := w.read(at); [3]float64{count, total, longest} != values {
-			t.Errorf("at %d: %v %v %v, want %v", at, count, total, longest, values)
+		if count, total, longest := w.read(since, at); [3]float64{count, total, longest} != values {
+			t.Errorf("from %d to %d: %v %v %v, want %v", since, at, count, total, longest, values)
 		}
 	}
 	w.stop(1e9, 0) // without a start
 	w.start(2e9)
-	want(5e9, [3]float64{0, 3, 3})
+	want(0, 5e9, [3]float64{0, 3, 3})
 	w.stop(4e9, 1) // it had read the clock before that reading
-	want(6e9, [3]float64{1, 3, 2})
-	want(7e9, [3]float64{1, 3, 0})
+	want(5e9, 6e9, [3]float64{1, 3, 0})
+	w.start(6e9)
+	w.stop(7e9, 1)
+	want(6e9, 8e9, [3]float64{2, 3, 1})
+	want(3e9, 8e9, [3]float64{2, 3, 2})
+}
+
+func TestEachObserverSeesALongSync(t *testing.T) {
+	stamps := new(Stamps)
+	f := startServerFixture(t, new(serverScript), ServerOptions{Self: 1, State: kv.New(), Stamps: stamps, Durable: record.Synced})
+	addrs := []netip.AddrPort{netip.MustParseAddrPort(f.addr)}
+	observers := []*remote{system(addrs), system(addrs)}
+	want := func(longest float64) {
+		t.Helper()
+		for i, c := range observers {
+			if values, _ := observed(t, c); values[signals.Up] != 1 || values[signals.SyncLongest] != longest {
+				t.Errorf("observer %d: want a longest sync of %v s: %v", i+1, longest, values)
+			}
+		}
+	}
+	sync := func(took time.Duration) {
+		at := now()
+		stamps.syncs.start(at - int64(took))
+		stamps.syncs.stop(at, 1)
+	}
+	sync(9 * time.Second) // before either looked
+	want(0)
+	sync(2 * time.Second)
+	want(2)
+	want(0)
 }
 
 func BenchmarkApply(b *testing.B) {
@@ -130,10 +158,10 @@ func BenchmarkApply(b *testing.B) {
 }
 
 func TestOnlyNewCollectionsCount(t *testing.T) {
-	gc := &debug.GCStats{NumGC: 300, Pause: []time.Duration{2, 5, 9}}
-	for after, want := range map[int64]time.Duration{301: 0, 300: 0, 299: 2, 298: 5, 0: 9} {
-		if got := longestPause(gc, after); got != want {
-			t.Errorf("after %d collections: %v, want %v", after, got, want)
+	gc := &debug.GCStats{Pause: []time.Duration{2, 5, 9}, PauseEnd: []time.Time{time.Unix(30, 0), time.Unix(20, 0), time.Unix(10, 0)}}
+	for after, want := range map[int64]time.Duration{31: 0, 30: 0, 29: 2, 15: 5, 0: 9} {
+		if got := longestPause(gc, time.Unix(after, 0)); got != want {
+			t.Errorf("after %d s: %v, want %v", after, got, want)
 		}
 	}
 }

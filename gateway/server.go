@@ -101,8 +101,7 @@ type Server struct {
 	running sync.WaitGroup // goroutines that gRPC does not know of
 	bytes   atomic.Int64   // of the messages that hold proposals without an end
 
-	announced   atomic.Pointer[Leadership]
-	collections atomic.Int64 // that its signals have covered
+	announced atomic.Pointer[Leadership]
 
 	mu      sync.Mutex
 	streams map[*stream]struct{}
@@ -228,7 +227,7 @@ func (s *Server) wakeAll() {
 // Status implements the rpc of that name.
 func (s *Server) Status(_ context.Context, req *gatewaypb.StatusRequest) (*gatewaypb.StatusResponse, error) {
 	if req.GetSignals() {
-		return &gatewaypb.StatusResponse{Node: uint32(s.opts.Self), Signals: s.measure()}, nil
+		return &gatewaypb.StatusResponse{Node: uint32(s.opts.Self), Signals: s.measure(req.GetSinceS())}, nil
 	}
 	o := &s.opts
 	r := &gatewaypb.StatusResponse{Node: uint32(o.Self), Version: o.Version, Log: o.Log, Durable: o.Durable, Settings: o.Settings, Build: o.Build}

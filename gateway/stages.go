@@ -17,7 +17,8 @@ const (
 	Writing Stage = iota
 	// Written: it has, and has synced it where -durable says so.
 	Written
-	// Committed: the library hands the entry to the state machine, for a majority has it.
+	// Committed: a majority has the entry. The first report counts, so an adapter reports the
+	// commit where its library reveals it, and again when the state machine gets the entry.
 	Committed
 )
 
@@ -29,6 +30,9 @@ type Stamps struct {
 
 	mu   sync.Mutex
 	came [Committed + 1][]stamp
+	// polled is the total apply time at the last two calls of Polled, the earlier one first.
+	polled [2]time.Duration
+	polls  bool
 
 	synced                           atomic.Bool // the log syncs each write
 	syncs, applies, snapshots, saves stopwatch
@@ -56,6 +60,14 @@ func (s *Stamps) Reached(stage Stage, last uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	came := s.came[stage]
+	if stage == Committed {
+		if len(came) > 0 && came[len(came)-1].last >= last { // no leader replaces a committed entry
+			return
+		}
+		if s.polls {
+			at -= int64(s.applies.sum() - s.polled[0])
+		}
+	}
 	for len(came) > 0 && came[len(came)-1].last >= last {
 		came = came[:len(came)-1] // of a former leader, whose entries are replaced
 	}
@@ -63,6 +75,34 @@ func (s *Stamps) Reached(stage Stage, last uint64) {
 		came = came[:0]
 	}
 	s.came[stage] = append(came, stamp{last, at})
+}
+
+// Queued is for a library that does not reveal when it commits. Its state machine calls Queued after
+// each batch, with the commit index. Those entries count as committed since the state machine was last
+// idle, because quicker followers would only have made them wait longer for it.
+func (s *Stamps) Queued(committed uint64) {
+	if s == nil || s.wanted.Load() == 0 {
+		return
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if came := s.came[Committed]; len(came) > 0 {
+		came[len(came)-1].last = max(came[len(came)-1].last, committed)
+	} else { // the batch began before any write was timed
+		s.came[Committed] = append(came, stamp{last: committed})
+	}
+}
+
+// Polled is for an adapter that applies on the loop that receives the followers' acknowledgements,
+// and calls Polled each time that it takes them. One may have waited since the call before the last,
+// so the time spent applying since then counts as apply instead of replication.
+func (s *Stamps) Polled() {
+	if s == nil || s.wanted.Load() == 0 {
+		return
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.polled, s.polls = [2]time.Duration{s.polled[1], s.applies.sum()}, true
 }
 
 // take is when an entry came to each stage, if that is known. Stamps of those before it

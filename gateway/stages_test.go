@@ -41,6 +41,7 @@ func TestStamps(t *testing.T) {
 	reached(Written, 10)
 	writing, written = reached(Writing, 9), reached(Written, 9)
 	committed = reached(Committed, 9)
+	s.Reached(Committed, 9) // when the state machine gets it
 	if at, ok := s.take(9); !ok || at != [...]int64{writing, written, committed} {
 		t.Errorf("%v %t, want %d %d %d", at, ok, writing, written, committed)
 	}
@@ -48,6 +49,55 @@ func TestStamps(t *testing.T) {
 		if len(came) != 1 {
 			t.Errorf("%d stamps of stage %d are left", len(came), stage)
 		}
+	}
+}
+
+// followers is how long an entry waited for them.
+func followers(t *testing.T, s *Stamps, entry uint64) time.Duration {
+	t.Helper()
+	at, ok := s.take(entry)
+	if !ok {
+		t.Fatalf("entry %d has no stamps", entry)
+	}
+	return time.Duration(at[Committed] - at[Written])
+}
+
+func writtenUpTo(last uint64) *Stamps {
+	s := new(Stamps)
+	s.wanted.Store(1)
+	s.Reached(Writing, last)
+	s.Reached(Written, last)
+	return s
+}
+
+func TestABacklogOfTheStateMachineIsNoWaitForFollowers(t *testing.T) {
+	s := writtenUpTo(4)
+	// Entries 2 and 3 are each committed during the batch before. Entry 4 finds the state machine idle.
+	for entry, committed := range []uint64{2, 3, 3, 4} {
+		s.Reached(Committed, uint64(entry+1))
+		time.Sleep(time.Millisecond)
+		s.Queued(committed)
+	}
+	first := followers(t, s, 1)
+	if second, third, fourth := followers(t, s, 2), followers(t, s, 3), followers(t, s, 4); second != first || third != first || fourth <= first {
+		t.Errorf("the entries waited %v, %v, %v and %v for followers", first, second, third, fourth)
+	}
+}
+
+func TestALoopThatAppliesDoesNotWaitForFollowers(t *testing.T) {
+	s := writtenUpTo(2)
+	s.Polled()
+	s.applies.start(0)
+	s.applies.stop(int64(time.Hour), 1)
+	s.Polled()
+	s.Reached(Committed, 1)
+	if waited := followers(t, s, 1); waited > 0 {
+		t.Errorf("an acknowledgement behind a batch waited %v for followers", waited)
+	}
+	s.Polled()
+	s.Reached(Committed, 2)
+	if waited := followers(t, s, 2); waited < 0 {
+		t.Errorf("a later acknowledgement waited %v for followers", waited)
 	}
 }
 

@@ -64,6 +64,7 @@ type remote struct {
 	reading  bool                             // the run has reads
 	levels   atomic.Pointer[[]gatewaypb.Read] // that the servers last reported
 	metering []metering                       // by node; only Observe uses it
+	readAtS  []float64                        // by node: its clock at the last reading
 }
 
 // AnyThread implements optional.ThreadAgnostic.

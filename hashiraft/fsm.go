@@ -21,6 +21,8 @@ type fsm struct {
 	stamps  *gateway.Stamps
 	// leading returns the term in which the node leads, or 0. It is called only while there are proposals.
 	leading func() uint64
+	// committed returns the commit index, under the same condition.
+	committed func() uint64
 
 	restored atomic.Uint64 // snapshots
 	applied  atomic.Uint64 // the last entry's index
@@ -47,6 +49,9 @@ func (f *fsm) ApplyBatch(logs []*raft.Log) []any {
 	f.limit.Applied(f.indexes, f.cmds)
 	clear(f.cmds)
 	f.applied.Store(logs[len(logs)-1].Index)
+	if f.stamps != nil && !f.queue.empty() {
+		f.stamps.Queued(f.committed())
+	}
 	f.acknowledge(logs)
 	if len(f.responses) < len(logs) {
 		f.responses = make([]any, len(logs))

@@ -92,7 +92,7 @@ func newNode(o serve.Options, s settings, logger hclog.Logger) *node {
 	if !s.batchApply {
 		n.queue = newCallers()
 	}
-	n.fsm = &fsm{machine: o.State, queue: n.queue, limit: n.limit, stamps: o.Stamps, leading: n.leading}
+	n.fsm = &fsm{machine: o.State, queue: n.queue, limit: n.limit, stamps: o.Stamps, leading: n.leading, committed: n.CommitIndex}
 	if o.Groups > 1 {
 		n.queue = &backlog{submitter: n.queue}
 	}

@@ -586,7 +586,10 @@ func (x *Leadership) GetGroups() uint32 {
 type StatusRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Asks for node and signals alone. A server may ignore it and send its whole status.
-	Signals       bool `protobuf:"varint,1,opt,name=signals,proto3" json:"signals,omitempty"`
+	Signals bool `protobuf:"varint,1,opt,name=signals,proto3" json:"signals,omitempty"`
+	// The signal clock_s of the previous response to this observer, or 0. The maxima cover the
+	// time since then, so that no observer takes one from another.
+	SinceS        float64 `protobuf:"fixed64,2,opt,name=since_s,json=sinceS,proto3" json:"since_s,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -626,6 +629,13 @@ func (x *StatusRequest) GetSignals() bool {
 		return x.Signals
 	}
 	return false
+}
+
+func (x *StatusRequest) GetSinceS() float64 {
+	if x != nil {
+		return x.SinceS
+	}
+	return 0
 }
 
 type StatusResponse struct {
@@ -1557,9 +1567,10 @@ const file_gateway_proto_rawDesc = "" +
 	"\x06leader\x18\x01 \x01(\rR\x06leader\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x12\n" +
 	"\x04self\x18\x03 \x01(\rR\x04self\x12\x16\n" +
-	"\x06groups\x18\x04 \x01(\rR\x06groups\")\n" +
+	"\x06groups\x18\x04 \x01(\rR\x06groups\"B\n" +
 	"\rStatusRequest\x12\x18\n" +
-	"\asignals\x18\x01 \x01(\bR\asignals\"\xe5\a\n" +
+	"\asignals\x18\x01 \x01(\bR\asignals\x12\x17\n" +
+	"\asince_s\x18\x02 \x01(\x01R\x06sinceS\"\xe5\a\n" +
 	"\x0eStatusResponse\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\rR\x04node\x12\x16\n" +
 	"\x06leader\x18\x03 \x01(\rR\x06leader\x12\x12\n" +
