@@ -91,6 +91,8 @@ func (v *view) linkLimit(from, to int) (f finding, ok bool) {
 	case rtt > 1.3*base+slowStep/2:
 		f = found(Bandwidth, 0, nil, "the link from %s to node %d is full at %.3g Mbit/s", named([]int{from}), to, 8*rate/1e6).
 			because("queueing raises its round trip from %s to %s", duration(base), duration(rtt))
+	case v.overflows(from, to):
+		f = v.overflowFinding(from, to)
 	case receiver > 0.3 || of(signals.BufferLimited).rate() > 0.5 && v.loss(from, to) == 0:
 		f = found(TCPWindow, 0, nil, "socket buffers limit the connection to node %d to %s/s", to, size(rate)).
 			because("%s in flight per round trip of %s", size(inFlight), duration(rtt)).
@@ -100,6 +102,31 @@ func (v *view) linkLimit(from, to int) (f finding, ok bool) {
 			because("the window is %s per round trip of %s", size(of(signals.CwndBytes).median()), duration(rtt))
 	}
 	return f.because("%s wait in the socket, and %.2f%% of the bytes were retransmitted", size(of(signals.UnsentBytes).median()), 100*v.loss(from, to)), true
+}
+
+// overflows reports whether a connection loses packets to the queue of a link that its bursts fill.
+// That queue drains after each loss, so it adds little to the usual round trip. But it overflows at the
+// same window each time, whereas random loss strikes at any, and lets the window vary about threefold.
+func (v *view) overflows(from, to int) bool {
+	// A loss shrinks the window by 30% under CUBIC, and a second one may follow before it has recovered.
+	const sawtooth, leastReadings, leastLossy = 1.75, 7, 3
+	lossy := 0
+	for _, resent := range v.link(signals.ResentBytes, from, to).steps {
+		if resent > 0 {
+			lossy++
+		}
+	}
+	windows := slices.Sorted(slices.Values(v.link(signals.CwndBytes, from, to).values))
+	outliers := len(windows) / 20
+	steady := len(windows) >= leastReadings && windows[len(windows)-1-outliers] <= sawtooth*windows[outliers]
+	queues := v.link(signals.RTT, from, to).median() > 1.05*v.trip(from, to)+slowStep/5
+	return lossy >= leastLossy && steady && queues
+}
+
+func (v *view) overflowFinding(from, to int) finding {
+	window, rtt := v.link(signals.CwndBytes, from, to), v.link(signals.RTT, from, to).median()
+	return found(Bandwidth, 0, nil, "probably bursts fill the link from %s to node %d, at about %s Mbit/s", named([]int{from}), to, roundCount(8*ratio(window.median(), rtt)/1e6)).
+		because("packets are lost whenever TCP's window nears %s, and queueing raises the round trip from %s to %s", size(window.peak()), duration(v.trip(from, to)), duration(rtt))
 }
 
 func (v *view) followers() []int {
@@ -170,6 +197,9 @@ func packetLoss(v *view) []finding {
 	waited := ratio(v.link(signals.UnsentBytes, v.leader, n).peak(), rate)
 	if v.slow() && waited+heldPerLoss*v.loss(v.leader, n)*(retransmission+v.floor) < realShare*(v.mean-v.normal) {
 		return nil
+	}
+	if v.overflows(v.leader, n) {
+		return []finding{v.overflowFinding(v.leader, n)}
 	}
 	return []finding{found(TCPWindow, 0, nodes, "packets are lost: %.2f%% of the bytes to node %d were retransmitted", 100*v.loss(v.leader, n), n).
 		because("%s; the connection sends %s/s with a congestion window of %s", v.tailText(), size(rate), size(v.link(signals.CwndBytes, v.leader, n).median()))}
