@@ -225,7 +225,7 @@ var scenarios = append([]scenario{
 	{"the log grows without writes", "unknown", "refuses writes(?s).*not measured", func(f fixture) { f.timed(6 * ms); f.set(signals.Revision, level(7), everyNode...) }},
 	{"catching up is no write", "unknown", "idle", func(f fixture) { f.watch(); f.set(signals.Revision, level(10e3), 1, 2) }},
 	{"writes end", "unknown", "write after 3 s", func(f fixture) { f.watch(); f.set(signals.Revision, spent(0, 3), everyNode...) }},
-	{"a full database", "writes-refused disk-latency", "(?s)not measured.*storage quota of node 2 at 105%", func(f fixture) {
+	{"a full database", "writes-refused disk-latency", "(?s)not measured.*storage quota of node 2 exceeded", func(f fixture) {
 		f.disks(18*ms, everyNode...)
 		f.timed(40 * ms)
 		f.set(signals.NoSpace, level(1), everyNode...)

@@ -22,7 +22,7 @@ const (
 // Change is a quantity that differs between two rates, or between two parts of a window.
 type Change struct {
 	Name string `json:"name"`
-	// From and To are in Unit, which is "s", "bytes", "share" or "count".
+	// From and To are in Unit, which is "s", "bytes", "cores", "share" or "count".
 	From float64 `json:"from"`
 	To   float64 `json:"to"`
 	Unit string  `json:"unit"`
@@ -31,7 +31,7 @@ type Change struct {
 }
 
 func (c Change) String() string {
-	format := map[string]func(float64) string{inSeconds: duration, inBytes: size, asShare: fineShare, asCount: roundCount}[c.Unit]
+	format := map[string]func(float64) string{inSeconds: duration, inBytes: size, inCores: coreCount, asShare: fineShare, asCount: roundCount}[c.Unit]
 	return fmt.Sprintf("%s from %s to %s", c.Name, format(c.From), format(c.To))
 }
 
@@ -42,6 +42,7 @@ func roundCount(x float64) string {
 	return fmt.Sprintf("%.0f", x)
 }
 
+func coreCount(x float64) string { return fmt.Sprintf("%.2f cores", x) }
 func fineShare(x float64) string { return roundCount(100*x) + "%" }
 
 // grew compares the window's first third with its last, or its slow part, if latency rose by half between them.
@@ -113,6 +114,9 @@ func (q quantity) change(before, after []*view, load float64) (Change, bool) {
 	// The rate explains that a resource fills up, but not the latency that follows.
 	if q.is&capacity != 0 && c.To >= saturated && c.To > slices.Max(was)+q.least {
 		c.factor = max(c.factor, 1+(1.01-min(1, c.From))/(1.01-min(1, c.To)))
+	}
+	if q.unit == asShare { // see percent
+		c.From, c.To = min(1, c.From), min(1, c.To)
 	}
 	return c, c.factor > 1
 }

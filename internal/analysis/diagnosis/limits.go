@@ -127,11 +127,13 @@ func fullestText(limits []record.LimitUse) string {
 		if len(uses) == shownLimits || len(uses) > 0 && share < 0.5 {
 			break
 		}
-		use := percent(share)
+		use := "at " + percent(share)
 		if share < noticeableUse {
-			use = "under 1%"
+			use = "at under 1%"
+		} else if share > 1 {
+			use = "exceeded"
 		}
-		uses = append(uses, fmt.Sprintf("%s of %s at %s", l.Setting, cmp.Or(l.Of, named([]int{l.Node})), use))
+		uses = append(uses, fmt.Sprintf("%s of %s %s", l.Setting, cmp.Or(l.Of, named([]int{l.Node})), use))
 	}
 	return strings.Join(uses, ", ")
 }

@@ -9,7 +9,7 @@ import (
 )
 
 // The values of Change.Unit.
-const inSeconds, inBytes, asShare, asCount = "s", "bytes", "share", "count"
+const inSeconds, inBytes, inCores, asShare, asCount = "s", "bytes", "cores", "share", "count"
 
 // quantity is something that can change when latency does.
 type quantity struct {
@@ -61,7 +61,7 @@ var quantities = []quantity{
 	{"dropped UDP datagrams/s", "", onAnyVoter(signals.DroppedDatagrams, series.rate), asCount, 1, 0},
 	{"leader's bytes sent per request", "traffic", perServed((*view).leaderTraffic), inBytes, 8, 0},
 	{"leader's packets per request", "traffic", perServed(func(v *view) float64 { return positive(v.totals.sentPackets) }), asCount, 0.01, 0},
-	{"leader CPU", "cpu", onLeader(signals.CPUTime, series.rate), asShare, 0.1, proportional},
+	{"leader CPU", "cpu", onLeader(signals.CPUTime, series.rate), inCores, 0.1, proportional},
 	{"leader CPU per request", "cpu", perServed(onLeader(signals.CPUTime, series.rate)), inSeconds, 1e-6, 0},
 	{"use of the leader's cores", "cpu", (*view).leaderCoreUse, asShare, 0.05, capacity | onlyWhenFull},
 	{"host CPU", "", onAnyHost(func(h record.HostShare) float64 { return 1 - h.Idle }), asShare, 0.05, proportional | capacity},

@@ -168,9 +168,12 @@ func lagText(r record.ReplicaLag) string {
 	return text
 }
 
-func duration(s float64) string    { return scaled(1e6*s, "us", "ms", "s") }
-func size(bytes float64) string    { return scaled(bytes, "B", "kB", "MB", "GB") }
-func percent(share float64) string { return fmt.Sprintf("%.0f%%", 100*share) }
+func duration(s float64) string { return scaled(1e6*s, "us", "ms", "s") }
+func size(bytes float64) string { return scaled(bytes, "B", "kB", "MB", "GB") }
+
+// percent formats a part of a whole. A counter that grows only when an operation ends, or is read
+// a little after its clock, can exceed the time between its readings.
+func percent(share float64) string { return fmt.Sprintf("%.0f%%", 100*min(1, share)) }
 
 // scaled prints three digits, in units that are a thousand apart.
 func scaled(x float64, units ...string) string {

@@ -64,7 +64,7 @@ func table(r *record.Run) render.Table {
 			milliseconds(of(signals.SyncTime).rate() / of(signals.Syncs).rate()),
 			milliseconds(of(signals.ApplyTime).rate() / of(signals.Applies).rate()),
 			toLeader(r, n.ID),
-			figure("%.0f%%", 100*of(signals.CPUTime).rate()), figure("%.0f MiB", of(signals.MemoryBytes).last()/(1<<20)),
+			figure("%.2f cores", of(signals.CPUTime).rate()), figure("%.0f MiB", of(signals.MemoryBytes).last()/(1<<20)),
 		})
 	}
 	for column := len(rows[0]) - 1; column > 0; column-- {

@@ -232,7 +232,7 @@ func objective(w io.Writer, o *record.Objective) {
 		details = append(details, "not kept: "+o.Missed)
 	}
 	if len(slo) == 0 || len(slo.Latencies()) > 0 {
-		details = append(details, fmt.Sprintf("%.0f %% of the error budget used", 100*o.Late))
+		details = append(details, budgetUse(o.Late))
 	}
 	fmt.Fprintf(w, "  SLO %s: %s", o.SLO, o.Word())
 	if details != nil {
@@ -272,4 +272,12 @@ func verdict(w io.Writer, v record.Verdict) {
 	for _, note := range v.Notes {
 		fmt.Fprintf(w, "  note: %s\n", note)
 	}
+}
+
+// budgetUse states the use of an error budget as a share while it is one, and beyond that as a multiple.
+func budgetUse(late float64) string {
+	if late > 1 {
+		return fmt.Sprintf("%.2f times the error budget used", late)
+	}
+	return fmt.Sprintf("%.0f %% of the error budget used", 100*late)
 }
