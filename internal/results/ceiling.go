@@ -20,14 +20,16 @@ type Step struct {
 	started    time.Time
 	limit      string
 	// spoiled means INVALID for more than its load, and overwhelmed that the cluster broke down.
-	valid, spoiled, overwhelmed, queued, cold, disksLimited, disksFull, unfinished bool
+	valid, spoiled, overwhelmed, queued, cold, disksLimited, unfinished bool
+	// atCap means that the run reached the most that DISK or APPLY allows.
+	atCap bool
 }
 
 // StepOf reduces a closed-loop run. Its requests count as queued from a median of three floors.
 func StepOf(r *record.Run) Step {
 	p50 := Latency(50, r)
 	s := Step{
-		Threads: r.Knobs.Threads, throughput: r.Throughput(), started: r.Started, limit: limit.Of(r), disksFull: limit.DisksFull(r),
+		Threads: r.Knobs.Threads, throughput: r.Throughput(), started: r.Started, limit: limit.Of(r), atCap: limit.DisksFull(r) || limit.ApplyFull(r),
 		valid: r.Verdict.Valid, overwhelmed: r.Throughput() <= 0, queued: p50.Median() >= 3*p50.FloorUS, cold: r.Cold() != "",
 		disksLimited: r.Conditions != nil && r.Conditions.Disk != nil, unfinished: Unfinished(r),
 	}
@@ -72,7 +74,7 @@ func (s Search) next(beyondSaturation bool) int {
 
 // Best returns the index of the fastest VALID step, or of the fastest if none is, and what has
 // limited it. That is the product only if twice the load gained nothing with resources to spare,
-// or with its disks at their limit.
+// or at the limit of DISK or APPLY.
 func (s Search) Best() (index int, limitedBy string) {
 	for i, x := range s {
 		if best := s[index]; x.valid && !best.valid || x.valid == best.valid && x.throughput > best.throughput {
@@ -81,8 +83,8 @@ func (s Search) Best() (index int, limitedBy string) {
 	}
 	best, level := s[index], false
 	top := Where(s, func(x Step) bool { return !best.beats(x) || x.Threads > best.Threads })
-	// More load on full disks only queues, which often makes that step INVALID.
-	if best.valid && best.disksFull && len(top) > 1 && !slices.ContainsFunc(top, func(x Step) bool { return x.beats(best) }) {
+	// More load at such a limit only queues, which often makes that step INVALID.
+	if best.valid && best.atCap && len(top) > 1 && !slices.ContainsFunc(top, func(x Step) bool { return x.beats(best) }) {
 		return index, limit.ByProduct
 	}
 	// A step that has collapsed is no evidence, because the ceiling may lie before it.

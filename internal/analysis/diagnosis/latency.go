@@ -13,15 +13,16 @@ import (
 var (
 	// fullResources are at a limit that no stall can imitate.
 	fullResources = []rule{
-		ofOneLeader(appendTimeout), saturatedClient, cpuQuota, ofOneLeader(askedApply), heavyWorkloads, ofOneLeader(resentAppends), diskThroughput, fullLinks, backloggedLinks, slowDatabase, ofOneLeader(declaredWindow),
+		ofOneLeader(appendTimeout), saturatedClient, cpuQuota, busyApply, heavyWorkloads, ofOneLeader(resentAppends), diskThroughput, fullLinks, backloggedLinks, slowDatabase,
+		overloadedApply, applyFillsHost, ofOneLeader(declaredWindow),
 	}
 	// busyResources are also busy while the backlog of a stall or an outage drains.
 	busyResources = []rule{
 		constantStalls, ofOneLeader(slowApply), ofOneLeader(unbatchedSyncs), starvedNodes, busyCores, packetLoss, largeWrites, ofOneLeader(longerPath), busyDevice, droppedDatagrams,
-		lateSends, busyHost, ofOneLeader(saturatedThread), busyDisk,
+		lateSends, busyHost, sharedApplyThread, ofOneLeader(saturatedThread), busyDisk,
 	}
 	// tailConditions last, yet may delay only some requests.
-	tailConditions = []rule{cpuQuota, slowDatabase, ofOneLeader(resentAppends), packetLoss, largeWrites, droppedDatagrams, stolenTime}
+	tailConditions = []rule{cpuQuota, busyApply, slowDatabase, ofOneLeader(resentAppends), packetLoss, largeWrites, droppedDatagrams, stolenTime}
 )
 
 func (v *view) firstOf(rules []rule) (finding, bool) {
@@ -90,6 +91,9 @@ var setupLimits = map[string]struct{ cause, name string }{
 	limit.ByLink:    {Bandwidth, "BANDWIDTH"},
 	limit.ByBuffers: {TCPWindow, "socket buffers"},
 }
+
+// LimitCause returns the cause that a result of limit.Of stands for, or "" unless the test setup was the limit.
+func LimitCause(by string) string { return setupLimits[by].cause }
 
 // limitOfLoop is the one statement of what limits a closed loop, which always has a limit. Its rate
 // shows none if it spent a real share of the window in a stall.

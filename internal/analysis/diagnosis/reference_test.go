@@ -171,3 +171,26 @@ func TestStoredBlame(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 }
+
+// At a light load, a few short waits for a core can triple p99. Busy servers have no such excuse.
+func TestSchedulingNoiseIsNoKnee(t *testing.T) {
+	for _, c := range []struct {
+		p99, cores float64
+		want       string
+	}{{1.5 * ms, 0.05, None}, {9 * ms, 0.05, ServerCPU}, {1.5 * ms, 1.5, ServerCPU}} {
+		r := edited(func(f fixture) {
+			f.Cluster.Durable = record.Memory
+			f.trips(20e-6, 20e-6, 20e-6)
+			f.serve(510, 0.2*ms)
+			f.p99(c.p99)
+			for i := range f.Series {
+				f.Series[i].MaxUS = 1e6 * c.p99
+			}
+			f.set(signals.CPUTime, rising(c.cores), 1)
+			f.set(signals.StallWait, level(c.p99), 1)
+		})
+		if d := Against(r, 200, 450); d.Causes[0].Name != c.want {
+			t.Errorf("%+v:\n%s", c, fullText(d))
+		}
+	}
+}

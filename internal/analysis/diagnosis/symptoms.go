@@ -34,6 +34,8 @@ const (
 	comfort = 3
 	// A percentile has clearly risen over that of the lighter loads from these factors on. p99 varies more between runs.
 	medianRise, tailRise = 1.5, 2
+	// mostlyAsleep is in cores. timeSlice is how long Linux may let another thread keep a core: one tick at 250 Hz.
+	mostlyAsleep, timeSlice = 0.5, 0.004
 )
 
 // setNormal derives the highest p50 and p99 that are no symptom. A step that was not observed counts as 0.
@@ -53,15 +55,29 @@ func (v *view) setNormal() {
 		v.normal = min(v.normal, medianRise*v.lighter.p50)
 	}
 	if v.lighter.p99 > 0 {
-		v.normalTail = min(v.normalTail, tailRise*v.lighter.p99)
+		v.normalTail = min(v.normalTail, max(tailRise*v.lighter.p99, v.lighter.p99+v.schedulingNoise()))
 	}
+}
+
+// schedulingNoise is how far p99 may move between runs for no reason in the load. Servers that mostly
+// sleep now and then wait a time slice for a core at any rate, which can be many times their usual p99.
+func (v *view) schedulingNoise() float64 {
+	_, crowded := v.fullHost()
+	asleep := func(n int) bool { return v.of(signals.CPUTime, n).known() && v.cpu(n) < mostlyAsleep }
+	if crowded || !every(v.voters, asleep) {
+		return 0
+	}
+	return timeSlice
 }
 
 // slow reports whether the usual request takes longer than is normal.
 func (v *view) slow() bool { return v.p50 > v.normal }
 
 // queued reports whether requests wait for something that is too slow for the load.
-func (v *view) queued() bool { return v.slow() || v.capped > manyUnserved || v.backlogText() != "" }
+// The queue of one group among several need not reach the median.
+func (v *view) queued() bool {
+	return v.slow() || v.capped > manyUnserved || v.backlogText() != "" || v.applyOverloaded()
+}
 
 // backlogText states a queue that the servers of a watch report, or is "".
 func (v *view) backlogText() string {

@@ -80,9 +80,8 @@ type view struct {
 	// raftGroups is 0 for one; see raftgroups.go.
 	raftGroups, groupElections int
 
-	// apply is APPLY, and applying the cores that each node spent on it.
-	apply    float64
-	applying map[int]float64
+	// apply is APPLY, and busiestShare the share of the requests that the busiest group gets.
+	apply, busiestShare float64
 
 	product          string
 	existing, synced bool
@@ -213,10 +212,7 @@ func read(r *record.Run) *view {
 		interval: 1, activities: map[*mechanism]activity{}, began: float64(r.Started.Unix()), aborted: r.Rig.Fault != "",
 		exactMaxima: r.Frontend() == record.Common, limitedBy: limit.Of(r),
 	}
-	v.apply, v.applying = c.Apply().Seconds(), map[int]float64{}
-	for _, n := range c.Nodes {
-		v.applying[n.ID] = r.InWindow(n.ID, n.Apply.CPUS) / v.window
-	}
+	v.apply, v.busiestShare = c.Apply().Seconds(), limit.BusiestGroupShare(r.Knobs)
 	if v.raftGroups = r.Knobs.Groups; r.Grouped() && len(v.voters) > 0 {
 		v.before, v.after = reign{0, v.voters[0], 0}, reign{r.MeasuredS, v.voters[0], 0}
 		if r.Groups != nil && len(r.Faults) == 0 { // faults are meant to cause them

@@ -201,12 +201,16 @@ func unitCosts(r *record.Run) string {
 }
 
 // writeLimit says whether the result is the product's or a host's, unless the diagnosis of a closed loop does.
+// A saturated resource is a limit only if the diagnosis agrees, because a load may fill one and still be sustained.
 func writeLimit(w io.Writer, r *record.Run) {
 	busy, _ := r.CPULimited()
+	causes := explain.Run(r).Causes
 	switch by := limit.Of(r); {
-	case by == limit.ByUnknown, slices.ContainsFunc(explain.Run(r).Causes, func(c record.Cause) bool { return c.Limit }):
-	case r.Measured.DroppedCap > 0 && explain.Cause(r).Name == diagnosis.Concurrency:
+	case by == limit.ByUnknown, slices.ContainsFunc(causes, func(c record.Cause) bool { return c.Limit }):
+	case r.Measured.DroppedCap > 0 && causes[0].Name == diagnosis.Concurrency:
 		fmt.Fprintf(w, "  limited by MAX_INFLIGHT: the product sustains at least %s req/s\n", perSecond(r.Throughput()))
+	case by != limit.ByProduct && !confirms(causes, by, r):
+		saturation(w, by)
 	case by == limit.ByLink:
 		fmt.Fprintln(w, "  limited by BANDWIDTH: a link was full")
 	case by == limit.ByClient:
@@ -219,5 +223,19 @@ func writeLimit(w io.Writer, r *record.Run) {
 		fmt.Fprintln(w, "  limited by the product at this number of outstanding requests: the host was busy, but added little to the latency")
 	case r.Knobs.Mode == "closed":
 		fmt.Fprintln(w, "  limited by the product at this number of outstanding requests: the host had CPU to spare")
+	}
+}
+
+// confirms reports whether a diagnosis names the saturated part of the test setup, or leaves it a shortfall to explain.
+func confirms(causes []record.Cause, by string, r *record.Run) bool {
+	fellShort := r.Throughput()*r.MeasuredS < 0.99*float64(max(r.Measured.Offered, r.Measured.OK))
+	return fellShort && causes[0].Name == diagnosis.Unknown ||
+		slices.ContainsFunc(causes, func(c record.Cause) bool { return c.Name == diagnosis.LimitCause(by) })
+}
+
+// saturation qualifies the latencies of a run in which the test setup was full without being its limit.
+func saturation(w io.Writer, by string) {
+	if by == limit.ByHost || by == limit.ByClient {
+		fmt.Fprintf(w, "  the %s was saturated, so the latencies are upper bounds\n", by)
 	}
 }

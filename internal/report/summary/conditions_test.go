@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"raftrig/internal/analysis/diagnosis"
 	"raftrig/record"
 )
 
@@ -69,6 +70,23 @@ func TestConditions(t *testing.T) {
 			if text, unwanted := strings.CutPrefix(want, "!"); strings.Contains(out.String(), text) == unwanted {
 				t.Errorf("%s: expected %q in:\n%s", name, want, &out)
 			}
+		}
+	}
+}
+
+func TestLimitAgreesWithTheCause(t *testing.T) {
+	for cause, want := range map[string]string{
+		diagnosis.ServerCPU:   "  limited by the host's CPU: the product sustains at least",
+		diagnosis.None:        "  the host CPU was saturated, so the latencies are upper bounds",
+		diagnosis.DiskLatency: "  the host CPU was saturated, so the latencies are upper bounds",
+	} {
+		r := &record.Run{
+			MeasuredS: 4, Measured: record.Counters{Offered: 480, OK: 480}, Knobs: record.Knobs{Mode: "open"},
+			Hosts: []record.HostShare{{Cores: 2, Run: 0.9, Idle: 0.1}}, Diagnosis: &record.Diagnosis{Causes: []record.Cause{{Name: cause}}},
+		}
+		var out strings.Builder
+		if writeLimit(&out, r); !strings.HasPrefix(out.String(), want) {
+			t.Errorf("%s: want %q, got %q", cause, want, &out)
 		}
 	}
 }

@@ -143,8 +143,8 @@ func shortLimit(w io.Writer, r *record.Run) {
 	case by == limit.ByProduct:
 	case r.Knobs.Mode == "closed" || slices.ContainsFunc(r.Verdict.Codes(), record.ByLoad):
 		writeLimit(w, r)
-	case by == limit.ByHost || by == limit.ByClient:
-		fmt.Fprintf(w, "  the %s was saturated, so the latencies are upper bounds\n", by)
+	default:
+		saturation(w, by)
 	}
 }
 

@@ -21,6 +21,8 @@ const (
 // Of returns what a run has saturated, or ByProduct if it shows that nothing else was.
 func Of(r *record.Run) string {
 	switch limited, known := r.CPULimited(); {
+	case ApplyFull(r): // nothing else can raise that
+		return ByProduct
 	case r.BandwidthLimited():
 		return ByLink
 	case ClientBusy(r):

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"raftrig/internal/analysis/diagnosis"
 	"raftrig/internal/analysis/figures"
 	"raftrig/internal/render"
 	"raftrig/internal/results"
@@ -244,7 +245,9 @@ func (y *Strategy) findings(products []Result) (sentences []string) {
 	open := results.Where(products, func(r Result) bool { return r.Highest().Bound == results.AtLeast })
 	for _, r := range limited {
 		why := "with CPU to spare"
-		if r.Ceiling.CPULimited {
+		if r.Limit != nil && r.Limit.Causes[0].Name == diagnosis.SlowApply {
+			why = "with its state machine at its limit"
+		} else if r.Ceiling.CPULimited {
 			why = "with its disks at their limit"
 		}
 		text := fmt.Sprintf("%s levels off at %s req/s %s", r.Product, figures.Rate(r.Ceiling.Throughput), why)
