@@ -58,7 +58,7 @@ func (r *Run) startProbe(context.Context) (_ observer, err error) {
 	return observer{begin: func(origin time.Time) {
 		r.probe.Abort = r.rig.Stop
 		if r.groupProbe != nil {
-			r.probe.Resting = r.groupProbe.Resting
+			r.probe.Reserved = r.groupProbe.Reserved
 		}
 		r.probe.Start(origin)
 	}}, cmp.Or(err, r.probe.Err())

@@ -207,11 +207,12 @@ func (p *Probe) completed(id uint32, how loadgen.Completion) {
 
 func (p *Probe) resting() bool { return p.rests[len(p.rests)-1].To == liveness.Forever }
 
-// Resting reports whether the idle groups are left alone now.
-func (p *Probe) Resting() bool {
+// Reserved reports whether a group must get no other request now, because it is idle or its outage is
+// being measured. A request to a follower could wake the group, and so shorten that outage.
+func (p *Probe) Reserved(group int) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.resting()
+	return group >= p.active && (p.resting() || p.groups[group].owed || p.groups[group].unserved)
 }
 
 // Rest leaves the idle groups alone until the next Ask, each as soon as it has been served.

@@ -53,3 +53,26 @@ func TestOnlyLostWritesAreRepeatedEarly(t *testing.T) {
 	c.leader = 3
 	expect("another leader at once", time.Second, 1)
 }
+
+// Other requests must not wake an idle group before its outage has been measured.
+func TestAnIdleGroupIsReservedUntilItIsServed(t *testing.T) {
+	c := &slow{leader: 1}
+	p, err := New(c, loadgen.Config{Groups: 2, ActiveGroups: 1})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i, step := range []struct {
+		do       func()
+		reserved bool
+	}{
+		{func() {}, true},
+		{func() { p.Ask([]int{1}) }, true},
+		{func() { p.write(1, 0) }, true},
+		{func() { p.completed(c.held[0], loadgen.Completion{Outcome: loadgen.OK}) }, false},
+		{p.Rest, true},
+	} {
+		if step.do(); p.Reserved(1) != step.reserved || p.Reserved(0) {
+			t.Errorf("step %d: the idle group is reserved: %t, the active one: %t", i, p.Reserved(1), p.Reserved(0))
+		}
+	}
+}

@@ -51,10 +51,10 @@ const (
 type Probe struct {
 	// Abort is called when Err is set.
 	Abort func()
-	// Resting, if set, reports whether the Raft groups that the load leaves idle must get no request now.
-	Resting func() bool
+	// Reserved, if set, reports whether a Raft group that the load leaves idle must get no request now.
+	Reserved func(group int) bool
 
-	active uint64 // the number of the other groups; 0 is all
+	active uint64 // the number of the load's groups; 0 is all
 	nodes  []*probed
 	origin time.Time
 	rng    *rand.Rand
@@ -215,7 +215,7 @@ func (p *Probe) next(n *probed) (op loadgen.Operation, ok bool) {
 	if keys > slidingKeys {
 		key = (p.offset + uint64(p.now()/1e9) + key) % keys
 	}
-	if p.active > 0 && p.Resting != nil && p.Resting() {
+	if p.active > 0 && p.Reserved != nil && p.Reserved(loadgen.GroupOf(uint64(p.h.Keys)+key, int(keys))) {
 		group := key % p.active
 		key = (group + keys - uint64(p.h.Keys)%keys) % keys // there is one key per group
 	}

@@ -12,7 +12,7 @@ func TestProbeLeavesRestingGroupsAlone(t *testing.T) {
 	p, _ := NewProbe(nil, 0, loadgen.Config{Groups: groups, ActiveGroups: active, Keys: 1001})
 	p.origin = time.Now()
 	for resting, want := range map[bool]int{true: active, false: slidingKeys} {
-		p.Resting = func() bool { return resting }
+		p.Reserved = func(group int) bool { return resting && group >= active }
 		seen := map[int]bool{}
 		for range 200 {
 			op, _ := p.next(&probed{node: 1})
