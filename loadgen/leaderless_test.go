@@ -55,5 +55,9 @@ func TestLocalReadsNeedNoLeader(t *testing.T) {
 		if reads < x.least || reads > x.most || c.served[Write] > 0 || m.Offered != m.OK+m.DroppedNoLeader || x.Mode == Open && m.DroppedNoLeader+reads != 1000 {
 			t.Errorf("%s: %v without a leader, and %+v", name, c.served, m)
 		}
+		// The dropped writes must not count against the reads.
+		if kinds := res.Run.Kinds; x.Mode == Open && x.local && (kinds["reads"].Latency.Beyond != 0 || kinds["writes"].Latency.Beyond != m.DroppedNoLeader) {
+			t.Errorf("%s: %+v", name, kinds)
+		}
 	}
 }
