@@ -16,9 +16,10 @@ import (
 const (
 	// pageWait is how long a reading waits for a metrics page. The next one takes a slower page.
 	pageWait = 300 * time.Millisecond
-	// A page costs its server milliseconds, which would show in a benchmark's p99. Unless its syncs
-	// take slowSync, raftrig's own cluster is scraped only this often, and when the term changes.
-	benchmarkEvery = 10 * time.Second
+	// A page costs its server milliseconds and 150 kB, which would show in a benchmark's p99 and in its
+	// costs per request. Unless its syncs take slowSync, raftrig's own cluster is scraped only this
+	// often, and when the term changes. A usual window therefore lies between two pages.
+	benchmarkEvery = time.Minute
 	slowSync       = 5 * time.Millisecond // where they become a cause, and above those of CONDITIONS
 	// pageStagger separates the members' pages. Written at once, they would delay every quorum.
 	pageStagger = 25 * time.Millisecond

@@ -154,6 +154,9 @@ type Node struct {
 // Cost is what a node's processes took in the measured window, or more exactly in Run.CostSpanS.
 type Cost struct {
 	CPUS float64 `json:"cpu_s"`
+	// Probed means that the counts include a fault script's probes and status polls. No counter tells
+	// their work from the load's, so such a cost is not divided by the requests.
+	Probed bool `json:"probed,omitempty"`
 	// SpanS is the time under load between the two readings; 0 in older records.
 	SpanS float64 `json:"span_s,omitempty"`
 	// MemoryBytes were resident or in the node's files on a tmpfs at its end, and GrownBytes more than at its beginning.
@@ -198,11 +201,11 @@ func (r *Run) InWindow(node int, count float64) float64 {
 // Cost of a request: CPU in microseconds of the leader and, on average, of each other
 // node, and the bytes that all nodes together sent to each other. With several Raft groups, the
 // busiest node stands for the leader.
-// False where the leader's is not known or nothing was answered.
+// False where the leader's is not known or includes probes, or nothing was answered.
 func (r *Run) Cost() (leaderUS, otherUS, sent float64, ok bool) {
 	done, others, leader := r.completed(), 0.0, r.costliest()
 	for _, n := range r.Cluster.All() {
-		if n.Cost == nil || done == 0 {
+		if n.Cost == nil || n.Cost.Probed || done == 0 {
 			continue
 		}
 		sent += r.InWindow(n.ID, float64(n.Cost.SentBytes)) / done

@@ -142,7 +142,7 @@ func (r *root) verdicts() map[string]record.Verdict {
 }
 
 func byBusyHost(r record.Reason) bool {
-	return r.Code == "away" || r.Code == "others" || r.Code == "stolen"
+	return r.Code == "away" || r.Code == "others" || r.Code == "stolen" || r.Code == "coverage"
 }
 
 // defects returns the reasons that a busy host does not explain, and steps that injected nothing.

@@ -171,6 +171,9 @@ func (r *Run) recordHostUsage(_ context.Context, run *record.Run) {
 	cputime.Costs(nodes, byMember[opening], byMember[closing])
 	for _, n := range nodes {
 		n.PeakMemoryBytes = u.peakMemory[n.ID]
+		if n.Cost != nil {
+			n.Cost.Probed = run.Script != ""
+		}
 		*run.Cluster.Node(n.ID) = n
 	}
 	for _, m := range slices.Backward(slices.Sorted(maps.Keys(u.clients))) {

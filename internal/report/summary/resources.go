@@ -25,16 +25,18 @@ func resources(w io.Writer, r *record.Run) {
 	if r.Groups != nil && r.Measured.OK > 0 {
 		p("  %s\n", slowestGroup(r))
 	}
+	most, grown := r.Memory()
+	memory := fmt.Sprintf("memory up to %.0f MB per node (%+.0f MB)", float64(most)/1e6, float64(grown)/1e6)
 	if leader, other, sent, ok := r.Cost(); ok {
-		most, grown := r.Memory()
 		disk, between := bytesPerRequest(r, sent, "unknown")
 		costs := "  servers: CPU per request %s on the leader, %s per follower; "
 		if r.Grouped() {
 			costs = "  servers: CPU per request %s on the busiest node, %s per other node; "
 		}
 		p(costs, display.Latency(leader), display.Latency(other))
-		p("I/O per request: disk %s, replication %s; memory up to %.0f MB per node (%+.0f MB)\n",
-			disk, between, float64(most)/1e6, float64(grown)/1e6)
+		p("I/O per request: disk %s, replication %s; %s\n", disk, between, memory)
+	} else if most > 0 {
+		p("  servers: %s\n", memory)
 	}
 	if us := r.Cluster.MeasuredApplyUS(); us > 0 {
 		p("  state machine: %s of CPU per write on each node, measured for APPLY=%s\n", display.Latency(us), record.ApplyText(r.Cluster.Apply()))
