@@ -124,10 +124,7 @@ func (c *call) declareEnvironment(s *launch.Setup) {
 	for _, word := range c.fields["server-env"] {
 		if v, ok := option.ParseVar(strings.TrimSpace(word)); ok && v.Value != "" && strings.HasPrefix(v.Name, option.ServerEnv) {
 			name := strings.TrimPrefix(v.Name, option.ServerEnv)
-			s.Settings[name] = secret.Filter{}.Setting(name, v.Value)
-			if s.Settings[name] != secret.Mask && !secret.Plain(v.Value) {
-				s.Settings[name] = secret.Digest(s.Settings[name])
-			}
+			s.Settings[name] = secret.Opaque(name, v.Value)
 		}
 	}
 }

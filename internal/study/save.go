@@ -119,8 +119,11 @@ func (s *Subject) label() string {
 	if s.Variant == "" {
 		return s.Name
 	}
-	return s.Name + " (" + secret.Hide(s.Variant) + ")"
+	return s.Name + " (" + s.Side() + ")"
 }
+
+// Side returns the subject's Variant as a result shows it.
+func (s *Subject) Side() string { return option.SideLabel(s.Product, s.Variant) }
 
 func (p *Plan) answer(d render.Document) string {
 	if own, ok := p.Strategy.(Answerer); ok && own.Answer() != "" {

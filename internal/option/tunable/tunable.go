@@ -29,6 +29,8 @@ type Setting struct {
 	declared map[string]string
 	// Unless is a setting that the servers may report, as name=value, with which this one has no effect.
 	Unless string
+	// product is the one whose servers get it.
+	product string
 }
 
 // Settings are those of one search.
@@ -51,12 +53,31 @@ func (s Setting) IsSwitch() bool { return s.Name() == s.Prefix }
 // Appends reports whether its values are added to the starting one.
 func (s Setting) Appends() bool { return !s.IsFlag() && strings.HasSuffix(s.Prefix, "+=") }
 
-// Text returns the setting with a value, without secrets.
+// Text returns the setting with a value, as a result shows it. A masked value is known by its place in TRY.
 func (s Setting) Text(value string) string {
-	if s.IsFlag() {
-		return strings.Join(secret.Args(strings.Fields(s.Prefix+value)), " ")
+	text := s.label(value)
+	if place := slices.Index(s.Values, value); text != s.Prefix+value && len(s.Values) > 1 && place >= 0 {
+		return fmt.Sprintf("%s (value %d)", text, place+1)
 	}
-	return s.Prefix + secret.Setting(s.Name(), value)
+	return text
+}
+
+func (s Setting) label(value string) string {
+	switch {
+	case s.Declares(value):
+		return s.Prefix + value
+	case s.IsFlag():
+		return option.Var{Name: option.SERVER_FLAGS.String(), Value: s.Prefix + value}.Label(s.product)
+	}
+	return s.Prefix + option.Var{Name: s.Name(), Value: value}.Label(s.product)
+}
+
+// Shown returns a value without the prefix, or secret.Mask unless a result may show all of it.
+func (s Setting) Shown(value string) string {
+	if value != "" && s.label(value) != s.Prefix+value {
+		return secret.Mask
+	}
+	return value
 }
 
 // Declares reports whether the product declares the value, and so vouches for it.
@@ -126,6 +147,7 @@ func Of(product, try string) (Settings, error) {
 		return nil, fmt.Errorf("TRY: %s", secret.Hide(err.Error()))
 	}
 	for i, s := range all {
+		all[i].product = product
 		if j := slices.IndexFunc(declared, func(d Setting) bool { return strings.TrimLeft(d.Name(), "-") == strings.TrimLeft(s.Name(), "-") }); j >= 0 {
 			all[i].Library, all[i].declared = declared[j].Library, declared[j].declared
 		}
@@ -144,6 +166,7 @@ func Declared(p catalog.Product) (all Settings, err error) {
 			return nil, fmt.Errorf("%s/builtin.mk: tune.%s: %w", p.Name, d.Library, err)
 		}
 		s := one[0]
+		s.product = p.Name
 		s.Library, s.declared, s.Unless = d.Library, map[string]string{}, d.Unless
 		for i, value := range s.Values {
 			if s.declared[value] = value; d.Values != "" {

@@ -179,3 +179,22 @@ func TestIdleTimeIsIneffectiveWhereAeronSpins(t *testing.T) {
 		t.Errorf("with sleeping threads, before any run, or in TRY: %v", got)
 	}
 }
+
+func TestMaskedValuesAreKnownByTheirPlace(t *testing.T) {
+	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
+	for _, c := range []struct{ product, try, want string }{
+		{"etcd", "--log-format=json,console", `^--log-format=console$`},
+		{"etcd", "SERVER_ENV.LICENSE=a7x,b7x", `^SERVER_ENV.LICENSE=hmac-\w+ \(value 2\)$`},
+		{"mine", "--peer=10.0.7.8,10.0.7.9", `^--peer=REDACTED \(value 2\)$`},
+		{"mine", "ADMIN=1,swordfish", `^ADMIN=REDACTED \(value 2\)$`},
+		{"mine", "BATCH=1,16", `^BATCH=16$`},
+	} {
+		all, err := Of(c.product, c.try)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := all[0].Text(all[0].Values[1]); !regexp.MustCompile(c.want).MatchString(got) {
+			t.Errorf("%s: %s", c.try, got)
+		}
+	}
+}

@@ -8,7 +8,7 @@ import (
 
 	"raftrig/internal/analysis/effect"
 	"raftrig/internal/results"
-	"raftrig/internal/text/secret"
+	"raftrig/internal/study"
 )
 
 // Answer implements [study.Answerer]. It names the costs only if the speed has not changed.
@@ -21,7 +21,7 @@ func (t *abTest) Answer() string {
 	if len(all) == 0 {
 		return "Too few runs have figures for a test."
 	}
-	return fmt.Sprintf("Against A (%s), %s", side(t.a.Variant), strings.Replace(strings.Join(all.Conclusion(), "; "), "B", "B ("+side(t.b.Variant)+")", 1))
+	return fmt.Sprintf("Against A (%s), %s", side(&t.a), strings.Replace(strings.Join(all.Conclusion(), "; "), "B", "B ("+side(&t.b)+")", 1))
 }
 
-func side(variant string) string { return cmp.Or(secret.Hide(variant), "current build") }
+func side(s *study.Subject) string { return cmp.Or(s.Side(), "current build") }

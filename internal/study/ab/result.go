@@ -52,7 +52,7 @@ func (t *abTest) Report() (_ render.Result, err error) {
 	case t.a.Ended() || t.b.Ended():
 		return nil, study.ErrUnreported
 	}
-	r := abResult{A: side(t.a.Variant), B: side(t.b.Variant), Failures: difference.Failures(slices.Values(t.runs))}
+	r := abResult{A: side(&t.a), B: side(&t.b), Failures: difference.Failures(slices.Values(t.runs))}
 	r.VersionA, r.VersionB, r.Voters = t.a.Version(), t.b.Version(), t.a.Voters()
 	sides := map[bool][]ladder.Row{}
 	for _, run := range t.runs {

@@ -8,7 +8,6 @@ import (
 
 	"raftrig/internal/option"
 	"raftrig/internal/results"
-	"raftrig/internal/text/secret"
 	"raftrig/record"
 )
 
@@ -105,7 +104,8 @@ func (s *Study) differencesOf(p *product, x step) (all []difference) {
 			given = append(given, options.Get(k).String()) // from .env or the environment
 		}
 	}
-	add("options", cmp.Or(strings.Join(secret.Args(given), " "), "none"), "none")
+	shown := results.Map(option.ParseVars(given), func(v option.Var) string { return v.Name + "=" + v.Label(p.Subject.Product) })
+	add("options", cmp.Or(strings.Join(shown, " "), "none"), "none")
 	return all
 }
 

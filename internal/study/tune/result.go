@@ -18,7 +18,6 @@ import (
 	"raftrig/internal/results/proof"
 	"raftrig/internal/study"
 	"raftrig/internal/study/race"
-	"raftrig/internal/text/secret"
 	"raftrig/record"
 )
 
@@ -97,7 +96,7 @@ func (y *Strategy) addWinner(r *tuning.Result, winner race.Candidate) {
 	for _, c := range y.changes(winner) {
 		change := tuning.Change{Setting: c.String(), Declared: c.Declares(c.Value)}
 		if change.Setting == c.Prefix+c.Value { // it has no secret
-			change.From, change.Library = secret.Setting(c.Name(), c.Starting(y.trials[0].Row.Settings, y.subject.Options())), c.InLibrary(c.Value)
+			change.From, change.Library = c.Shown(c.Starting(y.trials[0].Row.Settings, y.subject.Options())), c.InLibrary(c.Value)
 		}
 		r.Changes = append(r.Changes, change)
 	}

@@ -17,6 +17,7 @@ var (
 	alphabeticRE = regexp.MustCompile(`^([A-Za-z][a-z]*([_-][a-z]+)?|[A-Z]+)$`)
 	// placeholderRE matches one such as {id} or {addr:80}.
 	placeholderRE = regexp.MustCompile(`\{\w+(:\w+)?\}`)
+	addressRE     = regexp.MustCompile(`^\d{1,3}(\.\d{1,3}){3}(:\d+)?$`)
 	commentRE     = regexp.MustCompile(`(?m)(^|[ \t])(#|//).*`)
 
 	plainWords = strings.Fields("on off yes no trace debug info warn warning error " +
@@ -40,6 +41,9 @@ func Plain(value string) bool {
 }
 
 func isPlainWord(word string) bool {
+	if addressRE.MatchString(word) { // which numberRE takes for a version
+		return false
+	}
 	lower := strings.ToLower(word)
 	return len(word) == 1 || numberRE.MatchString(strings.TrimPrefix(word, "-")) || slices.Contains(settingWords, lower) || slices.Contains(plainWords, lower)
 }

@@ -9,12 +9,12 @@ import (
 )
 
 func TestPlain(t *testing.T) {
-	for _, value := range []string{"", "400", "off", "2GiB", "-lose 20 --wait=1ms", "-XX:+UseParallelGC -Xmx2g", "madvdontneed=1,gctrace=0"} {
+	for _, value := range []string{"", "400", "off", "2GiB", "1.49.3", "-lose 20 --wait=1ms", "-XX:+UseParallelGC -Xmx2g", "madvdontneed=1,gctrace=0"} {
 		if !Plain(value) {
 			t.Errorf("%q is withheld", value)
 		}
 	}
-	for _, value := range []string{"zq7", "swordfish", "123456", "c2VjcmV0=", "--admin swordfish", "-a=1 -b=xy", "-9fK2x7Qa", "me:1"} {
+	for _, value := range []string{"zq7", "swordfish", "123456", "c2VjcmV0=", "--admin swordfish", "-a=1 -b=xy", "-9fK2x7Qa", "me:1", "10.0.7.9", "127.0.72.99:4317", "-peer=10.0.7.9:80"} {
 		if Plain(value) {
 			t.Errorf("%q is shown", value)
 		}

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync"
 )
 
 // Key makes the hashes by which plans and records recognize a secret. Anyone could test guesses against
@@ -60,6 +61,22 @@ func Digest(text string) string {
 	}
 	return Mask
 }
+
+// Opaque returns a value of unknown meaning as a result shows it: without its secrets, and as a
+// Digest unless it is Plain.
+func Opaque(name, value string) string {
+	shown := Filter{}.Setting(name, value)
+	if shown == Mask || Plain(value) {
+		return shown
+	}
+	return Digest(shown)
+}
+
+// processKey stays the same within a process, even if it cannot be stored.
+var processKey = sync.OnceValue(UserKey)
+
+// Pseudonym is a short Digest for a label. It tells texts apart even if no key can be stored.
+func Pseudonym(text string) string { return processKey().hash(text)[:8] }
 
 func (k Key) hash(text string) string {
 	h := hmac.New(sha256.New, k)
