@@ -54,6 +54,11 @@ func (v Versions) Find(reported string) string {
 	return ""
 }
 
+// NamesRelease reports whether a server's version text is that of a release, built from its published source.
+func NamesRelease(reported, release string) bool {
+	return Versions(release).Find(reported) != "" && !strings.Contains(reported, " replaced by ")
+}
+
 // compareVersions orders as semantic versioning does, with any number of fields.
 func compareVersions(a, b string) int {
 	a, preA, _ := strings.Cut(a, "-")

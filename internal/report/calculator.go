@@ -45,13 +45,20 @@ func newCalculator(dir string) (*calculator, error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
+	fits = predict.Current(fits, predict.Pinned)
+	notes := predict.Unpublished(fits)
+	for _, f := range fits {
+		if f.Declined != "" {
+			notes = append(notes, "There is no fit for "+f.Product+": "+f.Declined+".")
+		}
+	}
 	if fits = slices.DeleteFunc(fits, func(f *predict.Fit) bool { return f.Used == 0 }); err != nil || len(fits) == 0 {
 		return nil, err
 	}
 	preset := conditions.Presets[slices.Index(conditions.PresetNames(), openingPreset)]
 	c := &calculator{
 		Start:    predict.Point{RTTMS: float64(preset.RTT) / 1e6, SyncMS: float64(preset.Sync) / 1e6, Rate: figures.ModerateRate},
-		Workload: fits[0].Workload, Notes: predict.Unpublished(fits),
+		Workload: fits[0].Workload, Notes: notes,
 	}
 	var all []calculatorFit
 	var builds []string

@@ -84,7 +84,7 @@ func TestBrowserCalculator(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	fits = append(fits, testFits()...)
+	fits = append(predict.Current(fits, predict.Pinned), testFits()...)
 	figures := t.TempDir()
 	writeFits(t, figures, fits)
 	ctx := browser.Open(t, html(t, withPublished(t, figures)))

@@ -25,6 +25,8 @@ type Fit struct {
 	Ceiling  *Ceiling `json:"ceiling,omitempty"`
 	// Cold means that its runs were measured before JIT compilation had settled.
 	Cold bool `json:"cold,omitempty"`
+	// Declined says why [Current] has removed the formulas.
+	Declined string `json:"declined,omitempty"`
 	// Used counts the runs behind it, and Ignored the others by reason.
 	Used    int            `json:"used"`
 	Ignored map[string]int `json:"ignored,omitempty"`

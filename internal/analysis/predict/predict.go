@@ -194,6 +194,9 @@ func (f *Fit) command(q Question, products ...string) string {
 		add("CLUSTER", w.Nodes, 3)
 	}
 	add("SIZE", w.Size, 64)
+	if release := catalog.Find(f.Product).Versions.Find(f.Setup.Version); release != "" {
+		add("SERVER_VERSION", f.Product+"@"+release, f.Product+"@"+Pinned(f.Product))
+	}
 	if catalog.Find(f.Product).IsLibrary() {
 		add("FRONTEND", f.Setup.Frontend, frontend)
 	}

@@ -55,7 +55,7 @@ func Answer(fits []*Fit, q Question) (render.Result, error) {
 		all = append(all, e)
 		alike[f.command(q)] = append(alike[f.command(q)], p.Given)
 		if f.Used == 0 {
-			missing = append(missing, fmt.Sprintf("%s (%s)", p.Name, cmp.Or(reasons(f.Ignored), "no runs")))
+			missing = append(missing, fmt.Sprintf("%s (%s)", p.Name, cmp.Or(f.Declined, reasons(f.Ignored), "no runs")))
 		} else if f.Cold {
 			cold = append(cold, p.Name)
 		}

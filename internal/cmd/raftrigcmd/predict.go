@@ -49,6 +49,7 @@ func (s *session) predict() error {
 		if fits, err = predict.Load(filepath.Join(s.Home, "figures", predict.File)); errors.Is(err, fs.ErrNotExist) {
 			err = nil
 		}
+		fits = predict.Current(fits, s.versionInUse)
 		if q.Products == nil {
 			q.Notes = append(q.Notes, predict.Unpublished(fits)...)
 		}

@@ -52,6 +52,7 @@ func (s *session) recheck() error {
 	} else if len(figures) == 0 {
 		return exit.Usagef("no published figure matches PRODUCTS, CONDITIONS and ONLY: see docs/results.md")
 	}
+	recheck.DeclineOthers(figures, s.selectedRelease)
 	if err := s.Build(s.ctx, s.Streams, "raftrig"); err != nil {
 		return err
 	}
@@ -70,6 +71,9 @@ func (s *session) recheck() error {
 	}
 	if err = recheck.Conclude(figures); errors.Is(err, recheck.ErrUnmeasured) {
 		return fmt.Errorf("recheck: %w", err)
+	} else if errors.Is(err, recheck.ErrDeclined) {
+		s.say("%v", err)
+		return rig.ExitError(exit.Invalid)
 	} else if err != nil {
 		s.say("%v", err)
 		return rig.ExitError(exit.Missed)

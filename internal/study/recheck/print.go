@@ -34,7 +34,9 @@ func (figures Report) Document() render.Document {
 		if f.calibrated() {
 			shares[name] = append(shares[name], fmt.Sprintf("%s %+.2f", f.Product, f.Host.ShareMS))
 		}
-		if f.Note != "" {
+		if note := f.Product + " is declined: " + f.Note; f.Outcome == declined && !slices.Contains(notes, note) {
+			notes = append(notes, note)
+		} else if f.Outcome != declined && f.Note != "" {
 			notes = append(notes, fmt.Sprintf("%s, %s: %s", f.Product, name, f.Note))
 		}
 	}
@@ -46,7 +48,7 @@ func (figures Report) Document() render.Document {
 		notes = append(notes, fmt.Sprintf("inconclusive: %d, which count as not measured, because they leave room for the published figures", n))
 	}
 	if versions != nil {
-		notes = append(notes, "servers, unless noted: "+strings.Join(versions, "; "))
+		notes = append(notes, "servers of the published figures: "+strings.Join(versions, "; "))
 	}
 	agreed := count(figures, agrees)
 	measured := agreed + count(figures, disagrees)

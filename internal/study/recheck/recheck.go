@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"raftrig/internal/analysis/figures"
+	"raftrig/internal/catalog"
 	"raftrig/internal/results"
 	"raftrig/internal/results/rank"
 )
@@ -32,6 +33,8 @@ const (
 	unmeasured = "not measured"
 	// inconclusive leaves room both for the published figure and for a regression.
 	inconclusive = "inconclusive"
+	// declined is a figure of another version than the one in use, which it says nothing about.
+	declined = "declined"
 )
 
 // smallVolume names the conditions of the figures on a disk with limits.
@@ -60,7 +63,7 @@ type Figure struct {
 	Outcome string        `json:"outcome"`
 	// Reversed names the products that are on the other side of this one than in the published order.
 	Reversed []string `json:"reversed,omitempty"`
-	// Note says why nothing was measured, or that another version was.
+	// Note says why nothing was measured, or what qualifies the measurement.
 	Note string `json:"note,omitempty"`
 
 	// frontend separates the libraries from the whole systems, which have no common order.
@@ -70,11 +73,26 @@ type Figure struct {
 // Runner runs a command of raftrig and returns its standard output, also if it fails.
 type Runner func(args []string) ([]byte, error)
 
+// DeclineOthers spares Run the figures of another release than the one that a product would be built
+// from. release returns "" if only the product's servers can tell, and Run then asks those.
+func DeclineOthers(figures []*Figure, release func(product string) string) {
+	for _, f := range figures {
+		if used := release(f.Product); used != "" && !catalog.NamesRelease(f.Version, used) {
+			f.decline(used)
+		}
+	}
+}
+
+func (f *Figure) decline(used string) {
+	f.Measured, f.Bound, f.Outcome = 0, results.Exact, declined
+	f.Note = fmt.Sprintf("published with %s, and the version in use is %s", f.Version, used)
+}
+
 // Run measures the figures in place, with one command for all products that share a method.
 // Figures that a failure or an interruption leaves without a result say so.
 func Run(ctx context.Context, figures []*Figure, run Runner, calibrate Calibrator) {
 	var host calibrations
-	for _, batch := range batches(figures) {
+	for _, batch := range batches(results.Where(figures, func(f *Figure) bool { return f.Outcome != declined })) {
 		if batch[0].Host == nil {
 			measure(ctx, batch, run)
 		} else {
@@ -153,8 +171,9 @@ func (f *Figure) command() []string {
 // take stores a measurement, and reports whether only an INVALID run prevented one.
 func (f *Figure) take(r result) (invalid bool) {
 	f.Measured, f.Bound, f.Note, invalid = r.value(f.Kind)
-	if f.Measured > 0 && r.Version != f.Version {
-		f.Note = fmt.Sprintf("measured with %s, published with %s", r.Version, f.Version)
+	if r.Version != f.Version && (r.Version != "" || f.Measured > 0) {
+		f.decline(cmp.Or(r.Version, "unknown"))
+		return false
 	}
 	return invalid
 }
@@ -185,9 +204,23 @@ var ErrProduct = errors.New("the latency disagrees under several presets")
 // ErrUnmeasured means that no figure could be measured, or only as a bound.
 var ErrUnmeasured = errors.New("no figure could be measured conclusively")
 
-// Conclude returns nil if at least nine tenths of the measured figures agree, the order holds, and
-// no product's latency disagrees twice. One product of eleven has under a tenth of the figures.
+// ErrDeclined means that nothing disagrees, but that some product's figures are of another version.
+var ErrDeclined = errors.New("not checked, because the published figures are of another version: select that version, omit the product from PRODUCTS, or measure the figures again (docs/recheck.md)")
+
+// Conclude returns nil if no figure was declined, and the measured ones agree.
 func Conclude(figures []*Figure) error {
+	err := concludeMeasured(figures)
+	others := results.Where(figures, func(f *Figure) bool { return f.Outcome == declined })
+	if len(others) > 0 && (err == nil || err == ErrUnmeasured) {
+		products := results.Distinct(others, func(f *Figure) string { return f.Product })
+		return fmt.Errorf("%s: %w", strings.Join(products, ", "), ErrDeclined)
+	}
+	return err
+}
+
+// concludeMeasured returns nil if at least nine tenths of the measured figures agree, the order holds, and
+// no product's latency disagrees twice. One product of eleven has under a tenth of the figures.
+func concludeMeasured(figures []*Figure) error {
 	switch agreed, disagreed := count(figures, agrees), count(figures, disagrees); {
 	case agreed+disagreed == 0:
 		return ErrUnmeasured

@@ -72,7 +72,8 @@ func TestOutcomes(t *testing.T) {
 		{latency, `"version":"1","moderate":{"p50_us":20000,"p50_bound":"at most"}`, inconclusive, "upper bound"},
 		{latency, `"version":"1","moderate":{"p50_us":18000,"p50_bound":"at most"}`, disagrees, "upper bound"},
 		{latency, `"version":"1","moderate":{"p50_us":22000,"p50_bound":"at least"}`, disagrees, ""},
-		{failover, `"version":"2","outages_s":[1,20,90]`, agrees, "measured with 2, published with 1"},
+		{failover, `"version":"2","outages_s":[1,20,90]`, declined, "published with 1, and the version in use is 2"},
+		{failover, `"version":"1","outages_s":[1,20,90]`, agrees, ""},
 		{failover, `"version":"1","outages_s":[20,20,20],"outage_open":true`, unmeasured, "did not resume"},
 		{failover, `"version":"1","outages_s":[20,20,20],"outages_invalid":true`, unmeasured, "INVALID"},
 		{latency, `"error":"safety violation"`, unmeasured, "safety violation"},
@@ -195,5 +196,29 @@ func TestOutputsStateTheLoad(t *testing.T) {
 		if err := render.Write(&out, format, Report(published)); err != nil || !strings.Contains(out.String(), want) {
 			t.Errorf("%s lacks %q (%v):\n%s", format, want, err, &out)
 		}
+	}
+}
+
+func TestAnotherVersionIsDeclinedAndGivesNoPass(t *testing.T) {
+	same, pinned, installed := figure("same", latency), figure("pinned", latency), figure("installed", latency)
+	pinned.Version, installed.Version = "pinned 1.47.4", "installed (brpc 1.11.0)"
+	all := []*Figure{same, pinned, installed}
+	DeclineOthers(all, func(product string) string { return map[string]string{"pinned": "1.49.3"}[product] })
+	Run(t.Context(), all, func(args []string) ([]byte, error) {
+		if products := args[len(args)-1]; products != "PRODUCTS=same,installed" {
+			t.Errorf("ran %s", products)
+		}
+		return []byte("[" + p50("same", 20, "") + "," + p50("installed", 20, "") + "]"), nil
+	}, nil)
+	if same.Outcome != agrees || pinned.Outcome != declined || installed.Outcome != declined || installed.Measured != 0 {
+		t.Errorf("%+v, %+v, %+v", same, pinned, installed)
+	}
+	for _, some := range [][]*Figure{all, {pinned}} {
+		if err := Conclude(some); !errors.Is(err, ErrDeclined) || !strings.HasPrefix(err.Error(), "pinned") {
+			t.Error(err)
+		}
+	}
+	if err := Conclude([]*Figure{{Outcome: disagrees}, pinned}); !errors.Is(err, ErrDisagrees) {
+		t.Error(err)
 	}
 }
