@@ -264,6 +264,7 @@ func (s *system) members(ctx context.Context) ([]member, []loadgen.NodeStatus) {
 		n = d.status
 		n.Version = "etcd v" + versionRE.FindString(m.version)
 		n.Leads, n.Term, n.Applied, n.Learner = m.leader == m.member, m.term, m.applied, m.learner
+		n.ClusterID = strconv.FormatUint(m.cluster, 16)
 		n.Count = max(m.revision, 1) - 1 // an empty store has revision 1
 		if n.Foreign && n.Leads {
 			if list, err := s.list(ctx, node); err == nil { // it may be refused

@@ -178,6 +178,9 @@ type NodeStatus struct {
 	// answers such questions: who leads in which term, Applied, Count and some Settings
 	// may be known, all else is not. A run writes there only when it is told to (-foreign).
 	Foreign bool `json:",omitempty"`
+	// ClusterID is what the node calls its cluster, if it does. It must not change while the cluster
+	// exists. The records of an existing cluster are told from those of others by it and the addresses.
+	ClusterID string `json:",omitempty"`
 	// Learner reports that the node replicates the log but does not vote.
 	Learner bool `json:",omitempty"`
 	// Voters and Learners are the members in the node's newest configuration. Both are

@@ -246,7 +246,16 @@ func (s *system) lookByAPI(ctx context.Context, addr netip.AddrPort, x *server) 
 		x.leader = g.Name
 	}
 	x.first, x.stream = x.leader, r
-	return loadgen.NodeStatus{Leads: x.leader == g.Name, Applied: r.State.Last, Count: r.State.Last, Version: version(g.Version), Settings: r.settings(), Foreign: true}, nil
+	return loadgen.NodeStatus{Leads: x.leader == g.Name, Applied: r.State.Last, Count: r.State.Last, Version: version(g.Version), Settings: r.settings(), Foreign: true, ClusterID: g.clusterID()}, nil
+}
+
+// clusterID is the cluster's name, or that of a single server. One without a name reports its ID
+// instead, which a restart changes.
+func (g greeting) clusterID() string {
+	if g.Cluster == "" && g.Name != g.ID {
+		return g.Name
+	}
+	return g.Cluster
 }
 
 // adopt creates the stream on an existing cluster, unless it is there, and waits for its leader.

@@ -63,7 +63,7 @@ func TestBenchIsReadable(t *testing.T) {
 	for key, want := range map[string]string{
 		"goos": "linux", "goarch": "amd64", "pkg": "raftrig/hashiraft", "cpu": "AMD EPYC",
 		"topology": "local (emulated: RTT=20ms JITTER=1ms LOSS=0.1% BANDWIDTH=1000Mbit SYNC_LATENCY=2ms CLIENT_AT=1 3 zones cubic)", "durable": "memory", "verdict": "VALID",
-		"program": "5a1e0c77d3b2f964", "server": "max-append=512", "build": "go=go1.26.0", "idle": "poll", "pace": "park",
+		"program": "5a1e0c77d3b2f964", "server": "existing-cluster=" + r.Cluster.Fingerprint() + "; max-append=512", "build": "go=go1.26.0", "idle": "poll", "pace": "park",
 		"commit": "", // would part sets in which nothing else differs
 	} {
 		if got := res.GetConfig(key); got != want {

@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"raftrig/internal/text/secret"
 )
 
 // Public is a copy of the run for others: without the names and addresses of its hosts, the names
@@ -74,6 +76,10 @@ func (r *Run) withoutNames(names map[string]string) (*Run, error) {
 		return nil, err
 	}
 	p.Series, p.Tenths = slices.Clone(r.Series), slices.Clone(r.Tenths)
+	if fingerprint := p.Cluster.Fingerprint(); fingerprint != p.Cluster.ID { // guesses at the addresses could be tested against it
+		p.Cluster.ID = secret.Pseudonym(fingerprint)
+		names[fingerprint] = p.Cluster.ID
+	}
 	// hide an address, its host, and what that host calls itself.
 	hide := func(addr *string, host *Environment, who string) {
 		names[*addr], names[hostOf(*addr)] = who, who
@@ -95,7 +101,7 @@ func (r *Run) withoutNames(names map[string]string) (*Run, error) {
 		}
 	}
 	names[p.Environment.Hostname], p.Environment.Hostname = "the client's host", ""
-	if p.Observed != nil && (p.Cluster.Foreign || p.Cluster.Topology == "existing") {
+	if p.Observed != nil && p.Cluster.Existing() {
 		// Their errors may quote names that the record lacks, such as those in a certificate.
 		for _, line := range p.Observed.Missing {
 			if at := detailRE.FindStringIndex(line); at != nil {

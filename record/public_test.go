@@ -49,6 +49,7 @@ func TestPublic(t *testing.T) {
 		t.Error("the run itself was changed")
 	}
 	a, b := r.Identity(), p.Identity()
+	delete(a, ExistingCluster)
 	delete(a, "server.peers")
 	delete(a, "server.data")
 	delete(a, "server.name")

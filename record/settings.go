@@ -92,6 +92,7 @@ var settings = []setting{
 	{"DURABLE", "durable", SplitsTables | OfServers, func(r *Run) any { return r.Cluster.Durable }, nil},
 	{"", "version", SplitsRows | OfSubject, func(r *Run) any { return r.Cluster.Versions[r.Product] }, nil},
 	{key: "program", scope: SplitsRepeats | OfSubject | OfServers},
+	{"", ExistingCluster, SplitsRows | OfSubject | OfServers, func(r *Run) any { return r.Cluster.Fingerprint() }, nil},
 	{key: "server", scope: SplitsRows | OfServers},
 	{option: "FRONTEND", key: frontendName, scope: SplitsRanks | OfServers},
 	{option: "PROFILE", key: profileName, scope: SplitsRanks | OfServers},

@@ -21,6 +21,9 @@ import (
 type changeError struct{ record.Difference }
 
 func (e changeError) Error() string {
+	if e.Name == record.ExistingCluster {
+		return fmt.Sprintf("another cluster answers than in the earlier runs (%s)", e.Difference)
+	}
 	return fmt.Sprintf("the build or its settings changed between runs (%s)", e.Difference)
 }
 
@@ -42,6 +45,10 @@ func (p *Plan) admit(r Result) bool {
 	// Older releases recorded no version of an existing cluster. Their plans continue without it.
 	if first := s.first["build"]; first != nil && first["version"] == "" && r.Run != nil && r.Cluster.Foreign {
 		delete(r.Row.Settings, "version")
+	}
+	// Nor did they record all of its fingerprint.
+	if first := s.first["build"]; first != nil {
+		r.Row.Settings.KeepOlderFingerprint(first)
 	}
 	for _, scope := range []struct {
 		name   string
@@ -157,7 +164,9 @@ func (p *Plan) refuse(s *Subject, cause error) {
 	}
 	changed, _ := errors.AsType[changeError](cause)
 	var err error = changed
-	if p.Log != nil {
+	if p.Log != nil && changed.Name == record.ExistingCluster {
+		err = exit.Usagef("%w: to resume %s, connect to that cluster; to start over, %s", changed, p.Log.path(), otherName)
+	} else if p.Log != nil {
 		err = exit.Usagef("%w: to resume %s, restore that build, which an upgrade of raftrig may also change; to start over, %s", changed, p.Log.path(), otherName)
 	}
 	s.cause, s.Unfinished, s.Problems = err, false, slices.Insert(s.Problems, 0, err)

@@ -97,6 +97,7 @@ func statusTable(nodes []loadgen.NodeStatus) render.Table {
 // identity names the servers' program and settings.
 func (c *command) identity(nodes []loadgen.NodeStatus) (lines render.Lines) {
 	id := (&record.Run{Cluster: c.target.Reported(nodes)}).Identity()
+	delete(id, record.ExistingCluster) // it is no setting
 	for _, x := range [][2]string{{"program", "program"}, {"settings", "server"}} {
 		value := id.Column(x[1])
 		if value == "" && loadgen.Foreign(nodes) != nil {

@@ -46,6 +46,9 @@ func (t *Target) Reported(nodes []loadgen.NodeStatus) record.Cluster {
 // Describe is Reported with what the fleet knows. hosts is the number of Hosts.
 func (t *Target) Describe(nodes []loadgen.NodeStatus, hosts int) (c record.Cluster, err error) {
 	c = t.Reported(nodes)
+	if c.Existing() {
+		c.ID = cluster.ID(nodes)
+	}
 	if err := t.DescribeNodes(c.Nodes, hosts); err != nil || t.rtt == "" {
 		return c, err
 	}

@@ -87,16 +87,22 @@ type Node = loadgen.NodeStatus
 // Differences of the nodes' programs and settings from those of an earlier run.
 func Differences(earlier record.Identity, nodes []Node) []record.Difference {
 	var run record.Run
+	run.Cluster.ID, run.Cluster.Foreign = cluster.ID(nodes), earlier[record.ExistingCluster] != ""
 	for _, n := range nodes {
 		nonVoter := slices.ContainsFunc(nodes, func(x Node) bool { return x.Leads && !x.Foreign && slices.Contains(x.Learners, n.Node) })
 		run.Cluster.Durable = cmp.Or(run.Cluster.Durable, n.Durable)
-		node := record.Node{ID: n.Node, NonVoter: nonVoter, Settings: secret.Settings(n.Settings), Build: n.Build}
+		node := record.Node{ID: n.Node, Addr: n.Addr, NonVoter: nonVoter, Settings: secret.Settings(n.Settings), Build: n.Build}
 		if n.Err != nil {
 			node.Err = n.Err.Error()
 		}
 		run.Cluster.Nodes = append(run.Cluster.Nodes, node)
 	}
-	return slices.DeleteFunc(earlier.Differences(run.Identity()), func(d record.Difference) bool {
+	now := run.Identity()
+	now.KeepOlderFingerprint(earlier)
+	return slices.DeleteFunc(earlier.Differences(now), func(d record.Difference) bool {
+		if d.Name == record.ExistingCluster && d.B == "" { // the status has no addresses
+			return true
+		}
 		return record.ScopeOf(d.Name)&record.OfServers == 0 || d.Column() == "host" // a status describes no host
 	})
 }
