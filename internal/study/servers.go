@@ -21,9 +21,9 @@ func (s *Subject) identity() record.Identity {
 // Version returns what the subject's servers reported, or "" if it has no run.
 func (s *Subject) Version() string { return s.identity()["version"] }
 
-// Servers names the subjects' servers and the size of their clusters, with any caveat about their disks.
+// Servers names the subjects' servers, the size of their clusters and any unusual load, with any caveat about their disks.
 func Servers(subjects ...*Subject) render.Lines {
-	lines := []string{serversLine(results.Map(subjects, (*Subject).Version)), nodesLine(subjects), syncLine(subjects)}
+	lines := []string{serversLine(results.Map(subjects, (*Subject).Version)), nodesLine(subjects), loadLine(subjects), syncLine(subjects)}
 	return slices.DeleteFunc(lines, func(line string) bool { return line == "" })
 }
 
@@ -57,6 +57,35 @@ func nodesLine(subjects []*Subject) string {
 		return "nodes: " + sizes[0]
 	}
 	return "nodes: " + strings.Join(named, "; ")
+}
+
+// loadLine has the options that a subject's open loops without faults share, or else all its runs. A
+// closed loop has no arrivals, and a fault script adds reads.
+func loadLine(subjects []*Subject) string {
+	var options []string
+	for _, s := range subjects {
+		runs := Records(results.Where(s.Results, func(r Result) bool { return r.Run != nil }))
+		steady := results.Where(runs, func(r *record.Run) bool { return r.Knobs.Mode == "open" && r.Script == "" })
+		if len(steady) > 0 {
+			runs = steady
+		}
+		options = append(options, sharedLoad(runs)...)
+	}
+	if options == nil {
+		return ""
+	}
+	return "load: " + strings.Join(results.Distinct(options, strings.Clone), " ")
+}
+
+func sharedLoad(runs []*record.Run) (shared []string) {
+	for i, r := range runs {
+		own := r.LoadOptions("RAFT_GROUPS", "ACTIVE_GROUPS") // nodesLine has these
+		if i == 0 {
+			shared = own
+		}
+		shared = results.Where(shared, func(option string) bool { return slices.Contains(own, option) })
+	}
+	return shared
 }
 
 func serversLine(versions []string) string {

@@ -13,10 +13,11 @@ import (
 // too little load to show the limit, so this takes the heaviest VALID one that met the same limit.
 func limitOf(ceilings []study.Result) *explain.Limit {
 	i, by := searchOf(ceilings).Best()
-	shows := ceilings[i]
-	if !shows.Run.Verdict.Valid {
+	best := ceilings[i]
+	if !best.Run.Verdict.Valid {
 		return nil
 	}
+	shows := best
 	for _, r := range ceilings {
 		if r.Run.Verdict.Valid && limit.Of(r.Run) == by && (r.Run.Knobs.Threads > shows.Run.Knobs.Threads || limit.Of(shows.Run) != by) {
 			shows = r
@@ -25,7 +26,18 @@ func limitOf(ceilings []study.Result) *explain.Limit {
 	if by == limit.ByUnknown {
 		return explain.LimitOf(shows.Run, shows.Row.Record)
 	}
-	return explain.LimitOf(shows.Run, shows.Row.Record, "concurrency") // more load gained nothing, or had no room
+	// With a limit of the test setup, a run's diagnosis states its throughput as the lower bound.
+	// Only that of the fastest run is the ceiling.
+	if by != limit.ByProduct && limit.Of(best.Run) == by {
+		shows = best
+	}
+	l := explain.LimitOf(shows.Run, shows.Row.Record, "concurrency") // more load gained nothing, or had no room
+	for i, c := range l.Causes {
+		if c.Limit && by != limit.ByProduct && shows.Run != best.Run {
+			l.Causes[i].Summary = fmt.Sprintf("a slower run, with %d outstanding requests, was limited by the %s", l.Threads, by)
+		}
+	}
+	return l
 }
 
 // causes explain each product's ceiling, and its latency unless the distance alone accounts for it.
