@@ -43,7 +43,8 @@ CLIENT_FLAGS = -port $(call quote,$(PORT)) -monitor $(call quote,$(MONITOR_PORT)
 	$(call flag,monitor-at,MONITOR_AT) $(call flag,stream,STREAM) $(call flag,raft-groups,rig-groups)
 CLIENT_FILES = $(CLIENT_BIN) $(call split,$(CACERT) $(CERT) $(KEY) $(LOGIN))
 
-UNSUPPORTED = $(if $(filter 1,$(CLUSTER)),a JetStream cluster requires several servers; use CLUSTER=3,$(if $(and $(rig-config),$(rig-ignored)),-c in SERVER_FLAGS would replace SERVER_CONFIG; give only one))
+UNSUPPORTED = $(if $(filter 1,$(CLUSTER)),a JetStream cluster requires several servers; use CLUSTER=3,$(or $(too-many),$(if $(and $(rig-config),$(rig-ignored)),-c in SERVER_FLAGS would replace SERVER_CONFIG; give only one)))
+too-many = $(if $(filter-out 2 3 4 5,$(CLUSTER)),a stream has at most five replicas; use CLUSTER=5)
 too-old = $(filter v0.% v1.% $(foreach minor,0 1 2 3 4 5 6 7 8 9,v2.$(minor).%),$(shell timeout 30 $(call quote,$(SERVER)) --version </dev/null 2>/dev/null))
 MISSING = $(if $(NATS_SERVER),$(if $(wildcard $(SERVER)),$(foreach v,$(too-old),NATS_SERVER=$(NATS_SERVER) is $(v): use 2.10.0 or later),NATS_SERVER=$(NATS_SERVER): there is no such file),$(rig-lacks-go))
 

@@ -65,7 +65,7 @@ func parseName(name string) (group int, n streams, ok bool) {
 	return int(index), streams(count), true
 }
 
-// config divides the single stream's limit among all. The first also takes the single stream's
+// config is that of one of several streams. The first also takes the single stream's
 // subject, so that the servers themselves refuse to create the streams of two different counts.
 func (n streams) config(group int, tags []string, replicas int) map[string]any {
 	c, subjects := config(tags, replicas), []string{n.subject(group)}
@@ -73,9 +73,6 @@ func (n streams) config(group int, tags []string, replicas int) map[string]any {
 		subjects = append(subjects, subject)
 	}
 	c["name"], c["subjects"] = n.name(group), subjects
-	if c["max_bytes"] != nil {
-		c["max_bytes"] = keep / int(n)
-	}
 	return c
 }
 
@@ -145,6 +142,9 @@ func (s *system) formGroups(ctx context.Context, want streams, did func(string))
 				return "", e
 			}
 			err = cmp.Or(e, err)
+		}
+		if lack := s.lacksJetStream(ctx, 1+slices.IndexFunc(nodes, func(n loadgen.NodeStatus) bool { return n.Err != nil }), err); lack != nil {
+			return "", lack
 		}
 		if !wait.Sleep(ctx, pollEvery+want.restAfterReading()) {
 			return "", err

@@ -37,17 +37,6 @@ func TestStreamNames(t *testing.T) {
 	}
 }
 
-func TestStreamsShareTheStorageLimit(t *testing.T) {
-	for _, all := range []streams{2, 3, maxGroups} {
-		if total := all.config(1, nil, 3)["max_bytes"].(int) * int(all); total > keep || total <= keep-int(all) {
-			t.Errorf("%d streams may hold %d bytes", all, total)
-		}
-	}
-	if limit := streams(2).config(1, []string{tagStock}, 3)["max_bytes"]; limit != nil {
-		t.Errorf("the stock profile has a limit of %v", limit)
-	}
-}
-
 func TestExistingClusterRefusesGroups(t *testing.T) {
 	_, addrs := newDouble(t, 1)
 	var stderr strings.Builder

@@ -1,6 +1,7 @@
 package nats
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -60,6 +61,7 @@ func (js *jsz) groupStreams() (all []*replica) {
 			}
 			if ok && int(count) == len(all) {
 				all[group] = &account.Streams[i]
+				all[group].account = account.ID
 			}
 		}
 	}
@@ -101,14 +103,14 @@ func sameLeader(a, b *replica) bool {
 // readTerms takes the leaders from /raftz too, so that each belongs to its term.
 func (s *system) readTerms(ctx context.Context, node int, x *server, now *groupReading) error {
 	var page raftz
-	if err := nodehttp.GetUpTo(ctx, s.pages[node-1], "/raftz?acc="+globalAccount, maxListing, &page); err != nil {
+	if err := nodehttp.GetUpTo(ctx, s.pages[node-1], now.replicas[0].raftzPage(), maxListing, &page); err != nil {
 		return err
 	}
 	nodes := map[string]int{}
 	for i := range s.addrs {
 		nodes[peerID(i+1)] = i + 1
 	}
-	states, n := page[globalAccount], &now.status
+	states, n := page[cmp.Or(now.replicas[0].account, globalAccount)], &now.status
 	now.termsAt, n.Groups = now.at, make([]loadgen.GroupStatus, len(now.replicas))
 	for group, r := range now.replicas {
 		state := states[r.Group]

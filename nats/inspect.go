@@ -170,7 +170,7 @@ func (t *talk) span(stream, subject string, first uint64) (from, to uint64, size
 		return true
 	})
 	if i == 0 && state.First > 1 && err == nil {
-		err = fmt.Errorf("the stream discarded the run's first messages, at its max_bytes or for a later preload (%w)", errors.ErrUnsupported)
+		err = fmt.Errorf("the stream discarded the run's first messages, for lack of room or for a later preload (%w)", errors.ErrUnsupported)
 	}
 	return state.First + uint64(i), state.Last, size, err
 }

@@ -21,7 +21,7 @@ func TestReplaceLeader(t *testing.T) {
 		if meta < 0 || len(servers[meta].peers) != 2 || slices.Contains(servers[meta].peers, peerID(removed)) {
 			return fmt.Sprintf("%+v", servers)
 		}
-		if s := nodes[meta].Settings; s["num_replicas"] != "3" || s["max_bytes"] != fmt.Sprint(keep) || s["storage"] != "memory" {
+		if s := nodes[meta].Settings; s["num_replicas"] != "3" || s["storage"] != "memory" {
 			return fmt.Sprint(s)
 		}
 		return ""

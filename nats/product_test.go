@@ -133,9 +133,7 @@ func TestOutcomes(t *testing.T) {
 	}
 
 	// A full stream lets its oldest messages go, and they still count.
-	full := config(nil, clustertest.Nodes)
-	full["max_bytes"] = 1000
-	if err := new(access).ask(t.Context(), c.Sys.(*system).addrs[0], "$JS.API.STREAM.UPDATE."+stream, full, &says); err != nil {
+	if err := errors.Join(c.Sys.(*system).purge(t.Context()), c.Sys.(*system).limitStream(t.Context(), 0, stream, 1000)); err != nil {
 		t.Fatal(err)
 	}
 	status, stdout, stderr = c.Client("verify", "-out", load())

@@ -244,6 +244,9 @@ func noRoom(err error) bool {
 // Reserve implements loadgen.Reserver. A full stream discards its oldest messages, so only
 // one that is too large for the account limits a run.
 func (s *system) Reserve(ctx context.Context, c loadgen.Config) (estimate string, err error) {
+	if c.Client == 0 && s.pages != nil && !s.existing.Load() {
+		s.limiter.start(s)
+	}
 	if !c.Foreign {
 		return "", nil
 	}

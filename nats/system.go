@@ -11,6 +11,7 @@ import (
 	"hash/fnv"
 	"maps"
 	"net/netip"
+	"net/url"
 	"os"
 	"slices"
 	"strconv"
@@ -39,7 +40,8 @@ const (
 	defaultMonitor = 8222
 	// maxReplicas of a stream.
 	maxReplicas = 5
-	// keep bounds what a stream holds, in bytes; then it forgets its oldest messages.
+	// keep is the most that the stream of an existing cluster holds, and the least to which a limiter
+	// holds the streams of raftrig's own, in bytes. A full stream discards its oldest messages.
 	keep = 1 << 30
 	// tag marks the servers that raftrig starts, and tagStock those with the stock profile.
 	tag      = "raftrig"
@@ -163,6 +165,7 @@ type system struct {
 	count    atomic.Int64          // of the streams, as a node last reported it; 0 before
 	readings []atomic.Pointer[groupReading]
 	relief   relief
+	limiter  limiter
 	observer *observer
 }
 
@@ -185,6 +188,7 @@ func (s *system) Dial(w loadgen.Wiring) (loadgen.Client, error) {
 
 // Close implements loadgen.System.
 func (s *system) Close() error {
+	s.limiter.close()
 	err := s.finishRelief()
 	s.observer.close()
 	for i := range s.kept {
@@ -212,7 +216,8 @@ type server struct {
 
 // jsz is the page of a server's streams.
 type jsz struct {
-	Meta struct {
+	Disabled bool `json:"disabled"`
+	Meta     struct {
 		Leader   string `json:"leader"`
 		Replicas []struct{ Peer string }
 	} `json:"meta_cluster"`
@@ -222,6 +227,7 @@ type jsz struct {
 		Dir      string        `json:"store_dir"`
 	} `json:"config"`
 	Accounts []struct {
+		ID      string    `json:"id"`
 		Streams []replica `json:"stream_detail"`
 	} `json:"account_details"`
 }
@@ -261,6 +267,7 @@ func (c *catchUps) observe(fetching bool) uint64 {
 
 // replica of a stream, as a node has it.
 type replica struct {
+	account string    // that has it; only /jsz tells
 	Name    string    `json:"name"`
 	Group   string    `json:"stream_raft_group"`
 	Created time.Time `json:"created"`
@@ -296,6 +303,11 @@ type replica struct {
 	} `json:"state"`
 }
 
+// raftzPage lists the Raft groups of the stream's account, which the user's configuration decides.
+func (r *replica) raftzPage() string {
+	return "/raftz?acc=" + url.QueryEscape(cmp.Or(r.account, globalAccount))
+}
+
 // follower is a replica as the stream's leader sees it.
 type follower struct {
 	Name, Peer       string
@@ -305,6 +317,25 @@ type follower struct {
 }
 
 var errNoStream = errors.New("it has no stream " + stream + " yet: init-cluster creates it, and so does a run with ENDPOINTS")
+
+// errNoJetStream is also what a server reports while it starts, and after its storage has failed.
+var errNoJetStream = errors.New("JetStream is not enabled")
+
+// lacksJetStream returns an error if the configuration leaves the client without JetStream, so that
+// waiting is of no use. failure is that of a node's status, or of a request to it.
+func (s *system) lacksJetStream(ctx context.Context, node int, failure error) error {
+	if refusedWith(failure, noJetStream) {
+		return loadgen.Usagef(`JetStream is not enabled for the client's account: add "jetstream: enabled" to that account in SERVER_CONFIG`)
+	}
+	if !errors.Is(failure, errNoJetStream) {
+		return nil
+	}
+	// A server greets clients only once it has started.
+	if g, err := s.greet(ctx, s.addrs[node-1]); err != nil || g.JetStream {
+		return nil
+	}
+	return loadgen.Usagef(`JetStream is not enabled on node %d: add "jetstream {}" to SERVER_CONFIG`, node)
+}
 
 // These replace errNoStream once a node has stored the stream, so that form does not hide a loss
 // by creating it again.
@@ -369,6 +400,9 @@ func (s *system) lookAt(ctx context.Context, addr netip.AddrPort, x *server) (n 
 	if err := nodehttp.GetUpTo(ctx, addr, page, maxListing, &js); err != nil {
 		return n, err
 	}
+	if js.Disabled {
+		return n, errNoJetStream
+	}
 	x.first = js.Meta.Leader
 	for _, r := range js.Meta.Replicas {
 		x.peers = append(x.peers, r.Peer)
@@ -388,6 +422,7 @@ func (s *system) lookAt(ctx context.Context, addr netip.AddrPort, x *server) (n 
 	for _, a := range js.Accounts {
 		if i := slices.IndexFunc(a.Streams, func(r replica) bool { return r.Name == stream }); i >= 0 {
 			r = &a.Streams[i]
+			r.account = a.ID
 		}
 	}
 	if r == nil {
@@ -396,7 +431,7 @@ func (s *system) lookAt(ctx context.Context, addr netip.AddrPort, x *server) (n 
 	s.count.Store(1)
 	s.stored[node-1].Store(!n.Foreign && r.Config.Storage != "memory")
 	var groups raftz
-	if err := nodehttp.Get(ctx, addr, "/raftz?acc=$G&group="+r.Group, &groups); err != nil && !x.lacksRaftz() {
+	if err := nodehttp.Get(ctx, addr, r.raftzPage()+"&group="+r.Group, &groups); err != nil && !x.lacksRaftz() {
 		return n, err
 	}
 	for _, account := range groups {
@@ -446,10 +481,13 @@ func describe(n *loadgen.NodeStatus, x *server, js *jsz, custom bool) {
 	}
 	n.Settings = map[string]string{
 		"GOMAXPROCS": strconv.Itoa(x.Procs), "storage": r.Config.Storage, "sync_interval": sync,
-		"max_bytes": strconv.FormatInt(r.Config.MaxBytes, 10), "num_replicas": strconv.Itoa(r.Config.Replicas),
-		record.ElectionTimeout: electionTimeout, record.Profile: record.Tuned,
+		"num_replicas": strconv.Itoa(r.Config.Replicas), record.ElectionTimeout: electionTimeout, record.Profile: record.Tuned,
+	}
+	if n.Foreign || slices.Contains(x.Tags, tagStock) { // otherwise a limiter may change it during a series of runs
+		n.Settings["max_bytes"] = strconv.FormatInt(r.Config.MaxBytes, 10)
 	}
 	if n.Foreign {
+		n.ClusterID = greeting{ID: x.ID, Name: x.Name, Cluster: r.Cluster.Name}.clusterID()
 		maps.Copy(n.Settings, r.settings())
 		delete(n.Settings, record.Profile)
 	} else if custom {
@@ -562,7 +600,7 @@ func (s *system) form(ctx context.Context, did func(string)) (string, error) {
 	for {
 		nodes, servers := s.look(ctx)
 		if nodes = s.current(nodes); len(nodes) > maxReplicas {
-			return "", fmt.Errorf("a stream has %d replicas at most, and there are %d nodes: CLUSTER=%d", maxReplicas, len(nodes), maxReplicas)
+			return "", loadgen.Usagef("a stream has at most %d replicas, and there are %d nodes: use CLUSTER=%d", maxReplicas, len(nodes), maxReplicas)
 		}
 		if have := streams(s.count.Load()); have != 0 && have != want {
 			return "", otherCount(have, want)
@@ -578,6 +616,9 @@ func (s *system) form(ctx context.Context, did func(string)) (string, error) {
 		err := errors.New("no node leads")
 		if bad >= 0 {
 			err = nodes[bad].Err
+			if lack := s.lacksJetStream(ctx, nodes[bad].Node, err); lack != nil {
+				return "", lack
+			}
 		}
 		switch {
 		case made || !errors.Is(err, errNoStream):
@@ -595,6 +636,9 @@ func (s *system) form(ctx context.Context, did func(string)) (string, error) {
 			at := nodes[bad].Node - 1
 			e := s.ask(attempt, s.addrs[at], "$JS.API.STREAM.CREATE."+stream, config(servers[at].Tags, len(nodes)), new(struct{}))
 			cancel()
+			if lack := s.lacksJetStream(ctx, at+1, e); lack != nil {
+				return "", lack
+			}
 			if refusedWith(e, overlapping) {
 				return "", otherCount(0, want)
 			} else if refused := (*apiError)(nil); errors.As(e, &refused) && refused.Code < 500 {
@@ -628,9 +672,6 @@ func (s *system) ignoresRequests(ctx context.Context) bool {
 // config of a stream on servers with such tags.
 func config(tags []string, replicas int) map[string]any {
 	c := map[string]any{"name": stream, "subjects": []string{subject}, "num_replicas": replicas, "storage": "file"}
-	if !slices.Contains(tags, tagStock) {
-		c["max_bytes"] = keep
-	}
 	if slices.Contains(tags, "memory") {
 		c["storage"] = "memory"
 	}

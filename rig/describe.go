@@ -44,7 +44,8 @@ func (p *Product) askMakefile(ctx context.Context) (*description, error) {
 	vars := slices.DeleteFunc(slices.Clone(p.vars), func(v option.Var) bool {
 		o := option.Lookup(v.Name)
 		perCall := o != nil && o.Group.PerCall || strings.HasPrefix(v.Name, "RAFTRIG_") || v.Name == option.KINDS.String()
-		return perCall && !slices.Contains(p.uses, v.Name) && v.String() != option.CLUSTER.Is(1) // which may be UNSUPPORTED
+		unusualSize := option.In(v.Name, option.CLUSTER) && v.Value != option.CLUSTER.Row().Default // it may be UNSUPPORTED
+		return perCall && !slices.Contains(p.uses, v.Name) && !unusualSize
 	})
 	args := assignments(vars)
 	slices.Sort(args)
