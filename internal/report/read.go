@@ -59,6 +59,9 @@ func read(ctx context.Context, files []string, seen map[string]bool) (runs []*ru
 				rest.note(err)
 				continue
 			}
+			if l.Warning != "" {
+				rest.notes = append(rest.notes, path+": "+l.Warning)
+			}
 			for _, row := range l.Rows {
 				if _, err := os.Stat(row.RecordPath()); row.Record != "" && err == nil {
 					paths, sheets[absolute(row.RecordPath())] = append(paths, row.RecordPath()), path

@@ -29,11 +29,7 @@ func ReadCSV(path string) (Ladder, error) {
 	if err != nil {
 		return Ladder{}, &InputError{path, 0, err.Error()}
 	}
-	rows, err := parseCSV(path, text)
-	if err != nil {
-		return Ladder{}, err
-	}
-	return Ladder{Name: path, Product: rows[0].Product, Rows: rows}, nil
+	return parseLadder(path, text)
 }
 
 // Settings that are numbers.
@@ -44,9 +40,14 @@ var (
 
 // parseCSV returns at least one row, or an error.
 func parseCSV(path string, text []byte) ([]Row, error) {
+	l, err := parseLadder(path, text)
+	return l.Rows, err
+}
+
+func parseLadder(path string, text []byte) (Ladder, error) {
 	t, err := openTable(path, text)
 	if err != nil {
-		return nil, err
+		return Ladder{}, err
 	}
 	numeric := slices.Concat(wholeSettings, realSettings, []string{"syncs_per_write", "client_cpu_us"})
 	for _, c := range new(Row).columns() {
@@ -67,12 +68,12 @@ func parseCSV(path string, text []byte) ([]Row, error) {
 		return nil
 	})
 	if err != nil {
-		return nil, err
+		return Ladder{}, err
 	}
 	if n > planRows {
 		p.shared = map[string]record.Identity{}
 	}
-	rows := make([]Row, 0, n)
+	rows, ignored := make([]Row, 0, n), t.ignoredColumns()
 	err = t.each(func(line int, fields []string) error {
 		row, err := p.row(fields)
 		if err != nil {
@@ -80,12 +81,16 @@ func parseCSV(path string, text []byte) ([]Row, error) {
 		}
 		row.File, row.Line = path, line
 		rows = append(rows, row)
+		ignored.add(fields, row.Offered)
 		return nil
 	})
 	if err == nil && len(rows) == 0 {
 		err = t.errorf(t.headerLine, "a header without rows")
 	}
-	return rows, err
+	if err != nil {
+		return Ladder{}, err
+	}
+	return Ladder{Name: path, Product: rows[0].Product, Rows: rows, Warning: ignored.pooling(t.header)}, nil
 }
 
 // rowParser converts the lines of one table.

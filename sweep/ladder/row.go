@@ -54,7 +54,7 @@ type Row struct {
 	LeaderCPUUS, OtherCPUUS, DiskB, NodesB, MemoryMB float64
 	// SyncsPerWrite are those of all nodes. ClientCPUUS is per request, and unknown if lanes spin.
 	SyncsPerWrite, ClientCPUUS float64
-	// SLO is met or missed; empty when there was none.
+	// SLO is met, missed or not decided; empty when there was none.
 	SLO string
 	// sloCells has the measured percentiles of the SLO, or is nil.
 	sloCells *sloCells
@@ -114,6 +114,8 @@ type Ladder struct {
 	Name    string
 	Product string
 	Rows    []Row
+	// Warning is set if the file seems to hold several sweeps.
+	Warning string
 }
 
 // Rung is one rate with its runs.
