@@ -71,7 +71,7 @@ func TestFaultsAreFound(t *testing.T) {
 	status, stdout, path := proven(t, c)
 	verify, _, said := c.Client("verify", "-record", path)
 	for _, want := range []string{"node 1 lacks ", "node 3 lacks ", "node 2 has applied ", " writes twice"} {
-		if status != 3 || !strings.Contains(stdout, "VIOLATED: ") || !strings.Contains(stdout, want) {
+		if status != 1 || !strings.Contains(stdout, "VIOLATED: ") || !strings.Contains(stdout, want) {
 			t.Errorf("exit status %d, want %q: %s", status, want, stdout)
 		}
 		if verify != 1 || !strings.Contains(said, want) {

@@ -9,7 +9,7 @@ import (
 // judgeObjective rejects a run that cannot decide its SLO, and names a load that would decide it.
 func judgeObjective(run *record.Run, fail func(code string, value, limit float64, format string, args ...any)) {
 	o := run.Objective()
-	if o == nil || !o.Undecided {
+	if o == nil || !o.Undecided || o.Confounder != "" { // a confounder leaves the figures valid
 		return
 	}
 	slo, _ := record.ParseSLO(o.SLO)

@@ -201,7 +201,7 @@ func TestFaults(t *testing.T) {
 			p.Argv = append([]string{"env", "OPENRAFT_SERVER_FAULT=" + fault}, argv...)
 			c := clustertest.Start(t, p)
 			status, stdout, stderr := c.Client("", "-out", t.TempDir(), "-pace", "park", "-threads", "4", "-reads", "0.5", "-keys", "50", "-warmup", "0", "-measure", "1s")
-			if fault != "" && status != 3 || strings.Contains(stdout, "VIOLATED: ") != (fault != "") || !strings.Contains(stdout, want) {
+			if fault != "" && status != 1 || strings.Contains(stdout, "VIOLATED: ") != (fault != "") || !strings.Contains(stdout, want) {
 				t.Errorf("exit status %d: %s%s", status, stdout, stderr)
 			}
 		})

@@ -1,6 +1,7 @@
 package record
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -97,7 +98,8 @@ type Objective struct {
 	// SLO as text, as ParseSLO takes it.
 	SLO string `json:"slo"`
 	Met bool   `json:"met"`
-	// Undecided means that the run had too few requests to meet or miss the SLO, or was Stalled.
+	// Undecided means that the run had too few requests to meet or miss the SLO, was Stalled, or
+	// has a Confounder.
 	Undecided bool `json:"undecided,omitempty"`
 	// Stalled is the Tally.Stalled that has left the SLO undecided; else 0.
 	Stalled float64 `json:"stalled,omitempty"`
@@ -107,13 +109,59 @@ type Objective struct {
 	Late float64 `json:"late"`
 	// Missed lists the bounds that were missed, in the syntax of SLO. Older records lack it.
 	Missed string `json:"missed,omitempty"`
+	// Unproven lists the further bounds that the run did not keep, but whose miss the rig may explain.
+	// Confounder is set if that has left the SLO undecided.
+	Unproven   string     `json:"unproven,omitempty"`
+	Confounder Confounder `json:"confounder,omitempty"`
+	// Repeats is the result of all runs. Only the output of client with REPEATS has it.
+	Repeats *Repeats `json:"repeats,omitempty"`
 	// EndedAtS is for how much of the measured window the run went on, where it was ended
 	// because nothing could save its SLO any more; else 0.
 	EndedAtS float64 `json:"ended_at_s,omitempty"`
 }
 
-// NotDecided is the Word of an undecided Objective.
-const NotDecided = "not decided"
+// Confounder is a part of the rig that may explain why a run did not keep a bound.
+type Confounder string
+
+// The confounders.
+const (
+	LateClient Confounder = "client"
+	SharedHost Confounder = "shared-host"
+)
+
+// Doubt says why an SLO with this confounder is not decided, and what would decide it.
+func (c Confounder) Doubt() string {
+	if c == LateClient {
+		return "the client's own delay may explain the excess: give the client more CPU"
+	}
+	return "the CPU that the nodes share may explain the excess: use more cores, or a host per node"
+}
+
+// The values of Word.
+const (
+	WordMet    = "met"
+	WordMissed = "missed"
+	NotDecided = "not decided"
+)
+
+// Doubt says why the SLO is not decided.
+func (o Objective) Doubt() string {
+	switch {
+	case o.Confounder != "":
+		return o.Confounder.Doubt()
+	case o.Stalled > 0:
+		return "the closed loop stalled"
+	}
+	return "too few requests"
+}
+
+// Exceeded lists the bounds that the run did not keep, whether or not that proves a miss.
+func (o Objective) Exceeded() string {
+	if o.Met || o.Undecided {
+		return o.Unproven
+	}
+	return strings.TrimSuffix(cmp.Or(o.Missed, o.SLO)+","+o.Unproven, ",")
+}
 
 // Word for a table: met, missed or not decided.
 func (o Objective) Word() string {
@@ -121,9 +169,9 @@ func (o Objective) Word() string {
 	case o.Undecided:
 		return NotDecided
 	case o.Met:
-		return "met"
+		return WordMet
 	}
-	return "missed"
+	return WordMissed
 }
 
 // Objective returns the run's SLO result, or nil. Unlike the field, it is also undecided

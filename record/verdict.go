@@ -31,12 +31,8 @@ func ByLoad(code string) bool {
 	return slices.Contains([]string{"achieved", "overload", "dropped", "errors", "back-pressure", "rerouted"}, code)
 }
 
-// Missed says that the run has missed its SLO, and that nothing but the load spoke
-// against it.
-func (r *Run) Missed() bool {
-	o := r.Objective()
-	return o != nil && !o.Met && !o.Undecided && !slices.ContainsFunc(r.Verdict.Reasons, func(r Reason) bool { return !ByLoad(r.Code) })
-}
+// Missed reports whether the run proves a miss of its SLO.
+func (r *Run) Missed() bool { return r.Evidence() == ProvenMiss }
 
 // Codes returns the codes of the reasons in their order, each once.
 func (v Verdict) Codes() (codes []string) {

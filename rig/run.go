@@ -15,6 +15,7 @@ import (
 	"raftrig/internal/fleet"
 	"raftrig/internal/host/wire"
 	"raftrig/internal/option"
+	"raftrig/internal/results/proof"
 	"raftrig/internal/run/clienterror"
 	"raftrig/internal/system/exit"
 	"raftrig/internal/system/osfile"
@@ -37,8 +38,8 @@ type Config struct {
 
 // Run builds the product, starts a cluster on empty data, loads it, stops it, and
 // returns the run's record, which is also written to the results folder. An INVALID
-// verdict or a missed SLO is in the record and is not an error. When ctx ends, the load
-// stops and the record covers what was measured.
+// verdict or a missed SLO is in the record and is not an error. A safety violation is an error,
+// and the record is returned with it. When ctx ends, the load stops and the record covers what was measured.
 func Run(ctx context.Context, cfg Config) (run *record.Run, err error) {
 	w, err := Find()
 	if cfg.Root != "" {
@@ -80,7 +81,11 @@ func Run(ctx context.Context, cfg Config) (run *record.Run, err error) {
 		})
 		return err
 	})
-	return run, said.Explain(err)
+	err = said.Explain(err)
+	if run != nil && proof.Violated(run) {
+		err = errors.Join(errors.New("safety violation: "+run.Proof.Text), err)
+	}
+	return run, err
 }
 
 // Free fails if a node of the product is running.

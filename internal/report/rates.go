@@ -155,10 +155,15 @@ func candidate(trials []ratesearch.Trial) string {
 	return "candidate: a run met the SLO at " + ladder.FormatRate(ratesearch.RoundDown(float64(highest)))
 }
 
-// doubt names the lowest rate below failed at which a run missed the SLO without counting as a failure.
+// doubt names the lowest rate below failed at which a run missed the SLO without counting as a failure,
+// or else says that the rig may explain the failure.
 func doubt(trials []ratesearch.Trial, failed int64) string {
 	missed := results.Where(trials, func(t ratesearch.Trial) bool { return t.Late >= 1 && (failed == 0 || t.Rate < failed) })
 	if len(missed) == 0 {
+		at := results.Where(trials, func(t ratesearch.Trial) bool { return t.Rate == failed && t.Outcome == ratesearch.Missed })
+		if len(at) > 0 && !slices.ContainsFunc(at, func(t ratesearch.Trial) bool { return t.Confounder == "" }) {
+			return at[0].Confounder.Doubt()
+		}
 		return ""
 	}
 	lowest := slices.MinFunc(missed, func(a, b ratesearch.Trial) int { return cmp.Compare(a.Rate, b.Rate) })

@@ -12,7 +12,7 @@ import (
 // Latency is a percentile in microseconds. It is unknown unless every run has enough requests for it,
 // because a median over fewer runs could lie below that of a lower percentile. It is a
 // bound once half of them give one: a lower bound among unacknowledged requests, and an upper
-// bound with a saturated host or a saturated or stalled client.
+// bound if a saturated host or a saturated or stalled client may account for a third of it.
 func Latency(rank float64, runs ...*record.Run) Value { return All.Latency(rank, runs...) }
 
 func pooledLatency(runs []*record.Run, floor func(*record.Run) time.Duration, figure func(*record.Run) (record.Percentile, bool)) Value {
@@ -21,8 +21,7 @@ func pooledLatency(runs []*record.Run, floor func(*record.Run) time.Duration, fi
 		if !ok {
 			return Sample{}
 		}
-		saturated, _ := r.CPULimited()
-		return Sample{p.US, float64(floor(r)) / 1e3, p.AtLeast, p.AtMost || saturated || limit.ClientBusy(r), r.Cluster.RemoteLeader() != nil, r.Cold() != ""}
+		return Sample{p.US, float64(floor(r)) / 1e3, p.AtLeast, p.AtMost || rigShows(r, p), r.Cluster.RemoteLeader() != nil, r.Cold() != ""}
 	})
 }
 

@@ -37,15 +37,22 @@ func (s SLOPercentile) Latency(runs ...*record.Run) Value {
 
 // Figure is record.Distribution.Figure for this percentile, whose rank the record need not list.
 func (s SLOPercentile) Figure(r *record.Run) (record.Percentile, bool) {
-	d := r.KindOf(record.Bound{Of: s.Of}).Latency
-	if _, listed := d.At(s.Rank); !listed {
-		p, ok := fromHistogram(d, s.Rank)
-		if !ok {
-			return p, false
-		}
-		d.Percentiles = []record.Percentile{p}
+	p, ok := s.at(r)
+	if !ok {
+		return p, false
 	}
+	d := r.KindOf(record.Bound{Of: s.Of}).Latency
+	d.Percentiles = []record.Percentile{p}
 	return d.Figure(s.Rank)
+}
+
+// at is Figure for any number of requests.
+func (s SLOPercentile) at(r *record.Run) (record.Percentile, bool) {
+	d := r.KindOf(record.Bound{Of: s.Of}).Latency
+	if p, listed := d.At(s.Rank); listed {
+		return p, true
+	}
+	return fromHistogram(d, s.Rank)
 }
 
 // fromHistogram computes a percentile as record.NewDistribution does. The histogram does not show

@@ -87,9 +87,9 @@ func (x fleetExecutor) Measure(ctx context.Context, job Job, ready func([]engine
 func Violation(r engine.Result) error {
 	switch {
 	case r.Run != nil && proof.Violated(r.Run):
-		return fmt.Errorf("safety violation: %s (%s)", r.Proof.Text, r.Row.Record)
+		return fmt.Errorf("%w: %s (%s)", ErrViolation, r.Proof.Text, r.Row.Record)
 	case slices.Contains(r.Row.Invalid(), record.Violated):
-		return fmt.Errorf("safety violation (%s)", r.Row.Record)
+		return fmt.Errorf("%w (%s)", ErrViolation, r.Row.Record)
 	}
 	return nil
 }

@@ -6,8 +6,11 @@ import (
 	"slices"
 	"strings"
 
+	"raftrig/internal/results"
 	"raftrig/internal/system/exit"
+	"raftrig/record"
 	"raftrig/rig"
+	"raftrig/sweep/ladder"
 )
 
 // problems returns an error with each subject's first problem, and any cluster it left behind.
@@ -33,6 +36,9 @@ func (p *Plan) problems() error {
 		return exit.Usagef("%s", strings.Join(texts, "; "))
 	case retry:
 		texts = append(texts, "the same command retries what failed")
+	}
+	if slices.ContainsFunc(p.Subjects, (*Subject).Violated) {
+		return violationText(strings.Join(texts, "; "))
 	}
 	return errors.New(strings.Join(texts, "; "))
 }
@@ -86,22 +92,47 @@ func (p *Plan) evidence() error {
 	return unmade
 }
 
-// MissedSLO returns an error if some run of one load missed its SLO and no VALID run met it.
-func MissedSLO(results []Result) error {
-	missed := 0
-	for _, r := range results {
-		if o := r.Objective(); o != nil && o.Met && r.Verdict.Valid {
-			return nil
-		}
-		if r.Missed() {
-			missed++
-		}
-	}
-	switch missed {
-	case 0:
+// JudgeRepeats judges the runs of one load together. It returns nil if they had no SLO.
+func JudgeRepeats(runs []Result) *record.Repeats { return ladder.JudgeRepeats(Rows(runs)) }
+
+// MissedSLO returns an error unless the runs of one load meet their SLO together, or had none.
+func MissedSLO(runs []Result) error {
+	switch o := JudgeRepeats(runs); {
+	case o == nil || o.Result == record.WordMet:
 		return nil
-	case len(results):
-		return Negative("each run missed its SLO")
+	case o.Result == record.WordMissed:
+		return Negative("the SLO is " + o.String())
+	default:
+		return Unproven("the SLO is " + o.String())
 	}
-	return Negative(fmt.Sprintf("%d of %d runs missed the SLO, and no VALID run met it", missed, len(results)))
 }
+
+// NoRateError returns the error of a search in which no rate met the SLO. The lowest rate decides.
+func NoRateError(refuted bool) error {
+	if refuted {
+		return Negative("no rate meets the SLO")
+	}
+	return Unproven("no rate is known to meet the SLO")
+}
+
+// Refutes reports whether a subject's own limit is what failed a rate, as opposed to the rig's or the host's.
+func (s *Subject) Refutes(rate int64) bool {
+	return slices.ContainsFunc(s.Results, func(r Result) bool {
+		switch {
+		case r.Row.Offered != rate:
+			return false
+		case r.Row.SLO != "":
+			return r.Row.Evidence() == record.ProvenMiss
+		}
+		return r.Run == nil || results.Exhausted(r.Run) == ""
+	})
+}
+
+// ErrViolation is wrapped by every error that reports a safety violation. It decides the exit status.
+var ErrViolation = errors.New("safety violation")
+
+// violationText is an error of several subjects, one of which has a safety violation.
+type violationText string
+
+func (v violationText) Error() string      { return string(v) }
+func (violationText) Is(target error) bool { return target == ErrViolation }

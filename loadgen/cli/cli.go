@@ -19,6 +19,7 @@ import (
 	"raftrig/internal/cluster/monitor"
 	"raftrig/internal/option/knobs"
 	"raftrig/internal/render/terminal"
+	"raftrig/internal/run"
 	"raftrig/internal/run/target"
 	"raftrig/internal/system/exit"
 	"raftrig/internal/system/hosterror"
@@ -65,16 +66,15 @@ var verbs = map[string]struct {
 // form is the verb of products that have Product.Form.
 const form = "init-cluster"
 
-// errInvalid ends a run whose verdict is INVALID; it has been printed.
+// errInvalid ends a run whose verdict is INVALID, or whose SLO is not decided; it has been printed.
 var errInvalid = errors.New("INVALID")
 
-// errMissed ends a run that has missed its SLO, and for nothing but that or the load is
-// INVALID.
+// errMissed ends a run that proves a miss of its SLO.
 var errMissed = errors.New("SLO missed")
 
-// Main runs a product's client and returns its exit status: 0, 1 for a
-// failure, 2 for wrong usage, 3 for a run whose verdict is INVALID, 4 for one that has
-// missed its SLO.
+// Main runs a product's client and returns its exit status: 0, 1 for a failure or a safety
+// violation, 2 for wrong usage, 3 for a run that is INVALID or does not decide its SLO, 4 for one
+// that has missed its SLO.
 func Main(p loadgen.Product, args []string, stdout, stderr io.Writer) int {
 	return MainWithLockDir("", p, args, stdout, stderr)
 }
@@ -104,7 +104,11 @@ func MainWithLockDir(dir string, p loadgen.Product, args []string, stdout, stder
 		do, args = verb.run, args[1:]
 	}
 	c.registerFlags(name)
-	return c.exitStatus(name, do(c, ctx, args))
+	err := do(c, ctx, args)
+	if ctx.Err() != nil && errors.Is(err, loadgen.ErrNoLeader) { // the wait for the leader was cut short
+		err = run.ErrInterrupted
+	}
+	return c.exitStatus(name, err)
 }
 
 // registerFlags declares the flags that all commands have.
@@ -138,6 +142,8 @@ func (c *command) exitStatus(name string, err error) int {
 		return exit.Invalid
 	case errors.Is(err, errMissed):
 		return exit.Missed
+	case errors.Is(err, run.ErrInterrupted):
+		status = exit.Interrupted
 	case errors.As(err, new(*loadgen.UsageError)) && !hosterror.Is(err):
 		status = exit.Usage
 	}
@@ -188,5 +194,5 @@ func (c *command) help(verb string) {
 	fmt.Fprintln(c.stdout)
 	c.flags.SetOutput(c.stdout)
 	c.flags.PrintDefaults()
-	fmt.Fprintln(c.stdout, "\nExit status: 0; 1 failure; 2 usage; 3 the run's verdict is INVALID; 4 it has missed its SLO.")
+	fmt.Fprintln(c.stdout, "\nExit status: 0; 1 failure or safety violation; 2 usage; 3 the run is INVALID or its SLO is not decided; 4 it has missed its SLO.")
 }

@@ -14,7 +14,6 @@ import (
 	"raftrig/internal/option/knobs"
 	"raftrig/internal/report/overview"
 	"raftrig/internal/results/past"
-	"raftrig/internal/results/proof"
 	"raftrig/internal/results/signals"
 	"raftrig/internal/run"
 	"raftrig/loadgen"
@@ -96,16 +95,14 @@ func (c *command) diagnoseLoaded(ctx context.Context, args []string) error {
 	if !c.product.Keyless {
 		args = append(args, "-keys=100")
 	}
-	violated := false
 	c.summary = func(w io.Writer, run *record.Run) error {
-		violated = proof.Violated(run)
 		err := overview.Write(w, run)
 		if err == nil && c.target.Endpoints != "" && c.product.Cleanup != nil {
 			_, err = fmt.Fprintln(w, "cleanup with FOREIGN=1 removes what the load has written")
 		}
 		return err
 	}
-	if err := c.load(run.Surveying(ctx), args); violated || !errors.Is(err, errInvalid) {
+	if err := c.load(run.Surveying(ctx), args); !errors.Is(err, errInvalid) {
 		return err
 	}
 	return nil

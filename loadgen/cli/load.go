@@ -98,9 +98,11 @@ func outcome(result *record.Run) error {
 		return err
 	}
 	switch {
+	case proof.Violated(result):
+		return errors.New("safety violation: " + result.Proof.Text)
 	case result.Missed():
 		return errMissed
-	case !result.Verdict.Valid:
+	case !result.Verdict.Valid, result.SLO != nil && result.Evidence() != record.ProvenMet:
 		return errInvalid
 	}
 	return nil

@@ -120,6 +120,10 @@ func (p *PendingRun) End() (r *record.Run, path, stdout string) {
 	}
 	if starved(r) {
 		noise.Fatalf(tb, "the client stalled for %.0f s, and its script timed out: %s%s", r.Rig.AwayS, p.stdout, p.stderr)
+	} else if proof.Violated(r) {
+		if p.status != exit.Failure {
+			tb.Errorf("exit status %d after a safety violation: %s%s", p.status, p.stdout, p.stderr)
+		}
 	} else if p.status != exit.OK && p.status != exit.Invalid && !onlyLivenessFailed(r) {
 		tb.Fatalf("exit status %d: %s%s", p.status, p.stdout, p.stderr)
 	}

@@ -9,10 +9,10 @@ import (
 	"raftrig/record"
 )
 
-// sloCells are the columns slo_percentile, slo_us and slo_bounds.
-type sloCells struct{ percentiles, us, bounds string }
+// sloCells are the columns slo_percentile, slo_us, slo_bounds and slo_confounder.
+type sloCells struct{ percentiles, us, bounds, confounder string }
 
-// sloCellsOf returns nil unless the run's SLO bounds a percentile.
+// sloCellsOf returns nil unless the run's SLO bounds a percentile or has a confounder.
 func sloCellsOf(run *record.Run) *sloCells {
 	var names, values, bounds []string
 	for _, s := range results.SLOPercentiles(run) {
@@ -25,18 +25,18 @@ func sloCellsOf(run *record.Run) *sloCells {
 			bounds = append(bounds, s.String()+" "+string(v.Bound))
 		}
 	}
-	if names == nil {
+	if names == nil && run.SLO.Confounder == "" {
 		return nil
 	}
 	join := func(texts []string) string { return strings.TrimSpace(strings.Join(texts, "; ")) }
-	return &sloCells{join(names), join(values), join(bounds)}
+	return &sloCells{join(names), join(values), join(bounds), string(run.SLO.Confounder)}
 }
 
 func splitCell(text string) []string { return results.Map(strings.Split(text, ";"), strings.TrimSpace) }
 
 // SLOPercentiles names the percentiles that the run's SLO bounds, such as write.p99.5.
 func (r Row) SLOPercentiles() []string {
-	if r.sloCells == nil {
+	if r.sloCells == nil || r.sloCells.percentiles == "" {
 		return nil
 	}
 	return splitCell(r.sloCells.percentiles)
@@ -54,9 +54,28 @@ func (r Row) SLOSample(name string) (s results.Sample) {
 	return s
 }
 
-func (p *rowParser) sloCells() *sloCells {
-	if p.text("slo_percentile") == "" {
+// Confounder is that of the run's [record.Objective].
+func (r Row) Confounder() record.Confounder {
+	if r.sloCells == nil {
+		return ""
+	}
+	return record.Confounder(r.sloCells.confounder)
+}
+
+// Evidence is what the run shows about its SLO.
+func (r Row) Evidence() record.Evidence { return record.EvidenceOf(r.SLO, r.Confounder(), r.Invalid()) }
+
+// JudgeRepeats judges the runs of one load together. It returns nil if they had no SLO.
+func JudgeRepeats(rows []Row) *record.Repeats {
+	if !slices.ContainsFunc(rows, func(r Row) bool { return r.SLO != "" }) {
 		return nil
 	}
-	return &sloCells{p.text("slo_percentile"), p.text("slo_us"), p.text("slo_bounds")}
+	return new(record.JudgeRepeats(results.Map(rows, Row.Evidence)))
+}
+
+func (p *rowParser) sloCells() *sloCells {
+	if p.text("slo_percentile") == "" && p.text("slo_confounder") == "" {
+		return nil
+	}
+	return &sloCells{p.text("slo_percentile"), p.text("slo_us"), p.text("slo_bounds"), p.keywords("slo_confounder")}
 }

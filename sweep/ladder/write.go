@@ -61,9 +61,9 @@ func (r Row) fields() (names, fields []string) {
 	}
 	slo := cmp.Or(r.sloCells, new(sloCells))
 	// These are last, so that the older columns keep their positions.
-	return append(names, "jit", "bounds", "syncs_per_write", "client_cpu_us", "slo_percentile", "slo_us", "slo_bounds", "served_p50_us", "served_p99_us"),
+	return append(names, "jit", "bounds", "syncs_per_write", "client_cpu_us", "slo_percentile", "slo_us", "slo_bounds", "served_p50_us", "served_p99_us", "slo_confounder"),
 		append(fields, r.JIT, r.Bounds, syncs, number(r.ClientCPUUS), slo.percentiles, slo.us, slo.bounds,
-			number(cmp.Or(r.ServedP50US, math.NaN())), number(cmp.Or(r.ServedP99US, math.NaN())))
+			number(cmp.Or(r.ServedP50US, math.NaN())), number(cmp.Or(r.ServedP99US, math.NaN())), slo.confounder)
 }
 
 // Write replaces a CSV file with the rows of one sweep, whose records it names from the file's folder.

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"raftrig/internal/results"
 	"raftrig/internal/results/limit"
 	"raftrig/internal/results/proof"
 	"raftrig/record"
@@ -44,6 +45,9 @@ type Trial struct {
 	Reason string
 	// Late is the share of the error budget that the run used; 1 or more is a miss.
 	Late float64
+	// Confounder is that of the run's SLO. The rate has still failed on these hosts, so a search treats it
+	// as a miss.
+	Confounder record.Confounder
 	// Saturated is set if the rate exceeded the system's throughput, as opposed to a miss
 	// in the latency tail.
 	Saturated bool
@@ -69,8 +73,8 @@ func Classify(run *record.Run) Trial {
 
 // ClassifyBy is like Classify, for an objective that the caller has evaluated.
 func ClassifyBy(run *record.Run, o record.Objective) Trial {
-	t := Trial{Rate: run.Knobs.Rate, Window: seconds(run.Knobs.MeasureS), Ended: seconds(o.EndedAtS), Late: o.Late}
-	if o.Undecided {
+	t := Trial{Rate: run.Knobs.Rate, Window: seconds(run.Knobs.MeasureS), Ended: seconds(o.EndedAtS), Late: o.Late, Confounder: o.Confounder}
+	if o.Undecided && o.Confounder == "" {
 		t.Late = 0
 	} else if !o.Met {
 		t.Late = max(1, t.Late)
@@ -136,7 +140,7 @@ func beganBehind(run *record.Run) bool {
 func FellBehind(run *record.Run) bool {
 	backlogS := float64(run.CarriedOver) / float64(max(1, run.Knobs.Rate))
 	median, ok := run.Latency.Figure(50)
-	return ok && !limit.SentLate(run) && backlogS > 0.01*run.MeasuredS && median.US-float64(run.Floor().Microseconds()) >= 0.4e6*backlogS
+	return ok && !limit.SentLate(run) && float64(run.CarriedOver) > results.InFlightNoise(run) && backlogS > 0.01*run.MeasuredS && median.US-float64(run.Floor().Microseconds()) >= 0.4e6*backlogS
 }
 
 // saturated reports whether the system fell behind the schedule. A run that ends early is
@@ -148,7 +152,8 @@ func saturated(run *record.Run, o record.Objective, codes []string) bool {
 	}
 	slo, _ := record.ParseSLO(o.SLO)
 	offered := float64(run.Measured.Offered) / run.MeasuredS // random arrivals may be fewer than the rate
-	return run.Throughput() < 0.999*offered && slices.ContainsFunc(slo.Latencies(), func(b record.Bound) bool {
+	shortfall := (offered - run.Throughput()) * run.MeasuredS
+	return run.Throughput() < 0.999*offered && shortfall > results.InFlightNoise(run) && slices.ContainsFunc(slo.Latencies(), func(b record.Bound) bool {
 		median, ok := run.KindOf(b).Latency.Figure(50)
 		return ok && 2*median.US >= float64(b.Under.Microseconds())
 	})

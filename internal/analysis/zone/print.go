@@ -30,19 +30,28 @@ func FormatEdge(r *int64, lowerBound bool) string {
 	return formatRate(r)
 }
 
+// InvalidMark follows a rate whose medians depend on INVALID runs.
+const InvalidMark = " (INVALID)"
+
 // Headline says where the zone ends.
 func (z Zone) Headline() string {
+	edge := formatRate(z.Edge)
+	if z.InvalidEdge() {
+		edge += InvalidMark
+	}
 	switch {
 	case z.Undecided():
 		return z.Product + ": comfort zone not decided: no rate with enough requests passes"
+	case z.Edge == nil && z.FirstFailing != nil && z.FirstFailing.Unproven():
+		return fmt.Sprintf("%s: comfort zone not decided: the lowest rate, %s, proves no miss of the SLO", z.Product, ladder.FormatRate(z.FirstFailing.Rate))
 	case z.Edge == nil:
 		return fmt.Sprintf("%s: no comfort zone: the lowest rate, %s, fails", z.Product, ladder.FormatRate(z.Points[0].Rate))
 	case z.LowerBound && !z.Points[len(z.Points)-1].Passes():
-		return fmt.Sprintf("%s: comfort zone to %s at least: higher rates are not decided", z.Product, formatRate(z.Edge))
+		return fmt.Sprintf("%s: comfort zone to %s at least: higher rates are not decided", z.Product, edge)
 	case z.LowerBound:
-		return fmt.Sprintf("%s: comfort zone to %s at least: the highest rate of the sweep passes", z.Product, formatRate(z.Edge))
+		return fmt.Sprintf("%s: comfort zone to %s at least: the highest rate of the sweep passes", z.Product, edge)
 	}
-	return fmt.Sprintf("%s: comfort zone to %s", z.Product, formatRate(z.Edge))
+	return fmt.Sprintf("%s: comfort zone to %s", z.Product, edge)
 }
 
 // Document has the zone's curve, and below it its landmarks and what it was judged by.
@@ -86,15 +95,22 @@ func Curve(points []Point) render.Styled {
 func (p Point) Result() string {
 	text := "fails: " + p.Why()
 	switch {
+	case p.Passes() && p.Beyond:
+		text = "beyond the edge"
 	case p.Passes():
 		text = "passes"
-		if missed := len(results.Where(p.Rows, func(r ladder.Row) bool { return r.SLO == "missed" })); missed > 0 {
-			text += fmt.Sprintf(", although %d of %d runs missed the SLO", missed, p.Runs)
-		}
 	case p.Undecided != "":
 		text = record.NotDecided + ": " + p.Undecided
+	case p.Unproven() && len(p.Failures) == 1 && !p.Noise:
+		text = record.NotDecided + ": " + p.Why()
 	case p.Noise:
 		text = "ignored, as a single run between two passing rates: " + p.Why()
+	}
+	if o := p.SLO; o != nil && o.Missed > 0 && o.Runs > 1 {
+		text += fmt.Sprintf("%s %d of %d runs missed the SLO", map[bool]string{true: ", although", false: ";"}[p.Passes()], o.Missed, o.Runs)
+	}
+	if i := slices.IndexFunc(p.Rows, func(r ladder.Row) bool { return r.Confounder() != "" }); i >= 0 {
+		text += "; " + p.Rows[i].Confounder().Doubt()
 	}
 	if len(p.Distrust) > 0 {
 		text += fmt.Sprintf("; a run is INVALID (%s)", strings.Join(p.Distrust, ", "))
@@ -146,6 +162,9 @@ func Table(zones []Zone) render.Table {
 	rows := [][]string{{"product", "comfort zone", "p50 / p99 there", "p50 floor", "knee", "max sustained", "first rate that fails, and why"}}
 	for _, z := range zones {
 		row := []string{z.Product, FormatEdge(z.Edge, z.LowerBound), "-", "-", formatRate(z.Knee.Rate), fmt.Sprintf("%.0f/s", z.MaxSustained.Achieved), "-"}
+		if z.InvalidEdge() {
+			row[1] += InvalidMark
+		}
 		if p := z.AtEdge; p != nil {
 			row[2] = swept.Text(50, p.Rows...) + " / " + swept.Text(99, p.Rows...)
 		} else if z.Undecided() {

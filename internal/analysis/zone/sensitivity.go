@@ -17,6 +17,8 @@ type EdgeAtBound struct {
 	Ratio      float64 `json:"ratio"`
 	Edge       *int64  `json:"edge"`
 	LowerBound bool    `json:"lower_bound"`
+	// Invalid is set if the edge rests on INVALID runs.
+	Invalid bool `json:"invalid,omitempty"`
 }
 
 // SensitivityOf finds the zone of a sweep for each bound, with the other limits unchanged.
@@ -28,7 +30,7 @@ func SensitivityOf(lad ladder.Ladder, l Limits, bounds []float64) (Sensitivity, 
 		if err != nil {
 			return s, err
 		}
-		s.Edges = append(s.Edges, EdgeAtBound{bound, z.Edge, z.LowerBound})
+		s.Edges = append(s.Edges, EdgeAtBound{bound, z.Edge, z.LowerBound, z.InvalidEdge()})
 	}
 	return s, nil
 }

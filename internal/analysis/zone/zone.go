@@ -73,6 +73,8 @@ type Point struct {
 	Bounds string `json:"bounds,omitempty"`
 	// Rows are its runs.
 	Rows []ladder.Row `json:"-"`
+	// SLO is nil if the runs had none.
+	SLO *record.Repeats `json:"slo,omitempty"`
 	// Failures are the criteria that the rate does not meet.
 	Failures []Failure `json:"failures"`
 	// Undecided says why a rate without Failures does not pass either: its runs had too few
@@ -80,6 +82,8 @@ type Point struct {
 	Undecided string `json:"undecided,omitempty"`
 	// Noise: it fails, but as one of a kind; see the package.
 	Noise bool `json:"noise"`
+	// Beyond is set above the first failing rate, where passing no longer counts.
+	Beyond bool `json:"beyond_edge,omitempty"`
 	// InZone: at the edge or below it.
 	InZone bool `json:"in_zone"`
 	// Distrust are the reasons of INVALID verdicts among its runs that speak
@@ -103,10 +107,18 @@ func (p Point) MarshalJSON() ([]byte, error) {
 	}{plain(p), results.Optional(p.P50US), results.Optional(p.P99US), results.Optional(p.Ratio), inZone})
 }
 
+// Criteria that are no reason of a verdict.
+const (
+	sloUnproven = "slo-unproven"
+	medianRose  = "p50"
+)
+
 // notCarried are the reasons of a verdict by which a system does not carry a rate,
 // beside those that the figures tell.
 var notCarried = map[string]string{
 	"slo":           "the SLO is missed",
+	sloUnproven:     "the SLO is not met, but no miss is proven",
+	medianRose:      "p50 rises toward p99",
 	"overload":      "the queue grows",
 	"backlog":       "the window drains an earlier backlog",
 	"back-pressure": "the servers apply back-pressure",
@@ -115,8 +127,8 @@ var notCarried = map[string]string{
 
 // Failure is one criterion that is not met.
 type Failure struct {
-	// Criterion is achieved, drops, ratio, slo in its place, or a reason of the verdicts of more than half
-	// of the runs.
+	// Criterion is achieved, drops, ratio or p50, slo or slo-unproven in their place, or a reason of the
+	// verdicts of more than half of the runs.
 	Criterion string  `json:"criterion"`
 	Value     float64 `json:"value"`
 	Limit     float64 `json:"limit"`
@@ -172,16 +184,9 @@ func Judge(rate int64, rows []ladder.Row, l Limits) Point {
 		ratio *= max(1, l.TailUS/p.P50US)
 	}
 	// Who has an SLO needs no other measure of the tail.
-	if rows[0].SLO != "" {
-		said := map[string]int{}
-		for _, r := range rows {
-			said[r.SLO]++
-		}
-		if share := float64(said["missed"]) / float64(len(rows)); share >= 0.5 {
-			p.Failures = append(p.Failures, Failure{"slo", share, 0.5})
-		} else if 2*(said["missed"]+said[record.NotDecided]) >= len(rows) {
-			p.Undecided = "too few requests for the SLO; the verdict of its runs names the MEASURE to use"
-		}
+	p.SLO = ladder.JudgeRepeats(rows)
+	if p.SLO != nil {
+		p.judgeSLO()
 	} else if p.P99US == 0 && p.Achieved > 0 {
 		burst, _ := strconv.Atoi(rows[0].Settings["burst"])
 		window := record.WindowFor(record.RequestsFor(99), float64(rate), rows[0].Settings["arrival"] != "poisson" && burst <= 1, burst)
@@ -206,6 +211,38 @@ func Judge(rate int64, rows []ladder.Row, l Limits) Point {
 		p.Undecided = ""
 	}
 	return p
+}
+
+// judgeSLO lets an unproven miss end the zone like a proven one, because the rate is not known to be good.
+func (p *Point) judgeSLO() {
+	switch o := p.SLO; {
+	case o.Result == record.WordMissed:
+		p.Failures = append(p.Failures, Failure{"slo", float64(o.Missed) / float64(o.Runs), 0.5})
+	case o.MostMet():
+	case o.Unproven > 0:
+		p.Failures = append(p.Failures, Failure{sloUnproven, float64(o.Missed+o.Unproven) / float64(o.Runs), 0.5})
+	default:
+		p.Undecided = "too few requests for the SLO; the verdict of its runs names the MEASURE to use"
+	}
+}
+
+// Unproven reports whether the rate does not meet its SLO, although its runs prove no miss.
+func (p Point) Unproven() bool {
+	return slices.ContainsFunc(p.Failures, func(f Failure) bool { return f.Criterion == sloUnproven })
+}
+
+// Invalid reports whether the rate's medians depend on an INVALID run. That is so from half of the
+// runs, because the median of an even number lies between two.
+func (p Point) Invalid() bool {
+	return len(p.Rows) > 0 && 2*len(results.Where(p.Rows, func(r ladder.Row) bool { return r.Invalid() != nil })) >= len(p.Rows)
+}
+
+// hidesBacklog reports whether the ratio has recovered from that of a lower rate, whose tail had detached
+// by the usual limit, only because the median grew faster than the load. A loose limit would otherwise
+// extend the zone into overload.
+func (p Point) hidesBacklog(lower Point, l Limits) bool {
+	detached := lower.P99US > DefaultLimits().Ratio*max(lower.P50US, l.TailUS)
+	return p.SLO == nil && l.Ratio > DefaultLimits().Ratio && detached && p.Ratio < lower.Ratio && p.P50US/lower.P50US > float64(p.Rate)/float64(lower.Rate)
 }
 
 // behind reports whether the throughput falls short of the rate. Poisson arrivals offer fewer requests by
@@ -353,6 +390,9 @@ func clientBusy(row ladder.Row) bool {
 // failing one had too few requests.
 func (z Zone) Undecided() bool { return z.Edge == nil && z.Points[0].Undecided != "" }
 
+// InvalidEdge reports whether the edge rests on INVALID runs.
+func (z Zone) InvalidEdge() bool { return z.AtEdge != nil && z.AtEdge.Invalid() }
+
 func (z *Zone) judge() {
 	edge, failing := -1, -1
 	for i := range z.Points {
@@ -362,6 +402,9 @@ func (z *Zone) judge() {
 		}
 		if edge >= 0 && p.P99US > 0 && p.P99US <= z.Points[edge].P99US { // its ratio has grown only because p50 fell
 			p.Failures = slices.DeleteFunc(p.Failures, func(f Failure) bool { return f.Criterion == "ratio" })
+		}
+		if edge >= 0 && p.Passes() && p.hidesBacklog(z.Points[edge], z.Limits) {
+			p.Failures = append(p.Failures, Failure{medianRose, p.P50US / z.Points[edge].P50US, float64(p.Rate) / float64(z.Points[edge].Rate)})
 		}
 		last := i == len(z.Points)-1
 		p.Noise = !p.Passes() && p.Runs == 1 && i > 0 && !last && z.Points[i-1].Passes() && z.Points[i+1].Passes()
@@ -375,7 +418,7 @@ func (z *Zone) judge() {
 	}
 	for i := range z.Points {
 		p := &z.Points[i]
-		p.InZone = i <= edge
+		p.InZone, p.Beyond = i <= edge, failing >= 0 && i > failing
 		if p.Achieved > z.MaxSustained.Achieved || i == 0 {
 			z.MaxSustained = *p
 		}

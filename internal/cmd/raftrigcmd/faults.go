@@ -3,6 +3,7 @@ package raftrigcmd
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"io"
 	"path/filepath"
 	"slices"
@@ -111,13 +112,24 @@ func (s *session) faultsIn(series *study.Series) error {
 		return err
 	})
 	if s.ctx.Err() != nil {
-		return s.ctx.Err()
+		return cmp.Or(s.inRoot(func() error { return violationIn(files) }), s.ctx.Err())
 	}
 	if files == nil {
 		return cmp.Or(failed, errors.New("faults: no product could be measured: raftrig doctor lists what is missing"))
 	}
 	// Each product's command has judged its runs, and printed its error.
 	return cmp.Or(s.inRoot(func() error { return s.writeFaults(files, shown) }), failed)
+}
+
+// violationIn returns an error for a safety violation in the CSV files of an interrupted series.
+func violationIn(files []string) error {
+	all, _ := faultcost.Read(files) // the resumed series reports a damaged file
+	for _, p := range all {
+		if p.Violated != nil {
+			return fmt.Errorf("interrupted after a %w of %s (%s)", study.ErrViolation, p.Product, p.Violated[0].Record)
+		}
+	}
+	return nil
 }
 
 // writeFaults prints the costs in the products' CSV files, or with brief only the table that compares them.

@@ -26,8 +26,8 @@ Make accepts only the last form.
 `
 
 const statuses = `
-Exit status: 0 success, 1 failure, 2 usage, 3 INVALID, 4 SLO missed.
-Under make every failure is 2.
+Exit status: 0 success, 1 failure, 2 usage, 3 INVALID, 4 SLO missed,
+130 interrupted. Under make every failure is 2.
 `
 
 func (s *session) help(l line) error {

@@ -26,7 +26,7 @@ func sensitivityVerb(e env, f *flag.FlagSet, args []string) error {
 		}
 		return nil
 	})
-	sweeps, format, err := ladders(f, args, limits)
+	sweeps, format, err := ladders(e, f, args, limits)
 	if err != nil {
 		return err
 	}
@@ -40,7 +40,7 @@ func sensitivityVerb(e env, f *flag.FlagSet, args []string) error {
 		all = append(all, s)
 		shown[0], csv[0] = append(shown[0], s.Product), append(csv[0], s.Product)
 	}
-	var legend render.Lines
+	var lowerBound, invalid render.Lines
 	for i, bound := range bounds {
 		ratio := strconv.FormatFloat(bound, 'f', -1, 64)
 		if bound == math.Trunc(bound) {
@@ -53,11 +53,15 @@ func sensitivityVerb(e env, f *flag.FlagSet, args []string) error {
 				field = strconv.FormatInt(*at.Edge, 10)
 			}
 			if at.LowerBound {
-				legend = render.Lines{">= lower bound: the highest rate of the sweep passes"}
+				lowerBound = render.Lines{">= lower bound: the highest rate of the sweep passes"}
 			}
-			row, fields = append(row, zone.FormatEdge(at.Edge, at.LowerBound)), append(fields, field)
+			text := zone.FormatEdge(at.Edge, at.LowerBound)
+			if at.Invalid {
+				text, invalid = text+zone.InvalidMark, render.Lines{"(INVALID): at least half of the runs at that rate are INVALID"}
+			}
+			row, fields = append(row, text), append(fields, field)
 		}
 		shown, csv = append(shown, row), append(csv, fields)
 	}
-	return render.Write(e.stdout, format, render.Composed{Value: all, Text: render.Document{shown, legend}, Rows: csv})
+	return render.Write(e.stdout, format, render.Composed{Value: all, Text: render.Document{shown, append(lowerBound, invalid...)}, Rows: csv})
 }

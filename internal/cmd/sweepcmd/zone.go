@@ -2,6 +2,7 @@ package sweepcmd
 
 import (
 	"flag"
+	"fmt"
 	"runtime/debug"
 
 	"raftrig/internal/analysis/explain"
@@ -13,7 +14,7 @@ import (
 )
 
 // ladders of the arguments, and the format that is asked for.
-func ladders(f *flag.FlagSet, args []string, l *zone.Limits) ([]ladder.Ladder, string, error) {
+func ladders(e env, f *flag.FlagSet, args []string, l *zone.Limits) ([]ladder.Ladder, string, error) {
 	files, format, err := formatted(f, args)
 	if err != nil {
 		return nil, "", err
@@ -26,6 +27,11 @@ func ladders(f *flag.FlagSet, args []string, l *zone.Limits) ([]ladder.Ladder, s
 	}
 	collectOften()
 	all, err := ladder.Read(files)
+	for _, one := range all {
+		if one.Warning != "" {
+			fmt.Fprintf(e.stderr, "warning: %s: %s\n", one.Name, one.Warning)
+		}
+	}
 	return all, format, err
 }
 
@@ -57,7 +63,7 @@ func (z explainedZone) diagnosed() bool { return z.Change != nil && z.Change.Cau
 func zoneVerb(e env, f *flag.FlagSet, args []string) error {
 	limits := throughputFlags(f)
 	f.Float64Var(&limits.Ratio, "ratio", limits.Ratio, "highest p99/p50 in the comfort zone")
-	all, format, err := ladders(f, args, limits)
+	all, format, err := ladders(e, f, args, limits)
 	if err != nil {
 		return err
 	}

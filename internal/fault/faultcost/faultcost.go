@@ -33,6 +33,8 @@ type Product struct {
 	Runs    int     `json:"runs"`
 	// Safety is "passed" only if the safety check of every run passed.
 	Safety string `json:"safety"`
+	// SLO is nil if the runs had none.
+	SLO *record.Repeats `json:"slo,omitempty"`
 	// Violated are the runs whose answers cannot be those of a correct system, and
 	// Invalid the other INVALID ones; see results.CountsFaults.
 	Violated []Note `json:"violated,omitempty"`
@@ -62,9 +64,11 @@ type Note struct {
 // Cost of one fault: a value for each time that it was made, in ascending order, in
 // seconds.
 type Cost struct {
-	Fault   string    `json:"fault"`
-	OutageS []float64 `json:"outage_s"`
-	LostS   []float64 `json:"lost_s"`
+	Fault string `json:"fault"`
+	// LeaderNotHit sets these samples apart from those in which the same step hit the leader. Fault says so too.
+	LeaderNotHit bool      `json:"leader_not_hit,omitempty"`
+	OutageS      []float64 `json:"outage_s"`
+	LostS        []float64 `json:"lost_s"`
 	// ElectedS, RecoveredS, BackS and CaughtUpS are shorter where that did not come about.
 	ElectedS   []float64 `json:"elected_s"`
 	RecoveredS []float64 `json:"recovered_s"`
@@ -170,13 +174,16 @@ func (d *Product) add(path string, run *record.Run) {
 // sum up the runs that count.
 func (d *Product) sum() {
 	d.Safety = d.safety().Result().String()
+	if d.all[0].SLO != nil {
+		d.SLO = new(record.JudgeRepeats(results.Map(d.all, (*record.Run).Evidence)))
+	}
 	runs, _ := results.FaultRuns(d.all)
 	for _, run := range runs {
 		for _, f := range run.Faults {
-			i := slices.IndexFunc(d.Faults, func(c Cost) bool { return c.Fault == f.Name() })
+			i := slices.IndexFunc(d.Faults, func(c Cost) bool { return c.Fault == f.Event() })
 			if i < 0 {
 				i = len(d.Faults)
-				d.Faults = append(d.Faults, Cost{Fault: f.Name()})
+				d.Faults = append(d.Faults, Cost{Fault: f.Event(), LeaderNotHit: f.LeaderNotHit})
 			}
 			d.Faults[i].add(run, f)
 		}

@@ -101,12 +101,12 @@ func (w Sweep) curves(percentile string, line chart.Curve) []chart.Curve {
 		at := chart.Point{X: float64(p.Rate), Y: math.NaN()}
 		if v := swept.Named(percentile, p.Rows...); v.Known() {
 			at.Y, at.Low, at.High, at.Bound = v.Median(), v.Low(), v.High(), v.Bound
-			at.Invalid, at.Hollow, at.Ring = invalid(p), !p.Passes(), p.Rate == w.good().Rate
+			at.Invalid, at.Hollow, at.Ring = p.Invalid(), !p.Passes(), p.Rate == w.good().Rate
 			at.Tip = w.tip(p, percentile, v)
 		}
 		line.Points = append(line.Points, at)
 		for _, row := range p.Rows {
-			if v := swept.Named(percentile, row); v.Known() && row.Invalid() != nil && !invalid(p) {
+			if v := swept.Named(percentile, row); v.Known() && row.Invalid() != nil && !p.Invalid() {
 				tip := fmt.Sprintf("one run of %s at %s: %s %s, %s", w.Product, perSecond(p.Rate), percentile, v.Format(chart.FormatUS), row.Verdict)
 				strays.Points = append(strays.Points, chart.Point{X: at.X, Y: v.Median(), Invalid: true, Tip: tip})
 			}
@@ -135,9 +135,9 @@ func (s Set) key() (key []chart.Curve) {
 			key = append(key, c)
 		}
 	}
-	explain(chart.Curve{Name: "passes"}, func(_ Sweep, p zone.Point) bool { return p.Passes() && !invalid(p) })
+	explain(chart.Curve{Name: "passes"}, func(_ Sweep, p zone.Point) bool { return p.Passes() && !p.Invalid() })
 	explain(chart.Curve{Name: "highest good rate", Ring: true}, func(w Sweep, p zone.Point) bool { return p.Rate == w.good().Rate })
-	explain(chart.Curve{Name: "does not pass", Hollow: true}, func(_ Sweep, p zone.Point) bool { return !p.Passes() && !invalid(p) })
+	explain(chart.Curve{Name: "does not pass", Hollow: true}, func(_ Sweep, p zone.Point) bool { return !p.Passes() && !p.Invalid() })
 	return key
 }
 

@@ -168,16 +168,17 @@ func (w Sweep) tail() float64 { return cmp.Or(w.good().P99US, math.Inf(1)) }
 func (w Sweep) Limited() bool { return w.FirstFailing != nil && !disturbed(*w.FirstFailing) }
 
 // disturbed reports whether the host or the rig may have decided a rate: most of its runs are INVALID
-// for a reason other than the load, or the client was saturated.
+// for a reason other than the load, the client was saturated, or the miss of its SLO is unproven.
 func disturbed(p zone.Point) bool {
-	return slices.Contains(p.Distrust, zone.SaturatedClient) || mostRuns(p, func(r ladder.Row) bool {
+	switch {
+	case slices.Contains(p.Distrust, zone.SaturatedClient), p.Unproven():
+		return true
+	case p.SLO != nil && p.SLO.Result == record.WordMissed:
+		return false
+	}
+	return mostRuns(p, func(r ladder.Row) bool {
 		return slices.ContainsFunc(r.Invalid(), func(code string) bool { return slices.Contains(p.Distrust, code) })
 	})
-}
-
-// invalid reports whether the median of a rate depends on an INVALID run.
-func invalid(p zone.Point) bool {
-	return mostRuns(p, func(r ladder.Row) bool { return r.Invalid() != nil })
 }
 
 // mostRuns is true from half of them, because the median of an even number lies between two.

@@ -53,7 +53,7 @@ func (w Sweep) splitAt(rate int64) atRate {
 	if slices.Contains(runs, nil) { // the others may not have the median
 		return atRate{}
 	}
-	return atRate{results.SplitOf(runs...), invalid(w.Points[i])}
+	return atRate{results.SplitOf(runs...), w.Points[i].Invalid()}
 }
 
 func (s atRate) cell(q results.Requests) string {

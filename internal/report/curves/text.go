@@ -62,6 +62,8 @@ func (w Sweep) answer(criterion string) string {
 		return w.Product + " has a safety violation, so no rate counts."
 	case w.Undecided():
 		return fmt.Sprintf("%s has no rate that is known to be %s: the runs at %s had too few requests.", w.Product, criterion, perSecond(w.Points[0].Rate))
+	case good.Rate == 0 && w.confounded():
+		return fmt.Sprintf("%s has no rate that is known to be %s: the lowest, %s, is not decided.", w.Product, criterion, perSecond(w.FirstFailing.Rate))
 	case good.Rate == 0 && !w.Limited():
 		return fmt.Sprintf("%s has no rate that is known to be %s: the lowest, %s, fails in INVALID runs.", w.Product, criterion, perSecond(w.FirstFailing.Rate))
 	case good.Rate == 0:
@@ -71,12 +73,20 @@ func (w Sweep) answer(criterion string) string {
 	switch {
 	case w.Limited():
 		return text + "; " + perSecond(w.FirstFailing.Rate) + " fails."
+	case w.confounded():
+		return text + "; " + perSecond(w.FirstFailing.Rate) + " is not decided."
 	case w.FirstFailing != nil:
 		return text + "; " + perSecond(w.FirstFailing.Rate) + " fails, but only in INVALID runs."
 	case good.Rate < w.Points[len(w.Points)-1].Rate:
 		return text + "; higher rates are not decided."
 	}
 	return text + "; no higher rate was tried."
+}
+
+// confounded reports whether the zone ends at a rate whose miss the rig may explain.
+func (w Sweep) confounded() bool {
+	p := w.FirstFailing
+	return p != nil && p.Unproven() && slices.ContainsFunc(p.Rows, func(r ladder.Row) bool { return r.Confounder() != "" })
 }
 
 // Highest is the highest good rate, as in "at least 5k/s", or says why there is none.
@@ -91,8 +101,8 @@ func (w Sweep) Highest() string {
 		return "none"
 	}
 	text := results.AtLeast.If(!w.Limited()).Mark(perSecond(good.Rate))
-	if invalid(good) {
-		text += " (INVALID)"
+	if good.Invalid() {
+		text += zone.InvalidMark
 	}
 	return text
 }
@@ -129,7 +139,7 @@ func (w Sweep) cell(rate int64, percentiles []string) string {
 		return "-"
 	})
 	switch {
-	case disturbed(p), invalid(p) && p.Passes():
+	case disturbed(p), p.Invalid() && p.Passes():
 		return text + " INVALID"
 	case p.Undecided != "":
 		return text + " undecided"

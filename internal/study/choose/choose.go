@@ -167,5 +167,19 @@ func (c *Strategy) Report() (_ render.Result, err error) {
 	}
 	subjects := results.Map(c.products, func(p *product) *study.Subject { return p.subject })
 	floors := results.Map(c.products, func(p *product) *record.Objective { return p.RateSLO })
-	return render.Append(c.Result(), study.Servers(subjects...)), cmp.Or(err, study.FloorError(floors...))
+	return render.Append(c.Result(), study.Servers(subjects...)), cmp.Or(err, c.noGoodRate(), study.FloorError(floors...))
+}
+
+// noGoodRate returns an error if no product has a confirmed rate. For published figures, that is a result like any other.
+func (c *Strategy) noGoodRate() error {
+	searched := results.Where(c.products, func(p *product) bool { return p.search != nil })
+	if c.Figures != "" || len(searched) == 0 || slices.ContainsFunc(searched, func(p *product) bool { return p.Confirmed != nil }) {
+		return nil
+	}
+	refuted := !slices.ContainsFunc(searched, func(p *product) bool { return !p.limited() })
+	valid := func(r study.Result) bool { return slices.Contains(searchPhases, r.Kind) && r.Row.Invalid() == nil }
+	if !refuted && !slices.ContainsFunc(searched, func(p *product) bool { return slices.ContainsFunc(p.subject.Results, valid) }) {
+		return study.Unproven(study.ErrInvalid.Error())
+	}
+	return study.NoRateError(refuted)
 }

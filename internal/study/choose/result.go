@@ -194,7 +194,8 @@ func (c *Strategy) conclude() {
 		}
 		if c.measures(figures.PartRate) {
 			p.concludeRate()
-			p.RateSLO, p.Limit = c.Floor.Judge(p.Rate, p.limited() && (!c.Quick || c.Floor.RefutedBy(p.refuted()))), p.limit()
+			p.Limit = p.limit()
+			p.RateSLO = c.Floor.Judge(p.Rate, p.limited() && (!c.Quick || c.Floor.RefutedBy(p.refuted())))
 		}
 		if c.Quick && p.Broken == "" {
 			p.Quick = c.quickNote(p)
@@ -259,6 +260,9 @@ func (p *product) concludeRate() {
 
 // limited reports whether the search has found the product's limit.
 func (p *product) limited() bool {
+	if p.Limit == nil || !p.subject.Refutes(p.Limit.Rate) {
+		return false
+	}
 	if p.Confirmed != nil {
 		return p.Confirmed.AtLeast == ""
 	}

@@ -111,7 +111,7 @@ func TestChooseKeepsAGivenProfile(t *testing.T) {
 }
 
 func TestChooseReportsNoRateThatMissed(t *testing.T) {
-	newLab(t).raftrig(chooseLine+"PRODUCTS=slow ONLY=rate LIMIT=1").expect(exit.Invalid,
+	newLab(t).raftrig(chooseLine+"PRODUCTS=slow ONLY=rate LIMIT=1").expect(exit.Missed,
 		`^slow has no confirmed rate at p99<5ms\n  none of \d short runs met the SLO, down to `, `^slow +- +1 +- `)
 }
 

@@ -124,6 +124,8 @@ func Status(err error) int {
 	switch {
 	case err == nil:
 		return exit.OK
+	case errors.Is(err, study.ErrViolation): // also after an interruption
+		return exit.Failure
 	case errors.Is(err, engine.ErrInterrupted), errors.Is(err, context.Canceled):
 		return exit.Interrupted
 	case errors.As(err, &reported):

@@ -158,8 +158,8 @@ func TestViolationEndsTheProduct(t *testing.T) {
 			}
 		}
 		o := e.run()
-		if o.status == exit.Interrupted { // another product has runs left
-			o.expect(exit.Interrupted, "safety violation")
+		if strings.Contains(o.stderr, "interrupted") { // another product has runs left
+			o.expect(exit.Failure, "safety violation")
 			violating := e.records[len(e.records)-1]
 			if err := os.Rename(violating, violating+".moved"); err != nil {
 				t.Fatal(err)

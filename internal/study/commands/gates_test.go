@@ -27,7 +27,7 @@ func TestRepeatedRunsMustMeetTheSLO(t *testing.T) {
 			{[2][2]string{{"missed"}, {"missed"}}, exit.Missed},
 			{[2][2]string{{"missed"}, {record.NotDecided, "undecided"}}, exit.Missed},
 			{[2][2]string{{"met", "others"}, {"missed"}}, exit.Missed},
-			{[2][2]string{{"missed"}, {"met"}}, 0},
+			{[2][2]string{{"missed"}, {"met"}}, exit.Missed},
 			{[2][2]string{{"missed", "others"}, {"met", "others"}}, exit.Invalid},
 		} {
 			l := newLab(t)

@@ -48,9 +48,9 @@ func TestPercentilesOfTheSLO(t *testing.T) {
 		text, _ := os.ReadFile(l.path(name))
 		return string(text)
 	}
-	const cells = ",write.p95; write.p99.5; read.p98; write.p99.95,700; 700; 9000;,write.p99.5 at most; read.p98 at least,,"
+	const cells = ",write.p95; write.p99.5; read.p98; write.p99.95,700; 700; 9000;,write.p99.5 at most; read.p98 at least,,,"
 	text := appended("new.csv", ladder.FromRun(run))
-	outcome{t, 0, text, ""}.expect(0, ",client_cpu_us,slo_percentile,slo_us,slo_bounds,served_p50_us,served_p99_us$", cells+"$")
+	outcome{t, 0, text, ""}.expect(0, ",client_cpu_us,slo_percentile,slo_us,slo_bounds,served_p50_us,served_p99_us,slo_confounder$", cells+"$")
 	if read, err := ladder.ReadCSV(l.path("new.csv")); err != nil || appended("again.csv", read.Rows[0]) != text {
 		t.Errorf("the row changes when it is read and written again: %v", err)
 	}

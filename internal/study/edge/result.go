@@ -88,11 +88,19 @@ func (s *edgeSearch) Report() (render.Result, error) {
 		lines = append(lines, "note: "+s.state.Limits.ToleratedTail())
 	}
 	change := s.knee(passing, failing)
-	limited := c.LowestFailed > 0 && c.AtLeast == "" && (c.Rate > 0 || float64(passing) <= s.floor.Rate)
+	limited := c.LowestFailed > 0 && s.subject.Refutes(failing) && c.AtLeast == "" && (c.Rate > 0 || float64(passing) <= s.floor.Rate)
 	floor := s.floor.Judge(float64(c.Rate), limited && (!s.quick || s.floor.RefutedBy(failing)))
 	note := s.quickNote(passing, failing)
 	d := render.Document{lines, zone.Curve(s.subject.Points(s.state.Limits)), render.Notes(change.Lines(false)), study.FloorLines(floor), note.Lines(), study.Servers(s.subject)}
-	return render.With(edgeResult{s.subject.Product, passing, failing, c.Publishable(), how, c, change, floor, s.subject.Briefs(), note}, d), study.FloorError(floor)
+	return render.With(edgeResult{s.subject.Product, passing, failing, c.Publishable(), how, c, change, floor, s.subject.Briefs(), note}, d), cmp.Or(s.noGoodRate(passing, failing), study.FloorError(floor))
+}
+
+// noGoodRate returns an error if the runs had an SLO, and no rate is left that passes.
+func (s *edgeSearch) noGoodRate(passing, failing int64) error {
+	if passing > 0 || !slices.ContainsFunc(s.points, func(p zone.Point) bool { return p.SLO != nil }) {
+		return nil
+	}
+	return study.NoRateError(s.subject.Refutes(failing) && !slices.ContainsFunc(s.points, zone.Point.Passes))
 }
 
 // knee compares the runs that passed, up to one end, with those that failed at the other. If the

@@ -192,6 +192,9 @@ func (s *faultRuns) Report() (render.Result, error) {
 	if note := safety.Unreached(runs...); note != "" && !s.Subject.Options().Has(option.FAULTS) {
 		notes = append(notes, note)
 	}
+	if o := all[0].SLO; o != nil {
+		notes = append(notes, fmt.Sprintf("SLO %s: %s", runs[0].SLO.SLO, o))
+	}
 	s.failOnLiveness()
 	if s.Subject.Problems != nil { // the error would repeat them
 		return render.Append(faultcost.Report(all), notes), nil

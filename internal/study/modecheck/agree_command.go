@@ -70,5 +70,5 @@ func (a *agreement) Report() (render.Result, error) {
 		swept.Text(50, closed.Row), closed.Row.Achieved, swept.Text(50, open.Row), open.Row.Achieved,
 		100*delta, display.Latency(open.Row.LagP50US), display.Latency(open.Lag.MaxUS))
 	d := render.Document{append(render.Lines{figures}, strings.Split(meaning, "\n")...), study.Servers(a.subject)}
-	return render.With(value, d), cmp.Or(invalidRun(runs, nil), err, missedRun(runs))
+	return render.With(value, d), judgeRuns(runs, nil, err)
 }

@@ -1,6 +1,7 @@
 package modecheck
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -47,12 +48,22 @@ func invalidRun(runs []study.Result, expected func(code string) bool) error {
 // byPause reports whether pausing the leader can cause a reason with that code.
 func byPause(code string) bool { return record.ByLoad(code) || code == "leader" || code == "little" }
 
-// missedRun returns an error for the first run that missed its SLO.
-func missedRun(runs []study.Result) error {
+// judgeRuns returns the error of a check whose own result is err. As in client, a proven miss of the SLO
+// counts before the INVALID verdict that its overload causes.
+func judgeRuns(runs []study.Result, expected func(code string) bool, err error) error {
+	invalid := invalidRun(runs, expected)
+	if invalid == nil && err != nil {
+		return err
+	}
+	var undecided error
 	for _, r := range runs {
-		if o := r.Objective(); o != nil && !o.Met && !o.Undecided {
+		switch o := r.Objective(); {
+		case o == nil || o.Met:
+		case r.Missed(), invalid == nil && !o.Undecided:
 			return study.Negative(fmt.Sprintf("the %s-loop run missed its SLO", r.Row.Mode))
+		case o.Undecided:
+			undecided = study.Unproven(fmt.Sprintf("the SLO of the %s-loop run is not decided: %s", r.Row.Mode, o.Doubt()))
 		}
 	}
-	return nil
+	return cmp.Or(invalid, undecided)
 }

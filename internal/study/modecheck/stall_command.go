@@ -1,7 +1,6 @@
 package modecheck
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -110,7 +109,11 @@ func (s *stall) Report() (render.Result, error) {
 	if len(s.failures) > 0 {
 		err = errors.New(strings.Join(s.failures, "; "))
 	}
-	err = cmp.Or(errors.Join(err, invalidRun(s.subject.Results, byPause)), missedRun(s.subject.Results))
+	if err != nil {
+		err = errors.Join(err, invalidRun(s.subject.Results, byPause))
+	} else {
+		err = judgeRuns(s.subject.Results, byPause, nil)
+	}
 	d := append(s.document, study.Servers(s.subject))
 	if err == nil {
 		d = append(d, render.Lines{"passes: the open loop kept sending and measured the pause; the closed loop stopped sending"})

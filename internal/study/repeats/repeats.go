@@ -73,11 +73,7 @@ func (s *repeats) Report() (render.Result, error) {
 	if all == nil {
 		return nil, nil
 	}
-	counted, head := all, fmt.Sprintf("%d INVALID runs", len(all))
-	if valid := results.Where(all, func(r study.Result) bool { return r.Row.Invalid() == nil }); len(valid) > 0 {
-		counted = valid
-		head = fmt.Sprintf("%d %s runs of %d", len(valid), valid[0].Row.Verdict, len(all)) // the word says whether the limits were relaxed
-	}
+	counted, head := s.counted()
 	point := zone.Point{Rows: study.Rows(counted)}
 	rows := render.Table{{head, "median", "from..to"}}
 	for _, c := range stats.Metrics {
@@ -94,20 +90,65 @@ func (s *repeats) Report() (render.Result, error) {
 		lines = append(lines, "served only: "+served)
 	}
 	runs := study.Records(all)
-	causes := explain.Repeats(runs, func(r *record.Run) bool { return r.Verdict.Valid }, false)
-	return render.With(runs, render.Document{rows, slices.Concat(lines, sloPercentiles(study.Records(counted)), causes)}), study.MissedSLO(all)
+	countedRuns := study.Records(counted)
+	causes := explain.Repeats(runs, func(r *record.Run) bool { return slices.Contains(countedRuns, r) }, false)
+	if o := study.JudgeRepeats(all); o != nil {
+		lines = append(lines, fmt.Sprintf("SLO %s: %s", runs[0].SLO.SLO, o))
+		runs = results.Map(runs, func(r *record.Run) *record.Run { return withRepeats(*r, o) })
+	}
+	return render.With(runs, render.Document{rows, slices.Concat(lines, sloPercentiles(countedRuns), causes)}), study.MissedSLO(all)
+}
+
+// withRepeats returns a copy of a record for the JSON array, which has no other place for the result.
+func withRepeats(r record.Run, o *record.Repeats) *record.Run {
+	if r.SLO != nil {
+		r.SLO = new(*r.SLO)
+		r.SLO.Repeats = o
+	}
+	return &r
+}
+
+// counts reports whether a run's figures are the system's own. Those of an overloaded run are, and
+// medians without it would flatter the system.
+func counts(row ladder.Row) bool {
+	codes := row.Invalid()
+	overloaded := slices.ContainsFunc(codes, record.ByLoad)
+	return !slices.ContainsFunc(codes, func(code string) bool { return !record.EffectOfLoad(code, overloaded) })
+}
+
+// counted returns the runs of the medians, and their description. If no run counts, all do.
+func (s *repeats) counted() (runs []study.Result, text string) {
+	all := s.subject.Results
+	runs = results.Where(all, func(r study.Result) bool { return counts(r.Row) })
+	valid := results.Where(runs, func(r study.Result) bool { return r.Row.Invalid() == nil })
+	switch {
+	case len(runs) == 0 || len(valid) == 0 && len(runs) == len(all):
+		return all, fmt.Sprintf("%d INVALID runs", len(all))
+	case len(valid) == 0:
+		return runs, fmt.Sprintf("%d INVALID runs of %d", len(runs), len(all))
+	}
+	text = fmt.Sprintf("%d %s", len(valid), valid[0].Row.Verdict) // the word says whether the limits were relaxed
+	if len(valid) < len(runs) {
+		text += fmt.Sprintf(" and %d INVALID", len(runs)-len(valid))
+	}
+	return runs, fmt.Sprintf("%s runs of %d", text, len(all))
 }
 
 // Answer implements [study.Answerer].
 func (s *repeats) Answer() string {
-	all := study.Rows(s.subject.Results)
-	valid := results.Where(all, func(r ladder.Row) bool { return r.Invalid() == nil })
-	if len(valid) == 0 {
-		return fmt.Sprintf("None of %d runs of %s is VALID.", len(all), s.subject.Product)
+	all := s.subject.Results
+	text := fmt.Sprintf("None of %d runs of %s is VALID", len(all), s.subject.Product)
+	if slices.ContainsFunc(all, func(r study.Result) bool { return r.Row.Invalid() == nil }) {
+		counted, which := s.counted()
+		rows := study.Rows(counted)
+		achieved := results.Median(results.Map(rows, func(r ladder.Row) float64 { return r.Achieved }))
+		text = fmt.Sprintf("%s served %.0f req/s with p50 %s and p99 %s, as medians of %s",
+			s.subject.Product, achieved, swept.Text(50, rows...), swept.Text(99, rows...), which)
 	}
-	achieved := results.Median(results.Map(valid, func(r ladder.Row) float64 { return r.Achieved }))
-	return fmt.Sprintf("%s served %.0f req/s with p50 %s and p99 %s, as medians of the VALID runs, which are %d of %d.",
-		s.subject.Product, achieved, swept.Text(50, valid...), swept.Text(99, valid...), len(valid), len(all))
+	if o := study.JudgeRepeats(all); o != nil {
+		text += "; the SLO is " + o.String()
+	}
+	return text + "."
 }
 
 // sloPercentiles has a line for each percentile that the SLO names.

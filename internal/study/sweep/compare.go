@@ -155,11 +155,8 @@ func (y *comparison) verdict(set curves.Set, measured []*study.Subject) error {
 			return fmt.Errorf("%s: %w", s.Name, err)
 		}
 	}
-	switch {
-	case slices.ContainsFunc(set.Sweeps, func(w curves.Sweep) bool { return w.AtEdge != nil }):
+	if slices.ContainsFunc(set.Sweeps, func(w curves.Sweep) bool { return w.AtEdge != nil }) {
 		return nil
-	case y.command.Options.Has(option.SLO) && !slices.ContainsFunc(set.Sweeps, func(w curves.Sweep) bool { return !w.Limited() }):
-		return study.Negative("no product meets the SLO at the lowest rate")
 	}
-	return study.Unproven("no product has a good rate")
+	return cmp.Or(noGoodRate(set.Sweeps), error(study.Unproven("no product has a good rate")))
 }

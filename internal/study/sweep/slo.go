@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"raftrig/internal/report/curves"
 	"raftrig/internal/study"
 	"raftrig/record"
 	"raftrig/sweep/ladder"
@@ -14,7 +15,7 @@ import (
 func undecidedRate(rates []int64, results []study.Result) error {
 	for _, rate := range slices.Sorted(slices.Values(rates)) {
 		runs := slices.DeleteFunc(slices.Clone(results), func(r study.Result) bool { return r.Row.Offered != rate })
-		if len(runs) == 0 || slices.ContainsFunc(runs, func(r study.Result) bool { return r.Row.SLO != record.NotDecided }) {
+		if len(runs) == 0 || slices.ContainsFunc(runs, func(r study.Result) bool { return r.Row.SLO != record.NotDecided || r.Row.Confounder() != "" }) {
 			continue
 		}
 		remedy := "use a longer MEASURE" // the records may be gone
@@ -26,4 +27,12 @@ func undecidedRate(rates []int64, results []study.Result) error {
 		return study.Unproven(fmt.Sprintf("the SLO is not decided at rate %s: %s", ladder.FormatRate(rate), remedy))
 	}
 	return nil
+}
+
+// noGoodRate returns an error if the sweeps had an SLO, and none of them has a rate within it.
+func noGoodRate(sweeps []curves.Sweep) error {
+	if slices.ContainsFunc(sweeps, func(w curves.Sweep) bool { return w.AtEdge != nil || w.Points[0].SLO == nil }) {
+		return nil
+	}
+	return study.NoRateError(!slices.ContainsFunc(sweeps, func(w curves.Sweep) bool { return !w.Limited() }))
 }
