@@ -17,6 +17,8 @@ const (
 	calmHost = 0.5
 	// hops is how many threads a request passes at least, each of which may have to wait for a core.
 	hops = 4
+	// bucket exceeds the relative width of a histogram's bucket, by which a missed percentile may lie below its bound.
+	bucket = 0.01
 	// fastestReply is less than any host needs to pass a request and its reply between processes.
 	fastestReply = 10 * time.Microsecond
 )
@@ -56,11 +58,11 @@ func ConfounderOf(r *record.Run, b record.Bound) record.Confounder {
 		return exhausted
 	}
 	p, ok := SLOPercentile{b.Of, b.Rank}.at(r)
-	if !ok || p.AtLeast { // no delay keeps a request from being acknowledged
-		return ""
-	}
-	excessUS, clientUS := max(0, p.US-float64(b.Under)/1e3), clientDelayUS(r, p)
+	underUS := float64(b.Under) / 1e3
+	excessUS, clientUS := max(0, p.US-underUS), clientDelayUS(r, p)
 	switch {
+	case !ok, p.AtLeast, p.US < (1-bucket)*underUS: // requests went unanswered, which no delay explains
+		return ""
 	case clientUS > excessUS:
 		return record.LateClient
 	case clientUS+sharedHostDelayUS(r, p) > excessUS:

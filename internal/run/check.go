@@ -38,6 +38,7 @@ var checks = []func(*Run, context.Context, *record.Run){
 	(*Run).recordSettling,
 	(*Run).judgeSLO,
 	(*Run).judgeValidity,
+	(*Run).attributeSLO,
 	(*Run).noteSharedCore,
 	(*Run).noteMembership,
 	(*Run).noteConnectionQueue,

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"raftrig/internal/results"
 	"raftrig/internal/run/slo"
 	"raftrig/loadgen"
 	"raftrig/record"
@@ -25,4 +26,10 @@ func (r *Run) trackSLO(context.Context) (observer, error) {
 
 func (r *Run) judgeSLO(_ context.Context, run *record.Run) {
 	run.SLO = r.slo.Judge(run, r.result.Latency, r.result.Histograms.Reads(), r.result.Stalled)
+}
+
+func (r *Run) attributeSLO(_ context.Context, run *record.Run) {
+	if run.SLO != nil {
+		run.SLO = new(results.Attribute(run, *run.SLO))
+	}
 }

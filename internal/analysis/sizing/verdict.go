@@ -8,7 +8,6 @@ import (
 	"raftrig/internal/analysis/ratesearch"
 	"raftrig/internal/results"
 	"raftrig/internal/results/limit"
-	"raftrig/internal/results/signals"
 	"raftrig/record"
 )
 
@@ -72,10 +71,6 @@ func Apart(slo record.SLO, reads float64) (apart record.SLO) {
 const (
 	// fullHost is the share of a host's CPU from which the nodes batch more than they would with cores to spare.
 	fullHost = 0.8
-	// calmHost is the idle share below which the processes of one host often wait for each other.
-	calmHost = 0.5
-	// hops is how many threads a request passes at least, each of which may have to wait for a core.
-	hops = 4
 )
 
 func served(r *record.Run) bool {
@@ -109,13 +104,13 @@ func latencyIn(r *record.Run, b record.Bound) Latency {
 		floor = r.ReadFloor()
 	}
 	l := Latency{Of: b.Of, Rank: b.Rank, UnderUS: float64(b.Under) / 1e3, US: v.Median(), Bound: v.Bound, FloorUS: float64(floor) / 1e3}
-	late := !served(r) || misses(r.SLO, b)
+	late := !served(r) || exceeds(r.SLO, b)
 	switch kind := r.KindOf(b); {
 	case late && floor >= b.Under: // no host could meet it
 		l.Finding = Beyond
-	case late && (contended(r) || limit.ClientBusy(r) || hostMayExplain(r, l.US-l.UnderUS)):
+	case late && (contended(r) || results.ConfounderOf(r, b) != ""):
 		l.Finding = HostBusy
-	case late && ratesearch.Classify(r).Outcome == ratesearch.Missed:
+	case late && r.Missed():
 		l.Finding = Beyond
 	case late || len(objections(r)) > 0 || r.SLO == nil:
 		l.Finding = Invalid
@@ -129,24 +124,9 @@ func latencyIn(r *record.Run, b record.Bound) Latency {
 	return l
 }
 
-// misses takes a miss that names no bound for one of them all.
-func misses(o *record.Objective, b record.Bound) bool {
-	return o != nil && !o.Met && !o.Undecided && (o.Missed == "" || slices.Contains(strings.Split(o.Missed, ","), b.String()))
-}
-
-// hostMayExplain reports whether a miss by excessUS may be due to nodes that share a host with each other or
-// with the client. A host with CPU to spare cannot explain an overload.
-func hostMayExplain(r *record.Run, excessUS float64) bool {
-	var longestWaitS float64
-	for _, s := range observed(r, signals.StallWait) {
-		if s.Node > 0 {
-			longestWaitS = max(longestWaitS, slices.Max(append([]float64{0}, s.Values...)))
-		}
-	}
-	return slices.ContainsFunc(r.Hosts, func(h record.HostShare) bool {
-		crowded := h.Idle < calmHost || longestWaitS > 0 && hops*longestWaitS*1e6 >= excessUS
-		return len(h.Members) > 1 && (fillsHost(r) || served(r) && crowded)
-	})
+// exceeds reports whether a run did not keep a bound, whoever is to blame.
+func exceeds(o *record.Objective, b record.Bound) bool {
+	return o != nil && slices.Contains(strings.Split(o.Exceeded(), ","), b.String())
 }
 
 // latencyOver combines the runs of one load. If some meet the bound and others miss it, none is preferred.

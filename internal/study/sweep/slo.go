@@ -34,5 +34,5 @@ func noGoodRate(sweeps []curves.Sweep) error {
 	if slices.ContainsFunc(sweeps, func(w curves.Sweep) bool { return w.AtEdge != nil || w.Points[0].SLO == nil }) {
 		return nil
 	}
-	return study.NoRateError(!slices.ContainsFunc(sweeps, func(w curves.Sweep) bool { return !w.Limited() }))
+	return study.NoRateError(!slices.ContainsFunc(sweeps, func(w curves.Sweep) bool { return w.Undecided() || !w.Limited() }))
 }
