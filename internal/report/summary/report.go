@@ -138,6 +138,10 @@ func counts(w *page, r *record.Run) {
 		{"offered", fmt.Sprint(m.Offered), rate(m.Offered), "", ""},
 		{"answered", fmt.Sprint(m.OK), rate(m.OK - r.CarriedOver), share(m.OK), late},
 	}
+	if -100*r.CarriedOver > m.OK { // the window worked off a backlog, so its throughput is not of these requests alone
+		rows[1][2] = ""
+		rows = append(rows, []string{"throughput", fmt.Sprint(m.OK - r.CarriedOver), rate(m.OK - r.CarriedOver), "", "with a backlog of the warm-up"})
+	}
 	lost := func(name string, n int64, how string) {
 		row := []string{name, fmt.Sprint(n), ""}
 		if n > 0 {
