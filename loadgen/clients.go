@@ -47,7 +47,7 @@ func judgeLag(run *record.Run, c record.Client, of string, l Limits, fail func(c
 				continue
 			}
 			fail(code, share, x.limit, "%slag p%g %s is %.0f %% of latency p%g %s (limit %.0f %%): %s",
-				of, x.rank, human(lag.US), 100*share, x.rank, human(lat.US), 100*x.limit, todo)
+				of, x.rank, human(lag.US), 100*min(1, share), x.rank, human(lat.US), 100*x.limit, todo)
 		}
 	}
 }
@@ -73,7 +73,7 @@ func judgeClient(run *record.Run, c record.Client, l Limits, fail func(code stri
 	judgePauses(run, c, l, fail)
 	if share := c.Rig.AwayS / max(run.MeasuredS, 1e-9); share > l.Away {
 		fail("away", share, l.Away, "%s stalled for %s, %s of the window (limit %s), at most %s at a time: it was suspended or starved of CPU",
-			name, human(1e6*c.Rig.AwayS), percent(share), percent(l.Away), human(1e6*c.Rig.AwayLongestS))
+			name, human(1e6*c.Rig.AwayS), percent(min(1, share)), percent(l.Away), human(1e6*c.Rig.AwayLongestS))
 	}
 }
 

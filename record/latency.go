@@ -34,9 +34,9 @@ type Stages struct {
 //	           clock tells: the network, and connections that are not being read
 //	queue      from when the leader has read the request until it begins to write it
 //	disk       the leader writes it to its log, and syncs it where it is to
-//	followers  how much longer it takes until a majority has it, their disks included,
-//	           and the state machine gets it; they may write while the leader does
-//	apply      the state machine, and the way back until the answer leaves
+//	followers  how much longer it takes until a majority has it, their disks included;
+//	           they may write while the leader does
+//	apply      from the commit: the state machine, its backlog, and the answer's way out
 type Stage struct {
 	Name string  `json:"name"`
 	US   float64 `json:"us"`
