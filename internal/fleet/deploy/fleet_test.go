@@ -49,7 +49,7 @@ func TestFleet(t *testing.T) {
 	})
 	step("repaired", func(t *testing.T) {
 		r := l.succeeds(deploy())
-		says(r, "plan: 2 to add, 0 to change, 0 to destroy\n") // the node, and the policy that follows all hosts
+		says(r, "plan: 1 to add, 0 to change, 0 to destroy\n")
 		says(r, "it costs about 1.74 $ an hour")
 		says(r, "cross-zone traffic costs an extra")
 		says(r, "the fleet terminates in ")
