@@ -356,8 +356,8 @@ func loadOf(r *record.Run) load {
 }
 
 func (l *load) readSLO(r *record.Run) {
-	if o := r.Objective(); o != nil && !o.Met && !o.Undecided {
-		l.sloMissed = cmp.Or(o.Missed, o.SLO)
+	if o := r.Objective(); o != nil {
+		l.sloMissed = o.Exceeded()
 		missed, _ := record.ParseSLO(l.sloMissed)
 		for _, b := range missed.Latencies() {
 			l.sloLimit = min(cmp.Or(l.sloLimit, b.Under.Seconds()), b.Under.Seconds())

@@ -223,11 +223,7 @@ func objective(w io.Writer, o *record.Objective) {
 		return
 	}
 	if o.Undecided {
-		why := "too few requests"
-		if o.Stalled > 0 {
-			why = "the closed loop stalled"
-		}
-		fmt.Fprintf(w, "  SLO %s: %s (%s)\n", o.SLO, o.Word(), why)
+		fmt.Fprintf(w, "  SLO %s: %s (%s)\n", o.SLO, o.Word(), o.Doubt())
 		return
 	}
 	slo, _ := record.ParseSLO(o.SLO)
@@ -251,10 +247,15 @@ func objective(w io.Writer, o *record.Objective) {
 // sloPercentiles has a line of its own, because scripts match the one that begins with "SLO".
 func sloPercentiles(w io.Writer, r *record.Run) {
 	texts := results.Map(results.SLOPercentiles(r), func(s results.SLOPercentile) string {
-		if p, ok := s.Figure(r); ok {
-			return s.String() + " " + p.Text()
+		p, ok := s.Figure(r)
+		switch {
+		case !ok:
+			return s.String() + " -"
+		case p.AtMost && r.Missed(): // an upper bound alone would not show the miss
+			own := record.Percentile{US: results.OwnLatencyUS(r, s.Of, p), AtLeast: true}
+			return fmt.Sprintf("%s %s (%s without the rig)", s, p.Text(), own.Text())
 		}
-		return s.String() + " -"
+		return s.String() + " " + p.Text()
 	})
 	if texts != nil {
 		fmt.Fprintf(w, "    measured: %s\n", strings.Join(texts, ", "))
