@@ -119,5 +119,5 @@ func (c *call) checkDurability() error {
 		return nil
 	}
 	why := cmp.Or(c.word("unsupported"), "it does not offer DURABLE="+c.durable())
-	return UnsupportedError{c.Name, fmt.Sprintf("%s: use DURABLE=%s", why, strings.Join(offered, " or "))}
+	return UsageError{Err: UnsupportedError{c.Name, fmt.Sprintf("%s: use DURABLE=%s", why, strings.Join(offered, " or "))}}
 }

@@ -134,7 +134,7 @@ func (p *Product) Supports(ctx context.Context) error {
 		return err
 	}
 	if why := c.word("unsupported"); why != "" {
-		return UnsupportedError{p.Name, why}
+		return UsageError{Err: UnsupportedError{p.Name, why}}
 	}
 	return p.SupportsGeography(ctx)
 }

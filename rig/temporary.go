@@ -40,6 +40,11 @@ func (p *Product) OnCluster(ctx context.Context, s Streams, check func(temporary
 		return err
 	}
 	defer turn.close()
+	if turn != nil {
+		if err := c.Supports(ctx); err != nil { // before the build, which check may start
+			return err
+		}
+	}
 	switch err := check(turn != nil); {
 	case err != nil:
 		return err
@@ -52,9 +57,6 @@ func (p *Product) OnCluster(ctx context.Context, s Streams, check func(temporary
 func (c *call) onTemporary(turn *turn, use func(*Product, Streams) error) error {
 	if c.word("missing") != "" { // the build has said what
 		return fmt.Errorf("no %s cluster is running, and this host cannot build its server", c.Name)
-	}
-	if err := c.Supports(c.ctx); err != nil {
-		return err
 	}
 	if c.options.From(option.PrivateFleet).Has(option.TOPOLOGY) { // it cannot see the clusters outside
 		c.notef("starting a temporary %s cluster on empty data, in this command's private fleet", c.Name)

@@ -23,13 +23,13 @@ func TestOfferedDurabilities(t *testing.T) {
 	for _, declaration := range []string{"UNSUPPORTED = $(if $(filter synced,$(DURABLE)),,it always syncs)", "DURABILITIES := synced"} {
 		r.outsideMakefile(declaration+command, "")
 		r.raftrig(0, `\[-log=synced\] \[-dir\] \[/disk/node`, "mine", "up", "DATA_DIR=/disk")
-		r.raftrig(1, "n/a: .*: use DURABLE=synced$", "mine", "faults", "DURABLE=written")
+		r.raftrig(2, "n/a: .*: use DURABLE=synced$", "mine", "faults", "DURABLE=written")
 		r.raftrig(0, `\[inject\].*\[DURABLE=synced\]`, "mine", "faults", "FAULTS=random")
 	}
 	if out := r.raftrig(0, `\[inject\].*\[DURABLE=synced\]`, "mine", "faults", "UNTIMED=1"); strings.Contains(out, "SNAPSHOT_EVERY") {
 		t.Errorf("the server takes no SNAPSHOT_EVERY: %s", out)
 	}
-	r.raftrig(1, "n/a: .*: use DURABLE=synced$", "mine", "up", "DURABLE=memory")
+	r.raftrig(2, "n/a: .*: use DURABLE=synced$", "mine", "up", "DURABLE=memory")
 	r.raftrig(2, "does not take ELECTION_TIMEOUT: omit it", "mine", "up", "ELECTION_TIMEOUT=1s")
 
 	r.outsideMakefile("DURABILITIES := memory synced\nNO_TRANSFER := 1"+command, "")

@@ -117,7 +117,7 @@ func (p *Plan) prepare(ctx context.Context) error {
 		}
 		if err == nil && s.Variant != "" {
 			if s.servers, err = s.Executor.Variant(ctx, s.Variant, s.Name); err != nil {
-				err = fmt.Errorf("%s: %w", secret.Hide(s.Variant), err)
+				err = fmt.Errorf("%s: %w", s.Side(), err)
 			}
 		}
 		if ctx.Err() != nil {
