@@ -19,6 +19,9 @@ type limiter struct {
 	busy sync.WaitGroup
 }
 
+// limitable describes a stream that raftrig has created without a limit, and may give one.
+const limitable = "raftrig limits this stream when it has to"
+
 // limitEvery is the interval at which one server's usage is read.
 const limitEvery = time.Second
 

@@ -259,6 +259,12 @@ func (s *system) Reserve(ctx context.Context, c loadgen.Config) (estimate string
 		return "", nil
 	}
 	r, _, err := s.streamAt(ctx, leader.Node)
+	// ENDPOINTS may name a cluster that up has started. Its hosts cannot be watched through the client port.
+	if err == nil && r.Config.Description == limitable && r.Config.MaxBytes <= 0 {
+		if err = s.limitStream(ctx, leader.Node-1, stream, keep); err == nil {
+			r, _, err = s.streamAt(ctx, leader.Node)
+		}
+	}
 	if err != nil {
 		return "", err
 	}

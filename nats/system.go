@@ -321,12 +321,9 @@ var errNoStream = errors.New("it has no stream " + stream + " yet: init-cluster 
 // errNoJetStream is also what a server reports while it starts, and after its storage has failed.
 var errNoJetStream = errors.New("JetStream is not enabled")
 
-// lacksJetStream returns an error if the configuration leaves the client without JetStream, so that
-// waiting is of no use. failure is that of a node's status, or of a request to it.
+// lacksJetStream returns an error if a node's configuration has no JetStream, so that waiting is of
+// no use. failure is that of the node's status.
 func (s *system) lacksJetStream(ctx context.Context, node int, failure error) error {
-	if refusedWith(failure, noJetStream) {
-		return loadgen.Usagef(`JetStream is not enabled for the client's account: add "jetstream: enabled" to that account in SERVER_CONFIG`)
-	}
 	if !errors.Is(failure, errNoJetStream) {
 		return nil
 	}
@@ -636,9 +633,6 @@ func (s *system) form(ctx context.Context, did func(string)) (string, error) {
 			at := nodes[bad].Node - 1
 			e := s.ask(attempt, s.addrs[at], "$JS.API.STREAM.CREATE."+stream, config(servers[at].Tags, len(nodes)), new(struct{}))
 			cancel()
-			if lack := s.lacksJetStream(ctx, at+1, e); lack != nil {
-				return "", lack
-			}
 			if refusedWith(e, overlapping) {
 				return "", otherCount(0, want)
 			} else if refused := (*apiError)(nil); errors.As(e, &refused) && refused.Code < 500 {
@@ -672,6 +666,9 @@ func (s *system) ignoresRequests(ctx context.Context) bool {
 // config of a stream on servers with such tags.
 func config(tags []string, replicas int) map[string]any {
 	c := map[string]any{"name": stream, "subjects": []string{subject}, "num_replicas": replicas, "storage": "file"}
+	if !slices.Contains(tags, tagStock) {
+		c["description"] = limitable
+	}
 	if slices.Contains(tags, "memory") {
 		c["storage"] = "memory"
 	}
