@@ -13,8 +13,8 @@ import (
 const (
 	// fullHost is the share of a host's CPU from which a run has exhausted it.
 	fullHost = 0.8
-	// calmHost is the idle share below which the processes of one host often wait for each other.
-	calmHost = 0.5
+	// crowdedHost is the share from which a run's processes often wait for each other. The verdict judges other processes.
+	crowdedHost = 0.5
 	// hops is how many threads a request passes at least, each of which may have to wait for a core.
 	hops = 4
 	// bucket exceeds the relative width of a histogram's bucket, by which a missed percentile may lie below its bound.
@@ -63,6 +63,8 @@ func ConfounderOf(r *record.Run, b record.Bound) record.Confounder {
 	switch {
 	case !ok, p.AtLeast, p.US < (1-bucket)*underUS: // requests went unanswered, which no delay explains
 		return ""
+	case OwnLatencyUS(r, b.Of, p) >= underUS:
+		return ""
 	case clientUS > excessUS:
 		return record.LateClient
 	case clientUS+sharedHostDelayUS(r, p) > excessUS:
@@ -77,7 +79,14 @@ func OwnLatencyUS(r *record.Run, of string, p record.Percentile) float64 {
 	if Exhausted(r) != "" {
 		return floorUS
 	}
-	return max(floorUS, p.US-clientDelayUS(r, p)-sharedHostDelayUS(r, p))
+	own := func(p record.Percentile) float64 { return p.US - clientDelayUS(r, p) - sharedHostDelayUS(r, p) }
+	us := max(floorUS, own(p))
+	for _, lower := range r.KindOf(record.Bound{Of: of}).Latency.Percentiles { // the rig's share is largest in the tail
+		if lower.Rank < p.Rank {
+			us = max(us, own(lower))
+		}
+	}
+	return us
 }
 
 // Exhausted returns the part of the rig that had no CPU left, or "". The run's throughput is then
@@ -129,7 +138,7 @@ func sharedHostDelayUS(r *record.Run, p record.Percentile) float64 {
 		return 0
 	}
 	typicalUS, tailUS, known := coreWaitUS(r, p)
-	if !known && slices.ContainsFunc(r.Hosts, func(h record.HostShare) bool { return shared(h) && h.Idle < calmHost }) {
+	if !known && slices.ContainsFunc(r.Hosts, func(h record.HostShare) bool { return shared(h) && 1-h.Idle-h.Others-h.Stolen > crowdedHost }) {
 		return p.US
 	}
 	return typicalUS + tailUS

@@ -52,6 +52,8 @@ func TestOnlyTheSystemsOwnLatencyMisses(t *testing.T) {
 		"a calm host":                    {"p99<40ms", sharedRun(3e3, 62e3), ""},
 		"lag beyond the excess":          {"p99<40ms", sharedRun(3e3, 62e3, withLag(30e3)), record.LateClient},
 		"lag below the excess":           {"p99<10ms", sharedRun(3e3, 62e3, withLag(30e3)), ""},
+		"lag only in the tail":           {"p99<1ms", sharedRun(3e3, 5e3, withLag(4.5e3)), ""},
+		"other processes, tolerated":     {"p50<1ms", sharedRun(2e3, 5e3, withHost(0.1, 0.1)), ""},
 		"lag under back-pressure":        {"p99<40ms", sharedRun(3e3, 62e3, withLag(30e3), func(r *record.Run) { r.Rig.Waited = 900 }), ""},
 		"nodes that wait for cores":      {"p99<8ms", sharedRun(3e3, 11e3, crowded, withWaits(1.2, 0.003)), record.SharedHost},
 		"an outage on a crowded host":    {"p99<8ms", sharedRun(3e3, 2e6, crowded, withWaits(1.2, 0.05)), ""},
