@@ -103,7 +103,8 @@ func (s *session) check(goals []goal, quiet bool) error {
 		err = selection.CheckRelease(s.options.Text(option.SERVER_VERSION))
 	}
 	for _, g := range goals {
-		err = cmp.Or(err, option.CheckGroups(s.options.For(g.command)), option.CheckApply(s.options.For(g.command)))
+		options := s.options.For(g.command)
+		err = cmp.Or(err, option.CheckGroups(options), option.CheckApply(options), option.CheckFaults(options))
 	}
 	if err != nil {
 		return rig.UsageError{Err: err}

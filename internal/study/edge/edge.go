@@ -90,7 +90,7 @@ func (s *edgeSearch) Next(*study.Subject) (study.Job, bool) {
 	progress := fmt.Sprintf("search run %d of at most %d  ", n+1, s.most)
 	switch {
 	case s.state == nil:
-		return study.Job{Kind: edgeClosed, Load: append(study.ClosedLoop(), "SLO="), Progress: progress}, true
+		return study.Job{Kind: edgeClosed, Load: append(study.ClosedLoop(), "SLO=", "FAULTS="), Progress: progress}, true
 	case s.confirmation == nil:
 		return study.Job{Kind: edgeSearching, Load: study.OpenLoop(s.state.Next), Progress: progress}, s.state.Next > 0
 	}
