@@ -16,6 +16,11 @@ func (s *session) precheck(goals []goal, emulated bool) error {
 	if err := s.precheckSizes(goals); err != nil {
 		return err
 	}
+	if !emulated {
+		if err := s.precheckHosts(goals); err != nil {
+			return err
+		}
+	}
 	// A first goal validates itself, but it would find a wrong load only on its own cluster.
 	loads := func(i int, g goal) bool {
 		return i > 0 || option.HasOwnLoad(g.command) || slices.Contains(ownCluster, g.command)

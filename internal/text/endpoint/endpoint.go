@@ -50,6 +50,16 @@ func Parse(text string, schemes ...string) ([]string, error) {
 	return entries, nil
 }
 
+// Hosts returns the hosts of a list's entries, without scheme, port or brackets. It skips what is no address.
+func Hosts(text string) (hosts []string) {
+	for _, entry := range Split(text) {
+		if m := address.FindStringSubmatch(entry); m != nil {
+			hosts = append(hosts, strings.Trim(m[2], "[]"))
+		}
+	}
+	return hosts
+}
+
 func parseEntry(entry string, schemes []string) (string, error) {
 	bare := entry
 	if scheme, rest, ok := strings.Cut(entry, "://"); ok {
