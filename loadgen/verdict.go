@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"time"
 
+	"raftrig/internal/results/limit"
 	"raftrig/internal/results/proof"
 	"raftrig/record"
 )
@@ -240,6 +241,9 @@ func notes(run *record.Run, open bool) (notes []string) {
 // crowded says that the client itself took from servers on its host what they could have
 // used.
 func crowded(run *record.Run) []string {
+	if limit.ApplyFull(run) { // more cores would not help
+		return nil
+	}
 	for _, h := range run.Hosts {
 		servers := slices.ContainsFunc(h.Members, func(m int) bool { return m > 0 })
 		if took := run.Rig.CPUShare / float64(max(1, h.Cores)); servers && slices.Contains(h.Members, 0) && h.Cores > 0 && h.Idle < 0.1 && took > 0.25 {
