@@ -20,7 +20,7 @@ func TestWhatAPauseExcuses(t *testing.T) {
 	}
 	for word, want := range map[string]bool{"met": false, "missed": true} {
 		run := &record.Run{SLO: &record.Objective{Met: word == "met"}, Verdict: record.Verdict{Reasons: []record.Reason{{Code: "leader"}}}}
-		if err := missedRun([]study.Result{{Result: engine.Result{Run: run}}}); errors.As(err, new(study.Negative)) != want {
+		if err := judgeRuns([]study.Result{{Result: engine.Result{Run: run, Row: ladder.Row{Verdict: "INVALID leader"}}}}, byPause, nil); errors.As(err, new(study.Negative)) != want {
 			t.Errorf("%s: %v", word, err)
 		}
 	}
