@@ -38,12 +38,14 @@ func TestABOnANoisyRunner(t *testing.T) {
 	l, noisy := newLab(t), true
 	l.edit = func(_ study.Job, run *record.Run) {
 		invalidate(run, "others")
-		if noisy {
-			run.CarriedOver = run.Measured.OK * int64(len(l.made)*7%11) / 40
+		// The sides lose a quarter in alternate pairs, whichever of them the random order runs first.
+		if isB, even := run.Knobs.Idle == "patched", len(l.made)/2%2 == 0; noisy && isB == even {
+			run.CarriedOver = run.Measured.OK / 4
 		}
+		run.Knobs.Idle = "kernel"
 	}
 	ab := func(flags string) outcome { return l.raftrig("ab slow PAIRS=7 " + flags + " MODE=closed") }
-	o := ab("B=-IDLE=kernel THRESHOLD=10%").expect(exit.Invalid, `^The threshold of 10% is undecided for achieved /s; `, `^raftrig: the threshold of 10% is undecided; (about|over) \d+ pairs would `)
+	o := ab("B=-IDLE=patched THRESHOLD=10%").expect(exit.Invalid, `^The threshold of 10% is undecided for achieved /s; `, `^raftrig: the threshold of 10% is undecided; (about|over) \d+ pairs would `)
 	if progress := regexp.MustCompile(`(?m)^pair [1-7] of 7, [AB]: .* INVALID others$`); len(progress.FindAllString(o.stderr, -1)) != 14 || progress.MatchString(o.stdout) {
 		t.Errorf("progress:\n%s", o.stderr)
 	}
