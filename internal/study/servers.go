@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"raftrig/internal/option"
 	"raftrig/internal/render"
 	"raftrig/internal/results"
 	"raftrig/record"
@@ -79,11 +80,11 @@ func loadLine(subjects []*Subject) string {
 
 func sharedLoad(runs []*record.Run) (shared []string) {
 	for i, r := range runs {
-		own := r.LoadOptions("RAFT_GROUPS", "ACTIVE_GROUPS") // nodesLine has these
+		own := r.LoadOptions(option.RAFT_GROUPS.String(), option.ACTIVE_GROUPS.String()) // nodesLine has these
 		if i == 0 {
 			shared = own
 		}
-		shared = results.Where(shared, func(option string) bool { return slices.Contains(own, option) })
+		shared = results.Where(shared, func(o string) bool { return slices.Contains(own, o) })
 	}
 	return shared
 }

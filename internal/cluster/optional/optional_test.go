@@ -38,7 +38,8 @@ func TestManualListsEveryInterface(t *testing.T) {
 	}
 	_, section, _ := strings.Cut(string(text), "\n## Optional interfaces\n")
 	section, _, _ = strings.Cut(section, "\n## ")
-	all := []reflect.Type{reflect.TypeFor[loadgen.Pinner](), reflect.TypeFor[loadgen.Connector](), reflect.TypeFor[loadgen.Library](), reflect.TypeFor[loadgen.GroupRouter]()}
+	all := []reflect.Type{reflect.TypeFor[loadgen.Pinner](), reflect.TypeFor[loadgen.Connector](), reflect.TypeFor[loadgen.Library](), reflect.TypeFor[loadgen.GroupRouter](),
+		reflect.TypeFor[loadgen.LeaderlessReader]()}
 	for field := range reflect.TypeFor[Interfaces]().Fields() {
 		if all = append(all, field.Type); field.Name != field.Type.Name() {
 			t.Errorf("field %s has the type %v", field.Name, field.Type)
