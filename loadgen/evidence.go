@@ -18,14 +18,7 @@ func judgeObjective(run *record.Run, fail func(code string, value, limit float64
 			o.SLO, percent(o.Stalled))
 		return
 	}
-	k, offered := run.Knobs, run.Measured.Offered
-	rate, even := float64(offered)/run.MeasuredS, false
-	if k.Mode == Open.String() && k.RampTo == 0 && len(run.Spikes) == 0 {
-		rate, even = float64(k.Rate), k.Arrival != Poisson.String() && k.Burst <= 1
-	}
-	required := slo.RequestsOfAll(k.Reads)
-	fail("undecided", float64(offered), float64(required), "%s requires %d requests, and the window had %d: use MEASURE=%.0fs or more at this load",
-		o.SLO, required, offered, record.WindowFor(required, rate, even, k.Burst).Seconds())
+	fail("undecided", float64(run.Measured.Offered), float64(slo.RequestsOfAll(run.Knobs.Reads)), "%s", run.TooFewRequests("MEASURE"))
 }
 
 // judgeSteps rejects a run with a step that injected nothing: it would pass a fault that it

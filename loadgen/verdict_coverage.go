@@ -13,7 +13,7 @@ const (
 // judgeCoverage rejects a window that a host's counters do not describe. Other processes may have had
 // all of the time that the readings missed, so their limit applies to that time.
 func judgeCoverage(run *record.Run, l Limits, fail func(code string, value, limit float64, format string, args ...any)) {
-	const remedy = ": use a less busy host, or a longer MEASURE"
+	const remedy = ": use a less busy host, or a longer window"
 	if run.MeasuredS <= 0 || l.Others >= 1 {
 		return
 	}

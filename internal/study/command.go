@@ -81,7 +81,7 @@ func (c *Command) Execute(ctx context.Context, p *Plan) (render.Result, error) {
 		return nil, p.Check()
 	}
 	p.Progress, p.Quick, c.plan = c.Progress, c.Quick(), p
-	return c.adviseWindow(p.Execute(ctx))
+	return p.Execute(ctx)
 }
 
 // Unstarted reports whether the command has ended before it executed a plan.

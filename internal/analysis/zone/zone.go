@@ -1,6 +1,7 @@
 package zone
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -28,6 +29,8 @@ type Limits struct {
 	// TailUS is the p99 of the lowest rate, where that is already detached from its
 	// median; see Against.
 	TailUS float64 `json:"tail_us,omitempty"`
+	// WindowOption is what the advice to lengthen the runs names instead of MEASURE.
+	WindowOption string `json:"-"`
 }
 
 // DefaultLimits of the published zones.
@@ -183,14 +186,15 @@ func Judge(rate int64, rows []ladder.Row, l Limits) Point {
 	if p.P50US > 0 {
 		ratio *= max(1, l.TailUS/p.P50US)
 	}
+	windowOption := cmp.Or(l.WindowOption, "MEASURE")
 	// Who has an SLO needs no other measure of the tail.
 	p.SLO = ladder.JudgeRepeats(rows)
 	if p.SLO != nil {
-		p.judgeSLO()
+		p.judgeSLO(windowOption)
 	} else if p.P99US == 0 && p.Achieved > 0 {
 		burst, _ := strconv.Atoi(rows[0].Settings["burst"])
 		window := record.WindowFor(record.RequestsFor(99), float64(rate), rows[0].Settings["arrival"] != "poisson" && burst <= 1, burst)
-		p.Undecided = fmt.Sprintf("too few requests for p99; use MEASURE=%.0fs or more", window.Seconds())
+		p.Undecided = fmt.Sprintf("too few requests for p99; use %s=%.0fs or more", windowOption, window.Seconds())
 	} else if p.Ratio > ratio || p.Ratio == 0 {
 		p.Failures = append(p.Failures, Failure{"ratio", p.Ratio, ratio})
 	}
@@ -214,7 +218,7 @@ func Judge(rate int64, rows []ladder.Row, l Limits) Point {
 }
 
 // judgeSLO lets an unproven miss end the zone like a proven one, because the rate is not known to be good.
-func (p *Point) judgeSLO() {
+func (p *Point) judgeSLO(windowOption string) {
 	switch o := p.SLO; {
 	case o.Result == record.WordMissed:
 		p.Failures = append(p.Failures, Failure{"slo", float64(o.Missed) / float64(o.Runs), 0.5})
@@ -222,7 +226,7 @@ func (p *Point) judgeSLO() {
 	case o.Unproven > 0:
 		p.Failures = append(p.Failures, Failure{sloUnproven, float64(o.Missed+o.Unproven) / float64(o.Runs), 0.5})
 	default:
-		p.Undecided = "too few requests for the SLO; the verdict of its runs names the MEASURE to use"
+		p.Undecided = "too few requests for the SLO; the verdict of its runs names the " + windowOption + " to use"
 	}
 }
 

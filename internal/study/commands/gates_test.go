@@ -44,11 +44,11 @@ func TestSweepWithAnUndecidedRate(t *testing.T) {
 	l.edit = func(_ study.Job, run *record.Run) {
 		if judgeAs(run, "met", ""); run.Knobs.Rate == 100 {
 			judgeAs(run, record.NotDecided, "undecided")
-			run.Verdict.Reasons[0].Text = "use MEASURE=100s"
+			run.SLO.SLO = "p99.9<1s" // which requires 10,000 requests
 		}
 	}
 	const line = "sweep slow REPEATS=2 NAME=x RATES=100,500"
-	l.raftrig(line).expect(exit.Invalid, "^chart: ", "not decided at rate 100: use MEASURE=100s")
+	l.raftrig(line).expect(exit.Invalid, "^chart: ", "not decided at rate 100: .* use MEASURE=100s")
 	t.Setenv("RAFTRIG_REPLAY", "1")
 	l.raftrig(line).expect(exit.Invalid, "use MEASURE=100s")
 	for _, path := range l.records {

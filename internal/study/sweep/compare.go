@@ -128,7 +128,7 @@ func (y *comparison) Report() (render.Result, error) {
 	if len(measured) == 0 {
 		return nil, study.ErrUnreported
 	}
-	set := setOf(c.Name(), len(y.slots), measured...)
+	set := setOf(c.Name(), c.WindowOption(), len(y.slots), measured...)
 	set.Path = c.Path("results/compare", set.Started.Format("20060102T150405-")+c.Name())
 	var unknown error
 	set.Command, set.Lacks, unknown = c.Repeat()
@@ -151,7 +151,7 @@ func (y *comparison) shorter() string {
 // verdict is nil if the SLO is decided at every rate, and some product has a good one.
 func (y *comparison) verdict(set curves.Set, measured []*study.Subject) error {
 	for _, s := range measured {
-		if err := undecidedRate(y.schedule.Rates, s.Results); err != nil {
+		if err := undecidedRate(y.schedule.Rates, s.Results, y.command.WindowOption()); err != nil {
 			return fmt.Errorf("%s: %w", s.Name, err)
 		}
 	}

@@ -31,12 +31,14 @@ func resultOf(s *study.Subject, w curves.Sweep, csv string) productResult {
 }
 
 // setOf judges the runs of subjects, each of which was to make that many.
-func setOf(name string, planned int, subjects ...*study.Subject) curves.Set {
+func setOf(name, windowOption string, planned int, subjects ...*study.Subject) curves.Set {
 	var all []ladder.Ladder
 	for _, s := range subjects {
 		all = append(all, ladder.Ladder{Product: s.Product, Rows: study.Rows(s.Results)})
 	}
-	set := curves.Of(name, zone.DefaultLimits(), all...)
+	limits := zone.DefaultLimits()
+	limits.WindowOption = windowOption
+	set := curves.Of(name, limits, all...)
 	set.Planned = planned
 	return set.WithRecords(func(row ladder.Row) *record.Run { return subjectOf(subjects, row.Product).RecordOf(row) })
 }

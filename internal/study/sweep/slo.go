@@ -12,17 +12,15 @@ import (
 
 // undecidedRate returns an error for the lowest rate that was too short for its SLO in every
 // run. That rate needs the longest window.
-func undecidedRate(rates []int64, results []study.Result) error {
+func undecidedRate(rates []int64, results []study.Result, windowOption string) error {
 	for _, rate := range slices.Sorted(slices.Values(rates)) {
 		runs := slices.DeleteFunc(slices.Clone(results), func(r study.Result) bool { return r.Row.Offered != rate })
 		if len(runs) == 0 || slices.ContainsFunc(runs, func(r study.Result) bool { return r.Row.SLO != record.NotDecided || r.Row.Confounder() != "" }) {
 			continue
 		}
-		remedy := "use a longer MEASURE" // the records may be gone
-		if run := runs[0].Run; run != nil {
-			if i := slices.IndexFunc(run.Verdict.Reasons, func(r record.Reason) bool { return r.Code == "undecided" }); i >= 0 {
-				remedy = run.Verdict.Reasons[i].Text
-			}
+		remedy := "use a longer " + windowOption // the records may be gone
+		if run := runs[0].Run; run != nil && run.Verdict.Has("undecided") {
+			remedy = run.TooFewRequests(windowOption)
 		}
 		return study.Unproven(fmt.Sprintf("the SLO is not decided at rate %s: %s", ladder.FormatRate(rate), remedy))
 	}

@@ -98,7 +98,7 @@ func (s *rateSweep) Report() (render.Result, error) {
 	if s.Subject.Results == nil || s.Subject.Changed() {
 		return nil, nil
 	}
-	set := setOf(s.Name, s.Repeats*len(s.Rates), s.Subject)
+	set := setOf(s.Name, option.MEASURE.String(), s.Repeats*len(s.Rates), s.Subject)
 	r := sweepResult{productResult: resultOf(s.Subject, set.Sweeps[0], s.CSV()), Answer: set.Answer(), Seed: s.Seed, Quick: s.note}
 	r.RateSLO = s.judgeFloor(set.Sweeps[0].Zone, r.Runs)
 	undrawn := set.Draw(s.Chart())
@@ -110,7 +110,7 @@ func (s *rateSweep) Report() (render.Result, error) {
 	if s.Subject.Problems != nil || undrawn != nil { // a failure decides the exit status
 		return result, undrawn
 	}
-	return result, cmp.Or(undecidedRate(s.Rates, s.Subject.Results), noGoodRate(set.Sweeps), study.FloorError(r.RateSLO))
+	return result, cmp.Or(undecidedRate(s.Rates, s.Subject.Results, option.MEASURE.String()), noGoodRate(set.Sweeps), study.FloorError(r.RateSLO))
 }
 
 // sweepResult is the result of sweep.
