@@ -84,6 +84,9 @@ func (p *Plan) Run(ctx context.Context) error {
 		return p.checkStored(ctx)
 	}
 	if s != nil {
+		if err := p.checkEmulator(); err != nil {
+			return err
+		}
 		if err := p.checkResumed(ctx); err != nil {
 			return err
 		}

@@ -44,9 +44,6 @@ func (e *Engine) Settings(servers bool) []string {
 				v, _ := option.ParseVar(requested)
 				set(v.Name, v.Value)
 			}
-			if c.Model > 0 {
-				values["emulator"] = fmt.Sprint("model ", c.Model)
-			}
 			continue
 		}
 		if option.Lookup(v.Name) == nil && !stored(v.Name) { // the user's own, which may be a secret
