@@ -114,7 +114,9 @@ func diskUsage(r *record.Run, n record.Node) Usage {
 		if r.Conditions.Disk == nil || r.DiskUncounted() != "" {
 			return Usage{IOPS: float64(d.Count) / e.Seconds}
 		}
-		return Usage{IOPS: float64(d.IOs) / e.Seconds, Disk: float64(d.Bytes) / e.Seconds}
+		// The emulator counts the journal's operations but not its bytes. Each operation writes at least a page.
+		const pageBytes = 4096
+		return Usage{IOPS: float64(d.IOs) / e.Seconds, Disk: float64(max(d.Bytes, pageBytes*d.IOs)) / e.Seconds}
 	case n.Cost == nil || n.Cost.WrittenBytes == 0 || r.CostSpanS(n.ID) <= 0:
 		return Usage{}
 	}
