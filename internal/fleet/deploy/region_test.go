@@ -40,6 +40,10 @@ func TestRegionOfAFleet(t *testing.T) {
 	if got := regions("AWS_REGION=us-east-2", &existing); got != "TF_VAR_region=us-west-2" {
 		t.Errorf("an existing fleet gets %q", got)
 	}
+	existing.Resources[0].Instances[0].Attributes.ARN = "arn:aws:iam::123456789012:role/raftrig-1"
+	if got := regions("", &existing); got != "TF_VAR_profile_region=eu-west-1" {
+		t.Errorf("a fleet that has only its role gets %q", got)
+	}
 }
 
 func TestFleetKeepsItsZones(t *testing.T) {

@@ -98,7 +98,7 @@ func (st *state) variables() map[string]string {
 
 // terraformEnv passes the fleet's values in the environment, where they override only defaults.
 func (r *Rig) terraformEnv(st *state) (env []string) {
-	if region := r.profileRegion(); region != "" && st.made() == 0 {
+	if region := r.profileRegion(); region != "" && st.location().Region == "" { // IAM resources have none
 		env = append(env, "TF_VAR_profile_region="+region)
 	}
 	for name, value := range st.variables() {
