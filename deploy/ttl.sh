@@ -55,19 +55,33 @@ give() {
     mv -f "$new" "$STATE/ends"
 }
 
-# away prints the sums of the records here that were not brought home.
+# away prints a line for each record here that was not brought home, and for each run whose
+# records are unknown. It fails if it cannot tell.
 away() {
-  local root='' home=/dev/null
-  if [ -e "$STATE/used" ]; then read -r _ _ root <"$STATE/used" || true; fi
-  if [ -n "$root" ]; then
+  local all root home
+  find "$STATE/" -name 'unlisted.*' || return
+  all=$(roots | sort -u) || return
+  while IFS= read -r root; do
+    if [ -z "$root" ]; then continue; fi
+    home=/dev/null
     if [ -e "$root/run/home" ]; then home=$root/run/home; fi
-    records "$root" | cut -c 1-64 | { grep -vxF -f "$home" || [ $? = 1 ]; }
-  fi
+    records "$root" | cut -c 1-64 | { grep -vxF -f "$home" || [ $? = 1 ]; } || return
+  done <<<"$all"
+}
+
+# roots prints each folder (REMOTE_DIR) in which raftrig has ever been used here.
+roots() {
+  local file root=''
+  if [ -e "$STATE/used" ]; then read -r _ _ root <"$STATE/used" || true; fi
+  echo "$root"
+  for file in "$STATE"/root.*; do
+    if [ -e "$file" ]; then grep . "$file" || return; fi
+  done
 }
 
 # records ROOT prints the sums of the files in results/, and of those that runs wrote elsewhere.
 records() {
-  if [ -d "$1/results" ]; then find "$1/results" -type f -exec sha256sum {} + || return; fi
+  if [ -d "$1/results" ]; then find "$1/results/" -type f -exec sha256sum {} + || return; fi
   if [ -e "$1/run/written" ]; then cat "$1/run/written"; fi
 }
 

@@ -82,4 +82,33 @@ func TestFilesOutsideResultsAreMarked(t *testing.T) {
 	if text, err := os.ReadFile(filepath.Join(root, writtenFile)); err != nil || string(text) != fmt.Sprintf("%x\n", sha256.Sum256([]byte("a\n"))) {
 		t.Errorf("written: %q, %v", text, err)
 	}
+	markers := func() int {
+		found, _ := filepath.Glob(filepath.Join(os.Getenv(stateEnv), "unlisted.*"))
+		return len(found)
+	}
+	if n := markers(); n != 0 {
+		t.Errorf("%d markers are left of a run whose files are listed", n)
+	}
+	var stderr strings.Builder
+	req.Command.Argv[2], req.Stderr = script+" && rm run/written && mkdir run/written", &stderr
+	if _, err := h.Do(t.Context(), req); err != nil || markers() != 1 || !strings.Contains(stderr.String(), "instead of terminating") {
+		t.Errorf("a run whose files cannot be listed leaves %d markers: %v: %s", markers(), err, &stderr)
+	}
+}
+
+func TestEveryRootIsRegistered(t *testing.T) {
+	state := t.TempDir()
+	t.Setenv(stateEnv, state)
+	for _, root := range []string{"/a", "/b", "/a"} {
+		used(root)
+	}
+	found, _ := filepath.Glob(filepath.Join(state, "root.*"))
+	var roots string
+	for _, file := range found {
+		text, _ := os.ReadFile(file)
+		roots += string(text)
+	}
+	if roots != "/a\n/b\n" && roots != "/b\n/a\n" {
+		t.Errorf("roots: %q", roots)
+	}
 }

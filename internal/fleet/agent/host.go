@@ -47,12 +47,7 @@ func (l *Host) Do(ctx context.Context, req wire.Request) (r wire.Reply, err erro
 	case "exited":
 		err = l.Exited(ctx, req.Node)
 	case "run":
-		if len(req.Paths) > 0 {
-			defer markWriting(l.Root)()
-			req.Stdout, req.Stderr = lossy{req.Stdout}, lossy{req.Stderr}
-		}
-		err = l.Run(ctx, req, &r)
-		_ = markWritten(l.Root, req.Paths, r.Started) // a failure costs no run, whose caller usually fetches the files at once
+		err = l.runGuarded(ctx, req, &r)
 	case "hold":
 		r.Met, err = l.Hold(ctx, req)
 	case "lease":
@@ -71,4 +66,21 @@ func (l *Host) Do(ctx context.Context, req wire.Request) (r wire.Reply, err erro
 		err = fmt.Errorf("agent: unknown command %q", req.Verb)
 	}
 	return r, err
+}
+
+// runGuarded runs a command, and keeps the files that it writes from being lost with the caller or the host.
+func (l *Host) runGuarded(ctx context.Context, req wire.Request, r *wire.Reply) error {
+	list, err := guardRecords(l.Root, req.Paths)
+	if err != nil {
+		return fmt.Errorf("this host could terminate with the run's records: %w", err)
+	}
+	if len(req.Paths) > 0 {
+		defer markWriting(l.Root)()
+		req.Stdout, req.Stderr = lossy{req.Stdout}, lossy{req.Stderr}
+	}
+	err = l.Run(ctx, req, r)
+	if err := list(r.Started); err != nil { // it costs no run, whose caller usually fetches the files at once
+		fmt.Fprintf(req.Stderr, "fleet: cannot list the run's files, so this host will stop after its TTL instead of terminating: %v\n", err)
+	}
+	return err
 }

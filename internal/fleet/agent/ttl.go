@@ -3,6 +3,7 @@ package agent
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
@@ -66,9 +67,21 @@ func used(root string) {
 			return err
 		})
 	}
-	if err != nil { // a full disk ends no call
+	if err = errors.Join(err, register(dir, root)); err != nil { // a full disk ends no call
 		fmt.Fprintf(os.Stderr, "fleet: this host may terminate while in use: %v\n", err)
 	}
+}
+
+// register adds root to the folders in which ttl.sh looks for records. Each has its own file, because agents run concurrently.
+func register(dir, root string) error {
+	file := filepath.Join(dir, fmt.Sprintf("root.%x", sha256.Sum256([]byte(root))))
+	if text, _ := os.ReadFile(file); string(text) == root+"\n" {
+		return nil
+	}
+	return files.Replace(file, 0o644, func(w io.Writer) error {
+		_, err := fmt.Fprintln(w, root)
+		return err
+	})
 }
 
 // Every runs f after a first wait, and then each useEvery, until the end.
@@ -92,12 +105,40 @@ func markHome(root string, sums []string) error {
 	return appendSums(filepath.Join(root, HomeFile), sums)
 }
 
-// markWritten keeps a host with a TTL from terminating before a run's files outside results/ are fetched.
-func markWritten(root string, paths []string, since time.Time) error {
-	if _, hasTTL := ttlDir(); !hasTTL || since.IsZero() {
-		return nil
+// guardRecords keeps a host with a TTL from terminating before the files that a run will write below paths
+// are fetched. Until list has named those outside results/, a marker tells ttl.sh that they are unknown.
+// It is created first, so that neither a full disk nor the agent's death can hide them.
+func guardRecords(root string, paths []string) (list func(since time.Time) error, err error) {
+	nothing := func(time.Time) error { return nil }
+	dir, hasTTL := ttlDir()
+	if !hasTTL || len(paths) == 0 {
+		return nothing, nil
+	}
+	if err := register(dir, root); err != nil {
+		return nil, err
 	}
 	paths = slices.DeleteFunc(slices.Clone(paths), func(p string) bool { return strings.HasPrefix(filepath.Clean(p)+"/", "results/") })
+	if len(paths) == 0 {
+		return nothing, nil
+	}
+	marker, err := os.CreateTemp(dir, "unlisted.")
+	if err != nil {
+		return nil, err
+	}
+	marker.Close()
+	return func(since time.Time) error {
+		if err := markWritten(root, paths, since); err != nil {
+			return err
+		}
+		return os.Remove(marker.Name())
+	}, nil
+}
+
+// markWritten keeps the sums of the files that a run has written since its start, which is zero if it never began.
+func markWritten(root string, paths []string, since time.Time) error {
+	if since.IsZero() {
+		return nil
+	}
 	written, err := files.List(root, paths, since)
 	var sums []string
 	for _, f := range written {

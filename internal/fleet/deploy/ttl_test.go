@@ -131,6 +131,7 @@ func TestTTLKeepsRecords(t *testing.T) {
 		h := newTTLHost(t)
 		put(t, h.path("state/ends"), "1 "+boot+" 1\n")
 		put(t, h.path("state/used"), "0 "+boot+" "+h.path("raftrig")+"\n")
+		put(t, h.path("state/root.last"), h.path("raftrig")+"\n")
 		return h
 	}
 	if said := over(t).watch(); said != "terminated\n" {
@@ -159,6 +160,14 @@ func TestTTLKeepsRecords(t *testing.T) {
 		t.Errorf("a host with a record outside results/ says %q", said)
 	}
 	put(t, h.path("raftrig/run/written"), "")
+	for name, text := range map[string]string{"root.earlier": "ROOT\n", "root.empty": "", "unlisted.1": ""} {
+		h := over(t)
+		put(t, h.path("an earlier root/results/a.json"), "a")
+		put(t, h.path("state/"+name), strings.ReplaceAll(text, "ROOT", h.path("an earlier root")))
+		if said := h.watch(); !strings.HasPrefix(said, "its time is over, but ") {
+			t.Errorf("a host with %s says %q", name, said)
+		}
+	}
 	// What cannot be read is not at home.
 	put(t, h.path("bin/sha256sum"), "#!/bin/sh\nexit 1\n")
 	if said := h.watch(); !strings.HasPrefix(said, "its time is over, but ") {
