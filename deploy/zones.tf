@@ -6,7 +6,7 @@ locals {
   available = sort([for zone in data.aws_availability_zones.available.names : zone if can(regex("^${local.region}[a-z]$", zone))])
   suitable  = sort(setintersection(local.available, data.aws_ec2_instance_type_offerings.zones.locations, data.aws_ec2_instance_type_offerings.client.locations))
 
-  # Zones that lack a type come last, and hosts.tf reports one that would get a host.
+  # Zones that lack a type come last. hosts.tf checks only the nodes' type; EC2 refuses a client at its launch.
   zones = var.node_azs != null ? var.node_azs : slice(distinct(concat(local.suitable, local.available)), 0, 3)
 }
 

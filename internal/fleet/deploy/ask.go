@@ -40,6 +40,9 @@ func (r *Rig) ask(ctx context.Context, question string) (string, error) {
 	}
 }
 
+// lossQuestion follows the summary of a plan that has losses.
+const lossQuestion = "these hosts' processes and data will be lost. Continue?"
+
 // agree asks, and gives an error unless the answer is yes.
 func (r *Rig) agree(ctx context.Context, question string) error {
 	if r.Yes {

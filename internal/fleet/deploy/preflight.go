@@ -59,7 +59,7 @@ func (r *Rig) approve(ctx context.Context, p *plan, file string, h *hosts, key s
 	case found.broken && (r.Yes || !r.interactive()):
 		err = errors.New("a server fails to build or to run: fix that, or run raftrig deploy on a terminal and without YES=1 to deploy without it")
 	case len(p.losses()) > 0:
-		err = r.agree(ctx, "these hosts' processes and data will be lost. Continue?")
+		err = r.agree(ctx, lossQuestion)
 	case len(h.list) > 0 && !found.broken:
 	case found.unfit || found.broken:
 		err = r.agree(ctx, "deploy without these servers?")

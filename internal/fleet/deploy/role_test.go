@@ -65,3 +65,38 @@ func TestDeniedRoleIsRecognized(t *testing.T) {
 		}
 	}
 }
+
+func TestPlanWithoutRoleNeedsApproval(t *testing.T) {
+	const stateWith = `{"version": 4, "resources": [{"mode": "managed", "type": "aws_instance", "instances": [{"index_key": "node2", "attributes": {"id": %q}}]}]}`
+	for _, c := range []struct {
+		name, idAfter, answer string
+		asks, applies         bool
+	}{
+		{"already replaced", "i-new", "", false, true},
+		{"approved", "i-old", "yes\n", true, true},
+		{"declined", "i-old", "no\n", true, false},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			d := newDesk(t)
+			put(t, d.path("mine/terraform.tfstate"), fmt.Sprintf(stateWith, "i-old"))
+			put(t, d.path("state"), fmt.Sprintf(stateWith, c.idAfter))
+			put(t, d.path("path/terraform"), `#!/bin/sh
+case $* in
+plan*-replace=*) echo '{"type":"planned_change","change":{"resource":{"resource_type":"aws_instance","resource_key":"node2"},"action":"replace"}}' ;;
+apply*first)
+  cp "$DESK/state" terraform.tfstate
+  echo '{"type":"diagnostic","diagnostic":{"severity":"error","summary":"creating IAM Role (r): operation error IAM: CreateRole, api error AccessDenied: no"}}'
+  exit 1 ;;
+apply*) echo yes >"$DESK/applied" ;;
+esac
+`)
+			r := d.rig(Settings{Dir: d.path("mine"), CIDR: "192.0.2.7", Replace: "node2"})
+			r.Yes, r.Stdin = false, strings.NewReader(c.answer)
+			err := r.create(t.Context(), "first", "key")
+			asked := strings.Contains(d.out.String(), "it replaces node2\n"+lossQuestion)
+			if applied := d.read("applied") != ""; asked != c.asks || applied != c.applies || (err == nil) != c.applies {
+				t.Errorf("asked %t, applied %t: %v\n%s", asked, applied, err, &d.out)
+			}
+		})
+	}
+}
