@@ -189,13 +189,15 @@ func Main() {
 	if status := exitStatus(0); errors.As(err, &status) {
 		os.Exit(int(status))
 	}
-	if err == context.Canceled {
+	interrupted := ctx.Err() != nil
+	if err == context.Canceled { // also if only the command of alone got the signal
+		interrupted = true
 		err = errors.New("interrupted")
 	}
 	for _, line := range describe(err) {
 		fmt.Fprintln(record.Printable(os.Stderr), terminal.Error("fleet", line))
 	}
-	if ctx.Err() != nil {
+	if interrupted {
 		os.Exit(exit.Interrupted)
 	}
 	if errors.As(err, new(exit.UsageError)) && !hosterror.Is(err) {

@@ -27,7 +27,7 @@ import (
 const AloneEnv = "run/.env"
 
 // aloneDisk is the default size of each node's own disk, which is in memory as far as it is
-// full. NATS wants a third more than the 1 GiB of its stream.
+// full.
 const aloneDisk = "1536m"
 
 // Alone is a command with a fleet of network namespaces to itself, and with processes,
@@ -69,25 +69,26 @@ func (a *Alone) Run(ctx context.Context) (status int, err error) {
 	}
 	// The first process ignores signals until it handles them, and has nothing to clean up until the command runs.
 	started := context.AfterFunc(ctx, func() { _ = cmd.Process.Kill() })
-	why, _ := io.ReadAll(said)
+	first, _ := io.ReadAll(io.LimitReader(said, int64(len(running))))
 	killed := !started()
 	go report(got, cmd.Process.Signal)
 	_ = cmd.Wait() // its state says all
-	switch status = cmd.ProcessState.ExitCode(); {
-	case killed, ctx.Err() != nil && string(why) != running, status == diedOfInterrupt:
+	rest, _ := io.ReadAll(said)
+	switch why := string(first) + string(rest); {
+	case killed, ctx.Err() != nil && why != running, why == running+diedOfInterrupt:
 		return 0, context.Canceled
-	case string(why) != running:
-		return 0, errors.New(cmp.Or(string(why), "the first process of the namespaces exited unexpectedly"))
+	case why != running:
+		return 0, errors.New(cmp.Or(why, "the first process of the namespaces exited unexpectedly"))
 	}
-	return status, nil
+	return cmd.ProcessState.ExitCode(), nil
 }
 
 const (
 	// running is what the first process says once the command runs. Otherwise it says why not.
 	running = "running"
-	// diedOfInterrupt is its status if SIGINT killed the command, which then has said nothing.
-	// No command of raftrig has that status, and no signal leads to it.
-	diedOfInterrupt = 254
+	// diedOfInterrupt follows if SIGINT killed the command, which then has said nothing.
+	// An exit status cannot report that, because the command may use any.
+	diedOfInterrupt = ", interrupted"
 )
 
 // InNamespaces runs a command with a network, mounts and processes that end with it, and
@@ -153,7 +154,6 @@ func AloneInside(text string) {
 	signal.Stop(early)
 	go passOn(catch(interruptReport), cmd.Process.Signal)
 	fmt.Fprint(say, running)
-	say.Close()
 	// Orphans become this process's children.
 	for {
 		var ws unix.WaitStatus
@@ -162,9 +162,10 @@ func AloneInside(text string) {
 		case err == unix.EINTR || pid != cmd.Process.Pid && err == nil:
 		case err != nil:
 			os.Exit(1)
-		case ws.Signaled() && ws.Signal() == unix.SIGINT:
-			os.Exit(diedOfInterrupt)
 		case ws.Signaled():
+			if ws.Signal() == unix.SIGINT {
+				fmt.Fprint(say, diedOfInterrupt)
+			}
 			os.Exit(128 + int(ws.Signal()))
 		default:
 			os.Exit(ws.ExitStatus())
