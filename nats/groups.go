@@ -135,7 +135,7 @@ func (s *system) formGroups(ctx context.Context, want streams, did func(string))
 			err = errors.New(cluster.Leaderless(nodes))
 		case errors.Is(err, errNoStream):
 			at := slices.IndexFunc(nodes, func(n loadgen.NodeStatus) bool { return n.Err != nil })
-			e := s.createMissing(ctx, want, at, servers, &created)
+			e := s.createMissing(ctx, want, at, servers, nodes, &created)
 			if refusedWith(e, overlapping) {
 				return "", otherCount(0, want)
 			} else if refused := (*apiError)(nil); errors.As(e, &refused) && (refused.Code < 500 && refused.final() || noRoom(e)) {
@@ -153,28 +153,37 @@ func (s *system) formGroups(ctx context.Context, want streams, did func(string))
 }
 
 // createMissing sends its requests to the server with that index.
-func (s *system) createMissing(ctx context.Context, all streams, at int, servers []server, created *atomic.Int64) error {
+func (s *system) createMissing(ctx context.Context, all streams, at int, servers []server, nodes []loadgen.NodeStatus, created *atomic.Int64) error {
 	missing := make([]bool, all)
 	for group := range missing {
 		missing[group] = !slices.ContainsFunc(servers, func(x server) bool { return group < len(x.listed) && x.listed[group] })
 	}
-	create := func(group int, limit time.Duration) error {
-		attempt, cancel := context.WithTimeout(ctx, limit)
+	first := slices.Index(missing, true)
+	if first < 0 {
+		return nil
+	}
+	brief, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	limit, err := s.limitOfEach(brief, all, at, servers, nodes)
+	if err != nil {
+		return err
+	}
+	create := func(group int, timeout time.Duration) error {
+		attempt, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()
 		var says struct {
 			Created bool `json:"did_create"`
 		}
-		err := s.ask(attempt, s.addrs[at], "$JS.API.STREAM.CREATE."+all.name(group), all.config(group, servers[at].Tags, len(servers)), &says)
+		err := s.ask(attempt, s.addrs[at], "$JS.API.STREAM.CREATE."+all.name(group), withLimit(all.config(group, servers[at].Tags, len(servers)), limit), &says)
+		if refusedWith(err, nameInUse) {
+			return nil
+		}
 		if says.Created {
 			created.Add(1)
 		}
 		return err
 	}
 	// One goes first: servers without a meta leader drop it, and those with other streams refuse it.
-	first := slices.Index(missing, true)
-	if first < 0 {
-		return nil
-	}
 	if err := create(first, time.Second); err != nil {
 		return fmt.Errorf("stream %s: %w", all.name(first), err)
 	}

@@ -139,6 +139,10 @@ func (s *system) Hash(node int) (hash, position uint64) {
 // large a message is from there on. Runs come one after the other, and so do their writes.
 func (t *talk) span(stream, subject string, first uint64) (from, to uint64, size int, err error) {
 	var says struct {
+		Config struct {
+			MaxBytes    float64 `json:"max_bytes"`
+			MaxMessages int64   `json:"max_msgs"`
+		} `json:"config"`
 		State struct {
 			First uint64 `json:"first_seq"`
 			Last  uint64 `json:"last_seq"`
@@ -170,7 +174,13 @@ func (t *talk) span(stream, subject string, first uint64) (from, to uint64, size
 		return true
 	})
 	if i == 0 && state.First > 1 && err == nil {
-		err = fmt.Errorf("the stream discarded the run's first messages, for lack of room or for a later preload (%w)", errors.ErrUnsupported)
+		why := "for a later preload"
+		if c := says.Config; c.MaxBytes > 0 && c.MaxMessages > 0 {
+			why = fmt.Sprintf("at its limit of %s or %d messages, or %s", mebibytes(c.MaxBytes), c.MaxMessages, why)
+		} else if c.MaxBytes > 0 {
+			why = fmt.Sprintf("at its limit of %s, or %s", mebibytes(c.MaxBytes), why)
+		}
+		err = fmt.Errorf("the stream discarded the run's first messages, %s (%w)", why, errors.ErrUnsupported)
 	}
 	return state.First + uint64(i), state.Last, size, err
 }

@@ -133,11 +133,15 @@ func TestOutcomes(t *testing.T) {
 	}
 
 	// A full stream lets its oldest messages go, and they still count.
-	if err := errors.Join(c.Sys.(*system).purge(t.Context()), c.Sys.(*system).limitStream(t.Context(), 0, stream, 1000)); err != nil {
+	full, limit, err := c.Sys.(*system).limitOf(t.Context(), 0, stream)
+	if err != nil || limit <= 0 {
+		t.Fatalf("the stream was created with a limit of %d: %v", limit, err)
+	}
+	if err := new(access).ask(t.Context(), c.Sys.(*system).addrs[0], "$JS.API.STREAM.UPDATE."+stream, withLimit(full, 1000), &says); err != nil {
 		t.Fatal(err)
 	}
 	status, stdout, stderr = c.Client("verify", "-out", load())
-	if status != 0 || !strings.Contains(stdout, "discarded the run's first messages") {
+	if status != 0 || !strings.Contains(stdout, "discarded the run's first messages, at its limit of") {
 		t.Errorf("exit status %d: %s%s", status, stdout, stderr)
 	}
 }

@@ -36,6 +36,7 @@ const (
 	noMetaLeader = 10008
 	serverFull   = 10023
 	noJetStream  = 10039
+	nameInUse    = 10058 // by a stream with other settings, such as the limit of an earlier attempt
 	noStream     = 10059
 	overlapping  = 10065
 	notClustered = 10074
@@ -244,8 +245,10 @@ func noRoom(err error) bool {
 // Reserve implements loadgen.Reserver. A full stream discards its oldest messages, so only
 // one that is too large for the account limits a run.
 func (s *system) Reserve(ctx context.Context, c loadgen.Config) (estimate string, err error) {
-	if c.Client == 0 && s.pages != nil && !s.existing.Load() {
-		s.limiter.start(s)
+	if all := s.streams(); c.Client == 0 && all >= spareParts {
+		if err := s.lendSpare(ctx, all, c.ActiveGroups); err != nil { // the limits are still safe
+			return fmt.Sprintf("warning: the active streams may discard messages early, because their limits could not be set: %v", err), nil
+		}
 	}
 	if !c.Foreign {
 		return "", nil
@@ -259,12 +262,6 @@ func (s *system) Reserve(ctx context.Context, c loadgen.Config) (estimate string
 		return "", nil
 	}
 	r, _, err := s.streamAt(ctx, leader.Node)
-	// ENDPOINTS may name a cluster that up has started. Its hosts cannot be watched through the client port.
-	if err == nil && r.Config.Description == limitable && r.Config.MaxBytes <= 0 {
-		if err = s.limitStream(ctx, leader.Node-1, stream, keep); err == nil {
-			r, _, err = s.streamAt(ctx, leader.Node)
-		}
-	}
 	if err != nil {
 		return "", err
 	}

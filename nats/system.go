@@ -40,8 +40,7 @@ const (
 	defaultMonitor = 8222
 	// maxReplicas of a stream.
 	maxReplicas = 5
-	// keep is the most that the stream of an existing cluster holds, and the least to which a limiter
-	// holds the streams of raftrig's own, in bytes. A full stream discards its oldest messages.
+	// keep is the most that the stream of an existing cluster holds, in bytes. A full stream discards its oldest messages.
 	keep = 1 << 30
 	// tag marks the servers that raftrig starts, and tagStock those with the stock profile.
 	tag      = "raftrig"
@@ -165,7 +164,6 @@ type system struct {
 	count    atomic.Int64          // of the streams, as a node last reported it; 0 before
 	readings []atomic.Pointer[groupReading]
 	relief   relief
-	limiter  limiter
 	observer *observer
 }
 
@@ -188,7 +186,6 @@ func (s *system) Dial(w loadgen.Wiring) (loadgen.Client, error) {
 
 // Close implements loadgen.System.
 func (s *system) Close() error {
-	s.limiter.close()
 	err := s.finishRelief()
 	s.observer.close()
 	for i := range s.kept {
@@ -212,6 +209,8 @@ type server struct {
 	stream   replica
 	listed   []bool // of several streams, those that it has
 	fetching bool   // it has received a snapshot, and is fetching the messages
+
+	JetStream struct{ Config capacity } `json:"jetstream"`
 }
 
 // jsz is the page of a server's streams.
@@ -480,7 +479,7 @@ func describe(n *loadgen.NodeStatus, x *server, js *jsz, custom bool) {
 		"GOMAXPROCS": strconv.Itoa(x.Procs), "storage": r.Config.Storage, "sync_interval": sync,
 		"num_replicas": strconv.Itoa(r.Config.Replicas), record.ElectionTimeout: electionTimeout, record.Profile: record.Tuned,
 	}
-	if n.Foreign || slices.Contains(x.Tags, tagStock) { // otherwise a limiter may change it during a series of runs
+	if n.Foreign || slices.Contains(x.Tags, tagStock) { // otherwise it follows the free space, which must not split a series of runs
 		n.Settings["max_bytes"] = strconv.FormatInt(r.Config.MaxBytes, 10)
 	}
 	if n.Foreign {
@@ -631,11 +630,14 @@ func (s *system) form(ctx context.Context, did func(string)) (string, error) {
 		default: // without an answer the servers have no leader among themselves yet
 			attempt, cancel := context.WithTimeout(ctx, time.Second)
 			at := nodes[bad].Node - 1
-			e := s.ask(attempt, s.addrs[at], "$JS.API.STREAM.CREATE."+stream, config(servers[at].Tags, len(nodes)), new(struct{}))
+			limit, e := s.limitOfEach(attempt, want, at, servers, nodes)
+			if e == nil {
+				e = s.ask(attempt, s.addrs[at], "$JS.API.STREAM.CREATE."+stream, withLimit(config(servers[at].Tags, len(nodes)), limit), new(struct{}))
+			}
 			cancel()
 			if refusedWith(e, overlapping) {
 				return "", otherCount(0, want)
-			} else if refused := (*apiError)(nil); errors.As(e, &refused) && refused.Code < 500 {
+			} else if refused := (*apiError)(nil); errors.As(e, &refused) && refused.Code < 500 && refused.ErrCode != nameInUse {
 				err = fmt.Errorf("stream %s: %w", stream, refused)
 				if refused.final() {
 					return "", err
@@ -665,12 +667,12 @@ func (s *system) ignoresRequests(ctx context.Context) bool {
 
 // config of a stream on servers with such tags.
 func config(tags []string, replicas int) map[string]any {
-	c := map[string]any{"name": stream, "subjects": []string{subject}, "num_replicas": replicas, "storage": "file"}
-	if !slices.Contains(tags, tagStock) {
-		c["description"] = limitable
-	}
+	return map[string]any{"name": stream, "subjects": []string{subject}, "num_replicas": replicas, "storage": storageOf(tags)}
+}
+
+func storageOf(tags []string) string {
 	if slices.Contains(tags, "memory") {
-		c["storage"] = "memory"
+		return "memory"
 	}
-	return c
+	return "file"
 }
