@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"raftrig/internal/dev/pairs"
+	"raftrig/internal/system/capability"
 	"raftrig/internal/system/exit"
 )
 
@@ -26,6 +27,8 @@ type pairCommand struct {
 	refuses pairs.Set
 	// conflict is a further pair that it refuses.
 	conflict pairs.Set
+	// local is set if it runs on this host, whatever fleet .env describes.
+	local bool
 	// ends is set if it is short enough to finish. Any other is interrupted once a record shows every feature.
 	ends bool
 	// late are features that only its last runs show. TestPairs of internal/study/commands covers those.
@@ -55,6 +58,8 @@ var pairCommands = map[string]pairCommand{
 		refuses: pairs.Set{pairs.Repeats, pairs.Groups, pairs.Faults, pairs.Existing}},
 	"reproduce": {line: "reproduce PRODUCTS=PRODUCT ONLY=sweep SCALE=0.001 POINTS=2 WARMUP=0s MEASURE=1s",
 		refuses: pairs.Set{pairs.Repeats, pairs.Groups, pairs.Apply, pairs.Faults, pairs.Existing}},
+	"power": {line: "PRODUCT power ROUNDS=1", local: true,
+		refuses: pairs.Set{pairs.Repeats, pairs.SLO, pairs.Groups, pairs.Zones, pairs.Disk, pairs.Faults, pairs.Existing}},
 	"demo": {line: "demo" + pairWindow, refuses: pairs.Set{pairs.Repeats, pairs.Faults, pairs.Existing}},
 }
 
@@ -137,6 +142,10 @@ func refusedEarly(t *testing.T, command pairCommand, features pairs.Set) {
 func inEffect(t *testing.T, command pairCommand, features pairs.Set) {
 	s := newPairSetup(t, features, true)
 	early := features.Without(command.late...)
+	if command.local {
+		capability.Require(t, capability.FUSE)
+		early = early.Without(pairs.SSH, pairs.Netns)
+	}
 	var enough func() bool
 	if !command.ends {
 		enough = func() bool { return unrecorded(s.records(), early) == nil }

@@ -162,7 +162,10 @@ func TestPairs(t *testing.T) {
 				t.Errorf("it takes only %v", combinations)
 			}
 			for _, features := range combinations {
-				t.Run(features.String(), func(t *testing.T) { checkPlan(t, words(features), features) })
+				t.Run(features.String(), func(t *testing.T) {
+					checkPlan(t, words(features), features)
+					checkVerdicts(t, name, words(features), features)
+				})
 			}
 		})
 	}

@@ -24,6 +24,7 @@ import (
 	"raftrig/internal/results/quick"
 	"raftrig/internal/study"
 	"raftrig/internal/study/engine"
+	"raftrig/internal/system/exit"
 	"raftrig/record"
 )
 
@@ -56,6 +57,9 @@ type trial struct {
 
 // Run implements [study.Func].
 func Run(ctx context.Context, c *study.Command) (render.Result, error) {
+	if c.Options.Given(option.SLO) && c.Options.Has(option.SLO) {
+		return nil, exit.Usagef("SLO: power checks only for lost writes, and judges no latency: omit SLO, or use faults with a power-off step")
+	}
 	t := &trial{progress: c.Progress, runDir: filepath.Join(c.Workspace.Root, "run")}
 	t.rounds = c.Count(option.ROUNDS, study.Default(c, outage.Rounds, quickRounds), 1, study.MaxRuns)
 	seed := cmp.Or(c.Seed(), rand.Uint64())
