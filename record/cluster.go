@@ -155,7 +155,7 @@ type Node struct {
 type Cost struct {
 	CPUS float64 `json:"cpu_s"`
 	// Probed means that the counts include a fault script's probes and status polls. No counter tells
-	// their work from the load's, so such a cost is not divided by the requests.
+	// their work from the load's, so no count of such a run is divided by its requests.
 	Probed bool `json:"probed,omitempty"`
 	// SpanS is the time under load between the two readings; 0 in older records.
 	SpanS float64 `json:"span_s,omitempty"`
@@ -174,6 +174,11 @@ type Cost struct {
 	// Threads and Files, which include sockets, were there at its end. They are 0 in older records.
 	Threads int `json:"threads,omitempty"`
 	Files   int `json:"files,omitempty"`
+}
+
+// Probed reports whether the run's counts include a fault script's probes, so that it has no cost per request.
+func (r *Run) Probed() bool {
+	return slices.ContainsFunc(r.Cluster.All(), func(n Node) bool { return n.Cost != nil && n.Cost.Probed })
 }
 
 // CostSpanS is the time that a node's Cost covers. It differs from the window, because the counters
@@ -252,7 +257,7 @@ func (r *Run) DiskBytes() (perRequest float64, known bool) {
 			bytes += float64(d.Bytes)
 		}
 	}
-	if requests <= 0 {
+	if requests <= 0 || r.Probed() {
 		return 0, false
 	}
 	return bytes / requests, bytes > 0 || r.Cluster.Durable == Memory

@@ -299,7 +299,11 @@ func (r *Run) CostUnit() string {
 
 // PerRequest divides the emulator's counts by the requests. On a fleet without an emulator it uses the
 // hosts' counters: the disks' cache flushes, and the TCP segments and payload between the nodes.
+// It is unknown for a run that is Probed.
 func (r *Run) PerRequest() (w WriteCost) {
+	if r.Probed() {
+		return w
+	}
 	addSyncs := func(node int, syncs float64) {
 		if w.Syncs += syncs; node == r.Cluster.LeaderAfter {
 			w.LeaderSyncs = syncs
@@ -366,8 +370,8 @@ func (r *Run) CPULimited() (limited, known bool) {
 		known = known || h.Cores > 0
 		limited = limited || h.Cores > 0 && h.Idle < saturatedIdle
 	}
-	if leaderUS, _, _, ok := r.Cost(); ok && r.Knobs.Mode == "closed" && r.MeasuredS > 0 {
-		limited = limited || known && fullCore(leaderUS/1e6*r.completed()/r.MeasuredS)
+	if n := r.Cluster.Node(r.costliest()); n != nil && n.Cost != nil && r.Knobs.Mode == "closed" && r.MeasuredS > 0 {
+		limited = limited || known && fullCore(n.Cost.CPUS/r.CostSpanS(n.ID))
 	}
 	return limited || known && r.Emulation != nil && fullCore(r.Emulation.Cores), known
 }

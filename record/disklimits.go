@@ -84,8 +84,11 @@ func (r *Run) DiskUncounted() string {
 }
 
 // WriteAmplification is the bytes that an average node synced per byte of the written values.
-// It is 0 without DISK, and if the bytes could not be counted.
+// It is 0 without DISK, and if the bytes could not be counted or include probes.
 func (r *Run) WriteAmplification() float64 {
+	if r.Probed() {
+		return 0
+	}
 	values := r.AccountedWrites() * float64(r.Knobs.MeanSize()) * float64(len(r.Cluster.Nodes))
 	if values <= 0 || r.DiskUncounted() != "" {
 		return 0

@@ -108,10 +108,13 @@ func FromRun(run *record.Run) Row {
 	}
 	row.ServedP50US, row.ServedP99US = served.Percentiles(run)
 	row.LeaderCPUUS, row.OtherCPUUS, row.DiskB, row.NodesB, row.MemoryMB = math.NaN(), math.NaN(), math.NaN(), math.NaN(), math.NaN()
-	if leader, other, sent, ok := run.Cost(); ok {
-		most, _ := run.Memory()
-		short := func(v float64) float64 { return math.Round(v*1e3) / 1e3 }
-		row.LeaderCPUUS, row.OtherCPUUS, row.MemoryMB = short(leader), short(other), short(float64(most)/1e6)
+	short := func(v float64) float64 { return math.Round(v*1e3) / 1e3 }
+	leader, other, sent, costKnown := run.Cost()
+	if most, _ := run.Memory(); most > 0 || costKnown {
+		row.MemoryMB = short(float64(most) / 1e6)
+	}
+	if costKnown {
+		row.LeaderCPUUS, row.OtherCPUUS = short(leader), short(other)
 		if written, known := run.DiskBytes(); known {
 			row.DiskB = short(written)
 		}
@@ -146,10 +149,13 @@ func FromRun(run *record.Run) Row {
 	return row
 }
 
-// syncsPerWrite is NaN if none were counted. For nodes that share a disk, only the sum of their
+// syncsPerWrite is NaN if none were counted, or the count includes probes. For nodes that share a disk, only the sum of their
 // cache flushes is known. It divides by the writes even among reads, as stored CSV files do, so
 // whatever prints it for such a run converts it to syncs per request.
 func syncsPerWrite(run *record.Run) float64 {
+	if run.Probed() {
+		return math.NaN()
+	}
 	_, writes := run.Writes()
 	if syncs := run.PerRequest().Syncs; syncs > 0 && writes > 0 {
 		return syncs * float64(run.Measured.OK) / float64(writes)

@@ -182,6 +182,9 @@ func measuredTrips(c *record.Conditions) string {
 }
 
 func unitCosts(r *record.Run) string {
+	if r.Probed() {
+		return ""
+	}
 	var parts []string
 	cost, emulated := r.PerRequest(), r.Conditions != nil && r.Emulation != nil && r.Emulation.Err == "" && r.Measured.OK > 0
 	syncs, between := "syncs", "between sites"

@@ -58,10 +58,12 @@ func Costs(runs []*record.Run) render.Styled {
 		if u.during != "" {
 			snapshots = u.during + ", " + u.otherwise + u.scope
 		}
-		if leader, other, sent, ok := r.Cost(); ok {
-			most, grown := r.Memory()
+		leader, other, sent, costKnown := r.Cost()
+		if costKnown {
 			disk, between := bytesPerRequest(r, sent, "-")
 			cpu, bytes = display.Latency(leader)+", "+display.Latency(other), disk+", "+between
+		}
+		if most, grown := r.Memory(); most > 0 || costKnown {
 			memory = fmt.Sprintf("%.0f, %+.0f", float64(most)/1e6, float64(grown)/1e6)
 		}
 		latency := percentile(r.Latency, 50) + ", " + percentile(r.Latency, 99) + ", " + percentile(r.Latency, 100)
