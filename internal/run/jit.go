@@ -163,9 +163,6 @@ func (r *Run) judgeCompilers(_ context.Context, run *record.Run) {
 	if lacks := last.Unsettled(c.members, run.Warmup.OK); c.undecided() && lacks != "" {
 		c.result.Cold = fmt.Sprintf("a warm-up of %v did not show that JIT compilation had settled (%s): use WARM_JIT=1", warmup, lacks)
 	}
-	coveredS := run.MeasuredS
-	for node := range r.window.late {
-		coveredS = min(coveredS, r.window.coveredBy(node, run))
-	}
-	run.JIT = jit.Judge(c.result, jit.Span{From: r.window.opened, To: r.window.closed, Length: time.Duration(coveredS * 1e9)}, run.Script != "")
+	measured := jit.Span{From: r.window.opened, To: r.window.closed, Length: time.Duration(run.MeasuredS * 1e9)}
+	run.JIT = jit.Judge(c.result, measured, r.window.late, run.Script != "")
 }

@@ -98,9 +98,19 @@ func TestCompilationInTheMeasuredWindow(t *testing.T) {
 		busyS          int
 		scripted, cold bool
 	}{{2, false, false}, {15, false, true}, {15, true, false}} {
-		got := Judge(record.JIT{}, Span{cluster(counters(0, 0)), cluster(counters(0, x.busyS)), 30 * time.Second}, x.scripted)
+		got := Judge(record.JIT{}, Span{cluster(counters(0, 0)), cluster(counters(0, x.busyS)), 30 * time.Second}, nil, x.scripted)
 		if (got.Cold != "") != x.cold || got.Relapsed != x.cold || got.BusyShare != float64(x.busyS)/30 {
 			t.Errorf("%+v: %+v", x, got)
+		}
+	}
+}
+
+func TestALateNodeShortensOnlyItsOwnWindow(t *testing.T) {
+	measured := Span{cluster(counters(0, 0)), cluster(counters(0, 1)), 10 * time.Second}
+	for node, share := range map[int]float64{1: 0.1, 2: 0.5} {
+		got := Judge(record.JIT{}, measured, map[int]time.Duration{node: 8 * time.Second}, false)
+		if got.BusyShare != share || got.Relapsed != (node == 2) {
+			t.Errorf("node %d is late: %+v", node, got)
 		}
 	}
 }

@@ -99,15 +99,24 @@ func (s Span) Relapse() string {
 	return ""
 }
 
-// Judge adds the measured window to the result of the warm-up. Compilation that a fault
-// script causes is part of the faults' cost.
-func Judge(j record.JIT, measured Span, scripted bool) *record.JIT {
-	node, busy, _ := measured.busiest(measured.From)
-	j.BusyShare = measured.share(busy)
-	// A short window may contain all that a quiet Window is allowed.
-	if j.Cold == "" && !scripted && j.BusyShare >= relapseShare && busy.Seconds() >= quietShare*Window.Seconds() {
+// Judge adds the measured window to the result of the warm-up. late is how much of the window had
+// passed before a node's first status. Compilation that a fault script causes is part of the faults' cost.
+func Judge(j record.JIT, measured Span, late map[int]time.Duration, scripted bool) *record.JIT {
+	relapsed, worst := 0, 0.0
+	for _, n := range measured.From {
+		own := measured
+		own.Length -= late[n.Node]
+		_, busy, _ := own.busiest([]loadgen.NodeStatus{n})
+		share := own.share(busy)
+		j.BusyShare = max(j.BusyShare, share)
+		// A short window may contain all that a quiet Window is allowed.
+		if share > worst && busy.Seconds() >= quietShare*Window.Seconds() {
+			relapsed, worst = n.Node, share
+		}
+	}
+	if j.Cold == "" && !scripted && worst >= relapseShare {
 		j.Relapsed = true
-		j.Cold = fmt.Sprintf("node %d compiled for %.0f%% of the measured window: run again on the same cluster, or with WARM_JIT=1 and a longer WARMUP", node, 100*j.BusyShare)
+		j.Cold = fmt.Sprintf("node %d compiled for %.0f%% of the measured window: run again on the same cluster, or with WARM_JIT=1 and a longer WARMUP", relapsed, 100*worst)
 	}
 	return &j
 }
