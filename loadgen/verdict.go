@@ -149,7 +149,6 @@ func Judge(run *record.Run, l Limits) record.Verdict {
 	judgeBacklog(run, l, v.Reasons, fail)
 	judgeGroups(run, l, v.Reasons, fail)
 	judgeTransient(run, fail)
-	judgeCompilers(run, fail)
 	judgeObjective(run, fail)
 	judgeSteps(run, fail)
 	judgeRamp(run, l, fail)
@@ -174,6 +173,7 @@ func Judge(run *record.Run, l Limits) record.Verdict {
 	}
 	judgeLagging(run, fail)
 	judgeReaders(run, fail)
+	judgeCompilers(run, v, fail)
 	memberNotes := judgeMembers(run, fail)
 	hitNotes := judgeHits(run, fail)
 	judgeHosts(run, l, fail)

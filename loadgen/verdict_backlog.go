@@ -25,9 +25,20 @@ func judgeBacklog(run *record.Run, l Limits, earlier []record.Reason, fail func(
 	}
 	from, to := drainedQueue(run)
 	if share := min(1, (from-to)/float64(run.Measured.Offered)); share > limit {
-		fail("backlog", share, limit, "most of the window drained an earlier backlog: the queue fell from %.0f to %.0f requests, by %s of those offered (limit %s): raise WARMUP",
-			from, to, percent(share), percent(limit))
+		code, which := record.OwnBacklog, "the warm-up's backlog"
+		if beganBehind(run) {
+			code, which = "backlog", "an earlier backlog"
+		}
+		fail(code, share, limit, "most of the window drained %s: the queue fell from %.0f to %.0f requests, by %s of those offered (limit %s): raise WARMUP",
+			which, from, to, percent(share), percent(limit))
 	}
+}
+
+// beganBehind reports whether even the run's first replies were as slow as the window's, as they
+// are behind the requests of an earlier run.
+func beganBehind(run *record.Run) bool {
+	i := slices.IndexFunc(run.Series, func(s record.Second) bool { return s.OK > 0 })
+	return i >= 0 && run.Series[i].MeanUS >= run.Latency.MeanUS
 }
 
 // firstReplyS is when the run's first reply came, if that was its longest wait and ended after

@@ -17,12 +17,20 @@ func judgeCoverage(run *record.Run, l Limits, fail func(code string, value, limi
 	if run.MeasuredS <= 0 || l.Others >= 1 {
 		return
 	}
+	// A run ends early because it has used the error budget of the whole planned window.
+	windowS := run.MeasuredS
+	if run.SLO != nil && run.SLO.EndedAtS > 0 {
+		windowS = max(windowS, run.Knobs.MeasureS)
+	}
 	for _, h := range run.Hosts {
-		missed, overrun := h.MissedS/run.MeasuredS, h.OverrunS/run.MeasuredS
+		missed, overrun := h.MissedS/windowS, h.OverrunS/windowS
+		if h.MissedS >= run.MeasuredS { // nothing is known about this host
+			missed = 1
+		}
 		if h.MissedS > readingSlackS && missed > l.Others {
 			fail("coverage", missed, l.Others, "the CPU readings%s missed %s of the window (limit %s)"+remedy, onHost(run, h), percent(missed), percent(l.Others))
 		} else if h.OverrunS > Notice.Seconds() && overrun > overrunShare {
-			fail("coverage", overrun, overrunShare, "the CPU readings%s ended %s after the window of %s"+remedy, onHost(run, h), human(1e6*h.OverrunS), human(1e6*run.MeasuredS))
+			fail("coverage", overrun, overrunShare, "the CPU readings%s ended %s after the window of %s"+remedy, onHost(run, h), human(1e6*h.OverrunS), human(1e6*windowS))
 		}
 	}
 }

@@ -22,9 +22,10 @@ const (
 )
 
 // judgeCompilers rejects the figures of cold JVMs. A fault script restarts nodes cold anyway, and
-// its run shows outages and safety instead of speed.
-func judgeCompilers(run *record.Run, fail func(code string, value, limit float64, format string, args ...any)) {
-	if j := run.JIT; j != nil && j.Cold != "" && run.Script == "" {
+// its run shows outages and safety instead of speed. A failure makes warm JVMs compile again, so
+// their relapse does not excuse it.
+func judgeCompilers(run *record.Run, earlier record.Verdict, fail func(code string, value, limit float64, format string, args ...any)) {
+	if j := run.JIT; j != nil && j.Cold != "" && run.Script == "" && !(j.Relapsed && earlier.Failed()) {
 		fail("cold", j.BusyShare, 0, "the JVMs were cold: %s", j.Cold)
 	}
 }

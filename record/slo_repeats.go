@@ -41,9 +41,10 @@ func EvidenceOf(word string, confounder Confounder, codes []string) Evidence {
 }
 
 // EffectOfLoad reports whether a Reason with that code is the system's own response to its load.
-// On an undisturbed host that includes a lost leader or node, and in an overload the client's delays.
+// On an undisturbed host that includes a lost leader or node, a backlog that this load built, and in an
+// overload the client's delays.
 func EffectOfLoad(code string, overloaded bool) bool {
-	return ByLoad(code) || code == "leader" || code == "node" || overloaded && slices.Contains([]string{"lag", "away", "gc", "spare-core"}, code)
+	return ByLoad(code) || code == "leader" || code == "node" || code == OwnBacklog || overloaded && slices.Contains([]string{"lag", "away", "gc", "spare-core"}, code)
 }
 
 // Evidence is NoEvidence without an SLO.

@@ -17,7 +17,7 @@ type Reason struct {
 	// Code names the check: achieved, overload, dropped, errors, lag,
 	// back-pressure, little, leader, node, spare-core, gc, interrupted, client, fault,
 	// stray, accounting, others, stolen, throttled, away, violated, undecided, unmade, rerouted,
-	// backlog.
+	// backlog, own-backlog.
 	Code string `json:"code"`
 	// Text is the line printed: the figure, its limit, and what to do.
 	Text  string  `json:"text"`
@@ -30,6 +30,18 @@ type Reason struct {
 func ByLoad(code string) bool {
 	return slices.Contains([]string{"achieved", "overload", "dropped", "errors", "back-pressure", "rerouted"}, code)
 }
+
+// Failed reports whether the cluster did not sustain its load, or lost its leader or a node.
+func (v Verdict) Failed() bool {
+	return v.Has("leader", "node") || slices.ContainsFunc(v.Codes(), ByLoad)
+}
+
+// OwnBacklog is the code of a window that drained a queue which the run's own warm-up had built.
+// A queue that may be older has the code backlog.
+const OwnBacklog = "own-backlog"
+
+// Backlogged reports whether most of the window drained a queue, whatever built it.
+func (v Verdict) Backlogged() bool { return v.Has("backlog", OwnBacklog) }
 
 // Missed reports whether the run proves a miss of its SLO.
 func (r *Run) Missed() bool { return r.Evidence() == ProvenMiss }

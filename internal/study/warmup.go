@@ -38,11 +38,11 @@ func (p *Plan) measureWarm(ctx context.Context, s *Subject, job Job, previous *r
 }
 
 // relapse says why a run that waited for its cluster to settle should be repeated, or returns "". It
-// excludes failures, which a repeat would hide. An election also makes the nodes compile.
+// excludes failures, which a repeat would hide. An election or an overload also makes the nodes compile.
 func (p *Plan) relapse(r Result) string {
 	switch {
 	case r.Run == nil || Violation(r.Result) != nil || r.Unrecovered() != nil || r.Run.Verdict.Has("leader", "node"):
-	case r.JIT != nil && r.JIT.Relapsed:
+	case r.JIT != nil && r.JIT.Relapsed && !r.Run.Verdict.Failed():
 		return "compilation resumed"
 	case r.Run.Verdict.Has("transient") && r.Settling.Awaited:
 		return "the cluster was still warming up"

@@ -13,7 +13,7 @@ import (
 // Outputs for people use it; a record keeps the advice of every cause.
 func Answer(r *record.Run) *record.Diagnosis {
 	d, overloaded := *Run(r), Overloaded(r)
-	if !overloaded && !r.Verdict.Has("backlog") {
+	if !overloaded && !r.Verdict.Backlogged() {
 		return new(withoutAdviceOnFaults(d, r))
 	}
 	first := d.Causes[0]

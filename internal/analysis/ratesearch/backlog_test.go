@@ -9,16 +9,16 @@ import (
 // A backlog never confirms a rate, and counts against it only if the run's own warm-up built it.
 func TestBacklog(t *testing.T) {
 	for _, c := range []struct {
-		firstUS float64
-		met     bool
-		want    Outcome
-	}{{1e3, false, Missed}, {1e3, true, Disturbed}, {900e3, false, Disturbed}, {900e3, true, Disturbed}} {
-		run := &record.Run{
-			Latency: record.Distribution{MeanUS: 400e3}, Series: []record.Second{{OK: 1, MeanUS: c.firstUS}},
-			Verdict: record.Verdict{Reasons: []record.Reason{{Code: "backlog"}}},
-		}
-		if got := ClassifyBy(run, record.Objective{Met: c.met}); got.Outcome != c.want || got.Saturated {
+		code string
+		met  bool
+		want Outcome
+	}{{record.OwnBacklog, false, Missed}, {record.OwnBacklog, true, Disturbed}, {"backlog", false, Disturbed}, {"backlog", true, Disturbed}} {
+		run := &record.Run{SLO: &record.Objective{Met: c.met}, Verdict: record.Verdict{Reasons: []record.Reason{{Code: c.code}}}}
+		if got := Classify(run); got.Outcome != c.want || got.Saturated {
 			t.Errorf("%+v: %+v", c, got)
+		}
+		if run.Missed() != (c.want == Missed) {
+			t.Errorf("%+v: the evidence is %v", c, run.Evidence())
 		}
 	}
 }

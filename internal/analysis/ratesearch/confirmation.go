@@ -144,7 +144,7 @@ func (c *Confirmation) repeat(t Trial) {
 	}
 	if c.repeats++; c.repeats > maxRepeats {
 		todo := "use a quieter host"
-		if t.Reason == "backlog" || t.Reason == "transient" {
+		if t.Reason == "backlog" || t.Reason == record.OwnBacklog || t.Reason == "transient" {
 			todo = "raise WARMUP"
 		}
 		c.stop(fmt.Sprintf("%d runs were INVALID (last run: %s); %s", c.repeats, t.describe(), todo))

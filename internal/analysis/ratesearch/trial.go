@@ -87,7 +87,7 @@ func ClassifyBy(run *record.Run, o record.Objective) Trial {
 		case record.ByLoad(r.Code):
 			overload = true
 		case r.Code == "undecided": // overload is still a miss
-		case r.Code == "backlog" && !beganBehind(run): // this rate built it, so a miss counts
+		case r.Code == record.OwnBacklog: // this rate built it, so a miss counts
 		case slices.Contains(clientCodes, r.Code):
 			client = true
 		case slices.Contains(clusterCodes, r.Code):
@@ -125,13 +125,6 @@ func ClassifyBy(run *record.Run, o record.Objective) Trial {
 	}
 	t.Saturated = t.Outcome == Missed && saturated(run, o, codes)
 	return t
-}
-
-// beganBehind reports whether even the run's first replies were as slow as the window's, as they
-// are behind the requests of an earlier run.
-func beganBehind(run *record.Run) bool {
-	i := slices.IndexFunc(run.Series, func(s record.Second) bool { return s.OK > 0 })
-	return i >= 0 && run.Series[i].MeanUS >= run.Latency.MeanUS
 }
 
 // FellBehind reports whether the backlog grew by more than 1% of the window. Under a loose

@@ -97,28 +97,28 @@ func TestInheritedBacklog(t *testing.T) {
 	for name, x := range map[string]struct {
 		warmup, measure int64
 		script          sim.Script
-		want            bool
+		want            string
 	}{
-		"6% above the offered rate, at 400 ms": {s, 5 * s, behind(0, 600*ms, 0.058, ms), true},
-		"an earlier run, and no warm-up":       {0, 10 * s, behind(0, 2*s, 0.25, ms), true},
-		"no reply until the window":            {s, 10 * s, behind(0, 8*s, 0.9, ms), true},
-		"from the warm-up":                     {2 * s, 30 * s, behind(s, s, 0.04, ms), true},
-		"at a distance":                        {2 * s, 10 * s, behind(s, s, 0.1, 200*ms), true},
-		"a window of a second":                 {s, s, behind(0, 800*ms, 0.3, ms), true},
+		"6% above the offered rate, at 400 ms": {s, 5 * s, behind(0, 600*ms, 0.058, ms), "backlog"},
+		"an earlier run, and no warm-up":       {0, 10 * s, behind(0, 2*s, 0.25, ms), "backlog"},
+		"no reply until the window":            {s, 10 * s, behind(0, 8*s, 0.9, ms), "backlog"},
+		"from the warm-up":                     {2 * s, 30 * s, behind(s, s, 0.04, ms), "own-backlog"},
+		"at a distance":                        {2 * s, 10 * s, behind(s, s, 0.1, 200*ms), "own-backlog"},
+		"a window of a second":                 {s, s, behind(0, 800*ms, 0.3, ms), "backlog"},
 
-		"drained in the warm-up":     {5 * s, 10 * s, behind(0, 2*s, 0.5, ms), false},
-		"drained early":              {s, 10 * s, behind(0, 2*s, 0.5, ms), false},
-		"a stall within the window":  {s, 10 * s, behind(2*s, 2*s, 0.25, ms), false},
-		"the same without a warm-up": {0, 10 * s, behind(300*ms, 2*s, 0.25, ms), false},
-		"a slight speedup":           {s, 2 * s, behind(0, 30*ms, 0.01, ms), false},
-		"a long round trip":          {4 * s, 2 * s, sim.Script{Latency: always(3 * s)}, false},
-		"a stall across the opening": {2 * s, 3 * s, sim.Script{Latency: always(ms), Stalls: []sim.Span{{s, 3 * s}}}, false},
+		"drained in the warm-up":     {5 * s, 10 * s, behind(0, 2*s, 0.5, ms), ""},
+		"drained early":              {s, 10 * s, behind(0, 2*s, 0.5, ms), ""},
+		"a stall within the window":  {s, 10 * s, behind(2*s, 2*s, 0.25, ms), ""},
+		"the same without a warm-up": {0, 10 * s, behind(300*ms, 2*s, 0.25, ms), ""},
+		"a slight speedup":           {s, 2 * s, behind(0, 30*ms, 0.01, ms), ""},
+		"a long round trip":          {4 * s, 2 * s, sim.Script{Latency: always(3 * s)}, ""},
+		"a stall across the opening": {2 * s, 3 * s, sim.Script{Latency: always(ms), Stalls: []sim.Span{{s, 3 * s}}}, ""},
 	} {
 		for _, arrival := range []loadgen.Arrival{loadgen.Uniform, loadgen.Poisson} {
 			cfg := base(loadgen.Open)
 			cfg.Warmup, cfg.Measure, cfg.Arrival = time.Duration(x.warmup), time.Duration(x.measure), arrival
 			cfg.Rate, cfg.MaxInflight, cfg.DrainTimeout = 2000, 20_000, 10*time.Second
-			if o := play(t, "", cfg, x.script); slices.Equal(codes(o.Verdict), []string{"backlog"}) != x.want || o.Verdict.Valid == x.want {
+			if o := play(t, "", cfg, x.script); strings.Join(codes(o.Verdict), " ") != x.want || o.Verdict.Valid != (x.want == "") {
 				t.Errorf("%s, %v:\n%s", name, arrival, o.text)
 			}
 		}
@@ -130,7 +130,7 @@ func TestBacklogWithBackPressure(t *testing.T) {
 	cfg := base(loadgen.Open)
 	cfg.MaxInflight, cfg.DrainTimeout = 20_000, 10*time.Second
 	o := play(t, "", cfg, sim.Script{Capacity: 1250, Full: []sim.Span{{500 * ms, 3*s + 500*ms}}, Latency: behind(0, s, 0.1, ms).Latency})
-	if !slices.Equal(codes(o.Verdict), []string{"back-pressure", "backlog"}) || strings.Contains(o.text, "RATE") || strings.Contains(o.text, "advice:") {
+	if !slices.Equal(codes(o.Verdict), []string{"back-pressure", "own-backlog"}) || strings.Contains(o.text, "RATE") || strings.Contains(o.text, "advice:") {
 		t.Error(o.text)
 	}
 }

@@ -152,6 +152,15 @@ func TestARelapseIsRepeatedOnItsCluster(t *testing.T) {
 	}
 }
 
+func TestAnOverloadIsNotRepeatedForItsRelapse(t *testing.T) {
+	l := newLab(t)
+	l.running, l.edit = true, func(_ study.Job, run *record.Run) {
+		run.JIT = &record.JIT{Cold: "node 1 compiled again", Relapsed: true}
+		judgeAs(run, "missed", "overload")
+	}
+	l.raftrig("sweep slow REPEATS=1 RATES=200,500 SLO=p50<1s").expect(exit.Missed, "!compilation resumed")
+}
+
 func TestCompareReportsTheMedianRun(t *testing.T) {
 	l := newLab(t)
 	p50s := []int64{9, 1, 2, 5, 3}
