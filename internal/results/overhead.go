@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	// fullHost is the share of a host's CPU from which a run has exhausted it.
-	fullHost = 0.8
+	// FullShare is the share of a resource, such as a host's CPU, from which a run has exhausted it.
+	FullShare = 0.8
 	// crowdedHost is the share from which a run's processes often wait for each other. The verdict judges other processes.
 	crowdedHost = 0.5
 	// hops is how many threads a request passes at least, each of which may have to wait for a core.
@@ -50,12 +50,16 @@ func Attribute(r *record.Run, o record.Objective) record.Objective {
 func ConfounderOf(r *record.Run, b record.Bound) record.Confounder {
 	exhausted := Exhausted(r)
 	switch {
+	case b.Rate > 0 && stallCausedDrops(r) && r.RateOf(b)+float64(r.KindOf(b).Dropped)/r.MeasuredS > float64(b.Rate):
+		return record.LateClient
 	case b.Rate > 0:
 		return exhausted
 	case floorOf(r, b.Of) >= b.Under: // no host could meet it
 		return ""
-	case exhausted != "":
+	case exhausted != "" && !outageExceeds(r, b):
 		return exhausted
+	case stallCausedDrops(r) && !missesBesideStall(r, b):
+		return record.LateClient
 	}
 	p, ok := SLOPercentile{b.Of, b.Rank}.at(r)
 	underUS := float64(b.Under) / 1e3
@@ -71,6 +75,49 @@ func ConfounderOf(r *record.Run, b record.Bound) record.Confounder {
 		return record.SharedHost
 	}
 	return ""
+}
+
+// errorBudget is the share of its requests that a bound of latency allows to be late.
+func errorBudget(b record.Bound) float64 { return record.SLO{b}.Share() }
+
+// outageExceeds reports whether one fault's outage alone made more of an open loop's requests late than a bound allows.
+func outageExceeds(r *record.Run, b record.Bound) bool {
+	lateShare := func(outageS float64) float64 { return max(0, outageS-b.Under.Seconds()) / r.MeasuredS }
+	reads := r.Knobs.Reads
+	if b.Of != "" { // an operation of a workload counts as a read, whose outage is the shorter one
+		reads = 1
+	}
+	if b.Of == record.OfWrites {
+		reads = 0
+	}
+	return r.Knobs.Mode == "open" && r.MeasuredS > 0 && slices.ContainsFunc(r.Faults, func(f record.Fault) bool {
+		late := (1-reads)*lateShare(f.OutageS) + reads*lateShare(*cmp.Or(f.ReadOutageS, &f.OutageS))
+		return late/float64(max(1, r.Knobs.Groups)) > errorBudget(b) // the outage is that of the worst group
+	})
+}
+
+// stalledShare is the share of the window in which the client was stalled.
+func stalledShare(r *record.Run) float64 { return r.Rig.AwayS / r.MeasuredS }
+
+// stallCausedDrops reports whether the requests that were scheduled during the client's stalls account for
+// all drops at the in-flight cap. A client sends them at once when it returns.
+func stallCausedDrops(r *record.Run) bool {
+	m := r.Measured
+	return m.DroppedCap > 0 && r.MeasuredS > 0 && float64(m.DroppedCap) <= stalledShare(r)*float64(m.Offered)
+}
+
+// missesBesideStall reports whether a run misses a bound even if the client's stalls affected only its slowest
+// requests. They affect those that were scheduled meanwhile, and as many again that waited behind them.
+func missesBesideStall(r *record.Run, b record.Bound) bool {
+	if m := r.Measured; float64(m.Offered-m.OK-m.DroppedCap) >= errorBudget(b)*float64(m.Offered) {
+		return true
+	}
+	rank := b.Rank - 100*2*stalledShare(r)
+	unaffected := Where(r.KindOf(b).Latency.Percentiles, func(p record.Percentile) bool { return p.Rank <= rank })
+	if p, ok := (SLOPercentile{b.Of, rank}).at(r); ok {
+		unaffected = append(unaffected, p)
+	}
+	return slices.ContainsFunc(unaffected, func(p record.Percentile) bool { return p.AtLeast || p.US >= float64(b.Under)/1e3 })
 }
 
 // OwnLatencyUS is the least that a percentile can be without the rig's share.
@@ -93,7 +140,7 @@ func OwnLatencyUS(r *record.Run, of string, p record.Percentile) float64 {
 // only a lower bound of the product's. A host with a single node is part of the system under test.
 func Exhausted(r *record.Run) record.Confounder {
 	full := func(h record.HostShare) bool {
-		return shared(h) && (h.Run+h.Kernel > fullHost || h.Idle < 1-fullHost && h.Run > h.Others)
+		return shared(h) && (FilledByRun(h) || h.Idle < 1-FullShare && h.Run > h.Others)
 	}
 	switch {
 	case limit.ClientBusy(r):
@@ -103,6 +150,9 @@ func Exhausted(r *record.Run) record.Confounder {
 	}
 	return ""
 }
+
+// FilledByRun reports whether a run's own work has exhausted a host's CPU.
+func FilledByRun(h record.HostShare) bool { return h.Run+h.Kernel > FullShare }
 
 // shared reports whether a node had to share a host's CPU with another node or with a client.
 func shared(h record.HostShare) bool {

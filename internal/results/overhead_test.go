@@ -42,6 +42,22 @@ func withOverload(r *record.Run) {
 	r.CarriedOver, r.Verdict = 16_000, record.Verdict{Reasons: []record.Reason{{Code: "overload"}}}
 }
 
+// withStall suspends the client, and drops so many requests at the in-flight cap.
+func withStall(awayS float64, dropped int64) func(*record.Run) {
+	return func(r *record.Run) {
+		r.Rig.AwayS, r.Rig.AwayLongestS = awayS, awayS
+		r.Measured.OK, r.Measured.DroppedCap = r.Measured.OK-dropped, dropped
+		r.Latency.Percentiles[1].AtLeast = true
+		r.Verdict = record.Verdict{Reasons: []record.Reason{{Code: "dropped"}, {Code: "away"}}}
+	}
+}
+
+func withErrors(r *record.Run) { r.Measured.OK, r.Measured.Failed = r.Measured.OK-4000, 4000 }
+
+func withOutage(seconds float64) func(*record.Run) {
+	return func(r *record.Run) { r.Faults = []record.Fault{{OutageS: seconds}} }
+}
+
 func TestOnlyTheSystemsOwnLatencyMisses(t *testing.T) {
 	crowded, full := withHost(0.75, 0.25), withHost(0.97, 0.03)
 	for name, c := range map[string]struct {
@@ -62,6 +78,14 @@ func TestOnlyTheSystemsOwnLatencyMisses(t *testing.T) {
 		"overload with CPU left":         {"p99<40ms", sharedRun(1e6, 2e6, crowded, withWaits(1.2, 0.01), withOverload), ""},
 		"overload of a shared host":      {"p99<40ms", sharedRun(1e6, 2e6, full, withWaits(3, 0.01), withOverload), record.SharedHost},
 		"overload of a node's own host":  {"p99<40ms", sharedRun(1e6, 2e6, full, withOverload, func(r *record.Run) { r.Hosts[0].Members = []int{1} }), ""},
+		"an outage on a full host":       {"p99<40ms", sharedRun(3e3, 2e6, full, withWaits(3, 0.01), withOutage(2.1)), ""},
+		"an outage within the budget":    {"p99<40ms", sharedRun(3e3, 2e6, full, withWaits(3, 0.01), withOutage(0.1)), record.SharedHost},
+		"drops after a stall":            {"p99<40ms", sharedRun(3e3, 5e6, withStall(2, 12_000)), record.LateClient},
+		"more drops than the stall's":    {"p99<40ms", sharedRun(3e3, 5e6, withStall(0.2, 12_000)), ""},
+		"a stall and a slow median":      {"p99<40ms", sharedRun(60e3, 5e6, withStall(2, 12_000)), ""},
+		"a stall and errors":             {"p99<40ms", sharedRun(3e3, 5e6, withStall(2, 12_000), withErrors), ""},
+		"throughput after a stall":       {"rate>7500", sharedRun(3e3, 5e6, withStall(2, 12_000)), record.LateClient},
+		"throughput beyond the offered":  {"rate>9000", sharedRun(3e3, 5e6, withStall(2, 12_000)), ""},
 		"a bound that no host can meet":  {"p50<1µs", sharedRun(3e3, 11e3, full, withWaits(3, 0.01), withLag(30e3)), ""},
 		"throughput on a full host":      {"rate>9000", sharedRun(3e3, 11e3, full), record.SharedHost},
 		"throughput on a calm host":      {"rate>9000", sharedRun(3e3, 11e3), ""},

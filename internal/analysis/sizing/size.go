@@ -150,7 +150,7 @@ func (s *Series) state(part Part, basis []Load, derive func([]Load) map[Resource
 	}
 	// The limits are those of a host per node. Where the shared host ran out instead, a resource with room explains nothing.
 	hostBusy := slices.ContainsFunc(state.Latency, func(l Latency) bool { return l.Finding == HostBusy })
-	if hostBusy && state.Needs[state.First].Use() <= fullHost {
+	if hostBusy && state.Needs[state.First].Use() <= results.FullShare {
 		state.First = ""
 	}
 	return state
@@ -314,4 +314,4 @@ func shortfall(t Trial) string {
 	return "the cluster did not keep up"
 }
 
-func diskFull(r *record.Run) bool { return r.DiskUse() > fullHost }
+func diskFull(r *record.Run) bool { return r.DiskUse() > results.FullShare }

@@ -68,11 +68,6 @@ func Apart(slo record.SLO, reads float64) (apart record.SLO) {
 	return apart
 }
 
-const (
-	// fullHost is the share of a host's CPU from which the nodes batch more than they would with cores to spare.
-	fullHost = 0.8
-)
-
 func served(r *record.Run) bool {
 	return r.Measured.OK > 0 && !slices.ContainsFunc(r.Verdict.Codes(), record.ByLoad) && !ratesearch.FellBehind(r)
 }
@@ -80,8 +75,7 @@ func served(r *record.Run) bool {
 // fillsHost reports whether the run itself, rather than other processes, used up a host's CPU.
 func fillsHost(r *record.Run) bool {
 	limited, _ := r.CPULimited()
-	return limit.ClientBusy(r) || limited && !contended(r) ||
-		slices.ContainsFunc(r.Hosts, func(h record.HostShare) bool { return h.Run+h.Kernel > fullHost })
+	return limit.ClientBusy(r) || limited && !contended(r) || slices.ContainsFunc(r.Hosts, results.FilledByRun)
 }
 
 func contended(r *record.Run) bool { return slices.ContainsFunc(r.Verdict.Reasons, results.Contended) }
